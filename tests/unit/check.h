@@ -3,6 +3,7 @@
  *
  * A failed check prints file, line and what was compared, and ends that test; the others go on. The
  * last line is "N passed, N failed". A name as argument runs only the tests that contain it.
+ * LONG_TEST(name) is a test of the long tier. SC_TEST_TIER=quick or long runs one tier; the default is both.
  */
 #ifndef SC_TESTS_CHECK_H
 #define SC_TESTS_CHECK_H
@@ -31,16 +32,19 @@
 struct sc_test {
 	const char *name;
 	void (*run)(void);
+	const char *tier;
 	struct sc_test *next;
 };
 static struct sc_test *sc_tests, **sc_tests_end = &sc_tests;
 static jmp_buf sc_test_out;
 
-#define TEST(NAME) \
+#define TEST(NAME) TEST_IN("quick", NAME)
+#define LONG_TEST(NAME) TEST_IN("long", NAME)
+#define TEST_IN(TIER, NAME) \
 	static void NAME(void); \
 	__attribute__((constructor)) static void sc_add_##NAME(void) \
 	{ \
-		static struct sc_test t = { #NAME, NAME, NULL }; \
+		static struct sc_test t = { #NAME, NAME, TIER, NULL }; \
 		*sc_tests_end = &t; \
 		sc_tests_end = &t.next; \
 	} \
@@ -89,6 +93,10 @@ int main(int argc, char **argv)
 	 * there, and copied by each fork; fresh from the kernel they cost nothing. */
 	mallopt(M_MMAP_THRESHOLD, 1 << 20);
 	for (t = sc_tests; t; t = t->next) {
+		const char *tier = getenv("SC_TEST_TIER");
+
+		if (tier && *tier && strcmp(tier, t->tier))
+			continue;
 		if (argc > 1 && !strstr(t->name, argv[1]))
 			continue;
 		if (setjmp(sc_test_out) == 0) {
