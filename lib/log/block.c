@@ -7,7 +7,7 @@
 #include "log/log.h"
 
 /* 0xff never occurs in UTF-8, so no line can hold this. The last byte is the version. */
-const char sc_block_magic[SC_BLOCK_MAGIC_LEN] = "\xffSCJBLK\x01";
+const char sc_block_magic[SC_BLOCK_MAGIC_LEN] = { '\xff', 'S', 'C', 'J', 'B', 'L', 'K', 1 };
 
 enum {
 	AT_HASH = 8,

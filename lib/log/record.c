@@ -12,7 +12,7 @@
 
 #define TRIES 100
 
-static const char magic[8] = "SCSTATE\x02";
+static const char magic[8] = { 'S', 'C', 'S', 'T', 'A', 'T', 'E', 2 };
 
 static uint64_t record_check(const struct sc_record *r)
 {

@@ -13,7 +13,7 @@
 #include "json/scan.h"
 #include "log/segment_internal.h"
 
-const char sc_segment_tag[SC_INDEX_TAG_LEN] = "SCSEGIX\x01";
+const char sc_segment_tag[SC_INDEX_TAG_LEN] = { 'S', 'C', 'S', 'E', 'G', 'I', 'X', 1 };
 
 /* A name may be any bytes: as a string if it is UTF-8, else as {"$base64":"..."}. */
 static int put_name(struct sc_span name, struct sc_bytes *out)
