@@ -24,9 +24,15 @@ ROOMS := base json kv store log net durable wire cast serve client msg
 LIBS := -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
 
 CFLAGS ?= -O2 -g
-WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla -Werror
-ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Ilib $(WARN) $(CFLAGS) $(EXTRA_CFLAGS)
-ALL_LDFLAGS := $(LDFLAGS) $(EXTRA_LDFLAGS) -Wl,--as-needed
+# WERROR=1 is for the checks: a newer compiler's new warning must not stop a user's build.
+WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla $(if $(filter 1,$(WERROR)),-Werror)
+# _FORTIFY_SOURCE needs optimization, and a level in the caller's flags wins. HARDEN= turns hardening off.
+GIVEN_FLAGS := $(CPPFLAGS) $(CFLAGS) $(EXTRA_CFLAGS)
+OPTIMIZED := $(filter-out -O0,$(lastword $(filter -O%,$(GIVEN_FLAGS))))
+FORTIFY := $(if $(findstring _FORTIFY_SOURCE,$(GIVEN_FLAGS)),,$(if $(OPTIMIZED),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2))
+HARDEN ?= -fstack-protector-strong -fstack-clash-protection $(FORTIFY)
+ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Ilib $(WARN) $(HARDEN) $(GIVEN_FLAGS)
+ALL_LDFLAGS := $(if $(HARDEN),-z relro -z now) $(LDFLAGS) $(EXTRA_LDFLAGS) -Wl,--as-needed
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer
 
 PROGRAMS := $(sort $(basename $(notdir $(wildcard bin/*.c))) $(notdir $(patsubst %/,%,$(wildcard bin/*/))))
@@ -144,7 +150,7 @@ check: deps ## run every test
 	@SC_BUILD=$(OUT) tests/run.sh all
 
 check-asan: deps ## run the tests under the address and undefined-behaviour sanitizers
-	@$(MAKE) -s --no-print-directory -j$(JOBS) OUT=build/asan CFLAGS='-O1 -g' EXTRA_CFLAGS='$(SANITIZE)' EXTRA_LDFLAGS='$(SANITIZE)' \
+	@$(MAKE) -s --no-print-directory -j$(JOBS) OUT=build/asan HARDEN= WERROR=1 CFLAGS='-O1 -g' EXTRA_CFLAGS='$(SANITIZE)' EXTRA_LDFLAGS='$(SANITIZE)' \
 		all tests
 	@SC_BUILD=build/asan tests/run.sh asan
 
@@ -164,7 +170,7 @@ format: ## lay out sources as .clang-format says
 	@clang-format -i $(if $(FILES),$(FILES),$(wildcard lib/*/*.c bin/*.c bin/*/*.c tests/*/*.c tests/*/*/*.c))
 
 fuzz: ## run each fuzz target for FUZZ_SECONDS
-	@$(MAKE) -s --no-print-directory -j$(JOBS) OUT=build/fuzzer CC=clang CFLAGS='-O1 -g' \
+	@$(MAKE) -s --no-print-directory -j$(JOBS) OUT=build/fuzzer CC=clang HARDEN= CFLAGS='-O1 -g' \
 		EXTRA_CFLAGS='-fsanitize=fuzzer-no-link $(SANITIZE)' EXTRA_LDFLAGS='$(SANITIZE)' \
 		$(FUZZ:%=build/fuzzer/libfuzzer/%)
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZ)
@@ -203,7 +209,8 @@ clean: ## remove OUT
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1	\2/p' Makefile | expand -t 16
-	@echo "Variables: CC (gcc, clang), PREFIX, DESTDIR, OUT, CFLAGS, LDFLAGS, EXTRA_CFLAGS, EXTRA_LDFLAGS, JOBS, FUZZ_SECONDS; V=1 shows commands."
+	@echo "Variables: CC (gcc, clang), PREFIX, DESTDIR, OUT, CPPFLAGS, CFLAGS, LDFLAGS, EXTRA_CFLAGS, EXTRA_LDFLAGS, HARDEN,"
+	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
 .PHONY: all tests objects bench-tools unit deps demo check check-asan check-docs docs check-rooms lint format fuzz bench \
