@@ -106,6 +106,7 @@ too_long=$(sizes)
 if need shellcheck; then
 	shellcheck -S warning -x "${scripts[@]}" || fail 'shellcheck is not content'
 fi
+tests/lint-new.sh || fail 'new files have clang-tidy, ruff or mypy findings'
 compilers
 after=$(git status --porcelain --untracked-files=all)
 if [[ -n ${CI-} && $before != "$after" ]]; then

@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# Run clang-tidy and ruff on new files, and mypy on new Python files outside tests/.
+#
+#     tests/lint-new.sh [FILE]...
+#
+# A file is new unless it existed in the first release, under this name or an earlier one.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+release=092279c
+tools=${SC_LINT_TOOLS:-build/lint-tools}
+
+# Renames are followed commit by commit, so a file that is moved and later rewritten stays exempt.
+released_files() {
+	{
+		git ls-tree -r --name-only "$release" | sed 's/^/=\t/'
+		git log --reverse --format= --name-status -M -l0 --diff-filter=R "$release..HEAD"
+		git diff --name-status -M -l0 --diff-filter=R HEAD
+	} | awk -F '\t' '
+		$1 == "=" { old[$2] }
+		$1 ~ /^R/ && $2 in old { delete old[$2]; old[$3] }
+		END { for (file in old) print file }'
+}
+
+install_ruff() {
+	cmp -s tests/lint-requirements.txt "$tools/installed" && return
+	/usr/bin/python3 -m venv --clear "$tools"
+	"$tools/bin/pip" --disable-pip-version-check --quiet install --require-hashes -r tests/lint-requirements.txt
+	cp tests/lint-requirements.txt "$tools/installed"
+}
+
+files=("$@")
+if [[ $# -eq 0 ]]; then
+	if ! git cat-file -e "$release" 2>/dev/null; then
+		echo "lint: commit $release is not in this clone; run git fetch --unshallow" >&2
+		exit 66
+	fi
+	mapfile -t files < <(git ls-files --cached --others --exclude-standard | grep -vxFf <(released_files))
+fi
+
+c=() python=() typed=() headers=
+for file in "${files[@]}"; do
+	[[ -f $file ]] || continue
+	case $file in
+	tests/*.h) headers+="|${file##*/}" ;; # checked through the tests that include them
+	*.[ch]) c+=("$file") ;;
+	tests/*.py) python+=("$file") ;;
+	*.py) python+=("$file") typed+=("$file") ;;
+	esac
+done
+
+status=0
+if [[ ${#c[@]} -gt 0 ]]; then
+	printf '%s\n' "${c[@]}" | xargs -P "$(nproc)" -I {} clang-tidy --quiet --header-filter="/(-$headers)$" {} -- \
+		-std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"0"' -Ilib -fno-caret-diagnostics || status=1
+fi
+if [[ ${#python[@]} -gt 0 ]]; then
+	install_ruff
+	"$tools/bin/ruff" check --quiet "${python[@]}" || status=1
+fi
+if [[ ${#typed[@]} -gt 0 ]]; then
+	mypy --strict --no-error-summary --cache-dir build/mypy-cache "${typed[@]}" || status=1
+fi
+exit "$status"
