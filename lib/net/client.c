@@ -73,6 +73,7 @@ static int hold(struct sc_client *c, const struct sc_client_message *m, struct s
 		return sc_err_nomem(err, "cannot hold a message");
 	(void)sc_bytes_put(&c->held, &head, sizeof(head));
 	(void)sc_bytes_put(&c->held, m->payload.data, m->payload.len);
+	c->undelivered++;
 	return 0;
 }
 
@@ -107,6 +108,7 @@ static void tell_held(struct sc_client *c)
 		m.binary = head.binary;
 		m.received_us = head.received_us;
 		c->held_at += sizeof(head) + head.len;
+		c->undelivered--;
 		c->batch_due = true;
 		if (c->hooks.message)
 			c->hooks.message(c->arg, &m);
@@ -114,6 +116,8 @@ static void tell_held(struct sc_client *c)
 	if (c->freed)
 		return;
 	if (!held_bytes(c) || c->closing || c->reconnect) {
+		if (!c->closing)
+			c->undelivered = 0;
 		sc_bytes_clear(&c->held);
 		c->held_at = 0;
 		if (c->held.cap > 4 * SC_CLIENT_READ_SIZE)
@@ -250,6 +254,21 @@ static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64
 	};
 }
 
+/* Progress or a long life restarts the backoff. The time that a shorter connection was up is still
+ * not time "without a connection". */
+static void credit_connection(struct sc_client *c, const struct sc_link *l, int64_t now_us)
+{
+	int64_t up_us = l->aborted ? 0 : now_us - l->opened_us;
+
+	c->down_since_us = now_us;
+	if (l->proved || up_us >= c->o.retry.stable_ms * 1000) {
+		c->failures = 0;
+		c->trouble_since_us = now_us;
+	} else {
+		c->trouble_since_us += up_us;
+	}
+}
+
 static void tell_ended(struct sc_client *c)
 {
 	struct sc_link *l = c->link;
@@ -259,13 +278,10 @@ static void tell_ended(struct sc_client *c)
 	bool asked = c->closing || c->reconnect, no_hope;
 
 	c->reconnect = false;
-	if (l->opened_us) {
-		c->down_since_us = now;
-		if (l->proved || now - l->opened_us >= c->o.retry.stable_ms * 1000) {
-			c->failures = 0;
-			c->trouble_since_us = now;
-		}
-	}
+	if (l->opened_us)
+		credit_connection(c, l, now);
+	if (!c->ever_open && l->cause.code)
+		c->unreached = l->cause;
 	no_hope = !asked && hopeless(c, l);
 	if (!asked) {
 		c->failures++;
@@ -315,6 +331,11 @@ static void connect_now(struct sc_client *c)
 	if (c->trouble_since_us < 0)
 		c->trouble_since_us = c->link->begun_us;
 	sc_link_begin(c->link);
+	if (!c->unreached.code) {
+		sc_err_set(&c->unreached, SC_E_UNAVAILABLE, "cannot connect to",
+			   "it did not respond");
+		sc_err_on(&c->unreached, "server", c->link->where);
+	}
 	if (c->hooks.connecting)
 		c->hooks.connecting(c->arg, c->link->where);
 }
@@ -552,6 +573,50 @@ void sc_client_proved(struct sc_client *c)
 {
 	if (c->link)
 		c->link->proved = true;
+}
+
+void sc_client_expect_silence(struct sc_client *c)
+{
+	if (c->link)
+		c->link->expects_silence = true;
+}
+
+void sc_client_abort(struct sc_client *c, const struct sc_err *cause)
+{
+	if (!c->link)
+		return;
+	c->link->aborted = true;
+	sc_link_fail(c->link, cause);
+}
+
+void sc_client_ping(struct sc_client *c)
+{
+	if (!sc_client_is_open(c) || c->o.raw)
+		return;
+	sc_link_ping(c->link, sc_mono_us());
+	sc_link_arm(c->link);
+	sc_link_watch(c->link);
+}
+
+int sc_client_check_reached(const struct sc_client *c, struct sc_err *err)
+{
+	struct sc_err why = c->unreached;
+
+	if (c->ever_open)
+		return 0;
+	if (!why.code)
+		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot connect", "no time was left to try");
+	why.code = SC_E_UNAVAILABLE;
+	if (!why.next[0])
+		sc_err_next(&why, "no connection was ever made: check the server and its address");
+	if (err)
+		*err = why;
+	return SC_E_UNAVAILABLE;
+}
+
+uint64_t sc_client_undelivered(const struct sc_client *c)
+{
+	return c->undelivered;
 }
 
 void sc_client_hold_off(struct sc_client *c, int64_t least_ms)

@@ -150,8 +150,19 @@ void sc_client_close(struct sc_client *client, uint16_t code, const char *reason
 void sc_client_reconnect(struct sc_client *client);
 /* For the next connection. */
 int sc_client_set_url(struct sc_client *client, const char *url, struct sc_err *err);
-/* The connection at hand works (it gave what was wanted): when it ends, waits start small. */
+/* This connection made progress, so the backoff restarts when it ends. Progress is a delivered or
+ * stored row, never a handshake or greeting: a server may fail after each of those. */
 void sc_client_proved(struct sc_client *client);
+/* Nothing is due on this connection: reaching silence_ms restarts the backoff, as progress does. */
+void sc_client_expect_silence(struct sc_client *client);
+/* Drop the connection as a failed attempt, however long it lasted; the retry policy applies. */
+void sc_client_abort(struct sc_client *client, const struct sc_err *cause);
+/* Send a ping now, if the WebSocket is open. */
+void sc_client_ping(struct sc_client *client);
+/* 0 if a connection was ever made; otherwise SC_E_UNAVAILABLE with the last attempt's cause. */
+int sc_client_check_reached(const struct sc_client *client, struct sc_err *err);
+/* Messages that were read ahead and not passed to the hook: still held, or dropped by a close. */
+uint64_t sc_client_undelivered(const struct sc_client *client);
 
 /* When the connection at hand ends, the next try comes no sooner than this. */
 void sc_client_hold_off(struct sc_client *client, int64_t least_ms);

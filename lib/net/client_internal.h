@@ -63,7 +63,7 @@ struct sc_link {
 	struct sc_frame_reader reader;
 	struct sc_inflate *inflate;
 	int64_t begun_us, opened_us, deadline_us, last_read_us, last_message_us, next_ping_us, ping_us, wall_us;
-	bool ping_waits, proved, compressed;
+	bool ping_waits, proved, expects_silence, aborted, compressed;
 	char subprotocol[128];
 	/* how it ended */
 	bool caused;
@@ -90,12 +90,14 @@ struct sc_client {
 	char *in;
 	struct sc_bytes held;          /* messages not told yet, each behind a struct held_head */
 	size_t held_at;
-	bool paused, closing, reconnect, over, freed, batch_due, ever_open;
+	uint64_t undelivered;
+	bool paused, closing, reconnect, over, freed, batch_due, ever_open, checked_overrides;
 	bool start;                    /* connect in the next task */
 	int depth;                     /* inside how many of our callbacks */
 	int64_t failures;
 	int64_t down_since_us, trouble_since_us; /* -1: not */
 	uint64_t number;
+	struct sc_err unreached;       /* why no connection has been made yet */
 };
 
 /* client.c, for the link. */
@@ -121,6 +123,7 @@ int sc_link_send(struct sc_link *l, struct sc_span payload, bool binary, struct 
 /* Graceful where it is open, else at once; code 0 as the cause. */
 void sc_link_close(struct sc_link *l, uint16_t code, const char *reason);
 void sc_link_resume(struct sc_link *l);
+void sc_link_ping(struct sc_link *l, int64_t now_us);
 bool sc_link_reading(const struct sc_link *l);
 void sc_link_watch(struct sc_link *l);               /* ask for the events that the state needs */
 void sc_link_arm(struct sc_link *l);                 /* the same for the timer */

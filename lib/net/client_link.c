@@ -472,10 +472,22 @@ static void dead(struct sc_link *l, const char *what, int64_t limit_ms)
 	sc_link_fail(l, &err);
 }
 
+void sc_link_ping(struct sc_link *l, int64_t now_us)
+{
+	int64_t stamp = now_us - l->begun_us;
+
+	if (!l->ping_waits || l->last_read_us >= l->ping_us) {
+		l->ping_us = now_us;
+		l->ping_waits = true;
+	}
+	if (l->out.len - l->out_at < l->client->o.send_max + CONTROL_ROOM / 2)
+		(void)sc_frame_put(&l->out, SC_FRAME_PING, true, false, true,
+				   sc_span((const char *)&stamp, sizeof(stamp)));
+}
+
 static void tick_open(struct sc_link *l, int64_t now)
 {
 	const struct sc_client_options *o = &l->client->o;
-	int64_t stamp = now - l->begun_us;
 
 	if (!sc_link_reading(l)) { /* what the peer says waits unread: no judgement */
 		l->ping_waits = false;
@@ -484,6 +496,7 @@ static void tick_open(struct sc_link *l, int64_t now)
 	if (l->ping_waits && l->last_read_us >= l->ping_us)
 		l->ping_waits = false;
 	if (o->silence_ms > 0 && now >= l->last_message_us + o->silence_ms * 1000) {
+		l->proved |= l->expects_silence;
 		dead(l, "silence: no message", o->silence_ms);
 		return;
 	}
@@ -493,13 +506,7 @@ static void tick_open(struct sc_link *l, int64_t now)
 	}
 	if (o->ping_ms > 0 && now >= l->next_ping_us) {
 		l->next_ping_us = now + o->ping_ms * 1000;
-		if (!l->ping_waits) {
-			l->ping_us = now;
-			l->ping_waits = true;
-		}
-		if (l->out.len - l->out_at < o->send_max + CONTROL_ROOM / 2)
-			(void)sc_frame_put(&l->out, SC_FRAME_PING, true, false, true,
-					   sc_span((const char *)&stamp, sizeof(stamp)));
+		sc_link_ping(l, now);
 		flush(l);
 	}
 }

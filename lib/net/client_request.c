@@ -205,6 +205,43 @@ static int put_own(struct sc_client *c, struct sc_bytes *own, struct given *g, s
 	return rc;
 }
 
+static void warn_override(struct sc_client *c, const char *winner, const char *loser)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "%s overrides %s; specify only one of them", winner, loser);
+	sc_client_warn(c, text);
+}
+
+/* Several options can set one header. Report, once, each value that is not sent. */
+static void warn_overrides(const struct sc_link *l, const struct given *g)
+{
+	struct sc_client *c = l->client;
+	const char *const credentials[] = {
+		g->authorization ? "the Authorization header" : NULL,
+		c->o.token_file ? "--token-file" : NULL,
+		c->o.user_file ? "--user-file" : NULL,
+		l->url.user ? "the credentials in the URL" : NULL,
+	};
+	const char *used = NULL;
+
+	if (c->checked_overrides)
+		return;
+	c->checked_overrides = true;
+	for (size_t i = 0; i < sizeof(credentials) / sizeof(*credentials); i++) {
+		if (!used)
+			used = credentials[i];
+		else if (credentials[i])
+			warn_override(c, used, credentials[i]);
+	}
+	if (g->origin && c->o.origin)
+		warn_override(c, "the Origin header", "--origin");
+	if (g->user_agent && c->o.user_agent)
+		warn_override(c, "the User-Agent header", "--user-agent");
+	if (g->subprotocol && c->o.subprotocol)
+		warn_override(c, "the Sec-WebSocket-Protocol header", "--subprotocol");
+}
+
 /* Up to what is special to the request. */
 static int put_head(struct sc_link *l, const char *method, struct sc_span target,
 		    struct sc_bytes *out, struct given *g, struct sc_err *err)
@@ -216,6 +253,7 @@ static int put_head(struct sc_link *l, const char *method, struct sc_span target
 	rc = put_own(l->client, &own, g, err);
 	if (rc < 0)
 		goto out;
+	warn_overrides(l, g);
 	put = sc_bytes_putf(out, "%s ", method);
 	put = put < 0 ? put : sc_bytes_put(out, target.data, target.len);
 	put = put < 0 ? put : sc_bytes_puts(out, " HTTP/1.1\r\n");
@@ -301,7 +339,7 @@ static size_t body_words(struct sc_span body, char *ret_text, size_t size)
 static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
 		   struct sc_err *err)
 {
-	char words[100];
+	char words[100] = "";
 	struct sc_span location;
 	int code = head->status == 401 || head->status == 403 || head->status == 407 ? SC_E_NOAUTH
 		   : head->status == 404 || head->status == 410                      ? SC_E_NOLOG
