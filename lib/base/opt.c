@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/opt_internal.h"
 
 /*
  * The one register of letters: a letter means one thing in the whole toolkit. A table that uses a
@@ -35,6 +36,7 @@ struct source {
 	void *into;
 	const char *kind, *name; /* NULL for the command line */
 	struct sc_err *err;
+	struct sc_opt_uses *uses; /* if set, values are recorded here instead of applied */
 };
 
 /* One use of an option: its name as it was written, for messages. */
@@ -313,6 +315,11 @@ static int set_number(const struct source *s, const struct use *u, const char *v
 
 static int set_value(const struct source *s, const struct use *u, const char *value)
 {
+	bool file = u->o->kind == SC_OPT_FILE || u->o->kind == SC_OPT_FILES;
+	const char *placeholder = file ? "FILE" : u->o->arg;
+
+	if (placeholder && sc_opt_check_path(u->flag, placeholder, value, s->err) < 0)
+		return located(s);
 	switch (u->o->kind) {
 	case SC_OPT_TEXT:
 		*(const char **)member(u->o, s->into) = value;
@@ -351,6 +358,12 @@ static void set_bare(const struct source *s, const struct use *u)
 		++*(int *)at;
 }
 
+static void record_use(struct sc_opt_uses *uses, const char *value)
+{
+	uses->overridden |= uses->last && strcmp(uses->last, value) != 0;
+	uses->last = value;
+}
+
 /* VALUE is NULL for an option without one. */
 static int apply(const struct source *s, const struct use *u, const char *value)
 {
@@ -358,6 +371,11 @@ static int apply(const struct source *s, const struct use *u, const char *value)
 
 	if (u->foreign)
 		return 0;
+	if (s->uses) {
+		if (value && !sc_opt_is_list(u->o))
+			record_use(&s->uses[u->o - s->table], value);
+		return 0;
+	}
 	if (value)
 		rc = set_value(s, u, value);
 	else
@@ -433,49 +451,6 @@ static const struct sc_opt *find_letter(const struct sc_opt *table, char letter)
 static size_t least(size_t a, size_t b)
 {
 	return a < b ? a : b;
-}
-
-/* Edits (insert, delete, replace, swap of neighbours) between two short words. */
-static size_t distance(const char *a, const char *b)
-{
-	size_t row[3][66], *two = row[0], *last = row[1], *now = row[2], *free_row;
-	size_t la = strlen(a), lb = strlen(b);
-
-	if (la > 64 || lb > 64)
-		return SIZE_MAX;
-	for (size_t j = 0; j <= lb; j++)
-		last[j] = two[j] = j;
-	for (size_t i = 1; i <= la; i++) {
-		now[0] = i;
-		for (size_t j = 1; j <= lb; j++) {
-			now[j] = last[j - 1] + (a[i - 1] != b[j - 1]);
-			now[j] = least(now[j], least(last[j], now[j - 1]) + 1);
-			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-				now[j] = least(now[j], two[j - 2] + 1);
-		}
-		free_row = two;
-		two = last;
-		last = now;
-		now = free_row;
-	}
-	return last[lb];
-}
-
-const char *sc_opt_nearest(const char *word, const char *const *names, size_t count)
-{
-	size_t best = 1 + strlen(word) / 4;
-	const char *near = NULL;
-
-	for (size_t i = 0; i < count; i++) {
-		size_t d = distance(word, names[i]);
-
-		/* Of a one-letter word everything short is near. */
-		if (d <= best && d < strlen(names[i]) && (!near || d < best)) {
-			best = d;
-			near = names[i];
-		}
-	}
-	return near;
 }
 
 static int refuse_name(const struct source *s, const char *word, const char *name, size_t len)
@@ -636,6 +611,9 @@ static int parse(const struct source *s, size_t count, char *const *words, char 
 			rc = take_long(s, count, words, &i);
 		} else if (word[0] == '-' && word[1] != '\0' && !ends) {
 			rc = take_letters(s, count, words, &i);
+		} else if (s->uses) {
+			if (ends)
+				break;
 		} else if (!operands) {
 			sc_err_set(s->err, SC_E_USAGE, "cannot start", "'%s' is not an option",
 				   word);
@@ -677,8 +655,17 @@ int sc_opt_parse(const struct sc_opt *table, int argc, char *const *argv, void *
 int sc_opt_words(const struct sc_opt *table, const struct sc_opt *foreign, const char *kind,
 		 const char *name, size_t count, char *const *words, void *into, struct sc_err *err)
 {
-	struct source s = { table, foreign, into, kind, name, err };
+	struct source s = { table, foreign, into, kind, name, err, NULL };
 	size_t found;
 
 	return parse(&s, count, words, NULL, &found);
+}
+
+void sc_opt_find_uses(const struct sc_opt *table, const struct sc_opt *foreign, size_t count,
+		      char *const *words, struct sc_opt_uses *uses)
+{
+	struct source s = { .table = table, .foreign = foreign, .uses = uses };
+	size_t found;
+
+	(void)parse(&s, count, words, NULL, &found);
 }

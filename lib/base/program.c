@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/file.h"
+#include "base/opt_internal.h"
 #include "base/usage.h"
 #include "base/words.h"
 
@@ -388,6 +389,33 @@ static int check_operands(const struct frame *f, struct sc_err *err)
 			   f->operands[v->operands_max]);
 		return with_help(f, err);
 	}
+	return sc_opt_check_operands(v->operands, f->operands, err);
+}
+
+/* Two filters or files look as if they combined, so that is a warning. Repeating a number or a
+ * choice is how wrappers override their defaults. */
+static int report_overrides(const struct frame *f, const char *source, size_t count,
+			    char *const *words, struct sc_err *err)
+{
+	const struct sc_opt *table = table_of(f);
+	struct sc_opt_uses *uses;
+
+	if (count < 2)
+		return 0;
+	uses = sc_calloc(table_size(table), sizeof(*uses));
+	if (!uses)
+		return sc_err_nomem(err, "cannot start");
+	sc_opt_find_uses(table, f->foreign, count, words, uses);
+	for (const struct sc_opt *o = table; o->name; o++) {
+		bool text = o->kind == SC_OPT_TEXT || o->kind == SC_OPT_FILE;
+		bool jq = o->arg && strcmp(o->arg, "JQ") == 0;
+
+		if (uses[o - table].overridden)
+			sc_say(text ? SC_WARNING : SC_INFO,
+			       "%s repeats --%s: only the last value is used; %s", source, o->name,
+			       jq ? "combine the programs with '|' or 'and'" : "specify it once");
+	}
+	free(uses);
 	return 0;
 }
 
@@ -455,8 +483,14 @@ static int prepare(struct frame *f, int argc, char **argv, bool *ret_run, struct
 	if (rc < 0)
 		return rc;
 	speak(f);
-	*ret_run = true;
-	return 0;
+	rc = report_overrides(f, "the options file", f->file_count, f->file_words, err);
+	if (rc == 0)
+		rc = report_overrides(f, f->environment, f->environment_count, f->environment_words,
+				      err);
+	if (rc == 0)
+		rc = report_overrides(f, "the command line", (size_t)f->argc - 1, f->argv + 1, err);
+	*ret_run = rc == 0;
+	return rc;
 }
 
 static bool stdout_is_left(void)
