@@ -1,4 +1,5 @@
 /* sc-sub: subscribe to a stream and print its rows, resuming where the consumer stopped. */
+#include <string.h>
 #include <unistd.h>
 
 #include "base/program.h"
@@ -12,14 +13,14 @@ struct opts {
 	struct sc_common common;
 	struct sc_net_opts net;
 	uint64_t offset, after, to;
-	bool has_offset, has_after, has_to;
+	bool has_offset, has_after, has_to, has_exec_rows, has_rounds;
 	const char *cursor, *filter, *exec;
 	const char *archive, *archive_ca;
 	bool payload, until_end, contiguous, catch_up;
 	int64_t exec_rows, count, idle_ms, rounds;
 	int ack_fd, events;
 	int live, protocol;
-	const char *at;
+	const char *at, *start;
 };
 
 static const char *const lives[] = { [SC_DS_LONG_POLL] = "long-poll", [SC_DS_SSE] = "sse", NULL };
@@ -33,7 +34,7 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, offset),
 	  .special = "earliest",
 	  .seen = offsetof(struct opts, has_offset),
-	  .help = "begin with offset N; without an offset or a cursor with what comes next" },
+	  .help = "begin with offset N, even if there is a cursor" },
 	{ .name = "after",
 	  .letter = 'a',
 	  .kind = SC_OPT_OFFSET,
@@ -52,6 +53,12 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, cursor),
 	  .help = "begin after the offset in FILE, and keep in it what the consumer has finished" },
+	{ .name = "start",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "earliest|latest|N",
+	  .into = offsetof(struct opts, start),
+	  .help = "where to begin while there is no cursor; latest, the default, is the next new "
+		  "row" },
 	SC_OPT_GROUP("Rows that the server has no more"),
 	{ .name = "catch-up",
 	  .letter = 'C',
@@ -69,6 +76,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = offsetof(struct opts, rounds),
+	  .seen = offsetof(struct opts, has_rounds),
 	  .standard = "3",
 	  .min = 1,
 	  .max = 1000000,
@@ -113,6 +121,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = offsetof(struct opts, exec_rows),
+	  .seen = offsetof(struct opts, has_exec_rows),
 	  .standard = "1",
 	  .min = 1,
 	  .max = 100000,
@@ -162,6 +171,10 @@ static const struct sc_opt options[] = {
 
 static int check(const struct opts *o, struct sc_err *err)
 {
+	if (o->start && (o->has_offset || o->has_after || o->at))
+		return sc_opt_clash(err, "cannot use --start",
+				    "--offset, --after and --at always override it",
+				    "remove one of them");
 	if (o->has_offset && o->has_after)
 		return sc_opt_clash(err, "cannot use --after",
 				    "--offset says where to begin already",
@@ -191,6 +204,32 @@ static int check(const struct opts *o, struct sc_err *err)
 	return 0;
 }
 
+static void warn_unused(const struct opts *o, bool durable)
+{
+	if (o->has_exec_rows && !o->exec)
+		sc_say(SC_WARNING, "--exec-rows has no effect without --exec");
+	if (o->has_rounds && !o->catch_up)
+		sc_say(SC_WARNING, "--catch-up-rounds has no effect without --catch-up");
+	if (o->live != SC_DS_LONG_POLL && !durable)
+		sc_say(SC_WARNING, "--live has no effect without a Durable Streams server");
+}
+
+static bool starts_latest(const struct opts *o)
+{
+	return !o->start || !strcmp(o->start, "latest");
+}
+
+static bool starts_earliest(const struct opts *o)
+{
+	return !strcmp(o->start, "earliest") || !strcmp(o->start, "0");
+}
+
+static int invalid_start(const struct opts *o, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_USAGE, "cannot use --start", "'%.60s' is not a position", o->start);
+	return sc_err_next(err, "specify earliest, latest or an offset");
+}
+
 static void fill(const struct opts *o, const char *url, const struct sc_store_settings *store,
 		 struct sc_subscription_options *s)
 {
@@ -202,6 +241,7 @@ static void fill(const struct opts *o, const char *url, const struct sc_store_se
 			.contiguous = o->contiguous,
 			.rounds = o->catch_up ? (unsigned)o->rounds : 0,
 		},
+		.has_start = o->start != NULL,
 		.archive = o->archive, .store = store,
 		.delivery = {
 			.cursor = o->cursor, .filter = o->filter, .payload = o->payload,
@@ -252,12 +292,29 @@ static int run_ds(const struct opts *o, const struct sc_subscription_options *s,
 
 	if (rc < 0)
 		return rc;
+	if (!starts_latest(o))
+		d.start = starts_earliest(o) ? "-1" : o->start;
+	if (d.start && !sc_ds_offset_valid(sc_span_str(d.start)))
+		return invalid_start(o, err);
 	d.offset = o->at ? o->at : o->has_offset ? "-1" : NULL;
 	if (o->has_after) {
 		sc_ds_position_text(o->after, after);
 		d.offset = after;
 	}
 	return sc_dssub_run(&d, result, err);
+}
+
+static int run_streamcast(const struct opts *o, struct sc_subscription_options *s,
+			  struct sc_subscription_result *result, struct sc_err *err)
+{
+	s->session.has_fallback = !starts_latest(o);
+	if (s->session.has_fallback && !starts_earliest(o) &&
+	    !sc_u64_parse(sc_span_str(o->start), &s->session.fallback))
+		return invalid_start(o, err);
+	if (o->has_to && s->session.fallback > o->to)
+		return sc_opt_clash(err, "cannot use --to", "it is before the offset of --start",
+				    "specify the last offset to read");
+	return sc_subscription_run(s, result, err);
 }
 
 static int run(const void *given, char *const *operands, struct sc_err *err)
@@ -274,8 +331,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 					o->at ? "--at" : NULL, &durable, err);
 	if (rc < 0)
 		return rc;
+	warn_unused(o, durable);
 	fill(o, operands[0], &store, &s);
-	rc = durable ? run_ds(o, &s, &result, err) : sc_subscription_run(&s, &result, err);
+	rc = durable ? run_ds(o, &s, &result, err) : run_streamcast(o, &s, &result, err);
 	sc_say(SC_INFO, "%llu rows, %llu lines, last offset %llu, next %llu",
 	       (unsigned long long)result.rows, (unsigned long long)result.lines,
 	       (unsigned long long)result.last, (unsigned long long)result.resume);
@@ -285,13 +343,13 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "work through a stream in a script, going on after a restart where it stopped",
-	  "sc-sub ws://127.0.0.1:8765/trades --cursor .trades.offset | while read -r line; do echo "
-	  "\"$line\"; done" },
+	{ "read a stream from its beginning, resuming after each restart",
+	  "sc-sub ws://127.0.0.1:8765/trades --cursor .trades.offset --start earliest | "
+	  "while read -r line; do echo \"$line\"; done" },
 	{ "everything that is there now, then stop",
 	  "sc-sub ws://127.0.0.1:8765/trades --offset earliest --until-end >trades.ndjson" },
 	{ "run a command for each row; one that fails stops, and the row comes again",
-	  "sc-sub ws://127.0.0.1:8765/trades --cursor c --exec ./work.sh" },
+	  "sc-sub ws://127.0.0.1:8765/trades --cursor c --start earliest --exec ./work.sh" },
 	{ "go on after a week, with the rows that the server has no more out of its archive",
 	  "sc-sub ws://host:8765/trades --cursor c --catch-up --archive s3://bucket/prod" },
 	{ "follow a stream of a Durable Streams server, resuming after a restart",

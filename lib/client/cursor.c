@@ -1,8 +1,11 @@
 /* client/cursor.c: the cursor file. */
 #include "client/cursor.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +18,15 @@
 #include "base/file.h"
 
 #define SAVE_EVERY_US 1000000
+#define FILE_MAX 4096
+#define ID_MAX 512
 
 struct sc_cursor {
-	char *path, *lock_path;
+	char *path, *lock_path, *id_path;
 	int lock_fd;
-	bool unusable;
+	bool exists, bound;
+	const char *flaw;    /* why the content cannot be quoted; NULL if it can */
+	char id[ID_MAX + 1]; /* empty if unknown */
 	bool has_value;
 	uint64_t value; /* the highest offered or read */
 	bool has_saved;
@@ -28,17 +35,13 @@ struct sc_cursor {
 	char text[SC_CURSOR_TEXT]; /* what the file held, or was moved to, as a text */
 };
 
-/* As the original reads it: blanks around, a sign, leading zeros and single underscores between
- * digits are tolerated. */
+/* As the original reads it: a sign, leading zeros and single underscores between digits are
+ * tolerated. */
 static bool parse(const char *text, size_t len, uint64_t *ret_value)
 {
 	uint64_t value = 0;
 	bool digit = false;
 
-	while (len > 0 && strchr(" \t\r\n\v\f", text[0]) && text[0])
-		text++, len--;
-	while (len > 0 && strchr(" \t\r\n\v\f", text[len - 1]) && text[len - 1])
-		len--;
 	if (len > 0 && text[0] == '+')
 		text++, len--;
 	for (size_t i = 0; i < len; i++) {
@@ -55,41 +58,58 @@ static bool parse(const char *text, size_t len, uint64_t *ret_value)
 	return digit && value < UINT64_MAX; /* nothing could come after the last one */
 }
 
+/* Without the byte order mark and whitespace that an editor adds. */
+static struct sc_span content_of(const struct sc_bytes *file)
+{
+	struct sc_span s = sc_span(file->len ? file->data : "", file->len);
+
+	if (s.len >= 3 && !memcmp(s.data, "\xef\xbb\xbf", 3))
+		s = sc_span(s.data + 3, s.len - 3);
+	while (s.len && isspace((unsigned char)s.data[0]))
+		s = sc_span(s.data + 1, s.len - 1);
+	while (s.len && isspace((unsigned char)s.data[s.len - 1]))
+		s.len--;
+	return s;
+}
+
+static void take_content(struct sc_cursor *c, struct sc_span s)
+{
+	c->has_value = c->has_saved = parse(s.data, s.len, &c->value);
+	c->saved = c->value;
+	if (!s.len)
+		c->flaw = "it is empty";
+	else if (memchr(s.data, 0, s.len))
+		c->flaw = "it contains NUL bytes (UTF-16 text, or a damaged file)";
+	else if (s.len >= sizeof(c->text))
+		c->flaw = "it is too long for an offset";
+	else
+		memcpy(c->text, s.data, s.len);
+}
+
 /* A file that is there and cannot be read says nothing of where to begin: not the same as none. */
 static int read_value(struct sc_cursor *c, struct sc_err *err)
 {
 	struct sc_bytes b;
 	struct sc_err why;
+	struct stat st;
 	int rc;
 
-	sc_bytes_init(&b, 4096);
+	sc_bytes_init(&b, FILE_MAX);
 	rc = sc_read_file(c->path, &b, &why);
-	if (rc < 0 && rc != SC_E_NOLOG && rc != SC_E_DATA) {
-		sc_bytes_done(&b);
-		if (err)
-			*err = why;
-		sc_err_on(err, "cursor file", c->path);
-		return sc_err_next(err, "give the right to read it, or another file");
-	}
-	if (rc == 0 && b.len > 0 && parse(b.data, b.len, &c->value)) {
-		c->has_value = c->has_saved = true;
-		c->saved = c->value;
-	}
-	if (rc == 0) {
-		size_t from = 0, to = b.len;
-
-		while (to > from && strchr(" \t\r\n", b.data[to - 1]) && b.data[to - 1])
-			to--;
-		while (from < to && strchr(" \t\r\n", b.data[from]) && b.data[from])
-			from++;
-		if (to - from < sizeof(c->text) &&
-		    (from == to || !memchr(b.data + from, 0, to - from)))
-			snprintf(c->text, sizeof(c->text), "%.*s", (int)(to - from),
-				 b.data ? b.data + from : "");
-	}
-	c->unusable = rc != SC_E_NOLOG && b.len > 0 && !c->has_value;
+	c->exists = rc != SC_E_NOLOG || lstat(c->path, &st) == 0;
+	if (rc == 0)
+		take_content(c, content_of(&b));
+	else if (rc == SC_E_DATA)
+		c->flaw = "it is too long for an offset";
+	else if (rc == SC_E_NOLOG && c->exists)
+		c->flaw = "it is a symbolic link to a missing file";
 	sc_bytes_done(&b);
-	return 0;
+	if (rc == 0 || rc == SC_E_NOLOG || rc == SC_E_DATA)
+		return 0;
+	if (err)
+		*err = why;
+	sc_err_on(err, "cursor file", c->path);
+	return sc_err_next(err, "give the right to read it, or another file");
 }
 
 static int named(struct sc_err *err, int code, int errnum, const char *tried, const char *path)
@@ -137,10 +157,19 @@ static int check_path(const char *path, struct sc_err *err)
 	return sc_err_next(err, "name a file to keep the offset in");
 }
 
+static char *with_suffix(const char *path, const char *suffix)
+{
+	size_t size = strlen(path) + strlen(suffix) + 1;
+	char *joined = sc_malloc(size);
+
+	if (joined)
+		snprintf(joined, size, "%s%s", path, suffix);
+	return joined;
+}
+
 int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_err *err)
 {
 	struct sc_cursor *c = sc_calloc(1, sizeof(*c));
-	size_t len = strlen(path);
 	int rc;
 
 	if (!c)
@@ -151,15 +180,13 @@ int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_er
 		sc_cursor_close(c);
 		return rc;
 	}
-	c->path = sc_malloc(len + 1);
-	c->lock_path = sc_malloc(len + 6);
-	if (!c->path || !c->lock_path) {
+	c->path = with_suffix(path, "");
+	c->lock_path = with_suffix(path, ".lock");
+	c->id_path = with_suffix(path, ".stream-id");
+	if (!c->path || !c->lock_path || !c->id_path) {
 		sc_cursor_close(c);
 		return sc_err_nomem(err, "cannot open cursor file");
 	}
-	memcpy(c->path, path, len + 1);
-	memcpy(c->lock_path, path, len);
-	memcpy(c->lock_path + len, ".lock", 6);
 	rc = lock(c, err);
 	if (rc == 0) {
 		sc_replace_sweep(c->path);
@@ -180,6 +207,7 @@ void sc_cursor_close(struct sc_cursor *c)
 	sc_close(&c->lock_fd);
 	free(c->path);
 	free(c->lock_path);
+	free(c->id_path);
 	free(c);
 }
 
@@ -190,9 +218,126 @@ bool sc_cursor_value(const struct sc_cursor *c, uint64_t *ret_offset)
 	return c->has_value;
 }
 
-bool sc_cursor_unusable(const struct sc_cursor *c)
+bool sc_cursor_exists(const struct sc_cursor *c)
 {
-	return c->unusable;
+	return c->exists;
+}
+
+int sc_cursor_reject(const struct sc_cursor *c, struct sc_err *err)
+{
+	if (c->flaw)
+		sc_err_set(err, SC_E_DATA, "cannot use", "%s", c->flaw);
+	else
+		sc_err_set(err, SC_E_DATA, "cannot use", "'%.60s' is not an offset", c->text);
+	sc_err_on(err, "cursor file", c->path);
+	sc_err_next(err, "write the offset of the last finished row to it, or remove it and choose "
+			 "a position with --start");
+	return SC_E_DATA;
+}
+
+static bool is_id(struct sc_span text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] <= ' ' || text.data[i] > '~')
+			return false;
+	return text.len > 0 && text.len <= ID_MAX;
+}
+
+static int read_id(struct sc_cursor *c, struct sc_err *err)
+{
+	struct sc_bytes b;
+	struct sc_span id;
+	int rc;
+
+	sc_bytes_init(&b, FILE_MAX);
+	rc = sc_read_file(c->id_path, &b, err);
+	id = content_of(&b);
+	if (rc == 0 && is_id(id))
+		memcpy(c->id, id.data, id.len);
+	else if (rc == 0)
+		rc = sc_err_set(err, SC_E_DATA, "cannot use", "it does not hold a stream id");
+	sc_bytes_done(&b);
+	if (rc == 0 || rc == SC_E_NOLOG)
+		return 0;
+	sc_err_on(err, "file", c->id_path);
+	sc_err_next(err, "remove it if the cursor belongs to this stream");
+	return rc;
+}
+
+static int write_id(const struct sc_cursor *c, struct sc_err *err)
+{
+	char line[ID_MAX + 2];
+	int len = snprintf(line, sizeof(line), "%s\n", c->id);
+
+	sc_replace_sweep(c->id_path);
+	return sc_replace_file(c->id_path, line, (size_t)len, 0666, true, err);
+}
+
+/* The id of a deleted cursor must be gone for good before a new cursor appears. */
+static int remove_id(const struct sc_cursor *c, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	if (sc_sys_unlink(c->id_path) < 0)
+		return errno == ENOENT ? 0
+				       : named(err, SC_E_IO, errno, "cannot remove", c->id_path);
+	snprintf(path, sizeof(path), "%s", c->id_path);
+	return sc_sync_dir(dirname(path), err);
+}
+
+static int other_stream(const struct sc_cursor *c, struct sc_span id, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_REFUSED, "cannot resume from",
+		   "it belongs to another stream (its stream id is %s, the server's is %.*s)",
+		   c->id, (int)id.len, id.data);
+	sc_err_on(err, "cursor file", c->path);
+	sc_err_field_str(err, "why", "other_log");
+	sc_err_next(err,
+		    "check the URL; if the stream was recreated, remove the cursor and use "
+		    "--start earliest; to keep the offset, remove only '%s'",
+		    c->id_path);
+	return SC_E_REFUSED;
+}
+
+int sc_cursor_bind(struct sc_cursor *c, struct sc_span stream_id, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (!c->bound)
+		rc = c->exists ? read_id(c, err) : remove_id(c, err);
+	if (rc < 0)
+		return rc;
+	c->bound = true;
+	if (!is_id(stream_id) || sc_span_is(stream_id, c->id))
+		return 0;
+	if (c->id[0])
+		return other_stream(c, stream_id, err);
+	memcpy(c->id, stream_id.data, stream_id.len);
+	return write_id(c, err);
+}
+
+/* Synced: a cursor that a power cut emptied would stop the consumer. An id file that was deleted
+ * while we run comes back with the cursor. */
+static int store(struct sc_cursor *c, const char *text, size_t len, struct sc_err *err)
+{
+	int rc = c->id[0] && access(c->id_path, F_OK) < 0 ? write_id(c, err) : 0;
+
+	if (rc == 0)
+		rc = sc_replace_file(c->path, text, len, 0666, true, err);
+	if (rc < 0)
+		sc_err_on(err, "cursor file", c->path);
+	else
+		c->exists = true;
+	return rc;
+}
+
+int sc_cursor_create(struct sc_cursor *c, uint64_t offset, struct sc_err *err)
+{
+	if (c->exists)
+		return 0;
+	c->has_value = true;
+	c->value = offset;
+	return sc_cursor_move(c, offset, true, err);
 }
 
 bool sc_cursor_behind(const struct sc_cursor *c)
@@ -212,7 +357,7 @@ int sc_cursor_move_text(struct sc_cursor *c, const char *text, struct sc_err *er
 
 	if (len >= sizeof(c->text) || !strcmp(c->text, text))
 		return 0;
-	rc = sc_replace_file(c->path, text, len, 0666, true, err);
+	rc = store(c, text, len, err);
 	if (rc == 0)
 		memcpy(c->text, text, len + 1);
 	return rc;
@@ -233,8 +378,7 @@ int sc_cursor_move(struct sc_cursor *c, uint64_t offset, bool now, struct sc_err
 	now_us = sc_mono_us();
 	if (!now && c->saved_us && now_us - c->saved_us < SAVE_EVERY_US)
 		return 0;
-	/* synced: a cursor that a power cut emptied would start the consumer in the wrong place */
-	rc = sc_replace_file(c->path, digits, sc_u64_digits(digits, c->value), 0666, true, err);
+	rc = store(c, digits, sc_u64_digits(digits, c->value), err);
 	if (rc < 0)
 		return rc;
 	c->saved = c->value;

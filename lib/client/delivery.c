@@ -1,6 +1,8 @@
 /* client/delivery.c: see client/delivery.h. */
 #include "client/delivery.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/file.h"
@@ -16,12 +18,14 @@ struct sc_delivery {
 	struct sc_rows *rows;
 	struct sc_sink *sink;
 	struct sc_cursor *cursor;
+	const char *cursor_path;
 	struct sc_ending *ending;
 	struct sc_timer *idle_timer, *save_timer;
 	int64_t idle_ms;
 	struct sc_bytes text;
 	uint64_t lines;
 	bool failed; /* the consumer */
+	bool left;   /* it closed its pipe, which is no error for the program */
 };
 
 /* The cursor goes to what the consumer has finished, and no further. */
@@ -85,6 +89,7 @@ static void on_failed(void *arg, const struct sc_err *err)
 	struct sc_delivery *d = arg;
 
 	d->failed = true;
+	d->left = err->errnum == EPIPE && !sc_ending_has_failed(d->ending);
 	if (err->code ==
 	    SC_E_PARTIAL) /* Ctrl-C reaches the command as well, whose end may be seen first */
 		sc_ending_note_signal(d->ending, sc_loop_signal_pending());
@@ -134,6 +139,7 @@ int sc_delivery_new(struct sc_loop *loop, const struct sc_delivery_options *opti
 	d->loop = loop;
 	d->hooks = *hooks;
 	d->arg = arg;
+	d->cursor_path = options->cursor;
 	d->idle_ms = options->idle_ms;
 	sc_bytes_init(&d->text, SIZE_MAX / 4);
 	rc = set_up(d, options, err);
@@ -204,7 +210,7 @@ bool sc_delivery_flush(struct sc_delivery *d)
 		return false;
 	if (sc_sink_flush(d->sink, &err) == 0)
 		return true;
-	sc_ending_fail(d->ending, &err);
+	on_failed(d, &err);
 	return false;
 }
 
@@ -214,6 +220,25 @@ void sc_delivery_watch(struct sc_delivery *d, bool on)
 		sc_timer_start(d->idle_timer, d->idle_ms);
 	else
 		sc_timer_stop(d->idle_timer);
+}
+
+void sc_delivery_await(struct sc_delivery *d, int64_t least_ms)
+{
+	if (d->idle_ms >= 0)
+		sc_timer_start(d->idle_timer, d->idle_ms > least_ms ? d->idle_ms : least_ms);
+}
+
+void sc_delivery_override(const struct sc_delivery *d, struct sc_events *events)
+{
+	char text[1024];
+
+	if (!d->cursor || !sc_cursor_exists(d->cursor))
+		return;
+	snprintf(text, sizeof(text),
+		 "the given offset overrides cursor file '%s', which holds %s, so rows may be "
+		 "repeated or skipped; --start applies only while there is no cursor",
+		 d->cursor_path, sc_cursor_text(d->cursor));
+	sc_events_warning(events, text);
 }
 
 void sc_delivery_closed(struct sc_delivery *d, const struct sc_err *why)
@@ -236,7 +261,9 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 	rc = sc_loop_run(d->loop, err);
 	if (rc == 0)
 		rc = sc_ending_result(d->ending, err);
-	if (save(d, &late) == 0 || rc < 0)
+	if (rc == SC_E_REFUSED && d->cursor && sc_cursor_exists(d->cursor))
+		sc_err_field_str(err, "cursor", d->cursor_path);
+	if (save(d, &late) == 0 || (rc < 0 && !d->left))
 		return rc;
 	if (err)
 		*err = late;

@@ -14,6 +14,7 @@
 
 #include "client/cursor.h"
 #include "client/ending.h"
+#include "client/events.h"
 #include "net/loop.h"
 #include "wire/data.h"
 
@@ -54,6 +55,11 @@ bool sc_delivery_full(const struct sc_delivery *delivery);
 bool sc_delivery_flush(struct sc_delivery *delivery);
 /* Rows are waited for: what idle_ms is about begins anew; or they are not, and it rests. */
 void sc_delivery_watch(struct sc_delivery *delivery, bool on);
+/* The first wait, which includes connecting: it lasts at least LEAST_MS, so that a short idle_ms
+ * does not mistake a slow handshake for a quiet stream. */
+void sc_delivery_await(struct sc_delivery *delivery, int64_t least_ms);
+/* An explicit start position is used: warn if that ignores a saved one. */
+void sc_delivery_override(const struct sc_delivery *delivery, struct sc_events *events);
 /* What rows come from is closed, for WHY; code 0, or when the end has begun: as it was to be. */
 void sc_delivery_closed(struct sc_delivery *delivery, const struct sc_err *why);
 

@@ -19,6 +19,18 @@ static void on_ending(void *arg)
 	sc_client_close(s->client, 1000, "");
 }
 
+/* Deliver and write until the input runs out or the consumer blocks. */
+static void pump(void *arg)
+{
+	struct sc_dssub *s = arg;
+	bool was_full;
+
+	do {
+		sc_dssub_process(s);
+		was_full = sc_delivery_full(s->delivery);
+	} while (sc_delivery_flush(s->delivery) && was_full && !sc_delivery_full(s->delivery));
+}
+
 /* The client. */
 
 static void on_opened(void *arg, const struct sc_client_opened *opened)
@@ -29,7 +41,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	if (!s->asked_reconnect)
 		sc_events_connected(s->events, opened);
 	s->asked_reconnect = false;
-	sc_dssub_process(s);
+	pump(s);
 }
 
 static void on_message(void *arg, const struct sc_client_message *m)
@@ -56,14 +68,6 @@ static void on_message(void *arg, const struct sc_client_message *m)
 	sc_dssub_process(s);
 }
 
-static void on_batch(void *arg)
-{
-	struct sc_dssub *s = arg;
-
-	if (sc_delivery_flush(s->delivery) && !sc_dssub_ending(s))
-		sc_dssub_process(s);
-}
-
 static bool stuck(struct sc_dssub *s, const struct sc_err *err)
 {
 	if (s->result.rows != s->fault_rows)
@@ -79,6 +83,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_client_ended told = *ended;
 
 	sc_timer_stop(s->answer_timer);
+	sc_dssub_answered(s);
+	s->asked_reconnect &= ended->was_open;
 	s->asking = false;
 	sc_bytes_clear(&s->in);
 	s->in_at = s->piece_left = 0;
@@ -93,7 +99,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		   s->result.rows > s->rows_before) {
 		s->asked_reconnect = true; /* that is how such a stream of events ends */
 		return SC_CLIENT_AT_ONCE;
-	} else if (was_asking && sc_httpanswer_ends(&s->answer) && s->kind == SC_DS_PAGE) {
+	} else if (was_asking && sc_httpanswer_ends(&s->answer) && s->kind == SC_DS_PAGE &&
+		   ended->err->code != SC_E_TIMEOUT) {
 		struct sc_err err;
 
 		s->asked_reconnect = true;
@@ -118,14 +125,6 @@ static void on_warning(void *arg, const char *text)
 	sc_events_warning(((struct sc_dssub *)arg)->events, text);
 }
 
-static void on_room(void *arg)
-{
-	struct sc_dssub *s = arg;
-
-	sc_dssub_process(s);
-	(void)sc_delivery_flush(s->delivery);
-}
-
 /* Setting up. */
 
 static const char *begin_at(struct sc_dssub *s)
@@ -134,9 +133,9 @@ static const char *begin_at(struct sc_dssub *s)
 
 	if (s->d->offset)
 		return s->d->offset;
-	if (cursor && sc_cursor_text(cursor)[0])
+	if (cursor && sc_cursor_exists(cursor))
 		return sc_cursor_text(cursor);
-	return "now";
+	return s->d->start ? s->d->start : "now";
 }
 
 static int set_up_read(struct sc_dssub *s, struct sc_err *err)
@@ -145,20 +144,20 @@ static int set_up_read(struct sc_dssub *s, struct sc_err *err)
 				       .until_end = s->o->session.until_end,
 				       .held_max = s->body.max };
 	struct sc_url url = { 0 };
-	int rc = sc_url_parse(s->o->connection.url, &url, err);
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	int rc;
 
+	if (cursor && sc_cursor_exists(cursor) &&
+	    !sc_ds_offset_valid(sc_span_str(sc_cursor_text(cursor))))
+		return sc_cursor_reject(cursor, err);
+	if (s->d->offset)
+		sc_delivery_override(s->delivery, s->events);
+	rc = sc_url_parse(s->o->connection.url, &url, err);
 	if (rc == 0) {
 		o.target = url.target;
 		o.offset = begin_at(s);
-		if (strcmp(o.offset, "-1") != 0 && strcmp(o.offset, "now") != 0 &&
-		    !sc_ds_offset_valid(sc_span_str(o.offset))) {
-			sc_err_set(err, SC_E_DATA, "cannot begin", "'%.60s' is no offset",
-				   o.offset);
-			rc = sc_err_next(err, "mend or remove the cursor file");
-		}
-	}
-	if (rc == 0)
 		rc = sc_dsread_new(&o, &s->read, err);
+	}
 	sc_url_done(&url);
 	return rc;
 }
@@ -166,12 +165,12 @@ static int set_up_read(struct sc_dssub *s, struct sc_err *err)
 static int set_up(struct sc_dssub *s, struct sc_err *err)
 {
 	static const struct sc_delivery_hooks delivery = { .ending = on_ending,
-							   .room = on_room,
+							   .room = pump,
 							   .keep = sc_dssub_keep };
 	static const struct sc_client_hooks hooks = {
 		.opened = on_opened,
 		.message = on_message,
-		.batch = on_batch,
+		.batch = pump,
 		.ended = on_ended,
 		.finished = on_finished,
 		.warning = on_warning,
@@ -215,6 +214,18 @@ static void tear_down(struct sc_dssub *s)
 	sc_bytes_done(&s->head);
 }
 
+/* It stopped by itself before any request succeeded: report why. */
+static int never_served(struct sc_dssub *s, struct sc_err *err)
+{
+	if (sc_client_check_reached(s->client, err) < 0)
+		return SC_E_UNAVAILABLE;
+	if (!s->refusal.code)
+		sc_err_set(&s->refusal, SC_E_UNAVAILABLE, "cannot read",
+			   "the server sent no complete response");
+	sc_ending_note(s->ending, &s->refusal);
+	return sc_ending_result(s->ending, err);
+}
+
 int sc_dssub_run(const struct sc_dssub_options *options, struct sc_subscription_result *ret_result,
 		 struct sc_err *err)
 {
@@ -231,8 +242,10 @@ int sc_dssub_run(const struct sc_dssub_options *options, struct sc_subscription_
 	sc_bytes_init(&s.head, 2 << 20);
 	rc = set_up(&s, err);
 	if (rc == 0) {
-		sc_delivery_watch(s.delivery, true);
+		sc_delivery_await(s.delivery, s.o->connection.upgrade_ms);
 		rc = sc_delivery_run(s.delivery, err);
+		if (rc == 0 && !s.served && !sc_ending_signo(s.ending))
+			rc = never_served(&s, err);
 		s.result.lines = sc_delivery_lines(s.delivery);
 		s.result.signo = sc_ending_signo(s.ending);
 	}

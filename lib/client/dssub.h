@@ -17,7 +17,8 @@
 
 struct sc_dssub_options {
 	const struct sc_subscription_options *common; /* of its session only count and until_end count */
-	const char *offset;     /* NULL: where the cursor says, else "now" */
+	const char *offset;     /* NULL: where the cursor says, else `start` */
+	const char *start;      /* NULL: "now" */
 	enum sc_ds_live live;
 };
 

@@ -36,6 +36,8 @@ static void ask(struct sc_dssub *s)
 	s->refused = s->page_due = false;
 	s->asked_us = sc_mono_us();
 	s->rows_before = s->result.rows;
+	if (waits)
+		sc_client_expect_silence(s->client);
 	if (limit_ms > 0)
 		sc_timer_start(s->answer_timer, limit_ms);
 }
@@ -43,9 +45,14 @@ static void ask(struct sc_dssub *s)
 void sc_dssub_late(void *arg)
 {
 	struct sc_dssub *s = arg;
+	struct sc_err err;
 
-	sc_events_warning(s->events, "the server did not answer in time");
-	sc_client_reconnect(s->client);
+	if (sc_client_paused(s->client)) { /* the consumer is slow, not the server */
+		sc_timer_start(s->answer_timer, WAITS_MS);
+		return;
+	}
+	sc_err_set(&err, SC_E_TIMEOUT, "cannot read from", "the server did not answer in time");
+	sc_client_abort(s->client, &err);
 }
 
 void sc_dssub_later(void *arg)
@@ -67,6 +74,7 @@ static void refuse(struct sc_dssub *s, const struct sc_err *err)
 	int64_t after = sc_httphead_retry_ms(&s->answer.head, sc_wall_us());
 	uint64_t random;
 
+	s->refusal = *err;
 	s->refusals++;
 	if (retry->tries >= 0 && (int64_t)s->refusals > retry->tries) {
 		sc_ending_give_up(s->ending, err);
@@ -80,19 +88,34 @@ static void refuse(struct sc_dssub *s, const struct sc_err *err)
 	sc_events_warning(s->events, err->reason);
 }
 
+/* Advice for an offset that is refused, if it came from the cursor. */
+static void name_cursor(struct sc_dssub *s, struct sc_err *err)
+{
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+
+	if (cursor && sc_cursor_exists(cursor) && !s->d->offset)
+		sc_err_next(err,
+			    "if the stream was recreated or trimmed, remove cursor file '%s' and "
+			    "use --start earliest",
+			    s->o->delivery.cursor);
+}
+
 static void take_head(struct sc_dssub *s)
 {
 	struct sc_err err;
 	int rc = sc_dsread_head(s->read, &s->answer.head, &s->kind, &err);
 
+	sc_dssub_answered(s);
+	if (rc == SC_E_REFUSED)
+		name_cursor(s, &err);
 	if (may_pass(s, rc)) {
 		s->kind = SC_DS_NOTHING;
 		refuse(s, &err);
-	} else if (rc < 0) {
+	} else if (rc < 0 || sc_dssub_identify(s, &s->answer.head, &err) < 0) {
 		sc_ending_give_up(s->ending, &err);
 	} else {
 		s->refusals = 0;
-		sc_client_proved(s->client);
+		s->served = true;
 		if (s->kind == SC_DS_EVENTS)
 			sc_timer_stop(s->answer_timer); /* silence is its nature: --idle judges */
 	}
@@ -134,6 +157,7 @@ static void wait_for_end(struct sc_dssub *s)
 		   (int)sc_dsread_offset(s->read).len, sc_dsread_offset(s->read).data);
 	sc_err_field_str(&err, "why", "other_log");
 	sc_err_next(&err, "was it made anew? begin with --offset earliest");
+	name_cursor(s, &err);
 	sc_ending_give_up(s->ending, &err);
 }
 
@@ -146,6 +170,8 @@ static void answered(struct sc_dssub *s)
 	sc_timer_stop(s->answer_timer);
 	if (sc_dssub_ending(s))
 		return;
+	if (!s->refused)
+		sc_client_proved(s->client);
 	if (s->refused)
 		sc_timer_start(s->later_timer, s->wait_ms);
 	else if (sc_dsread_back(s->read))
@@ -230,10 +256,10 @@ void sc_dssub_process(struct sc_dssub *s)
 	}
 	if (sc_dssub_ending(s))
 		return;
-	if (sc_delivery_full(s->delivery) && !sc_client_paused(s->client)) {
+	if (sc_delivery_full(s->delivery)) {
 		sc_client_pause(s->client);
 		sc_delivery_watch(s->delivery, false); /* it is the consumer that is idle */
-	} else if (!sc_delivery_full(s->delivery) && sc_client_paused(s->client)) {
+	} else if (sc_client_paused(s->client)) {
 		sc_client_resume(s->client);
 		sc_delivery_watch(s->delivery, true);
 	}

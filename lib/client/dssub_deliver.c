@@ -41,6 +41,47 @@ int sc_dssub_keep(void *arg, struct sc_cursor *cursor, uint64_t done, struct sc_
 	return offset ? sc_cursor_move_text(cursor, offset, err) : 0;
 }
 
+int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct sc_err *err)
+{
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	struct sc_span id;
+
+	if (!sc_httphead_find(head, "Sc-Stream-Id", 0, &id) || id.len >= sizeof(s->stream_id))
+		id = sc_span("", 0);
+	if (cursor)
+		return sc_cursor_bind(cursor, id, err);
+	if (!s->stream_id[0])
+		memcpy(s->stream_id, id.data, id.len);
+	if (!id.len || sc_span_is(id, s->stream_id))
+		return 0;
+	sc_err_set(err, SC_E_REFUSED, "cannot resume",
+		   "it was recreated (stream id %.*s, previously %s)", (int)id.len, id.data,
+		   s->stream_id);
+	sc_err_field_str(err, "why", "other_log");
+	return sc_err_next(err, "read the new stream with --offset earliest");
+}
+
+void sc_dssub_answered(struct sc_dssub *s)
+{
+	if (!s->answered)
+		sc_delivery_watch(s->delivery, true);
+	s->answered = true;
+}
+
+/* Save what "now" resolved to, or a restart before the first finished row would begin later. */
+static int save_start(struct sc_dssub *s, struct sc_err *err)
+{
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	struct sc_span offset;
+
+	if (!cursor || !s->served || s->result.rows || s->d->offset)
+		return 0;
+	offset = sc_dsread_offset(s->read);
+	if (sc_span_is(offset, "now") || sc_span_is(offset, "-1"))
+		return 0;
+	return sc_cursor_move_text(cursor, offset.data, err);
+}
+
 static int add_mark(struct sc_dssub *s, uint64_t *ret_key, struct sc_err *err)
 {
 	struct sc_span offset = sc_dsread_offset(s->read);
@@ -69,6 +110,7 @@ static int deliver(struct sc_dssub *s, const struct sc_ds_message *m, struct sc_
 	int rc = 0;
 
 	s->result.rows++;
+	sc_client_proved(s->client);
 	if (m->position)
 		s->result.last = s->result.resume = m->position;
 	else if (m->last)
@@ -91,6 +133,8 @@ bool sc_dssub_deliver(struct sc_dssub *s)
 	struct sc_ds_message m;
 	struct sc_err err;
 
+	if (!sc_dssub_ending(s) && save_start(s, &err) < 0)
+		sc_ending_give_up(s->ending, &err);
 	while (!sc_dssub_ending(s) && !sc_delivery_full(s->delivery)) {
 		if (!sc_dsread_next(s->read, &m)) {
 			if (sc_dsread_finished(s->read))

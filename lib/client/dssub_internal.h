@@ -37,6 +37,10 @@ struct sc_dssub {
 	uint64_t keys; /* given to offsets that are no numbers */
 	struct sc_subscription_result result;
 	bool asking, refused, page_due, asked_reconnect;
+	bool answered;            /* a response has come, or an attempt has failed */
+	bool served;              /* a request has succeeded */
+	struct sc_err refusal;    /* the last one that was retried */
+	char stream_id[128];      /* empty if the server reports none */
 	int64_t asked_us, wait_ms;
 	uint64_t rows_before;
 	unsigned refusals, faults;
@@ -56,6 +60,11 @@ int sc_dssub_page(struct sc_dssub *s, struct sc_err *err);
 bool sc_dssub_deliver(struct sc_dssub *s);
 /* What was finished, into the cursor (struct sc_delivery_hooks). */
 int sc_dssub_keep(void *arg, struct sc_cursor *cursor, uint64_t done, struct sc_err *err);
+/* HEAD is of a successful response: check that it is from the same stream as the cursor and the
+ * earlier responses. */
+int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct sc_err *err);
+/* The first attempt has an outcome: start the idle timer. */
+void sc_dssub_answered(struct sc_dssub *s);
 void sc_dssub_forget(struct sc_dssub *s); /* free what it keeps */
 
 static inline bool sc_dssub_ending(const struct sc_dssub *s)

@@ -16,6 +16,7 @@ struct sc_session {
 	struct sc_bytes query; /* its query without an offset; may be empty */
 	bool has_next;         /* next: where to resume, 0 = earliest */
 	uint64_t next;
+	bool explicit_start;
 	uint64_t rows, delivered;
 	bool past; /* a row beyond the range came: it is complete */
 	bool greeted, ever_greeted;
@@ -108,6 +109,11 @@ int sc_session_new(const struct sc_session_options *options, struct sc_session *
 		sc_session_free(s);
 		return rc;
 	}
+	s->explicit_start = s->has_next;
+	if (!s->has_next && options->has_fallback) {
+		s->has_next = true;
+		s->next = options->fallback;
+	}
 	*ret_session = s;
 	return 0;
 }
@@ -198,6 +204,8 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 				   "is this a streamcast server? use sc-capture for other feeds");
 	}
 	rc = sc_greeting_parse(message, &s->store, &s->greeting, err);
+	if (rc == 0 && s->o.check_greeting)
+		rc = s->o.check_greeting(s->o.arg, &s->greeting, err);
 	if (rc < 0)
 		return rc;
 	at = s->greeting.sc_archive.len ? s->greeting.sc_archive : s->greeting.archive;
@@ -269,6 +277,16 @@ static int note_gap(struct sc_session *s, uint64_t offset, struct sc_err *err)
 				"they are let pass");
 }
 
+/* No row exists below OFFSET any more. The part of that gap that was asked for is noted. */
+static int skip_to(struct sc_session *s, uint64_t offset, struct sc_err *err)
+{
+	if (s->o.to && offset > s->o.to)
+		offset = s->o.to + 1;
+	if (s->has_end && offset > s->end)
+		offset = s->end;
+	return offset > s->next ? note_gap(s, offset, err) : 0;
+}
+
 /* A row that is due: is it what was asked for? */
 static int take_row(struct sc_session *s, const struct sc_data *row, enum sc_session_step *ret_step,
 		    struct sc_err *err)
@@ -278,7 +296,7 @@ static int take_row(struct sc_session *s, const struct sc_data *row, enum sc_ses
 	if ((s->o.to && row->offset > s->o.to) || (s->has_end && row->offset >= s->end)) {
 		s->past = true;
 		*ret_step = SC_STEP_PAST;
-		return 0;
+		return skip_to(s, row->offset, err);
 	}
 	rc = note_gap(s, row->offset, err);
 	if (rc < 0)
@@ -322,13 +340,17 @@ bool sc_session_gap(struct sc_session *s, struct sc_gap *ret_gap)
 static enum sc_session_verdict judge_slow(struct sc_session *s, const struct sc_refusal *refusal,
 					  struct sc_err *err)
 {
+	struct sc_refusal ours = *refusal;
+
 	if (s->rows != s->slow_rows)
 		s->slow = 0;
 	s->slow_rows = s->rows;
 	s->slow++;
-	sc_refusal_err(refusal, "cannot keep up", err);
-	if (sc_session_resume(s))
-		sc_err_field_u64(err, "resume", sc_session_resume(s));
+	if (sc_session_resume(s)) {
+		ours.has |= SC_HAS_RESUME;
+		ours.resume = sc_session_resume(s);
+	}
+	sc_refusal_err(&ours, "cannot keep up", err);
 	return s->slow >= SC_SLOW_LIMIT ? SC_VERDICT_FAIL : SC_VERDICT_AGAIN;
 }
 
@@ -383,6 +405,10 @@ enum sc_session_verdict sc_session_closed(struct sc_session *s, int code, struct
 	if (refusal.kind == SC_REFUSAL_NOT_REPLAYABLE &&
 	    (refusal.why == SC_WHY_TOO_OLD || refusal.why == SC_WHY_EVICTED))
 		return judge_old(s, &refusal, err);
+	/* Older servers refuse every offset of an empty log: wait for its first row. */
+	if (refusal.kind == SC_REFUSAL_NOT_REPLAYABLE && refusal.why == SC_WHY_EMPTY &&
+	    s->o.has_fallback && !s->explicit_start && s->next <= 1)
+		return s->o.until_end ? SC_VERDICT_END : SC_VERDICT_AGAIN;
 	if (refusal.kind != SC_REFUSAL_NONE) {
 		sc_refusal_err(&refusal, "cannot subscribe", err);
 		return SC_VERDICT_FAIL;
@@ -549,6 +575,16 @@ int sc_session_archive_end(struct sc_session *s, uint64_t next, struct sc_err *e
 		s->next = rc < 0 ? s->next : next;
 	}
 	return rc;
+}
+
+int sc_session_exhausted(struct sc_session *s, struct sc_err *err)
+{
+	return skip_to(s, sc_session_awaits_end(s), err);
+}
+
+bool sc_session_explicit(const struct sc_session *s)
+{
+	return s->explicit_start;
 }
 
 void sc_session_delivered(struct sc_session *s, uint64_t lines)

@@ -32,11 +32,16 @@ struct sc_session_options {
 	const char *target;      /* the URL's: /trades?key=value */
 	bool has_offset;         /* begin at `offset` (0 = earliest); else live */
 	uint64_t offset;
+	bool has_fallback;       /* begin at `fallback` unless `offset` or the URL gives a position */
+	uint64_t fallback;
 	uint64_t count;          /* stop after so many rows were delivered; 0 = no bound */
 	uint64_t to;             /* stop after this offset; 0 = no bound */
 	bool until_end;          /* stop at the end as the first greeting tells it */
 	bool contiguous;         /* a gap in the offsets is an error */
 	unsigned rounds;         /* catch up so many times in a row; 0 = not at all */
+	/* Called for each greeting before it takes effect; an error ends the session. May be NULL. */
+	int (*check_greeting)(void *arg, const struct sc_greeting *greeting, struct sc_err *err);
+	void *arg;
 };
 
 enum sc_session_step {
@@ -109,6 +114,11 @@ int sc_session_archived(struct sc_session *session, struct sc_span line,
 
 /* It was read to its end, NEXT: no row is between the last one and that. */
 int sc_session_archive_end(struct sc_session *session, uint64_t next, struct sc_err *err);
+
+/* The server has no more rows below the awaited end: what is missing is a gap. */
+int sc_session_exhausted(struct sc_session *session, struct sc_err *err);
+/* The first position came from `offset` or the URL, not from `fallback`. */
+bool sc_session_explicit(const struct sc_session *session);
 
 /* The row became LINES lines for the consumer (a filter may make it none, a program several). */
 void sc_session_delivered(struct sc_session *session, uint64_t lines);

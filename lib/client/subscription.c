@@ -11,8 +11,9 @@
 #include "net/loop.h"
 #include "net/url.h"
 
-#define FAULTS_MAX 3      /* faults of the peer in a row, without a row between */
-#define END_QUIET_MS 5000 /* rows below the end that do not come for so long are not there */
+#define FAULTS_MAX 3       /* faults of the peer in a row, without a row between */
+#define END_QUIET_MS 2500  /* without a row below the end: ping the server */
+#define END_SETTLE_MS 2500 /* still none this long after the pong: they do not exist */
 
 struct subscription {
 	const struct sc_subscription_options *o;
@@ -23,7 +24,7 @@ struct subscription {
 	struct sc_ending *ending; /* the delivery's */
 	struct sc_events *events;
 	struct sc_catchup *catchup; /* NULL: not asked for */
-	struct sc_timer *end_timer;
+	struct sc_timer *end_timer, *settle_timer;
 	struct sc_bytes url; /* up to the target */
 	struct sc_bytes target, full;
 	/* where is the archive? */
@@ -32,6 +33,10 @@ struct subscription {
 	bool peeked;         /* and it has told; it is being closed */
 	uint64_t fault_rows; /* rows when the peer last broke the protocol */
 	unsigned faults;
+	bool answered;    /* a connection was greeted or has ended */
+	bool served;      /* a greeting, or another valid reply, has come */
+	bool probing;     /* no row has come since the ping that checks a quiet server */
+	uint64_t outages; /* reconnections to a stream without a log */
 };
 
 static bool ending(const struct subscription *s)
@@ -39,25 +44,67 @@ static bool ending(const struct subscription *s)
 	return sc_ending_is_begun(s->ending);
 }
 
+static void stop_end_timers(struct subscription *s)
+{
+	s->probing = false;
+	sc_timer_stop(s->end_timer);
+	sc_timer_stop(s->settle_timer);
+}
+
 static void on_ending(void *arg)
 {
 	struct subscription *s = arg;
 
-	sc_timer_stop(s->end_timer);
+	stop_end_timers(s);
 	sc_catchup_stop(s->catchup);
 	if (sc_client_paused(s->client))
 		sc_client_resume(s->client);
 	sc_client_close(s->client, 1000, "");
 }
 
+static void report_gap(struct subscription *s)
+{
+	struct sc_gap gap;
+
+	if (!sc_session_gap(s->session, &gap))
+		return;
+	sc_events_gap(s->events, gap.known, gap.first, gap.last);
+	s->outages += !gap.known;
+}
+
+static void end_exhausted(struct subscription *s)
+{
+	struct sc_err err;
+
+	if (sc_session_exhausted(s->session, &err) < 0)
+		sc_ending_note(s->ending, &err);
+	report_gap(s);
+	sc_ending_begin(s->ending);
+}
+
+/* Silence may be a stalled server or network. Only a server that responds has nothing to send. */
 static void on_end_quiet(void *arg)
 {
 	struct subscription *s = arg;
-	uint64_t end = sc_session_awaits_end(s->session);
 
-	if (end > sc_session_resume(s->session))
-		sc_events_gap(s->events, true, sc_session_resume(s->session), end - 1);
-	sc_ending_begin(s->ending);
+	s->probing = true;
+	sc_client_ping(s->client);
+}
+
+static void on_end_settled(void *arg)
+{
+	end_exhausted(arg);
+}
+
+/* A server that just woke up may send the pong first, so its rows get a moment more. */
+static void on_pong(void *arg, int64_t round_trip_us)
+{
+	struct subscription *s = arg;
+
+	(void)round_trip_us;
+	if (s->probing)
+		sc_timer_start(s->settle_timer, END_SETTLE_MS);
+	s->probing = false;
 }
 
 /* The timers that watch for rows; they rest while the consumer is busy, or the archive is read. */
@@ -65,10 +112,9 @@ static void watch_rows(struct subscription *s, bool on)
 {
 	on = on && !sc_catchup_active(s->catchup);
 	sc_delivery_watch(s->delivery, on);
+	stop_end_timers(s);
 	if (on && sc_session_greeted(s->session) && sc_session_awaits_end(s->session))
 		sc_timer_start(s->end_timer, END_QUIET_MS);
-	else
-		sc_timer_stop(s->end_timer);
 }
 
 /* Rows come from the archive, or from the server. */
@@ -117,14 +163,52 @@ static int deliver(struct subscription *s, const struct sc_data *row, struct sc_
 /* After a row or a greeting: is that all, or too much for now? */
 static void look_on(struct subscription *s)
 {
-	struct sc_gap gap;
-
-	if (sc_session_gap(s->session, &gap))
-		sc_events_gap(s->events, gap.known, gap.first, gap.last);
+	report_gap(s);
 	if (sc_session_finished(s->session))
 		sc_ending_begin(s->ending);
 	else if (sc_delivery_full(s->delivery))
 		pause_rows(s);
+}
+
+static int advise_new_cursor(const struct subscription *s, struct sc_err *err)
+{
+	return sc_err_next(
+		err, "if the log was recreated, remove cursor file '%s' and use --start earliest",
+		s->o->delivery.cursor);
+}
+
+/* Does the cursor belong to the stream that greets us? */
+static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err *err)
+{
+	struct subscription *s = arg;
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	uint64_t saved;
+
+	s->answered = s->served = true;
+	if (!cursor)
+		return 0;
+	if (!g->durable) {
+		sc_events_warning(s->events, "the stream has no log, so --cursor cannot resume it");
+	} else if (g->has_end && sc_cursor_value(cursor, &saved) && saved >= g->end_offset) {
+		sc_err_set(err, SC_E_REFUSED, "cannot resume",
+			   "the cursor holds offset %llu, which the log has not reached (ahead)",
+			   (unsigned long long)saved);
+		sc_err_field_str(err, "why", "ahead");
+		sc_err_field_u64(err, "end_offset", g->end_offset);
+		return advise_new_cursor(s, err);
+	}
+	return sc_cursor_bind(cursor, g->stream_id, err);
+}
+
+/* "latest" and "earliest" move. Save what they mean now, or a restart before the first finished
+ * row would begin somewhere else. */
+static int save_start(struct subscription *s, uint64_t first, struct sc_err *err)
+{
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+
+	if (!cursor || !first || sc_session_explicit(s->session))
+		return 0;
+	return sc_cursor_create(cursor, first - 1, err);
 }
 
 /* The first message of a connection that is made for it alone. */
@@ -147,6 +231,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 	enum sc_session_step step;
 	struct sc_data row;
 	struct sc_err err;
+	int rc;
 
 	if (ending(s) || sc_ending_has_failed(s->ending) || s->peeked)
 		return;
@@ -154,14 +239,16 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		peek(s, message);
 		return;
 	}
-	if (sc_session_message(s->session, message->payload, message->binary, &step, &row, &err) <
-	    0) {
-		sc_ending_give_up(s->ending, &err);
-		return;
-	}
-	if (step == SC_STEP_GREETED) {
+	rc = sc_session_message(s->session, message->payload, message->binary, &step, &row, &err);
+	if (rc == 0 && step == SC_STEP_GREETED) {
+		s->asked = false;
+		sc_client_expect_silence(s->client);
+		rc = save_start(s, sc_session_resume(s->session), &err);
+	} else if (rc == 0 && step == SC_STEP_ROW) {
 		sc_client_proved(s->client);
-	} else if (step == SC_STEP_ROW && deliver(s, &row, &err) < 0) {
+		rc = deliver(s, &row, &err);
+	}
+	if (rc < 0) {
 		sc_ending_give_up(s->ending, &err);
 		return;
 	}
@@ -206,11 +293,12 @@ static bool stuck(struct subscription *s, const struct sc_err *err)
 	return ++s->faults >= FAULTS_MAX;
 }
 
-/* The server does not go back so far: to the archive, once it is known where that is. */
+/* The server does not go back so far: to the archive, once it is known where that is and
+ * that the cursor belongs to this stream. A refusal has no stream id; a greeting does. */
 static int go_back(struct subscription *s, enum sc_client_next *ret_next, struct sc_err *err)
 {
 	s->peeked = false;
-	if (!sc_catchup_located(s->catchup) && !s->asked) {
+	if ((!sc_catchup_located(s->catchup) || sc_delivery_cursor(s->delivery)) && !s->asked) {
 		s->peeking = s->asked = true;
 		*ret_next = SC_CLIENT_AT_ONCE;
 		return aim(s, err);
@@ -219,6 +307,17 @@ static int go_back(struct subscription *s, enum sc_client_next *ret_next, struct
 	watch_rows(s, false);
 	*ret_next = SC_CLIENT_REST;
 	return 0;
+}
+
+/* The server refused the cursor's offset as beyond its end. */
+static bool cursor_ahead(struct subscription *s, const struct sc_client_ended *ended)
+{
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	struct sc_refusal refusal;
+
+	sc_refusal_parse(ended->close_code, ended->close_reason, &refusal);
+	return refusal.why == SC_WHY_AHEAD && cursor && sc_cursor_exists(cursor) &&
+	       !sc_session_explicit(s->session);
 }
 
 /* What the end of a connection means, and what comes next. */
@@ -238,13 +337,17 @@ static enum sc_client_next judge(struct subscription *s, const struct sc_client_
 	else if (verdict == SC_VERDICT_CATCH_UP)
 		rc = go_back(s, &next, &err);
 	else if (verdict == SC_VERDICT_FAIL)
-		rc = err.code;
+		rc = cursor_ahead(s, ended) ? advise_new_cursor(s, &err) : err.code;
+	s->served |= verdict != SC_VERDICT_AGAIN || ended->close_code == SC_CLOSE_NOT_REPLAYABLE;
+	if (rc == 0 && err.code && verdict == SC_VERDICT_AGAIN) {
+		sc_events_slow(s->events, &err, sc_session_resume(s->session));
+		if (ended->wait_ms < 0) /* no retry is left: being too slow is the cause */
+			rc = err.code;
+	}
 	if (rc < 0)
 		sc_ending_give_up(s->ending, &err); /* what came before it is still delivered */
 	else if (verdict == SC_VERDICT_END)
-		sc_ending_begin(s->ending);
-	else if (err.code && verdict == SC_VERDICT_AGAIN)
-		sc_events_slow(s->events, &err, sc_session_resume(s->session));
+		end_exhausted(s);
 	return next;
 }
 
@@ -255,7 +358,10 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_client_ended told = *ended;
 	struct sc_err refused;
 
-	sc_timer_stop(s->end_timer);
+	stop_end_timers(s);
+	if (!s->answered)
+		sc_delivery_watch(s->delivery, true);
+	s->answered = true;
 	if (!ending(s) && ended->was_open && stuck(s, ended->err))
 		sc_ending_give_up(s->ending, ended->err);
 	refused = *ended->err;
@@ -273,8 +379,10 @@ static int on_archived(void *arg, enum sc_session_step step, const struct sc_dat
 		       struct sc_err *err)
 {
 	struct subscription *s = arg;
-	int rc = 0;
+	int rc = step == SC_STEP_PAST ? 0 : save_start(s, row->offset, err);
 
+	if (rc < 0)
+		return rc;
 	if (step == SC_STEP_ROW)
 		rc = deliver(s, row, err);
 	else if (step == SC_STEP_DROPPED) /* finished once the rows before it are */
@@ -289,6 +397,7 @@ static void on_caught_up(void *arg, const struct sc_err *err)
 	struct subscription *s = arg;
 	struct sc_err late;
 
+	report_gap(s);
 	if (ending(s))
 		return;
 	if (err->code) {
@@ -304,9 +413,12 @@ static void on_caught_up(void *arg, const struct sc_err *err)
 static void on_finished(void *arg, const struct sc_err *err)
 {
 	struct subscription *s = arg;
+	struct sc_err why = *err;
 
+	if (why.code && sc_session_resume(s->session))
+		sc_err_field_u64(&why, "resume", sc_session_resume(s->session));
 	watch_rows(s, false);
-	sc_delivery_closed(s->delivery, err);
+	sc_delivery_closed(s->delivery, &why);
 }
 
 static void on_warning(void *arg, const char *text)
@@ -348,16 +460,24 @@ static int set_up_session(struct subscription *s, struct sc_err *err)
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 	int rc;
 
-	if (cursor && sc_cursor_unusable(cursor))
-		sc_events_warning(s->events, "the cursor file holds no offset: starting as "
-					     "if it were not there");
-	rc = split_url(s, &session, &url, err);
-	if (rc == 0 && cursor && !session.has_offset && sc_cursor_value(cursor, &offset)) {
-		session.has_offset = true;
-		session.offset = offset + 1;
+	if (cursor && sc_cursor_exists(cursor)) {
+		if (!sc_cursor_value(cursor, &offset))
+			return sc_cursor_reject(cursor, err);
+		session.has_fallback = true;
+		session.fallback = offset + 1;
 	}
+	session.check_greeting = check_greeting;
+	session.arg = s;
+	rc = split_url(s, &session, &url, err);
 	if (rc == 0)
 		rc = sc_session_new(&session, &s->session, err);
+	if (rc == 0 && sc_session_explicit(s->session)) {
+		if (s->o->has_start)
+			rc = sc_opt_clash(err, "cannot use --start", "the URL specifies an offset",
+					  "remove one of them");
+		else
+			sc_delivery_override(s->delivery, s->events);
+	}
 	if (rc == 0)
 		rc = aim(s, err);
 	sc_url_done(&url);
@@ -387,6 +507,7 @@ static int set_up(struct subscription *s, struct sc_err *err)
 		.opened = on_opened,
 		.message = on_message,
 		.batch = on_batch,
+		.pong = on_pong,
 		.ended = on_ended,
 		.finished = on_finished,
 		.warning = on_warning,
@@ -405,6 +526,8 @@ static int set_up(struct subscription *s, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_timer_new(s->loop, on_end_quiet, s, &s->end_timer, err);
 	if (rc == 0)
+		rc = sc_timer_new(s->loop, on_end_settled, s, &s->settle_timer, err);
+	if (rc == 0)
 		rc = set_up_catchup(s, err);
 	connection.url = s->full.data;
 	if (rc == 0)
@@ -416,6 +539,7 @@ static void tear_down(struct subscription *s)
 {
 	sc_client_free(s->client);
 	sc_catchup_free(s->catchup);
+	sc_timer_free(s->settle_timer);
 	sc_timer_free(s->end_timer);
 	sc_session_free(s->session);
 	sc_delivery_free(s->delivery);
@@ -424,6 +548,29 @@ static void tear_down(struct subscription *s)
 	sc_bytes_done(&s->url);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
+}
+
+/* The subscription stopped by itself without an error. Did it get what was asked for? */
+static int check_complete(const struct subscription *s, struct sc_err *err)
+{
+	struct sc_err why;
+
+	if (sc_client_check_reached(s->client, err) < 0)
+		return SC_E_UNAVAILABLE;
+	if (!s->served) {
+		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot subscribe",
+			   "the server sent no greeting");
+		sc_err_next(&why, "check the URL and the server's messages");
+	} else if (s->outages) {
+		sc_err_set(
+			&why, SC_E_PARTIAL, "rows may be missing",
+			"the connection was interrupted, and the stream has no log to resume from");
+		sc_err_next(&why, "serve it from a log");
+	} else {
+		return 0;
+	}
+	sc_ending_note(s->ending, &why);
+	return sc_ending_result(s->ending, err);
 }
 
 int sc_subscription_run(const struct sc_subscription_options *options,
@@ -438,8 +585,11 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 	sc_bytes_init(&s.full, 2 << 20);
 	rc = set_up(&s, err);
 	if (rc == 0) {
-		watch_rows(&s, true);
+		sc_delivery_await(s.delivery, options->connection.upgrade_ms);
 		rc = sc_delivery_run(s.delivery, err);
+		report_gap(&s);
+		if (rc == 0 && !sc_ending_signo(s.ending))
+			rc = check_complete(&s, err);
 		*ret_result = (struct sc_subscription_result){
 			.rows = sc_session_rows(s.session),
 			.lines = sc_delivery_lines(s.delivery),

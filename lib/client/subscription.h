@@ -21,6 +21,7 @@
 struct sc_subscription_options {
 	struct sc_client_options connection;
 	struct sc_session_options session; /* without its target, which the URL gives */
+	bool has_start;                    /* --start was given: the URL may not name an offset */
 	struct sc_delivery_options delivery;
 	const char *archive;               /* see client/catchup.h; session.rounds asks for it */
 	const struct sc_store_settings *store;

@@ -153,7 +153,7 @@ int sc_client_set_url(struct sc_client *client, const char *url, struct sc_err *
 /* This connection made progress, so the backoff restarts when it ends. Progress is a delivered or
  * stored row, never a handshake or greeting: a server may fail after each of those. */
 void sc_client_proved(struct sc_client *client);
-/* Nothing is due on this connection: reaching silence_ms restarts the backoff, as progress does. */
+/* The peer may have nothing to send: reaching silence_ms restarts the backoff, as progress does. */
 void sc_client_expect_silence(struct sc_client *client);
 /* Drop the connection as a failed attempt, however long it lasted; the retry policy applies. */
 void sc_client_abort(struct sc_client *client, const struct sc_err *cause);

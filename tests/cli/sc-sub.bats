@@ -139,7 +139,7 @@ usage() {
 	[[ $(od -An -c c | tr -d ' ') == 4 ]] # digits and nothing else
 	run -0 sc-sub "$url" --cursor c --count 2
 	[[ $output == $'[5,5]\n[6,6]' && $(<c) == 6 ]]
-	run -0 sc-sub "$url" --cursor c --offset 2 --to 3 # going back does not move it
+	run -0 --separate-stderr sc-sub "$url" --cursor c --offset 2 --to 3 # going back does not move it
 	[[ $output == $'[2,2]\n[3,3]' && $(<c) == 6 ]]
 	echo ' 8 ' >c
 	run -0 sc-sub "$url" --cursor c --until-end
@@ -149,13 +149,13 @@ usage() {
 	[[ $output == '[1,1]' && $(<c) == 1 ]]
 }
 
-@test "the cursor's folders are made; a file that holds something else is warned of" {
+@test "the cursor's folders are made; a file that holds something else is refused" {
 	ten
 	run -0 sc-sub "$url" --cursor deep/er/c --offset earliest --count 4
 	[[ $(<deep/er/c) == 4 ]]
 	echo abc >c
-	run -0 --separate-stderr sc-sub "$url" --cursor c --until-idle 100ms
-	[[ -z $output && $stderr == *'warning: the cursor file holds no offset: starting as if it were not there' ]]
+	run -65 --separate-stderr sc-sub "$url" --cursor c --until-idle 100ms
+	[[ -z $output && $stderr == *"cursor file 'c': 'abc' is not an offset"* ]]
 }
 
 @test "two on one cursor file: the second one is refused, 75" {
