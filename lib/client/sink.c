@@ -257,6 +257,11 @@ bool sc_sink_full(const struct sc_sink *s)
 	return s->exec ? sc_exec_full(s->exec) : sc_output_full(s->output);
 }
 
+struct sc_output *sc_sink_output(struct sc_sink *s)
+{
+	return s->output;
+}
+
 uint64_t sc_sink_done(struct sc_sink *s)
 {
 	uint64_t done = s->exec ? sc_exec_done(s->exec) : sc_output_taken(s->output);

@@ -24,6 +24,7 @@
 #include "base/err.h"
 #include "net/loop.h"
 
+struct sc_output;
 struct sc_sink;
 
 struct sc_sink_options {
@@ -48,6 +49,7 @@ int sc_sink_put(struct sc_sink *sink, struct sc_span line, uint64_t offset, stru
 /* No more lines for the moment: let what is buffered out. */
 int sc_sink_flush(struct sc_sink *sink, struct sc_err *err);
 bool sc_sink_full(const struct sc_sink *sink);
+struct sc_output *sc_sink_output(struct sc_sink *sink); /* NULL with exec */
 
 /* The last offset that the consumer has finished; 0 = none. Never sinks. */
 uint64_t sc_sink_done(struct sc_sink *sink);

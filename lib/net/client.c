@@ -97,9 +97,14 @@ void sc_client_batch(struct sc_client *c)
 		c->hooks.batch(c->arg);
 }
 
+static bool discards(const struct sc_client *c)
+{
+	return (c->closing && !c->finishing) || c->reconnect;
+}
+
 static void tell_held(struct sc_client *c)
 {
-	while (held_bytes(c) && !c->paused && !c->freed && !c->closing && !c->reconnect) {
+	while (held_bytes(c) && !c->paused && !c->freed && !discards(c)) {
 		struct sc_client_message m;
 		struct held_head head;
 
@@ -115,7 +120,7 @@ static void tell_held(struct sc_client *c)
 	}
 	if (c->freed)
 		return;
-	if (!held_bytes(c) || c->closing || c->reconnect) {
+	if (!held_bytes(c) || discards(c)) {
 		if (!c->closing)
 			c->undelivered = 0;
 		sc_bytes_clear(&c->held);
@@ -534,6 +539,13 @@ void sc_client_close(struct sc_client *c, uint16_t code, const char *reason)
 	c->start = false;
 	sc_timer_stop(c->wait);
 	end_link(c, code, reason);
+}
+
+void sc_client_finish(struct sc_client *c, uint16_t code, const char *reason)
+{
+	c->finishing |= !c->closing;
+	sc_client_resume(c);
+	sc_client_close(c, code, reason);
 }
 
 void sc_client_reconnect(struct sc_client *c)

@@ -148,6 +148,9 @@ void sc_client_close(struct sc_client *client, uint16_t code, const char *reason
 /* The same, but then connect again at once (told as ended with wait 0). Waiting for a try, it is
  * made now. */
 void sc_client_reconnect(struct sc_client *client);
+/* Like sc_client_close, but the held messages and those that precede the peer's close frame are
+ * still delivered. Ends a pause; the caller must not pause again. */
+void sc_client_finish(struct sc_client *client, uint16_t code, const char *reason);
 /* For the next connection. */
 int sc_client_set_url(struct sc_client *client, const char *url, struct sc_err *err);
 /* This connection made progress, so the backoff restarts when it ends. Progress is a delivered or

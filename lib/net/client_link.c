@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "net/client_internal.h"
 
-enum { READS_A_TURN = 4, COMPACT_AT = 1 << 20, CONTROL_ROOM = 1 << 20 };
+enum { READS_A_TURN = 4, LAST_TURNS = 16, COMPACT_AT = 1 << 20, CONTROL_ROOM = 1 << 20 };
 
 static void io(struct sc_link *l);
 
@@ -62,6 +62,8 @@ static void drain(struct sc_link *l)
 /* We found a fault: say so in a close frame, then leave. */
 static void fault(struct sc_link *l, uint16_t code, const struct sc_err *err)
 {
+	if (l->client->finishing && l->cause.code == SC_OK)
+		l->caused = false; /* a message that was still wanted is lost */
 	sc_link_cause(l, err);
 	if (l->client->o.raw) {
 		sc_link_over(l);
@@ -261,7 +263,7 @@ static void got_frame(struct sc_link *l, const struct sc_frame *f)
 	switch (f->kind) {
 	case SC_FRAME_TEXT:
 	case SC_FRAME_BINARY:
-		if (l->state == SC_LINK_OPEN)
+		if (l->state == SC_LINK_OPEN || l->client->finishing)
 			got_message(l, f);
 		break;
 	case SC_FRAME_PING:
@@ -511,6 +513,15 @@ static void tick_open(struct sc_link *l, int64_t now)
 	}
 }
 
+/* The peer's close frame is overdue, perhaps only because the messages before it took long. */
+static void close_late(struct sc_link *l)
+{
+	for (int i = 0; i < LAST_TURNS && l->client->finishing && l->state == SC_LINK_CLOSING; i++)
+		if (!read_some(l))
+			break;
+	sc_link_over(l);
+}
+
 static void due(void *arg)
 {
 	struct sc_link *l = arg;
@@ -521,7 +532,7 @@ static void due(void *arg)
 	if (l->state == SC_LINK_OPEN)
 		tick_open(l, now);
 	else if (now >= l->deadline_us && l->state >= SC_LINK_CLOSING)
-		sc_link_over(l);
+		close_late(l);
 	else if (now >= l->deadline_us)
 		sc_link_late(l);
 	sc_link_arm(l);
