@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/say.h"
+#include "log/archive_url.h"
 #include "sc-seal.h"
 
 static void on_step(void *arg, const struct sc_archive_step *step)
@@ -11,11 +12,11 @@ static void on_step(void *arg, const struct sc_archive_step *step)
 	struct sc_sealed segment = { .first = step->first,
 				     .last = step->last,
 				     .file_bytes = step->file_bytes };
-	static const int acts[] = { [SC_ARCHIVE_UPLOADED] = ACT_UPLOADED,
-				    [SC_ARCHIVE_FOUND] = ACT_FOUND,
-				    [SC_ARCHIVE_REMOVED] = ACT_EXPIRED,
-				    [SC_ARCHIVE_SHIPPED] = ACT_SHIPPED,
-				    [SC_ARCHIVE_LOST] = ACT_LOST };
+	static const int acts[] = {
+		[SC_ARCHIVE_UPLOADED] = ACT_UPLOADED, [SC_ARCHIVE_FOUND] = ACT_FOUND,
+		[SC_ARCHIVE_REMOVED] = ACT_EXPIRED,   [SC_ARCHIVE_SHIPPED] = ACT_SHIPPED,
+		[SC_ARCHIVE_LOST] = ACT_LOST,         [SC_ARCHIVE_SKIPPED] = ACT_SKIPPED
+	};
 
 	struct round *r = arg;
 
@@ -26,12 +27,6 @@ static void on_step(void *arg, const struct sc_archive_step *step)
 		    step->last <= r->done[i].segment.last)
 			return;
 	round_note(r, acts[step->act], &segment, 1, NULL);
-	if (step->act == SC_ARCHIVE_LOST)
-		sc_say(SC_WARNING,
-		       "log '%s': rows %llu to %llu are not in the archive any more, and not here: "
-		       "somebody else removed their objects",
-		       r->target->path, (unsigned long long)step->first,
-		       (unsigned long long)step->last);
 }
 
 static bool on_progress(void *arg, uint64_t done, uint64_t total)
@@ -78,8 +73,10 @@ int archive_open(struct round *r, struct sc_err *err)
 	struct target *t = r->target;
 	int rc;
 
-	if (!r->o->archive || t->archive)
+	if (t->archive)
 		return 0;
+	if (!r->o->archive)
+		return sc_archive_open_recorded(t->log, &settings, r->o->dry_run, &t->archive, err);
 	if (r->o->take_over && !t->seized) {
 		t->seizure = (struct sc_archive_seizure){ .dry = r->o->dry_run,
 							  .no_jump = r->o->jump_given &&
@@ -99,7 +96,8 @@ int archive_open(struct round *r, struct sc_err *err)
 	return rc;
 }
 
-int archive_run(struct round *r, struct sc_err *err)
+/* Uploads, then applies --keep-archive. A loss goes to r->loss, so that it holds up nothing. */
+static int sync_segments(struct round *r, struct sc_err *err)
 {
 	struct sc_archive_options options = {
 		.arg = r, .step = on_step, .progress = on_progress, .now_us = r->now_us
@@ -107,20 +105,48 @@ int archive_run(struct round *r, struct sc_err *err)
 	struct sc_keep keep = { .age_us = r->keep_archive->age_us,
 				.bytes = r->keep_archive->bytes };
 	struct target *t = r->target;
-	int rc;
+	bool accept = r->o->accept_loss && !t->loss_accepted;
+	int rc = sc_archive_check(t->archive, r->due_first, r->due_next,
+				  r->o->check_archive || accept, &options, err);
 
-	if (!r->o->archive)
-		return 0;
-	sc_progress_begin(r->progress, "archive");
-	rc = archive_open(r, err);
+	r->checked = rc == 0;
 	if (rc == 0)
 		rc = sc_archive_push(t->archive, &options, err);
 	if (rc == 0 && r->o->dry_run)
 		rc = foresee(r, err);
-	if (rc == 0 && (keep.age_us || keep.bytes) && !stop_signal())
+	if (rc < 0 || stop_signal())
+		return rc;
+	if (accept) {
+		rc = sc_archive_report_losses(t->archive, true, &options, err);
+		t->loss_accepted = rc == 0;
+	} else {
+		sc_archive_report_losses(t->archive, false, &options, &r->loss);
+	}
+	if (rc == 0 && (keep.age_us || keep.bytes))
 		rc = sc_archive_keep(t->archive, &keep, &options, err);
-	if (rc == 0 && !stop_signal())
-		rc = ship_run(r, true, err);
+	return rc;
+}
+
+int archive_run(struct round *r, struct sc_err *err)
+{
+	const struct opts *o = r->o;
+	struct sc_err now;
+	int rc;
+
+	if (!o->archive && (!r->due_next || o->drop_unarchived))
+		return 0;
+	sc_progress_begin(r->progress, "archive");
+	rc = archive_open(r, err);
+	r->no_archive = rc == 0 && !r->target->archive;
+	if (r->target->archive)
+		rc = sync_segments(r, err);
+	/* Trouble with an old segment must not leave the newest rows without a copy. */
+	if (o->ship_given && r->target->archive && !stop_signal()) {
+		int shipped = ship_run(r, true, &now);
+
+		r->shipped = shipped == 0;
+		rc = keep_first(rc, shipped, err, &now);
+	}
 	return rc == SC_E_TIMEOUT && stop_signal() ? 0 : rc;
 }
 
@@ -182,14 +208,26 @@ void ship_between(struct round *r)
 	sc_say(SC_WARNING, "%s; tried again", line); /* said once a minute at most */
 }
 
-size_t archive_allows(const struct round *r, const struct sc_sealed *items, size_t count)
+/* Judged by the log's record alone, which is good for a warning but not for a deletion. */
+static bool record_lacks(struct sc_log *log, const struct sc_sealed *segment)
 {
-	size_t held = 0;
+	struct sc_archive_note note = { .url = NULL };
+	struct sc_err ignored;
+	bool lacks = sc_archive_note_read(log, &note, &ignored) < 0 ||
+		     (note.url && segment->last >= note.held_next);
 
-	if (!r->o->archive || (r->o->dry_run && r->target->archive))
-		return count; /* a dry run would have uploaded them before */
-	while (r->target->archive && held < count &&
-	       sc_archive_holds(r->target->archive, &items[held]))
-		held++;
-	return held;
+	sc_archive_note_done(&note);
+	return lacks;
+}
+
+bool archive_lacks(const struct round *r, const struct sc_sealed *segment)
+{
+	if (r->no_archive)
+		return false;
+	if (r->o->drop_unarchived && !r->o->archive)
+		return record_lacks(r->target->log, segment);
+	if (!r->checked || segment->last >= r->due_next)
+		return true;
+	/* a dry run would have uploaded it before */
+	return !r->o->dry_run && !sc_archive_holds(r->target->archive, segment);
 }

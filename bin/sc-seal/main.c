@@ -60,6 +60,10 @@ static const struct sc_opt options[] = {
 	  .min = 1,
 	  .max = 0,
 	  .help = "remove sealed segments beyond those with the newest N sealed rows" },
+	{ .name = "drop-unarchived",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(drop_unarchived),
+	  .help = "apply these limits even to rows that the log's archive does not have" },
 	SC_OPT_GROUP("The archive"),
 	{ .name = "archive",
 	  .letter = 'A',
@@ -81,6 +85,14 @@ static const struct sc_opt options[] = {
 	  .min = 50,
 	  .max = 86400000,
 	  .help = "put rows that are not sealed yet there too: with --watch, so often" },
+	{ .name = "check-archive",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(check_archive),
+	  .help = "check now that every archived segment exists, not only once a day" },
+	{ .name = "accept-loss",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(accept_loss),
+	  .help = "stop reporting the rows that are now missing from the archive" },
 	{ .name = "take-over",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(take_over),
@@ -143,6 +155,8 @@ int target_open(struct target *t, bool dry, struct sc_err *err)
 {
 	int rc = 0;
 
+	if (t->reopen)
+		target_close(t);
 	forget_replaced(t);
 	if (!t->log)
 		rc = sc_log_open(t->path, dry ? SC_LOG_READ : SC_LOG_APPEND, &t->log, err);
@@ -162,6 +176,7 @@ void target_close(struct target *t)
 	t->seal = NULL;
 	t->log = NULL;
 	t->leftovers = 0;
+	t->reopen = false;
 }
 
 /* One log, once. */
@@ -190,6 +205,9 @@ static int one(struct work *w, struct target *t, bool force, struct sc_err *err)
 		rc = printed;
 		w->unheard = true;
 	}
+	t->reopen = rc < 0 && !r.loss_only;
+	if (t->reopen && !r.shipped)
+		target_close(t);
 	round_done(&r);
 	return rc;
 }
@@ -269,7 +287,6 @@ static int watch(struct work *w, struct sc_err *err)
 			if (w->unheard)
 				return rc;
 			say_failed(err);
-			target_close(&w->targets[i]);
 		}
 		force = wait_round(w);
 	}
@@ -284,6 +301,12 @@ static int check(const struct opts *o, struct sc_err *err)
 	if ((o->ship_given || o->take_over) && !o->archive)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
 				  o->ship_given ? "ship" : "take-over");
+	if ((o->accept_loss || o->check_archive) && !o->archive)
+		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
+				  o->accept_loss ? "accept-loss" : "check-archive");
+	if (o->drop_unarchived && !o->keep_local.count && !o->keep_rows)
+		return sc_err_set(err, SC_E_USAGE, "cannot seal",
+				  "--drop-unarchived needs --keep-local or --keep-rows");
 	if (o->jump_given && !o->take_over)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--jump needs --take-over");
 	if (o->keep_archive.count && !o->archive)
@@ -333,6 +356,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return sc_err_nomem(err, "cannot seal");
 	for (size_t i = 0; i < w.count; i++)
 		w.targets[i].path = operands[i];
+	sc_raise_descriptors();
 	stop_begin(o->watch);
 	sc_progress_init(&w.progress, STDERR_FILENO,
 			 !o->common.quiet && !o->common.json && !o->watch);

@@ -57,9 +57,10 @@ static void words(const struct round *r, const struct done *d, char text[WORDS_M
 		break;
 	case SC_SEAL_REMOVED:
 		snprintf(text, WORDS_MAX,
-			 "%s%s segment %llu-%llu (%llu rows, %s%llu bytes on disk, %s)", would,
+			 "%s%s segment %llu-%llu (%llu rows, %s%llu bytes on disk, %s)%s", would,
 			 r->o->dry_run ? "remove" : "removed", (ull)s->first, (ull)s->last,
-			 (ull)s->rows, d->foreseen ? "about " : "", (ull)s->file_bytes, d->why);
+			 (ull)s->rows, d->foreseen ? "about " : "", (ull)s->file_bytes, d->why,
+			 d->unarchived ? ", which is not archived" : "");
 		break;
 	case ACT_UPLOADED:
 		snprintf(text, WORDS_MAX, "%s%s segment %llu-%llu to the archive", would,
@@ -82,6 +83,20 @@ static void words(const struct round *r, const struct done *d, char text[WORDS_M
 				 "shipped rows %llu to %llu to the archive (%llu bytes)",
 				 (ull)s->first, (ull)s->last, (ull)s->file_bytes);
 		break;
+	case ACT_LOST:
+		snprintf(text, WORDS_MAX,
+			 "rows %llu to %llu are not in the archive any more, nor in the log%s",
+			 (ull)s->first, (ull)s->last,
+			 !r->o->accept_loss ? ""
+			 : r->o->dry_run    ? "; would accept the loss"
+					    : "; accepting the loss");
+		break;
+	case ACT_SKIPPED:
+		snprintf(text, WORDS_MAX,
+			 "rows %llu to %llu are neither in the log nor in the archive, which "
+			 "continues after this gap",
+			 (ull)s->first, (ull)s->last);
+		break;
 	case ACT_TAKEN_OVER:
 		seizure_words(r, text);
 		break;
@@ -91,10 +106,14 @@ static void words(const struct round *r, const struct done *d, char text[WORDS_M
 void report_say(const struct round *r, const struct done *d)
 {
 	/* what changes the next offset is no routine */
-	const enum sc_level level = d->act == ACT_TAKEN_OVER ? SC_NOTICE : SC_INFO;
+	enum sc_level level = d->act == ACT_TAKEN_OVER ? SC_NOTICE : SC_INFO;
 	char text[WORDS_MAX];
 
-	if (r->o->dry_run || d->act == ACT_LOST || !sc_says(level))
+	if (d->act == ACT_LOST && (!r->o->accept_loss || r->target->loss_accepted))
+		return; /* it is the round's error */
+	if (d->act == ACT_LOST || d->act == ACT_SKIPPED)
+		level = SC_WARNING;
+	if (r->o->dry_run || !sc_says(level))
 		return;
 	words(r, d, text);
 	sc_progress_clear(r->progress);
@@ -116,8 +135,27 @@ void report_late(const struct round *r)
 	       r->target->path, (ull)state.late, plural(state.late));
 }
 
+/* One warning for each run of segments that --drop-unarchived removed. */
+static void warn_unarchived(const struct round *r)
+{
+	for (size_t i = 0; i < r->count; i++) {
+		uint64_t first = r->done[i].segment.first;
+
+		if (!r->done[i].unarchived)
+			continue;
+		while (i + 1 < r->count && r->done[i + 1].unarchived)
+			i++;
+		sc_say(SC_WARNING,
+		       "log '%s': dropped rows %llu to %llu without a confirmed copy in the "
+		       "archive",
+		       r->target->path, (ull)first, (ull)r->done[i].segment.last);
+	}
+}
+
 void report_summary(const struct round *r, bool ok)
 {
+	if (!r->o->dry_run)
+		warn_unarchived(r);
 	if (r->leftovers)
 		sc_say(SC_INFO, "log '%s': removed %llu file%s that a seal left when it died",
 		       r->target->path, (ull)r->leftovers, plural(r->leftovers));
@@ -177,6 +215,8 @@ static void put_acts(const struct round *r, int act, const char *name, const cha
 			    d->foreseen || (r->o->dry_run && act != SC_SEAL_REMOVED));
 		if (from)
 			sc_bytes_putf(b, ",\"%s\":%llu", from, (ull)d->from);
+		if (d->unarchived)
+			sc_bytes_puts(b, ",\"unarchived\":true");
 		if (d->why)
 			sc_bytes_putf(b, ",\"why\":\"%s\"", d->why);
 		sc_bytes_putc(b, '}');
@@ -281,6 +321,7 @@ static void put_archive(const struct round *r, struct sc_bytes *b)
 	put_archived(r, ACT_FOUND, "verified", b);
 	put_archived(r, ACT_EXPIRED, "expired", b);
 	put_archived(r, ACT_LOST, "lost", b);
+	put_archived(r, ACT_SKIPPED, "gaps", b);
 	put_shipped(r, b);
 	sc_bytes_putf(b, ",\"late\":%llu", (ull)state.late);
 }
@@ -298,7 +339,7 @@ static void put_json(const struct round *r, const struct sc_err *err, struct sc_
 	put_acts(r, SC_SEAL_SEALED, "sealed", "journals", b);
 	put_acts(r, SC_SEAL_COMPACTED, "compacted", "segments", b);
 	put_acts(r, SC_SEAL_REMOVED, "removed", NULL, b);
-	if (r->o->archive)
+	if (r->o->archive || r->target->archive)
 		put_archive(r, b);
 	if (r->target->log) {
 		put_kept(r, b);

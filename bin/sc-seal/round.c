@@ -23,7 +23,7 @@ void round_note(struct round *r, int act, const struct sc_sealed *segment, uint6
 		r->done = more;
 		r->cap = cap;
 	}
-	r->done[r->count] = (struct done){ act, *segment, from, why, false };
+	r->done[r->count] = (struct done){ act, *segment, from, why, false, false };
 	report_say(r, &r->done[r->count++]);
 }
 
@@ -138,6 +138,21 @@ static bool is_foreseen(const struct round *r, size_t count, const struct sc_sea
 	return false;
 }
 
+/* The archive step needs to know what retention will remove after it. */
+static int find_due(struct round *r, struct sc_err *err)
+{
+	struct held l = { NULL, 0, 0 };
+	int rc = round_held(r, &l, err);
+	size_t due = rc == 0 ? keep_drop(r->keep, l.items, l.count, r->now_us) : 0;
+
+	if (due) {
+		r->due_first = l.items[0].first;
+		r->due_next = l.items[due - 1].last + 1;
+	}
+	free(l.items);
+	return rc;
+}
+
 static int retain(struct round *r, const struct sc_seal_options *options, struct sc_err *err)
 {
 	struct held l = { NULL, 0, 0 };
@@ -145,7 +160,9 @@ static int retain(struct round *r, const struct sc_seal_options *options, struct
 	size_t before = r->count;
 	size_t go = rc == 0 ? keep_drop(r->keep, l.items, l.count, r->now_us) : 0;
 
-	go = archive_allows(r, l.items, go);
+	for (size_t i = 0; i < go && !r->o->drop_unarchived; i++)
+		if (archive_lacks(r, &l.items[i]))
+			go = i;
 	if (go && !r->o->dry_run && !stop_signal())
 		rc = sc_seal_remove(r->target->seal, l.items[go - 1].next, options, err);
 	else if (!r->o->dry_run)
@@ -153,8 +170,10 @@ static int retain(struct round *r, const struct sc_seal_options *options, struct
 	for (size_t i = 0; rc == 0 && i < go; i++) {
 		round_note(r, SC_SEAL_REMOVED, &l.items[i], 1,
 			   keep_why(r->keep, l.items, l.count, i, r->now_us));
-		if (r->count > before)
+		if (r->count > before) {
 			r->done[r->count - 1].foreseen = is_foreseen(r, before, &l.items[i]);
+			r->done[r->count - 1].unarchived = archive_lacks(r, &l.items[i]);
+		}
 	}
 	if (rc == 0 && l.count) {
 		memmove(l.items, l.items + go, (l.count - go) * sizeof(*l.items));
@@ -168,8 +187,7 @@ static int retain(struct round *r, const struct sc_seal_options *options, struct
 	return rc;
 }
 
-/* The first error counts; the others are told with -v. */
-static int keep_first(int first, int rc, struct sc_err *err, const struct sc_err *now)
+int keep_first(int first, int rc, struct sc_err *err, const struct sc_err *now)
 {
 	if (rc >= 0)
 		return first;
@@ -210,6 +228,7 @@ int round_run(struct round *r, struct sc_err *err)
 		rc = keep_first(rc, sc_seal_run(seal, &options, &now), err, &now);
 	r->unsealed = false;
 	sc_progress_clear(r->progress);
+	rc = keep_first(rc, find_due(r, &now), err, &now);
 	if (!stop_signal())
 		rc = keep_first(rc, archive_run(r, &now), err, &now);
 	sc_progress_clear(r->progress);
@@ -217,6 +236,8 @@ int round_run(struct round *r, struct sc_err *err)
 	if (r->short_of_memory)
 		rc = keep_first(rc, sc_err_nomem(&now, "cannot report"), err, &now);
 	rc = keep_first(rc, sc_log_state(r->target->log, &r->state, &now), err, &now);
+	r->loss_only = rc == 0 && r->loss.code;
+	rc = keep_first(rc, r->loss.code, err, &r->loss);
 	sc_seal_report(seal, &r->report);
 	r->leftovers = r->report.leftovers - r->target->leftovers;
 	r->target->leftovers = r->report.leftovers;

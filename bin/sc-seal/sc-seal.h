@@ -21,6 +21,7 @@
 struct opts {
 	struct sc_common common;
 	bool force, compact, dry_run, watch, age_given, ship_given, take_over, jump_given;
+	bool drop_unarchived, accept_loss, check_archive;
 	uint64_t target, jump;
 	int64_t keep_rows, age_ms, interval_ms, level, ship_ms;
 	struct sc_opt_list keep_local, keep_archive;
@@ -51,6 +52,8 @@ struct target {
 	int64_t shipped_us;       /* when it was shipped last, on the clock that never goes back */
 	struct ships { uint64_t objects, bytes, first, last; } ships; /* not told yet */
 	bool seized;              /* taken over as it was asked: once */
+	bool loss_accepted;       /* --accept-loss applies once */
+	bool reopen;              /* a round failed; it stays open for shipping until the next one */
 	struct sc_archive_seizure seizure;
 	dev_t device;             /* of its log.json when it was opened */
 	ino_t inode;
@@ -59,13 +62,15 @@ int target_open(struct target *t, bool dry, struct sc_err *err);
 void target_close(struct target *t);
 
 /* What was done to one log at one time: an sc_seal_act, or to its archive. */
-enum { ACT_UPLOADED = SC_SEAL_REMOVED + 1, ACT_FOUND, ACT_EXPIRED, ACT_SHIPPED, ACT_TAKEN_OVER, ACT_LOST };
+enum { ACT_UPLOADED = SC_SEAL_REMOVED + 1, ACT_FOUND, ACT_EXPIRED, ACT_SHIPPED, ACT_TAKEN_OVER, ACT_LOST,
+       ACT_SKIPPED };
 struct done {
 	int act;
 	struct sc_sealed segment;
 	uint64_t from;            /* journals or segments it was made of */
 	const char *why;
 	bool foreseen;            /* in a dry run, before it is made: its size is an estimate */
+	bool unarchived;          /* removed although the archive does not have it */
 };
 struct round {
 	const struct opts *o;
@@ -78,6 +83,12 @@ struct round {
 	size_t count, cap;
 	bool short_of_memory;     /* a step could not be noted */
 	bool unsealed;            /* of this round nothing is sealed yet: what it seals is shipped before */
+	uint64_t due_first, due_next; /* offsets of the segments that retention is to remove */
+	bool no_archive;          /* none is given, and the log records none */
+	bool checked;             /* the archived copies of the due segments were checked */
+	bool shipped;             /* shipping was asked for and succeeded */
+	bool loss_only;           /* the round's only error is a loss on record */
+	struct sc_err loss;       /* that error; code 0: none */
 	struct sc_sealed *held;   /* the segments that there are then: in a dry run as they would be */
 	size_t held_count;
 	bool held_foreseen;       /* some of them are not made yet */
@@ -100,16 +111,19 @@ int round_held(struct round *r, struct held *ret_list, struct sc_err *err);
 void round_note(struct round *r, int act, const struct sc_sealed *segment, uint64_t from,
 		const char *why);
 
+/* The first error counts: returns FIRST, or else RC with NOW copied to ERR. Later ones go to -v. */
+int keep_first(int first, int rc, struct sc_err *err, const struct sc_err *now);
+
 /* archive.c: what was sealed into the archive, and out of it what is not to be kept there. */
 int archive_run(struct round *r, struct sc_err *err);
-/* Opened when it is not; 0 also when none was asked for. */
+/* Opened when it is not; without --archive, the one that the log records, if any. */
 int archive_open(struct round *r, struct sc_err *err);
 /* What is in journals, when it is asked for and due, or NOW. */
 int ship_run(struct round *r, bool now, struct sc_err *err);
 /* In the middle of other work: an error is told, and what was not shipped is by the next one. */
 void ship_between(struct round *r);
-/* How many of the first COUNT segments may go, for all that the archive is asked to have. */
-size_t archive_allows(const struct round *r, const struct sc_sealed *items, size_t count);
+/* Whether removing SEGMENT would delete rows that the log's archive should have and does not. */
+bool archive_lacks(const struct round *r, const struct sc_sealed *segment);
 
 /* On stdout: with --json an object, in a dry run lines. ERR is NULL when all went well. */
 int report_print(const struct round *r, const struct sc_err *err, struct sc_err *ret_err);

@@ -124,6 +124,36 @@ static enum sc_next evicted(struct sc_subscriber *sub, uint64_t earliest, struct
 	return SC_NEXT_CLOSE;
 }
 
+/* The archive lacks the rows from sub->framed up to NEXT. Unless the log has the first of them, no
+ * retry can help, so the replay is refused. */
+static enum sc_next at_hole(struct sc_subscriber *sub, uint64_t next, struct sc_err *err)
+{
+	struct sc_refusal refusal;
+	struct sc_log_state state;
+
+	if (sc_log_state(sub->stream->log, &state, err) < 0)
+		return fail(sub);
+	sc_err_clear(err);
+	if (sub->framed >= state.floor) {
+		go_to_log(sub);
+		return SC_NEXT_AGAIN;
+	}
+	sc_refusal_init(&refusal, SC_REFUSAL_NOT_REPLAYABLE);
+	refusal.why = SC_WHY_EVICTED;
+	refusal.wire = sub->stream->wire;
+	refusal.offset = sub->framed;
+	refusal.earliest = next < state.first_offset ? next : state.first_offset;
+	refusal.has = SC_HAS_OFFSET | SC_HAS_EARLIEST;
+	refusal.lost = true;
+	if (sub->asking)
+		sub->stream->stats.refused[SC_WHY_EVICTED]++;
+	else
+		sub->stream->stats.dropped_evicted++;
+	sub->asking = false;
+	sc_subscriber_drop(sub, &refusal);
+	return SC_NEXT_CLOSE;
+}
+
 static enum sc_next look_again(struct sc_subscriber *sub, struct sc_err *err)
 {
 	int rc = sc_subscriber_enter_archive(sub, sub->framed, true, err);
@@ -170,7 +200,9 @@ static enum sc_next behind(struct sc_subscriber *sub, const struct sc_feed_info 
 		return SC_NEXT_AGAIN;
 	}
 	if (sub->feed_fresh && info->next_offset < sub->feed_floor)
-		return evicted(sub, state.first_offset, err);
+		return info->first_offset < info->next_offset
+			       ? at_hole(sub, state.first_offset, err)
+			       : evicted(sub, state.first_offset, err);
 	return look_again(sub, err);
 }
 
@@ -178,6 +210,7 @@ static enum sc_next behind(struct sc_subscriber *sub, const struct sc_feed_info 
 static enum sc_next no_rows(struct sc_subscriber *sub, int rc, struct sc_err *err)
 {
 	struct sc_feed_info info;
+	uint64_t hole_first, hole_next;
 	int known_rc = known(sub, &info, rc < 0 ? NULL : err);
 
 	if (known_rc < 0)
@@ -186,6 +219,8 @@ static enum sc_next no_rows(struct sc_subscriber *sub, int rc, struct sc_err *er
 		return behind(sub, &info, err);
 	if (rc == SC_FEED_NONE)
 		return SC_NEXT_IDLE;
+	if (sc_archive_hole_of(err, &hole_first, &hole_next))
+		return at_hole(sub, hole_next, err);
 	if (rc != SC_E_REFUSED)
 		return fail(sub);
 	if (sub->framed < info.first_offset)
@@ -313,9 +348,15 @@ enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err)
 		/* It does not reach the log: did it, when it was asked? */
 		if (!sub->feed_fresh || info.next_offset >= sub->feed_floor)
 			return look_again(sub, err);
-	} else if (info.first_offset < first) {
-		first = info.first_offset;
+		if (info.first_offset < info.next_offset && info.start >= info.next_offset)
+			info.hole_next = first;
 	}
+	if (info.hole_next && info.start < state.floor) {
+		sub->framed = info.start;
+		return at_hole(sub, info.hole_next, err);
+	}
+	if (info.first_offset < info.next_offset && info.first_offset < first)
+		first = info.first_offset;
 	rc = sc_subscriber_begin(sub, first, &refusal, err);
 	if (rc < 0)
 		return fail(sub);

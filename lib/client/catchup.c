@@ -256,10 +256,27 @@ static int give(struct sc_catchup *c)
 	return c->feed && !c->paused;
 }
 
+static int refuse_hole(const struct sc_catchup *c, uint64_t first, uint64_t next,
+		       struct sc_err *err)
+{
+	sc_err_set(err, SC_E_REFUSED, "cannot catch up",
+		   "the server refuses offset %llu, and the archive '%s' lacks the rows from "
+		   "offset %llu to %llu",
+		   (unsigned long long)first, c->shown.data, (unsigned long long)first,
+		   (unsigned long long)next - 1);
+	sc_err_next(err, "accept the loss with --offset %llu", (unsigned long long)next);
+	sc_err_field_str(err, "why", "gap");
+	sc_err_field_u64(err, "first", first);
+	sc_err_field_u64(err, "last", next - 1);
+	sc_err_field_u64(err, "last_good", first - 1);
+	return SC_E_REFUSED;
+}
+
 static void read_on(struct sc_catchup *c)
 {
 	struct sc_run run;
 	struct sc_err err;
+	uint64_t hole_first, hole_next;
 	int rc = SC_FEED_RUN;
 
 	for (int i = 0; i < TURN_RUNS && rc == SC_FEED_RUN; i++) {
@@ -274,6 +291,11 @@ static void read_on(struct sc_catchup *c)
 	c->o.batch(c->o.arg);
 	if (!c->feed || rc == SC_FEED_RUN || rc == SC_FEED_NONE)
 		return;
+	if (rc < 0 && sc_archive_hole_of(&err, &hole_first, &hole_next)) {
+		/* The round ends at the hole: the server may have those rows, unless it just refused them. */
+		c->next = hole_first;
+		rc = c->rows ? 0 : refuse_hole(c, hole_first, hole_next, &err);
+	}
 	if (rc < 0) {
 		finish(c, &err);
 	} else if (sc_session_archive_end(c->session, c->next, &err) < 0) {

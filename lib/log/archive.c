@@ -275,6 +275,7 @@ struct found {
 	struct sc_archive_items segments, ships;
 	struct sc_archive_items named; /* by list.json, where the objects can be listed too */
 	bool journals;                 /* it is the folder of a log */
+	bool no_list;                  /* list.json is missing or corrupt */
 };
 
 static int note(struct sc_archive_items *list, const struct sc_archive_item *item,
@@ -380,6 +381,7 @@ static int list_all(struct sc_archive *archive, struct found *found, struct sc_e
 	if (rc == SC_E_NOLOG || rc == SC_E_DATA || rc == SC_E_CONFIG) {
 		sc_err_clear(err); /* it is for those who cannot list */
 		found->named.count = 0;
+		found->no_list = true;
 	} else if (rc < 0) {
 		return rc;
 	}
@@ -442,45 +444,11 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 	return rc;
 }
 
-/* Rows of NAMED that no object of SEGMENTS has, and that were not given up: somebody removed them.
- * *RET_NEXT is above all that are named. */
-static int find_unseen(const struct sc_archive_epoch *epoch, const struct sc_archive_items *named,
-		       const struct sc_archive_items *segments, struct sc_archive_items *unseen,
-		       uint64_t *ret_next, struct sc_err *err)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < named->count; i++) {
-		uint64_t at = named->items[i].first, last = named->items[i].last;
-
-		if (last < epoch->floor || sc_archive_is_late(epoch, &named->items[i]))
-			continue;
-		if (*ret_next <= last)
-			*ret_next = last + 1;
-		if (at < epoch->floor)
-			at = epoch->floor;
-		while (rc == 0 && at <= last) {
-			size_t k = sc_archive_at(segments->items, segments->count, at);
-			struct sc_archive_item item = { .first = at, .last = last, .unseen = true };
-
-			if (k < segments->count && segments->items[k].first <= at) {
-				at = segments->items[k].last + 1;
-				continue;
-			}
-			if (k < segments->count && segments->items[k].first <= last)
-				item.last = segments->items[k].first - 1;
-			rc = sc_archive_shelve(unseen, &item, err);
-			at = item.last + 1;
-		}
-	}
-	return rc;
-}
-
 int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_items segments = { NULL, 0, 0 }, ships = { NULL, 0, 0 };
 	struct sc_archive_items unseen = { NULL, 0, 0 }, late = { NULL, 0, 0 };
-	struct found found = { archive, segments, ships, unseen, false };
+	struct found found = { .archive = archive };
 	uint64_t named_next = 0;
 	struct sc_archive_epoch epoch = { .epoch = 0 };
 	int rc = list_all(archive, &found, err);
@@ -501,8 +469,11 @@ int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 		rc = take(&epoch, &found.ships, archive->ships.items, archive->ships.count, &ships,
 			  NULL, err);
 	if (rc == 0)
-		rc = find_unseen(&epoch, &found.named, &segments, &unseen, &named_next, err);
-	for (size_t i = 0; rc == 0 && archive->strict && i < unseen.count; i++)
+		rc = sc_archive_find_unseen(&epoch, &found.named, &segments, &unseen, &named_next,
+					    err);
+	if (rc == 0 && found.no_list)
+		rc = sc_archive_recall_unseen(archive, &epoch, &segments, &unseen, err);
+	for (size_t i = 0; rc == 0 && !archive->log && i < unseen.count; i++)
 		rc = sc_archive_shelve(&segments, &unseen.items[i], err);
 	if (rc == 0) {
 		free(archive->items);
@@ -518,6 +489,8 @@ int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 		archive->late = late;
 		archive->strays = ships.count < found.ships.count;
 		archive->epoch = epoch;
+		archive->checked_us = sc_wall_us();
+		archive->listed_anew = true;
 		archive->shipped_next = archive->sealed_seen = 0;
 	} else {
 		free(segments.items);
@@ -532,9 +505,8 @@ int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 }
 
 /* The archive at URL, or NAME in the folder of archives at URL. */
-static int open_at(const char *url, const char *name, bool strict,
-		   const struct sc_store_settings *settings, struct sc_archive **ret_archive,
-		   struct sc_err *err)
+static int open_at(const char *url, const char *name, const struct sc_store_settings *settings,
+		   struct sc_archive **ret_archive, struct sc_err *err)
 {
 	struct sc_archive *archive = sc_calloc(1, sizeof(*archive));
 	int rc;
@@ -542,7 +514,6 @@ static int open_at(const char *url, const char *name, bool strict,
 	if (!archive)
 		return sc_err_nomem(err, TRIED);
 	archive->can_list = strncasecmp(url, "http", 4) != 0;
-	archive->strict = strict;
 	rc = sc_archive_connect(archive, url, name, settings, err);
 	if (rc == 0)
 		rc = sc_archive_read_id(archive, err);
@@ -559,25 +530,19 @@ static int open_at(const char *url, const char *name, bool strict,
 int sc_archive_open(const char *url, const struct sc_store_settings *settings,
 		    struct sc_archive **ret_archive, struct sc_err *err)
 {
-	return open_at(url, "", false, settings, ret_archive, err);
-}
-
-int sc_archive_open_strict(const char *url, const struct sc_store_settings *settings,
-			   struct sc_archive **ret_archive, struct sc_err *err)
-{
-	return open_at(url, "", true, settings, ret_archive, err);
+	return open_at(url, "", settings, ret_archive, err);
 }
 
 int sc_archive_find(const char *url, const char *name, const struct sc_store_settings *settings,
 		    struct sc_archive **ret_archive, struct sc_err *err)
 {
-	int rc = open_at(url, "", false, settings, ret_archive, err);
+	int rc = open_at(url, "", settings, ret_archive, err);
 
 	/* what is no name of a log (of a stream of another server) is in no folder of archives */
 	if (rc != SC_E_NOLOG || !*name || *name == '.' || strlen(name) > NAME_MAX ||
 	    strchr(name, '/'))
 		return rc;
-	rc = open_at(url, name, false, settings, ret_archive, err);
+	rc = open_at(url, name, settings, ret_archive, err);
 	if (rc == SC_E_NOLOG && !sc_archive_no_bucket(err))
 		sc_err_next(err, "give the URL of the archive, or of the folder where '%s' is one",
 			    name);

@@ -38,13 +38,10 @@
 
 struct sc_archive;
 
-/* To read; URL ends with the log's name. SETTINGS may be NULL. */
+/* To read; URL ends with the log's name. SETTINGS may be NULL. Rows that list.json names and no
+ * object has are lost, also at either end: reading them gives SC_E_DATA. */
 int sc_archive_open(const char *url, const struct sc_store_settings *settings, struct sc_archive **ret_archive,
 		    struct sc_err *err);
-/* The same; rows that list.json says to be there, and that no object has, count as missing, also
- * before the first object and behind the last one: who reads them gets SC_E_DATA. */
-int sc_archive_open_strict(const char *url, const struct sc_store_settings *settings, struct sc_archive **ret_archive,
-			   struct sc_err *err);
 /* As sc_archive_open; when there is no archive at URL itself: the one of the log NAME in the
  * folder of archives there. */
 int sc_archive_find(const char *url, const char *name, const struct sc_store_settings *settings,
@@ -80,6 +77,8 @@ int sc_archive_reader_open(struct sc_archive *archive, uint64_t from, struct sc_
 int sc_archive_reader_next(struct sc_archive_reader *reader, size_t max_bytes, struct sc_run *ret_run,
 			   struct sc_err *err);
 void sc_archive_reader_close(struct sc_archive_reader *reader);
+/* Whether a reader's ERR reports a hole, which no retry cures, and its offsets [first, next). */
+bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t *ret_next);
 /* Read the rows in [from, end) and prove them, as sc_log_verify does; the hash is the same. */
 int sc_archive_verify(struct sc_archive *archive, uint64_t from, uint64_t end, struct sc_log_proof *ret_proof,
 		      struct sc_err *err);
@@ -92,6 +91,13 @@ int sc_archive_verify(struct sc_archive *archive, uint64_t from, uint64_t end, s
  */
 int sc_archive_open_log(struct sc_log *log, const char *url, const struct sc_store_settings *settings, bool dry,
 			struct sc_archive **ret_archive, struct sc_err *err);
+/* The same for the archive that LOG records, which must already be the log's. *RET_ARCHIVE is NULL
+ * if it records none. */
+int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
+			     struct sc_archive **ret_archive, struct sc_err *err);
+/* Call before sc_log_trim. SC_E_REFUSED "unarchived", with first and last: LOG records an archive
+ * that lacks rows below BEFORE. */
+int sc_archive_check_trim(struct sc_log *log, uint64_t before, struct sc_err *err);
 /* The archive as it is becomes this log's alone: the machine that had it is refused from then on.
  * Not in a dry run. */
 int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err);
@@ -123,6 +129,7 @@ enum sc_archive_act {
 	SC_ARCHIVE_REMOVED,       /* the archive does not hold it any more */
 	SC_ARCHIVE_SHIPPED,       /* rows of a journal were put there, and verified */
 	SC_ARCHIVE_LOST,          /* rows that were there are not, nor does the log have them: somebody removed their objects */
+	SC_ARCHIVE_SKIPPED,       /* the log dropped these rows unarchived; the archive continues after them */
 };
 struct sc_archive_step {
 	enum sc_archive_act act;
@@ -134,6 +141,17 @@ struct sc_archive_options {
 	bool (*progress)(void *arg, uint64_t done, uint64_t total); /* bytes of files; false: stop here, with 0 */
 	int64_t now_us;           /* 0 = the clock's */
 };
+/*
+ * Call before the push that precedes deleting the local rows [FROM, END), which may be empty. It
+ * checks that their objects still exist, so that the push replaces those that do not. Every object
+ * is checked if ALL is set, and once a day.
+ */
+int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
+		     const struct sc_archive_options *options, struct sc_err *err);
+/* After a complete push: reports each range that is still lost as a step. SC_E_DATA "lost" if there
+ * is one, unless ACCEPT, which removes them from the record. */
+int sc_archive_report_losses(struct sc_archive *archive, bool accept, const struct sc_archive_options *options,
+			     struct sc_err *err);
 /* Every segment of the log that the archive has not yet, from the lowest. What an upload that died
  * left is finished. */
 int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,

@@ -96,8 +96,8 @@ struct sc_archive {
 	size_t count, cap;
 	struct sc_archive_items ships; /* what came of the journals */
 	bool strays;              /* objects among these were seen that count for nothing */
-	bool strict;              /* unseen rows are among the items: who reads them is told that they are missing */
-	struct sc_archive_items unseen; /* all of them */
+	struct sc_archive_items unseen; /* lost rows; a reader also has them among its items */
+	int64_t checked_us;       /* when every object was last listed */
 	uint64_t listed_next;     /* above all rows that list.json names */
 	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
 	/* to write */
@@ -168,6 +168,20 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 /* stream_id of a log.json or epoch.json that was scanned. */
 bool sc_archive_text(const struct sc_json *root, const char *name, char *ret_text, size_t size);
 
+/* archive_loss.c */
+/* Adds to UNSEEN the rows of NAMED that no object of SEGMENTS has and retention did not remove.
+ * Raises *RET_NEXT above all that are named. */
+int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc_archive_items *named,
+			   const struct sc_archive_items *segments, struct sc_archive_items *unseen,
+			   uint64_t *ret_next, struct sc_err *err);
+/* Stands in for a missing list.json: adds to UNSEEN the rows that the log recorded as archived and
+ * that lie below both SEGMENTS and the log's own rows. */
+int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
+			     const struct sc_archive_items *segments, struct sc_archive_items *unseen,
+			     struct sc_err *err);
+/* Forgets lost rows that have since been uploaded again or have expired. */
+int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err);
+
 /* archive_segment.c: a segment in the archive, open */
 struct sc_archive_segment;
 /* SC_E_NOLOG: it is not there. Notes the times in ITEM. */
@@ -180,6 +194,10 @@ struct sc_segment *sc_archive_segment_inner(struct sc_archive_segment *segment);
 /* The rows in [FROM, END) are right: their lines go into ALL, their numbers are added to PROOF. */
 int sc_archive_prove(struct sc_archive *archive, uint64_t from, uint64_t end, XXH3_state_t *all,
 		     struct sc_log_proof *proof, struct sc_err *err);
+
+/* trim.c */
+/* SC_E_REFUSED "ahead": BEFORE is above the log's NEXT offset. */
+int sc_trim_refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t next, struct sc_err *err);
 
 /* verify.c */
 /* The same of a log; SC_E_REFUSED "evicted": FROM is below what it holds. */

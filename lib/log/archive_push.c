@@ -401,6 +401,36 @@ void sc_archive_tell(const struct sc_archive_options *o, enum sc_archive_act act
 		o->step(o->arg, &step);
 }
 
+/* OLDEST, the log's first segment, is about to be uploaded. Reports rows between the archive's end
+ * and it. The row counts tell them from unassigned offsets; failing to read them stops no upload. */
+static void tell_skipped(struct sc_archive *archive, const struct sc_sealed *oldest,
+			 const struct sc_archive_options *o)
+{
+	struct sc_archive_segment *segment = NULL;
+	struct sc_archive_state kept;
+	struct sc_err ignored;
+	uint64_t from = 0, rows = 0, shipped;
+
+	sc_archive_state(archive, &kept);
+	if (kept.first_offset == kept.next_offset || kept.next_offset >= oldest->first ||
+	    archive->listed_next >= oldest->first)
+		return;
+	if (archive->count) {
+		const struct sc_segment_info *info;
+
+		if (sc_archive_segment_open(archive, &archive->items[archive->count - 1], &segment,
+					    &ignored) < 0)
+			return;
+		info = sc_segment_info(sc_archive_segment_inner(segment));
+		from = info->last + 1;
+		rows = info->tie.rows_before + info->rows;
+		sc_archive_segment_close(segment);
+	}
+	if (sc_archive_rows_shipped(archive, from, oldest->first, &shipped, &ignored) == 0 &&
+	    rows + shipped < oldest->rows_before)
+		sc_archive_tell(o, SC_ARCHIVE_SKIPPED, kept.next_offset, oldest->first - 1, 0);
+}
+
 static int push_all(struct sc_archive *archive, const struct sc_archive_options *o,
 		    const struct sc_sealed *items, size_t count, bool *ret_stopped,
 		    struct sc_err *err)
@@ -421,6 +451,8 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 			*ret_stopped = true;
 			break;
 		}
+		if (i == 0)
+			tell_skipped(archive, &items[0], o);
 		if (!archive->dry)
 			rc = push_one(archive, &items[i], &act, err);
 		if (rc == 0)
@@ -428,31 +460,6 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 		done += items[i].file_bytes;
 	}
 	return rc;
-}
-
-/* What list.json names and is not there was put there again, where the log has it; the rest is
- * told, once: the list is written anew. */
-static void tell_lost(struct sc_archive *archive, const struct sc_archive_options *o)
-{
-	struct sc_archive_items *unseen = &archive->unseen;
-	uint64_t first = 0, next = 0; /* neighbours are told as one */
-
-	for (size_t i = 0; i < unseen->count; i++) {
-		uint64_t at = unseen->items[i].first, last = unseen->items[i].last;
-		size_t k = sc_archive_item_of(archive, at);
-
-		while (at <= last && k < archive->count && archive->items[k].first <= at)
-			at = archive->items[k++].last + 1;
-		if (at > last)
-			continue;
-		if (next && at != next)
-			sc_archive_tell(o, SC_ARCHIVE_LOST, first, next - 1, 0);
-		first = next && at == next ? first : at;
-		next = last + 1;
-	}
-	if (next)
-		sc_archive_tell(o, SC_ARCHIVE_LOST, first, next - 1, 0);
-	unseen->count = 0;
 }
 
 int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,
@@ -467,8 +474,6 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 		rc = sc_tier_all(archive->log, &items, &count, err);
 	if (rc == 0)
 		rc = push_all(archive, options, items, count, &stopped, err);
-	if (rc == 0 && !stopped && !archive->dry)
-		tell_lost(archive, options);
 	if (rc == 0)
 		rc = sc_archive_publish(archive, err);
 	if (rc == 0 && !stopped)

@@ -87,6 +87,9 @@ static int missing(const struct sc_archive_reader *r, uint64_t last, uint64_t fi
 	sc_err_on(err, "archive", r->archive->url);
 	sc_err_next(err, "put them back, or read on behind them, from %llu",
 		    (unsigned long long)first);
+	sc_err_field_str(err, "why", "gap");
+	sc_err_field_u64(err, "first", last + 1);
+	sc_err_field_u64(err, "last", first - 1);
 	sc_err_field_str(err, "file", file);
 	sc_err_field_u64(err, "last_good", last);
 	return SC_E_DATA;
@@ -216,6 +219,8 @@ static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_s
 
 	if (items[i].first <= r->offset || i == 0)
 		return 0; /* check_offset has compared it with the first one */
+	if (items[i - 1].unseen)
+		return missing(r, r->offset - 1, items[i].first, err);
 	if (r->before_last != items[i - 1].last)
 		rc = look_before(r, i, err);
 	if (rc < 0 || info->tie.rows_before == r->before_rows)
@@ -227,6 +232,17 @@ static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_s
 	return rc;
 }
 
+/* The first offset from OFFSET on that is not known to be lost. */
+static uint64_t skip_lost(const struct sc_archive *archive, uint64_t offset)
+{
+	const struct sc_archive_items *lost = &archive->unseen;
+
+	for (size_t i = sc_archive_at(lost->items, lost->count, offset);
+	     i < lost->count && lost->items[i].first <= offset; i++)
+		offset = lost->items[i].last + 1;
+	return offset;
+}
+
 /* It went: look what there is now. GONE notes it, so that this is done once. */
 static int look_again(struct sc_archive_reader *r, const struct sc_archive_item *item,
 		      uint64_t *gone, struct sc_err *err)
@@ -235,7 +251,7 @@ static int look_again(struct sc_archive_reader *r, const struct sc_archive_item 
 	int rc;
 
 	if (*gone == item->first)
-		return missing(r, r->offset - 1, last + 1, err);
+		return missing(r, r->offset - 1, skip_lost(r->archive, last + 1), err);
 	*gone = item->first;
 	rc = sc_archive_refresh(r->archive, err);
 	return rc < 0 ? rc : check_offset(r, err);

@@ -375,6 +375,7 @@ int sc_archive_wrest(struct sc_archive *archive, struct sc_err *err)
 
 static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
 {
+	const struct sc_archive_items *lost = &archive->unseen;
 	int bad = sc_bytes_putf(text,
 				"{\"format\":%d,\n\"stream_id\":\"%s\",\n\"epoch\":%llu,\n"
 				"\"floor\":%llu,\n\"segments\":[",
@@ -382,10 +383,13 @@ static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
 				(unsigned long long)archive->epoch.epoch,
 				(unsigned long long)archive->epoch.floor);
 
-	for (size_t i = 0; i < archive->count; i++) {
-		const struct sc_archive_item *item = &archive->items[i];
+	for (size_t i = 0, k = 0; i < archive->count || k < lost->count;) {
+		bool is_lost = k < lost->count && (i == archive->count ||
+						   lost->items[k].first < archive->items[i].first);
+		const struct sc_archive_item *item = is_lost ? &lost->items[k++]
+							     : &archive->items[i++];
 
-		bad |= sc_bytes_putf(text, "%s\n[%llu,%llu,%llu", i ? "," : "",
+		bad |= sc_bytes_putf(text, "%s\n[%llu,%llu,%llu", i + k > 1 ? "," : "",
 				     (unsigned long long)item->first,
 				     (unsigned long long)item->last,
 				     (unsigned long long)item->bytes);
@@ -437,7 +441,7 @@ int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
 	if (archive->dry || !archive->listed_anew)
 		return 0;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	if (list_text(archive, &text))
+	if (sc_archive_update_unseen(archive, err) < 0 || list_text(archive, &text))
 		rc = sc_err_nomem(err, TRIED);
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
 		rc = publish_once(archive, &text, err);

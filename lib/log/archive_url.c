@@ -147,6 +147,26 @@ static int take_url(struct sc_log *log, const struct sc_json *root, char **ret_u
 	return rc;
 }
 
+/* The last number in "held":[[first,next],...]; 0 if there is none. */
+static uint64_t held_next(const struct sc_json *root)
+{
+	struct sc_json value, member;
+	struct sc_json_walk walk;
+	struct sc_span key;
+	uint64_t next = 0;
+
+	if (!sc_json_get(root, "held", &value))
+		return 0;
+	for (int depth = 0; depth < 2 && value.kind == SC_JSON_ARRAY; depth++) {
+		struct sc_json array = value;
+
+		sc_json_walk_init(&walk, &array);
+		while (sc_json_walk_next(&walk, &key, &member))
+			value = member;
+	}
+	return sc_json_u64(&value, &next) ? next : 0;
+}
+
 static bool same_file(const struct stat *a, const struct stat *b)
 {
 	return a->st_ino == b->st_ino && a->st_dev == b->st_dev && a->st_size == b->st_size &&
@@ -177,6 +197,7 @@ int sc_archive_note_read(struct sc_log *log, struct sc_archive_note *note, struc
 		else
 			rc = take_url(log, &root, &url, err);
 	}
+	note->held_next = url ? held_next(&root) : 0;
 	sc_bytes_done(&text);
 	if (rc < 0)
 		return rc;

@@ -29,6 +29,7 @@ int sc_archive_check_apart(const char *folder, const struct sc_log *log, struct 
 /* What sc-seal --archive noted in the log's archive.json. */
 struct sc_archive_note {
 	char *url;           /* of the archive; no secrets; NULL: none is noted */
+	uint64_t held_next;  /* no row from this offset on was recorded as archived */
 	struct stat seen;    /* of the file */
 };
 /* Look again. 1: *NOTE is another one now; 0: it is the same, or the file is the same. */

@@ -62,6 +62,7 @@ struct sc_feed_info {
 	uint64_t first_offset;    /* of the first row held; = next_offset when none is */
 	uint64_t next_offset;     /* above the last row held: where this feed ends */
 	uint64_t start;           /* FROM; for 0, the earliest */
+	uint64_t hole_next;       /* the rows from start up to this offset are lost; 0: start is in no hole */
 };
 /* 1: the archive is open, *ret_info as it was then; 0: not yet; or why it could not be opened. */
 int sc_feed_info(const struct sc_feed *feed, struct sc_feed_info *ret_info, struct sc_err *err);

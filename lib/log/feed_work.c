@@ -174,7 +174,7 @@ static int refresh(struct sc_feed_handle *handle, int64_t since_us, struct sc_er
 }
 
 /* The archive is open and known as it is; the feed may learn of it. */
-static void introduce(struct sc_feed *feed, const struct sc_feed_handle *handle)
+static void introduce(struct sc_feed *feed, const struct sc_feed_handle *handle, uint64_t hole_next)
 {
 	struct sc_archive_state state;
 	bool tell;
@@ -190,6 +190,7 @@ static void introduce(struct sc_feed *feed, const struct sc_feed_handle *handle)
 		.first_offset = state.first_offset,
 		.next_offset = state.next_offset,
 		.start = feed->at,
+		.hole_next = hole_next,
 	};
 	snprintf(feed->info.stream_id, sizeof(feed->info.stream_id), "%s", state.stream_id);
 	feed->known = true;
@@ -212,6 +213,7 @@ static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, stru
 {
 	struct sc_feed_pool *pool = worker->pool;
 	struct sc_feed_handle *handle = handle_of(worker, feed);
+	uint64_t hole_first, hole_next = 0;
 	int rc;
 
 	if (!handle)
@@ -227,8 +229,10 @@ static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, stru
 			return rc;
 		forget_failures(pool, feed->place.url);
 	}
-	introduce(feed, handle);
 	rc = sc_archive_reader_open(handle->archive, feed->at, &feed->reader, err);
+	if (rc < 0)
+		sc_archive_hole_of(err, &hole_first, &hole_next);
+	introduce(feed, handle, hole_next);
 	if (rc < 0) {
 		distrust(handle, rc);
 		return rc;

@@ -74,7 +74,7 @@ int sc_history_open(const char *place, const char *archive,
 	h->settings = settings;
 	h->end = UINT64_MAX;
 	if (sc_store_is_url(place)) {
-		rc = sc_archive_open_strict(place, settings, &h->archive, err);
+		rc = sc_archive_open(place, settings, &h->archive, err);
 	} else {
 		rc = sc_log_open(place, SC_LOG_READ, &h->log, err);
 		if (rc == 0 && !archive) {
@@ -235,8 +235,11 @@ static int joined(struct sc_history *h, const struct sc_archive_state *kept,
 		  const struct sc_log_state *state, struct sc_err *err)
 {
 	uint64_t rows, more, offset;
-	int rc = sealed_rows(h, &rows, err);
+	int rc;
 
+	if (h->archive->count && h->archive->items[h->archive->count - 1].unseen)
+		return 0; /* the count is lost with that segment */
+	rc = sealed_rows(h, &rows, err);
 	if (rc == 0)
 		rc = tail_row(h, h->archive->count, UINT64_MAX, &offset, &more, err);
 	if (rc < 0)
@@ -510,6 +513,14 @@ static int rows_before(struct sc_archive *archive, size_t i, uint64_t *ret_rows,
 	return rc;
 }
 
+/* The first segment from I on that is not lost; END if there is none below it. */
+static size_t next_present(const struct sc_archive *archive, size_t i, size_t end)
+{
+	while (i < end && archive->items[i].unseen)
+		i++;
+	return i;
+}
+
 /* The row of the archive's segments, or between them, that has N rows before it. 1, or 0: none
  * has. */
 static int sealed_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
@@ -517,23 +528,29 @@ static int sealed_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, st
 	struct sc_archive *archive = h->archive;
 	struct sc_archive_segment *segment = NULL;
 	struct sc_segment_place place;
-	size_t low = 0, high = archive->count;
+	size_t high = archive->count, low = next_present(archive, 0, high);
 	uint64_t before = 0, rows = 0;
 	int rc = 0;
 
 	if (high == 0)
 		return 0;
 	while (rc == 0 && high - low > 1) { /* the last one with at most N rows before it */
-		size_t mid = low + (high - low) / 2;
+		size_t mid = low + (high - low) / 2, at = next_present(archive, mid, high);
 
-		rc = rows_before(archive, mid, &before, err);
-		if (before <= n)
-			low = mid;
+		if (at < high)
+			rc = rows_before(archive, at, &before, err);
+		if (at < high && before <= n)
+			low = at;
 		else
 			high = mid;
 	}
-	if (rc == 0)
+	if (rc == 0 && low < archive->count)
 		rc = rows_before(archive, low, &before, err);
+	if (rc == 0 && low > 0 && (low == archive->count || n < before)) {
+		*ret_offset =
+			archive->items[0].first; /* it is lost, as reading there will report */
+		return 1;
+	}
 	if (rc == 0 && n < before) { /* then LOW is 0: only what was shipped can be before it */
 		rc = sc_archive_rows_shipped(archive, 0, archive->items[0].first, &rows, err);
 		if (rc == 0 && rows)

@@ -385,6 +385,8 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 		next = r->archive.listed_next;
 	if (next < r->log.settings.next)
 		next = r->log.settings.next;
+	if (next < r->log.settings.floor.offset) /* rows that were dropped unarchived, or lost */
+		next = r->log.settings.floor.offset;
 	for (size_t i = 0; i < now.burn_count; i++) {
 		const struct sc_archive_burn *b = &now.burns[i];
 

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "log/archive_internal.h"
 #include "log/seal_internal.h"
 
 /* Segments of which all rows are below the floor go out of the index. */
@@ -73,8 +74,8 @@ static int unlink_segments(struct sc_log *log, uint64_t floor, struct sc_err *er
 	return rc < 0 ? rc : sc_tier_sync(log, err);
 }
 
-static int refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t next,
-			struct sc_err *err)
+int sc_trim_refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t next,
+			 struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, "cannot trim", "offset %llu is ahead of the end, %llu",
 		   (unsigned long long)before, (unsigned long long)next);
@@ -127,7 +128,7 @@ int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, stru
 	if (rc < 0)
 		return rc;
 	begun_us = sc_mono_us();
-	rc = before > state.next ? refuse_ahead(log, before, state.next, err)
+	rc = before > state.next ? sc_trim_refuse_ahead(log, before, state.next, err)
 				 : sc_journal_list(log, &names, NULL, err);
 	if (rc == 0)
 		rc = sc_settings_refresh(log, err);

@@ -21,6 +21,17 @@ static void field(struct sc_err *err, const struct sc_refusal *r, unsigned bit, 
 		sc_err_field_u64(err, name, value);
 }
 
+static void explain_lost(const struct sc_refusal *r, const char *tried, struct sc_err *err)
+{
+	sc_err_set(
+		err, SC_E_REFUSED, tried,
+		"offsets %llu to %llu are lost: neither the log nor its archive has them (evicted)",
+		(unsigned long long)r->offset, (unsigned long long)r->earliest - 1);
+	sc_err_next(err, "accept the loss with --offset %llu", (unsigned long long)r->earliest);
+	sc_err_field_u64(err, "first", r->offset);
+	sc_err_field_u64(err, "last", r->earliest - 1);
+}
+
 static int explain_why(const struct sc_refusal *r, const char *tried, struct sc_err *err)
 {
 	char a[24], b[24], c[24];
@@ -38,6 +49,10 @@ static int explain_why(const struct sc_refusal *r, const char *tried, struct sc_
 		sc_err_next(err, "subscribe without an offset");
 		break;
 	case SC_WHY_EVICTED:
+		if (r->lost) {
+			explain_lost(r, tried, err);
+			break;
+		}
 		sc_err_set(err, rc, tried,
 			   "offset %s is no longer held, the earliest is %s (evicted)", a,
 			   number(r, SC_HAS_EARLIEST, r->earliest, b));

@@ -173,6 +173,8 @@ static void add_why(struct fields *f, const struct sc_refusal *r)
 	/* To 0.9.0 the archive's place follows; we have none to name (streamcast-wire 3.2). */
 	if (r->wire <= 2)
 		add(f, ",\"archive\":null");
+	if (r->lost)
+		add(f, ",\"lost\":true");
 }
 
 size_t sc_refusal_reason(const struct sc_refusal *r, char ret_text[SC_REASON_MAX + 1])
@@ -275,7 +277,7 @@ static void get_serves(struct sc_refusal *r, const struct sc_json *object)
 
 static void parse_members(struct sc_refusal *r, const struct sc_json *object)
 {
-	struct sc_json at;
+	struct sc_json at, lost;
 	char word[33] = "";
 
 	get_text(object, "error", word, sizeof(word));
@@ -296,6 +298,8 @@ static void parse_members(struct sc_refusal *r, const struct sc_json *object)
 	get_u64(r, object, "backlog", SC_HAS_BACKLOG, &r->backlog);
 	get_u64(r, object, "resume", SC_HAS_RESUME, &r->resume);
 	get_text(object, "archive", r->archive, sizeof(r->archive));
+	r->lost = r->why == SC_WHY_EVICTED && (r->has & SC_HAS_OFFSET) && r->earliest > r->offset &&
+		  sc_json_get(object, "lost", &lost) && sc_span_is(lost.text, "true");
 	if (sc_json_get(object, "at", &at) && sc_json_i64(&at, &r->at_us))
 		r->has |= SC_HAS_AT;
 	if (r->kind == SC_REFUSAL_NO_SUCH_STREAM) {

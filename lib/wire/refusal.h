@@ -56,6 +56,7 @@ struct sc_refusal {
 	enum sc_why why;
 	unsigned has;                /* SC_HAS_ bits */
 	uint64_t offset, end_offset, earliest, behind, max_replay, backlog, resume;
+	bool lost;                   /* evicted, ours: [offset, earliest) is a hole, not retention */
 	int64_t at_us;
 	int wire;                    /* building: 1 and 2 end too_old and evicted with "archive":null */
 	char offset_digits[SC_REASON_MAX + 1]; /* building: an offset beyond 64 bits; then `offset` is not used */
