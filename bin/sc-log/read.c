@@ -253,9 +253,12 @@ static bool stopped(void *arg)
 static int open_all(const struct read_opts *o, struct sc_history *history,
 		    struct sc_follow **follow, struct printer *p, struct sc_err *err)
 {
+	struct sc_err warning;
 	uint64_t from;
 	int rc = o->follow ? sc_follow_open(sc_history_log(history), follow, err) : 0;
 
+	if (*follow && sc_follow_polling(*follow, &warning))
+		sc_say_err(SC_WARNING, &warning);
 	if (rc == 0)
 		rc = sc_history_range(history, &o->range, o->follow, &from, &p->end, err);
 	if (rc == 0 && o->last)
