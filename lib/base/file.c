@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/owner.h"
+
 /* Failure injection: SC_FAULT=CALL:N[+]:ERRNO[,...]. */
 enum call {
 	CALL_WRITE,
@@ -327,7 +329,7 @@ int sc_make_parents(const char *path, bool sync, struct sc_err *err)
 		folder[--len] = 0;
 	for (char *slash = strchr(folder + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
-		if (mkdir(folder, 0777) == 0) {
+		if (sc_owner_mkdir(folder, NULL) == 0) {
 			rc = sync && parent_of(folder, parent) == 0 ? sc_sync_dir(parent, err) : 0;
 			if (rc < 0)
 				return rc;
@@ -342,24 +344,9 @@ int sc_make_parents(const char *path, bool sync, struct sc_err *err)
 	return 0;
 }
 
-/* Who may read the old file may read the new one, whoever replaces it. Best effort: only root may
- * give files away. */
-static void keep_rights(int fd, const char *path)
-{
-	struct stat old, new;
-
-	if (stat(path, &old) < 0 || fstat(fd, &new) < 0)
-		return;
-	if ((old.st_uid != new.st_uid || old.st_gid != new.st_gid) &&
-	    fchown(fd, old.st_uid, old.st_gid) < 0 && fchown(fd, (uid_t)-1, old.st_gid) < 0)
-		errno = 0;
-	if ((old.st_mode & 0777) != (new.st_mode & 0777) && fchmod(fd, old.st_mode & 0777) < 0)
-		errno = 0;
-}
-
-int sc_replace_file_by(const char *path,
-		       int (*write)(void *arg, int fd, const char *name, struct sc_err *err),
-		       void *arg, mode_t mode, bool sync, struct sc_err *err)
+static int replace(const char *path, const char *model,
+		   int (*write)(void *arg, int fd, const char *name, struct sc_err *err), void *arg,
+		   mode_t mode, bool sync, struct sc_err *err)
 {
 	char temporary[PATH_MAX], parent[PATH_MAX];
 	int n = snprintf(temporary, sizeof(temporary), "%s.%ld.tmp", path, (long)getpid());
@@ -370,10 +357,9 @@ int sc_replace_file_by(const char *path,
 		sc_err_on(err, "file", path);
 		return rc;
 	}
-	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
+	fd = sc_owner_open(temporary, O_WRONLY | O_TRUNC, mode, model);
 	if (fd < 0)
 		return failed(err, SC_E_CANTCREAT, "cannot create", temporary);
-	keep_rights(fd, path);
 	rc = write(arg, fd, temporary, err);
 	if (rc == 0 && sync && sc_sys_fsync(fd) < 0)
 		rc = failed(err, SC_E_IO, "cannot sync", temporary);
@@ -386,6 +372,13 @@ int sc_replace_file_by(const char *path,
 		return rc;
 	}
 	return sync ? sc_sync_dir(parent, err) : 0;
+}
+
+int sc_replace_file_by(const char *path,
+		       int (*write)(void *arg, int fd, const char *name, struct sc_err *err),
+		       void *arg, mode_t mode, bool sync, struct sc_err *err)
+{
+	return replace(path, path, write, arg, mode, sync, err);
 }
 
 static int write_span(void *arg, int fd, const char *name, struct sc_err *err)
@@ -401,6 +394,12 @@ int sc_replace_file(const char *path, const void *data, size_t len, mode_t mode,
 	struct sc_span span = sc_span(data, len);
 
 	return sc_replace_file_by(path, write_span, &span, mode, sync, err);
+}
+
+int sc_replace_file_like(const char *path, struct sc_span data, const char *model,
+			 struct sc_err *err)
+{
+	return replace(path, model, write_span, &data, 0666, true, err);
 }
 
 /* "NAME.PID.tmp"? */

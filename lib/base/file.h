@@ -37,6 +37,9 @@ int sc_replace_file(const char *path, const void *data, size_t len, mode_t mode,
 /* The same for what is written piece by piece: WRITE gets the new file and its name. */
 int sc_replace_file_by(const char *path, int (*write)(void *arg, int fd, const char *name, struct sc_err *err),
 		       void *arg, mode_t mode, bool sync, struct sc_err *err);
+/* sc_replace_file, synced, with the owner, group and mode of MODEL (base/owner.h). */
+int sc_replace_file_like(const char *path, struct sc_span data, const char *model,
+			 struct sc_err *err);
 /* Away with the new names that it left beside PATH when its process was killed. For whoever is the
  * only one that replaces PATH now. */
 void sc_replace_sweep(const char *path);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/owner.h"
 #include "kv/kv_internal.h"
 
 #define SIZE_STANDARD (16ull << 30)
@@ -60,6 +61,10 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 	case MDB_VERSION_MISMATCH:
 	case MDB_INCOMPATIBLE:
 		sc_err_set(err, SC_E_DATA, tried, "%s", mdb_strerror(rc));
+		break;
+	case MDB_MAP_RESIZED:
+		sc_err_set(err, SC_E_BUSY, tried, "it has outgrown this process's memory map");
+		sc_err_next(err, "restart with a higher address space limit (ulimit -v)");
 		break;
 	case MDB_PANIC:
 		sc_err_set(err, SC_E_IO, tried,
@@ -134,9 +139,9 @@ static int reserve_lock_file(const char *path, unsigned readers)
 
 	if (snprintf(lock, sizeof(lock), "%s-lock", path) >= (int)sizeof(lock))
 		return ENAMETOOLONG;
-	fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+	fd = sc_owner_open(lock, O_RDWR, 0666, path);
 	if (fd < 0)
-		return 0; /* LMDB says why, or does without */
+		return errno == EROFS ? 0 : errno; /* LMDB reads a read-only mount without one */
 	if (fstat(fd, &st) == 0 && st.st_blocks * 512 < need &&
 	    fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, need) < 0 && (errno == ENOSPC || errno == EDQUOT))
 		rc = errno;
@@ -164,9 +169,11 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 		rc = mdb_env_set_maxreaders(kv->env, readers);
 	if (!rc)
 		rc = mdb_env_set_maxdbs(kv->env, (MDB_dbi)count);
-	if (!rc && options->sync && !options->read_only)
-		rc = sc_kv_make(kv->path);
 	if (!rc && !options->read_only)
+		rc = sc_kv_make(kv->path, options);
+	if (!rc && access(kv->path, R_OK) < 0)
+		rc = errno;
+	if (!rc)
 		rc = reserve_lock_file(kv->path, readers);
 	if (!rc)
 		rc = mdb_env_open(kv->env, kv->path, open_flags(options), 0666);
@@ -195,6 +202,20 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	kv->dev = (uint64_t)st.st_dev;
 	kv->ino = (uint64_t)st.st_ino;
 	return 0;
+}
+
+static int open_shrinking(struct sc_kv *kv, const struct sc_kv_options *given, struct sc_err *err)
+{
+	struct sc_kv_options options = *given;
+	int rc = open_env(kv, &options, err);
+
+	while (rc == SC_E_NOMEM && options.size_min && options.size_max / 4 >= options.size_min) {
+		mdb_env_close(kv->env);
+		kv->env = NULL;
+		options.size_max /= 4;
+		rc = open_env(kv, &options, err);
+	}
+	return rc;
 }
 
 static void env_free(struct sc_kv *kv)
@@ -243,7 +264,7 @@ int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_
 	memcpy(kv->path, path, strlen(path) + 1);
 	kv->kind = options->kind ? options->kind : index_kind;
 	kv->watch_fd = -1;
-	rc = open_env(kv, options, err);
+	rc = open_shrinking(kv, options, err);
 	if (rc < 0) {
 		env_free(kv);
 		kv = NULL;

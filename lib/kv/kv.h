@@ -37,6 +37,8 @@ struct sc_kv_options {
 	const char *const *tables; /* names, NULL-terminated; numbered from 0 in this order */
 	uint32_t integer_keys;     /* bit i: table i has uint64_t keys in the machine's order */
 	uint64_t size_max;         /* address space: 16 GiB if 0; not disk use */
+	uint64_t size_min;         /* not 0: shrink the map down to this if address space is short */
+	const char *model;         /* for the owner and mode of a new data file (base/owner.h), or NULL */
 	unsigned readers_max;      /* 0 = 1024 */
 	bool read_only;            /* opens for reading; needs the right to write the lock file, or a read-only mount */
 	bool sync;                 /* flush on commit; the log runs without */

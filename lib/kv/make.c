@@ -12,8 +12,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
+#include "base/owner.h"
 #include "kv/kv_internal.h"
+
+/* LMDB would create it with the caller's owner and umask. */
+static int create_file(const char *path, const char *model)
+{
+	int fd = sc_owner_open(path, O_RDWR, 0666, model);
+
+	return fd < 0 || close(fd) < 0 ? errno : 0;
+}
 
 /* An environment that holds nothing, synced. The lock file is not of this one: nobody knows the
  * name. */
@@ -67,18 +77,22 @@ void sc_kv_lengthen(MDB_env *env, const char *path)
 	close(fd);
 }
 
-int sc_kv_make(const char *path)
+int sc_kv_make(const char *path, const struct sc_kv_options *options)
 {
-	char temporary[PATH_MAX], folder[PATH_MAX], *slash;
+	char temporary[PATH_MAX], folder[PATH_MAX], id[SC_UUID_TEXT], *slash;
 	int rc;
 
+	if (!options->sync)
+		return create_file(path, options->model);
 	if (faccessat(AT_FDCWD, path, F_OK, 0) == 0 || errno != ENOENT)
 		return 0; /* LMDB opens it, or says why not */
-	rc = snprintf(temporary, sizeof(temporary), "%s.%ld.tmp", path, (long)getpid());
+	sc_uuid(id);
+	rc = snprintf(temporary, sizeof(temporary), "%s.%s.tmp", path, id);
 	if (rc < 0 || (size_t)rc >= sizeof(temporary))
 		return ENAMETOOLONG;
-	unlink(temporary); /* of one that was killed, and had our number */
-	rc = make_empty(temporary);
+	rc = create_file(temporary, options->model);
+	if (!rc)
+		rc = make_empty(temporary);
 	if (rc) {
 		unlink(temporary);
 		return rc;

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -18,21 +19,41 @@
 #include "log/record.h"
 
 #define INDEX_SIZE_MAX (8ull << 30)
+#define INDEX_SIZE_MIN (16ull << 20)
+#define LIMIT_SHARE 256
 #define NEW_INDEX "index.mdb.new"
 #define REAP_EVERY 1024
 
 static const char *const tables[] = { "state",     "blocks",   "journals", "sources",
 				      "producers", "segments", NULL };
-static const struct sc_kv_options kv_options = {
-	.tables = tables,
-	.integer_keys = 1u << SC_T_BLOCKS | 1u << SC_T_JOURNALS | 1u << SC_T_SEGMENTS,
-	.size_max = INDEX_SIZE_MAX,
-};
 #define STATE_KEY SC_SPAN("state")
+
+/* Under an address space limit (ulimit -v), leave room for other logs and for the heap. */
+static uint64_t map_bytes(const char *path)
+{
+	struct rlimit limit;
+	struct stat st;
+	uint64_t bytes;
+
+	if (getrlimit(RLIMIT_AS, &limit) < 0 || limit.rlim_cur / LIMIT_SHARE >= INDEX_SIZE_MAX)
+		return INDEX_SIZE_MAX;
+	bytes = limit.rlim_cur / LIMIT_SHARE + (stat(path, &st) == 0 ? (uint64_t)st.st_size : 0);
+	return (bytes / INDEX_SIZE_MIN + 1) * INDEX_SIZE_MIN;
+}
 
 int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err)
 {
-	return sc_kv_open(path, &kv_options, ret_kv, err);
+	char model[PATH_MAX];
+	const struct sc_kv_options options = {
+		.tables = tables,
+		.integer_keys = 1u << SC_T_BLOCKS | 1u << SC_T_JOURNALS | 1u << SC_T_SEGMENTS,
+		.size_max = map_bytes(path),
+		.size_min = INDEX_SIZE_MIN,
+		.model = model,
+	};
+
+	snprintf(model, sizeof(model), "%.*s/log.json", (int)(strrchr(path, '/') - path), path);
+	return sc_kv_open(path, &options, ret_kv, err);
 }
 
 static int lock(const struct sc_log *log, int how, struct sc_err *err)
@@ -215,7 +236,9 @@ static int try_open(struct sc_log *log, struct sc_err *err)
 		sc_err_next(err, "give the right to read and write it, and all files beside it");
 		return SC_E_NOAUTH;
 	}
-	rc = sc_kv_open(path, &kv_options, &log->kv, &why);
+	rc = sc_log_check_owner(log, &why);
+	if (rc == 0)
+		rc = sc_index_open_kv(path, &log->kv, &why);
 	if (rc < 0 && err)
 		*err = why;
 	if (log->mode == SC_LOG_READ &&
@@ -285,7 +308,8 @@ int sc_index_open(struct sc_log *log, struct sc_err *err)
 			rc = sc_index_rebuild(log, &why);
 			if (rc < 0 && err)
 				*err = why;
-			if (rc < 0 && no_space(&why) && log->mode == SC_LOG_READ) {
+			if (rc < 0 && (no_space(&why) || rc == SC_E_NOAUTH) &&
+			    log->mode == SC_LOG_READ) {
 				sc_index_close(log);
 				rc = open_scanned(log,
 						  err); /* a full disk can be read all the same */
@@ -329,7 +353,7 @@ static int fill_index(struct sc_log *log, const char *path, struct sc_recovery *
 		      struct sc_err *err)
 {
 	struct sc_kv *kv = NULL;
-	int rc = sc_kv_open(path, &kv_options, &kv, err);
+	int rc = sc_index_open_kv(path, &kv, err);
 
 	if (rc < 0)
 		return rc;
@@ -386,6 +410,8 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 	sc_index_close(log);
 	sc_journal_close(log);
 	rc = sc_settings_refresh(log, err);
+	if (rc == 0)
+		rc = sc_log_check_owner(log, err);
 	if (rc < 0)
 		return rc;
 	sc_log_file(log, fresh, NEW_INDEX);
@@ -405,11 +431,11 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 		return rc;
 	}
 	sc_log_file(log, path, SC_INDEX_FILE);
-	rc = sc_kv_open(path, &kv_options, &log->kv, err);
+	rc = sc_index_open_kv(path, &log->kv, err);
 	if (rc < 0)
 		return rc;
 	sc_log_file(log, path, SC_STATE_FILE);
-	log->state_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+	log->state_fd = sc_log_open_file(log, path, O_RDWR);
 	if (log->state_fd < 0) {
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot create");
 		sc_err_on(err, "file", path);

@@ -112,9 +112,9 @@ int sc_journal_open(const struct sc_log *log, uint64_t name, bool write, int *re
 	int fd, code;
 
 	sc_journal_path(log, name, path);
-	fd = open(path, (write ? O_RDWR : O_RDONLY) | O_CLOEXEC | O_NOATIME);
+	fd = open(path, (write ? O_RDWR | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC | O_NOATIME);
 	if (fd < 0 && errno == EPERM) /* O_NOATIME is for the owner only */
-		fd = open(path, (write ? O_RDWR : O_RDONLY) | O_CLOEXEC);
+		fd = open(path, (write ? O_RDWR | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC);
 	if (fd >= 0 && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
 		sc_close(&fd); /* its size is no measure of what it lacks */
 		errno = EISDIR;
@@ -305,7 +305,7 @@ int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span 
 	 * first commit failed: no row in it was acknowledged, since they all would be at or above
 	 * the frontier.
 	 */
-	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+	fd = sc_log_open_file(log, path, O_RDWR);
 	if (fd < 0) {
 		rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO,
 				errno, "cannot create");

@@ -126,7 +126,7 @@ static int make_files(struct sc_log *log, struct sc_err *err)
 
 	state.hash = sc_block_genesis(log->settings.stream_id);
 	sc_log_file(log, path, "journal");
-	if (mkdir(path, 0777) < 0 && errno != EEXIST)
+	if (sc_log_mkdir(log, path) < 0 && errno != EEXIST)
 		return create_failed(err, errno, log->path);
 	rc = sc_journal_begin(log, &state, sc_span(NULL, 0), err);
 	sc_journal_close(log);
@@ -279,7 +279,7 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 		if (rc < 0)
 			sc_err_on(err, "log", log.path);
 	}
-	if (rc == 0 && mkdir(log.path, 0777) < 0 && errno != EEXIST)
+	if (rc == 0 && sc_log_mkdir(&log, log.path) < 0 && errno != EEXIST)
 		rc = create_failed(err, errno, log.path);
 	if (rc == 0)
 		rc = lock_folder(&log, err);

@@ -175,6 +175,16 @@ int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err);
 int sc_log_err(const struct sc_log *log, struct sc_err *err);
 struct sc_span sc_u64_key(const uint64_t *key);
 
+/* files.c: everything in a log is created with the owner, group and mode of its log.json. */
+void sc_log_model(const struct sc_log *log, char ret_path[PATH_MAX]);
+/* As sc_owner_open, sc_owner_mkdir and sc_replace_file_like. PATH includes the log's path. */
+int sc_log_open_file(const struct sc_log *log, const char *path, int flags);
+int sc_log_mkdir(const struct sc_log *log, const char *path);
+int sc_log_replace_file(const struct sc_log *log, const char *path, struct sc_span data,
+			struct sc_err *err);
+/* SC_E_NOAUTH if files created by this process would lock the log's owner out. */
+int sc_log_check_owner(const struct sc_log *log, struct sc_err *err);
+
 /* journal.c */
 struct sc_names {
 	uint64_t *items;          /* first offsets, ascending */
@@ -301,7 +311,7 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err);
 /* Take the entries of a table of offsets below OFFSET out of it; how many there were. */
 int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t *ret_count,
 		struct sc_err *err);
-/* LMDB at PATH with the tables of an index. */
+/* LMDB at PATH, which is in a log's directory, with the tables of an index. */
 int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err);
 /* By hand: lock, rebuild, unlock. */
 int sc_index_redo(struct sc_log *log, struct sc_err *err);

@@ -45,7 +45,7 @@ static int take_lock(struct sc_seal *seal, struct sc_err *err)
 	int n, rc;
 
 	sc_log_file(seal->log, path, LOCK_FILE);
-	seal->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0666);
+	seal->lock_fd = sc_log_open_file(seal->log, path, O_RDWR);
 	if (seal->lock_fd < 0) {
 		rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO,
 				errno, "cannot open");
@@ -74,7 +74,7 @@ static int make_folder(const struct sc_log *log, struct sc_err *err)
 	int rc;
 
 	sc_log_file(log, path, SC_SEALED_DIR);
-	if (mkdir(path, 0777) == 0)
+	if (sc_log_mkdir(log, path) == 0)
 		return sc_sync_dir(log->path, err);
 	if (errno == EEXIST)
 		return 0;

@@ -20,7 +20,7 @@ int sc_seal_file_begin(struct sc_seal_file *file, struct sc_seal *seal,
 	if (rc < 0)
 		return rc;
 	sc_log_file(seal->log, file->path, SC_SEAL_TEMPORARY);
-	file->fd = open(file->path, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+	file->fd = sc_log_open_file(seal->log, file->path, O_RDWR | O_TRUNC);
 	if (file->fd < 0) {
 		rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO,
 				errno, "cannot create");

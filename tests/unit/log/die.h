@@ -109,9 +109,9 @@ int ftruncate(int fd, off_t size)
 	return call(false) < 0 ? -1 : (int)syscall(SYS_ftruncate, fd, size);
 }
 
-int mkdir(const char *path, mode_t mode)
+int mkdirat(int dir, const char *path, mode_t mode)
 {
-	return call(false) < 0 ? -1 : (int)syscall(SYS_mkdir, path, mode);
+	return call(false) < 0 ? -1 : (int)syscall(SYS_mkdirat, dir, path, mode);
 }
 
 /* RUN in a process of its own that dies, or whose call fails, at the NTH. False: it makes fewer. */

@@ -1,0 +1,31 @@
+/*
+ * base/owner.h: create files that stay usable by their owner, whoever creates them.
+ *
+ * Owns      nothing; a returned descriptor is the caller's.
+ * Units     none.
+ * Errors    -1 and errno, as open(2) and mkdir(2).
+ * Safety    any thread.
+ * Source    setfsuid(2), rename(2); man/sc-log.1, "Ownership and permissions".
+ *
+ * A new entry has the owner, group and permissions of MODEL, an existing file or directory, from
+ * the moment its name appears. Only root can set the owner; other users set the group and the
+ * permissions. If MODEL is NULL or does not exist, the umask applies. What root would otherwise own
+ * in another user's directory belongs to that user, unless the directory is sticky. The owner and
+ * permissions of an existing entry are never changed.
+ */
+#ifndef SC_BASE_OWNER_H
+#define SC_BASE_OWNER_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/*
+ * open(2) with O_CREAT, O_NOFOLLOW and O_CLOEXEC implied. MODE limits the permissions unless MODEL
+ * is a file. O_TRUNC replaces an existing file with a new one.
+ */
+int sc_owner_open(const char *path, int flags, mode_t mode, const char *model);
+int sc_owner_mkdir(const char *path, const char *model);
+/* Could the owner of the file MODEL write to files that this process creates from it? */
+bool sc_owner_keeps_access(const char *model);
+
+#endif
