@@ -160,12 +160,8 @@ static int read_profile_file(const char *name, const char *usual, struct sc_byte
 
 static void files_done(struct files *f)
 {
-	if (f->credentials.data)
-		explicit_bzero(f->credentials.data, f->credentials.cap);
-	if (f->config.data)
-		explicit_bzero(f->config.data, f->config.cap);
-	sc_bytes_done(&f->credentials);
-	sc_bytes_done(&f->config);
+	sc_keys_wipe(&f->credentials);
+	sc_keys_wipe(&f->config);
 }
 
 static int files_read(struct files *f, struct sc_err *err)
@@ -201,47 +197,13 @@ static bool config_value(const struct files *f, const char *key, const char *sub
 	       ret_value->len > 0;
 }
 
-static bool has_control(struct sc_span text)
-{
-	for (size_t i = 0; i < text.len; i++)
-		if ((unsigned char)text.data[i] < 0x20 || text.data[i] == 0x7f)
-			return true;
-	return false;
-}
-
-/* 1: taken, 0: there are none. */
-static int take_keys(struct sc_aws *aws, struct sc_span id, struct sc_span secret,
-		     struct sc_span token, const char *where, struct sc_err *err)
-{
-	int rc;
-
-	if (id.len == 0 && secret.len == 0)
-		return 0;
-	if (id.len == 0 || secret.len == 0) {
-		sc_err_set(err, SC_E_CONFIG, TRIED, "%s has half of the credentials: %s without %s",
-			   where, id.len ? "the access key id" : "the secret access key",
-			   id.len ? "the secret access key" : "the access key id");
-		return sc_err_next(err, "give both, or none");
-	}
-	/* they go into the heads of requests */
-	if (has_control(id) || has_control(secret) || has_control(token))
-		return sc_err_set(err, SC_E_CONFIG, TRIED,
-				  "a control byte is in the credentials of %s", where);
-	rc = keep(&aws->key_id, id, err);
-	if (rc == 0)
-		rc = keep(&aws->secret, secret, err);
-	if (rc == 0 && token.len)
-		rc = keep(&aws->token, token, err);
-	return rc < 0 ? rc : 1;
-}
-
 static int keys_of_environment(struct sc_aws *aws, struct sc_err *err)
 {
 	const char *id = variable("AWS_ACCESS_KEY_ID"), *secret = variable("AWS_SECRET_ACCESS_KEY");
 	const char *token = variable("AWS_SESSION_TOKEN");
 
-	return take_keys(aws, sc_span_str(id ? id : ""), sc_span_str(secret ? secret : ""),
-			 sc_span_str(token ? token : ""), "the environment", err);
+	return sc_keys_set(&aws->keys, sc_span_str(id ? id : ""), sc_span_str(secret ? secret : ""),
+			   sc_span_str(token ? token : ""), "the environment", err);
 }
 
 static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_err *err)
@@ -253,14 +215,15 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 
 	for (int i = 0; i < 3; i++)
 		sc_aws_ini(span_of(&f->credentials), f->profile, names[i], NULL, &found[i]);
-	rc = take_keys(aws, found[0], found[1], found[2], "the profile in the credentials file",
-		       err);
+	rc = sc_keys_set(&aws->keys, found[0], found[1], found[2],
+			 "the profile in the credentials file", err);
 	if (rc != 0)
 		return rc;
 	for (int i = 0; i < 3; i++)
 		if (!config_value(f, names[i], NULL, &found[i]))
 			found[i] = SC_SPAN("");
-	return take_keys(aws, found[0], found[1], found[2], "the profile in the config file", err);
+	return sc_keys_set(&aws->keys, found[0], found[1], found[2],
+			   "the profile in the config file", err);
 }
 
 /* Why a profile has no keys that we could use. */
@@ -420,13 +383,7 @@ int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 
 void sc_aws_done(struct sc_aws *aws)
 {
-	if (aws->secret)
-		explicit_bzero(aws->secret, strlen(aws->secret));
-	if (aws->token)
-		explicit_bzero(aws->token, strlen(aws->token));
-	free(aws->key_id);
-	free(aws->secret);
-	free(aws->token);
+	sc_keys_done(&aws->keys);
 	free(aws->region);
 	free(aws->endpoint);
 	free(aws->ca_file);

@@ -26,11 +26,12 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "store/keys.h"
 
 enum sc_aws_style { SC_AWS_AUTO, SC_AWS_PATH, SC_AWS_VIRTUAL };
 
 struct sc_aws {
-	char *key_id, *secret, *token; /* NULL: anonymous; token may be NULL */
+	struct sc_keys keys;           /* empty: anonymous */
 	char *region;
 	char *endpoint;                /* no trailing slash; NULL: Amazon's */
 	char *ca_file;                 /* or NULL */

@@ -9,8 +9,10 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "store/libcurl.h"
+#include "store/sigv4.h"
 
 #define BODY_MAX (4u << 20) /* a listing of 1,000 keys of 1 KiB, escaped, has less */
+#define SIGNATURE_MAX (128u << 10)
 #define SLOW_MS 300000
 
 struct sc_link {
@@ -299,21 +301,30 @@ static int on_progress(void *arg, curl_off_t down_total, curl_off_t down, curl_o
 	return t->stopped;
 }
 
-static struct curl_slist *headers_of(const struct turn *t)
+static bool add_header(const struct turn *t, struct curl_slist **list, const char *header)
 {
-	const struct sc_libcurl *lib = t->link->lib;
-	const struct sc_request *r = t->request;
-	struct curl_slist *list = NULL, *longer;
+	struct curl_slist *longer = t->link->lib->slist_append(*list, header);
 
-	for (size_t i = 0; i < SC_REQUEST_HEADERS_MAX && r->headers[i]; i++) {
-		longer = lib->slist_append(list, r->headers[i]);
-		if (!longer) {
-			lib->slist_free_all(list);
-			return NULL;
-		}
-		list = longer;
-	}
-	return list;
+	if (longer)
+		*list = longer;
+	return longer != NULL;
+}
+
+/* false: out of memory. The caller frees LIST in either case. */
+static bool add_headers(const struct turn *t, struct curl_slist **list)
+{
+	const struct sc_request *r = t->request;
+	struct sc_bytes signature;
+	bool ok;
+
+	sc_bytes_init(&signature, SIGNATURE_MAX);
+	ok = !r->sign || sc_sigv4_sign(r, sc_wall_us(), &signature) == 0;
+	for (size_t at = 0; ok && at < signature.len; at += strlen(signature.data + at) + 1)
+		ok = add_header(t, list, signature.data + at);
+	for (size_t i = 0; ok && i < SC_REQUEST_HEADERS_MAX && r->headers[i]; i++)
+		ok = add_header(t, list, r->headers[i]);
+	sc_bytes_done(&signature);
+	return ok;
 }
 
 /* setopt fails only for want of memory, or where libcurl lacks what it was built with on this
@@ -344,25 +355,6 @@ static CURLcode set_method(CURL *curl, struct turn *t)
 	}
 	SET(CURLOPT_CUSTOMREQUEST,
 	    strcmp(r->method, "GET") && strcmp(r->method, "HEAD") ? r->method : NULL);
-	return rc;
-}
-
-static CURLcode set_sign(CURL *curl, const struct turn *t)
-{
-	const struct sc_libcurl *lib = t->link->lib;
-	const struct sc_request *r = t->request;
-	char scheme[96];
-	CURLcode rc = CURLE_OK;
-
-	if (r->sign && r->sign->key_id) {
-		snprintf(scheme, sizeof(scheme), "aws:amz:%s:s3", r->sign->region);
-		SET(CURLOPT_AWS_SIGV4, scheme);
-		SET(CURLOPT_USERNAME, r->sign->key_id);
-		SET(CURLOPT_PASSWORD, r->sign->secret);
-	} else if (r->user) {
-		SET(CURLOPT_HTTPAUTH, CURLAUTH_BASIC);
-		SET(CURLOPT_USERPWD, r->user);
-	}
 	return rc;
 }
 
@@ -404,8 +396,10 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 		SET(CURLOPT_CAINFO, t->link->ca_file);
 	if (rc == CURLE_OK)
 		rc = set_method(curl, t);
-	if (rc == CURLE_OK)
-		rc = set_sign(curl, t);
+	if (t->request->user) {
+		SET(CURLOPT_HTTPAUTH, CURLAUTH_BASIC);
+		SET(CURLOPT_USERPWD, t->request->user);
+	}
 	return rc;
 }
 
@@ -481,12 +475,12 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 
 static enum sc_verdict run_once(struct turn *t, sc_request_judge *judge)
 {
-	struct curl_slist *headers = headers_of(t);
+	struct curl_slist *headers = NULL;
 	long status = 0;
 	CURLcode rc = CURLE_OUT_OF_MEMORY;
 
 	answer_clear(t->answer);
-	if (headers || !t->request->headers[0]) {
+	if (add_headers(t, &headers)) {
 		rc = set_all(t, headers);
 		if (rc == CURLE_OK)
 			rc = t->link->lib->easy_perform(t->link->curl);

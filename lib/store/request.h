@@ -9,10 +9,8 @@
  * Safety    a link stays in its thread.
  * Source    libcurl 7.88 and later; RFC 9110.
  *
- * Signing is libcurl's (CURLOPT_AWS_SIGV4). 7.88 signs the query as it is written, so the caller
- * writes it in canonical form: names in order, each with '=', percent-encoded as RFC 3986 has it;
- * and it hashes no upload, so the caller gives x-amz-content-sha256 itself. libcurl is seen in
- * request.c only.
+ * Each attempt is signed separately; store/sigv4.h lists what a signed request must provide.
+ * libcurl is seen in request.c only.
  */
 #ifndef SC_STORE_REQUEST_H
 #define SC_STORE_REQUEST_H

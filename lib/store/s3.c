@@ -103,7 +103,7 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 	struct sc_request r = { .method = call->method,
 				.kind = call->key ? "object" : "archive",
 				.tried = call->tried,
-				.sign = &store->aws,
+				.sign = store->aws.keys.id ? &store->aws : NULL,
 				.body = call->body,
 				.into = call->into,
 				.into_size = call->into_size,
@@ -120,11 +120,11 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 	rc = make_url(store, call, &url);
 	if (rc == 0)
 		rc = sc_place_show(&store->place, call->key ? call->key : "", &shown);
-	if (rc == 0 && store->aws.key_id && store->aws.token)
-		rc = sc_bytes_putf(&token, "x-amz-security-token: %s", store->aws.token);
+	if (rc == 0 && store->aws.keys.token)
+		rc = sc_bytes_putf(&token, "x-amz-security-token: %s", store->aws.keys.token);
 	for (; rc == 0 && n < 8 && call->headers[n]; n++)
 		r.headers[n] = call->headers[n];
-	if (store->aws.key_id)
+	if (store->aws.keys.id)
 		r.headers[n++] = payload;
 	if (rc == 0 && token.len)
 		r.headers[n++] = sc_bytes_str(&token);
@@ -136,9 +136,7 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 	} else {
 		rc = sc_request_run(store->link, &r, sc_s3_judge, ret_answer, err);
 	}
-	if (token.data)
-		explicit_bzero(token.data, token.cap);
-	sc_bytes_done(&token);
+	sc_keys_wipe(&token);
 	sc_bytes_done(&shown);
 	sc_bytes_done(&url);
 	return rc;
@@ -157,9 +155,7 @@ static bool renew(struct sc_store *store)
 		store->aws = old;
 		return false;
 	}
-	other = old.key_id && store->aws.key_id &&
-		(strcmp(old.key_id, store->aws.key_id) || strcmp(old.secret, store->aws.secret) ||
-		 strcmp(old.token ? old.token : "", store->aws.token ? store->aws.token : ""));
+	other = !sc_keys_equal(&old.keys, &store->aws.keys);
 	sc_aws_done(&old);
 	return other;
 }

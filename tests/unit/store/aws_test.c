@@ -66,8 +66,8 @@ static const char *loaded(void)
 		snprintf(out, sizeof(out), "%s", sc_code_word(rc));
 		return out;
 	}
-	snprintf(out, sizeof(out), "%s|%s|%s|%s|%s|%d", a.key_id ? a.key_id : "-",
-		 a.secret ? a.secret : "-", a.token ? a.token : "-", a.region,
+	snprintf(out, sizeof(out), "%s|%s|%s|%s|%s|%d", a.keys.id ? a.keys.id : "-",
+		 a.keys.secret ? a.keys.secret : "-", a.keys.token ? a.keys.token : "-", a.region,
 		 a.endpoint ? a.endpoint : "-", (int)a.style);
 	sc_aws_done(&a);
 	return out;
@@ -127,7 +127,7 @@ TEST(what_is_not_done_is_said)
 	begin("", "");
 	CHECK_STR(loaded(), "not_authorised");
 	CHECK_INT(sc_aws_load(true, &a, &err), 0);
-	CHECK(!a.key_id);
+	CHECK(!a.keys.id);
 	sc_aws_done(&a);
 	setenv("SC_S3_ANONYMOUS", "1", 1);
 	CHECK_STR(loaded(), "-|-|-|us-east-1|-|0");
