@@ -125,7 +125,7 @@ static int claim(struct sc_archive *archive, struct sc_err *err)
 
 	if (archive->epoch.epoch)
 		return sc_archive_fence(archive, err);
-	rc = sc_store_check_conditions(archive->store, err);
+	rc = sc_store_check_conditions(archive->store, archive->prefix, err);
 	if (rc < 0)
 		return rc;
 	/* what a log claimed before and was removed there by hand is claimed anew */

@@ -465,7 +465,7 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 	if (rc == 0)
 		rc = foresee(archive, s, err);
 	if (rc == 0 && !s->dry)
-		rc = sc_store_check_conditions(archive->store, err);
+		rc = sc_store_check_conditions(archive->store, archive->prefix, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {
 		rc = be_first(archive, s, err);
 	} else if (rc == 0 && !s->dry) {

@@ -284,7 +284,7 @@ static int take_over(struct sc_restore *r, struct sc_err *err)
 		return sc_archive_fence(archive, err); /* it was ours: is it still? */
 	snprintf(r->report->host, sizeof(r->report->host), "%s", archive->epoch.host);
 	r->report->since_us = archive->epoch.since_us;
-	rc = sc_store_check_conditions(archive->store, err);
+	rc = sc_store_check_conditions(archive->store, archive->prefix, err);
 	return rc < 0 ? rc : sc_archive_wrest(archive, err);
 }
 

@@ -216,7 +216,6 @@ static int complete(struct upload *u, uint64_t size, const char *only_if, bool *
 				   .body = &body,
 				   .slow = true,
 				   .headers = { "Content-Type: application/xml" } };
-	char condition[SC_STORE_ETAG_SIZE + 32];
 	struct sc_bytes query;
 	struct sc_sums sums;
 	struct sc_answer a;
@@ -232,13 +231,7 @@ static int complete(struct upload *u, uint64_t size, const char *only_if, bool *
 	}
 	call.query = query.data;
 	call.sums = &sums;
-	if (only_if) {
-		snprintf(condition, sizeof(condition), "%s: %s",
-			 strcmp(only_if, "*") ? "If-Match" : "If-None-Match", only_if);
-		call.headers[1] = condition;
-	}
-	rc = sc_s3_call(u->store, &call, &a, err);
-	rc = sc_s3_condition(u->store, u->key, only_if, rc, &a, err);
+	rc = sc_s3_call_if(u->store, &call, only_if, &a, err);
 	*ret_over = rc == 0;
 	if (rc == 0) {
 		rc = verify(u, size, ret_info, err);

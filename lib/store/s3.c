@@ -1,10 +1,9 @@
 /*
  * store/s3.c: objects of S3 and its look-alikes.
  *
- * What goes up is hashed first and sent with its MD5 and SHA-256 (Content-MD5,
- * x-amz-checksum-sha256, x-amz-content-sha256): servers differ in which of them they compare, so
- * all are given. Then the server is asked for the object's size and checksum; where it tells none
- * that we can compare (an encrypting server's ETag is no MD5), the object is read back.
+ * An upload carries one checksum, x-amz-checksum-sha256, because Cloudflare R2 rejects two. The
+ * server is then asked for the object's size and checksum. If it returns none that can be compared
+ * (an encrypting server's ETag is not an MD5), the object is read back.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -330,22 +329,6 @@ static int s3_verify(struct sc_store *store, const char *key, uint64_t size,
 	return sc_s3_holds(store, key, &want, &info, err);
 }
 
-int sc_s3_condition(struct sc_store *store, const char *key, const char *only_if, int rc,
-		    const struct sc_answer *answer, struct sc_err *err)
-{
-	bool gone = rc == SC_E_NOLOG && !strcmp(answer->code, "NoSuchKey");
-
-	if (!only_if || (rc != SC_E_BUSY && !gone))
-		return rc;
-	sc_err_set(err, SC_E_BUSY, "cannot put", "%s",
-		   !strcmp(only_if, "*") ? "it is there already"
-		   : gone                ? "it is not there any more"
-					 : "it was replaced meanwhile");
-	sc_store_on(store, key, err);
-	sc_err_field_int(err, "http_status", answer->status);
-	return SC_E_BUSY;
-}
-
 static int s3_put(struct sc_store *store, const char *key, const struct sc_source *source,
 		  const char *only_if, struct sc_store_info *ret_info, struct sc_err *err)
 {
@@ -356,8 +339,6 @@ static int s3_put(struct sc_store *store, const char *key, const struct sc_sourc
 		.method = "PUT", .key = key, .tried = "cannot put", .body = source, .sums = &sums
 	};
 	struct sc_answer a;
-	char condition[SC_STORE_ETAG_SIZE + 32];
-	size_t n = 0;
 	int rc;
 
 	if (source->len > store->settings.multipart_bytes)
@@ -368,17 +349,9 @@ static int s3_put(struct sc_store *store, const char *key, const struct sc_sourc
 		rc = sc_s3_sum_headers(&sums, &sum, err);
 	if (rc < 0)
 		return sc_store_on(store, key, err);
-	call.headers[n++] = "Content-Type: application/octet-stream";
-	call.headers[n++] = sum.sha256;
-	if (sum.md5[0])
-		call.headers[n++] = sum.md5;
-	if (only_if) {
-		snprintf(condition, sizeof(condition), "%s: %s",
-			 strcmp(only_if, "*") ? "If-Match" : "If-None-Match", only_if);
-		call.headers[n++] = condition;
-	}
-	rc = sc_s3_call(store, &call, &a, err);
-	rc = sc_s3_condition(store, key, only_if, rc, &a, err);
+	call.headers[0] = "Content-Type: application/octet-stream";
+	call.headers[1] = sum.sha256;
+	rc = sc_s3_call_if(store, &call, only_if, &a, err);
 	if (rc == 0) {
 		rc = sc_s3_holds(store, key, &want, ret_info, err);
 	} else if (rc == SC_E_BUSY && a.tries > 1) {

@@ -54,8 +54,10 @@ static const struct rule {
 	{ "NoSuchBucket", SC_E_NOLOG, false, "create the bucket, or correct its name" },
 	{ "NoSuchKey", SC_E_NOLOG, false, NULL },
 	{ "NoSuchUpload", SC_E_NOLOG, false, NULL },
-	{ "AccessDenied", SC_E_NOAUTH, false,
-	  "give these credentials the right to do this in the bucket's policy" },
+	{ "AccessDenied", SC_E_NOAUTH, false, NULL },
+	{ "InvalidObjectState", SC_E_CONFIG, false,
+	  "the object is in an offline storage class such as Glacier: restore it first (aws s3api "
+	  "restore-object)" },
 	{ "InvalidAccessKeyId", SC_E_NOAUTH, false, "look at AWS_ACCESS_KEY_ID, or the profile" },
 	{ "SignatureDoesNotMatch", SC_E_NOAUTH, false,
 	  "look at AWS_SECRET_ACCESS_KEY, or the profile" },
@@ -94,9 +96,7 @@ static const struct rule *by_status(int status)
 		{ 301, { NULL, SC_E_CONFIG, false, "set AWS_REGION to the bucket's region" } },
 		{ 307, { NULL, SC_E_CONFIG, false, "set AWS_REGION to the bucket's region" } },
 		{ 401, { NULL, SC_E_NOAUTH, false, "look at the credentials" } },
-		{ 403,
-		  { NULL, SC_E_NOAUTH, false,
-		    "look at the credentials, and at what they may do" } },
+		{ 403, { NULL, SC_E_NOAUTH, false, NULL } },
 		{ 404, { NULL, SC_E_NOLOG, false, NULL } },
 		{ 408, { NULL, SC_E_TIMEOUT, true, NULL } },
 		{ 409, { NULL, SC_E_UNAVAILABLE, true, NULL } },
@@ -145,6 +145,21 @@ static void take_plain(const struct sc_answer *a, struct words *ret_words)
 	ret_words->message[len] = 0;
 }
 
+/* The IAM permissions whose absence explains a 403 response to REQUEST. */
+static const char *permission_of(const struct sc_request *request)
+{
+	const char *query = strchr(request->url, '?');
+
+	if (!strcmp(request->method, "DELETE"))
+		return query ? "s3:AbortMultipartUpload" : "s3:DeleteObject";
+	if (request->body)
+		return "s3:PutObject";
+	if (query)
+		return strstr(query, "uploads=") ? "s3:ListBucketMultipartUploads"
+						 : "s3:ListBucket";
+	return "s3:GetObject and s3:ListBucket (without which a missing object is also 403)";
+}
+
 static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a,
 			   const struct words *w, struct sc_err *err)
 {
@@ -159,10 +174,13 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 	     n > 0 && (err->reason[n - 1] == '.' || err->reason[n - 1] == ' ');)
 		err->reason[--n] = 0;
 	sc_err_on(err, request->kind, request->shown);
-	if (rule->code == SC_E_CONFIG && region[0] && a->status != 501)
+	if (rule->code == SC_E_CONFIG && region[0] && a->status != 501 && a->status != 403)
 		sc_err_next(err, "the bucket is in region '%s': set AWS_REGION to that", region);
 	else if (rule->next)
 		sc_err_next(err, "%s", rule->next);
+	else if (rule->code == SC_E_NOAUTH)
+		sc_err_next(err, "use credentials that are allowed %s; see sc-s3(7)",
+			    permission_of(request));
 	else if (rule->code == SC_E_UNAVAILABLE || rule->code == SC_E_TIMEOUT)
 		sc_err_next(err, "the server failed: look there, or try again later");
 	else if (rule->code == SC_E_PROTOCOL)

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/file.h"
 #include "store/store_internal.h"
 
@@ -125,35 +124,6 @@ int sc_store_put_fd(struct sc_store *store, const char *key, int fd, uint64_t at
 	if (rc == 0 && (at > INT64_MAX || len > INT64_MAX - at))
 		rc = sc_err_set(err, SC_E_USAGE, "cannot put", "no file is that large");
 	return rc < 0 ? rc : put(store, key, &source, only_if, ret_info, err);
-}
-
-int sc_store_check_conditions(struct sc_store *store, struct sc_err *err)
-{
-	NEED_ERR(err);
-	struct sc_source one = { .data = "1", .fd = -1, .len = 1 },
-			 two = { .data = "2", .fd = -1, .len = 1 };
-	char id[SC_UUID_TEXT], key[64] = "condition-check-";
-	int rc;
-
-	sc_uuid(id);
-	memcpy(key + strlen(key), id, sizeof(id));
-	rc = put(store, key, &one, SC_STORE_ABSENT, NULL, err);
-	if (rc < 0)
-		return rc;
-	rc = put(store, key, &two, SC_STORE_ABSENT, NULL, err);
-	if (rc == SC_E_BUSY) {
-		sc_err_clear(err);
-		return store->ops->drop(store, key, err);
-	}
-	store->ops->drop(store, key, NULL);
-	if (rc == 0) {
-		rc = sc_err_set(err, SC_E_CONFIG, "cannot write to archive",
-				"its server ignores conditions, so that two writers could "
-				"overwrite each other");
-		sc_err_on(err, "archive", store->place.shown);
-		sc_err_next(err, "use a server that knows If-None-Match");
-	}
-	return rc;
 }
 
 static int replaced(const struct sc_store *store, const char *key, struct sc_err *err)

@@ -15,7 +15,7 @@
  * Safety    a handle stays in its thread; any number of handles, processes and machines may use one
  *           place at once.
  * Source    S3's REST interface (2006-03-01), RFC 9110 (ranges, conditions), RFC 8089 (file URLs);
- *           man/sc.7.
+ *           man/sc-s3.7.
  *
  * URLs      file:///FOLDER            the folder is there already; percent-escapes are decoded
  *           s3://BUCKET[/PREFIX]      taken as it is; credentials, region and endpoint: store/aws.h
@@ -59,6 +59,7 @@ struct sc_store_settings {
 	bool anonymous;           /* s3: unsigned requests, for public buckets; also SC_S3_ANONYMOUS=1 */
 	bool (*stop)(void *arg);  /* asked at least once a second, also while waiting: true ends the call */
 	void *stop_arg;
+	void (*warn)(const struct sc_err *err); /* a failure that does not fail the call */
 };
 
 struct sc_store_info {
@@ -88,9 +89,9 @@ int sc_store_put(struct sc_store *store, const char *key, const void *data, size
  * or moved. */
 int sc_store_put_fd(struct sc_store *store, const char *key, int fd, uint64_t at, uint64_t len, const char *only_if,
 		    struct sc_store_info *ret_info, struct sc_err *err);
-/* SC_E_CONFIG when the place does not refuse the second of two creates (some S3 look-alikes
- * ignore conditions). Writes and removes a small object. */
-int sc_store_check_conditions(struct sc_store *store, struct sc_err *err);
+/* SC_E_CONFIG unless the store enforces both kinds of condition. Writes a small object whose key
+ * begins with PREFIX; a failure to delete it is only a warning. */
+int sc_store_check_conditions(struct sc_store *store, const char *prefix, struct sc_err *err);
 
 /* Every ret_info may be NULL. */
 int sc_store_head(struct sc_store *store, const char *key, struct sc_store_info *ret_info,

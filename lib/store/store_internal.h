@@ -35,6 +35,9 @@ struct sc_store_ops {
 		     struct sc_err *err);
 };
 
+/* How the server wants an ETag in If-Match. */
+enum sc_etag_form { SC_ETAG_UNKNOWN, SC_ETAG_QUOTED, SC_ETAG_UNQUOTED };
+
 struct sc_store {
 	const struct sc_store_ops *ops;
 	struct sc_place place;
@@ -42,6 +45,7 @@ struct sc_store {
 	struct sc_link *link;              /* s3, web */
 	struct sc_aws aws;                 /* s3 */
 	char *bucket_url;                  /* s3 */
+	enum sc_etag_form etag_form;       /* s3 */
 	char *synced;                      /* folder: the one last written to, whose folders above are on disk */
 	bool anonymous;
 };
@@ -83,9 +87,10 @@ struct sc_s3_want {
 };
 int sc_s3_holds(struct sc_store *store, const char *key, const struct sc_s3_want *want, struct sc_store_info *ret_info,
 		struct sc_err *err);
-/* The result of a conditional write: RC, or SC_E_BUSY in words that fit the condition. */
-int sc_s3_condition(struct sc_store *store, const char *key, const char *only_if, int rc, const struct sc_answer *answer,
-		    struct sc_err *err);
+/* sc_s3_call under the condition ONLY_IF, which takes one more header; SC_E_BUSY if it is false. */
+int sc_s3_call_if(struct sc_store *store, const struct sc_s3_call *call, const char *only_if,
+		  struct sc_answer *ret_answer, struct sc_err *err);
+#define SC_S3_NEEDS_CONDITIONS "use a provider that supports conditional writes; see sc-s3(7)"
 enum sc_verdict sc_s3_judge(const struct sc_request *request, struct sc_answer *answer,
 		struct sc_err *err);
 

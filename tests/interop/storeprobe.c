@@ -172,7 +172,7 @@ static int run(struct sc_store *s, const char *verb, char **args, int count, str
 	if (!strcmp(verb, "sweep") && count == 2)
 		return sweep(s, args, err);
 	if (!strcmp(verb, "check"))
-		return sc_store_check_conditions(s, err);
+		return sc_store_check_conditions(s, "", err);
 	return sc_err_set(err, SC_E_USAGE, "cannot run", "no such verb, or not so many arguments");
 }
 

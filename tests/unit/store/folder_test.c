@@ -387,7 +387,7 @@ TEST(null_errors_are_taken)
 	CHECK_INT(sc_store_head(store, "none", NULL, NULL), SC_E_NOLOG);
 	CHECK_INT(sc_store_range(store, "n", "\"other\"", 0, 0, NULL, &len, NULL, NULL), SC_E_BUSY);
 	CHECK_INT(sc_store_delete(store, "/", NULL), SC_E_USAGE);
-	CHECK_INT(sc_store_check_conditions(store, NULL), 0);
+	CHECK_INT(sc_store_check_conditions(store, "", NULL), 0);
 	sc_bytes_done(&data);
 }
 

@@ -1,0 +1,118 @@
+# Archives on S3 providers that differ in checksums, conditional writes, permissions and storage classes,
+# as imitated by tests/interop/s3mock.py.
+
+load ../lib/common
+load ../interop/s3mock
+
+setup() {
+	sc_setup
+	s3_mock
+	archive=s3://bucket/logs
+	sc-log create t
+}
+
+teardown() { sc_teardown; }
+
+# seal [OPTION]...: append three rows, also to the file `all`, and archive them.
+seal() {
+	seq 3 | sc-log append t >>all
+	sc-seal t --force --archive "$archive" "$@"
+}
+
+archive_is_complete() {
+	sc-catchup "$archive/t" >got
+	same all got
+}
+
+# Each step is a new process, which knows nothing about the server.
+seal_restore_and_fence() {
+	seal
+	seal
+	archive_is_complete
+	sc-log restore new/t --archive "$archive"
+	same all <(sc-log read new/t)
+	run -77 seal
+	[[ $output == *'was taken over'* ]]
+	[[ -z $(find s3 -name 'condition-check-*') ]]
+}
+
+@test "special characters in a prefix and in continuation tokens are signed correctly" {
+	archive='s3://bucket/a b+c=é~%2B&*'
+	s3_rules '{"page":1}'
+	seal_restore_and_fence
+	"$SC_BUILD/interop-bin/storeprobe" "$archive" list ''
+	has s3.log 'continuation-token=%2B'
+}
+
+@test "a server that allows one checksum and requires quoted ETags" {
+	s3_rules '{"one_checksum":true,"if_match":"quoted"}'
+	seal_restore_and_fence
+}
+
+@test "a server that requires unquoted ETags" {
+	s3_rules '{"if_match":"unquoted"}'
+	seal_restore_and_fence
+}
+
+@test "with either form of ETag, single and multipart uploads replace only the current version" {
+	put() { "$SC_BUILD/interop-bin/storeprobe" "multipart=$limit" "$archive" put key "$@"; }
+	echo first >first
+	echo second >second
+	for form in quoted unquoted; do
+		s3_rules "{\"one_checksum\":true,\"if_match\":\"$form\"}"
+		for limit in 1000 1; do
+			etag=$(put first | sed -n 's/^etag //p')
+			put second "$etag"
+			run -75 put first "$etag"
+			same second s3/bucket/logs/key
+		done
+	done
+}
+
+@test "a server that ignores If-Match is refused before anything is archived" {
+	s3_rules '{"if_match":"ignored"}'
+	run -78 seal
+	[[ $output == *'ignores If-Match'*'sc-s3(7)' ]]
+	[[ -z $(find s3 -type f) ]]
+}
+
+@test "an existing archive is not taken over on a server that ignores If-Match" {
+	seal
+	s3_rules '{"if_match":"ignored"}'
+	run -78 sc-log restore new/t --archive "$archive"
+	[[ $output == *'ignores If-Match'* ]]
+}
+
+@test "a server that rejects conditional writes is not mistaken for another writer" {
+	for rules in '{"if_match":"none"}' '{"conditions":false}'; do
+		s3_rules "$rules"
+		run -78 seal
+		[[ $output == *'use a provider that supports conditional writes'* ]]
+	done
+}
+
+@test "without DeleteObject, rows are archived and one probe object stays inside the archive" {
+	s3_rules '{"deny":["DeleteObject"]}'
+	run -0 seal
+	seal
+	archive_is_complete
+	[[ $(ls s3/bucket/logs) == t ]]
+	[[ $(find s3 -name 'condition-check-*' | wc -l) -eq 1 ]]
+}
+
+@test "a missing permission is named" {
+	for action in ListBucket GetObject PutObject; do
+		s3_rules "{\"deny\":[\"$action\"]}"
+		run -77 seal
+		[[ $output == *"s3:$action"*'sc-s3(7)'* ]]
+	done
+}
+
+@test "an object in an offline storage class is reported as such" {
+	seal
+	s3_rules '{"cold":"sealed/"}'
+	run -78 sc-catchup "$archive/t"
+	[[ $output == *sealed/*'storage class'*restore-object* && $output != *credentials* ]]
+	run -78 sc-log restore new/t --archive "$archive"
+	[[ $output == *'storage class'* ]]
+}

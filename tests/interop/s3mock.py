@@ -1,0 +1,268 @@
+#!/usr/bin/env python3
+"""A small S3 server on loopback that imitates the differences between providers.
+
+    s3mock.py --ready FILE
+
+Objects are the files s3/BUCKET/KEY below the working directory. Signatures and checksums are
+verified; the secret of access key ID is "secret/of+ID". Each request adds a line to s3.log:
+
+    ACTION STATUS BYTES_UP BYTES_DOWN KEY_ID TARGET
+
+s3.rules, read at each request, is a JSON object with the members of the class Rules.
+"""
+
+import argparse
+import base64
+import hashlib
+import hmac
+import json
+import re
+import threading
+import time
+import uuid
+from dataclasses import dataclass, field
+from email.utils import formatdate
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from urllib.parse import parse_qsl, quote, unquote, urlsplit
+
+LOCK = threading.Lock()
+UPLOADS: dict[str, dict[int, bytes]] = {}
+
+
+@dataclass
+class Rules:
+    """How the server departs from a permissive Amazon S3."""
+
+    one_checksum: bool = False  # reject Content-MD5 together with x-amz-checksum-*
+    if_match: str = "any"  # accepted ETags: any, quoted, unquoted, none; or "ignored"
+    conditions: bool = True  # false: 501 for every conditional write
+    deny: list[str] = field(default_factory=list)  # IAM actions, without "s3:"
+    cold: str = ""  # pattern of the keys in an offline storage class
+    expired: list[str] = field(default_factory=list)  # access key IDs
+    token: str = ""  # the session token that requests must carry
+    page: int = 1000  # keys per page of a listing
+
+
+@dataclass
+class Response:
+    """What is sent back."""
+
+    status: int = 200
+    body: bytes = b""
+    headers: dict[str, str] = field(default_factory=dict)
+
+
+class S3Error(Exception):
+    """An error response."""
+
+    def __init__(self, status: int, code: str) -> None:
+        super().__init__(code)
+        self.response = Response(status, element("Error", element("Code", code)).encode())
+
+
+def element(name: str, *content: object) -> str:
+    return f"<{name}>{''.join(map(str, content))}</{name}>"
+
+
+def checksum(algorithm: str, data: bytes) -> str:
+    return base64.b64encode(hashlib.new(algorithm, data).digest()).decode()
+
+
+def etag(file: Path) -> str:
+    return f'"{hashlib.md5(file.read_bytes()).hexdigest()}"'
+
+
+class Request:
+    """One request, from authentication to its response."""
+
+    def __init__(self, http: BaseHTTPRequestHandler, body: bytes) -> None:
+        url = urlsplit(http.path)
+        self.method, self.headers, self.body = http.command, http.headers, body
+        self.path = unquote(url.path)
+        self.query = dict(parse_qsl(url.query, keep_blank_values=True))
+        bucket, _, self.key = self.path[1:].partition("/")
+        self.file = Path("s3", bucket, self.key)
+        self.rules = Rules(**json.loads(Path("s3.rules").read_bytes()))
+        self.key_id = "-"
+
+    def action(self) -> str:
+        if not self.key:
+            return "ListBucketMultipartUploads" if "uploads" in self.query else "ListBucket"
+        if self.method == "DELETE":
+            return "AbortMultipartUpload" if "uploadId" in self.query else "DeleteObject"
+        return "GetObject" if self.method in ("GET", "HEAD") else "PutObject"
+
+    def signature(self, scope: str, names: str) -> str:
+        query = [f"{name}={quote(value, safe='')}" for name, value in sorted(self.query.items())]
+        lines = [self.method, quote(self.path), "&".join(query)]
+        lines += [f"{n}:{' '.join(self.headers[n].split())}" for n in sorted(names.split(";"))]
+        lines += ["", names, hashlib.sha256(self.body).hexdigest()]
+        digest = hashlib.sha256("\n".join(lines).encode()).hexdigest()
+        text = f"AWS4-HMAC-SHA256\n{self.headers['x-amz-date']}\n{scope}\n{digest}"
+        key = f"AWS4secret/of+{self.key_id}".encode()
+        for part in [*scope.split("/"), text]:
+            key = hmac.digest(key, part.encode(), "sha256")
+        return key.hex()
+
+    def authorize(self) -> None:
+        given = re.fullmatch(
+            r"AWS4-HMAC-SHA256 Credential=([^/]*)/(.*), ?SignedHeaders=(.*), ?Signature=(.*)",
+            self.headers.get("Authorization", ""),
+        )
+        if not given:
+            raise S3Error(403, "AccessDenied")
+        self.key_id, scope, names, signature = given.groups()
+        if signature != self.signature(scope, names):
+            raise S3Error(403, "SignatureDoesNotMatch")
+        if self.key_id in self.rules.expired:
+            raise S3Error(400, "ExpiredToken")
+        if self.rules.token and self.headers["x-amz-security-token"] != self.rules.token:
+            raise S3Error(400, "InvalidToken")
+        if self.action() in self.rules.deny or not self.file.resolve().is_relative_to(Path.cwd()):
+            raise S3Error(403, "AccessDenied")
+
+    def check_body(self) -> None:
+        sums = {"md5": self.headers["Content-MD5"], "sha256": self.headers["x-amz-checksum-sha256"]}
+        if self.rules.one_checksum and all(sums.values()):
+            raise S3Error(400, "InvalidRequest")
+        if any(value and value != checksum(name, self.body) for name, value in sums.items()):
+            raise S3Error(400, "BadDigest")
+
+    def check_conditions(self) -> None:
+        absent, wanted = self.headers["If-None-Match"], self.headers["If-Match"]
+        if (absent or wanted) and not self.rules.conditions:
+            raise S3Error(501, "NotImplemented")
+        if absent and self.file.exists():
+            raise S3Error(412, "PreconditionFailed")
+        if not wanted or self.rules.if_match == "ignored":
+            return
+        if not self.file.exists():
+            raise S3Error(404, "NoSuchKey")
+        form = {etag(self.file): "quoted", etag(self.file)[1:-1]: "unquoted"}.get(wanted)
+        if not form or self.rules.if_match not in ("any", form):
+            raise S3Error(412, "PreconditionFailed")
+
+    def put(self) -> Response:
+        self.check_body()
+        if "uploads" in self.query:
+            name = f"upload+{uuid.uuid4()}"
+            UPLOADS[name] = {}
+            result = element("InitiateMultipartUploadResult", element("UploadId", name))
+            return Response(body=result.encode())
+        if "partNumber" in self.query:
+            UPLOADS[self.query["uploadId"]][int(self.query["partNumber"])] = self.body
+            return Response(headers={"ETag": f'"{hashlib.md5(self.body).hexdigest()}"'})
+        self.check_conditions()
+        parts = UPLOADS.pop(self.query["uploadId"]) if "uploadId" in self.query else {1: self.body}
+        self.file.parent.mkdir(parents=True, exist_ok=True)
+        Path("s3.new").write_bytes(b"".join(parts[number] for number in sorted(parts)))
+        Path("s3.new").replace(self.file)
+        return Response(headers={"ETag": etag(self.file)})
+
+    def get(self) -> Response:
+        if not self.file.is_file():
+            hidden = "ListBucket" in self.rules.deny
+            raise S3Error(403, "AccessDenied") if hidden else S3Error(404, "NoSuchKey")
+        if self.method == "GET" and self.rules.cold and re.search(self.rules.cold, self.key):
+            raise S3Error(403, "InvalidObjectState")
+        data = self.file.read_bytes()
+        modified = formatdate(self.file.stat().st_mtime, usegmt=True)
+        headers = {"ETag": etag(self.file), "Last-Modified": modified}
+        if "x-amz-checksum-mode" in self.headers:
+            headers["x-amz-checksum-sha256"] = checksum("sha256", data)
+        if "Range" not in self.headers:
+            return Response(200, data, headers)
+        low, high = self.headers["Range"].removeprefix("bytes=").split("-")
+        first = int(low) if low else max(len(data) - int(high), 0)
+        part = data[first : int(high) + 1 if low else None]
+        if not part:
+            raise S3Error(416, "InvalidRange")
+        headers["Content-Range"] = f"bytes {first}-{first + len(part) - 1}/{len(data)}"
+        return Response(206, part, headers)
+
+    def entry(self, key: str) -> str:
+        if key.endswith("/"):
+            return element("CommonPrefixes", element("Prefix", quote(key)))
+        stat = (self.file / key).stat()
+        return element(
+            "Contents",
+            element("Key", quote(key)),
+            element("Size", stat.st_size),
+            element("ETag", etag(self.file / key)),
+            element("LastModified", time.strftime("%FT%TZ", time.gmtime(stat.st_mtime))),
+        )
+
+    def listing(self) -> Response:
+        prefix = self.query.get("prefix", "")
+        # Amazon's tokens are base64, so they can contain a plus sign. These always do.
+        token = self.query.get("continuation-token", "")
+        after = bytes.fromhex(token[1:]).decode() or self.query.get("start-after", "")
+        files = (self.file / prefix.rpartition("/")[0]).rglob("*")
+        found = {str(file.relative_to(self.file)) for file in files if file.is_file()}
+        if "delimiter" in self.query:
+            found = {key[: key.find("/", len(prefix)) + 1] or key for key in found}
+        keys = sorted(key for key in found if key.startswith(prefix) and key > after)
+        page = keys[: min(self.rules.page, int(self.query.get("max-keys", "1000")))]
+        parts = [element("EncodingType", "url"), *map(self.entry, page)]
+        if len(page) < len(keys):
+            parts.append(element("IsTruncated", "true"))
+            parts.append(element("NextContinuationToken", "+", page[-1].encode().hex()))
+        return Response(body=element("ListBucketResult", *parts).encode())
+
+    def run(self) -> Response:
+        self.authorize()
+        match self.action():
+            case "GetObject":
+                return self.get()
+            case "PutObject":
+                return self.put()
+            case "ListBucket":
+                return self.listing()
+            case "ListBucketMultipartUploads":
+                return Response(body=element("ListMultipartUploadsResult").encode())
+            case "AbortMultipartUpload":
+                UPLOADS.pop(self.query["uploadId"], None)
+            case "DeleteObject":
+                self.file.unlink(missing_ok=True)
+        return Response(204)
+
+
+class Handler(BaseHTTPRequestHandler):
+    """Runs one request at a time, so that conditional writes are atomic."""
+
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def respond(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        with LOCK, Path("s3.log").open("a", encoding="utf-8") as log:
+            request = Request(self, body)
+            try:
+                response = request.run()
+            except S3Error as error:
+                response = error.response
+            sent = b"" if self.command == "HEAD" else response.body
+            sizes = f"{len(body)} {len(sent)}"
+            print(request.action(), response.status, sizes, request.key_id, self.path, file=log)
+        self.send_response_only(response.status)
+        for name, value in response.headers.items():
+            self.send_header(name, value)
+        self.send_header("Content-Length", str(len(response.body)))
+        self.end_headers()
+        self.wfile.write(sent)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = respond
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--ready", required=True, type=Path)
+    ready = parser.parse_args().ready
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        ready.write_text(json.dumps({"port": server.server_port}), encoding="utf-8")
+        server.serve_forever()
+
+
+if __name__ == "__main__":
+    main()
