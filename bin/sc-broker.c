@@ -62,6 +62,7 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, no_auth),
 	  .help = "listen on other addresses than this machine's own without any token" },
 	SC_PORT_ORIGIN_OPTION(struct opts, port),
+	SC_PORT_HOST_OPTION(struct opts, port),
 	SC_OPT_GROUP("Queues"),
 	{ .name = "queue-size",
 	  .kind = SC_OPT_NUMBER,
@@ -255,7 +256,6 @@ static void fill_broker(const struct opts *o, struct sc_broker_options *b)
 	b->endpoint_idle_us = o->endpoint_idle_ms * 1000;
 	b->order = o->order == 0 ? SC_MSG_DOCUMENT : SC_MSG_REFERENCE;
 	b->plain_acks = o->plain_acks;
-	b->admins = o->admin_token_file != NULL;
 }
 
 static void tell_stats(const char *line, size_t len)

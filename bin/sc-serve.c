@@ -28,6 +28,7 @@ static const struct sc_opt options[] = {
 	SC_OPT_GROUP("Who may come"),
 	SC_PORT_TOKEN_OPTION(struct opts, port, ": one a line, with read, publish or all in front"),
 	SC_PORT_ORIGIN_OPTION(struct opts, port),
+	SC_PORT_HOST_OPTION(struct opts, port),
 	{ .name = "publish",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, publish),

@@ -1,4 +1,6 @@
 /* answer.c: answers: made, emptied, freed. */
+#include <stdio.h>
+
 #include "durable/protocol.h"
 
 #define TYPE_MAX 4096
@@ -33,6 +35,12 @@ void sc_ds_answer_error(struct sc_ds_answer *answer, int status, const char *err
 	sc_ds_answer_clear(answer);
 	answer->status = status;
 	answer->error = error;
+}
+
+void sc_ds_answer_identify(struct sc_ds_answer *answer, const struct sc_ds_stream *stream)
+{
+	snprintf(answer->stream_id, sizeof(answer->stream_id), "%016llx",
+		 (unsigned long long)sc_ds_stream_identity(stream));
 }
 
 void sc_ds_answer_busy(struct sc_ds_answer *answer, const char *error)

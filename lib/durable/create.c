@@ -276,6 +276,7 @@ int sc_ds_head_answer(const struct sc_ds_stream *stream, int64_t now_us,
 	answer->next = stream->tail;
 	answer->closed = stream->closed;
 	answer->cache = SC_DS_CACHE_NO_STORE;
+	sc_ds_answer_identify(answer, stream);
 	answer->has_ttl = stream->life.has_ttl;
 	answer->ttl_s = stream->life.ttl_s;
 	answer->has_expiry = stream->life.has_expiry;

@@ -50,6 +50,13 @@ static void fill_in(struct sc_ds_http *http)
 	if (o->path_max > SC_DS_PATH_MAX)
 		o->path_max = SC_DS_PATH_MAX;
 	http->face = (struct sc_ds_face){ o->cors, o->private_cache };
+	http->access = (struct sc_access){
+		.origins = &o->cors,
+		.origin_count = o->cors[0] ? 1 : 0,
+		.hosts = o->hosts,
+		.host_count = o->host_count,
+		.tokens = o->token_file != NULL,
+	};
 }
 
 static int check_prefix(struct sc_ds_http *http, struct sc_err *err)
@@ -162,6 +169,8 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 
 	if (rc == 0)
 		rc = check_cors(http, err);
+	if (rc == 0)
+		rc = sc_access_check(&http->access, err);
 	sc_raise_descriptors();
 	if (rc == 0)
 		rc = sc_ds_peers_init(&http->peers, http->o.per_address_max, err);
@@ -205,6 +214,9 @@ static int tell_ready(struct sc_ds_http *http, struct sc_err *err)
 	struct sc_bytes prefix;
 	int rc;
 
+	if (sc_access_lists_all(&http->access))
+		sc_access_notice(&http->access, &http->listen, "read, write and delete streams",
+				 "--cors", http->o.say);
 	sc_bytes_init(&prefix, 1 << 20);
 	rc = sc_bytes_puts(&prefix, ",\"prefix\":");
 	if (rc == 0)

@@ -11,7 +11,7 @@
 #define EXPOSED \
 	"Stream-Next-Offset, Stream-Cursor, Stream-Up-To-Date, Stream-Closed, ETag, Location, " \
 	"Producer-Epoch, Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq, " \
-	"Stream-SSE-Data-Encoding, Stream-TTL, Stream-Expires-At, Retry-After"
+	"Stream-SSE-Data-Encoding, Stream-TTL, Stream-Expires-At, Retry-After, Sc-Stream-Id"
 
 void sc_ds_fields_add(struct sc_ds_fields *fields, const char *name, const char *value)
 {
@@ -54,6 +54,8 @@ void sc_ds_fields_every(struct sc_ds_fields *fields, const struct sc_ds_face *fa
 		sc_ds_fields_add(fields, "Vary", "Origin");
 	sc_ds_fields_add(fields, "X-Content-Type-Options", "nosniff");
 	sc_ds_fields_add(fields, "Cross-Origin-Resource-Policy", "cross-origin");
+	/* an HTML or SVG stream must not run as a page of this server's origin */
+	sc_ds_fields_add(fields, "Content-Security-Policy", "sandbox");
 }
 
 static void add_type(struct sc_ds_fields *fields, struct sc_ds_answer *answer)
@@ -136,6 +138,8 @@ void sc_ds_fields_make(struct sc_ds_fields *ret_fields, const struct sc_ds_face 
 		sc_ds_fields_add(ret_fields, "Stream-SSE-Data-Encoding", "base64");
 	if (answer->etag[0])
 		sc_ds_fields_add(ret_fields, "ETag", answer->etag);
+	if (answer->stream_id[0])
+		sc_ds_fields_add(ret_fields, "Sc-Stream-Id", answer->stream_id);
 	if (answer->cursor[0])
 		sc_ds_fields_add(ret_fields, "Stream-Cursor", answer->cursor);
 	add_cache(ret_fields, face, answer);

@@ -27,6 +27,7 @@
 #include "durable/http_peers.h"
 #include "durable/subs.h"
 #include "durable/webhook.h"
+#include "net/access.h"
 #include "net/chunks.h"
 #include "net/http.h"
 #include "net/listen.h"
@@ -184,6 +185,7 @@ struct sc_ds_shard {
 struct sc_ds_http {
 	struct sc_ds_http_options o;
 	struct sc_ds_face face;
+	struct sc_access access;
 	struct sc_ds *ds;
 	struct sc_span prefix; /* ends with '/' */
 	struct sc_listen_list listen;

@@ -2,6 +2,7 @@
 #include "durable/http_log.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -103,6 +104,12 @@ static uint64_t life_of(struct sc_log *log)
 	for (const char *c = sc_log_stream_id(log); *c; c++)
 		hash = (hash ^ (unsigned char)*c) * 0x100000001b3u;
 	return hash;
+}
+
+/* The id in sc-serve's greeting, so that a client's cursor is valid with either server. */
+static void identify(struct sc_ds_answer *answer, struct sc_log *log)
+{
+	snprintf(answer->stream_id, sizeof(answer->stream_id), "%s", sc_log_stream_id(log));
 }
 
 /* Rows up to the frontier, whether there are some or not: a restored log has jumped ahead. */
@@ -254,6 +261,8 @@ int sc_ds_log_read(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 	}
 	if (rc == 0 && answer_it(request, &stream, &found, reader, answer) < 0)
 		rc = sc_err_nomem(err, tried_read);
+	if (rc == 0)
+		identify(answer, *handle);
 	return rc;
 }
 
@@ -265,6 +274,8 @@ int sc_ds_log_head(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 
 	if (rc == 0 && sc_ds_head_answer(&stream, sc_wall_us(), answer) < 0)
 		rc = sc_err_nomem(err, tried_read);
+	if (rc == 0)
+		identify(answer, *handle);
 	return rc;
 }
 

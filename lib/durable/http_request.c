@@ -237,6 +237,26 @@ static void route(struct sc_ds_conn *conn)
 		route_stream(conn, name);
 }
 
+static bool is_safe(const char *method)
+{
+	return strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||
+	       strcmp(method, "OPTIONS") == 0;
+}
+
+/* CORS headers only hide the response: a browser sends a simple POST without a preflight. */
+static void check_access(struct sc_ds_conn *conn, const struct sc_http_head *head)
+{
+	const struct sc_access *access = &conn->shard->http->access;
+	enum sc_origin_kind origin = sc_access_origin(access, head);
+
+	if (!sc_access_host_allowed(access, head))
+		sc_ds_conn_refuse(conn, 403, SC_ACCESS_HOST_REFUSED);
+	else if ((origin == SC_ORIGIN_LOCAL || origin == SC_ORIGIN_FOREIGN) &&
+		 !is_safe(conn->method))
+		sc_ds_conn_refuse(conn, 403,
+				  "this Origin may not write; allow it with sc-streams --cors");
+}
+
 void sc_ds_conn_head(struct sc_ds_conn *conn, const struct sc_http_head *head)
 {
 	conn->old = head->minor == 0;
@@ -244,6 +264,8 @@ void sc_ds_conn_head(struct sc_ds_conn *conn, const struct sc_http_head *head)
 	split_target(conn, head->target);
 	take_fields(conn, head);
 	check_framing(conn, head);
+	if (conn->route != SC_DS_ROUTE_REFUSED)
+		check_access(conn, head);
 	if (conn->route != SC_DS_ROUTE_REFUSED)
 		route(conn);
 }

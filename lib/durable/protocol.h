@@ -23,6 +23,7 @@
 #include "durable/text.h"
 
 #define SC_DS_FORK_DEPTH_MAX 1000u /* sources behind a fork: each costs a reader a look-up */
+#define SC_DS_STREAM_ID_TEXT 72
 
 enum sc_ds_method { SC_DS_PUT, SC_DS_POST, SC_DS_DELETE, SC_DS_HEAD, SC_DS_GET };
 
@@ -70,6 +71,7 @@ struct sc_ds_answer {
 	/* for live reads */
 	bool wait;               /* nothing (more) to send now: wait for the stream */
 	bool end;                /* SSE: the response ends behind this body */
+	char stream_id[SC_DS_STREAM_ID_TEXT]; /* Sc-Stream-Id; "": none */
 };
 
 /* All zero is an empty answer too; init sets the maxima of its buffers. */
@@ -78,6 +80,8 @@ void sc_ds_answer_done(struct sc_ds_answer *answer);
 /* Forgets everything but the memory. */
 void sc_ds_answer_clear(struct sc_ds_answer *answer);
 void sc_ds_answer_error(struct sc_ds_answer *answer, int status, const char *error);
+/* Sets stream_id. */
+void sc_ds_answer_identify(struct sc_ds_answer *answer, const struct sc_ds_stream *stream);
 /* 503 with Retry-After: 1. */
 void sc_ds_answer_busy(struct sc_ds_answer *answer, const char *error);
 

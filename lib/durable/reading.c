@@ -77,6 +77,7 @@ int sc_ds_read_answer(const struct sc_ds_stream *stream, const struct sc_ds_read
 	bool tail = found->end == stream->tail;
 	bool live = found->live != SC_DS_CATCH_UP;
 
+	sc_ds_answer_identify(answer, stream);
 	if (live && tail && found->start == found->end)
 		return at_tail(stream, found, answer);
 	answer->status = 200;
@@ -89,8 +90,8 @@ int sc_ds_read_answer(const struct sc_ds_stream *stream, const struct sc_ds_read
 	if (found->now)
 		answer->cache = SC_DS_CACHE_NO_STORE;
 	else
-		sc_ds_etag_format(stream->sid, found->start, found->end, answer->closed,
-				  answer->etag);
+		sc_ds_etag_format(sc_ds_stream_identity(stream), found->start, found->end,
+				  answer->closed, answer->etag);
 	if (!found->now && !tail && found->end > found->start)
 		answer->cache = SC_DS_CACHE_HISTORY;
 	if (sc_ds_etag_matches(found->if_none_match, answer->etag)) {
@@ -117,6 +118,7 @@ int sc_ds_read_events(const struct sc_ds_stream *stream, const struct sc_ds_read
 
 	sc_bytes_clear(&answer->body);
 	answer->status = 200;
+	sc_ds_answer_identify(answer, stream);
 	answer->base64 = batch.base64;
 	answer->cache = SC_DS_CACHE_NO_CACHE;
 	answer->end = batch.ended;

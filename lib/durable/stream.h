@@ -57,6 +57,16 @@ struct sc_ds_producer {
 	uint64_t epoch, seq;
 };
 
+/*
+ * Distinguishes a stream from every other, in any store. The sid alone does not: each store counts
+ * from 1, and a store restored from a backup assigns sids again. The creation time is multiplied by
+ * an odd constant so that a difference in it cannot cancel a small difference in the sid.
+ */
+static inline uint64_t sc_ds_stream_identity(const struct sc_ds_stream *stream)
+{
+	return stream->sid + (uint64_t)stream->created_us * 0x9e3779b97f4a7c15u;
+}
+
 /* INT64_MAX: never. */
 int64_t sc_ds_stream_deadline(const struct sc_ds_stream *stream);
 static inline bool sc_ds_stream_expired(const struct sc_ds_stream *stream, int64_t now_us)

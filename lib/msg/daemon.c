@@ -224,11 +224,33 @@ static int open_door(struct sc_daemon *d, struct sc_err *err)
 {
 	int rc = d->state ? sc_state_remove(d->state, err) : 0;
 
-	if (rc == 0)
+	if (rc == 0) {
+		sc_server_notice_origins(d->server, "send and receive messages",
+					 "use and administer this broker", d->o->say);
 		rc = sc_server_tell(d->server, SC_SPAN(""), "", d->o->ready_fd, d->o->say, err);
+	}
 	if (rc < 0)
 		put_back(d);
 	return rc;
+}
+
+static int open_broker(struct sc_daemon *d, struct sc_err *err)
+{
+	struct sc_broker_options options = d->o->broker;
+
+	options.admins = true; /* sc_daemon_is_admin decides for each node */
+	if (!d->o->admin_token_file)
+		options.denial = "this Origin may not administer the broker; allow it with "
+				 "sc-broker --origin";
+	return sc_broker_new(&options, &sc_daemon_broker_hooks, d, &d->broker, err);
+}
+
+static int open_server(struct sc_daemon *d, struct sc_err *err)
+{
+	struct sc_server_options options = d->o->server;
+
+	options.tokens = sc_daemon_guarded(d);
+	return sc_server_new(d->loop, &options, &sc_daemon_server_hooks, d, &d->server, err);
 }
 
 static int set_up(struct sc_daemon *d, struct sc_err *err)
@@ -240,7 +262,7 @@ static int set_up(struct sc_daemon *d, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_daemon_tokens_open(d, err);
 	if (rc == 0)
-		rc = sc_broker_new(&d->o->broker, &sc_daemon_broker_hooks, d, &d->broker, err);
+		rc = open_broker(d, err);
 	if (rc == 0) {
 		sc_daemon_now(d); /* from here on it is up */
 		rc = set_timers(d, err);
@@ -248,8 +270,7 @@ static int set_up(struct sc_daemon *d, struct sc_err *err)
 	/* Bound now, but nobody is let in before the loop runs: so an address that cannot be had
 	 * does not cost what the state file holds. */
 	if (rc == 0)
-		rc = sc_server_new(d->loop, &d->o->server, &sc_daemon_server_hooks, d, &d->server,
-				   err);
+		rc = open_server(d, err);
 	if (rc == 0)
 		rc = check_door(d, err);
 	if (rc == 0)

@@ -54,6 +54,13 @@ unsigned sc_daemon_allow(struct sc_daemon *d, struct sc_span authorization)
 	return may;
 }
 
+bool sc_daemon_is_admin(struct sc_daemon *d, const struct sc_request *request)
+{
+	if (d->o->admin_token_file)
+		return sc_daemon_allow(d, request->authorization) & SC_DAEMON_ADMIN;
+	return !request->untrusted;
+}
+
 void sc_daemon_authorise(void *arg, const struct sc_request *request, struct sc_reply *reply)
 {
 	struct sc_daemon *d = arg;

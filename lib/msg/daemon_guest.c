@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "msg/daemon_internal.h"
 #include "net/frame.h"
+#include "net/http.h"
 
 #define PART_BYTES \
 	65536u /* larger messages go in frames of that: no more than one is ever copied */
@@ -184,24 +185,9 @@ const struct sc_broker_hooks sc_daemon_broker_hooks = {
 
 static bool offers_wsmsg(struct sc_span protocols)
 {
-	size_t at = 0;
-
-	while (at < protocols.len) {
-		const char *comma = memchr(protocols.data + at, ',', protocols.len - at);
-		size_t end = comma ? (size_t)(comma - protocols.data) : protocols.len;
-		struct sc_span word = sc_span(protocols.data + at, end - at);
-
-		while (word.len && (word.data[0] == ' ' || word.data[0] == '\t')) {
-			word.data++;
-			word.len--;
-		}
-		while (word.len &&
-		       (word.data[word.len - 1] == ' ' || word.data[word.len - 1] == '\t'))
-			word.len--;
-		if (sc_span_is(word, "wsmsg"))
+	while (protocols.len)
+		if (sc_span_is(sc_http_next_item(&protocols), "wsmsg"))
 			return true;
-		at = end + 1;
-	}
 	return false;
 }
 
@@ -239,7 +225,7 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	}
 	g->daemon = d;
 	g->conn = conn;
-	g->admin = sc_daemon_allow(d, request->authorization) & SC_DAEMON_ADMIN;
+	g->admin = sc_daemon_is_admin(d, request);
 	g->endpoint_len = len;
 	memcpy(g->endpoint, name, len);
 	sc_bytes_init(&g->after, AFTER_MAX_BYTES);

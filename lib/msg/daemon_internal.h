@@ -61,6 +61,7 @@ int sc_daemon_tokens_open(struct sc_daemon *d, struct sc_err *err);
 void sc_daemon_tokens_refresh(struct sc_daemon *d);
 bool sc_daemon_guarded(const struct sc_daemon *d); /* a token is needed */
 unsigned sc_daemon_allow(struct sc_daemon *d, struct sc_span authorization);
+bool sc_daemon_is_admin(struct sc_daemon *d, const struct sc_request *request); /* once authorised */
 void sc_daemon_authorise(void *arg, const struct sc_request *request, struct sc_reply *reply);
 /* The endpoint that a target names; false: none. */
 bool sc_daemon_endpoint(const struct sc_daemon *d, struct sc_span target, char ret_name[SC_MSG_NAME_MAX],

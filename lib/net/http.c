@@ -155,6 +155,16 @@ size_t sc_http_field_count(const struct sc_http_head *head, const char *name)
 	return n;
 }
 
+struct sc_span sc_http_next_item(struct sc_span *list)
+{
+	const char *comma = memchr(list->data, ',', list->len);
+	struct sc_span item = sc_span(list->data, comma ? (size_t)(comma - list->data) : list->len);
+	size_t used = item.len + (comma != NULL);
+
+	*list = sc_span(list->data + used, list->len - used);
+	return trim(item);
+}
+
 bool sc_http_lists(const struct sc_http_head *head, const char *name, const char *word)
 {
 	for (size_t i = 0; i < head->count; i++) {
@@ -162,15 +172,9 @@ bool sc_http_lists(const struct sc_http_head *head, const char *name, const char
 
 		if (!sc_http_is(head->fields[i].name, name))
 			continue;
-		while (rest.len) {
-			const char *comma = memchr(rest.data, ',', rest.len);
-			size_t len = comma ? (size_t)(comma - rest.data) : rest.len;
-
-			if (sc_http_is(trim(sc_span(rest.data, len)), word))
+		while (rest.len)
+			if (sc_http_is(sc_http_next_item(&rest), word))
 				return true;
-			len += comma != NULL;
-			rest = sc_span(rest.data + len, rest.len - len);
-		}
 	}
 	return false;
 }

@@ -17,7 +17,7 @@
 #include "net/server.h"
 
 struct sc_port_opts {
-	struct sc_opt_list listen, origins;
+	struct sc_opt_list listen, origins, hosts;
 	bool listen_given;
 	const char *cert, *key, *client_ca, *token_file;
 	int64_t clients, per_address, handshake_ms, ping_ms, pong_ms;
@@ -47,7 +47,10 @@ struct sc_port_opts {
 	  .help = "take only requests with a token of FILE" MORE }
 #define SC_PORT_ORIGIN_OPTION(IN, AT) \
 	{ .name = "origin", .kind = SC_OPT_LIST, .arg = "ORIGIN", .into = offsetof(IN, AT.origins), \
-	  .help = "take only browsers that come from this origin" }
+	  .help = "give web pages of this origin full access and refuse all other pages; * allows every origin" }
+#define SC_PORT_HOST_OPTION(IN, AT) \
+	{ .name = "host", .kind = SC_OPT_LIST, .arg = "NAME", .into = offsetof(IN, AT.hosts), \
+	  .help = "against DNS rebinding, refuse requests whose Host is not NAME, localhost or an IP address" }
 /* NAME: "max-clients"; WHO are counted; MOST of them when nothing is said. */
 #define SC_PORT_CLIENTS_OPTION(IN, AT, NAME, WHO, MOST) \
 	{ .name = NAME, .kind = SC_OPT_NUMBER, .arg = "N", .into = offsetof(IN, AT.clients), .standard = MOST, .min = 0, \

@@ -51,23 +51,33 @@ static const char *keep(struct sc_server *s, const char *text)
 	return copy;
 }
 
+/* A copy of LIST, or NULL without memory. */
+static const char *const *keep_list(struct sc_server *s, const char *const *list, size_t count)
+{
+	char **first = s->texts + s->text_count;
+
+	for (size_t i = 0; i < count; i++)
+		if (!keep(s, list[i]))
+			return NULL;
+	return (const char *const *)first;
+}
+
 static int keep_options(struct sc_server *s, const struct sc_server_options *o, struct sc_err *err)
 {
-	const char **origins;
-
 	s->options = *o;
-	s->options.listen = NULL;
-	s->options.origins = NULL;
-	s->texts = sc_calloc(o->origin_count + 4, sizeof(*s->texts));
-	origins = sc_calloc(o->origin_count + 1, sizeof(*origins));
-	if (!s->texts || !origins) {
-		free(origins);
+	s->options.listen = s->options.origins = s->options.hosts = NULL;
+	s->texts = sc_calloc(o->origin_count + o->host_count + 4, sizeof(*s->texts));
+	if (!s->texts)
 		return sc_err_nomem(err, "cannot start the server");
-	}
-	s->options.origins = origins;
-	for (size_t i = 0; i < o->origin_count; i++)
-		if (!(origins[i] = keep(s, o->origins[i])))
-			return sc_err_nomem(err, "cannot start the server");
+	s->access = (struct sc_access){
+		.origins = keep_list(s, o->origins, o->origin_count),
+		.origin_count = o->origin_count,
+		.hosts = keep_list(s, o->hosts, o->host_count),
+		.host_count = o->host_count,
+		.tokens = o->tokens,
+	};
+	if (!s->access.origins || !s->access.hosts)
+		return sc_err_nomem(err, "cannot start the server");
 	s->options.cert = keep(s, o->cert);
 	s->options.key = keep(s, o->key);
 	s->options.client_ca = keep(s, o->client_ca);
@@ -353,6 +363,8 @@ int sc_server_new(struct sc_loop *loop, const struct sc_server_options *options,
 	s->arg = arg;
 	s->done_task = (struct sc_task){ .run = stopped, .arg = s };
 	rc = keep_options(s, options, err);
+	if (rc == 0)
+		rc = sc_access_check(&s->access, err);
 	if (rc == 0 && options->cert)
 		rc = sc_server_tls_new(options, &s->tls, err);
 	if (rc == 0) {
@@ -407,7 +419,6 @@ void sc_server_free(struct sc_server *s)
 	for (size_t i = 0; i < s->text_count; i++)
 		free(s->texts[i]);
 	free(s->texts);
-	free((void *)s->options.origins);
 	free(s->listen_watches);
 	free(s->accept_args);
 	free(s->scratch);
@@ -460,6 +471,16 @@ int sc_server_port(const struct sc_server *s)
 		if (s->listeners.sockets[i].port)
 			return s->listeners.sockets[i].port;
 	return 0;
+}
+
+void sc_server_notice_origins(const struct sc_server *s, const char *basic, const char *full,
+			      void (*say)(enum sc_level level, const char *fields,
+					  const char *format, ...))
+{
+	bool all = sc_access_lists_all(&s->access);
+
+	if (all || s->access.origin_count == 0)
+		sc_access_notice(&s->access, &s->listeners, all ? full : basic, "--origin", say);
 }
 
 int sc_server_tell(const struct sc_server *s, struct sc_span members, const char *about,

@@ -35,12 +35,14 @@ struct sc_conn;
 struct sc_request {
 	struct sc_span method;        /* "GET" or "HEAD" */
 	struct sc_span target;        /* byte for byte as it was sent, with its query, nothing decoded */
-	struct sc_span authorization, origin, host, user_agent, accept; /* NULL data when absent */
+	struct sc_span authorization; /* the header, or a token subprotocol in its form (net/tokens.h) */
+	struct sc_span origin, host, user_agent, accept; /* NULL data when absent, as above */
 	struct sc_span protocols;     /* Sec-WebSocket-Protocol */
 	struct sc_span last_event_id; /* of server-sent events */
 	const char *peer;             /* "127.0.0.1:40812", "[::1]:40812", "unix" */
 	bool upgrade;                 /* asks for a WebSocket */
 	bool tls;
+	bool untrusted;               /* from a foreign page, and no token is required: see net/access.h */
 	const void *fields;           /* for sc_request_field */
 };
 /* Any other field by its name (any case); NULL data when absent. */
@@ -87,6 +89,9 @@ struct sc_server_options {
 	const char *client_ca;       /* PEM: clients must show a certificate signed by one of these */
 	const char *const *origins;  /* with any, a request with another Origin is refused (403) */
 	size_t origin_count;
+	const char *const *hosts;    /* with any, a request for another host name is refused (403) */
+	size_t host_count;
+	bool tokens;                 /* the hooks require a token, so a foreign origin needs no other check */
 	size_t clients_max;          /* WebSockets and streams; more get 503. 0 = no limit */
 	size_t per_address_max;      /* connections from one IP address; more get 503. 0 = no limit */
 	size_t head_max_bytes;       /* more gets 431 */
@@ -121,6 +126,10 @@ int sc_server_reload_tls(struct sc_server *server, struct sc_err *err);
  * last. */
 const char *sc_server_address(const struct sc_server *server, size_t index);
 int sc_server_port(const struct sc_server *server); /* of the first TCP address, or 0 */
+/* As sc_access_notice, unless the origins are restricted. BASIC: what a foreign page can do by
+ * default; FULL: what it can do when every origin is listed. */
+void sc_server_notice_origins(const struct sc_server *server, const char *basic, const char *full,
+			      void (*say)(enum sc_level level, const char *fields, const char *format, ...));
 /* As sc_listen_tell. */
 int sc_server_tell(const struct sc_server *server, struct sc_span members, const char *about, int ready_fd,
 		   void (*say)(enum sc_level level, const char *fields, const char *format, ...), struct sc_err *err);

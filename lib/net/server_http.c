@@ -5,10 +5,35 @@
 
 #include "base/clock.h"
 #include "net/server_internal.h"
+#include "net/tokens.h"
+
+#define PREFLIGHT_FIELDS \
+	"Access-Control-Allow-Methods: GET, HEAD\r\n" \
+	"Access-Control-Allow-Headers: Authorization, Cache-Control, Last-Event-ID\r\n" \
+	"Access-Control-Max-Age: 600\r\n"
 
 struct sc_span sc_request_field(const struct sc_request *request, const char *name)
 {
 	return sc_http_field(request->fields, name);
+}
+
+/* Access-Control-Allow-Credentials is never sent: a page must present a token itself, and cannot
+ * use credentials that the browser has stored. */
+static int put_head(struct sc_conn *c, int status, const char *type, const char *fields,
+		    int64_t length)
+{
+	struct sc_bytes all;
+	int rc;
+
+	if (!c->cors_origin.data)
+		return sc_http_put_head(&c->out, status, type, fields, length);
+	sc_bytes_init(&all, c->out.max);
+	rc = sc_bytes_putf(&all, "%sAccess-Control-Allow-Origin: %.*s\r\nVary: Origin\r\n",
+			   fields ? fields : "", (int)c->cors_origin.len, c->cors_origin.data);
+	fields = rc == 0 ? sc_bytes_str(&all) : NULL;
+	rc = fields ? sc_http_put_head(&c->out, status, type, fields, length) : SC_E_NOMEM;
+	sc_bytes_done(&all);
+	return rc;
 }
 
 /* Head and body go out, then the connection ends. */
@@ -25,8 +50,8 @@ static void answer(struct sc_conn *c, int status, const char *type, const char *
 		body = SC_SPAN("connections hold as much as they may (--max-memory); try again "
 			       "later\n");
 	}
-	rc = sc_http_put_head(&c->out, status, type ? type : "text/plain; charset=utf-8", fields,
-			      (int64_t)body.len);
+	rc = put_head(c, status, type ? type : "text/plain; charset=utf-8", fields,
+		      (int64_t)body.len);
 	if (rc == 0 && !c->head_only)
 		rc = sc_bytes_put(&c->out, body.data, body.len);
 	if (rc < 0) {
@@ -66,6 +91,12 @@ static void refuse_full(struct sc_conn *c)
 	sc_server_refuse(c, 503, "Retry-After: 5\r\n", "too many connections; try again later\n");
 }
 
+static bool is_preflight(const struct sc_http_head *head)
+{
+	return sc_span_is(head->method, "OPTIONS") && sc_http_field_count(head, "origin") &&
+	       sc_http_field_count(head, "access-control-request-method");
+}
+
 /* What is wrong with any request, whatever it asks for. */
 static bool refuse_shape(struct sc_conn *c, const struct sc_http_head *head)
 {
@@ -74,7 +105,8 @@ static bool refuse_shape(struct sc_conn *c, const struct sc_http_head *head)
 
 	if (c->refuse) {
 		refuse_full(c);
-	} else if (!sc_span_is(head->method, "GET") && !sc_span_is(head->method, "HEAD")) {
+	} else if (!sc_span_is(head->method, "GET") && !sc_span_is(head->method, "HEAD") &&
+		   !is_preflight(head)) {
 		sc_server_refuse(c, 405, "Allow: GET, HEAD\r\n",
 				 "only GET and HEAD are answered here\n");
 	} else if (sc_http_field_count(head, "transfer-encoding") ||
@@ -89,19 +121,37 @@ static bool refuse_shape(struct sc_conn *c, const struct sc_http_head *head)
 	return true;
 }
 
-static bool origin_ok(const struct sc_server *s, struct sc_span origin)
+/* Applies the rules for Host and Origin. False: the request has its response. */
+static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_request *r)
 {
-	if (!s->options.origin_count || !origin.data)
-		return true;
-	for (size_t i = 0; i < s->options.origin_count; i++)
-		if (sc_http_is(origin, s->options.origins[i]))
-			return true;
-	return false;
+	const struct sc_access *access = &c->server->access;
+	enum sc_origin_kind origin = sc_access_origin(access, head);
+	bool preflight = is_preflight(head);
+
+	if (!sc_access_host_allowed(access, head)) {
+		sc_server_refuse(c, 403, NULL, SC_ACCESS_HOST_REFUSED "\n");
+		return false;
+	}
+	r->untrusted = origin == SC_ORIGIN_FOREIGN && !access->tokens;
+	if ((access->origin_count && origin != SC_ORIGIN_ABSENT && origin != SC_ORIGIN_LISTED) ||
+	    (preflight && r->untrusted)) {
+		sc_server_refuse(c, 403, NULL, "this Origin is not let in\n");
+		return false;
+	}
+	if (!r->untrusted)
+		c->cors_origin = r->origin;
+	if (preflight)
+		answer(c, 200, NULL, PREFLIGHT_FIELDS, SC_SPAN(""));
+	return !preflight;
 }
 
 static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 			   const struct sc_reply *reply, const char *accept)
 {
+	/* Browsers fail the handshake unless one of their offers is selected. */
+	struct sc_span offers = sc_http_field(head, "sec-websocket-protocol");
+	struct sc_span protocol = reply->protocol ? sc_span_str(reply->protocol)
+						  : sc_tokens_find_protocol(offers);
 	char extension[128];
 	int rc;
 
@@ -109,8 +159,9 @@ static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 			   "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
 			   "Connection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n",
 			   accept);
-	if (rc == 0 && reply->protocol)
-		rc = sc_bytes_putf(&c->out, "Sec-WebSocket-Protocol: %s\r\n", reply->protocol);
+	if (rc == 0 && protocol.data)
+		rc = sc_bytes_putf(&c->out, "Sec-WebSocket-Protocol: %.*s\r\n", (int)protocol.len,
+				   protocol.data);
 	if (rc == 0 && reply->fields)
 		rc = sc_bytes_puts(&c->out, reply->fields);
 	if (c->server->options.deflate && !reply->plain)
@@ -190,7 +241,7 @@ static void plain(struct sc_conn *c, const struct sc_request *request)
 		refuse_full(c);
 		return;
 	}
-	if (sc_http_put_head(&c->out, 200, reply.type, reply.fields, -1) < 0) {
+	if (put_head(c, 200, reply.type, reply.fields, -1) < 0) {
 		sc_conn_kill(c, 1011);
 	} else if (c->head_only) {
 		c->code = 1000;
@@ -200,12 +251,46 @@ static void plain(struct sc_conn *c, const struct sc_request *request)
 	}
 }
 
-void sc_server_request(struct sc_conn *c, size_t head_len)
+static void dispatch(struct sc_conn *c, const struct sc_http_head *head,
+		     const struct sc_request *request)
 {
 	struct sc_server *s = c->server;
+	struct sc_reply reply = { 0 };
+
+	if (s->hooks.authorise)
+		s->hooks.authorise(s->arg, request, &reply);
+	if (reply.status != 0)
+		answer_reply(c, &reply);
+	else if (request->upgrade)
+		upgrade(c, head, request);
+	else
+		plain(c, request);
+}
+
+/* A token subprotocol replaces the Authorization header, which a browser may add unasked. STORE
+ * holds the new value. False: the request is refused. */
+static bool read_token(struct sc_conn *c, struct sc_request *r, struct sc_bytes *store)
+{
+	struct sc_span protocol = sc_tokens_find_protocol(r->protocols);
+	int rc;
+
+	if (!r->upgrade || !protocol.data)
+		return true;
+	rc = sc_tokens_put_authorization(protocol, store);
+	if (rc == SC_E_NOMEM)
+		sc_conn_kill(c, 1011);
+	else if (rc < 0)
+		sc_server_refuse(c, 400, NULL, "the token subprotocol is not percent-encoded\n");
+	else
+		r->authorization = sc_span(store->data, store->len);
+	return rc == 0;
+}
+
+void sc_server_request(struct sc_conn *c, size_t head_len)
+{
 	struct sc_http_head head;
 	struct sc_request r;
-	struct sc_reply reply = { 0 };
+	struct sc_bytes token;
 	int status = sc_http_parse(c->in.data, head_len, &head);
 
 	if (status != 0) {
@@ -233,17 +318,9 @@ void sc_server_request(struct sc_conn *c, size_t head_len)
 		.last_event_id = sc_http_field(&head, "last-event-id"),
 		.upgrade = sc_http_lists(&head, "upgrade", "websocket"),
 	};
-	if (!origin_ok(s, r.origin)) {
-		sc_server_refuse(c, 403, NULL, "this Origin is not let in\n");
-		return;
-	}
-	if (s->hooks.authorise)
-		s->hooks.authorise(s->arg, &r, &reply);
-	if (reply.status != 0) {
-		answer_reply(c, &reply);
-	} else if (r.upgrade) {
-		upgrade(c, &head, &r);
-	} else {
-		plain(c, &r);
-	}
+	sc_bytes_init(&token, head_len);
+	if (admit(c, &head, &r) && read_token(c, &r, &token))
+		dispatch(c, &head, &r);
+	sc_bytes_done(&token);
+	c->cors_origin = sc_span(NULL, 0);
 }

@@ -17,6 +17,7 @@
 
 #include <netinet/in.h>
 
+#include "net/access.h"
 #include "net/frame.h"
 #include "net/http.h"
 #include "net/inflate.h"
@@ -76,6 +77,7 @@ struct sc_conn {
 	struct in6_addr address;                  /* IPv4 mapped */
 	char peer[56];
 	struct sc_bytes in;                       /* a head that is not whole; later what came while paused */
+	struct sc_span cors_origin;               /* while a request is handled: may read the response */
 	size_t in_seen;                           /* of the head, searched for its end */
 	struct sc_bytes out;                      /* whole frames or their end, before anything else */
 	struct sc_frame_reader reader;
@@ -93,6 +95,7 @@ struct sc_conn {
 struct sc_server {
 	struct sc_loop *loop;
 	struct sc_server_options options;
+	struct sc_access access;                  /* its lists are parts of `texts` */
 	struct sc_server_hooks hooks;
 	void *arg;
 	char **texts;                             /* copies for options */

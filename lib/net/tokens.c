@@ -8,10 +8,14 @@
 
 #include "base/base64.h"
 #include "base/file.h"
+#include "net/http.h"
+#include "net/url.h"
 
 #define FILE_MAX (1u << 20)
 #define TOKENS_MAX 10000u
 #define CREDENTIALS_MAX 8192u
+#define PROTOCOL_PREFIX "sc.bearer."
+#define PROTOCOL_PREFIX_LEN (sizeof(PROTOCOL_PREFIX) - 1)
 
 struct token {
 	struct sc_span text;
@@ -278,4 +282,29 @@ unsigned sc_tokens_allow(const struct sc_tokens *t, struct sc_span authorization
 				  sc_span(colon + 1, plain.len - (size_t)(colon + 1 - plain.data)));
 	sc_bytes_done(&plain);
 	return may;
+}
+
+struct sc_span sc_tokens_find_protocol(struct sc_span protocols)
+{
+	while (protocols.len) {
+		struct sc_span item = sc_http_next_item(&protocols);
+
+		if (item.len >= PROTOCOL_PREFIX_LEN &&
+		    memcmp(item.data, PROTOCOL_PREFIX, PROTOCOL_PREFIX_LEN) == 0)
+			return item;
+	}
+	return sc_span(NULL, 0);
+}
+
+int sc_tokens_put_authorization(struct sc_span protocol, struct sc_bytes *out)
+{
+	struct sc_span encoded = sc_span(protocol.data + PROTOCOL_PREFIX_LEN,
+					 protocol.len - PROTOCOL_PREFIX_LEN);
+	char *token = NULL;
+	int rc = sc_url_decode(encoded, &token);
+
+	if (rc == 0)
+		rc = sc_bytes_putf(out, "Bearer %s", token);
+	free(token);
+	return rc;
 }

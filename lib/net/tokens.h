@@ -41,4 +41,13 @@ int sc_tokens_refresh(struct sc_tokens *tokens, struct sc_err *err);
  * token as for a right one. */
 unsigned sc_tokens_allow(const struct sc_tokens *tokens, struct sc_span authorization);
 
+/*
+ * A browser cannot set headers on a WebSocket, so it offers its token as the subprotocol
+ * "sc.bearer.TOKEN", percent-encoded. Returns that item of a Sec-WebSocket-Protocol list, or a span
+ * with NULL data.
+ */
+struct sc_span sc_tokens_find_protocol(struct sc_span protocols);
+/* Appends the Authorization value that such an item stands for. SC_E_USAGE: invalid encoding. */
+int sc_tokens_put_authorization(struct sc_span protocol, struct sc_bytes *out);
+
 #endif

@@ -170,6 +170,10 @@ static int tell_ready(struct sc_app *app, struct sc_err *err)
 	char about[60];
 	int rc;
 
+	sc_server_notice_origins(app->server, "read these streams",
+				 app->o->stream.publish ? "read and publish to these streams"
+							: "read these streams",
+				 app->o->say);
 	sc_bytes_init(&names, 1 << 20);
 	snprintf(about, sizeof(about), ", %zu stream%s", app->host_count,
 		 app->host_count == 1 ? "" : "s");
@@ -187,6 +191,14 @@ static const struct sc_token_word token_words[] = {
 	{ "all", SC_MAY_READ | SC_MAY_PUBLISH },
 	{ NULL, 0 },
 };
+
+static int open_server(struct sc_app *app, struct sc_err *err)
+{
+	struct sc_server_options options = app->o->server;
+
+	options.tokens = app->tokens != NULL;
+	return sc_server_new(app->loop, &options, &sc_visit_hooks, app, &app->server, err);
+}
 
 static int set_up(struct sc_app *app, struct sc_err *err)
 {
@@ -210,8 +222,7 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_loop_signal(app->loop, SIGHUP, on_reload, app, err);
 	if (rc == 0)
-		rc = sc_server_new(app->loop, &app->o->server, &sc_visit_hooks, app, &app->server,
-				   err);
+		rc = open_server(app, err);
 	for (size_t i = 0; rc == 0 && i < app->host_count; i++)
 		rc = sc_host_start(&app->hosts[i], err);
 	if (rc == 0)

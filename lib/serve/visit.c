@@ -25,7 +25,7 @@ unsigned sc_visit_allow(struct sc_app *app, const struct sc_request *request,
 	unsigned may;
 
 	if (!app->tokens)
-		return SC_MAY_READ | SC_MAY_PUBLISH;
+		return request->untrusted ? SC_MAY_READ : SC_MAY_READ | SC_MAY_PUBLISH;
 	if (sc_tokens_refresh(app->tokens, &err) < 0) {
 		char line[1200];
 
@@ -177,8 +177,13 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	parsed = sc_target_parse(request->target, &rules, &target, &refusal, &err);
 	if (parsed == 0 && !(may & (target.publish ? SC_MAY_PUBLISH : SC_MAY_READ))) {
 		reply->status = 403;
-		reply->body = target.publish ? SC_SPAN("this token may not publish\n")
-					     : SC_SPAN("this token may not read\n");
+		if (request->untrusted)
+			reply->body = SC_SPAN(
+				"this Origin may not publish; allow it with sc-serve --origin\n");
+		else if (target.publish)
+			reply->body = SC_SPAN("this token may not publish\n");
+		else
+			reply->body = SC_SPAN("this token may not read\n");
 	} else if (sc_visit_new(app, conn, SC_VISIT_REFUSED, &v) < 0) {
 		reply->status = 503;
 	} else if (!sc_visit_fits(v, &target, reply)) {
