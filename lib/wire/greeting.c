@@ -79,6 +79,8 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 	/* Ours: the identity also where the original has no place for it. */
 	if (g->wire < 3)
 		put_text(out, "stream_id", g->stream_id);
+	if (g->sc_last)
+		put_u64(out, "sc_last", true, g->sc_last);
 	/* Not under a name of the original's: its clients would open it as theirs. */
 	if (g->sc_archive.len)
 		put_text(out, "sc_archive", g->sc_archive);
@@ -203,6 +205,8 @@ int sc_greeting_parse(struct sc_span text, struct sc_bytes *store, struct sc_gre
 	if (!g.archive.len && sc_json_get(&value, "log", &log) && log.kind == SC_JSON_OBJECT)
 		g.archive = get_text(&log, "archive", store);
 	g.sc_archive = get_text(&value, "sc_archive", store);
+	if (sc_json_get(&value, "sc_last", &member) && !sc_json_u64(&member, &g.sc_last))
+		g.sc_last = 0;
 	g.durable = get_true(&value, "durable");
 	g.group_commit = get_true(&value, "group_commit");
 	g.schema = get_object(&value, "schema");

@@ -35,6 +35,7 @@ struct sc_greeting {
 	struct sc_span stream_id;   /* plain; empty = null */
 	struct sc_span archive;     /* parsed only (protocols 1 and 2): a location of the original's; plain */
 	struct sc_span sc_archive;  /* ours: URL of the log's archive; plain; empty = no key */
+	uint64_t sc_last;           /* ours: offset of a row that the replay is certain to reach; 0 = no key */
 	/* ours, the last key, for a connection that named a producer (else it is not there): what
 	 * was stored of it last, or null */
 	bool tells_producer, has_producer;

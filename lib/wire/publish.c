@@ -41,6 +41,19 @@ static int producer_frame(const struct sc_json *value, struct sc_publish *p,
 	return 0;
 }
 
+/* Moves WALK past the tag, if that comes next. */
+static bool skip_tag(struct sc_json_walk *walk)
+{
+	struct sc_json_walk after = *walk;
+	struct sc_json item;
+	struct sc_span key;
+
+	if (!sc_json_walk_next(&after, &key, &item) || !sc_span_is(item.text, SC_PUBLISH_ROWS_TAG))
+		return false;
+	*walk = after;
+	return true;
+}
+
 int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret_publish,
 		     struct sc_err *err)
 {
@@ -49,6 +62,7 @@ int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret
 	struct sc_json_walk walk;
 	struct sc_span key;
 	struct sc_err json_err;
+	bool any_values;
 
 	sc_err_clear(&json_err);
 	if (sc_json_scan(frame, &value, &json_err) < 0)
@@ -69,12 +83,13 @@ int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret
 				  "it is %s, not an object or an array of objects",
 				  sc_json_kind_name(value.kind));
 	}
-	sc_json_walk_init(&walk, &value);
+	sc_json_walk_init(&p.walk, &value);
+	/* A producer's rows may be any values: there the array cannot be mistaken for a row. */
+	any_values = producer || skip_tag(&p.walk);
+	walk = p.walk;
 	while (sc_json_walk_next(&walk, &key, &item)) {
 		p.count++;
-		/* A producer's rows may be any values: there the array cannot be mistaken for a
-		 * row. */
-		if (!producer && item.kind != SC_JSON_OBJECT)
+		if (!any_values && item.kind != SC_JSON_OBJECT)
 			return sc_err_set(err, SC_E_DATA, tried, "element %zu is %s, not an object",
 					  p.count, sc_json_kind_name(item.kind));
 	}
@@ -85,7 +100,6 @@ int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret
 	if (producer && (p.last < p.seq || p.last - p.seq < p.count - 1))
 		return sc_err_set(err, SC_E_DATA, tried,
 				  "there are more rows than numbers from seq to last");
-	sc_json_walk_init(&p.walk, &value);
 	*ret_publish = p;
 	return 0;
 }

@@ -23,6 +23,10 @@
 #define SC_PUBLISH_DETAIL_MAX 512
 #define SC_PUBLISH_FENCED "fenced"           /* ours: an older epoch of a producer, or a gap in its sequence */
 
+/* Ours: as the first element of an array, it declares the others to be rows of any JSON type.
+ * Without it, an array that was meant as one row would be stored as several. */
+#define SC_PUBLISH_ROWS_TAG "\"$rows\""
+
 struct sc_publish {
 	uint64_t seq, last;      /* of the first and the last row; producers only */
 	size_t count;
