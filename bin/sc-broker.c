@@ -11,7 +11,6 @@
 #include "msg/state.h"
 #include "net/port.h"
 
-#define NOTICE_MS 1000
 #define STANDARD_ADDRESS "127.0.0.1:1234"
 
 struct opts {
@@ -19,7 +18,8 @@ struct opts {
 	struct sc_port_opts port;
 	bool no_auth, no_state, plain_acks;
 	const char *root, *admin_token_file, *state;
-	int64_t queue_size, max_age_ms, ack_timeout_ms, endpoint_idle_ms, stats_ms, grace_ms;
+	int64_t queue_size, max_age_ms, ack_timeout_ms, endpoint_idle_ms, stats_ms, notice_ms,
+		grace_ms;
 	uint64_t max_message, max_memory;
 	int order;
 };
@@ -138,12 +138,18 @@ static const struct sc_opt options[] = {
 		  "for so long; 0 for never" },
 	SC_PORT_HANDSHAKE_OPTIONS(struct opts, port),
 	SC_PORT_PING_OPTIONS(struct opts, port, "nodes"),
+	{ .name = "notice",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, notice_ms),
+	  .standard = "1s",
+	  .help = "at the end, notify nodes this long before closing their connections" },
 	{ .name = "grace",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, grace_ms),
 	  .standard = "500ms",
-	  .help = "at the end, after the notice of one second, give nodes this long to close" },
+	  .help = "at the end, after the notice, give nodes this long to close" },
 	SC_OPT_GROUP("Reports"),
 	{ .name = "stats",
 	  .kind = SC_OPT_DURATION,
@@ -284,7 +290,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	d.no_auth = o->no_auth;
 	d.stats_ms = o->stats_ms;
 	d.ready_fd = o->port.ready_fd;
-	d.notice_ms = NOTICE_MS;
+	d.notice_ms = o->notice_ms;
 	d.grace_ms = o->grace_ms;
 	d.say = sc_say_fields;
 	d.stats = tell_stats;

@@ -176,12 +176,22 @@ static int load(struct sc_daemon *d, struct sc_err *err)
 		      (unsigned long long)s.queued, s.queued == 1 ? "" : "s",
 		      (unsigned long long)s.subscriptions, s.subscriptions == 1 ? "" : "s",
 		      d->state);
+	if (s.dropped_full)
+		sc_daemon_say(d, SC_WARNING,
+			      "%llu saved message%s dropped: --queue-size is smaller than a queue "
+			      "in '%s'",
+			      (unsigned long long)s.dropped_full, s.dropped_full == 1 ? "" : "s",
+			      d->state);
 	return 0;
 }
 
 /* Without a token only this machine may connect. */
 static int check_door(const struct sc_daemon *d, struct sc_err *err)
 {
+	if (d->o->no_auth && sc_daemon_guarded(d))
+		sc_daemon_say(d, SC_WARNING,
+			      "--no-auth has no effect: a token file or SC_TOKEN is set, so nodes "
+			      "need a token");
 	if (d->o->no_auth || sc_daemon_guarded(d) || !sc_daemon_is_open(d))
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot listen",
@@ -278,13 +288,26 @@ static int set_up(struct sc_daemon *d, struct sc_err *err)
 	return rc == 0 ? open_door(d, err) : rc;
 }
 
+static void warn_of_discarded(const struct sc_daemon *d)
+{
+	struct sc_broker_stats s;
+
+	sc_broker_stats(d->broker, &s);
+	if (s.queued)
+		sc_daemon_say(d, SC_WARNING,
+			      "%llu queued message%s discarded; keep them with --state FILE",
+			      (unsigned long long)s.queued, s.queued == 1 ? "" : "s");
+}
+
 /* What could not be delivered, for the next run. */
 static int save(struct sc_daemon *d, struct sc_err *err)
 {
 	int rc;
 
-	if (!d->state)
+	if (!d->state) {
+		warn_of_discarded(d);
 		return 0;
+	}
 	sc_daemon_now(d);
 	rc = sc_state_write(d->state, d->broker, err);
 	if (rc < 0 && err)

@@ -33,7 +33,7 @@ get() {
 	local path=$1
 
 	shift
-	run -0 curl -s -m 10 -w '\n%{http_code}' "$@" "http://127.0.0.1:$port$path"
+	run -0 curl -s -m "$SC_WAIT_S" -w '\n%{http_code}' "$@" "http://127.0.0.1:$port$path"
 	code=${lines[-1]}
 }
 
@@ -42,13 +42,8 @@ upgrade() {
 	local path=$1
 
 	shift
-	code=$(curl -s -m 10 -o body -D head -w '%{http_code}' --no-buffer -H 'Connection: Upgrade' -H 'Upgrade: websocket' \
+	code=$(curl -s -m "$SC_WAIT_S" -o body -D head -w '%{http_code}' --no-buffer -H 'Connection: Upgrade' -H 'Upgrade: websocket' \
 		-H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' "$@" "http://127.0.0.1:$port$path") || :
-}
-
-# free_port: one that nobody has now
-free_port() {
-	python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
 }
 
 @test "--help and --version" {
@@ -99,8 +94,9 @@ free_port() {
 	broker
 	jq -e --argjson port "$port" '.event == "ready" and .pid > 0 and .port == $port and
 		.addresses == ["127.0.0.1:\($port)"]' broker.ready
-	grep -q "listening on 127.0.0.1:$port" broker.err
+	wait_for has broker.err "listening on 127.0.0.1:$port"
 	ready broker sc-broker --json --listen 127.0.0.1:0
+	wait_for has broker.err 'listening on'
 	jq -e --argjson port "$port" 'select(.level == "notice") | .port == $port' broker.err
 }
 
@@ -115,7 +111,7 @@ free_port() {
 	get /metrics
 	[[ $output == *$'\nsc_broker_unrouted_total 1\n'* && $code == 200 ]]
 	# every metric has its help and type, once
-	[[ -z $(curl -s -m 10 "http://127.0.0.1:$port/metrics" | sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' | sort | uniq -d) ]]
+	[[ -z $(curl -s -m "$SC_WAIT_S" "http://127.0.0.1:$port/metrics" | sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' | sort | uniq -d) ]]
 	get /name
 	[[ $code == 426 ]]
 	get /a/b
@@ -140,7 +136,7 @@ free_port() {
 }
 
 subscribed() {
-	curl -s -m 10 "http://127.0.0.1:$port/stats" | jq -e --arg name "$1" '.subscriptions >= 1 and .per_endpoint[$name].nodes == 1'
+	curl -s -m "$SC_WAIT_S" "http://127.0.0.1:$port/stats" | jq -e --arg name "$1" '.subscriptions >= 1 and .per_endpoint[$name].nodes == 1'
 }
 
 @test "tokens: 401 in front of everything else; the file may change; one that cannot be used leaves the old ones" {
@@ -197,11 +193,11 @@ subscribed() {
 @test "TLS, under both names of the options; a unix socket" {
 	self_signed cert
 	broker --cert cert.pem --key cert.key --listen unix:sock
-	[[ $(curl -s -m 10 --cacert cert.pem "https://localhost:$port/healthz") == '{"status":"ok"}' ]]
+	[[ $(curl -s -m "$SC_WAIT_S" --cacert cert.pem "https://localhost:$port/healthz") == '{"status":"ok"}' ]]
 	broker --tls-cert cert.pem --tls-key cert.key
-	[[ $(curl -s -m 10 --cacert cert.pem "https://localhost:$port/healthz") == '{"status":"ok"}' ]]
+	[[ $(curl -s -m "$SC_WAIT_S" --cacert cert.pem "https://localhost:$port/healthz") == '{"status":"ok"}' ]]
 	broker --listen unix:sock
-	[[ $(curl -s -m 10 --unix-socket sock http://x/healthz) == '{"status":"ok"}' ]]
+	[[ $(curl -s -m "$SC_WAIT_S" --unix-socket sock http://x/healthz) == '{"status":"ok"}' ]]
 	stop broker
 	[[ ! -e sock && $ended -eq 0 ]]
 }
@@ -293,7 +289,7 @@ subscribed() {
 	ready first sc-broker --listen "127.0.0.1:$port"
 	stop first KILL
 	ready second sc-broker --listen "127.0.0.2:$port"
-	! has second.err 'another broker'
+	run -1 has second.err 'another broker'
 }
 
 @test "a state that cannot be used: 1, and the file stays; nor written: 1; a place that is none: 73" {
@@ -322,26 +318,23 @@ subscribed() {
 	broker --no-state
 	stop broker
 	[[ $ended -eq 0 ]]
-	! has broker.err warning
+	run -1 has broker.err warning
 }
 
-@test "signals: a second of notice where there are nodes, none where there are not; the second signal ends it at once" {
-	without_nodes() {
-		broker --no-state
-		stop broker INT
-		[[ $ended -eq 0 ]]
-	}
-	with_a_node() {
-		rm -f s
-		broker --state s
-		start sub sc-node sub c --endpoint e
-		wait_for subscribed e
-		kill -TERM "${sc_pids[broker]}"
-		stop broker INT # another one: two of a kind may become one
-		[[ $ended -eq 0 && -s s ]]
-	}
-	quick 900000 without_nodes
-	quick 900000 with_a_node
+@test "signals: a period of notice where there are nodes, none where there are not; the second signal ends it at once" {
+	broker --no-state --notice 1h
+	stop broker INT
+	[[ $ended -eq 0 ]]
+	broker --state s --notice 1h --verbose
+	start sub sc-node sub c --endpoint e
+	wait_for subscribed e
+	stop sub STOP # so that it does not leave on the notice
+	kill -TERM "${sc_pids[broker]}"
+	wait_for has broker.err stopping
+	get /healthz
+	[[ $code == 503 ]]
+	stop broker INT
+	[[ $ended -eq 0 && -s s ]]
 }
 
 @test "--stats prints the counters as lines of JSON" {
@@ -366,17 +359,17 @@ subscribed() {
 	run -1 --separate-stderr until_refused
 	[[ $stderr == *'(--max-memory) (limit)'* ]]
 	sc-node ctl subscribe e c # it is there
-	curl -s -m 10 "http://127.0.0.1:$port/stats" | jq -e '.memory_bytes <= 4000 and .subscriptions > 1' >/dev/null
+	curl -s -m "$SC_WAIT_S" "http://127.0.0.1:$port/stats" | jq -e '.memory_bytes <= 4000 and .subscriptions > 1' >/dev/null
 	broker --max-age 100ms
 	sc-node ctl subscribe e c
 	sc-node pub c s 1
-	dropped() { curl -s -m 10 "http://127.0.0.1:$port/stats" | jq -e '.dropped_age == 1 and .queued == 0'; }
+	dropped() { curl -s -m "$SC_WAIT_S" "http://127.0.0.1:$port/stats" | jq -e '.dropped_age == 1 and .queued == 0'; }
 	wait_for dropped
 }
 
 @test "endpoints without a node are forgotten after --endpoint-idle" {
 	broker --endpoint-idle 200ms
 	sc-node ctl subscribe e c
-	forgotten() { curl -s -m 10 "http://127.0.0.1:$port/stats" | jq -e '.endpoints == 0 and .subscriptions == 0'; }
+	forgotten() { curl -s -m "$SC_WAIT_S" "http://127.0.0.1:$port/stats" | jq -e '.endpoints == 0 and .subscriptions == 0'; }
 	wait_for forgotten
 }
