@@ -119,6 +119,10 @@ static int look(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 	struct sc_log_state state;
 	int rc = 0;
 
+	if (*handle && sc_log_reload(*handle, NULL) == SC_E_NOLOG) { /* removed or replaced */
+		sc_log_close(*handle);
+		*handle = NULL;
+	}
 	if (!*handle)
 		rc = sc_log_open(logs->logs[at].path, SC_LOG_READ, handle, err);
 	if (rc == 0)
@@ -200,6 +204,7 @@ static int start_read(const struct sc_ds_request *request, const struct sc_ds_st
 	if (!sc_ds_read_decide(request, stream, sc_wall_us(), &plan, answer))
 		return 0;
 	reader->started = true;
+	reader->sid = stream->sid;
 	reader->live = plan.live;
 	reader->at = plan.start;
 	*ret_now = plan.now && plan.live == SC_DS_CATCH_UP;
@@ -246,6 +251,10 @@ int sc_ds_log_read(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 		return 0;
 	reader->log = at;
 	reader->changes = changes;
+	if (reader->sid != stream.sid) {
+		sc_ds_answer_error(answer, 410, "the log was replaced by another");
+		return 0;
+	}
 	if (reader->at < stream.first) {
 		sc_ds_answer_error(answer, 410, "what is at this offset was trimmed");
 		return 0;

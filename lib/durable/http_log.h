@@ -46,6 +46,7 @@ struct sc_ds_log_reader {
 	enum sc_ds_live live;
 	size_t log;
 	uint64_t at, changes;
+	uint64_t sid; /* of the log that `at` refers to */
 };
 
 /* SPECS: "NAME=LOG". */

@@ -17,7 +17,7 @@ streams() { # NAME OPTION...
 	local name=$1
 
 	shift
-	ready "$name" sc-streams data --listen 127.0.0.1:0 "$@" || return 1
+	ready "$name" sc-streams data --listen 127.0.0.1:0 --long-poll 1h --sse 1h "$@" || return 1
 	base=http://127.0.0.1:$port/v1/stream
 }
 
@@ -26,7 +26,7 @@ ask() {
 	local wanted=$1
 
 	shift
-	run -0 curl -s -m 20 -D head -o body -w '%{http_code}' "$@"
+	run -0 curl -s -m "$SC_WAIT_S" -D head -o body -w '%{http_code}' "$@"
 	[[ $output == "$wanted" ]] || {
 		echo "$* gave $output, not $wanted: $(cat body)" >&2
 		return 1
@@ -108,7 +108,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	run -77 --separate-stderr "${plain[@]}" sc-streams ls data
 	chmod 755 data
 	rm -r data
-	usage 69 "cannot listen on address '8.8.8.8:80': Cannot assign requested address; give an address of this machine" --listen 8.8.8.8:80 data
+	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; give an address of this machine" --listen 192.0.2.1:8080 data
 	usage 78 "cannot listen on address 'foo': it is not HOST:PORT, [IPV6]:PORT, :PORT or unix:PATH (ports are 0 to 65535)" --listen foo data
 	echo nonsense >x.pem
 	run -78 --separate-stderr sc-streams --listen :0 --cert x.pem --key x.pem data
@@ -119,10 +119,11 @@ usage() { # STATUS WORDS ARGUMENT...
 	streams server
 	jq -e --argjson pid "$pid" '.event == "ready" and .port > 0 and .pid == $pid and .prefix == "/v1/stream/" and
 		.addresses == ["127.0.0.1:\(.port)"]' server.ready
-	has server.err "listening on 127.0.0.1:$port"
+	wait_for has server.err "listening on 127.0.0.1:$port"
 	stop server
 	[[ $ended -eq 0 ]]
 	ready server sc-streams serve --json data --listen 127.0.0.1:0 --prefix /s/
+	wait_for has server.err 'listening on'
 	jq -e '.event == "ready" and .level == "notice" and .prefix == "/s/"' server.err
 	base=http://127.0.0.1:$port/s
 	put a
@@ -135,7 +136,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	post a two
 	ask 200 "$base/a"
 	[[ $output == onetwo && $(field Stream-Next-Offset) == 0000000000000000_0000000000000014 ]]
-	curl -sN -m 20 "$base/a?offset=-1&live=sse" >sse &
+	curl -sN -m "$SC_WAIT_S" "$base/a?offset=-1&live=sse" >sse &
 	reader=$!
 	wait_for has sse '"upToDate":true'
 	ask 204 -X POST -H 'Stream-Closed: true' "$base/a"
@@ -252,8 +253,8 @@ usage() { # STATUS WORDS ARGUMENT...
 	[[ $(field Stream-Next-Offset) == 0000000000000000_0000000000000005 ]]
 	ask 403 -X POST -H 'Content-Type: application/json' -d 6 "$base/nums"
 	ask 403 -X DELETE "$base/nums"
-	curl -s -m 50 "$base/nums?offset=now&live=long-poll" >poll &
-	curl -sN -m 50 "$base/nums?offset=-1&live=sse" >sse &
+	curl -s -m "$SC_WAIT_S" "$base/nums?offset=now&live=long-poll" >poll &
+	curl -sN -m "$SC_WAIT_S" "$base/nums?offset=-1&live=sse" >sse &
 	sse=$!
 	wait_for has sse '"upToDate":true'
 	wait_for metric 'sc_streams_live_reads{mode="long-poll"} 1'
@@ -283,18 +284,18 @@ metric() {
 	[[ $(field Location) == "$base/a" ]]
 	ask 200 --cacert one.pem "$base/a"
 	[[ $output == one ]]
-	run -60 curl -s -m 20 --cacert two.pem "$base/a"
+	run -60 curl -s -m "$SC_WAIT_S" --cacert two.pem "$base/a"
 	cp two.pem cert.pem
 	cp two.key key.pem
 	kill -HUP "$pid"
-	wait_for curl -sf -m 20 --cacert two.pem "$base/a"
+	wait_for curl -sf -m "$SC_WAIT_S" --cacert two.pem "$base/a"
 	head -c 3000000 /dev/urandom >large
 	ask 204 --cacert two.pem -X POST -H 'Content-Type: text/plain' --data-binary @large "$base/a"
 	ask 200 --cacert two.pem "$base/a?offset=0000000000000000_0000000000000007"
 	same body large
 	streams server --cert one.pem --key one.key --client-ca two.pem
 	base=https://127.0.0.1:$port/v1/stream
-	run curl -s -m 20 --cacert one.pem "$base/a"
+	run curl -s -m "$SC_WAIT_S" --cacert one.pem "$base/a"
 	[[ $status -ne 0 ]]
 	ask 404 --cacert one.pem --cert two.pem --key two.key "$base/none"
 }
@@ -326,8 +327,8 @@ metric() {
 @test "SIGTERM: what waits is told, what is written is finished; status 0" {
 	streams server
 	put a --data one
-	curl -s -m 50 -o body -w '%{http_code}' "$base/a?offset=now&live=long-poll" >poll &
-	curl -sN -m 50 "$base/a?offset=now&live=sse" >sse &
+	curl -s -m "$SC_WAIT_S" -o body -w '%{http_code}' "$base/a?offset=now&live=long-poll" >poll &
+	curl -sN -m "$SC_WAIT_S" "$base/a?offset=now&live=sse" >sse &
 	sse=$!
 	wait_for metric 'sc_streams_live_reads{mode="long-poll"} 1'
 	wait_for metric 'sc_streams_live_reads{mode="sse"} 1'
@@ -345,7 +346,7 @@ metric() {
 	printf 'GET /v1/stream/a?offset=now&live=long-poll HTTP/1.1\r\nHost: h\r\n\r\n' >&"$poll"
 	wait_for metric 'sc_streams_live_reads{mode="long-poll"} 1'
 	kill -TERM "$pid"
-	run -0 timeout 20 cat <&"$poll" # to the end of what the server says, which listens for a while yet
+	run -0 timeout "$SC_WAIT_S" cat <&"$poll" # to the end of what the server says, which listens for a while yet
 	[[ $output == 'HTTP/1.1 503'* ]]
 	exec {poll}>&-
 	await server
@@ -360,8 +361,10 @@ metric() {
 	exec {slow}<>"/dev/tcp/127.0.0.1/$port"
 	printf 'GET /v1/stream/a HTTP/1.1\r\nHost: h\r\n\r\n' >&"$slow"
 	wait_for busy_answer
+	start poll curl -s -w '%{http_code}' "$base/a?offset=now&live=long-poll"
+	wait_for metric 'sc_streams_live_reads{mode="long-poll"} 1'
 	kill -TERM "$pid"
-	sleep 0.3
+	wait_for has poll.out 503 # the first signal has been handled
 	running server
 	stop server
 	[[ $ended -eq 0 ]]
@@ -373,22 +376,26 @@ busy_answer() {
 }
 
 @test "limits: clients, connections of an address, bodies, paths, heads" {
-	streams server --max-clients 2 --max-body 1k --max-path 40 --head-timeout 300ms
+	streams server --max-body 1k --max-path 40
 	put a
 	ask 413 -X POST -H 'Content-Type: text/plain' -d "$(printf '%02000d' 0)" "$base/a"
 	ask 414 -X PUT "$base/$(printf '%050d' 0)"
 	ask 431 -H "X: $(printf '%020000d' 0)" "$base/a"
 	# a head that does not come is not waited for
+	streams server --head-timeout 300ms --idle-timeout 1h
 	exec {slow}<>"/dev/tcp/127.0.0.1/$port"
-	printf 'GET /v1/stream/a HTTP/1.1\r\nHo' >&"$slow"
-	run -0 timeout 20 cat <&"$slow"
+	(printf 'GET /v1/stream/a HTTP/1.1\r\nHo' >&"$slow") || : # it may be closed already
+	run timeout "$SC_WAIT_S" cat <&"$slow"
+	[[ $status -ne 124 ]]
 	exec {slow}>&-
-	streams server --max-per-address 1
-	exec {one}<>"/dev/tcp/127.0.0.1/$port"
-	wait_for ask 503 "$base/a"
-	[[ $(field Retry-After) == 1 ]]
-	exec {one}>&-
-	wait_for ask 200 "$base/a"
+	for limit in --max-clients --max-per-address; do
+		streams server "$limit" 1 --head-timeout 1h
+		exec {one}<>"/dev/tcp/127.0.0.1/$port"
+		wait_for ask 503 "$base/a"
+		[[ $(field Retry-After) == 1 ]]
+		exec {one}>&-
+		wait_for ask 200 "$base/a"
+	done
 }
 
 @test "a full disk: 503, reads go on, works again with space" {
@@ -400,7 +407,7 @@ busy_answer() {
 	head -c 700000 /dev/urandom >large
 	code=204 stored=0
 	while [[ $code == 204 ]]; do
-		code=$(curl -s -m 20 -o body -w '%{http_code}' -X POST -H 'Content-Type: text/plain' --data-binary @large "$base/a")
+		code=$(curl -s -m "$SC_WAIT_S" -o body -w '%{http_code}' -X POST -H 'Content-Type: text/plain' --data-binary @large "$base/a")
 		[[ $code != 204 ]] || stored=$((stored + 1))
 	done
 	[[ $code == 503 && $stored -lt 10 ]]
