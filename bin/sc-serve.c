@@ -11,7 +11,7 @@
 struct opts {
 	struct sc_common common;
 	struct sc_port_opts port;
-	bool compress, publish, has_max_replay, replay_archive;
+	bool compress, publish, has_max_replay, replay_archive, pairs, bare;
 	const char *archive;
 	int64_t max_backlog, max_replay, idle_ms, grace_ms;
 	uint64_t ring, max_message, max_memory, header;
@@ -33,6 +33,15 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, publish),
 	  .help = "let clients publish rows into the streams" },
+	SC_OPT_GROUP("Standard input (NAME=-)"),
+	{ .name = "pairs",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, pairs),
+	  .help = "every line is [offset,msg]: send the msg" },
+	{ .name = "bare",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, bare),
+	  .help = "no line is [offset,msg]: send each as it is, which is the default" },
 	SC_OPT_GROUP("What subscribers get"),
 	{ .name = "wire",
 	  .kind = SC_OPT_CHOICE,
@@ -82,15 +91,16 @@ static const struct sc_opt options[] = {
 	  .standard = "16MiB",
 	  .min = 65536,
 	  .max = (int64_t)1 << 32,
-	  .help = "keep this much of each stream ready for all subscribers" },
+	  .help = "keep this much of each stream ready for all subscribers, or more if four "
+		  "messages need it" },
 	{ .name = "max-message",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
 	  .into = offsetof(struct opts, max_message),
-	  .standard = "1MiB",
 	  .min = 1,
 	  .max = 64 << 20,
-	  .help = "longest message taken from publishers and from standard input" },
+	  .help = "longest message accepted from publishers and standard input; by default the "
+		  "log's own limit, or 16MiB without a log" },
 	SC_OPT_GROUP("Limits"),
 	SC_PORT_CLIENTS_OPTION(struct opts, port, "max-clients", "clients", "10000"),
 	SC_PORT_ADDRESS_OPTIONS(struct opts, port),
@@ -137,7 +147,8 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 
 	sc_port_opts_fill(&o->port, standard, net);
 	net->head_max_bytes = o->header;
-	net->message_max_bytes = o->max_message;
+	if (o->max_message)
+		net->message_max_bytes = o->max_message;
 	net->memory_max_bytes = o->max_memory;
 	net->idle_ms = o->idle_ms;
 	net->deflate = o->compress;
@@ -153,6 +164,7 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 	s->token_file = o->port.token_file;
 	s->archive = o->archive;
 	s->replay_archive = o->replay_archive;
+	s->pairs = o->pairs;
 	s->ready_fd = o->port.ready_fd;
 	s->grace_ms = o->grace_ms;
 	s->say = sc_say_fields;
@@ -166,6 +178,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
+	if (o->pairs && o->bare)
+		return sc_opt_clash(err, "cannot serve", "--bare and --pairs exclude each other",
+				    "omit one of them");
 	fill(o, &s);
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
@@ -186,7 +201,7 @@ static const struct sc_example examples[] = {
 	{ NULL, NULL },
 };
 
-static const int statuses[] = { 65, 66, 69, 70, 74, 77, 78, 0 };
+static const int statuses[] = { 1, 65, 66, 69, 70, 74, 77, 78, 0 };
 
 SC_PROGRAM("sc-serve", "fan logs out to WebSocket subscribers, with replay from any offset",
 	   "Serves each LOG as a stream at ws://HOST:PORT/NAME (NAME is the folder's, unless "

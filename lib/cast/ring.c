@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -188,6 +189,31 @@ static struct sc_span step(const struct sc_ring *r, struct sc_ring_at *at)
 	at->number++;
 	at->last = sc_ring_offset_of(span.data, span.len);
 	return span;
+}
+
+int sc_ring_grow(struct sc_ring *r, uint64_t bytes, struct sc_err *err)
+{
+	struct sc_ring *other, old;
+	int rc;
+
+	if (bytes <= r->bytes)
+		return 0;
+	rc = sc_ring_new(bytes, 0, &other, err);
+	if (rc < 0)
+		return rc;
+	old = *r;
+	*r = *other;
+	*other = old;
+	/* Written again from the same position, the frames keep their places and get new marks. */
+	r->head = r->tail = old.tail;
+	for (struct sc_ring_at at = old.tail; at.pos != old.head.pos;) {
+		struct sc_span payload = step(&old, &at);
+
+		memcpy(sc_ring_begin(r, payload.len), payload.data, payload.len);
+		sc_ring_commit(r, at.last);
+	}
+	sc_ring_free(other);
+	return 0;
 }
 
 bool sc_ring_message(const struct sc_ring *r, const struct sc_ring_at *at,

@@ -39,6 +39,8 @@ int sc_ring_new(uint64_t bytes, uint64_t next, struct sc_ring **ret_ring, struct
 void sc_ring_free(struct sc_ring *ring);
 /* Forget everything; the next message has NEXT at least. Old places are no longer held. */
 void sc_ring_restart(struct sc_ring *ring, uint64_t next);
+/* Enlarges it to at least BYTES. Its messages and all places stay valid; spans do not. */
+int sc_ring_grow(struct sc_ring *ring, uint64_t bytes, struct sc_err *err);
 uint64_t sc_ring_bytes(const struct sc_ring *ring);
 /* Longest payload that sc_ring_begin takes: half the ring less a head. */
 uint64_t sc_ring_payload_max(const struct sc_ring *ring);

@@ -13,6 +13,8 @@
 #define HELD_MAX_US 100000 /* the pump waits for its subscribers so long at most */
 #define STALLED_US \
 	20000 /* one that did not move for so long while it waited is not waited for again */
+#define RING_MESSAGES 4u        /* the ring holds at least this many */
+#define RESERVED_MAX (1u << 20) /* it grows for a longer message only when one arrives */
 #define STALLED_TICKS 10u
 #define MARK_SHARE 16u /* the subscribers are looked at each 1/16 of the ring */
 
@@ -62,7 +64,7 @@ int sc_stream_open(const struct sc_stream_settings *settings, struct sc_log *log
 {
 	static const char tried[] = "cannot serve a stream";
 	struct sc_stream *s = sc_calloc(1, sizeof(*s));
-	uint64_t bytes, next;
+	uint64_t bytes, reserved, next;
 	int rc;
 
 	if (!s)
@@ -88,8 +90,9 @@ int sc_stream_open(const struct sc_stream_settings *settings, struct sc_log *log
 		goto fail;
 	}
 	bytes = settings->ring_bytes ? settings->ring_bytes : SC_RING_STANDARD;
-	if (bytes < 4 * (s->message_max + PAYLOAD_EXTRA))
-		bytes = 4 * (s->message_max + PAYLOAD_EXTRA);
+	reserved = s->message_max < RESERVED_MAX ? s->message_max : RESERVED_MAX;
+	if (bytes < RING_MESSAGES * (reserved + PAYLOAD_EXTRA))
+		bytes = RING_MESSAGES * (reserved + PAYLOAD_EXTRA);
 	rc = open_log(s, &next, err);
 	if (rc == 0)
 		rc = sc_ring_new(bytes, next, &s->ring, err);
@@ -118,6 +121,11 @@ void sc_stream_close(struct sc_stream *s)
 int sc_stream_wire(const struct sc_stream *stream)
 {
 	return stream->wire;
+}
+
+uint64_t sc_stream_message_max(const struct sc_stream *stream)
+{
+	return stream->log ? sc_log_message_max(stream->log) : stream->message_max;
 }
 
 static void wake(struct sc_stream *s, struct sc_subscriber *sub)
@@ -215,15 +223,26 @@ go:
 	return 0;
 }
 
-/* One line into the ring. The log's limit keeps it far below the ring's. */
+/* sc_ring_begin for a payload of any size. */
+static int begin_frame(struct sc_stream *s, size_t size, char **ret_payload, struct sc_err *err)
+{
+	int rc = sc_ring_grow(s->ring, RING_MESSAGES * ((uint64_t)size + SC_HEAD_MAX), err);
+
+	if (rc < 0)
+		return rc;
+	*ret_payload = sc_ring_begin(s->ring, size);
+	return 0;
+}
+
+/* One line into the ring. */
 static int put_line(struct sc_stream *s, struct sc_span line, int64_t us, struct sc_err *err)
 {
 	size_t size = sc_stream_payload_size(s, line, us);
-	char *at = sc_ring_begin(s->ring, size);
+	char *at;
+	int rc = begin_frame(s, size, &at, err);
 
-	if (!at)
-		return sc_err_set(err, SC_E_DATA, "cannot serve a message",
-				  "%zu bytes is too long for the ring", size);
+	if (rc < 0)
+		return rc;
 	sc_stream_payload(s, line, us, at);
 	sc_ring_commit(s->ring, sc_ring_offset_of(line.data, line.len));
 	s->stats.messages_in++;
@@ -344,6 +363,7 @@ int sc_stream_add(struct sc_stream *s, struct sc_span message, struct sc_err *er
 	char time[24];
 	size_t time_len = 0, size;
 	char *at;
+	int rc;
 
 	if (message.len > s->message_max) {
 		sc_err_set(err, SC_E_DATA, "cannot send a message",
@@ -356,10 +376,9 @@ int sc_stream_add(struct sc_stream *s, struct sc_span message, struct sc_err *er
 		time[time_len++] = ',';
 	}
 	size = 6 + time_len + message.len + 1;
-	at = sc_ring_begin(s->ring, size);
-	if (!at)
-		return sc_err_set(err, SC_E_DATA, "cannot send a message",
-				  "%zu bytes is too long for the ring", size);
+	rc = begin_frame(s, size, &at, err);
+	if (rc < 0)
+		return rc;
 	memcpy(at, "[null,", 6);
 	memcpy(at + 6, time, time_len);
 	memcpy(at + 6 + time_len, message.data, message.len);
@@ -367,6 +386,7 @@ int sc_stream_add(struct sc_stream *s, struct sc_span message, struct sc_err *er
 	sc_ring_commit(s->ring, 0);
 	s->stats.messages_in++;
 	s->stats.bytes_in += size;
+	s->stats.unheard += !s->all;
 	if (s->idle) {
 		stamp(s);
 		wake_idle(s);

@@ -40,7 +40,7 @@ struct sc_stream;
 struct sc_stream_settings {
 	const char *name;     /* "" = the unnamed one */
 	int wire;             /* 0 = 1 */
-	uint64_t ring_bytes;  /* 0 = SC_RING_STANDARD; grown to hold four of the longest messages */
+	uint64_t ring_bytes;  /* 0 = SC_RING_STANDARD; grows to hold four of the longest message so far */
 	uint64_t message_max; /* of a stream without a log; 0 = SC_MESSAGE_STANDARD */
 	uint64_t max_backlog; /* 0 = none: back to the log, or dropped when the ring has passed */
 	bool bounded_replay;
@@ -56,6 +56,7 @@ int sc_stream_open(const struct sc_stream_settings *settings, struct sc_log *log
 		   struct sc_stream **ret_stream, struct sc_err *err);
 void sc_stream_close(struct sc_stream *stream);
 int sc_stream_wire(const struct sc_stream *stream);
+uint64_t sc_stream_message_max(const struct sc_stream *stream); /* of one row */
 
 /*
  * The log's archive is at URL (NULL: it has none); SHOWN is told in greetings. NOTED: the log says
@@ -109,6 +110,7 @@ struct sc_stream_stats {
 	uint64_t messages_in, bytes_in;   /* into the ring */
 	uint64_t messages_out, bytes_out; /* frames to all subscribers */
 	uint64_t archive_out;             /* messages of them that came from the archive */
+	uint64_t unheard;                 /* without a log: messages that came while no subscriber was connected */
 	uint64_t attached;                /* subscribers ever */
 	uint64_t dropped_slow, dropped_evicted, dropped_failed, dropped_archive;
 	uint64_t refused[SC_WHY_KINDS];    /* not_replayable, by why */

@@ -532,10 +532,10 @@ enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery
 		m.payload.len = (size_t)sc_head_payload((const unsigned char *)frame.data, &head);
 		m.payload.data = frame.data + head;
 	}
-	if (!m.greeting) {
-		m.has_offset = sub->stream->log != NULL;
-		m.offset = sc_ring_offset_of(m.payload.data, m.payload.len);
-	}
+	m.has_offset = sub->stream->log != NULL;
+	if (m.has_offset)
+		m.offset = m.greeting ? sub->want - 1
+				      : sc_ring_offset_of(m.payload.data, m.payload.len);
 	*ret_message = m;
 	return SC_NEXT_DATA;
 }

@@ -40,7 +40,7 @@ enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc
 struct sc_delivery {
 	bool greeting;
 	bool has_offset;
-	uint64_t offset;
+	uint64_t offset;        /* of a greeting: the offset before the first row to be sent */
 	struct sc_span payload; /* of the frame */
 };
 enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery *ret_message,

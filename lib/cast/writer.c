@@ -249,6 +249,14 @@ static int grow(void **array, size_t *cap, size_t count, size_t item)
 	return 0;
 }
 
+/* Reloads the log's settings: has its schema or its message limit changed? */
+static bool rules_changed(struct sc_writer *w)
+{
+	uint64_t max = sc_log_message_max(w->log);
+
+	return sc_log_reload(w->log, NULL) == 1 || sc_log_message_max(w->log) != max;
+}
+
 /* Check the frame's rows and put them behind the batch's; negative: *err, and the batch is as it
  * was. */
 static int project(struct sc_writer *w, struct request *r, struct sc_publish *publish,
@@ -350,8 +358,8 @@ static void take(struct sc_writer *w, struct request *r)
 		return;
 	}
 	rc = project(w, r, &publish, &err);
-	if (rc == SC_E_DATA && sc_log_reload(w->log, NULL) == 1) {
-		take_again(w, 0); /* it was refused by a schema that is not in force any more */
+	if (rc == SC_E_DATA && rules_changed(w)) {
+		take_again(w, 0); /* it was refused by rules that are not in force any more */
 		take(w, r);
 		return;
 	}

@@ -55,6 +55,8 @@ struct sc_reply {
 	const char *fields;    /* more header lines, each with its CRLF; NULL for none */
 	struct sc_span body;
 	bool stream;           /* http: the body comes later, from `writable`; status must be 200 */
+	bool deferred;         /* with stream: nothing is sent before sc_conn_respond (except to HEAD) */
+	size_t message_max_bytes; /* upgrade: this connection's inbound limit; 0: the server's */
 	const char *protocol;  /* upgrade: the subprotocol chosen, or NULL */
 	bool plain;            /* upgrade: no permessage-deflate for this one */
 };
@@ -179,6 +181,8 @@ bool sc_conn_has_room(const struct sc_conn *conn, size_t bytes);
 void sc_conn_refused(struct sc_conn *conn);
 /* There is no room for what it should get next: it is cut (1013), and counted. */
 void sc_conn_lose(struct sc_conn *conn);
+/* From `writable`, after a deferred reply: begins the stream, or sends a whole response. */
+void sc_conn_respond(struct sc_conn *conn, const struct sc_reply *reply);
 /* Bytes of an HTTP stream: returns how many were taken. */
 size_t sc_conn_write_stream(struct sc_conn *conn, const void *data, size_t len);
 void sc_conn_end_stream(struct sc_conn *conn);

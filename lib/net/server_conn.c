@@ -547,6 +547,7 @@ void sc_conn_free(struct sc_conn *c)
 	sc_bytes_done(&c->in);
 	sc_bytes_done(&c->out);
 	close(c->fd);
+	free(c->cors_origin);
 	free(c);
 }
 

@@ -25,11 +25,11 @@ static int put_head(struct sc_conn *c, int status, const char *type, const char 
 	struct sc_bytes all;
 	int rc;
 
-	if (!c->cors_origin.data)
+	if (!c->cors_origin)
 		return sc_http_put_head(&c->out, status, type, fields, length);
 	sc_bytes_init(&all, c->out.max);
-	rc = sc_bytes_putf(&all, "%sAccess-Control-Allow-Origin: %.*s\r\nVary: Origin\r\n",
-			   fields ? fields : "", (int)c->cors_origin.len, c->cors_origin.data);
+	rc = sc_bytes_putf(&all, "%sAccess-Control-Allow-Origin: %s\r\nVary: Origin\r\n",
+			   fields ? fields : "", c->cors_origin);
 	fields = rc == 0 ? sc_bytes_str(&all) : NULL;
 	rc = fields ? sc_http_put_head(&c->out, status, type, fields, length) : SC_E_NOMEM;
 	sc_bytes_done(&all);
@@ -138,8 +138,13 @@ static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_
 		sc_server_refuse(c, 403, NULL, "this Origin is not let in\n");
 		return false;
 	}
-	if (!r->untrusted)
-		c->cors_origin = r->origin;
+	if (r->origin.data && !r->untrusted && !r->upgrade) {
+		c->cors_origin = strndup(r->origin.data, r->origin.len);
+		if (!c->cors_origin) {
+			sc_conn_kill(c, 1011);
+			return false;
+		}
+	}
 	if (preflight)
 		answer(c, 200, NULL, PREFLIGHT_FIELDS, SC_SPAN(""));
 	return !preflight;
@@ -174,7 +179,9 @@ static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 		sc_conn_kill(c, 1011);
 		return;
 	}
-	sc_frame_reader_init(&c->reader, true, c->server->options.message_max_bytes);
+	c->message_max_bytes = reply->message_max_bytes ? reply->message_max_bytes
+							: c->server->options.message_max_bytes;
+	sc_frame_reader_init(&c->reader, true, c->message_max_bytes);
 	c->reader.may_compress = c->deflate != NULL;
 	if (c->discard)
 		sc_conn_discard(c);
@@ -241,13 +248,26 @@ static void plain(struct sc_conn *c, const struct sc_request *request)
 		refuse_full(c);
 		return;
 	}
-	if (put_head(c, 200, reply.type, reply.fields, -1) < 0) {
+	if ((!reply.deferred || c->head_only) &&
+	    put_head(c, 200, reply.type, reply.fields, -1) < 0) {
 		sc_conn_kill(c, 1011);
 	} else if (c->head_only) {
 		c->code = 1000;
 		sc_conn_finish(c);
 	} else {
 		sc_conn_open(c, SC_CONN_STREAM);
+	}
+}
+
+void sc_conn_respond(struct sc_conn *c, const struct sc_reply *reply)
+{
+	if (c->state != SC_CONN_STREAM)
+		return;
+	if (!reply->stream) {
+		c->code = 1000;
+		answer_reply(c, reply);
+	} else if (put_head(c, 200, reply->type, reply->fields, -1) < 0) {
+		sc_conn_kill(c, 1011);
 	}
 }
 
@@ -322,5 +342,4 @@ void sc_server_request(struct sc_conn *c, size_t head_len)
 	if (admit(c, &head, &r) && read_token(c, &r, &token))
 		dispatch(c, &head, &r);
 	sc_bytes_done(&token);
-	c->cors_origin = sc_span(NULL, 0);
 }

@@ -77,10 +77,11 @@ struct sc_conn {
 	struct in6_addr address;                  /* IPv4 mapped */
 	char peer[56];
 	struct sc_bytes in;                       /* a head that is not whole; later what came while paused */
-	struct sc_span cors_origin;               /* while a request is handled: may read the response */
+	char *cors_origin;                        /* whose pages may read the response, or NULL */
 	size_t in_seen;                           /* of the head, searched for its end */
 	struct sc_bytes out;                      /* whole frames or their end, before anything else */
 	struct sc_frame_reader reader;
+	size_t message_max_bytes;
 	struct sc_span ahead;                     /* read, and behind the message that is being told */
 	bool ahead_known, close_ahead;            /* whether a Close is in it */
 	struct sc_server_deflate *deflate;        /* NULL without permessage-deflate */
@@ -109,6 +110,7 @@ struct sc_server {
 	struct sc_conn *buckets[SC_SERVER_BUCKETS];
 	struct sc_tls_context *tls;               /* or NULL */
 	struct sc_inflate *inflate;
+	size_t inflate_max_bytes;                 /* the limit it was created with */
 	struct sc_server_stats stats;
 	uint64_t peak;                            /* connections, since memory was last given back */
 	int fd_limit;                             /* descriptors from here on are not for connections */

@@ -65,8 +65,13 @@ static void got_message(struct sc_conn *c, const struct sc_frame *f)
 	if (c->discard || !s->hooks.message)
 		return;
 	if (f->compressed) {
+		if (s->inflate_max_bytes != c->message_max_bytes) {
+			sc_inflate_free(s->inflate);
+			s->inflate = NULL;
+			s->inflate_max_bytes = c->message_max_bytes;
+		}
 		if (!s->inflate &&
-		    sc_inflate_new(false, s->options.message_max_bytes, &s->inflate, &err) < 0) {
+		    sc_inflate_new(false, c->message_max_bytes, &s->inflate, &err) < 0) {
 			fail(c, 1011, &err);
 			return;
 		}

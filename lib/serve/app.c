@@ -45,7 +45,13 @@ void sc_app_end(struct sc_app *app, int code, const char *reason)
 	if (app->ending)
 		return;
 	app->ending = true;
+	sc_input_settle(&app->input);
 	sc_server_shutdown(app->server, code, reason, app->o->grace_ms, on_shut_down, app);
+}
+
+void sc_app_shut_down(struct sc_app *app)
+{
+	sc_app_end(app, SC_CLOSE_SHUTDOWN, "server shutting down");
 }
 
 struct sc_host *sc_app_host(const struct sc_app *app, struct sc_span name)
@@ -66,7 +72,8 @@ static void on_signal(void *arg, int signo)
 	}
 	app->signo = signo;
 	sc_app_say(app, SC_INFO, "ending on signal %d", signo);
-	sc_app_end(app, SC_CLOSE_SHUTDOWN, "server shutting down");
+	if (!sc_input_interrupt(&app->input))
+		sc_app_shut_down(app);
 }
 
 static void on_reload(void *arg, int signo)
@@ -90,10 +97,8 @@ static void on_tick(void *arg)
 {
 	struct sc_app *app = arg;
 
-	for (size_t i = 0; i < app->host_count; i++) {
-		sc_stream_tick(app->hosts[i].stream);
-		sc_host_look_at_archive(&app->hosts[i]);
-	}
+	for (size_t i = 0; i < app->host_count; i++)
+		sc_host_tick(&app->hosts[i]);
 	if (++app->ticks % KEEP_ALIVE_TICKS == 0)
 		sc_events_keep_alive(app);
 	sc_timer_start(app->tick, TICK_MS);
@@ -246,6 +251,10 @@ int sc_serve_run(const struct sc_serve_options *options, int *ret_signo, struct 
 		if (err)
 			*err = app.err;
 	}
+	sc_input_settle(&app.input);
+	if (rc == 0)
+		rc = sc_input_result(&app.input, err);
+	sc_input_done(&app.input);
 	sc_server_free(app.server);
 	for (size_t i = 0; i < app.host_count; i++)
 		sc_host_close(&app.hosts[i]);

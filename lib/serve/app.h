@@ -43,11 +43,21 @@ struct sc_host {
 	bool starved;             /* it was told that there are no descriptors for the log */
 	struct sc_writer *writer; /* NULL: no publishers */
 	struct sc_wake *wake;
-	struct sc_bytes input,
-		line;    /* standard input: what is not a whole line yet; a message made of one */
-	size_t input_at; /* lines before it were taken */
-	bool input_ended;
-	int64_t input_ended_us;
+};
+
+/* Standard input. */
+struct sc_input {
+	struct sc_host *host;    /* NULL: it is not served */
+	struct sc_bytes buffer;  /* consumed up to `at` */
+	size_t at, searched;     /* no newline in `searched` bytes from there */
+	struct sc_bytes message; /* built from one line */
+	uint64_t lines;          /* consumed */
+	bool skipping;           /* inside a line that is too long */
+	bool eof, settled;
+	int64_t deadline_us;     /* for sending the rest; 0 while it is read */
+	int64_t warned_us;
+	uint64_t unsent_lines, cut_subscribers;
+	struct sc_err failure;   /* that stopped the reading, or code 0 */
 };
 
 struct sc_app {
@@ -62,7 +72,8 @@ struct sc_app {
 	struct sc_wake *fed;
 	struct sc_timer *tick;
 	unsigned ticks;
-	struct sc_visit *events; /* all server-sent events, for their keepalive */
+	struct sc_input input;
+	struct sc_visit *subscribers; /* WebSockets and server-sent events */
 	struct sc_bytes body;    /* of the answer that is being made */
 	int64_t started_us;
 	bool ending;
@@ -75,6 +86,7 @@ struct sc_app {
 void sc_app_fail(struct sc_app *app, const struct sc_err *err);
 /* Nothing new; close everybody with this code; then the loop stops. */
 void sc_app_end(struct sc_app *app, int code, const char *reason);
+void sc_app_shut_down(struct sc_app *app); /* sc_app_end after a signal */
 struct sc_host *sc_app_host(const struct sc_app *app,
 			    struct sc_span name); /* NULL: no such stream */
 void sc_app_say(const struct sc_app *app, enum sc_level level, const char *format, ...)
@@ -85,6 +97,7 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 void sc_host_close(struct sc_host *host);
 int sc_host_start(struct sc_host *host, struct sc_err *err); /* begin to feed the stream */
 
+void sc_host_tick(struct sc_host *host); /* once a second */
 /* Which archive its log has may have changed. */
 void sc_host_look_at_archive(struct sc_host *host);
 /* sc_stream_attach, with what is known of the archive at this moment: the first one may be a
@@ -94,8 +107,16 @@ int sc_host_attach(struct sc_host *host, const struct sc_target *target, void *o
 /* A subscriber was cut off because the archive cannot be read: said once, not for each. */
 void sc_host_archive_failed(struct sc_host *host, const struct sc_err *err);
 
-int sc_input_start(struct sc_host *host, struct sc_err *err);
-void sc_input_due(struct sc_host *host); /* its timer */
+int sc_input_start(struct sc_input *in, struct sc_host *host, struct sc_err *err);
+void sc_input_due(struct sc_input *in); /* its host's timer */
+/* After a signal. True: it sends what it has read and then calls sc_app_shut_down. */
+bool sc_input_interrupt(struct sc_input *in);
+/* Stops, and reports what was read and not sent. Call it before subscribers are closed; later
+ * calls do nothing. */
+void sc_input_settle(struct sc_input *in);
+/* Once settled: 0, SC_E_PARTIAL, or the error that stopped the reading. */
+int sc_input_result(const struct sc_input *in, struct sc_err *err);
+void sc_input_done(struct sc_input *in);
 
 enum sc_visit_kind { SC_VISIT_REFUSED, SC_VISIT_SUBSCRIBER, SC_VISIT_PUBLISHER, SC_VISIT_EVENTS };
 
@@ -111,7 +132,8 @@ struct sc_visit {
 	size_t out_at;
 	size_t filter_bytes;   /* of what it asks for, at most */
 	struct sc_timer *slow;         /* a subscriber that is dropped and takes nothing */
-	struct sc_visit *next, **link; /* among the app's events */
+	struct sc_visit *next, **link; /* among the app's subscribers */
+	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
 	bool queue_full; /* a publisher's frames are not read until the writer says resume */
 };
@@ -123,6 +145,7 @@ void sc_visit_wake(void *arg);
 void sc_visit_dropped(void *arg);
 int sc_visit_new(struct sc_app *app, struct sc_conn *conn, enum sc_visit_kind kind,
 		 struct sc_visit **ret_visit);
+void sc_visit_link(struct sc_visit *visit); /* into the app's subscribers */
 /* What it keeps has changed: that counts for the memory of all connections. */
 void sc_visit_weigh(struct sc_visit *visit);
 /* Room for its filter? If not, REPLY is filled. */

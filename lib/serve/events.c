@@ -9,6 +9,13 @@
 #define BATCH_BYTES (32u << 10) /* of events in one write */
 #define HEADERS "Cache-Control: no-store\r\nX-Accel-Buffering: no\r\n"
 
+static const struct sc_reply accepted = {
+	.status = 200,
+	.type = "text/event-stream",
+	.fields = HEADERS,
+	.stream = true,
+};
+
 /* What is not taken waits; true: nothing waits. */
 static bool flush(struct sc_visit *v)
 {
@@ -38,6 +45,9 @@ static int put_event(struct sc_bytes *out, const struct sc_delivery *d)
 		rc = sc_bytes_puts(out, "data: ");
 	if (rc == 0)
 		rc = sc_bytes_put(out, d->payload.data, d->payload.len);
+	/* EventSource sends Last-Event-ID only once it has an id, so the greeting needs one. */
+	if (rc == 0 && d->greeting && d->has_offset)
+		rc = sc_bytes_putf(out, "\nid: %llu", (unsigned long long)d->offset);
 	return rc < 0 ? rc : sc_bytes_puts(out, "\n\n");
 }
 
@@ -88,6 +98,27 @@ static enum sc_next gather(struct sc_visit *v, int *left)
 	return SC_NEXT_DATA;
 }
 
+/* A replay from the archive is accepted or refused once the archive has replied, because
+ * EventSource reconnects after every 200. NEXT is the subscriber's first result. False: refused. */
+static bool respond(struct sc_visit *v, enum sc_next next)
+{
+	const struct sc_close *c = sc_subscriber_close(v->subscriber);
+	struct sc_reply reply = accepted;
+	char body[SC_REASON_MAX + 1];
+
+	if (next == SC_NEXT_CLOSE && v->out.len == 0 && c->code == SC_CLOSE_NOT_REPLAYABLE) {
+		memcpy(body, c->reason, c->len);
+		body[c->len] = '\n';
+		reply = (struct sc_reply){ .status = 416,
+					   .type = "application/json",
+					   .body = sc_span(body, c->len + 1) };
+		v->ended = true;
+	}
+	v->deferred = false;
+	sc_conn_respond(v->conn, &reply);
+	return reply.stream;
+}
+
 void sc_events_writable(struct sc_visit *v)
 {
 	int left = MESSAGES_MAX;
@@ -101,6 +132,8 @@ void sc_events_writable(struct sc_visit *v)
 		}
 		if (left > 0)
 			next = gather(v, &left);
+		if (v->deferred && (v->out.len > 0 || next == SC_NEXT_CLOSE) && !respond(v, next))
+			return;
 		if (next == SC_NEXT_CLOSE) {
 			end(v);
 			return;
@@ -115,9 +148,9 @@ void sc_events_writable(struct sc_visit *v)
 
 void sc_events_keep_alive(struct sc_app *app)
 {
-	for (struct sc_visit *v = app->events; v; v = v->next)
-		if (v->out_at == v->out.len && !v->ended && sc_bytes_puts(&v->out, ":\n\n") == 0 &&
-		    !flush(v))
+	for (struct sc_visit *v = app->subscribers; v; v = v->next)
+		if (v->kind == SC_VISIT_EVENTS && !v->deferred && v->out_at == v->out.len &&
+		    !v->ended && sc_bytes_puts(&v->out, ":\n\n") == 0 && !flush(v))
 			sc_conn_want_write(v->conn);
 }
 
@@ -144,17 +177,19 @@ static void refuse(struct sc_app *app, const struct sc_refusal *refusal, struct 
 }
 
 /* A browser that reconnects names the last event it has: that counts more than the offset of its
- * first request. */
-static void take_last_id(const struct sc_request *request, struct sc_target *target)
+ * first request. False: the id is not an offset. */
+static bool take_last_id(const struct sc_request *request, struct sc_target *target)
 {
 	uint64_t last;
 
-	if (!request->last_event_id.data || !sc_u64_parse(request->last_event_id, &last) ||
-	    last == UINT64_MAX)
-		return;
+	if (request->last_event_id.len == 0)
+		return true;
+	if (!sc_u64_parse(request->last_event_id, &last) || last == UINT64_MAX)
+		return false;
 	target->has_offset = true;
 	target->offset = last + 1;
 	target->offset_digits[0] = 0;
+	return true;
 }
 
 static void attach(struct sc_app *app, struct sc_conn *conn, struct sc_host *host,
@@ -182,15 +217,9 @@ static void attach(struct sc_app *app, struct sc_conn *conn, struct sc_host *hos
 		return;
 	}
 	v->host = host;
-	v->next = app->events;
-	v->link = &app->events;
-	if (v->next)
-		v->next->link = &v->next;
-	app->events = v;
-	reply->status = 200;
-	reply->type = "text/event-stream";
-	reply->fields = HEADERS;
-	reply->stream = true;
+	sc_visit_link(v);
+	*reply = accepted;
+	reply->deferred = v->deferred = sc_subscriber_in_archive(v->subscriber);
 	sc_conn_want_write(conn);
 }
 
@@ -218,9 +247,12 @@ void sc_events_answer(struct sc_app *app, struct sc_conn *conn, const struct sc_
 	} else if (target.publish) {
 		reply->status = 400;
 		reply->body = SC_SPAN("publishing needs a WebSocket\n");
+	} else if (!take_last_id(request, &target)) {
+		reply->status = 400;
+		reply->body = SC_SPAN(
+			"Last-Event-ID must be the offset of the last row received\n");
 	} else {
 		/* a HEAD too: it gets the head, and is closed behind it */
-		take_last_id(request, &target);
 		attach(app, conn, host, &target, reply);
 	}
 	sc_target_done(&target);

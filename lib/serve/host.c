@@ -10,6 +10,7 @@
 #define PUMP_BYTES (4u << 20)  /* taken into the ring before the sockets get their turn */
 #define STARVED_MS 100         /* without descriptors: then it tries again */
 #define SAY_AGAIN_US 600000000 /* what was said of an archive is said again then, if it goes on */
+#define INPUT_MESSAGE_MAX (16u << 20) /* of standard input by default: as in sc-capture */
 
 /* A name that no request target could spell is of no use. */
 static int check_name(const char *name, struct sc_err *err)
@@ -129,7 +130,7 @@ static void on_timer(void *arg)
 		sc_follow_clear(host->follow); /* its watches may have to be set anew */
 		pump(host);
 	} else {
-		sc_input_due(host);
+		sc_input_due(&host->app->input);
 	}
 }
 
@@ -184,6 +185,11 @@ static int set_archive(struct sc_host *host, const char *folder, struct sc_err *
 	if (rc == 0)
 		rc = sc_stream_set_archive(host->stream, sc_bytes_str(&url), sc_bytes_str(&shown),
 					   false, err);
+	if (rc == 0 && sc_archive_note_read(host->log, &host->note, NULL) == 1 && host->note.url &&
+	    !sc_span_is(sc_span(shown.data, shown.len), host->note.url))
+		sc_app_say(host->app, SC_NOTICE,
+			   "stream '%s': --archive overrides '%s', which its log records",
+			   host->name, host->note.url);
 	if (url.data)
 		explicit_bzero(url.data, url.cap);
 	sc_bytes_done(&url);
@@ -204,6 +210,18 @@ void sc_host_look_at_archive(struct sc_host *host)
 					   &err);
 	if (rc < 0)
 		sc_host_archive_failed(host, &err);
+}
+
+void sc_host_tick(struct sc_host *host)
+{
+	struct sc_err err;
+
+	sc_stream_tick(host->stream);
+	/* Subscribers of a log that was replaced would wait forever. */
+	if (host->log && sc_log_reload(host->log, &err) == SC_E_NOLOG && !err.errnum)
+		sc_app_fail(host->app, &err);
+	else
+		sc_host_look_at_archive(host);
 }
 
 int sc_host_attach(struct sc_host *host, const struct sc_target *target, void *owner,
@@ -230,6 +248,18 @@ static int find_archive(struct sc_host *host, struct sc_err *err)
 	return 0;
 }
 
+static void warn_of_route(const struct sc_host *host)
+{
+	static const char *const routes[] = { "healthz", "metrics", "stats" };
+
+	for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++)
+		if (strcmp(host->name, routes[i]) == 0)
+			sc_app_say(host->app, SC_WARNING,
+				   "stream '%s' is served by WebSocket only, because /%s is a "
+				   "built-in route; rename it with NAME=LOG",
+				   host->name, routes[i]);
+}
+
 int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, struct sc_err *err)
 {
 	struct sc_stream_settings settings = app->o->stream;
@@ -237,8 +267,6 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 	int rc;
 
 	host->app = app;
-	sc_bytes_init(&host->input, SIZE_MAX / 4);
-	sc_bytes_init(&host->line, SIZE_MAX / 4);
 	rc = split_spec(spec, host->name, &path, err);
 	if (rc == 0)
 		rc = check_name(host->name, err);
@@ -246,6 +274,8 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 		rc = sc_timer_new(app->loop, on_timer, host, &host->timer, err);
 	if (rc == 0)
 		rc = !strcmp(path, "-") ? check_input(app, err) : open_log(host, path, err);
+	if (!settings.message_max)
+		settings.message_max = INPUT_MESSAGE_MAX;
 	settings.name = host->name;
 	settings.wake = sc_visit_wake;
 	settings.dropped = sc_visit_dropped;
@@ -256,6 +286,8 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 		rc = find_archive(host, err);
 	if (rc < 0)
 		sc_host_close(host);
+	else
+		warn_of_route(host);
 	return rc;
 }
 
@@ -264,7 +296,7 @@ int sc_host_start(struct sc_host *host, struct sc_err *err)
 	int rc = 0;
 
 	if (!host->log)
-		return sc_input_start(host, err);
+		return sc_input_start(&host->app->input, host, err);
 	if (sc_follow_fd(host->follow) >= 0)
 		rc = sc_watch_new(host->app->loop, sc_follow_fd(host->follow), SC_READABLE,
 				  on_change, host, &host->watch, err);
@@ -281,8 +313,6 @@ void sc_host_close(struct sc_host *host)
 	sc_stream_close(host->stream);
 	sc_follow_close(host->follow);
 	sc_log_close(host->log);
-	sc_bytes_done(&host->input);
-	sc_bytes_done(&host->line);
 	sc_archive_note_done(&host->note);
 	free(host->archive_said);
 	memset(host, 0, sizeof(*host));

@@ -97,22 +97,35 @@ static void put_stream_metrics(struct sc_app *app, struct text *t)
 	}
 }
 
+#define OF(member) offsetof(struct sc_writer_stats, member)
+static const struct stream_metric writer_metrics[] = {
+	{ "publish_publishers", "gauge", "Publishers connected now.", "", OF(publishers) },
+	{ "publish_rows_total", "counter", "Published rows stored.", "", OF(rows) },
+	{ "publish_commits_total", "counter", "Commits of published rows.", "", OF(commits) },
+	{ "publish_duplicates_total", "counter", "Frames that were already stored.", "",
+	  OF(duplicates) },
+	{ "publish_refused_total", "counter", "Frames refused.", "", OF(refused) },
+	{ "publish_failed_total", "counter", "Frames whose commit failed.", "", OF(failed) },
+	{ "publish_queued_bytes", "gauge", "Bytes of frames waiting for a commit.", "",
+	  OF(queued_bytes) },
+};
+#undef OF
+
 static void put_writer_metrics(struct sc_app *app, struct text *t)
 {
-	for (size_t i = 0; i < app->host_count; i++) {
-		struct sc_host *h = &app->hosts[i];
-		struct sc_writer_stats w;
+	for (size_t m = 0; m < sizeof(writer_metrics) / sizeof(writer_metrics[0]); m++) {
+		const struct stream_metric *metric = &writer_metrics[m];
 
-		if (!h->writer)
-			continue;
-		sc_writer_stats(h->writer, &w);
-		put_metric(t, "publish_publishers", h->name, "", w.publishers);
-		put_metric(t, "publish_rows_total", h->name, "", w.rows);
-		put_metric(t, "publish_commits_total", h->name, "", w.commits);
-		put_metric(t, "publish_duplicates_total", h->name, "", w.duplicates);
-		put_metric(t, "publish_refused_total", h->name, "", w.refused);
-		put_metric(t, "publish_failed_total", h->name, "", w.failed);
-		put_metric(t, "publish_queued_bytes", h->name, "", w.queued_bytes);
+		head(t, metric->name, metric->type, metric->help);
+		for (size_t i = 0; i < app->host_count; i++) {
+			struct sc_writer_stats stats;
+
+			if (!app->hosts[i].writer)
+				continue;
+			sc_writer_stats(app->hosts[i].writer, &stats);
+			put_metric(t, metric->name, app->hosts[i].name, metric->label,
+				   *(const uint64_t *)((const char *)&stats + metric->at));
+		}
 	}
 }
 
@@ -162,7 +175,8 @@ int sc_report_metrics(struct sc_app *app, struct sc_bytes *out)
 		PUT(&t, "sc_%s %llu\n", list[i].name, (unsigned long long)values[i]);
 	}
 	put_stream_metrics(app, &t);
-	put_writer_metrics(app, &t);
+	if (app->o->stream.publish)
+		put_writer_metrics(app, &t);
 	return t.rc;
 }
 

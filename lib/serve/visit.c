@@ -12,6 +12,8 @@
 #define MESSAGES_MAX 512 /* the same where each message is written by itself */
 #define SLOW_MS 10000    /* a dropped subscriber may take what was sent before for so long */
 
+#define ENVELOPE_BYTES 128 /* of a producer's frame, around its one row */
+
 struct sc_target_rules sc_visit_rules(const struct sc_app *app)
 {
 	return (struct sc_target_rules){ .wire = app->o->stream.wire ? app->o->stream.wire : 1,
@@ -59,6 +61,15 @@ int sc_visit_new(struct sc_app *app, struct sc_conn *conn, enum sc_visit_kind ki
 	sc_conn_set_user(conn, v);
 	*ret_visit = v;
 	return 0;
+}
+
+void sc_visit_link(struct sc_visit *v)
+{
+	v->link = &v->app->subscribers;
+	v->next = *v->link;
+	if (v->next)
+		v->next->link = &v->next;
+	*v->link = v;
 }
 
 void sc_visit_weigh(struct sc_visit *v)
@@ -160,6 +171,21 @@ static void decide(struct sc_visit *v, const struct sc_target *target, int parse
 	}
 }
 
+/* Unless the user set a limit, a publisher may send any row that its stream accepts. 0: the
+ * server's limit applies. */
+static size_t publisher_limit(const struct sc_host *host)
+{
+	const struct sc_serve_options *o = host->app->o;
+	uint64_t row_max;
+
+	if (o->stream.message_max)
+		return 0;
+	if (host->log)
+		(void)sc_log_reload(host->log, NULL); /* the greeting reports a failure */
+	row_max = sc_stream_message_max(host->stream);
+	return row_max < o->server.message_max_bytes ? 0 : (size_t)row_max + ENVELOPE_BYTES;
+}
+
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		       struct sc_reply *reply)
 {
@@ -192,6 +218,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 		free(v);
 	} else {
 		decide(v, &target, parsed, &refusal, &err);
+		if (v->kind == SC_VISIT_PUBLISHER)
+			reply->message_max_bytes = publisher_limit(v->host);
 	}
 	sc_target_done(&target);
 }
@@ -203,6 +231,7 @@ static void on_open(void *arg, struct sc_conn *conn)
 	(void)arg;
 	switch (v->kind) {
 	case SC_VISIT_SUBSCRIBER:
+		sc_visit_link(v);
 		sc_conn_discard(conn);
 		sc_conn_want_write(conn);
 		break;

@@ -60,7 +60,7 @@ subscribers() {
 	mkfifo server.in
 	(sc_let_go; exec sc-log read rows --from 7 --follow) >server.in 2>follow.err 3>&- &
 	sc_pids[reader]=$!
-	serve server live=-
+	serve server --pairs live=-
 	start sub sc-sub "$url/live" --count 2
 	wait_for subscribers 1
 	printf '{"x":1.0}\n2\n' | sc-log append --quiet rows

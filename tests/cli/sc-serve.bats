@@ -26,7 +26,7 @@ get() {
 	local path=$1
 
 	shift
-	run -0 curl -s -m 10 -w '\n%{http_code}' "$@" "http://127.0.0.1:$port$path"
+	run -0 curl -s -m "$SC_WAIT_S" -w '\n%{http_code}' "$@" "http://127.0.0.1:$port$path"
 	code=${lines[-1]}
 }
 
@@ -62,7 +62,7 @@ get() {
 	usage 78 "cannot listen on address 'foo': it is not HOST:PORT, [IPV6]:PORT, :PORT or unix:PATH (ports are 0 to 65535)" --listen foo rows
 	usage 78 "cannot listen on address '127.0.0.1:99999': it is not HOST:PORT, [IPV6]:PORT, :PORT or unix:PATH (ports are 0 to 65535)" \
 		--listen 127.0.0.1:99999 rows
-	usage 69 "cannot listen on address '8.8.8.8:80': Cannot assign requested address; give an address of this machine" --listen 8.8.8.8:80 rows
+	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; give an address of this machine" --listen 192.0.2.1:8080 rows
 	serve server rows
 	run -69 --separate-stderr sc-serve --listen "127.0.0.1:$port" rows
 	[[ $stderr == "sc-serve: cannot listen on address '127.0.0.1:$port': Address already in use; stop the other program, or choose another port (port 0 takes a free one)" ]]
@@ -82,7 +82,7 @@ get() {
 	serve server --listen 127.0.0.1:0 rows copy=rows
 	jq -e --argjson pid "$pid" '.event == "ready" and .port > 0 and .pid == $pid and (.addresses | length == 2) and
 		.streams == ["copy", "rows"]' server.ready
-	has server.err "listening on 127.0.0.1:$port, 2 streams"
+	wait_for has server.err "listening on 127.0.0.1:$port, 2 streams"
 	get /healthz
 	[[ $code == 200 ]]
 }
@@ -154,30 +154,30 @@ P
 @test "server-sent events: greeting, rows with their offsets as ids, and on from the last one" {
 	serve server rows
 	start events curl -sN "http://127.0.0.1:$port/rows?offset=9"
-	wait_for has events.out 'id: 10'
-	[[ $(sed -n '1p;4,8p' events.out) == $'event: greeting\nid: 9\ndata: [9,9]\n\nid: 10\ndata: [10,10]' ]]
+	wait_for has events.out 'data: [10,10]'
+	[[ $(sed -n '1p;3p;5,9p' events.out) == $'event: greeting\nid: 8\nid: 9\ndata: [9,9]\n\nid: 10\ndata: [10,10]' ]]
 	echo 11 | sc-log append --quiet rows
 	wait_for has events.out 'data: [11,11]'
 	start again curl -sN -H 'Last-Event-ID: 9' "http://127.0.0.1:$port/rows?offset=1"
 	wait_for has again.out 'data: [11,11]'
-	[[ $(grep -c '^id' again.out) -eq 2 ]]
+	[[ $(grep -c '^data: \[' again.out) -eq 2 ]]
 	stop server # ends the answers; a browser comes back by itself
 	await events
 	[[ $ended -eq 0 ]]
 }
 
-@test "lines of standard input: rows, pairs and texts; then the end, with status 0" {
+@test "lines of standard input: rows, arrays and texts; a skipped line gives status 1" {
 	hold server
 	serve server --max-message 100 live=-
 	start sub sc-sub "$url/live"
 	wait_for sh -c "curl -s http://127.0.0.1:$port/stats | jq -e '.streams[0].subscribers == 1'"
 	say server '{"a":0.10}' '[7,{"b":1}]' '[null,2]' 'text' '' "\"$(printf '%0200d' 0)\"" '"last"'
 	wait_for lines sub.out 5
-	[[ $(cat sub.out) == $'[null,{"a":0.10}]\n[null,{"b":1}]\n[null,2]\n[null,{"$text":"text"}]\n[null,"last"]' ]]
+	[[ $(cat sub.out) == $'[null,{"a":0.10}]\n[null,[7,{"b":1}]]\n[null,[null,2]]\n[null,{"$text":"text"}]\n[null,"last"]' ]]
 	has server.err 'a line of standard input was left out'
 	close_input server
 	await server
-	[[ $ended -eq 0 ]]
+	[[ $ended -eq 1 ]]
 	await sub
 	[[ $ended -eq 0 ]]
 }
@@ -270,8 +270,8 @@ P
 @test "a request that never comes is cut after --handshake-timeout" {
 	serve server --handshake-timeout 200ms rows
 	exec 7<>"/dev/tcp/127.0.0.1/$port"
-	printf 'GET / HT' >&7
-	read -r -t 20 line <&7 || [[ $? -le 128 ]] # the end of the connection, not the time of read
+	(printf 'GET / HT' >&7) || : # it may be closed already
+	read -r -t "$SC_WAIT_S" line <&7 || [[ $? -le 128 ]] # the end of the connection, not the time of read
 	exec 7<&-
 }
 
@@ -316,7 +316,7 @@ P
 	exec 5<&-
 	stop server
 	serve server --ring 64K many
-	run -0 bash -c 'sc-sub "$1/many" --offset earliest --until-end | { sleep 0.2; sc-log verify many >/dev/null; cat; } | cmp - <(sc-log read many)' bash "$url"
+	run -0 bash -c 'sc-sub "$1/many" --offset earliest --until-end | { sc-log verify many >/dev/null; cat; } | cmp - <(sc-log read many)' bash "$url"
 }
 
 @test "TLS: a certificate that is checked, read again on SIGHUP, and of clients" {
@@ -404,7 +404,7 @@ P
 }
 
 @test "a second signal ends it now" {
-	serve server --grace 60s rows
+	serve server --grace 1h rows
 	exec 7<>"/dev/tcp/127.0.0.1/$port" # a client that never answers the close
 	printf 'GET /rows?offset=0 HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n' >&7
 	wait_for sh -c "curl -s http://127.0.0.1:$port/stats | jq -e '.streams[0].subscribers == 1'"
@@ -418,8 +418,7 @@ P
 
 @test "the default address is this machine alone" {
 	run -0 sc-serve --help
-	[[ $output == *'default
-                            127.0.0.1:8765'* ]]
+	[[ $output =~ default[[:space:]]+127\.0\.0\.1:8765 ]]
 	ready server sc-serve --listen :0 rows
 	jq -e '.addresses[0] | startswith("127.0.0.1:")' server.ready
 }
@@ -459,7 +458,7 @@ archived() {
 	[[ $output == *'sc_stream_replaying_archive{stream="old"} 0'* ]]
 	[[ $output == *'sc_stream_dropped_total{stream="old",reason="archive"} 0'* ]]
 	[[ $output == *'sc_stream_archive_messages_out_total{stream="old"} 7725'* ]]
-	[[ $(<server.err) == *'notice: listening'* && $(wc -l <server.err) -eq 1 ]]
+	[[ $(<server.err) == *'notice: listening'* && $(grep -vc 'any web page' server.err) -eq 1 ]]
 }
 
 @test "--replay-archive: server-sent events and filters too" {
@@ -469,13 +468,14 @@ archived() {
 	wait_for has events.out 'data: [2000,'
 	[[ $(<events.out) == 'event: greeting
 data: {"streamcast":2,'*'"replay":[1990,2001]'*'}
+id: 1989
 
 id: 1990
 data: [1990,{"n":1990,"k":"b"}]
 
 id: 1991'* ]]
 	start events curl -sN "http://127.0.0.1:$port/old?offset=0&where=%7B%22k%22:%22b%22%7D" -H 'Accept: text/event-stream'
-	wait_for has events.out 'id: 2000'
+	wait_for has events.out 'data: [2000,{"n":2000,"k":"b"}]'
 	sed -n 's/^data: \[/[/p' events.out >got
 	grep '"b"' all >want
 	same want got
@@ -496,7 +496,7 @@ id: 1991'* ]]
 	serve server --archive 'https://me:secret@example.org/logs/?token=hidden' old
 	start events curl -sN "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
 	wait_for has events.out '"sc_archive":"https://example.org/logs/old"}'
-	! has events.out secret && ! has events.out hidden
+	run -1 grep -E 'secret|hidden' events.out server.err
 	usage 64 "cannot use archive: its scheme is none of file, s3, https and http; write file:///FOLDER, s3://BUCKET/PREFIX, or (to read) https://HOST/PATH" \
 		--archive ftp://x old
 	usage 64 "cannot use archive URL 's3://x': a bucket's name has 3 to 63 characters; write file:///FOLDER, s3://BUCKET/PREFIX, or (to read) https://HOST/PATH" \
@@ -512,7 +512,7 @@ id: 1991'* ]]
 	mkdir shelf
 	sc-seal old --force --archive "file://$PWD/shelf" --keep-local 1ms
 	told() {
-		start events curl -sN -m 5 "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
+		start events curl -sN "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
 		wait_for has events.out end_offset
 		has events.out '"sc_archive":"file://'
 	}
@@ -547,7 +547,7 @@ id: 1991'* ]]
 @test "an archive that cannot be read: those who need it are closed, it is said once, the others go on" {
 	archived
 	serve server --replay-archive old
-	start live sc-sub "$url/old"
+	start live sc-sub "$url/old" --offset 2001
 	chmod 000 shelf/old 2>/dev/null || :
 	mv shelf elsewhere
 	for i in 1 2 3; do
