@@ -38,7 +38,7 @@ struct sc_output {
 	uint64_t position; /* bytes out */
 	uint64_t settled;  /* of a file: bytes that were synced */
 	uint64_t taken_offset;
-	bool finishing;
+	bool finishing, backlogged, mid_line;
 	struct mark *marks;
 	size_t first, count;
 };
@@ -183,23 +183,65 @@ static ssize_t write_some(const struct sc_output *o, const char *data, size_t le
 	}
 }
 
-int sc_output_flush(struct sc_output *o, struct sc_err *err)
+/* Write the buffer up to END: 1, or 0 if the reader is busy. */
+static int write_until(struct sc_output *o, size_t end, struct sc_err *err)
 {
-	while (o->written < o->buf.len) {
-		ssize_t n = write_some(o, o->buf.data + o->written, o->buf.len - o->written);
+	while (o->written < end) {
+		ssize_t n = write_some(o, o->buf.data + o->written, end - o->written);
 
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
+		if (n == 0 || (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)))
 			return 0;
 		if (n < 0)
 			return write_error(o, errno, err);
 		o->written += (size_t)n;
 		o->position += (uint64_t)n;
+		o->mid_line = o->buf.data[o->written - 1] != '\n';
 	}
+	return 1;
+}
+
+int sc_output_flush(struct sc_output *o, struct sc_err *err)
+{
+	int rc = write_until(o, o->buf.len, err);
+
+	if (rc >= 0)
+		o->backlogged = rc == 0;
+	if (rc <= 0)
+		return rc;
 	sc_bytes_clear(&o->buf);
 	o->written = 0;
 	return 1;
+}
+
+bool sc_output_backlogged(const struct sc_output *o)
+{
+	return o->backlogged;
+}
+
+uint64_t sc_output_unwritten(const struct sc_output *o)
+{
+	uint64_t lines = 0;
+
+	for (size_t i = o->written; i < o->buf.len; i++)
+		lines += o->buf.data[i] == '\n';
+	return lines;
+}
+
+void sc_output_end_line(struct sc_output *o)
+{
+	const char *lf;
+	size_t end, size;
+
+	if (o->kind != PIPE || !o->mid_line || sc_output_empty(o))
+		return;
+	lf = memchr(o->buf.data + o->written, '\n', o->buf.len - o->written);
+	end = lf ? (size_t)(lf + 1 - o->buf.data) : o->buf.len;
+	size = (size_t)fcntl(o->fd, F_GETPIPE_SZ) + (end - o->written);
+	if (size <= INT_MAX)
+		(void)fcntl(o->fd, F_SETPIPE_SZ, (int)size);
+	(void)write_until(o, end, NULL);
 }
 
 int sc_output_drain(struct sc_output *o, int wait_ms, struct sc_err *err)

@@ -41,6 +41,12 @@ int sc_output_flush(struct sc_output *output, struct sc_err *err);
 /* Wait until all is out, the reader leaves, or WAIT_MS passed: 1 or 0. */
 int sc_output_drain(struct sc_output *output, int wait_ms, struct sc_err *err);
 bool sc_output_empty(const struct sc_output *output);
+/* Lines that are not completely written. */
+uint64_t sc_output_unwritten(const struct sc_output *output);
+/* The reader was too slow for the last flush. */
+bool sc_output_backlogged(const struct sc_output *output);
+/* Before giving up on a full pipe: enlarge it, if permitted, to complete a partly written line. */
+void sc_output_end_line(struct sc_output *output);
 /* The descriptor to poll: for writing while not empty, for errors always. */
 int sc_output_fd(const struct sc_output *output);
 
