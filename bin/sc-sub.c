@@ -1,4 +1,6 @@
 /* sc-sub: subscribe to a stream and print its rows, resuming where the consumer stopped. */
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -165,7 +167,7 @@ static const struct sc_opt options[] = {
 	  .choices = lives,
 	  .standard = "long-poll",
 	  .help = "how a Durable Streams server is asked for what comes next" },
-	SC_NET_OPTIONS(struct opts, net),
+	SC_NET_OPTIONS_MAX(struct opts, net, "65MiB"), /* the largest row of a log, framed */
 	{ .name = NULL },
 };
 
@@ -317,6 +319,35 @@ static int run_streamcast(const struct opts *o, struct sc_subscription_options *
 	return sc_subscription_run(s, result, err);
 }
 
+/* ERR is why the program ends, or NULL. It stays the one line of a failure, with the count added. */
+static void report_undelivered(const struct opts *o, const struct sc_subscription_result *r,
+			       struct sc_err *err)
+{
+	bool resumes = o->cursor && r->last;
+	enum sc_level level = !resumes ? SC_ERROR : o->exec ? SC_INFO : SC_WARNING;
+	char text[160], fields[80], advice[60] = "";
+
+	if (r->unfinished)
+		snprintf(advice, sizeof(advice), "; the first unfinished offset is %llu",
+			 (unsigned long long)r->unfinished);
+	snprintf(text, sizeof(text), "at least %llu received %s not delivered%s",
+		 (unsigned long long)r->undelivered, r->undelivered == 1 ? "row was" : "rows were",
+		 advice);
+	snprintf(fields, sizeof(fields), "\"undelivered\":%llu",
+		 (unsigned long long)r->undelivered);
+	if (err && err->errnum == EPIPE) { /* the reader wants no more, as in `| head` */
+		sc_say_fields(SC_INFO, fields, "%s", text);
+	} else if (!err || err->errnum == ECANCELED) {
+		sc_say_fields(level, fields, "%s", text);
+	} else {
+		struct sc_err cause = *err;
+
+		sc_err_field_u64(err, "undelivered", r->undelivered);
+		if (err->code != SC_E_PARTIAL) /* a failed command names its offsets itself */
+			sc_err_next(err, "%s%s%s", cause.next, cause.next[0] ? "; " : "", text);
+	}
+}
+
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
@@ -337,6 +368,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	sc_say(SC_INFO, "%llu rows, %llu lines, last offset %llu, next %llu",
 	       (unsigned long long)result.rows, (unsigned long long)result.lines,
 	       (unsigned long long)result.last, (unsigned long long)result.resume);
+	if (result.undelivered)
+		report_undelivered(o, &result, rc < 0 ? err : NULL);
 	if (rc < 0)
 		return rc;
 	return result.signo ? 128 + result.signo : 0;

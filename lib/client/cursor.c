@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/owner.h"
 
 #define SAVE_EVERY_US 1000000
 #define FILE_MAX 4096
@@ -126,7 +127,7 @@ static int lock(struct sc_cursor *c, struct sc_err *err)
 
 	if (rc < 0)
 		return err ? sc_err_on(err, "cursor file", c->path) : rc;
-	c->lock_fd = open(c->lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+	c->lock_fd = sc_owner_open(c->lock_path, O_RDWR, 0666, NULL);
 	if (c->lock_fd < 0)
 		return named(err, errno == EACCES ? SC_E_NOAUTH : SC_E_CANTCREAT, errno,
 			     "cannot open", c->lock_path);
@@ -270,7 +271,7 @@ static int write_id(const struct sc_cursor *c, struct sc_err *err)
 	int len = snprintf(line, sizeof(line), "%s\n", c->id);
 
 	sc_replace_sweep(c->id_path);
-	return sc_replace_file(c->id_path, line, (size_t)len, 0666, true, err);
+	return sc_replace_file_like(c->id_path, sc_span(line, (size_t)len), c->path, err);
 }
 
 /* The id of a deleted cursor must be gone for good before a new cursor appears. */

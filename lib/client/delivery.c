@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "client/output.h"
 #include "client/rows.h"
 #include "client/sink.h"
 
@@ -24,8 +25,10 @@ struct sc_delivery {
 	int64_t idle_ms;
 	struct sc_bytes text;
 	uint64_t lines;
-	bool failed; /* the consumer */
-	bool left;   /* it closed its pipe, which is no error for the program */
+	uint64_t first_key;
+	uint64_t rejected; /* rows that the filter or the sink failed on */
+	bool failed;       /* the consumer */
+	bool left;         /* it closed its pipe, which is no error for the program */
 };
 
 /* The cursor goes to what the consumer has finished, and no further. */
@@ -181,12 +184,16 @@ int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t k
 	uint64_t lines;
 	int rc;
 
+	if (!d->first_key)
+		d->first_key = key;
 	sc_bytes_clear(&d->text);
 	rc = sc_rows_lines(d->rows, row, &d->text, &lines, err);
 	if (rc == 0) /* none: the filter dropped it, and it is finished with those before it */
 		rc = sc_sink_put(d->sink, sc_span(d->text.data, d->text.len), key, err);
-	if (rc < 0)
+	if (rc < 0) {
+		d->rejected++;
 		return rc;
+	}
 	d->lines += lines;
 	*ret_lines = lines;
 	return 0;
@@ -259,6 +266,8 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 	if (d->cursor)
 		sc_timer_start(d->save_timer, SAVE_MS);
 	rc = sc_loop_run(d->loop, err);
+	if (sc_sink_output(d->sink) && !d->failed)
+		sc_output_end_line(sc_sink_output(d->sink));
 	if (rc == 0)
 		rc = sc_ending_result(d->ending, err);
 	if (rc == SC_E_REFUSED && d->cursor && sc_cursor_exists(d->cursor))
@@ -268,6 +277,18 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 	if (err)
 		*err = late;
 	return late.code;
+}
+
+uint64_t sc_delivery_undelivered(const struct sc_delivery *d)
+{
+	return sc_sink_undelivered(d->sink) + d->rejected;
+}
+
+uint64_t sc_delivery_unfinished(struct sc_delivery *d)
+{
+	uint64_t done = sc_sink_settle(d->sink, NULL) == 0 ? sc_sink_done(d->sink) : 0;
+
+	return done ? done + 1 : d->first_key;
 }
 
 uint64_t sc_delivery_lines(const struct sc_delivery *d)

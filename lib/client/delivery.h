@@ -66,5 +66,9 @@ void sc_delivery_closed(struct sc_delivery *delivery, const struct sc_err *why);
 /* The loop, until the end, and the cursor: 0, or what failed first. */
 int sc_delivery_run(struct sc_delivery *delivery, struct sc_err *err);
 uint64_t sc_delivery_lines(const struct sc_delivery *delivery); /* delivered */
+/* After the run: how many rows never reached the consumer, and the lowest key that it may not have
+ * finished (0: rows have no keys). */
+uint64_t sc_delivery_undelivered(const struct sc_delivery *delivery);
+uint64_t sc_delivery_unfinished(struct sc_delivery *delivery);
 
 #endif

@@ -247,6 +247,7 @@ int sc_dssub_run(const struct sc_dssub_options *options, struct sc_subscription_
 		if (rc == 0 && !s.served && !sc_ending_signo(s.ending))
 			rc = never_served(&s, err);
 		s.result.lines = sc_delivery_lines(s.delivery);
+		s.result.undelivered = sc_dssub_undelivered(&s);
 		s.result.signo = sc_ending_signo(s.ending);
 	}
 	tear_down(&s);

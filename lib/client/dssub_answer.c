@@ -105,7 +105,6 @@ static void take_head(struct sc_dssub *s)
 	struct sc_err err;
 	int rc = sc_dsread_head(s->read, &s->answer.head, &s->kind, &err);
 
-	sc_dssub_answered(s);
 	if (rc == SC_E_REFUSED)
 		name_cursor(s, &err);
 	if (may_pass(s, rc)) {
@@ -170,6 +169,7 @@ static void answered(struct sc_dssub *s)
 	sc_timer_stop(s->answer_timer);
 	if (sc_dssub_ending(s))
 		return;
+	sc_dssub_answered(s);
 	if (!s->refused)
 		sc_client_proved(s->client);
 	if (s->refused)

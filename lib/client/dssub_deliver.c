@@ -64,7 +64,7 @@ int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct
 void sc_dssub_answered(struct sc_dssub *s)
 {
 	if (!s->answered)
-		sc_delivery_watch(s->delivery, true);
+		sc_delivery_watch(s->delivery, !sc_delivery_full(s->delivery));
 	s->answered = true;
 }
 
@@ -147,6 +147,16 @@ bool sc_dssub_deliver(struct sc_dssub *s)
 			sc_ending_begin(s->ending);
 	}
 	return false;
+}
+
+uint64_t sc_dssub_undelivered(struct sc_dssub *s)
+{
+	uint64_t count = sc_delivery_undelivered(s->delivery);
+	struct sc_ds_message m;
+
+	while (!enough(s) && sc_dsread_next(s->read, &m))
+		count++;
+	return count;
 }
 
 void sc_dssub_forget(struct sc_dssub *s)

@@ -37,7 +37,7 @@ struct sc_dssub {
 	uint64_t keys; /* given to offsets that are no numbers */
 	struct sc_subscription_result result;
 	bool asking, refused, page_due, asked_reconnect;
-	bool answered;            /* a response has come, or an attempt has failed */
+	bool answered;            /* a response is complete, or an attempt has failed */
 	bool served;              /* a request has succeeded */
 	struct sc_err refusal;    /* the last one that was retried */
 	char stream_id[128];      /* empty if the server reports none */
@@ -65,6 +65,8 @@ int sc_dssub_keep(void *arg, struct sc_cursor *cursor, uint64_t done, struct sc_
 int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct sc_err *err);
 /* The first attempt has an outcome: start the idle timer. */
 void sc_dssub_answered(struct sc_dssub *s);
+/* After the run: count what was received and not delivered. */
+uint64_t sc_dssub_undelivered(struct sc_dssub *s);
 void sc_dssub_forget(struct sc_dssub *s); /* free what it keeps */
 
 static inline bool sc_dssub_ending(const struct sc_dssub *s)

@@ -82,6 +82,11 @@ bool sc_exec_idle(const struct sc_exec *e)
 	return e->count == 0;
 }
 
+uint64_t sc_exec_pending(const struct sc_exec *e)
+{
+	return e->count;
+}
+
 uint64_t sc_exec_done(const struct sc_exec *e)
 {
 	return e->done;

@@ -35,6 +35,7 @@ int sc_exec_put(struct sc_exec *exec, struct sc_span line, uint64_t offset, stru
 int sc_exec_flush(struct sc_exec *exec, struct sc_err *err); /* starts a run if none is going on */
 bool sc_exec_full(const struct sc_exec *exec);
 bool sc_exec_idle(const struct sc_exec *exec);
+uint64_t sc_exec_pending(const struct sc_exec *exec); /* rows that no run has finished */
 uint64_t sc_exec_done(const struct sc_exec *exec);
 
 #endif

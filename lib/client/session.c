@@ -359,6 +359,8 @@ static enum sc_session_verdict judge_old(struct sc_session *s, const struct sc_r
 					 struct sc_err *err)
 {
 	sc_refusal_err(refusal, "cannot subscribe", err);
+	if (refusal->lost && !s->o.rounds)
+		return SC_VERDICT_FAIL;
 	if (!s->o.rounds) {
 		sc_err_next(err,
 			    "read them from the archive with --catch-up, or accept the loss and "
@@ -580,6 +582,11 @@ int sc_session_archive_end(struct sc_session *s, uint64_t next, struct sc_err *e
 int sc_session_exhausted(struct sc_session *s, struct sc_err *err)
 {
 	return skip_to(s, sc_session_awaits_end(s), err);
+}
+
+bool sc_session_row_due(const struct sc_session *s)
+{
+	return s->greeting.sc_last && s->next <= s->greeting.sc_last && !s->greeting.where.len;
 }
 
 bool sc_session_explicit(const struct sc_session *s)

@@ -117,6 +117,8 @@ int sc_session_archive_end(struct sc_session *session, uint64_t next, struct sc_
 
 /* The server has no more rows below the awaited end: what is missing is a gap. */
 int sc_session_exhausted(struct sc_session *session, struct sc_err *err);
+/* The server has promised a row that has not come yet, so silence is not a gap. */
+bool sc_session_row_due(const struct sc_session *session);
 /* The first position came from `offset` or the URL, not from `fallback`. */
 bool sc_session_explicit(const struct sc_session *session);
 

@@ -27,6 +27,7 @@ struct sc_sink {
 	bool was_full;
 	bool has_failed;
 	struct sc_err error;
+	struct sc_err unsynced; /* a sync that succeeds after a failed one proves nothing */
 };
 
 static void fail(struct sc_sink *s, const struct sc_err *err)
@@ -271,6 +272,11 @@ uint64_t sc_sink_done(struct sc_sink *s)
 	return done;
 }
 
+uint64_t sc_sink_undelivered(const struct sc_sink *s)
+{
+	return s->exec ? sc_exec_pending(s->exec) : sc_output_unwritten(s->output);
+}
+
 void sc_sink_finish(struct sc_sink *s)
 {
 	if (s->output)
@@ -286,5 +292,9 @@ bool sc_sink_idle(struct sc_sink *s)
 
 int sc_sink_settle(struct sc_sink *s, struct sc_err *err)
 {
-	return s->output ? sc_output_settle(s->output, err) : 0;
+	if (!s->output || (!s->unsynced.code && sc_output_settle(s->output, &s->unsynced) == 0))
+		return 0;
+	if (err)
+		*err = s->unsynced;
+	return s->unsynced.code;
 }

@@ -53,6 +53,8 @@ struct sc_output *sc_sink_output(struct sc_sink *sink); /* NULL with exec */
 
 /* The last offset that the consumer has finished; 0 = none. Never sinks. */
 uint64_t sc_sink_done(struct sc_sink *sink);
+/* Lines that were put and not wholly written; with exec, rows that are not finished. */
+uint64_t sc_sink_undelivered(const struct sc_sink *sink);
 /* No more lines come: the last one is finished once it was taken (client/output.h). */
 void sc_sink_finish(struct sc_sink *sink);
 /* Everything put is out and taken; with --exec and --ack-fd it is finished. */

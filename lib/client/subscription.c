@@ -113,7 +113,8 @@ static void watch_rows(struct subscription *s, bool on)
 	on = on && !sc_catchup_active(s->catchup);
 	sc_delivery_watch(s->delivery, on);
 	stop_end_timers(s);
-	if (on && sc_session_greeted(s->session) && sc_session_awaits_end(s->session))
+	if (on && sc_session_greeted(s->session) && sc_session_awaits_end(s->session) &&
+	    !sc_session_row_due(s->session))
 		sc_timer_start(s->end_timer, END_QUIET_MS);
 }
 
@@ -595,8 +596,13 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 			.lines = sc_delivery_lines(s.delivery),
 			.last = sc_session_last(s.session),
 			.resume = sc_session_resume(s.session),
+			.undelivered = sc_delivery_undelivered(s.delivery),
 			.signo = sc_ending_signo(s.ending),
 		};
+		if (!sc_session_finished(s.session))
+			ret_result->undelivered += sc_client_undelivered(s.client);
+		if (ret_result->undelivered)
+			ret_result->unfinished = sc_delivery_unfinished(s.delivery);
 	}
 	tear_down(&s);
 	return rc;

@@ -32,6 +32,8 @@ struct sc_subscription_result {
 	uint64_t rows, lines;              /* received; delivered */
 	uint64_t last;                     /* offset of the last row; 0 = none */
 	uint64_t resume;                   /* where to go on; 0 = not known */
+	uint64_t undelivered;              /* at least this many wanted rows were received and dropped */
+	uint64_t unfinished;               /* then: the offset to resume at; 0 = not known */
 	int signo;                         /* ended by this signal; 0 = not */
 };
 

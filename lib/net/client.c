@@ -263,13 +263,13 @@ static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64
  * not time "without a connection". */
 static void credit_connection(struct sc_client *c, const struct sc_link *l, int64_t now_us)
 {
-	int64_t up_us = l->aborted ? 0 : now_us - l->opened_us;
+	int64_t up_us = now_us - l->opened_us;
 
 	c->down_since_us = now_us;
-	if (l->proved || up_us >= c->o.retry.stable_ms * 1000) {
+	if (l->proved || (!l->aborted && up_us >= c->o.retry.stable_ms * 1000)) {
 		c->failures = 0;
 		c->trouble_since_us = now_us;
-	} else {
+	} else if (!l->aborted) {
 		c->trouble_since_us += up_us;
 	}
 }

@@ -52,7 +52,9 @@ struct sc_net_opts {
 	  .help = "limit for a look-up, connect, proxy and TLS together" }
 
 /* The same; AT is of type struct sc_net_opts. */
-#define SC_NET_OPTIONS(IN, AT) \
+#define SC_NET_OPTIONS(IN, AT) SC_NET_OPTIONS_MAX(IN, AT, "16MiB")
+/* MAX is the default of --max-message. */
+#define SC_NET_OPTIONS_MAX(IN, AT, MAX) \
 	{ .name = "header", .letter = 'H', .kind = SC_OPT_LIST, .arg = "NAME: VALUE", \
 	  .into = offsetof(IN, AT.headers), .help = "send this header with the request; may be given again" }, \
 	{ .name = "header-file", .kind = SC_OPT_FILES, .arg = "FILE", .into = offsetof(IN, AT.header_files), \
@@ -80,7 +82,7 @@ struct sc_net_opts {
 	{ .name = "idle", .letter = 'i', .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.idle_ms), \
 	  .standard = "none", .special = "none", .help = "connect anew when no message came for this long" }, \
 	{ .name = "max-message", .kind = SC_OPT_SIZE, .arg = "SIZE", .into = offsetof(IN, AT.message_max), \
-	  .standard = "16MiB", .min = 1, .max = (int64_t)1 << 40, .help = "refuse messages larger than this" }, \
+	  .standard = (MAX), .min = 1, .max = (int64_t)1 << 40, .help = "refuse messages larger than this" }, \
 	{ .name = "read-ahead", .kind = SC_OPT_SIZE, .arg = "SIZE", .into = offsetof(IN, AT.ahead_max), \
 	  .standard = "4MiB", .max = (int64_t)1 << 40, \
 	  .help = "messages held while the output is blocked, so that pings are answered" }, \

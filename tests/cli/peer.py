@@ -8,6 +8,7 @@ people's programs (tests/interop/feedserver.py can do much more). Prints its por
     file PATH        each line of the file as a text message
     text TEXT        hex BYTES (binary)     close CODE REASON     cut (end without a close frame)
     want N           wait for N messages             run COMMAND (by the shell)
+    http TEXT        (first step) send TEXT in place of the handshake response
     next             the steps behind it are for the next connection; the last ones for all that follow
 After the steps it holds the connection until the client leaves. Pings are answered.
 """
@@ -94,6 +95,10 @@ class Peer:
 
     async def run(self):
         head = (await self.reader.readuntil(b"\r\n\r\n")).decode("latin-1")
+        if TURNS[0] and TURNS[0][0][0] == "http":
+            self.writer.write(TURNS[0][0][1][0].encode())
+            await self.writer.drain()
+            return
         key = next(line.split(":", 1)[1].strip() for line in head.split("\r\n")
                    if line.lower().startswith("sec-websocket-key:"))
         accept = base64.b64encode(hashlib.sha1((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").encode()).digest())

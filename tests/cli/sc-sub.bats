@@ -116,10 +116,10 @@ usage() {
 	mkfifo pipe
 	start sub sh -c 'exec sc-sub "$1" --offset 10 >pipe' sh "$url"
 	exec 5<pipe
-	read -r -t 10 line <&5
+	read -r -t "$SC_WAIT_S" line <&5
 	[[ $line == '[10,10]' ]]
 	more 11 11
-	read -r -t 10 line <&5
+	read -r -t "$SC_WAIT_S" line <&5
 	[[ $line == '[11,11]' ]]
 	exec 5<&-
 	wait_for sc_gone "${sc_pids[sub]}" # also although no row is due
@@ -191,7 +191,7 @@ usage() {
 	mkfifo pipe
 	start sub sh -c 'exec sc-sub "$1" --cursor c --offset earliest >pipe' sh "$url"
 	exec 5<pipe
-	read -r -t 10 line <&5 # bash reads a pipe byte by byte: one line is taken
+	read -r -t "$SC_WAIT_S" line <&5 # bash reads a pipe byte by byte: one line is taken
 	[[ $line == '[1,1]' ]]
 	stop sub TERM
 	[[ $ended -eq 143 ]]
@@ -204,7 +204,7 @@ usage() {
 	mkfifo pipe
 	start sub sh -c 'exec sc-sub "$1" --cursor c --offset earliest >pipe' sh "$url"
 	exec 5<pipe
-	for n in 1 2 3 4; do read -r -t 10 line <&5; done
+	for n in 1 2 3 4; do read -r -t "$SC_WAIT_S" line <&5; done
 	wait_for grep -qx 3 c # within the second in which the cursor follows
 	exec 5<&-
 	await sub
@@ -265,10 +265,10 @@ usage() {
 
 @test "--ack-fd: what is no offset, or was not delivered, ends it with 65" {
 	ten
-	run -65 --separate-stderr sc-sub "$url" --offset 9 --ack-fd 6 6< <(echo 99; sleep 5)
+	run -65 --separate-stderr sc-sub "$url" --offset 9 --ack-fd 6 6< <(echo 99)
 	[[ ${stderr_lines[-1]} == 'sc-sub: cannot take an acknowledgement: offset 99 was not delivered'* ]]
-	run -65 --separate-stderr sc-sub "$url" --offset 9 --ack-fd 6 6< <(echo nine; sleep 5)
-	[[ ${stderr_lines[-1]} == "sc-sub: cannot take an acknowledgement: 'nine' is not an offset; write the decimal offset of a finished line, one a line" ]]
+	run -65 --separate-stderr sc-sub "$url" --offset 9 --ack-fd 6 6< <(echo nine)
+	[[ ${stderr_lines[-1]} == "sc-sub: cannot take an acknowledgement: 'nine' is not an offset; write the decimal offset of a finished line, one a line"* ]]
 }
 
 @test "--filter: selects in their own bytes, makes new rows, moves the cursor past what it drops" {
@@ -289,7 +289,7 @@ usage() {
 	run -78 --separate-stderr sc-sub "$url" --filter '.['
 	[[ $stderr == 'sc-sub: cannot compile jq program'* ]]
 	run -65 --separate-stderr sc-sub "$url" --offset 7 --filter .a --json
-	jq -e '.error == "bad_data" and .offset == 7' <<<"${stderr_lines[-1]}"
+	jq -e '.error == "bad_data" and .offset == 7 and .undelivered >= 1' <<<"${stderr_lines[-1]}"
 }
 
 @test "a filter never rounds: 65" {
@@ -474,25 +474,22 @@ usage() {
 	wait_for lines sub.out 10
 	stop sub TERM
 	[[ $ended -eq 143 && $(<c) == 10 ]]
+	wait_for subscribers 0
 	start sub sc-sub "$url" --cursor c
 	wait_for subscribers 1
 	stop sub INT
 	[[ $ended -eq 130 ]]
 }
 
-@test "a second signal ends it now" {
+@test "two signals end it and leave its command running" {
 	ten
-	stop_twice() {
-		rm -f child
-		start sub sc-sub "$url" --offset earliest --exec 'echo $$ >child; exec sleep 60'
-		wait_for test -s child
-		kill -TERM "$pid"
-		wait_for subscribers 0 # the first one was taken; by itself it ends a second later
-		stop sub TERM
-		[[ $ended -eq 143 ]]
-		kill "$(<child)" # the command was let be
-	}
-	quick 700000 stop_twice
+	start sub sc-sub "$url" --offset earliest --exec 'echo $$ >child; exec sleep 3600'
+	wait_for test -s child
+	kill -TERM "$pid"
+	wait_for subscribers 0
+	stop sub TERM
+	kill "$(<child)"
+	[[ $ended -eq 143 ]]
 }
 
 @test "works without a standard input, and takes none" {

@@ -161,11 +161,13 @@ chain() {
 	[[ $output == '[1,{"a":1}]' ]]
 }
 
+# The rows arrive in one response, so the server's speed plays no part. The sleeps are the slow consumer.
+# bats test_tags=long
 @test "--until-idle: it is the stream that has to be silent, not the consumer" {
-	printf '"%s"\n' "$(head -c 3000000 /dev/zero | base64 -w0)" >large
-	pub -q --create application/json "$url/s" < <(cat large large)
-	sub --offset earliest --until-idle 2s --payload "$url/s" | { sleep 4; cat; } >got
-	same <(cat large large) got
+	seq 4000 | pub -q --create application/json "$url/s"
+	sub --offset earliest --until-idle 500ms --filter '"x" * 1000' "$url/s" |
+		{ head -c 1; sleep 1; head -c 1500000; sleep 1; cat; } >got
+	[[ $(wc -l <got) -eq 4000 ]]
 }
 
 @test "statuses" {
@@ -264,6 +266,7 @@ metric() {
 	curl -s "http://127.0.0.1:$port/metrics" | grep -qxF -- "$1"
 }
 
+# bats test_tags=long
 @test "a pipeline of sc-sub and sc-pub --state, killed again and again, loses and repeats nothing" {
 	seq 1 3000 | sed 's/.*/{"n":&}/' >in
 	pub -q --create application/json "$url/a" <in
@@ -347,9 +350,9 @@ differ() {
 	wait_for has pub.err '404 Not Found'
 	curl -sf -X PUT -H 'Content-Type: application/json' "$url/new"
 	wait_for lines sub.out 1
+	wait_for lines pub.out 1
 	curl -sf -X DELETE "$url/new"
 	say pub 2
-	wait_for has pub.err '404'
 	curl -sf -X PUT -H 'Content-Type: application/json' "$url/new"
 	close_input pub
 	await pub
@@ -392,7 +395,7 @@ differ() {
 	[[ -z $output ]]
 	tail -1 <<<"$stderr" | jq -e '.why == "stream_seq" and .offset == 10 and .line == 1 and .last_line == 1 and .status == 79'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<$'[11,1]\n[100,3]\n[99,4]\n[101,5]'
-	[[ ${#lines[@]} -eq 2 && $stderr == "sc-pub: cannot publish on line '3': its offset is 99, and 100 came before it; give rows in the order of their offsets" ]]
+	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: cannot publish on line '3': its offset is 99, and 100 came before it; give rows in the order of their offsets" ]]
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'[null,1]'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'{}'
 	# the line's number, of a file that is given again

@@ -53,8 +53,8 @@ reads() {
 	same <(tail -2 want) got
 
 	# Live only.
-	start subscriber sc-sub --count 2 "$url/trades"
-	wait_for sc_subscribed
+	start subscriber sc-sub --cursor live --count 2 "$url/trades"
+	wait_for test -e live
 	tell 'rows 2'
 	await subscriber
 	[ "$ended" -eq 0 ]
@@ -109,14 +109,6 @@ names_its_own() {
 		run --separate-stderr sub --offset 3 --catch-up "$url/trades" --quiet
 	echo "$stderr"
 	[[ $status -eq $3 && -z $output && $stderr == *"$2"* ]]
-}
-
-# Somebody is subscribed, as far as the operating system can tell: a connection to the server's port.
-sc_subscribed() {
-	local hex
-
-	hex=$(printf '0100007F:%04X' "$port")
-	[[ $(awk -v to="$hex" '$3 == to && $4 == "01"' /proc/net/tcp | wc -l) -gt 0 ]]
 }
 
 resumes_after_kill() {
@@ -216,25 +208,23 @@ survives_being_slow() {
 
 @test "sc-sub prints rows of a 0.1.0 stream without a log, with null for the offset" {
 	upstream old
-	start subscriber sc-sub --count 1 "$url/live"
-	wait_for sc_subscribed
-	# The handshake may still be under way when the connection is seen: send until one came.
-	wait_for sc_said_live
+	start subscriber sc-sub --cursor unused --count 1 "$url/live"
+	wait_for has subscriber.err 'the stream has no log'
+	say server 'live {"b":1,"a":2.5}'
 	await subscriber
 	[ "$ended" -eq 0 ]
 	[ "$(cat subscriber.out)" = '[null,{"b":1,"a":2.5}]' ]
-}
-
-sc_said_live() {
-	say server 'live {"b":1,"a":2.5}'
-	sleep 0.1
-	[[ -s subscriber.out ]]
 }
 
 @test "sc-sub knows the old word for an empty log" {
 	upstream old
 	run -79 --separate-stderr sub --json --offset earliest "$url/trades"
 	[ "$(jq -r .why <<<"${stderr_lines[-1]}")" = empty ]
+	start subscriber sc-sub --cursor c --start earliest --count 2 --retry-wait 50ms "$url/trades"
+	wait_for has subscriber.err empty
+	tell 'rows 2'
+	await subscriber
+	[ "$(offsets subscriber.out)" = $'1\n2' ]
 }
 
 @test "sc-sub catches up from a mirror's archive where a 0.1.0 server does not go back so far" { catches_up old; }

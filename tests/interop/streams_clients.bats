@@ -229,6 +229,8 @@ cursor() {
 @test "a cursor holds the server's offset, and leaves nothing out over kill -9: long-polls" { both cursor long-poll; }
 @test "a cursor holds the server's offset, and leaves nothing out over kill -9: events" { both cursor sse; }
 
+published_or_done() { lines pub.out "$1" || ! running pub; }
+
 # A producer that is killed again and again: each row once, in order.
 producer() {
 	local round=0
@@ -238,7 +240,7 @@ producer() {
 	while [[ $round -lt 25 ]]; do
 		round=$((round + 1))
 		start pub sc-pub -P loader --numbered --state st --batch $((round % 17 + 1)) "$url/p"
-		wait_for -t 5 lines pub.out $((round * 7 % 60 + 1)) || :
+		wait_for published_or_done $((round * 7 % 60 + 1))
 		stop pub KILL
 	done
 	start pub sc-pub -P loader --numbered --state st "$url/p"

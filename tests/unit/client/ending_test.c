@@ -170,3 +170,22 @@ TEST(after_a_signal_it_is_waited_for_a_while)
 	CHECK_INT(sc_loop_signal_pending(), 0);
 	close_all();
 }
+
+static void raise_again(void *arg)
+{
+	raise_now(arg);
+	if (!begun)
+		sc_timer_start(timer, 1);
+}
+
+TEST(a_second_signal_does_not_wait_for_the_consumer)
+{
+	open_all(3600000);
+	CHECK_OK(sc_sink_put(sink, SC_SPAN("a\n"), 1, &err), &err);
+	CHECK_OK(sc_timer_new(loop, raise_again, NULL, &timer, &err), &err);
+	sc_timer_start(timer, 1);
+	CHECK_OK(sc_loop_run(loop, &err), &err);
+	CHECK_INT(sc_ending_signo(ending), SIGTERM);
+	CHECK_INT(sc_sink_undelivered(sink), 1);
+	close_all();
+}

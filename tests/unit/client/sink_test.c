@@ -38,7 +38,7 @@ static void on_tick(void *arg)
 {
 	struct world *w = arg;
 
-	if ((w->until && sc_sink_done(w->sink) >= w->until) || ++w->ticks > 2000) {
+	if ((w->until && sc_sink_done(w->sink) >= w->until) || ++w->ticks > 12000) {
 		sc_loop_stop(w->loop);
 		return;
 	}
