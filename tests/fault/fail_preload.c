@@ -126,6 +126,19 @@ OPEN(open64, AT_FDCWD, const char *path)
 OPEN(openat, dir, int dir, const char *path)
 OPEN(openat64, dir, int dir, const char *path)
 
+/* _FORTIFY_SOURCE calls these where the flags are not constant. */
+int __open_2(const char *path, int flags);
+int __open_2(const char *path, int flags)
+{
+	return open(path, flags, 0);
+}
+
+int __openat_2(int dir, const char *path, int flags);
+int __openat_2(int dir, const char *path, int flags)
+{
+	return openat(dir, path, flags, 0);
+}
+
 /* A disk that fills up takes the front of a write: half of it is there. */
 #define WRITE(NAME, ARGS, HALF, ALL) \
 	ssize_t NAME ARGS \
