@@ -6,6 +6,7 @@ DESTDIR ?=
 FUZZ_SECONDS ?= 20
 JOBS ?= $(shell nproc)
 VERSION := 0.1.0
+BUILD = $(MAKE) -s --no-print-directory -j$(JOBS)
 
 # V=1 shows whole commands.
 ifeq ($(V),)
@@ -142,17 +143,31 @@ deps: ## install the Debian packages that are missing (root or sudo)
 
 demo: ## show it at work
 	@.ci/deps demo
-	@$(MAKE) -s --no-print-directory -j$(JOBS) all
+	+@$(BUILD) all
 	@PATH="$(abspath $(OUT))/bin:$$PATH" examples/demo.sh
 
-check: deps ## run every test
-	@$(MAKE) -s --no-print-directory -j$(JOBS) all tests bench-tools
-	@SC_BUILD=$(OUT) tests/run.sh all
+sanitized = OUT=build/$(1) HARDEN= WERROR=1 CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' EXTRA_LDFLAGS='$(2)'
+TIER ?= all
+# The tests of the code that starts threads.
+THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/feed unit/log/upkeep unit/net/loop unit/net/post \
+	unit/durable/engine unit/durable/subs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
 
-check-asan: deps ## run the tests under the address and undefined-behaviour sanitizers
-	@$(MAKE) -s --no-print-directory -j$(JOBS) OUT=build/asan HARDEN= WERROR=1 CFLAGS='-O1 -g' EXTRA_CFLAGS='$(SANITIZE)' EXTRA_LDFLAGS='$(SANITIZE)' \
-		all tests
-	@SC_BUILD=build/asan tests/run.sh asan
+check: deps ## run the quick tier of the tests
+	+@$(BUILD) all tests $(OUT)/bench/msgbench
+	@SC_BUILD=$(OUT) tests/run.sh --tier quick
+
+check-all: ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
+	@.ci/deps long
+	+@$(BUILD) all tests bench-tools
+	@SC_BUILD=$(OUT) tests/run.sh --tier $(TIER)
+
+check-asan: deps ## run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
+	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) all tests
+	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) unit seeds cli released/data fault streams
+
+check-tsan: deps ## run the tests of threaded code under ThreadSanitizer
+	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) all tests
+	@SC_BUILD=build/tsan tests/run.sh --tier $(TIER) $(THREADED)
 
 check-docs: all ## compare help, completions and man pages with the option tables
 	@SC_BUILD=$(OUT) tests/docs.sh check
@@ -164,18 +179,21 @@ check-rooms: ## check includes and names against the rooms' order
 	@ROOMS="$(ROOMS)" CC="$(CC)" OUT="$(OUT)" tests/rooms.sh
 
 lint: ## check formatting, banned calls, scripts, both compilers, stray files
+	@.ci/deps lint
 	@tests/lint.sh
 
 format: ## lay out sources as .clang-format says
 	@clang-format -i $(if $(FILES),$(FILES),$(wildcard lib/*/*.c bin/*.c bin/*/*.c tests/*/*.c tests/*/*/*.c))
 
 fuzz: ## run each fuzz target for FUZZ_SECONDS
-	@$(MAKE) -s --no-print-directory -j$(JOBS) OUT=build/fuzzer CC=clang HARDEN= CFLAGS='-O1 -g' \
+	@.ci/deps lint
+	+@$(BUILD) OUT=build/fuzzer CC=clang HARDEN= CFLAGS='-O1 -g' \
 		EXTRA_CFLAGS='-fsanitize=fuzzer-no-link $(SANITIZE)' EXTRA_LDFLAGS='$(SANITIZE)' \
 		$(FUZZ:%=build/fuzzer/libfuzzer/%)
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZ)
 
-bench: all bench-tools ## measure, with a table at the end
+bench: deps ## install the peers and measure against them
+	+@$(BUILD) all bench-tools
 	@SC_BUILD=$(OUT) tests/bench/run.sh
 
 # Every folder is quoted: DESTDIR and PREFIX may hold blanks.
@@ -213,7 +231,7 @@ help: ## list the targets
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: all tests objects bench-tools unit deps demo check check-asan check-docs docs check-rooms lint format fuzz bench \
+.PHONY: all tests objects bench-tools unit deps demo check check-all check-asan check-tsan check-docs docs check-rooms lint format fuzz bench \
 	install uninstall print-rooms clean help
 .SECONDARY:
 .DELETE_ON_ERROR:

@@ -1,26 +1,27 @@
 #!/usr/bin/env bash
 # Run the tests and count them.
 #
-#     tests/run.sh [SUITE|SUITE/NAME]...
+#     tests/run.sh [--tier quick|long|all] [SUITE|SUITE/NAME]...
+#
+# The long tier is the files of tests/long.txt and the tests marked long in other files; the quick tier is the rest.
 #
 # Suites, in the order in which they run:
 #     unit      $SC_BUILD/unit/ROOM/*_test      C tests; last line "...: N passed, N failed"
 #     seeds     $SC_BUILD/fuzz/TARGET           each on the files of tests/fuzz/seeds/TARGET
 #     cli       tests/cli/*.bats
+#     released  tests/released/*.bats           compatibility with earlier releases
 #     examples  examples/*.sh                   each in an empty folder, the programs in PATH; one test each
 #     interop   tests/interop/*.bats            after tests/interop/setup.sh
 #     fault     tests/fault/*.bats, tests/fault/*_test.sh, $SC_BUILD/fault/*_test
 #     streams   tests/streams/*_test.sh         sc-streams over HTTP
-# "all" (no argument) is all of them; "asan" is unit, seeds, cli, fault and streams. SUITE/NAME runs the files of a suite whose
+#     toolchain tests/toolchain.sh              current gcc, libcurl and libjq
+# "all" (no argument) is all of them; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
-# "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through; "# run: limit 300"
-# gives it 300 s instead of its suite's time. A job that hangs, crashes, or ends without a count is one failure. The
+# "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through; "# run: limit 1800"
+# gives it 1800 s instead of 900. A job that hangs, crashes, or ends without a count is one failure. The
 # output of what failed is shown; the last line sums up.
-#
-# SC_TEST_TRIES=2 (as .ci/run has it, whose machine may be busy) runs what failed once more at the end, alone: both
-# outcomes are shown, the second one counts.
 set -u
 
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -35,7 +36,7 @@ export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-240}
 for name in $(compgen -e | grep '^SC_.*_OPTIONS$'); do
 	unset "$name"
 done
-unset http_proxy https_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY
+unset http_proxy https_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY "${!AWS_@}" "${!SC_S3_@}"
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/sc-tests.XXXXXX")
 chmod 711 "$work" # some tests become a user with fewer rights
@@ -52,8 +53,8 @@ fi
 declare -A pid_job=()
 passed=0 failed=0 skipped=0
 jobs_max=${SC_TEST_JOBS:-$(($(nproc) < 8 ? $(nproc) + 1 : 8))}
-declare -a failures=() again=()
-tries_left=$((${SC_TEST_TRIES:-1} - 1))
+declare -a failures=()
+tier=all
 
 finish() {
 	local pid
@@ -70,14 +71,34 @@ trap 'exit 143' TERM
 
 # --- what there is to run ---------------------------------------------------------------------------------------
 
+mapfile -t long_files < <(grep '^[a-z]' tests/long.txt)
+
+is_long() { # SUITE/NAME
+	local pattern
+
+	for pattern in "${long_files[@]}"; do
+		# shellcheck disable=SC2053 # a glob
+		[[ $1 == $pattern ]] && return 0
+	done
+	return 1
+}
+
+in_tier() { # SUITE/NAME SOURCE: the file has tests of the chosen tier
+	case $tier in
+	quick) ! is_long "$1" ;;
+	long) is_long "$1" || grep -qE '^(LONG_TEST\(|# bats (test|file)_tags=.*long)' "$2" ;;
+	esac
+}
+
 # job SUITE NAME LIMIT KIND FILE SOURCE: KIND is count ("N passed, N failed"), tap, status, or setup (no test itself).
 declare -a queue=()
 job() {
 	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own
 
+	[[ $kind == setup ]] || in_tier "$suite/$name" "$source" || return 0
 	if [[ -f $source ]]; then
 		own=$(sed -n '1,30s/^[#/ *]*run: limit \([0-9]*\).*/\1/p' "$source" | head -1)
-		limit=${own:-$limit}
+		limit=$((own > limit ? own : limit))
 		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: alone' && alone=alone
 	fi
 	queue+=("$suite|$name|$limit|$kind|$alone|$file")
@@ -90,7 +111,7 @@ suite_unit() {
 		[[ -f $source ]] || continue
 		name=${source#tests/unit/}
 		name=${name%.c}
-		job unit "$name" 300 count "$SC_BUILD/unit/$name" "$source"
+		job unit "$name" 900 count "$SC_BUILD/unit/$name" "$source"
 	done
 }
 
@@ -99,7 +120,7 @@ suite_seeds() {
 
 	for target in "$SC_BUILD"/fuzz/*; do
 		[[ -f $target && -x $target ]] || continue
-		job seeds "${target##*/}" 120 status "$target" "tests/fuzz/${target##*/}.c"
+		job seeds "${target##*/}" 900 status "$target" "tests/fuzz/${target##*/}.c"
 	done
 }
 
@@ -117,21 +138,21 @@ suite_examples() {
 
 	for file in examples/*.sh; do
 		[[ -f $file ]] || continue
-		job examples "$(basename "$file" .sh)" 120 status "$root/$file" "$file"
+		job examples "$(basename "$file" .sh)" 900 status "$root/$file" "$file"
 	done
 }
 
 suite_fault() {
 	local file
 
-	suite_bats fault 300
+	suite_bats fault 900
 	for file in tests/fault/*_test.sh; do
 		[[ -f $file ]] || continue
-		job fault "$(basename "$file" .sh)" 300 count "$root/$file" "$file"
+		job fault "$(basename "$file" .sh)" 900 count "$root/$file" "$file"
 	done
 	for file in tests/fault/*_test.c; do
 		[[ -f $file ]] || continue
-		job fault "$(basename "$file" .c)" 300 count "$SC_BUILD/fault/$(basename "$file" .c)" "$file"
+		job fault "$(basename "$file" .c)" 900 count "$SC_BUILD/fault/$(basename "$file" .c)" "$file"
 	done
 }
 
@@ -140,7 +161,7 @@ suite_streams() {
 
 	for file in tests/streams/*_test.sh; do
 		[[ -f $file ]] || continue
-		job streams "$(basename "$file" .sh)" 300 count "$root/$file" "$file"
+		job streams "$(basename "$file" .sh)" 900 count "$root/$file" "$file"
 	done
 }
 
@@ -148,16 +169,17 @@ add_suite() {
 	case $1 in
 	unit) suite_unit ;;
 	seeds) suite_seeds ;;
-	cli) suite_bats cli 180 ;;
+	cli | released) suite_bats "$1" 900 ;;
+	toolchain) job toolchain current 1800 count "$root/tests/toolchain.sh" tests/toolchain.sh ;;
 	examples) suite_examples ;;
 	interop)
-		job interop setup 600 setup tests/interop/setup.sh tests/interop/setup.sh
-		suite_bats interop 600
+		job interop setup 1800 setup tests/interop/setup.sh tests/interop/setup.sh
+		suite_bats interop 900
 		;;
 	fault) suite_fault ;;
 	streams) suite_streams ;;
 	*)
-		echo "tests/run.sh: '$1' is no suite; give all, asan, unit, seeds, cli, examples, interop, fault or streams" >&2
+		echo "tests/run.sh: '$1' is no suite; give all, unit, seeds, cli, released, examples, interop, fault, streams or toolchain" >&2
 		exit 64
 		;;
 	esac
@@ -168,11 +190,17 @@ add_suite() {
 # The command of a job, in its own folder under $work; output goes to $work/N.out.
 launch() { # N SUITE NAME LIMIT KIND FILE
 	local n=$1 suite=$2 name=$3 limit=$4 kind=$5 file=$6
-	local -a command
+	local -a command tags=()
+	local -x SC_TEST_TIER=
 
+	[[ $tier == all ]] || is_long "$suite/$name" || SC_TEST_TIER=$tier
+	[[ -z $SC_TEST_TIER ]] || tags=(--filter-tags "${tier/quick/!long}")
 	case $kind in
-	tap) command=(bats --tap --print-output-on-failure "$root/${file#"$root"/}") ;;
-	setup) command=("$root/$file") ;;
+	tap) command=(bats --tap --print-output-on-failure "${tags[@]}" "$root/${file#"$root"/}") ;;
+	setup)
+		command=("$root/$file")
+		[[ $tier != quick ]] || command+=(quick)
+		;;
 	*)
 		command=("$file")
 		if [[ $suite == seeds ]]; then
@@ -192,6 +220,8 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 			mkdir -p "$TMPDIR"
 		fi
 		export PATH=$SC_BUILD/bin:$PATH
+		# Reports go to files, so that a race in a background server fails the job too.
+		export TSAN_OPTIONS="die_after_fork=0:log_path=$work/$n.race:${TSAN_OPTIONS-}"
 		exec timeout -k 10 "$limit" "${command[@]}"
 	) </dev/null >"$work/$n.out" 2>&1 &
 	pid_job[$!]="$n|$suite|$name|$limit|$kind|$EPOCHREALTIME|$file"
@@ -243,15 +273,11 @@ reap() { # one job
 	took=$(awk -v a="$since" -v b="$EPOCHREALTIME" 'BEGIN { printf "%.1f", b - a }')
 	judge "$status" "$kind" "$work/$n.out" "$limit"
 	if [[ $kind == tap && $why == hung* ]]; then
-		# TAP names a test when it has ended: the one that hangs is the next in the file.
-		why+=", in \"$(sed -n 's/^@test "\(.*\)" {.*/\1/p' "$file" | sed -n "$((p + f + s))p")\""
+		why+=", after \"$(grep -E '^(not )?ok ' "$work/$n.out" | tail -n 1)\""
 	fi
-	if [[ $f -gt 0 && $tries_left -gt 0 && $kind != setup ]]; then
-		again+=("$suite|$name|$limit|$kind|alone|$file")
-		echo "FAIL $suite/$name: $p passed, $f failed${why:+ ($why)}, $took s: once more at the end"
-		show "$kind" "$work/$n.out"
-		rm -rf "${work:?}/$n" "$work/$n.out"
-		return
+	if compgen -G "$work/$n.race.*" >/dev/null; then
+		cat "$work/$n".race.* >>"$work/$n.out"
+		f=$((f + 1)) why='ThreadSanitizer report'
 	fi
 	passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
 	if [[ $f -gt 0 ]]; then
@@ -277,6 +303,14 @@ show() {
 }
 
 main() {
+	if [[ ${1-} == --tier ]]; then
+		tier=${2-}
+		if [[ $tier != @(quick|long|all) ]]; then
+			echo "tests/run.sh: invalid tier '$tier'; use quick, long or all" >&2
+			exit 64
+		fi
+		shift 2
+	fi
 	local -a wanted=("$@")
 	local word suite entry name limit kind alone file n=0 pattern
 	local setup_runs=
@@ -284,8 +318,7 @@ main() {
 	[[ ${#wanted[@]} -gt 0 ]] || wanted=(all)
 	for word in "${wanted[@]}"; do
 		case $word in
-		all) for suite in unit seeds cli examples interop fault streams; do add_suite $suite; done ;;
-		asan) for suite in unit seeds cli fault streams; do add_suite $suite; done ;;
+		all) for suite in unit seeds cli released examples interop toolchain fault streams; do add_suite $suite; done ;;
 		*/*)
 			local -a before=("${queue[@]+"${queue[@]}"}")
 			queue=()
@@ -314,7 +347,7 @@ main() {
 	for entry in "${first[@]+"${first[@]}"}" "${rest[@]+"${rest[@]}"}" "${last[@]+"${last[@]}"}"; do
 		IFS='|' read -r suite name limit kind alone file <<<"$entry"
 		while [[ ${#pid_job[@]} -ge $jobs_max || ($alone == alone && ${#pid_job[@]} -gt 0) ||
-			(-n $setup_runs && $suite == interop) ]]; do
+			(-n $setup_runs && $suite == @(interop|toolchain)) ]]; do
 			reap
 		done
 		n=$((n + 1))
@@ -325,13 +358,6 @@ main() {
 		done
 	done
 	while [[ ${#pid_job[@]} -gt 0 ]]; do
-		reap
-	done
-	tries_left=0
-	for entry in "${again[@]+"${again[@]}"}"; do
-		IFS='|' read -r suite name limit kind alone file <<<"$entry"
-		n=$((n + 1))
-		launch "$n" "$suite" "$name" "$limit" "$kind" "$file"
 		reap
 	done
 
