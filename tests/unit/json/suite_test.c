@@ -1,15 +1,18 @@
 /*
  * Goal: the scanner decides every JSONTestSuite file as RFC 8259 demands. Method: scan each file,
  * as it is and again from memory that ends exactly behind it (so that a read past the end is seen
- * by a sanitizer). SC_JSONTESTSUITE names the folder; the default is right from the top of the
- * source tree.
+ * by a sanitizer). SC_JSONTESTSUITE names a checkout of the suite, which has the directory
+ * test_parsing. Without it no test is registered, so none counts as passed.
  */
 #include <dirent.h>
+#include <limits.h>
 
 #include "base/bytes.h"
 #include "base/file.h"
 #include "json/scan.h"
 #include "../check.h"
+
+static const char *suite;
 
 /* The files that may go either way, and which way they go here. */
 static const struct {
@@ -80,22 +83,21 @@ static bool accepted(struct sc_span text, struct sc_err *err)
 	return rc == 0;
 }
 
-TEST(every_file_is_decided)
+static void every_file_is_decided(void)
 {
-	const char *folder = getenv("SC_JSONTESTSUITE");
+	char folder[PATH_MAX];
 	struct sc_bytes text;
 	struct sc_err err = { 0 };
 	struct dirent *entry;
 	int seen = 0, wrong = 0;
 	DIR *dir;
 
-	if (!folder)
-		folder = "tests/jsontestsuite/test_parsing";
+	snprintf(folder, sizeof(folder), "%s/test_parsing", suite);
 	dir = opendir(folder);
 	CHECK(dir);
 	sc_bytes_init(&text, 1 << 20);
 	while ((entry = readdir(dir))) {
-		char path[512];
+		char path[PATH_MAX + NAME_MAX + 1];
 
 		if (!strstr(entry->d_name, ".json"))
 			continue;
@@ -111,4 +113,19 @@ TEST(every_file_is_decided)
 	sc_bytes_done(&text);
 	CHECK_INT(seen, 318);
 	CHECK_INT(wrong, 0);
+}
+
+__attribute__((constructor)) static void register_if_present(void)
+{
+	static struct sc_test test = { .name = "every_file_is_decided",
+				       .run = every_file_is_decided,
+				       .tier = "quick" };
+
+	suite = getenv("SC_JSONTESTSUITE");
+	if (!suite || !*suite) {
+		puts("skipped every_file_is_decided: SC_JSONTESTSUITE is not set");
+		return;
+	}
+	*sc_tests_end = &test;
+	sc_tests_end = &test.next;
 }
