@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/opt_internal.h"
 #include "base/usage.h"
+#include "base/watchdog.h"
 #include "base/words.h"
 
 #define OPTIONS_FILE_MAX (1u << 20)
@@ -561,6 +562,11 @@ static int finish(int rc, struct sc_err *err)
 	sc_err_clear(&output);
 	if (rc == SC_E_IO && err->errnum == EPIPE && stdout_is_left())
 		rc = 0;
+	if (rc < 0 && err->errnum == ECANCELED && sc_watchdog_signal()) {
+		sc_say(SC_ERROR, "%s%s%s: %s", err->tried, err->object[0] ? " " : "", err->object,
+		       err->reason);
+		rc = 128 + sc_watchdog_signal();
+	}
 	if (rc < 0) {
 		if (err->code == 0)
 			sc_err_set(err, rc, "cannot finish", "%s", sc_code_word(rc));

@@ -1,11 +1,13 @@
 /* json/jq.c: compiling and running a jq program. */
 #include "json/jq.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/watchdog.h"
 #include "json/jq_internal.h"
 
 #define COMPILING "cannot compile jq program"
@@ -97,14 +99,15 @@ static jv probe(void)
 	return jv_copy(known);
 }
 
-static jq_state *compile_with(jv builtins, bool careful, const struct sc_bytes *program,
+static jq_state *compile_with(jv builtins, bool careful, struct sc_bytes *program,
 			      struct words *words)
 {
 	struct sc_bytes text;
 	jq_state *state = NULL;
 
 	sc_bytes_init(&text, PROGRAM_MAX);
-	if (sc_jq_prelude(&text, jv_copy(builtins), careful) == 0 &&
+	if (sc_bytes_str(program) &&
+	    sc_jq_prelude(&text, jv_copy(builtins), sc_bytes_str(program), careful) == 0 &&
 	    sc_bytes_put(&text, program->data, program->len) == 0 && sc_bytes_str(&text))
 		state = compile(text.data, words);
 	sc_bytes_done(&text);
@@ -252,18 +255,22 @@ static int take_result(struct sc_jq_run *run, jv result, jv input, struct sc_err
 
 /* What ended the run: nothing (or halt), or an error with its message. Consumes LAST, which is
  * invalid. */
-static int end_of_run(jv last, struct sc_err *err)
+static int end_of_run(struct sc_jq_run *run, jv last, struct sc_err *err)
 {
 	jv message = jv_invalid_get_msg(last);
-	bool failed = jv_get_kind(message) != JV_KIND_NULL;
+	char text[2 * sizeof(err->reason)]; /* sc_err_set marks where it cuts */
 
-	if (failed) {
-		if (jv_get_kind(message) != JV_KIND_STRING)
-			message = jv_dump_string(message, 0);
-		sc_err_set(err, SC_E_DATA, RUNNING, "%s", jv_string_value(message));
-	}
-	jv_free(message);
-	return failed ? SC_E_DATA : 0;
+	if (jv_get_kind(message) == JV_KIND_NULL)
+		return 0;
+	sc_jq_message(run, message, text, sizeof(text));
+	return sc_err_set(err, SC_E_DATA, RUNNING, "%s", text);
+}
+
+/* Called from a signal handler. It only sets a flag that libjq tests before each instruction. */
+static void cancel_run(void *state)
+{
+	if (!jq_halted(state))
+		jq_halt(state, jv_invalid(), jv_invalid());
 }
 
 static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value, struct sc_err *err)
@@ -271,6 +278,7 @@ static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value,
 	jq_state *state = careful ? jq->careful : jq->fast;
 	struct sc_jq_run *run = &jq->run;
 	jv input, result;
+	bool cancelled;
 	int rc = 0;
 
 	sc_jq_run_clear(run);
@@ -281,10 +289,10 @@ static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value,
 		return run->no_memory ? sc_err_nomem(err, RUNNING) : 0;
 	}
 	jq_start(state, jv_copy(input), 0);
-	for (;;) {
+	for (bool go = sc_watchdog_enter(cancel_run, state); go;) {
 		result = jq_next(state);
 		if (!jv_is_valid(result)) {
-			rc = end_of_run(result, err);
+			rc = end_of_run(run, result, err);
 			break;
 		}
 		rc = run->escalate || run->trapped || run->no_memory
@@ -294,9 +302,16 @@ static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value,
 		if (rc < 0)
 			break;
 	}
+	cancelled = !sc_watchdog_leave();
 	/* frees what the program held of the input */
 	jq_start(state, jv_null(), 0);
 	jv_free(input);
+	if (cancelled) {
+		sc_err_set(err, SC_E_TIMEOUT, RUNNING, "it was interrupted by a signal");
+		if (err)
+			err->errnum = ECANCELED;
+		return SC_E_TIMEOUT;
+	}
 	if (run->escalate)
 		return 0;
 	if (run->no_memory)

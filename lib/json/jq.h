@@ -29,8 +29,8 @@
  * A program sees one input: `input` fails and `inputs` is empty; debug and stderr pass their input
  * on and print nothing; halt ends the run with the results so far, halt_error fails it. import and
  * include are refused, ~/.jq is not read. $ENV and env are the process's. libjq itself ends the
- * process when memory is out, and a program that never ends is not ended. libjq 1.6 leaks what is
- * left of an object when first(.[]), any(.[]; f) or break leaves it half way.
+ * process when memory is out. A run has no time limit, but base/watchdog.h can cancel it:
+ * SC_E_TIMEOUT with errnum ECANCELED. man/sc.7 describes the remaining faults of libjq.
  */
 #ifndef SC_JSON_JQ_H
 #define SC_JSON_JQ_H

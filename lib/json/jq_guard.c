@@ -10,11 +10,12 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/watchdog.h"
 #include "json/jq_internal.h"
 #include "json/number_internal.h"
 #include "json/scan_internal.h"
 
-enum what { TO_NUMBER, FROM_JSON, ONE_NUMBER, DEEP, COMPARE, PRINT, NEGATE, HALT };
+enum what { TO_NUMBER, FROM_JSON, ONE_NUMBER, DEEP, COMPARE, PRINT, NEGATE, HALT, LEAVE };
 
 static struct sc_span string_span(jv v)
 {
@@ -263,10 +264,8 @@ static jv negate(struct sc_jq_run *run, jv v)
 
 static jv halt(struct sc_jq_run *run, jv message)
 {
-	if (jv_get_kind(message) != JV_KIND_STRING)
-		message = jv_dump_string(message, 0);
 	if (!run->trapped)
-		snprintf(run->trap, sizeof(run->trap), "%s", jv_string_value(message));
+		sc_jq_message(run, jv_copy(message), run->trap, sizeof(run->trap));
 	run->trapped = true;
 	jv_free(message);
 	return stop("halted");
@@ -292,6 +291,9 @@ static jv serve(struct sc_jq_run *run, jv request)
 		return negate(run, v);
 	case HALT:
 		return halt(run, v);
+	case LEAVE:
+		sc_watchdog_leave();
+		return v;
 	case ONE_NUMBER:
 	case DEEP:
 		number = sc_jq_find_inexact(run, v, 0);

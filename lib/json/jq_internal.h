@@ -37,7 +37,7 @@ struct sc_jq_number {
 
 /* A container or string of the input whose bytes are printed when it comes out whole. */
 struct sc_jq_kept {
-	const void *at;
+	jv held;          /* a reference, so that no other value can get its address */
 	int length;       /* of an array: a slice shares the memory of the whole */
 	struct sc_json value;
 };
@@ -86,11 +86,16 @@ const struct sc_jq_number *sc_jq_inexact(const struct sc_jq_run *run, jv v);
 /* Anywhere in V (not consumed); NULL if there is none. */
 const struct sc_jq_number *sc_jq_find_inexact(const struct sc_jq_run *run, jv v, int depth);
 
+/* The text of an error MESSAGE (consumed), with the numbers that its marks stand for. */
+void sc_jq_message(struct sc_jq_run *run, jv message, char *ret_text, size_t size);
+
 /* Serve RUN's guards from PROGRAM. */
 void sc_jq_attach(jq_state *state, struct sc_jq_run *run);
 
 /* The text before the user's program. BUILTINS: libjq's list of "name/arity", consumed. */
-int sc_jq_prelude(struct sc_bytes *out, jv builtins, bool careful);
+int sc_jq_prelude(struct sc_bytes *out, jv builtins, const char *program, bool careful);
+/* The part of it that replaces faulty builtins. */
+int sc_jq_repairs(struct sc_bytes *out, jv builtins, const char *program);
 /* The user's program, inexact literals rewritten; *ret_inexact: there were some. SC_E_CONFIG for
  * what is refused. */
 int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, struct sc_err *err);

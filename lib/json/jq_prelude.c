@@ -27,6 +27,8 @@ static const char plain[] =
 	" then __sc_implode else error(\"implode input must be an array of code points\") end;"
 	/* libjq 1.6 frees the message of halt_error again at each later start */
 	"def halt_error: [7,.]|__sc_hook; def halt_error(code): [7,.]|__sc_hook;"
+	/* libjq aborts if the watchdog halts a program that is halting itself */
+	"def __sc_halt: halt; def halt: [8,0]|__sc_hook|__sc_halt;"
 	"def debug: .; def debug(m): .; def stderr: .;"
 	"def input: error(\"No more inputs\"); def inputs: empty; def input_filename: null;";
 
@@ -116,6 +118,7 @@ static const char *const movers[] = {
 	"path/1",
 	"paths/0",
 	"paths/1",
+	"pick/1",
 	"recurse/0",
 	"recurse/1",
 	"recurse/2",
@@ -160,6 +163,7 @@ static const struct {
 	{ "in/1", 1 },      { "limit/2", 2 },   { "max_by/1", 2 },       { "min_by/1", 2 },
 	{ "nth/1", 2 },     { "nth/2", 2 },     { "range/1", 2 },        { "range/2", 6 },
 	{ "range/3", 14 },  { "setpath/2", 2 }, { "sort_by/1", 2 },      { "unique_by/1", 2 },
+	{ "add/1", 2 },     { "skip/2", 2 },
 };
 
 static unsigned looks_at(const char *name)
@@ -188,7 +192,7 @@ static int put_arguments(struct sc_bytes *out, int count, unsigned mask, const c
 
 /* NAME is "sort_by/1": another name for libjq's own, then a definition in its place that looks
  * first. */
-static int put_guard(struct sc_bytes *out, const char *name)
+static int put_guard(struct sc_bytes *out, const char *name, const char *program)
 {
 	const char *slash = strchr(name, '/');
 	unsigned mask = looks_at(name);
@@ -196,6 +200,8 @@ static int put_guard(struct sc_bytes *out, const char *name)
 
 	/* libjq has no builtin of more than seven arguments */
 	if (!slash || !mask || count < 0 || count > 8 || slash[2])
+		return 0;
+	if (!memmem(program, strlen(program), name, (size_t)len))
 		return 0;
 	rc = sc_bytes_putf(out, "def __sc_%.*s_%d", len, name, count);
 	if (rc == 0)
@@ -216,10 +222,12 @@ static int put_guard(struct sc_bytes *out, const char *name)
 	return rc < 0 ? rc : sc_bytes_puts(out, ";");
 }
 
-int sc_jq_prelude(struct sc_bytes *out, jv builtins, bool careful)
+int sc_jq_prelude(struct sc_bytes *out, jv builtins, const char *program, bool careful)
 {
 	int rc = sc_bytes_puts(out, plain), count = jv_array_length(jv_copy(builtins));
 
+	if (rc == 0)
+		rc = sc_jq_repairs(out, jv_copy(builtins), program);
 	if (careful) {
 		if (rc == 0)
 			rc = sc_bytes_putf(
@@ -232,7 +240,7 @@ int sc_jq_prelude(struct sc_bytes *out, jv builtins, bool careful)
 		jv name = jv_array_get(jv_copy(builtins), i);
 
 		if (jv_get_kind(name) == JV_KIND_STRING)
-			rc = put_guard(out, jv_string_value(name));
+			rc = put_guard(out, jv_string_value(name), program);
 		jv_free(name);
 	}
 	jv_free(builtins);

@@ -21,6 +21,7 @@ struct words {
 	struct sc_err *err;
 	bool inexact;
 	bool begun;                 /* some word was seen */
+	bool has_body;              /* the last word is not the end of a definition */
 	unsigned open[NESTING_MAX]; /* brackets that are open, in each \( ) */
 	int nesting;
 	bool in_string;
@@ -196,6 +197,7 @@ static int word(struct words *w)
 		return copy(w, strcspn(w->p, "\n"));
 	if (sc_scan_is_blank(c))
 		return copy(w, 1);
+	w->has_body = c != ';';
 	if (c == '"') {
 		w->begun = w->in_string = true;
 		return copy(w, 1);
@@ -233,6 +235,8 @@ int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, 
 
 	while (rc == 0 && *w.p)
 		rc = w.in_string ? string(&w) : word(&w);
+	if (rc == 0 && !w.has_body) /* only libjq 1.6 defaults to the identity */
+		rc = sc_bytes_puts(out, "\n.");
 	if (rc == SC_E_NOMEM)
 		return sc_err_nomem(err, TRIED);
 	if (rc == 0)

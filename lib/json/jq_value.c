@@ -62,6 +62,8 @@ void sc_jq_run_clear(struct sc_jq_run *run)
 		if (run->numbers[i].own)
 			free((char *)run->numbers[i].text.data);
 	}
+	for (size_t i = 0; i < run->kept_count; i++)
+		jv_free(run->kept[i].held);
 	run->number_count = run->kept_count = run->list_count = 0;
 	run->slot_mask = 0;
 	run->careful = run->escalate = run->trapped = run->rounds = run->no_memory = false;
@@ -150,7 +152,7 @@ static void keep_value(struct sc_jq_run *run, jv v, const struct sc_json *value)
 	}
 	run->kept = items;
 	items[run->kept_count++] = (struct sc_jq_kept){
-		.at = v.u.ptr,
+		.held = jv_copy(v),
 		.length = value->kind == SC_JSON_ARRAY ? jv_array_length(jv_copy(v)) : 0,
 		.value = *value,
 	};
@@ -244,7 +246,7 @@ static bool make_slots(struct sc_jq_run *run)
 	memset(run->slots, 0, size * sizeof(*run->slots));
 	run->slot_mask = size - 1;
 	for (size_t i = 0; i < run->kept_count; i++) {
-		size_t at = pointer_hash(run->kept[i].at) & run->slot_mask;
+		size_t at = pointer_hash(run->kept[i].held.u.ptr) & run->slot_mask;
 
 		while (run->slots[at])
 			at = (at + 1) & run->slot_mask;
@@ -270,7 +272,7 @@ static const struct sc_json *find_kept(struct sc_jq_run *run, jv v)
 	     at = (at + 1) & run->slot_mask) {
 		const struct sc_jq_kept *kept = &run->kept[run->slots[at] - 1];
 
-		if (kept->at == v.u.ptr)
+		if (kept->held.u.ptr == v.u.ptr)
 			return is_whole(kept, v) ? &kept->value : NULL;
 	}
 	return NULL;
@@ -446,4 +448,50 @@ const struct sc_jq_number *sc_jq_find_inexact(const struct sc_jq_run *run, jv v,
 		}
 	}
 	return found;
+}
+
+/* What to show for DIGITS from a message. libjq cuts long values and adds "...": a cut mark is
+ * ambiguous if there are several inexact numbers. */
+static struct sc_span unmark(const struct sc_jq_run *run, struct sc_span digits)
+{
+	bool cut = digits.len >= 7 && !memcmp(digits.data + digits.len - 3, "...", 3);
+	size_t len = cut ? digits.len - 3 : digits.len;
+	struct sc_span shown = digits;
+
+	if (!cut && !memchr(digits.data, 'e', len))
+		return digits;
+	for (size_t i = 0; i < run->number_count; i++) {
+		jv mark;
+		bool same;
+
+		if (!run->numbers[i].inexact)
+			continue;
+		mark = jv_dump_string(jv_number(run->numbers[i].value), 0);
+		same = !strncmp(jv_string_value(mark), digits.data, len);
+		jv_free(mark);
+		if (same && shown.data != digits.data)
+			return SC_SPAN("...");
+		if (same)
+			shown = run->numbers[i].text;
+	}
+	return shown;
+}
+
+void sc_jq_message(struct sc_jq_run *run, jv message, char *ret_text, size_t size)
+{
+	size_t used = 0;
+
+	if (jv_get_kind(message) != JV_KIND_STRING)
+		message = jv_dump_string(message, 0);
+	for (const char *at = jv_string_value(message); *at && used + 1 < size;) {
+		size_t len = *at == 'e' ? 0 : strspn(at, "0123456789.e+-");
+		struct sc_span shown = len ? unmark(run, sc_span(at, len)) : sc_span(at, 1);
+
+		at += len ? len : 1;
+		len = shown.len < size - used ? shown.len : size - used - 1;
+		memcpy(ret_text + used, shown.data, len);
+		used += len;
+	}
+	ret_text[used] = '\0';
+	jv_free(message);
 }

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/heap.h"
+#include "base/watchdog.h"
 #include "net/loop_internal.h"
 
 enum { BATCH = 256, SIGNALS_MAX = 64 };
@@ -394,6 +395,8 @@ static void signal_ready(void *arg, int events)
 	while (read(loop->signal_fd, &info, sizeof(info)) == sizeof(info)) {
 		struct signal_hook hook = { 0 };
 
+		if (info.ssi_signo == SIGINT || info.ssi_signo == SIGTERM)
+			sc_watchdog_note((int)info.ssi_signo);
 		if (info.ssi_signo <= SIGNALS_MAX)
 			hook = loop->hooks[info.ssi_signo];
 		if (hook.got)
@@ -428,7 +431,7 @@ int sc_loop_signal(struct sc_loop *loop, int signo, void (*got)(void *arg, int s
 	}
 	loop->signals = all;
 	loop->hooks[signo] = (struct signal_hook){ got, arg };
-	return 0;
+	return signo == SIGTERM ? sc_watchdog_enable(err) : 0;
 }
 
 int sc_loop_signal_pending(void)
@@ -563,6 +566,8 @@ void sc_loop_free(struct sc_loop *loop)
 {
 	if (!loop)
 		return;
+	if (sigismember(&loop->signals, SIGTERM))
+		sc_watchdog_disable();
 	while (loop->all_timers)
 		sc_timer_free(loop->all_timers);
 	while (loop->all_wakes)

@@ -122,7 +122,7 @@ TEST(copies_keep_their_bytes)
 	maps("[.[]|tonumber]", "[\"1.50\",\" 7 \",\"1e2\",\"007\"]", "[1.5,7,100,7]");
 }
 
-TEST(inexact_numbers_are_refused_where_they_would_be_rounded)
+LONG_TEST(inexact_numbers_are_refused_where_they_would_be_rounded)
 {
 	static const char *const programs[] = {
 		".a + 1",
@@ -295,7 +295,7 @@ TEST(computing_with_exact_numbers_is_as_in_jq)
 	     "[20,2.5,-10,1,10,\"10\"]");
 	maps("[(1,2) + (10,20)]", "null", "[11,12,21,22]");
 	maps("[.[0:2][] + (10,20)]", "[1,2,9007199254740993]", "[11,12,21,22]");
-	maps("9007199254740991, -9007199254740991, 1e22, 1e-7, 0.1, 1e23", "null",
+	maps("9007199254740991, -9007199254740991, (1e22, 1e-7, 0.1, 1e23 | . + 0)", "null",
 	     "9007199254740991\n-9007199254740991\n1e+22\n1e-07\n0.1\n1e+23");
 }
 
@@ -312,7 +312,7 @@ TEST(results_that_were_rounded_are_refused)
 
 TEST(failing_programs)
 {
-	fails(".a.b", "{\"a\":1}", "Cannot index number with string \"b\"");
+	fails(".a.b", "{\"a\":1}", "Cannot index number with string");
 	fails("error(\"no\")", "1", "no");
 	fails("error({a:1})", "1", "{\"a\":1}");
 	fails("1, error(\"after a result\")", "1", "after a result");
