@@ -173,6 +173,73 @@ static int check(const struct opts *o, struct sc_err *err)
 	return 0;
 }
 
+static void describe_skipped(const struct sc_capture_result *r, struct sc_err *loss)
+{
+	uint64_t skipped = r->skipped + r->rejected;
+
+	sc_err_set(loss, SC_E_PARTIAL, "cannot make rows of all messages",
+		   "%llu of %llu were skipped", (unsigned long long)skipped,
+		   (unsigned long long)r->messages + r->rejected);
+	sc_err_field_u64(loss, "skipped", skipped);
+	if (r->rejected)
+		sc_err_next(loss,
+			    "%llu were malformed or too large: check the feed and --max-message",
+			    (unsigned long long)r->rejected);
+	else
+		sc_err_next(loss, "let the program select the messages that it is for, or keep the "
+				  "others with --raw");
+}
+
+static void describe_unprinted(const struct sc_capture_result *r, struct sc_err *loss)
+{
+	sc_err_set(loss, SC_E_PARTIAL, "cannot print all received messages",
+		   "%llu lines were not written and %llu more messages were not processed",
+		   (unsigned long long)r->unwritten, (unsigned long long)r->unprocessed);
+	sc_err_field_u64(loss, "unwritten", r->unwritten);
+	sc_err_field_u64(loss, "unprocessed", r->unprocessed);
+	if (r->backlogged)
+		sc_err_next(loss, "check the program that reads the output");
+}
+
+/* LOSS becomes the result; if RC is an error or a signal's status already, it is printed. */
+static int add_loss(const struct sc_err *loss, int rc, struct sc_err *err)
+{
+	if (rc != 0) {
+		sc_say_err(SC_ERROR, loss);
+		return rc;
+	}
+	*err = *loss;
+	return loss->code;
+}
+
+static int report_losses(const struct sc_capture_result *r, int rc, struct sc_err *err)
+{
+	enum sc_level visible = sc_says(SC_WARNING) ? SC_WARNING : SC_ERROR;
+	struct sc_err loss;
+
+	/* An output error, such as a full disk, is itself the report. */
+	if ((r->unwritten || r->unprocessed) && rc == SC_E_IO) {
+		sc_err_field_u64(err, "unwritten", r->unwritten);
+		sc_err_field_u64(err, "unprocessed", r->unprocessed);
+		sc_err_next(
+			err,
+			"%llu lines and %llu more messages are lost; fix the output and restart",
+			(unsigned long long)r->unwritten, (unsigned long long)r->unprocessed);
+	} else if (r->unwritten || r->unprocessed) {
+		describe_unprinted(r, &loss);
+		/* sc(7) promises status 0 when a reader such as head leaves. */
+		if (r->reader_left)
+			sc_say_err(r->backlogged ? visible : SC_INFO, &loss);
+		else
+			rc = add_loss(&loss, rc, err);
+	}
+	if (r->skipped || r->rejected) {
+		describe_skipped(r, &loss);
+		rc = add_loss(&loss, rc, err);
+	}
+	return rc;
+}
+
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
@@ -185,7 +252,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.for_ms = o->for_ms,
 		.quiet_ms = o->quiet_ms,
 		.fd = STDOUT_FILENO,
-		.events = { .fd = o->events, .say = sc_say_fields },
+		.events = { .fd = o->events, .quiet = o->common.quiet, .say = sc_say_fields },
 	};
 	struct sc_capture_result result = { 0 };
 	struct sends sends = { 0 };
@@ -204,18 +271,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		       (unsigned long long)result.skipped);
 	}
 	free_sends(&sends);
-	if (rc < 0)
-		return rc;
-	if (result.signo)
-		return 128 + result.signo;
-	if (result.skipped == 0)
-		return 0;
-	sc_err_set(err, SC_E_PARTIAL, "cannot make rows of all messages",
-		   "%llu of %llu were skipped", (unsigned long long)result.skipped,
-		   (unsigned long long)result.messages);
-	sc_err_field_u64(err, "skipped", result.skipped);
-	return sc_err_next(err, "let the program select the messages that it is for, or keep the "
-				"others with --raw");
+	return report_losses(&result, rc == 0 && result.signo ? 128 + result.signo : rc, err);
 }
 
 static const struct sc_example examples[] = {

@@ -1,8 +1,15 @@
 /* client/capture.c: one feed, held on to, as lines. */
 #include "client/capture.h"
 
+#include <errno.h>
+
 #include "client/ending.h"
+#include "client/output.h"
 #include "net/loop.h"
+
+/* While closing, the feed is read without backpressure. This much more than the read-ahead may
+ * wait for a slow reader: enough for the socket buffers at both ends. */
+#define CLOSING_BYTES_MAX (64u << 20)
 
 struct capture {
 	const struct sc_capture_options *o;
@@ -14,6 +21,8 @@ struct capture {
 	struct sc_ending *ending;
 	struct sc_timer *stop_timer, *quiet_timer;
 	struct sc_bytes lines;
+	uint64_t closing_bytes; /* of lines added to a full output while closing */
+	bool broken;            /* no more messages can be turned into lines */
 	struct sc_capture_result result;
 };
 
@@ -22,15 +31,46 @@ static bool ending(const struct capture *c)
 	return sc_ending_is_begun(c->ending);
 }
 
+static bool count_reached(const struct capture *c)
+{
+	return c->o->count && c->result.messages >= c->o->count;
+}
+
+/* --until-idle measures the feed's silence, so it does not run while our reader holds us up. */
+static void restart_quiet_timer(struct capture *c)
+{
+	if (c->o->quiet_ms >= 0 && !ending(c) && !sc_client_paused(c->client))
+		sc_timer_start(c->quiet_timer, c->o->quiet_ms);
+	else
+		sc_timer_stop(c->quiet_timer);
+}
+
+static void on_room(void *arg)
+{
+	struct capture *c = arg;
+
+	sc_client_resume(c->client);
+	restart_quiet_timer(c);
+}
+
+static void on_skipped(void *arg, struct sc_span message, const struct sc_err *err)
+{
+	struct capture *c = arg;
+
+	sc_events_skipped(c->events, message, err,
+			  sc_mapper_skipped(c->mapper) + c->result.rejected);
+}
+
 static void on_ending(void *arg)
 {
 	struct capture *c = arg;
 
 	sc_timer_stop(c->quiet_timer);
 	sc_timer_stop(c->stop_timer);
-	if (sc_client_paused(c->client))
-		sc_client_resume(c->client); /* what was read ahead is thrown away by the close */
-	sc_client_close(c->client, 1000, "");
+	if (count_reached(c))
+		sc_client_close(c->client, 1000, "");
+	else
+		sc_client_finish(c->client, 1000, "");
 }
 
 static void on_stop(void *arg)
@@ -46,41 +86,52 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	sc_events_connected(c->events, opened);
 	for (size_t i = 0; i < c->o->send_count; i++)
 		if (sc_client_send(c->client, sc_span_str(c->o->sends[i]), false, &err) < 0) {
-			sc_ending_fail(c->ending, &err);
+			sc_ending_give_up(c->ending, &err);
 			return;
 		}
-	if (c->o->quiet_ms >= 0)
-		sc_timer_start(c->quiet_timer, c->o->quiet_ms);
+	restart_quiet_timer(c);
+}
+
+static int queue_lines(struct capture *c, const struct sc_client_message *message,
+		       struct sc_err *err)
+{
+	uint64_t lines;
+	int rc;
+
+	sc_bytes_clear(&c->lines);
+	rc = sc_mapper_lines(c->mapper, message->payload, message->binary, message->received_us,
+			     &c->lines, &lines, err);
+	if (rc == 0)
+		rc = sc_sink_put(c->sink, sc_span(c->lines.data, c->lines.len), 0, err);
+	if (rc < 0)
+		return rc;
+	c->result.messages++;
+	c->result.lines += lines;
+	return 0;
 }
 
 static void on_message(void *arg, const struct sc_client_message *message)
 {
 	struct capture *c = arg;
 	struct sc_err err;
-	uint64_t lines;
 
-	if (ending(c) || sc_ending_has_failed(c->ending))
+	if (count_reached(c))
 		return;
-	sc_bytes_clear(&c->lines);
-	if (sc_mapper_lines(c->mapper, message->payload, message->binary, message->received_us,
-			    &c->lines, &lines, &err) < 0) {
+	if (!c->broken && queue_lines(c, message, &err) < 0) {
+		c->broken = true;
 		sc_ending_give_up(c->ending, &err);
-		return;
 	}
-	if (sc_sink_put(c->sink, sc_span(c->lines.data, c->lines.len), 0, &err) < 0) {
-		sc_ending_fail(c->ending, &err);
-		return;
-	}
-	c->result.messages++;
-	c->result.lines += lines;
-	if (c->o->quiet_ms >= 0)
-		sc_timer_start(c->quiet_timer, c->o->quiet_ms);
-	if (c->o->count && c->result.messages >= c->o->count) {
+	if (c->broken) {
+		c->result.unprocessed++;
+	} else if (count_reached(c)) {
 		sc_ending_begin(c->ending);
+	} else if (sc_sink_full(c->sink) && ending(c)) {
+		c->closing_bytes += c->lines.len;
+		c->broken = c->closing_bytes > c->o->connection.ahead_max + CLOSING_BYTES_MAX;
 	} else if (sc_sink_full(c->sink)) {
 		sc_client_pause(c->client);
-		sc_timer_stop(c->quiet_timer); /* not the feed is silent: our reader is */
 	}
+	restart_quiet_timer(c);
 }
 
 static void on_batch(void *arg)
@@ -90,8 +141,8 @@ static void on_batch(void *arg)
 
 	if (sc_sink_flush(c->sink, &err) < 0)
 		sc_ending_fail(c->ending, &err);
-	else if (!ending(c) && sc_client_paused(c->client) && !sc_sink_full(c->sink))
-		sc_client_resume(c->client);
+	else if (sc_client_paused(c->client) && !sc_sink_full(c->sink))
+		on_room(c);
 }
 
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
@@ -99,6 +150,11 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct capture *c = arg;
 	struct sc_client_ended told = *ended;
 
+	if (ended->was_open && !count_reached(c) &&
+	    (ended->err->code == SC_E_PROTOCOL || ended->err->code == SC_E_NOMEM)) {
+		c->result.rejected++;
+		on_skipped(c, SC_SPAN(""), ended->err);
+	}
 	if (ending(c))
 		told.wait_ms = -1;
 	sc_events_ended(c->events, &told, 0);
@@ -119,27 +175,9 @@ static void on_warning(void *arg, const char *text)
 	sc_events_warning(((struct capture *)arg)->events, text);
 }
 
-static void on_room(void *arg)
-{
-	struct capture *c = arg;
-
-	if (ending(c))
-		return;
-	if (c->o->quiet_ms >= 0 && sc_client_is_open(c->client))
-		sc_timer_start(c->quiet_timer, c->o->quiet_ms);
-	sc_client_resume(c->client);
-}
-
 static void on_sink_failed(void *arg, const struct sc_err *err)
 {
 	sc_ending_fail(((struct capture *)arg)->ending, err);
-}
-
-static void on_skipped(void *arg, struct sc_span message, const struct sc_err *err)
-{
-	struct capture *c = arg;
-
-	sc_events_skipped(c->events, message, err, sc_mapper_skipped(c->mapper));
 }
 
 static int set_up(struct capture *c, struct sc_err *err)
@@ -164,6 +202,7 @@ static int set_up(struct capture *c, struct sc_err *err)
 	int rc;
 
 	rows.skipped = on_skipped;
+	rows.warning = on_warning;
 	rows.arg = c;
 	rc = sc_loop_new(&c->loop, err);
 	if (rc == 0)
@@ -183,6 +222,29 @@ static int set_up(struct capture *c, struct sc_err *err)
 	return rc;
 }
 
+/* After the loop: count what was received and not printed, and decide the result. */
+static int conclude(struct capture *c, struct sc_err *err)
+{
+	struct sc_output *output = sc_sink_output(c->sink);
+	struct sc_capture_result *r = &c->result;
+	struct sc_err why;
+	int rc = sc_ending_result(c->ending, &why);
+
+	sc_output_end_line(output);
+	r->unwritten = sc_output_unwritten(output);
+	r->backlogged = sc_output_backlogged(output);
+	r->skipped = sc_mapper_skipped(c->mapper);
+	if (!count_reached(c))
+		r->unprocessed += sc_client_undelivered(c->client);
+	r->signo = sc_ending_signo(c->ending);
+	r->reader_left = rc == SC_E_IO && why.errnum == EPIPE;
+	if (r->reader_left)
+		return 0;
+	if (rc < 0 && err)
+		*err = why;
+	return rc < 0 || r->signo ? rc : sc_client_check_reached(c->client, err);
+}
+
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err)
 {
@@ -197,9 +259,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 		rc = sc_loop_run(c.loop, err);
 	}
 	if (rc == 0)
-		rc = sc_ending_result(c.ending, err);
-	c.result.skipped = c.mapper ? sc_mapper_skipped(c.mapper) : 0;
-	c.result.signo = sc_ending_signo(c.ending);
+		rc = conclude(&c, err);
 	sc_client_free(c.client);
 	sc_ending_free(c.ending);
 	sc_timer_free(c.quiet_timer);

@@ -27,7 +27,13 @@ struct sc_capture_options {
 };
 
 struct sc_capture_result {
-	uint64_t messages, lines, skipped;
+	uint64_t messages, lines;
+	uint64_t skipped;                 /* messages that the jq program failed on */
+	uint64_t rejected;                /* too large or malformed; each ended a connection */
+	uint64_t unprocessed;             /* messages received but not turned into lines */
+	uint64_t unwritten;               /* lines */
+	bool reader_left;                 /* the output was closed by its reader; not an error */
+	bool backlogged;                  /* the reader was behind at the end */
 	int signo;                        /* ended by this signal; 0 = not */
 };
 

@@ -209,8 +209,8 @@ void sc_events_skipped(struct sc_events *e, struct sc_span message, const struct
 	put_text(e, "message", message);
 	put_int(e, "skipped", (int64_t)total);
 	end(e);
-	tell(e, SC_WARNING, "a message was skipped: %s%s%s", err->reason, err->next[0] ? "; " : "",
-	     err->next);
+	tell(e, e->o.quiet && total == 1 ? SC_ERROR : SC_WARNING, "a message was skipped: %s%s%s",
+	     err->reason, err->next[0] ? "; " : "", err->next);
 }
 
 void sc_events_catch_up(struct sc_events *e, const char *url, uint64_t first, uint64_t next)

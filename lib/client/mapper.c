@@ -1,6 +1,7 @@
 /* client/mapper.c: messages of a feed made into lines. */
 #include "client/mapper.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/file.h"
@@ -13,6 +14,7 @@ struct sc_mapper {
 	struct sc_jq *jq;
 	struct sc_bytes raw_key, stamp_key; /* {"raw": and {"received_us": */
 	uint64_t skipped;
+	bool warned;
 };
 
 /* What one run of the program gives. */
@@ -78,8 +80,33 @@ uint64_t sc_mapper_skipped(const struct sc_mapper *m)
 	return m->skipped;
 }
 
+/* The key of a value that cannot hold the stamp itself. */
+static const char *nesting_key(const struct sc_mapper *m)
+{
+	return strcmp(m->o.stamp, "message") ? "message" : "value";
+}
+
+/* With a duplicate key, readers would see only one of the two values. */
+static bool stamp_collides(struct sc_mapper *m, const struct sc_json *object)
+{
+	struct sc_json member;
+	char text[300];
+
+	if (!sc_json_get(object, m->o.stamp, &member))
+		return false;
+	if (!m->warned && m->o.warning) {
+		snprintf(text, sizeof(text),
+			 "a row already has the key '%.100s'; such rows are nested under '%s'; "
+			 "choose another name for --stamp",
+			 m->o.stamp, nesting_key(m));
+		m->o.warning(m->o.arg, text);
+	}
+	m->warned = true;
+	return true;
+}
+
 /* VALUE on a line, with the time of receipt as the first member where that was asked for: an
- * object gets it among its own members, anything else becomes the member "message". */
+ * object gets it among its own members, unless it has that key; anything else is nested. */
 static int put_value(struct sc_mapper *m, struct sc_span value, int64_t received_us,
 		     struct sc_bytes *out)
 {
@@ -97,7 +124,7 @@ static int put_value(struct sc_mapper *m, struct sc_span value, int64_t received
 		rc = sc_bytes_put_i64(out, received_us);
 	if (rc < 0)
 		return rc;
-	if (scanned.kind == SC_JSON_OBJECT) {
+	if (scanned.kind == SC_JSON_OBJECT && !stamp_collides(m, &scanned)) {
 		struct sc_span rest = sc_json_trim(
 			sc_span(scanned.text.data + 1, scanned.text.len - 1));
 
@@ -106,7 +133,7 @@ static int put_value(struct sc_mapper *m, struct sc_span value, int64_t received
 		if (rc == 0)
 			rc = sc_bytes_put(out, rest.data, rest.len);
 	} else {
-		rc = sc_bytes_puts(out, ",\"message\":");
+		rc = sc_bytes_putf(out, ",\"%s\":", nesting_key(m));
 		if (rc == 0)
 			rc = sc_bytes_put(out, scanned.text.data, scanned.text.len);
 		if (rc == 0)

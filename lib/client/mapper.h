@@ -27,6 +27,8 @@ struct sc_mapper_options {
 	enum sc_binary binary;
 	/* A message that was left out, and why. */
 	void (*skipped)(void *arg, struct sc_span message, const struct sc_err *err);
+	/* Called once, for the first row that has the key of `stamp` already. */
+	void (*warning)(void *arg, const char *text);
 	void *arg;
 };
 

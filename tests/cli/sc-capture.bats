@@ -153,9 +153,10 @@ F
 	[[ ${lines[2]} =~ ^\{\"at\":[0-9]+,\"message\":5\}$ ]]
 }
 
+# bats test_tags=long
 @test "stops after a time, and after silence" {
 	feed text 1
-	run -0 sc-capture "$url" --for 300ms
+	run -0 sc-capture "$url" --for 3
 	[[ $output == 1 ]]
 	run -0 sc-capture "$url" --until-idle 300ms
 	[[ $output == 1 ]]
@@ -177,8 +178,8 @@ F
 	[[ $output == $'1\n1\n1' && ${stderr_lines[-1]} == *'gave up after 3 tries'* ]]
 	run -69 --separate-stderr sc-capture --retry 0 "ws://127.0.0.1:$(free_port)/"
 	[[ $stderr == "sc-capture: cannot connect to address '127.0.0.1:"*"': Connection refused; start the server, or correct the address" ]]
-	run -69 --separate-stderr sc-capture --retry 0 ws://nosuch.invalid/
-	[[ $stderr == "sc-capture: cannot look up host 'nosuch.invalid': "*"; check the name, and that this machine can look it up" ]]
+	run -69 --separate-stderr sc-capture --retry 0 ws://no..such/ # an empty label needs no DNS query
+	[[ $stderr == "sc-capture: cannot look up host 'no..such': "*"; check the name, and that this machine can look it up" ]]
 	feed cut
 	run -69 --separate-stderr sc-capture "$url" --retry 0
 	[[ $stderr == *'; try again later, or allow more tries with --retry' ]]
