@@ -22,7 +22,7 @@ int sc_kv_cursor_open(struct sc_kv_txn *txn, int table, struct sc_kv_cursor **re
 		return sc_err_nomem(err, "cannot read the index");
 	cursor->kv = txn->kv;
 	cursor->txn = txn->txn;
-	cursor->dbi = txn->kv->dbis[table];
+	cursor->dbi = txn->dbis[table];
 	rc = mdb_cursor_open(txn->txn, cursor->dbi, &cursor->cursor);
 	if (rc) {
 		free(cursor);

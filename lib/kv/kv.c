@@ -43,12 +43,6 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 	case MDB_READERS_FULL:
 		sc_err_set(err, SC_E_BUSY, tried, "all its reader slots are taken");
 		break;
-	case EAGAIN: /* LMDB tells processes apart by their numbers */
-		sc_err_set(err, SC_E_BUSY, tried,
-			   "a process of another container has it open that has the number %ld, "
-			   "too",
-			   (long)getpid());
-		break;
 	case MDB_MAP_FULL:
 	case MDB_TXN_FULL:
 		sc_err_set(err, SC_E_IO, tried,
@@ -85,9 +79,6 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 	    rc == MDB_VERSION_MISMATCH)
 		sc_err_next(err, kv->kind == index_kind ? "rebuild it with sc-log reindex"
 							: "put a good copy of it back");
-	if (rc == EAGAIN)
-		sc_err_next(err, "let the containers share their processes' numbers (docker run "
-				 "--pid container:NAME)");
 	return err->code;
 }
 
@@ -103,26 +94,88 @@ static unsigned open_flags(const struct sc_kv_options *options)
 }
 
 /* Open every table in one transaction; MDB_NOTFOUND when one is missing and CREATE is not given. */
-static int open_tables(struct sc_kv *kv, const struct sc_kv_options *options, bool create)
+static int open_tables(struct sc_kv *kv, MDB_env *env, bool create)
 {
+	MDB_dbi *dbis = env == kv->view ? kv->view_dbis : kv->dbis;
 	MDB_txn *txn = NULL;
-	int rc = mdb_txn_begin(kv->env, NULL, create ? 0 : MDB_RDONLY, &txn);
+	int rc = mdb_txn_begin(env, NULL, create ? 0 : MDB_RDONLY, &txn);
 
 	if (rc)
 		return rc;
-	for (int i = 0; options->tables[i]; i++) {
+	for (int i = 0; kv->tables[i]; i++) {
 		unsigned flags = create ? MDB_CREATE : 0;
 
-		if (options->integer_keys >> i & 1)
+		if (kv->integer_keys >> i & 1)
 			flags |= MDB_INTEGERKEY;
-		rc = mdb_dbi_open(txn, options->tables[i], flags, &kv->dbis[i]);
+		rc = mdb_dbi_open(txn, kv->tables[i], flags, &dbis[i]);
 		if (rc) {
 			mdb_txn_abort(txn);
 			return rc;
 		}
-		kv->tables = i + 1;
 	}
-	return mdb_txn_commit(txn);
+	rc = create ? sc_kv_commit_locked(kv, txn) : mdb_txn_commit(txn);
+	if (!rc && env == kv->env)
+		kv->dbis_open = true;
+	return rc;
+}
+
+static int map_file(const struct sc_kv *kv, const struct sc_kv_options *options, unsigned flags,
+		    MDB_env **env)
+{
+	mdb_filehandle_t fd;
+	int rc = mdb_env_create(env);
+
+	if (!rc)
+		rc = mdb_env_set_mapsize(*env, options->size_max);
+	if (!rc)
+		rc = mdb_env_set_maxreaders(*env, options->readers_max);
+	if (!rc)
+		rc = mdb_env_set_maxdbs(*env, SC_KV_TABLES_MAX);
+	if (!rc)
+		rc = mdb_env_open(*env, kv->path, open_flags(options) | flags, 0666);
+	if (!rc)
+		rc = mdb_env_get_fd(*env, &fd);
+	/* a child program must not keep the locks of a killed parent */
+	if (!rc && fcntl(fd, F_SETFD, FD_CLOEXEC) < 0)
+		rc = errno;
+	return rc;
+}
+
+static void unmap_file(struct sc_kv *kv)
+{
+	mdb_env_close(kv->view);
+	mdb_env_close(kv->env);
+	kv->view = kv->env = NULL;
+	kv->dbis_open = false;
+}
+
+static int open_view_tables(struct sc_kv *kv)
+{
+	int rc = sc_kv_lock_view(kv);
+
+	if (rc)
+		return rc;
+	rc = open_tables(kv, kv->view, false);
+	sc_kv_unlock_view(kv);
+	return rc;
+}
+
+/* Waits for writers only if a table is missing: the caller may hold a lock that they need. */
+static int find_tables(struct sc_kv *kv, const struct sc_kv_options *options)
+{
+	int rc = open_tables(kv, kv->env, false);
+
+	if (rc == EAGAIN) { /* another reader has this process id */
+		rc = map_file(kv, options, MDB_RDONLY | MDB_NOLOCK, &kv->view);
+		if (!rc)
+			rc = open_view_tables(kv);
+	}
+	if (rc != MDB_NOTFOUND || options->read_only)
+		return rc;
+	sc_kv_lock_writer(kv);
+	rc = open_tables(kv, kv->env, true);
+	sc_kv_unlock_writer(kv);
+	return !rc && kv->view ? open_view_tables(kv) : rc;
 }
 
 /*
@@ -154,34 +207,22 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	static const char tried[] = "cannot open";
 	mdb_filehandle_t fd;
 	struct stat st;
-	unsigned readers = options->readers_max ? options->readers_max : READERS_STANDARD;
 	int count = 0, rc;
 
 	while (options->tables[count])
 		count++;
 	if (count > SC_KV_TABLES_MAX)
 		return sc_err_set(err, SC_E_INTERNAL, tried, "%d tables are too many", count);
-	rc = mdb_env_create(&kv->env);
-	if (!rc)
-		rc = mdb_env_set_mapsize(kv->env,
-					 options->size_max ? options->size_max : SIZE_STANDARD);
-	if (!rc)
-		rc = mdb_env_set_maxreaders(kv->env, readers);
-	if (!rc)
-		rc = mdb_env_set_maxdbs(kv->env, (MDB_dbi)count);
-	if (!rc && !options->read_only)
-		rc = sc_kv_make(kv->path, options);
+	rc = options->read_only ? 0 : sc_kv_make(kv->path, options);
 	if (!rc && access(kv->path, R_OK) < 0)
 		rc = errno;
 	if (!rc)
-		rc = reserve_lock_file(kv->path, readers);
+		rc = reserve_lock_file(kv->path, options->readers_max);
 	if (!rc)
-		rc = mdb_env_open(kv->env, kv->path, open_flags(options), 0666);
+		rc = map_file(kv, options, 0, &kv->env);
 	if (!rc) {
 		sc_kv_lengthen(kv->env, kv->path);
-		rc = open_tables(kv, options, false);
-		if (rc == MDB_NOTFOUND && !options->read_only)
-			rc = open_tables(kv, options, true);
+		rc = find_tables(kv, options);
 	}
 	if (!rc)
 		rc = mdb_env_get_fd(kv->env, &fd);
@@ -207,11 +248,15 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 static int open_shrinking(struct sc_kv *kv, const struct sc_kv_options *given, struct sc_err *err)
 {
 	struct sc_kv_options options = *given;
-	int rc = open_env(kv, &options, err);
+	int rc;
 
+	if (!options.size_max)
+		options.size_max = SIZE_STANDARD;
+	if (!options.readers_max)
+		options.readers_max = READERS_STANDARD;
+	rc = open_env(kv, &options, err);
 	while (rc == SC_E_NOMEM && options.size_min && options.size_max / 4 >= options.size_min) {
-		mdb_env_close(kv->env);
-		kv->env = NULL;
+		unmap_file(kv);
 		options.size_max /= 4;
 		rc = open_env(kv, &options, err);
 	}
@@ -220,8 +265,9 @@ static int open_shrinking(struct sc_kv *kv, const struct sc_kv_options *given, s
 
 static void env_free(struct sc_kv *kv)
 {
-	if (kv->env)
-		mdb_env_close(kv->env);
+	unmap_file(kv);
+	pthread_mutex_destroy(&kv->writer_lock);
+	pthread_mutex_destroy(&kv->view_lock);
 	sc_close(&kv->watch_fd);
 	free(kv->path);
 	free(kv);
@@ -264,6 +310,10 @@ int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_
 	memcpy(kv->path, path, strlen(path) + 1);
 	kv->kind = options->kind ? options->kind : index_kind;
 	kv->watch_fd = -1;
+	kv->tables = options->tables;
+	kv->integer_keys = options->integer_keys;
+	pthread_mutex_init(&kv->writer_lock, NULL);
+	pthread_mutex_init(&kv->view_lock, NULL);
 	rc = open_shrinking(kv, options, err);
 	if (rc < 0) {
 		env_free(kv);
@@ -354,6 +404,44 @@ void sc_kv_readers(struct sc_kv *kv, int (*each)(void *arg, const char *line), v
 	mdb_reader_list(kv->env, reader_line, &list);
 }
 
+static int begin_read(struct sc_kv *kv, struct sc_kv_txn *txn)
+{
+	/* a slot is always tried first: the process with the same id may have ended */
+	int rc = kv->dbis_open ? mdb_txn_begin(kv->env, NULL, MDB_RDONLY, &txn->txn) : EAGAIN;
+
+	if (rc == MDB_READERS_FULL) {
+		/* slots of processes that died are still taken; free them and try once more */
+		sc_kv_reap(kv);
+		rc = mdb_txn_begin(kv->env, NULL, MDB_RDONLY, &txn->txn);
+	}
+	if (rc != EAGAIN || !kv->view)
+		return rc;
+	rc = sc_kv_lock_view(kv);
+	if (rc)
+		return rc;
+	txn->dbis = kv->view_dbis;
+	return mdb_txn_begin(kv->view, NULL, MDB_RDONLY, &txn->txn);
+}
+
+static int begin_write(struct sc_kv *kv, struct sc_kv_txn *txn)
+{
+	int rc;
+
+	sc_kv_lock_writer(kv);
+	txn->writes = true;
+	rc = kv->dbis_open ? 0 : open_tables(kv, kv->env, true);
+	return rc ? rc : mdb_txn_begin(kv->env, NULL, 0, &txn->txn);
+}
+
+static void txn_free(struct sc_kv_txn *txn)
+{
+	if (txn->writes)
+		sc_kv_unlock_writer(txn->kv);
+	else if (txn->dbis == txn->kv->view_dbis)
+		sc_kv_unlock_view(txn->kv);
+	free(txn);
+}
+
 static int begin(struct sc_kv *kv, unsigned flags, struct sc_kv_txn **ret_txn, struct sc_err *err)
 {
 	struct sc_kv_txn *txn = sc_calloc(1, sizeof(*txn));
@@ -362,14 +450,10 @@ static int begin(struct sc_kv *kv, unsigned flags, struct sc_kv_txn **ret_txn, s
 	if (!txn)
 		return sc_err_nomem(err, "cannot begin a transaction on the index");
 	txn->kv = kv;
-	rc = mdb_txn_begin(kv->env, NULL, flags, &txn->txn);
-	if (rc == MDB_READERS_FULL) {
-		/* slots of processes that died are still taken; free them and try once more */
-		sc_kv_reap(kv);
-		rc = mdb_txn_begin(kv->env, NULL, flags, &txn->txn);
-	}
+	txn->dbis = kv->dbis;
+	rc = flags & MDB_RDONLY ? begin_read(kv, txn) : begin_write(kv, txn);
 	if (rc) {
-		free(txn);
+		txn_free(txn);
 		return sc_kv_fail(kv, rc, "cannot begin a transaction on", err);
 	}
 	*ret_txn = txn;
@@ -419,11 +503,11 @@ void sc_kv_ahead(struct sc_kv_txn *txn, uint64_t bytes)
 int sc_kv_commit(struct sc_kv_txn **txn, struct sc_err *err)
 {
 	struct sc_kv_txn *t = *txn;
-	int rc = mdb_txn_commit(t->txn);
+	int rc = t->writes ? sc_kv_commit_locked(t->kv, t->txn) : mdb_txn_commit(t->txn);
 
 	if (rc)
 		rc = sc_kv_fail(t->kv, sc_kv_why(t->kv, rc, t->bytes), "cannot commit to", err);
-	free(t);
+	txn_free(t);
 	*txn = NULL;
 	return rc;
 }
@@ -433,7 +517,7 @@ void sc_kv_abort(struct sc_kv_txn **txn)
 	if (!*txn)
 		return;
 	mdb_txn_abort((*txn)->txn);
-	free(*txn);
+	txn_free(*txn);
 	*txn = NULL;
 }
 
@@ -446,7 +530,7 @@ int sc_kv_get(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_sp
 	      struct sc_err *err)
 {
 	MDB_val k = to_val(key), v;
-	int rc = mdb_get(txn->txn, txn->kv->dbis[table], &k, &v);
+	int rc = mdb_get(txn->txn, txn->dbis[table], &k, &v);
 
 	if (rc == MDB_NOTFOUND)
 		return 0;
@@ -484,7 +568,7 @@ int sc_kv_put(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_sp
 	      struct sc_err *err)
 {
 	MDB_val k = to_val(key), v = to_val(value);
-	int rc = mdb_put(txn->txn, txn->kv->dbis[table], &k, &v, 0);
+	int rc = mdb_put(txn->txn, txn->dbis[table], &k, &v, 0);
 
 	txn->bytes += key.len + value.len;
 	return rc ? sc_kv_fail(txn->kv, rc, "cannot write", err) : 0;
@@ -494,7 +578,7 @@ int sc_kv_reserve(struct sc_kv_txn *txn, int table, struct sc_span key, size_t l
 		  struct sc_err *err)
 {
 	MDB_val k = to_val(key), v = { .mv_size = len };
-	int rc = mdb_put(txn->txn, txn->kv->dbis[table], &k, &v, MDB_RESERVE);
+	int rc = mdb_put(txn->txn, txn->dbis[table], &k, &v, MDB_RESERVE);
 
 	txn->bytes += key.len + len;
 	if (rc)
@@ -506,7 +590,7 @@ int sc_kv_reserve(struct sc_kv_txn *txn, int table, struct sc_span key, size_t l
 int sc_kv_del(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_err *err)
 {
 	MDB_val k = to_val(key);
-	int rc = mdb_del(txn->txn, txn->kv->dbis[table], &k, NULL);
+	int rc = mdb_del(txn->txn, txn->dbis[table], &k, NULL);
 
 	if (rc == MDB_NOTFOUND)
 		return 0;
@@ -515,7 +599,7 @@ int sc_kv_del(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_er
 
 int sc_kv_drop(struct sc_kv_txn *txn, int table, struct sc_err *err)
 {
-	int rc = mdb_drop(txn->txn, txn->kv->dbis[table], 0);
+	int rc = mdb_drop(txn->txn, txn->dbis[table], 0);
 
 	return rc ? sc_kv_fail(txn->kv, rc, "cannot write", err) : 0;
 }
@@ -524,5 +608,5 @@ uint64_t sc_kv_count(struct sc_kv_txn *txn, int table)
 {
 	MDB_stat st;
 
-	return mdb_stat(txn->txn, txn->kv->dbis[table], &st) ? 0 : st.ms_entries;
+	return mdb_stat(txn->txn, txn->dbis[table], &st) ? 0 : st.ms_entries;
 }

@@ -4,7 +4,7 @@
  * Owns      an environment until sc_kv_close; values handed out are borrowed until their
  *           transaction ends.
  * Units     sizes in bytes.
- * Errors    SC_E_IO, SC_E_BUSY (readers full; a process of another container has our number),
+ * Errors    SC_E_IO, SC_E_BUSY (readers full; the file has outgrown the map),
  *           SC_E_DATA (damaged, or no data file), SC_E_NOAUTH, SC_E_NOMEM, SC_E_INTERNAL; the path
  *           named. A full map is SC_E_IO with errnum ENOSPC, and so is a full disk where commits
  *           are synced: then the transaction can only be aborted, nothing of it stays, and a later
@@ -17,7 +17,8 @@
  * Source    lmdb.h, "Caveats".
  *
  * The write transaction is the lock between all processes: begin waits, and a killed holder frees
- * it.
+ * it. Read transactions of a process that shares its id with one in another container delay
+ * commits, so keep them short and never wait for a commit inside one.
  */
 #ifndef SC_KV_KV_H
 #define SC_KV_KV_H
@@ -34,7 +35,7 @@ struct sc_kv_txn;
 struct sc_kv_cursor;
 
 struct sc_kv_options {
-	const char *const *tables; /* names, NULL-terminated; numbered from 0 in this order */
+	const char *const *tables; /* static names, NULL-terminated; numbered from 0 in this order */
 	uint32_t integer_keys;     /* bit i: table i has uint64_t keys in the machine's order */
 	uint64_t size_max;         /* address space: 16 GiB if 0; not disk use */
 	uint64_t size_min;         /* not 0: shrink the map down to this if address space is short */

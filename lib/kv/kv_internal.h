@@ -1,5 +1,5 @@
 /*
- * kv/kv_internal.h: what kv.c, cursor.c, make.c and room.c share.
+ * kv/kv_internal.h: what kv.c, cursor.c, lock.c, make.c and room.c share.
  *
  * Owns      see kv/kv.h.
  * Units     none.
@@ -11,6 +11,8 @@
 #define SC_KV_KV_INTERNAL_H
 
 #include <lmdb.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <sys/types.h>
 
 #include "kv/kv.h"
@@ -18,7 +20,13 @@
 struct sc_kv {
 	MDB_env *env;
 	MDB_dbi dbis[SC_KV_TABLES_MAX];
-	int tables;
+	atomic_bool dbis_open; /* with a view, not before the first write */
+	const char *const *tables;
+	uint32_t integer_keys;
+	pthread_mutex_t writer_lock, view_lock;
+	MDB_env *view; /* for reading without a reader slot (lock.c), or NULL */
+	MDB_dbi view_dbis[SC_KV_TABLES_MAX];
+	unsigned view_readers;
 	char *path;
 	const char *kind;
 	uint64_t dev, ino;
@@ -32,6 +40,8 @@ struct sc_kv {
 struct sc_kv_txn {
 	MDB_txn *txn;
 	struct sc_kv *kv;
+	const MDB_dbi *dbis; /* of the environment or of the view */
+	bool writes;
 	uint64_t bytes; /* that were put */
 };
 
@@ -47,5 +57,13 @@ int sc_kv_watch_open(const char *path, mdb_filehandle_t theirs);
 /* After a commit of about BYTES that failed with RC: ENOSPC when it was for want of room, EIO when
  * something that was written is not on disk, else RC. */
 int sc_kv_why(struct sc_kv *kv, int rc, uint64_t bytes);
+
+/* lock.c. A write transaction runs under the writer lock, one on the view under the view lock. */
+void sc_kv_lock_writer(struct sc_kv *kv);
+void sc_kv_unlock_writer(struct sc_kv *kv);
+int sc_kv_lock_view(struct sc_kv *kv);
+void sc_kv_unlock_view(struct sc_kv *kv);
+/* mdb_txn_commit of a write transaction, once no view is being read. */
+int sc_kv_commit_locked(struct sc_kv *kv, MDB_txn *txn);
 
 #endif

@@ -116,7 +116,7 @@ static uint64_t free_bytes(struct sc_kv *kv, uint64_t last_txn, uint64_t page)
 	MDB_val key, value;
 	size_t number, count;
 
-	if (mdb_txn_begin(kv->env, NULL, MDB_RDONLY, &txn))
+	if (mdb_txn_begin(kv->view ? kv->view : kv->env, NULL, MDB_RDONLY, &txn))
 		return 0;
 	if (mdb_cursor_open(txn, 0, &cursor) == 0) {
 		while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0) {

@@ -457,16 +457,35 @@ static int holds(const int *pipes)
 	return 0;
 }
 
-static int opens_not(const int *pipes)
+static bool commits_would_wait(void)
 {
-	struct sc_err err = { 0 };
+	struct flock lock = { .l_type = F_WRLCK, .l_start = 1, .l_len = 1 };
+	int fd = open(path, O_RDWR);
+	bool waits = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_RDLCK;
+
+	close(fd);
+	return waits;
+}
+
+/* A read inside a write sees the state before it, and protects its snapshot from commits. */
+static int reads_and_writes(const int *pipes)
+{
+	struct sc_kv_txn *writing = NULL, *reading = NULL;
 	struct sc_kv *kv = NULL;
 
 	(void)pipes;
-	return getpid() == 1 && sc_kv_open(path, &options, &kv, &err) == SC_E_BUSY &&
-			       strstr(err.reason, "number 1, too") && strstr(err.next, "--pid")
-		       ? 0
-		       : 2;
+	if (getpid() != 1 || sc_kv_open(path, &options, &kv, NULL) < 0 ||
+	    sc_kv_write(kv, &writing, NULL) < 0 ||
+	    sc_kv_put(writing, NAMES, SC_SPAN("a"), SC_SPAN("b"), NULL) < 0)
+		return 2;
+	if (sc_kv_read(kv, &reading, NULL) < 0 || sc_kv_count(reading, NAMES) != 0 ||
+	    !commits_would_wait())
+		return 4;
+	sc_kv_abort(&reading);
+	if (commits_would_wait() || sc_kv_commit(&writing, NULL) < 0 ||
+	    sc_kv_read(kv, &reading, NULL) < 0)
+		return 5;
+	return sc_kv_count(reading, NAMES) == 1 ? 0 : 6;
 }
 
 /* LMDB knows a process by its number, and of two containers' processes it can be the same. */
@@ -483,7 +502,7 @@ TEST(kv_a_process_of_our_number_in_another_container)
 	first = in_container(holds, pipes);
 	close(pipes[1]);
 	if (read(pipes[0], &c, 1) == 1) {
-		CHECK(waitpid(in_container(opens_not, pipes), &status, 0) > 0);
+		CHECK(waitpid(in_container(reads_and_writes, pipes), &status, 0) > 0);
 		CHECK(write(pipes[3], &c, 1) == 1);
 	}
 	CHECK(waitpid(first, &first_status, 0) == first);

@@ -1,0 +1,72 @@
+/*
+ * lock.c: locking that does not depend on process ids, which repeat between containers.
+ *
+ * LMDB refuses a reader slot to a process whose id another reader has. Such a process reads through
+ * a second, lock-free environment (the view), and holds a shared lock that delays commits for the
+ * length of each read transaction.
+ *
+ * LMDB's writer mutex is a robust futex, which names its holder by thread id. If a waiter with the
+ * holder's id is killed, the kernel releases it. Writers therefore queue on a file lock first and
+ * never wait on that mutex.
+ *
+ * Both are open file description locks on single bytes of the data file.
+ */
+#include <errno.h>
+#include <fcntl.h>
+
+#include "kv/kv_internal.h"
+
+enum { WRITER_BYTE, COMMIT_BYTE };
+
+/* Writers ignore a failure: a file system without these locks has no views either. */
+static int lock_byte(MDB_env *env, off_t byte, short type)
+{
+	struct flock lock = { .l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1 };
+	mdb_filehandle_t fd;
+	int rc = mdb_env_get_fd(env, &fd);
+
+	while (!rc && fcntl(fd, F_OFD_SETLKW, &lock) < 0)
+		rc = errno == EINTR ? 0 : errno;
+	return rc;
+}
+
+void sc_kv_lock_writer(struct sc_kv *kv)
+{
+	pthread_mutex_lock(&kv->writer_lock);
+	(void)lock_byte(kv->env, WRITER_BYTE, F_WRLCK);
+}
+
+void sc_kv_unlock_writer(struct sc_kv *kv)
+{
+	(void)lock_byte(kv->env, WRITER_BYTE, F_UNLCK);
+	pthread_mutex_unlock(&kv->writer_lock);
+}
+
+int sc_kv_commit_locked(struct sc_kv *kv, MDB_txn *txn)
+{
+	int rc;
+
+	(void)lock_byte(kv->env, COMMIT_BYTE, F_WRLCK);
+	rc = mdb_txn_commit(txn);
+	(void)lock_byte(kv->env, COMMIT_BYTE, F_UNLCK);
+	return rc;
+}
+
+int sc_kv_lock_view(struct sc_kv *kv)
+{
+	int rc;
+
+	pthread_mutex_lock(&kv->view_lock);
+	rc = kv->view_readers ? 0 : lock_byte(kv->view, COMMIT_BYTE, F_RDLCK);
+	kv->view_readers += !rc;
+	pthread_mutex_unlock(&kv->view_lock);
+	return rc;
+}
+
+void sc_kv_unlock_view(struct sc_kv *kv)
+{
+	pthread_mutex_lock(&kv->view_lock);
+	if (--kv->view_readers == 0)
+		(void)lock_byte(kv->view, COMMIT_BYTE, F_UNLCK);
+	pthread_mutex_unlock(&kv->view_lock);
+}
