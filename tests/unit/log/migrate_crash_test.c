@@ -178,10 +178,16 @@ TEST(all_at_once_and_killed)
 	killed_main *const mains[] = { appender, appender, migrator, sealer, reader };
 	struct sc_log_proof proof, again;
 	struct sc_log *log;
-	uint64_t acked, rows;
+	uint64_t acked = 0, rows;
 
 	migrating_log_new(8 << 10);
-	acked = run_killed(mains, 5);
+	/* until migrations have happened, however little a busy machine does between the kills */
+	for (uint64_t version = 1; version <= 2 || !acked;) {
+		acked = run_killed(mains, 5);
+		log = open_log(SC_LOG_READ);
+		version = sc_log_schema_version(log);
+		sc_log_close(log);
+	}
 	CHECK_OK(sc_log_verify(log_path, 0, 0, &proof, &err), &err);
 	CHECK(proof.first == 1 && proof.rows == proof.last && proof.last >= acked);
 	log = open_log(SC_LOG_READ);
@@ -189,7 +195,6 @@ TEST(all_at_once_and_killed)
 	CHECK_INT(rows, proof.rows);
 	printf("# %llu rows, schema %llu\n", (unsigned long long)rows,
 	       (unsigned long long)sc_log_schema_version(log));
-	CHECK(sc_log_schema_version(log) > 2);
 	sc_log_close(log);
 	drop_index();
 	log = open_log(SC_LOG_READ);

@@ -179,7 +179,9 @@ TEST(all_at_once_and_killed)
 	uint64_t acked;
 
 	log_new(8 << 10);
-	acked = run_killed(mains, 5);
+	do /* on a busy machine every kill may come before the first commit */
+		acked = run_killed(mains, 5);
+	while (!acked);
 	CHECK_OK(sc_log_verify(log_path, 0, 0, &proof, &err), &err);
 	CHECK_INT(proof.first, 1);
 	CHECK_INT(proof.rows, proof.last);

@@ -2,7 +2,7 @@
  * upkeep_test: trim, verify, reindex, follow, read-only users, file systems. Goal: each does what
  * log.h and follow.h say.
  */
-#include <pthread.h>
+#include <poll.h>
 #include <sys/wait.h>
 
 #include "help.h"
@@ -198,40 +198,23 @@ TEST(reindex_under_appenders)
 	log_done();
 }
 
-static void *append_soon(void *arg)
-{
-	struct sc_log *log = NULL;
-	struct sc_err mine;
-
-	(void)arg;
-	usleep(30000);
-	if (sc_log_open(log_path, SC_LOG_APPEND, &log, &mine) == 0)
-		append_n(log, 100, 1, NULL);
-	sc_log_close(log);
-	return NULL;
-}
-
-/* Woken, not by the slow look: at one of ten tries, as the machine may be busy. */
+/* A commit makes the descriptor readable, so the follower does not depend on its timer. */
 static void check_woken(struct sc_follow *follow, int round)
 {
-	int64_t least = INT64_MAX;
+	struct pollfd notice = { .fd = sc_follow_fd(follow), .events = POLLIN };
+	struct sc_log *log;
 
-	for (int try = 0; try < 10 && least >= 700000; try++) {
-		pthread_t thread;
-		int64_t start = sc_mono_us(), took;
-
-		if (round == 3)
-			CHECK_OK(sc_log_reindex(log_path, &err),
-				 &err); /* the watched file is another one now */
-		if (round == 4)
-			drop_index();
-		CHECK(pthread_create(&thread, NULL, append_soon, NULL) == 0);
-		CHECK_INT(sc_follow_wait(follow, -1, 5000, &err), 1);
-		took = sc_mono_us() - start;
-		pthread_join(thread, NULL);
-		least = took < least ? took : least;
-	}
-	CHECK(least < 700000);
+	if (round == 3) /* the watched file is another one now */
+		CHECK_OK(sc_log_reindex(log_path, &err), &err);
+	if (round == 4)
+		drop_index();
+	log = open_log(SC_LOG_APPEND);
+	while (poll(&notice, 1, 0) == 1)
+		sc_follow_clear(follow);
+	CHECK_OK(append_n(log, 100, 1, NULL), &err);
+	CHECK_INT(poll(&notice, 1, 0), 1);
+	CHECK_INT(sc_follow_wait(follow, -1, -1, &err), 1);
+	sc_log_close(log);
 }
 
 TEST(follow_wakes)
@@ -248,7 +231,7 @@ TEST(follow_wakes)
 	for (int round = 0; round < 6; round++)
 		check_woken(follow, round);
 	CHECK(write(pipe_fds[1], "x", 1) == 1);
-	CHECK_INT(sc_follow_wait(follow, pipe_fds[0], 5000, &err), 0);
+	CHECK_INT(sc_follow_wait(follow, pipe_fds[0], -1, &err), 0);
 	sc_follow_close(follow);
 	close(pipe_fds[0]);
 	close(pipe_fds[1]);
@@ -468,7 +451,7 @@ TEST(what_is_missing_of_a_log_that_went)
 	/* another folder is there, which has no such journal: nobody looked yet which one it is */
 	move(log_path, away);
 	CHECK(mkdir(log_path, 0755) == 0 && mkdir(inside, 0755) == 0);
-	seen->looked_us = sc_mono_us();
+	seen->looked_us = INT64_MAX;
 	while ((rc = sc_reader_next(reader, 0, &run, &err)) == 1)
 		;
 	CHECK_INT(rc, SC_E_NOLOG);
