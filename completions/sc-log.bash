@@ -32,7 +32,7 @@ _sc_log() {
 		esac
 		;;
 	append)
-		options='--source --mirror --pairs --bare --wrap --skip-bad --batch-rows --if-next --wait-space -q --quiet -v --verbose --json --options-file -h --help --version'
+		options='--source --mirror --contiguous --pairs --bare --wrap --skip-bad --batch-rows --if-next --wait-space -q --quiet -v --verbose --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--source) kind=none ;;
@@ -43,7 +43,7 @@ _sc_log() {
 		esac
 		;;
 	read)
-		options='--from --to --since --until --last -n --count -f --follow --where -A --archive --payload --times -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--from --to --since --until --last -n --count -f --follow --contiguous --where -A --archive --payload --times -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--from) kind=words words='earliest' ;;
@@ -74,7 +74,7 @@ _sc_log() {
 		esac
 		;;
 	trim)
-		options='--before -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--before --drop-unarchived -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--before) kind=none ;;
@@ -82,10 +82,11 @@ _sc_log() {
 		esac
 		;;
 	migrate)
-		options='--schema --dry-run -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--schema --max-message --dry-run -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--schema) kind=files ;;
+		--max-message) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;

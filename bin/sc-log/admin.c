@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "log/archive.h"
 #include "log/reader.h"
 #include "sc-log.h"
 
@@ -21,11 +22,10 @@ const struct sc_opt create_options[] = {
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
 	  .into = offsetof(struct create_opts, message_max),
-	  .standard = "1048552",
+	  .standard = "16M",
 	  .min = 1,
 	  .max = SC_MESSAGE_MAX,
-	  .help = "refuse longer messages; more than the default and most WebSocket clients cannot "
-		  "read them" },
+	  .help = "refuse longer messages; migrate can raise the limit later" },
 	{ .name = "journal-size",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -66,6 +66,10 @@ const struct sc_opt trim_options[] = {
 	  .into = offsetof(struct trim_opts, before),
 	  .seen = offsetof(struct trim_opts, before_given),
 	  .help = "give up all rows below offset N" },
+	{ .name = "drop-unarchived",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct trim_opts, drop_unarchived),
+	  .help = "also remove rows that the log's archive does not have" },
 	{ .name = NULL },
 };
 
@@ -306,6 +310,8 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 	if (!o->before_given)
 		return sc_err_set(err, SC_E_USAGE, "cannot trim", "--before N is missing");
 	rc = sc_log_open(operands[0], SC_LOG_REPAIR, &log, err);
+	if (rc == 0 && !o->drop_unarchived)
+		rc = sc_archive_check_trim(log, o->before, err);
 	if (rc == 0)
 		rc = sc_log_trim(log, o->before, err);
 	sc_log_close(log);

@@ -3,9 +3,11 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/owner.h"
 #include "log/intake.h"
 #include "sc-log.h"
 
@@ -24,6 +26,11 @@ const struct sc_opt append_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(mirror),
 	  .help = "keep the offsets of the [offset,msg] lines: an exact copy" },
+	{ .name = "contiguous",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(contiguous),
+	  .help = "with --source or --mirror, exit with status 79 at an offset gap instead of "
+		  "warning" },
 	{ .name = "pairs",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(pairs),
@@ -89,31 +96,32 @@ static int check(const struct append_opts *o, struct sc_err *err)
 	if (o->mirror && o->if_next)
 		return sc_err_set(err, SC_E_USAGE, "cannot append",
 				  "--mirror and --if-next exclude each other");
+	if (o->contiguous && !o->mirror && !o->source)
+		return sc_err_set(err, SC_E_USAGE, "cannot append",
+				  "--contiguous needs --source or --mirror");
 	if (o->source && !*o->source)
 		return sc_err_set(err, SC_E_USAGE, "cannot append",
 				  "the name of --source is empty");
 	return 0;
 }
 
-static int report(const struct sc_intake_result *r, const struct append_opts *o)
+static int open_bad_file(struct sc_intake_options *in, struct sc_err *err)
 {
-	char fields[200];
+	struct stat bad, input;
 
-	snprintf(fields, sizeof(fields),
-		 "\"rows\":%llu,\"commits\":%llu,\"skipped\":%llu,\"set_aside\":%llu,\"last\":%llu",
-		 (unsigned long long)r->rows, (unsigned long long)r->commits,
-		 (unsigned long long)r->skipped, (unsigned long long)r->set_aside,
-		 (unsigned long long)r->last);
-	if (r->set_aside)
-		sc_say_fields(SC_WARNING, fields, "%llu of %llu lines were refused and are in '%s'",
-			      (unsigned long long)r->set_aside, (unsigned long long)r->lines,
-			      o->skip_bad);
-	else
-		sc_say_fields(SC_INFO, fields,
-			      "%llu rows in %llu commits, %llu skipped as already there",
-			      (unsigned long long)r->rows, (unsigned long long)r->commits,
-			      (unsigned long long)r->skipped);
-	return r->set_aside ? sc_code_status(SC_E_PARTIAL) : 0;
+	in->bad_fd = sc_owner_open(in->bad_name, O_WRONLY | O_APPEND, 0666, NULL);
+	if (in->bad_fd < 0 && errno == ELOOP) /* a link, such as /dev/stderr */
+		in->bad_fd = open(in->bad_name, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+	if (in->bad_fd < 0) {
+		sc_err_sys(err, SC_E_CANTCREAT, errno, "cannot open");
+		return sc_err_on(err, "file", in->bad_name);
+	}
+	if (fstat(in->bad_fd, &bad) < 0 || fstat(in->in_fd, &input) < 0 || !S_ISREG(bad.st_mode) ||
+	    bad.st_dev != input.st_dev || bad.st_ino != input.st_ino)
+		return 0;
+	sc_err_set(err, SC_E_USAGE, "cannot write refused lines to", "it is also the input");
+	sc_err_on(err, "file", in->bad_name);
+	return sc_err_next(err, "give --skip-bad another file");
 }
 
 /* Open for appending: that takes space when an index is to be made. With --wait-space it is waited
@@ -146,6 +154,8 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		.in_fd = STDIN_FILENO,
 		.out_fd = o->common.quiet ? -1 : STDOUT_FILENO,
 		.bad_fd = -1,
+		.bad_name = o->skip_bad,
+		.contiguous = o->contiguous,
 		.pairs = o->pairs || o->mirror || o->source ? SC_PAIRS_ALWAYS
 			 : o->no_pairs                      ? SC_PAIRS_NEVER
 							    : SC_PAIRS_AUTO,
@@ -163,24 +173,15 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		rc = in.stop_fd = stop_begin(err);
 	if (rc >= 0)
 		rc = open_log(operands[0], &in, &log, err);
-	if (rc == 0 && o->skip_bad) {
-		in.bad_name = o->skip_bad;
-		in.bad_fd = open(o->skip_bad, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-		if (in.bad_fd < 0) {
-			rc = sc_err_sys(err, SC_E_CANTCREAT, errno, "cannot open");
-			sc_err_on(err, "file", o->skip_bad);
-		}
-	}
+	if (rc == 0 && o->skip_bad)
+		rc = open_bad_file(&in, err);
 	if (rc != 0)
 		goto out;
+	if (o->wrap && sc_log_schema(log))
+		sc_say(SC_WARNING, "--wrap has no effect on a log with a schema");
+	report_begin(&in);
 	rc = sc_intake_run(&log, &in, &result, err);
-	if (rc < 0) {
-		sc_err_field_u64(err, "rows", result.rows);
-		goto out;
-	}
-	rc = report(&result, o);
-	if (result.stopped && stop_signal())
-		rc = 128 + stop_signal();
+	rc = report_end(&in, &result, rc, err);
 out:
 	sc_close(&in.bad_fd);
 	sc_log_close(log);

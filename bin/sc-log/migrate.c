@@ -8,12 +8,19 @@
 #define REPORT_MAX (16u << 20)
 
 const struct sc_opt migrate_options[] = {
-	SC_OPT_GROUP("The schema"),
+	SC_OPT_GROUP("What changes"),
 	{ .name = "schema",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct migrate_opts, schema),
 	  .help = "JSON Schema that rows are checked by from now on (- is standard input)" },
+	{ .name = "max-message",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct migrate_opts, message_max),
+	  .min = 1,
+	  .max = SC_MESSAGE_MAX,
+	  .help = "raise the log's message size limit" },
 	{ .name = "dry-run",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct migrate_opts, dry_run),
@@ -92,17 +99,27 @@ static void add_change(void *arg, const struct sc_schema_change *change)
 	c->rc = c->rc < 0 ? c->rc : rc;
 }
 
-static void report(const struct changes *c, const struct sc_log_migrated *done, bool dry)
+static void report(const struct changes *c, const struct sc_log_migrated *done,
+		   const struct migrate_opts *o)
 {
-	unsigned long long version = done->version, from = done->from;
+	unsigned long long version = done->version, from = done->from, limit = o->message_max;
+	bool dry = o->dry_run;
 
 	if (c->json) {
 		printf("{\"version\":%llu,\"from\":%llu,\"changed\":%s,\"dry_run\":%s,\"changes\":"
-		       "[%.*s]}\n",
-		       version, from, done->changes ? "true" : "false", dry ? "true" : "false",
-		       (int)c->text.len, c->text.data ? c->text.data : "");
+		       "[%.*s]",
+		       version, from, done->changes || done->limit_raised ? "true" : "false",
+		       dry ? "true" : "false", (int)c->text.len, c->text.data ? c->text.data : "");
+		if (limit)
+			printf(",\"message_max\":%llu", limit);
+		printf("}\n");
 		return;
 	}
+	if (limit)
+		printf("message limit %s %llu bytes\n",
+		       dry && done->limit_raised ? "would be" : "is", limit);
+	if (!o->schema)
+		return;
 	printf("%.*s", (int)c->text.len, c->text.data ? c->text.data : "");
 	if (!done->changes)
 		printf("nothing to change: schema %llu is in force since offset %llu\n", version,
@@ -122,18 +139,20 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_log *log = NULL;
 	int rc;
 
-	if (!o->schema)
-		return sc_err_set(err, SC_E_USAGE, "cannot migrate", "--schema FILE is missing");
+	if (!o->schema && !o->message_max)
+		return sc_err_set(err, SC_E_USAGE, "cannot migrate",
+				  "--max-message SIZE or --schema FILE is missing");
 	sc_bytes_init(&schema, SCHEMA_MAX);
 	sc_bytes_init(&changes.text, REPORT_MAX);
-	rc = read_schema(o->schema, &schema, err);
+	rc = o->schema ? read_schema(o->schema, &schema, err) : 0;
 	if (rc == 0)
 		rc = sc_log_open(operands[0], o->dry_run ? SC_LOG_READ : SC_LOG_APPEND, &log, err);
+	m.message_max = o->message_max;
 	m.schema = sc_span(schema.data, schema.len);
 	if (rc == 0)
 		rc = schema_fault(o->schema, sc_log_migrate(log, &m, &done, err), err);
 	if (rc == 0 && (!o->common.quiet || o->common.json))
-		report(&changes, &done, o->dry_run);
+		report(&changes, &done, o);
 	if (rc == 0 && changes.rc < 0)
 		rc = sc_err_nomem(err, "cannot say all that was changed");
 	sc_log_close(log);

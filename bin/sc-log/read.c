@@ -8,6 +8,7 @@
 #include "json/jq.h"
 #include "json/line.h"
 #include "log/follow.h"
+#include "log/gaps.h"
 #include "log/history.h"
 #include "sc-log.h"
 
@@ -37,6 +38,10 @@ const struct sc_opt read_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(follow),
 	  .help = "at the end wait for more rows" },
+	{ .name = "contiguous",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(contiguous),
+	  .help = "exit with status 79 at an offset gap instead of warning" },
 	{ .name = "where",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "JQ",
@@ -65,6 +70,7 @@ struct printer {
 	const struct read_opts *o;
 	struct sc_jq *jq;
 	struct sc_bytes out;
+	struct sc_gaps gaps;
 	uint64_t end;  /* the first offset that is not wanted */
 	uint64_t left; /* rows still to print */
 	bool done;
@@ -129,6 +135,9 @@ static int print_lines(struct printer *p, const struct sc_run *run, struct sc_er
 			p->done = true;
 			break;
 		}
+		rc = sc_gaps_row(&p->gaps, parsed.offset, err);
+		if (rc < 0)
+			return rc;
 		if (p->jq) {
 			rc = sc_jq_filter(p->jq, parsed.msg, &keep, err);
 			if (rc < 0) {
@@ -154,7 +163,8 @@ static int print_run(struct printer *p, const struct sc_run *run, struct sc_err 
 		p->done = true;
 		return 0;
 	}
-	if (p->jq || p->o->payload || p->o->times || run->last >= p->end || run->rows > p->left)
+	if (p->jq || p->o->payload || p->o->times || run->last >= p->end || run->rows > p->left ||
+	    !sc_gaps_pass_run(&p->gaps, run))
 		return print_lines(p, run, err);
 	if (run->lines.len < DIRECT) {
 		if (sc_bytes_put(&p->out, run->lines.data, run->lines.len) < 0)
@@ -209,6 +219,11 @@ static int print_all(struct printer *p, struct sc_history *history, struct sc_fo
 		else
 			rc = wait_more(follow, stop_fd, err);
 	}
+	/* --to may point into a gap */
+	if (rc == 0 && p->o->range.to_given && !p->o->range.until_given && p->left &&
+	    !stop_signal())
+		rc = sc_gaps_row(&p->gaps, p->end, err);
+	sc_gaps_finish(&p->gaps);
 	if (rc == 0 || rc == SC_E_DATA || rc == SC_E_REFUSED) {
 		int last = flush(
 			p,
@@ -220,12 +235,8 @@ static int print_all(struct printer *p, struct sc_history *history, struct sc_fo
 	return rc;
 }
 
-static int check(const struct read_opts *o, const char *path, struct sc_err *err)
+static int check(const struct read_opts *o, struct sc_err *err)
 {
-	if (sc_store_is_url(path)) {
-		sc_err_set(err, SC_E_USAGE, "cannot read", "'%s' is not the path of a log", path);
-		return sc_err_next(err, "print an archive with: sc-catchup %s", path);
-	}
 	if (o->archive && !sc_store_is_url(o->archive))
 		return sc_err_set(err, SC_E_USAGE, "cannot read", "--archive '%s' is no URL",
 				  o->archive);
@@ -249,6 +260,27 @@ static bool stopped(void *arg)
 	return stop_signal() != 0;
 }
 
+/*
+ * Decide which offset the first row should have. A read that starts at the log's first row may have
+ * missed rows whose files are lost, or trimmed rows that --since would have matched.
+ */
+static int expect_start(struct printer *p, struct sc_log *log, uint64_t from, struct sc_err *err)
+{
+	const struct sc_range *range = &p->o->range;
+	struct sc_log_state state;
+	int rc = sc_log_state(log, &state, err);
+
+	p->gaps.next = from == range->from ? from : 0;
+	if (rc < 0 || range->from || p->o->last || p->o->archive || from != state.first_offset)
+		return rc;
+	if (range->since_given && state.rows_before && range->since_us < state.first_us)
+		sc_say(SC_WARNING,
+		       "rows before offset %llu were removed and may match --since; use --archive "
+		       "to include archived rows",
+		       (unsigned long long)from);
+	return sc_range_check_earliest(log, err);
+}
+
 /* The follower is opened before the range is taken: no commit falls between. */
 static int open_all(const struct read_opts *o, struct sc_history *history,
 		    struct sc_follow **follow, struct printer *p, struct sc_err *err)
@@ -265,6 +297,8 @@ static int open_all(const struct read_opts *o, struct sc_history *history,
 		rc = sc_history_last(history, (uint64_t)o->last, &from, err);
 	if (rc == 0)
 		rc = sc_history_begin(history, from, p->end, err);
+	if (rc == 0)
+		rc = expect_start(p, sc_history_log(history), from, err);
 	if (rc == 0 && o->where)
 		rc = sc_jq_compile(o->where, &p->jq, err);
 	return rc;
@@ -277,8 +311,9 @@ int run_read(const void *given, char *const *operands, struct sc_err *err)
 	struct printer p = { .o = o, .left = o->count ? (uint64_t)o->count : UINT64_MAX };
 	struct sc_history *history = NULL;
 	struct sc_follow *follow = NULL;
-	int rc = check(o, operands[0], err), stop_fd = -1;
+	int rc = check(o, err), stop_fd = -1;
 
+	p.gaps = (struct sc_gaps){ .warn = print_warning, .refuse = o->contiguous };
 	sc_bytes_init(&p.out, BUFFER_MAX);
 	if (rc == 0)
 		rc = stop_fd = stop_begin(err);

@@ -11,6 +11,7 @@
 #define SC_LOG_PROGRAM_H
 
 #include "base/program.h"
+#include "log/intake.h"
 #include "log/log.h"
 #include "log/range.h"
 
@@ -21,7 +22,7 @@ struct create_opts { struct sc_common common; const char *schema; uint64_t messa
 struct append_opts {
 	struct sc_common common;
 	const char *source, *skip_bad;
-	bool mirror, pairs, no_pairs, wrap, wait_space;
+	bool mirror, pairs, no_pairs, wrap, wait_space, contiguous;
 	int64_t batch_rows;
 	uint64_t if_next;
 };
@@ -29,12 +30,12 @@ struct read_opts {
 	struct sc_common common;
 	struct sc_range range;
 	int64_t last, count;
-	bool follow, payload, times;
+	bool follow, payload, times, contiguous;
 	const char *where, *archive;
 };
 struct verify_opts { struct sc_common common; uint64_t from, to; bool to_given; };
-struct trim_opts { struct sc_common common; uint64_t before; bool before_given; };
-struct migrate_opts { struct sc_common common; const char *schema; bool dry_run; };
+struct trim_opts { struct sc_common common; uint64_t before; bool before_given, drop_unarchived; };
+struct migrate_opts { struct sc_common common; const char *schema; uint64_t message_max; bool dry_run; };
 struct plain_opts { struct sc_common common; };
 
 /* restore.c */
@@ -69,5 +70,15 @@ int schema_fault(const char *file, int rc, struct sc_err *err);
  */
 int stop_begin(struct sc_err *err);   /* the descriptor */
 int stop_signal(void);                /* the signal that came, or 0 */
+/* REPORT runs in the signal handler before such an exit, so it must be async-signal-safe. */
+void stop_on_forced_exit(void (*report)(void));
+
+/* report.c */
+void print_warning(const struct sc_err *warning);
+/* Set the callbacks of IN, and report unstored input if a signal forces an exit. */
+void report_begin(struct sc_intake_options *in);
+/* Report what became of the input. RC is the result of the intake; returns that of the program. */
+int report_end(const struct sc_intake_options *in, const struct sc_intake_result *result, int rc,
+	       struct sc_err *err);
 
 #endif

@@ -12,6 +12,19 @@ static const struct itimerval grace = { .it_value = { .tv_sec = 1, .tv_usec = 70
 
 static volatile sig_atomic_t came;
 static int stop_fd = -1;
+static void (*volatile last_report)(void);
+
+static void force_exit(int signum)
+{
+	if (last_report)
+		last_report();
+	_exit(128 + signum);
+}
+
+void stop_on_forced_exit(void (*report)(void))
+{
+	last_report = report;
+}
 
 static void on_signal(int signum)
 {
@@ -20,10 +33,10 @@ static void on_signal(int signum)
 
 	/* the second one: now. Commits are whole or nothing at any instant. */
 	if (came)
-		_exit(128 + came);
+		force_exit(came);
 	came = signum;
 	if (write(stop_fd, &one, sizeof(one)) < 0)
-		_exit(128 + signum);
+		force_exit(signum);
 	setitimer(ITIMER_REAL, &grace, NULL); /* a reader that takes nothing must not hold us */
 	errno = saved;
 }
@@ -31,7 +44,7 @@ static void on_signal(int signum)
 static void on_alarm(int signum)
 {
 	(void)signum;
-	_exit(128 + (came ? came : SIGTERM));
+	force_exit(came ? came : SIGTERM);
 }
 
 int stop_begin(struct sc_err *err)

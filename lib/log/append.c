@@ -56,12 +56,14 @@ static int check_rows(struct sc_log *log, const struct sc_log_rows *rows, struct
 		return sc_err_set(err, SC_E_USAGE, "cannot append",
 				  "a name is longer than %d bytes", SC_NAME_MAX);
 	for (size_t i = 0; i < rows->count; i++) {
+		if (rows->lens[i] > log->settings.message_max)
+			(void)sc_settings_check(log, NULL); /* the limit may have been raised */
 		if (rows->lens[i] == 0 || rows->lens[i] > log->settings.message_max) {
 			sc_err_set(err, SC_E_DATA, "cannot append to",
 				   "row %zu is %u bytes long; the limit of this log is %llu", i + 1,
 				   rows->lens[i], (unsigned long long)log->settings.message_max);
 			sc_log_err(log, err);
-			sc_err_next(err, "create the log with a larger --max-message");
+			sc_err_next(err, "raise it with sc-log migrate --max-message");
 			return SC_E_DATA;
 		}
 		total += rows->lens[i];

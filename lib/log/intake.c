@@ -3,14 +3,17 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "json/line.h"
+#include "json/tail.h"
 #include "log/intake_internal.h"
 
 #define READ_CHUNK (256u << 10)
+#define PORTABLE_BYTES ((1u << 20) - 24) /* a message whose line fits in 1 MiB */
 #define INLINE_BYTES (64u << 10)
 
 static struct sc_batch *filling(struct sc_intake *in)
@@ -18,26 +21,51 @@ static struct sc_batch *filling(struct sc_intake *in)
 	return &in->batches[in->fill];
 }
 
+static void warn_line(const struct sc_intake *in, uint64_t number, const char *text)
+{
+	struct sc_err warning;
+	char line[32];
+
+	if (!in->o->warn)
+		return;
+	snprintf(line, sizeof(line), "line %llu", (unsigned long long)number);
+	sc_err_set(&warning, SC_E_DATA, line, "%s", text);
+	sc_err_field_u64(&warning, "line", number);
+	in->o->warn(&warning);
+}
+
+/* Write TEXT to the file of refused lines; ENDS if it completes a line. */
+static int set_aside(struct sc_intake *in, struct sc_span text, bool ends)
+{
+	int rc = sc_write_all(in->o->bad_fd, text.data, text.len, in->o->bad_name, in->err);
+
+	if (rc == 0 && ends)
+		rc = sc_write_all(in->o->bad_fd, "\n", 1, in->o->bad_name, in->err);
+	in->result->set_aside += rc == 0 && ends;
+	in->bad_unsynced = true;
+	return rc;
+}
+
 /* A line is refused: aside with it, or the end. ERR is already about the row. */
 static int refuse_line(struct sc_intake *in, struct sc_span line, uint64_t number, bool whole)
 {
 	char digits[24];
-	int rc;
 
+	digits[sc_u64_digits(digits, number)] = 0;
+	sc_err_on(in->err, "on line", digits);
+	sc_err_field_u64(in->err, "line", number);
 	if (in->o->bad_fd < 0) {
-		digits[sc_u64_digits(digits, number)] = 0;
-		sc_err_on(in->err, "on line", digits);
-		sc_err_field_u64(in->err, "line", number);
 		if (!in->err->next[0])
 			sc_err_next(in->err,
 				    "mend it, or set such lines aside with --skip-bad FILE");
 		return SC_E_DATA;
 	}
-	rc = sc_write_all(in->o->bad_fd, line.data, line.len, in->o->bad_name, in->err);
-	if (rc == 0 && whole)
-		rc = sc_write_all(in->o->bad_fd, "\n", 1, in->o->bad_name, in->err);
-	in->result->set_aside++;
-	return rc;
+	if (in->o->refused) {
+		sc_err_next(in->err, "refused lines go to '%s' (%llu so far)", in->o->bad_name,
+			    (unsigned long long)in->result->set_aside + 1);
+		in->o->refused(in->err);
+	}
+	return set_aside(in, line, whole);
 }
 
 static int too_long(struct sc_intake *in, size_t len)
@@ -45,7 +73,7 @@ static int too_long(struct sc_intake *in, size_t len)
 	sc_err_set(in->err, SC_E_DATA, "cannot append",
 		   "the message is %s%zu bytes long; the limit of this log is %llu",
 		   in->discard ? "more than " : "", len, (unsigned long long)in->message_max);
-	sc_err_next(in->err, "create the log with a larger --max-message, or set such lines aside "
+	sc_err_next(in->err, "raise it with sc-log migrate --max-message, or set such lines aside "
 			     "with --skip-bad FILE");
 	return SC_E_DATA;
 }
@@ -122,11 +150,32 @@ static int add_row(struct sc_intake *in, struct sc_batch *b, size_t before,
 		return sc_err_nomem(in->err, "cannot append");
 	}
 	b->lens[b->count] = (uint32_t)(b->text.len - before);
+	if (b->lens[b->count] > PORTABLE_BYTES && !in->warned_size) {
+		in->warned_size = true;
+		warn_line(in, origin->number,
+			  "the row exceeds 1 MiB; third-party WebSocket clients may need a higher "
+			  "limit to read it");
+	}
 	b->origins[b->count] = *origin;
 	b->offsets[b->count++] = pair ? pair->offset : 0;
 	if (pair && in->o->source)
 		b->source_offset = pair->offset;
 	return 0;
+}
+
+/* 1: the source has delivered OFFSET already, which is what makes a chain exactly-once. */
+static int check_offset(struct sc_intake *in, uint64_t offset, uint64_t number)
+{
+	if (!in->o->source || offset > in->source_at)
+		return sc_gaps_row(&in->gaps, offset, in->err);
+	if (in->source_at > in->source_start && !in->warned_order) {
+		in->warned_order = true;
+		warn_line(in, number,
+			  "the source offset does not increase; such lines are skipped as "
+			  "duplicates");
+	}
+	in->result->skipped++;
+	return 1;
 }
 
 /* SC_E_DATA: it is refused, by the schema that we know. */
@@ -143,10 +192,10 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, struct sc_span raw
 	is_pair = take_pair(in, text, &pair);
 	if (is_pair < 0)
 		return SC_E_DATA;
-	if (is_pair && in->o->source && !in->again && pair.offset <= in->source_at) {
-		in->result
-			->skipped++; /* it is there already: that is what makes a chain exactly-once */
-		return 0;
+	if (is_pair && (in->o->source || in->o->mirror) && !in->again) {
+		rc = check_offset(in, pair.offset, number);
+		if (rc != 0)
+			return rc < 0 ? rc : 0;
 	}
 	rc = project(in, is_pair ? pair.msg : text, b);
 	if (rc == 0)
@@ -234,12 +283,12 @@ static int settle(struct sc_intake *in)
 	return check_again(in, filling(in));
 }
 
-/* A row was refused: by the schema in force? 1: there is another one, and the batch is checked by
- * it. */
+/* A row was refused: by the schema and limit in force? 1: one of them has changed, and the batch is
+ * checked by it. */
 static int renew_schema(struct sc_intake *in)
 {
 	struct sc_err refusal = *in->err;
-	uint64_t was = in->schema_version;
+	uint64_t was = in->schema_version, limit = in->message_max;
 	int rc = settle(in);
 
 	if (rc == 0)
@@ -252,7 +301,8 @@ static int renew_schema(struct sc_intake *in)
 	if (rc < 0)
 		return rc;
 	*in->err = refusal;
-	return in->schema_version != was;
+	sc_intake_take_limit(in);
+	return in->schema_version != was || in->message_max != limit;
 }
 
 static int take_line(struct sc_intake *in, struct sc_span raw)
@@ -284,19 +334,23 @@ static bool batch_full(const struct sc_intake *in)
  */
 static int discard_some(struct sc_intake *in, struct sc_span text, bool ends)
 {
-	int rc;
+	in->discard = !ends;
+	return set_aside(in, text, ends);
+}
 
-	if (in->o->bad_fd < 0) {
-		in->result->lines++;
-		return refuse_line(in, text, in->result->lines, true);
-	}
-	rc = sc_write_all(in->o->bad_fd, text.data, text.len, in->o->bad_name, in->err);
-	if (rc == 0 && ends) {
-		in->discard = false;
-		in->result->lines++;
-		in->result->set_aside++;
-	}
-	return rc;
+/* 1: the log's settings have changed, so TEXT is to be looked at again. */
+static int begin_discard(struct sc_intake *in, struct sc_span text)
+{
+	int rc = renew_schema(in);
+
+	if (rc > 0)
+		return rc;
+	in->result->lines++;
+	if (rc < 0)
+		return rc;
+	in->discard = true;
+	too_long(in, in->message_max);
+	return refuse_line(in, text, in->result->lines, false);
 }
 
 /* Lines out of the input buffer until it holds no whole one, or the batch is full. */
@@ -313,13 +367,17 @@ static int take_lines(struct sc_intake *in)
 		size_t len = lf ? (size_t)(lf - from) : left;
 
 		if (in->discard) {
-			rc = discard_some(in, sc_span(from, lf ? len + 1 : len), lf || in->ended);
+			rc = discard_some(in, sc_span(from, len), lf || in->ended);
 		} else if (lf || in->ended) {
 			rc = take_line(in, sc_span(from, len));
+			if (rc == 0 && !lf && sc_tail_may_be_truncated(sc_span(from, len)))
+				warn_line(in, in->result->lines, SC_TAIL_WARNING);
 		} else if (len > in->line_max) {
-			in->discard = true;
-			too_long(in, in->message_max);
-			rc = discard_some(in, sc_span(from, len), false);
+			rc = begin_discard(in, sc_span(from, len));
+			if (rc == 1) {
+				rc = 0;
+				continue;
+			}
 		} else {
 			in->searched = len;
 			break;
@@ -327,6 +385,7 @@ static int take_lines(struct sc_intake *in)
 		in->at += lf ? len + 1 : len;
 		in->searched = 0;
 	}
+	in->progress->read = in->result->lines + (in->at < in->raw.len);
 	if (in->at == in->raw.len || in->at > READ_CHUNK) {
 		sc_bytes_drop(&in->raw, in->at);
 		in->at = 0;
@@ -347,9 +406,10 @@ static int read_some(struct sc_intake *in)
 	if (n < 0)
 		return sc_err_sys(in->err, SC_E_IO, errno, "cannot read standard input");
 	in->raw.len += (size_t)n;
-	if (n == 0)
-		in->ended = true;
-	return 0;
+	in->ended = n == 0;
+	if (n > 0 && !in->discard)
+		in->progress->read = in->result->lines + 1;
+	return in->ended && in->discard ? discard_some(in, sc_span(NULL, 0), true) : 0;
 }
 
 enum { AT_IN, AT_STOP, AT_OUT, AT_DONE, AT_COUNT };
@@ -381,7 +441,8 @@ static int wait_some(struct sc_intake *in, bool want_input, int ms, struct pollf
 		sc_err_sys(&in->out_err, SC_E_IO, EPIPE, "cannot write to standard output");
 		in->out_failed = true;
 	}
-	if (in->out_failed)
+	/* a file has an end, so all of it is stored even if nobody reads the output */
+	if (in->out_failed && !(in->from_file && in->out_err.errnum == EPIPE))
 		in->ended_early = true;
 	return 0;
 }
@@ -402,6 +463,13 @@ static int hand_over(struct sc_intake *in)
 	return rc == SC_E_STALE ? commit_again(in, filling(in)) : rc; /* there was no thread */
 }
 
+/* With no row waiting for its commit, every complete line has been dealt with. */
+static void note_handled(struct sc_intake *in)
+{
+	if (!sc_intake_busy(in) && !filling(in)->count)
+		in->progress->handled = in->result->lines - in->discard;
+}
+
 static int step(struct sc_intake *in)
 {
 	struct pollfd fds[AT_COUNT];
@@ -413,6 +481,7 @@ static int step(struct sc_intake *in)
 		if (rc < 0)
 			return rc;
 	}
+	note_handled(in);
 	if (batch_full(in))
 		return hand_over(in);
 	/* no whole line is left in the buffer: commit now unless more can be had without waiting */
@@ -450,6 +519,16 @@ static int finish(struct sc_intake *in, int rc)
 	return rc;
 }
 
+/* Lines in the input buffer, an incomplete last one included. */
+static uint64_t lines_left(const struct sc_intake *in)
+{
+	uint64_t count = 0;
+
+	for (size_t i = in->at; i < in->raw.len; i++)
+		count += in->raw.data[i] == '\n' || i + 1 == in->raw.len;
+	return count;
+}
+
 static bool all_taken(const struct sc_intake *in)
 {
 	return in->ended && in->at == in->raw.len && in->batches[in->fill].count == 0;
@@ -459,17 +538,26 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		  struct sc_intake_result *ret_result, struct sc_err *err)
 {
 	struct sc_intake in = { .log = log, .o = options, .result = ret_result };
+	struct sc_intake_progress progress = { 0 };
 	struct sc_err own;
 	int rc;
 
 	memset(ret_result, 0, sizeof(*ret_result));
 	in.err = err ? err : &own;
+	in.progress = options->progress ? options->progress : &progress;
 	sc_err_clear(in.err);
 	rc = sc_intake_init(&in);
 	while (rc == 0 && !in.ended_early && !all_taken(&in))
 		rc = step(&in);
 	rc = finish(&in, rc);
-	if (rc == 0 && in.out_failed) {
+	if (rc == 0)
+		note_handled(&in);
+	if (rc == 0 && in.discard) /* the next run's refused lines must start on a new line */
+		rc = set_aside(&in, SC_SPAN("\n"), false);
+	in.progress->read = ret_result->lines + lines_left(&in);
+	sc_gaps_finish(&in.gaps);
+	ret_result->output_closed = in.out_failed && in.out_err.errnum == EPIPE;
+	if (rc == 0 && in.out_failed && !ret_result->output_closed) {
 		*in.err = in.out_err;
 		rc = in.err->code;
 	}

@@ -16,6 +16,8 @@
 #ifndef SC_LOG_INTAKE_H
 #define SC_LOG_INTAKE_H
 
+#include <stdatomic.h>
+
 #include "log/log.h"
 
 #define SC_BATCH_BYTES (1u << 20)
@@ -25,6 +27,12 @@ enum sc_pairs {
 	SC_PAIRS_AUTO,   /* a log with a schema takes the msg out of [offset,msg]; one without takes any line as it is */
 	SC_PAIRS_ALWAYS, /* every line must be [offset,msg] */
 	SC_PAIRS_NEVER
+};
+
+/* Line numbers that a signal handler may read. */
+struct sc_intake_progress {
+	_Atomic uint64_t read;    /* the last line read, whole or in part; a lower bound until the end */
+	_Atomic uint64_t handled; /* all lines up to this one are stored, set aside, skipped or blank */
 };
 
 struct sc_intake_options {
@@ -42,6 +50,11 @@ struct sc_intake_options {
 	bool wait_space;
 	void (*waiting)(void *arg, const struct sc_err *err); /* said once per wait for space */
 	void *arg;
+	bool contiguous;           /* with mirror or source: an offset gap is an error (log/gaps.h) */
+	/* Each of these may be NULL. */
+	void (*warn)(const struct sc_err *warning);
+	void (*refused)(const struct sc_err *refusal); /* for each line that goes to bad_fd */
+	struct sc_intake_progress *progress;           /* zeroed by the caller */
 };
 
 struct sc_intake_result {
@@ -52,6 +65,7 @@ struct sc_intake_result {
 	uint64_t commits;
 	uint64_t last;             /* offset of the last row appended; 0 = none */
 	bool stopped;              /* by stop_fd */
+	bool output_closed;        /* out_fd lost its reader, which stops it unless in_fd is a file */
 };
 
 /*

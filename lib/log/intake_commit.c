@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -11,6 +12,7 @@
 #include "log/log_internal.h"
 
 #define SPACE_RETRY_MS 500
+#define INPUT_LINE_MAX(message_max) (2 * (size_t)(message_max) + 4096)
 #define BATCH_MAX (448u << 20) /* rows may grow when they are checked by another schema */
 
 static bool is_full_disk(const struct sc_err *err)
@@ -76,6 +78,22 @@ int sc_intake_take_schema(struct sc_intake *in)
 	return 0;
 }
 
+void sc_intake_take_limit(struct sc_intake *in)
+{
+	in->message_max = sc_log_message_max(*in->log);
+	in->line_max = INPUT_LINE_MAX(in->message_max);
+}
+
+/* A source is not read again below its stored offset, so refused lines must be durable first. */
+static int sync_bad_file(struct sc_intake *in, struct sc_err *err)
+{
+	if (!(in->o->source || in->o->mirror) || !atomic_exchange(&in->bad_unsynced, false) ||
+	    sc_sys_fdatasync(in->o->bad_fd) == 0 || errno == EINVAL)
+		return 0;
+	sc_err_sys(err, SC_E_IO, errno, "cannot sync");
+	return sc_err_on(err, "file", in->o->bad_name);
+}
+
 static int commit_batch(struct sc_intake *in, struct sc_batch *b, struct sc_err *err)
 {
 	struct sc_log_commit commit;
@@ -93,7 +111,9 @@ static int commit_batch(struct sc_intake *in, struct sc_batch *b, struct sc_err 
 		rows.source = sc_span_str(in->o->source);
 		rows.source_offset = b->source_offset;
 	}
-	rc = append(in, &rows, &commit, err);
+	rc = sync_bad_file(in, err);
+	if (rc == 0)
+		rc = append(in, &rows, &commit, err);
 	if (rc < 0) {
 		in->append_failed = in->append_failed || rc != SC_E_STALE;
 		return rc;
@@ -104,6 +124,7 @@ static int commit_batch(struct sc_intake *in, struct sc_batch *b, struct sc_err 
 	in->result->rows += b->count;
 	in->result->commits++;
 	in->result->last = commit.last;
+	in->progress->handled = b->origins[b->count - 1].number;
 	sc_batch_clear(b);
 	if (in->o->out_fd >= 0 && !in->out_failed &&
 	    sc_write_all(in->o->out_fd, commit.lines.data, commit.lines.len, "standard output",
@@ -185,32 +206,47 @@ int sc_intake_commit_there(struct sc_intake *in)
 	return 0;
 }
 
+/* Where the input's offsets should continue. A new source or mirror may start anywhere. */
+static int find_start(struct sc_intake *in)
+{
+	struct sc_log_state state;
+	int rc = 0;
+
+	in->gaps = (struct sc_gaps){ .warn = in->o->warn, .refuse = in->o->contiguous };
+	if (in->o->source) {
+		rc = sc_log_source(*in->log, sc_span_str(in->o->source), &in->source_at, in->err);
+		in->source_start = in->source_at;
+		in->gaps.next = rc == 1 ? in->source_at + 1 : 0;
+	}
+	if (rc == 0 && in->o->mirror) {
+		rc = sc_log_state(*in->log, &state, in->err);
+		in->gaps.next = rc == 0 && state.next_offset > 1 ? state.next_offset : 0;
+	}
+	return rc < 0 ? rc : 0;
+}
+
 int sc_intake_init(struct sc_intake *in)
 {
-	int rc = 0;
+	const size_t line_max = INPUT_LINE_MAX(SC_MESSAGE_MAX); /* the log's limit may be raised */
+	struct stat st;
 
 	in->schema = sc_log_schema(*in->log);
 	in->schema_version = sc_log_schema_version(*in->log);
-	in->message_max = sc_log_message_max(*in->log);
+	sc_intake_take_limit(in);
 	in->batch_rows = in->o->batch_rows ? in->o->batch_rows : SC_BATCH_ROWS;
 	in->if_next = in->o->if_next;
-	in->line_max = 2 * in->message_max + 4096;
-	sc_bytes_init(&in->raw, in->line_max + (1u << 20));
+	in->from_file = fstat(in->o->in_fd, &st) == 0 && S_ISREG(st.st_mode);
+	sc_bytes_init(&in->raw, line_max + (1u << 20));
 	for (int i = 0; i < 2; i++) {
 		sc_bytes_init(&in->batches[i].text, BATCH_MAX);
-		sc_bytes_init(&in->batches[i].raw, SC_BATCH_RAW + in->line_max);
+		sc_bytes_init(&in->batches[i].raw, SC_BATCH_RAW + line_max);
 	}
 	pthread_mutex_init(&in->lock, NULL);
 	pthread_cond_init(&in->wake, NULL);
 	in->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (in->done_fd < 0)
 		return sc_err_sys(in->err, SC_E_INTERNAL, errno, "cannot start");
-	if (in->o->source) {
-		rc = sc_log_source(*in->log, sc_span_str(in->o->source), &in->source_at, in->err);
-		if (rc == 0)
-			in->source_at = 0;
-	}
-	return rc < 0 ? rc : 0;
+	return find_start(in);
 }
 
 void sc_intake_done(struct sc_intake *in)

@@ -13,6 +13,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "log/gaps.h"
 #include "log/intake.h"
 
 /* A line of input and its number: to be checked again when the schema was changed meanwhile. */
@@ -47,7 +48,11 @@ struct sc_intake {
 	struct sc_log *retired;    /* the handle that schema belongs to, once another took its place */
 	bool again;                /* rows that were taken are checked anew */
 	bool discard;              /* inside a line that is too long */
-	uint64_t source_at;
+	bool from_file;            /* the input is a regular file */
+	bool warned_size, warned_order;
+	struct sc_intake_progress *progress;
+	struct sc_gaps gaps;
+	uint64_t source_at, source_start;
 	uint64_t if_next;
 	struct sc_batch batches[2];
 	int fill;                  /* the one that is filled; the other is free or being committed */
@@ -64,6 +69,7 @@ struct sc_intake {
 	struct sc_err job_err;
 	struct sc_err out_err;     /* once out_failed */
 	atomic_bool append_failed; /* what comes after must not be appended */
+	atomic_bool bad_unsynced;  /* lines were set aside since the last commit */
 	atomic_bool out_failed;    /* print no more */
 	int done_fd;               /* an eventfd: readable when the job is done */
 };
@@ -82,5 +88,7 @@ int sc_intake_commit_there(struct sc_intake *in);
 void sc_batch_clear(struct sc_batch *batch);
 /* Nothing may run in the other thread. From now on rows are checked by the schema in force. */
 int sc_intake_take_schema(struct sc_intake *in);
+/* Likewise for the message size limit that the log's handle knows. */
+void sc_intake_take_limit(struct sc_intake *in);
 
 #endif

@@ -22,7 +22,7 @@
 
 #define SC_BLOCK_BODY_MAX (256u << 10)  /* a commit over this becomes more blocks */
 #define SC_MESSAGE_MAX (64u << 20)      /* hard limit of one message; a log's own limit is a setting */
-#define SC_MESSAGE_STANDARD ((1u << 20) - 24) /* default limit: the line fits into the 1 MiB that real clients take */
+#define SC_MESSAGE_STANDARD (16u << 20) /* default limit; the same as sc-capture's */
 
 struct sc_log;
 
@@ -124,7 +124,8 @@ int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows, struct sc_
  * force. The handle's own view moves as by sc_log_reload.
  */
 struct sc_log_migration {
-	struct sc_span schema;    /* text */
+	struct sc_span schema;    /* text; may be empty if message_max is set */
+	uint64_t message_max;     /* not 0: raise the limit to this in the same step; SC_E_CONFIG if lower */
 	bool dry;                 /* only say what would be */
 	void *arg;
 	void (*change)(void *arg, const struct sc_schema_change *change); /* or NULL; as soon as it is decided */
@@ -132,6 +133,7 @@ struct sc_log_migration {
 struct sc_log_migrated {
 	uint64_t version, from;   /* in force now, or would be */
 	size_t changes;           /* 0: it was in force already */
+	bool limit_raised;
 };
 int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *migration,
 		   struct sc_log_migrated *ret_migrated, struct sc_err *err);

@@ -63,13 +63,28 @@ out:
 	return rc;
 }
 
-static int put_in_force(struct sc_log *log, const struct sc_state *state,
-			const struct sc_schema_mark *mark, struct sc_err *err)
+/* The limit never falls: readers size their buffers by it, and stored rows may be as long. */
+static int check_limit(const struct sc_log *log, uint64_t limit, struct sc_err *err)
 {
-	int rc = sc_journal_clear_behind(log, state, err);
+	if (!limit || (limit >= log->settings.message_max && limit <= SC_MESSAGE_MAX))
+		return 0;
+	sc_err_set(err, SC_E_CONFIG, TRIED,
+		   "its message limit is %llu bytes and can only be raised, up to %u",
+		   (unsigned long long)log->settings.message_max, SC_MESSAGE_MAX);
+	sc_log_err(log, err);
+	return SC_E_CONFIG;
+}
 
-	if (rc == 0)
+/* MARK is NULL if the schema stays, LIMIT 0 if the limit does. */
+static int put_in_force(struct sc_log *log, const struct sc_state *state,
+			const struct sc_schema_mark *mark, uint64_t limit, struct sc_err *err)
+{
+	int rc = mark ? sc_journal_clear_behind(log, state, err) : 0;
+
+	if (rc == 0 && mark)
 		rc = sc_settings_add(&log->settings, mark, err);
+	if (rc == 0 && limit)
+		log->settings.message_max = limit;
 	return rc < 0 ? rc : sc_settings_put(log, err);
 }
 
@@ -81,11 +96,12 @@ int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *m,
 	struct sc_schema_mark mark;
 	struct sc_state state;
 	size_t changes = 0;
+	bool new_schema, raised;
 	int rc;
 
 	if (log->mode != SC_LOG_APPEND && !m->dry)
 		return sc_err_set(err, SC_E_INTERNAL, TRIED, "the handle was opened for reading");
-	rc = sc_schema_parse(m->schema, &next, err);
+	rc = m->schema.len || !m->message_max ? sc_schema_parse(m->schema, &next, err) : 0;
 	if (rc < 0)
 		return rc;
 	if (m->dry) {
@@ -96,18 +112,25 @@ int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *m,
 		rc = sc_index_begin(log, &txn, &state, err);
 	}
 	if (rc == 0)
+		rc = check_limit(log, m->message_max, err);
+	if (rc == 0 && next)
 		rc = decide(log, next, m, &changes, err);
 	if (rc < 0)
 		goto out;
 	mark = sc_settings_schema(&log->settings);
-	if (rc == 1) {
+	new_schema = rc == 1;
+	raised = m->message_max > log->settings.message_max;
+	rc = 0;
+	if (new_schema) {
 		mark.version++;
 		mark.from = state.next > mark.from ? state.next : mark.from;
 		mark.text = sc_schema_text(next);
-		rc = m->dry ? 0 : put_in_force(log, &state, &mark, err);
 	}
+	if (!m->dry && (new_schema || raised))
+		rc = put_in_force(log, &state, new_schema ? &mark : NULL, m->message_max, err);
 	if (rc == 0)
-		*ret_migrated = (struct sc_log_migrated){ mark.version, mark.from, changes };
+		*ret_migrated = (struct sc_log_migrated){ mark.version, mark.from, changes,
+							  raised };
 out:
 	if (txn)
 		sc_index_abort(log, &txn);

@@ -65,3 +65,23 @@ int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct
 	*ret_from = low;
 	return 0;
 }
+
+int sc_range_check_earliest(struct sc_log *log, struct sc_err *err)
+{
+	struct sc_log_state state;
+	uint64_t rows;
+	int rc = sc_log_state(log, &state, err);
+
+	if (rc < 0 || state.floor >= state.first_offset)
+		return rc;
+	rc = sc_log_count_from(log, state.first_offset, &rows, err);
+	if (rc < 0 || rows >= state.rows)
+		return rc;
+	sc_err_set(err, SC_E_DATA, "cannot read", "the rows from offset %llu to %llu are missing",
+		   (unsigned long long)state.floor, (unsigned long long)state.first_offset - 1);
+	sc_err_on(err, "log", sc_log_path(log));
+	sc_err_next(err, "put their files back and run sc-log reindex, or use --from %llu",
+		    (unsigned long long)state.first_offset);
+	sc_err_field_u64(err, "last_good", state.floor - 1);
+	return SC_E_DATA;
+}

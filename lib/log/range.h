@@ -39,5 +39,7 @@ int sc_range_resolve(const struct sc_range *range, struct sc_log *log, bool foll
 		     uint64_t *ret_end, struct sc_err *err);
 /* The offset of the COUNTth row from the end (the earliest if there are fewer). */
 int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct sc_err *err);
+/* SC_E_DATA if rows before the first one held were lost rather than trimmed. */
+int sc_range_check_earliest(struct sc_log *log, struct sc_err *err);
 
 #endif

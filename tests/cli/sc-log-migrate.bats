@@ -196,6 +196,7 @@ where() { # COLUMN VALUE: the command, in cmd
 	running early
 }
 
+# bats test_tags=long
 @test "appenders at full speed, followers, a subscriber and a sealer through migrations that are killed" {
 	needs sc-serve sc-sub
 	local i from last
@@ -226,7 +227,8 @@ where() { # COLUMN VALUE: the command, in cmd
 	for i in app1 app2 seal; do
 		stop "$i"
 	done
-	[[ ! -s app1.err && ! -s app2.err && ! -s seal.err ]]
+	run -1 grep -v 'a signal' app1.err app2.err # only the input that the stop cut off
+	[[ ! -s seal.err ]]
 	sc-log migrate t --schema one >/dev/null
 	echo '{"n":0,"a":"end"}' | sc-log append -q t
 	wait_for grep -q '"end"' follow.out

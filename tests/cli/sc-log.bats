@@ -144,14 +144,10 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	sc-log create B
 	rows 1 20000 | sc-log append --quiet A
 	for i in 1 2 3 4 5 6; do
-		mkfifo chain$i
-		start reader sc-log read A --from $(($(sc-log source B A) + 1))
-		rm -f chain.in
-		ln -s reader.out chain.in
-		start chain sc-log append --quiet --batch-rows 50 --source A B
-		sleep 0.0$i
+		sc-log read A --from $(($(sc-log source B A) + 1)) --count 3000 >chain.in
+		start chain sc-log append --batch-rows 10 --source A B
+		wait_for lines chain.out $((i * 10))
 		stop chain KILL
-		stop reader KILL
 	done
 	sc-log read A --from $(($(sc-log source B A) + 1)) | sc-log append --quiet --source A B
 	same <(sc-log read A) <(sc-log read B)
@@ -165,7 +161,7 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	[[ $stderr == *9*10* ]]
 	run -79 --separate-stderr sc-log append --json --mirror M <<<'[9,"c"]'
 	[[ $(jq -r .next_offset <<<"${stderr_lines[-1]}") == 10 ]]
-	run -0 sc-log read M --from 6
+	run -0 --separate-stderr sc-log read M --from 6
 	[[ $output == '[9,"b"]' ]]
 }
 
@@ -181,9 +177,8 @@ rows() { # rows FROM TO: {"n":FROM} ...
 @test "ranges: offsets, last, count, times; the end is the end as it was" {
 	sc-log create t
 	rows 1 10 | sc-log append --quiet t
-	sleep 0.01
-	between=$(date +%s%3N)
-	sleep 0.01
+	between=$(($(sc-log info t --json | jq .last_us) / 1000 + 1))
+	wait_for jq -en "now * 1000 > $between"
 	rows 11 20 | sc-log append --quiet t
 	[[ $(sc-log read t --from 3 --to 4 --payload) == $'{"n":3}\n{"n":4}' ]]
 	[[ $(sc-log read t --last 2 --payload) == $'{"n":19}\n{"n":20}' ]]
@@ -238,10 +233,10 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	[[ $ended == 143 ]]
 	same f.out <(sc-log read t)
 	# idle, and the reader leaves: the end, quietly
-	run -0 --separate-stderr timeout 20 bash -c 'set -o pipefail; sc-log read t --follow | head -n 1'
+	run -0 --separate-stderr timeout "$SC_WAIT_S" bash -c 'set -o pipefail; sc-log read t --follow | head -n 1'
 	[[ -z $stderr ]]
-	run -0 timeout 20 sc-log read t --follow --count 6
-	run -0 timeout 20 sc-log read t --follow --to 6
+	run -0 timeout "$SC_WAIT_S" sc-log read t --follow --count 6
+	run -0 timeout "$SC_WAIT_S" sc-log read t --follow --to 6
 }
 
 @test "a stop: what was taken is committed, status 128+n" {
@@ -284,13 +279,13 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	wait_for grep -q pipe_ "/proc/$pid/wchan"
 	stop r TERM
 	[[ $ended == 143 ]]
-	start r bash -c 'exec sc-log read t >stuck'
+	# with its timer blocked, only the second signal can end it
+	start r bash -c 'exec env --block-signal=ALRM sc-log read t >stuck'
 	wait_for grep -q pipe_ "/proc/$pid/wchan"
 	kill -TERM "$pid"
-	wait_for grep -qE '^SigPnd.*0{16}' "/proc/$pid/status"
-	began=$(date +%s%N)
+	wait_for grep -qE '^ShdPnd.*[0-3]000$' "/proc/$pid/status"
 	stop r TERM
-	[[ $ended == 143 && $(($(date +%s%N) - began)) -lt 1500000000 ]]
+	[[ $ended == 143 ]]
 	exec {held}>&-
 }
 
@@ -390,7 +385,7 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	local file
 
 	sc-log create t --journal-size 4K
-	for i in 1 2 3; do rows 1 400 >in && sc-log append --quiet t <in; done
+	for i in 1 2 3; do rows 1 400 >in; sc-log append --quiet t <in; done
 	sc-seal t --force --target 4K
 	file=$(find t/sealed -name '*401-*')
 	cp "$file" keep
@@ -466,18 +461,18 @@ hole() {
 
 @test "offsets that were never given are no rows that are missing" {
 	sc-log create t --journal-size 4K
-	for i in 1 3 7; do seq "$((i * 1000))" "$((i * 1000 + 500))" | sed 's/.*/[&,&]/' >in && sc-log append --quiet --mirror t <in; done
-	run -0 sc-log read t
+	for i in 1 3 7; do seq "$((i * 1000))" "$((i * 1000 + 500))" | sed 's/.*/[&,&]/' >in; sc-log append --quiet --mirror t <in; done
+	run -0 --separate-stderr sc-log read t
 	[[ ${#lines[@]} -eq 1503 ]]
 	sc-seal t --force --target 4K
-	run -0 sc-log read t
+	run -0 --separate-stderr sc-log read t
 	[[ ${#lines[@]} -eq 1503 ]]
-	run -0 sc-log read t --from 2000 --to 3000
+	run -0 --separate-stderr sc-log read t --from 2000 --to 3000
 	[[ $output == '[3000,3000]' ]]
 	sc-log trim t --before 2000
 	run -0 --separate-stderr sc-log reindex t
 	[[ -z $stderr ]]
-	run -0 sc-log read t
+	run -0 --separate-stderr sc-log read t
 	[[ ${#lines[@]} -eq 1002 ]]
 }
 

@@ -1,0 +1,143 @@
+/* report.c: what append prints about input that it did not store. */
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "sc-log.h"
+
+#define REFUSAL_INTERVAL_US 60000000
+
+static struct sc_intake_progress progress;
+
+/* --quiet is the usual way to suppress the echo of rows, so it must not hide dropped input. */
+static enum sc_level loss_level(void)
+{
+	return sc_says(SC_WARNING) ? SC_WARNING : SC_ERROR;
+}
+
+void print_warning(const struct sc_err *warning)
+{
+	sc_say_err(SC_WARNING, warning);
+}
+
+static void print_refusal(const struct sc_err *refusal)
+{
+	static int64_t due_us;
+	int64_t now_us = sc_mono_us();
+
+	if (now_us < due_us)
+		return;
+	due_us = now_us + REFUSAL_INTERVAL_US;
+	sc_say_err(loss_level(), refusal);
+}
+
+/* Runs in a signal handler. A commit may be in progress, so its outcome is unknown. */
+static void report_forced_exit(void)
+{
+	struct pollfd out = { .fd = STDERR_FILENO, .events = POLLOUT };
+	uint64_t first = progress.handled + 1;
+	bool json = sc_wants_json();
+	char line[256], *at;
+
+	if (progress.read < first || poll(&out, 1, 0) != 1)
+		return;
+	at = stpcpy(line,
+		    json ? "{\"program\":\"sc-log\",\"level\":\"error\",\"text\":\"" : "sc-log: ");
+	at = stpcpy(at,
+		    "stopped by a signal: input was read and may not be stored, starting at line ");
+	at += sc_u64_digits(at, first);
+	if (json) {
+		at = stpcpy(at, "\",\"unstored_first\":");
+		at += sc_u64_digits(at, first);
+		*at++ = '}';
+	}
+	*at++ = '\n';
+	if (write(out.fd, line, (size_t)(at - line)) < 0)
+		errno = 0;
+}
+
+void report_begin(struct sc_intake_options *in)
+{
+	in->warn = print_warning;
+	in->refused = print_refusal;
+	in->progress = &progress;
+	stop_on_forced_exit(report_forced_exit);
+}
+
+static void report_counts(const struct sc_intake_result *r, const char *bad_name)
+{
+	char fields[200];
+
+	snprintf(fields, sizeof(fields),
+		 "\"rows\":%" PRIu64 ",\"commits\":%" PRIu64 ",\"skipped\":%" PRIu64
+		 ",\"set_aside\":%" PRIu64 ",\"last\":%" PRIu64,
+		 r->rows, r->commits, r->skipped, r->set_aside, r->last);
+	if (r->skipped || !r->set_aside)
+		sc_say_fields(r->skipped ? SC_NOTICE : SC_INFO, fields,
+			      "%" PRIu64 " rows in %" PRIu64 " commits, %" PRIu64
+			      " skipped as already there",
+			      r->rows, r->commits, r->skipped);
+	if (r->set_aside)
+		sc_say_fields(loss_level(), fields,
+			      "%" PRIu64 " of %" PRIu64 " lines were refused and are in '%s'",
+			      r->set_aside, r->lines, bad_name);
+}
+
+/* Add the lines that were read and not stored to the error that ended the program. */
+static void add_unstored(struct sc_err *err)
+{
+	uint64_t first = progress.handled + 1, last = progress.read;
+	size_t used = strlen(err->reason);
+	char text[96];
+
+	if (last < first)
+		return;
+	sc_err_field_u64(err, "unstored_first", first);
+	sc_err_field_u64(err, "unstored_last", last);
+	if (first == last)
+		snprintf(text, sizeof(text), "line %" PRIu64 " was read but not stored", first);
+	else
+		snprintf(text, sizeof(text),
+			 "lines %" PRIu64 " to %" PRIu64 " were read but not stored", first, last);
+	if (used + strlen(text) + sizeof(" ()") <= sizeof(err->reason))
+		snprintf(err->reason + used, sizeof(err->reason) - used, " (%s)", text);
+	else
+		sc_say(SC_ERROR, "%s", text);
+}
+
+static bool has_unread_input(int fd)
+{
+	int bytes = 0;
+
+	return ioctl(fd, FIONREAD, &bytes) == 0 && bytes != 0;
+}
+
+int report_end(const struct sc_intake_options *in, const struct sc_intake_result *result, int rc,
+	       struct sc_err *err)
+{
+	bool unstored = progress.read > progress.handled;
+	int signum = result->stopped ? stop_signal() : 0;
+
+	report_counts(result, in->bad_name);
+	if (rc == 0 && (unstored || (result->output_closed && has_unread_input(in->in_fd)))) {
+		rc = sc_err_set(err, SC_E_PARTIAL, "stopped before the end of the input", "%s",
+				signum ? "a signal arrived" : "standard output was closed");
+		sc_err_next(err, "resume at line %" PRIu64, progress.handled + 1);
+	}
+	if (rc < 0) {
+		sc_err_field_u64(err, "rows", result->rows);
+		add_unstored(err);
+		if (err->errnum == EPIPE)
+			err->errnum = 0; /* of the --skip-bad file: not a reason to end quietly */
+		if (rc != SC_E_PARTIAL || !signum)
+			return rc;
+		sc_say_err(loss_level(), err);
+	}
+	if (signum)
+		return 128 + signum;
+	return result->set_aside ? sc_code_status(SC_E_PARTIAL) : 0;
+}

@@ -1,0 +1,84 @@
+#!/usr/bin/env bats
+# sc-log reports the offset gaps that it reads or copies.
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	sc-log create t
+}
+
+teardown() {
+	sc_teardown
+}
+
+pairs() {
+	printf '[%d,0]\n' "$@"
+}
+
+@test "--mirror and --source warn of gaps within a run and between runs" {
+	for option in --mirror --source=up; do
+		run -0 sc-log append "$option" t < <(pairs 3 4 8)
+		[[ $output == *"no rows from 5 to 7"* && $output != *"from 1"* ]]
+		run -0 sc-log append "$option" t < <(pairs 11)
+		[[ $output == *"no rows from 9 to 10"* ]]
+	done
+}
+
+@test "append --contiguous stores the rows before a gap and exits with 79" {
+	run -79 sc-log append -q --json --mirror --contiguous t < <(pairs 1 2 5)
+	jq -e '.why == "gap" and .first == 3 and .last == 4 and .unstored_first == 3' <<<"$output"
+	same <(sc-log read t) <(pairs 1 2)
+	run -64 sc-log append --contiguous t </dev/null
+}
+
+@test "read warns of the gaps in its range, in journals and in segments" {
+	pairs 3 4 9 10 | sc-log append -q --mirror t
+	for _ in journal segment; do
+		run -0 sc-log read t
+		[[ $output == *"no rows from 5 to 8"* && $output != *"from 1"* ]]
+		run -0 sc-log read t --from 6 --to 7
+		[[ $output == *"no rows from 6 to 7" ]]
+		for range in --to=4 --count=2 --from=9 --last=2; do
+			sc-log read t --contiguous "$range"
+		done
+		run -79 --separate-stderr sc-log read t --contiguous
+		[[ $output == "$(pairs 3 4)" ]]
+		sc-seal --force t
+	done
+}
+
+@test "read --follow warns when it passes a gap" {
+	pairs 1 | sc-log append -q --mirror t
+	start reader sc-log read t --follow
+	wait_for lines reader.out 1
+	pairs 5 | sc-log append -q --mirror t
+	wait_for lines reader.out 2
+	has reader.err "no rows from 2 to 4"
+}
+
+@test "many gaps end in a total" {
+	pairs {1..301..3} | sc-log append --mirror t >/dev/null 2>err
+	[[ $(wc -l <err) -lt 20 ]]
+	has err "100 in total, omitting 200 offsets"
+}
+
+@test "read reports a lost first segment" {
+	seq 3 | sc-log append -q t
+	sc-seal --force t
+	seq 3 | sc-log append -q t
+	rm t/sealed/*
+	run -1 sc-log reindex t
+	run -65 sc-log read t
+	[[ $output == *"from offset 1 to 3 are missing"* ]]
+	sc-log read t --from 4
+	sc-log trim t --before 4
+	sc-log read t
+}
+
+@test "read --since warns when removed rows may match" {
+	seq 5 | sc-log append -q t
+	sc-log trim t --before 3
+	run -0 sc-log read t --since 2001-01-01
+	[[ $output == *"rows before offset 3 were removed"* ]]
+}
