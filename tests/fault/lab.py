@@ -26,7 +26,8 @@ def sanitized():
     if not has("sc-log"):
         return False
     with open(os.path.join(BIN, "sc-log"), "rb") as f:
-        return b"__asan_init" in f.read()
+        program = f.read()
+    return b"__asan_init" in program or b"__tsan_init" in program
 
 
 class Wrong(Exception):

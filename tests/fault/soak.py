@@ -18,7 +18,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(__file__))
-from lab import BUILD, ROOT, Lab, Wrong, check, good, has, read_ready, run, sanitized, until, whole_lines  # noqa: E402
+from lab import BUILD, ROOT, Lab, Wrong, check, good, has, offset_of, read_ready, run, sanitized, until, whole_lines  # noqa: E402
 from soak_parts import (Appender, ArchiveReader, CatchUp, Cursor, Migrator, Peer, Prover, Reader, Rival, Sealer,  # noqa: E402
                         Truth, Words, Worker, row, schema)
 from soak_lost import run_loss  # noqa: E402
@@ -150,7 +150,9 @@ class Stream:
         """Archive and log hold the truth between them, and overlap; their hashes agree."""
         local = good("sc-log", "read", self.log).out
         above = good("sc-catchup", self.archive, env=self.soak.env).out
-        first_local, first_archived = (int(part[1:part.index(b",")]) for part in (local, above))
+        # A size limit may remove every local segment, but the archive always keeps its newest one.
+        check(above, "the archive of", self.name, "is empty")
+        first_local, first_archived = self.earliest(), offset_of(above[:above.index(b"\n")])
         for name, part, first in (("log", local, first_local), ("archive", above, first_archived)):
             check(part == self.truth.text(first, len(part)) and len(part) == self.truth.size(first, self.truth.last), self.name,
                   "differs from what was read, in its", name)
@@ -158,10 +160,20 @@ class Stream:
         check(first_archived <= first_local, "the archive begins at", first_archived, "and the log at", first_local)
         check(first_archived == 1 or self.retains, "the archive begins at", first_archived)
         proof = json.loads(good("sc-log", "verify", "--json", self.log).out)
+        if not local:
+            check(proof["rows"] == proof["orphans"] == 0, self.name, "is empty and verifies as", proof)
+            return
         other = json.loads(good("sc-catchup", self.archive, "--verify", "--json", "--from", first_local, env=self.soak.env).out)
         same = ("hash", "rows", "bytes", "first", "last")
         check([proof[k] for k in same] == [other[k] for k in same], self.name, "is proved as", proof, "and its archive as", other)
         check(proof["orphans"] == 0 and proof["last"] == self.truth.last, self.name, "is proved as", proof)
+
+    def check_emptied(self):
+        """The same checks hold when retention has removed every local row."""
+        good("sc-seal", self.log, "--keep-local", "1B", *self.seal_options[:2], env=self.soak.env)
+        check(self.earliest() == self.truth.last + 1, self.name, "still has rows from", self.earliest())
+        self.check_parts()
+        self.check_history()
 
     def check_history(self):
         """A server that replays the archive has all that it holds, and the log's rows behind that."""
@@ -372,6 +384,7 @@ class Soak:
             s.check_files()
             s.check_archive_files()
         self.streams[1].check_history()
+        self.streams[1].check_emptied()
         self.historian.stop()
         for s in self.streams:
             s.lose_machine()
@@ -445,7 +458,7 @@ def sealed_and_moved_under_everybody(folder):
     soak = Soak(folder)
     began = time.monotonic()
     try:
-        while time.monotonic() - began < SECONDS or (soak.idle() and time.monotonic() - began < 5 * SECONDS):
+        while time.monotonic() - began < SECONDS or (soak.idle() and time.monotonic() - began < SECONDS + 600):
             soak.round()
         soak.settle()
         soak.tell()

@@ -355,7 +355,7 @@ class Cursor(Reader):
         check(noted is None or (noted.isdigit() and int(noted) < self.next), self.name, "printed up to", self.next,
               "and has a cursor that holds", noted)
         first = int(noted) + 1 if noted else None if self.stream.retains else 1
-        self.launch(*self.whence(() if noted else ("--offset", "earliest")), "--cursor", self.cursor, first=first)
+        self.launch(*self.whence(("--start", "earliest")), "--cursor", self.cursor, first=first)
 
     def noted(self):
         try:
