@@ -1,4 +1,5 @@
 /* sc-pub: publish rows to a stream of a server, and print what was acknowledged. */
+#include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -19,7 +20,7 @@ struct opts {
 	uint64_t epoch;
 	bool has_epoch, ask, again, pairs, bare, numbered, wrap, close;
 	int64_t window, batch;
-	bool has_batch;
+	bool has_window, has_batch;
 	int seq, protocol;
 	int events;
 };
@@ -79,6 +80,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = INTO(window),
+	  .seen = INTO(has_window),
 	  .standard = "32",
 	  .min = 1,
 	  .max = SC_OUTBOX_WINDOW_MAX,
@@ -174,10 +176,39 @@ static void report(const struct sc_publication_result *r)
 		 "\"lines\":%llu,\"rows\":%llu,\"skipped\":%llu,\"last\":%llu",
 		 (unsigned long long)r->lines, (unsigned long long)r->rows,
 		 (unsigned long long)r->skipped, (unsigned long long)r->last);
-	sc_say_fields(SC_INFO, fields,
+	sc_say_fields(r->skipped ? SC_NOTICE : SC_INFO, fields,
 		      "%llu rows of %llu lines stored, %llu skipped as there already",
 		      (unsigned long long)r->rows, (unsigned long long)r->lines,
 		      (unsigned long long)r->skipped);
+}
+
+static void report_unfinished(const struct sc_publication_result *r)
+{
+	char fields[100];
+
+	if (r->unprinted)
+		sc_say(SC_ERROR, "the last %llu stored rows were not printed",
+		       (unsigned long long)r->unprinted);
+	if (!r->unpublished)
+		return;
+	snprintf(fields, sizeof(fields), "\"unpublished\":%llu,\"first_line\":%llu",
+		 (unsigned long long)r->unpublished, (unsigned long long)r->unpublished_line);
+	sc_say_fields(SC_ERROR, fields, "%llu %s read but not acknowledged, starting at line %llu",
+		      (unsigned long long)r->unpublished,
+		      r->unpublished == 1 ? "row was" : "rows were",
+		      (unsigned long long)r->unpublished_line);
+}
+
+/* A closed standard output normally ends a program with status 0. Not so with rows left over. */
+static int check_complete(int rc, const struct sc_publication_result *r, struct sc_err *err)
+{
+	if (rc != SC_E_IO || err->errnum != EPIPE || !(r->unpublished || r->unread))
+		return rc;
+	sc_err_set(err, SC_E_PARTIAL, "cannot publish",
+		   "standard output was closed before line %llu was acknowledged",
+		   (unsigned long long)r->unpublished_line);
+	sc_err_field_u64(err, "line", r->unpublished_line);
+	return sc_err_next(err, "use --quiet if the output is not needed");
 }
 
 static int print_last(const struct sc_publication_result *r, struct sc_err *err)
@@ -253,7 +284,10 @@ static int run_ds(const struct opts *o, const struct sc_publication_options *p,
 	};
 
 	if (o->ask)
-		return sc_dspub_last(o->state, o->producer, &result->last_number, err);
+		return sc_dspub_last(&d, &result->last_number, err);
+	if (o->has_window && o->window > 1)
+		sc_say(SC_WARNING,
+		       "--window has no effect: Durable Streams requests are sent one at a time");
 	return sc_dspub_run(&d, result, err);
 }
 
@@ -262,10 +296,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	const struct opts *o = given;
 	struct sc_publication_result result = { 0 };
 	struct sc_publication_options p = {
-		.rows = { .form = form(o),
-			  .wrap = o->wrap,
-			  .any = o->producer != NULL,
-			  .rising = !o->producer },
+		.rows = { .form = form(o), .wrap = o->wrap, .rising = !o->producer },
 		.producer = o->producer,
 		.has_epoch = o->has_epoch,
 		.epoch = o->epoch,
@@ -287,15 +318,14 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = check_ds(o, err);
 	if (rc < 0)
 		return rc;
-	if (ds)
-		p.rows.any = true;
 	sc_net_opts_fill(&o->net, &p.connection);
 	p.connection.url = operands[0];
 	rc = ds ? run_ds(o, &p, &result, err) : sc_publication_run(&p, &result, err);
 	if (!o->ask)
 		report(&result);
+	report_unfinished(&result);
 	if (rc < 0)
-		return rc;
+		return check_complete(rc, &result, err);
 	if (result.signo)
 		return 128 + result.signo;
 	return o->ask ? print_last(&result, err) : 0;
@@ -321,7 +351,7 @@ static const struct sc_example examples[] = {
 	{ NULL, NULL },
 };
 
-static const int statuses[] = { 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 0 };
+static const int statuses[] = { 1, 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 0 };
 
 SC_PROGRAM(
 	"sc-pub", "publish rows to a stream of a server",

@@ -38,13 +38,23 @@ static int put_u64(struct sc_bytes *out, const char *name, uint64_t value)
 	return sc_bytes_putf(out, ",\"%s\":%llu", name, (unsigned long long)value);
 }
 
-int sc_dspost_state_put(struct sc_bytes *out, const char *producer,
+int sc_dspost_state_put(struct sc_bytes *out, const char *producer, struct sc_span stream,
 			const struct sc_dspost_state *state)
 {
 	int rc = sc_bytes_puts(out, "{\"producer\":");
 
 	if (rc == 0)
 		rc = sc_json_put_string(sc_span_str(producer), out);
+	if (rc == 0)
+		rc = sc_bytes_puts(out, ",\"stream\":");
+	if (rc == 0)
+		rc = sc_json_put_string(stream, out);
+	if (rc == 0)
+		rc = sc_bytes_puts(out, ",\"stream_id\":");
+	if (rc == 0)
+		rc = sc_json_put_string(sc_span_str(state->stream_id), out);
+	if (rc == 0)
+		rc = put_u64(out, "end", state->end);
 	if (rc == 0)
 		rc = put_u64(out, "epoch", state->epoch);
 	if (rc == 0)
@@ -63,27 +73,59 @@ static bool get_u64(const struct sc_json *object, const char *name, uint64_t *re
 	return sc_json_get(object, name, &member) && sc_json_u64(&member, ret_value);
 }
 
-int sc_dspost_state_parse(struct sc_span text, const char *producer,
+static bool string_is(const struct sc_json *value, struct sc_span text)
+{
+	struct sc_bytes plain;
+	bool same;
+
+	sc_bytes_init(&plain, SIZE_MAX / 4);
+	same = value->kind == SC_JSON_STRING && sc_json_unescape(value->text, &plain) == 0 &&
+	       plain.len == text.len && (!text.len || !memcmp(plain.data, text.data, text.len));
+	sc_bytes_done(&plain);
+	return same;
+}
+
+/* The members that older files lack. Returns false if one is present and malformed. */
+static bool get_optional(const struct sc_json *object, struct sc_dspost_state *state)
+{
+	struct sc_json member;
+	struct sc_bytes id;
+	bool valid;
+
+	if (sc_json_get(object, "end", &member) && !sc_json_u64(&member, &state->end))
+		return false;
+	if (!sc_json_get(object, "stream_id", &member))
+		return true;
+	sc_bytes_init(&id, SIZE_MAX / 4);
+	valid = member.kind == SC_JSON_STRING && sc_json_unescape(member.text, &id) == 0 &&
+		id.len < sizeof(state->stream_id);
+	if (valid && id.len)
+		memcpy(state->stream_id, id.data, id.len);
+	sc_bytes_done(&id);
+	return valid;
+}
+
+int sc_dspost_state_parse(struct sc_span text, const char *producer, struct sc_span stream,
 			  struct sc_dspost_state *ret_state, struct sc_err *err)
 {
-	struct sc_dspost_state s;
+	struct sc_dspost_state s = { 0 };
 	struct sc_json value, member;
-	struct sc_bytes name;
-	bool same;
 
 	if (sc_json_scan(text, &value, NULL) < 0 || value.kind != SC_JSON_OBJECT ||
 	    !sc_json_get(&value, "producer", &member) || member.kind != SC_JSON_STRING ||
 	    !get_u64(&value, "epoch", &s.epoch) || !get_u64(&value, "seq", &s.seq) ||
 	    !get_u64(&value, "after", &s.after) || !get_u64(&value, "last", &s.last) ||
-	    s.last < s.after)
+	    s.last < s.after || !get_optional(&value, &s))
 		return sc_err_set(err, SC_E_DATA, "cannot use the", "it holds no producer's state");
-	sc_bytes_init(&name, 4096);
-	same = sc_json_unescape(member.text, &name) == 0 &&
-	       sc_span_is(sc_span(name.data ? name.data : "", name.len), producer);
-	sc_bytes_done(&name);
-	if (!same)
+	if (!string_is(&member, sc_span_str(producer)))
 		return sc_err_set(err, SC_E_DATA, "cannot use the",
 				  "it is the state of another producer");
+	if (sc_json_get(&value, "stream", &member) && !string_is(&member, stream)) {
+		sc_err_set(err, SC_E_REFUSED, "cannot use the", "it belongs to the stream %.*s",
+			   (int)member.text.len, member.text.data);
+		sc_err_field_str(err, "why", "sequence");
+		return sc_err_next(err, "use one state file per stream");
+	}
 	*ret_state = s;
 	return 0;
 }
@@ -240,7 +282,9 @@ void sc_dspost_state(const struct sc_dspost *d, struct sc_dspost_state *ret_stat
 			: d->pending ? d->pending
 				     : d->after;
 
-	*ret_state = (struct sc_dspost_state){ d->epoch, d->seq, d->after, last };
+	*ret_state = (struct sc_dspost_state){
+		.epoch = d->epoch, .seq = d->seq, .after = d->after, .last = last
+	};
 }
 
 void sc_dspost_set_epoch(struct sc_dspost *d, uint64_t epoch)
@@ -296,6 +340,13 @@ void sc_dspost_drop(struct sc_dspost *d)
 	d->seq++;
 	r->count = 0;
 	sc_bytes_clear(&r->text);
+}
+
+uint64_t sc_dspost_oldest_line(const struct sc_dspost *d)
+{
+	const struct rows *r = d->sending.count ? &d->sending : &d->filling;
+
+	return r->count ? r->notes[0].line : 0;
 }
 
 void sc_dspost_lines(const struct sc_dspost *d, uint64_t *ret_first, uint64_t *ret_last)

@@ -27,13 +27,16 @@
 struct sc_dspost_state {
 	uint64_t epoch, seq;   /* of the request that was sent last, or is the next one */
 	uint64_t after, last;  /* its rows have the numbers after..last, the first left out; equal: none is open */
+	uint64_t end;          /* where the stream was last known to end; 0 = unknown */
+	char stream_id[128];   /* the Sc-Stream-Id of sc-streams; empty = unknown */
 };
-/* {"producer":ID,"epoch":N,"seq":N,"after":N,"last":N} and LF, appended to OUT, and back.
- * SC_E_DATA: it is none, or of another producer. */
-int sc_dspost_state_put(struct sc_bytes *out, const char *producer,
-		const struct sc_dspost_state *state);
-int sc_dspost_state_parse(struct sc_span text, const char *producer, struct sc_dspost_state *ret_state,
-			  struct sc_err *err);
+/* {"producer":ID,"stream":PATH,"stream_id":ID,"end":N,"epoch":N,"seq":N,"after":N,"last":N} and LF,
+ * appended to OUT, and back; older files lack stream, stream_id and end. SC_E_DATA: malformed, or
+ * of another producer. SC_E_REFUSED: of another stream. */
+int sc_dspost_state_put(struct sc_bytes *out, const char *producer, struct sc_span stream,
+			const struct sc_dspost_state *state);
+int sc_dspost_state_parse(struct sc_span text, const char *producer, struct sc_span stream,
+			  struct sc_dspost_state *ret_state, struct sc_err *err);
 
 struct sc_dspost_options {
 	size_t batch;          /* rows in a request */
@@ -76,6 +79,8 @@ void sc_dspost_stored(struct sc_dspost *dspost, uint64_t before, bool before_kno
 bool sc_dspost_row(const struct sc_dspost *dspost, size_t index, struct sc_dspost_row *ret_row);
 void sc_dspost_drop(struct sc_dspost *dspost);
 
+/* The first line that was put and is not acknowledged; 0 = none. */
+uint64_t sc_dspost_oldest_line(const struct sc_dspost *dspost);
 /* The lines of the request at hand. */
 void sc_dspost_lines(const struct sc_dspost *dspost, uint64_t *ret_first, uint64_t *ret_last);
 /* It was sent, and what became of it is not known: SC_E_UNAVAILABLE. */

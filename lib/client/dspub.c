@@ -6,11 +6,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "net/url.h"
 
 #define ANSWER_MS 60000 /* for an answer: a loaded server's commit takes its time */
-#define STATE_MAX 4096
 
 static const char tried[] = "cannot publish";
 
@@ -49,70 +47,6 @@ void sc_dspub_give_up(struct sc_dspub *p, const struct sc_err *err)
 {
 	sc_ending_note(p->ending, err);
 	sc_dspub_begin_end(p, true);
-}
-
-/* The state file: what a producer does next, before it does it. */
-
-static int load_state(struct sc_dspub *p, struct sc_err *err)
-{
-	struct sc_bytes text;
-	int rc;
-
-	if (!p->d->state)
-		return 0;
-	rc = sc_cursor_open(p->d->state, &p->state_lock, err); /* keeps a second process out */
-	if (rc < 0) {
-		sc_err_on(err, "state file", p->d->state);
-		if (rc == SC_E_BUSY)
-			sc_err_next(err, "end the other one, or publish as another producer with "
-					 "a file of its own");
-		return rc;
-	}
-	sc_bytes_init(&text, STATE_MAX);
-	rc = sc_read_file(p->d->state, &text, err);
-	if (rc == SC_E_NOLOG || (rc == 0 && !text.len)) {
-		rc = 0;
-	} else if (rc == 0) {
-		rc = sc_dspost_state_parse(sc_span(text.data, text.len), p->o->producer, &p->state,
-					   err);
-		p->has_state = rc == 0;
-		if (rc < 0)
-			sc_err_on(err, "state file", p->d->state);
-	}
-	sc_bytes_done(&text);
-	return rc;
-}
-
-int sc_dspub_save_state(struct sc_dspub *p, struct sc_err *err)
-{
-	struct sc_dspost_state state;
-
-	if (!p->d->state || !p->post)
-		return 0;
-	sc_dspost_state(p->post, &state);
-	sc_bytes_clear(&p->text);
-	if (sc_dspost_state_put(&p->text, p->o->producer, &state) < 0)
-		return sc_err_nomem(err, tried);
-	return sc_replace_file(p->d->state, p->text.data, p->text.len, 0666, true, err);
-}
-
-int sc_dspub_last(const char *file, const char *producer, uint64_t *ret_number, struct sc_err *err)
-{
-	struct sc_dspost_state state = { 0 };
-	struct sc_bytes text;
-	int rc;
-
-	sc_bytes_init(&text, STATE_MAX);
-	rc = sc_read_file(file, &text, err);
-	if (rc == 0 && text.len)
-		rc = sc_dspost_state_parse(sc_span(text.data, text.len), producer, &state, err);
-	if (rc == SC_E_DATA)
-		sc_err_on(err, "state file", file);
-	sc_bytes_done(&text);
-	if (rc < 0 && rc != SC_E_NOLOG)
-		return rc;
-	*ret_number = state.after;
-	return 0;
 }
 
 /* A producer of the first run, or one that takes over, needs an epoch above all before: time is. */
@@ -230,9 +164,10 @@ static void ask(struct sc_dspub *p)
 static void on_late(void *arg)
 {
 	struct sc_dspub *p = arg;
+	struct sc_err err;
 
-	sc_events_warning(p->events, "the server did not answer in time");
-	sc_client_reconnect(p->client);
+	sc_err_set(&err, SC_E_TIMEOUT, tried, "the server did not respond within %d ms", ANSWER_MS);
+	sc_client_abort(p->client, &err);
 }
 
 static void on_later(void *arg)
@@ -301,7 +236,7 @@ void sc_dspub_next(struct sc_dspub *p)
 	if (p->asking)
 		return;
 	if (!sc_dspost_open(p->post)) {
-		rc = ending(p) && !refused(p) ? 0 : sc_dspost_begin(p->post, &body, &err);
+		rc = sc_dspost_begin(p->post, &body, &err);
 		if (rc == 1 && sc_dspub_save_state(p, &err) < 0)
 			rc = err.code;
 		if (rc < 0) {
@@ -457,7 +392,7 @@ static int set_up(struct sc_dspub *p, struct sc_err *err)
 	if (rc == 0)
 		rc = set_up_target(p, err);
 	if (rc == 0)
-		rc = load_state(p, err);
+		rc = sc_dspub_load_state(p, err);
 	if (rc == 0)
 		rc = choose_epoch(p, err);
 	if (rc == 0)
@@ -493,7 +428,7 @@ static void tear_down(struct sc_dspub *p)
 	sc_bytes_done(&p->type);
 	sc_bytes_done(&p->request);
 	sc_bytes_done(&p->fields);
-	sc_bytes_done(&p->text);
+	sc_bytes_done(&p->loaded);
 }
 
 /* Ended while a request was on its way: which lines are they? */
@@ -519,7 +454,6 @@ int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_r
 	sc_bytes_init(&p.type, 1 << 16);
 	sc_bytes_init(&p.request, SIZE_MAX / 8);
 	sc_bytes_init(&p.fields, 1 << 17);
-	sc_bytes_init(&p.text, 2 * STATE_MAX);
 	rc = set_up(&p, err);
 	if (rc == 0)
 		rc = sc_loop_run(p.loop, err);
@@ -528,10 +462,8 @@ int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_r
 		if (rc == 0)
 			tell_doubt(&p);
 	}
-	if (p.result) {
-		*ret_result = *p.result;
-		ret_result->signo = sc_ending_signo(p.ending);
-	}
+	if (p.lines)
+		sc_publines_finish(p.lines, p.post ? sc_dspost_oldest_line(p.post) : 0, ret_result);
 	tear_down(&p);
 	return rc;
 }

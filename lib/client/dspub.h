@@ -33,7 +33,6 @@ struct sc_dspub_options {
 int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_result *ret_result,
 		 struct sc_err *err);
 /* The number of the last row that is known to be stored, as a state file says it; 0 without one. */
-int sc_dspub_last(const char *state, const char *producer, uint64_t *ret_number,
-		struct sc_err *err);
+int sc_dspub_last(const struct sc_dspub_options *options, uint64_t *ret_number, struct sc_err *err);
 
 #endif

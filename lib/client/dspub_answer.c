@@ -60,7 +60,7 @@ static int behind(struct sc_dspub *p, struct sc_err *err)
 	}
 	if (p->d->seq == SC_DSPUB_SEQ_SKIP) {
 		for (size_t i = 0; sc_dspost_row(p->post, i, &row); i++)
-			p->result->skipped++;
+			sc_publines_duplicate(p->lines, row.line);
 		sc_dspost_drop(p->post);
 		return 0;
 	}
@@ -110,24 +110,12 @@ static int looked(struct sc_dspub *p, struct sc_err *err)
 	json = type.len >= 16 && !strncasecmp(type.data, "application/json", 16) &&
 	       (type.len == 16 || strchr("; \t", type.data[16]));
 	p->tail_known = told_tail(p, &p->tail);
-	rc = sc_dspub_make_post(p, json, err);
+	rc = sc_dspub_check_state(p, err);
+	if (rc == 0)
+		rc = sc_dspub_make_post(p, json, err);
 	if (rc == 0)
 		p->step = STEP_POST;
 	return rc;
-}
-
-static int stored(struct sc_dspub *p, struct sc_err *err)
-{
-	bool duplicate = p->o->producer && p->answer.head.status == 204;
-	uint64_t tail = 0;
-	bool known = told_tail(p, &tail);
-
-	sc_dspost_stored(p->post, p->tail, p->tail_known, duplicate ? 0 : tail);
-	p->tail_known = known;
-	p->tail = tail;
-	p->epoch_tried = true;
-	p->sent_before = false;
-	return print(p, err);
 }
 
 static bool told_number(const struct sc_dspub *p, const char *name, uint64_t *ret_value)
@@ -135,6 +123,43 @@ static bool told_number(const struct sc_dspub *p, const char *name, uint64_t *re
 	struct sc_span value;
 
 	return sc_httphead_find(&p->answer.head, name, 0, &value) && sc_u64_parse(value, ret_value);
+}
+
+/*
+ * The server ignored a request that we sent for the first time, because another run used its epoch
+ * and sequence number. That is harmless only when the same input is deliberately repeated.
+ */
+static int unexpected_duplicate(struct sc_dspub *p, struct sc_err *err)
+{
+	if (!p->d->state && p->o->rows.form != SC_PUBROW_BARE) {
+		sc_events_warning(
+			p->events,
+			"the server ignored a request as a duplicate of an earlier run with this "
+			"--epoch; if the input differs, publish it with a higher --epoch");
+		return 0;
+	}
+	sc_err_set(err, SC_E_REFUSED, tried,
+		   "the server ignored new rows because another run used their sequence number");
+	sc_err_field_str(err, "why", "sequence");
+	sc_err_next(err, "check what the stream holds, then publish with a higher --epoch");
+	return sc_dspub_reject_state(p, err);
+}
+
+static int stored(struct sc_dspub *p, struct sc_err *err)
+{
+	bool duplicate = p->o->producer && p->answer.head.status == 204;
+	uint64_t tail = 0, seq;
+	bool known = told_tail(p, &tail);
+
+	if (duplicate && !p->sent_before && told_number(p, "Producer-Seq", &seq) &&
+	    unexpected_duplicate(p, err) < 0)
+		return err->code;
+	sc_dspost_stored(p->post, p->tail, p->tail_known, duplicate ? 0 : tail);
+	p->tail_known = known;
+	p->tail = tail;
+	p->epoch_tried = true;
+	p->sent_before = false;
+	return print(p, err);
 }
 
 /* Another process has a higher epoch. In the first request of a run without a state, ours goes
@@ -151,7 +176,8 @@ static int fenced(struct sc_dspub *p, uint64_t epoch, struct sc_err *err)
 		   (unsigned long long)epoch);
 	sc_err_field_str(err, "why", "fenced");
 	sc_err_field_int(err, "epoch", (int64_t)epoch);
-	return sc_err_next(err, "let that one go on, or take over with a higher --epoch");
+	sc_err_next(err, "let that one go on, or take over with a higher --epoch");
+	return sc_dspub_reject_state(p, err);
 }
 
 /* A refusal that may pass: the server is overloaded, or whoever runs us says so. */
@@ -201,9 +227,9 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 			   "%llu",
 			   (unsigned long long)number);
 		sc_err_field_str(err, "why", "sequence");
-		return sc_err_next(err,
-				   "see whether the stream was made anew, or the state file is "
-				   "an old one");
+		sc_err_next(err,
+			    "check whether the stream was recreated or the state file is stale");
+		return sc_dspub_reject_state(p, err);
 	}
 	if (head->status == 409 && p->step == STEP_POST && p->d->seq) {
 		p->seq_refused = true;
@@ -242,7 +268,8 @@ void sc_dspub_answered(struct sc_dspub *p)
 		rc = refused(p, &err);
 	} else {
 		p->refusals = 0;
-		sc_client_proved(p->client);
+		if (p->step == STEP_POST || p->seq_refused)
+			sc_client_proved(p->client);
 		if (p->step == STEP_CREATE)
 			p->step = STEP_LOOK;
 		else if (p->step == STEP_LOOK)

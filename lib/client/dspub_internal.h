@@ -36,7 +36,8 @@ struct sc_dspub {
 	bool has_state;
 	struct sc_timer *answer_timer, *later_timer;
 	struct sc_httpanswer answer;
-	struct sc_bytes target, type, request, fields, text;
+	struct sc_bytes target, type, request, fields;
+	struct sc_bytes loaded; /* the state file as it was at the start */
 	char words[SC_DSPUB_WORDS]; /* the start of a refusal's body */
 	size_t words_len;
 	enum sc_dspub_step step;
@@ -56,8 +57,16 @@ void sc_dspub_give_up(struct sc_dspub *p, const struct sc_err *err);
 /* nothing more is taken in; NOW: nor is an answer waited for */
 void sc_dspub_begin_end(struct sc_dspub *p, bool now);
 void sc_dspub_next(struct sc_dspub *p);                /* what is to be done now */
-int sc_dspub_save_state(struct sc_dspub *p, struct sc_err *err);
 int sc_dspub_make_post(struct sc_dspub *p, bool json, struct sc_err *err);
+
+/* dspub_state.c: these do nothing without a state file. */
+int sc_dspub_load_state(struct sc_dspub *p, struct sc_err *err);
+int sc_dspub_save_state(struct sc_dspub *p, struct sc_err *err);
+/* After the HEAD response: SC_E_REFUSED if the file is of another stream, else note its id. */
+int sc_dspub_check_state(struct sc_dspub *p, struct sc_err *err);
+/* The server contradicts the file, as ERR says: name the file in ERR, and restore its content if
+ * this run stored nothing. Returns ERR's code. */
+int sc_dspub_reject_state(struct sc_dspub *p, struct sc_err *err);
 
 /* dspub_answer.c: the answer is whole; or some of a refusal's body is there. */
 void sc_dspub_answered(struct sc_dspub *p);

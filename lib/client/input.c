@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "json/line.h"
 
 #define READ_CHUNK (128u << 10)
 
@@ -140,6 +142,18 @@ void sc_input_want(struct sc_input *in, bool on)
 	}
 }
 
+/* The limit is on the message, so a line [offset,msg] may exceed it by its envelope. */
+static bool too_long(const struct sc_input *in, struct sc_span line, bool whole)
+{
+	struct sc_line pair;
+
+	if (line.len <= in->line_max)
+		return false;
+	if (line.len - in->line_max > SC_LINE_HEAD_MAX + strlen("]\r"))
+		return true;
+	return whole && !(sc_line_parse(line, false, &pair) && pair.msg.len <= in->line_max);
+}
+
 int sc_input_line(struct sc_input *in, struct sc_span *ret_line, uint64_t *ret_number,
 		  struct sc_err *err)
 {
@@ -149,7 +163,7 @@ int sc_input_line(struct sc_input *in, struct sc_span *ret_line, uint64_t *ret_n
 	if (in->searched < left)
 		lf = memchr(from + in->searched, '\n', left - in->searched);
 	len = lf ? (size_t)(lf - from) : left;
-	if (len > in->line_max) {
+	if (too_long(in, sc_span(from, len), lf || in->ended)) {
 		char digits[24];
 
 		digits[sc_u64_digits(digits, in->number + 1)] = '\0';
@@ -173,4 +187,39 @@ int sc_input_line(struct sc_input *in, struct sc_span *ret_line, uint64_t *ret_n
 bool sc_input_ended(const struct sc_input *in)
 {
 	return in->ended && in->at == in->buf.len;
+}
+
+bool sc_input_unterminated(const struct sc_input *in)
+{
+	return in->at > 0 && in->buf.data[in->at - 1] != '\n';
+}
+
+struct sc_span sc_input_rest(const struct sc_input *in)
+{
+	return sc_span(in->buf.len ? in->buf.data + in->at : "", in->buf.len - in->at);
+}
+
+bool sc_input_unread(const struct sc_input *in)
+{
+	int bytes = 0;
+
+	return !in->ended && ioctl(in->fd, FIONREAD, &bytes) == 0 && bytes != 0;
+}
+
+uint64_t sc_input_count_rows(struct sc_span text)
+{
+	uint64_t rows = 0;
+	bool blank = true;
+
+	for (size_t i = 0; i < text.len; i++) {
+		char c = text.data[i];
+
+		if (c == '\n') {
+			blank = true;
+		} else if (blank && c != ' ' && c != '\t' && c != '\r') {
+			blank = false;
+			rows++;
+		}
+	}
+	return rows;
 }

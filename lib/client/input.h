@@ -34,5 +34,12 @@ void sc_input_want(struct sc_input *input, bool on); /* read, or leave it to the
 int sc_input_line(struct sc_input *input, struct sc_span *ret_line, uint64_t *ret_number,
 		struct sc_err *err);
 bool sc_input_ended(const struct sc_input *input);   /* and all lines were taken */
+bool sc_input_unterminated(const struct sc_input *input); /* the line just taken had no LF */
+/* The bytes that were read and not taken as lines. */
+struct sc_span sc_input_rest(const struct sc_input *input);
+/* The descriptor has bytes that were not read yet. */
+bool sc_input_unread(const struct sc_input *input);
+/* The lines of TEXT that are not blank, including an unterminated last one. */
+uint64_t sc_input_count_rows(struct sc_span text);
 
 #endif

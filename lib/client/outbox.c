@@ -19,6 +19,7 @@ struct frame {
 	struct note *notes;
 	size_t count, cap;
 	bool sent;
+	bool doubtful; /* an earlier attempt may have stored it */
 	bool failed;   /* its reply refused it */
 	uint64_t prev; /* producers: the number before its first row's, or 0 */
 	uint64_t seq;  /* as it was told; 0 = not yet */
@@ -170,6 +171,7 @@ static int cut(struct sc_outbox *b, struct frame *f, size_t keep, struct sc_err 
 			frame_free(rest);
 			return sc_err_nomem(err, tried);
 		}
+	rest->doubtful = f->doubtful;
 	rest->prev = f->notes[keep - 1].number;
 	f->text.len = bytes;
 	f->count = keep;
@@ -183,8 +185,10 @@ static int cut(struct sc_outbox *b, struct frame *f, size_t keep, struct sc_err 
 
 void sc_outbox_resend(struct sc_outbox *b)
 {
-	for (struct frame *f = b->first; f; f = f->next)
+	for (struct frame *f = b->first; f; f = f->next) {
+		f->doubtful |= f->sent;
 		f->sent = f->failed = false;
+	}
 	b->sent = 0;
 	b->trouble = b->later_stored = false;
 }
@@ -230,11 +234,23 @@ static uint64_t begins_with(const struct sc_outbox *b, struct frame *f)
 	return f->seq;
 }
 
+/* A plain group holds only objects. */
+static bool needs_tag(const struct frame *f)
+{
+	const char *at = f->text.data;
+
+	for (size_t i = 0; i < f->count; at += f->notes[i++].len)
+		if (*at != '{')
+			return true;
+	return false;
+}
+
 /* {"seq":N,"last":L,"rows":[...]}, or the rows alone. */
 static int spell(struct sc_outbox *b, struct frame *f)
 {
 	const struct note *last = &f->notes[f->count - 1];
 	const char *at = f->text.data;
+	bool tagged = !b->o.producer && needs_tag(f), group = f->count > 1 || tagged;
 
 	sc_bytes_clear(&b->out);
 	if (sc_bytes_reserve(&b->out, f->text.len + f->count + 80) < 0)
@@ -249,17 +265,17 @@ static int spell(struct sc_outbox *b, struct frame *f)
 			sc_bytes_put_u64(&b->out, last->number);
 		}
 		sc_bytes_puts(&b->out, ",\"rows\":[");
-	} else if (f->count > 1) {
-		sc_bytes_putc(&b->out, '[');
+	} else if (group) {
+		sc_bytes_puts(&b->out, tagged ? "[" SC_PUBLISH_ROWS_TAG "," : "[");
 	}
 	for (size_t i = 0; i < f->count; at += f->notes[i++].len) {
 		if (i)
 			sc_bytes_putc(&b->out, ',');
 		sc_bytes_put(&b->out, at, f->notes[i].len);
 	}
-	return b->o.producer  ? sc_bytes_puts(&b->out, "]}")
-	       : f->count > 1 ? sc_bytes_putc(&b->out, ']')
-			      : 0;
+	return b->o.producer ? sc_bytes_puts(&b->out, "]}")
+	       : group       ? sc_bytes_putc(&b->out, ']')
+			     : 0;
 }
 
 static struct frame *first_unsent(const struct sc_outbox *b)
@@ -331,6 +347,9 @@ static int refused(struct sc_outbox *b, const struct frame *f, struct sc_err *er
 	if (b->later_stored)
 		return sc_err_next(err, "rows behind it were on their way already and are stored: "
 					"with --window 1 none are");
+	if (!b->o.producer && needs_tag(f) && !strcmp(b->word, SC_PUBLISH_BAD_FRAME))
+		return sc_err_next(err, "this server accepts only objects; convert the rows with "
+					"jq -c '{value: .}'");
 	return sc_err_next(err,
 			   "mend it, then publish from there on: the rows before it are stored");
 }
@@ -440,6 +459,16 @@ static int check_offsets(struct sc_outbox *b, const struct frame *f,
 	return 0;
 }
 
+/* Another process stored its own rows under the numbers of F, so the server ignored ours. */
+static int collided(const struct frame *f, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_REFUSED, tried,
+		   "the server ignored new rows because another process used their numbers");
+	sc_err_field_str(err, "why", "sequence");
+	put_lines(err, f->notes[0].line, f->notes[f->count - 1].line);
+	return sc_err_next(err, "give each process its own --producer");
+}
+
 int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_step *ret_step,
 		    struct sc_err *err)
 {
@@ -453,6 +482,8 @@ int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_ste
 		sc_err_set(err, SC_E_PROTOCOL, tried, "a reply came where none was due");
 		return sc_err_next(err, "report it to whoever runs the server");
 	}
+	if (r.duplicate && b->o.fresh && !f->doubtful)
+		return collided(f, err);
 	if (r.ok)
 		rc = check_offsets(b, f, &r, err);
 	if (rc < 0)
@@ -467,6 +498,7 @@ int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_ste
 		return 0;
 	}
 	f->failed = true;
+	f->doubtful |= strcmp(r.word, SC_PUBLISH_FAILED) == 0;
 	if (!b->trouble) {
 		b->trouble = true;
 		memcpy(b->word, r.word, sizeof(b->word));
@@ -564,6 +596,11 @@ int sc_outbox_lost(struct sc_outbox *b, struct sc_err *err)
 uint64_t sc_outbox_line(const struct sc_outbox *b)
 {
 	return b->line;
+}
+
+uint64_t sc_outbox_oldest_line(const struct sc_outbox *b)
+{
+	return b->first && b->first->count ? b->first->notes[0].line : 0;
 }
 
 uint64_t sc_outbox_moved(const struct sc_outbox *b)

@@ -30,6 +30,7 @@ struct sc_outbox_options {
 	size_t window;  /* frames without a reply */
 	size_t batch;   /* rows in one frame */
 	bool producer;  /* rows have numbers: sent again they are not stored twice */
+	bool fresh;     /* with a producer: no other run has these rows, so none can be a duplicate */
 	bool again;     /* without a producer: send again what is in doubt */
 };
 
@@ -82,6 +83,7 @@ int sc_outbox_lost(struct sc_outbox *outbox, struct sc_err *err);
 /* The lines that were sent and not acknowledged; false: none. */
 bool sc_outbox_in_doubt(const struct sc_outbox *outbox, uint64_t *ret_first, uint64_t *ret_last);
 uint64_t sc_outbox_line(const struct sc_outbox *outbox);  /* the last one before which all is stored; 0 = none */
+uint64_t sc_outbox_oldest_line(const struct sc_outbox *outbox); /* not acknowledged; 0 = none */
 uint64_t sc_outbox_moved(const struct sc_outbox *outbox); /* frames stored: does it get on? */
 
 #endif

@@ -515,6 +515,7 @@ static int set_up(struct publication *p, struct sc_err *err)
 		.window = p->o->window,
 		.batch = p->o->batch,
 		.producer = p->o->producer != NULL,
+		.fresh = p->o->producer && p->o->rows.form == SC_PUBROW_BARE,
 		.again = p->o->again,
 	};
 	int rc = sc_events_open(&p->o->events, &p->events, err);
@@ -566,10 +567,8 @@ int sc_publication_run(const struct sc_publication_options *options,
 		if (rc == 0 && sc_outbox_in_doubt(p.box, &first, &last))
 			sc_events_in_doubt(p.events, first, last);
 	}
-	if (p.result) {
-		*ret_result = *p.result;
-		ret_result->signo = sc_ending_signo(p.ending);
-	}
+	if (p.lines)
+		sc_publines_finish(p.lines, sc_outbox_oldest_line(p.box), ret_result);
 	tear_down(&p);
 	return rc;
 }

@@ -34,6 +34,10 @@ struct sc_publication_result {
 	uint64_t skipped;           /* stored already, as the server said at the start */
 	uint64_t last;              /* offset of the last row acknowledged; 0 = none, or not known */
 	uint64_t last_number;       /* of the producer's last row that the server has; 0 = none */
+	uint64_t unpublished;       /* rows that were read and not acknowledged */
+	uint64_t unpublished_line;  /* the first of them */
+	uint64_t unprinted;         /* rows that were acknowledged and not written to out_fd */
+	bool unread;                /* more input was waiting to be read */
 	int signo;                  /* ended by this signal; 0 = not */
 };
 

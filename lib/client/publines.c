@@ -5,7 +5,9 @@
 
 #include "base/file.h"
 #include "client/input.h"
+#include "client/output.h"
 #include "client/sink.h"
+#include "json/tail.h"
 
 #define DRAIN_MS 1500 /* after a signal: how long replies and a busy reader are waited for */
 
@@ -19,7 +21,9 @@ struct sc_publines {
 	struct sc_sink *sink; /* NULL when nobody wants the lines */
 	struct sc_ending *ending;
 	struct sc_bytes text; /* lines that go out next */
-	bool refused;
+	struct sc_events_options events;
+	uint64_t pending; /* rows taken and not acknowledged */
+	bool refused, warned_ambiguous;
 	struct sc_publication_result result;
 };
 
@@ -102,6 +106,7 @@ int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *o
 		return sc_err_nomem(err, tried);
 	l->hooks = *hooks;
 	l->arg = arg;
+	l->events = options->events;
 	sc_bytes_init(&l->text, SIZE_MAX / 4);
 	rc = set_up(l, loop, options, err);
 	if (rc < 0) {
@@ -139,6 +144,36 @@ struct sc_publication_result *sc_publines_result(struct sc_publines *l)
 	return &l->result;
 }
 
+static void skip(struct sc_publines *l, uint64_t line)
+{
+	if (l->result.skipped++ == 0 && l->events.say)
+		l->events.say(SC_NOTICE, NULL,
+			      "line %llu: skipping rows whose numbers were already published",
+			      (unsigned long long)line);
+}
+
+void sc_publines_duplicate(struct sc_publines *l, uint64_t line)
+{
+	l->pending--;
+	skip(l, line);
+}
+
+static void warn_if_ambiguous(struct sc_publines *l, struct sc_span text, uint64_t line)
+{
+	if (!l->events.say)
+		return;
+	if (sc_input_unterminated(l->input) && sc_tail_may_be_truncated(text))
+		l->events.say(SC_WARNING, NULL, "line %llu: " SC_TAIL_WARNING,
+			      (unsigned long long)line);
+	if (l->warned_ambiguous || !sc_pubrow_ambiguous(l->rows))
+		return;
+	l->warned_ambiguous = true;
+	l->events.say(SC_WARNING, NULL,
+		      "line %llu looks like [offset,msg]: the offset is removed only if msg is an "
+		      "object; use --pairs to always remove it, or --bare to keep it",
+		      (unsigned long long)line);
+}
+
 bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 {
 	struct sc_span line;
@@ -154,10 +189,13 @@ bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 			rc = sc_pubrow_take(l->rows, line, ret_row->line, &ret_row->text,
 					    &ret_row->number, &err);
 		}
-		if (rc == 1)
+		if (rc == 1) {
+			warn_if_ambiguous(l, line, ret_row->line);
+			l->pending++;
 			return true;
+		}
 		if (rc == 2)
-			l->result.skipped++;
+			skip(l, ret_row->line);
 		else if (rc < 0)
 			sc_publines_refuse(l, &err);
 	}
@@ -189,6 +227,7 @@ bool sc_publines_refused(const struct sc_publines *l)
 int sc_publines_stored(struct sc_publines *l, struct sc_span row, uint64_t offset, uint64_t number,
 		       struct sc_err *err)
 {
+	l->pending--;
 	l->result.rows++;
 	if (offset)
 		l->result.last = offset;
@@ -230,4 +269,16 @@ void sc_publines_closed(struct sc_publines *l)
 	if (l->sink)
 		sc_sink_finish(l->sink);
 	sc_ending_closed(l->ending);
+}
+
+void sc_publines_finish(const struct sc_publines *l, uint64_t oldest_line,
+			struct sc_publication_result *ret_result)
+{
+	*ret_result = l->result;
+	ret_result->unpublished = l->pending + sc_input_count_rows(sc_input_rest(l->input));
+	/* A row that was taken and is in no queue is the last one: it could not be queued. */
+	ret_result->unpublished_line = oldest_line ? oldest_line : l->result.lines + !l->pending;
+	ret_result->unprinted = l->sink ? sc_output_unwritten(sc_sink_output(l->sink)) : 0;
+	ret_result->unread = sc_input_unread(l->input);
+	ret_result->signo = sc_ending_signo(l->ending);
 }

@@ -50,6 +50,8 @@ bool sc_publines_refused(const struct sc_publines *publines);
 /* A row was acknowledged: OFFSET 0: where it is, is not known. */
 int sc_publines_stored(struct sc_publines *publines, struct sc_span row, uint64_t offset,
 		       uint64_t number, struct sc_err *err);
+/* The server declined the row taken from LINE because it has that number already. */
+void sc_publines_duplicate(struct sc_publines *publines, uint64_t line);
 /* Let the lines of such rows go, then what is buffered; false: their reader has left. */
 void sc_publines_print(struct sc_publines *publines);
 bool sc_publines_flush(struct sc_publines *publines);
@@ -57,5 +59,8 @@ bool sc_publines_full(const struct sc_publines *publines);
 
 /* The connection is closed, and no more is published. */
 void sc_publines_closed(struct sc_publines *publines);
+/* The final result. OLDEST_LINE: of the first row that was taken and not acknowledged, or 0. */
+void sc_publines_finish(const struct sc_publines *publines, uint64_t oldest_line,
+			struct sc_publication_result *ret_result);
 
 #endif

@@ -7,6 +7,8 @@
 #include "json/line.h"
 #include "json/schema.h"
 
+#define GAPS_MAX 1024
+
 static const char tried[] = "cannot publish";
 
 struct sc_pubrow {
@@ -15,6 +17,13 @@ struct sc_pubrow {
 	struct sc_bytes schema_text; /* as the server said it */
 	struct sc_bytes row, check;
 	uint64_t last; /* number of the last row taken, or that the server has */
+	/* The latest ranges of numbers that the input omitted, as a ring. A row that arrives late for
+	 * one of them is not a duplicate. */
+	struct {
+		uint64_t first, last;
+	} gaps[GAPS_MAX];
+	size_t gap_count;
+	bool ambiguous;
 };
 
 int sc_pubrow_new(const struct sc_pubrow_options *options, struct sc_pubrow **ret_pubrow,
@@ -76,7 +85,7 @@ static int on_line(struct sc_err *err, uint64_t line)
 }
 
 /* The message of a line; 1 and its offset when it is a pair. */
-static int unpair(const struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_pair,
+static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_pair,
 		  struct sc_err *err)
 {
 	if (p->o.form == SC_PUBROW_BARE || p->o.form == SC_PUBROW_LINES)
@@ -86,6 +95,10 @@ static int unpair(const struct sc_pubrow *p, struct sc_span text, struct sc_line
 			return 0;
 		sc_err_set(err, SC_E_DATA, tried, "it is not a pair [offset,msg]");
 		return sc_err_next(err, "rows without offsets are taken with --bare or --numbered");
+	}
+	if (p->o.form == SC_PUBROW_AUTO && !p->schema_text.len) {
+		p->ambiguous = true;
+		return ret_pair->msg.data[0] == '{';
 	}
 	if (p->o.form == SC_PUBROW_PAIRS && ret_pair->null_offset)
 		return sc_err_set(err, SC_E_DATA, tried,
@@ -107,7 +120,7 @@ static int check(struct sc_pubrow *p, struct sc_span *row, struct sc_err *err)
 	}
 	if (rc < 0)
 		return rc;
-	if (!p->o.any && value.kind != SC_JSON_OBJECT) {
+	if (p->schema_text.len && value.kind != SC_JSON_OBJECT) {
 		sc_err_set(err, SC_E_DATA, tried, "a row is an object, not %s",
 			   sc_json_kind_name(value.kind));
 		return SC_E_DATA;
@@ -134,6 +147,25 @@ static bool number_it(struct sc_pubrow *p, const struct sc_line *pair, uint64_t 
 	return true;
 }
 
+static void advance(struct sc_pubrow *p, uint64_t number)
+{
+	if (number - p->last > 1) {
+		size_t at = p->gap_count++ % GAPS_MAX;
+
+		p->gaps[at].first = p->last + 1;
+		p->gaps[at].last = number - 1;
+	}
+	p->last = number;
+}
+
+static bool in_gap(const struct sc_pubrow *p, uint64_t number)
+{
+	for (size_t i = 0; i < p->gap_count && i < GAPS_MAX; i++)
+		if (number >= p->gaps[i].first && number <= p->gaps[i].last)
+			return true;
+	return false;
+}
+
 static int not_above(const struct sc_pubrow *p, uint64_t offset, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, tried, "its offset is %llu, and %llu came before it",
@@ -154,7 +186,7 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 	if (rc == 1)
 		text = pair.msg;
 	if (rc >= 0 && !number_it(p, &pair, line_number, ret_number)) {
-		if (!p->o.rising)
+		if (!p->o.rising && !in_gap(p, pair.offset))
 			return 2;
 		rc = not_above(p, pair.offset, err);
 	}
@@ -164,9 +196,14 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 		on_line(err, line_number);
 		return rc;
 	}
-	p->last = *ret_number;
+	advance(p, *ret_number);
 	*ret_row = text;
 	return 1;
+}
+
+bool sc_pubrow_ambiguous(const struct sc_pubrow *p)
+{
+	return p->ambiguous;
 }
 
 int sc_pubrow_line(struct sc_pubrow *p, struct sc_span row, uint64_t offset, struct sc_bytes *out)

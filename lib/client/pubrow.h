@@ -17,7 +17,7 @@
 #include "base/err.h"
 
 enum sc_pubrow_form {
-	SC_PUBROW_AUTO,  /* [offset,msg] is a pair, anything else a bare row */
+	SC_PUBROW_AUTO,  /* [offset,object] is a pair, anything else a bare row */
 	SC_PUBROW_MSGS,  /* every line is a pair, and its offset says nothing */
 	SC_PUBROW_PAIRS, /* every line is a pair; its offset is the row's number */
 	SC_PUBROW_BARE,  /* no line is one; rows are numbered on from what the server has */
@@ -27,7 +27,6 @@ enum sc_pubrow_form {
 struct sc_pubrow_options {
 	enum sc_pubrow_form form;
 	bool wrap;       /* a line that is not JSON is taken as {"$text":...} */
-	bool any;        /* rows may be any JSON values, not only objects */
 	bool rising;     /* a number that is not above the one before it is refused, not skipped */
 };
 
@@ -45,6 +44,8 @@ void sc_pubrow_stored(struct sc_pubrow *pubrow, uint64_t number);
 /* 1 and the row (good until the next call), 0: a blank line, 2: the server has it already. */
 int sc_pubrow_take(struct sc_pubrow *pubrow, struct sc_span line, uint64_t line_number, struct sc_span *ret_row,
 		   uint64_t *ret_number, struct sc_err *err);
+/* SC_PUBROW_AUTO has met a line that would be valid both as a pair and as a bare row. */
+bool sc_pubrow_ambiguous(const struct sc_pubrow *pubrow);
 /* Append the line [OFFSET,row] with its LF, as a log of that schema stores it; OFFSET 0 is null. */
 int sc_pubrow_line(struct sc_pubrow *pubrow, struct sc_span row, uint64_t offset,
 		struct sc_bytes *out);

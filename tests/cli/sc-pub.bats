@@ -49,20 +49,20 @@ usage() {
 
 @test "the command line: what is wrong and what to do" {
 	usage "cannot start: URL is missing; see 'sc-pub --help'"
-	usage "cannot use --last: it is about a producer; name one with --producer" --last ws://x/t
-	usage "cannot use --numbered: it is about a producer; name one with --producer" --numbered ws://x/t
-	usage "cannot use --epoch: it is about a producer; name one with --producer" --epoch 4 ws://x/t
-	usage "cannot use --at-least-once: with --producer every row is stored once; leave it out" -P p --at-least-once ws://x/t
-	usage "cannot publish: --pairs, --bare and --numbered exclude each other; say which one the lines are" --bare --pairs ws://x/t
-	usage "cannot use --producer: its name has no or more than 255 bytes; give it a short name" -P '' ws://x/t
-	usage "cannot publish: the URL names a producer or an epoch; use --producer and --epoch" 'ws://x/t?producer=p'
-	usage "cannot start: --window takes a number from 1 to 1024, not '0'; see 'sc-pub --help'" --window 0 ws://x/t
+	usage "cannot use --last: it is about a producer; name one with --producer" --last ws://127.0.0.1:1/t
+	usage "cannot use --numbered: it is about a producer; name one with --producer" --numbered ws://127.0.0.1:1/t
+	usage "cannot use --epoch: it is about a producer; name one with --producer" --epoch 4 ws://127.0.0.1:1/t
+	usage "cannot use --at-least-once: with --producer every row is stored once; leave it out" -P p --at-least-once ws://127.0.0.1:1/t
+	usage "cannot publish: --pairs, --bare and --numbered exclude each other; say which one the lines are" --bare --pairs ws://127.0.0.1:1/t
+	usage "cannot use --producer: its name has no or more than 255 bytes; give it a short name" -P '' ws://127.0.0.1:1/t
+	usage "cannot publish: the URL names a producer or an epoch; use --producer and --epoch" 'ws://127.0.0.1:1/t?producer=p'
+	usage "cannot start: --window takes a number from 1 to 1024, not '0'; see 'sc-pub --help'" --window 0 ws://127.0.0.1:1/t
 }
 
 @test "rows and pairs come in, lines go out as sc-log append would print them" {
 	logs
 	run -0 --separate-stderr pub "$url/rows" <<<$'{"a":1}\n\n [77,{"x": 1.0}] \n{"a":18446744073709551616}'
-	[[ $output == $'[1,{"a":1}]\n[2,{"x": 1.0}]\n[3,{"a":18446744073709551616}]' && -z $stderr ]]
+	[[ $output == $'[1,{"a":1}]\n[2,{"x": 1.0}]\n[3,{"a":18446744073709551616}]' && $stderr == *'line 3 looks like [offset,msg]'* ]]
 	run -0 pub "$url/typed" <<<$'{"b":"x","a":1}\n{"a":2}'
 	[[ $output == $'[1,{"a":1,"b":"x"}]\n[2,{"a":2,"b":null}]' ]]
 	run -0 sc-log read typed
@@ -99,7 +99,7 @@ usage() {
 	[[ $stderr == "sc-pub: "*"on line '4': column 'a': 3.5 is a number with a fraction or exponent, and the column is an integer" ]]
 	run -65 --separate-stderr pub --json "$url/rows" <<<$'{"a":1}\n{"a":'
 	[[ $(tail -1 <<<"$stderr" | jq .line) -eq 2 ]]
-	run -65 --separate-stderr pub "$url/rows" <<<$'3'
+	run -65 --separate-stderr pub "$url/typed" <<<$'3'
 	[[ $stderr == *"on line '1': a row is an object, not "* ]]
 	run -65 --separate-stderr pub --pairs "$url/rows" <<<$'{"a":1}'
 	[[ $stderr == *"it is not a pair [offset,msg]"* ]]
@@ -160,7 +160,7 @@ usage() {
 	[[ $output == 0 ]]
 	run -0 pub -P p "$url/rows" <<<$'[5,"x"]\n[7,[1]]\n[9,3]'
 	[[ $output == $'[1,"x"]\n[2,[1]]\n[3,3]' ]]
-	run -0 pub -P p "$url/rows" <<<$'[5,"x"]\n[7,[1]]\n[9,3]\n[20,4]'
+	run -0 --separate-stderr pub -P p "$url/rows" <<<$'[5,"x"]\n[7,[1]]\n[9,3]\n[20,4]'
 	[[ $output == '[4,4]' ]]
 	run -0 sc-pub --last -P p "$url/rows"
 	[[ $output == 20 ]]
@@ -173,9 +173,9 @@ usage() {
 
 @test "a producer: lines that are numbered, and bare ones that are always new" {
 	logs
-	run -0 pub -P n --numbered "$url/rows" <<<$'1\n2'
+	run -0 --separate-stderr pub -P n --numbered "$url/rows" <<<$'1\n2'
 	[[ $output == $'[1,1]\n[2,2]' ]]
-	run -0 pub -P n --numbered "$url/rows" <<<$'1\n2\n3'
+	run -0 --separate-stderr pub -P n --numbered "$url/rows" <<<$'1\n2\n3'
 	[[ $output == '[3,3]' ]]
 	run -0 pub -P b --bare "$url/rows" <<<$'1\n2'
 	run -0 pub -P b --bare "$url/rows" <<<$'1\n2'
@@ -280,7 +280,7 @@ usage() {
 	[[ $stderr == *'No space left on device'* ]]
 	hold pub
 	mkfifo out
-	cat out >/dev/null &
+	cat out >/dev/null 3>&- &
 	local reader=$!
 	start pub bash -c "exec sc-pub '$url/rows' >out"
 	wait_for has /proc/"$pid"/comm sc-pub
@@ -289,41 +289,47 @@ usage() {
 	[[ $ended -eq 0 ]]
 }
 
+holds() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
+
+# bats test_tags=long
 @test "a pipeline of sc-sub and sc-pub --producer, killed again and again, loses and repeats nothing" {
 	sc-log create a
 	sc-log create b
 	serve server --publish a b
-	(for i in $(seq 1 40); do seq $((100 * i - 99)) $((100 * i)) | sed 's/.*/{"n":&}/'; sleep 0.02; done |
-		sc-log append --quiet a) 3>&- &
-	local feeder=$! round=0 chain chain_pid
+	local round chain chain_pid
 	chain="sc-sub --after \"\$(sc-pub --last -P a $url/b)\" $url/a | sc-pub -q -P a --batch"
-	while [[ $(sc-log info --json b | jq .rows) -lt 4000 && $round -lt 400 ]]; do
-		round=$((round + 1))
+	for round in {1..20}; do
+		seq $((200 * round - 199)) $((200 * round)) | sed 's/.*/{"n":&}/' | sc-log append --quiet a
 		# a process group of its own, so that all of it dies at once
 		setsid sh -c "$chain $((round * 7 % 50 + 1)) $url/b" 2>>chain.err 3>&- &
 		chain_pid=$!
-		sleep "0.$((RANDOM % 3))$((RANDOM % 10))"
-		[[ $round -lt 40 ]] || sleep 0.5 # a machine so slow that nothing moves in so short a life
-		kill_group "$chain_pid" || :
+		# during its start, or once it has begun on the new rows; the last one may finish
+		if [[ $((round % 3)) -eq 0 ]]; then
+			sleep "0.0$((RANDOM % 10))"
+		else
+			wait_for holds b $((round < 20 ? 200 * round - 199 : 4000))
+		fi
+		kill_group "$chain_pid"
 	done
-	wait "$feeder"
 	same <(sc-log read --payload a) <(sc-log read --payload b)
 	[[ $(sc-log info --json b | jq .rows) -eq 4000 ]]
 }
 
+# bats test_tags=long
 @test "the server killed again and again under a producer" {
 	sc-log create b
 	serve server --publish b
 	seq 1 30000 | sed 's/.*/[&,{"n":&}]/' >in
 	local at=$port
-	mkfifo slow
-	(while IFS= read -r line; do echo "$line"; done <in >slow) 3>&- &
-	start pub bash -c "exec sc-pub -q -P p --batch 7 --window 9 --retry-wait 20ms '$url/b' <slow"
+	hold pub
+	start pub sc-pub -q -P p --batch 7 --window 9 --retry-wait 20ms "$url/b"
 	for i in 1 2 3 4 5 6; do
-		sleep 0.1
+		sed -n "$((5000 * i - 4999)),$((5000 * i))p" in >&"${sc_inputs[pub]}"
+		wait_for holds b $((5000 * i - 4900))
 		stop server KILL
 		ready server sc-serve --listen "127.0.0.1:$at" --publish b
 	done
+	close_input pub
 	await pub
 	[[ $ended -eq 0 ]]
 	same <(sc-log read --payload b) <(sed 's/^\[[0-9]*,\(.*\)\]$/\1/' in)

@@ -91,7 +91,7 @@ TEST(what_is_not_json)
 
 TEST(an_open_request_of_the_last_run)
 {
-	struct sc_dspost_state from = { 7, 3, 10, 20 };
+	struct sc_dspost_state from = { .epoch = 7, .seq = 3, .after = 10, .last = 20 };
 
 	open_post(1, true, &from);
 	STATE(7, 3, 10, 20);
@@ -117,24 +117,27 @@ TEST(the_state_file)
 	struct sc_bytes text;
 
 	sc_bytes_init(&text, 4096);
-	state = (struct sc_dspost_state){ 1, 2, 3, 18446744073709551615ULL };
-	CHECK_INT(sc_dspost_state_put(&text, "a \"b\"", &state), 0);
-	CHECK_SPAN(
-		text,
-		"{\"producer\":\"a "
-		"\\\"b\\\"\",\"epoch\":1,\"seq\":2,\"after\":3,\"last\":18446744073709551615}\n");
+	state = (struct sc_dspost_state){ .epoch = 1, .seq = 2, .after = 3, .last = UINT64_MAX };
+	CHECK_INT(sc_dspost_state_put(&text, "a \"b\"", SC_SPAN("/s"), &state), 0);
+	CHECK_SPAN(text,
+		   "{\"producer\":\"a \\\"b\\\"\",\"stream\":\"/s\",\"stream_id\":\"\","
+		   "\"end\":0,\"epoch\":1,\"seq\":2,\"after\":3,\"last\":18446744073709551615}\n");
 	memset(&state, 0, sizeof(state));
-	CHECK_OK(sc_dspost_state_parse(sc_span(text.data, text.len), "a \"b\"", &state, &err),
+	CHECK_OK(sc_dspost_state_parse(sc_span(text.data, text.len), "a \"b\"", SC_SPAN("/s"),
+				       &state, &err),
 		 &err);
 	CHECK(state.epoch == 1 && state.seq == 2 && state.after == 3 &&
 	      state.last == 18446744073709551615ULL);
-	CHECK_INT(sc_dspost_state_parse(sc_span(text.data, text.len), "a", &state, &err),
+	CHECK_INT(sc_dspost_state_parse(sc_span(text.data, text.len), "a", SC_SPAN("/s"), &state,
+					&err),
 		  SC_E_DATA);
-	CHECK_INT(sc_dspost_state_parse(SC_SPAN("{}"), "a", &state, &err), SC_E_DATA);
-	CHECK_INT(sc_dspost_state_parse(SC_SPAN("52"), "a", &state, &err), SC_E_DATA);
+	CHECK_INT(sc_dspost_state_parse(SC_SPAN("{}"), "a", SC_SPAN("/s"), &state, &err),
+		  SC_E_DATA);
+	CHECK_INT(sc_dspost_state_parse(SC_SPAN("52"), "a", SC_SPAN("/s"), &state, &err),
+		  SC_E_DATA);
 	CHECK_INT(sc_dspost_state_parse(SC_SPAN("{\"producer\":\"a\",\"epoch\":1,\"seq\":2,"
 						"\"after\":3,\"last\":2}"),
-					"a", &state, &err),
+					"a", SC_SPAN("/s"), &state, &err),
 		  SC_E_DATA);
 	sc_bytes_done(&text);
 }

@@ -10,9 +10,9 @@ static struct sc_bytes out;
 static struct sc_err err;
 static bool rising;
 
-static void open_rows(enum sc_pubrow_form form, bool wrap, bool any)
+static void open_rows(enum sc_pubrow_form form, bool wrap)
 {
-	struct sc_pubrow_options o = { .form = form, .wrap = wrap, .any = any, .rising = rising };
+	struct sc_pubrow_options o = { .form = form, .wrap = wrap, .rising = rising };
 
 	sc_pubrow_free(rows);
 	CHECK_OK(sc_pubrow_new(&o, &rows, &err), &err);
@@ -41,19 +41,19 @@ static void open_rows(enum sc_pubrow_form form, bool wrap, bool any)
 
 TEST(either)
 {
-	open_rows(SC_PUBROW_AUTO, false, false);
+	open_rows(SC_PUBROW_AUTO, false);
 	TAKES(" {\"a\": 1}\r", "{\"a\": 1}", 1);
 	TAKES("[7,{\"b\":1.0}]", "{\"b\":1.0}", 2);
 	TAKES("[null,{}]", "{}", 3);
 	GIVES("  ", 0);
-	REFUSES("[1,2,3]", "on line '5'");
-	REFUSES("[1,2]", "a row is an object, not");
+	TAKES("[1,2,3]", "[1,2,3]", 4);
+	TAKES("[1,2]", "[1,2]", 5);
 	REFUSES("{\"a\":", "on line '7'");
 }
 
 TEST(pairs)
 {
-	open_rows(SC_PUBROW_PAIRS, false, true);
+	open_rows(SC_PUBROW_PAIRS, false);
 	sc_pubrow_stored(rows, 6);
 	GIVES("[5,1]", 2);
 	GIVES("[6,1]", 2);
@@ -70,7 +70,7 @@ TEST(pairs)
 TEST(rising_numbers)
 {
 	rising = true;
-	open_rows(SC_PUBROW_PAIRS, false, true);
+	open_rows(SC_PUBROW_PAIRS, false);
 	rising = false;
 	TAKES("[9,1]", "1", 9);
 	REFUSES("[9,1]", "its offset is 9, and 9 came before it");
@@ -80,7 +80,7 @@ TEST(rising_numbers)
 
 TEST(pairs_without_a_meaning)
 {
-	open_rows(SC_PUBROW_MSGS, false, true);
+	open_rows(SC_PUBROW_MSGS, false);
 	TAKES("[9,1]", "1", 1);
 	TAKES("[9,2]", "2", 2);
 	TAKES("[null,3]", "3", 3);
@@ -90,10 +90,10 @@ TEST(pairs_without_a_meaning)
 
 TEST(numbered)
 {
-	open_rows(SC_PUBROW_BARE, false, true);
+	open_rows(SC_PUBROW_BARE, false);
 	sc_pubrow_stored(rows, 100);
 	TAKES("[5,1]", "[5,1]", 101);
-	open_rows(SC_PUBROW_LINES, false, true);
+	open_rows(SC_PUBROW_LINES, false);
 	sc_pubrow_stored(rows, 2);
 	GIVES("1", 2);
 	GIVES("2", 2);
@@ -104,7 +104,7 @@ TEST(numbered)
 
 TEST(wrapped)
 {
-	open_rows(SC_PUBROW_AUTO, true, false);
+	open_rows(SC_PUBROW_AUTO, true);
 	TAKES("so it is", "{\"$text\":\"so it is\"}", 1);
 	TAKES("\xff", "{\"$base64\":\"/w==\"}", 2);
 }
@@ -115,13 +115,14 @@ TEST(wrapped)
 
 TEST(checked)
 {
-	open_rows(SC_PUBROW_AUTO, true, false);
+	open_rows(SC_PUBROW_AUTO, true);
 	CHECK_OK(sc_pubrow_schema(rows, SC_SPAN(SCHEMA("b")), &err), &err);
 	TAKES("{\"b\":\"x\", \"a\":1}", "{\"b\":\"x\", \"a\":1}", 1);
 	CHECK_INT(sc_pubrow_line(rows, row, 17, &out), 0);
 	CHECK_STR(sc_bytes_str(&out), "[17,{\"a\":1,\"b\":\"x\"}]\n");
 	REFUSES("{\"a\":1.5}", "column 'a'");
 	REFUSES("no", "on line '3'");
+	REFUSES("[1,2]", "a row is an object, not");
 	/* the row was judged by another schema than the one in force now */
 	CHECK_OK(sc_pubrow_schema(rows, SC_SPAN(SCHEMA("c")), &err), &err);
 	sc_bytes_clear(&out);
