@@ -13,13 +13,12 @@
 #include "msg/ulid.h"
 #include "sc-node.h"
 
-#define LAST_MS 100 /* at the end: how long the reader of our output is waited for */
 #define RECEIVE_MAX \
 	(257ull << 20) /* the largest that a broker may be told to take, and its frame */
 
 static void leave_broker(struct hub *h);
 
-static void note(struct hub *h, const struct sc_err *err)
+void hub_note(struct hub *h, const struct sc_err *err)
 {
 	if (h->rc == 0) {
 		h->rc = err->code;
@@ -42,7 +41,7 @@ void hub_end(struct hub *h)
 
 void hub_fail(struct hub *h, const struct sc_err *err)
 {
-	note(h, err);
+	hub_note(h, err);
 	hub_end(h);
 }
 
@@ -57,8 +56,10 @@ void hub_partial(struct hub *h, const struct sc_err *err)
 static void output_failed(struct hub *h, const struct sc_err *err)
 {
 	/* the reader has left: that is an end, and the line at hand stays unacknowledged */
-	if (err->errnum != EPIPE)
-		note(h, err);
+	if (err->errnum == EPIPE)
+		h->reader_left = true;
+	else
+		hub_note(h, err);
 	hub_end(h);
 }
 
@@ -302,7 +303,7 @@ static void on_news(void *arg, const struct sc_node_news *news)
 	struct hub *h = arg;
 	struct sc_err err;
 
-	if (h->ending)
+	if (h->ending && news->kind != SC_NODE_REFUSED)
 		return;
 	switch (news->kind) {
 	case SC_NODE_ACKED:
@@ -320,10 +321,11 @@ static void on_news(void *arg, const struct sc_node_news *news)
 		if (h->input && news->tag)
 			name_line(&err, news->tag);
 		if (err.code == SC_E_NOAUTH)
-			note(h, &err);
-		else
+			hub_note(h, &err);
+		/* a run that continues reports each refusal at once */
+		if (err.code != SC_E_NOAUTH || h->input || h->verb->stays)
 			hub_partial(h, &err);
-		if (h->verb->settled)
+		if (h->verb->settled && !h->ending)
 			h->verb->settled(h, news);
 		break;
 	case SC_NODE_STATS:
@@ -340,7 +342,7 @@ static void on_news(void *arg, const struct sc_node_news *news)
 }
 
 /* The published server knows no patterns of subjects: its nodes look at them themselves. */
-static bool wanted(const struct hub *h, const struct sc_msg *msg)
+bool hub_matches(const struct hub *h, const struct sc_msg *msg)
 {
 	if (h->pair_count == 0 || sc_node_speaks(sc_node_link_node(h->link)) != SC_MSG_REFERENCE)
 		return true;
@@ -367,7 +369,8 @@ void hub_lose(struct hub *h, const struct sc_msg *msg)
 	char uid[SC_MSG_UID_TEXT];
 
 	sc_msg_uid_text(msg->uid, uid);
-	sc_say(SC_WARNING,
+	h->partial = true;
+	sc_say(SC_ERROR,
 	       "message %s of endpoint '%s' was delivered here and is lost; give --endpoint of "
 	       "others to sub, node and reply only",
 	       uid, h->endpoint);
@@ -377,9 +380,7 @@ static void on_message(void *arg, const struct sc_msg *msg)
 {
 	struct hub *h = arg;
 
-	if (h->ending) /* it stays without an ack */
-		return;
-	if (!wanted(h, msg)) {
+	if (!hub_matches(h, msg)) {
 		pass_over(h);
 		return;
 	}
@@ -408,7 +409,7 @@ static void on_finished(void *arg, const struct sc_err *err)
 	struct hub *h = arg;
 
 	if (!h->ending && err->code)
-		note(h, err);
+		hub_note(h, err);
 	h->ending = true;
 	sc_loop_stop(h->loop);
 }
@@ -590,6 +591,8 @@ int hub_open(struct hub *h, const struct node_opts *o, size_t window, const stru
 	h->o = o;
 	h->verb = verb;
 	h->arg = arg;
+	if (verb->stays)
+		h->wanted = o->count ? o->count : INT64_MAX;
 	sc_bytes_init(&h->text, SIZE_MAX / 2);
 	rc = choose_endpoint(h, err);
 	if (rc == 0)
@@ -625,23 +628,7 @@ void hub_close(struct hub *h)
 
 int hub_run(struct hub *h, struct sc_err *err)
 {
-	struct sc_err last;
 	int rc = sc_loop_run(h->loop, err);
 
-	if (rc < 0)
-		return rc;
-	/* what was printed and is not out yet, as long as its reader takes */
-	while (rc == 0 && h->output && !sc_output_empty(h->output) && !h->signo) {
-		rc = sc_output_drain(h->output, LAST_MS, &last);
-		h->signo = sc_loop_signal_pending(); /* one that came after the loop */
-	}
-	if (rc < 0 && last.errnum != EPIPE)
-		note(h, &last);
-	if (h->signo)
-		return 128 + h->signo;
-	if (h->rc < 0) {
-		*err = h->err;
-		return h->rc;
-	}
-	return h->status ? h->status : h->partial ? 1 : 0;
+	return rc < 0 ? rc : hub_finish(h, err);
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "client/input.h"
 #include "sc-node.h"
 
 #define READ_BYTES (64u << 10)
@@ -75,6 +76,14 @@ void input_close(struct input *in)
 bool input_ended(const struct input *in)
 {
 	return in->told;
+}
+
+uint64_t input_rest(const struct input *in, uint64_t *ret_first)
+{
+	*ret_first = in->number + 1;
+	if (in->at == in->bytes.len)
+		return in->too_long;
+	return sc_input_count_rows(sc_span(in->bytes.data + in->at, in->bytes.len - in->at));
 }
 
 static void fail(struct input *in, struct sc_err *err)

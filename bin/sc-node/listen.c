@@ -169,6 +169,7 @@ static void on_message(struct hub *h, const struct sc_msg *msg)
 	struct listen *l = h->arg;
 	int rc;
 
+	h->wanted--;
 	if (l->o->ack == ACK_EXEC) {
 		execute(l, msg);
 		return;
@@ -374,6 +375,8 @@ static int run(const struct node_opts *given, bool node, char *const *operands, 
 		return rc;
 	sc_bytes_init(&l.kept, SIZE_MAX / 2);
 	sc_bytes_init(&l.line, SIZE_MAX / 2);
+	verb.publishes = node;
+	verb.prints_leftovers = o.ack == ACK_AUTO;
 	verb.reads = node || o.ack == ACK_MANUAL;
 	rc = hub_open(&l.hub, &o, node ? (size_t)o.window : 64, &verb, &l, err);
 	if (rc == 0) {

@@ -106,6 +106,7 @@ static const struct hub_verb verb = {
 	.line = on_line,
 	.eof = on_eof,
 	.reads = true,
+	.publishes = true,
 };
 
 static const struct hub_verb verb_of_one = {

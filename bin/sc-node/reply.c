@@ -211,6 +211,11 @@ static void tell_failure(struct reply *r, int status, const char *why)
 	hub_partial(&r->hub, &err);
 }
 
+static void tell_unanswered(struct reply *r)
+{
+	tell_failure(r, 0, "it was still running when the connection ended");
+}
+
 static void finish(struct reply *r)
 {
 	r->finished++;
@@ -231,7 +236,9 @@ static void on_child_end(void *arg, const struct sc_child_end *end)
 	struct sc_err err, cause;
 	int rc = 0;
 
-	if (!r->hub.ending) {
+	if (r->hub.ending) {
+		tell_unanswered(r);
+	} else {
 		if (status == 0 && !why && make_data(r, end, &cause) < 0)
 			why = cause.reason;
 		if (status == 0 && !why) {
@@ -296,18 +303,24 @@ static int start(struct reply *r, const struct sc_msg *msg, struct sc_err *err)
 	return rc;
 }
 
+/* A pattern such as "*" matches replies too, including our own. */
+static bool is_reply(const struct sc_msg *msg)
+{
+	return msg->reference.len || ends_with(msg->subject, ".reply") ||
+	       ends_with(msg->subject, ".exception");
+}
+
 static void on_message(struct hub *h, const struct sc_msg *msg)
 {
 	struct reply *r = h->arg;
 	struct sc_err err, cause;
 
-	/* a reply that our own pattern matches as well */
-	if (msg->reference.len || ends_with(msg->subject, ".reply") ||
-	    ends_with(msg->subject, ".exception")) {
+	if (is_reply(msg)) {
 		acknowledge(r);
 		next(r);
 		return;
 	}
+	h->wanted--;
 	r->ack_late = r->o->ack == ACK_EXEC || (r->o->count && r->finished + 1 >= r->o->count);
 	if (start(r, msg, &err) == 0) {
 		if (!r->ack_late)
@@ -349,6 +362,7 @@ static const struct hub_verb verb = {
 	.settled = on_settled,
 	.late = on_late,
 	.busy = busy,
+	.ignores = is_reply,
 	.stays = true,
 };
 
@@ -366,6 +380,10 @@ int run_reply(const void *given, char *const *operands, struct sc_err *err)
 		rc = hub_subscribe(&r.hub, operands[0], operands[1], err);
 		if (rc == 0)
 			rc = hub_run(&r.hub, err);
+		if (r.child) {
+			tell_unanswered(&r);
+			rc = rc ? rc : 1;
+		}
 		sc_say(SC_INFO, "%lld requests finished", (long long)r.finished);
 		sc_child_free(r.child);
 		hub_close(&r.hub);

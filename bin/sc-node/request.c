@@ -144,6 +144,8 @@ static void on_message(struct hub *h, const struct sc_msg *msg)
 		rc = print_exception(r, msg);
 	else if (ours)
 		rc = hub_print(h, msg, h->o->full ? SC_MSG_OBJECT : SC_MSG_BARE);
+	else
+		hub_lose(h, msg);
 	if (rc < 0)
 		return;
 	if (sc_node_link_ack(h->link, &err) < 0) {
@@ -202,6 +204,8 @@ int run_request(const void *given, char *const *operands, struct sc_err *err)
 	struct request r = { .replies = 0 };
 	int rc;
 
+	if (o.timeout_ms > LONGEST_MS)
+		sc_say(SC_WARNING, "--timeout is reduced to one day, the limit for a request");
 	/* a subscription ends some time, so that what a killed request leaves goes away */
 	if (o.timeout_ms < 0 || o.timeout_ms > LONGEST_MS)
 		o.timeout_ms = LONGEST_MS;

@@ -73,7 +73,10 @@ struct hub_verb {
 	void (*printed)(struct hub *h); /* all that was printed is out */
 	void (*late)(struct hub *h);    /* --timeout */
 	bool (*busy)(struct hub *h);    /* a signal waits until it is not */
+	bool (*ignores)(const struct sc_msg *msg); /* dropping such a message loses nothing */
 	bool reads;                     /* standard input */
+	bool publishes;                 /* the lines of that input */
+	bool prints_leftovers;          /* messages that remain when the connection has ended */
 	bool prints;                    /* on standard output: who reads that may end it */
 	bool stays;                     /* it has --idle and --ready-fd */
 };
@@ -99,7 +102,8 @@ struct hub {
 	struct pair *pairs;   /* what is subscribed to */
 	size_t pair_count;
 	/* how it ends */
-	bool ready, ending, partial;
+	bool ready, ending, partial, reader_left;
+	int64_t wanted; /* messages that the verb still asks for */
 	int rc, signo, status;
 	struct sc_err err;
 };
@@ -121,6 +125,8 @@ void name_line(struct sc_err *err, uint64_t number);
 /* It was told without its bytes: it is too long. */
 int refuse_long_line(const struct hub *h, struct sc_err *err);
 void hub_partial(struct hub *h, const struct sc_err *err); /* told; the run goes on, and exits with 1 */
+void hub_note(struct hub *h, const struct sc_err *err);    /* the result, unless there is one already */
+bool hub_matches(const struct hub *h, const struct sc_msg *msg); /* a subscription of this run */
 /* Print a line: 1 it is out, 0 `printed` tells. */
 int hub_print(struct hub *h, const struct sc_msg *msg, enum sc_msg_form form);
 int hub_print_text(struct hub *h, struct sc_span text);
@@ -131,6 +137,11 @@ void hub_lose(struct hub *h, const struct sc_msg *msg);
 /* Lines are read only while they may be. */
 void hub_read(struct hub *h, bool on);
 bool hub_input_ended(const struct hub *h);
+
+/* finish.c */
+
+/* After the loop: write the remaining output, report what was lost, and return the run's result. */
+int hub_finish(struct hub *h, struct sc_err *err);
 
 /* input.c: standard input, line by line. */
 
@@ -143,6 +154,8 @@ void input_close(struct input *input);
 /* Lines are told from the next turn of the loop on, or no more; `line` may turn them off. */
 void input_set(struct input *input, bool on);
 bool input_ended(const struct input *input);
+/* The number of non-blank lines that were read and not passed on, and the line they start at. */
+uint64_t input_rest(const struct input *input, uint64_t *ret_first);
 
 /* words.c */
 

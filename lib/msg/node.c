@@ -174,6 +174,14 @@ size_t sc_node_waiting(const struct sc_node *n)
 	return n->count - n->settled;
 }
 
+uint64_t sc_node_oldest_tag(const struct sc_node *n)
+{
+	for (size_t i = 0; i < n->count; i++)
+		if (!ring_at(n, i)->settled && ring_at(n, i)->tag)
+			return ring_at(n, i)->tag;
+	return 0;
+}
+
 bool sc_node_ready(const struct sc_node *n)
 {
 	return n->kept_acked == n->kept_count;

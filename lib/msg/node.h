@@ -37,6 +37,7 @@ int sc_node_put(struct sc_node *node, const struct sc_msg *msg, uint64_t tag, st
 int sc_node_keep(struct sc_node *node, const struct sc_msg *msg, uint64_t tag, struct sc_err *err);
 size_t sc_node_room(const struct sc_node *node);    /* how many may be put now */
 size_t sc_node_waiting(const struct sc_node *node); /* were put, and have no answer */
+uint64_t sc_node_oldest_tag(const struct sc_node *node); /* of those, ignoring tag 0; 0 = none */
 bool sc_node_ready(const struct sc_node *node);     /* what is kept was acknowledged on this connection */
 /* The order that it speaks now, and whether the peer has ever said anything. */
 enum sc_msg_order sc_node_speaks(const struct sc_node *node);

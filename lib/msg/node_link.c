@@ -30,7 +30,7 @@ struct sc_node_link {
 	char uid[SC_MSG_UID_MAX];
 	size_t uid_len;
 	uint64_t uid_connection;
-	bool failed, over;
+	bool failed, closing, over;
 	bool other_order;  /* it may be that the peer speaks it */
 	struct sc_err err; /* why it failed, when that is not what the client says */
 };
@@ -79,23 +79,34 @@ static void hand_over(struct sc_node_link *l, const struct sc_msg *msg, uint64_t
 	l->hooks.message(l->arg, msg);
 }
 
-static void hand_over_held(struct sc_node_link *l)
+static bool take_held(struct sc_node_link *l, struct sc_msg *ret_msg, uint64_t *ret_connection)
 {
 	struct sc_msg_reading reading;
 	struct held_head head;
+	const char *at;
+
+	if (l->held_at == l->held.len)
+		return false;
+	at = l->held.data + l->held_at;
+	memcpy(&head, at, sizeof(head));
+	l->held_at += sizeof(head) + head.len;
+	/* it was read before: it is one */
+	(void)sc_msg_read(sc_span(at + sizeof(head), head.len), &reading);
+	*ret_msg = reading.msg;
+	*ret_connection = head.connection;
+	return true;
+}
+
+static void hand_over_held(struct sc_node_link *l)
+{
+	uint64_t connection;
+	struct sc_msg msg;
 
 	if (l->handing)
 		return;
 	l->handing = true;
-	while (!l->busy && !l->failed && l->held_at < l->held.len) {
-		const char *at = l->held.data + l->held_at;
-
-		memcpy(&head, at, sizeof(head));
-		l->held_at += sizeof(head) + head.len;
-		/* it was read before: it is one */
-		(void)sc_msg_read(sc_span(at + sizeof(head), head.len), &reading);
-		hand_over(l, &reading.msg, head.connection);
-	}
+	while (!l->busy && !l->failed && !l->closing && take_held(l, &msg, &connection))
+		hand_over(l, &msg, connection);
 	l->handing = false;
 	if (l->held_at == l->held.len) {
 		sc_bytes_clear(&l->held);
@@ -119,7 +130,7 @@ static int hold(struct sc_node_link *l, struct sc_span payload, struct sc_err *e
 		return sc_err_nomem(err, "cannot hold a message");
 	(void)sc_bytes_put(&l->held, &head, sizeof(head));
 	(void)sc_bytes_put(&l->held, payload.data, payload.len);
-	if (l->held.len - l->held_at >= SC_NODE_LINK_HELD)
+	if (!l->closing && l->held.len - l->held_at >= SC_NODE_LINK_HELD)
 		sc_client_pause(l->client);
 	return 0;
 }
@@ -138,10 +149,10 @@ static void on_message(void *arg, const struct sc_client_message *m)
 				"it sent a text message");
 	if (rc == 0)
 		rc = sc_node_take(l->node, m->payload, &news, &err);
-	if (rc == 0)
+	if (rc == 0 && !news.kept && news.kind != SC_NODE_NOTHING && news.kind != SC_NODE_STOPPING)
 		sc_client_proved(l->client);
 	if (rc == 0 && news.kind == SC_NODE_DELIVERED) {
-		if (l->busy || l->held.len)
+		if (l->busy || l->closing || l->held.len)
 			rc = hold(l, m->payload, &err);
 		else
 			hand_over(l, &news.msg, l->connection);
@@ -420,10 +431,21 @@ struct sc_span sc_node_link_holds(const struct sc_node_link *l)
 
 void sc_node_link_close(struct sc_node_link *l)
 {
+	l->closing = true;
 	if (l->over)
 		return;
 	pump(l);
-	if (sc_client_paused(l->client))
-		sc_client_resume(l->client);
-	sc_client_close(l->client, 1000, "");
+	sc_client_finish(l->client, 1000, "");
+}
+
+bool sc_node_link_leftover(struct sc_node_link *l, struct sc_msg *ret_msg)
+{
+	uint64_t connection;
+
+	return take_held(l, ret_msg, &connection);
+}
+
+uint64_t sc_node_link_dropped(const struct sc_node_link *l)
+{
+	return sc_client_undelivered(l->client);
 }

@@ -70,5 +70,9 @@ struct sc_span sc_node_link_holds(const struct sc_node_link *link);
 
 /* Send what waits and leave; then finished. */
 void sc_node_link_close(struct sc_node_link *link);
+/* After the loop has ended: the next message that was received and not handed over, if any. */
+bool sc_node_link_leftover(struct sc_node_link *link, struct sc_msg *ret_msg);
+/* The number of further messages that the connection read and had to drop. */
+uint64_t sc_node_link_dropped(const struct sc_node_link *link);
 
 #endif
