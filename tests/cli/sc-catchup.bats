@@ -138,8 +138,8 @@ with open(sys.argv[1], "r+b") as f:
 	for place in t "$shelf/t"; do
 		since=${EPOCHREALTIME/./}
 		sc-catchup "$place" --speed 2x >got
-		took=$((${EPOCHREALTIME/./} - since))
-		[[ $(wc -l <got) -eq 2 && $took -ge 500000 ]]
+		elapsed=$((${EPOCHREALTIME/./} - since))
+		[[ $(wc -l <got) -eq 2 && $elapsed -ge 500000 ]]
 		start slow sc-catchup "$place" --speed 0.0001x
 		wait_for has slow.out '[1,'
 		stop slow TERM # the next row is hours away
@@ -254,7 +254,7 @@ make_both() {
 	same <(jq -c "select(.[1] >= $time)" stamps | sed 's/0.1}/0.10}/') got
 	for range in '' "--from $((floor - 1))" '--since 1970-01-02'; do
 		run -66 --separate-stderr sc-catchup t $range
-		[[ -z $output && $stderr == *"'$PWD/shelf'"* || $stderr == *"$shelf"* ]]
+		[[ -z $output && ($stderr == *"'$PWD/shelf'"* || $stderr == *"$shelf"*) ]]
 	done
 	mv away shelf
 	sc-log create other
@@ -273,7 +273,7 @@ make_both() {
 	end=$(sc-catchup "$shelf/t" | tail -n 1 | jq '.[0]')
 	fill t 2001 3000
 	sc-log read t >all
-	sc-log trim t --before 2501
+	sc-log trim t --before 2501 --drop-unarchived
 	for range in '' '--from 5' "--from $((end + 1))" "--from $((end + 100)) --to 2700" "--to $((end + 1))"; do
 		run -79 --separate-stderr sc-catchup t $range
 		[[ -z $output && $stderr == *"from offset $((end + 1)) to 2500;"* && $stderr == *" at $end, "*" at 2501" ]]
@@ -362,7 +362,7 @@ make_both() {
 	chmod a-w shelf/t/sealed
 	[[ $(id -u) -eq 0 ]] || run -77 sc-seal t --archive "$shelf" --keep-local 1ms
 	chmod u+w shelf/t/sealed
-	run -0 --separate-stderr sc-seal t --archive "$shelf" --keep-local 1ms
+	run -0 --separate-stderr sc-seal t --archive "$shelf" --keep-local 1B
 	[[ -z $output && -z $stderr && -z $(find t/sealed -name '*.zst') ]]
 	sc-catchup "$shelf/t" >again
 	same all again
@@ -395,7 +395,7 @@ make_both() {
 	find data copy -type f ! -name '*mdb-lock' ! -name seal.lock -exec cksum {} + | sort >before
 	for at in data data/t data/t/sealed other copy copy/../data/; do
 		run -78 --separate-stderr sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1
-		[[ ${#stderr_lines[@]} -eq 1 && $stderr == *elsewhere* || $stderr == *'another folder than logs'* ]]
+		[[ ${#stderr_lines[@]} -eq 1 && ($stderr == *elsewhere* || $stderr == *'another folder than logs'*) ]]
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1 --take-over
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --force --dry-run
 	done
@@ -424,6 +424,8 @@ without() {
 	name=$(basename "${file:-$(nth shelf 1)}")
 	missing=$((10#${name%%-*})) behind=$((10#${name:21:20} + 1))
 	cp -a t full
+	hole_end=$behind
+	[[ $1 != all ]] || hole_end=1001
 	if [[ -n ${file-} ]]; then rm "$file"; else find shelf -name '*.zst' -delete; fi
 }
 
@@ -433,18 +435,19 @@ without() {
 	for which in first last all; do
 		without "$which"
 		run -65 --separate-stderr sc-catchup "$shelf/t"
-		[[ $stderr == *"between offsets $((missing - 1)) and $behind"*"the last good offset is $((missing - 1))"* ]]
+		[[ $stderr == *"between offsets $((missing - 1)) and $hole_end"*"the last good offset is $((missing - 1))"* ]]
 		[[ $(wc -l <<<"$output") -eq $((missing > 1 ? missing - 1 : 1)) ]]
 		run -65 sc-catchup "$shelf/t" --verify
 		run -65 sc-catchup "$shelf/t" --since 1d
-		[[ $which == all ]] || run -0 sc-catchup "$shelf/t" --from "$((which == first ? behind : 1))" --to "$((which == first ? behind : 1))"
+		[[ $which != first ]] || run -0 sc-catchup "$shelf/t" --from "$behind"
+		[[ $which != last ]] || run -0 sc-catchup "$shelf/t" --to $((missing - 1))
 		# a restore says so before it takes the archive
 		cksum shelf/t/epoch.json >before
 		run -65 --separate-stderr sc-log restore new/t --archive "$shelf"
 		[[ $stderr == *"from offset $missing up to $behind"*--partial* && ! -e new ]]
 		cksum shelf/t/epoch.json >after
 		same before after
-		# what the log has is put there again; what it has no longer is told, once
+		# what the log has is put there again; what it has no longer is reported until the loss is accepted
 		run -0 --separate-stderr sc-seal t --archive "$shelf" -v
 		[[ $stderr == *"uploaded segment $missing-$((behind - 1))"* ]]
 		sc-catchup "$shelf/t" >got
@@ -456,7 +459,8 @@ without() {
 	sc-seal t --archive "$shelf" # there again
 	sc-seal t --archive "$shelf" --keep-rows 1
 	find shelf -name '*.zst' | sort | sed -n 1,3p | xargs rm
-	run -0 --separate-stderr sc-seal t --archive "$shelf" --json
+	run -65 sc-seal t --archive "$shelf"
+	run -0 --separate-stderr sc-seal t --archive "$shelf" --json --accept-loss
 	[[ ${#stderr_lines[@]} -eq 1 ]]
 	jq -e '.level == "warning" and (.text | test("rows 1 to [0-9]+ are not in the archive any more"))' <<<"$stderr"
 	jq -e '.lost | length == 1 and .[0].first == 1' <<<"$output"
@@ -488,7 +492,8 @@ without() {
 	run -77 --separate-stderr sc-seal other/t --archive "$shelf"
 	[[ $stderr == *'another copy of this log'* ]]
 	sc-log create other/u
-	mv other/u other/x && mkdir other/y && mv other/x other/y/t
+	mkdir other/y
+	mv other/u other/y/t
 	run -78 --separate-stderr sc-seal other/y/t --archive "$shelf"
 	[[ $stderr == *'another stream'* ]]
 }

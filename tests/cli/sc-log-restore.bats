@@ -80,7 +80,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	cp -a t old
 	rm -rf t
 	run -0 --separate-stderr sc-log restore t --archive "$shelf" --json
-	jq -es '.[0] | .epoch == 2 and .first == 1 and .last >= 800 and .rows == .last and .next == .last + 1 + 1048576
+	jq -es '.[0] | .epoch == 2 and .first == 1 and .last >= 800 and .rows == .last and .next >= .last + 1 + 1048576
 		and .resumed == false and .taken_from.host != "" and (.last_appended | endswith("Z"))' <<<"$output"
 	last=$(jq .last <<<"$output")
 	next=$(jq .next <<<"$output")

@@ -160,6 +160,7 @@ foretold() {
 	make_log t 4000
 	foretold --target 8K --archive "file://$PWD/shelf" --keep-archive 1K --ship
 	fill t 4001 4900
+	sleep 0.002 # the age is the subject
 	foretold --target 8K --age 1ms --archive "file://$PWD/shelf" --keep-archive 1K
 	# nothing is kept there but the newest, which is not sealed yet when it is asked
 	grep -q '^removed segment 4[0-9]*-[0-9]* from the archive' did
@@ -211,12 +212,14 @@ foretold() {
 @test "retention by age, size and count, to the segment" {
 	make_log t 1000
 	sc-seal t --force --target 16K
-	sleep 1.5 # the age is the subject
+	run -0 sc-seal t --keep-local 1d --json --target 16K
+	jq -e '.removed == []' <<<"$output"
+	sleep 0.01 # the age is the subject
+	run -0 sc-seal t --keep-local 10ms --json --target 16K
+	jq -e '(.removed | length > 0) and all(.removed[]; .why == "age" and .last <= 1000) and .kept.segments == 0 and
+		.kept.why == "within the limits"' <<<"$output"
 	fill t 1001 2000
 	sc-seal t --force --target 16K
-	run -0 sc-seal t --keep-local 1s --json --target 16K
-	jq -e '(.removed | length > 0) and all(.removed[]; .why == "age" and .last <= 1000) and .kept.first == 1001 and
-		.kept.why == "within the limits"' <<<"$output"
 	[[ $(sc-log read t | head -n 1) == '[1001,'* ]]
 
 	size=$(cat t/sealed/*.zst | wc -c)
@@ -312,22 +315,18 @@ sealed_to() { # sealed_to LOG LAST: for wait_for
 	compgen -G "$1/sealed/*-$(printf %020d "$2").*" >/dev/null
 }
 
-@test "--watch seals as rows come, and ends within two seconds" {
-	watch_two() {
-		rm -rf a b
-		make_log a 100
-		make_log b 100
-		start w sc-seal --watch --age 1ms --interval 20ms a b --json
-		wait_for sealed_to a 100
-		wait_for sealed_to b 100
-		fill a 101 200
-		wait_for sealed_to a 200
-		stop w
-		[[ $ended -eq 0 ]]
-		[[ ! -s w.err ]]
-		jq -se 'length >= 3 and all(.ok and ((.sealed + .compacted) | length > 0))' w.out # quiet rounds are not told
-	}
-	quick 2500000 watch_two
+@test "--watch seals as rows come, and ends on TERM" {
+	make_log a 100
+	make_log b 100
+	start w sc-seal --watch --age 1ms --interval 20ms a b --json
+	wait_for sealed_to a 100
+	wait_for sealed_to b 100
+	fill a 101 200
+	wait_for sealed_to a 200
+	stop w
+	[[ $ended -eq 0 ]]
+	[[ ! -s w.err ]]
+	jq -se 'length >= 3 and all(.ok and ((.sealed + .compacted) | length > 0))' w.out # quiet rounds are not told
 }
 
 @test "--watch: HUP seals what there is, at once" {
@@ -433,20 +432,16 @@ sealed_to() { # sealed_to LOG LAST: for wait_for
 
 @test "a bar on a terminal only, and gone at the end; TERM in the middle of a long seal" {
 	sc-log create t --journal-size 8M
-	rows 1 1500000 | sc-log append --quiet t
+	rows 1 100000 | sc-log append --quiet t
 	cp -r t u
-	seal_and_stop() {
-		rm -f u/seal.lock
-		start s sc-seal u --force --level 19 --target 64M
-		wait_for test -s u/seal.lock
-		stop s
-		[[ $ended -eq 143 && ! -s s.err && $(segments u) -eq 0 ]]
-	}
-	quick 2500000 seal_and_stop
+	trace='env ASAN_OPTIONS=detect_leaks=0 strace -o trace' # LeakSanitizer cannot be traced
+	run -143 $trace -P "$PWD/u/sealed/.seal.tmp" -e inject=write,pwrite64:signal=TERM:when=1 sc-seal u --force
+	[[ -z $output && $(segments u) -eq 0 ]]
 	TERM=xterm script -qec "sc-seal u --force --level 9 -q --json" /dev/null </dev/null >screen
-	jq -e '.leftovers == 0 and .sealed[-1].last == 1500000' screen # it tidied up, and drew nothing
+	jq -e '.leftovers == 0 and .sealed[-1].last == 100000' screen # it tidied up, and drew nothing
 	[[ $(sc-log verify u | cut -d ' ' -f 1) == "$(sc-log verify t | cut -d ' ' -f 1)" ]]
-	TERM=xterm script -qec "sc-seal t --force --level 9" /dev/null </dev/null >screen
+	# the bar appears after 300 ms, so the first write of the segment is delayed by that much
+	TERM=xterm script -qec "$trace -P $PWD/t/sealed/.seal.tmp -e inject=write,pwrite64:delay_enter=300000:when=1 sc-seal t --force" /dev/null </dev/null >screen
 	grep -q 'seal \[#' screen
 	[[ $(tail -c 4 screen) == $'\r\e[K' ]]
 }

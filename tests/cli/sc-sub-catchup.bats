@@ -194,7 +194,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 @test "a gap that nobody holds: both numbers, before any row" {
 	make_log stay
 	fill 2401 4000
-	sc-log trim t --before 3001
+	sc-log trim t --before 3001 --drop-unarchived
 	serve server t
 	run -79 --separate-stderr sc-sub "$url/t" --offset "$end" --catch-up --archive "$shelf" --quiet
 	[[ -z $output && $stderr == *"neither the server nor the archive '$shelf/t' has the rows from offset $end to 3000; accept the loss with --offset 3001" ]]
@@ -355,7 +355,8 @@ with open(sys.argv[1], "r+b") as f:
 	alone() { [[ $(curl -s "http://127.0.0.1:$port/stats" | jq '.streams[0].subscribers') -eq 0 && $(wc -l <events) -eq 2 ]]; }
 	wait_for alone
 	stop sub TERM
-	[[ $ended -eq 143 && $took -lt 9000000 ]] # the archive's time is 30 s
+	[[ $ended -eq 143 ]]
+	[[ $(grep -c came stall.out) -eq 1 ]] # it did not wait for a retry
 	# its reader leaves meanwhile
 	start left sh -c "sc-sub $url/t --offset 1 --catch-up --archive http://127.0.0.1:$(head -n 1 stall.out)/t | sleep 0.1"
 	await left

@@ -110,17 +110,21 @@ TEST(gone)
 	for (int i = 0; i < 8; i++)
 		append(20);
 	CHECK_OK(sc_log_trim(writer, 91, &err), &err);
-	for (uint64_t from = 12; from < 91; from += 39) {
+	for (uint64_t from = 0; from < 91; from += 17) {
+		char want[120];
+
+		c->next = 0;
 		CHECK_INT(attach(c, true, from, &refusal), 0);
 		CHECK_INT(through(c), SC_NEXT_CLOSE);
-		CHECK(!c->greeted);
-		CHECK_INT(sc_subscriber_close(c->sub)->code, 4416);
-		CHECK(strstr(sc_subscriber_close(c->sub)->reason, "\"why\":\"evicted\""));
-		CHECK(strstr(sc_subscriber_close(c->sub)->reason, "\"earliest\":91"));
+		CHECK_INT(c->greeted, from < 51); /* the rows before the hole are sent */
+		snprintf(want, sizeof(want),
+			 "{\"error\":\"not_replayable\",\"why\":\"evicted\",\"offset\":%d,"
+			 "\"earliest\":91,\"archive\":null,\"lost\":true}",
+			 from < 51 ? 51 : (int)from);
+		expect_close(c, 4416, want);
 		leave(c);
 	}
-	/* the earliest from which nothing is missing */
-	CHECK_INT(attach(c, true, 0, &refusal), 0);
+	CHECK_INT(attach(c, true, 91, &refusal), 0);
 	CHECK_INT(through(c), SC_NEXT_DATA);
 	leave(c);
 	end();

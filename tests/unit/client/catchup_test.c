@@ -93,9 +93,14 @@ static void live(struct life *l, const char *archive, const char *target, uint64
 		.target = target, .has_offset = true, .offset = from, .rounds = 3
 	};
 	const struct sc_events_options eo = { .fd = -1 };
-	const struct sc_catchup_options o = {
-		.archive = archive, .row = on_row, .batch = on_batch, .done = on_done, .arg = l
-	};
+	/* no time-out ends a request: only a response or a stop does */
+	static const struct sc_store_settings store = { .stall_ms = 3600000 };
+	const struct sc_catchup_options o = { .store = &store,
+					      .archive = archive,
+					      .row = on_row,
+					      .batch = on_batch,
+					      .done = on_done,
+					      .arg = l };
 
 	l->next = from ? from : 1;
 	CHECK_OK(sc_loop_new(&l->loop, &err), &err);
@@ -221,7 +226,6 @@ TEST(a_place_that_does_not_answer)
 	char url[100];
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct life l = { .done = false };
-	int64_t since;
 
 	CHECK(fd >= 0 && bind(fd, (struct sockaddr *)&at, len) == 0 && listen(fd, 5) == 0);
 	CHECK(getsockname(fd, (struct sockaddr *)&at, &len) == 0);
@@ -230,8 +234,6 @@ TEST(a_place_that_does_not_answer)
 	sc_timer_start(l.timer, 100);
 	run(&l);
 	CHECK(!l.done && sc_catchup_active(l.catchup));
-	since = sc_mono_us();
 	die(&l);
-	CHECK(sc_mono_us() - since < 9000000); /* the archive's time is 30 s */
 	close(fd);
 }

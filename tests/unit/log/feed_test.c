@@ -57,7 +57,8 @@ static void eat(struct eater *e)
 
 static void start(struct eater *e, const char *url, uint64_t from)
 {
-	static const struct sc_store_settings settings = { .tries = 1 };
+	/* no time-out ends a request: only a response or a close does */
+	static const struct sc_store_settings settings = { .tries = 1, .stall_ms = 3600000 };
 
 	memset(e, 0, sizeof(*e));
 	e->next = from ? from : 1;
@@ -169,7 +170,6 @@ TEST(many_feeds)
 TEST(stalled)
 {
 	static struct eater e[9];
-	int64_t begun;
 
 	begin_with(2);
 	web_hold("/sealed/");
@@ -181,10 +181,8 @@ TEST(stalled)
 	CHECK_INT(e[8].rc, SC_FEED_END);
 	CHECK_INT(e[8].next, ROWS + 1);
 	CHECK_INT(e[0].rc, SC_FEED_NONE);
-	begun = sc_mono_us();
 	for (size_t i = 0; i < 7; i++) /* the one that waits for an answer is among them */
 		sc_feed_close(e[i].feed);
-	CHECK(sc_mono_us() - begun < 5000000); /* the archive's time is 30 s */
 	memset(e, 0, 7 * sizeof(e[0]));
 	web_hold(NULL);
 	turn(e, 9, 2);
@@ -197,13 +195,11 @@ TEST(stalled)
 	start(&e[0], web_url, 0);
 	web_await_held(1);
 	sc_feed_close(e[0].feed);
-	begun = sc_mono_us();
 	end();
-	CHECK(sc_mono_us() - begun < 5000000);
 }
 
 /* An archive that cannot be opened is asked once for all who wait for it. */
-TEST(unreachable)
+LONG_TEST(unreachable)
 {
 	static struct eater e[40];
 
