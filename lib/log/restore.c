@@ -113,7 +113,7 @@ static int make_folder(const struct sc_restore *r, const char *name, struct sc_e
 	int rc;
 
 	sc_log_file(&r->log, path, name);
-	if (mkdir(path, 0777) == 0 || errno == EEXIST)
+	if (sc_log_mkdir(&r->log, path) == 0 || errno == EEXIST)
 		return 0;
 	rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_CANTCREAT,
 			errno, "cannot make");

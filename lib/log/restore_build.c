@@ -127,7 +127,7 @@ static int begin_journal(struct build *b, const struct sc_block *block, const ch
 	s->next = block->first;
 	s->end = 0;
 	sc_journal_path(&b->r->log, s->journal, path);
-	b->fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+	b->fd = sc_log_open_file(&b->r->log, path, O_RDWR | O_TRUNC);
 	if (b->fd < 0) {
 		rc = sc_err_sys(b->err, SC_E_IO, errno, "cannot create");
 		sc_err_on(b->err, "journal", path);

@@ -68,7 +68,7 @@ static int download(struct sc_restore *r, const struct sc_archive_item *item,
 		return rc;
 	sc_err_clear(err); /* it is not, or not any more, what is there */
 	sc_log_file(&r->log, temporary, TEMPORARY);
-	fd = open(temporary, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+	fd = sc_log_open_file(&r->log, temporary, O_RDWR | O_TRUNC);
 	if (fd < 0)
 		return open_failed(temporary, err);
 	sc_archive_key(&r->archive, item, key);
