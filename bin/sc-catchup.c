@@ -119,6 +119,11 @@ static int watch_signals(struct sc_err *err)
 	return 0;
 }
 
+static void warn(const struct sc_err *err)
+{
+	sc_say_err(SC_WARNING, err);
+}
+
 static bool stopped(void *arg)
 {
 	(void)arg;
@@ -146,6 +151,7 @@ static int origin_open(struct origin *at, const struct opts *o, const char *plac
 		.retry_for_ms = o->retry_for_ms,
 		.ca_file = o->ca,
 		.stop = stopped,
+		.warn = warn,
 	};
 	rc = sc_history_open(place, archive, &at->settings, &at->history, err);
 	if (rc < 0)

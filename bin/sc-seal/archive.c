@@ -38,6 +38,11 @@ static bool on_progress(void *arg, uint64_t done, uint64_t total)
 	return !stop_signal();
 }
 
+static void warn(const struct sc_err *err)
+{
+	sc_say_err(SC_WARNING, err);
+}
+
 /* A request that hangs must not hold up the end. */
 static bool stopped(void *arg)
 {
@@ -69,7 +74,7 @@ static int foresee(struct round *r, struct sc_err *err)
 
 int archive_open(struct round *r, struct sc_err *err)
 {
-	static const struct sc_store_settings settings = { .stop = stopped };
+	static const struct sc_store_settings settings = { .stop = stopped, .warn = warn };
 	struct target *t = r->target;
 	int rc;
 

@@ -121,6 +121,18 @@ static int build(struct sc_subscriber *sub, const struct sc_greeting *g, struct 
 	return sc_err_nomem(err, "cannot take a subscriber");
 }
 
+/* The offset that a replay from the archive reaches, unless it is refused at a hole before. */
+static uint64_t last_row(const struct sc_subscriber *sub, const struct sc_log_state *state,
+			 uint64_t start)
+{
+	struct sc_feed_info info;
+	uint64_t last = state->last_offset;
+
+	if (!last && sc_feed_info(sub->feed, &info, NULL) == 1)
+		last = info.next_offset < state->floor ? state->floor - 1 : info.last_offset;
+	return last >= start ? last : 0;
+}
+
 int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_refusal *ret_refusal,
 			struct sc_err *err)
 {
@@ -136,6 +148,7 @@ int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_ref
 	if (sub->where)
 		g.where = sc_where_text(sub->where);
 	tell_replay(&g, &state, start);
+	g.sc_last = last_row(sub, &state, start);
 	sub->want = start;
 	return build(sub, &g, err);
 }

@@ -13,6 +13,8 @@
 #include "log/log_internal.h"
 
 #define TRIED "cannot read"
+#define TAIL_MIN 2048u /* bytes of list.json: the newest hundred segments or so */
+#define TAIL_MAX (256u << 10)
 
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
 		       const struct sc_store_settings *settings, struct sc_err *err)
@@ -25,6 +27,7 @@ int sc_archive_connect(struct sc_archive *archive, const char *url, const char *
 	rc = sc_store_open(url, settings, &archive->store, err);
 	if (rc < 0)
 		return rc;
+	archive->warn = settings ? settings->warn : NULL;
 	if (*name)
 		snprintf(archive->prefix, sizeof(archive->prefix), "%s/", name);
 	len = strlen(sc_store_url(archive->store));
@@ -273,13 +276,14 @@ size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset)
 struct found {
 	const struct sc_archive *archive;
 	struct sc_archive_items segments, ships;
-	struct sc_archive_items named; /* by list.json, where the objects can be listed too */
+	struct sc_archive_items named; /* by list.json */
+	size_t unlisted;               /* the first so many of those are assumed to exist */
 	bool journals;                 /* it is the folder of a log */
 	bool no_list;                  /* list.json is missing or corrupt */
 };
 
-static int note(struct sc_archive_items *list, const struct sc_archive_item *item,
-		struct sc_err *err)
+int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item,
+		      struct sc_err *err)
 {
 	if (list->count == list->cap) {
 		size_t cap = list->cap ? 2 * list->cap : 256;
@@ -305,7 +309,7 @@ static int each_segment(void *arg, const struct sc_store_item *object, struct sc
 
 	if (!sc_archive_key_parse(found->archive, object, &item))
 		return 0; /* somebody else's */
-	return note(&found->segments, &item, err);
+	return sc_archive_append(&found->segments, &item, err);
 }
 
 static int each_ship(void *arg, const struct sc_store_item *object, struct sc_err *err)
@@ -321,70 +325,65 @@ static int each_ship(void *arg, const struct sc_store_item *object, struct sc_er
 		return 0;
 	}
 	return sc_archive_ship_parse(found->archive, object, &item)
-		       ? note(&found->ships, &item, err)
+		       ? sc_archive_append(&found->ships, &item, err)
 		       : 0;
 }
 
-/* list.json: {"format":1,"stream_id":ID,"floor":N,"segments":[[first,last,bytes,epoch],...]}; an
- * epoch that the name does not say is left out */
 static int read_list(struct sc_archive *archive, struct sc_archive_items *into, struct sc_err *err)
 {
-	struct sc_json root, list, one, member;
-	struct sc_json_walk walk, parts;
-	struct sc_span key;
+	struct sc_json root;
 	struct sc_bytes text;
 	int rc;
 
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	rc = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, NULL, err);
-	if (rc == 0 && (!sc_json_get(&root, "segments", &list) || list.kind != SC_JSON_ARRAY))
-		rc = no_sense(archive, SC_ARCHIVE_LIST, "it holds no segments", err);
 	if (rc == 0)
-		sc_json_walk_init(&walk, &list);
-	while (rc == 0 && sc_json_walk_next(&walk, &key, &one)) {
-		uint64_t numbers[4] = { 0, 0, 0, 0 };
-		size_t n = 0;
-
-		if (one.kind == SC_JSON_ARRAY) {
-			sc_json_walk_init(&parts, &one);
-			while (n < 4 && sc_json_walk_next(&parts, &key, &member) &&
-			       sc_json_u64(&member, &numbers[n]))
-				n++;
-		}
-		if (n >= 3 && numbers[0] && numbers[0] <= numbers[1] && numbers[1] < UINT64_MAX - 1)
-			rc = note(into,
-				  &(struct sc_archive_item){ .first = numbers[0],
-							     .last = numbers[1],
-							     .epoch = numbers[3],
-							     .bytes = numbers[2] },
-				  err);
-		else
-			rc = no_sense(archive, SC_ARCHIVE_LIST, "a segment is not three numbers",
-				      err);
-	}
+		rc = sc_archive_list_parse(&root, "segments", into, err);
+	if (rc == 0)
+		rc = no_sense(archive, SC_ARCHIVE_LIST,
+			      "its segments are not arrays of three numbers", err);
 	sc_bytes_done(&text);
-	return rc;
+	return rc < 0 ? rc : 0;
+}
+
+/* What list.json names. PARTIAL allows the writer its cache, and a reader the end of the list. */
+static int read_named(struct sc_archive *archive, bool partial, struct found *found,
+		      struct sc_err *err)
+{
+	int rc = 0;
+
+	if (partial && archive->log)
+		rc = sc_archive_cache_read(archive, &found->named, &found->segments,
+					   &found->unlisted, err);
+	else if (partial)
+		rc = sc_archive_list_tail(archive, &found->named, &found->unlisted, err);
+	if (rc != 0)
+		return rc < 0 ? rc : 0;
+	found->named.count = found->segments.count = 0;
+	rc = read_list(archive, &found->named, err);
+	if (!archive->can_list || (rc != SC_E_NOLOG && rc != SC_E_DATA && rc != SC_E_CONFIG))
+		return rc;
+	sc_err_clear(err); /* it is for those who cannot list */
+	found->named.count = 0;
+	found->no_list = true;
+	return 0;
 }
 
 /* Rows go from what was shipped into segments: looked for in this order, they are seen in one of
  * both at least. */
-static int list_all(struct sc_archive *archive, struct found *found, struct sc_err *err)
+static int list_all(struct sc_archive *archive, bool partial, struct found *found,
+		    struct sc_err *err)
 {
-	char prefix[SC_ARCHIVE_KEY];
+	char prefix[SC_ARCHIVE_KEY], after[SC_ARCHIVE_KEY];
 	struct sc_store_listing what = { .prefix = prefix };
-	int rc;
-
-	if (!archive->can_list)
-		return read_list(archive, &found->segments, err);
 	/* before the objects: what it names was there by then */
-	rc = read_list(archive, &found->named, err);
-	if (rc == SC_E_NOLOG || rc == SC_E_DATA || rc == SC_E_CONFIG) {
-		sc_err_clear(err); /* it is for those who cannot list */
-		found->named.count = 0;
-		found->no_list = true;
-	} else if (rc < 0) {
+	int rc = read_named(archive, partial, found, err);
+	size_t trusted = archive->can_list ? found->unlisted : found->named.count;
+
+	for (size_t i = 0; rc == 0 && i < trusted; i++)
+		rc = sc_archive_append(&found->segments, &found->named.items[i], err);
+	if (rc < 0 || !archive->can_list)
 		return rc;
-	}
 	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
 	rc = sc_store_list(archive->store, &what, each_ship, found, err);
 	/* it holds the same objects, but its rows are not all in these, and what goes from a log
@@ -398,6 +397,11 @@ static int list_all(struct sc_archive *archive, struct found *found, struct sc_e
 		return SC_E_CONFIG;
 	}
 	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
+	if (found->unlisted) {
+		snprintf(after, sizeof(after), "%s" SC_ARCHIVE_SEALED "%020llu", archive->prefix,
+			 (unsigned long long)found->named.items[found->unlisted].first);
+		what.after = after;
+	}
 	return rc < 0 ? rc : sc_store_list(archive->store, &what, each_segment, found, err);
 }
 
@@ -430,7 +434,7 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 		if (!sc_archive_is_late(epoch, item))
 			rc = sc_archive_shelve(list, item, err);
 		else if (late)
-			rc = note(late, item, err);
+			rc = sc_archive_append(late, item, err);
 	}
 	for (size_t i = 0, k = 0; i < list->count; i++) {
 		while (k < old_count && old[k].first < list->items[i].first)
@@ -444,14 +448,45 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 	return rc;
 }
 
-int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
+/* A partial listing is not enough if the epoch has overtaken the list, or the writer sees a loss. */
+static bool needs_all(const struct found *found, const struct sc_archive_epoch *epoch, size_t lost)
+{
+	const struct sc_archive_item *named = found->named.items;
+
+	if (!found->unlisted)
+		return false;
+	if (found->archive->log &&
+	    (lost || strcmp(epoch->owner, found->archive->record.owner) != 0))
+		return true;
+	return named[0].last < epoch->floor || sc_archive_is_late(epoch, &named[0]) ||
+	       sc_archive_is_late(epoch, &named[found->unlisted]);
+}
+
+/* Records how much of the archive the listing covered. */
+static void set_extent(struct sc_archive *archive, const struct found *found)
+{
+	if (!archive->log) {
+		archive->window = found->unlisted ? found->named.items[found->unlisted].first : 0;
+		return;
+	}
+	archive->listed_anew = true;
+	for (size_t i = 0; i < found->segments.count; i++)
+		archive->expired |= found->segments.items[i].last < archive->epoch.floor;
+	if (!found->unlisted) {
+		archive->checked_us = sc_wall_us();
+		sc_archive_cache_drop(archive);
+	}
+}
+
+/* 1: PARTIAL was not enough, and the items are unchanged. */
+static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err *err)
 {
 	struct sc_archive_items segments = { NULL, 0, 0 }, ships = { NULL, 0, 0 };
 	struct sc_archive_items unseen = { NULL, 0, 0 }, late = { NULL, 0, 0 };
 	struct found found = { .archive = archive };
 	uint64_t named_next = 0;
 	struct sc_archive_epoch epoch = { .epoch = 0 };
-	int rc = list_all(archive, &found, err);
+	int rc = list_all(archive, partial, &found, err);
 	bool listed = rc == 0;
 
 	/* behind the listing: what went while we listed is below this floor, and what a machine put
@@ -475,6 +510,8 @@ int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 		rc = sc_archive_recall_unseen(archive, &epoch, &segments, &unseen, err);
 	for (size_t i = 0; rc == 0 && !archive->log && i < unseen.count; i++)
 		rc = sc_archive_shelve(&segments, &unseen.items[i], err);
+	if (rc == 0)
+		rc = needs_all(&found, &epoch, unseen.count);
 	if (rc == 0) {
 		free(archive->items);
 		free(archive->ships.items);
@@ -489,8 +526,7 @@ int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 		archive->late = late;
 		archive->strays = ships.count < found.ships.count;
 		archive->epoch = epoch;
-		archive->checked_us = sc_wall_us();
-		archive->listed_anew = true;
+		set_extent(archive, &found);
 		archive->shipped_next = archive->sealed_seen = 0;
 	} else {
 		free(segments.items);
@@ -504,6 +540,41 @@ int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
+static int refresh(struct sc_archive *archive, bool partial, struct sc_err *err)
+{
+	int rc = refresh_once(archive, partial, err);
+
+	return rc == 1 ? refresh_once(archive, false, err) : rc;
+}
+
+int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
+{
+	return refresh(archive, archive->tail_bytes != 0, err);
+}
+
+int sc_archive_refresh_cached(struct sc_archive *archive, struct sc_err *err)
+{
+	return refresh(archive, true, err);
+}
+
+int sc_archive_widen(struct sc_archive *archive, uint64_t offset, struct sc_err *err)
+{
+	int rc = 0;
+
+	while (rc == 0 && offset < archive->window) {
+		/* assumes that older segments span as many offsets as those in the window */
+		uint64_t windows = (archive->listed_next - offset) /
+				   (archive->listed_next - archive->window);
+
+		if (windows > TAIL_MAX || archive->tail_bytes * (windows + 3) > TAIL_MAX)
+			archive->tail_bytes = 0;
+		else
+			archive->tail_bytes *= windows + 3;
+		rc = sc_archive_refresh(archive, err);
+	}
+	return rc;
+}
+
 /* The archive at URL, or NAME in the folder of archives at URL. */
 static int open_at(const char *url, const char *name, const struct sc_store_settings *settings,
 		   struct sc_archive **ret_archive, struct sc_err *err)
@@ -514,6 +585,7 @@ static int open_at(const char *url, const char *name, const struct sc_store_sett
 	if (!archive)
 		return sc_err_nomem(err, TRIED);
 	archive->can_list = strncasecmp(url, "http", 4) != 0;
+	archive->tail_bytes = TAIL_MIN;
 	rc = sc_archive_connect(archive, url, name, settings, err);
 	if (rc == 0)
 		rc = sc_archive_read_id(archive, err);
@@ -598,5 +670,6 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 		ret_state->shipped_bytes += ships->items[i].bytes;
 	if (ships->count && ships->items[ships->count - 1].last >= next)
 		next = ships->items[ships->count - 1].last + 1;
+	ret_state->last_offset = archive->count || ships->count ? next - 1 : 0;
 	ret_state->next_offset = sc_archive_past(&archive->epoch, next);
 }

@@ -55,8 +55,9 @@ struct sc_archive_state {
 	const char *stream_id;
 	uint64_t epoch;           /* 0: nobody has claimed it */
 	uint64_t first_offset;    /* of the first row held; = next_offset when none is */
+	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t next_offset;     /* above the last row held; 1 when there never was one */
-	uint64_t segments, file_bytes;
+	uint64_t segments, file_bytes; /* a reader counts only those it has listed so far */
 	uint64_t late;            /* segments of machines that were replaced, which came afterwards and count for nothing */
 	uint64_t shipped, shipped_bytes; /* objects of rows that are in no segment yet, or were not when they came */
 };

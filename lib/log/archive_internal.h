@@ -20,6 +20,7 @@
 #define SC_ARCHIVE_LOG "log.json"
 #define SC_ARCHIVE_EPOCH "epoch.json"
 #define SC_ARCHIVE_LIST "list.json"
+#define SC_ARCHIVE_CACHE "archive-list.json" /* in the log */
 #define SC_ARCHIVE_SEALED "sealed/"
 #define SC_ARCHIVE_JOURNAL "journal/"
 #define SC_ARCHIVE_BLOCKS ".blocks"
@@ -90,6 +91,7 @@ struct sc_archive {
 	char *url;                /* of the archive, to show: the store's and the prefix */
 	char prefix[NAME_MAX + 2]; /* of every key: empty, or the log's name and a slash */
 	char stream_id[40];
+	void (*warn)(const struct sc_err *err); /* of the store's settings; may be NULL */
 	bool can_list;
 	struct sc_archive_epoch epoch;
 	struct sc_archive_item *items; /* by first; none is covered by another */
@@ -100,12 +102,18 @@ struct sc_archive {
 	int64_t checked_us;       /* when every object was last listed */
 	uint64_t listed_next;     /* above all rows that list.json names */
 	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
+	/* A reader lists old segments only when it needs them. */
+	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */
+	uint64_t window;          /* below this offset only items[0] is known; 0: all are */
 	/* to write */
 	struct sc_log *log;       /* NULL: it is only read */
 	bool dry;
 	bool restoring;           /* LOG is none yet */
 	bool lost;                /* another machine has it by now */
 	bool listed_anew;         /* list.json is not what ITEMS is */
+	char list_etag[SC_STORE_ETAG_SIZE]; /* of list.json as this log wrote it; empty: unknown */
+	uint64_t list_hash;       /* of that text */
+	bool expired;             /* objects below the floor are left to delete */
 	struct sc_archive_record record;
 	/* shipping */
 	bool has_log;             /* log.json was put there, or was there, since the opening */
@@ -167,6 +175,38 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 			 struct sc_json *ret_root, struct sc_store_info *ret_info, struct sc_err *err);
 /* stream_id of a log.json or epoch.json that was scanned. */
 bool sc_archive_text(const struct sc_json *root, const char *name, char *ret_text, size_t size);
+
+/* Appends ITEM, whatever its offsets. */
+int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
+/* sc_archive_refresh for the writer, which lists only the newest segments if its cache is valid. */
+int sc_archive_refresh_cached(struct sc_archive *archive, struct sc_err *err);
+/* Lists further back until the reader's window includes OFFSET. Indexes of items change. */
+int sc_archive_widen(struct sc_archive *archive, uint64_t offset, struct sc_err *err);
+
+/* archive_list.c */
+/* Appends the entries of ROOT's array NAME to INTO. 1; 0: they are malformed. */
+int sc_archive_list_parse(const struct sc_json *root, const char *name, struct sc_archive_items *into,
+			  struct sc_err *err);
+/* One entry of such an array. Nonzero: out of memory. */
+int sc_archive_list_put(struct sc_bytes *text, const char *separator, const struct sc_archive_item *item);
+/* The entries in the last tail_bytes of list.json. If that is not all, the first entry precedes them
+ * and *RET_UNLISTED is 1. Returns 1; 0: the whole object has to be read. */
+int sc_archive_list_tail(struct sc_archive *archive, struct sc_archive_items *named, size_t *ret_unlisted,
+			 struct sc_err *err);
+
+/* archive_cache.c */
+/* The entries of list.json, of which the first *RET_UNLISTED need no listing, and the late segments
+ * among those. Sets checked_us, list_etag and list_hash. 1; 0: there is no valid cache. */
+int sc_archive_cache_read(struct sc_archive *archive, struct sc_archive_items *named, struct sc_archive_items *late,
+			  size_t *ret_unlisted, struct sc_err *err);
+/* LIST is the text of list.json. A failure only costs the next run a full listing. */
+void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span list);
+void sc_archive_cache_drop(struct sc_archive *archive);
+
+/* archive_time.c */
+/* Where to start reading the rows from WHEN on: sc_archive_offset_at, or the start of a hole just
+ * before that row, which may have had rows of that time. */
+int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset, struct sc_err *err);
 
 /* archive_loss.c */
 /* Adds to UNSEEN the rows of NAMED that no object of SEGMENTS has and retention did not remove.

@@ -155,11 +155,14 @@ int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 	int rc = count_drop(archive, keep, options->now_us ? options->now_us : sc_wall_us(), &drop,
 			    err);
 
+	if (rc == SC_E_NOLOG)
+		sc_archive_cache_drop(archive); /* the next run reports it as lost, or uploads it */
 	if (rc < 0)
 		return rc;
 	floor = archive->epoch.floor;
 	if (drop && archive->items[drop].first > floor)
 		floor = archive->items[drop].first;
+	archive->expired |= floor > archive->epoch.floor;
 	if (!archive->dry && floor > archive->epoch.floor) {
 		rc = raise_floor(archive, floor, err);
 		if (rc == 0) {
@@ -171,8 +174,12 @@ int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 	}
 	if (rc == 0)
 		rc = sc_archive_publish(archive, err);
-	if (rc == 0)
+	if (rc == 0 && archive->expired) {
 		rc = remove_below(archive, floor, options, err);
+		archive->expired = rc < 0;
+		if (rc < 0)
+			sc_archive_cache_drop(archive); /* the next run has to see what is left */
+	}
 	return sc_archive_explain(archive, rc, err);
 }
 

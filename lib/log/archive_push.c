@@ -181,7 +181,7 @@ int sc_archive_open_only(struct sc_log *log, const char *url,
 	if (rc == 0)
 		rc = sc_archive_put_log(archive, false, err); /* compares only */
 	if (rc == 0)
-		rc = sc_archive_refresh(archive, err);
+		rc = sc_archive_refresh_cached(archive, err);
 	if (rc < 0) {
 		sc_archive_close(archive);
 		return rc;

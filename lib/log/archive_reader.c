@@ -253,6 +253,7 @@ static int look_again(struct sc_archive_reader *r, const struct sc_archive_item 
 	if (*gone == item->first)
 		return missing(r, r->offset - 1, skip_lost(r->archive, last + 1), err);
 	*gone = item->first;
+	r->archive->tail_bytes = 0; /* what replaced it may start anywhere before it */
 	rc = sc_archive_refresh(r->archive, err);
 	return rc < 0 ? rc : check_offset(r, err);
 }
@@ -335,6 +336,13 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 	size_t i;
 	int rc;
 
+	if (r->offset < archive->window) { /* a refresh has moved the window past this reader */
+		rc = sc_archive_widen(archive, r->offset, err);
+		if (rc == 0)
+			rc = check_offset(r, err);
+		if (rc < 0)
+			return rc;
+	}
 	for (;;) {
 		i = sc_archive_item_of(archive, r->offset);
 		if (i == archive->count || is_shipped(r, i)) {
@@ -386,10 +394,12 @@ int sc_archive_reader_open(struct sc_archive *archive, uint64_t from,
 
 	if (!r)
 		return sc_err_nomem(err, TRIED);
+	rc = sc_archive_widen(archive, from, err);
 	sc_archive_state(archive, &state);
 	r->archive = archive;
 	r->offset = from ? from : state.first_offset;
-	rc = check_offset(r, err);
+	if (rc == 0)
+		rc = check_offset(r, err);
 	if (rc == 0)
 		rc = enter(r, err);
 	if (rc < 0) {

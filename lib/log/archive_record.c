@@ -157,6 +157,8 @@ void sc_archive_record_sweep(struct sc_archive *archive)
 
 	sc_log_file(archive->log, path, RECORD);
 	sc_replace_sweep(path);
+	sc_log_file(archive->log, path, SC_ARCHIVE_CACHE);
+	sc_replace_sweep(path);
 }
 
 int sc_archive_record_write(struct sc_archive *archive, struct sc_err *err)
@@ -179,7 +181,7 @@ int sc_archive_record_write(struct sc_archive *archive, struct sc_err *err)
 				     (unsigned long long)r->spans[i].next);
 	bad |= sc_bytes_puts(&text, "]}\n");
 	rc = bad ? sc_err_nomem(err, TRIED)
-		 : sc_replace_file(path, text.data, text.len, 0666, true, err);
+		 : sc_log_replace_file(archive->log, path, sc_span(text.data, text.len), err);
 	if (rc < 0 && !bad && err && (err->errnum == ENOSPC || err->errnum == EDQUOT))
 		sc_err_next(err,
 			    "make a little room there, 4 KiB will do: the log has to note whose "
@@ -389,48 +391,62 @@ static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
 		const struct sc_archive_item *item = is_lost ? &lost->items[k++]
 							     : &archive->items[i++];
 
-		bad |= sc_bytes_putf(text, "%s\n[%llu,%llu,%llu", i + k > 1 ? "," : "",
-				     (unsigned long long)item->first,
-				     (unsigned long long)item->last,
-				     (unsigned long long)item->bytes);
-		if (item->epoch)
-			bad |= sc_bytes_putf(text, ",%llu", (unsigned long long)item->epoch);
-		bad |= sc_bytes_putc(text, ']');
+		bad |= sc_archive_list_put(text, i + k > 1 ? ",\n" : "\n", item);
 	}
 	return bad | sc_bytes_puts(text, "]}\n");
+}
+
+/* Learns the ETag and hash of list.json, and the epoch of its writer. */
+static int fetch_list(struct sc_archive *archive, const char *key, uint64_t *ret_epoch,
+		      struct sc_err *err)
+{
+	struct sc_store_info info = { .size = 0 };
+	struct sc_json root, member;
+	struct sc_bytes there;
+	int rc;
+
+	sc_bytes_init(&there, SC_ARCHIVE_JSON_MAX);
+	rc = sc_store_get(archive->store, key, &there, &info, err);
+	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0 &&
+	    sc_json_get(&root, "epoch", &member))
+		sc_json_u64(&member, ret_epoch);
+	memcpy(archive->list_etag, info.etag, sizeof(info.etag));
+	archive->list_hash = XXH3_64bits(there.data, there.len);
+	sc_bytes_done(&there);
+	return rc == SC_E_NOLOG ? 0 : rc;
 }
 
 /* Once: SC_E_BUSY when somebody else replaced it meanwhile. */
 static int publish_once(struct sc_archive *archive, const struct sc_bytes *text, struct sc_err *err)
 {
-	struct sc_store_info info = { .size = 0 };
+	uint64_t epoch = 0, hash = XXH3_64bits(text->data, text->len);
+	bool cached = archive->list_etag[0] != 0;
+	struct sc_store_info info;
 	char key[SC_ARCHIVE_KEY];
-	struct sc_json root, member;
-	struct sc_bytes there;
-	uint64_t epoch = 0;
-	bool same;
 	int rc;
 
 	sc_archive_name(archive, SC_ARCHIVE_LIST, key);
-	sc_bytes_init(&there, SC_ARCHIVE_JSON_MAX);
-	rc = sc_store_get(archive->store, key, &there, &info, err);
-	if (rc == SC_E_NOLOG)
-		rc = 0;
-	same = rc == 0 && there.len == text->len && !memcmp(there.data, text->data, text->len);
-	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0 &&
-	    sc_json_get(&root, "epoch", &member))
-		sc_json_u64(&member, &epoch);
-	sc_bytes_done(&there);
+	rc = cached ? 0 : fetch_list(archive, key, &epoch, err);
 	/* the question after the look: who takes over replaces the list, so what was read is then
 	 * either his, or the condition fails */
 	if (rc == 0)
 		rc = sc_archive_fence(archive, err);
-	if (rc < 0 || same)
-		return rc;
-	if (epoch > archive->epoch.epoch)
-		return SC_E_BUSY;
-	return sc_store_put(archive->store, key, text->data, text->len,
-			    info.etag[0] ? info.etag : SC_STORE_ABSENT, NULL, err);
+	if (rc == 0 && epoch > archive->epoch.epoch)
+		rc = SC_E_BUSY;
+	if (rc == 0 && hash != archive->list_hash) {
+		rc = sc_store_put(archive->store, key, text->data, text->len,
+				  archive->list_etag[0] ? archive->list_etag : SC_STORE_ABSENT,
+				  &info, err);
+		if (rc == 0)
+			memcpy(archive->list_etag, info.etag, sizeof(info.etag));
+		archive->list_hash = hash;
+		cached = false;
+	}
+	if (rc < 0)
+		archive->list_etag[0] = 0;
+	else if (!cached)
+		sc_archive_cache_write(archive, sc_span(text->data, text->len));
+	return rc;
 }
 
 int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)

@@ -218,12 +218,29 @@ static int next_piece(struct sc_archive *archive, const struct sc_state *state, 
 	return rc;
 }
 
+/* Deletes a piece whose rows other objects have. 1: deleting is not permitted, which only wastes
+ * space. */
+static int delete_piece(struct sc_archive *archive, const struct sc_archive_item *item,
+			struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+	int rc;
+
+	sc_archive_ship_key(archive, item, key);
+	rc = sc_store_delete(archive->store, key, err);
+	if (rc != SC_E_NOAUTH)
+		return rc;
+	if (archive->warn && err)
+		archive->warn(err);
+	sc_err_clear(err);
+	return 1;
+}
+
 /* Those that the new one holds go, now that it is there and the archive is still ours. */
 static int remove_covered(struct sc_archive *archive, const struct sc_archive_item *item,
 			  struct sc_err *err)
 {
 	const struct sc_archive_items *ships = &archive->ships;
-	char key[SC_ARCHIVE_KEY];
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ships->count; i++) {
@@ -232,10 +249,9 @@ static int remove_covered(struct sc_archive *archive, const struct sc_archive_it
 		if (old->first < item->first || old->last > item->last ||
 		    (old->first == item->first && old->last == item->last))
 			continue;
-		sc_archive_ship_key(archive, old, key);
-		rc = sc_store_delete(archive->store, key, err);
+		rc = delete_piece(archive, old, err);
 	}
-	return rc;
+	return rc < 0 ? rc : 0;
 }
 
 static int put_piece(struct sc_archive *archive, const struct piece *piece,
@@ -430,7 +446,7 @@ static int each_spare(void *arg, const struct sc_store_item *object, struct sc_e
 int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sweep s = { .archive = archive };
-	char prefix[SC_ARCHIVE_KEY], key[SC_ARCHIVE_KEY];
+	char prefix[SC_ARCHIVE_KEY];
 	struct sc_store_listing what = { .prefix = prefix };
 	struct sc_archive_items *ships = &archive->ships;
 	struct sc_state state;
@@ -446,10 +462,8 @@ int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
 	rc = sc_store_list(archive->store, &what, each_spare, &s, err);
 	if (rc == 0 && s.go.count)
 		rc = sc_archive_fence(archive, err);
-	for (size_t i = 0; rc == 0 && i < s.go.count; i++) {
-		sc_archive_ship_key(archive, &s.go.items[i], key);
-		rc = sc_store_delete(archive->store, key, err);
-	}
+	for (size_t i = 0; rc == 0 && i < s.go.count; i++)
+		rc = delete_piece(archive, &s.go.items[i], err);
 	free(s.go.items);
 	if (rc < 0)
 		return rc;

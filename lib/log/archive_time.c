@@ -67,17 +67,22 @@ static size_t skip_unseen(const struct sc_archive *archive, size_t i, size_t end
 	return i;
 }
 
-/* OFFSET is the first row of a time that is there. Rows that are missing before it may be of
- * that time, too: then it is the first of these, and reading there will say so. */
-static uint64_t with_unseen(const struct sc_archive *archive, uint64_t offset)
+/* Until the first segment in the reader's window is older than WHEN. */
+static int widen_to_time(struct sc_archive *archive, int64_t when_us, struct sc_err *err)
 {
-	size_t i = sc_archive_item_of(archive, offset);
+	int rc = 0;
 
-	if (i < archive->count && archive->items[i].first < offset)
-		return offset;
-	while (i > 0 && archive->items[i - 1].unseen)
-		offset = archive->items[--i].first;
-	return offset;
+	while (rc == 0 && archive->window) {
+		struct sc_archive_item *oldest = &archive->items[1];
+
+		if (!oldest->unseen) {
+			rc = know_times(archive, oldest, err);
+			if (rc < 0 || oldest->last_us < when_us)
+				break;
+		}
+		rc = sc_archive_widen(archive, archive->window - 1, err);
+	}
+	return rc;
 }
 
 int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset,
@@ -85,9 +90,11 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 {
 	struct sc_archive_segment *segment = NULL;
 	struct sc_segment_place place;
-	size_t low = 0, high = archive->count;
-	int rc = 0;
+	int rc = widen_to_time(archive, when_us, err);
+	size_t low = archive->window ? 1 : 0, high = archive->count;
 
+	if (rc < 0)
+		return rc;
 	while (low < high) {
 		size_t mid = low + (high - low) / 2, at = mid;
 
@@ -124,6 +131,31 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 	return rc < 0 ? rc : 0;
 }
 
+int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset,
+			    struct sc_err *err)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	uint64_t offset = 0, last = 0; /* of the row that precedes it in the archive */
+	int rc = sc_archive_offset_at(archive, when_us, &offset, err);
+	size_t i = sc_archive_item_of(archive, offset),
+	       j = sc_archive_at(ships->items, ships->count, offset);
+
+	if (rc < 0)
+		return rc;
+	*ret_offset = offset;
+	if ((i < archive->count && archive->items[i].first < offset) ||
+	    (j < ships->count && ships->items[j].first < offset))
+		return 0;
+	while (i > 0 && archive->items[i - 1].unseen)
+		offset = archive->items[--i].first;
+	if (i > 0)
+		last = archive->items[i - 1].last;
+	if (j > 0 && ships->items[j - 1].last > last)
+		last = ships->items[j - 1].last;
+	*ret_offset = last ? sc_archive_past(&archive->epoch, last + 1) : offset;
+	return 0;
+}
+
 int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, uint64_t *ret_from,
 		     uint64_t *ret_end, struct sc_err *err)
 {
@@ -137,10 +169,9 @@ int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, u
 	if (range->to_given && range->to < end)
 		end = range->to + 1;
 	if (range->since_given) {
-		rc = sc_archive_offset_at(archive, range->since_us, &at, err);
+		rc = sc_archive_offset_since(archive, range->since_us, &at, err);
 		if (rc < 0)
 			return rc;
-		at = with_unseen(archive, at);
 		from = at > from ? at : from;
 	}
 	if (range->until_given) {

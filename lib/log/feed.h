@@ -60,6 +60,7 @@ void *sc_feed_arg(const struct sc_feed *feed);
 struct sc_feed_info {
 	char stream_id[40];
 	uint64_t first_offset;    /* of the first row held; = next_offset when none is */
+	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t next_offset;     /* above the last row held: where this feed ends */
 	uint64_t start;           /* FROM; for 0, the earliest */
 	uint64_t hole_next;       /* the rows from start up to this offset are lost; 0: start is in no hole */

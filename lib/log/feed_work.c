@@ -188,6 +188,7 @@ static void introduce(struct sc_feed *feed, const struct sc_feed_handle *handle,
 	pthread_mutex_lock(&feed->pool->lock);
 	feed->info = (struct sc_feed_info){
 		.first_offset = state.first_offset,
+		.last_offset = state.last_offset,
 		.next_offset = state.next_offset,
 		.start = feed->at,
 		.hole_next = hole_next,
@@ -223,7 +224,8 @@ static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, stru
 		if (rc < 0)
 			return rc;
 		rc = refresh(handle, feed->since_us, err);
-		if (rc < 0 && rc != SC_E_NOMEM && !stopped(worker))
+		/* "not found" is not remembered: the first upload may create the archive at any time */
+		if (rc < 0 && rc != SC_E_NOMEM && rc != SC_E_NOLOG && !stopped(worker))
 			remember_failure(pool, feed->place.url, err);
 		if (rc < 0)
 			return rc;

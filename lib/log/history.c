@@ -444,7 +444,7 @@ int sc_history_bounds(struct sc_history *h, uint64_t *ret_first, uint64_t *ret_n
  * archive's, or, when all of those are older, of the log's. When rows are missing between the two
  * it is not known which, so it is theirs.
  */
-static int archived_at(struct sc_history *h, int64_t when_us, uint64_t *ret_offset,
+static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64_t *ret_offset,
 		       struct sc_err *err)
 {
 	struct sc_archive_state kept;
@@ -452,7 +452,8 @@ static int archived_at(struct sc_history *h, int64_t when_us, uint64_t *ret_offs
 	int rc = look(h, &kept, err);
 
 	if (rc == 0)
-		rc = sc_archive_offset_at(h->archive, when_us, ret_offset, err);
+		rc = start ? sc_archive_offset_since(h->archive, when_us, ret_offset, err)
+			   : sc_archive_offset_at(h->archive, when_us, ret_offset, err);
 	if (rc == 0)
 		rc = sc_log_state(h->log, &state, err);
 	if (rc == 0 && *ret_offset == kept.next_offset && kept.next_offset >= state.first_offset)
@@ -486,11 +487,11 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 		if (range->from)
 			from = range->from;
 		if (rc == 0 && range->since_given) {
-			rc = archived_at(h, range->since_us, &at, err);
+			rc = archived_at(h, range->since_us, true, &at, err);
 			from = rc == 0 && at > from ? at : from;
 		}
 		if (rc == 0 && range->until_given && below_log(&state, range->until_us)) {
-			rc = archived_at(h, range->until_us, &at, err);
+			rc = archived_at(h, range->until_us, false, &at, err);
 			end = rc == 0 && at < end ? at : end;
 		}
 		if (rc < 0)
@@ -528,7 +529,7 @@ static int sealed_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, st
 	struct sc_archive *archive = h->archive;
 	struct sc_archive_segment *segment = NULL;
 	struct sc_segment_place place;
-	size_t high = archive->count, low = next_present(archive, 0, high);
+	size_t high = archive->count, low = archive->window ? 1 : next_present(archive, 0, high);
 	uint64_t before = 0, rows = 0;
 	int rc = 0;
 
@@ -577,6 +578,23 @@ static int sealed_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, st
 	return rc;
 }
 
+/* Until the reader's window includes the row that has N rows before it. */
+static int widen_to_row(struct sc_archive *archive, uint64_t n, struct sc_err *err)
+{
+	uint64_t before = 0;
+	int rc = 0;
+
+	while (rc == 0 && archive->window) {
+		if (!archive->items[1].unseen) {
+			rc = rows_before(archive, 1, &before, err);
+			if (rc < 0 || before <= n)
+				break;
+		}
+		rc = sc_archive_widen(archive, archive->window - 1, err);
+	}
+	return rc;
+}
+
 /* The archive's row that has N rows before it, or its first; the end when there is none. */
 static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
 {
@@ -584,6 +602,8 @@ static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, 
 	uint64_t rows, more, at;
 	int rc = look(h, &kept, err);
 
+	if (rc == 0)
+		rc = widen_to_row(h->archive, n, err);
 	if (rc < 0)
 		return rc;
 	at = kept.next_offset;

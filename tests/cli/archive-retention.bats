@@ -122,8 +122,24 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 		reports 150 200
 		run -0 curl -sN -H 'Accept: text/event-stream' "http://127.0.0.1:$port/t?offset=1"
 		jq -e '.code == 4416 and (.reason | fromjson | .lost and .offset == 101 and .earliest == 201)' <<<"${lines[-1]#data: }"
+		[[ $output == *'"sc_last":300'* ]]
+		# an EventSource stops reconnecting only on an error status
+		run -0 curl -s -w '%{http_code}' -H 'Accept: text/event-stream' -H 'Last-Event-ID: 100' "http://127.0.0.1:$port/t"
+		[[ ${lines[0]} == *'"offset":101,"earliest":201'* && ${lines[1]} -eq 416 ]]
 		[[ $(sc-sub "$url/t" --offset 201 --until-end | wc -l) -eq 100 ]]
 		sc-seal t -A "$archive"
+	done
+}
+
+@test "a start time inside a hole does not skip the hole" {
+	seal 1 -A "$archive"
+	seal 2
+	time=$(sc-log read t --times --from 150 --count 1 | jq '.[1]')
+	sc-seal t --keep-rows 1 --drop-unarchived
+	sc-seal t -A "$archive"
+	for place in t "$archive/t"; do
+		run -65 --separate-stderr sc-catchup "$place" --since "$time" --json
+		reports 101 200
 	done
 }
 
@@ -199,6 +215,31 @@ every_reader_misses() {
 	wait_for has watch.err 'next round'
 	add
 	wait_for shipped 400
+}
+
+@test "archive.json takes the log's mode, whatever the umask" {
+	chmod 640 t/log.json
+	umask 077
+	seal 1 -A "$archive"
+	[[ $(stat -c %a t/archive.json) == 640 ]]
+}
+
+@test "a log that root restores into a user's directory belongs to that user" {
+	install -d -o 4201 -g 4201 home 2>/dev/null || skip "changing owners needs root"
+	seal 1 -A "$archive"
+	add
+	sc-seal t -A "$archive" --age none --ship
+	sc-log restore home/t --archive "$archive"
+	[[ $(find home -printf '%U:%G\n' | sort -u) == 4201:4201 ]]
+}
+
+@test "sc-catchup warns of offsets that have no row" {
+	printf '[1,0]\n[5,0]\n' | sc-log append -q --mirror t
+	sc-seal t --force -A "$archive"
+	for place in t "$archive/t"; do
+		run -0 --separate-stderr sc-catchup "$place"
+		[[ $stderr == *'2 to 4'* ]]
+	done
 }
 
 @test "--watch raises its descriptor limit" {
