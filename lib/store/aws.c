@@ -99,7 +99,9 @@ bool sc_aws_ini(struct sc_span text, const char *section, const char *key, const
 		if (!inside || !equals)
 			continue;
 		name = trim(sc_span(line.data, (size_t)(equals - line.data)));
-		value = uncomment(sc_span(equals + 1, line.len - (size_t)(equals + 1 - line.data)));
+		value = sc_span(equals + 1, line.len - (size_t)(equals + 1 - line.data));
+		/* a command may have '#' and ';' in its arguments */
+		value = strcmp(key, "credential_process") ? uncomment(value) : trim(value);
 		if (!nested)
 			below = sub && value.len == 0 && sc_span_is(name, key);
 		if (nested ? below && sc_span_is(name, sub) : !sub && sc_span_is(name, key)) {
@@ -226,29 +228,53 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 			   "the profile in the config file", err);
 }
 
+/* A setting that may be in either file. */
+static bool profile_value(const struct files *f, const char *key, struct sc_span *ret_value)
+{
+	return (sc_aws_ini(span_of(&f->credentials), f->profile, key, NULL, ret_value) &&
+		ret_value->len > 0) ||
+	       config_value(f, key, NULL, ret_value);
+}
+
+/* 1: taken, 0: there is none. With role_arn the command would supply another identity than the role. */
+static int take_process(struct sc_aws *aws, const struct files *f, struct sc_err *err)
+{
+	struct sc_span value;
+	int rc;
+
+	if (profile_value(f, "role_arn", &value) || !profile_value(f, "credential_process", &value))
+		return 0;
+	rc = keep(&aws->process, value, err);
+	if (rc == 0)
+		rc = keep(&aws->profile, sc_span_str(f->profile), err);
+	return rc < 0 ? rc : 1;
+}
+
 /* Why a profile has no keys that we could use. */
 static int no_keys(const struct files *f, struct sc_err *err)
 {
-	static const char *const elsewhere[] = { "role_arn",           "source_profile",
-						 "sso_session",        "sso_start_url",
-						 "credential_process", "web_identity_token_file",
-						 "credential_source",  "login_session" };
+	static const char *const elsewhere[] = {
+		"role_arn",      "source_profile",          "sso_session",
+		"sso_start_url", "web_identity_token_file", "credential_source",
+		"login_session"
+	};
 	struct sc_span value;
 
 	for (size_t i = 0; i < sizeof(elsewhere) / sizeof(elsewhere[0]); i++) {
-		if (!config_value(f, elsewhere[i], NULL, &value) &&
-		    !sc_aws_ini(span_of(&f->credentials), f->profile, elsewhere[i], NULL, &value))
+		if (!profile_value(f, elsewhere[i], &value))
 			continue;
 		sc_err_set(err, SC_E_CONFIG, TRIED,
-			   "profile '%s' gets its credentials by %s, which is not done here",
-			   f->profile, elsewhere[i]);
-		return sc_err_next(err, "put them into the environment: eval \"$(aws configure "
-					"export-credentials --format env)\"");
+			   "profile '%s' uses %s, which is not supported directly", f->profile,
+			   elsewhere[i]);
+		return sc_err_next(err,
+				   "use a second profile with \"credential_process = aws configure "
+				   "export-credentials --profile %s\"; see sc-s3(7)",
+				   f->profile);
 	}
 	sc_err_set(err, SC_E_NOAUTH, "cannot sign in to S3",
 		   "there are no credentials (profile '%s')", f->profile);
 	return sc_err_next(err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; "
-				"SC_S3_ANONYMOUS=1 for a public bucket");
+				"SC_S3_ANONYMOUS=1 for a public bucket; for roles see sc-s3(7)");
 }
 
 static int take_region(struct sc_aws *aws, const struct files *f, struct sc_err *err)
@@ -361,6 +387,8 @@ int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 		rc = keys_of_environment(&aws, err);
 		if (rc == 0)
 			rc = keys_of_files(&aws, &f, err);
+		if (rc == 0)
+			rc = take_process(&aws, &f, err);
 		rc = rc == 0 ? no_keys(&f, err) : rc < 0 ? rc : 0;
 	}
 	if (rc == 0)
@@ -384,6 +412,8 @@ int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 void sc_aws_done(struct sc_aws *aws)
 {
 	sc_keys_done(&aws->keys);
+	free(aws->process);
+	free(aws->profile);
 	free(aws->region);
 	free(aws->endpoint);
 	free(aws->ca_file);

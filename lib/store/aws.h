@@ -6,18 +6,7 @@
  *           credentials. No secret is in an error.
  * Safety    reads the environment: not while another thread changes it.
  * Source    AWS SDKs and Tools Reference Guide, "Shared config and credentials files", "Credential
- *           provider chain".
- *
- * Credentials  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN; else those of the
- *              profile AWS_PROFILE (default) in AWS_SHARED_CREDENTIALS_FILE (~/.aws/credentials),
- *              else in AWS_CONFIG_FILE (~/.aws/config). Roles, single sign-on, credential processes
- *              and the metadata of containers and machines are not asked: a profile that needs them
- *              is an error that says so.
- * Region       AWS_REGION, AWS_DEFAULT_REGION, the profile's, us-east-1.
- * Endpoint     AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's services section, its
- *              endpoint_url; Amazon's.
- * Style        SC_S3_PATH_STYLE (auto, yes, no), the profile's s3 addressing_style (auto, path,
- *              virtual). auto: path with an endpoint, or where the bucket's name is no host name.
+ *           provider chain"; man/sc-s3.7 lists the settings and their precedence.
  */
 #ifndef SC_STORE_AWS_H
 #define SC_STORE_AWS_H
@@ -31,14 +20,15 @@
 enum sc_aws_style { SC_AWS_AUTO, SC_AWS_PATH, SC_AWS_VIRTUAL };
 
 struct sc_aws {
-	struct sc_keys keys;           /* empty: anonymous */
+	struct sc_keys keys;           /* empty: anonymous, or not yet fetched from the process */
+	char *process, *profile;       /* credential_process and its profile, or NULL */
 	char *region;
 	char *endpoint;                /* no trailing slash; NULL: Amazon's */
 	char *ca_file;                 /* or NULL */
 	enum sc_aws_style style;
 };
 
-/* ANONYMOUS asks for no credentials. */
+/* ANONYMOUS asks for no credentials. A credential_process is not run here: store/credentials.h. */
 int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err);
 void sc_aws_done(struct sc_aws *aws);
 /* The URL of BUCKET's root: https://BUCKET.s3.REGION.amazonaws.com or ENDPOINT/BUCKET; no trailing

@@ -10,8 +10,10 @@
 
 #include "base/base64.h"
 #include "base/file.h"
+#include "store/credentials.h"
 #include "store/store_internal.h"
 
+#define DENIED_RENEW_MS 60000
 #define SHA256_OF_NOTHING "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 /* --- requests
@@ -141,20 +143,28 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 	return rc;
 }
 
-/* Temporary credentials end, and another program puts new ones into the files: true when there are
- * others by now. */
-static bool renew(struct sc_store *store)
+static int fetch_keys(struct sc_store *store, struct sc_err *err)
 {
+	return store->aws.process ? sc_credentials_get(&store->aws, &store->settings, err) : 0;
+}
+
+/* After the server's REJECTION: true if the files or credential_process now supply other keys. */
+static bool renew(struct sc_store *store, const struct sc_answer *rejection)
+{
+	/* AccessDenied is usually the policy and only rarely a revoked session. */
+	int64_t min_age_ms = strcmp(rejection->code, "AccessDenied") ? 0 : DENIED_RENEW_MS;
 	struct sc_aws old = store->aws;
 	bool other;
 
+	if (old.process)
+		sc_credentials_reject(&old.keys, min_age_ms, &store->settings);
 	memset(&store->aws, 0, sizeof(store->aws));
 	if (set_up(store, NULL) < 0) {
 		sc_aws_done(&store->aws);
 		store->aws = old;
 		return false;
 	}
-	other = !sc_keys_equal(&old.keys, &store->aws.keys);
+	other = fetch_keys(store, NULL) == 0 && !sc_keys_equal(&old.keys, &store->aws.keys);
 	sc_aws_done(&old);
 	return other;
 }
@@ -162,11 +172,19 @@ static bool renew(struct sc_store *store)
 int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_answer *ret_answer,
 	       struct sc_err *err)
 {
-	int rc = call_once(store, call, ret_answer, err);
+	int rc = fetch_keys(store, err);
 
-	if (rc == SC_E_NOAUTH && renew(store)) {
+	if (rc < 0) {
+		memset(ret_answer, 0, sizeof(*ret_answer));
+		return rc;
+	}
+	rc = call_once(store, call, ret_answer, err);
+	if (rc == SC_E_NOAUTH && renew(store, ret_answer)) {
+		unsigned earlier = ret_answer->tries - 1; /* attempts that may have taken effect */
+
 		sc_request_answer_done(ret_answer);
 		rc = call_once(store, call, ret_answer, err);
+		ret_answer->tries += earlier;
 	}
 	return rc;
 }

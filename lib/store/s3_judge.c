@@ -119,8 +119,17 @@ static const struct rule *by_status(int status)
 	return status >= 500 ? &failed : &refused;
 }
 
-static const struct rule *rule_of(const char *code, int status)
+static const struct rule *rule_of(const struct sc_request *request, const char *code, int status)
 {
+	static const struct rule expired = {
+		NULL, SC_E_NOAUTH, false,
+		"the session token may have expired: get new temporary credentials"
+	};
+
+	/* ExpiredToken has status 400, and a response to HEAD has no body that could name it. */
+	if (status == 400 && !strcmp(request->method, "HEAD") && request->sign &&
+	    request->sign->keys.token)
+		return &expired;
 	for (size_t i = 0; *code && i < sizeof(rules) / sizeof(rules[0]); i++)
 		if (!strcasecmp(code, rules[i].s3))
 			return &rules[i];
@@ -163,7 +172,7 @@ static const char *permission_of(const struct sc_request *request)
 static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a,
 			   const struct words *w, struct sc_err *err)
 {
-	const struct rule *rule = rule_of(w->code, a->status);
+	const struct rule *rule = rule_of(request, w->code, a->status);
 	const char *region = w->region[0] ? w->region : a->region;
 
 	memcpy(a->code, w->code, sizeof(a->code));
