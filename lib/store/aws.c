@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "store/ini.h"
 
 #define TRIED "cannot use the AWS settings"
 #define FILE_MAX (1u << 20)
@@ -19,98 +20,6 @@ struct files {
 	struct sc_bytes credentials, config;
 	char section[300]; /* of the config file */
 };
-
-static bool is_blank(char c)
-{
-	return c == ' ' || c == '\t' || c == '\r';
-}
-
-static struct sc_span trim(struct sc_span s)
-{
-	while (s.len > 0 && is_blank(s.data[s.len - 1]))
-		s.len--;
-	while (s.len > 0 && is_blank(s.data[0])) {
-		s.data++;
-		s.len--;
-	}
-	return s;
-}
-
-/* A comment behind a value begins with a blank and '#' or ';'. */
-static struct sc_span uncomment(struct sc_span value)
-{
-	for (size_t i = 1; i < value.len; i++)
-		if ((value.data[i] == '#' || value.data[i] == ';') && is_blank(value.data[i - 1]))
-			return trim(sc_span(value.data, i));
-	return trim(value);
-}
-
-static bool section_is(struct sc_span line, const char *section)
-{
-	const char *close = memchr(line.data, ']', line.len);
-	struct sc_span name;
-
-	if (!close)
-		return false;
-	name = trim(sc_span(line.data + 1, (size_t)(close - line.data) - 1));
-	for (const char *want = section; *want || name.len;) {
-		/* blanks between two words may be many; a name may be in quotes */
-		if (name.len && (name.data[0] == '"' || name.data[0] == '\'')) {
-			name = sc_span(name.data + 1, name.len - 1);
-			continue;
-		}
-		if (!*want || !name.len)
-			return false;
-		if (is_blank(*want) && is_blank(name.data[0]))
-			name = trim(name);
-		else if (*want == name.data[0])
-			name = sc_span(name.data + 1, name.len - 1);
-		else
-			return false;
-		want++;
-	}
-	return true;
-}
-
-bool sc_aws_ini(struct sc_span text, const char *section, const char *key, const char *sub,
-		struct sc_span *ret_value)
-{
-	bool inside = false, below = false, found = false;
-
-	while (text.len > 0) {
-		const char *newline = memchr(text.data, '\n', text.len);
-		struct sc_span line = sc_span(text.data,
-					      newline ? (size_t)(newline - text.data) : text.len);
-		size_t used = line.len + (newline != NULL);
-		bool nested = line.len > 0 && is_blank(line.data[0]);
-		const char *equals;
-		struct sc_span name, value;
-
-		text = sc_span(text.data + used, text.len - used);
-		line = trim(line);
-		if (line.len == 0 || line.data[0] == '#' || line.data[0] == ';')
-			continue;
-		if (line.data[0] == '[' && !nested) {
-			inside = section_is(line, section);
-			below = false;
-			continue;
-		}
-		equals = memchr(line.data, '=', line.len);
-		if (!inside || !equals)
-			continue;
-		name = trim(sc_span(line.data, (size_t)(equals - line.data)));
-		value = sc_span(equals + 1, line.len - (size_t)(equals + 1 - line.data));
-		/* a command may have '#' and ';' in its arguments */
-		value = strcmp(key, "credential_process") ? uncomment(value) : trim(value);
-		if (!nested)
-			below = sub && value.len == 0 && sc_span_is(name, key);
-		if (nested ? below && sc_span_is(name, sub) : !sub && sc_span_is(name, key)) {
-			*ret_value = value;
-			found = true;
-		}
-	}
-	return found;
-}
 
 static const char *variable(const char *name)
 {
@@ -155,6 +64,10 @@ static int read_profile_file(const char *name, const char *usual, struct sc_byte
 	} else if (rc == SC_E_NOLOG) {
 		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "%s names a file that is not there", name);
 		sc_err_on(err, "file", path);
+	} else if (rc == 0 && into->len && memchr(into->data, 0, into->len)) {
+		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "it contains NUL bytes, as UTF-16 does");
+		sc_err_on(err, "file", path);
+		sc_err_next(err, "save it as UTF-8");
 	}
 	sc_bytes_done(&made);
 	return rc;
@@ -193,10 +106,14 @@ static struct sc_span span_of(const struct sc_bytes *b)
 static bool config_value(const struct files *f, const char *key, const char *sub,
 			 struct sc_span *ret_value)
 {
-	return (sc_aws_ini(span_of(&f->config), f->section, key, sub, ret_value) ||
-		(!strcmp(f->profile, "default") &&
-		 sc_aws_ini(span_of(&f->config), "profile default", key, sub, ret_value))) &&
-	       ret_value->len > 0;
+	struct sc_span value = SC_SPAN("");
+
+	if (!sc_ini_get(span_of(&f->config), f->section, key, sub, &value) &&
+	    !strcmp(f->profile, "default"))
+		sc_ini_get(span_of(&f->config), "profile default", key, sub, &value);
+	if (value.len > 0)
+		*ret_value = value;
+	return value.len > 0;
 }
 
 static int keys_of_environment(struct sc_aws *aws, struct sc_err *err)
@@ -216,7 +133,7 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 	int rc;
 
 	for (int i = 0; i < 3; i++)
-		sc_aws_ini(span_of(&f->credentials), f->profile, names[i], NULL, &found[i]);
+		sc_ini_get(span_of(&f->credentials), f->profile, names[i], NULL, &found[i]);
 	rc = sc_keys_set(&aws->keys, found[0], found[1], found[2],
 			 "the profile in the credentials file", err);
 	if (rc != 0)
@@ -231,7 +148,7 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 /* A setting that may be in either file. */
 static bool profile_value(const struct files *f, const char *key, struct sc_span *ret_value)
 {
-	return (sc_aws_ini(span_of(&f->credentials), f->profile, key, NULL, ret_value) &&
+	return (sc_ini_get(span_of(&f->credentials), f->profile, key, NULL, ret_value) &&
 		ret_value->len > 0) ||
 	       config_value(f, key, NULL, ret_value);
 }
@@ -321,7 +238,7 @@ static bool find_endpoint(const struct files *f, struct sc_span *ret_value)
 		n = snprintf(section, sizeof(section), "services %.*s", (int)services.len,
 			     services.data);
 		if (n > 0 && (size_t)n < sizeof(section) &&
-		    sc_aws_ini(span_of(&f->config), section, "s3", "endpoint_url", ret_value) &&
+		    sc_ini_get(span_of(&f->config), section, "s3", "endpoint_url", ret_value) &&
 		    ret_value->len)
 			return true;
 	}

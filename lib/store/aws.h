@@ -35,11 +35,5 @@ void sc_aws_done(struct sc_aws *aws);
  * slash. */
 int sc_aws_bucket_url(const struct sc_aws *aws, const char *bucket, struct sc_bytes *out,
 		struct sc_err *err);
-/*
- * The value of KEY in [SECTION] of a profile file's TEXT; with SUB, of the nested key SUB below
- * KEY. false: not there. The value is a span of TEXT. Later lines win, as for the AWS command line.
- */
-bool sc_aws_ini(struct sc_span text, const char *section, const char *key, const char *sub,
-		struct sc_span *ret_value);
 
 #endif

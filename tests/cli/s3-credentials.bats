@@ -140,3 +140,9 @@ refused() {
 	printf '[profile work]\nsso_session = company\n' >config
 	refused 78 sso_session
 }
+
+@test "a profile file in UTF-16 is refused by name" {
+	iconv -t UTF-16 config >wide
+	AWS_CONFIG_FILE=wide run -78 sc-catchup "$archive/t"
+	[[ $output == *"'wide'"*'save it as UTF-8' ]]
+}

@@ -117,6 +117,26 @@ TEST(profiles)
 	CHECK_STR(loaded(), "not_authorised");
 }
 
+TEST(files_as_editors_save_them_and_people_type_them)
+{
+	static const char *const forms[] = {
+		"\xef\xbb\xbf[default]\r\nendpoint_url = http://h\r\n",
+		"[default]\rendpoint_url = http://h\r",
+		"[default]\nENDPOINT_URL=http://h",
+		"[default]\nendpoint_url: http://h",
+		"[default]\nendpoint_url =\xc2\xa0http://h\xc2\xa0",
+		"[default]\nendpoint_url = \"http://h\" # local",
+		"[default]\nregion =\nendpoint_url = 'http://h'",
+		" [default]\n  sts =\n    region = other\n  endpoint_url = http://h",
+		"[default]\n\ts3 =\n\t\tendpoint_url = http://h",
+	};
+
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+		begin("[default]\nAWS_ACCESS_KEY_ID=\"A\"\nAWS_SECRET_ACCESS_KEY='B='\n", forms[i]);
+		CHECK_STR(loaded(), "A|B=|-|us-east-1|http://h|0");
+	}
+}
+
 TEST(what_is_not_done_is_said)
 {
 	struct sc_aws a;
