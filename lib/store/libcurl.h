@@ -28,7 +28,8 @@
 	X(getdate)         \
 	X(global_init)     \
 	X(slist_append)    \
-	X(slist_free_all)
+	X(slist_free_all)  \
+	X(version_info)
 
 /* The macros of curl.h that check types would hide the members. */
 #undef curl_easy_getinfo

@@ -1,4 +1,9 @@
-/* store/listing.c: the objects of a bucket, a page at a time (ListObjectsV2). */
+/*
+ * store/listing.c: the objects of a bucket, a page at a time (ListObjectsV2).
+ *
+ * Where libcurl cannot sign a '+', the query avoids it: the prefix is cut before it and the result
+ * filtered here, and a page is requested by the last key instead of by its token.
+ */
 #include <stdio.h>
 
 #include "base/parse.h"
@@ -16,7 +21,10 @@ struct walk {
 	void *arg;
 	size_t prefix_len; /* of the store's own prefix with its '/', which keys do not show */
 	struct sc_bytes key, etag, token, last;
-	struct sc_bytes asked; /* the token of this page */
+	struct sc_bytes asked;         /* the token of this page */
+	struct sc_bytes prefix, after; /* as the bucket names them */
+	struct sc_bytes page_end;      /* the last name on this page, wanted or not */
+	bool widened;                  /* the server is asked for a shorter prefix */
 	struct sc_store_item item;
 	bool truncated, url_encoded;
 	int stop; /* what each() said */
@@ -29,22 +37,34 @@ static int put_parameter(struct sc_bytes *query, const char *name, struct sc_spa
 	return rc < 0 ? rc : sc_place_encode(query, value, false);
 }
 
-/* PREFIX of the store and KEY, as the bucket has them. */
-static int put_full(const struct sc_store *store, const char *name, const char *key,
-		    struct sc_bytes *query)
+static bool signable(const struct walk *w, const struct sc_bytes *value)
 {
-	struct sc_bytes full;
-	int rc = 0;
+	return sc_s3_signable(w->store, value).len == value->len;
+}
 
-	sc_bytes_init(&full, 4096);
-	if (*store->place.prefix)
-		rc = sc_bytes_putf(&full, "%s/", store->place.prefix);
-	if (rc == 0)
-		rc = sc_bytes_puts(&full, key);
-	if (rc == 0 && full.len)
-		rc = put_parameter(query, name, sc_span(full.data, full.len));
-	sc_bytes_done(&full);
-	return rc;
+static bool starts_with(const struct sc_bytes *text, const struct sc_bytes *start)
+{
+	return start->len == 0 ||
+	       (text->len >= start->len && !memcmp(text->data, start->data, start->len));
+}
+
+static int assign(struct sc_bytes *into, const struct sc_bytes *from)
+{
+	sc_bytes_clear(into);
+	return sc_bytes_put(into, from->data, from->len);
+}
+
+/* Replaces a token that cannot be signed by the last name of its page, if that is progress. */
+static int avoid_token(struct walk *w)
+{
+	if (signable(w, &w->token) || !signable(w, &w->page_end))
+		return 0;
+	if (!sc_bytes_str(&w->page_end) || !sc_bytes_str(&w->after))
+		return SC_E_NOMEM;
+	if (strcmp(w->page_end.data, w->after.data) <= 0)
+		return 0;
+	sc_bytes_clear(&w->token);
+	return assign(&w->after, &w->page_end);
 }
 
 /* In the order of the names, as signing wants it. */
@@ -56,16 +76,16 @@ static int make_query(const struct walk *w, const struct sc_store_listing *what,
 	if (w->token.len)
 		rc = put_parameter(query, "continuation-token",
 				   sc_span(w->token.data, w->token.len));
-	if (rc == 0 && what->folders)
+	if (rc == 0 && what->folders && !w->widened)
 		rc = put_parameter(query, "delimiter", SC_SPAN("/"));
 	if (rc == 0)
 		rc = put_parameter(query, "encoding-type", SC_SPAN("url"));
 	if (rc == 0)
 		rc = put_parameter(query, "list-type", SC_SPAN("2"));
-	if (rc == 0)
-		rc = put_full(w->store, "prefix", what->prefix ? what->prefix : "", query);
-	if (rc == 0 && what->after && *what->after)
-		rc = put_full(w->store, "start-after", what->after, query);
+	if (rc == 0 && w->prefix.len)
+		rc = put_parameter(query, "prefix", sc_s3_signable(w->store, &w->prefix));
+	if (rc == 0 && w->after.len && signable(w, &w->after))
+		rc = put_parameter(query, "start-after", sc_span(w->after.data, w->after.len));
 	return rc;
 }
 
@@ -102,6 +122,20 @@ static bool could_be_ours(const char *key, bool folder)
 	return sc_place_check_key(copy, NULL) == 0;
 }
 
+/* Does what the delimiter would have done: true if the key was cut to its directory. */
+static bool cut_to_directory(struct walk *w)
+{
+	char *slash = strchr(w->key.data + w->prefix.len, '/');
+
+	if (!slash)
+		return false;
+	slash[1] = 0;
+	w->key.len = strlen(w->key.data);
+	w->item = (struct sc_store_item){ 0 };
+	sc_bytes_clear(&w->etag);
+	return true;
+}
+
 /* A key or folder was read whole: hand it on. */
 static int give(struct walk *w, const struct sc_store_listing *what, bool folder,
 		struct sc_err *err)
@@ -110,14 +144,18 @@ static int give(struct walk *w, const struct sc_store_listing *what, bool folder
 	const char *key = sc_bytes_str(&w->key), *last = sc_bytes_str(&w->last);
 	int rc;
 
-	if (!key || !last)
+	if (!key || !last || assign(&w->page_end, &w->key) < 0)
 		return sc_err_nomem(err, TRIED);
+	if (w->widened && !starts_with(&w->key, &w->prefix))
+		return 0;
+	if (w->widened && what->folders)
+		folder = cut_to_directory(w);
 	if (w->key.len < skip || strlen(key) != w->key.len ||
 	    (*w->store->place.prefix &&
 	     (memcmp(key, w->store->place.prefix, skip - 1) || key[skip - 1] != '/')))
 		return strange(w, "the server lists what was not asked for", err);
 	key += skip;
-	if (!could_be_ours(key, folder))
+	if (!could_be_ours(key, folder) || (folder && !strcmp(key, last)))
 		return 0;
 	/* a server may not know start-after together with a delimiter */
 	if (what->after && strcmp(key, what->after) <= 0)
@@ -207,8 +245,7 @@ static int read_page_head(struct walk *w, const struct sc_answer *a, struct fold
 	int rc = 0, kind;
 
 	w->truncated = w->url_encoded = false;
-	sc_bytes_clear(&w->asked);
-	if (sc_bytes_put(&w->asked, w->token.data, w->token.len) < 0)
+	if (assign(&w->asked, &w->token) < 0)
 		return sc_err_nomem(err, TRIED);
 	sc_bytes_clear(&w->token);
 	sc_bytes_clear(&f->names);
@@ -308,7 +345,7 @@ static int next_page(struct walk *w, const struct sc_store_listing *what, struct
 	int rc;
 
 	sc_bytes_init(&query, 16384);
-	if (make_query(w, what, &query) < 0 || !sc_bytes_str(&query)) {
+	if (avoid_token(w) < 0 || make_query(w, what, &query) < 0 || !sc_bytes_str(&query)) {
 		sc_bytes_done(&query);
 		return sc_err_nomem(err, TRIED);
 	}
@@ -330,7 +367,7 @@ static int next_page(struct walk *w, const struct sc_store_listing *what, struct
 int sc_listing_run(struct sc_store *store, const struct sc_store_listing *what, sc_store_each *each,
 		   void *arg, struct sc_err *err)
 {
-	struct walk w = { .store = store, .each = each, .arg = arg };
+	struct walk w = { .store = store, .each = each, .arg = arg, .truncated = true };
 	struct folders f = { .at = 0 };
 	int rc = 0;
 
@@ -341,9 +378,18 @@ int sc_listing_run(struct sc_store *store, const struct sc_store_listing *what, 
 	sc_bytes_init(&w.token, 8192);
 	sc_bytes_init(&w.asked, 8192);
 	sc_bytes_init(&f.names, 4u << 20);
-	do
+	sc_bytes_init(&w.prefix, KEY_ROOM);
+	sc_bytes_init(&w.after, KEY_ROOM);
+	sc_bytes_init(&w.page_end, KEY_ROOM);
+	if (sc_s3_full_key(store, what->prefix ? what->prefix : "", &w.prefix) < 0 ||
+	    (what->after && *what->after && sc_s3_full_key(store, what->after, &w.after) < 0))
+		rc = sc_err_nomem(err, TRIED);
+	w.widened = !signable(&w, &w.prefix);
+	while (rc == 0 && !w.stop && w.truncated)
 		rc = next_page(&w, what, &f, err);
-	while (rc == 0 && !w.stop && w.truncated);
+	sc_bytes_done(&w.prefix);
+	sc_bytes_done(&w.after);
+	sc_bytes_done(&w.page_end);
 	sc_bytes_done(&w.key);
 	sc_bytes_done(&w.etag);
 	sc_bytes_done(&w.last);

@@ -334,6 +334,7 @@ struct sweep {
 	struct sc_store *store;
 	int64_t before_us;
 	uint64_t removed;
+	struct sc_bytes prefix; /* as the bucket names it; the query may have only its start */
 	struct sc_bytes key, id, key_marker, id_marker;
 	struct sc_bytes query, asked; /* of this page, and of the one before */
 	int64_t begun_us;
@@ -349,6 +350,7 @@ static int sweep_one(struct sweep *s, struct sc_err *err)
 	if (!key || !id)
 		return sc_err_nomem(err, "cannot sweep");
 	if (s->key.len <= skip || !*id || s->begun_us == 0 || s->begun_us >= s->before_us ||
+	    strncmp(key, s->prefix.data, s->prefix.len) != 0 ||
 	    sc_place_check_key(key + skip, NULL) < 0)
 		return 0;
 	rc = abort_upload(s->store, key + skip, id, false, err);
@@ -425,17 +427,13 @@ static bool moves_on(const struct sweep *s)
 				     memcmp(s->query.data, s->asked.data, s->query.len) != 0);
 }
 
-static int sweep_query(struct sweep *s, const char *prefix)
+static int sweep_query(struct sweep *s)
 {
-	struct sc_bytes full, *query = &s->query;
+	struct sc_bytes *query = &s->query;
 	int rc;
 
-	sc_bytes_init(&full, 4096);
 	sc_bytes_clear(query);
-	rc = sc_bytes_putf(&full, "%s%s%s", s->store->place.prefix,
-			   *s->store->place.prefix ? "/" : "", prefix);
-	if (rc == 0)
-		rc = sc_bytes_puts(query, "encoding-type=url");
+	rc = sc_bytes_puts(query, "encoding-type=url");
 	if (rc == 0 && s->key_marker.len) {
 		rc = sc_bytes_puts(query, "&key-marker=");
 		if (rc == 0)
@@ -445,7 +443,7 @@ static int sweep_query(struct sweep *s, const char *prefix)
 	if (rc == 0)
 		rc = sc_bytes_puts(query, "&prefix=");
 	if (rc == 0)
-		rc = sc_place_encode(query, sc_span(full.data, full.len), false);
+		rc = sc_place_encode(query, sc_s3_signable(s->store, &s->prefix), false);
 	if (rc == 0 && s->id_marker.len) {
 		rc = sc_bytes_puts(query, "&upload-id-marker=");
 		if (rc == 0)
@@ -454,11 +452,10 @@ static int sweep_query(struct sweep *s, const char *prefix)
 	}
 	if (rc == 0)
 		rc = sc_bytes_puts(query, "&uploads=");
-	sc_bytes_done(&full);
 	return rc == 0 && sc_bytes_str(query) ? 0 : -1;
 }
 
-static int sweep_page(struct sweep *s, const char *prefix, struct sc_err *err)
+static int sweep_page(struct sweep *s, struct sc_err *err)
 {
 	struct sc_s3_call call = { .method = "GET", .tried = "cannot sweep" };
 	bool first = s->query.len == 0;
@@ -466,7 +463,7 @@ static int sweep_page(struct sweep *s, const char *prefix, struct sc_err *err)
 	int rc;
 
 	sc_bytes_clear(&s->asked);
-	if (sc_bytes_put(&s->asked, s->query.data, s->query.len) < 0 || sweep_query(s, prefix) < 0)
+	if (sc_bytes_put(&s->asked, s->query.data, s->query.len) < 0 || sweep_query(s) < 0)
 		return sc_err_nomem(err, call.tried);
 	if (!first && !moves_on(s)) {
 		sc_err_set(err, SC_E_PROTOCOL, call.tried, "the list of uploads does not end");
@@ -492,8 +489,12 @@ int sc_multipart_sweep(struct sc_store *store, const char *prefix, int64_t befor
 	sc_bytes_init(&s.id_marker, ID_MAX);
 	sc_bytes_init(&s.query, 32768);
 	sc_bytes_init(&s.asked, 32768);
+	sc_bytes_init(&s.prefix, 4096);
+	if (sc_s3_full_key(store, prefix, &s.prefix) < 0 || !sc_bytes_str(&s.prefix))
+		rc = sc_err_nomem(err, "cannot sweep");
 	while (rc == 0 && s.truncated)
-		rc = sweep_page(&s, prefix, err);
+		rc = sweep_page(&s, err);
+	sc_bytes_done(&s.prefix);
 	sc_bytes_done(&s.key);
 	sc_bytes_done(&s.id);
 	sc_bytes_done(&s.key_marker);

@@ -9,10 +9,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "store/libcurl.h"
-#include "store/sigv4.h"
 
 #define BODY_MAX (4u << 20) /* a listing of 1,000 keys of 1 KiB, escaped, has less */
-#define SIGNATURE_MAX (128u << 10)
 #define SLOW_MS 300000
 
 struct sc_link {
@@ -104,6 +102,13 @@ void sc_request_link_free(struct sc_link *link)
 const struct sc_store_settings *sc_request_settings(const struct sc_link *link)
 {
 	return &link->settings;
+}
+
+const char *sc_request_plus_bug(const struct sc_link *link)
+{
+	const curl_version_info_data *info = link->lib->version_info(CURLVERSION_NOW);
+
+	return info->version_num >= 0x080e00 && info->version_num < 0x081300 ? info->version : NULL;
 }
 
 void sc_request_answer_done(struct sc_answer *answer)
@@ -301,30 +306,21 @@ static int on_progress(void *arg, curl_off_t down_total, curl_off_t down, curl_o
 	return t->stopped;
 }
 
-static bool add_header(const struct turn *t, struct curl_slist **list, const char *header)
+static struct curl_slist *headers_of(const struct turn *t)
 {
-	struct curl_slist *longer = t->link->lib->slist_append(*list, header);
-
-	if (longer)
-		*list = longer;
-	return longer != NULL;
-}
-
-/* false: out of memory. The caller frees LIST in either case. */
-static bool add_headers(const struct turn *t, struct curl_slist **list)
-{
+	const struct sc_libcurl *lib = t->link->lib;
 	const struct sc_request *r = t->request;
-	struct sc_bytes signature;
-	bool ok;
+	struct curl_slist *list = NULL, *longer;
 
-	sc_bytes_init(&signature, SIGNATURE_MAX);
-	ok = !r->sign || sc_sigv4_sign(r, sc_wall_us(), &signature) == 0;
-	for (size_t at = 0; ok && at < signature.len; at += strlen(signature.data + at) + 1)
-		ok = add_header(t, list, signature.data + at);
-	for (size_t i = 0; ok && i < SC_REQUEST_HEADERS_MAX && r->headers[i]; i++)
-		ok = add_header(t, list, r->headers[i]);
-	sc_bytes_done(&signature);
-	return ok;
+	for (size_t i = 0; i < SC_REQUEST_HEADERS_MAX && r->headers[i]; i++) {
+		longer = lib->slist_append(list, r->headers[i]);
+		if (!longer) {
+			lib->slist_free_all(list);
+			return NULL;
+		}
+		list = longer;
+	}
+	return list;
 }
 
 /* setopt fails only for want of memory, or where libcurl lacks what it was built with on this
@@ -358,6 +354,25 @@ static CURLcode set_method(CURL *curl, struct turn *t)
 	return rc;
 }
 
+static CURLcode set_sign(CURL *curl, const struct turn *t)
+{
+	const struct sc_libcurl *lib = t->link->lib;
+	const struct sc_request *r = t->request;
+	char scheme[96];
+	CURLcode rc = CURLE_OK;
+
+	if (r->sign) {
+		snprintf(scheme, sizeof(scheme), "aws:amz:%s:s3", r->sign->region);
+		SET(CURLOPT_AWS_SIGV4, scheme);
+		SET(CURLOPT_USERNAME, r->sign->keys.id);
+		SET(CURLOPT_PASSWORD, r->sign->keys.secret);
+	} else if (r->user) {
+		SET(CURLOPT_HTTPAUTH, CURLAUTH_BASIC);
+		SET(CURLOPT_USERPWD, r->user);
+	}
+	return rc;
+}
+
 static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 {
 	const struct sc_libcurl *lib = t->link->lib;
@@ -370,7 +385,8 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 	t->link->words[0] = 0;
 	SET(CURLOPT_ERRORBUFFER, t->link->words);
 	SET(CURLOPT_URL, t->request->url);
-	SET(CURLOPT_PATH_AS_IS, 1L);
+	/* libcurl 8.14 and later refuse to sign with this option; no key has a "." or ".." part. */
+	SET(CURLOPT_PATH_AS_IS, t->request->sign ? 0L : 1L);
 	SET(CURLOPT_NOSIGNAL, 1L);
 #if LIBCURL_VERSION_NUM >= 0x075500
 	SET(CURLOPT_PROTOCOLS_STR, "http,https");
@@ -396,10 +412,8 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 		SET(CURLOPT_CAINFO, t->link->ca_file);
 	if (rc == CURLE_OK)
 		rc = set_method(curl, t);
-	if (t->request->user) {
-		SET(CURLOPT_HTTPAUTH, CURLAUTH_BASIC);
-		SET(CURLOPT_USERPWD, t->request->user);
-	}
+	if (rc == CURLE_OK)
+		rc = set_sign(curl, t);
 	return rc;
 }
 
@@ -475,12 +489,12 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 
 static enum sc_verdict run_once(struct turn *t, sc_request_judge *judge)
 {
-	struct curl_slist *headers = NULL;
+	struct curl_slist *headers = headers_of(t);
 	long status = 0;
 	CURLcode rc = CURLE_OUT_OF_MEMORY;
 
 	answer_clear(t->answer);
-	if (add_headers(t, &headers)) {
+	if (headers || !t->request->headers[0]) {
 		rc = set_all(t, headers);
 		if (rc == CURLE_OK)
 			rc = t->link->lib->easy_perform(t->link->curl);

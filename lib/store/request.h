@@ -9,8 +9,10 @@
  * Safety    a link stays in its thread.
  * Source    libcurl 7.88 and later; RFC 9110.
  *
- * Each attempt is signed separately; store/sigv4.h lists what a signed request must provide.
- * libcurl is seen in request.c only.
+ * Signing is libcurl's (CURLOPT_AWS_SIGV4). 7.88 signs the query as it is written, so the caller
+ * writes it in canonical form: names in order, each with '=', percent-encoded as RFC 3986 has it;
+ * and it hashes no upload, so the caller gives x-amz-content-sha256 itself. libcurl is seen in
+ * request.c only.
  */
 #ifndef SC_STORE_REQUEST_H
 #define SC_STORE_REQUEST_H
@@ -77,6 +79,9 @@ int sc_request_link_new(const struct sc_store_settings *settings, const char *ca
 void sc_request_link_free(struct sc_link *link);
 /* defaults filled in */
 const struct sc_store_settings *sc_request_settings(const struct sc_link *link);
+/* libcurl 8.14 to 8.18 sign a '+' in a query as a space, however it is encoded. Returns the loaded
+ * version if it is one of those, otherwise NULL. */
+const char *sc_request_plus_bug(const struct sc_link *link);
 /* ANSWER is filled also on failure (its status is 0 without one); sc_request_answer_done in any
  * case. */
 int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_request_judge *judge,

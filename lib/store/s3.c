@@ -72,6 +72,35 @@ static int make_url(const struct sc_store *store, const struct sc_s3_call *call,
 	return rc == 0 && sc_bytes_str(out) ? 0 : -1;
 }
 
+int sc_s3_full_key(const struct sc_store *store, const char *key, struct sc_bytes *out)
+{
+	const char *prefix = store->place.prefix;
+
+	return sc_bytes_putf(out, "%s%s%s", prefix, *prefix ? "/" : "", key);
+}
+
+struct sc_span sc_s3_signable(const struct sc_store *store, const struct sc_bytes *value)
+{
+	const char *plus = value->len ? memchr(value->data, '+', value->len) : NULL;
+	bool signs = store->aws.keys.id || store->aws.process;
+
+	if (plus && signs && sc_request_plus_bug(store->link))
+		return sc_span(value->data, (size_t)(plus - value->data));
+	return sc_span(value->data, value->len);
+}
+
+/* The request was sent despite its '+', because a distribution may have patched its libcurl. */
+static int explain_plus_bug(const struct sc_store *store, const struct sc_s3_call *call,
+			    struct sc_err *err)
+{
+	sc_err_set(err, SC_E_CONFIG, call->tried,
+		   "the server's page token or upload id contains '+', which libcurl %s signs "
+		   "incorrectly",
+		   sc_request_plus_bug(store->link));
+	sc_store_on(store, call->key ? call->key : "", err);
+	return sc_err_next(err, "use libcurl 8.19 or later; see sc-s3(7)");
+}
+
 int sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret_headers,
 		      struct sc_err *err)
 {
@@ -186,6 +215,9 @@ int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_
 		rc = call_once(store, call, ret_answer, err);
 		ret_answer->tries += earlier;
 	}
+	if (!strcmp(ret_answer->code, "SignatureDoesNotMatch") && call->query &&
+	    strstr(call->query, "%2B") && sc_request_plus_bug(store->link))
+		return explain_plus_bug(store, call, err);
 	return rc;
 }
 

@@ -73,6 +73,10 @@ struct sc_s3_call {
 };
 int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_answer *ret_answer,
 		struct sc_err *err);
+/* The longest start of VALUE that can be signed in a query; see sc_request_plus_bug. */
+struct sc_span sc_s3_signable(const struct sc_store *store, const struct sc_bytes *value);
+/* Appends KEY as the bucket names it, that is after the store's prefix. */
+int sc_s3_full_key(const struct sc_store *store, const char *key, struct sc_bytes *out);
 /* "Content-MD5: ..." and the like; empty where the sum is not known. */
 struct sc_s3_sum_headers {
 	char sha256[96], md5[64];

@@ -36,12 +36,52 @@ seal_restore_and_fence() {
 	[[ -z $(find s3 -name 'condition-check-*') ]]
 }
 
-@test "special characters in a prefix and in continuation tokens are signed correctly" {
+store() { "$SC_BUILD/interop-bin/storeprobe" multipart=1 "$archive" "$@"; }
+
+# names LISTING...: the keys of a listing, on one line.
+names() { store "$@" | cut -d ' ' -f 1 | xargs; }
+
+# objects PREFIX...: the same four objects below each prefix.
+objects() {
+	for prefix in "$@"; do
+		mkdir -p "s3/bucket/$prefix/d"
+		touch "s3/bucket/$prefix/"{a,d/1,d/2,e}
+	done
+}
+
+listings_are_exact() {
+	[[ $(names list '') == 'a d/1 d/2 e' ]]
+	[[ $(names list d/ d/1) == d/2 ]]
+	[[ $(names folders '') == 'a d/ e' ]]
+}
+
+@test "signing: special characters in a prefix" {
 	archive='s3://bucket/a b+c=é~%2B&*'
-	s3_rules '{"page":1}'
 	seal_restore_and_fence
-	"$SC_BUILD/interop-bin/storeprobe" "$archive" list ''
-	has s3.log 'continuation-token=%2B'
+}
+
+@test "signing: a prefix with a plus sign lists none of its neighbours" {
+	archive=s3://bucket/x+y
+	objects x 'x y' x+ x+y x+yz xz
+	s3_rules '{"page":3}'
+	listings_are_exact
+}
+
+@test "signing: continuation tokens with a plus sign, as Amazon's have" {
+	objects logs
+	s3_rules '{"page":1,"mark":"+"}'
+	listings_are_exact
+}
+
+@test "signing: a plus sign that cannot be avoided works, or the error names libcurl" {
+	archive=s3://bucket/x+y
+	objects x+y
+	s3_rules '{"page":1,"mark":"+"}'
+	for command in 'list d' 'put key s3.rules'; do
+		# shellcheck disable=SC2086 # several words
+		run store $command
+		[[ $status -eq 0 || ($status -eq 78 && $output == *'libcurl 8.1'[4-8]*'use libcurl 8.19'*) ]]
+	done
 }
 
 @test "a server that allows one checksum and requires quoted ETags" {

@@ -42,6 +42,7 @@ class Rules:
     expired: list[str] = field(default_factory=list)  # access key IDs
     token: str = ""  # the session token that requests must carry
     page: int = 1000  # keys per page of a listing
+    mark: str = "="  # the first character of continuation tokens and upload ids
 
 
 @dataclass
@@ -146,7 +147,7 @@ class Request:
     def put(self) -> Response:
         self.check_body()
         if "uploads" in self.query:
-            name = f"upload+{uuid.uuid4()}"
+            name = f"{self.rules.mark}{uuid.uuid4()}"
             UPLOADS[name] = {}
             result = element("InitiateMultipartUploadResult", element("UploadId", name))
             return Response(body=result.encode())
@@ -195,7 +196,6 @@ class Request:
 
     def listing(self) -> Response:
         prefix = self.query.get("prefix", "")
-        # Amazon's tokens are base64, so they can contain a plus sign. These always do.
         token = self.query.get("continuation-token", "")
         after = bytes.fromhex(token[1:]).decode() or self.query.get("start-after", "")
         files = (self.file / prefix.rpartition("/")[0]).rglob("*")
@@ -207,7 +207,8 @@ class Request:
         parts = [element("EncodingType", "url"), *map(self.entry, page)]
         if len(page) < len(keys):
             parts.append(element("IsTruncated", "true"))
-            parts.append(element("NextContinuationToken", "+", page[-1].encode().hex()))
+            token = self.rules.mark + page[-1].encode().hex()
+            parts.append(element("NextContinuationToken", token))
         return Response(body=element("ListBucketResult", *parts).encode())
 
     def run(self) -> Response:
