@@ -292,6 +292,18 @@ static int take_style(struct sc_aws *aws, const struct files *f, struct sc_err *
 	return 0;
 }
 
+/* Amazon verifies and stores a SHA-256. Other servers may ignore it, but nearly all verify an MD5. */
+static int take_checksum(struct sc_aws *aws, struct sc_err *err)
+{
+	const char *given = variable("SC_S3_CHECKSUM");
+
+	if (given && strcasecmp(given, "md5") && strcasecmp(given, "sha256"))
+		return sc_err_set(err, SC_E_CONFIG, TRIED,
+				  "SC_S3_CHECKSUM is '%s', not md5 or sha256", given);
+	aws->send_md5 = given ? !strcasecmp(given, "md5") : aws->endpoint != NULL;
+	return 0;
+}
+
 int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 {
 	const char *anyone = variable("SC_S3_ANONYMOUS"), *bundle = variable("AWS_CA_BUNDLE");
@@ -314,6 +326,8 @@ int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 		rc = take_endpoint(&aws, &f, err);
 	if (rc == 0)
 		rc = take_style(&aws, &f, err);
+	if (rc == 0)
+		rc = take_checksum(&aws, err);
 	if (rc == 0 && bundle)
 		rc = keep(&aws.ca_file, sc_span_str(bundle), err);
 	else if (rc == 0 && config_value(&f, "ca_bundle", NULL, &value))

@@ -26,6 +26,7 @@ struct sc_aws {
 	char *endpoint;                /* no trailing slash; NULL: Amazon's */
 	char *ca_file;                 /* or NULL */
 	enum sc_aws_style style;
+	bool send_md5;                 /* uploads carry an MD5 instead of a SHA-256 */
 };
 
 /* ANONYMOUS asks for no credentials. A credential_process is not run here: store/credentials.h. */

@@ -1,7 +1,7 @@
 /*
  * store/s3.c: objects of S3 and its look-alikes.
  *
- * An upload carries one checksum, x-amz-checksum-sha256, because Cloudflare R2 rejects two. The
+ * An upload carries only one checksum, MD5 or SHA-256, because Cloudflare R2 rejects two. The
  * server is then asked for the object's size and checksum. If it returns none that can be compared
  * (an encrypting server's ETag is not an MD5), the object is read back.
  */
@@ -400,7 +400,7 @@ static int s3_put(struct sc_store *store, const char *key, const struct sc_sourc
 	if (rc < 0)
 		return sc_store_on(store, key, err);
 	call.headers[0] = "Content-Type: application/octet-stream";
-	call.headers[1] = sum.sha256;
+	call.headers[1] = store->aws.send_md5 && sums.has_md5 ? sum.md5 : sum.sha256;
 	rc = sc_s3_call_if(store, &call, only_if, &a, err);
 	if (rc == 0) {
 		rc = sc_s3_holds(store, key, &want, ret_info, err);

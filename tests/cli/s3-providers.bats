@@ -86,6 +86,7 @@ listings_are_exact() {
 
 @test "a server that allows one checksum and requires quoted ETags" {
 	s3_rules '{"one_checksum":true,"if_match":"quoted"}'
+	SC_S3_CHECKSUM=sha256 seal
 	seal_restore_and_fence
 }
 

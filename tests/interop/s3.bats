@@ -380,7 +380,9 @@ P
 	store multipart=1000000 part=5242880 put large large absent
 	store sweep '' 0
 	store delete large
-	grep -q '^PUT .* pass .*if-none-match;.*x-amz-checksum-sha256;x-amz-content-sha256;.*x-amz-security-token' log
+	SC_S3_CHECKSUM=sha256 store put other hello absent
+	grep -q '^PUT .* pass content-md5;.*if-none-match;x-amz-content-sha256;' log
+	grep -q '^PUT .* pass content-type;.*if-none-match;.*x-amz-checksum-sha256;x-amz-content-sha256;.*x-amz-security-token' log
 	[ "$(grep -c 'host;.*x-amz-content-sha256;x-amz-date;.*x-amz-security-token' log)" -eq "$(wc -l <log)" ]
 }
 

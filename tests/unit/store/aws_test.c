@@ -39,6 +39,7 @@ static void begin(const char *credentials, const char *config)
 		"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
 		"SC_S3_PATH_STYLE",
 		"SC_S3_ANONYMOUS",
+		"SC_S3_CHECKSUM",
 	};
 	static bool made;
 	char path[100];
@@ -163,6 +164,29 @@ TEST(what_is_not_done_is_said)
 	CHECK_STR(loaded(), "configuration");
 	unsetenv("AWS_ENDPOINT_URL");
 	setenv("AWS_CONFIG_FILE", "/nowhere/config", 1);
+	CHECK_STR(loaded(), "configuration");
+}
+
+static bool sends_md5(void)
+{
+	struct sc_aws a;
+	bool md5;
+
+	CHECK_OK(sc_aws_load(true, &a, &err), &err);
+	md5 = a.send_md5;
+	sc_aws_done(&a);
+	return md5;
+}
+
+TEST(the_checksum_follows_the_endpoint_unless_it_is_set)
+{
+	begin("[default]\naws_access_key_id=A\naws_secret_access_key=B\n", "");
+	CHECK(!sends_md5());
+	setenv("AWS_ENDPOINT_URL", "http://h", 1);
+	CHECK(sends_md5());
+	setenv("SC_S3_CHECKSUM", "sha256", 1);
+	CHECK(!sends_md5());
+	setenv("SC_S3_CHECKSUM", "crc32", 1);
 	CHECK_STR(loaded(), "configuration");
 }
 
