@@ -20,6 +20,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/owner.h"
 #include "store/store_internal.h"
 
 #define CHUNK (256u << 10)
@@ -166,6 +167,18 @@ static int sync_folder(struct sc_store *store, const char *key, const char *path
 }
 
 /*
+ * The model for creating PATH (base/owner.h): its directory if that is another user's, so that the
+ * entry stays usable there. Elsewhere NULL, so that the umask keeps private archives private.
+ */
+static const char *model_for(const char *path, char parent[PATH_MAX])
+{
+	struct stat st;
+
+	snprintf(parent, PATH_MAX, "%.*s", (int)(strrchr(path, '/') - path), path);
+	return stat(parent, &st) == 0 && st.st_uid != 0 && st.st_uid != geteuid() ? parent : NULL;
+}
+
+/*
  * The folders between the store's own and the object's, each on disk before what is in it. One that
  * is there may have been made by a process that died before it synced: so all are synced, once a
  * handle for each run of writes to one folder.
@@ -173,7 +186,7 @@ static int sync_folder(struct sc_store *store, const char *key, const char *path
 static int make_folders(struct sc_store *store, const char *key, const char *path,
 			struct sc_err *err)
 {
-	char folder[PATH_MAX];
+	char folder[PATH_MAX], parent[PATH_MAX];
 	size_t root = strlen(path) - strlen(key), own = (size_t)(strrchr(path, '/') - path);
 
 	if (store->synced && strlen(store->synced) == own && !memcmp(store->synced, path, own))
@@ -185,7 +198,7 @@ static int make_folders(struct sc_store *store, const char *key, const char *pat
 
 		memcpy(folder, path, len);
 		folder[len] = 0;
-		if (mkdir(folder, 0777) < 0 && errno != EEXIST)
+		if (sc_owner_mkdir(folder, model_for(folder, parent)) < 0 && errno != EEXIST)
 			return failed(store, key, errno, "cannot make a folder for", err);
 		rc = sync_folder(store, key, path, above, err);
 		if (rc < 0)
@@ -206,6 +219,7 @@ static int temporary_open(struct sc_store *store, const char *key, const char *p
 			  struct temporary *t, struct sc_err *err)
 {
 	const char *name = strrchr(path, '/') + 1;
+	char parent[PATH_MAX];
 	uint32_t random;
 	int n;
 
@@ -214,7 +228,7 @@ static int temporary_open(struct sc_store *store, const char *key, const char *p
 		     name, (unsigned)random);
 	if (n < 0 || (size_t)n >= sizeof(t->path))
 		return failed(store, key, ENAMETOOLONG, "cannot put", err);
-	t->fd = open(t->path, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0666);
+	t->fd = sc_owner_open(t->path, O_RDWR | O_EXCL, 0666, model_for(path, parent));
 	return t->fd < 0 ? failed(store, key, errno, "cannot put", err) : 0;
 }
 
@@ -280,13 +294,13 @@ static int temporary_prove(struct sc_store *store, const char *key, struct tempo
 /* Waits for the lock; *RET_FD holds it until it is closed. */
 static int lock(struct sc_store *store, const char *key, int *ret_fd, struct sc_err *err)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], parent[PATH_MAX];
 	int64_t end = sc_mono_us() + store->settings.retry_for_ms * 1000;
 	int rc = path_of(store, ".sc-lock", path, err), fd;
 
 	if (rc < 0)
 		return rc;
-	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
+	fd = sc_owner_open(path, O_RDWR, 0666, model_for(path, parent));
 	if (fd < 0 && errno == EACCES) /* another user's: it can be locked all the same */
 		fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
