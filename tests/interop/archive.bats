@@ -71,7 +71,9 @@ whole() {
 	stop hung TERM
 	[[ $ended -eq 143 ]]
 	# it waits for no answer longer than it is told to go on for
-	run -80 timeout 20 sc-catchup "$shelf/t" --retry-for 1s
+	: >log
+	run -80 sc-catchup "$shelf/t" --retry-for 1s
+	[[ $(grep -c hang log) -le 1 && $output != *'30 seconds'* ]]
 	through "$weed" '* GET log.json status 500'
 	run -69 --separate-stderr sc-catchup "$shelf/t" --retry 0
 	[[ $stderr == *'; the server failed: '* ]]

@@ -14,6 +14,7 @@ SIGNED lists the signed headers when the AWS signature (version 4) is right for 
     reset                    resets the connection when it has read the head
     lost                     the server does it, and the answer is lost
     hang                     never answers
+    endless                  an error response that never ends, fast enough not to count as stalled
     hold FILE                as it is, when FILE is there
     slow SECONDS             a byte of the answer at a time, SECONDS apart
     cut                      half of the answer's body, then the end
@@ -132,6 +133,12 @@ async def handle(options, reader, writer):
     if action == "hang":
         await reader.read(-1)
         return
+    if action == "endless":
+        writer.write(b"HTTP/1.1 503 Endless\r\n\r\n")
+        while True:
+            writer.write(b" " * 1024)
+            await writer.drain()
+            await asyncio.sleep(0.1)
     while action == "hold" and not os.path.exists(argument):
         await asyncio.sleep(0.01)
     if action == "spoil":
@@ -139,7 +146,7 @@ async def handle(options, reader, writer):
     if action == "strip":
         headers = [line for line in headers if not line.lower().startswith(argument.lower().encode() + b":")]
     answer = await ask(options, first, headers, body)
-    if action == "lost":
+    if action == "lost" or not answer:
         reset(writer)
         return
     head, rest = answer.split(b"\r\n\r\n", 1)

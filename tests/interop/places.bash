@@ -2,13 +2,15 @@
 # tests/interop/places.bash: S3 servers of other people for one test file (s3servers.py), straight or through a proxy that fails
 # as networks and servers do (faultproxy.py). Loaded after common.
 
+servers_ready_or_gone() { [[ -s ready.json ]] || sc_gone "$(<servers.pid)"; }
+
 # They run from the file's first test to its last.
 setup_file() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 	"${python_new[@]}" "$SC_TESTS/interop/s3servers.py" --ready ready.json --dir "$BATS_FILE_TMPDIR" \
 		</dev/null >servers.log 2>&1 3>&- &
 	echo $! >servers.pid
-	if ! wait_for -t 90 test -s ready.json; then
+	if ! wait_for -t 240 servers_ready_or_gone || [[ ! -s ready.json ]]; then
 		cat servers.log >&2
 		return 1
 	fi

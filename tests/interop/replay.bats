@@ -49,27 +49,23 @@ move() { sc-seal t --force --target 8K --archive "$shelf" --keep-local 1ms; }
 	peer proxy "${python_new[@]}" "$SC_TESTS/interop/faultproxy.py" --to "$weed" --plan plan --log log \
 		--secret "$AWS_SECRET_ACCESS_KEY"
 	export AWS_ENDPOINT_URL=http://127.0.0.1:$port
-	echo '* GET sealed/0 slow 0.2' >plan
+	echo '* GET sealed/0 hold release' >plan
 	serve server --replay-archive t
+	start live "${python_new[@]}" "$SC_TESTS/interop/wsclient.py" --count 20 --greeting greeting "$url/t"
+	wait_for test -s greeting
 	for i in 1 2 3 4 5; do
 		start "old$i" "${python_new[@]}" "$SC_TESTS/interop/wsclient.py" --count 3020 --greeting "greeting$i" "$url/t?offset=$((i % 2))"
 	done
-	start live "${python_new[@]}" "$SC_TESTS/interop/wsclient.py" --count 20 --greeting greeting "$url/t"
-	wait_for test -s greeting
-	wait_for has log ' slow '
-	for n in {3001..3020}; do
-		before=${EPOCHREALTIME/./}
-		append "$n" "$n"
-		wait_for lines live.out $((n - 3000))
-		# a second, on a machine that may be busy: what stalls does so for ten
-		[[ $((${EPOCHREALTIME/./} - before)) -lt 1500000 ]]
-	done
+	wait_for has log ' hold '
+	replaying() { curl -s "http://127.0.0.1:$port/stats" | jq -e '.streams[0].replaying_archive == 5'; }
+	wait_for replaying
+	append 3001 3020
 	await live
 	tail -n +3001 all >want
 	same want live.out
-	run -0 curl -s "http://127.0.0.1:$port/stats"
-	[[ $(jq '.streams[0].replaying_archive' <<<"$output") -eq 5 && ! -s old1.out ]]
-	: >plan
+	replaying
+	[[ ! -s old1.out ]]
+	touch release
 	for i in 1 2 3 4 5; do
 		await "old$i"
 		[[ $ended -eq 0 ]]

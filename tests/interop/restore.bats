@@ -19,7 +19,7 @@ last_shipped() {
 
 shipped_beyond() { [[ $(last_shipped) -gt $1 ]]; }
 
-# lose_it SECONDS: appenders at full speed and ships each second, killed after that; then the log is in lost/t.
+# lose_it SHIPS: appenders at full speed and a ship each second, killed after that many more; then the log is in lost/t.
 lose_it() {
 	local i
 
@@ -31,7 +31,9 @@ lose_it() {
 	done
 	start seal sc-seal --watch --interval 2s --target 256K --ship 1s -v --archive "$shelf" t
 	wait_for -t 60 shipped_beyond 1000
-	sleep "$1"
+	for ((i = 0; i < $1; i++)); do
+		wait_for shipped_beyond "$(last_shipped)"
+	done
 	stop seal KILL
 	for i in 1 2; do
 		stop "append-$i" KILL
@@ -64,20 +66,20 @@ check_restored() {
 }
 
 @test "killed at full speed, restored from SeaweedFS" {
-	lose_it 3
+	lose_it 2
 	check_restored
 }
 
 @test "killed at full speed, restored from moto" {
 	at "$moto"
-	lose_it 3
+	lose_it 2
 	check_restored
 }
 
 @test "with answers that are errors, cut, lost or late, while it is shipped and restored" {
 	through "$weed" '3 PUT journal/ status 500:InternalError' '2 PUT journal/ lost' '2 GET epoch reset' \
 		'3 PUT sealed/ status 503:SlowDown' '1 PUT journal/ slow 0.01' '2 DELETE . status 500' '2 GET list-type cut'
-	lose_it 4
+	lose_it 3
 	printf '%s\n' '2 PUT epoch lost' '2 GET journal/ cut' '2 GET sealed/ status 500' '1 GET list-type reset' '1 PUT list.json lost' >plan
 	check_restored
 }

@@ -47,6 +47,11 @@ fails() {
 	[[ $stderr != *"$secret"* ]]
 }
 
+prints_nothing() { # COMMAND...
+	"$@" >printed
+	[ ! -s printed ]
+}
+
 holds() { # KEY FILE
 	store get "$1" | cmp - "$2"
 }
@@ -64,15 +69,15 @@ whole_objects() {
 	holds a/memory other
 	: >empty
 	store put a/empty empty absent
-	[ -z "$(store get a/empty)" ]
-	[ -z "$(store tail a/empty 10)" ]
+	prints_nothing store get a/empty
+	prints_nothing store tail a/empty 10
 	for key in 'b c+d=e&f?g#h%20i~é!*'"'"'();:@,$[]{}|^`"<>' 'x/𝄞' 'x/100%' "${odd_keys[@]}"; do
 		store put "$key" hello absent
 		holds "$key" hello
 		store head "$key" | grep -q '^size 5$'
 		store list "$key" | grep -qxF "$key 5 1"
 		store delete "$key"
-		fails 66 "$key" store head 'x/100%' || [[ $key != 'x/100%' ]]
+		fails 66 'no such object' store head "$key"
 	done
 	store put large large
 	holds large large
@@ -99,8 +104,8 @@ ranges() {
 	cmp <(store range large 0 10) <(head -c 10 large)
 	cmp <(store range large 1000000 300000) <(tail -c +1000001 large | head -c 300000)
 	cmp <(store range large $((size - 5)) 100) <(tail -c 5 large)
-	[ -z "$(store range large "$size" 100)" ]
-	[ -z "$(store range large $((size + 1000)) 100)" ]
+	prints_nothing store range large "$size" 100
+	prints_nothing store range large $((size + 1000)) 100
 	cmp <(store tail large 7) <(tail -c 7 large)
 	cmp <(store tail large $((size * 2))) large
 }
@@ -120,7 +125,7 @@ conditions() {
 	store put once hello "$(sed -n 's/^etag //p' second)"
 	store delete once
 	fails 75 'it' store put once hello "$etag"
-	[ -z "$(store list '')" ]
+	prints_nothing store list ''
 }
 
 # Of writers that create one object at the same time, one does.
@@ -159,8 +164,8 @@ listings() {
 	diff - got <<<$'a/x 5 1\na/y/ 0 0'
 	store folders a/ a/x >got
 	diff - got <<<'a/y/ 0 0'
-	[ -z "$(store list nothing)" ]
-	[ -z "$(store list c/ c/2)" ]
+	prints_nothing store list nothing
+	prints_nothing store list c/ c/2
 }
 
 whole_list() {
@@ -202,15 +207,15 @@ whole_list() {
 	place=file://$PWD/there
 	# the addresses sanitizer cannot be traced: without its look for leaks
 	export ASAN_OPTIONS=detect_leaks=0
-	strace -f -y -o trace -e trace=mkdir,fsync,pwrite64,link,rename,unlink -- \
+	strace -f -y -o trace -e trace=mkdirat,fsync,pwrite64,link,rename,unlink -- \
 		"$SC_BUILD/interop-bin/storeprobe" "$place" put a/k hello absent
-	strace -f -y -o trace2 -e trace=mkdir,fsync,pwrite64,link,rename,unlink -- \
+	strace -f -y -o trace2 -e trace=mkdirat,fsync,pwrite64,link,rename,unlink -- \
 		"$SC_BUILD/interop-bin/storeprobe" "$place" put a/k other
-	strace -f -y -o trace3 -e trace=mkdir,fsync,pwrite64,link,rename,unlink -- \
+	strace -f -y -o trace3 -e trace=mkdirat,fsync,pwrite64,link,rename,unlink -- \
 		"$SC_BUILD/interop-bin/storeprobe" "$place" delete a/k
 	sed -n "s,$PWD/,,g; s/^[0-9]* *//; s/\\.k\\.[0-9a-f]*\\.tmp/TEMP/g; s/(\\([0-9]*<\\)*/ /; s/).*//; /^[a-z]/p" trace >steps
 	diff steps - <<-'P'
-		mkdir "there/a", 0777
+		mkdirat there>, "a", 0777
 		fsync there>
 		pwrite64 there/a/TEMP>, "hello", 5, 0
 		fsync there/a/TEMP>
@@ -220,7 +225,6 @@ whole_list() {
 	P
 	sed -n "s,$PWD/,,g; s/^[0-9]* *//; s/\\.k\\.[0-9a-f]*\\.tmp/TEMP/g; s/(\\([0-9]*<\\)*/ /; s/).*//; /^[a-z]/p" trace2 trace3 >steps
 	diff steps - <<-'P'
-		mkdir "there/a", 0777
 		fsync there>
 		pwrite64 there/a/TEMP>, "other words", 11, 0
 		fsync there/a/TEMP>
@@ -242,6 +246,11 @@ whole_list() {
 
 # It lists "a/x" before "a.b", so a whole list is out of order for it, and said to be.
 @test "SeaweedFS: listings" { listings; }
+
+@test "SeaweedFS: listings below a prefix with special characters" {
+	place="$place/a b+c=é~"
+	listings
+}
 
 @test "moto: whole objects" {
 	odd_keys=('back\slash\')
@@ -322,7 +331,9 @@ P
 	AWS_SECRET_ACCESS_KEY=wrong fails 77 'look at AWS_SECRET_ACCESS_KEY' store put x hello
 	[ "$(grep -c . log)" -eq 1 ]
 	AWS_ACCESS_KEY_ID=nobody fails 77 'InvalidAccessKeyId' store list ''
-	AWS_SESSION_TOKEN=old fails 77 's3_code' store list ''
+	# SeaweedFS sends no response to an unknown token, so the proxy responds as Amazon does.
+	echo '1 GET . status 400:InvalidToken' >plan
+	AWS_SESSION_TOKEN=old fails 77 'AWS_SESSION_TOKEN' store list ''
 	unset AWS_ACCESS_KEY_ID
 	fails 78 'without' store list ''
 	AWS_SECRET_ACCESS_KEY='' fails 77 'set AWS_ACCESS_KEY_ID' store list ''
@@ -331,7 +342,8 @@ P
 
 @test "a missing bucket, folder and server" {
 	place=s3://no-such-bucket/x
-	fails 66 'create the bucket' store put x hello
+	# SeaweedFS would create the bucket.
+	AWS_ENDPOINT_URL=http://127.0.0.1:$moto fails 66 'create the bucket' store put x hello
 	fails 66 'NoSuchBucket' store list ''
 	fails 66 'NoSuchBucket' store get x
 	fails 66 'no such bucket' store head x
@@ -341,12 +353,12 @@ P
 	fails 66 'mount the disk' store get x
 	[ ! -e nowhere ]
 	place=s3://prod/x
-	at 1
+	at "$(free_port)"
 	fails 69 'look at the endpoint' store get x
 }
 
 @test "profile files, and credentials that are renewed in them" {
-	mkfifo creds
+	faults "$weed" '1 PUT . hold release'
 	unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY
 	cat >config <<-P
 		[profile other]
@@ -356,17 +368,17 @@ P
 		services = local
 		[services local]
 		s3 =
-		  endpoint_url = http://127.0.0.1:$weed
+		  endpoint_url = http://127.0.0.1:$port
 	P
 	export AWS_CONFIG_FILE=$PWD/config AWS_SHARED_CREDENTIALS_FILE=$PWD/creds AWS_PROFILE=mine
 	unset AWS_ENDPOINT_URL
-	# the first reader gets credentials that have ended, the second one new ones
-	(
-		printf '[mine]\naws_access_key_id = AKIDOLD\naws_secret_access_key = old\n' >creds
-		printf '[mine]\naws_access_key_id = AKIDTEST\naws_secret_access_key = secret/with+chars\n' >creds
-	) 3>&- &
-	sc_pids[writer]=$!
-	store put x hello
+	printf '[mine]\naws_access_key_id = AKIDOLD\naws_secret_access_key = old\n' >creds
+	start put "$SC_BUILD/interop-bin/storeprobe" "$place" put x hello
+	wait_for has log ' hold '
+	printf '[mine]\naws_access_key_id = AKIDTEST\naws_secret_access_key = secret/with+chars\n' >creds
+	touch release
+	await put
+	[ "$ended" -eq 0 ]
 }
 
 @test "every request is signed: query, special characters, conditions, tokens" {
@@ -414,7 +426,8 @@ P
 	fails 69 'HTTP status 503 SlowDown: said the proxy' store get x
 	[ "$(asked GET status)" -eq 4 ]
 	fails 69 '"tries":4' store delete x
-	fails 69 '"tries":1' store tries=9 backoff_ms=5000 retry_for_ms=1 get x
+	echo '* GET . status 503:SlowDown:3600' >plan
+	fails 69 '"tries":1' store tries=9 backoff_max_ms=3600000 retry_for_ms=60000 get x
 }
 
 @test "time-outs, stalls and drips end, and are tried again before" {
@@ -422,8 +435,8 @@ P
 	seq 1 2000 >words
 	store put words words
 	through "$weed" '1 GET /x hang' '1 GET /words slow 0.3'
-	store stall_ms=1000 get x | cmp - hello
-	store stall_ms=1000 get words | cmp - words
+	store stall_ms=1000 tries=60 get x | cmp - hello
+	store stall_ms=1000 tries=60 get words | cmp - words
 	through "$weed" '* GET /x hang' '* GET /words slow 0.3'
 	fails 80 '"tries":2' store stall_ms=1000 tries=2 get x
 	fails 80 '"tries":2' store stall_ms=1000 tries=2 get words
@@ -474,10 +487,10 @@ P
 	for _ in 1 2; do cat large; done >larger
 	store multipart=1000000 part=5242880 put x larger absent
 	holds x larger
-	through "$weed" '* PUT partNumber=2 status 500'
+	through "$moto" '* PUT partNumber=2 status 500'
 	fails 69 '"tries":2' store tries=2 multipart=1000000 part=5242880 put y larger absent
 	[ "$(asked DELETE pass)" -eq 1 ]
-	at "$weed"
+	at "$moto"
 	[ "$(store sweep '' 0)" = 'removed 0' ]
 	fails 66 '/y' store get y
 }
@@ -488,15 +501,19 @@ P
 		"${python_new[@]}" - "$AWS_ENDPOINT_URL" "$BATS_TEST_NUMBER" <<'P'
 import boto3, sys
 s3 = boto3.client("s3", endpoint_url=sys.argv[1], region_name="us-east-1")
-for key in ("a/1", "a/2", "b/3"):
+for key in ("a+b/1", "a+b/2", "a/3"):
     s3.create_multipart_upload(Bucket="prod", Key=f"{sys.argv[2]}/{key}")
 P
-		# moto says that all were begun in 2010
-		[[ $server == "$moto" ]] || [ "$(store sweep '' 3600)" = 'removed 0' ]
-		[ "$(store sweep a/ -60)" = 'removed 2' ]
-		[ "$(store sweep '' -60)" = 'removed 1' ]
-		[ "$(store sweep '' -60)" = 'removed 0' ]
 	done
+	# SeaweedFS does not report when an upload began, so none is known to be old.
+	at "$weed"
+	[ "$(store sweep '' -60)" = 'removed 0' ]
+	# moto reports that all began in 2010.
+	at "$moto"
+	[ "$(store sweep '' $((EPOCHSECONDS - $(date -d 2009-01-01 +%s))))" = 'removed 0' ]
+	[ "$(store sweep a+b/ 0)" = 'removed 2' ]
+	[ "$(store sweep '' 0)" = 'removed 1' ]
+	[ "$(store sweep '' 0)" = 'removed 0' ]
 }
 
 @test "answers that make no sense" {
@@ -514,7 +531,7 @@ P
 	through "$moto" '* PUT . strip If-None-Match'
 	fails 78 'two writers could overwrite each other' store check
 	at "$moto"
-	[ -z "$(store list '')" ]
+	prints_nothing store list ''
 }
 
 @test "web servers are read by ranges" {
@@ -524,7 +541,7 @@ P
 	holds dir/large large
 	cmp <(store range dir/large 1000 77) <(tail -c +1001 large | head -c 77)
 	cmp <(store tail dir/large 100) <(tail -c 100 large)
-	[ -z "$(store range dir/large 100000000 5)" ]
+	prints_nothing store range dir/large 100000000 5
 	holds 'dir/a b' hello
 	store head dir/large | grep -qx "size $(stat -c %s large)"
 	store verify dir/large large

@@ -21,6 +21,7 @@ import botocore.exceptions
 from botocore.config import Config
 
 KEY_ID, SECRET = "AKIDTEST", "secret/with+chars"
+INTEROP = os.path.dirname(sys.prefix)  # setup.sh installs the servers beside the venv
 running = []
 
 
@@ -63,7 +64,8 @@ def bucket(port, process):
     end = time.monotonic() + 60
     while process.poll() is None and time.monotonic() < end:
         try:
-            client.create_bucket(Bucket="prod")
+            if not client.list_buckets().get("Buckets"):
+                client.create_bucket(Bucket="prod")
             client.put_object(Bucket="prod", Key="begun", Body=b"1")
             client.delete_object(Bucket="prod", Key="begun")
             return True
@@ -73,7 +75,7 @@ def bucket(port, process):
 
 
 def weed(folder):
-    binary = os.path.join(os.path.dirname(sys.executable), "weed")
+    binary = os.path.join(INTEROP, "seaweedfs", "bin", "weed")
     identities = os.path.join(folder, "identities.json")
     with open(identities, "w", encoding="utf-8") as file:
         json.dump({"identities": [{"name": "tester", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}],
@@ -85,7 +87,8 @@ def weed(folder):
         process = spawn("weed", folder, binary, "-logtostderr", "server", "-master.telemetry=false", f"-dir={data}",
                         "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-master.port={master}", f"-volume.port={volume}",
                         "-volume.max=100", "-master.volumeSizeLimitMB=64", f"-filer.port={filer}", "-iam=false", "-s3",
-                        f"-s3.port={s3}", "-s3.autoCreateBucket=false", "-s3.port.iceberg=0", "-s3.port.lance=0",
+                        f"-s3.port={s3}", "-s3.port.iceberg=0", "-volume.minFreeSpace=0",
+                        "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock",
                         f"-s3.config={identities}")
         if bucket(s3, process):
             return s3, filer
@@ -94,10 +97,10 @@ def weed(folder):
 
 
 def moto(folder):
-    binary = os.path.join(os.path.dirname(sys.executable), "moto_server")
     for _ in range(5):
         port = free_ports(1)[0]
-        process = spawn("moto", folder, sys.executable, binary, "-H", "127.0.0.1", "-p", str(port))
+        process = spawn("moto", folder, "env", f"PYTHONPATH={INTEROP}/moto", sys.executable, "-m", "moto.server",
+                        "-H", "127.0.0.1", "-p", str(port))
         if bucket(port, process):
             return port
         process.kill()

@@ -1,10 +1,18 @@
 #!/usr/bin/env bash
-# Lay other people's programs into build/interop: a Python environment and npm packages, pinned.
-# Four sets, each with a stamp of its own: a set that is there in the wanted versions is left as it is, and asks no network.
-#     python    venv/ and streamcast-VERSION/    requirements*.txt
-#     wsmsg     wsmsg/                           wsmsg.txt
-#     node      node/                            package.json
-#     durable   durable/                         durable/package.json
+# Install the third-party programs that the tests use into build/interop (SC_INTEROP), at pinned versions.
+#
+#     tests/interop/setup.sh [quick|SET]...
+#
+#     SET        DIRECTORY                     SOURCE
+#     python     venv/, streamcast-VERSION/    PyPI: requirements*.txt
+#     wsmsg      wsmsg/                        PyPI: wsmsg.txt
+#     node       node/                         npm: package.json
+#     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
+#     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
+#     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
+#
+# "quick" is python, wsmsg and node, which need no micromamba. Without an argument, every set is installed.
+# A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -14,6 +22,7 @@ python=/usr/bin/python3
 [[ -x $python ]] || python=python3
 
 mkdir -p "$out"
+out=$(realpath "$out")
 exec 9>"$out/lock"
 flock 9
 
@@ -46,10 +55,32 @@ lay_python() {
 	done
 }
 
-# The published wsmsg client and server, with the websockets library of their days.
-lay_wsmsg() {
-	rm -rf "$out/wsmsg"
-	pip install --no-deps --target "$out/wsmsg" -r "$here/wsmsg.txt"
+# conda_env DIRECTORY PACKAGE=VERSION...
+conda_env() {
+	local prefix=$out/$1
+
+	shift
+	if ! command -v micromamba >/dev/null; then
+		echo "$0: cannot install $* from conda-forge: micromamba is not in PATH;" \
+			"install it, or run 'make check', which does not need it" >&2
+		exit 69
+	fi
+	rm -rf "$prefix"
+	micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@"
+}
+
+# conda_set DIRECTORY PACKAGE=VERSION...: an environment cannot be moved, so its stamp includes the path.
+conda_set() { set_of "$1" "$out $*" conda_env "$@"; }
+
+# overlay NAME: the packages of NAME.txt, in a directory that their users add to the venv through PYTHONPATH.
+overlay() {
+	rm -rf "${out:?}/$1"
+	pip install --no-deps --target "$out/$1" -r "$here/$1.txt"
+}
+
+overlay_set() {
+	install_set python
+	set_of "$1" "$(cat "$here/$1.txt" <("$python" --version))" overlay "$1"
 }
 
 # lay_node FOLDER PACKAGES
@@ -68,19 +99,44 @@ lay_durable() {
 	lay_node durable "$here/durable/package.json"
 	node=$(command -v node)
 	if ! "$node" -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)'; then
-		node=node-linux-$(node -p process.arch)
-		(cd "$out/durable" && npm install --no-save --no-package-lock --no-audit --no-fund --ignore-scripts --loglevel=error \
-			"$node@20.19.6")
-		node=$out/durable/node_modules/$node/bin/node
+		conda_env durable/nodejs nodejs=22.22.3
+		node=$out/durable/nodejs/bin/node
 	fi
 	mkdir "$out/durable/bin"
 	ln -s "$node" "$out/durable/bin/node"
 }
 
-rm -f "$out/stamp" # of the time when all was one set
-set_of python "$(cat "$here"/requirements*.txt <("$python" --version))" lay_python
-set_of wsmsg "$(cat "$here/wsmsg.txt" <("$python" --version))" lay_wsmsg
-set_of node "$(cat "$here/package.json" <(node --version))" lay_node node "$here/package.json"
-set_of durable "$(cat "$here/durable/package.json" <(node --version))" lay_durable
-# The scripts of ours that need these packages find them beside themselves.
-cp "$here"/durable/*.mjs "$out/durable/"
+install_set() {
+	case $1 in
+	quick)
+		install_set wsmsg
+		install_set node
+		;;
+	python) set_of python "$(cat "$here"/requirements*.txt <("$python" --version))" lay_python ;;
+	wsmsg) overlay_set wsmsg ;;
+	node) set_of node "$(cat "$here/package.json" <(node --version))" lay_node node "$here/package.json" ;;
+	durable)
+		set_of durable "$(cat "$here/durable/package.json" <(node --version))" lay_durable
+		# Node resolves a script's imports relative to the script.
+		cp "$here"/durable/*.mjs "$out/durable/"
+		;;
+	s3)
+		conda_set seaweedfs seaweedfs=4.18
+		overlay_set moto
+		;;
+	toolchain)
+		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
+			xxhash=0.8.3 zlib=1.3.2 zstd=1.5.7
+		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
+		;;
+	*)
+		echo "$0: no set is named '$1'; use quick, python, wsmsg, node, durable, s3 or toolchain" >&2
+		exit 64
+		;;
+	esac
+}
+
+[[ $# -gt 0 ]] || set -- quick durable s3 toolchain
+for name in "$@"; do
+	install_set "$name"
+done
