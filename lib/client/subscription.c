@@ -30,6 +30,7 @@ struct subscription {
 	/* where is the archive? */
 	bool asked;          /* a connection was made for that alone */
 	bool peeking;        /* this is the one */
+	bool verifying;      /* it only checks the stream id, which is no event */
 	bool peeked;         /* and it has told; it is being closed */
 	uint64_t fault_rows; /* rows when the peer last broke the protocol */
 	unsigned faults;
@@ -148,7 +149,8 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 
 	sc_ending_place(s->ending, "at stream", opened->place); /* the session knows no server */
 	sc_session_connected(s->session);
-	sc_events_connected(s->events, opened);
+	if (!s->peeking || !s->verifying)
+		sc_events_connected(s->events, opened);
 }
 
 static int deliver(struct subscription *s, const struct sc_data *row, struct sc_err *err)
@@ -301,6 +303,7 @@ static int go_back(struct subscription *s, enum sc_client_next *ret_next, struct
 	s->peeked = false;
 	if ((!sc_catchup_located(s->catchup) || sc_delivery_cursor(s->delivery)) && !s->asked) {
 		s->peeking = s->asked = true;
+		s->verifying = sc_catchup_located(s->catchup);
 		*ret_next = SC_CLIENT_AT_ONCE;
 		return aim(s, err);
 	}
@@ -357,6 +360,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct subscription *s = arg;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
 	struct sc_client_ended told = *ended;
+	bool verified = s->peeked && s->verifying;
 	struct sc_err refused;
 
 	stop_end_timers(s);
@@ -372,7 +376,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		next = judge(s, ended);
 	if (ending(s) || next != SC_CLIENT_STANDARD)
 		told.wait_ms = -1; /* whatever the policy would do */
-	sc_events_ended(s->events, &told, sc_session_resume(s->session));
+	if (!verified)
+		sc_events_ended(s->events, &told, sc_session_resume(s->session));
 	return ending(s) ? SC_CLIENT_END : next;
 }
 

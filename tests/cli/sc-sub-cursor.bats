@@ -1,5 +1,6 @@
 # sc-sub's cursor: --start, unusable files, and the stream id, against sc-serve and sc-streams.
 # shellcheck disable=SC2154 # common.bash and `run` set url, port, ended and stderr
+# shellcheck disable=SC2030,SC2031 # each test sets its own stream
 
 load ../lib/common
 

@@ -1,5 +1,6 @@
 # How sc-sub retries, and what it reports when it ends without every row. Most servers here are scripted.
 # shellcheck disable=SC2154 # common.bash and `run` set url, ended and stderr
+# shellcheck disable=SC2030,SC2031 # each test sets its own stream
 
 load ../lib/common
 

@@ -95,7 +95,7 @@ waits() {
 chain() {
 	run -0 pub "${@:2}" --create application/json "$1" <<<$'1\n"x"'
 	[[ $output == $'[5,1]\n[12,"x"]' ]]
-	run -0 pub -P p --state "st.${1##*/}" --numbered "${@:2}" "$1" <<<2
+	run -0 --separate-stderr pub -P p --state "st.${1##*/}" --numbered "${@:2}" "$1" <<<2
 	[[ $output == '[17,2]' ]]
 	run -0 sub --offset earliest --until-end "${@:2}" "$1"
 	[[ $output == $'[5,1]\n[12,"x"]\n[17,2]' ]]
@@ -200,9 +200,9 @@ chain() {
 
 @test "a producer's state: what is there already is skipped, and what was on its way is sent again as it was" {
 	abc
-	run -0 pub -P p --state st "$url/s" <<<$'[5,50]\n[9,90]'
+	run -0 --separate-stderr pub -P p --state st "$url/s" <<<$'[5,50]\n[9,90]'
 	[[ $output == $'[37,50]\n[43,90]' ]]
-	run -0 pub -P p --state st "$url/s" <<<$'[5,50]\n[9,90]\n[12,3]'
+	run -0 --separate-stderr pub -P p --state st "$url/s" <<<$'[5,50]\n[9,90]\n[12,3]'
 	[[ $output == '[48,3]' ]]
 	run -0 sc-pub --last -P p --state st "$url/s"
 	[[ $output == 12 ]]
@@ -213,7 +213,7 @@ chain() {
 	run -65 --separate-stderr pub -P p --state st2 "$url/s" <<<'[13,4]'
 	[[ $stderr == *'row 13 came where 12 was due, which the last run was publishing; give the same rows as then' ]]
 	run -65 --separate-stderr pub -P p --state st2 "$url/s" </dev/null
-	run -0 pub -P p --state st2 "$url/s" <<<$'[9,90]\n[12,3]\n[13,4]'
+	run -0 --separate-stderr pub -P p --state st2 "$url/s" <<<$'[9,90]\n[12,3]\n[13,4]'
 	[[ $output == $'[null,3]\n[53,4]' ]]
 	hold pub
 	start pub sc-pub -v -P p --state st2 "$url/s"
@@ -368,7 +368,8 @@ differ() {
 	start sub sc-sub --retry-refused --retry-wait 50ms -T token --offset earliest --payload --count 1 "$url/s"
 	wait_for has sub.err '401'
 	running sub
-	echo r >token
+	echo r >token.new
+	mv token.new token
 	await sub
 	[[ $ended -eq 0 && $(cat sub.out) == 1 ]]
 }
@@ -401,7 +402,7 @@ differ() {
 	# the line's number, of a file that is given again
 	seq 1 9 >file
 	head -n 4 file | pub -q --create application/json --stream-seq skip --numbered "$url/f"
-	run -0 pub --stream-seq skip --numbered "$url/f" <file
+	run -0 --separate-stderr pub --stream-seq skip --numbered "$url/f" <file
 	[[ ${#lines[@]} -eq 5 && ${lines[0]} == *',5]' ]]
 	# a group says its last row's, so that what is partly there is taken whole
 	seq 1 10 >longer # a file: of a pipe it might read the lines in two goes, as two groups
@@ -412,7 +413,7 @@ differ() {
 	# with a producer: both are checked
 	run -0 pub -q --create application/json -P p --stream-seq end --state st "$url/p" <<<$'[5,50]\n[9,90]'
 	run -79 --separate-stderr pub -P q --stream-seq end "$url/p" <<<'[9,90]'
-	run -0 pub -P p --stream-seq end --state st "$url/p" <<<$'[9,90]\n[10,0]'
+	run -0 --separate-stderr pub -P p --stream-seq end --state st "$url/p" <<<$'[9,90]\n[10,0]'
 	[[ $output == '[17,0]' ]]
 	# another stream in its place, of another type, is no reason to skip rows
 	hold pub

@@ -150,11 +150,14 @@ is_too_slow() {
 		"$url/trades"
 	wait_for lines subscriber.out 2
 	start witness "${python_new[@]}" "$SC_TESTS/interop/wsclient.py" --count 6001 "$url/trades?offset=1"
-	# More than the sockets' buffers hold.
-	python3 -c '
-for number in range(6000):
+	# More than the sockets' buffers hold, in steps that cannot put the witness over the limit.
+	for step in 1 2 3 4 5 6; do
+		python3 -c '
+for number in range(1000):
     print("{\"event_ts\":%d,\"price\":1.5,\"side\":\"%s\"}" % (number, "x" * 10000))' |
-		sc-log append --quiet data/trades
+			sc-log append --quiet data/trades
+		wait_for lines witness.out $((step * 1000 - 100))
+	done
 	# When a reader that keeps up has it all, the one that does not is far behind.
 	await witness
 	[ "$ended" -eq 0 ]
