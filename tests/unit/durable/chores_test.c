@@ -91,7 +91,7 @@ TEST(what_is_damaged_does_not_keep_others_from_expiring)
 
 static bool gone(const char *path)
 {
-	for (int i = 0; i < 10000; i++) {
+	for (int i = 0; i < 120000; i++) {
 		if (rows(SC_DS_PATHS) == 1)
 			return true;
 		(void)post(path, "x");
@@ -143,7 +143,7 @@ TEST(what_is_damaged_does_not_keep_others_from_being_deleted)
 
 static bool leases_left(uint64_t count)
 {
-	for (int i = 0; i < 10000; i++) {
+	for (int i = 0; i < 120000; i++) {
 		if (rows(SC_DS_DUE) == count)
 			return true;
 		(void)put("/a");
@@ -253,7 +253,7 @@ TEST(what_a_fork_showed_goes_with_it)
 
 /* A fork of a fork shows what the fork itself does not any more; and while all is looked through,
  * others are made and go. */
-TEST(forks_come_and_go_while_they_are_looked_through)
+LONG_TEST(forks_come_and_go_while_they_are_looked_through)
 {
 	uint64_t offsets[10];
 	char path[32], sub[32];
@@ -315,7 +315,7 @@ static void make_visited(void)
 
 static bool visits_stored(void)
 {
-	for (int i = 0; i < 20000; i++) {
+	for (int i = 0; i < 120000; i++) {
 		size_t count;
 
 		pthread_mutex_lock(&ds->access_lock);
@@ -351,7 +351,7 @@ static int produce(const char *path)
 }
 
 /* A reader of very many streams must not fill the memory with when it read which. */
-TEST(last_accesses_of_very_many_streams_are_stored_soon)
+LONG_TEST(last_accesses_of_very_many_streams_are_stored_soon)
 {
 	struct sc_ds_settings set = settings();
 

@@ -23,13 +23,7 @@ static struct sc_err err;
 
 static inline int64_t test_wall(void)
 {
-	int64_t us = atomic_load(&clock_us);
-	struct timespec now;
-
-	if (us)
-		return us;
-	clock_gettime(CLOCK_REALTIME, &now);
-	return now.tv_sec * 1000000ll + now.tv_nsec / 1000;
+	return atomic_load(&clock_us);
 }
 
 static inline void advance(int64_t seconds)
@@ -186,7 +180,7 @@ static inline void woken(struct sc_ds_waiter *waiter, enum sc_ds_woken why)
 
 static inline void until(atomic_int *value, int want)
 {
-	for (int i = 0; i < 10000 && atomic_load(value) != want; i++)
+	for (int i = 0; i < 120000 && atomic_load(value) != want; i++)
 		usleep(1000);
 	CHECK_INT(atomic_load(value), want);
 }

@@ -13,18 +13,39 @@ static void later(struct sc_ds_call *call)
 	atomic_fetch_add((atomic_int *)call->arg, 1);
 }
 
+static atomic_bool held;
+static atomic_int holding;
+
+static void hold(struct sc_ds_call *call)
+{
+	(void)call;
+	atomic_store(&holding, 1);
+	while (atomic_load(&held))
+		usleep(100);
+}
+
+/* Keep the writer in the callback of CALL until `held` is cleared. */
+static void hold_writer(struct sc_ds_call *call)
+{
+	atomic_store(&holding, 0);
+	atomic_store(&held, true);
+	call->done = hold;
+	CHECK_INT(sc_ds_submit(ds, call), 0);
+	until(&holding, 1);
+}
+
 TEST(what_is_in_flight_has_a_limit)
 {
 	static char body[4001];
 	struct sc_ds_settings set = quiet;
-	struct sc_ds_call calls[200];
+	struct sc_ds_call first = request(SC_DS_PUT, "/a", ""), calls[200];
 	atomic_int done = 0;
 	int taken = 0, refused = 0, appended = 0, appends = 0;
 
 	set.stream_inflight_max = 20000;
 	begin(&set);
 	memset(body, 'x', 4000);
-	CHECK_INT(put("/a"), 201);
+	hold_writer(&first);
 	for (int i = 0; i < 200; i++) {
 		bool append = i % 10 != 9;
 
@@ -41,8 +62,10 @@ TEST(what_is_in_flight_has_a_limit)
 			CHECK_INT(calls[i].answer.retry_after_s, 1);
 		}
 	}
+	atomic_store(&held, false);
 	CHECK(taken > 0 && refused > 0);
 	until(&done, taken);
+	sc_ds_answer_done(&first.answer);
 	{
 		struct sc_ds_stats stats;
 
@@ -64,17 +87,6 @@ TEST(what_is_in_flight_has_a_limit)
 	end();
 }
 
-static atomic_bool held;
-static atomic_int holding;
-
-static void hold(struct sc_ds_call *call)
-{
-	(void)call;
-	atomic_store(&holding, 1);
-	while (atomic_load(&held))
-		usleep(100);
-}
-
 /* What one stream goes through in one commit: each call sees what the ones before it did. */
 TEST(many_calls_meet_in_one_commit)
 {
@@ -94,11 +106,7 @@ TEST(many_calls_meet_in_one_commit)
 	calls[5].request.forked_from = SC_SPAN("/x");
 	calls[5].request.fork_offset = SC_SPAN("-1");
 	calls[5].request.fork_sub_offset = SC_SPAN("3");
-	atomic_store(&holding, 0);
-	atomic_store(&held, true);
-	first.done = hold;
-	CHECK_INT(sc_ds_submit(ds, &first), 0);
-	until(&holding, 1);
+	hold_writer(&first);
 	CHECK_OK(sc_ds_stats(ds, &before, &err), &err);
 	for (int i = 0; i < CALLS; i++) {
 		calls[i].done = later;
@@ -298,11 +306,11 @@ static void *unwait_some(void *arg)
 	sc_ds_answer_init(&a);
 	for (int round = 0; round < 20; round++) {
 		if (sc_ds_read(ds, &r, &reader, false, &a, &e) < 0)
-			return arg;
+			return mine;
 		for (int i = 0; i < 500; i++) {
 			mine[i].waiter = (struct sc_ds_waiter){ .woken = woken, .arg = &mine[i] };
 			if (sc_ds_wait(ds, &reader, &mine[i].waiter, &e) < 0)
-				return arg;
+				return mine;
 		}
 		for (int i = 0; i < 500; i++)
 			sc_ds_unwait(ds, &mine[i].waiter);
@@ -322,8 +330,12 @@ TEST(waiters_come_and_go_while_they_are_woken)
 		CHECK_INT(pthread_create(&threads[i], NULL, unwait_some, (void *)i), 0);
 	for (int i = 0; i < 100; i++)
 		CHECK_INT(post("/a", "x"), 204);
-	for (int i = 0; i < 2; i++)
-		pthread_join(threads[i], NULL);
+	for (int i = 0; i < 2; i++) {
+		void *failed;
+
+		pthread_join(threads[i], &failed);
+		CHECK(!failed);
+	}
 	CHECK_OK(sc_ds_stats(ds, &stats, &err), &err);
 	CHECK_INT(stats.waiters, 0);
 	end();

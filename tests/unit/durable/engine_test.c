@@ -374,20 +374,20 @@ TEST(the_background_ends_waits_and_deletes)
 	struct sc_ds_stats stats = { .delete_backlog = 1 };
 
 	begin(&set);
-	atomic_store(&clock_us, 0); /* the real one */
 	memset(&w, 0, sizeof(w));
 	sc_ds_answer_init(&a);
-	sc_ds_time_format(sc_wall_us() + 2000000, expires);
+	sc_ds_time_format(sc_wall_us() + 1000000, expires);
 	call.request.expires_at = sc_span_str(expires);
 	CHECK_INT(ask(call, NULL), 201);
 	reader = poll_at_tail("/a", &r, &a);
 	w.waiter = (struct sc_ds_waiter){ .woken = woken, .arg = &w };
 	CHECK_INT(sc_ds_wait(ds, &reader, &w.waiter, &err), 0);
+	advance(2);
 	until(&w.woken, 1);
 	CHECK_INT(atomic_load(&w.why), SC_DS_WOKEN_GONE);
 	CHECK_OK(sc_ds_read(ds, &r, &reader, false, &a, &err), &err);
 	CHECK_INT(a.status, 404);
-	for (int i = 0; i < 5000 && stats.delete_backlog; i++) {
+	for (int i = 0; i < 120000 && stats.delete_backlog; i++) {
 		usleep(1000);
 		CHECK_OK(sc_ds_stats(ds, &stats, &err), &err);
 	}

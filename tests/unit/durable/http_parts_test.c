@@ -190,7 +190,8 @@ TEST(fields_of_refusals_and_of_all_answers)
 	sc_bytes_init(&text, 4096);
 	CHECK_INT(sc_ds_fields_put(&f, &text), 0);
 	CHECK_STR(sc_bytes_str(&text), "X-Content-Type-Options: nosniff\r\n"
-				       "Cross-Origin-Resource-Policy: cross-origin\r\n");
+				       "Cross-Origin-Resource-Policy: cross-origin\r\n"
+				       "Content-Security-Policy: sandbox\r\n");
 	sc_bytes_done(&text);
 	sc_ds_answer_done(&a);
 }

@@ -191,7 +191,7 @@ static void drain(void)
 			WRONG("a call was refused");
 	}
 	while (atomic_load(&answered) < bunched)
-		sched_yield();
+		usleep(50);
 	for (int i = 0; i < bunched; i++) {
 		check_answer(bunch[i].what, &bunch[i].call.answer, &bunch[i].want);
 		sc_ds_answer_done(&bunch[i].call.answer);
@@ -608,18 +608,16 @@ TEST(the_engine_does_what_the_oracle_does)
 	}
 }
 
-/* Until a few seconds are over. */
-TEST(random_sequences_for_a_while)
+LONG_TEST(random_sequences)
 {
-	int64_t end_us = sc_mono_us() + 4000000;
 	uint64_t seed;
 
 	if (getenv("SC_DS_SEED"))
 		return;
-	do {
+	for (int i = 0; i < 60; i++) {
 		sc_random(&seed, sizeof(seed));
 		seed >>= 16;
 		printf("seed %llu\n", (unsigned long long)seed);
 		run_seed(seed);
-	} while (sc_mono_us() < end_us);
+	}
 }

@@ -249,7 +249,7 @@ TEST(repair_comes_by_itself)
 	begin(&set);
 	CHECK_INT(put("/a"), 201);
 	put_stale(1, ABSENT, 1);
-	for (int i = 0; i < 10000 && has_fork(1, ABSENT); i++)
+	for (int i = 0; i < 120000 && has_fork(1, ABSENT); i++)
 		usleep(1000);
 	CHECK(!has_fork(1, ABSENT));
 	CHECK_INT(believed(1), 0);

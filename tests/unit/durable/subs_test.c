@@ -13,14 +13,11 @@
 
 static struct sc_ds *ds;
 static struct sc_err err;
-static int64_t shift_us;
+static _Atomic int64_t shift_us;
 
 static int64_t wall(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000 + shift_us;
+	return INT64_C(1800000000000000) + shift_us;
 }
 
 static void open_it(void)
@@ -154,13 +151,21 @@ static void on_answer(struct sc_ds_call *call)
 	atomic_fetch_add(&answered, 1);
 }
 
-/* A first call keeps the writer waiting for the store while the others queue up. */
+static pthread_barrier_t hold;
+
+static void hold_writer(struct sc_ds_call *call)
+{
+	pthread_barrier_wait(&hold);
+	pthread_barrier_wait(&hold);
+	on_answer(call);
+}
+
+/* A first call keeps the writer in its callback while the others queue up. */
 TEST(what_was_appended_in_the_same_commit_is_known_to_a_claim)
 {
 	static const char claim[] = "{\"worker\":\"a\"}";
 	struct sc_ds_call calls[3] = { { .op = SC_DS_OP_REQUEST } };
 	struct sc_ds_stats before, after;
-	struct sc_kv_txn *txn = NULL;
 	struct sc_ds_sub_request r;
 	bool other;
 
@@ -183,12 +188,13 @@ TEST(what_was_appended_in_the_same_commit_is_known_to_a_claim)
 	sc_ds_subs_call(&calls[2], &r);
 	atomic_store(&answered, 0);
 	CHECK_OK(sc_ds_stats(ds, &before, &err), &err);
-	CHECK_OK(sc_kv_write(ds->kv, &txn, &err), &err);
+	CHECK_INT(pthread_barrier_init(&hold, NULL, 2), 0);
+	calls[0].done = hold_writer;
 	CHECK_INT(sc_ds_submit(ds, &calls[0]), 0);
-	usleep(100000);
+	pthread_barrier_wait(&hold);
 	CHECK_INT(sc_ds_submit(ds, &calls[1]), 0);
 	CHECK_INT(sc_ds_submit(ds, &calls[2]), 0);
-	sc_kv_abort(&txn);
+	pthread_barrier_wait(&hold);
 	while (atomic_load(&answered) < 3)
 		usleep(1000);
 	CHECK_OK(sc_ds_stats(ds, &after, &err), &err);

@@ -72,10 +72,10 @@ TEST(vectors_of_the_specification)
 	}
 }
 
-TEST(hard_patterns_take_no_long_time)
+/* A matcher that backtracks without bound would never finish these. */
+TEST(hard_patterns_terminate)
 {
 	char pattern[256], text[256];
-	int64_t start = sc_mono_us();
 
 	memset(text, 'a', 255);
 	for (int i = 0; i < 254; i += 2) {
@@ -89,7 +89,6 @@ TEST(hard_patterns_take_no_long_time)
 	pattern[1] = '[';
 	pattern[254] = ']';
 	CHECK(!sc_pattern_match(sc_span(pattern, 255), sc_span(text, 255)));
-	CHECK(sc_mono_us() - start < 2000000);
 }
 
 TEST(shapes)

@@ -19,6 +19,12 @@
 
 static char folder[64], path[96];
 
+static void remove_folder(void)
+{
+	unlink(path);
+	rmdir(folder);
+}
+
 static void fresh_folder(void)
 {
 	static char made[64];
@@ -26,10 +32,12 @@ static void fresh_folder(void)
 	if (!made[0]) {
 		snprintf(made, sizeof(made), "/tmp/sc-state-test.XXXXXX");
 		CHECK(mkdtemp(made));
+		CHECK(atexit(remove_folder) == 0);
 	}
 	snprintf(folder, sizeof(folder), "%s", made);
 	snprintf(path, sizeof(path), "%s/x.state", folder);
 	unlink(path);
+	sc_broker_options_init(&lab_options);
 }
 
 /* Files of the folder. */
@@ -261,7 +269,7 @@ TEST(a_wall_clock_of_long_ago)
 	GOT(p, "M1 c/s 1");
 }
 
-TEST(what_is_damaged_is_refused)
+LONG_TEST(what_is_damaged_is_refused)
 {
 	struct sc_err err;
 	size_t len;
@@ -472,5 +480,4 @@ TEST(killed_at_each_system_call)
 	CHECK_INT(synced_before, 1);
 	CHECK_INT(fsyncs, 2);
 	CHECK_OK(sc_state_remove(path, &err), &err);
-	rmdir(folder);
 }

@@ -125,7 +125,7 @@ TEST(a_signal_is_told)
 
 TEST(a_process_left_behind_is_not_waited_for)
 {
-	run("sleep 50 & echo $!", SC_SPAN(""), 100);
+	run("sleep 600 & echo $!", SC_SPAN(""), 100);
 	CHECK_INT(status, 0);
 	CHECK(atoi(output) > 1 && kill(atoi(output), SIGKILL) == 0);
 }

@@ -84,6 +84,8 @@ TEST(tls_where_none_is_spoken)
 static void script_wait(struct peer *p)
 {
 	PEER_CHECK(p, peer_accept(p));
+	PEER_CHECK(p, !peer_at_end(p));
+	test_clock_run();
 	while (!peer_at_end(p))
 		;
 }
@@ -91,12 +93,14 @@ static void script_wait(struct peer *p)
 TEST(a_server_that_waits_for_the_end_of_a_head)
 {
 	begin(script_wait, "wss://");
+	test_clock_stop();
 	w.o.connect_ms = 50;
 	watcher_run(&w, url);
 	finish("fail:0 end:unavailable", "50 ms were not enough for TLS",
 	       "if it speaks no TLS, write the URL with ws://");
 	/* in plain text there is nothing that both would wait for */
 	begin(script_wait, "ws://");
+	test_clock_stop();
 	w.o.upgrade_ms = 50;
 	watcher_run(&w, url);
 	finish("fail:0 end:unavailable", "no answer to the upgrade within 50 ms", "");

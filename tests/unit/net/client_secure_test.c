@@ -392,6 +392,8 @@ TEST(the_proxy_of_the_environment)
 {
 	begin(script_connect, "ws", "x");
 	snprintf(proxy, sizeof(proxy), "http://u:pw@127.0.0.1:%d", peer.port);
+	unsetenv("no_proxy");
+	unsetenv("NO_PROXY");
 	setenv("http_proxy", proxy, 1);
 	w.o.proxy = NULL;
 	watcher_run(&w, "ws://feed.example/t");
@@ -460,6 +462,7 @@ static void deflated(const char *answer, bool takeover, const char *third, size_
 	extension = answer;
 	begin(script_deflate, "ws", "127.0.0.1");
 	w.o.message_max = 5000;
+	w.o.close_ms = 20; /* this peer never closes */
 	w.stop = "b:";
 	watcher_run(&w, url);
 	sc_client_free(w.client);
@@ -520,6 +523,7 @@ TEST(extensions_that_were_not_offered)
 	watcher_run(&w, url);
 	finish("fail:0 end:protocol");
 	begin(script_extension, "ws", "127.0.0.1");
+	w.o.close_ms = 20; /* this peer never closes */
 	watcher_run(&w, url);
 	finish("open lost:1006 end:protocol");
 }

@@ -5,8 +5,6 @@
  */
 #include "net/frame.h"
 
-#include <time.h>
-
 #include "../check.h"
 
 static struct sc_err err;
@@ -242,21 +240,18 @@ TEST(utf8_is_judged_as_defined)
 	}
 }
 
-TEST(small_frames_are_read_fast)
+TEST(many_small_frames_are_all_read)
 {
 	enum { FRAMES = 2000, TIMES = 500 };
 	static char bytes[FRAMES * 102];
 	struct sc_frame_reader r;
-	struct timespec from, to;
 	uint64_t got = 0;
-	double s;
 
 	for (size_t i = 0; i < FRAMES; i++) {
 		memset(bytes + i * 102, 'a', 102);
 		memcpy(bytes + i * 102, "\x81\x64", 2);
 	}
 	sc_frame_reader_init(&r, false, 1000);
-	clock_gettime(CLOCK_MONOTONIC, &from);
 	for (int t = 0; t < TIMES; t++)
 		for (size_t at = 0, used; at < sizeof(bytes); at += used) {
 			struct sc_frame f;
@@ -264,9 +259,6 @@ TEST(small_frames_are_read_fast)
 			got += (uint64_t)sc_frame_read(&r, bytes + at, sizeof(bytes) - at, &used,
 						       &f, &err);
 		}
-	clock_gettime(CLOCK_MONOTONIC, &to);
-	s = (double)(to.tv_sec - from.tv_sec) + (double)(to.tv_nsec - from.tv_nsec) / 1e9;
 	sc_frame_reader_done(&r);
 	CHECK_INT(got, (int64_t)FRAMES * TIMES);
-	printf("frames of 100 bytes: %.1f million/s\n", (double)got / s / 1e6);
 }

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "../check.h"
+#include "ipv6.h"
 
 static struct sc_err err;
 static struct sc_listen_list list;
@@ -34,23 +35,24 @@ static bool dial(int family, const char *host, int port)
 
 TEST(ports_and_hosts)
 {
+	bool ipv6 = has_ipv6_loopback();
 	char want[64];
 
 	CHECK_OK(sc_listen_add(&list, ":0", &err), &err);
-	CHECK_OK(sc_listen_add(&list, "[::1]:0", &err), &err);
+	CHECK_OK(sc_listen_add(&list, ipv6 ? "[::1]:0" : ":0", &err), &err);
 	CHECK_OK(sc_listen_add(&list, "0", &err), &err);
 	CHECK_OK(sc_listen_add(&list, "*:0", &err), &err);
 	CHECK_INT(list.count, 4);
 	snprintf(want, sizeof(want), "127.0.0.1:%d", list.sockets[0].port);
 	CHECK_STR(list.sockets[0].name, want);
-	snprintf(want, sizeof(want), "[::1]:%d", list.sockets[1].port);
+	snprintf(want, sizeof(want), "%s:%d", ipv6 ? "[::1]" : "127.0.0.1", list.sockets[1].port);
 	CHECK_STR(list.sockets[1].name, want);
 	CHECK(dial(AF_INET, "127.0.0.1", list.sockets[0].port));
 	CHECK(!dial(AF_INET6, "::1", list.sockets[0].port));
-	CHECK(dial(AF_INET6, "::1", list.sockets[1].port));
+	CHECK(!ipv6 || dial(AF_INET6, "::1", list.sockets[1].port));
 	CHECK(dial(AF_INET, "127.0.0.1", list.sockets[2].port));
-	CHECK(dial(AF_INET, "127.0.0.1", list.sockets[3].port) &&
-	      dial(AF_INET6, "::1", list.sockets[3].port));
+	CHECK(dial(AF_INET, "127.0.0.1", list.sockets[3].port));
+	CHECK(!ipv6 || dial(AF_INET6, "::1", list.sockets[3].port));
 	sc_listen_done(&list);
 	CHECK_OK(sc_listen_add(&list, "localhost:0", &err), &err);
 	for (size_t i = 1; i < list.count; i++)

@@ -10,12 +10,13 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "net/loop_internal.h"
 #include "../check.h"
+#include "loop_turns.h"
+#include "test_clock.h"
 
 static struct sc_err err;
 static struct sc_loop *loop;
@@ -63,6 +64,7 @@ TEST(timers_go_off_in_order_and_once)
 		CHECK_OK(sc_timer_new(loop, note, (void *)(intptr_t)('a' + i), &timers[i], &err),
 			 &err);
 	CHECK_OK(sc_timer_new(loop, stop_it, NULL, &end, &err), &err);
+	test_clock_stop();
 	sc_timer_start(timers[2], 30);
 	sc_timer_start(timers[0], 10);
 	sc_timer_start(timers[4], 5);
@@ -71,6 +73,7 @@ TEST(timers_go_off_in_order_and_once)
 	sc_timer_stop(timers[4]);
 	sc_timer_start(timers[3], 40); /* moves */
 	sc_timer_start(end, 50);
+	test_clock_run();
 	CHECK(sc_timer_runs(timers[0]) && !sc_timer_runs(timers[4]));
 	run();
 	CHECK_STR(order, "abcd");
@@ -242,33 +245,19 @@ TEST(a_regular_file_is_always_ready)
 	tear_down();
 }
 
-static int64_t cpu_us(void)
-{
-	struct rusage u;
-
-	getrusage(RUSAGE_SELF, &u);
-	return (u.ru_utime.tv_sec + u.ru_stime.tv_sec) * INT64_C(1000000) + u.ru_utime.tv_usec +
-	       u.ru_stime.tv_usec;
-}
-
-static int64_t stopped_clock(void)
-{
-	return 1000000;
-}
-
 TEST(a_timer_that_starts_itself_at_once_lets_others_run)
 {
 	int fd[2];
 
 	set_up();
-	sc_clock_set(NULL, stopped_clock);
+	test_clock_stop();
 	CHECK(pipe(fd) == 0 && write(fd[1], "x", 1) == 1);
 	rounds = -1000000000;
 	CHECK_OK(sc_timer_new(loop, start_again, NULL, &again, &err), &err);
 	CHECK_OK(sc_watch_new(loop, fd[0], SC_READABLE, got, NULL, &watch, &err), &err);
 	sc_timer_start(again, 0);
 	run();
-	sc_clock_set(NULL, NULL);
+	test_clock_run();
 	close(fd[0]), close(fd[1]);
 	tear_down();
 }
@@ -283,7 +272,6 @@ static void start_short(void *arg, int events)
 
 TEST(a_sooner_timer_is_not_late_behind_a_later_one)
 {
-	int64_t from = sc_mono_us();
 	int fd[2];
 
 	set_up();
@@ -292,10 +280,10 @@ TEST(a_sooner_timer_is_not_late_behind_a_later_one)
 	CHECK_OK(sc_timer_new(loop, stop_it, NULL, &timers[1], &err), &err);
 	sc_timer_start(timers[0], 1);
 	run();
-	sc_timer_start(timers[0], 8000);
+	sc_timer_start(timers[0], HOUR_MS);
 	CHECK_OK(sc_watch_new(loop, fd[1], SC_WRITABLE, start_short, NULL, &watch, &err), &err);
 	run();
-	CHECK(sc_mono_us() - from < 5000000);
+	CHECK(sc_timer_runs(timers[0]) && !sc_timer_runs(timers[1]));
 	close(fd[0]), close(fd[1]);
 	tear_down();
 }
@@ -308,9 +296,9 @@ TEST(an_idle_loop_sleeps)
 	set_up();
 	CHECK_OK(sc_timer_new(loop, stop_it, NULL, &end, &err), &err);
 	sc_timer_start(end, 300);
-	before = cpu_us();
+	before = loop_turns;
 	run();
-	CHECK(cpu_us() - before < 100000);
+	CHECK(loop_turns - before < 5);
 	tear_down();
 }
 

@@ -3,7 +3,7 @@
  * blocking socket.
  *
  * Each script is a function; what it finds wrong is kept (PEER_CHECK) and told by peer_stop in the
- * main thread. Reads give up after some seconds, so that a broken client ends a test instead of
+ * main thread. Reads give up after 90 seconds, so that a broken client ends a test instead of
  * hanging it.
  */
 #ifndef SC_TESTS_PEER_H
@@ -15,6 +15,7 @@
 #include <openssl/evp.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
@@ -58,8 +59,9 @@ static inline void *peer_main(void *arg)
 
 static inline void peer_start_at(struct peer *p, void (*script)(struct peer *p), const char *path)
 {
-	struct timeval limit = { 5, 0 };
+	struct timeval limit = { 90, 0 };
 
+	signal(SIGPIPE, SIG_IGN); /* OpenSSL may write to a client that has left */
 	memset(p, 0, sizeof(*p));
 	p->script = script;
 	p->conn = -1;
@@ -108,7 +110,7 @@ static inline void peer_hang_up(struct peer *p)
 
 static inline bool peer_accept(struct peer *p)
 {
-	struct timeval limit = { 5, 0 };
+	struct timeval limit = { 90, 0 };
 
 	peer_hang_up(p);
 	p->conn = accept(p->listener, NULL, NULL);

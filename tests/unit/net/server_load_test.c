@@ -1,7 +1,7 @@
 /*
  * Goal    load, silence, limits and a great many peers cost what the contract says, and nobody else
  *         notices.
- * Method  a server in a thread, raw sockets against it; memory, descriptors and processor time are
+ * Method  a server in a thread, raw sockets against it; memory, descriptors and loop turns are
  *         looked at.
  */
 #include <malloc.h>
@@ -10,6 +10,8 @@
 #include <sys/resource.h>
 
 #include "server_run.h"
+#include "ipv6.h"
+#include "loop_turns.h"
 
 static size_t rss(void)
 {
@@ -72,6 +74,8 @@ TEST(every_frame_is_intact_while_the_client_pings)
 	app_start();
 	snprintf(target, sizeof(target), "/frames?%" PRIu64, count);
 	peer_open(&peer, target);
+	/* A fixed buffer keeps the server from finishing before it has seen our pings. */
+	setsockopt(peer.fd, SOL_SOCKET, SO_RCVBUF, &(int){ 131072 }, sizeof(int));
 	read_frames(&peer, count, &pongs);
 	CHECK(pongs > 10);
 	peer_expect_close(&peer, 1000);
@@ -94,7 +98,8 @@ static void frames_over(int fd)
 
 TEST(ipv6_and_unix_sockets_serve_the_same)
 {
-	static const char *listen_on[2] = { "[::1]:0" };
+	static const char *listen_on[2];
+	bool ipv6 = has_ipv6_loopback();
 	char dir[] = "/tmp/sc-server-XXXXXX", address[64];
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
 	struct sockaddr_un un = { .sun_family = AF_UNIX };
@@ -102,6 +107,7 @@ TEST(ipv6_and_unix_sockets_serve_the_same)
 
 	CHECK(mkdtemp(dir));
 	snprintf(address, sizeof(address), "unix:%s/s", dir);
+	listen_on[0] = ipv6 ? "[::1]:0" : "127.0.0.1:0";
 	listen_on[1] = address;
 	app_options();
 	app.options.listen = listen_on;
@@ -110,8 +116,8 @@ TEST(ipv6_and_unix_sockets_serve_the_same)
 	CHECK_STR(sc_server_address(app.server, 1), address);
 	CHECK(!sc_server_address(app.server, 2));
 	in6.sin6_port = htons((uint16_t)peer_port);
-	fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	CHECK(connect(fd, (struct sockaddr *)&in6, sizeof(in6)) == 0);
+	fd = ipv6 ? socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0) : peer_dial();
+	CHECK(!ipv6 || connect(fd, (struct sockaddr *)&in6, sizeof(in6)) == 0);
 	frames_over(fd);
 	strcpy(un.sun_path, address + 5);
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -127,7 +133,6 @@ TEST(a_client_that_pings_and_does_not_read_costs_nothing)
 	static unsigned char pings[131 * 500];
 	unsigned char text[125];
 	size_t len = 0, before;
-	int64_t until;
 
 	app_options();
 	app.options.sndbuf_bytes = 4096;
@@ -138,11 +143,9 @@ TEST(a_client_that_pings_and_does_not_read_costs_nothing)
 	peer_open(&peer, "/frames?100000000");
 	before = rss();
 	/* While it writes: nothing may pile up in the server. */
-	until = sc_mono_us() + 400000;
-	while (sc_mono_us() < until)
+	while (app_stats().bytes_in < 32 << 20)
 		peer_put(&peer, pings, len);
 	CHECK(rss() < before + GROWTH_MAX);
-	CHECK(app_stats().bytes_in > 10 << 20);
 	peer_close(&peer);
 	WAIT_FOR(app.closed == 1);
 	app_end();
@@ -206,6 +209,8 @@ TEST(slow_heads_and_silent_peers_are_cut)
 	app_start();
 	peer_init(&other, peer_dial());
 	REQUEST("GET / HTTP/1.1\r\nHos");
+	WAIT_FOR(app_stats().bytes_in > 0);
+	test_clock_run();
 	CHECK(strncmp(peer_all(&peer), "HTTP/1.1 408 ", 13) == 0);
 	CHECK_INT(peer_fill(&other), 0);
 	peer_close(&peer);
@@ -216,16 +221,18 @@ TEST(slow_heads_and_silent_peers_are_cut)
 
 TEST(dead_peers_are_dropped_and_live_ones_kept)
 {
-	int64_t until;
-
 	app_options();
 	app.options.ping_ms = 50;
 	app.options.pong_ms = 200;
 	app_start();
 	peer_open(&other, "/echo"); /* never answers */
 	peer_open(&peer, "/echo");
-	until = sc_mono_us() + 700000;
-	while (sc_mono_us() < until) {
+	for (int i = 0; i < 14; i++) {
+		/* The echo shows that the server has read our last pong. */
+		peer_frame(&peer, 0x81, "x", 1);
+		peer_expect(&peer, 0x81, "x", 1);
+		(void)app_stats();
+		test_clock_step(50);
 		peer_expect(&peer, 0x89, "", 0);
 		peer_frame(&peer, 0x8a, "", 0);
 	}
@@ -234,8 +241,7 @@ TEST(dead_peers_are_dropped_and_live_ones_kept)
 	CHECK_INT(app.last_code, 1011);
 	CHECK_STR(app.last_reason, "keepalive ping timeout");
 	peer_frame(&peer, 0x81, "x", 1);
-	while (peer.in_len && peer.in[0] == 0x89)
-		peer_drop(&peer, 2);
+	peer_expect(&peer, 0x81, "x", 1);
 	peer_close(&peer);
 	peer_close(&other);
 	app_end();
@@ -243,8 +249,6 @@ TEST(dead_peers_are_dropped_and_live_ones_kept)
 
 TEST(a_slow_reader_that_reads_is_alive_and_a_stalled_one_is_not)
 {
-	int64_t until;
-
 	app_options();
 	app.options.ping_ms = 50;
 	app.options.pong_ms = 200;
@@ -252,12 +256,15 @@ TEST(a_slow_reader_that_reads_is_alive_and_a_stalled_one_is_not)
 	app_start();
 	peer_open(&peer, "/frames?100000000");
 	peer_open(&other, "/frames?100000000");
-	until = sc_mono_us() + 1500000;
-	while (sc_mono_us() < until) {
+	for (int i = 0; i < 30 || !app.closed; i++) {
+		uint64_t sent = app_stats().bytes_out;
 		char some[32768];
 
-		CHECK(recv(peer.fd, some, sizeof(some), 0) > 0);
-		usleep(1000);
+		/* More than the socket buffers of both peers hold, so ours has made progress. */
+		while (app_stats().bytes_out < sent + (1 << 20))
+			CHECK(recv(peer.fd, some, sizeof(some), 0) > 0);
+		CHECK(i < 1000);
+		test_clock_step(50);
 	}
 	WAIT_FOR(app.closed == 1); /* the other */
 	CHECK_INT(app.last_code, 1011);
@@ -356,20 +363,11 @@ TEST(two_thousand_connects_and_leaves)
 	app_end();
 }
 
-static int64_t cpu_us(void)
-{
-	struct rusage u;
-
-	getrusage(RUSAGE_SELF, &u);
-	return (u.ru_utime.tv_sec + u.ru_stime.tv_sec) * INT64_C(1000000) + u.ru_utime.tv_usec +
-	       u.ru_stime.tv_usec;
-}
-
 TEST(without_descriptors_it_waits_and_does_not_spin)
 {
 	int fds[200], n = 0;
 	struct rlimit was, low;
-	int64_t before;
+	int64_t before, turns, from_us;
 
 	app_options();
 	app_start();
@@ -390,10 +388,13 @@ TEST(without_descriptors_it_waits_and_does_not_spin)
 		CHECK(connect(fds[n], (struct sockaddr *)&a, sizeof(a)) == 0);
 	}
 	WAIT_FOR(app_stats().accept_failures > 0);
-	before = cpu_us();
+	from_us = real_us();
+	before = loop_turns;
+	test_clock_run();
 	usleep(300000);
-	CHECK(cpu_us() - before < 100000);
+	turns = loop_turns - before;
 	setrlimit(RLIMIT_NOFILE, &was);
+	CHECK(turns < 20 + (real_us() - from_us) / 10000); /* it retries every 100 ms */
 	check_serves();
 	while (n-- > 0)
 		close(fds[n]);
@@ -412,9 +413,9 @@ TEST(a_hundred_idle_subscribers_cost_no_time)
 		peer_open(&many[0], "/discard");
 		fds[i] = many[0].fd;
 	}
-	before = cpu_us();
+	before = loop_turns;
 	usleep(300000);
-	CHECK(cpu_us() - before < 15000);
+	CHECK(loop_turns - before < 20);
 	for (int i = 0; i < 100; i++)
 		close(fds[i]);
 	app_end();
@@ -434,6 +435,7 @@ TEST(shutdown_says_1001_to_all)
 	(void)peer_head(&sse);
 	app_command(CMD_STOP);
 	peer_expect_close(&peer, 1001);
+	test_clock_run();
 	for (;;) {
 		ssize_t n = recv(sse.fd, sse.in, sizeof(sse.in), 0);
 

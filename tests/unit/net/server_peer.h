@@ -23,6 +23,7 @@
 #include "base/clock.h"
 #include "net/server.h"
 #include "../check.h"
+#include "test_clock.h"
 
 enum { FRAME_TEXT_MAX = 64 };
 
@@ -44,9 +45,9 @@ static struct {
 	struct sc_err err;
 	_Atomic int command;              /* for the wake */
 	_Atomic int command_done;
-	_Atomic int opened, closed, last_code, last_by_peer, stopped;
+	_Atomic int created, opened, closed, last_code, last_by_peer, stopped;
 	_Atomic int holding;              /* the loop stands still until it is 0 */
-	struct sc_conn *told;             /* who gets the message of a HOLD */
+	struct sc_conn *_Atomic told;      /* who gets the message of a HOLD */
 	_Atomic size_t waiting_max;
 	_Atomic uint64_t order_faults;
 	char last_reason[128];
@@ -103,6 +104,7 @@ static inline struct app_conn *app_new(struct sc_conn *conn, int kind, uint64_t 
 {
 	struct app_conn *a = calloc(1, sizeof(*a));
 
+	app.created++;
 	a->kind = kind;
 	a->conn = conn;
 	a->end = end;
@@ -320,6 +322,7 @@ static const char *peer_address = "127.0.0.1:0";
 
 static inline void app_options(void)
 {
+	test_clock_stop(); /* a test of a time-out steps it or lets it run */
 	memset(&app, 0, sizeof(app));
 	sc_server_options_init(&app.options);
 	app.grace_ms = 5000;
@@ -351,9 +354,9 @@ static inline void app_command(int command)
 
 #define WAIT_FOR(COND) \
 	do { \
-		int64_t end_ = sc_mono_us() + 10000000; \
+		int64_t end_ = real_us() + 60000000; \
 		while (!(COND)) { \
-			if (sc_mono_us() > end_) \
+			if (real_us() > end_) \
 				FAIL("never: %s", #COND); \
 			usleep(1000); \
 		} \
@@ -367,12 +370,13 @@ static inline struct sc_server_stats app_stats(void)
 
 static inline void app_end(void)
 {
+	test_clock_run();
 	app_command(CMD_STOP);
 	CHECK(pthread_join(app.thread, NULL) == 0);
 	CHECK_INT(app.stopped, 1);
 	sc_server_free(app.server);
 	sc_loop_free(app.loop);
-	CHECK_INT(app.closed, app.closed);
+	CHECK_INT(app.closed, app.created);
 	CHECK_INT(app.order_faults, 0);
 }
 
@@ -399,7 +403,7 @@ static inline ssize_t peer_recv_fd(struct peer *p, void *data, size_t len)
 
 static inline void peer_limits(int fd)
 {
-	struct timeval limit = { .tv_sec = 10 };
+	struct timeval limit = { .tv_sec = 60 };
 	int one = 1;
 
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));

@@ -57,6 +57,7 @@ TEST(halves_of_messages_have_a_bound)
 	expect_small(&peers[4]);
 	put_half(&peers[4], 100000, 500000);
 	peer_expect_close(&peers[4], 1013);
+	peer_close(&peers[4]);
 	WAIT_FOR(app.closed == 1);
 	CHECK_INT(app.last_code, 1013);
 	CHECK(strstr(app.last_reason, "--max-memory"));

@@ -3,6 +3,8 @@
  *         else notices.
  * Method  a server in a thread, raw sockets against it.
  */
+#include <poll.h>
+
 #include "server_run.h"
 
 /* HTTP. */
@@ -332,7 +334,6 @@ TEST(random_frames_hurt_nobody_else)
 
 	app_options();
 	app.options.deflate = true;
-	app.options.close_ms = 100;
 	app_start();
 	for (int i = 0; i < 400; i++) {
 		struct linger reset = { 1, 0 };
@@ -357,7 +358,9 @@ TEST(random_frames_hurt_nobody_else)
 		if (sc_random_below(2))
 			setsockopt(peer.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 		else if (sc_random_below(2))
-			(void)recv(peer.fd, run, sizeof(run), 0);
+			(void)poll(&(struct pollfd){ .fd = peer.fd, .events = POLLIN }, 1, 20);
+		if (sc_random_below(2))
+			(void)recv(peer.fd, run, sizeof(run), MSG_DONTWAIT);
 		peer_close(&peer);
 		if (i % 50 == 0)
 			check_serves();
@@ -388,6 +391,7 @@ TEST(the_server_closes_with_code_and_reason)
 	CHECK_INT(app.last_by_peer, 0);
 	/* One that never answers is cut after the limit. */
 	peer_open(&peer, "/close?4400");
+	test_clock_run();
 	while (peer_fill(&peer) > 0)
 		;
 	WAIT_FOR(app.closed == 2);

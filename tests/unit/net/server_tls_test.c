@@ -82,6 +82,8 @@ static SSL_CTX *client_ctx(bool with_cert)
 static bool dial_tls(struct peer *p, SSL_CTX *ctx)
 {
 	peer_init(p, peer_dial());
+	/* A fixed buffer keeps the server from finishing before it has seen our pings. */
+	setsockopt(p->fd, SOL_SOCKET, SO_RCVBUF, &(int){ 131072 }, sizeof(int));
 	p->ssl = SSL_new(ctx);
 	p->send = send_tls;
 	p->recv = recv_tls;
@@ -130,6 +132,7 @@ TEST(frames_are_intact_over_tls)
 	SSL_CTX *ctx = client_ctx(false);
 
 	set_up();
+	app.options.sndbuf_bytes = 65536;
 	app_start();
 	CHECK(dial_tls(&peer, ctx));
 	CHECK(strstr(peer_upgrade(&peer, "/frames?200000", ""), " 101 "));
@@ -155,6 +158,15 @@ TEST(frames_are_intact_over_tls)
 	tear_down();
 }
 
+/* The server has sent data, and sends no more in two further turns of its loop. */
+static bool stalled(void)
+{
+	uint64_t sent = app_stats().bytes_out;
+
+	(void)app_stats();
+	return sent > 65536 && app_stats().bytes_out == sent;
+}
+
 TEST(a_stalled_tls_reader_holds_little_and_gets_all_later)
 {
 	SSL_CTX *ctx = client_ctx(false);
@@ -166,7 +178,7 @@ TEST(a_stalled_tls_reader_holds_little_and_gets_all_later)
 	CHECK(strstr(peer_upgrade(&peer, "/frames?300000", ""), " 101 "));
 	for (int i = 0; i < 20; i++)
 		peer_frame(&peer, 0x89, "tls", 3);
-	usleep(300000); /* it is stalled by now, in the middle of a record */
+	WAIT_FOR(stalled()); /* in the middle of a record */
 	frames_with_pings(&peer, 300000);
 	CHECK(app.waiting_max < 65536);
 	hang_up(&peer);
@@ -210,6 +222,7 @@ TEST(broken_tls_is_dropped)
 	WAIT_FOR(app_stats().tls_failures == 1);
 	peer_init(&peer, peer_dial());
 	peer_put(&peer, "\x16\x03\x01", 3); /* and silence */
+	test_clock_run();
 	(void)peer_all(&peer);
 	peer_close(&peer);
 	WAIT_FOR(app_stats().handshake_timeouts == 1);

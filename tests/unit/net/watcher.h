@@ -12,6 +12,7 @@
 #include "net/client.h"
 #include "net/loop.h"
 #include "../check.h"
+#include "test_clock.h"
 
 struct watcher {
 	struct sc_loop *loop;
@@ -132,7 +133,7 @@ static inline void watcher_late(void *arg)
 	sc_loop_stop(w->loop);
 }
 
-/* Short waits; change w->o before watcher_run. */
+/* Short waits between attempts and no time-outs; change w->o before watcher_run. */
 static inline void watcher_init(struct watcher *w)
 {
 	memset(w, 0, sizeof(*w));
@@ -141,7 +142,10 @@ static inline void watcher_init(struct watcher *w)
 	w->o.retry.start_ms = 5;
 	w->o.retry.ceiling_ms = 20;
 	w->o.retry.tries = 0;
-	w->o.close_ms = 1000;
+	w->o.retry.stable_ms = HOUR_MS;
+	w->o.connect_ms = w->o.upgrade_ms = w->o.close_ms = HOUR_MS;
+	w->o.ping_ms = w->o.pong_ms = HOUR_MS;
+	test_clock_run();
 	w->hooks = (struct sc_client_hooks){
 		.opened = watcher_opened, .message = watcher_message, .pong = watcher_pong, .drained = watcher_drained,
 		.ended = watcher_ended, .finished = watcher_finished, .warning = watcher_warning,
@@ -152,7 +156,7 @@ static inline void watcher_init(struct watcher *w)
 
 static inline void watcher_go(struct watcher *w)
 {
-	sc_timer_start(w->limit, 10000);
+	sc_timer_start(w->limit, 60000);
 	CHECK_OK(sc_loop_run(w->loop, &err), &err);
 	if (w->late)
 		FAIL("too late after: %s", w->words);
