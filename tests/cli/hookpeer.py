@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """hookpeer.py: a receiver of webhooks that answers as it is told.
 
-hookpeer.py [--host ADDRESS] [--cert PEM --key PEM] [--wait SECONDS] [--answer JSON]: prints its port first, then each request as a line
-[path, signature, body]. It waits before it answers, with {"done":true} if nothing else is said.
+hookpeer.py [--host ADDRESS] [--cert PEM --key PEM] [--wait-for FILE] [--answer JSON]: prints its port first, then each request as a line
+[path, signature, body]. It waits for FILE to exist before it answers, with {"done":true} if nothing else is said.
 """
 
 import argparse
 import http.server
 import json
+import os
 import ssl
 import time
 
@@ -15,7 +16,7 @@ parser = argparse.ArgumentParser()
 parser.add_argument("--host", default="127.0.0.1")
 parser.add_argument("--cert")
 parser.add_argument("--key")
-parser.add_argument("--wait", type=float, default=0)
+parser.add_argument("--wait-for")
 parser.add_argument("--answer", default='{"done":true}')
 options = parser.parse_args()
 
@@ -24,7 +25,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         print(json.dumps([self.path, self.headers["Webhook-Signature"], body]), flush=True)
-        time.sleep(options.wait)
+        while options.wait_for and not os.path.exists(options.wait_for):
+            time.sleep(0.02)
         answer = options.answer.encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(answer)))

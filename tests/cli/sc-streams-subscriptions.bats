@@ -21,7 +21,7 @@ streams() { # NAME OPTION...
 
 # ask STATUS CURL-ARGUMENT...: the answer's body in the file body
 ask() {
-	run -0 curl -s -m 20 -o body -w '%{http_code}' "${@:2}"
+	run -0 curl -s -m 60 -o body -w '%{http_code}' "${@:2}"
 	[[ $output == "$1" ]] || {
 		echo "${*:2} gave $output, not $1: $(cat body)" >&2
 		return 1
@@ -53,7 +53,7 @@ pull() { # STATUS ID MEMBERS
 
 # says ID JQ: of what the server says of a subscription; for wait_for.
 says() {
-	curl -sf -m 20 "$subs/$1" | jq -e "$2"
+	curl -sf -m 60 "$subs/$1" | jq -e "$2"
 }
 
 refused() { # WORDS OPTION...
@@ -117,7 +117,7 @@ refused() { # WORDS OPTION...
 }
 
 @test "--webhook-timeout: an answer that takes longer is none" {
-	hook slow --wait 1.5
+	hook slow --wait-for go
 	streams server --subscriptions --webhook-timeout 200ms
 	subscribe 201 mail "$hook_url" 'a'
 	put a '[1]'
@@ -125,7 +125,8 @@ refused() { # WORDS OPTION...
 	wait_for has server.err 'cannot deliver a wake'
 	has server.err "to webhook '$hook_url'"
 	# with more time the same answer counts
-	streams server --subscriptions --webhook-timeout 30s
+	streams server --subscriptions --webhook-timeout 10m
+	touch go
 	wait_for says mail '.status == "active" and .streams[0].acked_offset == "0000000000000000_0000000000000005"'
 }
 
@@ -191,7 +192,7 @@ refused() { # WORDS OPTION...
 			n=0
 			until curl -sf "$base/__ds/subscriptions/s" >"$ca.json" && jq -e '.status == "failed" or .streams[0].acked_offset == "0000000000000000_0000000000000005"' "$ca.json" >judged; do
 				n=$((n + 1))
-				[ "$n" -lt 500 ]
+				[ "$n" -lt 3000 ]
 				sleep 0.02
 			done
 			kill "$server"

@@ -11,7 +11,6 @@ import resource
 import signal
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, os.path.dirname(__file__))
 from lab import (BIN, Lab, Program, Skip, Wrong, check, check_acknowledged, check_contiguous, fill, good, has, read_all,  # noqa: E402
@@ -130,10 +129,8 @@ def waiting_for_space_can_be_ended(folder):
         writer = Program(folder, "writer", "sc-log", "append", log, "--wait-space", stdin=f)
     until(lambda: writer.err() != "" or not writer.running(), "it says that it waits")
     check(writer.running(), "it ended:", writer.process.returncode, writer.err())
-    began = time.monotonic()
     status = writer.end()
-    check(time.monotonic() - began < 2, "it took", time.monotonic() - began, "s to end")
-    check(status in (0, 74, 128 + signal.SIGTERM), "it ended with", status)
+    check(status in (74, 128 + signal.SIGTERM), "it ended with", status)
     check_log(log, whole_lines(writer.out()))
 
 

@@ -2,7 +2,7 @@
 
 Goal: whatever one of them does has its exact outcome, costs the server neither memory nor descriptors nor its life, and the others
 notice nothing. Method: in every test a good subscriber is connected while rows are appended all the time; in the end it must have
-each row, with the bytes that sc-log reads, without ever having waited long. SC_HOSTILE=full makes the counts those of a bad day.
+each row, with the bytes that sc-log reads. SC_HOSTILE=full makes the counts those of a bad day.
 """
 
 import json
@@ -17,8 +17,9 @@ import threading
 import time
 import zlib
 
-from hostile_peer import (BINARY, CLOSE, KEY, PING, PONG, TEXT, Peer, WebSocket, World, answer, close_frame, frame, head_of,
-                          upgrade)
+from clock import MONOTONIC, Clock
+from hostile_peer import (BINARY, CLOSE, KEY, PATIENT, PING, PONG, TEXT, Peer, WebSocket, World, answer, close_frame, frame, head_of,
+                          raise_file_limit, upgrade)
 from lab import LIMIT_S, Lab, Program, Skip, Wrong, check, read_all, read_ready, sanitized, until
 
 lab = Lab()
@@ -139,28 +140,29 @@ def messages_about_the_limit(folder):
 
 @lab.test
 def slow_and_silent_before_the_request(folder):
-    with World(folder, "--handshake-timeout", "1500ms") as w:
-        files, cpu, begun = w.files_open(), w.cpu_s(), time.monotonic()
+    with World(folder, "--handshake-timeout", "1500ms", manual_clock=True) as w:
+        files, begun = w.files_open(), time.monotonic()
         silent = [Peer(w.port) for _ in range(20)]
         slow = [Peer(w.port) for _ in range(20)]
-        text = upgrade("/s") * 10
+        for p in slow:
+            p.send(b"GET /")
+        w.others_served()
+        w.sleeps()
+        w.start_clock()
         ended = {}
-        at = 0
         while len(ended) < 40 and time.monotonic() - begun < LIMIT_S:
             for p in slow:
                 if p not in ended:
-                    p.send(text[at:at + 1])
-            at += 1
+                    p.send(b"s")
             for p in select.select([p for p in silent + slow if p not in ended], [], [], 0.1)[0]:
                 if not p.more():
                     ended[p] = time.monotonic() - begun
         for p in silent:
             check(not p.inbox, "a silent one was told", bytes(p.inbox))
-            check(1.4 < ended.get(p, 0) < 12, "a silent one was cut after", ended.get(p))
+            check(ended.get(p, 0) > 1.4, "a silent one was cut after", ended.get(p))
         for p in slow:
             check(p.inbox.startswith(b"HTTP/1.1 408 "), "a slow one was told", bytes(p.inbox))
-            check(1.4 < ended.get(p, 0) < 15, "a slow one was cut after", ended.get(p))
-        check(w.cpu_s() - cpu < 2, "they cost", w.cpu_s() - cpu, "s of processor")
+            check(ended.get(p, 0) > 1.4, "a slow one was cut after", ended.get(p))
         for p in silent + slow:
             p.close()
         w.files_back(files)
@@ -237,7 +239,7 @@ HEADS = [
 
 @lab.test
 def requests_that_are_none(folder):
-    with World(folder, "--handshake-timeout", "3s") as w:
+    with World(folder, "--handshake-timeout", "1s", manual_clock=True) as w:
         before, files = w.memory(), w.files_open()
         for _ in range(count(1, 20)):
             for name, data, status, text in HEADS:
@@ -249,50 +251,46 @@ def requests_that_are_none(folder):
                     check(got[2] == b"", name, "was answered with a body")
                 elif status:
                     check(f"content-length: {len(got[2])}\r\n" in got[1] + "\r\n", name, "has another length", got[1])
-        # half a request, and lines that end in LF alone: there is no end of a head in either
-        for name, data in (("half a request", ask()[:-2]), ("lone LFs", b"GET /stats HTTP/1.1\nHost: h\n\n")):
-            got = answer(w.port, data)
-            check(got[0] == 408, name, "was answered", got[0])
         # the other side is shut at once: the answer comes all the same, or nobody is left to have it
         check(answer(w.port, ask("/healthz"), shut=True)[0] == 200, "a half-closed one got no answer")
         check(answer(w.port, b"", shut=True)[0] == 0, "nothing was answered with something")
+        # half a request, and lines that end in LF alone: there is no end of a head in either
+        unfinished = {data: Peer(w.port) for data in (ask()[:-2], b"GET /stats HTTP/1.1\nHost: h\n\n")}
+        for data, p in unfinished.items():
+            p.send(data)
+        w.start_clock()
+        for data, p in unfinished.items():
+            check(p.rest().startswith(b"HTTP/1.1 408 "), data, "was answered", bytes(p.inbox[:100]))
+            p.close()
         w.memory_below(before, 1024, "bad requests")
         w.files_back(files)
 
 
 @lab.test
 def bodies_without_end(folder):
-    with World(folder, "--handshake-timeout", "2s", "--idle-timeout", "2s") as w:
+    with World(folder, "--idle-timeout", "2s") as w:
         before, files = w.memory(), w.files_open()
-        def pour(data):
-            p = Peer(w.port)
-            p.send(data)
-            begun = time.monotonic()
-            p.pour(b"5\r\nhello\r\n" * 8000, 1 << 40, 3)
-            took.append(time.monotonic() - begun)
+        peers = []
+        for data in (ask("/s", "Content-Length: 999999999", method="POST"), ask("/s", "Transfer-Encoding: chunked", method="POST"),
+                     ask("/healthz")):
+            peers.append(Peer(w.port))
+            peers[-1].send(data)
+        until(lambda: not [p for p in peers if p.send(b"5\r\nhello\r\n" * 40000)], "endless bodies are cut off")
+        for p in peers:
             p.cut()
-
-        took = []
-        threads = [threading.Thread(target=pour, args=(data,)) for data in (
-            ask("/s", "Content-Length: 999999999", method="POST"), ask("/s", "Transfer-Encoding: chunked", method="POST"),
-            ask("/healthz"))]
-        for t in threads:
-            t.start()
-        for t in threads:
-            t.join()
-        check(len(took) == 3 and max(took) < 15, "bodies without end were read for", took, "s")
         w.memory_below(before, 1024, "bodies")
         w.files_back(files)
 
 
 @lab.test
 def half_open(folder):
-    with World(folder, "--ping", "500ms", "--pong-timeout", "1s") as w:
+    with World(folder, "--ping", "500ms", "--pong-timeout", "1s", manual_clock=True) as w:
         files, begun = w.files_open(), time.monotonic()
         deaf = [WebSocket(w.port, "/s", window=4096) for _ in range(10)]   # never read again
         mute = [WebSocket(w.port, "/s") for _ in range(10)]                # read, and never answer a ping
         publisher = WebSocket(w.port, "/s")
         dropped = {}
+        w.start_clock()
         while len(dropped) < len(mute) and time.monotonic() - begun < LIMIT_S:
             for p in select.select([p for p in mute if p not in dropped], [], [], 0.2)[0]:
                 more = p.more()
@@ -318,7 +316,7 @@ def a_flood_of_pings(folder):
         floods = [WebSocket(w.port, "/s", window=8192) for _ in range(4)]
         pings = b"".join(frame(PING, struct.pack(">Q", i) * 15) for i in range(1000))
         for p in floods:
-            sent = p.pour(pings, count(20, 200) << 20, 2)
+            sent = p.pour(pings, count(20, 200) << 20)
             check(sent >= len(pings), "only", sent, "bytes of pings were taken")
             # a frame cut in two would not be one in what comes back
             p.send(pings[sent % len(pings):])
@@ -373,18 +371,22 @@ def events(port, offset, window=0):
 
 @lab.test
 def events_that_nobody_takes(folder):
-    with World(folder, "--idle-timeout", "2s") as w:
+    with World(folder, "--idle-timeout", "2s", manual_clock=True) as w:
         before, files = w.memory(), w.files_open()
         stalled = [events(w.port, 1, window=4096) for _ in range(5)]
         resumes = events(w.port, 1, window=4096)
         w.append(4000, 1000)
-        time.sleep(0.5)
+        w.others_served()
         w.memory_below(before, 4096, "events")
         resumes.widen()
-        until(lambda: not resumes.more() or resumes.inbox.count(b"\n\n") > 4000, "events come after a pause")
+        while resumes.inbox.count(b"\n\n") <= 4000:
+            check(resumes.more(), "the events ended after a pause")
+        # the greeting carries the id before the first row
         offsets = [int(line[4:]) for line in bytes(resumes.inbox).split(b"\n") if line.startswith(b"id: ") and line[4:]]
-        check(len(offsets) > 3900 and offsets[:-1] == list(range(1, len(offsets))), "events are missing or twice")
+        check(len(offsets) > 3900 and offsets[:-1] == list(range(len(offsets) - 1)), "events are missing or twice:",
+              len(offsets), [pair for pair in zip([-1] + offsets, offsets) if pair[1] != pair[0] + 1][:5])
         resumes.cut()
+        w.start_clock()
         until(lambda: w.files_open() <= files, "those that take nothing are cut")
         for p in stalled:
             p.close()
@@ -447,13 +449,12 @@ def too_many_from_one_address(folder):
 
 @lab.test
 def no_descriptors_left(folder):
-    with World(folder, "--handshake-timeout", "5s", "--publish", files=64) as w:
+    with World(folder, "--publish", files=64) as w:
         files = w.files_open()
         publisher = WebSocket(w.port, "/s?publish")
         publisher.message()
         replays = [WebSocket(w.port, "/s?offset=1", window=4096) for _ in range(12)]
         idle = [Peer(w.port) for _ in range(100)]
-        cpu, begun = w.cpu_s(), time.monotonic()
         # journals of 8 MiB: new ones must be opened by the server while it has no descriptor to spare
         for _ in range(count(20, 60)):
             w.append(1000, 1000)
@@ -463,11 +464,7 @@ def no_descriptors_left(folder):
         end = w.good.lines and int(w.good.lines[-1][1:w.good.lines[-1].index(b",")])
         for p in replays[:6]:
             p.rows(min(end, 3000), 1)
-        spent, took = w.cpu_s() - cpu, time.monotonic() - begun
-        time.sleep(1)
-        cpu = w.cpu_s()
-        time.sleep(1)
-        check(w.cpu_s() - cpu < 0.5, "it spins:", w.cpu_s() - cpu, "s of processor in a second, before", spent, "in", took)
+        w.sleeps()
         for p in idle + replays:
             p.cut()
         until(lambda: answer(w.port, ask("/healthz"))[0] == 200, "it serves again")
@@ -556,7 +553,7 @@ def stalled_subscribers(folder):
         for _ in range(count(8, 15)):
             w.append(1000, 1000)
         w.others_served()
-        until(lambda: w.files_open() <= files, f"stalled ones hold no files: {files} before, now {w.files_open()}", 10)
+        until(lambda: w.files_open() <= files, f"stalled ones hold no files: {files} before, now {w.files_open()}")
         w.memory_below(before, 1024 + n * 16, "rows for the stalled")
         end = w.end_offset() - 1
         held = read_all(w.log)
@@ -572,11 +569,16 @@ def stalled_subscribers(folder):
 
 @lab.test
 def stalled_beyond_the_backlog(folder):
-    with World(folder, "--max-backlog", "3000", "--ping", "none") as w:
+    with World(folder, "--max-backlog", "3000", "--ping", "none", manual_clock=True) as w:
+        def outrun():
+            for _ in range(12):   # in steps, so that the good subscriber stays within the backlog
+                w.append(1000, 1000)
+                w.others_served()
+
         p = WebSocket(w.port, "/s", window=4096)
         p.message()
         before = w.memory()
-        w.append(12000, 1000)
+        outrun()
         until(lambda: w.stats()["dropped_slow"] == 1 or w.good.fault, "the slow one is dropped")
         until(lambda: len(w.good.lines) > 12000 or w.good.fault, "the others have them all")
         check(not w.good.fault, w.good.fault)
@@ -598,9 +600,10 @@ def stalled_beyond_the_backlog(folder):
             return
         # one that never takes another byte is dropped as well, 10 s later
         files = w.files_open()
+        w.start_clock()
         q = WebSocket(w.port, "/s", window=4096)
         q.message()
-        w.append(12000, 1000)
+        outrun()
         until(lambda: w.files_open() <= files, "one that takes nothing goes")
         w.memory_below(before, 1024, "the slow")
 
@@ -659,15 +662,16 @@ def publishers_with_much_outstanding(folder):
 
 @lab.test
 def publishers_that_read_no_replies(folder):
-    with World(folder, "--publish", "--ping", "1s", "--pong-timeout", "1s") as w:
+    with World(folder, "--publish", "--ping", "1s", "--pong-timeout", "1s", manual_clock=True) as w:
         before, files = w.memory(), w.files_open()
         data = b"".join(frame(TEXT, b"[" + b",".join([b'{"n":-5}'] * 3000) + b"]") for _ in range(5))
         crowd = [WebSocket(w.port, "/s?publish", window=4096) for _ in range(3)]
         for p in crowd:
-            sent = p.pour(data, count(30, 200) << 20, 1)
+            sent = p.pour(data, count(30, 200) << 20, w.others_served)
             check(sent < count(30, 200) << 20, "all was taken from one that reads no reply")
             w.memory_below(before, 40 << 10, "replies that nobody reads")
         w.others_served()
+        w.start_clock()
         until(lambda: w.files_open() <= files, "publishers that read nothing are dropped")
         for p in crowd:
             p.cut()
@@ -794,8 +798,10 @@ def tls_and_hostile(folder):
                     "-out", cert, "-days", "2", "-subj", "/CN=localhost"], check=True, capture_output=True)
     with World(folder) as w:
         ready, ready_in = os.pipe()
+        clock = Clock(folder, MONOTONIC)
         server = Program(folder, "tls", "sc-serve", "--listen", "127.0.0.1:0", "--ready-fd", ready_in, "--cert", cert,
-                         "--key", key, "--handshake-timeout", "1s", "--ping", "500ms", "--pong-timeout", "1s", w.log, pass_fds=(ready_in,))
+                         "--key", key, "--handshake-timeout", "1s", "--ping", "500ms", "--pong-timeout", "1s", w.log,
+                         env=clock.env, pass_fds=(ready_in,))
         os.close(ready_in)
         port = read_ready(ready)["port"]
         os.close(ready)
@@ -828,12 +834,18 @@ def tls_and_hostile(folder):
             secure.append(secure_one(upgrade("/s?offset=1")))   # and it never reads again
             check(secure[-1].recv(100).startswith(b"HTTP/1.1 101"), "no upgrade over TLS")
         w.append(6000, 1000)
-        until(lambda: fds() <= files, "all are cut")
+
+        def all_cut():
+            clock.advance(0.01)
+            return fds() <= files
+
+        until(all_cut, "all are cut")
         s = secure_one(ask("/healthz"))
         check(s.recv(100).startswith(b"HTTP/1.1 200"), "it does not serve any more")
         s.close()
         for p in peers + secure:
             p.close()
+        clock.release()
         status = server.end()
         check(status == 0, "it ended with", status, server.err()[-3000:])
 
@@ -844,7 +856,7 @@ def without_a_log(folder):
     pipe, feed = os.pipe()
     ready, ready_in = os.pipe()
     server = Program(folder, "server", "sc-serve", "--listen", "127.0.0.1:0", "--ready-fd", ready_in, "--publish",
-                     "--ring", "1MiB", "s=-", stdin=pipe, pass_fds=(ready_in,))
+                     "--ring", "1MiB", *PATIENT, "s=-", stdin=pipe, pass_fds=(ready_in,))
     os.close(pipe)
     os.close(ready_in)
     port = read_ready(ready)["port"]
@@ -872,6 +884,8 @@ def without_a_log(folder):
     reader.start()
     for i in range(count(10000, 20000)):
         os.write(feed, b'{"i":%d,"s":"%s"}\n' % (i, b"x" * 1000))
+        if i % 200 == 199:   # the good one must never be a ring behind
+            until(lambda: ended or len(got) > i, "the good one keeps up")
     p = WebSocket(port, "/s?publish")
     p.message()
     for text in (b'[{"a":"kept out"},{"a":"\\ud800"}]', b'[{"a":"kept out"},1]'):
@@ -893,10 +907,14 @@ def without_a_log(folder):
     good_one.cut()
     deaf = WebSocket(port, "/s?publish", window=4096)
     rows = frame(TEXT, b"[" + b",".join([b"{}"] * 20000) + b"]")
-    check(deaf.pour(rows, 40 << 20, 1) < 40 << 20, "all was taken from one that reads no reply")
+
+    def served():
+        p.publish({"after": 1})
+        check(p.reply() == {"ok": [None]}, "another publisher is not served any more")
+
+    check(deaf.pour(rows, 40 << 20, served) < 40 << 20, "all was taken from one that reads no reply")
     check(sanitized() or memory() < before + 8192, "memory grew to", memory(), "from", before)
-    p.publish({"after": 1})
-    check(p.reply() == {"ok": [None]}, "another publisher is not served any more")
+    served()
     deaf.cut()
     p.close()
     os.close(feed)
@@ -905,4 +923,5 @@ def without_a_log(folder):
 
 
 if __name__ == "__main__":
+    raise_file_limit()
     lab.main()

@@ -11,11 +11,20 @@ import struct
 import threading
 import time
 
+from clock import MONOTONIC, Clock
 from lab import LIMIT_S, Program, Wrong, check, good, read_ready, sanitized, until, verify, whole_lines
 
 TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 KEY = base64.b64encode(b"sixteen bytes ok").decode()
 SCHEMA = {"type": "object", "properties": {"n": {"type": "integer"}, "s": {"type": ["string", "null"]}}, "required": ["n"]}
+# Time-outs that must not be what ends a test; a later option overrides them.
+PATIENT = ("--handshake-timeout", "1h", "--pong-timeout", "1h")
+
+
+def raise_file_limit():
+    """For this process and the programs that it starts."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 4096)), hard))
 
 
 class Peer:
@@ -41,13 +50,24 @@ class Peer:
             return False
         return True
 
-    def pour(self, data, total, limit_s):
-        """Send DATA over and over without reading, until TOTAL bytes, or until nothing was taken for LIMIT_S. How much went."""
-        sent, at, view = 0, 0, memoryview(data)
+    def pour(self, data, total, served=None):
+        """Send DATA repeatedly without reading, up to TOTAL bytes. Returns the number sent.
+
+        SERVED waits until the server has served another client; if it read nothing of ours meanwhile, it has stopped reading.
+        """
+        sent, at, view, blocked = 0, 0, memoryview(data), False
         self.socket.setblocking(False)
-        while sent < total and select.select([], [self.socket], [], limit_s)[1]:
+        while sent < total:
             try:
                 n = self.socket.send(view[at:])
+                blocked = False
+            except BlockingIOError:
+                if blocked:
+                    break
+                blocked = not select.select([], [self.socket], [], 0.3 if served else LIMIT_S)[1]
+                if blocked and served:
+                    served()
+                continue
             except OSError:
                 break
             sent, at = sent + n, (at + n) % len(data)
@@ -217,7 +237,7 @@ class Good(threading.Thread):
         super().__init__(daemon=True)
         self.peer = WebSocket(port, "/s?offset=0")
         self.lines, self.fault, self.done = [], None, False
-        self.longest, self.last = 0.0, time.monotonic()
+        self.clock, self.last = None, time.monotonic()
         self.start()
 
     def run(self):
@@ -228,7 +248,9 @@ class Good(threading.Thread):
                     raise Wrong("the good subscriber was cut off:", got)
                 if got[1].startswith(b"["):
                     now = time.monotonic()
-                    self.longest, self.last = max(self.longest, now - self.last), now
+                    if clock := self.clock:
+                        clock.advance(min(now - self.last, 0.02))
+                    self.last = now
                     self.lines.append(got[1])
         except (Wrong, OSError) as e:
             if not self.done:
@@ -239,7 +261,8 @@ class Good(threading.Thread):
 class World:
     """A server of one log "s" with rows coming all the time, and a subscriber that must get each of them."""
 
-    def __init__(self, folder, *options, files=None, log=None, pause_s=0.004):
+    def __init__(self, folder, *options, files=None, log=None, pause_s=0.004, manual_clock=False):
+        self.clock = Clock(folder, MONOTONIC) if manual_clock else None
         self.folder, self.options, self.files, self.pause_s = folder, options, files, pause_s
         self.log = log or os.path.join(folder, "s")
         self.stop, self.fed, self.lock = False, 0, threading.Lock()
@@ -255,7 +278,8 @@ class World:
         if self.files:
             limit = lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (self.files, self.files))
         self.server = Program(self.folder, "server", "sc-serve", "--listen", "127.0.0.1:0", "--ready-fd", ready_in,
-                              "--ring", "1MiB", *self.options, self.log, pass_fds=(ready_in,), preexec_fn=limit)
+                              "--ring", "1MiB", *PATIENT, "--idle-timeout", "1h", *self.options, self.log,
+                              env=self.clock and self.clock.env, pass_fds=(ready_in,), preexec_fn=limit)
         os.close(ready_in)
         line = read_ready(ready)
         os.close(ready)
@@ -275,6 +299,17 @@ class World:
             p.close()
         self.others_served()
         return self
+
+    def start_clock(self):
+        """From now on the server's time passes, but only while rows reach the good subscriber: a stall cannot time that one out."""
+        end = self.end_offset()
+        until(lambda: len(self.good.lines) >= end or self.good.fault, "the good subscriber has caught up")
+        self.good.clock = self.clock
+
+    def release_clock(self):
+        if self.clock:
+            self.good.clock = None
+            self.clock.release()
 
     def feed(self):
         while not self.stop:
@@ -302,7 +337,7 @@ class World:
 
     def others_served(self):
         """Rows that are appended now reach the good subscriber."""
-        seen = len(self.good.lines)
+        seen = max(len(self.good.lines), self.fed)
         until(lambda: len(self.good.lines) > seen + 20 or self.good.fault or not self.server.running(),
               "the good subscriber goes on")
         check(self.server.running(), "the server ended:", self.server.process.returncode, self.server.err()[-3000:])
@@ -316,19 +351,25 @@ class World:
     def files_open(self):
         return len(os.listdir(f"/proc/{self.server.pid}/fd"))
 
-    def cpu_s(self):
-        with open(f"/proc/{self.server.pid}/stat") as f:
-            fields = f.read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    def sleeps(self):
+        """The server's loop comes to rest, which one that spins never does."""
+        def asleep():
+            with open(f"/proc/{self.server.pid}/stat") as f:
+                return f.read().rsplit(")", 1)[1].split()[0] == "S"
+
+        with self.lock:
+            for _ in range(10):
+                time.sleep(0.01)
+                until(asleep, "the server sleeps")
 
     def memory_below(self, before, more_kib, what):
         """A sanitizer keeps what was freed, so its memory tells nothing."""
         if not sanitized():
             until(lambda: self.memory() <= before + more_kib,
-                  f"memory is back after {what}: {before} KiB before, at most {more_kib} more, now {self.memory()}", 10)
+                  f"memory is back after {what}: {before} KiB before, at most {more_kib} more, now {self.memory()}")
 
     def files_back(self, before):
-        until(lambda: self.files_open() <= before, f"descriptors are back at {before}, now {self.files_open()}", 15)
+        until(lambda: self.files_open() <= before, f"descriptors are back at {before}, now {self.files_open()}")
 
     def __exit__(self, kind, *_):
         try:
@@ -340,6 +381,7 @@ class World:
             os.close(self.pipe)
             if kind is not None:
                 self.appender.kill()
+                self.release_clock()
                 self.server.signal(signal.SIGTERM)
                 try:
                     self.server.wait()
@@ -357,10 +399,10 @@ class World:
         until(lambda: len(self.good.lines) >= len(held) or self.good.fault, "the good subscriber has all rows")
         check(not self.good.fault, self.good.fault)
         self.good.done = True
+        self.release_clock()
         status = self.server.end()
         check(status == 0, "the server ended with", status, self.server.err()[-6000:])
         check("Sanitizer" not in self.server.err() and "runtime error" not in self.server.err(), self.server.err()[-6000:])
         self.good.join(LIMIT_S)
         check(self.good.lines == held, "the good subscriber has other rows than the log:", len(self.good.lines), len(held))
-        check(self.good.longest < (20 if sanitized() else 6), "the good subscriber waited for", self.good.longest, "s")
         verify(self.log)

@@ -11,7 +11,8 @@ import os
 import sys
 
 sys.path.insert(0, os.path.dirname(__file__))
-from lab import (BIN, SHIMS, Lab, check, check_acknowledged, check_contiguous, good, message_of, offset_of, read_all,  # noqa: E402
+from clock import preload  # noqa: E402
+from lab import (BIN, Lab, check, check_acknowledged, check_contiguous, good, message_of, offset_of, read_all,  # noqa: E402
                  run, sanitized, verify, whole_lines)
 
 lab = Lab()
@@ -29,11 +30,6 @@ def rows(first, count, size=60):
     return b"".join(b'{"n":%d,"pad":"%s"}\n' % (n, b"x" * size) for n in range(first, first + count))
 
 
-def asan_options():
-    old = os.environ.get("ASAN_OPTIONS", "")
-    return {"ASAN_OPTIONS": old + (":" if old else "") + "verify_asan_link_order=0"}
-
-
 class Fault:
     """One way to make a call fail, and whether it did."""
 
@@ -46,8 +42,8 @@ class Fault:
             self.fired_path = os.path.join(folder, "fired")
             if os.path.exists(self.fired_path):
                 os.unlink(self.fired_path)
-            shim = "failmalloc.so" if call == "malloc" else "fail.so"
-            self.env = {"LD_PRELOAD": os.path.join(SHIMS, shim), **asan_options(),
+            shim = "failmalloc" if call == "malloc" else "fail"
+            self.env = {**preload(shim),
                         "SC_FAIL": f"{call}:{n}{plus}:{FAILURES[call]}:{log}:{self.fired_path}"}
 
     def fired(self, status):
@@ -90,18 +86,18 @@ def new_log(folder, name, *settings):
 
 def sweep(folder, calls, attempt, plus=("",)):
     """attempt(folder, name, make_fault) -> the Done and the Fault, after all checks."""
-    made = 0
+    fired = False
     for kind, call in calls:
         for more in plus:
             quiet = 0
             for n in range(1, N_MAX):
                 done, fault = attempt(folder, f"log-{kind}-{call}-{n}{more}", kind, call, n, more)
-                made += 1
                 check(done.status in (0, 70, 73, 74, 75), fault.name, "ended with", done.status,
                       done.err.decode(errors="replace")[-2000:])
                 if done.status != 0:
                     check_words(done, fault)
                 if fault.fired(done.status):
+                    fired = True
                     quiet = 0
                 elif fault.fired_path:
                     break
@@ -109,7 +105,7 @@ def sweep(folder, calls, attempt, plus=("",)):
                     quiet += 1
                     if quiet == QUIET:
                         break
-    return made
+    check(fired, "no fault was ever injected")
 
 
 def all_calls():

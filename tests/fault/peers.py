@@ -5,7 +5,7 @@ import os
 import socket
 import struct
 
-from lab import check
+from lab import LIMIT_S, check
 
 TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 
@@ -32,7 +32,7 @@ class Subscriber:
     def connect(self):
         self.close()
         s = socket.socket()
-        s.settimeout(10)
+        s.settimeout(LIMIT_S)
         if self.narrow:
             s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         try:

@@ -28,6 +28,7 @@ SEED = int(os.environ.get("SC_SEED", "1"))
 QUOTA = int(os.environ.get("SC_ROWS", "1500"))  # rows a writer and round
 SUBSCRIBERS, SUB_PROGRAMS = 14, 6
 STREAM = "A"
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Tail:
@@ -193,7 +194,7 @@ class SubProgram(Worker):
 
     def launch(self, name):
         self.begun = False
-        self.programs = [Program(self.world.folder, name, "sc-sub", self.world.url(), "--offset", "earliest", "--cursor",
+        self.programs = [Program(self.world.folder, name, "sc-sub", self.world.url(), "--start", "earliest", "--cursor",
                                  self.cursor, env=self.env())]
         self.tails.append(Tail(self.programs[0].out_path))
 
@@ -278,6 +279,9 @@ class World:
         self.last_n = {}
         self.behind = 0           # most subscribers at once that were
         good("sc-log", "create", self.log, "--journal-size", "256k")
+        # Rows from before the server's start, more than a socket holds: a subscriber that stalls in them stays behind the ring.
+        good("sc-log", "append", "--quiet", self.log,
+             input=b"".join(b'{"w":3,"n":%d,"pad":"%s"}\n' % (n, b"x" * 1000) for n in range(1, 1501)))
         self.writers = [Appender(self, 1), Appender(self, 2)]
         self.followers = [Follower(self, "follower")]
         self.chains = [Chain(self, "B", False)]
@@ -365,11 +369,17 @@ class World:
         if not self.server or not self.server.alive():
             return 0
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.server.port}/metrics", timeout=10) as answer:
+            with DIRECT.open(f"http://127.0.0.1:{self.server.port}/metrics", timeout=10) as answer:
                 words = answer.read().decode()
         except OSError:
             return 0
         return int(re.search(r"^sc_stream_replaying{.*} (\d+)$", words, re.M)[1])
+
+    def fall_behind(self):
+        laggard = self.subs[-1]
+        laggard.narrow = True
+        check(laggard.connect(), "cannot connect")
+        until(self.replaying, "a subscriber is behind the ring")
 
     def harm(self):
         if self.inject:
@@ -437,7 +447,9 @@ class World:
             return (all(w.next == whole + 1 for w in self.followers + self.sub_programs + self.subs) and
                     all(c.held() == whole for c in self.chains))
 
-        until(arrived, "all rows arrived everywhere", 120)
+        while not arrived():   # the limit is on standing still, not on the total time
+            before = self.where()
+            until(lambda: arrived() or self.where() != before, "all rows arrive everywhere")
         check(read_all(self.log) == self.truth, "the log reads otherwise than before")
         verify(self.log)
         for chain in self.chains:
@@ -458,13 +470,13 @@ def rounds(folder, inject):
     world = World(folder, inject)
     number = 0
     try:
+        world.fall_behind()
         for number in range(1, ROUNDS + 1):
             world.round()
         world.settle()
         lives = sum(w.lives for w in world.workers)
         print(f"    {ROUNDS} rounds, {len(world.truth)} rows, {sum(w.acked for w in world.writers)} acknowledged to a living writer, "
               f"{lives} lives of {len(world.workers)} programs, {len(world.subs)} peers, {world.behind} behind the ring at once")
-        check(not world.server or ROUNDS < 20 or world.behind, "no subscriber ever fell behind the ring")
     except Wrong as e:
         raise Wrong(f"seed {SEED}, round {number} of {ROUNDS}: {e}; {world.where()}") from e
     finally:

@@ -10,6 +10,9 @@ from websockets.exceptions import InvalidStatus
 
 from wsmsg_peer import LIMIT, Message, Peer, pack, uid
 
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "fault"))
+from clock import MONOTONIC, WALL, Clock  # noqa: E402
+
 cases = {}
 
 
@@ -127,12 +130,14 @@ async def rpc_by_subject(url):
 
 @case
 async def rpc_by_reference(url):
+    wall = Clock(".", WALL)
+    Clock(".", MONOTONIC).release()
     async with Peer(url, "api") as w, Peer(url, "c7", auto=True) as c:
         await w.subscribe("rpc", "order.*")
         await w.command("channel.priority", ["rpc", 99])
         await w.command("endpoint.size", ["api", 10])
         call = uid()
-        expires = time.time() + 3
+        expires = wall.now() + 3
         await c.command("subscribe.message", ["c7", call, expires])
         _, count = await c.publish("rpc", "order.get.request", 42, uid_=call)
         assert count == 1
@@ -145,8 +150,7 @@ async def rpc_by_reference(url):
         assert reply.reference == call and reply.data == {"id": 42}
         await w.publish("elsewhere", "x", 2, reference=call)
         assert (await c.next()).data == 2
-        while time.time() < expires:
-            await asyncio.sleep(0.02)
+        wall.advance(3.1)
         _, count = await w.publish("elsewhere", "x", 3, reference=call)
         assert count == 0
         await c.command("unsubscribe.message", ["c7", call])
@@ -439,7 +443,7 @@ async def stop(url):
         for number in range(5):
             await p.publish("c", "s", number)
         assert (await n.next()).data == 0  # held when it stops: it is not delivered again
-        begun = time.monotonic()
+        clock = Clock(".", MONOTONIC)
         asked = await p.send("system", "stop")
         assert (await p.answer(asked)).subject == "ack"
         for node in (n, p):
@@ -449,12 +453,14 @@ async def stop(url):
         sent = await p.send("c", "s", "late")
         answer = await p.answer(sent)
         assert answer.subject == "ack" and answer.data is None
+        clock.advance(0.9)  # the notice lasts a second
         await p.refused("stopping", "channel.create", "x")
         assert (await p.answer(await p.send("system", "stop"))).subject == "ack"
         assert (await status_of(url, "/new"))[0] == 503
+        clock.advance(0.2)
         for node in (n, p):
             assert await node.closed() == (1001, "broker stopping")
-        assert time.monotonic() - begun >= 0.9
+        clock.release()
         assert n.messages.empty()
 
 

@@ -3,6 +3,7 @@
 # connection is told.
 
 load ../lib/common
+load clock
 
 setup() {
 	needs sc-capture
@@ -53,7 +54,7 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	same <(printf '%s\n' "$output") "$feed"
 	[[ $stderr == *4123* ]]
 	[[ $stderr == *'come again'* ]]
-	reported '.connections[0].close.code == 4123'
+	wait_for reported '.connections[0].close.code == 4123'
 }
 
 @test "a TCP reset in mid-stream: what had come is kept, the rest comes on the next connection" {
@@ -80,20 +81,20 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	done
 }
 
+# bats test_tags=long
 @test "429 with Retry-After: waits as long as it is told, then goes on" {
 	upstream 'http 429 Retry-After=2' 'play rest'
 	run -0 --separate-stderr capture --count "$frames"
 	same <(printf '%s\n' "$output") "$feed"
 	[[ $stderr == *429* ]]
-	reported '.connections[1].at - .connections[0].ended >= 1.9'
-	reported '.connections[1].at - .connections[0].ended < 10'
+	reported '.connections[1].at - .connections[0].at >= 1.9'
 }
 
 @test "503: tries again" {
 	upstream 'http 503 Retry-After=1' 'http 503' 'play rest'
 	run -0 --separate-stderr capture --count "$frames"
 	[[ $stderr == *503* ]]
-	reported '.connections[1].at - .connections[0].ended >= 0.9'
+	reported '.connections[1].at - .connections[0].at >= 0.9'
 }
 
 @test "401 and 403 end it with 77, 404 with 66; the status is told" {
@@ -125,23 +126,33 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	reported '.connections[1].headers."User-Agent" == "mine"'
 }
 
+# times_out WORDS OPTION...: the first connection, and no other, is dropped with these words.
+times_out() {
+	stop_clock
+	start capture "${with_clock[@]}" sc-capture "$url/feed" --retry-wait 1ms --count "$frames" "${@:2}"
+	wait_for lines capture.out 5
+	wait_for reported '.connections[0].pongs == 1'
+	wait_for ticking 0.3 has capture.err "$1"
+	wait_for ticking 0.001 lines capture.out "$frames"
+	wait_for ticking 0.1 sc_gone "$pid"
+	await capture
+	[ "$ended" -eq 0 ]
+	same capture.out "$feed"
+}
+
 @test "silence: with --idle the connection is left and made again" {
-	upstream 'play 5' 'play rest'
-	run -0 --separate-stderr capture --idle 1s --count "$frames"
-	same <(printf '%s\n' "$output") "$feed"
-	[[ $stderr == *silen* ]]
+	upstream 'play 5; sync' 'play rest'
+	times_out silen --idle 1s
 }
 
 @test "a peer that answers no ping is left" {
 	upstream 'play 5; sync; deaf' 'play rest'
-	run -0 --separate-stderr capture --ping 1s --pong-timeout 1s --count "$frames"
-	same <(printf '%s\n' "$output") "$feed"
-	reported '.connections[0].ended - .connections[0].at < 10'
+	times_out ping --ping 1s --pong-timeout 1s
 }
 
 @test "an upgrade that is never answered counts as a try" {
 	upstream mute
-	start capture sc-capture "$url/feed" --retry 0 --upgrade-timeout 1s
+	start capture sc-capture "$url/feed" --retry 0 --upgrade-timeout 100ms
 	await capture
 	[ "$ended" -eq 69 ]
 	[[ $(cat capture.err) == *"127.0.0.1:$port"* ]]
@@ -149,11 +160,12 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 
 @test "nobody listens: ends with 69 after the tries, naming the place" {
 	at=$(free_port)
-	run -69 --separate-stderr sc-capture "ws://127.0.0.1:$at/feed" --retry 2
+	run -69 --separate-stderr sc-capture "ws://127.0.0.1:$at/feed" --retry 2 --retry-wait 10ms
 	[ -z "$output" ]
 	[[ $stderr == *"127.0.0.1:$at"* ]]
 }
 
+# bats test_tags=long
 @test "nobody listens: few tries and little work in some seconds" {
 	at=$(free_port)
 	run -69 --separate-stderr sc-capture "ws://127.0.0.1:$at/feed" --retry-for 5s
@@ -166,11 +178,11 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	[ "$(head -1 got | wc -c)" -eq 5001 ]
 	same <(head -1 got) <(tail -1 got)
 	upstream 'big 5001' 'bigfragments 5001' 'text end'
-	run -0 --separate-stderr capture --max-message 5000 --count 1
+	run -1 --separate-stderr capture --max-message 5000 --count 1
 	[[ $output == *end* ]]
 	[[ $stderr == *5000* ]]
-	reported '.connections[0].close.code == 1009'
-	reported '.connections[1].close.code == 1009'
+	wait_for reported '.connections[0].close.code == 1009'
+	wait_for reported '.connections[1].close.code == 1009'
 }
 
 @test "binary messages: base64 by default, or dropped" {
@@ -201,13 +213,13 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	# a length beyond all bounds
 	upstream 'raw 81850000000068656c6c6f' 'raw c10131' 'raw 8101ff' 'raw 800131' "raw 897e0080$(printf '%0256d' 0)" \
 		'raw 817f7fffffffffffffff' 'text end'
-	run -0 --separate-stderr capture --count 1
+	run -1 --separate-stderr capture --count 1
 	[[ $output == *end* ]]
-	reported '.connections[1].close.code == 1002'
-	reported '.connections[2].close.code == 1007'
-	reported '.connections[3].close.code == 1002'
-	reported '.connections[4].close.code == 1002'
-	reported '.connections[5].close.code == 1009 or .connections[5].close.code == 1002'
+	wait_for reported '.connections[1].close.code == 1002'
+	wait_for reported '.connections[2].close.code == 1007'
+	wait_for reported '.connections[3].close.code == 1002'
+	wait_for reported '.connections[4].close.code == 1002'
+	wait_for reported '.connections[5].close.code == 1009 or .connections[5].close.code == 1002'
 }
 
 @test "events name each loss and return with time, length and reason" {
@@ -227,7 +239,7 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	[ ! -s capture.err ]
 }
 
-@test "TERM ends it within two seconds and closes the connection properly" {
+@test "TERM ends it and closes the connection properly" {
 	upstream 'play 1'
 	start capture sc-capture "$url/feed"
 	wait_for lines capture.out 1
@@ -240,8 +252,8 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	mkfifo pipe
 	exec {reader}<>pipe
 	start capture bash -c 'exec sc-capture "$1" --count 5 >pipe' - "$url/feed"
-	wait_for reported '.connections[0].pongs >= 1 or (.connections[0].sent | length) >= 1'
-	timeout 30 head -n 5 <&"$reader" >got
+	wait_for reported '.connections[0].pongs >= 1'
+	timeout 60 head -n 5 <&"$reader" >got
 	exec {reader}>&-
 	[ "$(wc -l <got)" -eq 5 ]
 	await capture

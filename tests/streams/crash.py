@@ -19,7 +19,7 @@ import time
 
 from world import Place, Server, Wrong, check  # noqa: F401  (world first: it says where lab is)
 from lab import Lab, sanitized
-from web import FRAME, Gone, off, position, request
+from web import FRAME, Gone, off, position, request, until
 from world import REFERENCE
 
 lab = Lab()
@@ -48,7 +48,7 @@ class Lines:
         """The reply, or None when there is no telling what became of the request."""
         try:
             if self.wire is None:
-                self.wire = self.place.wire(limit_s=30)
+                self.wire = self.place.wire()
             self.wire.send(request(method, target, fields, body))
             return self.wire.reply(method)
         except (Gone, ConnectionError):
@@ -206,7 +206,11 @@ class World:
             time.sleep(self.random.uniform(0.02, 0.5))
             self.server.kill()
             self.server.start()
-        time.sleep(0.1)
+        # Progress after the last restart, so that there is something of each kind to check.
+        goals, streams = [len(w.acked) + 3 for w in self.writers], len(self.clerk.states) + 8
+        until(lambda: any(t.wrong for t in self.threads()) or (
+            all(len(w.acked) >= goal for w, goal in zip(self.writers, goals)) and len(self.clerk.states) >= streams and self.reader.seen),
+            "every client makes progress")
         self.stop.set()
         for t in self.threads():
             t.join(90)

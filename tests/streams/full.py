@@ -56,11 +56,6 @@ class World:
                 taken += len(going)
         return taken
 
-    def metric(self, name):
-        with self.place.wire() as w:
-            lines = w.ask("GET", "/metrics").body.decode().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith(f"sc_streams_{name} "))
-
     def delete(self, s):
         s.delete()
         self.streams.remove(s)
@@ -68,7 +63,7 @@ class World:
 
     def until_deleted(self):
         """And until the room can be used again: that is a commit or two later."""
-        until(lambda: self.metric("delete_backlog") == 0, "what was deleted is away")
+        until(lambda: self.server.metric("delete_backlog") == 0, "what was deleted is away")
         until(lambda: self.append(self.streams[-1], 60), "there is room again")
 
     def verify(self):
@@ -195,7 +190,6 @@ def one_message_takes_the_disk(folder):
             w.until_deleted()
             check(w.fill((300000,)) > 0, size, "nothing was taken after a delete")
             w.verify()
-        os.sync()
         subprocess.run(["umount", "-l", w.disk], check=False)
 
 

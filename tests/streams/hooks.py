@@ -74,16 +74,16 @@ class Hook:
     """A request that came."""
 
     def __init__(self, path, fields, body):
-        self.path, self.fields, self.raw, self.at = path, fields, body, time.monotonic()
+        self.path, self.fields, self.raw, self.at = path, fields, body, time.time()
         self.body = json.loads(body)
 
     def tail(self, path):
         return next(s["tail_offset"] for s in self.body["streams"] if s["path"] == path)
 
-    def check_signature(self, keys, limit_s=60):
+    def check_signature(self, keys):
         parts = dict(p.split("=", 1) for p in self.fields["Webhook-Signature"].split(","))
         check(list(parts) == ["t", "kid", "ed25519"], "a signature's parts:", parts)
-        check(abs(time.time() - int(parts["t"])) < limit_s, "its time:", parts)
+        check(-1 < self.at - int(parts["t"]) < 600, "its time:", parts)
         key = next(k for k in keys if k["kid"] == parts["kid"])
         signature, public = b64(parts["ed25519"]), b64(key["x"])
         text = parts["t"].encode() + b"." + self.raw
@@ -96,7 +96,7 @@ def gated(status, body):
     gate = threading.Event()
 
     def answer(_):
-        gate.wait(30)
+        gate.wait()
         return status, body
 
     return gate, answer
@@ -134,6 +134,7 @@ class Receiver:
 
         class Server(http.server.ThreadingHTTPServer):
             daemon_threads = True
+            request_queue_size = 64
 
             def get_request(self):
                 receiver.connections += 1
@@ -154,8 +155,8 @@ class Receiver:
         self.server.shutdown()
         self.server.server_close()
 
-    def wait(self, count=1, limit_s=30):
-        until(lambda: len(self.hooks) >= count, f"{count} hooks", limit_s)
+    def wait(self, count=1):
+        until(lambda: len(self.hooks) >= count, f"{count} hooks")
         return self.hooks[count - 1]
 
 

@@ -11,16 +11,15 @@ import os
 import random
 import subprocess
 import threading
-import time
 
 from world import Place, Server
-from lab import BIN, Lab, check
+from lab import BIN, Lab, check, until
 from web import PREFIX, Gone, off
 
 lab = Lab()
 ROUNDS = int(os.environ.get("SC_ROUNDS", "3"))
 SEED = int(os.environ.get("SC_SEED", "1"))
-ROUND_S, THREADS = 4, 4
+REQUESTS, THREADS = 2000, 4  # per round
 STREAMS = [f"a/{n}" for n in range(10)] + [f"b/{n}" for n in range(5)]
 WAKES = ["wake", "other-wake"]
 JSON, TEXT = {"Content-Type": "application/json"}, {"Content-Type": "text/plain"}
@@ -39,7 +38,7 @@ class User:
         self.asked[method, r.status] = self.asked.get((method, r.status), 0) + 1
         if r.get("Connection") == "close":
             self.wire.close()
-            self.wire = self.place.wire(limit_s=30)
+            self.wire = self.place.wire()
         return r
 
     def tail(self, name):
@@ -113,12 +112,12 @@ class User:
         body = {"wake_id": held["wake_id"], "generation": held["generation"], "acks": acks, "done": self.dice.random() < 0.8}
         self.ask("POST", path + self.dice.choice(["/ack", "/ack", "/release"]), {"Authorization": "Bearer " + held["token"]}, json.dumps(body).encode())
 
-    def run(self, until):
+    def run(self):
         what = [self.put] * 18 + [self.post] * 30 + [self.delete] * 8 + [self.get] * 12 + [self.subscribe] * 6 + [self.unsubscribe] * 2
         what += [self.link] * 5 + [self.work] * 8 + [self.trim]
         try:
-            with self.place.wire(limit_s=30) as self.wire:
-                while time.monotonic() < until:
+            with self.place.wire() as self.wire:
+                while True:  # until the server is killed
                     self.dice.choice(what)(self.dice.choice(STREAMS + WAKES * (self.dice.random() < 0.3)))
         except LOST:
             pass
@@ -131,22 +130,22 @@ def verify(data):
 
 @lab.test
 def whatever_meets_the_store_is_in_order(folder):
-    with Server(folder, "--subscriptions", long_poll_ms=200) as server:
+    with Server(folder, "--subscriptions", long_poll_ms=20) as server:
         for number in range(ROUNDS):
             users = [User(Place(server, "mixed", folder), server.data, (SEED * 100 + number) * 10 + n, n == 0) for n in range(THREADS)]
             wrong = []
 
-            def go(user, until):
+            def go(user):
                 try:
-                    user.run(until)
+                    user.run()
                 except Exception as e:
                     wrong.append(e)
 
-            until = time.monotonic() + ROUND_S
-            threads = [threading.Thread(target=go, args=(u, until)) for u in users]
+            threads = [threading.Thread(target=go, args=(u,)) for u in users]
             for t in threads:
                 t.start()
-            time.sleep(ROUND_S * 0.9)
+            for goal in range(100, REQUESTS + 1, 100):
+                until(lambda: wrong or sum(sum(u.asked.copy().values()) for u in users) >= goal, f"{goal} requests")
             server.kill()
             for t in threads:
                 t.join()

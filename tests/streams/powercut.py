@@ -226,7 +226,7 @@ def try_state(disk, kept, ahead, states, done, folder):
         found = look(place, names)
         fits = [i for i in range(done, min(done + 2, len(states))) if same(found, states[i])]
         if not fits and found.get("a") == "gone" and found.get("f") is None:
-            until(lambda: place.stream("a").head(status=(404, 410)).status == 404, "freed", 5)
+            until(lambda: place.stream("a").head(status=(404, 410)).status == 404, "freed")
             found = look(place, names)
             fits = [i for i in range(done, min(done + 2, len(states))) if same(found, states[i])]
         check(fits, "after request", done, "of", len(states) - 1, "were acknowledged it is",

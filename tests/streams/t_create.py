@@ -169,13 +169,14 @@ def malformed_dates_are_refused(p):
 def dates_with_zone_and_fraction(p):
     for zone, fraction in (("Z", ""), ("+02:00", ""), ("-05:00", ""), ("Z", ".5"), ("Z", ".123456789"), ("+02:00", ".001")):
         s = p.stream()
-        s.put({"Stream-Expires-At": stamp(3600, zone, fraction)})
+        sent = stamp(3600, zone, fraction)
+        s.put({"Stream-Expires-At": sent})
         text = s.head().get("Stream-Expires-At")
         got = datetime.datetime.fromisoformat(text.replace("Z", "+00:00").split(".")[0].removesuffix("+00:00") + "+00:00") \
             if REFERENCE is False else None
         if got is not None:
-            left = (got - datetime.datetime.now(datetime.timezone.utc)).total_seconds()
-            check(3590 < left <= 3601, zone, fraction, "became", text)
+            wanted = datetime.datetime.fromisoformat(sent[:19] + zone.replace("Z", "+00:00"))
+            check(got == wanted, sent, "became", text)
 
 
 @test

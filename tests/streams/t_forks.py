@@ -199,7 +199,7 @@ def a_fork_of_a_fork_of_a_fork(p):
     chain[-1].delete()
     chain[-1].get(status=404)
     for f in chain[:-1]:
-        until(lambda f=f: f.head(status=(404, 410)).status == 404, "freed", 5)
+        until(lambda f=f: f.head(status=(404, 410)).status == 404, "freed")
         f.put(status=201)
 
 
@@ -228,7 +228,7 @@ def what_is_gone(p):
     check(f.all() == b"one" and f.post(b"!").next == after(b"one", b"!"), f.all())
     f.delete()
     f.get(status=404)
-    until(lambda: s.head(status=(404, 410)).status == 404, "freed", 5)
+    until(lambda: s.head(status=(404, 410)).status == 404, "freed")
     s.put({"Content-Type": "text/html"}, b"new")
     check(s.all() == b"new", s.all())
 
@@ -254,7 +254,7 @@ def the_last_of_many_forks_frees_the_source(p):
         s.get(status=410)
         check(forks[-1].all() == b"one", "the last one lost data")
     forks[-1].delete()
-    until(lambda: s.head(status=(404, 410)).status == 404, "freed", 5)
+    until(lambda: s.head(status=(404, 410)).status == 404, "freed")
 
 
 @test(differs="an empty stream stays after the 400")
@@ -282,7 +282,7 @@ def a_fork_again(p):
     check(f.all() == b"one", f.all())
     s.delete()
     f.delete()
-    until(lambda: s.head(status=(404, 410)).status == 404, "one reference, not three", 5)
+    until(lambda: s.head(status=(404, 410)).status == 404, "one reference, not three")
 
 
 @test(differs="compared with what it inherited")

@@ -3,7 +3,7 @@
 import threading
 
 from lab import check
-from web import Gone, after, off, request
+from web import Gone, after, off, request, until
 from world import test
 
 
@@ -102,7 +102,8 @@ def bodies_in_flight_have_a_budget(p):
     wires = [p.wire() for _ in range(2)]
     for w in wires:
         w.send(data[:-1000])
-        check(w.quiet(0.3), "refused though it fits")
+    until(lambda: p.server.metric("body_bytes") >= 2 * (len(body) - 1000), "both bodies are held")
+    check(all(w.quiet(0) for w in wires), "refused though it fits")
     with p.wire() as third:
         third.send(request("POST", s.target, {"Content-Type": "text/plain", "Expect": "100-continue"}, body)[:-len(body)])
         r = third.reply()

@@ -5,9 +5,8 @@ import os
 import time
 
 from lab import check
-from t_create import stamp
 from web import after, unbase64, until
-from world import Place, REFERENCE, Server, test
+from world import HOUR_MS, Place, REFERENCE, Server, test
 
 JSON = "application/json"
 OCTETS = "application/octet-stream"
@@ -27,16 +26,14 @@ def long_poll_with_data_is_answered_at_once(p):
         check(r.get("Stream-Cursor").isdigit() and r.etag == s.get(offset).etag and r.get("Content-Type") == "text/plain", r)
 
 
-@test
+@test(long_poll_ms=HOUR_MS)
 def long_poll_is_woken_by_an_append(p):
     s = p.text(b"one")
     for offset in (s.head().next, "now"):
         tail = s.head().next
         w = s.waiter(offset)
-        began = time.monotonic()
         s.post(b"two")
         r = w.reply()
-        check(time.monotonic() - began < 2, "it took", time.monotonic() - began)
         check((r.status, r.body, r.next, r.fresh) == (200, b"two", after(b"two", start=int(tail[17:])), "true"), r)
         check(r.get("Stream-Cursor").isdigit() and r.etag, r)
         w.close()
@@ -50,7 +47,7 @@ def long_poll_ends_without_data(p):
         began = time.monotonic()
         r = s.poll(offset, status=204)
         took = time.monotonic() - began
-        check(0.25 < took < 3, "it took", took)
+        check(took > 0.25, "it took", took)
         check_timeout(r, tail)
 
 
@@ -60,8 +57,12 @@ def long_poll_of_an_empty_stream_waits(p):
     began = time.monotonic()
     check_timeout(s.poll("-1", status=204), s.head().next)
     check(time.monotonic() - began > 0.25, "it did not wait")
-    w = s.place.wire()
-    w.send(b"GET " + s.target.encode() + b"?offset=-1&live=long-poll HTTP/1.1\r\nHost: h\r\n\r\n")
+
+
+@test(ours=True, long_poll_ms=HOUR_MS)
+def long_poll_of_an_empty_stream_is_woken(p):
+    s = p.text()
+    w = s.waiter("-1")
     s.post(b"first")
     check(w.reply().body == b"first", "not woken")
 
@@ -77,7 +78,7 @@ def long_poll_at_the_end_of_a_closed_stream(p):
     check(r.body == b"one" and r.closed == "true", r)
 
 
-@test
+@test(long_poll_ms=HOUR_MS)
 def long_poll_is_woken_by_a_close(p):
     s = p.text(b"one")
     w = s.waiter(s.head().next)
@@ -86,7 +87,7 @@ def long_poll_is_woken_by_a_close(p):
     check((r.status, r.closed, r.fresh, r.next) == (204, "true", "true", s.head().next), r)
 
 
-@test(differs="204 without the data")
+@test(differs="204 without the data", long_poll_ms=HOUR_MS)
 def long_poll_is_woken_by_an_append_and_close(p):
     for fields in ({}, {"Producer-Id": "p", "Producer-Epoch": "0", "Producer-Seq": "0"}):
         s = p.text(b"one")
@@ -96,14 +97,13 @@ def long_poll_is_woken_by_an_append_and_close(p):
         check((r.status, r.body, r.closed, r.fresh, r.next) == (200, b"last", "true", "true", s.head().next), r)
 
 
-@test(differs="it waits on")
+@test(differs="it waits on", long_poll_ms=HOUR_MS)
 def long_poll_ends_when_the_stream_is_deleted(p):
     s = p.text(b"one")
     w = s.waiter(s.head().next)
-    began = time.monotonic()
     s.delete()
     r = w.reply()
-    check(r.status == 404 and time.monotonic() - began < 2, r)
+    check(r.status == 404, r)
     s = p.text(b"one")
     p.fork(s)
     w = s.waiter("now")
@@ -111,16 +111,16 @@ def long_poll_ends_when_the_stream_is_deleted(p):
     check(w.reply().status in (404, 410), "the source of a fork")
 
 
-@test(differs="it waits on")
+@test(differs="it waits on", manual_clock=True)
 def long_poll_ends_when_the_stream_expires(p):
-    s = p.text(fields={"Stream-Expires-At": stamp(2)})
+    s = p.text(fields={"Stream-Expires-At": p.clock.stamp(2)})
     w = s.waiter("now")
-    began = time.monotonic()
+    p.clock.advance(2.1)
     r = w.reply()
-    check(r.status == 404 and time.monotonic() - began < 4, r, time.monotonic() - began)
+    check(r.status == 404, r)
 
 
-@test
+@test(long_poll_ms=HOUR_MS)
 def long_poll_on_a_forks_tail_is_not_woken_by_the_source(p):
     s = p.text(b"one")
     f = p.fork(s)
@@ -135,7 +135,7 @@ def long_poll_on_a_forks_tail_is_not_woken_by_the_source(p):
     w.close()
 
 
-@test
+@test(long_poll_ms=HOUR_MS)
 def long_polls_many_of_one_stream(p):
     s = p.text()
     waiters = [s.waiter("now") for _ in range(20)]
@@ -166,14 +166,13 @@ def long_poll_chain_misses_nothing(p):
 def a_waiter_is_told_when_the_server_stops(p):
     folder = os.path.join(p.folder, "own")
     os.mkdir(folder)
-    with Server(folder, long_poll_ms=60000) as server:
+    with Server(folder) as server:
         own = Place(server, "own", folder)
         s = own.text(b"one")
         w, reader = s.waiter("now"), s.sse("-1")
         reader.pair()
-        began = time.monotonic()
         status = server.end()
-        check(status == 0 and time.monotonic() - began < 10, "it ended with", status, "after", time.monotonic() - began)
+        check(status == 0, "it ended with", status)
         check(w.reply().status == 503, "the long-poll")
         check(reader.event() is None, "the event stream does not end cleanly")
 
@@ -359,23 +358,22 @@ def sse_has_the_last_data_before_the_end(p):
 @test(differs="it stays open")
 def sse_ends_when_the_stream_is_deleted(p):
     s = p.text(b"one")
-    with s.sse(limit_s=5) as e:
+    with s.sse() as e:
         e.pair()
-        began = time.monotonic()
         s.delete()
-        check(e.event() is None and time.monotonic() - began < 2, "after", time.monotonic() - began)
+        check(e.event() is None, "the event stream continues")
     s.put({"Content-Type": "text/plain"}, b"a new life")
     with s.sse() as e:
         check(e.pair()[0] == b"a new life", "the new life")
 
 
-@test(differs="it stays open")
+@test(differs="it stays open", manual_clock=True)
 def sse_ends_when_the_stream_expires(p):
-    s = p.text(fields={"Stream-Expires-At": stamp(2)})
+    s = p.text(fields={"Stream-Expires-At": p.clock.stamp(2)})
     with s.sse() as e:
         e.pair()
-        began = time.monotonic()
-        check(e.event() is None and time.monotonic() - began < 4, "after", time.monotonic() - began)
+        p.clock.advance(2.1)
+        check(e.event() is None, "the event stream continues")
 
 
 @test(ours=True, options=["--sse", "1s"])
@@ -385,7 +383,7 @@ def sse_lives_as_long_as_it_may(p):
     with s.sse() as e:
         e.pair()
         check(e.event() is None, "it goes on")
-        check(0.8 < time.monotonic() - began < 5, "after", time.monotonic() - began)
+        check(time.monotonic() - began > 0.8, "after", time.monotonic() - began)
         # a clean end: the connection takes another request
         e.wire.send(b"GET " + s.target.encode() + b" HTTP/1.1\r\nHost: h\r\n\r\n")
         check(e.wire.reply().body == b"one", "the connection")

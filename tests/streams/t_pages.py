@@ -51,7 +51,6 @@ def pages_at_any_pace(p):
             with p.wire(window=window) as w:
                 w.send(request("GET", s.target))
                 while len(w.held) < 100000:
-                    w.sock.settimeout(20)
                     w.held += w.sock.recv(rng.randrange(1, 3000))
                 check(w.reply().body == whole, kind, window, "other bytes")
                 check(w.ask("GET", s.target).body == whole, kind, window, "the next answer")

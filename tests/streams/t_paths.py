@@ -237,7 +237,7 @@ def an_empty_value_counts_as_absent(p):
 @test
 def a_request_without_length_is_answered_at_once(p):
     s = p.stream()
-    with p.wire(limit_s=5) as w:
+    with p.wire() as w:
         w.send(f"PUT {s.target} HTTP/1.1\r\nHost: h\r\n\r\n".encode())
         check(w.reply().status == 201, "PUT")
         w.send(f"POST {s.target} HTTP/1.1\r\nHost: h\r\n\r\n".encode())

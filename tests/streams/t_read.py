@@ -2,7 +2,6 @@
 
 import json
 import re
-import time
 
 from lab import check
 from web import FRAME, after, off
@@ -189,33 +188,34 @@ def a_closure_changes_the_etag(p):
     check(s.get(end.next, fields={"If-None-Match": end.etag}, status=200).closed == "true", "at the tail")
 
 
-def interval():
-    return int((time.time() - CURSOR_EPOCH) // INTERVAL_S)
+def interval(p):
+    return int((p.clock.now() - CURSOR_EPOCH) // INTERVAL_S)
 
 
-@test
+@test(manual_clock=True, long_poll_ms=100)
 def cursors(p):
     s = p.text(b"one")
 
     def cursor(sent):
         return int(s.ask("GET", query=f"?offset=-1&live=long-poll{sent}", status=200).get("Stream-Cursor"))
 
-    for sent in ("", "&cursor=", "&cursor=abc", "&cursor=-5", "&cursor=1", "&cursor=0", f"&cursor={interval() - 5}", "&cursor=1.5"):
-        check(interval() - 1 <= cursor(sent) <= interval(), sent, "gave", cursor(sent), "at", interval())
-    now = interval()
+    for sent in ("", "&cursor=", "&cursor=abc", "&cursor=-5", "&cursor=1", "&cursor=0", f"&cursor={interval(p) - 5}", "&cursor=1.5"):
+        check(interval(p) - 1 <= cursor(sent) <= interval(p), sent, "gave", cursor(sent), "at", interval(p))
+    now = interval(p)
     for sent in (now + 1, now + 50, now + 100000, 999999999999):
         got = {cursor(f"&cursor={sent}") for _ in range(20)}
         check(all(sent < c <= sent + 180 for c in got) and len(got) > 1, sent, "gave", got)
     check("stream-cursor" not in s.get().names() and "stream-cursor" not in s.get("now").names(), "in a catch-up")
-    r = s.ask("GET", query=f"?offset=now&live=long-poll&cursor={now}", status=(200, 204))
+    r = s.ask("GET", query=f"?offset=now&live=long-poll&cursor={now}", status=204)
+    check(int(r.get("Stream-Cursor")) > now, "the cursor did not advance:", r)
 
 
-@test(differs="added up without a limit")
+@test(differs="added up without a limit", manual_clock=True)
 def cursors_too_large_are_none(p):
     s = p.text(b"one")
     for sent in ("9" * 16, "9" * 40, "18446744073709551615", "9223372036854775807"):
         got = s.ask("GET", query=f"?offset=-1&live=long-poll&cursor={sent}", status=200).get("Stream-Cursor")
-        check(got.isdigit() and interval() - 1 <= int(got) <= interval(), sent, "gave", got)
+        check(got.isdigit() and interval(p) - 1 <= int(got) <= interval(p), sent, "gave", got)
 
 
 @test(ours=True, options=["--private-cache"])

@@ -1,7 +1,6 @@
 """What is durable (section 19): all that was acknowledged is so after the server was ended, and after it was killed."""
 
 import os
-import time
 
 from lab import check
 from t_create import stamp
@@ -92,29 +91,30 @@ def lifetimes_survive(p):
         short = q.text(b"one", fields={"Stream-TTL": "1"})
         instant = q.text(b"one", fields={"Stream-Expires-At": stamp(3600)})
         text = instant.head().get("Stream-Expires-At")
-        time.sleep(3)
+        q.clock.advance(3)
         check(s.get().body == b"one", "touched")
-        time.sleep(0.5)  # a tenth of its TTL: so late may it be stored
+        q.clock.advance(0.5)  # a tenth of its TTL: so late may it be stored
+        q.text()  # its commit follows that of the access
         yield
         check(s.head().get("Stream-TTL") == "5", "the window")
         short.get(status=404)
         check(instant.head().get("Stream-Expires-At") == text, "the instant")
-        time.sleep(2.1)  # past its first window, within the one of the last read
+        q.clock.advance(2.1)  # past its first window, within the one of the last read
         check(s.get().body == b"one", "the last read before the end is forgotten")
         yield
         check(s.get().body == b"one", "a second time")
-    both_ends(p, run)
+    both_ends(p, run, manual_clock=True)
 
 
 @test
 def a_ttl_goes_on_while_the_server_is_down(p):
     folder = os.path.join(p.folder, "own")
     os.mkdir(folder)
-    with Server(folder) as server:
+    with Server(folder, manual_clock=True) as server:
         q = Place(server, "own", folder)
         s, t = q.text(b"one", fields={"Stream-TTL": "1"}), q.text(b"one", fields={"Stream-TTL": "3600"})
         server.kill()
-        time.sleep(1.2)
+        q.clock.advance(1.2)
         server.start()
         s.get(status=404)
         s.put(status=201)
@@ -140,7 +140,7 @@ def forks_and_what_is_gone_survive(p):
         check(g.all() == b"one", g.all())
         g.delete()
         for t in (s, f, g):
-            until(lambda t=t: t.head(status=(404, 410)).status == 404, "freed", 5)
+            until(lambda t=t: t.head(status=(404, 410)).status == 404, "freed")
     both_ends(p, run)
 
 

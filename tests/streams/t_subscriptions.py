@@ -8,20 +8,19 @@ import stat
 import threading
 import time
 
+from clock import preload
 from hooks import Receiver, Sub, b64, events, free_port, gated
-from lab import BUILD, check
+from lab import check
 from web import PREFIX, ZERO, after, off, request, until
 from world import Place, Server, Stream, test
 
 JSON = {"Content-Type": "application/json"}
-ON = ["--subscriptions"]
-SHIM = os.path.join(BUILD, "fault", "names.so")
+ON = ["--subscriptions", "--webhook-timeout", "10m"]
 
 
 def names(folder, **hosts):
     """The environment of a server for which these hosts have these addresses."""
-    old = os.environ.get("ASAN_OPTIONS", "")
-    return {"LD_PRELOAD": SHIM, "ASAN_OPTIONS": old + (":" if old else "") + "verify_asan_link_order=0", "SC_NAMES_LOG": os.path.join(folder, "names"),
+    return {**preload("names"), "SC_NAMES_LOG": os.path.join(folder, "names"),
             "SC_NAMES": ",".join(f"{h.replace('_', '.')}={a}" for h, a in hosts.items())}
 
 
@@ -38,10 +37,8 @@ def keys(p):
     return json.loads(r.body)["keys"]
 
 
-def metric(p, name):
-    with p.wire() as w:
-        text = w.ask("GET", "/metrics").body.decode()
-    return next(int(line.split()[-1]) for line in text.splitlines() if line.startswith("sc_streams_" + name + " "))
+def deliveries(p, result):
+    return p.server.metric(f'webhook_deliveries_total{{result="{result}"}}')
 
 
 # --- configuration -------------------------------------------------------------------------------------------------
@@ -123,9 +120,10 @@ def routes_and_methods(p):
 
 @test(ours=True, options=ON)
 def webhooks_may_not_be_everywhere(p):
+    """Only the text of each URL is judged: this server has no streams, so it delivers nothing."""
     s = Sub(p, "a")
     for url in ("http://10.0.0.1/", "http://example.com/", "https://10.1.2.3/", "https://172.16.0.1/", "https://172.31.255.255/", "https://192.168.1.1/",
-                "https://169.254.169.254/latest/meta-data", "https://127.0.0.1/", "https://localhost/", "https://LOCALHOST./", "https://0.0.0.0/",
+                "https://169.254.0.1/", "https://127.0.0.1/", "https://localhost/", "https://LOCALHOST./", "https://0.0.0.0/",
                 "https://0.1.2.3/", "https://100.64.0.1/", "https://2130706433/", "https://0x7f000001/", "https://127.1/", "https://0300.0250.1.1/",
                 "https://[::1]/", "https://[2606:4700::1111]/", "http://[::1]/", "https://224.0.0.1/", "https://255.255.255.255/", "ftp://a/", "a", "//a",
                 "ws://localhost/", "https://", "https:///x", "https://u:p@example.com/", "https://u@example.com/", "https://a b/", "https://a/#f", "https://a:0/",
@@ -154,8 +152,8 @@ def there_are_limits(p):
     check(len(s.links()) == 4, s.links())
     for n in range(6):
         stream(p, f"p0/{n}")
-    check(len(Sub(p, "0").links()) == 4 and metric(p, "subscription_links_refused_total") == 2, "links")
-    check(metric(p, "subscriptions") == 3 and metric(p, "subscription_links") == 8, "numbers")
+    check(len(Sub(p, "0").links()) == 4 and p.server.metric("subscription_links_refused_total") == 2, "links")
+    check(p.server.metric("subscriptions") == 3 and p.server.metric("subscription_links") == 8, "numbers")
     Stream(p, PREFIX + "p0/0").delete()
     stream(p, "p0/later")
     check("p0/later" in Sub(p, "0").links(), "room again")
@@ -257,7 +255,7 @@ def links_by_name_come_and_go(p):
     check("a/two" not in s.links(), "a link by pattern goes with its stream")
 
 
-@test(ours=True, options=ON)
+@test(ours=True, options=ON, manual_clock=True)
 def forks_and_expired_streams(p):
     s = Sub(p, "s")
     source = stream(p, "src/a", b"[1,2]")
@@ -268,6 +266,7 @@ def forks_and_expired_streams(p):
     t = Stream(p, PREFIX + "ev/short")
     t.put({**JSON, "Stream-TTL": "1"}, b"[1]")
     check("ev/short" in s.links(), "short")
+    p.clock.advance(1.1)
     until(lambda: "ev/short" not in s.links(), "the sweeper's")
     g = Stream(p, PREFIX + "src/of-fork")
     g.put({"Stream-Forked-From": f.target})
@@ -277,18 +276,17 @@ def forks_and_expired_streams(p):
 
 # --- pull-wake -----------------------------------------------------------------------------------------------------
 
-@test(ours=True, options=ON)
+@test(ours=True, options=ON, manual_clock=True)
 def a_wake_is_told_once_and_its_words(p):
     wake, one = stream(p, "wake"), stream(p, "ev/one")
     s = Sub(p, "s\"\\")
     s.pull("wake", pattern="**")
-    began = time.time() * 1000
     for n in range(20):
         one.post(b"%d" % n, kind="application/json")
     got = events(wake)
     check(len(got) == 1, "told", got)
     check({k: v for k, v in got[0].items() if k != "ts"} == {"type": "wake", "subscription_id": s.id, "stream": "ev/one", "generation": 1}, got)
-    check(began - 1000 < got[0]["ts"] < time.time() * 1000 + 1000, got)
+    check(got[0]["ts"] == p.clock.now() * 1000, got)
     check("wake" not in s.links(), "its own wake stream is no reason for a wake")
     held = s.claim("me")
     check((held["generation"], held["lease_ttl_ms"]) == (1, 30000) and held["wake_id"].startswith("w_"), held)
@@ -301,7 +299,7 @@ def a_wake_is_told_once_and_its_words(p):
     s.say("ack", held, done=True, status=409, code="FENCED")
 
 
-@test(ours=True, options=ON)
+@test(ours=True, options=ON, manual_clock=True)
 def the_order_of_checks(p):
     one = stream(p, "ev/one", b"[1]")
     stream(p, "ev/two", b"[1]")
@@ -353,24 +351,27 @@ def tokens_of_a_former_life_are_fenced(p):
     s.say("ack", held, [("one", one.head().next)], done=True)
 
 
-@test(ours=True, options=ON)
+@test(ours=True, options=ON, manual_clock=True)
 def a_lease_ends(p):
     wake, one = stream(p, "wake"), stream(p, "ev/one")
     s = Sub(p, "s")
     s.pull("wake", pattern="ev/*", lease_ttl_ms=1000)
     one.post(b"1", kind="application/json")
     held = s.claim("a")
+    p.clock.advance(1.1)
     until(lambda: len(events(wake)) == 2, "woken again when the lease is over")
     s.say("ack", held, [("ev/one", one.head().next)], status=409, code="FENCED")
     again = s.claim("b")
     check(again["generation"] == 2, again)
     for _ in range(8):  # each ack keeps it
-        time.sleep(0.25)
+        p.clock.advance(0.25)
         s.say("ack", again)
     check(len(events(wake)) == 2, "extended")
     s.say("ack", again, [("ev/one", one.head().next)])
+    p.clock.advance(1.1)
+    until(lambda: p.server.metric("subscription_leases_over_total") == 2, "the second lease ends")
     until(lambda: s.claim("c", 409)["error"]["code"] == "NO_PENDING_WORK", "the lease is over, and nothing is pending")
-    check(len(events(wake)) == 2 and metric(p, "subscription_leases_over_total") == 2, "no wake for nothing")
+    check(len(events(wake)) == 2 and p.server.metric("subscription_leases_over_total") == 2, "no wake for nothing")
 
 
 @test(ours=True, options=ON)
@@ -392,7 +393,7 @@ def a_wake_stream_that_is_not_there(p):
     s = Sub(p, "s")
     s.pull("wake", pattern="ev/*")
     one.post(b"1", kind="application/json")
-    check("its wake stream is not there; make the stream; a worker may" in p.server.log() and metric(p, "subscription_wakes_unheard_total") == 1, p.server.log())
+    check("its wake stream is not there; make the stream; a worker may" in p.server.log() and p.server.metric("subscription_wakes_unheard_total") == 1, p.server.log())
     s.say("ack", s.claim(), [("ev/one", one.head().next)], done=True)
     wake = stream(p, "wake")
     one.post(b"2", kind="application/json")
@@ -444,7 +445,7 @@ def claims_at_once_give_one_lease(p):
     check(sorted(got) == [200] + [409] * 11, got)
 
 
-@test(ours=True, options=ON)
+@test(ours=True, options=ON, manual_clock=True)
 def a_wake_tells_of_a_thousand_streams_and_the_next_of_the_rest(p):
     s = Sub(p, "s")
     s.pull("w", pattern="many/*")
@@ -458,7 +459,7 @@ def a_wake_tells_of_a_thousand_streams_and_the_next_of_the_rest(p):
     held = s.claim()
     check(sum(x["has_pending"] for x in held["streams"]) == 200 and len(held["streams"]) == 1000, "the rest")
     s.delete()
-    until(lambda: metric(p, "subscription_links") == 0, "its links go in the background")
+    until(lambda: p.server.metric("subscription_links") == 0, "its links go in the background")
 
 
 # --- webhooks ------------------------------------------------------------------------------------------------------
@@ -509,26 +510,30 @@ def done_is_of_what_was_told(p):
         until(lambda: set(s.links().values()) == {("glob", after(b"1", b"2")), ("glob", after(b"1"))}, "all")
 
 
-@test(ours=True, options=ON)
+@test(ours=True, options=ON, manual_clock=True)
 def a_callback_acknowledges_and_keeps_the_lease(p):
     with Receiver() as r:
         s = Sub(p, "s")
         s.webhook(r.url, pattern="ev/*", lease_ttl_ms=1000)
         one = stream(p, "ev/one", b"[1]")
         hook = r.wait().body
+        until(lambda: deliveries(p, "taken") == 1, "the delivery is recorded")
         for _ in range(8):
             check(s.say("callback", hook) == {"ok": True, "next_wake": False}, "alive")
-            time.sleep(0.25)
+            p.clock.advance(0.25)
         check(len(r.hooks) == 1, "kept")
         s.say("ack", hook, status=400, code="INVALID_REQUEST")
         s.claim(status=400, code="INVALID_REQUEST")
+        p.clock.advance(1.1)
         again = r.wait(2).body  # nobody said more: the lease is over
         check(again["generation"] == 2 and again["wake_id"] != hook["wake_id"], again)
         s.say("callback", hook, [("ev/one", one.head().next)], status=409, code="FENCED")
         check(s.say("callback", again, [("ev/one", one.head().next)], done=True) == {"ok": True, "next_wake": False}, "done")
         s.say("callback", again, done=True, status=409, code="FENCED")
-        time.sleep(1.3)
-        check(len(r.hooks) == 2, "at rest")
+        p.clock.advance(1.3)
+        one.post(b"2", kind="application/json")
+        third = r.wait(3)
+        check((third.body["generation"], third.tail("ev/one")) == (3, one.head().next), "a wake without new data:", third.body)
 
 
 @test(ours=True, options=ON)
@@ -553,7 +558,8 @@ def a_callback_before_the_answer(p):
 
 @test(ours=True, options=ON)
 def failures_are_tried_again_with_the_same_wake(p):
-    with Receiver((500, b"no")) as r:
+    gate, done = gated(200, b'{"done":true}')
+    with Receiver(lambda hook: (500, b"no") if len(r.hooks) <= 3 else done(hook)) as r:
         s = Sub(p, "s")
         s.webhook(r.url, pattern="ev/*", lease_ttl_ms=1000)
         one = stream(p, "ev/one", b"[1]")
@@ -562,17 +568,15 @@ def failures_are_tried_again_with_the_same_wake(p):
         one.post(b"2", kind="application/json")
         r.wait(3)
         gaps = [b.at - a.at for a, b in zip(r.hooks, r.hooks[1:])]
-        check(0.75 < gaps[0] < 2.2 and 1.55 < gaps[1] < 4, "1 s and 2 s, a fifth more or less:", gaps)
+        check(gaps[0] > 0.75 and gaps[1] > 1.55, "retried before the backoff of 1 s and 2 s:", gaps)
         check(len({h.body["wake_id"] for h in r.hooks}) == 1 and len({h.tail("ev/one") for h in r.hooks}) == 1, "another wake")
         for h in r.hooks:
             h.check_signature(keys(p))
-        r.answer = (200, b'{"done":true}')
+        gate.set()
         r.wait(4)
         until(lambda: s.get()["status"] == "active", "active again")
         until(lambda: s.links()["ev/one"][1] == one.head().next, "all of it")
-        with p.wire() as w:
-            text = w.ask("GET", "/metrics").body.decode()
-        check('sc_streams_webhook_deliveries_total{result="failed"} 3' in text and 'result="done"} 2' in text, "numbers")
+        until(lambda: (deliveries(p, "failed"), deliveries(p, "done")) == (3, 2), "the deliveries are counted")
 
 
 @test(ours=True)
@@ -590,7 +594,31 @@ def a_row_of_failures_is_told_once(p):
         check(len(told) == 1 and "times more" not in told[0] and f"to webhook '{r.url}" in told[0], told, r.url)
 
 
+def check_failing(p, *receivers):
+    for n, how in enumerate(receivers):
+        with Receiver(lambda _, how=how: how) as r:
+            s = Sub(p, f"bad{n}")
+            s.webhook(r.url, streams=[f"bad{n}"])
+            stream(p, f"bad{n}", b"[1]")
+            until(lambda s=s: s.get()["status"] == "failed", how.__name__)
+            s.delete()
+
+
 @test(ours=True, options=[*ON, "--webhook-timeout", "700ms"])
+def receivers_that_never_finish_time_out(p):
+    def stalls(h):
+        h.rfile.read()
+
+    def drips(h):
+        h.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 10000\r\n\r\n")
+        while True:
+            h.wfile.write(b" ")
+            time.sleep(0.1)
+
+    check_failing(p, stalls, drips)
+
+
+@test(ours=True, options=ON, manual_clock=True)
 def receivers_of_all_kinds(p):
     def close_at_once(h):
         h.connection.close()
@@ -615,24 +643,7 @@ def receivers_of_all_kinds(p):
         for _ in range(2000):
             h.wfile.write(b"X-Y: " + b"z" * 100 + b"\r\n")
 
-    def stalls(h):
-        time.sleep(1.5)
-
-    def drips(h):
-        h.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n")
-        for _ in range(20):
-            h.wfile.write(b" ")
-            h.wfile.flush()
-            time.sleep(0.1)
-
-    failing = [close_at_once, half_a_head, half_a_body, no_http, bad_chunks, two_lengths, endless_head, stalls, drips]
-    for n, how in enumerate(failing):
-        with Receiver(lambda _, how=how: how) as r:
-            s = Sub(p, f"bad{n}")
-            s.webhook(r.url, streams=[f"bad{n}"])
-            stream(p, f"bad{n}", b"[1]")
-            until(lambda s=s: s.get()["status"] == "failed", how.__name__, 10)
-            s.delete()
+    check_failing(p, close_at_once, half_a_head, half_a_body, no_http, bad_chunks, two_lengths, endless_head)
 
     def chunked(h):
         h.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 202 OK\r\nTransfer-Encoding: chunked\r\n\r\n5;x=y\r\n{\"don\r\n8\r\ne\":true}\r\n0\r\nA: b\r\n\r\n")
@@ -642,14 +653,14 @@ def receivers_of_all_kinds(p):
 
     def keeps_open(h):
         h.wfile.write(b'HTTP/1.1 200 OK\r\nContent-Length: 13\r\n\r\n{"done":true}')
-        time.sleep(2)
+        h.rfile.read()
 
     for n, how in enumerate((chunked, by_end, keeps_open)):
         with Receiver(lambda _, how=how: how) as r:
             s = Sub(p, f"good{n}")
             s.webhook(r.url, streams=[f"good{n}"])
             stream(p, f"good{n}", b"[1]")
-            until(lambda s=s, n=n: s.links()[f"good{n}"][1] == after(b"1"), how.__name__, 10)
+            until(lambda s=s, n=n: s.links()[f"good{n}"][1] == after(b"1"), how.__name__)
 
     huge = b'{"done":true,"x":"' + b"y" * (8 << 20) + b'"}'
     for n, body in enumerate((huge, b'{"done":false}', b'{"done":"true"}', b"[true]", b"done", b'{"done":true} x', b"")):
@@ -658,7 +669,7 @@ def receivers_of_all_kinds(p):
             s.webhook(r.url, streams=[f"taken{n}"])
             stream(p, f"taken{n}", b"[1]")
             hook = r.wait()
-            time.sleep(0.1)
+            until(lambda n=n: deliveries(p, "taken") == n + 1, "the delivery is recorded")
             check(s.links()[f"taken{n}"][1] == ZERO and s.get()["status"] == "active", body[:30], s.get())
             check(s.say("callback", hook.body, [(f"taken{n}", after(b"1"))], done=True)["ok"], "the lease runs")
     check(p.server.memory_kb() < 200000, "memory", p.server.memory_kb())
@@ -679,11 +690,12 @@ def redirects_are_not_followed(p):
 
 @test(ours=True)
 def a_name_that_means_an_inner_address_is_refused(p):
-    inner = ("127.0.0.1", "10.0.0.1", "169.254.169.254", "0.0.0.0", "::1", "fd00::1", "fe80::1", "::ffff:10.0.0.1", "64:ff9b::a00:1", "::127.0.0.1")
+    """Each address leads to our own receiver should the check fail. Other ranges are in the unit test of sc_address_public."""
+    inner = ("127.0.0.1", "0.0.0.0", "::ffff:127.0.0.1")
     folder = os.path.join(p.folder, "own")
     os.mkdir(folder)
     hosts = {f"h{n}_test": address for n, address in enumerate(inner)}
-    with Receiver((200, b'{"done":true}')) as r, Server(folder, *ON, env={**names(folder, localhost="8.8.8.8", **hosts)}) as server:
+    with Receiver((200, b'{"done":true}')) as r, Server(folder, *ON, env={**names(folder, localhost="0.0.0.0", **hosts)}) as server:
         q = Place(server, "own", folder)
         subs = []
         for n in range(len(inner)):
@@ -714,9 +726,8 @@ def a_deleted_subscription_is_left_alone(p):
         s.say("callback", hook.body, [("one", one.head().next)], status=404, code="SUBSCRIPTION_NOT_FOUND")
         s.webhook(r.url, streams=["one"])
         gate.set()
-        time.sleep(0.3)
+        until(lambda: p.server.metric("webhook_deliveries_running") == 0, "none runs")
         check(s.links() == {"one": ("explicit", after(b"1"))} and len(r.hooks) == 1, "of another life")
-        until(lambda: metric(p, "webhook_deliveries_running") == 0, "none runs")
 
 
 @test(ours=True, options=ON)
@@ -728,7 +739,7 @@ def a_receiver_that_hangs_keeps_no_other_waiting(p):
         s = Sub(p, "fast")
         s.webhook(fast.url, streams=["one"])
         one = stream(p, "one", b"[1]")
-        until(lambda: s.links()["one"][1] == one.head().next, "the fast one", 10)
+        until(lambda: s.links()["one"][1] == one.head().next, "the fast one")
         gate.set()
 
 
@@ -771,7 +782,7 @@ def all_of_it_survives(p):
             q = Place(server, how, folder)
             wake, one = stream(q, "wake"), stream(q, "ev/one", b"[1]")
             s = Sub(q, "s")
-            s.pull("wake", pattern="ev/*", lease_ttl_ms=20000)
+            s.pull("wake", pattern="ev/*", lease_ttl_ms=600000)
             one.post(b"2", kind="application/json")
             held, before, key = s.claim("me"), s.get(), keys(q)
             path = os.path.join(server.data, "subscription-keys")

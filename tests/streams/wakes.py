@@ -15,8 +15,8 @@ import time
 
 from world import Place, Server, Wrong, check
 from hooks import JSON, Receiver, Sub
-from lab import Lab, run
-from web import PREFIX, Gone, until
+from lab import LIMIT_S, Lab, run
+from web import PREFIX, Gone, request, until
 
 lab = Lab()
 ROUNDS = int(os.environ.get("SC_ROUNDS", "3"))
@@ -31,6 +31,7 @@ class World:
         self.place = Place(server, "wakes", folder)
         self.random = random.Random(SEED * 100 + number)
         self.stop = threading.Event()
+        self.writers_done = threading.Event()
         self.lock = threading.Lock()
         self.acked = {}              # path: the messages that were acknowledged to their writer
         self.seen = {"pull": {}, "hook": {}}   # path: {offset after: messages up to there}, by who did the work
@@ -50,7 +51,7 @@ class World:
 
     def ask(self, method, path, fields=(), body=None, query=""):
         def once():
-            with self.place.wire(limit_s=20) as w:
+            with self.place.wire() as w:
                 return w.ask(method, PREFIX + path + query, fields, body)
         return self.try_hard(once)
 
@@ -71,7 +72,9 @@ class World:
         while not self.stop.is_set():
             fields = {**JSON, "Producer-Id": "w", "Producer-Epoch": "0", "Producer-Seq": str(seq)}
             r = self.ask("POST", path, fields, b"%d" % seq)
-            check(r.status in (200, 204, 503), "an append:", r)
+            if r.status not in (200, 204, 503):
+                self.wrong.append(f"an append: {r}")
+                return
             if r.status != 503:
                 self.acked[path].append(seq)
                 seq += 1
@@ -140,8 +143,11 @@ class World:
             pass
         return 200, b"{}"
 
+    def written(self):
+        return sum(len(sent) >= 5 for sent in list(self.acked.values())) == STREAMS
+
     def at_rest(self, who):
-        if not self.stop.is_set():
+        if not self.writers_done.is_set():
             return False
         sub = self.pull if who == "pull" else self.hook
         try:
@@ -161,15 +167,16 @@ class World:
                 time.sleep(self.random.uniform(0.2, 0.9))
                 self.server.kill()
                 self.server.start()
-            time.sleep(0.3)
+            until(lambda: self.wrong or self.written(), "every writer has made progress")
             self.stop.set()
             for t in threads:
-                t.join(30)
+                t.join(LIMIT_S)
                 check(not t.is_alive(), "a writer hangs")
+            self.writers_done.set()
             for who in ("pull", "hook"):
-                until(lambda who=who: self.wrong or self.at_rest(who), f"{who}: all is acknowledged\n{self.server.log()[-600:]}", 60)
+                until(lambda who=who: self.wrong or self.at_rest(who), f"{who}: all is acknowledged\n{self.server.log()[-600:]}")
             for t in workers:
-                t.join(30)
+                t.join(LIMIT_S)
                 check(not t.is_alive(), "a worker hangs")
         check(not self.wrong, "\n".join(self.wrong[:5]))
         total = 0
@@ -211,13 +218,12 @@ def a_wake_and_its_append_are_one(folder):
             sub = Sub(place, f"s{n}")
             sub.pull("wake", pattern=f"one/{n}/*")
             w = place.wire()
-            killer = threading.Timer(0.0005 * (n % 5), server.kill)
-            killer.start()
-            try:
-                w.ask("PUT", f"{PREFIX}one/{n}/s", JSON, b"[1]")
-            except LOST:
-                pass
-            killer.join()
+            w.send(request("PUT", f"{PREFIX}one/{n}/s", JSON, b"[1]"))
+            if n % 5 == 4:
+                check(w.reply().status == 201, "the stream was not created")
+            else:
+                time.sleep(0.0005 * (n % 5))
+            server.kill()
             server.start()
             with place.wire() as w:
                 there = w.ask("HEAD", f"{PREFIX}one/{n}/s").status == 200
@@ -225,7 +231,7 @@ def a_wake_and_its_append_are_one(folder):
             check(len(told) == there and (f"one/{n}/s" in sub.links()) == there, "stream", there, "told", told, sub.links())
             sub.claim(status=200 if there else 409)
             found += there
-        check(found > 0, "it was never stored")
+        check(found >= 3, "an acknowledged stream was lost")
 
 
 if __name__ == "__main__":

@@ -18,21 +18,24 @@ import traceback
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "fault"))
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
+from clock import WALL, Clock  # noqa: E402
 from lab import BIN, LIMIT_S, ROOT, Wrong, check, environment, read_ready  # noqa: E402
-from web import ALLOWED, EXPOSED, METHODS, PREFIX, Sse, Wire, request  # noqa: E402
+from web import ALLOWED, EXPOSED, METHODS, PREFIX, Sse, Wire, request, until  # noqa: E402
 
 REFERENCE = os.environ.get("SC_STREAMS_REFERENCE") == "1"
 INTEROP = os.environ.get("SC_INTEROP", os.path.join(ROOT, "build", "interop"))
 THREADS = int(os.environ.get("SC_TEST_THREADS", "8"))
+HOUR_MS = 3600000  # a time-out that must not be what ends a test
 
 
 class Server:
     """A server in a process of its own, in a folder; the folder stays when it ends."""
 
-    def __init__(self, folder, *options, long_poll_ms=10000, env=None, preexec_fn=None):
+    def __init__(self, folder, *options, long_poll_ms=HOUR_MS, manual_clock=False, env=None, preexec_fn=None):
         self.folder, self.options, self.long_poll_ms = folder, list(options), long_poll_ms
         self.data = os.path.join(folder, "streams")
-        self.env, self.preexec_fn = env, preexec_fn
+        self.clock = Clock(folder, WALL) if manual_clock else None
+        self.env, self.preexec_fn = {**(self.clock.env if self.clock else {}), **(env or {})}, preexec_fn
         self.port, self.process, self.lives = 0, None, 0
         self.start()
 
@@ -49,7 +52,7 @@ class Server:
             return [os.path.join(INTEROP, "durable", "bin", "node"), os.path.join(INTEROP, "durable", "reference.mjs"), self.data, str(self.port), str(fd),
                     str(self.long_poll_ms)]
         return [os.path.join(BIN, "sc-streams"), self.data, "--listen", f"127.0.0.1:{self.port}", "--ready-fd", str(fd),
-                "--long-poll", f"{self.long_poll_ms}ms", *self.options]
+                "--long-poll", f"{self.long_poll_ms}ms", "--sse", "1h", "--head-timeout", "1h", "--idle-timeout", "1h", *self.options]
 
     def start(self):
         """Start (again), on the same port."""
@@ -89,6 +92,11 @@ class Server:
     def memory_kb(self, which="RssAnon"):
         with open(f"/proc/{self.process.pid}/status", encoding="ascii") as f:
             return next(int(line.split()[1]) for line in f if line.startswith(which))
+
+    def metric(self, name):
+        with Wire(self.port) as w:
+            lines = w.ask("GET", "/metrics").body.decode().splitlines()
+        return next(int(line.split()[-1]) for line in lines if line.startswith(f"sc_streams_{name} "))
 
     def files_open(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
@@ -166,7 +174,7 @@ class Stream:
         return self.ask("DELETE", status=status, **kw)
 
     def sse(self, offset="-1", fields=(), more="", **kw):
-        return Sse(self.place.port, f"{self.target}?offset={offset}&live=sse{more}", fields, **kw)
+        return Sse(self.place.port, f"{self.target}?offset={offset}&live=sse{more}", fields, self.place.limit_s, **kw)
 
     def all(self, kind=None):
         """All bytes, over all pages."""
@@ -183,17 +191,25 @@ class Stream:
         return b"".join(parts)
 
     def waiter(self, offset, fields=()):
-        """A long-poll that has begun to wait."""
+        """A long-poll that has begun to wait. The test needs a server of its own, whose waiters are counted."""
+        server = self.place.server
+        before = 0 if REFERENCE else server.metric("waiters")
         w = self.place.wire()
+        w.ask("HEAD", self.target)
         w.send(request("GET", f"{self.target}?offset={offset}&live=long-poll", fields))
-        check(w.quiet(0.15), "the long-poll did not wait:", self.target)
+        if REFERENCE:  # it has one thread, which serves a new connection after what has already arrived
+            self.place.at(self.target).head()
+        else:
+            until(lambda: server.metric("waiters") > before or not w.quiet(0), "the long-poll waits")
+        check(w.quiet(0), "the long-poll did not wait:", self.target)
         return w
 
 
 class Place:
     """What a test is given: a server, and a corner of it that is its own."""
 
-    def __init__(self, server, name, folder):
+    def __init__(self, server, name, folder, limit_s=LIMIT_S):
+        self.limit_s, self.clock = limit_s, server.clock
         self.server, self.name, self.folder, self.number = server, name, folder, 0
 
     @property
@@ -201,7 +217,7 @@ class Place:
         return self.server.port
 
     def wire(self, **kw):
-        return Wire(self.port, **kw)
+        return Wire(self.port, self.limit_s, **kw)
 
     def stream(self, name=None):
         if name is None:
@@ -244,20 +260,21 @@ class Suite:
             return f
         return add(function) if function else add
 
-    def run_one(self, entry, shared, top, suffix=""):
+    def run_one(self, entry, shared, top):
         function, differs, _, options = entry
-        name = function.__name__ + suffix
+        name = function.__name__
         folder = os.path.join(top, name)
         os.makedirs(folder)
+        limit_s = 5 if REFERENCE and differs else LIMIT_S  # there, no response is one of the expected failures
         began = time.monotonic()
         try:
             if options:
                 options = dict(options)
                 with Server(folder, *options.pop("options", ()), **options) as server:
-                    function(Place(server, name, folder))
+                    function(Place(server, name, folder, limit_s))
                     check(server.process.poll() is None, "the server ended:", server.log()[-1500:])
             else:
-                function(Place(shared, name, folder))
+                function(Place(shared, name, folder, limit_s))
                 check(shared.process.poll() is None, "the server ended:", shared.log()[-1500:])
             why = None
         except Wrong as e:
@@ -283,17 +300,12 @@ class Suite:
             chosen = [t for t in chosen if not t[2]]
         top = os.path.realpath(tempfile.mkdtemp(prefix="sc-streams."))
         passed = failed = 0
-        again = []  # the reference server is slow where the machine is busy: once more, alone
         lock = threading.Lock()
 
-        def one(entry, last=not REFERENCE):
+        def one(entry):
             nonlocal passed, failed
-            good, line = self.run_one(entry, shared, top, ".again" if REFERENCE and last else "")
+            good, line = self.run_one(entry, shared, top)
             with lock:
-                if not good and not last:
-                    again.append(entry)
-                    print(line.replace("FAILED", "once more:", 1), flush=True)
-                    return
                 passed, failed = passed + good, failed + (not good)
                 print(line, flush=True)
 
@@ -303,8 +315,6 @@ class Suite:
             with Server(shared_folder) as shared:
                 with concurrent.futures.ThreadPoolExecutor(THREADS) as pool:
                     list(pool.map(one, chosen))
-                for entry in again:
-                    one(entry, last=True)
                 if not REFERENCE:
                     status = shared.end()
                     if status != 0:

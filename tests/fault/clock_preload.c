@@ -1,0 +1,56 @@
+/*
+ * clock_preload.c: an LD_PRELOAD shim that lets a test set a program's clocks.
+ *
+ * SC_CLOCK_FILE names a file of two native 64-bit integers: CLOCK_REALTIME and CLOCK_MONOTONIC in
+ * microseconds. Zero selects the real clock. Kernel timers still run in real time, so a program
+ * notices a change when its next timer would have been due.
+ */
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+
+static const volatile int64_t *clocks_us;
+
+__attribute__((constructor)) static void map_clock(void)
+{
+	const char *path = getenv("SC_CLOCK_FILE");
+	int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	void *map;
+
+	if (fd < 0)
+		abort();
+	map = mmap(NULL, 2 * sizeof(*clocks_us), PROT_READ, MAP_SHARED, fd, 0);
+	if (map == MAP_FAILED)
+		abort();
+	close(fd);
+	clocks_us = map;
+}
+
+int clock_gettime(clockid_t clock_id, struct timespec *tp)
+{
+	bool ours = clocks_us && (clock_id == CLOCK_REALTIME || clock_id == CLOCK_MONOTONIC);
+	int64_t us = ours ? clocks_us[clock_id] : 0;
+
+	if (!us)
+		return (int)syscall(SYS_clock_gettime, clock_id, tp);
+	tp->tv_sec = us / 1000000;
+	tp->tv_nsec = us % 1000000 * 1000;
+	return 0;
+}
+
+/* Node.js reads the time this way. */
+int gettimeofday(struct timeval *restrict tv, void *restrict tz)
+{
+	struct timespec now = { 0 };
+	int rc = clock_gettime(CLOCK_REALTIME, &now);
+
+	(void)tz;
+	TIMESPEC_TO_TIMEVAL(tv, &now);
+	return rc;
+}
