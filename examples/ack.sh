@@ -26,12 +26,12 @@ consume() {
 }
 
 # Descriptor 3 is open both ways, so that neither side waits for the other to open the fifo.
-sc-sub "$url/rows" --cursor "$work/cursor" --offset earliest --until-end --ack-fd 3 3<>"$work/acks" |
+sc-sub "$url/rows" --cursor "$work/cursor" --start earliest --until-end --ack-fd 3 3<>"$work/acks" |
 	consume "$work/first" 12
 echo "first run: rows 1 to $(wc -l <"$work/first"), acknowledged up to $(cat "$work/cursor")"
 [ "$(cat "$work/cursor")" -eq 10 ] || give_up "the cursor is not at the last acknowledged row"
 
-sc-sub "$url/rows" --cursor "$work/cursor" --until-end --ack-fd 3 3<>"$work/acks" |
+sc-sub "$url/rows" --cursor "$work/cursor" --start earliest --until-end --ack-fd 3 3<>"$work/acks" |
 	consume "$work/second" 100
 echo "second run: rows 11 to 23, acknowledged up to $(cat "$work/cursor")"
 sc-log read "$work/rows" --from 11 | cmp - "$work/second" || give_up "the rows after the last acknowledged one did not come"

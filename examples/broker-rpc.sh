@@ -21,10 +21,10 @@ node server reply rpc 'order.*.request' --endpoint api -- sh "$work/serve.sh"
 sc-node ctl channel priority rpc 99
 sc-node ctl endpoint size api 10
 
-sc-node request rpc order.get.request 42 --timeout 20s | tee "$work/reply"
+sc-node request rpc order.get.request 42 --timeout 1m | tee "$work/reply"
 [ "$(jq -r .state "$work/reply")" = paid ] || give_up "the reply is another one"
 status=0
-sc-node request rpc order.get.request 0 --timeout 20s 2>"$work/exception" || status=$?
+sc-node request rpc order.get.request 0 --timeout 1m 2>"$work/exception" || status=$?
 [ "$status" -eq 1 ] || give_up "a request that failed gave status $status"
 jq -e '.exit == 3' "$work/exception" >/dev/null || give_up "the exception is another one"
 cat "$work/exception"

@@ -24,9 +24,10 @@ beyond() { [ "$(rows)" -gt "$1" ]; }
 drained() { [ "$(sc-node ctl stats | jq '.per_endpoint.archive | .queued + .waiting_ack')" = 0 ]; }
 
 bridge
-seq $messages | jq -c '["orders","submitted",{order: .}]' | sc-node pub
 for kill in 1 2; do
-	await "the bridge to move" beyond "$(rows)"
+	before=$(rows)
+	seq $((30 * kill - 29)) $((30 * kill)) | jq -c '["orders","submitted",{order: .}]' | sc-node pub
+	await "the bridge to move" beyond "$before"
 	kill -9 "$node"
 	wait "$node" 2>/dev/null || :
 	echo "kill $kill: $(rows) in the log"

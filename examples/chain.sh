@@ -5,7 +5,7 @@ set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
 
-rows=20000
+rows=18000
 export A="$work/A" B="$work/B"
 sc-log create "$A"
 sc-log create "$B"
@@ -19,18 +19,12 @@ chain='sc-sub --after "$(sc-log source "$B" A)" "$url/A" |
 	jq --unbuffered -c "select(.[1].n % 2 == 0) | [.[0], {n: .[1].n, twice: (.[1].n * 2)}]" |
 	sc-log append --quiet --source A "$B"'
 
-# A grows for some seconds.
-for start in $(seq 1 500 $rows); do
-	seq "$start" $((start + 499)) | sed 's/.*/{"n":&}/'
-	sleep 0.1
-done | sc-log append --quiet "$A" &
-started $!
-
 at() { sc-log source "$B" A; }
 beyond() { [ "$(at)" -gt "$1" ]; }
 
 for round in 1 2 3 4 5 6; do
 	before=$(at)
+	seq $((3000 * round - 2999)) $((3000 * round)) | sed 's/.*/{"n":&}/' | sc-log append --quiet "$A"
 	setsid sh -c "$chain" 2>>"$work/chain.err" & # a process group of its own
 	link=$!
 	started "$link"

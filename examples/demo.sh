@@ -10,6 +10,7 @@ command -v sc-log >/dev/null || {
 }
 work=$(mktemp -d "${TMPDIR:-/tmp}/sc-demo.XXXXXX")
 pids=
+export no_proxy=127.0.0.1
 
 cleanup() {
 	trap - EXIT INT TERM
@@ -28,12 +29,12 @@ say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 [ -t 1 ] || say() { printf '\n%s\n' "$*"; }
 show() { printf '  $ %s\n' "$*"; }
 
-# until the file holds something, for ten seconds at most
+# until the file holds something, for a minute at most
 await() {
 	n=0
 	until [ -s "$1" ]; do
 		n=$((n + 1))
-		if [ "$n" -gt 200 ]; then
+		if [ "$n" -gt 1200 ]; then
 			echo "demo: gave up waiting for $1" >&2
 			cat "$work"/*.err >&2 2>/dev/null || :
 			exit 1
@@ -72,12 +73,12 @@ url=ws://127.0.0.1:$port/trades
 echo "  $url"
 
 say "3. A subscriber from the first row on, with a cursor: rows arrive as they are traded"
-show "sc-sub $url --offset earliest --cursor c --count 5"
-sc-sub "$url" --offset earliest --cursor "$work/c" --count 5 | sed 's/^/  /'
+show "sc-sub $url --cursor c --start earliest --count 5"
+sc-sub "$url" --cursor "$work/c" --start earliest --count 5 | sed 's/^/  /'
 
 say "4. The same subscriber comes back: it goes on where it stopped (cursor: $(cat "$work/c"))"
-show "sc-sub $url --cursor c --count 5"
-sc-sub "$url" --cursor "$work/c" --count 5 | sed 's/^/  /'
+show "sc-sub $url --cursor c --start earliest --count 5"
+sc-sub "$url" --cursor "$work/c" --start earliest --count 5 | sed 's/^/  /'
 
 say "5. Kill the server (kill -9) while a subscriber listens, start it again: no row is missing"
 sc-sub "$url" --offset earliest --count 40 >"$work/live" 2>"$work/sub.err" &

@@ -20,10 +20,7 @@ echo "$line" >>"$1/done"
 W
 
 subscribe() {
-	sc-sub "$url/orders" --cursor "$work/cursor" --offset earliest --until-end --exec "sh '$work/work.sh' '$work'"
-}
-resume() {
-	sc-sub "$url/orders" --cursor "$work/cursor" --until-end --exec "sh '$work/work.sh' '$work'"
+	sc-sub "$url/orders" --cursor "$work/cursor" --start earliest --until-end --exec "sh '$work/work.sh' '$work'"
 }
 
 status=0
@@ -33,6 +30,6 @@ tail -n 1 "$work/sub.err"
 echo "the cursor is at $(cat "$work/cursor")"
 
 touch "$work/repaired"
-resume
+subscribe
 cat "$work/done"
 sc-log read "$work/orders" | cmp - "$work/done" || give_up "not every order was worked on once"

@@ -21,14 +21,14 @@ await "three subscribers" three
 
 echo '{"headline":"one"}' >&4
 echo 'a line that is not JSON' >&4
-echo '[7,{"headline":"from another stream"}]' >&4
+echo '[17470,[1,2,3]]' >&4
 
 for who in 1 2 3; do
 	await "subscriber $who" holds "$work/got.$who" 3
 	cmp "$work/got.$who" - <<'W' || give_up "subscriber $who did not get what was sent"
 [null,{"headline":"one"}]
 [null,{"$text":"a line that is not JSON"}]
-[null,{"headline":"from another stream"}]
+[null,[17470,[1,2,3]]]
 W
 done
 cat "$work/got.1"

@@ -9,14 +9,13 @@ set -eu
 broker --no-state
 rows=300
 sc-log create "$work/orders"
-seq $rows | sed 's/.*/{"order":&}/' | sc-log append --quiet "$work/orders"
 serve "$work/orders"
 
 node receiver sub orders --endpoint receiver --format data
 
 # [offset,row] is a message with both in its data.
 bridge() {
-	sc-sub "$url/orders" --cursor "$work/cursor" --offset earliest --exec-rows 20 \
+	sc-sub "$url/orders" --cursor "$work/cursor" --start earliest --exec-rows 20 \
 		--exec 'jq -c "[\"orders\", \"row\", {offset: .[0], row: .[1]}]" | sc-node pub' 2>>"$work/bridge.err" &
 	bridge=$!
 	started "$bridge"
@@ -26,6 +25,7 @@ beyond() { [ "$(at)" -gt "$1" ]; }
 
 for kill in 1 2 3; do
 	before=$(at)
+	seq $((100 * kill - 99)) $((100 * kill)) | sed 's/.*/{"order":&}/' | sc-log append --quiet "$work/orders"
 	bridge
 	await "the bridge to move" beyond "$before"
 	kill -9 "$bridge"

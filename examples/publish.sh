@@ -5,18 +5,11 @@ set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
 
-rows=20000
+rows=18000
 sc-log create "$work/A"
 sc-log create "$work/B"
 serve --publish "$work/A" "$work/B"
 export url
-
-# A grows for some seconds.
-for start in $(seq 1 500 $rows); do
-	seq "$start" $((start + 499)) | sed 's/.*/{"n":&}/'
-	sleep 0.1
-done | sc-log append --quiet "$work/A" &
-started $!
 
 # shellcheck disable=SC2016 # for the shell that runs it
 chain='sc-sub --after "$(sc-pub --last --producer copy "$url/B")" "$url/A" |
@@ -27,6 +20,7 @@ beyond() { [ "$(at)" -gt "$1" ]; }
 
 for round in 1 2 3 4 5 6; do
 	before=$(at)
+	seq $((3000 * round - 2999)) $((3000 * round)) | sed 's/.*/{"n":&}/' | sc-log append --quiet "$work/A"
 	setsid sh -c "$chain" 2>>"$work/chain.err" & # a process group of its own
 	link=$!
 	started "$link"

@@ -19,6 +19,7 @@ while [ "$from" -le 50000 ]; do
 	sc-seal "$log" --target 256K --age 1ms
 	from=$((from + 5000))
 done
+sc-seal "$log" --target 256K --force # and what was too young for the last run
 await "the reader" holds "$work/read" 50000
 wait "$reader"
 

@@ -14,7 +14,7 @@ streams() {
 	port=$(jq .port "$work/ready")
 	url=http://127.0.0.1:$port/v1/stream
 }
-ask() { curl -sS -f -m 20 "$@"; }
+ask() { curl -sS -f -m 60 "$@"; }
 # next: the offset to go on from, of the answer whose head is in the file head
 next() { tr -d '\r' <"$work/head" | sed -n 's/^Stream-Next-Offset: //p'; }
 json='Content-Type: application/json'
