@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/program.h"
 #include "json/line.h"
+#include "log/gaps.h"
 #include "log/history.h"
 
 #define BUFFER (256u << 10)
@@ -138,6 +139,19 @@ struct origin {
 	uint64_t from, end; /* the rows that are wanted */
 };
 
+/* Starting at the log's first row must not hide that the files before it are lost. */
+static int check_start(const struct origin *at, struct sc_err *err)
+{
+	struct sc_log *log = sc_history_log(at->history);
+	struct sc_log_state state;
+	int rc;
+
+	if (!log)
+		return 0;
+	rc = sc_log_state(log, &state, err);
+	return rc < 0 || at->from != state.first_offset ? rc : sc_range_check_earliest(log, err);
+}
+
 static int origin_open(struct origin *at, const struct opts *o, const char *place,
 		       struct sc_err *err)
 {
@@ -157,12 +171,14 @@ static int origin_open(struct origin *at, const struct opts *o, const char *plac
 	if (rc < 0)
 		return rc;
 	at->name = sc_history_name(at->history);
-	return sc_history_range(at->history, &o->range, false, &at->from, &at->end, err);
+	rc = sc_history_range(at->history, &o->range, false, &at->from, &at->end, err);
+	return rc < 0 || o->range.from ? rc : check_start(at, err);
 }
 
 struct printer {
 	const struct opts *o;
 	struct sc_bytes out;
+	struct sc_gaps gaps;
 	uint64_t end; /* the first offset that is not wanted */
 	bool done;
 	bool paced; /* the first row was printed: then, at these times */
@@ -249,7 +265,9 @@ static int print_lines(struct printer *p, const struct sc_run *run, struct sc_er
 			p->done = true;
 			break;
 		}
-		rc = print_line(p, line, &parsed, run->appended_us, err);
+		rc = sc_gaps_row(&p->gaps, parsed.offset, err);
+		if (rc == 0)
+			rc = print_line(p, line, &parsed, run->appended_us, err);
 	}
 	return rc;
 }
@@ -265,7 +283,7 @@ static int print_run(struct printer *p, const struct sc_run *run, struct sc_err 
 	rc = pace(p, run, err);
 	if (rc < 0 || came)
 		return rc;
-	if (p->o->payload || p->o->times || run->last >= p->end)
+	if (p->o->payload || p->o->times || run->last >= p->end || !sc_gaps_pass_run(&p->gaps, run))
 		return print_lines(p, run, err);
 	p->done = run->last + 1 >= p->end;
 	if (run->lines.len < DIRECT) {
@@ -292,6 +310,9 @@ static int print_all(struct printer *p, struct origin *from, struct sc_err *err)
 			break;
 		rc = got < 0 ? got : print_run(p, &run, err);
 	}
+	if (rc == 0 && !came && p->o->range.to_given && !p->o->range.until_given)
+		rc = sc_gaps_row(&p->gaps, p->end, err); /* --to may point into a gap */
+	sc_gaps_finish(&p->gaps);
 	/* what was read is right, whatever follows it */
 	if (rc == 0 || err->errnum != EPIPE) {
 		int last = flush(p, rc == 0 ? err : NULL);
@@ -379,6 +400,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0)
 		rc = say_end(o, &from, err);
 	p.end = from.end;
+	p.gaps = (struct sc_gaps){ .warn = warn,
+				   .next = from.from == o->range.from ? from.from : 0 };
 	if (rc == 0 && o->verify)
 		rc = verify(o, &from, err); /* also of no row there is a hash */
 	else if (rc == 0 && from.from < from.end)

@@ -138,13 +138,8 @@ static enum sc_next at_hole(struct sc_subscriber *sub, uint64_t next, struct sc_
 		go_to_log(sub);
 		return SC_NEXT_AGAIN;
 	}
-	sc_refusal_init(&refusal, SC_REFUSAL_NOT_REPLAYABLE);
-	refusal.why = SC_WHY_EVICTED;
-	refusal.wire = sub->stream->wire;
-	refusal.offset = sub->framed;
-	refusal.earliest = next < state.first_offset ? next : state.first_offset;
-	refusal.has = SC_HAS_OFFSET | SC_HAS_EARLIEST;
-	refusal.lost = true;
+	sc_refusal_init_lost(&refusal, sub->stream->wire, sub->framed,
+			     next < state.first_offset ? next : state.first_offset);
 	if (sub->asking)
 		sub->stream->stats.refused[SC_WHY_EVICTED]++;
 	else

@@ -98,6 +98,12 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 		sub->asked = sub->want = target->offset;
 		return rc;
 	}
+	if (!target->offset && s->log && sc_range_check_earliest(s->log, err) == SC_E_DATA) {
+		sc_err_clear(err);
+		sc_refusal_init_lost(r, s->wire, state->floor, first);
+		s->stats.refused[r->why]++;
+		return 1;
+	}
 	rc = decide(s, target->offset, first, state, &start, r);
 	if (rc == 0) {
 		sub->want = start;

@@ -23,10 +23,9 @@ static void field(struct sc_err *err, const struct sc_refusal *r, unsigned bit, 
 
 static void explain_lost(const struct sc_refusal *r, const char *tried, struct sc_err *err)
 {
-	sc_err_set(
-		err, SC_E_REFUSED, tried,
-		"offsets %llu to %llu are lost: neither the log nor its archive has them (evicted)",
-		(unsigned long long)r->offset, (unsigned long long)r->earliest - 1);
+	sc_err_set(err, SC_E_REFUSED, tried,
+		   "offsets %llu to %llu are lost: the server has no copy of them (evicted)",
+		   (unsigned long long)r->offset, (unsigned long long)r->earliest - 1);
 	sc_err_next(err, "accept the loss with --offset %llu", (unsigned long long)r->earliest);
 	sc_err_field_u64(err, "first", r->offset);
 	sc_err_field_u64(err, "last", r->earliest - 1);

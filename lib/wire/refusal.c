@@ -30,6 +30,17 @@ void sc_refusal_init(struct sc_refusal *refusal, enum sc_refusal_kind kind)
 	refusal->wire = 1;
 }
 
+void sc_refusal_init_lost(struct sc_refusal *refusal, int wire, uint64_t first, uint64_t next)
+{
+	sc_refusal_init(refusal, SC_REFUSAL_NOT_REPLAYABLE);
+	refusal->why = SC_WHY_EVICTED;
+	refusal->wire = wire;
+	refusal->offset = first;
+	refusal->earliest = next;
+	refusal->has = SC_HAS_OFFSET | SC_HAS_EARLIEST;
+	refusal->lost = true;
+}
+
 int sc_refusal_code(const struct sc_refusal *refusal)
 {
 	return kinds[refusal->kind].code;

@@ -68,6 +68,8 @@ struct sc_refusal {
 };
 
 void sc_refusal_init(struct sc_refusal *refusal, enum sc_refusal_kind kind);
+/* The refusal of a replay that has reached the lost offsets [FIRST, NEXT). */
+void sc_refusal_init_lost(struct sc_refusal *refusal, int wire, uint64_t first, uint64_t next);
 /* detail from a format; cut to 80 code points, what is not UTF-8 replaced. */
 void sc_refusal_detail(struct sc_refusal *refusal, const char *format,
 		...) __attribute__((format(printf, 2, 3)));

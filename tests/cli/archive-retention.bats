@@ -176,6 +176,16 @@ every_reader_misses() {
 @test "every reader reports a lost middle segment" { every_reader_misses 101; }
 @test "every reader reports a lost last segment" { every_reader_misses 201; }
 
+@test "a lost first segment of the log itself is not taken for retention" {
+	seal 2
+	rm t/sealed/*01-*100.ndjson.zst
+	run -1 sc-log reindex t
+	run -65 sc-catchup t
+	serve server t
+	run -79 --separate-stderr sc-sub "$url/t" --offset earliest --until-end --retry 0 --json
+	reports 1 100
+}
+
 @test "a missing object is no loss while the log has its rows" {
 	seal 3 -A "$archive" --keep-rows 200
 	rm "$(object 101)"

@@ -416,6 +416,6 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 		run -64 --separate-stderr sc-seal "sub/$name" --force --archive "$shelf"
 		[[ $stderr == *"rename the log's folder"* ]]
 	done
-	run -66 --separate-stderr sc-log verify "$shelf/t"
+	run -64 --separate-stderr sc-log verify "$shelf/t"
 	[[ $stderr == *sc-catchup* && $stderr != *create* ]]
 }

@@ -364,12 +364,12 @@ static void every_way(size_t sealed)
 	log_done();
 }
 
-TEST(a_machine_that_had_sealed_some)
+LONG_TEST(a_machine_that_had_sealed_some)
 {
 	every_way(3);
 }
 
-TEST(a_machine_that_had_only_shipped)
+LONG_TEST(a_machine_that_had_only_shipped)
 {
 	every_way(0);
 }

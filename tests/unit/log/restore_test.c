@@ -675,18 +675,18 @@ static void every_call(enum how h, uint64_t sealed, uint64_t rows)
 	log_done();
 }
 
-TEST(dies_at_every_call)
+LONG_TEST(dies_at_every_call)
 {
 	every_call(DIE, 300, 400);
 	every_call(DIE, 0, 200);
 }
 
-TEST(dies_in_every_write)
+LONG_TEST(dies_in_every_write)
 {
 	every_call(TEAR, 300, 400);
 }
 
-TEST(fails_at_every_call)
+LONG_TEST(fails_at_every_call)
 {
 	every_call(FAIL_ONCE, 300, 400);
 }

@@ -371,7 +371,7 @@ static int ship_one_more(void)
 }
 
 /* Many small objects become one: the one is there before they go. */
-TEST(dies_while_objects_are_merged)
+LONG_TEST(dies_while_objects_are_merged)
 {
 	static char log_kept[300], shelf_kept[300];
 	static long nth; /* static: longjmp leaves them alone */
@@ -401,17 +401,17 @@ TEST(dies_while_objects_are_merged)
 	log_done();
 }
 
-TEST(dies_at_every_call)
+LONG_TEST(dies_at_every_call)
 {
 	every_call(DIE);
 }
 
-TEST(dies_in_every_write)
+LONG_TEST(dies_in_every_write)
 {
 	every_call(TEAR);
 }
 
-TEST(fails_at_every_call)
+LONG_TEST(fails_at_every_call)
 {
 	every_call(FAIL_ONCE);
 }
