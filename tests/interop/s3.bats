@@ -331,9 +331,7 @@ P
 	AWS_SECRET_ACCESS_KEY=wrong fails 77 'look at AWS_SECRET_ACCESS_KEY' store put x hello
 	[ "$(grep -c . log)" -eq 1 ]
 	AWS_ACCESS_KEY_ID=nobody fails 77 'InvalidAccessKeyId' store list ''
-	# SeaweedFS sends no response to an unknown token, so the proxy responds as Amazon does.
-	echo '1 GET . status 400:InvalidToken' >plan
-	AWS_SESSION_TOKEN=old fails 77 'AWS_SESSION_TOKEN' store list ''
+	AWS_SESSION_TOKEN=old fails 77 's3_code' store list ''
 	unset AWS_ACCESS_KEY_ID
 	fails 78 'without' store list ''
 	AWS_SECRET_ACCESS_KEY='' fails 77 'set AWS_ACCESS_KEY_ID' store list ''

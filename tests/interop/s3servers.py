@@ -8,6 +8,7 @@ Ends both when it is ended. The credentials are KEY_ID and SECRET below; moto ta
 """
 
 import argparse
+import contextlib
 import json
 import os
 import signal
@@ -23,6 +24,7 @@ from botocore.config import Config
 KEY_ID, SECRET = "AKIDTEST", "secret/with+chars"
 INTEROP = os.path.dirname(sys.prefix)  # setup.sh installs the servers beside the venv
 running = []
+sockets = []  # weed creates these at fixed paths and leaves them behind
 
 
 def free_ports(count):
@@ -76,6 +78,10 @@ def bucket(port, process):
 
 def weed(folder):
     binary = os.path.join(INTEROP, "seaweedfs", "bin", "weed")
+    # Creating further volumes soon after the start stalls uploads for about 15 s.
+    os.environ["WEED_MASTER_VOLUME_GROWTH_COPY_1"] = "1"
+    # With Go's default Multipath TCP listener, a client sometimes never sees the connection close.
+    os.environ["GODEBUG"] = "multipathtcp=0"
     identities = os.path.join(folder, "identities.json")
     with open(identities, "w", encoding="utf-8") as file:
         json.dump({"identities": [{"name": "tester", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}],
@@ -84,9 +90,11 @@ def weed(folder):
         s3, master, volume, filer = free_ports(4)
         data = os.path.join(folder, f"weed-{s3}")
         os.mkdir(data)
+        for role, port in {"s3": s3, "master": master, "volume": volume, "filer": filer}.items():
+            sockets.append(f"/tmp/seaweedfs-{role}-grpc-{port + 10000}.sock")
         process = spawn("weed", folder, binary, "-logtostderr", "server", "-master.telemetry=false", f"-dir={data}",
                         "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-master.port={master}", f"-volume.port={volume}",
-                        "-volume.max=100", "-master.volumeSizeLimitMB=64", f"-filer.port={filer}", "-iam=false", "-s3",
+                        "-volume.max=100", "-master.volumeSizeLimitMB=1024", f"-filer.port={filer}", "-iam=false", "-s3",
                         f"-s3.port={s3}", "-s3.port.iceberg=0", "-volume.minFreeSpace=0",
                         "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock",
                         f"-s3.config={identities}")
@@ -126,6 +134,9 @@ def main():
         for process in running:
             process.kill()
             process.wait()
+        for path in sockets:
+            with contextlib.suppress(OSError):
+                os.unlink(path)
 
 
 main()
