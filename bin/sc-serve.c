@@ -41,7 +41,8 @@ static const struct sc_opt options[] = {
 	{ .name = "bare",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, bare),
-	  .help = "no line is [offset,msg]: send each as it is, which is the default" },
+	  .help = "no line is [offset,msg]: send each as it is; the default does too, with a "
+		  "notice" },
 	SC_OPT_GROUP("What subscribers get"),
 	{ .name = "wire",
 	  .kind = SC_OPT_CHOICE,
@@ -164,7 +165,7 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 	s->token_file = o->port.token_file;
 	s->archive = o->archive;
 	s->replay_archive = o->replay_archive;
-	s->pairs = o->pairs;
+	s->pairs = o->pairs ? SC_PAIRS_ALWAYS : o->bare ? SC_PAIRS_NEVER : SC_PAIRS_AUTO;
 	s->ready_fd = o->port.ready_fd;
 	s->grace_ms = o->grace_ms;
 	s->say = sc_say_fields;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/owner.h"
 #include "base/say.h"
 #include "durable/http.h"
 #include "net/port.h"
@@ -218,14 +219,15 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
 static int lock_folder(const char *folder, struct sc_err *err)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
-	char path[PATH_MAX];
+	char path[PATH_MAX], store[PATH_MAX];
 	int fd;
 
-	if (snprintf(path, sizeof(path), "%s/serving", folder) >= (int)sizeof(path)) {
+	if (snprintf(path, sizeof(path), "%s/serving", folder) >= (int)sizeof(path) ||
+	    snprintf(store, sizeof(store), "%s/streams.mdb", folder) >= (int)sizeof(store)) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "its path is too long");
 		return sc_err_on(err, "folder", folder);
 	}
-	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+	fd = sc_owner_open(path, O_RDWR, 0644, store);
 	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0)
 		return fd;
 	if (fd < 0 || (errno != EACCES && errno != EAGAIN)) {

@@ -308,28 +308,39 @@ static int take_signal(int fd)
 	return (int)info.ssi_signo;
 }
 
+/* True if there was reason to. */
+static bool warn_of_polling(const struct sc_ds_http *http)
+{
+	struct sc_err warning;
+	char line[1200];
+
+	if (!http->o.say || !sc_ds_logs_polling(&http->logs, &warning))
+		return false;
+	sc_err_line(&warning, line, sizeof(line));
+	http->o.say(SC_WARNING, NULL, "%s", line);
+	return true;
+}
+
 /* Until INT or TERM. */
 static int watch(struct sc_ds_http *http, int signal_fd, struct sc_err *err)
 {
-	struct pollfd *polls = sc_calloc(http->logs.count + 1, sizeof(*polls));
+	bool warned = false;
 	int signo = 0;
 
-	if (!polls)
-		return sc_err_nomem(err, "cannot serve");
 	while (signo != SIGINT && signo != SIGTERM) {
-		int ms = sc_ds_logs_poll(&http->logs, polls), n;
+		struct pollfd polls[2] = { { .fd = signal_fd, .events = POLLIN } };
+		int ms = sc_ds_logs_poll(&http->logs, &polls[1]), n;
 
-		polls[http->logs.count] = (struct pollfd){ .fd = signal_fd, .events = POLLIN };
-		n = poll(polls, http->logs.count + 1, ms >= 0 && ms < TICK_MS ? ms : TICK_MS);
+		warned = warned || warn_of_polling(http);
+		n = poll(polls, 2, ms >= 0 && ms < TICK_MS ? ms : TICK_MS);
 		if (n < 0 && errno != EINTR)
-			break;
-		sc_ds_logs_turn(&http->logs, polls);
+			return sc_err_sys(err, SC_E_IO, errno, "cannot wait for signals");
+		sc_ds_logs_turn(&http->logs);
 		refresh_tokens(http);
-		signo = n > 0 && polls[http->logs.count].revents ? take_signal(signal_fd) : 0;
+		signo = n > 0 && polls[0].revents ? take_signal(signal_fd) : 0;
 		if (signo == SIGHUP)
 			reload_tls(http);
 	}
-	free(polls);
 	return signo;
 }
 

@@ -15,6 +15,8 @@
 
 static const char type[] = "application/json";
 
+static void on_change(void *arg);
+
 /* A request can ask for it, and it is not of the reserved ones. */
 static bool is_name(const char *name, size_t len)
 {
@@ -44,7 +46,9 @@ static int make(const char *spec, struct sc_ds_log *log, struct sc_err *err)
 	memcpy(log->name, spec, (size_t)(equals - spec));
 	memcpy(log->path, equals + 1, strlen(equals + 1));
 	rc = sc_log_open(log->path, SC_LOG_READ, &log->log, err);
-	return rc < 0 ? rc : sc_follow_open(log->log, &log->follow, err);
+	return rc < 0 ? rc
+		      : sc_follow_join(log->all->follows, log->log, on_change, log, &log->follow,
+				       err);
 }
 
 int sc_ds_logs_init(struct sc_ds_logs *logs, const char *const *specs, size_t count,
@@ -57,10 +61,13 @@ int sc_ds_logs_init(struct sc_ds_logs *logs, const char *const *specs, size_t co
 	logs->logs = count ? sc_calloc(count, sizeof(*logs->logs)) : NULL;
 	if (count && !logs->logs)
 		return sc_err_nomem(err, "cannot serve");
+	if (count)
+		rc = sc_follow_group_open(&logs->follows, err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		size_t other;
 
 		logs->count = i + 1;
+		logs->logs[i].all = logs;
 		rc = make(specs[i], &logs->logs[i], err);
 		if (rc == 0 && sc_ds_logs_find(logs, sc_span_str(logs->logs[i].name), &other) &&
 		    other != i) {
@@ -80,6 +87,7 @@ void sc_ds_logs_done(struct sc_ds_logs *logs)
 		free(logs->logs[i].name);
 		free(logs->logs[i].path);
 	}
+	sc_follow_group_close(logs->follows);
 	free(logs->logs);
 	if (logs->made)
 		pthread_mutex_destroy(&logs->lock);
@@ -325,19 +333,27 @@ void sc_ds_logs_unwait(struct sc_ds_logs *logs, struct sc_ds_log_wait *wait)
 	pthread_mutex_unlock(&logs->lock);
 }
 
-int sc_ds_logs_poll(const struct sc_ds_logs *logs, struct pollfd *ret_polls)
+int sc_ds_logs_poll(const struct sc_ds_logs *logs, struct pollfd *ret_poll)
 {
 	int wait_ms = -1;
 
+	*ret_poll = (struct pollfd){ .fd = logs->follows ? sc_follow_group_fd(logs->follows) : -1,
+				     .events = POLLIN };
 	for (size_t i = 0; i < logs->count; i++) {
 		int ms = sc_follow_poll_ms(logs->logs[i].follow);
 
-		ret_polls[i] = (struct pollfd){ .fd = sc_follow_fd(logs->logs[i].follow),
-						.events = POLLIN };
 		if (ms >= 0 && (wait_ms < 0 || ms < wait_ms))
 			wait_ms = ms;
 	}
 	return wait_ms;
+}
+
+bool sc_ds_logs_polling(const struct sc_ds_logs *logs, struct sc_err *ret_warning)
+{
+	for (size_t i = 0; i < logs->count; i++)
+		if (sc_follow_polling(logs->logs[i].follow, ret_warning))
+			return true;
+	return false;
 }
 
 static void wake_all(struct sc_ds_logs *logs, struct sc_ds_log *log)
@@ -353,17 +369,27 @@ static void wake_all(struct sc_ds_logs *logs, struct sc_ds_log *log)
 	pthread_mutex_unlock(&logs->lock);
 }
 
-void sc_ds_logs_turn(struct sc_ds_logs *logs, const struct pollfd *polls)
+static void on_change(void *arg)
 {
-	bool any = false;
+	struct sc_ds_log *log = arg;
 
-	for (size_t i = 0; i < logs->count; i++)
-		any = any || polls[i].revents;
+	wake_all(log->all, log);
+}
+
+void sc_ds_logs_turn(struct sc_ds_logs *logs)
+{
+	int64_t now_us = sc_mono_us();
+
+	if (logs->follows)
+		sc_follow_group_dispatch(logs->follows);
 	for (size_t i = 0; i < logs->count; i++) {
-		if (any && !polls[i].revents && polls[i].fd >= 0)
-			continue; /* nobody's time is up: one of the others has grown */
-		sc_follow_clear(logs->logs[i].follow);
-		wake_all(logs, &logs->logs[i]);
+		struct sc_ds_log *log = &logs->logs[i];
+
+		if (now_us < log->due_us)
+			continue;
+		sc_follow_clear(log->follow);
+		log->due_us = now_us + (int64_t)sc_follow_poll_ms(log->follow) * 1000;
+		wake_all(logs, log);
 	}
 }
 

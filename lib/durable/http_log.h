@@ -20,7 +20,9 @@
 #include "log/log.h"
 
 struct sc_ds_log {
+	struct sc_ds_logs *all;
 	char *name, *path;
+	int64_t due_us; /* of the next wake-up without a notification */
 	struct sc_log *log; /* the follow's */
 	struct sc_follow *follow;
 	atomic_uint_fast64_t changes; /* seen by the follow */
@@ -30,6 +32,7 @@ struct sc_ds_log {
 struct sc_ds_logs {
 	struct sc_ds_log *logs;
 	size_t count;
+	struct sc_follow_group *follows; /* NULL without logs */
 	pthread_mutex_t lock; /* of all `waits` */
 	bool made, stopped;
 };
@@ -67,10 +70,12 @@ int sc_ds_logs_wait(struct sc_ds_logs *logs, const struct sc_ds_log_reader *read
 		    struct sc_ds_log_wait *wait);
 void sc_ds_logs_unwait(struct sc_ds_logs *logs, struct sc_ds_log_wait *wait);
 
-/* Descriptors to poll for reading, COUNT of them (some -1); and how long at most, in ms. */
-int sc_ds_logs_poll(const struct sc_ds_logs *logs, struct pollfd *ret_polls);
+/* The descriptor to poll for reading (may be -1); returns how long at most, in ms, or -1. */
+int sc_ds_logs_poll(const struct sc_ds_logs *logs, struct pollfd *ret_poll);
 /* After the poll: wakes who waits. */
-void sc_ds_logs_turn(struct sc_ds_logs *logs, const struct pollfd *polls);
+void sc_ds_logs_turn(struct sc_ds_logs *logs);
+/* As sc_follow_polling, for any of the logs. */
+bool sc_ds_logs_polling(const struct sc_ds_logs *logs, struct sc_err *ret_warning);
 /* Wakes everybody, now and from now on. */
 void sc_ds_logs_stop(struct sc_ds_logs *logs);
 

@@ -106,6 +106,7 @@ int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 	struct sc_kv_options options = {
 		.tables = tables,
 		.size_max = settings->size_max ? settings->size_max : SIZE_STANDARD,
+		.size_min = settings->size_max ? 0 : SIZE_LEAST,
 		.read_only = settings->read_only,
 		.sync = true,
 		.kind = "store",
@@ -131,11 +132,6 @@ int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 	}
 	if (rc == 0)
 		rc = sc_kv_open(path, &options, &kv, err);
-	/* it is address space alone; a process may have little of it (ulimit -v) */
-	while (rc == SC_E_NOMEM && !settings->size_max && options.size_max > SIZE_LEAST) {
-		options.size_max /= 4;
-		rc = sc_kv_open(path, &options, &kv, err);
-	}
 	if (rc == 0)
 		rc = check_format(kv, settings->read_only, path, err);
 	/* a file that is new must have a name that lasts */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/owner.h"
 #include "msg/broker_internal.h"
 #include "msg/pack.h"
 #include "msg/state.h"
@@ -299,7 +300,7 @@ int sc_state_lock(const char *path, int *ret_lock, struct sc_err *err)
 		sc_err_set(err, SC_E_CANTCREAT, "cannot keep the state", "the name is too long");
 		return SC_E_CANTCREAT;
 	}
-	fd = open(name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	fd = sc_owner_open(name, O_RDWR, 0600, path);
 	if (fd < 0)
 		return failed(err, SC_E_CANTCREAT, "cannot open", name);
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0) {

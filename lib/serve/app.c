@@ -121,6 +121,22 @@ static int open_feeds(struct sc_app *app, struct sc_err *err)
 	return rc < 0 ? rc : sc_feed_pool_new(FEED_THREADS, on_read, app, &app->feeds, err);
 }
 
+static void on_logs_changed(void *arg, int events)
+{
+	(void)events;
+	sc_follow_group_dispatch(arg);
+}
+
+static int open_follows(struct sc_app *app, struct sc_err *err)
+{
+	int rc = sc_follow_group_open(&app->follows, err);
+
+	if (rc < 0 || sc_follow_group_fd(app->follows) < 0)
+		return rc;
+	return sc_watch_new(app->loop, sc_follow_group_fd(app->follows), SC_READABLE,
+			    on_logs_changed, app->follows, &app->follows_watch, err);
+}
+
 static int compare_names(const void *a, const void *b)
 {
 	const struct sc_span *x = a, *y = b;
@@ -217,6 +233,8 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 	if (rc == 0 && app->o->replay_archive)
 		rc = open_feeds(app, err);
 	if (rc == 0)
+		rc = open_follows(app, err);
+	if (rc == 0)
 		rc = open_hosts(app, err);
 	if (rc == 0)
 		rc = sc_timer_new(app->loop, on_tick, app, &app->tick, err);
@@ -258,6 +276,8 @@ int sc_serve_run(const struct sc_serve_options *options, int *ret_signo, struct 
 	sc_server_free(app.server);
 	for (size_t i = 0; i < app.host_count; i++)
 		sc_host_close(&app.hosts[i]);
+	sc_watch_free(app.follows_watch);
+	sc_follow_group_close(app.follows);
 	sc_feed_pool_free(app.feeds);
 	sc_wake_free(app.fed);
 	sc_timer_free(app.tick);

@@ -34,7 +34,7 @@ struct sc_host {
 	struct sc_stream *stream;
 	struct sc_log *log; /* NULL: standard input */
 	struct sc_follow *follow;
-	struct sc_watch *watch;   /* of the log's changes or of standard input */
+	struct sc_watch *watch;   /* of standard input */
 	struct sc_timer *timer;   /* the next pump, or look at the input */
 	struct sc_archive_note note; /* which archive its log says it has */
 	char *archive_said;          /* what was said of the archive last */
@@ -53,7 +53,7 @@ struct sc_input {
 	struct sc_bytes message; /* built from one line */
 	uint64_t lines;          /* consumed */
 	bool skipping;           /* inside a line that is too long */
-	bool eof, settled;
+	bool eof, settled, noticed_pair;
 	int64_t deadline_us;     /* for sending the rest; 0 while it is read */
 	int64_t warned_us;
 	uint64_t unsent_lines, cut_subscribers;
@@ -68,6 +68,9 @@ struct sc_app {
 	size_t host_count;
 	struct sc_span *names; /* sorted, for refusals */
 	struct sc_tokens *tokens;
+	struct sc_follow_group *follows; /* of all logs */
+	struct sc_watch *follows_watch;
+	bool warned_polling;
 	struct sc_feed_pool *feeds; /* reads archives; NULL: they are not served */
 	struct sc_wake *fed;
 	struct sc_timer *tick;

@@ -87,8 +87,6 @@ static int open_log(struct sc_host *host, const char *path, struct sc_err *err)
 {
 	int rc = sc_log_open(path, SC_LOG_READ, &host->log, err);
 
-	if (rc == 0)
-		rc = sc_follow_open(host->log, &host->follow, err);
 	if (rc == 0 && host->app->o->stream.publish) {
 		rc = sc_wake_new(host->app->loop, on_wake, host, &host->wake, err);
 		if (rc == 0)
@@ -120,6 +118,18 @@ static void pump(struct sc_host *host)
 	sc_timer_start(host->timer, rc == 1 ? wait_ms : sc_follow_poll_ms(host->follow));
 }
 
+static void warn_of_polling(struct sc_host *host)
+{
+	struct sc_err warning;
+	char line[1200];
+
+	if (host->app->warned_polling || !sc_follow_polling(host->follow, &warning))
+		return;
+	host->app->warned_polling = true;
+	sc_err_line(&warning, line, sizeof(line));
+	sc_app_say(host->app, SC_WARNING, "%s", line);
+}
+
 static void on_timer(void *arg)
 {
 	struct sc_host *host = arg;
@@ -128,18 +138,17 @@ static void on_timer(void *arg)
 		return;
 	if (host->log) {
 		sc_follow_clear(host->follow); /* its watches may have to be set anew */
+		warn_of_polling(host);
 		pump(host);
 	} else {
 		sc_input_due(&host->app->input);
 	}
 }
 
-static void on_change(void *arg, int events)
+static void on_change(void *arg)
 {
 	struct sc_host *host = arg;
 
-	(void)events;
-	sc_follow_clear(host->follow);
 	if (!host->app->ending)
 		pump(host);
 }
@@ -293,13 +302,11 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 
 int sc_host_start(struct sc_host *host, struct sc_err *err)
 {
-	int rc = 0;
+	int rc;
 
 	if (!host->log)
 		return sc_input_start(&host->app->input, host, err);
-	if (sc_follow_fd(host->follow) >= 0)
-		rc = sc_watch_new(host->app->loop, sc_follow_fd(host->follow), SC_READABLE,
-				  on_change, host, &host->watch, err);
+	rc = sc_follow_join(host->app->follows, host->log, on_change, host, &host->follow, err);
 	sc_timer_start(host->timer, 0);
 	return rc;
 }

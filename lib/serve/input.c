@@ -7,12 +7,12 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "json/line.h"
+#include "json/tail.h"
 #include "serve/app.h"
 
 #define READ_BYTES (256u << 10)
@@ -74,6 +74,20 @@ static int refuse_non_pair(const struct sc_input *in, struct sc_err *err)
 	return sc_err_next(err, "omit --pairs to send each line unchanged");
 }
 
+/* Only the user knows whether the first element is an offset or data. */
+static void notice_pair(struct sc_input *in, struct sc_span text)
+{
+	struct sc_line line;
+
+	if (in->noticed_pair || !sc_line_parse(text, false, &line))
+		return;
+	in->noticed_pair = true;
+	sc_app_say(in->host->app, SC_NOTICE,
+		   "line %" PRIu64 " looks like [offset,msg] and is sent whole; use --pairs to "
+				   "send only msg, or --bare to confirm",
+		   in->lines + 1);
+}
+
 /* The rule of sc-log append --wrap for a log without a schema. */
 static int add_line(struct sc_input *in, struct sc_span text, struct sc_err *err)
 {
@@ -82,12 +96,14 @@ static int add_line(struct sc_input *in, struct sc_span text, struct sc_err *err
 
 	if (sc_json_trim(text).len == 0)
 		return 0;
-	if (text.data[text.len - 1] == '\r')
+	if (text.len > 0 && text.data[text.len - 1] == '\r')
 		text.len--;
-	if (in->host->app->o->pairs) {
+	if (in->host->app->o->pairs == SC_PAIRS_ALWAYS) {
 		if (!sc_line_parse(text, false, &line))
 			return refuse_non_pair(in, err);
 		text = line.msg;
+	} else if (in->host->app->o->pairs == SC_PAIRS_AUTO) {
+		notice_pair(in, text);
 	}
 	sc_bytes_clear(&in->message);
 	rc = sc_row_project(NULL, text, &in->message, err);
@@ -120,19 +136,6 @@ static void consume(struct sc_input *in, size_t len)
 	in->searched = 0;
 }
 
-/* Any other JSON value shows whether it is complete. */
-static void warn_of_cut_number(const struct sc_input *in, struct sc_span line)
-{
-	struct sc_json value;
-
-	if (sc_json_scan(line, &value, NULL) == 0 &&
-	    (value.kind == SC_JSON_INTEGER || value.kind == SC_JSON_NUMBER))
-		sc_app_say(in->host->app, SC_WARNING,
-			   "line %" PRIu64
-			   " of standard input is a number without a newline and may be truncated",
-			   in->lines + 1);
-}
-
 /* Moves one line into the stream. 1: done; 0: no whole line is buffered. */
 static int take_line(struct sc_input *in, struct sc_err *err)
 {
@@ -147,8 +150,9 @@ static int take_line(struct sc_input *in, struct sc_err *err)
 	if (!in->skipping) {
 		if (!whole && !in->eof)
 			return 0;
-		if (!whole)
-			warn_of_cut_number(in, line);
+		if (!whole && sc_tail_may_be_truncated(line))
+			sc_app_say(in->host->app, SC_WARNING, "line %" PRIu64 ": " SC_TAIL_WARNING,
+				   in->lines + 1);
 		rc = add_line(in, line, err);
 		if (rc < 0)
 			return rc;

@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "base/say.h"
 #include "cast/stream.h"
+#include "log/intake.h"
 #include "net/server.h"
 
 struct sc_serve_options {
@@ -26,7 +27,7 @@ struct sc_serve_options {
 	const char *token_file; /* NULL: everybody may */
 	const char *archive;    /* the folder of the logs' archives, as sc-seal has it; NULL: what each log notes */
 	bool replay_archive;    /* what a log does not hold any more is served from its archive */
-	bool pairs;             /* every line of standard input is [offset,msg] */
+	enum sc_pairs pairs;    /* for standard input, as for a log without a schema */
 	int ready_fd;           /* -1 = none */
 	int64_t grace_ms;       /* at the end: how long subscribers may take to close */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
