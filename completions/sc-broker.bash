@@ -9,7 +9,7 @@ _sc_broker() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='-l --listen --ready-fd --root --tls-cert --tls-key --client-ca -T --token-file --admin-token-file --no-auth --origin --queue-size --max-memory --max-age --max-message --state --no-state --ack-timeout --order --plain-acks --max-nodes --max-per-address --endpoint-idle --handshake-timeout --ping --pong-timeout --grace --stats -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --root --tls-cert --tls-key --client-ca -T --token-file --admin-token-file --no-auth --origin --host --queue-size --max-memory --max-age --max-message --state --no-state --ack-timeout --order --plain-acks --max-nodes --max-per-address --endpoint-idle --handshake-timeout --ping --pong-timeout --notice --grace --stats -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=0
 		case $prev in
 		-l | --listen) kind=none ;;
@@ -21,6 +21,7 @@ _sc_broker() {
 		-T | --token-file) kind=files ;;
 		--admin-token-file) kind=files ;;
 		--origin) kind=none ;;
+		--host) kind=none ;;
 		--queue-size) kind=none ;;
 		--max-memory) kind=none ;;
 		--max-age) kind=none ;;
@@ -34,6 +35,7 @@ _sc_broker() {
 		--handshake-timeout) kind=none ;;
 		--ping) kind=words words='none' ;;
 		--pong-timeout) kind=none ;;
+		--notice) kind=none ;;
 		--grace) kind=none ;;
 		--stats) kind=none ;;
 		--options-file) kind=files ;;

@@ -22,7 +22,7 @@ _sc_streams() {
 	done
 	case $verb in
 	serve)
-		options='-l --listen --ready-fd --prefix --cert --key --client-ca -T --token-file --cors --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --key --client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		-l | --listen) kind=none ;;
@@ -33,6 +33,7 @@ _sc_streams() {
 		--client-ca) kind=files ;;
 		-T | --token-file) kind=files ;;
 		--cors) kind=none ;;
+		--host) kind=none ;;
 		--log) kind=none ;;
 		--long-poll) kind=none ;;
 		--sse) kind=none ;;
@@ -81,7 +82,7 @@ _sc_streams() {
 		esac
 		;;
 	*)
-		options='-l --listen --ready-fd --prefix --cert --key --client-ca -T --token-file --cors --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --key --client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		verbs='help serve ls trim seal verify'
 		paths=1
 		case $prev in
@@ -93,6 +94,7 @@ _sc_streams() {
 		--client-ca) kind=files ;;
 		-T | --token-file) kind=files ;;
 		--cors) kind=none ;;
+		--host) kind=none ;;
 		--log) kind=none ;;
 		--long-poll) kind=none ;;
 		--sse) kind=none ;;

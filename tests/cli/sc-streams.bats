@@ -363,7 +363,7 @@ metric() {
 	wait_for busy_answer
 	start poll curl -s -w '%{http_code}' "$base/a?offset=now&live=long-poll"
 	wait_for metric 'sc_streams_live_reads{mode="long-poll"} 1'
-	kill -TERM "$pid"
+	kill -TERM "${sc_pids[server]}"
 	wait_for has poll.out 503 # the first signal has been handled
 	running server
 	stop server

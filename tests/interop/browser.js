@@ -2,12 +2,9 @@
 //     node browser.js ws|sse URL COUNT
 // Prints the data of each message as one line, the greeting left out; status 1 with the reason on stderr.
 // The page itself comes from a server of our own on 127.0.0.1, so that the browser sends that page's Origin.
-const http = require('http');
-const { chromium } = require('playwright-core');
+const { withPage } = require('./chromium');
 
 const [kind, url, count] = [process.argv[2], process.argv[3], Number(process.argv[4])];
-const flags = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run',
-	'--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
 // Runs in the page.
 function subscribe([how, where, wanted]) {
@@ -50,29 +47,9 @@ function subscribe([how, where, wanted]) {
 	});
 }
 
-async function main() {
-	const server = http.createServer((request, response) => {
-		response.setHeader('Content-Type', 'text/html');
-		response.end('<!doctype html><title>subscriber</title>');
-	});
-	await new Promise((listening) => server.listen(0, '127.0.0.1', listening));
-	const browser = await chromium.launch({ executablePath: process.env.CHROMIUM || '/usr/bin/chromium',
-		headless: true, args: flags });
-	try {
-		const page = await browser.newPage();
-		// An EventSource of another origin needs that server's leave; subscribe from the server's own page then.
-		const home = kind === 'sse' ? new URL('/healthz', url).href : `http://127.0.0.1:${server.address().port}/`;
-		await page.goto(home);
-		for (const { text } of await page.evaluate(subscribe, [kind, url, count])) {
-			process.stdout.write(`${text}\n`);
-		}
-	} finally {
-		await browser.close();
-		server.close();
+withPage(async (page, port) => {
+	await page.goto(`http://127.0.0.1:${port}/`);
+	for (const { text } of await page.evaluate(subscribe, [kind, url, count])) {
+		process.stdout.write(`${text}\n`);
 	}
-}
-
-main().then(() => process.exit(0), (error) => {
-	console.error(error.message);
-	process.exit(1);
 });

@@ -114,6 +114,13 @@ static void run(uint64_t bytes, unsigned spread, uint64_t steps)
 
 		if (rnd(3) == 0)
 			publish(&m);
+		if (step == steps / 2) { /* messages, marks and cursors must survive */
+			uint64_t oldest = sc_ring_tail(m.ring)->number;
+
+			CHECK_OK(sc_ring_grow(m.ring, 3 * bytes, &err), &err);
+			CHECK_INT(sc_ring_bytes(m.ring), 4 * bytes);
+			CHECK_INT(sc_ring_tail(m.ring)->number, oldest);
+		}
 		if (rnd(16) == 0)
 			check_find(&m);
 		if (!sc_ring_holds(m.ring, c))

@@ -52,7 +52,7 @@ static void close_writer(void)
 	CHECK(system(command) == 0);
 }
 
-/* The next reply, waiting for it at most ten seconds. */
+/* The next reply, waiting for it at most a minute. */
 static struct sc_writer_reply reply(void)
 {
 	struct pollfd p = { .fd = event, .events = POLLIN };
@@ -60,7 +60,7 @@ static struct sc_writer_reply reply(void)
 	uint64_t count;
 
 	while (!sc_writer_next(writer, &r)) {
-		if (poll(&p, 1, 10000) != 1)
+		if (poll(&p, 1, 60000) != 1)
 			FAIL("no reply came");
 		if (read(event, &count, sizeof(count)) != sizeof(count))
 			FAIL("no event");

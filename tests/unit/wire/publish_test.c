@@ -37,6 +37,20 @@ TEST(frames)
 	CHECK_INT(p.count, 1);
 }
 
+TEST(tagged_groups_hold_any_values)
+{
+	struct sc_span row;
+
+	TAKES("[\"$rows\",[1,2],\"$rows\"]", false);
+	CHECK_INT(p.count, 2);
+	CHECK(sc_publish_next(&p, &row));
+	CHECK_SPAN(row, "[1,2]");
+	REFUSES("[\"$rows\"]", false, "empty");
+	REFUSES("[17470,[1,2]]", false, "element 1 is");
+	TAKES("{\"seq\":1,\"rows\":[\"$rows\",1]}", true);
+	CHECK_INT(p.count, 2);
+}
+
 TEST(producers)
 {
 	struct sc_span row;

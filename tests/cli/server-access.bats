@@ -1,0 +1,163 @@
+#!/usr/bin/env bats
+# Origins, hosts, CORS and browser tokens in sc-serve, sc-broker and sc-streams.
+# shellcheck disable=SC2154 # common.bash sets port, url, pid and ended
+
+load ../lib/common
+load http
+
+setup() {
+	sc_setup
+	sc-log create t
+	seq 3 | sc-log append -q t
+}
+
+teardown() { sc_teardown; }
+
+foreign='Origin: http://other.test'
+preflight=(-X OPTIONS -H 'Access-Control-Request-Method: GET' -H 'Access-Control-Request-Headers: authorization')
+
+# each_server FUNCTION: call it with the command line of each server.
+each_server() {
+	"$1" sc-serve t
+	"$1" sc-broker --no-state
+	"$1" sc-streams d
+}
+
+# broker_stop REPLY HEADER...: send the command stop and wait for a reply that contains REPLY.
+broker_stop() {
+	handshake 101 /e "${@:2}"
+	# A binary frame with a zero mask: [uid, "system", "stop", nil, nil].
+	printf '\x82\xa1\0\0\0\0\x95\xc4\x100123456789abcdef\xa6system\xa4stop\xc0\xc0' >&"$socket"
+	start reply bash -c "exec cat <&$socket"
+	wait_for has reply.out "$1"
+}
+
+@test "sc-serve: a foreign origin can subscribe but not publish" {
+	serve server --publish t
+	for origin in http://other.test null '' http://localhost.other.test http://127.0.0.1.other.test http://notlocalhost; do
+		handshake 403 '/t?publish' "Origin: $origin"
+		handshake 101 /t "Origin: $origin"
+	done
+	for origin in http://localhost:3000 http://app.localhost http://127.0.0.2 'http://[::1]:80' https://Server.test; do
+		handshake 101 '/t?publish' "Origin: $origin"
+	done
+	run -77 sc-pub --origin http://other.test "$url/t" <<<'{"n":1}'
+	[[ $output == *--origin* && $(sc-log read t | wc -l) -eq 3 ]]
+}
+
+@test "sc-serve: --origin or a token lets a foreign origin publish" {
+	echo secret >tokens
+	for option in --origin=http://other.test '--origin=*' --token-file=tokens; do
+		serve server --publish "$option" t
+		sc-pub --token-file tokens --origin http://other.test "$url/t" <<<'{"n":1}'
+	done
+	[[ $(sc-log read t | wc -l) -eq 6 ]]
+}
+
+@test "sc-broker: a foreign origin needs --origin or a token to stop it" {
+	ready server sc-broker -l :0
+	broker_stop 'allow it with sc-broker --origin' "$foreign"
+	request 200 /healthz
+	echo secret >tokens
+	for option in --origin=http://other.test --token-file=tokens; do
+		stop server KILL
+		ready server sc-broker -l :0 "$option"
+		broker_stop stopping "$foreign" 'Sec-WebSocket-Protocol: sc.bearer.secret'
+	done
+}
+
+@test "sc-streams: --cors refuses the writes of other origins" {
+	text=(-H 'Content-Type: text/plain' -d x)
+	ready server sc-streams d -l :0
+	request 201 /v1/stream/a -X PUT "${text[@]}" -H "$foreign"
+	for cors in none http://app.test; do
+		ready server sc-streams d -l :0 --cors "$cors" --subscriptions
+		for origin in http://other.test null http://127.0.0.1:1; do
+			request 403 /v1/stream/a "${text[@]}" -H "Origin: $origin"
+		done
+		request 403 /v1/stream/b -X PUT -H "$foreign"
+		request 403 /v1/stream/a -X DELETE -H "$foreign"
+		request 403 /v1/stream/__ds/subscriptions/s/claim -d '{}' -H "$foreign"
+		request 200 /v1/stream/a -H "$foreign"
+		[[ $(<body) == x && $(header Content-Security-Policy) == sandbox ]]
+	done
+	request 204 /v1/stream/a "${text[@]}"
+	request 204 /v1/stream/a "${text[@]}" -H 'Origin: http://app.test'
+	request 204 /v1/stream/a "${text[@]}" -H "Origin: http://127.0.0.1:$port"
+	request 204 /v1/stream/a "${text[@]}" -H 'Origin: https://proxy.test' -H 'Sec-Fetch-Site: same-origin'
+}
+
+check_notice() {
+	local option=--origin restriction
+
+	[[ $1 != sc-streams ]] || option=--cors
+	ready server "$@" -l :0
+	[[ $(grep -c "any web page can .* $option" server.err) -eq 1 ]]
+	for restriction in "$option=http://app.test" --token-file=tokens; do
+		ready server "$@" -l :0 "$restriction"
+		run -1 has server.err 'web page'
+	done
+	ready server "$@" -l unix:socket
+	run -1 has server.err 'web page'
+}
+
+@test "a server that any page can use prints one notice with the option" {
+	echo secret >tokens
+	each_server check_notice
+}
+
+check_hosts() {
+	local host
+
+	ready server "$@" -l :0 --host one.test --host two.test:81
+	for host in ONE.test:80 two.test:81 localhost '[::1]:80'; do
+		request 200 /metrics -H "Host: $host"
+	done
+	for host in two.test:82 a.one.test; do
+		request 403 /metrics -H "Host: $host"
+		has body --host
+	done
+	handshake 403 /t
+	start server "$@" -l :0 --host http://one.test
+	await server
+	[[ $ended -eq 64 ]]
+	has server.err 'is not a host name'
+}
+
+@test "--host refuses other names" {
+	each_server check_hosts
+}
+
+@test "CORS headers go to allowed origins only, also with a refusal" {
+	serve server t
+	request 200 /t -I -H "$foreign"
+	[[ -z $(header Access-Control-Allow-Origin) ]]
+	request 403 /t "${preflight[@]}" -H "$foreign"
+	request 200 /t -I -H 'Origin: http://localhost:3000'
+	[[ $(header Access-Control-Allow-Origin) == http://localhost:3000 ]]
+	echo secret >tokens
+	serve server --origin http://other.test --token-file tokens t
+	request 200 /t "${preflight[@]}" -H "$foreign"
+	[[ $(header Access-Control-Allow-Headers) == *Authorization* ]]
+	request 401 /t -H "$foreign"
+	[[ $(header Access-Control-Allow-Origin) == http://other.test && $(header Vary) == Origin ]]
+	[[ -z $(header Access-Control-Allow-Credentials) ]]
+	request 403 /t "${preflight[@]}" -H 'Origin: http://localhost:3000'
+}
+
+@test "a token in a subprotocol has the rights of that token" {
+	offer='Sec-WebSocket-Protocol: wsmsg, sc.bearer.'
+	echo 'read a/b=' >tokens
+	serve server --publish --token-file tokens t
+	handshake 101 /t "${offer}a%2Fb%3D" 'Authorization: Basic eDp5'
+	[[ $(header Sec-WebSocket-Protocol) == sc.bearer.a%2Fb%3D ]]
+	handshake 403 '/t?publish' "${offer}a%2Fb%3D"
+	handshake 401 /t "${offer}wrong"
+	handshake 401 /t "$offer"
+	handshake 400 /t "${offer}%2"
+	SC_TOKEN=secret ready broker sc-broker -l :0 --no-auth
+	has broker.err '--no-auth has no effect'
+	handshake 101 /e "${offer}secret"
+	[[ $(header Sec-WebSocket-Protocol) == wsmsg ]]
+	handshake 401 /e "${offer}wrong"
+}
