@@ -259,7 +259,7 @@ usage() { # WORDS ARGUMENT...
 	await s
 	[[ $(<s.out) == looked ]]
 	node r reply rpc '*' --raw --count 1 -- sh -c 'ls -l /proc/$$/fd | grep -E " 9 ->|anon_inode|socket:"; echo looked'
-	run -0 sc-node request rpc a
+	run -0 sc-node request --timeout 1m rpc a
 	[[ $output == '"looked\n"' ]]
 }
 
@@ -315,6 +315,10 @@ usage() { # WORDS ARGUMENT...
 	jq -se '[.[] | select(.channel == "c")] | (map(.data) | unique) == [1, 2, 3, 4, 5] and
 		(map(select(.node == 1).data) | .[-1]) == 3 and (map(select(.node == 2).data)) == [3, 4, 5] and
 		(map(select(.data == 3).uid) | unique | length) == 1' broker.out
+	# with several in flight, the cut may also destroy a response
+	fake --cut 3
+	run -0 sc-node pub --retry --window 2 <lines
+	jq -se 'map(select(.node == 2 and .channel == "c").data) | . == [3, 4, 5] or . == [2, 3, 4, 5]' broker.out
 	fake --close 1:1009
 	run -76 sc-node pub --retry c s 1
 }
@@ -580,7 +584,7 @@ usage() { # WORDS ARGUMENT...
 	node r reply rpc 'order.*.request' -- jq -c '{id: ., state: "paid"}'
 	run -0 --separate-stderr sc-node request rpc order.get.request 42 --timeout 1m
 	[[ $output == '{"id":42,"state":"paid"}' && -z $stderr ]]
-	run -0 sc-node request rpc order.get.request 43 --full
+	run -0 sc-node request --timeout 1m rpc order.get.request 43 --full
 	jq -e '.subject == "order.get.reply" and .channel == "rpc" and .data.id == 43' <<<"$output"
 	stop r
 	[[ $ended -eq 143 ]]
@@ -595,7 +599,7 @@ usage() { # WORDS ARGUMENT...
 	[[ $stderr == 'sc-node: cannot get a reply: 0 of 1 came within 200 ms' ]]
 	node r1 reply rpc 'a.request' -- echo 1
 	node r2 reply rpc 'a.request' -- echo 2
-	run -0 sc-node request rpc a.request 1 --replies 2
+	run -0 sc-node request --timeout 1m rpc a.request 1 --replies 2
 	[[ $(sort <<<"$output") == $'1\n2' ]]
 	run -0 timeout 60 sc-node request rpc a.request 1 --replies 2 --timeout none
 	[[ $(sort <<<"$output") == $'1\n2' ]]
@@ -606,21 +610,21 @@ usage() { # WORDS ARGUMENT...
 @test "reply: a command that fails is an exception; request prints it and gives 1" {
 	broker
 	node r reply rpc '*' -- sh -c 'read -r x; case $x in 1) echo no >&2; exit 3 ;; 2) echo nonsense ;; 3) kill -9 $$ ;; 4) ;; 5) echo "{}" ;; esac'
-	run -1 --separate-stderr sc-node request rpc a 1
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a 1
 	[[ -z $output && $stderr == '{"exit":3,"stderr":"no\n"}' ]]
-	run -1 --separate-stderr sc-node request rpc a 2 --full
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a 2 --full
 	jq -e '.subject == "a.exception" and .data.exit == 0 and (.data.error | startswith("not JSON"))' <<<"$stderr"
-	run -1 --separate-stderr sc-node request rpc a 3
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a 3
 	[[ $stderr == '{"exit":137,"stderr":""}' ]]
-	run -0 --separate-stderr sc-node request rpc a.request 4
+	run -0 --separate-stderr sc-node request --timeout 1m rpc a.request 4
 	[[ $output == null ]]
-	run -0 --separate-stderr sc-node request rpc a.request 5
+	run -0 --separate-stderr sc-node request --timeout 1m rpc a.request 5
 	[[ $output == '{}' ]]
 	stop r
 	has r.err "cannot reply with the output of command 'sh': it ended with status 3"
 	# a command that is not there is told to who asks, and ends the responder
 	node r reply rpc '*' -- ./nothing
-	run -1 --separate-stderr sc-node request rpc a 1
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a 1
 	jq -e '.exit == 127' <<<"$stderr"
 	await r
 	[[ $ended -eq 70 ]]
@@ -631,32 +635,32 @@ usage() { # WORDS ARGUMENT...
 	broker
 	node r reply rpc '*' --raw -- sh -c 'read -r x; case $x in 1) printf "\377\0" ;; 2) printf "\377" >&2; exit 1 ;;
 		3) yes é | tr -d "\n" | head -c 70001 >&2; exit 1 ;; esac'
-	run -0 sc-node request rpc a 1
+	run -0 sc-node request --timeout 1m rpc a 1
 	[[ $output == '{"$bin":"/wA="}' ]]
-	run -1 --separate-stderr sc-node request rpc a 2
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a 2
 	[[ $stderr == '{"exit":1,"stderr":{"$bin":"/w=="}}' ]]
-	run -1 --separate-stderr sc-node request rpc a 3
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a 3
 	jq -e '.stderr | length == 32768' <<<"$stderr"
 }
 
 @test "reply: what a command says of its failure is cut to what a message may be" {
 	broker
 	node r reply rpc '*' --max-message 400 -- sh -c 'yes "é" | head -n 2000 >&2; exit 3'
-	run -1 --separate-stderr sc-node request rpc a.request 1
+	run -1 --separate-stderr sc-node request --timeout 1m rpc a.request 1
 	jq -e '.exit == 3 and (.stderr | type == "string" and (length > 40) and ltrimstr("é\né\n") != .)' <<<"$stderr"
 	running r
 	stop r
 	# where not even that fits, the next request is answered all the same
 	node r reply rpc '*' --max-message 64 -- sh -c 'read -r x; [ "$x" = 2 ]'
 	run -80 sc-node request rpc a.request 1 --timeout 300ms
-	run -0 sc-node request rpc a.request 2
+	run -0 sc-node request --timeout 1m rpc a.request 2
 	[[ $output == null ]]
 }
 
 @test "request: a reader that takes its time gets everything" {
 	broker
 	node r reply rpc '*' -- sh -c 'head -c 400000 /dev/zero | tr "\0" x | jq -R .'
-	run -0 bash -c 'sc-node request rpc a 1 | { read -r -n 1; sleep 0.3; wc -c; }'
+	run -0 bash -c 'sc-node request --timeout 1m rpc a 1 | { read -r -n 1; sleep 0.3; wc -c; }'
 	[[ $output -eq 400002 ]]
 }
 
@@ -664,9 +668,9 @@ usage() { # WORDS ARGUMENT...
 	broker
 	node r reply rpc '*' --raw --count 2 -- sh -c 'printf "%s %s %s" "$SC_CHANNEL" "$SC_SUBJECT" "$(cat)"'
 	node watch sub rpc --count 4
-	run -0 --separate-stderr sc-node request rpc x.request '"é"'
+	run -0 --separate-stderr sc-node request --timeout 1m rpc x.request '"é"'
 	[[ $output == '"rpc x.request \"é\""' ]]
-	run -0 sc-node request rpc x 2
+	run -0 sc-node request --timeout 1m rpc x 2
 	await r
 	await watch
 	[[ $(jq -r .subject watch.out | sort) == $'x\nx.reply\nx.reply\nx.request' && ! -s r.err ]]

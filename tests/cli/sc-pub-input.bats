@@ -56,6 +56,13 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 	[[ $output == *'longer than 1000 bytes'* ]]
 }
 
+@test "the default limits admit the largest message of sc-capture" {
+	printf '[1,"%0*d"]\n' $(((16 << 20) - 2)) 0 >in
+	streamcast
+	sc-pub -q --pairs "$stream" <in
+	sc-log read rows | cmp - in
+}
+
 @test "closing standard output with input left is a failure" {
 	seq 300000 | sed 's/.*/{"n":&}/' >in
 	for protocol in streamcast durable; do

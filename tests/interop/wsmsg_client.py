@@ -1,5 +1,6 @@
 """The published wsmsg client against a broker: wsmsg_client.py HOST PORT CASE. Silent and 0 when all is as it should be."""
 import asyncio
+import json
 import logging
 import os
 import sys
@@ -97,6 +98,13 @@ async def request():
         assert reply.data == number * 2
     await w.close()
     await c.close()
+
+
+async def publish_one():
+    """Publish the JSON of the last argument and stay connected."""
+    p = await client("p")
+    await p.publish(message("c", "s", json.loads(sys.argv[4])))
+    await asyncio.Event().wait()
 
 
 async def main():

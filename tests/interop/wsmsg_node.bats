@@ -36,9 +36,9 @@ probed() {
 	sc-node pub "$2" probe --order reference && has "$1.out" ' probe null'
 }
 
-# The package's publisher waits 10 ms and is gone: what the server has not read by then is lost with the connection.
-published() { # FILE VALUE
-	"${wsmsg[@]}" -q publish c s "$2" -H 127.0.0.1 -p "$port" && has "$1" "$2"
+# Through the package's library: its command disconnects after 10 ms, and loses what the server has not read by then.
+publish() { # JSON
+	start publisher env "PYTHONPATH=$SC_INTEROP/wsmsg" python3 "$SC_TESTS/interop/wsmsg_client.py" 127.0.0.1 "$port" publish_one "$1"
 }
 
 @test "the document's order is refused; reference and auto work" {
@@ -65,7 +65,8 @@ published() { # FILE VALUE
 	theirs peer c
 	node sub sub c '[st]' --order auto --format data
 	sub_values='{"a":[1,-5,18446744073709551615,1.5,null,true],"é":"\n"}'
-	wait_for published sub.out "$sub_values"
+	publish "$sub_values"
+	wait_for has sub.out "$sub_values"
 	sc-node pub c t '{"$map":[[{"$bin":"X19kYXRldGltZV9f"},true],[{"$bin":"YXNfc3Ry"},{"$bin":"MjAyNi0xMS0zMFQwMTowMjowMy4wMDAwMDA="}]]}' --order auto
 	wait_for has sub.out '{"$map":[[{"$bin":"X19kYXRldGltZV9f"},true]'
 	wait_for has peer.out ' t "2026-11-30T01:02:03"'
@@ -73,9 +74,9 @@ published() { # FILE VALUE
 
 @test "requests and replies, each side in both parts" {
 	node r reply rpc '*.request' --order auto -- jq '. + 1'
-	run -0 --separate-stderr sc-node request rpc a.request 41 --order auto
+	run -0 --separate-stderr sc-node request --timeout 1m rpc a.request 41 --order auto
 	[[ $output == 42 ]]
-	run -0 --separate-stderr sc-node request rpc a.request 42 --order reference
+	run -0 --separate-stderr sc-node request --timeout 1m rpc a.request 42 --order reference
 	[[ $output == 43 ]]
 	run -0 --separate-stderr "${wsmsg[@]}" -q request rpc a.request 1 -H 127.0.0.1 -p "$port"
 	[[ $output == 2 ]]

@@ -137,7 +137,8 @@ class Stream:
         except Exception:
             self.wire = None
             raise
-        if (r.get("Connection") or "").lower() == "close":
+        # Node closes a connection that is idle for 5 s, so none is reused there.
+        if REFERENCE or (r.get("Connection") or "").lower() == "close":
             self.wire.close()
             self.wire = None
         check_every(r, self.target)
