@@ -13,10 +13,10 @@ setup() {
 
 teardown() { sc_teardown; }
 
-# seal [OPTION]...: append three rows, also to the file `all`, and archive them.
+# seal: append three rows, also to the file `all`, and archive them.
 seal() {
 	seq 3 | sc-log append t >>all
-	sc-seal t --force --archive "$archive" "$@"
+	sc-seal t --force --archive "$archive"
 }
 
 archive_is_complete() {

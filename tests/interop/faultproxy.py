@@ -91,15 +91,33 @@ async def read_request(reader, writer):
     return lines[0], headers, length, any(line.lower().startswith(b"expect:") for line in lines[1:])
 
 
+async def read_response(reader, to_head):
+    """Read by the response's framing, because SeaweedFS does not always close the connection after it."""
+    response = b"HTTP/1.1 100"
+    while response.startswith(b"HTTP/1.1 100"):
+        response = await reader.readuntil(b"\r\n\r\n")
+    if to_head or response.split()[1] in (b"204", b"304"):
+        return response
+    if length := re.search(rb"(?im)^content-length: *(\d+)", response):
+        return response + await reader.readexactly(int(length[1]))
+    if not re.search(rb"(?im)^transfer-encoding: *chunked", response):
+        return response + await reader.read(-1)
+    size = None
+    while size != 0:
+        line = await reader.readuntil(b"\r\n")
+        size = int(line, 16)
+        response += line + await reader.readexactly(size + 2)
+    return response
+
+
 async def ask(options, first, headers, body):
     reader, writer = await asyncio.open_connection("127.0.0.1", options.to)
     writer.write(b"\r\n".join([first, *headers, b"Connection: close", b"", b""]) + body)
     await writer.drain()
-    answer = await reader.read(-1)
-    writer.close()
-    while answer.startswith(b"HTTP/1.1 100"):
-        answer = answer.split(b"\r\n\r\n", 1)[1]
-    return answer
+    try:
+        return await read_response(reader, first.startswith(b"HEAD "))
+    finally:
+        writer.close()
 
 
 def other(data):
@@ -146,7 +164,7 @@ async def handle(options, reader, writer):
     if action == "strip":
         headers = [line for line in headers if not line.lower().startswith(argument.lower().encode() + b":")]
     answer = await ask(options, first, headers, body)
-    if action == "lost" or not answer:
+    if action == "lost":
         reset(writer)
         return
     head, rest = answer.split(b"\r\n\r\n", 1)

@@ -68,7 +68,9 @@ def bucket(port, process):
         try:
             if not client.list_buckets().get("Buckets"):
                 client.create_bucket(Bucket="prod")
-            client.put_object(Bucket="prod", Key="begun", Body=b"1")
+            # After its first upload, a new weed holds further ones for about 10 s.
+            for body in (b"1", b"2"):
+                client.put_object(Bucket="prod", Key="begun", Body=body)
             client.delete_object(Bucket="prod", Key="begun")
             return True
         except (botocore.exceptions.ClientError, botocore.exceptions.BotoCoreError):
@@ -78,10 +80,6 @@ def bucket(port, process):
 
 def weed(folder):
     binary = os.path.join(INTEROP, "seaweedfs", "bin", "weed")
-    # Creating further volumes soon after the start stalls uploads for about 15 s.
-    os.environ["WEED_MASTER_VOLUME_GROWTH_COPY_1"] = "1"
-    # With Go's default Multipath TCP listener, a client sometimes never sees the connection close.
-    os.environ["GODEBUG"] = "multipathtcp=0"
     identities = os.path.join(folder, "identities.json")
     with open(identities, "w", encoding="utf-8") as file:
         json.dump({"identities": [{"name": "tester", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}],
