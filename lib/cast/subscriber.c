@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "cast/stream_internal.h"
+#include "log/hole.h"
 #include "wire/head.h"
 
 /* Rows and bytes that one call looks at for a filter before it lets the loop go on. */
@@ -144,6 +145,20 @@ const struct sc_close *sc_subscriber_close(const struct sc_subscriber *sub)
 	return &sub->close;
 }
 
+/* True if the rows it wants next are missing from the log: a retry would fail again. */
+static bool drop_at_hole(struct sc_subscriber *sub)
+{
+	uint64_t next = sc_hole_end(sub->stream->log, sub->want);
+	struct sc_refusal r;
+
+	if (!next)
+		return false;
+	sc_refusal_init_lost(&r, sub->stream->wire, sub->want, next);
+	sub->stream->stats.dropped_evicted++;
+	sc_subscriber_drop(sub, &r);
+	return true;
+}
+
 /* A failure of ours while it was served. */
 static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 {
@@ -163,6 +178,8 @@ static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 		sc_err_clear(err);
 		return SC_NEXT_CLOSE;
 	}
+	if (rc == SC_E_DATA && drop_at_hole(sub))
+		return SC_NEXT_CLOSE;
 	sub->stream->stats.dropped_failed++;
 	sub->closing = true;
 	sub->close.code = SC_CLOSE_FAILED;

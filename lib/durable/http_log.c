@@ -9,6 +9,8 @@
 #include "base/file.h"
 #include "durable/sse.h"
 #include "json/line.h"
+#include "log/hole.h"
+#include "log/range.h"
 #include "log/reader.h"
 
 #define PAGE_BYTES (1u << 20)
@@ -198,10 +200,24 @@ static int read_rows(struct sc_log *log, uint64_t start, uint64_t tail, size_t m
 	/* read to the end: what lies between the last row and the frontier was never a row */
 	if (rc == 0 && more == 0 && out->len < most)
 		*ret_end = tail;
+	if (rc == SC_E_DATA && *ret_end > start)
+		rc = 0; /* these rows are good; the next read reports the damage */
 	sc_reader_close(reader);
 	if (rc >= 0 && sc_bytes_putc(out, ']') < 0)
 		rc = sc_err_nomem(err, tried_read);
 	return rc < 0 ? rc : 0;
+}
+
+static int refuse_lost(struct sc_ds_answer *answer)
+{
+	sc_ds_answer_error(answer, 410,
+			   "the rows at this offset are missing from the log; run sc-log verify");
+	return 0;
+}
+
+static bool asks_for_earliest(const struct sc_ds_request *request)
+{
+	return !request->query.offset.data || sc_span_is(request->query.offset, "-1");
 }
 
 static int start_read(const struct sc_ds_request *request, const struct sc_ds_stream *stream,
@@ -255,6 +271,9 @@ int sc_ds_log_read(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 	if (rc < 0)
 		return rc;
 	sc_ds_answer_clear(answer);
+	if (!reader->started && asks_for_earliest(request) &&
+	    sc_range_check_earliest(*handle, err) == SC_E_DATA)
+		return refuse_lost(answer);
 	if (!reader->started && !start_read(request, &stream, reader, &found.now, answer))
 		return 0;
 	reader->log = at;
@@ -272,6 +291,8 @@ int sc_ds_log_read(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 	rc = read_rows(*handle, reader->at, stream.tail,
 		       reader->live == SC_DS_SSE ? SC_DS_SSE_BYTES : PAGE_BYTES, &answer->body,
 		       &found.end, err);
+	if (rc == SC_E_DATA && sc_hole_end(*handle, reader->at + 1))
+		return refuse_lost(answer);
 	if (rc == SC_E_REFUSED) { /* trimmed in between */
 		sc_ds_answer_error(answer, 410, "what is at this offset was trimmed");
 		return 0;

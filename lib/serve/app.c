@@ -97,8 +97,10 @@ static void on_tick(void *arg)
 {
 	struct sc_app *app = arg;
 
-	for (size_t i = 0; i < app->host_count; i++)
-		sc_host_tick(&app->hosts[i]);
+	for (size_t i = 0; i < app->host_count; i++) {
+		sc_stream_tick(app->hosts[i].stream);
+		sc_host_look_at_archive(&app->hosts[i]);
+	}
 	if (++app->ticks % KEEP_ALIVE_TICKS == 0)
 		sc_events_keep_alive(app);
 	sc_timer_start(app->tick, TICK_MS);

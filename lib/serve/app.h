@@ -100,7 +100,6 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 void sc_host_close(struct sc_host *host);
 int sc_host_start(struct sc_host *host, struct sc_err *err); /* begin to feed the stream */
 
-void sc_host_tick(struct sc_host *host); /* once a second */
 /* Which archive its log has may have changed. */
 void sc_host_look_at_archive(struct sc_host *host);
 /* sc_stream_attach, with what is known of the archive at this moment: the first one may be a

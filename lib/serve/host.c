@@ -10,7 +10,6 @@
 #define PUMP_BYTES (4u << 20)  /* taken into the ring before the sockets get their turn */
 #define STARVED_MS 100         /* without descriptors: then it tries again */
 #define SAY_AGAIN_US 600000000 /* what was said of an archive is said again then, if it goes on */
-#define INPUT_MESSAGE_MAX (16u << 20) /* of standard input by default: as in sc-capture */
 
 /* A name that no request target could spell is of no use. */
 static int check_name(const char *name, struct sc_err *err)
@@ -221,18 +220,6 @@ void sc_host_look_at_archive(struct sc_host *host)
 		sc_host_archive_failed(host, &err);
 }
 
-void sc_host_tick(struct sc_host *host)
-{
-	struct sc_err err;
-
-	sc_stream_tick(host->stream);
-	/* Subscribers of a log that was replaced would wait forever. */
-	if (host->log && sc_log_reload(host->log, &err) == SC_E_NOLOG && !err.errnum)
-		sc_app_fail(host->app, &err);
-	else
-		sc_host_look_at_archive(host);
-}
-
 int sc_host_attach(struct sc_host *host, const struct sc_target *target, void *owner,
 		   struct sc_subscriber **ret_subscriber, struct sc_refusal *ret_refusal,
 		   struct sc_err *err)
@@ -283,8 +270,6 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 		rc = sc_timer_new(app->loop, on_timer, host, &host->timer, err);
 	if (rc == 0)
 		rc = !strcmp(path, "-") ? check_input(app, err) : open_log(host, path, err);
-	if (!settings.message_max)
-		settings.message_max = INPUT_MESSAGE_MAX;
 	settings.name = host->name;
 	settings.wake = sc_visit_wake;
 	settings.dropped = sc_visit_dropped;

@@ -273,7 +273,7 @@ static void close_subscriber(struct sc_visit *v, const struct sc_err *err)
 {
 	const struct sc_close *c = sc_subscriber_close(v->subscriber);
 
-	if (c->code == SC_CLOSE_FAILED && err->code)
+	if (err->code)
 		sc_visit_failed(v, err);
 	else
 		sc_app_say(v->app, SC_INFO, "%s is closed: %d %.*s", sc_conn_peer(v->conn), c->code,

@@ -14,7 +14,7 @@ setup() {
 teardown() { sc_teardown; }
 
 recreate_log() {
-	mv t old
+	rm -r t
 	sc-log create t
 	seq 4 6 | sc-log append -q t
 }
@@ -70,7 +70,6 @@ recreate_log() {
 	stop server CONT
 	await server
 	[[ $ended -eq 66 ]]
-	has server.err 'another log was made in its place'
 }
 
 @test "sc-serve: the greeting's event id resumes at the first row" {

@@ -64,6 +64,46 @@ inotify_instances() {
 	cmp want sub.out
 }
 
+# Three segments of three rows, without the one that starts at offset $1.
+lose_segment() {
+	sc-seal t --force
+	for from in 4 7; do
+		seq "$from" $((from + 2)) | sc-log append -q t
+		sc-seal t --force
+	done
+	rm t/sealed/*0"$1"-*
+}
+
+check_hole() {
+	serve server t
+	start sub sc-sub "$url/t" --offset 1 --payload --json
+	await sub
+	[[ $ended -eq 79 && $(<sub.out) == $'1\n2\n3' ]]
+	has sub.err '"earliest":7'
+	has server.err missing
+	ready server sc-streams d -l :0 --log t=t
+	request 200 /v1/stream/t
+	[[ $(<body) == '[1,2,3]' && -z $(header Stream-Up-To-Date) ]]
+	request 410 "/v1/stream/t?offset=$(header Stream-Next-Offset)"
+	stop server
+}
+
+@test "a replay is refused at a missing segment, before and after a reindex" {
+	lose_segment 4
+	check_hole
+	run -1 sc-log reindex t
+	check_hole
+}
+
+@test "sc-streams refuses to start a log after its lost first rows" {
+	lose_segment 1
+	run -1 sc-log reindex t
+	ready server sc-streams d -l :0 --log t=t
+	request 410 /v1/stream/t
+	request 410 '/v1/stream/t?offset=-1'
+	request 200 '/v1/stream/t?offset=0000000000000000_0000000000000003'
+}
+
 @test "files that root creates in a user's directory belong to that user" {
 	[[ $EUID -eq 0 ]] || skip "needs root"
 	install -d -o 4201 -g 4201 home
