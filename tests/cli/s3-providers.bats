@@ -135,6 +135,7 @@ listings_are_exact() {
 @test "without DeleteObject, rows are archived and one probe object stays inside the archive" {
 	s3_rules '{"deny":["DeleteObject"]}'
 	run -0 seal
+	[[ $output == *warning*condition-check-*s3:DeleteObject* ]]
 	seal
 	archive_is_complete
 	[[ $(ls s3/bucket/logs) == t ]]
