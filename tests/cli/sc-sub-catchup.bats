@@ -71,10 +71,9 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	wait_for lines sub.out 2400
 	fill 2401 2402
 	wait_for lines sub.out 2402
-	# the second connection checks the stream id for the cursor
-	[[ $(jq -r .event events) == $'connected\nlost\nconnected\nlost\ncatch_up\ncaught_up\nconnected' ]]
-	jq -se --arg url "$shelf/t" --argjson to "$end" '.[4] | .archive == $url and .first == 1 and .next == $to' events
-	jq -se --argjson to "$end" '.[5] | .rows == $to - 1 and .resume == $to' events
+	[[ $(jq -r .event events) == $'connected\nlost\ncatch_up\ncaught_up\nconnected' ]]
+	jq -se --arg url "$shelf/t" --argjson to "$end" '.[2] | .archive == $url and .first == 1 and .next == $to' events
+	jq -se --argjson to "$end" '.[3] | .rows == $to - 1 and .resume == $to' events
 	# days pass
 	server_port=$port
 	stop server
