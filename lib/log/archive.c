@@ -526,6 +526,7 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		archive->late = late;
 		archive->strays = ships.count < found.ships.count;
 		archive->epoch = epoch;
+		sc_archive_mark_resized(archive, &found.named);
 		set_extent(archive, &found);
 		archive->shipped_next = archive->sealed_seen = 0;
 	} else {

@@ -102,7 +102,7 @@ static bool is_verified(const struct sc_archive *archive, const struct sc_archiv
 
 	sc_tier_path(archive->log, item->first, item->last, path);
 	return sc_archive_record_has(archive, at, item->last + 1) &&
-	       (stat(path, &st) < 0 || (uint64_t)st.st_size == item->bytes);
+	       (stat(path, &st) < 0 ? !item->resized : (uint64_t)st.st_size == item->bytes);
 }
 
 /* The offset after the object that has offset AT; AT if there is none. */

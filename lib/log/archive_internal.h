@@ -41,6 +41,7 @@ struct sc_archive_item {
 	bool alone;               /* of what was shipped: no segment has all its rows */
 	bool spare;               /* or they all have, and it is to go; in a restore: others have its rows */
 	bool foreseen;            /* a dry run's: it is not there, but would be */
+	bool resized;             /* list.json has another size for it: it is not what was verified */
 	bool unseen;              /* no object: rows that list.json says to be there, and nothing has */
 };
 /* By first; none is covered by another. */
@@ -219,6 +220,8 @@ int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc
 int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
 			     const struct sc_archive_items *segments, struct sc_archive_items *unseen,
 			     struct sc_err *err);
+/* Marks the items whose size differs from their entry in NAMED. */
+void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive_items *named);
 /* Forgets lost rows that have since been uploaded again or have expired. */
 int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err);
 

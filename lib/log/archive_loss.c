@@ -80,6 +80,18 @@ int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_a
 	return rc;
 }
 
+void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive_items *named)
+{
+	for (size_t i = 0; i < named->count; i++) {
+		const struct sc_archive_item *entry = &named->items[i];
+		size_t k = sc_archive_item_of(archive, entry->last);
+
+		if (k < archive->count && archive->items[k].first == entry->first &&
+		    archive->items[k].last == entry->last)
+			archive->items[k].resized = archive->items[k].bytes != entry->bytes;
+	}
+}
+
 int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err)
 {
 	const struct sc_archive_items segments = { archive->items, archive->count, archive->cap };

@@ -241,7 +241,8 @@ bool sc_archive_holds(const struct sc_archive *archive, const struct sc_sealed *
 		return !segment->file_bytes || same->bytes == segment->file_bytes;
 	/* those that it was made of were: are they still, without a hole? */
 	for (size_t i = sc_archive_item_of(archive, at);
-	     i < archive->count && archive->items[i].first <= at; i++) {
+	     i < archive->count && archive->items[i].first <= at && !archive->items[i].resized;
+	     i++) {
 		if (archive->items[i].last >= segment->last)
 			return true;
 		at = archive->items[i].last + 1;

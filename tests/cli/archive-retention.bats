@@ -107,6 +107,15 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 	archived 200
 }
 
+@test "a truncated object does not count as a copy of a compacted segment" {
+	seal 2 -A "$archive"
+	sc-seal t --compact
+	truncate -s 10 "$(object 1)"
+	run -79 sc-log trim t --before 201
+	sc-seal t --keep-local 1B
+	archived 200
+}
+
 @test "a replay is refused at a hole, before and after the archive continues" {
 	seal 1 -A "$archive"
 	seal 2
