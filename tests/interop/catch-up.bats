@@ -56,7 +56,7 @@ caught_up() { # caught_up ARGUMENT...: all rows, into got
 	code=0
 	AWS_ENDPOINT_URL=http://127.0.0.1:$through sc-sub "$url/t" --offset 1 --catch-up --archive "$shelf" --cursor c --quiet >got 2>err ||
 		code=$?
-	[[ $code -eq 65 && -s got && $(cat c) -eq $(wc -l <got) && $(cat c) -lt 3800 ]]
+	[[ $code -eq 79 && -s got && $(cat c) -eq $(wc -l <got) && $(cat c) -lt 3800 ]]
 	same <(want 1 "$(cat c)") got
 	# and goes on there once it is back
 	sc-sub "$url/t" --catch-up --archive "$shelf" --cursor c --until-end --quiet >>got
