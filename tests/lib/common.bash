@@ -112,9 +112,9 @@ close_input() {
 
 # stop NAME [SIGNAL]: signal what was started as NAME (TERM) and wait for its end, or until it stands still after STOP;
 # SIGKILL after the usual limit.
-# Sets ended to its exit status, 128+n when it ended by a signal, and took to the microseconds until then.
+# Sets ended to its exit status, 128+n when it ended by a signal.
 stop() {
-	local name=$1 signal=${2:-TERM} id=${sc_pids[$1]:-} begun=${EPOCHREALTIME/./} rc=0
+	local name=$1 signal=${2:-TERM} id=${sc_pids[$1]:-}
 
 	[[ -n $id ]] || return 0
 	kill -"$signal" "$id" 2>/dev/null || :
@@ -125,24 +125,7 @@ stop() {
 		;;
 	CONT) return 0 ;;
 	esac
-	await "$name" || rc=$?
-	# shellcheck disable=SC2034 # for the tests
-	took=$((${EPOCHREALTIME/./} - begun))
-	return "$rc"
-}
-
-# quick US COMMAND...: COMMAND sets took, by stop or itself: less than US at one of ten tries. What is slow for another
-# reason than a busy machine is so at each.
-quick() {
-	local us=$1 try
-
-	shift
-	for try in {1..10}; do
-		"$@"
-		[[ $took -ge $us ]] || return 0
-	done
-	echo "not once of $try times in less than $us us: $*" >&2
-	return 1
+	await "$name"
 }
 
 # SIGKILL to all of the process group that PID, started by setsid, leads or is about to lead: before setsid has run
