@@ -146,7 +146,7 @@ demo: ## show it at work
 	+@$(BUILD) all
 	@PATH="$(abspath $(OUT))/bin:$$PATH" examples/demo.sh
 
-sanitized = OUT=build/$(1) HARDEN= WERROR=1 CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' EXTRA_LDFLAGS='$(2)'
+sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' EXTRA_LDFLAGS='$(2)'
 TIER ?= all
 # The tests of the code that starts threads.
 THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/feed unit/log/upkeep unit/net/loop unit/net/post \

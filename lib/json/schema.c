@@ -288,7 +288,7 @@ static int read_column_type(struct draft *d, struct sc_span name, struct sc_span
 
 static int read_column(struct draft *d, struct sc_span name, struct sc_err *err)
 {
-	struct sc_span type;
+	struct sc_span type = { 0 };
 	int rc;
 
 	if (sc_name_is_reserved(name))
