@@ -92,6 +92,7 @@ struct sc_client {
 	size_t held_at;
 	uint64_t undelivered;
 	bool paused, closing, reconnect, over, freed, batch_due, ever_open, checked_overrides;
+	bool warned_duplicate;
 	bool finishing;                /* closing, but messages are still delivered */
 	bool start;                    /* connect in the next task */
 	int depth;                     /* inside how many of our callbacks */

@@ -285,6 +285,32 @@ int sc_request_build(struct sc_link *l, struct sc_bytes *out, struct sc_err *err
 	return rc;
 }
 
+/* Report, once, the headers of the caller's LINES that the user has already put into HEAD. */
+static void warn_duplicates(struct sc_client *c, struct sc_bytes *head, struct sc_span lines)
+{
+	const char *end = lines.data + lines.len, *lf;
+
+	if (c->warned_duplicate || !sc_bytes_str(head))
+		return;
+	for (const char *at = lines.data; (lf = memchr(at, '\n', (size_t)(end - at)));
+	     at = lf + 1) {
+		const char *colon = memchr(at, ':', (size_t)(lf - at));
+		char text[200];
+
+		if (!colon)
+			continue;
+		snprintf(text, sizeof(text), "\n%.*s:", (int)(colon - at), at);
+		if (!strcasestr(head->data, text))
+			continue;
+		snprintf(text, sizeof(text),
+			 "the %.*s header is sent twice, because the protocol sets it too; remove "
+			 "it from --header or --header-file",
+			 (int)(colon - at), at);
+		c->warned_duplicate = true;
+		sc_client_warn(c, text);
+	}
+}
+
 int sc_client_head(struct sc_client *c, const char *method, struct sc_span target,
 		   struct sc_span lines, struct sc_bytes *out, struct sc_err *err)
 {
@@ -297,6 +323,8 @@ int sc_client_head(struct sc_client *c, const char *method, struct sc_span targe
 	rc = put_head(c->link, method, target, out, &g, err);
 	if (rc < 0)
 		return rc;
+	if (lines.len && (c->o.header_count || c->o.header_file_count))
+		warn_duplicates(c, out, lines);
 	if (!g.user_agent)
 		put = sc_bytes_putf(out, "User-Agent: %s\r\n",
 				    c->o.user_agent ? c->o.user_agent : "sc/" SC_VERSION);

@@ -49,6 +49,22 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 	[[ -z $stderr && $(stored | wc -l) -eq 4 ]]
 }
 
+@test "--quiet still reports a number that may be truncated" {
+	durable
+	run -0 sc-pub -q "$stream" < <(printf 123)
+	[[ $output == *'may be truncated' ]]
+	run -0 sc-serve -q --listen 127.0.0.1:0 t=- < <(printf 123)
+	[[ $output == *'may be truncated' ]]
+}
+
+@test "a header that the protocol also sets causes one warning" {
+	durable
+	run -0 --separate-stderr sc-pub -H 'producer-id: a' -P b --bare --batch 1 "$stream" < <(seq 3)
+	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'Producer-Id header is sent twice'* ]]
+	run -0 --separate-stderr sc-pub -H 'X-Content-Type: a' "$stream" <<<1
+	[[ -z $stderr ]]
+}
+
 @test "--max-message limits the row, not the pair around it" {
 	durable
 	run -0 sc-pub -q --pairs --max-message 1000 "$stream" < <(printf '[123456789,"%0998d"]\n' 0)
