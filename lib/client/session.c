@@ -34,6 +34,9 @@ struct sc_session {
 	unsigned round;            /* since the last connection that was accepted */
 	struct sc_refusal refusal; /* the one that began the round */
 	struct sc_bytes archive;   /* where the server says that the archive is */
+	bool may_rewind;           /* the last greeting resolved a fallback of "earliest" */
+	uint64_t rewound_from;     /* the server's earliest offset, while the archive is opened */
+	bool nothing_older;        /* the archive has no row below that */
 	bool where_known;
 	struct sc_where *where; /* the filter in the URL, for archived rows; NULL: none */
 };
@@ -234,6 +237,7 @@ static int take_greeting(struct sc_session *s, struct sc_span message, bool bina
 	if (rc < 0)
 		return rc;
 	s->round = 0;
+	s->may_rewind = s->has_next && next == 0 && !s->explicit_start;
 	s->order.triples = sc_wire_triples(s->greeting.wire);
 	if (!s->greeting.durable && s->ever_greeted) { /* what was sent meanwhile is gone */
 		s->has_gap = true;
@@ -429,6 +433,26 @@ int sc_session_peeked(struct sc_session *s, struct sc_span message, bool binary,
 	return rc;
 }
 
+bool sc_session_rewind(struct sc_session *s)
+{
+	/* With sc_last, the server's replay already begins in the archive. */
+	if (!s->may_rewind || s->next <= 1 || s->greeting.sc_last)
+		return false;
+	s->rewound_from = s->next;
+	s->next = 0;
+	s->greeted = false;
+	return true;
+}
+
+bool sc_session_cancel_rewind(struct sc_session *s)
+{
+	if (!s->nothing_older)
+		return false;
+	s->nothing_older = false;
+	s->next = s->rewound_from;
+	return true;
+}
+
 const char *sc_session_archive(const struct sc_session *s)
 {
 	return s->archive.len ? s->archive.data : "";
@@ -520,7 +544,9 @@ int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept 
 	if (!s->stream_id.len && !kept->trusted && id.len &&
 	    sc_bytes_put(&s->stream_id, id.data, id.len) < 0)
 		return sc_err_nomem(err, "cannot catch up");
-	if (!s->next && kept->first < kept->next)
+	s->nothing_older = !s->next && s->rewound_from &&
+			   (kept->first >= kept->next || kept->first >= s->rewound_from);
+	if (!s->next && kept->first < kept->next && !s->nothing_older)
 		s->next = kept->first;
 	if (!s->next) {
 		sc_err_set(err, SC_E_REFUSED, "cannot catch up", "the archive '%s' holds no row",

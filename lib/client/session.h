@@ -115,6 +115,12 @@ int sc_session_archived(struct sc_session *session, struct sc_span line,
 /* It was read to its end, NEXT: no row is between the last one and that. */
 int sc_session_archive_end(struct sc_session *session, uint64_t next, struct sc_err *err);
 
+/* After a greeting, if there is an archive. True: the fallback is "earliest" and the server has
+ * dropped rows, so leave this connection and read the archive from its start. */
+bool sc_session_rewind(struct sc_session *session);
+/* That read was refused. True: only because the archive has no older row; connect again. */
+bool sc_session_cancel_rewind(struct sc_session *session);
+
 /* The server has no more rows below the awaited end: what is missing is a gap. */
 int sc_session_exhausted(struct sc_session *session, struct sc_err *err);
 /* The server has promised a row that has not come yet, so silence is not a gap. */

@@ -108,6 +108,16 @@ static void on_pong(void *arg, int64_t round_trip_us)
 	s->probing = false;
 }
 
+static void on_server_busy(void *arg)
+{
+	struct subscription *s = arg;
+
+	if (!sc_timer_runs(s->settle_timer))
+		return;
+	stop_end_timers(s);
+	sc_timer_start(s->end_timer, END_QUIET_MS);
+}
+
 /* The timers that watch for rows; they rest while the consumer is busy, or the archive is read. */
 static void watch_rows(struct subscription *s, bool on)
 {
@@ -243,6 +253,12 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		return;
 	}
 	rc = sc_session_message(s->session, message->payload, message->binary, &step, &row, &err);
+	if (rc == 0 && step == SC_STEP_GREETED && s->catchup && sc_catchup_located(s->catchup) &&
+	    sc_session_rewind(s->session)) {
+		s->peeked = s->asked = true;
+		sc_client_reconnect(s->client); /* on_ended opens the archive */
+		return;
+	}
 	if (rc == 0 && step == SC_STEP_GREETED) {
 		s->asked = false;
 		sc_client_expect_silence(s->client);
@@ -406,7 +422,7 @@ static void on_caught_up(void *arg, const struct sc_err *err)
 	report_gap(s);
 	if (ending(s))
 		return;
-	if (err->code) {
+	if (err->code && !sc_session_cancel_rewind(s->session)) {
 		sc_ending_give_up(s->ending, err);
 	} else if (aim(s, &late) < 0) {
 		sc_ending_give_up(s->ending, &late);
@@ -514,6 +530,7 @@ static int set_up(struct subscription *s, struct sc_err *err)
 		.message = on_message,
 		.batch = on_batch,
 		.pong = on_pong,
+		.busy = on_server_busy,
 		.ended = on_ended,
 		.finished = on_finished,
 		.warning = on_warning,

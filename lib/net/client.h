@@ -119,6 +119,7 @@ struct sc_client_hooks {
 	void (*message)(void *arg, const struct sc_client_message *message);
 	void (*batch)(void *arg);     /* after the messages of one read: flush what they wrote */
 	void (*pong)(void *arg, int64_t round_trip_us);
+	void (*busy)(void *arg);      /* SC_FRAME_BUSY followed that pong */
 	void (*drained)(void *arg);   /* after sc_client_send said SC_E_BUSY: half of it is free again */
 	enum sc_client_next (*ended)(void *arg, const struct sc_client_ended *ended);
 	void (*finished)(void *arg, const struct sc_err *err); /* code 0 after sc_client_close */

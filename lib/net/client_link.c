@@ -226,6 +226,8 @@ static void got_pong(struct sc_link *l, const struct sc_frame *f)
 	struct sc_client *c = l->client;
 	int64_t sent, now = sc_mono_us();
 
+	if (c->hooks.busy && sc_span_is(f->payload, SC_FRAME_BUSY))
+		c->hooks.busy(c->arg);
 	if (f->payload.len != sizeof(sent) || !c->hooks.pong)
 		return;
 	memcpy(&sent, f->payload.data,

@@ -19,6 +19,9 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
+/* Payload of an unsolicited pong: the server is still searching for messages (man/sc-wire.7). */
+#define SC_FRAME_BUSY "sc.busy"
+
 enum sc_frame_kind {
 	SC_FRAME_NONE = -1,
 	SC_FRAME_MORE = 0, /* a continuation, inside the protocol only */

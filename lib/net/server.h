@@ -77,6 +77,8 @@ struct sc_server_hooks {
 	/* code: as in Close frames; 1005 without one, 1006 lost, 1011 silent too long. by_peer:
 	 * the peer closed first. An HTTP stream: 1000 ended, 1006 lost. */
 	void (*closed)(void *arg, struct sc_conn *conn, int code, struct sc_span reason, bool by_peer);
+	/* May be NULL. The peer sent a ping: true adds SC_FRAME_BUSY after the pong. */
+	bool (*busy)(void *arg, struct sc_conn *conn);
 	/* May be NULL: 404. */
 	void (*http)(void *arg, struct sc_conn *conn, const struct sc_request *request, struct sc_reply *reply);
 };

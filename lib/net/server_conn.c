@@ -162,6 +162,9 @@ static void put_control(struct sc_conn *c)
 	if (c->pong_due)
 		rc = sc_frame_put(&c->out, SC_FRAME_PONG, true, false, false,
 				  sc_span((const char *)c->pong, c->pong_len));
+	if (rc == 0 && c->pong_due && c->busy)
+		rc = sc_frame_put(&c->out, SC_FRAME_PONG, true, false, false,
+				  SC_SPAN(SC_FRAME_BUSY));
 	if (rc == 0 && c->ping_due)
 		rc = sc_frame_put(&c->out, SC_FRAME_PING, true, false, false, sc_span("", 0));
 	c->pong_due = c->ping_due = false;

@@ -82,6 +82,7 @@ struct sc_conn {
 	struct sc_bytes out;                      /* whole frames or their end, before anything else */
 	struct sc_frame_reader reader;
 	size_t message_max_bytes;
+	bool busy;                                /* when the last ping arrived */
 	struct sc_span ahead;                     /* read, and behind the message that is being told */
 	bool ahead_known, close_ahead;            /* whether a Close is in it */
 	struct sc_server_deflate *deflate;        /* NULL without permessage-deflate */

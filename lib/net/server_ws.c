@@ -42,6 +42,7 @@ static void got_ping(struct sc_conn *c, struct sc_span payload)
 	if (payload.len)
 		memcpy(c->pong, payload.data, payload.len);
 	c->pong_due = true;
+	c->busy = c->server->hooks.busy && c->server->hooks.busy(c->server->arg, c);
 	sc_conn_kick(c);
 }
 

@@ -357,6 +357,17 @@ static void on_writable(void *arg, struct sc_conn *conn)
 	}
 }
 
+/* An archive read or a filtered scan can be silent for long before the replay is complete. */
+static bool is_searching(void *arg, struct sc_conn *conn)
+{
+	const struct sc_visit *v = sc_conn_user(conn);
+
+	(void)arg;
+	return v->kind == SC_VISIT_SUBSCRIBER &&
+	       (sc_subscriber_in_archive(v->subscriber) ||
+		(v->filter_bytes && sc_subscriber_replays(v->subscriber)));
+}
+
 static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span reason,
 		      bool by_peer)
 {
@@ -456,5 +467,6 @@ const struct sc_server_hooks sc_visit_hooks = {
 	.message = on_message,
 	.writable = on_writable,
 	.closed = on_closed,
+	.busy = is_searching,
 	.http = on_http,
 };
