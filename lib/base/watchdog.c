@@ -98,18 +98,18 @@ static void on_tick(int signo)
 	errno = saved;
 }
 
-int sc_watchdog_enable(struct sc_err *err)
+void sc_watchdog_enable(void)
 {
 	struct sigaction action = { .sa_handler = on_tick, .sa_flags = SA_RESTART };
 	struct sigevent event = { .sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM };
 	timer_t timer;
 
 	if (dog.enabled)
-		return 0;
+		return;
 	event.sigev_notify_thread_id = gettid();
 	if (sigaction(SIGVTALRM, &action, NULL) < 0 ||
 	    timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) < 0)
-		return sc_err_sys(err, SC_E_IO, errno, "cannot create a timer for signal handling");
+		return;
 	snprintf(exit_message, sizeof(exit_message),
 		 sc_wants_json() ? "{\"program\":\"%s\",\"level\":\"error\",\"text\":\"%s\"}\n"
 				 : "%s: %s\n",
@@ -118,7 +118,6 @@ int sc_watchdog_enable(struct sc_err *err)
 	dog.timer = timer;
 	dog.armed = dog.signo = dog.received = 0;
 	dog.enabled = true;
-	return 0;
 }
 
 void sc_watchdog_disable(void)

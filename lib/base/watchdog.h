@@ -3,7 +3,7 @@
  *
  * Owns      SIGVTALRM and a CPU-time timer, while enabled. An idle thread is never woken.
  * Units     none.
- * Errors    SC_E_IO from sc_watchdog_enable.
+ * Errors    none: if the kernel refuses the timer (RLIMIT_SIGPENDING), it stays disabled.
  * Safety    the state is per thread; without sc_watchdog_enable, nothing is ever cancelled.
  * Source    timer_create(2), signal-safety(7); man/sc.7, "SIGNALS".
  *
@@ -16,9 +16,7 @@
 
 #include <stdbool.h>
 
-#include "base/err.h"
-
-int sc_watchdog_enable(struct sc_err *err);
+void sc_watchdog_enable(void);
 void sc_watchdog_disable(void);
 /* The loop has read SIGINT or SIGTERM. */
 void sc_watchdog_note(int signo);

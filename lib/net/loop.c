@@ -431,7 +431,9 @@ int sc_loop_signal(struct sc_loop *loop, int signo, void (*got)(void *arg, int s
 	}
 	loop->signals = all;
 	loop->hooks[signo] = (struct signal_hook){ got, arg };
-	return signo == SIGTERM ? sc_watchdog_enable(err) : 0;
+	if (signo == SIGTERM)
+		sc_watchdog_enable();
+	return 0;
 }
 
 int sc_loop_signal_pending(void)

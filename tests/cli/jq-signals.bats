@@ -64,3 +64,10 @@ capture() {
 	[[ $ended -eq 143 ]]
 	has client.err 'interrupted'
 }
+
+@test "a program runs where the kernel refuses a timer" {
+	start feed "$SC_TESTS/cli/peer.py" text 1
+	wait_for lines feed.out 1
+	run -0 prlimit --sigpending=0 sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --count 1 --map '. + 1'
+	[[ $output == 2 ]]
+}
