@@ -1,6 +1,7 @@
 /* range.c: offsets and times to a range of rows. */
 #include "log/range.h"
 
+#include "log/log_internal.h"
 #include "log/reader.h"
 
 int sc_range_resolve(const struct sc_range *range, struct sc_log *log, bool follow,
@@ -68,20 +69,28 @@ int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct
 
 int sc_range_check_earliest(struct sc_log *log, struct sc_err *err)
 {
-	struct sc_log_state state;
-	uint64_t rows;
-	int rc = sc_log_state(log, &state, err);
+	struct sc_state state, after;
+	struct sc_found found;
+	uint64_t first;
+	int rc = sc_index_now(log, &state, err);
 
-	if (rc < 0 || state.floor >= state.first_offset)
+	if (rc < 0)
 		return rc;
-	rc = sc_log_count_from(log, state.first_offset, &rows, err);
-	if (rc < 0 || rows >= state.rows)
+	first = state.first ? state.first : state.next;
+	if (state.floor >= first)
+		return 0;
+	rc = sc_find_row(log, &state, first, &found, err);
+	if (rc >= 0 && (rc == 1 ? found.rows : state.rows) <= state.floor_rows)
+		return 0;
+	if (sc_index_now(log, &after, NULL) == 0 && after.floor >= first)
+		return 0; /* trimmed during the search, which is no loss */
+	if (rc < 0)
 		return rc;
 	sc_err_set(err, SC_E_DATA, "cannot read", "the rows from offset %llu to %llu are missing",
-		   (unsigned long long)state.floor, (unsigned long long)state.first_offset - 1);
+		   (unsigned long long)state.floor, (unsigned long long)first - 1);
 	sc_err_on(err, "log", sc_log_path(log));
 	sc_err_next(err, "put their files back and run sc-log reindex, or use --from %llu",
-		    (unsigned long long)state.first_offset);
+		    (unsigned long long)first);
 	sc_err_field_u64(err, "last_good", state.floor - 1);
 	return SC_E_DATA;
 }
