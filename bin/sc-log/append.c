@@ -71,7 +71,7 @@ const struct sc_opt append_options[] = {
 	  .letter = 'q',
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct append_opts, common.quiet),
-	  .help = "print no lines, and say only errors" },
+	  .help = "print no lines, and report only errors and possible loss" },
 	{ .name = NULL },
 };
 

@@ -13,12 +13,6 @@
 
 static struct sc_intake_progress progress;
 
-/* --quiet is the usual way to suppress the echo of rows, so it must not hide dropped input. */
-static enum sc_level loss_level(void)
-{
-	return sc_says(SC_WARNING) ? SC_WARNING : SC_ERROR;
-}
-
 void print_warning(const struct sc_err *warning)
 {
 	sc_say_err(SC_WARNING, warning);
@@ -32,7 +26,7 @@ static void print_refusal(const struct sc_err *refusal)
 	if (now_us < due_us)
 		return;
 	due_us = now_us + REFUSAL_INTERVAL_US;
-	sc_say_err(loss_level(), refusal);
+	sc_say_err(SC_WARNING, refusal);
 }
 
 /* Runs in a signal handler. A commit may be in progress, so its outcome is unknown. */
@@ -62,6 +56,10 @@ static void report_forced_exit(void)
 
 void report_begin(struct sc_intake_options *in)
 {
+	/* --quiet is the usual way to suppress the echo of rows, so it must not hide a loss. */
+	in->warn_size = sc_says(SC_WARNING);
+	if (!sc_says(SC_WARNING))
+		sc_say_setup(sc_program_name(), SC_WARNING, sc_wants_json());
 	in->warn = print_warning;
 	in->refused = print_refusal;
 	in->progress = &progress;
@@ -82,7 +80,7 @@ static void report_counts(const struct sc_intake_result *r, const char *bad_name
 			      " skipped as already there",
 			      r->rows, r->commits, r->skipped);
 	if (r->set_aside)
-		sc_say_fields(loss_level(), fields,
+		sc_say_fields(SC_WARNING, fields,
 			      "%" PRIu64 " of %" PRIu64 " lines were refused and are in '%s'",
 			      r->set_aside, r->lines, bad_name);
 }
@@ -135,7 +133,7 @@ int report_end(const struct sc_intake_options *in, const struct sc_intake_result
 			err->errnum = 0; /* of the --skip-bad file: not a reason to end quietly */
 		if (rc != SC_E_PARTIAL || !signum)
 			return rc;
-		sc_say_err(loss_level(), err);
+		sc_say_err(SC_WARNING, err);
 	}
 	if (signum)
 		return 128 + signum;

@@ -59,11 +59,6 @@ static int keep_one(const char *text, struct sc_restore_options *options, struct
 	return sc_err_next(err, "give an age as 7d, a size as 10G, or both, each with its option");
 }
 
-static void warn(const struct sc_err *err)
-{
-	sc_say_err(SC_WARNING, err);
-}
-
 static bool stopped(void *arg)
 {
 	(void)arg;
@@ -127,7 +122,7 @@ static void print_words(const struct sc_restore_report *r)
 int run_restore(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct restore_opts *o = given;
-	struct sc_store_settings settings = { .stop = stopped, .warn = warn };
+	struct sc_store_settings settings = { .stop = stopped, .warn = print_warning };
 	struct sc_restore_options options = {
 		.jump = o->jump,
 		.partial = o->partial,

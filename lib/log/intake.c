@@ -150,7 +150,7 @@ static int add_row(struct sc_intake *in, struct sc_batch *b, size_t before,
 		return sc_err_nomem(in->err, "cannot append");
 	}
 	b->lens[b->count] = (uint32_t)(b->text.len - before);
-	if (b->lens[b->count] > PORTABLE_BYTES && !in->warned_size) {
+	if (b->lens[b->count] > PORTABLE_BYTES && in->o->warn_size && !in->warned_size) {
 		in->warned_size = true;
 		warn_line(in, origin->number,
 			  "the row exceeds 1 MiB; third-party WebSocket clients may need a higher "

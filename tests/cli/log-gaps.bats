@@ -25,6 +25,15 @@ pairs() {
 	done
 }
 
+@test "append --quiet warns of gaps, reordered offsets and an unterminated number" {
+	run -0 sc-log append --quiet --source up t < <(pairs 1 5 3)
+	[[ $output == *"warning: offset gap: no rows from 2 to 4"*"does not increase"* ]]
+	run -0 sc-log append --quiet t < <(printf '12345\n123')
+	[[ $output == *"warning: line 2: the input ends in a number"* ]]
+	run -0 sc-log append --quiet t < <(printf '"%01100000d"\n' 0)
+	[[ -z $output ]]
+}
+
 @test "append --contiguous stores the rows before a gap and exits with 79" {
 	run -79 sc-log append -q --json --mirror --contiguous t < <(pairs 1 2 5)
 	jq -e '.why == "gap" and .first == 3 and .last == 4 and .unstored_first == 3' <<<"$output"
