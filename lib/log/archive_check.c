@@ -35,6 +35,42 @@ static int confirm_objects(struct sc_archive *archive, uint64_t from, uint64_t e
 	return 1;
 }
 
+struct census {
+	const struct sc_archive *archive;
+	size_t found;
+};
+
+static int count_piece(void *arg, const struct sc_store_item *object, struct sc_err *err)
+{
+	struct census *census = arg;
+	const struct sc_archive_items *ships = &census->archive->ships;
+	struct sc_archive_item item;
+	size_t i;
+
+	(void)err;
+	if (!sc_archive_ship_parse(census->archive, object, &item))
+		return 0;
+	i = sc_archive_at(ships->items, ships->count, item.last);
+	census->found += i < ships->count && ships->items[i].first == item.first &&
+			 ships->items[i].last == item.last && ships->items[i].epoch == item.epoch;
+	return 0;
+}
+
+/* 1: every shipped piece still exists. 0: the archive has to be listed. */
+static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
+{
+	char prefix[SC_ARCHIVE_KEY];
+	struct sc_store_listing what = { .prefix = prefix };
+	struct census census = { .archive = archive };
+	int rc;
+
+	if (!archive->ships.count || !archive->shipped_next)
+		return 1; /* shipping has not run since the last listing */
+	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
+	rc = sc_store_list(archive->store, &what, count_piece, &census, err);
+	return rc < 0 ? rc : census.found == archive->ships.count;
+}
+
 int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
 		     const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -45,9 +81,11 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 		all = true;
 	else if (archive->checked_us >= begun_us)
 		return 0; /* listed in this round */
-	if (!all && from >= end)
-		return 0;
 	if (!all)
+		rc = confirm_pieces(archive, err);
+	if (rc == 1 && from >= end)
+		return 0;
+	if (rc == 1)
 		rc = confirm_objects(archive, from, end, err);
 	if (rc == 0)
 		rc = sc_archive_refresh(archive, err);

@@ -207,6 +207,38 @@ int sc_archive_rows_between(struct sc_archive *archive, size_t i, uint64_t *ret_
 	return rc;
 }
 
+/* Sets the chain to the end of a shipped PIECE. */
+static int chain_after(struct sc_archive_reader *r, const struct sc_archive_item *piece,
+		       struct sc_err *err)
+{
+	struct sc_archive_blocks *blocks = NULL;
+	struct sc_block block;
+	const char *data;
+	int rc = sc_archive_blocks_open(r->archive, piece, &blocks, err);
+
+	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1)
+		r->chain = block.hash;
+	r->chained = rc == 0;
+	sc_archive_blocks_close(blocks);
+	return rc;
+}
+
+/* The archive's first segment has to continue the shipped pieces before it, if there are any. */
+static int check_first_join(struct sc_archive_reader *r, const struct sc_segment_info *info,
+			    struct sc_err *err)
+{
+	const struct sc_archive_items *ships = &r->archive->ships;
+	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
+	int rc;
+
+	if (j == 0 || sc_archive_past(&r->archive->epoch, r->offset) >= info->first)
+		return 0;
+	rc = r->chained ? 0 : chain_after(r, &ships->items[j - 1], err);
+	if (rc == 0 && !sc_hash_same(&info->tie.before, &r->chain))
+		rc = missing(r, r->offset - 1, info->first, err);
+	return rc;
+}
+
 /* Item I is open as SEGMENT, and nothing of what comes before it is held from r->offset on: is
  * nothing missing? */
 static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_segment *segment,
@@ -217,8 +249,10 @@ static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_s
 	uint64_t shipped;
 	int rc = 0;
 
-	if (items[i].first <= r->offset || i == 0)
-		return 0; /* check_offset has compared it with the first one */
+	if (items[i].first <= r->offset)
+		return 0;
+	if (i == 0)
+		return check_first_join(r, info, err);
 	if (items[i - 1].unseen)
 		return missing(r, r->offset - 1, items[i].first, err);
 	if (r->before_last != items[i - 1].last)
@@ -265,20 +299,10 @@ static int chain_before(struct sc_archive_reader *r, size_t j, struct sc_err *er
 	const struct sc_archive_item *ships = archive->ships.items;
 	size_t i = sc_archive_item_of(archive, ships[j].first);
 	struct sc_archive_segment *segment = NULL;
-	struct sc_archive_blocks *blocks = NULL;
-	struct sc_block block;
-	const char *data;
 	int rc;
 
-	if (j > 0 && (i == 0 || ships[j - 1].last > archive->items[i - 1].last)) {
-		rc = sc_archive_blocks_open(archive, &ships[j - 1], &blocks, err);
-		while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
-			r->chain = block.hash;
-			r->chained = true;
-		}
-		sc_archive_blocks_close(blocks);
-		return rc;
-	}
+	if (j > 0 && (i == 0 || ships[j - 1].last > archive->items[i - 1].last))
+		return chain_after(r, &ships[j - 1], err);
 	if (i == 0)
 		return 0;
 	rc = sc_archive_segment_open(archive, &archive->items[i - 1], &segment, err);
@@ -448,6 +472,23 @@ static int finish(struct sc_archive_reader *r, struct sc_err *err)
 	return rc;
 }
 
+/* A read starts within the open piece's name but below its FIRST block. Only the chain tells
+ * unassigned offsets from lost rows. 1; 0: the archive has changed and was listed again. */
+static int chain_at_start(struct sc_archive_reader *r, uint64_t first, struct sc_err *err)
+{
+	const struct sc_archive_items *ships = &r->archive->ships;
+	const struct sc_archive_item gap = { .first = r->first, .last = first - 1 };
+	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
+	int rc;
+
+	if (j == ships->count || ships->items[j].first != r->first)
+		return 0;
+	rc = chain_before(r, j, err);
+	if (rc != SC_E_NOLOG)
+		return rc < 0 ? rc : 1;
+	return look_again(r, &gap, &r->gone_ship, err);
+}
+
 /* The next rows of the blocks in hand into r->rest. 1; 0: these are read to their end. */
 static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 {
@@ -456,6 +497,11 @@ static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 	int rc;
 
 	while ((rc = sc_archive_blocks_next(r->blocks, &block, &data, err)) == 1) {
+		if (!r->chained && block.first > r->offset) {
+			rc = chain_at_start(r, block.first, err);
+			if (rc != 1)
+				return rc;
+		}
 		if (!r->joined)
 			r->joined = !r->chained || sc_hash_same(&block.prev, &r->chain);
 		if (!r->joined && block.last >= r->offset && block.rows)

@@ -131,6 +131,20 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 	return rc < 0 ? rc : 0;
 }
 
+/* False if OFFSET is the first row of piece J, whose name may start below a hole. */
+static bool is_inside_piece(struct sc_archive *archive, size_t j, uint64_t offset)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	struct sc_err ignored; /* the read that follows reports it */
+	uint64_t rows;
+
+	if (j == ships->count || ships->items[j].first >= offset)
+		return false;
+	return sc_archive_rows_shipped(archive, ships->items[j].first, offset, &rows, &ignored) <
+		       0 ||
+	       rows;
+}
+
 int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset,
 			    struct sc_err *err)
 {
@@ -144,7 +158,7 @@ int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_
 		return rc;
 	*ret_offset = offset;
 	if ((i < archive->count && archive->items[i].first < offset) ||
-	    (j < ships->count && ships->items[j].first < offset))
+	    is_inside_piece(archive, j, offset))
 		return 0;
 	while (i > 0 && archive->items[i - 1].unseen)
 		offset = archive->items[--i].first;
