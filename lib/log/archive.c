@@ -416,6 +416,14 @@ static int by_offset(const void *left, const void *right)
 	return (a->epoch > b->epoch) - (a->epoch < b->epoch);
 }
 
+static bool is_sorted(const struct sc_archive_items *list)
+{
+	for (size_t i = 1; i < list->count; i++)
+		if (by_offset(&list->items[i - 1], &list->items[i]) > 0)
+			return false;
+	return true;
+}
+
 /* Those of FOUND that count: not what is given up, nor what a machine put there after it was
  * replaced, which LATE gets. What is known of their times stays known. */
 static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *found,
@@ -424,7 +432,7 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 {
 	int rc = 0;
 
-	if (found->count) /* a list that is in another order would take its square */
+	if (!is_sorted(found)) /* a list that is in another order would take its square */
 		qsort(found->items, found->count, sizeof(*found->items), by_offset);
 	for (size_t i = 0; rc == 0 && i < found->count; i++) {
 		const struct sc_archive_item *item = &found->items[i];

@@ -114,6 +114,7 @@ struct sc_archive {
 	bool listed_anew;         /* list.json is not what ITEMS is */
 	char list_etag[SC_STORE_ETAG_SIZE]; /* of list.json as this log wrote it; empty: unknown */
 	uint64_t list_hash;       /* of that text */
+	bool unswept;             /* unfinished uploads are removed before the next segment goes up */
 	bool expired;             /* objects below the floor are left to delete */
 	struct sc_archive_record record;
 	/* shipping */

@@ -58,13 +58,16 @@ int sc_archive_list_parse(const struct sc_json *root, const char *name,
 int sc_archive_list_put(struct sc_bytes *text, const char *separator,
 			const struct sc_archive_item *item)
 {
-	int bad = sc_bytes_putf(text, "%s[%llu,%llu,%llu", separator,
-				(unsigned long long)item->first, (unsigned long long)item->last,
-				(unsigned long long)item->bytes);
+	const uint64_t numbers[] = { item->first, item->last, item->bytes, item->epoch };
+	char entry[4 * sizeof(",18446744073709551615")];
+	size_t len = 0;
 
-	if (item->epoch)
-		bad |= sc_bytes_putf(text, ",%llu", (unsigned long long)item->epoch);
-	return bad | sc_bytes_putc(text, ']');
+	for (int i = 0; i < (item->epoch ? 4 : 3); i++) {
+		entry[len++] = i ? ',' : '[';
+		len += sc_u64_digits(entry + len, numbers[i]);
+	}
+	entry[len++] = ']';
+	return sc_bytes_puts(text, separator) < 0 || sc_bytes_put(text, entry, len) < 0;
 }
 
 /* Puts HEAD, up to its first entry, before the first whole entry of TAIL, which has room for it in

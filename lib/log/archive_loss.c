@@ -11,6 +11,16 @@
 #include "json/scan.h"
 #include "log/archive_internal.h"
 
+/* sc_archive_at, without a search if the result is GUESS: two lists of an archive rarely differ. */
+static size_t find_near(const struct sc_archive_item *items, size_t count, size_t guess,
+			uint64_t offset)
+{
+	if (guess < count && items[guess].last >= offset &&
+	    (!guess || items[guess - 1].last < offset))
+		return guess;
+	return sc_archive_at(items, count, offset);
+}
+
 int sc_archive_find_unseen(const struct sc_archive_epoch *epoch,
 			   const struct sc_archive_items *named,
 			   const struct sc_archive_items *segments, struct sc_archive_items *unseen,
@@ -28,7 +38,7 @@ int sc_archive_find_unseen(const struct sc_archive_epoch *epoch,
 		if (at < epoch->floor)
 			at = epoch->floor;
 		while (rc == 0 && at <= last) {
-			size_t k = sc_archive_at(segments->items, segments->count, at);
+			size_t k = find_near(segments->items, segments->count, i, at);
 			struct sc_archive_item item = { .first = at,
 							.last = last,
 							.epoch = named->items[i].epoch,
@@ -84,7 +94,7 @@ void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive
 {
 	for (size_t i = 0; i < named->count; i++) {
 		const struct sc_archive_item *entry = &named->items[i];
-		size_t k = sc_archive_item_of(archive, entry->last);
+		size_t k = find_near(archive->items, archive->count, i, entry->last);
 
 		if (k < archive->count && archive->items[k].first == entry->first &&
 		    archive->items[k].last == entry->last)

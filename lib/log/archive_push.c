@@ -139,14 +139,24 @@ static int claim(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
-void sc_archive_sweep(struct sc_archive *archive)
+static void sweep_store(struct sc_archive *archive)
 {
 	char prefix[SC_ARCHIVE_KEY];
 	uint64_t removed;
 
-	sc_archive_record_sweep(archive);
 	sc_archive_name(archive, "", prefix);
 	sc_store_sweep(archive->store, prefix, sc_wall_us(), &removed, NULL);
+	archive->unswept = false;
+}
+
+void sc_archive_sweep(struct sc_archive *archive)
+{
+	sc_archive_record_sweep(archive);
+	/* A sweep reads every name in a directory, which a run that uses the cache avoids. */
+	if (archive->list_etag[0])
+		archive->unswept = true;
+	else
+		sweep_store(archive);
 }
 
 int sc_archive_begin(struct sc_archive *archive, struct sc_log *log, const char *url,
@@ -371,6 +381,8 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 		rc = check_file(fd, path, err);
 		if (rc == 0)
 			rc = sc_archive_fence(archive, err);
+		if (rc == 0 && archive->unswept)
+			sweep_store(archive);
 		if (rc == 0)
 			rc = sc_store_put_fd(archive->store, key, fd, 0, item.bytes,
 					     SC_STORE_ABSENT, NULL, err);

@@ -511,11 +511,20 @@ static char kind_of(int dir, const struct dirent *entry)
 	return S_ISREG(st.st_mode) ? 'f' : S_ISDIR(st.st_mode) ? 'd' : 0;
 }
 
+/* The file names in the directory w->key have to sort after this to be listed. */
+static const char *name_after(const struct walk *w)
+{
+	size_t len = strlen(w->key);
+
+	return strncmp(w->key, w->after, len) == 0 ? w->after + len : "";
+}
+
 /* The names in a folder, one after the other, each with its NUL; those of folders end in '/', as in
  * a key. */
 static int read_names(struct walk *w, DIR *dir, struct sc_bytes *names, size_t *ret_count,
 		      struct sc_err *err)
 {
+	const char *after = name_after(w);
 	struct dirent *entry;
 	size_t count = 0;
 	char kind;
@@ -529,6 +538,8 @@ static int read_names(struct walk *w, DIR *dir, struct sc_bytes *names, size_t *
 		kind = kind_of(dirfd(dir), entry);
 		if (!kind || (hidden && kind == 'd'))
 			continue;
+		if (kind == 'f' && (w->removed ? !hidden : strcmp(entry->d_name, after) <= 0))
+			continue; /* would be sorted only to be skipped */
 		if (sc_bytes_puts(names, entry->d_name) < 0 ||
 		    (kind == 'd' && sc_bytes_putc(names, '/') < 0) || sc_bytes_putc(names, 0) < 0)
 			return sc_err_nomem(err, "cannot list");

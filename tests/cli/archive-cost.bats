@@ -62,6 +62,14 @@ same_cost() {
 # bats test_tags=long
 @test "routine runs cost the same at 300 and 30,000 segments" { same_cost 300 30000; }
 
+@test "a run that uses the cache looks for unfinished uploads only if it uploads" {
+	make_archive t 70
+	cost sc-seal t -A "$archive"
+	run -1 grep ListBucketMultipartUploads s3.log
+	seal t 200001
+	grep ListBucketMultipartUploads s3.log
+}
+
 @test "an old object is checked before its local copy is deleted" {
 	make_archive t 70
 	rm "$(object t 100000)"
