@@ -116,7 +116,7 @@ static bool fd_counts(int fd)
 		if (flags & O_CREAT) \
 			mode = va_arg(args, mode_t); \
 		va_end(args); \
-		if (path_counts(path) && fails("open")) \
+		if ((path_counts(path) || (DIR != AT_FDCWD && fd_counts(DIR))) && fails("open")) \
 			return -1; \
 		*(void **)&real = find("openat"); \
 		return real(DIR, path, flags, mode); \

@@ -42,13 +42,26 @@ static void point(bool write)
 	CHECK(syscall(SYS_read, waits, &c, 1) == 1);
 }
 
+/* New files are created relative to their directory. */
+static bool is_watched(int directory, const char *path, int flags)
+{
+	char link[64], target[PATH_MAX] = "";
+
+	if (directory != AT_FDCWD) {
+		snprintf(link, sizeof(link), "/proc/self/fd/%d", directory);
+		if (!(flags & O_CREAT) || readlink(link, target, sizeof(target) - 1) < 0)
+			return false;
+		path = target;
+	}
+	return !strncmp(path, watched, strlen(watched));
+}
+
 static int open_it(int folder, const char *path, int flags, va_list args)
 {
 	mode_t mode = flags & (O_CREAT | __O_TMPFILE) ? va_arg(args, mode_t) : 0;
 
-	if (hooked && folder == AT_FDCWD && !(flags & O_DIRECTORY) &&
-	    !strncmp(path, watched, strlen(watched)))
-		point(flags & O_CREAT);
+	if (hooked && !(flags & O_DIRECTORY) && is_watched(folder, path, flags))
+		point((flags & O_ACCMODE) != O_RDONLY);
 	return (int)syscall(SYS_openat, folder, path, flags, mode);
 }
 
@@ -80,6 +93,13 @@ OPENS(open)
 OPENS(open64)
 OPENATS(openat)
 OPENATS(openat64)
+
+/* _FORTIFY_SOURCE calls this where the flags are not constant. */
+int __open_2(const char *path, int flags);
+int __open_2(const char *path, int flags)
+{
+	return open(path, flags, 0);
+}
 
 /* --- the two --- */
 
