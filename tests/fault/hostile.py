@@ -754,7 +754,7 @@ DEFLATE = "Sec-WebSocket-Extensions: permessage-deflate; client_no_context_takeo
 
 @lab.test
 def compressed_and_hostile(folder):
-    with World(folder, "--publish", "--compress", "--ping", "none") as w:
+    with World(folder, "--publish", "--compress", "--ping", "none", "--max-message", "1MiB") as w:
         before, files = w.memory(), w.files_open()
         bomb = packed(b'{"n":1,"s":"' + b"x" * (50 << 20) + b'"}')
         pieces = frame(TEXT, b"a", final=False, rsv=4) + frame(0, b"b", rsv=4)

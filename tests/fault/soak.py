@@ -215,7 +215,8 @@ class Stream:
         segments = {n: s for n, s in files.items() if n.startswith("sealed/")}
         journals = {n: s for n, s in files.items() if n.startswith("journal/")}
         rest = set(files) - set(segments) - set(journals)
-        known = {"log.json", "archive.json", "index.mdb", "index.mdb-lock", "index.state", "index.lock", "seal.lock", "identity"}
+        known = {"log.json", "archive.json", "archive-list.json", "index.mdb", "index.mdb-lock", "index.state", "index.lock",
+                 "seal.lock", "identity"}
         check(rest <= known, self.name, "has files left over:", sorted(rest - known))
         check(len(segments) == info["segments"] and sum(segments.values()) == info["segment_bytes"], self.name, "has", segments,
               "and says", info)
@@ -279,8 +280,10 @@ class Soak:
 
     def s3(self):
         """A bucket of somebody else's server, when tests/interop is set up."""
-        python = os.path.join(os.environ.get("SC_INTEROP", os.path.join(ROOT, "build", "interop")), "venv", "bin", "python")
-        if not os.access(python, os.X_OK) or os.environ.get("SC_SOAK_S3") == "0":
+        interop = os.environ.get("SC_INTEROP", os.path.join(ROOT, "build", "interop"))
+        python = os.path.join(interop, "venv", "bin", "python")
+        installed = all(os.path.exists(os.path.join(interop, name + ".stamp")) for name in ("seaweedfs", "moto"))
+        if not installed or os.environ.get("SC_SOAK_S3") == "0":
             return None
         ready = os.path.join(self.folder, "s3.json")
         with open(os.path.join(self.folder, "s3.log"), "wb") as words:

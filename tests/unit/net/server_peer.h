@@ -333,7 +333,7 @@ static inline void app_options(void)
 static inline void app_start(void)
 {
 	static const struct sc_server_hooks hooks = {
-		app_authorise, app_upgrade, app_open, app_message, app_writable, app_closed, app_http,
+		app_authorise, app_upgrade, app_open, app_message, app_writable, app_closed, .http = app_http,
 	};
 
 	CHECK_OK(sc_loop_new(&app.loop, &app.err), &app.err);
