@@ -214,7 +214,6 @@ static int add_loss(const struct sc_err *loss, int rc, struct sc_err *err)
 
 static int report_losses(const struct sc_capture_result *r, int rc, struct sc_err *err)
 {
-	enum sc_level visible = sc_says(SC_WARNING) ? SC_WARNING : SC_ERROR;
 	struct sc_err loss;
 
 	/* An output error, such as a full disk, is itself the report. */
@@ -229,7 +228,7 @@ static int report_losses(const struct sc_capture_result *r, int rc, struct sc_er
 		describe_unprinted(r, &loss);
 		/* sc(7) promises status 0 when a reader such as head leaves. */
 		if (r->reader_left)
-			sc_say_err(r->backlogged ? visible : SC_INFO, &loss);
+			sc_say_err(r->backlogged ? SC_LOSS : SC_INFO, &loss);
 		else
 			rc = add_loss(&loss, rc, err);
 	}
@@ -252,7 +251,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.for_ms = o->for_ms,
 		.quiet_ms = o->quiet_ms,
 		.fd = STDOUT_FILENO,
-		.events = { .fd = o->events, .quiet = o->common.quiet, .say = sc_say_fields },
+		.events = { .fd = o->events, .say = sc_say_fields },
 	};
 	struct sc_capture_result result = { 0 };
 	struct sends sends = { 0 };

@@ -400,7 +400,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0)
 		rc = say_end(o, &from, err);
 	p.end = from.end;
-	p.gaps = (struct sc_gaps){ .warn = warn,
+	p.gaps = (struct sc_gaps){ .warn = sc_say_loss,
 				   .next = from.from == o->range.from ? from.from : 0 };
 	if (rc == 0 && o->verify)
 		rc = verify(o, &from, err); /* also of no row there is a hash */

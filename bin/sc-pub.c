@@ -306,7 +306,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.batch = o->seq && !o->has_batch ? 1 : (size_t)o->batch,
 		.in_fd = STDIN_FILENO,
 		.out_fd = o->common.quiet || o->ask ? -1 : STDOUT_FILENO,
-		.events = { .fd = o->events, .quiet = o->common.quiet, .say = sc_say_fields },
+		.events = { .fd = o->events, .say = sc_say_fields },
 	};
 	bool ds = false;
 	int rc = check(o, err);

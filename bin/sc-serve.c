@@ -168,7 +168,6 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 	s->pairs = o->pairs ? SC_PAIRS_ALWAYS : o->bare ? SC_PAIRS_NEVER : SC_PAIRS_AUTO;
 	s->ready_fd = o->port.ready_fd;
 	s->grace_ms = o->grace_ms;
-	s->quiet = o->common.quiet;
 	s->say = sc_say_fields;
 }
 

@@ -313,7 +313,7 @@ int run_read(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_follow *follow = NULL;
 	int rc = check(o, err), stop_fd = -1;
 
-	p.gaps = (struct sc_gaps){ .warn = print_warning, .refuse = o->contiguous };
+	p.gaps = (struct sc_gaps){ .warn = sc_say_loss, .refuse = o->contiguous };
 	sc_bytes_init(&p.out, BUFFER_MAX);
 	if (rc == 0)
 		rc = stop_fd = stop_begin(err);

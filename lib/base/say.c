@@ -167,6 +167,8 @@ static bool hold_back(enum sc_level level, const char *text)
 
 static void say_text(enum sc_level level, const char *fields, const char *text)
 {
+	if (level == SC_LOSS)
+		level = sc_says(SC_WARNING) ? SC_WARNING : SC_ERROR;
 	pthread_mutex_lock(&say.lock);
 	if (level != SC_WARNING || !hold_back(level, text))
 		write_line(level, fields, text);
@@ -215,6 +217,11 @@ void sc_say_err(enum sc_level level, const struct sc_err *err)
 	if (len >= 2)
 		json[len - 1] = '\0';
 	say_text(level, len >= 2 ? json + 1 : NULL, line);
+}
+
+void sc_say_loss(const struct sc_err *err)
+{
+	sc_say_err(SC_LOSS, err);
 }
 
 void sc_say_finish(void)

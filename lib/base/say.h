@@ -21,7 +21,8 @@
 
 #include "base/err.h"
 
-enum sc_level { SC_ERROR, SC_WARNING, SC_NOTICE, SC_INFO, SC_DEBUG };
+/* SC_LOSS reports rows that may be lost: a warning, or an error where -q hides warnings. */
+enum sc_level { SC_LOSS = -1, SC_ERROR, SC_WARNING, SC_NOTICE, SC_INFO, SC_DEBUG };
 void sc_say(enum sc_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* FIELDS: members ready spelled ("\"port\":8765"), printed only with --json; may be NULL. */
 void sc_say_fields(enum sc_level level, const char *fields, const char *format, ...)
@@ -32,6 +33,8 @@ const char *sc_program_name(void);
 
 /* An error that does not end the program: printed at once, in the frame's form. */
 void sc_say_err(enum sc_level level, const struct sc_err *err);
+/* The same at SC_LOSS, as a callback. */
+void sc_say_loss(const struct sc_err *err);
 
 /* The frame's: who speaks, from which level down, how; the counts that are left; the last line (no
  * time). */

@@ -183,10 +183,10 @@ void sc_events_gap(struct sc_events *e, bool known, uint64_t first, uint64_t las
 	}
 	end(e);
 	if (known)
-		tell(e, SC_WARNING, "offsets %llu to %llu are left out: the log does not have them",
+		tell(e, SC_LOSS, "offsets %llu to %llu are left out: the log does not have them",
 		     (unsigned long long)first, (unsigned long long)last);
 	else
-		tell(e, SC_WARNING,
+		tell(e, SC_LOSS,
 		     "rows sent while the connection was down are lost: the stream has no log");
 }
 
@@ -209,8 +209,8 @@ void sc_events_skipped(struct sc_events *e, struct sc_span message, const struct
 	put_text(e, "message", message);
 	put_int(e, "skipped", (int64_t)total);
 	end(e);
-	tell(e, e->o.quiet && total == 1 ? SC_ERROR : SC_WARNING, "a message was skipped: %s%s%s",
-	     err->reason, err->next[0] ? "; " : "", err->next);
+	tell(e, total == 1 ? SC_LOSS : SC_WARNING, "a message was skipped: %s%s%s", err->reason,
+	     err->next[0] ? "; " : "", err->next);
 }
 
 void sc_events_catch_up(struct sc_events *e, const char *url, uint64_t first, uint64_t next)

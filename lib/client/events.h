@@ -25,7 +25,6 @@
 
 struct sc_events_options {
 	int fd;         /* -1: no JSON lines */
-	bool quiet;     /* warnings are hidden: report possible loss as an error */
 	/* How a person is told, or NULL: sc_say_fields of base/say.h fits. */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };

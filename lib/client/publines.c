@@ -163,8 +163,8 @@ static void warn_if_ambiguous(struct sc_publines *l, struct sc_span text, uint64
 	if (!l->events.say)
 		return;
 	if (sc_input_unterminated(l->input) && sc_tail_may_be_truncated(text))
-		l->events.say(l->events.quiet ? SC_ERROR : SC_WARNING, NULL,
-			      "line %llu: " SC_TAIL_WARNING, (unsigned long long)line);
+		l->events.say(SC_LOSS, NULL, "line %llu: " SC_TAIL_WARNING,
+			      (unsigned long long)line);
 	if (l->warned_ambiguous || !sc_pubrow_ambiguous(l->rows))
 		return;
 	l->warned_ambiguous = true;

@@ -151,8 +151,8 @@ static int take_line(struct sc_input *in, struct sc_err *err)
 		if (!whole && !in->eof)
 			return 0;
 		if (!whole && sc_tail_may_be_truncated(line))
-			sc_app_say(in->host->app, in->host->app->o->quiet ? SC_ERROR : SC_WARNING,
-				   "line %" PRIu64 ": " SC_TAIL_WARNING, in->lines + 1);
+			sc_app_say(in->host->app, SC_LOSS, "line %" PRIu64 ": " SC_TAIL_WARNING,
+				   in->lines + 1);
 		rc = add_line(in, line, err);
 		if (rc < 0)
 			return rc;

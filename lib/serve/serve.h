@@ -28,7 +28,6 @@ struct sc_serve_options {
 	const char *archive;    /* the folder of the logs' archives, as sc-seal has it; NULL: what each log notes */
 	bool replay_archive;    /* what a log does not hold any more is served from its archive */
 	enum sc_pairs pairs;    /* for standard input, as for a log without a schema */
-	bool quiet;             /* warnings are hidden: report possible loss as an error */
 	int ready_fd;           /* -1 = none */
 	int64_t grace_ms;       /* at the end: how long subscribers may take to close */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);

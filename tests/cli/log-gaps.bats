@@ -91,3 +91,15 @@ pairs() {
 	run -0 sc-log read t --since 2001-01-01
 	[[ $output == *"rows before offset 3 were removed"* ]]
 }
+
+@test "--quiet hides a gap from no reader" {
+	sc-log create sparse
+	printf '%s\n' '[1,1]' '[9,9]' | sc-log append -q --mirror sparse
+	serve server sparse
+	run -0 sc-log read -q sparse
+	[[ $output == *' 2 to 8'* ]]
+	run -0 sc-catchup -q sparse
+	[[ $output == *' 2 to 8'* ]]
+	run -0 sc-sub -q "$url/sparse" --offset 1 --until-end
+	[[ $output == *' 2 to 8'* ]]
+}

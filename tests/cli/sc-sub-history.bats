@@ -60,7 +60,7 @@ from_earliest() { timeout "$SC_WAIT_S" sc-sub "$url/t" --start earliest --catch-
 		--to "$(sed -E 's/.* port ([0-9]+).*/\1/' web.out)"
 	wait_for test -s proxy.json
 	serve server t --wire 5 --replay-archive --archive "http://127.0.0.1:$(jq .port proxy.json)"
-	stream=$url/t?where=%7B%22n%22:5%7D
+	stream="$url/t?where=%7B%22n%22:5%7D"
 	run -69 sc-sub "$stream" --offset 1 --until-end --idle 6s --retry 0
 	touch release
 	run -0 timeout "$SC_WAIT_S" sc-sub "$stream" --offset 1 --until-end
