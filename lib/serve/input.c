@@ -102,20 +102,22 @@ static int add_line(struct sc_input *in, struct sc_span text, struct sc_err *err
 		if (!sc_line_parse(text, false, &line))
 			return refuse_non_pair(in, err);
 		text = line.msg;
-	} else if (in->host->app->o->pairs == SC_PAIRS_AUTO) {
-		notice_pair(in, text);
+	} else {
+		if (in->host->app->o->pairs == SC_PAIRS_AUTO)
+			notice_pair(in, text);
+		sc_bytes_clear(&in->message);
+		rc = sc_row_project(NULL, text, &in->message, err);
+		if (rc == SC_E_DATA)
+			rc = sc_wrap_message(text, false, &in->message);
+		if (rc < 0)
+			return sc_err_nomem(err, "cannot read a line of standard input");
+		text = sc_span(in->message.data, in->message.len);
 	}
-	sc_bytes_clear(&in->message);
-	rc = sc_row_project(NULL, text, &in->message, err);
-	if (rc == SC_E_DATA)
-		rc = sc_wrap_message(text, false, &in->message);
-	if (rc < 0)
-		return sc_err_nomem(err, "cannot read a line of standard input");
-	if (in->message.len > message_max(in)) {
+	if (text.len > message_max(in)) {
 		skip_long_line(in);
 		return 0;
 	}
-	return sc_stream_add(in->host->stream, sc_span(in->message.data, in->message.len), err);
+	return sc_stream_add(in->host->stream, text, err);
 }
 
 /* The next line, without its newline. If there is none, false and the bytes that remain. */
