@@ -4,8 +4,7 @@
     bench.py [--build DIR] [--rounds N] [--only NAME[,NAME]] [--json FILE] [--tmp DIR]
 
 Each figure is a ratio of medians. The two sides take turns, round by round, so that a machine that is busy is busy for both.
-Needs only the build, python3 and a POSIX shell; where redis-server, nats-server, the official Durable Streams server
-(tests/interop/setup.sh) or other message brokers (setup.sh here, which run.sh runs) are to be had they are measured as well.
+The peers come from setup.sh, which run.sh runs first; a row whose peer is missing gives the reason.
 Everything is on loopback and in one temporary folder (on the file system that is to be measured: --tmp).
 """
 import argparse
@@ -21,6 +20,7 @@ import threading
 import time
 
 from messages import bench_messages
+from peer_programs import free_port, unpacked, wait_for, why_missing
 from streams import bench_streams
 
 SCHEMA = {
@@ -72,11 +72,11 @@ class Bench:
             self.stop(child)
         shutil.rmtree(self.dir, ignore_errors=True)
 
-    def serve(self, *args, stdin=None):
+    def serve(self, *args, stdin=None, stderr=None):
         """Start sc-serve, wait until it listens; the process and its port."""
         read_fd, write_fd = os.pipe()
         child = self.spawn([self.prog("sc-serve"), "-q", "--listen", "127.0.0.1:0", "--ready-fd", str(write_fd), *args],
-                           stdin=stdin or subprocess.DEVNULL, pass_fds=(write_fd,))
+                           stdin=stdin or subprocess.DEVNULL, stderr=stderr, pass_fds=(write_fd,))
         os.close(write_fd)
         with os.fdopen(read_fd) as ready:
             line = ready.readline()
@@ -87,14 +87,10 @@ class Bench:
     def fan(self, port, path, *args):
         out = subprocess.run([self.tool("fanbench"), "--port", str(port), "--path", path, "--quiet", *args],
                              stdout=subprocess.PIPE, check=True, timeout=120).stdout
-        return json.loads(out)
-
-
-def free_port():
-    import socket
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
+        got = json.loads(out)
+        if not got["frames_s"]:
+            sys.exit("bench: the subscribers of %s received nothing" % path)
+        return got
 
 
 def record(name, unit, ours, theirs, against, reach, better="more"):
@@ -103,15 +99,15 @@ def record(name, unit, ours, theirs, against, reach, better="more"):
     ratio = a / b if b else float("nan")
     met = "" if reach is None else ("yes" if (ratio >= reach if better == "more" else ratio <= reach) else "NO")
     results.append({"what": name, "unit": unit, "ours": a, "theirs": b, "against": against, "ratio": ratio,
-                    "reach": reach, "better": better, "met": met, "rounds": len(ours)})
-    print("%-44s %14s %14s  %-34s %6.2f  %s %s" % (name, fmt(a), fmt(b), against, ratio,
+                    "reach": reach, "better": better, "met": met, "rounds": len(ours), "range": [min(ours), max(ours)]})
+    print("%-50s %14s %14s  %-34s %6.2f  %s %s" % (name, fmt(a), fmt(b), against, ratio,
           "" if reach is None else ("reach %s%g" % (">=" if better == "more" else "<=", reach)), met), flush=True)
 
 
 def missing(name, against, why):
     """A line of the table that cannot be filled here."""
     results.append({"what": name, "against": against, "missing": why})
-    print("%-44s not measured against %s: %s" % (name, against, why), flush=True)
+    print("%-50s not measured against %s: %s" % (name, against, why), flush=True)
 
 
 def fmt(value):
@@ -120,52 +116,54 @@ def fmt(value):
 
 def publish_command(b, seconds, window, go, credit):
     return ("while [ ! -e '%s' ]; do sleep 0.02; done; exec '%s' --secs %g --credit '%s' --window %d --format pair "
-            "--size 100 2>/dev/null" % (go, b.tool("pubbench"), seconds, credit, window))
+            "--first 1 --size 100 2>/dev/null" % (go, b.tool("pubbench"), seconds, credit, window))
 
 
 def fan_once(b, side, conns, seconds=2.0):
-    """Deliveries a second of the same lines from a pipe, to CONNS subscribers. Lines are made as fast as the slowest takes them."""
+    """Deliveries a second of the same lines from a pipe, to CONNS subscribers. Lines are made as fast as the slowest takes them.
+
+    SIDE is "limit" (bare epoll), "serve" (sc-serve without a log) or "durable" (sc-log append, followed by sc-serve)."""
     go, credit = b.path("go"), b.path("credit")
     for name in (go, credit):
         if os.path.exists(name):
             os.unlink(name)
     feeder = b.spawn(["sh", "-c", publish_command(b, seconds + 2, 100000, go, credit)], stdout=subprocess.PIPE)
-    if side == "limit":
+    log, appender = b.path("feed"), None
+    if side == "durable":
+        subprocess.run([b.prog("sc-log"), "-q", "create", log], check=True)
+        appender = b.spawn([b.prog("sc-log"), "append", "--quiet", "--pairs", log], stdin=feeder.stdout, stderr=subprocess.DEVNULL)
+        server, port = b.serve("--max-clients", "0", log)
+        path, more = "/feed", ["--greeting"]
+    elif side == "limit":
         port = free_port()
         server = b.spawn([b.tool("limit"), "--port", str(port), "--stdin", "--wait", str(conns)], stdin=feeder.stdout,
                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         time.sleep(0.3)
         path, more = "/", []
     else:
-        server, port = b.serve("--max-clients", "0", "feed=-", stdin=feeder.stdout)
+        # Stopping it in mid-stream makes it report unsent input.
+        server, port = b.serve("--max-clients", "0", "--pairs", "feed=-", stdin=feeder.stdout, stderr=subprocess.DEVNULL)
         path, more = "/feed", ["--greeting"]
     feeder.stdout.close()
     got = b.fan(port, path, "--conns", str(conns), "--secs", str(seconds), "--warmup", "0.5", "--credit", credit,
                 "--ready-file", go, *more)
     b.stop(feeder)
     b.stop(server)
+    if appender:
+        b.stop(appender)
+        shutil.rmtree(log)
     return got["frames_s"]
-
-
-def bench_fanout(b):
-    for conns in (1, 50, 1000):
-        ours, limit = [], []
-        for _ in range(b.rounds):
-            limit.append(fan_once(b, "limit", conns))
-            ours.append(fan_once(b, "serve", conns))
-        record("fan-out to %d, messages/s" % conns, "messages/s", ours, limit, "limit --stdin, same lines", 0.8)
 
 
 def peer_once(b, name, conns, seconds=2.0):
     port = free_port()
     if name == "redis":
-        server = b.spawn(["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no",
-                          "--client-output-buffer-limit", "pubsub", "0", "0", "0"],
-                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, cwd=b.dir)
+        command, env = unpacked(name, "usr/bin/redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "",
+                                "--appendonly", "no", "--client-output-buffer-limit", "pubsub", "0", "0", "0")
     else:
-        server = b.spawn(["nats-server", "-a", "127.0.0.1", "-p", str(port)], stdout=subprocess.DEVNULL,
-                         stderr=subprocess.DEVNULL, cwd=b.dir)
-    time.sleep(0.7)
+        command, env = unpacked(name, "usr/sbin/nats-server", "-a", "127.0.0.1", "-p", str(port))
+    server = b.spawn(command, env=env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, cwd=b.dir)
+    wait_for(server, port, name)
     credit = b.path("credit-peer")
     if os.path.exists(credit):
         os.unlink(credit)
@@ -177,20 +175,24 @@ def peer_once(b, name, conns, seconds=2.0):
     return got["frames_s"]
 
 
-def bench_peers(b):
-    peers = [n for n, p in (("redis", "redis-server"), ("nats", "nats-server")) if shutil.which(p)]
-    if not peers:
-        print("(no redis-server or nats-server here: peers are not measured)")
-        return
-    for conns in (50, 1000):
-        ours, theirs = [], {n: [] for n in peers}
+def bench_fanout(b):
+    """Each side is measured once a round, so all rows for one number of subscribers share their figures."""
+    peers = []
+    for name in ("redis", "nats"):
+        if why := why_missing(name):
+            missing("durable fan-out, deliveries/s", name, why)
+        else:
+            peers.append(name)
+    for conns in (1, 50, 1000):
+        got = {side: [] for side in ("limit", "durable", "serve", *peers)}
         for _ in range(b.rounds):
-            ours.append(fan_once(b, "serve", conns))
-            for n in peers:
-                theirs[n].append(peer_once(b, n, conns))
-        best = max(peers, key=lambda n: statistics.median(theirs[n]))
-        record("fan-out to %d, messages/s" % conns, "messages/s", ours, theirs[best], "%s, best of %s" % (
-            best, ", ".join(peers)), 5)
+            for side, figures in got.items():
+                figures.append((peer_once if side in peers else fan_once)(b, side, conns))
+        what = "fan-out to %d, deliveries/s" % conns
+        record("durable " + what, "1/s", got["durable"], got["limit"], "bare epoll, in-memory", None)
+        for name in peers:
+            record("durable " + what, "1/s", got["durable"], got[name], name + ", in-memory", None)
+        record("in-memory " + what, "1/s", got["serve"], got["limit"], "bare epoll, in-memory", 0.8)
 
 
 def bench_append(b):
@@ -262,7 +264,7 @@ def bench_replay(b):
         b.stop(server)
         ours.append(got["frames_s"])
         theirs.append(fan_once(b, "serve", 1))
-    record("replay of a journal, rows/s", "rows/s", ours, theirs, "live fan-out to one", 0.5)
+    record("replay of a journal, rows/s", "rows/s", ours, theirs, "in-memory fan-out to one", 0.5)
 
 
 def latency_once(b, side, seconds=4.0):
@@ -490,10 +492,10 @@ def bench_pause(b):
     record("longest transaction of a seal, us", "us", held, [one[len(one) // 2] for one in quiet], "append of one row, p50", None, "less")
 
 
-BENCHES = {"fanout": bench_fanout, "peers": bench_peers, "append": bench_append, "bulk": bench_bulk, "replay": bench_replay,
+BENCHES = {"fanout": bench_fanout, "append": bench_append, "bulk": bench_bulk, "replay": bench_replay,
            "latency": bench_latency, "memory": bench_memory, "scan": bench_scan, "segments": bench_segments,
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
-           "streams": lambda b: bench_streams(b, record), "messages": lambda b: bench_messages(b, record, missing)}
+           "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing)}
 
 
 def main():
@@ -506,7 +508,7 @@ def main():
     o = p.parse_args()
     b = Bench(o.build, o.tmp, o.rounds)
     try:
-        print("%-44s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
+        print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
         for name in o.only.split(","):
             BENCHES[name](b)
     finally:

@@ -6,13 +6,10 @@ published server sends and waits for the same acks, but its deliveries do not wa
 """
 import json
 import os
-import socket
 import subprocess
-import sys
-import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
-PEERS = os.environ.get("SC_PEERS", os.path.join(ROOT, "build", "peers"))
+from peer_programs import PEERS, free_port, unpacked, wait_for, why_missing
+
 MOSQUITTO = """listener %d 127.0.0.1
 allow_anonymous true
 persistence false
@@ -22,22 +19,10 @@ max_inflight_messages 1
 """
 
 
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
-
-
 def why_not(server):
     """Why a server is not here, or None: what setup.sh left."""
     name = SERVERS[server][2]
-    if name is None or os.path.exists(os.path.join(PEERS, name + ".stamp")):
-        return None
-    try:
-        with open(os.path.join(PEERS, name + ".why"), encoding="utf-8") as f:
-            return f.read().strip()
-    except OSError:
-        return "tests/bench/setup.sh has not laid it"
+    return name and why_missing(name)
 
 
 def broker(b, port):
@@ -45,12 +30,10 @@ def broker(b, port):
 
 
 def mosquitto(b, port):
-    root, config = os.path.join(PEERS, "mosquitto"), b.path("mosquitto.conf")
+    config = b.path("mosquitto.conf")
     with open(config, "w", encoding="utf-8") as f:
         f.write(MOSQUITTO % port)
-    libraries = [folder for folder, _, names in os.walk(root) if any(".so" in name for name in names)]
-    return ([os.path.join(root, "usr", "sbin", "mosquitto"), "-c", config],
-            dict(os.environ, LD_LIBRARY_PATH=":".join(libraries)))
+    return unpacked("mosquitto", "usr/sbin/mosquitto", "-c", config)
 
 
 def published(_, port):
@@ -86,16 +69,6 @@ def measure(b, name, mode, *options):
     got = json.loads(out)
     got["cpu_us"] = got["cpu"]["server"] * 1e6 / got["count"]
     return got
-
-
-def wait_for(child, port, what):
-    end = time.monotonic() + 20
-    while time.monotonic() < end and child.poll() is None:
-        with socket.socket() as s:
-            if s.connect_ex(("127.0.0.1", port)) == 0:
-                return
-        time.sleep(0.02)
-    sys.exit("bench: %s did not start" % what)
 
 
 class Row:

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Lay the message brokers that sc-broker is measured beside into build/peers (SC_PEERS). Nothing is installed into the system
+# Install the servers that sc is measured against into build/peers (SC_PEERS). Nothing is installed into the system
 # and no service starts: Debian's packages are fetched by apt-get and unpacked there.
+#     redis, nats  the fan-out peers
+#     durable      the reference server of Durable Streams, shared with the tests
 #     mosquitto    the MQTT broker
 #     lwspair      peers/lwspair.c over libwebsockets: a bare ping-pong
 #     wsmsg        the published Python server, pinned as for the tests
@@ -35,7 +37,7 @@ peer() {
 	fi
 }
 
-# debian NAME PACKAGE: PACKAGE and what it needs that is not installed here, unpacked in NAME.
+# debian NAME PACKAGE...: the packages and what they need that is not installed here, unpacked in NAME.
 # shellcheck disable=SC2317 # this and the next are called by peer
 debian() {
 	local name=$1 package=$2 need file
@@ -46,7 +48,7 @@ debian() {
 	fi
 	rm -rf "${out:?}/$name"
 	mkdir -p "$out/$name/packages" || return 1
-	need=$(LC_ALL=C apt-get install --simulate --no-install-recommends --reinstall "$package" | sed -n 's/^Inst \([^ ]*\).*/\1/p')
+	need=$(LC_ALL=C apt-get install --simulate --no-install-recommends --reinstall "${@:2}" | sed -n 's/^Inst \([^ ]*\).*/\1/p')
 	[[ -n $need ]] || { echo "apt-get does not know $package: apt-get update, perhaps"; return 1; }
 	# shellcheck disable=SC2086 # names of packages are words
 	(cd "$out/$name/packages" && timeout 120 apt-get -q download $need) || { echo "apt-get cannot download $package"; return 1; }
@@ -54,11 +56,6 @@ debian() {
 		dpkg-deb -x "$file" "$out/$name" || return 1
 	done
 	rm -rf "$out/$name/packages"
-}
-
-# shellcheck disable=SC2317
-lay_mosquitto() {
-	debian mosquitto mosquitto
 }
 
 # shellcheck disable=SC2317
@@ -86,7 +83,11 @@ lay_wsmsg() {
 		-r "$here/../interop/wsmsg.txt" || { echo "pip cannot install wsmsg"; return 1; }
 }
 
-peer mosquitto 1 lay_mosquitto
+peer redis 1 debian redis redis-server redis-tools
+peer nats 1 debian nats nats-server
+rm -f "$out/durable.stamp" # the tests' set-up has its own stamp
+peer durable 1 "$here/../interop/setup.sh" durable
+peer mosquitto 1 debian mosquitto mosquitto
 peer lwspair "$(cat "$here/peers/lwspair.c")" lay_lwspair
 peer wsmsg "$(cat "$here/../interop/wsmsg.txt" <("$python" --version))" lay_wsmsg
 exit 0

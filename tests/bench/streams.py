@@ -6,7 +6,8 @@ import subprocess
 import sys
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
+from peer_programs import ROOT, why_missing
+
 INTEROP = os.environ.get("SC_INTEROP", os.path.join(ROOT, "build", "interop"))
 NODE = os.path.join(INTEROP, "durable", "bin", "node")
 REFERENCE = os.path.join(INTEROP, "durable", "reference.mjs")
@@ -86,9 +87,9 @@ def measure(b, side):
     return got
 
 
-def bench_streams(b, record):
-    if not os.path.exists(REFERENCE):
-        print("(tests/interop/setup.sh lays the reference server: sc-streams is not measured beside it)")
+def bench_streams(b, record, missing):
+    if why := why_missing("durable"):
+        missing("sc-streams", NAME, why)
         return
     ours, theirs, floor = [], [], []
     for _ in range(b.rounds):
@@ -106,5 +107,5 @@ def bench_streams(b, record):
     row("appends of 1 MB, MB/s", "MB/s", "large", 5)
     record("appends of 1 MB, MB/s", "MB/s", [o["large"] for o in ours], floor, "8 MB at a time and fdatasync", 0.8)
     row("catch-up, MB/s", "MB/s", "read", 5)
-    row("10,000 idle streams, KiB more", "KiB", "idle", 1, "less")
-    row("with 10,000 idle streams, KiB", "KiB", "whole", 1, "less")
+    row("10,000 idle streams, KiB more RssAnon", "KiB", "idle", 1, "less")
+    row("with 10,000 idle streams, KiB RssAnon", "KiB", "whole", 1, "less")
