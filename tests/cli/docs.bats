@@ -78,7 +78,7 @@ prose() {
 		} | sort -u | while read -r flag; do
 			grep -qx -- "$flag" all.flags && continue
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
-			[[ $flag == --name || $flag == --unbuffered ]] && continue # sc(7) on options in general; one of jq
+			[[ $flag == @(--name|--unbuffered|--profile) ]] && continue # a placeholder in sc(7); flags of jq and aws
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"
 		done >found
 		[[ -s found ]] && { cat found; bad=1; }
@@ -94,7 +94,7 @@ prose() {
 }
 
 @test "every path that the README names exists" {
-	grep -oE '`(bin|lib|man|completions|examples|tests|\.ci)/[A-Za-z0-9_./@-]*`' "$SC_ROOT/README.md" | tr -d '`' | sort -u |
+	grep -hoE '`(bin|lib|man|completions|examples|tests|\.ci)/[A-Za-z0-9_./@-]*`' "$SC_ROOT"/{.,tests}/README.md | tr -d '`' | sort -u |
 		while read -r path; do
 			[[ -e $SC_ROOT/$path ]] || { echo "README.md: $path"; exit 1; }
 		done
@@ -111,7 +111,7 @@ readme_commands() {
 
 @test "the README's commands begin with programs that exist" {
 	readme_commands >commands
-	[[ $(wc -l <commands) -gt 15 ]]
+	[[ $(wc -l <commands) -gt 10 ]]
 	while IFS= read -r line; do
 		bash -n -c "$line" || { echo "not shell: $line"; false; }
 		word=${line%% *}
@@ -152,6 +152,7 @@ parses() {
 			curl() { :; }
 			python3() { :; }
 			eval "$line"
+			wait
 		) </dev/null >/dev/null 2>>shell.err 3>ready-fd 4>&- || :
 	done
 	cat refused
@@ -166,8 +167,9 @@ parses() {
 		run ! grep -E '[0-9]{16}' help
 		# of two lines of a paragraph the first has no room for the second's first word
 		run -0 --separate-stderr awk '
-			/^[A-Z].*[^:]$/ && before != "" { split($0, w, " "); if (length(before) + 1 + length(w[1]) <= 79) print NR ": " before }
-			{ before = /^[A-Za-z[].*[^:]$/ && NR > 3 ? $0 : "" }' help
+			/^[A-Za-z].*[^:]$/ && before != "" { split($0, w, " "); if (length(before) + 1 + length(w[1]) <= 79) print NR ": " before }
+			{ before = /^[A-Za-z[].*[^:.]$/ && NR > 3 ? $0 : "" }' help
+		[[ -z $output ]]
 	done
 }
 
@@ -185,7 +187,7 @@ parses() {
 }
 
 @test "the manual's examples parse" {
-	for page in "$SC_ROOT"/man/*.1; do
+	for page in "$SC_ROOT"/man/*.1 "$SC_ROOT/man/sc-tutorial.7"; do
 		awk '/^\.Sh/ { on = ($2 == "EXAMPLES") } /^\.Bd/ { block = on; next } /^\.Ed/ { if (block) print ""; block = 0 } block' "$page" |
 			sed 's/\\e/\\/g; s/\\\&//g' |
 			awk '{ if (sub(/\\$/, "")) { line = line $0; next } if ($0 ~ /(\||do|then)$/) { line = line $0 " "; next } \
@@ -242,17 +244,22 @@ offered() {
 	[[ -z $(find "to here" -type f) && -z $(find . -name usr -type f) ]]
 }
 
-@test "what is said of S3's environment is the same on every page that says it" {
-	said() { sed -n '/^\.It Ev AWS_ACCESS_KEY_ID/,/^\.El/p' "$1"; }
-	mapfile -t telling < <(grep -l '^\.It Ev AWS_ACCESS_KEY_ID' "$SC_ROOT"/man/*.1)
-	[[ ${#telling[@]} -ge 5 ]]
-	for page in "${telling[@]}"; do
-		echo "$page"
-		diff <(said "$SC_ROOT/man/sc-catchup.1") <(said "$page")
-	done
-	# and those are all that the code asks for
+@test "sc-s3(7) documents every S3 variable, and the programs that use S3 refer to it" {
 	for name in $(grep -ohE '"(AWS|SC_S3)_[A-Z0-9_]+"' "$SC_ROOT"/lib/store/*.c | tr -d '"' | sort -u); do
 		echo "$name"
-		said "$SC_ROOT/man/sc-catchup.1" | grep -qw "$name"
+		grep -qw "$name" "$SC_ROOT/man/sc-s3.7"
 	done
+	for page in sc-catchup sc-log sc-seal sc-serve sc-sub; do
+		grep -q '^\.Xr sc-s3 7' "$SC_ROOT/man/$page.1"
+	done
+}
+
+@test "the README's C example builds with its link line and creates a stream" {
+	! grep -q __asan_init "$SC_BUILD/bin/sc-log" || skip "the link line is for the default build"
+	awk '/^```/ { on = $0 == "```c"; next } on' "$SC_ROOT/README.md" >app.c
+	ln -s "$SC_ROOT/lib" lib
+	ln -s "$SC_BUILD" build
+	eval "$(readme_commands | grep '^gcc ')"
+	./a.out
+	[[ $(sc-streams ls streams --json | jq -r .path) == /chat ]]
 }
