@@ -162,7 +162,7 @@ killed_before_first_row() {
 	add 6 6
 	serve server t --replay-archive
 	stream=$url/t
-	run -0 sub -q --start earliest --until-end
+	run -0 --separate-stderr sub -q --start earliest --until-end
 	[[ $output == $'4\n5\n6' ]]
 }
 
