@@ -84,7 +84,7 @@ broker_stop() {
 	request 204 /v1/stream/a "${text[@]}"
 	request 204 /v1/stream/a "${text[@]}" -H 'Origin: http://app.test'
 	request 204 /v1/stream/a "${text[@]}" -H "Origin: http://127.0.0.1:$port"
-	request 204 /v1/stream/a "${text[@]}" -H 'Origin: https://proxy.test' -H 'Sec-Fetch-Site: same-origin'
+	request 204 /v1/stream/a "${text[@]}" -H 'Origin: https://front.test' -H 'Sec-Fetch-Site: same-origin'
 }
 
 check_notice() {
