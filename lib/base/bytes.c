@@ -8,6 +8,15 @@
 #include "base/err.h"
 #include "base/file.h"
 
+char *sc_span_dup(struct sc_span text)
+{
+	char *copy = sc_calloc(1, text.len + 1);
+
+	if (copy && text.len)
+		memcpy(copy, text.data, text.len);
+	return copy;
+}
+
 void sc_bytes_init(struct sc_bytes *b, size_t max)
 {
 	*b = (struct sc_bytes){ .max = max };

@@ -39,6 +39,8 @@ static inline bool sc_span_is(struct sc_span span, const char *text)
 
 	return span.len == len && (len == 0 || memcmp(span.data, text, len) == 0);
 }
+/* A NUL-terminated copy, which the caller frees; NULL without memory. */
+char *sc_span_dup(struct sc_span text);
 
 struct sc_bytes {
 	char *data;      /* NULL while cap is 0 */

@@ -139,7 +139,7 @@ static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_
 		return false;
 	}
 	if (r->origin.data && !r->untrusted && !r->upgrade) {
-		c->cors_origin = strndup(r->origin.data, r->origin.len);
+		c->cors_origin = sc_span_dup(r->origin);
 		if (!c->cors_origin) {
 			sc_conn_kill(c, 1011);
 			return false;

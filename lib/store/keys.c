@@ -16,9 +16,9 @@ static bool has_control(struct sc_span text)
 static int replace(struct sc_keys *keys, struct sc_span id, struct sc_span secret,
 		   struct sc_span token, struct sc_err *err)
 {
-	struct sc_keys copy = { .id = strndup(id.data, id.len),
-				.secret = strndup(secret.data, secret.len),
-				.token = token.len ? strndup(token.data, token.len) : NULL };
+	struct sc_keys copy = { .id = sc_span_dup(id),
+				.secret = sc_span_dup(secret),
+				.token = token.len ? sc_span_dup(token) : NULL };
 
 	if (!copy.id || !copy.secret || (token.len && !copy.token)) {
 		sc_keys_done(&copy);
