@@ -11,18 +11,6 @@
 
 #define URL_MAX 65536
 
-static char *copy(struct sc_span text)
-{
-	char *s = sc_malloc(text.len + 1);
-
-	if (!s)
-		return NULL;
-	if (text.len)
-		memcpy(s, text.data, text.len);
-	s[text.len] = '\0';
-	return s;
-}
-
 static int refuse(struct sc_err *err, const char *reason)
 {
 	return sc_err_set(err, SC_E_USAGE, "cannot use the URL", "%s", reason);
@@ -124,7 +112,7 @@ static int make_shown(struct sc_url *url)
 	if (rc == 0 && query)
 		rc = put_query_shown(&out, query + 1);
 	if (rc == 0)
-		url->shown = copy(sc_span(out.data, out.len));
+		url->shown = sc_span_dup(sc_span(out.data, out.len));
 	sc_bytes_done(&out);
 	return url->shown ? 0 : SC_E_NOMEM;
 }
@@ -140,7 +128,7 @@ static int take_target(struct sc_url *url, const char *text, struct sc_err *err)
 				      "a WebSocket URL has no #fragment; write the '#' as %23");
 	}
 	if (*text == '/') {
-		url->target = copy(sc_span_str(text));
+		url->target = sc_span_dup(sc_span_str(text));
 	} else {
 		url->target = sc_malloc(strlen(text) + 2);
 		if (url->target) {
@@ -204,7 +192,7 @@ static int take_name(struct sc_url *url, struct sc_span text, struct sc_err *err
 {
 	if (text.len == 0)
 		return refuse(err, "it names no host");
-	url->host = copy(text);
+	url->host = sc_span_dup(text);
 	if (!url->host)
 		return sc_err_nomem(err, "cannot use the URL");
 	for (char *p = url->host; *p; p++) {
@@ -254,8 +242,8 @@ static int parse_unix(struct sc_url *url, const char *text, struct sc_err *err)
 	if (!strncmp(text, "///", 3))
 		text += 2;
 	colon = strchr(text, ':');
-	url->socket = copy(sc_span(text, colon ? (size_t)(colon - text) : strlen(text)));
-	url->host = copy(SC_SPAN("localhost"));
+	url->socket = sc_span_dup(sc_span(text, colon ? (size_t)(colon - text) : strlen(text)));
+	url->host = sc_span_dup(SC_SPAN("localhost"));
 	url->port = 80;
 	if (!url->socket || !url->host)
 		return sc_err_nomem(err, "cannot use the URL");

@@ -21,18 +21,6 @@ static int refused(struct sc_err *err, const char *shown, const char *why)
 	return SC_E_USAGE;
 }
 
-static char *copy(struct sc_span text)
-{
-	char *made = sc_malloc(text.len + 1);
-
-	if (made) {
-		if (text.len)
-			memcpy(made, text.data, text.len);
-		made[text.len] = 0;
-	}
-	return made;
-}
-
 static int digit(char c)
 {
 	if (c >= '0' && c <= '9')
@@ -161,7 +149,7 @@ static int parse_folder(const char *url, const char *rest, struct sc_place *p, s
 		rc = refused(err, url,
 			     "a '%' in it is not followed by two hexadecimal digits of a byte");
 	} else {
-		p->path = copy(sc_span(decoded.data, decoded.len));
+		p->path = sc_span_dup(sc_span(decoded.data, decoded.len));
 		p->shown = sc_malloc(path.len + 8);
 		if (p->shown) {
 			memcpy(p->shown, "file://", 7);
@@ -207,9 +195,9 @@ static int parse_s3(const char *url, const char *rest, struct sc_place *p, struc
 	why = bucket_fault(name);
 	if (why)
 		return refused(err, url, why);
-	p->bucket = copy(name);
-	p->prefix = copy(prefix);
-	p->shown = copy(trim_slashes(sc_span_str(url)));
+	p->bucket = sc_span_dup(name);
+	p->prefix = sc_span_dup(prefix);
+	p->shown = sc_span_dup(trim_slashes(sc_span_str(url)));
 	if (!p->bucket || !p->prefix || !p->shown)
 		return sc_err_nomem(err, TRIED);
 	/* a key of S3 has at most 1,024 bytes, all told */
@@ -243,12 +231,12 @@ static int parse_web(const char *url, const char *rest, struct sc_place *p, stru
 	sc_bytes_init(&text, URL_MAX);
 	if (sc_bytes_putf(&text, "%s://%.*s%.*s", strncasecmp(url, "https:", 6) ? "http" : "https",
 			  (int)host.len, host.data, (int)path.len, path.data) == 0)
-		p->base = copy(sc_span(text.data, text.len));
-	p->shown = p->base ? copy(sc_span_str(p->base)) : NULL;
-	p->query = copy(sc_span_str(query));
+		p->base = sc_span_dup(sc_span(text.data, text.len));
+	p->shown = p->base ? sc_span_dup(sc_span_str(p->base)) : NULL;
+	p->query = sc_span_dup(sc_span_str(query));
 	sc_bytes_clear(&text);
 	if (user.data && sc_place_decode(&text, user, false) && sc_bytes_putc(&text, 0) == 0)
-		p->user = copy(sc_span(text.data, text.len - 1));
+		p->user = sc_span_dup(sc_span(text.data, text.len - 1));
 	if (!p->base || !p->shown || !p->query)
 		rc = sc_err_nomem(err, TRIED);
 	else if (user.data && (!p->user || strlen(p->user) != text.len - 1))
