@@ -289,7 +289,14 @@ static int run_ds(const struct opts *o, const struct sc_subscription_options *s,
 		  struct sc_subscription_result *result, struct sc_err *err)
 {
 	char after[SC_DS_POSITION_TEXT];
-	struct sc_dssub_options d = { .common = s, .live = (enum sc_ds_live)o->live };
+	struct sc_dssub_options d = {
+		.connection = s->connection,
+		.delivery = s->delivery,
+		.events = s->events,
+		.count = s->session.count,
+		.until_end = o->until_end,
+		.live = (enum sc_ds_live)o->live,
+	};
 	int rc = check_ds(o, err);
 
 	if (rc < 0)

@@ -15,8 +15,8 @@
 #include "client/cursor.h"
 #include "client/ending.h"
 #include "client/events.h"
+#include "client/rows.h"
 #include "net/loop.h"
-#include "wire/data.h"
 
 struct sc_delivery;
 
@@ -29,6 +29,15 @@ struct sc_delivery_options {
 	int ack_fd;
 	int fd;                 /* the lines */
 	int64_t idle_ms;        /* end when no row came for so long; -1 = never */
+};
+
+struct sc_subscription_result {
+	uint64_t rows, lines;              /* received; delivered */
+	uint64_t last;                     /* offset of the last row; 0 = none */
+	uint64_t resume;                   /* where to go on; 0 = not known */
+	uint64_t undelivered;              /* at least this many wanted rows were received and dropped */
+	uint64_t unfinished;               /* then: the offset to resume at; 0 = not known */
+	int signo;                         /* ended by this signal; 0 = not */
 };
 
 struct sc_delivery_hooks {

@@ -12,7 +12,7 @@
 #ifndef SC_CLIENT_DSPUB_H
 #define SC_CLIENT_DSPUB_H
 
-#include "client/publication.h"
+#include "client/publines.h"
 
 /* Stream-Seq: each request says the number of its last row, and the server stores none that is not
  * above what was said before. A row that is refused so: */

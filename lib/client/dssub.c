@@ -131,17 +131,17 @@ static const char *begin_at(struct sc_dssub *s)
 {
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 
-	if (s->d->offset)
-		return s->d->offset;
+	if (s->o->offset)
+		return s->o->offset;
 	if (cursor && sc_cursor_exists(cursor))
 		return sc_cursor_text(cursor);
-	return s->d->start ? s->d->start : "now";
+	return s->o->start ? s->o->start : "now";
 }
 
 static int set_up_read(struct sc_dssub *s, struct sc_err *err)
 {
-	struct sc_dsread_options o = { .live = s->d->live,
-				       .until_end = s->o->session.until_end,
+	struct sc_dsread_options o = { .live = s->o->live,
+				       .until_end = s->o->until_end,
 				       .held_max = s->body.max };
 	struct sc_url url = { 0 };
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
@@ -150,7 +150,7 @@ static int set_up_read(struct sc_dssub *s, struct sc_err *err)
 	if (cursor && sc_cursor_exists(cursor) &&
 	    !sc_ds_offset_valid(sc_span_str(sc_cursor_text(cursor))))
 		return sc_cursor_reject(cursor, err);
-	if (s->d->offset)
+	if (s->o->offset)
 		sc_delivery_override(s->delivery, s->events);
 	rc = sc_url_parse(s->o->connection.url, &url, err);
 	if (rc == 0) {
@@ -229,7 +229,7 @@ static int never_served(struct sc_dssub *s, struct sc_err *err)
 int sc_dssub_run(const struct sc_dssub_options *options, struct sc_subscription_result *ret_result,
 		 struct sc_err *err)
 {
-	struct sc_dssub s = { .d = options, .o = options->common };
+	struct sc_dssub s = { .o = options };
 	size_t page_max = (size_t)s.o->connection.message_max + PAGE_ROOM;
 	int rc;
 

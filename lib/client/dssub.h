@@ -12,11 +12,15 @@
 #ifndef SC_CLIENT_DSSUB_H
 #define SC_CLIENT_DSSUB_H
 
+#include "client/delivery.h"
 #include "client/dsread.h"
-#include "client/subscription.h"
 
 struct sc_dssub_options {
-	const struct sc_subscription_options *common; /* of its session only count and until_end count */
+	struct sc_client_options connection;
+	struct sc_delivery_options delivery;
+	struct sc_events_options events;
+	uint64_t count;         /* stop after so many lines; 0 = no bound */
+	bool until_end;
 	const char *offset;     /* NULL: where the cursor says, else `start` */
 	const char *start;      /* NULL: "now" */
 	enum sc_ds_live live;

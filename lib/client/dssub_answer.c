@@ -93,7 +93,7 @@ static void name_cursor(struct sc_dssub *s, struct sc_err *err)
 {
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 
-	if (cursor && sc_cursor_exists(cursor) && !s->d->offset)
+	if (cursor && sc_cursor_exists(cursor) && !s->o->offset)
 		sc_err_next(err,
 			    "if the stream was recreated or trimmed, remove cursor file '%s' and "
 			    "use --start earliest",

@@ -74,7 +74,7 @@ static int save_start(struct sc_dssub *s, struct sc_err *err)
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 	struct sc_span offset;
 
-	if (!cursor || !s->served || s->result.rows || s->d->offset)
+	if (!cursor || !s->served || s->result.rows || s->o->offset)
 		return 0;
 	offset = sc_dsread_offset(s->read);
 	if (sc_span_is(offset, "now") || sc_span_is(offset, "-1"))
@@ -124,7 +124,7 @@ static int deliver(struct sc_dssub *s, const struct sc_ds_message *m, struct sc_
 
 static bool enough(const struct sc_dssub *s)
 {
-	return s->o->session.count && sc_delivery_lines(s->delivery) >= s->o->session.count;
+	return s->o->count && sc_delivery_lines(s->delivery) >= s->o->count;
 }
 
 /* Of the messages that are there, as many as the consumer takes: true when none is left. */

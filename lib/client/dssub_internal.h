@@ -18,8 +18,7 @@
 struct sc_dssub_mark;
 
 struct sc_dssub {
-	const struct sc_dssub_options *d;
-	const struct sc_subscription_options *o;
+	const struct sc_dssub_options *o;
 	struct sc_loop *loop;
 	struct sc_client *client;
 	struct sc_dsread *read;

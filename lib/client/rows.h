@@ -13,7 +13,16 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "wire/data.h"
+
+/* A received row; `msg` borrows from the message that carried it. */
+struct sc_data {
+	bool has_offset, has_ts;
+	uint64_t offset;
+	int64_t ts_us;
+	struct sc_span msg;      /* any JSON value, trimmed */
+	bool is_line;            /* the frame is [offset,msg], compact around msg and without newlines: a line as it stands */
+	bool newlines;           /* msg holds LF or CR between its tokens: sc_json_put_line */
+};
 
 struct sc_rows;
 

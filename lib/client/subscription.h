@@ -28,15 +28,6 @@ struct sc_subscription_options {
 	struct sc_events_options events;
 };
 
-struct sc_subscription_result {
-	uint64_t rows, lines;              /* received; delivered */
-	uint64_t last;                     /* offset of the last row; 0 = none */
-	uint64_t resume;                   /* where to go on; 0 = not known */
-	uint64_t undelivered;              /* at least this many wanted rows were received and dropped */
-	uint64_t unfinished;               /* then: the offset to resume at; 0 = not known */
-	int signo;                         /* ended by this signal; 0 = not */
-};
-
 int sc_subscription_run(const struct sc_subscription_options *options, struct sc_subscription_result *ret_result,
 			struct sc_err *err);
 

@@ -15,15 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-
-struct sc_data {
-	bool has_offset, has_ts;
-	uint64_t offset;
-	int64_t ts_us;
-	struct sc_span msg;      /* any JSON value, trimmed */
-	bool is_line;            /* the frame is [offset,msg], compact around msg and without newlines: a line as it stands */
-	bool newlines;           /* msg holds LF or CR between its tokens: sc_json_put_line */
-};
+#include "client/rows.h"
 
 /* Zeroed at the start of a stream. A new connection of the same consumer keeps `last`: the order
  * spans connections there. */
