@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "net/tls.h"
+#include "net/reason.h"
 
 struct sc_sign_key {
 	EVP_PKEY *pkey;
@@ -16,7 +16,7 @@ struct sc_sign_key {
 
 static int failed(struct sc_err *err, const char *tried)
 {
-	return sc_err_set(err, SC_E_INTERNAL, tried, "%s", sc_tls_reason());
+	return sc_err_set(err, SC_E_INTERNAL, tried, "%s", sc_crypto_reason());
 }
 
 int sc_sign_key_new(const unsigned char seed[SC_SIGN_SEED], struct sc_sign_key **ret_key,

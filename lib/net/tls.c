@@ -16,6 +16,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/file.h"
+#include "net/reason.h"
 #include "net/tls_internal.h"
 
 struct sc_tls_context {
@@ -102,31 +103,6 @@ static void below_make(void)
 	BIO_meth_set_ctrl(below_method, below_ctrl);
 }
 
-/* "PEM lib": that another part of the library said why. */
-static bool points_on(const char *text)
-{
-	size_t len = strlen(text);
-
-	return len > 4 && strcmp(text + len - 4, " lib") == 0;
-}
-
-const char *sc_tls_reason(void)
-{
-	const char *text = NULL, *more;
-	bool of_system = false;
-	unsigned long e;
-
-	/* "system lib" says nothing: the system does */
-	while ((e = ERR_get_error()) != 0 && !of_system) {
-		of_system = ERR_SYSTEM_ERROR(e);
-		more = of_system ? strerror(ERR_GET_REASON(e)) : ERR_reason_error_string(e);
-		if (more && (!text || !points_on(more)))
-			text = more;
-	}
-	ERR_clear_error();
-	return text ? text : "the library gives no reason";
-}
-
 /* A key with a pass phrase would ask on the terminal. ARG: whether one was asked for. */
 static int no_pass_phrase(char *ret_text, int size, int writing, void *arg)
 {
@@ -140,7 +116,7 @@ static int no_pass_phrase(char *ret_text, int size, int writing, void *arg)
 
 static int file_failed(struct sc_err *err, const char *kind, const char *path)
 {
-	sc_err_set(err, SC_E_CONFIG, "cannot use the", "%s", sc_tls_reason());
+	sc_err_set(err, SC_E_CONFIG, "cannot use the", "%s", sc_crypto_reason());
 	sc_err_on(err, kind, path);
 	return sc_err_next(err, "give a PEM file that can be read");
 }
@@ -428,7 +404,7 @@ static int stopped(struct sc_tls *t, int rc, const char *tried, struct sc_err *e
 		sc_err_on(err, "host", t->name);
 		return sc_err_next(err, "%s", next_move(verify));
 	}
-	return sc_err_set(err, SC_E_UNAVAILABLE, tried, "%s", sc_tls_reason());
+	return sc_err_set(err, SC_E_UNAVAILABLE, tried, "%s", sc_crypto_reason());
 }
 
 int sc_tls_handshake(struct sc_tls *t, struct sc_err *err)

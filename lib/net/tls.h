@@ -62,9 +62,6 @@ enum sc_tls_heard {
 	SC_TLS_FOREIGN, /* it speaks another protocol, as HTTP: the handshake fails */
 };
 enum sc_tls_heard sc_tls_heard(const struct sc_tls *tls);
-/* Why OpenSSL's last call in this thread failed, in words, the system's where it was the system;
- * the errors are cleared. */
-const char *sc_tls_reason(void);
 /* Tell the peer that nothing follows; never waits. */
 void sc_tls_end(struct sc_tls *tls);
 
