@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "durable/engine_internal.h"
-#include "durable/subs_internal.h"
 
 #define ENTRY_MAX (1u << 30)
 #define POOL_MAX 256u  /* entries kept, with their memory */
@@ -176,7 +175,7 @@ int sc_ds_work_tell(struct sc_ds_work *work, enum sc_ds_happened happened,
 		    struct sc_ds_entry *entry, struct sc_err *err)
 {
 	struct sc_ds *ds = work->ds;
-	int rc = work->has_subs ? sc_ds_subs_told(work, happened, entry, err) : 0;
+	int rc = work->has_subs ? ds->subs->told(work, happened, entry, err) : 0;
 
 	if (rc < 0 || (happened == SC_DS_CHANGED && entry->told))
 		return rc;
@@ -368,7 +367,7 @@ static int upkeep(struct sc_ds_work *work, struct sc_ds_chores *chores, bool bus
 	if (rc == 0 && chores->repair)
 		rc = sc_ds_repair(work, REPAIR_MAX, &chores->repair_more, err);
 	if (rc == 0 && chores->leases)
-		rc = sc_ds_subs_lapse(work, LEASES_MAX, err);
+		rc = ds->subs->lapse(work, LEASES_MAX, err);
 	/* what was trimmed is counted from the records */
 	if (rc == 0 && ds->backlog)
 		rc = sc_ds_work_flush(work, err);
@@ -413,7 +412,7 @@ static int attempt(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chor
 	if (rc == 0 && chores)
 		rc = upkeep(&work, chores, calls != NULL, err);
 	if (rc == 0)
-		rc = sc_ds_subs_hear(&work, err);
+		rc = ds->subs->hear(&work, err);
 	if (rc == 0)
 		rc = sc_ds_work_flush(&work, err);
 	if (rc == 0)
@@ -542,7 +541,7 @@ int sc_ds_batch_look(struct sc_ds *ds, struct sc_err *err)
 		rc = sc_ds_row_to_do(ds, txn, SC_DS_EXPIRY, sc_span(NULL, 0), &key, &value, err);
 	if (rc >= 0) {
 		ds->due_us = rc == 1 && key.len == 16 ? sc_ds_key_time(key.data) : INT64_MAX;
-		rc = sc_ds_lease_first(ds, txn, err);
+		rc = ds->subs->lease_first(ds, txn, err);
 		ds->backlog = sc_kv_count(txn, SC_DS_DELETES) > 0;
 	}
 	ds->doing = 0;

@@ -10,7 +10,6 @@
 #include "base/file.h"
 #include "base/thread.h"
 #include "durable/engine_internal.h"
-#include "durable/sub_keys.h"
 
 #define STREAM_INFLIGHT (64ull << 20)
 #define INFLIGHT (256ull << 20)
@@ -449,7 +448,7 @@ static int init_locks(struct sc_ds *ds, struct sc_err *err)
 static void free_ds(struct sc_ds *ds)
 {
 	sc_kv_close(ds->kv);
-	sc_ds_keys_close(ds->keys);
+	ds->subs->close_keys(ds->keys);
 	free(ds->folder);
 	sc_bytes_done(&ds->numbers);
 	sc_ds_access_free(ds);
@@ -466,8 +465,9 @@ static void free_ds(struct sc_ds *ds)
 	free(ds);
 }
 
-int sc_ds_open(const char *folder, const struct sc_ds_settings *settings, struct sc_ds **ret_ds,
-	       struct sc_err *err)
+int sc_ds_engine_open(const char *folder, const struct sc_ds_settings *settings,
+		      const struct sc_ds_subs_hooks *subs, struct sc_ds **ret_ds,
+		      struct sc_err *err)
 {
 	struct sc_ds *ds = sc_calloc(1, sizeof(*ds));
 	int rc;
@@ -482,6 +482,7 @@ int sc_ds_open(const char *folder, const struct sc_ds_settings *settings, struct
 	if (settings)
 		ds->set = *settings;
 	settle_settings(&ds->set);
+	ds->subs = subs;
 	ds->end = &ds->head;
 	ds->due_us = INT64_MAX;
 	ds->swept_ms = ds->repaired_ms = mono_ms();

@@ -171,6 +171,21 @@ struct sc_ds_walk {
 	unsigned depth, cap;
 };
 
+/* How the engine calls the subscriptions, which are a layer above it and describe these functions. */
+struct sc_ds_keys;
+struct sc_ds_subs_hooks {
+	int (*told)(struct sc_ds_work *work, enum sc_ds_happened happened,
+		    struct sc_ds_entry *entry, struct sc_err *err);
+	int (*hear)(struct sc_ds_work *work, struct sc_err *err);
+	int (*lapse)(struct sc_ds_work *work, unsigned max, struct sc_err *err);
+	int (*lease_first)(struct sc_ds *ds, struct sc_kv_txn *txn, struct sc_err *err);
+	int (*delete_links)(struct sc_ds_work *work, uint64_t number, unsigned *max,
+			    struct sc_err *err);
+	int (*verify)(struct sc_ds *ds, void (*fault)(void *arg, const char *what), void *arg,
+		      struct sc_ds_verified *got, struct sc_err *err);
+	void (*close_keys)(struct sc_ds_keys *keys);
+};
+
 #define SC_DS_ASIDE_MAX 256u
 
 struct sc_ds {
@@ -221,6 +236,7 @@ struct sc_ds {
 	int64_t lease_us;           /* the first lease to end, or earlier */
 
 	/* subscriptions: durable/subs.h */
+	const struct sc_ds_subs_hooks *subs;
 	struct sc_ds_keys *keys;    /* NULL: not enabled */
 	void (*hooks_due)(void *arg); /* both with `lock` */
 	void *hooks_arg;
@@ -342,6 +358,10 @@ void sc_ds_wake(struct sc_ds *ds, uint64_t sid, enum sc_ds_woken why);
 void sc_ds_wake_all(struct sc_ds *ds, enum sc_ds_woken why);
 
 /* -- engine.c -- */
+/* The body of sc_ds_open, which is in subs_open.c and supplies SUBS. */
+int sc_ds_engine_open(const char *folder, const struct sc_ds_settings *settings,
+		      const struct sc_ds_subs_hooks *subs, struct sc_ds **ret_ds,
+		      struct sc_err *err);
 void sc_ds_trouble(struct sc_ds *ds, const struct sc_err *err);
 /* A list of calls is answered: their loads go, `done` is called. */
 void sc_ds_finish(struct sc_ds *ds, struct sc_ds_call *calls);

@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "durable/engine_internal.h"
-#include "durable/subs_internal.h"
 
 int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct sc_ds_key *ret_key,
 		   struct sc_span *ret_value, struct sc_err *err)
@@ -274,7 +273,7 @@ static int delete_one(struct sc_ds_work *work, const struct sc_ds_key *key, char
 	int rc;
 
 	if (what == 'S') {
-		rc = sc_ds_subs_delete_links(work, sid, max, err);
+		rc = work->ds->subs->delete_links(work, sid, max, err);
 	} else if (what == 'T') {
 		rc = delete_trimmed(work, sid, max, &source, err);
 	} else {
