@@ -176,7 +176,7 @@ docs: all ## write completions and the generated parts of man pages
 	@SC_BUILD=$(OUT) tests/docs.sh update
 
 check-rooms: ## check includes and names against the rooms' order
-	@ROOMS="$(ROOMS)" CC="$(CC)" OUT="$(OUT)" tests/rooms.sh
+	@ROOMS="$(ROOMS)" CC="$(CC)" OUT="$(OUT)" tests/layers.sh
 
 lint: ## check formatting, banned calls, scripts, both compilers, stray files
 	@.ci/deps lint
