@@ -19,8 +19,6 @@ ifeq ($(origin CC),default)
 CC := gcc
 endif
 
-# Rooms, lowest first: each may include only rooms before it (lib/README.md; `make check-rooms`).
-ROOMS := base json kv store log net durable wire cast serve client msg
 # libcurl is loaded, not linked: lib/store/libcurl.h.
 LIBS := -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
 
@@ -36,66 +34,53 @@ ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Ilib $(WARN)
 ALL_LDFLAGS := $(if $(HARDEN),-z relro -z now) $(LDFLAGS) $(EXTRA_LDFLAGS) -Wl,--as-needed
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer
 
+below = $(sort $(shell find $(1) -name '$(2)'))
+objects_of = $(patsubst %.c,$(OUT)/obj/%.o,$(1))
+
 PROGRAMS := $(sort $(basename $(notdir $(wildcard bin/*.c))) $(notdir $(patsubst %/,%,$(wildcard bin/*/))))
-UNITS := $(patsubst tests/unit/%_test.c,$(OUT)/unit/%_test,$(wildcard tests/unit/*/*_test.c))
+UNITS := $(patsubst tests/unit/%_test.c,$(OUT)/unit/%_test,$(call below,tests/unit,*_test.c))
 FUZZ := $(notdir $(basename $(wildcard tests/fuzz/*.c)))
 FAULTS := $(patsubst tests/fault/%_test.c,$(OUT)/fault/%_test,$(wildcard tests/fault/*_test.c)) \
 	$(patsubst tests/fault/%_preload.c,$(OUT)/fault/%.so,$(wildcard tests/fault/*_preload.c))
 INTEROP := $(patsubst tests/interop/%.c,$(OUT)/interop-bin/%,$(wildcard tests/interop/*.c))
 BENCH := $(patsubst tests/bench/%.c,$(OUT)/bench/%,$(wildcard tests/bench/*.c))
-room_objs = $(patsubst %.c,$(OUT)/obj/%.o,$(wildcard lib/$(1)/*.c))
-ROOM_LIBS := $(foreach r,$(ROOMS),$(OUT)/lib/sc-$(r).a)
-# Link order: the highest room first. A unit test links its room and what that may use, no more.
-LINK_ROOMS := $(foreach r,msg client serve cast wire durable net log store kv json base,$(OUT)/lib/sc-$(r).a)
-LINKS_base := base
-LINKS_json := json base
-LINKS_kv := kv base
-LINKS_store := store json base
-LINKS_log := log store kv json base
-LINKS_net := net base
-LINKS_durable := durable net log store kv json base
-LINKS_wire := wire json base
-LINKS_cast := cast wire log store kv json base
-LINKS_serve := serve cast wire net log store kv json base
-LINKS_client := client wire net log store kv json base
-LINKS_msg := msg net kv json base
+LIBRARY := $(OUT)/lib/libsc.a
+# The archive names of release 0.1.0, for programs that link with them.
+LIBRARY_ALIASES := $(patsubst %,$(OUT)/lib/sc-%.a,base cast client durable json kv log msg net serve store wire)
 
-all: $(PROGRAMS:%=$(OUT)/bin/%) ## build the programs into build/bin
+all: $(PROGRAMS:%=$(OUT)/bin/%) $(LIBRARY_ALIASES) ## build the programs into build/bin
 
 $(OUT)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(call say,CC,$<)
 	$(Q)$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 
-define room_rule
-$(OUT)/lib/sc-$(1).a: $(call room_objs,$(1))
-	@mkdir -p $$(@D)
-	@rm -f $$@
-	$$(call say,AR,$$@)
-	$$(Q)ar rcs $$@ $$^
-endef
-$(foreach r,$(ROOMS),$(eval $(call room_rule,$(r))))
-
-define program_rule
-$(OUT)/bin/$(1): $(patsubst %.c,$(OUT)/obj/%.o,$(wildcard bin/$(1).c bin/$(1)/*.c)) $(ROOM_LIBS)
-	@mkdir -p $$(@D)
-	$$(call say,LD,$$@)
-	$$(Q)$(CC) $(ALL_LDFLAGS) -o $$@ $$(filter %.o,$$^) $(LINK_ROOMS) $(LIBS)
-endef
-$(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(p))))
-
-define unit_rule
-$(OUT)/unit/$(1)/%_test: $(OUT)/obj/tests/unit/$(1)/%_test.o $(foreach r,$(LINKS_$(1)),$(OUT)/lib/sc-$(r).a)
-	@mkdir -p $$(@D)
-	$$(call say,LD,$$@)
-	$$(Q)$(CC) $(ALL_LDFLAGS) -o $$@ $$^ $(LIBS)
-endef
-$(foreach r,$(ROOMS),$(eval $(call unit_rule,$(r))))
-
-$(OUT)/fault/%_test: $(OUT)/obj/tests/fault/%_test.o $(ROOM_LIBS)
+# The directories are prerequisites so that a deleted source leaves the archive.
+$(LIBRARY): $(call objects_of,$(call below,lib,*.c)) $(shell find lib -type d)
 	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(LINK_ROOMS) $(LIBS)
+	@rm -f $@
+	$(call say,AR,$@)
+	$(Q)$(AR) qcs $@ $(filter %.o,$^)
+
+$(LIBRARY_ALIASES): $(LIBRARY)
+	$(Q)ln -sf $(<F) $@
+
+define link
+@mkdir -p $(@D)
+$(call say,LD,$@)
+$(Q)$(CC) $(ALL_LDFLAGS) $(1) -o $@ $(filter %.o,$^) $(LIBRARY) $(LIBS)
+endef
+
+# A program is NAME.c, the files of NAME/, or both.
+define program_rule
+$(1): $(call objects_of,$(wildcard $(2).c $(2)/*.c)) $(LIBRARY)
+	$$(link)
+endef
+$(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/bin/$(p),bin/$(p))))
+$(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))))
+
+$(OUT)/%_test: $(OUT)/obj/tests/%_test.o $(LIBRARY)
+	$(link)
 
 -include tests/fault/fault.mk
 
@@ -106,33 +91,18 @@ $(OUT)/fault/%.so: tests/fault/%_preload.c
 	$(Q)$(CC) -std=gnu11 -D_GNU_SOURCE $(WARN) -O2 -g -fPIC -shared -o $@ $< -ldl
 
 # A fuzz target with a main that feeds it the files it is given: runs the seeds, in any build.
-$(OUT)/fuzz/%: $(OUT)/obj/tests/fuzz/%.o $(OUT)/obj/tests/lib/fuzz_main.o $(ROOM_LIBS)
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(LINK_ROOMS) $(LIBS)
+$(OUT)/fuzz/%: $(OUT)/obj/tests/fuzz/%.o $(OUT)/obj/tests/lib/fuzz_main.o $(LIBRARY)
+	$(link)
 
 # The same target under libFuzzer (clang): see `make fuzz`.
-$(OUT)/libfuzzer/%: $(OUT)/obj/tests/fuzz/%.o $(ROOM_LIBS)
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -fsanitize=fuzzer -o $@ $< $(LINK_ROOMS) $(LIBS)
+$(OUT)/libfuzzer/%: $(OUT)/obj/tests/fuzz/%.o $(LIBRARY)
+	$(call link,-fsanitize=fuzzer)
 
-$(OUT)/interop-bin/%: $(OUT)/obj/tests/interop/%.o $(ROOM_LIBS)
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(LINK_ROOMS) $(LIBS)
-
-define bench_rule
-$(OUT)/bench/$(1): $(patsubst %.c,$(OUT)/obj/%.o,$(wildcard tests/bench/$(1).c tests/bench/$(1)/*.c)) $(ROOM_LIBS)
-	@mkdir -p $$(@D)
-	$$(call say,LD,$$@)
-	$$(Q)$(CC) $(ALL_LDFLAGS) -o $$@ $$(filter %.o,$$^) $(LINK_ROOMS) $(LIBS)
-endef
-$(foreach b,$(notdir $(BENCH)),$(eval $(call bench_rule,$(b))))
+$(OUT)/interop-bin/%: $(OUT)/obj/tests/interop/%.o $(LIBRARY)
+	$(link)
 
 tests: $(UNITS) $(FUZZ:%=$(OUT)/fuzz/%) $(FAULTS) $(INTEROP) ## build what the tests run
-objects: $(patsubst %.c,$(OUT)/obj/%.o,$(wildcard lib/*/*.c bin/*.c bin/*/*.c tests/unit/*/*.c tests/fuzz/*.c \
-	tests/fault/*_test.c tests/interop/*.c tests/bench/*.c $(filter-out tests/bench/peers/%,$(wildcard tests/bench/*/*.c)) tests/lib/*.c))
+objects: $(call objects_of,$(filter-out tests/bench/peers/% tests/released/% %_preload.c,$(call below,lib bin tests,*.c)))
 bench-tools: $(BENCH)
 
 unit: $(UNITS)
@@ -175,15 +145,16 @@ check-docs: all ## compare help, completions and man pages with the option table
 docs: all ## write completions and the generated parts of man pages
 	@SC_BUILD=$(OUT) tests/docs.sh update
 
-check-rooms: ## check includes and names against the rooms' order
-	@ROOMS="$(ROOMS)" CC="$(CC)" OUT="$(OUT)" tests/layers.sh
+check-layers: $(LIBRARY) ## check lib/ against lib/layers.txt: includes, directory sizes, link cycles
+	@CC="$(CC)" OUT="$(OUT)" tests/layers.sh
+check-rooms: check-layers
 
 lint: ## check formatting, banned calls, scripts, both compilers, stray files
 	@.ci/deps lint
 	@tests/lint.sh
 
 format: ## lay out sources as .clang-format says
-	@clang-format -i $(if $(FILES),$(FILES),$(wildcard lib/*/*.c bin/*.c bin/*/*.c tests/*/*.c tests/*/*/*.c))
+	@clang-format -i $(if $(FILES),$(FILES),$(call below,lib bin tests,*.c))
 
 fuzz: ## run each fuzz target for FUZZ_SECONDS
 	@.ci/deps lint
@@ -219,9 +190,6 @@ uninstall: ## remove what install installed
 		rm -f "$(TO)/share/man/man$${page##*.}/$${page##*/}" || exit 1; \
 	done
 
-print-rooms:
-	@echo $(ROOMS)
-
 clean: ## remove OUT
 	rm -rf "$(OUT)"
 
@@ -231,7 +199,7 @@ help: ## list the targets
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: all tests objects bench-tools unit deps demo check check-all check-asan check-tsan check-docs docs check-rooms lint format fuzz bench \
-	install uninstall print-rooms clean help
+.PHONY: all tests objects bench-tools unit deps demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
+	lint format fuzz bench install uninstall clean help
 .SECONDARY:
 .DELETE_ON_ERROR:

@@ -15,10 +15,10 @@ need() {
 	return 1
 }
 
-shopt -s nullglob
-sources=(lib/*/*.c bin/*.c bin/*/*.c tests/*/*.c tests/*/*/*.c)
-headers=(lib/*/*.h bin/*/*.h tests/*/*.h tests/*/*/*.h)
-ours=(lib/*/*.[ch] bin/*.c bin/*/*.[ch])
+shopt -s nullglob globstar
+sources=({lib,bin,tests}/**/*.c)
+headers=({lib,bin,tests}/**/*.h)
+ours=({lib,bin}/**/*.[ch])
 mapfile -t scripts < <(
 	git ls-files --cached --others --exclude-standard | while read -r file; do
 		case $file in
@@ -57,7 +57,7 @@ words() {
 	local code='^(?!\s*(\*|/\*|//))(?:.*[^\w.>"])?'
 	local -a text quiet
 
-	mapfile -t quiet < <(printf '%s\n' lib/*/*.c | grep -vE '^lib/base/(program|usage|say)')
+	mapfile -t quiet < <(printf '%s\n' lib/**/*.c | grep -vE '^lib/base/(program|usage|say)')
 	never "$code(strcpy|strcat|strncpy|strncat|sprintf|vsprintf|gets|atoi|atol|atoll|atof|strtok|alloca|system|popen)\s*\(" \
 		'calls without bounds, errors or safety' "${ours[@]}"
 	never "$code(mktemp|tmpnam|tempnam|rand|srand|random|scanf|fscanf|gmtime|localtime|ctime|asctime)\s*\(" \

@@ -6,7 +6,7 @@
 # The long tier is the files of tests/long.txt and the tests marked long in other files; the quick tier is the rest.
 #
 # Suites, in the order in which they run:
-#     unit      $SC_BUILD/unit/ROOM/*_test      C tests; last line "...: N passed, N failed"
+#     unit      $SC_BUILD/unit/MODULE/*_test    C tests; last line "...: N passed, N failed"
 #     seeds     $SC_BUILD/fuzz/TARGET           each on the files of tests/fuzz/seeds/TARGET
 #     cli       tests/cli/*.bats
 #     released  tests/released/*.bats           compatibility with earlier releases
@@ -23,6 +23,7 @@
 # gives it 1800 s instead of 900. A job that hangs, crashes, or ends without a count is one failure. The
 # output of what failed is shown; the last line sums up.
 set -u
+shopt -s globstar
 
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root" || exit 70
@@ -107,7 +108,7 @@ job() {
 suite_unit() {
 	local source name
 
-	for source in tests/unit/*/*_test.c; do
+	for source in tests/unit/**/*_test.c; do
 		[[ -f $source ]] || continue
 		name=${source#tests/unit/}
 		name=${name%.c}

@@ -1,0 +1,126 @@
+"""Check the tree in the current directory against lib/layers.txt.
+
+    python3 tests/layers.py OBJECT_DIRECTORY
+
+Dependencies are read from the includes and from the symbols of the objects, so a function that is declared in a lower
+module and defined in a higher one is found too.
+"""
+
+import re
+import subprocess
+import sys
+from fnmatch import fnmatch
+from pathlib import Path
+
+FILES_MAX = 90
+# The number of files in link-level cycles. Lower it when a cycle is cut; never raise it.
+CYCLE_FILES_MAX = 95
+PROTOCOLS = {"cast", "durable", "msg"}
+LIB = Path("lib")
+
+
+def read_layers():
+    """Each module, lowest first, with the patterns of the third-party headers that it may include."""
+    rows = (line.split("#")[0].split() for line in (LIB / "layers.txt").read_text().splitlines())
+    return {LIB / row[0]: row[1:] for row in rows if row}
+
+
+def may_use(layers, user, used):
+    families = {user.parts[1], used.parts[1]}
+    if len(families) == 2 and families <= PROTOCOLS:
+        return False
+    order = list(layers)
+    return order.index(used) <= order.index(user)
+
+
+def includes(path):
+    for number, line in enumerate(path.read_text().splitlines(), 1):
+        if found := re.match(r'\s*#\s*include\s*([<"])([^>"]+)', line):
+            yield f"{path}:{number}", found[1] == "<", found[2]
+
+
+def check_directories(layers):
+    directories = {path.parent for path in LIB.rglob("*.[ch]")}
+    for directory in sorted(directories ^ set(layers)):
+        yield f"{directory} {'has no sources' if directory in layers else 'is not in lib/layers.txt'}"
+
+
+def check_sizes(layers):
+    for directory in layers:
+        count = sum(path.is_file() for path in directory.iterdir())
+        if count > FILES_MAX:
+            yield f"{directory} has {count} files; the limit is {FILES_MAX}"
+
+
+def check_includes(layers):
+    for path in sorted([*LIB.rglob("*.[ch]"), *Path("bin").rglob("*.[ch]")]):
+        for place, system, name in includes(path):
+            header = LIB / name
+            if system:
+                owners = [module for module in layers if any(fnmatch(name, pattern) for pattern in layers[module])]
+                if owners and path.parent not in owners:
+                    yield f"{place}: <{name}> belongs in {', '.join(map(str, owners))}"
+            elif name.endswith("_internal.h") and path.parts[:2] != header.parts[:2]:
+                yield f"{place}: {name} is internal to lib/{header.parts[1]}"
+            elif path.parent not in layers:
+                continue
+            elif not header.is_file():
+                yield f"{place}: there is no {header}; name headers by their path below lib/"
+            elif not may_use(layers, path.parent, header.parent):
+                yield f"{place}: {path.parent} may not include {name}"
+
+
+def read_symbols(objects):
+    """The source that defines each symbol, and the symbols that each source needs."""
+    defined, needed = {}, {}
+    for source in sorted(LIB.rglob("*.c")):
+        listing = subprocess.check_output(["nm", "-gP", objects / source.with_suffix(".o")], text=True)
+        symbols = [line.split()[:2] for line in listing.splitlines()]
+        needed[source] = [name for name, kind in symbols if kind in "Uwv"]
+        defined.update((name, source) for name, kind in symbols if kind not in "Uwv")
+    return defined, needed
+
+
+def find_cycles(uses):
+    """The strongly connected components of more than one file."""
+    reach = {}
+    for start in uses:
+        reach[start], frontier = set(), {start}
+        while frontier:
+            reach[start] |= frontier
+            frontier = {used for source in frontier for used in uses[source]} - reach[start]
+    components = {tuple(sorted(other for other in reach[source] if source in reach[other])) for source in uses}
+    return sorted(component for component in components if len(component) > 1)
+
+
+def check_symbols(layers, objects):
+    defined, needed = read_symbols(objects)
+    for name, source in defined.items():
+        if not name.startswith(("sc_", "__asan", "__odr")):
+            yield f"{source} exports {name}"
+    uses = {source: {defined[name]: name for name in names if name in defined} for source, names in needed.items()}
+    for source in uses:
+        for used, name in uses[source].items():
+            if not may_use(layers, source.parent, used.parent):
+                yield f"{source} may not use {name} of {used}"
+    cycles = find_cycles(uses)
+    for cycle in cycles:
+        print("layers: cycle:", *(source.relative_to(LIB) for source in cycle))
+    count = sum(map(len, cycles))
+    print(f"layers: {count} of {len(uses)} files are in link-level cycles")
+    if count > CYCLE_FILES_MAX:
+        yield f"{count} files are in link-level cycles; the limit is {CYCLE_FILES_MAX}"
+
+
+def main():
+    layers = read_layers()
+    problems = list(check_directories(layers))
+    if not problems:
+        problems = [*check_sizes(layers), *check_includes(layers), *check_symbols(layers, Path(sys.argv[1]))]
+    for problem in problems:
+        print("layers:", problem, file=sys.stderr)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
