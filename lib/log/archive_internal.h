@@ -239,16 +239,6 @@ struct sc_segment *sc_archive_segment_inner(struct sc_archive_segment *segment);
 int sc_archive_prove(struct sc_archive *archive, uint64_t from, uint64_t end, XXH3_state_t *all,
 		     struct sc_log_proof *proof, struct sc_err *err);
 
-/* trim.c */
-/* SC_E_REFUSED "ahead": BEFORE is above the log's NEXT offset. */
-int sc_trim_refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t next, struct sc_err *err);
-
-/* verify.c */
-/* The same of a log; SC_E_REFUSED "evicted": FROM is below what it holds. */
-int sc_log_prove(const char *path, uint64_t from, uint64_t end, XXH3_state_t *all,
-		 struct sc_log_proof *proof, struct sc_err *err);
-void sc_log_proof_hash(const XXH3_state_t *all, struct sc_log_proof *proof);
-
 /* archive_blocks.c: blocks of a journal in the archive, open */
 struct sc_archive_blocks;
 /* SC_E_NOLOG: it is not there. */

@@ -4,7 +4,7 @@
 #include <endian.h>
 #include <xxhash.h>
 
-#include "log/log.h"
+#include "log/format/run.h"
 
 /* 0xff never occurs in UTF-8, so no line can hold this. The last byte is the version. */
 const char sc_block_magic[SC_BLOCK_MAGIC_LEN] = { '\xff', 'S', 'C', 'J', 'B', 'L', 'K', 1 };

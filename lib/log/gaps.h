@@ -10,7 +10,8 @@
 #ifndef SC_LOG_GAPS_H
 #define SC_LOG_GAPS_H
 
-#include "log/reader.h"
+#include "base/err.h"
+#include "log/format/run.h"
 
 struct sc_gaps {
 	void (*warn)(const struct sc_err *warning); /* rate-limited; may be NULL */

@@ -14,14 +14,14 @@
 #ifndef SC_LOG_LOG_H
 #define SC_LOG_LOG_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
 #include "json/schema.h"
+#include "log/format/run.h"
 
-#define SC_BLOCK_BODY_MAX (256u << 10)  /* a commit over this becomes more blocks */
-#define SC_MESSAGE_MAX (64u << 20)      /* hard limit of one message; a log's own limit is a setting */
 #define SC_MESSAGE_STANDARD (16u << 20) /* default limit; the same as sc-capture's */
 
 struct sc_log;
@@ -151,6 +151,23 @@ struct sc_log_produced {
 };
 int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produced *ret_produced,
 		    struct sc_err *err);
+
+/* A segment as the log knows it. */
+struct sc_sealed {
+	uint64_t first, last;     /* offsets of its rows; its name is made of them */
+	uint64_t next;            /* the lowest offset that may follow it */
+	uint64_t rows, bytes;     /* of lines */
+	uint64_t rows_before, bytes_before; /* appended to the log before its first row */
+	uint64_t file_bytes;      /* 0: not known, in a dry run */
+	int64_t first_us, last_us;
+	uint64_t schema;          /* a hash of it: the same for the same schema */
+};
+/* Those that the log holds at one moment, from the lowest. A result other than 0 ends it and is
+ * returned. */
+int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment), void *arg,
+		    struct sc_err *err);
+void sc_log_segment_path(const struct sc_log *log, const struct sc_sealed *segment,
+		char ret_path[PATH_MAX]);
 
 /* Rows below BEFORE are given up, from the lowest, whole journals at a time; rows at or above it
  * stay. The floor itself is exact: reads begin at BEFORE at once, also when its journal holds

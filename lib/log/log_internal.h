@@ -17,13 +17,14 @@
 
 #include <limits.h>
 #include <sys/stat.h>
+#include <xxhash.h>
 
 #include "base/clock.h"
 #include "kv/kv.h"
 #include "log/block.h"
 #include "log/log.h"
 #include "log/reader.h"
-#include "log/seal.h"
+#include "log/segment.h"
 
 #define SC_JOURNAL_STANDARD (8u << 20)
 #define SC_JOURNAL_MIN (4u << 10)
@@ -407,6 +408,19 @@ int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_
 void sc_reader_drop(struct sc_run *rest, uint64_t offset);
 /* Cut RUN to whole lines within MAX bytes, or one line; what is left stays in REST. */
 void sc_reader_cut(struct sc_run *rest, size_t max, struct sc_run *ret_run);
+
+/* trim.c */
+/* sc_log_trim, and how long its transaction made appends wait, where it came to that. */
+int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, struct sc_err *err);
+/* SC_E_REFUSED "ahead": BEFORE is above the log's NEXT offset. */
+int sc_trim_refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t next, struct sc_err *err);
+
+/* verify.c */
+/* Verifies the rows in [FROM, END): their lines go into ALL, their counts are added to PROOF.
+ * SC_E_REFUSED "evicted": FROM is below what the log holds. */
+int sc_log_prove(const char *path, uint64_t from, uint64_t end, XXH3_state_t *all,
+		 struct sc_log_proof *proof, struct sc_err *err);
+void sc_log_proof_hash(const XXH3_state_t *all, struct sc_log_proof *proof);
 
 /* netfs.c */
 /* "NFS" for a file system that other machines write too (statfs f_type), or NULL. */

@@ -16,13 +16,6 @@
 
 struct sc_reader;
 
-struct sc_run {
-	struct sc_span lines;    /* whole lines, each ending in LF, from one commit */
-	uint64_t first, last;    /* offsets of the first and last line */
-	uint64_t rows;
-	int64_t appended_us;     /* of all of them */
-};
-
 /*
  * Begin at the first row at or after FROM (0 = earliest). SC_E_REFUSED: "evicted" when FROM is
  * below the first offset held, "ahead" when above the frontier.

@@ -15,29 +15,10 @@
 #ifndef SC_LOG_SEAL_H
 #define SC_LOG_SEAL_H
 
-#include <limits.h>
-
 #include "log/log.h"
 #include "log/segment.h"
 
 #define SC_SEAL_TARGET (8u << 20) /* lines of a segment, about */
-
-/* A segment as the log knows it. */
-struct sc_sealed {
-	uint64_t first, last;     /* offsets of its rows; its name is made of them */
-	uint64_t next;            /* the lowest offset that may follow it */
-	uint64_t rows, bytes;     /* of lines */
-	uint64_t rows_before, bytes_before; /* appended to the log before its first row */
-	uint64_t file_bytes;      /* 0: not known, in a dry run */
-	int64_t first_us, last_us;
-	uint64_t schema;          /* a hash of it: the same for the same schema */
-};
-/* Those that the log holds at one moment, from the lowest. A result other than 0 ends it and is
- * returned. */
-int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment), void *arg,
-		    struct sc_err *err);
-void sc_log_segment_path(const struct sc_log *log, const struct sc_sealed *segment,
-		char ret_path[PATH_MAX]);
 
 /*
  * The right to change a log's segments, one holder at a time. DRY: nothing is locked and nothing is

@@ -11,6 +11,7 @@
 #define SC_LOG_SEAL_INTERNAL_H
 
 #include "log/log_internal.h"
+#include "log/seal.h"
 
 struct sc_seal {
 	struct sc_log *log;
@@ -27,9 +28,6 @@ void sc_seal_step_done(struct sc_seal *seal, const struct sc_seal_options *o, en
 int sc_seal_begin(struct sc_seal *seal, struct sc_kv_txn **ret_txn, struct sc_state *ret_state,
 		  struct sc_err *err);
 void sc_seal_ended(struct sc_seal *seal);
-
-/* trim.c: sc_log_trim, and how long its transaction made appends wait, where it came to that. */
-int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, struct sc_err *err);
 
 /* seal_file.c: a segment that is being made under another name */
 struct sc_seal_file {

@@ -17,9 +17,9 @@
 #define SC_LOG_SEGMENT_H
 
 #include "base/err.h"
+#include "json/schema.h"
 #include "log/block.h"
-#include "log/log.h"
-#include "log/reader.h"
+#include "log/format/run.h"
 
 #define SC_SEGMENT_FORMAT 1
 #define SC_SEGMENT_LEVEL 3             /* of zstd */

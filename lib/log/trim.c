@@ -11,8 +11,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "log/archive_internal.h"
-#include "log/seal_internal.h"
+#include "log/log_internal.h"
 
 /* Segments of which all rows are below the floor go out of the index. */
 static int forget_segments(struct sc_kv_txn *txn, struct sc_state *state, struct sc_err *err)

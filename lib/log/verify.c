@@ -11,7 +11,6 @@
 #include <xxhash.h>
 
 #include "base/file.h"
-#include "log/archive_internal.h"
 #include "log/log_internal.h"
 
 #define CHUNK (1u << 20)

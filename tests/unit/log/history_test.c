@@ -10,6 +10,7 @@
 
 #include "log/history.h"
 #include "log/restore.h"
+#include "log/seal.h"
 
 /* At the so manyth read of a file something happens; 0: nothing. */
 static long reads_left;

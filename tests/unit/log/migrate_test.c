@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "log/intake.h"
+#include "log/seal.h"
 
 static void seal_now(uint64_t target, bool force, size_t want)
 {
