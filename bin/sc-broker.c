@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/program.h"
-#include "base/say.h"
+#include "cli/program.h"
+#include "cli/say.h"
 #include "msg/daemon.h"
 #include "msg/state.h"
 #include "net/port.h"

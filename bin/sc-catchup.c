@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/program.h"
+#include "cli/program.h"
 #include "json/line.h"
 #include "log/gaps.h"
 #include "log/history.h"

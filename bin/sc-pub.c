@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/program.h"
-#include "base/say.h"
+#include "cli/program.h"
+#include "cli/say.h"
 #include "client/dspub.h"
 #include "client/outbox.h"
 #include "client/protocol.h"

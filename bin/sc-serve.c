@@ -1,8 +1,8 @@
 /* sc-serve: fan logs out to any number of subscribers, with replay from any offset. */
 #include <stdlib.h>
 
-#include "base/program.h"
-#include "base/say.h"
+#include "cli/program.h"
+#include "cli/say.h"
 #include "net/port.h"
 #include "serve/serve.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/program.h"
-#include "base/say.h"
+#include "cli/program.h"
+#include "cli/say.h"
 #include "client/dssub.h"
 #include "client/protocol.h"
 #include "client/subscription.h"

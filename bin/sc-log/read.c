@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "json/jq.h"
+#include "json/jq/jq.h"
 #include "json/line.h"
 #include "log/follow.h"
 #include "log/gaps.h"

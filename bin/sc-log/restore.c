@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/progress.h"
+#include "cli/progress.h"
 #include "log/restore.h"
 #include "sc-log.h"
 

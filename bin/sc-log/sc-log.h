@@ -10,7 +10,7 @@
 #ifndef SC_LOG_PROGRAM_H
 #define SC_LOG_PROGRAM_H
 
-#include "base/program.h"
+#include "cli/program.h"
 #include "log/intake.h"
 #include "log/log.h"
 #include "log/range.h"

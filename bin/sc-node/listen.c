@@ -3,7 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/words.h"
+#include "cli/words.h"
 #include "sc-node.h"
 
 struct listen {

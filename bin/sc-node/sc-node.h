@@ -11,7 +11,7 @@
 #ifndef SC_NODE_PROGRAM_H
 #define SC_NODE_PROGRAM_H
 
-#include "base/program.h"
+#include "cli/program.h"
 #include "json/scan.h"
 #include "msg/line.h"
 #include "msg/node_link.h"

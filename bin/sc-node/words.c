@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/words.h"
+#include "cli/words.h"
 #include "sc-node.h"
 
 int split_pair(const char *option, const char *text, const char *standard, char ***ret_words,

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "log/archive_url.h"
 #include "sc-seal.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "sc-seal.h"
 
 #define REPORT_MAX (256u << 20)

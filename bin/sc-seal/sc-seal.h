@@ -13,8 +13,8 @@
 
 #include <sys/types.h>
 
-#include "base/program.h"
-#include "base/progress.h"
+#include "cli/program.h"
+#include "cli/progress.h"
 #include "log/archive.h"
 #include "log/seal.h"
 

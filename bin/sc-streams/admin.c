@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "json/scan.h"
 #include "net/http.h"
 #include "sc-streams.h"

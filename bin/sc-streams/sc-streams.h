@@ -2,7 +2,7 @@
  * sc-streams.h: what the verbs of sc-streams share.
  *
  * Owns      nothing.
- * Units     as base/opt.h.
+ * Units     as cli/opt.h.
  * Errors    runs return 0, a negative sc_code with err set, or an exit status above 0.
  * Safety    main thread.
  * Source    man/sc-streams.1.
@@ -10,7 +10,7 @@
 #ifndef SC_STREAMS_PROGRAM_H
 #define SC_STREAMS_PROGRAM_H
 
-#include "base/program.h"
+#include "cli/program.h"
 #include "durable/engine.h"
 #include "net/port.h"
 

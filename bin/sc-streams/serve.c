@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/owner.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "durable/http.h"
 #include "net/port.h"
 #include "sc-streams.h"

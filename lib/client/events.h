@@ -20,12 +20,12 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "net/client.h"
 
 struct sc_events_options {
 	int fd;         /* -1: no JSON lines */
-	/* How a person is told, or NULL: sc_say_fields of base/say.h fits. */
+	/* How a person is told, or NULL: sc_say_fields of cli/say.h fits. */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 

@@ -14,7 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "base/opt.h"
+#include "cli/opt.h"
 #include "net/httphead.h"
 
 enum sc_protocol { SC_PROTOCOL_AUTO, SC_PROTOCOL_STREAMCAST, SC_PROTOCOL_DURABLE };

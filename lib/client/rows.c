@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "json/jq.h"
+#include "json/jq/jq.h"
 #include "json/line.h"
 #include "json/scan.h"
 

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "durable/engine.h"
 
 struct sc_ds_http_options { /* 0 and NULL: the standard value, where one is named */

@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "durable/engine_internal.h"
-#include "store/digest.h"
+#include "crypto/digest.h"
 
 #define FILE_NAME "streams.mdb"
 #define SIZE_STANDARD (1ull << 40)

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "json/scan.h"
-#include "net/sign.h"
+#include "crypto/sign.h"
 
 #define FILE_NAME "subscription-keys"
 #define FILE_MAX 4096

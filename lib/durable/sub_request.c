@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "json/scan.h"
-#include "net/sign.h"
+#include "crypto/sign.h"
 
 static int refuse(struct sc_ds_answer *answer, const char *message)
 {

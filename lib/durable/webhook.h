@@ -16,7 +16,7 @@
 #define SC_DURABLE_WEBHOOK_H
 
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "durable/engine.h"
 
 #define SC_DS_WEBHOOKS_MAX 64u        /* on their way at once */

@@ -20,7 +20,7 @@
 #include "log/archive_internal.h"
 #include "log/archive_url.h"
 #include "log/log_internal.h"
-#include "store/digest.h"
+#include "crypto/digest.h"
 
 #define TRIED "cannot archive"
 

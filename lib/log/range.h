@@ -10,7 +10,7 @@
 #ifndef SC_LOG_RANGE_H
 #define SC_LOG_RANGE_H
 
-#include "base/opt.h"
+#include "cli/opt.h"
 #include "log/log.h"
 
 struct sc_range {

@@ -15,7 +15,7 @@
 #include "msg/broker.h"
 #include "base/heap.h"
 #include "msg/router.h"
-#include "msg/table.h"
+#include "base/table.h"
 
 #define SC_BROKER_US 1000000
 

@@ -14,7 +14,7 @@
 #define SC_MSG_DAEMON_H
 
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "msg/broker.h"
 #include "net/server.h"
 

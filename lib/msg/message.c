@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "base/opt.h"
+#include "cli/opt.h"
 #include "json/scan.h"
 #include "msg/message.h"
 #include "msg/pack.h"

@@ -16,7 +16,7 @@
 #define SC_MSG_ROUTER_H
 
 #include "base/bytes.h"
-#include "msg/table.h"
+#include "base/table.h"
 
 struct sc_router_entry {
 	struct sc_table_entry by_shape;

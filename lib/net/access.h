@@ -14,7 +14,7 @@
 #define SC_NET_ACCESS_H
 
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "net/http.h"
 #include "net/listen.h"
 

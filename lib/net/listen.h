@@ -17,7 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 
 struct sc_listen_socket {
 	int fd;

@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/heap.h"
-#include "base/watchdog.h"
+#include "cli/watchdog.h"
 #include "net/loop_internal.h"
 
 enum { BATCH = 256, SIGNALS_MAX = 64 };

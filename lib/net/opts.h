@@ -1,8 +1,8 @@
 /*
  * net/opts.h: the options of a connection, the same in every program that makes one.
  *
- * Owns      as base/opt.h: texts point into argv.
- * Units     as base/opt.h.
+ * Owns      as cli/opt.h: texts point into argv.
+ * Units     as cli/opt.h.
  * Errors    none here; sc_client_new tells what cannot be used.
  * Safety    one thread, at start.
  * Source    net/client.h says what each does.
@@ -12,7 +12,7 @@
 
 #include <stddef.h>
 
-#include "base/opt.h"
+#include "cli/opt.h"
 #include "net/client.h"
 
 /* The way to a server: TLS, and a proxy. */

@@ -1,8 +1,8 @@
 /*
  * net/port.h: the options of a listening port, the same in every program that has one.
  *
- * Owns      as base/opt.h: texts point into argv.
- * Units     as base/opt.h.
+ * Owns      as cli/opt.h: texts point into argv.
+ * Units     as cli/opt.h.
  * Errors    SC_E_USAGE for options that do not go together; sc_server_new tells what cannot be
  *           used.
  * Safety    one thread, at start.
@@ -13,7 +13,7 @@
 
 #include <stddef.h>
 
-#include "base/opt.h"
+#include "cli/opt.h"
 #include "net/server.h"
 
 struct sc_port_opts {

@@ -26,7 +26,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "net/loop.h"
 
 struct sc_server;

@@ -16,7 +16,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/file.h"
-#include "net/reason.h"
+#include "crypto/reason.h"
 #include "net/tls_internal.h"
 
 struct sc_tls_context {

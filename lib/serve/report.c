@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "base/program.h"
+#include "cli/program.h"
 #include "serve/app.h"
 
 /* Appends until one fails; then nothing more, and the failure is kept. */

@@ -13,7 +13,7 @@
 #define SC_SERVE_SERVE_H
 
 #include "base/err.h"
-#include "base/say.h"
+#include "cli/say.h"
 #include "cast/stream.h"
 #include "log/intake.h"
 #include "net/server.h"

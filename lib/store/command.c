@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/words.h"
+#include "cli/words.h"
 #include "store/request.h"
 
 #define TRIED SC_COMMAND_TRIED

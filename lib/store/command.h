@@ -15,7 +15,7 @@
 #define SC_COMMAND_TRIED "cannot get credentials for"
 
 /*
- * Splits COMMAND into words (base/words.h) and runs it with /dev/null as standard input and error.
+ * Splits COMMAND into words (cli/words.h) and runs it with /dev/null as standard input and error.
  * Its standard output is appended to OUTPUT. Its process group is killed when OUTPUT is full, when
  * SETTINGS ask to stop, or after 60 s or their retry_for_ms, whichever is shorter.
  */

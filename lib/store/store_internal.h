@@ -8,7 +8,7 @@
 #ifndef SC_STORE_STORE_INTERNAL_H
 #define SC_STORE_STORE_INTERNAL_H
 
-#include "store/digest.h"
+#include "crypto/digest.h"
 #include "store/place.h"
 #include "store/request.h"
 #include "store/store.h"

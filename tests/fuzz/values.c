@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/parse.h"
-#include "base/words.h"
+#include "cli/words.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -20,7 +20,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "store/digest.h"
+#include "crypto/digest.h"
 #include "store/store.h"
 
 static uint64_t from_memory, get_max = 64 << 20;

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "msg/queue.h"
-#include "msg/table.h"
+#include "base/table.h"
 
 static struct sc_queue_totals totals;
 

@@ -13,7 +13,7 @@
 #include "../check.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "store/digest.h"
+#include "crypto/digest.h"
 #include "store/store.h"
 
 static char root[] = "/tmp/sc-folder.XXXXXX", url[64];

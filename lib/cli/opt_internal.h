@@ -1,0 +1,31 @@
+/*
+ * cli/opt_internal.h: argument checks shared by the option parser and the program frame.
+ *
+ * Owns      nothing; recorded values point into the parsed words.
+ * Units     none.
+ * Errors    SC_E_USAGE.
+ * Safety    one thread, at start.
+ * Source    man/sc.7, "OPTIONS".
+ */
+#ifndef SC_CLI_OPT_INTERNAL_H
+#define SC_CLI_OPT_INTERNAL_H
+
+#include "cli/opt.h"
+
+/* Refuse a URL as VALUE if its PLACEHOLDER in the help text names a local path: FILE, DIR, LOG,
+ * NAME=LOG or [NAME=]LOG. WHAT names the argument in the error. */
+int sc_opt_check_path(const char *what, const char *placeholder, const char *value,
+		      struct sc_err *err);
+/* The same for each operand, by its word in SYNOPSIS ("LOG NAME", "LOG..."). */
+int sc_opt_check_operands(const char *synopsis, char *const *operands, struct sc_err *err);
+
+struct sc_opt_uses {
+	const char *last;
+	bool overridden; /* an earlier use had a different value */
+};
+/* Record how WORDS, which have parsed before, use the single-valued options. USES has one zeroed
+ * element per entry of TABLE. */
+void sc_opt_find_uses(const struct sc_opt *table, const struct sc_opt *foreign, size_t count,
+		      char *const *words, struct sc_opt_uses *uses);
+
+#endif

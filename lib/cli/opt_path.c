@@ -1,0 +1,62 @@
+/* cli/opt_path.c: refuse URLs where a local path is expected. */
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cli/opt_internal.h"
+
+static bool is_url(const char *text)
+{
+	const char *end = text;
+
+	if (!isalpha((unsigned char)*text))
+		return false;
+	while (isalnum((unsigned char)*end) || *end == '+' || *end == '-' || *end == '.')
+		end++;
+	return !strncmp(end, "://", 3) || !strncasecmp(text, "file:/", 6) ||
+	       !strncasecmp(text, "ws+unix:", 8);
+}
+
+int sc_opt_check_path(const char *what, const char *placeholder, const char *value,
+		      struct sc_err *err)
+{
+	bool named = !strcmp(placeholder, "NAME=LOG") || !strcmp(placeholder, "[NAME=]LOG");
+	bool log = named || !strcmp(placeholder, "LOG");
+	const char *equals = value + strcspn(value, "=/");
+	size_t shown;
+
+	if (!log && strcmp(placeholder, "FILE") && strcmp(placeholder, "DIR"))
+		return 0;
+	if (named && *equals == '=')
+		value = equals + 1;
+	if (!is_url(value))
+		return 0;
+	/* Credentials and queries may be secret. */
+	shown = strchr(value, '@') ? strcspn(value, ":") + 1 : strcspn(value, "?");
+	sc_err_set(err, SC_E_USAGE, "cannot start", "%s takes a local path, not the URL '%.*s%s'",
+		   what, (int)shown, value, value[shown] ? "..." : "");
+	if (log)
+		sc_err_next(err,
+			    "specify the log's directory, or print an archive with: sc-catchup %s",
+			    value[shown] ? "URL" : value);
+	else
+		sc_err_next(err, "specify a path on this machine");
+	return SC_E_USAGE;
+}
+
+int sc_opt_check_operands(const char *synopsis, char *const *operands, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (; rc == 0 && synopsis && *operands; operands++) {
+		size_t len = strcspn(synopsis, " .");
+		char placeholder[32];
+
+		snprintf(placeholder, sizeof(placeholder), "%.*s", (int)len, synopsis);
+		rc = sc_opt_check_path(placeholder, placeholder, *operands, err);
+		if (synopsis[len] == ' ')
+			synopsis += len + 1;
+	}
+	return rc;
+}
