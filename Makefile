@@ -19,7 +19,7 @@ ifeq ($(origin CC),default)
 CC := gcc
 endif
 
-# libcurl is loaded, not linked: lib/store/libcurl.h.
+# libcurl is loaded, not linked: lib/net/http/libcurl.h.
 LIBS := -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
 
 CFLAGS ?= -O2 -g

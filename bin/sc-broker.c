@@ -9,7 +9,7 @@
 #include "cli/say.h"
 #include "msg/daemon.h"
 #include "msg/state.h"
-#include "net/port.h"
+#include "net/ws/port.h"
 
 #define STANDARD_ADDRESS "127.0.0.1:1234"
 

@@ -7,7 +7,7 @@
 #include "cli/program.h"
 #include "cli/say.h"
 #include "client/capture.h"
-#include "net/opts.h"
+#include "net/ws/opts.h"
 
 #define SEND_FILE_MAX (16u << 20)
 

@@ -10,7 +10,7 @@
 #include "client/outbox.h"
 #include "client/protocol.h"
 #include "client/publication.h"
-#include "net/opts.h"
+#include "net/ws/opts.h"
 #include "wire/target.h"
 
 struct opts {

@@ -3,7 +3,7 @@
 
 #include "cli/program.h"
 #include "cli/say.h"
-#include "net/port.h"
+#include "net/ws/port.h"
 #include "serve/serve.h"
 
 #define STANDARD_ADDRESS "127.0.0.1:8765"

@@ -9,7 +9,7 @@
 #include "client/dssub.h"
 #include "client/protocol.h"
 #include "client/subscription.h"
-#include "net/opts.h"
+#include "net/ws/opts.h"
 
 struct opts {
 	struct sc_common common;

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "client/input.h"
+#include "net/loop/input.h"
 #include "sc-node.h"
 
 #define READ_BYTES (64u << 10)

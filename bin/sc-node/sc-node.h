@@ -15,8 +15,8 @@
 #include "json/scan.h"
 #include "msg/line.h"
 #include "msg/node_link.h"
-#include "net/child.h"
-#include "net/opts.h"
+#include "net/loop/child.h"
+#include "net/ws/opts.h"
 
 #define LINE_FACTOR 6 /* of JSON to msgpack: "\u0000" is a byte */
 

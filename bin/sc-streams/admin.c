@@ -6,7 +6,7 @@
 #include "base/base64.h"
 #include "cli/say.h"
 #include "json/scan.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "sc-streams.h"
 
 const struct sc_opt plain_options[] = {

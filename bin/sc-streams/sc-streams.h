@@ -12,7 +12,7 @@
 
 #include "cli/program.h"
 #include "durable/engine.h"
-#include "net/port.h"
+#include "net/ws/port.h"
 
 struct serve_opts {
 	struct sc_common common;

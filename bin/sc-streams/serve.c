@@ -10,7 +10,7 @@
 #include "base/owner.h"
 #include "cli/say.h"
 #include "durable/http.h"
-#include "net/port.h"
+#include "net/ws/port.h"
 #include "sc-streams.h"
 
 #define STANDARD_ADDRESS "127.0.0.1:4437"

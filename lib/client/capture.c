@@ -5,7 +5,7 @@
 
 #include "client/ending.h"
 #include "client/output.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 
 /* While closing, the feed is read without backpressure. This much more than the read-ahead may
  * wait for a slow reader: enough for the socket buffers at both ends. */

@@ -12,7 +12,7 @@
 
 #include "client/events.h"
 #include "client/mapper.h"
-#include "net/client.h"
+#include "net/ws/client.h"
 
 struct sc_capture_options {
 	struct sc_client_options connection;

@@ -16,7 +16,7 @@
 
 #include "client/events.h"
 #include "client/session.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 #include "store/store.h"
 
 struct sc_catchup;

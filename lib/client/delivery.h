@@ -16,7 +16,7 @@
 #include "client/ending.h"
 #include "client/events.h"
 #include "client/rows.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 
 struct sc_delivery;
 

@@ -15,8 +15,8 @@
 #include "client/dspost.h"
 #include "client/dspub.h"
 #include "client/publines.h"
-#include "net/httpanswer.h"
-#include "net/loop.h"
+#include "net/http/httpanswer.h"
+#include "net/loop/loop.h"
 
 #define SC_DSPUB_WORDS 120 /* of what a server says to a refusal */
 

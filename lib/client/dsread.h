@@ -23,8 +23,8 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "client/sse.h"
-#include "net/httphead.h"
+#include "net/http/sse.h"
+#include "net/http/httphead.h"
 
 #define SC_DS_OFFSET_MAX 256
 #define SC_DS_POSITION_TEXT 34

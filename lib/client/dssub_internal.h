@@ -12,8 +12,8 @@
 #define SC_CLIENT_DSSUB_INTERNAL_H
 
 #include "client/dssub.h"
-#include "net/httpanswer.h"
-#include "net/loop.h"
+#include "net/http/httpanswer.h"
+#include "net/loop/loop.h"
 
 struct sc_dssub_mark;
 

@@ -21,7 +21,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "cli/say.h"
-#include "net/client.h"
+#include "net/ws/client.h"
 
 struct sc_events_options {
 	int fd;         /* -1: no JSON lines */

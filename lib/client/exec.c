@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 
 #include "base/file.h"
-#include "net/child.h"
+#include "net/loop/child.h"
 
 /* A line that waits for its run. */
 struct item {

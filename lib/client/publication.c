@@ -7,7 +7,7 @@
 #include "client/outbox.h"
 #include "client/protocol.h"
 #include "client/publines.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 #include "wire/greeting.h"
 #include "wire/publish.h"
 #include "wire/refusal.h"

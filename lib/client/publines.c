@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "client/input.h"
+#include "net/loop/input.h"
 #include "client/output.h"
 #include "client/sink.h"
 #include "json/tail.h"

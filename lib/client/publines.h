@@ -16,7 +16,7 @@
 #include "client/ending.h"
 #include "client/events.h"
 #include "client/pubrow.h"
-#include "net/client.h"
+#include "net/ws/client.h"
 
 struct sc_publication_options {
 	struct sc_client_options connection;

@@ -22,7 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 
 struct sc_output;
 struct sc_sink;

@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "client/catchup.h"
 #include "client/protocol.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 #include "net/url.h"
 
 #define FAULTS_MAX 3       /* faults of the peer in a row, without a row between */

@@ -15,7 +15,7 @@
 #include "client/delivery.h"
 #include "client/events.h"
 #include "client/session.h"
-#include "net/client.h"
+#include "net/ws/client.h"
 #include "store/store.h"
 
 struct sc_subscription_options {

@@ -27,7 +27,7 @@ struct sc_ds_http_options { /* 0 and NULL: the standard value, where one is name
 	const char *token_file;       /* NULL: everybody may */
 	const char *prefix;           /* "/v1/stream/" */
 	const char *cors;             /* "*"; "": no CORS fields */
-	const char *const *hosts;     /* net/access.h; none: any Host */
+	const char *const *hosts;     /* net/http/access.h; none: any Host */
 	size_t host_count;
 	bool private_cache;           /* Cache-Control says private instead of public */
 	bool trust_forwarded;         /* Location from X-Forwarded-Proto and -Host */

@@ -7,7 +7,7 @@
  * Errors    as http.h.
  * Safety    a connection stays in its shard's thread. Other threads (the engine's writer, the
  *           thread that waits for signals) leave notes, and touch nothing else of it.
- * Source    RFC 9110, RFC 9112 (heads are read by net/http.h); epoll(7).
+ * Source    RFC 9110, RFC 9112 (heads are read by net/http/http.h); epoll(7).
  *
  * So what wakes a connection, its timers, its socket and its end are events of one thread, one
  * after the other. A connection about which a note may still come is never freed: one that has
@@ -24,15 +24,15 @@
 #include "durable/http.h"
 #include "durable/http_fields.h"
 #include "durable/http_log.h"
-#include "durable/http_peers.h"
+#include "net/http/http_peers.h"
 #include "durable/subs.h"
 #include "durable/webhook.h"
-#include "net/access.h"
-#include "net/chunks.h"
-#include "net/http.h"
+#include "net/http/access.h"
+#include "net/http/chunks.h"
+#include "net/http/http.h"
 #include "net/listen.h"
 #include "net/tls.h"
-#include "net/tokens.h"
+#include "net/http/tokens.h"
 
 #define SC_DS_NEVER INT64_MAX
 #define SC_DS_SHARDS_MAX 64

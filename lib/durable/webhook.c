@@ -11,8 +11,8 @@
 #include "durable/subs.h"
 #include "json/scan.h"
 #include "net/address.h"
-#include "net/loop.h"
-#include "net/post.h"
+#include "net/loop/loop.h"
+#include "net/http/post.h"
 
 #define LOOK_MAX_MS 60000 /* clocks may be set */
 #define AGAIN_MS 1000     /* when the engine was too busy to hear of an outcome */

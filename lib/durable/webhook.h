@@ -6,7 +6,7 @@
  * Errors    SC_E_CONFIG (the CA file), SC_E_NOMEM, SC_E_IO. A delivery that fails is told once a
  *           row of failures, and tried again.
  * Safety    any thread.
- * Source    durable-streams 20; net/post.h.
+ * Source    durable-streams 20; net/http/post.h.
  *
  * What is due stands in the store, and leaves it with its outcome: one that was on its way when the
  * process ended is sent again. Redirects are not followed. The addresses of a name are looked at

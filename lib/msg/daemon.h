@@ -16,7 +16,7 @@
 #include "base/err.h"
 #include "cli/say.h"
 #include "msg/broker.h"
-#include "net/server.h"
+#include "net/ws/server.h"
 
 struct sc_daemon_options {
 	struct sc_server_options server;

@@ -3,7 +3,7 @@
 
 #include "json/scan.h"
 #include "msg/daemon_internal.h"
-#include "net/http.h"
+#include "net/http/http.h"
 
 static const struct sc_token_word node_words[] = { { "node", SC_DAEMON_NODE }, { NULL, 0 } };
 static const struct sc_token_word admin_words[] = { { "admin", SC_DAEMON_NODE | SC_DAEMON_ADMIN },

@@ -4,8 +4,8 @@
 
 #include "base/file.h"
 #include "msg/daemon_internal.h"
-#include "net/frame.h"
-#include "net/http.h"
+#include "net/ws/frame.h"
+#include "net/http/http.h"
 
 #define PART_BYTES \
 	65536u /* larger messages go in frames of that: no more than one is ever copied */

@@ -12,8 +12,8 @@
 #define SC_MSG_DAEMON_INTERNAL_H
 
 #include "msg/daemon.h"
-#include "net/loop.h"
-#include "net/tokens.h"
+#include "net/loop/loop.h"
+#include "net/http/tokens.h"
 
 enum { SC_DAEMON_NODE = 1, SC_DAEMON_ADMIN = 2 };
 

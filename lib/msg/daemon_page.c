@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "msg/daemon_internal.h"
-#include "net/http.h"
+#include "net/http/http.h"
 
 /* Appends until one fails; then nothing more, and the failure is kept. */
 struct text {

@@ -10,14 +10,14 @@
  *           SC_E_NOAUTH (401, 403), SC_E_PROTOCOL (closed with 1003, 1007, 1008, 1009 or 1011, or
  *           said what is no message).
  * Safety    the loop's thread. Everything may be called from every hook, but sc_node_link_free.
- * Source    wsmsg 2, 3, 7, 13, 20; net/client.h.
+ * Source    wsmsg 2, 3, 7, 13, 20; net/ws/client.h.
  */
 #ifndef SC_MSG_NODE_LINK_H
 #define SC_MSG_NODE_LINK_H
 
 #include "msg/node.h"
-#include "net/client.h"
-#include "net/loop.h"
+#include "net/ws/client.h"
+#include "net/loop/loop.h"
 
 #define SC_NODE_LINK_HELD (4u << 20)
 

@@ -21,7 +21,7 @@
 #include <sys/socket.h>
 
 #include "base/err.h"
-#include "net/loop.h"
+#include "net/loop/loop.h"
 
 enum { SC_DIAL_ADDRESSES_MAX = 16, SC_DIAL_STAGGER_MS = 250 };
 

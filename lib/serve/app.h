@@ -20,7 +20,7 @@
 #include "cast/writer.h"
 #include "log/archive_url.h"
 #include "log/follow.h"
-#include "net/tokens.h"
+#include "net/http/tokens.h"
 #include "serve/serve.h"
 #include "wire/target.h"
 

@@ -16,7 +16,7 @@
 #include "cli/say.h"
 #include "cast/stream.h"
 #include "log/intake.h"
-#include "net/server.h"
+#include "net/ws/server.h"
 
 struct sc_serve_options {
 	struct sc_server_options server;

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "net/http.h"
+#include "net/http/http.h"
 #include "serve/app.h"
 #include "wire/refusal.h"
 #include "wire/where.h"

@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "store/libcurl.h"
+#include "net/http/libcurl.h"
 
 #define BODY_MAX (4u << 20) /* a listing of 1,000 keys of 1 KiB, escaped, has less */
 #define SLOW_MS 300000

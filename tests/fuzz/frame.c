@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/frame.h"
+#include "net/ws/frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,9 +7,9 @@
 #include <netinet/in.h>
 
 #include "../check.h"
-#include "net/chunks.h"
+#include "net/http/chunks.h"
 #include "durable/http_fields.h"
-#include "durable/http_peers.h"
+#include "net/http/http_peers.h"
 
 /* TEXT in pieces of STEP bytes: what it holds, 1 done, 0 not yet, -1 none; *ret_left: not taken. */
 static int decode(struct sc_span text, size_t step, struct sc_bytes *out, size_t *ret_left)
