@@ -11,8 +11,8 @@
 #include "base/file.h"
 #include "cli/program.h"
 #include "json/line.h"
-#include "log/gaps.h"
-#include "log/history.h"
+#include "log/history/gaps.h"
+#include "log/history/history.h"
 
 #define BUFFER (256u << 10)
 #define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "log/archive.h"
+#include "log/archive/archive.h"
 #include "log/reader.h"
 #include "sc-log.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "base/owner.h"
-#include "log/intake.h"
+#include "log/intake/intake.h"
 #include "sc-log.h"
 
 #define INTO(member) offsetof(struct append_opts, member)

@@ -8,8 +8,8 @@
 #include "json/jq/jq.h"
 #include "json/line.h"
 #include "log/follow.h"
-#include "log/gaps.h"
-#include "log/history.h"
+#include "log/history/gaps.h"
+#include "log/history/history.h"
 #include "sc-log.h"
 
 #define BUFFER (256u << 10)

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "cli/progress.h"
-#include "log/restore.h"
+#include "log/archive/restore.h"
 #include "sc-log.h"
 
 #define INTO(member) offsetof(struct restore_opts, member)

@@ -11,7 +11,7 @@
 #define SC_LOG_PROGRAM_H
 
 #include "cli/program.h"
-#include "log/intake.h"
+#include "log/intake/intake.h"
 #include "log/log.h"
 #include "log/range.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/say.h"
-#include "log/archive_url.h"
+#include "log/archive/archive_url.h"
 #include "sc-seal.h"
 
 static void on_step(void *arg, const struct sc_archive_step *step)

@@ -15,8 +15,8 @@
 
 #include "cli/program.h"
 #include "cli/progress.h"
-#include "log/archive.h"
-#include "log/seal.h"
+#include "log/archive/archive.h"
+#include "log/seal/seal.h"
 
 struct opts {
 	struct sc_common common;

@@ -30,7 +30,7 @@
 
 #include "cast/ring.h"
 #include "cast/subscriber.h"
-#include "log/feed.h"
+#include "log/history/feed.h"
 #include "log/log.h"
 #include "wire/refusal.h"
 #include "wire/target.h"

@@ -13,7 +13,7 @@
 #include "cast/ring.h"
 #include "cast/stream.h"
 #include "cast/subscriber.h"
-#include "log/feed.h"
+#include "log/history/feed.h"
 #include "log/reader.h"
 #include "wire/where.h"
 

@@ -9,7 +9,7 @@
  * Safety    the loop's thread, which never waits for the archive.
  * Source    streamcast-wire 14; man/sc-sub.1, "CATCHING UP".
  *
- * Memory does not grow with the range (log/feed.h); rows that were not asked for yet are not read.
+ * Memory does not grow with the range (log/history/feed.h); rows that were not asked for yet are not read.
  */
 #ifndef SC_CLIENT_CATCHUP_H
 #define SC_CLIENT_CATCHUP_H

@@ -21,10 +21,10 @@
 
 #include "base/clock.h"
 #include "kv/kv.h"
-#include "log/block.h"
+#include "log/format/block.h"
 #include "log/log.h"
 #include "log/reader.h"
-#include "log/segment.h"
+#include "log/format/segment.h"
 
 #define SC_JOURNAL_STANDARD (8u << 20)
 #define SC_JOURNAL_MIN (4u << 10)

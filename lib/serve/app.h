@@ -18,7 +18,7 @@
 #define SC_SERVE_APP_H
 
 #include "cast/writer.h"
-#include "log/archive_url.h"
+#include "log/archive/archive_url.h"
 #include "log/follow.h"
 #include "net/http/tokens.h"
 #include "serve/serve.h"

@@ -15,7 +15,7 @@
 #include "base/err.h"
 #include "cli/say.h"
 #include "cast/stream.h"
-#include "log/intake.h"
+#include "log/intake/intake.h"
 #include "net/ws/server.h"
 
 struct sc_serve_options {

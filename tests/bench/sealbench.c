@@ -18,7 +18,7 @@
 
 #include "base/bytes.h"
 #include "json/schema.h"
-#include "log/segment.h"
+#include "log/format/segment.h"
 
 #define SEGMENT_BYTES (8u << 20)
 #define OPENS 2000

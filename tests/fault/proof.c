@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "log/block.h"
+#include "log/format/block.h"
 #include "log/log.h"
 #include "log/reader.h"
 

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "log/archive.h"
+#include "log/archive/archive.h"
 #include "log/log.h"
-#include "log/restore.h"
-#include "log/seal.h"
+#include "log/archive/restore.h"
+#include "log/seal/seal.h"
 #include "proof_internal.h"
 
 /* archive.json names the folder in which the run was recorded: let it name this one. */

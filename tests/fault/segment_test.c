@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "log/segment.h"
+#include "log/format/segment.h"
 
 #define REFUSED 3
 #define ROWS 9000

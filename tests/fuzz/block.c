@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "log/block.h"
+#include "log/format/block.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

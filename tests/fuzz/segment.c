@@ -10,7 +10,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "log/segment_internal.h"
+#include "log/format/segment_internal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,7 +9,7 @@
 #ifndef SC_TESTS_ARCHIVE_MODEL_H
 #define SC_TESTS_ARCHIVE_MODEL_H
 
-#include "../log/feed_help.h"
+#include "../log/history/feed_help.h"
 
 #include "cast/stream.h"
 #include "wire/head.h"

@@ -12,7 +12,7 @@
 #include "help.h"
 
 #include "base/clock.h"
-#include "log/intake.h"
+#include "log/intake/intake.h"
 
 #define WRITERS 3
 #define GENERATIONS 64

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 
 #include "die.h"
-#include "log/seal.h"
+#include "log/seal/seal.h"
 #include "migrate_help.h"
 
 /* Of pairs of deaths a sanitizer sees a third, other ones at each step. */

@@ -17,7 +17,7 @@
 
 #include "help.h"
 
-#include "log/seal.h"
+#include "log/seal/seal.h"
 
 #define KILLED_MAX 8
 

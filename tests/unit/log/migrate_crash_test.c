@@ -8,7 +8,7 @@
  */
 #include "die.h"
 #include "killed.h"
-#include "log/seal.h"
+#include "log/seal/seal.h"
 #include "migrate_help.h"
 
 #define ROWS 200

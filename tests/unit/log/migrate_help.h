@@ -8,7 +8,7 @@
 #include "help.h"
 
 #include "log/log_internal.h"
-#include "log/seal.h"
+#include "log/seal/seal.h"
 
 #define COLUMN_N "\"n\":{\"type\":\"integer\"}"
 /* rows {"n":N,"old":null} and {"n":N,"new":null} */

@@ -12,8 +12,8 @@
 #include "migrate_help.h"
 
 #include "base/clock.h"
-#include "log/intake.h"
-#include "log/seal.h"
+#include "log/intake/intake.h"
+#include "log/seal/seal.h"
 
 static void seal_now(uint64_t target, bool force, size_t want)
 {

@@ -6,7 +6,7 @@
 #include "help.h"
 
 #include "log/reader.h"
-#include "log/seal.h"
+#include "log/seal/seal.h"
 
 /* All rows are trimmed; the next append was making its journal when the power went. */
 TEST(powercut_in_the_first_journal_behind_a_trim_of_all)

@@ -6,7 +6,7 @@
  */
 #include "help.h"
 
-#include "log/block.h"
+#include "log/format/block.h"
 
 static char kept[260];
 

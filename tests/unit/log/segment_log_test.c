@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 
 #include "help.h"
-#include "log/segment.h"
+#include "log/format/segment.h"
 
 static void fill(struct sc_log *log)
 {

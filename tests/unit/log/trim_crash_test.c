@@ -10,7 +10,7 @@
 
 #include "die.h"
 
-#include "log/seal.h"
+#include "log/seal/seal.h"
 
 #define ROWS 300
 #define THROUGH 2 /* the status of a trim that did not die */

@@ -1,0 +1,218 @@
+/* archive_check.c: checking that the archive has rows before their local copy is deleted. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "log/archive/archive_internal.h"
+#include "log/archive/archive_url.h"
+#include "log/log_internal.h"
+
+#define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
+#define HEADS_MAX 256 /* above this, listing the whole archive takes fewer requests */
+
+/* 1: the objects that cover [FROM, END) are unchanged. 0: the archive has to be listed. */
+static int confirm_objects(struct sc_archive *archive, uint64_t from, uint64_t end,
+			   struct sc_err *err)
+{
+	size_t i = sc_archive_item_of(archive, from);
+
+	if (sc_archive_item_of(archive, end) - i > HEADS_MAX)
+		return 0;
+	for (; i < archive->count && archive->items[i].first < end; i++) {
+		struct sc_store_info info;
+		char key[SC_ARCHIVE_KEY];
+		int rc;
+
+		sc_archive_key(archive, &archive->items[i], key);
+		rc = sc_store_head(archive->store, key, &info, err);
+		if (rc < 0 && rc != SC_E_NOLOG)
+			return rc;
+		if (rc < 0 || info.size != archive->items[i].bytes) {
+			sc_err_clear(err);
+			return 0;
+		}
+	}
+	return 1;
+}
+
+struct census {
+	const struct sc_archive *archive;
+	size_t found;
+};
+
+static int count_piece(void *arg, const struct sc_store_item *object, struct sc_err *err)
+{
+	struct census *census = arg;
+	const struct sc_archive_items *ships = &census->archive->ships;
+	struct sc_archive_item item;
+	size_t i;
+
+	(void)err;
+	if (!sc_archive_ship_parse(census->archive, object, &item))
+		return 0;
+	i = sc_archive_at(ships->items, ships->count, item.last);
+	census->found += i < ships->count && ships->items[i].first == item.first &&
+			 ships->items[i].last == item.last && ships->items[i].epoch == item.epoch;
+	return 0;
+}
+
+/* 1: every shipped piece still exists. 0: the archive has to be listed. */
+static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
+{
+	char prefix[SC_ARCHIVE_KEY];
+	struct sc_store_listing what = { .prefix = prefix };
+	struct census census = { .archive = archive };
+	int rc;
+
+	if (!archive->ships.count || !archive->shipped_next)
+		return 1; /* shipping has not run since the last listing */
+	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
+	rc = sc_store_list(archive->store, &what, count_piece, &census, err);
+	return rc < 0 ? rc : census.found == archive->ships.count;
+}
+
+int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
+		     const struct sc_archive_options *options, struct sc_err *err)
+{
+	int64_t now_us = sc_wall_us(), begun_us = options->now_us ? options->now_us : now_us;
+	int rc = 0;
+
+	if (archive->checked_us > now_us || archive->checked_us < begun_us - FULL_CHECK_US)
+		all = true;
+	else if (archive->checked_us >= begun_us)
+		return 0; /* listed in this round */
+	if (!all)
+		rc = confirm_pieces(archive, err);
+	if (rc == 1 && from >= end)
+		return 0;
+	if (rc == 1)
+		rc = confirm_objects(archive, from, end, err);
+	if (rc == 0)
+		rc = sc_archive_refresh(archive, err);
+	return rc < 0 ? rc : sc_archive_fence(archive, err);
+}
+
+/* The command line names no archive, so the message has to say why one is needed. */
+static void explain_recorded(struct sc_err *err)
+{
+	char next[sizeof(err->next)];
+
+	if (!err)
+		return;
+	memcpy(next, err->next, sizeof(next));
+	sc_err_next(err,
+		    "the log is archived, so no rows are removed without --drop-unarchived%s%s",
+		    next[0] ? "; " : "", next);
+}
+
+int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
+			     struct sc_archive **ret_archive, struct sc_err *err)
+{
+	struct sc_archive_note note = { .url = NULL };
+	struct sc_archive *archive = NULL;
+	int rc = sc_archive_note_read(log, &note, err);
+
+	if (rc >= 0 && note.url) {
+		*strrchr(note.url, '/') = 0; /* the log's name is added again */
+		rc = sc_archive_open_only(log, note.url, settings, dry, &archive, err);
+		/* No claim: an empty location is an unmounted disk or the wrong endpoint. */
+		if (rc == 0)
+			rc = sc_archive_fence(archive, err);
+		if (rc == 0 && !dry)
+			sc_archive_sweep(archive);
+	}
+	sc_archive_note_done(&note);
+	if (rc < 0) {
+		explain_recorded(err);
+		sc_archive_close(archive);
+		return rc;
+	}
+	*ret_archive = archive;
+	return 0;
+}
+
+/* This log verified ITEM from offset AT on, and its own copy, if any, has the same size. */
+static bool is_verified(const struct sc_archive *archive, const struct sc_archive_item *item,
+			uint64_t at)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_tier_path(archive->log, item->first, item->last, path);
+	return sc_archive_record_has(archive, at, item->last + 1) &&
+	       (stat(path, &st) < 0 ? !item->resized : (uint64_t)st.st_size == item->bytes);
+}
+
+/* The offset after the object that has offset AT; AT if there is none. */
+static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	size_t i = sc_archive_item_of(archive, at),
+	       j = sc_archive_at(ships->items, ships->count, at);
+
+	if (at < archive->epoch.floor)
+		return archive->epoch.floor;
+	if (i < archive->count && archive->items[i].first <= at &&
+	    is_verified(archive, &archive->items[i], at))
+		return archive->items[i].last + 1;
+	return j < ships->count && ships->items[j].first <= at ? ships->items[j].last + 1 : at;
+}
+
+/* The first offset from AT on that was given to a row. A corrupt log may have one at AT. */
+static uint64_t skip_unassigned(struct sc_log *log, const struct sc_state *state, uint64_t at)
+{
+	struct sc_found found;
+	struct sc_err ignored;
+	int rc = sc_find_row(log, state, at, &found, &ignored);
+
+	if (rc < 0)
+		return at;
+	return rc == 1 ? found.offset : state->next;
+}
+
+static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, uint64_t end,
+			     struct sc_err *err)
+{
+	size_t i = sc_archive_item_of(archive, first);
+
+	if (i < archive->count && archive->items[i].first <= first)
+		i++;
+	if (i < archive->count && archive->items[i].first < end)
+		end = archive->items[i].first;
+	sc_err_set(err, SC_E_REFUSED, "cannot trim",
+		   "rows %llu to %llu are not in its archive '%s'", (unsigned long long)first,
+		   (unsigned long long)end - 1, archive->url);
+	sc_log_err(archive->log, err);
+	sc_err_next(err, "archive them with sc-seal --force --archive, or add --drop-unarchived");
+	sc_err_field_str(err, "why", "unarchived");
+	sc_err_field_u64(err, "first", first);
+	sc_err_field_u64(err, "last", end - 1);
+	return SC_E_REFUSED;
+}
+
+int sc_archive_check_trim(struct sc_log *log, uint64_t before, struct sc_err *err)
+{
+	struct sc_archive_options options = { .now_us = sc_wall_us() };
+	struct sc_archive *archive = NULL;
+	struct sc_state state;
+	int rc = sc_index_now(log, &state, err);
+
+	if (rc < 0 || before <= state.floor)
+		return rc;
+	rc = sc_archive_open_recorded(log, NULL, true, &archive, err);
+	if (rc < 0 || !archive)
+		return rc;
+	if (before > state.next) /* refused here, because the log may grow before the trim */
+		rc = sc_trim_refuse_ahead(log, before, state.next, err);
+	else
+		rc = sc_archive_check(archive, state.floor, before, false, &options, err);
+	for (uint64_t at = state.floor, next; rc == 0 && at < before; at = next) {
+		next = skip_archived(archive, at);
+		if (next == at)
+			next = skip_unassigned(log, &state, at);
+		if (next == at)
+			rc = refuse_unarchived(archive, at, before, err);
+	}
+	sc_archive_close(archive);
+	return rc;
+}

@@ -1,0 +1,178 @@
+/*
+ * archive_loss.c: telling lost rows from expired ones.
+ *
+ * Retention raises the floor before it deletes. Rows at or above the floor that list.json names and
+ * no object has are therefore lost. The writer keeps them in list.json until the loss is accepted.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "json/scan.h"
+#include "log/archive/archive_internal.h"
+
+/* sc_archive_at, without a search if the result is GUESS: two lists of an archive rarely differ. */
+static size_t find_near(const struct sc_archive_item *items, size_t count, size_t guess,
+			uint64_t offset)
+{
+	if (guess < count && items[guess].last >= offset &&
+	    (!guess || items[guess - 1].last < offset))
+		return guess;
+	return sc_archive_at(items, count, offset);
+}
+
+int sc_archive_find_unseen(const struct sc_archive_epoch *epoch,
+			   const struct sc_archive_items *named,
+			   const struct sc_archive_items *segments, struct sc_archive_items *unseen,
+			   uint64_t *ret_next, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < named->count; i++) {
+		uint64_t at = named->items[i].first, last = named->items[i].last;
+
+		if (last < epoch->floor || sc_archive_is_late(epoch, &named->items[i]))
+			continue;
+		if (*ret_next <= last)
+			*ret_next = last + 1;
+		if (at < epoch->floor)
+			at = epoch->floor;
+		while (rc == 0 && at <= last) {
+			size_t k = find_near(segments->items, segments->count, i, at);
+			struct sc_archive_item item = { .first = at,
+							.last = last,
+							.epoch = named->items[i].epoch,
+							.bytes = named->items[i].bytes,
+							.unseen = true };
+
+			if (k < segments->count && segments->items[k].first <= at) {
+				at = segments->items[k].last + 1;
+				continue;
+			}
+			if (k < segments->count && segments->items[k].first <= last)
+				item.last = segments->items[k].first - 1;
+			rc = sc_archive_shelve(unseen, &item, err);
+			at = item.last + 1;
+		}
+	}
+	return rc;
+}
+
+int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
+			     const struct sc_archive_items *segments,
+			     struct sc_archive_items *unseen, struct sc_err *err)
+{
+	const struct sc_archive_record *record = &archive->record;
+	struct sc_log_state state;
+	uint64_t end;
+	int rc;
+
+	if (!record->span_count || archive->restoring)
+		return 0;
+	rc = sc_log_state(archive->log, &state, err);
+	if (rc < 0)
+		return rc;
+	end = state.floor;
+	if (segments->count && segments->items[0].first < end)
+		end = segments->items[0].first;
+	for (size_t i = 0; rc == 0 && i < record->span_count; i++) {
+		const struct sc_archive_span *span = &record->spans[i];
+		struct sc_archive_item item = {
+			.first = span->first > epoch->floor ? span->first : epoch->floor,
+			.last = (span->next < end ? span->next : end) - 1,
+			.epoch = epoch->named ? epoch->epoch : 0,
+			.unseen = true,
+		};
+
+		if (item.first <= item.last)
+			rc = sc_archive_shelve(unseen, &item, err);
+	}
+	return rc;
+}
+
+void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive_items *named)
+{
+	for (size_t i = 0; i < named->count; i++) {
+		const struct sc_archive_item *entry = &named->items[i];
+		size_t k = find_near(archive->items, archive->count, i, entry->last);
+
+		if (k < archive->count && archive->items[k].first == entry->first &&
+		    archive->items[k].last == entry->last)
+			archive->items[k].resized = archive->items[k].bytes != entry->bytes;
+	}
+}
+
+int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err)
+{
+	const struct sc_archive_items segments = { archive->items, archive->count, archive->cap };
+	struct sc_archive_items unseen = { NULL, 0, 0 };
+	int rc = sc_archive_find_unseen(&archive->epoch, &archive->unseen, &segments, &unseen,
+					&archive->listed_next, err);
+
+	if (rc < 0) {
+		free(unseen.items);
+		return rc;
+	}
+	free(archive->unseen.items);
+	archive->unseen = unseen;
+	return 0;
+}
+
+static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_t last, bool more,
+		       struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, "rows are lost from",
+		   "the objects with offsets %llu to %llu%s are missing, and the log no longer has "
+		   "these rows",
+		   (unsigned long long)first, (unsigned long long)last,
+		   more ? " and later ones" : "");
+	sc_err_on(err, "archive", archive->url);
+	sc_err_next(err, "put the objects back, or run sc-seal once with --accept-loss");
+	sc_err_field_str(err, "why", "lost");
+	sc_err_field_u64(err, "first", first);
+	sc_err_field_u64(err, "last", last);
+	return SC_E_DATA;
+}
+
+int sc_archive_report_losses(struct sc_archive *archive, bool accept,
+			     const struct sc_archive_options *options, struct sc_err *err)
+{
+	struct sc_archive_items *unseen = &archive->unseen;
+	int rc = sc_archive_update_unseen(archive, err);
+
+	if (rc < 0 || !unseen->count)
+		return rc;
+	for (size_t i = 0; i < unseen->count; i++) {
+		uint64_t first = unseen->items[i].first, last = unseen->items[i].last;
+
+		while (i + 1 < unseen->count && unseen->items[i + 1].first == last + 1)
+			last = unseen->items[++i].last;
+		sc_archive_tell(options, SC_ARCHIVE_LOST, first, last, 0);
+		if (!accept && rc == 0)
+			rc = refuse_lost(archive, first, last, i + 1 < unseen->count, err);
+	}
+	if (!accept)
+		return rc;
+	unseen->count = 0;
+	archive->listed_anew = true;
+	return sc_archive_publish(archive, err);
+}
+
+bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t *ret_next)
+{
+	char text[sizeof(err->fields) + 2], why[8];
+	struct sc_json root, member;
+	uint64_t first, last;
+
+	if (!err || err->code != SC_E_DATA)
+		return false;
+	snprintf(text, sizeof(text), "{%s}", err->fields);
+	if (sc_json_scan(sc_span_str(text), &root, NULL) < 0 ||
+	    !sc_archive_text(&root, "why", why, sizeof(why)) || strcmp(why, "gap") != 0 ||
+	    !sc_json_get(&root, "first", &member) || !sc_json_u64(&member, &first) ||
+	    !sc_json_get(&root, "last", &member) || !sc_json_u64(&member, &last))
+		return false;
+	*ret_first = first;
+	*ret_next = last + 1;
+	return true;
+}
