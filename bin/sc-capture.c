@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "cli/program.h"
 #include "cli/say.h"
-#include "client/capture.h"
+#include "capture/capture.h"
 #include "net/ws/opts.h"
 
 #define SEND_FILE_MAX (16u << 20)

@@ -6,12 +6,12 @@
 #include "base/file.h"
 #include "cli/program.h"
 #include "cli/say.h"
-#include "client/dspub.h"
-#include "client/outbox.h"
-#include "client/protocol.h"
-#include "client/publication.h"
+#include "durable/client/dspub.h"
+#include "cast/client/outbox.h"
+#include "pipe/protocol.h"
+#include "cast/client/publication.h"
 #include "net/ws/opts.h"
-#include "wire/target.h"
+#include "cast/wire/target.h"
 
 struct opts {
 	struct sc_common common;

@@ -4,7 +4,7 @@
 #include "cli/program.h"
 #include "cli/say.h"
 #include "net/ws/port.h"
-#include "serve/serve.h"
+#include "cast/server/serve.h"
 
 #define STANDARD_ADDRESS "127.0.0.1:8765"
 

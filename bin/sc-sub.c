@@ -6,9 +6,9 @@
 
 #include "cli/program.h"
 #include "cli/say.h"
-#include "client/dssub.h"
-#include "client/protocol.h"
-#include "client/subscription.h"
+#include "durable/client/dssub.h"
+#include "pipe/protocol.h"
+#include "cast/client/subscription.h"
 #include "net/ws/opts.h"
 
 struct opts {

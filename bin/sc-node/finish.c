@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "client/output.h"
+#include "pipe/output.h"
 #include "sc-node.h"
 
 #define SIGNAL_POLL_MS 100

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "client/output.h"
+#include "pipe/output.h"
 #include "msg/pack.h"
 #include "msg/pattern.h"
 #include "msg/ulid.h"

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "cast/stream_internal.h"
-#include "wire/head.h"
+#include "cast/wire/head.h"
 
 /* What is known of the archive may be so old, if it does. */
 #define AGE_MS 2000

@@ -4,8 +4,8 @@
 
 #include "base/file.h"
 #include "cast/stream_internal.h"
-#include "wire/greeting.h"
-#include "wire/head.h"
+#include "cast/wire/greeting.h"
+#include "cast/wire/head.h"
 
 /* Rows in the archive are counted by their distance: to look would be to ask it. */
 static int64_t count_from(void *arg, uint64_t offset)

@@ -6,7 +6,7 @@
 
 #include "base/file.h"
 #include "cast/ring.h"
-#include "wire/head.h"
+#include "cast/wire/head.h"
 
 /*
  * Marks: the ring's bytes are cut into granules of 2^shift bytes, and mark g is the first place at

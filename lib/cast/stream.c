@@ -5,9 +5,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cast/stream_internal.h"
-#include "wire/greeting.h"
-#include "wire/head.h"
-#include "wire/publish.h"
+#include "cast/wire/greeting.h"
+#include "cast/wire/head.h"
+#include "cast/wire/publish.h"
 
 #define PAYLOAD_EXTRA 64u  /* "[offset,ts,msg]" around a message */
 #define HELD_MAX_US 100000 /* the pump waits for its subscribers so long at most */

@@ -32,8 +32,8 @@
 #include "cast/subscriber.h"
 #include "log/history/feed.h"
 #include "log/log.h"
-#include "wire/refusal.h"
-#include "wire/target.h"
+#include "cast/wire/refusal.h"
+#include "cast/wire/target.h"
 
 struct sc_stream;
 

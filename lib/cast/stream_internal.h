@@ -15,7 +15,7 @@
 #include "cast/subscriber.h"
 #include "log/history/feed.h"
 #include "log/reader.h"
-#include "wire/where.h"
+#include "cast/wire/where.h"
 
 struct sc_links {
 	struct sc_subscriber *prev, *next;

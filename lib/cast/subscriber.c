@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "cast/stream_internal.h"
 #include "log/hole.h"
-#include "wire/head.h"
+#include "cast/wire/head.h"
 
 /* Rows and bytes that one call looks at for a filter before it lets the loop go on. */
 #define FILTER_ROWS_MAX 8192u

@@ -19,7 +19,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "wire/refusal.h"
+#include "cast/wire/refusal.h"
 
 #define SC_SUBSCRIBER_RUN (64u << 10) /* a good max: what the kernel takes at once */
 

@@ -7,7 +7,7 @@
 #include "base/thread.h"
 #include "cast/writer.h"
 #include "log/log.h"
-#include "wire/publish.h"
+#include "cast/wire/publish.h"
 
 #define TEXT_KEEP (256u << 10)
 #define COMMIT_BYTES_MAX (4u << 20) /* of rows in one commit, unless one frame has more */

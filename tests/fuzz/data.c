@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "json/scan.h"
-#include "wire/data.h"
+#include "cast/wire/data.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "json/scan.h"
-#include "wire/publish.h"
-#include "wire/refusal.h"
+#include "cast/wire/publish.h"
+#include "cast/wire/refusal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/dsread.h"
+#include "durable/client/dsread.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

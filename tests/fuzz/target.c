@@ -3,9 +3,9 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "wire/refusal.h"
-#include "wire/target.h"
-#include "wire/where.h"
+#include "cast/wire/refusal.h"
+#include "cast/wire/target.h"
+#include "cast/wire/where.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -12,7 +12,7 @@
 #include "../log/history/feed_help.h"
 
 #include "cast/stream.h"
-#include "wire/head.h"
+#include "cast/wire/head.h"
 
 #define SUBS 12
 

@@ -5,7 +5,7 @@
  */
 #include "../check.h"
 #include "cast/ring.h"
-#include "wire/head.h"
+#include "cast/wire/head.h"
 
 static uint64_t seed;
 

@@ -11,7 +11,7 @@
 #include "../check.h"
 #include "base/clock.h"
 #include "cast/stream.h"
-#include "wire/head.h"
+#include "cast/wire/head.h"
 
 #define SUBS 12
 

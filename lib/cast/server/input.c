@@ -1,0 +1,415 @@
+/*
+ * cast/server/input.c: a stream without a log: lines of standard input, sent as they come.
+ *
+ * Nothing here can be replayed, so every line that is read and not sent is reported. The input ends
+ * at end of file, on an error or on a signal. Subscribers then have until a deadline to receive the
+ * rest, and sc_input_settle accounts for what remains.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "json/line.h"
+#include "json/tail.h"
+#include "cast/server/app.h"
+
+#define READ_BYTES (256u << 10)
+#define DRAIN_US 10000000      /* after the end: how long subscribers may take what is left */
+#define SIGNAL_DRAIN_US 400000 /* with the default --grace, under the 2 s that sc(7) promises */
+#define DRAIN_POLL_MS 10
+#define WARN_AGAIN_US 60000000
+
+static void on_input(void *arg, int events);
+
+/* Without room the input is not watched at all: a writer that has left would be told again and
+ * again. */
+static int watch_input(struct sc_host *host, bool on, struct sc_err *err)
+{
+	if (!on) {
+		sc_watch_free(host->watch);
+		host->watch = NULL;
+		return 0;
+	}
+	if (host->watch)
+		return 0;
+	return sc_watch_new(host->app->loop, STDIN_FILENO, SC_READABLE, on_input, host,
+			    &host->watch, err);
+}
+
+static void stop_reading(struct sc_input *in, int64_t drain_us)
+{
+	int64_t deadline_us = sc_mono_us() + drain_us;
+
+	watch_input(in->host, false, NULL);
+	if (!in->deadline_us || deadline_us < in->deadline_us)
+		in->deadline_us = deadline_us;
+}
+
+static uint64_t message_max(const struct sc_input *in)
+{
+	return sc_stream_message_max(in->host->stream);
+}
+
+/* The next line cannot be sent; those after it can. */
+static void skip_long_line(struct sc_input *in)
+{
+	int64_t now_us = sc_mono_us();
+
+	if (in->unsent_lines++ > 0 && now_us - in->warned_us < WARN_AGAIN_US)
+		return;
+	in->warned_us = now_us;
+	sc_app_say(in->host->app, SC_WARNING,
+		   "a line of standard input was left out: line %" PRIu64 " exceeds %" PRIu64
+		   " bytes; raise --max-message",
+		   in->lines + 1, message_max(in));
+}
+
+static int refuse_non_pair(const struct sc_input *in, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, "cannot serve standard input",
+		   "line %" PRIu64 " is not [offset,msg]", in->lines + 1);
+	sc_err_field_u64(err, "line", in->lines + 1);
+	return sc_err_next(err, "omit --pairs to send each line unchanged");
+}
+
+/* Only the user knows whether the first element is an offset or data. */
+static void notice_pair(struct sc_input *in, struct sc_span text)
+{
+	struct sc_line line;
+
+	if (in->noticed_pair || !sc_line_parse(text, false, &line))
+		return;
+	in->noticed_pair = true;
+	sc_app_say(in->host->app, SC_NOTICE,
+		   "line %" PRIu64 " looks like [offset,msg] and is sent whole; use --pairs to "
+		   "send only msg, or --bare to confirm",
+		   in->lines + 1);
+}
+
+/* The rule of sc-log append --wrap for a log without a schema. */
+static int add_line(struct sc_input *in, struct sc_span text, struct sc_err *err)
+{
+	struct sc_line line;
+	int rc;
+
+	if (sc_json_trim(text).len == 0)
+		return 0;
+	if (text.len > 0 && text.data[text.len - 1] == '\r')
+		text.len--;
+	if (in->host->app->o->pairs == SC_PAIRS_ALWAYS) {
+		if (!sc_line_parse(text, false, &line))
+			return refuse_non_pair(in, err);
+		text = line.msg;
+	} else {
+		if (in->host->app->o->pairs == SC_PAIRS_AUTO)
+			notice_pair(in, text);
+		sc_bytes_clear(&in->message);
+		rc = sc_row_project(NULL, text, &in->message, err);
+		if (rc == SC_E_DATA)
+			rc = sc_wrap_message(text, false, &in->message);
+		if (rc < 0)
+			return sc_err_nomem(err, "cannot read a line of standard input");
+		text = sc_span(in->message.data, in->message.len);
+	}
+	if (text.len > message_max(in)) {
+		skip_long_line(in);
+		return 0;
+	}
+	return sc_stream_add(in->host->stream, text, err);
+}
+
+/* The next line, without its newline. If there is none, false and the bytes that remain. */
+static bool peek_line(struct sc_input *in, struct sc_span *ret_line)
+{
+	size_t left = in->buffer.len - in->at;
+	const char *at = left ? in->buffer.data + in->at : "";
+	const char *end = memchr(at + in->searched, '\n', left - in->searched);
+
+	in->searched = end ? (size_t)(end - at) : left;
+	*ret_line = sc_span(at, in->searched);
+	return end != NULL;
+}
+
+static void consume(struct sc_input *in, size_t len)
+{
+	in->at += len;
+	in->searched = 0;
+}
+
+/* Moves one line into the stream. 1: done; 0: no whole line is buffered. */
+static int take_line(struct sc_input *in, struct sc_err *err)
+{
+	struct sc_span line;
+	bool whole = peek_line(in, &line);
+	int rc;
+
+	if (!in->skipping && line.len > message_max(in) + READ_BYTES) {
+		skip_long_line(in);
+		in->skipping = true;
+	}
+	if (!in->skipping) {
+		if (!whole && !in->eof)
+			return 0;
+		if (!whole && sc_tail_may_be_truncated(line))
+			sc_app_say(in->host->app, SC_LOSS, "line %" PRIu64 ": " SC_TAIL_WARNING,
+				   in->lines + 1);
+		rc = add_line(in, line, err);
+		if (rc < 0)
+			return rc;
+	}
+	consume(in, line.len + whole);
+	if (!whole)
+		return 0;
+	in->skipping = false;
+	in->lines++;
+	return 1;
+}
+
+/* Whole lines into the stream while it has room. 1: no room, the timer is set. */
+static int take_lines(struct sc_input *in, struct sc_err *err)
+{
+	for (;;) {
+		int wait_ms = 0;
+		size_t room = sc_stream_room(in->host->stream, &wait_ms), from = in->at;
+
+		if (room == 0) {
+			watch_input(in->host, false, NULL);
+			sc_timer_start(in->host->timer, wait_ms);
+			return 1;
+		}
+		while (in->at - from < room) {
+			int rc = take_line(in, err);
+
+			if (rc <= 0)
+				return rc;
+		}
+	}
+}
+
+/* At least this many messages are still due to V. One that was dropped has been notified. */
+static uint64_t owed(const struct sc_input *in, const struct sc_visit *v)
+{
+	struct sc_conn_stats stats;
+
+	if (v->host != in->host || sc_subscriber_close(v->subscriber)->code ||
+	    (v->kind == SC_VISIT_SUBSCRIBER && sc_conn_leaves(v->conn)))
+		return 0;
+	sc_conn_stats(v->conn, &stats);
+	return sc_subscriber_backlog(v->subscriber) +
+	       (stats.waiting_bytes > 0 || v->out_at < v->out.len);
+}
+
+static bool drained(const struct sc_input *in)
+{
+	for (const struct sc_visit *v = in->host->app->subscribers; v; v = v->next)
+		if (owed(in, v))
+			return false;
+	return true;
+}
+
+/* A normal close would claim that it has received everything. */
+static void cut_off(struct sc_visit *v, uint64_t messages)
+{
+	char reason[SC_REASON_MAX + 1];
+	struct sc_refusal refusal;
+
+	sc_app_say(v->app, SC_WARNING,
+		   "stream '%s' ends with at least %" PRIu64 " message%s not sent to %s",
+		   v->host->name, messages, messages == 1 ? "" : "s", sc_conn_peer(v->conn));
+	sc_refusal_init(&refusal, SC_REFUSAL_TOO_SLOW);
+	refusal.backlog = messages;
+	sc_conn_close(v->conn, sc_refusal_code(&refusal),
+		      sc_span(reason, sc_refusal_reason(&refusal, reason)));
+}
+
+static void discard_buffer(struct sc_input *in)
+{
+	uint64_t count = 0;
+
+	while (in->at < in->buffer.len) {
+		struct sc_span line;
+		bool whole = peek_line(in, &line);
+
+		count += !in->skipping && sc_json_trim(line).len > 0;
+		in->skipping = false;
+		consume(in, line.len + whole);
+	}
+	if (count)
+		sc_app_say(in->host->app, SC_WARNING,
+			   "%" PRIu64
+			   " line%s of standard input read but not sent, starting at line %" PRIu64,
+			   count, count == 1 ? "" : "s", in->lines + 1);
+	in->unsent_lines += count;
+}
+
+/* These follow from having no log, so they do not change the exit status. */
+static void report_missed(struct sc_host *host)
+{
+	struct sc_stream_stats stats;
+
+	if (sc_stream_stats(host->stream, &stats, NULL) < 0)
+		return;
+	if (stats.unheard)
+		sc_app_say(host->app, SC_WARNING,
+			   "stream '%s': %" PRIu64 " of %" PRIu64
+			   " messages arrived while no subscriber was connected; serve a log to "
+			   "keep them",
+			   host->name, stats.unheard, stats.messages_in);
+	if (stats.dropped_slow)
+		sc_app_say(host->app, SC_WARNING,
+			   "stream '%s': %" PRIu64
+			   " slow subscriber%s missed messages; serve a log to keep them",
+			   host->name, stats.dropped_slow, stats.dropped_slow == 1 ? "" : "s");
+}
+
+void sc_input_settle(struct sc_input *in)
+{
+	if (!in->host || in->settled)
+		return;
+	in->settled = true;
+	stop_reading(in, 0);
+	discard_buffer(in);
+	for (struct sc_visit *v = in->host->app->subscribers; v; v = v->next) {
+		uint64_t messages = owed(in, v);
+
+		if (messages) {
+			cut_off(v, messages);
+			in->cut_subscribers++;
+		}
+	}
+	report_missed(in->host);
+}
+
+/* The stream ends, and so does a server that has no other. */
+static void end_stream(struct sc_host *host)
+{
+	sc_stream_close_all(host->stream, SC_CLOSE_NORMAL, "end of stream");
+	if (host->app->host_count > 1)
+		return;
+	/* The shutdown would end event streams before their close event. */
+	for (struct sc_visit *v = host->app->subscribers; v; v = v->next)
+		if (v->kind == SC_VISIT_EVENTS)
+			sc_events_writable(v);
+	sc_app_end(host->app, SC_CLOSE_NORMAL, "end of stream");
+}
+
+static void finish(struct sc_input *in)
+{
+	struct sc_app *app = in->host->app;
+
+	if (!drained(in) && sc_mono_us() < in->deadline_us) {
+		sc_timer_start(in->host->timer, DRAIN_POLL_MS);
+		return;
+	}
+	sc_input_settle(in);
+	if (in->failure.code)
+		sc_app_fail(app, &in->failure);
+	else if (app->signo)
+		sc_app_shut_down(app);
+	else
+		end_stream(in->host);
+}
+
+static int read_some(struct sc_input *in, struct sc_err *err)
+{
+	ssize_t n;
+
+	if (in->at > 0) {
+		sc_bytes_drop(&in->buffer, in->at);
+		in->at = 0;
+	}
+	if (sc_bytes_reserve(&in->buffer, READ_BYTES) < 0)
+		return sc_err_nomem(err, "cannot read standard input");
+	do
+		n = read(STDIN_FILENO, in->buffer.data + in->buffer.len, READ_BYTES);
+	while (n < 0 && errno == EINTR);
+	if (n < 0 && errno == EAGAIN)
+		return 0;
+	if (n < 0) {
+		sc_err_sys(err, SC_E_IO, errno, "cannot read");
+		return sc_err_on(err, "input", "standard input");
+	}
+	in->buffer.len += (size_t)n;
+	if (n == 0) {
+		in->eof = true;
+		stop_reading(in, DRAIN_US);
+	}
+	return 0;
+}
+
+static void turn(struct sc_input *in, bool may_read)
+{
+	struct sc_err err;
+	int rc = 0;
+
+	if (in->settled)
+		return;
+	if (may_read && !in->deadline_us)
+		rc = read_some(in, &err);
+	if (rc == 0 && !in->failure.code)
+		rc = take_lines(in, &err);
+	if (rc == 0 && !in->deadline_us)
+		rc = watch_input(in->host, true, &err);
+	if (rc < 0) {
+		in->failure = err;
+		stop_reading(in, DRAIN_US);
+	}
+	if (rc <= 0 && in->deadline_us)
+		finish(in);
+}
+
+static void on_input(void *arg, int events)
+{
+	struct sc_host *host = arg;
+
+	(void)events;
+	turn(&host->app->input, true);
+}
+
+void sc_input_due(struct sc_input *in)
+{
+	turn(in, false);
+}
+
+int sc_input_start(struct sc_input *in, struct sc_host *host, struct sc_err *err)
+{
+	in->host = host;
+	sc_bytes_init(&in->buffer, SIZE_MAX / 4);
+	sc_bytes_init(&in->message, SIZE_MAX / 4);
+	return watch_input(host, true, err);
+}
+
+bool sc_input_interrupt(struct sc_input *in)
+{
+	if (!in->host || in->settled)
+		return false;
+	stop_reading(in, SIGNAL_DRAIN_US);
+	turn(in, false);
+	return true;
+}
+
+int sc_input_result(const struct sc_input *in, struct sc_err *err)
+{
+	if (in->failure.code) {
+		if (err)
+			*err = in->failure;
+		return in->failure.code;
+	}
+	if (!in->unsent_lines && !in->cut_subscribers)
+		return 0;
+	sc_err_set(err, SC_E_PARTIAL, "cannot send all of standard input",
+		   "%" PRIu64 " line%s not sent, %" PRIu64 " subscriber%s closed before the end",
+		   in->unsent_lines, in->unsent_lines == 1 ? "" : "s", in->cut_subscribers,
+		   in->cut_subscribers == 1 ? "" : "s");
+	sc_err_field_u64(err, "unsent_lines", in->unsent_lines);
+	sc_err_field_u64(err, "cut_subscribers", in->cut_subscribers);
+	return SC_E_PARTIAL;
+}
+
+void sc_input_done(struct sc_input *in)
+{
+	sc_bytes_done(&in->buffer);
+	sc_bytes_done(&in->message);
+}

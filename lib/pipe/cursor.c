@@ -1,0 +1,389 @@
+/* pipe/cursor.c: the cursor file. */
+#include "pipe/cursor.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/owner.h"
+
+#define SAVE_EVERY_US 1000000
+#define FILE_MAX 4096
+#define ID_MAX 512
+
+struct sc_cursor {
+	char *path, *lock_path, *id_path;
+	int lock_fd;
+	bool exists, bound;
+	const char *flaw;    /* why the content cannot be quoted; NULL if it can */
+	char id[ID_MAX + 1]; /* empty if unknown */
+	bool has_value;
+	uint64_t value; /* the highest offered or read */
+	bool has_saved;
+	uint64_t saved;            /* in the file */
+	int64_t saved_us;          /* monotonic; 0 = never */
+	char text[SC_CURSOR_TEXT]; /* what the file held, or was moved to, as a text */
+};
+
+/* As the original reads it: a sign, leading zeros and single underscores between digits are
+ * tolerated. */
+static bool parse(const char *text, size_t len, uint64_t *ret_value)
+{
+	uint64_t value = 0;
+	bool digit = false;
+
+	if (len > 0 && text[0] == '+')
+		text++, len--;
+	for (size_t i = 0; i < len; i++) {
+		if (text[i] == '_' && digit && i + 1 < len && text[i + 1] != '_') {
+			digit = false;
+			continue;
+		}
+		if (text[i] < '0' || text[i] > '9' || __builtin_mul_overflow(value, 10, &value) ||
+		    __builtin_add_overflow(value, (uint64_t)(text[i] - '0'), &value))
+			return false;
+		digit = true;
+	}
+	*ret_value = value;
+	return digit && value < UINT64_MAX; /* nothing could come after the last one */
+}
+
+/* Without the byte order mark and whitespace that an editor adds. */
+static struct sc_span content_of(const struct sc_bytes *file)
+{
+	struct sc_span s = sc_span(file->len ? file->data : "", file->len);
+
+	if (s.len >= 3 && !memcmp(s.data, "\xef\xbb\xbf", 3))
+		s = sc_span(s.data + 3, s.len - 3);
+	while (s.len && isspace((unsigned char)s.data[0]))
+		s = sc_span(s.data + 1, s.len - 1);
+	while (s.len && isspace((unsigned char)s.data[s.len - 1]))
+		s.len--;
+	return s;
+}
+
+static void take_content(struct sc_cursor *c, struct sc_span s)
+{
+	c->has_value = c->has_saved = parse(s.data, s.len, &c->value);
+	c->saved = c->value;
+	if (!s.len)
+		c->flaw = "it is empty";
+	else if (memchr(s.data, 0, s.len))
+		c->flaw = "it contains NUL bytes (UTF-16 text, or a damaged file)";
+	else if (s.len >= sizeof(c->text))
+		c->flaw = "it is too long for an offset";
+	else
+		memcpy(c->text, s.data, s.len);
+}
+
+/* A file that is there and cannot be read says nothing of where to begin: not the same as none. */
+static int read_value(struct sc_cursor *c, struct sc_err *err)
+{
+	struct sc_bytes b;
+	struct sc_err why;
+	struct stat st;
+	int rc;
+
+	sc_bytes_init(&b, FILE_MAX);
+	rc = sc_read_file(c->path, &b, &why);
+	c->exists = rc != SC_E_NOLOG || lstat(c->path, &st) == 0;
+	if (rc == 0)
+		take_content(c, content_of(&b));
+	else if (rc == SC_E_DATA)
+		c->flaw = "it is too long for an offset";
+	else if (rc == SC_E_NOLOG && c->exists)
+		c->flaw = "it is a symbolic link to a missing file";
+	sc_bytes_done(&b);
+	if (rc == 0 || rc == SC_E_NOLOG || rc == SC_E_DATA)
+		return 0;
+	if (err)
+		*err = why;
+	sc_err_on(err, "cursor file", c->path);
+	return sc_err_next(err, "give the right to read it, or another file");
+}
+
+static int named(struct sc_err *err, int code, int errnum, const char *tried, const char *path)
+{
+	sc_err_sys(err, code, errnum, tried);
+	return sc_err_on(err, "cursor file", path);
+}
+
+/* The lock is a file of its own: the cursor file itself is replaced at each save. */
+static int lock(struct sc_cursor *c, struct sc_err *err)
+{
+	/* folders on the way are made, as the original does */
+	int rc = sc_make_parents(c->path, true, err);
+
+	if (rc < 0)
+		return err ? sc_err_on(err, "cursor file", c->path) : rc;
+	c->lock_fd = sc_owner_open(c->lock_path, O_RDWR, 0666, NULL);
+	if (c->lock_fd < 0)
+		return named(err, errno == EACCES ? SC_E_NOAUTH : SC_E_CANTCREAT, errno,
+			     "cannot open", c->lock_path);
+	if (flock(c->lock_fd, LOCK_EX | LOCK_NB) == 0)
+		return 0;
+	if (errno != EWOULDBLOCK)
+		return named(err, SC_E_IO, errno, "cannot lock", c->lock_path);
+	sc_err_set(err, SC_E_BUSY, "cannot use", "another process is using it");
+	sc_err_on(err, "cursor file", c->path);
+	return sc_err_next(err,
+			   "give each consumer a cursor file of its own, or end the other one");
+}
+
+/* It will be replaced by a rename: what is there must be a file, or nothing. */
+static int check_path(const char *path, struct sc_err *err)
+{
+	const char *reason = NULL;
+	struct stat st;
+
+	if (!path[0] || path[strlen(path) - 1] == '/')
+		reason = "that names no file";
+	else if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		reason = S_ISDIR(st.st_mode) ? "it is a folder" : "it is no regular file";
+	if (!reason)
+		return 0;
+	sc_err_set(err, SC_E_CANTCREAT, "cannot use", "%s", reason);
+	sc_err_on(err, "cursor file", path);
+	return sc_err_next(err, "name a file to keep the offset in");
+}
+
+static char *with_suffix(const char *path, const char *suffix)
+{
+	size_t size = strlen(path) + strlen(suffix) + 1;
+	char *joined = sc_malloc(size);
+
+	if (joined)
+		snprintf(joined, size, "%s%s", path, suffix);
+	return joined;
+}
+
+int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_err *err)
+{
+	struct sc_cursor *c = sc_calloc(1, sizeof(*c));
+	int rc;
+
+	if (!c)
+		return sc_err_nomem(err, "cannot open cursor file");
+	c->lock_fd = -1;
+	rc = check_path(path, err);
+	if (rc < 0) {
+		sc_cursor_close(c);
+		return rc;
+	}
+	c->path = with_suffix(path, "");
+	c->lock_path = with_suffix(path, ".lock");
+	c->id_path = with_suffix(path, ".stream-id");
+	if (!c->path || !c->lock_path || !c->id_path) {
+		sc_cursor_close(c);
+		return sc_err_nomem(err, "cannot open cursor file");
+	}
+	rc = lock(c, err);
+	if (rc == 0) {
+		sc_replace_sweep(c->path);
+		rc = read_value(c, err);
+	}
+	if (rc < 0) {
+		sc_cursor_close(c);
+		return rc;
+	}
+	*ret_cursor = c;
+	return 0;
+}
+
+void sc_cursor_close(struct sc_cursor *c)
+{
+	if (!c)
+		return;
+	sc_close(&c->lock_fd);
+	free(c->path);
+	free(c->lock_path);
+	free(c->id_path);
+	free(c);
+}
+
+bool sc_cursor_value(const struct sc_cursor *c, uint64_t *ret_offset)
+{
+	if (c->has_value)
+		*ret_offset = c->value;
+	return c->has_value;
+}
+
+bool sc_cursor_exists(const struct sc_cursor *c)
+{
+	return c->exists;
+}
+
+int sc_cursor_reject(const struct sc_cursor *c, struct sc_err *err)
+{
+	if (c->flaw)
+		sc_err_set(err, SC_E_DATA, "cannot use", "%s", c->flaw);
+	else
+		sc_err_set(err, SC_E_DATA, "cannot use", "'%.60s' is not an offset", c->text);
+	sc_err_on(err, "cursor file", c->path);
+	sc_err_next(err, "write the offset of the last finished row to it, or remove it and choose "
+			 "a position with --start");
+	return SC_E_DATA;
+}
+
+static bool is_id(struct sc_span text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] <= ' ' || text.data[i] > '~')
+			return false;
+	return text.len > 0 && text.len <= ID_MAX;
+}
+
+static int read_id(struct sc_cursor *c, struct sc_err *err)
+{
+	struct sc_bytes b;
+	struct sc_span id;
+	int rc;
+
+	sc_bytes_init(&b, FILE_MAX);
+	rc = sc_read_file(c->id_path, &b, err);
+	id = content_of(&b);
+	if (rc == 0 && is_id(id))
+		memcpy(c->id, id.data, id.len);
+	else if (rc == 0)
+		rc = sc_err_set(err, SC_E_DATA, "cannot use", "it does not hold a stream id");
+	sc_bytes_done(&b);
+	if (rc == 0 || rc == SC_E_NOLOG)
+		return 0;
+	sc_err_on(err, "file", c->id_path);
+	sc_err_next(err, "remove it if the cursor belongs to this stream");
+	return rc;
+}
+
+static int write_id(const struct sc_cursor *c, struct sc_err *err)
+{
+	char line[ID_MAX + 2];
+	int len = snprintf(line, sizeof(line), "%s\n", c->id);
+
+	sc_replace_sweep(c->id_path);
+	return sc_replace_file_like(c->id_path, sc_span(line, (size_t)len), c->path, err);
+}
+
+/* The id of a deleted cursor must be gone for good before a new cursor appears. */
+static int remove_id(const struct sc_cursor *c, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	if (sc_sys_unlink(c->id_path) < 0)
+		return errno == ENOENT ? 0
+				       : named(err, SC_E_IO, errno, "cannot remove", c->id_path);
+	snprintf(path, sizeof(path), "%s", c->id_path);
+	return sc_sync_dir(dirname(path), err);
+}
+
+static int other_stream(const struct sc_cursor *c, struct sc_span id, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_REFUSED, "cannot resume from",
+		   "it belongs to another stream (its stream id is %s, the server's is %.*s)",
+		   c->id, (int)id.len, id.data);
+	sc_err_on(err, "cursor file", c->path);
+	sc_err_field_str(err, "why", "other_log");
+	sc_err_next(err,
+		    "check the URL; if the stream was recreated, remove the cursor and use "
+		    "--start earliest; to keep the offset, remove only '%s'",
+		    c->id_path);
+	return SC_E_REFUSED;
+}
+
+int sc_cursor_bind(struct sc_cursor *c, struct sc_span stream_id, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (!c->bound)
+		rc = c->exists ? read_id(c, err) : remove_id(c, err);
+	if (rc < 0)
+		return rc;
+	c->bound = true;
+	if (!is_id(stream_id) || sc_span_is(stream_id, c->id))
+		return 0;
+	if (c->id[0])
+		return other_stream(c, stream_id, err);
+	memcpy(c->id, stream_id.data, stream_id.len);
+	return write_id(c, err);
+}
+
+/* Synced: a cursor that a power cut emptied would stop the consumer. An id file that was deleted
+ * while we run comes back with the cursor. */
+static int store(struct sc_cursor *c, const char *text, size_t len, struct sc_err *err)
+{
+	int rc = c->id[0] && access(c->id_path, F_OK) < 0 ? write_id(c, err) : 0;
+
+	if (rc == 0)
+		rc = sc_replace_file(c->path, text, len, 0666, true, err);
+	if (rc < 0)
+		sc_err_on(err, "cursor file", c->path);
+	else
+		c->exists = true;
+	return rc;
+}
+
+int sc_cursor_create(struct sc_cursor *c, uint64_t offset, struct sc_err *err)
+{
+	if (c->exists)
+		return 0;
+	c->has_value = true;
+	c->value = offset;
+	return sc_cursor_move(c, offset, true, err);
+}
+
+bool sc_cursor_behind(const struct sc_cursor *c)
+{
+	return c->has_value && (!c->has_saved || c->saved < c->value);
+}
+
+const char *sc_cursor_text(const struct sc_cursor *c)
+{
+	return c->text;
+}
+
+int sc_cursor_move_text(struct sc_cursor *c, const char *text, struct sc_err *err)
+{
+	size_t len = strlen(text);
+	int rc;
+
+	if (len >= sizeof(c->text) || !strcmp(c->text, text))
+		return 0;
+	rc = store(c, text, len, err);
+	if (rc == 0)
+		memcpy(c->text, text, len + 1);
+	return rc;
+}
+
+int sc_cursor_move(struct sc_cursor *c, uint64_t offset, bool now, struct sc_err *err)
+{
+	char digits[20];
+	int64_t now_us;
+	int rc;
+
+	if (offset > 0 && (!c->has_value || offset > c->value)) {
+		c->has_value = true;
+		c->value = offset;
+	}
+	if (!sc_cursor_behind(c))
+		return 0;
+	now_us = sc_mono_us();
+	if (!now && c->saved_us && now_us - c->saved_us < SAVE_EVERY_US)
+		return 0;
+	rc = store(c, digits, sc_u64_digits(digits, c->value), err);
+	if (rc < 0)
+		return rc;
+	c->saved = c->value;
+	c->has_saved = true;
+	c->saved_us = now_us;
+	return 0;
+}

@@ -1,0 +1,53 @@
+/*
+ * pipe/cursor.h: the cursor file: the last offset that the consumer finished with.
+ *
+ * Owns      its path; no descriptor stays open.
+ * Units     offsets count rows from 1.
+ * Errors    SC_E_IO, SC_E_CANTCREAT, SC_E_NOAUTH, SC_E_DATA, SC_E_REFUSED, the file named.
+ * Safety    one thread; two processes on one file: the lock of sc_cursor_open keeps the second out
+ *           (SC_E_BUSY).
+ * Source    streamcast-wire 12; man/sc-sub.1, "THE CURSOR FILE".
+ *
+ * The file holds decimal digits and nothing else. It is replaced whole, only moves forward, and is
+ * written at most once a second unless asked for at the end.
+ *
+ * FILE.stream-id names the stream that the offset belongs to. It is made durable before the cursor
+ * is first written and is ignored while there is no cursor, so neither a crash nor deleting the
+ * cursor can pair an offset with the wrong id.
+ */
+#ifndef SC_PIPE_CURSOR_H
+#define SC_PIPE_CURSOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+struct sc_cursor;
+
+/* Locks and reads the file, which may be missing. What is usable depends on the protocol, so the
+ * caller checks the content: sc_cursor_value or sc_cursor_text. 0 is a value: nothing is finished. */
+int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_err *err);
+void sc_cursor_close(struct sc_cursor *cursor); /* saves nothing */
+bool sc_cursor_value(const struct sc_cursor *cursor, uint64_t *ret_offset);
+bool sc_cursor_exists(const struct sc_cursor *cursor);
+/* The error for a file that exists and holds no usable offset: always SC_E_DATA. */
+int sc_cursor_reject(const struct sc_cursor *cursor, struct sc_err *err);
+/* The server reports this stream id (empty: none). Call it before the first move. A cursor without
+ * an id adopts it; one with another id is SC_E_REFUSED, and no file changes. */
+int sc_cursor_bind(struct sc_cursor *cursor, struct sc_span stream_id, struct sc_err *err);
+/* Unless the file exists, create it with OFFSET, the position before the first row. */
+int sc_cursor_create(struct sc_cursor *cursor, uint64_t offset, struct sc_err *err);
+/* Offer an offset: written if it is higher than any before and (NOW or a second has passed since
+ * the last write). */
+int sc_cursor_move(struct sc_cursor *cursor, uint64_t offset, bool now, struct sc_err *err);
+/* The same for offsets that are texts: of servers whose offsets mean nothing to us. "" when
+ * there is none. Not to be mixed with the numbers above. */
+#define SC_CURSOR_TEXT 256
+const char *sc_cursor_text(const struct sc_cursor *cursor);
+int sc_cursor_move_text(struct sc_cursor *cursor, const char *text, struct sc_err *err);
+/* An offset was offered that is not written yet: call sc_cursor_move again within a second. */
+bool sc_cursor_behind(const struct sc_cursor *cursor);
+
+#endif

@@ -1,0 +1,284 @@
+/* pipe/publines.c: see pipe/publines.h. */
+#include "pipe/publines.h"
+
+#include <stdlib.h>
+
+#include "base/file.h"
+#include "net/loop/input.h"
+#include "pipe/output.h"
+#include "pipe/sink.h"
+#include "json/tail.h"
+
+#define DRAIN_MS 1500 /* after a signal: how long replies and a busy reader are waited for */
+
+static const char tried[] = "cannot publish";
+
+struct sc_publines {
+	struct sc_publines_hooks hooks;
+	void *arg;
+	struct sc_input *input;
+	struct sc_pubrow *rows;
+	struct sc_sink *sink; /* NULL when nobody wants the lines */
+	struct sc_ending *ending;
+	struct sc_bytes text; /* lines that go out next */
+	struct sc_events_options events;
+	uint64_t pending; /* rows taken and not acknowledged */
+	bool refused, warned_ambiguous;
+	struct sc_publication_result result;
+};
+
+static void on_input(void *arg)
+{
+	struct sc_publines *l = arg;
+
+	l->hooks.ready(l->arg);
+}
+
+static void on_input_failed(void *arg, const struct sc_err *err)
+{
+	struct sc_publines *l = arg;
+
+	sc_publines_refuse(l, err);
+	l->hooks.ready(l->arg);
+}
+
+/* What is on its way is still acknowledged, and no more taken. */
+static void on_sink_failed(void *arg, const struct sc_err *err)
+{
+	struct sc_publines *l = arg;
+
+	sc_ending_note(l->ending, err);
+	sc_ending_left(l->ending);
+	sc_sink_free(l->sink);
+	l->sink = NULL;
+	sc_ending_begin(l->ending);
+	if (l->hooks.left)
+		l->hooks.left(l->arg);
+}
+
+static void on_room(void *arg)
+{
+	struct sc_publines *l = arg;
+
+	l->hooks.room(l->arg);
+}
+
+static void on_ending(void *arg)
+{
+	struct sc_publines *l = arg;
+
+	sc_input_want(l->input, false);
+	l->hooks.ending(l->arg);
+}
+
+static int set_up(struct sc_publines *l, struct sc_loop *loop,
+		  const struct sc_publication_options *o, struct sc_err *err)
+{
+	static const struct sc_input_hooks input = { on_input, on_input_failed };
+	struct sc_sink_options sink = {
+		.fd = o->out_fd,
+		.name = "standard output",
+		.ack_fd = -1,
+		.room = on_room,
+		.failed = on_sink_failed,
+		.arg = l,
+	};
+	int rc = sc_pubrow_new(&o->rows, &l->rows, err);
+
+	if (rc == 0 && o->out_fd >= 0)
+		rc = sc_sink_new(loop, &sink, &l->sink, err);
+	if (rc == 0)
+		rc = sc_ending_new(loop, l->sink, DRAIN_MS, on_ending, l, &l->ending, err);
+	if (rc == 0)
+		rc = sc_input_open(loop, o->in_fd, (size_t)o->connection.message_max, &input, l,
+				   &l->input, err);
+	return rc;
+}
+
+int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *options,
+		    const struct sc_publines_hooks *hooks, void *arg,
+		    struct sc_publines **ret_publines, struct sc_err *err)
+{
+	struct sc_publines *l = sc_calloc(1, sizeof(*l));
+	int rc;
+
+	if (!l)
+		return sc_err_nomem(err, tried);
+	l->hooks = *hooks;
+	l->arg = arg;
+	l->events = options->events;
+	sc_bytes_init(&l->text, SIZE_MAX / 4);
+	rc = set_up(l, loop, options, err);
+	if (rc < 0) {
+		sc_publines_free(l);
+		return rc;
+	}
+	*ret_publines = l;
+	return 0;
+}
+
+void sc_publines_free(struct sc_publines *l)
+{
+	if (!l)
+		return;
+	sc_input_close(l->input);
+	sc_ending_free(l->ending);
+	sc_sink_free(l->sink);
+	sc_pubrow_free(l->rows);
+	sc_bytes_done(&l->text);
+	free(l);
+}
+
+struct sc_ending *sc_publines_ending(struct sc_publines *l)
+{
+	return l->ending;
+}
+
+struct sc_pubrow *sc_publines_rows(struct sc_publines *l)
+{
+	return l->rows;
+}
+
+struct sc_publication_result *sc_publines_result(struct sc_publines *l)
+{
+	return &l->result;
+}
+
+static void skip(struct sc_publines *l, uint64_t line)
+{
+	if (l->result.skipped++ == 0 && l->events.say)
+		l->events.say(SC_NOTICE, NULL,
+			      "line %llu: skipping rows whose numbers were already published",
+			      (unsigned long long)line);
+}
+
+void sc_publines_duplicate(struct sc_publines *l, uint64_t line)
+{
+	l->pending--;
+	skip(l, line);
+}
+
+static void warn_if_ambiguous(struct sc_publines *l, struct sc_span text, uint64_t line)
+{
+	if (!l->events.say)
+		return;
+	if (sc_input_unterminated(l->input) && sc_tail_may_be_truncated(text))
+		l->events.say(SC_LOSS, NULL, "line %llu: " SC_TAIL_WARNING,
+			      (unsigned long long)line);
+	if (l->warned_ambiguous || !sc_pubrow_ambiguous(l->rows))
+		return;
+	l->warned_ambiguous = true;
+	l->events.say(SC_WARNING, NULL,
+		      "line %llu looks like [offset,msg]: the offset is removed only if msg is an "
+		      "object; use --pairs to always remove it, or --bare to keep it",
+		      (unsigned long long)line);
+}
+
+bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
+{
+	struct sc_span line;
+	struct sc_err err;
+	int rc;
+
+	while (!l->refused) {
+		rc = sc_input_line(l->input, &line, &ret_row->line, &err);
+		if (rc == 0)
+			return false;
+		if (rc == 1) {
+			l->result.lines++;
+			rc = sc_pubrow_take(l->rows, line, ret_row->line, &ret_row->text,
+					    &ret_row->number, &err);
+		}
+		if (rc == 1) {
+			warn_if_ambiguous(l, line, ret_row->line);
+			l->pending++;
+			return true;
+		}
+		if (rc == 2)
+			skip(l, ret_row->line);
+		else if (rc < 0)
+			sc_publines_refuse(l, &err);
+	}
+	return false;
+}
+
+void sc_publines_want(struct sc_publines *l, bool on)
+{
+	sc_input_want(l->input, on && !l->refused);
+}
+
+bool sc_publines_ended(const struct sc_publines *l)
+{
+	return sc_input_ended(l->input);
+}
+
+void sc_publines_refuse(struct sc_publines *l, const struct sc_err *err)
+{
+	sc_ending_note(l->ending, err);
+	l->refused = true;
+	sc_input_want(l->input, false);
+}
+
+bool sc_publines_refused(const struct sc_publines *l)
+{
+	return l->refused;
+}
+
+int sc_publines_stored(struct sc_publines *l, struct sc_span row, uint64_t offset, uint64_t number,
+		       struct sc_err *err)
+{
+	l->pending--;
+	l->result.rows++;
+	if (offset)
+		l->result.last = offset;
+	l->result.last_number = number;
+	if (l->sink && sc_pubrow_line(l->rows, row, offset, &l->text) < 0)
+		return sc_err_nomem(err, "cannot print lines");
+	return 0;
+}
+
+void sc_publines_print(struct sc_publines *l)
+{
+	struct sc_span text = sc_span(l->text.data, l->text.len);
+	struct sc_err err;
+
+	if (l->sink && text.len && sc_sink_put(l->sink, text, 0, &err) < 0)
+		on_sink_failed(l, &err);
+	sc_bytes_clear(&l->text);
+}
+
+bool sc_publines_flush(struct sc_publines *l)
+{
+	struct sc_err err;
+
+	if (l->sink && sc_sink_flush(l->sink, &err) < 0) {
+		on_sink_failed(l, &err);
+		return false;
+	}
+	return true;
+}
+
+bool sc_publines_full(const struct sc_publines *l)
+{
+	return l->sink && sc_sink_full(l->sink);
+}
+
+void sc_publines_closed(struct sc_publines *l)
+{
+	sc_input_want(l->input, false);
+	if (l->sink)
+		sc_sink_finish(l->sink);
+	sc_ending_closed(l->ending);
+}
+
+void sc_publines_finish(const struct sc_publines *l, uint64_t oldest_line,
+			struct sc_publication_result *ret_result)
+{
+	*ret_result = l->result;
+	ret_result->unpublished = l->pending + sc_input_count_rows(sc_input_rest(l->input));
+	/* A row that was taken and is in no queue is the last one: it could not be queued. */
+	ret_result->unpublished_line = oldest_line ? oldest_line : l->result.lines + !l->pending;
+	ret_result->unprinted = l->sink ? sc_output_unwritten(sc_sink_output(l->sink)) : 0;
+	ret_result->unread = sc_input_unread(l->input);
+	ret_result->signo = sc_ending_signo(l->ending);
+}

@@ -1,0 +1,93 @@
+/*
+ * pipe/publines.h: a publisher's lines: those that come in, as rows; those whose rows were
+ * acknowledged, out; and the way to the end.
+ *
+ * Owns      its input's buffer, its checks (pipe/pubrow.h), its sink, its ending; the loop is the
+ *           caller's and outlives it.
+ * Units     lines of input count from 1.
+ * Errors    of sc_publines_new; later ones of input and output are the ending's
+ *           (pipe/ending.h).
+ * Safety    the loop's thread.
+ * Source    man/sc-pub.1.
+ */
+#ifndef SC_PIPE_PUBLINES_H
+#define SC_PIPE_PUBLINES_H
+
+#include "pipe/ending.h"
+#include "pipe/events.h"
+#include "pipe/pubrow.h"
+#include "net/ws/client.h"
+
+struct sc_publication_options {
+	struct sc_client_options connection;
+	struct sc_pubrow_options rows;
+	const char *producer;       /* or NULL */
+	bool has_epoch;
+	uint64_t epoch;
+	bool again;                 /* without a producer: send again what is in doubt */
+	bool ask;                   /* only ask for the producer's last number: result.last_number */
+	size_t window, batch;
+	int in_fd, out_fd;          /* out_fd -1: the lines of acknowledged rows are not wanted */
+	struct sc_events_options events;
+};
+
+struct sc_publication_result {
+	uint64_t lines, rows;       /* read; acknowledged */
+	uint64_t skipped;           /* stored already, as the server said at the start */
+	uint64_t last;              /* offset of the last row acknowledged; 0 = none, or not known */
+	uint64_t last_number;       /* of the producer's last row that the server has; 0 = none */
+	uint64_t unpublished;       /* rows that were read and not acknowledged */
+	uint64_t unpublished_line;  /* the first of them */
+	uint64_t unprinted;         /* rows that were acknowledged and not written to out_fd */
+	bool unread;                /* more input was waiting to be read */
+	int signo;                  /* ended by this signal; 0 = not */
+};
+
+struct sc_publines;
+
+struct sc_publines_hooks {
+	void (*ending)(void *arg); /* it begins: nothing more is taken in */
+	void (*ready)(void *arg);  /* lines came, or their end, or no more for an error */
+	void (*room)(void *arg);   /* it was full and is not any more */
+	void (*left)(void *arg);   /* nobody reads the lines any more; the end has begun; or NULL */
+};
+
+int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *options,
+		    const struct sc_publines_hooks *hooks, void *arg,
+		    struct sc_publines **ret_publines, struct sc_err *err);
+void sc_publines_free(struct sc_publines *publines);
+struct sc_ending *sc_publines_ending(struct sc_publines *publines);
+struct sc_pubrow *sc_publines_rows(struct sc_publines *publines);
+/* What came in and was acknowledged so far; the caller's to add to. */
+struct sc_publication_result *sc_publines_result(struct sc_publines *publines);
+
+struct sc_publines_row {
+	struct sc_span text;   /* good until the next call */
+	uint64_t line, number;
+};
+/* The next row that is to be published, without those that are stored already: false: none now,
+ * none any more, or none for an error. */
+bool sc_publines_take(struct sc_publines *publines, struct sc_publines_row *ret_row);
+void sc_publines_want(struct sc_publines *publines, bool on); /* read more, or leave it to the kernel */
+bool sc_publines_ended(const struct sc_publines *publines);   /* all lines were taken */
+/* No more lines come for an error, which was noted: what stands before it is still published. */
+void sc_publines_refuse(struct sc_publines *publines, const struct sc_err *err);
+bool sc_publines_refused(const struct sc_publines *publines);
+
+/* A row was acknowledged: OFFSET 0: where it is, is not known. */
+int sc_publines_stored(struct sc_publines *publines, struct sc_span row, uint64_t offset,
+		       uint64_t number, struct sc_err *err);
+/* The server declined the row taken from LINE because it has that number already. */
+void sc_publines_duplicate(struct sc_publines *publines, uint64_t line);
+/* Let the lines of such rows go, then what is buffered; false: their reader has left. */
+void sc_publines_print(struct sc_publines *publines);
+bool sc_publines_flush(struct sc_publines *publines);
+bool sc_publines_full(const struct sc_publines *publines);
+
+/* The connection is closed, and no more is published. */
+void sc_publines_closed(struct sc_publines *publines);
+/* The final result. OLDEST_LINE: of the first row that was taken and not acknowledged, or 0. */
+void sc_publines_finish(const struct sc_publines *publines, uint64_t oldest_line,
+			struct sc_publication_result *ret_result);
+
+#endif
