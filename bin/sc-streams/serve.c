@@ -9,7 +9,7 @@
 
 #include "base/owner.h"
 #include "cli/say.h"
-#include "durable/http.h"
+#include "durable/server/http.h"
 #include "net/ws/port.h"
 #include "sc-streams.h"
 

@@ -4,7 +4,7 @@
  * Owns      an engine owns its folder's store, its writer thread and what it has taken, until
  *           sc_ds_close; calls, waiters and readers are the caller's memory.
  * Units     positions; sizes in bytes; us since 1970 UTC; ms as the names say.
- * Errors    what a client did wrong is an answer (durable/protocol.h); negative codes are the
+ * Errors    what a client did wrong is an answer (durable/wire/protocol.h); negative codes are the
  *           machine's: they are told in *err, and the answer is then a 503.
  * Safety    any thread, any number of them. `done` and `woken` are called from the writer's thread:
  *           they must be short, must not block, and must not call into the engine (hand over to a
@@ -26,7 +26,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "durable/protocol.h"
+#include "durable/wire/protocol.h"
 
 struct sc_ds;
 struct sc_ds_load; /* what one stream has in flight */

@@ -235,7 +235,7 @@ struct sc_ds {
 	struct sc_err aside_err;    /* of the last */
 	int64_t lease_us;           /* the first lease to end, or earlier */
 
-	/* subscriptions: durable/subs.h */
+	/* subscriptions: durable/subs/subs.h */
 	const struct sc_ds_subs_hooks *subs;
 	struct sc_ds_keys *keys;    /* NULL: not enabled */
 	void (*hooks_due)(void *arg); /* both with `lock` */

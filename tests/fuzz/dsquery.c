@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "durable/text.h"
+#include "durable/wire/text.h"
 
 /* What has four digits; a zone can bring a time out of it. */
 #define YEAR_0_US (-62167219200000000)

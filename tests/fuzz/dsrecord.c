@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "durable/messages.h"
-#include "durable/stream.h"
+#include "durable/wire/messages.h"
+#include "durable/wire/stream.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "durable/http_internal.h"
+#include "durable/server/http_internal.h"
 
 #define NOW_US 1764504000000000
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "durable/sub_request.h"
+#include "durable/subs/sub_request.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
