@@ -7,7 +7,7 @@
 
 #include "cli/program.h"
 #include "cli/say.h"
-#include "msg/daemon.h"
+#include "msg/server/daemon.h"
 #include "msg/state.h"
 #include "net/ws/port.h"
 

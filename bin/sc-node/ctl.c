@@ -1,5 +1,5 @@
 /* ctl.c: one command to the broker. */
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 #include "sc-node.h"
 
 struct ctl {

@@ -8,9 +8,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "pipe/output.h"
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 #include "msg/pattern.h"
-#include "msg/ulid.h"
+#include "msg/wire/ulid.h"
 #include "sc-node.h"
 
 #define RECEIVE_MAX \

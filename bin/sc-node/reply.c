@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <sys/wait.h>
 
-#include "msg/json.h"
-#include "msg/pack.h"
+#include "msg/wire/json.h"
+#include "msg/wire/pack.h"
 #include "sc-node.h"
 
 #define ERRORS_MAX (64u << 10) /* of a command's standard error, in an exception */

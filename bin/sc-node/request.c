@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "msg/pack.h"
-#include "msg/ulid.h"
+#include "msg/wire/pack.h"
+#include "msg/wire/ulid.h"
 #include "sc-node.h"
 
 #define LONGEST_MS ((int64_t)24 * 3600 * 1000)

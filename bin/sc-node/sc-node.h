@@ -13,8 +13,8 @@
 
 #include "cli/program.h"
 #include "json/scan.h"
-#include "msg/line.h"
-#include "msg/node_link.h"
+#include "msg/wire/line.h"
+#include "msg/client/node_link.h"
 #include "net/loop/child.h"
 #include "net/ws/opts.h"
 

@@ -18,9 +18,9 @@
 #define SC_MSG_BROKER_H
 
 #include "base/err.h"
-#include "msg/message.h"
+#include "msg/wire/message.h"
 #include "msg/queue.h"
-#include "msg/ulid.h"
+#include "msg/wire/ulid.h"
 
 struct sc_broker;
 struct sc_broker_node;

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "msg/broker_internal.h"
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 
 #define PER_ENDPOINT_BYTES 262144u /* of stats: so that it fits where a message may have 1 MiB */
 

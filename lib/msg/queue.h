@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "msg/message.h"
+#include "msg/wire/message.h"
 
 #define SC_QUEUE_SYSTEM 100 /* the priority of the channel system; 0 to 99 are for others */
 

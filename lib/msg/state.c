@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "base/owner.h"
 #include "msg/broker_internal.h"
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 #include "msg/state.h"
 #include "msg/state_internal.h"
 

@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "msg/broker.h"
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 
 static struct sc_broker *broker;
 static bool delivered;

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "msg/json.h"
-#include "msg/line.h"
+#include "msg/wire/json.h"
+#include "msg/wire/line.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

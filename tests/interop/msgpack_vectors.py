@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Make tests/data/msgpack-json.tsv: msgpack values as the `msgpack` package of Python packs them, and the JSON text that
-msg/json.h gives for each, spelt here a second time from the specification. Deterministic.
+msg/wire/json.h gives for each, spelt here a second time from the specification. Deterministic.
 
     msgpack_vectors.py >tests/data/msgpack-json.tsv
 

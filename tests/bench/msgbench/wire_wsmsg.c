@@ -1,7 +1,7 @@
 /* tests/bench/msgbench/wire_wsmsg.c: wsmsg, in both orders of its elements. */
 #include "../bench.h"
-#include "msg/message.h"
-#include "msg/pack.h"
+#include "msg/wire/message.h"
+#include "msg/wire/pack.h"
 #include "wire.h"
 
 static enum sc_msg_order order_of(const struct peer *p)

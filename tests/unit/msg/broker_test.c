@@ -4,7 +4,7 @@
  * Method: as exchange_test.c; byte strings of wsmsg 19 where the bytes are what matters.
  */
 #include "lab.h"
-#include "bytes.h"
+#include "wire/bytes.h"
 
 TEST(malformed_is_closed_and_wrong_fields_are_answered)
 {

@@ -14,7 +14,7 @@
 
 #include "../check.h"
 #include "msg/broker.h"
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 
 struct peer {
 	char name[16];

@@ -9,7 +9,7 @@
 #include "../check.h"
 #include "base/file.h"
 #include "msg/broker.h"
-#include "msg/pack.h"
+#include "msg/wire/pack.h"
 
 #define NODES 4
 
