@@ -20,7 +20,7 @@ CC := gcc
 endif
 
 # libcurl is loaded, not linked: lib/net/http/libcurl.h.
-LIBS := -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
+LIBS := -lwebsockets -lexpat -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
 
 CFLAGS ?= -O2 -g
 # WERROR=1 is for the checks: a newer compiler's new warning must not stop a user's build.
@@ -119,8 +119,9 @@ demo: ## show it at work
 sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' EXTRA_LDFLAGS='$(2)'
 TIER ?= all
 # The tests of the code that starts threads.
-THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/feed unit/log/upkeep unit/net/loop unit/net/post \
-	unit/durable/engine unit/durable/subs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
+THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history/feed unit/log/upkeep unit/net/loop/loop \
+	unit/net/http/post \
+	unit/durable/engine unit/durable/subs/subs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
 
 check: deps ## run the quick tier of the tests
 	+@$(BUILD) all tests $(OUT)/bench/msgbench

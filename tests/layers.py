@@ -12,9 +12,9 @@ import sys
 from fnmatch import fnmatch
 from pathlib import Path
 
-FILES_MAX = 90
+FILES_MAX = 30
 # The number of files in link-level cycles. Lower it when a cycle is cut; never raise it.
-CYCLE_FILES_MAX = 95
+CYCLE_FILES_MAX = 89
 PROTOCOLS = {"cast", "durable", "msg"}
 LIB = Path("lib")
 

@@ -57,7 +57,7 @@ words() {
 	local code='^(?!\s*(\*|/\*|//))(?:.*[^\w.>"])?'
 	local -a text quiet
 
-	mapfile -t quiet < <(printf '%s\n' lib/**/*.c | grep -vE '^lib/base/(program|usage|say)')
+	mapfile -t quiet < <(printf '%s\n' lib/**/*.c | grep -vE '^lib/cli/(program|usage|say)')
 	never "$code(strcpy|strcat|strncpy|strncat|sprintf|vsprintf|gets|atoi|atol|atoll|atof|strtok|alloca|system|popen)\s*\(" \
 		'calls without bounds, errors or safety' "${ours[@]}"
 	never "$code(mktemp|tmpnam|tempnam|rand|srand|random|scanf|fscanf|gmtime|localtime|ctime|asctime)\s*\(" \

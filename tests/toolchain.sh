@@ -13,7 +13,7 @@ prefix=$SC_INTEROP/toolchain
 passed=0 failed=0
 
 units=()
-for source in tests/unit/store/*_test.c tests/unit/json/jq*_test.c; do
+for source in tests/unit/store/*_test.c tests/unit/json/jq/*_test.c; do
 	source=${source#tests/}
 	units+=("$out/${source%.c}")
 done
