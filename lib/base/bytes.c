@@ -1,4 +1,4 @@
-/* base/bytes.c: growing buffers with a maximum, digits. */
+/* base/bytes.c: spans, growing buffers with a maximum, digits. */
 #include "base/bytes.h"
 
 #include <stdarg.h>
@@ -6,7 +6,62 @@
 #include <stdlib.h>
 
 #include "base/err.h"
-#include "base/file.h"
+#include "base/sys.h"
+
+int sc_span_compare(const void *a, const void *b)
+{
+	const struct sc_span *x = a, *y = b;
+	size_t len = x->len < y->len ? x->len : y->len;
+	int order = len ? memcmp(x->data, y->data, len) : 0;
+
+	return order ? order : (x->len > y->len) - (x->len < y->len);
+}
+
+bool sc_span_starts(struct sc_span text, struct sc_span prefix)
+{
+	return text.len >= prefix.len && sc_span_equal(sc_span(text.data, prefix.len), prefix);
+}
+
+bool sc_span_ends(struct sc_span text, struct sc_span suffix)
+{
+	return text.len >= suffix.len &&
+	       sc_span_equal(sc_span_skip(text, text.len - suffix.len), suffix);
+}
+
+bool sc_span_starts_nocase(struct sc_span text, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	return text.len >= len && (len == 0 || strncasecmp(text.data, prefix, len) == 0);
+}
+
+struct sc_span sc_span_trim(struct sc_span text)
+{
+	while (text.len && (text.data[0] == ' ' || text.data[0] == '\t'))
+		text = sc_span_skip(text, 1);
+	while (text.len && (text.data[text.len - 1] == ' ' || text.data[text.len - 1] == '\t'))
+		text.len--;
+	return text;
+}
+
+struct sc_span sc_span_split(struct sc_span *rest, char separator)
+{
+	const char *at = rest->len ? memchr(rest->data, separator, rest->len) : NULL;
+	struct sc_span part = sc_span(rest->data, at ? (size_t)(at - rest->data) : rest->len);
+
+	*rest = sc_span_skip(*rest, part.len + (at != NULL));
+	return part;
+}
+
+bool sc_span_copy(char *ret_text, size_t size, struct sc_span text)
+{
+	if (text.len >= size)
+		return false;
+	if (text.len)
+		memcpy(ret_text, text.data, text.len);
+	ret_text[text.len] = '\0';
+	return true;
+}
 
 char *sc_span_dup(struct sc_span text)
 {
@@ -28,6 +83,13 @@ void sc_bytes_done(struct sc_bytes *b)
 	b->data = NULL;
 	b->len = b->cap = 0;
 	b->full = false;
+}
+
+void sc_bytes_wipe(struct sc_bytes *b)
+{
+	if (b->data)
+		explicit_bzero(b->data, b->cap);
+	sc_bytes_done(b);
 }
 
 void sc_bytes_clear(struct sc_bytes *b)
@@ -117,6 +179,18 @@ int sc_bytes_putf(struct sc_bytes *b, const char *format, ...)
 	return rc;
 }
 
+int sc_bytes_join(struct sc_bytes *b, const struct sc_span *parts, size_t count)
+{
+	size_t start = b->len;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = sc_bytes_put(b, parts[i].data, parts[i].len);
+	if (rc < 0)
+		b->len = start;
+	return rc;
+}
+
 int sc_bytes_put_u64(struct sc_bytes *b, uint64_t value)
 {
 	char digits[20];
@@ -131,31 +205,6 @@ int sc_bytes_put_i64(struct sc_bytes *b, int64_t value)
 	return sc_bytes_put(b, digits, sc_i64_digits(digits, value));
 }
 
-/* Length of the UTF-8 character at p, 0 if there is none. */
-static size_t utf8_len(const unsigned char *p, size_t left)
-{
-	size_t len;
-	uint32_t c;
-
-	if (p[0] < 0x80)
-		return 1;
-	if (p[0] < 0xc2 || p[0] > 0xf4)
-		return 0;
-	len = p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
-	if (left < len)
-		return 0;
-	c = p[0] & (0x7f >> len);
-	for (size_t i = 1; i < len; i++) {
-		if ((p[i] & 0xc0) != 0x80)
-			return 0;
-		c = c << 6 | (p[i] & 0x3f);
-	}
-	if ((len == 3 && (c < 0x800 || (c >= 0xd800 && c < 0xe000))) ||
-	    (len == 4 && (c < 0x10000 || c > 0x10ffff)))
-		return 0;
-	return len;
-}
-
 size_t sc_control_len(const char *data, size_t len)
 {
 	unsigned char c = (unsigned char)data[0];
@@ -166,56 +215,6 @@ size_t sc_control_len(const char *data, size_t len)
 			       (unsigned char)data[1] < 0xa0
 		       ? 2
 		       : 0;
-}
-
-int sc_bytes_put_json(struct sc_bytes *b, struct sc_span text)
-{
-	const unsigned char *p = (const unsigned char *)text.data;
-	size_t start = b->len, len;
-	int rc = sc_bytes_putc(b, '"');
-
-	for (size_t i = 0; rc == 0 && i < text.len; i += len) {
-		len = 1;
-		switch (p[i]) {
-		case '"':
-			rc = sc_bytes_puts(b, "\\\"");
-			continue;
-		case '\\':
-			rc = sc_bytes_puts(b, "\\\\");
-			continue;
-		case '\n':
-			rc = sc_bytes_puts(b, "\\n");
-			continue;
-		case '\r':
-			rc = sc_bytes_puts(b, "\\r");
-			continue;
-		case '\t':
-			rc = sc_bytes_puts(b, "\\t");
-			continue;
-		case '\b':
-			rc = sc_bytes_puts(b, "\\b");
-			continue;
-		case '\f':
-			rc = sc_bytes_puts(b, "\\f");
-			continue;
-		}
-		if (p[i] < 0x20) {
-			rc = sc_bytes_putf(b, "\\u%04x", p[i]);
-			continue;
-		}
-		len = utf8_len(p + i, text.len - i);
-		if (len > 0) {
-			rc = sc_bytes_put(b, p + i, len);
-		} else {
-			len = 1;
-			rc = sc_bytes_puts(b, "\xef\xbf\xbd");
-		}
-	}
-	if (rc == 0)
-		rc = sc_bytes_putc(b, '"');
-	if (rc < 0)
-		b->len = start;
-	return rc;
 }
 
 void sc_bytes_drop(struct sc_bytes *b, size_t front)

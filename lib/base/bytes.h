@@ -16,6 +16,10 @@
 #include <stdint.h>
 #include <string.h>
 
+#define SC_COUNT(array) (sizeof(array) / sizeof((array)[0]))
+/* The TYPE whose MEMBER is at POINTER, which is not NULL. */
+#define SC_CONTAINER_OF(pointer, type, member) ((type *)((char *)(pointer) - offsetof(type, member)))
+
 struct sc_span {
 	const char *data;
 	size_t len;
@@ -33,12 +37,38 @@ static inline struct sc_span sc_span_str(const char *text)
 	return (struct sc_span){ text, strlen(text) };
 }
 
+static inline bool sc_span_equal(struct sc_span a, struct sc_span b)
+{
+	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+}
+
 static inline bool sc_span_is(struct sc_span span, const char *text)
 {
-	size_t len = strlen(text);
-
-	return span.len == len && (len == 0 || memcmp(span.data, text, len) == 0);
+	return sc_span_equal(span, sc_span_str(text));
 }
+
+/* TEXT without its first LEN bytes, which must exist. */
+static inline struct sc_span sc_span_skip(struct sc_span text, size_t len)
+{
+	return len ? sc_span(text.data + len, text.len - len) : text;
+}
+
+/* Orders two struct sc_span by their bytes, a prefix first; suits qsort. */
+int sc_span_compare(const void *a, const void *b);
+bool sc_span_starts(struct sc_span text, struct sc_span prefix);
+bool sc_span_ends(struct sc_span text, struct sc_span suffix);
+/* These two ignore ASCII case. */
+bool sc_span_starts_nocase(struct sc_span text, const char *prefix);
+static inline bool sc_span_is_nocase(struct sc_span text, const char *word)
+{
+	return text.len == strlen(word) && sc_span_starts_nocase(text, word);
+}
+
+struct sc_span sc_span_trim(struct sc_span text); /* removes spaces and tabs at both ends */
+/* Returns *REST up to the first SEPARATOR, or all of it; leaves what follows in *REST. */
+struct sc_span sc_span_split(struct sc_span *rest, char separator);
+/* Copies TEXT and a NUL; false, with nothing written, if they need more than SIZE bytes. */
+bool sc_span_copy(char *ret_text, size_t size, struct sc_span text);
 /* A NUL-terminated copy, which the caller frees; NULL without memory. */
 char *sc_span_dup(struct sc_span text);
 
@@ -48,8 +78,20 @@ struct sc_bytes {
 	bool full;       /* a put was refused for the maximum (not for want of memory) */
 };
 
+/* A buffer in the caller's memory. It never grows: not for sc_bytes_done or sc_bytes_str. */
+static inline struct sc_bytes sc_bytes_fixed(char *data, size_t size)
+{
+	return (struct sc_bytes){ .data = data, .cap = size, .max = size };
+}
+
+static inline struct sc_span sc_bytes_span(const struct sc_bytes *b)
+{
+	return sc_span(b->data, b->len);
+}
+
 void sc_bytes_init(struct sc_bytes *b, size_t max);
 void sc_bytes_done(struct sc_bytes *b);     /* frees; the buffer can be used again, with its max */
+void sc_bytes_wipe(struct sc_bytes *b);     /* the same for secrets: zeroes the memory first */
 void sc_bytes_clear(struct sc_bytes *b);    /* keeps the memory */
 int sc_bytes_reserve(struct sc_bytes *b, size_t more); /* room for MORE bytes after len */
 int sc_bytes_put(struct sc_bytes *b, const void *data, size_t len);
@@ -57,6 +99,10 @@ int sc_bytes_puts(struct sc_bytes *b, const char *text);
 int sc_bytes_putc(struct sc_bytes *b, char c);
 int sc_bytes_putf(struct sc_bytes *b, const char *format, ...) __attribute__((format(printf, 2,
 		3)));
+/* Appends several spans, all or none: SC_BYTES_JOIN(b, name, SC_SPAN(": "), value). */
+#define SC_BYTES_JOIN(b, ...) \
+	sc_bytes_join(b, (struct sc_span[]){ __VA_ARGS__ }, SC_COUNT(((struct sc_span[]){ __VA_ARGS__ })))
+int sc_bytes_join(struct sc_bytes *b, const struct sc_span *parts, size_t count);
 int sc_bytes_put_u64(struct sc_bytes *b, uint64_t value);
 int sc_bytes_put_i64(struct sc_bytes *b, int64_t value);
 /* A JSON string with its quotes: only '"', '\\' and U+0000..1F are escaped; the input must be

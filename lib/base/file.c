@@ -1,5 +1,4 @@
-/* base/file.c: files and descriptors; every write and sync of lib/ passes here, where tests can
- * fail it. */
+/* base/file.c: files and descriptors. */
 #include "base/file.h"
 
 #include <dirent.h>
@@ -7,7 +6,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -15,154 +13,6 @@
 #include <unistd.h>
 
 #include "base/owner.h"
-
-/* Failure injection: SC_FAULT=CALL:N[+]:ERRNO[,...]. */
-enum call {
-	CALL_WRITE,
-	CALL_PWRITE,
-	CALL_FDATASYNC,
-	CALL_FSYNC,
-	CALL_RENAME,
-	CALL_LINK,
-	CALL_UNLINK,
-	CALL_MALLOC,
-	CALLS
-};
-
-static const char *const call_names[CALLS] = { "write",  "pwrite", "fdatasync", "fsync",
-					       "rename", "link",   "unlink",    "malloc" };
-static const struct {
-	const char *name;
-	int value;
-} errnos[] = {
-	{ "ENOSPC", ENOSPC }, { "EIO", EIO },     { "ENOMEM", ENOMEM }, { "EROFS", EROFS },
-	{ "EACCES", EACCES }, { "EPIPE", EPIPE }, { "EDQUOT", EDQUOT }, { "EINTR", EINTR },
-};
-
-struct fault {
-	atomic_long left; /* calls until the one that fails */
-	bool for_ever;
-	int errnum; /* 0 = this call is not failed */
-};
-
-static struct fault faults[CALLS];
-static atomic_bool armed;
-
-static void arm_one(const char *text, size_t len)
-{
-	char copy[64], call[32], error[16];
-	char plus = 0;
-	long nth;
-
-	if (len >= sizeof(copy))
-		return;
-	memcpy(copy, text, len);
-	copy[len] = 0;
-	if (sscanf(copy, "%31[a-z]:%ld+%c", call, &nth, &plus) == 3) {
-		if (sscanf(copy, "%*[a-z]:%*d+:%15s", error) != 1)
-			return;
-		plus = 1;
-	} else if (sscanf(copy, "%31[a-z]:%ld:%15s", call, &nth, error) == 3) {
-		plus = 0;
-	} else {
-		return;
-	}
-	for (int c = 0; c < CALLS; c++)
-		for (size_t e = 0; e < sizeof(errnos) / sizeof(errnos[0]); e++)
-			if (!strcmp(call, call_names[c]) && !strcmp(error, errnos[e].name)) {
-				atomic_store(&faults[c].left, nth);
-				faults[c].for_ever = plus;
-				faults[c].errnum = errnos[e].value;
-				atomic_store(&armed, true);
-			}
-}
-
-__attribute__((constructor)) static void arm(void)
-{
-	const char *at = getenv("SC_FAULT");
-
-	while (at && *at) {
-		size_t len = strcspn(at, ",");
-
-		arm_one(at, len);
-		at += len + (at[len] == ',');
-	}
-}
-
-/* true: this call is to fail, errno is set. */
-static bool fails(enum call call)
-{
-	struct fault *f = &faults[call];
-	long left;
-
-	if (!atomic_load_explicit(&armed, memory_order_relaxed) || !f->errnum)
-		return false;
-	left = atomic_fetch_sub(&f->left, 1);
-	if (left != 1 && !(f->for_ever && left < 1))
-		return false;
-	errno = f->errnum;
-	return true;
-}
-
-ssize_t sc_sys_write(int fd, const void *data, size_t len)
-{
-	return fails(CALL_WRITE) ? -1 : write(fd, data, len);
-}
-
-ssize_t sc_sys_pwrite(int fd, const void *data, size_t len, off_t at)
-{
-	if (fails(CALL_PWRITE)) {
-		/* a disk that fills up takes the front of a write: leave it torn, as a real one
-		 * would */
-		int failed = errno;
-
-		if (len > 1 && pwrite(fd, data, len / 2, at) < 0)
-			failed = errno;
-		errno = failed;
-		return -1;
-	}
-	return pwrite(fd, data, len, at);
-}
-
-int sc_sys_fdatasync(int fd)
-{
-	return fails(CALL_FDATASYNC) ? -1 : fdatasync(fd);
-}
-
-int sc_sys_fsync(int fd)
-{
-	return fails(CALL_FSYNC) ? -1 : fsync(fd);
-}
-
-int sc_sys_rename(const char *from, const char *to)
-{
-	return fails(CALL_RENAME) ? -1 : rename(from, to);
-}
-
-int sc_sys_link(const char *from, const char *to)
-{
-	return fails(CALL_LINK) ? -1 : link(from, to);
-}
-
-int sc_sys_unlink(const char *path)
-{
-	return fails(CALL_UNLINK) ? -1 : unlink(path);
-}
-
-void *sc_malloc(size_t size)
-{
-	return fails(CALL_MALLOC) ? NULL : malloc(size ? size : 1);
-}
-
-void *sc_calloc(size_t count, size_t size)
-{
-	return fails(CALL_MALLOC) ? NULL : calloc(count ? count : 1, size ? size : 1);
-}
-
-void *sc_realloc(void *old, size_t size)
-{
-	return fails(CALL_MALLOC) ? NULL : realloc(old, size ? size : 1);
-}
 
 static int code_of(int errnum, int otherwise)
 {
@@ -247,38 +97,34 @@ int sc_pread_all(int fd, void *ret_data, size_t len, off_t at, size_t *ret_len, 
 	return 0;
 }
 
+int sc_read_fd(int fd, const char *name, struct sc_bytes *buf, struct sc_err *err)
+{
+	char part[16384];
+	ssize_t n;
+	int rc;
+
+	do {
+		n = TEMP_FAILURE_RETRY(read(fd, part, sizeof(part)));
+		if (n <= 0)
+			return n < 0 ? failed(err, SC_E_IO, "cannot read", name) : 0;
+	} while (sc_bytes_put(buf, part, (size_t)n) == 0);
+	if (buf->full)
+		rc = sc_err_set(err, SC_E_DATA, "cannot read", "it is larger than %zu bytes",
+				buf->max);
+	else
+		rc = sc_err_nomem(err, "cannot read");
+	sc_err_on(err, "file", name);
+	return rc;
+}
+
 int sc_read_file(const char *path, struct sc_bytes *buf, struct sc_err *err)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
 
 	sc_bytes_clear(buf);
 	if (fd < 0)
 		return failed(err, SC_E_IO, "cannot read", path);
-	for (;;) {
-		char part[16384];
-		ssize_t n = read(fd, part, sizeof(part));
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0) {
-			rc = failed(err, SC_E_IO, "cannot read", path);
-			break;
-		}
-		if (n == 0)
-			break;
-		rc = sc_bytes_put(buf, part, (size_t)n);
-		if (rc < 0 && buf->full) {
-			rc = sc_err_set(err, SC_E_DATA, "cannot read",
-					"it is larger than %zu bytes", buf->max);
-			sc_err_on(err, "file", path);
-			break;
-		}
-		if (rc < 0) {
-			rc = sc_err_nomem(err, "cannot read");
-			sc_err_on(err, "file", path);
-			break;
-		}
-	}
+	rc = sc_read_fd(fd, path, buf, err);
 	close(fd);
 	return rc;
 }
@@ -295,23 +141,14 @@ int sc_sync_dir(const char *path, struct sc_err *err)
 	return rc;
 }
 
-/* The folder that holds PATH, into a buffer of PATH_MAX bytes. */
-static int parent_of(const char *path, char *ret_parent)
+int sc_path_parent(const char *path, char *ret_parent)
 {
 	const char *slash = strrchr(path, '/');
-	size_t len = slash ? (size_t)(slash - path) : 0;
+	struct sc_span parent = SC_SPAN(".");
 
-	if (!slash) {
-		memcpy(ret_parent, ".", 2);
-		return 0;
-	}
-	if (len == 0)
-		len = 1; /* "/name" */
-	if (len >= PATH_MAX)
-		return -1;
-	memcpy(ret_parent, path, len);
-	ret_parent[len] = 0;
-	return 0;
+	if (slash)
+		parent = sc_span(path, slash == path ? 1 : (size_t)(slash - path));
+	return sc_span_copy(ret_parent, PATH_MAX, parent) ? 0 : -1;
 }
 
 int sc_make_parents(const char *path, bool sync, struct sc_err *err)
@@ -330,7 +167,8 @@ int sc_make_parents(const char *path, bool sync, struct sc_err *err)
 	for (char *slash = strchr(folder + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
 		if (sc_owner_mkdir(folder, NULL) == 0) {
-			rc = sync && parent_of(folder, parent) == 0 ? sc_sync_dir(parent, err) : 0;
+			rc = sync && sc_path_parent(folder, parent) == 0 ? sc_sync_dir(parent, err)
+									 : 0;
 			if (rc < 0)
 				return rc;
 		} else if (errno != EEXIST) {
@@ -352,7 +190,7 @@ static int replace(const char *path, const char *model,
 	int n = snprintf(temporary, sizeof(temporary), "%s.%ld.tmp", path, (long)getpid());
 	int fd, rc;
 
-	if (n < 0 || (size_t)n >= sizeof(temporary) || parent_of(path, parent) < 0) {
+	if (n < 0 || (size_t)n >= sizeof(temporary) || sc_path_parent(path, parent) < 0) {
 		rc = sc_err_set(err, SC_E_CANTCREAT, "cannot create", "the name is too long");
 		sc_err_on(err, "file", path);
 		return rc;
@@ -418,7 +256,7 @@ void sc_replace_sweep(const char *path)
 	char parent[PATH_MAX];
 	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
 	struct dirent *entry;
-	DIR *dir = parent_of(path, parent) < 0 ? NULL : opendir(parent);
+	DIR *dir = sc_path_parent(path, parent) < 0 ? NULL : opendir(parent);
 
 	while (dir && (entry = readdir(dir)))
 		if (is_temporary(entry->d_name, name))

@@ -1,9 +1,10 @@
 /* base/table.c: a hash table of things that carry their entry. */
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/file.h"
+#include "base/sys.h"
 #include "base/table.h"
 
 #define SMALL 8u /* entries in one chain */
@@ -20,10 +21,11 @@ static uint64_t mix(uint64_t h)
 /* Keys come from the network: each process hashes in its own way. */
 static uint64_t seed(void)
 {
-	static uint64_t value;
+	static _Atomic uint64_t value;
 
 	while (value == 0)
-		sc_random(&value, sizeof(value));
+		atomic_compare_exchange_strong(&value, &(uint64_t){ 0 },
+					       sc_random_below(UINT64_MAX));
 	return value;
 }
 
@@ -102,6 +104,22 @@ void sc_table_add(struct sc_table *t, struct sc_table_entry *e)
 	t->count++;
 }
 
+void sc_table_insert(struct sc_table *t, struct sc_table_entry *e, struct sc_span key)
+{
+	e->key = key;
+	e->hash = sc_table_hash(key);
+	sc_table_add(t, e);
+}
+
+struct sc_table_entry *sc_table_next(const struct sc_table *t, const struct sc_table_entry *entry)
+{
+	struct sc_table_entry *e = entry ? entry->next : NULL;
+
+	for (size_t i = entry ? (entry->hash & t->mask) + 1 : 0; !e && i <= t->mask; i++)
+		e = sc_table_chain(t, i);
+	return e;
+}
+
 void sc_table_remove(struct sc_table *t, struct sc_table_entry *e)
 {
 	struct sc_table_entry **at = t->buckets ? &t->buckets[e->hash & t->mask] : &t->one;
@@ -113,17 +131,12 @@ void sc_table_remove(struct sc_table *t, struct sc_table_entry *e)
 		sc_table_done(t);
 }
 
-static bool same(struct sc_span a, struct sc_span b)
-{
-	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
 struct sc_table_entry *sc_table_find(const struct sc_table *t, struct sc_span key)
 {
 	uint64_t hash = sc_table_hash(key);
 	struct sc_table_entry *e = sc_table_chain(t, hash);
 
-	while (e && (e->hash != hash || !same(e->key, key)))
+	while (e && (e->hash != hash || !sc_span_equal(e->key, key)))
 		e = e->next;
 	return e;
 }
@@ -132,7 +145,7 @@ struct sc_table_entry *sc_table_find_next(const struct sc_table_entry *entry)
 {
 	struct sc_table_entry *e = entry->next;
 
-	while (e && (e->hash != entry->hash || !same(e->key, entry->key)))
+	while (e && (e->hash != entry->hash || !sc_span_equal(e->key, entry->key)))
 		e = e->next;
 	return e;
 }

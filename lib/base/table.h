@@ -31,6 +31,8 @@ struct sc_table {
 void sc_table_done(struct sc_table *table);
 /* ENTRY's key and hash are set before. */
 void sc_table_add(struct sc_table *table, struct sc_table_entry *entry);
+/* Sets ENTRY's key and hash, and adds it. KEY's bytes must outlive the entry. */
+void sc_table_insert(struct sc_table *table, struct sc_table_entry *entry, struct sc_span key);
 void sc_table_remove(struct sc_table *table, struct sc_table_entry *entry);
 
 /* The first of those that may have this hash; go on by ->next; compare the hash. */
@@ -39,6 +41,10 @@ static inline struct sc_table_entry *sc_table_chain(const struct sc_table *table
 	return table->buckets ? table->buckets[hash & table->mask] : table->one;
 }
 
+/* Iterates in no particular order: the entry after ENTRY, or the first if ENTRY is NULL. */
+struct sc_table_entry *sc_table_next(const struct sc_table *table, const struct sc_table_entry *entry);
+
+/* Differs between processes: never store it. */
 uint64_t sc_table_hash(struct sc_span key);
 /* The newest with this key, or NULL; next: those after it. */
 struct sc_table_entry *sc_table_find(const struct sc_table *table, struct sc_span key);

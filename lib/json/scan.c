@@ -108,43 +108,6 @@ const char *sc_scan_blanks_rest(struct sc_scan *s, const char *p)
 	return p;
 }
 
-static inline bool follows(const char *p, unsigned char low, unsigned char high)
-{
-	return (unsigned char)*p >= low && (unsigned char)*p <= high;
-}
-
-const char *sc_scan_utf8(const char *p, const char *end)
-{
-	unsigned char c = (unsigned char)*p;
-	unsigned char low = 0x80, high = 0xbf;
-	int more;
-
-	if (c >= 0xc2 && c <= 0xdf) {
-		more = 1;
-	} else if (c >= 0xe0 && c <= 0xef) {
-		more = 2;
-		if (c == 0xe0)
-			low = 0xa0; /* shorter form exists */
-		if (c == 0xed)
-			high = 0x9f; /* a surrogate */
-	} else if (c >= 0xf0 && c <= 0xf4) {
-		more = 3;
-		if (c == 0xf0)
-			low = 0x90;
-		if (c == 0xf4)
-			high = 0x8f; /* beyond U+10FFFF */
-	} else {
-		return NULL;
-	}
-	if (end - p <= more || !follows(p + 1, low, high))
-		return NULL;
-	for (int i = 2; i <= more; i++) {
-		if (!follows(p + i, 0x80, 0xbf))
-			return NULL;
-	}
-	return p + more + 1;
-}
-
 static int hex4(const char *p)
 {
 	int value = 0;
@@ -216,15 +179,14 @@ const char *sc_scan_string_rest(struct sc_scan *s, const char *p)
 				return sc_scan_fail(s, SC_FAULT_ESCAPE, p + 1);
 			}
 		} else if (c >= 0x80) {
-			const char *at = p;
-
 			/* letters outside ASCII come in runs */
 			do {
-				at = p;
-				p = sc_scan_utf8(p, s->end);
-			} while (p && p < s->end && (unsigned char)*p >= 0x80);
-			if (!p)
-				return sc_scan_fail(s, SC_FAULT_UTF8, at);
+				int len = sc_utf8_char(p, (size_t)(s->end - p));
+
+				if (len < 0)
+					return sc_scan_fail(s, SC_FAULT_UTF8, p);
+				p += len;
+			} while (p < s->end && (unsigned char)*p >= 0x80);
 		} else if (c < 0x20) {
 			return sc_scan_fail(s, SC_FAULT_CONTROL, p);
 		}
@@ -431,27 +393,4 @@ struct sc_span sc_json_trim(struct sc_span text)
 	while (text.len && sc_scan_is_blank(text.data[text.len - 1]))
 		text.len--;
 	return text;
-}
-
-bool sc_utf8_valid(struct sc_span text)
-{
-	const char *p = text.len ? text.data : "", *end = p + text.len;
-
-	while (p < end) {
-		uint64_t word;
-
-		if ((unsigned char)*p >= 0x80) {
-			p = sc_scan_utf8(p, end);
-			if (!p)
-				return false;
-			continue;
-		}
-		p++;
-		for (; end - p >= 8; p += 8) {
-			memcpy(&word, p, 8);
-			if (word & 0x8080808080808080ull)
-				break;
-		}
-	}
-	return true;
 }

@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/utf8.h"
 
 #define SC_JSON_DEPTH_MAX 512
 
@@ -53,6 +54,15 @@ bool sc_json_walk_next(struct sc_json_walk *walk, struct sc_span *ret_key,
 		struct sc_json *ret_value);
 /* The last member of that (unescaped) name; false if there is none or VALUE is not an object. */
 bool sc_json_get(const struct sc_json *value, const char *name, struct sc_json *ret_member);
+/* The same, but also false if the member has another type or is out of range. */
+bool sc_json_get_kind(const struct sc_json *value, const char *name, enum sc_json_kind kind,
+		struct sc_json *ret_member);
+bool sc_json_get_u64(const struct sc_json *value, const char *name, uint64_t *ret_value);
+bool sc_json_get_i64(const struct sc_json *value, const char *name, int64_t *ret_value);
+bool sc_json_get_true(const struct sc_json *value, const char *name);
+/* A string member, unescaped and NUL-terminated. False, with RET_TEXT empty, if there is none, it
+ * needs more than SIZE bytes or it contains NUL. */
+bool sc_json_get_text(const struct sc_json *value, const char *name, char *ret_text, size_t size);
 
 /* Raw key against a plain name, with escapes resolved. */
 bool sc_json_key_is(struct sc_span raw_key, struct sc_span name);
@@ -72,6 +82,5 @@ int sc_json_put_line(const struct sc_json *value, struct sc_bytes *out);
 
 /* White space that JSON allows (space, tab, LF, CR) taken off both ends. */
 struct sc_span sc_json_trim(struct sc_span text);
-bool sc_utf8_valid(struct sc_span text);
 
 #endif

@@ -82,8 +82,6 @@ const char *sc_scan_blanks_rest(struct sc_scan *s, const char *p);
 const char *sc_scan_nested(struct sc_scan *s, const char *p);
 const char *sc_scan_literal(struct sc_scan *s, const char *p, enum sc_json_kind *ret_kind);
 const char *sc_scan_number_tail(struct sc_scan *s, const char *p);
-/* One character of two to four bytes, strictly; NULL if it is not UTF-8. */
-const char *sc_scan_utf8(const char *p, const char *end);
 
 static inline bool sc_scan_is_blank(char c)
 {

@@ -150,6 +150,44 @@ bool sc_json_get(const struct sc_json *value, const char *name, struct sc_json *
 	return found;
 }
 
+bool sc_json_get_kind(const struct sc_json *value, const char *name, enum sc_json_kind kind,
+		      struct sc_json *ret_member)
+{
+	return sc_json_get(value, name, ret_member) && ret_member->kind == kind;
+}
+
+bool sc_json_get_u64(const struct sc_json *value, const char *name, uint64_t *ret_value)
+{
+	struct sc_json member;
+
+	return sc_json_get(value, name, &member) && sc_json_u64(&member, ret_value);
+}
+
+bool sc_json_get_i64(const struct sc_json *value, const char *name, int64_t *ret_value)
+{
+	struct sc_json member;
+
+	return sc_json_get(value, name, &member) && sc_json_i64(&member, ret_value);
+}
+
+bool sc_json_get_true(const struct sc_json *value, const char *name)
+{
+	struct sc_json member;
+
+	return sc_json_get_kind(value, name, SC_JSON_TRUE, &member);
+}
+
+bool sc_json_get_text(const struct sc_json *value, const char *name, char *ret_text, size_t size)
+{
+	struct sc_bytes text = sc_bytes_fixed(ret_text, size - 1);
+	struct sc_json member;
+	bool found = sc_json_get_kind(value, name, SC_JSON_STRING, &member) &&
+		     sc_json_unescape(member.text, &text) == 0 && !memchr(ret_text, 0, text.len);
+
+	ret_text[found ? text.len : 0] = '\0';
+	return found;
+}
+
 static unsigned unit_at(const char *p)
 {
 	unsigned unit = 0;

@@ -1,0 +1,55 @@
+/* base/utf8.c: UTF-8 validation. */
+#include "base/utf8.h"
+
+uint32_t sc_utf8_code_point(const char *data, size_t len)
+{
+	uint32_t point = data[0] & (0xff >> len);
+
+	for (size_t i = 1; i < len; i++)
+		point = point << 6 | (data[i] & 0x3f);
+	return point;
+}
+
+static inline bool is_ascii(const char *data, size_t words)
+{
+	uint64_t w[4] = { 0 };
+
+	memcpy(w, data, words * 8);
+	return !((w[0] | w[1] | w[2] | w[3]) & 0x8080808080808080u);
+}
+
+size_t sc_utf8_valid_len(struct sc_span text)
+{
+	size_t at = 0;
+
+	while (at < text.len) {
+		while (text.len - at >= 32 && is_ascii(text.data + at, 4))
+			at += 32;
+		while (text.len - at >= 8 && is_ascii(text.data + at, 1))
+			at += 8;
+		while (at < text.len && !(text.data[at] & 0x80))
+			at++;
+		while (at < text.len && (text.data[at] & 0x80)) {
+			int len = sc_utf8_char(text.data + at, text.len - at);
+
+			if (len < 0)
+				return at;
+			at += (size_t)len;
+		}
+	}
+	return at;
+}
+
+bool sc_utf8_valid(struct sc_span text)
+{
+	return sc_utf8_valid_len(text) == text.len;
+}
+
+struct sc_span sc_utf8_truncate(struct sc_span text, size_t max)
+{
+	if (text.len <= max)
+		return text;
+	while (max && (text.data[max] & 0xc0) == 0x80)
+		max--;
+	return sc_span(text.data, max);
+}
