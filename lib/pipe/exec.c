@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 
 #include "base/file.h"
 #include "net/loop/child.h"
@@ -19,9 +18,7 @@ struct sc_exec {
 	struct sc_loop *loop;
 	char *command;
 	unsigned rows_max;
-	void (*room)(void *arg);
-	void (*moved)(void *arg);
-	void (*failed)(void *arg, const struct sc_err *err);
+	void (*ended)(void *arg, const struct sc_err *failure);
 	void *arg;
 	struct sc_bytes lines; /* back to back; the front ones belong to the run going on */
 	struct item *items;
@@ -32,29 +29,24 @@ struct sc_exec {
 	uint64_t run_first, run_last;
 	uint64_t trailing; /* of rows without a line, after the lines that wait */
 	uint64_t done;
-	bool has_failed;
 };
 
 int sc_exec_new(struct sc_loop *loop, const char *command, unsigned rows_max,
-		void (*room)(void *arg), void (*moved)(void *arg),
-		void (*failed)(void *arg, const struct sc_err *err), void *arg,
+		void (*ended)(void *arg, const struct sc_err *failure), void *arg,
 		struct sc_exec **ret_exec, struct sc_err *err)
 {
 	struct sc_exec *e = sc_calloc(1, sizeof(*e));
 
 	if (!e)
 		return sc_err_nomem(err, "cannot set up the command");
-	e->command = sc_malloc(strlen(command) + 1);
+	e->command = sc_span_dup(sc_span_str(command));
 	if (!e->command) {
 		sc_exec_free(e);
 		return sc_err_nomem(err, "cannot set up the command");
 	}
-	memcpy(e->command, command, strlen(command) + 1);
 	e->loop = loop;
 	e->rows_max = rows_max ? rows_max : 1;
-	e->room = room;
-	e->moved = moved;
-	e->failed = failed;
+	e->ended = ended;
 	e->arg = arg;
 	sc_bytes_init(&e->lines, SIZE_MAX / 2);
 	*ret_exec = e;
@@ -121,21 +113,8 @@ int sc_exec_put(struct sc_exec *e, struct sc_span line, uint64_t offset, struct 
 	return 0;
 }
 
-static void run_failed(struct sc_exec *e, const struct sc_err *err)
+static void name_unfinished(const struct sc_exec *e, struct sc_err *err)
 {
-	e->has_failed = true;
-	e->failed(e->arg, err);
-}
-
-static void set_failure(const struct sc_exec *e, int status, struct sc_err *err)
-{
-	if (WIFSIGNALED(status))
-		sc_err_set(err, SC_E_PARTIAL, "cannot finish", "it was ended by signal %d",
-			   WTERMSIG(status));
-	else
-		sc_err_set(err, SC_E_PARTIAL, "cannot finish", "it ended with status %d",
-			   WEXITSTATUS(status));
-	sc_err_on(err, "command", e->command);
 	if (e->run_last) {
 		sc_err_field_u64(err, "first_offset", e->run_first);
 		sc_err_field_u64(err, "offset", e->run_last);
@@ -152,20 +131,15 @@ static void on_end(void *arg, const struct sc_child_end *end)
 {
 	struct sc_exec *e = arg;
 	struct sc_err err;
-	int status = end->status, errnum = end->errnum;
-	bool was_full = sc_exec_full(e);
+	int rc = sc_child_result(end, "cannot finish", &err);
 
 	sc_child_free(e->child);
 	e->child = NULL;
-	if (errnum) {
-		sc_err_sys(&err, SC_E_INTERNAL, errnum, "cannot wait for");
+	if (rc < 0) {
 		sc_err_on(&err, "command", e->command);
-		run_failed(e, &err);
-		return;
-	}
-	if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-		set_failure(e, status, &err);
-		run_failed(e, &err);
+		if (rc == SC_E_PARTIAL)
+			name_unfinished(e, &err);
+		e->ended(e->arg, &err);
 		return;
 	}
 	if (e->run_last > e->done)
@@ -174,11 +148,7 @@ static void on_end(void *arg, const struct sc_child_end *end)
 	memmove(e->items, e->items + e->run_items, (e->count - e->run_items) * sizeof(*e->items));
 	e->count -= e->run_items;
 	settle_trailing(e);
-	e->moved(e->arg);
-	if (sc_exec_flush(e, &err) < 0)
-		run_failed(e, &err);
-	else if (was_full && !sc_exec_full(e))
-		e->room(e->arg);
+	e->ended(e->arg, NULL);
 }
 
 static void choose_run(struct sc_exec *e)
@@ -203,7 +173,7 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 	struct sc_child_options options = { .argv = argv, .env = env };
 	int rc;
 
-	if (e->child || e->count == 0 || e->has_failed)
+	if (e->child || e->count == 0)
 		return 0;
 	choose_run(e);
 	if (e->run_last) {

@@ -25,9 +25,9 @@
 
 struct sc_exec;
 
+/* ENDED is called after each run, with NULL if it succeeded. sc_exec_flush starts the next. */
 int sc_exec_new(struct sc_loop *loop, const char *command, unsigned rows_max,
-		void (*room)(void *arg), void (*moved)(void *arg),
-		void (*failed)(void *arg, const struct sc_err *err), void *arg,
+		void (*ended)(void *arg, const struct sc_err *failure), void *arg,
 		struct sc_exec **ret_exec, struct sc_err *err);
 void sc_exec_free(struct sc_exec *exec);
 /* An empty line is a row that needs no run: it is finished with the ones before it. */

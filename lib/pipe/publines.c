@@ -4,12 +4,14 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "json/line.h"
+#include "json/tail.h"
 #include "net/loop/input.h"
 #include "pipe/output.h"
 #include "pipe/sink.h"
-#include "json/tail.h"
 
 #define DRAIN_MS 1500 /* after a signal: how long replies and a busy reader are waited for */
+#define ENVELOPE_MAX (SC_LINE_HEAD_MAX + 2) /* "[offset," and "]\r" */
 
 static const char tried[] = "cannot publish";
 
@@ -23,6 +25,8 @@ struct sc_publines {
 	struct sc_bytes text; /* lines that go out next */
 	struct sc_events_options events;
 	uint64_t pending; /* rows taken and not acknowledged */
+	size_t message_max;
+	bool oversized; /* a line was refused for its length */
 	bool refused, warned_ambiguous;
 	struct sc_publication_result result;
 };
@@ -67,7 +71,7 @@ static void on_ending(void *arg)
 {
 	struct sc_publines *l = arg;
 
-	sc_input_want(l->input, false);
+	sc_input_pause(l->input);
 	l->hooks.ending(l->arg);
 }
 
@@ -90,7 +94,7 @@ static int set_up(struct sc_publines *l, struct sc_loop *loop,
 	if (rc == 0)
 		rc = sc_ending_new(loop, l->sink, DRAIN_MS, on_ending, l, &l->ending, err);
 	if (rc == 0)
-		rc = sc_input_open(loop, o->in_fd, (size_t)o->connection.message_max, &input, l,
+		rc = sc_input_open(loop, o->in_fd, l->message_max + ENVELOPE_MAX, &input, l,
 				   &l->input, err);
 	return rc;
 }
@@ -106,6 +110,7 @@ int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *o
 		return sc_err_nomem(err, tried);
 	l->hooks = *hooks;
 	l->arg = arg;
+	l->message_max = (size_t)options->connection.message_max;
 	l->events = options->events;
 	sc_bytes_init(&l->text, SIZE_MAX / 4);
 	rc = set_up(l, loop, options, err);
@@ -158,39 +163,56 @@ void sc_publines_duplicate(struct sc_publines *l, uint64_t line)
 	skip(l, line);
 }
 
-static void warn_if_ambiguous(struct sc_publines *l, struct sc_span text, uint64_t line)
+static void warn_if_ambiguous(struct sc_publines *l, const struct sc_input_line *line)
 {
 	if (!l->events.say)
 		return;
-	if (sc_input_unterminated(l->input) && sc_tail_may_be_truncated(text))
+	if (line->unterminated && sc_tail_may_be_truncated(line->text))
 		l->events.say(SC_LOSS, NULL, "line %llu: " SC_TAIL_WARNING,
-			      (unsigned long long)line);
+			      (unsigned long long)line->number);
 	if (l->warned_ambiguous || !sc_pubrow_ambiguous(l->rows))
 		return;
 	l->warned_ambiguous = true;
 	l->events.say(SC_WARNING, NULL,
 		      "line %llu looks like [offset,msg]: the offset is removed only if msg is an "
 		      "object; use --pairs to always remove it, or --bare to keep it",
-		      (unsigned long long)line);
+		      (unsigned long long)line->number);
+}
+
+/* The limit is on the message, so a line [offset,msg] may exceed it by its envelope. */
+static int check_length(struct sc_publines *l, const struct sc_input_line *line, struct sc_err *err)
+{
+	struct sc_line pair;
+	char digits[24];
+
+	if (!line->too_long && line->text.len <= l->message_max)
+		return 0;
+	if (sc_line_parse(line->text, false, &pair) && pair.msg.len <= l->message_max)
+		return 0;
+	l->oversized = true;
+	digits[sc_u64_digits(digits, line->number)] = '\0';
+	sc_err_set(err, SC_E_DATA, tried, "it is longer than %zu bytes", l->message_max);
+	sc_err_on(err, "line", digits);
+	sc_err_field_u64(err, "line", line->number);
+	return sc_err_next(err, "allow longer ones with --max-message");
 }
 
 bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 {
-	struct sc_span line;
+	struct sc_input_line line;
 	struct sc_err err;
 	int rc;
 
-	while (!l->refused) {
-		rc = sc_input_line(l->input, &line, &ret_row->line, &err);
-		if (rc == 0)
-			return false;
-		if (rc == 1) {
+	while (!l->refused && sc_input_next(l->input, &line)) {
+		ret_row->line = line.number;
+		rc = check_length(l, &line, &err);
+		if (rc == 0) {
 			l->result.lines++;
-			rc = sc_pubrow_take(l->rows, line, ret_row->line, &ret_row->text,
+			rc = sc_pubrow_take(l->rows, line.text, line.number, &ret_row->text,
 					    &ret_row->number, &err);
 		}
 		if (rc == 1) {
-			warn_if_ambiguous(l, line, ret_row->line);
+			warn_if_ambiguous(l, &line);
 			l->pending++;
 			return true;
 		}
@@ -204,7 +226,12 @@ bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 
 void sc_publines_want(struct sc_publines *l, bool on)
 {
-	sc_input_want(l->input, on && !l->refused);
+	struct sc_err err;
+
+	if (!on || l->refused)
+		sc_input_pause(l->input);
+	else if (sc_input_resume(l->input, &err) < 0)
+		sc_publines_refuse(l, &err);
 }
 
 bool sc_publines_ended(const struct sc_publines *l)
@@ -216,7 +243,7 @@ void sc_publines_refuse(struct sc_publines *l, const struct sc_err *err)
 {
 	sc_ending_note(l->ending, err);
 	l->refused = true;
-	sc_input_want(l->input, false);
+	sc_input_pause(l->input);
 }
 
 bool sc_publines_refused(const struct sc_publines *l)
@@ -265,7 +292,7 @@ bool sc_publines_full(const struct sc_publines *l)
 
 void sc_publines_closed(struct sc_publines *l)
 {
-	sc_input_want(l->input, false);
+	sc_input_pause(l->input);
 	if (l->sink)
 		sc_sink_finish(l->sink);
 	sc_ending_closed(l->ending);
@@ -275,7 +302,7 @@ void sc_publines_finish(const struct sc_publines *l, uint64_t oldest_line,
 			struct sc_publication_result *ret_result)
 {
 	*ret_result = l->result;
-	ret_result->unpublished = l->pending + sc_input_count_rows(sc_input_rest(l->input));
+	ret_result->unpublished = l->pending + l->oversized + sc_input_pending(l->input);
 	/* A row that was taken and is in no queue is the last one: it could not be queued. */
 	ret_result->unpublished_line = oldest_line ? oldest_line : l->result.lines + !l->pending;
 	ret_result->unprinted = l->sink ? sc_output_unwritten(sc_sink_output(l->sink)) : 0;

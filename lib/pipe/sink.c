@@ -2,11 +2,10 @@
 #include "pipe/sink.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
+#include "net/loop/input.h"
 #include "pipe/exec.h"
 #include "pipe/output.h"
 
@@ -14,14 +13,10 @@
 
 struct sc_sink {
 	struct sc_sink_options o;
-	struct sc_loop *loop;
 	struct sc_output *output; /* NULL with exec */
 	struct sc_watch *out_watch;
-	bool out_waits;
-	struct sc_exec *exec; /* NULL without */
-	struct sc_watch *ack_watch;
-	char ack_line[ACK_LINE_MAX];
-	size_t ack_len;
+	struct sc_exec *exec;  /* NULL without */
+	struct sc_input *acks; /* NULL without ack_fd */
 	uint64_t acked;
 	uint64_t last_put; /* highest offset put */
 	bool was_full;
@@ -36,8 +31,8 @@ static void fail(struct sc_sink *s, const struct sc_err *err)
 		return;
 	s->has_failed = true;
 	s->error = *err;
-	if (s->out_watch)
-		sc_watch_set(s->out_watch, 0);
+	sc_watch_free(s->out_watch); /* epoll would keep reporting a hang-up */
+	s->out_watch = NULL;
 	s->o.failed(s->o.arg, &s->error);
 }
 
@@ -49,20 +44,12 @@ static void tell_room(struct sc_sink *s)
 	s->o.room(s->o.arg);
 }
 
-static void await_output(struct sc_sink *s, bool wait)
-{
-	if (s->out_watch && s->out_waits != wait) {
-		s->out_waits = wait;
-		sc_watch_set(s->out_watch, wait ? SC_WRITABLE : 0);
-	}
-}
-
 static int flush_output(struct sc_sink *s, struct sc_err *err)
 {
 	int rc = sc_output_flush(s->output, err);
 
-	if (rc >= 0)
-		await_output(s, rc == 0);
+	if (rc >= 0 && s->out_watch)
+		sc_watch_set(s->out_watch, rc == 0 ? SC_WRITABLE : 0);
 	return rc < 0 ? rc : 0;
 }
 
@@ -81,41 +68,48 @@ static void on_output(void *arg, int events)
 		fail(s, &err);
 		return;
 	}
+	if (s->o.drained && sc_output_empty(s->output))
+		s->o.drained(s->o.arg);
 	tell_room(s);
 }
 
-static void on_exec_room(void *arg)
-{
-	tell_room(arg);
-}
-
-static void on_exec_moved(void *arg)
+/* The cursor moves before the next command starts. */
+static void on_exec_ended(void *arg, const struct sc_err *failure)
 {
 	struct sc_sink *s = arg;
+	struct sc_err err;
 
+	if (failure) {
+		fail(s, failure);
+		return;
+	}
 	if (s->o.moved && s->o.ack_fd < 0)
 		s->o.moved(s->o.arg);
+	if (sc_exec_flush(s->exec, &err) < 0)
+		fail(s, &err);
+	else
+		tell_room(s);
 }
 
-static void on_exec_failed(void *arg, const struct sc_err *err)
+static int take_ack(struct sc_sink *s, const struct sc_input_line *ack, struct sc_err *err)
 {
-	fail(arg, err);
-}
-
-static int take_ack(struct sc_sink *s, struct sc_err *err)
-{
-	struct sc_span line = sc_span(s->ack_line, s->ack_len);
+	static const char advice[] = "write the decimal offset of a finished line, one a line";
+	struct sc_span line = ack->text;
 	uint64_t offset;
 
+	if (ack->too_long) {
+		sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
+			   "the line is too long");
+		return sc_err_next(err, advice);
+	}
 	if (line.len > 0 && line.data[line.len - 1] == '\r')
 		line.len--;
-	s->ack_len = 0;
-	if (line.len == 0)
+	if (line.len == 0 || ack->unterminated)
 		return 0;
 	if (!sc_u64_parse(line, &offset)) {
 		sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
 			   "'%.*s' is not an offset", (int)line.len, line.data);
-		return sc_err_next(err, "write the decimal offset of a finished line, one a line");
+		return sc_err_next(err, advice);
 	}
 	if (offset > s->last_put) {
 		sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
@@ -128,67 +122,47 @@ static int take_ack(struct sc_sink *s, struct sc_err *err)
 	return 0;
 }
 
-static int take_acks(struct sc_sink *s, const char *data, size_t len, struct sc_err *err)
+/* End of file (no CAUSE) counts as if the reader of the output had left. */
+static void on_acks_lost(void *arg, const struct sc_err *cause)
 {
-	for (size_t i = 0; i < len; i++) {
-		int rc = 0;
+	struct sc_err err;
 
-		if (data[i] == '\n') {
-			rc = take_ack(s, err);
-		} else if (s->ack_len < sizeof(s->ack_line)) {
-			s->ack_line[s->ack_len++] = data[i];
-		} else {
-			sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
-				   "the line is too long");
-			rc = sc_err_next(err,
-					 "write the decimal offset of a finished line, one a line");
-		}
-		if (rc < 0)
-			return rc;
-	}
-	return 0;
+	sc_err_sys(&err, SC_E_IO, cause ? cause->errnum : EPIPE, "cannot read acknowledgements");
+	fail(arg, &err);
 }
 
-static void on_ack(void *arg, int events)
+static void on_acks(void *arg)
 {
 	struct sc_sink *s = arg;
+	uint64_t before = s->acked;
+	struct sc_input_line line;
 	struct sc_err err;
-	char data[4096];
-	ssize_t n;
 
-	(void)events;
-	n = read(s->o.ack_fd, data, sizeof(data));
-	if (n < 0 && (errno == EINTR || errno == EAGAIN))
-		return;
-	if (n > 0) {
-		uint64_t before = s->acked;
-
-		if (take_acks(s, data, (size_t)n, &err) < 0)
+	while (sc_input_next(s->acks, &line))
+		if (take_ack(s, &line, &err) < 0) {
+			sc_input_pause(s->acks);
 			fail(s, &err);
-		else if (s->acked > before && s->o.moved)
-			s->o.moved(s->o.arg);
-		return;
-	}
-	/* nobody can acknowledge any more: as if the reader of the output had left */
-	sc_watch_free(s->ack_watch);
-	s->ack_watch = NULL;
-	sc_err_sys(&err, SC_E_IO, n < 0 ? errno : EPIPE, "cannot read acknowledgements");
-	fail(s, &err);
+			return;
+		}
+	if (sc_input_ended(s->acks))
+		on_acks_lost(s, NULL);
+	else if (s->acked > before && s->o.moved)
+		s->o.moved(s->o.arg);
 }
 
 int sc_sink_new(struct sc_loop *loop, const struct sc_sink_options *options,
 		struct sc_sink **ret_sink, struct sc_err *err)
 {
+	static const struct sc_input_hooks acks = { on_acks, on_acks_lost };
 	struct sc_sink *s = sc_calloc(1, sizeof(*s));
 	int rc = 0;
 
 	if (!s)
 		return sc_err_nomem(err, "cannot set up delivery");
 	s->o = *options;
-	s->loop = loop;
 	if (options->exec) {
-		rc = sc_exec_new(loop, options->exec, options->exec_rows, on_exec_room,
-				 on_exec_moved, on_exec_failed, s, &s->exec, err);
+		rc = sc_exec_new(loop, options->exec, options->exec_rows, on_exec_ended, s,
+				 &s->exec, err);
 	} else {
 		rc = sc_output_open(options->fd, options->name, &s->output, err);
 		/* a file or /dev/null cannot be polled, and never waits */
@@ -197,8 +171,9 @@ int sc_sink_new(struct sc_loop *loop, const struct sc_sink_options *options,
 					  &s->out_watch, err);
 	}
 	if (rc == 0 && options->ack_fd >= 0)
-		rc = sc_watch_new(loop, options->ack_fd, SC_READABLE, on_ack, s, &s->ack_watch,
-				  err);
+		rc = sc_input_open(loop, options->ack_fd, ACK_LINE_MAX, &acks, s, &s->acks, err);
+	if (s->acks)
+		rc = sc_input_resume(s->acks, err);
 	if (rc < 0) {
 		sc_sink_free(s);
 		return rc;
@@ -211,7 +186,7 @@ void sc_sink_free(struct sc_sink *s)
 {
 	if (!s)
 		return;
-	sc_watch_free(s->ack_watch);
+	sc_input_close(s->acks);
 	sc_watch_free(s->out_watch);
 	sc_exec_free(s->exec);
 	sc_output_close(s->output);

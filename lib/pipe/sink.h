@@ -34,6 +34,7 @@ struct sc_sink_options {
 	unsigned exec_rows;   /* most lines given to one run; 0 = 1 */
 	int ack_fd;           /* -1 = none */
 	void (*room)(void *arg);                            /* it was full and is not any more */
+	void (*drained)(void *arg);                         /* a backlog was written completely; or NULL */
 	void (*moved)(void *arg);                           /* a command or an acknowledgement has finished rows; or NULL */
 	void (*failed)(void *arg, const struct sc_err *err);/* told once; nothing more is finished then */
 	void *arg;

@@ -69,6 +69,19 @@ void sc_child_free(struct sc_child *c)
 	free(c);
 }
 
+int sc_child_result(const struct sc_child_end *end, const char *tried, struct sc_err *err)
+{
+	if (end->errnum)
+		return sc_err_sys(err, SC_E_INTERNAL, end->errnum, "cannot wait for");
+	if (WIFSIGNALED(end->status))
+		return sc_err_set(err, SC_E_PARTIAL, tried, "it was ended by signal %d",
+				  WTERMSIG(end->status));
+	if (WEXITSTATUS(end->status) != 0)
+		return sc_err_set(err, SC_E_PARTIAL, tried, "it ended with status %d",
+				  WEXITSTATUS(end->status));
+	return 0;
+}
+
 pid_t sc_child_pid(const struct sc_child *c)
 {
 	return c->pid;

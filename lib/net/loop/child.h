@@ -42,6 +42,8 @@ int sc_child_start(struct sc_loop *loop, const struct sc_child_options *options,
 		   void (*ended)(void *arg, const struct sc_child_end *end), void *arg,
 		   struct sc_child **ret_child, struct sc_err *err);
 void sc_child_free(struct sc_child *child); /* nothing is told any more */
+/* 0 if it exited with status 0, SC_E_PARTIAL if not, SC_E_INTERNAL if that is unknown. */
+int sc_child_result(const struct sc_child_end *end, const char *tried, struct sc_err *err);
 pid_t sc_child_pid(const struct sc_child *child);
 
 #endif

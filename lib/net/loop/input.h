@@ -1,18 +1,17 @@
 /*
- * net/loop/input.h: lines of a descriptor, on the loop.
+ * net/loop/input.h: reads lines from a descriptor on the event loop.
  *
- * Owns      its buffer; the descriptor stays the caller's, and its flags are not touched.
+ * Owns      its buffer; the descriptor stays the caller's, and its flags are not changed.
  * Units     lines count from 1; sizes in bytes.
- * Errors    SC_E_IO (cannot be read), SC_E_DATA (a line is too long), through `failed` and
- *           sc_input_line.
- * Safety    the loop's thread; a line is good until the next call on the input.
- * Source    pipe(7), epoll_ctl(2) (a regular file cannot be watched: it is always readable).
+ * Errors    SC_E_NOMEM, SC_E_IO. Read errors go to `failed` and name standard input.
+ * Safety    the loop's thread. A line is valid until the next read or sc_input_close.
+ * Source    pipe(7).
+ *
+ * The caller pulls lines with sc_input_next. To bound memory, it either takes all of them in
+ * `ready` or stops reading with sc_input_pause. Buffered lines do not trigger `ready` again.
  */
 #ifndef SC_NET_LOOP_INPUT_H
 #define SC_NET_LOOP_INPUT_H
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -21,25 +20,34 @@
 struct sc_input;
 
 struct sc_input_hooks {
-	void (*ready)(void *arg); /* more was read, or the end is there */
-	void (*failed)(void *arg, const struct sc_err *err);
+	void (*ready)(void *arg);                            /* after each read, and at end of file */
+	void (*failed)(void *arg, const struct sc_err *err); /* nothing more is read */
 };
 
-/* Nothing is read before sc_input_want. LINE_MAX: a longer line is refused. */
-int sc_input_open(struct sc_loop *loop, int fd, size_t line_max, const struct sc_input_hooks *hooks, void *arg,
-		  struct sc_input **ret_input, struct sc_err *err);
+struct sc_input_line {
+	struct sc_span text; /* without the LF; a CR is kept */
+	uint64_t number;
+	bool too_long;       /* above the limit: text is empty, and the rest of it is discarded */
+	bool unterminated;   /* the input ended without a LF */
+};
+
+/* The input starts paused. */
+int sc_input_open(struct sc_loop *loop, int fd, size_t line_max, const struct sc_input_hooks *hooks,
+		  void *arg, struct sc_input **ret_input, struct sc_err *err);
 void sc_input_close(struct sc_input *input);
-void sc_input_want(struct sc_input *input, bool on); /* read, or leave it to the kernel */
-/* 1 and the next line, without its LF; 0: none is whole yet. The rest before the end is a line. */
-int sc_input_line(struct sc_input *input, struct sc_span *ret_line, uint64_t *ret_number,
-		struct sc_err *err);
-bool sc_input_ended(const struct sc_input *input);   /* and all lines were taken */
-bool sc_input_unterminated(const struct sc_input *input); /* the line just taken had no LF */
-/* The bytes that were read and not taken as lines. */
-struct sc_span sc_input_rest(const struct sc_input *input);
-/* The descriptor has bytes that were not read yet. */
-bool sc_input_unread(const struct sc_input *input);
-/* The lines of TEXT that are not blank, including an unterminated last one. */
+/* Both are idempotent and call no hook. */
+int sc_input_resume(struct sc_input *input, struct sc_err *err);
+void sc_input_pause(struct sc_input *input);
+
+/* Returns false if no complete line is buffered. */
+bool sc_input_next(struct sc_input *input, struct sc_input_line *ret_line);
+bool sc_input_eof(const struct sc_input *input);   /* lines may still be buffered */
+bool sc_input_ended(const struct sc_input *input); /* end of file, and all lines were taken */
+
+/* For reporting what an early exit leaves behind. */
+uint64_t sc_input_taken(const struct sc_input *input);   /* the number of the last line taken */
+uint64_t sc_input_pending(const struct sc_input *input); /* buffered lines that are not blank */
+bool sc_input_unread(const struct sc_input *input);      /* the descriptor has more bytes */
 uint64_t sc_input_count_rows(struct sc_span text);
 
 #endif
