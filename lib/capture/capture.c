@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "pipe/ending.h"
+#include "pipe/pipe.h"
 #include "pipe/output.h"
 #include "net/loop/loop.h"
 

@@ -5,7 +5,7 @@
  * Owns      all of these; the loop is the caller's and outlives it.
  * Units     ms; a key is a row's offset, or another number that rises; 0: the row has none.
  * Errors    of sc_delivery_new; later ones of the consumer and of the cursor file end the loop, and
- *           are the ending's (pipe/ending.h).
+ *           are the ending's (pipe/pipe.h).
  * Safety    the loop's thread.
  * Source    man/sc-sub.1, "DELIVERY", "THE CURSOR FILE".
  */
@@ -13,7 +13,7 @@
 #define SC_PIPE_DELIVERY_H
 
 #include "pipe/cursor.h"
-#include "pipe/ending.h"
+#include "pipe/pipe.h"
 #include "pipe/events.h"
 #include "pipe/rows.h"
 #include "net/loop/loop.h"

@@ -6,14 +6,14 @@
  *           caller's and outlives it.
  * Units     lines of input count from 1.
  * Errors    of sc_publines_new; later ones of input and output are the ending's
- *           (pipe/ending.h).
+ *           (pipe/pipe.h).
  * Safety    the loop's thread.
  * Source    man/sc-pub.1.
  */
 #ifndef SC_PIPE_PUBLINES_H
 #define SC_PIPE_PUBLINES_H
 
-#include "pipe/ending.h"
+#include "pipe/pipe.h"
 #include "pipe/events.h"
 #include "pipe/pubrow.h"
 #include "net/ws/client.h"

@@ -1,6 +1,6 @@
 /* The end: of what fails the first counts, with its place; a consumer gets what is left, and one
  * that takes nothing is waited for only after a signal. */
-#include "pipe/ending.h"
+#include "pipe/pipe.h"
 
 #include <fcntl.h>
 #include <signal.h>

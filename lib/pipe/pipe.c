@@ -1,5 +1,5 @@
-/* pipe/ending.c: see pipe/ending.h. */
-#include "pipe/ending.h"
+/* pipe/pipe.c: see pipe/pipe.h. */
+#include "pipe/pipe.h"
 
 #include <signal.h>
 #include <stdio.h>

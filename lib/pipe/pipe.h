@@ -1,5 +1,5 @@
 /*
- * pipe/ending.h: how a program that passes lines on comes to its end, and why: no more is taken
+ * pipe/pipe.h: how a program that passes lines on comes to its end, and why: no more is taken
  * in, the connection is closed, the consumer takes what is left, for a while after a signal; of all
  * that fails the first counts.
  *
@@ -12,8 +12,8 @@
  * The loop stops when nothing more comes in and the consumer has taken everything; a while after
  * the first signal; at once at the second one.
  */
-#ifndef SC_PIPE_ENDING_H
-#define SC_PIPE_ENDING_H
+#ifndef SC_PIPE_PIPE_H
+#define SC_PIPE_PIPE_H
 
 #include <stdbool.h>
 #include <stdint.h>
