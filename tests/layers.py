@@ -1,6 +1,6 @@
 """Check the tree in the current directory against lib/layers.txt.
 
-    python3 tests/layers.py OBJECT_DIRECTORY
+    python3 tests/layers.py OBJECT_DIRECTORY [CYCLE_FILES_MAX]
 
 Dependencies are read from the includes and from the symbols of the objects, so a function that is declared in a lower
 module and defined in a higher one is found too.
@@ -93,7 +93,7 @@ def find_cycles(uses):
     return sorted(component for component in components if len(component) > 1)
 
 
-def check_symbols(layers, objects):
+def check_symbols(layers, objects, limit):
     defined, needed = read_symbols(objects)
     for name, source in defined.items():
         if not name.startswith(("sc_", "__asan", "__odr")):
@@ -108,19 +108,19 @@ def check_symbols(layers, objects):
         print("layers: cycle:", *(source.relative_to(LIB) for source in cycle))
     count = sum(map(len, cycles))
     print(f"layers: {count} of {len(uses)} files are in link-level cycles")
-    if count > CYCLE_FILES_MAX:
-        yield f"{count} files are in link-level cycles; the limit is {CYCLE_FILES_MAX}"
+    if count > limit:
+        yield f"{count} files are in link-level cycles; the limit is {limit}"
 
 
-def main():
+def main(objects, limit=CYCLE_FILES_MAX):
     layers = read_layers()
     problems = list(check_directories(layers))
     if not problems:
-        problems = [*check_sizes(layers), *check_includes(layers), *check_symbols(layers, Path(sys.argv[1]))]
+        problems = [*check_sizes(layers), *check_includes(layers), *check_symbols(layers, Path(objects), int(limit))]
     for problem in problems:
         print("layers:", problem, file=sys.stderr)
     return 1 if problems else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(*sys.argv[1:]))

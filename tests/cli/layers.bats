@@ -1,0 +1,61 @@
+# tests/layers.py finds each kind of structural fault, in a small tree built for the purpose.
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	mkdir -p bin lib/{base,cast/wire,msg}
+	printf '%s\n' 'base zlib.h' cast/wire msg >lib/layers.txt
+	touch lib/base/{a,a_internal}.h lib/cast/wire/b.h lib/msg/c.h
+}
+
+# define FILE FUNCTION CALLEE: a source and its object.
+define() {
+	echo "void $3(void); void $2(void) { $3(); }" >"lib/$1.c"
+	gcc -c -o "lib/$1.o" "lib/$1.c"
+}
+
+layers() { python3 "$SC_ROOT/tests/layers.py" . "${1:-0}"; }
+
+@test "includes and calls that point down pass" {
+	echo '#include "base/a.h"' >lib/cast/wire/b.h
+	define base/a sc_a sync
+	define msg/c sc_c sc_a
+	run -0 layers
+}
+
+@test "includes that point up, across protocols, or at a private header fail" {
+	echo '#include "msg/c.h"' >lib/base/a.h
+	printf '#include %s\n' '"cast/wire/b.h"' '"base/a_internal.h"' '<zlib.h>' >lib/msg/c.h
+	run -1 layers
+	[[ $output == *'lib/base/a.h:1: lib/base may not include msg/c.h'* ]]
+	[[ $output == *'lib/msg/c.h:1: lib/msg may not include cast/wire/b.h'* ]]
+	[[ $output == *'lib/msg/c.h:2: base/a_internal.h is internal to lib/base'* ]]
+	[[ $output == *'lib/msg/c.h:3: <zlib.h> belongs in lib/base'* ]]
+}
+
+@test "an upward call fails without an include, and so does a name without the prefix" {
+	define base/a sc_a plain
+	define msg/c plain sync
+	run -1 layers
+	[[ $output == *'lib/base/a.c may not use plain of lib/msg/c.c'* && $output == *'lib/msg/c.c exports plain'* ]]
+}
+
+@test "files in link-level cycles are counted against the limit" {
+	define msg/a sc_a sc_b
+	define msg/b sc_b sc_c
+	define msg/c sc_c sc_a
+	define msg/d sc_d sc_a
+	run -0 layers 3
+	run -1 layers 2
+	[[ $output == *'cycle: msg/a.c msg/b.c msg/c.c'$'\n'* ]]
+}
+
+@test "an oversized or unlisted directory fails" {
+	touch lib/msg/{1..30}.h
+	run -1 layers
+	[[ $output == *'lib/msg has 31 files'* ]]
+	touch lib/cast/d.h
+	run -1 layers
+	[[ $output == *'lib/cast is not in lib/layers.txt'* ]]
+}
