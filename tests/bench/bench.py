@@ -8,6 +8,7 @@ The peers come from setup.sh, which run.sh runs first; a row whose peer is missi
 Everything is on loopback and in one temporary folder (on the file system that is to be measured: --tmp).
 """
 import argparse
+import fnmatch
 import json
 import os
 import shutil
@@ -21,6 +22,7 @@ import time
 
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
+from release import release_benches
 from streams import bench_streams
 
 SCHEMA = {
@@ -42,6 +44,7 @@ class Bench:
         self.rounds = rounds
         self.dir = tempfile.mkdtemp(prefix="sc-bench-", dir=tmp)
         self.children = []
+        self.pairs = ["--pairs"]
 
     def path(self, name):
         return os.path.join(self.dir, name)
@@ -142,7 +145,7 @@ def fan_once(b, side, conns, seconds=2.0):
         path, more = "/", []
     else:
         # Stopping it in mid-stream makes it report unsent input.
-        server, port = b.serve("--max-clients", "0", "--pairs", "feed=-", stdin=feeder.stdout, stderr=subprocess.DEVNULL)
+        server, port = b.serve("--max-clients", "0", *b.pairs, "feed=-", stdin=feeder.stdout, stderr=subprocess.DEVNULL)
         path, more = "/feed", ["--greeting"]
     feeder.stdout.close()
     got = b.fan(port, path, "--conns", str(conns), "--secs", str(seconds), "--warmup", "0.5", "--credit", credit,
@@ -495,7 +498,8 @@ def bench_pause(b):
 BENCHES = {"fanout": bench_fanout, "append": bench_append, "bulk": bench_bulk, "replay": bench_replay,
            "latency": bench_latency, "memory": bench_memory, "scan": bench_scan, "segments": bench_segments,
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
-           "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing)}
+           "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing),
+           **release_benches(record, missing, fan_once)}
 
 
 def main():
@@ -503,13 +507,16 @@ def main():
     p.add_argument("--build", default="build")
     p.add_argument("--tmp", default=None, help="folder on the file system to measure")
     p.add_argument("--rounds", type=int, default=5)
-    p.add_argument("--only", default=",".join(BENCHES), help="of " + ", ".join(BENCHES))
+    p.add_argument("--only", default=",".join(BENCHES), help="names or globs, of " + ", ".join(BENCHES))
     p.add_argument("--json", help="write the figures to this file as well")
     o = p.parse_args()
+    names = []
+    for pattern in o.only.split(","):
+        names += fnmatch.filter(BENCHES, pattern) or p.error("no group is named '%s'; see --help" % pattern)
     b = Bench(o.build, o.tmp, o.rounds)
     try:
         print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
-        for name in o.only.split(","):
+        for name in names:
             BENCHES[name](b)
     finally:
         b.close()

@@ -6,6 +6,8 @@
 #     mosquitto    the MQTT broker
 #     lwspair      peers/lwspair.c over libwebsockets: a bare ping-pong
 #     wsmsg        the published Python server, pinned as for the tests
+#     python       streamcast's Python client, shared with the tests
+#     release      sc's first release, built from this clone's history
 # Each leaves NAME.stamp where it is there, and NAME.why, one line, where it cannot be had: then bench.py measures the rest.
 set -uo pipefail
 
@@ -59,20 +61,12 @@ debian() {
 }
 
 # shellcheck disable=SC2317
-# Against the library of the system, where its headers are, else against one unpacked here.
-lay_lwspair() {
-	local flags libs
-
-	if pkg-config --exists libwebsockets; then
-		flags=$(pkg-config --cflags --libs libwebsockets)
-	else
-		debian libwebsockets libwebsockets-dev || return 1
-		libs=$out/libwebsockets/usr/lib/$(gcc -print-multiarch)
-		# by the library's own name: what is installed already was not unpacked
-		flags="-I$out/libwebsockets/usr/include -L$libs -Wl,-rpath,$libs -l:$(readlink "$libs/libwebsockets.so")"
-	fi
-	# shellcheck disable=SC2086 # flags are words
-	gcc -O2 -std=gnu11 -Wall -Wextra -o "$out/lwspair" "$here/peers/lwspair.c" $flags
+build_release() { # COMMIT
+	rm -rf "$out/release"
+	mkdir "$out/release" || return 1
+	git -C "$here/../.." archive "$1" Makefile bin lib | tar -x -C "$out/release" ||
+		{ echo "commit $1 is not in this clone: git fetch --unshallow"; return 1; }
+	MAKEFLAGS='' make -s -C "$out/release" -j"$(nproc)" OUT=build all
 }
 
 # shellcheck disable=SC2317
@@ -85,9 +79,11 @@ lay_wsmsg() {
 
 peer redis 1 debian redis redis-server redis-tools
 peer nats 1 debian nats nats-server
-rm -f "$out/durable.stamp" # the tests' set-up has its own stamp
+rm -f "$out"/{durable,python}.stamp # the tests' set-up has its own stamps
+peer python 1 "$here/../interop/setup.sh" python
 peer durable 1 "$here/../interop/setup.sh" durable
 peer mosquitto 1 debian mosquitto mosquitto
-peer lwspair "$(cat "$here/peers/lwspair.c")" lay_lwspair
+peer lwspair "$(cat "$here/peers/lwspair.c")" gcc -O2 -Wall -Wextra -o "$out/lwspair" "$here/peers/lwspair.c" -lwebsockets
 peer wsmsg "$(cat "$here/../interop/wsmsg.txt" <("$python" --version))" lay_wsmsg
+peer release "092279c ${CC-} ${CFLAGS-}" build_release 092279c
 exit 0

@@ -49,10 +49,11 @@ class Server:
                              stdout=subprocess.PIPE, check=True, timeout=300).stdout
         return json.loads(out)
 
-    def anonymous_kb(self):
-        """What it holds itself; pages of files that it has mapped are the system's to keep or drop."""
-        with open(f"/proc/{self.child.pid}/status", encoding="ascii") as f:
-            return next(int(line.split()[1]) for line in f if line.startswith("RssAnon"))
+
+def anonymous_kb(pid):
+    """What it holds itself; pages of files that it has mapped are the system's to keep or drop."""
+    with open(f"/proc/{pid}/status", encoding="ascii") as f:
+        return next(int(line.split()[1]) for line in f if line.startswith("RssAnon"))
 
 
 def floor_mb_s(b, secs=2.0):
@@ -81,9 +82,9 @@ def measure(b, side):
         latency = s.load("latency", "latency", "--count", 500)["latency_us"]
         got["p50"], got["p99"] = latency["p50"], latency["p99"]
     with Server(b, side) as s:
-        before = s.anonymous_kb()
+        before = anonymous_kb(s.child.pid)
         s.load("create", "idle", "--streams", 10000, "--flight", 75)
-        got["idle"], got["whole"] = s.anonymous_kb() - before, s.anonymous_kb()
+        got["idle"], got["whole"] = anonymous_kb(s.child.pid) - before, anonymous_kb(s.child.pid)
     return got
 
 
