@@ -1,9 +1,10 @@
 /* http_pages.c: /health, /metrics, and the counting and telling of requests. */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/jsonw.h"
 #include "durable/server/http_internal.h"
+#include "net/http/metrics.h"
 
 static const char *const method_names[SC_DS_METHOD_KINDS] = { "GET",  "POST",    "PUT",  "DELETE",
 							      "HEAD", "OPTIONS", "OTHER" };
@@ -36,16 +37,16 @@ static void add(atomic_uint_fast64_t *count, uint64_t more)
 static void tell(const struct sc_ds_conn *conn, int64_t took_us)
 {
 	const struct sc_ds_http *http = conn->shard->http;
-	struct sc_bytes fields;
+	struct sc_bytes fields = { .max = 4 << 20 };
+	struct sc_jsonw w = sc_jsonw_bytes(&fields);
 
-	sc_bytes_init(&fields, 4 << 20);
-	if (sc_bytes_puts(&fields, "\"method\":") == 0 &&
-	    sc_bytes_put_json(&fields, sc_span_str(conn->method)) == 0 &&
-	    sc_bytes_puts(&fields, ",\"target\":") == 0 &&
-	    sc_bytes_put_json(&fields, sc_span(conn->target.data, conn->target.len)) == 0 &&
-	    sc_bytes_putf(&fields, ",\"status\":%d,\"received\":%zu,\"sent\":%llu,\"us\":%lld",
-			  conn->status, conn->body.len, (unsigned long long)conn->sent_bytes,
-			  (long long)took_us) == 0)
+	sc_jsonw_str(&w, "method", conn->method);
+	sc_jsonw_span(&w, "target", conn->target);
+	sc_jsonw_i64(&w, "status", conn->status);
+	sc_jsonw_u64(&w, "received", conn->body.len);
+	sc_jsonw_u64(&w, "sent", conn->sent_bytes);
+	sc_jsonw_i64(&w, "us", took_us);
+	if (sc_jsonw_finish(&w) == 0)
 		http->o.say(SC_INFO, sc_bytes_str(&fields), "%s %.*s %d, %zu in, %llu out, %.1f ms",
 			    conn->method, (int)conn->target.len, conn->target.data, conn->status,
 			    conn->body.len, (unsigned long long)conn->sent_bytes,
@@ -88,83 +89,35 @@ void sc_ds_page_health(struct sc_ds_conn *conn)
 	(void)sc_bytes_puts(&answer->body, "ok\n");
 }
 
-static int head(struct sc_bytes *out, const char *name, const char *kind, const char *help)
+static void put_requests(const struct sc_ds_http *http, struct sc_metrics *out)
 {
-	return sc_bytes_putf(out, "# HELP sc_streams_%s %s\n# TYPE sc_streams_%s %s\n", name, help,
-			     name, kind);
-}
-
-static int one(struct sc_bytes *out, const char *name, const char *kind, const char *help,
-	       uint64_t value)
-{
-	int rc = head(out, name, kind, help);
-
-	return rc < 0 ? rc
-		      : sc_bytes_putf(out, "sc_streams_%s %llu\n", name, (unsigned long long)value);
-}
-
-/* LABEL: `method="GET",` or nothing. */
-static int histogram(struct sc_bytes *out, const char *name, const char *label,
-		     const uint64_t *buckets, uint64_t sum_us)
-{
-	size_t len = strlen(label);
-	uint64_t total = 0;
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i <= SC_DS_BOUNDS; i++) {
-		total += buckets[i];
-		if (i < SC_DS_BOUNDS)
-			rc = sc_bytes_putf(out, "sc_streams_%s_bucket{%sle=\"%g\"} %llu\n", name,
-					   label, (double)sc_ds_bounds_us[i] / 1e6,
-					   (unsigned long long)total);
-		else
-			rc = sc_bytes_putf(out, "sc_streams_%s_bucket{%sle=\"+Inf\"} %llu\n", name,
-					   label, (unsigned long long)total);
-	}
-	if (rc == 0 && len)
-		rc = sc_bytes_putf(out,
-				   "sc_streams_%s_sum{%.*s} %.6f\nsc_streams_%s_count{%.*s} %llu\n",
-				   name, (int)len - 1, label, (double)sum_us / 1e6, name,
-				   (int)len - 1, label, (unsigned long long)total);
-	else if (rc == 0)
-		rc = sc_bytes_putf(out, "sc_streams_%s_sum %.6f\nsc_streams_%s_count %llu\n", name,
-				   (double)sum_us / 1e6, name, (unsigned long long)total);
-	return rc;
-}
-
-static int put_requests(const struct sc_ds_http *http, struct sc_bytes *out)
-{
-	int rc = head(out, "http_requests_total", "counter",
-		      "Requests, by method and status; 0 is a connection that ended before its "
-		      "answer.");
-
+	sc_metrics_family(out, "http_requests_total",
+			  "Requests, by method and status; 0 is a connection that ended before its "
+			  "answer.");
 	for (size_t m = 0; m < SC_DS_METHOD_KINDS; m++)
-		for (size_t s = 0; rc == 0 && s < SC_DS_STATUS_KINDS; s++) {
+		for (size_t s = 0; s < SC_DS_STATUS_KINDS; s++) {
 			uint64_t total = 0;
+			char status[12];
 
 			for (size_t i = 0; i < http->shard_count; i++)
 				total += atomic_load_explicit(
 					&http->shards[i].counts.requests[m][s],
 					memory_order_relaxed);
-			if (total)
-				rc = sc_bytes_putf(out,
-						   "sc_streams_http_requests_total{method=\"%s\","
-						   "status=\"%d\"} %llu\n",
-						   method_names[m], statuses[s],
-						   (unsigned long long)total);
+			if (!total)
+				continue;
+			snprintf(status, sizeof(status), "%d", statuses[s]);
+			sc_metrics_label(out, "method", sc_span_str(method_names[m]));
+			sc_metrics_sample_by(out, "status", status, total);
 		}
-	return rc;
 }
 
-static int put_durations(const struct sc_ds_http *http, struct sc_bytes *out)
+static void put_durations(const struct sc_ds_http *http, struct sc_metrics *out)
 {
-	static const char name[] = "http_request_duration_seconds";
-	int rc = head(out, name, "histogram",
-		      "From the request line to the last byte of the answer; without live reads.");
-
-	for (size_t m = 0; rc == 0 && m < SC_DS_METHOD_KINDS; m++) {
+	sc_metrics_histogram_family(
+		out, "http_request_duration_seconds",
+		"From the request line to the last byte of the answer; without live reads.");
+	for (size_t m = 0; m < SC_DS_METHOD_KINDS; m++) {
 		uint64_t buckets[SC_DS_BOUNDS + 1] = { 0 }, sum_us = 0, any = 0;
-		char label[40];
 
 		for (size_t i = 0; i < http->shard_count; i++) {
 			const struct sc_ds_counts *c = &http->shards[i].counts;
@@ -176,147 +129,108 @@ static int put_durations(const struct sc_ds_http *http, struct sc_bytes *out)
 				any |= buckets[b];
 			}
 		}
-		snprintf(label, sizeof(label), "method=\"%s\",", method_names[m]);
-		if (any)
-			rc = histogram(out, name, label, buckets, sum_us);
+		if (!any)
+			continue;
+		sc_metrics_label(out, "method", sc_span_str(method_names[m]));
+		sc_metrics_histogram(out, sc_ds_bounds_us, SC_DS_BOUNDS, buckets, sum_us);
 	}
-	return rc;
 }
 
-static int put_face(struct sc_ds_http *http, struct sc_bytes *out)
+static void put_face(struct sc_ds_http *http, struct sc_metrics *out)
 {
 	uint64_t received = 0, sent = 0;
-	int rc;
 
 	for (size_t i = 0; i < http->shard_count; i++) {
 		received += atomic_load(&http->shards[i].counts.received_bytes);
 		sent += atomic_load(&http->shards[i].counts.sent_bytes);
 	}
-	rc = put_requests(http, out);
-	if (rc == 0 && http->webhooks)
-		rc = one(out, "webhook_deliveries_running", "gauge",
-			 "Deliveries to webhooks that are on their way.",
-			 sc_ds_webhooks_running(http->webhooks));
-	if (rc == 0)
-		rc = put_durations(http, out);
-	if (rc == 0)
-		rc = one(out, "http_received_bytes_total", "counter", "Bytes of request bodies.",
-			 received);
-	if (rc == 0)
-		rc = one(out, "http_sent_bytes_total", "counter", "Bytes of answers' bodies.",
-			 sent);
-	if (rc == 0)
-		rc = one(out, "connections", "gauge", "Connections that are open.",
-			 atomic_load(&http->clients));
-	if (rc == 0)
-		rc = one(out, "connections_total", "counter", "Connections that came.",
-			 atomic_load(&http->accepted));
-	if (rc == 0)
-		rc = one(out, "connections_refused_total", "counter",
-			 "Connections refused for a limit.", atomic_load(&http->refused_clients));
-	if (rc == 0)
-		rc = one(out, "body_bytes", "gauge", "Request bodies in memory.",
-			 atomic_load(&http->held));
-	if (rc == 0)
-		rc = one(out, "answer_bytes", "gauge", "Answers in memory.",
-			 atomic_load(&http->held_out));
-	if (rc == 0)
-		rc = sc_bytes_putf(out,
-				   "# HELP sc_streams_live_reads Readers that wait.\n"
-				   "# TYPE sc_streams_live_reads gauge\n"
-				   "sc_streams_live_reads{mode=\"long-poll\"} %zu\n"
-				   "sc_streams_live_reads{mode=\"sse\"} %zu\n",
-				   atomic_load(&http->waiting[0]), atomic_load(&http->waiting[1]));
-	return rc;
+	put_requests(http, out);
+	if (http->webhooks)
+		sc_metrics_put(out, "webhook_deliveries_running",
+			       "Deliveries to webhooks that are on their way.",
+			       sc_ds_webhooks_running(http->webhooks));
+	put_durations(http, out);
+	sc_metrics_put(out, "http_received_bytes_total", "Bytes of request bodies.", received);
+	sc_metrics_put(out, "http_sent_bytes_total", "Bytes of answers' bodies.", sent);
+	sc_metrics_put(out, "connections", "Connections that are open.",
+		       atomic_load(&http->clients));
+	sc_metrics_put(out, "connections_total", "Connections that came.",
+		       atomic_load(&http->accepted));
+	sc_metrics_put(out, "connections_refused_total", "Connections refused for a limit.",
+		       atomic_load(&http->refused_clients));
+	sc_metrics_put(out, "body_bytes", "Request bodies in memory.", atomic_load(&http->held));
+	sc_metrics_put(out, "answer_bytes", "Answers in memory.", atomic_load(&http->held_out));
+	sc_metrics_family(out, "live_reads", "Readers that wait.");
+	sc_metrics_sample_by(out, "mode", "long-poll", atomic_load(&http->waiting[0]));
+	sc_metrics_sample_by(out, "mode", "sse", atomic_load(&http->waiting[1]));
 }
 
-static int put_engine(const struct sc_ds_stats *s, struct sc_bytes *out)
+static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 {
 	const struct {
-		const char *name, *kind, *help;
+		const char *name, *help;
 		uint64_t value;
 	} rows[] = {
-		{ "append_bytes_total", "counter", "Bytes of stored messages.", s->append_bytes },
-		{ "write_failures_total", "counter", "Commits that failed.", s->write_failures },
-		{ "commits_total", "counter", "Commits.", s->commits },
-		{ "calls_total", "counter", "Writes of all kinds that commits have decided.",
-		  s->calls },
-		{ "reads_total", "counter", "Reads of streams.", s->reads },
-		{ "read_bytes_total", "counter", "Bytes read from streams.", s->read_bytes },
-		{ "expired_total", "counter", "Streams that expired.", s->expired },
-		{ "trimmed_bytes_total", "counter", "Bytes of streams that trims gave up.",
-		  s->trimmed },
-		{ "deleted_bytes_total", "counter", "Bytes removed from the store.",
-		  s->deleted_bytes },
-		{ "inflight_bytes", "gauge", "Bytes written and not yet durable.",
-		  s->inflight_bytes },
-		{ "inflight_requests", "gauge", "Writes not yet durable.", s->inflight_calls },
-		{ "waiters", "gauge", "Long-polls and SSE readers that wait for a stream.",
-		  s->waiters },
-		{ "streams", "gauge", "Streams in the store.", s->streams },
-		{ "delete_backlog", "gauge", "Streams whose messages are still to be removed.",
+		{ "append_bytes_total", "Bytes of stored messages.", s->append_bytes },
+		{ "write_failures_total", "Commits that failed.", s->write_failures },
+		{ "commits_total", "Commits.", s->commits },
+		{ "calls_total", "Writes of all kinds that commits have decided.", s->calls },
+		{ "reads_total", "Reads of streams.", s->reads },
+		{ "read_bytes_total", "Bytes read from streams.", s->read_bytes },
+		{ "expired_total", "Streams that expired.", s->expired },
+		{ "trimmed_bytes_total", "Bytes of streams that trims gave up.", s->trimmed },
+		{ "deleted_bytes_total", "Bytes removed from the store.", s->deleted_bytes },
+		{ "inflight_bytes", "Bytes written and not yet durable.", s->inflight_bytes },
+		{ "inflight_requests", "Writes not yet durable.", s->inflight_calls },
+		{ "waiters", "Long-polls and SSE readers that wait for a stream.", s->waiters },
+		{ "streams", "Streams in the store.", s->streams },
+		{ "delete_backlog", "Streams whose messages are still to be removed.",
 		  s->delete_backlog },
-		{ "expiry_due", "gauge", "Streams that have expired and are still to be removed.",
+		{ "expiry_due", "Streams that have expired and are still to be removed.",
 		  s->expiry_due },
-		{ "set_aside", "gauge",
+		{ "set_aside",
 		  "Streams that cannot be expired, trimmed or repaired, being damaged.",
 		  s->set_aside },
-		{ "store_used_bytes", "gauge", "Bytes of the store in use.", s->store_used_bytes },
-		{ "store_file_bytes", "gauge", "Bytes of the store's file.", s->store_file_bytes },
-		{ "subscriptions", "gauge", "Subscriptions.", s->subs },
-		{ "subscription_links", "gauge", "Links of subscriptions to streams.", s->links },
-		{ "subscription_links_pending", "gauge",
+		{ "store_used_bytes", "Bytes of the store in use.", s->store_used_bytes },
+		{ "store_file_bytes", "Bytes of the store's file.", s->store_file_bytes },
+		{ "subscriptions", "Subscriptions.", s->subs },
+		{ "subscription_links", "Links of subscriptions to streams.", s->links },
+		{ "subscription_links_pending",
 		  "Links whose streams have more than was acknowledged.", s->links_pending },
-		{ "subscription_links_refused_total", "counter",
-		  "Links that were not made, for the limit.", s->links_refused },
-		{ "subscription_wakes_total", "counter", "Wakes of subscriptions.", s->wakes },
-		{ "subscription_wakes_unheard_total", "counter",
+		{ "subscription_links_refused_total", "Links that were not made, for the limit.",
+		  s->links_refused },
+		{ "subscription_wakes_total", "Wakes of subscriptions.", s->wakes },
+		{ "subscription_wakes_unheard_total",
 		  "Wakes whose wake stream could not be written.", s->wakes_unheard },
-		{ "subscription_leases_over_total", "counter", "Leases that ended by time.",
-		  s->leases_over },
-		{ "subscription_fenced_total", "counter",
-		  "Requests of workers whose wake was over.", s->fenced },
-		{ "store_ok", "gauge", "1 while the store takes writes.", !s->broken },
+		{ "subscription_leases_over_total", "Leases that ended by time.", s->leases_over },
+		{ "subscription_fenced_total", "Requests of workers whose wake was over.",
+		  s->fenced },
+		{ "store_ok", "1 while the store takes writes.", !s->broken },
 	};
-	int rc = head(out, "appends_total", "counter", "Appends, by what they did.");
 
-	if (rc == 0)
-		rc = sc_bytes_putf(out,
-				   "sc_streams_appends_total{result=\"appended\"} %llu\n"
-				   "sc_streams_appends_total{result=\"closed\"} %llu\n",
-				   (unsigned long long)s->appended, (unsigned long long)s->closed);
-	if (rc == 0)
-		rc = head(out, "appends_rejected_total", "counter", "Appends refused.");
-	if (rc == 0)
-		rc = sc_bytes_putf(
-			out, "sc_streams_appends_rejected_total{reason=\"overloaded\"} %llu\n",
-			(unsigned long long)s->overloaded);
-	if (rc == 0)
-		rc = head(out, "append_duration_seconds", "histogram",
-			  "From an append's acceptance to its durability.");
-	if (rc == 0)
-		rc = histogram(out, "append_duration_seconds", "", s->append_us.buckets,
-			       s->append_us.sum_us);
-	if (rc == 0)
-		rc = head(out, "webhook_deliveries_total", "counter",
+	sc_metrics_family(out, "appends_total", "Appends, by what they did.");
+	sc_metrics_sample_by(out, "result", "appended", s->appended);
+	sc_metrics_sample_by(out, "result", "closed", s->closed);
+	sc_metrics_family(out, "appends_rejected_total", "Appends refused.");
+	sc_metrics_sample_by(out, "reason", "overloaded", s->overloaded);
+	sc_metrics_histogram_family(out, "append_duration_seconds",
+				    "From an append's acceptance to its durability.");
+	sc_metrics_histogram(out, sc_ds_bounds_us, SC_DS_BOUNDS, s->append_us.buckets,
+			     s->append_us.sum_us);
+	sc_metrics_family(out, "webhook_deliveries_total",
 			  "Deliveries to webhooks, by what became of them.");
-	if (rc == 0)
-		rc = sc_bytes_putf(out,
-				   "sc_streams_webhook_deliveries_total{result=\"done\"} %llu\n"
-				   "sc_streams_webhook_deliveries_total{result=\"taken\"} %llu\n"
-				   "sc_streams_webhook_deliveries_total{result=\"failed\"} %llu\n",
-				   (unsigned long long)s->hooks_done,
-				   (unsigned long long)s->hooks_taken,
-				   (unsigned long long)s->hooks_failed);
-	for (size_t i = 0; rc == 0 && i < sizeof(rows) / sizeof(*rows); i++)
-		rc = one(out, rows[i].name, rows[i].kind, rows[i].help, rows[i].value);
-	return rc;
+	sc_metrics_sample_by(out, "result", "done", s->hooks_done);
+	sc_metrics_sample_by(out, "result", "taken", s->hooks_taken);
+	sc_metrics_sample_by(out, "result", "failed", s->hooks_failed);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		sc_metrics_put(out, rows[i].name, rows[i].help, rows[i].value);
 }
 
 void sc_ds_page_metrics(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
+	struct sc_metrics m = { .out = &answer->body, .prefix = "sc_streams_" };
 	struct sc_ds_stats stats;
 	struct sc_err err;
 	int rc = sc_ds_stats(http->ds, &stats, &err);
@@ -328,20 +242,12 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	}
 	answer->status = 200;
 	answer->cache = SC_DS_CACHE_NO_STORE;
-	rc = sc_bytes_puts(&answer->type, "text/plain; version=0.0.4; charset=utf-8");
-	if (rc == 0)
-		rc = head(&answer->body, "info", "gauge", "The program's version.");
-	if (rc == 0)
-		rc = sc_bytes_putf(&answer->body, "sc_streams_info{version=\"%s\"} 1\n",
-				   SC_VERSION);
-	if (rc == 0)
-		rc = one(&answer->body, "start_time_seconds", "gauge",
-			 "When the server started, since 1970 UTC.",
-			 (uint64_t)(http->began_us / 1000000));
-	if (rc == 0)
-		rc = put_face(http, &answer->body);
-	if (rc == 0)
-		rc = put_engine(&stats, &answer->body);
-	if (rc < 0)
+	sc_metrics_family(&m, "info", "The program's version.");
+	sc_metrics_sample_by(&m, "version", SC_VERSION, 1);
+	sc_metrics_put(&m, "start_time_seconds", "When the server started, since 1970 UTC.",
+		       (uint64_t)(http->began_us / 1000000));
+	put_face(http, &m);
+	put_engine(&stats, &m);
+	if (m.rc < 0 || sc_bytes_puts(&answer->type, SC_METRICS_TYPE) < 0)
 		sc_ds_answer_busy(answer, "out of memory");
 }
