@@ -1,80 +1,38 @@
 /* sse.c: a batch as server-sent events. */
 #include "durable/wire/sse.h"
 
-#include <string.h>
-
-#include "base/base64.h"
+#include "base/jsonw.h"
 #include "durable/wire/text.h"
-
-/*
- * Each line under a "data:" of its own; a leading blank is doubled, because parsers take one off.
- * LF is looked for once a line that ends with one, so that a payload of CRs costs no more than
- * another.
- */
-static int put_lines(struct sc_bytes *out, struct sc_span payload)
-{
-	const char *at = payload.len ? payload.data : "", *end = at + payload.len, *lf = NULL;
-	int rc = 0;
-
-	for (;;) {
-		const char *stop;
-
-		if (!lf || lf < at) {
-			lf = memchr(at, '\n', (size_t)(end - at));
-			if (!lf)
-				lf = end;
-		}
-		stop = memchr(at, '\r', (size_t)(lf - at));
-		if (!stop)
-			stop = lf;
-		rc = sc_bytes_puts(out, stop > at && *at == ' ' ? "data: " : "data:");
-		if (rc == 0)
-			rc = sc_bytes_put(out, at, (size_t)(stop - at));
-		if (rc == 0)
-			rc = sc_bytes_putc(out, '\n');
-		if (rc < 0 || stop == end)
-			return rc;
-		at = stop + (end - stop > 1 && stop[0] == '\r' && stop[1] == '\n' ? 2 : 1);
-	}
-}
-
-static int put_data(struct sc_bytes *out, const struct sc_ds_batch *batch)
-{
-	int rc = sc_bytes_puts(out, "event: data\n");
-
-	if (rc == 0 && !batch->base64)
-		rc = put_lines(out, batch->payload);
-	if (rc == 0 && batch->base64)
-		rc = sc_bytes_puts(out, "data:");
-	if (rc == 0 && batch->base64)
-		rc = sc_base64_put(out, batch->payload);
-	if (rc == 0 && batch->base64)
-		rc = sc_bytes_putc(out, '\n');
-	if (rc == 0)
-		rc = sc_bytes_putc(out, '\n');
-	return rc;
-}
+#include "net/http/sse.h"
 
 static int put_control(struct sc_bytes *out, const struct sc_ds_batch *batch)
 {
-	char offset[SC_DS_OFFSET_TEXT];
-	int rc;
+	char offset[SC_DS_OFFSET_TEXT], json[256];
+	struct sc_sse_message event = { .name = "control", .form = SC_SSE_TEXT };
+	struct sc_jsonw w = sc_jsonw_fixed(json, sizeof(json));
 
 	sc_ds_offset_format(batch->next, offset);
-	rc = sc_bytes_putf(out, "event: control\ndata:{\"streamNextOffset\":\"%s\"", offset);
-	if (rc == 0 && !batch->ended)
-		rc = sc_bytes_putf(out, ",\"streamCursor\":\"%s\"", batch->cursor);
-	if (rc == 0 && (batch->up_to_date || batch->ended))
-		rc = sc_bytes_puts(out, ",\"upToDate\":true");
-	if (rc == 0 && batch->ended)
-		rc = sc_bytes_puts(out, ",\"streamClosed\":true");
-	return rc < 0 ? rc : sc_bytes_puts(out, "}\n\n");
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "streamNextOffset", offset);
+	if (!batch->ended)
+		sc_jsonw_str(&w, "streamCursor", batch->cursor);
+	if (batch->up_to_date || batch->ended)
+		sc_jsonw_bool(&w, "upToDate", true);
+	if (batch->ended)
+		sc_jsonw_bool(&w, "streamClosed", true);
+	if (sc_jsonw_finish(&w) < 0)
+		return SC_E_NOMEM;
+	event.data = sc_span_str(json);
+	return sc_sse_put(out, &event);
 }
 
 int sc_ds_sse_put(struct sc_bytes *out, const struct sc_ds_batch *batch)
 {
+	struct sc_sse_message event = { .name = "data",
+					.data = batch->payload,
+					.form = batch->base64 ? SC_SSE_BASE64 : SC_SSE_TEXT };
 	size_t before = out->len;
-	int rc = batch->has_data ? put_data(out, batch) : 0;
+	int rc = batch->has_data ? sc_sse_put(out, &event) : 0;
 
 	if (rc == 0)
 		rc = put_control(out, batch);
@@ -85,5 +43,5 @@ int sc_ds_sse_put(struct sc_bytes *out, const struct sc_ds_batch *batch)
 
 int sc_ds_sse_comment(struct sc_bytes *out)
 {
-	return sc_bytes_puts(out, ":\n\n");
+	return sc_bytes_puts(out, SC_SSE_KEEP_ALIVE);
 }

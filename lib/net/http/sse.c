@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "base/base64.h"
+
 void sc_sse_init(struct sc_sse *s, size_t data_max)
 {
 	memset(s, 0, sizeof(*s));
@@ -115,5 +117,73 @@ int sc_sse_read(struct sc_sse *s, const char *data, size_t len, size_t *ret_used
 		}
 	}
 	*ret_used = at;
+	return 0;
+}
+
+/*
+ * Each line under a "data:" of its own; a leading blank is doubled, because parsers take one off.
+ * LF is looked for once a line that ends with one, so that a payload of CRs costs no more than
+ * another.
+ */
+static int put_lines(struct sc_bytes *out, struct sc_span payload)
+{
+	const char *at = payload.len ? payload.data : "", *end = at + payload.len, *lf = NULL;
+	int rc = 0;
+
+	for (;;) {
+		const char *stop;
+
+		if (!lf || lf < at) {
+			lf = memchr(at, '\n', (size_t)(end - at));
+			if (!lf)
+				lf = end;
+		}
+		stop = memchr(at, '\r', (size_t)(lf - at));
+		if (!stop)
+			stop = lf;
+		rc = sc_bytes_puts(out, stop > at && *at == ' ' ? "data: " : "data:");
+		if (rc == 0)
+			rc = sc_bytes_put(out, at, (size_t)(stop - at));
+		if (rc == 0)
+			rc = sc_bytes_putc(out, '\n');
+		if (rc < 0 || stop == end)
+			return rc;
+		at = stop + (end - stop > 1 && stop[0] == '\r' && stop[1] == '\n' ? 2 : 1);
+	}
+}
+
+static int put_field(struct sc_bytes *out, const char *prefix, struct sc_span value)
+{
+	return SC_BYTES_JOIN(out, sc_span_str(prefix), value, SC_SPAN("\n"));
+}
+
+static int put_id(struct sc_bytes *out, const uint64_t *id)
+{
+	char digits[20];
+
+	return id ? put_field(out, "id: ", sc_span(digits, sc_u64_digits(digits, *id))) : 0;
+}
+
+static int put_data(struct sc_bytes *out, const struct sc_sse_message *m)
+{
+	if (m->form == SC_SSE_LINE)
+		return put_field(out, "data: ", m->data);
+	if (m->form == SC_SSE_TEXT)
+		return put_lines(out, m->data);
+	if (sc_bytes_puts(out, "data:") < 0 || sc_base64_put(out, m->data) < 0)
+		return SC_E_NOMEM;
+	return sc_bytes_putc(out, '\n');
+}
+
+int sc_sse_put(struct sc_bytes *out, const struct sc_sse_message *m)
+{
+	size_t before = out->len;
+	int rc = m->name ? put_field(out, "event: ", sc_span_str(m->name)) : put_id(out, m->id);
+
+	if (rc < 0 || put_data(out, m) < 0 || (m->name && put_id(out, m->id) < 0) ||
+	    sc_bytes_putc(out, '\n') < 0) {
+		out->len = before;
+		return SC_E_NOMEM;
+	}
 	return 0;
 }

@@ -1,12 +1,12 @@
 /*
- * net/http/sse.h: server-sent events out of their bytes. No descriptors.
+ * net/http/sse.h: reading and writing server-sent events. No descriptors.
  *
  * Owns      its buffers; an event is good until the next call.
  * Units     sizes in bytes.
  * Errors    SC_E_PROTOCOL (an event is longer than it may be), SC_E_NOMEM.
  * Safety    pure.
  * Source    the HTML standard, 9.2.6 "Interpreting an event stream". Bytes are passed on as they
- *           are, not decoded; id and retry are of no use here.
+ *           are, not decoded; the reader ignores id and retry.
  */
 #ifndef SC_NET_HTTP_SSE_H
 #define SC_NET_HTTP_SSE_H
@@ -35,5 +35,22 @@ void sc_sse_begin(struct sc_sse *sse);  /* another stream */
 /* Take some of the bytes: 1 an event with data, 0 all were used. */
 int sc_sse_read(struct sc_sse *sse, const char *data, size_t len, size_t *ret_used,
 		struct sc_sse_event *ret_event, struct sc_err *err);
+
+#define SC_SSE_KEEP_ALIVE ":\n\n" /* an empty comment */
+
+enum sc_sse_form {
+	SC_SSE_LINE,   /* known to hold no CR or LF, so it is not scanned */
+	SC_SSE_TEXT,   /* any text: one data field per line */
+	SC_SSE_BASE64, /* any bytes */
+};
+
+struct sc_sse_message {
+	const char *name;   /* NULL: none */
+	const uint64_t *id; /* NULL: none. It follows the data of a named event, else precedes it */
+	struct sc_span data;
+	enum sc_sse_form form;
+};
+/* Appends one event. On failure OUT is unchanged. */
+int sc_sse_put(struct sc_bytes *out, const struct sc_sse_message *message);
 
 #endif
