@@ -50,3 +50,12 @@ void sc_port_opts_fill(const struct sc_port_opts *opts, const char *const *stand
 	ret_options->ping_ms = opts->ping_ms;
 	ret_options->pong_ms = opts->pong_ms;
 }
+
+void sc_port_opts_service(const struct sc_port_opts *opts, const char *const *standard,
+			  struct sc_service_options *ret_service)
+{
+	sc_port_opts_fill(opts, standard, &ret_service->server);
+	ret_service->token_file = opts->token_file;
+	ret_service->ready_fd = opts->ready_fd;
+	ret_service->say = sc_say_fields;
+}

@@ -14,7 +14,7 @@
 #include <stddef.h>
 
 #include "cli/opt.h"
-#include "net/ws/server.h"
+#include "net/ws/service.h"
 
 struct sc_port_opts {
 	struct sc_opt_list listen, origins, hosts;
@@ -41,6 +41,16 @@ struct sc_port_opts {
 	  .help = "the key of --" TLS "cert" }, \
 	{ .name = "client-ca", .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(IN, AT.client_ca), \
 	  .help = "take only " WHO " with a certificate signed by one of these" }
+/* A file option, as --NAME and as --tls-NAME. */
+#define SC_PORT_PEM_OPTION(NAME, INTO, HELP) \
+	{ .name = NAME, .kind = SC_OPT_FILE, .arg = "FILE", .into = INTO, .help = HELP }, \
+	{ .name = "tls-" NAME, .kind = SC_OPT_FILE, .arg = "FILE", .into = INTO, .help = "the same as --" NAME }
+#define SC_PORT_CERT_OPTIONS(IN, AT, WHO) \
+	SC_PORT_PEM_OPTION("cert", offsetof(IN, AT.cert), \
+			   "speak TLS with the certificate in this PEM file (read again on SIGHUP)"), \
+	SC_PORT_PEM_OPTION("key", offsetof(IN, AT.key), "the key of --cert"), \
+	SC_PORT_PEM_OPTION("client-ca", offsetof(IN, AT.client_ca), \
+			   "take only " WHO " with a certificate signed by one of these")
 /* MORE: what the lines of the file are. */
 #define SC_PORT_TOKEN_OPTION(IN, AT, MORE) \
 	{ .name = "token-file", .letter = 'T', .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(IN, AT.token_file), \
@@ -80,5 +90,7 @@ void sc_port_opts_listen(const struct sc_port_opts *opts, const char *const *sta
  * standard values. */
 void sc_port_opts_fill(const struct sc_port_opts *opts, const char *const *standard,
 		       struct sc_server_options *ret_options);
+void sc_port_opts_service(const struct sc_port_opts *opts, const char *const *standard,
+			  struct sc_service_options *ret_service);
 
 #endif

@@ -1,0 +1,163 @@
+/* net/ws/service.c: start-up, tokens, signals and shutdown of sc-serve and sc-broker. */
+#include "net/ws/service.h"
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "base/file.h"
+#include "base/jsonw.h"
+
+#define BODY_MAX (64u << 20)
+
+void sc_service_say(const struct sc_service *service, enum sc_level level, const char *format, ...)
+{
+	char text[1600];
+	va_list args;
+
+	if (!service->o->say)
+		return;
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	service->o->say(level, NULL, "%s", text);
+}
+
+void sc_service_say_err(const struct sc_service *service, enum sc_level level,
+			const struct sc_err *err, const char *consequence)
+{
+	char line[1200];
+
+	sc_err_line(err, line, sizeof(line));
+	sc_service_say(service, level, consequence ? "%s; %s" : "%s", line, consequence);
+}
+
+static void reload_tokens(struct sc_service *service)
+{
+	struct sc_err err;
+
+	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++)
+		if (service->tokens[i] && sc_tokens_refresh(service->tokens[i], &err) < 0)
+			sc_service_say_err(service, SC_WARNING, &err, "the old tokens stay");
+}
+
+bool sc_service_needs_token(const struct sc_service *service)
+{
+	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++)
+		if (service->tokens[i])
+			return true;
+	return false;
+}
+
+unsigned sc_service_allow(struct sc_service *service, struct sc_span authorization)
+{
+	unsigned may = 0;
+
+	reload_tokens(service);
+	for (size_t i = 0; authorization.data && i < SC_SERVICE_TOKEN_SOURCES; i++)
+		if (service->tokens[i])
+			may |= sc_tokens_allow(service->tokens[i], authorization);
+	return may;
+}
+
+static void respond(struct sc_service *service, int rc, int status, const char *type,
+		    struct sc_reply *reply)
+{
+	reply->type = type;
+	reply->status = rc < 0 ? 503 : status;
+	reply->body = sc_span(service->body.data, rc < 0 ? 0 : service->body.len);
+}
+
+void sc_service_page(struct sc_service *service, const char *type,
+		     int (*write)(void *arg, struct sc_bytes *out), struct sc_reply *reply)
+{
+	sc_bytes_clear(&service->body);
+	respond(service, write(service->arg, &service->body), 200, type, reply);
+}
+
+void sc_service_health(struct sc_service *service, const char *problem, struct sc_reply *reply)
+{
+	struct sc_jsonw w;
+
+	sc_bytes_clear(&service->body);
+	w = sc_jsonw_bytes(&service->body);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "status", problem ? problem : "ok");
+	respond(service, sc_jsonw_finish_line(&w), problem ? 503 : 200, "application/json", reply);
+}
+
+static void on_signal(void *arg, int signo)
+{
+	struct sc_service *service = arg;
+	struct sc_err err;
+
+	if (signo == SIGHUP) {
+		if (service->o->server.cert && sc_server_reload_tls(service->server, &err) < 0)
+			sc_service_say_err(service, SC_WARNING, &err, "the old certificate stays");
+		reload_tokens(service);
+	} else if (service->signo) {
+		sc_loop_stop(service->loop);
+	} else {
+		service->signo = signo;
+		sc_service_say(service, SC_INFO, "ending on signal %d", signo);
+		service->stop(service->arg);
+	}
+}
+
+int sc_service_open(struct sc_service *service, const struct sc_service_options *options,
+		    const struct sc_token_word *words, struct sc_err *err)
+{
+	int rc;
+
+	*service = (struct sc_service){ .o = options };
+	sc_bytes_init(&service->body, BODY_MAX);
+	sc_raise_descriptors();
+	rc = sc_loop_new(&service->loop, err);
+	if (rc == 0 && options->token_file)
+		rc = sc_tokens_open(options->token_file, words, &service->tokens[0], err);
+	return rc;
+}
+
+int sc_service_listen(struct sc_service *service, const struct sc_server_hooks *hooks,
+		      void (*stop)(void *arg), void *arg, struct sc_err *err)
+{
+	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+	struct sc_server_options options = service->o->server;
+	int rc = 0;
+
+	service->stop = stop;
+	service->arg = arg;
+	options.tokens = sc_service_needs_token(service);
+	for (size_t i = 0; rc == 0 && i < SC_COUNT(signals); i++)
+		rc = sc_loop_signal(service->loop, signals[i], on_signal, service, err);
+	return rc < 0 ? rc
+		      : sc_server_new(service->loop, &options, hooks, arg, &service->server, err);
+}
+
+static void stop_loop(void *loop)
+{
+	sc_loop_stop(loop);
+}
+
+void sc_service_shutdown(struct sc_service *service, int code, const char *reason)
+{
+	if (service->closing)
+		return;
+	service->closing = true;
+	sc_server_shutdown(service->server, code, reason, service->o->grace_ms, stop_loop,
+			   service->loop);
+}
+
+void sc_service_disconnect(struct sc_service *service)
+{
+	sc_server_free(service->server);
+	service->server = NULL;
+}
+
+void sc_service_close(struct sc_service *service)
+{
+	sc_service_disconnect(service);
+	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++)
+		sc_tokens_close(service->tokens[i]);
+	sc_loop_free(service->loop);
+	sc_bytes_done(&service->body);
+}
