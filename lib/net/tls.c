@@ -28,13 +28,15 @@ struct sc_tls {
 	SSL *ssl;
 	int fd;
 	struct sc_tls *lower;
+	const struct sc_tls_transport *transport; /* or NULL */
+	void *transport_arg;
 	bool insecure, broken, untrusted;
 	enum sc_tls_heard heard;
 	int errnum; /* of the socket below */
 	char name[256];
 };
 
-/* The transport below: send and recv without SIGPIPE, or another TLS connection. */
+/* The transport below: send and recv without SIGPIPE, another TLS connection, or the owner's. */
 
 static int below_again(BIO *bio, struct sc_tls *t, ssize_t rc, bool reading)
 {
@@ -61,10 +63,14 @@ static int below_read(BIO *bio, char *data, int size)
 	ssize_t n;
 
 	BIO_clear_retry_flags(bio);
-	if (t->lower)
+	if (t->transport)
+		n = (ssize_t)t->transport->read(t->transport_arg, data, (size_t)size);
+	else if (t->lower)
 		n = sc_tls_read(t->lower, data, (size_t)size, NULL);
 	else
 		n = recv(t->fd, data, (size_t)size, 0);
+	if (t->transport && n == 0)
+		n = SC_TLS_READ;
 	if (n > 0 && t->heard == SC_TLS_NOTHING)
 		t->heard = judge_first((unsigned char)data[0]);
 	return n >= 0 ? (int)n : below_again(bio, t, n, true);
@@ -73,10 +79,12 @@ static int below_read(BIO *bio, char *data, int size)
 static int below_write(BIO *bio, const char *data, int len)
 {
 	struct sc_tls *t = BIO_get_data(bio);
-	ssize_t n;
+	ssize_t n = len;
 
 	BIO_clear_retry_flags(bio);
-	if (t->lower)
+	if (t->transport)
+		t->transport->write(t->transport_arg, data, (size_t)len);
+	else if (t->lower)
 		n = sc_tls_write(t->lower, data, (size_t)len, NULL);
 	else
 		n = send(t->fd, data, (size_t)len, MSG_NOSIGNAL);
@@ -343,6 +351,13 @@ int sc_tls_accept(struct sc_tls_context *c, int fd, struct sc_tls **ret_tls, str
 	SSL_set_accept_state(t->ssl);
 	*ret_tls = t;
 	return 0;
+}
+
+void sc_tls_set_transport(struct sc_tls *t, const struct sc_tls_transport *transport, void *arg)
+{
+	t->transport = transport;
+	t->transport_arg = arg;
+	SSL_set_read_ahead(t->ssl, 1); /* a record's header and body in one read */
 }
 
 void sc_tls_free(struct sc_tls *t)

@@ -45,6 +45,14 @@ int sc_tls_new(struct sc_tls_context *context, const char *name, int fd, struct 
 int sc_tls_accept(struct sc_tls_context *context, int fd, struct sc_tls **ret_tls, struct sc_err *err);
 void sc_tls_free(struct sc_tls *tls);
 
+/* Replaces the socket calls, for an owner that counts and buffers the encrypted bytes. It detects
+ * errors and the end of input itself. SC_TLS_WRITE never occurs then. */
+struct sc_tls_transport {
+	size_t (*read)(void *arg, char *into, size_t size);     /* 0: nothing now */
+	void (*write)(void *arg, const char *data, size_t len); /* accepts everything */
+};
+void sc_tls_set_transport(struct sc_tls *tls, const struct sc_tls_transport *transport, void *arg);
+
 enum { SC_TLS_READ = -1000, SC_TLS_WRITE = -1001 }; /* go on when the socket can be read, written */
 
 /* 0 done, SC_TLS_READ or _WRITE, or a failure. */

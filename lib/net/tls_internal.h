@@ -1,5 +1,5 @@
 /*
- * net/tls_internal.h: what a server that moves the bytes itself (server_tls.c) needs of a context.
+ * net/tls_internal.h: the OpenSSL object behind a context.
  *
  * Owns      nothing: the context keeps what it hands out.
  * Units     none.

@@ -1,4 +1,4 @@
-/* net/http/http.c: request heads in, answer heads out. */
+/* net/http/http.c: parses request heads. */
 #include "net/http/http.h"
 
 #include <stdio.h>
@@ -232,22 +232,6 @@ const char *sc_http_reason(int status)
 		if (list[i].status == status)
 			return list[i].reason;
 	return "Status";
-}
-
-int sc_http_put_head(struct sc_bytes *out, int status, const char *type, const char *extra,
-		     int64_t length)
-{
-	int rc = sc_bytes_putf(out, "HTTP/1.1 %d %s\r\n", status, sc_http_reason(status));
-
-	if (rc == 0 && type)
-		rc = sc_bytes_putf(out, "Content-Type: %s\r\n", type);
-	if (rc == 0 && length >= 0)
-		rc = sc_bytes_putf(out, "Content-Length: %lld\r\n", (long long)length);
-	if (rc == 0 && extra)
-		rc = sc_bytes_puts(out, extra);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "Connection: close\r\n\r\n");
-	return rc;
 }
 
 bool sc_http_accept(struct sc_span key, char ret_text[SC_HTTP_ACCEPT_TEXT])

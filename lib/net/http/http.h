@@ -1,10 +1,9 @@
 /*
- * net/http/http.h: the head of an HTTP/1.1 request, read strictly, and the head of an answer.
+ * net/http/http.h: the head of an HTTP/1.1 request, read strictly, and reason phrases.
  *
  * Owns      nothing; spans point into the text that was parsed.
  * Units     bytes.
- * Errors    sc_http_parse returns 0 or the HTTP status to refuse with; the writers are those of
- *           base/bytes.h.
+ * Errors    sc_http_parse returns 0 or the HTTP status to refuse with.
  * Safety    pure functions over any bytes; any thread.
  * Source    RFC 9110, RFC 9112, RFC 6455 4.2.
  */
@@ -38,6 +37,7 @@ size_t sc_http_head_end(const char *data, size_t len, size_t from);
 bool sc_http_begins(char first);
 /* To a request in plain text on a port that speaks TLS. */
 #define SC_HTTP_WANTS_TLS "this port speaks TLS: write the URL with https:// or wss://"
+#define SC_HTTP_HEAD_TOO_LARGE "the request's head is too large"
 int sc_http_parse(const char *data, size_t len, struct sc_http_head *ret_head);
 /* The first field of that name (any case), or an empty span with NULL data. */
 struct sc_span sc_http_field(const struct sc_http_head *head, const char *name);
@@ -53,10 +53,6 @@ bool sc_http_lists(const struct sc_http_head *head, const char *name, const char
 struct sc_span sc_http_path(struct sc_span target);
 
 const char *sc_http_reason(int status);
-/* The head of an answer, "Connection: close" always; type may be NULL; extra: more lines, each
- * with its CRLF, may be NULL; length -1 leaves Content-Length out. */
-int sc_http_put_head(struct sc_bytes *out, int status, const char *type, const char *extra,
-		     int64_t length);
 
 /* Sec-WebSocket-Accept for a key; false when the key is not 16 bytes in base64. */
 #define SC_HTTP_ACCEPT_TEXT 29

@@ -43,10 +43,7 @@ struct sc_request {
 	bool upgrade;                 /* asks for a WebSocket */
 	bool tls;
 	bool untrusted;               /* from a foreign page, and no token is required: see net/http/access.h */
-	const void *fields;           /* for sc_request_field */
 };
-/* Any other field by its name (any case); NULL data when absent. */
-struct sc_span sc_request_field(const struct sc_request *request, const char *name);
 
 /* An answer. Texts must live until the hook returned. */
 struct sc_reply {
@@ -141,7 +138,6 @@ int sc_server_tell(const struct sc_server *server, struct sc_span members, const
 struct sc_server_stats {
 	uint64_t connections, clients;        /* now: sockets; WebSockets and streams */
 	uint64_t accepted, opened;            /* ever: sockets; WebSockets and streams */
-	uint64_t refused_now;                  /* now: connections kept only to be told 503 */
 	uint64_t refused_limit, refused_origin, bad_requests, answers;
 	uint64_t refused_auth;                 /* answers 401 and 403 of the hooks */
 	uint64_t tls_failures, handshake_timeouts, protocol_errors, keepalive_drops, accept_failures;

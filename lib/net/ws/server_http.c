@@ -1,7 +1,7 @@
 /* net/ws/server_http.c: one request head a connection: a WebSocket, a stream, an answer or a
  * refusal. */
-#include <string.h>
-#include <strings.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "base/clock.h"
 #include "net/ws/server_internal.h"
@@ -11,58 +11,45 @@
 	"Access-Control-Allow-Methods: GET, HEAD\r\n" \
 	"Access-Control-Allow-Headers: Authorization, Cache-Control, Last-Event-ID\r\n" \
 	"Access-Control-Max-Age: 600\r\n"
-
-struct sc_span sc_request_field(const struct sc_request *request, const char *name)
-{
-	return sc_http_field(request->fields, name);
-}
+#define MEMORY_FULL "connections hold as much as they may (--max-memory); try again later\n"
 
 /* Access-Control-Allow-Credentials is never sent: a page must present a token itself, and cannot
  * use credentials that the browser has stored. */
-static int put_head(struct sc_conn *c, int status, const char *type, const char *fields,
-		    int64_t length)
+static void put_head(struct sc_conn *c, int status, const char *type, const char *fields,
+		     int64_t length)
 {
-	struct sc_bytes all;
-	int rc;
-
-	if (!c->cors_origin)
-		return sc_http_put_head(&c->out, status, type, fields, length);
-	sc_bytes_init(&all, c->out.max);
-	rc = sc_bytes_putf(&all, "%sAccess-Control-Allow-Origin: %s\r\nVary: Origin\r\n",
-			   fields ? fields : "", c->cors_origin);
-	fields = rc == 0 ? sc_bytes_str(&all) : NULL;
-	rc = fields ? sc_http_put_head(&c->out, status, type, fields, length) : SC_E_NOMEM;
-	sc_bytes_done(&all);
-	return rc;
+	sc_http_put_status(&c->http, status);
+	sc_http_put_field(&c->http, "Content-Type", type);
+	if (length >= 0)
+		sc_http_put_length(&c->http, (uint64_t)length);
+	if (fields)
+		sc_http_put(&c->http, sc_span_str(fields));
+	if (c->cors_origin) {
+		sc_http_put_field(&c->http, "Access-Control-Allow-Origin", c->cors_origin);
+		sc_http_put_field(&c->http, "Vary", "Origin");
+	}
+	sc_http_end_head(&c->http, false);
 }
 
 /* Head and body go out, then the connection ends. */
 static void answer(struct sc_conn *c, int status, const char *type, const char *fields,
 		   struct sc_span body)
 {
-	int rc;
-
 	if (!sc_conn_has_room(c, body.len)) {
 		sc_conn_refused(c);
 		status = 503;
 		type = NULL;
 		fields = "Retry-After: 5\r\n";
-		body = SC_SPAN("connections hold as much as they may (--max-memory); try again "
-			       "later\n");
+		body = SC_SPAN(MEMORY_FULL);
 	}
-	rc = put_head(c, status, type ? type : "text/plain; charset=utf-8", fields,
-		      (int64_t)body.len);
-	if (rc == 0 && !c->head_only)
-		rc = sc_bytes_put(&c->out, body.data, body.len);
-	if (rc < 0) {
-		sc_conn_kill(c, 1011);
-		return;
-	}
+	put_head(c, status, type ? type : "text/plain; charset=utf-8", fields, (int64_t)body.len);
+	if (!c->http.exchange.head_only)
+		sc_http_put(&c->http, body);
 	c->server->stats.answers++;
 	sc_conn_finish(c);
 }
 
-void sc_server_refuse(struct sc_conn *c, int status, const char *fields, const char *why)
+static void refuse(struct sc_conn *c, int status, const char *fields, const char *why)
 {
 	if (status == 503)
 		c->server->stats.refused_limit++;
@@ -71,6 +58,14 @@ void sc_server_refuse(struct sc_conn *c, int status, const char *fields, const c
 	else
 		c->server->stats.bad_requests++;
 	answer(c, status, NULL, fields, sc_span_str(why));
+}
+
+static void on_malformed(struct sc_http_conn *http, int status, const char *why)
+{
+	char line[128];
+
+	snprintf(line, sizeof(line), "%s\n", why);
+	refuse((struct sc_conn *)http, status, NULL, line);
 }
 
 /* What a hook said instead of taking the request. */
@@ -88,7 +83,7 @@ static bool room_for_client(const struct sc_server *s)
 
 static void refuse_full(struct sc_conn *c)
 {
-	sc_server_refuse(c, 503, "Retry-After: 5\r\n", "too many connections; try again later\n");
+	refuse(c, 503, "Retry-After: 5\r\n", "too many connections; try again later\n");
 }
 
 static bool is_preflight(const struct sc_http_head *head)
@@ -101,20 +96,18 @@ static bool is_preflight(const struct sc_http_head *head)
 static bool refuse_shape(struct sc_conn *c, const struct sc_http_head *head)
 {
 	struct sc_span length = sc_http_field(head, "content-length");
-	size_t hosts = sc_http_field_count(head, "host");
 
-	if (c->refuse) {
+	if (c->http.over_limit) {
 		refuse_full(c);
 	} else if (!sc_span_is(head->method, "GET") && !sc_span_is(head->method, "HEAD") &&
 		   !is_preflight(head)) {
-		sc_server_refuse(c, 405, "Allow: GET, HEAD\r\n",
-				 "only GET and HEAD are answered here\n");
+		refuse(c, 405, "Allow: GET, HEAD\r\n", "only GET and HEAD are answered here\n");
 	} else if (sc_http_field_count(head, "transfer-encoding") ||
 		   (length.data && (!sc_span_is(length, "0") ||
 				    sc_http_field_count(head, "content-length") > 1))) {
-		sc_server_refuse(c, 413, NULL, "a request has no body here\n");
-	} else if (hosts > 1 || (hosts == 0 && head->minor > 0)) {
-		sc_server_refuse(c, 400, NULL, "a request names one Host\n");
+		refuse(c, 413, NULL, "a request has no body here\n");
+	} else if (c->http.exchange.error) {
+		on_malformed(&c->http, 400, c->http.exchange.error);
 	} else {
 		return false;
 	}
@@ -129,13 +122,13 @@ static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_
 	bool preflight = is_preflight(head);
 
 	if (!sc_access_host_allowed(access, head)) {
-		sc_server_refuse(c, 403, NULL, SC_ACCESS_HOST_REFUSED "\n");
+		refuse(c, 403, NULL, SC_ACCESS_HOST_REFUSED "\n");
 		return false;
 	}
 	r->untrusted = origin == SC_ORIGIN_FOREIGN && !access->tokens;
 	if ((access->origin_count && origin != SC_ORIGIN_ABSENT && origin != SC_ORIGIN_LISTED) ||
 	    (preflight && r->untrusted)) {
-		sc_server_refuse(c, 403, NULL, "this Origin is not let in\n");
+		refuse(c, 403, NULL, "this Origin is not let in\n");
 		return false;
 	}
 	if (r->origin.data && !r->untrusted && !r->upgrade) {
@@ -160,21 +153,21 @@ static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 	char extension[128];
 	int rc;
 
-	rc = sc_bytes_putf(&c->out,
+	rc = sc_bytes_putf(&c->http.out,
 			   "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
 			   "Connection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n",
 			   accept);
 	if (rc == 0 && protocol.data)
-		rc = sc_bytes_putf(&c->out, "Sec-WebSocket-Protocol: %.*s\r\n", (int)protocol.len,
-				   protocol.data);
+		rc = sc_bytes_putf(&c->http.out, "Sec-WebSocket-Protocol: %.*s\r\n",
+				   (int)protocol.len, protocol.data);
 	if (rc == 0 && reply->fields)
-		rc = sc_bytes_puts(&c->out, reply->fields);
+		rc = sc_bytes_puts(&c->http.out, reply->fields);
 	if (c->server->options.deflate && !reply->plain)
 		c->deflate = sc_server_deflate_agree(head, extension);
 	if (rc == 0 && c->deflate)
-		rc = sc_bytes_putf(&c->out, "Sec-WebSocket-Extensions: %s\r\n", extension);
+		rc = sc_bytes_putf(&c->http.out, "Sec-WebSocket-Extensions: %s\r\n", extension);
 	if (rc == 0)
-		rc = sc_bytes_puts(&c->out, "\r\n");
+		rc = sc_bytes_puts(&c->http.out, "\r\n");
 	if (rc < 0) {
 		sc_conn_kill(c, 1011);
 		return;
@@ -198,18 +191,17 @@ static void upgrade(struct sc_conn *c, const struct sc_http_head *head,
 
 	if (!sc_span_is(head->method, "GET") || head->minor < 1 ||
 	    !sc_http_lists(head, "connection", "upgrade")) {
-		sc_server_refuse(
-			c, 400, NULL,
-			"a WebSocket is opened by GET, HTTP/1.1 and Connection: Upgrade\n");
+		refuse(c, 400, NULL,
+		       "a WebSocket is opened by GET, HTTP/1.1 and Connection: Upgrade\n");
 		return;
 	}
 	if (!sc_span_is(sc_http_field(head, "sec-websocket-version"), "13")) {
-		sc_server_refuse(c, 426, "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n",
-				 "only version 13 of the WebSocket protocol is spoken here\n");
+		refuse(c, 426, "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n",
+		       "only version 13 of the WebSocket protocol is spoken here\n");
 		return;
 	}
 	if (!sc_http_accept(sc_http_field(head, "sec-websocket-key"), accept)) {
-		sc_server_refuse(c, 400, NULL, "Sec-WebSocket-Key must be 16 bytes in base64\n");
+		refuse(c, 400, NULL, "Sec-WebSocket-Key must be 16 bytes in base64\n");
 		return;
 	}
 	if (!room_for_client(s)) {
@@ -218,7 +210,7 @@ static void upgrade(struct sc_conn *c, const struct sc_http_head *head,
 	}
 	s->hooks.upgrade(s->arg, c, request, &reply);
 	c->told = reply.status == 0;
-	if (c->state == SC_CONN_DEAD)
+	if (sc_conn_state(c) == SC_CONN_DONE)
 		return;
 	if (reply.status != 0) {
 		answer_reply(c, &reply);
@@ -233,12 +225,12 @@ static void plain(struct sc_conn *c, const struct sc_request *request)
 	struct sc_reply reply = { 0 };
 
 	if (!s->hooks.http) {
-		sc_server_refuse(c, 404, NULL, "there is nothing of that name\n");
+		refuse(c, 404, NULL, "there is nothing of that name\n");
 		return;
 	}
 	s->hooks.http(s->arg, c, request, &reply);
 	c->told = reply.stream;
-	if (c->state == SC_CONN_DEAD)
+	if (sc_conn_state(c) == SC_CONN_DONE)
 		return;
 	if (!reply.stream) {
 		answer_reply(c, &reply);
@@ -248,10 +240,9 @@ static void plain(struct sc_conn *c, const struct sc_request *request)
 		refuse_full(c);
 		return;
 	}
-	if ((!reply.deferred || c->head_only) &&
-	    put_head(c, 200, reply.type, reply.fields, -1) < 0) {
-		sc_conn_kill(c, 1011);
-	} else if (c->head_only) {
+	if (!reply.deferred || c->http.exchange.head_only)
+		put_head(c, 200, reply.type, reply.fields, -1);
+	if (c->http.exchange.head_only) {
 		c->code = 1000;
 		sc_conn_finish(c);
 	} else {
@@ -261,13 +252,13 @@ static void plain(struct sc_conn *c, const struct sc_request *request)
 
 void sc_conn_respond(struct sc_conn *c, const struct sc_reply *reply)
 {
-	if (c->state != SC_CONN_STREAM)
+	if (sc_conn_state(c) != SC_CONN_STREAM)
 		return;
 	if (!reply->stream) {
 		c->code = 1000;
 		answer_reply(c, reply);
-	} else if (put_head(c, 200, reply->type, reply->fields, -1) < 0) {
-		sc_conn_kill(c, 1011);
+	} else {
+		put_head(c, 200, reply->type, reply->fields, -1);
 	}
 }
 
@@ -300,46 +291,130 @@ static bool read_token(struct sc_conn *c, struct sc_request *r, struct sc_bytes 
 	if (rc == SC_E_NOMEM)
 		sc_conn_kill(c, 1011);
 	else if (rc < 0)
-		sc_server_refuse(c, 400, NULL, "the token subprotocol is not percent-encoded\n");
+		refuse(c, 400, NULL, "the token subprotocol is not percent-encoded\n");
 	else
 		r->authorization = sc_span(store->data, store->len);
 	return rc == 0;
 }
 
-void sc_server_request(struct sc_conn *c, size_t head_len)
+static void on_request(struct sc_http_conn *http, const struct sc_http_head *head)
 {
-	struct sc_http_head head;
+	struct sc_conn *c = (struct sc_conn *)http;
 	struct sc_request r;
 	struct sc_bytes token;
-	int status = sc_http_parse(c->in.data, head_len, &head);
 
-	if (status != 0) {
-		sc_server_refuse(c, status, NULL,
-				 status == 431   ? "the request's head has too many fields\n"
-				 : status == 505 ? "only HTTP/1.1 is spoken here\n"
-						 : "the request's head is malformed\n");
-		return;
-	}
-	c->head_only = sc_span_is(head.method, "HEAD");
-	if (refuse_shape(c, &head))
+	if (refuse_shape(c, head))
 		return;
 	r = (struct sc_request){
-		.method = head.method,
-		.target = head.target,
-		.peer = c->peer,
-		.tls = c->tls != NULL,
-		.fields = &head,
-		.authorization = sc_http_field(&head, "authorization"),
-		.origin = sc_http_field(&head, "origin"),
-		.host = sc_http_field(&head, "host"),
-		.user_agent = sc_http_field(&head, "user-agent"),
-		.accept = sc_http_field(&head, "accept"),
-		.protocols = sc_http_field(&head, "sec-websocket-protocol"),
-		.last_event_id = sc_http_field(&head, "last-event-id"),
-		.upgrade = sc_http_lists(&head, "upgrade", "websocket"),
+		.method = head->method,
+		.target = head->target,
+		.peer = c->http.peer,
+		.tls = c->http.tls != NULL,
+		.authorization = sc_http_field(head, "authorization"),
+		.origin = sc_http_field(head, "origin"),
+		.host = sc_http_field(head, "host"),
+		.user_agent = sc_http_field(head, "user-agent"),
+		.accept = sc_http_field(head, "accept"),
+		.protocols = sc_http_field(head, "sec-websocket-protocol"),
+		.last_event_id = sc_http_field(head, "last-event-id"),
+		.upgrade = sc_http_lists(head, "upgrade", "websocket"),
 	};
-	sc_bytes_init(&token, head_len);
-	if (admit(c, &head, &r) && read_token(c, &r, &token))
-		dispatch(c, &head, &r);
+	sc_bytes_init(&token, http->head.len);
+	if (admit(c, head, &r) && read_token(c, &r, &token))
+		dispatch(c, head, &r);
 	sc_bytes_done(&token);
 }
+
+/* The life of a connection. */
+
+static void on_open(void *arg, struct sc_http_conn *http, unsigned worker)
+{
+	struct sc_conn *c = (struct sc_conn *)http;
+
+	(void)worker;
+	c->server = arg;
+	c->opened_us = sc_wall_us();
+}
+
+static void on_run(struct sc_http_conn *http)
+{
+	struct sc_conn *c = (struct sc_conn *)http;
+
+	if (sc_conn_state(c) != SC_CONN_STREAM)
+		sc_conn_input(c);
+	else if (!sc_http_conn_discard(http))
+		sc_conn_abort(c);
+	sc_conn_output(c);
+}
+
+static void on_expired(struct sc_http_conn *http)
+{
+	struct sc_conn *c = (struct sc_conn *)http;
+
+	switch (sc_conn_state(c)) {
+	case SC_CONN_REQUEST:
+		c->server->stats.handshake_timeouts++;
+		if (http->in.len > 0)
+			refuse(c, 408, NULL, "the request's head took too long\n");
+		else
+			sc_conn_abort(c);
+		break;
+	case SC_CONN_OPEN:
+		sc_conn_keepalive(c);
+		break;
+	case SC_CONN_STREAM:
+		if (sc_http_conn_flow(http) == SC_HTTP_FLOW_STALLED)
+			sc_conn_abort(c);
+		else
+			sc_timer_start(http->timer, c->server->options.idle_ms);
+		break;
+	case SC_CONN_CLOSING:
+	case SC_CONN_DONE:
+		if (sc_http_conn_flow(http) == SC_HTTP_FLOW_MOVING)
+			sc_timer_start(http->timer, c->server->options.close_ms);
+		else
+			sc_conn_abort(c);
+		break;
+	}
+}
+
+static void after_turn(struct sc_http_conn *http)
+{
+	struct sc_conn *c = (struct sc_conn *)http;
+
+	if (http->head.data)
+		sc_bytes_done(&http->head);
+	sc_conn_weigh(c);
+	if (http->state == SC_HTTP_HEAD && http->in.cap > SC_CONN_FREE &&
+	    sc_server_over_memory(c->server)) {
+		sc_conn_refused(c);
+		refuse(c, 503, "Retry-After: 5\r\n", MEMORY_FULL);
+		sc_bytes_done(&http->in);
+		sc_conn_weigh(c);
+	}
+}
+
+static void on_closed(struct sc_http_conn *http)
+{
+	struct sc_conn *c = (struct sc_conn *)http;
+	struct sc_server *s = c->server;
+
+	if (c->told)
+		s->hooks.closed(s->arg, c, c->code ? c->code : 1006,
+				sc_span(c->reason, c->reason_len), c->by_peer);
+	s->stats.memory_bytes -= c->weighed;
+	s->stats.clients -= c->counted;
+	sc_server_deflate_free(c->deflate);
+	sc_frame_reader_done(&c->reader);
+	free(c->cors_origin);
+}
+
+const struct sc_http_hooks sc_server_http_hooks = {
+	.open = on_open,
+	.request = on_request,
+	.malformed = on_malformed,
+	.run = on_run,
+	.expired = on_expired,
+	.after_turn = after_turn,
+	.closed = on_closed,
+};

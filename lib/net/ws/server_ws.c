@@ -6,7 +6,7 @@
 static void fail(struct sc_conn *c, int code, const struct sc_err *err)
 {
 	c->server->stats.protocol_errors++;
-	if (c->state == SC_CONN_CLOSING) {
+	if (sc_conn_state(c) == SC_CONN_CLOSING) {
 		sc_conn_kill(c, code);
 		return;
 	}
@@ -20,7 +20,7 @@ static void fail(struct sc_conn *c, int code, const struct sc_err *err)
 
 static void got_close(struct sc_conn *c, const struct sc_frame *f)
 {
-	if (c->state == SC_CONN_CLOSING) {
+	if (sc_conn_state(c) == SC_CONN_CLOSING) {
 		sc_conn_finish(c);
 		return;
 	}
@@ -43,7 +43,7 @@ static void got_ping(struct sc_conn *c, struct sc_span payload)
 		memcpy(c->pong, payload.data, payload.len);
 	c->pong_due = true;
 	c->busy = c->server->hooks.busy && c->server->hooks.busy(c->server->arg, c);
-	sc_conn_kick(c);
+	sc_http_conn_schedule(&c->http);
 }
 
 static void got_pong(struct sc_conn *c)
@@ -51,7 +51,7 @@ static void got_pong(struct sc_conn *c)
 	if (!c->ping_sent)
 		return;
 	c->ping_sent = false;
-	sc_timer_start(c->timer, c->server->options.ping_ms);
+	sc_timer_start(c->http.timer, c->server->options.ping_ms);
 }
 
 static void got_message(struct sc_conn *c, const struct sc_frame *f)
@@ -118,7 +118,7 @@ static bool holds_close(const unsigned char *p, size_t len)
 
 bool sc_conn_leaves(struct sc_conn *c)
 {
-	if (c->state != SC_CONN_OPEN)
+	if (sc_conn_state(c) != SC_CONN_OPEN)
 		return true;
 	if (c->ahead.len == 0)
 		return false;
@@ -129,12 +129,18 @@ bool sc_conn_leaves(struct sc_conn *c)
 	return c->close_ahead;
 }
 
-size_t sc_server_frames(struct sc_conn *c, char *data, size_t len)
+static bool reads_frames(const struct sc_conn *c)
+{
+	return sc_conn_state(c) == SC_CONN_OPEN || sc_conn_state(c) == SC_CONN_CLOSING;
+}
+
+/* Returns how many bytes were used: fewer when it was paused or ended. */
+static size_t read_frames(struct sc_conn *c, char *data, size_t len)
 {
 	size_t at = 0;
 
 	c->ahead_known = false;
-	while (!c->paused && (c->state == SC_CONN_OPEN || c->state == SC_CONN_CLOSING)) {
+	while (!c->paused && reads_frames(c)) {
 		struct sc_frame f;
 		struct sc_err err;
 		size_t used = 0;
@@ -151,7 +157,7 @@ size_t sc_server_frames(struct sc_conn *c, char *data, size_t len)
 			got_close(c, &f);
 		else if (f.kind == SC_FRAME_PONG)
 			got_pong(c);
-		else if (c->state == SC_CONN_CLOSING)
+		else if (sc_conn_state(c) == SC_CONN_CLOSING)
 			continue;
 		else if (f.kind == SC_FRAME_PING)
 			got_ping(c, f.payload);
@@ -166,4 +172,104 @@ size_t sc_server_frames(struct sc_conn *c, char *data, size_t len)
 	}
 	c->ahead.len = 0;
 	return at;
+}
+
+/* It has brought more than there is room for. What it sent before is with its reader; the rest of
+ * that message is not taken. */
+static void refuse_more(struct sc_conn *c)
+{
+	static const char why[] = "messages hold as much as they may (--max-memory); try again "
+				  "later";
+
+	if (sc_conn_state(c) == SC_CONN_CLOSING) {
+		sc_conn_lose(c);
+		return;
+	}
+	if (sc_conn_state(c) != SC_CONN_OPEN)
+		return;
+	sc_conn_refused(c);
+	sc_conn_close(c, 1013, SC_SPAN(why));
+	sc_conn_finish(c); /* no more is read as frames */
+	sc_bytes_done(&c->http.in);
+	sc_frame_reader_done(&c->reader);
+}
+
+/* After what was read last. A message that came whole is in no memory of its own, however full that
+ * is. */
+static void look_at_room(struct sc_conn *c)
+{
+	sc_conn_weigh(c);
+	if (!sc_server_over_memory(c->server))
+		return;
+	if (c->reader.message_kind == SC_FRAME_NONE)
+		sc_bytes_done(&c->reader.whole);
+	if (c->http.in.cap + c->reader.whole.cap > SC_CONN_FREE)
+		refuse_more(c);
+	sc_conn_weigh(c);
+}
+
+static void take_frames(struct sc_conn *c, char *data, size_t len)
+{
+	size_t used = 0;
+
+	if (len == 0)
+		return;
+	if (!c->paused && c->http.in.len == 0)
+		used = read_frames(c, data, len);
+	if (used < len && reads_frames(c) && sc_bytes_put(&c->http.in, data + used, len - used) < 0)
+		sc_conn_kill(c, 1011);
+}
+
+/* What came while it was paused. */
+static void take_kept(struct sc_conn *c)
+{
+	struct sc_bytes kept = c->http.in;
+
+	if (kept.len == 0 || c->paused || !reads_frames(c))
+		return;
+	sc_bytes_init(&c->http.in, SIZE_MAX / 2);
+	take_frames(c, kept.data, kept.len);
+	sc_bytes_done(&kept);
+}
+
+void sc_conn_input(struct sc_conn *c)
+{
+	char *data;
+	size_t len;
+
+	if (c->http.hangup && c->paused)
+		sc_conn_kill(c, 1006); /* nobody reads, so nobody would notice */
+	take_kept(c);
+	while (!c->paused && reads_frames(c) && (len = sc_http_conn_read(&c->http, &data)) > 0) {
+		take_frames(c, data, len);
+		look_at_room(c);
+	}
+}
+
+void sc_conn_keepalive(struct sc_conn *c)
+{
+	static const char why[] = "keepalive ping timeout";
+	const struct sc_server_options *o = &c->server->options;
+	enum sc_http_flow flow = sc_http_conn_flow(&c->http);
+
+	if (!c->ping_sent) {
+		c->ping_sent = c->ping_due = true;
+		sc_timer_start(c->http.timer, o->pong_ms);
+		sc_http_conn_schedule(&c->http);
+		return;
+	}
+	/* A slow reader that still reads is alive: its pong is behind what it has not read yet.
+	 * From one that is paused no pong can come: it is alive as long as it takes what it is
+	 * sent. */
+	if (flow == SC_HTTP_FLOW_MOVING || (c->paused && flow == SC_HTTP_FLOW_IDLE)) {
+		sc_timer_start(c->http.timer, o->pong_ms);
+		return;
+	}
+	c->server->stats.keepalive_drops++;
+	c->code = 1011;
+	c->reason_len = sizeof(why) - 1;
+	memcpy(c->reason, why, sizeof(why) - 1);
+	sc_conn_begin_close(c);
+	(void)sc_http_conn_flush(&c->http);
+	sc_conn_kill(c, 1011);
 }

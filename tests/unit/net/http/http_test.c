@@ -77,15 +77,3 @@ TEST(keys)
 	CHECK(!sc_http_accept(SC_SPAN("dGhlIHNhbXBsZ\nBub25jZQ=="), text));
 	CHECK(!sc_http_accept(sc_span(NULL, 0), text));
 }
-
-TEST(answers)
-{
-	struct sc_bytes b;
-
-	sc_bytes_init(&b, 4096);
-	CHECK_INT(sc_http_put_head(&b, 405, NULL, "Allow: GET\r\n", 0), 0);
-	CHECK_MEM(b.data, b.len,
-		  "HTTP/1.1 405 Method Not Allowed\r\nContent-Length: 0\r\nAllow: GET\r\n"
-		  "Connection: close\r\n\r\n");
-	sc_bytes_done(&b);
-}

@@ -1,0 +1,303 @@
+/* net/http/server/server.c: accepts connections, applies the limits, and starts and stops the workers. */
+#include <errno.h>
+#include <limits.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "net/http/server/server_internal.h"
+
+enum {
+	TURN_ACCEPTS = 64,
+	ACCEPT_PAUSE_MS = 100, /* when descriptors or memory have run out */
+	SPARE_FDS_MIN = 8,
+	SPARE_FDS_MAX = 128,
+};
+
+struct sc_http_listener {
+	struct sc_http_server *server;
+	struct sc_watch *watch;
+	int fd;
+};
+
+/* Accepting. */
+
+/* The kernel assigns the lowest free descriptor, so a high one means that few are left. */
+static int first_spare_fd(void)
+{
+	struct rlimit limit;
+	rlim_t spare;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur > INT_MAX)
+		return INT_MAX;
+	spare = limit.rlim_cur / 8;
+	if (spare < SPARE_FDS_MIN)
+		spare = SPARE_FDS_MIN;
+	else if (spare > SPARE_FDS_MAX)
+		spare = SPARE_FDS_MAX;
+	return limit.rlim_cur > spare ? (int)(limit.rlim_cur - spare) : 0;
+}
+
+static bool enter_limits(struct sc_http_server *s, struct sc_http_conn *c,
+			 const struct sockaddr *address)
+{
+	const struct sc_http_options *o = &s->options;
+
+	if (c->fd >= s->fd_limit || (o->connections_max && s->counted >= o->connections_max))
+		return false;
+	if (!sc_peers_enter(&s->peers, address, &c->address)) {
+		if (s->over_limit >= o->over_limit_max)
+			return false;
+		c->over_limit = true;
+		s->over_limit++;
+	}
+	c->counted = true;
+	s->counted++;
+	return true;
+}
+
+/* True if the connection may linger. */
+static bool reject(struct sc_http_server *s, int fd)
+{
+	struct sc_span response = s->options.rejection;
+
+	s->rejected++;
+	if (!s->tls)
+		(void)!send(fd, response.data, response.len, MSG_NOSIGNAL | MSG_DONTWAIT);
+	if (s->uncounted >= s->options.uncounted_max)
+		return false;
+	s->uncounted++;
+	return true;
+}
+
+static void set_option(int fd, int level, int name, int value)
+{
+	if (value)
+		(void)setsockopt(fd, level, name, &value, sizeof(value));
+}
+
+static struct sc_http_worker *least_loaded(struct sc_http_server *s)
+{
+	struct sc_http_worker *best = s->workers;
+
+	for (size_t i = 1; i < s->worker_count; i++)
+		if (s->workers[i].conn_count < best->conn_count)
+			best = &s->workers[i];
+	return best;
+}
+
+static void admit(struct sc_http_server *s, int fd, const struct sockaddr *address, socklen_t len)
+{
+	struct sc_http_conn *c = sc_calloc(1, s->options.conn_bytes);
+
+	s->accepted++;
+	if (c)
+		c->fd = fd;
+	if (!c || (s->tls && sc_http_conn_start_tls(c, s->tls) < 0)) {
+		s->accept_failures++;
+		goto out;
+	}
+	if (!enter_limits(s, c, address) && !reject(s, fd)) {
+		sc_tls_free(c->tls);
+		goto out;
+	}
+	if (address->sa_family != AF_UNIX) {
+		set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+		set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, s->options.unsent_max_bytes);
+	}
+	set_option(fd, SOL_SOCKET, SO_SNDBUF, s->options.sndbuf_bytes);
+	sc_listen_name(address, len, c->peer, sizeof(c->peer));
+	sc_http_worker_adopt(least_loaded(s), c);
+	return;
+out:
+	free(c);
+	close(fd);
+}
+
+static void resume_accepting(void *arg)
+{
+	struct sc_http_server *s = arg;
+
+	for (size_t i = 0; i < s->listener_count; i++)
+		sc_watch_set(s->listeners[i].watch, SC_READABLE);
+}
+
+static void on_listener(void *arg, int events)
+{
+	struct sc_http_listener *l = arg;
+
+	(void)events;
+	for (int i = 0; i < TURN_ACCEPTS; i++) {
+		struct sockaddr_storage address = { .ss_family = AF_UNIX };
+		socklen_t len = sizeof(address);
+		int fd = accept4(l->fd, (struct sockaddr *)&address, &len,
+				 SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+		if (fd >= 0) {
+			admit(l->server, fd, (struct sockaddr *)&address, len);
+		} else if (errno == EAGAIN) {
+			return;
+		} else if (errno != EINTR && errno != ECONNABORTED) {
+			/* The listener stays readable, so an immediate retry would spin. */
+			l->server->accept_failures++;
+			sc_watch_set(l->watch, 0);
+			sc_timer_start(l->server->accept_timer, ACCEPT_PAUSE_MS);
+			return;
+		}
+	}
+}
+
+/* Stopping. */
+
+static void stop_accepting(struct sc_http_server *s)
+{
+	while (s->listener_count > 0)
+		sc_watch_free(s->listeners[--s->listener_count].watch);
+}
+
+static void advance_phase(struct sc_http_server *s, enum sc_http_phase phase)
+{
+	if (s->phase < phase)
+		s->phase = phase;
+	for (size_t i = 0; i < s->worker_count; i++)
+		sc_wake_up(s->workers[i].wake);
+}
+
+static void on_grace_over(void *arg)
+{
+	advance_phase(arg, SC_HTTP_ABORTING);
+}
+
+static void on_worker_empty(void *arg)
+{
+	struct sc_http_server *s = arg;
+	void (*done)(void *) = s->done;
+
+	for (size_t i = 0; i < s->worker_count; i++)
+		if (s->workers[i].conn_count > 0)
+			return;
+	sc_timer_stop(s->grace_timer);
+	s->done = NULL;
+	if (done)
+		done(s->done_arg);
+}
+
+void sc_http_server_shutdown(struct sc_http_server *s, int64_t grace_ms, void (*done)(void *arg),
+			     void *arg)
+{
+	s->done = done;
+	s->done_arg = arg;
+	stop_accepting(s);
+	advance_phase(s, SC_HTTP_DRAINING);
+	sc_timer_start(s->grace_timer, grace_ms);
+	sc_wake_up(s->emptied);
+}
+
+void sc_http_server_free(struct sc_http_server *s)
+{
+	if (!s)
+		return;
+	stop_accepting(s);
+	s->phase = SC_HTTP_EXITING;
+	for (size_t i = 0; i < s->worker_count; i++)
+		sc_http_worker_stop(&s->workers[i]);
+	sc_wake_free(s->emptied);
+	sc_timer_free(s->grace_timer);
+	sc_timer_free(s->accept_timer);
+	sc_tls_context_free(s->tls);
+	sc_peers_done(&s->peers);
+	free(s->listeners);
+	free(s->workers);
+	free(s);
+}
+
+/* Starting. */
+
+int sc_http_server_reload_tls(struct sc_http_server *s, struct sc_err *err)
+{
+	struct sc_tls_context *old = s->tls;
+	int rc = s->options.tls.cert ? sc_tls_server_context_new(&s->options.tls, &s->tls, err) : 0;
+
+	if (rc == 0)
+		sc_tls_context_free(old); /* open connections hold their own reference */
+	return rc;
+}
+
+int sc_http_server_new(struct sc_loop *loop, const struct sc_http_options *options,
+		       struct sc_http_server **ret_server, struct sc_err *err)
+{
+	struct sc_http_server *s = sc_calloc(1, sizeof(*s));
+	int rc;
+
+	if (!s)
+		return sc_err_nomem(err, "cannot start the server");
+	s->loop = loop;
+	s->options = *options;
+	s->fd_limit = options->spare_descriptors ? first_spare_fd() : INT_MAX;
+	sc_peers_init(&s->peers, options->per_address_max, options->ipv6_by_network);
+	rc = sc_http_server_reload_tls(s, err);
+	if (rc == 0)
+		rc = sc_timer_new(loop, resume_accepting, s, &s->accept_timer, err);
+	if (rc == 0)
+		rc = sc_timer_new(loop, on_grace_over, s, &s->grace_timer, err);
+	if (rc == 0)
+		rc = sc_wake_new(loop, on_worker_empty, s, &s->emptied, err);
+	if (rc < 0) {
+		sc_http_server_free(s);
+		return rc;
+	}
+	*ret_server = s;
+	return 0;
+}
+
+int sc_http_server_start(struct sc_http_server *s, const struct sc_listen_list *sockets,
+			 struct sc_err *err)
+{
+	size_t workers = s->options.threads ? s->options.threads : 1;
+	int rc = 0;
+
+	s->workers = sc_calloc(workers, sizeof(*s->workers));
+	s->listeners = sc_calloc(sockets->count, sizeof(*s->listeners));
+	if (!s->workers || !s->listeners)
+		return sc_err_nomem(err, "cannot start the server");
+	while (rc == 0 && s->worker_count < workers)
+		rc = sc_http_worker_start(&s->workers[s->worker_count++], s, err);
+	for (size_t i = 0; rc == 0 && i < sockets->count; i++) {
+		struct sc_http_listener *l = &s->listeners[s->listener_count++];
+
+		*l = (struct sc_http_listener){ .server = s, .fd = sockets->sockets[i].fd };
+		rc = sc_watch_new(s->loop, l->fd, SC_READABLE, on_listener, l, &l->watch, err);
+	}
+	return rc;
+}
+
+/* Queries. */
+
+void sc_http_server_stats(const struct sc_http_server *s, struct sc_http_stats *ret_stats)
+{
+	*ret_stats = (struct sc_http_stats){
+		.connections = s->counted,
+		.accepted = s->accepted,
+		.rejected = s->rejected,
+		.accept_failures = s->accept_failures,
+		.tls_failures = s->tls_failures,
+	};
+	for (size_t i = 0; i < s->worker_count; i++) {
+		ret_stats->bytes_in += s->workers[i].bytes_in;
+		ret_stats->bytes_out += s->workers[i].bytes_out;
+		ret_stats->body_bytes += s->workers[i].body_bytes;
+	}
+}
+
+struct sc_http_conn *sc_http_server_next(struct sc_http_server *s, struct sc_http_conn *c)
+{
+	if (!s || s->worker_count == 0)
+		return NULL;
+	do
+		c = c ? TAILQ_NEXT(c, link) : TAILQ_FIRST(&s->workers->conns);
+	while (c && !c->opened);
+	return c;
+}
