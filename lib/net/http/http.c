@@ -40,15 +40,6 @@ bool sc_http_token(struct sc_span text)
 	return text.len > 0;
 }
 
-static struct sc_span trim(struct sc_span text)
-{
-	while (text.len && (text.data[0] == ' ' || text.data[0] == '\t'))
-		text = sc_span(text.data + 1, text.len - 1);
-	while (text.len && (text.data[text.len - 1] == ' ' || text.data[text.len - 1] == '\t'))
-		text.len--;
-	return text;
-}
-
 /* One line without its CRLF; the rest moves on. A CR or LF alone stays in the line and is refused
  * there. */
 static struct sc_span next_line(struct sc_span *rest)
@@ -90,43 +81,41 @@ static int parse_request_line(struct sc_span line, struct sc_http_head *head)
 	return 0;
 }
 
-static int parse_field(struct sc_span line, struct sc_http_head *head)
+bool sc_http_parse_field(struct sc_span line, struct sc_http_field *ret_field)
 {
 	const char *colon = memchr(line.data, ':', line.len);
 	struct sc_http_field field;
 
 	if (!colon)
-		return 400;
+		return false;
 	field.name = sc_span(line.data, (size_t)(colon - line.data));
-	field.value = trim(sc_span(colon + 1, line.len - field.name.len - 1));
+	field.value = sc_span_trim(sc_span(colon + 1, line.len - field.name.len - 1));
 	/* A folded line begins with a blank, which is no token: refused as RFC 9112 5.2 asks. */
 	if (!sc_http_token(field.name))
-		return 400;
+		return false;
 	for (size_t i = 0; i < field.value.len; i++) {
 		unsigned char c = (unsigned char)field.value.data[i];
 
 		if ((c < ' ' && c != '\t') || c == 0x7f)
-			return 400;
+			return false;
 	}
-	if (head->count == SC_HTTP_FIELDS_MAX)
-		return 431;
-	head->fields[head->count++] = field;
-	return 0;
+	*ret_field = field;
+	return true;
 }
 
 int sc_http_parse(const char *data, size_t len, struct sc_http_head *head)
 {
 	struct sc_span rest = sc_span(data, len), line;
-	int status;
+	struct sc_http_field field;
+	int status = parse_request_line(next_line(&rest), head);
 
 	head->count = 0;
-	line = next_line(&rest);
-	status = parse_request_line(line, head);
-	while (status == 0) {
-		line = next_line(&rest);
-		if (line.len == 0)
-			break;
-		status = parse_field(line, head);
+	while (status == 0 && (line = next_line(&rest)).len > 0) {
+		if (!sc_http_parse_field(line, &field))
+			return 400;
+		if (head->count == SC_HTTP_FIELDS_MAX)
+			return 431;
+		head->fields[head->count++] = field;
 	}
 	return status;
 }
@@ -162,7 +151,7 @@ struct sc_span sc_http_next_item(struct sc_span *list)
 	size_t used = item.len + (comma != NULL);
 
 	*list = sc_span(list->data + used, list->len - used);
-	return trim(item);
+	return sc_span_trim(item);
 }
 
 bool sc_http_lists(const struct sc_http_head *head, const char *name, const char *word)

@@ -39,6 +39,8 @@ bool sc_http_begins(char first);
 #define SC_HTTP_WANTS_TLS "this port speaks TLS: write the URL with https:// or wss://"
 #define SC_HTTP_HEAD_TOO_LARGE "the request's head is too large"
 int sc_http_parse(const char *data, size_t len, struct sc_http_head *ret_head);
+/* One header line without its CRLF; false if it is malformed. */
+bool sc_http_parse_field(struct sc_span line, struct sc_http_field *ret_field);
 /* The first field of that name (any case), or an empty span with NULL data. */
 struct sc_span sc_http_field(const struct sc_http_head *head, const char *name);
 size_t sc_http_field_count(const struct sc_http_head *head, const char *name);
