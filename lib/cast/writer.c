@@ -2,6 +2,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "base/file.h"
 #include "base/thread.h"
@@ -14,7 +15,7 @@
 
 struct sc_publisher {
 	struct sc_writer *writer;
-	struct sc_publisher *prev, *next;
+	LIST_ENTRY(sc_publisher) link;
 	void *arg;
 	struct sc_bytes id; /* empty: no producer */
 	uint64_t epoch;
@@ -23,18 +24,15 @@ struct sc_publisher {
 };
 
 struct request {
-	struct request *next;
+	STAILQ_ENTRY(request) link;
 	struct sc_publisher *publisher;
-	size_t bytes; /* of the frame, as counted in the queue */
 	struct sc_bytes frame;
 	struct sc_bytes reply;
 	uint64_t seq, seq_last;
 	size_t text_at, text_len, first, count; /* its rows in the batch */
 };
 
-struct list {
-	struct request *first, **end;
-};
+STAILQ_HEAD(list, request);
 
 struct sc_writer {
 	void (*wake)(void *arg);
@@ -46,13 +44,11 @@ struct sc_writer {
 	pthread_mutex_t lock; /* guards what follows, up to the blank line */
 	pthread_cond_t changed;
 	struct list queue, done;
-	bool stop, opened;
-	int open_rc;
-	struct sc_err open_err;
+	bool stop;
 	struct sc_writer_stats stats;
 
 	/* the loop's */
-	struct sc_publisher *publishers;
+	LIST_HEAD(, sc_publisher) publishers;
 	struct request *given; /* whose reply was handed out last */
 	uint64_t queued_bytes; /* without a reply taken */
 	size_t waiting;        /* frames without a reply taken */
@@ -67,19 +63,6 @@ struct sc_writer {
 	size_t batch_count, batch_cap;
 	struct sc_writer_stats moved; /* added to stats when the replies are given over */
 };
-
-static void list_init(struct list *l)
-{
-	l->first = NULL;
-	l->end = &l->first;
-}
-
-static void list_add(struct list *l, struct request *r)
-{
-	r->next = NULL;
-	*l->end = r;
-	l->end = &r->next;
-}
 
 static void request_free(struct request *r)
 {
@@ -234,21 +217,6 @@ static void flush(struct sc_writer *w)
 	sc_bytes_clear(&w->text);
 }
 
-static int grow(void **array, size_t *cap, size_t count, size_t item)
-{
-	size_t more = *cap ? 2 * *cap : 64;
-	void *p;
-
-	if (count < *cap)
-		return 0;
-	p = sc_realloc(*array, more * item);
-	if (!p)
-		return SC_E_NOMEM;
-	*array = p;
-	*cap = more;
-	return 0;
-}
-
 /* Reloads the log's settings: has its schema or its message limit changed? */
 static bool rules_changed(struct sc_writer *w)
 {
@@ -278,7 +246,7 @@ static int project(struct sc_writer *w, struct request *r, struct sc_publish *pu
 			rc = sc_err_set(err, SC_E_DATA, "cannot publish",
 					"the row has %zu bytes, the log's limit is %llu",
 					w->text.len - before, (unsigned long long)max);
-		if (rc == 0 && grow((void **)&w->lens, &w->lens_cap, w->rows, sizeof(*w->lens)) < 0)
+		if (rc == 0 && SC_ARRAY_RESERVE(w->lens, w->lens_cap, w->rows + 1) < 0)
 			rc = sc_err_nomem(err, "cannot publish");
 		if (rc < 0) {
 			w->text.len = r->text_at;
@@ -323,7 +291,7 @@ static bool stored_before(struct sc_writer *w, struct request *r, size_t count,
 
 	for (size_t i = 0; stored && i < count; i++) {
 		stored = sc_bytes_putc(&w->text, '0') == 0 &&
-			 grow((void **)&w->lens, &w->lens_cap, w->rows, sizeof(*w->lens)) == 0;
+			 SC_ARRAY_RESERVE(w->lens, w->lens_cap, w->rows + 1) == 0;
 		if (stored)
 			w->lens[w->rows++] = 1;
 	}
@@ -363,8 +331,7 @@ static void take(struct sc_writer *w, struct request *r)
 		take(w, r);
 		return;
 	}
-	if (rc == 0 &&
-	    grow((void **)&w->batch, &w->batch_cap, w->batch_count, sizeof(struct request *)) < 0) {
+	if (rc == 0 && SC_ARRAY_RESERVE(w->batch, w->batch_cap, w->batch_count + 1) < 0) {
 		w->text.len = r->text_at;
 		w->rows = r->first;
 		rc = sc_err_nomem(&err, "cannot publish");
@@ -390,10 +357,7 @@ static void give(struct sc_writer *w, struct list *taken)
 	struct sc_writer_stats *s = &w->stats, *m = &w->moved;
 
 	pthread_mutex_lock(&w->lock);
-	if (taken->first) {
-		*w->done.end = taken->first;
-		w->done.end = taken->end;
-	}
+	STAILQ_CONCAT(&w->done, taken);
 	s->rows += m->rows;
 	s->commits += m->commits;
 	s->duplicates += m->duplicates;
@@ -407,62 +371,41 @@ static void give(struct sc_writer *w, struct list *taken)
 static void *work(void *given)
 {
 	struct sc_writer *w = given;
-	struct sc_err err;
 	bool stop = false;
-	int rc;
 
-	sc_err_clear(&err);
-	rc = open_log(w, &err);
-	pthread_mutex_lock(&w->lock);
-	w->opened = true;
-	w->open_rc = rc;
-	w->open_err = err;
-	pthread_cond_broadcast(&w->changed);
-	pthread_mutex_unlock(&w->lock);
-	while (rc == 0 && !stop) {
+	while (!stop) {
 		struct list taken;
 
-		list_init(&taken);
+		STAILQ_INIT(&taken);
 		pthread_mutex_lock(&w->lock);
-		while (!w->queue.first && !w->stop) {
+		while (STAILQ_EMPTY(&w->queue) && !w->stop) {
 			if (w->text.cap > TEXT_KEEP)
 				sc_bytes_done(
 					&w->text); /* of a large commit; under load there is no time to come here */
 			pthread_cond_wait(&w->changed, &w->lock);
 		}
-		stop = w->stop && !w->queue.first;
-		if (w->queue.first) {
-			taken = w->queue;
-			list_init(&w->queue);
-		}
+		stop = w->stop && STAILQ_EMPTY(&w->queue);
+		STAILQ_CONCAT(&taken, &w->queue);
 		pthread_mutex_unlock(&w->lock);
 		/* All that came while the last commit was on its way is one commit now. */
-		for (struct request *r = taken.first; r; r = r->next)
+		for (struct request *r = STAILQ_FIRST(&taken); r; r = STAILQ_NEXT(r, link))
 			take(w, r);
 		flush(w);
-		if (taken.first)
+		if (!STAILQ_EMPTY(&taken))
 			give(w, &taken);
 	}
-	sc_log_close(w->log);
-	w->log = NULL;
 	return NULL;
 }
 
 static int start(struct sc_writer *w, struct sc_err *err)
 {
-	int rc = sc_thread_start(&w->thread, work, w); /* signals are the loop's */
+	int rc = open_log(w, err);
 
-	if (rc)
-		return sc_err_sys(err, SC_E_INTERNAL, rc, "cannot start the writer");
-	w->started = true;
-	pthread_mutex_lock(&w->lock);
-	while (!w->opened)
-		pthread_cond_wait(&w->changed, &w->lock);
-	rc = w->open_rc;
-	if (rc < 0 && err)
-		*err = w->open_err;
-	pthread_mutex_unlock(&w->lock);
-	return rc;
+	if (rc < 0)
+		return rc;
+	rc = sc_thread_start(&w->thread, work, w); /* signals are the loop's */
+	w->started = rc == 0;
+	return rc ? sc_err_sys(err, SC_E_INTERNAL, rc, "cannot start the writer") : 0;
 }
 
 int sc_writer_open(const char *log_path, void (*wake)(void *arg), void *arg,
@@ -477,8 +420,8 @@ int sc_writer_open(const char *log_path, void (*wake)(void *arg), void *arg,
 	w->arg = arg;
 	pthread_mutex_init(&w->lock, NULL);
 	pthread_cond_init(&w->changed, NULL);
-	list_init(&w->queue);
-	list_init(&w->done);
+	STAILQ_INIT(&w->queue);
+	STAILQ_INIT(&w->done);
 	sc_bytes_init(&w->text, SIZE_MAX);
 	w->path = strdup(log_path);
 	rc = w->path ? start(w, err) : sc_err_nomem(err, "cannot start the writer");
@@ -504,15 +447,12 @@ static struct request *next_done(struct sc_writer *w)
 	struct request *r;
 
 	pthread_mutex_lock(&w->lock);
-	r = w->done.first;
-	if (r) {
-		w->done.first = r->next;
-		if (!r->next)
-			list_init(&w->done);
-	}
+	r = STAILQ_FIRST(&w->done);
+	if (r)
+		STAILQ_REMOVE_HEAD(&w->done, link);
 	pthread_mutex_unlock(&w->lock);
 	if (r) {
-		w->queued_bytes -= r->bytes;
+		w->queued_bytes -= r->frame.len;
 		w->waiting--;
 		r->publisher->outstanding--;
 	}
@@ -537,6 +477,7 @@ void sc_writer_close(struct sc_writer *w)
 		request_free(r);
 	}
 	request_free(w->given);
+	sc_log_close(w->log);
 	sc_bytes_done(&w->text);
 	free(w->lens);
 	free(w->batch);
@@ -544,11 +485,6 @@ void sc_writer_close(struct sc_writer *w)
 	pthread_cond_destroy(&w->changed);
 	pthread_mutex_destroy(&w->lock);
 	free(w);
-}
-
-bool sc_writer_busy(const struct sc_writer *writer)
-{
-	return writer->waiting > 0;
 }
 
 int sc_publisher_new(struct sc_writer *writer, struct sc_span producer, uint64_t epoch, void *arg,
@@ -566,10 +502,7 @@ int sc_publisher_new(struct sc_writer *writer, struct sc_span producer, uint64_t
 		free(p);
 		return sc_err_nomem(err, "cannot take a publisher");
 	}
-	p->next = writer->publishers;
-	if (p->next)
-		p->next->prev = p;
-	writer->publishers = p;
+	LIST_INSERT_HEAD(&writer->publishers, p, link);
 	writer->stats.publishers++;
 	*ret_publisher = p;
 	return 0;
@@ -579,12 +512,7 @@ void sc_publisher_free(struct sc_publisher *p)
 {
 	if (!p)
 		return;
-	if (p->prev)
-		p->prev->next = p->next;
-	else
-		p->writer->publishers = p->next;
-	if (p->next)
-		p->next->prev = p->prev;
+	LIST_REMOVE(p, link);
 	p->gone = true;
 	release(p);
 }
@@ -608,13 +536,12 @@ int sc_publisher_frame(struct sc_publisher *p, struct sc_span frame, struct sc_e
 		return sc_err_nomem(err, "cannot publish");
 	}
 	r->publisher = p;
-	r->bytes = frame.len;
 	p->outstanding++;
 	w->queued_bytes += frame.len;
 	w->waiting++;
 	pthread_mutex_lock(&w->lock);
 	w->stats.frames++;
-	list_add(&w->queue, r);
+	STAILQ_INSERT_TAIL(&w->queue, r, link);
 	pthread_cond_signal(&w->changed);
 	pthread_mutex_unlock(&w->lock);
 	if (p->outstanding >= SC_WRITER_FRAMES_MAX || w->queued_bytes >= SC_WRITER_BYTES_MAX)
@@ -641,7 +568,7 @@ bool sc_writer_next(struct sc_writer *w, struct sc_writer_reply *ret_reply)
 	}
 	if (w->queued_bytes >= SC_WRITER_BYTES_MAX / 2 && w->waiting)
 		return false;
-	for (struct sc_publisher *p = w->publishers; p; p = p->next) {
+	for (struct sc_publisher *p = LIST_FIRST(&w->publishers); p; p = LIST_NEXT(p, link)) {
 		if (!p->paused || p->outstanding > SC_WRITER_FRAMES_MAX / 2)
 			continue;
 		p->paused = false;

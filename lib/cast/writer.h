@@ -33,7 +33,6 @@ int sc_writer_open(const char *log_path, void (*wake)(void *arg), void *arg,
 		   struct sc_writer **ret_writer, struct sc_err *err);
 /* Commits what was accepted, ends the thread. All publishers must be freed before. */
 void sc_writer_close(struct sc_writer *writer);
-bool sc_writer_busy(const struct sc_writer *writer); /* frames without a reply */
 
 /* PRODUCER empty: an ordinary one. ARG comes back with the replies. */
 int sc_publisher_new(struct sc_writer *writer, struct sc_span producer, uint64_t epoch, void *arg,

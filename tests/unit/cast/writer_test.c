@@ -97,6 +97,7 @@ static uint64_t rows_held(void)
 
 TEST(replies_in_order_and_all_or_nothing)
 {
+	struct sc_writer_stats stats;
 	struct sc_publisher *a, *b;
 	int x, y;
 
@@ -115,7 +116,8 @@ TEST(replies_in_order_and_all_or_nothing)
 	BEGINS(a, "{\"error\":\"bad_frame\"");
 	SENDS(b, "{\"p\":4}");
 	REPLY(&y, "{\"ok\":[4]}");
-	CHECK(!sc_writer_busy(writer));
+	sc_writer_stats(writer, &stats);
+	CHECK_INT(stats.queued_bytes, 0);
 	CHECK_INT(rows_held(), 4);
 	sc_publisher_free(a);
 	sc_publisher_free(b);
