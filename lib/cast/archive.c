@@ -7,29 +7,10 @@
  * looked at again. The log gives up only what the archive was seen to have, so an archive that
  * was looked at after the log, and ends before the log begins, misses rows that nobody holds.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cast/stream_internal.h"
-#include "cast/wire/head.h"
-
-/* What is known of the archive may be so old, if it does. */
-#define AGE_MS 2000
-/* Rows and bytes that one call looks at for a filter before it lets the loop go on. */
-#define FILTER_ROWS_MAX 8192u
-#define FILTER_BYTES_MAX (1u << 20)
-
-/* A place that does not answer is given up before the clients give up on us. */
-static const struct sc_store_settings patience = { .tries = 4,
-						   .retry_for_ms = 20000,
-						   .connect_ms = 5000,
-						   .stall_ms = 10000 };
-
-bool sc_stream_replays_archive(const struct sc_stream *stream)
-{
-	return stream->settings.feeds && stream->archive;
-}
 
 int sc_stream_set_archive(struct sc_stream *stream, const char *url, const char *shown, bool noted,
 			  struct sc_err *err)
@@ -61,40 +42,6 @@ void sc_stream_fed(struct sc_feed_pool *feeds)
 	}
 }
 
-void sc_subscriber_leave_archive(struct sc_subscriber *sub)
-{
-	if (!sub->feed)
-		return;
-	sc_feed_close(sub->feed);
-	sub->feed = NULL;
-	sub->lines.len = 0;
-}
-
-int sc_subscriber_enter_archive(struct sc_subscriber *sub, uint64_t from, bool fresh,
-				struct sc_err *err)
-{
-	struct sc_stream *stream = sub->stream;
-	struct sc_log_state state;
-	int rc = sc_log_state(stream->log, &state, err);
-
-	sc_subscriber_leave_archive(sub);
-	if (rc == 0 && !stream->archive)
-		return sc_err_set(err, SC_E_CONFIG, "cannot read the archive",
-				  "the log has none any more");
-	if (rc == 0)
-		rc = sc_feed_open(stream->settings.feeds, stream->archive, &patience, from,
-				  fresh ? 0 : AGE_MS, sub, &sub->feed, err);
-	if (rc < 0)
-		return rc;
-	sub->place = SC_PLACE_ARCHIVE;
-	sub->feed_known = false;
-	sub->feed_fresh = fresh;
-	sub->feed_floor = state.floor;
-	sub->framed = from;
-	sub->lines.len = 0;
-	return 0;
-}
-
 /* Nothing is framed that was not sent: the log has what comes next. */
 static void go_to_log(struct sc_subscriber *sub)
 {
@@ -108,19 +55,16 @@ static void go_to_log(struct sc_subscriber *sub)
 static enum sc_next fail(struct sc_subscriber *sub)
 {
 	sub->stream->stats.dropped_archive++;
-	sub->closing = true;
-	sub->close.code = SC_CLOSE_FAILED;
-	sub->close.len = (size_t)snprintf(sub->close.reason, sizeof(sub->close.reason),
-					  "the archive cannot be read");
-	sc_subscriber_leave_archive(sub);
+	sc_subscriber_end(sub, sc_close_with(SC_CLOSE_FAILED, "the archive cannot be read"));
 	return SC_NEXT_CLOSE;
 }
 
-static enum sc_next evicted(struct sc_subscriber *sub, uint64_t earliest, struct sc_err *err)
+static enum sc_next evicted(struct sc_subscriber *sub, uint64_t earliest, bool lost,
+			    struct sc_err *err)
 {
 	sc_err_clear(err);
 	sub->want = sub->framed;
-	sc_subscriber_evicted(sub, earliest);
+	sc_subscriber_evicted(sub, earliest, lost);
 	return SC_NEXT_CLOSE;
 }
 
@@ -128,7 +72,6 @@ static enum sc_next evicted(struct sc_subscriber *sub, uint64_t earliest, struct
  * retry can help, so the replay is refused. */
 static enum sc_next at_hole(struct sc_subscriber *sub, uint64_t next, struct sc_err *err)
 {
-	struct sc_refusal refusal;
 	struct sc_log_state state;
 
 	if (sc_log_state(sub->stream->log, &state, err) < 0)
@@ -138,15 +81,7 @@ static enum sc_next at_hole(struct sc_subscriber *sub, uint64_t next, struct sc_
 		go_to_log(sub);
 		return SC_NEXT_AGAIN;
 	}
-	sc_refusal_init_lost(&refusal, sub->stream->wire, sub->framed,
-			     next < state.first_offset ? next : state.first_offset);
-	if (sub->asking)
-		sub->stream->stats.refused[SC_WHY_EVICTED]++;
-	else
-		sub->stream->stats.dropped_evicted++;
-	sub->asking = false;
-	sc_subscriber_drop(sub, &refusal);
-	return SC_NEXT_CLOSE;
+	return evicted(sub, next < state.first_offset ? next : state.first_offset, true, err);
 }
 
 static enum sc_next look_again(struct sc_subscriber *sub, struct sc_err *err)
@@ -197,7 +132,7 @@ static enum sc_next behind(struct sc_subscriber *sub, const struct sc_feed_info 
 	if (sub->feed_fresh && info->next_offset < sub->feed_floor)
 		return info->first_offset < info->next_offset
 			       ? at_hole(sub, state.first_offset, err)
-			       : evicted(sub, state.first_offset, err);
+			       : evicted(sub, state.first_offset, false, err);
 	return look_again(sub, err);
 }
 
@@ -219,7 +154,7 @@ static enum sc_next no_rows(struct sc_subscriber *sub, int rc, struct sc_err *er
 	if (rc != SC_E_REFUSED)
 		return fail(sub);
 	if (sub->framed < info.first_offset)
-		return evicted(sub, info.first_offset, err);
+		return evicted(sub, info.first_offset, false, err);
 	if (sub->framed > info.next_offset)
 		return behind(sub, &info, err);
 	/* the archive gave up rows while they were read: from where on has it some now? */
@@ -252,43 +187,20 @@ static int fetch(struct sc_subscriber *sub, struct sc_err *err)
 /* What is framed and not sent, MAX bytes of it at most, or one frame. */
 static enum sc_next hand_out(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames)
 {
-	const char *data = sub->kept.data + sub->kept_at;
-	size_t rest = sub->kept.len - sub->kept_at, len = 0, head;
-	uint64_t count = 0;
-
 	sub->pending = SC_PENDING_ARCHIVE;
 	sub->pending_count = sub->kept_count;
 	sub->pending_want = sub->framed;
-	if (rest > max) {
-		const char *last = data;
-
-		for (;;) {
-			size_t size = (size_t)sc_head_payload((const unsigned char *)data + len,
-							      &head);
-
-			if (count && len + head + size > max)
-				break;
-			last = data + len + head;
-			len += head + size;
-			count++;
-			if (len >= max)
-				break;
-		}
-		rest = len;
-		sub->pending_count = count;
-		if (sub->kept_at + len < sub->kept.len)
-			sub->pending_want = sc_ring_offset_of(last, (size_t)(data + len - last)) +
-					    1;
-	}
-	sub->pending_frames = *ret_frames = sc_span(data, rest);
+	sub->pending_frames = sc_span(sub->kept.data + sub->kept_at, sub->kept.len - sub->kept_at);
+	sc_subscriber_shorten(sub, max);
+	*ret_frames = sub->pending_frames;
 	return SC_NEXT_DATA;
 }
 
 enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,
 					struct sc_span *ret_frames, struct sc_err *err)
 {
-	size_t rows = 0, bytes = 0;
-	int rc = SC_FEED_RUN;
+	struct sc_batch batch = { .out = &sub->kept, .max = max, .next = sub->framed };
+	int rc = SC_FEED_RUN, more = 1;
 
 	if (sub->kept_at < sub->kept.len)
 		return hand_out(sub, max, ret_frames);
@@ -298,24 +210,12 @@ enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,
 	sub->kept_at = sub->kept_count = 0;
 	if (!sub->feed && sc_subscriber_enter_archive(sub, sub->framed, false, err) < 0)
 		return fail(sub);
-	while (rows < FILTER_ROWS_MAX && bytes < FILTER_BYTES_MAX &&
-	       (rc = fetch(sub, err)) == SC_FEED_RUN) {
-		struct sc_span line = sc_subscriber_line(sub);
-		int match = sc_subscriber_match(sub, line);
-
-		if (match > 0 && !sc_subscriber_fits(&sub->kept, line, max))
-			break;
-		if (match < 0 ||
-		    (match > 0 && sc_subscriber_put_frame(sub, &sub->kept, line) < 0)) {
-			sc_err_nomem(err, "cannot replay");
-			return fail(sub);
-		}
-		sub->kept_count += match > 0;
-		rows++;
-		bytes += line.len;
-		sub->framed = sc_ring_offset_of(line.data, line.len) + 1;
-		sc_subscriber_forward(sub, line);
-	}
+	while (more > 0 && (rc = fetch(sub, err)) == SC_FEED_RUN)
+		more = sc_subscriber_frame_lines(sub, &batch, err);
+	if (more < 0)
+		return fail(sub);
+	sub->kept_count = batch.count;
+	sub->framed = batch.next;
 	if (sub->kept.len) {
 		if (rc < 0)
 			sc_err_clear(err); /* it comes again, behind these */
@@ -357,7 +257,7 @@ enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err)
 		return fail(sub);
 	sub->asking = false;
 	if (rc == 1) {
-		sc_subscriber_drop(sub, &refusal);
+		sc_subscriber_end(sub, sc_refusal_close(&refusal));
 		return SC_NEXT_CLOSE;
 	}
 	sub->framed = sub->want;

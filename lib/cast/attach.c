@@ -218,10 +218,7 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 		sub->at = *sc_ring_head(s->ring);
 		sub->was_live = true;
 	}
-	sub->all.next = s->all;
-	if (s->all)
-		s->all->all.prev = sub;
-	s->all = sub;
+	LIST_INSERT_HEAD(&s->all, sub, all);
 	s->stats.subscribers++;
 	s->stats.attached++;
 	*ret_subscriber = sub;

@@ -1,4 +1,3 @@
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,31 +16,6 @@
 #define RESERVED_MAX (1u << 20) /* it grows for a longer message only when one arrives */
 #define STALLED_TICKS 10u
 #define MARK_SHARE 16u /* the subscribers are looked at each 1/16 of the ring */
-
-size_t sc_stream_payload_size(const struct sc_stream *stream, struct sc_span line, int64_t us)
-{
-	char digits[24];
-
-	return stream->triples ? line.len + sc_i64_digits(digits, us) + 1 : line.len;
-}
-
-void sc_stream_payload(const struct sc_stream *stream, struct sc_span line, int64_t us,
-		       char *ret_payload)
-{
-	const char *comma = stream->triples ? memchr(line.data, ',', line.len) : NULL;
-	size_t head;
-
-	if (!comma) {
-		memcpy(ret_payload, line.data, line.len);
-		return;
-	}
-	head = (size_t)(comma - line.data) + 1;
-	memcpy(ret_payload, line.data, head);
-	ret_payload += head;
-	ret_payload += sc_i64_digits(ret_payload, us);
-	*ret_payload++ = ',';
-	memcpy(ret_payload, line.data + head, line.len - head);
-}
 
 /* The ring begins at the log's frontier: everything below it is replayed from the log. */
 static int open_log(struct sc_stream *s, uint64_t *ret_next, struct sc_err *err)
@@ -118,11 +92,6 @@ void sc_stream_close(struct sc_stream *s)
 	free(s);
 }
 
-int sc_stream_wire(const struct sc_stream *stream)
-{
-	return stream->wire;
-}
-
 uint64_t sc_stream_message_max(const struct sc_stream *stream)
 {
 	return stream->log ? sc_log_message_max(stream->log) : stream->message_max;
@@ -147,8 +116,8 @@ static void stamp(struct sc_stream *s)
 /* Everybody who had nothing to send; the others ask by themselves. */
 static void wake_idle(struct sc_stream *s)
 {
-	while (s->idle) {
-		struct sc_subscriber *sub = s->idle;
+	while (!LIST_EMPTY(&s->idle)) {
+		struct sc_subscriber *sub = LIST_FIRST(&s->idle);
 
 		sc_subscriber_idle(sub, false);
 		wake(s, sub);
@@ -157,7 +126,7 @@ static void wake_idle(struct sc_stream *s)
 
 static void check_all(struct sc_stream *s)
 {
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
+	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		if (!sc_subscriber_check(sub))
 			continue;
 		sc_subscriber_idle(sub, false);
@@ -174,7 +143,7 @@ static bool crowded(struct sc_stream *s, bool start, bool look_for_stalled)
 	uint64_t bytes = sc_ring_bytes(s->ring) / 2, messages = s->settings.max_backlog / 2;
 	size_t moving = 0, behind = 0;
 
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
+	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		bool far;
 
 		if (sub->place != SC_PLACE_RING || sub->closing ||
@@ -250,23 +219,6 @@ static int put_line(struct sc_stream *s, struct sc_span line, int64_t us, struct
 	return 0;
 }
 
-bool sc_stream_spare(struct sc_stream *s, const struct sc_subscriber *keep, struct sc_err *err)
-{
-	bool any = false;
-
-	if (!err || (err->errnum != EMFILE && err->errnum != ENFILE))
-		return false;
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
-		if (sub == keep || !sub->reader)
-			continue;
-		sc_subscriber_let_go(sub);
-		any = true;
-	}
-	if (any)
-		sc_err_clear(err);
-	return any;
-}
-
 /* Rows were given up before they came into the ring: nobody has them. Live subscribers learn it as
  * any reader does. */
 static int restart(struct sc_stream *s, struct sc_err *err)
@@ -277,7 +229,7 @@ static int restart(struct sc_stream *s, struct sc_err *err)
 	sc_reader_close(s->reader);
 	s->reader = NULL;
 	s->lines.len = 0;
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
+	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		if (sub->place != SC_PLACE_RING)
 			continue;
 		sub->want = sub->at.last + 1;
@@ -332,16 +284,13 @@ int sc_stream_pump(struct sc_stream *s, size_t max_bytes, int *ret_wait_ms, stru
 	limit = limit ? (limit / 2 ? limit / 2 : 1) : UINT64_MAX;
 	while (sc_ring_head(s->ring)->pos - from < max_bytes && rows < limit &&
 	       (rc = more(s, err)) > 0) {
-		const char *end = memchr(s->lines.data, '\n', s->lines.len);
-		size_t len = end ? (size_t)(end - s->lines.data) : s->lines.len;
+		struct sc_span rest = s->lines;
 
-		rc = put_line(s, sc_span(s->lines.data, len), s->lines_us, err);
+		rc = put_line(s, sc_span_split(&rest, '\n'), s->lines_us, err);
 		if (rc < 0)
 			break;
 		rc = 1;
-		len += end != NULL;
-		s->lines.data += len;
-		s->lines.len -= len;
+		s->lines = rest;
 		rows++;
 	}
 	if (rows) {
@@ -386,8 +335,8 @@ int sc_stream_add(struct sc_stream *s, struct sc_span message, struct sc_err *er
 	sc_ring_commit(s->ring, 0);
 	s->stats.messages_in++;
 	s->stats.bytes_in += size;
-	s->stats.unheard += !s->all;
-	if (s->idle) {
+	s->stats.unheard += LIST_EMPTY(&s->all);
+	if (!LIST_EMPTY(&s->idle)) {
 		stamp(s);
 		wake_idle(s);
 	}
@@ -428,7 +377,7 @@ void sc_stream_tick(struct sc_stream *s)
 {
 	stamp(s);
 	check_all(s);
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
+	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		/* A replay that did not move since the last tick need not hold a file and a
 		 * buffer. */
 		if (sub->reader && sub->want == sub->tick_want)
@@ -445,14 +394,10 @@ void sc_stream_tick(struct sc_stream *s)
 
 void sc_stream_close_all(struct sc_stream *s, int code, const char *reason)
 {
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
+	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		if (sub->closing)
 			continue;
-		sub->closing = true;
-		sub->close.code = code;
-		sub->close.len = strnlen(reason, SC_REASON_MAX);
-		memcpy(sub->close.reason, reason, sub->close.len);
-		sub->close.reason[sub->close.len] = '\0';
+		sc_subscriber_end(sub, sc_close_with(code, reason));
 		sc_subscriber_idle(sub, false);
 		wake(s, sub);
 	}
@@ -467,7 +412,7 @@ int sc_stream_stats(struct sc_stream *s, struct sc_stream_stats *ret_stats, stru
 	stats = s->stats;
 	stats.ring_bytes = sc_ring_bytes(s->ring);
 	stats.ring_messages = head->number - sc_ring_tail(s->ring)->number;
-	for (struct sc_subscriber *sub = s->all; sub; sub = sub->all.next) {
+	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		uint64_t backlog = sc_subscriber_backlog(sub);
 
 		if (backlog > stats.backlog_max)

@@ -55,7 +55,6 @@ struct sc_stream_settings {
 int sc_stream_open(const struct sc_stream_settings *settings, struct sc_log *log,
 		   struct sc_stream **ret_stream, struct sc_err *err);
 void sc_stream_close(struct sc_stream *stream);
-int sc_stream_wire(const struct sc_stream *stream);
 uint64_t sc_stream_message_max(const struct sc_stream *stream); /* of one row */
 
 /*

@@ -1,5 +1,5 @@
 /*
- * cast/stream_internal.h: what stream.c and subscriber.c share.
+ * cast/stream_internal.h: what the files of this directory share.
  *
  * Owns      see cast/stream.h.
  * Units     as there.
@@ -10,6 +10,8 @@
 #ifndef SC_CAST_STREAM_INTERNAL_H
 #define SC_CAST_STREAM_INTERNAL_H
 
+#include <sys/queue.h>
+
 #include "cast/ring.h"
 #include "cast/stream.h"
 #include "cast/subscriber.h"
@@ -17,9 +19,9 @@
 #include "log/reader.h"
 #include "cast/wire/where.h"
 
-struct sc_links {
-	struct sc_subscriber *prev, *next;
-};
+/* Rows and bytes that one call looks at before it lets the loop go on. */
+#define SC_SCAN_ROWS_MAX 8192u
+#define SC_SCAN_BYTES_MAX (1u << 20)
 
 enum sc_place {
 	SC_PLACE_ARCHIVE, /* below the log: `framed` is next there, `want` to be sent */
@@ -39,7 +41,7 @@ enum sc_pending {
 struct sc_subscriber {
 	struct sc_stream *stream;
 	void *arg;
-	struct sc_links all, idle;
+	LIST_ENTRY(sc_subscriber) all, idle;
 	bool is_idle, was_live, stalled, closing;
 	enum sc_place place;
 
@@ -88,7 +90,7 @@ struct sc_stream {
 	int64_t lines_us;
 	struct sc_ring *ring;
 	struct sc_bytes scratch; /* frames that are not in the ring: replays and filters */
-	struct sc_subscriber *all, *idle;
+	LIST_HEAD(, sc_subscriber) all, idle;
 	size_t readers; /* that they have open */
 	uint64_t paced_pos,
 		paced_number; /* the ring's head when the subscribers were last looked at */
@@ -98,48 +100,86 @@ struct sc_stream {
 };
 
 /* One line [offset,msg]\n as a payload: with its time between when the protocol has triples. */
-size_t sc_stream_payload_size(const struct sc_stream *stream, struct sc_span line, int64_t us);
-void sc_stream_payload(const struct sc_stream *stream, struct sc_span line, int64_t us,
-		       char *ret_payload);
+static inline size_t sc_stream_payload_size(const struct sc_stream *stream, struct sc_span line,
+					    int64_t us)
+{
+	char digits[24];
+
+	return stream->triples ? line.len + sc_i64_digits(digits, us) + 1 : line.len;
+}
+
+static inline void sc_stream_payload(const struct sc_stream *stream, struct sc_span line,
+				     int64_t us, char *ret_payload)
+{
+	const char *comma = stream->triples ? memchr(line.data, ',', line.len) : NULL;
+	size_t head;
+
+	if (!comma) {
+		memcpy(ret_payload, line.data, line.len);
+		return;
+	}
+	head = (size_t)(comma - line.data) + 1;
+	memcpy(ret_payload, line.data, head);
+	ret_payload += head;
+	ret_payload += sc_i64_digits(ret_payload, us);
+	*ret_payload++ = ',';
+	memcpy(ret_payload, line.data + head, line.len - head);
+}
+
+static inline void sc_subscriber_idle(struct sc_subscriber *sub, bool idle)
+{
+	if (idle && !sub->is_idle)
+		LIST_INSERT_HEAD(&sub->stream->idle, sub, idle);
+	else if (!idle && sub->is_idle)
+		LIST_REMOVE(sub, idle);
+	sub->is_idle = idle;
+}
+
+/* subscriber_state.c */
 /* Too far behind, or passed by a ring with nothing below it: then it closes as too slow. */
 bool sc_subscriber_check(struct sc_subscriber *sub);
-void sc_subscriber_drop(struct sc_subscriber *sub, const struct sc_refusal *refusal);
-void sc_subscriber_idle(struct sc_subscriber *sub, bool idle);
+void sc_subscriber_end(struct sc_subscriber *sub, struct sc_close close); /* the first one counts */
+/* Ends it because the rows from `want` up to EARLIEST are gone: LOST, or removed by retention. */
+void sc_subscriber_evicted(struct sc_subscriber *sub, uint64_t earliest, bool lost);
 void sc_subscriber_let_go(
 	struct sc_subscriber *sub); /* of its reader: it is opened again where it went on */
-
-/* The frame of one line, appended to OUT. */
-int sc_subscriber_put_frame(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_span line);
-/* Does one more line fit into OUT? One that is longer than MAX goes alone. */
-bool sc_subscriber_fits(const struct sc_bytes *out, struct sc_span line, size_t max);
-/* The first of the lines at hand, without its newline; and over it. */
-struct sc_span sc_subscriber_line(const struct sc_subscriber *sub);
-void sc_subscriber_forward(struct sc_subscriber *sub, struct sc_span line);
-/* 1: it is for this one; 0: its filter holds it back. */
-int sc_subscriber_match(struct sc_subscriber *sub, struct sc_span line);
-
-/* archive.c */
+/* When ERR says that there are no descriptors left: those of all replays but KEEP's are closed.
+ * True: try again. */
+bool sc_stream_spare(struct sc_stream *stream, const struct sc_subscriber *keep,
+		     struct sc_err *err);
 /* Is what the log does not hold read from an archive? */
 bool sc_stream_replays_archive(const struct sc_stream *stream);
 /* Read on in the archive from FROM on (0: its earliest). */
 int sc_subscriber_enter_archive(struct sc_subscriber *sub, uint64_t from, bool fresh,
 				struct sc_err *err);
 void sc_subscriber_leave_archive(struct sc_subscriber *sub); /* its feed is closed */
+/* As sc_where_match, for a subscriber with a filter. TRIPLES: the payload includes a time. */
+int sc_subscriber_match(const struct sc_subscriber *sub, struct sc_span payload, bool triples);
+/* Cuts the pending frames to MAX bytes, or to one longer frame. Does not update pending_at. */
+void sc_subscriber_shorten(struct sc_subscriber *sub, size_t max);
+
+/* The frames of one step of a replay. */
+struct sc_batch {
+	struct sc_bytes *out;
+	size_t max;         /* of out; a longer frame goes alone */
+	size_t rows, bytes; /* scanned */
+	uint64_t count;     /* frames in out */
+	uint64_t next;      /* the offset after the last row scanned */
+};
+/* Consumes `lines` and frames those that match. 1: more lines fit; 0: the batch is complete. */
+int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch, struct sc_err *err);
+
+/* archive.c */
 enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,
 					struct sc_span *ret_frames, struct sc_err *err);
 /* Has the archive answered the one that is asking? SC_NEXT_AGAIN: it has a greeting, or is at work
  * elsewhere. */
 enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err);
-void sc_subscriber_evicted(struct sc_subscriber *sub, uint64_t earliest);
 
 /* attach.c */
 /* Where it begins, decided with rows that are held from FIRST on; its greeting is built. 1:
  * refused. */
 int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_refusal *ret_refusal,
 			struct sc_err *err);
-/* When ERR says that there are no descriptors left: those of all replays but KEEP's are closed.
- * True: try again. */
-bool sc_stream_spare(struct sc_stream *stream, const struct sc_subscriber *keep,
-		     struct sc_err *err);
 
 #endif

@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,97 +6,10 @@
 #include "log/hole.h"
 #include "cast/wire/head.h"
 
-/* Rows and bytes that one call looks at for a filter before it lets the loop go on. */
-#define FILTER_ROWS_MAX 8192u
-#define FILTER_BYTES_MAX (1u << 20)
 /* Readers of a stream that are kept open; beyond them, one is closed after so many bytes and opened
  * again. */
 #define READERS_MAX 64u
 #define READ_BYTES (512u << 10)
-#define TIME_DIGITS_MAX 21u /* sign, digits, comma */
-
-void sc_subscriber_idle(struct sc_subscriber *sub, bool idle)
-{
-	struct sc_stream *stream = sub->stream;
-
-	if (sub->is_idle == idle)
-		return;
-	sub->is_idle = idle;
-	if (idle) {
-		sub->idle.prev = NULL;
-		sub->idle.next = stream->idle;
-		if (stream->idle)
-			stream->idle->idle.prev = sub;
-		stream->idle = sub;
-		return;
-	}
-	if (sub->idle.prev)
-		sub->idle.prev->idle.next = sub->idle.next;
-	else
-		stream->idle = sub->idle.next;
-	if (sub->idle.next)
-		sub->idle.next->idle.prev = sub->idle.prev;
-}
-
-void sc_subscriber_let_go(struct sc_subscriber *sub)
-{
-	if (!sub->reader)
-		return;
-	sub->stream->readers--;
-	sc_reader_close(sub->reader);
-	sub->reader = NULL;
-	sub->lines.len = 0;
-}
-
-void sc_subscriber_drop(struct sc_subscriber *sub, const struct sc_refusal *refusal)
-{
-	if (sub->closing)
-		return;
-	sub->closing = true;
-	sub->close.code = sc_refusal_code(refusal);
-	sub->close.len = sc_refusal_reason(refusal, sub->close.reason);
-	sc_subscriber_let_go(sub);
-	sc_subscriber_leave_archive(sub);
-}
-
-void sc_subscriber_evicted(struct sc_subscriber *sub, uint64_t earliest)
-{
-	struct sc_refusal r;
-
-	sc_refusal_init(&r, SC_REFUSAL_NOT_REPLAYABLE);
-	r.why = SC_WHY_EVICTED;
-	r.wire = sub->stream->wire;
-	r.offset = sub->want;
-	r.earliest = earliest;
-	r.has = SC_HAS_OFFSET | SC_HAS_EARLIEST;
-	sub->stream->stats.dropped_evicted++;
-	sc_subscriber_drop(sub, &r);
-}
-
-static void too_slow(struct sc_subscriber *sub, uint64_t limit)
-{
-	struct sc_refusal r;
-
-	sc_refusal_init(&r, SC_REFUSAL_TOO_SLOW);
-	r.backlog = limit;
-	if (sub->stream->log) {
-		r.has |= SC_HAS_RESUME;
-		r.resume = sub->place == SC_PLACE_RING ? sub->at.last + 1 : sub->want;
-	}
-	sub->stream->stats.dropped_slow++;
-	sc_subscriber_drop(sub, &r);
-}
-
-uint64_t sc_subscriber_backlog(const struct sc_subscriber *sub)
-{
-	const struct sc_ring_at *head = sc_ring_head(sub->stream->ring);
-
-	if (!sub->was_live)
-		return 0; /* a replay is never dropped for being long: it counts only once it had caught up */
-	if (sub->place == SC_PLACE_RING)
-		return head->number - sub->at.number;
-	return head->last >= sub->want ? head->last + 1 - sub->want : 0;
-}
 
 /* A replay may come into a ring that holds more than the limit: it is not slow before it was within
  * it. */
@@ -107,27 +19,6 @@ static void caught_up(struct sc_subscriber *sub)
 
 	if (!limit || sc_ring_head(sub->stream->ring)->number - sub->at.number <= limit)
 		sub->was_live = true;
-}
-
-bool sc_subscriber_check(struct sc_subscriber *sub)
-{
-	struct sc_stream *stream = sub->stream;
-	uint64_t limit = stream->settings.max_backlog;
-
-	if (sub->closing)
-		return false;
-	if (limit && sc_subscriber_backlog(sub) > limit) {
-		too_slow(sub, limit);
-		return true;
-	}
-	if (!stream->log && !sc_ring_holds(stream->ring, &sub->at)) {
-		const struct sc_ring_at *head = sc_ring_head(stream->ring),
-					*tail = sc_ring_tail(stream->ring);
-
-		too_slow(sub, limit ? limit : head->number - tail->number);
-		return true;
-	}
-	return false;
 }
 
 bool sc_subscriber_replays(const struct sc_subscriber *sub)
@@ -145,24 +36,11 @@ const struct sc_close *sc_subscriber_close(const struct sc_subscriber *sub)
 	return &sub->close;
 }
 
-/* True if the rows it wants next are missing from the log: a retry would fail again. */
-static bool drop_at_hole(struct sc_subscriber *sub)
-{
-	uint64_t next = sc_hole_end(sub->stream->log, sub->want);
-	struct sc_refusal r;
-
-	if (!next)
-		return false;
-	sc_refusal_init_lost(&r, sub->stream->wire, sub->want, next);
-	sub->stream->stats.dropped_evicted++;
-	sc_subscriber_drop(sub, &r);
-	return true;
-}
-
 /* A failure of ours while it was served. */
 static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 {
 	struct sc_log_state state;
+	uint64_t next;
 
 	if (rc == SC_E_REFUSED && sc_stream_replays_archive(sub->stream)) {
 		/* Retention passed the replay: the archive has what the log gave up. */
@@ -174,18 +52,18 @@ static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 	}
 	if (rc == SC_E_REFUSED && sc_log_state(sub->stream->log, &state, NULL) == 0) {
 		/* The rows are gone for everybody, and no error of ours. */
-		sc_subscriber_evicted(sub, state.first_offset);
+		sc_subscriber_evicted(sub, state.first_offset, false);
 		sc_err_clear(err);
 		return SC_NEXT_CLOSE;
 	}
-	if (rc == SC_E_DATA && drop_at_hole(sub))
+	next = rc == SC_E_DATA ? sc_hole_end(sub->stream->log, sub->want) : 0;
+	if (next) {
+		/* The rows it wants next are missing from the log: a retry would fail again. */
+		sc_subscriber_evicted(sub, next, true);
 		return SC_NEXT_CLOSE;
+	}
 	sub->stream->stats.dropped_failed++;
-	sub->closing = true;
-	sub->close.code = SC_CLOSE_FAILED;
-	sub->close.len = (size_t)snprintf(sub->close.reason, sizeof(sub->close.reason),
-					  "the log cannot be read");
-	sc_subscriber_let_go(sub);
+	sc_subscriber_end(sub, sc_close_with(SC_CLOSE_FAILED, "the log cannot be read"));
 	return SC_NEXT_CLOSE;
 }
 
@@ -253,39 +131,6 @@ static int fetch(struct sc_subscriber *sub, struct sc_err *err)
 	return rc;
 }
 
-struct sc_span sc_subscriber_line(const struct sc_subscriber *sub)
-{
-	const char *end = memchr(sub->lines.data, '\n', sub->lines.len);
-
-	return sc_span(sub->lines.data, end ? (size_t)(end - sub->lines.data) : sub->lines.len);
-}
-
-void sc_subscriber_forward(struct sc_subscriber *sub, struct sc_span line)
-{
-	size_t used = line.len < sub->lines.len ? line.len + 1 : line.len;
-
-	sub->lines.data += used;
-	sub->lines.len -= used;
-}
-
-int sc_subscriber_put_frame(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_span line)
-{
-	size_t size = sc_stream_payload_size(sub->stream, line, sub->lines_us);
-
-	if (sc_bytes_reserve(out, SC_HEAD_MAX + size) < 0)
-		return SC_E_NOMEM;
-	out->len += sc_head_put((unsigned char *)out->data + out->len, size);
-	sc_stream_payload(sub->stream, line, sub->lines_us, out->data + out->len);
-	out->len += size;
-	return 0;
-}
-
-/* Does one more line fit? One that is longer than MAX goes alone. */
-bool sc_subscriber_fits(const struct sc_bytes *out, struct sc_span line, size_t max)
-{
-	return !out->len || out->len + line.len + SC_HEAD_MAX + TIME_DIGITS_MAX <= max;
-}
-
 /*
  * Frame lines of the log, of many commits if they are small, until MAX. The reader moves on at
  * once; `want` does when the frames were sent, and if they were not, the reader is opened again
@@ -295,33 +140,27 @@ static enum sc_next next_from_log(struct sc_subscriber *sub, size_t max, struct 
 				  struct sc_err *err)
 {
 	struct sc_stream *stream = sub->stream;
-	uint64_t count = 0, last = 0;
-	int rc;
+	struct sc_batch batch = { .out = &stream->scratch, .max = max };
+	int rc = 0, more = 1;
 
 	sc_bytes_clear(&stream->scratch);
-	while ((rc = fetch(sub, err)) > 0) {
-		struct sc_span line = sc_subscriber_line(sub);
-
-		if (!sc_subscriber_fits(&stream->scratch, line, max))
-			break;
-		if (sc_subscriber_put_frame(sub, &stream->scratch, line) < 0)
-			return fail(sub, sc_err_nomem(err, "cannot replay"), err);
-		last = sc_ring_offset_of(line.data, line.len);
-		sc_subscriber_forward(sub, line);
-		count++;
-	}
-	if (rc < 0 && !count)
+	while (more > 0 && (rc = fetch(sub, err)) > 0)
+		more = sc_subscriber_frame_lines(sub, &batch, err);
+	if (more < 0)
+		return fail(sub, more, err);
+	if (rc < 0 && !batch.count)
 		return fail(sub, rc, err);
 	if (rc < 0)
 		sc_err_clear(err); /* what was framed before the failure is good; it comes again */
-	if (!count) {
+	if (!batch.count) {
 		/* Nothing is left below the ring: rows were trimmed away, or offsets skipped. */
-		sub->want = sc_ring_tail(stream->ring)->last + 1;
+		if (rc == 0)
+			sub->want = sc_ring_tail(stream->ring)->last + 1;
 		return SC_NEXT_AGAIN;
 	}
 	sub->pending = SC_PENDING_LOG;
-	sub->pending_want = last + 1;
-	sub->pending_count = count;
+	sub->pending_want = batch.next;
+	sub->pending_count = batch.count;
 	sub->pending_frames = *ret_frames = sc_span(stream->scratch.data, stream->scratch.len);
 	return SC_NEXT_DATA;
 }
@@ -339,145 +178,49 @@ static enum sc_next next_from_ring(struct sc_subscriber *sub, size_t max,
 	return SC_NEXT_DATA;
 }
 
-/* msg of a payload [offset,msg] or [offset,ts,msg]. */
-static struct sc_span message_of(struct sc_span payload, bool triples)
-{
-	const char *end = payload.data + payload.len - 1,
-		   *at = memchr(payload.data, ',', payload.len);
-
-	if (at && triples)
-		at = memchr(at + 1, ',', (size_t)(end - at - 1));
-	return at ? sc_span(at + 1, (size_t)(end - at - 1)) : sc_span("null", 4);
-}
-
-int sc_subscriber_match(struct sc_subscriber *sub, struct sc_span line)
-{
-	return sub->where ? sc_where_match(sub->where, message_of(line, false)) : 1;
-}
-
-/* One step of a filtered subscriber: the next message, wherever it is; moves on when it does not
- * match. */
-struct filter {
-	size_t rows, bytes;
-	uint64_t count; /* matched, framed in scratch */
-};
-
-static enum sc_next filter_ring(struct sc_subscriber *sub, struct filter *f, size_t max,
+/* Copies the frames that match the filter; moves on at once over leading ones that do not. */
+static enum sc_next filter_ring(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
 				struct sc_err *err)
 {
 	struct sc_stream *stream = sub->stream;
 	struct sc_ring_at at = sub->at;
 	struct sc_ring_at after;
 	struct sc_span payload;
+	size_t rows = 0, bytes = 0, count = 0;
 
-	while (f->rows < FILTER_ROWS_MAX && f->bytes < FILTER_BYTES_MAX &&
+	sc_bytes_clear(&stream->scratch);
+	while (rows < SC_SCAN_ROWS_MAX && bytes < SC_SCAN_BYTES_MAX &&
 	       sc_ring_message(stream->ring, &at, &payload, &after)) {
-		int match = sc_where_match(sub->where, message_of(payload, stream->triples));
+		int match = sc_subscriber_match(sub, payload, stream->triples);
 
-		f->rows++;
-		f->bytes += payload.len;
+		rows++;
+		bytes += payload.len;
 		if (match < 0)
 			return fail(sub, sc_err_nomem(err, "cannot filter"), err);
 		if (match) {
 			size_t frame = (size_t)(after.pos - at.pos);
 
-			if (f->count && stream->scratch.len + frame > max)
+			if (count && stream->scratch.len + frame > max)
 				break;
 			if (sc_bytes_put(&stream->scratch, payload.data - (frame - payload.len),
 					 frame) < 0)
 				return fail(sub, sc_err_nomem(err, "cannot filter"), err);
-			f->count++;
+			count++;
 		}
 		at = after;
-		if (!f->count)
+		if (!count)
 			sub->at = at;
 	}
-	if (!f->count && at.pos == sc_ring_head(stream->ring)->pos) {
+	if (!count && at.pos == sc_ring_head(stream->ring)->pos) {
 		caught_up(sub);
 		sc_subscriber_idle(sub, true);
 		return SC_NEXT_IDLE;
 	}
-	if (!f->count)
+	if (!count)
 		return SC_NEXT_AGAIN;
 	sub->pending = SC_PENDING_RING;
 	sub->pending_at = at;
-	return SC_NEXT_DATA;
-}
-
-static enum sc_next filter_log(struct sc_subscriber *sub, struct filter *f, size_t max,
-			       struct sc_err *err)
-{
-	struct sc_stream *stream = sub->stream;
-	uint64_t want = sub->want;
-	int rc = 1;
-
-	while (f->rows < FILTER_ROWS_MAX && f->bytes < FILTER_BYTES_MAX &&
-	       (rc = fetch(sub, err)) > 0) {
-		struct sc_span line = sc_subscriber_line(sub);
-		int match = sc_subscriber_match(sub, line);
-
-		if (match < 0)
-			return fail(sub, sc_err_nomem(err, "cannot filter"), err);
-		if (match) {
-			if (!sc_subscriber_fits(&stream->scratch, line, max))
-				break;
-			if (sc_subscriber_put_frame(sub, &stream->scratch, line) < 0)
-				return fail(sub, sc_err_nomem(err, "cannot filter"), err);
-			f->count++;
-		}
-		f->rows++;
-		f->bytes += line.len;
-		want = sc_ring_offset_of(line.data, line.len) + 1;
-		sc_subscriber_forward(sub, line);
-		if (!f->count)
-			sub->want = want;
-	}
-	if (rc < 0 && !f->count)
-		return fail(sub, rc, err);
-	if (rc < 0)
-		sc_err_clear(err);
-	if (!f->count) {
-		if (rc == 0)
-			sub->want = sc_ring_tail(stream->ring)->last + 1;
-		return SC_NEXT_AGAIN;
-	}
-	sub->pending = SC_PENDING_LOG;
-	sub->pending_want = want;
-	return SC_NEXT_DATA;
-}
-
-static enum sc_next next_filtered(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
-				  struct sc_err *err)
-{
-	struct sc_stream *stream = sub->stream;
-	struct filter f = { 0 };
-	enum sc_next next = SC_NEXT_AGAIN;
-
-	sc_bytes_clear(&stream->scratch);
-	while (next == SC_NEXT_AGAIN && f.rows < FILTER_ROWS_MAX && f.bytes < FILTER_BYTES_MAX) {
-		size_t rows = f.rows;
-
-		switch (locate(sub)) {
-		case IN_RING:
-			next = filter_ring(sub, &f, max, err);
-			break;
-		case IN_LOG:
-			next = filter_log(sub, &f, max, err);
-			break;
-		case IN_ARCHIVE:
-			return sc_subscriber_from_archive(sub, max, ret_frames, err);
-		case NOT_YET:
-			sc_subscriber_idle(sub, true);
-			return SC_NEXT_IDLE;
-		default:
-			return SC_NEXT_CLOSE;
-		}
-		if (f.rows == rows)
-			f.rows++; /* a turn costs too */
-	}
-	if (next != SC_NEXT_DATA)
-		return next;
-	sub->pending_count = f.count;
+	sub->pending_count = count;
 	sub->pending_frames = *ret_frames = sc_span(stream->scratch.data, stream->scratch.len);
 	return SC_NEXT_DATA;
 }
@@ -505,11 +248,10 @@ enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc
 		return SC_NEXT_CLOSE;
 	if (sub->asking)
 		return sc_subscriber_ask(sub, err);
-	if (sub->where)
-		return next_filtered(sub, max, ret_frames, err);
 	switch (locate(sub)) {
 	case IN_RING:
-		return next_from_ring(sub, max, ret_frames);
+		return sub->where ? filter_ring(sub, max, ret_frames, err)
+				  : next_from_ring(sub, max, ret_frames);
 	case IN_LOG:
 		return next_from_log(sub, max, ret_frames, err);
 	case IN_ARCHIVE:
@@ -593,81 +335,45 @@ void sc_subscriber_sent(struct sc_subscriber *sub)
 	sub->stalled = false;
 }
 
-/* Over that many messages of the ring that the filter lets through: they were there a moment
- * ago. */
-static void skip_matches(struct sc_subscriber *sub, uint64_t count)
+/* The place in the ring after the pending frames, which were there a moment ago. */
+static struct sc_ring_at after_pending(const struct sc_subscriber *sub)
 {
-	struct sc_ring_at after;
+	struct sc_ring_at at = sub->at;
+	uint64_t count = sub->pending_count;
 	struct sc_span payload;
 
-	while (count > 0 && sc_ring_message(sub->stream->ring, &sub->at, &payload, &after)) {
-		if (sc_where_match(sub->where, message_of(payload, sub->stream->triples)) != 0)
-			count--;
-		sub->at = after;
-	}
+	if (!sub->where)
+		return (struct sc_ring_at){ at.pos + sub->pending_frames.len, at.number + count,
+					    sub->pending_want - 1 };
+	while (count > 0 && sc_ring_message(sub->stream->ring, &at, &payload, &at))
+		count -= sc_subscriber_match(sub, payload, sub->stream->triples) != 0;
+	return at;
 }
 
 void sc_subscriber_sent_part(struct sc_subscriber *sub, size_t bytes)
 {
-	struct sc_stream_stats *stats = &sub->stream->stats;
-	uint64_t count = 0, last = 0;
-	size_t at = 0, head;
-
-	if (bytes >= sub->pending_frames.len) {
-		sc_subscriber_sent(sub);
-		return;
+	if (bytes < sub->pending_frames.len) {
+		/* The reader is ahead, and a slow peer should hold no file or buffer. */
+		if (sub->pending == SC_PENDING_LOG)
+			sc_subscriber_let_go(sub);
+		/* A greeting is one frame: it went whole or not at all. */
+		if (!bytes || sub->pending == SC_PENDING_NONE ||
+		    sub->pending == SC_PENDING_GREETING)
+			return;
+		sc_subscriber_shorten(sub, bytes);
+		if (sub->pending == SC_PENDING_RING)
+			sub->pending_at = after_pending(sub);
 	}
-	if (sub->pending == SC_PENDING_NONE || sub->pending == SC_PENDING_GREETING)
-		return; /* a greeting is one frame: it went whole or not at all */
-	if (sub->pending == SC_PENDING_LOG)
-		sc_subscriber_let_go(
-			sub); /* it is ahead; and the peer is slow: until it takes more, it holds no file and no buffer */
-	while (at < bytes) {
-		const char *frame = sub->pending_frames.data + at;
-		size_t payload = (size_t)sc_head_payload((const unsigned char *)frame, &head);
-
-		last = sc_ring_offset_of(frame + head, payload);
-		at += head + payload;
-		count++;
-	}
-	if (!count)
-		return;
-	if (sub->pending == SC_PENDING_ARCHIVE) {
-		sub->want = last + 1;
-		sub->kept_at += at;
-		sub->kept_count -= count;
-		stats->archive_out += count;
-	} else if (sub->pending == SC_PENDING_LOG) {
-		sub->want = last + 1;
-	} else if (!sub->where) {
-		sub->at.pos += at;
-		sub->at.number += count;
-		sub->at.last = last;
-		caught_up(sub);
-	} else {
-		skip_matches(sub, count);
-		caught_up(sub);
-	}
-	stats->messages_out += count;
-	stats->bytes_out += at;
-	sub->stalled = false;
+	sc_subscriber_sent(sub);
 }
 
 void sc_subscriber_free(struct sc_subscriber *sub)
 {
-	struct sc_stream *stream;
-
 	if (!sub)
 		return;
-	stream = sub->stream;
 	sc_subscriber_idle(sub, false);
-	if (sub->all.prev)
-		sub->all.prev->all.next = sub->all.next;
-	else
-		stream->all = sub->all.next;
-	if (sub->all.next)
-		sub->all.next->all.prev = sub->all.prev;
-	stream->stats.subscribers--;
+	LIST_REMOVE(sub, all);
+	sub->stream->stats.subscribers--;
 	sc_subscriber_let_go(sub);
 	sc_subscriber_leave_archive(sub);
 	sc_bytes_done(&sub->kept);

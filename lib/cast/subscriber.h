@@ -52,11 +52,6 @@ void sc_subscriber_sent(struct sc_subscriber *sub);
  * sc_subscriber_next. */
 void sc_subscriber_sent_part(struct sc_subscriber *sub, size_t bytes);
 
-struct sc_close {
-	int code;
-	size_t len;
-	char reason[SC_REASON_MAX + 1];
-};
 /* After SC_NEXT_CLOSE. */
 const struct sc_close *sc_subscriber_close(const struct sc_subscriber *sub);
 bool sc_subscriber_replays(const struct sc_subscriber *sub);

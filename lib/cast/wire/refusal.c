@@ -226,6 +226,22 @@ size_t sc_refusal_reason(const struct sc_refusal *r, char ret_text[SC_REASON_MAX
 	return (size_t)head_len + body + 1;
 }
 
+struct sc_close sc_close_with(int code, const char *reason)
+{
+	struct sc_close close = { .code = code, .len = strnlen(reason, SC_REASON_MAX) };
+
+	memcpy(close.reason, reason, close.len);
+	return close;
+}
+
+struct sc_close sc_refusal_close(const struct sc_refusal *refusal)
+{
+	struct sc_close close = { .code = sc_refusal_code(refusal) };
+
+	close.len = sc_refusal_reason(refusal, close.reason);
+	return close;
+}
+
 /* The member's characters, cut to SIZE-1 bytes. */
 static bool get_text(const struct sc_json *object, const char *name, char *ret_text, size_t size)
 {

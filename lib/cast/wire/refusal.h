@@ -80,6 +80,15 @@ const char *sc_why_word(enum sc_why why);                /* "too_old" */
 /* The reason: JSON of at most 123 bytes, and a NUL. Too long a one loses its last field whole,
  * again and again. */
 size_t sc_refusal_reason(const struct sc_refusal *refusal, char ret_text[SC_REASON_MAX + 1]);
+
+struct sc_close {
+	int code;
+	size_t len;
+	char reason[SC_REASON_MAX + 1];
+};
+struct sc_close sc_close_with(int code, const char *reason); /* cut to SC_REASON_MAX */
+struct sc_close sc_refusal_close(const struct sc_refusal *refusal);
+
 /* What a close means. The code decides; REASON only adds numbers and may be anything. */
 void sc_refusal_parse(int code, struct sc_span reason, struct sc_refusal *ret_refusal);
 /* As an error of a client: code, words, next move, and the numbers as fields. TRIED: "cannot

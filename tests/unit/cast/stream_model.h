@@ -59,6 +59,7 @@ static struct {
 	char **rows;
 	int64_t *times;
 	uint64_t next, floor, cap;
+	int wire;
 	bool triples;
 	struct consumer subs[SUBS];
 	uint64_t delivered, drops, evictions, wakes, attaches, leaves;
@@ -84,6 +85,7 @@ static inline void open_model(uint64_t ring, int wire, uint64_t max_backlog, boo
 	char path[100];
 
 	memset(&m, 0, sizeof(m));
+	m.wire = wire ? wire : 1;
 	m.triples = wire >= 4;
 	m.next = m.floor = 1;
 	m.cap = 400000;
@@ -186,8 +188,7 @@ static inline void check_payload(struct consumer *c, struct sc_span payload)
 	size_t n;
 
 	if (!c->greeted) {
-		snprintf(head, sizeof(head), "{\"streamcast\":%d,\"stream\":\"t\",",
-			 sc_stream_wire(m.stream));
+		snprintf(head, sizeof(head), "{\"streamcast\":%d,\"stream\":\"t\",", m.wire);
 		CHECK(payload.len > strlen(head) && !memcmp(payload.data, head, strlen(head)));
 		c->greeted = true;
 		return;
