@@ -1,3 +1,4 @@
+#include "base/jsonw.h"
 #include "json/scan.h"
 #include "cast/wire/greeting.h"
 
@@ -13,84 +14,47 @@ bool sc_wire_known(int wire)
 	return wire >= 1 && wire <= 5;
 }
 
-static void put_u64(struct sc_bytes *out, const char *name, bool has, uint64_t value)
-{
-	sc_bytes_putf(out, ",\"%s\":", name);
-	if (has)
-		sc_bytes_put_u64(out, value);
-	else
-		sc_bytes_puts(out, "null");
-}
-
-static void put_json(struct sc_bytes *out, const char *name, struct sc_span text)
-{
-	sc_bytes_putf(out, ",\"%s\":", name);
-	if (text.len)
-		sc_bytes_put(out, text.data, text.len);
-	else
-		sc_bytes_puts(out, "null");
-}
-
-static void put_text(struct sc_bytes *out, const char *name, struct sc_span text)
-{
-	sc_bytes_putf(out, ",\"%s\":", name);
-	if (text.len)
-		sc_bytes_put_json(out, text);
-	else
-		sc_bytes_puts(out, "null");
-}
-
 int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 {
-	size_t start = out->len;
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 
-	/* Room for all of it first (a name grows sixfold at most), so that no put below can
-	 * fail. */
-	if (sc_bytes_reserve(out, 512 + 6 * (g->stream.len + g->stream_id.len + g->sc_archive.len) +
-					  g->schema.len + g->where.len) < 0)
-		return SC_E_NOMEM;
-	sc_bytes_putf(out, "{\"streamcast\":%d,\"stream\":", g->wire);
-	if (sc_bytes_put_json(out, g->stream) < 0) {
-		out->len = start;
-		return SC_E_NOMEM;
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_i64(&w, "streamcast", g->wire);
+	sc_jsonw_span(&w, "stream", g->stream);
+	sc_jsonw_u64_or_null(&w, "end_offset", g->has_end, g->end_offset);
+	if (g->has_replay) {
+		sc_jsonw_array(&w, "replay");
+		sc_jsonw_u64(&w, NULL, g->replay_first);
+		sc_jsonw_u64(&w, NULL, g->replay_end);
+		sc_jsonw_end(&w);
+	} else {
+		sc_jsonw_null(&w, "replay");
 	}
-	put_u64(out, "end_offset", g->has_end, g->end_offset);
-	sc_bytes_puts(out, ",\"replay\":");
-	if (g->has_replay)
-		sc_bytes_putf(out, "[%llu,%llu]", (unsigned long long)g->replay_first,
-			      (unsigned long long)g->replay_end);
-	else
-		sc_bytes_puts(out, "null");
-	sc_bytes_puts(out, g->durable ? ",\"durable\":true" : ",\"durable\":false");
+	sc_jsonw_bool(&w, "durable", g->durable);
 	if (g->wire >= 4)
-		sc_bytes_puts(out, g->group_commit ? ",\"group_commit\":true"
-						   : ",\"group_commit\":false");
-	put_json(out, "schema", g->schema);
-	if (g->wire == 1)
-		sc_bytes_puts(out, ",\"archive\":null");
-	else if (g->wire == 2)
-		sc_bytes_puts(out, ",\"log\":null");
-	else
-		sc_bytes_puts(out, ",\"metadata\":null");
+		sc_jsonw_bool(&w, "group_commit", g->group_commit);
+	sc_jsonw_raw(&w, "schema", g->schema);
+	sc_jsonw_null(&w, g->wire == 1 ? "archive" : g->wire == 2 ? "log" : "metadata");
 	if (g->wire >= 3)
-		put_text(out, "stream_id", g->stream_id);
+		sc_jsonw_span_or_null(&w, "stream_id", g->stream_id);
 	if (g->wire >= 2)
-		put_json(out, "where", g->where);
+		sc_jsonw_raw(&w, "where", g->where);
 	/* Ours: the identity also where the original has no place for it. */
 	if (g->wire < 3)
-		put_text(out, "stream_id", g->stream_id);
+		sc_jsonw_span_or_null(&w, "stream_id", g->stream_id);
 	if (g->sc_last)
-		put_u64(out, "sc_last", true, g->sc_last);
+		sc_jsonw_u64(&w, "sc_last", g->sc_last);
 	/* Not under a name of the original's: its clients would open it as theirs. */
 	if (g->sc_archive.len)
-		put_text(out, "sc_archive", g->sc_archive);
-	if (g->tells_producer && g->has_producer)
-		sc_bytes_putf(out, ",\"producer\":{\"epoch\":%llu,\"seq\":%llu}",
-			      (unsigned long long)g->producer_epoch,
-			      (unsigned long long)g->producer_seq);
-	else if (g->tells_producer)
-		sc_bytes_puts(out, ",\"producer\":null");
-	return sc_bytes_putc(out, '}');
+		sc_jsonw_span(&w, "sc_archive", g->sc_archive);
+	if (g->tells_producer && g->has_producer) {
+		sc_jsonw_object(&w, "producer");
+		sc_jsonw_u64(&w, "epoch", g->producer_epoch);
+		sc_jsonw_u64(&w, "seq", g->producer_seq);
+	} else if (g->tells_producer) {
+		sc_jsonw_null(&w, "producer");
+	}
+	return sc_jsonw_finish(&w);
 }
 
 /* Quote what came, at most 120 characters. */
@@ -135,13 +99,6 @@ static struct sc_span get_object(const struct sc_json *object, const char *name)
 	return member.text;
 }
 
-static bool get_true(const struct sc_json *object, const char *name)
-{
-	struct sc_json member;
-
-	return sc_json_get(object, name, &member) && member.kind == SC_JSON_TRUE;
-}
-
 static void get_replay(const struct sc_json *object, struct sc_greeting *g)
 {
 	struct sc_json list, a, b, more;
@@ -158,15 +115,13 @@ static void get_replay(const struct sc_json *object, struct sc_greeting *g)
 
 static void get_producer(const struct sc_json *object, struct sc_greeting *g)
 {
-	struct sc_json producer, epoch, seq;
+	struct sc_json producer;
 
 	if (!sc_json_get(object, "producer", &producer))
 		return;
-	g->tells_producer = producer.kind == SC_JSON_NULL;
-	if (producer.kind == SC_JSON_OBJECT && sc_json_get(&producer, "epoch", &epoch) &&
-	    sc_json_get(&producer, "seq", &seq))
-		g->tells_producer = g->has_producer = sc_json_u64(&epoch, &g->producer_epoch) &&
-						      sc_json_u64(&seq, &g->producer_seq);
+	g->has_producer = sc_json_get_u64(&producer, "epoch", &g->producer_epoch) &&
+			  sc_json_get_u64(&producer, "seq", &g->producer_seq);
+	g->tells_producer = g->has_producer || producer.kind == SC_JSON_NULL;
 }
 
 int sc_greeting_parse(struct sc_span text, struct sc_bytes *store, struct sc_greeting *ret_greeting,
@@ -205,10 +160,9 @@ int sc_greeting_parse(struct sc_span text, struct sc_bytes *store, struct sc_gre
 	if (!g.archive.len && sc_json_get(&value, "log", &log) && log.kind == SC_JSON_OBJECT)
 		g.archive = get_text(&log, "archive", store);
 	g.sc_archive = get_text(&value, "sc_archive", store);
-	if (sc_json_get(&value, "sc_last", &member) && !sc_json_u64(&member, &g.sc_last))
-		g.sc_last = 0;
-	g.durable = get_true(&value, "durable");
-	g.group_commit = get_true(&value, "group_commit");
+	sc_json_get_u64(&value, "sc_last", &g.sc_last);
+	g.durable = sc_json_get_true(&value, "durable");
+	g.group_commit = sc_json_get_true(&value, "group_commit");
 	g.schema = get_object(&value, "schema");
 	g.where = get_object(&value, "where");
 	get_replay(&value, &g);

@@ -4,7 +4,7 @@
  * Owns      nothing.
  * Units     sizes in bytes.
  * Errors    none.
- * Safety    pure; sc_head_frame reads only frames that were made here.
+ * Safety    pure; sc_head_payload reads only frames that were made here.
  * Source    RFC 6455, 5.2.
  */
 #ifndef SC_CAST_WIRE_HEAD_H
@@ -12,6 +12,8 @@
 
 #include <stddef.h>
 #include <stdint.h>
+
+#include "base/endian.h"
 
 #define SC_HEAD_MAX 10u
 
@@ -30,13 +32,11 @@ static inline size_t sc_head_put(unsigned char *ret_head, uint64_t payload)
 	}
 	if (payload < 65536) {
 		ret_head[1] = 126;
-		ret_head[2] = (unsigned char)(payload >> 8);
-		ret_head[3] = (unsigned char)payload;
+		sc_put_be(ret_head + 2, 2, payload);
 		return 4;
 	}
 	ret_head[1] = 127;
-	for (int i = 0; i < 8; i++)
-		ret_head[2 + i] = (unsigned char)(payload >> (56 - 8 * i));
+	sc_put_be64(ret_head + 2, payload);
 	return 10;
 }
 
@@ -51,22 +51,10 @@ static inline uint64_t sc_head_payload(const unsigned char *at, size_t *ret_head
 	}
 	if (payload == 126) {
 		*ret_head_size = 4;
-		return (uint64_t)at[2] << 8 | at[3];
+		return sc_get_be(at + 2, 2);
 	}
-	payload = 0;
-	for (int i = 0; i < 8; i++)
-		payload = payload << 8 | at[2 + i];
 	*ret_head_size = 10;
-	return payload;
-}
-
-/* Length of the whole frame at AT. */
-static inline uint64_t sc_head_frame(const unsigned char *at)
-{
-	size_t head;
-	uint64_t payload = sc_head_payload(at, &head);
-
-	return head + payload;
+	return sc_get_be64(at + 2);
 }
 
 #endif

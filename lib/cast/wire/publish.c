@@ -1,5 +1,8 @@
 #include "cast/wire/publish.h"
 
+#include "base/jsonw.h"
+#include "cast/wire/refusal.h"
+
 static const char tried[] = "cannot take a frame";
 
 static int producer_frame(const struct sc_json *value, struct sc_publish *p,
@@ -124,50 +127,26 @@ bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row)
 
 int sc_publish_ok(struct sc_bytes *out, uint64_t first, size_t count, bool duplicate)
 {
-	if (sc_bytes_reserve(out, 32 + 21 * count) < 0)
-		return SC_E_NOMEM;
-	sc_bytes_puts(out, "{\"ok\":[");
-	for (size_t i = 0; i < count; i++) {
-		if (i)
-			sc_bytes_putc(out, ',');
-		if (first)
-			sc_bytes_put_u64(out, first + i);
-		else
-			sc_bytes_puts(out, "null");
-	}
-	return sc_bytes_puts(out, duplicate ? "],\"duplicate\":true}" : "]}");
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_array(&w, "ok");
+	for (size_t i = 0; i < count; i++)
+		sc_jsonw_u64_or_null(&w, NULL, first != 0, first + i);
+	sc_jsonw_end(&w);
+	if (duplicate)
+		sc_jsonw_bool(&w, "duplicate", true);
+	return sc_jsonw_finish(&w);
 }
 
 int sc_publish_error(struct sc_bytes *out, const char *word, const char *detail)
 {
-	size_t start = out->len;
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 
-	if (sc_bytes_putf(out, "{\"error\":\"%s\",\"detail\":", word) < 0 ||
-	    sc_bytes_put_json(out, sc_span_str(detail)) < 0 || sc_bytes_putc(out, '}') < 0) {
-		out->len = start;
-		return SC_E_NOMEM;
-	}
-	return 0;
-}
-
-static void get_text(const struct sc_json *object, const char *name, char *ret_text, size_t size)
-{
-	struct sc_json member;
-	struct sc_bytes b;
-
-	if (!sc_json_get(object, name, &member) || member.kind != SC_JSON_STRING)
-		return;
-	sc_bytes_init(&b, SIZE_MAX);
-	if (sc_json_unescape(member.text, &b) == 0 && b.len) {
-		size_t n = b.len < size ? b.len : size - 1;
-
-		/* Not inside a letter. */
-		while (n && n < b.len && ((unsigned char)b.data[n] & 0xc0) == 0x80)
-			n--;
-		memcpy(ret_text, b.data, n);
-		ret_text[n] = '\0';
-	}
-	sc_bytes_done(&b);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "error", word);
+	sc_jsonw_str(&w, "detail", detail);
+	return sc_jsonw_finish(&w);
 }
 
 static bool get_offsets(const struct sc_json *list, struct sc_publish_reply *r)
@@ -203,9 +182,9 @@ int sc_publish_reply_parse(struct sc_span text, struct sc_publish_reply *ret_rep
 	if (sc_json_scan(text, &value, NULL) < 0 || value.kind != SC_JSON_OBJECT)
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot publish",
 				  "the reply is no JSON object: %.*s", shown, text.data);
-	get_text(&value, "error", r.word, sizeof(r.word));
+	sc_refusal_get_text(&value, "error", r.word, sizeof(r.word));
 	if (r.word[0]) {
-		get_text(&value, "detail", r.detail, sizeof(r.detail));
+		sc_refusal_get_text(&value, "detail", r.detail, sizeof(r.detail));
 	} else {
 		if (!sc_json_get(&value, "ok", &member) || member.kind != SC_JSON_ARRAY ||
 		    !get_offsets(&member, &r))
@@ -213,8 +192,7 @@ int sc_publish_reply_parse(struct sc_span text, struct sc_publish_reply *ret_rep
 					  "the reply has no list of offsets: %.*s", shown,
 					  text.data);
 		r.ok = true;
-		r.duplicate = sc_json_get(&value, "duplicate", &member) &&
-			      member.kind == SC_JSON_TRUE;
+		r.duplicate = sc_json_get_true(&value, "duplicate");
 	}
 	*ret_reply = r;
 	return 0;

@@ -1,6 +1,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/jsonw.h"
+#include "base/utf8.h"
 #include "json/scan.h"
 #include "cast/wire/refusal.h"
 
@@ -56,38 +58,17 @@ const char *sc_why_word(enum sc_why why)
 	return whys[why];
 }
 
-/* Bytes of the UTF-8 sequence at TEXT (1 to 4), 0 if it is none. */
-static size_t sequence(const char *text, size_t len)
-{
-	unsigned char c = (unsigned char)text[0];
-	size_t n = c < 0x80                ? 1
-		   : c >= 0xc2 && c < 0xe0 ? 2
-		   : c >= 0xe0 && c < 0xf0 ? 3
-		   : c >= 0xf0 && c < 0xf5 ? 4
-					   : 0;
-
-	return n && n <= len && sc_utf8_valid(sc_span(text, n)) ? n : 0;
-}
-
 /* Copy at most 80 code points; the result is UTF-8 whatever came. */
 static void put_detail(char *ret_text, struct sc_span from)
 {
-	size_t at = 0, out = 0;
+	for (unsigned points = 0; from.len && points < SC_DETAIL_POINTS_MAX; points++) {
+		int len = sc_utf8_char(from.data, from.len);
 
-	for (unsigned points = 0; at < from.len && points < SC_DETAIL_POINTS_MAX; points++) {
-		size_t n = sequence(from.data + at, from.len - at);
-
-		if (n) {
-			memcpy(ret_text + out, from.data + at, n);
-			at += n;
-			out += n;
-		} else {
-			memcpy(ret_text + out, "\xef\xbf\xbd", 3);
-			at++;
-			out += 3;
-		}
+		ret_text = len < 0 ? stpcpy(ret_text, SC_UTF8_REPLACEMENT)
+				   : mempcpy(ret_text, from.data, (size_t)len);
+		from = sc_span_skip(from, len < 0 ? 1 : (size_t)len);
 	}
-	ret_text[out] = '\0';
+	*ret_text = '\0';
 }
 
 void sc_refusal_detail(struct sc_refusal *refusal, const char *format, ...)
@@ -103,127 +84,60 @@ void sc_refusal_detail(struct sc_refusal *refusal, const char *format, ...)
 	put_detail(refusal->detail, sc_span(text, strnlen(text, sizeof(text))));
 }
 
-#define FIELDS_MAX 5u
-
-/* Fields are put one after another in `text`; ends[i] is where field i stops. */
-struct fields {
-	char text[4096];
-	size_t ends[FIELDS_MAX];
-	size_t len, count;
-	bool over; /* a field did not even fit here: it and all later ones are left out */
-};
-
-static void add(struct fields *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void add(struct fields *f, const char *format, ...)
+static void add_why(struct sc_jsonw *w, const struct sc_refusal *r)
 {
-	va_list args;
-	int n;
-
-	if (f->over || f->count == FIELDS_MAX)
-		return;
-	va_start(args, format);
-	n = vsnprintf(f->text + f->len, sizeof(f->text) - f->len, format, args);
-	va_end(args);
-	if (n < 0 || (size_t)n >= sizeof(f->text) - f->len) {
-		f->over = true;
-		return;
-	}
-	f->len += (size_t)n;
-	f->ends[f->count++] = f->len;
-}
-
-/* A JSON text that is longer than any reason only has to be too long. */
-static void add_json(struct fields *f, const char *name, const struct sc_span *texts, size_t count,
-		     bool list)
-{
-	struct sc_bytes b;
-	int rc = 0;
-
-	sc_bytes_init(&b, 2 * SC_REASON_MAX);
-	if (list)
-		rc = sc_bytes_putc(&b, '[');
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (i)
-			rc = sc_bytes_putc(&b, ',');
-		if (rc == 0)
-			rc = sc_bytes_put_json(&b, texts[i]);
-	}
-	if (rc == 0 && list)
-		rc = sc_bytes_putc(&b, ']');
-	if (rc == 0)
-		add(f, ",\"%s\":%.*s", name, (int)b.len, b.data);
-	else
-		f->over = true;
-	sc_bytes_done(&b);
-}
-
-static void add_u64(struct fields *f, const char *name, uint64_t value)
-{
-	add(f, ",\"%s\":%llu", name, (unsigned long long)value);
-}
-
-static void add_why(struct fields *f, const struct sc_refusal *r)
-{
-	add(f, ",\"why\":\"%s\"", whys[r->why]);
+	sc_jsonw_str(w, "why", whys[r->why]);
 	if (r->why != SC_WHY_AHEAD && r->why != SC_WHY_TOO_OLD && r->why != SC_WHY_EVICTED)
 		return;
 	if (r->offset_digits[0])
-		add(f, ",\"offset\":%s", r->offset_digits);
+		sc_jsonw_raw(w, "offset", sc_span_str(r->offset_digits));
 	else
-		add_u64(f, "offset", r->offset);
+		sc_jsonw_u64(w, "offset", r->offset);
 	if (r->why == SC_WHY_AHEAD) {
-		add_u64(f, "end_offset", r->end_offset);
+		sc_jsonw_u64(w, "end_offset", r->end_offset);
 		return;
 	}
 	if (r->why == SC_WHY_EVICTED) {
-		add_u64(f, "earliest", r->earliest);
+		sc_jsonw_u64(w, "earliest", r->earliest);
 	} else {
-		add_u64(f, "behind", r->behind);
-		add_u64(f, "max_replay", r->max_replay);
+		sc_jsonw_u64(w, "behind", r->behind);
+		sc_jsonw_u64(w, "max_replay", r->max_replay);
 	}
 	/* To 0.9.0 the archive's place follows; we have none to name (streamcast-wire 3.2). */
 	if (r->wire <= 2)
-		add(f, ",\"archive\":null");
+		sc_jsonw_null(w, "archive");
 	if (r->lost)
-		add(f, ",\"lost\":true");
+		sc_jsonw_bool(w, "lost", true);
 }
 
 size_t sc_refusal_reason(const struct sc_refusal *r, char ret_text[SC_REASON_MAX + 1])
 {
-	struct fields f = { .len = 0 };
-	char head[40];
-	int head_len;
-	size_t body;
+	char members[SC_REASON_MAX - 2 + 1]; /* the first that does not fit ends the list */
+	struct sc_jsonw w = sc_jsonw_fixed(members, sizeof(members));
 
 	if (r->kind == SC_REFUSAL_NONE) {
 		ret_text[0] = '\0';
 		return 0;
 	}
-	head_len = snprintf(head, sizeof(head), "{\"error\":\"%s\"", kinds[r->kind].word);
+	sc_jsonw_str(&w, "error", kinds[r->kind].word);
 	if (r->kind == SC_REFUSAL_BAD_REQUEST) {
-		struct sc_span detail = sc_span_str(r->detail);
-
-		add_json(&f, "detail", &detail, 1, false);
+		sc_jsonw_str(&w, "detail", r->detail);
 	} else if (r->kind == SC_REFUSAL_NO_SUCH_STREAM) {
-		add_json(&f, "serves", r->serves, r->serves_count, true);
+		sc_jsonw_array(&w, "serves");
+		for (size_t i = 0; i < r->serves_count; i++)
+			sc_jsonw_span(&w, NULL, r->serves[i]);
+		sc_jsonw_end(&w);
 	} else if (r->kind == SC_REFUSAL_RETIRED) {
-		add(&f, ",\"at\":%lld", (long long)r->at_us);
-		add_u64(&f, "end_offset", r->end_offset);
+		sc_jsonw_i64(&w, "at", r->at_us);
+		sc_jsonw_u64(&w, "end_offset", r->end_offset);
 	} else if (r->kind == SC_REFUSAL_NOT_REPLAYABLE) {
-		add_why(&f, r);
+		add_why(&w, r);
 	} else if (r->kind == SC_REFUSAL_TOO_SLOW) {
-		add_u64(&f, "backlog", r->backlog);
+		sc_jsonw_u64(&w, "backlog", r->backlog);
 		if (r->has & SC_HAS_RESUME)
-			add_u64(&f, "resume", r->resume);
+			sc_jsonw_u64(&w, "resume", r->resume);
 	}
-	while (f.count && (size_t)head_len + f.ends[f.count - 1] + 1 > SC_REASON_MAX)
-		f.count--;
-	body = f.count ? f.ends[f.count - 1] : 0;
-	memcpy(ret_text, head, (size_t)head_len);
-	memcpy(ret_text + head_len, f.text, body);
-	ret_text[(size_t)head_len + body] = '}';
-	ret_text[(size_t)head_len + body + 1] = '\0';
-	return (size_t)head_len + body + 1;
+	return (size_t)snprintf(ret_text, SC_REASON_MAX + 1, "{%s}", members);
 }
 
 struct sc_close sc_close_with(int code, const char *reason)
@@ -242,34 +156,22 @@ struct sc_close sc_refusal_close(const struct sc_refusal *refusal)
 	return close;
 }
 
-/* The member's characters, cut to SIZE-1 bytes. */
-static bool get_text(const struct sc_json *object, const char *name, char *ret_text, size_t size)
+void sc_refusal_get_text(const struct sc_json *object, const char *name, char *ret_text,
+			 size_t size)
 {
+	struct sc_bytes text = { .max = SIZE_MAX };
 	struct sc_json member;
-	struct sc_bytes b;
-	bool got = false;
 
-	if (!sc_json_get(object, name, &member) || member.kind != SC_JSON_STRING)
-		return false;
-	sc_bytes_init(&b, 4 * SC_REASON_MAX);
-	if (sc_json_unescape(member.text, &b) == 0) {
-		size_t n = b.len < size ? b.len : size - 1;
-
-		if (n)
-			memcpy(ret_text, b.data, n);
-		ret_text[n] = '\0';
-		got = true;
-	}
-	sc_bytes_done(&b);
-	return got;
+	if (sc_json_get_kind(object, name, SC_JSON_STRING, &member) &&
+	    sc_json_unescape(member.text, &text) == 0)
+		sc_span_copy(ret_text, size, sc_utf8_truncate(sc_bytes_span(&text), size - 1));
+	sc_bytes_done(&text);
 }
 
 static void get_u64(struct sc_refusal *r, const struct sc_json *object, const char *name,
 		    unsigned bit, uint64_t *into)
 {
-	struct sc_json member;
-
-	if (sc_json_get(object, name, &member) && sc_json_u64(&member, into))
+	if (sc_json_get_u64(object, name, into))
 		r->has |= bit;
 }
 
@@ -304,15 +206,14 @@ static void get_serves(struct sc_refusal *r, const struct sc_json *object)
 
 static void parse_members(struct sc_refusal *r, const struct sc_json *object)
 {
-	struct sc_json at, lost;
 	char word[33] = "";
 
-	get_text(object, "error", word, sizeof(word));
+	sc_refusal_get_text(object, "error", word, sizeof(word));
 	if (r->kind == SC_REFUSAL_BAD_REQUEST &&
 	    !strcmp(word, kinds[SC_REFUSAL_PUBLISH_DISABLED].word))
 		r->kind = SC_REFUSAL_PUBLISH_DISABLED;
-	get_text(object, r->kind == SC_REFUSAL_NOT_REPLAYABLE ? "why" : "error", r->word,
-		 sizeof(r->word));
+	sc_refusal_get_text(object, r->kind == SC_REFUSAL_NOT_REPLAYABLE ? "why" : "error", r->word,
+			    sizeof(r->word));
 	if (r->kind == SC_REFUSAL_NOT_REPLAYABLE)
 		for (int i = SC_WHY_NONE + 1; i < SC_WHY_KINDS; i++)
 			if (!strcmp(r->word, whys[i]))
@@ -324,18 +225,18 @@ static void parse_members(struct sc_refusal *r, const struct sc_json *object)
 	get_u64(r, object, "max_replay", SC_HAS_MAX_REPLAY, &r->max_replay);
 	get_u64(r, object, "backlog", SC_HAS_BACKLOG, &r->backlog);
 	get_u64(r, object, "resume", SC_HAS_RESUME, &r->resume);
-	get_text(object, "archive", r->archive, sizeof(r->archive));
+	sc_refusal_get_text(object, "archive", r->archive, sizeof(r->archive));
 	r->lost = r->why == SC_WHY_EVICTED && (r->has & SC_HAS_OFFSET) && r->earliest > r->offset &&
-		  sc_json_get(object, "lost", &lost) && sc_span_is(lost.text, "true");
-	if (sc_json_get(object, "at", &at) && sc_json_i64(&at, &r->at_us))
+		  sc_json_get_true(object, "lost");
+	if (sc_json_get_i64(object, "at", &r->at_us))
 		r->has |= SC_HAS_AT;
 	if (r->kind == SC_REFUSAL_NO_SUCH_STREAM) {
 		get_serves(r, object);
 	} else {
 		char detail[SC_DETAIL_BYTES_MAX + 1] = "";
 
-		if (get_text(object, "detail", detail, sizeof(detail)))
-			put_detail(r->detail, sc_span_str(detail));
+		sc_refusal_get_text(object, "detail", detail, sizeof(detail));
+		put_detail(r->detail, sc_span_str(detail));
 	}
 }
 

@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "json/scan.h"
 
 #define SC_REASON_MAX 123u         /* RFC 6455: a control frame's 125 bytes less the code */
 #define SC_DETAIL_POINTS_MAX 80u   /* code points of a detail that are kept */
@@ -91,6 +92,8 @@ struct sc_close sc_refusal_close(const struct sc_refusal *refusal);
 
 /* What a close means. The code decides; REASON only adds numbers and may be anything. */
 void sc_refusal_parse(int code, struct sc_span reason, struct sc_refusal *ret_refusal);
+/* A string member of a peer's error, cut to fit. RET_TEXT is unchanged if there is none. */
+void sc_refusal_get_text(const struct sc_json *object, const char *name, char *ret_text, size_t size);
 /* As an error of a client: code, words, next move, and the numbers as fields. TRIED: "cannot
  * subscribe". */
 int sc_refusal_err(const struct sc_refusal *refusal, const char *tried, struct sc_err *err);

@@ -2,6 +2,8 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/hex.h"
+#include "base/utf8.h"
 #include "json/scan.h"
 #include "cast/wire/target.h"
 
@@ -17,28 +19,6 @@ static const uint32_t zeros[] = {
 	0x1d7ec, 0x1d7f6, 0x1e140, 0x1e2f0, 0x1e950, 0x1fbf0,
 };
 #define INT_DIGITS_MAX 4300u /* Python refuses longer ones */
-
-/* The next code point of valid UTF-8; *at moves. */
-static uint32_t point(struct sc_span text, size_t *at)
-{
-	const unsigned char *p = (const unsigned char *)text.data + *at;
-
-	if (p[0] < 0x80) {
-		*at += 1;
-		return p[0];
-	}
-	if (p[0] < 0xe0) {
-		*at += 2;
-		return (uint32_t)(p[0] & 0x1f) << 6 | (p[1] & 0x3f);
-	}
-	if (p[0] < 0xf0) {
-		*at += 3;
-		return (uint32_t)(p[0] & 0x0f) << 12 | (uint32_t)(p[1] & 0x3f) << 6 | (p[2] & 0x3f);
-	}
-	*at += 4;
-	return (uint32_t)(p[0] & 7) << 18 | (uint32_t)(p[1] & 0x3f) << 12 |
-	       (uint32_t)(p[2] & 0x3f) << 6 | (p[3] & 0x3f);
-}
 
 static bool is_space(uint32_t c)
 {
@@ -68,9 +48,11 @@ bool sc_target_integer(struct sc_span text, bool *ret_negative, uint64_t *ret_va
 	if (!sc_utf8_valid(text))
 		return false;
 	while (at < text.len) {
-		uint32_t c = point(text, &at);
+		size_t len = (size_t)sc_utf8_char(text.data + at, text.len - at);
+		uint32_t c = sc_utf8_code_point(text.data + at, len);
 		int d = digit(c);
 
+		at += len;
 		if (d >= 0 && state != AFTER) {
 			state = DIGIT;
 			if (++digits > INT_DIGITS_MAX)
@@ -102,69 +84,22 @@ bool sc_target_integer(struct sc_span text, bool *ret_negative, uint64_t *ret_va
 	return true;
 }
 
-static int hex(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
-/* Python's "replace": each maximal part of an ill-formed sequence becomes one U+FFFD. Returns bytes
- * taken; *ret_ok. */
-static size_t utf8_part(const unsigned char *p, size_t len, bool *ret_ok)
-{
-	unsigned char lo = 0x80, hi = 0xbf;
-	size_t need, n = 1;
-
-	*ret_ok = true;
-	if (p[0] < 0x80)
-		return 1;
-	*ret_ok = false;
-	if (p[0] < 0xc2 || p[0] > 0xf4)
-		return 1;
-	need = p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
-	if (p[0] == 0xe0)
-		lo = 0xa0;
-	if (p[0] == 0xed)
-		hi = 0x9f;
-	if (p[0] == 0xf0)
-		lo = 0x90;
-	if (p[0] == 0xf4)
-		hi = 0x8f;
-	for (; n < need && n < len && p[n] >= lo && p[n] <= hi; n++) {
-		lo = 0x80;
-		hi = 0xbf;
-	}
-	*ret_ok = n == need;
-	return n;
-}
-
-/* Form decoding: at most 3 output bytes for each input byte, and there is room
- * (sc_target_parse). */
+/* Form decoding with Python's "replace" for invalid UTF-8. It cannot fail: sc_target_parse reserves
+ * three bytes of STORE for each input byte. */
 static struct sc_span decode(struct sc_span text, struct sc_bytes *store, char *scratch)
 {
-	size_t start = store->len, n = 0;
+	struct sc_bytes raw = sc_bytes_fixed(scratch, text.len);
+	size_t start = store->len;
 
-	for (size_t i = 0; i < text.len; i++) {
-		char c = text.data[i];
+	sc_percent_decode(&raw, text, SC_PERCENT_PLUS | SC_PERCENT_LENIENT);
+	for (size_t i = 0; i < raw.len;) {
+		int len = sc_utf8_char(scratch + i, raw.len - i);
 
-		if (c == '+') {
-			c = ' ';
-		} else if (c == '%' && i + 2 < text.len && hex(text.data[i + 1]) >= 0 &&
-			   hex(text.data[i + 2]) >= 0) {
-			c = (char)(hex(text.data[i + 1]) << 4 | hex(text.data[i + 2]));
-			i += 2;
-		}
-		scratch[n++] = c;
-	}
-	for (size_t i = 0; i < n;) {
-		bool ok;
-		size_t part = utf8_part((const unsigned char *)scratch + i, n - i, &ok);
-
-		memcpy(store->data + store->len, ok ? scratch + i : "\xef\xbf\xbd", ok ? part : 3);
-		store->len += ok ? part : 3;
-		i += part;
+		if (len < 0)
+			sc_bytes_puts(store, SC_UTF8_REPLACEMENT);
+		else
+			sc_bytes_put(store, scratch + i, (size_t)len);
+		i += (size_t)abs(len);
 	}
 	return sc_span(store->data + start, store->len - start);
 }
@@ -189,7 +124,7 @@ static bool bracketed(struct sc_span host)
 	if (host.len > 1 && host.data[0] == 'v') {
 		size_t i = 1;
 
-		while (i < host.len && hex(host.data[i]) >= 0)
+		while (i < host.len && sc_hex_digit(host.data[i]) >= 0)
 			i++;
 		return i > 1 && i + 1 < host.len && host.data[i] == '.';
 	}
@@ -198,11 +133,7 @@ static bool bracketed(struct sc_span host)
 			return false;
 		host.len = (size_t)(scope - host.data);
 	}
-	if (!host.len || host.len >= sizeof(text))
-		return false;
-	memcpy(text, host.data, host.len);
-	text[host.len] = '\0';
-	return inet_pton(AF_INET6, text, address) == 1;
+	return sc_span_copy(text, sizeof(text), host) && inet_pton(AF_INET6, text, address) == 1;
 }
 
 static bool authority_ok(struct sc_span authority)
@@ -215,10 +146,7 @@ static bool authority_ok(struct sc_span authority)
 	if (!open || !close)
 		return false;
 	host = from(authority, open + 1);
-	close = find(host, ']');
-	if (close)
-		host.len = (size_t)(close - host.data);
-	return bracketed(host);
+	return bracketed(sc_span_split(&host, ']'));
 }
 
 /* urlsplit(): scheme and authority are set aside, #fragment is dropped, path and query are left. */
@@ -248,19 +176,10 @@ static bool split(struct sc_span text, struct sc_span *ret_name, struct sc_span 
 		if (!authority_ok(authority))
 			return false;
 	}
-	mark = find(text, '#');
-	if (mark)
-		text.len = (size_t)(mark - text.data);
-	*ret_query = sc_span("", 0);
-	mark = find(text, '?');
-	if (mark) {
-		*ret_query = from(text, mark + 1);
-		text.len = (size_t)(mark - text.data);
-	}
-	while (text.len && text.data[0] == '/') {
-		text.data++;
-		text.len--;
-	}
+	*ret_query = sc_span_split(&text, '#');
+	text = sc_span_split(ret_query, '?');
+	while (text.len && text.data[0] == '/')
+		text = sc_span_skip(text, 1);
 	*ret_name = text;
 	return true;
 }
@@ -271,15 +190,6 @@ struct query {
 	struct sc_span *unknown;
 	size_t unknown_count;
 };
-
-static int by_bytes(const void *a, const void *b)
-{
-	const struct sc_span *x = a, *y = b;
-	size_t len = x->len < y->len ? x->len : y->len;
-	int order = len ? memcmp(x->data, y->data, len) : 0;
-
-	return order ? order : (x->len > y->len) - (x->len < y->len);
-}
 
 static void item(struct sc_target *t, struct query *q, const struct sc_target_rules *rules,
 		 struct sc_span key, struct sc_span value)
@@ -310,11 +220,11 @@ static void refuse_unknown(struct query *q, struct sc_refusal *r)
 	char list[SC_DETAIL_BYTES_MAX + 1];
 	size_t len = 0;
 
-	qsort(q->unknown, q->unknown_count, sizeof(*q->unknown), by_bytes);
+	qsort(q->unknown, q->unknown_count, sizeof(*q->unknown), sc_span_compare);
 	for (size_t i = 0; i < q->unknown_count && len < sizeof(list) - 1; i++) {
 		size_t room = sizeof(list) - 1 - len, n = q->unknown[i].len;
 
-		if (i && by_bytes(&q->unknown[i - 1], &q->unknown[i]) == 0)
+		if (i && sc_span_compare(&q->unknown[i - 1], &q->unknown[i]) == 0)
 			continue;
 		if (i && room > 2) {
 			memcpy(list + len, ", ", 2);
@@ -420,20 +330,12 @@ int sc_target_parse(struct sc_span text, const struct sc_target_rules *rules,
 	if (!scratch || !q.unknown || sc_bytes_reserve(&t->store, 3 * query.len + 1) < 0)
 		goto out;
 	while (query.len) {
-		const char *and = find(query, '&'), *is;
-		struct sc_span one = query, key, value = sc_span("", 0);
+		struct sc_span value = sc_span_split(&query, '&'), key;
 
-		if (and)
-			one.len = (size_t)(and-query.data);
-		query = and? from(query, and+1) : sc_span("", 0);
-		if (!one.len)
+		if (!value.len)
 			continue;
-		is = find(one, '=');
-		key = one;
-		if (is) {
-			key.len = (size_t)(is - one.data);
-			value = decode(from(one, is + 1), &t->store, scratch);
-		}
+		key = sc_span_split(&value, '=');
+		value = decode(value, &t->store, scratch);
 		item(t, &q, rules, decode(key, &t->store, scratch), value);
 	}
 	rc = settle(t, &q, rules, ret_refusal) ? 0 : 1;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "json/scan.h"
 #include "cast/wire/where.h"
 
@@ -63,12 +64,10 @@ static int canonical(const struct sc_json *json, struct sc_bytes *store, struct 
 		break;
 	case SC_JSON_NUMBER:
 		v.kind = REAL;
-		if (json->text.len > NUMBER_MAX) {
+		if (!sc_span_copy(number, sizeof(number), json->text)) {
 			v.real = NAN;
 			break;
 		}
-		memcpy(number, json->text.data, json->text.len);
-		number[json->text.len] = '\0';
 		v.real = strtod(number, NULL);
 		/* An integral double equals that integer exactly; %.0f prints all of its digits. */
 		if (isfinite(v.real) && v.real == floor(v.real)) {
@@ -97,8 +96,8 @@ static bool equal(const struct value *a, const char *a_store, const struct value
 	return a->len == b->len && (!a->len || !memcmp(a_store + a->at, b_store + b->at, a->len));
 }
 
-static int add_value(struct sc_where *w, const struct sc_json *json, struct sc_span name,
-		     struct sc_err *err)
+static int add_value(struct sc_where *w, struct sc_jsonw *echo, const struct sc_json *json,
+		     struct sc_span name, struct sc_err *err)
 {
 	int shown = name.len < 100 ? (int)name.len : 100;
 
@@ -109,9 +108,8 @@ static int add_value(struct sc_where *w, const struct sc_json *json, struct sc_s
 	if (canonical(json, &w->store, &w->values[w->value_count]) < 0)
 		return sc_err_nomem(err, tried);
 	w->value_count++;
-	return sc_bytes_put(&w->text, json->text.data, json->text.len) < 0
-		       ? sc_err_nomem(err, tried)
-		       : 0;
+	sc_jsonw_raw(echo, NULL, json->text);
+	return 0;
 }
 
 static int unknown_column(const struct sc_schema *schema, struct sc_span name, struct sc_err *err)
@@ -141,7 +139,8 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 	struct sc_json_walk walk;
 	struct sc_json item;
 	struct sc_span name, none;
-	int rc;
+	struct sc_jsonw echo; /* of the value; the key keeps the client's escapes */
+	int rc = 0;
 
 	t->name_at = w->store.len;
 	if (sc_json_unescape(key, &w->store) < 0 || sc_bytes_putc(&w->store, '\0') < 0 ||
@@ -155,27 +154,19 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 	if (memchr(name.data, '\0', name.len))
 		return sc_err_set(err, SC_E_DATA, tried, "a name holds U+0000");
 	t->first = w->value_count;
+	echo = sc_jsonw_bytes(&w->text);
 	if (json->kind == SC_JSON_ARRAY) {
-		bool first = true;
-
-		rc = sc_bytes_putc(&w->text, '[');
+		sc_jsonw_array(&echo, NULL);
 		sc_json_walk_init(&walk, json);
-		while (rc == 0 && sc_json_walk_next(&walk, &none, &item)) {
-			rc = first ? 0 : sc_bytes_putc(&w->text, ',');
-			first = false;
-			if (rc < 0)
-				break;
-			rc = add_value(w, &item, key, err);
-			if (rc < 0)
-				return rc;
-		}
-		if (rc < 0 || sc_bytes_putc(&w->text, ']') < 0)
-			return sc_err_nomem(err, tried);
+		while (rc == 0 && sc_json_walk_next(&walk, &none, &item))
+			rc = add_value(w, &echo, &item, key, err);
 	} else {
-		rc = add_value(w, json, key, err);
-		if (rc < 0)
-			return rc;
+		rc = add_value(w, &echo, json, key, err);
 	}
+	if (rc < 0)
+		return rc;
+	if (sc_jsonw_finish(&echo) < 0)
+		return sc_err_nomem(err, tried);
 	t->count = w->value_count - t->first;
 	if (!t->count)
 		return sc_err_set(err, SC_E_DATA, tried, "the list for '%.*s' is empty",

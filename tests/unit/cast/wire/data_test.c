@@ -112,7 +112,6 @@ TEST(heads)
 		CHECK_INT(head[0], 0x81);
 		CHECK_INT(sc_head_payload(head, &size), cases[i].len);
 		CHECK_INT(size, cases[i].head);
-		CHECK_INT(sc_head_frame(head), cases[i].len + cases[i].head);
 	}
 }
 
