@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "cli/opt.h"
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 
 enum sc_protocol { SC_PROTOCOL_AUTO, SC_PROTOCOL_STREAMCAST, SC_PROTOCOL_DURABLE };
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/http/httpanswer.h"
+#include "net/http/client/httpanswer.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -15,7 +15,7 @@
 #include "durable/client/dspost.h"
 #include "durable/client/dspub.h"
 #include "pipe/publines.h"
-#include "net/http/httpanswer.h"
+#include "net/http/client/httpanswer.h"
 #include "net/loop/loop.h"
 
 #define SC_DSPUB_WORDS 120 /* of what a server says to a refusal */

@@ -24,7 +24,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "net/http/sse.h"
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 
 #define SC_DS_OFFSET_MAX 256
 #define SC_DS_POSITION_TEXT 34

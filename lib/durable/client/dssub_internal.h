@@ -12,7 +12,7 @@
 #define SC_DURABLE_CLIENT_DSSUB_INTERNAL_H
 
 #include "durable/client/dssub.h"
-#include "net/http/httpanswer.h"
+#include "net/http/client/httpanswer.h"
 #include "net/loop/loop.h"
 
 struct sc_dssub_mark;

@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "net/http/chunks.h"
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 #include "net/loop/loop_internal.h"
 
 #define READ_BYTES 16384

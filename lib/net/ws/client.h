@@ -173,7 +173,7 @@ void sc_client_hold_off(struct sc_client *client, int64_t least_ms);
 /*
  * With `raw` a connection is opened when it is connected, through proxy and TLS; a message is the
  * bytes of one read, in order, sc_client_send sends bytes as they are, a close just ends it, and
- * there are no pings. So HTTP is spoken, with net/http/httpanswer.h.
+ * there are no pings. So HTTP is spoken, with net/http/client/httpanswer.h.
  *
  * This appends the head of a request, without the empty line: the user's headers, the token or
  * password, and LINES, each with its CR LF.

@@ -15,10 +15,10 @@
 #include "net/ws/client.h"
 #include "net/dial.h"
 #include "net/ws/frame.h"
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 #include "net/ws/inflate.h"
 #include "net/loop/loop_internal.h"
-#include "net/http/proxy.h"
+#include "net/http/client/proxy.h"
 #include "net/tls.h"
 #include "net/url.h"
 

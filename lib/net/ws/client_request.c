@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/base64.h"
-#include "net/http/basic.h"
+#include "net/http/client/basic.h"
 #include "net/ws/client_internal.h"
 #include "net/http/http.h"
 

@@ -2,9 +2,9 @@
  * Goal    heads of HTTP answers are read strictly; Retry-After in both forms.
  * Method  texts, whole and cut at each byte.
  */
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 
-#include "../../check.h"
+#include "../../../check.h"
 
 static struct sc_err err;
 static const char answer[] =

@@ -1,5 +1,5 @@
 /*
- * net/http/proxy.h: which proxy a connection takes, and what is said to it. No descriptors.
+ * net/http/client/proxy.h: which proxy a connection takes, and what is said to it. No descriptors.
  *
  * Owns      struct sc_proxy its texts, struct sc_proxy_talk its buffers, until done.
  * Units     sizes in bytes.
@@ -12,8 +12,8 @@
  * The host's name is looked up by the proxy, with socks5:// as with socks5h://: the proxy's view is
  * the one that counts.
  */
-#ifndef SC_NET_HTTP_PROXY_H
-#define SC_NET_HTTP_PROXY_H
+#ifndef SC_NET_HTTP_CLIENT_PROXY_H
+#define SC_NET_HTTP_CLIENT_PROXY_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /*
- * net/http/basic.h: the credentials of HTTP basic authentication.
+ * net/http/client/basic.h: the credentials of HTTP basic authentication.
  *
  * Owns      nothing.
  * Units     sizes in bytes.
@@ -7,8 +7,8 @@
  * Safety    pure.
  * Source    RFC 7617.
  */
-#ifndef SC_NET_HTTP_BASIC_H
-#define SC_NET_HTTP_BASIC_H
+#ifndef SC_NET_HTTP_CLIENT_BASIC_H
+#define SC_NET_HTTP_CLIENT_BASIC_H
 
 #include "base/bytes.h"
 

@@ -1,5 +1,5 @@
-/* net/http/basic.c: see net/http/basic.h. */
-#include "net/http/basic.h"
+/* net/http/client/basic.c: see net/http/client/basic.h. */
+#include "net/http/client/basic.h"
 
 #include "base/base64.h"
 #include "base/err.h"

@@ -1,5 +1,5 @@
 /*
- * net/http/httphead.h: the head of an HTTP/1.1 answer. No descriptors.
+ * net/http/client/httphead.h: the head of an HTTP/1.1 answer. No descriptors.
  *
  * Owns      nothing: spans point into the caller's bytes.
  * Units     sizes in bytes.
@@ -7,8 +7,8 @@
  * Safety    pure.
  * Source    RFC 9112 sections 2 to 5; RFC 9110 sections 5 and 10.2.3.
  */
-#ifndef SC_NET_HTTP_HTTPHEAD_H
-#define SC_NET_HTTP_HTTPHEAD_H
+#ifndef SC_NET_HTTP_CLIENT_HTTPHEAD_H
+#define SC_NET_HTTP_CLIENT_HTTPHEAD_H
 
 #include <stdbool.h>
 #include <stdint.h>

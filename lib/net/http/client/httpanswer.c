@@ -1,5 +1,5 @@
-/* net/http/httpanswer.c: see net/http/httpanswer.h. */
-#include "net/http/httpanswer.h"
+/* net/http/client/httpanswer.c: see net/http/client/httpanswer.h. */
+#include "net/http/client/httpanswer.h"
 
 enum { LINE_MAX_BYTES = 4096, TRAILER_MAX = 65536 };
 

@@ -1,5 +1,5 @@
 /*
- * net/http/httpanswer.h: answers of HTTP/1.1, one after the other: heads, and bodies out of their
+ * net/http/client/httpanswer.h: answers of HTTP/1.1, one after the other: heads, and bodies out of their
  * framing. No descriptors.
  *
  * Owns      the head's bytes, until the next sc_httpanswer_begin; a piece of body points into the
@@ -9,10 +9,10 @@
  * Safety    pure.
  * Source    RFC 9112 sections 6 and 7.
  */
-#ifndef SC_NET_HTTP_HTTPANSWER_H
-#define SC_NET_HTTP_HTTPANSWER_H
+#ifndef SC_NET_HTTP_CLIENT_HTTPANSWER_H
+#define SC_NET_HTTP_CLIENT_HTTPANSWER_H
 
-#include "net/http/httphead.h"
+#include "net/http/client/httphead.h"
 
 #define SC_HTTPANSWER_HEAD_MAX 65536u
 

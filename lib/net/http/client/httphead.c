@@ -1,5 +1,5 @@
-/* net/http/httphead.c: see net/http/httphead.h. */
-#include "net/http/httphead.h"
+/* net/http/client/httphead.c: see net/http/client/httphead.h. */
+#include "net/http/client/httphead.h"
 
 #include <ctype.h>
 #include <strings.h>

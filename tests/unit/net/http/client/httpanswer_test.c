@@ -1,7 +1,7 @@
 /* Answers of HTTP/1.1 in any pieces: heads, lengths, chunks, bodies up to the end; what is not
  * to be believed is refused. */
-#include "../../check.h"
-#include "net/http/httpanswer.h"
+#include "../../../check.h"
+#include "net/http/client/httpanswer.h"
 
 static struct sc_err err;
 static struct sc_bytes body;

@@ -2,9 +2,9 @@
  * Goal    the right proxy is chosen, and what is said to it is right to the byte.
  * Method  tables; the environment of this process; answers given whole and byte by byte.
  */
-#include "net/http/proxy.h"
+#include "net/http/client/proxy.h"
 
-#include "../../check.h"
+#include "../../../check.h"
 
 static struct sc_err err;
 

@@ -1,13 +1,13 @@
-/* net/http/proxy.c: see net/http/proxy.h. */
-#include "net/http/proxy.h"
+/* net/http/client/proxy.c: see net/http/client/proxy.h. */
+#include "net/http/client/proxy.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
-#include "net/http/basic.h"
-#include "net/http/httphead.h"
+#include "net/http/client/basic.h"
+#include "net/http/client/httphead.h"
 
 #define HEAD_MAX 16384
 
