@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "cli/program.h"
-#include "cli/say.h"
 #include "net/ws/port.h"
 #include "cast/server/serve.h"
 
@@ -144,9 +143,9 @@ static const struct sc_opt options[] = {
 static void fill(const struct opts *o, struct sc_serve_options *s)
 {
 	static const char *const standard[] = { STANDARD_ADDRESS };
-	struct sc_server_options *net = &s->server;
+	struct sc_server_options *net = &s->service.server;
 
-	sc_port_opts_fill(&o->port, standard, net);
+	sc_port_opts_service(&o->port, standard, &s->service);
 	net->head_max_bytes = o->header;
 	if (o->max_message)
 		net->message_max_bytes = o->max_message;
@@ -162,20 +161,17 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 		.max_replay = (uint64_t)o->max_replay,
 		.publish = o->publish,
 	};
-	s->token_file = o->port.token_file;
 	s->archive = o->archive;
 	s->replay_archive = o->replay_archive;
 	s->pairs = o->pairs ? SC_PAIRS_ALWAYS : o->bare ? SC_PAIRS_NEVER : SC_PAIRS_AUTO;
-	s->ready_fd = o->port.ready_fd;
-	s->grace_ms = o->grace_ms;
-	s->say = sc_say_fields;
+	s->service.grace_ms = o->grace_ms;
 }
 
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
 	struct sc_serve_options s = { 0 };
-	int signo = 0, rc = sc_port_opts_check(&o->port, "", err);
+	int rc = sc_port_opts_check(&o->port, "", err);
 
 	if (rc < 0)
 		return rc;
@@ -186,7 +182,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;
-	return sc_serve_run(&s, &signo, err); /* a signal is how a server ends: status 0 */
+	return sc_serve_run(&s, err); /* a signal is how a server ends: status 0 */
 }
 
 static const struct sc_example examples[] = {

@@ -1,96 +1,86 @@
-/* cast/server/app.c: the server as a whole: set up, signals, end. */
-#include <signal.h>
-#include <stdarg.h>
+/* cast/server/app.c: the server as a whole: set up, following the logs, end. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "cast/server/app.h"
 
+#define PUMP_BYTES (4u << 20) /* taken into the ring before the sockets get their turn */
+#define STARVED_MS 100        /* without descriptors: then it tries again */
 #define TICK_MS 1000
 #define KEEP_ALIVE_TICKS 15u
 #define FEED_THREADS 4u /* half of them for one archive that does not answer */
 
-void sc_app_say(const struct sc_app *app, enum sc_level level, const char *format, ...)
+static void pump(struct sc_host *host)
 {
-	char text[1600];
-	va_list args;
-
-	if (!app->o->say)
-		return;
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	app->o->say(level, NULL, "%s", text);
-}
-
-void sc_app_fail(struct sc_app *app, const struct sc_err *err)
-{
-	if (app->rc == 0) {
-		app->rc = err->code;
-		app->err = *err;
-	}
-	sc_app_end(app, SC_CLOSE_FAILED, "the server failed");
-}
-
-static void on_shut_down(void *arg)
-{
-	sc_loop_stop(((struct sc_app *)arg)->loop);
-}
-
-void sc_app_end(struct sc_app *app, int code, const char *reason)
-{
-	if (app->ending)
-		return;
-	app->ending = true;
-	sc_input_settle(&app->input);
-	sc_server_shutdown(app->server, code, reason, app->o->grace_ms, on_shut_down, app);
-}
-
-void sc_app_shut_down(struct sc_app *app)
-{
-	sc_app_end(app, SC_CLOSE_SHUTDOWN, "server shutting down");
-}
-
-struct sc_host *sc_app_host(const struct sc_app *app, struct sc_span name)
-{
-	for (size_t i = 0; i < app->host_count; i++)
-		if (sc_span_is(name, app->hosts[i].name))
-			return &app->hosts[i];
-	return NULL;
-}
-
-static void on_signal(void *arg, int signo)
-{
-	struct sc_app *app = arg;
-
-	if (app->signo) { /* the second one ends it now */
-		sc_loop_stop(app->loop);
-		return;
-	}
-	app->signo = signo;
-	sc_app_say(app, SC_INFO, "ending on signal %d", signo);
-	if (!sc_input_interrupt(&app->input))
-		sc_app_shut_down(app);
-}
-
-static void on_reload(void *arg, int signo)
-{
-	struct sc_app *app = arg;
 	struct sc_err err;
-	char line[1200];
+	int wait_ms = 0;
+	int rc = sc_stream_pump(host->stream, PUMP_BYTES, &wait_ms, &err);
 
-	(void)signo;
-	if (app->o->server.cert && sc_server_reload_tls(app->server, &err) < 0) {
-		sc_err_line(&err, line, sizeof(line));
-		sc_app_say(app, SC_WARNING, "%s; the old certificate stays", line);
+	if (rc < 0 && (err.errnum == EMFILE || err.errnum == ENFILE)) {
+		/* It passes when clients leave, and a stream that is late is better than none. */
+		if (!host->starved)
+			sc_app_say(host->app, SC_WARNING, "stream '%s' waits: %s", host->name,
+				   err.reason);
+		host->starved = true;
+		sc_timer_start(host->timer, STARVED_MS);
+		return;
 	}
-	if (app->tokens && sc_tokens_refresh(app->tokens, &err) < 0) {
-		sc_err_line(&err, line, sizeof(line));
-		sc_app_say(app, SC_WARNING, "%s; the old tokens stay", line);
+	host->starved = false;
+	if (rc < 0) {
+		host->app->failure = err;
+		sc_input_settle(&host->app->input);
+		sc_service_shutdown(&host->app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
+		return;
 	}
+	sc_timer_start(host->timer, rc == 1 ? wait_ms : sc_follow_poll_ms(host->follow));
+}
+
+static void on_change(void *arg)
+{
+	struct sc_host *host = arg;
+
+	if (!host->app->service.closing)
+		pump(host);
+}
+
+static void on_timer(void *arg)
+{
+	struct sc_host *host = arg;
+	struct sc_err warning;
+
+	if (host->app->service.closing)
+		return;
+	sc_follow_clear(host->follow); /* its watches may have to be set anew */
+	if (!host->app->warned_polling && sc_follow_polling(host->follow, &warning)) {
+		host->app->warned_polling = true;
+		sc_service_say_err(&host->app->service, SC_WARNING, &warning, NULL);
+	}
+	pump(host);
+}
+
+static int start_host(struct sc_host *host, struct sc_err *err)
+{
+	int rc;
+
+	if (!host->log)
+		return sc_input_start(&host->app->input, host, err);
+	rc = sc_timer_new(host->app->service.loop, on_timer, host, &host->timer, err);
+	if (rc < 0)
+		return rc;
+	sc_timer_start(host->timer, 0);
+	return sc_follow_join(host->app->follows, host->log, on_change, host, &host->follow, err);
+}
+
+static void on_stop(void *arg)
+{
+	struct sc_app *app = arg;
+
+	if (!sc_input_interrupt(&app->input))
+		sc_service_shutdown(&app->service, SC_CLOSE_SHUTDOWN, SC_APP_STOPPING);
 }
 
 static void on_tick(void *arg)
@@ -118,7 +108,7 @@ static void on_fed(void *arg)
 
 static int open_feeds(struct sc_app *app, struct sc_err *err)
 {
-	int rc = sc_wake_new(app->loop, on_fed, app, &app->fed, err);
+	int rc = sc_wake_new(app->service.loop, on_fed, app, &app->fed, err);
 
 	return rc < 0 ? rc : sc_feed_pool_new(FEED_THREADS, on_read, app, &app->feeds, err);
 }
@@ -135,7 +125,7 @@ static int open_follows(struct sc_app *app, struct sc_err *err)
 
 	if (rc < 0 || sc_follow_group_fd(app->follows) < 0)
 		return rc;
-	return sc_watch_new(app->loop, sc_follow_group_fd(app->follows), SC_READABLE,
+	return sc_watch_new(app->service.loop, sc_follow_group_fd(app->follows), SC_READABLE,
 			    on_logs_changed, app->follows, &app->follows_watch, err);
 }
 
@@ -175,35 +165,27 @@ static int open_hosts(struct sc_app *app, struct sc_err *err)
 	return 0;
 }
 
-static int put_names(const struct sc_app *app, struct sc_bytes *out)
-{
-	int rc = sc_bytes_puts(out, ",\"streams\":[");
-
-	for (size_t i = 0; rc == 0 && i < app->host_count; i++) {
-		rc = i ? sc_bytes_putc(out, ',') : 0;
-		if (rc == 0)
-			rc = sc_bytes_put_json(out, app->names[i]);
-	}
-	return rc < 0 ? rc : sc_bytes_putc(out, ']');
-}
-
 static int tell_ready(struct sc_app *app, struct sc_err *err)
 {
-	struct sc_bytes names;
+	struct sc_bytes names = { .max = 1 << 20 };
+	struct sc_jsonw w = sc_jsonw_bytes(&names);
 	char about[60];
 	int rc;
 
-	sc_server_notice_origins(app->server, "read these streams",
+	sc_server_notice_origins(app->service.server, "read these streams",
 				 app->o->stream.publish ? "read and publish to these streams"
 							: "read these streams",
-				 app->o->say);
-	sc_bytes_init(&names, 1 << 20);
+				 app->o->service.say);
+	sc_jsonw_check(&w, sc_bytes_putc(&names, ','));
+	sc_jsonw_array(&w, "streams");
+	for (size_t i = 0; i < app->host_count; i++)
+		sc_jsonw_span(&w, NULL, app->names[i]);
 	snprintf(about, sizeof(about), ", %zu stream%s", app->host_count,
 		 app->host_count == 1 ? "" : "s");
-	rc = put_names(app, &names) < 0
+	rc = sc_jsonw_finish(&w) < 0
 		     ? sc_err_nomem(err, "cannot tell that it is ready")
-		     : sc_server_tell(app->server, sc_span(names.data, names.len), about,
-				      app->o->ready_fd, app->o->say, err);
+		     : sc_server_tell(app->service.server, sc_span(names.data, names.len), about,
+				      app->o->service.ready_fd, app->o->service.say, err);
 	sc_bytes_done(&names);
 	return rc;
 }
@@ -215,23 +197,10 @@ static const struct sc_token_word token_words[] = {
 	{ NULL, 0 },
 };
 
-static int open_server(struct sc_app *app, struct sc_err *err)
-{
-	struct sc_server_options options = app->o->server;
-
-	options.tokens = app->tokens != NULL;
-	return sc_server_new(app->loop, &options, &sc_visit_hooks, app, &app->server, err);
-}
-
 static int set_up(struct sc_app *app, struct sc_err *err)
 {
-	int rc;
+	int rc = sc_service_open(&app->service, &app->o->service, token_words, err);
 
-	sc_raise_descriptors();
-	rc = sc_loop_new(&app->loop, err);
-
-	if (rc == 0 && app->o->token_file)
-		rc = sc_tokens_open(app->o->token_file, token_words, &app->tokens, err);
 	if (rc == 0 && app->o->replay_archive)
 		rc = open_feeds(app, err);
 	if (rc == 0)
@@ -239,43 +208,35 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 	if (rc == 0)
 		rc = open_hosts(app, err);
 	if (rc == 0)
-		rc = sc_timer_new(app->loop, on_tick, app, &app->tick, err);
+		rc = sc_timer_new(app->service.loop, on_tick, app, &app->tick, err);
 	if (rc == 0)
-		rc = sc_loop_signal(app->loop, SIGINT, on_signal, app, err);
-	if (rc == 0)
-		rc = sc_loop_signal(app->loop, SIGTERM, on_signal, app, err);
-	if (rc == 0)
-		rc = sc_loop_signal(app->loop, SIGHUP, on_reload, app, err);
-	if (rc == 0)
-		rc = open_server(app, err);
+		rc = sc_service_listen(&app->service, &sc_visit_hooks, on_stop, app, err);
 	for (size_t i = 0; rc == 0 && i < app->host_count; i++)
-		rc = sc_host_start(&app->hosts[i], err);
+		rc = start_host(&app->hosts[i], err);
 	if (rc == 0)
 		rc = tell_ready(app, err);
 	return rc;
 }
 
-int sc_serve_run(const struct sc_serve_options *options, int *ret_signo, struct sc_err *err)
+int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 {
 	struct sc_app app = { .o = options, .started_us = sc_wall_us() };
-	int rc;
+	int rc = set_up(&app, err);
 
-	sc_bytes_init(&app.body, 64u << 20);
-	rc = set_up(&app, err);
 	if (rc == 0) {
 		sc_timer_start(app.tick, TICK_MS);
-		rc = sc_loop_run(app.loop, err);
+		rc = sc_loop_run(app.service.loop, err);
 	}
-	if (rc == 0 && app.rc < 0) {
-		rc = app.rc;
+	if (rc == 0 && app.failure.code) {
+		rc = app.failure.code;
 		if (err)
-			*err = app.err;
+			*err = app.failure;
 	}
 	sc_input_settle(&app.input);
 	if (rc == 0)
 		rc = sc_input_result(&app.input, err);
 	sc_input_done(&app.input);
-	sc_server_free(app.server);
+	sc_service_disconnect(&app.service);
 	for (size_t i = 0; i < app.host_count; i++)
 		sc_host_close(&app.hosts[i]);
 	sc_watch_free(app.follows_watch);
@@ -283,11 +244,8 @@ int sc_serve_run(const struct sc_serve_options *options, int *ret_signo, struct 
 	sc_feed_pool_free(app.feeds);
 	sc_wake_free(app.fed);
 	sc_timer_free(app.tick);
-	sc_tokens_close(app.tokens);
-	sc_loop_free(app.loop);
-	sc_bytes_done(&app.body);
+	sc_service_close(&app.service);
 	free(app.hosts);
 	free(app.names);
-	*ret_signo = app.signo;
 	return rc;
 }

@@ -10,21 +10,25 @@
  *
  * app      the server as a whole (app.c)
  * host     one stream and what feeds it: a log that is followed, or lines from standard input
- * (host.c, input.c)
- * visit    one connection: a subscriber, a publisher, or server-sent events (visit.c, events.c,
- * publish.c)
+ *          (host.c, input.c)
+ * visit    one connection: a subscriber, a publisher, or server-sent events. visit.c routes it and
+ *          calls events.c and publish.c; visit_state.c is what they share
  */
 #ifndef SC_CAST_SERVER_APP_H
 #define SC_CAST_SERVER_APP_H
 
+#include <sys/queue.h>
+
 #include "cast/writer.h"
 #include "log/archive/archive_url.h"
 #include "log/follow.h"
-#include "net/http/tokens.h"
 #include "cast/server/serve.h"
 #include "cast/wire/target.h"
 
 #define SC_HOST_NAME_MAX 255
+/* Close reasons. */
+#define SC_APP_FAILED "the server failed"
+#define SC_APP_STOPPING "server shutting down"
 
 struct sc_app;
 
@@ -57,17 +61,14 @@ struct sc_input {
 	int64_t deadline_us;     /* for sending the rest; 0 while it is read */
 	int64_t warned_us;
 	uint64_t unsent_lines, cut_subscribers;
-	struct sc_err failure;   /* that stopped the reading, or code 0 */
 };
 
 struct sc_app {
 	const struct sc_serve_options *o;
-	struct sc_loop *loop;
-	struct sc_server *server;
+	struct sc_service service;
 	struct sc_host *hosts;
 	size_t host_count;
 	struct sc_span *names; /* sorted, for refusals */
-	struct sc_tokens *tokens;
 	struct sc_follow_group *follows; /* of all logs */
 	struct sc_watch *follows_watch;
 	bool warned_polling;
@@ -76,47 +77,30 @@ struct sc_app {
 	struct sc_timer *tick;
 	unsigned ticks;
 	struct sc_input input;
-	struct sc_visit *subscribers; /* WebSockets and server-sent events */
-	struct sc_bytes body;    /* of the answer that is being made */
+	LIST_HEAD(, sc_visit) subscribers; /* WebSockets and server-sent events */
 	int64_t started_us;
-	bool ending;
-	int signo;
-	int rc;
-	struct sc_err err;
+	struct sc_err failure; /* of a log or of standard input, which ends the server; or code 0 */
 };
 
-/* A failure that ends the server: the loop stops. */
-void sc_app_fail(struct sc_app *app, const struct sc_err *err);
-/* Nothing new; close everybody with this code; then the loop stops. */
-void sc_app_end(struct sc_app *app, int code, const char *reason);
-void sc_app_shut_down(struct sc_app *app); /* sc_app_end after a signal */
 struct sc_host *sc_app_host(const struct sc_app *app,
 			    struct sc_span name); /* NULL: no such stream */
-void sc_app_say(const struct sc_app *app, enum sc_level level, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
+#define sc_app_say(app, ...) sc_service_say(&(app)->service, __VA_ARGS__)
 
 /* SPEC is "[NAME=]LOG" or "NAME=-". */
 int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, struct sc_err *err);
 void sc_host_close(struct sc_host *host);
-int sc_host_start(struct sc_host *host, struct sc_err *err); /* begin to feed the stream */
-
 /* Which archive its log has may have changed. */
 void sc_host_look_at_archive(struct sc_host *host);
-/* sc_stream_attach, with what is known of the archive at this moment: the first one may be a
- * blink old, and the rows be gone that are in it. */
-int sc_host_attach(struct sc_host *host, const struct sc_target *target, void *owner,
-		   struct sc_subscriber **ret_subscriber, struct sc_refusal *ret_refusal, struct sc_err *err);
-/* A subscriber was cut off because the archive cannot be read: said once, not for each. */
-void sc_host_archive_failed(struct sc_host *host, const struct sc_err *err);
+/* Logs why the server cuts VISIT off. An archive's failure is logged once, not for each. */
+void sc_host_report_failure(struct sc_visit *visit, const struct sc_err *err);
 
 int sc_input_start(struct sc_input *in, struct sc_host *host, struct sc_err *err);
-void sc_input_due(struct sc_input *in); /* its host's timer */
-/* After a signal. True: it sends what it has read and then calls sc_app_shut_down. */
+/* After a signal. True: it sends what it has read and then shuts the server down. */
 bool sc_input_interrupt(struct sc_input *in);
 /* Stops, and reports what was read and not sent. Call it before subscribers are closed; later
  * calls do nothing. */
 void sc_input_settle(struct sc_input *in);
-/* Once settled: 0, SC_E_PARTIAL, or the error that stopped the reading. */
+/* Once settled: 0 or SC_E_PARTIAL. */
 int sc_input_result(const struct sc_input *in, struct sc_err *err);
 void sc_input_done(struct sc_input *in);
 
@@ -134,7 +118,7 @@ struct sc_visit {
 	size_t out_at;
 	size_t filter_bytes;   /* of what it asks for, at most */
 	struct sc_timer *slow;         /* a subscriber that is dropped and takes nothing */
-	struct sc_visit *next, **link; /* among the app's subscribers */
+	LIST_ENTRY(sc_visit) link;     /* among the app's subscribers */
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
 	bool queue_full; /* a publisher's frames are not read until the writer says resume */
@@ -145,38 +129,31 @@ extern const struct sc_server_hooks sc_visit_hooks;
 /* The stream's hooks; arg is the visit. */
 void sc_visit_wake(void *arg);
 void sc_visit_dropped(void *arg);
-int sc_visit_new(struct sc_app *app, struct sc_conn *conn, enum sc_visit_kind kind,
-		 struct sc_visit **ret_visit);
-void sc_visit_link(struct sc_visit *visit); /* into the app's subscribers */
+/* NULL, and a 503 in REPLY, if there is no memory for it or its filter. */
+struct sc_visit *sc_visit_new(struct sc_app *app, struct sc_conn *conn,
+			      const struct sc_target *target, struct sc_reply *reply);
+void sc_visit_free(struct sc_visit *visit);
+/* Writes `out`, and frees it if larger than KEEP_BYTES. False: the rest waits for `writable`. */
+bool sc_visit_flush(struct sc_visit *visit, size_t keep_bytes);
 /* What it keeps has changed: that counts for the memory of all connections. */
 void sc_visit_weigh(struct sc_visit *visit);
-/* Room for its filter? If not, REPLY is filled. */
-bool sc_visit_fits(struct sc_visit *visit, const struct sc_target *target, struct sc_reply *reply);
 /* What a token allows. */
 enum { SC_MAY_READ = 1, SC_MAY_PUBLISH = 2 };
-/* Its subscriber was closed for a failure of ours: said on stderr. */
-void sc_visit_failed(struct sc_visit *visit, const struct sc_err *err);
-/* What a request may do (SC_MAY_ bits); 0 fills REPLY with the refusal. */
-unsigned sc_visit_allow(struct sc_app *app, const struct sc_request *request,
-			struct sc_reply *reply);
-/* The rules for targets of this server. */
-struct sc_target_rules sc_visit_rules(const struct sc_app *app);
 
 void sc_publish_open(struct sc_visit *visit);
 void sc_publish_message(struct sc_visit *visit, struct sc_span data);
 void sc_publish_writable(struct sc_visit *visit);
 void sc_publish_replies(struct sc_host *host); /* the writer has some */
 
-/* A stream asked for without a WebSocket: fills REPLY, takes the connection when it is a stream
- * answer. */
-void sc_events_answer(struct sc_app *app, struct sc_conn *conn, const struct sc_request *request,
-		      struct sc_reply *reply);
+/* A stream requested without a WebSocket. */
+void sc_events_accept(struct sc_visit *visit, struct sc_reply *reply);
+struct sc_reply sc_events_refusal(struct sc_app *app, const struct sc_close *close);
 void sc_events_writable(struct sc_visit *visit);
 void sc_events_keep_alive(struct sc_app *app);
 
-/* Bodies of the other answers, appended to OUT. */
-int sc_report_metrics(struct sc_app *app, struct sc_bytes *out);
-int sc_report_stats(struct sc_app *app, struct sc_bytes *out);
-int sc_report_page(struct sc_app *app, struct sc_bytes *out);
+/* Bodies of the other answers, appended to OUT; ARG is the app. */
+int sc_report_metrics(void *arg, struct sc_bytes *out);
+int sc_report_stats(void *arg, struct sc_bytes *out);
+int sc_report_page(void *arg, struct sc_bytes *out);
 
 #endif

@@ -1,5 +1,4 @@
 /* cast/server/host.c: one stream and what feeds it. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -7,8 +6,6 @@
 #include "base/file.h"
 #include "cast/server/app.h"
 
-#define PUMP_BYTES (4u << 20)  /* taken into the ring before the sockets get their turn */
-#define STARVED_MS 100         /* without descriptors: then it tries again */
 #define SAY_AGAIN_US 600000000 /* what was said of an archive is said again then, if it goes on */
 
 /* A name that no request target could spell is of no use. */
@@ -87,76 +84,20 @@ static int open_log(struct sc_host *host, const char *path, struct sc_err *err)
 	int rc = sc_log_open(path, SC_LOG_READ, &host->log, err);
 
 	if (rc == 0 && host->app->o->stream.publish) {
-		rc = sc_wake_new(host->app->loop, on_wake, host, &host->wake, err);
+		rc = sc_wake_new(host->app->service.loop, on_wake, host, &host->wake, err);
 		if (rc == 0)
 			rc = sc_writer_open(path, on_writer, host, &host->writer, err);
 	}
 	return rc;
 }
 
-static void pump(struct sc_host *host)
-{
-	struct sc_err err;
-	int wait_ms = 0;
-	int rc = sc_stream_pump(host->stream, PUMP_BYTES, &wait_ms, &err);
-
-	if (rc < 0 && (err.errnum == EMFILE || err.errnum == ENFILE)) {
-		/* It passes when clients leave, and a stream that is late is better than none. */
-		if (!host->starved)
-			sc_app_say(host->app, SC_WARNING, "stream '%s' waits: %s", host->name,
-				   err.reason);
-		host->starved = true;
-		sc_timer_start(host->timer, STARVED_MS);
-		return;
-	}
-	host->starved = false;
-	if (rc < 0) {
-		sc_app_fail(host->app, &err);
-		return;
-	}
-	sc_timer_start(host->timer, rc == 1 ? wait_ms : sc_follow_poll_ms(host->follow));
-}
-
-static void warn_of_polling(struct sc_host *host)
-{
-	struct sc_err warning;
-	char line[1200];
-
-	if (host->app->warned_polling || !sc_follow_polling(host->follow, &warning))
-		return;
-	host->app->warned_polling = true;
-	sc_err_line(&warning, line, sizeof(line));
-	sc_app_say(host->app, SC_WARNING, "%s", line);
-}
-
-static void on_timer(void *arg)
-{
-	struct sc_host *host = arg;
-
-	if (host->app->ending)
-		return;
-	if (host->log) {
-		sc_follow_clear(host->follow); /* its watches may have to be set anew */
-		warn_of_polling(host);
-		pump(host);
-	} else {
-		sc_input_due(&host->app->input);
-	}
-}
-
-static void on_change(void *arg)
-{
-	struct sc_host *host = arg;
-
-	if (!host->app->ending)
-		pump(host);
-}
-
-/* Say LINE of the archive, unless it was said just now: then it is counted. */
-static void say_of_archive(struct sc_host *host, const char *line)
+/* Say ERR of the archive, unless it was said just now: then it is counted. */
+static void say_of_archive(struct sc_host *host, const struct sc_err *err)
 {
 	int64_t now = sc_mono_us();
+	char line[1200];
 
+	sc_err_line(err, line, sizeof(line));
 	if (host->archive_said && !strcmp(host->archive_said, line) &&
 	    now - host->archive_said_us < SAY_AGAIN_US) {
 		host->archive_unsaid++;
@@ -173,12 +114,17 @@ static void say_of_archive(struct sc_host *host, const char *line)
 	host->archive_unsaid = 0;
 }
 
-void sc_host_archive_failed(struct sc_host *host, const struct sc_err *err)
+void sc_host_report_failure(struct sc_visit *v, const struct sc_err *err)
 {
 	char line[1200];
 
+	if (v->subscriber && sc_subscriber_in_archive(v->subscriber)) {
+		say_of_archive(v->host, err);
+		sc_app_say(v->app, SC_INFO, "%s was cut off", sc_conn_peer(v->conn));
+		return;
+	}
 	sc_err_line(err, line, sizeof(line));
-	say_of_archive(host, line);
+	sc_app_say(v->app, SC_WARNING, "%s was cut off: %s", sc_conn_peer(v->conn), line);
 }
 
 /* --archive names the folder where the log's archive is. */
@@ -217,16 +163,7 @@ void sc_host_look_at_archive(struct sc_host *host)
 		rc = sc_stream_set_archive(host->stream, host->note.url, host->note.url, true,
 					   &err);
 	if (rc < 0)
-		sc_host_archive_failed(host, &err);
-}
-
-int sc_host_attach(struct sc_host *host, const struct sc_target *target, void *owner,
-		   struct sc_subscriber **ret_subscriber, struct sc_refusal *ret_refusal,
-		   struct sc_err *err)
-{
-	if (!host->note.url)
-		sc_host_look_at_archive(host);
-	return sc_stream_attach(host->stream, target, owner, ret_subscriber, ret_refusal, err);
+		say_of_archive(host, &err);
 }
 
 /* Which archive there is, as far as it is known now. */
@@ -267,8 +204,6 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 	if (rc == 0)
 		rc = check_name(host->name, err);
 	if (rc == 0)
-		rc = sc_timer_new(app->loop, on_timer, host, &host->timer, err);
-	if (rc == 0)
 		rc = !strcmp(path, "-") ? check_input(app, err) : open_log(host, path, err);
 	settings.name = host->name;
 	settings.wake = sc_visit_wake;
@@ -285,17 +220,6 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 	return rc;
 }
 
-int sc_host_start(struct sc_host *host, struct sc_err *err)
-{
-	int rc;
-
-	if (!host->log)
-		return sc_input_start(&host->app->input, host, err);
-	rc = sc_follow_join(host->app->follows, host->log, on_change, host, &host->follow, err);
-	sc_timer_start(host->timer, 0);
-	return rc;
-}
-
 void sc_host_close(struct sc_host *host)
 {
 	sc_watch_free(host->watch);
@@ -308,4 +232,12 @@ void sc_host_close(struct sc_host *host)
 	sc_archive_note_done(&host->note);
 	free(host->archive_said);
 	memset(host, 0, sizeof(*host));
+}
+
+struct sc_host *sc_app_host(const struct sc_app *app, struct sc_span name)
+{
+	for (size_t i = 0; i < app->host_count; i++)
+		if (sc_span_is(name, app->hosts[i].name))
+			return &app->hosts[i];
+	return NULL;
 }

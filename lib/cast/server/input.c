@@ -34,7 +34,7 @@ static int watch_input(struct sc_host *host, bool on, struct sc_err *err)
 	}
 	if (host->watch)
 		return 0;
-	return sc_watch_new(host->app->loop, STDIN_FILENO, SC_READABLE, on_input, host,
+	return sc_watch_new(host->app->service.loop, STDIN_FILENO, SC_READABLE, on_input, host,
 			    &host->watch, err);
 }
 
@@ -203,7 +203,8 @@ static uint64_t owed(const struct sc_input *in, const struct sc_visit *v)
 
 static bool drained(const struct sc_input *in)
 {
-	for (const struct sc_visit *v = in->host->app->subscribers; v; v = v->next)
+	for (const struct sc_visit *v = LIST_FIRST(&in->host->app->subscribers); v;
+	     v = LIST_NEXT(v, link))
 		if (owed(in, v))
 			return false;
 	return true;
@@ -271,7 +272,8 @@ void sc_input_settle(struct sc_input *in)
 	in->settled = true;
 	stop_reading(in, 0);
 	discard_buffer(in);
-	for (struct sc_visit *v = in->host->app->subscribers; v; v = v->next) {
+	for (struct sc_visit *v = LIST_FIRST(&in->host->app->subscribers); v;
+	     v = LIST_NEXT(v, link)) {
 		uint64_t messages = owed(in, v);
 
 		if (messages) {
@@ -289,10 +291,10 @@ static void end_stream(struct sc_host *host)
 	if (host->app->host_count > 1)
 		return;
 	/* The shutdown would end event streams before their close event. */
-	for (struct sc_visit *v = host->app->subscribers; v; v = v->next)
+	for (struct sc_visit *v = LIST_FIRST(&host->app->subscribers); v; v = LIST_NEXT(v, link))
 		if (v->kind == SC_VISIT_EVENTS)
 			sc_events_writable(v);
-	sc_app_end(host->app, SC_CLOSE_NORMAL, "end of stream");
+	sc_service_shutdown(&host->app->service, SC_CLOSE_NORMAL, "end of stream");
 }
 
 static void finish(struct sc_input *in)
@@ -304,10 +306,10 @@ static void finish(struct sc_input *in)
 		return;
 	}
 	sc_input_settle(in);
-	if (in->failure.code)
-		sc_app_fail(app, &in->failure);
-	else if (app->signo)
-		sc_app_shut_down(app);
+	if (app->failure.code)
+		sc_service_shutdown(&app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
+	else if (app->service.signo)
+		sc_service_shutdown(&app->service, SC_CLOSE_SHUTDOWN, SC_APP_STOPPING);
 	else
 		end_stream(in->host);
 }
@@ -348,12 +350,12 @@ static void turn(struct sc_input *in, bool may_read)
 		return;
 	if (may_read && !in->deadline_us)
 		rc = read_some(in, &err);
-	if (rc == 0 && !in->failure.code)
+	if (rc == 0 && !in->host->app->failure.code)
 		rc = take_lines(in, &err);
 	if (rc == 0 && !in->deadline_us)
 		rc = watch_input(in->host, true, &err);
 	if (rc < 0) {
-		in->failure = err;
+		in->host->app->failure = err;
 		stop_reading(in, DRAIN_US);
 	}
 	if (rc <= 0 && in->deadline_us)
@@ -368,13 +370,17 @@ static void on_input(void *arg, int events)
 	turn(&host->app->input, true);
 }
 
-void sc_input_due(struct sc_input *in)
+static void on_timer(void *arg)
 {
-	turn(in, false);
+	turn(arg, false);
 }
 
 int sc_input_start(struct sc_input *in, struct sc_host *host, struct sc_err *err)
 {
+	int rc = sc_timer_new(host->app->service.loop, on_timer, in, &host->timer, err);
+
+	if (rc < 0)
+		return rc;
 	in->host = host;
 	sc_bytes_init(&in->buffer, SIZE_MAX / 4);
 	sc_bytes_init(&in->message, SIZE_MAX / 4);
@@ -392,11 +398,6 @@ bool sc_input_interrupt(struct sc_input *in)
 
 int sc_input_result(const struct sc_input *in, struct sc_err *err)
 {
-	if (in->failure.code) {
-		if (err)
-			*err = in->failure;
-		return in->failure.code;
-	}
 	if (!in->unsent_lines && !in->cut_subscribers)
 		return 0;
 	sc_err_set(err, SC_E_PARTIAL, "cannot send all of standard input",

@@ -1,9 +1,8 @@
 /* cast/server/publish.c: publishers over a WebSocket: their frames to the writer, its replies back. */
-#include <stdlib.h>
-
 #include "cast/server/app.h"
 #include "cast/wire/head.h"
 
+#define KEEP_BYTES (1u << 20) /* the buffer of a longer reply is freed */
 #define REPLIES_MAX \
 	(256u << 10) /* that wait for a publisher: one that takes none is not read from */
 
@@ -20,28 +19,9 @@ static void set_pace(struct sc_visit *v)
 		sc_conn_resume(v->conn);
 }
 
-/* What waits goes out first; what is not taken waits. */
-static void flush(struct sc_visit *v)
-{
-	size_t taken;
-
-	if (v->out_at == v->out.len)
-		return;
-	taken = sc_conn_write_frames(v->conn, v->out.data + v->out_at, v->out.len - v->out_at);
-	v->out_at += taken;
-	if (v->out_at < v->out.len) {
-		sc_conn_want_write(v->conn);
-		return;
-	}
-	sc_bytes_clear(&v->out);
-	v->out_at = 0;
-	if (v->out.cap > (1u << 20)) /* a reply to a great many rows: its memory is not kept */
-		sc_bytes_done(&v->out);
-}
-
 static void break_off(struct sc_visit *v)
 {
-	sc_conn_close(v->conn, SC_CLOSE_FAILED, SC_SPAN("the server failed"));
+	sc_conn_close(v->conn, SC_CLOSE_FAILED, SC_SPAN(SC_APP_FAILED));
 }
 
 /* One reply, as a frame behind those that wait. */
@@ -59,8 +39,7 @@ static void reply(struct sc_visit *v, struct sc_span text)
 		break_off(v);
 		return;
 	}
-	flush(v);
-	set_pace(v);
+	sc_publish_writable(v);
 }
 
 void sc_publish_open(struct sc_visit *v)
@@ -103,7 +82,7 @@ void sc_publish_message(struct sc_visit *v, struct sc_span data)
 
 void sc_publish_writable(struct sc_visit *v)
 {
-	flush(v);
+	sc_visit_flush(v, KEEP_BYTES);
 	set_pace(v);
 }
 

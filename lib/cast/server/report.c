@@ -1,200 +1,147 @@
 /* cast/server/report.c: the numbers of a server: for Prometheus, for programs, for people. */
-#include <stdio.h>
-
 #include "base/clock.h"
+#include "base/jsonw.h"
 #include "cli/program.h"
 #include "cast/server/app.h"
-
-/* Appends until one fails; then nothing more, and the failure is kept. */
-struct text {
-	struct sc_bytes *out;
-	int rc;
-};
-
-#define PUT(T, ...) \
-	do { \
-		if ((T)->rc == 0) \
-			(T)->rc = sc_bytes_putf((T)->out, __VA_ARGS__); \
-	} while (0)
-
-static void put_json(struct text *t, const char *text)
-{
-	if (t->rc == 0)
-		t->rc = sc_bytes_put_json(t->out, sc_span_str(text));
-}
-
-/* A label's value: backslash, quote and newline are escaped, which a JSON string does as well. */
-static void put_metric(struct text *t, const char *name, const char *stream, const char *more,
-		       uint64_t value)
-{
-	PUT(t, "sc_%s{stream=", name);
-	put_json(t, stream);
-	PUT(t, "%s} %llu\n", more, (unsigned long long)value);
-}
-
-static void head(struct text *t, const char *name, const char *type, const char *help)
-{
-	PUT(t, "# HELP sc_%s %s\n# TYPE sc_%s %s\n", name, help, name, type);
-}
+#include "net/http/metrics.h"
 
 struct stream_metric {
-	const char *name, *type, *help, *label;
-	size_t at;
+	const char *name, *help; /* NULL: another sample of the family above */
+	size_t at;               /* of its uint64_t */
+	const char *label, *text;
 };
 
-#define OF(member) offsetof(struct sc_stream_stats, member)
+#define OF(member) .at = offsetof(struct sc_stream_stats, member)
 static const struct stream_metric stream_metrics[] = {
-	{ "stream_subscribers", "gauge", "Subscribers connected now.", "", OF(subscribers) },
-	{ "stream_replaying", "gauge",
-	  "Subscribers that read the log or its archive, not the ring.", "", OF(replaying) },
-	{ "stream_replaying_archive", "gauge", "Subscribers of them that read the archive.", "",
+	{ "stream_subscribers", "Subscribers connected now.", OF(subscribers) },
+	{ "stream_replaying", "Subscribers that read the log or its archive, not the ring.",
+	  OF(replaying) },
+	{ "stream_replaying_archive", "Subscribers of them that read the archive.",
 	  OF(replaying_archive) },
-	{ "stream_backlog_max_messages", "gauge",
-	  "Messages that the slowest live subscriber is behind.", "", OF(backlog_max) },
-	{ "stream_lag_rows", "gauge", "Rows committed and not yet in the ring.", "", OF(lag_rows) },
-	{ "stream_first_offset", "gauge", "First offset that can be replayed.", "",
-	  OF(first_offset) },
-	{ "stream_end_offset", "gauge", "Offset that the next row will get.", "", OF(end_offset) },
-	{ "stream_messages_in_total", "counter", "Messages taken into the ring.", "",
-	  OF(messages_in) },
-	{ "stream_bytes_in_total", "counter", "Bytes taken into the ring.", "", OF(bytes_in) },
-	{ "stream_messages_out_total", "counter", "Messages sent to subscribers.", "",
-	  OF(messages_out) },
-	{ "stream_archive_messages_out_total", "counter",
-	  "Messages of them that came from the archive.", "", OF(archive_out) },
-	{ "stream_bytes_out_total", "counter", "Bytes of frames sent to subscribers.", "",
-	  OF(bytes_out) },
-	{ "stream_attached_total", "counter", "Subscribers accepted.", "", OF(attached) },
-	{ "stream_dropped_total", "counter", "Subscribers dropped, by reason.",
-	  ",reason=\"too_slow\"", OF(dropped_slow) },
-	{ "stream_dropped_total", NULL, NULL, ",reason=\"evicted\"", OF(dropped_evicted) },
-	{ "stream_dropped_total", NULL, NULL, ",reason=\"failed\"", OF(dropped_failed) },
-	{ "stream_dropped_total", NULL, NULL, ",reason=\"archive\"", OF(dropped_archive) },
-	{ "stream_refused_total", "counter", "Subscribers refused, by reason.",
-	  ",why=\"not_durable\"", OF(refused[SC_WHY_NOT_DURABLE]) },
-	{ "stream_refused_total", NULL, NULL, ",why=\"evicted\"", OF(refused[SC_WHY_EVICTED]) },
-	{ "stream_refused_total", NULL, NULL, ",why=\"ahead\"", OF(refused[SC_WHY_AHEAD]) },
-	{ "stream_refused_total", NULL, NULL, ",why=\"too_old\"", OF(refused[SC_WHY_TOO_OLD]) },
-	{ "stream_refused_total", NULL, NULL, ",why=\"bad_request\"", OF(refused_bad) },
+	{ "stream_backlog_max_messages", "Messages that the slowest live subscriber is behind.",
+	  OF(backlog_max) },
+	{ "stream_lag_rows", "Rows committed and not yet in the ring.", OF(lag_rows) },
+	{ "stream_first_offset", "First offset that can be replayed.", OF(first_offset) },
+	{ "stream_end_offset", "Offset that the next row will get.", OF(end_offset) },
+	{ "stream_messages_in_total", "Messages taken into the ring.", OF(messages_in) },
+	{ "stream_bytes_in_total", "Bytes taken into the ring.", OF(bytes_in) },
+	{ "stream_messages_out_total", "Messages sent to subscribers.", OF(messages_out) },
+	{ "stream_archive_messages_out_total", "Messages of them that came from the archive.",
+	  OF(archive_out) },
+	{ "stream_bytes_out_total", "Bytes of frames sent to subscribers.", OF(bytes_out) },
+	{ "stream_attached_total", "Subscribers accepted.", OF(attached) },
+	{ "stream_dropped_total", "Subscribers dropped, by reason.", OF(dropped_slow), "reason",
+	  "too_slow" },
+	{ OF(dropped_evicted), "reason", "evicted" },
+	{ OF(dropped_failed), "reason", "failed" },
+	{ OF(dropped_archive), "reason", "archive" },
+	{ "stream_refused_total", "Subscribers refused, by reason.",
+	  OF(refused[SC_WHY_NOT_DURABLE]), "why", "not_durable" },
+	{ OF(refused[SC_WHY_EVICTED]), "why", "evicted" },
+	{ OF(refused[SC_WHY_AHEAD]), "why", "ahead" },
+	{ OF(refused[SC_WHY_TOO_OLD]), "why", "too_old" },
+	{ OF(refused_bad), "why", "bad_request" },
 };
 #undef OF
 
-static void put_stream_metrics(struct sc_app *app, struct text *t)
-{
-	for (size_t m = 0; m < sizeof(stream_metrics) / sizeof(stream_metrics[0]); m++) {
-		const struct stream_metric *metric = &stream_metrics[m];
-
-		if (metric->type)
-			head(t, metric->name, metric->type, metric->help);
-		for (size_t i = 0; i < app->host_count; i++) {
-			struct sc_stream_stats stats;
-
-			if (sc_stream_stats(app->hosts[i].stream, &stats, NULL) < 0)
-				continue;
-			put_metric(t, metric->name, app->hosts[i].name, metric->label,
-				   *(const uint64_t *)((const char *)&stats + metric->at));
-		}
-	}
-}
-
-#define OF(member) offsetof(struct sc_writer_stats, member)
+#define OF(member) .at = offsetof(struct sc_writer_stats, member)
 static const struct stream_metric writer_metrics[] = {
-	{ "publish_publishers", "gauge", "Publishers connected now.", "", OF(publishers) },
-	{ "publish_rows_total", "counter", "Published rows stored.", "", OF(rows) },
-	{ "publish_commits_total", "counter", "Commits of published rows.", "", OF(commits) },
-	{ "publish_duplicates_total", "counter", "Frames that were already stored.", "",
-	  OF(duplicates) },
-	{ "publish_refused_total", "counter", "Frames refused.", "", OF(refused) },
-	{ "publish_failed_total", "counter", "Frames whose commit failed.", "", OF(failed) },
-	{ "publish_queued_bytes", "gauge", "Bytes of frames waiting for a commit.", "",
-	  OF(queued_bytes) },
+	{ "publish_publishers", "Publishers connected now.", OF(publishers) },
+	{ "publish_rows_total", "Published rows stored.", OF(rows) },
+	{ "publish_commits_total", "Commits of published rows.", OF(commits) },
+	{ "publish_duplicates_total", "Frames that were already stored.", OF(duplicates) },
+	{ "publish_refused_total", "Frames refused.", OF(refused) },
+	{ "publish_failed_total", "Frames whose commit failed.", OF(failed) },
+	{ "publish_queued_bytes", "Bytes of frames waiting for a commit.", OF(queued_bytes) },
 };
 #undef OF
 
-static void put_writer_metrics(struct sc_app *app, struct text *t)
+/* Each metric of TABLE for each stream, from its writer's statistics or its own. */
+static void put_per_stream(const struct sc_app *app, struct sc_metrics *m,
+			   const struct stream_metric *table, size_t count, bool of_writer)
 {
-	for (size_t m = 0; m < sizeof(writer_metrics) / sizeof(writer_metrics[0]); m++) {
-		const struct stream_metric *metric = &writer_metrics[m];
+	for (const struct stream_metric *metric = table; metric < table + count; metric++) {
+		if (metric->name)
+			sc_metrics_family(m, metric->name, metric->help);
+		for (const struct sc_host *h = app->hosts; h < app->hosts + app->host_count; h++) {
+			union {
+				struct sc_stream_stats stream;
+				struct sc_writer_stats writer;
+			} stats;
 
-		head(t, metric->name, metric->type, metric->help);
-		for (size_t i = 0; i < app->host_count; i++) {
-			struct sc_writer_stats stats;
-
-			if (!app->hosts[i].writer)
+			if (of_writer && h->writer)
+				sc_writer_stats(h->writer, &stats.writer);
+			else if (of_writer || sc_stream_stats(h->stream, &stats.stream, NULL) < 0)
 				continue;
-			sc_writer_stats(app->hosts[i].writer, &stats);
-			put_metric(t, metric->name, app->hosts[i].name, metric->label,
-				   *(const uint64_t *)((const char *)&stats + metric->at));
+			sc_metrics_label(m, "stream", sc_span_str(h->name));
+			if (metric->label)
+				sc_metrics_label(m, metric->label, sc_span_str(metric->text));
+			sc_metrics_sample(m,
+					  *(const uint64_t *)((const char *)&stats + metric->at));
 		}
 	}
 }
 
-int sc_report_metrics(struct sc_app *app, struct sc_bytes *out)
+int sc_report_metrics(void *arg, struct sc_bytes *out)
 {
-	struct text t = { out, 0 };
+	const struct sc_app *app = arg;
+	struct sc_metrics m = { .out = out, .prefix = "sc_" };
 	struct sc_server_stats s;
-	struct {
-		const char *name, *type, *help;
-		uint64_t value;
-	} list[] = {
-		{ "connections", "gauge", "Sockets open now.", 0 },
-		{ "clients", "gauge", "WebSockets and event streams open now.", 0 },
-		{ "accepted_total", "counter", "Sockets accepted.", 0 },
-		{ "opened_total", "counter", "WebSockets and event streams opened.", 0 },
-		{ "refused_limit_total", "counter", "Connections refused for a limit.", 0 },
-		{ "refused_auth_total", "counter", "Requests refused for want of a token.", 0 },
-		{ "refused_origin_total", "counter", "Requests refused for their origin.", 0 },
-		{ "bad_requests_total", "counter", "Requests that were none.", 0 },
-		{ "handshake_timeouts_total", "counter", "Connections too slow to ask.", 0 },
-		{ "protocol_errors_total", "counter", "WebSockets closed for a fault of the peer.",
-		  0 },
-		{ "keepalive_drops_total", "counter", "WebSockets closed for want of a pong.", 0 },
-		{ "connection_memory_bytes", "gauge",
-		  "Bytes that connections hold: half received, or not taken yet.", 0 },
-		{ "refused_memory_total", "counter",
-		  "Answers, messages and connections refused for want of such memory.", 0 },
-		{ "bytes_in_total", "counter", "Bytes received.", 0 },
-		{ "bytes_out_total", "counter", "Bytes sent.", 0 },
-	};
 
-	sc_server_stats(app->server, &s);
-	uint64_t values[] = { s.connections,     s.clients,         s.accepted,
-			      s.opened,          s.refused_limit,   s.refused_auth,
-			      s.refused_origin,  s.bad_requests,    s.handshake_timeouts,
-			      s.protocol_errors, s.keepalive_drops, s.memory_bytes,
-			      s.refused_memory,  s.bytes_in,        s.bytes_out };
-
-	_Static_assert(sizeof(values) / sizeof(values[0]) == sizeof(list) / sizeof(list[0]),
-		       "one value each");
-	head(&t, "build_info", "gauge", "The program's version.");
-	PUT(&t, "sc_build_info{version=\"%s\"} 1\n", sc_version());
-	head(&t, "uptime_seconds", "gauge", "Seconds since the start.");
-	PUT(&t, "sc_uptime_seconds %.3f\n", (double)(sc_wall_us() - app->started_us) / 1e6);
-	for (size_t i = 0; i < sizeof(list) / sizeof(list[0]); i++) {
-		head(&t, list[i].name, list[i].type, list[i].help);
-		PUT(&t, "sc_%s %llu\n", list[i].name, (unsigned long long)values[i]);
-	}
-	put_stream_metrics(app, &t);
+	sc_server_stats(app->service.server, &s);
+	sc_metrics_family(&m, "build_info", "The program's version.");
+	sc_metrics_sample_by(&m, "version", sc_version(), 1);
+	sc_metrics_family(&m, "uptime_seconds", "Seconds since the start.");
+	sc_metrics_sample_seconds(&m, sc_wall_us() - app->started_us);
+	sc_metrics_put(&m, "connections", "Sockets open now.", s.connections);
+	sc_metrics_put(&m, "clients", "WebSockets and event streams open now.", s.clients);
+	sc_metrics_put(&m, "accepted_total", "Sockets accepted.", s.accepted);
+	sc_metrics_put(&m, "opened_total", "WebSockets and event streams opened.", s.opened);
+	sc_metrics_put(&m, "refused_limit_total", "Connections refused for a limit.",
+		       s.refused_limit);
+	sc_metrics_put(&m, "refused_auth_total", "Requests refused for want of a token.",
+		       s.refused_auth);
+	sc_metrics_put(&m, "refused_origin_total", "Requests refused for their origin.",
+		       s.refused_origin);
+	sc_metrics_put(&m, "bad_requests_total", "Requests that were none.", s.bad_requests);
+	sc_metrics_put(&m, "handshake_timeouts_total", "Connections too slow to ask.",
+		       s.handshake_timeouts);
+	sc_metrics_put(&m, "protocol_errors_total", "WebSockets closed for a fault of the peer.",
+		       s.protocol_errors);
+	sc_metrics_put(&m, "keepalive_drops_total", "WebSockets closed for want of a pong.",
+		       s.keepalive_drops);
+	sc_metrics_put(&m, "connection_memory_bytes",
+		       "Bytes that connections hold: half received, or not taken yet.",
+		       s.memory_bytes);
+	sc_metrics_put(&m, "refused_memory_total",
+		       "Answers, messages and connections refused for want of such memory.",
+		       s.refused_memory);
+	sc_metrics_put(&m, "bytes_in_total", "Bytes received.", s.bytes_in);
+	sc_metrics_put(&m, "bytes_out_total", "Bytes sent.", s.bytes_out);
+	put_per_stream(app, &m, stream_metrics, SC_COUNT(stream_metrics), false);
 	if (app->o->stream.publish)
-		put_writer_metrics(app, &t);
-	return t.rc;
+		put_per_stream(app, &m, writer_metrics, SC_COUNT(writer_metrics), true);
+	return m.rc;
 }
 
-static void put_seconds(struct text *t, const char *name, int64_t us)
+static void put_seconds(struct sc_jsonw *w, const char *name, int64_t us)
 {
 	if (us)
-		PUT(t, ",\"%s\":%.6f", name, (double)us / 1e6);
+		sc_jsonw_seconds(w, name, us);
 	else
-		PUT(t, ",\"%s\":null", name);
+		sc_jsonw_null(w, name);
 }
 
 /* The members that the original has (streamcast-wire 13), then ours. */
-int sc_report_stats(struct sc_app *app, struct sc_bytes *out)
+int sc_report_stats(void *arg, struct sc_bytes *out)
 {
-	struct text t = { out, 0 };
+	const struct sc_app *app = arg;
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 	int64_t now_us = sc_wall_us();
 
-	PUT(&t, "{\"served_at\":%.6f,\"streams\":[", (double)now_us / 1e6);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_seconds(&w, "served_at", now_us);
+	sc_jsonw_array(&w, "streams");
 	for (size_t i = 0; i < app->host_count; i++) {
 		struct sc_host *h = &app->hosts[i];
 		struct sc_stream_stats s;
@@ -202,58 +149,54 @@ int sc_report_stats(struct sc_app *app, struct sc_bytes *out)
 
 		if (rc < 0)
 			return rc;
-		PUT(&t, "%s{\"name\":", i ? "," : "");
-		put_json(&t, h->name);
-		PUT(&t, ",\"durable\":%s", s.durable ? "true" : "false");
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_str(&w, "name", h->name);
+		sc_jsonw_bool(&w, "durable", s.durable);
+		sc_jsonw_u64_or_null(&w, "end_offset", s.durable, s.end_offset);
+		sc_jsonw_u64(&w, "subscribers", s.subscribers);
+		put_seconds(&w, "started_ts", s.started_us);
+		sc_jsonw_seconds(&w, "uptime_s", now_us - s.started_us);
+		put_seconds(&w, "last_send_ts", s.last_send_us);
+		put_seconds(&w, "last_send_age_s", s.last_send_us ? now_us - s.last_send_us : 0);
 		if (s.durable)
-			PUT(&t, ",\"end_offset\":%llu", (unsigned long long)s.end_offset);
-		else
-			PUT(&t, ",\"end_offset\":null");
-		PUT(&t, ",\"subscribers\":%llu", (unsigned long long)s.subscribers);
-		put_seconds(&t, "started_ts", s.started_us);
-		PUT(&t, ",\"uptime_s\":%.6f", (double)(now_us - s.started_us) / 1e6);
-		put_seconds(&t, "last_send_ts", s.last_send_us);
-		put_seconds(&t, "last_send_age_s", s.last_send_us ? now_us - s.last_send_us : 0);
-		if (s.durable)
-			PUT(&t, ",\"first_offset\":%llu", (unsigned long long)s.first_offset);
-		PUT(&t,
-		    ",\"replaying\":%llu,\"replaying_archive\":%llu,\"backlog_max\":%llu,\"lag_"
-		    "rows\":%llu,\"messages_in\":%"
-		    "llu",
-		    (unsigned long long)s.replaying, (unsigned long long)s.replaying_archive,
-		    (unsigned long long)s.backlog_max, (unsigned long long)s.lag_rows,
-		    (unsigned long long)s.messages_in);
-		PUT(&t, ",\"messages_out\":%llu,\"bytes_out\":%llu,\"dropped_slow\":%llu}",
-		    (unsigned long long)s.messages_out, (unsigned long long)s.bytes_out,
-		    (unsigned long long)s.dropped_slow);
+			sc_jsonw_u64(&w, "first_offset", s.first_offset);
+		sc_jsonw_u64(&w, "replaying", s.replaying);
+		sc_jsonw_u64(&w, "replaying_archive", s.replaying_archive);
+		sc_jsonw_u64(&w, "backlog_max", s.backlog_max);
+		sc_jsonw_u64(&w, "lag_rows", s.lag_rows);
+		sc_jsonw_u64(&w, "messages_in", s.messages_in);
+		sc_jsonw_u64(&w, "messages_out", s.messages_out);
+		sc_jsonw_u64(&w, "bytes_out", s.bytes_out);
+		sc_jsonw_u64(&w, "dropped_slow", s.dropped_slow);
+		sc_jsonw_end(&w);
 	}
-	PUT(&t, "]}\n");
-	return t.rc;
+	return sc_jsonw_finish_line(&w);
 }
+
+/* Appends until one fails; then nothing more, and the failure is kept. */
+struct text {
+	struct sc_bytes *out;
+	int rc;
+};
+
+#define PUT(T, ...) ((T)->rc = (T)->rc < 0 ? (T)->rc : sc_bytes_putf((T)->out, __VA_ARGS__))
 
 static void put_html(struct text *t, const char *text)
 {
-	for (const char *p = text; *p && t->rc == 0; p++)
-		switch (*p) {
-		case '<':
-			t->rc = sc_bytes_puts(t->out, "&lt;");
-			break;
-		case '>':
-			t->rc = sc_bytes_puts(t->out, "&gt;");
-			break;
-		case '&':
-			t->rc = sc_bytes_puts(t->out, "&amp;");
-			break;
-		case '"':
-			t->rc = sc_bytes_puts(t->out, "&quot;");
-			break;
-		default:
-			t->rc = sc_bytes_putc(t->out, *p);
-		}
+	static const char *const entities[128] = {
+		['<'] = "lt", ['>'] = "gt", ['&'] = "amp", ['"'] = "quot"
+	};
+
+	for (const unsigned char *p = (const unsigned char *)text; *p; p++)
+		if (*p < SC_COUNT(entities) && entities[*p])
+			PUT(t, "&%s;", entities[*p]);
+		else
+			PUT(t, "%c", *p);
 }
 
-int sc_report_page(struct sc_app *app, struct sc_bytes *out)
+int sc_report_page(void *arg, struct sc_bytes *out)
 {
+	const struct sc_app *app = arg;
 	struct text t = { out, 0 };
 	char now[SC_TIME_TEXT];
 

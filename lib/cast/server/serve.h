@@ -13,27 +13,22 @@
 #define SC_CAST_SERVER_SERVE_H
 
 #include "base/err.h"
-#include "cli/say.h"
 #include "cast/stream.h"
 #include "log/intake/intake.h"
-#include "net/ws/server.h"
+#include "net/ws/service.h"
 
 struct sc_serve_options {
-	struct sc_server_options server;
+	struct sc_service_options service;
 	struct sc_stream_settings stream; /* without name and hooks: for all streams; with message_max 0,
 					   * each log's own limit applies to its publishers */
 	const char *const *streams;       /* "[NAME=]LOG", "NAME=-" */
 	size_t stream_count;
-	const char *token_file; /* NULL: everybody may */
 	const char *archive;    /* the folder of the logs' archives, as sc-seal has it; NULL: what each log notes */
 	bool replay_archive;    /* what a log does not hold any more is served from its archive */
 	enum sc_pairs pairs;    /* for standard input, as for a log without a schema */
-	int ready_fd;           /* -1 = none */
-	int64_t grace_ms;       /* at the end: how long subscribers may take to close */
-	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 
-/* *ret_signo: the signal that ended it, 0 when its input ended. */
-int sc_serve_run(const struct sc_serve_options *options, int *ret_signo, struct sc_err *err);
+/* Returns after a signal, a failure, or the end of the only stream. */
+int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err);
 
 #endif
