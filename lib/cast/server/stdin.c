@@ -1,5 +1,5 @@
 /*
- * cast/server/input.c: a stream without a log: lines of standard input, sent as they come.
+ * cast/server/stdin.c: a stream without a log: lines of standard input, sent as they come.
  *
  * Nothing here can be replayed, so every line that is read and not sent is reported. The input ends
  * at end of file, on an error or on a signal. Subscribers then have until a deadline to receive the
