@@ -32,7 +32,7 @@ static void pump(struct sc_host *host)
 	host->starved = false;
 	if (rc < 0) {
 		host->app->failure = err;
-		sc_input_settle(&host->app->input);
+		sc_stdin_settle(&host->app->input);
 		sc_service_shutdown(&host->app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
 		return;
 	}
@@ -67,7 +67,7 @@ static int start_host(struct sc_host *host, struct sc_err *err)
 	int rc;
 
 	if (!host->log)
-		return sc_input_start(&host->app->input, host, err);
+		return sc_stdin_start(&host->app->input, host, err);
 	rc = sc_timer_new(host->app->service.loop, on_timer, host, &host->timer, err);
 	if (rc < 0)
 		return rc;
@@ -79,7 +79,7 @@ static void on_stop(void *arg)
 {
 	struct sc_app *app = arg;
 
-	if (!sc_input_interrupt(&app->input))
+	if (!sc_stdin_interrupt(&app->input))
 		sc_service_shutdown(&app->service, SC_CLOSE_SHUTDOWN, SC_APP_STOPPING);
 }
 
@@ -129,15 +129,6 @@ static int open_follows(struct sc_app *app, struct sc_err *err)
 			    on_logs_changed, app->follows, &app->follows_watch, err);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-	const struct sc_span *x = a, *y = b;
-	size_t len = x->len < y->len ? x->len : y->len;
-	int order = len ? memcmp(x->data, y->data, len) : 0;
-
-	return order ? order : (x->len > y->len) - (x->len < y->len);
-}
-
 static int open_hosts(struct sc_app *app, struct sc_err *err)
 {
 	size_t count = app->o->stream_count;
@@ -161,7 +152,7 @@ static int open_hosts(struct sc_app *app, struct sc_err *err)
 		app->host_count++;
 		app->names[i] = sc_span_str(host->name);
 	}
-	qsort(app->names, count, sizeof(*app->names), compare_names);
+	qsort(app->names, count, sizeof(*app->names), sc_span_compare);
 	return 0;
 }
 
@@ -232,10 +223,10 @@ int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 		if (err)
 			*err = app.failure;
 	}
-	sc_input_settle(&app.input);
+	sc_stdin_settle(&app.input);
 	if (rc == 0)
-		rc = sc_input_result(&app.input, err);
-	sc_input_done(&app.input);
+		rc = sc_stdin_result(&app.input, err);
+	sc_stdin_done(&app.input);
 	sc_service_disconnect(&app.service);
 	for (size_t i = 0; i < app.host_count; i++)
 		sc_host_close(&app.hosts[i]);

@@ -10,7 +10,7 @@
  *
  * app      the server as a whole (app.c)
  * host     one stream and what feeds it: a log that is followed, or lines from standard input
- *          (host.c, input.c)
+ *          (host.c, stdin.c)
  * visit    one connection: a subscriber, a publisher, or server-sent events. visit.c routes it and
  *          calls events.c and publish.c; visit_state.c is what they share
  */
@@ -24,6 +24,7 @@
 #include "log/follow.h"
 #include "cast/server/serve.h"
 #include "cast/wire/target.h"
+#include "net/loop/input.h"
 
 #define SC_HOST_NAME_MAX 255
 /* Close reasons. */
@@ -38,7 +39,6 @@ struct sc_host {
 	struct sc_stream *stream;
 	struct sc_log *log; /* NULL: standard input */
 	struct sc_follow *follow;
-	struct sc_watch *watch;   /* of standard input */
 	struct sc_timer *timer;   /* the next pump, or look at the input */
 	struct sc_archive_note note; /* which archive its log says it has */
 	char *archive_said;          /* what was said of the archive last */
@@ -50,14 +50,12 @@ struct sc_host {
 };
 
 /* Standard input. */
-struct sc_input {
+struct sc_stdin {
 	struct sc_host *host;    /* NULL: it is not served */
-	struct sc_bytes buffer;  /* consumed up to `at` */
-	size_t at, searched;     /* no newline in `searched` bytes from there */
+	struct sc_input *reader;
 	struct sc_bytes message; /* built from one line */
-	uint64_t lines;          /* consumed */
-	bool skipping;           /* inside a line that is too long */
-	bool eof, settled, noticed_pair;
+	bool rejected;           /* the last line taken caused the failure */
+	bool settled, noticed_pair;
 	int64_t deadline_us;     /* for sending the rest; 0 while it is read */
 	int64_t warned_us;
 	uint64_t unsent_lines, cut_subscribers;
@@ -76,7 +74,7 @@ struct sc_app {
 	struct sc_wake *fed;
 	struct sc_timer *tick;
 	unsigned ticks;
-	struct sc_input input;
+	struct sc_stdin input;
 	LIST_HEAD(, sc_visit) subscribers; /* WebSockets and server-sent events */
 	int64_t started_us;
 	struct sc_err failure; /* of a log or of standard input, which ends the server; or code 0 */
@@ -94,15 +92,15 @@ void sc_host_look_at_archive(struct sc_host *host);
 /* Logs why the server cuts VISIT off. An archive's failure is logged once, not for each. */
 void sc_host_report_failure(struct sc_visit *visit, const struct sc_err *err);
 
-int sc_input_start(struct sc_input *in, struct sc_host *host, struct sc_err *err);
+int sc_stdin_start(struct sc_stdin *in, struct sc_host *host, struct sc_err *err);
 /* After a signal. True: it sends what it has read and then shuts the server down. */
-bool sc_input_interrupt(struct sc_input *in);
+bool sc_stdin_interrupt(struct sc_stdin *in);
 /* Stops, and reports what was read and not sent. Call it before subscribers are closed; later
  * calls do nothing. */
-void sc_input_settle(struct sc_input *in);
+void sc_stdin_settle(struct sc_stdin *in);
 /* Once settled: 0 or SC_E_PARTIAL. */
-int sc_input_result(const struct sc_input *in, struct sc_err *err);
-void sc_input_done(struct sc_input *in);
+int sc_stdin_result(const struct sc_stdin *in, struct sc_err *err);
+void sc_stdin_done(struct sc_stdin *in);
 
 enum sc_visit_kind { SC_VISIT_REFUSED, SC_VISIT_SUBSCRIBER, SC_VISIT_PUBLISHER, SC_VISIT_EVENTS };
 

@@ -144,9 +144,7 @@ static int set_archive(struct sc_host *host, const char *folder, struct sc_err *
 		sc_app_say(host->app, SC_NOTICE,
 			   "stream '%s': --archive overrides '%s', which its log records",
 			   host->name, host->note.url);
-	if (url.data)
-		explicit_bzero(url.data, url.cap);
-	sc_bytes_done(&url);
+	sc_bytes_wipe(&url);
 	sc_bytes_done(&shown);
 	return rc;
 }
@@ -222,7 +220,6 @@ int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, str
 
 void sc_host_close(struct sc_host *host)
 {
-	sc_watch_free(host->watch);
 	sc_timer_free(host->timer);
 	sc_writer_close(host->writer);
 	sc_wake_free(host->wake);

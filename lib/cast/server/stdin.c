@@ -3,57 +3,38 @@
  *
  * Nothing here can be replayed, so every line that is read and not sent is reported. The input ends
  * at end of file, on an error or on a signal. Subscribers then have until a deadline to receive the
- * rest, and sc_input_settle accounts for what remains.
+ * rest, and sc_stdin_settle accounts for what remains.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "json/line.h"
 #include "json/tail.h"
 #include "cast/server/app.h"
 
-#define READ_BYTES (256u << 10)
-#define DRAIN_US 10000000      /* after the end: how long subscribers may take what is left */
-#define SIGNAL_DRAIN_US 400000 /* with the default --grace, under the 2 s that sc(7) promises */
+#define LINE_EXTRA (256u << 10) /* a line may exceed its message by an offset and whitespace */
+#define DRAIN_US 10000000       /* after the end: how long subscribers may take what is left */
+#define SIGNAL_DRAIN_US 400000  /* with the default --grace, under the 2 s that sc(7) promises */
 #define DRAIN_POLL_MS 10
 #define WARN_AGAIN_US 60000000
 
-static void on_input(void *arg, int events);
-
-/* Without room the input is not watched at all: a writer that has left would be told again and
- * again. */
-static int watch_input(struct sc_host *host, bool on, struct sc_err *err)
-{
-	if (!on) {
-		sc_watch_free(host->watch);
-		host->watch = NULL;
-		return 0;
-	}
-	if (host->watch)
-		return 0;
-	return sc_watch_new(host->app->service.loop, STDIN_FILENO, SC_READABLE, on_input, host,
-			    &host->watch, err);
-}
-
-static void stop_reading(struct sc_input *in, int64_t drain_us)
+static void stop_reading(struct sc_stdin *in, int64_t drain_us)
 {
 	int64_t deadline_us = sc_mono_us() + drain_us;
 
-	watch_input(in->host, false, NULL);
+	sc_input_pause(in->reader);
 	if (!in->deadline_us || deadline_us < in->deadline_us)
 		in->deadline_us = deadline_us;
 }
 
-static uint64_t message_max(const struct sc_input *in)
+static uint64_t message_max(const struct sc_stdin *in)
 {
 	return sc_stream_message_max(in->host->stream);
 }
 
-/* The next line cannot be sent; those after it can. */
-static void skip_long_line(struct sc_input *in)
+/* This line cannot be sent; those after it can. */
+static void skip_long_line(struct sc_stdin *in)
 {
 	int64_t now_us = sc_mono_us();
 
@@ -63,19 +44,19 @@ static void skip_long_line(struct sc_input *in)
 	sc_app_say(in->host->app, SC_WARNING,
 		   "a line of standard input was left out: line %" PRIu64 " exceeds %" PRIu64
 		   " bytes; raise --max-message",
-		   in->lines + 1, message_max(in));
+		   sc_input_taken(in->reader), message_max(in));
 }
 
-static int refuse_non_pair(const struct sc_input *in, struct sc_err *err)
+static int refuse_non_pair(const struct sc_stdin *in, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, "cannot serve standard input",
-		   "line %" PRIu64 " is not [offset,msg]", in->lines + 1);
-	sc_err_field_u64(err, "line", in->lines + 1);
+		   "line %" PRIu64 " is not [offset,msg]", sc_input_taken(in->reader));
+	sc_err_field_u64(err, "line", sc_input_taken(in->reader));
 	return sc_err_next(err, "omit --pairs to send each line unchanged");
 }
 
 /* Only the user knows whether the first element is an offset or data. */
-static void notice_pair(struct sc_input *in, struct sc_span text)
+static void notice_pair(struct sc_stdin *in, struct sc_span text)
 {
 	struct sc_line line;
 
@@ -85,11 +66,11 @@ static void notice_pair(struct sc_input *in, struct sc_span text)
 	sc_app_say(in->host->app, SC_NOTICE,
 		   "line %" PRIu64 " looks like [offset,msg] and is sent whole; use --pairs to "
 		   "send only msg, or --bare to confirm",
-		   in->lines + 1);
+		   sc_input_taken(in->reader));
 }
 
 /* The rule of sc-log append --wrap for a log without a schema. */
-static int add_line(struct sc_input *in, struct sc_span text, struct sc_err *err)
+static int add_line(struct sc_stdin *in, struct sc_span text, struct sc_err *err)
 {
 	struct sc_line line;
 	int rc;
@@ -120,76 +101,43 @@ static int add_line(struct sc_input *in, struct sc_span text, struct sc_err *err
 	return sc_stream_add(in->host->stream, text, err);
 }
 
-/* The next line, without its newline. If there is none, false and the bytes that remain. */
-static bool peek_line(struct sc_input *in, struct sc_span *ret_line)
+static int take_line(struct sc_stdin *in, const struct sc_input_line *line, struct sc_err *err)
 {
-	size_t left = in->buffer.len - in->at;
-	const char *at = left ? in->buffer.data + in->at : "";
-	const char *end = memchr(at + in->searched, '\n', left - in->searched);
-
-	in->searched = end ? (size_t)(end - at) : left;
-	*ret_line = sc_span(at, in->searched);
-	return end != NULL;
-}
-
-static void consume(struct sc_input *in, size_t len)
-{
-	in->at += len;
-	in->searched = 0;
-}
-
-/* Moves one line into the stream. 1: done; 0: no whole line is buffered. */
-static int take_line(struct sc_input *in, struct sc_err *err)
-{
-	struct sc_span line;
-	bool whole = peek_line(in, &line);
-	int rc;
-
-	if (!in->skipping && line.len > message_max(in) + READ_BYTES) {
+	if (line->too_long) {
 		skip_long_line(in);
-		in->skipping = true;
-	}
-	if (!in->skipping) {
-		if (!whole && !in->eof)
-			return 0;
-		if (!whole && sc_tail_may_be_truncated(line))
-			sc_app_say(in->host->app, SC_LOSS, "line %" PRIu64 ": " SC_TAIL_WARNING,
-				   in->lines + 1);
-		rc = add_line(in, line, err);
-		if (rc < 0)
-			return rc;
-	}
-	consume(in, line.len + whole);
-	if (!whole)
 		return 0;
-	in->skipping = false;
-	in->lines++;
-	return 1;
+	}
+	if (line->unterminated && sc_tail_may_be_truncated(line->text))
+		sc_app_say(in->host->app, SC_LOSS, "line %" PRIu64 ": " SC_TAIL_WARNING,
+			   line->number);
+	return add_line(in, line->text, err);
 }
 
 /* Whole lines into the stream while it has room. 1: no room, the timer is set. */
-static int take_lines(struct sc_input *in, struct sc_err *err)
+static int take_lines(struct sc_stdin *in, struct sc_err *err)
 {
 	for (;;) {
 		int wait_ms = 0;
-		size_t room = sc_stream_room(in->host->stream, &wait_ms), from = in->at;
+		size_t room = sc_stream_room(in->host->stream, &wait_ms);
+		struct sc_input_line line;
 
 		if (room == 0) {
-			watch_input(in->host, false, NULL);
+			sc_input_pause(in->reader);
 			sc_timer_start(in->host->timer, wait_ms);
 			return 1;
 		}
-		while (in->at - from < room) {
-			int rc = take_line(in, err);
-
-			if (rc <= 0)
-				return rc;
+		for (size_t used = 0; used < room; used += line.text.len + 1) {
+			if (!sc_input_next(in->reader, &line))
+				return 0;
+			in->rejected = take_line(in, &line, err) < 0;
+			if (in->rejected)
+				return err->code;
 		}
 	}
 }
 
 /* At least this many messages are still due to V. One that was dropped has been notified. */
-static uint64_t owed(const struct sc_input *in, const struct sc_visit *v)
+static uint64_t owed(const struct sc_stdin *in, const struct sc_visit *v)
 {
 	struct sc_conn_stats stats;
 
@@ -201,7 +149,7 @@ static uint64_t owed(const struct sc_input *in, const struct sc_visit *v)
 	       (stats.waiting_bytes > 0 || v->out_at < v->out.len);
 }
 
-static bool drained(const struct sc_input *in)
+static bool drained(const struct sc_stdin *in)
 {
 	for (const struct sc_visit *v = LIST_FIRST(&in->host->app->subscribers); v;
 	     v = LIST_NEXT(v, link))
@@ -225,23 +173,16 @@ static void cut_off(struct sc_visit *v, uint64_t messages)
 		      sc_span(reason, sc_refusal_reason(&refusal, reason)));
 }
 
-static void discard_buffer(struct sc_input *in)
+static void discard_buffer(struct sc_stdin *in)
 {
-	uint64_t count = 0;
+	uint64_t count = sc_input_pending(in->reader) + in->rejected;
 
-	while (in->at < in->buffer.len) {
-		struct sc_span line;
-		bool whole = peek_line(in, &line);
-
-		count += !in->skipping && sc_json_trim(line).len > 0;
-		in->skipping = false;
-		consume(in, line.len + whole);
-	}
 	if (count)
 		sc_app_say(in->host->app, SC_WARNING,
 			   "%" PRIu64
 			   " line%s of standard input read but not sent, starting at line %" PRIu64,
-			   count, count == 1 ? "" : "s", in->lines + 1);
+			   count, count == 1 ? "" : "s",
+			   sc_input_taken(in->reader) + !in->rejected);
 	in->unsent_lines += count;
 }
 
@@ -265,7 +206,7 @@ static void report_missed(struct sc_host *host)
 			   host->name, stats.dropped_slow, stats.dropped_slow == 1 ? "" : "s");
 }
 
-void sc_input_settle(struct sc_input *in)
+void sc_stdin_settle(struct sc_stdin *in)
 {
 	if (!in->host || in->settled)
 		return;
@@ -297,7 +238,7 @@ static void end_stream(struct sc_host *host)
 	sc_service_shutdown(&host->app->service, SC_CLOSE_NORMAL, "end of stream");
 }
 
-static void finish(struct sc_input *in)
+static void finish(struct sc_stdin *in)
 {
 	struct sc_app *app = in->host->app;
 
@@ -305,7 +246,7 @@ static void finish(struct sc_input *in)
 		sc_timer_start(in->host->timer, DRAIN_POLL_MS);
 		return;
 	}
-	sc_input_settle(in);
+	sc_stdin_settle(in);
 	if (app->failure.code)
 		sc_service_shutdown(&app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
 	else if (app->service.signo)
@@ -314,89 +255,61 @@ static void finish(struct sc_input *in)
 		end_stream(in->host);
 }
 
-static int read_some(struct sc_input *in, struct sc_err *err)
+static void on_failed(void *arg, const struct sc_err *err)
 {
-	ssize_t n;
+	struct sc_stdin *in = arg;
 
-	if (in->at > 0) {
-		sc_bytes_drop(&in->buffer, in->at);
-		in->at = 0;
-	}
-	if (sc_bytes_reserve(&in->buffer, READ_BYTES) < 0)
-		return sc_err_nomem(err, "cannot read standard input");
-	do
-		n = read(STDIN_FILENO, in->buffer.data + in->buffer.len, READ_BYTES);
-	while (n < 0 && errno == EINTR);
-	if (n < 0 && errno == EAGAIN)
-		return 0;
-	if (n < 0) {
-		sc_err_sys(err, SC_E_IO, errno, "cannot read");
-		return sc_err_on(err, "input", "standard input");
-	}
-	in->buffer.len += (size_t)n;
-	if (n == 0) {
-		in->eof = true;
-		stop_reading(in, DRAIN_US);
-	}
-	return 0;
+	in->host->app->failure = *err;
+	stop_reading(in, DRAIN_US);
+	finish(in);
 }
 
-static void turn(struct sc_input *in, bool may_read)
+/* After a read, and when the host's timer is due. */
+static void turn(void *arg)
 {
+	struct sc_stdin *in = arg;
 	struct sc_err err;
-	int rc = 0;
+	int rc;
 
 	if (in->settled)
 		return;
-	if (may_read && !in->deadline_us)
-		rc = read_some(in, &err);
-	if (rc == 0 && !in->host->app->failure.code)
-		rc = take_lines(in, &err);
-	if (rc == 0 && !in->deadline_us)
-		rc = watch_input(in->host, true, &err);
-	if (rc < 0) {
-		in->host->app->failure = err;
+	if (sc_input_eof(in->reader))
 		stop_reading(in, DRAIN_US);
-	}
-	if (rc <= 0 && in->deadline_us)
+	rc = in->host->app->failure.code ? 0 : take_lines(in, &err);
+	if (rc == 0 && !in->deadline_us)
+		rc = sc_input_resume(in->reader, &err);
+	if (rc < 0)
+		on_failed(in, &err);
+	else if (rc == 0 && in->deadline_us)
 		finish(in);
 }
 
-static void on_input(void *arg, int events)
+int sc_stdin_start(struct sc_stdin *in, struct sc_host *host, struct sc_err *err)
 {
-	struct sc_host *host = arg;
+	static const struct sc_input_hooks hooks = { .ready = turn, .failed = on_failed };
+	struct sc_loop *loop = host->app->service.loop;
+	size_t line_max = sc_stream_message_max(host->stream) + LINE_EXTRA;
+	int rc = sc_timer_new(loop, turn, in, &host->timer, err);
 
-	(void)events;
-	turn(&host->app->input, true);
-}
-
-static void on_timer(void *arg)
-{
-	turn(arg, false);
-}
-
-int sc_input_start(struct sc_input *in, struct sc_host *host, struct sc_err *err)
-{
-	int rc = sc_timer_new(host->app->service.loop, on_timer, in, &host->timer, err);
-
+	if (rc == 0)
+		rc = sc_input_open(loop, STDIN_FILENO, line_max, &hooks, in, &in->reader, err);
 	if (rc < 0)
 		return rc;
 	in->host = host;
-	sc_bytes_init(&in->buffer, SIZE_MAX / 4);
 	sc_bytes_init(&in->message, SIZE_MAX / 4);
-	return watch_input(host, true, err);
+	return sc_input_resume(in->reader, err);
 }
 
-bool sc_input_interrupt(struct sc_input *in)
+bool sc_stdin_interrupt(struct sc_stdin *in)
 {
 	if (!in->host || in->settled)
 		return false;
 	stop_reading(in, SIGNAL_DRAIN_US);
-	turn(in, false);
+	turn(in);
 	return true;
 }
 
-int sc_input_result(const struct sc_input *in, struct sc_err *err)
+int sc_stdin_result(const struct sc_stdin *in, struct sc_err *err)
 {
 	if (!in->unsent_lines && !in->cut_subscribers)
 		return 0;
@@ -409,8 +322,8 @@ int sc_input_result(const struct sc_input *in, struct sc_err *err)
 	return SC_E_PARTIAL;
 }
 
-void sc_input_done(struct sc_input *in)
+void sc_stdin_done(struct sc_stdin *in)
 {
-	sc_bytes_done(&in->buffer);
+	sc_input_close(in->reader);
 	sc_bytes_done(&in->message);
 }
