@@ -23,7 +23,7 @@ static const int wire_numbers[] = { 1, 2, 4, 5 };
 static const struct sc_opt options[] = {
 	SC_OPT_GROUP("Where to listen"),
 	SC_PORT_LISTEN_OPTIONS(struct opts, port, STANDARD_ADDRESS),
-	SC_PORT_TLS_OPTIONS(struct opts, port, "", "clients"),
+	SC_PORT_CERT_OPTIONS(struct opts, port, "clients"),
 	SC_OPT_GROUP("Who may come"),
 	SC_PORT_TOKEN_OPTION(struct opts, port, ": one a line, with read, publish or all in front"),
 	SC_PORT_ORIGIN_OPTION(struct opts, port),

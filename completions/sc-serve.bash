@@ -9,14 +9,17 @@ _sc_serve() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='-l --listen --ready-fd --cert --key --client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress -A --archive --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress -A --archive --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		-l | --listen) kind=none ;;
 		--ready-fd) kind=none ;;
 		--cert) kind=files ;;
+		--tls-cert) kind=files ;;
 		--key) kind=files ;;
+		--tls-key) kind=files ;;
 		--client-ca) kind=files ;;
+		--tls-client-ca) kind=files ;;
 		-T | --token-file) kind=files ;;
 		--origin) kind=none ;;
 		--host) kind=none ;;

@@ -329,6 +329,13 @@ static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct 
 	sc_target_done(&r.target);
 }
 
+/* A stream named "health" keeps its path; /healthz is always the health check. */
+static bool is_health(const struct sc_app *app, struct sc_span path)
+{
+	return sc_metrics_is_health(path) &&
+	       !(sc_span_is(path, "/health") && sc_app_host(app, SC_SPAN("health")));
+}
+
 /* Small answers, and a stream for those without a WebSocket. */
 static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		    struct sc_reply *reply)
@@ -339,7 +346,7 @@ static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *re
 			    memmem(request->accept.data, request->accept.len, "text/event-stream",
 				   17) != NULL;
 
-	if (sc_span_is(path, "/healthz"))
+	if (is_health(app, path))
 		sc_service_health(&app->service, app->service.closing ? "ending" : NULL, reply);
 	else if (!(allow(app, request, reply) & SC_MAY_READ))
 		reply->status = reply->status ? reply->status : 403;
