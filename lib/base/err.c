@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/hex.h"
+#include "base/jsonw.h"
 
 struct code {
 	const char *name;
@@ -87,17 +89,15 @@ static void text_put(struct text *t, const char *data, size_t len)
 /* Control bytes would break the one line (or a terminal): they are shown, not sent. */
 static void text_put_shown(struct text *t, const char *data, size_t len)
 {
-	static const char hex[] = "0123456789abcdef";
-
 	for (size_t i = 0, control; i < len; i += control ? control : 1) {
 		control = sc_control_len(data + i, len - i);
 		if (!control)
 			text_put(t, data + i, 1);
 		for (size_t k = 0; k < control; k++) {
-			unsigned char c = (unsigned char)data[i + k];
-			char shown[4] = { '\\', 'x', hex[c >> 4], hex[c & 15] };
+			char shown[5] = "\\x";
 
-			text_put(t, shown, sizeof(shown));
+			sc_hex_encode(shown + 2, data + i + k, 1);
+			text_put(t, shown, 4);
 		}
 	}
 }
@@ -201,17 +201,17 @@ int sc_err_next(struct sc_err *err, const char *next, ...)
 }
 
 /* A member that does not fit whole is left out: half a member would break the JSON. */
-static int add_field(struct sc_err *err, const char *name, const char *value, size_t len)
+static int add_field(struct sc_err *err, const char *name, struct sc_span value,
+		     void (*write)(struct sc_jsonw *w, const char *key, struct sc_span value))
 {
-	size_t have, more = strlen(name) + len + 4;
+	char fields[sizeof(err->fields)];
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 
 	if (!err)
 		return SC_E_INTERNAL;
-	have = strlen(err->fields);
-	if (have + more + 1 > sizeof(err->fields))
-		return err->code;
-	snprintf(err->fields + have, sizeof(err->fields) - have, "%s\"%s\":%.*s", have ? "," : "",
-		 name, (int)len, value);
+	sc_jsonw_members(&w, err->fields);
+	write(&w, name, value);
+	memcpy(err->fields, fields, w.fixed.len + 1);
 	return err->code;
 }
 
@@ -219,27 +219,19 @@ int sc_err_field_int(struct sc_err *err, const char *name, int64_t value)
 {
 	char digits[24];
 
-	return add_field(err, name, digits, sc_i64_digits(digits, value));
+	return add_field(err, name, sc_span(digits, sc_i64_digits(digits, value)), sc_jsonw_raw);
 }
 
 int sc_err_field_u64(struct sc_err *err, const char *name, uint64_t value)
 {
 	char digits[24];
 
-	return add_field(err, name, digits, sc_u64_digits(digits, value));
+	return add_field(err, name, sc_span(digits, sc_u64_digits(digits, value)), sc_jsonw_raw);
 }
 
 int sc_err_field_str(struct sc_err *err, const char *name, const char *value)
 {
-	struct sc_bytes b;
-	int code;
-
-	sc_bytes_init(&b, sizeof(err->fields));
-	if (sc_bytes_put_json(&b, sc_span_str(value)) < 0)
-		b.len = 0;
-	code = b.len ? add_field(err, name, b.data, b.len) : err ? err->code : SC_E_INTERNAL;
-	sc_bytes_done(&b);
-	return code;
+	return add_field(err, name, sc_span_str(value), sc_jsonw_span);
 }
 
 size_t sc_err_line(const struct sc_err *err, char *ret_text, size_t size)
@@ -265,7 +257,7 @@ size_t sc_err_line(const struct sc_err *err, char *ret_text, size_t size)
 	return t.len;
 }
 
-size_t sc_err_json(const struct sc_err *err, char *ret_text, size_t size)
+static size_t write_json(const struct sc_err *err, bool details, char *ret_text, size_t size)
 {
 	struct {
 		const char *name, *text;
@@ -275,33 +267,29 @@ size_t sc_err_json(const struct sc_err *err, char *ret_text, size_t size)
 		{ "reason", err->reason },
 		{ "next", err->next },
 	};
-	struct sc_bytes b;
-	size_t len = 0;
-	bool whole;
+	struct sc_jsonw w = sc_jsonw_fixed(ret_text, size);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "error", sc_code_word(err->code));
+	sc_jsonw_i64(&w, "status", sc_code_status(err->code));
+	if (details) {
+		for (size_t i = 0; i < SC_COUNT(parts); i++)
+			if (parts[i].text[0])
+				sc_jsonw_str(&w, parts[i].name, parts[i].text);
+		if (err->errnum)
+			sc_jsonw_i64(&w, "errno", err->errnum);
+		sc_jsonw_members(&w, err->fields);
+	}
+	sc_jsonw_finish(&w);
+	return w.fixed.len;
+}
+
+size_t sc_err_json(const struct sc_err *err, char *ret_text, size_t size)
+{
+	size_t len;
 
 	if (size == 0)
 		return 0;
-	sc_bytes_init(&b, SC_ERR_JSON);
-	whole = sc_bytes_putf(&b, "{\"error\":\"%s\",\"status\":%d", sc_code_word(err->code),
-			      sc_code_status(err->code)) == 0;
-	for (size_t i = 0; whole && i < sizeof(parts) / sizeof(parts[0]); i++)
-		if (parts[i].text[0])
-			whole = sc_bytes_putf(&b, ",\"%s\":", parts[i].name) == 0 &&
-				sc_bytes_put_json(&b, sc_span_str(parts[i].text)) == 0;
-	if (whole && err->errnum)
-		whole = sc_bytes_putf(&b, ",\"errno\":%d", err->errnum) == 0;
-	if (whole && err->fields[0])
-		whole = sc_bytes_putf(&b, ",%s", err->fields) == 0;
-	if (whole && sc_bytes_putc(&b, '}') == 0 && b.len < size) {
-		memcpy(ret_text, b.data, b.len);
-		ret_text[len = b.len] = 0;
-	} else {
-		int n = snprintf(ret_text, size, "{\"error\":\"%s\",\"status\":%d}",
-				 sc_code_word(err->code), sc_code_status(err->code));
-
-		len = n > 0 && (size_t)n < size ? (size_t)n : 0;
-		ret_text[len] = 0;
-	}
-	sc_bytes_done(&b);
-	return len;
+	len = write_json(err, true, ret_text, size);
+	return len ? len : write_json(err, false, ret_text, size);
 }

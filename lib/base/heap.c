@@ -44,19 +44,7 @@ static void settle(struct sc_heap *h, size_t at, struct sc_heap_item *item)
 
 int sc_heap_reserve(struct sc_heap *h, size_t count)
 {
-	size_t cap = h->cap ? h->cap : 8;
-	struct sc_heap_item **grown;
-
-	while (cap < count)
-		cap *= 2;
-	if (cap == h->cap)
-		return 0;
-	grown = sc_realloc(h->items, cap * sizeof(struct sc_heap_item *));
-	if (!grown)
-		return SC_E_NOMEM;
-	h->items = grown;
-	h->cap = cap;
-	return 0;
+	return SC_ARRAY_RESERVE(h->items, h->cap, count);
 }
 
 int sc_heap_put(struct sc_heap *h, struct sc_heap_item *item, uint64_t major, uint64_t minor)

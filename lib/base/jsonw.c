@@ -26,9 +26,9 @@ void sc_jsonw_check(struct sc_jsonw *w, int rc)
 	terminate(w);
 }
 
-static inline void put(struct sc_jsonw *w, const char *data, size_t len)
+static void put_slow(struct sc_jsonw *w, const char *data, size_t len)
 {
-	if (w->error || !len)
+	if (w->error)
 		return;
 	if (w->file) {
 		fwrite(data, 1, len, w->file);
@@ -36,6 +36,20 @@ static inline void put(struct sc_jsonw *w, const char *data, size_t len)
 	}
 	sc_jsonw_check(w, sc_bytes_put(buffer(w), data, len));
 	terminate(w);
+}
+
+static inline void put(struct sc_jsonw *w, const char *data, size_t len)
+{
+	struct sc_bytes *b = w->bytes;
+
+	if (!len)
+		return;
+	if (b && !w->error && b->len + len <= b->cap && b->len + len <= b->max) {
+		memcpy(b->data + b->len, data, len);
+		b->len += len;
+	} else {
+		put_slow(w, data, len);
+	}
 }
 
 /* The length of the prefix that needs no escape, found 16 bytes at a time. */
@@ -122,6 +136,12 @@ static void begin_value(struct sc_jsonw *w, const char *key)
 	else if (!w->has_key)
 		separate(w);
 	w->has_key = false;
+}
+
+struct sc_bytes *sc_jsonw_value(struct sc_jsonw *w, const char *key)
+{
+	begin_value(w, key);
+	return w->error ? &w->fixed : w->bytes; /* the former has no room */
 }
 
 struct sc_jsonw *sc_jsonw_newline(struct sc_jsonw *w)

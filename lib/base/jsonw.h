@@ -86,6 +86,9 @@ void sc_jsonw_members(struct sc_jsonw *w, const char *members);
 
 /* A key that comes from data. Write its value next, with a NULL key. */
 void sc_jsonw_key(struct sc_jsonw *w, struct sc_span key);
+/* Begins a value that other code appends to the returned buffer; pass its result to
+ * sc_jsonw_check. Only for a writer from sc_jsonw_bytes. */
+struct sc_bytes *sc_jsonw_value(struct sc_jsonw *w, const char *key);
 /* Starts the next member or element on a new line. Returns W, for use as an argument. */
 struct sc_jsonw *sc_jsonw_newline(struct sc_jsonw *w);
 /* Makes a negative RC, from code that prepares a value, the writer's error. */

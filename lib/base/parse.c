@@ -137,8 +137,7 @@ static size_t find_time_unit(const char *name, size_t len)
 {
 	for (size_t u = 0; u < TIME_UNITS; u++)
 		for (size_t n = 0; n < 5 && time_units[u].names[n]; n++)
-			if (strlen(time_units[u].names[n]) == len &&
-			    memcmp(time_units[u].names[n], name, len) == 0)
+			if (sc_span_is(sc_span(name, len), time_units[u].names[n]))
 				return u;
 	return TIME_UNITS;
 }
@@ -294,7 +293,7 @@ static bool take_zone(const char **text, int *ret_minutes)
 	"ten minutes ago"
 
 /* RFC 3339, 5.6. NULL on success, else what to do. */
-static const char *take_rfc3339(const char *at, int64_t *ret_us)
+static const char *take_rfc3339(const char *at, bool any_leap, int64_t *ret_us)
 {
 	int year, month, day, hour = 0, minute = 0, second = 0, zone = 0;
 	int64_t us = 0, seconds;
@@ -323,10 +322,27 @@ static const char *take_rfc3339(const char *at, int64_t *ret_us)
 	}
 	seconds = days_of(year, month, day) * 86400 + hour * 3600 + (minute - zone) * 60 + second;
 	/* A leap second ends a UTC day, and shares its number with the first second of the next. */
-	if (second == 60 && seconds % 86400 != 0)
+	if (second == 60 && !any_leap && seconds % 86400 != 0)
 		return "second 60 is only at the end of a UTC day";
 	*ret_us = seconds * 1000000 + us;
 	return NULL;
+}
+
+bool sc_parse_rfc3339(struct sc_span text, int64_t *ret_us)
+{
+	const size_t head = strlen("2026-11-30T12:00:00.123456"), tail = strlen("+01:00");
+	char copy[40] = "";
+	size_t len = 0;
+
+	/* Between head and tail there can only be fraction digits, which do not count. */
+	for (size_t i = 0; i < text.len; i++) {
+		if (i < head || i + tail >= text.len)
+			copy[len++] = text.data[i];
+		else if (!is_digit(text.data[i]))
+			return false;
+	}
+	return strlen(copy) == len && (copy[10] == 'T' || copy[10] == 't') &&
+	       !take_rfc3339(copy, true, ret_us);
 }
 
 /* Seconds up to 11 digits (the year 5138), milliseconds up to 14, microseconds above. */
@@ -363,7 +379,7 @@ int sc_parse_time(const char *text, int64_t now_us, int64_t *ret_us, struct sc_e
 		return 0;
 	}
 	if (digits == 4 && text[4] == '-') {
-		next = take_rfc3339(text, ret_us);
+		next = take_rfc3339(text, false, ret_us);
 	} else if (digits > 0) {
 		if (text[digits] == '\0' || text[strspn(text, "0123456789.")] == '\0') {
 			if (take_epoch(text, ret_us))

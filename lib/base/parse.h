@@ -12,6 +12,7 @@
 
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/err.h"
 
 /* 1000, 1000B; K M G T P with or without iB are powers of 1024; KB MB GB TB PB are powers of
@@ -23,6 +24,8 @@ int sc_parse_duration(const char *text, int64_t *ret_ms, struct sc_err *err);
  * or microseconds told apart by their size, "now", a duration with a unit ("10m", "1h30m ago")
  * before now. */
 int sc_parse_time(const char *text, int64_t now_us, int64_t *ret_us, struct sc_err *err);
+/* Strictly RFC 3339's date-time, as protocols send it. Second 60 is accepted in any minute. */
+bool sc_parse_rfc3339(struct sc_span text, int64_t *ret_us);
 /* Above 0: "2", "0.5", "10x". */
 int sc_parse_factor(const char *text, double *ret_factor, struct sc_err *err);
 

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/jsonw.h"
 
 #define LINE_MAX_BYTES 4096
 #define REPEATS 16
@@ -107,12 +108,15 @@ static void write_line(enum sc_level level, const char *fields, const char *text
 	time_text(when);
 	sc_bytes_init(&b, 8 * LINE_MAX_BYTES);
 	if (say.json) {
-		sc_bytes_putf(&b, "{\"time\":\"%s\",\"program\":\"%s\",\"level\":\"%s\",\"text\":",
-			      when, say.program, level_names[level]);
-		sc_bytes_put_json(&b, sc_span_str(text));
-		if (fields && *fields)
-			sc_bytes_putf(&b, ",%s", fields);
-		sc_bytes_puts(&b, "}\n");
+		struct sc_jsonw w = sc_jsonw_bytes(&b);
+
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_str(&w, "time", when);
+		sc_jsonw_str(&w, "program", say.program);
+		sc_jsonw_str(&w, "level", level_names[level]);
+		sc_jsonw_str(&w, "text", text);
+		sc_jsonw_members(&w, fields);
+		sc_jsonw_finish_line(&w);
 	} else {
 		sc_bytes_putf(&b, "%s: %s %s: ", say.program, when, level_names[level]);
 		put_shown(&b, text);
@@ -219,6 +223,11 @@ void sc_say_err(enum sc_level level, const struct sc_err *err)
 	say_text(level, len >= 2 ? json + 1 : NULL, line);
 }
 
+void sc_say_warning(const struct sc_err *err)
+{
+	sc_say_err(SC_WARNING, err);
+}
+
 void sc_say_loss(const struct sc_err *err)
 {
 	sc_say_err(SC_LOSS, err);
@@ -248,4 +257,24 @@ void sc_say_last(const struct sc_err *err)
 		len = sc_err_line(err, line + used, sizeof(line) - 1 - used);
 	line[used + len] = '\n';
 	emit(line, used + len + 1, LAST_WAIT_MS);
+}
+
+void sc_say_from_handler(const char *fields, const char *text)
+{
+	char line[512];
+	struct sc_jsonw w = sc_jsonw_fixed(line, sizeof(line));
+
+	if (say.json) {
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_str(&w, "program", say.program);
+		sc_jsonw_str(&w, "level", level_names[SC_ERROR]);
+		sc_jsonw_str(&w, "text", text);
+		sc_jsonw_members(&w, fields);
+		sc_jsonw_finish_line(&w);
+	} else {
+		SC_BYTES_JOIN(&w.fixed, sc_span_str(say.program), SC_SPAN(": "), sc_span_str(text),
+			      SC_SPAN("\n"));
+	}
+	if (poll(&(struct pollfd){ STDERR_FILENO, POLLOUT, 0 }, 1, 0) == 1)
+		emit(line, w.fixed.len, 0);
 }

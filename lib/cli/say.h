@@ -24,7 +24,7 @@
 /* SC_LOSS reports rows that may be lost: a warning, or an error where -q hides warnings. */
 enum sc_level { SC_LOSS = -1, SC_ERROR, SC_WARNING, SC_NOTICE, SC_INFO, SC_DEBUG };
 void sc_say(enum sc_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* FIELDS: members ready spelled ("\"port\":8765"), printed only with --json; may be NULL. */
+/* FIELDS: a member list (base/jsonw.h), printed only with --json; may be NULL. */
 void sc_say_fields(enum sc_level level, const char *fields, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 bool sc_says(enum sc_level level);
@@ -33,8 +33,11 @@ const char *sc_program_name(void);
 
 /* An error that does not end the program: printed at once, in the frame's form. */
 void sc_say_err(enum sc_level level, const struct sc_err *err);
-/* The same at SC_LOSS, as a callback. */
+/* The same at SC_WARNING and SC_LOSS, as callbacks. */
+void sc_say_warning(const struct sc_err *err);
 void sc_say_loss(const struct sc_err *err);
+/* A short error before a forced exit: async-signal-safe, and dropped if stderr would block. */
+void sc_say_from_handler(const char *fields, const char *text);
 
 /* The frame's: who speaks, from which level down, how; the counts that are left; the last line (no
  * time). */

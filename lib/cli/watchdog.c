@@ -2,10 +2,7 @@
 #include "cli/watchdog.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
-#include <stdio.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -30,8 +27,6 @@ static _Thread_local volatile struct {
 	void *arg;
 } dog;
 
-static _Thread_local char exit_message[256];
-
 static void arm(void)
 {
 	static const struct itimerspec once = { .it_value.tv_nsec = TICK_NS };
@@ -55,10 +50,8 @@ static bool overdue(int64_t limit_us)
 
 static void exit_now(void)
 {
-	struct pollfd out = { .fd = STDERR_FILENO, .events = POLLOUT };
-
-	if (poll(&out, 1, 0) == 1)
-		(void)!write(STDERR_FILENO, exit_message, strlen(exit_message));
+	sc_say_from_handler(
+		NULL, "a signal interrupted a computation; buffered messages were not printed");
 	_exit(128 + dog.signo);
 }
 
@@ -110,11 +103,6 @@ void sc_watchdog_enable(void)
 	if (sigaction(SIGVTALRM, &action, NULL) < 0 ||
 	    timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) < 0)
 		return;
-	snprintf(exit_message, sizeof(exit_message),
-		 sc_wants_json() ? "{\"program\":\"%s\",\"level\":\"error\",\"text\":\"%s\"}\n"
-				 : "%s: %s\n",
-		 sc_program_name(),
-		 "a signal interrupted a computation; buffered messages were not printed");
 	dog.timer = timer;
 	dog.armed = dog.signo = dog.received = 0;
 	dog.enabled = true;

@@ -74,7 +74,7 @@ int sc_kv_cursor_seek(struct sc_kv_cursor *cursor, struct sc_span key, struct sc
 {
 	MDB_val k = { key.len, (void *)(uintptr_t)key.data };
 
-	return get(cursor, MDB_SET_RANGE, &k, ret_key, ret_value, err);
+	return get(cursor, key.len ? MDB_SET_RANGE : MDB_FIRST, &k, ret_key, ret_value, err);
 }
 
 int sc_kv_cursor_floor(struct sc_kv_cursor *cursor, struct sc_span key, struct sc_span *ret_key,
