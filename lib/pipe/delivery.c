@@ -7,22 +7,16 @@
 
 #include "base/file.h"
 #include "pipe/output.h"
-#include "pipe/rows.h"
-#include "pipe/sink.h"
 
 #define SAVE_MS 1000 /* how often the cursor follows a pipe's reader */
 
 struct sc_delivery {
-	struct sc_loop *loop;
+	struct sc_pipe *pipe;
 	struct sc_delivery_hooks hooks;
-	void *arg;
 	struct sc_rows *rows;
-	struct sc_sink *sink;
 	struct sc_cursor *cursor;
 	const char *cursor_path;
-	struct sc_ending *ending;
-	struct sc_timer *idle_timer, *save_timer;
-	int64_t idle_ms;
+	struct sc_timer *save_timer;
 	struct sc_bytes text;
 	uint64_t lines;
 	uint64_t first_key;
@@ -39,13 +33,13 @@ static int save(struct sc_delivery *d, struct sc_err *err)
 
 	if (!d->cursor)
 		return 0;
-	rc = sc_sink_settle(d->sink, err);
+	rc = sc_sink_settle(d->pipe->sink, err);
 	if (rc < 0)
 		return rc;
-	done = sc_sink_done(d->sink);
+	done = sc_sink_done(d->pipe->sink);
 	if (!done)
 		return 0;
-	return d->hooks.keep ? d->hooks.keep(d->arg, d->cursor, done, err)
+	return d->hooks.keep ? d->hooks.keep(d->pipe, d->cursor, done, err)
 			     : sc_cursor_move(d->cursor, done, true, err);
 }
 
@@ -55,7 +49,7 @@ static void on_moved(void *arg)
 	struct sc_err err;
 
 	if (save(d, &err) < 0)
-		sc_ending_fail(d->ending, &err);
+		sc_pipe_fail(d->pipe, &err);
 }
 
 static void on_save(void *arg)
@@ -66,25 +60,12 @@ static void on_save(void *arg)
 	sc_timer_start(d->save_timer, SAVE_MS);
 }
 
-static void on_idle(void *arg)
-{
-	sc_ending_begin(((struct sc_delivery *)arg)->ending);
-}
-
-static void on_ending(void *arg)
-{
-	struct sc_delivery *d = arg;
-
-	sc_timer_stop(d->idle_timer);
-	d->hooks.ending(d->arg);
-}
-
 static void on_room(void *arg)
 {
 	struct sc_delivery *d = arg;
 
-	if (!sc_ending_is_begun(d->ending))
-		d->hooks.room(d->arg);
+	if (!d->pipe->ending)
+		d->hooks.room(d->pipe);
 }
 
 static void on_failed(void *arg, const struct sc_err *err)
@@ -92,14 +73,15 @@ static void on_failed(void *arg, const struct sc_err *err)
 	struct sc_delivery *d = arg;
 
 	d->failed = true;
-	d->left = err->errnum == EPIPE && !sc_ending_has_failed(d->ending);
-	if (err->code ==
-	    SC_E_PARTIAL) /* Ctrl-C reaches the command as well, whose end may be seen first */
-		sc_ending_note_signal(d->ending, sc_loop_signal_pending());
-	if (err->code == SC_E_PARTIAL && sc_ending_signo(d->ending))
-		sc_loop_stop(d->loop); /* the command was ended with us: its rows come again */
+	d->left = err->errnum == EPIPE && !d->pipe->err.code;
+	/* Ctrl-C reaches the command as well, whose end may be seen first */
+	if (err->code == SC_E_PARTIAL && !d->pipe->signo)
+		d->pipe->signo = sc_loop_signal_pending();
+	if (err->code == SC_E_PARTIAL && d->pipe->signo)
+		sc_loop_stop(
+			d->pipe->loop); /* the command was ended with us: its rows come again */
 	else
-		sc_ending_fail(d->ending, err);
+		sc_pipe_fail(d->pipe, err);
 }
 
 static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, struct sc_err *err)
@@ -120,30 +102,25 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 	if (rc == 0 && o->cursor)
 		rc = sc_cursor_open(o->cursor, &d->cursor, err);
 	if (rc == 0)
-		rc = sc_sink_new(d->loop, &sink, &d->sink, err);
+		rc = sc_sink_new(d->pipe->loop, &sink, &d->pipe->sink, err);
 	if (rc == 0)
-		rc = sc_ending_new(d->loop, d->sink, SC_ENDING_MS, on_ending, d, &d->ending, err);
-	if (rc == 0)
-		rc = sc_timer_new(d->loop, on_idle, d, &d->idle_timer, err);
-	if (rc == 0)
-		rc = sc_timer_new(d->loop, on_save, d, &d->save_timer, err);
+		rc = sc_timer_new(d->pipe->loop, on_save, d, &d->save_timer, err);
 	return rc;
 }
 
-int sc_delivery_new(struct sc_loop *loop, const struct sc_delivery_options *options,
-		    const struct sc_delivery_hooks *hooks, void *arg,
-		    struct sc_delivery **ret_delivery, struct sc_err *err)
+int sc_delivery_new(struct sc_pipe *pipe, const struct sc_delivery_options *options,
+		    const struct sc_delivery_hooks *hooks, struct sc_delivery **ret_delivery,
+		    struct sc_err *err)
 {
 	struct sc_delivery *d = sc_calloc(1, sizeof(*d));
 	int rc;
 
 	if (!d)
 		return sc_err_nomem(err, "cannot subscribe");
-	d->loop = loop;
+	d->pipe = pipe;
 	d->hooks = *hooks;
-	d->arg = arg;
 	d->cursor_path = options->cursor;
-	d->idle_ms = options->idle_ms;
+	pipe->idle_ms = options->idle_ms;
 	sc_bytes_init(&d->text, SIZE_MAX / 4);
 	rc = set_up(d, options, err);
 	if (rc < 0) {
@@ -158,19 +135,10 @@ void sc_delivery_free(struct sc_delivery *d)
 {
 	if (!d)
 		return;
-	sc_timer_free(d->save_timer);
-	sc_timer_free(d->idle_timer);
-	sc_ending_free(d->ending);
-	sc_sink_free(d->sink);
 	sc_cursor_close(d->cursor);
 	sc_rows_free(d->rows);
 	sc_bytes_done(&d->text);
 	free(d);
-}
-
-struct sc_ending *sc_delivery_ending(struct sc_delivery *d)
-{
-	return d->ending;
 }
 
 struct sc_cursor *sc_delivery_cursor(struct sc_delivery *d)
@@ -189,7 +157,7 @@ int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t k
 	sc_bytes_clear(&d->text);
 	rc = sc_rows_lines(d->rows, row, &d->text, &lines, err);
 	if (rc == 0) /* none: the filter dropped it, and it is finished with those before it */
-		rc = sc_sink_put(d->sink, sc_span(d->text.data, d->text.len), key, err);
+		rc = sc_sink_put(d->pipe->sink, sc_span(d->text.data, d->text.len), key, err);
 	if (rc < 0) {
 		d->rejected++;
 		return rc;
@@ -201,41 +169,10 @@ int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t k
 
 int sc_delivery_skip(struct sc_delivery *d, uint64_t key, struct sc_err *err)
 {
-	return sc_sink_put(d->sink, sc_span("", 0), key, err);
+	return sc_sink_put(d->pipe->sink, sc_span("", 0), key, err);
 }
 
-bool sc_delivery_full(const struct sc_delivery *d)
-{
-	return sc_sink_full(d->sink);
-}
-
-bool sc_delivery_flush(struct sc_delivery *d)
-{
-	struct sc_err err;
-
-	if (d->failed)
-		return false;
-	if (sc_sink_flush(d->sink, &err) == 0)
-		return true;
-	on_failed(d, &err);
-	return false;
-}
-
-void sc_delivery_watch(struct sc_delivery *d, bool on)
-{
-	if (on && d->idle_ms >= 0 && !sc_ending_is_begun(d->ending))
-		sc_timer_start(d->idle_timer, d->idle_ms);
-	else
-		sc_timer_stop(d->idle_timer);
-}
-
-void sc_delivery_await(struct sc_delivery *d, int64_t least_ms)
-{
-	if (d->idle_ms >= 0)
-		sc_timer_start(d->idle_timer, d->idle_ms > least_ms ? d->idle_ms : least_ms);
-}
-
-void sc_delivery_override(const struct sc_delivery *d, struct sc_events *events)
+void sc_delivery_override(const struct sc_delivery *d)
 {
 	char text[1024];
 
@@ -245,17 +182,7 @@ void sc_delivery_override(const struct sc_delivery *d, struct sc_events *events)
 		 "the given offset overrides cursor file '%s', which holds %s, so rows may be "
 		 "repeated or skipped; --start applies only while there is no cursor",
 		 d->cursor_path, sc_cursor_text(d->cursor));
-	sc_events_warning(events, text);
-}
-
-void sc_delivery_closed(struct sc_delivery *d, const struct sc_err *why)
-{
-	if (!sc_ending_is_begun(d->ending) && why->code)
-		sc_ending_note(d->ending, why);
-	/* the consumer gets the end of its input after the last line */
-	if (!sc_ending_has_failed(d->ending) && !sc_ending_signo(d->ending))
-		sc_sink_finish(d->sink);
-	sc_ending_closed(d->ending);
+	sc_pipe_warning(d->pipe, text);
 }
 
 int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
@@ -265,11 +192,9 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 
 	if (d->cursor)
 		sc_timer_start(d->save_timer, SAVE_MS);
-	rc = sc_loop_run(d->loop, err);
-	if (sc_sink_output(d->sink) && !d->failed)
-		sc_output_end_line(sc_sink_output(d->sink));
-	if (rc == 0)
-		rc = sc_ending_result(d->ending, err);
+	rc = sc_pipe_run(d->pipe, err);
+	if (sc_sink_output(d->pipe->sink) && !d->failed)
+		sc_output_end_line(sc_sink_output(d->pipe->sink));
 	if (rc == SC_E_REFUSED && d->cursor && sc_cursor_exists(d->cursor))
 		sc_err_field_str(err, "cursor", d->cursor_path);
 	if (save(d, &late) == 0 || (rc < 0 && !d->left))
@@ -281,12 +206,12 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 
 uint64_t sc_delivery_undelivered(const struct sc_delivery *d)
 {
-	return sc_sink_undelivered(d->sink) + d->rejected;
+	return sc_sink_undelivered(d->pipe->sink) + d->rejected;
 }
 
 uint64_t sc_delivery_unfinished(struct sc_delivery *d)
 {
-	uint64_t done = sc_sink_settle(d->sink, NULL) == 0 ? sc_sink_done(d->sink) : 0;
+	uint64_t done = sc_sink_settle(d->pipe->sink, NULL) == 0 ? sc_sink_done(d->pipe->sink) : 0;
 
 	return done ? done + 1 : d->first_key;
 }

@@ -3,166 +3,227 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "base/file.h"
+#define DRAIN_MS 1000 /* after a signal: how long a busy consumer is waited for */
+#define POLL_MS 10    /* between checks whether it has taken everything */
+#define FAULTS_MAX 3
 
-#define POLL_MS 10 /* how often it is asked whether it has taken everything */
-
-struct sc_ending {
-	struct sc_loop *loop;
-	struct sc_sink *sink;
-	void (*tell)(void *arg);
-	void *arg;
-	struct sc_timer *drain, *poll;
-	int64_t drain_ms;
-	int signo;
-	bool begun, closed;
-	struct sc_err err;
-	const char *kind; /* NULL: no place is known */
-	char place[256];
-};
-
-static void check(void *arg)
+static void stop_if_drained(void *arg)
 {
-	struct sc_ending *e = arg;
+	struct sc_pipe *p = arg;
 
-	if (!e->begun || !e->closed)
-		return;
-	if (!e->sink || sc_sink_idle(e->sink))
-		sc_loop_stop(e->loop);
+	if (!p->sink || sc_sink_idle(p->sink))
+		sc_loop_stop(p->loop);
 	else
-		sc_timer_start(e->poll, POLL_MS);
+		sc_timer_start(p->poll_timer, POLL_MS);
 }
 
 static void on_drain(void *arg)
 {
-	sc_loop_stop(((struct sc_ending *)arg)->loop);
+	sc_loop_stop(((struct sc_pipe *)arg)->loop);
 }
 
-void sc_ending_begin(struct sc_ending *e)
+static void on_idle(void *arg)
 {
-	if (e->begun)
-		return;
-	e->begun = true;
-	e->tell(e->arg);
+	sc_pipe_end(arg);
 }
 
 static void on_signal(void *arg, int signo)
 {
-	struct sc_ending *e = arg;
+	struct sc_pipe *p = arg;
 
-	if (e->signo) { /* the second one ends it now */
-		sc_loop_stop(e->loop);
+	if (p->signo) { /* the second one ends it now */
+		sc_loop_stop(p->loop);
 		return;
 	}
-	e->signo = signo;
-	sc_timer_start(e->drain, e->drain_ms);
-	sc_ending_begin(e);
-	check(e);
+	p->signo = signo;
+	sc_timer_start(p->drain_timer, p->drain_ms);
+	sc_pipe_end(p);
 }
 
-int sc_ending_new(struct sc_loop *loop, struct sc_sink *sink, int64_t drain_ms,
-		  void (*begun)(void *arg), void *arg, struct sc_ending **ret_ending,
-		  struct sc_err *err)
+int sc_pipe_open(struct sc_pipe *p, const struct sc_events_options *events,
+		 void (*on_ending)(void *arg), struct sc_err *err)
 {
-	struct sc_ending *e = sc_calloc(1, sizeof(*e));
 	int rc;
 
-	if (!e)
-		return sc_err_nomem(err, "cannot start");
-	e->loop = loop;
-	e->sink = sink;
-	e->drain_ms = drain_ms;
-	e->tell = begun;
-	e->arg = arg;
-	rc = sc_timer_new(loop, on_drain, e, &e->drain, err);
+	*p = (struct sc_pipe){ .drain_ms = DRAIN_MS, .idle_ms = -1, .on_ending = on_ending };
+	rc = sc_events_open(events, &p->events, err);
 	if (rc == 0)
-		rc = sc_timer_new(loop, check, e, &e->poll, err);
+		rc = sc_loop_new(&p->loop, err);
 	if (rc == 0)
-		rc = sc_loop_signal(loop, SIGINT, on_signal, e, err);
+		rc = sc_timer_new(p->loop, on_drain, p, &p->drain_timer, err);
 	if (rc == 0)
-		rc = sc_loop_signal(loop, SIGTERM, on_signal, e, err);
-	if (rc < 0) {
-		sc_ending_free(e);
-		return rc;
-	}
-	*ret_ending = e;
-	return 0;
+		rc = sc_timer_new(p->loop, stop_if_drained, p, &p->poll_timer, err);
+	if (rc == 0)
+		rc = sc_timer_new(p->loop, on_idle, p, &p->idle_timer, err);
+	return rc;
 }
 
-void sc_ending_free(struct sc_ending *e)
+int sc_pipe_connect(struct sc_pipe *p, const struct sc_client_options *options,
+		    const struct sc_client_hooks *hooks, struct sc_err *err)
 {
-	if (!e)
+	struct sc_client_hooks all = *hooks;
+
+	all.warning = sc_pipe_warning;
+	if (!all.finished)
+		all.finished = sc_pipe_finished;
+	return sc_client_new(p->loop, options, &all, p, &p->client, err);
+}
+
+int sc_pipe_run(struct sc_pipe *p, struct sc_err *err)
+{
+	int rc = sc_loop_signal(p->loop, SIGINT, on_signal, p, err);
+
+	if (rc == 0)
+		rc = sc_loop_signal(p->loop, SIGTERM, on_signal, p, err);
+	if (rc == 0)
+		rc = sc_loop_run(p->loop, err);
+	return rc < 0 ? rc : sc_pipe_result(p, err);
+}
+
+void sc_pipe_done(struct sc_pipe *p)
+{
+	sc_client_free(p->client);
+	sc_input_close(p->input);
+	sc_sink_free(p->sink);
+	sc_loop_free(p->loop);
+	sc_events_close(p->events);
+}
+
+static void stop_intake(struct sc_pipe *p)
+{
+	p->ending = true;
+	sc_timer_stop(p->idle_timer);
+	if (p->input)
+		sc_input_pause(p->input);
+}
+
+void sc_pipe_end(struct sc_pipe *p)
+{
+	if (p->ending)
 		return;
-	sc_timer_free(e->poll);
-	sc_timer_free(e->drain);
-	free(e);
+	stop_intake(p);
+	p->on_ending(p);
 }
 
-void sc_ending_closed(struct sc_ending *e)
+void sc_pipe_close(struct sc_pipe *p)
 {
-	e->begun = e->closed = true;
-	check(e);
-}
-
-void sc_ending_left(struct sc_ending *e)
-{
-	e->sink = NULL;
-	sc_timer_start(e->drain, e->drain_ms);
-}
-
-bool sc_ending_is_begun(const struct sc_ending *e)
-{
-	return e->begun;
-}
-
-void sc_ending_note(struct sc_ending *e, const struct sc_err *err)
-{
-	if (e->err.code)
+	sc_pipe_end(p);
+	p->closing = true;
+	if (!p->client)
 		return;
-	e->err = *err;
-	if (!err->object[0] && e->kind)
-		sc_err_on(&e->err, e->kind, e->place);
+	sc_client_resume(p->client);
+	sc_client_close(p->client, 1000, "");
 }
 
-void sc_ending_give_up(struct sc_ending *e, const struct sc_err *err)
+void sc_pipe_finished(void *arg, const struct sc_err *err)
 {
-	sc_ending_note(e, err);
-	sc_ending_begin(e);
+	struct sc_pipe *p = arg;
+
+	if (!p->closing && err->code)
+		sc_pipe_note(p, err);
+	stop_intake(p);
+	p->closing = true;
+	/* the consumer gets the end of its input after the last line */
+	if (p->sink && !p->err.code && !p->signo)
+		sc_sink_finish(p->sink);
+	stop_if_drained(p);
 }
 
-void sc_ending_fail(struct sc_ending *e, const struct sc_err *err)
+void sc_pipe_watch(struct sc_pipe *p, bool on)
 {
-	sc_ending_note(e, err);
-	sc_loop_stop(e->loop);
+	if (p->idle_ms < 0)
+		return;
+	if (on && !p->ending)
+		sc_timer_start(p->idle_timer, p->idle_ms);
+	else
+		sc_timer_stop(p->idle_timer);
 }
 
-void sc_ending_place(struct sc_ending *e, const char *kind, const char *place)
+void sc_pipe_await(struct sc_pipe *p, int64_t least_ms)
 {
-	e->kind = kind;
-	snprintf(e->place, sizeof(e->place), "%s", place);
+	if (p->idle_ms >= 0)
+		sc_timer_start(p->idle_timer, p->idle_ms > least_ms ? p->idle_ms : least_ms);
 }
 
-bool sc_ending_has_failed(const struct sc_ending *e)
+void sc_pipe_drop_sink(struct sc_pipe *p)
 {
-	return e->err.code != SC_OK;
+	sc_sink_free(p->sink);
+	p->sink = NULL;
+	sc_timer_start(p->drain_timer, p->drain_ms);
+	sc_pipe_end(p);
 }
 
-int sc_ending_result(const struct sc_ending *e, struct sc_err *err)
+void sc_pipe_note(struct sc_pipe *p, const struct sc_err *err)
 {
-	if (e->err.code && err)
-		*err = e->err;
-	return e->err.code;
+	if (p->err.code)
+		return;
+	p->err = *err;
+	if (!err->object[0] && p->kind)
+		sc_err_on(&p->err, p->kind, p->place);
 }
 
-int sc_ending_signo(const struct sc_ending *e)
+void sc_pipe_give_up(struct sc_pipe *p, const struct sc_err *err)
 {
-	return e ? e->signo : 0;
+	sc_pipe_note(p, err);
+	sc_pipe_close(p);
 }
 
-void sc_ending_note_signal(struct sc_ending *e, int signo)
+void sc_pipe_fail(struct sc_pipe *p, const struct sc_err *err)
 {
-	if (!e->signo)
-		e->signo = signo;
+	sc_pipe_note(p, err);
+	sc_loop_stop(p->loop);
+}
+
+int sc_pipe_result(const struct sc_pipe *p, struct sc_err *err)
+{
+	if (p->err.code && err)
+		*err = p->err;
+	return p->err.code;
+}
+
+void sc_pipe_opened(struct sc_pipe *p, const struct sc_client_opened *opened, const char *kind)
+{
+	p->kind = kind;
+	snprintf(p->place, sizeof(p->place), "%s", opened->place);
+	if (!p->silent)
+		sc_events_connected(p->events, opened);
+	p->silent = false;
+}
+
+enum sc_client_next sc_pipe_ended(struct sc_pipe *p, const struct sc_client_ended *ended,
+				  enum sc_client_next next, uint64_t resume)
+{
+	struct sc_client_ended event = *ended;
+
+	if (p->closing)
+		next = SC_CLIENT_END;
+	if (next != SC_CLIENT_STANDARD)
+		event.wait_ms = -1; /* the retry policy does not apply */
+	if (!p->silent)
+		sc_events_ended(p->events, &event, resume);
+	return next;
+}
+
+/* Retrying does not help against, say, a row that is larger than we accept. */
+void sc_pipe_check_stuck(struct sc_pipe *p, const struct sc_client_ended *ended, uint64_t progress)
+{
+	if (p->closing || !ended->was_open || ended->err->code != SC_E_PROTOCOL)
+		return;
+	if (progress != p->fault_progress)
+		p->faults = 0;
+	p->fault_progress = progress;
+	if (++p->faults >= FAULTS_MAX)
+		sc_pipe_give_up(p, ended->err);
+}
+
+void sc_pipe_reconnect(struct sc_pipe *p)
+{
+	p->silent = true;
+	sc_client_reconnect(p->client);
+}
+
+void sc_pipe_warning(void *arg, const char *text)
+{
+	sc_events_warning(((struct sc_pipe *)arg)->events, text);
 }

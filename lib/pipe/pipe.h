@@ -1,54 +1,94 @@
 /*
- * pipe/pipe.h: how a program that passes lines on comes to its end, and why: no more is taken
- * in, the connection is closed, the consumer takes what is left, for a while after a signal; of all
- * that fails the first counts.
+ * pipe/pipe.h: the life cycle that every client shares: one event loop, one connection that
+ * reconnects, lines in or out, and an orderly shutdown.
  *
- * Owns      its timers; the loop's INT and TERM.
+ * Owns      everything that struct sc_pipe points to; the loop's timers; INT and TERM.
  * Units     ms.
- * Errors    of sc_ending_new, and those that it is told.
- * Safety    the loop's thread.
+ * Errors    the first one that is recorded is the result of sc_pipe_run.
+ * Safety    one thread.
  * Source    man/sc.7, "SIGNALS".
  *
- * The loop stops when nothing more comes in and the consumer has taken everything; a while after
- * the first signal; at once at the second one.
+ * A client embeds struct sc_pipe as its FIRST member, so the argument of every hook points to both.
+ * It calls sc_pipe_open, creates `sink` and `input` as needed, and then calls sc_pipe_connect,
+ * sc_pipe_run and sc_pipe_done.
+ *
+ * Shutdown has three stages: ending (no new work), closing (the connection), finished (the consumer
+ * takes the remaining lines). The loop stops after the last stage, drain_ms after the first signal,
+ * or at the second signal.
  */
 #ifndef SC_PIPE_PIPE_H
 #define SC_PIPE_PIPE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
+#include "net/loop/input.h"
+#include "net/ws/client.h"
+#include "pipe/events.h"
 #include "pipe/sink.h"
 
-struct sc_ending;
+struct sc_pipe {
+	/* The client may set these. */
+	struct sc_sink *sink;   /* NULL: no consumer */
+	struct sc_input *input; /* or NULL */
+	int64_t drain_ms;
+	int64_t idle_ms;        /* see sc_pipe_watch; -1 = never */
+	bool silent;            /* a planned reconnect: no events until it has succeeded */
+	int signo;              /* the first signal; 0 = none */
+	/* It may read these. */
+	struct sc_loop *loop;
+	struct sc_events *events;
+	struct sc_client *client;
+	bool ending, closing;
+	struct sc_err err;
+	/* Private. */
+	void (*on_ending)(void *arg);
+	struct sc_timer *drain_timer, *poll_timer, *idle_timer;
+	const char *kind;
+	char place[256];
+	uint64_t fault_progress;
+	unsigned faults;
+};
 
-#define SC_ENDING_MS 1000 /* after a signal: how long a busy consumer is waited for */
+/* ON_ENDING is called once, by sc_pipe_end. The client then calls sc_pipe_close, at once or after
+ * its last reply. sc_pipe_done is required after a failure too. */
+int sc_pipe_open(struct sc_pipe *p, const struct sc_events_options *events,
+		 void (*on_ending)(void *arg), struct sc_err *err);
+/* `warning` is always sc_pipe_warning; `finished` defaults to sc_pipe_finished. */
+int sc_pipe_connect(struct sc_pipe *p, const struct sc_client_options *options,
+		    const struct sc_client_hooks *hooks, struct sc_err *err);
+int sc_pipe_run(struct sc_pipe *p, struct sc_err *err);
+void sc_pipe_done(struct sc_pipe *p);
 
-/* SINK may be NULL: there is no consumer. BEGUN is called once, when it begins: close what lines
- * come from. */
-int sc_ending_new(struct sc_loop *loop, struct sc_sink *sink, int64_t drain_ms,
-		  void (*begun)(void *arg), void *arg, struct sc_ending **ret_ending,
-		  struct sc_err *err);
-void sc_ending_free(struct sc_ending *ending);
-void sc_ending_begin(struct sc_ending *ending);  /* as often as one likes */
-/* What lines come from is closed. Begun or not: this is the end. */
-void sc_ending_closed(struct sc_ending *ending);
-/* The consumer has left, and its sink goes: what is still to come is waited for as after a
- * signal. */
-void sc_ending_left(struct sc_ending *ending);
-bool sc_ending_is_begun(const struct sc_ending *ending);
-/* An error: it is the result, unless there was one before. */
-void sc_ending_note(struct sc_ending *ending, const struct sc_err *err);
-/* No more can be had for it: noted, and begun. */
-void sc_ending_give_up(struct sc_ending *ending, const struct sc_err *err);
-/* Nor can what is there be passed on: noted, and the loop stops. */
-void sc_ending_fail(struct sc_ending *ending, const struct sc_err *err);
-/* Where errors that name no object happened from now on: KIND "to stream", a constant. */
-void sc_ending_place(struct sc_ending *ending, const char *kind, const char *place);
-bool sc_ending_has_failed(const struct sc_ending *ending);
-int sc_ending_result(const struct sc_ending *ending, struct sc_err *err); /* 0, or what was noted */
-int sc_ending_signo(const struct sc_ending *ending); /* the signal that began it; 0: none came */
-/* A signal that is seen before the loop tells it. */
-void sc_ending_note_signal(struct sc_ending *ending, int signo);
+/* The stages. Each call is idempotent and includes the stage before it. */
+void sc_pipe_end(struct sc_pipe *p);
+void sc_pipe_close(struct sc_pipe *p);
+/* Restarts or stops the timer that calls sc_pipe_end after idle_ms. */
+void sc_pipe_watch(struct sc_pipe *p, bool on);
+/* The first wait, which includes connecting: it lasts at least LEAST_MS, so that a short idle_ms
+ * does not mistake a slow handshake for a quiet stream. */
+void sc_pipe_await(struct sc_pipe *p, int64_t least_ms);
+/* The consumer has left: frees the sink and ends within drain_ms. */
+void sc_pipe_drop_sink(struct sc_pipe *p);
+
+/* Record an error; also close, delivering what was received; or also stop the loop at once. */
+void sc_pipe_note(struct sc_pipe *p, const struct sc_err *err);
+void sc_pipe_give_up(struct sc_pipe *p, const struct sc_err *err);
+void sc_pipe_fail(struct sc_pipe *p, const struct sc_err *err);
+int sc_pipe_result(const struct sc_pipe *p, struct sc_err *err);
+
+/* For the connection's hooks. KIND is NULL or a constant such as "to stream": later errors without
+ * an object name the server with it. */
+void sc_pipe_opened(struct sc_pipe *p, const struct sc_client_opened *opened, const char *kind);
+/* Reports the event (RESUME as in sc_events_ended). Returns NEXT, or SC_CLIENT_END if closing. */
+enum sc_client_next sc_pipe_ended(struct sc_pipe *p, const struct sc_client_ended *ended,
+				  enum sc_client_next next, uint64_t resume);
+/* Gives up after several protocol errors between which the counter PROGRESS did not change. */
+void sc_pipe_check_stuck(struct sc_pipe *p, const struct sc_client_ended *ended, uint64_t progress);
+void sc_pipe_reconnect(struct sc_pipe *p); /* silently */
+void sc_pipe_finished(void *arg, const struct sc_err *err);
+void sc_pipe_warning(void *arg, const char *text);
+
+static inline bool sc_pipe_full(const struct sc_pipe *p)
+{
+	return p->sink && sc_sink_full(p->sink);
+}
 
 #endif

@@ -6,9 +6,7 @@
 #include "base/file.h"
 #include "json/line.h"
 #include "json/tail.h"
-#include "net/loop/input.h"
 #include "pipe/output.h"
-#include "pipe/sink.h"
 
 #define DRAIN_MS 1500 /* after a signal: how long replies and a busy reader are waited for */
 #define ENVELOPE_MAX (SC_LINE_HEAD_MAX + 2) /* "[offset," and "]\r" */
@@ -16,12 +14,9 @@
 static const char tried[] = "cannot publish";
 
 struct sc_publines {
+	struct sc_pipe *pipe;
 	struct sc_publines_hooks hooks;
-	void *arg;
-	struct sc_input *input;
 	struct sc_pubrow *rows;
-	struct sc_sink *sink; /* NULL when nobody wants the lines */
-	struct sc_ending *ending;
 	struct sc_bytes text; /* lines that go out next */
 	struct sc_events_options events;
 	uint64_t pending; /* rows taken and not acknowledged */
@@ -35,7 +30,7 @@ static void on_input(void *arg)
 {
 	struct sc_publines *l = arg;
 
-	l->hooks.ready(l->arg);
+	l->hooks.ready(l->pipe);
 }
 
 static void on_input_failed(void *arg, const struct sc_err *err)
@@ -43,7 +38,7 @@ static void on_input_failed(void *arg, const struct sc_err *err)
 	struct sc_publines *l = arg;
 
 	sc_publines_refuse(l, err);
-	l->hooks.ready(l->arg);
+	l->hooks.ready(l->pipe);
 }
 
 /* What is on its way is still acknowledged, and no more taken. */
@@ -51,32 +46,20 @@ static void on_sink_failed(void *arg, const struct sc_err *err)
 {
 	struct sc_publines *l = arg;
 
-	sc_ending_note(l->ending, err);
-	sc_ending_left(l->ending);
-	sc_sink_free(l->sink);
-	l->sink = NULL;
-	sc_ending_begin(l->ending);
+	sc_pipe_note(l->pipe, err);
+	sc_pipe_drop_sink(l->pipe);
 	if (l->hooks.left)
-		l->hooks.left(l->arg);
+		l->hooks.left(l->pipe);
 }
 
 static void on_room(void *arg)
 {
 	struct sc_publines *l = arg;
 
-	l->hooks.room(l->arg);
+	l->hooks.room(l->pipe);
 }
 
-static void on_ending(void *arg)
-{
-	struct sc_publines *l = arg;
-
-	sc_input_pause(l->input);
-	l->hooks.ending(l->arg);
-}
-
-static int set_up(struct sc_publines *l, struct sc_loop *loop,
-		  const struct sc_publication_options *o, struct sc_err *err)
+static int set_up(struct sc_publines *l, const struct sc_publication_options *o, struct sc_err *err)
 {
 	static const struct sc_input_hooks input = { on_input, on_input_failed };
 	struct sc_sink_options sink = {
@@ -90,18 +73,16 @@ static int set_up(struct sc_publines *l, struct sc_loop *loop,
 	int rc = sc_pubrow_new(&o->rows, &l->rows, err);
 
 	if (rc == 0 && o->out_fd >= 0)
-		rc = sc_sink_new(loop, &sink, &l->sink, err);
+		rc = sc_sink_new(l->pipe->loop, &sink, &l->pipe->sink, err);
 	if (rc == 0)
-		rc = sc_ending_new(loop, l->sink, DRAIN_MS, on_ending, l, &l->ending, err);
-	if (rc == 0)
-		rc = sc_input_open(loop, o->in_fd, l->message_max + ENVELOPE_MAX, &input, l,
-				   &l->input, err);
+		rc = sc_input_open(l->pipe->loop, o->in_fd, l->message_max + ENVELOPE_MAX, &input,
+				   l, &l->pipe->input, err);
 	return rc;
 }
 
-int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *options,
-		    const struct sc_publines_hooks *hooks, void *arg,
-		    struct sc_publines **ret_publines, struct sc_err *err)
+int sc_publines_new(struct sc_pipe *pipe, const struct sc_publication_options *options,
+		    const struct sc_publines_hooks *hooks, struct sc_publines **ret_publines,
+		    struct sc_err *err)
 {
 	struct sc_publines *l = sc_calloc(1, sizeof(*l));
 	int rc;
@@ -109,11 +90,12 @@ int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *o
 	if (!l)
 		return sc_err_nomem(err, tried);
 	l->hooks = *hooks;
-	l->arg = arg;
+	l->pipe = pipe;
+	pipe->drain_ms = DRAIN_MS;
 	l->message_max = (size_t)options->connection.message_max;
 	l->events = options->events;
 	sc_bytes_init(&l->text, SIZE_MAX / 4);
-	rc = set_up(l, loop, options, err);
+	rc = set_up(l, options, err);
 	if (rc < 0) {
 		sc_publines_free(l);
 		return rc;
@@ -126,17 +108,9 @@ void sc_publines_free(struct sc_publines *l)
 {
 	if (!l)
 		return;
-	sc_input_close(l->input);
-	sc_ending_free(l->ending);
-	sc_sink_free(l->sink);
 	sc_pubrow_free(l->rows);
 	sc_bytes_done(&l->text);
 	free(l);
-}
-
-struct sc_ending *sc_publines_ending(struct sc_publines *l)
-{
-	return l->ending;
 }
 
 struct sc_pubrow *sc_publines_rows(struct sc_publines *l)
@@ -203,7 +177,7 @@ bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 	struct sc_err err;
 	int rc;
 
-	while (!l->refused && sc_input_next(l->input, &line)) {
+	while (!l->refused && sc_input_next(l->pipe->input, &line)) {
 		ret_row->line = line.number;
 		rc = check_length(l, &line, &err);
 		if (rc == 0) {
@@ -229,21 +203,16 @@ void sc_publines_want(struct sc_publines *l, bool on)
 	struct sc_err err;
 
 	if (!on || l->refused)
-		sc_input_pause(l->input);
-	else if (sc_input_resume(l->input, &err) < 0)
+		sc_input_pause(l->pipe->input);
+	else if (sc_input_resume(l->pipe->input, &err) < 0)
 		sc_publines_refuse(l, &err);
-}
-
-bool sc_publines_ended(const struct sc_publines *l)
-{
-	return sc_input_ended(l->input);
 }
 
 void sc_publines_refuse(struct sc_publines *l, const struct sc_err *err)
 {
-	sc_ending_note(l->ending, err);
+	sc_pipe_note(l->pipe, err);
 	l->refused = true;
-	sc_input_pause(l->input);
+	sc_input_pause(l->pipe->input);
 }
 
 bool sc_publines_refused(const struct sc_publines *l)
@@ -259,7 +228,7 @@ int sc_publines_stored(struct sc_publines *l, struct sc_span row, uint64_t offse
 	if (offset)
 		l->result.last = offset;
 	l->result.last_number = number;
-	if (l->sink && sc_pubrow_line(l->rows, row, offset, &l->text) < 0)
+	if (l->pipe->sink && sc_pubrow_line(l->rows, row, offset, &l->text) < 0)
 		return sc_err_nomem(err, "cannot print lines");
 	return 0;
 }
@@ -269,43 +238,20 @@ void sc_publines_print(struct sc_publines *l)
 	struct sc_span text = sc_span(l->text.data, l->text.len);
 	struct sc_err err;
 
-	if (l->sink && text.len && sc_sink_put(l->sink, text, 0, &err) < 0)
+	if (l->pipe->sink && text.len && sc_sink_put(l->pipe->sink, text, 0, &err) < 0)
 		on_sink_failed(l, &err);
 	sc_bytes_clear(&l->text);
-}
-
-bool sc_publines_flush(struct sc_publines *l)
-{
-	struct sc_err err;
-
-	if (l->sink && sc_sink_flush(l->sink, &err) < 0) {
-		on_sink_failed(l, &err);
-		return false;
-	}
-	return true;
-}
-
-bool sc_publines_full(const struct sc_publines *l)
-{
-	return l->sink && sc_sink_full(l->sink);
-}
-
-void sc_publines_closed(struct sc_publines *l)
-{
-	sc_input_pause(l->input);
-	if (l->sink)
-		sc_sink_finish(l->sink);
-	sc_ending_closed(l->ending);
 }
 
 void sc_publines_finish(const struct sc_publines *l, uint64_t oldest_line,
 			struct sc_publication_result *ret_result)
 {
 	*ret_result = l->result;
-	ret_result->unpublished = l->pending + l->oversized + sc_input_pending(l->input);
+	ret_result->unpublished = l->pending + l->oversized + sc_input_pending(l->pipe->input);
 	/* A row that was taken and is in no queue is the last one: it could not be queued. */
 	ret_result->unpublished_line = oldest_line ? oldest_line : l->result.lines + !l->pending;
-	ret_result->unprinted = l->sink ? sc_output_unwritten(sc_sink_output(l->sink)) : 0;
-	ret_result->unread = sc_input_unread(l->input);
-	ret_result->signo = sc_ending_signo(l->ending);
+	ret_result->unprinted = l->pipe->sink ? sc_output_unwritten(sc_sink_output(l->pipe->sink))
+					      : 0;
+	ret_result->unread = sc_input_unread(l->pipe->input);
+	ret_result->signo = l->pipe->signo;
 }

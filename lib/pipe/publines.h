@@ -1,12 +1,10 @@
 /*
  * pipe/publines.h: a publisher's lines: those that come in, as rows; those whose rows were
- * acknowledged, out; and the way to the end.
+ * acknowledged, out.
  *
- * Owns      its input's buffer, its checks (pipe/pubrow.h), its sink, its ending; the loop is the
- *           caller's and outlives it.
+ * Owns      its checks (pipe/pubrow.h); the input and sink that it creates are the pipe's.
  * Units     lines of input count from 1.
- * Errors    of sc_publines_new; later ones of input and output are the ending's
- *           (pipe/pipe.h).
+ * Errors    of sc_publines_new; later ones of input and output are the pipe's (pipe/pipe.h).
  * Safety    the loop's thread.
  * Source    man/sc-pub.1.
  */
@@ -14,9 +12,7 @@
 #define SC_PIPE_PUBLINES_H
 
 #include "pipe/pipe.h"
-#include "pipe/events.h"
 #include "pipe/pubrow.h"
-#include "net/ws/client.h"
 
 struct sc_publication_options {
 	struct sc_client_options connection;
@@ -45,18 +41,17 @@ struct sc_publication_result {
 
 struct sc_publines;
 
+/* ARG is the pipe. */
 struct sc_publines_hooks {
-	void (*ending)(void *arg); /* it begins: nothing more is taken in */
 	void (*ready)(void *arg);  /* lines came, or their end, or no more for an error */
 	void (*room)(void *arg);   /* it was full and is not any more */
 	void (*left)(void *arg);   /* nobody reads the lines any more; the end has begun; or NULL */
 };
 
-int sc_publines_new(struct sc_loop *loop, const struct sc_publication_options *options,
-		    const struct sc_publines_hooks *hooks, void *arg,
+int sc_publines_new(struct sc_pipe *pipe, const struct sc_publication_options *options,
+		    const struct sc_publines_hooks *hooks,
 		    struct sc_publines **ret_publines, struct sc_err *err);
 void sc_publines_free(struct sc_publines *publines);
-struct sc_ending *sc_publines_ending(struct sc_publines *publines);
 struct sc_pubrow *sc_publines_rows(struct sc_publines *publines);
 /* What came in and was acknowledged so far; the caller's to add to. */
 struct sc_publication_result *sc_publines_result(struct sc_publines *publines);
@@ -69,7 +64,6 @@ struct sc_publines_row {
  * none any more, or none for an error. */
 bool sc_publines_take(struct sc_publines *publines, struct sc_publines_row *ret_row);
 void sc_publines_want(struct sc_publines *publines, bool on); /* read more, or leave it to the kernel */
-bool sc_publines_ended(const struct sc_publines *publines);   /* all lines were taken */
 /* No more lines come for an error, which was noted: what stands before it is still published. */
 void sc_publines_refuse(struct sc_publines *publines, const struct sc_err *err);
 bool sc_publines_refused(const struct sc_publines *publines);
@@ -79,13 +73,9 @@ int sc_publines_stored(struct sc_publines *publines, struct sc_span row, uint64_
 		       uint64_t number, struct sc_err *err);
 /* The server declined the row taken from LINE because it has that number already. */
 void sc_publines_duplicate(struct sc_publines *publines, uint64_t line);
-/* Let the lines of such rows go, then what is buffered; false: their reader has left. */
+/* Pass the lines of the acknowledged rows to the sink. */
 void sc_publines_print(struct sc_publines *publines);
-bool sc_publines_flush(struct sc_publines *publines);
-bool sc_publines_full(const struct sc_publines *publines);
 
-/* The connection is closed, and no more is published. */
-void sc_publines_closed(struct sc_publines *publines);
 /* The final result. OLDEST_LINE: of the first row that was taken and not acknowledged, or 0. */
 void sc_publines_finish(const struct sc_publines *publines, uint64_t oldest_line,
 			struct sc_publication_result *ret_result);

@@ -228,6 +228,16 @@ int sc_sink_flush(struct sc_sink *s, struct sc_err *err)
 	return rc;
 }
 
+bool sc_sink_push(struct sc_sink *s)
+{
+	struct sc_err err;
+
+	if (!s || sc_sink_flush(s, &err) == 0)
+		return true;
+	fail(s, &err);
+	return false;
+}
+
 bool sc_sink_full(const struct sc_sink *s)
 {
 	return s->exec ? sc_exec_full(s->exec) : sc_output_full(s->output);

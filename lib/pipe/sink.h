@@ -49,6 +49,8 @@ void sc_sink_free(struct sc_sink *sink); /* a command that still runs is left to
 int sc_sink_put(struct sc_sink *sink, struct sc_span line, uint64_t offset, struct sc_err *err);
 /* No more lines for the moment: let what is buffered out. */
 int sc_sink_flush(struct sc_sink *sink, struct sc_err *err);
+/* The same, but an error goes to `failed` and the result is false. SINK may be NULL. */
+bool sc_sink_push(struct sc_sink *sink);
 bool sc_sink_full(const struct sc_sink *sink);
 struct sc_output *sc_sink_output(struct sc_sink *sink); /* NULL with exec */
 

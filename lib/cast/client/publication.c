@@ -1,57 +1,32 @@
 /* cast/client/publication.c: publish lines over any number of connections. */
 #include "cast/client/publication.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cast/client/outbox.h"
 #include "pipe/protocol.h"
-#include "pipe/publines.h"
-#include "net/loop/loop.h"
 #include "cast/wire/greeting.h"
 #include "cast/wire/publish.h"
 #include "cast/wire/refusal.h"
 
-#define FAULTS_MAX 3  /* lost connections in a row without a frame stored between */
 #define LATER_MS 1000 /* before what a server could not store is sent again */
 #define LATER_MAX_MS 30000
 
 static const char tried[] = "cannot publish";
 
 struct publication {
+	struct sc_pipe pipe; /* first */
 	const struct sc_publication_options *o;
-	struct sc_loop *loop;
-	struct sc_client *client;
-	struct sc_events *events;
 	struct sc_outbox *box;
 	struct sc_publines *lines;
-	struct sc_ending *ending; /* the lines' */
 	struct sc_timer *later_timer;
 	struct sc_bytes url, store;
 	uint64_t epoch;
 	bool adopted;                         /* the epoch is the server's: once */
 	struct sc_publication_result *result; /* the lines' */
-	bool greeted, closing;
-	bool asked; /* we end the connection to make another one: nobody is told */
+	bool greeted;
 	int64_t later_ms;
-	uint64_t fault_moved;
-	unsigned faults;
 };
-
-static bool ending(const struct publication *p)
-{
-	return sc_ending_is_begun(p->ending);
-}
-
-static void close_connection(struct publication *p)
-{
-	if (p->closing)
-		return;
-	p->closing = true;
-	if (sc_client_paused(p->client))
-		sc_client_resume(p->client);
-	sc_client_close(p->client, SC_CLOSE_NORMAL, "");
-}
 
 static void on_ending(void *arg)
 {
@@ -59,21 +34,7 @@ static void on_ending(void *arg)
 
 	sc_timer_stop(p->later_timer);
 	if (sc_outbox_empty(p->box) || !p->greeted)
-		close_connection(p);
-}
-
-/* Nothing more is taken in. NOW: nor is a reply waited for. */
-static void begin_end(struct publication *p, bool now)
-{
-	sc_ending_begin(p->ending);
-	if (now)
-		close_connection(p);
-}
-
-static void give_up(struct publication *p, const struct sc_err *err)
-{
-	sc_ending_note(p->ending, err);
-	begin_end(p, true);
+		sc_pipe_close(&p->pipe);
 }
 
 /* Frames that may go now, go. */
@@ -83,11 +44,11 @@ static void send_frames(struct publication *p)
 	struct sc_err err;
 	int rc;
 
-	while (p->greeted && !p->closing && !sc_timer_runs(p->later_timer) &&
-	       sc_client_is_open(p->client)) {
+	while (p->greeted && !p->pipe.closing && !sc_timer_runs(p->later_timer) &&
+	       sc_client_is_open(p->pipe.client)) {
 		rc = sc_outbox_next(p->box, &frame, &err);
 		if (rc == 1) {
-			rc = sc_client_send(p->client, frame, false, &err);
+			rc = sc_client_send(p->pipe.client, frame, false, &err);
 			if (rc == SC_E_BUSY || rc == SC_E_UNAVAILABLE)
 				return; /* on_drained, or the next connection */
 			if (rc == 0) {
@@ -96,17 +57,17 @@ static void send_frames(struct publication *p)
 			}
 		}
 		if (rc < 0)
-			give_up(p, &err);
+			sc_pipe_give_up(&p->pipe, &err);
 		return;
 	}
 }
 
 static void check_done(struct publication *p)
 {
-	if (p->closing || !sc_outbox_empty(p->box))
+	if (p->pipe.closing || !sc_outbox_empty(p->box))
 		return;
-	if (ending(p) || (p->greeted && sc_publines_ended(p->lines)))
-		begin_end(p, true);
+	if (p->pipe.ending || (p->greeted && sc_input_ended(p->pipe.input)))
+		sc_pipe_close(&p->pipe);
 }
 
 /* Lines into the outbox, as long as it takes them. */
@@ -115,7 +76,7 @@ static void take_lines(struct publication *p)
 	struct sc_publines_row row;
 	struct sc_err err;
 
-	if (!p->greeted || ending(p))
+	if (!p->greeted || p->pipe.ending)
 		return;
 	while (!sc_outbox_full(p->box) && sc_publines_take(p->lines, &row))
 		if (sc_outbox_put(p->box, row.text, row.line, row.number, &err) < 0)
@@ -123,7 +84,7 @@ static void take_lines(struct publication *p)
 	sc_publines_want(p->lines, !sc_outbox_full(p->box));
 	send_frames(p);
 	if (sc_publines_refused(p->lines))
-		begin_end(p, false);
+		sc_pipe_end(&p->pipe);
 	else
 		check_done(p);
 }
@@ -133,17 +94,9 @@ static void on_ready(void *arg)
 	struct publication *p = arg;
 
 	if (sc_publines_refused(p->lines))
-		begin_end(p, false);
+		sc_pipe_end(&p->pipe);
 	else
 		take_lines(p);
-}
-
-static void on_left(void *arg)
-{
-	struct publication *p = arg;
-
-	if (!p->closing)
-		sc_client_resume(p->client);
 }
 
 /* The acknowledged rows as lines. */
@@ -174,7 +127,7 @@ static void wait_for_server(struct publication *p)
 	if (p->later_ms > LATER_MAX_MS)
 		p->later_ms = LATER_MAX_MS;
 	sc_timer_start(p->later_timer, p->later_ms);
-	sc_events_warning(p->events, "the server cannot store rows now; they are sent again");
+	sc_events_warning(p->pipe.events, "the server cannot store rows now; they are sent again");
 }
 
 static void take_step(struct publication *p, enum sc_outbox_step step)
@@ -185,8 +138,7 @@ static void take_step(struct publication *p, enum sc_outbox_step step)
 		break;
 	case SC_OUTBOX_RECONNECT:
 		p->greeted = false;
-		p->asked = true;
-		sc_client_reconnect(p->client);
+		sc_pipe_reconnect(&p->pipe);
 		break;
 	case SC_OUTBOX_STORED:
 	case SC_OUTBOX_WAIT:
@@ -202,13 +154,13 @@ static void take_reply(struct publication *p, struct sc_span text)
 
 	if (rc == 0 && step == SC_OUTBOX_STORED) {
 		p->later_ms = 0;
-		sc_client_proved(p->client);
+		sc_client_proved(p->pipe.client);
 		rc = print(p, &err);
 		if (rc == 0)
 			rc = sc_outbox_settle(p->box, &step, &err);
 	}
 	if (rc < 0)
-		give_up(p, &err);
+		sc_pipe_give_up(&p->pipe, &err);
 	else
 		take_step(p, step);
 }
@@ -297,11 +249,10 @@ static int check_epoch(struct publication *p, const struct sc_greeting *g, struc
 	p->epoch = g->producer_epoch;
 	rc = make_url(p, err);
 	if (rc == 0)
-		rc = sc_client_set_url(p->client, p->url.data, err);
+		rc = sc_client_set_url(p->pipe.client, p->url.data, err);
 	if (rc < 0)
 		return rc;
-	p->asked = true;
-	sc_client_reconnect(p->client);
+	sc_pipe_reconnect(&p->pipe);
 	return 1;
 }
 
@@ -336,7 +287,7 @@ static int take_greeting(struct publication *p, const struct sc_client_message *
 		p->result->last_number = stored;
 	p->greeted = true;
 	if (p->o->ask)
-		begin_end(p, true);
+		sc_pipe_close(&p->pipe);
 	send_frames(p);
 	take_lines(p);
 	return 0;
@@ -347,14 +298,14 @@ static void on_message(void *arg, const struct sc_client_message *m)
 	struct publication *p = arg;
 	struct sc_err err;
 
-	if (p->closing)
+	if (p->pipe.closing)
 		return;
 	if (p->greeted)
 		take_reply(p, m->payload);
 	else if (take_greeting(p, m, &err) < 0)
-		give_up(p, &err);
-	if (sc_publines_full(p->lines) && !p->closing)
-		sc_client_pause(p->client);
+		sc_pipe_give_up(&p->pipe, &err);
+	if (sc_pipe_full(&p->pipe) && !p->pipe.closing)
+		sc_client_pause(p->pipe.client);
 }
 
 /* After the messages of one read. */
@@ -362,12 +313,10 @@ static void on_batch(void *arg)
 {
 	struct publication *p = arg;
 
-	if (!sc_publines_flush(p->lines))
+	if (!sc_sink_push(p->pipe.sink) || p->pipe.closing)
 		return;
-	if (!p->closing && sc_client_paused(p->client) && !sc_publines_full(p->lines))
-		sc_client_resume(p->client);
-	if (p->closing)
-		return;
+	if (!sc_pipe_full(&p->pipe))
+		sc_client_resume(p->pipe.client);
 	send_frames(p);
 	take_lines(p);
 	check_done(p);
@@ -383,10 +332,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	struct publication *p = arg;
 
 	p->greeted = false;
-	sc_ending_place(p->ending, "to stream", opened->place);
-	if (!p->asked)
-		sc_events_connected(p->events, opened);
-	p->asked = false;
+	sc_pipe_opened(&p->pipe, opened, "to stream");
 }
 
 /* The peer closed, or the connection is lost: may it be made again? */
@@ -420,37 +366,22 @@ static int judge(struct publication *p, const struct sc_client_ended *ended, str
 		return sc_err_next(err, "the server's limit is its --max-message");
 	}
 	rc = sc_outbox_lost(p->box, err);
-	if (rc < 0)
-		return rc;
-	/* Lost again and again at the same frame: it will not go away. */
-	if (sc_outbox_moved(p->box) != p->fault_moved)
-		p->faults = 0;
-	p->fault_moved = sc_outbox_moved(p->box);
-	if (ended->err->code == SC_E_PROTOCOL && ++p->faults >= FAULTS_MAX) {
-		*err = *ended->err;
-		return err->code;
-	}
-	return 0;
+	if (rc == 0)
+		sc_pipe_check_stuck(&p->pipe, ended, sc_outbox_moved(p->box));
+	return rc;
 }
 
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
 {
 	struct publication *p = arg;
-	struct sc_client_ended told = *ended;
 	struct sc_err err;
 
 	p->greeted = false;
 	sc_timer_stop(p->later_timer);
 	sc_err_clear(&err);
-	if (!p->closing && !p->asked && judge(p, ended, &err) < 0) {
-		p->closing = true;
-		sc_ending_give_up(p->ending, &err);
-	}
-	if (p->closing)
-		told.wait_ms = -1;
-	if (!p->asked)
-		sc_events_ended(p->events, &told, 0);
-	return p->closing ? SC_CLIENT_END : SC_CLIENT_STANDARD;
+	if (!p->pipe.closing && !p->pipe.silent && judge(p, ended, &err) < 0)
+		sc_pipe_give_up(&p->pipe, &err);
+	return sc_pipe_ended(&p->pipe, ended, SC_CLIENT_STANDARD, 0);
 }
 
 static void on_finished(void *arg, const struct sc_err *err)
@@ -458,25 +389,13 @@ static void on_finished(void *arg, const struct sc_err *err)
 	struct publication *p = arg;
 	struct sc_err last = *err;
 
-	if (!p->closing && err->code) {
-		sc_err_field_u64(&last, "stored_line", sc_outbox_line(p->box));
-		sc_ending_note(p->ending, &last);
-	}
-	p->closing = true;
-	sc_publines_closed(p->lines);
-}
-
-static void on_warning(void *arg, const char *text)
-{
-	sc_events_warning(((struct publication *)arg)->events, text);
+	sc_err_field_u64(&last, "stored_line", sc_outbox_line(p->box));
+	sc_pipe_finished(&p->pipe, &last);
 }
 
 static void on_room(void *arg)
 {
-	struct publication *p = arg;
-
-	if (!p->closing)
-		sc_client_resume(p->client);
+	sc_client_resume(((struct sc_pipe *)arg)->client);
 }
 
 static int set_up_connection(struct publication *p, struct sc_err *err)
@@ -488,7 +407,6 @@ static int set_up_connection(struct publication *p, struct sc_err *err)
 		.drained = on_drained,
 		.ended = on_ended,
 		.finished = on_finished,
-		.warning = on_warning,
 	};
 	struct sc_client_options connection = p->o->connection;
 	int rc = make_url(p, err);
@@ -500,16 +418,15 @@ static int set_up_connection(struct publication *p, struct sc_err *err)
 	connection.send_max = p->o->connection.message_max + 2 * SC_OUTBOX_FRAME_BYTES;
 	if (connection.send_max < SC_OUTBOX_HELD_BYTES)
 		connection.send_max = SC_OUTBOX_HELD_BYTES;
-	return sc_client_new(p->loop, &connection, &hooks, p, &p->client, err);
+	return sc_pipe_connect(&p->pipe, &connection, &hooks, err);
 }
 
 static int set_up(struct publication *p, struct sc_err *err)
 {
 	static const struct sc_publines_hooks lines = {
-		.ending = on_ending,
 		.ready = on_ready,
 		.room = on_room,
-		.left = on_left,
+		.left = on_room,
 	};
 	struct sc_outbox_options box = {
 		.window = p->o->window,
@@ -518,31 +435,25 @@ static int set_up(struct publication *p, struct sc_err *err)
 		.fresh = p->o->producer && p->o->rows.form == SC_PUBROW_BARE,
 		.again = p->o->again,
 	};
-	int rc = sc_events_open(&p->o->events, &p->events, err);
+	int rc = sc_pipe_open(&p->pipe, &p->o->events, on_ending, err);
 
 	if (rc == 0)
 		rc = sc_outbox_new(&box, &p->box, err);
 	if (rc == 0)
-		rc = sc_loop_new(&p->loop, err);
+		rc = sc_timer_new(p->pipe.loop, on_later, p, &p->later_timer, err);
 	if (rc == 0)
-		rc = sc_timer_new(p->loop, on_later, p, &p->later_timer, err);
-	if (rc == 0)
-		rc = sc_publines_new(p->loop, p->o, &lines, p, &p->lines, err);
+		rc = sc_publines_new(&p->pipe, p->o, &lines, &p->lines, err);
 	if (rc < 0)
 		return rc;
-	p->ending = sc_publines_ending(p->lines);
 	p->result = sc_publines_result(p->lines);
 	return set_up_connection(p, err);
 }
 
 static void tear_down(struct publication *p)
 {
-	sc_client_free(p->client);
+	sc_pipe_done(&p->pipe);
 	sc_publines_free(p->lines);
-	sc_timer_free(p->later_timer);
-	sc_loop_free(p->loop);
 	sc_outbox_free(p->box);
-	sc_events_close(p->events);
 	if (p->url.data)
 		explicit_bzero(p->url.data, p->url.len); /* it may hold a password */
 	sc_bytes_done(&p->url);
@@ -561,12 +472,9 @@ int sc_publication_run(const struct sc_publication_options *options,
 	sc_bytes_init(&p.store, 16 << 20);
 	rc = set_up(&p, err);
 	if (rc == 0)
-		rc = sc_loop_run(p.loop, err);
-	if (rc == 0) { /* ended before all replies came, maybe: which lines are they? */
-		rc = sc_ending_result(p.ending, err);
-		if (rc == 0 && sc_outbox_in_doubt(p.box, &first, &last))
-			sc_events_in_doubt(p.events, first, last);
-	}
+		rc = sc_pipe_run(&p.pipe, err);
+	if (rc == 0 && sc_outbox_in_doubt(p.box, &first, &last))
+		sc_events_in_doubt(p.pipe.events, first, last);
 	if (p.lines)
 		sc_publines_finish(p.lines, sc_outbox_oldest_line(p.box), ret_result);
 	tear_down(&p);

@@ -1,49 +1,34 @@
 /* cast/client/subscription.c: subscribe over any number of connections, and deliver the rows. */
 #include "cast/client/subscription.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
 #include "cast/client/catchup.h"
 #include "pipe/protocol.h"
-#include "net/loop/loop.h"
 #include "net/url.h"
 
-#define FAULTS_MAX 3       /* faults of the peer in a row, without a row between */
 #define END_QUIET_MS 2500  /* without a row below the end: ping the server */
 #define END_SETTLE_MS 2500 /* still none this long after the pong: they do not exist */
 
 struct subscription {
+	struct sc_pipe pipe; /* first */
 	const struct sc_subscription_options *o;
-	struct sc_loop *loop;
-	struct sc_client *client;
 	struct sc_session *session;
 	struct sc_delivery *delivery;
-	struct sc_ending *ending; /* the delivery's */
-	struct sc_events *events;
 	struct sc_catchup *catchup; /* NULL: not asked for */
 	struct sc_timer *end_timer, *settle_timer;
 	struct sc_bytes url; /* up to the target */
 	struct sc_bytes target, full;
 	/* where is the archive? */
-	bool asked;          /* a connection was made for that alone */
-	bool peeking;        /* this is the one */
-	bool verifying;      /* it only checks the stream id, which is no event */
-	bool peeked;         /* and it has told; it is being closed */
-	uint64_t fault_rows; /* rows when the peer last broke the protocol */
-	unsigned faults;
+	bool asked;       /* a connection was made for that alone */
+	bool peeking;     /* this is the one */
+	bool verifying;   /* it only checks the stream id, which is no event */
+	bool peeked;      /* and it has told; it is being closed */
 	bool answered;    /* a connection was greeted or has ended */
 	bool served;      /* a greeting, or another valid reply, has come */
 	bool probing;     /* no row has come since the ping that checks a quiet server */
 	uint64_t outages; /* reconnections to a stream without a log */
 };
-
-static bool ending(const struct subscription *s)
-{
-	return sc_ending_is_begun(s->ending);
-}
 
 static void stop_end_timers(struct subscription *s)
 {
@@ -58,9 +43,7 @@ static void on_ending(void *arg)
 
 	stop_end_timers(s);
 	sc_catchup_stop(s->catchup);
-	if (sc_client_paused(s->client))
-		sc_client_resume(s->client);
-	sc_client_close(s->client, 1000, "");
+	sc_pipe_close(&s->pipe);
 }
 
 static void report_gap(struct subscription *s)
@@ -69,7 +52,7 @@ static void report_gap(struct subscription *s)
 
 	if (!sc_session_gap(s->session, &gap))
 		return;
-	sc_events_gap(s->events, gap.known, gap.first, gap.last);
+	sc_events_gap(s->pipe.events, gap.known, gap.first, gap.last);
 	s->outages += !gap.known;
 }
 
@@ -78,9 +61,9 @@ static void end_exhausted(struct subscription *s)
 	struct sc_err err;
 
 	if (sc_session_exhausted(s->session, &err) < 0)
-		sc_ending_note(s->ending, &err);
+		sc_pipe_note(&s->pipe, &err);
 	report_gap(s);
-	sc_ending_begin(s->ending);
+	sc_pipe_end(&s->pipe);
 }
 
 /* Silence may be a stalled server or network. Only a server that responds has nothing to send. */
@@ -89,7 +72,7 @@ static void on_end_quiet(void *arg)
 	struct subscription *s = arg;
 
 	s->probing = true;
-	sc_client_ping(s->client);
+	sc_client_ping(s->pipe.client);
 }
 
 static void on_end_settled(void *arg)
@@ -122,7 +105,7 @@ static void on_server_busy(void *arg)
 static void watch_rows(struct subscription *s, bool on)
 {
 	on = on && !sc_catchup_active(s->catchup);
-	sc_delivery_watch(s->delivery, on);
+	sc_pipe_watch(&s->pipe, on);
 	stop_end_timers(s);
 	if (on && sc_session_greeted(s->session) && sc_session_awaits_end(s->session) &&
 	    !sc_session_row_due(s->session))
@@ -135,7 +118,7 @@ static void pause_rows(struct subscription *s)
 	if (sc_catchup_active(s->catchup))
 		sc_catchup_pause(s->catchup);
 	else
-		sc_client_pause(s->client);
+		sc_client_pause(s->pipe.client);
 	watch_rows(s, false);
 }
 
@@ -143,24 +126,23 @@ static void resume_rows(struct subscription *s)
 {
 	if (sc_catchup_active(s->catchup))
 		sc_catchup_resume(s->catchup);
-	sc_client_resume(s->client);
+	sc_client_resume(s->pipe.client);
 	watch_rows(s, true);
 }
 
 static bool rows_paused(const struct subscription *s)
 {
 	return sc_catchup_active(s->catchup) ? sc_catchup_paused(s->catchup)
-					     : sc_client_paused(s->client);
+					     : sc_client_paused(s->pipe.client);
 }
 
 static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct subscription *s = arg;
 
-	sc_ending_place(s->ending, "at stream", opened->place); /* the session knows no server */
+	s->pipe.silent = s->peeking && s->verifying;
+	sc_pipe_opened(&s->pipe, opened, "at stream");
 	sc_session_connected(s->session);
-	if (!s->peeking || !s->verifying)
-		sc_events_connected(s->events, opened);
 }
 
 static int deliver(struct subscription *s, const struct sc_data *row, struct sc_err *err)
@@ -178,8 +160,8 @@ static void look_on(struct subscription *s)
 {
 	report_gap(s);
 	if (sc_session_finished(s->session))
-		sc_ending_begin(s->ending);
-	else if (sc_delivery_full(s->delivery))
+		sc_pipe_end(&s->pipe);
+	else if (sc_pipe_full(&s->pipe))
 		pause_rows(s);
 }
 
@@ -201,7 +183,8 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 	if (!cursor)
 		return 0;
 	if (!g->durable) {
-		sc_events_warning(s->events, "the stream has no log, so --cursor cannot resume it");
+		sc_events_warning(s->pipe.events,
+				  "the stream has no log, so --cursor cannot resume it");
 	} else if (g->has_end && sc_cursor_value(cursor, &saved) && saved >= g->end_offset) {
 		sc_err_set(err, SC_E_REFUSED, "cannot resume",
 			   "the cursor holds offset %llu, which the log has not reached (ahead)",
@@ -230,12 +213,12 @@ static void peek(struct subscription *s, const struct sc_client_message *message
 	struct sc_err err;
 
 	if (sc_session_peeked(s->session, message->payload, message->binary, &err) < 0) {
-		sc_ending_give_up(s->ending, &err);
+		sc_pipe_give_up(&s->pipe, &err);
 		return;
 	}
 	s->peeking = false;
 	s->peeked = true;
-	sc_client_reconnect(s->client); /* on_ended knows what comes next */
+	sc_client_reconnect(s->pipe.client); /* on_ended knows what comes next */
 }
 
 static void on_message(void *arg, const struct sc_client_message *message)
@@ -246,7 +229,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 	struct sc_err err;
 	int rc;
 
-	if (ending(s) || sc_ending_has_failed(s->ending) || s->peeked)
+	if (s->pipe.ending || s->pipe.err.code || s->peeked)
 		return;
 	if (s->peeking) {
 		peek(s, message);
@@ -256,19 +239,19 @@ static void on_message(void *arg, const struct sc_client_message *message)
 	if (rc == 0 && step == SC_STEP_GREETED && s->catchup && sc_catchup_located(s->catchup) &&
 	    sc_session_rewind(s->session)) {
 		s->peeked = s->asked = true;
-		sc_client_reconnect(s->client); /* on_ended opens the archive */
+		sc_client_reconnect(s->pipe.client); /* on_ended opens the archive */
 		return;
 	}
 	if (rc == 0 && step == SC_STEP_GREETED) {
 		s->asked = false;
-		sc_client_expect_silence(s->client);
+		sc_client_expect_silence(s->pipe.client);
 		rc = save_start(s, sc_session_resume(s->session), &err);
 	} else if (rc == 0 && step == SC_STEP_ROW) {
-		sc_client_proved(s->client);
+		sc_client_proved(s->pipe.client);
 		rc = deliver(s, &row, &err);
 	}
 	if (rc < 0) {
-		sc_ending_give_up(s->ending, &err);
+		sc_pipe_give_up(&s->pipe, &err);
 		return;
 	}
 	look_on(s);
@@ -278,9 +261,9 @@ static void on_batch(void *arg)
 {
 	struct subscription *s = arg;
 
-	if (!sc_delivery_flush(s->delivery) || ending(s))
+	if (!sc_sink_push(s->pipe.sink) || s->pipe.ending)
 		return;
-	if (rows_paused(s) && !sc_delivery_full(s->delivery))
+	if (rows_paused(s) && !sc_pipe_full(&s->pipe))
 		resume_rows(s);
 	else
 		watch_rows(s, !rows_paused(s));
@@ -297,19 +280,7 @@ static int aim(struct subscription *s, struct sc_err *err)
 	if (sc_bytes_put(&s->full, s->url.data, s->url.len) < 0 ||
 	    sc_bytes_put(&s->full, s->target.data, s->target.len) < 0 || !sc_bytes_str(&s->full))
 		return sc_err_nomem(err, "cannot subscribe");
-	return s->client ? sc_client_set_url(s->client, s->full.data, err) : 0;
-}
-
-/* The same fault of the peer again and again at the same row (one that is larger than we take,
- * say): it will not go away. */
-static bool stuck(struct subscription *s, const struct sc_err *err)
-{
-	if (!err || err->code != SC_E_PROTOCOL)
-		return false;
-	if (sc_session_rows(s->session) != s->fault_rows)
-		s->faults = 0;
-	s->fault_rows = sc_session_rows(s->session);
-	return ++s->faults >= FAULTS_MAX;
+	return s->pipe.client ? sc_client_set_url(s->pipe.client, s->full.data, err) : 0;
 }
 
 /* The server does not go back so far: to the archive, once it is known where that is and
@@ -360,12 +331,12 @@ static enum sc_client_next judge(struct subscription *s, const struct sc_client_
 		rc = cursor_ahead(s, ended) ? advise_new_cursor(s, &err) : err.code;
 	s->served |= verdict != SC_VERDICT_AGAIN || ended->close_code == SC_CLOSE_NOT_REPLAYABLE;
 	if (rc == 0 && err.code && verdict == SC_VERDICT_AGAIN) {
-		sc_events_slow(s->events, &err, sc_session_resume(s->session));
+		sc_events_slow(s->pipe.events, &err, sc_session_resume(s->session));
 		if (ended->wait_ms < 0) /* no retry is left: being too slow is the cause */
 			rc = err.code;
 	}
 	if (rc < 0)
-		sc_ending_give_up(s->ending, &err); /* what came before it is still delivered */
+		sc_pipe_give_up(&s->pipe, &err); /* what came before it is still delivered */
 	else if (verdict == SC_VERDICT_END)
 		end_exhausted(s);
 	return next;
@@ -375,26 +346,20 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 {
 	struct subscription *s = arg;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
-	struct sc_client_ended told = *ended;
-	bool verified = s->peeked && s->verifying;
 	struct sc_err refused;
 
+	s->pipe.silent = s->peeked && s->verifying;
 	stop_end_timers(s);
 	if (!s->answered)
-		sc_delivery_watch(s->delivery, true);
+		sc_pipe_watch(&s->pipe, true);
 	s->answered = true;
-	if (!ending(s) && ended->was_open && stuck(s, ended->err))
-		sc_ending_give_up(s->ending, ended->err);
+	sc_pipe_check_stuck(&s->pipe, ended, sc_session_rows(s->session));
 	refused = *ended->err;
-	if (!ending(s) && !ended->was_open && sc_protocol_other(ended->headers, &refused))
-		sc_ending_give_up(s->ending, &refused);
-	if (!ending(s))
+	if (!s->pipe.ending && !ended->was_open && sc_protocol_other(ended->headers, &refused))
+		sc_pipe_give_up(&s->pipe, &refused);
+	if (!s->pipe.ending)
 		next = judge(s, ended);
-	if (ending(s) || next != SC_CLIENT_STANDARD)
-		told.wait_ms = -1; /* whatever the policy would do */
-	if (!verified)
-		sc_events_ended(s->events, &told, sc_session_resume(s->session));
-	return ending(s) ? SC_CLIENT_END : next;
+	return sc_pipe_ended(&s->pipe, ended, next, sc_session_resume(s->session));
 }
 
 static int on_archived(void *arg, enum sc_session_step step, const struct sc_data *row,
@@ -420,14 +385,14 @@ static void on_caught_up(void *arg, const struct sc_err *err)
 	struct sc_err late;
 
 	report_gap(s);
-	if (ending(s))
+	if (s->pipe.ending)
 		return;
 	if (err->code && !sc_session_cancel_rewind(s->session)) {
-		sc_ending_give_up(s->ending, err);
+		sc_pipe_give_up(&s->pipe, err);
 	} else if (aim(s, &late) < 0) {
-		sc_ending_give_up(s->ending, &late);
+		sc_pipe_give_up(&s->pipe, &late);
 	} else {
-		sc_client_reconnect(s->client);
+		sc_client_reconnect(s->pipe.client);
 		watch_rows(s, true);
 	}
 }
@@ -440,12 +405,7 @@ static void on_finished(void *arg, const struct sc_err *err)
 	if (why.code && sc_session_resume(s->session))
 		sc_err_field_u64(&why, "resume", sc_session_resume(s->session));
 	watch_rows(s, false);
-	sc_delivery_closed(s->delivery, &why);
-}
-
-static void on_warning(void *arg, const char *text)
-{
-	sc_events_warning(((struct subscription *)arg)->events, text);
+	sc_pipe_finished(&s->pipe, &why);
 }
 
 static void on_room(void *arg)
@@ -498,7 +458,7 @@ static int set_up_session(struct subscription *s, struct sc_err *err)
 			rc = sc_opt_clash(err, "cannot use --start", "the URL specifies an offset",
 					  "remove one of them");
 		else
-			sc_delivery_override(s->delivery, s->events);
+			sc_delivery_override(s->delivery);
 	}
 	if (rc == 0)
 		rc = aim(s, err);
@@ -517,14 +477,14 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 		.arg = s,
 	};
 
-	return s->o->session.rounds
-		       ? sc_catchup_new(s->loop, &o, s->session, s->events, &s->catchup, err)
-		       : 0;
+	return s->o->session.rounds ? sc_catchup_new(s->pipe.loop, &o, s->session, s->pipe.events,
+						     &s->catchup, err)
+				    : 0;
 }
 
 static int set_up(struct subscription *s, struct sc_err *err)
 {
-	static const struct sc_delivery_hooks delivery = { .ending = on_ending, .room = on_room };
+	static const struct sc_delivery_hooks delivery = { .room = on_room };
 	static const struct sc_client_hooks hooks = {
 		.opened = on_opened,
 		.message = on_message,
@@ -533,52 +493,43 @@ static int set_up(struct subscription *s, struct sc_err *err)
 		.busy = on_server_busy,
 		.ended = on_ended,
 		.finished = on_finished,
-		.warning = on_warning,
 	};
 	struct sc_client_options connection = s->o->connection;
-	int rc = sc_events_open(&s->o->events, &s->events, err);
+	int rc = sc_pipe_open(&s->pipe, &s->o->events, on_ending, err);
 
 	if (rc == 0)
-		rc = sc_loop_new(&s->loop, err);
+		rc = sc_delivery_new(&s->pipe, &s->o->delivery, &delivery, &s->delivery, err);
 	if (rc == 0)
-		rc = sc_delivery_new(s->loop, &s->o->delivery, &delivery, s, &s->delivery, err);
-	if (rc < 0)
-		return rc;
-	s->ending = sc_delivery_ending(s->delivery);
-	rc = set_up_session(s, err);
+		rc = set_up_session(s, err);
 	if (rc == 0)
-		rc = sc_timer_new(s->loop, on_end_quiet, s, &s->end_timer, err);
+		rc = sc_timer_new(s->pipe.loop, on_end_quiet, s, &s->end_timer, err);
 	if (rc == 0)
-		rc = sc_timer_new(s->loop, on_end_settled, s, &s->settle_timer, err);
+		rc = sc_timer_new(s->pipe.loop, on_end_settled, s, &s->settle_timer, err);
 	if (rc == 0)
 		rc = set_up_catchup(s, err);
 	connection.url = s->full.data;
 	if (rc == 0)
-		rc = sc_client_new(s->loop, &connection, &hooks, s, &s->client, err);
+		rc = sc_pipe_connect(&s->pipe, &connection, &hooks, err);
 	return rc;
 }
 
 static void tear_down(struct subscription *s)
 {
-	sc_client_free(s->client);
 	sc_catchup_free(s->catchup);
-	sc_timer_free(s->settle_timer);
-	sc_timer_free(s->end_timer);
+	sc_pipe_done(&s->pipe);
 	sc_session_free(s->session);
 	sc_delivery_free(s->delivery);
-	sc_loop_free(s->loop);
-	sc_events_close(s->events);
 	sc_bytes_done(&s->url);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
 }
 
 /* The subscription stopped by itself without an error. Did it get what was asked for? */
-static int check_complete(const struct subscription *s, struct sc_err *err)
+static int check_complete(struct subscription *s, struct sc_err *err)
 {
 	struct sc_err why;
 
-	if (sc_client_check_reached(s->client, err) < 0)
+	if (sc_client_check_reached(s->pipe.client, err) < 0)
 		return SC_E_UNAVAILABLE;
 	if (!s->served) {
 		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot subscribe",
@@ -592,8 +543,8 @@ static int check_complete(const struct subscription *s, struct sc_err *err)
 	} else {
 		return 0;
 	}
-	sc_ending_note(s->ending, &why);
-	return sc_ending_result(s->ending, err);
+	sc_pipe_note(&s->pipe, &why);
+	return sc_pipe_result(&s->pipe, err);
 }
 
 int sc_subscription_run(const struct sc_subscription_options *options,
@@ -608,10 +559,10 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 	sc_bytes_init(&s.full, 2 << 20);
 	rc = set_up(&s, err);
 	if (rc == 0) {
-		sc_delivery_await(s.delivery, options->connection.upgrade_ms);
+		sc_pipe_await(&s.pipe, options->connection.upgrade_ms);
 		rc = sc_delivery_run(s.delivery, err);
 		report_gap(&s);
-		if (rc == 0 && !sc_ending_signo(s.ending))
+		if (rc == 0 && !s.pipe.signo)
 			rc = check_complete(&s, err);
 		*ret_result = (struct sc_subscription_result){
 			.rows = sc_session_rows(s.session),
@@ -619,10 +570,10 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 			.last = sc_session_last(s.session),
 			.resume = sc_session_resume(s.session),
 			.undelivered = sc_delivery_undelivered(s.delivery),
-			.signo = sc_ending_signo(s.ending),
+			.signo = s.pipe.signo,
 		};
 		if (!sc_session_finished(s.session))
-			ret_result->undelivered += sc_client_undelivered(s.client);
+			ret_result->undelivered += sc_client_undelivered(s.pipe.client);
 		if (ret_result->undelivered)
 			ret_result->unfinished = sc_delivery_unfinished(s.delivery);
 	}

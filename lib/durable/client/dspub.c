@@ -12,41 +12,12 @@
 
 static const char tried[] = "cannot publish";
 
-static bool ending(const struct sc_dspub *p)
-{
-	return sc_ending_is_begun(p->ending);
-}
-
-static void close_connection(struct sc_dspub *p)
-{
-	if (p->closing)
-		return;
-	p->closing = true;
-	sc_timer_stop(p->later_timer);
-	sc_timer_stop(p->answer_timer);
-	sc_client_close(p->client, 1000, "");
-}
-
 static void on_ending(void *arg)
 {
 	struct sc_dspub *p = arg;
 
 	if (!p->asking)
-		close_connection(p);
-}
-
-/* Nothing more is taken in. NOW: nor is an answer waited for. */
-void sc_dspub_begin_end(struct sc_dspub *p, bool now)
-{
-	sc_ending_begin(p->ending);
-	if (now)
-		close_connection(p);
-}
-
-void sc_dspub_give_up(struct sc_dspub *p, const struct sc_err *err)
-{
-	sc_ending_note(p->ending, err);
-	sc_dspub_begin_end(p, true);
+		sc_pipe_close(&p->pipe);
 }
 
 /* A producer of the first run, or one that takes over, needs an epoch above all before: time is. */
@@ -70,24 +41,7 @@ static int choose_epoch(struct sc_dspub *p, struct sc_err *err)
 	return 0;
 }
 
-int sc_dspub_make_post(struct sc_dspub *p, bool json, struct sc_err *err)
-{
-	struct sc_dspost_options o = { .batch = p->o->batch, .json = json, .state = p->state };
-
-	if (p->post)
-		return 0;
-	if (p->o->producer)
-		sc_pubrow_stored(sc_publines_rows(p->lines), p->state.after);
-	return sc_dspost_new(&o, &p->post, err);
-}
-
 /* Requests. */
-
-/* What may have been stored may not be sent again. */
-bool sc_dspub_in_doubt(const struct sc_dspub *p)
-{
-	return !p->o->producer && !p->o->again && p->d->seq != SC_DSPUB_SEQ_SKIP;
-}
 
 static void put_who(struct sc_dspub *p)
 {
@@ -138,26 +92,25 @@ static void ask(struct sc_dspub *p)
 	struct sc_err err;
 	int rc;
 
-	if (p->asking || p->closing || !sc_client_is_open(p->client) ||
+	if (p->asking || p->pipe.closing || !sc_client_is_open(p->pipe.client) ||
 	    sc_timer_runs(p->later_timer))
 		return;
 	method = method_of(p, &body);
 	sc_bytes_clear(&p->request);
-	rc = sc_client_head(p->client, method, sc_span(p->target.data, p->target.len),
+	rc = sc_client_head(p->pipe.client, method, sc_span(p->target.data, p->target.len),
 			    sc_span(p->fields.data, p->fields.len), &p->request, &err);
 	if (rc == 0 && sc_bytes_put(&p->request, body.data, body.len) < 0)
 		rc = sc_err_nomem(&err, tried);
 	if (rc == 0)
-		rc = sc_client_send(p->client, sc_span(p->request.data, p->request.len), true,
+		rc = sc_client_send(p->pipe.client, sc_span(p->request.data, p->request.len), true,
 				    &err);
 	if (rc < 0) {
-		sc_dspub_give_up(p, &err);
+		sc_pipe_give_up(&p->pipe, &err);
 		return;
 	}
 	sc_httpanswer_begin(&p->answer, p->step == STEP_LOOK);
 	p->words_len = 0;
 	p->asking = true;
-	p->headed = false;
 	sc_timer_start(p->answer_timer, ANSWER_MS);
 }
 
@@ -167,7 +120,7 @@ static void on_late(void *arg)
 	struct sc_err err;
 
 	sc_err_set(&err, SC_E_TIMEOUT, tried, "the server did not respond within %d ms", ANSWER_MS);
-	sc_client_abort(p->client, &err);
+	sc_client_abort(p->pipe.client, &err);
 }
 
 static void on_later(void *arg)
@@ -182,17 +135,12 @@ static void take_lines(struct sc_dspub *p)
 	struct sc_publines_row row;
 	struct sc_err err;
 
-	while (!ending(p) && !sc_dspost_full(p->post) && !sc_publines_full(p->lines) &&
+	while (!p->pipe.ending && !sc_dspost_full(p->post) && !sc_pipe_full(&p->pipe) &&
 	       sc_publines_take(p->lines, &row))
 		if (sc_dspost_put(p->post, row.text, row.line, row.number, &err) < 0)
 			sc_publines_refuse(p->lines, &err); /* what stands before it is published */
 	sc_publines_want(p->lines,
-			 !ending(p) && !sc_dspost_full(p->post) && !sc_publines_full(p->lines));
-}
-
-static void on_ready(void *arg)
-{
-	sc_dspub_next(arg);
+			 !p->pipe.ending && !sc_dspost_full(p->post) && !sc_pipe_full(&p->pipe));
 }
 
 static bool refused(const struct sc_dspub *p)
@@ -205,28 +153,29 @@ static void all_stored(struct sc_dspub *p)
 {
 	struct sc_err err;
 
-	if (!refused(p) && !ending(p) && sc_dspost_ended(p->post, &err) < 0) {
-		sc_dspub_give_up(p, &err);
+	if (!refused(p) && !p->pipe.ending && sc_dspost_ended(p->post, &err) < 0) {
+		sc_pipe_give_up(&p->pipe, &err);
 		return;
 	}
 	if (sc_dspub_save_state(p, &err) < 0) {
-		sc_dspub_give_up(p, &err);
-	} else if (p->d->close && p->step != STEP_CLOSE && !ending(p) && !refused(p)) {
+		sc_pipe_give_up(&p->pipe, &err);
+	} else if (p->d->close && p->step != STEP_CLOSE && !p->pipe.ending && !refused(p)) {
 		p->step = STEP_CLOSE;
 		ask(p);
 	} else {
-		sc_dspub_begin_end(p, true);
+		sc_pipe_close(&p->pipe);
 	}
 }
 
 /* What is to be done now? */
-void sc_dspub_next(struct sc_dspub *p)
+static void next(void *arg)
 {
+	struct sc_dspub *p = arg;
 	struct sc_span body;
 	struct sc_err err;
 	int rc;
 
-	if (p->closing)
+	if (p->pipe.closing)
 		return;
 	if (p->step != STEP_POST) {
 		ask(p);
@@ -240,11 +189,11 @@ void sc_dspub_next(struct sc_dspub *p)
 		if (rc == 1 && sc_dspub_save_state(p, &err) < 0)
 			rc = err.code;
 		if (rc < 0) {
-			sc_dspub_give_up(p, &err);
+			sc_pipe_give_up(&p->pipe, &err);
 			return;
 		}
 		if (rc == 0) {
-			if (ending(p) || refused(p) || sc_publines_ended(p->lines))
+			if (p->pipe.ending || refused(p) || sc_input_ended(p->pipe.input))
 				all_stored(p);
 			return;
 		}
@@ -253,26 +202,40 @@ void sc_dspub_next(struct sc_dspub *p)
 	ask(p);
 }
 
+static void answered(struct sc_dspub *p)
+{
+	struct sc_err err;
+
+	p->asking = false;
+	sc_timer_stop(p->answer_timer);
+	if (sc_dspub_answered(p, &err) < 0)
+		sc_pipe_give_up(&p->pipe, &err);
+	else if (p->answer.closes && !p->pipe.closing)
+		sc_pipe_reconnect(&p->pipe);
+	else
+		next(p);
+}
+
 static void on_message(void *arg, const struct sc_client_message *m)
 {
 	struct sc_dspub *p = arg;
 	size_t at = 0, used;
 	struct sc_err err;
 
-	while (!p->closing) {
+	while (!p->pipe.closing) {
 		enum sc_httpanswer_step step;
 		struct sc_span piece;
 
 		if (!p->asking) {
 			if (at < m->payload.len) {
 				sc_err_set(&err, SC_E_PROTOCOL, tried, "more than an answer came");
-				sc_dspub_give_up(p, &err);
+				sc_pipe_give_up(&p->pipe, &err);
 			}
 			return;
 		}
 		if (sc_httpanswer_read(&p->answer, m->payload.data + at, m->payload.len - at, &used,
 				       &step, &piece, &err) < 0) {
-			sc_dspub_give_up(p, &err);
+			sc_pipe_give_up(&p->pipe, &err);
 			return;
 		}
 		at += used;
@@ -281,7 +244,7 @@ static void on_message(void *arg, const struct sc_client_message *m)
 		if (step == SC_ANSWER_BODY && p->answer.head.status >= 300)
 			sc_dspub_keep_words(p, piece);
 		if (step == SC_ANSWER_DONE)
-			sc_dspub_answered(p);
+			answered(p);
 	}
 }
 
@@ -289,65 +252,37 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_dspub *p = arg;
 
-	sc_ending_place(p->ending, "to stream", opened->place);
-	if (!p->reconnects)
-		sc_events_connected(p->events, opened);
-	p->reconnects = false;
-	sc_dspub_next(p);
+	sc_pipe_opened(&p->pipe, opened, "to stream");
+	next(p);
 }
 
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
 {
 	struct sc_dspub *p = arg;
-	struct sc_client_ended told = *ended;
 	bool was_asking = p->asking;
 	struct sc_err err;
 
 	sc_timer_stop(p->answer_timer);
 	p->asking = false;
-	if (p->reconnects)
+	if (p->pipe.silent)
 		return SC_CLIENT_STANDARD;
-	if (!p->closing && ended->was_open && was_asking && sc_httpanswer_ends(&p->answer)) {
-		p->reconnects = true; /* its body was up to the end of the connection */
-		sc_dspub_answered(p);
-		return p->closing ? SC_CLIENT_END : SC_CLIENT_AT_ONCE;
+	if (!p->pipe.closing && ended->was_open && was_asking && sc_httpanswer_ends(&p->answer)) {
+		p->pipe.silent = true; /* its body was up to the end of the connection */
+		answered(p);
+		return p->pipe.closing ? SC_CLIENT_END : SC_CLIENT_AT_ONCE;
 	}
-	if (!p->closing && ended->was_open && !was_asking && !ending(p)) {
-		p->reconnects = true; /* an idle connection may be closed at any time */
+	if (!p->pipe.closing && ended->was_open && !was_asking && !p->pipe.ending) {
+		p->pipe.silent = true; /* an idle connection may be closed at any time */
 		return SC_CLIENT_AT_ONCE;
 	}
-	if (!p->closing && was_asking && p->step == STEP_POST && sc_dspub_in_doubt(p)) {
+	if (!p->pipe.closing && was_asking && p->step == STEP_POST && sc_dspub_in_doubt(p)) {
 		sc_dspost_doubt(p->post, &err);
-		p->closing = true;
-		sc_ending_give_up(p->ending, &err);
+		sc_pipe_give_up(&p->pipe, &err);
 	}
 	p->sent_before |= was_asking && p->step == STEP_POST;
-	if (ending(p))
-		p->closing = true;
-	if (p->closing)
-		told.wait_ms = -1;
-	sc_events_ended(p->events, &told, 0);
-	return p->closing ? SC_CLIENT_END : SC_CLIENT_STANDARD;
-}
-
-static void on_finished(void *arg, const struct sc_err *err)
-{
-	struct sc_dspub *p = arg;
-
-	if (!p->closing && err->code)
-		sc_ending_note(p->ending, err);
-	p->closing = true;
-	sc_publines_closed(p->lines);
-}
-
-static void on_warning(void *arg, const char *text)
-{
-	sc_events_warning(((struct sc_dspub *)arg)->events, text);
-}
-
-static void on_room(void *arg)
-{
-	sc_dspub_next(arg);
+	if (p->pipe.ending)
+		sc_pipe_close(&p->pipe);
+	return sc_pipe_ended(&p->pipe, ended, SC_CLIENT_STANDARD, 0);
 }
 
 /* Setting up. */
@@ -369,25 +304,22 @@ static int set_up_client(struct sc_dspub *p, struct sc_err *err)
 		.opened = on_opened,
 		.message = on_message,
 		.ended = on_ended,
-		.finished = on_finished,
-		.warning = on_warning,
 	};
 	struct sc_client_options connection = p->o->connection;
 
 	connection.raw = true;
 	/* the last run's request may be larger than --batch makes them now */
 	connection.send_max = SIZE_MAX / 8;
-	return sc_client_new(p->loop, &connection, &hooks, p, &p->client, err);
+	return sc_pipe_connect(&p->pipe, &connection, &hooks, err);
 }
 
 static int set_up(struct sc_dspub *p, struct sc_err *err)
 {
 	static const struct sc_publines_hooks lines = {
-		.ending = on_ending,
-		.ready = on_ready,
-		.room = on_room,
+		.ready = next,
+		.room = next,
 	};
-	int rc = sc_events_open(&p->o->events, &p->events, err);
+	int rc = sc_pipe_open(&p->pipe, &p->o->events, on_ending, err);
 
 	if (rc == 0)
 		rc = set_up_target(p, err);
@@ -396,16 +328,13 @@ static int set_up(struct sc_dspub *p, struct sc_err *err)
 	if (rc == 0)
 		rc = choose_epoch(p, err);
 	if (rc == 0)
-		rc = sc_loop_new(&p->loop, err);
+		rc = sc_timer_new(p->pipe.loop, on_late, p, &p->answer_timer, err);
 	if (rc == 0)
-		rc = sc_timer_new(p->loop, on_late, p, &p->answer_timer, err);
+		rc = sc_timer_new(p->pipe.loop, on_later, p, &p->later_timer, err);
 	if (rc == 0)
-		rc = sc_timer_new(p->loop, on_later, p, &p->later_timer, err);
-	if (rc == 0)
-		rc = sc_publines_new(p->loop, p->o, &lines, p, &p->lines, err);
+		rc = sc_publines_new(&p->pipe, p->o, &lines, &p->lines, err);
 	if (rc < 0)
 		return rc;
-	p->ending = sc_publines_ending(p->lines);
 	p->result = sc_publines_result(p->lines);
 	p->step = p->d->create ? STEP_CREATE : STEP_LOOK;
 	return set_up_client(p, err);
@@ -413,14 +342,10 @@ static int set_up(struct sc_dspub *p, struct sc_err *err)
 
 static void tear_down(struct sc_dspub *p)
 {
-	sc_client_free(p->client);
+	sc_pipe_done(&p->pipe);
 	sc_publines_free(p->lines);
-	sc_timer_free(p->later_timer);
-	sc_timer_free(p->answer_timer);
-	sc_loop_free(p->loop);
 	sc_dspost_free(p->post);
 	sc_cursor_close(p->state_lock);
-	sc_events_close(p->events);
 	sc_httpanswer_done(&p->answer);
 	if (p->request.data)
 		explicit_bzero(p->request.data, p->request.cap); /* it may hold a password */
@@ -439,7 +364,7 @@ static void tell_doubt(struct sc_dspub *p)
 	if (!p->post || !sc_dspost_open(p->post))
 		return;
 	sc_dspost_lines(p->post, &first, &last);
-	sc_events_in_doubt(p->events, first, last);
+	sc_events_in_doubt(p->pipe.events, first, last);
 }
 
 int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_result *ret_result,
@@ -456,12 +381,9 @@ int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_r
 	sc_bytes_init(&p.fields, 1 << 17);
 	rc = set_up(&p, err);
 	if (rc == 0)
-		rc = sc_loop_run(p.loop, err);
-	if (rc == 0) {
-		rc = sc_ending_result(p.ending, err);
-		if (rc == 0)
-			tell_doubt(&p);
-	}
+		rc = sc_pipe_run(&p.pipe, err);
+	if (rc == 0)
+		tell_doubt(&p);
 	if (p.lines)
 		sc_publines_finish(p.lines, p.post ? sc_dspost_oldest_line(p.post) : 0, ret_result);
 	tear_down(&p);

@@ -8,6 +8,23 @@
 
 static const char tried[] = "cannot publish";
 
+/* What may have been stored may not be sent again. */
+bool sc_dspub_in_doubt(const struct sc_dspub *p)
+{
+	return !p->o->producer && !p->o->again && p->d->seq != SC_DSPUB_SEQ_SKIP;
+}
+
+static int make_post(struct sc_dspub *p, bool json, struct sc_err *err)
+{
+	struct sc_dspost_options o = { .batch = p->o->batch, .json = json, .state = p->state };
+
+	if (p->post)
+		return 0;
+	if (p->o->producer)
+		sc_pubrow_stored(sc_publines_rows(p->lines), p->state.after);
+	return sc_dspost_new(&o, &p->post, err);
+}
+
 /* The rows of the request, with where they are. */
 static int print(struct sc_dspub *p, struct sc_err *err)
 {
@@ -18,7 +35,7 @@ static int print(struct sc_dspub *p, struct sc_err *err)
 		rc = sc_publines_stored(p->lines, row.text, row.position, row.number, err);
 	sc_dspost_drop(p->post);
 	sc_publines_print(p->lines);
-	(void)sc_publines_flush(p->lines);
+	(void)sc_sink_push(p->pipe.sink);
 	return rc;
 }
 
@@ -112,7 +129,7 @@ static int looked(struct sc_dspub *p, struct sc_err *err)
 	p->tail_known = told_tail(p, &p->tail);
 	rc = sc_dspub_check_state(p, err);
 	if (rc == 0)
-		rc = sc_dspub_make_post(p, json, err);
+		rc = make_post(p, json, err);
 	if (rc == 0)
 		p->step = STEP_POST;
 	return rc;
@@ -133,7 +150,7 @@ static int unexpected_duplicate(struct sc_dspub *p, struct sc_err *err)
 {
 	if (!p->d->state && p->o->rows.form != SC_PUBROW_BARE) {
 		sc_events_warning(
-			p->events,
+			p->pipe.events,
 			"the server ignored a request as a duplicate of an earlier run with this "
 			"--epoch; if the input differs, publish it with a higher --epoch");
 		return 0;
@@ -205,7 +222,7 @@ static int later(struct sc_dspub *p, struct sc_err *err)
 	sc_random(&random, sizeof(random));
 	wait = sc_client_backoff_ms(retry, p->refusals, random);
 	sc_timer_start(p->later_timer, after > wait ? after : wait);
-	sc_events_warning(p->events, err->reason);
+	sc_events_warning(p->pipe.events, err->reason);
 	return 0;
 }
 
@@ -256,41 +273,22 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 	return rc;
 }
 
-/* The answer is whole. */
-void sc_dspub_answered(struct sc_dspub *p)
+int sc_dspub_answered(struct sc_dspub *p, struct sc_err *err)
 {
-	int status = p->answer.head.status, rc = 0;
-	struct sc_err err;
-
-	p->asking = false;
-	sc_timer_stop(p->answer_timer);
-	if (status >= 300 || status < 200) {
-		rc = refused(p, &err);
-	} else {
-		p->refusals = 0;
-		if (p->step == STEP_POST || p->seq_refused)
-			sc_client_proved(p->client);
-		if (p->step == STEP_CREATE)
-			p->step = STEP_LOOK;
-		else if (p->step == STEP_LOOK)
-			rc = looked(p, &err);
-		else if (p->step == STEP_POST)
-			rc = stored(p, &err);
-		else
-			sc_dspub_begin_end(p, true);
-	}
-	if (rc < 0) {
-		sc_dspub_give_up(p, &err);
-		return;
-	}
-	if (p->closing)
-		return;
-	if (p->answer.closes) {
-		p->reconnects = true;
-		sc_client_reconnect(p->client);
-	} else {
-		sc_dspub_next(p);
-	}
+	if (p->answer.head.status >= 300 || p->answer.head.status < 200)
+		return refused(p, err);
+	p->refusals = 0;
+	if (p->step == STEP_POST || p->seq_refused)
+		sc_client_proved(p->pipe.client);
+	if (p->step == STEP_LOOK)
+		return looked(p, err);
+	if (p->step == STEP_POST)
+		return stored(p, err);
+	if (p->step == STEP_CREATE)
+		p->step = STEP_LOOK;
+	else
+		sc_pipe_close(&p->pipe);
+	return 0;
 }
 
 void sc_dspub_keep_words(struct sc_dspub *p, struct sc_span piece)

@@ -16,15 +16,15 @@ static void ask(struct sc_dssub *s)
 	int64_t limit_ms = waits ? WAITS_MS : s->o->connection.upgrade_ms;
 	struct sc_err err;
 
-	if (s->asking || sc_dssub_ending(s) || !sc_client_is_open(s->client) ||
-	    sc_timer_runs(s->later_timer) || sc_delivery_full(s->delivery))
+	if (s->asking || s->pipe.ending || !sc_client_is_open(s->pipe.client) ||
+	    sc_timer_runs(s->later_timer) || sc_pipe_full(&s->pipe))
 		return;
 	sc_bytes_clear(&s->head);
 	if (sc_dsread_target(s->read, &s->target, &err) < 0 ||
-	    sc_client_head(s->client, "GET", sc_span(s->target.data, s->target.len), lines,
+	    sc_client_head(s->pipe.client, "GET", sc_span(s->target.data, s->target.len), lines,
 			   &s->head, &err) < 0 ||
-	    sc_client_send(s->client, sc_span(s->head.data, s->head.len), true, &err) < 0) {
-		sc_ending_give_up(s->ending, &err);
+	    sc_client_send(s->pipe.client, sc_span(s->head.data, s->head.len), true, &err) < 0) {
+		sc_pipe_give_up(&s->pipe, &err);
 		return;
 	}
 	explicit_bzero(s->head.data, s->head.len);
@@ -37,7 +37,7 @@ static void ask(struct sc_dssub *s)
 	s->asked_us = sc_mono_us();
 	s->rows_before = s->result.rows;
 	if (waits)
-		sc_client_expect_silence(s->client);
+		sc_client_expect_silence(s->pipe.client);
 	if (limit_ms > 0)
 		sc_timer_start(s->answer_timer, limit_ms);
 }
@@ -47,12 +47,12 @@ void sc_dssub_late(void *arg)
 	struct sc_dssub *s = arg;
 	struct sc_err err;
 
-	if (sc_client_paused(s->client)) { /* the consumer is slow, not the server */
+	if (sc_client_paused(s->pipe.client)) { /* the consumer is slow, not the server */
 		sc_timer_start(s->answer_timer, WAITS_MS);
 		return;
 	}
 	sc_err_set(&err, SC_E_TIMEOUT, "cannot read from", "the server did not answer in time");
-	sc_client_abort(s->client, &err);
+	sc_client_abort(s->pipe.client, &err);
 }
 
 void sc_dssub_later(void *arg)
@@ -77,7 +77,7 @@ static void refuse(struct sc_dssub *s, const struct sc_err *err)
 	s->refusal = *err;
 	s->refusals++;
 	if (retry->tries >= 0 && (int64_t)s->refusals > retry->tries) {
-		sc_ending_give_up(s->ending, err);
+		sc_pipe_give_up(&s->pipe, err);
 		return;
 	}
 	sc_random(&random, sizeof(random));
@@ -85,7 +85,7 @@ static void refuse(struct sc_dssub *s, const struct sc_err *err)
 	if (after > s->wait_ms)
 		s->wait_ms = after;
 	s->refused = true;
-	sc_events_warning(s->events, err->reason);
+	sc_events_warning(s->pipe.events, err->reason);
 }
 
 /* Advice for an offset that is refused, if it came from the cursor. */
@@ -111,7 +111,7 @@ static void take_head(struct sc_dssub *s)
 		s->kind = SC_DS_NOTHING;
 		refuse(s, &err);
 	} else if (rc < 0 || sc_dssub_identify(s, &s->answer.head, &err) < 0) {
-		sc_ending_give_up(s->ending, &err);
+		sc_pipe_give_up(&s->pipe, &err);
 	} else {
 		s->refusals = 0;
 		s->served = true;
@@ -157,7 +157,7 @@ static void wait_for_end(struct sc_dssub *s)
 	sc_err_field_str(&err, "why", "other_log");
 	sc_err_next(&err, "was it made anew? begin with --offset earliest");
 	name_cursor(s, &err);
-	sc_ending_give_up(s->ending, &err);
+	sc_pipe_give_up(&s->pipe, &err);
 }
 
 /* The answer is whole. */
@@ -167,11 +167,11 @@ static void answered(struct sc_dssub *s)
 
 	s->asking = false;
 	sc_timer_stop(s->answer_timer);
-	if (sc_dssub_ending(s))
+	if (s->pipe.ending)
 		return;
 	sc_dssub_answered(s);
 	if (!s->refused)
-		sc_client_proved(s->client);
+		sc_client_proved(s->pipe.client);
 	if (s->refused)
 		sc_timer_start(s->later_timer, s->wait_ms);
 	else if (sc_dsread_back(s->read))
@@ -180,8 +180,7 @@ static void answered(struct sc_dssub *s)
 		 took_ms < QUICK_MS && !sc_dsread_finished(s->read) && s->kind != SC_DS_PAGE)
 		sc_timer_start(s->later_timer, PAUSE_MS);
 	if (s->answer.closes) {
-		s->asked_reconnect = true;
-		sc_client_reconnect(s->client);
+		sc_pipe_reconnect(&s->pipe);
 	} else {
 		ask(s);
 	}
@@ -240,12 +239,12 @@ void sc_dssub_process(struct sc_dssub *s)
 		    (s->in_at == s->in.len && !s->piece_left && s->answer.state != SC_ANSWER_OVER))
 			break;
 		if (take_some(s, &err) < 0) {
-			sc_ending_give_up(s->ending, &err);
+			sc_pipe_give_up(&s->pipe, &err);
 			break;
 		}
 		if (s->kind == SC_DS_EVENTS && sc_dsread_back(s->read)) {
-			s->asked_reconnect = true; /* what would come of it may be here already */
-			sc_client_reconnect(s->client);
+			/* what would come of it may be here already */
+			sc_pipe_reconnect(&s->pipe);
 			wait_for_end(s);
 			return;
 		}
@@ -254,14 +253,14 @@ void sc_dssub_process(struct sc_dssub *s)
 		sc_bytes_clear(&s->in);
 		s->in_at = 0;
 	}
-	if (sc_dssub_ending(s))
+	if (s->pipe.ending)
 		return;
-	if (sc_delivery_full(s->delivery)) {
-		sc_client_pause(s->client);
-		sc_delivery_watch(s->delivery, false); /* it is the consumer that is idle */
-	} else if (sc_client_paused(s->client)) {
-		sc_client_resume(s->client);
-		sc_delivery_watch(s->delivery, true);
+	if (sc_pipe_full(&s->pipe)) {
+		sc_client_pause(s->pipe.client);
+		sc_pipe_watch(&s->pipe, false); /* it is the consumer that is idle */
+	} else if (sc_client_paused(s->pipe.client)) {
+		sc_client_resume(s->pipe.client);
+		sc_pipe_watch(&s->pipe, true);
 	}
 	ask(s);
 }

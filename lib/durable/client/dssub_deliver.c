@@ -64,7 +64,7 @@ int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct
 void sc_dssub_answered(struct sc_dssub *s)
 {
 	if (!s->answered)
-		sc_delivery_watch(s->delivery, !sc_delivery_full(s->delivery));
+		sc_pipe_watch(&s->pipe, !sc_pipe_full(&s->pipe));
 	s->answered = true;
 }
 
@@ -110,7 +110,7 @@ static int deliver(struct sc_dssub *s, const struct sc_ds_message *m, struct sc_
 	int rc = 0;
 
 	s->result.rows++;
-	sc_client_proved(s->client);
+	sc_client_proved(s->pipe.client);
 	if (m->position)
 		s->result.last = s->result.resume = m->position;
 	else if (m->last)
@@ -118,7 +118,7 @@ static int deliver(struct sc_dssub *s, const struct sc_ds_message *m, struct sc_
 	if (rc == 0)
 		rc = sc_delivery_row(s->delivery, &row, key, &lines, err);
 	if (rc == 0)
-		sc_delivery_watch(s->delivery, true);
+		sc_pipe_watch(&s->pipe, true);
 	return rc;
 }
 
@@ -133,18 +133,18 @@ bool sc_dssub_deliver(struct sc_dssub *s)
 	struct sc_ds_message m;
 	struct sc_err err;
 
-	if (!sc_dssub_ending(s) && save_start(s, &err) < 0)
-		sc_ending_give_up(s->ending, &err);
-	while (!sc_dssub_ending(s) && !sc_delivery_full(s->delivery)) {
+	if (!s->pipe.ending && save_start(s, &err) < 0)
+		sc_pipe_give_up(&s->pipe, &err);
+	while (!s->pipe.ending && !sc_pipe_full(&s->pipe)) {
 		if (!sc_dsread_next(s->read, &m)) {
 			if (sc_dsread_finished(s->read))
-				sc_ending_begin(s->ending);
-			return !sc_dssub_ending(s);
+				sc_pipe_end(&s->pipe);
+			return !s->pipe.ending;
 		}
 		if (deliver(s, &m, &err) < 0)
-			sc_ending_give_up(s->ending, &err);
+			sc_pipe_give_up(&s->pipe, &err);
 		else if (enough(s))
-			sc_ending_begin(s->ending);
+			sc_pipe_end(&s->pipe);
 	}
 	return false;
 }

@@ -13,18 +13,14 @@
 
 #include "durable/client/dssub.h"
 #include "net/http/client/httpanswer.h"
-#include "net/loop/loop.h"
 
 struct sc_dssub_mark;
 
 struct sc_dssub {
+	struct sc_pipe pipe; /* first */
 	const struct sc_dssub_options *o;
-	struct sc_loop *loop;
-	struct sc_client *client;
 	struct sc_dsread *read;
 	struct sc_delivery *delivery;
-	struct sc_ending *ending; /* the delivery's */
-	struct sc_events *events;
 	struct sc_timer *answer_timer, *later_timer;
 	struct sc_httpanswer answer;
 	struct sc_sse sse;
@@ -35,15 +31,14 @@ struct sc_dssub {
 	struct sc_dssub_mark *first_mark, **end_mark;
 	uint64_t keys; /* given to offsets that are no numbers */
 	struct sc_subscription_result result;
-	bool asking, refused, page_due, asked_reconnect;
+	bool asking, refused, page_due;
 	bool answered;            /* a response is complete, or an attempt has failed */
 	bool served;              /* a request has succeeded */
 	struct sc_err refusal;    /* the last one that was retried */
 	char stream_id[128];      /* empty if the server reports none */
 	int64_t asked_us, wait_ms;
 	uint64_t rows_before;
-	unsigned refusals, faults;
-	uint64_t fault_rows;
+	unsigned refusals;
 };
 
 /* dssub_answer.c: what is there is taken as far as the consumer goes along, and the next request
@@ -67,10 +62,5 @@ void sc_dssub_answered(struct sc_dssub *s);
 /* After the run: count what was received and not delivered. */
 uint64_t sc_dssub_undelivered(struct sc_dssub *s);
 void sc_dssub_forget(struct sc_dssub *s); /* free what it keeps */
-
-static inline bool sc_dssub_ending(const struct sc_dssub *s)
-{
-	return sc_ending_is_begun(s->ending);
-}
 
 #endif

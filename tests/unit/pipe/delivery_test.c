@@ -10,7 +10,7 @@
 #include "../check.h"
 #include "base/file.h"
 
-static struct sc_loop *loop;
+static struct sc_pipe p;
 static struct sc_delivery *d;
 static struct sc_timer *timer;
 static struct sc_err err;
@@ -24,7 +24,7 @@ static void on_ending(void *arg)
 	(void)arg;
 	ended++;
 	sc_err_clear(&none);
-	sc_delivery_closed(d, &none);
+	sc_pipe_finished(&p, &none);
 }
 
 static void on_room(void *arg)
@@ -37,14 +37,14 @@ static int keep(void *arg, struct sc_cursor *cursor, uint64_t done, struct sc_er
 {
 	char text[32];
 
-	CHECK(arg == &rooms);
+	CHECK(arg == &p);
 	snprintf(text, sizeof(text), "at_%llu", (unsigned long long)done);
 	return sc_cursor_move_text(cursor, text, e);
 }
 
 static void open_all(struct sc_delivery_options o, bool texts)
 {
-	struct sc_delivery_hooks hooks = { on_ending, on_room, texts ? keep : NULL };
+	struct sc_delivery_hooks hooks = { on_room, texts ? keep : NULL };
 	char out[120];
 
 	signal(SIGPIPE, SIG_IGN);
@@ -61,8 +61,8 @@ static void open_all(struct sc_delivery_options o, bool texts)
 	o.ack_fd = -1;
 	if (!o.idle_ms)
 		o.idle_ms = -1;
-	CHECK_OK(sc_loop_new(&loop, &err), &err);
-	CHECK_OK(sc_delivery_new(loop, &o, &hooks, &rooms, &d, &err), &err);
+	CHECK_OK(sc_pipe_open(&p, &(struct sc_events_options){ .fd = -1 }, on_ending, &err), &err);
+	CHECK_OK(sc_delivery_new(&p, &o, &hooks, &d, &err), &err);
 	CHECK(sc_delivery_cursor(d) != NULL);
 }
 
@@ -73,7 +73,7 @@ static void close_all(void)
 	sc_timer_free(timer);
 	timer = NULL;
 	sc_delivery_free(d);
-	sc_loop_free(loop);
+	sc_pipe_done(&p);
 	close(fd);
 	(void)unlink(path);
 	snprintf(name, sizeof(name), "%s.lock", path);
@@ -109,13 +109,13 @@ static void check_file(const char *name, const char *want)
 static void end_now(void *arg)
 {
 	(void)arg;
-	sc_ending_begin(sc_delivery_ending(d));
+	sc_pipe_end(&p);
 }
 
 /* In the loop, after so long: what a signal or the last row does. */
 static void end_after(int64_t ms)
 {
-	CHECK_OK(sc_timer_new(loop, end_now, NULL, &timer, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, end_now, NULL, &timer, &err), &err);
 	sc_timer_start(timer, ms);
 }
 
@@ -126,7 +126,7 @@ TEST(rows_past_the_filter_and_a_cursor_behind_them)
 	CHECK_INT(put("1", 6), 0);
 	CHECK_OK(sc_delivery_skip(d, 7, &err), &err);
 	CHECK_INT(sc_delivery_lines(d), 1);
-	CHECK(sc_delivery_flush(d));
+	CHECK(sc_sink_push(p.sink));
 	end_after(1);
 	CHECK_INT(sc_delivery_run(d, &err), 0);
 	CHECK_INT(ended, 1);
@@ -139,7 +139,7 @@ TEST(a_cursor_in_the_servers_own_words)
 {
 	open_all((struct sc_delivery_options){ .payload = true }, true);
 	CHECK_INT(put("2", 5), 1);
-	CHECK(sc_delivery_flush(d));
+	CHECK(sc_sink_push(p.sink));
 	end_after(1);
 	CHECK_INT(sc_delivery_run(d, &err), 0);
 	check_file("out", "2\n");
@@ -150,7 +150,7 @@ TEST(a_cursor_in_the_servers_own_words)
 TEST(silence_ends_it)
 {
 	open_all((struct sc_delivery_options){ .idle_ms = 20 }, false);
-	sc_delivery_watch(d, true);
+	sc_pipe_watch(&p, true);
 	CHECK_INT(sc_delivery_run(d, &err), 0);
 	CHECK_INT(ended, 1);
 	close_all();
@@ -159,8 +159,8 @@ TEST(silence_ends_it)
 TEST(silence_that_rests_does_not)
 {
 	open_all((struct sc_delivery_options){ .idle_ms = 20 }, false);
-	sc_delivery_watch(d, true);
-	sc_delivery_watch(d, false);
+	sc_pipe_watch(&p, true);
+	sc_pipe_watch(&p, false);
 	end_after(100);
 	CHECK_INT(sc_delivery_run(d, &err), 0);
 	CHECK(!sc_timer_runs(timer));
@@ -173,13 +173,13 @@ static void close_now(void *arg)
 
 	(void)arg;
 	sc_err_set(&why, SC_E_UNAVAILABLE, "cannot connect to", "nobody is there");
-	sc_delivery_closed(d, &why);
+	sc_pipe_finished(&p, &why);
 }
 
 TEST(why_it_was_closed_counts)
 {
 	open_all((struct sc_delivery_options){ 0 }, false);
-	CHECK_OK(sc_timer_new(loop, close_now, NULL, &timer, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, close_now, NULL, &timer, &err), &err);
 	sc_timer_start(timer, 1);
 	CHECK_INT(sc_delivery_run(d, &err), SC_E_UNAVAILABLE);
 	CHECK_STR(err.reason, "nobody is there");
@@ -196,7 +196,7 @@ static void end_and_close(void *arg)
 TEST(why_it_was_closed_does_not_count_when_it_was_to_be)
 {
 	open_all((struct sc_delivery_options){ 0 }, false);
-	CHECK_OK(sc_timer_new(loop, end_and_close, NULL, &timer, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, end_and_close, NULL, &timer, &err), &err);
 	sc_timer_start(timer, 1);
 	CHECK_INT(sc_delivery_run(d, &err), 0);
 	CHECK_INT(ended, 1);
@@ -209,9 +209,9 @@ TEST(a_command_that_fails)
 	CHECK_INT(put("1", 5), 1);
 	CHECK_INT(put("1", 6), 1);
 	CHECK_INT(put("1", 7), 1);
-	CHECK(sc_delivery_flush(d));
+	CHECK(sc_sink_push(p.sink));
 	CHECK_INT(sc_delivery_run(d, &err), SC_E_PARTIAL);
-	CHECK(!sc_delivery_flush(d));
+	CHECK(!sc_sink_push(p.sink));
 	check_file("cursor", "5");
 	close_all();
 }

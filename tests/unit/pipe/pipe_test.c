@@ -8,9 +8,7 @@
 
 #include "../check.h"
 
-static struct sc_loop *loop;
-static struct sc_sink *sink;
-static struct sc_ending *ending;
+static struct sc_pipe p;
 static struct sc_timer *timer;
 static struct sc_err err;
 static int begun, pipes[2];
@@ -24,7 +22,7 @@ static void on_begun(void *arg)
 static void on_failed(void *arg, const struct sc_err *failed)
 {
 	(void)arg;
-	sc_ending_fail(ending, failed);
+	sc_pipe_fail(&p, failed);
 }
 
 static void open_all(int64_t drain_ms)
@@ -35,18 +33,16 @@ static void open_all(int64_t drain_ms)
 	CHECK(pipe2(pipes, O_CLOEXEC) == 0);
 	o.fd = pipes[1];
 	begun = 0;
-	CHECK_OK(sc_loop_new(&loop, &err), &err);
-	CHECK_OK(sc_sink_new(loop, &o, &sink, &err), &err);
-	CHECK_OK(sc_ending_new(loop, sink, drain_ms, on_begun, NULL, &ending, &err), &err);
+	CHECK_OK(sc_pipe_open(&p, &(struct sc_events_options){ .fd = -1 }, on_begun, &err), &err);
+	CHECK_OK(sc_sink_new(p.loop, &o, &p.sink, &err), &err);
+	p.drain_ms = drain_ms;
 }
 
 static void close_all(void)
 {
 	sc_timer_free(timer);
 	timer = NULL;
-	sc_ending_free(ending);
-	sc_sink_free(sink);
-	sc_loop_free(loop);
+	sc_pipe_done(&p);
 	close(pipes[0]);
 	close(pipes[1]);
 }
@@ -66,17 +62,44 @@ TEST(the_first_failure_counts)
 	struct sc_err got;
 
 	open_all(1000);
-	CHECK(!sc_ending_has_failed(ending));
-	CHECK_INT(sc_ending_result(ending, &got), 0);
-	sc_ending_note(ending, failure(SC_E_DATA, "cannot read", "f"));
-	CHECK(!sc_ending_is_begun(ending));
-	sc_ending_give_up(ending, failure(SC_E_PROTOCOL, "cannot go on with", NULL));
-	sc_ending_give_up(ending, failure(SC_E_IO, "cannot go on with", NULL));
-	CHECK(sc_ending_is_begun(ending) && sc_ending_has_failed(ending));
+	CHECK(!p.err.code);
+	CHECK_INT(sc_pipe_result(&p, &got), 0);
+	sc_pipe_note(&p, failure(SC_E_DATA, "cannot read", "f"));
+	CHECK(!p.ending);
+	sc_pipe_give_up(&p, failure(SC_E_PROTOCOL, "cannot go on with", NULL));
+	sc_pipe_give_up(&p, failure(SC_E_IO, "cannot go on with", NULL));
+	CHECK(p.ending && p.err.code);
 	CHECK_INT(begun, 1);
-	CHECK_INT(sc_ending_result(ending, &got), SC_E_DATA);
+	CHECK_INT(sc_pipe_result(&p, &got), SC_E_DATA);
 	CHECK_STR(got.object, "file 'f'");
-	CHECK_INT(sc_ending_result(ending, NULL), SC_E_DATA);
+	CHECK_INT(sc_pipe_result(&p, NULL), SC_E_DATA);
+	close_all();
+}
+
+static void opened(const char *place)
+{
+	struct sc_client_opened o = { .where = "h:1", .address = "", .place = place };
+
+	sc_pipe_opened(&p, &o, "at stream");
+}
+
+TEST(repeated_protocol_errors_without_progress_end_it)
+{
+	struct sc_client_ended e = {
+		.was_open = true,
+		.where = "h:1",
+		.address = "",
+		.close_reason = SC_SPAN(""),
+	};
+
+	open_all(1000);
+	e.err = failure(SC_E_PROTOCOL, "cannot read", NULL);
+	for (uint64_t i = 0; i < 6; i++)
+		sc_pipe_check_stuck(&p, &e, i / 2);
+	CHECK_INT(sc_pipe_ended(&p, &e, SC_CLIENT_STANDARD, 0), SC_CLIENT_STANDARD);
+	sc_pipe_check_stuck(&p, &e, 2);
+	CHECK_INT(sc_pipe_ended(&p, &e, SC_CLIENT_STANDARD, 0), SC_CLIENT_END);
+	CHECK_INT(sc_pipe_result(&p, NULL), SC_E_PROTOCOL);
 	close_all();
 }
 
@@ -85,22 +108,22 @@ TEST(a_failure_without_an_object_gets_the_place)
 	struct sc_err got;
 
 	open_all(1000);
-	sc_ending_place(ending, "at stream", "h:1/old");
-	sc_ending_place(ending, "at stream", "h:1/a");
-	sc_ending_note(ending, failure(SC_E_DATA, "cannot read", NULL));
-	CHECK_INT(sc_ending_result(ending, &got), SC_E_DATA);
+	opened("h:1/old");
+	opened("h:1/a");
+	sc_pipe_note(&p, failure(SC_E_DATA, "cannot read", NULL));
+	CHECK_INT(sc_pipe_result(&p, &got), SC_E_DATA);
 	CHECK_STR(got.object, "at stream 'h:1/a'");
 	close_all();
 	open_all(1000);
-	sc_ending_place(ending, "at stream", "h:1/a");
-	sc_ending_note(ending, failure(SC_E_DATA, "cannot read", "f"));
-	CHECK_INT(sc_ending_result(ending, &got), SC_E_DATA);
+	opened("h:1/a");
+	sc_pipe_note(&p, failure(SC_E_DATA, "cannot read", "f"));
+	CHECK_INT(sc_pipe_result(&p, &got), SC_E_DATA);
 	CHECK_STR(got.object, "file 'f'");
 	close_all();
 	open_all(1000);
-	sc_ending_note(ending, failure(SC_E_DATA, "cannot read", NULL));
-	sc_ending_place(ending, "at stream", "h:1/a");
-	CHECK_INT(sc_ending_result(ending, &got), SC_E_DATA);
+	sc_pipe_note(&p, failure(SC_E_DATA, "cannot read", NULL));
+	opened("h:1/a");
+	CHECK_INT(sc_pipe_result(&p, &got), SC_E_DATA);
 	CHECK_STR(got.object, "");
 	close_all();
 }
@@ -108,17 +131,16 @@ TEST(a_failure_without_an_object_gets_the_place)
 static void fail_now(void *arg)
 {
 	(void)arg;
-	sc_ending_fail(ending, failure(SC_E_IO, "cannot write", NULL));
+	sc_pipe_fail(&p, failure(SC_E_IO, "cannot write", NULL));
 }
 
 TEST(what_fails_for_good_stops_the_loop)
 {
 	open_all(1000);
-	CHECK_OK(sc_timer_new(loop, fail_now, NULL, &timer, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, fail_now, NULL, &timer, &err), &err);
 	sc_timer_start(timer, 1);
-	CHECK_OK(sc_loop_run(loop, &err), &err);
-	CHECK_INT(sc_ending_result(ending, &err), SC_E_IO);
-	CHECK(!sc_ending_is_begun(ending));
+	CHECK_INT(sc_pipe_run(&p, &err), SC_E_IO);
+	CHECK(!p.ending);
 	close_all();
 }
 
@@ -134,16 +156,16 @@ static void read_now(void *arg)
 TEST(the_consumer_takes_what_is_left)
 {
 	open_all(1);
-	CHECK_OK(sc_sink_put(sink, SC_SPAN("a\n"), 1, &err), &err);
-	CHECK_OK(sc_sink_flush(sink, &err), &err);
-	sc_sink_finish(sink);
-	CHECK_OK(sc_timer_new(loop, read_now, NULL, &timer, &err), &err);
+	CHECK_OK(sc_sink_put(p.sink, SC_SPAN("a\n"), 1, &err), &err);
+	CHECK_OK(sc_sink_flush(p.sink, &err), &err);
+	sc_sink_finish(p.sink);
+	CHECK_OK(sc_timer_new(p.loop, read_now, NULL, &timer, &err), &err);
 	sc_timer_start(timer, 100);
-	sc_ending_closed(ending);
-	CHECK_OK(sc_loop_run(loop, &err), &err);
+	sc_pipe_finished(&p, &(struct sc_err){ 0 });
+	CHECK_OK(sc_pipe_run(&p, &err), &err);
 	CHECK(!sc_timer_runs(timer));
-	CHECK_INT(sc_sink_done(sink), 1);
-	CHECK_INT(sc_ending_signo(ending), 0);
+	CHECK_INT(sc_sink_done(p.sink), 1);
+	CHECK_INT(p.signo, 0);
 	close_all();
 }
 
@@ -157,16 +179,16 @@ static void raise_now(void *arg)
 TEST(after_a_signal_it_is_waited_for_a_while)
 {
 	open_all(50);
-	CHECK_OK(sc_sink_put(sink, SC_SPAN("a\n"), 1, &err), &err);
-	CHECK_OK(sc_sink_flush(sink, &err), &err);
+	CHECK_OK(sc_sink_put(p.sink, SC_SPAN("a\n"), 1, &err), &err);
+	CHECK_OK(sc_sink_flush(p.sink, &err), &err);
 	CHECK_INT(sc_loop_signal_pending(), 0);
-	CHECK_OK(sc_timer_new(loop, raise_now, NULL, &timer, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, raise_now, NULL, &timer, &err), &err);
 	sc_timer_start(timer, 1);
-	CHECK_OK(sc_loop_run(loop, &err), &err);
-	CHECK_INT(sc_ending_signo(ending), SIGTERM);
+	CHECK_OK(sc_pipe_run(&p, &err), &err);
+	CHECK_INT(p.signo, SIGTERM);
 	CHECK_INT(begun, 1);
-	CHECK_INT(sc_ending_result(ending, &err), 0);
-	CHECK_INT(sc_sink_done(sink), 0);
+	CHECK_INT(sc_pipe_result(&p, &err), 0);
+	CHECK_INT(sc_sink_done(p.sink), 0);
 	CHECK_INT(sc_loop_signal_pending(), 0);
 	close_all();
 }
@@ -181,11 +203,11 @@ static void raise_again(void *arg)
 TEST(a_second_signal_does_not_wait_for_the_consumer)
 {
 	open_all(3600000);
-	CHECK_OK(sc_sink_put(sink, SC_SPAN("a\n"), 1, &err), &err);
-	CHECK_OK(sc_timer_new(loop, raise_again, NULL, &timer, &err), &err);
+	CHECK_OK(sc_sink_put(p.sink, SC_SPAN("a\n"), 1, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, raise_again, NULL, &timer, &err), &err);
 	sc_timer_start(timer, 1);
-	CHECK_OK(sc_loop_run(loop, &err), &err);
-	CHECK_INT(sc_ending_signo(ending), SIGTERM);
-	CHECK_INT(sc_sink_undelivered(sink), 1);
+	CHECK_OK(sc_pipe_run(&p, &err), &err);
+	CHECK_INT(p.signo, SIGTERM);
+	CHECK_INT(sc_sink_undelivered(p.sink), 1);
 	close_all();
 }

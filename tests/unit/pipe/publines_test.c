@@ -9,7 +9,7 @@
 
 #include "../check.h"
 
-static struct sc_loop *loop;
+static struct sc_pipe p;
 static struct sc_publines *l;
 static struct sc_err err;
 static int in[2], out[2], ended, left, rows;
@@ -20,7 +20,7 @@ static void on_ending(void *arg)
 {
 	(void)arg;
 	ended++;
-	sc_publines_closed(l);
+	sc_pipe_finished(&p, &(struct sc_err){ 0 });
 }
 
 static void on_left(void *arg)
@@ -41,9 +41,9 @@ static void on_ready(void *arg)
 		CHECK_OK(sc_publines_stored(l, row.text, 10 * row.number, row.number, &err), &err);
 	}
 	sc_publines_print(l);
-	(void)sc_publines_flush(l);
-	if (stops && (sc_publines_ended(l) || sc_publines_refused(l)))
-		sc_ending_begin(sc_publines_ending(l));
+	(void)sc_sink_push(p.sink);
+	if (stops && (sc_input_ended(p.input) || sc_publines_refused(l)))
+		sc_pipe_end(&p);
 }
 
 static void on_room(void *arg)
@@ -53,7 +53,7 @@ static void on_room(void *arg)
 
 static void open_all(bool lines_wanted)
 {
-	static const struct sc_publines_hooks hooks = { on_ending, on_ready, on_room, on_left };
+	static const struct sc_publines_hooks hooks = { on_ready, on_room, on_left };
 	struct sc_publication_options o = { .rows = { .form = SC_PUBROW_LINES },
 					    .connection = SC_CLIENT_OPTIONS_STANDARD };
 
@@ -64,8 +64,8 @@ static void open_all(bool lines_wanted)
 	ended = left = rows = 0;
 	numbers = 0;
 	stops = true;
-	CHECK_OK(sc_loop_new(&loop, &err), &err);
-	CHECK_OK(sc_publines_new(loop, &o, &hooks, NULL, &l, &err), &err);
+	CHECK_OK(sc_pipe_open(&p, &(struct sc_events_options){ .fd = -1 }, on_ending, &err), &err);
+	CHECK_OK(sc_publines_new(&p, &o, &hooks, &l, &err), &err);
 }
 
 static void feed(const char *text)
@@ -78,8 +78,7 @@ static void feed(const char *text)
 static int run(void)
 {
 	sc_publines_want(l, true);
-	CHECK_OK(sc_loop_run(loop, &err), &err);
-	return sc_ending_result(sc_publines_ending(l), &err);
+	return sc_pipe_run(&p, &err);
 }
 
 static void close_all(const char *want)
@@ -88,7 +87,7 @@ static void close_all(const char *want)
 	ssize_t n;
 
 	sc_publines_free(l);
-	sc_loop_free(loop);
+	sc_pipe_done(&p);
 	close(in[0]);
 	close(out[1]);
 	n = out[0] < 0 ? 0 : read(out[0], text, sizeof(text) - 1);
@@ -118,7 +117,7 @@ static void begin_reading(void)
 	CHECK(fcntl(out[0], F_SETFL, O_NONBLOCK) == 0);
 	taken_len = 0;
 	taken[0] = '\0';
-	CHECK_OK(sc_timer_new(loop, read_some, NULL, &reader, &err), &err);
+	CHECK_OK(sc_timer_new(p.loop, read_some, NULL, &reader, &err), &err);
 	sc_timer_start(reader, 1);
 }
 
@@ -166,6 +165,6 @@ TEST(a_reader_that_leaves)
 	CHECK_INT(err.errnum, EPIPE);
 	CHECK_INT(left, 1);
 	CHECK_INT(ended, 1);
-	CHECK(!sc_publines_full(l));
+	CHECK(!sc_pipe_full(&p));
 	close_all("");
 }
