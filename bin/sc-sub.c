@@ -288,7 +288,7 @@ static int check_ds(const struct opts *o, struct sc_err *err)
 static int run_ds(const struct opts *o, const struct sc_subscription_options *s,
 		  struct sc_subscription_result *result, struct sc_err *err)
 {
-	char after[SC_DS_POSITION_TEXT];
+	char after[SC_DS_OFFSET_TEXT];
 	struct sc_dssub_options d = {
 		.connection = s->connection,
 		.delivery = s->delivery,

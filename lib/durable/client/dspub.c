@@ -1,12 +1,9 @@
 /* durable/client/dspub.c: see durable/client/dspub.h. */
 #include "durable/client/dspub_internal.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "net/url.h"
 
 #define ANSWER_MS 60000 /* for an answer: a loaded server's commit takes its time */
 
@@ -16,7 +13,7 @@ static void on_ending(void *arg)
 {
 	struct sc_dspub *p = arg;
 
-	if (!p->asking)
+	if (!p->http.asking)
 		sc_pipe_close(&p->pipe);
 }
 
@@ -85,33 +82,19 @@ static const char *method_of(struct sc_dspub *p, struct sc_span *ret_body)
 	return p->step == STEP_CREATE ? "PUT" : "POST";
 }
 
-static void ask(struct sc_dspub *p)
+static void ask(void *arg)
 {
+	struct sc_dspub *p = arg;
 	struct sc_span body;
 	const char *method;
-	struct sc_err err;
-	int rc;
 
-	if (p->asking || p->pipe.closing || !sc_client_is_open(p->pipe.client) ||
-	    sc_timer_runs(p->later_timer))
+	if (!sc_dshttp_ready(&p->http))
 		return;
 	method = method_of(p, &body);
-	sc_bytes_clear(&p->request);
-	rc = sc_client_head(p->pipe.client, method, sc_span(p->target.data, p->target.len),
-			    sc_span(p->fields.data, p->fields.len), &p->request, &err);
-	if (rc == 0 && sc_bytes_put(&p->request, body.data, body.len) < 0)
-		rc = sc_err_nomem(&err, tried);
-	if (rc == 0)
-		rc = sc_client_send(p->pipe.client, sc_span(p->request.data, p->request.len), true,
-				    &err);
-	if (rc < 0) {
-		sc_pipe_give_up(&p->pipe, &err);
-		return;
-	}
-	sc_httpanswer_begin(&p->answer, p->step == STEP_LOOK);
 	p->words_len = 0;
-	p->asking = true;
-	sc_timer_start(p->answer_timer, ANSWER_MS);
+	if (sc_dshttp_send(&p->http, method, sc_span_str(p->http.url.target),
+			   sc_span(p->fields.data, p->fields.len), body))
+		sc_timer_start(p->http.answer_timer, ANSWER_MS);
 }
 
 static void on_late(void *arg)
@@ -121,11 +104,6 @@ static void on_late(void *arg)
 
 	sc_err_set(&err, SC_E_TIMEOUT, tried, "the server did not respond within %d ms", ANSWER_MS);
 	sc_client_abort(p->pipe.client, &err);
-}
-
-static void on_later(void *arg)
-{
-	ask(arg);
 }
 
 /* Input. */
@@ -182,7 +160,7 @@ static void next(void *arg)
 		return;
 	}
 	take_lines(p);
-	if (p->asking)
+	if (p->http.asking)
 		return;
 	if (!sc_dspost_open(p->post)) {
 		rc = sc_dspost_begin(p->post, &body, &err);
@@ -206,11 +184,10 @@ static void answered(struct sc_dspub *p)
 {
 	struct sc_err err;
 
-	p->asking = false;
-	sc_timer_stop(p->answer_timer);
+	sc_dshttp_end(&p->http);
 	if (sc_dspub_answered(p, &err) < 0)
 		sc_pipe_give_up(&p->pipe, &err);
-	else if (p->answer.closes && !p->pipe.closing)
+	else if (p->http.answer.closes && !p->pipe.closing)
 		sc_pipe_reconnect(&p->pipe);
 	else
 		next(p);
@@ -226,22 +203,22 @@ static void on_message(void *arg, const struct sc_client_message *m)
 		enum sc_httpanswer_step step;
 		struct sc_span piece;
 
-		if (!p->asking) {
+		if (!p->http.asking) {
 			if (at < m->payload.len) {
 				sc_err_set(&err, SC_E_PROTOCOL, tried, "more than an answer came");
 				sc_pipe_give_up(&p->pipe, &err);
 			}
 			return;
 		}
-		if (sc_httpanswer_read(&p->answer, m->payload.data + at, m->payload.len - at, &used,
-				       &step, &piece, &err) < 0) {
+		if (sc_httpanswer_read(&p->http.answer, m->payload.data + at, m->payload.len - at,
+				       &used, &step, &piece, &err) < 0) {
 			sc_pipe_give_up(&p->pipe, &err);
 			return;
 		}
 		at += used;
 		if (step == SC_ANSWER_MORE)
 			return;
-		if (step == SC_ANSWER_BODY && p->answer.head.status >= 300)
+		if (step == SC_ANSWER_BODY && p->http.answer.head.status >= 300)
 			sc_dspub_keep_words(p, piece);
 		if (step == SC_ANSWER_DONE)
 			answered(p);
@@ -259,14 +236,14 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
 {
 	struct sc_dspub *p = arg;
-	bool was_asking = p->asking;
+	bool was_asking = p->http.asking;
 	struct sc_err err;
 
-	sc_timer_stop(p->answer_timer);
-	p->asking = false;
+	sc_dshttp_end(&p->http);
 	if (p->pipe.silent)
 		return SC_CLIENT_STANDARD;
-	if (!p->pipe.closing && ended->was_open && was_asking && sc_httpanswer_ends(&p->answer)) {
+	if (!p->pipe.closing && ended->was_open && was_asking &&
+	    sc_httpanswer_ends(&p->http.answer)) {
 		p->pipe.silent = true; /* its body was up to the end of the connection */
 		answered(p);
 		return p->pipe.closing ? SC_CLIENT_END : SC_CLIENT_AT_ONCE;
@@ -286,17 +263,6 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 }
 
 /* Setting up. */
-
-static int set_up_target(struct sc_dspub *p, struct sc_err *err)
-{
-	struct sc_url url = { 0 };
-	int rc = sc_url_parse(p->o->connection.url, &url, err);
-
-	if (rc == 0 && (sc_bytes_puts(&p->target, url.target) < 0 || !sc_bytes_str(&p->target)))
-		rc = sc_err_nomem(err, tried);
-	sc_url_done(&url);
-	return rc;
-}
 
 static int set_up_client(struct sc_dspub *p, struct sc_err *err)
 {
@@ -322,15 +288,11 @@ static int set_up(struct sc_dspub *p, struct sc_err *err)
 	int rc = sc_pipe_open(&p->pipe, &p->o->events, on_ending, err);
 
 	if (rc == 0)
-		rc = set_up_target(p, err);
+		rc = sc_dshttp_open(&p->http, &p->pipe, &p->o->connection, on_late, ask, err);
 	if (rc == 0)
 		rc = sc_dspub_load_state(p, err);
 	if (rc == 0)
 		rc = choose_epoch(p, err);
-	if (rc == 0)
-		rc = sc_timer_new(p->pipe.loop, on_late, p, &p->answer_timer, err);
-	if (rc == 0)
-		rc = sc_timer_new(p->pipe.loop, on_later, p, &p->later_timer, err);
 	if (rc == 0)
 		rc = sc_publines_new(&p->pipe, p->o, &lines, &p->lines, err);
 	if (rc < 0)
@@ -346,12 +308,8 @@ static void tear_down(struct sc_dspub *p)
 	sc_publines_free(p->lines);
 	sc_dspost_free(p->post);
 	sc_cursor_close(p->state_lock);
-	sc_httpanswer_done(&p->answer);
-	if (p->request.data)
-		explicit_bzero(p->request.data, p->request.cap); /* it may hold a password */
-	sc_bytes_done(&p->target);
+	sc_dshttp_done(&p->http);
 	sc_bytes_done(&p->type);
-	sc_bytes_done(&p->request);
 	sc_bytes_done(&p->fields);
 	sc_bytes_done(&p->loaded);
 }
@@ -374,10 +332,7 @@ int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_r
 	int rc;
 
 	*ret_result = (struct sc_publication_result){ 0 };
-	sc_httpanswer_init(&p.answer);
-	sc_bytes_init(&p.target, 1 << 20);
 	sc_bytes_init(&p.type, 1 << 16);
-	sc_bytes_init(&p.request, SIZE_MAX / 8);
 	sc_bytes_init(&p.fields, 1 << 17);
 	rc = set_up(&p, err);
 	if (rc == 0)

@@ -1,6 +1,5 @@
 /* durable/client/dspub_answer.c: what is made of the answers of a Durable Streams server. */
 #include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "durable/client/dspub_internal.h"
@@ -44,13 +43,13 @@ static bool told_tail(struct sc_dspub *p, uint64_t *ret_tail)
 {
 	struct sc_span value;
 
-	return sc_httphead_find(&p->answer.head, "Stream-Next-Offset", 0, &value) &&
+	return sc_httphead_find(&p->http.answer.head, "Stream-Next-Offset", 0, &value) &&
 	       sc_ds_position(value, ret_tail);
 }
 
 static bool told_closed(const struct sc_dspub *p)
 {
-	return sc_httphead_has(&p->answer.head, "Stream-Closed", "true");
+	return sc_httphead_has(&p->http.answer.head, "Stream-Closed", "true");
 }
 
 static int closed_err(struct sc_err *err)
@@ -106,13 +105,12 @@ static int other_type(const struct sc_dspub *p, struct sc_span type, struct sc_e
 static int looked(struct sc_dspub *p, struct sc_err *err)
 {
 	struct sc_span type, end;
-	bool json;
 	int rc;
 
 	if (told_closed(p))
 		return closed_err(err);
-	if (!sc_httphead_find(&p->answer.head, "Content-Type", 0, &type) || !type.len ||
-	    !sc_httphead_find(&p->answer.head, "Stream-Next-Offset", 0, &end)) {
+	if (!sc_httphead_find(&p->http.answer.head, "Content-Type", 0, &type) || !type.len ||
+	    !sc_httphead_find(&p->http.answer.head, "Stream-Next-Offset", 0, &end)) {
 		sc_err_set(err, SC_E_PROTOCOL, tried,
 			   "the server does not say what the stream holds and where it ends");
 		return sc_err_next(err, "is this a Durable Streams server? to one of sc-serve say "
@@ -124,12 +122,10 @@ static int looked(struct sc_dspub *p, struct sc_err *err)
 	sc_bytes_clear(&p->type);
 	if (sc_bytes_put(&p->type, type.data, type.len) < 0 || !sc_bytes_str(&p->type))
 		return sc_err_nomem(err, tried);
-	json = type.len >= 16 && !strncasecmp(type.data, "application/json", 16) &&
-	       (type.len == 16 || strchr("; \t", type.data[16]));
 	p->tail_known = told_tail(p, &p->tail);
 	rc = sc_dspub_check_state(p, err);
 	if (rc == 0)
-		rc = make_post(p, json, err);
+		rc = make_post(p, sc_ds_type_is_json(type), err);
 	if (rc == 0)
 		p->step = STEP_POST;
 	return rc;
@@ -139,7 +135,8 @@ static bool told_number(const struct sc_dspub *p, const char *name, uint64_t *re
 {
 	struct sc_span value;
 
-	return sc_httphead_find(&p->answer.head, name, 0, &value) && sc_u64_parse(value, ret_value);
+	return sc_httphead_find(&p->http.answer.head, name, 0, &value) &&
+	       sc_u64_parse(value, ret_value);
 }
 
 /*
@@ -164,7 +161,7 @@ static int unexpected_duplicate(struct sc_dspub *p, struct sc_err *err)
 
 static int stored(struct sc_dspub *p, struct sc_err *err)
 {
-	bool duplicate = p->o->producer && p->answer.head.status == 204;
+	bool duplicate = p->o->producer && p->http.answer.head.status == 204;
 	uint64_t tail = 0, seq;
 	bool known = told_tail(p, &tail);
 
@@ -197,44 +194,32 @@ static int fenced(struct sc_dspub *p, uint64_t epoch, struct sc_err *err)
 	return sc_dspub_reject_state(p, err);
 }
 
-/* A refusal that may pass: the server is overloaded, or whoever runs us says so. */
-static bool may_pass(const struct sc_dspub *p, int rc)
-{
-	return rc == SC_E_BUSY ||
-	       (p->o->connection.retry.refused && (rc == SC_E_NOAUTH || rc == SC_E_NOLOG));
-}
-
 /* The same request again, with growing waits. */
 static int later(struct sc_dspub *p, struct sc_err *err)
 {
-	const struct sc_client_retry *retry = &p->o->connection.retry;
-	int64_t after = sc_httphead_retry_ms(&p->answer.head, sc_wall_us()), wait;
-	int status = p->answer.head.status;
+	int64_t after = sc_httphead_retry_ms(&p->http.answer.head, sc_wall_us()), wait;
+	int status = p->http.answer.head.status;
 	bool not_done = (status < 500 && status != 408) || (status == 503 && after >= 0);
-	uint64_t random;
 
 	if (p->step == STEP_POST && sc_dspub_in_doubt(p) && !not_done)
 		return sc_dspost_doubt(p->post, err);
-	if (retry->tries >= 0 && (int64_t)p->refusals >= retry->tries)
+	wait = sc_dshttp_backoff(&p->http, err);
+	if (wait < 0)
 		return err->code;
-	p->refusals++;
 	p->sent_before |= p->step == STEP_POST && !not_done;
-	sc_random(&random, sizeof(random));
-	wait = sc_client_backoff_ms(retry, p->refusals, random);
-	sc_timer_start(p->later_timer, after > wait ? after : wait);
-	sc_events_warning(p->pipe.events, err->reason);
+	sc_timer_start(p->http.later_timer, wait);
 	return 0;
 }
 
 static int refused(struct sc_dspub *p, struct sc_err *err)
 {
-	const struct sc_httphead *head = &p->answer.head;
+	const struct sc_httphead *head = &p->http.answer.head;
 	uint64_t number, first, last;
 	int rc = sc_ds_status_err(head, tried, err);
 
 	if (head->status == 403 && told_number(p, "Producer-Epoch", &number))
 		return fenced(p, number, err);
-	if (may_pass(p, rc))
+	if (sc_dshttp_retryable(&p->http, rc))
 		return later(p, err);
 	if (head->status == 409 && told_closed(p))
 		return closed_err(err);
@@ -275,9 +260,9 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 
 int sc_dspub_answered(struct sc_dspub *p, struct sc_err *err)
 {
-	if (p->answer.head.status >= 300 || p->answer.head.status < 200)
+	if (p->http.answer.head.status >= 300 || p->http.answer.head.status < 200)
 		return refused(p, err);
-	p->refusals = 0;
+	p->http.refusals = 0;
 	if (p->step == STEP_POST || p->seq_refused)
 		sc_client_proved(p->pipe.client);
 	if (p->step == STEP_LOOK)

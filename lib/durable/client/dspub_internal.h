@@ -11,11 +11,11 @@
 #ifndef SC_DURABLE_CLIENT_DSPUB_INTERNAL_H
 #define SC_DURABLE_CLIENT_DSPUB_INTERNAL_H
 
-#include "pipe/cursor.h"
+#include "durable/client/dshttp.h"
 #include "durable/client/dspost.h"
 #include "durable/client/dspub.h"
+#include "pipe/cursor.h"
 #include "pipe/publines.h"
-#include "net/http/client/httpanswer.h"
 
 #define SC_DSPUB_WORDS 120 /* of what a server says to a refusal */
 
@@ -30,19 +30,17 @@ struct sc_dspub {
 	struct sc_cursor *state_lock;
 	struct sc_dspost_state state;
 	bool has_state;
-	struct sc_timer *answer_timer, *later_timer;
-	struct sc_httpanswer answer;
-	struct sc_bytes target, type, request, fields;
+	struct sc_dshttp http;
+	struct sc_bytes type, fields;
 	struct sc_bytes loaded; /* the state file as it was at the start */
 	char words[SC_DSPUB_WORDS]; /* the start of a refusal's body */
 	size_t words_len;
 	enum sc_dspub_step step;
-	bool asking, epoch_tried;
+	bool epoch_tried;
 	bool tail_known;
 	bool seq_refused; /* the request, as it seems, for its Stream-Seq */
 	bool sent_before; /* it was, and no answer came: it may be stored */
 	uint64_t tail;
-	unsigned refusals;
 	struct sc_publication_result *result; /* the lines' */
 };
 

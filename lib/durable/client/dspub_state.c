@@ -42,7 +42,7 @@ int sc_dspub_load_state(struct sc_dspub *p, struct sc_err *err)
 			"end the other one, or publish as another producer with a file of its own");
 	if (rc < 0)
 		return sc_err_on(err, "state file", p->d->state);
-	rc = read_state(p->d, p->target.data, &p->loaded, &p->state, err);
+	rc = read_state(p->d, p->http.url.target, &p->loaded, &p->state, err);
 	p->has_state = rc == 1;
 	p->sent_before = p->state.last > p->state.after;
 	return rc < 0 ? rc : 0;
@@ -60,7 +60,7 @@ int sc_dspub_save_state(struct sc_dspub *p, struct sc_err *err)
 	state.end = p->tail_known ? p->tail : p->state.end;
 	memcpy(state.stream_id, p->state.stream_id, sizeof(state.stream_id));
 	sc_bytes_init(&text, STATE_MAX);
-	if (sc_dspost_state_put(&text, p->o->producer, stream_path(p->target.data), &state) < 0)
+	if (sc_dspost_state_put(&text, p->o->producer, stream_path(p->http.url.target), &state) < 0)
 		rc = sc_err_nomem(err, "cannot save the producer's state");
 	else
 		rc = sc_replace_file(p->d->state, text.data, text.len, 0666, true, err);
@@ -83,7 +83,7 @@ int sc_dspub_check_state(struct sc_dspub *p, struct sc_err *err)
 
 	if (!p->d->state)
 		return 0;
-	if (sc_httphead_find(&p->answer.head, "Sc-Stream-Id", 0, &id) &&
+	if (sc_httphead_find(&p->http.answer.head, "Sc-Stream-Id", 0, &id) &&
 	    id.len < sizeof(state->stream_id)) {
 		if (state->stream_id[0] && !sc_span_is(id, state->stream_id))
 			return other_stream(p, "it belongs to another stream with the same path",

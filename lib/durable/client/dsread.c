@@ -1,17 +1,14 @@
 /* durable/client/dsread.c: see durable/client/dsread.h. */
 #include "durable/client/dsread.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "base/base64.h"
 #include "base/file.h"
 #include "json/line.h"
 #include "json/scan.h"
 
-#define POSITION_MAX UINT64_C(9999999999999999)
 #define CURSOR_MAX 64
 #define MESSAGE_OVERHEAD 4 /* what a message counts besides its bytes */
 
@@ -24,9 +21,8 @@ struct sc_dsread {
 	enum sc_ds_live live;
 	bool until_end;
 	char offset[SC_DS_OFFSET_MAX], cursor[CURSOR_MAX];
-	bool now;  /* the offset is "now": nothing was answered yet */
 	bool tail; /* the end was reached: wait for more */
-	bool closed, finished;
+	bool finished;
 	unsigned back;
 	/* the answer at hand */
 	bool json, base64;
@@ -43,16 +39,17 @@ struct sc_dsread {
 	struct sc_json ahead; /* the next one, so that the last one is known as such */
 };
 
-void sc_ds_position_text(uint64_t position, char ret_text[SC_DS_POSITION_TEXT])
+void sc_ds_position_text(uint64_t position, char ret_text[SC_DS_OFFSET_TEXT])
 {
-	snprintf(ret_text, SC_DS_POSITION_TEXT, "%016d_%016" PRIu64, 0,
-		 position > POSITION_MAX ? POSITION_MAX : position);
+	sc_ds_offset_format(position > SC_DS_POSITION_MAX ? SC_DS_POSITION_MAX : position,
+			    ret_text);
 }
 
 bool sc_ds_position(struct sc_span offset, uint64_t *ret_position)
 {
-	return offset.len == 33 && !memcmp(offset.data, "0000000000000000_", 17) &&
-	       sc_u64_parse(sc_span(offset.data + 17, 16), ret_position);
+	enum sc_ds_offset_kind kind;
+
+	return offset.len == SC_DS_OFFSET_LEN && sc_ds_offset_parse(offset, &kind, ret_position);
 }
 
 bool sc_ds_offset_valid(struct sc_span offset)
@@ -111,7 +108,6 @@ int sc_dsread_new(const struct sc_dsread_options *o, struct sc_dsread **ret_dsre
 	r->live = o->live;
 	r->until_end = o->until_end;
 	snprintf(r->offset, sizeof(r->offset), "%s", o->offset);
-	r->now = !strcmp(o->offset, "now");
 	rc = take_target(r, o->target, err);
 	if (rc < 0) {
 		sc_dsread_free(r);
@@ -201,16 +197,6 @@ static int read_refused(const struct sc_dsread *r, const struct sc_httphead *hea
 	return rc;
 }
 
-/* A media type without its parameters, in any case. */
-static bool is_type(struct sc_span type, const char *want)
-{
-	size_t n = strlen(want);
-
-	if (type.len < n || strncasecmp(type.data, want, n))
-		return false;
-	return type.len == n || want[n - 1] == '/' || strchr("; \t", type.data[n]);
-}
-
 static int broken(struct sc_err *err, const char *reason)
 {
 	sc_err_set(err, SC_E_PROTOCOL, tried, "%s", reason);
@@ -230,8 +216,7 @@ static bool is_true(const struct sc_httphead *head, const char *name)
 {
 	struct sc_span value;
 
-	return sc_httphead_find(head, name, 0, &value) && value.len == 4 &&
-	       !strncasecmp(value.data, "true", 4);
+	return sc_httphead_find(head, name, 0, &value) && sc_ds_is_true(value);
 }
 
 static void set_cursor(struct sc_dsread *r, struct sc_span cursor)
@@ -258,11 +243,10 @@ static void move_on(struct sc_dsread *r)
 	}
 	r->back = 0;
 	memcpy(r->offset, r->next, sizeof(r->offset));
-	r->now = false;
 	if (r->up_to_date)
 		r->tail = true;
 	if (r->answer_closed)
-		r->closed = r->finished = true;
+		r->finished = true;
 	if (r->until_end && r->tail)
 		r->finished = true;
 }
@@ -277,7 +261,7 @@ int sc_dsread_head(struct sc_dsread *r, const struct sc_httphead *head,
 		return read_refused(r, head, err);
 	sc_httphead_find(head, "Content-Type", 0, &type);
 	if (head->status == 200 && r->tail && r->live == SC_DS_SSE) {
-		if (!is_type(type, "text/event-stream"))
+		if (!sc_ds_type_same(type, SC_SPAN("text/event-stream")))
 			return broken(err, "events were asked for, and something else came");
 		r->base64 = sc_httphead_find(head, "Stream-SSE-Data-Encoding", 0, &value) &&
 			    sc_span_is(value, "base64");
@@ -285,7 +269,7 @@ int sc_dsread_head(struct sc_dsread *r, const struct sc_httphead *head,
 		*ret_kind = SC_DS_EVENTS;
 		return 0;
 	}
-	r->json = is_type(type, "application/json");
+	r->json = sc_ds_type_is_json(type);
 	if (!sc_httphead_find(head, "Stream-Next-Offset", 0, &value))
 		value = sc_span("", 0);
 	rc = set_next(r, value, err);
@@ -512,9 +496,4 @@ unsigned sc_dsread_back(const struct sc_dsread *r)
 bool sc_dsread_finished(const struct sc_dsread *r)
 {
 	return r->finished && !r->more;
-}
-
-bool sc_dsread_closed(const struct sc_dsread *r)
-{
-	return r->closed;
 }

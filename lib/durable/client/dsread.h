@@ -23,14 +23,14 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "net/http/sse.h"
+#include "durable/wire/text.h"
 #include "net/http/client/httphead.h"
+#include "net/http/sse.h"
 
 #define SC_DS_OFFSET_MAX 256
-#define SC_DS_POSITION_TEXT 34
 
 /* A position as an offset, and back; false: not of that form. */
-void sc_ds_position_text(uint64_t position, char ret_text[SC_DS_POSITION_TEXT]);
+void sc_ds_position_text(uint64_t position, char ret_text[SC_DS_OFFSET_TEXT]);
 bool sc_ds_position(struct sc_span offset, uint64_t *ret_position);
 /* An offset that can stand in a query as it is. */
 bool sc_ds_offset_valid(struct sc_span offset);
@@ -76,7 +76,6 @@ struct sc_span sc_dsread_offset(const struct sc_dsread *dsread);
  * answer is not followed: what it is about may have been read already. Ask again, a while later. */
 unsigned sc_dsread_back(const struct sc_dsread *dsread);
 bool sc_dsread_finished(const struct sc_dsread *dsread); /* closed, or the end that was asked for */
-bool sc_dsread_closed(const struct sc_dsread *dsread);
 
 /* What a status other than success says, for any request to such a server; HEAD may name more. */
 int sc_ds_status_err(const struct sc_httphead *head, const char *tried, struct sc_err *err);

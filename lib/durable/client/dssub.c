@@ -1,20 +1,13 @@
 /* durable/client/dssub.c: see durable/client/dssub.h. */
 #include "durable/client/dssub_internal.h"
 
-#include <stdio.h>
 #include <string.h>
-
-#include "net/url.h"
 
 #define PAGE_ROOM (4u << 20) /* of a page, besides one message */
 
 static void on_ending(void *arg)
 {
-	struct sc_dssub *s = arg;
-
-	sc_timer_stop(s->answer_timer);
-	sc_timer_stop(s->later_timer);
-	sc_pipe_close(&s->pipe);
+	sc_pipe_close(arg);
 }
 
 /* Deliver and write until the input runs out or the consumer blocks. */
@@ -46,7 +39,7 @@ static void on_message(void *arg, const struct sc_client_message *m)
 
 	if (s->pipe.ending)
 		return;
-	if (!s->asking) {
+	if (!s->http.asking) {
 		sc_err_set(&err, SC_E_PROTOCOL, "cannot read", "more than an answer came");
 		sc_pipe_give_up(&s->pipe, &err);
 		return;
@@ -68,9 +61,9 @@ static bool ended_normally(struct sc_dssub *s, const struct sc_client_ended *end
 {
 	struct sc_err err;
 
-	if (!s->asking)
+	if (!s->http.asking)
 		return ended->was_open;
-	if (!sc_httpanswer_ends(&s->answer))
+	if (!sc_httpanswer_ends(&s->http.answer))
 		return false;
 	if (s->kind == SC_DS_EVENTS)
 		return s->result.rows > s->rows_before;
@@ -94,8 +87,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	}
 	if (!s->pipe.silent)
 		sc_pipe_check_stuck(&s->pipe, ended, s->result.rows);
-	s->asking = false;
-	sc_timer_stop(s->answer_timer);
+	sc_dshttp_end(&s->http);
 	sc_bytes_clear(&s->in);
 	s->in_at = s->piece_left = 0;
 	return sc_pipe_ended(&s->pipe, ended, next, 0);
@@ -116,26 +108,19 @@ static const char *begin_at(struct sc_dssub *s)
 
 static int set_up_read(struct sc_dssub *s, struct sc_err *err)
 {
-	struct sc_dsread_options o = { .live = s->o->live,
+	struct sc_dsread_options o = { .target = s->http.url.target,
+				       .offset = begin_at(s),
+				       .live = s->o->live,
 				       .until_end = s->o->until_end,
 				       .held_max = s->body.max };
-	struct sc_url url = { 0 };
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
-	int rc;
 
 	if (cursor && sc_cursor_exists(cursor) &&
 	    !sc_ds_offset_valid(sc_span_str(sc_cursor_text(cursor))))
 		return sc_cursor_reject(cursor, err);
 	if (s->o->offset)
 		sc_delivery_override(s->delivery);
-	rc = sc_url_parse(s->o->connection.url, &url, err);
-	if (rc == 0) {
-		o.target = url.target;
-		o.offset = begin_at(s);
-		rc = sc_dsread_new(&o, &s->read, err);
-	}
-	sc_url_done(&url);
-	return rc;
+	return sc_dsread_new(&o, &s->read, err);
 }
 
 static int set_up(struct sc_dssub *s, struct sc_err *err)
@@ -153,11 +138,10 @@ static int set_up(struct sc_dssub *s, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_delivery_new(&s->pipe, &s->o->delivery, &delivery, &s->delivery, err);
 	if (rc == 0)
+		rc = sc_dshttp_open(&s->http, &s->pipe, &connection, sc_dssub_late, sc_dssub_later,
+				    err);
+	if (rc == 0)
 		rc = set_up_read(s, err);
-	if (rc == 0)
-		rc = sc_timer_new(s->pipe.loop, sc_dssub_late, s, &s->answer_timer, err);
-	if (rc == 0)
-		rc = sc_timer_new(s->pipe.loop, sc_dssub_later, s, &s->later_timer, err);
 	connection.raw = true;
 	if (rc == 0)
 		rc = sc_pipe_connect(&s->pipe, &connection, &hooks, err);
@@ -169,13 +153,12 @@ static void tear_down(struct sc_dssub *s)
 	sc_pipe_done(&s->pipe);
 	sc_dsread_free(s->read);
 	sc_delivery_free(s->delivery);
-	sc_httpanswer_done(&s->answer);
+	sc_dshttp_done(&s->http);
 	sc_sse_done(&s->sse);
 	sc_dssub_forget(s);
 	sc_bytes_done(&s->in);
 	sc_bytes_done(&s->body);
 	sc_bytes_done(&s->target);
-	sc_bytes_done(&s->head);
 }
 
 /* It stopped by itself before any request succeeded: report why. */
@@ -198,12 +181,10 @@ int sc_dssub_run(const struct sc_dssub_options *options, struct sc_subscription_
 	int rc;
 
 	s.end_mark = &s.first_mark;
-	sc_httpanswer_init(&s.answer);
 	sc_sse_init(&s.sse, page_max);
 	sc_bytes_init(&s.in, SIZE_MAX / 4); /* bounded: the client is paused while messages wait */
 	sc_bytes_init(&s.body, page_max);
 	sc_bytes_init(&s.target, 1 << 20);
-	sc_bytes_init(&s.head, 2 << 20);
 	rc = set_up(&s, err);
 	if (rc == 0) {
 		sc_pipe_await(&s.pipe, s.o->connection.upgrade_ms);

@@ -16,30 +16,25 @@ static void ask(struct sc_dssub *s)
 	int64_t limit_ms = waits ? WAITS_MS : s->o->connection.upgrade_ms;
 	struct sc_err err;
 
-	if (s->asking || s->pipe.ending || !sc_client_is_open(s->pipe.client) ||
-	    sc_timer_runs(s->later_timer) || sc_pipe_full(&s->pipe))
+	if (!sc_dshttp_ready(&s->http) || sc_pipe_full(&s->pipe))
 		return;
-	sc_bytes_clear(&s->head);
-	if (sc_dsread_target(s->read, &s->target, &err) < 0 ||
-	    sc_client_head(s->pipe.client, "GET", sc_span(s->target.data, s->target.len), lines,
-			   &s->head, &err) < 0 ||
-	    sc_client_send(s->pipe.client, sc_span(s->head.data, s->head.len), true, &err) < 0) {
+	if (sc_dsread_target(s->read, &s->target, &err) < 0) {
 		sc_pipe_give_up(&s->pipe, &err);
 		return;
 	}
-	explicit_bzero(s->head.data, s->head.len);
-	sc_httpanswer_begin(&s->answer, false);
+	if (!sc_dshttp_send(&s->http, "GET", sc_span(s->target.data, s->target.len), lines,
+			    SC_SPAN("")))
+		return;
 	sc_sse_begin(&s->sse);
 	sc_bytes_clear(&s->body);
 	s->kind = SC_DS_NOTHING;
-	s->asking = true;
 	s->refused = s->page_due = false;
 	s->asked_us = sc_mono_us();
 	s->rows_before = s->result.rows;
 	if (waits)
 		sc_client_expect_silence(s->pipe.client);
 	if (limit_ms > 0)
-		sc_timer_start(s->answer_timer, limit_ms);
+		sc_timer_start(s->http.answer_timer, limit_ms);
 }
 
 void sc_dssub_late(void *arg)
@@ -48,7 +43,7 @@ void sc_dssub_late(void *arg)
 	struct sc_err err;
 
 	if (sc_client_paused(s->pipe.client)) { /* the consumer is slow, not the server */
-		sc_timer_start(s->answer_timer, WAITS_MS);
+		sc_timer_start(s->http.answer_timer, WAITS_MS);
 		return;
 	}
 	sc_err_set(&err, SC_E_TIMEOUT, "cannot read from", "the server did not answer in time");
@@ -58,34 +53,6 @@ void sc_dssub_late(void *arg)
 void sc_dssub_later(void *arg)
 {
 	ask(arg);
-}
-
-/* A refusal that may pass: the server is overloaded, or whoever runs us says so. */
-static bool may_pass(const struct sc_dssub *s, int rc)
-{
-	return rc == SC_E_BUSY ||
-	       (s->o->connection.retry.refused && (rc == SC_E_NOAUTH || rc == SC_E_NOLOG));
-}
-
-/* The same request again, with growing waits. */
-static void refuse(struct sc_dssub *s, const struct sc_err *err)
-{
-	const struct sc_client_retry *retry = &s->o->connection.retry;
-	int64_t after = sc_httphead_retry_ms(&s->answer.head, sc_wall_us());
-	uint64_t random;
-
-	s->refusal = *err;
-	s->refusals++;
-	if (retry->tries >= 0 && (int64_t)s->refusals > retry->tries) {
-		sc_pipe_give_up(&s->pipe, err);
-		return;
-	}
-	sc_random(&random, sizeof(random));
-	s->wait_ms = sc_client_backoff_ms(retry, s->refusals, random);
-	if (after > s->wait_ms)
-		s->wait_ms = after;
-	s->refused = true;
-	sc_events_warning(s->pipe.events, err->reason);
 }
 
 /* Advice for an offset that is refused, if it came from the cursor. */
@@ -103,20 +70,25 @@ static void name_cursor(struct sc_dssub *s, struct sc_err *err)
 static void take_head(struct sc_dssub *s)
 {
 	struct sc_err err;
-	int rc = sc_dsread_head(s->read, &s->answer.head, &s->kind, &err);
+	int rc = sc_dsread_head(s->read, &s->http.answer.head, &s->kind, &err);
 
 	if (rc == SC_E_REFUSED)
 		name_cursor(s, &err);
-	if (may_pass(s, rc)) {
+	if (sc_dshttp_retryable(&s->http, rc)) {
 		s->kind = SC_DS_NOTHING;
-		refuse(s, &err);
-	} else if (rc < 0 || sc_dssub_identify(s, &s->answer.head, &err) < 0) {
+		s->refused = true;
+		s->refusal = err;
+		s->wait_ms = sc_dshttp_backoff(&s->http, &err);
+		if (s->wait_ms < 0)
+			sc_pipe_give_up(&s->pipe, &err);
+	} else if (rc < 0 || sc_dssub_identify(s, &s->http.answer.head, &err) < 0) {
 		sc_pipe_give_up(&s->pipe, &err);
 	} else {
-		s->refusals = 0;
+		s->http.refusals = 0;
 		s->served = true;
 		if (s->kind == SC_DS_EVENTS)
-			sc_timer_stop(s->answer_timer); /* silence is its nature: --idle judges */
+			sc_timer_stop(
+				s->http.answer_timer); /* silence is its nature: --idle judges */
 	}
 }
 
@@ -149,7 +121,7 @@ static void wait_for_end(struct sc_dssub *s)
 	struct sc_err err;
 
 	if (sc_dsread_back(s->read) < BACK_MAX) {
-		sc_timer_start(s->later_timer, PAUSE_MS);
+		sc_timer_start(s->http.later_timer, PAUSE_MS);
 		return;
 	}
 	sc_err_set(&err, SC_E_REFUSED, "cannot read", "it ends before the offset %.*s",
@@ -165,21 +137,20 @@ static void answered(struct sc_dssub *s)
 {
 	int64_t took_ms = (sc_mono_us() - s->asked_us) / 1000;
 
-	s->asking = false;
-	sc_timer_stop(s->answer_timer);
+	sc_dshttp_end(&s->http);
 	if (s->pipe.ending)
 		return;
 	sc_dssub_answered(s);
 	if (!s->refused)
 		sc_client_proved(s->pipe.client);
 	if (s->refused)
-		sc_timer_start(s->later_timer, s->wait_ms);
+		sc_timer_start(s->http.later_timer, s->wait_ms);
 	else if (sc_dsread_back(s->read))
 		wait_for_end(s);
 	else if (sc_dsread_waits(s->read) && s->result.rows == s->rows_before &&
 		 took_ms < QUICK_MS && !sc_dsread_finished(s->read) && s->kind != SC_DS_PAGE)
-		sc_timer_start(s->later_timer, PAUSE_MS);
-	if (s->answer.closes) {
+		sc_timer_start(s->http.later_timer, PAUSE_MS);
+	if (s->http.answer.closes) {
 		sc_pipe_reconnect(&s->pipe);
 	} else {
 		ask(s);
@@ -206,7 +177,7 @@ static int take_some(struct sc_dssub *s, struct sc_err *err)
 		s->piece_left -= rc < 0 ? 0 : used;
 		return rc;
 	}
-	rc = sc_httpanswer_read(&s->answer, s->in.data + s->in_at, s->in.len - s->in_at, &used,
+	rc = sc_httpanswer_read(&s->http.answer, s->in.data + s->in_at, s->in.len - s->in_at, &used,
 				&step, &piece, err);
 	s->in_at += used;
 	if (rc < 0)
@@ -235,8 +206,8 @@ void sc_dssub_process(struct sc_dssub *s)
 			s->page_due = false;
 			answered(s);
 		}
-		if (!s->asking ||
-		    (s->in_at == s->in.len && !s->piece_left && s->answer.state != SC_ANSWER_OVER))
+		if (!s->http.asking || (s->in_at == s->in.len && !s->piece_left &&
+					s->http.answer.state != SC_ANSWER_OVER))
 			break;
 		if (take_some(s, &err) < 0) {
 			sc_pipe_give_up(&s->pipe, &err);

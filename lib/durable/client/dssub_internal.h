@@ -11,8 +11,8 @@
 #ifndef SC_DURABLE_CLIENT_DSSUB_INTERNAL_H
 #define SC_DURABLE_CLIENT_DSSUB_INTERNAL_H
 
+#include "durable/client/dshttp.h"
 #include "durable/client/dssub.h"
-#include "net/http/client/httpanswer.h"
 
 struct sc_dssub_mark;
 
@@ -21,24 +21,22 @@ struct sc_dssub {
 	const struct sc_dssub_options *o;
 	struct sc_dsread *read;
 	struct sc_delivery *delivery;
-	struct sc_timer *answer_timer, *later_timer;
-	struct sc_httpanswer answer;
+	struct sc_dshttp http;
 	struct sc_sse sse;
 	enum sc_dsread_kind kind;
 	struct sc_bytes in;       /* bytes of the answer that wait for the consumer */
 	size_t in_at, piece_left; /* taken up to; of that, bytes of body that still wait */
-	struct sc_bytes body, target, head;
+	struct sc_bytes body, target;
 	struct sc_dssub_mark *first_mark, **end_mark;
 	uint64_t keys; /* given to offsets that are no numbers */
 	struct sc_subscription_result result;
-	bool asking, refused, page_due;
+	bool refused, page_due;
 	bool answered;            /* a response is complete, or an attempt has failed */
 	bool served;              /* a request has succeeded */
 	struct sc_err refusal;    /* the last one that was retried */
 	char stream_id[128];      /* empty if the server reports none */
 	int64_t asked_us, wait_ms;
 	uint64_t rows_before;
-	unsigned refusals;
 };
 
 /* dssub_answer.c: what is there is taken as far as the consumer goes along, and the next request
