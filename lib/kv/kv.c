@@ -31,57 +31,6 @@
 static pthread_mutex_t registry_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct sc_kv *registry;
 
-static const char index_kind[] = "index";
-
-int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err *err)
-{
-	struct sc_err own; /* the code is the same without an error to fill */
-
-	if (!err)
-		err = &own;
-	switch (rc) {
-	case MDB_READERS_FULL:
-		sc_err_set(err, SC_E_BUSY, tried, "all its reader slots are taken");
-		break;
-	case MDB_MAP_FULL:
-	case MDB_TXN_FULL:
-		sc_err_set(err, SC_E_IO, tried,
-			   rc == MDB_MAP_FULL ? "it is full" : "it is too much at once");
-		err->errnum = ENOSPC;
-		break;
-	case MDB_CORRUPTED:
-	case MDB_PAGE_NOTFOUND:
-	case MDB_INVALID:
-	case MDB_VERSION_MISMATCH:
-	case MDB_INCOMPATIBLE:
-		sc_err_set(err, SC_E_DATA, tried, "%s", mdb_strerror(rc));
-		break;
-	case MDB_MAP_RESIZED:
-		sc_err_set(err, SC_E_BUSY, tried, "it has outgrown this process's memory map");
-		sc_err_next(err, "restart with a higher address space limit (ulimit -v)");
-		break;
-	case MDB_PANIC:
-		sc_err_set(err, SC_E_IO, tried,
-			   "an earlier write to it failed; it must be opened again");
-		break;
-	case ENOMEM:
-		sc_err_nomem(err, tried);
-		break;
-	default:
-		if (rc > 0)
-			sc_err_sys(err, rc == EACCES || rc == EPERM ? SC_E_NOAUTH : SC_E_IO, rc,
-				   tried);
-		else
-			sc_err_set(err, SC_E_INTERNAL, tried, "%s", mdb_strerror(rc));
-	}
-	sc_err_on(err, kv->kind, kv->path);
-	if (rc == MDB_CORRUPTED || rc == MDB_PAGE_NOTFOUND || rc == MDB_INVALID ||
-	    rc == MDB_VERSION_MISMATCH)
-		sc_err_next(err, kv->kind == index_kind ? "rebuild it with sc-log reindex"
-							: "put a good copy of it back");
-	return err->code;
-}
-
 static unsigned open_flags(const struct sc_kv_options *options)
 {
 	unsigned flags = MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD | MDB_NOMEMINIT;
@@ -300,15 +249,14 @@ int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_
 	}
 	kv = sc_calloc(1, sizeof(*kv));
 	if (kv)
-		kv->path = sc_malloc(strlen(path) + 1);
+		kv->path = sc_span_dup(sc_span_str(path));
 	if (!kv || !kv->path) {
 		free(kv);
 		kv = NULL;
 		rc = sc_err_nomem(err, "cannot open index");
 		goto out;
 	}
-	memcpy(kv->path, path, strlen(path) + 1);
-	kv->kind = options->kind ? options->kind : index_kind;
+	kv->kind = options->kind;
 	kv->watch_fd = -1;
 	kv->tables = options->tables;
 	kv->integer_keys = options->integer_keys;
@@ -362,25 +310,16 @@ void sc_kv_reap(struct sc_kv *kv)
 
 int sc_kv_stat(struct sc_kv *kv, struct sc_kv_stat *ret_stat, struct sc_err *err)
 {
-	MDB_envinfo info;
-	MDB_stat st;
-	mdb_filehandle_t fd;
-	struct stat file;
-	int rc = mdb_env_info(kv->env, &info);
+	struct sc_kv_extent size;
+	int rc = sc_kv_measure(kv->env, &size);
 
-	if (!rc)
-		rc = mdb_env_stat(kv->env, &st);
-	if (!rc)
-		rc = mdb_env_get_fd(kv->env, &fd);
-	if (!rc && fstat(fd, &file) < 0)
-		rc = errno;
 	if (rc)
 		return sc_kv_fail(kv, rc, "cannot examine", err);
 	*ret_stat = (struct sc_kv_stat){
-		.used_bytes = (uint64_t)(info.me_last_pgno + 1) * st.ms_psize,
-		.file_bytes = (uint64_t)file.st_size,
-		.last_txn = info.me_last_txnid,
-		.readers = info.me_numreaders,
+		.used_bytes = size.used,
+		.file_bytes = size.file,
+		.last_txn = size.info.me_last_txnid,
+		.readers = size.info.me_numreaders,
 	};
 	return 0;
 }
@@ -468,36 +407,6 @@ int sc_kv_read(struct sc_kv *kv, struct sc_kv_txn **ret_txn, struct sc_err *err)
 int sc_kv_write(struct sc_kv *kv, struct sc_kv_txn **ret_txn, struct sc_err *err)
 {
 	return begin(kv, 0, ret_txn, err);
-}
-
-void sc_kv_ahead(struct sc_kv_txn *txn, uint64_t bytes)
-{
-	static const char zeros[1 << 16];
-	mdb_filehandle_t fd;
-	uint64_t used, at, end;
-	struct stat file;
-	MDB_envinfo info;
-	MDB_stat st;
-
-	if (mdb_env_info(txn->kv->env, &info) || mdb_env_stat(txn->kv->env, &st) ||
-	    mdb_env_get_fd(txn->kv->env, &fd) || fstat(fd, &file) < 0)
-		return;
-	used = (uint64_t)(info.me_last_pgno + 1) * st.ms_psize;
-	at = (uint64_t)file.st_size;
-	end = used + bytes;
-	if (end > info.me_mapsize)
-		end = info.me_mapsize;
-	/* in steps; never below the end of the file, where another's pages may be */
-	if (at < used || at > used + bytes / 2)
-		return;
-	while (at < end) {
-		size_t len = end - at < sizeof(zeros) ? (size_t)(end - at) : sizeof(zeros);
-		ssize_t n = sc_sys_pwrite(fd, zeros, len, (off_t)at);
-
-		if (n <= 0)
-			return;
-		at += (uint64_t)n;
-	}
 }
 
 int sc_kv_commit(struct sc_kv_txn **txn, struct sc_err *err)

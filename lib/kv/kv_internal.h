@@ -1,5 +1,5 @@
 /*
- * kv/kv_internal.h: what kv.c, cursor.c, lock.c, make.c and room.c share.
+ * kv/kv_internal.h: what the files of lib/kv share.
  *
  * Owns      see kv/kv.h.
  * Units     none.
@@ -28,7 +28,7 @@ struct sc_kv {
 	MDB_dbi view_dbis[SC_KV_TABLES_MAX];
 	unsigned view_readers;
 	char *path;
-	const char *kind;
+	const char *kind; /* NULL for the index of a log */
 	uint64_t dev, ino;
 	int watch_fd; /* of a synced one: the data file once more, for room.c; or -1 */
 	uint64_t room_end; /* up to here the disk has given its file room; the writers' lock */
@@ -44,6 +44,14 @@ struct sc_kv_txn {
 	bool writes;
 	uint64_t bytes; /* that were put */
 };
+
+/* Sizes of the data file, in bytes. sc_kv_measure returns an LMDB or system code. */
+struct sc_kv_extent {
+	uint64_t used, file, page;
+	MDB_envinfo info;
+	mdb_filehandle_t fd;
+};
+int sc_kv_measure(MDB_env *env, struct sc_kv_extent *ret_size);
 
 int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err *err);
 /* A data file at PATH, if there is none; with sync it is durable, whole or not there. An LMDB or

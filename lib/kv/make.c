@@ -8,8 +8,6 @@
 #include <limits.h>
 #include <lmdb.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -59,27 +57,21 @@ static int give_name(const char *temporary, const char *path)
 
 void sc_kv_lengthen(MDB_env *env, const char *path)
 {
-	MDB_envinfo info;
-	struct stat file;
-	MDB_stat st;
-	off_t need;
+	struct sc_kv_extent size;
 	int fd;
 
-	if (mdb_env_info(env, &info) || mdb_env_stat(env, &st))
+	if (sc_kv_measure(env, &size) || size.file >= size.used)
 		return;
-	need = (off_t)((info.me_last_pgno + 1) * st.ms_psize);
 	fd = open(path, O_RDWR | O_CLOEXEC);
-	if (fd < 0)
-		return;
 	/* never shorter, and nothing that is there is touched: another process may write */
-	if (fstat(fd, &file) == 0 && file.st_size < need)
-		(void)fallocate(fd, 0, need - 1, 1);
-	close(fd);
+	if (fd >= 0)
+		(void)fallocate(fd, 0, (off_t)size.used - 1, 1);
+	sc_close(&fd);
 }
 
 int sc_kv_make(const char *path, const struct sc_kv_options *options)
 {
-	char temporary[PATH_MAX], folder[PATH_MAX], id[SC_UUID_TEXT], *slash;
+	char temporary[PATH_MAX], folder[PATH_MAX], id[SC_UUID_TEXT];
 	int rc;
 
 	if (!options->sync)
@@ -100,9 +92,5 @@ int sc_kv_make(const char *path, const struct sc_kv_options *options)
 	rc = give_name(temporary, path);
 	if (rc)
 		return rc;
-	snprintf(folder, sizeof(folder), "%s", path);
-	slash = strrchr(folder, '/');
-	if (slash)
-		slash[slash == folder] = 0;
-	return sc_sync_dir(slash ? folder : ".", NULL) < 0 ? EIO : 0;
+	return sc_path_parent(path, folder) < 0 || sc_sync_dir(folder, NULL) < 0 ? EIO : 0;
 }

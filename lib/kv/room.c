@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <lmdb.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -38,30 +39,66 @@ int sc_kv_watch_open(const char *path, mdb_filehandle_t theirs)
 	return -1;
 }
 
+int sc_kv_measure(MDB_env *env, struct sc_kv_extent *ret_size)
+{
+	struct stat file;
+	MDB_stat st;
+	int rc = mdb_env_info(env, &ret_size->info);
+
+	if (!rc)
+		rc = mdb_env_stat(env, &st);
+	if (!rc)
+		rc = mdb_env_get_fd(env, &ret_size->fd);
+	if (!rc && fstat(ret_size->fd, &file) < 0)
+		rc = errno;
+	if (rc)
+		return rc;
+	ret_size->page = st.ms_psize;
+	ret_size->used = (ret_size->info.me_last_pgno + 1) * ret_size->page;
+	ret_size->file = (uint64_t)file.st_size;
+	return 0;
+}
+
+/* Returns 0 or an errno value. */
+static int write_zeros(int fd, uint64_t at, uint64_t end)
+{
+	static const char zeros[1 << 16];
+
+	while (at < end) {
+		ssize_t n = sc_sys_pwrite(fd, zeros, MIN(end - at, sizeof(zeros)), (off_t)at);
+
+		if (n <= 0)
+			return n == 0 ? ENOSPC : errno;
+		at += (uint64_t)n;
+	}
+	return 0;
+}
+
+void sc_kv_ahead(struct sc_kv_txn *txn, uint64_t bytes)
+{
+	struct sc_kv_extent size;
+
+	if (sc_kv_measure(txn->kv->env, &size))
+		return;
+	/* in steps; never below the end of the file, where another's pages may be */
+	if (size.file >= size.used && size.file <= size.used + bytes / 2)
+		(void)write_zeros(size.fd, size.file, MIN(size.used + bytes, size.info.me_mapsize));
+}
+
 /* Whether the file can not become longer by BYTES. Zeros behind its end are what sc_kv_ahead puts
  * there, too. With the lock of the writers. */
 static bool is_full(const struct sc_kv *kv, uint64_t bytes)
 {
-	static const char zeros[1 << 16];
 	struct rlimit most;
 	struct stat file;
-	uint64_t at, end;
+	uint64_t end;
 
 	if (fstat(kv->watch_fd, &file) < 0 || getrlimit(RLIMIT_FSIZE, &most) < 0)
 		return false;
-	at = (uint64_t)file.st_size;
-	end = at + bytes + PROBE_MORE;
+	end = (uint64_t)file.st_size + bytes + PROBE_MORE;
 	if (most.rlim_cur != RLIM_INFINITY && end > most.rlim_cur)
 		return true; /* asked by a write, this would be a SIGXFSZ */
-	while (at < end) {
-		size_t len = end - at < sizeof(zeros) ? (size_t)(end - at) : sizeof(zeros);
-		ssize_t n = sc_sys_pwrite(kv->watch_fd, zeros, len, (off_t)at);
-
-		if (n <= 0)
-			return n == 0 || is_want_of_room(errno);
-		at += (uint64_t)n;
-	}
-	return false;
+	return is_want_of_room(write_zeros(kv->watch_fd, (uint64_t)file.st_size, end));
 }
 
 int sc_kv_why(struct sc_kv *kv, int rc, uint64_t bytes)
@@ -136,27 +173,20 @@ static uint64_t free_bytes(struct sc_kv *kv, uint64_t last_txn, uint64_t page)
 int sc_kv_room(struct sc_kv_txn *txn, uint64_t bytes, uint64_t *ret_room, struct sc_err *err)
 {
 	struct sc_kv *kv = txn->kv;
-	uint64_t used, end, room, rounded;
-	MDB_envinfo info;
-	struct stat file;
-	MDB_stat st;
+	struct sc_kv_extent size;
+	uint64_t end, room, rounded;
 
 	*ret_room = UINT64_MAX;
-	if (kv->watch_fd < 0 || mdb_env_info(kv->env, &info) || mdb_env_stat(kv->env, &st) ||
-	    fstat(kv->watch_fd, &file) < 0)
+	if (kv->watch_fd < 0 || sc_kv_measure(kv->env, &size))
 		return 0;
-	used = (uint64_t)(info.me_last_pgno + 1) * st.ms_psize;
-	end = used + bytes;
+	end = size.used + bytes;
 	rounded = (end + ROOM_STEP - 1) & ~(uint64_t)(ROOM_STEP - 1);
-	if (kv->room_end < (uint64_t)file.st_size)
-		kv->room_end = (uint64_t)file.st_size;
-	if (kv->room_end < used)
-		kv->room_end = used;
-	if (end > kv->room_end && !get_room(kv, kv->room_end, rounded, info.me_mapsize))
-		(void)get_room(kv, kv->room_end, end, info.me_mapsize);
-	room = (kv->room_end < info.me_mapsize ? kv->room_end : info.me_mapsize) - used;
+	kv->room_end = MAX(kv->room_end, MAX(size.file, size.used));
+	if (end > kv->room_end && !get_room(kv, kv->room_end, rounded, size.info.me_mapsize))
+		(void)get_room(kv, kv->room_end, end, size.info.me_mapsize);
+	room = MIN(kv->room_end, size.info.me_mapsize) - size.used;
 	if (room < bytes)
-		room += free_bytes(kv, info.me_last_txnid, st.ms_psize);
+		room += free_bytes(kv, size.info.me_last_txnid, size.page);
 	*ret_room = room;
 	return room < bytes ? sc_kv_fail(kv, ENOSPC, "cannot write to", err) : 0;
 }
