@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -320,19 +321,14 @@ static int set_value(const struct source *s, const struct use *u, const char *va
 
 	if (placeholder && sc_opt_check_path(u->flag, placeholder, value, s->err) < 0)
 		return located(s);
+	if (file && *value == '\0')
+		return refuse_value(s, u, value, NULL);
 	switch (u->o->kind) {
 	case SC_OPT_TEXT:
-		*(const char **)member(u->o, s->into) = value;
-		return 0;
 	case SC_OPT_FILE:
-		if (*value == '\0')
-			return refuse_value(s, u, value, NULL);
 		*(const char **)member(u->o, s->into) = value;
 		return 0;
 	case SC_OPT_FILES:
-		if (*value == '\0')
-			return refuse_value(s, u, value, NULL);
-		return list_add(s, u->o, value);
 	case SC_OPT_LIST:
 		return list_add(s, u->o, value);
 	case SC_OPT_CHOICE:
@@ -434,8 +430,7 @@ void sc_opt_done(const struct sc_opt *table, void *into)
 static const struct sc_opt *find_name(const struct sc_opt *table, const char *name, size_t len)
 {
 	for (const struct sc_opt *o = table; o && o->name; o++)
-		if (o->kind != SC_OPT_TITLE && strlen(o->name) == len &&
-		    memcmp(o->name, name, len) == 0)
+		if (o->kind != SC_OPT_TITLE && sc_span_is(sc_span(name, len), o->name))
 			return o;
 	return NULL;
 }
@@ -448,11 +443,6 @@ static const struct sc_opt *find_letter(const struct sc_opt *table, char letter)
 	return NULL;
 }
 
-static size_t least(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
 static int refuse_name(const struct source *s, const char *word, const char *name, size_t len)
 {
 	const char *names[256], *near;
@@ -460,8 +450,8 @@ static int refuse_name(const struct source *s, const char *word, const char *nam
 	size_t count = 0;
 
 	sc_err_set(s->err, SC_E_USAGE, "cannot start", "there is no option %.*s",
-		   (int)least(len + 2, 200), word);
-	snprintf(copy, sizeof(copy), "%.*s", (int)least(len, sizeof(copy) - 1), name);
+		   (int)MIN(len + 2, 200), word);
+	snprintf(copy, sizeof(copy), "%.*s", (int)MIN(len, sizeof(copy) - 1), name);
 	for (const struct sc_opt *o = s->table; o->name && count < 256; o++)
 		if (o->kind != SC_OPT_TITLE && !o->hidden)
 			names[count++] = o->name;
@@ -531,31 +521,29 @@ static int take_value(const struct source *s, const struct use *u, const char *g
 	return 0;
 }
 
+static struct use find_long(const struct sc_opt *table, const char *name, size_t len)
+{
+	const struct sc_opt *o = find_name(table, name, len);
+	bool no = !o && len > 3 && strncmp(name, "no-", 3) == 0;
+
+	return (struct use){ .o = no ? find_name(table, name + 3, len - 3) : o, .no = no };
+}
+
 static int take_long(const struct source *s, size_t count, char *const *words, size_t *at)
 {
 	const char *word = words[*at], *name = word + 2, *value = NULL;
 	size_t len = strcspn(name, "=");
 	const char *given = name[len] ? name + len + 1 : NULL;
-	struct use u = { .o = find_name(s->table, name, len) };
-	bool no = len > 3 && strncmp(name, "no-", 3) == 0;
+	struct use u = find_long(s->table, name, len);
 	int rc;
 
-	if (!u.o && no) {
-		u.o = find_name(s->table, name + 3, len - 3);
-		u.no = true;
-	}
-	if (!u.o && s->foreign) {
+	if (!u.o) {
+		u = find_long(s->foreign, name, len);
 		u.foreign = true;
-		u.no = false;
-		u.o = find_name(s->foreign, name, len);
-		if (!u.o && no) {
-			u.o = find_name(s->foreign, name + 3, len - 3);
-			u.no = true;
-		}
 	}
 	if (!u.o || (u.no && sc_opt_has_value(u.o) && !sc_opt_is_list(u.o)))
 		return refuse_name(s, word, name, len);
-	snprintf(u.flag, sizeof(u.flag), "%.*s", (int)least(len + 2, sizeof(u.flag) - 1), word);
+	snprintf(u.flag, sizeof(u.flag), "%.*s", (int)MIN(len + 2, sizeof(u.flag) - 1), word);
 	if (u.no || !sc_opt_has_value(u.o)) {
 		if (given) {
 			sc_err_set(s->err, SC_E_USAGE, "cannot start",

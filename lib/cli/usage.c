@@ -191,36 +191,26 @@ static void examples(FILE *out, const struct sc_program *program, const struct s
 	}
 }
 
-const char *sc_usage_status(const struct sc_program *program, int status)
+void sc_usage_statuses(FILE *out, const struct sc_program *program,
+		       void (*print)(FILE *out, int status, const char *meaning))
 {
-	const char *meaning = sc_status_meaning(status);
+	for (int status = 0; status < 128; status++) {
+		const char *meaning = sc_status_meaning(status);
+		bool used = status == 0 || status == sc_code_status(SC_E_USAGE);
 
-	if (status == 1 && program->partial)
-		return program->partial;
-	return meaning ? meaning : "";
+		for (const int *s = program->statuses; s && *s; s++)
+			used |= *s == status;
+		if (status == 1 && program->partial)
+			meaning = program->partial;
+		if (used)
+			print(out, status, meaning ? meaning : "");
+	}
 }
 
-static void status(FILE *out, const struct sc_program *program, int number)
+static void status(FILE *out, int number, const char *meaning)
 {
-	char term[16];
-
-	snprintf(term, sizeof(term), "%d", number);
-	fprintf(out, "  %-5s", term);
-	wrap(out, 7, 7, sc_usage_status(program, number));
-}
-
-static void statuses(FILE *out, const struct sc_program *program)
-{
-	fputs("\nExit status:\n", out);
-	status(out, program, 0);
-	for (const int *s = program->statuses; s && *s; s++)
-		if (*s < 64)
-			status(out, program, *s);
-	status(out, program, 64);
-	for (const int *s = program->statuses; s && *s; s++)
-		if (*s > 64)
-			status(out, program, *s);
-	fputs("  128+n  ended by signal n\n", out);
+	fprintf(out, "  %-5d", number);
+	wrap(out, 7, 7, meaning);
 }
 
 static void usage_line(FILE *out, const struct sc_program *program, const struct sc_verb *verb)
@@ -287,7 +277,9 @@ void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
 		verbs(out, p);
 	options(out, v ? u->tables[verb] : p->first_meant ? u->tables[0] : u->common);
 	examples(out, p, v);
-	statuses(out, p);
+	fputs("\nExit status:\n", out);
+	sc_usage_statuses(out, p, status);
+	fputs("  128+n  ended by signal n\n", out);
 	fprintf(out,
 		"\nOptions may also come from --options-file and from the environment.\n"
 		"See %s(1) and sc(7).\n",

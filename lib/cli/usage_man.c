@@ -116,24 +116,15 @@ void sc_usage_man_options(FILE *out, const struct sc_usage *u, int verb)
 		fputs("None besides the common ones.\n", out);
 }
 
-static void status(FILE *out, const struct sc_usage *u, int number)
+static void status(FILE *out, int number, const char *meaning)
 {
 	fprintf(out, ".It %d\n", number);
-	sentence(out, sc_usage_status(u->program, number));
+	sentence(out, meaning);
 }
 
 void sc_usage_man_statuses(FILE *out, const struct sc_usage *u)
 {
-	const int *s;
-
 	fputs(".Bl -tag -width 128+n\n", out);
-	status(out, u, 0);
-	for (s = u->program->statuses; s && *s; s++)
-		if (*s < 64)
-			status(out, u, *s);
-	status(out, u, 64);
-	for (s = u->program->statuses; s && *s; s++)
-		if (*s > 64)
-			status(out, u, *s);
+	sc_usage_statuses(out, u->program, status);
 	fputs(".It 128+n\nEnded by signal n.\n.El\n", out);
 }
