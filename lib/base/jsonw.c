@@ -1,6 +1,9 @@
 /* base/jsonw.c: the JSON writer. */
 #include "base/jsonw.h"
 
+#include <sys/param.h>
+
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/hex.h"
@@ -293,6 +296,22 @@ void sc_jsonw_utf8(struct sc_jsonw *w, const char *key, struct sc_span text)
 	begin_value(w, key);
 	put(w, "\"", 1);
 	put_escaped(w, text);
+	put(w, "\"", 1);
+}
+
+void sc_jsonw_base64(struct sc_jsonw *w, const char *key, struct sc_span data)
+{
+	begin_value(w, key);
+	put(w, "\"", 1);
+	while (data.len) {
+		char text[1024];
+		struct sc_bytes part = sc_bytes_fixed(text, sizeof(text));
+		size_t len = MIN(data.len, sizeof(text) / 4 * 3);
+
+		sc_base64_put(&part, sc_span(data.data, len));
+		put(w, text, part.len);
+		data = sc_span_skip(data, len);
+	}
 	put(w, "\"", 1);
 }
 

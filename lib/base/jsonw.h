@@ -79,6 +79,7 @@ void sc_jsonw_str(struct sc_jsonw *w, const char *key, const char *text); /* NUL
 void sc_jsonw_span(struct sc_jsonw *w, const char *key, struct sc_span text);
 void sc_jsonw_span_or_null(struct sc_jsonw *w, const char *key, struct sc_span text); /* if empty */
 void sc_jsonw_utf8(struct sc_jsonw *w, const char *key, struct sc_span text);
+void sc_jsonw_base64(struct sc_jsonw *w, const char *key, struct sc_span data);
 
 /* Text that is JSON already: one value (empty: null), or a member list (NULL or empty: nothing). */
 void sc_jsonw_raw(struct sc_jsonw *w, const char *key, struct sc_span json);

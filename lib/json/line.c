@@ -2,7 +2,7 @@
 #include "json/line.h"
 
 #include "base/base64.h"
-
+#include "base/jsonw.h"
 #include "json/scan_internal.h"
 
 size_t sc_line_head(char ret_text[SC_LINE_HEAD_MAX], uint64_t offset)
@@ -90,93 +90,28 @@ static bool looks_wrapped(const struct sc_json *value)
 	return sc_json_walk_next(&walk, &key, &member) && is_mark(key, &base64);
 }
 
-/* Only what JSON demands is escaped, and always the same way. TEXT is valid UTF-8. */
-static int put_string(struct sc_bytes *out, struct sc_span text)
-{
-	static const char hex[] = "0123456789abcdef";
-	struct sc_scan s;
-	const char *p;
-	int rc = sc_bytes_putc(out, '"');
-
-	sc_scan_init(&s, text);
-	for (p = s.start; rc == 0 && p < s.end;) {
-		const char *stop = p;
-		char escape[6] = { '\\', 'u', '0', '0' };
-		size_t len = 2;
-
-		do {
-			stop = sc_scan_plain(&s, stop);
-		} while (stop < s.end && (unsigned char)*stop >= 0x80 && ++stop);
-		if (stop > p)
-			rc = sc_bytes_put(out, p, (size_t)(stop - p));
-		p = stop;
-		if (rc < 0 || p == s.end)
-			break;
-		switch (*p) {
-		case '"':
-		case '\\':
-			escape[1] = *p;
-			break;
-		case '\b':
-			escape[1] = 'b';
-			break;
-		case '\f':
-			escape[1] = 'f';
-			break;
-		case '\n':
-			escape[1] = 'n';
-			break;
-		case '\r':
-			escape[1] = 'r';
-			break;
-		case '\t':
-			escape[1] = 't';
-			break;
-		default:
-			escape[4] = hex[*p >> 4 & 15];
-			escape[5] = hex[*p & 15];
-			len = 6;
-		}
-		rc = sc_bytes_put(out, escape, len);
-		p++;
-	}
-	return rc < 0 ? rc : sc_bytes_putc(out, '"');
-}
-
 int sc_json_put_string(struct sc_span text, struct sc_bytes *out)
 {
-	size_t start = out->len;
-	int rc = put_string(out, text);
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 
-	if (rc < 0)
-		out->len = start;
-	return rc;
+	sc_jsonw_utf8(&w, NULL, text);
+	return w.error;
 }
 
 int sc_wrap_message(struct sc_span message, bool binary, struct sc_bytes *out)
 {
-	size_t start = out->len;
 	struct sc_json value;
-	int rc;
+	struct sc_jsonw w;
 
 	if (!binary && sc_json_scan(message, &value, NULL) == 0 && !looks_wrapped(&value))
 		return sc_json_put_line(&value, out);
-	if (!binary && sc_utf8_valid(message)) {
-		rc = sc_bytes_puts(out, "{\"$text\":");
-		if (rc == 0)
-			rc = put_string(out, message);
-		if (rc == 0)
-			rc = sc_bytes_putc(out, '}');
-	} else {
-		rc = sc_bytes_puts(out, "{\"$base64\":\"");
-		if (rc == 0)
-			rc = sc_base64_put(out, message);
-		if (rc == 0)
-			rc = sc_bytes_puts(out, "\"}");
-	}
-	if (rc < 0)
-		out->len = start;
-	return rc;
+	w = sc_jsonw_bytes(out);
+	sc_jsonw_object(&w, NULL);
+	if (!binary && sc_utf8_valid(message))
+		sc_jsonw_utf8(&w, "$text", message);
+	else
+		sc_jsonw_base64(&w, "$base64", message);
+	return sc_jsonw_finish(&w);
 }
 
 int sc_unwrap_message(struct sc_span msg, struct sc_bytes *out)

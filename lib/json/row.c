@@ -3,7 +3,6 @@
 
 #include <stdint.h>
 
-#include "json/number_internal.h"
 #include "json/schema_internal.h"
 
 #define TRIED "cannot take row"
@@ -35,9 +34,7 @@ static size_t find_column(const struct sc_schema *schema, struct sc_span raw)
 	int index;
 
 	if (raw.len && memchr(raw.data, '\\', raw.len)) {
-		struct sc_bytes name = { .data = plain,
-					 .cap = sizeof(plain),
-					 .max = sizeof(plain) };
+		struct sc_bytes name = sc_bytes_fixed(plain, sizeof(plain));
 
 		/* rare and long: compare with each name in place */
 		if (raw.len > sizeof(plain)) {
@@ -183,34 +180,6 @@ other:
 		return SC_E_DATA;
 	return sc_err_set(err, SC_E_DATA, TRIED, "a row is a JSON object, and this is %s",
 			  sc_json_kind_name(row->whole.kind));
-}
-
-bool sc_row_value_fits(enum sc_column_type type, enum sc_json_kind kind, struct sc_span value)
-{
-	struct sc_json json = { .kind = kind, .text = value };
-	int64_t integer;
-
-	switch (type) {
-	case SC_COL_BOOL:
-		return kind == SC_JSON_TRUE || kind == SC_JSON_FALSE;
-	case SC_COL_STRING:
-		return kind == SC_JSON_STRING;
-	case SC_COL_INT64:
-		return kind == SC_JSON_INTEGER && (value.len <= 18 || sc_json_i64(&json, &integer));
-	case SC_COL_INT32:
-		return kind == SC_JSON_INTEGER &&
-		       (value.len <= 9 || (sc_json_i64(&json, &integer) && integer >= INT32_MIN &&
-					   integer <= INT32_MAX));
-	case SC_COL_DOUBLE:
-		if (kind == SC_JSON_INTEGER)
-			return value.len <= 15 || sc_number_within(value, SC_NUMBER_2_53);
-		return kind == SC_JSON_NUMBER && sc_number_fits_double(value);
-	case SC_COL_FLOAT:
-		if (kind == SC_JSON_INTEGER)
-			return value.len <= 7 || sc_number_within(value, SC_NUMBER_2_24);
-		return kind == SC_JSON_NUMBER && sc_number_fits_float(value);
-	}
-	return false;
 }
 
 /* Every column's value suits it. *ret_size: of the row as it is stored. */

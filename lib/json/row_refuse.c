@@ -16,15 +16,6 @@ struct names {
 	struct sc_bytes text; /* of those that had to be unescaped */
 };
 
-static int compare(const void *a, const void *b)
-{
-	const struct sc_span *x = a, *y = b;
-	size_t least = x->len < y->len ? x->len : y->len;
-	int order = least ? memcmp(x->data, y->data, least) : 0;
-
-	return order ? order : (x->len > y->len) - (x->len < y->len);
-}
-
 static void names_add(struct names *n, struct sc_span name)
 {
 	if (n->count < NAMES_MAX)
@@ -36,12 +27,12 @@ static void names_list(struct names *n, char *ret_text, size_t size)
 	size_t len = 0;
 
 	ret_text[0] = '\0';
-	qsort(n->items, n->count, sizeof(n->items[0]), compare);
+	qsort(n->items, n->count, sizeof(n->items[0]), sc_span_compare);
 	for (size_t i = 0; i < n->count && len < size; i++) {
 		struct sc_span name = n->items[i];
 		int more;
 
-		if (i > 0 && compare(&n->items[i - 1], &name) == 0)
+		if (i > 0 && sc_span_equal(n->items[i - 1], name))
 			continue;
 		more = snprintf(ret_text + len, size - len, "%s%.*s", len ? ", " : "",
 				(int)(name.len < size ? name.len : size), name.data);
@@ -120,13 +111,7 @@ static int refuse_missing(const struct sc_schema *schema, const struct sc_row *r
 /* How much of a value is shown: whole characters only. */
 static int shown(struct sc_span value)
 {
-	size_t len = value.len;
-
-	if (len <= 60)
-		return (int)len;
-	for (len = 60; len && ((unsigned char)value.data[len] & 0xc0) == 0x80;)
-		len--;
-	return (int)len;
+	return (int)sc_utf8_truncate(value, 60).len;
 }
 
 static int refuse_value(const struct sc_column *c, enum sc_json_kind kind, struct sc_span value,

@@ -108,24 +108,6 @@ const char *sc_scan_blanks_rest(struct sc_scan *s, const char *p)
 	return p;
 }
 
-static int hex4(const char *p)
-{
-	int value = 0;
-
-	for (int i = 0; i < 4; i++) {
-		char c = p[i];
-
-		value <<= 4;
-		if (sc_scan_is_digit(c))
-			value |= c - '0';
-		else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f')
-			value |= (c | 0x20) - 'a' + 10;
-		else
-			return -1;
-	}
-	return value;
-}
-
 /* P is at the 'u' of an escape whose backslash is before it. */
 static const char *scan_unicode(struct sc_scan *s, const char *p)
 {
@@ -133,14 +115,14 @@ static const char *scan_unicode(struct sc_scan *s, const char *p)
 
 	if (s->end - p < 5)
 		return sc_scan_fail(s, SC_FAULT_HEX, p - 1);
-	unit = hex4(p + 1);
+	unit = sc_scan_hex4(p + 1);
 	if (unit < 0)
 		return sc_scan_fail(s, SC_FAULT_HEX, p - 1);
 	if (unit < 0xd800 || unit > 0xdfff)
 		return p + 5;
 	if (unit > 0xdbff || s->end - p < 11 || p[5] != '\\' || p[6] != 'u')
 		return sc_scan_fail(s, SC_FAULT_SURROGATE, p - 1);
-	low = hex4(p + 7);
+	low = sc_scan_hex4(p + 7);
 	if (low < 0)
 		return sc_scan_fail(s, SC_FAULT_HEX, p + 5);
 	if (low < 0xdc00 || low > 0xdfff)

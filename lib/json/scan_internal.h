@@ -13,6 +13,7 @@
 #ifndef SC_JSON_SCAN_INTERNAL_H
 #define SC_JSON_SCAN_INTERNAL_H
 
+#include "base/hex.h"
 #include "json/scan.h"
 
 #if defined(__SSE2__) && !defined(SC_JSON_SWAR) /* SC_JSON_SWAR: to test the portable way on a PC */
@@ -91,6 +92,15 @@ static inline bool sc_scan_is_blank(char c)
 static inline bool sc_scan_is_digit(char c)
 {
 	return (unsigned char)(c - '0') < 10;
+}
+
+/* The value of the four digits of a \u escape, or -1. */
+static inline int sc_scan_hex4(const char *p)
+{
+	int a = sc_hex_digit(p[0]), b = sc_hex_digit(p[1]);
+	int c = sc_hex_digit(p[2]), d = sc_hex_digit(p[3]);
+
+	return (a | b | c | d) < 0 ? -1 : a << 12 | b << 8 | c << 4 | d;
 }
 
 static inline const char *sc_scan_blanks(struct sc_scan *s, const char *p)

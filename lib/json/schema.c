@@ -5,13 +5,11 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "json/schema_internal.h"
 
 #define TRIED "cannot use schema"
 #define TEXT_MAX (16u << 20)
-
-/* How much of a name goes into a message. */
-#define NAME_SHOWN(name) (int)((name).len < 100 ? (name).len : 100), (name).data
 
 /* Types as a schema spells them; the first of a type is what an absent format means. */
 static const struct pair {
@@ -41,6 +39,13 @@ const char *sc_column_type_name(enum sc_column_type type)
 const char *sc_column_format_name(enum sc_column_type type)
 {
 	return pair_of(type)->format;
+}
+
+const char *sc_column_word(enum sc_column_type type)
+{
+	const char *format = sc_column_format_name(type);
+
+	return format ? format : sc_column_type_name(type);
 }
 
 bool sc_name_is_reserved(struct sc_span name)
@@ -90,15 +95,8 @@ static int draft_add(struct drafts *d, struct sc_span raw_key, const struct sc_j
 	if (d->count == SC_SCHEMA_COLUMNS_MAX)
 		return sc_err_set(err, SC_E_CONFIG, TRIED, "it has more than %d columns",
 				  SC_SCHEMA_COLUMNS_MAX);
-	if (d->count == d->cap) {
-		size_t cap = d->cap ? d->cap * 2 : 16;
-		struct draft *grown = sc_realloc(d->items, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, TRIED);
-		d->items = grown;
-		d->cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(d->items, d->cap, d->count + 1) < 0)
+		return sc_err_nomem(err, TRIED);
 	d->items[d->count] = (struct draft){ .name_at = d->names.len, .spec = *spec };
 	/* An empty name needs memory to point at, too. */
 	if (sc_bytes_reserve(&d->names, 1) < 0 || sc_json_unescape(raw_key, &d->names) < 0)
@@ -302,116 +300,60 @@ static int read_column(struct draft *d, struct sc_span name, struct sc_err *err)
 	return rc;
 }
 
-static int publish_column(struct sc_bytes *text, const struct sc_column *c)
+static void publish_column(struct sc_jsonw *w, const struct sc_column *c)
 {
 	const char *type = sc_column_type_name(c->type), *format = sc_column_format_name(c->type);
-	int rc = sc_bytes_putf(
-		text, c->nullable ? "{\"type\":[\"%s\",\"null\"]" : "{\"type\":\"%s\"", type);
 
-	if (rc == 0 && format)
-		rc = sc_bytes_putf(text, ",\"format\":\"%s\"", format);
-	return rc < 0 ? rc : sc_bytes_putc(text, '}');
+	sc_jsonw_object(w, NULL);
+	if (c->nullable) {
+		sc_jsonw_array(w, "type");
+		sc_jsonw_str(w, NULL, type);
+		sc_jsonw_str(w, NULL, "null");
+		sc_jsonw_end(w);
+	} else {
+		sc_jsonw_str(w, "type", type);
+	}
+	if (format)
+		sc_jsonw_str(w, "format", format);
+	sc_jsonw_end(w);
 }
 
 /* Writes the published form; each column's key becomes a part of it, once the text no longer
  * moves. */
 static int publish(struct sc_schema *s)
 {
-	struct sc_bytes *text = &s->text;
-	size_t listed = 0;
-	int rc = sc_bytes_puts(text, "{\"type\":\"object\",\"properties\":{");
+	struct sc_jsonw w = sc_jsonw_bytes(&s->text);
+	size_t key_at[SC_SCHEMA_COLUMNS_MAX];
 
-	for (size_t i = 0; rc == 0 && i < s->count; i++) {
-		struct sc_column *c = &s->columns[i];
-		size_t at;
-
-		if (i > 0)
-			rc = sc_bytes_putc(text, ',');
-		at = text->len;
-		if (rc == 0)
-			rc = sc_json_put_string(c->name, text);
-		if (rc == 0)
-			rc = sc_bytes_putc(text, ':');
-		c->key.len = text->len - at;
-		if (rc == 0)
-			rc = publish_column(text, c);
-	}
-	if (rc == 0)
-		rc = sc_bytes_puts(text, "},\"required\":[");
-	for (size_t i = 0; rc == 0 && i < s->count; i++) {
-		if (s->columns[i].nullable)
-			continue;
-		if (listed++)
-			rc = sc_bytes_putc(text, ',');
-		if (rc == 0)
-			rc = sc_json_put_string(s->columns[i].name, text);
-	}
-	if (rc == 0)
-		rc = sc_bytes_puts(text, "]}");
-	if (rc == 0) {
-		const char *at = text->data + strlen("{\"type\":\"object\",\"properties\":{");
-
-		s->frame_size = 2 + s->count - 1;
-		for (size_t i = 0; i < s->count; i++) {
-			/* the key, then "{...}" and a comma */
-			s->columns[i].key.data = at;
-			s->frame_size += s->columns[i].key.len;
-			at += s->columns[i].key.len;
-			at = (const char *)memchr(at, '}', (size_t)(text->data + text->len - at)) +
-			     2;
-		}
-	}
-	return rc;
-}
-
-static size_t hash(struct sc_span name)
-{
-	uint64_t h = name.len * 0x9e3779b97f4a7c15ull, word;
-	size_t i = 0;
-
-	for (; i + 8 <= name.len; i += 8) {
-		memcpy(&word, name.data + i, 8);
-		h = (h ^ word) * 0xff51afd7ed558ccdull;
-		h ^= h >> 32;
-	}
-	for (word = 0; i < name.len; i++)
-		word = word << 8 | (unsigned char)name.data[i];
-	h = (h ^ word) * 0xff51afd7ed558ccdull;
-	return (size_t)(h ^ h >> 32);
-}
-
-static int index_columns(struct sc_schema *s)
-{
-	size_t size = 2;
-
-	while (size < 2 * s->count)
-		size *= 2;
-	s->slots = sc_calloc(size, sizeof(*s->slots));
-	if (!s->slots)
-		return SC_E_NOMEM;
-	s->slot_mask = size - 1;
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "type", "object");
+	sc_jsonw_object(&w, "properties");
 	for (size_t i = 0; i < s->count; i++) {
-		size_t at = hash(s->columns[i].name) & s->slot_mask;
-
-		while (s->slots[at])
-			at = (at + 1) & s->slot_mask;
-		s->slots[at] = (uint16_t)(i + 1);
+		key_at[i] = s->text.len + (i > 0); /* after the comma */
+		sc_jsonw_key(&w, s->columns[i].name);
+		s->columns[i].key.len = s->text.len - key_at[i];
+		publish_column(&w, &s->columns[i]);
+	}
+	sc_jsonw_end(&w);
+	sc_jsonw_array(&w, "required");
+	for (size_t i = 0; i < s->count; i++)
+		if (!s->columns[i].nullable)
+			sc_jsonw_utf8(&w, NULL, s->columns[i].name);
+	if (sc_jsonw_finish(&w) < 0)
+		return SC_E_NOMEM;
+	s->frame_size = 2 + s->count - 1;
+	for (size_t i = 0; i < s->count; i++) {
+		s->columns[i].key.data = s->text.data + key_at[i];
+		s->frame_size += s->columns[i].key.len;
 	}
 	return 0;
 }
 
 int sc_schema_find(const struct sc_schema *schema, struct sc_span name)
 {
-	size_t at = hash(name) & schema->slot_mask;
+	const struct sc_table_entry *entry = sc_table_find(&schema->by_name, name);
 
-	for (; schema->slots[at]; at = (at + 1) & schema->slot_mask) {
-		struct sc_span column = schema->columns[schema->slots[at] - 1].name;
-
-		if (column.len == name.len &&
-		    (!name.len || memcmp(column.data, name.data, name.len) == 0))
-			return schema->slots[at] - 1;
-	}
-	return -1;
+	return entry ? (int)(entry - schema->entries) : -1;
 }
 
 /* The finished schema takes the names over from the drafts. */
@@ -423,7 +365,8 @@ static int build(struct drafts *d, struct sc_schema **ret_schema)
 		return SC_E_NOMEM;
 	sc_bytes_init(&s->text, TEXT_MAX * 8ul);
 	s->columns = sc_calloc(d->count, sizeof(*s->columns));
-	if (!s->columns) {
+	s->entries = sc_calloc(d->count, sizeof(*s->entries));
+	if (!s->columns || !s->entries) {
 		sc_schema_free(s);
 		return SC_E_NOMEM;
 	}
@@ -432,10 +375,11 @@ static int build(struct drafts *d, struct sc_schema **ret_schema)
 		s->columns[i].name = draft_name(d, i);
 		s->columns[i].type = d->items[i].type;
 		s->columns[i].nullable = d->items[i].nullable;
+		sc_table_insert(&s->by_name, &s->entries[i], s->columns[i].name);
 	}
 	s->names = d->names;
 	sc_bytes_init(&d->names, 0);
-	if (publish(s) < 0 || index_columns(s) < 0) {
+	if (publish(s) < 0) {
 		sc_schema_free(s);
 		return SC_E_NOMEM;
 	}
@@ -472,7 +416,8 @@ void sc_schema_free(struct sc_schema *schema)
 	if (!schema)
 		return;
 	free(schema->columns);
-	free(schema->slots);
+	free(schema->entries);
+	sc_table_done(&schema->by_name);
 	sc_bytes_done(&schema->text);
 	sc_bytes_done(&schema->names);
 	free(schema);
@@ -520,8 +465,8 @@ int sc_schema_same(const struct sc_schema *a, const struct sc_schema *b, struct 
 	for (; i < a->count && i < b->count; i++) {
 		const struct sc_column *x = &a->columns[i], *y = &b->columns[i];
 
-		if (x->type != y->type || x->nullable != y->nullable || x->key.len != y->key.len ||
-		    memcmp(x->key.data, y->key.data, x->key.len) != 0)
+		if (x->type != y->type || x->nullable != y->nullable ||
+		    !sc_span_equal(x->key, y->key))
 			break;
 	}
 	if (i == a->count && i == b->count)

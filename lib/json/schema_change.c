@@ -4,16 +4,6 @@
 
 #define TRIED "cannot change the schema of"
 
-/* How much of a name goes into a message. */
-#define NAME_SHOWN(name) (int)((name).len < 100 ? (name).len : 100), (name).data
-
-const char *sc_column_word(enum sc_column_type type)
-{
-	const char *format = sc_column_format_name(type);
-
-	return format ? format : sc_column_type_name(type);
-}
-
 static const struct sc_column *find(const struct sc_schema *schema, struct sc_span name)
 {
 	int at = schema ? sc_schema_find(schema, name) : -1;

@@ -188,18 +188,6 @@ bool sc_json_get_text(const struct sc_json *value, const char *name, char *ret_t
 	return found;
 }
 
-static unsigned unit_at(const char *p)
-{
-	unsigned unit = 0;
-
-	for (int i = 0; i < 4; i++) {
-		unsigned char c = (unsigned char)p[i];
-
-		unit = unit << 4 | (c <= '9' ? c - '0' + 0u : (c | 0x20u) - 'a' + 10u);
-	}
-	return unit;
-}
-
 /* The escape at *P (a backslash), as UTF-8; *P moves behind it. */
 static size_t unescape_one(const char **p, const char *end, char ret_text[4])
 {
@@ -218,10 +206,11 @@ static size_t unescape_one(const char **p, const char *end, char ret_text[4])
 		*p = at + 1;
 		return 1;
 	}
-	code = unit_at(at + 2);
+	code = (unsigned)sc_scan_hex4(at + 2);
 	*p = at + 6;
 	if (code >= 0xd800 && code <= 0xdbff && end - at >= 12) {
-		code = 0x10000 + ((code - 0xd800) << 10) + (unit_at(at + 8) - 0xdc00);
+		code = 0x10000 + ((code - 0xd800) << 10) +
+		       ((unsigned)sc_scan_hex4(at + 8) - 0xdc00);
 		*p = at + 12;
 	}
 	if (code < 0x80) {
@@ -261,8 +250,7 @@ bool sc_json_key_is(struct sc_span raw_key, struct sc_span name)
 	size_t at = 0;
 
 	if (!raw.len || !memchr(raw.data, '\\', raw.len))
-		return raw.len == name.len &&
-		       (!raw.len || memcmp(raw.data, name.data, raw.len) == 0);
+		return sc_span_equal(raw, name);
 	for (p = raw.data, end = p + raw.len; p < end;) {
 		char text[4] = { *p };
 		size_t len = 1;
@@ -305,38 +293,14 @@ int sc_json_unescape(struct sc_span raw, struct sc_bytes *out)
 
 bool sc_json_u64(const struct sc_json *value, uint64_t *ret_value)
 {
-	const char *p = value->text.data, *end = p + value->text.len;
-	uint64_t total = 0;
+	struct sc_span digits = sc_span_is(value->text, "-0") ? SC_SPAN("0") : value->text;
 
-	if (value->kind != SC_JSON_INTEGER)
-		return false;
-	if (p < end && *p == '-') /* only -0 is in range */
-		p += value->text.len == 2 && p[1] == '0';
-	for (; p < end; p++) {
-		if (!sc_scan_is_digit(*p) || __builtin_mul_overflow(total, 10u, &total) ||
-		    __builtin_add_overflow(total, (unsigned)(*p - '0'), &total))
-			return false;
-	}
-	*ret_value = total;
-	return true;
+	return value->kind == SC_JSON_INTEGER && sc_u64_parse(digits, ret_value);
 }
 
 bool sc_json_i64(const struct sc_json *value, int64_t *ret_value)
 {
-	struct sc_json digits = *value;
-	uint64_t size;
-
-	if (value->kind == SC_JSON_INTEGER && value->text.data[0] == '-') {
-		digits.text = sc_span(value->text.data + 1, value->text.len - 1);
-		if (!sc_json_u64(&digits, &size) || size > (uint64_t)INT64_MAX + 1)
-			return false;
-		*ret_value = size > INT64_MAX ? INT64_MIN : -(int64_t)size;
-		return true;
-	}
-	if (!sc_json_u64(value, &size) || size > INT64_MAX)
-		return false;
-	*ret_value = (int64_t)size;
-	return true;
+	return value->kind == SC_JSON_INTEGER && sc_i64_parse(value->text, ret_value);
 }
 
 int sc_json_put_line(const struct sc_json *value, struct sc_bytes *out)

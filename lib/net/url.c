@@ -8,6 +8,7 @@
 #include <sys/un.h>
 
 #include "base/file.h"
+#include "base/hex.h"
 
 #define URL_MAX 65536
 
@@ -16,42 +17,18 @@ static int refuse(struct sc_err *err, const char *reason)
 	return sc_err_set(err, SC_E_USAGE, "cannot use the URL", "%s", reason);
 }
 
-static int hex(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 int sc_url_decode(struct sc_span text, char **ret_text)
 {
 	char *s = sc_malloc(text.len + 1);
-	size_t n = 0;
+	struct sc_bytes out = sc_bytes_fixed(s, text.len);
 
 	if (!s)
 		return SC_E_NOMEM;
-	for (size_t i = 0; i < text.len; i++) {
-		char c = text.data[i];
-
-		if (c == '%') {
-			bool whole = text.len - i > 2;
-			int high = whole ? hex(text.data[i + 1]) : -1;
-			int low = whole ? hex(text.data[i + 2]) : -1;
-
-			if (high < 0 || low < 0 || high + low == 0) {
-				free(s);
-				return SC_E_USAGE;
-			}
-			c = (char)(high << 4 | low);
-			i += 2;
-		}
-		s[n++] = c;
+	if (sc_percent_decode(&out, text, 0) < 0 || memchr(s, '\0', out.len)) {
+		free(s);
+		return SC_E_USAGE;
 	}
-	s[n] = '\0';
+	s[out.len] = '\0';
 	*ret_text = s;
 	return 0;
 }
@@ -61,13 +38,10 @@ static bool secret_key(struct sc_span key)
 {
 	static const char *const words[] = { "token", "key", "secret", "pass", "sig", "auth" };
 
-	for (size_t w = 0; w < sizeof(words) / sizeof(*words); w++) {
-		size_t n = strlen(words[w]);
-
-		for (size_t i = 0; i + n <= key.len; i++)
-			if (!strncasecmp(key.data + i, words[w], n))
+	for (; key.len; key = sc_span_skip(key, 1))
+		for (size_t w = 0; w < SC_COUNT(words); w++)
+			if (sc_span_starts_nocase(key, words[w]))
 				return true;
-	}
 	return false;
 }
 

@@ -240,15 +240,8 @@ static int take_result(struct sc_jq_run *run, jv result, jv input, struct sc_err
 	if (rc < 0)
 		return rc == SC_E_NOMEM ? sc_err_nomem(err, RUNNING) : rc;
 	item.len = run->results.len - item.at;
-	if (run->list_count == run->list_cap) {
-		size_t cap = run->list_cap ? run->list_cap * 2 : 16;
-		struct sc_jq_result *grown = sc_realloc(run->list, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, RUNNING);
-		run->list = grown;
-		run->list_cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(run->list, run->list_cap, run->list_count + 1) < 0)
+		return sc_err_nomem(err, RUNNING);
 	run->list[run->list_count++] = item;
 	return 0;
 }

@@ -17,11 +17,6 @@
 
 enum what { TO_NUMBER, FROM_JSON, ONE_NUMBER, DEEP, COMPARE, PRINT, NEGATE, HALT, LEAVE };
 
-static struct sc_span string_span(jv v)
-{
-	return sc_span(jv_string_value(v), (size_t)jv_string_length_bytes(jv_copy(v)));
-}
-
 static jv stop(const char *text)
 {
 	return jv_invalid_with_msg(jv_string(text));
@@ -65,7 +60,7 @@ static bool long_digits(struct sc_span text)
 /* [number], or false when it is not for us. */
 static jv to_number(struct sc_jq_run *run, jv string)
 {
-	struct sc_span text = string_span(string);
+	struct sc_span text = sc_jq_span(string);
 	struct sc_json value;
 	double plain;
 	jv result;
@@ -92,7 +87,7 @@ static jv to_number(struct sc_jq_run *run, jv string)
 /* [value], or false when it is not for us. */
 static jv from_json(struct sc_jq_run *run, jv string)
 {
-	struct sc_span text = string_span(string);
+	struct sc_span text = sc_jq_span(string);
 	struct sc_json value;
 	size_t first = run->number_count;
 	jv result;
@@ -106,14 +101,13 @@ static jv from_json(struct sc_jq_run *run, jv string)
 	/* the string may go before its numbers do */
 	for (size_t i = first; i < run->number_count; i++) {
 		struct sc_span *number = &run->numbers[i].text;
-		char *copy = sc_malloc(number->len);
+		char *copy = sc_span_dup(*number);
 
 		if (!copy) {
 			run->no_memory = true;
 			run->number_count = i;
 			break;
 		}
-		memcpy(copy, number->data, number->len);
 		number->data = copy;
 		run->numbers[i].own = true;
 	}
@@ -139,8 +133,8 @@ static int number_cmp(struct sc_jq_run *run, jv a, jv b)
 		return jv_cmp(jv_copy(a), jv_copy(b));
 	if (!x || !y)
 		text = jv_dump_string(jv_copy(x ? b : a), 0);
-	p = sc_decimal(x ? x->text : string_span(text));
-	q = sc_decimal(y ? y->text : string_span(text));
+	p = sc_decimal(x ? x->text : sc_jq_span(text));
+	q = sc_decimal(y ? y->text : sc_jq_span(text));
 	order = sc_decimal_cmp(&p, &q);
 	jv_free(text);
 	return order;

@@ -23,6 +23,7 @@
 #include <jq.h>
 #include <jv.h>
 
+#include "base/table.h"
 #include "json/jq/jq.h"
 #include "json/scan.h"
 
@@ -37,6 +38,7 @@ struct sc_jq_number {
 
 /* A container or string of the input whose bytes are printed when it comes out whole. */
 struct sc_jq_kept {
+	struct sc_table_entry entry; /* first; found by the address that `held` points to */
 	jv held;          /* a reference, so that no other value can get its address */
 	int length;       /* of an array: a slice shares the memory of the whole */
 	struct sc_json value;
@@ -61,14 +63,19 @@ struct sc_jq_run {
 	size_t number_count, number_cap;
 	struct sc_jq_kept *kept;
 	size_t kept_count, kept_cap;
-	uint32_t *slots;  /* hash of kept, made when first asked */
-	size_t slot_cap, slot_mask;
+	struct sc_table by_address; /* of kept, filled at the first lookup */
 
 	jv request;       /* from the program to a guard */
 	struct sc_bytes results;
 	struct sc_jq_result *list;
 	size_t list_count, list_cap;
 };
+
+/* The bytes of the string V (not consumed). */
+static inline struct sc_span sc_jq_span(jv v)
+{
+	return sc_span(jv_string_value(v), (size_t)jv_string_length_bytes(jv_copy(v)));
+}
 
 void sc_jq_run_init(struct sc_jq_run *run);
 void sc_jq_run_done(struct sc_jq_run *run);

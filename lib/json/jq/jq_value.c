@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "json/jq/jq_internal.h"
 #include "json/number_internal.h"
 
@@ -65,7 +66,7 @@ void sc_jq_run_clear(struct sc_jq_run *run)
 	for (size_t i = 0; i < run->kept_count; i++)
 		jv_free(run->kept[i].held);
 	run->number_count = run->kept_count = run->list_count = 0;
-	run->slot_mask = 0;
+	sc_table_done(&run->by_address);
 	run->careful = run->escalate = run->trapped = run->rounds = run->no_memory = false;
 	jv_free(run->request);
 	run->request = jv_invalid();
@@ -77,36 +78,17 @@ void sc_jq_run_done(struct sc_jq_run *run)
 	sc_jq_run_clear(run);
 	free(run->numbers);
 	free(run->kept);
-	free(run->slots);
 	free(run->list);
 	sc_bytes_done(&run->results);
 }
 
-/* ITEMS, grown if there is no room for one more of SIZE; NULL without memory (ITEMS stays). */
-static void *grow(void *items, size_t count, size_t *cap, size_t size)
-{
-	size_t more = *cap ? *cap * 2 : 32;
-	void *grown;
-
-	if (count < *cap)
-		return items;
-	grown = sc_realloc(items, more * size);
-	if (grown)
-		*cap = more;
-	return grown;
-}
-
 static bool add_number(struct sc_jq_run *run, const struct sc_jq_number *number)
 {
-	void *items = run->number_count > INDEX_MAX ? NULL
-						    : grow(run->numbers, run->number_count,
-							   &run->number_cap, sizeof(*number));
-
-	if (!items) {
+	if (run->number_count > INDEX_MAX ||
+	    SC_ARRAY_RESERVE(run->numbers, run->number_cap, run->number_count + 1) < 0) {
 		run->no_memory = true;
 		return false;
 	}
-	run->numbers = items;
 	run->numbers[run->number_count++] = *number;
 	return true;
 }
@@ -123,12 +105,11 @@ jv sc_jq_make_number(struct sc_jq_run *run, struct sc_span text, bool own)
 		return jv_number(0);
 	}
 	if (own) {
-		number.text.data = copy = sc_malloc(text.len);
+		number.text.data = copy = sc_span_dup(text);
 		if (!copy) {
 			run->no_memory = true;
 			return jv_number(0);
 		}
-		memcpy(copy, text.data, text.len);
 	}
 	if (number.inexact)
 		number.value = make_mark(run->number_count, text.data[0] == '-');
@@ -144,14 +125,11 @@ jv sc_jq_make_number(struct sc_jq_run *run, struct sc_span text, bool own)
 
 static void keep_value(struct sc_jq_run *run, jv v, const struct sc_json *value)
 {
-	struct sc_jq_kept *items = grow(run->kept, run->kept_count, &run->kept_cap, sizeof(*items));
-
-	if (!items) {
+	if (SC_ARRAY_RESERVE(run->kept, run->kept_cap, run->kept_count + 1) < 0) {
 		run->no_memory = true;
 		return;
 	}
-	run->kept = items;
-	items[run->kept_count++] = (struct sc_jq_kept){
+	run->kept[run->kept_count++] = (struct sc_jq_kept){
 		.held = jv_copy(v),
 		.length = value->kind == SC_JSON_ARRAY ? jv_array_length(jv_copy(v)) : 0,
 		.value = *value,
@@ -229,32 +207,6 @@ static size_t pointer_hash(const void *p)
 	return (size_t)((uint64_t)(uintptr_t)p * 0x9e3779b97f4a7c15ull >> 20);
 }
 
-static bool make_slots(struct sc_jq_run *run)
-{
-	size_t size = 64;
-
-	while (size < 2 * run->kept_count)
-		size *= 2;
-	if (size > run->slot_cap) {
-		uint32_t *grown = sc_realloc(run->slots, size * sizeof(*grown));
-
-		if (!grown)
-			return false;
-		run->slots = grown;
-		run->slot_cap = size;
-	}
-	memset(run->slots, 0, size * sizeof(*run->slots));
-	run->slot_mask = size - 1;
-	for (size_t i = 0; i < run->kept_count; i++) {
-		size_t at = pointer_hash(run->kept[i].held.u.ptr) & run->slot_mask;
-
-		while (run->slots[at])
-			at = (at + 1) & run->slot_mask;
-		run->slots[at] = (uint32_t)(i + 1);
-	}
-	return true;
-}
-
 static bool is_whole(const struct sc_jq_kept *kept, jv v)
 {
 	return kept->value.kind != SC_JSON_ARRAY ||
@@ -263,14 +215,15 @@ static bool is_whole(const struct sc_jq_kept *kept, jv v)
 
 static const struct sc_json *find_kept(struct sc_jq_run *run, jv v)
 {
-	size_t at;
+	const struct sc_table_entry *e;
 
-	/* out of memory: then it is spelled anew, which is right, too */
-	if (!run->kept_count || (!run->slot_mask && !make_slots(run)))
-		return NULL;
-	for (at = pointer_hash(v.u.ptr) & run->slot_mask; run->slots[at];
-	     at = (at + 1) & run->slot_mask) {
-		const struct sc_jq_kept *kept = &run->kept[run->slots[at] - 1];
+	/* Not before the input is built: until then the array may move. */
+	for (size_t i = run->by_address.count; i < run->kept_count; i++) {
+		run->kept[i].entry.hash = pointer_hash(run->kept[i].held.u.ptr);
+		sc_table_add(&run->by_address, &run->kept[i].entry);
+	}
+	for (e = sc_table_chain(&run->by_address, pointer_hash(v.u.ptr)); e; e = e->next) {
+		const struct sc_jq_kept *kept = (const struct sc_jq_kept *)e;
 
 		if (kept->held.u.ptr == v.u.ptr)
 			return is_whole(kept, v) ? &kept->value : NULL;
@@ -331,59 +284,38 @@ static int print_number(struct sc_jq_run *run, jv v, struct sc_bytes *out, struc
 	return print_computed(value, v, out, err);
 }
 
-static int print_value(struct sc_jq_run *run, jv v, int depth, struct sc_bytes *out,
-		       struct sc_err *err);
+static void print_value(struct sc_jq_run *run, jv v, struct sc_jsonw *w, struct sc_err *err);
 
-static int print_array(struct sc_jq_run *run, jv v, int depth, struct sc_bytes *out,
-		       struct sc_err *err)
+static void print_array(struct sc_jq_run *run, jv v, struct sc_jsonw *w, struct sc_err *err)
 {
-	int count = jv_array_length(jv_copy(v)), rc = sc_bytes_putc(out, '[');
+	int count = jv_array_length(jv_copy(v));
 
-	for (int i = 0; rc == 0 && i < count; i++) {
+	sc_jsonw_array(w, NULL);
+	for (int i = 0; !w->error && i < count; i++) {
 		jv item = jv_array_get(jv_copy(v), i);
 
-		if (i > 0)
-			rc = sc_bytes_putc(out, ',');
-		if (rc == 0)
-			rc = print_value(run, item, depth + 1, out, err);
+		print_value(run, item, w, err);
 		jv_free(item);
 	}
-	return rc < 0 ? rc : sc_bytes_putc(out, ']');
+	sc_jsonw_end(w);
 }
 
-static int print_string(jv v, struct sc_bytes *out)
+static void print_object(struct sc_jq_run *run, jv v, struct sc_jsonw *w, struct sc_err *err)
 {
-	return sc_json_put_string(
-		sc_span(jv_string_value(v), (size_t)jv_string_length_bytes(jv_copy(v))), out);
-}
-
-static int print_object(struct sc_jq_run *run, jv v, int depth, struct sc_bytes *out,
-			struct sc_err *err)
-{
-	int rc = sc_bytes_putc(out, '{');
-	bool first = true;
-
-	for (int i = jv_object_iter(v); rc == 0 && jv_object_iter_valid(v, i);
+	sc_jsonw_object(w, NULL);
+	for (int i = jv_object_iter(v); !w->error && jv_object_iter_valid(v, i);
 	     i = jv_object_iter_next(v, i)) {
 		jv key = jv_object_iter_key(v, i), value = jv_object_iter_value(v, i);
 
-		if (!first)
-			rc = sc_bytes_putc(out, ',');
-		first = false;
-		if (rc == 0)
-			rc = print_string(key, out);
-		if (rc == 0)
-			rc = sc_bytes_putc(out, ':');
-		if (rc == 0)
-			rc = print_value(run, value, depth + 1, out, err);
+		sc_jsonw_key(w, sc_jq_span(key));
+		print_value(run, value, w, err);
 		jv_free(key);
 		jv_free(value);
 	}
-	return rc < 0 ? rc : sc_bytes_putc(out, '}');
+	sc_jsonw_end(w);
 }
 
-static int print_value(struct sc_jq_run *run, jv v, int depth, struct sc_bytes *out,
-		       struct sc_err *err)
+static void print_value(struct sc_jq_run *run, jv v, struct sc_jsonw *w, struct sc_err *err)
 {
 	jv_kind kind = jv_get_kind(v);
 	const struct sc_json *kept = NULL;
@@ -391,32 +323,31 @@ static int print_value(struct sc_jq_run *run, jv v, int depth, struct sc_bytes *
 	if (kind == JV_KIND_STRING || kind == JV_KIND_ARRAY || kind == JV_KIND_OBJECT)
 		kept = find_kept(run, v);
 	if (kept)
-		return sc_json_put_line(kept, out);
-	if (depth >= SC_JSON_DEPTH_MAX)
-		return refuse(err, "a result is nested too deeply", NULL);
-	switch (kind) {
-	case JV_KIND_NULL:
-		return sc_bytes_puts(out, "null");
-	case JV_KIND_FALSE:
-		return sc_bytes_puts(out, "false");
-	case JV_KIND_TRUE:
-		return sc_bytes_puts(out, "true");
-	case JV_KIND_NUMBER:
-		return print_number(run, v, out, err);
-	case JV_KIND_STRING:
-		return print_string(v, out);
-	case JV_KIND_ARRAY:
-		return print_array(run, v, depth, out, err);
-	case JV_KIND_OBJECT:
-		return print_object(run, v, depth, out, err);
-	default:
-		return refuse(err, "a result is invalid", NULL);
-	}
+		sc_jsonw_check(w, sc_json_put_line(kept, sc_jsonw_value(w, NULL)));
+	else if (w->depth >= SC_JSON_DEPTH_MAX)
+		sc_jsonw_check(w, refuse(err, "a result is nested too deeply", NULL));
+	else if (kind == JV_KIND_NULL)
+		sc_jsonw_null(w, NULL);
+	else if (kind == JV_KIND_FALSE || kind == JV_KIND_TRUE)
+		sc_jsonw_bool(w, NULL, kind == JV_KIND_TRUE);
+	else if (kind == JV_KIND_NUMBER)
+		sc_jsonw_check(w, print_number(run, v, sc_jsonw_value(w, NULL), err));
+	else if (kind == JV_KIND_STRING)
+		sc_jsonw_utf8(w, NULL, sc_jq_span(v));
+	else if (kind == JV_KIND_ARRAY)
+		print_array(run, v, w, err);
+	else if (kind == JV_KIND_OBJECT)
+		print_object(run, v, w, err);
+	else
+		sc_jsonw_check(w, refuse(err, "a result is invalid", NULL));
 }
 
 int sc_jq_print(struct sc_jq_run *run, jv v, struct sc_bytes *out, struct sc_err *err)
 {
-	return print_value(run, v, 0, out, err);
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	print_value(run, v, &w, err);
+	return w.error;
 }
 
 const struct sc_jq_number *sc_jq_find_inexact(const struct sc_jq_run *run, jv v, int depth)

@@ -116,3 +116,28 @@ TEST(misuse_is_an_error_and_the_first_error_stays)
 		CHECK_INT(sc_jsonw_finish(&w), depth == 512 ? 0 : SC_E_INTERNAL);
 	}
 }
+
+TEST(base64_has_padding_only_at_its_end)
+{
+	static const char zeros[3001];
+	char text[5000];
+	struct sc_jsonw w = sc_jsonw_fixed(text, sizeof(text));
+
+	sc_jsonw_base64(&w, NULL, sc_span(zeros, sizeof(zeros)));
+	CHECK_INT(strspn(text + 1, "A"), 4002);
+	CHECK_STR(text + 4003, "==\"");
+}
+
+TEST(other_code_can_append_values_until_an_error)
+{
+	struct sc_bytes out = { .max = 100 };
+	struct sc_jsonw w = sc_jsonw_bytes(&out);
+
+	sc_jsonw_check(&w, sc_bytes_puts(sc_jsonw_value(&w, "a"), "1"));
+	sc_jsonw_value(&w, "b");
+	sc_jsonw_check(&w, SC_E_DATA);
+	sc_jsonw_check(&w, sc_bytes_puts(sc_jsonw_value(&w, "c"), "3"));
+	CHECK_INT(sc_jsonw_finish(&w), SC_E_DATA);
+	CHECK_SPAN(out, "\"a\":1");
+	sc_bytes_done(&out);
+}

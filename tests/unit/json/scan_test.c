@@ -393,3 +393,21 @@ TEST(walks_of_what_was_never_scanned_stay_inside)
 	sc_bytes_done(&out);
 	munmap(pages, 2 * page);
 }
+
+TEST(typed_members_are_checked)
+{
+	struct sc_json top;
+	char text[3];
+	uint64_t u;
+	int64_t i;
+
+	CHECK_INT(sc_json_scan(SC_SPAN("{\"n\":-1,\"t\":true,\"s\":\"a\\n\",\"z\":\"\\u0000\"}"),
+			       &top, NULL),
+		  0);
+	CHECK(sc_json_get_i64(&top, "n", &i) && i == -1 && !sc_json_get_u64(&top, "n", &u));
+	CHECK(sc_json_get_true(&top, "t") && !sc_json_get_true(&top, "n"));
+	CHECK(sc_json_get_text(&top, "s", text, 3));
+	CHECK_STR(text, "a\n");
+	CHECK(!sc_json_get_text(&top, "s", text, 2) && !text[0]);
+	CHECK(!sc_json_get_text(&top, "z", text, 3) && !sc_json_get_text(&top, "n", text, 3));
+}
