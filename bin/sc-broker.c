@@ -35,20 +35,7 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, root),
 	  .standard = "/",
 	  .help = "endpoints are below this path" },
-	SC_PORT_TLS_OPTIONS(struct opts, port, "tls-", "nodes"),
-	/* as the other servers of the toolkit call them */
-	{ .name = "cert",
-	  .kind = SC_OPT_FILE,
-	  .arg = "FILE",
-	  .into = offsetof(struct opts, port.cert),
-	  .hidden = true,
-	  .help = "the same as --tls-cert" },
-	{ .name = "key",
-	  .kind = SC_OPT_FILE,
-	  .arg = "FILE",
-	  .into = offsetof(struct opts, port.key),
-	  .hidden = true,
-	  .help = "the same as --tls-key" },
+	SC_PORT_CERT_OPTIONS(struct opts, port, "nodes"),
 	SC_OPT_GROUP("Who may come"),
 	SC_PORT_TOKEN_OPTION(struct opts, port, ", one a line (or the one in SC_TOKEN)"),
 	{ .name = "admin-token-file",
@@ -224,9 +211,9 @@ static int choose_state(const struct opts *o, struct sc_daemon_options *d, char 
 	d->state_asked = o->state != NULL;
 	if (o->state)
 		d->state = o->state;
-	else if (default_state(&d->server, path))
+	else if (default_state(&d->service.server, path))
 		d->state = path;
-	if (!d->state && port_of(&d->server)) {
+	if (!d->state && port_of(&d->service.server)) {
 		sc_say(SC_WARNING, "there is no usual place for the state: neither XDG_STATE_HOME "
 				   "nor HOME says where; name a file with --state");
 		warn_of_loss();
@@ -243,13 +230,14 @@ static int choose_state(const struct opts *o, struct sc_daemon_options *d, char 
 	return 0;
 }
 
-static void fill_server(const struct opts *o, struct sc_server_options *net)
+static void fill_service(const struct opts *o, struct sc_service_options *service)
 {
 	static const char *const standard[] = { STANDARD_ADDRESS };
 
-	sc_port_opts_fill(&o->port, standard, net);
-	net->message_max_bytes = o->max_message;
-	net->memory_max_bytes = o->max_memory;
+	sc_port_opts_service(&o->port, standard, service);
+	service->grace_ms = o->grace_ms;
+	service->server.message_max_bytes = o->max_message;
+	service->server.memory_max_bytes = o->max_memory;
 }
 
 static void fill_broker(const struct opts *o, struct sc_broker_options *b)
@@ -276,26 +264,22 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_daemon_options d = { 0 };
 	const char *token = getenv("SC_TOKEN");
 	char path[PATH_MAX];
-	int signo = 0, rc = check(o, err);
+	int rc = check(o, err);
 
 	(void)operands;
 	if (rc < 0)
 		return rc;
-	fill_server(o, &d.server);
+	fill_service(o, &d.service);
 	fill_broker(o, &d.broker);
 	d.root = o->root;
-	d.token_file = o->port.token_file;
 	d.admin_token_file = o->admin_token_file;
 	d.token = token && *token ? token : NULL;
 	d.no_auth = o->no_auth;
 	d.stats_ms = o->stats_ms;
-	d.ready_fd = o->port.ready_fd;
 	d.notice_ms = o->notice_ms;
-	d.grace_ms = o->grace_ms;
-	d.say = sc_say_fields;
 	d.stats = tell_stats;
 	rc = choose_state(o, &d, path, err);
-	return rc < 0 ? rc : sc_daemon_run(&d, &signo, err); /* a signal is how it ends: status 0 */
+	return rc < 0 ? rc : sc_daemon_run(&d, err); /* a signal is how it ends: status 0 */
 }
 
 static const struct sc_example examples[] = {
@@ -325,7 +309,7 @@ static const struct sc_program program = {
 		"puts each message into the queue of every endpoint that has subscribed to it, and "
 		"the nodes of an endpoint share what is there, one message at a time each, the "
 		"next when it has acknowledged the last. Nothing is delivered twice. Also on the "
-		"port: /healthz, /metrics and /stats.",
+		"port: /health (or /healthz), /metrics and /stats.",
 	.verbs = &verb,
 	.verb_count = 1,
 	.examples = examples,

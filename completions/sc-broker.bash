@@ -9,15 +9,18 @@ _sc_broker() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='-l --listen --ready-fd --root --tls-cert --tls-key --client-ca -T --token-file --admin-token-file --no-auth --origin --host --queue-size --max-memory --max-age --max-message --state --no-state --ack-timeout --order --plain-acks --max-nodes --max-per-address --endpoint-idle --handshake-timeout --ping --pong-timeout --notice --grace --stats -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --root --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --admin-token-file --no-auth --origin --host --queue-size --max-memory --max-age --max-message --state --no-state --ack-timeout --order --plain-acks --max-nodes --max-per-address --endpoint-idle --handshake-timeout --ping --pong-timeout --notice --grace --stats -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=0
 		case $prev in
 		-l | --listen) kind=none ;;
 		--ready-fd) kind=none ;;
 		--root) kind=none ;;
+		--cert) kind=files ;;
 		--tls-cert) kind=files ;;
+		--key) kind=files ;;
 		--tls-key) kind=files ;;
 		--client-ca) kind=files ;;
+		--tls-client-ca) kind=files ;;
 		-T | --token-file) kind=files ;;
 		--admin-token-file) kind=files ;;
 		--origin) kind=none ;;

@@ -116,7 +116,7 @@ void sc_broker_stats(const struct sc_broker *broker, struct sc_broker_stats *ret
 /* Each endpoint; stops at the first negative, and returns it. */
 struct sc_broker_endpoint_stats {
 	struct sc_span name;
-	uint32_t nodes, queued, waiting_ack;
+	uint64_t nodes, queued, waiting_ack;
 	uint64_t dropped_full, dropped_age;
 };
 int sc_broker_each_endpoint(const struct sc_broker *broker,

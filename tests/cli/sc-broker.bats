@@ -104,6 +104,8 @@ upgrade() {
 	broker
 	get /healthz
 	[[ ${lines[0]} == '{"status":"ok"}' && $code == 200 ]]
+	get /health
+	[[ ${lines[0]} == '{"status":"ok"}' && $code == 200 ]]
 	sc-node pub c s 1
 	get /stats
 	[[ $code == 200 ]]

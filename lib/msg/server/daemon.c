@@ -1,11 +1,4 @@
 /* msg/server/daemon.c: the broker as a whole: set up, signals, the end. */
-#include <signal.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
-
-#include "base/clock.h"
 #include "base/file.h"
 #include "msg/server/daemon_internal.h"
 #include "msg/state.h"
@@ -13,89 +6,22 @@
 #define TICK_MS 1000
 #define TICK_LEAST_MS 50
 
-void sc_daemon_say(const struct sc_daemon *d, enum sc_level level, const char *format, ...)
-{
-	char text[1600];
-	va_list args;
-
-	if (!d->o->say)
-		return;
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	d->o->say(level, NULL, "%s", text);
-}
-
-void sc_daemon_now(struct sc_daemon *d)
-{
-	sc_broker_time(d->broker, sc_wall_us(), sc_mono_us());
-}
-
 /* The end. */
-
-static void on_shut_down(void *arg)
-{
-	sc_loop_stop(((struct sc_daemon *)arg)->loop);
-}
 
 static void on_end(void *arg)
 {
 	struct sc_daemon *d = arg;
 
-	d->closing = true;
-	sc_server_shutdown(d->server, 1001, "broker stopping", d->o->grace_ms, on_shut_down, d);
+	sc_service_shutdown(&d->service, 1001, "broker stopping");
 }
 
-/* The notice is for nodes: when there is none (any more), nobody needs it. */
-static void look_at_end(struct sc_daemon *d)
-{
-	struct sc_broker_stats s;
-
-	if (!d->stopping) {
-		d->stopping = true;
-		sc_daemon_say(d, SC_INFO, "stopping");
-		sc_timer_start(d->end, d->o->notice_ms);
-	}
-	sc_broker_stats(d->broker, &s);
-	if (s.nodes == 0 && !d->closing)
-		sc_timer_start(d->end, 0);
-}
-
-void sc_daemon_look(struct sc_daemon *d)
-{
-	if (sc_broker_stopping(d->broker))
-		look_at_end(d);
-	if (sc_broker_busy(d->broker) && !sc_timer_runs(d->work))
-		sc_timer_start(d->work, 0);
-}
-
-static void on_signal(void *arg, int signo)
+static void on_stop(void *arg)
 {
 	struct sc_daemon *d = arg;
 
-	if (d->signo) { /* the second one ends it now */
-		sc_loop_stop(d->loop);
-		return;
-	}
-	d->signo = signo;
-	sc_daemon_say(d, SC_INFO, "ending on signal %d", signo);
 	sc_daemon_now(d);
 	sc_broker_stop(d->broker);
 	sc_daemon_look(d);
-}
-
-static void on_reload(void *arg, int signo)
-{
-	struct sc_daemon *d = arg;
-	struct sc_err err;
-	char line[1200];
-
-	(void)signo;
-	if (d->o->server.cert && sc_server_reload_tls(d->server, &err) < 0) {
-		sc_err_line(&err, line, sizeof(line));
-		sc_daemon_say(d, SC_WARNING, "%s; the old certificate stays", line);
-	}
-	sc_daemon_tokens_refresh(d);
 }
 
 /* Timers. */
@@ -133,9 +59,9 @@ static void on_stats(void *arg)
 	struct sc_daemon *d = arg;
 
 	sc_daemon_now(d);
-	sc_bytes_clear(&d->body);
-	if (sc_daemon_stats_line(d, &d->body) == 0)
-		d->o->stats(d->body.data, d->body.len);
+	sc_bytes_clear(&d->service.body);
+	if (sc_daemon_stats_line(d, &d->service.body) == 0)
+		d->o->stats(d->service.body.data, d->service.body.len);
 	sc_timer_start(d->stats, d->o->stats_ms);
 }
 
@@ -145,14 +71,12 @@ static void on_stats(void *arg)
  * place that a person named must be ours. */
 static int lock_state(struct sc_daemon *d, struct sc_err *err)
 {
-	char line[1200];
 	int rc = sc_state_lock(d->state, &d->state_lock, err);
 
 	if (rc == 0 || d->o->state_asked)
 		return rc;
-	sc_err_line(err, line, sizeof(line));
-	sc_daemon_say(d, SC_WARNING,
-		      "%s; messages that are not delivered when it stops will be lost", line);
+	sc_service_say_err(&d->service, SC_WARNING, err,
+			   "messages that are not delivered when it stops will be lost");
 	d->state = NULL;
 	return 0;
 }
@@ -172,27 +96,27 @@ static int load(struct sc_daemon *d, struct sc_err *err)
 	if (rc <= 0)
 		return rc == SC_E_DATA ? SC_E_PARTIAL : rc;
 	sc_broker_stats(d->broker, &s);
-	sc_daemon_say(d, SC_NOTICE, "%llu message%s and %llu subscription%s from '%s'",
-		      (unsigned long long)s.queued, s.queued == 1 ? "" : "s",
-		      (unsigned long long)s.subscriptions, s.subscriptions == 1 ? "" : "s",
-		      d->state);
+	sc_service_say(&d->service, SC_NOTICE, "%llu message%s and %llu subscription%s from '%s'",
+		       (unsigned long long)s.queued, s.queued == 1 ? "" : "s",
+		       (unsigned long long)s.subscriptions, s.subscriptions == 1 ? "" : "s",
+		       d->state);
 	if (s.dropped_full)
-		sc_daemon_say(d, SC_WARNING,
-			      "%llu saved message%s dropped: --queue-size is smaller than a queue "
-			      "in '%s'",
-			      (unsigned long long)s.dropped_full, s.dropped_full == 1 ? "" : "s",
-			      d->state);
+		sc_service_say(&d->service, SC_WARNING,
+			       "%llu saved message%s dropped: --queue-size is smaller than a queue "
+			       "in '%s'",
+			       (unsigned long long)s.dropped_full, s.dropped_full == 1 ? "" : "s",
+			       d->state);
 	return 0;
 }
 
 /* Without a token only this machine may connect. */
 static int check_door(const struct sc_daemon *d, struct sc_err *err)
 {
-	if (d->o->no_auth && sc_daemon_guarded(d))
-		sc_daemon_say(d, SC_WARNING,
-			      "--no-auth has no effect: a token file or SC_TOKEN is set, so nodes "
-			      "need a token");
-	if (d->o->no_auth || sc_daemon_guarded(d) || !sc_daemon_is_open(d))
+	if (d->o->no_auth && sc_service_needs_token(&d->service))
+		sc_service_say(&d->service, SC_WARNING,
+			       "--no-auth has no effect: a token file or SC_TOKEN is set, so nodes "
+			       "need a token");
+	if (d->o->no_auth || sc_service_needs_token(&d->service) || !sc_daemon_is_open(d))
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot listen",
 		   "without a token, other machines may not connect");
@@ -201,20 +125,14 @@ static int check_door(const struct sc_daemon *d, struct sc_err *err)
 
 static int set_timers(struct sc_daemon *d, struct sc_err *err)
 {
-	int rc = sc_timer_new(d->loop, on_tick, d, &d->tick, err);
+	int rc = sc_timer_new(d->service.loop, on_tick, d, &d->tick, err);
 
 	if (rc == 0)
-		rc = sc_timer_new(d->loop, on_work, d, &d->work, err);
+		rc = sc_timer_new(d->service.loop, on_work, d, &d->work, err);
 	if (rc == 0)
-		rc = sc_timer_new(d->loop, on_end, d, &d->end, err);
+		rc = sc_timer_new(d->service.loop, on_end, d, &d->end, err);
 	if (rc == 0)
-		rc = sc_timer_new(d->loop, on_stats, d, &d->stats, err);
-	if (rc == 0)
-		rc = sc_loop_signal(d->loop, SIGINT, on_signal, d, err);
-	if (rc == 0)
-		rc = sc_loop_signal(d->loop, SIGTERM, on_signal, d, err);
-	if (rc == 0)
-		rc = sc_loop_signal(d->loop, SIGHUP, on_reload, d, err);
+		rc = sc_timer_new(d->service.loop, on_stats, d, &d->stats, err);
 	return rc;
 }
 
@@ -222,12 +140,9 @@ static int set_timers(struct sc_daemon *d, struct sc_err *err)
 static void put_back(const struct sc_daemon *d)
 {
 	struct sc_err err;
-	char line[1200];
 
-	if (!d->state || sc_state_write(d->state, d->broker, &err) == 0)
-		return;
-	sc_err_line(&err, line, sizeof(line));
-	sc_daemon_say(d, SC_ERROR, "%s; what it held is lost", line);
+	if (d->state && sc_state_write(d->state, d->broker, &err) < 0)
+		sc_service_say_err(&d->service, SC_ERROR, &err, "what it held is lost");
 }
 
 static int open_door(struct sc_daemon *d, struct sc_err *err)
@@ -235,9 +150,10 @@ static int open_door(struct sc_daemon *d, struct sc_err *err)
 	int rc = d->state ? sc_state_remove(d->state, err) : 0;
 
 	if (rc == 0) {
-		sc_server_notice_origins(d->server, "send and receive messages",
-					 "use and administer this broker", d->o->say);
-		rc = sc_server_tell(d->server, SC_SPAN(""), "", d->o->ready_fd, d->o->say, err);
+		sc_server_notice_origins(d->service.server, "send and receive messages",
+					 "use and administer this broker", d->o->service.say);
+		rc = sc_server_tell(d->service.server, SC_SPAN(""), "", d->o->service.ready_fd,
+				    d->o->service.say, err);
 	}
 	if (rc < 0)
 		put_back(d);
@@ -255,22 +171,10 @@ static int open_broker(struct sc_daemon *d, struct sc_err *err)
 	return sc_broker_new(&options, &sc_daemon_broker_hooks, d, &d->broker, err);
 }
 
-static int open_server(struct sc_daemon *d, struct sc_err *err)
-{
-	struct sc_server_options options = d->o->server;
-
-	options.tokens = sc_daemon_guarded(d);
-	return sc_server_new(d->loop, &options, &sc_daemon_server_hooks, d, &d->server, err);
-}
-
 static int set_up(struct sc_daemon *d, struct sc_err *err)
 {
-	int rc;
+	int rc = sc_daemon_service_open(d, err);
 
-	sc_raise_descriptors();
-	rc = sc_loop_new(&d->loop, err);
-	if (rc == 0)
-		rc = sc_daemon_tokens_open(d, err);
 	if (rc == 0)
 		rc = open_broker(d, err);
 	if (rc == 0) {
@@ -280,7 +184,7 @@ static int set_up(struct sc_daemon *d, struct sc_err *err)
 	/* Bound now, but nobody is let in before the loop runs: so an address that cannot be had
 	 * does not cost what the state file holds. */
 	if (rc == 0)
-		rc = open_server(d, err);
+		rc = sc_service_listen(&d->service, &sc_daemon_server_hooks, on_stop, d, err);
 	if (rc == 0)
 		rc = check_door(d, err);
 	if (rc == 0)
@@ -294,9 +198,9 @@ static void warn_of_discarded(const struct sc_daemon *d)
 
 	sc_broker_stats(d->broker, &s);
 	if (s.queued)
-		sc_daemon_say(d, SC_WARNING,
-			      "%llu queued message%s discarded; keep them with --state FILE",
-			      (unsigned long long)s.queued, s.queued == 1 ? "" : "s");
+		sc_service_say(&d->service, SC_WARNING,
+			       "%llu queued message%s discarded; keep them with --state FILE",
+			       (unsigned long long)s.queued, s.queued == 1 ? "" : "s");
 }
 
 /* What could not be delivered, for the next run. */
@@ -322,20 +226,16 @@ static void tear_down(struct sc_daemon *d)
 	sc_timer_free(d->work);
 	sc_timer_free(d->end);
 	sc_timer_free(d->stats);
-	for (int i = 0; i < 3; i++)
-		sc_tokens_close(d->tokens[i]);
-	sc_loop_free(d->loop);
+	sc_service_close(&d->service);
 	sc_close(&d->state_lock);
-	sc_bytes_done(&d->body);
 	sc_bytes_done(&d->frame);
 }
 
-int sc_daemon_run(const struct sc_daemon_options *options, int *ret_signo, struct sc_err *err)
+int sc_daemon_run(const struct sc_daemon_options *options, struct sc_err *err)
 {
 	struct sc_daemon d = { .o = options, .state = options->state, .state_lock = -1 };
 	int rc;
 
-	sc_bytes_init(&d.body, 64u << 20);
 	sc_bytes_init(&d.frame, 1u << 20);
 	rc = set_up(&d, err);
 	if (rc == 0) {
@@ -343,17 +243,14 @@ int sc_daemon_run(const struct sc_daemon_options *options, int *ret_signo, struc
 		sc_timer_start(d.tick, tick_ms(&d));
 		if (options->stats_ms > 0)
 			sc_timer_start(d.stats, options->stats_ms);
-		rc = sc_loop_run(d.loop, err);
+		rc = sc_loop_run(d.service.loop, err);
 		sc_broker_stop(d.broker); /* nothing is delivered to those that are cut now */
-		sc_server_free(d.server);
-		d.server = NULL;
+		sc_service_disconnect(&d.service);
 		if (rc == 0)
 			rc = save(&d, err);
 		else
 			(void)save(&d, NULL);
 	}
-	sc_server_free(d.server);
-	*ret_signo = d.signo;
 	tear_down(&d);
 	return rc;
 }

@@ -14,27 +14,24 @@
 #define SC_MSG_SERVER_DAEMON_H
 
 #include "base/err.h"
-#include "cli/say.h"
 #include "msg/broker.h"
-#include "net/ws/server.h"
+#include "net/ws/service.h"
 
 struct sc_daemon_options {
-	struct sc_server_options server;
+	struct sc_service_options service;
 	struct sc_broker_options broker;
 	const char *root;             /* "/": endpoints are below it */
-	const char *token_file, *admin_token_file; /* NULL: none */
+	const char *admin_token_file; /* NULL: none */
 	const char *token;            /* one more, from the environment, or NULL */
 	bool no_auth;                 /* no token is needed, whoever can connect */
 	const char *state;            /* the file, NULL: nothing is kept */
 	bool state_asked;             /* by a person: that it cannot be written is an error, else a warning */
 	int64_t stats_ms;             /* how often `stats` is told; 0 = never */
-	int ready_fd;                 /* -1 = none */
-	int64_t notice_ms, grace_ms;  /* at the end: from the notice to the close, and for the close */
-	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
+	int64_t notice_ms;            /* at the end: from the notice to the close */
 	void (*stats)(const char *line, size_t len); /* a JSON object and a newline */
 };
 
-/* *ret_signo: the signal that ended it, 0 for the command stop. */
-int sc_daemon_run(const struct sc_daemon_options *options, int *ret_signo, struct sc_err *err);
+/* Runs until a signal or the command stop. */
+int sc_daemon_run(const struct sc_daemon_options *options, struct sc_err *err);
 
 #endif

@@ -12,6 +12,29 @@
 #define AFTER_PAUSE_BYTES 16384u /* a node that does not take its acks is not read any more */
 #define AFTER_MAX_BYTES ((size_t)32 << 20)
 
+/* The notice is for nodes: when there is none (any more), nobody needs it. */
+static void look_at_end(struct sc_daemon *d)
+{
+	struct sc_broker_stats s;
+
+	if (!d->stopping) {
+		d->stopping = true;
+		sc_service_say(&d->service, SC_INFO, "stopping");
+		sc_timer_start(d->end, d->o->notice_ms);
+	}
+	sc_broker_stats(d->broker, &s);
+	if (s.nodes == 0 && !d->service.closing)
+		sc_timer_start(d->end, 0);
+}
+
+void sc_daemon_look(struct sc_daemon *d)
+{
+	if (sc_broker_stopping(d->broker))
+		look_at_end(d);
+	if (sc_broker_busy(d->broker) && !sc_timer_runs(d->work))
+		sc_timer_start(d->work, 0);
+}
+
 /* To the node. */
 
 static void lose(struct sc_daemon_guest *g)
@@ -168,8 +191,8 @@ static void on_close(void *arg, void *user, int code, const char *reason)
 	struct sc_daemon_guest *g = user;
 
 	(void)arg;
-	sc_daemon_say(g->daemon, SC_INFO, "%s is closed: %d %s", sc_conn_peer(g->conn), code,
-		      reason);
+	sc_service_say(&g->daemon->service, SC_INFO, "%s is closed: %d %s", sc_conn_peer(g->conn),
+		       code, reason);
 	sc_conn_close(g->conn, code, sc_span_str(reason));
 }
 
@@ -252,8 +275,8 @@ static void on_open(void *arg, struct sc_conn *conn)
 		sc_conn_close(conn, 1011, SC_SPAN("the broker has no room for the endpoint"));
 		return;
 	}
-	sc_daemon_say(d, SC_DEBUG, "%s is a node of '%.*s'", sc_conn_peer(conn),
-		      (int)g->endpoint_len, g->endpoint);
+	sc_service_say(&d->service, SC_DEBUG, "%s is a node of '%.*s'", sc_conn_peer(conn),
+		       (int)g->endpoint_len, g->endpoint);
 	sc_daemon_look(d);
 }
 
@@ -279,8 +302,8 @@ static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span 
 	struct sc_daemon *d = arg;
 
 	(void)reason;
-	sc_daemon_say(d, SC_DEBUG, "%s left: %d%s", sc_conn_peer(conn), code,
-		      by_peer ? " (it closed)" : "");
+	sc_service_say(&d->service, SC_DEBUG, "%s left: %d%s", sc_conn_peer(conn), code,
+		       by_peer ? " (it closed)" : "");
 	if (g->node) {
 		sc_daemon_now(d);
 		sc_broker_leave(d->broker, g->node);

@@ -14,11 +14,18 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/utf8.h"
 #include "msg/wire/scan.h"
 
 #define SC_MSG_NAME_MAX 255 /* channel, subject, endpoint, pattern */
 #define SC_MSG_UID_MAX 64   /* uid, reference */
 #define SC_MSG_SYSTEM "system"
+
+/* A channel, subject, endpoint or pattern. LEAST is 0 for subjects and 1 for the others. */
+static inline bool sc_msg_is_name(struct sc_span name, size_t least)
+{
+	return name.len >= least && name.len <= SC_MSG_NAME_MAX && sc_utf8_valid(name);
+}
 
 /* Which element is the second. */
 enum sc_msg_order { SC_MSG_DOCUMENT, SC_MSG_REFERENCE };
