@@ -99,11 +99,6 @@ void sc_request_link_free(struct sc_link *link)
 	free(link);
 }
 
-const struct sc_store_settings *sc_request_settings(const struct sc_link *link)
-{
-	return &link->settings;
-}
-
 const char *sc_request_plus_bug(const struct sc_link *link)
 {
 	const curl_version_info_data *info = link->lib->version_info(CURLVERSION_NOW);
@@ -306,31 +301,6 @@ static int on_progress(void *arg, curl_off_t down_total, curl_off_t down, curl_o
 	return t->stopped;
 }
 
-static struct curl_slist *headers_of(const struct turn *t)
-{
-	const struct sc_libcurl *lib = t->link->lib;
-	const struct sc_request *r = t->request;
-	struct curl_slist *list = NULL, *longer;
-
-	for (size_t i = 0; i < SC_REQUEST_HEADERS_MAX && r->headers[i]; i++) {
-		longer = lib->slist_append(list, r->headers[i]);
-		if (!longer) {
-			lib->slist_free_all(list);
-			return NULL;
-		}
-		list = longer;
-	}
-	return list;
-}
-
-/* setopt fails only for want of memory, or where libcurl lacks what it was built with on this
- * system. */
-#define SET(option, value) \
-	do { \
-		if (rc == CURLE_OK) \
-			rc = lib->easy_setopt(curl, option, value); \
-	} while (0)
-
 static CURLcode set_method(CURL *curl, struct turn *t)
 {
 	const struct sc_libcurl *lib = t->link->lib;
@@ -338,19 +308,19 @@ static CURLcode set_method(CURL *curl, struct turn *t)
 	CURLcode rc = CURLE_OK;
 
 	if (r->body) {
-		SET(CURLOPT_UPLOAD, 1L);
-		SET(CURLOPT_INFILESIZE_LARGE, (curl_off_t)r->body->len);
-		SET(CURLOPT_READFUNCTION, on_read);
-		SET(CURLOPT_READDATA, t);
-		SET(CURLOPT_SEEKFUNCTION, on_seek);
-		SET(CURLOPT_SEEKDATA, t);
+		SC_CURL_SET(CURLOPT_UPLOAD, 1L);
+		SC_CURL_SET(CURLOPT_INFILESIZE_LARGE, (curl_off_t)r->body->len);
+		SC_CURL_SET(CURLOPT_READFUNCTION, on_read);
+		SC_CURL_SET(CURLOPT_READDATA, t);
+		SC_CURL_SET(CURLOPT_SEEKFUNCTION, on_seek);
+		SC_CURL_SET(CURLOPT_SEEKDATA, t);
 	} else if (!strcmp(r->method, "HEAD")) {
-		SET(CURLOPT_NOBODY, 1L);
+		SC_CURL_SET(CURLOPT_NOBODY, 1L);
 	} else {
-		SET(CURLOPT_HTTPGET, 1L);
+		SC_CURL_SET(CURLOPT_HTTPGET, 1L);
 	}
-	SET(CURLOPT_CUSTOMREQUEST,
-	    strcmp(r->method, "GET") && strcmp(r->method, "HEAD") ? r->method : NULL);
+	SC_CURL_SET(CURLOPT_CUSTOMREQUEST,
+		    strcmp(r->method, "GET") && strcmp(r->method, "HEAD") ? r->method : NULL);
 	return rc;
 }
 
@@ -363,12 +333,12 @@ static CURLcode set_sign(CURL *curl, const struct turn *t)
 
 	if (r->sign) {
 		snprintf(scheme, sizeof(scheme), "aws:amz:%s:s3", r->sign->region);
-		SET(CURLOPT_AWS_SIGV4, scheme);
-		SET(CURLOPT_USERNAME, r->sign->keys.id);
-		SET(CURLOPT_PASSWORD, r->sign->keys.secret);
+		SC_CURL_SET(CURLOPT_AWS_SIGV4, scheme);
+		SC_CURL_SET(CURLOPT_USERNAME, r->sign->keys.id);
+		SC_CURL_SET(CURLOPT_PASSWORD, r->sign->keys.secret);
 	} else if (r->user) {
-		SET(CURLOPT_HTTPAUTH, CURLAUTH_BASIC);
-		SET(CURLOPT_USERPWD, r->user);
+		SC_CURL_SET(CURLOPT_HTTPAUTH, CURLAUTH_BASIC);
+		SC_CURL_SET(CURLOPT_USERPWD, r->user);
 	}
 	return rc;
 }
@@ -383,33 +353,33 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 
 	lib->easy_reset(curl); /* keeps the connection */
 	t->link->words[0] = 0;
-	SET(CURLOPT_ERRORBUFFER, t->link->words);
-	SET(CURLOPT_URL, t->request->url);
+	SC_CURL_SET(CURLOPT_ERRORBUFFER, t->link->words);
+	SC_CURL_SET(CURLOPT_URL, t->request->url);
 	/* libcurl 8.14 and later refuse to sign with this option; no key has a "." or ".." part. */
-	SET(CURLOPT_PATH_AS_IS, t->request->sign ? 0L : 1L);
-	SET(CURLOPT_NOSIGNAL, 1L);
+	SC_CURL_SET(CURLOPT_PATH_AS_IS, t->request->sign ? 0L : 1L);
+	SC_CURL_SET(CURLOPT_NOSIGNAL, 1L);
 #if LIBCURL_VERSION_NUM >= 0x075500
-	SET(CURLOPT_PROTOCOLS_STR, "http,https");
-	SET(CURLOPT_REDIR_PROTOCOLS_STR,
-	    strncasecmp(t->request->url, "https:", 6) ? "http,https" : "https");
+	SC_CURL_SET(CURLOPT_PROTOCOLS_STR, "http,https");
+	SC_CURL_SET(CURLOPT_REDIR_PROTOCOLS_STR,
+		    strncasecmp(t->request->url, "https:", 6) ? "http,https" : "https");
 #endif
-	SET(CURLOPT_FOLLOWLOCATION, t->request->follow ? 1L : 0L);
-	SET(CURLOPT_MAXREDIRS, 5L);
-	SET(CURLOPT_USERAGENT, "sc/" SC_VERSION);
-	SET(CURLOPT_CONNECTTIMEOUT_MS, (long)s->connect_ms);
-	SET(CURLOPT_LOW_SPEED_LIMIT, 1024L);
-	SET(CURLOPT_LOW_SPEED_TIME, (long)((stall_ms + 999) / 1000));
-	SET(CURLOPT_HEADERFUNCTION, on_header);
-	SET(CURLOPT_HEADERDATA, t);
-	SET(CURLOPT_WRITEFUNCTION, on_data);
-	SET(CURLOPT_WRITEDATA, t);
-	SET(CURLOPT_NOPROGRESS, 0L);
-	SET(CURLOPT_XFERINFOFUNCTION, on_progress);
-	SET(CURLOPT_XFERINFODATA, t);
+	SC_CURL_SET(CURLOPT_FOLLOWLOCATION, t->request->follow ? 1L : 0L);
+	SC_CURL_SET(CURLOPT_MAXREDIRS, 5L);
+	SC_CURL_SET(CURLOPT_USERAGENT, "sc/" SC_VERSION);
+	SC_CURL_SET(CURLOPT_CONNECTTIMEOUT_MS, (long)s->connect_ms);
+	SC_CURL_SET(CURLOPT_LOW_SPEED_LIMIT, 1024L);
+	SC_CURL_SET(CURLOPT_LOW_SPEED_TIME, (long)((stall_ms + 999) / 1000));
+	SC_CURL_SET(CURLOPT_HEADERFUNCTION, on_header);
+	SC_CURL_SET(CURLOPT_HEADERDATA, t);
+	SC_CURL_SET(CURLOPT_WRITEFUNCTION, on_data);
+	SC_CURL_SET(CURLOPT_WRITEDATA, t);
+	SC_CURL_SET(CURLOPT_NOPROGRESS, 0L);
+	SC_CURL_SET(CURLOPT_XFERINFOFUNCTION, on_progress);
+	SC_CURL_SET(CURLOPT_XFERINFODATA, t);
 	if (headers)
-		SET(CURLOPT_HTTPHEADER, headers);
+		SC_CURL_SET(CURLOPT_HTTPHEADER, headers);
 	if (t->link->ca_file)
-		SET(CURLOPT_CAINFO, t->link->ca_file);
+		SC_CURL_SET(CURLOPT_CAINFO, t->link->ca_file);
 	if (rc == CURLE_OK)
 		rc = set_method(curl, t);
 	if (rc == CURLE_OK)
@@ -489,12 +459,12 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 
 static enum sc_verdict run_once(struct turn *t, sc_request_judge *judge)
 {
-	struct curl_slist *headers = headers_of(t);
+	struct curl_slist *headers = NULL;
 	long status = 0;
 	CURLcode rc = CURLE_OUT_OF_MEMORY;
 
 	answer_clear(t->answer);
-	if (headers || !t->request->headers[0]) {
+	if (sc_libcurl_append(&headers, t->request->headers)) {
 		rc = set_all(t, headers);
 		if (rc == CURLE_OK)
 			rc = t->link->lib->easy_perform(t->link->curl);

@@ -77,8 +77,6 @@ typedef enum sc_verdict sc_request_judge(const struct sc_request *request,
 int sc_request_link_new(const struct sc_store_settings *settings, const char *ca_file, struct sc_link **ret_link,
 			struct sc_err *err);
 void sc_request_link_free(struct sc_link *link);
-/* defaults filled in */
-const struct sc_store_settings *sc_request_settings(const struct sc_link *link);
 /* libcurl 8.14 to 8.18 sign a '+' in a query as a space, however it is encoded. Returns the loaded
  * version if it is one of those, otherwise NULL. */
 const char *sc_request_plus_bug(const struct sc_link *link);

@@ -28,7 +28,6 @@ struct delivery {
 	struct sc_post *post;
 	struct sc_ds_call call;
 	struct sc_ds_sub_request outcome;
-	bool taken;       /* the engine has the call */
 	int64_t again_us; /* it was too busy: not before this */
 };
 
@@ -38,7 +37,7 @@ struct sc_ds_webhooks {
 	struct sc_loop *loop;
 	struct sc_wake *wake;
 	struct sc_timer *timer;
-	struct sc_tls_context *tls;
+	struct sc_poster *poster;
 	pthread_t thread;
 	bool started;
 	atomic_bool stopping;
@@ -178,45 +177,33 @@ static void on_answer(void *arg, const struct sc_post_answer *answer, const stru
 
 /* -- starting -- */
 
-static bool is_public(void *arg, const struct sockaddr *address)
-{
-	(void)arg;
-	return sc_address_public(address);
-}
-
-static bool is_local(void *arg, const struct sockaddr *address)
-{
-	(void)arg;
-	return sc_address_loopback(address);
-}
-
 static int post(struct delivery *d, struct sc_err *err)
 {
 	static const char tried[] = "cannot deliver a wake";
 	struct sc_ds_webhooks *hooks = d->hooks;
 	struct sc_span body = sc_span(d->what.body.data, d->what.body.len);
+	const char *headers[] = { "Content-Type: application/json", NULL, NULL };
 	struct sc_post_request request = {
+		.headers = headers,
 		.url = &d->url,
 		.body = body,
 		.limit_ms = hooks->o.limit_ms,
 		.answer_max = SC_DS_WEBHOOK_ANSWER_MAX,
-		.tls = hooks->tls,
-		.allow = d->url.tls ? is_public : is_local,
+		.allow = d->url.tls ? sc_address_public : sc_address_loopback,
 	};
 	struct sc_bytes fields;
 	int rc;
 
 	sc_bytes_init(&fields, 4096);
-	if (sc_bytes_puts(&fields, "Content-Type: application/json\r\nWebhook-Signature: ") < 0)
+	if (sc_bytes_puts(&fields, "Webhook-Signature: ") < 0)
 		rc = sc_err_nomem(err, tried);
 	else
 		rc = sc_ds_keys_sign(sc_ds_subs_keys(hooks->ds), body, sc_wall_us(), &fields, err);
-	if (rc == 0 && sc_bytes_puts(&fields, "\r\n") == 0)
-		request.fields = sc_bytes_str(&fields);
-	if (rc == 0 && !request.fields)
+	headers[1] = sc_bytes_str(&fields);
+	if (rc == 0 && !headers[1])
 		rc = sc_err_nomem(err, tried);
 	if (rc == 0)
-		rc = sc_post_new(hooks->loop, &request, on_answer, d, &d->post, err);
+		rc = sc_post_new(hooks->poster, &request, on_answer, d, &d->post, err);
 	sc_bytes_done(&fields);
 	return rc;
 }
@@ -394,7 +381,6 @@ int sc_ds_webhooks_start(struct sc_ds *ds, const struct sc_ds_webhook_options *o
 			 struct sc_ds_webhooks **ret_webhooks, struct sc_err *err)
 {
 	struct sc_ds_webhooks *hooks = sc_calloc(1, sizeof(*hooks));
-	struct sc_tls_files files = { .ca = options->ca };
 	int rc;
 
 	if (!hooks)
@@ -411,7 +397,9 @@ int sc_ds_webhooks_start(struct sc_ds *ds, const struct sc_ds_webhook_options *o
 	if (rc == 0)
 		rc = sc_timer_new(hooks->loop, look, hooks, &hooks->timer, err);
 	if (rc == 0)
-		rc = sc_tls_context_new(&files, &hooks->tls, err);
+		rc = sc_poster_new(hooks->loop, options->ca, &hooks->poster, err);
+	if (rc == SC_E_CONFIG && err && !err->object[0])
+		sc_err_on(err, "option", "--subscriptions");
 	if (rc == 0) {
 		sc_ds_subs_listen(ds, on_due, hooks);
 		rc = start_thread(hooks, err);
@@ -442,7 +430,7 @@ void sc_ds_webhooks_stop(struct sc_ds_webhooks *hooks)
 		drop(hooks->list);
 	sc_timer_free(hooks->timer);
 	sc_wake_free(hooks->wake);
-	sc_tls_context_free(hooks->tls);
+	sc_poster_free(hooks->poster);
 	sc_loop_free(hooks->loop);
 	pthread_cond_destroy(&hooks->idle);
 	pthread_mutex_destroy(&hooks->lock);

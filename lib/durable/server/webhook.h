@@ -3,7 +3,7 @@
  *
  * Owns      its thread and connections; the engine stays the caller's, and must outlive it.
  * Units     ms.
- * Errors    SC_E_CONFIG (the CA file), SC_E_NOMEM, SC_E_IO. A delivery that fails is told once a
+ * Errors    SC_E_CONFIG (the CA file, libcurl), SC_E_NOMEM, SC_E_IO. A delivery that fails is told once a
  *           row of failures, and tried again.
  * Safety    any thread.
  * Source    durable-streams 20; net/http/post.h.

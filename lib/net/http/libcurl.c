@@ -55,8 +55,20 @@ int sc_libcurl_load(const struct sc_libcurl **ret_libcurl, struct sc_err *err)
 	pthread_once(&once, load);
 	if (failed) {
 		sc_err_set(err, failed, "cannot use", "libcurl does not start: %s", why);
-		return sc_err_next(err, "install Debian's libcurl4, or name a folder as archive");
+		return sc_err_next(err, "install Debian's libcurl4");
 	}
 	*ret_libcurl = &lib;
 	return 0;
+}
+
+bool sc_libcurl_append(struct curl_slist **list, const char *const *lines)
+{
+	for (; *lines; lines++) {
+		struct curl_slist *longer = lib.slist_append(*list, *lines);
+
+		if (!longer)
+			return false;
+		*list = longer;
+	}
+	return true;
 }

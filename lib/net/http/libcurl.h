@@ -13,6 +13,7 @@
 #define SC_NET_HTTP_LIBCURL_H
 
 #include <curl/curl.h>
+#include <stdbool.h>
 
 #include "base/err.h"
 
@@ -27,6 +28,14 @@
 	X(easy_strerror)   \
 	X(getdate)         \
 	X(global_init)     \
+	X(multi_add_handle) \
+	X(multi_assign)    \
+	X(multi_cleanup)   \
+	X(multi_info_read) \
+	X(multi_init)      \
+	X(multi_remove_handle) \
+	X(multi_setopt)    \
+	X(multi_socket_action) \
 	X(slist_append)    \
 	X(slist_free_all)  \
 	X(version_info)
@@ -34,6 +43,7 @@
 /* The macros of curl.h that check types would hide the members. */
 #undef curl_easy_getinfo
 #undef curl_easy_setopt
+#undef curl_multi_setopt
 
 struct sc_libcurl {
 #define SC_LIBCURL_MEMBER(name) __typeof__(&curl_##name) name;
@@ -42,5 +52,10 @@ struct sc_libcurl {
 };
 
 int sc_libcurl_load(const struct sc_libcurl **ret_libcurl, struct sc_err *err);
+/* Appends copies of LINES (NULL-terminated). false: out of memory; *LIST must still be freed. */
+bool sc_libcurl_append(struct curl_slist **list, const char *const *lines);
+
+/* Sets an option unless an earlier one failed. Uses the caller's variables lib, curl and rc. */
+#define SC_CURL_SET(option, value) (rc = rc == CURLE_OK ? lib->easy_setopt(curl, option, value) : rc)
 
 #endif

@@ -1,413 +1,342 @@
 /* net/http/post.c: see net/http/post.h. */
 #include "net/http/post.h"
 
-#include <errno.h>
+#include <openssl/ssl.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <strings.h>
 
 #include "base/file.h"
-#include "net/http/chunks.h"
-#include "net/http/client/httphead.h"
-#include "net/loop/loop_internal.h"
+#include "net/http/libcurl.h"
+#include "net/tls_internal.h"
 
-#define READ_BYTES 16384
-#define READS_A_TURN 16 /* then others have theirs, and the limit of time */
-#define OUT_MAX (1u << 30)
+#define TRIED "cannot make a request"
+#define MULTI_QUICK_EXIT ((CURLMoption)21) /* CURLMOPT_QUICK_EXIT of libcurl 8.20 */
 
-enum framing { BY_END, BY_LENGTH, BY_CHUNKS };
-
-struct sc_post {
+struct sc_poster {
+	const struct sc_libcurl *lib;
+	CURLM *multi;
 	struct sc_loop *loop;
-	sc_post_done *done;
-	void *arg;
-	struct sc_dial *dial;
 	struct sc_timer *timer;
-	struct sc_task again; /* what is there is read on */
-	struct sc_watch *watch;
-	struct sc_tls_context *context;
-	struct sc_tls *tls;
-	int fd;
-	char *host;
-	bool secure, shaken, told;
-	struct sc_bytes out; /* head and body of the request */
-	size_t sent;
-	struct sc_bytes in; /* the answer's head, until it is whole */
-	bool has_head;
-	int status;
-	enum framing framing;
-	uint64_t left; /* BY_LENGTH */
-	struct sc_chunks chunks;
-	struct sc_bytes body;
-	size_t body_max;
-	bool cut;
+	struct sc_tls_context *trust;
 };
 
-/* The last thing that a caller does: the post may be gone then. */
-static void finish(struct sc_post *p, const struct sc_err *err)
+struct watched_socket {
+	struct sc_poster *poster;
+	struct sc_watch *watch;
+	int fd;
+};
+
+struct sc_post {
+	struct sc_poster *poster;
+	CURL *curl;
+	struct curl_slist *headers;
+	sc_post_done *done;
+	void *arg;
+	bool (*allow)(const struct sockaddr *address);
+	bool any_allowed, any_refused; /* of the host's addresses */
+	char where[300];
+	size_t header_bytes;
+	unsigned lengths;    /* Content-Length headers of the current response */
+	bool has_headers;    /* they are complete */
+	const char *invalid; /* why on_header stopped the transfer */
+	struct sc_bytes body;
+	bool cut;
+	char error[CURL_ERROR_SIZE];
+};
+
+/* 0 if the transfer produced a response. */
+static int check_result(const struct sc_post *p, CURLcode result, struct sc_err *err)
 {
-	struct sc_post_answer answer = { .status = p->status,
+	if (p->any_refused && !p->any_allowed)
+		return sc_err_set(err, SC_E_NOAUTH, "cannot connect to",
+				  "its addresses are none that may be used here");
+	if (p->invalid || (result == CURLE_OK && !p->has_headers))
+		return sc_err_set(err, SC_E_PROTOCOL, "cannot read the response of", "%s",
+				  p->invalid ? p->invalid : "its headers are incomplete");
+	if (result == CURLE_OK || p->cut)
+		return 0;
+	return sc_err_set(err, result == CURLE_OPERATION_TIMEDOUT ? SC_E_TIMEOUT : SC_E_UNAVAILABLE,
+			  "cannot reach", "%s",
+			  p->error[0] ? p->error : p->poster->lib->easy_strerror(result));
+}
+
+static int status_of(const struct sc_post *p)
+{
+	long status = 0;
+
+	p->poster->lib->easy_getinfo(p->curl, CURLINFO_RESPONSE_CODE, &status);
+	return (int)status;
+}
+
+static void finish(struct sc_post *p, CURLcode result)
+{
+	struct sc_post_answer answer = { .status = status_of(p),
 					 .body = sc_span(p->body.data, p->body.len),
 					 .cut = p->cut };
-	struct sc_err told;
+	struct sc_err err = { 0 };
 
-	if (p->told)
-		return;
-	p->told = true;
-	sc_err_clear(&told);
-	if (err)
-		told = *err;
-	sc_timer_stop(p->timer);
-	sc_task_cancel(&p->again);
-	sc_watch_free(p->watch);
-	p->watch = NULL;
-	if (p->tls && !err)
-		sc_tls_end(p->tls);
-	p->done(p->arg, err ? NULL : &answer, &told);
+	if (check_result(p, result, &err) < 0)
+		sc_err_on(&err, "host", p->where);
+	p->done(p->arg, err.code ? NULL : &answer, &err);
 }
 
-static void fail(struct sc_post *p, const char *why)
+/* -- libcurl on the loop -- */
+
+static void advance(struct sc_poster *poster, curl_socket_t fd)
 {
-	struct sc_err err;
+	const CURLMsg *message;
+	int count;
 
-	sc_err_set(&err, SC_E_PROTOCOL, "cannot read the answer of", "%s", why);
-	sc_err_on(&err, "host", p->host);
-	finish(p, &err);
-}
+	poster->lib->multi_socket_action(poster->multi, fd, 0, &count);
+	while ((message = poster->lib->multi_info_read(poster->multi, &count))) {
+		void *post = NULL;
 
-static void is_late(void *arg)
-{
-	struct sc_post *p = arg;
-	struct sc_err err;
-
-	sc_err_set(&err, SC_E_TIMEOUT, "cannot reach", "there was no whole answer in time");
-	sc_err_on(&err, "host", p->host);
-	finish(p, &err);
-}
-
-/* Bytes, 0 at the end, SC_TLS_READ or SC_TLS_WRITE, or a failure. */
-static ssize_t receive(struct sc_post *p, char *data, size_t size, struct sc_err *err)
-{
-	ssize_t n;
-
-	if (p->tls)
-		return sc_tls_read(p->tls, data, size, err);
-	n = recv(p->fd, data, size, 0);
-	if (n >= 0)
-		return n;
-	if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)
-		return SC_TLS_READ;
-	return sc_err_sys(err, SC_E_UNAVAILABLE, errno, "cannot read the answer");
-}
-
-static ssize_t transmit(struct sc_post *p, struct sc_err *err)
-{
-	const char *data = p->out.data + p->sent;
-	size_t len = p->out.len - p->sent;
-	ssize_t n;
-
-	if (p->tls)
-		return sc_tls_write(p->tls, data, len, err);
-	n = send(p->fd, data, len, MSG_NOSIGNAL);
-	if (n >= 0)
-		return n;
-	if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)
-		return SC_TLS_WRITE;
-	return sc_err_sys(err, SC_E_UNAVAILABLE, errno, "cannot send the request");
-}
-
-/* How the body ends. false: it cannot be told. */
-static bool take_framing(struct sc_post *p, const struct sc_httphead *head)
-{
-	struct sc_span value, other;
-
-	if (sc_httphead_find(head, "Transfer-Encoding", 0, &value)) {
-		p->framing = BY_CHUNKS;
-		return value.len == 7 && sc_httphead_has(head, "Transfer-Encoding", "chunked");
+		poster->lib->easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &post);
+		finish(post, message->data.result);
 	}
-	if (p->status == 204 || p->status == 304) {
-		p->framing = BY_LENGTH;
-		return true;
-	}
-	if (!sc_httphead_find(head, "Content-Length", 0, &value))
-		return true;
-	p->framing = BY_LENGTH;
-	return !sc_httphead_find(head, "Content-Length", 1, &other) &&
-	       sc_u64_parse(value, &p->left);
 }
 
-/* 1: the head is there, and what is behind it is at the front of `in`; 0: not yet; -1: told. */
-static int take_head(struct sc_post *p)
+static void on_ready(void *arg, int events)
 {
-	struct sc_httphead head;
-	struct sc_err err;
-	int64_t len;
-
-	for (;;) {
-		len = sc_httphead_parse(p->in.data, p->in.len, SC_POST_HEAD_MAX, &head, &err);
-		if (len < 0) {
-			sc_err_on(&err, "host", p->host);
-			finish(p, &err);
-			return -1;
-		}
-		if (len == 0)
-			return 0;
-		p->status = head.status;
-		if (head.status >= 200)
-			break;
-		if (head.status == 101) {
-			fail(p, "it speaks another protocol");
-			return -1;
-		}
-		sc_bytes_drop(&p->in, (size_t)len); /* an interim answer */
-	}
-	p->has_head = true;
-	if (!take_framing(p, &head)) {
-		fail(p, "where its body ends cannot be told");
-		return -1;
-	}
-	sc_bytes_drop(&p->in, (size_t)len);
-	return 1;
-}
-
-/* What fits. false: the answer is at its limit. */
-static bool keep(struct sc_post *p, struct sc_span data)
-{
-	size_t room = p->body_max - p->body.len, len = data.len < room ? data.len : room;
-	int rc = sc_bytes_put(&p->body, data.data, len);
-
-	p->cut = rc < 0 || len < data.len;
-	return !p->cut;
-}
-
-/* 1: the answer is whole (or cut); 0: more; -1: its chunks are broken. */
-static int take_body(struct sc_post *p, struct sc_span input)
-{
-	struct sc_span data;
-	int rc;
-
-	if (p->framing == BY_LENGTH) {
-		if (input.len > p->left)
-			input.len = (size_t)p->left;
-		p->left -= input.len;
-		return !keep(p, input) || p->left == 0;
-	}
-	if (p->framing == BY_END)
-		return !keep(p, input);
-	while ((rc = sc_chunks_next(&p->chunks, &input, &data)) == 1)
-		if (!keep(p, data))
-			return 1;
-	return rc < 0 ? -1 : p->chunks.done;
-}
-
-/* false: it was told. */
-static bool take_input(struct sc_post *p, const char *data, size_t len)
-{
-	int rc;
-
-	if (!p->has_head) {
-		if (sc_bytes_put(&p->in, data, len) < 0) {
-			fail(p, "there is no memory for it");
-			return false;
-		}
-		rc = take_head(p);
-		if (rc <= 0)
-			return rc == 0;
-		rc = take_body(p, sc_span(p->in.data, p->in.len));
-		sc_bytes_clear(&p->in);
-	} else {
-		rc = take_body(p, sc_span(data, len));
-	}
-	if (rc == 1)
-		finish(p, NULL);
-	else if (rc < 0)
-		fail(p, "its chunks are broken");
-	return rc == 0;
-}
-
-static void at_end(struct sc_post *p)
-{
-	if (p->has_head && p->framing == BY_END)
-		finish(p, NULL);
-	else
-		fail(p, p->has_head ? "it ends in its midst" : "the connection ends before it");
-}
-
-/* false: it was told; *ret_wants: what it waits for. */
-static bool read_some(struct sc_post *p, int *ret_wants)
-{
-	char data[READ_BYTES];
-	struct sc_err err;
-	ssize_t n;
-	int reads = 0;
-
-	do {
-		n = receive(p, data, sizeof(data), &err);
-		if (n == 0)
-			at_end(p);
-		else if (n < 0 && n != SC_TLS_READ && n != SC_TLS_WRITE)
-			finish(p, &err);
-		else if (n > 0 && !take_input(p, data, (size_t)n))
-			return false;
-	} while (n > 0 && ++reads < READS_A_TURN);
-	if (n > 0) /* TLS may hold bytes that the socket knows nothing of */
-		sc_task_queue(p->loop, &p->again);
-	*ret_wants |= n == SC_TLS_WRITE ? SC_WRITABLE : SC_READABLE;
-	return n > 0 || n == SC_TLS_READ || n == SC_TLS_WRITE;
-}
-
-static bool write_some(struct sc_post *p, int *ret_wants)
-{
-	struct sc_err err;
-	ssize_t n;
-
-	while (p->sent < p->out.len) {
-		n = transmit(p, &err);
-		if (n == SC_TLS_READ || n == SC_TLS_WRITE) {
-			*ret_wants |= n == SC_TLS_READ ? SC_READABLE : SC_WRITABLE;
-			return true;
-		}
-		if (n < 0) {
-			/* it may have answered, and ended, before it took all: that is seen by
-			 * reading */
-			p->sent = p->out.len;
-			return true;
-		}
-		p->sent += (size_t)n;
-	}
-	return true;
-}
-
-static bool shake(struct sc_post *p, int *ret_wants)
-{
-	struct sc_err err;
-	int rc;
-
-	if (p->shaken || !p->tls)
-		return true;
-	rc = sc_tls_handshake(p->tls, &err);
-	if (rc == SC_TLS_READ || rc == SC_TLS_WRITE) {
-		*ret_wants = rc == SC_TLS_READ ? SC_READABLE : SC_WRITABLE;
-		return false;
-	}
-	p->shaken = rc == 0;
-	if (rc < 0) {
-		sc_err_on(&err, "host", p->host);
-		finish(p, &err);
-	}
-	return rc == 0;
-}
-
-static void go_on(void *arg, int events)
-{
-	struct sc_post *p = arg;
-	int wants = 0;
+	const struct watched_socket *s = arg;
 
 	(void)events;
-	if (!shake(p, &wants)) {
-		if (wants)
-			sc_watch_set(p->watch, wants);
-		return;
-	}
-	if (write_some(p, &wants) && read_some(p, &wants))
-		sc_watch_set(p->watch, wants);
+	advance(s->poster, s->fd);
 }
 
-static void again(void *arg)
+static void on_timer(void *poster)
 {
-	go_on(arg, 0);
+	advance(poster, CURL_SOCKET_TIMEOUT);
 }
 
-static void connected(void *arg, int fd, const char *address, const struct sc_err *err)
+/* A socket that cannot be watched is left to time out: an error here would abort every transfer. */
+static int set_watch(CURL *curl, curl_socket_t fd, int what, void *arg, void *socket_arg)
+{
+	int events = (what & CURL_POLL_IN ? SC_READABLE : 0) |
+		     (what & CURL_POLL_OUT ? SC_WRITABLE : 0);
+	struct watched_socket *s = socket_arg;
+	struct sc_poster *poster = arg;
+
+	(void)curl;
+	if (what == CURL_POLL_REMOVE) {
+		sc_watch_free(s ? s->watch : NULL);
+		free(s);
+	} else if (s) {
+		sc_watch_set(s->watch, events);
+	} else if ((s = sc_malloc(sizeof(*s)))) {
+		*s = (struct watched_socket){ .poster = poster, .fd = fd };
+		if (sc_watch_new(poster->loop, fd, events, on_ready, s, &s->watch, NULL) == 0)
+			poster->lib->multi_assign(poster->multi, fd, s);
+		else
+			free(s);
+	}
+	return 0;
+}
+
+static int set_timer(CURLM *multi, long after_ms, void *timer)
+{
+	(void)multi;
+	if (after_ms < 0)
+		sc_timer_stop(timer);
+	else /* libcurl rounds down, and some versions do not ask again if called too early */
+		sc_timer_start(timer, after_ms ? after_ms + 1 : 0);
+	return 0;
+}
+
+static int open_multi(struct sc_poster *poster, struct sc_err *err)
+{
+	const struct sc_libcurl *lib = poster->lib;
+	const char *tls = lib->version_info(CURLVERSION_NOW)->ssl_version;
+
+	/* set_trust passes OpenSSL objects to it */
+	if (!tls || !strstr(tls, "OpenSSL/" OPENSSL_MSTR(OPENSSL_VERSION_MAJOR) "."))
+		return sc_err_set(err, SC_E_CONFIG, "cannot use",
+				  "libcurl is not built with OpenSSL %d", OPENSSL_VERSION_MAJOR);
+	poster->multi = lib->multi_init();
+	if (!poster->multi)
+		return sc_err_nomem(err, TRIED);
+	lib->multi_setopt(poster->multi, CURLMOPT_SOCKETFUNCTION, set_watch);
+	lib->multi_setopt(poster->multi, CURLMOPT_SOCKETDATA, poster);
+	lib->multi_setopt(poster->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+	lib->multi_setopt(poster->multi, CURLMOPT_TIMERDATA, poster->timer);
+	lib->multi_setopt(poster->multi, MULTI_QUICK_EXIT, 1L);
+	return 0;
+}
+
+int sc_poster_new(struct sc_loop *loop, const char *ca_file, struct sc_poster **ret_poster,
+		  struct sc_err *err)
+{
+	struct sc_poster *poster = sc_calloc(1, sizeof(*poster));
+	struct sc_tls_files files = { .ca = ca_file };
+	int rc;
+
+	if (!poster)
+		return sc_err_nomem(err, TRIED);
+	poster->loop = loop;
+	rc = sc_tls_context_new(&files, &poster->trust, err);
+	if (rc == 0)
+		rc = sc_timer_new(loop, on_timer, poster, &poster->timer, err);
+	if (rc == 0)
+		rc = sc_libcurl_load(&poster->lib, err);
+	if (rc == 0)
+		rc = open_multi(poster, err);
+	if (rc < 0)
+		sc_poster_free(poster);
+	else
+		*ret_poster = poster;
+	return rc;
+}
+
+void sc_poster_free(struct sc_poster *poster)
+{
+	if (!poster)
+		return;
+	if (poster->multi)
+		poster->lib->multi_cleanup(poster->multi);
+	sc_timer_free(poster->timer);
+	sc_tls_context_free(poster->trust);
+	free(poster);
+}
+
+/* -- one request -- */
+
+static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *to)
 {
 	struct sc_post *p = arg;
-	struct sc_err failed;
-	int rc;
 
-	(void)address;
-	if (fd < 0) {
-		finish(p, err);
-		return;
+	(void)purpose;
+	if (!p->allow(&to->addr)) {
+		p->any_refused = true;
+		return CURL_SOCKET_BAD;
 	}
-	p->fd = fd;
-	rc = p->secure ? sc_tls_new(p->context, p->host, fd, NULL, &p->tls, &failed) : 0;
-	if (rc == 0)
-		rc = sc_watch_new(p->loop, fd, SC_WRITABLE, go_on, p, &p->watch, &failed);
-	if (rc < 0)
-		finish(p, &failed);
+	p->any_allowed = true;
+	return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
-static int put_request(struct sc_post *p, const struct sc_post_request *r)
+/* libcurl's own trust differs from net/tls.h: it ignores SSL_CERT_FILE and accepts partial chains. */
+static CURLcode set_trust(CURL *curl, void *ssl, void *trust)
 {
-	int rc = sc_bytes_putf(&p->out, "POST %s HTTP/1.1\r\nHost: ", r->url->target);
+	X509_STORE *store = SSL_CTX_get_cert_store(sc_tls_context_ssl(trust));
 
-	if (rc == 0)
-		rc = sc_url_put_host(r->url, &p->out);
-	if (rc == 0)
-		rc = sc_bytes_putf(&p->out,
-				   "\r\nUser-Agent: sc/%s\r\nAccept: */*\r\nConnection: close\r\n"
-				   "Content-Length: %zu\r\n",
-				   SC_VERSION, r->body.len);
-	if (rc == 0)
-		rc = sc_bytes_puts(&p->out, r->fields);
-	if (rc == 0)
-		rc = sc_bytes_puts(&p->out, "\r\n");
-	return rc < 0 ? rc : sc_bytes_put(&p->out, r->body.data, r->body.len);
+	(void)curl;
+	return SSL_CTX_set1_verify_cert_store(ssl, store) == 1 ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
-int sc_post_new(struct sc_loop *loop, const struct sc_post_request *r, sc_post_done *done,
+static bool starts_with(struct sc_span line, const char *text)
+{
+	return line.len >= strlen(text) && strncasecmp(line.data, text, strlen(text)) == 0;
+}
+
+/* Stricter than libcurl, because a misread response could pass for an acknowledgement. */
+static size_t on_header(char *data, size_t size, size_t count, void *arg)
+{
+	struct sc_span line = sc_span(data, size * count);
+	struct sc_post *p = arg;
+
+	p->header_bytes += line.len;
+	p->lengths += starts_with(line, "Content-Length:");
+	if (p->header_bytes > SC_POST_HEAD_MAX)
+		p->invalid = "its headers are too long";
+	else if (status_of(p) == 101 ||
+		 (starts_with(line, "HTTP/") && !starts_with(line, "HTTP/1.")))
+		p->invalid = "it is not HTTP/1";
+	else if (p->lengths > 1 ||
+		 (starts_with(line, "Transfer-Encoding:") && memchr(data, ',', line.len)))
+		p->invalid = "the length of its body is ambiguous";
+	if (sc_span_is(line, "\r\n") || sc_span_is(line, "\n")) {
+		p->has_headers = status_of(p) >= 200;
+		p->lengths = 0;
+	}
+	return p->invalid ? 0 : line.len;
+}
+
+static size_t on_body(char *data, size_t size, size_t count, void *arg)
+{
+	struct sc_post *p = arg;
+	size_t len = size * count;
+	size_t space = p->body.max - p->body.len;
+
+	p->cut = sc_bytes_put(&p->body, data, len < space ? len : space) < 0 || len > space;
+	return p->cut ? 0 : len;
+}
+
+static CURLcode set_options(struct sc_post *p, const struct sc_post_request *r)
+{
+	const struct sc_libcurl *lib = p->poster->lib;
+	char origin[sizeof(p->where) + sizeof("https://")];
+	CURL *curl = p->curl;
+	CURLcode rc = CURLE_OK;
+
+	/* Rebuilt from its parts, so that libcurl cannot read another host or scheme into the URL. */
+	snprintf(origin, sizeof(origin), "%s://%s", r->url->tls ? "https" : "http", p->where);
+	SC_CURL_SET(CURLOPT_URL, origin);
+	SC_CURL_SET(CURLOPT_REQUEST_TARGET, r->url->target);
+	SC_CURL_SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	SC_CURL_SET(CURLOPT_USERAGENT, "sc/" SC_VERSION);
+	SC_CURL_SET(CURLOPT_HTTPHEADER, p->headers);
+	SC_CURL_SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
+	SC_CURL_SET(CURLOPT_COPYPOSTFIELDS, r->body.len ? r->body.data : "");
+
+	SC_CURL_SET(CURLOPT_PROXY, "");
+	SC_CURL_SET(CURLOPT_FORBID_REUSE, 1L);
+	SC_CURL_SET(CURLOPT_DNS_CACHE_TIMEOUT, 0L);
+	SC_CURL_SET(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+	SC_CURL_SET(CURLOPT_OPENSOCKETDATA, p);
+	SC_CURL_SET(CURLOPT_TIMEOUT_MS, (long)r->limit_ms);
+	SC_CURL_SET(CURLOPT_NOSIGNAL, 1L);
+	SC_CURL_SET(CURLOPT_QUICK_EXIT, 1L); /* or cancelling waits for the resolver thread */
+
+	SC_CURL_SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	SC_CURL_SET(CURLOPT_CAINFO, NULL);
+	SC_CURL_SET(CURLOPT_CAPATH, NULL);
+	SC_CURL_SET(CURLOPT_SSL_CTX_FUNCTION, set_trust);
+	SC_CURL_SET(CURLOPT_SSL_CTX_DATA, p->poster->trust);
+
+	SC_CURL_SET(CURLOPT_HEADERFUNCTION, on_header);
+	SC_CURL_SET(CURLOPT_HEADERDATA, p);
+	SC_CURL_SET(CURLOPT_WRITEFUNCTION, on_body);
+	SC_CURL_SET(CURLOPT_WRITEDATA, p);
+	SC_CURL_SET(CURLOPT_ERRORBUFFER, p->error);
+	SC_CURL_SET(CURLOPT_PRIVATE, p);
+	return rc;
+}
+
+int sc_post_new(struct sc_poster *poster, const struct sc_post_request *request, sc_post_done *done,
 		void *arg, struct sc_post **ret_post, struct sc_err *err)
 {
-	static const char tried[] = "cannot make a request";
-	struct sc_post *p = sc_calloc(1, sizeof(*p));
-	int rc;
+	static const char *const fixed[] = { "Connection: close", "Expect:", NULL };
+	struct sc_post *p = sc_malloc(sizeof(*p));
+	CURLcode rc = CURLE_OUT_OF_MEMORY;
 
 	if (!p)
-		return sc_err_nomem(err, tried);
-	p->loop = loop;
-	p->done = done;
-	p->arg = arg;
-	p->fd = -1;
-	p->secure = r->url->tls;
-	p->context = r->tls;
-	p->body_max = r->answer_max;
-	p->again = (struct sc_task){ .run = again, .arg = p };
-	sc_bytes_init(&p->out, OUT_MAX);
-	sc_bytes_init(&p->in, SC_POST_HEAD_MAX + READ_BYTES);
-	sc_bytes_init(&p->body, r->answer_max);
-	p->host = strdup(r->url->host);
-	rc = p->host ? put_request(p, r) : SC_E_NOMEM;
-	if (rc < 0)
-		rc = sc_err_nomem(err, tried);
-	if (rc == 0)
-		rc = sc_timer_new(loop, is_late, p, &p->timer, err);
-	if (rc == 0)
-		rc = sc_dial_new(loop, r->url->host, r->url->port, r->url->socket, connected, p,
-				 &p->dial, err);
-	if (rc < 0) {
+		return sc_err_nomem(err, TRIED);
+	*p = (struct sc_post){
+		.poster = poster, .done = done, .arg = arg, .allow = request->allow
+	};
+	sc_bytes_init(&p->body, request->answer_max);
+	sc_url_where(request->url, p->where, sizeof(p->where));
+	p->curl = poster->lib->easy_init();
+	if (p->curl && sc_libcurl_append(&p->headers, fixed) &&
+	    sc_libcurl_append(&p->headers, request->headers))
+		rc = set_options(p, request);
+	if (rc == CURLE_OK && poster->lib->multi_add_handle(poster->multi, p->curl) != CURLM_OK)
+		rc = CURLE_OUT_OF_MEMORY;
+	if (rc != CURLE_OK) {
 		sc_post_free(p);
-		return rc;
+		return sc_err_set(err, rc == CURLE_OUT_OF_MEMORY ? SC_E_NOMEM : SC_E_CONFIG, TRIED,
+				  "%s", poster->lib->easy_strerror(rc));
 	}
-	if (r->allow)
-		sc_dial_only(p->dial, r->allow, r->allow_arg);
-	sc_timer_start(p->timer, r->limit_ms);
 	*ret_post = p;
 	return 0;
 }
 
-void sc_post_free(struct sc_post *p)
+void sc_post_free(struct sc_post *post)
 {
-	if (!p)
+	if (!post)
 		return;
-	sc_dial_free(p->dial);
-	sc_timer_free(p->timer);
-	sc_task_cancel(&p->again);
-	sc_watch_free(p->watch);
-	sc_tls_free(p->tls);
-	sc_close(&p->fd);
-	sc_bytes_done(&p->out);
-	sc_bytes_done(&p->in);
-	sc_bytes_done(&p->body);
-	free(p->host);
-	free(p);
+	post->poster->lib->multi_remove_handle(post->poster->multi, post->curl);
+	post->poster->lib->easy_cleanup(post->curl);
+	post->poster->lib->slist_free_all(post->headers);
+	sc_bytes_done(&post->body);
+	free(post);
 }

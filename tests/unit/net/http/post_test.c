@@ -8,8 +8,11 @@
 #include "net/http/post.h"
 
 #include <arpa/inet.h>
+#include <dlfcn.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <unistd.h>
@@ -17,6 +20,7 @@
 #include "../../check.h"
 #include "base/clock.h"
 #include "net/address.h"
+#include "net/tls.h"
 
 struct peer {
 	int fd;
@@ -133,21 +137,16 @@ static void on_done(void *arg, const struct sc_post_answer *answer, const struct
 	sc_loop_stop(r->loop);
 }
 
-static bool none(void *arg, const struct sockaddr *address)
+static struct result ask(const char *url, const char *ca_file, bool only_public, int64_t limit_ms)
 {
-	(void)arg;
-	return sc_address_public(address);
-}
-
-static struct result ask(const char *url, struct sc_tls_context *tls, bool only_public,
-			 int64_t limit_ms)
-{
-	struct sc_post_request request = { .fields = "X-Mine: 1\r\n",
+	static const char *const headers[] = { "X-Mine: 1", NULL };
+	struct sc_poster *poster = NULL;
+	struct sc_post_request request = { .headers = headers,
 					   .body = SC_SPAN("hello"),
 					   .limit_ms = limit_ms,
 					   .answer_max = 100,
-					   .tls = tls,
-					   .allow = only_public ? none : NULL };
+					   .allow = only_public ? sc_address_public
+								: sc_address_loopback };
 	struct result r = { .told = 0 };
 	struct sc_url parsed;
 	struct sc_err err;
@@ -155,11 +154,13 @@ static struct result ask(const char *url, struct sc_tls_context *tls, bool only_
 	CHECK_OK(sc_loop_new(&r.loop, &err), &err);
 	CHECK_OK(sc_url_parse(url, &parsed, &err), &err);
 	request.url = &parsed;
-	CHECK_OK(sc_post_new(r.loop, &request, on_done, &r, &r.post, &err), &err);
+	CHECK_OK(sc_poster_new(r.loop, ca_file, &poster, &err), &err);
+	CHECK_OK(sc_post_new(poster, &request, on_done, &r, &r.post, &err), &err);
 	sc_url_done(&parsed);
 	CHECK_INT(r.told, 0);
 	CHECK_OK(sc_loop_run(r.loop, &err), &err);
 	CHECK_INT(r.told, 1);
+	sc_poster_free(poster);
 	sc_loop_free(r.loop);
 	return r;
 }
@@ -276,24 +277,60 @@ TEST(answers_before_the_answer_do_not_hold_the_time)
 		at += (size_t)sprintf(text + at, "HTTP/1.1 102 \r\n\r\n");
 	peer_start(&p);
 	snprintf(url, sizeof(url), "http://127.0.0.1:%u/", p.port);
+	r = ask(url, NULL, false, 60000);
+	peer_end(&p);
+	CHECK_INT(r.code, SC_E_PROTOCOL); /* a flood reaches the header limit */
+
+	p = (struct peer){ .says = text, .piece = 1 };
+	peer_start(&p);
+	snprintf(url, sizeof(url), "http://127.0.0.1:%u/", p.port);
 	r = ask(url, NULL, false, 100);
 	peer_end(&p);
 	CHECK_INT(r.code, SC_E_TIMEOUT);
 }
 
-static int to_loopback(const char *host, uint16_t port, struct sockaddr_storage *ret, size_t max)
-{
-	struct sockaddr_in in = { .sin_family = AF_INET,
-				  .sin_port = htons(port),
-				  .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+static sem_t resolver_released;
 
-	(void)max;
-	if (strcmp(host, "inner.test") != 0)
-		return 0;
-	memcpy(&ret[0], &in, sizeof(in));
-	in.sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1);
-	memcpy(&ret[1], &in, sizeof(in));
-	return 2;
+/* Replaces libcurl's resolver: every name is 127.0.0.1, and "stuck.test" blocks until released. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
+		struct addrinfo **ret_list)
+{
+	void *symbol = dlsym(RTLD_NEXT, "getaddrinfo");
+	__typeof__(&getaddrinfo) real;
+
+	if (strcmp(name, "stuck.test") == 0) {
+		sem_wait(&resolver_released);
+		sem_post(&resolver_released);
+		return EAI_AGAIN;
+	}
+	memcpy(&real, &symbol, sizeof(real));
+	return real("127.0.0.1", service, hints, ret_list);
+}
+
+TEST(a_stuck_resolver_delays_neither_the_timeout_nor_shutdown)
+{
+	CHECK(sem_init(&resolver_released, 0, 0) == 0);
+	CHECK_INT(ask("http://stuck.test/", NULL, false, 100).code, SC_E_TIMEOUT);
+	sem_post(&resolver_released);
+}
+
+TEST(the_target_is_sent_unchanged_and_never_through_a_proxy)
+{
+	struct peer proxy = { .says = "HTTP/1.1 502 No\r\n\r\n" };
+	struct peer p = { .says = "HTTP/1.1 204 No\r\n\r\n" };
+	char url[64];
+
+	peer_start(&proxy);
+	peer_start(&p);
+	snprintf(url, sizeof(url), "http://127.0.0.1:%u", proxy.port);
+	setenv("http_proxy", url, 1);
+	snprintf(url, sizeof(url), "http://inner.test:%u/a/../%%2f\xc3\xa9?{}", p.port);
+	CHECK_INT(ask(url, NULL, false, 60000).status, 204);
+	unsetenv("http_proxy");
+	peer_end(&p);
+	peer_end(&proxy);
+	CHECK(strstr(p.heard, "POST /a/../%2f\xc3\xa9?{} HTTP/1.1\r\n"));
+	CHECK_INT(atomic_load(&proxy.came), 0);
 }
 
 TEST(an_address_that_is_not_allowed_is_never_connected_to)
@@ -303,7 +340,6 @@ TEST(an_address_that_is_not_allowed_is_never_connected_to)
 	char url[64];
 
 	peer_start(&p);
-	sc_dial_set_resolver(to_loopback);
 	snprintf(url, sizeof(url), "http://inner.test:%u/", p.port);
 	r = ask(url, NULL, true, 60000);
 	CHECK_INT(r.code, SC_E_NOAUTH);
@@ -316,14 +352,12 @@ TEST(an_address_that_is_not_allowed_is_never_connected_to)
 	r = ask(url, NULL, false, 60000);
 	CHECK_INT(r.status, 204); /* without the limit it is reached */
 	CHECK_INT(atomic_load(&p.came), 1);
-	sc_dial_set_resolver(NULL);
 	peer_end(&p);
 }
 
 /* -- TLS -- */
 
-static struct result ask_tls(struct sc_tls_context *server, struct sc_tls_context *client,
-			     const char *host)
+static struct result ask_tls(struct sc_tls_context *server, const char *ca_file, const char *host)
 {
 	struct peer p = { .says = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi", .tls = server };
 	struct result r;
@@ -331,14 +365,14 @@ static struct result ask_tls(struct sc_tls_context *server, struct sc_tls_contex
 
 	peer_start(&p);
 	snprintf(url, sizeof(url), "https://%s:%u/", host, p.port);
-	r = ask(url, client, false, 60000);
+	r = ask(url, ca_file, false, 60000);
 	peer_end(&p);
 	return r;
 }
 
 TEST(tls_with_the_right_name_only)
 {
-	struct sc_tls_context *server = NULL, *trusting = NULL, *usual = NULL;
+	struct sc_tls_context *server = NULL;
 	char dir[] = "/tmp/sc-post-XXXXXX", cert[64], key[64], command[512];
 	struct sc_tls_files files = { .cert = cert, .key = key };
 	struct result r;
@@ -354,20 +388,17 @@ TEST(tls_with_the_right_name_only)
 		 key, cert, dir);
 	CHECK_INT(system(command), 0);
 	CHECK_OK(sc_tls_server_context_new(&files, &server, &err), &err);
-	files = (struct sc_tls_files){ .ca = cert };
-	CHECK_OK(sc_tls_context_new(&files, &trusting, &err), &err);
-	files.ca = NULL;
-	CHECK_OK(sc_tls_context_new(&files, &usual, &err), &err);
-	r = ask_tls(server, trusting, "localhost");
+	r = ask_tls(server, cert, "localhost");
 	CHECK_INT(r.status, 200);
 	CHECK_STR(r.body, "hi");
-	r = ask_tls(server, usual, "localhost"); /* nobody that is known has signed it */
+	r = ask_tls(server, NULL, "localhost"); /* nobody that is known has signed it */
 	CHECK_INT(r.code, SC_E_UNAVAILABLE);
-	r = ask_tls(server, trusting, "127.0.0.1"); /* another name */
+	r = ask_tls(server, cert, "127.0.0.1"); /* another name */
 	CHECK_INT(r.code, SC_E_UNAVAILABLE);
+	setenv("SSL_CERT_FILE", cert, 1); /* now the system trusts it */
+	CHECK_INT(ask_tls(server, NULL, "localhost").status, 200);
+	unsetenv("SSL_CERT_FILE");
 	sc_tls_context_free(server);
-	sc_tls_context_free(trusting);
-	sc_tls_context_free(usual);
 	snprintf(command, sizeof(command), "rm -rf %s", dir);
 	CHECK_INT(system(command), 0);
 }
