@@ -17,6 +17,7 @@
 /* A listing under way; texts without NUL bytes. */
 struct walk {
 	struct sc_store *store;
+	const struct sc_store_listing *what;
 	sc_store_each *each;
 	void *arg;
 	size_t prefix_len; /* of the store's own prefix with its '/', which keys do not show */
@@ -27,25 +28,15 @@ struct walk {
 	bool widened;                  /* the server is asked for a shorter prefix */
 	struct sc_store_item item;
 	bool truncated, url_encoded;
-	int stop; /* what each() said */
+	struct sc_bytes folders; /* of this page, each with its NUL */
+	size_t folders_given;    /* bytes of them */
 };
 
-static int put_parameter(struct sc_bytes *query, const char *name, struct sc_span value)
-{
-	int rc = sc_bytes_putf(query, "%s%s=", query->len ? "&" : "", name);
-
-	return rc < 0 ? rc : sc_place_encode(query, value, false);
-}
+static const struct sc_store_item directory = { .etag = "", .folder = true };
 
 static bool signable(const struct walk *w, const struct sc_bytes *value)
 {
 	return sc_s3_signable(w->store, value).len == value->len;
-}
-
-static bool starts_with(const struct sc_bytes *text, const struct sc_bytes *start)
-{
-	return start->len == 0 ||
-	       (text->len >= start->len && !memcmp(text->data, start->data, start->len));
 }
 
 static int assign(struct sc_bytes *into, const struct sc_bytes *from)
@@ -68,24 +59,24 @@ static int avoid_token(struct walk *w)
 }
 
 /* In the order of the names, as signing wants it. */
-static int make_query(const struct walk *w, const struct sc_store_listing *what,
-		      struct sc_bytes *query)
+static int make_query(const struct walk *w, struct sc_bytes *query)
 {
 	int rc = 0;
 
 	if (w->token.len)
-		rc = put_parameter(query, "continuation-token",
-				   sc_span(w->token.data, w->token.len));
-	if (rc == 0 && what->folders && !w->widened)
-		rc = put_parameter(query, "delimiter", SC_SPAN("/"));
+		rc = sc_s3_put_parameter(query, "continuation-token",
+					 sc_span(w->token.data, w->token.len));
+	if (rc == 0 && w->what->folders && !w->widened)
+		rc = sc_s3_put_parameter(query, "delimiter", SC_SPAN("/"));
 	if (rc == 0)
-		rc = put_parameter(query, "encoding-type", SC_SPAN("url"));
+		rc = sc_s3_put_parameter(query, "encoding-type", SC_SPAN("url"));
 	if (rc == 0)
-		rc = put_parameter(query, "list-type", SC_SPAN("2"));
+		rc = sc_s3_put_parameter(query, "list-type", SC_SPAN("2"));
 	if (rc == 0 && w->prefix.len)
-		rc = put_parameter(query, "prefix", sc_s3_signable(w->store, &w->prefix));
+		rc = sc_s3_put_parameter(query, "prefix", sc_s3_signable(w->store, &w->prefix));
 	if (rc == 0 && w->after.len && signable(w, &w->after))
-		rc = put_parameter(query, "start-after", sc_span(w->after.data, w->after.len));
+		rc = sc_s3_put_parameter(query, "start-after",
+					 sc_span(w->after.data, w->after.len));
 	return rc;
 }
 
@@ -99,9 +90,7 @@ static int strange(const struct walk *w, const char *why, struct sc_err *err)
 static int copy_text(struct sc_bytes *into, const struct sc_xml *xml, bool encoded,
 		     struct sc_err *err)
 {
-	sc_bytes_clear(into);
-	if (encoded ? !sc_place_decode(into, sc_span(xml->text.data, xml->text.len), true)
-		    : sc_bytes_put(into, xml->text.data, xml->text.len) < 0)
+	if (!sc_s3_copy_name(into, xml->text, encoded))
 		return sc_err_set(err, SC_E_PROTOCOL, TRIED,
 				  "a name in the listing is too long, or not as it should be");
 	return 0;
@@ -122,222 +111,149 @@ static bool could_be_ours(const char *key, bool folder)
 	return sc_place_check_key(copy, NULL) == 0;
 }
 
-/* Does what the delimiter would have done: true if the key was cut to its directory. */
-static bool cut_to_directory(struct walk *w)
-{
-	char *slash = strchr(w->key.data + w->prefix.len, '/');
-
-	if (!slash)
-		return false;
-	slash[1] = 0;
-	w->key.len = strlen(w->key.data);
-	w->item = (struct sc_store_item){ 0 };
-	sc_bytes_clear(&w->etag);
-	return true;
-}
-
-/* A key or folder was read whole: hand it on. */
-static int give(struct walk *w, const struct sc_store_listing *what, bool folder,
+/* A key or folder was read whole: hand it on. Returns what each() does. */
+static int give(struct walk *w, char *key, size_t len, struct sc_store_item item,
 		struct sc_err *err)
 {
 	size_t skip = w->prefix_len;
-	const char *key = sc_bytes_str(&w->key), *last = sc_bytes_str(&w->last);
-	int rc;
+	const char *last = sc_bytes_str(&w->last);
+	char *slash;
 
-	if (!key || !last || assign(&w->page_end, &w->key) < 0)
+	sc_bytes_clear(&w->page_end);
+	if (!last || sc_bytes_put(&w->page_end, key, len) < 0)
 		return sc_err_nomem(err, TRIED);
-	if (w->widened && !starts_with(&w->key, &w->prefix))
+	if (w->widened && !sc_span_starts(sc_span(key, len), sc_bytes_span(&w->prefix)))
 		return 0;
-	if (w->widened && what->folders)
-		folder = cut_to_directory(w);
-	if (w->key.len < skip || strlen(key) != w->key.len ||
+	/* what the delimiter would have done */
+	if (w->widened && w->what->folders && (slash = strchr(key + w->prefix.len, '/'))) {
+		slash[1] = 0;
+		len = strlen(key);
+		item = directory;
+	}
+	if (len < skip || strlen(key) != len ||
 	    (*w->store->place.prefix &&
 	     (memcmp(key, w->store->place.prefix, skip - 1) || key[skip - 1] != '/')))
 		return strange(w, "the server lists what was not asked for", err);
 	key += skip;
-	if (!could_be_ours(key, folder) || (folder && !strcmp(key, last)))
+	if (!could_be_ours(key, item.folder) || (item.folder && !strcmp(key, last)))
 		return 0;
 	/* a server may not know start-after together with a delimiter */
-	if (what->after && strcmp(key, what->after) <= 0)
+	if (w->what->after && strcmp(key, w->what->after) <= 0)
 		return 0;
 	if (strcmp(key, last) <= 0 && *last) {
 		sc_err_set(err, SC_E_PROTOCOL, TRIED,
 			   "the server lists '%s' behind '%s', out of order", key, last);
 		return sc_store_on(w->store, "", err);
 	}
-	w->item.key = key;
-	w->item.folder = folder;
-	w->item.etag = sc_bytes_str(&w->etag);
-	if (!w->item.etag)
-		return sc_err_nomem(err, TRIED);
-	rc = w->each(w->arg, &w->item, err);
-	if (rc != 0)
-		w->stop = rc;
 	sc_bytes_clear(&w->last);
 	if (sc_bytes_puts(&w->last, key) < 0)
 		return sc_err_nomem(err, TRIED);
-	return 0;
+	item.key = key;
+	return w->each(w->arg, &item, err);
 }
 
 /*
  * Keys and folders come as two runs, each in order, so a page is read twice when it has both:
  * merged by key. Folders are rare: they are kept, keys are streamed.
  */
-struct folders {
-	struct sc_bytes names; /* each with its NUL */
-	size_t at;
-};
-
-static int give_folders(struct walk *w, struct folders *f, const struct sc_store_listing *what,
-			const char *before, struct sc_err *err)
+static int give_folders(struct walk *w, const char *before, struct sc_err *err)
 {
 	int rc = 0;
 
-	while (rc == 0 && !w->stop && f->at < f->names.len) {
-		const char *name = f->names.data + f->at;
-		struct sc_bytes
-			key = w->key,
-			etag = w->etag; /* of the object that waits for the folders before it */
-		struct sc_store_item item = w->item;
+	while (rc == 0 && w->folders_given < w->folders.len) {
+		char *name = w->folders.data + w->folders_given;
 
 		if (before && strcmp(name, before) > 0)
 			break;
-		f->at += strlen(name) + 1;
-		sc_bytes_init(&w->key, KEY_ROOM);
-		sc_bytes_init(&w->etag, KEY_ROOM);
-		w->item = (struct sc_store_item){ .folder = true };
-		rc = sc_bytes_puts(&w->key, name) < 0 ? sc_err_nomem(err, TRIED)
-						      : give(w, what, true, err);
-		sc_bytes_done(&w->key);
-		sc_bytes_done(&w->etag);
-		w->key = key;
-		w->etag = etag;
-		w->item = item;
+		w->folders_given += strlen(name) + 1;
+		rc = give(w, name, strlen(name), directory, err);
 	}
 	return rc;
 }
 
-static int take_content(struct walk *w, struct sc_xml *xml, struct sc_err *err)
+/* The first pass, because EncodingType may follow the names that it applies to. */
+static int read_page_head(void *arg, const struct sc_xml *xml, struct sc_err *err)
 {
-	struct sc_span text = sc_span(xml->text.data, xml->text.len);
+	struct walk *w = arg;
 
-	if (sc_span_is(xml->name, "Key"))
-		return copy_text(&w->key, xml, w->url_encoded, err);
-	if (sc_span_is(xml->name, "ETag"))
-		return copy_text(&w->etag, xml, false, err);
-	if (sc_span_is(xml->name, "Size") && !sc_u64_parse(text, &w->item.size))
-		return strange(w, "a size in the listing is no number", err);
-	if (sc_span_is(xml->name, "LastModified")) {
-		const char *time = sc_bytes_str(&xml->text);
-
-		if (!time || sc_parse_time(time, 0, &w->item.modified_us, NULL) < 0)
-			w->item.modified_us = 0;
-	}
+	if (sc_xml_ends(xml, "") && strcmp(xml->name, "ListBucketResult") != 0)
+		return strange(w, "the answer is no listing", err);
+	if (sc_xml_ends(xml, "IsTruncated"))
+		w->truncated = sc_span_is(xml->text, "true");
+	else if (sc_xml_ends(xml, "EncodingType"))
+		w->url_encoded = sc_span_is(xml->text, "url");
+	else if (sc_xml_ends(xml, "NextContinuationToken"))
+		return copy_text(&w->token, xml, false, err);
 	return 0;
 }
 
-/* First pass: what holds for the page, and its folders. */
-static int read_page_head(struct walk *w, const struct sc_answer *a, struct folders *f,
-			  struct sc_err *err)
+static int read_folders(void *arg, const struct sc_xml *xml, struct sc_err *err)
 {
-	struct sc_xml xml;
-	bool listing = false;
-	int rc = 0, kind;
+	struct walk *w = arg;
+	int rc;
+
+	if (!sc_xml_ends(xml, "CommonPrefixes/Prefix") || !xml->text.len)
+		return 0;
+	rc = copy_text(&w->key, xml, w->url_encoded, err);
+	if (rc == 0 && SC_BYTES_JOIN(&w->folders, sc_bytes_span(&w->key), SC_SPAN("\0")) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	return rc;
+}
+
+static int read_contents(void *arg, const struct sc_xml *xml, struct sc_err *err)
+{
+	struct walk *w = arg;
+	int rc;
+
+	if (!xml->end && xml->depth == 2) {
+		memset(&w->item, 0, sizeof(w->item));
+		sc_bytes_clear(&w->key);
+		sc_bytes_clear(&w->etag);
+	}
+	if (sc_xml_ends(xml, "Contents/Key"))
+		return copy_text(&w->key, xml, w->url_encoded, err);
+	if (sc_xml_ends(xml, "Contents/ETag"))
+		return copy_text(&w->etag, xml, false, err);
+	if (sc_xml_ends(xml, "Contents/Size") && !sc_u64_parse(xml->text, &w->item.size))
+		return strange(w, "a size in the listing is no number", err);
+	if (sc_xml_ends(xml, "Contents/LastModified") &&
+	    sc_parse_time(xml->text.data, 0, &w->item.modified_us, NULL) < 0)
+		w->item.modified_us = 0;
+	if (!sc_xml_ends(xml, "Contents"))
+		return 0;
+	w->item.etag = sc_bytes_str(&w->etag);
+	if (!w->item.etag || !sc_bytes_str(&w->key))
+		return sc_err_nomem(err, TRIED);
+	rc = give_folders(w, w->key.data, err);
+	return rc ? rc : give(w, w->key.data, w->key.len, w->item, err);
+}
+
+static int read_page(struct walk *w, struct sc_span page, struct sc_err *err)
+{
+	int rc;
 
 	w->truncated = w->url_encoded = false;
 	if (assign(&w->asked, &w->token) < 0)
 		return sc_err_nomem(err, TRIED);
 	sc_bytes_clear(&w->token);
-	sc_bytes_clear(&f->names);
-	f->at = 0;
-	sc_xml_init(&xml, sc_span(a->body.data, a->body.len));
-	while (rc == 0 && (kind = sc_xml_next(&xml, err)) != SC_XML_END_OF_DOCUMENT) {
-		if (kind < 0)
-			rc = kind;
-		else if (kind == SC_XML_START && xml.depth == 1)
-			listing = sc_span_is(xml.name, "ListBucketResult");
-		else if (kind == SC_XML_END && xml.depth == 2 &&
-			 sc_span_is(xml.name, "IsTruncated"))
-			w->truncated = sc_span_is(sc_span(xml.text.data, xml.text.len), "true");
-		else if (kind == SC_XML_END && xml.depth == 2 &&
-			 sc_span_is(xml.name, "EncodingType"))
-			w->url_encoded = sc_span_is(sc_span(xml.text.data, xml.text.len), "url");
-		else if (kind == SC_XML_END && xml.depth == 2 &&
-			 sc_span_is(xml.name, "NextContinuationToken"))
-			rc = copy_text(&w->token, &xml, false, err);
-	}
-	sc_xml_done(&xml);
-	if (rc == 0 && !listing)
-		rc = strange(w, "the answer is no listing", err);
+	sc_bytes_clear(&w->folders);
+	w->folders_given = 0;
+	rc = sc_xml_read(page, read_page_head, w, err);
 	if (rc == 0 && w->truncated && !w->token.len)
 		rc = strange(w, "the server says that there is more, and not how to ask for it",
 			     err);
-	if (rc == 0 && w->truncated && w->token.len == w->asked.len &&
-	    !memcmp(w->token.data, w->asked.data, w->token.len))
+	if (rc == 0 && w->truncated &&
+	    sc_span_equal(sc_bytes_span(&w->token), sc_bytes_span(&w->asked)))
 		rc = strange(w, "the listing does not end: the server names the same page again",
 			     err);
-	return rc;
+	if (rc == 0)
+		rc = sc_xml_read(page, read_folders, w, err);
+	if (rc == 0)
+		rc = sc_xml_read(page, read_contents, w, err);
+	return rc ? rc : give_folders(w, NULL, err);
 }
 
-static int read_folders(struct walk *w, const struct sc_answer *a, struct folders *f,
-			struct sc_err *err)
-{
-	struct sc_xml xml;
-	int rc = 0, kind;
-	bool common = false;
-
-	sc_xml_init(&xml, sc_span(a->body.data, a->body.len));
-	while (rc == 0 && (kind = sc_xml_next(&xml, err)) != SC_XML_END_OF_DOCUMENT) {
-		if (kind < 0)
-			rc = kind;
-		else if (kind == SC_XML_START && xml.depth == 2)
-			common = sc_span_is(xml.name, "CommonPrefixes");
-		else if (kind == SC_XML_END && xml.depth == 3 && common &&
-			 sc_span_is(xml.name, "Prefix"))
-			rc = copy_text(&w->key, &xml, w->url_encoded, err);
-		else if (kind == SC_XML_END && xml.depth == 2 && common && w->key.len &&
-			 (sc_bytes_put(&f->names, w->key.data, w->key.len) < 0 ||
-			  sc_bytes_putc(&f->names, 0) < 0))
-			rc = sc_err_nomem(err, TRIED);
-	}
-	sc_xml_done(&xml);
-	return rc;
-}
-
-static int read_contents(struct walk *w, const struct sc_store_listing *what,
-			 const struct sc_answer *a, struct folders *f, struct sc_err *err)
-{
-	struct sc_xml xml;
-	int rc = 0, kind;
-	bool contents = false;
-
-	sc_xml_init(&xml, sc_span(a->body.data, a->body.len));
-	while (rc == 0 && !w->stop && (kind = sc_xml_next(&xml, err)) != SC_XML_END_OF_DOCUMENT) {
-		if (kind < 0) {
-			rc = kind;
-		} else if (kind == SC_XML_START && xml.depth == 2) {
-			contents = sc_span_is(xml.name, "Contents");
-			memset(&w->item, 0, sizeof(w->item));
-			sc_bytes_clear(&w->key);
-			sc_bytes_clear(&w->etag);
-		} else if (kind == SC_XML_END && xml.depth == 3 && contents) {
-			rc = take_content(w, &xml, err);
-		} else if (kind == SC_XML_END && xml.depth == 2 && contents) {
-			const char *key = sc_bytes_str(&w->key);
-
-			rc = key ? give_folders(w, f, what, key, err) : sc_err_nomem(err, TRIED);
-			if (rc == 0 && !w->stop)
-				rc = give(w, what, false, err);
-		}
-	}
-	sc_xml_done(&xml);
-	if (rc == 0 && !w->stop)
-		rc = give_folders(w, f, what, NULL, err);
-	return rc;
-}
-
-static int next_page(struct walk *w, const struct sc_store_listing *what, struct folders *f,
-		     struct sc_err *err)
+static int next_page(struct walk *w, struct sc_err *err)
 {
 	struct sc_s3_call call = { .method = "GET", .tried = TRIED };
 	struct sc_bytes query;
@@ -345,18 +261,14 @@ static int next_page(struct walk *w, const struct sc_store_listing *what, struct
 	int rc;
 
 	sc_bytes_init(&query, 16384);
-	if (avoid_token(w) < 0 || make_query(w, what, &query) < 0 || !sc_bytes_str(&query)) {
+	if (avoid_token(w) < 0 || make_query(w, &query) < 0 || !sc_bytes_str(&query)) {
 		sc_bytes_done(&query);
 		return sc_err_nomem(err, TRIED);
 	}
 	call.query = query.data;
 	rc = sc_s3_call(w->store, &call, &a, err);
 	if (rc == 0)
-		rc = read_page_head(w, &a, f, err);
-	if (rc == 0)
-		rc = read_folders(w, &a, f, err);
-	if (rc == 0)
-		rc = read_contents(w, what, &a, f, err);
+		rc = read_page(w, sc_bytes_span(&a.body), err);
 	if (rc == SC_E_PROTOCOL && err && !err->object[0])
 		sc_store_on(w->store, "", err);
 	sc_request_answer_done(&a);
@@ -367,8 +279,9 @@ static int next_page(struct walk *w, const struct sc_store_listing *what, struct
 int sc_listing_run(struct sc_store *store, const struct sc_store_listing *what, sc_store_each *each,
 		   void *arg, struct sc_err *err)
 {
-	struct walk w = { .store = store, .each = each, .arg = arg, .truncated = true };
-	struct folders f = { .at = 0 };
+	struct walk w = {
+		.store = store, .what = what, .each = each, .arg = arg, .truncated = true
+	};
 	int rc = 0;
 
 	w.prefix_len = *store->place.prefix ? strlen(store->place.prefix) + 1 : 0;
@@ -377,7 +290,7 @@ int sc_listing_run(struct sc_store *store, const struct sc_store_listing *what, 
 	sc_bytes_init(&w.last, KEY_ROOM);
 	sc_bytes_init(&w.token, 8192);
 	sc_bytes_init(&w.asked, 8192);
-	sc_bytes_init(&f.names, 4u << 20);
+	sc_bytes_init(&w.folders, 4u << 20);
 	sc_bytes_init(&w.prefix, KEY_ROOM);
 	sc_bytes_init(&w.after, KEY_ROOM);
 	sc_bytes_init(&w.page_end, KEY_ROOM);
@@ -385,8 +298,8 @@ int sc_listing_run(struct sc_store *store, const struct sc_store_listing *what, 
 	    (what->after && *what->after && sc_s3_full_key(store, what->after, &w.after) < 0))
 		rc = sc_err_nomem(err, TRIED);
 	w.widened = !signable(&w, &w.prefix);
-	while (rc == 0 && !w.stop && w.truncated)
-		rc = next_page(&w, what, &f, err);
+	while (rc == 0 && w.truncated)
+		rc = next_page(&w, err);
 	sc_bytes_done(&w.prefix);
 	sc_bytes_done(&w.after);
 	sc_bytes_done(&w.page_end);
@@ -395,6 +308,6 @@ int sc_listing_run(struct sc_store *store, const struct sc_store_listing *what, 
 	sc_bytes_done(&w.last);
 	sc_bytes_done(&w.token);
 	sc_bytes_done(&w.asked);
-	sc_bytes_done(&f.names);
-	return rc < 0 ? rc : w.stop < 0 ? w.stop : 0;
+	sc_bytes_done(&w.folders);
+	return rc < 0 ? rc : 0;
 }

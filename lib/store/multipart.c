@@ -16,12 +16,14 @@
 #define TRIED "cannot put"
 #define PARTS_MAX 10000
 #define ID_MAX 2048
+#define ID_TEXT (3 * ID_MAX + 1) /* percent-encoded, with a NUL */
+#define QUERY_TEXT (ID_TEXT + 64)
 #define CHUNK (256u << 10)
 
 struct upload {
 	struct sc_store *store;
 	const char *key;
-	struct sc_bytes id;   /* percent-encoded */
+	char id[ID_TEXT];
 	struct sc_bytes done; /* the XML that completes it */
 	struct sc_digest *whole,
 		*parts_md5s; /* of the object; of its parts' MD5s, one after the other */
@@ -30,33 +32,24 @@ struct upload {
 	char *chunk;
 };
 
-static int encode_id(struct sc_bytes *into, const struct sc_bytes *id)
+static bool encode_id(char ret_text[ID_TEXT], struct sc_span id)
 {
-	return id->len == 0 || id->len > ID_MAX
-		       ? -1
-		       : sc_place_encode(into, sc_span(id->data, id->len), false);
+	struct sc_bytes text = sc_bytes_fixed(ret_text, ID_TEXT);
+
+	return id.len > 0 && id.len <= ID_MAX && sc_place_encode(&text, id, false) == 0 &&
+	       sc_bytes_putc(&text, 0) == 0;
 }
 
-static int read_id(struct upload *u, const struct sc_answer *a, struct sc_err *err)
+static int read_id(void *arg, const struct sc_xml *xml, struct sc_err *err)
 {
-	struct sc_xml xml;
-	int rc = 0, kind;
+	struct upload *u = arg;
 
-	sc_xml_init(&xml, sc_span(a->body.data, a->body.len));
-	while (rc == 0 && (kind = sc_xml_next(&xml, err)) != SC_XML_END_OF_DOCUMENT) {
-		if (kind < 0)
-			rc = kind;
-		else if (kind == SC_XML_END && xml.depth == 2 && sc_span_is(xml.name, "UploadId") &&
-			 encode_id(&u->id, &xml.text) < 0)
-			rc = sc_err_set(err, SC_E_PROTOCOL, TRIED,
-					"the server's name of the upload cannot be used");
-	}
-	sc_xml_done(&xml);
-	if (rc == 0 && !u->id.len)
-		rc = sc_err_set(err, SC_E_PROTOCOL, TRIED, "the server gives the upload no name");
-	if (rc < 0)
-		sc_store_on(u->store, u->key, err);
-	return rc;
+	if (sc_xml_ends(xml, "UploadId") && !encode_id(u->id, xml->text))
+		return sc_err_set(err, SC_E_PROTOCOL, TRIED,
+				  "the server's name of the upload cannot be used");
+	if (sc_xml_ends(xml, "") && !u->id[0])
+		return sc_err_set(err, SC_E_PROTOCOL, TRIED, "the server gives the upload no name");
+	return 0;
 }
 
 static int begin(struct upload *u, struct sc_err *err)
@@ -71,8 +64,8 @@ static int begin(struct upload *u, struct sc_err *err)
 	struct sc_answer a;
 	int rc = sc_s3_call(u->store, &call, &a, err);
 
-	if (rc == 0)
-		rc = read_id(u, &a, err);
+	if (rc == 0 && sc_xml_read(sc_bytes_span(&a.body), read_id, u, err) < 0)
+		rc = sc_store_on(u->store, u->key, err);
 	sc_request_answer_done(&a);
 	return rc;
 }
@@ -83,19 +76,14 @@ static int abort_upload(struct sc_store *store, const char *key, const char *id,
 	struct sc_s3_call call = {
 		.method = "DELETE", .key = key, .tried = "cannot abort the upload of", .once = once
 	};
-	struct sc_bytes query;
+	char query[QUERY_TEXT];
 	struct sc_answer a;
 	int rc;
 
-	sc_bytes_init(&query, 3 * ID_MAX + 64);
-	if (sc_bytes_putf(&query, "uploadId=%s", id) < 0 || !sc_bytes_str(&query)) {
-		sc_bytes_done(&query);
-		return sc_err_nomem(err, call.tried);
-	}
-	call.query = query.data;
+	snprintf(query, sizeof(query), "uploadId=%s", id);
+	call.query = query;
 	rc = sc_s3_call(store, &call, &a, err);
 	sc_request_answer_done(&a);
-	sc_bytes_done(&query);
 	return rc == SC_E_NOLOG ? 0 : rc;
 }
 
@@ -147,7 +135,7 @@ static int put_part(struct upload *u, const struct sc_source *part, struct sc_er
 {
 	struct sc_s3_call call = { .method = "PUT", .key = u->key, .tried = TRIED, .body = part };
 	struct sc_s3_sum_headers headers;
-	struct sc_bytes query;
+	char query[QUERY_TEXT];
 	struct sc_sums sums;
 	struct sc_answer a;
 	int rc = digest_part(u, part, &sums, err);
@@ -158,14 +146,8 @@ static int put_part(struct upload *u, const struct sc_source *part, struct sc_er
 		return sc_store_on(u->store, u->key, err);
 	u->has_md5 = sums.has_md5;
 	u->parts++;
-	sc_bytes_init(&query, 3 * ID_MAX + 64);
-	if (sc_bytes_putf(&query, "partNumber=%u&uploadId=%s", u->parts, sc_bytes_str(&u->id)) <
-		    0 ||
-	    !sc_bytes_str(&query)) {
-		sc_bytes_done(&query);
-		return sc_err_nomem(err, TRIED);
-	}
-	call.query = query.data;
+	snprintf(query, sizeof(query), "partNumber=%u&uploadId=%s", u->parts, u->id);
+	call.query = query;
 	call.sums = &sums;
 	call.headers[0] = headers.md5[0] ? headers.md5 : NULL;
 	rc = sc_s3_call(u->store, &call, &a, err);
@@ -179,7 +161,6 @@ static int put_part(struct upload *u, const struct sc_source *part, struct sc_er
 	     put_escaped(&u->done, a.etag) < 0 || sc_bytes_puts(&u->done, "</ETag></Part>") < 0))
 		rc = sc_err_nomem(err, TRIED);
 	sc_request_answer_done(&a);
-	sc_bytes_done(&query);
 	return rc;
 }
 
@@ -216,20 +197,15 @@ static int complete(struct upload *u, uint64_t size, const char *only_if, bool *
 				   .body = &body,
 				   .slow = true,
 				   .headers = { "Content-Type: application/xml" } };
-	struct sc_bytes query;
+	char query[QUERY_TEXT];
 	struct sc_sums sums;
 	struct sc_answer a;
 	int rc = sc_digest_data(u->done.data, u->done.len, &sums, err);
 
 	if (rc < 0)
 		return rc;
-	sc_bytes_init(&query, 3 * ID_MAX + 64);
-	if (sc_bytes_putf(&query, "uploadId=%s", sc_bytes_str(&u->id)) < 0 ||
-	    !sc_bytes_str(&query)) {
-		sc_bytes_done(&query);
-		return sc_err_nomem(err, TRIED);
-	}
-	call.query = query.data;
+	snprintf(query, sizeof(query), "uploadId=%s", u->id);
+	call.query = query;
 	call.sums = &sums;
 	rc = sc_s3_call_if(u->store, &call, only_if, &a, err);
 	*ret_over = rc == 0;
@@ -245,7 +221,6 @@ static int complete(struct upload *u, uint64_t size, const char *only_if, bool *
 		}
 	}
 	sc_request_answer_done(&a);
-	sc_bytes_done(&query);
 	return rc;
 }
 
@@ -299,7 +274,6 @@ int sc_multipart_put(struct sc_store *store, const char *key, const struct sc_so
 	bool over = true;
 	int rc = 0;
 
-	sc_bytes_init(&u.id, 3 * ID_MAX + 1);
 	sc_bytes_init(&u.done, PARTS_MAX * (SC_STORE_ETAG_SIZE * 6 + 80));
 	if (!u.chunk)
 		rc = sc_err_nomem(err, TRIED);
@@ -317,11 +291,10 @@ int sc_multipart_put(struct sc_store *store, const char *key, const struct sc_so
 	}
 	if (rc == 0)
 		rc = complete(&u, source->len, only_if, &over, ret_info, err);
-	if (!over && sc_bytes_str(&u.id) && abort_upload(store, key, u.id.data, true, NULL) < 0)
-		sc_err_field_str(err, "unfinished_upload", u.id.data);
+	if (!over && abort_upload(store, key, u.id, true, NULL) < 0)
+		sc_err_field_str(err, "unfinished_upload", u.id);
 	sc_digest_free(u.whole);
 	sc_digest_free(u.parts_md5s);
-	sc_bytes_done(&u.id);
 	sc_bytes_done(&u.done);
 	free(u.chunk);
 	return rc;
@@ -335,7 +308,8 @@ struct sweep {
 	int64_t before_us;
 	uint64_t removed;
 	struct sc_bytes prefix; /* as the bucket names it; the query may have only its start */
-	struct sc_bytes key, id, key_marker, id_marker;
+	struct sc_bytes key, key_marker, id_marker;
+	char id[ID_TEXT];
 	struct sc_bytes query, asked; /* of this page, and of the one before */
 	int64_t begun_us;
 	bool truncated, url_encoded;
@@ -344,10 +318,10 @@ struct sweep {
 static int sweep_one(struct sweep *s, struct sc_err *err)
 {
 	size_t skip = *s->store->place.prefix ? strlen(s->store->place.prefix) + 1 : 0;
-	const char *key = sc_bytes_str(&s->key), *id = sc_bytes_str(&s->id);
+	const char *key = sc_bytes_str(&s->key), *id = s->id;
 	int rc;
 
-	if (!key || !id)
+	if (!key)
 		return sc_err_nomem(err, "cannot sweep");
 	if (s->key.len <= skip || !*id || s->begun_us == 0 || s->begun_us >= s->before_us ||
 	    strncmp(key, s->prefix.data, s->prefix.len) != 0 ||
@@ -359,65 +333,44 @@ static int sweep_one(struct sweep *s, struct sc_err *err)
 	return rc;
 }
 
-static bool text_to(struct sc_bytes *into, const struct sc_xml *xml, bool encoded)
+/* false: what the element holds cannot be used. */
+static bool sweep_take(struct sweep *s, const struct sc_xml *xml)
 {
-	sc_bytes_clear(into);
-	return encoded ? sc_place_decode(into, sc_span(xml->text.data, xml->text.len), true)
-		       : sc_bytes_put(into, xml->text.data, xml->text.len) == 0;
-}
-
-/* One element has ended. false: what it holds cannot be used. */
-static bool sweep_take(struct sweep *s, struct sc_xml *xml)
-{
-	struct sc_span text = sc_span(xml->text.data, xml->text.len);
-	const char *time;
-
-	if (xml->depth == 2 && sc_span_is(xml->name, "IsTruncated"))
-		s->truncated = sc_span_is(text, "true");
-	else if (xml->depth == 2 && sc_span_is(xml->name, "EncodingType"))
-		s->url_encoded = sc_span_is(text, "url");
-	else if (xml->depth == 2 && sc_span_is(xml->name, "NextKeyMarker"))
-		return text_to(&s->key_marker, xml, s->url_encoded);
-	else if (xml->depth == 2 && sc_span_is(xml->name, "NextUploadIdMarker"))
-		return text_to(&s->id_marker, xml, false);
-	else if (xml->depth == 3 && sc_span_is(xml->name, "Key"))
-		return text_to(&s->key, xml, s->url_encoded);
-	else if (xml->depth == 3 && sc_span_is(xml->name, "UploadId")) {
-		sc_bytes_clear(&s->id);
-		return encode_id(&s->id, &xml->text) == 0;
-	} else if (xml->depth == 3 && sc_span_is(xml->name, "Initiated")) {
-		time = sc_bytes_str(&xml->text);
-		return time && sc_parse_time(time, 0, &s->begun_us, NULL) == 0;
-	}
+	if (sc_xml_ends(xml, "IsTruncated"))
+		s->truncated = sc_span_is(xml->text, "true");
+	else if (sc_xml_ends(xml, "EncodingType"))
+		s->url_encoded = sc_span_is(xml->text, "url");
+	else if (sc_xml_ends(xml, "NextKeyMarker"))
+		return sc_s3_copy_name(&s->key_marker, xml->text, s->url_encoded);
+	else if (sc_xml_ends(xml, "NextUploadIdMarker"))
+		return sc_s3_copy_name(&s->id_marker, xml->text, false);
+	else if (sc_xml_ends(xml, "Upload/Key"))
+		return sc_s3_copy_name(&s->key, xml->text, s->url_encoded);
+	else if (sc_xml_ends(xml, "Upload/UploadId"))
+		return encode_id(s->id, xml->text);
+	else if (sc_xml_ends(xml, "Upload/Initiated"))
+		return sc_parse_time(xml->text.data, 0, &s->begun_us, NULL) == 0;
 	return true;
 }
 
-static int sweep_read(struct sweep *s, const struct sc_answer *a, struct sc_err *err)
+static int sweep_read(void *arg, const struct sc_xml *xml, struct sc_err *err)
 {
-	struct sc_xml xml;
-	int rc = 0, kind;
+	struct sweep *s = arg;
 
-	s->truncated = s->url_encoded = false;
-	sc_bytes_clear(&s->key_marker);
-	sc_bytes_clear(&s->id_marker);
-	sc_xml_init(&xml, sc_span(a->body.data, a->body.len));
-	while (rc == 0 && (kind = sc_xml_next(&xml, err)) != SC_XML_END_OF_DOCUMENT) {
-		if (kind < 0) {
-			rc = kind;
-		} else if (kind == SC_XML_START && xml.depth == 2) {
-			s->begun_us = 0;
-			sc_bytes_clear(&s->key);
-			sc_bytes_clear(&s->id);
-		} else if (kind == SC_XML_END && !sweep_take(s, &xml)) {
-			rc = sc_err_set(err, SC_E_PROTOCOL, "cannot sweep",
-					"the list of uploads cannot be read");
-			sc_store_on(s->store, "", err);
-		} else if (kind == SC_XML_END && xml.depth == 2 && sc_span_is(xml.name, "Upload")) {
-			rc = sweep_one(s, err);
-		}
+	if (!xml->end && xml->depth == 1) {
+		s->truncated = s->url_encoded = false;
+		sc_bytes_clear(&s->key_marker);
+		sc_bytes_clear(&s->id_marker);
+	} else if (!xml->end && xml->depth == 2) {
+		s->begun_us = 0;
+		sc_bytes_clear(&s->key);
+		s->id[0] = 0;
+	} else if (!sweep_take(s, xml)) {
+		sc_err_set(err, SC_E_PROTOCOL, "cannot sweep",
+			   "the list of uploads cannot be read");
+		return sc_store_on(s->store, "", err);
 	}
-	sc_xml_done(&xml);
-	return rc;
+	return sc_xml_ends(xml, "Upload") ? sweep_one(s, err) : 0;
 }
 
 /* The same query again would have the same answer, without end. */
@@ -434,22 +387,12 @@ static int sweep_query(struct sweep *s)
 
 	sc_bytes_clear(query);
 	rc = sc_bytes_puts(query, "encoding-type=url");
-	if (rc == 0 && s->key_marker.len) {
-		rc = sc_bytes_puts(query, "&key-marker=");
-		if (rc == 0)
-			rc = sc_place_encode(query, sc_span(s->key_marker.data, s->key_marker.len),
-					     false);
-	}
+	if (rc == 0 && s->key_marker.len)
+		rc = sc_s3_put_parameter(query, "key-marker", sc_bytes_span(&s->key_marker));
 	if (rc == 0)
-		rc = sc_bytes_puts(query, "&prefix=");
-	if (rc == 0)
-		rc = sc_place_encode(query, sc_s3_signable(s->store, &s->prefix), false);
-	if (rc == 0 && s->id_marker.len) {
-		rc = sc_bytes_puts(query, "&upload-id-marker=");
-		if (rc == 0)
-			rc = sc_place_encode(query, sc_span(s->id_marker.data, s->id_marker.len),
-					     false);
-	}
+		rc = sc_s3_put_parameter(query, "prefix", sc_s3_signable(s->store, &s->prefix));
+	if (rc == 0 && s->id_marker.len)
+		rc = sc_s3_put_parameter(query, "upload-id-marker", sc_bytes_span(&s->id_marker));
 	if (rc == 0)
 		rc = sc_bytes_puts(query, "&uploads=");
 	return rc == 0 && sc_bytes_str(query) ? 0 : -1;
@@ -472,7 +415,7 @@ static int sweep_page(struct sweep *s, struct sc_err *err)
 	call.query = s->query.data;
 	rc = sc_s3_call(s->store, &call, &a, err);
 	if (rc == 0)
-		rc = sweep_read(s, &a, err);
+		rc = sc_xml_read(sc_bytes_span(&a.body), sweep_read, s, err);
 	sc_request_answer_done(&a);
 	return rc;
 }
@@ -484,7 +427,6 @@ int sc_multipart_sweep(struct sc_store *store, const char *prefix, int64_t befor
 	int rc = 0;
 
 	sc_bytes_init(&s.key, 4096);
-	sc_bytes_init(&s.id, 3 * ID_MAX + 1);
 	sc_bytes_init(&s.key_marker, 4096);
 	sc_bytes_init(&s.id_marker, ID_MAX);
 	sc_bytes_init(&s.query, 32768);
@@ -496,7 +438,6 @@ int sc_multipart_sweep(struct sc_store *store, const char *prefix, int64_t befor
 		rc = sweep_page(&s, err);
 	sc_bytes_done(&s.prefix);
 	sc_bytes_done(&s.key);
-	sc_bytes_done(&s.id);
 	sc_bytes_done(&s.key_marker);
 	sc_bytes_done(&s.id_marker);
 	sc_bytes_done(&s.query);

@@ -10,6 +10,7 @@
 
 #include "base/base64.h"
 #include "base/file.h"
+#include "base/hex.h"
 #include "store/credentials.h"
 #include "store/store_internal.h"
 
@@ -77,6 +78,20 @@ int sc_s3_full_key(const struct sc_store *store, const char *key, struct sc_byte
 	const char *prefix = store->place.prefix;
 
 	return sc_bytes_putf(out, "%s%s%s", prefix, *prefix ? "/" : "", key);
+}
+
+int sc_s3_put_parameter(struct sc_bytes *query, const char *name, struct sc_span value)
+{
+	int rc = sc_bytes_putf(query, "%s%s=", query->len ? "&" : "", name);
+
+	return rc < 0 ? rc : sc_place_encode(query, value, false);
+}
+
+bool sc_s3_copy_name(struct sc_bytes *into, struct sc_span text, bool url_encoded)
+{
+	sc_bytes_clear(into);
+	return (url_encoded ? sc_percent_decode(into, text, SC_PERCENT_PLUS)
+			    : sc_bytes_put(into, text.data, text.len)) == 0;
 }
 
 struct sc_span sc_s3_signable(const struct sc_store *store, const struct sc_bytes *value)

@@ -1,47 +1,31 @@
 /* store/s3_judge.c: what an answer of S3 means: done, to be tried again, or an error, and what to
  * do then. */
+#include <stdio.h>
 #include <strings.h>
 
 #include "store/store_internal.h"
 #include "store/xml.h"
 
 struct words {
+	bool is_error;
 	char code[64], message[200], region[68];
 };
 
-static void take(char *into, size_t size, const struct sc_bytes *text)
+/* <Error><Code>..</Code><Message>..</Message><Region>..</Region></Error> */
+static int read_error(void *arg, const struct sc_xml *xml, struct sc_err *err)
 {
-	size_t len = text->len < size ? text->len : size - 1;
+	struct words *w = arg;
 
-	if (len)
-		memcpy(into, text->data, len);
-	into[len] = 0;
-}
-
-/* <Error><Code>..</Code><Message>..</Message><Region>..</Region></Error>; true: that it is. */
-static bool read_error(const struct sc_bytes *body, struct words *ret_words)
-{
-	struct sc_xml xml;
-	bool is_error = false;
-	int kind;
-
-	memset(ret_words, 0, sizeof(*ret_words));
-	sc_xml_init(&xml, sc_span(body->data, body->len));
-	while ((kind = sc_xml_next(&xml, NULL)) > 0) {
-		if (kind == SC_XML_START) {
-			if (xml.depth == 1 && !sc_span_is(xml.name, "Error"))
-				break;
-			is_error = true;
-		} else if (xml.depth == 2 && sc_span_is(xml.name, "Code")) {
-			take(ret_words->code, sizeof(ret_words->code), &xml.text);
-		} else if (xml.depth == 2 && sc_span_is(xml.name, "Message")) {
-			take(ret_words->message, sizeof(ret_words->message), &xml.text);
-		} else if (xml.depth == 2 && sc_span_is(xml.name, "Region")) {
-			take(ret_words->region, sizeof(ret_words->region), &xml.text);
-		}
-	}
-	sc_xml_done(&xml);
-	return is_error;
+	(void)err;
+	if (xml->depth == 1)
+		w->is_error = strcmp(xml->name, "Error") == 0;
+	else if (sc_xml_ends(xml, "Code"))
+		snprintf(w->code, sizeof(w->code), "%s", xml->text.data);
+	else if (sc_xml_ends(xml, "Message"))
+		snprintf(w->message, sizeof(w->message), "%s", xml->text.data);
+	else if (sc_xml_ends(xml, "Region"))
+		snprintf(w->region, sizeof(w->region), "%s", xml->text.data);
+	return !w->is_error;
 }
 
 /* What S3 calls it, what that is for us, and what helps. Tried again: 'r'. */
@@ -203,10 +187,11 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 enum sc_verdict sc_s3_judge(const struct sc_request *request, struct sc_answer *answer,
 			    struct sc_err *err)
 {
-	struct words w = { "", "", "" };
-	bool error = read_error(&answer->body, &w);
+	struct words w = { 0 };
 
-	if (answer->status / 100 == 2 && !error) {
+	if (answer->body.len)
+		(void)sc_xml_read(sc_bytes_span(&answer->body), read_error, &w, NULL);
+	if (answer->status / 100 == 2 && !w.is_error) {
 		if (!answer->encoded || !request->into)
 			return SC_VERDICT_DONE;
 		sc_err_set(err, SC_E_PROTOCOL, request->tried,
@@ -216,7 +201,7 @@ enum sc_verdict sc_s3_judge(const struct sc_request *request, struct sc_answer *
 	}
 	/* an error may come under status 200, when it turned up late (CompleteMultipartUpload): as
 	 * if the server had failed */
-	if (!error)
+	if (!w.is_error)
 		take_plain(answer, &w);
 	if (answer->status / 100 == 2 && !w.code[0])
 		memcpy(w.code, "InternalError", sizeof("InternalError"));

@@ -73,6 +73,10 @@ struct sc_s3_call {
 };
 int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_answer *ret_answer,
 		struct sc_err *err);
+/* Appends NAME=VALUE in canonical form; the caller adds names in sorted order. */
+int sc_s3_put_parameter(struct sc_bytes *query, const char *name, struct sc_span value);
+/* Replaces INTO with a name from a listing. false: it is malformed or too long. */
+bool sc_s3_copy_name(struct sc_bytes *into, struct sc_span text, bool url_encoded);
 /* The longest start of VALUE that can be signed in a query; see sc_request_plus_bug. */
 struct sc_span sc_s3_signable(const struct sc_store *store, const struct sc_bytes *value);
 /* Appends KEY as the bucket names it, that is after the store's prefix. */

@@ -1,15 +1,10 @@
 /*
- * store/xml.h: the XML of S3's answers, read strictly, in one pass.
+ * store/xml.h: the elements of an S3 response, parsed by expat.
  *
- * Owns      the text of the element at hand, until the next call; names are spans of the input,
- *           which outlives the reader.
- * Units     sizes in bytes.
- * Errors    SC_E_PROTOCOL: not well formed, nested deeper than SC_XML_DEPTH, a text longer than
- *           SC_XML_TEXT, or a document type (which S3 never sends, and which is how XML is made to
- *           hurt).
- * Safety    any bytes; time and memory are bounded by the input. One thread a reader.
- * Source    XML 1.0 (fifth edition), without document types; namespaces: a prefix is dropped from
- *           names.
+ * Owns      nothing; an event and its strings are valid during the callback.
+ * Errors    SC_E_PROTOCOL: not well-formed, nested deeper than SC_XML_DEPTH, text longer than
+ *           SC_XML_TEXT bytes, or a DOCTYPE (S3 sends none, and it could define entities).
+ * Safety    any bytes, any thread.
  */
 #ifndef SC_STORE_XML_H
 #define SC_STORE_XML_H
@@ -20,20 +15,22 @@
 #define SC_XML_DEPTH 16
 #define SC_XML_TEXT 65536
 
-enum sc_xml_kind { SC_XML_END_OF_DOCUMENT, SC_XML_START, SC_XML_END };
-
+/* The start or end of an element. Attributes and namespace prefixes are dropped. */
 struct sc_xml {
-	const char *at, *end;
-	struct sc_span open[SC_XML_DEPTH]; /* names as written, prefix and all */
-	int depth;                         /* of the element that began or ended: 1 is the root */
-	struct sc_span name;               /* its name, without a prefix */
-	struct sc_bytes text;              /* at SC_XML_END: the characters directly before the end tag, since the last tag */
-	bool seen_root, leave, empty;      /* leave, empty: what the next call does first */
+	bool end;
+	int depth; /* 1 is the root */
+	const char *name;
+	const char *path;    /* below the root: "Contents/Key" */
+	struct sc_span text; /* since the previous tag; NUL-terminated */
 };
 
-void sc_xml_init(struct sc_xml *xml, struct sc_span input);
-void sc_xml_done(struct sc_xml *xml);
-/* An enum sc_xml_kind, or negative. */
-int sc_xml_next(struct sc_xml *xml, struct sc_err *err);
+static inline bool sc_xml_ends(const struct sc_xml *xml, const char *path)
+{
+	return xml->end && strcmp(xml->path, path) == 0;
+}
+
+/* Any result but 0 stops sc_xml_read, which returns it. */
+typedef int sc_xml_each(void *arg, const struct sc_xml *xml, struct sc_err *err);
+int sc_xml_read(struct sc_span input, sc_xml_each *each, void *arg, struct sc_err *err);
 
 #endif

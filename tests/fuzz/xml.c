@@ -8,36 +8,40 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+struct seen {
+	int depth;
+	size_t events;
+};
+
+static int check(void *arg, const struct sc_xml *xml, struct sc_err *err)
+{
+	struct seen *seen = arg;
+
+	(void)err;
+	seen->events++;
+	seen->depth += !xml->end;
+	if (xml->depth != seen->depth || xml->depth < 1 || xml->depth > SC_XML_DEPTH ||
+	    xml->text.len > SC_XML_TEXT || strlen(xml->text.data) != xml->text.len)
+		abort();
+	if (xml->depth > 1 && !sc_span_ends(sc_span_str(xml->path), sc_span_str(xml->name)))
+		abort();
+	seen->depth -= xml->end;
+	return 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char *copy = malloc(size ? size : 1); /* so that the sanitizer sees each byte too far */
-	int64_t depth = 0, events = 0;
-	struct sc_xml xml;
-	int kind;
+	struct seen seen = { 0 };
+	int rc;
 
 	if (!copy)
 		abort();
 	if (size)
 		memcpy(copy, data, size);
-	sc_xml_init(&xml, sc_span(copy, size));
-	while ((kind = sc_xml_next(&xml, NULL)) > 0) {
-		if (++events > (int64_t)size * 2)
-			abort();
-		if (kind == SC_XML_START)
-			depth++;
-		if (xml.depth != depth || depth < 1 || depth > SC_XML_DEPTH ||
-		    xml.text.len > SC_XML_TEXT)
-			abort();
-		if (xml.name.len == 0 && memchr(copy, ':', size) == NULL)
-			abort();
-		if (xml.name.data < copy || xml.name.data + xml.name.len > copy + size)
-			abort();
-		if (kind == SC_XML_END)
-			depth--;
-	}
-	if (kind == SC_XML_END_OF_DOCUMENT && (depth != 0 || events < 2))
+	rc = sc_xml_read(sc_span(copy, size), check, &seen, NULL);
+	if (seen.events > size * 2 || (rc == 0 && (seen.depth != 0 || seen.events < 2)))
 		abort();
-	sc_xml_done(&xml);
 	free(copy);
 	return 0;
 }

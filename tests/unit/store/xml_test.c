@@ -4,27 +4,23 @@
 
 #include "../check.h"
 
+/* Long texts are cut. */
+static int note(void *out, const struct sc_xml *xml, struct sc_err *err)
+{
+	(void)err;
+	return sc_bytes_putf(out, "%c%s%d%s%.100s;", xml->end ? '-' : '+', xml->name, xml->depth,
+			     xml->end && xml->text.len ? "=" : "", xml->end ? xml->text.data : "");
+}
+
 /* "START NAME DEPTH;END NAME DEPTH TEXT;...", or "ERROR". */
 static const char *events(const char *text, size_t len)
 {
-	static char out[4096];
-	struct sc_xml xml;
-	size_t at = 0;
-	int kind;
+	static char all[4096];
+	struct sc_bytes out = sc_bytes_fixed(all, sizeof(all) - 1);
+	int rc = sc_xml_read(sc_span(text, len), note, &out, NULL);
 
-	out[0] = 0;
-	sc_xml_init(&xml, sc_span(text, len));
-	while ((kind = sc_xml_next(&xml, NULL)) > 0) {
-		int n = snprintf(out + at, sizeof(out) - at, "%c%.*s%d%s%.*s;",
-				 kind == SC_XML_START ? '+' : '-', (int)xml.name.len, xml.name.data,
-				 xml.depth, kind == SC_XML_END && xml.text.len ? "=" : "",
-				 kind == SC_XML_END ? (int)xml.text.len : 0,
-				 xml.text.data ? xml.text.data : "");
-
-		at += (size_t)n < sizeof(out) - at ? (size_t)n : 0;
-	}
-	sc_xml_done(&xml);
-	return kind < 0 ? "ERROR" : out;
+	all[out.len] = 0;
+	return rc < 0 ? "ERROR" : all;
 }
 
 #define READS(TEXT, WANT) CHECK_STR(events(TEXT, sizeof(TEXT) - 1), WANT)
@@ -108,4 +104,30 @@ TEST(a_text_has_a_limit)
 	memcpy(text + SC_XML_TEXT + 3, "x</a>", 5);
 	CHECK_STR(events(text, SC_XML_TEXT + 8), "ERROR");
 	free(text);
+}
+
+TEST(keep_alive_whitespace_may_precede_the_declaration)
+{
+	READS(" \n<?xml version=\"1.0\"?> <Error/>", "+Error1;-Error1;");
+}
+
+TEST(entities_cannot_be_defined)
+{
+	READS("<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>", "ERROR");
+}
+
+static int stop_at_key(void *calls, const struct sc_xml *xml, struct sc_err *err)
+{
+	(void)err;
+	++*(int *)calls;
+	return strcmp(xml->path, "Contents/Key") == 0 ? 7 : 0;
+}
+
+TEST(the_callback_sees_paths_and_can_stop)
+{
+	int calls = 0;
+
+	CHECK_INT(sc_xml_read(SC_SPAN("<r><Key/><s:Contents><Key/><"), stop_at_key, &calls, NULL),
+		  7);
+	CHECK_INT(calls, 5);
 }
