@@ -73,55 +73,49 @@ void sc_digest_free(struct sc_digest *digest)
 	free(digest);
 }
 
-int sc_digest_data(const void *data, size_t len, struct sc_sums *ret_sums, struct sc_err *err)
+int sc_digest_source(const struct sc_source *source, sc_digest_each *each, void *arg,
+		     struct sc_sums *ret_sums, struct sc_err *err)
 {
 	struct sc_digest *d = NULL;
-	int rc = sc_digest_new(&d, err);
+	char *buffer = source->fd < 0 ? NULL : sc_malloc(CHUNK);
+	int rc;
 
-	if (rc == 0)
-		rc = sc_digest_put(d, data, len, err);
+	if (source->fd >= 0 && !buffer)
+		return sc_err_nomem(err, "cannot make a checksum");
+	rc = sc_digest_new(&d, err);
+	for (uint64_t at = 0; rc == 0 && at < source->len; at += CHUNK) {
+		size_t want = source->len - at < CHUNK ? (size_t)(source->len - at) : CHUNK;
+		struct sc_span chunk = sc_span(buffer ? buffer : source->data + at, want);
+
+		if (buffer)
+			rc = sc_pread_all(source->fd, buffer, want, (off_t)(source->at + at),
+					  &chunk.len, "to upload", err);
+		if (rc == 0 && chunk.len < want)
+			rc = sc_err_set(err, SC_E_DATA, "cannot make a checksum",
+					"the file ends %llu bytes too early",
+					(unsigned long long)(source->len - at - chunk.len));
+		if (rc == 0)
+			rc = sc_digest_put(d, chunk.data, chunk.len, err);
+		if (rc == 0 && each)
+			rc = each(arg, chunk, at, err);
+	}
 	if (rc == 0)
 		rc = sc_digest_end(d, ret_sums, err);
 	sc_digest_free(d);
+	free(buffer);
 	return rc;
+}
+
+int sc_digest_data(const void *data, size_t len, struct sc_sums *ret_sums, struct sc_err *err)
+{
+	struct sc_source source = { .data = data, .fd = -1, .len = len };
+
+	return sc_digest_source(&source, NULL, NULL, ret_sums, err);
 }
 
 int sc_digest_fd(int fd, uint64_t at, uint64_t len, struct sc_sums *ret_sums, struct sc_err *err)
 {
-	struct sc_digest *d = NULL;
-	char *chunk = sc_malloc(CHUNK);
-	int rc;
+	struct sc_source source = { .fd = fd, .at = at, .len = len };
 
-	if (!chunk)
-		return sc_err_nomem(err, "cannot make a checksum");
-	rc = sc_digest_new(&d, err);
-	while (rc == 0 && len > 0) {
-		size_t want = len < CHUNK ? (size_t)len : CHUNK, got;
-
-		rc = sc_pread_all(fd, chunk, want, (off_t)at, &got, "to upload", err);
-		if (rc == 0 && got < want)
-			rc = sc_err_set(err, SC_E_DATA, "cannot make a checksum",
-					"the file ends %llu bytes too early",
-					(unsigned long long)(len - got));
-		if (rc == 0)
-			rc = sc_digest_put(d, chunk, got, err);
-		at += want;
-		len -= want;
-	}
-	if (rc == 0)
-		rc = sc_digest_end(d, ret_sums, err);
-	sc_digest_free(d);
-	free(chunk);
-	return rc;
-}
-
-void sc_digest_hex(const unsigned char *bytes, size_t len, char *ret_text)
-{
-	static const char hex[] = "0123456789abcdef";
-
-	for (size_t i = 0; i < len; i++) {
-		ret_text[2 * i] = hex[bytes[i] >> 4];
-		ret_text[2 * i + 1] = hex[bytes[i] & 15];
-	}
-	ret_text[2 * len] = 0;
+	return sc_digest_source(&source, NULL, NULL, ret_sums, err);
 }

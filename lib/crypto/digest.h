@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/err.h"
 
 struct sc_digest;
@@ -29,10 +30,19 @@ int sc_digest_put(struct sc_digest *digest, const void *data, size_t len, struct
 int sc_digest_end(struct sc_digest *digest, struct sc_sums *ret_sums, struct sc_err *err);
 void sc_digest_free(struct sc_digest *digest);
 
+/* What goes up: memory when fd < 0. */
+struct sc_source {
+	const char *data;
+	int fd;
+	uint64_t at, len;
+};
+
+/* Hashes SOURCE in bounded memory. EACH, unless NULL, also gets every chunk and its position. */
+typedef int sc_digest_each(void *arg, struct sc_span chunk, uint64_t at, struct sc_err *err);
+int sc_digest_source(const struct sc_source *source, sc_digest_each *each, void *arg,
+		     struct sc_sums *ret_sums, struct sc_err *err);
 int sc_digest_data(const void *data, size_t len, struct sc_sums *ret_sums, struct sc_err *err);
 /* LEN bytes from AT on. */
 int sc_digest_fd(int fd, uint64_t at, uint64_t len, struct sc_sums *ret_sums, struct sc_err *err);
-/* 2 * len characters, lower case, and a NUL. */
-void sc_digest_hex(const unsigned char *bytes, size_t len, char *ret_text);
 
 #endif

@@ -30,13 +30,10 @@ static const char *variable(const char *name)
 
 static int keep(char **into, struct sc_span text, struct sc_err *err)
 {
-	char *made = sc_malloc(text.len + 1);
+	char *made = sc_span_dup(text);
 
 	if (!made)
 		return sc_err_nomem(err, TRIED);
-	if (text.len)
-		memcpy(made, text.data, text.len);
-	made[text.len] = 0;
 	free(*into);
 	*into = made;
 	return 0;
@@ -75,8 +72,8 @@ static int read_profile_file(const char *name, const char *usual, struct sc_byte
 
 static void files_done(struct files *f)
 {
-	sc_keys_wipe(&f->credentials);
-	sc_keys_wipe(&f->config);
+	sc_bytes_wipe(&f->credentials);
+	sc_bytes_wipe(&f->config);
 }
 
 static int files_read(struct files *f, struct sc_err *err)
@@ -98,19 +95,14 @@ static int files_read(struct files *f, struct sc_err *err)
 	return rc < 0 ? rc : read_profile_file("AWS_CONFIG_FILE", "config", &f->config, err);
 }
 
-static struct sc_span span_of(const struct sc_bytes *b)
-{
-	return sc_span(b->data, b->len);
-}
-
 static bool config_value(const struct files *f, const char *key, const char *sub,
 			 struct sc_span *ret_value)
 {
 	struct sc_span value = SC_SPAN("");
 
-	if (!sc_ini_get(span_of(&f->config), f->section, key, sub, &value) &&
+	if (!sc_ini_get(sc_bytes_span(&f->config), f->section, key, sub, &value) &&
 	    !strcmp(f->profile, "default"))
-		sc_ini_get(span_of(&f->config), "profile default", key, sub, &value);
+		sc_ini_get(sc_bytes_span(&f->config), "profile default", key, sub, &value);
 	if (value.len > 0)
 		*ret_value = value;
 	return value.len > 0;
@@ -133,7 +125,7 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 	int rc;
 
 	for (int i = 0; i < 3; i++)
-		sc_ini_get(span_of(&f->credentials), f->profile, names[i], NULL, &found[i]);
+		sc_ini_get(sc_bytes_span(&f->credentials), f->profile, names[i], NULL, &found[i]);
 	rc = sc_keys_set(&aws->keys, found[0], found[1], found[2],
 			 "the profile in the credentials file", err);
 	if (rc != 0)
@@ -148,7 +140,7 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 /* A setting that may be in either file. */
 static bool profile_value(const struct files *f, const char *key, struct sc_span *ret_value)
 {
-	return (sc_ini_get(span_of(&f->credentials), f->profile, key, NULL, ret_value) &&
+	return (sc_ini_get(sc_bytes_span(&f->credentials), f->profile, key, NULL, ret_value) &&
 		ret_value->len > 0) ||
 	       config_value(f, key, NULL, ret_value);
 }
@@ -238,7 +230,8 @@ static bool find_endpoint(const struct files *f, struct sc_span *ret_value)
 		n = snprintf(section, sizeof(section), "services %.*s", (int)services.len,
 			     services.data);
 		if (n > 0 && (size_t)n < sizeof(section) &&
-		    sc_ini_get(span_of(&f->config), section, "s3", "endpoint_url", ret_value) &&
+		    sc_ini_get(sc_bytes_span(&f->config), section, "s3", "endpoint_url",
+			       ret_value) &&
 		    ret_value->len)
 			return true;
 	}

@@ -92,7 +92,7 @@ static int store_output(struct sc_span output, struct sc_err *err)
 				 sc_span(text[TOKEN].data, text[TOKEN].len), "credential_process",
 				 err);
 	for (enum member i = KEY_ID; i < MEMBER_COUNT; i++)
-		sc_keys_wipe(&text[i]);
+		sc_bytes_wipe(&text[i]);
 	if (rc < 0)
 		return rc;
 	cache.expires_us = expires_us;
@@ -113,7 +113,7 @@ static int fetch(const struct sc_aws *aws, const struct sc_store_settings *setti
 		rc = sc_command_run(aws->process, settings, &output, err);
 	if (rc == 0)
 		rc = store_output(sc_span(output.data, output.len), err);
-	sc_keys_wipe(&output);
+	sc_bytes_wipe(&output);
 	if (rc < 0) {
 		sc_err_on(err, "AWS profile", aws->profile);
 		sc_err_next(err, "run the command as this user to see its messages; see sc-s3(7)");

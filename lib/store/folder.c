@@ -23,8 +23,6 @@
 #include "base/owner.h"
 #include "store/store_internal.h"
 
-#define CHUNK (256u << 10)
-
 static int failed(struct sc_store *store, const char *key, int errnum, const char *tried,
 		  struct sc_err *err)
 {
@@ -205,11 +203,13 @@ static int make_folders(struct sc_store *store, const char *key, const char *pat
 			return rc;
 	}
 	free(store->synced);
-	store->synced = strndup(path, own); /* without memory it is done again, no more */
+	store->synced = sc_span_dup(
+		sc_span(path, own)); /* without memory it is done again, no more */
 	return 0;
 }
 
 struct temporary {
+	const struct sc_store_settings *settings;
 	char path[PATH_MAX];
 	int fd;
 	struct sc_sums sums;
@@ -232,39 +232,13 @@ static int temporary_open(struct sc_store *store, const char *key, const char *p
 	return t->fd < 0 ? failed(store, key, errno, "cannot put", err) : 0;
 }
 
-static int temporary_fill(struct sc_store *store, const char *key, struct temporary *t,
-			  const struct sc_source *source, struct sc_err *err)
+static int temporary_write(void *arg, struct sc_span chunk, uint64_t at, struct sc_err *err)
 {
-	struct sc_digest *digest = NULL;
-	char *chunk = sc_malloc(CHUNK);
-	int rc = chunk ? sc_digest_new(&digest, err) : sc_err_nomem(err, "cannot put");
+	const struct temporary *t = arg;
+	int rc = sc_pwrite_all(t->fd, chunk.data, chunk.len, (off_t)at, t->path, err);
 
-	for (uint64_t at = 0; rc == 0 && at < source->len;) {
-		size_t want = source->len - at < CHUNK ? (size_t)(source->len - at) : CHUNK,
-		       got = want;
-		const char *data = source->fd < 0 ? source->data + at : chunk;
-
-		if (source->fd >= 0)
-			rc = sc_pread_all(source->fd, chunk, want, (off_t)(source->at + at), &got,
-					  "to upload", err);
-		if (rc == 0 && got < want)
-			rc = sc_err_set(err, SC_E_DATA, "cannot put",
-					"the file became shorter meanwhile");
-		if (rc == 0)
-			rc = sc_digest_put(digest, data, want, err);
-		if (rc == 0)
-			rc = sc_pwrite_all(t->fd, data, want, (off_t)at, t->path, err);
-		if (rc == 0 && store->settings.stop &&
-		    store->settings.stop(store->settings.stop_arg))
-			rc = sc_err_set(err, SC_E_TIMEOUT, "cannot put", "stopped on request");
-		at += want;
-	}
-	if (rc == 0)
-		rc = sc_digest_end(digest, &t->sums, err);
-	sc_digest_free(digest);
-	free(chunk);
-	if (rc < 0)
-		sc_store_on(store, key, err);
+	if (rc == 0 && t->settings->stop && t->settings->stop(t->settings->stop_arg))
+		rc = sc_err_set(err, SC_E_TIMEOUT, "cannot put", "stopped on request");
 	return rc;
 }
 
@@ -410,7 +384,7 @@ static int publish_over(struct sc_store *store, const char *key, struct temporar
 static int folder_put(struct sc_store *store, const char *key, const struct sc_source *source,
 		      const char *only_if, struct sc_store_info *ret_info, struct sc_err *err)
 {
-	struct temporary t = { .fd = -1 };
+	struct temporary t = { .settings = &store->settings, .fd = -1 };
 	char path[PATH_MAX];
 	struct stat st;
 	int rc = path_of(store, key, path, err);
@@ -432,8 +406,9 @@ static int folder_put(struct sc_store *store, const char *key, const struct sc_s
 	}
 	if (rc < 0)
 		return rc;
-	rc = temporary_fill(store, key, &t, source, err);
-	if (rc == 0)
+	if (sc_digest_source(source, temporary_write, &t, &t.sums, err) < 0)
+		rc = sc_store_on(store, key, err);
+	else
 		rc = temporary_prove(store, key, &t, source->len, err);
 	if (rc == 0)
 		rc = only_if && !strcmp(only_if, "*")
@@ -691,10 +666,8 @@ static int folder_list(struct sc_store *store, const struct sc_store_listing *wh
 static int folder_sweep(struct sc_store *store, const char *prefix, int64_t before_us,
 			uint64_t *ret_removed, struct sc_err *err)
 {
-	static const struct sc_store_listing all;
 	uint64_t removed = 0;
 	struct walk w = { .store = store,
-			  .what = &all,
 			  .prefix = prefix,
 			  .after = "",
 			  .before_us = before_us,

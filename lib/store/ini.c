@@ -1,8 +1,6 @@
 /* store/ini.c: the syntax of the AWS config and credentials files. */
 #include "store/ini.h"
 
-#include <strings.h>
-
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define NO_BREAK_SPACE "\xc2\xa0" /* comes with text pasted from a web page */
 
@@ -13,21 +11,17 @@ static bool is_blank(char c)
 
 static bool drop_prefix(struct sc_span *text, const char *prefix)
 {
-	size_t len = strlen(prefix);
-
-	if (text->len < len || memcmp(text->data, prefix, len) != 0)
+	if (!sc_span_starts(*text, sc_span_str(prefix)))
 		return false;
-	*text = sc_span(text->data + len, text->len - len);
+	*text = sc_span_skip(*text, strlen(prefix));
 	return true;
 }
 
 static bool drop_suffix(struct sc_span *text, const char *suffix)
 {
-	size_t len = strlen(suffix);
-
-	if (text->len < len || memcmp(text->data + text->len - len, suffix, len) != 0)
+	if (!sc_span_ends(*text, sc_span_str(suffix)))
 		return false;
-	text->len -= len;
+	text->len -= strlen(suffix);
 	return true;
 }
 
@@ -68,11 +62,6 @@ static struct sc_span bare(struct sc_span value)
 	    value.data[value.len - 1] == value.data[0])
 		return sc_span(value.data + 1, value.len - 2);
 	return value;
-}
-
-static bool key_is(struct sc_span name, const char *key)
-{
-	return name.len == strlen(key) && strncasecmp(name.data, key, name.len) == 0;
 }
 
 static bool section_is(struct sc_span line, const char *section)
@@ -127,14 +116,16 @@ bool sc_ini_get(struct sc_span text, const char *section, const char *key, const
 		}
 		name = trim(split(&line, '=', ':'));
 		if (parent.len > 0 && indent > parent_indent) {
-			wanted = sub && key_is(parent, key) && key_is(name, sub);
+			wanted = sub && sc_span_is_nocase(parent, key) &&
+				 sc_span_is_nocase(name, sub);
 		} else {
-			wanted = !sub && key_is(name, key);
+			wanted = !sub && sc_span_is_nocase(name, key);
 			parent = bare(line).len == 0 ? name : SC_SPAN("");
 			parent_indent = indent;
 		}
 		if (inside && wanted) {
-			*ret_value = key_is(name, "credential_process") ? trim(line) : bare(line);
+			*ret_value = sc_span_is_nocase(name, "credential_process") ? trim(line)
+										   : bare(line);
 			found = true;
 		}
 	}

@@ -79,10 +79,3 @@ void sc_keys_done(struct sc_keys *keys)
 	free_secret(keys->token);
 	*keys = (struct sc_keys){ 0 };
 }
-
-void sc_keys_wipe(struct sc_bytes *buffer)
-{
-	if (buffer->data)
-		explicit_bzero(buffer->data, buffer->cap);
-	sc_bytes_done(buffer);
-}

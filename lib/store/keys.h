@@ -23,7 +23,5 @@ int sc_keys_set(struct sc_keys *keys, struct sc_span id, struct sc_span secret, 
 int sc_keys_copy(struct sc_keys *keys, const struct sc_keys *from, struct sc_err *err);
 bool sc_keys_equal(const struct sc_keys *a, const struct sc_keys *b);
 void sc_keys_done(struct sc_keys *keys);
-/* sc_bytes_done for a buffer that held a secret. */
-void sc_keys_wipe(struct sc_bytes *buffer);
 
 #endif

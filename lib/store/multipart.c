@@ -6,9 +6,8 @@
  * aborted, so that nobody pays for its parts.
  */
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "base/file.h"
+#include "base/hex.h"
 #include "base/parse.h"
 #include "store/store_internal.h"
 #include "store/xml.h"
@@ -18,7 +17,6 @@
 #define ID_MAX 2048
 #define ID_TEXT (3 * ID_MAX + 1) /* percent-encoded, with a NUL */
 #define QUERY_TEXT (ID_TEXT + 64)
-#define CHUNK (256u << 10)
 
 struct upload {
 	struct sc_store *store;
@@ -29,7 +27,6 @@ struct upload {
 		*parts_md5s; /* of the object; of its parts' MD5s, one after the other */
 	bool has_md5;
 	unsigned parts;
-	char *chunk;
 };
 
 static bool encode_id(char ret_text[ID_TEXT], struct sc_span id)
@@ -87,35 +84,11 @@ static int abort_upload(struct sc_store *store, const char *key, const char *id,
 	return rc == SC_E_NOLOG ? 0 : rc;
 }
 
-/* The sums of one part; the whole object's go on. */
-static int digest_part(struct upload *u, const struct sc_source *part, struct sc_sums *ret_sums,
-		       struct sc_err *err)
+/* Each part is also hashed into the whole object's digest. */
+static int add_to_whole(void *whole, struct sc_span chunk, uint64_t at, struct sc_err *err)
 {
-	struct sc_digest *own = NULL;
-	int rc = sc_digest_new(&own, err);
-
-	for (uint64_t at = 0; rc == 0 && at < part->len;) {
-		size_t want = part->len - at < CHUNK ? (size_t)(part->len - at) : CHUNK, got = want;
-		const char *data = part->fd < 0 ? part->data + at : u->chunk;
-
-		if (part->fd >= 0)
-			rc = sc_pread_all(part->fd, u->chunk, want, (off_t)(part->at + at), &got,
-					  "to upload", err);
-		if (rc == 0 && got < want)
-			rc = sc_err_set(err, SC_E_DATA, TRIED,
-					"the file to upload became shorter meanwhile");
-		if (rc == 0)
-			rc = sc_digest_put(own, data, want, err);
-		if (rc == 0)
-			rc = sc_digest_put(u->whole, data, want, err);
-		at += want;
-	}
-	if (rc == 0)
-		rc = sc_digest_end(own, ret_sums, err);
-	if (rc == 0)
-		rc = sc_digest_put(u->parts_md5s, ret_sums->md5, sizeof(ret_sums->md5), err);
-	sc_digest_free(own);
-	return rc;
+	(void)at;
+	return sc_digest_put(whole, chunk.data, chunk.len, err);
 }
 
 static int put_escaped(struct sc_bytes *xml, const char *text)
@@ -138,12 +111,13 @@ static int put_part(struct upload *u, const struct sc_source *part, struct sc_er
 	char query[QUERY_TEXT];
 	struct sc_sums sums;
 	struct sc_answer a;
-	int rc = digest_part(u, part, &sums, err);
+	int rc = sc_digest_source(part, add_to_whole, u->whole, &sums, err);
 
 	if (rc == 0)
-		rc = sc_s3_sum_headers(&sums, &headers, err);
+		rc = sc_digest_put(u->parts_md5s, sums.md5, sizeof(sums.md5), err);
 	if (rc < 0)
 		return sc_store_on(u->store, u->key, err);
+	sc_s3_sum_headers(&sums, &headers);
 	u->has_md5 = sums.has_md5;
 	u->parts++;
 	snprintf(query, sizeof(query), "partNumber=%u&uploadId=%s", u->parts, u->id);
@@ -179,7 +153,7 @@ static int verify(struct upload *u, uint64_t size, struct sc_store_info *ret_inf
 		return rc;
 	if (u->has_md5) {
 		etag[0] = '"';
-		sc_digest_hex(parts.md5, sizeof(parts.md5), etag + 1);
+		sc_hex_encode(etag + 1, parts.md5, sizeof(parts.md5));
 		snprintf(etag + 33, sizeof(etag) - 33, "-%u\"", u->parts);
 		want.multipart_etag = etag;
 	}
@@ -270,15 +244,12 @@ static int look_first(struct sc_store *store, const char *key, struct sc_err *er
 int sc_multipart_put(struct sc_store *store, const char *key, const struct sc_source *source,
 		     const char *only_if, struct sc_store_info *ret_info, struct sc_err *err)
 {
-	struct upload u = { .store = store, .key = key, .chunk = sc_malloc(CHUNK) };
+	struct upload u = { .store = store, .key = key };
 	bool over = true;
 	int rc = 0;
 
 	sc_bytes_init(&u.done, PARTS_MAX * (SC_STORE_ETAG_SIZE * 6 + 80));
-	if (!u.chunk)
-		rc = sc_err_nomem(err, TRIED);
-	if (rc == 0)
-		rc = sc_digest_new(&u.whole, err);
+	rc = sc_digest_new(&u.whole, err);
 	if (rc == 0)
 		rc = sc_digest_new(&u.parts_md5s, err);
 	if (rc == 0 && only_if && !strcmp(only_if, "*"))
@@ -296,7 +267,6 @@ int sc_multipart_put(struct sc_store *store, const char *key, const struct sc_so
 	sc_digest_free(u.whole);
 	sc_digest_free(u.parts_md5s);
 	sc_bytes_done(&u.done);
-	free(u.chunk);
 	return rc;
 }
 

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/file.h"
+#include "base/hex.h"
 #include "store/store.h"
 
 #define TRIED "cannot use archive"
@@ -21,55 +22,10 @@ static int refused(struct sc_err *err, const char *shown, const char *why)
 	return SC_E_USAGE;
 }
 
-static int digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
-bool sc_place_decode(struct sc_bytes *out, struct sc_span text, bool plus)
-{
-	for (size_t i = 0; i < text.len; i++) {
-		char c = text.data[i];
-
-		if (c == '+' && plus) {
-			c = ' ';
-		} else if (c == '%') {
-			int high = i + 2 < text.len ? digit(text.data[i + 1]) : -1;
-			int low = high >= 0 ? digit(text.data[i + 2]) : -1;
-
-			if (low < 0)
-				return false;
-			c = (char)(high << 4 | low);
-			i += 2;
-		}
-		if (sc_bytes_putc(out, c) < 0)
-			return false;
-	}
-	return true;
-}
-
 int sc_place_encode(struct sc_bytes *out, struct sc_span text, bool slash)
 {
-	static const char hex[] = "0123456789ABCDEF";
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < text.len; i++) {
-		unsigned char c = (unsigned char)text.data[i];
-		char escape[3] = { '%', hex[c >> 4], hex[c & 15] };
-
-		if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-		    c == '-' || c == '_' || c == '.' || c == '~' || (c == '/' && slash))
-			rc = sc_bytes_putc(out, (char)c);
-		else
-			rc = sc_bytes_put(out, escape, sizeof(escape));
-	}
-	return rc;
+	return sc_percent_encode(out, text,
+				 slash ? SC_PERCENT_UNRESERVED "/" : SC_PERCENT_UNRESERVED);
 }
 
 /* Why a text is no key or prefix; NULL: it is one. */
@@ -145,7 +101,7 @@ static int parse_folder(const char *url, const char *rest, struct sc_place *p, s
 	sc_bytes_init(&decoded, URL_MAX);
 	if (path.len == 0)
 		path = SC_SPAN("/");
-	if (!sc_place_decode(&decoded, path, false) || memchr(decoded.data, 0, decoded.len)) {
+	if (sc_percent_decode(&decoded, path, 0) < 0 || memchr(decoded.data, 0, decoded.len)) {
 		rc = refused(err, url,
 			     "a '%' in it is not followed by two hexadecimal digits of a byte");
 	} else {
@@ -235,15 +191,13 @@ static int parse_web(const char *url, const char *rest, struct sc_place *p, stru
 	p->shown = p->base ? sc_span_dup(sc_span_str(p->base)) : NULL;
 	p->query = sc_span_dup(sc_span_str(query));
 	sc_bytes_clear(&text);
-	if (user.data && sc_place_decode(&text, user, false) && sc_bytes_putc(&text, 0) == 0)
+	if (user.data && sc_percent_decode(&text, user, 0) == 0 && sc_bytes_putc(&text, 0) == 0)
 		p->user = sc_span_dup(sc_span(text.data, text.len - 1));
 	if (!p->base || !p->shown || !p->query)
 		rc = sc_err_nomem(err, TRIED);
 	else if (user.data && (!p->user || strlen(p->user) != text.len - 1))
 		rc = refused(err, p->shown, "its user and password are not percent-encoded text");
-	if (text.data)
-		explicit_bzero(text.data, text.cap);
-	sc_bytes_done(&text);
+	sc_bytes_wipe(&text);
 	return rc;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "json/scan.h"
 #include "net/http/libcurl.h"
 
 #define BODY_MAX (4u << 20) /* a listing of 1,000 keys of 1 KiB, escaped, has less */
@@ -16,7 +17,7 @@
 struct sc_link {
 	const struct sc_libcurl *lib;
 	CURL *curl;
-	struct sc_store_settings settings;
+	const struct sc_store_settings *settings;
 	char *ca_file;
 	char words[CURL_ERROR_SIZE];
 };
@@ -72,11 +73,8 @@ int sc_request_link_new(const struct sc_store_settings *settings, const char *ca
 	link = sc_calloc(1, sizeof(*link));
 	if (!link)
 		return sc_err_nomem(err, "cannot open an archive");
-	if (settings)
-		link->settings = *settings;
-	sc_request_defaults(&link->settings);
-	link->settings.ca_file = NULL;
-	if (settings && settings->ca_file)
+	link->settings = settings;
+	if (settings->ca_file)
 		ca_file = settings->ca_file;
 	link->lib = lib;
 	link->curl = lib->easy_init();
@@ -114,39 +112,20 @@ void sc_request_answer_done(struct sc_answer *answer)
 static void answer_clear(struct sc_answer *a)
 {
 	sc_bytes_clear(&a->body);
-	a->status = 0;
-	a->into_len = 0;
-	a->length = a->retry_after_ms = -1;
-	a->ranged = a->encoded = false;
-	a->modified_us = 0;
-	a->etag[0] = a->sha256[0] = a->region[0] = a->code[0] = 0;
-}
-
-static struct sc_span trim(struct sc_span s)
-{
-	while (s.len > 0 && (unsigned char)s.data[s.len - 1] <= ' ')
-		s.len--;
-	while (s.len > 0 && (unsigned char)s.data[0] <= ' ') {
-		s.data++;
-		s.len--;
-	}
-	return s;
+	*a = (struct sc_answer){
+		.body = a->body, .tries = a->tries, .length = -1, .retry_after_ms = -1
+	};
 }
 
 bool sc_request_content_range(struct sc_span value, struct sc_answer *ret_answer)
 {
-	const char *dash, *slash;
 	uint64_t first, last, total;
 
-	if (value.len < 6 || strncasecmp(value.data, "bytes ", 6) != 0)
+	if (!sc_span_starts_nocase(value, "bytes "))
 		return false;
-	value = trim(sc_span(value.data + 6, value.len - 6));
-	dash = memchr(value.data, '-', value.len);
-	slash = memchr(value.data, '/', value.len);
-	if (!dash || !slash || dash > slash ||
-	    !sc_u64_parse(sc_span(value.data, (size_t)(dash - value.data)), &first) ||
-	    !sc_u64_parse(sc_span(dash + 1, (size_t)(slash - dash - 1)), &last) ||
-	    !sc_u64_parse(sc_span(slash + 1, value.len - (size_t)(slash + 1 - value.data)), &total))
+	value = sc_span_trim(sc_span_skip(value, 6));
+	if (!sc_u64_parse(sc_span_split(&value, '-'), &first) ||
+	    !sc_u64_parse(sc_span_split(&value, '/'), &last) || !sc_u64_parse(value, &total))
 		return false;
 	if (first > last || last >= total || total > INT64_MAX)
 		return false;
@@ -157,73 +136,56 @@ bool sc_request_content_range(struct sc_span value, struct sc_answer *ret_answer
 	return true;
 }
 
-/* What does not fit is as if it had not been told. */
-static void put_text(char *into, size_t size, struct sc_span value)
-{
-	if (value.len < size) {
-		memcpy(into, value.data, value.len);
-		into[value.len] = 0;
-	}
-}
-
 static int64_t date_us(const struct sc_libcurl *lib, struct sc_span value)
 {
 	char text[64] = "";
 	time_t t;
 
-	put_text(text, sizeof(text), value);
+	sc_span_copy(text, sizeof(text), value);
 	t = lib->getdate(text, NULL);
 	return t > 0 ? (int64_t)t * 1000000 : 0;
 }
 
 static void take_header(const struct turn *t, struct sc_span name, struct sc_span value)
 {
-#define IS(text) (name.len == sizeof(text) - 1 && !strncasecmp(name.data, text, sizeof(text) - 1))
 	const struct sc_libcurl *lib = t->link->lib;
 	struct sc_answer *a = t->answer;
 	uint64_t n;
 
-	if (IS("content-length")) {
+	if (sc_span_is_nocase(name, "content-length")) {
 		a->length = sc_u64_parse(value, &n) && n <= INT64_MAX ? (int64_t)n : -1;
-	} else if (IS("content-range")) {
+	} else if (sc_span_is_nocase(name, "content-range")) {
 		sc_request_content_range(value, a);
-	} else if (IS("etag")) {
-		put_text(a->etag, sizeof(a->etag), value);
-	} else if (IS("last-modified")) {
+	} else if (sc_span_is_nocase(name, "etag")) {
+		sc_span_copy(a->etag, sizeof(a->etag), value);
+	} else if (sc_span_is_nocase(name, "last-modified")) {
 		a->modified_us = date_us(lib, value);
-	} else if (IS("retry-after")) {
+	} else if (sc_span_is_nocase(name, "retry-after")) {
 		if (sc_u64_parse(value, &n))
 			a->retry_after_ms = n < 86400 ? (int64_t)n * 1000 : 86400000;
 		else if (date_us(lib, value) > 0)
 			a->retry_after_ms = (date_us(lib, value) - sc_wall_us()) / 1000;
-	} else if (IS("x-amz-checksum-sha256")) {
-		put_text(a->sha256, sizeof(a->sha256), value);
-	} else if (IS("x-amz-bucket-region")) {
-		put_text(a->region, sizeof(a->region), value);
-	} else if (IS("content-encoding")) {
+	} else if (sc_span_is_nocase(name, "x-amz-checksum-sha256")) {
+		sc_span_copy(a->sha256, sizeof(a->sha256), value);
+	} else if (sc_span_is_nocase(name, "x-amz-bucket-region")) {
+		sc_span_copy(a->region, sizeof(a->region), value);
+	} else if (sc_span_is_nocase(name, "content-encoding")) {
 		/* aws-chunked is how a body went up; some servers keep the word */
-		a->encoded = value.len > 0 &&
-			     !(value.len == 8 && !strncasecmp(value.data, "identity", 8)) &&
-			     !(value.len == 11 && !strncasecmp(value.data, "aws-chunked", 11));
+		a->encoded = value.len > 0 && !sc_span_is_nocase(value, "identity") &&
+			     !sc_span_is_nocase(value, "aws-chunked");
 	}
-#undef IS
 }
 
 static size_t on_header(char *data, size_t size, size_t count, void *arg)
 {
 	struct turn *t = arg;
-	size_t len = size * count;
-	const char *colon = memchr(data, ':', len);
+	struct sc_span value = sc_span(data, size * count), name = sc_span_split(&value, ':');
 
-	if (len >= 5 &&
-	    !memcmp(data, "HTTP/", 5)) { /* the next head: behind 100, or behind a redirect */
+	if (sc_span_starts(name, SC_SPAN("HTTP/"))) /* the next response, after 100 or a redirect */
 		answer_clear(t->answer);
-		return len;
-	}
-	if (colon)
-		take_header(t, trim(sc_span(data, (size_t)(colon - data))),
-			    trim(sc_span(colon + 1, len - (size_t)(colon + 1 - data))));
-	return len;
+	else
+		take_header(t, sc_span_trim(name), sc_json_trim(value));
+	return size * count;
 }
 
 static size_t on_data(char *data, size_t size, size_t count, void *arg)
@@ -290,7 +252,7 @@ static int on_progress(void *arg, curl_off_t down_total, curl_off_t down, curl_o
 		       curl_off_t up)
 {
 	struct turn *t = arg;
-	const struct sc_store_settings *s = &t->link->settings;
+	const struct sc_store_settings *s = t->link->settings;
 
 	(void)down_total;
 	(void)down;
@@ -347,7 +309,7 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 {
 	const struct sc_libcurl *lib = t->link->lib;
 	CURL *curl = t->link->curl;
-	const struct sc_store_settings *s = &t->link->settings;
+	const struct sc_store_settings *s = t->link->settings;
 	int64_t stall_ms = t->request->slow && s->stall_ms < SLOW_MS ? SLOW_MS : s->stall_ms;
 	CURLcode rc = CURLE_OK;
 
@@ -389,8 +351,7 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 
 static int told(const struct turn *t, int code, const char *why)
 {
-	sc_err_set(t->err, code, t->request->tried, "%s", why);
-	return sc_err_on(t->err, t->request->kind, t->request->shown);
+	return sc_err_set(t->err, code, t->request->tried, "%s", why);
 }
 
 /* libcurl's words may quote the URL; ours is the shown one, so take only the code's own words for
@@ -413,10 +374,8 @@ static enum sc_verdict finally(const struct turn *t, int code, const char *why)
 /* A try that brought no whole answer. */
 static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 {
-	if (t->source < 0) {
-		sc_err_on(t->err, t->request->kind, t->request->shown);
+	if (t->source < 0)
 		return SC_VERDICT_FINAL;
-	}
 	if (t->stopped)
 		return finally(t, SC_E_TIMEOUT, "stopped on request");
 	if (t->nomem || rc == CURLE_OUT_OF_MEMORY)
@@ -515,7 +474,7 @@ static int64_t wait_of(const struct sc_store_settings *s, unsigned tries, const 
 int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_request_judge *judge,
 		   struct sc_answer *ret_answer, struct sc_err *err)
 {
-	const struct sc_store_settings *s = &link->settings;
+	const struct sc_store_settings *s = link->settings;
 	struct sc_err own;
 	struct turn t = {
 		.link = link, .request = request, .answer = ret_answer, .err = err ? err : &own

@@ -1,18 +1,17 @@
 /*
  * store/request.h: one HTTP request and its answer, tried again where that can help.
  *
- * Owns      a link owns one connection and its settings; an answer owns its body until
+ * Owns      a link owns one connection and borrows its settings; an answer owns its body until
  *           sc_request_answer_done.
  * Units     as store.h.
  * Errors    SC_E_UNAVAILABLE and SC_E_TIMEOUT when the tries are spent; SC_E_IO and SC_E_DATA for
- *           the local file; what the judge says.
+ *           the local file; what the judge says. The caller adds the object.
  * Safety    a link stays in its thread.
  * Source    libcurl 7.88 and later; RFC 9110.
  *
  * Signing is libcurl's (CURLOPT_AWS_SIGV4). 7.88 signs the query as it is written, so the caller
  * writes it in canonical form: names in order, each with '=', percent-encoded as RFC 3986 has it;
- * and it hashes no upload, so the caller gives x-amz-content-sha256 itself. libcurl is seen in
- * request.c only.
+ * and it hashes no upload, so the caller gives x-amz-content-sha256 itself.
  */
 #ifndef SC_STORE_REQUEST_H
 #define SC_STORE_REQUEST_H
@@ -22,6 +21,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "crypto/digest.h"
 #include "store/aws.h"
 #include "store/store.h"
 
@@ -29,17 +29,9 @@
 
 struct sc_link;
 
-/* What goes up: memory when fd < 0. */
-struct sc_source {
-	const char *data;
-	int fd;
-	uint64_t at, len;
-};
-
 struct sc_request {
 	const char *method;
 	const char *url;
-	const char *kind, *shown; /* "object" or "archive", and its URL, in errors */
 	const char *tried;       /* "cannot put" */
 	const char *headers[SC_REQUEST_HEADERS_MAX]; /* "Name: value"; NULL ends */
 	const struct sc_aws *sign; /* NULL: not signed */

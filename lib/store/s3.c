@@ -24,7 +24,7 @@ static int set_up(struct sc_store *store, struct sc_err *err)
 {
 	struct sc_bytes url;
 	char *made = NULL;
-	int rc = sc_aws_load(store->anonymous, &store->aws, err);
+	int rc = sc_aws_load(store->settings.anonymous, &store->aws, err);
 
 	if (rc < 0)
 		return rc;
@@ -116,37 +116,31 @@ static int explain_plus_bug(const struct sc_store *store, const struct sc_s3_cal
 	return sc_err_next(err, "use libcurl 8.19 or later; see sc-s3(7)");
 }
 
-int sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret_headers,
-		      struct sc_err *err)
+/* HEADER, a zero-filled buffer of SIZE bytes, is large enough. */
+static void put_sum(char *header, size_t size, const char *name, const void *sum, size_t len)
 {
-	struct sc_bytes text;
-	int rc = 0;
+	struct sc_bytes text = sc_bytes_fixed(header, size - 1);
 
+	(void)sc_bytes_puts(&text, name);
+	(void)sc_base64_put(&text, sc_span(sum, len));
+}
+
+void sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret_headers)
+{
 	memset(ret_headers, 0, sizeof(*ret_headers));
-	sc_bytes_init(&text, 256);
-	if (sc_base64_put(&text, sc_span((const char *)sums->sha256, sizeof(sums->sha256))) < 0)
-		rc = sc_err_nomem(err, "cannot put");
-	else
-		snprintf(ret_headers->sha256, sizeof(ret_headers->sha256),
-			 "x-amz-checksum-sha256: %.*s", (int)text.len, text.data);
-	sc_bytes_clear(&text);
-	if (rc == 0 && sums->has_md5 &&
-	    sc_base64_put(&text, sc_span((const char *)sums->md5, sizeof(sums->md5))) < 0)
-		rc = sc_err_nomem(err, "cannot put");
-	else if (rc == 0 && sums->has_md5)
-		snprintf(ret_headers->md5, sizeof(ret_headers->md5), "Content-MD5: %.*s",
-			 (int)text.len, text.data);
-	sc_bytes_done(&text);
-	return rc;
+	put_sum(ret_headers->sha256, sizeof(ret_headers->sha256),
+		"x-amz-checksum-sha256: ", sums->sha256, sizeof(sums->sha256));
+	if (sums->has_md5)
+		put_sum(ret_headers->md5, sizeof(ret_headers->md5), "Content-MD5: ", sums->md5,
+			sizeof(sums->md5));
 }
 
 static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 		     struct sc_answer *ret_answer, struct sc_err *err)
 {
 	char payload[22 + 65] = "x-amz-content-sha256: " SHA256_OF_NOTHING;
-	struct sc_bytes url, shown, token;
+	struct sc_bytes url, token;
 	struct sc_request r = { .method = call->method,
-				.kind = call->key ? "object" : "archive",
 				.tried = call->tried,
 				.sign = store->aws.keys.id ? &store->aws : NULL,
 				.body = call->body,
@@ -158,13 +152,10 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 	int rc;
 
 	sc_bytes_init(&url, 16384);
-	sc_bytes_init(&shown, 8192);
 	sc_bytes_init(&token, 65536);
 	if (call->sums)
-		sc_digest_hex(call->sums->sha256, sizeof(call->sums->sha256), payload + 22);
+		sc_hex_encode(payload + 22, call->sums->sha256, sizeof(call->sums->sha256));
 	rc = make_url(store, call, &url);
-	if (rc == 0)
-		rc = sc_place_show(&store->place, call->key ? call->key : "", &shown);
 	if (rc == 0 && store->aws.keys.token)
 		rc = sc_bytes_putf(&token, "x-amz-security-token: %s", store->aws.keys.token);
 	for (; rc == 0 && n < 8 && call->headers[n]; n++)
@@ -174,15 +165,15 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 	if (rc == 0 && token.len)
 		r.headers[n++] = sc_bytes_str(&token);
 	r.url = url.data;
-	r.shown = sc_bytes_str(&shown);
-	if (rc < 0 || !r.shown || (token.len && !r.headers[n - 1])) {
+	if (rc < 0 || (token.len && !r.headers[n - 1])) {
 		memset(ret_answer, 0, sizeof(*ret_answer));
 		rc = sc_err_nomem(err, call->tried);
 	} else {
 		rc = sc_request_run(store->link, &r, sc_s3_judge, ret_answer, err);
 	}
-	sc_keys_wipe(&token);
-	sc_bytes_done(&shown);
+	if (rc < 0)
+		sc_store_on(store, call->key ? call->key : "", err);
+	sc_bytes_wipe(&token);
 	sc_bytes_done(&url);
 	return rc;
 }
@@ -239,14 +230,6 @@ int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_
 /* --- what is there
  * ------------------------------------------------------------------------------------------- */
 
-static void info_of(const struct sc_answer *a, uint64_t size, struct sc_store_info *ret_info)
-{
-	memset(ret_info, 0, sizeof(*ret_info));
-	ret_info->size = size;
-	ret_info->modified_us = a->modified_us;
-	memcpy(ret_info->etag, a->etag, sizeof(ret_info->etag));
-}
-
 /* CHECKSUM: room for x-amz-checksum-sha256, or NULL. */
 static int head(struct sc_store *store, const char *key, struct sc_store_info *ret_info,
 		char *ret_checksum, size_t checksum_size, struct sc_err *err)
@@ -259,13 +242,8 @@ static int head(struct sc_store *store, const char *key, struct sc_store_info *r
 	struct sc_answer a;
 	int rc = sc_s3_call(store, &call, &a, err);
 
-	if (rc == 0 && a.length < 0) {
-		rc = sc_err_set(err, SC_E_PROTOCOL, call.tried,
-				"the server does not tell its size");
-		sc_store_on(store, key, err);
-	}
 	if (rc == 0) {
-		info_of(&a, (uint64_t)a.length, ret_info);
+		rc = sc_fetch_head_result(store, key, &a, ret_info, err);
 		if (ret_checksum)
 			snprintf(ret_checksum, checksum_size, "%s", a.sha256);
 	} else if (rc == SC_E_NOLOG) {
@@ -284,57 +262,17 @@ static int s3_head(struct sc_store *store, const char *key, struct sc_store_info
 	return head(store, key, ret_info, NULL, 0, err);
 }
 
-/* "bytes=..." said no to: nothing is there at that place, or the object is empty. */
-static int past_the_end(struct sc_store *store, const char *key, size_t *ret_len,
-			struct sc_store_info *ret_info, struct sc_err *err)
+static int s3_get(struct sc_store *store, const char *key, const char *range, void *into,
+		  size_t size, struct sc_answer *ret_answer, struct sc_err *err)
 {
-	int rc = s3_head(store, key, ret_info, err);
-
-	if (rc == 0)
-		*ret_len = 0;
-	return rc;
-}
-
-static int s3_read(struct sc_store *store, const char *key, const struct sc_window *w,
-		   void *ret_data, size_t *ret_len, struct sc_store_info *ret_info,
-		   struct sc_err *err)
-{
-	char range[64];
 	struct sc_s3_call call = { .method = "GET",
 				   .key = key,
 				   .tried = "cannot read",
 				   .headers = { range },
-				   .into = ret_data,
-				   .into_size = w->len };
-	struct sc_answer a;
-	int rc;
+				   .into = into,
+				   .into_size = size };
 
-	if (w->tail)
-		snprintf(range, sizeof(range), "Range: bytes=-%zu", w->len);
-	else
-		snprintf(range, sizeof(range), "Range: bytes=%llu-%llu", (unsigned long long)w->at,
-			 (unsigned long long)(w->at + w->len - 1));
-	rc = sc_s3_call(store, &call, &a, err);
-	if (rc < 0 && a.status == 416) {
-		sc_err_clear(err);
-		rc = past_the_end(store, key, ret_len, ret_info, err);
-	} else if (rc == 0 && a.status == 200 && (w->tail || w->at == 0) &&
-		   a.length == (int64_t)a.into_len) {
-		/* the whole object, which is not longer than the range */
-		*ret_len = a.into_len;
-		info_of(&a, a.into_len, ret_info);
-	} else if (rc == 0 &&
-		   (a.status != 206 || !a.ranged || a.last - a.first + 1 != a.into_len ||
-		    (!w->tail && a.first != w->at) || (w->tail && a.last + 1 != a.total))) {
-		rc = sc_err_set(err, SC_E_PROTOCOL, call.tried,
-				"the server sends other bytes than were asked for");
-		sc_store_on(store, key, err);
-	} else if (rc == 0) {
-		*ret_len = a.into_len;
-		info_of(&a, a.total, ret_info);
-	}
-	sc_request_answer_done(&a);
-	return rc;
+	return sc_s3_call(store, &call, ret_answer, err);
 }
 
 /* --- what goes up
@@ -350,7 +288,7 @@ static bool etag_proves(const char *etag, const struct sc_s3_want *want)
 	if (!want->sums->has_md5)
 		return false;
 	md5[0] = '"';
-	sc_digest_hex(want->sums->md5, sizeof(want->sums->md5), md5 + 1);
+	sc_hex_encode(md5 + 1, want->sums->md5, sizeof(want->sums->md5));
 	md5[33] = '"';
 	md5[34] = 0;
 	return !strcmp(etag, md5);
@@ -362,10 +300,8 @@ int sc_s3_holds(struct sc_store *store, const char *key, const struct sc_s3_want
 	struct sc_store_info info;
 	struct sc_s3_sum_headers headers;
 	char checksum[128] = "";
-	int rc = sc_s3_sum_headers(want->sums, &headers, err);
+	int rc = head(store, key, &info, checksum, sizeof(checksum), err);
 
-	if (rc == 0)
-		rc = head(store, key, &info, checksum, sizeof(checksum), err);
 	if (rc < 0)
 		return rc;
 	if (info.size != want->size) {
@@ -373,6 +309,7 @@ int sc_s3_holds(struct sc_store *store, const char *key, const struct sc_s3_want
 			   (unsigned long long)info.size, (unsigned long long)want->size);
 		return sc_store_on(store, key, err);
 	}
+	sc_s3_sum_headers(want->sums, &headers);
 	if (strcmp(checksum, strchr(headers.sha256, ' ') + 1) != 0 && !etag_proves(info.etag, want))
 		rc = sc_store_verify_by_reading(store, key, want->size, want->sums->sha256, err);
 	if (rc == 0) {
@@ -408,12 +345,9 @@ static int s3_put(struct sc_store *store, const char *key, const struct sc_sourc
 
 	if (source->len > store->settings.multipart_bytes)
 		return sc_multipart_put(store, key, source, only_if, ret_info, err);
-	rc = source->fd < 0 ? sc_digest_data(source->data, (size_t)source->len, &sums, err)
-			    : sc_digest_fd(source->fd, source->at, source->len, &sums, err);
-	if (rc == 0)
-		rc = sc_s3_sum_headers(&sums, &sum, err);
-	if (rc < 0)
+	if (sc_digest_source(source, NULL, NULL, &sums, err) < 0)
 		return sc_store_on(store, key, err);
+	sc_s3_sum_headers(&sums, &sum);
 	call.headers[0] = "Content-Type: application/octet-stream";
 	call.headers[1] = store->aws.send_md5 && sums.has_md5 ? sum.md5 : sum.sha256;
 	rc = sc_s3_call_if(store, &call, only_if, &a, err);
@@ -448,7 +382,8 @@ static int s3_drop(struct sc_store *store, const char *key, struct sc_err *err)
 
 const struct sc_store_ops sc_s3_ops = {
 	.put = s3_put,
-	.read = s3_read,
+	.read = sc_fetch_read,
+	.get = s3_get,
 	.head = s3_head,
 	.verify = s3_verify,
 	.list = sc_listing_run,

@@ -166,7 +166,6 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 	for (size_t n = strlen(err->reason);
 	     n > 0 && (err->reason[n - 1] == '.' || err->reason[n - 1] == ' ');)
 		err->reason[--n] = 0;
-	sc_err_on(err, request->kind, request->shown);
 	if (rule->code == SC_E_CONFIG && region[0] && a->status != 501 && a->status != 403)
 		sc_err_next(err, "the bucket is in region '%s': set AWS_REGION to that", region);
 	else if (rule->next)
@@ -196,7 +195,6 @@ enum sc_verdict sc_s3_judge(const struct sc_request *request, struct sc_answer *
 			return SC_VERDICT_DONE;
 		sc_err_set(err, SC_E_PROTOCOL, request->tried,
 			   "the object is stored with a content encoding");
-		sc_err_on(err, request->kind, request->shown);
 		return SC_VERDICT_FINAL;
 	}
 	/* an error may come under status 200, when it turned up late (CompleteMultipartUpload): as

@@ -33,7 +33,6 @@ int sc_store_open(const char *url, const struct sc_store_settings *settings,
 	if (settings)
 		store->settings = *settings;
 	sc_request_defaults(&store->settings);
-	store->anonymous = store->settings.anonymous;
 	rc = sc_place_parse(url, &store->place, err);
 	if (rc == 0 && store->place.kind == SC_PLACE_S3)
 		rc = sc_s3_open(store, err);

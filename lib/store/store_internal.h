@@ -25,6 +25,9 @@ struct sc_store_ops {
 		   struct sc_store_info *ret_info, struct sc_err *err);
 	int (*read)(struct sc_store *store, const char *key, const struct sc_window *window, void *ret_data,
 		    size_t *ret_len, struct sc_store_info *ret_info, struct sc_err *err);
+	/* For sc_fetch_read: a GET with the header RANGE, whose body goes to INTO. */
+	int (*get)(struct sc_store *store, const char *key, const char *range, void *into, size_t size,
+		   struct sc_answer *ret_answer, struct sc_err *err);
 	int (*head)(struct sc_store *store, const char *key, struct sc_store_info *ret_info, struct sc_err *err);
 	int (*verify)(struct sc_store *store, const char *key, uint64_t size, const unsigned char *sha256,
 		      struct sc_err *err);
@@ -47,7 +50,6 @@ struct sc_store {
 	char *bucket_url;                  /* s3 */
 	enum sc_etag_form etag_form;       /* s3 */
 	char *synced;                      /* folder: the one last written to, whose folders above are on disk */
-	bool anonymous;
 };
 
 extern const struct sc_store_ops sc_folder_ops, sc_s3_ops, sc_web_ops;
@@ -57,6 +59,12 @@ int sc_store_on(const struct sc_store *store, const char *key, struct sc_err *er
 /* SC_E_DATA unless reading the object gives these bytes. */
 int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t size, const unsigned char *sha256,
 			       struct sc_err *err);
+
+/* s3 and web */
+int sc_fetch_read(struct sc_store *store, const char *key, const struct sc_window *w, void *ret_data,
+		  size_t *ret_len, struct sc_store_info *ret_info, struct sc_err *err);
+int sc_fetch_head_result(struct sc_store *store, const char *key, const struct sc_answer *a,
+			 struct sc_store_info *ret_info, struct sc_err *err);
 
 /* s3 */
 int sc_s3_open(struct sc_store *store, struct sc_err *err);
@@ -85,8 +93,7 @@ int sc_s3_full_key(const struct sc_store *store, const char *key, struct sc_byte
 struct sc_s3_sum_headers {
 	char sha256[96], md5[64];
 };
-int sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret_headers,
-		struct sc_err *err);
+void sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret_headers);
 /* The object holds these bytes: by size and checksums, or by reading it; SC_E_DATA if not. */
 struct sc_s3_want {
 	uint64_t size;

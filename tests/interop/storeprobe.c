@@ -20,6 +20,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/hex.h"
 #include "crypto/digest.h"
 #include "store/store.h"
 
@@ -30,7 +31,7 @@ static void show(const struct sc_store_info *info)
 	char hex[65] = "-";
 
 	if (info->hashed)
-		sc_digest_hex(info->sha256, sizeof(info->sha256), hex);
+		sc_hex_encode(hex, info->sha256, sizeof(info->sha256));
 	printf("size %" PRIu64 "\netag %s\nsha256 %s\ndated %d\n", info->size, info->etag, hex,
 	       info->modified_us > 0);
 }

@@ -3,7 +3,6 @@
 
 #include <openssl/ssl.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "base/file.h"
 #include "net/http/libcurl.h"
@@ -222,11 +221,6 @@ static CURLcode set_trust(CURL *curl, void *ssl, void *trust)
 	return SSL_CTX_set1_verify_cert_store(ssl, store) == 1 ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
-static bool starts_with(struct sc_span line, const char *text)
-{
-	return line.len >= strlen(text) && strncasecmp(line.data, text, strlen(text)) == 0;
-}
-
 /* Stricter than libcurl, because a misread response could pass for an acknowledgement. */
 static size_t on_header(char *data, size_t size, size_t count, void *arg)
 {
@@ -234,14 +228,14 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
 	struct sc_post *p = arg;
 
 	p->header_bytes += line.len;
-	p->lengths += starts_with(line, "Content-Length:");
+	p->lengths += sc_span_starts_nocase(line, "Content-Length:");
 	if (p->header_bytes > SC_POST_HEAD_MAX)
 		p->invalid = "its headers are too long";
 	else if (status_of(p) == 101 ||
-		 (starts_with(line, "HTTP/") && !starts_with(line, "HTTP/1.")))
+		 (sc_span_starts_nocase(line, "HTTP/") && !sc_span_starts_nocase(line, "HTTP/1.")))
 		p->invalid = "it is not HTTP/1";
 	else if (p->lengths > 1 ||
-		 (starts_with(line, "Transfer-Encoding:") && memchr(data, ',', line.len)))
+		 (sc_span_starts_nocase(line, "Transfer-Encoding:") && memchr(data, ',', line.len)))
 		p->invalid = "the length of its body is ambiguous";
 	if (sc_span_is(line, "\r\n") || sc_span_is(line, "\n")) {
 		p->has_headers = status_of(p) >= 200;

@@ -13,6 +13,7 @@
 #include "../check.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/hex.h"
 #include "crypto/digest.h"
 #include "store/store.h"
 
@@ -366,9 +367,9 @@ TEST(sums)
 	char hex[65];
 
 	CHECK_OK(sc_digest_data("abc", 3, &sums, &err), &err);
-	sc_digest_hex(sums.sha256, 32, hex);
+	sc_hex_encode(hex, sums.sha256, 32);
 	CHECK_STR(hex, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
-	sc_digest_hex(sums.md5, 16, hex);
+	sc_hex_encode(hex, sums.md5, 16);
 	CHECK_STR(hex, "900150983cd24fb0d6963f7d28e17f72");
 }
 

@@ -3,6 +3,7 @@
 
 #include "../check.h"
 #include "store/store.h"
+#include "store/store_internal.h"
 
 static const char *parsed(const char *url)
 {
@@ -107,12 +108,11 @@ TEST(percent)
 	sc_bytes_clear(&b);
 	CHECK_INT(sc_place_encode(&b, SC_SPAN("a/b"), false), 0);
 	CHECK_MEM(b.data, b.len, "a%2Fb");
-	sc_bytes_clear(&b);
-	CHECK(sc_place_decode(&b, SC_SPAN("a%2Fb+%2b%C3"), true));
+	CHECK(sc_s3_copy_name(&b, SC_SPAN("a%2Fb+%2b%C3"), true));
 	CHECK_MEM(b.data, b.len, "a/b +\xc3");
-	CHECK(!sc_place_decode(&b, SC_SPAN("%4"), true));
-	CHECK(!sc_place_decode(&b, SC_SPAN("%"), true));
-	CHECK(!sc_place_decode(&b, SC_SPAN("%g0"), true));
+	CHECK(!sc_s3_copy_name(&b, SC_SPAN("%4"), true));
+	CHECK(!sc_s3_copy_name(&b, SC_SPAN("%"), true));
+	CHECK(!sc_s3_copy_name(&b, SC_SPAN("%g0"), true));
 	sc_bytes_done(&b);
 }
 
