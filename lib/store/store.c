@@ -9,60 +9,6 @@
 #define PIECE (8u << 20) /* of what is read in pieces */
 #define FIRST (256u << 10)
 
-/* The face takes NULL for an error; behind it there is always one, whose code is looked at. */
-#define NEED_ERR(err) \
-	struct sc_err own_; \
-	if (!(err)) \
-	(err) = &own_
-
-int sc_store_open(const char *url, const struct sc_store_settings *settings,
-		  struct sc_store **ret_store, struct sc_err *err)
-{
-	NEED_ERR(err);
-	static const struct sc_store_ops *const ops[] = {
-		[SC_PLACE_FOLDER] = &sc_folder_ops,
-		[SC_PLACE_S3] = &sc_s3_ops,
-		[SC_PLACE_WEB] = &sc_web_ops,
-	};
-	struct sc_store *store = sc_calloc(1, sizeof(*store));
-	const char *bundle = getenv("AWS_CA_BUNDLE");
-	int rc;
-
-	if (!store)
-		return sc_err_nomem(err, "cannot open archive");
-	if (settings)
-		store->settings = *settings;
-	sc_request_defaults(&store->settings);
-	rc = sc_place_parse(url, &store->place, err);
-	if (rc == 0 && store->place.kind == SC_PLACE_S3)
-		rc = sc_s3_open(store, err);
-	else if (rc == 0 && store->place.kind == SC_PLACE_WEB)
-		rc = sc_request_link_new(&store->settings, bundle && *bundle ? bundle : NULL,
-					 &store->link, err);
-	if (rc < 0) {
-		if (err && !err->object[0] && store->place.shown)
-			sc_err_on(err, "archive", store->place.shown);
-		sc_store_close(store);
-		return rc;
-	}
-	store->settings.ca_file = NULL; /* the link has its own copy */
-	store->ops = ops[store->place.kind];
-	*ret_store = store;
-	return 0;
-}
-
-void sc_store_close(struct sc_store *store)
-{
-	if (!store)
-		return;
-	sc_request_link_free(store->link);
-	sc_aws_done(&store->aws);
-	sc_place_done(&store->place);
-	free(store->bucket_url);
-	free(store->synced);
-	free(store);
-}
-
 const char *sc_store_url(const struct sc_store *store)
 {
 	return store->place.shown;

@@ -13,6 +13,12 @@
 #include "store/request.h"
 #include "store/store.h"
 
+/* The face takes NULL for an error; behind it there is always one, whose code is looked at. */
+#define NEED_ERR(err) \
+	struct sc_err own_; \
+	if (!(err)) \
+	(err) = &own_
+
 /* Which bytes: LEN from AT on, or the last LEN. */
 struct sc_window {
 	uint64_t at;
@@ -94,6 +100,7 @@ struct sc_s3_sum_headers {
 	char sha256[96], md5[64];
 };
 void sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret_headers);
+int sc_s3_head(struct sc_store *store, const char *key, struct sc_store_info *ret_info, struct sc_err *err);
 /* The object holds these bytes: by size and checksums, or by reading it; SC_E_DATA if not. */
 struct sc_s3_want {
 	uint64_t size;
