@@ -695,6 +695,7 @@ def a_name_that_means_an_inner_address_is_refused(p):
     folder = os.path.join(p.folder, "own")
     os.mkdir(folder)
     hosts = {f"h{n}_test": address for n, address in enumerate(inner)}
+    hosts["localhost_"] = "0.0.0.0"
     with Receiver((200, b'{"done":true}')) as r, Server(folder, *ON, env={**names(folder, localhost="0.0.0.0", **hosts)}) as server:
         q = Place(server, "own", folder)
         subs = []
@@ -705,13 +706,17 @@ def a_name_that_means_an_inner_address_is_refused(p):
             subs.append(s)
         # http is for this machine, whatever the resolver says of it
         s = Sub(q, "local")
-        s.webhook(f"http://localhost:{r.port}/", streams=["local"])
+        s.webhook(f"http://localhost.:{r.port}/", streams=["local"])
         stream(q, "local", b"[1]")
         for s in [*subs, s]:
             until(lambda s=s: s.get()["status"] == "failed", s.id + " is refused")
         check(r.connections == 0, "it was connected to")
         check(os.path.getsize(os.path.join(folder, "names")) >= len(inner) + 1, "the names were not looked up")
         check("none that may be used here" in server.log(), server.log())
+        # Without the final dot, libcurl uses the loopback address and does not ask the resolver.
+        Sub(q, "builtin").webhook(f"http://localhost:{r.port}/builtin", streams=["builtin"])
+        stream(q, "builtin", b"[1]")
+        check(r.wait().path == "/builtin", "a refused webhook was delivered")
 
 
 @test(ours=True, options=ON)
