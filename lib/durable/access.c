@@ -9,17 +9,24 @@
 #include "base/file.h"
 #include "durable/engine_internal.h"
 
-#define STORE_MAX 1000u     /* in one transaction */
 #define KEEP_MAX 65536u     /* more are stored at once, */
 #define WAIT_MAX (1u << 20) /* and of streams that are not kept yet no more than that */
 
-static struct sc_ds_visit **find(struct sc_ds *ds, uint64_t sid)
+static struct sc_ds_visit *find(struct sc_ds *ds, uint64_t sid)
 {
-	struct sc_ds_visit **at = &ds->visits[sid % SC_DS_BUCKETS];
+	return (struct sc_ds_visit *)sc_table_find(&ds->visits, sc_ds_sid_key(&sid));
+}
 
-	while (*at && (*at)->sid != sid)
-		at = &(*at)->next;
-	return at;
+/* false: it was queued already. */
+static bool enqueue(struct sc_ds *ds, struct sc_ds_visit *visit)
+{
+	if (visit->queued)
+		return false;
+	visit->queued = true;
+	visit->next_queued = ds->queued;
+	ds->queued = visit;
+	atomic_store(&ds->has_queued, true);
+	return true;
 }
 
 void sc_ds_access_see(struct sc_ds *ds, struct sc_ds_stream *stream, int64_t now_us)
@@ -29,7 +36,7 @@ void sc_ds_access_see(struct sc_ds *ds, struct sc_ds_stream *stream, int64_t now
 	if (!stream->life.has_ttl || stream->gone)
 		return;
 	pthread_mutex_lock(&ds->access_lock);
-	visit = *find(ds, stream->sid);
+	visit = find(ds, stream->sid);
 	if (visit && visit->accessed_us > stream->accessed_us)
 		stream->accessed_us = visit->accessed_us;
 	pthread_mutex_unlock(&ds->access_lock);
@@ -41,16 +48,15 @@ int sc_ds_access_note(struct sc_ds *ds, const struct sc_ds_stream *stream, int64
 		      int64_t now_us, struct sc_err *err)
 {
 	int64_t tenth = (int64_t)stream->life.ttl_s * 100000;
-	struct sc_ds_visit **at, *visit;
+	struct sc_ds_visit *visit;
 	bool wake = false;
 	int rc = 0;
 
 	if (!stream->life.has_ttl || ds->set.read_only)
 		return 0;
 	pthread_mutex_lock(&ds->access_lock);
-	at = find(ds, stream->sid);
-	visit = *at;
-	if (!visit && ds->visit_count >= WAIT_MAX) {
+	visit = find(ds, stream->sid);
+	if (!visit && ds->visits.count >= WAIT_MAX) {
 		sc_err_set(err, SC_E_BUSY, "cannot keep a stream's last access",
 			   "too many others are not stored yet");
 		sc_err_next(err, "try again");
@@ -64,17 +70,12 @@ int sc_ds_access_note(struct sc_ds *ds, const struct sc_ds_stream *stream, int64
 			goto out;
 		}
 		visit->sid = stream->sid;
-		*at = visit;
-		ds->visit_count++;
+		sc_table_insert(&ds->visits, &visit->by_sid, sc_ds_sid_key(&visit->sid));
 	}
 	if (visit->accessed_us < now_us)
 		visit->accessed_us = now_us;
-	if (!visit->queued && (now_us - stored_us >= tenth || ds->visit_count > KEEP_MAX)) {
-		visit->queued = wake = true;
-		visit->next_queued = ds->queued;
-		ds->queued = visit;
-		atomic_store(&ds->has_queued, true);
-	}
+	if (now_us - stored_us >= tenth || ds->visits.count > KEEP_MAX)
+		wake = enqueue(ds, visit);
 out:
 	pthread_mutex_unlock(&ds->access_lock);
 	if (wake) {
@@ -85,99 +86,42 @@ out:
 	return rc;
 }
 
-static int store_one(struct sc_ds_work *work, uint64_t sid, int64_t accessed_us, struct sc_err *err)
+bool sc_ds_access_take(struct sc_ds *ds, uint64_t *ret_sid, int64_t *ret_accessed_us)
 {
-	struct sc_ds_entry *entry;
-	int rc = sc_ds_work_sid(work, sid, &entry, err);
+	struct sc_ds_visit *visit;
 
-	if (rc < 0)
-		return rc;
-	if (!entry || entry->stream.gone) {
-		sc_ds_access_stored(work->ds, sid, INT64_MAX);
-		return 0;
-	}
-	if (entry->stream.accessed_us < accessed_us)
-		entry->stream.accessed_us = accessed_us;
-	entry->dirty = true;
-	return 0;
-}
-
-static unsigned take_queued(struct sc_ds *ds, struct sc_ds_visit *ret_visits)
-{
-	unsigned count = 0;
-
+	if (!atomic_load(&ds->has_queued))
+		return false;
 	pthread_mutex_lock(&ds->access_lock);
-	while (ds->queued && count < STORE_MAX) {
-		struct sc_ds_visit *visit = ds->queued;
-
-		ds->queued = visit->next_queued;
-		visit->queued = false;
-		ret_visits[count++] = *visit;
-	}
+	visit = ds->queued;
+	ds->queued = visit->next_queued;
+	visit->queued = false;
+	*ret_sid = visit->sid;
+	*ret_accessed_us = visit->accessed_us;
 	atomic_store(&ds->has_queued, ds->queued != NULL);
 	pthread_mutex_unlock(&ds->access_lock);
-	return count;
+	return true;
 }
 
-/* Every visit into the queue. */
-static void queue_all(struct sc_ds *ds)
+void sc_ds_access_press(struct sc_ds *ds, bool always)
 {
-	pthread_mutex_lock(&ds->access_lock);
-	for (unsigned i = 0; i < SC_DS_BUCKETS; i++)
-		for (struct sc_ds_visit *visit = ds->visits[i]; visit; visit = visit->next) {
-			if (visit->queued)
-				continue;
-			visit->queued = true;
-			visit->next_queued = ds->queued;
-			ds->queued = visit;
-		}
-	atomic_store(&ds->has_queued, ds->queued != NULL);
-	pthread_mutex_unlock(&ds->access_lock);
-}
-
-void sc_ds_access_press(struct sc_ds *ds)
-{
-	size_t count;
+	struct sc_table_entry *entry = NULL;
 
 	pthread_mutex_lock(&ds->access_lock);
-	count = ds->visit_count;
+	if (always || ds->visits.count > KEEP_MAX)
+		while ((entry = sc_table_next(&ds->visits, entry)))
+			enqueue(ds, (struct sc_ds_visit *)entry);
 	pthread_mutex_unlock(&ds->access_lock);
-	if (count > KEEP_MAX)
-		queue_all(ds);
-}
-
-int sc_ds_access_store(struct sc_ds_work *work, bool all, struct sc_err *err)
-{
-	struct sc_ds_visit *visits;
-	unsigned count;
-	int rc = 0;
-
-	if (all)
-		queue_all(work->ds);
-	if (!atomic_load(&work->ds->has_queued))
-		return 0;
-	visits = sc_malloc(STORE_MAX * sizeof(*visits));
-	if (!visits)
-		return sc_err_nomem(err, "cannot store last accesses");
-	do {
-		count = take_queued(work->ds, visits);
-		for (unsigned i = 0; rc == 0 && i < count; i++)
-			rc = store_one(work, visits[i].sid, visits[i].accessed_us, err);
-	} while (rc == 0 && all && count);
-	free(visits);
-	return rc;
 }
 
 void sc_ds_access_stored(struct sc_ds *ds, uint64_t sid, int64_t accessed_us)
 {
-	struct sc_ds_visit **at, *visit;
+	struct sc_ds_visit *visit;
 
 	pthread_mutex_lock(&ds->access_lock);
-	at = find(ds, sid);
-	visit = *at;
+	visit = find(ds, sid);
 	if (visit && !visit->queued && visit->accessed_us <= accessed_us) {
-		*at = visit->next;
-		ds->visit_count--;
+		sc_table_remove(&ds->visits, &visit->by_sid);
 		free(visit);
 	}
 	pthread_mutex_unlock(&ds->access_lock);
@@ -185,12 +129,11 @@ void sc_ds_access_stored(struct sc_ds *ds, uint64_t sid, int64_t accessed_us)
 
 void sc_ds_access_free(struct sc_ds *ds)
 {
-	for (unsigned i = 0; i < SC_DS_BUCKETS; i++)
-		while (ds->visits[i]) {
-			struct sc_ds_visit *visit = ds->visits[i];
-
-			ds->visits[i] = visit->next;
-			free(visit);
-		}
+	for (struct sc_table_entry *entry = sc_table_next(&ds->visits, NULL), *next; entry;
+	     entry = next) {
+		next = sc_table_next(&ds->visits, entry);
+		free(entry);
+	}
+	sc_table_done(&ds->visits);
 	ds->queued = NULL;
 }

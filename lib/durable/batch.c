@@ -1,315 +1,16 @@
-/*
- * batch.c: one transaction of the writer: calls, last accesses and upkeep, in one commit.
- *
- * What a path's stream is during the transaction stands in an entry; records and runs of messages
- * go into the store once, at the end. Entries live for one transaction: between two of them nothing
- * is kept that the store could contradict (another process may write too).
- */
+/* batch.c: one transaction of the writer: calls, last accesses and upkeep, in one commit. */
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "base/clock.h"
-#include "base/file.h"
 #include "durable/engine_internal.h"
 
-#define ENTRY_MAX (1u << 30)
-#define POOL_MAX 256u  /* entries kept, with their memory */
 #define SWEEP_MAX 500u /* streams in one transaction */
 #define REPAIR_MAX 1000u
+#define ACCESSES_MAX 1000u
 #define LEASES_MAX 1000u
 #define DELETE_BUSY 200u /* runs, when there is other work */
 #define DELETE_IDLE 2000u
-#define DELETE_FULL 64u    /* and when the disk is full, or less */
-#define RESERVE (1u << 20) /* of room on the disk, which only deleting and trimming may take */
-#define TREES_OF_CALL (16u << 10)
-#define TREES_MAX (1u << 20)
+#define DELETE_FULL 64u  /* and when the disk is full, or less */
 #define AHEAD (4u << 20) /* of the file, for small writes; large ones would only be written twice */
-
-static struct sc_ds_entry *take_entry(struct sc_ds *ds)
-{
-	struct sc_ds_entry *entry = ds->pool;
-	struct sc_bytes path, record, run;
-
-	if (!entry) {
-		entry = sc_calloc(1, sizeof(*entry));
-		if (!entry)
-			return NULL;
-		sc_bytes_init(&entry->path, ENTRY_MAX);
-		sc_bytes_init(&entry->record, ENTRY_MAX);
-		sc_bytes_init(&entry->run, ENTRY_MAX);
-		return entry;
-	}
-	ds->pool = entry->next_all;
-	ds->pooled--;
-	path = entry->path;
-	record = entry->record;
-	run = entry->run;
-	*entry = (struct sc_ds_entry){ .path = path, .record = record, .run = run };
-	sc_bytes_clear(&entry->path);
-	sc_bytes_clear(&entry->record);
-	sc_bytes_clear(&entry->run);
-	return entry;
-}
-
-static void free_entry(struct sc_ds_entry *entry)
-{
-	sc_bytes_done(&entry->path);
-	sc_bytes_done(&entry->record);
-	sc_bytes_done(&entry->run);
-	free(entry);
-}
-
-void sc_ds_pool_free(struct sc_ds *ds)
-{
-	while (ds->pool) {
-		struct sc_ds_entry *entry = ds->pool;
-
-		ds->pool = entry->next_all;
-		free_entry(entry);
-	}
-}
-
-static void give_back(struct sc_ds_work *work)
-{
-	struct sc_ds *ds = work->ds;
-
-	while (work->entries) {
-		struct sc_ds_entry *entry = work->entries;
-
-		work->entries = entry->next_all;
-		ds->buckets[entry->hash % SC_DS_BUCKETS] = NULL;
-		if (ds->pooled >= POOL_MAX) {
-			free_entry(entry);
-			continue;
-		}
-		entry->next_all = ds->pool;
-		ds->pool = entry;
-		ds->pooled++;
-	}
-}
-
-/* The state of ENTRY's path, from the store. */
-static int fill(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err)
-{
-	struct sc_ds_stream stream;
-	struct sc_span path = sc_span(entry->path.data, entry->path.len);
-	int rc = sc_ds_load_path(work->txn, path, &stream, err);
-
-	if (rc <= 0)
-		return rc;
-	/* what the store shows may move with the next write */
-	sc_bytes_clear(&entry->record);
-	if (sc_ds_stream_encode(&stream, &entry->record) < 0)
-		return sc_err_nomem(err, "cannot load a stream");
-	rc = sc_ds_stream_decode(sc_span(entry->record.data, entry->record.len), &entry->stream,
-				 err);
-	entry->exists = rc == 0;
-	entry->stored_us = stream.accessed_us;
-	sc_ds_access_see(work->ds, &entry->stream, sc_wall_us());
-	return rc;
-}
-
-static struct sc_ds_entry *find_entry(struct sc_ds_entry *entry, uint64_t hash, struct sc_span path)
-{
-	for (; entry; entry = entry->next_same)
-		if (entry->hash == hash && entry->path.len == path.len &&
-		    !memcmp(entry->path.data, path.data, path.len))
-			return entry;
-	return NULL;
-}
-
-struct sc_ds_entry *sc_ds_work_known(struct sc_ds_work *work, struct sc_span path)
-{
-	uint64_t hash = sc_ds_hash(path);
-
-	return find_entry(work->ds->buckets[hash % SC_DS_BUCKETS], hash, path);
-}
-
-int sc_ds_work_path(struct sc_ds_work *work, struct sc_span path, struct sc_ds_entry **ret_entry,
-		    struct sc_err *err)
-{
-	uint64_t hash = sc_ds_hash(path);
-	struct sc_ds_entry **bucket = &work->ds->buckets[hash % SC_DS_BUCKETS], *entry;
-	int rc;
-
-	entry = find_entry(*bucket, hash, path);
-	if (entry) {
-		*ret_entry = entry;
-		return 0;
-	}
-	entry = take_entry(work->ds);
-	if (!entry)
-		return sc_err_nomem(err, "cannot load a stream");
-	entry->hash = hash;
-	entry->next_all = work->entries;
-	work->entries = entry;
-	entry->next_same = *bucket;
-	*bucket = entry;
-	if (sc_bytes_put(&entry->path, path.data, path.len) < 0)
-		return sc_err_nomem(err, "cannot load a stream");
-	rc = fill(work, entry, err);
-	if (rc == 0)
-		*ret_entry = entry;
-	return rc;
-}
-
-int sc_ds_work_sid(struct sc_ds_work *work, uint64_t sid, struct sc_ds_entry **ret_entry,
-		   struct sc_err *err)
-{
-	struct sc_ds_stream stream;
-	struct sc_ds_entry *entry = NULL;
-	int rc = sc_ds_load_sid(work->txn, sid, &stream, err);
-
-	if (rc == 1) {
-		rc = sc_ds_work_path(work, stream.path, &entry, err);
-		if (rc == 0 && (!entry->exists || entry->stream.sid != sid))
-			rc = sc_ds_damaged(err, "its path belongs to another", sid);
-	}
-	if (rc == 0)
-		*ret_entry = entry;
-	return rc;
-}
-
-int sc_ds_work_tell(struct sc_ds_work *work, enum sc_ds_happened happened,
-		    struct sc_ds_entry *entry, struct sc_err *err)
-{
-	struct sc_ds *ds = work->ds;
-	int rc = work->has_subs ? ds->subs->told(work, happened, entry, err) : 0;
-
-	if (rc < 0 || (happened == SC_DS_CHANGED && entry->told))
-		return rc;
-	if (ds->events_count == ds->events_cap) {
-		size_t cap = ds->events_cap ? ds->events_cap * 2 : 256;
-		struct sc_ds_event *grown = sc_realloc(ds->events, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, "cannot note a change");
-		ds->events = grown;
-		ds->events_cap = cap;
-	}
-	ds->events[ds->events_count++] = (struct sc_ds_event){
-		.happened = happened,
-		.sid = entry->stream.sid,
-		.tail = entry->stream.tail,
-		.path = sc_span(entry->path.data, entry->path.len),
-	};
-	entry->told = happened == SC_DS_REMOVED ? 0 : ds->events_count;
-	return 0;
-}
-
-static int flush_run(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err)
-{
-	struct sc_ds_key key;
-	int rc;
-
-	if (!entry->run.len)
-		return 0;
-	sc_ds_key2(&key, entry->stream.sid, entry->run_at);
-	rc = sc_kv_put(work->txn, SC_DS_RUNS, sc_ds_key_span(&key),
-		       sc_span(entry->run.data, entry->run.len), err);
-	sc_bytes_clear(&entry->run);
-	return rc;
-}
-
-int sc_ds_work_runs(struct sc_ds_work *work, struct sc_err *err)
-{
-	int rc = 0;
-
-	for (struct sc_ds_entry *entry = work->entries; rc == 0 && entry; entry = entry->next_all)
-		rc = flush_run(work, entry, err);
-	return rc;
-}
-
-int sc_ds_work_claim(struct sc_ds_work *work, uint64_t bytes, struct sc_err *err)
-{
-	uint64_t trees, want;
-
-	/* whole pages for the data, and those of the trees, which calls share when they are many */
-	work->claimed_bytes += bytes + bytes / 8;
-	trees = ++work->claimed_calls * TREES_OF_CALL;
-	want = work->claimed_bytes + (trees < TREES_MAX ? trees : TREES_MAX) + RESERVE;
-	return want <= work->room ? 0 : sc_kv_room(work->txn, want, &work->room, err);
-}
-
-/* A message that is longer than a run: straight into the store's page. */
-static int put_long(struct sc_ds_work *work, struct sc_ds_entry *entry, uint64_t at,
-		    struct sc_span message, struct sc_err *err)
-{
-	struct sc_ds_key key;
-	char *data;
-	int rc;
-
-	sc_ds_key2(&key, entry->stream.sid, at);
-	rc = sc_kv_reserve(work->txn, SC_DS_RUNS, sc_ds_key_span(&key),
-			   SC_DS_FRAME_HEAD + message.len, &data, err);
-	if (rc < 0)
-		return rc;
-	sc_ds_frame_head((uint32_t)message.len, data);
-	memcpy(data + SC_DS_FRAME_HEAD, message.data, message.len);
-	return 0;
-}
-
-int sc_ds_work_append(struct sc_ds_work *work, struct sc_ds_entry *entry, uint64_t at,
-		      const struct sc_ds_messages *messages, struct sc_err *err)
-{
-	struct sc_ds_messages_walk walk;
-	struct sc_span message;
-	char head[SC_DS_FRAME_HEAD];
-	int rc = 0;
-
-	sc_ds_messages_walk(&walk, messages);
-	while (rc == 0 && sc_ds_messages_next(&walk, &message)) {
-		size_t size = SC_DS_FRAME_HEAD + message.len;
-
-		if (entry->run.len + size > SC_DS_RUN_MAX)
-			rc = flush_run(work, entry, err);
-		if (rc == 0 && size > SC_DS_RUN_MAX) {
-			rc = put_long(work, entry, at, message, err);
-		} else if (rc == 0) {
-			if (!entry->run.len)
-				entry->run_at = at;
-			sc_ds_frame_head((uint32_t)message.len, head);
-			if (sc_bytes_put(&entry->run, head, sizeof(head)) < 0 ||
-			    sc_bytes_put(&entry->run, message.data, message.len) < 0)
-				rc = sc_err_nomem(err, "cannot append");
-		}
-		at += size;
-	}
-	return rc;
-}
-
-static int flush_entry(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err)
-{
-	struct sc_bytes *scratch = &work->ds->scratch;
-	struct sc_ds_key key;
-	int rc = flush_run(work, entry, err);
-
-	if (rc < 0 || !entry->exists || !entry->dirty)
-		return rc;
-	sc_bytes_clear(scratch);
-	if (sc_ds_stream_encode(&entry->stream, scratch) < 0)
-		return sc_err_nomem(err, "cannot store a stream");
-	sc_ds_key1(&key, entry->stream.sid);
-	entry->dirty = false;
-	entry->stored = true;
-	return sc_kv_put(work->txn, SC_DS_STREAMS, sc_ds_key_span(&key),
-			 sc_span(scratch->data, scratch->len), err);
-}
-
-int sc_ds_work_flush(struct sc_ds_work *work, struct sc_err *err)
-{
-	char sid[8];
-	int rc = 0;
-
-	for (struct sc_ds_entry *entry = work->entries; rc == 0 && entry; entry = entry->next_all)
-		rc = flush_entry(work, entry, err);
-	if (rc == 0 && work->sid_moved) {
-		sc_ds_put_be64(sid, work->next_sid);
-		rc = sc_kv_put(work->txn, SC_DS_META, SC_SPAN("sid"), sc_span(sid, 8), err);
-	}
-	return rc;
-}
 
 /* What follows a commit: accesses are stored, who waits learns of it, numbers. */
 static void settle(struct sc_ds_work *work)
@@ -350,9 +51,9 @@ static int upkeep(struct sc_ds_work *work, struct sc_ds_chores *chores, bool bus
 	unsigned page = ds->set.delete_page ? ds->set.delete_page : DELETE_IDLE;
 	int rc;
 
-	if (chores->sweep)
-		sc_ds_access_press(ds);
-	rc = sc_ds_access_store(work, chores->all_visits, err);
+	if (chores->sweep || chores->all_visits)
+		sc_ds_access_press(ds, chores->all_visits);
+	rc = sc_ds_store_accesses(work, chores->all_visits ? SIZE_MAX : ACCESSES_MAX, err);
 
 	/* LMDB gives a page away in the second commit after the one that freed it; if nobody else
 	 * commits, a full store would stay full */
@@ -439,8 +140,25 @@ static int attempt(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chor
 		ds->turns = 2;
 		ds->turned = true;
 	}
-	give_back(&work);
+	sc_ds_work_done(&work);
 	return rc;
+}
+
+/* A commit failed: nothing more is written until the store is opened again, unless it was for want
+ * of space or memory. */
+static void commit_failed(struct sc_ds *ds, const struct sc_err *err)
+{
+	bool passing = err->errnum == ENOSPC || err->errnum == EDQUOT || err->code == SC_E_NOMEM ||
+		       err->code == SC_E_BUSY || err->code == SC_E_DATA;
+
+	pthread_mutex_lock(&ds->lock);
+	ds->stats.write_failures++;
+	pthread_mutex_unlock(&ds->lock);
+	if (atomic_load(&ds->broken))
+		return;
+	if (!passing)
+		atomic_store(&ds->broken, true);
+	sc_ds_trouble(ds, err);
 }
 
 /* After a commit that the disk failed nobody knows what is there when the store is opened again: so
@@ -485,7 +203,7 @@ static int do_chores(struct sc_ds *ds, struct sc_ds_chores *chores, struct sc_er
 		rc = attempt(ds, NULL, chores, err);
 	if (rc < 0) {
 		ds->turns = 0;
-		sc_ds_failed(ds, err);
+		commit_failed(ds, err);
 	} else if (!ds->backlog) {
 		ds->delete_most = 0;
 	}
@@ -511,7 +229,7 @@ int sc_ds_batch(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chores 
 		call->next = NULL;
 		rc = attempt(ds, call, NULL, err);
 		if (rc < 0) {
-			sc_ds_failed(ds, err);
+			commit_failed(ds, err);
 			refuse_all(ds, call, atomic_load(&ds->broken));
 		}
 		tried = false;
@@ -520,7 +238,7 @@ int sc_ds_batch(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chores 
 	if (apart)
 		return do_chores(ds, chores, err);
 	if (calls) {
-		sc_ds_failed(ds, err);
+		commit_failed(ds, err);
 		refuse_all(ds, calls, tried && atomic_load(&ds->broken));
 	}
 	return rc;

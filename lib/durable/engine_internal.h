@@ -18,7 +18,9 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/endian.h"
 #include "base/err.h"
+#include "base/table.h"
 #include "durable/engine.h"
 #include "kv/kv.h"
 
@@ -47,23 +49,7 @@ enum sc_ds_table {
 #define SC_DS_FORMAT 1
 #define SC_DS_RUN_MAX 65520u   /* 16 whole pages of LMDB; a longer message is a run alone */
 #define SC_DS_KEY_MAX 511
-#define SC_DS_BUCKETS 4096u
 #define SC_DS_SHELVES 64u
-
-static inline void sc_ds_put_be64(char *out, uint64_t number)
-{
-	for (int i = 0; i < 8; i++)
-		out[i] = (char)(number >> (56 - 8 * i));
-}
-
-static inline uint64_t sc_ds_get_be64(const char *in)
-{
-	uint64_t number = 0;
-
-	for (int i = 0; i < 8; i++)
-		number = number << 8 | (unsigned char)in[i];
-	return number;
-}
 
 /* Times in keys: before 1970 too. */
 static inline uint64_t sc_ds_time_key(int64_t us)
@@ -73,10 +59,14 @@ static inline uint64_t sc_ds_time_key(int64_t us)
 
 static inline int64_t sc_ds_key_time(const char *in)
 {
-	return (int64_t)(sc_ds_get_be64(in) ^ 1ull << 63);
+	return (int64_t)(sc_get_be64(in) ^ 1ull << 63);
 }
 
-uint64_t sc_ds_hash(struct sc_span bytes);
+/* A sid as the key of a hash table. What such a table holds has its sc_table_entry first. */
+static inline struct sc_span sc_ds_sid_key(const uint64_t *sid)
+{
+	return sc_span((const char *)sid, sizeof(*sid));
+}
 
 /* -- store.c: keys and rows -- */
 struct sc_ds_key {
@@ -98,6 +88,13 @@ int sc_ds_load_path(struct sc_kv_txn *txn, struct sc_span path, struct sc_ds_str
 		    struct sc_err *err);
 int sc_ds_load_sid(struct sc_kv_txn *txn, uint64_t sid, struct sc_ds_stream *ret_stream,
 		   struct sc_err *err);
+/* SID is a value of the paths table, so a missing record is damage. */
+int sc_ds_load_named(struct sc_kv_txn *txn, struct sc_span sid, struct sc_ds_stream *ret_stream,
+		     struct sc_err *err);
+/* The first row of TABLE at or after FROM: 1 = *ret_key is a copy of its key, VALUE its value (good
+ * until the next write). */
+int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct sc_ds_key *ret_key,
+		   struct sc_span *ret_value, struct sc_err *err);
 int sc_ds_damaged(struct sc_err *err, const char *what, uint64_t sid);
 
 /* -- runs.c: reading through a chain of forks -- */
@@ -130,24 +127,24 @@ int sc_ds_runs_boundary(struct sc_kv_txn *txn, const struct sc_ds_stream *stream
 
 /* -- the engine -- */
 struct sc_ds_load {
-	struct sc_ds_load *next;
-	uint64_t hash, bytes, calls;
-	size_t len;
+	struct sc_table_entry by_path;
+	uint64_t bytes, calls;
 	char path[];
 };
 
 struct sc_ds_seat { /* the waiters of one stream */
-	struct sc_ds_seat *next;
+	struct sc_table_entry by_sid;
 	uint64_t sid;
 	struct sc_ds_waiter *waiters;
 };
 struct sc_ds_shelf {
 	pthread_mutex_t lock;
-	struct sc_ds_seat *seats[SC_DS_BUCKETS / SC_DS_SHELVES];
+	struct sc_table seats;
 };
 
 struct sc_ds_visit { /* the last access of a sliding TTL, not stored yet */
-	struct sc_ds_visit *next, *next_queued;
+	struct sc_table_entry by_sid;
+	struct sc_ds_visit *next_queued;
 	uint64_t sid;
 	int64_t accessed_us;
 	bool queued;
@@ -168,7 +165,7 @@ struct sc_ds_walk {
 		uint64_t least;     /* that it and its forks so far show */
 		uint64_t fork_at;
 	} *levels;
-	unsigned depth, cap;
+	size_t depth, cap;
 };
 
 /* How the engine calls the subscriptions, which are a layer above it and describe these functions. */
@@ -196,7 +193,7 @@ struct sc_ds {
 	pthread_mutex_t lock;
 	pthread_cond_t more;
 	struct sc_ds_call *head, **end;
-	struct sc_ds_load *loads[SC_DS_BUCKETS];
+	struct sc_table loads;
 	struct sc_ds_stats stats;
 	uint64_t upkeep_wanted, upkeep_done; /* sc_ds_upkeep: how often */
 	struct sc_err upkeep_err;
@@ -210,14 +207,14 @@ struct sc_ds {
 	atomic_uint_fast64_t reads, read_bytes;
 
 	pthread_mutex_t access_lock;
-	struct sc_ds_visit *visits[SC_DS_BUCKETS], *queued;
-	size_t visit_count;
+	struct sc_ds_visit *queued;
+	struct sc_table visits;
 	atomic_bool has_queued;
 
 	/* the writer's own */
 	struct sc_ds_entry *pool;
 	unsigned pooled;
-	struct sc_ds_entry *buckets[SC_DS_BUCKETS];
+	struct sc_table entries;    /* of the current transaction */
 	struct sc_bytes scratch, prefix, numbers;
 	struct sc_ds_event *events;
 	size_t events_count, events_cap;
@@ -242,10 +239,16 @@ struct sc_ds {
 	void *hooks_arg;
 };
 
-/* -- batch.c: one transaction of the writer -- */
+static inline void sc_ds_trouble(struct sc_ds *ds, const struct sc_err *err)
+{
+	if (ds->set.trouble)
+		ds->set.trouble(ds->set.arg, err);
+}
+
+/* -- work.c: one transaction of the writer -- */
 struct sc_ds_entry {         /* what the transaction knows of one path */
-	struct sc_ds_entry *next_same, *next_all;
-	uint64_t hash;
+	struct sc_table_entry by_path;
+	struct sc_ds_entry *next_all;
 	struct sc_bytes path, record;
 	bool exists, dirty, stored;
 	size_t told;                /* its event, numbered from 1 */
@@ -291,6 +294,11 @@ int sc_ds_work_claim(struct sc_ds_work *work, uint64_t bytes, struct sc_err *err
 /* Behind the stream's tail, which is AT and is the caller's to move. */
 int sc_ds_work_append(struct sc_ds_work *work, struct sc_ds_entry *entry, uint64_t at,
 		      const struct sc_ds_messages *messages, struct sc_err *err);
+/* Returns its entries to the pool. */
+void sc_ds_work_done(struct sc_ds_work *work);
+void sc_ds_pool_free(struct sc_ds *ds);
+
+/* -- batch.c -- */
 struct sc_ds_chores {
 	bool sweep, repair, all_visits;
 	bool leases;                  /* some may be over */
@@ -300,7 +308,6 @@ struct sc_ds_chores {
  * answered whatever happens. */
 int sc_ds_batch(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chores *chores,
 		struct sc_err *err);
-void sc_ds_pool_free(struct sc_ds *ds);
 /* The first row of the expiry index, and whether there is something to delete; and readers that died
  * are forgotten. */
 int sc_ds_batch_look(struct sc_ds *ds, struct sc_err *err);
@@ -320,16 +327,13 @@ int sc_ds_index(struct sc_ds_work *work, struct sc_ds_entry *entry, int64_t at_u
 		struct sc_err *err);
 
 /* -- upkeep.c: in the writer's transactions -- */
+int sc_ds_store_accesses(struct sc_ds_work *work, size_t max, struct sc_err *err);
 int sc_ds_sweep(struct sc_ds_work *work, unsigned max, bool *ret_more, struct sc_err *err);
 int sc_ds_delete_page(struct sc_ds_work *work, unsigned max, bool *ret_more, struct sc_err *err);
 int sc_ds_repair(struct sc_ds_work *work, unsigned max, bool *ret_more, struct sc_err *err);
 /* The transaction came to nothing, and so did what chores had learned in it. */
 void sc_ds_chores_lost(struct sc_ds *ds);
-/* The first row of TABLE at or after FROM: 1 = *ret_key is a copy of its key, VALUE its value (good
- * until the next write). */
-int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct sc_ds_key *ret_key,
-		   struct sc_span *ret_value, struct sc_err *err);
-/* The same for a chore: past the rows that were set aside; if it fails as damaged now, this one is. */
+/* sc_ds_row_from for a chore: past the rows that were set aside; if it fails as damaged now, this one is. */
 int sc_ds_row_to_do(struct sc_ds *ds, struct sc_kv_txn *txn, int table, struct sc_span from,
 		    struct sc_ds_key *ret_key, struct sc_span *ret_value, struct sc_err *err);
 /* The row that was being done when ERR came is set aside, so that the others go on: false = none was,
@@ -342,10 +346,10 @@ void sc_ds_access_see(struct sc_ds *ds, struct sc_ds_stream *stream, int64_t now
 /* An access; the store has STORED_US of it. SC_E_NOMEM when it cannot be kept. */
 int sc_ds_access_note(struct sc_ds *ds, const struct sc_ds_stream *stream, int64_t stored_us,
 		      int64_t now_us, struct sc_err *err);
-/* With very many, all of them are due. */
-void sc_ds_access_press(struct sc_ds *ds);
-/* Stores those that are due, or ALL. */
-int sc_ds_access_store(struct sc_ds_work *work, bool all, struct sc_err *err);
+/* With very many, or with ALWAYS, all of them are due. */
+void sc_ds_access_press(struct sc_ds *ds, bool always);
+/* Dequeues one that is due; false if there is none. The writer's thread only. */
+bool sc_ds_access_take(struct sc_ds *ds, uint64_t *ret_sid, int64_t *ret_accessed_us);
 /* After the commit (or for one that is deleted). */
 void sc_ds_access_stored(struct sc_ds *ds, uint64_t sid, int64_t accessed_us);
 void sc_ds_access_free(struct sc_ds *ds);
@@ -362,11 +366,9 @@ void sc_ds_wake_all(struct sc_ds *ds, enum sc_ds_woken why);
 int sc_ds_engine_open(const char *folder, const struct sc_ds_settings *settings,
 		      const struct sc_ds_subs_hooks *subs, struct sc_ds **ret_ds,
 		      struct sc_err *err);
-void sc_ds_trouble(struct sc_ds *ds, const struct sc_err *err);
+
+/* -- queue.c -- */
 /* A list of calls is answered: their loads go, `done` is called. */
 void sc_ds_finish(struct sc_ds *ds, struct sc_ds_call *calls);
-/* A commit failed: nothing more is written until the store is opened again, unless it was for want
- * of space or memory. */
-void sc_ds_failed(struct sc_ds *ds, const struct sc_err *err);
 
 #endif

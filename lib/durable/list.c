@@ -26,15 +26,9 @@ static int row(struct listing *l, struct sc_kv_txn *txn, struct sc_span key, str
 
 	if (key.len < below.len || memcmp(key.data, below.data, below.len))
 		return 0;
-	if (value.len != 8)
-		return sc_ds_damaged(err, "its path has no sid", 0);
-	rc = sc_ds_load_sid(txn, sc_ds_get_be64(value.data), &stream, err);
-	if (rc <= 0)
-		return rc < 0 ? rc
-			      : sc_ds_damaged(err, "its record is missing",
-					      sc_ds_get_be64(value.data));
-	if (stream.gone)
-		return 1;
+	rc = sc_ds_load_named(txn, value, &stream, err);
+	if (rc < 0 || stream.gone)
+		return rc;
 	if (sc_bytes_put(&l->page, &len, sizeof(len)) < 0 ||
 	    sc_ds_stream_encode(&stream, &l->page) < 0)
 		return sc_err_nomem(err, "cannot list the streams");

@@ -95,9 +95,9 @@ static int find_run(struct walk *w, struct sc_err *err)
 	rc = sc_kv_cursor_floor(w->cursor, sc_ds_key_span(&want), &key, &run, err);
 	if (rc < 0)
 		return rc;
-	if (rc == 0 || key.len != 16 || sc_ds_get_be64(key.data) != w->owner)
+	if (rc == 0 || key.len != 16 || sc_get_be64(key.data) != w->owner)
 		return sc_ds_damaged(err, "messages are missing", w->owner);
-	start = sc_ds_get_be64(key.data + 8);
+	start = sc_get_be64(key.data + 8);
 	skip = w->at - start;
 	if (skip >= run.len)
 		return sc_ds_damaged(err, "messages are missing", w->owner);
@@ -138,8 +138,8 @@ static int next_run(struct walk *w, struct sc_err *err)
 	rc = sc_kv_cursor_move(w->cursor, SC_KV_NEXT, &key, &run, err);
 	if (rc < 0)
 		return rc;
-	if (rc == 0 || key.len != 16 || sc_ds_get_be64(key.data) != w->owner ||
-	    sc_ds_get_be64(key.data + 8) != w->at)
+	if (rc == 0 || key.len != 16 || sc_get_be64(key.data) != w->owner ||
+	    sc_get_be64(key.data + 8) != w->at)
 		return sc_ds_damaged(err, "messages are missing", w->owner);
 	sc_kv_fetch(run);
 	w->run = run;

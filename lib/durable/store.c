@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "durable/engine_internal.h"
-#include "crypto/digest.h"
+#include "crypto/sign.h"
 
 #define FILE_NAME "streams.mdb"
 #define SIZE_STANDARD (1ull << 40)
@@ -23,35 +23,22 @@ static const char *const tables[] = {
 	[SC_DS_DUE] = "due",     [SC_DS_TABLES] = NULL,
 };
 
-/* FNV-1a, with the high half folded in: for tables in memory only. */
-uint64_t sc_ds_hash(struct sc_span bytes)
-{
-	uint64_t hash = 0xcbf29ce484222325ull;
-
-	for (size_t i = 0; i < bytes.len; i++)
-		hash = (hash ^ (unsigned char)bytes.data[i]) * 0x100000001b3ull;
-	return hash ^ hash >> 32;
-}
-
 void sc_ds_key1(struct sc_ds_key *ret_key, uint64_t a)
 {
-	sc_ds_put_be64(ret_key->data, a);
+	sc_put_be64(ret_key->data, a);
 	ret_key->len = 8;
 }
 
 void sc_ds_key2(struct sc_ds_key *ret_key, uint64_t a, uint64_t b)
 {
-	sc_ds_put_be64(ret_key->data, a);
-	sc_ds_put_be64(ret_key->data + 8, b);
+	sc_put_be64(ret_key->data, a);
+	sc_put_be64(ret_key->data + 8, b);
 	ret_key->len = 16;
 }
 
 int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span id,
 		       struct sc_err *err)
 {
-	struct sc_sums sums;
-	int rc;
-
 	sc_ds_key1(ret_key, sid);
 	if (id.len <= ID_INLINE_MAX) {
 		ret_key->data[8] = 'i';
@@ -59,13 +46,9 @@ int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span i
 		ret_key->len = 9 + id.len;
 		return 0;
 	}
-	rc = sc_digest_data(id.data, id.len, &sums, err);
-	if (rc < 0)
-		return rc;
 	ret_key->data[8] = 'h';
-	memcpy(ret_key->data + 9, sums.sha256, sizeof(sums.sha256));
-	ret_key->len = 9 + sizeof(sums.sha256);
-	return 0;
+	ret_key->len = 9 + SC_SHA256_BYTES;
+	return sc_sha256(id, (unsigned char *)ret_key->data + 9, err);
 }
 
 int sc_ds_damaged(struct sc_err *err, const char *what, uint64_t sid)
@@ -86,12 +69,12 @@ static int check_format(struct sc_kv *kv, bool read_only, const char *path, stru
 	if (rc < 0)
 		return rc;
 	rc = sc_kv_get(txn, SC_DS_META, SC_SPAN("format"), &value, err);
-	if (rc == 1 && (value.len != 8 || sc_ds_get_be64(value.data) != SC_DS_FORMAT)) {
+	if (rc == 1 && (value.len != 8 || sc_get_be64(value.data) != SC_DS_FORMAT)) {
 		sc_err_set(err, SC_E_CONFIG, tried, "its format is not known here");
 		sc_err_on(err, "store", path);
 		rc = sc_err_next(err, "use the version that made it, or a newer one");
 	} else if (rc == 0 && !read_only) {
-		sc_ds_put_be64(format, SC_DS_FORMAT);
+		sc_put_be64(format, SC_DS_FORMAT);
 		rc = sc_kv_put(txn, SC_DS_META, SC_SPAN("format"), sc_span(format, 8), err);
 		if (rc == 0)
 			return sc_kv_commit(&txn, err);
@@ -160,6 +143,19 @@ int sc_ds_load_sid(struct sc_kv_txn *txn, uint64_t sid, struct sc_ds_stream *ret
 	return rc < 0 ? rc : 1;
 }
 
+int sc_ds_load_named(struct sc_kv_txn *txn, struct sc_span sid, struct sc_ds_stream *ret_stream,
+		     struct sc_err *err)
+{
+	int rc;
+
+	if (sid.len != 8)
+		return sc_ds_damaged(err, "its path has no sid", 0);
+	rc = sc_ds_load_sid(txn, sc_get_be64(sid.data), ret_stream, err);
+	if (rc == 0)
+		return sc_ds_damaged(err, "its record is missing", sc_get_be64(sid.data));
+	return rc;
+}
+
 int sc_ds_load_path(struct sc_kv_txn *txn, struct sc_span path, struct sc_ds_stream *ret_stream,
 		    struct sc_err *err)
 {
@@ -169,12 +165,24 @@ int sc_ds_load_path(struct sc_kv_txn *txn, struct sc_span path, struct sc_ds_str
 	if (!sc_ds_path_valid(path))
 		return 0;
 	rc = sc_kv_get(txn, SC_DS_PATHS, sc_span(path.data + 1, path.len - 1), &sid, err);
-	if (rc <= 0)
-		return rc;
-	if (sid.len != 8)
-		return sc_ds_damaged(err, "its path has no sid", 0);
-	rc = sc_ds_load_sid(txn, sc_ds_get_be64(sid.data), ret_stream, err);
-	if (rc == 0)
-		return sc_ds_damaged(err, "its record is missing", sc_ds_get_be64(sid.data));
+	return rc <= 0 ? rc : sc_ds_load_named(txn, sid, ret_stream, err);
+}
+
+int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct sc_ds_key *ret_key,
+		   struct sc_span *ret_value, struct sc_err *err)
+{
+	struct sc_kv_cursor *cursor = NULL;
+	struct sc_span key;
+	int rc = sc_kv_cursor_open(txn, table, &cursor, err);
+
+	if (rc == 0 && from.len)
+		rc = sc_kv_cursor_seek(cursor, from, &key, ret_value, err);
+	else if (rc == 0)
+		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, ret_value, err);
+	if (rc == 1 && key.len <= SC_DS_KEY_MAX) {
+		memcpy(ret_key->data, key.data, key.len);
+		ret_key->len = key.len;
+	}
+	sc_kv_cursor_close(cursor);
 	return rc;
 }

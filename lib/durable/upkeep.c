@@ -5,30 +5,11 @@
 #include "base/file.h"
 #include "durable/engine_internal.h"
 
-int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct sc_ds_key *ret_key,
-		   struct sc_span *ret_value, struct sc_err *err)
-{
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key;
-	int rc = sc_kv_cursor_open(txn, table, &cursor, err);
-
-	if (rc == 0 && from.len)
-		rc = sc_kv_cursor_seek(cursor, from, &key, ret_value, err);
-	else if (rc == 0)
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, ret_value, err);
-	if (rc == 1 && key.len <= SC_DS_KEY_MAX) {
-		memcpy(ret_key->data, key.data, key.len);
-		ret_key->len = key.len;
-	}
-	sc_kv_cursor_close(cursor);
-	return rc;
-}
-
 /* -- what cannot be done -- */
 
 static uint64_t row_hash(int table, const struct sc_ds_key *key)
 {
-	return sc_ds_hash(sc_ds_key_span(key)) * 31 + (uint64_t)table + 1;
+	return sc_table_hash(sc_ds_key_span(key)) * 31 + (uint64_t)table + 1;
 }
 
 static bool is_aside(const struct sc_ds *ds, uint64_t hash)
@@ -71,11 +52,40 @@ bool sc_ds_set_aside(struct sc_ds *ds, const struct sc_err *err)
 
 /* -- what expires -- */
 
+static int store_access(struct sc_ds_work *work, uint64_t sid, int64_t accessed_us,
+			struct sc_err *err)
+{
+	struct sc_ds_entry *entry;
+	int rc = sc_ds_work_sid(work, sid, &entry, err);
+
+	if (rc < 0)
+		return rc;
+	if (!entry || entry->stream.gone) {
+		sc_ds_access_stored(work->ds, sid, INT64_MAX);
+		return 0;
+	}
+	if (entry->stream.accessed_us < accessed_us)
+		entry->stream.accessed_us = accessed_us;
+	entry->dirty = true;
+	return 0;
+}
+
+int sc_ds_store_accesses(struct sc_ds_work *work, size_t max, struct sc_err *err)
+{
+	int64_t accessed_us;
+	uint64_t sid;
+	int rc = 0;
+
+	for (; rc == 0 && max > 0 && sc_ds_access_take(work->ds, &sid, &accessed_us); max--)
+		rc = store_access(work, sid, accessed_us, err);
+	return rc;
+}
+
 /* One row that is due: the stream goes, or is looked at again later. */
 static int sweep_one(struct sc_ds_work *work, const struct sc_ds_key *key, int64_t now_us,
 		     struct sc_err *err)
 {
-	uint64_t sid = sc_ds_get_be64(key->data + 8);
+	uint64_t sid = sc_get_be64(key->data + 8);
 	struct sc_ds_entry *entry;
 	int64_t deadline;
 	int rc = sc_ds_work_sid(work, sid, &entry, err);
@@ -134,10 +144,10 @@ static int delete_rows(struct sc_ds_work *work, int table, uint64_t sid, uint64_
 		rc = sc_ds_row_from(work->txn, table, sc_ds_key_span(&from), &key, &value, err);
 		if (rc <= 0)
 			return rc;
-		if (key.len < 8 || sc_ds_get_be64(key.data) != sid)
+		if (key.len < 8 || sc_get_be64(key.data) != sid)
 			return 0;
 		if (table == SC_DS_RUNS && key.len == 16 &&
-		    sc_ds_get_be64(key.data + 8) + value.len > end)
+		    sc_get_be64(key.data + 8) + value.len > end)
 			return 0;
 		work->deleted_bytes += value.len;
 		rc = sc_kv_del(work->txn, table, sc_ds_key_span(&key), err);
@@ -153,15 +163,8 @@ static int go_down(struct sc_ds_walk *walk, const struct sc_ds_stream *stream, s
 {
 	if (walk->depth > SC_DS_FORK_DEPTH_MAX)
 		return sc_ds_damaged(err, "it is its own source", stream->sid);
-	if (walk->depth == walk->cap) {
-		unsigned cap = walk->cap ? walk->cap * 2 : 8;
-		struct sc_ds_level *grown = sc_realloc(walk->levels, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, "cannot look at forks");
-		walk->levels = grown;
-		walk->cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(walk->levels, walk->cap, walk->depth + 1) < 0)
+		return sc_err_nomem(err, "cannot look at forks");
 	walk->levels[walk->depth++] = (struct sc_ds_level){ .sid = stream->sid,
 							    .least = stream->first,
 							    .fork_at = stream->fork_at };
@@ -194,14 +197,14 @@ static int step(struct sc_ds_work *work, struct sc_ds_walk *walk, struct sc_err 
 				    err);
 	if (rc < 0)
 		return rc;
-	if (rc == 0 || key.len != 16 || sc_ds_get_be64(key.data) != at->sid) {
+	if (rc == 0 || key.len != 16 || sc_get_be64(key.data) != at->sid) {
 		if (walk->depth == 1)
 			walk->known = true;
 		else
 			go_up(walk);
 		return 0;
 	}
-	at->next = sc_ds_get_be64(key.data + 8) + 1;
+	at->next = sc_get_be64(key.data + 8) + 1;
 	rc = sc_ds_load_sid(work->txn, at->next - 1, &fork, err);
 	return rc == 1 ? go_down(walk, &fork, err) : rc;
 }
@@ -269,7 +272,7 @@ static int delete_trimmed(struct sc_ds_work *work, uint64_t sid, unsigned *max,
 static int delete_one(struct sc_ds_work *work, const struct sc_ds_key *key, char what,
 		      unsigned *max, struct sc_err *err)
 {
-	uint64_t sid = sc_ds_get_be64(key->data), source = 0;
+	uint64_t sid = sc_get_be64(key->data), source = 0;
 	int rc;
 
 	if (what == 'S') {
@@ -307,7 +310,7 @@ int sc_ds_delete_page(struct sc_ds_work *work, unsigned max, bool *ret_more, str
 		if (rc < 0)
 			return rc;
 		from.len = 0;
-		if (ds->walk.sid && (rc == 0 || sc_ds_get_be64(key.data) != ds->walk.sid)) {
+		if (ds->walk.sid && (rc == 0 || sc_get_be64(key.data) != ds->walk.sid)) {
 			ds->walk.sid = 0;
 			continue;
 		}
@@ -327,10 +330,10 @@ int sc_ds_delete_page(struct sc_ds_work *work, unsigned max, bool *ret_more, str
 /* A row of forks: the fork is there, or its source forgets it. */
 static int repair_one(struct sc_ds_work *work, const struct sc_ds_key *key, struct sc_err *err)
 {
-	uint64_t source = sc_ds_get_be64(key->data);
+	uint64_t source = sc_get_be64(key->data);
 	struct sc_ds_entry *entry;
 	struct sc_ds_stream fork;
-	int rc = sc_ds_load_sid(work->txn, sc_ds_get_be64(key->data + 8), &fork, err);
+	int rc = sc_ds_load_sid(work->txn, sc_get_be64(key->data + 8), &fork, err);
 
 	if (rc < 0 || (rc == 1 && fork.source_sid == source))
 		return rc < 0 ? rc : 0;
@@ -364,7 +367,7 @@ int sc_ds_repair(struct sc_ds_work *work, unsigned max, bool *ret_more, struct s
 			return rc;
 		/* behind this row next time */
 		memcpy(at, key.data, 8);
-		sc_ds_put_be64(at + 8, sc_ds_get_be64(key.data + 8) + 1);
+		sc_put_be64(at + 8, sc_get_be64(key.data + 8) + 1);
 	}
 	if (max > 0) {
 		memset(at, 0, 16);

@@ -63,8 +63,8 @@ static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	sc_ds_key1(&from, s->sid);
 	if (rc == 0)
 		rc = sc_kv_cursor_seek(cursor, sc_ds_key_span(&from), &key, &run, err);
-	while (rc == 1 && key.len == 16 && sc_ds_get_be64(key.data) == s->sid) {
-		uint64_t start = sc_ds_get_be64(key.data + 8);
+	while (rc == 1 && key.len == 16 && sc_get_be64(key.data) == s->sid) {
+		uint64_t start = sc_get_be64(key.data + 8);
 
 		if (!any && (start > begin || start < s->fork_at))
 			fault(c, s->sid, "its first messages are missing");
@@ -94,7 +94,7 @@ static int check_forks(struct check *c, const struct sc_ds_stream *s, struct sc_
 	sc_ds_key1(&from, s->sid);
 	if (rc == 0)
 		rc = sc_kv_cursor_seek(cursor, sc_ds_key_span(&from), &key, &value, err);
-	while (rc == 1 && key.len == 16 && sc_ds_get_be64(key.data) == s->sid) {
+	while (rc == 1 && key.len == 16 && sc_get_be64(key.data) == s->sid) {
 		forks++;
 		rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
 	}
@@ -127,7 +127,7 @@ static int check_rows(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	else
 		rc = sc_kv_get(c->txn, SC_DS_PATHS, sc_span(s->path.data + 1, s->path.len - 1),
 			       &value, err);
-	if (rc >= 0 && (value.len != 8 || sc_ds_get_be64(value.data) != s->sid))
+	if (rc >= 0 && (value.len != 8 || sc_get_be64(value.data) != s->sid))
 		fault(c, s->sid, "its path leads elsewhere");
 	if (rc >= 0 && s->indexed_us != INT64_MAX) {
 		sc_ds_key2(&key, sc_ds_time_key(s->indexed_us), s->sid);
@@ -148,24 +148,6 @@ static int check_rows(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	if (rc == 0)
 		fault(c, s->sid, "its source is missing");
 	return rc < 0 ? rc : 0;
-}
-
-/* The first row of TABLE at or after KEY, in a transaction that stays open: 1, 0. */
-static int seek(struct check *c, int table, struct sc_ds_key *key, struct sc_span *ret_value,
-		struct sc_err *err)
-{
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span found;
-	int rc = sc_kv_cursor_open(c->txn, table, &cursor, err);
-
-	if (rc == 0)
-		rc = sc_kv_cursor_seek(cursor, sc_ds_key_span(key), &found, ret_value, err);
-	if (rc == 1 && found.len <= SC_DS_KEY_MAX) {
-		memcpy(key->data, found.data, found.len);
-		key->len = found.len;
-	}
-	sc_kv_cursor_close(cursor);
-	return rc;
 }
 
 static int check_stream(struct check *c, struct sc_span record, struct sc_err *err)
@@ -197,9 +179,10 @@ static int check_streams(struct check *c, struct sc_err *err)
 		if (rc < 0)
 			return rc;
 		sc_ds_key1(&key, sid);
-		rc = seek(c, SC_DS_STREAMS, &key, &record, err);
+		rc = sc_ds_row_from(c->txn, SC_DS_STREAMS, sc_ds_key_span(&key), &key, &record,
+				    err);
 		if (rc == 1) {
-			sid = sc_ds_get_be64(key.data);
+			sid = sc_get_be64(key.data);
 			rc = check_stream(c, record, err);
 			if (rc == 1)
 				fault(c, sid, "its record is damaged");
@@ -228,7 +211,7 @@ static void after(struct sc_ds_key *key)
  * next stream. */
 static int check_owner(struct check *c, struct sc_ds_key *key, struct sc_err *err)
 {
-	uint64_t sid = sc_ds_get_be64(key->data);
+	uint64_t sid = sc_get_be64(key->data);
 	struct sc_span value;
 	int rc;
 
@@ -247,7 +230,7 @@ static int check_owner(struct check *c, struct sc_ds_key *key, struct sc_err *er
 /* A row of an index: its stream says the same. The key moves on by one. */
 static int check_index(struct check *c, int table, struct sc_ds_key *key, struct sc_err *err)
 {
-	uint64_t first = sc_ds_get_be64(key->data), sid = sc_ds_get_be64(key->data + 8);
+	uint64_t first = sc_get_be64(key->data), sid = sc_get_be64(key->data + 8);
 	struct sc_ds_stream stream;
 	int rc = load(c, sid, &stream, err);
 
@@ -265,7 +248,7 @@ static int check_index(struct check *c, int table, struct sc_ds_key *key, struct
 static int check_path(struct check *c, struct sc_ds_key *key, struct sc_span value,
 		      struct sc_err *err)
 {
-	uint64_t sid = value.len == 8 ? sc_ds_get_be64(value.data) : 0;
+	uint64_t sid = value.len == 8 ? sc_get_be64(value.data) : 0;
 	struct sc_ds_stream stream;
 	int rc = load(c, sid, &stream, err);
 
@@ -297,7 +280,9 @@ static int check_table(struct check *c, int table, struct sc_err *err)
 	do {
 		rc = sc_kv_read(c->ds->kv, &c->txn, err);
 		for (left = PAGE; rc >= 0 && left > 0; left--) {
-			rc = key.len ? seek(c, table, &key, &value, err) : 0;
+			rc = key.len ? sc_ds_row_from(c->txn, table, sc_ds_key_span(&key), &key,
+						      &value, err)
+				     : 0;
 			if (rc <= 0)
 				break;
 			rc = check_row(c, table, &key, value, err);

@@ -10,21 +10,14 @@ static struct sc_ds_shelf *shelf_of(struct sc_ds *ds, uint64_t sid)
 	return &ds->shelves[sid % SC_DS_SHELVES];
 }
 
-static struct sc_ds_seat **seat_of(struct sc_ds_shelf *shelf, uint64_t sid)
+static struct sc_ds_seat *seat_of(struct sc_ds_shelf *shelf, uint64_t sid)
 {
-	const uint64_t count = sizeof(shelf->seats) / sizeof(*shelf->seats);
-	struct sc_ds_seat **at = &shelf->seats[sid / SC_DS_SHELVES % count];
-
-	while (*at && (*at)->sid != sid)
-		at = &(*at)->next;
-	return at;
+	return (struct sc_ds_seat *)sc_table_find(&shelf->seats, sc_ds_sid_key(&sid));
 }
 
-static void drop_seat(struct sc_ds_seat **at)
+static void drop_seat(struct sc_ds *ds, struct sc_ds_seat *seat)
 {
-	struct sc_ds_seat *seat = *at;
-
-	*at = seat->next;
+	sc_table_remove(&shelf_of(ds, seat->sid)->seats, &seat->by_sid);
 	free(seat);
 }
 
@@ -44,8 +37,10 @@ int sc_ds_wait_init(struct sc_ds *ds, struct sc_err *err)
 
 void sc_ds_wait_done(struct sc_ds *ds)
 {
-	for (unsigned i = 0; i < SC_DS_SHELVES; i++)
+	for (unsigned i = 0; i < SC_DS_SHELVES; i++) {
 		pthread_mutex_destroy(&ds->shelves[i].lock);
+		sc_table_done(&ds->shelves[i].seats);
+	}
 }
 
 bool sc_ds_waited(struct sc_ds *ds, uint64_t sid)
@@ -56,17 +51,17 @@ bool sc_ds_waited(struct sc_ds *ds, uint64_t sid)
 	if (!atomic_load(&ds->waiters))
 		return false;
 	pthread_mutex_lock(&shelf->lock);
-	waited = *seat_of(shelf, sid) != NULL;
+	waited = seat_of(shelf, sid) != NULL;
 	pthread_mutex_unlock(&shelf->lock);
 	return waited;
 }
 
 /* With the shelf's lock. */
-static void wake_seat(struct sc_ds *ds, struct sc_ds_seat **at, enum sc_ds_woken why)
+static void wake_seat(struct sc_ds *ds, struct sc_ds_seat *seat, enum sc_ds_woken why)
 {
-	struct sc_ds_waiter *waiter = (*at)->waiters;
+	struct sc_ds_waiter *waiter = seat->waiters;
 
-	drop_seat(at);
+	drop_seat(ds, seat);
 	while (waiter) {
 		struct sc_ds_waiter *next = waiter->next;
 
@@ -81,14 +76,14 @@ static void wake_seat(struct sc_ds *ds, struct sc_ds_seat **at, enum sc_ds_woken
 void sc_ds_wake(struct sc_ds *ds, uint64_t sid, enum sc_ds_woken why)
 {
 	struct sc_ds_shelf *shelf = shelf_of(ds, sid);
-	struct sc_ds_seat **at;
+	struct sc_ds_seat *seat;
 
 	if (!atomic_load(&ds->waiters))
 		return;
 	pthread_mutex_lock(&shelf->lock);
-	at = seat_of(shelf, sid);
-	if (*at)
-		wake_seat(ds, at, why);
+	seat = seat_of(shelf, sid);
+	if (seat)
+		wake_seat(ds, seat, why);
 	pthread_mutex_unlock(&shelf->lock);
 }
 
@@ -98,9 +93,11 @@ void sc_ds_wake_all(struct sc_ds *ds, enum sc_ds_woken why)
 		struct sc_ds_shelf *shelf = &ds->shelves[i];
 
 		pthread_mutex_lock(&shelf->lock);
-		for (size_t k = 0; k < sizeof(shelf->seats) / sizeof(*shelf->seats); k++)
-			while (shelf->seats[k])
-				wake_seat(ds, &shelf->seats[k], why);
+		for (struct sc_table_entry *seat = sc_table_next(&shelf->seats, NULL), *next; seat;
+		     seat = next) {
+			next = sc_table_next(&shelf->seats, seat);
+			wake_seat(ds, (struct sc_ds_seat *)seat, why);
+		}
 		pthread_mutex_unlock(&shelf->lock);
 	}
 }
@@ -108,12 +105,11 @@ void sc_ds_wake_all(struct sc_ds *ds, enum sc_ds_woken why)
 static int sit(struct sc_ds *ds, struct sc_ds_waiter *waiter, struct sc_err *err)
 {
 	struct sc_ds_shelf *shelf = shelf_of(ds, waiter->sid);
-	struct sc_ds_seat **at, *seat;
+	struct sc_ds_seat *seat;
 	int rc = 0;
 
 	pthread_mutex_lock(&shelf->lock);
-	at = seat_of(shelf, waiter->sid);
-	seat = *at;
+	seat = seat_of(shelf, waiter->sid);
 	if (!seat) {
 		seat = sc_calloc(1, sizeof(*seat));
 		if (!seat) {
@@ -121,7 +117,7 @@ static int sit(struct sc_ds *ds, struct sc_ds_waiter *waiter, struct sc_err *err
 			goto out;
 		}
 		seat->sid = waiter->sid;
-		*at = seat;
+		sc_table_insert(&shelf->seats, &seat->by_sid, sc_ds_sid_key(&seat->sid));
 	}
 	waiter->next = seat->waiters;
 	waiter->prev = &seat->waiters;
@@ -138,7 +134,7 @@ out:
 static bool stand_up(struct sc_ds *ds, struct sc_ds_waiter *waiter)
 {
 	struct sc_ds_shelf *shelf = shelf_of(ds, waiter->sid);
-	struct sc_ds_seat **at;
+	struct sc_ds_seat *seat;
 	bool there;
 
 	pthread_mutex_lock(&shelf->lock);
@@ -150,9 +146,9 @@ static bool stand_up(struct sc_ds *ds, struct sc_ds_waiter *waiter)
 		waiter->prev = NULL;
 		waiter->next = NULL;
 		atomic_fetch_sub(&ds->waiters, 1);
-		at = seat_of(shelf, waiter->sid);
-		if (*at && !(*at)->waiters)
-			drop_seat(at);
+		seat = seat_of(shelf, waiter->sid);
+		if (seat && !seat->waiters)
+			drop_seat(ds, seat);
 	}
 	pthread_mutex_unlock(&shelf->lock);
 	return there;

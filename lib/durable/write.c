@@ -127,7 +127,7 @@ int sc_ds_next_sid(struct sc_ds_work *work, uint64_t *ret_sid, struct sc_err *er
 
 		if (rc < 0)
 			return rc;
-		work->next_sid = rc == 1 && value.len == 8 ? sc_ds_get_be64(value.data) : 1;
+		work->next_sid = rc == 1 && value.len == 8 ? sc_get_be64(value.data) : 1;
 	}
 	*ret_sid = work->next_sid++;
 	work->sid_moved = true;
@@ -199,7 +199,7 @@ static int insert(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_
 	entry->exists = entry->dirty = true;
 	entry->told = 0;
 	entry->stored_us = made->accessed_us;
-	sc_ds_put_be64(sid, made->sid);
+	sc_put_be64(sid, made->sid);
 	rc = sc_kv_put(work->txn, SC_DS_PATHS, sc_span(entry->path.data + 1, entry->path.len - 1),
 		       sc_span(sid, 8), err);
 	sc_ds_key1(&key, made->sid);

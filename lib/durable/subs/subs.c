@@ -72,7 +72,7 @@ int sc_ds_subs_due(struct sc_ds *ds, int64_t until_us,
 			*ret_next_us = at_us;
 			break;
 		}
-		if (each(arg, sc_ds_get_be64(key.data + 9), at_us) != 0)
+		if (each(arg, sc_get_be64(key.data + 9), at_us) != 0)
 			break;
 		rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
 	}

@@ -53,7 +53,7 @@ int sc_ds_linked_numbers(struct sc_ds_work *work, struct sc_span path, struct sc
 int sc_ds_pattern_numbers(struct sc_ds_work *work, struct sc_span path, struct sc_err *err);
 static inline uint64_t sc_ds_number_at(const struct sc_bytes *numbers, size_t at)
 {
-	return sc_ds_get_be64(numbers->data + 8 * at);
+	return sc_get_be64(numbers->data + 8 * at);
 }
 /* The tail of what lives at PATH, 0 when nothing does. WORK may be NULL. */
 int sc_ds_tail_of(struct sc_kv_txn *txn, struct sc_ds_work *work, struct sc_span path,

@@ -72,7 +72,7 @@ static int scan_path(struct scan *s, struct sc_span key, struct sc_span sid, str
 		return 0;
 	if (sid.len != 8)
 		return sc_ds_damaged(err, "its path has no sid", 0);
-	rc = sc_ds_load_sid(s->work->txn, sc_ds_get_be64(sid.data), &stream, err);
+	rc = sc_ds_load_sid(s->work->txn, sc_get_be64(sid.data), &stream, err);
 	if (rc < 0 || (rc == 1 && stream.gone))
 		return rc < 0 ? rc : 0;
 	s->count++;

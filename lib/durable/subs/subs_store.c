@@ -59,14 +59,14 @@ int sc_ds_sub_find(struct sc_kv_txn *txn, struct sc_span id, struct sc_ds_sub_ro
 		return rc;
 	if (number.len != 8)
 		return sc_ds_damaged(err, "the number of a subscription", 0);
-	return sc_ds_sub_load(txn, sc_ds_get_be64(number.data), row, err);
+	return sc_ds_sub_load(txn, sc_get_be64(number.data), row, err);
 }
 
 static void due_key(struct sc_ds_key *key, char kind, int64_t at_us, uint64_t number)
 {
 	key->data[0] = kind;
-	sc_ds_put_be64(key->data + 1, sc_ds_time_key(at_us));
-	sc_ds_put_be64(key->data + 9, number);
+	sc_put_be64(key->data + 1, sc_ds_time_key(at_us));
+	sc_put_be64(key->data + 9, number);
 	key->len = 17;
 }
 
@@ -120,7 +120,7 @@ static void pattern_key(struct sc_ds_key *key, struct sc_span literal, uint64_t 
 {
 	memcpy(key->data, literal.data, literal.len);
 	key->data[literal.len] = 0;
-	sc_ds_put_be64(key->data + literal.len + 1, number);
+	sc_put_be64(key->data + literal.len + 1, number);
 	key->len = literal.len + 9;
 }
 
@@ -152,7 +152,7 @@ static int put_pattern(struct sc_ds_work *work, const struct sc_ds_sub *sub, boo
 		return rc < 0 ? rc : 0;
 	}
 	sc_bytes_clear(scratch);
-	sc_ds_put_be64(len, sub->prefix.len);
+	sc_put_be64(len, sub->prefix.len);
 	if (sc_bytes_put(scratch, len, 8) < 0 ||
 	    sc_bytes_put(scratch, sub->prefix.data, sub->prefix.len) < 0 ||
 	    sc_bytes_put(scratch, sub->pattern.data, sub->pattern.len) < 0)
@@ -166,7 +166,7 @@ int sc_ds_sub_insert(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct 
 	char number[8];
 	int rc = sc_ds_sub_store(work, row, err);
 
-	sc_ds_put_be64(number, row->sub.number);
+	sc_put_be64(number, row->sub.number);
 	if (rc == 0)
 		rc = sc_kv_put(work->txn, SC_DS_SUB_IDS, row->sub.id, sc_span(number, 8), err);
 	if (rc == 0)
@@ -196,7 +196,7 @@ int sc_ds_sub_erase(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct s
 /* Is VALUE, a row of patterns, for PATH? */
 static bool pattern_fits(struct sc_span value, struct sc_span path)
 {
-	uint64_t len = value.len >= 8 ? sc_ds_get_be64(value.data) : UINT64_MAX;
+	uint64_t len = value.len >= 8 ? sc_get_be64(value.data) : UINT64_MAX;
 
 	if (len > value.len - 8 || path.len <= len || memcmp(value.data + 8, path.data, len))
 		return false;
@@ -277,7 +277,7 @@ static int linked_key(struct sc_ds_key *key, struct sc_span path, uint64_t numbe
 
 	if (rc == 0) {
 		key->data[key->len] = 0;
-		sc_ds_put_be64(key->data + key->len + 1, number);
+		sc_put_be64(key->data + key->len + 1, number);
 		key->len += 9;
 	}
 	return rc;
@@ -378,7 +378,7 @@ int sc_ds_link_next(struct sc_kv_txn *txn, uint64_t number, bool pending, struct
 		sc_ds_key1(key, number);
 	rc = sc_ds_row_from(txn, pending ? SC_DS_PENDING : SC_DS_LINKS, sc_ds_key_span(key), &at,
 			    &record, err);
-	if (rc <= 0 || at.len < 9 || sc_ds_get_be64(at.data) != number)
+	if (rc <= 0 || at.len < 9 || sc_get_be64(at.data) != number)
 		return rc < 0 ? rc : 0;
 	if (pending) {
 		rc = sc_kv_get(txn, SC_DS_LINKS, sc_ds_key_span(&at), &record, err);

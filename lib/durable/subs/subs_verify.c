@@ -61,7 +61,7 @@ static int check_link(struct check *c, const struct sc_ds_sub *sub, const struct
 	/* as the index has it: without the number in front, and with it behind a 0 */
 	memmove(key.data, key.data + 8, key.len - 8);
 	key.data[key.len - 8] = 0;
-	sc_ds_put_be64(key.data + key.len - 7, sub->number);
+	sc_put_be64(key.data + key.len - 7, sub->number);
 	key.len++;
 	rc = sc_kv_get(c->txn, SC_DS_LINKED, sc_ds_key_span(&key), &value, err);
 	if (rc == 0)
@@ -101,8 +101,8 @@ static int check_due(struct check *c, char kind, int64_t at_us, struct sc_err *e
 	if (at_us == INT64_MAX)
 		return 0;
 	key.data[0] = kind;
-	sc_ds_put_be64(key.data + 1, sc_ds_time_key(at_us));
-	sc_ds_put_be64(key.data + 9, c->number);
+	sc_put_be64(key.data + 1, sc_ds_time_key(at_us));
+	sc_put_be64(key.data + 9, c->number);
 	rc = sc_kv_get(c->txn, SC_DS_DUE, sc_ds_key_span(&key), &value, err);
 	if (rc == 0)
 		fault(c, "nobody would look at it when it is due");
@@ -120,7 +120,7 @@ static int check_sub(struct check *c, struct sc_ds_sub_row *row, struct sc_err *
 	if (row->sub.number != c->number)
 		fault(c, "its record is of another");
 	rc = sc_kv_get(c->txn, SC_DS_SUB_IDS, row->sub.id, &number, err);
-	if (rc == 0 || (rc == 1 && (number.len != 8 || sc_ds_get_be64(number.data) != c->number)))
+	if (rc == 0 || (rc == 1 && (number.len != 8 || sc_get_be64(number.data) != c->number)))
 		fault(c, "its id does not lead to it");
 	if (rc >= 0)
 		rc = check_due(c, 'L', row->sub.lease_us, err);
@@ -171,7 +171,7 @@ int sc_ds_subs_verify(struct sc_ds *ds, void (*told)(void *arg, const char *what
 		rc = sc_ds_row_from(c.txn, SC_DS_SUBS, sc_ds_key_span(&from), &key, &value, err);
 		if (rc <= 0 || key.len != 8)
 			break;
-		c.number = sc_ds_get_be64(key.data);
+		c.number = sc_get_be64(key.data);
 		rc = check_sub(&c, &row, err);
 		if (c.number == UINT64_MAX)
 			break;

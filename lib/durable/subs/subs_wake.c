@@ -207,7 +207,7 @@ int sc_ds_lease_first(struct sc_ds *ds, struct sc_kv_txn *txn, struct sc_err *er
 static int lapse_one(struct sc_ds_work *work, struct sc_ds_sub_row *row,
 		     const struct sc_ds_key *key, int64_t now_us, struct sc_err *err)
 {
-	int rc = sc_ds_sub_load(work->txn, sc_ds_get_be64(key->data + 9), row, err);
+	int rc = sc_ds_sub_load(work->txn, sc_get_be64(key->data + 9), row, err);
 
 	if (rc < 0)
 		return rc;

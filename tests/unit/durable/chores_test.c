@@ -319,7 +319,7 @@ static bool visits_stored(void)
 		size_t count;
 
 		pthread_mutex_lock(&ds->access_lock);
-		count = ds->visit_count;
+		count = ds->visits.count;
 		pthread_mutex_unlock(&ds->access_lock);
 		if (count <= 65536)
 			return true;
@@ -362,7 +362,7 @@ LONG_TEST(last_accesses_of_very_many_streams_are_stored_soon)
 	for (int i = 0; i < 1000; i++)
 		CHECK_INT(read_it(paths[i]), 0);
 	CHECK_OK(sc_ds_upkeep(ds, &err), &err);
-	CHECK_INT(ds->visit_count, 1000); /* these are kept */
+	CHECK_INT(ds->visits.count, 1000); /* these are kept */
 	for (int i = 0; i < VISITED; i++)
 		CHECK_INT(read_it(paths[i]), 0);
 	CHECK_OK(sc_ds_upkeep(ds, &err), &err);
@@ -370,13 +370,13 @@ LONG_TEST(last_accesses_of_very_many_streams_are_stored_soon)
 	/* when storing is not fast enough, a read is told to come again, and a write stores its
 	 * own */
 	pthread_mutex_lock(&ds->access_lock);
-	ds->visit_count += 1u << 20;
+	ds->visits.count += 1u << 20;
 	pthread_mutex_unlock(&ds->access_lock);
 	CHECK_INT(read_it(paths[VISITED - 1]), SC_E_BUSY);
 	CHECK_INT(produce(paths[VISITED - 1]), 200);
 	CHECK_INT(produce(paths[VISITED - 1]), 204); /* which it has already: only an access */
 	pthread_mutex_lock(&ds->access_lock);
-	ds->visit_count -= 1u << 20;
+	ds->visits.count -= 1u << 20;
 	pthread_mutex_unlock(&ds->access_lock);
 	CHECK_INT(read_it(paths[VISITED - 1]), 0);
 	end();
