@@ -134,10 +134,9 @@ static void tell(struct delivery *d, enum sc_ds_outcome outcome)
 /* {"done":true} */
 static bool says_done(struct sc_span body)
 {
-	struct sc_json top, done;
+	struct sc_json top;
 
-	return sc_json_scan(body, &top, NULL) == 0 && sc_json_get(&top, "done", &done) &&
-	       done.kind == SC_JSON_TRUE;
+	return sc_json_scan(body, &top, NULL) == 0 && sc_json_get_true(&top, "done");
 }
 
 /* Once a row of failures: what fails for a day is not told all day. */

@@ -10,19 +10,22 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "json/scan.h"
+#include "base/hex.h"
+#include "base/jsonw.h"
 #include "crypto/sign.h"
+#include "json/scan.h"
 
 #define FILE_NAME "subscription-keys"
 #define FILE_MAX 4096
 #define TOKEN_MAX 4096
 #define SECRET_BYTES 32
+#define KEY_TEXT 48 /* 32 bytes in base64url, and a NUL */
 
 struct sc_ds_keys {
 	struct sc_sign_key *sign;
 	unsigned char secret[SECRET_BYTES]; /* of the tokens */
 	char id[64];                        /* "ds_" and 43 letters */
-	char x[48];                         /* the public key */
+	char x[KEY_TEXT];                   /* the public key */
 };
 
 static const char tried[] = "cannot use the keys of the subscriptions";
@@ -34,18 +37,14 @@ static int bad(struct sc_err *err, const char *path, const char *why, const char
 	return sc_err_next(err, "%s", next);
 }
 
-/* {"ed25519":SEED,"hmac":SECRET}, in base64url. */
-static int put_file(const unsigned char *seed, const unsigned char *secret, struct sc_bytes *out)
+/* Returns RET_TEXT. */
+static const char *encode_key(char ret_text[KEY_TEXT], const unsigned char bytes[32])
 {
-	int rc = sc_bytes_puts(out, "{\"ed25519\":\"");
+	struct sc_bytes text = sc_bytes_fixed(ret_text, KEY_TEXT);
 
-	if (rc == 0)
-		rc = sc_base64url_put(out, sc_span((const char *)seed, SC_SIGN_SEED));
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "\",\"hmac\":\"");
-	if (rc == 0)
-		rc = sc_base64url_put(out, sc_span((const char *)secret, SECRET_BYTES));
-	return rc < 0 ? rc : sc_bytes_puts(out, "\"}\n");
+	(void)sc_base64url_put(&text, sc_span((const char *)bytes, 32));
+	ret_text[text.len] = 0;
+	return ret_text;
 }
 
 static bool get_secret(const struct sc_json *top, const char *name, unsigned char ret_bytes[32])
@@ -66,13 +65,16 @@ static bool get_secret(const struct sc_json *top, const char *name, unsigned cha
 static int make_file(const char *path, struct sc_bytes *text, struct sc_err *err)
 {
 	unsigned char both[SC_SIGN_SEED + SECRET_BYTES];
-	int rc;
+	struct sc_jsonw w = sc_jsonw_bytes(text);
+	char encoded[KEY_TEXT];
 
 	sc_random(both, sizeof(both));
-	sc_bytes_clear(text);
-	rc = put_file(both, both + SC_SIGN_SEED, text);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "ed25519", encode_key(encoded, both));
+	sc_jsonw_str(&w, "hmac", encode_key(encoded, both + SC_SIGN_SEED));
 	explicit_bzero(both, sizeof(both));
-	if (rc < 0)
+	explicit_bzero(encoded, sizeof(encoded));
+	if (sc_jsonw_finish_line(&w) < 0)
 		return sc_err_nomem(err, tried);
 	return sc_replace_file(path, text->data, text->len, 0600, true, err);
 }
@@ -97,25 +99,19 @@ static int read_file(const char *path, struct sc_bytes *text, struct sc_err *err
 static int name_key(struct sc_ds_keys *keys, struct sc_err *err)
 {
 	unsigned char public[SC_SIGN_PUBLIC], sum[SC_SHA256_BYTES];
-	struct sc_bytes x = { .data = keys->x, .cap = sizeof(keys->x), .max = sizeof(keys->x) };
-	struct sc_bytes id = { .data = keys->id, .cap = sizeof(keys->id), .max = sizeof(keys->id) };
 	char thumb[128];
-	int len, rc;
+	struct sc_jsonw w = sc_jsonw_fixed(thumb, sizeof(thumb));
+	int rc;
 
 	sc_sign_public(keys->sign, public);
-	rc = sc_base64url_put(&x, sc_span((const char *)public, sizeof(public)));
-	if (rc == 0) {
-		keys->x[x.len] = 0;
-		len = snprintf(thumb, sizeof(thumb),
-			       "{\"crv\":\"Ed25519\",\"kty\":\"OKP\",\"x\":\"%s\"}", keys->x);
-		rc = sc_sha256(sc_span(thumb, (size_t)len), sum, err);
-	}
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "crv", "Ed25519");
+	sc_jsonw_str(&w, "kty", "OKP");
+	sc_jsonw_str(&w, "x", encode_key(keys->x, public));
+	sc_jsonw_end(&w);
+	rc = sc_sha256(sc_span_str(thumb), sum, err);
 	if (rc == 0)
-		rc = sc_bytes_puts(&id, "ds_");
-	if (rc == 0)
-		rc = sc_base64url_put(&id, sc_span((const char *)sum, sizeof(sum)));
-	if (rc == 0)
-		keys->id[id.len] = 0;
+		encode_key(stpcpy(keys->id, "ds_"), sum);
 	return rc;
 }
 
@@ -151,9 +147,7 @@ int sc_ds_keys_open(const char *folder, struct sc_ds_keys **ret_keys, struct sc_
 		rc = read_file(path, &text, err);
 	if (rc == 0)
 		rc = take_keys(keys, path, sc_span(text.data, text.len), err);
-	if (text.data)
-		explicit_bzero(text.data, text.cap);
-	sc_bytes_done(&text);
+	sc_bytes_wipe(&text);
 	if (rc < 0)
 		sc_ds_keys_close(keys);
 	else
@@ -177,10 +171,18 @@ const char *sc_ds_keys_id(const struct sc_ds_keys *keys)
 
 int sc_ds_keys_put_set(const struct sc_ds_keys *keys, struct sc_bytes *out)
 {
-	return sc_bytes_putf(out,
-			     "{\"keys\":[{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":\"%s\","
-			     "\"kid\":\"%s\",\"use\":\"sig\",\"alg\":\"EdDSA\"}]}\n",
-			     keys->x, keys->id);
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_array(&w, "keys");
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "kty", "OKP");
+	sc_jsonw_str(&w, "crv", "Ed25519");
+	sc_jsonw_str(&w, "x", keys->x);
+	sc_jsonw_str(&w, "kid", keys->id);
+	sc_jsonw_str(&w, "use", "sig");
+	sc_jsonw_str(&w, "alg", "EdDSA");
+	return sc_jsonw_finish_line(&w);
 }
 
 int sc_ds_keys_sign(const struct sc_ds_keys *keys, struct sc_span body, int64_t now_us,
@@ -212,17 +214,17 @@ int sc_ds_keys_sign(const struct sc_ds_keys *keys, struct sc_span body, int64_t 
 
 static int put_claims(struct sc_span id, uint64_t generation, int64_t now_us, struct sc_bytes *out)
 {
-	uint64_t random[1];
-	int rc = sc_bytes_puts(out, "{\"sub\":");
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	char random[8], nonce[2 * sizeof(random) + 1];
 
 	sc_random(random, sizeof(random));
-	if (rc == 0)
-		rc = sc_json_put_string(id, out);
-	return rc < 0 ? rc
-		      : sc_bytes_putf(out, ",\"epoch\":%llu,\"exp\":%lld,\"jti\":\"%016llx\"}",
-				      (unsigned long long)generation,
-				      (long long)(now_us / 1000000 + SC_DS_TOKEN_S),
-				      (unsigned long long)random[0]);
+	sc_hex_encode(nonce, random, sizeof(random));
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_utf8(&w, "sub", id);
+	sc_jsonw_u64(&w, "epoch", generation);
+	sc_jsonw_i64(&w, "exp", now_us / 1000000 + SC_DS_TOKEN_S);
+	sc_jsonw_str(&w, "jti", nonce);
+	return sc_jsonw_finish(&w);
 }
 
 int sc_ds_token_put(const struct sc_ds_keys *keys, struct sc_span id, uint64_t generation,
@@ -262,41 +264,26 @@ static bool has_mac(const struct sc_ds_keys *keys, struct sc_span claims, struct
 
 static bool is_subject(const struct sc_json *top, struct sc_span id)
 {
-	struct sc_json value;
-	struct sc_bytes text;
-	bool same;
+	char subject[TOKEN_MAX];
 
-	sc_bytes_init(&text, TOKEN_MAX);
-	same = sc_json_get(top, "sub", &value) && value.kind == SC_JSON_STRING &&
-	       sc_json_unescape(value.text, &text) == 0 && text.len == id.len &&
-	       memcmp(text.data, id.data, id.len) == 0;
-	sc_bytes_done(&text);
-	return same;
+	return sc_json_get_text(top, "sub", subject, sizeof(subject)) && sc_span_is(id, subject);
 }
 
 enum sc_ds_token sc_ds_token_check(const struct sc_ds_keys *keys, struct sc_span id,
 				   struct sc_span token, int64_t now_us, uint64_t *ret_generation)
 {
-	const char *dot = token.len ? memchr(token.data, '.', token.len) : NULL;
-	enum sc_ds_token result = SC_DS_TOKEN_INVALID;
-	struct sc_json top, value;
-	struct sc_bytes claims;
+	struct sc_span mac = token, encoded = sc_span_split(&mac, '.');
+	char text[TOKEN_MAX];
+	struct sc_bytes claims = sc_bytes_fixed(text, sizeof(text));
+	struct sc_json top;
 	uint64_t until_s;
-	size_t len;
 
-	if (!dot || token.len > TOKEN_MAX)
-		return result;
-	len = (size_t)(dot - token.data);
-	if (!has_mac(keys, sc_span(token.data, len), sc_span(dot + 1, token.len - len - 1)))
-		return result;
-	sc_bytes_init(&claims, TOKEN_MAX);
-	if (sc_base64url_get(&claims, sc_span(token.data, len)) == 0 &&
-	    sc_json_scan(sc_span(claims.data, claims.len), &top, NULL) == 0 &&
-	    (!id.data || is_subject(&top, id)) && sc_json_get(&top, "exp", &value) &&
-	    sc_json_u64(&value, &until_s) && sc_json_get(&top, "epoch", &value) &&
-	    sc_json_u64(&value, ret_generation))
-		result = now_us / 1000000 > (int64_t)until_s ? SC_DS_TOKEN_EXPIRED
-							     : SC_DS_TOKEN_GOOD;
-	sc_bytes_done(&claims);
-	return result;
+	if (token.len > TOKEN_MAX || !has_mac(keys, encoded, mac))
+		return SC_DS_TOKEN_INVALID;
+	if (sc_base64url_get(&claims, encoded) < 0 ||
+	    sc_json_scan(sc_bytes_span(&claims), &top, NULL) < 0 ||
+	    (id.data && !is_subject(&top, id)) || !sc_json_get_u64(&top, "exp", &until_s) ||
+	    !sc_json_get_u64(&top, "epoch", ret_generation))
+		return SC_DS_TOKEN_INVALID;
+	return now_us / 1000000 > (int64_t)until_s ? SC_DS_TOKEN_EXPIRED : SC_DS_TOKEN_GOOD;
 }

@@ -6,8 +6,8 @@
 #include <strings.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "crypto/sign.h"
+#include "json/scan.h"
 
 static int refuse(struct sc_ds_answer *answer, const char *message)
 {
@@ -63,24 +63,15 @@ static bool take_path(struct sc_ds_sub_request *r, struct sc_span *path)
 	return path->len > 0 && r->prefix.len + path->len <= SC_DS_PATH_MAX;
 }
 
-static int compare_spans(const void *a, const void *b)
-{
-	const struct sc_span *x = a, *y = b;
-	size_t len = x->len < y->len ? x->len : y->len;
-	int order = len ? memcmp(x->data, y->data, len) : 0;
-
-	return order ? order : (x->len > y->len) - (x->len < y->len);
-}
-
 static void sort_streams(struct sc_ds_sub_request *r)
 {
 	size_t kept = 0;
 
 	if (!r->stream_count)
 		return;
-	qsort(r->streams, r->stream_count, sizeof(*r->streams), compare_spans);
+	qsort(r->streams, r->stream_count, sizeof(*r->streams), sc_span_compare);
 	for (size_t i = 0; i < r->stream_count; i++)
-		if (!kept || compare_spans(&r->streams[kept - 1], &r->streams[i]) != 0)
+		if (!kept || sc_span_compare(&r->streams[kept - 1], &r->streams[i]) != 0)
 			r->streams[kept++] = r->streams[i];
 	r->stream_count = kept;
 }
@@ -173,7 +164,7 @@ static int take_wake_stream(struct sc_ds_sub_request *r, const struct sc_json *t
 		return refuse(answer, "a pull-wake subscription has a wake_stream, the path of a "
 				      "stream");
 	for (size_t i = 0; i < r->stream_count; i++)
-		if (compare_spans(path, &r->streams[i]) == 0)
+		if (sc_span_compare(path, &r->streams[i]) == 0)
 			return refuse(answer, "streams holds the wake_stream: each wake would be "
 					      "a reason for the next");
 	return 1;
@@ -313,13 +304,10 @@ static int take_acks(struct sc_ds_sub_request *r, const struct sc_json *top,
 static int parse_worker(struct sc_ds_sub_request *r, const struct sc_json *top,
 			struct sc_ds_answer *answer)
 {
-	struct sc_json value;
-
 	if (take_member(r, top, "wake_id", &r->wake_id) < 0)
 		return refuse(answer, "wake_id is a text");
-	r->has_generation = sc_json_get(top, "generation", &value) &&
-			    sc_json_u64(&value, &r->generation);
-	r->done = sc_json_get(top, "done", &value) && value.kind == SC_JSON_TRUE;
+	r->has_generation = sc_json_get_u64(top, "generation", &r->generation);
+	r->done = sc_json_get_true(top, "done");
 	return r->op == SC_DS_SUB_RELEASE ? 1 : take_acks(r, top, answer);
 }
 
@@ -396,6 +384,19 @@ void sc_ds_sub_request_done(struct sc_ds_sub_request *r)
 	*r = (struct sc_ds_sub_request){ .op = SC_DS_SUB_GET };
 }
 
+struct sc_jsonw sc_ds_sub_respond(struct sc_ds_answer *answer, int status)
+{
+	struct sc_jsonw w;
+
+	sc_ds_answer_clear(answer);
+	answer->status = status;
+	answer->cache = SC_DS_CACHE_NO_STORE;
+	w = sc_jsonw_bytes(&answer->body);
+	sc_jsonw_check(&w, sc_bytes_puts(&answer->type, "application/json"));
+	sc_jsonw_object(&w, NULL);
+	return w;
+}
+
 /* -- errors -- */
 
 static const struct {
@@ -417,26 +418,17 @@ static const struct {
 static void put_error(struct sc_ds_answer *answer, enum sc_ds_sub_code code, const char *message,
 		      const struct sc_ds_sub *held)
 {
-	struct sc_bytes *body = &answer->body;
-	int rc;
+	struct sc_jsonw w = sc_ds_sub_respond(answer, codes[code].status);
 
-	sc_ds_answer_error(answer, codes[code].status, message);
-	answer->cache = SC_DS_CACHE_NO_STORE;
-	rc = sc_bytes_puts(&answer->type, "application/json");
-	if (rc == 0)
-		rc = sc_bytes_putf(body, "{\"error\":{\"code\":\"%s\",\"message\":\"%s\"",
-				   codes[code].name, message);
-	if (rc == 0 && held && held->holder.data) {
-		rc = sc_bytes_puts(body, ",\"current_holder\":");
-		if (rc == 0)
-			rc = sc_json_put_string(held->holder, body);
-	}
-	if (rc == 0 && held)
-		rc = sc_bytes_putf(body, ",\"generation\":%llu",
-				   (unsigned long long)held->generation);
-	if (rc == 0)
-		rc = sc_bytes_puts(body, "}}\n");
-	if (rc < 0)
+	answer->error = message;
+	sc_jsonw_object(&w, "error");
+	sc_jsonw_str(&w, "code", codes[code].name);
+	sc_jsonw_str(&w, "message", message);
+	if (held && held->holder.data)
+		sc_jsonw_utf8(&w, "current_holder", held->holder);
+	if (held)
+		sc_jsonw_u64(&w, "generation", held->generation);
+	if (sc_jsonw_finish_line(&w) < 0)
 		sc_ds_answer_error(answer, codes[code].status, message);
 }
 

@@ -17,8 +17,9 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "durable/wire/protocol.h"
+#include "base/jsonw.h"
 #include "durable/subs/subscription.h"
+#include "durable/wire/protocol.h"
 
 #define SC_DS_SUB_BODY_MAX (1u << 20)
 #define SC_DS_SUB_NAMES_MAX 10000u /* streams, or acks, in one request */
@@ -86,6 +87,9 @@ void sc_ds_sub_request_done(struct sc_ds_sub_request *request);
 
 /* May a webhook be at URL? NULL, or why not. */
 const char *sc_ds_sub_url_refused(const char *url);
+
+/* Starts a JSON response. The caller adds members to its object and finishes the line. */
+struct sc_jsonw sc_ds_sub_respond(struct sc_ds_answer *answer, int status);
 
 /* {"error":{"code":CODE,"message":MESSAGE}}, with the code's status. */
 enum sc_ds_sub_code {

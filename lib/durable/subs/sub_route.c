@@ -5,50 +5,19 @@
 #include <strings.h>
 
 #include "base/file.h"
+#include "base/hex.h"
 #include "durable/subs/sub_request.h"
 #include "json/scan.h"
 #include "net/address.h"
 #include "net/url.h"
-
-static struct sc_span next_part(struct sc_span *rest)
-{
-	const char *slash = rest->len ? memchr(rest->data, '/', rest->len) : NULL;
-	size_t len = slash ? (size_t)(slash - rest->data) : rest->len;
-	struct sc_span part = sc_span(rest->data, len);
-
-	len += slash != NULL;
-	*rest = sc_span(rest->data + len, rest->len - len);
-	return part;
-}
-
-static int hex(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c = (char)(c | 0x20);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* Percent-decoded into the request's text, which has room. false: a broken escape. */
 static bool decode(struct sc_bytes *text, struct sc_span raw, struct sc_span *ret_text)
 {
 	size_t at = text->len;
 
-	for (size_t i = 0; i < raw.len; i++) {
-		char c = raw.data[i];
-
-		if (c == '%') {
-			int high = i + 2 < raw.len ? hex(raw.data[i + 1]) : -1;
-			int low = i + 2 < raw.len ? hex(raw.data[i + 2]) : -1;
-
-			if (high < 0 || low < 0)
-				return false;
-			c = (char)(high << 4 | low);
-			i += 2;
-		}
-		if (sc_bytes_putc(text, c) < 0)
-			return false;
-	}
+	if (sc_percent_decode(text, raw, 0) < 0)
+		return false;
 	*ret_text = sc_span(text->data + at, text->len - at);
 	return true;
 }
@@ -107,9 +76,9 @@ bool sc_ds_sub_route(struct sc_span below, const char *method, struct sc_ds_sub_
 
 	*ret_method = false;
 	sc_bytes_init(&r->text, 4 * SC_DS_SUB_BODY_MAX);
-	if (!sc_span_is(next_part(&rest), "subscriptions") || !rest.len)
+	if (!sc_span_is(sc_span_split(&rest, '/'), "subscriptions") || !rest.len)
 		return false;
-	id = next_part(&rest);
+	id = sc_span_split(&rest, '/');
 	many = rest.len > 8 && memcmp(rest.data, "streams/", 8) == 0;
 	word = many ? SC_SPAN("streams/") : rest;
 	/* decoded text must not move any more: all of it has room */

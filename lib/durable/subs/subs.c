@@ -30,14 +30,8 @@ int sc_ds_subs_get(struct sc_ds *ds, const struct sc_ds_sub_request *request,
 	rc = sc_ds_sub_find(txn, request->id, &row, err);
 	if (rc == 0)
 		sc_ds_sub_refuse(answer, SC_DS_SUB_NOT_FOUND, "there is no such subscription");
-	if (rc == 1) {
-		answer->status = 200;
-		answer->cache = SC_DS_CACHE_NO_STORE;
-		rc = sc_bytes_puts(&answer->type, "application/json") < 0
-			     ? sc_err_nomem(err, "cannot answer")
-			     : sc_ds_sub_view(txn, ds->keys, request->base, &row.sub, &answer->body,
-					      err);
-	}
+	if (rc == 1)
+		rc = sc_ds_sub_view(txn, ds->keys, request->base, &row.sub, 200, answer, err);
 	sc_ds_sub_row_done(&row);
 	sc_kv_abort(&txn);
 	return rc < 0 ? rc : 0;
@@ -98,24 +92,18 @@ static int put_body(struct sc_kv_txn *txn, const struct sc_ds_keys *keys,
 		    const struct sc_ds_sub *sub, int64_t now_us, struct sc_bytes *out,
 		    size_t *ret_pending, struct sc_err *err)
 {
-	int rc = sc_bytes_puts(out, "{\"subscription_id\":");
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	int rc;
 
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_utf8(&w, "subscription_id", sub->id);
+	sc_jsonw_str(&w, "wake_id", sub->wake_id);
+	sc_jsonw_u64(&w, "generation", sub->generation);
+	rc = sc_ds_sub_view_streams(txn, NULL, sub, true, &w, ret_pending, err);
+	sc_ds_sub_put_url(&w, "callback_url", sub->base, sub->prefix, sub->id, "/callback");
 	if (rc == 0)
-		rc = sc_json_put_string(sub->id, out);
-	if (rc == 0)
-		rc = sc_bytes_putf(out, ",\"wake_id\":\"%s\",\"generation\":%llu,\"streams\":[",
-				   sub->wake_id, (unsigned long long)sub->generation);
-	if (rc == 0)
-		rc = sc_ds_sub_view_streams(txn, NULL, sub, true, out, ret_pending, err);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "],\"callback_url\":");
-	if (rc == 0)
-		rc = sc_ds_sub_put_url(sub->base, sub->prefix, sub->id, "/callback", out);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\"callback_token\":\"");
-	if (rc == 0)
-		rc = sc_ds_token_put(keys, sub->id, sub->generation, now_us, out, err);
-	return rc < 0 ? rc : sc_bytes_puts(out, "\"}");
+		rc = sc_ds_sub_put_token(&w, "callback_token", keys, sub, now_us, err);
+	return rc < 0 ? rc : sc_jsonw_finish(&w);
 }
 
 static int fill(struct sc_kv_txn *txn, const struct sc_ds_keys *keys, const struct sc_ds_sub *sub,

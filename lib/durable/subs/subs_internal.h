@@ -51,10 +51,6 @@ int sc_ds_link_next(struct sc_kv_txn *txn, uint64_t number, bool pending, struct
 /* Numbers of those with a link to PATH, and of those with a pattern for it, into ds->numbers. */
 int sc_ds_linked_numbers(struct sc_ds_work *work, struct sc_span path, struct sc_err *err);
 int sc_ds_pattern_numbers(struct sc_ds_work *work, struct sc_span path, struct sc_err *err);
-static inline uint64_t sc_ds_number_at(const struct sc_bytes *numbers, size_t at)
-{
-	return sc_get_be64(numbers->data + 8 * at);
-}
 /* The tail of what lives at PATH, 0 when nothing does. WORK may be NULL. */
 int sc_ds_tail_of(struct sc_kv_txn *txn, struct sc_ds_work *work, struct sc_span path,
 		  uint64_t *ret_tail, struct sc_err *err);
@@ -94,13 +90,16 @@ int sc_ds_subs_verify(struct sc_ds *ds, void (*fault)(void *arg, const char *wha
 
 /* -- subs_view.c: as JSON -- */
 int sc_ds_sub_view(struct sc_kv_txn *txn, const struct sc_ds_keys *keys, struct sc_span base,
-		   const struct sc_ds_sub *sub, struct sc_bytes *out, struct sc_err *err);
+		   const struct sc_ds_sub *sub, int status, struct sc_ds_answer *answer,
+		   struct sc_err *err);
 /* An array of streams with their tails, those with something pending first, SC_DS_TOLD_MAX at
  * most. TOLD: as the wake told of them. */
 int sc_ds_sub_view_streams(struct sc_kv_txn *txn, struct sc_ds_work *work,
-			   const struct sc_ds_sub *sub, bool told, struct sc_bytes *out,
+			   const struct sc_ds_sub *sub, bool told, struct sc_jsonw *out,
 			   size_t *ret_pending, struct sc_err *err);
-int sc_ds_sub_put_url(struct sc_span base, struct sc_span prefix, struct sc_span id,
-		      const char *what, struct sc_bytes *out);
+void sc_ds_sub_put_url(struct sc_jsonw *w, const char *name, struct sc_span base,
+		       struct sc_span prefix, struct sc_span id, const char *what);
+int sc_ds_sub_put_token(struct sc_jsonw *w, const char *name, const struct sc_ds_keys *keys,
+			const struct sc_ds_sub *sub, int64_t now_us, struct sc_err *err);
 
 #endif

@@ -9,9 +9,33 @@
 
 #include "base/clock.h"
 
-static int link_one(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct sc_span path,
-		    struct sc_err *err)
+typedef int update_fn(struct sc_ds_work *work, struct sc_ds_sub_row *row,
+		      const struct sc_ds_entry *entry, struct sc_err *err);
+
+/* Calls UPDATE for each subscription that is linked to ENTRY, or (BY_PATTERN) matches its path. */
+static int update_each(struct sc_ds_work *work, const struct sc_ds_entry *entry, bool by_pattern,
+		       update_fn *update, struct sc_err *err)
 {
+	struct sc_span path = sc_bytes_span(&entry->path);
+	struct sc_bytes *numbers = &work->ds->numbers;
+	struct sc_ds_sub_row row;
+	int rc = by_pattern ? sc_ds_pattern_numbers(work, path, err)
+			    : sc_ds_linked_numbers(work, path, err);
+
+	sc_ds_sub_row_init(&row);
+	for (size_t at = 0; rc >= 0 && at < numbers->len; at += 8) {
+		rc = sc_ds_sub_load(work->txn, sc_get_be64(numbers->data + at), &row, err);
+		if (rc == 1)
+			rc = update(work, &row, entry, err);
+	}
+	sc_ds_sub_row_done(&row);
+	return rc < 0 ? rc : 0;
+}
+
+static int link_one(struct sc_ds_work *work, struct sc_ds_sub_row *row,
+		    const struct sc_ds_entry *entry, struct sc_err *err)
+{
+	struct sc_span path = sc_bytes_span(&entry->path);
 	struct sc_ds_link link;
 	struct sc_ds_key room;
 	struct sc_span own = row->sub.wake_stream;
@@ -36,29 +60,11 @@ static int link_one(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct s
 	return rc < 0 ? rc : sc_ds_sub_store(work, row, err);
 }
 
-static int link_created(struct sc_ds_work *work, struct sc_span path, struct sc_err *err)
-{
-	struct sc_bytes *numbers = &work->ds->numbers;
-	struct sc_ds_sub_row row;
-	int rc = sc_ds_pattern_numbers(work, path, err);
-
-	/* JSON could not name it */
-	if (rc < 0 || !numbers->len || !sc_utf8_valid(path))
-		return rc;
-	sc_ds_sub_row_init(&row);
-	for (size_t i = 0; rc >= 0 && i < numbers->len / 8; i++) {
-		rc = sc_ds_sub_load(work->txn, sc_ds_number_at(numbers, i), &row, err);
-		if (rc == 1)
-			rc = link_one(work, &row, path, err);
-	}
-	sc_ds_sub_row_done(&row);
-	return rc < 0 ? rc : 0;
-}
-
 /* A link by pattern goes with its stream; one by name waits for the next stream at the path. */
-static int forget_link(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct sc_span path,
-		       struct sc_err *err)
+static int forget_link(struct sc_ds_work *work, struct sc_ds_sub_row *row,
+		       const struct sc_ds_entry *entry, struct sc_err *err)
 {
+	struct sc_span path = sc_bytes_span(&entry->path);
 	struct sc_ds_link link;
 	int rc = sc_ds_link_load(work->txn, row->sub.number, path, &link, err);
 
@@ -75,24 +81,6 @@ static int forget_link(struct sc_ds_work *work, struct sc_ds_sub_row *row, struc
 	return rc < 0 ? rc : sc_ds_pending_mark(work, row->sub.number, path, false, err);
 }
 
-static int forget(struct sc_ds_work *work, struct sc_span path, struct sc_err *err)
-{
-	struct sc_bytes *numbers = &work->ds->numbers;
-	struct sc_ds_sub_row row;
-	int rc = sc_ds_linked_numbers(work, path, err);
-
-	if (rc < 0 || !numbers->len)
-		return rc;
-	sc_ds_sub_row_init(&row);
-	for (size_t i = 0; rc >= 0 && i < numbers->len / 8; i++) {
-		rc = sc_ds_sub_load(work->txn, sc_ds_number_at(numbers, i), &row, err);
-		if (rc == 1)
-			rc = forget_link(work, &row, path, err);
-	}
-	sc_ds_sub_row_done(&row);
-	return rc < 0 ? rc : 0;
-}
-
 int sc_ds_subs_told(struct sc_ds_work *work, enum sc_ds_happened happened,
 		    struct sc_ds_entry *entry, struct sc_err *err)
 {
@@ -100,9 +88,9 @@ int sc_ds_subs_told(struct sc_ds_work *work, enum sc_ds_happened happened,
 	int rc = 0;
 
 	if (happened == SC_DS_REMOVED)
-		return forget(work, path, err);
-	if (happened == SC_DS_CREATED)
-		rc = link_created(work, path, err);
+		return update_each(work, entry, false, forget_link, err);
+	if (happened == SC_DS_CREATED && sc_utf8_valid(path)) /* else JSON could not name it */
+		rc = update_each(work, entry, true, link_one, err);
 	if (!entry->news) {
 		entry->news = true;
 		entry->next_news = work->news;
@@ -111,44 +99,26 @@ int sc_ds_subs_told(struct sc_ds_work *work, enum sc_ds_happened happened,
 	return rc;
 }
 
-/* One subscription learns what PATH has. */
-static int hear_one(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct sc_span path,
-		    uint64_t tail, int64_t now_us, struct sc_err *err)
+/* One subscription learns what the stream has. */
+static int hear_one(struct sc_ds_work *work, struct sc_ds_sub_row *row,
+		    const struct sc_ds_entry *entry, struct sc_err *err)
 {
+	struct sc_span path = sc_bytes_span(&entry->path);
 	struct sc_ds_link link;
 	int rc = sc_ds_link_load(work->txn, row->sub.number, path, &link, err);
 
-	if (rc <= 0 || !sc_ds_link_pending(&link, tail))
+	if (rc <= 0 || !sc_ds_link_pending(&link, entry->stream.tail))
 		return rc;
 	rc = sc_ds_pending_mark(work, row->sub.number, path, true, err);
 	if (rc == 0)
-		rc = sc_ds_sub_try_wake(work, row, path, now_us, err);
+		rc = sc_ds_sub_try_wake(work, row, path, sc_wall_us(), err);
 	return rc == 1 ? sc_ds_sub_store(work, row, err) : rc;
-}
-
-static int hear(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_ds_sub_row *row,
-		struct sc_err *err)
-{
-	struct sc_span path = sc_span(entry->path.data, entry->path.len);
-	struct sc_bytes *numbers = &work->ds->numbers;
-	int rc = sc_ds_linked_numbers(work, path, err);
-
-	for (size_t i = 0; rc >= 0 && i < numbers->len / 8; i++) {
-		rc = sc_ds_sub_load(work->txn, sc_ds_number_at(numbers, i), row, err);
-		if (rc == 1)
-			rc = hear_one(work, row, path, entry->stream.tail, sc_wall_us(), err);
-	}
-	return rc < 0 ? rc : 0;
 }
 
 int sc_ds_subs_hear(struct sc_ds_work *work, struct sc_err *err)
 {
-	struct sc_ds_sub_row row;
 	int rc = 0;
 
-	if (!work->news)
-		return 0;
-	sc_ds_sub_row_init(&row);
 	/* a wake appends to its wake stream, which may be news to others; each can be woken once */
 	while (rc == 0 && work->news) {
 		struct sc_ds_entry *entry = work->news;
@@ -156,8 +126,7 @@ int sc_ds_subs_hear(struct sc_ds_work *work, struct sc_err *err)
 		work->news = entry->next_news;
 		entry->news = false;
 		if (entry->exists && !entry->stream.gone)
-			rc = hear(work, entry, &row, err);
+			rc = update_each(work, entry, false, hear_one, err);
 	}
-	sc_ds_sub_row_done(&row);
 	return rc;
 }

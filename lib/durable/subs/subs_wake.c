@@ -2,22 +2,18 @@
 #include "durable/subs/subs_internal.h"
 
 #include "base/clock.h"
+#include "base/hex.h"
 
 #define EVENT_MAX 8192
 
 static void make_wake_id(char ret_id[SC_DS_WAKE_ID_TEXT])
 {
-	static const char digits[] = "0123456789abcdef";
 	unsigned char random[(SC_DS_WAKE_ID - 2) / 2];
 
 	sc_random(random, sizeof(random));
 	ret_id[0] = 'w';
 	ret_id[1] = '_';
-	for (size_t i = 0; i < sizeof(random); i++) {
-		ret_id[2 + 2 * i] = digits[random[i] >> 4];
-		ret_id[3 + 2 * i] = digits[random[i] & 15];
-	}
-	ret_id[SC_DS_WAKE_ID] = 0;
+	sc_hex_encode(ret_id + 2, random, sizeof(random));
 }
 
 /* What a webhook is told of: the tails of now. */
@@ -44,18 +40,15 @@ static int take_snapshot(struct sc_ds_work *work, const struct sc_ds_sub *sub, s
 static int put_event(const struct sc_ds_sub *sub, struct sc_span name, int64_t now_us,
 		     struct sc_bytes *out)
 {
-	int rc = sc_bytes_puts(out, "{\"type\":\"wake\",\"subscription_id\":");
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 
-	if (rc == 0)
-		rc = sc_json_put_string(sub->id, out);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\"stream\":");
-	if (rc == 0)
-		rc = sc_json_put_string(name, out);
-	return rc < 0 ? rc
-		      : sc_bytes_putf(out, ",\"generation\":%llu,\"ts\":%lld}",
-				      (unsigned long long)sub->generation,
-				      (long long)(now_us / 1000));
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "type", "wake");
+	sc_jsonw_utf8(&w, "subscription_id", sub->id);
+	sc_jsonw_utf8(&w, "stream", name);
+	sc_jsonw_u64(&w, "generation", sub->generation);
+	sc_jsonw_i64(&w, "ts", now_us / 1000);
+	return sc_jsonw_finish(&w);
 }
 
 static void say_unheard(struct sc_ds_work *work, const struct sc_ds_sub *sub, const char *why,

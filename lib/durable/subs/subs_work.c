@@ -20,25 +20,10 @@ static int refuse(struct ask *ask, enum sc_ds_sub_code code, const char *message
 	return 0;
 }
 
-static int begin_json(struct ask *ask, int status, struct sc_err *err)
-{
-	struct sc_ds_answer *answer = ask->answer;
-
-	sc_ds_answer_clear(answer);
-	answer->status = status;
-	answer->cache = SC_DS_CACHE_NO_STORE;
-	return sc_bytes_puts(&answer->type, "application/json") < 0
-		       ? sc_err_nomem(err, "cannot answer")
-		       : 0;
-}
-
 static int show(struct ask *ask, int status, struct sc_err *err)
 {
-	int rc = begin_json(ask, status, err);
-
-	return rc < 0 ? rc
-		      : sc_ds_sub_view(ask->work->txn, ask->work->ds->keys, ask->request->base,
-				       &ask->row.sub, &ask->answer->body, err);
+	return sc_ds_sub_view(ask->work->txn, ask->work->ds->keys, ask->request->base,
+			      &ask->row.sub, status, ask->answer, err);
 }
 
 /* 1 = it is there; a lease that is over has ended. */
@@ -122,8 +107,7 @@ static int link_streams(struct ask *ask, struct sc_err *err)
 	if (rc <= 0)
 		return rc;
 	for (size_t i = 0; sub->wake_stream.data && i < r->stream_count; i++)
-		if (r->streams[i].len == sub->wake_stream.len &&
-		    memcmp(r->streams[i].data, sub->wake_stream.data, sub->wake_stream.len) == 0)
+		if (sc_span_equal(r->streams[i], sub->wake_stream))
 			return refuse(ask, SC_DS_SUB_INVALID_REQUEST,
 				      "streams holds the wake stream");
 	rc = sc_ds_sub_link_names(ask->work, &ask->row, r, err);
@@ -158,24 +142,19 @@ static int must_be(struct ask *ask, enum sc_ds_sub_type type)
 
 static int put_claim(struct ask *ask, struct sc_err *err)
 {
-	struct sc_bytes *out = &ask->answer->body;
+	struct sc_jsonw w = sc_ds_sub_respond(ask->answer, 200);
 	struct sc_ds_sub *sub = &ask->row.sub;
 	size_t pending;
-	int rc = sc_bytes_putf(out, "{\"wake_id\":\"%s\",\"generation\":%llu,\"token\":\"",
-			       sub->wake_id, (unsigned long long)sub->generation);
+	int rc;
 
+	sc_jsonw_str(&w, "wake_id", sub->wake_id);
+	sc_jsonw_u64(&w, "generation", sub->generation);
+	rc = sc_ds_sub_put_token(&w, "token", ask->work->ds->keys, sub, ask->now_us, err);
 	if (rc == 0)
-		rc = sc_ds_token_put(ask->work->ds->keys, sub->id, sub->generation, ask->now_us,
-				     out, err);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "\",\"streams\":[");
-	if (rc == 0)
-		rc = sc_ds_sub_view_streams(ask->work->txn, ask->work, sub, false, out, &pending,
+		rc = sc_ds_sub_view_streams(ask->work->txn, ask->work, sub, false, &w, &pending,
 					    err);
-	if (rc == 0)
-		rc = sc_bytes_putf(out, "],\"lease_ttl_ms\":%llu}\n",
-				   (unsigned long long)sub->lease_ms);
-	return rc == SC_E_NOMEM ? sc_err_nomem(err, "cannot answer") : rc;
+	sc_jsonw_u64(&w, "lease_ttl_ms", sub->lease_ms);
+	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot answer") : rc;
 }
 
 static int claim(struct ask *ask, struct sc_err *err)
@@ -204,8 +183,6 @@ static int claim(struct ask *ask, struct sc_err *err)
 		return rc;
 	sc_ds_sub_hold(sub, ask->request->worker, ask->now_us);
 	rc = sc_ds_sub_store(ask->work, &ask->row, err);
-	if (rc == 0)
-		rc = begin_json(ask, 200, err);
 	return rc < 0 ? rc : put_claim(ask, err);
 }
 
@@ -297,6 +274,7 @@ static int release(struct ask *ask, bool *ret_next, struct sc_err *err)
 
 static int answer_worker(struct ask *ask, enum sc_ds_sub_type type, struct sc_err *err)
 {
+	struct sc_jsonw w;
 	bool next = false;
 	int rc = must_find(ask, err);
 
@@ -316,12 +294,12 @@ static int answer_worker(struct ask *ask, enum sc_ds_sub_type type, struct sc_er
 	sc_ds_sub_extend(&ask->row.sub, ask->now_us);
 	rc = ask->request->done ? release(ask, &next, err)
 				: sc_ds_sub_store(ask->work, &ask->row, err);
-	if (rc == 0)
-		rc = begin_json(ask, 200, err);
-	if (rc == 0 && sc_bytes_putf(&ask->answer->body, "{\"ok\":true,\"next_wake\":%s}\n",
-				     next ? "true" : "false") < 0)
-		rc = sc_err_nomem(err, "cannot answer");
-	return rc;
+	if (rc < 0)
+		return rc;
+	w = sc_ds_sub_respond(ask->answer, 200);
+	sc_jsonw_bool(&w, "ok", true);
+	sc_jsonw_bool(&w, "next_wake", next);
+	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot answer") : 0;
 }
 
 /* What became of a delivery. Of one that is not of the wake that runs nothing is said. */

@@ -5,7 +5,7 @@
 
 #include "durable/wire/text.h"
 
-static void end_wake(struct sc_ds_sub *sub)
+void sc_ds_sub_release(struct sc_ds_sub *sub)
 {
 	sub->phase = SC_DS_SUB_IDLE;
 	sub->wake_id[0] = 0;
@@ -16,7 +16,7 @@ static void end_wake(struct sc_ds_sub *sub)
 
 void sc_ds_sub_wake(struct sc_ds_sub *sub, const char wake_id[SC_DS_WAKE_ID_TEXT], int64_t now_us)
 {
-	end_wake(sub);
+	sc_ds_sub_release(sub);
 	sub->phase = SC_DS_SUB_WOKEN;
 	sub->generation++;
 	memcpy(sub->wake_id, wake_id, SC_DS_WAKE_ID_TEXT);
@@ -28,7 +28,7 @@ bool sc_ds_sub_lapse(struct sc_ds_sub *sub, int64_t now_us)
 {
 	if (sub->phase != SC_DS_SUB_HELD || now_us < sub->lease_us)
 		return false;
-	end_wake(sub);
+	sc_ds_sub_release(sub);
 	return true;
 }
 
@@ -52,11 +52,6 @@ bool sc_ds_sub_current(const struct sc_ds_sub *sub, uint64_t generation, struct 
 	       sc_span_is(wake_id, sub->wake_id);
 }
 
-void sc_ds_sub_release(struct sc_ds_sub *sub)
-{
-	end_wake(sub);
-}
-
 void sc_ds_sub_failed(struct sc_ds_sub *sub, uint64_t jitter, int64_t now_us)
 {
 	uint64_t shift = sub->attempts < 6 ? sub->attempts : 6;
@@ -73,19 +68,6 @@ void sc_ds_sub_failed(struct sc_ds_sub *sub, uint64_t jitter, int64_t now_us)
 
 /* -- patterns -- */
 
-/* The segment at the front of *rest, which moves behind it and its slash. */
-static struct sc_span next_segment(struct sc_span *rest, bool *more)
-{
-	const char *slash = rest->len ? memchr(rest->data, '/', rest->len) : NULL;
-	struct sc_span segment = sc_span(rest->data,
-					 slash ? (size_t)(slash - rest->data) : rest->len);
-
-	*more = slash != NULL;
-	*rest = slash ? sc_span(slash + 1, rest->len - segment.len - 1)
-		      : sc_span(rest->data + rest->len, 0);
-	return segment;
-}
-
 static bool is_star(struct sc_span text, size_t at)
 {
 	return text.len - at >= 3 && text.data[at] == '%' && text.data[at + 1] == '2' &&
@@ -96,9 +78,7 @@ static bool same_segment(struct sc_span pattern, struct sc_span segment)
 {
 	size_t k = 0;
 
-	if (sc_span_is(pattern, "*") ||
-	    (pattern.len == segment.len &&
-	     (!pattern.len || memcmp(pattern.data, segment.data, pattern.len) == 0)))
+	if (sc_span_is(pattern, "*") || sc_span_equal(pattern, segment))
 		return true;
 	for (size_t i = 0; i < pattern.len; i++, k++) {
 		char c = pattern.data[i];
@@ -121,7 +101,11 @@ struct place {
 
 static struct sc_span step(struct place *place)
 {
-	return next_segment(&place->rest, &place->more);
+	size_t len = place->rest.len;
+	struct sc_span segment = sc_span_split(&place->rest, '/');
+
+	place->more = segment.len < len;
+	return segment;
 }
 
 /* After a "**" the shortest run is tried first, and made longer by one segment when what follows

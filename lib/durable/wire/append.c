@@ -1,7 +1,7 @@
 /* append.c: POST: decided, in the order of durable-streams 5. */
 #include <string.h>
 
-#include "durable/wire/protocol.h"
+#include "durable/wire/wire_internal.h"
 
 #define VALUE_MAX 65536u /* of what is kept in a stream's record: a Stream-Seq, a producer's id */
 
@@ -10,12 +10,6 @@ struct triple {
 	struct sc_span id;
 	uint64_t epoch, seq;
 };
-
-static bool refuse(struct sc_ds_answer *answer, int status, const char *error)
-{
-	sc_ds_answer_error(answer, status, error);
-	return false;
-}
 
 static bool parse_triple(const struct sc_ds_request *request, struct triple *ret_triple,
 			 struct sc_ds_answer *answer)
@@ -79,8 +73,7 @@ static bool check_open(const struct sc_ds_stream *stream, const struct triple *p
 	if (!stream->closed)
 		return true;
 	if (producer->given && stream->has_closer && producer->epoch == stream->closer_epoch &&
-	    producer->seq == stream->closer_seq && producer->id.len == stream->closer.len &&
-	    !memcmp(producer->id.data, stream->closer.data, producer->id.len)) {
+	    producer->seq == stream->closer_seq && sc_span_equal(producer->id, stream->closer)) {
 		duplicate(stream, producer->epoch, producer->seq, append, answer);
 		return false;
 	}
@@ -131,15 +124,11 @@ static bool check_producer(const struct triple *asked, const struct sc_ds_produc
 
 static bool check_seq(struct sc_span asked, struct sc_span last, struct sc_ds_answer *answer)
 {
-	size_t least = asked.len < last.len ? asked.len : last.len;
-	int order;
-
 	if (!sc_ds_filled(asked))
 		return true;
 	if (asked.len > VALUE_MAX)
 		return refuse(answer, 400, "Stream-Seq is too long");
-	order = least ? memcmp(asked.data, last.data, least) : 0;
-	if (last.len && (order < 0 || (order == 0 && asked.len <= last.len)))
+	if (sc_span_compare(&asked, &last) <= 0)
 		return refuse(answer, 409, "Stream-Seq is not above the last one");
 	return true;
 }
@@ -178,16 +167,6 @@ static void accept(const struct triple *producer, bool closing, struct sc_span s
 		tell_producer(producer->epoch, producer->seq, answer);
 }
 
-static bool check_lives(const struct sc_ds_stream *stream, int64_t now_us,
-			struct sc_ds_answer *answer)
-{
-	if (stream && stream->gone)
-		return refuse(answer, 410, "the stream was deleted");
-	if (!stream || sc_ds_stream_expired(stream, now_us))
-		return refuse(answer, 404, "there is no such stream");
-	return true;
-}
-
 void sc_ds_append_decide(const struct sc_ds_request *request, struct sc_ds_stream *stream,
 			 const struct sc_ds_producer *known, const struct sc_ds_presplit *split,
 			 int64_t now_us, struct sc_ds_append *append, struct sc_ds_answer *answer)
@@ -197,8 +176,7 @@ void sc_ds_append_decide(const struct sc_ds_request *request, struct sc_ds_strea
 	struct triple producer;
 
 	*append = (struct sc_ds_append){ .store = false };
-	sc_ds_answer_clear(answer);
-	if (!check_lives(stream, now_us, answer) || !parse_triple(request, &producer, answer))
+	if (!lives(stream, now_us, answer) || !parse_triple(request, &producer, answer))
 		return;
 	if (empty && !closing) {
 		refuse(answer, 400, "the body is empty");

@@ -1,16 +1,10 @@
 /* create.c: PUT, DELETE, HEAD: decided. */
 #include <string.h>
 
-#include "durable/wire/protocol.h"
+#include "durable/wire/wire_internal.h"
 
 #define BAD 400
 #define CONFLICT 409
-
-static bool refuse(struct sc_ds_answer *answer, int status, const char *error)
-{
-	sc_ds_answer_error(answer, status, error);
-	return false;
-}
 
 static bool parse_fork(const struct sc_ds_request *request, struct sc_ds_asked *asked,
 		       struct sc_ds_answer *answer)
@@ -107,8 +101,7 @@ static bool config_same(const struct sc_ds_create *create, const struct sc_ds_st
 		return false;
 	type = type_asked_same(now->type, fork && !now->type.data ? then->type : stream->type);
 	life = life_same(&now->life, &then->life) || (fork && life_same(&now->life, &stream->life));
-	if (fork && (now->forked_from.len != then->forked_from.len ||
-		     memcmp(now->forked_from.data, then->forked_from.data, now->forked_from.len) ||
+	if (fork && (!sc_span_equal(now->forked_from, then->forked_from) ||
 		     (now->has_offset && now->offset != then->offset) ||
 		     now->sub_offset != then->sub_offset))
 		return false;
@@ -240,19 +233,6 @@ int sc_ds_create_answer(const struct sc_ds_stream *stream, bool created,
 	answer->next = stream->tail;
 	answer->closed = stream->closed;
 	return sc_bytes_put(&answer->type, stream->type.data, stream->type.len);
-}
-
-/* 404 or 410; true for a stream that lives. */
-static bool lives(const struct sc_ds_stream *stream, int64_t now_us, struct sc_ds_answer *answer)
-{
-	sc_ds_answer_clear(answer);
-	if (!stream)
-		return refuse(answer, 404, "there is no such stream");
-	if (stream->gone)
-		return refuse(answer, 410, "the stream was deleted");
-	if (sc_ds_stream_expired(stream, now_us))
-		return refuse(answer, 404, "there is no such stream");
-	return true;
 }
 
 bool sc_ds_delete_decide(const struct sc_ds_stream *stream, int64_t now_us,

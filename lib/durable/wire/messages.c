@@ -1,7 +1,7 @@
 /* messages.c: a body as messages, messages as frames. */
 #include "durable/wire/messages.h"
 
-#include <string.h>
+#include "base/endian.h"
 
 static bool measure(struct sc_ds_messages *messages)
 {
@@ -75,18 +75,16 @@ bool sc_ds_messages_next(struct sc_ds_messages_walk *walk, struct sc_span *ret_m
 
 void sc_ds_frame_head(uint32_t len, char ret_head[SC_DS_FRAME_HEAD])
 {
-	for (int i = 0; i < 4; i++)
-		ret_head[i] = (char)(len >> (24 - 8 * i));
+	sc_put_be(ret_head, SC_DS_FRAME_HEAD, len);
 }
 
 bool sc_ds_frame_first(struct sc_span run, struct sc_span *ret_message)
 {
-	uint32_t len = 0;
+	size_t len;
 
 	if (run.len < SC_DS_FRAME_HEAD)
 		return false;
-	for (int i = 0; i < 4; i++)
-		len = len << 8 | (unsigned char)run.data[i];
+	len = sc_get_be(run.data, SC_DS_FRAME_HEAD);
 	if (len > run.len - SC_DS_FRAME_HEAD)
 		return false;
 	*ret_message = sc_span(run.data + SC_DS_FRAME_HEAD, len);

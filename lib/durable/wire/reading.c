@@ -1,12 +1,6 @@
 /* reading.c: GET: decided, and its answers. */
-#include "durable/wire/protocol.h"
 #include "durable/wire/sse.h"
-
-static bool refuse(struct sc_ds_answer *answer, int status, const char *error)
-{
-	sc_ds_answer_error(answer, status, error);
-	return false;
-}
+#include "durable/wire/wire_internal.h"
 
 static enum sc_ds_live live_of(struct sc_span live)
 {
@@ -23,11 +17,8 @@ bool sc_ds_read_decide(const struct sc_ds_request *request, const struct sc_ds_s
 	struct sc_ds_read_plan plan = { .live = live_of(query->live) };
 	enum sc_ds_offset_kind kind = SC_DS_OFFSET_START;
 
-	sc_ds_answer_clear(answer);
-	if (stream && stream->gone)
-		return refuse(answer, 410, "the stream was deleted");
-	if (!stream || sc_ds_stream_expired(stream, now_us))
-		return refuse(answer, 404, "there is no such stream");
+	if (!lives(stream, now_us, answer))
+		return false;
 	if (query->offset_repeated)
 		return refuse(answer, 400, "offset is given more than once");
 	if (query->offset.data && !sc_ds_offset_parse(query->offset, &kind, &plan.start))

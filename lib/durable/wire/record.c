@@ -5,9 +5,9 @@
  * the texts below with a 32-bit length each; everything big-endian. A text that is not there has no
  * length either: its flag is off.
  */
-#include <endian.h>
 #include <string.h>
 
+#include "durable/wire/codec.h"
 #include "durable/wire/stream.h"
 
 #define VERSION 1
@@ -38,30 +38,6 @@ int64_t sc_ds_stream_deadline(const struct sc_ds_stream *stream)
 								: stream->accessed_us + window;
 	}
 	return stream->life.has_expiry ? stream->life.expires_us : INT64_MAX;
-}
-
-static void put_u64(struct sc_bytes *out, uint64_t number)
-{
-	uint64_t big = htobe64(number);
-
-	memcpy(out->data + out->len, &big, sizeof(big));
-	out->len += sizeof(big);
-}
-
-static void put_u32(struct sc_bytes *out, uint32_t number)
-{
-	for (int shift = 24; shift >= 0; shift -= 8)
-		out->data[out->len++] = (char)(number >> shift);
-}
-
-static void put_text(struct sc_bytes *out, bool there, struct sc_span text)
-{
-	if (!there)
-		return;
-	put_u32(out, (uint32_t)text.len);
-	if (text.len)
-		memcpy(out->data + out->len, text.data, text.len);
-	out->len += text.len;
 }
 
 static uint32_t flags_of(const struct sc_ds_stream *s)
@@ -104,82 +80,46 @@ int sc_ds_stream_encode(const struct sc_ds_stream *s, struct sc_bytes *out)
 	if (rc < 0)
 		return rc;
 	out->data[out->len++] = VERSION;
-	put_u32(out, flags_of(s));
+	sc_ds_put(out, flags_of(s), 4);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
-		put_u64(out, numbers[i]);
-	put_text(out, true, s->path);
-	put_text(out, true, s->type);
-	put_text(out, s->has_closer, s->closer);
-	put_text(out, s->seq.len > 0, s->seq);
-	put_text(out, s->asked.type.data != NULL, s->asked.type);
-	put_text(out, s->asked.forked_from.data != NULL, s->asked.forked_from);
+		sc_ds_put(out, numbers[i], 8);
+	sc_ds_put_text(out, true, s->path);
+	sc_ds_put_text(out, true, s->type);
+	sc_ds_put_text(out, s->has_closer, s->closer);
+	sc_ds_put_text(out, s->seq.len > 0, s->seq);
+	sc_ds_put_text(out, s->asked.type.data != NULL, s->asked.type);
+	sc_ds_put_text(out, s->asked.forked_from.data != NULL, s->asked.forked_from);
 	return 0;
 }
 
-struct in {
-	struct sc_span rest;
-	bool torn;
-};
-
-static uint64_t get(struct in *in, size_t bytes)
+static void get_numbers(struct sc_ds_in *in, struct sc_ds_stream *s)
 {
-	uint64_t number = 0;
-
-	if (in->rest.len < bytes) {
-		in->torn = true;
-		return 0;
-	}
-	for (size_t i = 0; i < bytes; i++)
-		number = number << 8 | (unsigned char)in->rest.data[i];
-	in->rest = sc_span(in->rest.data + bytes, in->rest.len - bytes);
-	return number;
-}
-
-static struct sc_span get_text(struct in *in, bool there)
-{
-	struct sc_span text = { NULL, 0 };
-	uint64_t len;
-
-	if (!there)
-		return text;
-	len = get(in, 4);
-	if (in->torn || len > in->rest.len) {
-		in->torn = true;
-		return text;
-	}
-	text = sc_span(in->rest.data, len);
-	in->rest = sc_span(in->rest.data + len, in->rest.len - len);
-	return text;
-}
-
-static void get_numbers(struct in *in, struct sc_ds_stream *s)
-{
-	s->sid = get(in, 8);
-	s->tail = get(in, 8);
-	s->first = get(in, 8);
-	s->closer_epoch = get(in, 8);
-	s->closer_seq = get(in, 8);
-	s->life.ttl_s = get(in, 8);
-	s->life.expires_us = (int64_t)get(in, 8);
-	s->created_us = (int64_t)get(in, 8);
-	s->accessed_us = (int64_t)get(in, 8);
-	s->indexed_us = (int64_t)get(in, 8);
-	s->source_sid = get(in, 8);
-	s->fork_at = get(in, 8);
-	s->fork_depth = (uint32_t)get(in, 8);
-	s->forks = get(in, 8);
-	s->asked.life.ttl_s = get(in, 8);
-	s->asked.life.expires_us = (int64_t)get(in, 8);
-	s->asked.offset = get(in, 8);
-	s->asked.sub_offset = get(in, 8);
+	s->sid = sc_ds_get(in, 8);
+	s->tail = sc_ds_get(in, 8);
+	s->first = sc_ds_get(in, 8);
+	s->closer_epoch = sc_ds_get(in, 8);
+	s->closer_seq = sc_ds_get(in, 8);
+	s->life.ttl_s = sc_ds_get(in, 8);
+	s->life.expires_us = (int64_t)sc_ds_get(in, 8);
+	s->created_us = (int64_t)sc_ds_get(in, 8);
+	s->accessed_us = (int64_t)sc_ds_get(in, 8);
+	s->indexed_us = (int64_t)sc_ds_get(in, 8);
+	s->source_sid = sc_ds_get(in, 8);
+	s->fork_at = sc_ds_get(in, 8);
+	s->fork_depth = (uint32_t)sc_ds_get(in, 8);
+	s->forks = sc_ds_get(in, 8);
+	s->asked.life.ttl_s = sc_ds_get(in, 8);
+	s->asked.life.expires_us = (int64_t)sc_ds_get(in, 8);
+	s->asked.offset = sc_ds_get(in, 8);
+	s->asked.sub_offset = sc_ds_get(in, 8);
 }
 
 int sc_ds_stream_decode(struct sc_span record, struct sc_ds_stream *ret_stream, struct sc_err *err)
 {
 	static const char tried[] = "cannot read the record of a stream";
-	struct in in = { .rest = record };
+	struct sc_ds_in in = { .rest = record };
 	struct sc_ds_stream s = { 0 };
-	uint64_t version = get(&in, 1), flags = get(&in, 4);
+	uint64_t version = sc_ds_get(&in, 1), flags = sc_ds_get(&in, 4);
 
 	if (!in.torn && (version != VERSION || flags & ~(uint64_t)KNOWN))
 		return sc_err_set(err, SC_E_DATA, tried, "its version %d is not known here",
@@ -193,12 +133,12 @@ int sc_ds_stream_decode(struct sc_span record, struct sc_ds_stream *ret_stream, 
 	s.asked.life.has_expiry = flags & ASKED_EXPIRY;
 	s.asked.has_offset = flags & ASKED_OFFSET;
 	get_numbers(&in, &s);
-	s.path = get_text(&in, true);
-	s.type = get_text(&in, true);
-	s.closer = get_text(&in, s.has_closer);
-	s.seq = get_text(&in, flags & SEQ);
-	s.asked.type = get_text(&in, flags & ASKED_TYPE);
-	s.asked.forked_from = get_text(&in, flags & ASKED_FORK);
+	s.path = sc_ds_get_text(&in, true);
+	s.type = sc_ds_get_text(&in, true);
+	s.closer = sc_ds_get_text(&in, s.has_closer);
+	s.seq = sc_ds_get_text(&in, flags & SEQ);
+	s.asked.type = sc_ds_get_text(&in, flags & ASKED_TYPE);
+	s.asked.forked_from = sc_ds_get_text(&in, flags & ASKED_FORK);
 	if (in.torn || in.rest.len || s.tail < s.fork_at || s.first > s.tail || !s.sid ||
 	    s.life.ttl_s > INT64_MAX / 1000000)
 		return sc_err_set(err, SC_E_DATA, tried, "it is damaged");
@@ -211,17 +151,17 @@ void sc_ds_producer_encode(const struct sc_ds_producer *producer,
 {
 	struct sc_bytes out = { .data = ret_record, .cap = SC_DS_PRODUCER_RECORD };
 
-	put_u64(&out, producer->epoch);
-	put_u64(&out, producer->seq);
+	sc_ds_put(&out, producer->epoch, 8);
+	sc_ds_put(&out, producer->seq, 8);
 }
 
 bool sc_ds_producer_decode(struct sc_span record, struct sc_ds_producer *ret_producer)
 {
-	struct in in = { .rest = record };
+	struct sc_ds_in in = { .rest = record };
 
 	if (record.len != SC_DS_PRODUCER_RECORD)
 		return false;
-	ret_producer->epoch = get(&in, 8);
-	ret_producer->seq = get(&in, 8);
+	ret_producer->epoch = sc_ds_get(&in, 8);
+	ret_producer->seq = sc_ds_get(&in, 8);
 	return true;
 }

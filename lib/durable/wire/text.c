@@ -2,8 +2,12 @@
 #include "durable/wire/text.h"
 
 #include <stdio.h>
-#include <string.h>
+#include <time.h>
 
+#include "base/parse.h"
+
+#define TIME_MIN_S (-62167219200ll) /* 0000-01-01T00:00:00Z */
+#define TIME_MAX_S 253402300799ll   /* 9999-12-31T23:59:59Z */
 #define OFFSET_DIGITS 16
 #define CURSOR_EPOCH_US 1728432000000000ll /* 2024-10-09T00:00:00Z */
 #define CURSOR_STEP_US 20000000ll
@@ -18,22 +22,6 @@ static bool digit(char c)
 static char lower(char c)
 {
 	return c >= 'A' && c <= 'Z' ? (char)(c + 32) : c;
-}
-
-static bool blank(char c)
-{
-	return c == ' ' || c == '\t';
-}
-
-static struct sc_span trim(struct sc_span s)
-{
-	while (s.len && blank(s.data[0])) {
-		s.data++;
-		s.len--;
-	}
-	while (s.len && blank(s.data[s.len - 1]))
-		s.len--;
-	return s;
 }
 
 void sc_ds_offset_format(uint64_t position, char ret_text[SC_DS_OFFSET_TEXT])
@@ -114,177 +102,39 @@ bool sc_ds_count_parse(struct sc_span text, uint64_t *ret_count)
 
 bool sc_ds_producer_number(struct sc_span text, uint64_t *ret_number)
 {
-	uint64_t number = 0;
+	uint64_t number;
 
-	if (!sc_ds_filled(text))
+	if (!sc_u64_parse(text, &number) || number > SC_DS_PRODUCER_MAX)
 		return false;
-	for (size_t i = 0; i < text.len; i++) {
-		if (!digit(text.data[i]))
-			return false;
-		number = number * 10 + (uint64_t)(text.data[i] - '0');
-		if (number > SC_DS_PRODUCER_MAX)
-			return false;
-	}
 	*ret_number = number;
 	return true;
 }
 
 bool sc_ds_is_true(struct sc_span text)
 {
-	static const char word[] = "true";
-
-	if (!text.data || text.len != sizeof(word) - 1)
-		return false;
-	for (size_t i = 0; i < text.len; i++)
-		if (lower(text.data[i]) != word[i])
-			return false;
-	return true;
-}
-
-/* COUNT digits at *AT, which moves behind them. */
-static bool take(struct sc_span *at, size_t count, int *ret_number)
-{
-	int number = 0;
-
-	if (at->len < count)
-		return false;
-	for (size_t i = 0; i < count; i++) {
-		if (!digit(at->data[i]))
-			return false;
-		number = number * 10 + (at->data[i] - '0');
-	}
-	at->data += count;
-	at->len -= count;
-	*ret_number = number;
-	return true;
-}
-
-static bool take_char(struct sc_span *at, const char *any)
-{
-	if (!at->len || !at->data[0] || !strchr(any, at->data[0]))
-		return false;
-	at->data++;
-	at->len--;
-	return true;
-}
-
-/* Days from 1970-01-01 on, in the Gregorian calendar carried to both sides. */
-static int64_t days_of(int year, int month, int day)
-{
-	int64_t y = month <= 2 ? year - 1 : year, era = (y >= 0 ? y : y - 399) / 400;
-	int64_t of_era = y - era * 400;
-	int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-
-	return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
-}
-
-static bool date_valid(int year, int month, int day)
-{
-	static const int days[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
-	bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-
-	return month >= 1 && month <= 12 && day >= 1 &&
-	       day <= days[month - 1] + (month == 2 && leap);
-}
-
-/* ".5": at least one digit, cut to us. */
-static bool take_fraction(struct sc_span *at, int *ret_us)
-{
-	int us = 0, unit = 100000, count = 0;
-
-	if (!take_char(at, ".")) {
-		*ret_us = 0;
-		return true;
-	}
-	for (; at->len && digit(at->data[0]); count++, unit /= 10) {
-		us += (at->data[0] - '0') * unit;
-		at->data++;
-		at->len--;
-	}
-	*ret_us = us;
-	return count > 0;
-}
-
-/* Z, or +HH:MM: minutes east. */
-static bool take_zone(struct sc_span *at, int *ret_minutes)
-{
-	bool west;
-	int hours, minutes;
-
-	if (take_char(at, "Zz")) {
-		*ret_minutes = 0;
-		return true;
-	}
-	west = at->len && at->data[0] == '-';
-	if (!take_char(at, "+-") || !take(at, 2, &hours) || !take_char(at, ":") ||
-	    !take(at, 2, &minutes) || hours > 23 || minutes > 59)
-		return false;
-	*ret_minutes = (west ? -1 : 1) * (hours * 60 + minutes);
-	return true;
+	return text.data && sc_span_is_nocase(text, "true");
 }
 
 bool sc_ds_time_parse(struct sc_span text, int64_t *ret_us)
 {
-	int year, month, day, hour, minute, second, us, zone;
-	int64_t seconds;
-
-	if (!text.data || !take(&text, 4, &year) || !take_char(&text, "-") ||
-	    !take(&text, 2, &month) || !take_char(&text, "-") || !take(&text, 2, &day) ||
-	    !take_char(&text, "Tt") || !take(&text, 2, &hour) || !take_char(&text, ":") ||
-	    !take(&text, 2, &minute) || !take_char(&text, ":") || !take(&text, 2, &second) ||
-	    !take_fraction(&text, &us) || !take_zone(&text, &zone) || text.len)
-		return false;
-	/* 60 is a leap second: the first moment after it */
-	if (!date_valid(year, month, day) || hour > 23 || minute > 59 || second > 60)
-		return false;
-	seconds = days_of(year, month, day) * 86400 + hour * 3600 + minute * 60 + second -
-		  zone * 60;
-	*ret_us = seconds * 1000000 + us;
-	return true;
-}
-
-/* The reverse of days_of. */
-static void date_of(int64_t days, int64_t *ret_year, int *ret_month, int *ret_day)
-{
-	int64_t z = days + 719468, era = (z >= 0 ? z : z - 146096) / 146097;
-	int64_t of_era = z - era * 146097;
-	int64_t year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-	int64_t of_year = of_era - (365 * year + year / 4 - year / 100);
-	int64_t month = (5 * of_year + 2) / 153;
-
-	*ret_day = (int)(of_year - (153 * month + 2) / 5 + 1);
-	*ret_month = (int)(month < 10 ? month + 3 : month - 9);
-	*ret_year = year + era * 400 + (*ret_month <= 2);
+	return text.data && sc_parse_rfc3339(text, ret_us);
 }
 
 void sc_ds_time_format(int64_t us, char ret_text[SC_DS_TIME_TEXT])
 {
-	int64_t seconds = us / 1000000 - (us % 1000000 < 0), days = seconds / 86400, year;
-	int rest, month, day;
+	time_t seconds = us / 1000000 - (us % 1000000 < 0);
+	struct tm tm;
 
-	if (seconds % 86400 < 0)
-		days--;
-	rest = (int)(seconds - days * 86400);
-	date_of(days, &year, &month, &day);
 	/* what the parser takes has four digits, but for a zone at either end of the time */
-	if (year > 9999)
-		snprintf(ret_text, SC_DS_TIME_TEXT, "9999-12-31T23:59:59Z");
-	else if (year < 0)
-		snprintf(ret_text, SC_DS_TIME_TEXT, "0000-01-01T00:00:00Z");
-	else
-		snprintf(ret_text, SC_DS_TIME_TEXT, "%04u-%02u-%02uT%02u:%02u:%02uZ",
-			 (unsigned)year % 10000, (unsigned)month % 100, (unsigned)day % 100,
-			 (unsigned)rest / 3600 % 100, (unsigned)rest / 60 % 60,
-			 (unsigned)rest % 60);
+	seconds = seconds < TIME_MIN_S ? TIME_MIN_S : seconds > TIME_MAX_S ? TIME_MAX_S : seconds;
+	gmtime_r(&seconds, &tm);
+	snprintf(ret_text, SC_DS_TIME_TEXT, "%04d", tm.tm_year + 1900);
+	strftime(ret_text + 4, SC_DS_TIME_TEXT - 4, "-%m-%dT%H:%M:%SZ", &tm);
 }
 
 static struct sc_span essence(struct sc_span type)
 {
-	const char *end = type.len ? memchr(type.data, ';', type.len) : NULL;
-
-	if (end)
-		type.len = (size_t)(end - type.data);
-	return trim(type);
+	return sc_span_trim(sc_span_split(&type, ';'));
 }
 
 bool sc_ds_type_same(struct sc_span a, struct sc_span b)
@@ -306,11 +156,7 @@ bool sc_ds_type_is_json(struct sc_span type)
 
 bool sc_ds_type_is_text(struct sc_span type)
 {
-	struct sc_span word = essence(type);
-
-	if (word.len > 5)
-		word.len = 5;
-	return sc_ds_type_same(word, SC_SPAN("text/")) || sc_ds_type_is_json(type);
+	return sc_span_starts_nocase(essence(type), "text/") || sc_ds_type_is_json(type);
 }
 
 bool sc_ds_value_clean(struct sc_span value)
@@ -333,7 +179,7 @@ void sc_ds_etag_format(uint64_t sid, uint64_t start, uint64_t end, bool closed,
 
 bool sc_ds_etag_matches(struct sc_span list, const char *etag)
 {
-	struct sc_span want = sc_span_str(etag), at = trim(list);
+	struct sc_span want = sc_span_str(etag), at = sc_span_trim(list);
 
 	if (!sc_ds_filled(list) || !want.len)
 		return false;
@@ -342,7 +188,7 @@ bool sc_ds_etag_matches(struct sc_span list, const char *etag)
 	while (at.len) {
 		const char *end;
 
-		if (blank(at.data[0]) || at.data[0] == ',') {
+		if (at.data[0] == ' ' || at.data[0] == '\t' || at.data[0] == ',') {
 			at = sc_span(at.data + 1, at.len - 1);
 			continue;
 		}
