@@ -48,10 +48,8 @@ static int page(struct listing *l, struct sc_err *err)
 	sc_bytes_clear(&l->page);
 	if (rc == 0)
 		rc = sc_kv_cursor_open(txn, SC_DS_PATHS, &cursor, err);
-	if (rc == 0 && l->at.len)
+	if (rc == 0)
 		rc = sc_kv_cursor_seek(cursor, sc_ds_key_span(&l->at), &key, &value, err);
-	else if (rc == 0)
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
 	for (int left = PAGE; rc == 1 && left > 0 && l->page.len < PAGE_BYTES; left--) {
 		rc = row(l, txn, key, value, err);
 		if (rc == 1)

@@ -175,10 +175,8 @@ int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct
 	struct sc_span key;
 	int rc = sc_kv_cursor_open(txn, table, &cursor, err);
 
-	if (rc == 0 && from.len)
+	if (rc == 0)
 		rc = sc_kv_cursor_seek(cursor, from, &key, ret_value, err);
-	else if (rc == 0)
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, ret_value, err);
 	if (rc == 1 && key.len <= SC_DS_KEY_MAX) {
 		memcpy(ret_key->data, key.data, key.len);
 		ret_key->len = key.len;

@@ -22,6 +22,9 @@ void sc_ds_sub_row_init(struct sc_ds_sub_row *row);
 void sc_ds_sub_row_done(struct sc_ds_sub_row *row);
 
 /* -- subs_store.c: rows -- */
+void sc_ds_key_due(struct sc_ds_key *key, char kind, int64_t at_us, uint64_t number);
+int sc_ds_key_link(struct sc_ds_key *key, uint64_t number, struct sc_span path, struct sc_err *err);
+int sc_ds_key_linked(struct sc_ds_key *key, struct sc_span path, uint64_t number, struct sc_err *err);
 int sc_ds_sub_load(struct sc_kv_txn *txn, uint64_t number, struct sc_ds_sub_row *ret_row,
 		   struct sc_err *err);
 int sc_ds_sub_find(struct sc_kv_txn *txn, struct sc_span id, struct sc_ds_sub_row *ret_row,

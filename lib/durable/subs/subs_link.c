@@ -90,10 +90,8 @@ static int scan_paths(struct scan *s, struct sc_err *err)
 
 	/* paths are stored without their first slash */
 	front = sc_span(front.data + 1, front.len ? front.len - 1 : 0);
-	if (rc == 0 && front.len)
+	if (rc == 0)
 		rc = sc_kv_cursor_seek(cursor, front, &key, &sid, err);
-	else if (rc == 0)
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &sid, err);
 	while (rc == 1 && key.len >= front.len && memcmp(key.data, front.data, front.len) == 0 &&
 	       s->count <= s->work->ds->set.links_max) {
 		rc = key.len < sizeof(room.data) ? scan_path(s, key, sid, err) : 0;

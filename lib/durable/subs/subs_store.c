@@ -62,7 +62,7 @@ int sc_ds_sub_find(struct sc_kv_txn *txn, struct sc_span id, struct sc_ds_sub_ro
 	return sc_ds_sub_load(txn, sc_get_be64(number.data), row, err);
 }
 
-static void due_key(struct sc_ds_key *key, char kind, int64_t at_us, uint64_t number)
+void sc_ds_key_due(struct sc_ds_key *key, char kind, int64_t at_us, uint64_t number)
 {
 	key->data[0] = kind;
 	sc_put_be64(key->data + 1, sc_ds_time_key(at_us));
@@ -79,7 +79,7 @@ static int move_due(struct sc_ds_work *work, char kind, uint64_t number, int64_t
 	if (*was_us == at_us)
 		return 0;
 	if (*was_us != INT64_MAX) {
-		due_key(&key, kind, *was_us, number);
+		sc_ds_key_due(&key, kind, *was_us, number);
 		rc = sc_kv_del(work->txn, SC_DS_DUE, sc_ds_key_span(&key), err);
 	}
 	*was_us = at_us;
@@ -89,7 +89,7 @@ static int move_due(struct sc_ds_work *work, char kind, uint64_t number, int64_t
 		work->hooks_due = true;
 	else if (at_us < work->ds->lease_us)
 		work->ds->lease_us = at_us;
-	due_key(&key, kind, at_us, number);
+	sc_ds_key_due(&key, kind, at_us, number);
 	return sc_kv_put(work->txn, SC_DS_DUE, sc_ds_key_span(&key), sc_span("", 0), err);
 }
 
@@ -253,7 +253,7 @@ int sc_ds_pattern_numbers(struct sc_ds_work *work, struct sc_span path, struct s
 
 /* -- links -- */
 
-static int link_key(struct sc_ds_key *key, uint64_t number, struct sc_span path, struct sc_err *err)
+int sc_ds_key_link(struct sc_ds_key *key, uint64_t number, struct sc_span path, struct sc_err *err)
 {
 	return sc_ds_key_producer(key, number, sc_span(path.data + 1, path.len - 1), err);
 }
@@ -261,7 +261,7 @@ static int link_key(struct sc_ds_key *key, uint64_t number, struct sc_span path,
 /* What stands in front of the numbers: as in a link's key, without its number. */
 static int linked_front(struct sc_ds_key *key, struct sc_span path, struct sc_err *err)
 {
-	int rc = link_key(key, 0, path, err);
+	int rc = sc_ds_key_link(key, 0, path, err);
 
 	if (rc == 0) {
 		key->len -= 8;
@@ -270,8 +270,8 @@ static int linked_front(struct sc_ds_key *key, struct sc_span path, struct sc_er
 	return rc;
 }
 
-static int linked_key(struct sc_ds_key *key, struct sc_span path, uint64_t number,
-		      struct sc_err *err)
+int sc_ds_key_linked(struct sc_ds_key *key, struct sc_span path, uint64_t number,
+		     struct sc_err *err)
 {
 	int rc = linked_front(key, path, err);
 
@@ -300,7 +300,7 @@ int sc_ds_link_load(struct sc_kv_txn *txn, uint64_t number, struct sc_span path,
 {
 	struct sc_span record;
 	struct sc_ds_key key;
-	int rc = path.len > 1 ? link_key(&key, number, path, err) : 0;
+	int rc = path.len > 1 ? sc_ds_key_link(&key, number, path, err) : 0;
 
 	if (rc < 0 || path.len <= 1)
 		return rc;
@@ -317,7 +317,7 @@ int sc_ds_link_store(struct sc_ds_work *work, uint64_t number, const struct sc_d
 {
 	struct sc_bytes *scratch = &work->ds->scratch;
 	struct sc_ds_key key;
-	int rc = link_key(&key, number, link->path, err);
+	int rc = sc_ds_key_link(&key, number, link->path, err);
 
 	sc_bytes_clear(scratch);
 	if (rc == 0 && sc_ds_link_encode(link, scratch) < 0)
@@ -326,7 +326,7 @@ int sc_ds_link_store(struct sc_ds_work *work, uint64_t number, const struct sc_d
 		rc = sc_kv_put(work->txn, SC_DS_LINKS, sc_ds_key_span(&key),
 			       sc_span(scratch->data, scratch->len), err);
 	if (rc == 0)
-		rc = linked_key(&key, link->path, number, err);
+		rc = sc_ds_key_linked(&key, link->path, number, err);
 	return rc < 0 ? rc
 		      : sc_kv_put(work->txn, SC_DS_LINKED, sc_ds_key_span(&key), sc_span("", 0),
 				  err);
@@ -337,7 +337,7 @@ int sc_ds_pending_mark(struct sc_ds_work *work, uint64_t number, struct sc_span 
 {
 	struct sc_span value;
 	struct sc_ds_key key;
-	int rc = link_key(&key, number, path, err);
+	int rc = sc_ds_key_link(&key, number, path, err);
 
 	if (rc == 0)
 		rc = sc_kv_get(work->txn, SC_DS_PENDING, sc_ds_key_span(&key), &value, err);
@@ -357,11 +357,11 @@ int sc_ds_link_delete(struct sc_ds_work *work, uint64_t number, struct sc_span p
 	int rc = sc_ds_pending_mark(work, number, path, false, err);
 
 	if (rc == 0)
-		rc = link_key(&key, number, path, err);
+		rc = sc_ds_key_link(&key, number, path, err);
 	if (rc == 0)
 		rc = sc_kv_del(work->txn, SC_DS_LINKS, sc_ds_key_span(&key), err);
 	if (rc >= 0)
-		rc = linked_key(&key, path, number, err);
+		rc = sc_ds_key_linked(&key, path, number, err);
 	if (rc >= 0)
 		rc = sc_kv_del(work->txn, SC_DS_LINKED, sc_ds_key_span(&key), err);
 	return rc < 0 ? rc : 0;

@@ -49,8 +49,7 @@ static int check_link(struct check *c, const struct sc_ds_sub *sub, const struct
 	if (rc == 0 && link->acked > tail)
 		fault(c, "more was acknowledged than there is");
 	if (rc == 0)
-		rc = sc_ds_key_producer(&key, sub->number,
-					sc_span(link->path.data + 1, link->path.len - 1), err);
+		rc = sc_ds_key_link(&key, sub->number, link->path, err);
 	if (rc == 0)
 		rc = sc_kv_get(c->txn, SC_DS_PENDING, sc_ds_key_span(&key), &value, err);
 	if (rc < 0)
@@ -58,12 +57,9 @@ static int check_link(struct check *c, const struct sc_ds_sub *sub, const struct
 	if (rc != sc_ds_link_pending(link, tail))
 		fault(c, "what is pending is not what is there");
 	c->pending += rc == 1;
-	/* as the index has it: without the number in front, and with it behind a 0 */
-	memmove(key.data, key.data + 8, key.len - 8);
-	key.data[key.len - 8] = 0;
-	sc_put_be64(key.data + key.len - 7, sub->number);
-	key.len++;
-	rc = sc_kv_get(c->txn, SC_DS_LINKED, sc_ds_key_span(&key), &value, err);
+	rc = sc_ds_key_linked(&key, link->path, sub->number, err);
+	if (rc == 0)
+		rc = sc_kv_get(c->txn, SC_DS_LINKED, sc_ds_key_span(&key), &value, err);
 	if (rc == 0)
 		fault(c, "a stream does not know of its link");
 	return rc < 0 ? rc : 0;
@@ -95,14 +91,12 @@ static int check_links(struct check *c, const struct sc_ds_sub *sub, struct sc_e
 static int check_due(struct check *c, char kind, int64_t at_us, struct sc_err *err)
 {
 	struct sc_span value;
-	struct sc_ds_key key = { .len = 17 };
+	struct sc_ds_key key;
 	int rc;
 
 	if (at_us == INT64_MAX)
 		return 0;
-	key.data[0] = kind;
-	sc_put_be64(key.data + 1, sc_ds_time_key(at_us));
-	sc_put_be64(key.data + 9, c->number);
+	sc_ds_key_due(&key, kind, at_us, c->number);
 	rc = sc_kv_get(c->txn, SC_DS_DUE, sc_ds_key_span(&key), &value, err);
 	if (rc == 0)
 		fault(c, "nobody would look at it when it is due");
