@@ -4,58 +4,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "cli/words.h"
+#include "net/loop/child.h"
 #include "store/request.h"
 
 #define TRIED SC_COMMAND_TRIED
 #define RUN_MAX_MS 60000
 #define POLL_MS 10
-
-/* Returns an errno. The child does not inherit the signals that the program blocks or ignores. */
-static int spawn_with(char *const *argv, const posix_spawn_file_actions_t *files, pid_t *ret_pid)
-{
-	posix_spawnattr_t attr;
-	sigset_t signals;
-	int errnum = posix_spawnattr_init(&attr);
-
-	if (errnum)
-		return errnum;
-	sigemptyset(&signals);
-	posix_spawnattr_setsigmask(&attr, &signals);
-	sigfillset(&signals);
-	posix_spawnattr_setsigdefault(&attr, &signals);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
-						POSIX_SPAWN_SETSID);
-	errnum = posix_spawnp(ret_pid, argv[0], files, &attr, argv, environ);
-	posix_spawnattr_destroy(&attr);
-	return errnum;
-}
-
-/* Returns an errno. */
-static int spawn(char *const *argv, int out_fd, pid_t *ret_pid)
-{
-	posix_spawn_file_actions_t files;
-	int errnum = posix_spawn_file_actions_init(&files);
-
-	if (errnum)
-		return errnum;
-	errnum = posix_spawn_file_actions_adddup2(&files, out_fd, STDOUT_FILENO);
-	if (!errnum)
-		errnum = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDWR,
-							  0);
-	if (!errnum)
-		errnum = posix_spawn_file_actions_adddup2(&files, STDIN_FILENO, STDERR_FILENO);
-	if (!errnum)
-		errnum = spawn_with(argv, &files, ret_pid);
-	posix_spawn_file_actions_destroy(&files);
-	return errnum;
-}
 
 /* Reads what the pipe holds now. */
 static int drain(int fd, struct sc_bytes *output, struct sc_err *err)
@@ -115,15 +75,20 @@ static int collect(pid_t pid, int fd, const struct sc_store_settings *settings,
 static int run(char *const *argv, const struct sc_store_settings *settings, struct sc_bytes *output,
 	       struct sc_err *err)
 {
+	struct sc_child_options options = { .argv = argv, .detached = true };
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	int ends[2] = { -1, -1 };
 	pid_t pid = 0;
 	int errnum;
 	int rc;
 
-	if (pipe2(ends, O_CLOEXEC) < 0 || sc_set_nonblock(ends[0], true) < 0)
+	if (null < 0 || pipe2(ends, O_CLOEXEC) < 0 || sc_set_nonblock(ends[0], true) < 0)
 		errnum = errno;
 	else
-		errnum = spawn(argv, ends[1], &pid);
+		errnum = sc_child_spawn(
+			&options, &(struct sc_child_fds){ .in = null, .out = ends[1], .err = null },
+			&pid);
+	sc_close(&null);
 	sc_close(&ends[1]);
 	if (errnum)
 		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "credential_process cannot be started: %s",

@@ -208,13 +208,9 @@ static char **make_environment(const char *const *more)
 	return env;
 }
 
-/* The child's ends of the pipes; -1: it has ours. */
-struct ends {
-	int in, out, err;
-};
-
-static int spawn_as(struct sc_child *c, const struct sc_child_options *o, const struct ends *ends,
-		    posix_spawn_file_actions_t *files, posix_spawnattr_t *attr, char **env)
+static int spawn_as(pid_t *ret_pid, const struct sc_child_options *o,
+		    const struct sc_child_fds *ends, posix_spawn_file_actions_t *files,
+		    posix_spawnattr_t *attr, char **env)
 {
 	sigset_t none, normal;
 	int rc;
@@ -223,19 +219,22 @@ static int spawn_as(struct sc_child *c, const struct sc_child_options *o, const 
 	sigemptyset(&normal);
 	sigaddset(&normal, SIGPIPE); /* what the frame ignores */
 	sigaddset(&normal, SIGXFSZ);
+	if (o->detached)
+		sigfillset(&normal);
 	posix_spawnattr_setsigmask(attr, &none);
 	posix_spawnattr_setsigdefault(attr, &normal);
-	posix_spawnattr_setflags(attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+	posix_spawnattr_setflags(attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
+					       (o->detached ? POSIX_SPAWN_SETSID : 0));
 	rc = posix_spawn_file_actions_adddup2(files, ends->in, STDIN_FILENO);
 	if (rc == 0 && ends->out >= 0)
 		rc = posix_spawn_file_actions_adddup2(files, ends->out, STDOUT_FILENO);
 	if (rc == 0 && ends->err >= 0)
 		rc = posix_spawn_file_actions_adddup2(files, ends->err, STDERR_FILENO);
-	return rc ? rc : posix_spawnp(&c->pid, o->argv[0], files, attr, o->argv, env);
+	return rc ? rc : posix_spawnp(ret_pid, o->argv[0], files, attr, o->argv, env);
 }
 
-/* An errno. */
-static int spawn(struct sc_child *c, const struct sc_child_options *o, const struct ends *ends)
+int sc_child_spawn(const struct sc_child_options *o, const struct sc_child_fds *ends,
+		   pid_t *ret_pid)
 {
 	char **env = make_environment(o->env);
 	posix_spawn_file_actions_t files;
@@ -246,7 +245,7 @@ static int spawn(struct sc_child *c, const struct sc_child_options *o, const str
 		return rc;
 	if (posix_spawn_file_actions_init(&files) == 0) {
 		if (posix_spawnattr_init(&attr) == 0) {
-			rc = spawn_as(c, o, ends, &files, &attr, env);
+			rc = spawn_as(ret_pid, o, ends, &files, &attr, env);
 			posix_spawnattr_destroy(&attr);
 		}
 		posix_spawn_file_actions_destroy(&files);
@@ -281,7 +280,7 @@ static int open_pid(struct sc_child *c)
 
 static int start(struct sc_child *c, const struct sc_child_options *o)
 {
-	struct ends ends = { -1, -1, -1 };
+	struct sc_child_fds ends = { -1, -1, -1 };
 	int rc = make_pipe(&c->in_fd, &ends.in, false);
 
 	if (rc == 0 && o->output_max)
@@ -289,7 +288,7 @@ static int start(struct sc_child *c, const struct sc_child_options *o)
 	if (rc == 0 && o->errors_max)
 		rc = make_pipe(&c->errors.fd, &ends.err, true);
 	if (rc == 0)
-		rc = spawn(c, o, &ends);
+		rc = sc_child_spawn(o, &ends, &c->pid);
 	sc_close(&ends.in);
 	sc_close(&ends.out);
 	sc_close(&ends.err);

@@ -26,6 +26,7 @@ struct sc_child;
 struct sc_child_options {
 	char *const *argv;       /* looked up in PATH; NULL-terminated */
 	const char *const *env;  /* "NAME=VALUE" over what we have, "NAME" takes it away; NULL-terminated, or NULL */
+	bool detached;           /* in its own session, with no signal ignored */
 	struct sc_span input;
 	size_t output_max;       /* gather its standard output up to this; 0: it is ours */
 	size_t errors_max;       /* the same of its standard error */
@@ -45,5 +46,11 @@ void sc_child_free(struct sc_child *child); /* nothing is told any more */
 /* 0 if it exited with status 0, SC_E_PARTIAL if not, SC_E_INTERNAL if that is unknown. */
 int sc_child_result(const struct sc_child_end *end, const char *tried, struct sc_err *err);
 pid_t sc_child_pid(const struct sc_child *child);
+
+/* Only starts a process, for a caller without a loop. Uses argv, env and detached; returns an errno. */
+struct sc_child_fds {
+	int in, out, err; /* out and err may be -1 to inherit ours */
+};
+int sc_child_spawn(const struct sc_child_options *o, const struct sc_child_fds *ends, pid_t *ret_pid);
 
 #endif
