@@ -16,7 +16,7 @@
 #include "net/dial.h"
 #include "net/ws/frame.h"
 #include "net/http/client/httphead.h"
-#include "net/ws/inflate.h"
+#include "net/ws/deflate.h"
 #include "net/loop/loop_internal.h"
 #include "net/http/client/proxy.h"
 #include "net/tls.h"

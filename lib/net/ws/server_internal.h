@@ -18,7 +18,7 @@
 #include "net/http/access.h"
 #include "net/http/server/server.h"
 #include "net/ws/frame.h"
-#include "net/ws/inflate.h"
+#include "net/ws/deflate.h"
 #include "net/ws/server.h"
 
 enum {

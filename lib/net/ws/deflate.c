@@ -1,5 +1,5 @@
-/* net/ws/inflate.c: see net/ws/inflate.h. */
-#include "net/ws/inflate.h"
+/* net/ws/deflate.c: see net/ws/deflate.h. */
+#include "net/ws/deflate.h"
 
 #include <limits.h>
 #include <stdlib.h>

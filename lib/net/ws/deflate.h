@@ -1,5 +1,5 @@
 /*
- * net/ws/inflate.h: permessage-deflate, the receiving half: what a client offers, and inflating what a
+ * net/ws/deflate.h: permessage-deflate, the receiving half: what a client offers, and inflating what a
  * server sends.
  *
  * Owns      the inflater and its window; an inflated message is borrowed until the next call.
@@ -9,8 +9,8 @@
  * Safety    one thread an inflater. A bomb costs at most the largest message.
  * Source    RFC 7692 section 7.
  */
-#ifndef SC_NET_WS_INFLATE_H
-#define SC_NET_WS_INFLATE_H
+#ifndef SC_NET_WS_DEFLATE_H
+#define SC_NET_WS_DEFLATE_H
 
 #include <stdbool.h>
 #include <stdint.h>
