@@ -1,11 +1,16 @@
-/* tests/fuzz/frame.c: the frame reader takes any bytes, in any pieces, with the same result. */
+/* tests/fuzz/frame.c: libwebsockets takes any bytes, in any pieces, with the same result: as client
+ * and as server, with and without compression. A second connection of the server is not affected. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/ws/frame.h"
+#include "../unit/net/ws/endpoint.h"
+#include "base/utf8.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static struct sc_ws_pool *pool;
+static struct endpoint other;
 
 struct sum {
 	uint64_t hash, frames;
@@ -24,38 +29,36 @@ static void add(struct sum *s, const void *data, size_t len)
 static struct sum run(const uint8_t *data, size_t size, size_t step, bool masked, bool compress)
 {
 	struct sum s = { 14695981039346656037u, 0, 0 };
-	struct sc_frame_reader r;
-	size_t at = 0;
-	char *copy = malloc(size + 1);
+	struct sc_ws_event event;
+	struct endpoint e;
+	int rc = 0;
 
-	if (!copy)
-		abort();
-	memcpy(copy, data, size);
-	sc_frame_reader_init(&r, masked, 1000);
-	r.may_compress = compress;
-	while (at < size && s.end == 0) {
-		size_t n = step && step < size - at ? step : size - at, used = 0;
-		struct sc_frame f;
-		int rc = sc_frame_read(&r, copy + at, n, &used, &f, NULL);
-
-		if (used > n || (rc == 0 && used != n))
-			abort();
-		at += used;
-		if (rc < 0) {
-			s.end = r.close_code;
-			if (!s.end)
-				abort();
-		} else if (rc > 0) {
+	endpoint_open(&e, pool, masked, (struct sc_ws_options){ 3000, compress });
+	for (size_t at = 0, n; at < size && rc == 0; at += n) {
+		n = step && step < size - at ? step : size - at;
+		sc_ws_feed(e.ws, sc_span((const char *)data + at, n));
+		while ((rc = sc_ws_next(e.ws, &event, NULL)) > 0) {
+			log_event(&e, &event);
+			/* How many of these are reported depends on the pieces. */
+			if (event.kind == SC_FRAME_PING ||
+			    (event.kind == SC_FRAME_PONG && !event.data.len))
+				continue;
 			s.frames++;
-			add(&s, &f.kind, sizeof(f.kind));
-			add(&s, f.payload.data, f.payload.len);
-			if (f.kind == SC_FRAME_TEXT && !f.compressed &&
-			    !sc_frame_utf8(f.payload.data, f.payload.len))
-				abort();
+			add(&s, &event.kind, sizeof(event.kind));
+			add(&s, event.data.data, event.data.len);
+			if (event.kind == SC_FRAME_CLOSE)
+				s.end = event.code;
+			must(event.kind != SC_FRAME_TEXT || sc_utf8_valid(event.data));
 		}
 	}
-	sc_frame_reader_done(&r);
-	free(copy);
+	if (rc < 0) {
+		s.end = event.code;
+		must(s.end == 1002 || s.end == 1007 || s.end == 1009);
+	}
+	must(!masked || e.sockets[0] >= 0);
+	endpoint_close(&e);
+	sc_bytes_clear(&other.log);
+	must(!strcmp(endpoint_feed(&other, SC_SPAN("\x89\x81\0\0\0\0x"), 7), "p:x;"));
 	return s;
 }
 
@@ -63,7 +66,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	if (size < 1)
 		return 0;
-	for (int mode = 0; mode < 4; mode++) {
+	if (!pool) {
+		must(sc_ws_pool_new(&pool, NULL) == 0);
+		endpoint_open(&other, pool, true, (struct sc_ws_options){ 100, false });
+	}
+	for (int mode = 0; mode < (sc_ws_can_compress() ? 4 : 2); mode++) {
 		struct sum whole = run(data + 1, size - 1, 0, mode & 1, mode & 2);
 		struct sum parts = run(data + 1, size - 1, 1 + data[0] % 17, mode & 1, mode & 2);
 

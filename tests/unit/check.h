@@ -58,6 +58,7 @@ static jmp_buf sc_test_out;
 		longjmp(sc_test_out, 1); \
 	} while (0)
 #define CHECK(COND) do { if (!(COND)) FAIL("not true: %s", #COND); } while (0)
+#define SKIP_UNLESS(COND) do { if (!(COND)) longjmp(sc_test_out, 2); } while (0)
 #define CHECK_INT(GOT, WANT) \
 	do { \
 		int64_t got_ = (int64_t)(GOT), want_ = (int64_t)(WANT); \
@@ -85,7 +86,7 @@ static jmp_buf sc_test_out;
 
 int main(int argc, char **argv)
 {
-	static int passed, failed; /* static: longjmp leaves them alone */
+	static int passed, failed, skipped; /* static: longjmp leaves them alone */
 	static struct sc_test *t;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
@@ -99,15 +100,21 @@ int main(int argc, char **argv)
 			continue;
 		if (argc > 1 && !strstr(t->name, argv[1]))
 			continue;
-		if (setjmp(sc_test_out) == 0) {
+		switch (setjmp(sc_test_out)) {
+		case 0:
 			t->run();
 			passed++;
-		} else {
+			break;
+		case 2:
+			skipped++;
+			break;
+		default:
 			printf("FAILED %s\n", t->name);
 			failed++;
 		}
 	}
-	printf("%s: %d passed, %d failed\n", argv[0], passed, failed);
+	printf("%s: %d passed, %d failed", argv[0], passed, failed);
+	printf(skipped ? ", %d skipped\n" : "\n", skipped);
 	return failed != 0;
 }
 

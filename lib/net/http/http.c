@@ -5,10 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include <openssl/evp.h>
-
-#include "base/base64.h"
-
 size_t sc_http_head_end(const char *data, size_t len, size_t from)
 {
 	const char *at, *end;
@@ -221,31 +217,4 @@ const char *sc_http_reason(int status)
 		if (list[i].status == status)
 			return list[i].reason;
 	return "Status";
-}
-
-bool sc_http_accept(struct sc_span key, char ret_text[SC_HTTP_ACCEPT_TEXT])
-{
-	static const char guid[] = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-	unsigned char joined[24 + sizeof(guid)], hash[20];
-	char text[SC_HTTP_ACCEPT_TEXT];
-	struct sc_bytes out = { .data = text, .cap = sizeof(text), .max = sizeof(text) };
-
-	/* 22 digits and two pads are 16 bytes. */
-	if (key.len != 24 || memcmp(key.data + 22, "==", 2) != 0)
-		return false;
-	for (size_t i = 0; i < 22; i++) {
-		char c = key.data[i];
-
-		if (!((c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-		      c == '+' || c == '/'))
-			return false;
-	}
-	memcpy(joined, key.data, 24);
-	memcpy(joined + 24, guid, sizeof(guid) - 1);
-	if (EVP_Digest(joined, 24 + sizeof(guid) - 1, hash, NULL, EVP_sha1(), NULL) != 1 ||
-	    sc_base64_put(&out, sc_span((const char *)hash, sizeof(hash))) < 0)
-		return false;
-	memcpy(ret_text, text, SC_HTTP_ACCEPT_TEXT - 1);
-	ret_text[SC_HTTP_ACCEPT_TEXT - 1] = 0;
-	return true;
 }

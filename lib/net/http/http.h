@@ -5,7 +5,7 @@
  * Units     bytes.
  * Errors    sc_http_parse returns 0 or the HTTP status to refuse with.
  * Safety    pure functions over any bytes; any thread.
- * Source    RFC 9110, RFC 9112, RFC 6455 4.2.
+ * Source    RFC 9110, RFC 9112.
  */
 #ifndef SC_NET_HTTP_HTTP_H
 #define SC_NET_HTTP_HTTP_H
@@ -55,9 +55,5 @@ bool sc_http_lists(const struct sc_http_head *head, const char *name, const char
 struct sc_span sc_http_path(struct sc_span target);
 
 const char *sc_http_reason(int status);
-
-/* Sec-WebSocket-Accept for a key; false when the key is not 16 bytes in base64. */
-#define SC_HTTP_ACCEPT_TEXT 29
-bool sc_http_accept(struct sc_span key, char ret_text[SC_HTTP_ACCEPT_TEXT]);
 
 #endif

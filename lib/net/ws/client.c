@@ -10,127 +10,6 @@
 #include "base/file.h"
 #include "net/ws/client_internal.h"
 
-/* In front of each held message, unaligned. */
-struct held_head {
-	size_t len;
-	int64_t received_us;
-	bool binary;
-};
-
-static void destroy(struct sc_client *c)
-{
-	sc_link_free(c->link);
-	sc_timer_free(c->wait);
-	sc_task_cancel(&c->task);
-	sc_tls_context_free(c->tls);
-	sc_bytes_done(&c->held);
-	sc_client_options_done(&c->o);
-	free(c->in);
-	free(c);
-}
-
-void sc_client_enter(struct sc_client *c)
-{
-	c->depth++;
-}
-
-void sc_client_leave(struct sc_client *c)
-{
-	if (--c->depth == 0 && c->freed)
-		destroy(c);
-}
-
-void sc_client_warn(struct sc_client *c, const char *text)
-{
-	if (c->hooks.warning)
-		c->hooks.warning(c->arg, text);
-}
-
-/* Messages. */
-
-static size_t held_bytes(const struct sc_client *c)
-{
-	return c->held.len - c->held_at;
-}
-
-bool sc_client_full(const struct sc_client *c)
-{
-	return held_bytes(c) > 0 && held_bytes(c) >= c->o.ahead_max;
-}
-
-static int hold(struct sc_client *c, const struct sc_client_message *m, struct sc_err *err)
-{
-	struct held_head head = { 0 };
-
-	head.len = m->payload.len;
-	head.received_us = m->received_us;
-	head.binary = m->binary;
-	if (c->held_at > c->held.len / 2) {
-		sc_bytes_drop(&c->held, c->held_at);
-		c->held_at = 0;
-	}
-	if (sc_bytes_reserve(&c->held, sizeof(head) + m->payload.len) < 0)
-		return sc_err_nomem(err, "cannot hold a message");
-	(void)sc_bytes_put(&c->held, &head, sizeof(head));
-	(void)sc_bytes_put(&c->held, m->payload.data, m->payload.len);
-	c->undelivered++;
-	return 0;
-}
-
-int sc_client_take_message(struct sc_client *c, const struct sc_client_message *m,
-			   struct sc_err *err)
-{
-	if (c->paused || held_bytes(c))
-		return hold(c, m, err);
-	c->batch_due = true;
-	if (c->hooks.message)
-		c->hooks.message(c->arg, m);
-	return 0;
-}
-
-void sc_client_batch(struct sc_client *c)
-{
-	if (!c->batch_due)
-		return;
-	c->batch_due = false;
-	if (c->hooks.batch)
-		c->hooks.batch(c->arg);
-}
-
-static bool discards(const struct sc_client *c)
-{
-	return (c->closing && !c->finishing) || c->reconnect;
-}
-
-static void tell_held(struct sc_client *c)
-{
-	while (held_bytes(c) && !c->paused && !c->freed && !discards(c)) {
-		struct sc_client_message m;
-		struct held_head head;
-
-		memcpy(&head, c->held.data + c->held_at, sizeof(head));
-		m.payload = sc_span(c->held.data + c->held_at + sizeof(head), head.len);
-		m.binary = head.binary;
-		m.received_us = head.received_us;
-		c->held_at += sizeof(head) + head.len;
-		c->undelivered--;
-		c->batch_due = true;
-		if (c->hooks.message)
-			c->hooks.message(c->arg, &m);
-	}
-	if (c->freed)
-		return;
-	if (!held_bytes(c) || discards(c)) {
-		if (!c->closing)
-			c->undelivered = 0;
-		sc_bytes_clear(&c->held);
-		c->held_at = 0;
-		if (c->held.cap > 4 * SC_CLIENT_READ_SIZE)
-			sc_bytes_done(&c->held);
-	}
-	sc_client_batch(c);
-}
-
 /* The policy. */
 
 int64_t sc_client_backoff_ms(const struct sc_client_retry *retry, int64_t failures, uint64_t random)
@@ -157,7 +36,7 @@ static bool hopeless(const struct sc_client *c, const struct sc_link *l)
 	if (c->ever_open) /* it worked before: what is wrong now may pass */
 		return false;
 	if (l->cause.code == SC_E_CONFIG || l->cause.code == SC_E_USAGE ||
-	    l->cause.code == SC_E_NOLOG || l->final)
+	    l->cause.code == SC_E_NOLOG || l->net.final)
 		return true;
 	return s && s != 408 && s != 425 && s != 429 && s < 500;
 }
@@ -250,7 +129,7 @@ static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64
 						: 1006,
 		.close_reason = sc_span(l->close_reason, l->close_reason_len),
 		.clean = l->close_got && l->close_sent,
-		.where = l->where,
+		.where = l->net.where,
 		.address = l->address,
 		.lasted_ms = (now - (l->opened_us ? l->opened_us : l->begun_us)) / 1000,
 		.messages = l->messages,
@@ -339,10 +218,10 @@ static void connect_now(struct sc_client *c)
 	if (!c->unreached.code) {
 		sc_err_set(&c->unreached, SC_E_UNAVAILABLE, "cannot connect to",
 			   "it did not respond");
-		sc_err_on(&c->unreached, "server", c->link->where);
+		sc_err_on(&c->unreached, "server", c->link->net.where);
 	}
 	if (c->hooks.connecting)
-		c->hooks.connecting(c->arg, c->link->where);
+		c->hooks.connecting(c->arg, c->link->net.where);
 }
 
 static void wait_due(void *arg)
@@ -359,13 +238,13 @@ static void task_run(void *arg)
 	struct sc_client *c = arg;
 
 	sc_client_enter(c);
-	tell_held(c);
+	sc_client_tell_held(c);
 	if (c->freed || c->over)
 		goto out;
 	if (c->link) {
 		if (c->link->state != SC_LINK_OVER)
 			sc_link_resume(c->link);
-		else if (!held_bytes(c))
+		else if (c->held_at == c->held.len)
 			tell_ended(c);
 	} else if (c->closing) {
 		finish_closed(c);
@@ -374,64 +253,6 @@ static void task_run(void *arg)
 	}
 out:
 	sc_client_leave(c);
-}
-
-/* From the link. */
-
-void sc_client_link_over(struct sc_client *c)
-{
-	sc_task_queue(c->loop, &c->task);
-}
-
-static void warn_about(struct sc_client *c, const struct sc_link *l)
-{
-	const struct sc_url *u = &l->url;
-	bool secret = c->o.token_file || c->o.user_file || u->user;
-	bool near = u->socket || !strcmp(u->host, "localhost") || !strncmp(u->host, "127.", 4) ||
-		    !strcmp(u->host, "::1");
-
-	if (c->o.insecure && u->tls)
-		sc_client_warn(c, "the server's certificate is not checked (insecure): anyone in "
-				  "between can read and "
-				  "change what is sent");
-	if (secret && !u->tls && !near)
-		sc_client_warn(c, "the token or password was sent without TLS: anyone in between "
-				  "can read it");
-}
-
-/* The path stands in front of a " through proxy ...". */
-static void put_place(const struct sc_link *l, char *ret_text, size_t size)
-{
-	const char *proxy = strstr(l->where, " through ");
-	size_t len = proxy ? (size_t)(proxy - l->where) : strlen(l->where);
-
-	snprintf(ret_text, size, "%.*s%s%.*s%s", (int)len, l->where, l->url.socket ? ":" : "",
-		 (int)strcspn(l->url.target, "?"), l->url.target, proxy ? proxy : "");
-}
-
-void sc_client_link_opened(struct sc_client *c, const struct sc_httphead *head)
-{
-	struct sc_link *l = c->link;
-	int64_t now = l->opened_us;
-	char place[SC_CLIENT_WHERE];
-	struct sc_client_opened opened = {
-		.where = l->where,
-		.place = place,
-		.address = l->address,
-		.subprotocol = l->subprotocol,
-		.compressed = l->compressed,
-		.headers = head->fields,
-		.took_ms = (now - l->begun_us) / 1000,
-		.down_ms = c->down_since_us < 0 ? -1 : (now - c->down_since_us) / 1000,
-		.number = ++c->number,
-	};
-
-	put_place(l, place, sizeof(place));
-	if (c->number == 1)
-		warn_about(c, l);
-	c->ever_open |= !c->o.raw; /* else with the first bytes: so far it is only connected */
-	if (c->hooks.opened)
-		c->hooks.opened(c->arg, &opened);
 }
 
 /* The face. */
@@ -474,7 +295,7 @@ int sc_client_new(struct sc_loop *loop, const struct sc_client_options *options,
 	*ret_client = c;
 	return 0;
 out:
-	destroy(c);
+	sc_client_free(c);
 	return rc;
 }
 
@@ -482,10 +303,10 @@ void sc_client_free(struct sc_client *c)
 {
 	if (!c || c->freed)
 		return;
+	sc_client_enter(c);
 	c->freed = true;
 	memset(&c->hooks, 0, sizeof(c->hooks));
-	if (c->depth == 0)
-		destroy(c);
+	sc_client_leave(c);
 }
 
 bool sc_client_is_open(const struct sc_client *c)
@@ -503,7 +324,7 @@ int sc_client_send(struct sc_client *c, struct sc_span payload, bool binary, str
 
 uint64_t sc_client_unsent(const struct sc_client *c)
 {
-	return c->link ? c->link->out.len - c->link->out_at : 0;
+	return c->link ? sc_transport_unsent(&c->link->net) : 0;
 }
 
 void sc_client_pause(struct sc_client *c)
@@ -564,17 +385,15 @@ void sc_client_reconnect(struct sc_client *c)
 int sc_client_set_url(struct sc_client *c, const char *url, struct sc_err *err)
 {
 	struct sc_url parsed = { 0 };
-	size_t size = strlen(url) + 1;
 	char *copy;
 	int rc = sc_url_parse(url, &parsed, err);
 
 	if (rc < 0)
 		return rc;
 	sc_url_done(&parsed);
-	copy = sc_malloc(size);
+	copy = sc_span_dup(sc_span_str(url));
 	if (!copy)
 		return sc_err_nomem(err, "cannot change the URL");
-	memcpy(copy, url, size);
 	explicit_bzero((char *)(uintptr_t)c->o.url, strlen(c->o.url));
 	free((char *)(uintptr_t)c->o.url);
 	c->o.url = copy;

@@ -26,16 +26,6 @@ static char **text_at(struct sc_client_options *o, size_t i)
 	return (char **)((char *)o + texts[i]);
 }
 
-static char *copy_text(const char *text)
-{
-	size_t size = strlen(text) + 1;
-	char *s = sc_malloc(size);
-
-	if (s)
-		memcpy(s, text, size);
-	return s;
-}
-
 static void wipe(char *text)
 {
 	if (text)
@@ -62,7 +52,7 @@ static int list_copy(const char *const **list, size_t *count, const char *const 
 	*list = (const char *const *)items;
 	*count = 0;
 	for (size_t i = 0; i < from_count; i++) {
-		items[i] = copy_text(from[i]);
+		items[i] = sc_span_dup(sc_span_str(from[i]));
 		if (!items[i])
 			return SC_E_NOMEM;
 		(*count)++;
@@ -131,7 +121,7 @@ int sc_client_options_copy(const struct sc_client_options *from, struct sc_clien
 		if (!*to)
 			continue;
 		if (rc == 0)
-			*to = copy_text(*to);
+			*to = sc_span_dup(sc_span_str(*to));
 		else
 			*to = NULL;
 		if (!*to)

@@ -1,10 +1,8 @@
-/* net/ws/client_request.c: the request of the opening handshake, and what is made of its answer. */
+/* net/ws/client_request.c: a request's headers, from the options and the files that they name. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/base64.h"
 #include "net/http/client/basic.h"
@@ -27,14 +25,9 @@ static bool reserved(struct sc_span name)
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (name.len == strlen(names[i]) && !strncasecmp(name.data, names[i], name.len))
+		if (sc_span_is_nocase(name, names[i]))
 			return true;
 	return false;
-}
-
-static bool is_name(struct sc_span name, const char *text)
-{
-	return name.len == strlen(text) && !strncasecmp(name.data, text, name.len);
 }
 
 /* Which of the standard headers the user's own ones replace. */
@@ -64,11 +57,11 @@ static int put_line(struct sc_bytes *out, struct sc_span line, const char *from,
 		sc_err_set(err, SC_E_CONFIG, "cannot use the", "the handshake writes it itself");
 		return sc_err_on(err, "header", text);
 	}
-	g->host |= is_name(name, "Host");
-	g->user_agent |= is_name(name, "User-Agent");
-	g->authorization |= is_name(name, "Authorization");
-	g->origin |= is_name(name, "Origin");
-	g->subprotocol |= is_name(name, "Sec-WebSocket-Protocol");
+	g->host |= sc_span_is_nocase(name, "Host");
+	g->user_agent |= sc_span_is_nocase(name, "User-Agent");
+	g->authorization |= sc_span_is_nocase(name, "Authorization");
+	g->origin |= sc_span_is_nocase(name, "Origin");
+	g->subprotocol |= sc_span_is_nocase(name, "Sec-WebSocket-Protocol");
 	if (sc_bytes_put(out, line.data, line.len) < 0 || sc_bytes_puts(out, "\r\n") < 0)
 		return sc_err_nomem(err, "cannot write the request");
 	return 0;
@@ -92,9 +85,7 @@ static int put_file(struct sc_bytes *out, const char *path, struct given *g, str
 		if (len && line[0] != '#')
 			rc = put_line(out, sc_span(line, len), "--header-file", g, err);
 	}
-	if (text.data)
-		explicit_bzero(text.data, text.len);
-	sc_bytes_done(&text);
+	sc_bytes_wipe(&text);
 	return rc;
 }
 
@@ -146,50 +137,14 @@ static int put_authorization(struct sc_link *l, struct sc_bytes *out, struct sc_
 			put = put < 0 ? put : sc_base64_put(out, sc_span(secret.data, secret.len));
 			put = put < 0 ? put : sc_bytes_puts(out, "\r\n");
 		}
-	} else if (l->url.user) {
+	} else if (l->net.url.user) {
 		put = sc_bytes_puts(out, "Authorization: ");
-		put = put < 0 ? put : sc_basic_put(out, l->url.user, l->url.password);
+		put = put < 0 ? put : sc_basic_put(out, l->net.url.user, l->net.url.password);
 		put = put < 0 ? put : sc_bytes_puts(out, "\r\n");
 	}
-	if (text.data)
-		explicit_bzero(text.data, text.len);
-	sc_bytes_done(&text);
+	sc_bytes_wipe(&text);
 	if (rc == 0 && put < 0)
 		rc = sc_err_nomem(err, "cannot write the request");
-	return rc;
-}
-
-static int put_standard(struct sc_link *l, struct sc_bytes *out, const struct given *g)
-{
-	const struct sc_client_options *o = &l->client->o;
-	unsigned char nonce[16];
-	struct sc_bytes key;
-	int rc = 0;
-
-	sc_random(nonce, sizeof(nonce));
-	sc_bytes_init(&key, sizeof(l->key) - 1);
-	if (sc_base64_put(&key, sc_span((const char *)nonce, sizeof(nonce))) < 0) {
-		sc_bytes_done(&key);
-		return SC_E_NOMEM;
-	}
-	memcpy(l->key, key.data, key.len);
-	l->key[key.len] = '\0';
-	sc_bytes_done(&key);
-	if (!g->user_agent)
-		rc = sc_bytes_putf(out, "User-Agent: %s\r\n",
-				   o->user_agent ? o->user_agent : "sc/" SC_VERSION);
-	if (rc == 0 && o->origin && !g->origin)
-		rc = sc_bytes_putf(out, "Origin: %s\r\n", o->origin);
-	if (rc == 0 && o->subprotocol && !g->subprotocol)
-		rc = sc_bytes_putf(out, "Sec-WebSocket-Protocol: %s\r\n", o->subprotocol);
-	if (rc == 0 && o->compress)
-		rc = sc_bytes_puts(out, "Sec-WebSocket-Extensions: " SC_INFLATE_OFFER "\r\n");
-	if (rc == 0)
-		rc = sc_bytes_putf(
-			out,
-			"Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: %s\r\n"
-			"Sec-WebSocket-Version: 13\r\n\r\n",
-			l->key);
 	return rc;
 }
 
@@ -221,7 +176,7 @@ static void warn_overrides(const struct sc_link *l, const struct given *g)
 		g->authorization ? "the Authorization header" : NULL,
 		c->o.token_file ? "--token-file" : NULL,
 		c->o.user_file ? "--user-file" : NULL,
-		l->url.user ? "the credentials in the URL" : NULL,
+		l->net.url.user ? "the credentials in the URL" : NULL,
 	};
 	const char *used = NULL;
 
@@ -254,12 +209,11 @@ static int put_head(struct sc_link *l, const char *method, struct sc_span target
 	if (rc < 0)
 		goto out;
 	warn_overrides(l, g);
-	put = sc_bytes_putf(out, "%s ", method);
-	put = put < 0 ? put : sc_bytes_put(out, target.data, target.len);
-	put = put < 0 ? put : sc_bytes_puts(out, " HTTP/1.1\r\n");
+	put = SC_BYTES_JOIN(out, sc_span_str(method), SC_SPAN(" "), target,
+			    SC_SPAN(" HTTP/1.1\r\n"));
 	if (put == 0 && !g->host) {
 		put = sc_bytes_puts(out, "Host: ");
-		put = put < 0 ? put : sc_url_put_host(&l->url, out);
+		put = put < 0 ? put : sc_url_put_host(&l->net.url, out);
 		put = put < 0 ? put : sc_bytes_puts(out, "\r\n");
 	}
 	if (put == 0)
@@ -269,20 +223,39 @@ static int put_head(struct sc_link *l, const char *method, struct sc_span target
 	if (rc == 0 && put < 0)
 		rc = sc_err_nomem(err, "cannot write the request");
 out:
-	if (own.data)
-		explicit_bzero(own.data, own.len);
-	sc_bytes_done(&own);
+	sc_bytes_wipe(&own);
 	return rc;
 }
 
-int sc_request_build(struct sc_link *l, struct sc_bytes *out, struct sc_err *err)
+static int put_agent_and_origin(const struct sc_client_options *o, const struct given *g,
+				struct sc_bytes *out)
 {
-	struct given g = { 0 };
-	int rc = put_head(l, "GET", sc_span_str(l->url.target), out, &g, err);
+	int rc = 0;
 
-	if (rc == 0 && put_standard(l, out, &g) < 0)
-		rc = sc_err_nomem(err, "cannot write the request");
+	if (!g->user_agent)
+		rc = sc_bytes_putf(out, "User-Agent: %s\r\n",
+				   o->user_agent ? o->user_agent : "sc/" SC_VERSION);
+	if (rc == 0 && o->origin && !g->origin)
+		rc = sc_bytes_putf(out, "Origin: %s\r\n", o->origin);
 	return rc;
+}
+
+int sc_link_put_upgrade(struct sc_link *l, struct sc_err *err)
+{
+	const struct sc_client_options *o = &l->client->o;
+	struct sc_bytes *out = &l->net.out;
+	struct given g = { 0 };
+	int rc = put_head(l, "GET", sc_span_str(l->net.url.target), out, &g, err);
+
+	if (rc < 0)
+		return rc;
+	rc = put_agent_and_origin(o, &g, out);
+	if (rc == 0 && o->subprotocol && !g.subprotocol)
+		rc = sc_bytes_putf(out, "Sec-WebSocket-Protocol: %s\r\n", o->subprotocol);
+	if (rc < 0)
+		return sc_err_nomem(err, "cannot write the request");
+	return sc_ws_connect((struct sc_ws_options){ o->message_max, o->compress }, out, &l->ws,
+			     err);
 }
 
 /* Report, once, the headers of the caller's LINES that the user has already put into HEAD. */
@@ -317,7 +290,7 @@ int sc_client_head(struct sc_client *c, const char *method, struct sc_span targe
 	struct given g = { 0 };
 	int rc, put = 0;
 
-	if (!sc_client_is_open(c))
+	if (!c->link || c->link->state != SC_LINK_OPEN)
 		return sc_err_set(err, SC_E_UNAVAILABLE, "cannot write the request",
 				  "the connection is not open");
 	rc = put_head(c->link, method, target, out, &g, err);
@@ -325,120 +298,8 @@ int sc_client_head(struct sc_client *c, const char *method, struct sc_span targe
 		return rc;
 	if (lines.len && (c->o.header_count || c->o.header_file_count))
 		warn_duplicates(c, out, lines);
-	if (!g.user_agent)
-		put = sc_bytes_putf(out, "User-Agent: %s\r\n",
-				    c->o.user_agent ? c->o.user_agent : "sc/" SC_VERSION);
-	if (put == 0 && c->o.origin && !g.origin)
-		put = sc_bytes_putf(out, "Origin: %s\r\n", c->o.origin);
+	put = put_agent_and_origin(&c->o, &g, out);
 	if (put == 0)
 		put = sc_bytes_put(out, lines.data, lines.len);
 	return put < 0 ? sc_err_nomem(err, "cannot write the request") : 0;
-}
-
-static int refuse(struct sc_err *err, const char *reason)
-{
-	return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at", "%s", reason);
-}
-
-static bool accept_ok(const struct sc_link *l, struct sc_span got)
-{
-	char want[SC_HTTP_ACCEPT_TEXT];
-
-	return sc_http_accept(sc_span_str(l->key), want) && sc_span_is(got, want);
-}
-
-/* The start of what a server says to a refusal, when it is plain words. */
-static size_t body_words(struct sc_span body, char *ret_text, size_t size)
-{
-	size_t n = 0;
-
-	while (body.len && isspace((unsigned char)body.data[0]))
-		body = sc_span(body.data + 1, body.len - 1);
-	if (body.len && body.data[0] != '<')
-		while (n < body.len && n < size - 1 && (unsigned char)body.data[n] >= ' ' &&
-		       body.data[n] < 0x7f)
-			n++;
-	if (n)
-		memcpy(ret_text, body.data, n);
-	ret_text[n] = '\0';
-	return n;
-}
-
-static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
-		   struct sc_err *err)
-{
-	char words[100] = "";
-	struct sc_span location;
-	int code = head->status == 401 || head->status == 403 || head->status == 407 ? SC_E_NOAUTH
-		   : head->status == 404 || head->status == 410                      ? SC_E_NOLOG
-		   : head->status < 300                                              ? SC_E_PROTOCOL
-					: SC_E_UNAVAILABLE;
-	bool said = !sc_httphead_has(head, "Transfer-Encoding", "chunked") &&
-		    body_words(body, words, sizeof(words)) > 0;
-
-	l->status = head->status;
-	l->refusal_fields = head->fields;
-	l->retry_after_ms = sc_httphead_retry_ms(head, sc_wall_us());
-	sc_err_set(err, code, "cannot open a WebSocket at", "the server answered %d%s%.*s%s%s%s",
-		   head->status, head->reason.len ? " " : "",
-		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
-		   said ? " ('" : "", words, said ? "')" : "");
-	sc_err_field_int(err, "http_status", head->status);
-	if (l->retry_after_ms >= 0)
-		sc_err_field_int(err, "retry_after_ms", l->retry_after_ms);
-	if (code == SC_E_NOAUTH)
-		sc_err_next(err, "check the token, user or certificate");
-	else if (head->status == 404)
-		sc_err_next(err, "check the path of the URL");
-	else if (head->status >= 300 && head->status < 400 &&
-		 sc_httphead_find(head, "Location", 0, &location))
-		sc_err_next(err, "it redirects to %.*s: use that",
-			    (int)(location.len < 180 ? location.len : 180), location.data);
-	return code;
-}
-
-static bool offered(const char *list, struct sc_span one)
-{
-	while (list && *list) {
-		size_t n;
-
-		list += strspn(list, ", \t");
-		n = strcspn(list, ", \t");
-		if (n == one.len && !memcmp(list, one.data, n))
-			return true;
-		list += n;
-	}
-	return false;
-}
-
-int sc_request_judge(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
-		     bool *ret_compressed, bool *ret_takeover, struct sc_err *err)
-{
-	struct sc_span value;
-
-	*ret_compressed = false;
-	if (head->status != 101)
-		return refused(l, head, body, err);
-	if (!sc_httphead_has(head, "Upgrade", "websocket") ||
-	    !sc_httphead_has(head, "Connection", "upgrade"))
-		return refuse(err, "the server's answer 101 is not for a WebSocket");
-	if (!sc_httphead_find(head, "Sec-WebSocket-Accept", 0, &value) || !accept_ok(l, value))
-		return refuse(err, "the server's Sec-WebSocket-Accept does not fit our key");
-	if (sc_httphead_find(head, "Sec-WebSocket-Protocol", 0, &value) && value.len) {
-		if (l->client->o.subprotocol && !offered(l->client->o.subprotocol, value))
-			return refuse(err, "the server chose a subprotocol that was not offered");
-		snprintf(l->subprotocol, sizeof(l->subprotocol), "%.*s",
-			 (int)(value.len < 100 ? value.len : 100), value.data);
-	}
-	if (sc_httphead_find(head, "Sec-WebSocket-Extensions", 0, &value) && value.len) {
-		struct sc_span more;
-
-		if (!l->client->o.compress || memchr(value.data, ',', value.len) ||
-		    sc_httphead_find(head, "Sec-WebSocket-Extensions", 1, &more))
-			return refuse(err, "the server chose an extension that was not offered");
-		if (sc_inflate_agree(value, ret_takeover, err) < 0)
-			return SC_E_PROTOCOL;
-		*ret_compressed = true;
-	}
-	return 0;
 }

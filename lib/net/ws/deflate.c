@@ -2,8 +2,9 @@
 #include "net/ws/deflate.h"
 
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
+#include <sys/param.h>
 #include <zlib.h>
 
 #include "base/file.h"
@@ -13,32 +14,169 @@
 
 struct sc_inflate {
 	z_stream z;
+	struct sc_bytes out;
+};
+
+/* A window of 8 KiB and a small table: 64 KiB a subscriber, and rows of one feed still find each
+ * other. */
+enum { WINDOW_BITS = 13, MEM_LEVEL = 6, KEEP_MAX = 16384 };
+
+struct sc_deflate {
+	z_stream z;
 	bool takeover;
 	struct sc_bytes out;
 };
 
-static struct sc_span trim(struct sc_span s)
+struct offer {
+	bool no_takeover;
+	unsigned window; /* 0: not said */
+	bool valid;
+};
+
+static struct sc_span next_part(struct sc_span *rest, char separator)
 {
-	while (s.len && (s.data[0] == ' ' || s.data[0] == '\t'))
-		s = sc_span(s.data + 1, s.len - 1);
-	while (s.len && (s.data[s.len - 1] == ' ' || s.data[s.len - 1] == '\t'))
-		s.len--;
-	return s;
+	return sc_span_trim(sc_span_split(rest, separator));
 }
 
-/* The part before SEP, cut off the front of *rest. */
-static struct sc_span cut(struct sc_span *rest, char sep)
+static bool read_bits(struct sc_span value, unsigned *ret_bits)
 {
-	const char *at = memchr(rest->data, sep, rest->len);
-	struct sc_span part = at ? sc_span(rest->data, (size_t)(at - rest->data)) : *rest;
+	uint64_t bits;
 
-	*rest = at ? sc_span(at + 1, rest->len - part.len - 1) : sc_span(rest->data + rest->len, 0);
-	return trim(part);
+	if (value.len > 2 && value.data[0] == '"' && value.data[value.len - 1] == '"')
+		value = sc_span(value.data + 1, value.len - 2);
+	if (!sc_u64_parse(value, &bits) || bits < 8 || bits > 15)
+		return false;
+	*ret_bits = (unsigned)bits;
+	return true;
 }
 
-static bool same(struct sc_span s, const char *word)
+/* A response has the same form, except that client_max_window_bits needs a value. */
+static struct offer read_offer(struct sc_span text, bool response)
 {
-	return s.len == strlen(word) && !strncasecmp(s.data, word, s.len);
+	struct offer o = { 0 };
+	unsigned seen = 0;
+
+	if (!sc_span_is_nocase(next_part(&text, ';'), "permessage-deflate"))
+		return o;
+	while (text.len) {
+		struct sc_span value = next_part(&text, ';'), key;
+		bool has_value = value.len && memchr(value.data, '=', value.len);
+		unsigned bit = 0, bits;
+
+		key = next_part(&value, '=');
+		value = sc_span_trim(value);
+		if (sc_span_is_nocase(key, "server_no_context_takeover") && !has_value) {
+			o.no_takeover = true;
+			bit = 1;
+		} else if (sc_span_is_nocase(key, "client_no_context_takeover") && !has_value) {
+			bit = 2;
+		} else if (sc_span_is_nocase(key, "server_max_window_bits") && has_value &&
+			   read_bits(value, &bits)) {
+			o.window = bits;
+			bit = 4;
+		} else if (sc_span_is_nocase(key, "client_max_window_bits") &&
+			   (has_value ? read_bits(value, &bits) : !response)) {
+			bit = 8;
+		}
+		if (!bit || seen & bit)
+			return o;
+		seen |= bit;
+	}
+	o.valid = true;
+	return o;
+}
+
+static struct sc_deflate *make(const struct offer *offer, char *ret_answer, size_t size)
+{
+	struct sc_deflate *d = sc_calloc(1, sizeof(*d));
+	int window = offer->window && offer->window < WINDOW_BITS ? (int)offer->window
+								  : WINDOW_BITS;
+	char bits[40] = "";
+
+	if (!d)
+		return NULL;
+	if (deflateInit2(&d->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, -window, MEM_LEVEL,
+			 Z_DEFAULT_STRATEGY) != Z_OK) {
+		free(d);
+		return NULL;
+	}
+	d->takeover = !offer->no_takeover;
+	sc_bytes_init(&d->out, SIZE_MAX / 2);
+	if (offer->window)
+		snprintf(bits, sizeof(bits), "; server_max_window_bits=%d", window);
+	/* One inflater serves all clients, since none of them may refer to its earlier messages. */
+	snprintf(ret_answer, size, "permessage-deflate; client_no_context_takeover%s%s",
+		 d->takeover ? "" : "; server_no_context_takeover", bits);
+	return d;
+}
+
+struct sc_deflate *sc_deflate_agree(const struct sc_http_head *head, char ret_answer[128])
+{
+	for (size_t i = 0; i < head->count; i++) {
+		struct sc_span rest = head->fields[i].value;
+
+		if (!sc_span_is_nocase(head->fields[i].name, "sec-websocket-extensions"))
+			continue;
+		while (rest.len) {
+			struct offer offer = read_offer(next_part(&rest, ','), false);
+
+			/* zlib cannot keep to a window of 256 bytes. */
+			if (offer.valid && offer.window != 8)
+				return make(&offer, ret_answer, 128);
+		}
+	}
+	return NULL;
+}
+
+void sc_deflate_free(struct sc_deflate *d)
+{
+	if (!d)
+		return;
+	deflateEnd(&d->z);
+	sc_bytes_done(&d->out);
+	free(d);
+}
+
+void sc_deflate_trim(struct sc_deflate *d)
+{
+	if (d->out.cap > KEEP_MAX)
+		sc_bytes_done(&d->out);
+}
+
+struct sc_span sc_deflate_message(struct sc_deflate *d, struct sc_span message)
+{
+	const char *at = message.data;
+	size_t left = message.len;
+
+	/* zlib flushes nothing twice, so an empty message is spelled here (RFC 7692, 7.2.3.6). */
+	if (left == 0)
+		return sc_span("", 1);
+	sc_bytes_clear(&d->out);
+	do {
+		uInt part = left > UINT_MAX / 2 ? UINT_MAX / 2 : (uInt)left;
+
+		d->z.next_in = (Bytef *)(uintptr_t)at;
+		d->z.avail_in = part;
+		at += part;
+		left -= part;
+		do {
+			size_t room;
+
+			if (sc_bytes_reserve(&d->out, 512 + part / 2) < 0)
+				return sc_span(NULL, 0);
+			room = d->out.cap - d->out.len;
+			if (room > UINT_MAX)
+				room = UINT_MAX;
+			d->z.next_out = (Bytef *)d->out.data + d->out.len;
+			d->z.avail_out = (uInt)room;
+			(void)deflate(&d->z, left ? Z_NO_FLUSH : Z_SYNC_FLUSH);
+			d->out.len += room - d->z.avail_out;
+		} while (d->z.avail_out == 0);
+	} while (left);
+	if (!d->takeover)
+		deflateReset(&d->z);
+	/* The last four bytes, 00 00 FF FF, are left out (RFC 7692, 7.2.1). */
+	return sc_span(d->out.data, d->out.len - 4);
 }
 
 static int refuse(struct sc_err *err, const char *reason)
@@ -46,63 +184,16 @@ static int refuse(struct sc_err *err, const char *reason)
 	return sc_err_set(err, SC_E_PROTOCOL, "cannot agree on compression", "%s", reason);
 }
 
-static bool bits_ok(struct sc_span value)
+int sc_inflate_agree(struct sc_span response, bool *ret_takeover, struct sc_err *err)
 {
-	uint64_t bits;
+	struct offer chosen = read_offer(response, true);
 
-	if (value.len > 2 && value.data[0] == '"' && value.data[value.len - 1] == '"')
-		value = sc_span(value.data + 1, value.len - 2);
-	return sc_u64_parse(value, &bits) && bits >= 8 && bits <= 15;
-}
-
-int sc_inflate_agree(struct sc_span answer, bool *ret_takeover, struct sc_err *err)
-{
-	bool takeover = true;
-	unsigned seen = 0;
-
-	if (!same(cut(&answer, ';'), "permessage-deflate"))
+	if (!sc_span_is_nocase(next_part(&response, ';'), "permessage-deflate"))
 		return refuse(err, "the server chose an extension that was not offered");
-	while (answer.len) {
-		struct sc_span value = cut(&answer, ';'), key;
-		bool has_value = memchr(value.data, '=', value.len) != NULL;
-		unsigned bit;
-
-		key = cut(&value, '=');
-		if (same(key, "server_no_context_takeover") && !has_value) {
-			takeover = false;
-			bit = 1;
-		} else if (same(key, "client_no_context_takeover") && !has_value) {
-			bit = 2;
-		} else if (same(key, "server_max_window_bits") && bits_ok(trim(value))) {
-			bit = 4;
-		} else if (same(key, "client_max_window_bits") && bits_ok(trim(value))) {
-			bit = 8;
-		} else {
-			return refuse(
-				err,
-				"the server's parameters for permessage-deflate are not valid");
-		}
-		if (seen & bit)
-			return refuse(err, "the server repeats a parameter for permessage-deflate");
-		seen |= bit;
-	}
-	*ret_takeover = takeover;
-	return 0;
-}
-
-int sc_inflate_new(bool takeover, size_t max_message, struct sc_inflate **ret_inflate,
-		   struct sc_err *err)
-{
-	struct sc_inflate *in = sc_calloc(1, sizeof(*in));
-
-	/* The largest window reads whatever window the server chose. */
-	if (!in || inflateInit2(&in->z, -15) != Z_OK) {
-		free(in);
-		return sc_err_nomem(err, "cannot set up decompression");
-	}
-	in->takeover = takeover;
-	sc_bytes_init(&in->out, max_message < SIZE_MAX - STEP ? max_message + 1 : max_message);
-	*ret_inflate = in;
+	if (!chosen.valid)
+		return refuse(err, "the server's parameters for permessage-deflate are not valid, "
+				   "or repeated");
+	*ret_takeover = !chosen.no_takeover;
 	return 0;
 }
 
@@ -115,84 +206,56 @@ void sc_inflate_free(struct sc_inflate *in)
 	free(in);
 }
 
-/* 0 when the input is used up, 1 at the end of a deflate stream, or a failure. */
-static int run(struct sc_inflate *in, uint16_t *code, struct sc_err *err)
+/* Appends to in->out, which may not become full. Returns 0 or a close code. */
+static uint16_t inflate_part(struct sc_inflate *in, struct sc_span part)
 {
-	for (;;) {
-		size_t room, want = in->out.max - in->out.len;
+	in->z.next_in = (unsigned char *)part.data;
+	in->z.avail_in = (unsigned)part.len;
+	do {
+		size_t room = MIN(in->out.max - in->out.len, STEP);
 		int rc;
 
-		if (want == 0) {
-			*code = 1009;
-			sc_err_set(err, SC_E_PROTOCOL, "cannot inflate a message of",
-				   "it is larger than %zu bytes", in->out.max - 1);
-			sc_err_field_u64(err, "max_message", in->out.max - 1);
-			sc_err_next(err, "raise the limit with --max-message");
-			return SC_E_PROTOCOL;
-		}
-		if (sc_bytes_reserve(&in->out, want < STEP ? want : STEP) < 0) {
-			*code = 1011;
-			return sc_err_nomem(err, "cannot inflate a message of");
-		}
-		room = in->out.cap - in->out.len;
-		if (room > want)
-			room = want;
-		if (room > INT_MAX)
-			room = INT_MAX;
+		if (sc_bytes_reserve(&in->out, room) < 0)
+			return 1011;
 		in->z.next_out = (unsigned char *)in->out.data + in->out.len;
 		in->z.avail_out = (unsigned)room;
 		rc = inflate(&in->z, Z_SYNC_FLUSH);
 		in->out.len += room - in->z.avail_out;
+		if (in->out.len == in->out.max)
+			return 1009;
+		/* A message may hold a final block (RFC 7692, 7.2.3.4); what follows starts a new
+		 * stream. */
 		if (rc == Z_STREAM_END)
-			return 1;
-		if (rc != Z_OK && rc != Z_BUF_ERROR) {
-			*code = rc == Z_MEM_ERROR ? 1011 : 1007;
-			return sc_err_set(err, rc == Z_MEM_ERROR ? SC_E_NOMEM : SC_E_PROTOCOL,
-					  "cannot inflate a message of", "%s",
-					  in->z.msg ? in->z.msg : "it is not deflate data");
-		}
-		if (in->z.avail_out && in->z.avail_in) {
-			*code = 1007;
-			return sc_err_set(err, SC_E_PROTOCOL, "cannot inflate a message of",
-					  "it does not go on");
-		}
-		if (in->z.avail_out)
-			return 0;
-	}
+			rc = inflateReset(&in->z);
+		if (rc != Z_OK && (rc != Z_BUF_ERROR || in->z.avail_in))
+			return rc == Z_MEM_ERROR ? 1011 : 1007;
+	} while (in->z.avail_in || in->z.avail_out == 0);
+	return 0;
 }
 
-int sc_inflate_message(struct sc_inflate *in, struct sc_span payload, struct sc_span *ret_message,
-		       uint16_t *ret_close_code, struct sc_err *err)
+uint16_t sc_inflate_message(struct sc_inflate **inflate, bool takeover, size_t max_bytes,
+			    struct sc_span *message)
 {
-	static const unsigned char tail[4] = { 0x00, 0x00, 0xff, 0xff };
-	int rc;
+	struct sc_inflate *in = *inflate ? *inflate : sc_calloc(1, sizeof(*in));
+	uint16_t code;
 
-	if (payload.len > UINT_MAX) {
-		*ret_close_code = 1009;
-		return sc_err_set(err, SC_E_PROTOCOL, "cannot inflate a message of",
-				  "it is larger than 4 GiB");
+	/* The largest window reads whatever window the peer chose. */
+	if (!in || (!*inflate && inflateInit2(&in->z, -15) != Z_OK)) {
+		free(in);
+		return 1011;
 	}
+	*inflate = in;
 	if (in->out.cap > KEEP)
 		sc_bytes_done(&in->out);
-	else
-		sc_bytes_clear(&in->out);
-	for (int part = 0; part < 2; part++) {
-		in->z.next_in = part ? (unsigned char *)tail : (unsigned char *)payload.data;
-		in->z.avail_in = part ? sizeof(tail) : (unsigned)payload.len;
-		while (in->z.avail_in) {
-			rc = run(in, ret_close_code, err);
-			if (rc < 0)
-				return rc;
-			/* A message may hold a final block (RFC 7692, 7.2.3.4); what follows starts
-			 * a new stream. */
-			if (rc == 1 && inflateReset(&in->z) != Z_OK) {
-				*ret_close_code = 1011;
-				return sc_err_nomem(err, "cannot inflate a message of");
-			}
-		}
-	}
-	if (!in->takeover)
+	sc_bytes_clear(&in->out);
+	in->out.max = max_bytes + 1;
+	code = message->len > UINT_MAX ? 1009 : inflate_part(in, *message);
+	if (!code)
+		code = inflate_part(in, SC_SPAN("\0\0\xff\xff"));
+	if (code)
+		sc_bytes_done(&in->out);
+	if (!takeover)
 		inflateReset(&in->z);
-	*ret_message = sc_span(in->out.data ? in->out.data : "", in->out.len);
-	return 0;
+	*message = sc_bytes_span(&in->out);
+	return code;
 }

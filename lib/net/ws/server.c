@@ -152,6 +152,8 @@ int sc_server_new(struct sc_loop *loop, const struct sc_server_options *options,
 	if (rc == 0)
 		rc = sc_access_check(&s->access, err);
 	if (rc == 0)
+		rc = sc_ws_pool_new(&s->pool, err);
+	if (rc == 0)
 		rc = start(s, loop, options, err);
 	if (rc < 0) {
 		sc_server_free(s);
@@ -174,7 +176,7 @@ void sc_server_free(struct sc_server *s)
 		sc_conn_kill(c, 1001);
 	sc_http_server_free(s->http);
 	sc_listen_done(&s->listeners);
-	sc_inflate_free(s->inflate);
+	sc_ws_pool_free(s->pool);
 	for (size_t i = 0; i < s->text_count; i++)
 		free(s->texts[i]);
 	free(s->texts);
@@ -227,6 +229,8 @@ int sc_server_tell(const struct sc_server *s, struct sc_span members, const char
 		   void (*say)(enum sc_level level, const char *fields, const char *format, ...),
 		   struct sc_err *err)
 {
+	if (say && s->options.deflate && !sc_ws_can_compress())
+		say(SC_WARNING, NULL, SC_WS_NO_COMPRESSION);
 	return sc_listen_tell(&s->listeners, members, about, ready_fd, say, err);
 }
 

@@ -1,10 +1,17 @@
 /* net/ws/server_conn.c: a WebSocket or HTTP stream: its memory, the order of writing, the end. */
+#include <sys/param.h>
+
+#include "base/utf8.h"
 #include "net/ws/server_internal.h"
 
 void sc_conn_kill(struct sc_conn *c, int code)
 {
 	if (!c->code && c->http.state != SC_HTTP_ABORTED)
 		c->code = code;
+	if (c->http.fd < 0) { /* libwebsockets closed it, and the number may be reused */
+		sc_watch_free(c->http.watch);
+		c->http.watch = NULL;
+	}
 	sc_http_conn_abort(&c->http);
 }
 
@@ -12,7 +19,8 @@ void sc_conn_kill(struct sc_conn *c, int code)
 
 void sc_conn_weigh(struct sc_conn *c)
 {
-	size_t now = c->http.in.cap + c->http.out.cap + c->reader.whole.cap + c->held;
+	size_t now = c->http.in.cap + c->http.out.cap + c->pongs.cap + c->held +
+		     (c->ws ? sc_ws_memory(c->ws) : 0);
 
 	c->server->stats.memory_bytes += now;
 	c->server->stats.memory_bytes -= c->weighed;
@@ -50,19 +58,18 @@ void sc_conn_lose(struct sc_conn *c)
  * frame. */
 static void put_control(struct sc_conn *c)
 {
-	int rc = 0;
+	int rc;
 
 	if (sc_conn_state(c) != SC_CONN_OPEN)
 		return;
-	if (c->pong_due)
-		rc = sc_frame_put(&c->http.out, SC_FRAME_PONG, true, false, false,
-				  sc_span((const char *)c->pong, c->pong_len));
-	if (rc == 0 && c->pong_due && c->busy)
+	rc = sc_bytes_put(&c->http.out, c->pongs.data, c->pongs.len);
+	if (rc == 0 && c->pongs.len && c->busy)
 		rc = sc_frame_put(&c->http.out, SC_FRAME_PONG, true, false, false,
 				  SC_SPAN(SC_FRAME_BUSY));
 	if (rc == 0 && c->ping_due)
 		rc = sc_frame_put(&c->http.out, SC_FRAME_PING, true, false, false, sc_span("", 0));
-	c->pong_due = c->ping_due = false;
+	sc_bytes_done(&c->pongs);
+	c->ping_due = false;
 	if (rc < 0)
 		sc_conn_kill(c, 1011);
 }
@@ -72,7 +79,7 @@ static bool push(struct sc_conn *c)
 {
 	if (!sc_http_conn_flush(&c->http))
 		return false;
-	if (c->pong_due || c->ping_due) {
+	if (c->pongs.len || c->ping_due) {
 		put_control(c);
 		if (!sc_http_conn_flush(&c->http))
 			return false;
@@ -95,21 +102,12 @@ static size_t frame_end(const unsigned char *p, size_t len, size_t at)
 	size_t end = 0;
 
 	while (end < at) {
-		uint64_t n = len - end >= 2 ? p[end + 1] & 127 : 0;
-		size_t head = n == 126 ? 4 : n == 127 ? 10 : 2;
+		size_t header_len;
 
-		if (len - end < head)
-			return len;
-		if (n >= 126) {
-			n = 0;
-			for (size_t i = 2; i < head; i++)
-				n = n << 8 | p[end + i];
-		}
-		if (n > len - end - head)
-			return len;
-		end += head + (size_t)n;
+		end += sc_frame_payload_len(p + end, &header_len);
+		end += header_len;
 	}
-	return end;
+	return MIN(end, len);
 }
 
 size_t sc_conn_write_frames(struct sc_conn *c, const void *data, size_t len)
@@ -146,7 +144,7 @@ bool sc_conn_write_message(struct sc_conn *c, enum sc_message kind, struct sc_sp
 				    data.len > SC_CONN_OUT_BATCH - c->http.out.len))
 		return false;
 	if (c->deflate)
-		payload = sc_server_deflate_message(c->deflate, data);
+		payload = sc_deflate_message(c->deflate, data);
 	if (payload.data && payload.len > SC_CONN_OUT_BATCH && !sc_conn_has_room(c, payload.len)) {
 		sc_conn_lose(c);
 		return false;
@@ -158,7 +156,7 @@ bool sc_conn_write_message(struct sc_conn *c, enum sc_message kind, struct sc_sp
 		return false;
 	}
 	if (c->deflate)
-		sc_server_deflate_trim(c->deflate);
+		sc_deflate_trim(c->deflate);
 	sc_conn_weigh(c);
 	if (!c->http.in_turn)
 		sc_http_conn_schedule(&c->http);
@@ -198,8 +196,20 @@ void sc_conn_finish(struct sc_conn *c)
 	sc_http_finish(&c->http);
 }
 
-void sc_conn_begin_close(struct sc_conn *c)
+void sc_conn_close(struct sc_conn *c, int code, struct sc_span reason)
 {
+	size_t n = sc_utf8_truncate(reason, sizeof(c->reason)).len;
+
+	if (sc_conn_state(c) == SC_CONN_STREAM) {
+		sc_conn_end_stream(c);
+		return;
+	}
+	if (sc_conn_state(c) != SC_CONN_OPEN)
+		return;
+	c->code = code;
+	c->reason_len = (uint8_t)n;
+	if (n)
+		memcpy(c->reason, reason.data, n);
 	if (sc_frame_put_close(&c->http.out, false, (uint16_t)c->code,
 			       sc_span(c->reason, c->reason_len)) < 0) {
 		sc_conn_kill(c, 1011);
@@ -209,25 +219,6 @@ void sc_conn_begin_close(struct sc_conn *c)
 	c->want = c->paused = false;
 	sc_timer_start(c->http.timer, c->server->options.close_ms);
 	sc_http_conn_schedule(&c->http);
-}
-
-void sc_conn_close(struct sc_conn *c, int code, struct sc_span reason)
-{
-	size_t n = reason.len < SC_CONN_REASON_MAX ? reason.len : SC_CONN_REASON_MAX;
-
-	if (sc_conn_state(c) == SC_CONN_STREAM) {
-		sc_conn_end_stream(c);
-		return;
-	}
-	if (sc_conn_state(c) != SC_CONN_OPEN)
-		return;
-	while (n > 0 && n < reason.len && ((unsigned char)reason.data[n] & 0xc0) == 0x80)
-		n--;
-	c->code = code;
-	c->reason_len = (uint8_t)n;
-	if (n)
-		memcpy(c->reason, reason.data, n);
-	sc_conn_begin_close(c);
 }
 
 void sc_conn_end_stream(struct sc_conn *c)
@@ -297,11 +288,9 @@ void sc_conn_resume(struct sc_conn *c)
 
 void sc_conn_discard(struct sc_conn *c)
 {
-	struct sc_bytes *whole = &c->reader.whole;
-
 	c->discard = true;
-	if (whole->max > SC_CONN_DISCARD_MAX)
-		whole->max = whole->len > SC_CONN_DISCARD_MAX ? whole->len : SC_CONN_DISCARD_MAX;
+	if (c->ws)
+		sc_ws_discard(c->ws, SC_CONN_DISCARD_MAX);
 }
 
 void sc_conn_stats(const struct sc_conn *c, struct sc_conn_stats *ret)

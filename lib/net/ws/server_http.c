@@ -144,26 +144,27 @@ static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_
 }
 
 static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
-			   const struct sc_reply *reply, const char *accept)
+			   const struct sc_reply *reply, struct sc_span key)
 {
 	/* Browsers fail the handshake unless one of their offers is selected. */
 	struct sc_span offers = sc_http_field(head, "sec-websocket-protocol");
 	struct sc_span protocol = reply->protocol ? sc_span_str(reply->protocol)
 						  : sc_tokens_find_protocol(offers);
+	struct sc_ws_options options = { .message_max_bytes = reply->message_max_bytes };
 	char extension[128];
 	int rc;
 
-	rc = sc_bytes_putf(&c->http.out,
-			   "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
-			   "Connection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n",
-			   accept);
+	if (c->server->options.deflate && !reply->plain && sc_ws_can_compress())
+		c->deflate = sc_deflate_agree(head, extension);
+	options.compress = c->deflate != NULL;
+	if (!options.message_max_bytes)
+		options.message_max_bytes = c->server->options.message_max_bytes;
+	rc = sc_ws_accept(c->server->pool, &c->http.fd, key, options, &c->http.out, &c->ws, NULL);
 	if (rc == 0 && protocol.data)
 		rc = sc_bytes_putf(&c->http.out, "Sec-WebSocket-Protocol: %.*s\r\n",
 				   (int)protocol.len, protocol.data);
 	if (rc == 0 && reply->fields)
 		rc = sc_bytes_puts(&c->http.out, reply->fields);
-	if (c->server->options.deflate && !reply->plain)
-		c->deflate = sc_server_deflate_agree(head, extension);
 	if (rc == 0 && c->deflate)
 		rc = sc_bytes_putf(&c->http.out, "Sec-WebSocket-Extensions: %s\r\n", extension);
 	if (rc == 0)
@@ -172,10 +173,7 @@ static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 		sc_conn_kill(c, 1011);
 		return;
 	}
-	c->message_max_bytes = reply->message_max_bytes ? reply->message_max_bytes
-							: c->server->options.message_max_bytes;
-	sc_frame_reader_init(&c->reader, true, c->message_max_bytes);
-	c->reader.may_compress = c->deflate != NULL;
+	sc_bytes_init(&c->pongs, SC_CONN_FREE);
 	if (c->discard)
 		sc_conn_discard(c);
 	sc_conn_open(c, SC_CONN_OPEN);
@@ -187,7 +185,7 @@ static void upgrade(struct sc_conn *c, const struct sc_http_head *head,
 {
 	struct sc_server *s = c->server;
 	struct sc_reply reply = { 0 };
-	char accept[SC_HTTP_ACCEPT_TEXT];
+	struct sc_span key = sc_http_field(head, "sec-websocket-key");
 
 	if (!sc_span_is(head->method, "GET") || head->minor < 1 ||
 	    !sc_http_lists(head, "connection", "upgrade")) {
@@ -200,7 +198,7 @@ static void upgrade(struct sc_conn *c, const struct sc_http_head *head,
 		       "only version 13 of the WebSocket protocol is spoken here\n");
 		return;
 	}
-	if (!sc_http_accept(sc_http_field(head, "sec-websocket-key"), accept)) {
+	if (!sc_ws_key_valid(key)) {
 		refuse(c, 400, NULL, "Sec-WebSocket-Key must be 16 bytes in base64\n");
 		return;
 	}
@@ -216,7 +214,7 @@ static void upgrade(struct sc_conn *c, const struct sc_http_head *head,
 		answer_reply(c, &reply);
 		return;
 	}
-	upgrade_answer(c, head, &reply, accept);
+	upgrade_answer(c, head, &reply, key);
 }
 
 static void plain(struct sc_conn *c, const struct sc_request *request)
@@ -404,8 +402,9 @@ static void on_closed(struct sc_http_conn *http)
 				sc_span(c->reason, c->reason_len), c->by_peer);
 	s->stats.memory_bytes -= c->weighed;
 	s->stats.clients -= c->counted;
-	sc_server_deflate_free(c->deflate);
-	sc_frame_reader_done(&c->reader);
+	sc_deflate_free(c->deflate);
+	sc_ws_free(c->ws);
+	sc_bytes_done(&c->pongs);
 	free(c->cors_origin);
 }
 

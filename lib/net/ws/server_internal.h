@@ -1,6 +1,5 @@
 /*
- * net/ws/server_internal.h: what the parts of the server share: the server, its connections,
- * compression.
+ * net/ws/server_internal.h: what the parts of the server share: the server and its connections.
  *
  * Owns      as net/ws/server.h.
  * Units     bytes, ms and us as the names say.
@@ -10,20 +9,19 @@
  *
  * Sockets, TLS and request heads belong to net/http/server. Each file calls only those after it:
  * server.c configures that server, server_http.c handles its hooks, server_ws.c acts on frames,
- * server_conn.c writes and closes, server_deflate.c compresses.
+ * server_conn.c writes and closes.
  */
 #ifndef SC_NET_WS_SERVER_INTERNAL_H
 #define SC_NET_WS_SERVER_INTERNAL_H
 
 #include "net/http/access.h"
 #include "net/http/server/server.h"
-#include "net/ws/frame.h"
 #include "net/ws/deflate.h"
 #include "net/ws/server.h"
+#include "net/ws/ws.h"
 
 enum {
 	SC_CONN_OUT_BATCH = 65536,    /* framed here, so much may wait */
-	SC_CONN_REASON_MAX = 123,
 	SC_CONN_DISCARD_MAX = 65536,  /* largest message of a connection whose messages are discarded */
 	SC_CONN_FREE = 8192,          /* a connection may hold that much however full memory is */
 };
@@ -45,19 +43,14 @@ struct sc_conn {
 	bool counted;                             /* in stats.clients */
 	bool by_peer;
 	bool ping_due, ping_sent;                 /* a ping waits for its turn; its pong is awaited */
-	bool pong_due;
-	unsigned char pong[125];
-	uint8_t pong_len;
+	bool busy;                                /* when the last ping arrived */
+	struct sc_bytes pongs;                    /* frames that wait for `out` to drain */
 	int code;                                 /* for `closed` */
-	char reason[SC_CONN_REASON_MAX];
+	char reason[SC_FRAME_REASON_MAX];
 	uint8_t reason_len;
 	char *cors_origin;                        /* whose pages may read the response, or NULL */
-	struct sc_frame_reader reader;
-	size_t message_max_bytes;
-	bool busy;                                /* when the last ping arrived */
-	struct sc_span ahead;                     /* read, and behind the message that is being told */
-	bool ahead_known, close_ahead;            /* whether a Close is in it */
-	struct sc_server_deflate *deflate;        /* NULL without permessage-deflate */
+	struct sc_ws *ws;                         /* NULL before an upgrade */
+	struct sc_deflate *deflate;               /* NULL without permessage-deflate */
 	uint64_t messages_in;
 	size_t held, weighed;                     /* kept for it by the user; counted of it in stats.memory_bytes */
 	int64_t opened_us;
@@ -77,8 +70,7 @@ struct sc_server {
 	char **texts;                             /* copies for options */
 	size_t text_count;
 	struct sc_listen_list listeners;
-	struct sc_inflate *inflate;
-	size_t inflate_max_bytes;                 /* the limit it was created with */
+	struct sc_ws_pool *pool;
 	struct sc_server_stats stats;             /* without those of `http` */
 };
 
@@ -100,17 +92,6 @@ void sc_conn_kill(struct sc_conn *conn, int code);       /* dead, to be freed in
 void sc_conn_finish(struct sc_conn *conn);               /* send what is there, then linger, then end */
 /* OPEN or STREAM: time-outs of that */
 void sc_conn_open(struct sc_conn *conn, enum sc_conn_state state);
-void sc_conn_begin_close(struct sc_conn *conn);          /* code and reason are set; puts Close in order */
 void sc_conn_weigh(struct sc_conn *conn);                /* what it holds has changed */
-
-/* server_deflate.c */
-/* The first offer that can be met. *ret_answer: the value for Sec-WebSocket-Extensions, at most 120
- * bytes. */
-struct sc_server_deflate *sc_server_deflate_agree(const struct sc_http_head *head,
-		char ret_answer[128]);
-void sc_server_deflate_free(struct sc_server_deflate *deflate);
-/* Payload of one compressed message, borrowed until the next call; NULL data: out of memory. */
-struct sc_span sc_server_deflate_message(struct sc_server_deflate *deflate, struct sc_span message);
-void sc_server_deflate_trim(struct sc_server_deflate *deflate); /* what a long one left behind */
 
 #endif

@@ -242,7 +242,7 @@ static inline bool peer_text(struct peer *p, const char *text)
 static inline int peer_read_frame(struct peer *p, char payload[126], size_t *ret_len)
 {
 	unsigned char head[2], mask[4];
-	size_t len;
+	size_t len = 0;
 
 	if (!peer_read(p, head, 2) || !(head[1] & 0x80) || (head[1] & 0x7f) > 125 || !peer_read(p, mask, 4))
 		return -1;
@@ -259,7 +259,7 @@ static inline int peer_read_frame(struct peer *p, char payload[126], size_t *ret
 static inline bool peer_expect(struct peer *p, int first, const char *want, size_t want_len)
 {
 	char payload[126];
-	size_t len;
+	size_t len = 0;
 	int got = peer_read_frame(p, payload, &len);
 
 	return got == first && len == want_len && !memcmp(payload, want, len);

@@ -1,336 +1,190 @@
-/* net/ws/client_open.c: a connection's way until it is a WebSocket: look-up, connect, proxy, TLS,
- * upgrade. */
+/* net/http/client/transport.c: see net/http/client/transport.h. */
+#include "net/http/client/transport.h"
+
 #include <errno.h>
-#include <limits.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/clock.h"
 #include "base/file.h"
-#include "net/ws/client_internal.h"
 
-#define READS_A_TURN 16
+enum { COMPACT_AT = 1 << 20, PROXY_READ_BYTES = 16384 };
 
-static void deadline(struct sc_link *l, int64_t after_ms)
+/* Converts the result of recv or send to that of sc_tls_read or sc_tls_write. */
+static ssize_t socket_result(ssize_t n, int would_block, struct sc_err *err)
 {
-	l->deadline_us = after_ms > 0 ? sc_mono_us() + after_ms * 1000 : INT64_MAX;
-	sc_link_arm(l);
+	if (n >= 0)
+		return n;
+	if (errno == EAGAIN || errno == EINTR)
+		return would_block;
+	return sc_err_sys(err, SC_E_UNAVAILABLE, errno, "lost the connection to");
 }
 
-void sc_link_late(struct sc_link *l)
+ssize_t sc_transport_read(struct sc_transport *t, void *data, size_t size, struct sc_err *err)
 {
-	static const char *const steps[] = {
-		[SC_LINK_DIAL] = "to connect",
-		[SC_LINK_PROXY_TLS] = "for TLS with the proxy",
-		[SC_LINK_PROXY] = "for the proxy's answer",
-		[SC_LINK_TLS] = "for TLS",
-	};
-	struct sc_err err;
+	ssize_t n = t->top ? sc_tls_read(t->top, data, size, err)
+			   : socket_result(recv(t->fd, data, size, 0), SC_TLS_READ, err);
 
-	if (l->state == SC_LINK_UPGRADE) {
-		sc_err_set(&err, SC_E_TIMEOUT, "cannot open a WebSocket at",
-			   "no answer to the upgrade within %lld ms",
-			   (long long)l->client->o.upgrade_ms);
-	} else {
-		sc_err_set(&err, SC_E_TIMEOUT, "cannot connect to", "%lld ms were not enough %s",
-			   (long long)l->client->o.connect_ms, steps[l->state]);
-	}
-	sc_link_fail(l, &err);
+	t->read_wants_write = n == SC_TLS_WRITE;
+	t->heard |= n > 0 && t->state == SC_TRANSPORT_READY;
+	return n;
 }
 
-static void begin_upgrade(struct sc_link *l)
+int sc_transport_flush(struct sc_transport *t, struct sc_err *err)
 {
-	static const struct sc_httphead none;
-	struct sc_err err;
+	size_t len;
 
-	if (l->client->o.raw) {
-		sc_link_opened(l, &none, false, false);
-		return;
+	while ((len = sc_transport_unsent(t)) > 0) {
+		const char *data = t->out.data + t->out_at;
+		ssize_t n = t->top ? sc_tls_write(t->top, data, len, err)
+				   : socket_result(send(t->fd, data, len, MSG_NOSIGNAL),
+						   SC_TLS_WRITE, err);
+
+		t->write_wants_read = n == SC_TLS_READ;
+		if (n == SC_TLS_READ || n == SC_TLS_WRITE)
+			break;
+		if (n < 0)
+			return (int)n;
+		t->out_at += (size_t)n;
 	}
-	l->state = SC_LINK_UPGRADE;
-	if (sc_request_build(l, &l->out, &err) < 0) {
-		sc_link_fail(l, &err);
-		return;
+	if (len == 0 || t->out_at >= COMPACT_AT) {
+		sc_bytes_drop(&t->out, t->out_at);
+		t->out_at = 0;
 	}
-	deadline(l, l->client->o.upgrade_ms);
-}
-
-static void begin_tls(struct sc_link *l)
-{
-	struct sc_client *c = l->client;
-	struct sc_err err;
-
-	if (!l->url.tls) {
-		begin_upgrade(l);
-		return;
-	}
-	l->state = SC_LINK_TLS;
-	if (sc_tls_new(c->tls, c->o.server_name ? c->o.server_name : l->url.host, l->fd,
-		       l->proxy_tls, &l->tls, &err) < 0)
-		sc_link_fail(l, &err);
-	else
-		l->top = l->tls;
-}
-
-static void begin_talk(struct sc_link *l)
-{
-	struct sc_err err;
-	int rc;
-
-	l->state = SC_LINK_PROXY;
-	rc = sc_proxy_begin(&l->talk, &l->proxy, l->url.host, l->url.port, &err);
-	l->talking = true;
-	if (rc < 0)
-		sc_link_fail(l, &err);
-}
-
-static void begin_proxy(struct sc_link *l)
-{
-	struct sc_err err;
-
-	if (l->proxy.kind == SC_PROXY_NONE) {
-		begin_tls(l);
-	} else if (!l->proxy.url.tls) {
-		begin_talk(l);
-	} else {
-		l->state = SC_LINK_PROXY_TLS;
-		if (sc_tls_new(l->client->tls, l->proxy.url.host, l->fd, NULL, &l->proxy_tls,
-			       &err) < 0)
-			sc_link_fail(l, &err);
-		else
-			l->top = l->proxy_tls;
-	}
-}
-
-/* true when the handshake is done. */
-static bool shake(struct sc_link *l, struct sc_tls *tls)
-{
-	struct sc_err err;
-	int rc = sc_tls_handshake(tls, &err);
-
-	l->read_wants_write = rc == SC_TLS_WRITE;
-	if (rc == 0)
-		return true;
-	if (rc != SC_TLS_READ && rc != SC_TLS_WRITE) {
-		l->final = sc_tls_untrusted(tls);
-		sc_link_scheme_refused(l, tls, &err);
-		sc_link_fail(l, &err);
-	}
-	return false;
-}
-
-/* More bytes behind l->in_len: 1, 0 when there are none yet; a failed connection is over. */
-static int read_more(struct sc_link *l, const char *missing)
-{
-	struct sc_err err;
-	ssize_t n = sc_link_read(l, l->in + l->in_len, SC_CLIENT_READ_SIZE - l->in_len, &err);
-
-	if (n == SC_TLS_READ || n == SC_TLS_WRITE)
-		return 0;
-	if (n > 0) {
-		l->in_len += (size_t)n;
-		return 1;
-	}
-	if (n == 0)
-		sc_err_set(&err, SC_E_UNAVAILABLE, "cannot open a WebSocket at",
-			   "the connection ended before %s", missing);
-	sc_link_fail(l, &err);
 	return 0;
 }
 
-static bool flush(struct sc_link *l)
+int sc_transport_route(struct sc_transport *t, const char *url, const char *proxy,
+		       struct sc_err *err)
 {
-	struct sc_err err;
-
-	if (sc_link_flush(l, &err) < 0) {
-		sc_link_fail(l, &err);
-		return false;
-	}
-	return true;
-}
-
-/* true when something changed and the next step may be tried. */
-static bool talk(struct sc_link *l)
-{
-	struct sc_err err;
-	size_t used = 0;
-	int rc;
-
-	if (l->talk.out.len) {
-		if (sc_bytes_put(&l->out, l->talk.out.data, l->talk.out.len) < 0) {
-			sc_err_nomem(&err, "cannot ask the proxy");
-			sc_link_fail(l, &err);
-			return false;
-		}
-		explicit_bzero(l->talk.out.data, l->talk.out.len);
-		sc_bytes_clear(&l->talk.out);
-	}
-	if (!flush(l) || read_more(l, "the proxy's answer") == 0)
-		return false;
-	if (sc_link_scheme_wrong(l, sc_span(l->in, l->in_len), &err)) {
-		sc_link_fail(l, &err);
-		return false;
-	}
-	rc = sc_proxy_feed(&l->talk, l->in, l->in_len, &used, &err);
-	if (rc == 1 && used < l->in_len)
-		rc = sc_err_set(&err, SC_E_PROTOCOL, "cannot use the proxy",
-				"it sent more than its answer");
-	l->in_at = l->in_len = 0;
-	if (rc < 0)
-		sc_link_fail(l, &err);
-	if (rc == 1)
-		begin_tls(l);
-	return l->state != SC_LINK_OVER;
-}
-
-static void upgrade(struct sc_link *l)
-{
-	struct sc_httphead head;
-	struct sc_err err;
-	bool compressed = false, takeover = false;
-	int64_t n;
-	int rc;
-
-	if (!flush(l))
-		return;
-	for (int reads = 0;;) {
-		if (sc_link_scheme_wrong(l, sc_span(l->in + l->in_at, l->in_len - l->in_at),
-					 &err)) {
-			sc_link_fail(l, &err);
-			return;
-		}
-		n = sc_httphead_parse(l->in + l->in_at, l->in_len - l->in_at, SC_CLIENT_HEAD_MAX,
-				      &head, &err);
-		if (n < 0) {
-			sc_link_fail(l, &err);
-			return;
-		}
-		if (n > 0) {
-			l->in_at += (size_t)n;
-			if (head.status >= 200 || head.status == 101)
-				break;
-			continue; /* 100 and 103 come before the answer */
-		}
-		if (l->in_at) {
-			memmove(l->in, l->in + l->in_at, l->in_len - l->in_at);
-			l->in_len -= l->in_at;
-			l->in_at = 0;
-		}
-		if (reads++ == READS_A_TURN) { /* of a server that says 100 and 103 without end */
-			sc_task_queue(l->client->loop, &l->again);
-			return;
-		}
-		if (read_more(l, "the answer to the upgrade") == 0)
-			return;
-	}
-	rc = sc_request_judge(l, &head, sc_span(l->in + l->in_at, l->in_len - l->in_at),
-			      &compressed, &takeover, &err);
-	if (rc < 0)
-		sc_link_fail(l, &err);
-	else
-		sc_link_opened(l, &head, compressed, takeover);
-}
-
-void sc_link_advance(struct sc_link *l)
-{
-	bool on = true;
-
-	while (on) {
-		switch (l->state) {
-		case SC_LINK_PROXY_TLS:
-			on = shake(l, l->proxy_tls);
-			if (on)
-				begin_talk(l);
-			break;
-		case SC_LINK_PROXY:
-			on = talk(l);
-			break;
-		case SC_LINK_TLS:
-			on = shake(l, l->tls);
-			if (on)
-				begin_upgrade(l);
-			break;
-		case SC_LINK_UPGRADE:
-			upgrade(l);
-			on = false;
-			break;
-		default:
-			on = false;
-		}
-	}
-	sc_link_watch(l);
-}
-
-static void dialed(void *arg, int fd, const char *address, const struct sc_err *err)
-{
-	struct sc_link *l = arg;
-	struct sc_client *c = l->client;
-	int64_t alive_ms = (c->o.ping_ms > 0 ? c->o.ping_ms : 20000) +
-			   (c->o.pong_ms > 0 ? c->o.pong_ms : 20000);
-	unsigned limit_ms = alive_ms < INT_MAX ? (unsigned)alive_ms : INT_MAX;
-
-	sc_client_enter(c);
-	sc_dial_free(l->dial);
-	l->dial = NULL;
-	if (fd < 0) {
-		sc_link_fail(l, err);
-	} else {
-		l->fd = fd;
-		snprintf(l->address, sizeof(l->address), "%s", address);
-		/* Unanswered pings end the connection also while we do not read. Fails on a unix
-		 * socket. */
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof(limit_ms));
-		begin_proxy(l);
-		sc_link_advance(l);
-	}
-	sc_client_leave(c);
-}
-
-static int choose_proxy(struct sc_link *l, struct sc_err *err)
-{
-	const char *asked = l->client->o.proxy;
 	char at[300];
 	size_t n;
-	int rc;
+	int rc = sc_url_parse(url, &t->url, err);
 
-	if (l->url.socket)
-		rc = 0;
-	else
-		rc = asked ? sc_proxy_parse(asked, &l->proxy, err)
-			   : sc_proxy_from_env(&l->url, &l->proxy, err);
-	sc_url_where(&l->url, l->where, sizeof(l->where));
-	if (rc < 0 || l->proxy.kind == SC_PROXY_NONE)
+	if (rc < 0)
 		return rc;
-	sc_url_where(&l->proxy.url, at, sizeof(at));
-	n = strlen(l->where);
-	snprintf(l->where + n, sizeof(l->where) - n, " through proxy %s", at);
+	if (!t->url.socket)
+		rc = proxy ? sc_proxy_parse(proxy, &t->proxy, err)
+			   : sc_proxy_from_env(&t->url, &t->proxy, err);
+	sc_url_where(&t->url, t->where, sizeof(t->where));
+	if (rc < 0 || t->proxy.kind == SC_PROXY_NONE)
+		return rc;
+	sc_url_where(&t->proxy.url, at, sizeof(at));
+	n = strlen(t->where);
+	snprintf(t->where + n, sizeof(t->where) - n, " through proxy %s", at);
 	return 0;
 }
 
-void sc_link_begin(struct sc_link *l)
+int sc_transport_dial(struct sc_transport *t, struct sc_loop *loop, sc_dial_done *done, void *arg,
+		      struct sc_err *err)
 {
-	struct sc_client *c = l->client;
-	const struct sc_url *to = &l->url;
-	struct sc_err err;
-	int rc = sc_url_parse(c->o.url, &l->url, &err);
+	const struct sc_url *to = t->proxy.kind == SC_PROXY_NONE ? &t->url : &t->proxy.url;
 
+	return sc_dial_new(loop, to->host, to->port, to->socket, done, arg, &t->dial, err);
+}
+
+/* Enters the next state that applies to this URL and proxy. */
+static int next_step(struct sc_transport *t, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (t->state < SC_TRANSPORT_PROXY_TLS && t->proxy.url.tls) {
+		t->state = SC_TRANSPORT_PROXY_TLS;
+		rc = sc_tls_new(t->tls_context, t->proxy.url.host, t->fd, NULL, &t->proxy_tls, err);
+	} else if (t->state < SC_TRANSPORT_PROXY && t->proxy.kind != SC_PROXY_NONE) {
+		t->state = SC_TRANSPORT_PROXY;
+		rc = sc_proxy_begin(&t->talk, &t->proxy, t->url.host, t->url.port, err);
+	} else if (t->state < SC_TRANSPORT_TLS && t->url.tls) {
+		t->state = SC_TRANSPORT_TLS;
+		rc = sc_tls_new(t->tls_context, t->server_name ? t->server_name : t->url.host,
+				t->fd, t->proxy_tls, &t->tls, err);
+	} else {
+		t->state = SC_TRANSPORT_READY;
+	}
+	t->top = t->tls ? t->tls : t->proxy_tls;
+	return rc;
+}
+
+int sc_transport_start(struct sc_transport *t, int fd, struct sc_err *err)
+{
+	sc_transport_close(t);
+	t->fd = fd;
+	return next_step(t, err);
+}
+
+/* This and talk return 0 after progress, SC_TLS_READ or SC_TLS_WRITE, or a failure. */
+static int shake(struct sc_transport *t, struct sc_err *err)
+{
+	int rc = sc_tls_handshake(t->top, err);
+
+	t->read_wants_write = rc == SC_TLS_WRITE;
 	if (rc == 0)
-		rc = choose_proxy(l, &err);
-	if (rc == 0 && !c->tls && (l->url.tls || l->proxy.url.tls)) {
-		struct sc_tls_files files = { c->o.ca, c->o.cert, c->o.key, c->o.insecure };
+		return next_step(t, err);
+	if (rc != SC_TLS_READ && rc != SC_TLS_WRITE) {
+		t->final = sc_tls_untrusted(t->top);
+		sc_scheme_refused(t, err);
+	}
+	return rc;
+}
 
-		rc = sc_tls_context_new(&files, &c->tls, &err);
-	}
-	if (rc == 0) {
-		if (l->proxy.kind != SC_PROXY_NONE)
-			to = &l->proxy.url;
-		rc = sc_dial_new(c->loop, to->host, to->port, to->socket, dialed, l, &l->dial,
-				 &err);
-	}
-	if (rc < 0)
-		sc_link_fail(l, &err);
-	else
-		deadline(l, c->o.connect_ms);
+static int talk(struct sc_transport *t, struct sc_err *err)
+{
+	char in[PROXY_READ_BYTES];
+	size_t used = 0;
+	ssize_t n;
+	int rc;
+
+	if (sc_bytes_put(&t->out, t->talk.out.data, t->talk.out.len) < 0)
+		return sc_err_nomem(err, "cannot ask the proxy");
+	sc_bytes_wipe(&t->talk.out);
+	rc = sc_transport_flush(t, err);
+	n = rc < 0 ? rc : sc_transport_read(t, in, sizeof(in), err);
+	if (n == 0)
+		return sc_err_set(err, SC_E_UNAVAILABLE, "cannot open a WebSocket at",
+				  "the connection ended before the proxy's answer");
+	rc = n < 0 ? (int)n : sc_scheme_check(t, sc_span(in, (size_t)n), err);
+	if (rc == 0)
+		rc = sc_proxy_feed(&t->talk, in, (size_t)n, &used, err);
+	if (rc == 1 && used < (size_t)n)
+		return sc_err_set(err, SC_E_PROTOCOL, "cannot use the proxy",
+				  "it sent more than its answer");
+	return rc == 1 ? next_step(t, err) : rc;
+}
+
+int sc_transport_advance(struct sc_transport *t, struct sc_err *err)
+{
+	int rc = 0;
+
+	while (rc == 0 && t->state != SC_TRANSPORT_READY)
+		rc = t->state == SC_TRANSPORT_PROXY ? talk(t, err) : shake(t, err);
+	return rc == SC_TLS_READ || rc == SC_TLS_WRITE ? 0 : rc;
+}
+
+void sc_transport_timed_out(const struct sc_transport *t, int64_t limit_ms, struct sc_err *err)
+{
+	static const char *const steps[] = {
+		[SC_TRANSPORT_DIAL] = "to connect",
+		[SC_TRANSPORT_PROXY_TLS] = "for TLS with the proxy",
+		[SC_TRANSPORT_PROXY] = "for the proxy's answer",
+		[SC_TRANSPORT_TLS] = "for TLS",
+	};
+
+	sc_err_set(err, SC_E_TIMEOUT, "cannot connect to", "%lld ms were not enough %s",
+		   (long long)limit_ms, steps[t->state]);
+}
+
+void sc_transport_close(struct sc_transport *t)
+{
+	sc_dial_free(t->dial);
+	t->dial = NULL;
+	sc_close(&t->fd);
+}
+
+void sc_transport_done(struct sc_transport *t)
+{
+	sc_tls_free(t->tls);
+	sc_tls_free(t->proxy_tls);
+	sc_transport_close(t);
+	sc_proxy_talk_done(&t->talk);
+	sc_bytes_wipe(&t->out);
+	sc_proxy_done(&t->proxy);
+	sc_url_done(&t->url);
 }

@@ -65,15 +65,3 @@ TEST(random_bytes_are_safe)
 		free(text);
 	}
 }
-
-TEST(keys)
-{
-	char text[SC_HTTP_ACCEPT_TEXT];
-
-	CHECK(sc_http_accept(SC_SPAN("dGhlIHNhbXBsZSBub25jZQ=="), text));
-	CHECK_STR(text, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="); /* RFC 6455, 1.3 */
-	CHECK(!sc_http_accept(SC_SPAN("dGhlIHNhbXBsZSBub25jZQ="), text));
-	CHECK(!sc_http_accept(SC_SPAN("dGhlIHNhbXBsZSBub25jZQA="), text));
-	CHECK(!sc_http_accept(SC_SPAN("dGhlIHNhbXBsZ\nBub25jZQ=="), text));
-	CHECK(!sc_http_accept(sc_span(NULL, 0), text));
-}

@@ -1,52 +1,38 @@
 /*
  * Goal    frames become whole messages however they are cut; every breach of RFC 6455 has its close
  *         code.
- * Method  bytes written by hand, given at once and one by one; what we write is read back.
+ * Method  bytes written by hand, given to libwebsockets at once and one by one; what we write is
+ *         read back.
  */
 #include "net/ws/frame.h"
 
 #include "../../check.h"
+#include "base/utf8.h"
+#include "endpoint.h"
 
 static struct sc_err err;
 
-/* All messages as "t:TEXT;b:LEN;p:..;o:..;c:CODE:REASON;", and "!CODE" for a failure. */
+static struct sc_ws_pool *pool;
+static struct endpoint e;
+
+static void begin(bool masked, bool compress)
+{
+	CHECK_OK(sc_ws_pool_new(&pool, &err), &err);
+	endpoint_open(&e, pool, masked, (struct sc_ws_options){ 66000, compress });
+}
+
+static void end(void)
+{
+	endpoint_close(&e);
+	sc_ws_pool_free(pool);
+}
+
 static void show(const char *bytes, size_t len, size_t step, bool masked, bool compress, char *text,
 		 size_t size)
 {
-	struct sc_frame_reader r;
-	char copy[70000];
-	size_t at = 0, n = 0;
-
-	memcpy(copy, bytes, len);
-	text[0] = '\0';
-	sc_frame_reader_init(&r, masked, 66000);
-	r.may_compress = compress;
-	while (at < len) {
-		size_t part = len - at < step ? len - at : step, used;
-		struct sc_frame f;
-		int rc = sc_frame_read(&r, copy + at, part, &used, &f, &err);
-
-		at += used;
-		if (rc < 0) {
-			snprintf(text + n, size - n, "!%u", r.close_code);
-			break;
-		}
-		if (rc == 0)
-			continue;
-		if (f.kind == SC_FRAME_CLOSE)
-			n += (size_t)snprintf(text + n, size - n, "c:%u:%.*s;", f.close_code,
-					      (int)f.payload.len, f.payload.data);
-		else if (f.kind == SC_FRAME_BINARY)
-			n += (size_t)snprintf(text + n, size - n, "b:%zu;", f.payload.len);
-		else
-			n += (size_t)snprintf(text + n, size - n, "%c:%.*s;",
-					      f.compressed              ? 'z'
-					      : f.kind == SC_FRAME_TEXT ? 't'
-					      : f.kind == SC_FRAME_PING ? 'p'
-									: 'o',
-					      (int)f.payload.len, f.payload.data);
-	}
-	sc_frame_reader_done(&r);
+	begin(masked, compress);
+	snprintf(text, size, "%s", endpoint_feed(&e, sc_span(bytes, len), step));
+	end();
 }
 
 static void check_bytes(const char *bytes, size_t len, bool masked, bool compress, const char *want)
@@ -119,8 +105,11 @@ TEST(breaches)
 
 TEST(compression_is_only_for_those_who_agreed)
 {
-	check_bytes("\xc1\x02xy\x81\x01z", 7, false, true, "z:xy;t:z;");
-	check_bytes("\x41\x01x\x80\x01y", 6, false, true, "z:xy;");
+	SKIP_UNLESS(sc_ws_can_compress());
+	/* RFC 7692, 7.2.3.1 */
+	check_bytes("\xc1\x07\xf2\x48\xcd\xc9\xc9\x07\x00\x81\x01z", 12, false, true,
+		    "t:Hello;t:z;");
+	check_bytes("\x41\x03\xf2\x48\xcd\x80\x04\xc9\xc9\x07\x00", 11, false, true, "t:Hello;");
 	check_bytes("\x41\x01x\xc0\x01y", 6, false, true, "!1002");
 	check_bytes("\xc9\x00", 2, false, true, "!1002");
 }
@@ -140,16 +129,11 @@ TEST(the_largest_message_is_whole_and_one_more_is_refused)
 
 TEST(a_refused_reader_stays_refused)
 {
-	struct sc_frame_reader r;
-	struct sc_frame f;
-	char bad[] = "\x83\x00", good[] = "\x81\x00";
-	size_t used;
-
-	sc_frame_reader_init(&r, false, 100);
-	CHECK(sc_frame_read(&r, bad, 2, &used, &f, &err) < 0);
-	CHECK(sc_frame_read(&r, good, 2, &used, &f, &err) < 0);
-	CHECK_INT(r.close_code, 1002);
-	sc_frame_reader_done(&r);
+	begin(false, false);
+	endpoint_feed(&e, SC_SPAN("\x83\x00\x81\x00"), 2);
+	CHECK_SPAN(e.log, "!1002");
+	CHECK(e.failed);
+	end();
 }
 
 TEST(what_is_written_is_read_back)
@@ -158,23 +142,22 @@ TEST(what_is_written_is_read_back)
 
 	for (size_t i = 0; i < 2 * sizeof(sizes) / sizeof(*sizes); i++) {
 		static char payload[66000];
-		struct sc_frame_reader r;
 		struct sc_bytes out;
-		struct sc_frame f;
-		size_t used, len = sizes[i / 2];
+		struct sc_ws_event f;
+		size_t len = sizes[i / 2];
 
 		for (size_t k = 0; k < len; k++)
 			payload[k] = (char)(k * 7);
 		sc_bytes_init(&out, 100000);
-		sc_frame_reader_init(&r, i & 1, 66000);
+		begin(i & 1, false);
 		CHECK_INT(sc_frame_put(&out, SC_FRAME_BINARY, true, false, i & 1,
 				       sc_span(payload, len)),
 			  0);
-		CHECK_INT(sc_frame_read(&r, out.data, out.len, &used, &f, &err), 1);
-		CHECK_INT(used, out.len);
-		CHECK_INT(f.payload.len, len);
-		CHECK(!len || !memcmp(f.payload.data, payload, len));
-		sc_frame_reader_done(&r);
+		sc_ws_feed(e.ws, sc_bytes_span(&out));
+		CHECK_INT(sc_ws_next(e.ws, &f, &err), 1);
+		CHECK_INT(f.data.len, len);
+		CHECK(!len || !memcmp(f.data.data, payload, len));
+		end();
 		sc_bytes_done(&out);
 	}
 }
@@ -234,7 +217,7 @@ TEST(utf8_is_judged_as_defined)
 		memset(text, 'x', sizeof(text));
 		for (size_t i = 0, rest = all; i < 4; i++, rest /= n)
 			text[at + i] = bytes[rest % n];
-		if (sc_frame_utf8((char *)text, len) != slow_utf8(text, len))
+		if (sc_utf8_valid(sc_span((char *)text, len)) != slow_utf8(text, len))
 			FAIL("%02x %02x %02x %02x at %zu", text[at], text[at + 1], text[at + 2],
 			     text[at + 3], at);
 	}
@@ -244,21 +227,19 @@ TEST(many_small_frames_are_all_read)
 {
 	enum { FRAMES = 2000, TIMES = 500 };
 	static char bytes[FRAMES * 102];
-	struct sc_frame_reader r;
+	struct sc_ws_event f;
 	uint64_t got = 0;
 
 	for (size_t i = 0; i < FRAMES; i++) {
 		memset(bytes + i * 102, 'a', 102);
 		memcpy(bytes + i * 102, "\x81\x64", 2);
 	}
-	sc_frame_reader_init(&r, false, 1000);
-	for (int t = 0; t < TIMES; t++)
-		for (size_t at = 0, used; at < sizeof(bytes); at += used) {
-			struct sc_frame f;
-
-			got += (uint64_t)sc_frame_read(&r, bytes + at, sizeof(bytes) - at, &used,
-						       &f, &err);
-		}
-	sc_frame_reader_done(&r);
+	begin(false, false);
+	for (int t = 0; t < TIMES; t++) {
+		sc_ws_feed(e.ws, sc_span(bytes, sizeof(bytes)));
+		while (sc_ws_next(e.ws, &f, &err) > 0)
+			got++;
+	}
+	end();
 	CHECK_INT(got, (int64_t)FRAMES * TIMES);
 }

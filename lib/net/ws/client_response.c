@@ -1,0 +1,139 @@
+/* net/ws/client_response.c: the server's response to the upgrade. libwebsockets sees only a 101, so
+ * the status, headers and body of a refusal are available for the error and the retry policy. */
+#include <ctype.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "net/http/client/httphead.h"
+#include "net/ws/client_internal.h"
+
+enum { READS_A_TURN = 16, HEAD_MAX = 16384 };
+
+static int refuse(struct sc_err *err, const char *reason)
+{
+	return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at", "%s", reason);
+}
+
+/* The start of what a server says to a refusal, when it is plain words. */
+static size_t body_words(struct sc_span body, char *ret_text, size_t size)
+{
+	size_t n = 0;
+
+	while (body.len && isspace((unsigned char)body.data[0]))
+		body = sc_span(body.data + 1, body.len - 1);
+	if (body.len && body.data[0] != '<')
+		while (n < body.len && n < size - 1 && (unsigned char)body.data[n] >= ' ' &&
+		       body.data[n] < 0x7f)
+			n++;
+	if (n)
+		memcpy(ret_text, body.data, n);
+	ret_text[n] = '\0';
+	return n;
+}
+
+static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
+		   struct sc_err *err)
+{
+	char words[100] = "";
+	struct sc_span location;
+	int code = head->status == 401 || head->status == 403 || head->status == 407 ? SC_E_NOAUTH
+		   : head->status == 404 || head->status == 410                      ? SC_E_NOLOG
+		   : head->status < 300                                              ? SC_E_PROTOCOL
+					: SC_E_UNAVAILABLE;
+	bool said = !sc_httphead_has(head, "Transfer-Encoding", "chunked") &&
+		    body_words(body, words, sizeof(words)) > 0;
+
+	l->status = head->status;
+	l->refusal_fields = head->fields;
+	l->retry_after_ms = sc_httphead_retry_ms(head, sc_wall_us());
+	sc_err_set(err, code, "cannot open a WebSocket at", "the server answered %d%s%.*s%s%s%s",
+		   head->status, head->reason.len ? " " : "",
+		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
+		   said ? " ('" : "", words, said ? "')" : "");
+	sc_err_field_int(err, "http_status", head->status);
+	if (l->retry_after_ms >= 0)
+		sc_err_field_int(err, "retry_after_ms", l->retry_after_ms);
+	if (code == SC_E_NOAUTH)
+		sc_err_next(err, "check the token, user or certificate");
+	else if (head->status == 404)
+		sc_err_next(err, "check the path of the URL");
+	else if (head->status >= 300 && head->status < 400 &&
+		 sc_httphead_find(head, "Location", 0, &location))
+		sc_err_next(err, "it redirects to %.*s: use that",
+			    (int)(location.len < 180 ? location.len : 180), location.data);
+	return code;
+}
+
+static bool offered(const char *list, struct sc_span one)
+{
+	while (list && *list) {
+		size_t n;
+
+		list += strspn(list, ", \t");
+		n = strcspn(list, ", \t");
+		if (n == one.len && !memcmp(list, one.data, n))
+			return true;
+		list += n;
+	}
+	return false;
+}
+
+static int judge(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
+		 struct sc_err *err)
+{
+	struct sc_span value, accept = SC_SPAN(""), extension = SC_SPAN("");
+
+	if (head->status != 101)
+		return refused(l, head, body, err);
+	if (!sc_httphead_has(head, "Upgrade", "websocket") ||
+	    !sc_httphead_has(head, "Connection", "upgrade"))
+		return refuse(err, "the server's answer 101 is not for a WebSocket");
+	if (sc_httphead_find(head, "Sec-WebSocket-Protocol", 0, &value) && value.len) {
+		if (l->client->o.subprotocol && !offered(l->client->o.subprotocol, value))
+			return refuse(err, "the server chose a subprotocol that was not offered");
+		snprintf(l->subprotocol, sizeof(l->subprotocol), "%.*s",
+			 (int)(value.len < 100 ? value.len : 100), value.data);
+	}
+	(void)sc_httphead_find(head, "Sec-WebSocket-Accept", 0, &accept);
+	(void)sc_httphead_find(head, "Sec-WebSocket-Extensions", 0, &extension);
+	l->compressed = extension.len > 0;
+	if (l->compressed && (memchr(extension.data, ',', extension.len) ||
+			      sc_httphead_find(head, "Sec-WebSocket-Extensions", 1, &value)))
+		return refuse(err, "the server chose an extension that was not offered");
+	return sc_ws_confirm(l->ws, accept, extension, err);
+}
+
+int sc_link_read_upgrade(struct sc_link *l, struct sc_span *ret_headers, struct sc_err *err)
+{
+	char *buffer = l->client->in;
+
+	for (int reads = 0;;) {
+		struct sc_httphead head;
+		int64_t n = sc_scheme_check(&l->net, l->in, err);
+
+		if (n < 0 ||
+		    (n = sc_httphead_parse(l->in.data, l->in.len, HEAD_MAX, &head, err)) < 0)
+			return (int)n;
+		if (n > 0) {
+			l->in = sc_span_skip(l->in, (size_t)n);
+			if (head.status < 200 && head.status != 101)
+				continue; /* 100 and 103 precede the response */
+			*ret_headers = head.fields;
+			n = judge(l, &head, l->in, err);
+			return n < 0 ? (int)n : 1;
+		}
+		if (reads++ == READS_A_TURN) { /* a server may send 100 and 103 without end */
+			sc_task_queue(l->client->loop, &l->again);
+			return 0;
+		}
+		l->in.data = memmove(buffer, l->in.data, l->in.len);
+		n = sc_transport_read(&l->net, buffer + l->in.len, SC_CLIENT_READ_SIZE - l->in.len,
+				      err);
+		if (n == 0)
+			return sc_err_set(err, SC_E_UNAVAILABLE, "cannot open a WebSocket at",
+					  "the connection ended before the answer to the upgrade");
+		if (n < 0)
+			return n == SC_TLS_READ || n == SC_TLS_WRITE ? 0 : (int)n;
+		l->in.len += (size_t)n;
+	}
+}

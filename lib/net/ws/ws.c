@@ -1,0 +1,504 @@
+/*
+ * net/ws/ws.c: the only file that calls libwebsockets (lws).
+ *
+ * lws accepts input only from a descriptor. It gets one end of a Unix socket pair, the bridge, which
+ * is filled, serviced with lws_service_fd and drained within one call, so it is empty between calls.
+ * Neither the event loop nor the timers of lws ever run.
+ *
+ * A client has a bridge of its own. A server's connections share one, which saves two descriptors
+ * each: lws knows a connection by the number of its socket, and while lws runs, that number refers
+ * to the bridge (see enter). tests/unit/net/ws/ws_test.c pins what this file assumes about lws.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libwebsockets.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/un.h>
+
+#include "base/file.h"
+#include "net/ws/ws_internal.h"
+
+#define EXTENSION_HEADER "Sec-WebSocket-Extensions: permessage-deflate\r\n"
+#define UPGRADE_HEADERS "Upgrade: websocket\r\nConnection: Upgrade\r\n"
+
+enum {
+	/* The size of one read by lws, and of a buffer that it allocates for each connection. */
+	SERVER_READ_BYTES = 1024,
+	CLIENT_READ_BYTES = 65536,
+	/* Left to itself, lws sizes its tables by RLIMIT_NOFILE and scans them at every close. With
+	 * a fixed size it searches them linearly. Several small contexts avoid both costs. */
+	CONTEXT_CONNECTIONS = 256,
+	HANDSHAKE_BYTES = 1024,
+};
+
+/* One lws context and its bridge. A server's pool is a list of these. */
+struct sc_ws_pool {
+	struct sc_ws_pool *prev, *next;
+	struct lws_context *context;
+	struct lws_vhost *vhost;
+	struct lws_protocols protocols[2];
+	size_t count;
+	struct sc_ws *current; /* the connection that lws is running for */
+	int outer;             /* our end of the bridge */
+	int inner, parked;     /* server: the other end; the socket that has lent its number */
+	struct sc_inflate *inflate;
+};
+
+static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in,
+		    size_t len)
+{
+	struct sc_ws_pool *pool = wsi ? lws_context_user(lws_get_context(wsi)) : NULL;
+	struct sc_ws *w = pool ? pool->current : NULL;
+
+	(void)user;
+	if (!w)
+		return 0;
+	switch (reason) {
+	case LWS_CALLBACK_CLIENT_CONFIRM_EXTENSION_SUPPORTED:
+		return !w->options.compress;
+	case LWS_CALLBACK_ESTABLISHED:
+		/* With a Close prepared, lws waits after a fault instead of closing the descriptor. */
+		lws_close_reason(wsi, LWS_CLOSE_STATUS_PROTOCOL_ERR, NULL, 0);
+		w->established = true;
+		break;
+	case LWS_CALLBACK_CLIENT_ESTABLISHED:
+		w->established = true;
+		break;
+	case LWS_CALLBACK_RECEIVE:
+	case LWS_CALLBACK_CLIENT_RECEIVE:
+		w->received = true;
+		sc_ws_queue_piece(w, lws_frame_is_binary(wsi) ? SC_FRAME_BINARY : SC_FRAME_TEXT,
+				  lws_get_reserved_bits(wsi) & SC_FRAME_RSV1,
+				  lws_is_final_fragment(wsi), sc_span(in, len));
+		break;
+	case LWS_CALLBACK_RECEIVE_PONG:
+	case LWS_CALLBACK_CLIENT_RECEIVE_PONG:
+		if (len)
+			sc_ws_queue(w, SC_FRAME_PONG, sc_span(in, len));
+		break;
+	case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
+		sc_ws_queue_close(w, sc_ws_screen_close_code(w), sc_span(in, len));
+		return -1; /* the caller replies once it has handled the earlier events */
+	case LWS_CALLBACK_WSI_DESTROY:
+		w->wsi = NULL;
+		break;
+	default:
+		break;
+	}
+	return 0;
+}
+
+#ifdef LWS_WITHOUT_EXTENSIONS
+#pragma message "libwebsockets was built without extensions: WebSocket compression is disabled"
+static const struct lws_extension *const extensions = NULL;
+#else
+/* Only makes lws accept RSV1. Its own permessage-deflate aborts or hangs on valid input (4.1.6). */
+static int pass_through(struct lws_context *context, const struct lws_extension *extension,
+			struct lws *wsi, enum lws_extension_callback_reasons reason, void *user,
+			void *in, size_t len)
+{
+	(void)context, (void)extension, (void)wsi, (void)reason, (void)user, (void)in, (void)len;
+	return 0;
+}
+
+static const struct lws_extension *const extensions = (const struct lws_extension[]){
+	{ "permessage-deflate", pass_through, SC_DEFLATE_OFFER },
+	{ 0 },
+};
+#endif
+
+bool sc_ws_can_compress(void)
+{
+	return extensions;
+}
+
+/* Creating and destroying a context changes process-wide state. */
+static pthread_mutex_t context_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
+{
+	static const lws_retry_bo_t no_keepalive;
+	struct sc_ws_pool *p = sc_calloc(1, sizeof(*p));
+	struct lws_context_creation_info info = {
+		.port = CONTEXT_PORT_NO_LISTEN_SERVER,
+		.options = LWS_SERVER_OPTION_EXPLICIT_VHOSTS,
+		.extensions = extensions,
+		.uid = -1,
+		.gid = -1,
+		.user = p,
+		.fd_limit_per_thread = connections + 4, /* lws needs a few entries itself */
+		.pt_serv_buf_size = MAX(read_bytes, 4096),
+		.retry_and_idle_policy = &no_keepalive,
+		.http_proxy_address = "", /* or lws reads $http_proxy */
+	};
+	struct sigaction sigpipe;
+
+	if (!p)
+		return NULL;
+	p->outer = p->inner = p->parked = -1;
+	p->protocols[0] = (struct lws_protocols){ .name = "",
+						  .callback = on_event,
+						  .rx_buffer_size = read_bytes };
+	info.protocols = p->protocols;
+	pthread_mutex_lock(&context_lock);
+	lws_set_log_level(0, NULL);
+	sigaction(SIGPIPE, NULL, &sigpipe); /* lws sets it to SIG_IGN */
+	p->context = lws_create_context(&info);
+	sigaction(SIGPIPE, &sigpipe, NULL);
+	p->vhost = p->context ? lws_create_vhost(p->context, &info) : NULL;
+	pthread_mutex_unlock(&context_lock);
+	if (p->vhost)
+		return p;
+	sc_ws_pool_free(p);
+	return NULL;
+}
+
+static int setup_failed(struct sc_err *err)
+{
+	sc_err_sys(err, SC_E_IO, errno ? errno : ENOMEM, "cannot set up libwebsockets");
+	return SC_E_IO;
+}
+
+/* Creates a server's bridge, or replaces one that lws may have shut down. */
+static bool open_bridge(struct sc_ws_pool *p)
+{
+	int ends[2];
+
+	sc_close(&p->outer);
+	sc_close(&p->inner);
+	sc_close(&p->parked);
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) < 0)
+		return false;
+	p->outer = ends[0];
+	p->inner = ends[1];
+	p->parked = fcntl(p->inner, F_DUPFD_CLOEXEC, 0);
+	return p->parked >= 0;
+}
+
+int sc_ws_pool_new(struct sc_ws_pool **ret_pool, struct sc_err *err)
+{
+	struct sc_ws_pool *p = context_new(CONTEXT_CONNECTIONS, SERVER_READ_BYTES);
+
+	if (!p || !open_bridge(p)) {
+		int rc = setup_failed(err);
+
+		sc_ws_pool_free(p);
+		return rc;
+	}
+	*ret_pool = p;
+	return 0;
+}
+
+void sc_ws_pool_free(struct sc_ws_pool *p)
+{
+	if (!p)
+		return;
+	if (p->prev)
+		p->prev->next = p->next;
+	if (p->next)
+		p->next->prev = p->prev;
+	pthread_mutex_lock(&context_lock);
+	if (p->context)
+		lws_context_destroy(p->context);
+	pthread_mutex_unlock(&context_lock);
+	sc_close(&p->outer);
+	sc_close(&p->inner);
+	sc_close(&p->parked);
+	sc_inflate_free(p->inflate);
+	free(p);
+}
+
+/* Prepares for lws to run. dup3 is atomic, so no other thread can take the number, and the socket
+ * stays in its epoll set because it stays open. */
+static bool enter(struct sc_ws *w)
+{
+	struct sc_ws_pool *p = w->pool;
+
+	if (w->socket && p->parked < 0 && !open_bridge(p))
+		return false;
+	if (w->socket && (dup3(*w->socket, p->parked, O_CLOEXEC) < 0 ||
+			  dup3(p->inner, *w->socket, O_CLOEXEC) < 0))
+		return false;
+	p->current = w;
+	return true;
+}
+
+static void leave(struct sc_ws *w)
+{
+	struct sc_ws_pool *p = w->pool;
+
+	p->current = NULL;
+	if (w->socket && w->wsi) {
+		(void)dup3(p->parked, *w->socket, O_CLOEXEC);
+	} else if (w->socket) {
+		*w->socket = -1;
+		sc_close(&p->parked);
+	}
+}
+
+/* False if lws has given up on the connection. */
+static bool service(struct sc_ws *w, short events)
+{
+	struct lws_pollfd ready = { lws_get_socket_fd(w->wsi), events, events };
+
+	return lws_service_fd(w->pool->context, &ready) == 0 && w->wsi;
+}
+
+/* Removes input that lws left in a shared bridge, where the next connection would read it. */
+static bool purge(const struct sc_ws_pool *p)
+{
+	char unread[16384];
+	bool found = false;
+
+	while (p->inner >= 0 && recv(p->inner, unread, sizeof(unread), 0) > 0)
+		found = true;
+	return found;
+}
+
+static void parse(struct sc_ws *w, struct sc_span input)
+{
+	ssize_t read_bytes = w->client ? CLIENT_READ_BYTES : SERVER_READ_BYTES;
+
+	while (input.len && !w->ended) {
+		ssize_t sent = send(w->pool->outer, input.data, input.len, MSG_NOSIGNAL);
+
+		if (sent <= 0) {
+			sc_ws_queue_fault(w, 1011, NULL);
+			return;
+		}
+		w->received = false;
+		for (ssize_t left = sent; left > 0 && !w->ended; left -= read_bytes)
+			if (!service(w, POLLIN))
+				sc_ws_queue_fault(w, 1002,
+						  "its opcode, length, reserved bits or "
+						  "fragmentation is invalid");
+		/* For short input a callback proves that it was read, which saves a system call. */
+		if ((sent > read_bytes || !w->received) && purge(w->pool))
+			sc_ws_queue_fault(w, 1011, NULL);
+		input = sc_span_skip(input, (size_t)sent);
+	}
+}
+
+/* What lws has written, NUL-terminated. */
+static struct sc_span take_output(const struct sc_ws *w, char buffer[HANDSHAKE_BYTES])
+{
+	ssize_t len = recv(w->pool->outer, buffer, HANDSHAKE_BYTES - 1, 0);
+
+	buffer[MAX(len, 0)] = '\0';
+	return sc_span(buffer, (size_t)MAX(len, 0));
+}
+
+static void queue_pong(struct sc_ws *w)
+{
+	char frame[HANDSHAKE_BYTES];
+
+	if (w->ended)
+		return;
+	if (!service(w, POLLOUT) || lws_partial_buffered(w->wsi))
+		sc_ws_queue_fault(w, 1011, NULL);
+	sc_ws_queue(w, SC_FRAME_PING, take_output(w, frame));
+}
+
+void sc_ws_feed(struct sc_ws *w, struct sc_span input)
+{
+	struct sc_ws_plan plan;
+	size_t at = 0;
+
+	if (w->ended || input.len == 0)
+		return;
+	if (!enter(w)) {
+		sc_ws_queue_fault(w, 1011, NULL);
+		return;
+	}
+	sc_ws_screen(w, input, &plan);
+	for (size_t i = 0; i < plan.ping_count; i++) {
+		parse(w, sc_span(input.data + at, plan.ping_ends[i] - at));
+		queue_pong(w);
+		at = plan.ping_ends[i];
+	}
+	parse(w, sc_span(input.data + at, plan.len - at));
+	leave(w);
+	if (plan.empty_pong)
+		sc_ws_queue(w, SC_FRAME_PONG, SC_SPAN(""));
+	if (plan.fault_code)
+		sc_ws_queue_fault(w, plan.fault_code, plan.fault_reason);
+}
+
+static struct sc_ws *connection_new(struct sc_ws_options options, int *socket)
+{
+	struct sc_ws *w = sc_calloc(1, sizeof(*w));
+
+	if (!w)
+		return NULL;
+	w->options.message_max_bytes = MIN(options.message_max_bytes, SIZE_MAX / 4);
+	w->options.compress = options.compress && sc_ws_can_compress();
+	w->socket = socket;
+	w->client = !socket;
+	sc_bytes_init(&w->queue, SIZE_MAX / 2);
+	return w;
+}
+
+/* Places W in the first context that has space, or in a new one. */
+static bool join(struct sc_ws *w, struct sc_ws_pool *p)
+{
+	w->inflate = &p->inflate;
+	for (; p->count == CONTEXT_CONNECTIONS; p = p->next) {
+		if (!p->next && sc_ws_pool_new(&p->next, NULL) < 0)
+			return false;
+		p->next->prev = p;
+	}
+	w->pool = p;
+	p->count++;
+	return true;
+}
+
+static int handshake_failed(struct sc_ws *w, struct sc_err *err)
+{
+	int rc = setup_failed(err);
+
+	sc_ws_free(w);
+	return rc;
+}
+
+bool sc_ws_key_valid(struct sc_span key)
+{
+	size_t n = 0;
+
+	while (n < key.len && (isalnum((unsigned char)key.data[n]) || memchr("+/", key.data[n], 2)))
+		n++;
+	return n == 22 && sc_span_is(sc_span_skip(key, n), "=="); /* 16 bytes in base64 */
+}
+
+int sc_ws_accept(struct sc_ws_pool *pool, int *socket, struct sc_span key,
+		 struct sc_ws_options options, struct sc_bytes *out, struct sc_ws **ret_ws,
+		 struct sc_err *err)
+{
+	struct sc_ws *w = connection_new(options, socket);
+	char text[HANDSHAKE_BYTES];
+	const char *accept;
+
+	if (!w || !join(w, pool) || !enter(w))
+		return handshake_failed(w, err);
+	/* The caller has handled the real request. lws would decode and judge it differently. */
+	snprintf(text, sizeof(text),
+		 "GET / HTTP/1.1\r\nHost: sc\r\n" UPGRADE_HEADERS
+		 "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %.*s\r\n%s\r\n",
+		 (int)key.len, key.data, w->options.compress ? EXTENSION_HEADER : "");
+	w->wsi = lws_adopt_socket_vhost_readbuf(w->pool->vhost, *socket, text, strlen(text));
+	accept = strstr(take_output(w, text).data, "Sec-WebSocket-Accept:");
+	leave(w);
+	if (!w->wsi || !w->established || !accept ||
+	    sc_bytes_putf(out, "HTTP/1.1 101 Switching Protocols\r\n" UPGRADE_HEADERS "%.*s\r\n",
+			  (int)strcspn(accept, "\r"), accept) < 0)
+		return handshake_failed(w, err);
+	*ret_ws = w;
+	return 0;
+}
+
+/* Other processes can connect to an abstract socket too. */
+static int accept_self(int listener)
+{
+	for (;;) {
+		int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		struct ucred peer;
+		socklen_t len = sizeof(peer);
+
+		if (fd < 0 || (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 &&
+			       peer.pid == getpid()))
+			return fd;
+		close(fd);
+	}
+}
+
+/* lws cannot adopt a client's socket, so it connects to a listener that exists during this call. */
+static bool connect_bridge(struct sc_ws *w)
+{
+	struct sc_ws_pool *p = w->pool;
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	socklen_t len = sizeof(address);
+	char name[16];
+	struct lws_client_connect_info info = {
+		.context = p->context, .vhost = p->vhost, .address = name, .host = "sc", .path = "/"
+	};
+	int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	/* Without a name, bind picks an abstract one of five characters: unix(7), "Autobind". */
+	if (listener >= 0 &&
+	    bind(listener, (struct sockaddr *)&address, sizeof(sa_family_t)) == 0 &&
+	    listen(listener, SOMAXCONN) == 0 &&
+	    getsockname(listener, (struct sockaddr *)&address, &len) == 0 && enter(w)) {
+		snprintf(name, sizeof(name), "+@%.5s", address.sun_path + 1);
+		w->wsi = lws_client_connect_via_info(&info);
+		p->outer = w->wsi ? accept_self(listener) : -1;
+		leave(w);
+	}
+	sc_close(&listener);
+	return p->outer >= 0;
+}
+
+int sc_ws_connect(struct sc_ws_options options, struct sc_bytes *out, struct sc_ws **ret_ws,
+		  struct sc_err *err)
+{
+	struct sc_ws *w = connection_new(options, NULL);
+	struct sc_ws_pool *p = w ? context_new(1, CLIENT_READ_BYTES) : NULL;
+	char text[HANDSHAKE_BYTES];
+	const char *headers;
+
+	if (!p || !join(w, p) || !connect_bridge(w))
+		return handshake_failed(w, err);
+	headers = strstr(take_output(w, text).data, "Upgrade:");
+	if (!headers || sc_bytes_puts(out, headers) < 0)
+		return handshake_failed(w, err);
+	*ret_ws = w;
+	return 0;
+}
+
+int sc_ws_confirm(struct sc_ws *w, struct sc_span accept, struct sc_span extension,
+		  struct sc_err *err)
+{
+	char text[HANDSHAKE_BYTES];
+
+	if (extension.len && !w->options.compress)
+		return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at",
+				  "the server chose an extension that was not offered");
+	if (extension.len && sc_inflate_agree(extension, &w->takeover, err) < 0)
+		return SC_E_PROTOCOL;
+	w->options.compress = extension.len > 0;
+	snprintf(text, sizeof(text),
+		 "HTTP/1.1 101 OK\r\n" UPGRADE_HEADERS "Sec-WebSocket-Accept: %.*s\r\n%s\r\n",
+		 (int)MIN(accept.len, 64), accept.data, extension.len ? EXTENSION_HEADER : "");
+	(void)enter(w);
+	parse(w, sc_span_str(text));
+	leave(w);
+	if (!w->established)
+		return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at",
+				  "the server's Sec-WebSocket-Accept does not fit our key");
+	return 0;
+}
+
+void sc_ws_free(struct sc_ws *w)
+{
+	struct sc_ws_pool *p = w ? w->pool : NULL;
+
+	if (!w)
+		return;
+	sc_ws_stop(w);
+	if (p && w->wsi) {
+		p->current = w;
+		if (service(w, POLLHUP | POLLERR)) /* 4.3 may leave the rest to a timer */
+			lws_set_timeout(w->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC);
+		p->current = NULL;
+		if (w->socket)
+			*w->socket = -1;
+	}
+	if (p && p->parked >= 0) /* it may be the last reference to the socket */
+		(void)dup3(p->inner, p->parked, O_CLOEXEC);
+	if (p && --p->count == 0 && (w->client || p->prev))
+		sc_ws_pool_free(p);
+	free(w);
+}
