@@ -22,15 +22,18 @@ _sc_streams() {
 	done
 	case $verb in
 	serve)
-		options='-l --listen --ready-fd --prefix --cert --key --client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		-l | --listen) kind=none ;;
 		--ready-fd) kind=none ;;
 		--prefix) kind=none ;;
 		--cert) kind=files ;;
+		--tls-cert) kind=files ;;
 		--key) kind=files ;;
+		--tls-key) kind=files ;;
 		--client-ca) kind=files ;;
+		--tls-client-ca) kind=files ;;
 		-T | --token-file) kind=files ;;
 		--cors) kind=none ;;
 		--host) kind=none ;;
@@ -82,7 +85,7 @@ _sc_streams() {
 		esac
 		;;
 	*)
-		options='-l --listen --ready-fd --prefix --cert --key --client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		verbs='help serve ls trim seal verify'
 		paths=1
 		case $prev in
@@ -90,8 +93,11 @@ _sc_streams() {
 		--ready-fd) kind=none ;;
 		--prefix) kind=none ;;
 		--cert) kind=files ;;
+		--tls-cert) kind=files ;;
 		--key) kind=files ;;
+		--tls-key) kind=files ;;
 		--client-ca) kind=files ;;
+		--tls-client-ca) kind=files ;;
 		-T | --token-file) kind=files ;;
 		--cors) kind=none ;;
 		--host) kind=none ;;

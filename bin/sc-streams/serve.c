@@ -24,7 +24,7 @@ const struct sc_opt serve_options[] = {
 	  .into = offsetof(struct serve_opts, prefix),
 	  .standard = "/v1/stream/",
 	  .help = "the path under which streams are" },
-	SC_PORT_TLS_OPTIONS(struct serve_opts, port, "", "clients"),
+	SC_PORT_CERT_OPTIONS(struct serve_opts, port, "clients"),
 	SC_OPT_GROUP("Who may come"),
 	SC_PORT_TOKEN_OPTION(struct serve_opts, port,
 			     ": one a line, with read, write, admin or all in front"),

@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/file.h"
+#include "base/jsonw.h"
 
 static const char tried[] = "cannot listen on";
 
@@ -322,22 +323,23 @@ void sc_listen_done(struct sc_listen_list *list)
 static int put_ready(const struct sc_listen_list *list, struct sc_span members,
 		     struct sc_bytes *out)
 {
-	int port = 0, rc;
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	int port = 0;
 
 	for (size_t i = 0; i < list->count && !port; i++)
 		port = list->sockets[i].port;
-	rc = sc_bytes_putf(out, "{\"event\":\"ready\",\"pid\":%ld,\"port\":%d,\"addresses\":[",
-			   (long)getpid(), port);
-	for (size_t i = 0; rc == 0 && i < list->count; i++) {
-		rc = i ? sc_bytes_putc(out, ',') : 0;
-		if (rc == 0)
-			rc = sc_bytes_put_json(out, sc_span_str(list->sockets[i].name));
-	}
-	if (rc == 0)
-		rc = sc_bytes_putc(out, ']');
-	if (rc == 0)
-		rc = sc_bytes_put(out, members.data, members.len);
-	return rc < 0 ? rc : sc_bytes_puts(out, "}\n");
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "event", "ready");
+	sc_jsonw_i64(&w, "pid", getpid());
+	sc_jsonw_i64(&w, "port", port);
+	sc_jsonw_array(&w, "addresses");
+	for (size_t i = 0; i < list->count; i++)
+		sc_jsonw_str(&w, NULL, list->sockets[i].name);
+	sc_jsonw_end(&w);
+	members = sc_span_skip(members, sc_span_starts(members, SC_SPAN(",")));
+	if (members.len)
+		sc_jsonw_raw(&w, NULL, members);
+	return sc_jsonw_finish_line(&w);
 }
 
 int sc_listen_tell(const struct sc_listen_list *list, struct sc_span members, const char *about,

@@ -188,12 +188,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(&conn, 0, sizeof(conn));
 	conn.shard = &shard;
 	sc_ds_answer_init(&conn.call.answer);
-	sc_bytes_init(&conn.text, size);
+	sc_bytes_init(&conn.net.head, size);
 	sc_bytes_init(&conn.scratch, size + 1);
 	/* of its own, so that the sanitizer sees a byte too far */
-	if (sc_bytes_put(&conn.text, data, len) < 0)
+	if (sc_bytes_put(&conn.net.head, data, len) < 0)
 		abort();
-	if (sc_http_parse(conn.text.data, len, &head) == 0) {
+	if (sc_http_parse(conn.net.head.data, len, &head) == 0) {
+		sc_http_read_framing(&conn.net.exchange, &head);
 		sc_ds_conn_head(&conn, &head);
 		if ((conn.route == SC_DS_ROUTE_REFUSED) != (conn.call.answer.status >= 400))
 			abort();
@@ -204,7 +205,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		else
 			decide(&conn, body);
 	}
-	sc_bytes_done(&conn.text);
+	sc_bytes_done(&conn.net.head);
 	sc_bytes_done(&conn.scratch);
 	sc_ds_answer_done(&conn.call.answer);
 	return 0;

@@ -125,6 +125,15 @@ def health_is_answered(p):
     r = p.at("/health").get()
     check(0 < len(r.body) < 200 and r.get("Content-Type").startswith("text/plain"), r)
     p.at("/health").head()
+    check(p.at("/healthz").get().body == r.body, "/healthz")
+
+
+@test(ours=True, options=["--prefix", "/"])
+def healthz_is_a_stream_under_the_root_prefix(p):
+    s = p.at("/healthz")
+    s.put({"Content-Type": "text/plain"}, b"x")
+    check(s.all() == b"x", s.all())
+    check(p.at("/health").get().body == b"ok\n", "/health")
 
 
 @test(ours=True, options=[])

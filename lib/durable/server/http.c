@@ -1,21 +1,19 @@
 /* http.c: the server: opened, run until a signal, drained. */
 #include "durable/server/http.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/thread.h"
+#include "base/jsonw.h"
 #include "durable/server/http_internal.h"
 
 #define TICK_MS 1000
+#define HEAD_MAX 16384
+#define LINGERING_MAX 1000 /* connections outside --max-clients */
 
 static const struct sc_token_word token_words[] = {
 	{ "read", SC_DS_MAY_READ },
@@ -91,23 +89,45 @@ static int check_cors(const struct sc_ds_http *http, struct sc_err *err)
 	return sc_err_next(err, "write it as in https://app.example.com, or take * for all");
 }
 
-static int open_tls(const struct sc_ds_http *http, struct sc_tls_context **ret_tls,
-		    struct sc_err *err)
+/* The parts of responses that never change. */
+static int put_constants(struct sc_ds_http *http, struct sc_err *err)
 {
-	struct sc_tls_files files = { .ca = http->o.client_ca,
-				      .cert = http->o.cert,
-				      .key = http->o.key };
-
-	return sc_tls_server_context_new(&files, ret_tls, err);
-}
-
-static int put_every(struct sc_ds_http *http, struct sc_err *err)
-{
+	static const char why[] = "there are too many connections\n";
 	struct sc_ds_fields fields;
 
 	sc_bytes_init(&http->every, 65536);
+	sc_bytes_init(&http->rejection, 2 * 65536);
 	sc_ds_fields_every(&fields, &http->face);
-	return sc_ds_fields_put(&fields, &http->every) < 0 ? sc_err_nomem(err, "cannot serve") : 0;
+	if (sc_ds_fields_put(&fields, &http->every) < 0 ||
+	    sc_bytes_putf(&http->rejection,
+			  "HTTP/1.1 503 Service Unavailable\r\n%.*s"
+			  "Content-Type: text/plain; charset=utf-8\r\nRetry-After: 1\r\n"
+			  "Connection: close\r\nContent-Length: %zu\r\n\r\n%s",
+			  (int)http->every.len, http->every.data, strlen(why), why) < 0)
+		return sc_err_nomem(err, "cannot serve");
+	return 0;
+}
+
+static int open_server(struct sc_ds_http *http, struct sc_err *err)
+{
+	const struct sc_ds_http_options *o = &http->o;
+	const struct sc_http_options options = {
+		.hooks = &sc_ds_http_hooks,
+		.arg = http,
+		.conn_bytes = sizeof(struct sc_ds_conn),
+		.threads = o->threads,
+		.tls = { .ca = o->client_ca, .cert = o->cert, .key = o->key },
+		.head_max_bytes = HEAD_MAX,
+		.head_ms = o->head_ms,
+		.keep_alive_ms = o->idle_ms,
+		.connections_max = o->clients_max,
+		.per_address_max = o->per_address_max,
+		.ipv6_by_network = true,
+		.rejection = sc_bytes_span(&http->rejection),
+		.uncounted_max = LINGERING_MAX,
+	};
+
+	return sc_http_server_new(http->loop, &options, &http->server, err);
 }
 
 static int open_sockets(struct sc_ds_http *http, struct sc_err *err)
@@ -127,30 +147,17 @@ static int open_sockets(struct sc_ds_http *http, struct sc_err *err)
 
 static int open_shards(struct sc_ds_http *http, struct sc_err *err)
 {
-	struct sc_ds_shard *first;
-	int rc = 0;
-
 	http->shards = sc_calloc(http->o.threads, sizeof(*http->shards));
 	if (!http->shards)
 		return sc_err_nomem(err, "cannot serve");
-	for (; rc == 0 && http->shard_count < http->o.threads; http->shard_count++) {
+	for (; http->shard_count < http->o.threads; http->shard_count++) {
 		struct sc_ds_shard *shard = &http->shards[http->shard_count];
 
-		shard->epoll_fd = shard->wake_fd = -1;
+		shard->http = http;
 		shard->logs = sc_calloc(http->logs.count + 1, sizeof(struct sc_log *));
-		rc = shard->logs ? sc_ds_shard_open(http, shard, err)
-				 : sc_err_nomem(err, "cannot serve");
+		if (!shard->logs)
+			return sc_err_nomem(err, "cannot serve");
 	}
-	if (rc < 0)
-		return rc;
-	first = &http->shards[0];
-	first->listeners = sc_calloc(http->listen.count, sizeof(*first->listeners));
-	if (!first->listeners)
-		return sc_err_nomem(err, "cannot serve");
-	for (; first->listener_count < http->listen.count; first->listener_count++)
-		first->listeners[first->listener_count] = (struct sc_ds_listener){
-			SC_DS_LISTENER, http->listen.sockets[first->listener_count].fd
-		};
 	return 0;
 }
 
@@ -194,14 +201,12 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_access_check(&http->access, err);
 	sc_raise_descriptors();
-	if (rc == 0)
-		rc = sc_ds_peers_init(&http->peers, http->o.per_address_max, err);
 	if (rc == 0 && http->o.token_file)
 		rc = sc_tokens_open(http->o.token_file, token_words, &http->tokens, err);
-	if (rc == 0 && http->o.cert)
-		rc = open_tls(http, &http->tls, err);
 	if (rc == 0)
-		rc = put_every(http, err);
+		rc = put_constants(http, err);
+	if (rc == 0)
+		rc = open_server(http, err);
 	if (rc == 0)
 		rc = sc_ds_logs_init(&http->logs, http->o.logs, http->o.log_count, err);
 	if (rc == 0) {
@@ -217,39 +222,36 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 
 static void close_all(struct sc_ds_http *http)
 {
+	sc_http_server_free(http->server);
+	sc_loop_free(http->loop);
 	sc_ds_webhooks_stop(http->webhooks);
-	for (size_t i = 0; i < http->shard_count; i++)
-		sc_ds_shard_close(&http->shards[i]);
+	for (size_t i = 0; i < http->shard_count; i++) {
+		for (size_t k = 0; k < http->logs.count; k++)
+			sc_log_close(http->shards[i].logs[k]);
+		free(http->shards[i].logs);
+	}
 	free(http->shards);
 	sc_listen_done(&http->listen);
 	sc_ds_logs_done(&http->logs);
 	sc_tokens_close(http->tokens);
-	sc_ds_peers_done(&http->peers);
-	sc_tls_context_free(http->tls);
+	sc_bytes_done(&http->rejection);
 	sc_bytes_done(&http->every);
 	pthread_rwlock_destroy(&http->tokens_lock);
-	pthread_rwlock_destroy(&http->tls_lock);
 }
 
 /* Telling that it is ready. */
 
 static int tell_ready(struct sc_ds_http *http, struct sc_err *err)
 {
-	struct sc_bytes prefix;
-	int rc;
+	char members[32 + 6 * SC_DS_PATH_MAX];
+	struct sc_jsonw w = sc_jsonw_fixed(members, sizeof(members));
 
 	if (sc_access_lists_all(&http->access))
 		sc_access_notice(&http->access, &http->listen, "read, write and delete streams",
 				 "--cors", http->o.say);
-	sc_bytes_init(&prefix, 1 << 20);
-	rc = sc_bytes_puts(&prefix, ",\"prefix\":");
-	if (rc == 0)
-		rc = sc_bytes_put_json(&prefix, http->prefix);
-	rc = rc < 0 ? sc_err_nomem(err, "cannot tell that it is ready")
-		    : sc_listen_tell(&http->listen, sc_span(prefix.data, prefix.len),
-				     http->tls ? " (TLS)" : "", http->o.ready_fd, http->o.say, err);
-	sc_bytes_done(&prefix);
-	return rc;
+	sc_jsonw_span(&w, "prefix", http->prefix);
+	return sc_listen_tell(&http->listen, sc_span_str(members), http->o.cert ? " (TLS)" : "",
+			      http->o.ready_fd, http->o.say, err);
 }
 
 /* Running. */
@@ -257,7 +259,6 @@ static int tell_ready(struct sc_ds_http *http, struct sc_err *err)
 static void refresh_tokens(struct sc_ds_http *http)
 {
 	struct sc_err err;
-	char line[1200];
 	int rc;
 
 	if (!http->tokens)
@@ -265,169 +266,93 @@ static void refresh_tokens(struct sc_ds_http *http)
 	pthread_rwlock_wrlock(&http->tokens_lock);
 	rc = sc_tokens_refresh(http->tokens, &err);
 	pthread_rwlock_unlock(&http->tokens_lock);
-	if (rc >= 0 || !http->o.say)
-		return;
-	sc_err_line(&err, line, sizeof(line));
-	http->o.say(SC_WARNING, NULL, "%s; the old tokens stay", line);
+	if (rc < 0)
+		sc_ds_http_warn(http, &err, "; the old tokens stay");
 }
 
-/* SIGHUP: the certificate again, for connections to come. */
-static void reload_tls(struct sc_ds_http *http)
+static void on_tick(void *arg)
 {
-	struct sc_tls_context *fresh = NULL, *old;
-	struct sc_err err;
-	char line[1200];
-
-	if (!http->tls)
-		return;
-	if (open_tls(http, &fresh, &err) < 0) {
-		sc_err_line(&err, line, sizeof(line));
-		if (http->o.say)
-			http->o.say(SC_WARNING, NULL, "%s; the old certificate stays", line);
-		return;
-	}
-	pthread_rwlock_wrlock(&http->tls_lock);
-	old = http->tls;
-	http->tls = fresh;
-	pthread_rwlock_unlock(&http->tls_lock);
-	sc_tls_context_free(old); /* connections have their own share of it */
-}
-
-static void wake_shards(struct sc_ds_http *http)
-{
-	for (size_t i = 0; i < http->shard_count; i++)
-		sc_ds_shard_wake(&http->shards[i]);
-}
-
-static int take_signal(int fd)
-{
-	struct signalfd_siginfo info;
-
-	if (read(fd, &info, sizeof(info)) != (ssize_t)sizeof(info))
-		return 0;
-	return (int)info.ssi_signo;
-}
-
-/* True if there was reason to. */
-static bool warn_of_polling(const struct sc_ds_http *http)
-{
+	struct sc_ds_http *http = arg;
 	struct sc_err warning;
-	char line[1200];
 
-	if (!http->o.say || !sc_ds_logs_polling(&http->logs, &warning))
-		return false;
-	sc_err_line(&warning, line, sizeof(line));
-	http->o.say(SC_WARNING, NULL, "%s", line);
-	return true;
-}
-
-/* Until INT or TERM. */
-static int watch(struct sc_ds_http *http, int signal_fd, struct sc_err *err)
-{
-	bool warned = false;
-	int signo = 0;
-
-	while (signo != SIGINT && signo != SIGTERM) {
-		struct pollfd polls[2] = { { .fd = signal_fd, .events = POLLIN } };
-		int ms = sc_ds_logs_poll(&http->logs, &polls[1]), n;
-
-		warned = warned || warn_of_polling(http);
-		n = poll(polls, 2, ms >= 0 && ms < TICK_MS ? ms : TICK_MS);
-		if (n < 0 && errno != EINTR)
-			return sc_err_sys(err, SC_E_IO, errno, "cannot wait for signals");
-		sc_ds_logs_turn(&http->logs);
-		refresh_tokens(http);
-		signo = n > 0 && polls[0].revents ? take_signal(signal_fd) : 0;
-		if (signo == SIGHUP)
-			reload_tls(http);
+	sc_timer_start(http->tick, sc_ds_logs_turn(&http->logs, TICK_MS));
+	refresh_tokens(http);
+	if (!http->warned_of_polling && sc_ds_logs_polling(&http->logs, &warning)) {
+		http->warned_of_polling = true;
+		sc_ds_http_warn(http, &warning, "");
 	}
-	return signo;
 }
 
-struct drain {
-	struct sc_ds_http *http;
-	int signal_fd, done_fd;
-};
-
-/* A second signal, or the end of the grace: at once. */
-static void *hurry(void *arg)
+static void on_log_change(void *arg, int events)
 {
-	struct drain *d = arg;
-	struct pollfd polls[2] = { { .fd = d->signal_fd, .events = POLLIN },
-				   { .fd = d->done_fd, .events = POLLIN } };
-	int64_t until_us = sc_mono_us() + d->http->o.grace_ms * 1000;
+	(void)events;
+	on_tick(arg);
+}
 
-	for (;;) {
-		int64_t left_us = until_us - sc_mono_us();
-		int n = poll(polls, 2, left_us > 0 ? (int)(left_us / 1000) + 1 : 0), signo = 0;
+static void on_reload(void *arg, int signo)
+{
+	struct sc_ds_http *http = arg;
+	struct sc_err err;
 
-		if (polls[1].revents)
-			return NULL;
-		if (n > 0 && polls[0].revents)
-			signo = take_signal(d->signal_fd);
-		if (signo == SIGINT || signo == SIGTERM || sc_mono_us() >= until_us)
-			break;
+	(void)signo;
+	refresh_tokens(http);
+	if (sc_http_server_reload_tls(http->server, &err) < 0)
+		sc_ds_http_warn(http, &err, "; the old certificate stays");
+}
+
+static void on_drained(void *loop)
+{
+	sc_loop_stop(loop);
+}
+
+/* A second signal ends the grace period. */
+static void on_stop(void *arg, int signo)
+{
+	struct sc_ds_http *http = arg;
+
+	if (atomic_exchange(&http->stopping, true)) {
+		sc_loop_stop(http->loop);
+		return;
 	}
-	atomic_store(&d->http->at_once, true);
-	wake_shards(d->http);
-	return NULL;
-}
-
-static void drain(struct sc_ds_http *http, int signal_fd)
-{
-	struct drain d = { http, signal_fd, -1 };
-	pthread_t thread;
-	int ends[2], e = -1;
-
-	atomic_store(&http->stopping, true);
+	http->signo = signo;
 	sc_ds_stop(http->ds);
 	sc_ds_logs_stop(&http->logs);
-	if (pipe2(ends, O_CLOEXEC) == 0) {
-		d.done_fd = ends[0];
-		e = sc_thread_start(&thread, hurry, &d);
-	}
-	if (e)
-		atomic_store(&http->at_once, true); /* nobody could hurry it later */
-	wake_shards(http);
-	for (size_t i = 0; i < http->shard_count; i++)
-		sc_ds_shard_join(&http->shards[i]);
-	if (d.done_fd < 0)
-		return;
-	close(ends[1]);
-	if (e == 0)
-		pthread_join(thread, NULL);
-	close(ends[0]);
+	sc_http_server_shutdown(http->server, http->o.grace_ms, on_drained, http->loop);
 }
 
-static int serve(struct sc_ds_http *http, int signal_fd, int *ret_signo, struct sc_err *err)
+static int open_loop(struct sc_ds_http *http, struct sc_err *err)
 {
-	int rc = sc_ds_shard_listen(&http->shards[0], true);
+	int rc = sc_loop_new(&http->loop, err);
 
-	if (rc < 0)
-		return sc_err_sys(err, SC_E_IO, -rc, "cannot listen");
-	for (size_t i = 0; rc == 0 && i < http->shard_count; i++)
-		rc = sc_ds_shard_start(&http->shards[i], err);
+	if (rc == 0)
+		rc = sc_loop_signal(http->loop, SIGINT, on_stop, http, err);
+	if (rc == 0)
+		rc = sc_loop_signal(http->loop, SIGTERM, on_stop, http, err);
+	if (rc == 0)
+		rc = sc_loop_signal(http->loop, SIGHUP, on_reload, http, err);
+	return rc < 0 ? rc : sc_timer_new(http->loop, on_tick, http, &http->tick, err);
+}
+
+static int serve(struct sc_ds_http *http, struct sc_err *err)
+{
+	int log_fd = http->logs.follows ? sc_follow_group_fd(http->logs.follows) : -1;
+	int rc = sc_http_server_start(http->server, &http->listen, err);
+	struct sc_watch *watch; /* freed with the loop */
+
+	if (rc == 0 && log_fd >= 0)
+		rc = sc_watch_new(http->loop, log_fd, SC_READABLE, on_log_change, http, &watch,
+				  err);
 	if (rc == 0)
 		rc = tell_ready(http, err);
-	if (rc == 0) {
-		rc = watch(http, signal_fd, err);
-		if (rc >= 0) {
-			*ret_signo = rc;
-			rc = 0;
-		}
-	} else {
-		atomic_store(&http->at_once, true);
-	}
-	drain(http, signal_fd);
-	return rc;
+	sc_timer_start(http->tick, 0);
+	return rc < 0 ? rc : sc_loop_run(http->loop, err);
 }
 
 int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, int *ret_signo,
 		   struct sc_err *err)
 {
 	struct sc_ds_http *http = sc_calloc(1, sizeof(*http));
-	sigset_t signals;
-	int signal_fd, rc;
+	int rc;
 
 	if (!http)
 		return sc_err_nomem(err, "cannot serve");
@@ -436,20 +361,14 @@ int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, i
 	http->began_us = sc_wall_us();
 	fill_in(http);
 	pthread_rwlock_init(&http->tokens_lock, NULL);
-	pthread_rwlock_init(&http->tls_lock, NULL);
-	sigemptyset(&signals);
-	sigaddset(&signals, SIGINT);
-	sigaddset(&signals, SIGTERM);
-	sigaddset(&signals, SIGHUP);
-	pthread_sigmask(SIG_BLOCK, &signals, NULL);
-	signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
-	rc = signal_fd < 0 ? sc_err_sys(err, SC_E_IO, errno, "cannot take signals")
-			   : open_all(http, err);
+	rc = open_loop(http, err);
 	if (rc == 0)
-		rc = serve(http, signal_fd, ret_signo, err);
+		rc = open_all(http, err);
+	if (rc == 0)
+		rc = serve(http, err);
+	if (rc == 0)
+		*ret_signo = http->signo;
 	close_all(http);
-	if (signal_fd >= 0)
-		close(signal_fd);
 	free(http);
 	return rc;
 }

@@ -1,9 +1,8 @@
-/* http_body.c: bodies of requests, as they come, within the limits. */
+/* http_body.c: the limits on request bodies. */
 #include "durable/server/http_internal.h"
 
 #define DISCARD_MAX 262144 /* of a body that nobody wants: read, so that the connection goes on */
 #define FIRST_BYTES 65536
-#define PIECE_MAX 1048576 /* of a body, in one read */
 
 static bool refused(const struct sc_ds_conn *conn)
 {
@@ -17,7 +16,7 @@ static void too_large(struct sc_ds_conn *conn)
 	sc_ds_conn_refuse(conn, 413, "the body is too large");
 	if (reserved)
 		sc_ds_sub_refuse_long(&conn->call.answer);
-	conn->close_after = true;
+	conn->net.exchange.close = true;
 }
 
 /* The longest body that is taken. */
@@ -33,7 +32,7 @@ static void too_much(struct sc_ds_conn *conn)
 {
 	sc_ds_conn_refuse(conn, 503, "too many bodies are on their way");
 	conn->call.answer.retry_after_s = 1;
-	conn->close_after = true;
+	conn->net.exchange.close = true;
 }
 
 /* The syntax of a PUT is looked at before its length. */
@@ -45,7 +44,7 @@ static bool has_syntax(struct sc_ds_conn *conn)
 	    sc_ds_create_parse(&conn->call.request, &create, &conn->call.answer))
 		return true;
 	conn->route = SC_DS_ROUTE_REFUSED;
-	conn->close_after = true;
+	conn->net.exchange.close = true;
 	return false;
 }
 
@@ -53,10 +52,10 @@ bool sc_ds_conn_body_fits(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;
 	uint64_t held = atomic_load_explicit(&http->held, memory_order_relaxed);
-	bool long_one = conn->declared > DISCARD_MAX;
-	bool large = conn->declared > (conn->collects ? body_max(conn) : DISCARD_MAX);
-	bool much = conn->collects &&
-		    (held >= http->o.held_max || conn->declared > http->o.held_max - held);
+	bool long_one = conn->net.exchange.length > DISCARD_MAX;
+	bool large = conn->net.exchange.length > (conn->collects ? body_max(conn) : DISCARD_MAX);
+	bool much = conn->collects && (held >= http->o.held_max ||
+				       conn->net.exchange.length > http->o.held_max - held);
 
 	if (!refused(conn) && (large || much) && has_syntax(conn)) {
 		if (large)
@@ -64,18 +63,13 @@ bool sc_ds_conn_body_fits(struct sc_ds_conn *conn)
 		else
 			too_much(conn);
 	}
-	if (refused(conn))
-		conn->collects = false;
 	if (!refused(conn))
 		return true;
+	conn->collects = false;
 	/* what is short is read, so that the connection goes on */
-	conn->close_after = conn->close_after || conn->chunked || conn->expects || long_one;
-	return !conn->close_after;
-}
-
-static void add_received(struct sc_ds_conn *conn, size_t len)
-{
-	atomic_fetch_add_explicit(&conn->shard->counts.received_bytes, len, memory_order_relaxed);
+	conn->net.exchange.close |= conn->net.exchange.chunked ||
+				    conn->net.exchange.expects_continue || long_one;
+	return !conn->net.exchange.close;
 }
 
 /* Room for MORE bytes, counted. The buffer grows with what comes, whatever was declared. */
@@ -90,8 +84,8 @@ static bool make_room(struct sc_ds_conn *conn, size_t more)
 		return true;
 	if (want < FIRST_BYTES)
 		want = FIRST_BYTES;
-	if (conn->declared && want > conn->declared)
-		want = (size_t)conn->declared;
+	if (conn->net.exchange.length && want > conn->net.exchange.length)
+		want = (size_t)conn->net.exchange.length;
 	if (want > http->o.body_max)
 		want = (size_t)http->o.body_max;
 	if (want < need)
@@ -105,53 +99,21 @@ static bool make_room(struct sc_ds_conn *conn, size_t more)
 	return true;
 }
 
-/* Refused in its midst. */
-static bool stop_reading(struct sc_ds_conn *conn)
-{
-	conn->collects = false;
-	sc_bytes_done(&conn->body);
-	return false;
-}
-
-bool sc_ds_conn_body(struct sc_ds_conn *conn, const char *data, size_t len)
+bool sc_ds_conn_body(struct sc_ds_conn *conn, size_t len)
 {
 	if (!conn->collects) {
 		conn->discarded += len;
 		if (conn->discarded > DISCARD_MAX && !refused(conn))
 			too_large(conn);
-		conn->close_after = conn->close_after || conn->discarded > DISCARD_MAX;
+		conn->net.exchange.close |= conn->discarded > DISCARD_MAX;
 		return conn->discarded <= DISCARD_MAX;
 	}
-	if (conn->body.len + len > body_max(conn)) {
+	if (conn->body.len + len > body_max(conn))
 		too_large(conn);
-		return stop_reading(conn);
-	}
-	if (!make_room(conn, len)) {
+	else if (!make_room(conn, len))
 		too_much(conn);
-		return stop_reading(conn);
-	}
-	if (sc_bytes_put(&conn->body, data, len) < 0)
-		return false;
-	add_received(conn, len);
-	return true;
-}
-
-char *sc_ds_conn_body_room(struct sc_ds_conn *conn, size_t *ret_len)
-{
-	size_t len = conn->body_left < PIECE_MAX ? (size_t)conn->body_left : PIECE_MAX;
-
-	/* it was looked at when its length was told */
-	if (!make_room(conn, len)) {
-		too_much(conn);
-		(void)stop_reading(conn);
-		return NULL;
-	}
-	*ret_len = len;
-	return conn->body.data + conn->body.len;
-}
-
-void sc_ds_conn_body_came(struct sc_ds_conn *conn, size_t len)
-{
-	conn->body.len += len;
-	add_received(conn, len);
+	else
+		return true;
+	sc_bytes_done(&conn->body);
+	return false;
 }

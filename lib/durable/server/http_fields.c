@@ -157,15 +157,9 @@ int sc_ds_fields_put(const struct sc_ds_fields *fields, struct sc_bytes *out)
 {
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < fields->count; i++) {
-		rc = sc_bytes_puts(out, fields->items[i].name);
-		if (rc == 0)
-			rc = sc_bytes_put(out, ": ", 2);
-		if (rc == 0)
-			rc = sc_bytes_puts(out, fields->items[i].value);
-		if (rc == 0)
-			rc = sc_bytes_put(out, "\r\n", 2);
-	}
+	for (size_t i = 0; rc == 0 && i < fields->count; i++)
+		rc = SC_BYTES_JOIN(out, sc_span_str(fields->items[i].name), SC_SPAN(": "),
+				   sc_span_str(fields->items[i].value), SC_SPAN("\r\n"));
 	return rc;
 }
 

@@ -41,12 +41,10 @@ static int make(const char *spec, struct sc_ds_log *log, struct sc_err *err)
 		sc_err_on(err, "log", spec);
 		return sc_err_next(err, "name the stream that the log becomes: trades=data/trades");
 	}
-	log->name = sc_calloc((size_t)(equals - spec) + 1, 1);
-	log->path = sc_calloc(strlen(equals), 1);
+	log->name = sc_span_dup(sc_span(spec, (size_t)(equals - spec)));
+	log->path = sc_span_dup(sc_span_str(equals + 1));
 	if (!log->name || !log->path)
 		return sc_err_nomem(err, "cannot serve");
-	memcpy(log->name, spec, (size_t)(equals - spec));
-	memcpy(log->path, equals + 1, strlen(equals + 1));
 	rc = sc_log_open(log->path, SC_LOG_READ, &log->log, err);
 	return rc < 0 ? rc
 		      : sc_follow_join(log->all->follows, log->log, on_change, log, &log->follow,
@@ -327,11 +325,8 @@ int sc_ds_logs_wait(struct sc_ds_logs *logs, const struct sc_ds_log_reader *read
 
 	pthread_mutex_lock(&logs->lock);
 	if (!logs->stopped && atomic_load(&log->changes) == reader->changes) {
-		wait->next = log->waits;
-		wait->prev = &log->waits;
-		if (wait->next)
-			wait->next->prev = &wait->next;
-		log->waits = wait;
+		LIST_INSERT_HEAD(&log->waits, wait, link);
+		wait->listed = true;
 		rc = 0;
 	}
 	pthread_mutex_unlock(&logs->lock);
@@ -340,33 +335,16 @@ int sc_ds_logs_wait(struct sc_ds_logs *logs, const struct sc_ds_log_reader *read
 
 static void take_out(struct sc_ds_log_wait *wait)
 {
-	*wait->prev = wait->next;
-	if (wait->next)
-		wait->next->prev = wait->prev;
-	wait->prev = NULL;
+	LIST_REMOVE(wait, link);
+	wait->listed = false;
 }
 
 void sc_ds_logs_unwait(struct sc_ds_logs *logs, struct sc_ds_log_wait *wait)
 {
 	pthread_mutex_lock(&logs->lock);
-	if (wait->prev)
+	if (wait->listed)
 		take_out(wait);
 	pthread_mutex_unlock(&logs->lock);
-}
-
-int sc_ds_logs_poll(const struct sc_ds_logs *logs, struct pollfd *ret_poll)
-{
-	int wait_ms = -1;
-
-	*ret_poll = (struct pollfd){ .fd = logs->follows ? sc_follow_group_fd(logs->follows) : -1,
-				     .events = POLLIN };
-	for (size_t i = 0; i < logs->count; i++) {
-		int ms = sc_follow_poll_ms(logs->logs[i].follow);
-
-		if (ms >= 0 && (wait_ms < 0 || ms < wait_ms))
-			wait_ms = ms;
-	}
-	return wait_ms;
 }
 
 bool sc_ds_logs_polling(const struct sc_ds_logs *logs, struct sc_err *ret_warning)
@@ -381,8 +359,8 @@ static void wake_all(struct sc_ds_logs *logs, struct sc_ds_log *log)
 {
 	pthread_mutex_lock(&logs->lock);
 	atomic_fetch_add(&log->changes, 1);
-	while (log->waits) {
-		struct sc_ds_log_wait *wait = log->waits;
+	while (!LIST_EMPTY(&log->waits)) {
+		struct sc_ds_log_wait *wait = LIST_FIRST(&log->waits);
 
 		take_out(wait);
 		wait->woken(wait);
@@ -397,7 +375,7 @@ static void on_change(void *arg)
 	wake_all(log->all, log);
 }
 
-void sc_ds_logs_turn(struct sc_ds_logs *logs)
+int sc_ds_logs_turn(struct sc_ds_logs *logs, int max_ms)
 {
 	int64_t now_us = sc_mono_us();
 
@@ -405,13 +383,18 @@ void sc_ds_logs_turn(struct sc_ds_logs *logs)
 		sc_follow_group_dispatch(logs->follows);
 	for (size_t i = 0; i < logs->count; i++) {
 		struct sc_ds_log *log = &logs->logs[i];
+		int ms;
 
-		if (now_us < log->due_us)
-			continue;
-		sc_follow_clear(log->follow);
-		log->due_us = now_us + (int64_t)sc_follow_poll_ms(log->follow) * 1000;
-		wake_all(logs, log);
+		if (now_us >= log->due_us) {
+			sc_follow_clear(log->follow);
+			log->due_us = now_us + (int64_t)sc_follow_poll_ms(log->follow) * 1000;
+			wake_all(logs, log);
+		}
+		ms = sc_follow_poll_ms(log->follow);
+		if (ms >= 0 && ms < max_ms)
+			max_ms = ms;
 	}
+	return max_ms;
 }
 
 void sc_ds_logs_stop(struct sc_ds_logs *logs)

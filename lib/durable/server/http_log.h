@@ -11,9 +11,9 @@
 #ifndef SC_DURABLE_SERVER_HTTP_LOG_H
 #define SC_DURABLE_SERVER_HTTP_LOG_H
 
-#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "durable/wire/protocol.h"
 #include "log/follow.h"
@@ -26,7 +26,7 @@ struct sc_ds_log {
 	struct sc_log *log; /* the follow's */
 	struct sc_follow *follow;
 	atomic_uint_fast64_t changes; /* seen by the follow */
-	struct sc_ds_log_wait *waits;
+	LIST_HEAD(, sc_ds_log_wait) waits;
 };
 
 struct sc_ds_logs {
@@ -40,7 +40,8 @@ struct sc_ds_logs {
 struct sc_ds_log_wait {
 	void (*woken)(struct sc_ds_log_wait *wait); /* must not call back into here */
 	void *arg;
-	struct sc_ds_log_wait *next, **prev;
+	LIST_ENTRY(sc_ds_log_wait) link;
+	bool listed;
 };
 
 /* One GET over all its reads; zero it. */
@@ -70,10 +71,9 @@ int sc_ds_logs_wait(struct sc_ds_logs *logs, const struct sc_ds_log_reader *read
 		    struct sc_ds_log_wait *wait);
 void sc_ds_logs_unwait(struct sc_ds_logs *logs, struct sc_ds_log_wait *wait);
 
-/* The descriptor to poll for reading (may be -1); returns how long at most, in ms, or -1. */
-int sc_ds_logs_poll(const struct sc_ds_logs *logs, struct pollfd *ret_poll);
-/* After the poll: wakes who waits. */
-void sc_ds_logs_turn(struct sc_ds_logs *logs);
+/* Wakes who waits. Call it when the descriptor of `follows` is readable, and at the latest after the
+ * returned time in ms, which is at most MAX_MS. */
+int sc_ds_logs_turn(struct sc_ds_logs *logs, int max_ms);
 /* As sc_follow_polling, for any of the logs. */
 bool sc_ds_logs_polling(const struct sc_ds_logs *logs, struct sc_err *ret_warning);
 /* Wakes everybody, now and from now on. */

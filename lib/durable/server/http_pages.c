@@ -138,26 +138,25 @@ static void put_durations(const struct sc_ds_http *http, struct sc_metrics *out)
 
 static void put_face(struct sc_ds_http *http, struct sc_metrics *out)
 {
-	uint64_t received = 0, sent = 0;
+	struct sc_http_stats net;
+	uint64_t sent = 0;
 
-	for (size_t i = 0; i < http->shard_count; i++) {
-		received += atomic_load(&http->shards[i].counts.received_bytes);
+	sc_http_server_stats(http->server, &net);
+	for (size_t i = 0; i < http->shard_count; i++)
 		sent += atomic_load(&http->shards[i].counts.sent_bytes);
-	}
 	put_requests(http, out);
 	if (http->webhooks)
 		sc_metrics_put(out, "webhook_deliveries_running",
 			       "Deliveries to webhooks that are on their way.",
 			       sc_ds_webhooks_running(http->webhooks));
 	put_durations(http, out);
-	sc_metrics_put(out, "http_received_bytes_total", "Bytes of request bodies.", received);
+	sc_metrics_put(out, "http_received_bytes_total", "Bytes of request bodies.",
+		       net.body_bytes);
 	sc_metrics_put(out, "http_sent_bytes_total", "Bytes of answers' bodies.", sent);
-	sc_metrics_put(out, "connections", "Connections that are open.",
-		       atomic_load(&http->clients));
-	sc_metrics_put(out, "connections_total", "Connections that came.",
-		       atomic_load(&http->accepted));
+	sc_metrics_put(out, "connections", "Connections that are open.", net.connections);
+	sc_metrics_put(out, "connections_total", "Connections that came.", net.accepted);
 	sc_metrics_put(out, "connections_refused_total", "Connections refused for a limit.",
-		       atomic_load(&http->refused_clients));
+		       net.rejected);
 	sc_metrics_put(out, "body_bytes", "Request bodies in memory.", atomic_load(&http->held));
 	sc_metrics_put(out, "answer_bytes", "Answers in memory.", atomic_load(&http->held_out));
 	sc_metrics_family(out, "live_reads", "Readers that wait.");
@@ -236,7 +235,7 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	int rc = sc_ds_stats(http->ds, &stats, &err);
 
 	if (rc < 0) {
-		sc_ds_conn_say(conn, &err);
+		sc_ds_http_warn(conn->shard->http, &err, "");
 		sc_ds_answer_busy(answer, "the store cannot be asked now");
 		return;
 	}

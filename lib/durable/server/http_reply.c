@@ -1,40 +1,73 @@
-/* http_reply.c: answers. */
+/* http_reply.c: answers and refusals. */
 #include <time.h>
 
 #include "durable/server/http_internal.h"
 
-#define COPY_MAX 4096   /* a body up to this is copied, so that its buffer stays */
 #define SEND_RATE 16384 /* bytes a second: the least a reader must take */
-#define HEAD_MAX 16384
+
+_Static_assert(SC_DS_LOAN_PARTS <= SC_HTTP_PARTS_MAX, "a loan is sent with one call");
+
+void sc_ds_http_warn(const struct sc_ds_http *http, const struct sc_err *err, const char *suffix)
+{
+	char line[1200];
+
+	if (!http->o.say)
+		return;
+	sc_err_line(err, line, sizeof(line));
+	http->o.say(SC_WARNING, NULL, "%s%s", line, suffix);
+}
+
+void sc_ds_conn_refuse(struct sc_ds_conn *conn, int status, const char *error)
+{
+	sc_ds_answer_error(&conn->call.answer, status, error);
+	conn->route = SC_DS_ROUTE_REFUSED;
+}
+
+static unsigned allowed(struct sc_ds_conn *conn)
+{
+	struct sc_ds_http *http = conn->shard->http;
+	unsigned may;
+
+	if (!http->tokens)
+		return SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN;
+	if (!conn->authorization.data)
+		return 0;
+	pthread_rwlock_rdlock(&http->tokens_lock);
+	may = sc_tokens_allow(http->tokens, conn->authorization);
+	pthread_rwlock_unlock(&http->tokens_lock);
+	return may;
+}
+
+bool sc_ds_conn_may(struct sc_ds_conn *conn, unsigned need)
+{
+	unsigned may = allowed(conn);
+
+	if (may & need)
+		return true;
+	if (may)
+		sc_ds_conn_refuse(conn, 403, "the token does not allow this");
+	else if (conn->authorization.data)
+		sc_ds_conn_refuse(conn, 401, "the token is not known here");
+	else
+		sc_ds_conn_refuse(conn, 401, "a token is needed: Authorization: Bearer TOKEN");
+	return false;
+}
 
 void sc_ds_conn_charge(struct sc_ds_conn *conn)
 {
 	uint64_t now = conn->call.answer.body.cap;
 
-	if (now <= COPY_MAX)
+	if (now <= SC_DS_KEEP_BYTES)
 		now = 0;
 	atomic_fetch_add_explicit(&conn->shard->http->held_out, now - conn->held_out,
 				  memory_order_relaxed);
 	conn->held_out = now;
 }
 
-void sc_ds_conn_uncharge(struct sc_ds_conn *conn)
-{
-	atomic_fetch_sub_explicit(&conn->shard->http->held_out, conn->held_out,
-				  memory_order_relaxed);
-	conn->held_out = 0;
-}
-
 /* What the proxy next to the client said, of a list that each one made longer. */
 static struct sc_span first_of(struct sc_span list)
 {
-	const char *comma = list.len ? memchr(list.data, ',', list.len) : NULL;
-
-	if (comma)
-		list.len = (size_t)(comma - list.data);
-	while (list.len && (list.data[list.len - 1] == ' ' || list.data[list.len - 1] == '\t'))
-		list.len--;
-	return list;
+	return sc_span_trim(sc_span_split(&list, ','));
 }
 
 int sc_ds_conn_put_base(struct sc_ds_conn *conn, struct sc_bytes *out)
@@ -43,7 +76,6 @@ int sc_ds_conn_put_base(struct sc_ds_conn *conn, struct sc_bytes *out)
 	struct sc_span host = conn->host, scheme = SC_SPAN("http");
 	struct sc_span proxy_host = first_of(conn->forwarded_host);
 	struct sc_span proxy_scheme = first_of(conn->forwarded_proto);
-	int rc;
 
 	if (http->o.cert)
 		scheme = SC_SPAN("https");
@@ -55,10 +87,7 @@ int sc_ds_conn_put_base(struct sc_ds_conn *conn, struct sc_bytes *out)
 		scheme = SC_SPAN("http");
 	if (!sc_ds_filled(host) || !sc_ds_value_clean(host))
 		host = sc_span_str(http->listen.count ? http->listen.sockets[0].name : "localhost");
-	rc = sc_bytes_put(out, scheme.data, scheme.len);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "://");
-	return rc < 0 ? rc : sc_bytes_put(out, host.data, host.len);
+	return SC_BYTES_JOIN(out, scheme, SC_SPAN("://"), host);
 }
 
 /* http://HOST/PATH of what was created; NULL where nobody says which host. */
@@ -96,104 +125,63 @@ static const char *date(struct sc_ds_shard *shard)
 	return shard->date;
 }
 
-static int put_status(struct sc_bytes *out, int status)
-{
-	int rc = sc_bytes_puts(out, "HTTP/1.1 ");
-
-	if (rc == 0)
-		rc = sc_bytes_put_u64(out, (uint64_t)status);
-	if (rc == 0)
-		rc = sc_bytes_putc(out, ' ');
-	if (rc == 0)
-		rc = sc_bytes_puts(out, sc_http_reason(status));
-	return rc < 0 ? rc : sc_bytes_puts(out, "\r\n");
-}
-
-static int put_length(struct sc_bytes *out, uint64_t length)
-{
-	int rc = sc_bytes_puts(out, "Content-Length: ");
-
-	if (rc == 0)
-		rc = sc_bytes_put_u64(out, length);
-	return rc < 0 ? rc : sc_bytes_puts(out, "\r\n");
-}
-
-int sc_ds_conn_put_head(struct sc_ds_conn *conn, int64_t length)
+void sc_ds_conn_put_head(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_ds_fields fields;
-	int rc = put_status(&conn->out, answer->status);
 
+	conn->status = answer->status;
 	sc_ds_fields_make(&fields, &http->face, answer, answer->created ? location(conn) : NULL);
-	if (rc == 0)
-		rc = sc_bytes_puts(&conn->out, date(conn->shard));
-	if (rc == 0)
-		rc = sc_bytes_put(&conn->out, http->every.data, http->every.len);
-	if (rc == 0)
-		rc = sc_ds_fields_put(&fields, &conn->out);
-	if (rc == 0 && length >= 0)
-		rc = put_length(&conn->out, (uint64_t)length);
-	if (rc == 0 && conn->close_after)
-		rc = sc_bytes_puts(&conn->out, "Connection: close\r\n");
-	return rc;
+	sc_http_put_status(&conn->net, answer->status);
+	sc_http_put(&conn->net, sc_span_str(date(conn->shard)));
+	sc_http_put(&conn->net, sc_bytes_span(&http->every));
+	if (sc_ds_fields_put(&fields, &conn->net.out) < 0)
+		sc_http_conn_abort(&conn->net);
 }
 
-enum sc_ds_step sc_ds_conn_reply(struct sc_ds_conn *conn)
+void sc_ds_conn_time_send(struct sc_ds_conn *conn, uint64_t len)
+{
+	sc_timer_start(conn->net.timer,
+		       conn->shard->http->o.idle_ms + (int64_t)(len / SEND_RATE) * 1000);
+}
+
+/* What the socket does not take now is copied: a slow reader holds nothing of the store. */
+static void send_loan(struct sc_ds_conn *conn, struct sc_ds_loan *loan)
+{
+	uint64_t sent = sc_http_conn_writev(&conn->net, loan->parts, loan->count);
+
+	/* of one that has left, or whose pages cannot be read, nothing is copied */
+	if (conn->net.state == SC_HTTP_ABORTED)
+		sent = loan->bytes;
+	if (sc_ds_loan_end(loan, sent, &conn->call.answer) < 0)
+		sc_http_conn_abort(&conn->net);
+	sc_ds_conn_charge(conn);
+}
+
+void sc_ds_conn_reply(struct sc_ds_conn *conn)
 {
 	struct sc_ds_answer *answer = &conn->call.answer;
-	struct sc_ds_http *http = conn->shard->http;
 	struct sc_ds_loan *loan = &conn->shard->loan;
-	bool heads = strcmp(conn->method, "HEAD") == 0;
-	int64_t length;
-	int rc;
+	bool heads = conn->net.exchange.head_only;
+	bool bodiless = answer->status == 204 || answer->status == 304;
+	uint64_t length;
 
 	word_it(answer);
-	if (atomic_load_explicit(&http->stopping, memory_order_relaxed))
-		conn->close_after = true;
-	length = (int64_t)(loan->count ? loan->bytes : answer->body.len);
-	/* 204 and 304 have none; what a GET would have had, a HEAD of a stream does not know */
-	if (answer->status == 204 || answer->status == 304 ||
-	    (heads && answer->status == 200 && !length))
-		length = -1;
-	rc = sc_ds_conn_put_head(conn, length);
-	if (rc == 0)
-		rc = sc_bytes_put(&conn->out, "\r\n", 2);
-	if (rc < 0) {
-		sc_ds_loan_end(loan, loan->bytes, answer);
-		return SC_DS_END;
+	if (atomic_load_explicit(&conn->shard->http->stopping, memory_order_relaxed))
+		conn->net.exchange.close = true;
+	length = loan->count ? loan->bytes : answer->body.len;
+	sc_ds_conn_put_head(conn);
+	/* what a GET would have had, a HEAD of a stream does not know */
+	if (!bodiless && !(heads && answer->status == 200 && !length))
+		sc_http_put_length(&conn->net, length);
+	sc_http_end_head(&conn->net, false);
+	if (loan->count)
+		send_loan(conn, loan);
+	if (!bodiless && !heads) {
+		sc_http_put_body(&conn->net, sc_bytes_span(&answer->body));
+		conn->sent_bytes = length;
 	}
-	if (length > 0 && !heads && !loan->count)
-		conn->out_body = sc_span(answer->body.data, answer->body.len);
-	conn->phase = SC_DS_AT_SENDING;
-	conn->status = answer->status;
-	conn->sent_bytes = loan->count ? loan->bytes : conn->out_body.len;
-	sc_ds_conn_due(conn, conn->shard->now_us + http->o.idle_ms * 1000 +
-				     (int64_t)(conn->sent_bytes / SEND_RATE) * 1000000);
-	return loan->count ? sc_ds_conn_send_loan(conn) : SC_DS_GO_ON;
-}
-
-/* The whole of it, or what fits: nothing was sent on this socket yet. */
-void sc_ds_send_busy(struct sc_ds_http *http, int fd)
-{
-	static const char words[] = "there are too many connections\n";
-	struct sc_bytes text;
-	int rc;
-
-	if (http->o.cert)
-		return; /* there is no TLS to say it in */
-	sc_bytes_init(&text, HEAD_MAX);
-	rc = put_status(&text, 503);
-	if (rc == 0)
-		rc = sc_bytes_put(&text, http->every.data, http->every.len);
-	if (rc == 0)
-		rc = sc_bytes_puts(&text, "Content-Type: text/plain; charset=utf-8\r\n"
-					  "Retry-After: 1\r\nConnection: close\r\n");
-	if (rc == 0)
-		rc = put_length(&text, sizeof(words) - 1);
-	if (rc == 0)
-		rc = sc_bytes_putf(&text, "\r\n%s", words);
-	if (rc == 0 && send(fd, text.data, text.len, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-		rc = -1; /* it has left already */
-	sc_bytes_done(&text);
+	sc_ds_conn_time_send(conn, conn->sent_bytes);
+	sc_http_finish(&conn->net);
 }

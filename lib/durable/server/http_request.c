@@ -1,71 +1,14 @@
-/* http_request.c: the head of a request: its fields, its framing, and where it goes. */
-#include <stdlib.h>
-#include <strings.h>
-
-#include "base/clock.h"
+/* http_request.c: the head of a request: its fields, and where it goes. */
 #include "durable/server/http_internal.h"
-
-#define KEEP_BYTES 4096 /* of a buffer, for the next request */
-
-void sc_ds_conn_refuse(struct sc_ds_conn *conn, int status, const char *error)
-{
-	sc_ds_answer_error(&conn->call.answer, status, error);
-	conn->route = SC_DS_ROUTE_REFUSED;
-}
-
-/* Refused, and nothing that follows on the connection can be trusted. */
-static void refuse_framing(struct sc_ds_conn *conn, const char *error)
-{
-	sc_ds_conn_refuse(conn, 400, error);
-	conn->close_after = true;
-}
-
-static void drop(struct sc_bytes *bytes)
-{
-	if (bytes->cap > KEEP_BYTES)
-		sc_bytes_done(bytes);
-	else
-		sc_bytes_clear(bytes);
-}
-
-void sc_ds_conn_forget_request(struct sc_ds_conn *conn)
-{
-	struct sc_ds_answer answer = conn->call.answer;
-
-	atomic_fetch_sub_explicit(&conn->shard->http->held, conn->held, memory_order_relaxed);
-	sc_ds_conn_uncharge(conn);
-	sc_ds_reserved_forget(conn);
-	drop(&conn->body);
-	drop(&answer.body);
-	drop(&conn->text);
-	drop(&conn->scratch);
-	drop(&conn->out);
-	if (conn->in.len == 0)
-		drop(&conn->in);
-	sc_ds_answer_clear(&answer);
-	conn->call = (struct sc_ds_call){ .answer = answer };
-	conn->method[0] = 0;
-	conn->target = conn->query = conn->host = conn->authorization = conn->forwarded_host =
-		conn->forwarded_proto = (struct sc_span){ NULL, 0 };
-	conn->out_body = conn->out_tail = (struct sc_span){ NULL, 0 };
-	conn->chunks = (struct sc_chunks){ .state = 0 };
-	conn->declared = conn->discarded = conn->body_left = conn->held = conn->sent_bytes = 0;
-	conn->old = conn->chunked = conn->expects = conn->collects = conn->close_after =
-		conn->live = conn->over = conn->resumed = false;
-	conn->status = 0;
-	conn->sent = 0;
-	conn->waiter = (struct sc_ds_waiter){ .woken = NULL };
-	sc_ds_reader_init(&conn->reader);
-	conn->log_reader = (struct sc_ds_log_reader){ .started = false };
-}
+#include "net/http/metrics.h"
 
 /* The path and the query of a target; of one with scheme and authority (RFC 9112 3.2.2) these are
  * passed over. */
 static void split_target(struct sc_ds_conn *conn, struct sc_span target)
 {
-	size_t scheme = target.len > 7 && strncasecmp(target.data, "http://", 7) == 0    ? 7
-			: target.len > 8 && strncasecmp(target.data, "https://", 8) == 0 ? 8
-											 : 0;
+	size_t scheme = sc_span_starts_nocase(target, "http://")    ? 7
+			: sc_span_starts_nocase(target, "https://") ? 8
+								    : 0;
 	const char *slash = scheme ? memchr(target.data + scheme, '/', target.len - scheme) : NULL;
 	const char *mark;
 
@@ -77,25 +20,6 @@ static void split_target(struct sc_ds_conn *conn, struct sc_span target)
 					  mark ? (size_t)(mark - target.data) : target.len);
 	if (mark)
 		conn->query = sc_span(mark + 1, target.len - conn->call.request.path.len - 1);
-}
-
-/* What would let two readers of these bytes disagree about where the request ends. */
-static void check_framing(struct sc_ds_conn *conn, const struct sc_http_head *head)
-{
-	size_t lengths = sc_http_field_count(head, "Content-Length");
-	size_t codings = sc_http_field_count(head, "Transfer-Encoding");
-	size_t hosts = sc_http_field_count(head, "Host");
-
-	conn->chunked = sc_http_is(sc_http_field(head, "Transfer-Encoding"), "chunked");
-	if (codings && lengths)
-		refuse_framing(conn, "Content-Length and Transfer-Encoding are both there");
-	else if (codings > 1 || (codings && (!conn->chunked || conn->old)))
-		refuse_framing(conn, "the only Transfer-Encoding known here is chunked");
-	else if (lengths > 1 ||
-		 (lengths && !sc_u64_parse(sc_http_field(head, "Content-Length"), &conn->declared)))
-		refuse_framing(conn, "Content-Length is there twice, or is no number");
-	else if (hosts > 1 || (!hosts && !conn->old))
-		refuse_framing(conn, "a request names one Host");
 }
 
 /* The first of repeated ones counts. */
@@ -112,8 +36,6 @@ static void take_fields(struct sc_ds_conn *conn, const struct sc_http_head *head
 	conn->authorization = sc_http_field(head, "Authorization");
 	conn->forwarded_host = sc_http_field(head, "X-Forwarded-Host");
 	conn->forwarded_proto = sc_http_field(head, "X-Forwarded-Proto");
-	conn->expects = sc_http_is(sc_http_field(head, "Expect"), "100-continue");
-	conn->close_after = conn->old || sc_http_lists(head, "Connection", "close");
 }
 
 static bool method_of(const char *text, enum sc_ds_method *ret_method)
@@ -134,39 +56,11 @@ static bool method_of(const char *text, enum sc_ds_method *ret_method)
 	return false;
 }
 
-static unsigned allowed(struct sc_ds_conn *conn)
+/* Under the prefix "/", /healthz is a stream. */
+static bool is_health(const struct sc_ds_http *http, struct sc_span path)
 {
-	struct sc_ds_http *http = conn->shard->http;
-	unsigned may;
-
-	if (!http->tokens)
-		return SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN;
-	if (!conn->authorization.data)
-		return 0;
-	pthread_rwlock_rdlock(&http->tokens_lock);
-	may = sc_tokens_allow(http->tokens, conn->authorization);
-	pthread_rwlock_unlock(&http->tokens_lock);
-	return may;
-}
-
-bool sc_ds_conn_may(struct sc_ds_conn *conn, unsigned need)
-{
-	unsigned may = allowed(conn);
-
-	if (may & need)
-		return true;
-	if (may)
-		sc_ds_conn_refuse(conn, 403, "the token does not allow this");
-	else if (conn->authorization.data)
-		sc_ds_conn_refuse(conn, 401, "the token is not known here");
-	else
-		sc_ds_conn_refuse(conn, 401, "a token is needed: Authorization: Bearer TOKEN");
-	return false;
-}
-
-static bool begins(struct sc_span text, struct sc_span with)
-{
-	return text.len >= with.len && memcmp(text.data, with.data, with.len) == 0;
+	return sc_span_starts(path, http->prefix) ? sc_span_is(path, "/health")
+						  : sc_metrics_is_health(path);
 }
 
 static bool page(struct sc_ds_conn *conn, bool known)
@@ -175,7 +69,7 @@ static bool page(struct sc_ds_conn *conn, bool known)
 	bool reads = known && (conn->call.request.method == SC_DS_GET ||
 			       conn->call.request.method == SC_DS_HEAD);
 
-	if (reads && sc_span_is(path, "/health"))
+	if (reads && is_health(conn->shard->http, path))
 		conn->route = SC_DS_ROUTE_HEALTH;
 	else if (reads && sc_span_is(path, "/metrics"))
 		conn->route = SC_DS_ROUTE_METRICS;
@@ -188,7 +82,7 @@ static bool page(struct sc_ds_conn *conn, bool known)
 
 static bool is_reserved(struct sc_span name)
 {
-	return begins(name, SC_SPAN("__ds")) && (name.len == 4 || name.data[4] == '/');
+	return sc_span_starts(name, SC_SPAN("__ds")) && (name.len == 4 || name.data[4] == '/');
 }
 
 static void route_stream(struct sc_ds_conn *conn, struct sc_span name)
@@ -220,7 +114,7 @@ static void route(struct sc_ds_conn *conn)
 
 	if (page(conn, known))
 		return;
-	if (!begins(path, http->prefix) || path.len == http->prefix.len) {
+	if (!sc_span_starts(path, http->prefix) || path.len == http->prefix.len) {
 		sc_ds_conn_refuse(conn, 404, "there is nothing at this path");
 		return;
 	}
@@ -259,12 +153,12 @@ static void check_access(struct sc_ds_conn *conn, const struct sc_http_head *hea
 
 void sc_ds_conn_head(struct sc_ds_conn *conn, const struct sc_http_head *head)
 {
-	conn->old = head->minor == 0;
 	conn->route = SC_DS_ROUTE_STREAM;
 	split_target(conn, head->target);
 	take_fields(conn, head);
-	check_framing(conn, head);
-	if (conn->route != SC_DS_ROUTE_REFUSED)
+	if (conn->net.exchange.error)
+		sc_ds_conn_refuse(conn, 400, conn->net.exchange.error);
+	else
 		check_access(conn, head);
 	if (conn->route != SC_DS_ROUTE_REFUSED)
 		route(conn);

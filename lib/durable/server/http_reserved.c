@@ -134,26 +134,19 @@ void sc_ds_reserved_head(struct sc_ds_conn *conn)
 	}
 }
 
-static enum sc_ds_step out_of_memory(struct sc_ds_conn *conn)
-{
-	no_memory(conn);
-	return sc_ds_conn_reply(conn);
-}
-
-static enum sc_ds_step get(struct sc_ds_conn *conn)
+static void get(struct sc_ds_conn *conn)
 {
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_err err;
 
 	if (sc_ds_subs_get(conn->shard->http->ds, conn->sub, answer, &err) < 0) {
-		sc_ds_conn_say(conn, &err);
+		sc_ds_http_warn(conn->shard->http, &err, "");
 		sc_ds_answer_busy(answer, "the subscription cannot be read now");
 	}
 	sc_ds_conn_charge(conn);
-	return sc_ds_conn_reply(conn);
 }
 
-enum sc_ds_step sc_ds_reserved(struct sc_ds_conn *conn)
+bool sc_ds_reserved(struct sc_ds_conn *conn)
 {
 	struct sc_ds_sub_request *r = conn->sub;
 	struct sc_bytes *base = &conn->location;
@@ -161,17 +154,21 @@ enum sc_ds_step sc_ds_reserved(struct sc_ds_conn *conn)
 
 	r->prefix = conn->shard->http->prefix;
 	sc_bytes_clear(base);
-	if (sc_ds_conn_put_base(conn, base) < 0 || base->len > BASE_MAX)
-		return out_of_memory(conn);
+	if (sc_ds_conn_put_base(conn, base) < 0 || base->len > BASE_MAX) {
+		no_memory(conn);
+		return false;
+	}
 	r->base = sc_span(base->data, base->len);
 	rc = sc_ds_sub_parse(r, sc_span(conn->body.data ? conn->body.data : "", conn->body.len),
 			     &conn->call.answer);
 	if (rc < 0)
-		return out_of_memory(conn);
-	if (rc == 0)
-		return sc_ds_conn_reply(conn);
-	if (r->op == SC_DS_SUB_GET)
-		return get(conn);
+		no_memory(conn);
+	if (rc <= 0)
+		return false;
+	if (r->op == SC_DS_SUB_GET) {
+		get(conn);
+		return false;
+	}
 	sc_ds_subs_call(&conn->call, r);
 	return sc_ds_conn_submit(conn);
 }

@@ -109,6 +109,8 @@ enum sc_http_flow sc_http_conn_flow(struct sc_http_conn *conn);
 
 /* The request body and the response (exchange.c). */
 
+/* Fills a zeroed EXCHANGE from HEAD, as the server does before the `request` hook. */
+void sc_http_read_framing(struct sc_http_exchange *exchange, const struct sc_http_head *head);
 /* Appends the request body to INTO, or drops it if INTO is NULL. `run` follows when all is read. */
 void sc_http_read_body(struct sc_http_conn *conn, struct sc_bytes *into);
 

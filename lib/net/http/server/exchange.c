@@ -37,7 +37,7 @@ static bool read_more(struct sc_http_conn *c)
 /* The request head. */
 
 /* Rejects whatever could make a proxy and this server disagree on where the request ends. */
-static void read_framing(struct sc_http_exchange *x, const struct sc_http_head *head)
+void sc_http_read_framing(struct sc_http_exchange *x, const struct sc_http_head *head)
 {
 	size_t lengths = sc_http_field_count(head, "Content-Length");
 	size_t codings = sc_http_field_count(head, "Transfer-Encoding");
@@ -78,7 +78,7 @@ static void begin_request(struct sc_http_conn *c, size_t len)
 					  : "the request's head is malformed");
 		return;
 	}
-	read_framing(&c->exchange, &head);
+	sc_http_read_framing(&c->exchange, &head);
 	sc_http_conn_enter(c, SC_HTTP_ACTIVE);
 	options_of(c)->hooks->request(c, &head);
 }

@@ -1,15 +1,10 @@
 /*
- * The pure parts of the HTTP face: chunked bodies cut at every place, the fields of an answer, the
- * count of an address's connections. Goal: what goes over the wire does not hang on where a packet
- * ends, and no answer lacks a field.
+ * The pure parts of the HTTP face: chunked bodies cut at every place, the fields of an answer.
+ * Goal: what goes over the wire does not hang on where a packet ends, and no answer lacks a field.
  */
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include "../../check.h"
 #include "net/http/chunks.h"
 #include "durable/server/http_fields.h"
-#include "net/http/http_peers.h"
 
 /* TEXT in pieces of STEP bytes: what it holds, 1 done, 0 not yet, -1 none; *ret_left: not taken. */
 static int decode(struct sc_span text, size_t step, struct sc_bytes *out, size_t *ret_left)
@@ -206,46 +201,4 @@ TEST(fields_of_a_request)
 	CHECK(!sc_ds_request_field(&request, SC_SPAN("Content-Typ")));
 	CHECK(!sc_ds_request_field(&request, SC_SPAN("Content-Type2")));
 	CHECK(!sc_ds_request_field(&request, SC_SPAN("")));
-}
-
-static struct sc_ds_peer peer4(uint32_t address)
-{
-	struct sockaddr_in in = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(address) };
-
-	return sc_ds_peer_of((struct sockaddr *)&in);
-}
-
-static struct sc_ds_peer peer6(const char *address)
-{
-	struct sockaddr_in6 in = { .sin6_family = AF_INET6 };
-
-	CHECK_INT(inet_pton(AF_INET6, address, &in.sin6_addr), 1);
-	return sc_ds_peer_of((struct sockaddr *)&in);
-}
-
-TEST(addresses_are_counted_apart)
-{
-	struct sockaddr local = { .sa_family = AF_UNIX };
-	struct sc_ds_peers peers;
-	struct sc_err err;
-
-	CHECK_OK(sc_ds_peers_init(&peers, 2, &err), &err);
-	CHECK(peer6("2001:db8::1").key == peer6("2001:db8::ffff:1").key);
-	CHECK(peer6("2001:db8::1").key != peer6("2001:db8:0:1::1").key);
-	CHECK(peer6("::ffff:1.2.3.4").key == peer4(0x01020304).key);
-	/* as many as make the table grow, twice each, and no third */
-	for (int round = 0; round < 3; round++)
-		for (uint32_t i = 0; i < 5000; i++)
-			CHECK(sc_ds_peers_enter(&peers, peer4(i * 7919)) == (round < 2));
-	for (uint32_t i = 0; i < 5000; i += 2)
-		sc_ds_peers_leave(&peers, peer4(i * 7919));
-	for (uint32_t i = 0; i < 5000; i++)
-		CHECK(sc_ds_peers_enter(&peers, peer4(i * 7919)) == (i % 2 == 0));
-	for (int round = 0; round < 2; round++)
-		for (uint32_t i = 0; i < 5000; i++)
-			sc_ds_peers_leave(&peers, peer4(i * 7919));
-	CHECK_INT(peers.used, 0);
-	for (int i = 0; i < 10; i++)
-		CHECK(sc_ds_peers_enter(&peers, sc_ds_peer_of(&local)));
-	sc_ds_peers_done(&peers);
 }
