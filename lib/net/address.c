@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/endian.h"
+
 struct net4 {
 	uint32_t net;
 	unsigned bits;
@@ -41,12 +43,6 @@ static bool public4(uint32_t ip)
 	return !in_net4(ip, special, sizeof(special) / sizeof(*special));
 }
 
-static uint32_t ip4_at(const unsigned char *bytes)
-{
-	return (uint32_t)bytes[0] << 24 | (uint32_t)bytes[1] << 16 | (uint32_t)bytes[2] << 8 |
-	       bytes[3];
-}
-
 /* Of 2000::/3, which is all that is given out; without what carries an IPv4 address, a tunnel's or
  * a document's. */
 static bool public6(const unsigned char *b)
@@ -55,11 +51,11 @@ static bool public6(const unsigned char *b)
 	static const unsigned char nat64[12] = { 0, 0x64, 0xff, 0x9b };
 
 	if (memcmp(b, mapped, 12) == 0 || memcmp(b, nat64, 12) == 0)
-		return public4(ip4_at(b + 12));
+		return public4((uint32_t)sc_get_be(b + 12, 4));
 	if ((b[0] & 0xe0) != 0x20)
 		return false;
 	if (b[0] == 0x20 && b[1] == 0x02)
-		return public4(ip4_at(b + 2)); /* 6to4 */
+		return public4((uint32_t)sc_get_be(b + 2, 4)); /* 6to4 */
 	if (b[0] == 0x20 && b[1] == 0x01 && (b[2] & 0xfe) == 0)
 		return false; /* 2001::/23: Teredo, ORCHID and others of a use of their own */
 	if (b[0] == 0x20 && b[1] == 0x01 && b[2] == 0x0d && b[3] == 0xb8)

@@ -33,10 +33,8 @@ static bool parse_address(struct sc_span host, union address *ret_address)
 {
 	char text[INET6_ADDRSTRLEN + 2];
 
-	if (host.len == 0 || host.len >= sizeof(text))
+	if (host.len == 0 || !sc_span_copy(text, sizeof(text), host))
 		return false;
-	memcpy(text, host.data, host.len);
-	text[host.len] = 0;
 	if (text[0] == '[' && text[host.len - 1] == ']') {
 		text[host.len - 1] = 0;
 		ret_address->v6.sin6_family = AF_INET6;

@@ -1,6 +1,8 @@
 /* chunks.c: the chunked coding. */
 #include "net/http/chunks.h"
 
+#include "base/hex.h"
+
 enum {
 	SIZE,
 	SIZE_BLANK,
@@ -14,14 +16,6 @@ enum {
 	TRAILER_LF,
 	LAST_LF
 };
-
-static int hex(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c = (char)(c | 0x20);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* A byte behind the digits: blanks, then an extension or the end of the line. */
 static bool take_behind(struct sc_chunks *c, char byte)
@@ -38,7 +32,7 @@ static bool take_behind(struct sc_chunks *c, char byte)
 /* A byte of a chunk's size. */
 static bool take_size(struct sc_chunks *c, char byte)
 {
-	int digit = hex(byte);
+	int digit = sc_hex_digit(byte);
 
 	if (digit >= 0) {
 		if (++c->digits > 16 || c->left >> 60)

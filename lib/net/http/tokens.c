@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "base/base64.h"
@@ -15,7 +14,6 @@
 #define TOKENS_MAX 10000u
 #define CREDENTIALS_MAX 8192u
 #define PROTOCOL_PREFIX "sc.bearer."
-#define PROTOCOL_PREFIX_LEN (sizeof(PROTOCOL_PREFIX) - 1)
 
 struct token {
 	struct sc_span text;
@@ -111,27 +109,23 @@ static int parse_line(struct sc_tokens *t, struct sc_span line, unsigned number,
 
 static int parse(struct sc_tokens *t, struct sc_err *err)
 {
-	const char *at = t->file.data, *end = at + t->file.len;
+	struct sc_span rest = sc_bytes_span(&t->file);
+	size_t cap = 0;
 	unsigned number = 0;
 	int rc;
 
-	while (at < end) {
-		const char *stop = memchr(at, '\n', (size_t)(end - at));
-		struct sc_span line = sc_span(at, (size_t)((stop ? stop : end) - at));
-		struct token *grown;
+	while (rest.len) {
+		struct sc_span line = sc_span_split(&rest, '\n');
 
 		number++;
-		at += line.len + 1;
 		if (line.len > 0 && line.data[line.len - 1] == '\r')
 			line.len--;
-		if (line.len == 0 || line.data[0] == '#' || strspn(line.data, " \t") >= line.len)
+		if (sc_span_trim(line).len == 0 || line.data[0] == '#')
 			continue;
 		if (t->count == TOKENS_MAX)
 			return refuse(err, t, number, "more than 10000 tokens");
-		grown = sc_realloc(t->list, (t->count + 1) * sizeof(*grown));
-		if (!grown)
+		if (SC_ARRAY_RESERVE(t->list, cap, t->count + 1) < 0)
 			return sc_err_nomem(err, "cannot read the token file");
-		t->list = grown;
 		rc = parse_line(t, line, number, err);
 		if (rc < 0)
 			return rc;
@@ -147,16 +141,12 @@ static int load(struct sc_tokens *t, struct sc_err *err)
 	if (stat(t->path, &t->seen) < 0)
 		memset(&t->seen, 0, sizeof(t->seen));
 	rc = sc_read_file(t->path, &t->file, err);
-	if (rc == 0 && !sc_bytes_str(&t->file)) /* strspn needs an end */
-		rc = sc_err_nomem(err, "cannot read the token file");
 	return rc < 0 ? rc : parse(t, err);
 }
 
 static void forget(struct sc_tokens *t)
 {
-	if (t->file.data)
-		explicit_bzero(t->file.data, t->file.len);
-	sc_bytes_done(&t->file);
+	sc_bytes_wipe(&t->file);
 	free(t->list);
 	t->list = NULL;
 	t->count = 0;
@@ -170,12 +160,11 @@ int sc_tokens_open(const char *path, const struct sc_token_word *words,
 
 	if (!t)
 		return sc_err_nomem(err, "cannot read the token file");
-	t->path = sc_malloc(strlen(path) + 1);
+	t->path = sc_span_dup(sc_span_str(path));
 	if (!t->path) {
 		free(t);
 		return sc_err_nomem(err, "cannot read the token file");
 	}
-	memcpy(t->path, path, strlen(path) + 1);
 	t->words = words;
 	rc = load(t, err);
 	if (rc < 0) {
@@ -271,9 +260,9 @@ unsigned sc_tokens_allow(const struct sc_tokens *t, struct sc_span authorization
 	const char *colon;
 	unsigned may = 0;
 
-	if (scheme.len == 6 && !strncasecmp(scheme.data, "Bearer", 6))
+	if (sc_span_is_nocase(scheme, "Bearer"))
 		return allow_token(t, value);
-	if (scheme.len != 5 || strncasecmp(scheme.data, "Basic", 5))
+	if (!sc_span_is_nocase(scheme, "Basic"))
 		return 0;
 	sc_bytes_init(&plain, CREDENTIALS_MAX);
 	if (sc_base64_get(&plain, value) == 0 && plain.len > 0 &&
@@ -289,8 +278,7 @@ struct sc_span sc_tokens_find_protocol(struct sc_span protocols)
 	while (protocols.len) {
 		struct sc_span item = sc_http_next_item(&protocols);
 
-		if (item.len >= PROTOCOL_PREFIX_LEN &&
-		    memcmp(item.data, PROTOCOL_PREFIX, PROTOCOL_PREFIX_LEN) == 0)
+		if (sc_span_starts(item, SC_SPAN(PROTOCOL_PREFIX)))
 			return item;
 	}
 	return sc_span(NULL, 0);
@@ -298,8 +286,7 @@ struct sc_span sc_tokens_find_protocol(struct sc_span protocols)
 
 int sc_tokens_put_authorization(struct sc_span protocol, struct sc_bytes *out)
 {
-	struct sc_span encoded = sc_span(protocol.data + PROTOCOL_PREFIX_LEN,
-					 protocol.len - PROTOCOL_PREFIX_LEN);
+	struct sc_span encoded = sc_span_skip(protocol, strlen(PROTOCOL_PREFIX));
 	char *token = NULL;
 	int rc = sc_url_decode(encoded, &token);
 

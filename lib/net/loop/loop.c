@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/queue.h>
 #include <sys/signalfd.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -28,7 +29,7 @@ struct sc_watch {
 	void *arg;
 	bool dead;   /* freed in the turn that still holds its event */
 	bool always; /* epoll does not take it (a regular file): always ready */
-	struct sc_watch *prev, *next;
+	TAILQ_ENTRY(sc_watch) link;
 };
 
 struct sc_timer {
@@ -37,7 +38,7 @@ struct sc_timer {
 	void *arg;
 	/* by when it is due, then by the turn in which it was started: it is not due in that one */
 	struct sc_heap_item place;
-	struct sc_timer *prev, *next;
+	LIST_ENTRY(sc_timer) link;
 };
 
 struct sc_wake {
@@ -45,7 +46,7 @@ struct sc_wake {
 	int fd;
 	void (*woken)(void *arg);
 	void *arg;
-	struct sc_wake *prev, *next;
+	LIST_ENTRY(sc_wake) link;
 };
 
 struct signal_hook {
@@ -56,12 +57,12 @@ struct signal_hook {
 struct sc_loop {
 	int epoll_fd;
 	bool stopped, failed;
-	struct sc_watch watches, graves; /* heads of rings */
-	size_t always_on;                /* watches on regular files that want something */
+	TAILQ_HEAD(, sc_watch) watches, graves;
+	size_t always_on; /* watches on regular files that want something */
 	struct sc_heap heap;
 	size_t timers; /* that exist: the heap always has room for all */
-	struct sc_timer *all_timers;
-	struct sc_wake *all_wakes;
+	LIST_HEAD(, sc_timer) all_timers;
+	LIST_HEAD(, sc_wake) all_wakes;
 	uint64_t turn;
 	int timer_fd;
 	int64_t armed_us; /* INT64_MAX: not armed */
@@ -73,23 +74,6 @@ struct sc_loop {
 	struct sc_task tasks; /* head of a ring */
 	uint64_t pass;
 };
-
-/* Rings. */
-
-static void watch_link(struct sc_watch *head, struct sc_watch *w)
-{
-	w->prev = head->prev;
-	w->next = head;
-	head->prev->next = w;
-	head->prev = w;
-}
-
-static void watch_unlink(struct sc_watch *w)
-{
-	w->prev->next = w->next;
-	w->next->prev = w->prev;
-	w->prev = w->next = NULL;
-}
 
 /* Tasks. */
 
@@ -162,8 +146,8 @@ static bool wants(const struct sc_watch *w)
 	return (w->events & (SC_READABLE | SC_WRITABLE)) != 0;
 }
 
-static int watch_add(struct sc_loop *loop, int fd, int events, void (*ready)(void *, int),
-		     void *arg, struct sc_watch **ret_watch, struct sc_err *err)
+int sc_watch_new(struct sc_loop *loop, int fd, int events, void (*ready)(void *, int), void *arg,
+		 struct sc_watch **ret_watch, struct sc_err *err)
 {
 	struct epoll_event ev = { .events = epoll_events(events) };
 	struct sc_watch *w = sc_calloc(1, sizeof(*w));
@@ -185,15 +169,9 @@ static int watch_add(struct sc_loop *loop, int fd, int events, void (*ready)(voi
 		w->always = true;
 		loop->always_on += wants(w);
 	}
-	watch_link(&loop->watches, w);
+	TAILQ_INSERT_TAIL(&loop->watches, w, link);
 	*ret_watch = w;
 	return 0;
-}
-
-int sc_watch_new(struct sc_loop *loop, int fd, int events, void (*ready)(void *arg, int events),
-		 void *arg, struct sc_watch **ret_watch, struct sc_err *err)
-{
-	return watch_add(loop, fd, events, ready, arg, ret_watch, err);
 }
 
 void sc_watch_set(struct sc_watch *w, int events)
@@ -222,18 +200,17 @@ void sc_watch_free(struct sc_watch *w)
 	else
 		(void)epoll_ctl(w->loop->epoll_fd, EPOLL_CTL_DEL, w->fd, NULL);
 	w->dead = true;
-	watch_unlink(w);
-	watch_link(&w->loop->graves, w);
+	TAILQ_REMOVE(&w->loop->watches, w, link);
+	TAILQ_INSERT_TAIL(&w->loop->graves, w, link);
 }
 
 static void graves_clear(struct sc_loop *loop)
 {
-	while (loop->graves.next != &loop->graves) {
-		struct sc_watch *w = loop->graves.next;
-
-		watch_unlink(w);
+	for (struct sc_watch *w = TAILQ_FIRST(&loop->graves), *next; w; w = next) {
+		next = TAILQ_NEXT(w, link);
 		free(w);
 	}
+	TAILQ_INIT(&loop->graves);
 }
 
 static void watch_tell(struct sc_watch *w, uint32_t got)
@@ -261,11 +238,12 @@ static void always_tell(struct sc_loop *loop)
 
 	if (!loop->always_on)
 		return;
-	for (struct sc_watch *w = loop->watches.next; w != &loop->watches;
-	     w = place.next, watch_unlink(&place)) {
-		watch_link(w->next, &place);
+	for (struct sc_watch *w = TAILQ_FIRST(&loop->watches); w;) {
+		TAILQ_INSERT_AFTER(&loop->watches, w, &place, link);
 		if (w->always && !w->dead && wants(w))
 			w->ready(w->arg, w->events & (SC_READABLE | SC_WRITABLE));
+		w = TAILQ_NEXT(&place, link);
+		TAILQ_REMOVE(&loop->watches, &place, link);
 	}
 }
 
@@ -275,7 +253,7 @@ static struct sc_timer *first_timer(const struct sc_loop *loop)
 {
 	struct sc_heap_item *first = sc_heap_first(&loop->heap);
 
-	return first ? (struct sc_timer *)((char *)first - offsetof(struct sc_timer, place)) : NULL;
+	return first ? SC_CONTAINER_OF(first, struct sc_timer, place) : NULL;
 }
 
 int sc_timer_new(struct sc_loop *loop, void (*due)(void *arg), void *arg,
@@ -290,10 +268,7 @@ int sc_timer_new(struct sc_loop *loop, void (*due)(void *arg), void *arg,
 		return sc_err_nomem(err, "cannot make a timer");
 	*t = (struct sc_timer){ .loop = loop, .due = due, .arg = arg };
 	loop->timers++;
-	t->next = loop->all_timers;
-	if (t->next)
-		t->next->prev = t;
-	loop->all_timers = t;
+	LIST_INSERT_HEAD(&loop->all_timers, t, link);
 	*ret_timer = t;
 	return 0;
 }
@@ -325,12 +300,7 @@ void sc_timer_free(struct sc_timer *t)
 		return;
 	sc_timer_stop(t);
 	t->loop->timers--;
-	if (t->prev)
-		t->prev->next = t->next;
-	else
-		t->loop->all_timers = t->next;
-	if (t->next)
-		t->next->prev = t->prev;
+	LIST_REMOVE(t, link);
 	free(t);
 }
 
@@ -423,7 +393,8 @@ int sc_loop_signal(struct sc_loop *loop, int signo, void (*got)(void *arg, int s
 		return sc_err_sys(err, SC_E_IO, errno, "cannot watch a signal");
 	loop->signal_fd = fd;
 	if (!loop->signal_watch) {
-		rc = watch_add(loop, fd, SC_READABLE, signal_ready, loop, &loop->signal_watch, err);
+		rc = sc_watch_new(loop, fd, SC_READABLE, signal_ready, loop, &loop->signal_watch,
+				  err);
 		if (rc < 0) {
 			sc_close(&loop->signal_fd);
 			return rc;
@@ -476,13 +447,10 @@ int sc_wake_new(struct sc_loop *loop, void (*woken)(void *arg), void *arg,
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot make a wake-up");
 		goto out;
 	}
-	rc = watch_add(loop, w->fd, SC_READABLE, wake_ready, w, &w->watch, err);
+	rc = sc_watch_new(loop, w->fd, SC_READABLE, wake_ready, w, &w->watch, err);
 	if (rc < 0)
 		goto out;
-	w->next = loop->all_wakes;
-	if (w->next)
-		w->next->prev = w;
-	loop->all_wakes = w;
+	LIST_INSERT_HEAD(&loop->all_wakes, w, link);
 	*ret_wake = w;
 	return 0;
 out:
@@ -506,12 +474,7 @@ void sc_wake_free(struct sc_wake *w)
 {
 	if (!w)
 		return;
-	if (w->prev)
-		w->prev->next = w->next;
-	else
-		w->watch->loop->all_wakes = w->next;
-	if (w->next)
-		w->next->prev = w->prev;
+	LIST_REMOVE(w, link);
 	sc_watch_free(w->watch);
 	sc_close(&w->fd);
 	free(w);
@@ -542,8 +505,8 @@ int sc_loop_new(struct sc_loop **ret_loop, struct sc_err *err)
 	if (!loop)
 		return sc_err_nomem(err, "cannot start the loop");
 	loop->epoll_fd = loop->timer_fd = loop->signal_fd = -1;
-	loop->watches.prev = loop->watches.next = &loop->watches;
-	loop->graves.prev = loop->graves.next = &loop->graves;
+	TAILQ_INIT(&loop->watches);
+	TAILQ_INIT(&loop->graves);
 	loop->tasks.prev = loop->tasks.next = &loop->tasks;
 	loop->armed_us = INT64_MAX;
 	sigemptyset(&loop->signals);
@@ -553,8 +516,8 @@ int sc_loop_new(struct sc_loop **ret_loop, struct sc_err *err)
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot start the loop");
 		goto out;
 	}
-	rc = watch_add(loop, loop->timer_fd, SC_READABLE, timer_fd_ready, loop, &loop->timer_watch,
-		       err);
+	rc = sc_watch_new(loop, loop->timer_fd, SC_READABLE, timer_fd_ready, loop,
+			  &loop->timer_watch, err);
 	if (rc < 0)
 		goto out;
 	*ret_loop = loop;
@@ -570,17 +533,12 @@ void sc_loop_free(struct sc_loop *loop)
 		return;
 	if (sigismember(&loop->signals, SIGTERM))
 		sc_watchdog_disable();
-	while (loop->all_timers)
-		sc_timer_free(loop->all_timers);
-	while (loop->all_wakes)
-		sc_wake_free(loop->all_wakes);
+	while (!LIST_EMPTY(&loop->all_timers))
+		sc_timer_free(LIST_FIRST(&loop->all_timers));
+	while (!LIST_EMPTY(&loop->all_wakes))
+		sc_wake_free(LIST_FIRST(&loop->all_wakes));
 	sc_close(&loop->epoll_fd);
-	while (loop->watches.next != &loop->watches) {
-		struct sc_watch *w = loop->watches.next;
-
-		watch_unlink(w);
-		free(w);
-	}
+	TAILQ_CONCAT(&loop->graves, &loop->watches, link);
 	graves_clear(loop);
 	sc_close(&loop->timer_fd);
 	sc_close(&loop->signal_fd);
