@@ -4,8 +4,9 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/jsonw.h"
+#include "base/utf8.h"
 #include "cli/say.h"
-#include "json/scan.h"
 #include "net/http/http.h"
 #include "sc-streams.h"
 
@@ -26,27 +27,13 @@ struct listing {
 	bool json;
 };
 
-static void print_expiry(const struct sc_ds_stream *s, bool json)
-{
-	char time[SC_DS_TIME_TEXT];
-
-	if (s->life.has_ttl)
-		printf(json ? ",\"ttl\":%" PRIu64 : " ttl=%" PRIu64, s->life.ttl_s);
-	if (!s->life.has_expiry)
-		return;
-	sc_ds_time_format(s->life.expires_us, time);
-	printf(json ? ",\"expires\":\"%s\"" : " expires=%s", time);
-}
-
 /* How many bytes of REST are one character that can be shown; 0: none. */
 static size_t character(struct sc_span rest)
 {
-	if (rest.data[0] == ' ' || sc_control_len(rest.data, rest.len))
-		return 0;
-	for (size_t len = 1; len <= 4 && len <= rest.len; len++)
-		if (sc_utf8_valid(sc_span(rest.data, len)))
-			return len;
-	return 0;
+	int len = sc_utf8_char(rest.data, rest.len);
+
+	return len < 0 || rest.data[0] == ' ' || sc_control_len(rest.data, rest.len) ? 0
+										     : (size_t)len;
 }
 
 /* A path for people: control bytes and what is no UTF-8 as %XX, as a request may write them. */
@@ -62,80 +49,66 @@ static int put_shown(struct sc_bytes *out, struct sc_span path)
 	return rc;
 }
 
-/* Of a path that is no text its bytes too. */
-static int put_path(struct sc_bytes *out, struct sc_span path)
+/* The texts of one stream. */
+struct entry {
+	struct sc_bytes shown, base64; /* the path; base64 only if it is not UTF-8 */
+	char first[SC_DS_OFFSET_TEXT], tail[SC_DS_OFFSET_TEXT], expires[SC_DS_TIME_TEXT];
+};
+
+static void print_json(const struct sc_ds_stream *s, const struct entry *e)
 {
-	struct sc_bytes shown;
-	int rc;
+	struct sc_jsonw w = sc_jsonw_file(stdout);
 
-	if (sc_utf8_valid(path))
-		return sc_bytes_put_json(out, path);
-	sc_bytes_init(&shown, 4096);
-	rc = put_shown(&shown, path);
-	if (rc == 0)
-		rc = sc_bytes_put_json(out, sc_span(shown.data, shown.len));
-	sc_bytes_done(&shown);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\"path_base64\":\"");
-	if (rc == 0)
-		rc = sc_base64_put(out, path);
-	return rc < 0 ? rc : sc_bytes_putc(out, '"');
-}
-
-static int print_json(const struct sc_ds_stream *s, const char *first, const char *tail)
-{
-	struct sc_bytes text;
-	int rc;
-
-	sc_bytes_init(&text, 1 << 20);
-	rc = sc_bytes_puts(&text, "{\"path\":");
-	if (rc == 0)
-		rc = put_path(&text, s->path);
-	if (rc == 0)
-		rc = sc_bytes_puts(&text, ",\"type\":");
-	if (rc == 0)
-		rc = sc_bytes_put_json(&text, s->type);
-	if (rc == 0) {
-		printf("%.*s,\"first\":\"%s\",\"next\":\"%s\",\"closed\":%s", (int)text.len,
-		       text.data, first, tail, s->closed ? "true" : "false");
-		print_expiry(s, true);
-		printf(",\"forks\":%" PRIu64 "}\n", s->forks);
-	}
-	sc_bytes_done(&text);
-	return rc;
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_span(&w, "path", e->base64.len ? sc_bytes_span(&e->shown) : s->path);
+	if (e->base64.len)
+		sc_jsonw_span(&w, "path_base64", sc_bytes_span(&e->base64));
+	sc_jsonw_span(&w, "type", s->type);
+	sc_jsonw_str(&w, "first", e->first);
+	sc_jsonw_str(&w, "next", e->tail);
+	sc_jsonw_bool(&w, "closed", s->closed);
+	if (s->life.has_ttl)
+		sc_jsonw_u64(&w, "ttl", s->life.ttl_s);
+	if (s->life.has_expiry)
+		sc_jsonw_str(&w, "expires", e->expires);
+	sc_jsonw_u64(&w, "forks", s->forks);
+	(void)sc_jsonw_finish_line(&w);
 }
 
 /* PATH NEXT TYPE, and what else there is to say. */
-static int print_text(const struct sc_ds_stream *s, const char *tail)
+static void print_text(const struct sc_ds_stream *s, const struct entry *e)
 {
-	struct sc_bytes path;
-	int rc;
-
-	sc_bytes_init(&path, 4096);
-	rc = put_shown(&path, s->path);
-	if (rc == 0) {
-		printf("%.*s %s %.*s", (int)path.len, path.data, tail, (int)s->type.len,
-		       s->type.data);
-		if (s->closed)
-			printf(" closed");
-		if (s->first)
-			printf(" trimmed");
-		print_expiry(s, false);
-		putchar('\n');
-	}
-	sc_bytes_done(&path);
-	return rc;
+	printf("%.*s %s %.*s", (int)e->shown.len, e->shown.data, e->tail, (int)s->type.len,
+	       s->type.data);
+	if (s->closed)
+		printf(" closed");
+	if (s->first)
+		printf(" trimmed");
+	if (s->life.has_ttl)
+		printf(" ttl=%" PRIu64, s->life.ttl_s);
+	if (s->life.has_expiry)
+		printf(" expires=%s", e->expires);
+	putchar('\n');
 }
 
 static int each(void *arg, const struct sc_ds_stream *s)
 {
 	const struct listing *l = arg;
-	char first[SC_DS_OFFSET_TEXT], tail[SC_DS_OFFSET_TEXT];
-	int rc;
+	struct entry e = { .shown.max = 4096, .base64.max = 4096 };
+	int rc = put_shown(&e.shown, s->path);
 
-	sc_ds_offset_format(s->first, first);
-	sc_ds_offset_format(s->tail, tail);
-	rc = l->json ? print_json(s, first, tail) : print_text(s, tail);
+	if (rc == 0 && !sc_utf8_valid(s->path))
+		rc = sc_base64_put(&e.base64, s->path);
+	sc_ds_offset_format(s->first, e.first);
+	sc_ds_offset_format(s->tail, e.tail);
+	if (s->life.has_expiry)
+		sc_ds_time_format(s->life.expires_us, e.expires);
+	if (rc == 0 && l->json)
+		print_json(s, &e);
+	else if (rc == 0)
+		print_text(s, &e);
+	sc_bytes_done(&e.shown);
+	sc_bytes_done(&e.base64);
 	return rc < 0 ? rc : ferror(stdout) ? SC_E_IO : 0;
 }
 
@@ -193,8 +166,7 @@ static int tell(const struct sc_ds_answer *answer, const char *tried, const char
 		       : code;
 }
 
-/* Why a write failed, which the answer does not say. */
-static void on_trouble(void *arg, const struct sc_err *err)
+void on_trouble(void *arg, const struct sc_err *err)
 {
 	(void)arg;
 	sc_say_err(SC_WARNING, err);
@@ -256,6 +228,32 @@ static void on_fault(void *arg, const char *what)
 	sc_say(SC_ERROR, "%s", what);
 }
 
+static void print_verified_json(const struct sc_ds_verified *v)
+{
+	struct sc_jsonw w = sc_jsonw_file(stdout);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_u64(&w, "streams", v->streams);
+	sc_jsonw_u64(&w, "gone", v->gone);
+	sc_jsonw_u64(&w, "messages", v->messages);
+	sc_jsonw_u64(&w, "bytes", v->bytes);
+	sc_jsonw_u64(&w, "producers", v->producers);
+	sc_jsonw_u64(&w, "subscriptions", v->subs);
+	sc_jsonw_u64(&w, "links", v->links);
+	sc_jsonw_u64(&w, "faults", v->faults);
+	(void)sc_jsonw_finish_line(&w);
+}
+
+static void print_verified(const struct sc_ds_verified *v)
+{
+	printf("%" PRIu64 " streams (%" PRIu64 " gone), %" PRIu64 " messages, %" PRIu64
+	       " bytes, %" PRIu64 " producers",
+	       v->streams, v->gone, v->messages, v->bytes, v->producers);
+	if (v->subs)
+		printf(", %" PRIu64 " subscriptions (%" PRIu64 " links)", v->subs, v->links);
+	printf(": %s\n", v->faults ? "NOT in order" : "in order");
+}
+
 int run_verify(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
@@ -269,22 +267,9 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	if (o->common.json)
-		printf("{\"streams\":%" PRIu64 ",\"gone\":%" PRIu64 ",\"messages\":%" PRIu64
-		       ",\"bytes\":%" PRIu64 ",\"producers\":%" PRIu64 ",\"subscriptions\":%" PRIu64
-		       ",\"links\":%" PRIu64 ",\"faults\":%" PRIu64 "}\n",
-		       v.streams, v.gone, v.messages, v.bytes, v.producers, v.subs, v.links,
-		       v.faults);
-	else if (v.subs)
-		printf("%" PRIu64 " streams (%" PRIu64 " gone), %" PRIu64 " messages, %" PRIu64
-		       " bytes, %" PRIu64 " producers, %" PRIu64 " subscriptions (%" PRIu64
-		       " links): %s\n",
-		       v.streams, v.gone, v.messages, v.bytes, v.producers, v.subs, v.links,
-		       v.faults ? "NOT in order" : "in order");
+		print_verified_json(&v);
 	else
-		printf("%" PRIu64 " streams (%" PRIu64 " gone), %" PRIu64 " messages, %" PRIu64
-		       " bytes, %" PRIu64 " producers: %s\n",
-		       v.streams, v.gone, v.messages, v.bytes, v.producers,
-		       v.faults ? "NOT in order" : "in order");
+		print_verified(&v);
 	if (v.faults == 0)
 		return 0;
 	sc_err_set(err, SC_E_DATA, "cannot vouch for", "%" PRIu64 " faults were found", v.faults);

@@ -36,4 +36,7 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err);
 int run_seal(const void *given, char *const *operands, struct sc_err *err);
 int run_verify(const void *given, char *const *operands, struct sc_err *err);
 
+/* Why a write failed, which the answer does not say. */
+void on_trouble(void *arg, const struct sc_err *err);
+
 #endif

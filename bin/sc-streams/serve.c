@@ -245,12 +245,6 @@ static int lock_folder(const char *folder, struct sc_err *err)
 	return sc_err_next(err, "end that one, or give this one a folder of its own");
 }
 
-static void on_trouble(void *arg, const struct sc_err *err)
-{
-	(void)arg;
-	sc_say_err(SC_WARNING, err);
-}
-
 int run_serve(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct serve_opts *o = given;
@@ -263,7 +257,7 @@ int run_serve(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_ds_http_options s;
 	struct sc_ds *ds = NULL;
 	sigset_t signals;
-	int lock_fd = -1, signo = 0, rc = check(o, err);
+	int lock_fd = -1, rc = check(o, err);
 
 	/* before there are threads: the one that waits for them takes them */
 	sigemptyset(&signals);
@@ -279,7 +273,7 @@ int run_serve(const void *given, char *const *operands, struct sc_err *err)
 		rc = lock_fd < 0 ? lock_fd : 0;
 	}
 	if (rc == 0)
-		rc = sc_ds_http_run(ds, &s, &signo, err);
+		rc = sc_ds_http_run(ds, &s, err);
 	sc_ds_close(ds);
 	if (lock_fd >= 0)
 		close(lock_fd);

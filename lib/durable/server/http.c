@@ -28,26 +28,9 @@ static void fill_in(struct sc_ds_http *http)
 	struct sc_ds_http_options *o = &http->o;
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 
-#define STANDARD(member, value) \
-	do { \
-		if (!o->member) \
-			o->member = (value); \
-	} while (0)
-	STANDARD(prefix, "/v1/stream/");
-	STANDARD(cors, "*");
-	STANDARD(long_poll_ms, 30000);
-	STANDARD(sse_ms, 60000);
-	STANDARD(head_ms, 10000);
-	STANDARD(idle_ms, 60000);
-	STANDARD(body_max, 64u << 20);
-	STANDARD(held_max, 512u << 20);
-	STANDARD(path_max, SC_DS_PATH_MAX);
-	STANDARD(threads, cores > 0 ? (unsigned)cores : 1);
-#undef STANDARD
-	if (o->threads > SC_DS_SHARDS_MAX)
-		o->threads = SC_DS_SHARDS_MAX;
-	if (o->path_max > SC_DS_PATH_MAX)
-		o->path_max = SC_DS_PATH_MAX;
+	http->shard_count = cores < 1                  ? 1
+			    : cores > SC_DS_SHARDS_MAX ? SC_DS_SHARDS_MAX
+						       : (size_t)cores;
 	http->face = (struct sc_ds_face){ o->cors, o->private_cache };
 	http->access = (struct sc_access){
 		.origins = &o->cors,
@@ -115,7 +98,7 @@ static int open_server(struct sc_ds_http *http, struct sc_err *err)
 		.hooks = &sc_ds_http_hooks,
 		.arg = http,
 		.conn_bytes = sizeof(struct sc_ds_conn),
-		.threads = o->threads,
+		.threads = (unsigned)http->shard_count,
 		.tls = { .ca = o->client_ca, .cert = o->cert, .key = o->key },
 		.head_max_bytes = HEAD_MAX,
 		.head_ms = o->head_ms,
@@ -147,11 +130,11 @@ static int open_sockets(struct sc_ds_http *http, struct sc_err *err)
 
 static int open_shards(struct sc_ds_http *http, struct sc_err *err)
 {
-	http->shards = sc_calloc(http->o.threads, sizeof(*http->shards));
+	http->shards = sc_calloc(http->shard_count, sizeof(*http->shards));
 	if (!http->shards)
 		return sc_err_nomem(err, "cannot serve");
-	for (; http->shard_count < http->o.threads; http->shard_count++) {
-		struct sc_ds_shard *shard = &http->shards[http->shard_count];
+	for (size_t i = 0; i < http->shard_count; i++) {
+		struct sc_ds_shard *shard = &http->shards[i];
 
 		shard->http = http;
 		shard->logs = sc_calloc(http->logs.count + 1, sizeof(struct sc_log *));
@@ -225,8 +208,8 @@ static void close_all(struct sc_ds_http *http)
 	sc_http_server_free(http->server);
 	sc_loop_free(http->loop);
 	sc_ds_webhooks_stop(http->webhooks);
-	for (size_t i = 0; i < http->shard_count; i++) {
-		for (size_t k = 0; k < http->logs.count; k++)
+	for (size_t i = 0; http->shards && i < http->shard_count; i++) {
+		for (size_t k = 0; http->shards[i].logs && k < http->logs.count; k++)
 			sc_log_close(http->shards[i].logs[k]);
 		free(http->shards[i].logs);
 	}
@@ -310,11 +293,11 @@ static void on_stop(void *arg, int signo)
 {
 	struct sc_ds_http *http = arg;
 
+	(void)signo;
 	if (atomic_exchange(&http->stopping, true)) {
 		sc_loop_stop(http->loop);
 		return;
 	}
-	http->signo = signo;
 	sc_ds_stop(http->ds);
 	sc_ds_logs_stop(&http->logs);
 	sc_http_server_shutdown(http->server, http->o.grace_ms, on_drained, http->loop);
@@ -348,8 +331,7 @@ static int serve(struct sc_ds_http *http, struct sc_err *err)
 	return rc < 0 ? rc : sc_loop_run(http->loop, err);
 }
 
-int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, int *ret_signo,
-		   struct sc_err *err)
+int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, struct sc_err *err)
 {
 	struct sc_ds_http *http = sc_calloc(1, sizeof(*http));
 	int rc;
@@ -366,8 +348,6 @@ int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, i
 		rc = open_all(http, err);
 	if (rc == 0)
 		rc = serve(http, err);
-	if (rc == 0)
-		*ret_signo = http->signo;
 	close_all(http);
 	free(http);
 	return rc;

@@ -18,15 +18,15 @@
 #include "cli/say.h"
 #include "durable/engine.h"
 
-struct sc_ds_http_options { /* 0 and NULL: the standard value, where one is named */
+struct sc_ds_http_options { /* the defaults are those of sc-streams's option table */
 	const char *const *listen;    /* net/listen.h */
 	size_t listen_count;
 	bool activation;              /* also take the sockets that the service manager passed */
 	const char *cert, *key;       /* both: TLS */
 	const char *client_ca;        /* NULL: clients need no certificate */
 	const char *token_file;       /* NULL: everybody may */
-	const char *prefix;           /* "/v1/stream/" */
-	const char *cors;             /* "*"; "": no CORS fields */
+	const char *prefix;           /* begins and ends with "/" */
+	const char *cors;             /* an origin or "*"; "": no CORS fields */
 	const char *const *hosts;     /* net/http/access.h; none: any Host */
 	size_t host_count;
 	bool private_cache;           /* Cache-Control says private instead of public */
@@ -36,22 +36,20 @@ struct sc_ds_http_options { /* 0 and NULL: the standard value, where one is name
 	size_t log_count;
 	bool subscriptions;           /* PREFIX/__ds: subscriptions, and deliveries to webhooks */
 	const char *webhook_ca;       /* webhooks' certificates are signed by these; NULL: the system's */
-	int64_t webhook_ms;           /* 30 s: how long a webhook may take to answer */
-	int64_t long_poll_ms, sse_ms; /* 30 s, 60 s */
-	int64_t head_ms, idle_ms;     /* 10 s, 60 s */
+	int64_t webhook_ms;           /* how long a webhook may take to answer */
+	int64_t long_poll_ms, sse_ms;
+	int64_t head_ms, idle_ms;
 	int64_t grace_ms;             /* at the end: how long answers may take */
-	uint64_t body_max;            /* 64 MiB */
-	uint64_t held_max;            /* request bodies (and, apart, answers) in memory: 512 MiB */
-	size_t path_max;              /* 512 */
+	uint64_t body_max;
+	uint64_t held_max;            /* request bodies (and, apart, answers) in memory */
+	size_t path_max;              /* at most SC_DS_PATH_MAX */
 	size_t clients_max;           /* 0: any number */
 	size_t per_address_max;       /* 0: any number */
-	unsigned threads;             /* one a core */
 	int ready_fd;                 /* -1: none */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 
-/* Serves until a signal ends it; *ret_signo is that signal. */
-int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, int *ret_signo,
-		   struct sc_err *err);
+/* Serves until a signal ends it. */
+int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, struct sc_err *err);
 
 #endif

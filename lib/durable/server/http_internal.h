@@ -125,7 +125,6 @@ struct sc_ds_http {
 	struct sc_loop *loop;
 	struct sc_timer *tick;
 	bool warned_of_polling;
-	int signo;
 };
 
 /* -- http_conn.c: the life of a connection -- */
