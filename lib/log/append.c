@@ -86,9 +86,8 @@ static int check_rows(struct sc_log *log, const struct sc_log_rows *rows, struct
 
 static int check_source(struct commit *c, struct sc_err *err)
 {
-	struct sc_span value;
 	uint64_t old;
-	int rc = sc_kv_get(c->txn, SC_T_SOURCES, c->rows->source, &value, err);
+	int rc = sc_index_get(c->txn, SC_T_SOURCES, c->rows->source, &old, sizeof(old), err);
 
 	if (rc == 0 && sc_kv_count(c->txn, SC_T_SOURCES) >= SC_SOURCES_MAX) {
 		sc_err_set(err, SC_E_CONFIG, "cannot append to",
@@ -97,9 +96,8 @@ static int check_source(struct commit *c, struct sc_err *err)
 		sc_err_next(err, "append as one that it knows, or without a source");
 		return SC_E_CONFIG;
 	}
-	if (rc != 1 || value.len != sizeof(old))
-		return rc < 0 ? rc : 0;
-	memcpy(&old, value.data, sizeof(old));
+	if (rc != 1)
+		return rc;
 	if (c->rows->source_offset > old)
 		return 0;
 	refuse(c->log, err, "source", "source offset %llu is not above %llu, which it has already",
@@ -138,12 +136,10 @@ static int check_producer(struct commit *c, struct sc_producer *dup, struct sc_e
 	const struct sc_log_rows *rows = c->rows;
 	uint64_t seq_last = last_seq(rows);
 	struct sc_producer old;
-	struct sc_span value;
-	int rc = sc_kv_get(c->txn, SC_T_PRODUCERS, rows->producer, &value, err);
+	int rc = sc_index_get(c->txn, SC_T_PRODUCERS, rows->producer, &old, sizeof(old), err);
 
-	if (rc != 1 || value.len != sizeof(old))
-		return rc < 0 ? rc : 0;
-	memcpy(&old, value.data, sizeof(old));
+	if (rc != 1)
+		return rc;
 	if (rows->producer_epoch < old.epoch) {
 		refuse(c->log, err, "fenced", "producer epoch %llu is below %llu, which took over",
 		       rows->producer_epoch, old.epoch);

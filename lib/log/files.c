@@ -1,7 +1,26 @@
-/* files.c: new files and directories of a log, with the log's owner, group and mode. */
+/* files.c: a log's directory: paths and new files in it, and whether it is still there. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
 #include "base/file.h"
 #include "base/owner.h"
+#include "json/scan.h"
 #include "log/log_internal.h"
+#include "store/store.h"
+
+#define LOOK_US 1000000
+
+int sc_log_file(const struct sc_log *log, char ret_path[PATH_MAX], const char *name)
+{
+	return snprintf(ret_path, PATH_MAX, "%s/%s", log->path, name);
+}
+
+int sc_log_err(const struct sc_log *log, struct sc_err *err)
+{
+	return sc_err_on(err, "log", log->path);
+}
 
 void sc_log_model(const struct sc_log *log, char ret_path[PATH_MAX])
 {
@@ -46,4 +65,135 @@ int sc_log_check_owner(const struct sc_log *log, struct sc_err *err)
 	sc_err_next(err, "run as the owner of its log.json, or share the log with a group (chgrp "
 			 "-R, chmod -R g+w)");
 	return SC_E_NOAUTH;
+}
+
+int sc_log_check_restore(const char *path, struct sc_err *err)
+{
+	char file[PATH_MAX], url[1024] = "URL";
+	struct sc_json root, member;
+	struct sc_bytes text, plain;
+	int rc;
+
+	if (snprintf(file, sizeof(file), "%s/" SC_RESTORE_FILE, path) >= (int)sizeof(file))
+		return 0;
+	sc_bytes_init(&text, 64u << 10);
+	sc_bytes_init(&plain, sizeof(url) - 1);
+	rc = sc_read_file(file, &text, NULL);
+	if (rc == SC_E_NOLOG) {
+		sc_bytes_done(&text);
+		return 0;
+	}
+	if (rc == 0 && sc_json_scan(sc_span(text.data, text.len), &root, NULL) == 0 &&
+	    sc_json_get(&root, "url", &member) && member.kind == SC_JSON_STRING &&
+	    sc_json_unescape(member.text, &plain) == 0)
+		snprintf(url, sizeof(url), "%.*s", (int)plain.len, plain.data);
+	sc_bytes_done(&text);
+	sc_bytes_done(&plain);
+	sc_err_set(err, SC_E_NOLOG, "cannot open", "its restore is not finished");
+	sc_err_on(err, "log", path);
+	sc_err_next(err, "run it again: sc-log restore %s --archive %s", path, url);
+	return SC_E_NOLOG;
+}
+
+int sc_log_open_folder(struct sc_log *log, struct sc_err *err)
+{
+	int code;
+
+	log->dir_fd = open(log->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (log->dir_fd >= 0)
+		return 0;
+	code = errno == ENOENT || errno == ENOTDIR ? SC_E_NOLOG
+	       : errno == EACCES                   ? SC_E_NOAUTH
+						   : SC_E_IO;
+	sc_err_sys(err, code, errno, "cannot open");
+	sc_log_err(log, err);
+	if (code == SC_E_NOLOG && sc_store_is_url(log->path))
+		sc_err_next(err, "an archive is read by sc-catchup; give the folder of a log");
+	else if (code == SC_E_NOLOG)
+		sc_err_next(err, "make it with: sc-log create %s", log->path);
+	if (code == SC_E_NOAUTH)
+		sc_err_next(err, "the folder needs the rights to read and enter for this user");
+	return code;
+}
+
+/* PATH is another folder than ours. */
+static bool is_another(const struct sc_log *log)
+{
+	struct stat ours, there;
+
+	return fstat(log->dir_fd, &ours) < 0 ||
+	       (stat(log->path, &there) == 0 &&
+		(ours.st_dev != there.st_dev || ours.st_ino != there.st_ino));
+}
+
+bool sc_log_moved(struct sc_log *log)
+{
+	int64_t now_us = sc_mono_us();
+	char path[PATH_MAX];
+
+	if (now_us - log->looked_us < LOOK_US)
+		return false;
+	log->looked_us = now_us;
+	sc_log_file(log, path, "log.json");
+	return is_another(log) && access(path, F_OK) == 0;
+}
+
+static int tell_gone(const struct sc_log *log, const char *what, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_NOLOG, "cannot go on with", "%s", what);
+	sc_log_err(log, err);
+	sc_err_next(err, "start again when it is there; if it is lost, sc-log "
+			 "restore makes it anew of its archive");
+	return SC_E_NOLOG;
+}
+
+static bool is_missing(const char *path)
+{
+	return access(path, F_OK) < 0 && errno == ENOENT;
+}
+
+int sc_log_gone(const struct sc_log *log, struct sc_err *err)
+{
+	char settings[PATH_MAX], restore[PATH_MAX];
+
+	if (log->dir_fd < 0)
+		return 0;
+	if (is_missing(log->path) || is_another(log))
+		return tell_gone(log, "its folder is gone", err);
+	sc_log_file(log, settings, "log.json");
+	sc_log_file(log, restore, SC_RESTORE_FILE);
+	if (is_missing(settings) && is_missing(restore)) /* rm -r is at work */
+		return tell_gone(log, "there is no log.json in it any more", err);
+	return 0;
+}
+
+bool sc_log_forgives(struct sc_log *log)
+{
+	log->forgave |= log->tolerant;
+	return log->tolerant;
+}
+
+int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err)
+{
+	if (rc != SC_E_DATA && rc != SC_E_IO)
+		return rc;
+	return sc_log_gone(log, err) < 0 ? SC_E_NOLOG : rc;
+}
+
+int sc_log_find_folder(struct sc_log *log, struct sc_err *err)
+{
+	int old = log->dir_fd, rc;
+
+	if (is_missing(log->path))
+		return tell_gone(log, "its folder is gone", err);
+	if (!is_another(log))
+		return 0;
+	rc = sc_log_open_folder(log, err);
+	if (rc < 0) {
+		log->dir_fd = old;
+		return rc;
+	}
+	sc_close(&old);
+	log->folders++;
+	return 1;
 }

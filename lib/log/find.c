@@ -1,4 +1,4 @@
-/* find.c: from an offset or a time to a place in a segment or a journal. */
+/* find.c: from an offset to a place in a segment or a journal, by the index as it is open. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -8,11 +8,6 @@
 
 #define CHUNK (16u << 10)
 #define TRIES 16
-
-struct sc_span sc_u64_key(const uint64_t *key)
-{
-	return sc_span((const char *)key, sizeof(*key));
-}
 
 int sc_find_anchor(struct sc_log *log, uint64_t name, struct sc_place *ret_place,
 		   struct sc_anchor *ret_anchor, struct sc_err *err)
@@ -87,34 +82,17 @@ static int spot_from_files(struct sc_log *log, uint64_t offset, struct sc_spot *
 	return rc < 0 ? rc : 1;
 }
 
-static int entry_copy(struct sc_span value, void *ret_entry, size_t size, struct sc_err *err)
-{
-	if (value.len != size)
-		return sc_err_set(err, SC_E_DATA, "cannot read the index",
-				  "an entry has another size");
-	memcpy(ret_entry, value.data, size);
-	return 1;
-}
-
 /* The segment that holds OFFSET or is the first above it: 1, 0. */
 static int segment_at(struct sc_kv_txn *txn, uint64_t offset, struct sc_sealed *segment,
 		      struct sc_err *err)
 {
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	int rc = sc_kv_cursor_open(txn, SC_T_SEGMENTS, &cursor, err);
+	uint64_t key = offset;
+	int rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &key, segment, sizeof(*segment),
+			       err);
 
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_cursor_floor(cursor, sc_u64_key(&offset), &key, &value, err);
-	if (rc == 1)
-		rc = entry_copy(value, segment, sizeof(*segment), err);
-	if (rc == 0 || (rc == 1 && segment->last < offset)) {
-		rc = sc_kv_cursor_seek(cursor, sc_u64_key(&offset), &key, &value, err);
-		if (rc == 1)
-			rc = entry_copy(value, segment, sizeof(*segment), err);
-	}
-	sc_kv_cursor_close(cursor);
+	if (rc == 0 || (rc == 1 && segment->last < offset))
+		rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_ABOVE, &offset, segment,
+				   sizeof(*segment), err);
 	return rc;
 }
 
@@ -122,20 +100,13 @@ static int segment_at(struct sc_kv_txn *txn, uint64_t offset, struct sc_sealed *
 static int block_at(struct sc_kv_txn *txn, uint64_t offset, struct sc_spot *spot,
 		    struct sc_err *err)
 {
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	int rc = sc_kv_cursor_open(txn, SC_T_BLOCKS, &cursor, err);
+	int rc = sc_index_near(txn, SC_T_BLOCKS, SC_AT_OR_BELOW, &offset, &spot->place,
+			       sizeof(spot->place), err);
 
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_cursor_floor(cursor, sc_u64_key(&offset), &key, &value, err);
 	if (rc == 0)
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-	if (rc == 1) {
-		memcpy(&spot->begin, key.data, sizeof(spot->begin));
-		rc = entry_copy(value, &spot->place, sizeof(spot->place), err);
-	}
-	sc_kv_cursor_close(cursor);
+		rc = sc_index_near(txn, SC_T_BLOCKS, SC_AT_OR_ABOVE, &offset, &spot->place,
+				   sizeof(spot->place), err);
+	spot->begin = offset;
 	return rc;
 }
 
@@ -166,39 +137,6 @@ out:
 	return rc;
 }
 
-int sc_find_before(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment,
-		   struct sc_err *err)
-{
-	struct sc_sealed *items = NULL;
-	struct sc_kv_txn *txn = NULL;
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	uint64_t below = offset - 1;
-	size_t count = 0;
-	int rc;
-
-	if (!log->kv) {
-		rc = sc_tier_all(log, &items, &count, err);
-		while (rc == 0 && count && items[count - 1].first >= offset)
-			count--;
-		if (rc == 0 && count)
-			*ret_segment = items[count - 1];
-		free(items);
-		return rc < 0 ? rc : count != 0;
-	}
-	rc = sc_kv_read(log->kv, &txn, err);
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_cursor_open(txn, SC_T_SEGMENTS, &cursor, err);
-	if (rc == 0)
-		rc = sc_kv_cursor_floor(cursor, sc_u64_key(&below), &key, &value, err);
-	if (rc == 1)
-		rc = entry_copy(value, ret_segment, sizeof(*ret_segment), err);
-	sc_kv_cursor_close(cursor);
-	sc_kv_abort(&txn);
-	return rc;
-}
-
 static bool same_file(const struct sc_spot *a, const struct sc_spot *b)
 {
 	if (a->sealed != b->sealed)
@@ -208,16 +146,11 @@ static bool same_file(const struct sc_spot *a, const struct sc_spot *b)
 	return a->place.journal == b->place.journal;
 }
 
-int sc_find_again(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err)
+int sc_find_moved(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err)
 {
-	struct sc_state state;
 	struct sc_spot now;
-	int rc = 0;
+	int rc = sc_find_spot(log, offset, &now, err);
 
-	if (!log->recovering)
-		rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
-	if (rc == 0)
-		rc = sc_find_spot(log, offset, &now, err);
 	if (rc != 1)
 		return rc;
 	/* the index forgets a file before it is removed */
@@ -266,10 +199,8 @@ int sc_find_journal(struct sc_log *log, const struct sc_state *state, uint64_t n
 		    uint64_t *ret_end, uint64_t *ret_next, struct sc_err *err)
 {
 	struct sc_kv_txn *txn = NULL;
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
 	struct sc_journal_entry entry;
-	uint64_t next = 0;
+	uint64_t next = name + 1;
 	int rc;
 
 	if (name == state->journal) {
@@ -282,23 +213,12 @@ int sc_find_journal(struct sc_log *log, const struct sc_state *state, uint64_t n
 	rc = sc_kv_read(log->kv, &txn, err);
 	if (rc < 0)
 		return rc;
-	rc = sc_kv_cursor_open(txn, SC_T_JOURNALS, &cursor, err);
-	if (rc == 0)
-		rc = sc_kv_cursor_seek(cursor, sc_u64_key(&name), &key, &value, err);
-	if (rc == 1 && (value.len != sizeof(entry) || memcmp(key.data, &name, sizeof(name))))
-		rc = 0;
-	if (rc == 1) {
-		memcpy(&entry, value.data, sizeof(entry));
-		rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
-		if (rc == 1)
-			memcpy(&next, key.data, sizeof(next));
-	}
-	sc_kv_cursor_close(cursor);
+	rc = sc_index_get(txn, SC_T_JOURNALS, sc_u64_key(&name), &entry, sizeof(entry), err);
+	if (rc == 1)
+		rc = sc_index_near(txn, SC_T_JOURNALS, SC_AT_OR_ABOVE, &next, NULL, 0, err);
 	sc_kv_abort(&txn);
-	if (rc < 0)
-		return rc;
-	if (!next)
-		return SC_E_NOLOG;
+	if (rc != 1)
+		return rc < 0 ? rc : SC_E_NOLOG;
 	*ret_end = entry.end;
 	*ret_next = next;
 	return 0;
@@ -421,144 +341,9 @@ static int row_in_segment(struct sc_log *log, const struct sc_sealed *segment, u
 	return 1;
 }
 
-int sc_find_row(struct sc_log *log, const struct sc_state *state, uint64_t offset,
-		struct sc_found *ret_found, struct sc_err *err)
+int sc_find_row_in(struct sc_log *log, const struct sc_state *state, uint64_t offset,
+		   struct sc_spot *spot, struct sc_found *ret_found, struct sc_err *err)
 {
-	struct sc_found found = { .offset = 0 };
-	struct sc_spot spot;
-	int rc;
-
-	if (offset >= state->next)
-		return 0;
-	rc = sc_find_spot(log, offset, &spot, err);
-	while (rc == 1) {
-		rc = spot.sealed ? row_in_segment(log, &spot.segment, offset, &found, err)
-				 : row_in_journals(log, state, offset, &spot, &found, err);
-		if (rc != SC_E_NOLOG)
-			break;
-		rc = sc_find_again(log, offset, &spot, err);
-	}
-	if (rc == 1 && found.offset >= state->next)
-		rc = 0; /* appended since the state was looked at */
-	if (rc == 1)
-		*ret_found = found;
-	return rc;
-}
-
-/*
- * The first row at or after WHEN among the sealed ones from *LOW on: 1 and its offset, or 0: they
- * all are older, and *LOW is behind them. Times rise with offsets: the index tells which segment,
- * without opening any.
- */
-static int time_in_segments(struct sc_log *log, int64_t when_us, uint64_t *low,
-			    uint64_t *ret_offset, struct sc_err *err)
-{
-	struct sc_segment_place place;
-	struct sc_sealed *items = NULL;
-	struct sc_tier *tier = NULL;
-	size_t count = 0, from = 0, to;
-	int rc = sc_tier_all(log, &items, &count, err);
-
-	if (rc < 0)
-		return rc;
-	for (to = count; from < to;) {
-		size_t mid = from + (to - from) / 2;
-
-		if (items[mid].last_us < when_us || items[mid].last < *low)
-			from = mid + 1;
-		else
-			to = mid;
-	}
-	if (from == count) {
-		if (count && items[count - 1].next > *low)
-			*low = items[count - 1].next;
-		goto out;
-	}
-	rc = sc_tier_open(log, items[from].first, items[from].last, &tier, err);
-	if (rc == 0)
-		rc = sc_segment_find_time(tier->segment, when_us, &place, err);
-	if (rc == 1 && place.offset < *low)
-		rc = sc_segment_find(tier->segment, *low, &place, err);
-	if (rc == 1)
-		*ret_offset = place.offset;
-out:
-	sc_tier_close(tier);
-	free(items);
-	return rc;
-}
-
-/* The sparse entries hold times, and times rise with offsets: halve the range of offsets. */
-static int time_in_journals(struct sc_log *log, const struct sc_state *state, int64_t when_us,
-			    uint64_t low, uint64_t *ret_offset, struct sc_err *err)
-{
-	struct sc_found found;
-	uint64_t high = state->next;
-	int rc;
-
-	/*
-	 * invariant: every row below LOW is older than WHEN; the row found at HIGH is not, or
-	 * HIGH is the frontier
-	 */
-	while (low < high) {
-		uint64_t mid = low + (high - low) / 2;
-
-		rc = sc_find_row(log, state, mid, &found, err);
-		if (rc < 0)
-			return rc;
-		if (rc == 1 && found.block.appended_us < when_us)
-			low = found.offset + 1;
-		else
-			high = mid;
-	}
-	/* LOW may lie in a gap: name the row itself */
-	if (low < state->next) {
-		rc = sc_find_row(log, state, low, &found, err);
-		if (rc < 0)
-			return rc;
-		if (rc == 1)
-			low = found.offset;
-	}
-	*ret_offset = low;
-	return 0;
-}
-
-int sc_log_offset_at(struct sc_log *log, int64_t when_us, uint64_t *ret_offset, struct sc_err *err)
-{
-	struct sc_state state;
-	uint64_t low;
-	int rc;
-
-	for (int i = 0;; i++) {
-		rc = sc_index_now(log, &state, err);
-		if (rc < 0)
-			return rc;
-		low = state.first ? state.first : state.next;
-		if (state.last_us < when_us || low == state.next) {
-			*ret_offset = state.next;
-			return 0;
-		}
-		rc = time_in_segments(log, when_us, &low, ret_offset, err);
-		if (rc != SC_E_NOLOG || i == TRIES)
-			break;
-	}
-	if (rc != 0)
-		return rc == 1 ? 0 : rc;
-	return time_in_journals(log, &state, when_us, low, ret_offset, err);
-}
-
-int sc_log_count_from(struct sc_log *log, uint64_t from, uint64_t *ret_rows, struct sc_err *err)
-{
-	struct sc_state state;
-	struct sc_found found;
-	int rc = sc_index_now(log, &state, err);
-
-	if (rc < 0)
-		return rc;
-	if (from < state.floor)
-		from = state.floor;
-	rc = sc_find_row(log, &state, from, &found, err);
-	if (rc < 0)
-		return rc;
-	*ret_rows = rc == 1 ? state.rows - found.rows : 0;
-	return 0;
+	return spot->sealed ? row_in_segment(log, &spot->segment, offset, ret_found, err)
+			    : row_in_journals(log, state, offset, spot, ret_found, err);
 }

@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -18,43 +17,9 @@
 #include "log/log_internal.h"
 #include "log/record.h"
 
-#define INDEX_SIZE_MAX (8ull << 30)
-#define INDEX_SIZE_MIN (16ull << 20)
-#define LIMIT_SHARE 256
 #define NEW_INDEX "index.mdb.new"
 #define REAP_EVERY 1024
-
-static const char *const tables[] = { "state",     "blocks",   "journals", "sources",
-				      "producers", "segments", NULL };
 #define STATE_KEY SC_SPAN("state")
-
-/* Under an address space limit (ulimit -v), leave room for other logs and for the heap. */
-static uint64_t map_bytes(const char *path)
-{
-	struct rlimit limit;
-	struct stat st;
-	uint64_t bytes;
-
-	if (getrlimit(RLIMIT_AS, &limit) < 0 || limit.rlim_cur / LIMIT_SHARE >= INDEX_SIZE_MAX)
-		return INDEX_SIZE_MAX;
-	bytes = limit.rlim_cur / LIMIT_SHARE + (stat(path, &st) == 0 ? (uint64_t)st.st_size : 0);
-	return (bytes / INDEX_SIZE_MIN + 1) * INDEX_SIZE_MIN;
-}
-
-int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err)
-{
-	char model[PATH_MAX];
-	const struct sc_kv_options options = {
-		.tables = tables,
-		.integer_keys = 1u << SC_T_BLOCKS | 1u << SC_T_JOURNALS | 1u << SC_T_SEGMENTS,
-		.size_max = map_bytes(path),
-		.size_min = INDEX_SIZE_MIN,
-		.model = model,
-	};
-
-	snprintf(model, sizeof(model), "%.*s/log.json", (int)(strrchr(path, '/') - path), path);
-	return sc_kv_open(path, &options, ret_kv, err);
-}
 
 static int lock(const struct sc_log *log, int how, struct sc_err *err)
 {
@@ -443,10 +408,8 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 	}
 	log->state_writable = true;
 	rc = sc_record_write(log, &r.state, err);
-	log->locked = true; /* our caller holds the lock: look-ups take the index as it is */
 	if (rc == 0)
 		sc_recover_sweep(log, &r);
-	log->locked = false;
 	return rc;
 }
 
@@ -473,9 +436,18 @@ static int locked_state(struct sc_log *log, struct sc_state *ret_state, struct s
 	return rc;
 }
 
-static int open_again(struct sc_log *log, struct sc_err *err)
+static int find_folder(struct sc_log *log, struct sc_err *err)
 {
 	int rc = sc_log_find_folder(log, err);
+
+	if (rc == 1)
+		sc_journal_close(log);
+	return rc < 0 ? rc : 0;
+}
+
+static int open_again(struct sc_log *log, struct sc_err *err)
+{
+	int rc = find_folder(log, err);
 
 	if (rc == 0)
 		rc = sc_settings_refresh(log, err);
@@ -575,7 +547,7 @@ int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_sta
 		if (rc == 0 && still_ours(log, &state) && !sc_log_moved(log)) {
 			rc = sc_settings_check(log, err);
 			if (rc == SC_E_NOLOG)
-				sc_log_find_folder(log, err); /* may know why */
+				find_folder(log, err); /* may know why */
 			if (rc < 0) {
 				sc_index_abort(log, &txn);
 				return rc;
@@ -658,32 +630,6 @@ int sc_index_end(struct sc_log *log, struct sc_kv_txn **txn, const struct sc_sta
 	}
 	unlock(log);
 	return rc;
-}
-
-int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t *ret_count,
-		    struct sc_err *err)
-{
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	uint64_t lowest;
-	int rc = 0;
-
-	*ret_count = 0;
-	for (;;) {
-		rc = sc_kv_cursor_open(txn, table, &cursor, err);
-		if (rc < 0)
-			return rc;
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-		if (rc == 1)
-			memcpy(&lowest, key.data, sizeof(lowest));
-		sc_kv_cursor_close(cursor);
-		if (rc != 1 || lowest >= offset)
-			return rc < 0 ? rc : 0;
-		rc = sc_kv_del(txn, table, sc_u64_key(&lowest), err);
-		if (rc < 0)
-			return rc;
-		++*ret_count;
-	}
 }
 
 void sc_index_abort(struct sc_log *log, struct sc_kv_txn **txn)

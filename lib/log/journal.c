@@ -386,13 +386,6 @@ int sc_journal_clear_behind(struct sc_log *log, const struct sc_state *state, st
 	return rc < 0 ? rc : sc_journal_clear_ahead(log, state, err);
 }
 
-static int put_entry(struct sc_kv_txn *txn, uint64_t name, const struct sc_journal_entry *entry,
-		     struct sc_err *err)
-{
-	return sc_kv_put(txn, SC_T_JOURNALS, sc_u64_key(&name),
-			 sc_span((const char *)entry, sizeof(*entry)), err);
-}
-
 int sc_journal_rotate(struct sc_log *log, struct sc_kv_txn *txn, struct sc_state *s,
 		      struct sc_err *err)
 {
@@ -401,8 +394,7 @@ int sc_journal_rotate(struct sc_log *log, struct sc_kv_txn *txn, struct sc_state
 				begun = { .rows = s->rows, .bytes = s->bytes };
 	struct sc_place place = { 0, 0, s->rows, s->bytes, s->last_us };
 	uint64_t old = s->journal, name;
-	struct sc_span value;
-	int rc = sc_kv_get(txn, SC_T_JOURNALS, sc_u64_key(&old), &value, err);
+	int rc = sc_index_get(txn, SC_T_JOURNALS, sc_u64_key(&old), &done, sizeof(done), err);
 
 	/* whoever makes it gives it the same name: one left by who died is taken, not passed
 	 * over */
@@ -410,21 +402,17 @@ int sc_journal_rotate(struct sc_log *log, struct sc_kv_txn *txn, struct sc_state
 	place.journal = name = s->next;
 	if (rc < 0)
 		return rc;
-	if (rc == 1 && value.len == sizeof(done)) {
-		memcpy(&done, value.data, sizeof(done));
-		done.end = s->end;
-	}
+	done.end = s->end;
 	sc_bytes_clear(ext);
 	rc = sc_source_checkpoint(txn, ext, err);
 	if (rc == 0)
 		rc = sc_journal_begin(log, s, sc_span(ext->data, ext->len), err);
 	if (rc == 0)
-		rc = put_entry(txn, old, &done, err);
+		rc = sc_index_put(txn, SC_T_JOURNALS, old, &done, sizeof(done), err);
 	if (rc == 0)
-		rc = put_entry(txn, name, &begun, err);
+		rc = sc_index_put(txn, SC_T_JOURNALS, name, &begun, sizeof(begun), err);
 	if (rc == 0)
-		rc = sc_kv_put(txn, SC_T_BLOCKS, sc_u64_key(&name),
-			       sc_span((const char *)&place, sizeof(place)), err);
+		rc = sc_index_put(txn, SC_T_BLOCKS, name, &place, sizeof(place), err);
 	s->suspect = 0;
 	return rc;
 }

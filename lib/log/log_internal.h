@@ -141,7 +141,6 @@ struct sc_log {
 	int state_fd;             /* index.state; -1: no index of this boot, and we may not make one */
 	bool state_writable;
 	bool locked;              /* between sc_index_begin and its end: the index stays the one that is open */
-	bool recovering;          /* look-ups see the files as they are */
 	struct sc_state scanned;  /* then this was found in the files */
 	/* appending */
 	int journal_fd;
@@ -156,6 +155,8 @@ struct sc_log {
 /* No log yet: a handle that knows its PATH and has buffers; sc_log_done releases what it holds. */
 int sc_log_init(struct sc_log *log, const char *path, struct sc_err *err);
 void sc_log_done(struct sc_log *log);
+
+/* files.c */
 /* The folder of a restore that did not end: refused by everybody else. */
 #define SC_RESTORE_FILE "restore.json"
 /* SC_E_NOLOG when there is one, with the way to go on. 0: there is none. */
@@ -163,7 +164,8 @@ int sc_log_check_restore(const char *path, struct sc_err *err);
 int sc_log_file(const struct sc_log *log, char ret_path[PATH_MAX], const char *name);
 /* Was the log's folder moved away, and is another log at its path? Looks once a second. */
 bool sc_log_moved(struct sc_log *log);
-/* The log's folder is the one at its path. SC_E_NOLOG: there is none any more. */
+int sc_log_open_folder(struct sc_log *log, struct sc_err *err);
+/* Switches to the directory that is at the log's path. 1: it is another one. SC_E_NOLOG: there is none. */
 int sc_log_find_folder(struct sc_log *log, struct sc_err *err);
 /* SC_E_NOLOG: the folder that we opened, or its log.json, is not at the log's path any more; then
  * a file that is missing or another one is no damage. 0: it is there. */
@@ -174,9 +176,7 @@ bool sc_log_forgives(struct sc_log *log);
 int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err);
 /* sc_err_on for this log, after sc_err_set. */
 int sc_log_err(const struct sc_log *log, struct sc_err *err);
-struct sc_span sc_u64_key(const uint64_t *key);
-
-/* files.c: everything in a log is created with the owner, group and mode of its log.json. */
+/* Everything in a log is created with the owner, group and mode of its log.json. */
 void sc_log_model(const struct sc_log *log, char ret_path[PATH_MAX]);
 /* As sc_owner_open, sc_owner_mkdir and sc_replace_file_like. PATH includes the log's path. */
 int sc_log_open_file(const struct sc_log *log, const char *path, int flags);
@@ -309,11 +309,6 @@ int sc_index_end(struct sc_log *log, struct sc_kv_txn **txn, const struct sc_sta
 void sc_index_abort(struct sc_log *log, struct sc_kv_txn **txn);
 /* Under the exclusive lock; afterwards the index is open. */
 int sc_index_rebuild(struct sc_log *log, struct sc_err *err);
-/* Take the entries of a table of offsets below OFFSET out of it; how many there were. */
-int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t *ret_count,
-		struct sc_err *err);
-/* LMDB at PATH, which is in a log's directory, with the tables of an index. */
-int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err);
 /* By hand: lock, rebuild, unlock. */
 int sc_index_redo(struct sc_log *log, struct sc_err *err);
 /* To be able to wait for the next commit: the file that each commit writes last. */
@@ -348,7 +343,7 @@ void sc_tier_note(const struct sc_segment_info *info, struct sc_sealed *ret_seal
 /* SC_E_DATA: the segment is not there. */
 int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err);
 /* Every segment of the index or, without one, of the folder, into an array to be freed. */
-int sc_tier_all(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
+int sc_tier_held(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
 		struct sc_err *err);
 int sc_tier_remove(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err);
 int sc_tier_sync(const struct sc_log *log, struct sc_err *err);
@@ -366,14 +361,11 @@ struct sc_spot {
 	struct sc_place place;    /* else */
 };
 int sc_find_spot(struct sc_log *log, uint64_t offset, struct sc_spot *ret_spot, struct sc_err *err);
-/* The segment with the highest first offset below OFFSET. 1, 0. */
-int sc_find_before(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment,
-		struct sc_err *err);
 /*
  * The file of SPOT was not there. 1: rows moved, or were given up: *SPOT is where OFFSET is now; 0:
  * no file has it now; SC_E_DATA: the file is lost.
  */
-int sc_find_again(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err);
+int sc_find_moved(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err);
 /* What the anchor of a journal says; stream_id is not set. */
 int sc_find_anchor(struct sc_log *log, uint64_t name, struct sc_place *ret_place, struct sc_anchor *ret_anchor,
 		   struct sc_err *err);
@@ -393,10 +385,40 @@ struct sc_found {
 	uint64_t rows, bytes;
 	bool sealed;              /* then of block only the time is set */
 };
+/* From SPOT on. SC_E_NOLOG: the file that *SPOT names afterwards is not there. */
+int sc_find_row_in(struct sc_log *log, const struct sc_state *state, uint64_t offset, struct sc_spot *spot,
+		   struct sc_found *ret_found, struct sc_err *err);
+
+/* lookup.c: these may reopen or rebuild the index, so recovery cannot use them */
+/* As sc_tier_held, sc_find_moved and sc_find_row_in. */
+int sc_tier_all(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count, struct sc_err *err);
+int sc_find_again(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err);
 int sc_find_row(struct sc_log *log, const struct sc_state *state, uint64_t offset, struct sc_found *ret_found,
 		struct sc_err *err);
+/* The segment with the highest first offset below OFFSET. 1, 0. */
+int sc_find_before(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment,
+		struct sc_err *err);
 
-/* source.c */
+/* table.c */
+struct sc_span sc_u64_key(const uint64_t *key);
+int sc_index_put(struct sc_kv_txn *txn, int table, uint64_t key, const void *entry, size_t size,
+		 struct sc_err *err);
+/* 1; 0: there is no entry of SIZE bytes. */
+int sc_index_get(struct sc_kv_txn *txn, int table, struct sc_span key, void *ret_entry, size_t size,
+		 struct sc_err *err);
+/* The entry nearest to *KEY, which becomes its key. RET_ENTRY may be NULL. 1; 0: there is none. */
+enum sc_near { SC_AT_OR_BELOW, SC_AT_OR_ABOVE };
+int sc_index_near(struct sc_kv_txn *txn, int table, enum sc_near near, uint64_t *key, void *ret_entry,
+		  size_t size, struct sc_err *err);
+/* Take the entries of a table of offsets below OFFSET out of it; how many there were. */
+int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t *ret_count,
+		struct sc_err *err);
+/* LMDB at PATH, which is in a log's directory, with the tables of an index. */
+int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err);
+/* Call EACH for every entry of a table; its values are SIZE bytes. */
+int sc_index_each(struct sc_kv_txn *txn, int table, size_t size,
+		  int (*each)(void *arg, struct sc_span name, const void *value, struct sc_err *err),
+		  void *arg, struct sc_err *err);
 /* Put an extension's fact into the index. */
 int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err);
 /* All sources and producers as extensions, appended to OUT; forgets producers beyond

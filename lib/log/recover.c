@@ -53,16 +53,14 @@ static int put_place(struct scan *s, uint64_t first, const struct sc_place *plac
 {
 	if (!s->r->txn)
 		return 0;
-	return sc_kv_put(s->r->txn, SC_T_BLOCKS, sc_u64_key(&first),
-			 sc_span((const char *)place, sizeof(*place)), s->err);
+	return sc_index_put(s->r->txn, SC_T_BLOCKS, first, place, sizeof(*place), s->err);
 }
 
 static int put_journal(struct scan *s, uint64_t name, const struct sc_journal_entry *entry)
 {
 	if (!s->r->txn)
 		return 0;
-	return sc_kv_put(s->r->txn, SC_T_JOURNALS, sc_u64_key(&name),
-			 sc_span((const char *)entry, sizeof(*entry)), s->err);
+	return sc_index_put(s->r->txn, SC_T_JOURNALS, name, entry, sizeof(*entry), s->err);
 }
 
 /* A schema that log.json does not know yet: it is older than the journals (a copy, a backup). */
@@ -475,8 +473,7 @@ static int take_segment(struct scan *s, const struct sc_tier_name *n,
 	s->sealed = (struct prior){ info->tie.journal, info->tie.journal_end, true };
 	if (!s->r->txn)
 		return 0;
-	return sc_kv_put(s->r->txn, SC_T_SEGMENTS, sc_u64_key(&entry.first),
-			 sc_span((const char *)&entry, sizeof(entry)), s->err);
+	return sc_index_put(s->r->txn, SC_T_SEGMENTS, entry.first, &entry, sizeof(entry), s->err);
 }
 
 /* The segments in order; those that another one covers, or that the floor has passed, are left
@@ -544,11 +541,27 @@ static int scan_all(struct scan *s, const struct sc_names *names)
 	return rc < 0 ? rc : scan_journals(s, names);
 }
 
+/* Sets the offset and time of the first row that is held. */
+static int find_first(struct sc_log *log, struct sc_state *state, struct sc_err *err)
+{
+	struct sc_found found = { .offset = 0 };
+	struct sc_spot spot;
+	int rc = sc_find_spot(log, state->floor, &spot, err);
+
+	while (rc == 1 &&
+	       (rc = sc_find_row_in(log, state, state->floor, &spot, &found, err)) == SC_E_NOLOG)
+		rc = sc_find_moved(log, state->floor, &spot, err);
+	if (rc == 1 && found.offset < state->next) {
+		state->first = found.offset;
+		state->first_us = found.block.appended_us;
+	}
+	return rc < 0 ? rc : 0;
+}
+
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 {
 	struct scan s = { .log = log, .r = r, .err = err };
 	struct sc_names names = { NULL, 0 };
-	struct sc_found found;
 	int rc = sc_journal_list(log, &names, NULL, err);
 
 	if (rc < 0)
@@ -558,7 +571,6 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 	memset(&r->state, 0, sizeof(r->state));
 	r->torn = r->beyond = r->sealed_last = 0;
 	r->schema_newer = false;
-	log->recovering = true;
 	r->state.floor = log->settings.floor.offset;
 	r->state.floor_rows = log->settings.floor.rows;
 	r->state.floor_bytes = log->settings.floor.bytes;
@@ -580,16 +592,9 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 	}
 	if (rc == 0 && r->state.next < log->settings.next)
 		r->state.next = log->settings.next; /* what was left out and never given */
-	if (rc == 0 && r->state.rows > r->state.floor_rows) {
-		rc = sc_find_row(log, &r->state, r->state.floor, &found, err);
-		if (rc == 1) {
-			r->state.first = found.offset;
-			r->state.first_us = found.block.appended_us;
-		}
-		rc = rc < 0 ? rc : 0;
-	}
+	if (rc == 0 && r->state.rows > r->state.floor_rows && r->state.floor < r->state.next)
+		rc = find_first(log, &r->state, err);
 out:
-	log->recovering = false;
 	sc_bytes_done(&s.exts);
 	sc_bytes_done(&s.places);
 	sc_journal_list_done(&names);
@@ -620,7 +625,7 @@ void sc_recover_sweep(struct sc_log *log, const struct sc_recovery *r)
 
 	if (log->tolerant || !r->state.segments || sc_tier_list(log, &tiers, NULL) < 0)
 		return;
-	if (sc_tier_all(log, &items, &count, NULL) == 0 && tiers.count > count)
+	if (sc_tier_held(log, &items, &count, NULL) == 0 && tiers.count > count)
 		for (size_t i = 0; i < tiers.count; i++)
 			if (is_spare(&tiers.items[i], items, count, r->state.floor))
 				sc_tier_remove(log, tiers.items[i].first, tiers.items[i].last,

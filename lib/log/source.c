@@ -5,144 +5,6 @@
 #include "base/file.h"
 #include "log/log_internal.h"
 
-int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err)
-{
-	if (ext->kind == SC_EXT_SOURCE && ext->name.len)
-		return sc_kv_put(txn, SC_T_SOURCES, ext->name,
-				 sc_span((const char *)&ext->source_offset,
-					 sizeof(ext->source_offset)),
-				 err);
-	if (ext->kind == SC_EXT_PRODUCER && ext->name.len)
-		return sc_kv_put(txn, SC_T_PRODUCERS, ext->name,
-				 sc_span((const char *)&ext->producer, sizeof(ext->producer)), err);
-	return 0;
-}
-
-/* Call EACH for every entry of a table; its values are SIZE bytes. */
-static int each_entry(struct sc_kv_txn *txn, int table, size_t size,
-		      int (*each)(void *arg, struct sc_span name, const void *value,
-				  struct sc_err *err),
-		      void *arg, struct sc_err *err)
-{
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	int rc = sc_kv_cursor_open(txn, table, &cursor, err);
-
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-	while (rc == 1) {
-		if (value.len == size) {
-			rc = each(arg, key, value.data, err);
-			if (rc < 0)
-				break;
-		}
-		rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
-	}
-	sc_kv_cursor_close(cursor);
-	return rc < 0 ? rc : 0;
-}
-
-static int put_source(void *arg, struct sc_span name, const void *value, struct sc_err *err)
-{
-	uint64_t offset;
-
-	memcpy(&offset, value, sizeof(offset));
-	return sc_ext_put_source(arg, name, offset) < 0
-		       ? sc_err_nomem(err, "cannot note the sources")
-		       : 0;
-}
-
-static int put_producer(void *arg, struct sc_span name, const void *value, struct sc_err *err)
-{
-	struct sc_producer producer;
-
-	memcpy(&producer, value, sizeof(producer));
-	return sc_ext_put_producer(arg, name, &producer) < 0
-		       ? sc_err_nomem(err, "cannot note the producers")
-		       : 0;
-}
-
-struct ages {
-	uint64_t *items;
-	size_t count;
-};
-
-static int note_age(void *arg, struct sc_span name, const void *value, struct sc_err *err)
-{
-	struct ages *ages = arg;
-	struct sc_producer producer;
-
-	(void)name;
-	(void)err;
-	memcpy(&producer, value, sizeof(producer));
-	ages->items[ages->count++] = producer.commit;
-	return 0;
-}
-
-static int newest_first(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x < y) - (x > y);
-}
-
-/* Forget the producers that were idle the longest, down to the limit. */
-static int forget_producers(struct sc_kv_txn *txn, uint64_t count, struct sc_err *err)
-{
-	struct ages ages = { sc_malloc(count * sizeof(uint64_t)), 0 };
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	uint64_t oldest = 0;
-	int rc;
-
-	if (!ages.items)
-		return sc_err_nomem(err, "cannot note the producers");
-	rc = each_entry(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), note_age, &ages, err);
-	if (rc == 0 && ages.count > SC_PRODUCERS_MAX) {
-		qsort(ages.items, ages.count, sizeof(*ages.items), newest_first);
-		oldest = ages.items[SC_PRODUCERS_MAX - 1];
-	}
-	free(ages.items);
-	if (rc < 0 || oldest == 0)
-		return rc;
-	rc = sc_kv_cursor_open(txn, SC_T_PRODUCERS, &cursor, err);
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-	while (rc == 1) {
-		struct sc_producer producer;
-		char name[SC_NAME_MAX];
-		struct sc_span copy = sc_span(name,
-					      key.len < sizeof(name) ? key.len : sizeof(name));
-
-		memcpy(&producer, value.data, sizeof(producer));
-		memcpy(name, key.data, copy.len); /* a delete may move the page under the key */
-		if (producer.commit < oldest) {
-			rc = sc_kv_del(txn, SC_T_PRODUCERS, copy, err);
-			if (rc >= 0)
-				rc = sc_kv_cursor_seek(cursor, copy, &key, &value, err);
-		} else {
-			rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
-		}
-	}
-	sc_kv_cursor_close(cursor);
-	return rc < 0 ? rc : 0;
-}
-
-int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_err *err)
-{
-	uint64_t count = sc_kv_count(txn, SC_T_PRODUCERS);
-	int rc = count > SC_PRODUCERS_MAX ? forget_producers(txn, count, err) : 0;
-
-	if (rc == 0)
-		rc = each_entry(txn, SC_T_SOURCES, sizeof(uint64_t), put_source, out, err);
-	if (rc == 0)
-		rc = each_entry(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), put_producer, out,
-				err);
-	return rc;
-}
-
 /*
  * Without an index: the anchor of the journal in use holds all sources, its blocks what they
  * moved since.
@@ -256,7 +118,7 @@ int sc_log_sources(struct sc_log *log, int (*each)(void *arg, struct sc_span nam
 	rc = sc_kv_read(log->kv, &txn, err);
 	if (rc < 0)
 		return rc;
-	rc = each_entry(txn, SC_T_SOURCES, sizeof(uint64_t), call_each, &e, err);
+	rc = sc_index_each(txn, SC_T_SOURCES, sizeof(uint64_t), call_each, &e, err);
 	sc_kv_abort(&txn);
 	return rc;
 }
@@ -296,7 +158,6 @@ int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produ
 	struct sc_kv_txn *txn = NULL;
 	struct sc_producer producer;
 	struct sc_state state;
-	struct sc_span value;
 	int rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
 
 	if (rc < 0)
@@ -309,13 +170,9 @@ int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produ
 	rc = sc_kv_read(log->kv, &txn, err);
 	if (rc < 0)
 		return rc;
-	rc = sc_kv_get(txn, SC_T_PRODUCERS, name, &value, err);
-	if (rc == 1 && value.len == sizeof(producer)) {
-		memcpy(&producer, value.data, sizeof(producer));
+	rc = sc_index_get(txn, SC_T_PRODUCERS, name, &producer, sizeof(producer), err);
+	if (rc == 1)
 		*ret_produced = (struct sc_log_produced){ producer.epoch, producer.seq_last };
-	} else if (rc == 1) {
-		rc = 0;
-	}
 	sc_kv_abort(&txn);
 	return rc;
 }

@@ -296,32 +296,11 @@ static int all_from_files(struct sc_log *log, struct sc_sealed **ret_items, size
 	return 0;
 }
 
-int sc_tier_all(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
-		struct sc_err *err)
+int sc_tier_held(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
+		 struct sc_err *err)
 {
-	struct sc_state state;
-	int rc = SC_E_NOLOG;
-
-	for (int i = 0; i < 16 && rc == SC_E_NOLOG; i++) {
-		rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
-		if (rc == 0)
-			rc = log->kv ? all_from_index(log, ret_items, ret_count, err)
-				     : all_from_files(log, ret_items, ret_count, err);
-	}
-	return rc; /* SC_E_NOLOG: one that was listed is gone, again and again */
-}
-
-int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment),
-		    void *arg, struct sc_err *err)
-{
-	struct sc_sealed *items = NULL;
-	size_t count = 0;
-	int rc = sc_tier_all(log, &items, &count, err);
-
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = each(arg, &items[i]);
-	free(items);
-	return rc;
+	return log->kv ? all_from_index(log, ret_items, ret_count, err)
+		       : all_from_files(log, ret_items, ret_count, err);
 }
 
 int sc_tier_remove(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err)

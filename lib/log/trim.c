@@ -16,21 +16,12 @@
 /* Segments of which all rows are below the floor go out of the index. */
 static int forget_segments(struct sc_kv_txn *txn, struct sc_state *state, struct sc_err *err)
 {
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	struct sc_sealed entry;
-	int rc;
-
 	for (;;) {
-		rc = sc_kv_cursor_open(txn, SC_T_SEGMENTS, &cursor, err);
-		if (rc < 0)
-			return rc;
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-		if (rc == 1 && value.len == sizeof(entry))
-			memcpy(&entry, value.data, sizeof(entry));
-		else
-			rc = rc < 0 ? rc : 0;
-		sc_kv_cursor_close(cursor);
+		struct sc_sealed entry;
+		uint64_t lowest = 0;
+		int rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_ABOVE, &lowest, &entry,
+				       sizeof(entry), err);
+
 		if (rc != 1 || entry.last >= state->floor)
 			return rc < 0 ? rc : 0;
 		rc = sc_kv_del(txn, SC_T_SEGMENTS, sc_u64_key(&entry.first), err);

@@ -128,20 +128,6 @@ static bool is_leftover(const struct held *h, const struct sc_tier_name *n)
 	return h->journals && n->first >= h->journals && n->last < h->journal;
 }
 
-static int lowest_journal(struct sc_kv_txn *txn, uint64_t *ret_name, struct sc_err *err)
-{
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	int rc = sc_kv_cursor_open(txn, SC_T_JOURNALS, &cursor, err);
-
-	if (rc == 0)
-		rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-	if (rc == 1)
-		memcpy(ret_name, key.data, sizeof(*ret_name));
-	sc_kv_cursor_close(cursor);
-	return rc < 0 ? rc : 0;
-}
-
 static int sweep_journals(struct sc_seal *seal, const struct held *h, struct sc_err *err)
 {
 	struct sc_names names = { NULL, 0 };
@@ -168,7 +154,8 @@ static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
 	int rc = sc_tier_all(seal->log, &h.items, &h.count, err);
 
 	if (rc == 0)
-		rc = lowest_journal(txn, &h.journals, err);
+		rc = sc_index_near(txn, SC_T_JOURNALS, SC_AT_OR_ABOVE, &h.journals, NULL, 0, err);
+	rc = rc < 0 ? rc : 0;
 	for (size_t i = 0; rc == 0 && i < names->count; i++) {
 		const struct sc_tier_name *n = &names->items[i];
 

@@ -134,8 +134,7 @@ static int record(struct sc_seal *seal, const struct sc_sealed *items, size_t co
 		state.sealed_file_bytes -= items[i].file_bytes;
 	}
 	if (rc >= 0)
-		rc = sc_kv_put(txn, SC_T_SEGMENTS, sc_u64_key(&sealed->first),
-			       sc_span((const char *)sealed, sizeof(*sealed)), err);
+		rc = sc_index_put(txn, SC_T_SEGMENTS, sealed->first, sealed, sizeof(*sealed), err);
 	state.segments -= count - 1;
 	state.sealed_file_bytes += sealed->file_bytes;
 	if (rc == 0)

@@ -96,13 +96,10 @@ void sc_seal_file_free(struct sc_seal_file *file)
 int sc_seal_file_known(struct sc_kv_txn *txn, const struct sc_sealed *segment, struct sc_err *err)
 {
 	struct sc_sealed entry;
-	struct sc_span value;
-	int rc = sc_kv_get(txn, SC_T_SEGMENTS, sc_u64_key(&segment->first), &value, err);
+	int rc = sc_index_get(txn, SC_T_SEGMENTS, sc_u64_key(&segment->first), &entry,
+			      sizeof(entry), err);
 
-	if (rc != 1 || value.len != sizeof(entry))
-		return rc < 0 ? rc : 0;
-	memcpy(&entry, value.data, sizeof(entry));
-	return entry.last == segment->last;
+	return rc == 1 ? entry.last == segment->last : rc;
 }
 
 /*

@@ -270,8 +270,7 @@ static int record(struct sc_seal *seal, const struct journal *items, size_t coun
 		sc_index_abort(seal->log, &txn);
 		return rc;
 	}
-	rc = sc_kv_put(txn, SC_T_SEGMENTS, sc_u64_key(&sealed->first),
-		       sc_span((const char *)sealed, sizeof(*sealed)), err);
+	rc = sc_index_put(txn, SC_T_SEGMENTS, sealed->first, sealed, sizeof(*sealed), err);
 	if (rc == 0)
 		rc = sc_index_forget(txn, SC_T_BLOCKS, sealed->next, &blocks, err);
 	if (rc == 0)

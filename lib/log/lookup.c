@@ -1,0 +1,209 @@
+/* lookup.c: finding rows and segments in a log whose index others may replace at any time. */
+#include <stdlib.h>
+
+#include "log/log_internal.h"
+
+#define TRIES 16
+
+int sc_tier_all(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
+		struct sc_err *err)
+{
+	struct sc_state state;
+	int rc = SC_E_NOLOG;
+
+	for (int i = 0; i < TRIES && rc == SC_E_NOLOG; i++) {
+		rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
+		if (rc == 0)
+			rc = sc_tier_held(log, ret_items, ret_count, err);
+	}
+	return rc; /* SC_E_NOLOG: one that was listed is gone, again and again */
+}
+
+int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment),
+		    void *arg, struct sc_err *err)
+{
+	struct sc_sealed *items = NULL;
+	size_t count = 0;
+	int rc = sc_tier_all(log, &items, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = each(arg, &items[i]);
+	free(items);
+	return rc;
+}
+
+int sc_find_before(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment,
+		   struct sc_err *err)
+{
+	struct sc_sealed *items = NULL;
+	struct sc_kv_txn *txn = NULL;
+	uint64_t below = offset - 1;
+	size_t count = 0;
+	int rc;
+
+	if (!log->kv) {
+		rc = sc_tier_all(log, &items, &count, err);
+		while (rc == 0 && count && items[count - 1].first >= offset)
+			count--;
+		if (rc == 0 && count)
+			*ret_segment = items[count - 1];
+		free(items);
+		return rc < 0 ? rc : count != 0;
+	}
+	rc = sc_kv_read(log->kv, &txn, err);
+	if (rc < 0)
+		return rc;
+	rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &below, ret_segment,
+			   sizeof(*ret_segment), err);
+	sc_kv_abort(&txn);
+	return rc;
+}
+
+int sc_find_again(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err)
+{
+	struct sc_state state;
+	int rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
+
+	return rc < 0 ? rc : sc_find_moved(log, offset, spot, err);
+}
+
+int sc_find_row(struct sc_log *log, const struct sc_state *state, uint64_t offset,
+		struct sc_found *ret_found, struct sc_err *err)
+{
+	struct sc_found found = { .offset = 0 };
+	struct sc_spot spot;
+	int rc;
+
+	if (offset >= state->next)
+		return 0;
+	rc = sc_find_spot(log, offset, &spot, err);
+	while (rc == 1) {
+		rc = sc_find_row_in(log, state, offset, &spot, &found, err);
+		if (rc != SC_E_NOLOG)
+			break;
+		rc = sc_find_again(log, offset, &spot, err);
+	}
+	if (rc == 1 && found.offset >= state->next)
+		rc = 0; /* appended since the state was looked at */
+	if (rc == 1)
+		*ret_found = found;
+	return rc;
+}
+
+/*
+ * The first row at or after WHEN among the sealed ones from *LOW on: 1 and its offset, or 0: they
+ * all are older, and *LOW is behind them. Times rise with offsets: the index tells which segment,
+ * without opening any.
+ */
+static int time_in_segments(struct sc_log *log, int64_t when_us, uint64_t *low,
+			    uint64_t *ret_offset, struct sc_err *err)
+{
+	struct sc_segment_place place;
+	struct sc_sealed *items = NULL;
+	struct sc_tier *tier = NULL;
+	size_t count = 0, from = 0, to;
+	int rc = sc_tier_all(log, &items, &count, err);
+
+	if (rc < 0)
+		return rc;
+	for (to = count; from < to;) {
+		size_t mid = from + (to - from) / 2;
+
+		if (items[mid].last_us < when_us || items[mid].last < *low)
+			from = mid + 1;
+		else
+			to = mid;
+	}
+	if (from == count) {
+		if (count && items[count - 1].next > *low)
+			*low = items[count - 1].next;
+		goto out;
+	}
+	rc = sc_tier_open(log, items[from].first, items[from].last, &tier, err);
+	if (rc == 0)
+		rc = sc_segment_find_time(tier->segment, when_us, &place, err);
+	if (rc == 1 && place.offset < *low)
+		rc = sc_segment_find(tier->segment, *low, &place, err);
+	if (rc == 1)
+		*ret_offset = place.offset;
+out:
+	sc_tier_close(tier);
+	free(items);
+	return rc;
+}
+
+/* The sparse entries hold times, and times rise with offsets: halve the range of offsets. */
+static int time_in_journals(struct sc_log *log, const struct sc_state *state, int64_t when_us,
+			    uint64_t low, uint64_t *ret_offset, struct sc_err *err)
+{
+	struct sc_found found;
+	uint64_t high = state->next;
+	int rc;
+
+	/*
+	 * invariant: every row below LOW is older than WHEN; the row found at HIGH is not, or
+	 * HIGH is the frontier
+	 */
+	while (low < high) {
+		uint64_t mid = low + (high - low) / 2;
+
+		rc = sc_find_row(log, state, mid, &found, err);
+		if (rc < 0)
+			return rc;
+		if (rc == 1 && found.block.appended_us < when_us)
+			low = found.offset + 1;
+		else
+			high = mid;
+	}
+	/* LOW may lie in a gap: name the row itself */
+	if (low < state->next) {
+		rc = sc_find_row(log, state, low, &found, err);
+		if (rc < 0)
+			return rc;
+		if (rc == 1)
+			low = found.offset;
+	}
+	*ret_offset = low;
+	return 0;
+}
+
+int sc_log_offset_at(struct sc_log *log, int64_t when_us, uint64_t *ret_offset, struct sc_err *err)
+{
+	struct sc_state state;
+	uint64_t low;
+	int rc;
+
+	for (int i = 0;; i++) {
+		rc = sc_index_now(log, &state, err);
+		if (rc < 0)
+			return rc;
+		low = state.first ? state.first : state.next;
+		if (state.last_us < when_us || low == state.next) {
+			*ret_offset = state.next;
+			return 0;
+		}
+		rc = time_in_segments(log, when_us, &low, ret_offset, err);
+		if (rc != SC_E_NOLOG || i == TRIES)
+			break;
+	}
+	if (rc != 0)
+		return rc == 1 ? 0 : rc;
+	return time_in_journals(log, &state, when_us, low, ret_offset, err);
+}
+
+int sc_log_count_from(struct sc_log *log, uint64_t from, uint64_t *ret_rows, struct sc_err *err)
+{
+	struct sc_state state;
+	struct sc_found found;
+	int rc = sc_index_now(log, &state, err);
+
+	if (rc < 0)
+		return rc;
+	if (from < state.floor)
+		from = state.floor;
+	rc = sc_find_row(log, &state, from, &found, err);
+	if (rc < 0)
+		return rc;
+	*ret_rows = rc == 1 ? state.rows - found.rows : 0;
+	return 0;
+}

@@ -1,0 +1,240 @@
+/* table.c: the tables of the index and their entries, within the caller's transaction. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "base/file.h"
+#include "log/log_internal.h"
+
+#define INDEX_SIZE_MAX (8ull << 30)
+#define INDEX_SIZE_MIN (16ull << 20)
+#define LIMIT_SHARE 256
+
+static const char *const tables[] = { "state",     "blocks",   "journals", "sources",
+				      "producers", "segments", NULL };
+
+/* Under an address space limit (ulimit -v), leave room for other logs and for the heap. */
+static uint64_t map_bytes(const char *path)
+{
+	struct rlimit limit;
+	struct stat st;
+	uint64_t bytes;
+
+	if (getrlimit(RLIMIT_AS, &limit) < 0 || limit.rlim_cur / LIMIT_SHARE >= INDEX_SIZE_MAX)
+		return INDEX_SIZE_MAX;
+	bytes = limit.rlim_cur / LIMIT_SHARE + (stat(path, &st) == 0 ? (uint64_t)st.st_size : 0);
+	return (bytes / INDEX_SIZE_MIN + 1) * INDEX_SIZE_MIN;
+}
+
+int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err)
+{
+	char model[PATH_MAX];
+	const struct sc_kv_options options = {
+		.tables = tables,
+		.integer_keys = 1u << SC_T_BLOCKS | 1u << SC_T_JOURNALS | 1u << SC_T_SEGMENTS,
+		.size_max = map_bytes(path),
+		.size_min = INDEX_SIZE_MIN,
+		.model = model,
+	};
+
+	snprintf(model, sizeof(model), "%.*s/log.json", (int)(strrchr(path, '/') - path), path);
+	return sc_kv_open(path, &options, ret_kv, err);
+}
+
+struct sc_span sc_u64_key(const uint64_t *key)
+{
+	return sc_span((const char *)key, sizeof(*key));
+}
+
+int sc_index_put(struct sc_kv_txn *txn, int table, uint64_t key, const void *entry, size_t size,
+		 struct sc_err *err)
+{
+	return sc_kv_put(txn, table, sc_u64_key(&key), sc_span(entry, size), err);
+}
+
+int sc_index_get(struct sc_kv_txn *txn, int table, struct sc_span key, void *ret_entry, size_t size,
+		 struct sc_err *err)
+{
+	struct sc_span value;
+	int rc = sc_kv_get(txn, table, key, &value, err);
+
+	if (rc != 1 || value.len != size)
+		return rc < 0 ? rc : 0;
+	memcpy(ret_entry, value.data, size);
+	return 1;
+}
+
+int sc_index_near(struct sc_kv_txn *txn, int table, enum sc_near near, uint64_t *key,
+		  void *ret_entry, size_t size, struct sc_err *err)
+{
+	struct sc_kv_cursor *cursor = NULL;
+	struct sc_span found, value;
+	int rc = sc_kv_cursor_open(txn, table, &cursor, err);
+
+	if (rc < 0)
+		return rc;
+	rc = near == SC_AT_OR_BELOW
+		     ? sc_kv_cursor_floor(cursor, sc_u64_key(key), &found, &value, err)
+		     : sc_kv_cursor_seek(cursor, sc_u64_key(key), &found, &value, err);
+	if (rc == 1 && ret_entry && value.len != size)
+		rc = sc_err_set(err, SC_E_DATA, "cannot read the index",
+				"an entry has another size");
+	if (rc == 1)
+		memmove(key, found.data, sizeof(*key));
+	if (rc == 1 && ret_entry)
+		memcpy(ret_entry, value.data, size);
+	sc_kv_cursor_close(cursor);
+	return rc;
+}
+
+int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t *ret_count,
+		    struct sc_err *err)
+{
+	for (*ret_count = 0;; ++*ret_count) {
+		uint64_t lowest = 0;
+		int rc = sc_index_near(txn, table, SC_AT_OR_ABOVE, &lowest, NULL, 0, err);
+
+		if (rc != 1 || lowest >= offset)
+			return rc < 0 ? rc : 0;
+		rc = sc_kv_del(txn, table, sc_u64_key(&lowest), err);
+		if (rc < 0)
+			return rc;
+	}
+}
+
+int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err)
+{
+	if (ext->kind == SC_EXT_SOURCE && ext->name.len)
+		return sc_kv_put(txn, SC_T_SOURCES, ext->name,
+				 sc_span((const char *)&ext->source_offset,
+					 sizeof(ext->source_offset)),
+				 err);
+	if (ext->kind == SC_EXT_PRODUCER && ext->name.len)
+		return sc_kv_put(txn, SC_T_PRODUCERS, ext->name,
+				 sc_span((const char *)&ext->producer, sizeof(ext->producer)), err);
+	return 0;
+}
+
+int sc_index_each(struct sc_kv_txn *txn, int table, size_t size,
+		  int (*each)(void *arg, struct sc_span name, const void *value,
+			      struct sc_err *err),
+		  void *arg, struct sc_err *err)
+{
+	struct sc_kv_cursor *cursor = NULL;
+	struct sc_span key, value;
+	int rc = sc_kv_cursor_open(txn, table, &cursor, err);
+
+	if (rc < 0)
+		return rc;
+	rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
+	while (rc == 1) {
+		if (value.len == size) {
+			rc = each(arg, key, value.data, err);
+			if (rc < 0)
+				break;
+		}
+		rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
+	}
+	sc_kv_cursor_close(cursor);
+	return rc < 0 ? rc : 0;
+}
+
+static int put_source(void *arg, struct sc_span name, const void *value, struct sc_err *err)
+{
+	uint64_t offset;
+
+	memcpy(&offset, value, sizeof(offset));
+	return sc_ext_put_source(arg, name, offset) < 0
+		       ? sc_err_nomem(err, "cannot note the sources")
+		       : 0;
+}
+
+static int put_producer(void *arg, struct sc_span name, const void *value, struct sc_err *err)
+{
+	struct sc_producer producer;
+
+	memcpy(&producer, value, sizeof(producer));
+	return sc_ext_put_producer(arg, name, &producer) < 0
+		       ? sc_err_nomem(err, "cannot note the producers")
+		       : 0;
+}
+
+struct ages {
+	uint64_t *items;
+	size_t count;
+};
+
+static int note_age(void *arg, struct sc_span name, const void *value, struct sc_err *err)
+{
+	struct ages *ages = arg;
+	struct sc_producer producer;
+
+	(void)name;
+	(void)err;
+	memcpy(&producer, value, sizeof(producer));
+	ages->items[ages->count++] = producer.commit;
+	return 0;
+}
+
+static int newest_first(const void *a, const void *b)
+{
+	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	return (x < y) - (x > y);
+}
+
+/* Forget the producers that were idle the longest, down to the limit. */
+static int forget_producers(struct sc_kv_txn *txn, uint64_t count, struct sc_err *err)
+{
+	struct ages ages = { sc_malloc(count * sizeof(uint64_t)), 0 };
+	struct sc_kv_cursor *cursor = NULL;
+	struct sc_span key, value;
+	uint64_t oldest = 0;
+	int rc;
+
+	if (!ages.items)
+		return sc_err_nomem(err, "cannot note the producers");
+	rc = sc_index_each(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), note_age, &ages, err);
+	if (rc == 0 && ages.count > SC_PRODUCERS_MAX) {
+		qsort(ages.items, ages.count, sizeof(*ages.items), newest_first);
+		oldest = ages.items[SC_PRODUCERS_MAX - 1];
+	}
+	free(ages.items);
+	if (rc < 0 || oldest == 0)
+		return rc;
+	rc = sc_kv_cursor_open(txn, SC_T_PRODUCERS, &cursor, err);
+	if (rc < 0)
+		return rc;
+	rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
+	while (rc == 1) {
+		struct sc_producer producer;
+		char name[SC_NAME_MAX];
+		struct sc_span copy = sc_span(name,
+					      key.len < sizeof(name) ? key.len : sizeof(name));
+
+		memcpy(&producer, value.data, sizeof(producer));
+		memcpy(name, key.data, copy.len); /* a delete may move the page under the key */
+		if (producer.commit < oldest) {
+			rc = sc_kv_del(txn, SC_T_PRODUCERS, copy, err);
+			if (rc >= 0)
+				rc = sc_kv_cursor_seek(cursor, copy, &key, &value, err);
+		} else {
+			rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
+		}
+	}
+	sc_kv_cursor_close(cursor);
+	return rc < 0 ? rc : 0;
+}
+
+int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_err *err)
+{
+	uint64_t count = sc_kv_count(txn, SC_T_PRODUCERS);
+	int rc = count > SC_PRODUCERS_MAX ? forget_producers(txn, count, err) : 0;
+
+	if (rc == 0)
+		rc = sc_index_each(txn, SC_T_SOURCES, sizeof(uint64_t), put_source, out, err);
+	if (rc == 0)
+		rc = sc_index_each(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), put_producer,
+				   out, err);
+	return rc;
+}
