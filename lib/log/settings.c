@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "json/scan.h"
+#include "log/format/meta.h"
 #include "log/log_internal.h"
 
 #define FILE_MAX (4u << 20)
@@ -100,20 +100,6 @@ static bool read_u64(const struct sc_json *object, const char *name, uint64_t mi
 	return true;
 }
 
-static bool read_stream_id(const struct sc_json *root, struct sc_settings *s)
-{
-	struct sc_json member;
-
-	if (!sc_json_get(root, "stream_id", &member) || member.kind != SC_JSON_STRING)
-		return false;
-	/* quotes off; a stream id is letters, digits and dashes */
-	if (member.text.len < 3 || member.text.len - 2 >= sizeof(s->stream_id))
-		return false;
-	memcpy(s->stream_id, member.text.data + 1, member.text.len - 2);
-	s->stream_id[member.text.len - 2] = 0;
-	return !strchr(s->stream_id, '\\');
-}
-
 /* One schema with its version and its first offset, behind those before it. */
 static int read_era(const struct sc_json *object, const char *version, const char *from,
 		    const char *path, struct sc_settings *s, struct sc_err *err)
@@ -171,7 +157,7 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 		sc_err_next(err, "use a newer release");
 		return code;
 	}
-	if (!read_stream_id(root, s))
+	if (!sc_meta_text(root, "stream_id", s->stream_id, sizeof(s->stream_id)))
 		return refuse(path, "it holds no stream_id", err);
 	if (!read_u64(root, "created_us", 0, INT64_MAX, &created))
 		return refuse(path, "created_us is not a time", err);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "log/archive/archive_internal.h"
 #include "log/archive/archive_url.h"
 #include "log/log_internal.h"
@@ -62,21 +61,6 @@ static int no_sense(const struct sc_archive *archive, const char *name, const ch
 	return SC_E_DATA;
 }
 
-bool sc_archive_text(const struct sc_json *root, const char *name, char *ret_text, size_t size)
-{
-	struct sc_json member;
-	struct sc_span text;
-
-	if (!sc_json_get(root, name, &member) || member.kind != SC_JSON_STRING)
-		return false;
-	text = sc_span(member.text.data + 1, member.text.len - 2);
-	if (text.len == 0 || text.len >= size || memchr(text.data, '\\', text.len))
-		return false;
-	memcpy(ret_text, text.data, text.len);
-	ret_text[text.len] = 0;
-	return true;
-}
-
 int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc_bytes *text,
 			 struct sc_json *ret_root, struct sc_store_info *ret_info,
 			 struct sc_err *err)
@@ -108,8 +92,8 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 /* [[epoch,first,next,from],...]; from is first where it is not said */
 static bool read_burns(const struct sc_json *root, struct sc_archive_epoch *now)
 {
-	struct sc_json list, one, member;
-	struct sc_json_walk walk, parts;
+	struct sc_json list, one;
+	struct sc_json_walk walk;
 	struct sc_span key;
 	uint64_t above = 0;
 
@@ -120,14 +104,10 @@ static bool read_burns(const struct sc_json *root, struct sc_archive_epoch *now)
 	sc_json_walk_init(&walk, &list);
 	while (sc_json_walk_next(&walk, &key, &one)) {
 		uint64_t n[4];
-		size_t count = 0;
+		size_t count = sc_meta_numbers(&one, n, 4);
 
-		if (one.kind != SC_JSON_ARRAY || now->burn_count == SC_ARCHIVE_BURNS_MAX)
+		if (now->burn_count == SC_ARCHIVE_BURNS_MAX)
 			return false;
-		sc_json_walk_init(&parts, &one);
-		while (count < 4 && sc_json_walk_next(&parts, &key, &member) &&
-		       sc_json_u64(&member, &n[count]))
-			count++;
 		if (count == 3)
 			n[count++] = n[1];
 		if (count != 4 || n[1] == 0 || n[1] < above || n[2] < n[1] ||
@@ -160,15 +140,15 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	sc_bytes_init(&text, 64u << 10);
 	rc = sc_archive_read_json(archive, SC_ARCHIVE_EPOCH, &text, &root, &info, err);
 	if (rc == 0) {
-		if (!sc_archive_text(&root, "stream_id", now.stream_id, sizeof(now.stream_id)) ||
-		    !sc_archive_text(&root, "owner", now.owner, sizeof(now.owner)) ||
+		if (!sc_meta_text(&root, "stream_id", now.stream_id, sizeof(now.stream_id)) ||
+		    !sc_meta_text(&root, "owner", now.owner, sizeof(now.owner)) ||
 		    !sc_json_get(&root, "epoch", &epoch) || !sc_json_u64(&epoch, &now.epoch) ||
 		    now.epoch == 0 || !sc_json_get(&root, "floor", &floor) ||
 		    !sc_json_u64(&floor, &now.floor) || !read_number(&root, "named", &now.named) ||
 		    !read_number(&root, "lowest", &now.lowest) || !read_burns(&root, &now))
 			rc = no_sense(archive, SC_ARCHIVE_EPOCH,
 				      "its members are not those of an epoch", err);
-		if (!sc_archive_text(&root, "host", now.host, sizeof(now.host)))
+		if (!sc_meta_text(&root, "host", now.host, sizeof(now.host)))
 			snprintf(now.host, sizeof(now.host), "another machine");
 		if (sc_json_get(&root, "since_us", &since))
 			sc_json_i64(&since, &now.since_us);
@@ -197,79 +177,12 @@ int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
 		sc_err_next(
 			err,
 			"give the URL with the log's name at its end; sc-seal --archive writes it");
-	} else if (rc == 0 && !sc_archive_text(&root, "stream_id", archive->stream_id,
-					       sizeof(archive->stream_id))) {
+	} else if (rc == 0 && !sc_meta_text(&root, "stream_id", archive->stream_id,
+					    sizeof(archive->stream_id))) {
 		rc = no_sense(archive, SC_ARCHIVE_LOG, "it holds no stream_id", err);
 	}
 	sc_bytes_done(&text);
 	return rc;
-}
-
-int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_item *item,
-		      struct sc_err *err)
-{
-	size_t at = list->count, covered;
-
-	if (list->count == list->cap) {
-		size_t cap = list->cap ? 2 * list->cap : 256;
-		struct sc_archive_item *more = NULL;
-
-		if (list->count >= SC_ARCHIVE_SEGMENTS_MAX)
-			return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u segments",
-					  SC_ARCHIVE_SEGMENTS_MAX);
-		more = sc_realloc(list->items, cap * sizeof(*more));
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		list->items = more;
-		list->cap = cap;
-	}
-	while (at > 0 && list->items[at - 1].first >= item->first)
-		at--;
-	/* of those that overlap, the one that holds all rows of the others counts: it was made of
-	 * them */
-	if ((at > 0 && list->items[at - 1].last >= item->last) ||
-	    (at < list->count && list->items[at].first == item->first &&
-	     list->items[at].last >= item->last))
-		return 0;
-	for (covered = at; covered < list->count && list->items[covered].last <= item->last;)
-		covered++;
-	memmove(&list->items[at + 1], &list->items[covered],
-		(list->count - covered) * sizeof(*list->items));
-	list->items[at] = *item;
-	list->count = list->count - (covered - at) + 1;
-	return 0;
-}
-
-int sc_archive_add(struct sc_archive *archive, const struct sc_archive_item *item,
-		   struct sc_err *err)
-{
-	struct sc_archive_items list = { archive->items, archive->count, archive->cap };
-	int rc = sc_archive_shelve(&list, item, err);
-
-	archive->items = list.items;
-	archive->count = list.count;
-	archive->cap = list.cap;
-	return rc;
-}
-
-size_t sc_archive_at(const struct sc_archive_item *items, size_t count, uint64_t offset)
-{
-	size_t low = 0, high = count;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (items[mid].last < offset)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
-}
-
-size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset)
-{
-	return sc_archive_at(archive->items, archive->count, offset);
 }
 
 /* What was found, before it is known what of it counts. */
@@ -281,26 +194,6 @@ struct found {
 	bool journals;                 /* it is the folder of a log */
 	bool no_list;                  /* list.json is missing or corrupt */
 };
-
-int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item,
-		      struct sc_err *err)
-{
-	if (list->count == list->cap) {
-		size_t cap = list->cap ? 2 * list->cap : 256;
-		struct sc_archive_item *more;
-
-		if (list->count >= SC_ARCHIVE_OBJECTS_MAX)
-			return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u objects",
-					  SC_ARCHIVE_OBJECTS_MAX);
-		more = sc_realloc(list->items, cap * sizeof(*more));
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		list->items = more;
-		list->cap = cap;
-	}
-	list->items[list->count++] = *item;
-	return 0;
-}
 
 static int each_segment(void *arg, const struct sc_store_item *object, struct sc_err *err)
 {

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "log/archive/archive_internal.h"
 #include "log/log_internal.h"
 
@@ -40,7 +39,7 @@ static bool parse(const struct sc_archive *archive, const struct sc_bytes *text,
 	line = sc_span(text->data, (size_t)(lf - text->data));
 	list = sc_span(lf + 1, text->len - line.len - 1);
 	if (sc_json_scan(line, &c->header, NULL) < 0 || c->header.kind != SC_JSON_OBJECT ||
-	    !sc_archive_text(&c->header, "owner", owner, sizeof(owner)) ||
+	    !sc_meta_text(&c->header, "owner", owner, sizeof(owner)) ||
 	    !sc_json_get(&c->header, "checked_us", &member) ||
 	    !sc_json_i64(&member, &c->checked_us) ||
 	    !sc_json_get(&c->header, "etag_hash", &member) ||

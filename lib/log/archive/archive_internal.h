@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "log/archive/archive.h"
+#include "log/format/meta.h"
 
 #define SC_ARCHIVE_FORMAT 1
 #define SC_ARCHIVE_LOG "log.json"
@@ -147,14 +148,9 @@ uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset);
 /* Was it put there by a machine that had been replaced? */
 bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item);
 
-/* archive.c */
-/* Opens the store; URL is the archive's, or that of the folder where NAME is an archive. */
-int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
-		       const struct sc_store_settings *settings, struct sc_err *err);
-/* sc_err_on for the object KEY. */
-void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc_err *err);
-int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch,
-		struct sc_err *err);
+/* archive_items.c */
+/* Appends ITEM, whatever its offsets. */
+int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
 /* Among the items, in their order; one that others cover is left out, and the other way round. */
 int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_item *item,
 		struct sc_err *err);
@@ -165,6 +161,17 @@ int sc_archive_add(struct sc_archive *archive, const struct sc_archive_item *ite
 		struct sc_err *err);
 /* The first item that ends at or above OFFSET; count: none. */
 size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset);
+void sc_archive_tell(const struct sc_archive_options *options, enum sc_archive_act act, uint64_t first,
+		     uint64_t last, uint64_t bytes);
+
+/* archive.c */
+/* Opens the store; URL is the archive's, or that of the folder where NAME is an archive. */
+int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
+		       const struct sc_store_settings *settings, struct sc_err *err);
+/* sc_err_on for the object KEY. */
+void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc_err *err);
+int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch,
+		struct sc_err *err);
 /* Closes with the archive's memory kept. */
 void sc_archive_done(struct sc_archive *archive);
 /* SC_E_NOLOG because there is no such bucket: what helps then is said already. */
@@ -172,14 +179,8 @@ bool sc_archive_no_bucket(const struct sc_err *err);
 /* The stream's id, from log.json. */
 int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err);
 /* The object NAME, a JSON object of a format we know, into TEXT. SC_E_NOLOG: it is not there. */
-struct sc_json;
 int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc_bytes *text,
 			 struct sc_json *ret_root, struct sc_store_info *ret_info, struct sc_err *err);
-/* stream_id of a log.json or epoch.json that was scanned. */
-bool sc_archive_text(const struct sc_json *root, const char *name, char *ret_text, size_t size);
-
-/* Appends ITEM, whatever its offsets. */
-int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
 /* sc_archive_refresh for the writer, which lists only the newest segments if its cache is valid. */
 int sc_archive_refresh_cached(struct sc_archive *archive, struct sc_err *err);
 /* Lists further back until the reader's window includes OFFSET. Indexes of items change. */
@@ -251,12 +252,12 @@ int sc_archive_blocks_next(struct sc_archive_blocks *blocks, struct sc_block *re
 			   struct sc_err *err);
 const char *sc_archive_blocks_name(const struct sc_archive_blocks *blocks);
 
-/* archive_push.c */
+/* archive_writer.c */
+/* The object with exactly the offsets of SEGMENT, or NULL. */
+const struct sc_archive_item *sc_archive_listed(const struct sc_archive *archive, const struct sc_sealed *segment);
 /* What is in the archive under KEY must be LEN bytes of FD from AT on. */
 int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len, const char *path,
 		       const char *key, struct sc_err *err);
-void sc_archive_tell(const struct sc_archive_options *options, enum sc_archive_act act, uint64_t first,
-		     uint64_t last, uint64_t bytes);
 /* log.json as the log has it now; without WRITE it is only looked at. Without one an archive is
  * none: it comes before rows. */
 int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *err);
@@ -270,6 +271,8 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const struct sc_st
 /* What a run left that died: nobody else writes here. That it cannot be looked for, for want of
  * rights or of such a request, is no reason not to archive. */
 void sc_archive_sweep(struct sc_archive *archive);
+/* The part of it that was put off if archive->unswept is set. */
+void sc_archive_sweep_store(struct sc_archive *archive);
 
 /* archive_take.c */
 /* How many offsets are to be left out, LEAST at least: whoever was replaced may have given them, as

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "log/archive/archive_internal.h"
 
 #define HEAD_BYTES 320 /* enough for the other members and the first entry */
@@ -16,18 +15,8 @@
 static bool parse_entry(const struct sc_json *entry, struct sc_archive_item *ret_item)
 {
 	uint64_t n[4] = { 0, 0, 0, 0 };
-	struct sc_json_walk walk;
-	struct sc_json member;
-	struct sc_span key;
-	size_t count = 0;
 
-	if (entry->kind != SC_JSON_ARRAY)
-		return false;
-	sc_json_walk_init(&walk, entry);
-	while (count < 4 && sc_json_walk_next(&walk, &key, &member) &&
-	       sc_json_u64(&member, &n[count]))
-		count++;
-	if (count < 3 || !n[0] || n[0] > n[1] || n[1] >= UINT64_MAX - 1)
+	if (sc_meta_numbers(entry, n, 4) < 3 || !n[0] || n[0] > n[1] || n[1] >= UINT64_MAX - 1)
 		return false;
 	*ret_item = (struct sc_archive_item){
 		.first = n[0], .last = n[1], .bytes = n[2], .epoch = n[3]

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json/scan.h"
 #include "log/archive/archive_internal.h"
 
 /* sc_archive_at, without a search if the result is GUESS: two lists of an archive rarely differ. */
@@ -118,46 +117,6 @@ int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err)
 	return 0;
 }
 
-static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_t last, bool more,
-		       struct sc_err *err)
-{
-	sc_err_set(err, SC_E_DATA, "rows are lost from",
-		   "the objects with offsets %llu to %llu%s are missing, and the log no longer has "
-		   "these rows",
-		   (unsigned long long)first, (unsigned long long)last,
-		   more ? " and later ones" : "");
-	sc_err_on(err, "archive", archive->url);
-	sc_err_next(err, "put the objects back, or run sc-seal once with --accept-loss");
-	sc_err_field_str(err, "why", "lost");
-	sc_err_field_u64(err, "first", first);
-	sc_err_field_u64(err, "last", last);
-	return SC_E_DATA;
-}
-
-int sc_archive_report_losses(struct sc_archive *archive, bool accept,
-			     const struct sc_archive_options *options, struct sc_err *err)
-{
-	struct sc_archive_items *unseen = &archive->unseen;
-	int rc = sc_archive_update_unseen(archive, err);
-
-	if (rc < 0 || !unseen->count)
-		return rc;
-	for (size_t i = 0; i < unseen->count; i++) {
-		uint64_t first = unseen->items[i].first, last = unseen->items[i].last;
-
-		while (i + 1 < unseen->count && unseen->items[i + 1].first == last + 1)
-			last = unseen->items[++i].last;
-		sc_archive_tell(options, SC_ARCHIVE_LOST, first, last, 0);
-		if (!accept && rc == 0)
-			rc = refuse_lost(archive, first, last, i + 1 < unseen->count, err);
-	}
-	if (!accept)
-		return rc;
-	unseen->count = 0;
-	archive->listed_anew = true;
-	return sc_archive_publish(archive, err);
-}
-
 bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t *ret_next)
 {
 	char text[sizeof(err->fields) + 2], why[8];
@@ -168,7 +127,7 @@ bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t 
 		return false;
 	snprintf(text, sizeof(text), "{%s}", err->fields);
 	if (sc_json_scan(sc_span_str(text), &root, NULL) < 0 ||
-	    !sc_archive_text(&root, "why", why, sizeof(why)) || strcmp(why, "gap") != 0 ||
+	    !sc_meta_text(&root, "why", why, sizeof(why)) || strcmp(why, "gap") != 0 ||
 	    !sc_json_get(&root, "first", &member) || !sc_json_u64(&member, &first) ||
 	    !sc_json_get(&root, "last", &member) || !sc_json_u64(&member, &last))
 		return false;

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "log/archive/archive_internal.h"
 #include "log/log_internal.h"
 
@@ -74,8 +73,8 @@ static int record_refused(const char *path, struct sc_err *err)
 static int read_spans(struct sc_archive *archive, const struct sc_json *list, const char *path,
 		      struct sc_err *err)
 {
-	struct sc_json_walk walk, parts;
-	struct sc_json one, member;
+	struct sc_json_walk walk;
+	struct sc_json one;
 	struct sc_span key;
 	int rc = 0;
 
@@ -84,15 +83,9 @@ static int read_spans(struct sc_archive *archive, const struct sc_json *list, co
 	sc_json_walk_init(&walk, list);
 	while (rc == 0 && sc_json_walk_next(&walk, &key, &one)) {
 		uint64_t numbers[2];
-		size_t n = 0;
 
-		if (one.kind == SC_JSON_ARRAY) {
-			sc_json_walk_init(&parts, &one);
-			while (n < 2 && sc_json_walk_next(&parts, &key, &member) &&
-			       sc_json_u64(&member, &numbers[n]))
-				n++;
-		}
-		if (n != 2 || numbers[0] == 0 || numbers[0] >= numbers[1])
+		if (sc_meta_numbers(&one, numbers, 2) != 2 || numbers[0] == 0 ||
+		    numbers[0] >= numbers[1])
 			rc = record_refused(path, err);
 		else
 			rc = sc_archive_record_add(archive, numbers[0], numbers[1], err);
@@ -108,7 +101,7 @@ static bool record_is_ours(const struct sc_archive *archive, const struct sc_jso
 	struct sc_bytes text;
 	bool same;
 
-	if (!sc_archive_text(root, "stream_id", id, sizeof(id)) ||
+	if (!sc_meta_text(root, "stream_id", id, sizeof(id)) ||
 	    strcmp(id, archive->stream_id) != 0 || !sc_json_get(root, "archive", &url) ||
 	    url.kind != SC_JSON_STRING)
 		return false;
@@ -138,7 +131,7 @@ int sc_archive_record_read(struct sc_archive *archive, struct sc_err *err)
 		    root.kind != SC_JSON_OBJECT)
 			rc = record_refused(path, err);
 		else if (record_is_ours(archive, &root)) {
-			if (!sc_archive_text(&root, "owner", r->owner, sizeof(r->owner)) ||
+			if (!sc_meta_text(&root, "owner", r->owner, sizeof(r->owner)) ||
 			    !sc_json_get(&root, "epoch", &member) ||
 			    !sc_json_u64(&member, &r->epoch) ||
 			    !sc_json_get(&root, "held", &member))

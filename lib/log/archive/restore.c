@@ -26,30 +26,9 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "log/archive/restore_internal.h"
 
 #define TRIED "cannot restore"
-
-bool sc_restore_goes_on(struct sc_restore *r, uint64_t bytes)
-{
-	r->done += bytes;
-	if (r->o->progress && !r->o->progress(r->o->arg, r->done, r->total))
-		r->stopped = true;
-	return !r->stopped;
-}
-
-int sc_restore_hole(struct sc_restore *r, uint64_t offset, uint64_t next, struct sc_err *err)
-{
-	sc_err_set(err, SC_E_DATA, TRIED,
-		   "'%s' has a hole: nothing in it holds the rows from offset %llu up to %llu",
-		   r->archive.url, (unsigned long long)offset, (unsigned long long)next);
-	sc_log_err(&r->log, err);
-	sc_err_next(err, "put the objects back, or take what is whole: --partial");
-	sc_err_field_str(err, "file", r->archive.url);
-	sc_err_field_u64(err, "last_good", offset - 1);
-	return SC_E_DATA;
-}
 
 static int cannot_create(const struct sc_restore *r, const char *reason, const char *next,
 			 struct sc_err *err)
@@ -98,7 +77,7 @@ static int check_folder(struct sc_restore *r, struct sc_err *err)
 	} else if (rc == 0) {
 		r->report->resumed = true;
 		if (sc_json_scan(sc_span(text.data, text.len), &root, NULL) < 0 ||
-		    !sc_archive_text(&root, "stream_id", old, sizeof(old)) ||
+		    !sc_meta_text(&root, "stream_id", old, sizeof(old)) ||
 		    strcmp(old, r->archive.stream_id) != 0)
 			rc = cannot_create(r, "a restore of another archive is not finished there",
 					   "finish that one, or remove the folder", err);

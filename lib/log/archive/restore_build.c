@@ -28,6 +28,26 @@ struct build {
 	struct sc_err *err;
 };
 
+bool sc_restore_goes_on(struct sc_restore *r, uint64_t bytes)
+{
+	r->done += bytes;
+	if (r->o->progress && !r->o->progress(r->o->arg, r->done, r->total))
+		r->stopped = true;
+	return !r->stopped;
+}
+
+int sc_restore_hole(struct sc_restore *r, uint64_t offset, uint64_t next, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, TRIED,
+		   "'%s' has a hole: nothing in it holds the rows from offset %llu up to %llu",
+		   r->archive.url, (unsigned long long)offset, (unsigned long long)next);
+	sc_log_err(&r->log, err);
+	sc_err_next(err, "put the objects back, or take what is whole: --partial");
+	sc_err_field_str(err, "file", r->archive.url);
+	sc_err_field_u64(err, "last_good", offset - 1);
+	return SC_E_DATA;
+}
+
 static void remove_scratch(struct sc_restore *r)
 {
 	char path[PATH_MAX];

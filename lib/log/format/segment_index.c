@@ -10,7 +10,7 @@
 
 #include "base/file.h"
 #include "json/line.h"
-#include "json/scan.h"
+#include "log/format/meta.h"
 #include "log/format/segment_internal.h"
 
 const char sc_segment_tag[SC_INDEX_TAG_LEN] = { 'S', 'C', 'S', 'E', 'G', 'I', 'X', 1 };
@@ -307,18 +307,6 @@ static bool read_checkpoint(struct parse *p, const struct sc_json *value, int ki
 	return true;
 }
 
-static bool read_stream_id(struct parse *p, const struct sc_json *value)
-{
-	struct sc_span text = value->text;
-
-	if (value->kind != SC_JSON_STRING || text.len < 3 ||
-	    text.len - 2 >= sizeof(p->info.stream_id) || memchr(text.data, '\\', text.len))
-		return false;
-	memcpy(p->info.stream_id, text.data + 1, text.len - 2);
-	p->info.stream_id[text.len - 2] = 0;
-	return true;
-}
-
 static bool read_u64(const struct sc_json *object, const char *name, uint64_t *ret_value)
 {
 	struct sc_json member;
@@ -367,7 +355,7 @@ static bool read_member(struct parse *p, size_t member, const struct sc_json *va
 	case 0:
 		return sc_json_u64(value, &p->format);
 	case 1:
-		return read_stream_id(p, value);
+		return sc_meta_string(value, info->stream_id, sizeof(info->stream_id));
 	case 2:
 		return sc_json_u64(value, &info->first);
 	case 3:

@@ -11,47 +11,6 @@
 
 #define TRIED "cannot read an archive"
 
-int sc_feed_place_copy(struct sc_feed_place *place, const char *url,
-		       const struct sc_store_settings *settings)
-{
-	memset(place, 0, sizeof(*place));
-	if (settings)
-		place->settings = *settings;
-	place->settings.stop = NULL;
-	place->settings.stop_arg = NULL;
-	place->settings.ca_file = NULL;
-	place->url = strdup(url);
-	if (settings && settings->ca_file)
-		place->settings.ca_file = strdup(settings->ca_file);
-	if (place->url && (!settings || !settings->ca_file || place->settings.ca_file))
-		return 0;
-	sc_feed_place_done(place);
-	return SC_E_NOMEM;
-}
-
-void sc_feed_place_done(struct sc_feed_place *place)
-{
-	free(place->url);
-	free((char *)place->settings.ca_file);
-	memset(place, 0, sizeof(*place));
-}
-
-static bool same_text(const char *a, const char *b)
-{
-	return a && b ? strcmp(a, b) == 0 : a == b;
-}
-
-bool sc_feed_place_same(const struct sc_feed_place *a, const struct sc_feed_place *b)
-{
-	const struct sc_store_settings *s = &a->settings, *t = &b->settings;
-
-	return same_text(a->url, b->url) && same_text(s->ca_file, t->ca_file) &&
-	       s->tries == t->tries && s->retry_for_ms == t->retry_for_ms &&
-	       s->backoff_ms == t->backoff_ms && s->backoff_max_ms == t->backoff_max_ms &&
-	       s->connect_ms == t->connect_ms && s->stall_ms == t->stall_ms &&
-	       s->anonymous == t->anonymous;
-}
-
 int sc_feed_pool_new(unsigned threads, void (*wake)(void *arg), void *arg,
 		     struct sc_feed_pool **ret_pool, struct sc_err *err)
 {
@@ -65,6 +24,8 @@ int sc_feed_pool_new(unsigned threads, void (*wake)(void *arg), void *arg,
 	pool->threads_max = threads ? threads : 1;
 	if (pool->threads_max > SC_FEED_THREADS_MAX)
 		pool->threads_max = SC_FEED_THREADS_MAX;
+	TAILQ_INIT(&pool->queue);
+	TAILQ_INIT(&pool->ready);
 	pthread_mutex_init(&pool->lock, NULL);
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
@@ -93,34 +54,6 @@ void sc_feed_pool_free(struct sc_feed_pool *pool)
 	free(pool);
 }
 
-static void push(struct sc_feed_queue *queue, struct sc_feed *feed, size_t links)
-{
-	struct sc_feed_links *own = (struct sc_feed_links *)((char *)feed + links);
-
-	own->next = NULL;
-	own->prev = queue->last;
-	if (queue->last)
-		((struct sc_feed_links *)((char *)queue->last + links))->next = feed;
-	else
-		queue->first = feed;
-	queue->last = feed;
-}
-
-static void take(struct sc_feed_queue *queue, struct sc_feed *feed, size_t links)
-{
-	struct sc_feed_links *own = (struct sc_feed_links *)((char *)feed + links);
-
-	if (own->prev)
-		((struct sc_feed_links *)((char *)own->prev + links))->next = own->next;
-	else
-		queue->first = own->next;
-	if (own->next)
-		((struct sc_feed_links *)((char *)own->next + links))->prev = own->prev;
-	else
-		queue->last = own->prev;
-	own->prev = own->next = NULL;
-}
-
 /* One more thread, when all are at work. */
 static int want_thread(struct sc_feed_pool *pool)
 {
@@ -134,36 +67,6 @@ static int want_thread(struct sc_feed_pool *pool)
 	if (rc == 0)
 		pool->threads++;
 	return pool->threads ? 0 : rc;
-}
-
-void sc_feed_enqueue(struct sc_feed *feed)
-{
-	feed->state = SC_FEED_QUEUED;
-	feed->queued_us = sc_mono_us();
-	push(&feed->pool->queue, feed, offsetof(struct sc_feed, turn));
-	pthread_cond_broadcast(&feed->pool->work); /* not each thread may take each feed */
-}
-
-void sc_feed_dequeue(struct sc_feed *feed)
-{
-	take(&feed->pool->queue, feed, offsetof(struct sc_feed, turn));
-	feed->state = SC_FEED_IDLE;
-}
-
-void sc_feed_tell(struct sc_feed *feed)
-{
-	if (feed->has_news)
-		return;
-	feed->has_news = true;
-	push(&feed->pool->ready, feed, offsetof(struct sc_feed, news));
-}
-
-void sc_feed_untell(struct sc_feed *feed)
-{
-	if (!feed->has_news)
-		return;
-	feed->has_news = false;
-	take(&feed->pool->ready, feed, offsetof(struct sc_feed, news));
 }
 
 int sc_feed_open(struct sc_feed_pool *pool, const char *url,
@@ -200,15 +103,6 @@ int sc_feed_open(struct sc_feed_pool *pool, const char *url,
 	return 0;
 }
 
-void sc_feed_destroy(struct sc_feed *feed)
-{
-	sc_feed_let_go(feed);
-	sc_feed_place_done(&feed->place);
-	sc_bytes_done(&feed->front.text);
-	sc_bytes_done(&feed->back.text);
-	free(feed);
-}
-
 void sc_feed_close(struct sc_feed *feed)
 {
 	struct sc_feed_pool *pool;
@@ -234,7 +128,7 @@ struct sc_feed *sc_feed_ready(struct sc_feed_pool *pool)
 	struct sc_feed *feed;
 
 	pthread_mutex_lock(&pool->lock);
-	feed = pool->ready.first;
+	feed = TAILQ_FIRST(&pool->ready);
 	if (feed)
 		sc_feed_untell(feed);
 	pthread_mutex_unlock(&pool->lock);

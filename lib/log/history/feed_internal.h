@@ -13,6 +13,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "log/history/feed.h"
 
@@ -41,12 +42,7 @@ struct sc_feed_worker {
 	struct sc_feed_handle *handles; /* its own */
 };
 
-struct sc_feed_links {
-	struct sc_feed *prev, *next;
-};
-struct sc_feed_queue {
-	struct sc_feed *first, *last;
-};
+TAILQ_HEAD(sc_feed_queue, sc_feed);
 
 enum sc_feed_state { SC_FEED_IDLE, SC_FEED_QUEUED, SC_FEED_WORKED };
 
@@ -74,7 +70,7 @@ struct sc_feed {
 	/* the lock's */
 	enum sc_feed_state state;
 	int64_t queued_us;
-	struct sc_feed_links turn, news; /* of the queue; of the ready ones */
+	TAILQ_ENTRY(sc_feed) turn, news; /* of the queue; of the ready ones */
 	bool has_news;
 	bool full;  /* back is to be taken */
 	bool known; /* info is set */
@@ -114,7 +110,6 @@ void sc_feed_worker_done(struct sc_feed_worker *worker);
 /* All of these with the lock held. */
 void sc_feed_enqueue(struct sc_feed *feed);
 void sc_feed_dequeue(struct sc_feed *feed);
-void sc_feed_tell(struct sc_feed *feed); /* it has news; the caller wakes the loop */
 void sc_feed_untell(struct sc_feed *feed);
 /* The reader is closed; nobody may be working on the feed but the caller. Takes the lock. */
 void sc_feed_let_go(struct sc_feed *feed);
@@ -123,6 +118,5 @@ void sc_feed_destroy(struct sc_feed *feed);
 int sc_feed_place_copy(struct sc_feed_place *place, const char *url,
 		const struct sc_store_settings *settings);
 void sc_feed_place_done(struct sc_feed_place *place);
-bool sc_feed_place_same(const struct sc_feed_place *a, const struct sc_feed_place *b);
 
 #endif

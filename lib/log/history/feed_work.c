@@ -21,6 +21,78 @@
 #define IDLE_US 60000000    /* handles that nobody used for so long are closed */
 #define ROOM_MIN (4u << 10) /* a half with less room than that is full */
 
+int sc_feed_place_copy(struct sc_feed_place *place, const char *url,
+		       const struct sc_store_settings *settings)
+{
+	memset(place, 0, sizeof(*place));
+	if (settings)
+		place->settings = *settings;
+	place->settings.stop = NULL;
+	place->settings.stop_arg = NULL;
+	place->settings.ca_file = NULL;
+	place->url = strdup(url);
+	if (settings && settings->ca_file)
+		place->settings.ca_file = strdup(settings->ca_file);
+	if (place->url && (!settings || !settings->ca_file || place->settings.ca_file))
+		return 0;
+	sc_feed_place_done(place);
+	return SC_E_NOMEM;
+}
+
+void sc_feed_place_done(struct sc_feed_place *place)
+{
+	free(place->url);
+	free((char *)place->settings.ca_file);
+	memset(place, 0, sizeof(*place));
+}
+
+static bool same_text(const char *a, const char *b)
+{
+	return a && b ? strcmp(a, b) == 0 : a == b;
+}
+
+static bool same_place(const struct sc_feed_place *a, const struct sc_feed_place *b)
+{
+	const struct sc_store_settings *s = &a->settings, *t = &b->settings;
+
+	return same_text(a->url, b->url) && same_text(s->ca_file, t->ca_file) &&
+	       s->tries == t->tries && s->retry_for_ms == t->retry_for_ms &&
+	       s->backoff_ms == t->backoff_ms && s->backoff_max_ms == t->backoff_max_ms &&
+	       s->connect_ms == t->connect_ms && s->stall_ms == t->stall_ms &&
+	       s->anonymous == t->anonymous;
+}
+
+void sc_feed_enqueue(struct sc_feed *feed)
+{
+	feed->state = SC_FEED_QUEUED;
+	feed->queued_us = sc_mono_us();
+	TAILQ_INSERT_TAIL(&feed->pool->queue, feed, turn);
+	pthread_cond_broadcast(&feed->pool->work); /* not each thread may take each feed */
+}
+
+void sc_feed_dequeue(struct sc_feed *feed)
+{
+	TAILQ_REMOVE(&feed->pool->queue, feed, turn);
+	feed->state = SC_FEED_IDLE;
+}
+
+/* It has news; the caller wakes the loop. With the lock. */
+static void mark_ready(struct sc_feed *feed)
+{
+	if (feed->has_news)
+		return;
+	feed->has_news = true;
+	TAILQ_INSERT_TAIL(&feed->pool->ready, feed, news);
+}
+
+void sc_feed_untell(struct sc_feed *feed)
+{
+	if (!feed->has_news)
+		return;
+	feed->has_news = false;
+	TAILQ_REMOVE(&feed->pool->ready, feed, news);
+}
+
 /* The store asks: go on? */
 static bool stopped(void *arg)
 {
@@ -46,6 +118,15 @@ void sc_feed_let_go(struct sc_feed *feed)
 	pthread_mutex_unlock(&pool->lock);
 }
 
+void sc_feed_destroy(struct sc_feed *feed)
+{
+	sc_feed_let_go(feed);
+	sc_feed_place_done(&feed->place);
+	sc_bytes_done(&feed->front.text);
+	sc_bytes_done(&feed->back.text);
+	free(feed);
+}
+
 /* Half of the threads at most, at least one, for one archive. */
 static bool crowded(const struct sc_feed_pool *pool, const struct sc_feed *feed)
 {
@@ -66,7 +147,8 @@ static struct sc_feed *choose(struct sc_feed_worker *worker)
 	struct sc_feed *stray = NULL;
 	int64_t now = sc_mono_us();
 
-	for (struct sc_feed *feed = pool->queue.first; feed; feed = feed->turn.next) {
+	for (struct sc_feed *feed = TAILQ_FIRST(&pool->queue); feed;
+	     feed = TAILQ_NEXT(feed, turn)) {
 		bool ours = !feed->worker || feed->worker == worker;
 
 		if (!ours && !feed->worker->feed)
@@ -140,7 +222,7 @@ static struct sc_feed_handle *handle_of(struct sc_feed_worker *worker, const str
 	struct sc_feed_handle *handle;
 
 	for (handle = worker->handles; handle; handle = handle->next)
-		if (sc_feed_place_same(&handle->place, &feed->place))
+		if (same_place(&handle->place, &feed->place))
 			return handle;
 	handle = sc_calloc(1, sizeof(*handle));
 	if (!handle)
@@ -197,7 +279,7 @@ static void introduce(struct sc_feed *feed, const struct sc_feed_handle *handle,
 	feed->known = true;
 	tell = !atomic_load(&feed->closed);
 	if (tell)
-		sc_feed_tell(feed);
+		mark_ready(feed);
 	pthread_mutex_unlock(&feed->pool->lock);
 	if (tell)
 		feed->pool->wake(feed->pool->arg);
@@ -309,9 +391,9 @@ static void give_back(struct sc_feed_worker *worker, struct sc_feed *feed, int r
 			feed->rc = rc;
 			feed->err = *err;
 		}
-		sc_feed_tell(feed);
+		mark_ready(feed);
 	}
-	if (pool->queue.first)
+	if (TAILQ_FIRST(&pool->queue))
 		pthread_cond_broadcast(&pool->work); /* whom this archive was too crowded for */
 	pthread_mutex_unlock(&pool->lock);
 	if (closed)

@@ -1,0 +1,22 @@
+/*
+ * log/format/meta.h: what the JSON metadata of logs, segments and archives has in common.
+ *
+ * Owns      nothing; values borrow from the text.
+ * Units     sizes in bytes.
+ * Errors    false, or a short count, for a value of another form.
+ * Safety    any thread; any bytes are safe input.
+ * Source    man/sc-log.5.
+ */
+#ifndef SC_LOG_FORMAT_META_H
+#define SC_LOG_FORMAT_META_H
+
+#include "json/scan.h"
+
+/* Copies a non-empty string without escapes, such as an id, if it fits in SIZE with its NUL. */
+bool sc_meta_string(const struct sc_json *value, char *ret_text, size_t size);
+/* The same for the member NAME of OBJECT. */
+bool sc_meta_text(const struct sc_json *object, const char *name, char *ret_text, size_t size);
+/* Reads up to MAX unsigned integers from the start of an array, and returns how many. */
+size_t sc_meta_numbers(const struct sc_json *array, uint64_t *ret_numbers, size_t max);
+
+#endif
