@@ -1,9 +1,7 @@
 /* find.c: from an offset to a place in a segment or a journal, by the index as it is open. */
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
-#include "json/line.h"
 #include "log/log_internal.h"
 
 #define CHUNK (16u << 10)
@@ -14,31 +12,18 @@ int sc_find_anchor(struct sc_log *log, uint64_t name, struct sc_place *ret_place
 {
 	struct sc_walk walk;
 	struct sc_block block;
-	const char *data;
-	struct sc_ext ext;
+	struct sc_anchor anchor;
 	struct sc_span exts;
-	int fd = -1, rc = sc_journal_open(log, name, false, &fd, err);
+	int rc = sc_walk_anchor(&walk, log, name, &block, &anchor, &exts, err);
 
-	if (rc < 0)
-		return rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, log, name, fd, 0, SC_BLOCK_HEAD + SC_BLOCK_EXT_MAX, 4096);
-	rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err);
-	exts = rc == 1 ? sc_span(data + SC_BLOCK_HEAD, block.ext_len) : sc_span(NULL, 0);
-	if (rc == 1 && sc_ext_next(&exts, &ext) && ext.kind == SC_EXT_ANCHOR) {
-		*ret_place = (struct sc_place){ name, 0, ext.anchor.rows, ext.anchor.bytes,
-						block.appended_us };
-		if (ret_anchor) {
-			*ret_anchor = ext.anchor;
-			ret_anchor->stream_id = sc_span(NULL, 0);
-		}
-		rc = 0;
-	} else if (rc >= 0 || rc == SC_E_DATA) {
-		rc = sc_walk_damage(log, name, 0, name - 1, err);
-	}
-	sc_walk_done(&walk);
-	close(fd);
-	return rc;
+	sc_walk_close(&walk);
+	if (rc != 1)
+		return rc < 0 ? rc : sc_walk_damage(log, name, 0, name - 1, err);
+	*ret_place = (struct sc_place){ name, 0, anchor.rows, anchor.bytes, block.appended_us };
+	anchor.stream_id = sc_span(NULL, 0);
+	if (ret_anchor)
+		*ret_anchor = anchor;
+	return 0;
 }
 
 /* Without an index: the segment that reaches OFFSET, or the journal that begins at or below it. */
@@ -231,23 +216,12 @@ int sc_find_journal(struct sc_log *log, const struct sc_state *state, uint64_t n
 static void find_line(const char *data, const struct sc_block *block, uint64_t offset,
 		      struct sc_found *found)
 {
-	const char *body = data + SC_BLOCK_HEAD + block->ext_len, *at = body,
-		   *end = body + block->body_len;
+	struct sc_run run = sc_block_run(block, data);
 
-	found->offset = block->first;
-	while (at < end) {
-		const char *lf = memchr(at, '\n', (size_t)(end - at));
-		struct sc_line line;
-
-		if (!lf || !sc_line_parse(sc_span(at, (size_t)(lf - at)), true, &line))
-			break;
-		found->offset = line.offset;
-		if (line.offset >= offset)
-			break;
-		found->rows++;
-		at = lf + 1;
-	}
-	found->bytes += (uint64_t)(at - body);
+	sc_run_drop(&run, offset);
+	found->offset = run.first;
+	found->rows += block->rows - run.rows;
+	found->bytes += block->body_len - run.lines.len;
 }
 
 /*
@@ -262,12 +236,10 @@ static int find_in_journal(struct sc_log *log, const struct sc_place *place, uin
 	struct sc_found found = { .block = *place, .rows = place->rows, .bytes = place->bytes };
 	const char *data;
 	uint64_t last_good = offset ? offset - 1 : 0;
-	int fd = -1, rc = sc_journal_open(log, place->journal, false, &fd, err);
+	int rc = sc_walk_open(&walk, log, place->journal, place->at, end, CHUNK, err);
 
 	if (rc < 0)
 		return rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, log, place->journal, fd, place->at, end, CHUNK);
 	for (;;) {
 		uint64_t at = walk.pos;
 
@@ -290,8 +262,7 @@ static int find_in_journal(struct sc_log *log, const struct sc_place *place, uin
 	}
 	if (rc == SC_E_DATA)
 		rc = sc_walk_damage(log, place->journal, walk.pos, last_good, err);
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	if (rc == 1)
 		*ret_found = found;
 	return rc;

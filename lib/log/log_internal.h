@@ -255,6 +255,14 @@ void sc_walk_init(struct sc_walk *w);
 void sc_walk_start(struct sc_walk *w, const struct sc_log *log, uint64_t journal, int fd, uint64_t pos,
 		   uint64_t limit, size_t chunk);
 void sc_walk_done(struct sc_walk *w);  /* frees the buffer; the descriptor is the caller's */
+/* A walk with a descriptor of its own. After a failure sc_walk_close is optional. */
+int sc_walk_open(struct sc_walk *w, const struct sc_log *log, uint64_t journal, uint64_t pos, uint64_t limit,
+		 size_t chunk, struct sc_err *err);
+void sc_walk_close(struct sc_walk *w);
+/* Opens W, which the caller closes in any case, and reads the journal's first block. 1, with its
+ * anchor and the extensions after that; 0: there is no whole anchor. */
+int sc_walk_anchor(struct sc_walk *w, const struct sc_log *log, uint64_t journal, struct sc_block *ret_block,
+		   struct sc_anchor *ret_anchor, struct sc_span *ret_exts, struct sc_err *err);
 /*
  * 1 and a block, whose bytes are at *ret_data unless only heads were asked for; 0 at the limit;
  * SC_E_DATA when there is no whole block at w->pos (err is not filled then), SC_E_IO, SC_E_NOMEM.
@@ -425,12 +433,6 @@ int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_e
  * SC_PRODUCERS_MAX. */
 int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_err *err);
 
-/* reader.c */
-/* Drop the lines below OFFSET from the front of REST. */
-void sc_reader_drop(struct sc_run *rest, uint64_t offset);
-/* Cut RUN to whole lines within MAX bytes, or one line; what is left stays in REST. */
-void sc_reader_cut(struct sc_run *rest, size_t max, struct sc_run *ret_run);
-
 /* trim.c */
 /* sc_log_trim, and how long its transaction made appends wait, where it came to that. */
 int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, struct sc_err *err);
@@ -442,6 +444,7 @@ int sc_trim_refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t nex
  * SC_E_REFUSED "evicted": FROM is below what the log holds. */
 int sc_log_prove(const char *path, uint64_t from, uint64_t end, XXH3_state_t *all,
 		 struct sc_log_proof *proof, struct sc_err *err);
+void sc_log_proof_add(struct sc_log_proof *proof, XXH3_state_t *all, const struct sc_run *run);
 void sc_log_proof_hash(const XXH3_state_t *all, struct sc_log_proof *proof);
 
 /* netfs.c */

@@ -299,52 +299,6 @@ static int advance(struct sc_reader *reader, struct sc_err *err)
 	return rc < 0 ? rc : seek(reader, &state, err);
 }
 
-/* N lines off the front of TEXT: their length. */
-static size_t skip_lines(struct sc_span text, uint64_t n)
-{
-	const char *at = text.data, *end = text.data + text.len;
-
-	while (n-- > 0 && at < end) {
-		const char *lf = memchr(at, '\n', (size_t)(end - at));
-
-		at = lf ? lf + 1 : end;
-	}
-	return (size_t)(at - text.data);
-}
-
-static uint64_t line_offset(struct sc_span text)
-{
-	uint64_t offset = 0;
-
-	for (size_t i = 1; i < text.len && text.data[i] >= '0' && text.data[i] <= '9'; i++)
-		offset = offset * 10 + (uint64_t)(text.data[i] - '0');
-	return offset;
-}
-
-void sc_reader_drop(struct sc_run *rest, uint64_t offset)
-{
-	if (rest->last < offset) {
-		rest->rows = 0;
-		return;
-	}
-	if (rest->first < offset && rest->last - rest->first + 1 == rest->rows) {
-		uint64_t n = offset - rest->first;
-		size_t len = skip_lines(rest->lines, n);
-
-		rest->lines = sc_span(rest->lines.data + len, rest->lines.len - len);
-		rest->first = offset;
-		rest->rows -= n;
-		return;
-	}
-	while (rest->rows && rest->first < offset) {
-		size_t len = skip_lines(rest->lines, 1);
-
-		rest->lines = sc_span(rest->lines.data + len, rest->lines.len - len);
-		rest->rows--;
-		rest->first = line_offset(rest->lines);
-	}
-}
-
 /* reader->rest becomes the next block's or frame's. 1, or 0: what is open is read to its end. */
 static int next_here(struct sc_reader *reader, struct sc_err *err)
 {
@@ -371,13 +325,7 @@ static int next_here(struct sc_reader *reader, struct sc_err *err)
 			return rc;
 		if (block.rows == 0 || block.last < reader->offset)
 			continue;
-		reader->rest = (struct sc_run){
-			.lines = sc_span(data + SC_BLOCK_HEAD + block.ext_len, block.body_len),
-			.first = block.first,
-			.last = block.last,
-			.rows = block.rows,
-			.appended_us = block.appended_us,
-		};
+		reader->rest = sc_block_run(&block, data);
 		return 1;
 	}
 	return 0;
@@ -393,42 +341,9 @@ static int next_block(struct sc_reader *reader, struct sc_err *err)
 		if (rc == 0)
 			rc = advance(reader, err);
 		else if (rc == 1)
-			sc_reader_drop(&reader->rest, reader->offset);
+			sc_run_drop(&reader->rest, reader->offset);
 		if (rc != 1 || reader->rest.rows)
 			return rc;
-	}
-}
-
-void sc_reader_cut(struct sc_run *rest, size_t max, struct sc_run *ret_run)
-{
-	const char *text = rest->lines.data;
-	const char *lf = memrchr(text, '\n', max);
-	size_t len;
-	uint64_t rows = 0;
-
-	if (!lf)
-		lf = memchr(text + max, '\n', rest->lines.len - max);
-	len = lf ? (size_t)(lf - text) + 1 : rest->lines.len;
-	for (const char *at = text; at < text + len; rows++) {
-		const char *end = memchr(at, '\n', (size_t)(text + len - at));
-
-		at = end ? end + 1 : text + len;
-	}
-	*ret_run = *rest;
-	ret_run->lines.len = len;
-	ret_run->rows = rows;
-	rest->lines = sc_span(text + len, rest->lines.len - len);
-	rest->rows -= rows;
-	if (rest->rows == 0)
-		return;
-	rest->first = line_offset(rest->lines);
-	ret_run->last = rest->first - 1;
-	if (ret_run->last - ret_run->first + 1 != rows) {
-		/* there are gaps: read the last line's own number */
-		const char *last = memrchr(text, '\n', len - 1);
-
-		last = last ? last + 1 : text;
-		ret_run->last = line_offset(sc_span(last, (size_t)(text + len - last)));
 	}
 }
 
@@ -441,12 +356,7 @@ int sc_reader_next(struct sc_reader *reader, size_t max_bytes, struct sc_run *re
 		if (rc != 1)
 			return rc;
 	}
-	if (max_bytes && reader->rest.lines.len > max_bytes) {
-		sc_reader_cut(&reader->rest, max_bytes, ret_run);
-	} else {
-		*ret_run = reader->rest;
-		reader->rest.rows = 0;
-	}
+	sc_run_take(&reader->rest, max_bytes, ret_run);
 	reader->offset = ret_run->last + 1;
 	return 1;
 }

@@ -241,31 +241,13 @@ static int scan_tail(struct scan *s, int fd)
 	return check_behind(s, fd, state->journal, state->end, (uint64_t)st.st_size);
 }
 
-/* 1 and the anchor's block; 0: it has none that is whole. DATA is freed by the caller. */
-static int read_anchor(struct scan *s, int fd, uint64_t name, struct sc_block *ret_block,
+/* As sc_walk_anchor; one that does not fit the journal's name is none. */
+static int read_anchor(struct scan *s, uint64_t name, struct sc_block *ret_block,
 		       struct sc_anchor *ret_anchor, struct sc_walk *walk, struct sc_span *ret_exts)
 {
-	struct stat st;
-	const char *data;
-	struct sc_ext ext;
-	struct sc_span exts;
-	int rc;
+	int rc = sc_walk_anchor(walk, s->log, name, ret_block, ret_anchor, ret_exts, s->err);
 
-	if (fstat(fd, &st) < 0)
-		return sc_err_sys(s->err, SC_E_IO, errno, "cannot examine a journal");
-	sc_walk_start(walk, s->log, name, fd, 0, (uint64_t)st.st_size, 4096);
-	rc = sc_walk_next(walk, SC_WALK_CHECK, ret_block, &data, s->err);
-	if (rc == SC_E_DATA)
-		return 0;
-	if (rc != 1)
-		return rc;
-	exts = sc_span(data + SC_BLOCK_HEAD, ret_block->ext_len);
-	if (ret_block->rows || ret_block->first != name || !sc_ext_next(&exts, &ext) ||
-	    ext.kind != SC_EXT_ANCHOR)
-		return 0;
-	*ret_anchor = ext.anchor;
-	*ret_exts = exts;
-	return 1;
+	return rc == 1 ? !ret_block->rows && ret_block->first == name : rc;
 }
 
 static int foreign(struct scan *s, uint64_t name)
@@ -287,17 +269,14 @@ static int find_last(struct scan *s, uint64_t name, uint64_t end)
 	struct sc_walk walk;
 	struct sc_block block;
 	const char *data;
-	int fd = -1, rc = sc_journal_open(s->log, name, false, &fd, s->err);
+	int rc = sc_walk_open(&walk, s->log, name, 0, end, CHUNK, s->err);
 
 	if (rc < 0)
 		return rc == SC_E_NOLOG ? 0 : rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, s->log, name, fd, 0, end, CHUNK);
 	while ((rc = sc_walk_next(&walk, SC_WALK_HEADS, &block, &data, s->err)) == 1)
 		if (block.rows)
 			s->r->state.last = block.last;
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc == SC_E_DATA ? 0 : rc; /* a reader names the damage */
 }
 
@@ -361,25 +340,21 @@ static int scan_journal(struct scan *s, uint64_t name, bool last, struct prior *
 	struct sc_walk walk;
 	struct sc_span exts = { NULL, 0 };
 	struct stat st;
-	int fd = -1, rc = sc_journal_open(s->log, name, false, &fd, s->err);
+	int rc = read_anchor(s, name, &block, &anchor, &walk, &exts);
 
-	if (rc < 0)
-		return rc;
-	sc_walk_init(&walk);
-	rc = read_anchor(s, fd, name, &block, &anchor, &walk, &exts);
 	if (rc == 0)
 		rc = sc_walk_damage(s->log, name, 0, s->r->state.next ? s->r->state.next - 1 : 0,
 				    s->err);
 	if (rc == 1)
 		rc = take_anchor(s, name, &block, &anchor, prior);
-	if (rc == 0 && fstat(fd, &st) < 0)
+	if (rc == 0 && fstat(walk.fd, &st) < 0)
 		rc = sc_err_sys(s->err, SC_E_IO, errno, "cannot examine a journal");
 	if (rc == 0)
 		*prior = (struct prior){ name, (uint64_t)st.st_size, false };
 	if (rc == 0)
 		rc = last ? apply_exts(s, exts) : learn_schemas(s, exts);
 	if (rc == 0 && last)
-		rc = scan_tail(s, fd);
+		rc = scan_tail(s, walk.fd);
 	if (rc == 0 && last && anchor.prev_journal && s->r->state.next == name &&
 	    s->r->state.last + 1 == name)
 		rc = find_last(s, anchor.prev_journal, anchor.prev_end);
@@ -388,8 +363,7 @@ static int scan_journal(struct scan *s, uint64_t name, bool last, struct prior *
 
 		rc = put_journal(s, name, &entry);
 	}
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc;
 }
 
@@ -400,14 +374,9 @@ static int anchor_is_torn(struct scan *s, uint64_t name)
 	struct sc_anchor anchor;
 	struct sc_walk walk;
 	struct sc_span exts;
-	int fd = -1, rc = sc_journal_open(s->log, name, false, &fd, s->err);
+	int rc = read_anchor(s, name, &block, &anchor, &walk, &exts);
 
-	if (rc < 0)
-		return rc;
-	sc_walk_init(&walk);
-	rc = read_anchor(s, fd, name, &block, &anchor, &walk, &exts);
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc < 0 ? rc : !rc;
 }
 

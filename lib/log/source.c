@@ -1,6 +1,5 @@
 /* source.c: named sources and producers: what a commit moved besides its rows. */
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "log/log_internal.h"
@@ -48,16 +47,14 @@ static int learn_all(struct sc_log *log, struct facts *facts, struct sc_err *err
 	struct sc_block block;
 	struct sc_walk walk;
 	const char *data;
-	int fd = -1, rc = sc_index_now(log, &state, err);
+	int rc = sc_index_now(log, &state, err);
 
 	if (rc == 0)
-		rc = sc_journal_open(log, state.journal, false, &fd, err);
+		rc = sc_walk_open(&walk, log, state.journal, 0, state.end, 256u << 10, err);
 	if (rc < 0)
 		return rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, log, state.journal, fd, 0, state.end, 256u << 10);
 	while ((rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err)) == 1) {
-		struct sc_span exts = sc_span(data + SC_BLOCK_HEAD, block.ext_len);
+		struct sc_span exts = sc_block_exts(&block, data);
 		struct sc_ext ext;
 
 		while (rc == 1 && sc_ext_next(&exts, &ext))
@@ -69,8 +66,7 @@ static int learn_all(struct sc_log *log, struct facts *facts, struct sc_err *err
 	}
 	if (rc == SC_E_DATA)
 		rc = sc_walk_damage(log, state.journal, walk.pos, 0, err);
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc;
 }
 

@@ -49,6 +49,26 @@ static int damaged(struct verify *v, const char *what)
 	return SC_E_DATA;
 }
 
+void sc_log_proof_add(struct sc_log_proof *proof, XXH3_state_t *all, const struct sc_run *run)
+{
+	if (!run->rows)
+		return;
+	XXH3_128bits_update(all, run->lines.data, run->lines.len);
+	proof->rows += run->rows;
+	proof->bytes += run->lines.len;
+	proof->first = proof->first ? proof->first : run->first;
+	proof->last = run->last;
+}
+
+/* The run's lines that are in the range go into the proof. */
+static void prove_run(struct verify *v, struct sc_run run)
+{
+	sc_run_drop(&run, v->from);
+	if (run.rows && run.last > v->to)
+		sc_run_truncate(&run, v->to + 1);
+	sc_log_proof_add(&v->proof, v->hash, &run);
+}
+
 /* "[DIGITS,": the offset, or 0. */
 static uint64_t head_offset(const char *at, const char *end)
 {
@@ -62,9 +82,10 @@ static uint64_t head_offset(const char *at, const char *end)
 }
 
 /* The lines are what the header says; those in the range go into the hash. */
-static int check_lines(struct verify *v, const struct sc_block *block, const char *body)
+static int check_lines(struct verify *v, const struct sc_block *block, const char *data)
 {
-	const char *at = body, *end = body + block->body_len, *from = NULL, *to = NULL;
+	struct sc_run run = sc_block_run(block, data);
+	const char *at = run.lines.data, *end = at + run.lines.len;
 	uint64_t rows = 0, last = block->first - 1;
 
 	while (at < end) {
@@ -75,28 +96,17 @@ static int check_lines(struct verify *v, const struct sc_block *block, const cha
 			return damaged(v, "a line is not what the header says");
 		last = offset;
 		rows++;
-		if (offset >= v->from && offset <= v->to) {
-			if (!from)
-				from = at;
-			to = lf + 1;
-			if (!v->proof.rows++)
-				v->proof.first = offset;
-			v->proof.last = offset;
-		}
 		at = lf + 1;
 	}
 	if (rows != block->rows || last != block->last)
 		return damaged(v, "the lines are not those that the header counts");
-	if (from) {
-		XXH3_128bits_update(v->hash, from, (size_t)(to - from));
-		v->proof.bytes += (uint64_t)(to - from);
-	}
+	prove_run(v, run);
 	return 0;
 }
 
 static int check_anchor(struct verify *v, const struct sc_block *block, const char *data)
 {
-	struct sc_span exts = sc_span(data + SC_BLOCK_HEAD, block->ext_len);
+	struct sc_span exts = sc_block_exts(block, data);
 	struct sc_ext ext;
 
 	if (block->rows || block->first != v->journal || !sc_ext_next(&exts, &ext) ||
@@ -142,7 +152,7 @@ static int check_block(struct verify *v, const struct sc_block *block, const cha
 	v->chain.commit = block->commit;
 	v->chain.last_us = block->appended_us;
 	v->proof.blocks++;
-	if (check_lines(v, block, data + SC_BLOCK_HEAD + block->ext_len) < 0)
+	if (check_lines(v, block, data) < 0)
 		return SC_E_DATA;
 	v->chain.next = block->last + 1;
 	return 0;
@@ -154,13 +164,11 @@ static int check_journal(struct verify *v, uint64_t end)
 	struct sc_walk walk;
 	struct sc_block block;
 	const char *data;
-	int fd = -1, rc = sc_journal_open(v->log, v->journal, false, &fd, v->err);
+	int rc = sc_walk_open(&walk, v->log, v->journal, 0, end, CHUNK, v->err);
 
 	v->at = 0;
 	if (rc < 0)
 		return rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, v->log, v->journal, fd, 0, end, CHUNK);
 	while ((rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, v->err)) == 1) {
 		rc = check_block(v, &block, data);
 		if (rc < 0)
@@ -171,8 +179,7 @@ static int check_journal(struct verify *v, uint64_t end)
 	}
 	if (rc == SC_E_DATA && walk.pos == v->at)
 		rc = damaged(v, "the checksum does not match, or it is cut short");
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	v->proof.journals++;
 	return rc < 0 ? rc : 0;
 }
@@ -209,38 +216,11 @@ static int check_tie(struct verify *v, const struct sc_tier *tier)
 	return 0;
 }
 
-/* The run's lines that are in the range go into the proof. */
-static void prove_run(struct verify *v, const struct sc_run *run)
-{
-	const char *at = run->lines.data, *end = at + run->lines.len, *from = NULL, *to = NULL;
-
-	if (run->last < v->from || run->first > v->to)
-		return;
-	while (at < end) {
-		const char *lf = memchr(at, '\n', (size_t)(end - at));
-		uint64_t offset = head_offset(at, end);
-
-		if (offset >= v->from && offset <= v->to) {
-			from = from ? from : at;
-			to = lf + 1;
-			if (!v->proof.rows++)
-				v->proof.first = offset;
-			v->proof.last = offset;
-		}
-		at = lf + 1;
-	}
-	if (from) {
-		XXH3_128bits_update(v->hash, from, (size_t)(to - from));
-		v->proof.bytes += (uint64_t)(to - from);
-	}
-}
-
 /* All of a segment's lines, also those out of the range: its own checksum is over all. */
 static int check_lines_of(struct verify *v, struct sc_tier *tier)
 {
 	const struct sc_segment_info *info = sc_segment_info(tier->segment);
 	XXH3_state_t *hash = XXH3_createState();
-	XXH128_canonical_t canonical;
 	struct sc_run run;
 	int rc;
 
@@ -249,14 +229,13 @@ static int check_lines_of(struct verify *v, struct sc_tier *tier)
 	XXH3_128bits_reset(hash);
 	while ((rc = sc_segment_next(tier->segment, 0, &run, v->err)) == 1) {
 		XXH3_128bits_update(hash, run.lines.data, run.lines.len);
-		prove_run(v, &run);
+		prove_run(v, run);
 		if (run.first > v->to)
 			break; /* the range ends before it */
 	}
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits_digest(hash));
-	XXH3_freeState(hash);
-	if (rc == 0 && memcmp(canonical.digest, info->hash.bytes, SC_HASH_LEN) != 0)
+	if (rc == 0 && !sc_hash_matches(hash, &info->hash))
 		rc = segment_damaged(v, tier, "the lines do not match their checksum");
+	XXH3_freeState(hash);
 	return rc < 0 ? rc : 0;
 }
 
@@ -433,11 +412,8 @@ static int count_orphans(struct verify *v)
 
 void sc_log_proof_hash(const XXH3_state_t *all, struct sc_log_proof *proof)
 {
-	XXH128_canonical_t canonical;
-	struct sc_hash hash;
+	struct sc_hash hash = sc_hash_digest(all);
 
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits_digest(all));
-	memcpy(hash.bytes, canonical.digest, sizeof(hash.bytes));
 	sc_hash_text(&hash, proof->hash);
 }
 

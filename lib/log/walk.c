@@ -27,6 +27,20 @@ void sc_walk_start(struct sc_walk *w, const struct sc_log *log, uint64_t journal
 	w->len = 0;
 }
 
+int sc_walk_open(struct sc_walk *w, const struct sc_log *log, uint64_t journal, uint64_t pos,
+		 uint64_t limit, size_t chunk, struct sc_err *err)
+{
+	sc_walk_init(w);
+	sc_walk_start(w, log, journal, -1, pos, limit, chunk);
+	return sc_journal_open(log, journal, false, &w->fd, err);
+}
+
+void sc_walk_close(struct sc_walk *w)
+{
+	sc_close(&w->fd);
+	sc_walk_done(w);
+}
+
 void sc_walk_done(struct sc_walk *w)
 {
 	free(w->buf);
@@ -97,6 +111,25 @@ int sc_walk_next(struct sc_walk *w, enum sc_walk_how how, struct sc_block *ret_b
 	}
 	*ret_block = block;
 	w->pos += sc_block_size(&block);
+	return 1;
+}
+
+int sc_walk_anchor(struct sc_walk *w, const struct sc_log *log, uint64_t journal,
+		   struct sc_block *ret_block, struct sc_anchor *ret_anchor,
+		   struct sc_span *ret_exts, struct sc_err *err)
+{
+	const char *data = NULL;
+	struct sc_ext ext;
+	int rc = sc_walk_open(w, log, journal, 0, SC_BLOCK_HEAD + SC_BLOCK_EXT_MAX, 4096, err);
+
+	if (rc == 0)
+		rc = sc_walk_next(w, SC_WALK_CHECK, ret_block, &data, err);
+	if (rc != 1)
+		return rc == SC_E_DATA ? 0 : rc;
+	*ret_exts = sc_block_exts(ret_block, data);
+	if (!sc_ext_next(ret_exts, &ext) || ext.kind != SC_EXT_ANCHOR)
+		return 0;
+	*ret_anchor = ext.anchor;
 	return 1;
 }
 

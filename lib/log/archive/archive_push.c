@@ -21,21 +21,6 @@
 
 #define TRIED "cannot archive"
 
-/* FD is the segment's file: whole and right, so that the archive never gets a damaged one. */
-static int check_file(int fd, const char *path, struct sc_err *err)
-{
-	struct sc_segment_source source;
-	struct sc_segment *segment = NULL;
-	int rc = sc_segment_source_fd(fd, path, &source, err);
-
-	if (rc == 0)
-		rc = sc_segment_open(&source, &segment, err);
-	if (rc == 0)
-		rc = sc_segment_verify(segment, err);
-	sc_segment_close(segment);
-	return rc;
-}
-
 static int open_file(const struct sc_archive *archive, const struct sc_sealed *segment,
 		     const char *path, int *ret_fd, uint64_t *ret_size, struct sc_err *err)
 {
@@ -117,7 +102,7 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 	sc_archive_key(archive, &item, key);
 	rc = open_file(archive, segment, path, &fd, &item.bytes, err);
 	if (rc == 0 && !there) {
-		rc = check_file(fd, path, err);
+		rc = sc_segment_verify_fd(fd, path, err); /* the archive never gets a corrupt one */
 		if (rc == 0)
 			rc = sc_archive_fence(archive, err);
 		if (rc == 0 && archive->unswept)

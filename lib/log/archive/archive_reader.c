@@ -109,17 +109,6 @@ static uint64_t rows_behind(const struct sc_segment_info *info)
 	return info->tie.rows_before + info->rows;
 }
 
-static struct sc_run run_of(const struct sc_block *block, const char *data)
-{
-	return (struct sc_run){
-		.lines = sc_span(data + SC_BLOCK_HEAD + block->ext_len, block->body_len),
-		.first = block->first,
-		.last = block->last,
-		.rows = block->rows,
-		.appended_us = block->appended_us,
-	};
-}
-
 /* How many rows were appended up to the end of the item before I. */
 static int look_before(struct sc_archive_reader *r, size_t i, struct sc_err *err)
 {
@@ -132,28 +121,6 @@ static int look_before(struct sc_archive_reader *r, size_t i, struct sc_err *err
 	}
 	sc_archive_segment_close(segment);
 	return rc;
-}
-
-/* The rows of RUN below END. */
-static void cut_end(struct sc_run *run, uint64_t end)
-{
-	const char *at = run->lines.data, *stop = at + run->lines.len;
-	uint64_t rows = 0;
-
-	while (at < stop) {
-		const char *lf = memchr(at, '\n', (size_t)(stop - at));
-		uint64_t offset = 0;
-
-		for (const char *p = at + 1; p < stop && *p >= '0' && *p <= '9'; p++)
-			offset = offset * 10 + (uint64_t)(*p - '0');
-		if (offset >= end)
-			break;
-		run->last = offset;
-		rows++;
-		at = lf ? lf + 1 : stop;
-	}
-	run->rows = rows;
-	run->lines.len = (size_t)(at - run->lines.data);
 }
 
 int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t end,
@@ -171,13 +138,12 @@ int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t 
 		blocks = NULL;
 		rc = sc_archive_blocks_open(archive, &ships->items[j], &blocks, err);
 		while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
-			struct sc_run run = run_of(&block, data);
+			struct sc_run run = sc_block_run(&block, data);
 
 			if (!block.rows || block.last < from || block.first >= end)
 				continue;
-			sc_reader_drop(&run, from);
-			if (run.last >= end)
-				cut_end(&run, end);
+			sc_run_drop(&run, from);
+			sc_run_truncate(&run, end);
 			rows += run.rows;
 			from = run.rows ? run.last + 1 : from;
 		}
@@ -447,22 +413,18 @@ void sc_archive_reader_close(struct sc_archive_reader *r)
 static int finish(struct sc_archive_reader *r, struct sc_err *err)
 {
 	const struct sc_segment_info *info = sc_segment_info(sc_archive_segment_inner(r->segment));
-	XXH128_canonical_t canonical;
 	int rc = 0;
 
-	if (r->hash && r->whole) {
-		XXH128_canonicalFromHash(&canonical, XXH3_128bits_digest(r->hash));
-		if (memcmp(canonical.digest, info->hash.bytes, SC_HASH_LEN) != 0) {
-			char key[SC_ARCHIVE_KEY];
+	if (r->hash && r->whole && !sc_hash_matches(r->hash, &info->hash)) {
+		char key[SC_ARCHIVE_KEY];
 
-			sc_archive_key(r->archive, &r->item, key);
-			rc = sc_err_set(err, SC_E_DATA, TRIED,
-					"the lines do not match their checksum; the last good "
-					"offset is %llu",
-					(unsigned long long)(r->first - 1));
-			sc_archive_err(r->archive, key, err);
-			sc_err_field_u64(err, "last_good", r->first - 1);
-		}
+		sc_archive_key(r->archive, &r->item, key);
+		rc = sc_err_set(err, SC_E_DATA, TRIED,
+				"the lines do not match their checksum; the last good "
+				"offset is %llu",
+				(unsigned long long)(r->first - 1));
+		sc_archive_err(r->archive, key, err);
+		sc_err_field_u64(err, "last_good", r->first - 1);
 	}
 	r->before_last = r->last;
 	r->before_rows = rows_behind(info);
@@ -512,8 +474,8 @@ static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 		}
 		if (!r->joined || !block.rows || block.last < r->offset)
 			continue;
-		r->rest = run_of(&block, data);
-		sc_reader_drop(&r->rest, r->offset);
+		r->rest = sc_block_run(&block, data);
+		sc_run_drop(&r->rest, r->offset);
 		if (r->rest.rows)
 			return 1;
 	}
@@ -527,12 +489,7 @@ static int next_of_blocks(struct sc_archive_reader *r, size_t max_bytes, struct 
 
 	if (rc != 1)
 		return rc;
-	if (max_bytes && r->rest.lines.len > max_bytes) {
-		sc_reader_cut(&r->rest, max_bytes, ret_run);
-	} else {
-		*ret_run = r->rest;
-		r->rest.rows = 0;
-	}
+	sc_run_take(&r->rest, max_bytes, ret_run);
 	return 1;
 }
 
@@ -591,13 +548,8 @@ static int prove(struct sc_archive_reader *r, uint64_t end, XXH3_state_t *all,
 							 ->frames;
 		}
 		proof->blocks += r->blocks != NULL;
-		if (run.last >= end)
-			cut_end(&run, end);
-		XXH3_128bits_update(all, run.lines.data, run.lines.len);
-		proof->rows += run.rows;
-		proof->bytes += run.lines.len;
-		proof->first = proof->first ? proof->first : run.first;
-		proof->last = run.last;
+		sc_run_truncate(&run, end);
+		sc_log_proof_add(proof, all, &run);
 	}
 	if (rc >= 0 && r->segment && r->offset > r->last)
 		rc = finish(r, err);

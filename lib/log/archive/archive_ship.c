@@ -11,7 +11,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "log/archive/archive_internal.h"
@@ -136,13 +135,11 @@ static int cut_piece(struct sc_archive *archive, uint64_t journal, uint64_t pos,
 	const char *data;
 	uint64_t lead = UINT64_MAX; /* the anchor, where no row of the journal was shipped yet */
 	bool begun = false, known = false;
-	int fd = -1, rc = sc_journal_open(archive->log, journal, false, &fd, err);
+	int rc = sc_walk_open(&walk, archive->log, journal, pos, end, CHUNK, err);
 
 	if (rc < 0)
 		return rc;
 	*piece = (struct piece){ .journal = journal, .first = start };
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, archive->log, journal, fd, pos, end, CHUNK);
 	while (piece->to < piece->from + PIECE) {
 		uint64_t at = walk.pos;
 
@@ -170,8 +167,7 @@ static int cut_piece(struct sc_archive *archive, uint64_t journal, uint64_t pos,
 	if (rc == SC_E_DATA)
 		rc = sc_walk_damage(archive->log, journal, walk.pos,
 				    piece->last ? piece->last : start - 1, err);
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc < 0 ? rc : piece->last != 0;
 }
 

@@ -124,7 +124,7 @@ static int wrong(struct build *b, const char *object, const char *what)
 static int begin_journal(struct build *b, const struct sc_block *block, const char *data,
 			 const char *object)
 {
-	struct sc_span exts = sc_span(data + SC_BLOCK_HEAD, block->ext_len);
+	struct sc_span exts = sc_block_exts(block, data);
 	struct sc_state *s = b->s;
 	char path[PATH_MAX];
 	struct sc_ext ext;
@@ -168,7 +168,7 @@ static int take_block(struct build *b, const struct sc_block *block, const char 
 	else if (b->fd < 0)
 		rc = wrong(b, object, "the beginning of its journal is missing");
 	else
-		rc = apply(b, sc_span(data + SC_BLOCK_HEAD, block->ext_len));
+		rc = apply(b, sc_block_exts(block, data));
 	if (rc < 0)
 		return rc;
 	sc_journal_path(&b->r->log, s->journal, path);

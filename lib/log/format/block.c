@@ -4,8 +4,6 @@
 #include <endian.h>
 #include <xxhash.h>
 
-#include "log/format/run.h"
-
 /* 0xff never occurs in UTF-8, so no line can hold this. The last byte is the version. */
 const char sc_block_magic[SC_BLOCK_MAGIC_LEN] = { '\xff', 'S', 'C', 'J', 'B', 'L', 'K', 1 };
 
@@ -53,14 +51,31 @@ static uint64_t get64(const char *at)
 	return le64toh(value);
 }
 
-static struct sc_hash hash_of(const void *data, size_t len)
+static struct sc_hash canonical_hash(XXH128_hash_t value)
 {
 	XXH128_canonical_t canonical;
 	struct sc_hash hash;
 
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits(data, len));
+	XXH128_canonicalFromHash(&canonical, value);
 	memcpy(hash.bytes, canonical.digest, sizeof(hash.bytes));
 	return hash;
+}
+
+struct sc_hash sc_hash_of(const void *data, size_t len)
+{
+	return canonical_hash(XXH3_128bits(data, len));
+}
+
+struct sc_hash sc_hash_digest(const XXH3_state_t *state)
+{
+	return canonical_hash(XXH3_128bits_digest(state));
+}
+
+bool sc_hash_matches(const XXH3_state_t *state, const struct sc_hash *hash)
+{
+	struct sc_hash digest = sc_hash_digest(state);
+
+	return sc_hash_same(&digest, hash);
 }
 
 bool sc_block_parse(const char *data, struct sc_block *ret_block)
@@ -97,7 +112,7 @@ bool sc_block_parse(const char *data, struct sc_block *ret_block)
 
 bool sc_block_check(const char *data, const struct sc_block *block)
 {
-	struct sc_hash hash = hash_of(data + HASHED_FROM, sc_block_size(block) - HASHED_FROM);
+	struct sc_hash hash = sc_hash_of(data + HASHED_FROM, sc_block_size(block) - HASHED_FROM);
 
 	return sc_hash_same(&hash, &block->hash);
 }
@@ -114,13 +129,13 @@ void sc_block_seal(char *data, struct sc_block *block)
 	put32(data + AT_BODY, block->body_len);
 	put32(data + AT_EXT, block->ext_len);
 	put32(data + AT_FLAGS, block->more ? FLAG_MORE : 0);
-	block->hash = hash_of(data + HASHED_FROM, sc_block_size(block) - HASHED_FROM);
+	block->hash = sc_hash_of(data + HASHED_FROM, sc_block_size(block) - HASHED_FROM);
 	memcpy(data + AT_HASH, block->hash.bytes, SC_HASH_LEN);
 }
 
 struct sc_hash sc_block_genesis(const char *stream_id)
 {
-	return hash_of(stream_id, strlen(stream_id));
+	return sc_hash_of(stream_id, strlen(stream_id));
 }
 
 bool sc_hash_same(const struct sc_hash *a, const struct sc_hash *b)

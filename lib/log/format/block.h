@@ -11,9 +11,11 @@
 #define SC_LOG_FORMAT_BLOCK_H
 
 #include <stdbool.h>
+#include <xxhash.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "log/format/run.h"
 
 #define SC_BLOCK_HEAD 88
 #define SC_BLOCK_MAGIC_LEN 8
@@ -40,6 +42,23 @@ static inline size_t sc_block_size(const struct sc_block *b)
 	return SC_BLOCK_HEAD + (size_t)b->ext_len + b->body_len;
 }
 
+/* The rows and the extensions of BLOCK, whose bytes are at DATA. */
+static inline struct sc_run sc_block_run(const struct sc_block *block, const char *data)
+{
+	return (struct sc_run){
+		.lines = sc_span(data + SC_BLOCK_HEAD + block->ext_len, block->body_len),
+		.first = block->first,
+		.last = block->last,
+		.rows = block->rows,
+		.appended_us = block->appended_us,
+	};
+}
+
+static inline struct sc_span sc_block_exts(const struct sc_block *block, const char *data)
+{
+	return sc_span(data + SC_BLOCK_HEAD, block->ext_len);
+}
+
 /*
  * A header whose numbers fit together; its hash is not looked at. DATA holds at least
  * SC_BLOCK_HEAD bytes.
@@ -58,6 +77,10 @@ void sc_block_seal(char *data, struct sc_block *block);
  * never fits.
  */
 struct sc_hash sc_block_genesis(const char *stream_id);
+/* XXH3-128 in its stored byte order: of DATA, or of what STATE has consumed. */
+struct sc_hash sc_hash_of(const void *data, size_t len);
+struct sc_hash sc_hash_digest(const XXH3_state_t *state);
+bool sc_hash_matches(const XXH3_state_t *state, const struct sc_hash *hash);
 bool sc_hash_same(const struct sc_hash *a, const struct sc_hash *b);
 void sc_hash_text(const struct sc_hash *hash, char ret_text[2 * SC_HASH_LEN + 1]);
 bool sc_hash_parse(struct sc_span text, struct sc_hash *ret_hash);

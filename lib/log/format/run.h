@@ -22,4 +22,12 @@ struct sc_run {
 	int64_t appended_us;     /* of all of them */
 };
 
+/* Drop the rows below OFFSET; those from END on. If none is left, only rows = 0 is meaningful. */
+void sc_run_drop(struct sc_run *rest, uint64_t offset);
+void sc_run_truncate(struct sc_run *run, uint64_t end);
+/* Moves whole lines within MAX_BYTES (0: all), or one longer line, off the front of REST. */
+void sc_run_take(struct sc_run *rest, size_t max_bytes, struct sc_run *ret_run);
+/* The offset of the row that has N rows before it; N is below run->rows. */
+uint64_t sc_run_offset(const struct sc_run *run, uint64_t n);
+
 #endif

@@ -205,7 +205,6 @@ static int newer_format(const struct sc_segment *s, struct sc_err *err)
 
 static int read_index(struct sc_segment *s, struct sc_err *err)
 {
-	XXH128_canonical_t canonical;
 	size_t count = 0, len = 0, json;
 	const char *at, *what;
 	char words[80];
@@ -220,8 +219,8 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 		return damaged_index(s, "there is no index", err);
 	if (at[SC_SKIP_HEAD + SC_INDEX_TAG_LEN - 1] != sc_segment_tag[SC_INDEX_TAG_LEN - 1])
 		return newer_format(s, err);
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits(at + SC_INDEX_HEAD, json));
-	if (memcmp(at + SC_SKIP_HEAD + SC_INDEX_TAG_LEN, canonical.digest, SC_HASH_LEN) != 0)
+	if (memcmp(at + SC_SKIP_HEAD + SC_INDEX_TAG_LEN, sc_hash_of(at + SC_INDEX_HEAD, json).bytes,
+		   SC_HASH_LEN) != 0)
 		return damaged_index(s, "the index does not match its checksum", err);
 	rc = sc_segment_index_get(sc_span(at + SC_INDEX_HEAD, json), &s->info, &s->checkpoint,
 				  &s->frames, &what);

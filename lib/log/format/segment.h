@@ -149,5 +149,7 @@ int sc_segment_find_row(struct sc_segment *segment, uint64_t n, struct sc_segmen
 /* Read everything: frames, tables, lines, counts, the hash of all lines. What comes next is the
  * first row afterwards. */
 int sc_segment_verify(struct sc_segment *segment, struct sc_err *err);
+/* Opens, verifies and closes the segment in FD. */
+int sc_segment_verify_fd(int fd, const char *name, struct sc_err *err);
 
 #endif

@@ -193,25 +193,6 @@ static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 	return 0;
 }
 
-/* Drop the rows below OFFSET off the front; *RET_ROWS and *RET_BYTES are how much that was. */
-static void drop_below(struct sc_run *run, uint64_t offset, uint64_t *ret_rows, uint64_t *ret_bytes)
-{
-	const char *at = run->lines.data, *end = at + run->lines.len, *start = at, *next;
-	uint64_t rows = 0, found = run->first;
-	struct sc_span msg;
-
-	while (found < offset && (next = sc_segment_line(at, end, &found, &msg)) &&
-	       found < offset) {
-		at = next;
-		rows++;
-	}
-	run->lines = sc_span(at, (size_t)(end - at));
-	run->rows -= rows;
-	run->first = found;
-	*ret_rows = rows;
-	*ret_bytes = (uint64_t)(at - start);
-}
-
 /* Commit INDEX of the frame in hand. */
 static struct sc_run commit_run(const struct sc_segment *s, size_t index)
 {
@@ -256,7 +237,7 @@ uint64_t sc_segment_offset(const struct sc_segment *s)
 }
 
 /* s->rest becomes what comes next. 1, 0 or an error. */
-static int fill(struct sc_segment *s, uint64_t *ret_rows, uint64_t *ret_bytes, struct sc_err *err)
+static int fill(struct sc_segment *s, struct sc_err *err)
 {
 	size_t index = frame_of(s, s->offset);
 	int rc;
@@ -272,53 +253,20 @@ static int fill(struct sc_segment *s, uint64_t *ret_rows, uint64_t *ret_bytes, s
 	    (s->commit && s->commits[s->commit - 1].last >= s->offset))
 		s->commit = commit_of(s, s->offset);
 	s->rest = commit_run(s, s->commit);
-	drop_below(&s->rest, s->offset, ret_rows, ret_bytes);
+	sc_run_drop(&s->rest, s->offset);
 	return 1;
-}
-
-/* Whole lines within MAX bytes, or one line, off the front of s->rest. */
-static void cut(struct sc_segment *s, size_t max, struct sc_run *ret_run)
-{
-	const char *at = s->rest.lines.data, *end = at + s->rest.lines.len, *start = at;
-	uint64_t rows = 0, last = s->rest.first, offset = 0;
-	struct sc_span msg;
-
-	while (at < end) {
-		const char *next = sc_segment_line(at, end, &offset, &msg);
-
-		if (!next || (rows && (size_t)(next - start) > max))
-			break;
-		last = offset;
-		rows++;
-		at = next;
-	}
-	*ret_run = s->rest;
-	ret_run->lines.len = (size_t)(at - start);
-	ret_run->rows = rows;
-	ret_run->last = last;
-	s->rest.lines = sc_span(at, (size_t)(end - at));
-	s->rest.rows -= rows;
-	if (s->rest.rows)
-		s->rest.first = offset;
 }
 
 int sc_segment_next(struct sc_segment *s, size_t max_bytes, struct sc_run *ret_run,
 		    struct sc_err *err)
 {
-	uint64_t rows, bytes;
-
 	if (s->rest.rows == 0) {
-		int rc = fill(s, &rows, &bytes, err);
+		int rc = fill(s, err);
 
 		if (rc != 1)
 			return rc;
 	}
-	if (max_bytes && s->rest.lines.len > max_bytes) {
-		cut(s, max_bytes, ret_run);
-	} else {
-		*ret_run = s->rest;
-		s->rest.rows = 0;
-	}
+	sc_run_take(&s->rest, max_bytes, ret_run);
 	s->offset = ret_run->last + 1;
 	if (s->rest.rows == 0)
 		s->commit++;
@@ -328,20 +276,20 @@ int sc_segment_next(struct sc_segment *s, size_t max_bytes, struct sc_run *ret_r
 int sc_segment_find(struct sc_segment *s, uint64_t offset, struct sc_segment_place *ret_place,
 		    struct sc_err *err)
 {
-	uint64_t rows, bytes;
+	uint64_t rows = 0;
 	int rc;
 
 	sc_segment_seek(s, offset);
-	rc = fill(s, &rows, &bytes, err);
+	rc = fill(s, err);
 	if (rc != 1)
 		return rc;
-	for (size_t i = 0; i < s->commit; i++)
+	for (size_t i = 0; i <= s->commit; i++)
 		rows += s->commits[i].rows;
-	bytes += s->commit ? s->commits[s->commit - 1].end : 0;
 	*ret_place = (struct sc_segment_place){
 		.offset = s->rest.first,
-		.rows = s->frames[s->frame].rows_before + rows,
-		.bytes = s->frames[s->frame].bytes_before + bytes,
+		.rows = s->frames[s->frame].rows_before + rows - s->rest.rows,
+		.bytes = s->frames[s->frame].bytes_before +
+			 (uint64_t)(s->rest.lines.data - s->lines.data),
 		.appended_us = s->rest.appended_us,
 	};
 	return 1;
@@ -370,9 +318,7 @@ int sc_segment_find_row(struct sc_segment *s, uint64_t n, struct sc_segment_plac
 			struct sc_err *err)
 {
 	size_t low = 0, high = (size_t)s->info.frames - 1, i = 0;
-	const char *at, *end;
-	uint64_t offset;
-	struct sc_span msg;
+	struct sc_run run;
 	int rc;
 
 	if (n >= s->info.rows) {
@@ -393,18 +339,13 @@ int sc_segment_find_row(struct sc_segment *s, uint64_t n, struct sc_segment_plac
 		return rc;
 	for (n -= s->frames[low].rows_before; n >= s->commits[i].rows; i++)
 		n -= s->commits[i].rows;
-	offset = s->commits[i].first;
-	at = s->lines.data + (i ? s->commits[i - 1].end : 0);
-	end = s->lines.data + s->lines.len;
-	for (n++; n && at; n--)
-		at = sc_segment_line(at, end, &offset, &msg);
-	return sc_segment_find(s, offset, ret_place, err);
+	run = commit_run(s, i);
+	return sc_segment_find(s, sc_run_offset(&run, n), ret_place, err);
 }
 
 int sc_segment_verify(struct sc_segment *s, struct sc_err *err)
 {
 	XXH3_state_t *state = XXH3_createState();
-	XXH128_canonical_t canonical;
 	int rc = 0;
 
 	if (!state)
@@ -418,10 +359,23 @@ int sc_segment_verify(struct sc_segment *s, struct sc_err *err)
 		if (rc == 0)
 			XXH3_128bits_update(state, s->lines.data, s->lines.len);
 	}
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits_digest(state));
-	XXH3_freeState(state);
-	if (rc == 0 && memcmp(canonical.digest, s->info.hash.bytes, SC_HASH_LEN) != 0)
+	if (rc == 0 && !sc_hash_matches(state, &s->info.hash))
 		rc = sc_segment_damaged(s, 0, s->info.first - 1,
 					"the lines do not match their checksum", err);
+	XXH3_freeState(state);
+	return rc;
+}
+
+int sc_segment_verify_fd(int fd, const char *name, struct sc_err *err)
+{
+	struct sc_segment_source source;
+	struct sc_segment *segment = NULL;
+	int rc = sc_segment_source_fd(fd, name, &source, err);
+
+	if (rc == 0)
+		rc = sc_segment_open(&source, &segment, err);
+	if (rc == 0)
+		rc = sc_segment_verify(segment, err);
+	sc_segment_close(segment);
 	return rc;
 }

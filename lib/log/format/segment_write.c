@@ -328,7 +328,6 @@ int sc_segment_write_add(struct sc_segment_writer *w, const struct sc_run *run, 
 static int put_tail(struct sc_segment_writer *w, struct sc_span columns, struct sc_err *err)
 {
 	struct sc_bytes *out = &w->packed;
-	XXH128_canonical_t canonical;
 	size_t json, count = w->info.frames * 2 + 1, size = count * SC_SEEK_ENTRY + SC_SEEK_FOOT;
 	char *at;
 
@@ -349,8 +348,8 @@ static int put_tail(struct sc_segment_writer *w, struct sc_span columns, struct 
 	sc_put_le32(out->data, SC_MAGIC_INDEX);
 	sc_put_le32(out->data + 4, (uint32_t)(out->len - SC_SKIP_HEAD));
 	memcpy(out->data + SC_SKIP_HEAD, sc_segment_tag, SC_INDEX_TAG_LEN);
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits(out->data + SC_INDEX_HEAD, json));
-	memcpy(out->data + SC_SKIP_HEAD + SC_INDEX_TAG_LEN, canonical.digest, SC_HASH_LEN);
+	memcpy(out->data + SC_SKIP_HEAD + SC_INDEX_TAG_LEN,
+	       sc_hash_of(out->data + SC_INDEX_HEAD, json).bytes, SC_HASH_LEN);
 
 	at = out->data + out->len;
 	sc_put_le32(at, SC_MAGIC_SEEK);
@@ -398,7 +397,6 @@ static int write_tail(struct sc_segment_writer *w, struct sc_err *err)
 int sc_segment_write_finish(struct sc_segment_writer *w, const struct sc_segment_tie *tie,
 			    struct sc_segment_info *ret_info, struct sc_err *err)
 {
-	XXH128_canonical_t canonical;
 	int rc = 0;
 
 	if (w->rows)
@@ -407,8 +405,7 @@ int sc_segment_write_finish(struct sc_segment_writer *w, const struct sc_segment
 		rc = wrong(w, "there are no rows, or the frontier is not", err);
 	if (rc < 0)
 		return rc;
-	XXH128_canonicalFromHash(&canonical, XXH3_128bits_digest(w->hash));
-	memcpy(w->info.hash.bytes, canonical.digest, SC_HASH_LEN);
+	w->info.hash = sc_hash_digest(w->hash);
 	w->info.tie = *tie;
 	w->info.schema = w->o.schema ? sc_schema_text(w->o.schema) : sc_span(NULL, 0);
 	rc = write_tail(w, err);

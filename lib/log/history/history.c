@@ -6,7 +6,6 @@
 #include <xxhash.h>
 
 #include "base/file.h"
-#include "json/line.h"
 #include "log/archive/archive_internal.h"
 #include "log/archive/archive_url.h"
 #include "log/log_internal.h"
@@ -159,22 +158,6 @@ static int look(struct sc_history *h, struct sc_archive_state *ret_state, struct
 	return 0;
 }
 
-/* Of the row of RUN that has N of its rows before it. */
-static uint64_t offset_of(const struct sc_run *run, uint64_t n)
-{
-	const char *at = run->lines.data, *end = at + run->lines.len;
-	struct sc_line line;
-
-	if (run->last - run->first + 1 == run->rows)
-		return run->first + n;
-	while (n-- > 0 && at < end) {
-		at = memchr(at, '\n', (size_t)(end - at));
-		at = at ? at + 1 : end;
-	}
-	return sc_line_parse(sc_span(at, (size_t)(end - at)), true, &line) ? line.offset
-									   : run->last;
-}
-
 /*
  * Read on in the archive behind segment I - 1, in what was shipped of journals. The row that has N
  * rows there before it: 1 and its offset; or 0, and *ret_rows is how many there are.
@@ -196,7 +179,7 @@ static int tail_row(struct sc_history *h, size_t i, uint64_t n, uint64_t *ret_of
 	rc = sc_archive_reader_open(h->archive, from, &reader, err);
 	while (rc >= 0 && (rc = sc_archive_reader_next(reader, 0, &run, err)) == 1) {
 		if (n < rows + run.rows) {
-			*ret_offset = offset_of(&run, n - rows);
+			*ret_offset = sc_run_offset(&run, n - rows);
 			break;
 		}
 		rows += run.rows;

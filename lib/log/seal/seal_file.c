@@ -44,21 +44,6 @@ int sc_seal_file_add(struct sc_seal_file *file, const struct sc_run *run, struct
 	return rc;
 }
 
-/* What was written is what will be read, before anything that it was made of goes. */
-static int read_back(const struct sc_seal_file *file, struct sc_err *err)
-{
-	struct sc_segment_source source;
-	struct sc_segment *segment = NULL;
-	int rc = sc_segment_source_fd(file->fd, file->path, &source, err);
-
-	if (rc == 0)
-		rc = sc_segment_open(&source, &segment, err);
-	if (rc == 0)
-		rc = sc_segment_verify(segment, err);
-	sc_segment_close(segment);
-	return rc;
-}
-
 int sc_seal_file_finish(struct sc_seal_file *file, const struct sc_segment_tie *tie,
 			struct sc_sealed *ret_sealed, struct sc_err *err)
 {
@@ -66,8 +51,9 @@ int sc_seal_file_finish(struct sc_seal_file *file, const struct sc_segment_tie *
 	char path[PATH_MAX];
 	int rc = sc_segment_write_finish(file->writer, tie, &info, err);
 
+	/* What was written is what will be read, before anything that it was made of goes. */
 	if (rc == 0)
-		rc = read_back(file, err);
+		rc = sc_segment_verify_fd(file->fd, file->path, err);
 	if (rc < 0)
 		return rc;
 	sc_tier_path(file->seal->log, info.first, info.last, path);

@@ -7,7 +7,6 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -171,21 +170,13 @@ static int add_journal(struct sc_seal_file *file, const struct journal *j,
 	struct sc_block block;
 	const char *data;
 	uint64_t last_good = j->name - 1;
-	int fd = -1, rc = sc_journal_open(file->seal->log, j->name, false, &fd, err);
+	int rc = sc_walk_open(&walk, file->seal->log, j->name, 0, j->end, CHUNK, err);
 
 	if (rc < 0)
 		return rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, file->seal->log, j->name, fd, 0, j->end, CHUNK);
 	while (!file->stopped &&
 	       (rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err)) == 1) {
-		struct sc_run run = {
-			.lines = sc_span(data + SC_BLOCK_HEAD + block.ext_len, block.body_len),
-			.first = block.first,
-			.last = block.last,
-			.rows = block.rows,
-			.appended_us = block.appended_us,
-		};
+		struct sc_run run = sc_block_run(&block, data);
 
 		if (first)
 			tie->before = block.prev;
@@ -202,8 +193,7 @@ static int add_journal(struct sc_seal_file *file, const struct journal *j,
 	}
 	if (rc == SC_E_DATA)
 		rc = sc_walk_damage(file->seal->log, j->name, walk.pos, last_good, err);
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc < 0 ? rc : 0;
 }
 
@@ -213,26 +203,16 @@ static int take_checkpoint(struct sc_log *log, uint64_t next, struct sc_bytes *o
 {
 	struct sc_walk walk;
 	struct sc_block block;
-	struct sc_ext ext;
-	const char *data;
-	int fd = -1, rc = sc_journal_open(log, next, false, &fd, err);
+	struct sc_anchor anchor;
+	struct sc_span rest;
+	int rc = sc_walk_anchor(&walk, log, next, &block, &anchor, &rest, err);
 
-	if (rc < 0)
-		return rc;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, log, next, fd, 0, SC_BLOCK_HEAD + SC_BLOCK_EXT_MAX, 4096);
-	rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err);
-	if (rc == 1) {
-		struct sc_span rest = sc_span(data + SC_BLOCK_HEAD, block.ext_len);
-
-		sc_ext_next(&rest, &ext);
+	if (rc == 1)
 		rc = sc_bytes_put(out, rest.data, rest.len) < 0 ? sc_err_nomem(err, "cannot seal")
 								: 0;
-	} else if (rc == 0 || rc == SC_E_DATA) {
+	else if (rc == 0)
 		rc = sc_walk_damage(log, next, 0, next - 1, err);
-	}
-	sc_walk_done(&walk);
-	close(fd);
+	sc_walk_close(&walk);
 	return rc;
 }
 

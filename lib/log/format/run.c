@@ -1,0 +1,113 @@
+/* run.c: cutting runs of lines by offset and by size. */
+#include "log/format/run.h"
+
+/* N lines off the front of TEXT: their length. */
+static size_t skip_lines(struct sc_span text, uint64_t n)
+{
+	const char *at = text.data, *end = text.data + text.len;
+
+	while (n-- > 0 && at < end) {
+		const char *lf = memchr(at, '\n', (size_t)(end - at));
+
+		at = lf ? lf + 1 : end;
+	}
+	return (size_t)(at - text.data);
+}
+
+static uint64_t line_offset(struct sc_span text)
+{
+	uint64_t offset = 0;
+
+	for (size_t i = 1; i < text.len && text.data[i] >= '0' && text.data[i] <= '9'; i++)
+		offset = offset * 10 + (uint64_t)(text.data[i] - '0');
+	return offset;
+}
+
+void sc_run_drop(struct sc_run *rest, uint64_t offset)
+{
+	if (rest->last < offset) {
+		rest->rows = 0;
+		return;
+	}
+	if (rest->first < offset && rest->last - rest->first + 1 == rest->rows) {
+		uint64_t n = offset - rest->first;
+		size_t len = skip_lines(rest->lines, n);
+
+		rest->lines = sc_span(rest->lines.data + len, rest->lines.len - len);
+		rest->first = offset;
+		rest->rows -= n;
+		return;
+	}
+	while (rest->rows && rest->first < offset) {
+		size_t len = skip_lines(rest->lines, 1);
+
+		rest->lines = sc_span(rest->lines.data + len, rest->lines.len - len);
+		rest->rows--;
+		rest->first = line_offset(rest->lines);
+	}
+}
+
+static void cut(struct sc_run *rest, size_t max, struct sc_run *ret_run)
+{
+	const char *text = rest->lines.data;
+	const char *lf = memrchr(text, '\n', max);
+	size_t len;
+	uint64_t rows = 0;
+
+	if (!lf)
+		lf = memchr(text + max, '\n', rest->lines.len - max);
+	len = lf ? (size_t)(lf - text) + 1 : rest->lines.len;
+	for (const char *at = text; at < text + len; rows++) {
+		const char *end = memchr(at, '\n', (size_t)(text + len - at));
+
+		at = end ? end + 1 : text + len;
+	}
+	*ret_run = *rest;
+	ret_run->lines.len = len;
+	ret_run->rows = rows;
+	rest->lines = sc_span(text + len, rest->lines.len - len);
+	rest->rows -= rows;
+	if (rest->rows == 0)
+		return;
+	rest->first = line_offset(rest->lines);
+	ret_run->last = rest->first - 1;
+	if (ret_run->last - ret_run->first + 1 != rows) {
+		/* there are gaps: read the last line's own number */
+		const char *last = memrchr(text, '\n', len - 1);
+
+		last = last ? last + 1 : text;
+		ret_run->last = line_offset(sc_span(last, (size_t)(text + len - last)));
+	}
+}
+
+void sc_run_take(struct sc_run *rest, size_t max_bytes, struct sc_run *ret_run)
+{
+	if (max_bytes && rest->lines.len > max_bytes) {
+		cut(rest, max_bytes, ret_run);
+	} else {
+		*ret_run = *rest;
+		rest->rows = 0;
+	}
+}
+
+void sc_run_truncate(struct sc_run *run, uint64_t end)
+{
+	struct sc_span rest = run->lines;
+
+	if (run->last < end)
+		return;
+	for (run->rows = 0; rest.len && line_offset(rest) < end; run->rows++) {
+		size_t len = skip_lines(rest, 1);
+
+		run->last = line_offset(rest);
+		rest = sc_span(rest.data + len, rest.len - len);
+	}
+	run->lines.len -= rest.len;
+}
+
+uint64_t sc_run_offset(const struct sc_run *run, uint64_t n)
+{
+	size_t len = skip_lines(run->lines, n);
+
+	return line_offset(sc_span(run->lines.data + len, run->lines.len - len));
+}
