@@ -278,31 +278,16 @@ static size_t line_len(const struct sc_log_rows *rows, uint64_t first, size_t i)
 	       TAIL_LEN;
 }
 
-/* A look-up entry, noted for the index: every SC_SPARSE_BYTES or so. */
-static int note_place(struct commit *c, const struct sc_block *block, struct sc_err *err)
-{
-	struct sc_state *s = &c->state;
-	struct sc_place place = { s->journal, s->end, s->rows, s->bytes, block->appended_us };
-
-	if (s->end - s->sparse_at < SC_SPARSE_BYTES)
-		return 0;
-	if (sc_bytes_put(&c->log->places, &block->first, sizeof(block->first)) < 0 ||
-	    sc_bytes_put(&c->log->places, &place, sizeof(place)) < 0)
-		return sc_err_nomem(err, "cannot append");
-	s->sparse_at = s->end;
-	return 0;
-}
-
 /* One block, whose body is out[BODY, BODY + block->body_len): written behind the one before. */
 static int write_block(struct commit *c, struct sc_block *block, size_t body, struct sc_err *err)
 {
 	char *front = c->log->out.data + body - block->ext_len - SC_BLOCK_HEAD;
 	char lent[SC_BLOCK_HEAD];
 	struct sc_state *s = &c->state;
-	int rc = note_place(c, block, err);
+	int rc;
 
-	if (rc < 0)
-		return rc;
+	if (sc_index_note_block(s, block, &c->log->places) < 0)
+		return sc_err_nomem(err, "cannot append");
 	memcpy(lent, front, sizeof(lent));
 	block->prev = s->hash;
 	sc_block_seal(front, block);
@@ -362,24 +347,6 @@ static int choose_journal(struct commit *c, struct sc_err *err)
 	return sc_journal_use(c->log, s, err);
 }
 
-static int put_index(struct commit *c, struct sc_err *err)
-{
-	struct sc_bytes *places = &c->log->places;
-	struct sc_span exts = sc_span(c->log->ext.data, c->log->ext.len);
-	struct sc_ext ext;
-	int rc = 0;
-
-	for (size_t at = 0; rc == 0 && at < places->len;
-	     at += sizeof(uint64_t) + sizeof(struct sc_place))
-		rc = sc_kv_put(c->txn, SC_T_BLOCKS, sc_span(places->data + at, sizeof(uint64_t)),
-			       sc_span(places->data + at + sizeof(uint64_t),
-				       sizeof(struct sc_place)),
-			       err);
-	while (rc == 0 && sc_ext_next(&exts, &ext))
-		rc = sc_source_apply(c->txn, &ext, err);
-	return rc;
-}
-
 /*
  * A sync failed: nobody may take the journal's end for granted any more, in this process or
  * another.
@@ -430,7 +397,7 @@ static int commit_rows(struct commit *c, int64_t now_us, struct sc_err *err)
 	s->next = c->last + 1;
 	s->last_us = now_us;
 	s->commit++;
-	return put_index(c, err);
+	return sc_index_put_commit(c->txn, &c->log->places, &c->log->ext, err);
 }
 
 int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,

@@ -22,6 +22,30 @@ int sc_log_err(const struct sc_log *log, struct sc_err *err)
 	return sc_err_on(err, "log", log->path);
 }
 
+int sc_log_sys_err(struct sc_err *err, int code, const char *tried, const char *kind,
+		   const char *path)
+{
+	code = sc_err_sys(err, code, errno, tried);
+	sc_err_on(err, kind, path);
+	return code;
+}
+
+int sc_log_denied_or(int code)
+{
+	return errno == EACCES || errno == EPERM ? SC_E_NOAUTH : code;
+}
+
+int sc_log_corrupt(struct sc_err *err, const char *kind, const char *path, uint64_t pos,
+		   uint64_t last_good)
+{
+	sc_err_on(err, kind, path);
+	sc_err_next(err, "put a good copy of the file back, or give up its rows with sc-log trim");
+	sc_err_field_str(err, "file", path);
+	sc_err_field_u64(err, "position", pos);
+	sc_err_field_u64(err, "last_good", last_good);
+	return SC_E_DATA;
+}
+
 void sc_log_model(const struct sc_log *log, char ret_path[PATH_MAX])
 {
 	sc_log_file(log, ret_path, "log.json");
@@ -33,6 +57,50 @@ int sc_log_open_file(const struct sc_log *log, const char *path, int flags)
 
 	sc_log_model(log, model);
 	return sc_owner_open(path, flags, 0666, model);
+}
+
+int sc_log_open_rows(const char *kind, const char *path, bool write, int *ret_fd,
+		     struct sc_err *err)
+{
+	struct stat st;
+	int fd, code;
+
+	fd = open(path, (write ? O_RDWR | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC | O_NOATIME);
+	if (fd < 0 && errno == EPERM) /* O_NOATIME is for the owner only */
+		fd = open(path, (write ? O_RDWR | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC);
+	if (fd >= 0 && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
+		sc_close(&fd); /* its size is no measure of what it lacks */
+		errno = EISDIR;
+	}
+	if (fd >= 0) {
+		*ret_fd = fd;
+		return 0;
+	}
+	code = errno == ENOENT ? SC_E_NOLOG : sc_log_denied_or(SC_E_IO);
+	sc_err_sys(err, code, errno, write ? "cannot open for writing" : "cannot open");
+	sc_err_on(err, kind, path);
+	if (code == SC_E_NOAUTH)
+		sc_err_next(err, "the file needs the right to %s for this user",
+			    write ? "read and write" : "read");
+	return code;
+}
+
+int sc_log_each_name(DIR *dir, const char *path, const char *tried,
+		     bool (*add)(void *arg, const char *name), void *arg, struct sc_err *err)
+{
+	struct dirent *entry;
+	int rc = 0;
+
+	while (rc == 0 && (errno = 0, entry = readdir(dir)))
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+		    !add(arg, entry->d_name))
+			rc = sc_err_nomem(err, tried);
+	if (rc == 0 && errno)
+		rc = sc_err_sys(err, SC_E_IO, errno, tried);
+	if (rc < 0)
+		sc_err_on(err, "folder", path);
+	closedir(dir);
+	return rc;
 }
 
 int sc_log_mkdir(const struct sc_log *log, const char *path)

@@ -30,7 +30,7 @@ int sc_find_anchor(struct sc_log *log, uint64_t name, struct sc_place *ret_place
 static int spot_from_files(struct sc_log *log, uint64_t offset, struct sc_spot *spot,
 			   struct sc_err *err)
 {
-	struct sc_tier_names tiers = { NULL, 0, 0 };
+	struct sc_tier_names tiers = { .items = NULL };
 	struct sc_names names = { NULL, 0 };
 	struct sc_tier *tier = NULL;
 	uint64_t name = 0, sealed = 0;

@@ -23,15 +23,9 @@
 
 static int lock(const struct sc_log *log, int how, struct sc_err *err)
 {
-	int code;
-
-	while (flock(log->dir_fd, how) < 0) {
-		if (errno == EINTR)
-			continue;
-		code = sc_err_sys(err, SC_E_IO, errno, "cannot lock");
-		sc_log_err(log, err);
-		return code;
-	}
+	while (flock(log->dir_fd, how) < 0)
+		if (errno != EINTR)
+			return sc_log_sys_err(err, SC_E_IO, "cannot lock", "log", log->path);
 	return 0;
 }
 
@@ -51,6 +45,18 @@ static int kv_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct sc
 		return sc_err_set(err, SC_E_DATA, "cannot read the index", "it holds no state");
 	memcpy(ret_state, value.data, sizeof(*ret_state));
 	return 0;
+}
+
+/* As of the last commit, whatever became of index.state. */
+static int committed_state(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	int rc = sc_kv_read(log->kv, &txn, err);
+
+	if (rc == 0)
+		rc = kv_state(txn, ret_state, err);
+	sc_kv_abort(&txn);
+	return rc;
 }
 
 void sc_index_close(struct sc_log *log)
@@ -361,9 +367,7 @@ static int swap_index(struct sc_log *log, const char *from, struct sc_err *err)
 		goto failed;
 	return 0;
 failed:
-	sc_err_sys(err, SC_E_IO, errno, "cannot replace the index");
-	sc_err_on(err, "file", path);
-	return err ? err->code : SC_E_IO;
+	return sc_log_sys_err(err, SC_E_IO, "cannot replace the index", "file", path);
 }
 
 int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
@@ -401,11 +405,8 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 		return rc;
 	sc_log_file(log, path, SC_STATE_FILE);
 	log->state_fd = sc_log_open_file(log, path, O_RDWR);
-	if (log->state_fd < 0) {
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot create");
-		sc_err_on(err, "file", path);
-		return rc;
-	}
+	if (log->state_fd < 0)
+		return sc_log_sys_err(err, SC_E_IO, "cannot create", "file", path);
 	log->state_writable = true;
 	rc = sc_record_write(log, &r.state, err);
 	if (rc == 0)
@@ -421,18 +422,6 @@ int sc_index_redo(struct sc_log *log, struct sc_err *err)
 		return rc;
 	rc = sc_index_rebuild(log, err);
 	unlock(log);
-	return rc;
-}
-
-/* Under our own lock: as it was before the transaction, whatever became of index.state. */
-static int locked_state(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err)
-{
-	struct sc_kv_txn *txn = NULL;
-	int rc = sc_kv_read(log->kv, &txn, err);
-
-	if (rc == 0)
-		rc = kv_state(txn, ret_state, err);
-	sc_kv_abort(&txn);
 	return rc;
 }
 
@@ -481,7 +470,7 @@ int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *
 	int rc;
 
 	if (log->locked)
-		return locked_state(log, ret_state, err);
+		return committed_state(log, ret_state, err);
 
 	for (int i = 0; i < 3; i++) {
 		if (log->state_fd >= 0 && fstat(log->state_fd, &st) == 0 && st.st_nlink > 0 &&
@@ -574,13 +563,9 @@ int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_sta
  */
 static bool surely_unknown(struct sc_log *log, const struct sc_state *state)
 {
-	struct sc_kv_txn *txn = NULL;
 	struct sc_state now;
-	bool unknown = sc_kv_read(log->kv, &txn, NULL) == 0 && kv_state(txn, &now, NULL) == 0 &&
-		       now.change < state->change;
 
-	sc_kv_abort(&txn);
-	return unknown;
+	return committed_state(log, &now, NULL) == 0 && now.change < state->change;
 }
 
 /*

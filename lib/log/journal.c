@@ -36,41 +36,30 @@ static int compare(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static int read_names(DIR *dir, struct sc_names *names, uint64_t *strangers, struct sc_err *err)
+struct listing {
+	struct sc_names names;
+	size_t cap;
+	uint64_t strangers;
+};
+
+static bool add_name(void *arg, const char *text)
 {
-	size_t cap = 0;
-	struct dirent *entry;
+	struct listing *l = arg;
 
-	while (errno = 0, (entry = readdir(dir))) {
-		uint64_t name;
-
-		if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, ".."))
-			continue;
-		if (!sc_journal_name_parse(entry->d_name, &name)) {
-			++*strangers;
-			continue;
-		}
-		if (names->count == cap) {
-			uint64_t *more = sc_realloc(names->items,
-						    (cap = cap ? cap * 2 : 64) * sizeof(*more));
-
-			if (!more)
-				return sc_err_nomem(err, "cannot list the journals");
-			names->items = more;
-		}
-		names->items[names->count++] = name;
-	}
-	if (errno)
-		return sc_err_sys(err, SC_E_IO, errno, "cannot list the journals");
-	return 0;
+	if (SC_ARRAY_RESERVE(l->names.items, l->cap, l->names.count + 1) < 0)
+		return false;
+	if (sc_journal_name_parse(text, &l->names.items[l->names.count]))
+		l->names.count++;
+	else
+		l->strangers++;
+	return true;
 }
 
 int sc_journal_list(const struct sc_log *log, struct sc_names *ret_names, uint64_t *ret_strangers,
 		    struct sc_err *err)
 {
 	char path[PATH_MAX];
-	struct sc_names names = { NULL, 0 };
-	uint64_t strangers = 0;
+	struct listing l = { .cap = 0 };
 	DIR *dir;
 	int rc;
 
@@ -83,18 +72,16 @@ int sc_journal_list(const struct sc_log *log, struct sc_names *ret_names, uint64
 		sc_err_on(err, "folder", path);
 		return sc_log_or_gone(log, code, err);
 	}
-	rc = read_names(dir, &names, &strangers, err);
-	closedir(dir);
+	rc = sc_log_each_name(dir, path, "cannot list the journals", add_name, &l, err);
 	if (rc < 0) {
-		sc_err_on(err, "folder", path);
-		sc_journal_list_done(&names);
+		sc_journal_list_done(&l.names);
 		return rc;
 	}
-	if (names.count)
-		qsort(names.items, names.count, sizeof(*names.items), compare);
-	*ret_names = names;
+	if (l.names.count)
+		qsort(l.names.items, l.names.count, sizeof(*l.names.items), compare);
+	*ret_names = l.names;
 	if (ret_strangers)
-		*ret_strangers = strangers;
+		*ret_strangers = l.strangers;
 	return 0;
 }
 
@@ -108,30 +95,27 @@ int sc_journal_open(const struct sc_log *log, uint64_t name, bool write, int *re
 		    struct sc_err *err)
 {
 	char path[PATH_MAX];
-	struct stat st;
-	int fd, code;
 
 	sc_journal_path(log, name, path);
-	fd = open(path, (write ? O_RDWR | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC | O_NOATIME);
-	if (fd < 0 && errno == EPERM) /* O_NOATIME is for the owner only */
-		fd = open(path, (write ? O_RDWR | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC);
-	if (fd >= 0 && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
-		sc_close(&fd); /* its size is no measure of what it lacks */
-		errno = EISDIR;
-	}
-	if (fd >= 0) {
-		*ret_fd = fd;
+	return sc_log_open_rows("journal", path, write, ret_fd, err);
+}
+
+int sc_journal_remove(const struct sc_log *log, uint64_t name, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	sc_journal_path(log, name, path);
+	if (sc_sys_unlink(path) == 0 || errno == ENOENT)
 		return 0;
-	}
-	code = errno == ENOENT                     ? SC_E_NOLOG
-	       : errno == EACCES || errno == EPERM ? SC_E_NOAUTH
-						   : SC_E_IO;
-	sc_err_sys(err, code, errno, write ? "cannot open for writing" : "cannot open");
-	sc_err_on(err, "journal", path);
-	if (code == SC_E_NOAUTH)
-		sc_err_next(err, "the file needs the right to %s for this user",
-			    write ? "read and write" : "read");
-	return code;
+	return sc_log_sys_err(err, SC_E_IO, "cannot remove", "journal", path);
+}
+
+int sc_journal_sync_dir(const struct sc_log *log, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	sc_log_file(log, path, "journal");
+	return sc_sync_dir(path, err);
 }
 
 void sc_journal_close(struct sc_log *log)
@@ -293,7 +277,7 @@ static int make_anchor(struct sc_log *log, const struct sc_state *state, struct 
 int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span checkpoint,
 		     struct sc_err *err)
 {
-	char path[PATH_MAX], folder[PATH_MAX];
+	char path[PATH_MAX];
 	struct sc_block block = { .first = 0 };
 	int rc = make_anchor(log, state, checkpoint, &block, err), fd;
 
@@ -306,12 +290,9 @@ int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span 
 	 * the frontier.
 	 */
 	fd = sc_log_open_file(log, path, O_RDWR);
-	if (fd < 0) {
-		rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO,
-				errno, "cannot create");
-		sc_err_on(err, "journal", path);
-		return rc;
-	}
+	if (fd < 0)
+		return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot create", "journal",
+				      path);
 	rc = use_fd(log, fd, state->next, err);
 	if (rc < 0)
 		return rc;
@@ -323,10 +304,8 @@ int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span 
 		sc_journal_ahead(log, log->journal_size, 1);
 	if (rc == 0)
 		rc = sync_file(log, false, err);
-	if (rc == 0) {
-		snprintf(folder, sizeof(folder), "%s/journal", log->path);
-		rc = sc_sync_dir(folder, err);
-	}
+	if (rc == 0)
+		rc = sc_journal_sync_dir(log, err);
 	if (rc < 0) {
 		sc_journal_close(log);
 		sc_sys_unlink(path);
@@ -344,7 +323,6 @@ int sc_journal_clear_ahead(const struct sc_log *log, const struct sc_state *stat
 			   struct sc_err *err)
 {
 	struct sc_names names = { NULL, 0 };
-	char path[PATH_MAX];
 	bool found = false;
 	int rc = sc_journal_list(log, &names, NULL, err);
 
@@ -352,17 +330,10 @@ int sc_journal_clear_ahead(const struct sc_log *log, const struct sc_state *stat
 		if (names.items[i] <= state->journal)
 			continue;
 		found = true;
-		sc_journal_path(log, names.items[i], path);
-		if (sc_sys_unlink(path) < 0 && errno != ENOENT) {
-			rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
-			sc_err_on(err, "journal", path);
-		}
+		rc = sc_journal_remove(log, names.items[i], err);
 	}
 	sc_journal_list_done(&names);
-	if (rc < 0 || !found)
-		return rc;
-	snprintf(path, sizeof(path), "%s/journal", log->path);
-	return sc_sync_dir(path, err);
+	return rc < 0 || !found ? rc : sc_journal_sync_dir(log, err);
 }
 
 void sc_journal_leave_out(const struct sc_log *log, struct sc_state *state)

@@ -17,14 +17,9 @@
 #define FIRST_JOURNAL "00000000000000000001.journal"
 #define NEW_JOURNAL_MAX ((64u << 10) + 1024) /* its anchor, and zeros ahead of use */
 
-static int create_failed(struct sc_err *err, int errnum, const char *path)
+static int create_failed(struct sc_err *err, const char *path)
 {
-	int code = sc_err_sys(err,
-			      errnum == EACCES || errnum == EPERM ? SC_E_NOAUTH : SC_E_CANTCREAT,
-			      errnum, "cannot create");
-
-	sc_err_on(err, "log", path);
-	return code;
+	return sc_log_sys_err(err, sc_log_denied_or(SC_E_CANTCREAT), "cannot create", "log", path);
 }
 
 /* Is NAME in the folder of journals more than a first journal without rows, as a create leaves it
@@ -67,7 +62,7 @@ static int check_folder(const char *path, struct sc_err *err)
 	DIR *dir = opendir(path);
 
 	if (!dir)
-		return create_failed(err, errno, path);
+		return create_failed(err, path);
 	snprintf(inner, sizeof(inner), "%s/log.json", path);
 	if (access(inner, F_OK) == 0)
 		reason = "it exists already";
@@ -113,7 +108,7 @@ static int make_files(struct sc_log *log, struct sc_err *err)
 	state.hash = sc_block_genesis(log->settings.stream_id);
 	sc_log_file(log, path, "journal");
 	if (sc_log_mkdir(log, path) < 0 && errno != EEXIST)
-		return create_failed(err, errno, log->path);
+		return create_failed(err, log->path);
 	rc = sc_journal_begin(log, &state, sc_span(NULL, 0), err);
 	sc_journal_close(log);
 	if (rc == 0)
@@ -131,7 +126,7 @@ static void log_init(struct sc_log *log)
 	sc_bytes_init(&log->places, OUT_MAX);
 }
 
-static void log_done(struct sc_log *log)
+void sc_log_done(struct sc_log *log)
 {
 	sc_index_close(log);
 	sc_journal_close(log);
@@ -143,11 +138,6 @@ static void log_done(struct sc_log *log)
 	sc_bytes_done(&log->ext);
 	sc_bytes_done(&log->places);
 	free(log->path);
-}
-
-void sc_log_done(struct sc_log *log)
-{
-	log_done(log);
 }
 
 static int set_path(struct sc_log *log, const char *path, struct sc_err *err)
@@ -213,23 +203,21 @@ static int lock_folder(struct sc_log *log, struct sc_err *err)
 
 	log->dir_fd = open(log->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (log->dir_fd < 0)
-		return create_failed(err, errno, log->path);
+		return create_failed(err, log->path);
 	do
 		rc = flock(log->dir_fd, LOCK_EX);
 	while (rc < 0 && errno == EINTR);
 	/* a file system without such locks is one for a single writer */
 	return rc < 0 && errno != ENOLCK && errno != EOPNOTSUPP && errno != ENOSYS
-		       ? create_failed(err, errno, log->path)
+		       ? create_failed(err, log->path)
 		       : 0;
 }
 
 int sc_log_create(const char *path, const struct sc_log_settings *settings, struct sc_err *err)
 {
 	struct sc_log log;
-	int rc;
+	int rc = sc_log_init(&log, path, err);
 
-	log_init(&log);
-	rc = set_path(&log, path, err);
 	if (rc == 0)
 		rc = take_settings(&log, settings, err);
 	if (rc == 0) {
@@ -238,7 +226,7 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 			sc_err_on(err, "log", log.path);
 	}
 	if (rc == 0 && sc_log_mkdir(&log, log.path) < 0 && errno != EEXIST)
-		rc = create_failed(err, errno, log.path);
+		rc = create_failed(err, log.path);
 	if (rc == 0)
 		rc = lock_folder(&log, err);
 	if (rc == 0)
@@ -251,7 +239,7 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 		rc = sc_settings_write(log.path, &log.settings, err);
 	if (rc == 0)
 		rc = sync_parent(log.path, err);
-	log_done(&log);
+	sc_log_done(&log);
 	return rc;
 }
 
@@ -335,7 +323,7 @@ void sc_log_close(struct sc_log *log)
 {
 	if (!log)
 		return;
-	log_done(log);
+	sc_log_done(log);
 	free(log);
 }
 

@@ -15,6 +15,7 @@
 #ifndef SC_LOG_LOG_INTERNAL_H
 #define SC_LOG_LOG_INTERNAL_H
 
+#include <dirent.h>
 #include <limits.h>
 #include <sys/stat.h>
 #include <xxhash.h>
@@ -176,6 +177,16 @@ bool sc_log_forgives(struct sc_log *log);
 int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err);
 /* sc_err_on for this log, after sc_err_set. */
 int sc_log_err(const struct sc_log *log, struct sc_err *err);
+/* sc_err_sys with errno, then sc_err_on. Returns the code even if ERR is NULL. */
+int sc_log_sys_err(struct sc_err *err, int code, const char *tried, const char *kind, const char *path);
+int sc_log_denied_or(int code); /* SC_E_NOAUTH if errno says so */
+/* After sc_err_set: names the corrupt file, the position in it and the remedy. SC_E_DATA. */
+int sc_log_corrupt(struct sc_err *err, const char *kind, const char *path, uint64_t pos, uint64_t last_good);
+/* Opens an existing journal or segment. SC_E_NOLOG: it is not there. */
+int sc_log_open_rows(const char *kind, const char *path, bool write, int *ret_fd, struct sc_err *err);
+/* Passes each name in DIR to ADD, which returns false when out of memory, and closes DIR. */
+int sc_log_each_name(DIR *dir, const char *path, const char *tried, bool (*add)(void *arg, const char *name),
+		     void *arg, struct sc_err *err);
 /* Everything in a log is created with the owner, group and mode of its log.json. */
 void sc_log_model(const struct sc_log *log, char ret_path[PATH_MAX]);
 /* As sc_owner_open, sc_owner_mkdir and sc_replace_file_like. PATH includes the log's path. */
@@ -199,6 +210,9 @@ void sc_journal_list_done(struct sc_names *names);
 /* Open for reading: SC_E_NOLOG when it is not there. */
 int sc_journal_open(const struct sc_log *log, uint64_t name, bool write, int *ret_fd,
 		struct sc_err *err);
+/* A journal that is not there is no error. The removal is durable after sc_journal_sync_dir. */
+int sc_journal_remove(const struct sc_log *log, uint64_t name, struct sc_err *err);
+int sc_journal_sync_dir(const struct sc_log *log, struct sc_err *err);
 /* false: the file was removed, or another one got its name; what is written to it is lost. */
 bool sc_journal_is_named(int fd);
 /* Make LOG->journal_fd the journal in use as STATE says. */
@@ -332,7 +346,7 @@ struct sc_tier_name {
 };
 struct sc_tier_names {
 	struct sc_tier_name *items; /* by first offset; a longer one before those that it covers */
-	size_t count;
+	size_t count, cap;
 	uint64_t strangers;
 };
 int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, struct sc_err *err);
@@ -427,6 +441,11 @@ int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err
 int sc_index_each(struct sc_kv_txn *txn, int table, size_t size,
 		  int (*each)(void *arg, struct sc_span name, const void *value, struct sc_err *err),
 		  void *arg, struct sc_err *err);
+/* BLOCK starts at s->end: adds a look-up entry to PLACES about every SC_SPARSE_BYTES. SC_E_NOMEM */
+int sc_index_note_block(struct sc_state *s, const struct sc_block *block, struct sc_bytes *places);
+/* Stores these entries, and the extensions of their commit. */
+int sc_index_put_commit(struct sc_kv_txn *txn, const struct sc_bytes *places, const struct sc_bytes *exts,
+			struct sc_err *err);
 /* Put an extension's fact into the index. */
 int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err);
 /* All sources and producers as extensions, appended to OUT; forgets producers beyond

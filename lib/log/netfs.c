@@ -30,11 +30,9 @@ int sc_netfs_check(const char *path, struct sc_err *err)
 	struct statfs fs;
 	const char *name;
 
-	if (statfs(path, &fs) < 0) {
-		sc_err_sys(err, SC_E_IO, errno, "cannot examine the file system of");
-		sc_err_on(err, "log", path);
-		return SC_E_IO;
-	}
+	if (statfs(path, &fs) < 0)
+		return sc_log_sys_err(err, SC_E_IO, "cannot examine the file system of", "log",
+				      path);
 	name = sc_netfs_name((uint64_t)fs.f_type);
 	if (!name)
 		return 0;

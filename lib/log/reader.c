@@ -262,13 +262,11 @@ static int advance(struct sc_reader *reader, struct sc_err *err)
 		return rc < 0 ? rc : 0;
 	if (reader->folders != reader->log->folders)
 		reader->journal = 0; /* another copy of the log came to its path */
-	if (!reader->journal) {
-		rc = check_offset(reader, &state, err);
-		return rc < 0 ? rc : seek(reader, &state, err);
-	}
-	rc = sc_find_journal(reader->log, &state, reader->journal, &end, &next, err);
+	rc = reader->journal
+		     ? sc_find_journal(reader->log, &state, reader->journal, &end, &next, err)
+		     : SC_E_NOLOG;
 	if (rc == SC_E_NOLOG || (rc == 0 && end < reader->walk.pos)) {
-		/* our journal is gone, or is another one of that name: look the offset up again */
+		/* no journal is open, or ours is gone or replaced: look the offset up again */
 		reader->journal = 0;
 		rc = check_offset(reader, &state, err);
 		return rc < 0 ? rc : seek(reader, &state, err);

@@ -72,9 +72,8 @@ int sc_record_open(struct sc_log *log, struct sc_record *ret_record, struct sc_e
 	if (log->state_fd < 0) {
 		if (errno == ENOENT)
 			return 0;
-		sc_err_sys(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, errno, "cannot open");
-		sc_err_on(err, "file", path);
-		return err ? err->code : SC_E_IO;
+		return sc_log_sys_err(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, "cannot open",
+				      "file", path);
 	}
 	if (!sc_record_read(log->state_fd, ret_record) || !sc_record_ours(log, ret_record))
 		return 0;

@@ -99,17 +99,10 @@ static int apply_exts(struct scan *s, struct sc_span exts)
 /* A commit is whole: its state becomes the log's. */
 static int take_commit(struct scan *s)
 {
-	int rc = apply_exts(s, sc_span(s->exts.data, s->exts.len));
+	int rc = learn_schemas(s, sc_span(s->exts.data, s->exts.len));
 
-	for (size_t at = 0; rc == 0 && at < s->places.len;
-	     at += sizeof(uint64_t) + sizeof(struct sc_place)) {
-		uint64_t first;
-		struct sc_place place;
-
-		memcpy(&first, s->places.data + at, sizeof(first));
-		memcpy(&place, s->places.data + at + sizeof(first), sizeof(place));
-		rc = put_place(s, first, &place);
-	}
+	if (rc == 0 && s->r->txn)
+		rc = sc_index_put_commit(s->r->txn, &s->places, &s->exts, s->err);
 	sc_bytes_clear(&s->exts);
 	sc_bytes_clear(&s->places);
 	s->r->tail = s->r->state.end;
@@ -129,15 +122,8 @@ static int take_block(struct scan *s, uint64_t at, const struct sc_block *block,
 {
 	struct sc_state *p = &s->pending;
 
-	if (at - p->sparse_at >= SC_SPARSE_BYTES) {
-		struct sc_place place = { p->journal, at, p->rows, p->bytes, block->appended_us };
-
-		if (sc_bytes_put(&s->places, &block->first, sizeof(block->first)) < 0 ||
-		    sc_bytes_put(&s->places, &place, sizeof(place)) < 0)
-			return sc_err_nomem(s->err, "cannot rebuild the index");
-		p->sparse_at = at;
-	}
-	if (sc_bytes_put(&s->exts, data + SC_BLOCK_HEAD, block->ext_len) < 0)
+	if (sc_index_note_block(p, block, &s->places) < 0 ||
+	    sc_bytes_put(&s->exts, data + SC_BLOCK_HEAD, block->ext_len) < 0)
 		return sc_err_nomem(s->err, "cannot rebuild the index");
 	p->next = block->last + 1;
 	p->last = block->last;
@@ -449,7 +435,7 @@ static int take_segment(struct scan *s, const struct sc_tier_name *n,
  * out. */
 static int scan_segments(struct scan *s)
 {
-	struct sc_tier_names names = { NULL, 0, 0 };
+	struct sc_tier_names names = { .items = NULL };
 	int rc = sc_tier_list(s->log, &names, s->err);
 
 	for (size_t i = 0; rc == 0 && i < names.count; i++) {
@@ -472,6 +458,14 @@ static int scan_segments(struct scan *s)
 	return rc;
 }
 
+static int no_journal(struct scan *s, const char *reason)
+{
+	sc_err_set(s->err, SC_E_DATA, "cannot open", "%s", reason);
+	sc_log_err(s->log, s->err);
+	sc_err_next(s->err, "put the files of its folder journal/ back");
+	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
+}
+
 /* The journals in order; those that were sealed, or that the floor has passed, are left out. */
 static int scan_journals(struct scan *s, const struct sc_names *names)
 {
@@ -481,13 +475,8 @@ static int scan_journals(struct scan *s, const struct sc_names *names)
 
 	while (from < to && names->items[from] <= s->r->sealed_last)
 		from++;
-	if (from == to) {
-		sc_err_set(s->err, SC_E_DATA, "cannot open",
-			   "it has no journal behind its segments");
-		sc_log_err(s->log, s->err);
-		sc_err_next(s->err, "put the files of its folder journal/ back");
-		return sc_log_or_gone(s->log, SC_E_DATA, s->err);
-	}
+	if (from == to)
+		return no_journal(s, "it has no journal behind its segments");
 	if (from + 1 < to)
 		torn = anchor_is_torn(s, names->items[to - 1]);
 	if (torn < 0)
@@ -501,13 +490,6 @@ static int scan_journals(struct scan *s, const struct sc_names *names)
 	if (rc == 0 && torn)
 		rc = scan_torn(s, names->items[to]);
 	return rc;
-}
-
-static int scan_all(struct scan *s, const struct sc_names *names)
-{
-	int rc = scan_segments(s);
-
-	return rc < 0 ? rc : scan_journals(s, names);
 }
 
 /* Sets the offset and time of the first row that is held. */
@@ -543,14 +525,9 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 	r->state.floor = log->settings.floor.offset;
 	r->state.floor_rows = log->settings.floor.rows;
 	r->state.floor_bytes = log->settings.floor.bytes;
-	if (names.count == 0) {
-		sc_err_set(err, SC_E_DATA, "cannot open", "it has no journal");
-		sc_log_err(log, err);
-		sc_err_next(err, "put the files of its folder journal/ back");
-		rc = sc_log_or_gone(log, SC_E_DATA, err);
-		goto out;
-	}
-	rc = scan_all(&s, &names);
+	rc = names.count ? scan_segments(&s) : no_journal(&s, "it has no journal");
+	if (rc == 0)
+		rc = scan_journals(&s, &names);
 	if (rc == 0 && r->beyond > r->state.next) {
 		/*
 		 * by hand: what stands behind the damage is left as it is, and its offsets are
@@ -563,7 +540,6 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 		r->state.next = log->settings.next; /* what was left out and never given */
 	if (rc == 0 && r->state.rows > r->state.floor_rows && r->state.floor < r->state.next)
 		rc = find_first(log, &r->state, err);
-out:
 	sc_bytes_done(&s.exts);
 	sc_bytes_done(&s.places);
 	sc_journal_list_done(&names);
@@ -586,11 +562,10 @@ static bool is_spare(const struct sc_tier_name *n, const struct sc_sealed *items
  */
 void sc_recover_sweep(struct sc_log *log, const struct sc_recovery *r)
 {
-	struct sc_tier_names tiers = { NULL, 0, 0 };
+	struct sc_tier_names tiers = { .items = NULL };
 	struct sc_names names = { NULL, 0 };
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
-	char path[PATH_MAX];
 
 	if (log->tolerant || !r->state.segments || sc_tier_list(log, &tiers, NULL) < 0)
 		return;
@@ -599,12 +574,9 @@ void sc_recover_sweep(struct sc_log *log, const struct sc_recovery *r)
 			if (is_spare(&tiers.items[i], items, count, r->state.floor))
 				sc_tier_remove(log, tiers.items[i].first, tiers.items[i].last,
 					       NULL);
-	if (sc_journal_list(log, &names, NULL, NULL) == 0) {
-		for (size_t i = 0; i < names.count && names.items[i] <= r->sealed_last; i++) {
-			sc_journal_path(log, names.items[i], path);
-			sc_sys_unlink(path);
-		}
-	}
+	sc_journal_list(log, &names, NULL, NULL);
+	for (size_t i = 0; i < names.count && names.items[i] <= r->sealed_last; i++)
+		sc_journal_remove(log, names.items[i], NULL);
 	free(items);
 	sc_journal_list_done(&names);
 	sc_tier_list_done(&tiers);
@@ -621,15 +593,9 @@ int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc
 	char *buf;
 	int rc;
 
-	if (r->torn) {
-		sc_journal_path(log, r->torn, path);
-		if (sc_sys_unlink(path) < 0 && errno != ENOENT) {
-			rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
-			sc_err_on(err, "journal", path);
-			return rc;
-		}
-	}
-	rc = sc_journal_use(log, &r->state, err);
+	rc = r->torn ? sc_journal_remove(log, r->torn, err) : 0;
+	if (rc == 0)
+		rc = sc_journal_use(log, &r->state, err);
 	if (rc < 0)
 		return rc;
 	buf = sc_malloc(len);
@@ -644,10 +610,8 @@ int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc
 	if (rc == 0)
 		rc = sc_journal_sync(log, err);
 	free(buf);
-	if (rc == 0) {
-		snprintf(path, sizeof(path), "%s/journal", log->path);
-		rc = sc_sync_dir(path, err);
-	}
+	if (rc == 0)
+		rc = sc_journal_sync_dir(log, err);
 	if (rc == 0)
 		rc = sc_tier_sync(log, err); /* what covers others is on disk before these go */
 	if (rc < 0)

@@ -33,15 +33,8 @@ int sc_settings_add(struct sc_settings *s, const struct sc_schema_mark *mark, st
 {
 	size_t at = s->schemas.len;
 
-	if (s->era_count == s->era_cap) {
-		size_t cap = s->era_cap ? 2 * s->era_cap : 4;
-		struct sc_era *more = sc_realloc(s->eras, cap * sizeof(*more));
-
-		if (!more)
-			return sc_err_nomem(err, "cannot open log");
-		s->eras = more;
-		s->era_cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(s->eras, s->era_cap, s->era_count + 1) < 0)
+		return sc_err_nomem(err, "cannot open log");
 	if (mark->text.len && sc_bytes_put(&s->schemas, mark->text.data, mark->text.len) < 0)
 		return s->schemas.full ? sc_err_set(err, SC_E_CONFIG, "cannot use log.json",
 						    "all schemas together are longer than %u bytes",

@@ -24,15 +24,8 @@ static int learn(struct facts *facts, const struct sc_ext *ext, struct sc_err *e
 	while (i < facts->count && !(facts->items[i].len == ext->name.len &&
 				     !memcmp(facts->items[i].name, ext->name.data, ext->name.len)))
 		i++;
-	if (i == facts->cap) {
-		size_t cap = facts->cap ? facts->cap * 2 : 16;
-		void *more = sc_realloc(facts->items, cap * sizeof(*facts->items));
-
-		if (!more)
-			return sc_err_nomem(err, "cannot list the sources");
-		facts->items = more;
-		facts->cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(facts->items, facts->cap, i + 1) < 0)
+		return sc_err_nomem(err, "cannot list the sources");
 	if (i == facts->count)
 		facts->count++;
 	facts->items[i].offset = ext->source_offset;

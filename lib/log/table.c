@@ -115,6 +115,41 @@ int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_e
 	return 0;
 }
 
+struct noted_block {
+	uint64_t first;
+	struct sc_place place;
+};
+
+int sc_index_note_block(struct sc_state *s, const struct sc_block *block, struct sc_bytes *places)
+{
+	struct noted_block noted = {
+		block->first, { s->journal, s->end, s->rows, s->bytes, block->appended_us }
+	};
+
+	if (s->end - s->sparse_at < SC_SPARSE_BYTES)
+		return 0;
+	s->sparse_at = s->end;
+	return sc_bytes_put(places, &noted, sizeof(noted));
+}
+
+int sc_index_put_commit(struct sc_kv_txn *txn, const struct sc_bytes *places,
+			const struct sc_bytes *exts, struct sc_err *err)
+{
+	struct sc_span rest = sc_span(exts->data, exts->len);
+	struct noted_block noted;
+	struct sc_ext ext;
+	int rc = 0;
+
+	for (size_t at = 0; rc == 0 && at < places->len; at += sizeof(noted)) {
+		memcpy(&noted, places->data + at, sizeof(noted));
+		rc = sc_index_put(txn, SC_T_BLOCKS, noted.first, &noted.place, sizeof(noted.place),
+				  err);
+	}
+	while (rc == 0 && sc_ext_next(&rest, &ext))
+		rc = sc_source_apply(txn, &ext, err);
+	return rc;
+}
+
 int sc_index_each(struct sc_kv_txn *txn, int table, size_t size,
 		  int (*each)(void *arg, struct sc_span name, const void *value,
 			      struct sc_err *err),

@@ -40,42 +40,23 @@ static int compare(const void *a, const void *b)
 	return (x->last < y->last) - (x->last > y->last);
 }
 
-static int add_name(struct sc_tier_names *names, size_t *cap, const struct sc_tier_name *name)
+static bool add_name(void *arg, const char *text)
 {
-	if (names->count == *cap) {
-		size_t more = *cap ? *cap * 2 : 64;
-		struct sc_tier_name *grown = sc_realloc(names->items, more * sizeof(*grown));
+	struct sc_tier_names *names = arg;
+	struct sc_tier_name name = { .covered = false };
 
-		if (!grown)
-			return SC_E_NOMEM;
-		names->items = grown;
-		*cap = more;
-	}
-	names->items[names->count++] = *name;
-	return 0;
-}
-
-static int read_names(DIR *dir, struct sc_tier_names *names, struct sc_err *err)
-{
-	struct dirent *entry;
-	size_t cap = 0;
-
-	while (errno = 0, (entry = readdir(dir))) {
-		struct sc_tier_name name = { .covered = false };
-
-		if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, ".."))
-			continue;
-		if (!sc_segment_name_parse(entry->d_name, &name.first, &name.last))
-			names->strangers++;
-		else if (add_name(names, &cap, &name) < 0)
-			return sc_err_nomem(err, "cannot list the segments");
-	}
-	return errno ? sc_err_sys(err, SC_E_IO, errno, "cannot list the segments") : 0;
+	if (SC_ARRAY_RESERVE(names->items, names->cap, names->count + 1) < 0)
+		return false;
+	if (sc_segment_name_parse(text, &name.first, &name.last))
+		names->items[names->count++] = name;
+	else
+		names->strangers++;
+	return true;
 }
 
 int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, struct sc_err *err)
 {
-	struct sc_tier_names names = { NULL, 0, 0 };
+	struct sc_tier_names names = { .items = NULL };
 	char path[PATH_MAX];
 	uint64_t covered = 0;
 	DIR *dir;
@@ -83,16 +64,12 @@ int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, stru
 
 	sc_log_file(log, path, SC_SEALED_DIR);
 	dir = opendir(path);
-	if (!dir && errno != ENOENT) {
-		rc = sc_err_sys(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, errno, "cannot open");
-		sc_err_on(err, "folder", path);
-		return rc;
-	}
-	rc = dir ? read_names(dir, &names, err) : 0;
-	if (dir)
-		closedir(dir);
+	if (!dir && errno != ENOENT)
+		return sc_log_sys_err(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, "cannot open",
+				      "folder", path);
+	rc = dir ? sc_log_each_name(dir, path, "cannot list the segments", add_name, &names, err)
+		 : 0;
 	if (rc < 0) {
-		sc_err_on(err, "folder", path);
 		sc_tier_list_done(&names);
 		return rc;
 	}
@@ -110,27 +87,7 @@ int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, stru
 void sc_tier_list_done(struct sc_tier_names *names)
 {
 	free(names->items);
-	*names = (struct sc_tier_names){ NULL, 0, 0 };
-}
-
-static int open_file(const char *path, int *ret_fd, struct sc_err *err)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOATIME), code;
-
-	if (fd < 0 && errno == EPERM) /* O_NOATIME is for the owner only */
-		fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0) {
-		*ret_fd = fd;
-		return 0;
-	}
-	code = errno == ENOENT                     ? SC_E_NOLOG
-	       : errno == EACCES || errno == EPERM ? SC_E_NOAUTH
-						   : SC_E_IO;
-	sc_err_sys(err, code, errno, "cannot open");
-	sc_err_on(err, "segment", path);
-	if (code == SC_E_NOAUTH)
-		sc_err_next(err, "the file needs the right to read for this user");
-	return code;
+	*names = (struct sc_tier_names){ .items = NULL };
 }
 
 /* Is it of this log, and are its rows those that its name says? */
@@ -155,7 +112,7 @@ int sc_tier_open(const struct sc_log *log, uint64_t first, uint64_t last, struct
 	int fd = -1, rc;
 
 	sc_tier_path(log, first, last, path);
-	rc = open_file(path, &fd, err);
+	rc = sc_log_open_rows("segment", path, false, &fd, err);
 	if (rc < 0)
 		return rc;
 	tier = sc_malloc(sizeof(*tier) + strlen(path) + 1);
@@ -265,7 +222,7 @@ static int all_from_index(struct sc_log *log, struct sc_sealed **ret_items, size
 static int all_from_files(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
 			  struct sc_err *err)
 {
-	struct sc_tier_names names = { NULL, 0, 0 };
+	struct sc_tier_names names = { .items = NULL };
 	struct sc_sealed *items;
 	size_t count = 0;
 	int rc = sc_tier_list(log, &names, err);
@@ -306,14 +263,11 @@ int sc_tier_held(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_c
 int sc_tier_remove(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err)
 {
 	char path[PATH_MAX];
-	int rc;
 
 	sc_tier_path(log, first, last, path);
 	if (sc_sys_unlink(path) == 0 || errno == ENOENT)
 		return 0;
-	rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
-	sc_err_on(err, "segment", path);
-	return rc;
+	return sc_log_sys_err(err, SC_E_IO, "cannot remove", "segment", path);
 }
 
 int sc_tier_sync(const struct sc_log *log, struct sc_err *err)

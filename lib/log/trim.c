@@ -5,8 +5,6 @@
  * and segments below the floor, which the next trim, seal or rebuild removes. The journal in use
  * always stays: it names the next offset.
  */
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -34,27 +32,9 @@ static int forget_segments(struct sc_kv_txn *txn, struct sc_state *state, struct
 	}
 }
 
-static int unlink_journals(struct sc_log *log, const struct sc_names *names, uint64_t keep,
-			   struct sc_err *err)
-{
-	char path[PATH_MAX];
-	int rc;
-
-	for (size_t i = 0; i < names->count && names->items[i] < keep; i++) {
-		sc_journal_path(log, names->items[i], path);
-		if (sc_sys_unlink(path) < 0 && errno != ENOENT) {
-			rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
-			sc_err_on(err, "journal", path);
-			return rc;
-		}
-	}
-	snprintf(path, sizeof(path), "%s/journal", log->path);
-	return sc_sync_dir(path, err);
-}
-
 static int unlink_segments(struct sc_log *log, uint64_t floor, struct sc_err *err)
 {
-	struct sc_tier_names names = { NULL, 0, 0 };
+	struct sc_tier_names names = { .items = NULL };
 	int rc = sc_tier_list(log, &names, err);
 
 	for (size_t i = 0; rc == 0 && i < names.count; i++)
@@ -142,8 +122,10 @@ int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, stru
 	state.journals -= count < state.journals ? count : state.journals - 1;
 	rc = sc_index_end(log, &txn, &state, 0, err);
 	*ret_held_us = sc_mono_us() - begun_us;
+	for (size_t i = 0; rc == 0 && i < names.count && names.items[i] < keep; i++)
+		rc = sc_journal_remove(log, names.items[i], err);
 	if (rc == 0)
-		rc = unlink_journals(log, &names, keep, err);
+		rc = sc_journal_sync_dir(log, err);
 	if (rc == 0)
 		rc = unlink_segments(log, state.floor, err);
 out:

@@ -40,13 +40,7 @@ static int damaged(struct verify *v, const char *what)
 	sc_err_set(v->err, SC_E_DATA, "cannot verify",
 		   "in the block at byte %llu %s; the last good offset is %llu",
 		   (unsigned long long)v->at, what, (unsigned long long)last_good);
-	sc_err_on(v->err, "journal", path);
-	sc_err_next(v->err,
-		    "put a good copy of the file back, or give up its rows with sc-log trim");
-	sc_err_field_str(v->err, "file", path);
-	sc_err_field_u64(v->err, "position", v->at);
-	sc_err_field_u64(v->err, "last_good", last_good);
-	return SC_E_DATA;
+	return sc_log_corrupt(v->err, "journal", path, v->at, last_good);
 }
 
 void sc_log_proof_add(struct sc_log_proof *proof, XXH3_state_t *all, const struct sc_run *run)
@@ -190,13 +184,7 @@ static int segment_damaged(struct verify *v, const struct sc_tier *tier, const c
 
 	sc_err_set(v->err, SC_E_DATA, "cannot verify", "%s; the last good offset is %llu", what,
 		   (unsigned long long)last_good);
-	sc_err_on(v->err, "segment", tier->path);
-	sc_err_next(v->err,
-		    "put a good copy of the file back, or give up its rows with sc-log trim");
-	sc_err_field_str(v->err, "file", tier->path);
-	sc_err_field_int(v->err, "position", 0);
-	sc_err_field_u64(v->err, "last_good", last_good);
-	return SC_E_DATA;
+	return sc_log_corrupt(v->err, "segment", tier->path, 0, last_good);
 }
 
 /* What the segment says of its place in the log fits what was read before it. */
@@ -370,7 +358,7 @@ static int check_files(struct verify *v, uint64_t from)
 /* Does the index know this file? Those of a seal that runs now are not counted. */
 static int count_orphans(struct verify *v)
 {
-	struct sc_tier_names tiers = { NULL, 0, 0 };
+	struct sc_tier_names tiers = { .items = NULL };
 	struct sc_names names = { NULL, 0 };
 	struct sc_state state;
 	uint64_t strangers = 0, end, next;

@@ -142,10 +142,6 @@ int sc_walk_damage(const struct sc_log *log, uint64_t journal, uint64_t pos, uin
 	sc_err_set(err, SC_E_DATA, "cannot read",
 		   "the block at byte %llu is damaged or missing; the last good offset is %llu",
 		   (unsigned long long)pos, (unsigned long long)last_good);
-	sc_err_on(err, "journal", path);
-	sc_err_next(err, "put a good copy of the file back, or give up its rows with sc-log trim");
-	sc_err_field_str(err, "file", path);
-	sc_err_field_u64(err, "position", pos);
-	sc_err_field_u64(err, "last_good", last_good);
+	sc_log_corrupt(err, "journal", path, pos, last_good);
 	return sc_log_or_gone(log, SC_E_DATA, err);
 }

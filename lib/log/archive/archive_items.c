@@ -1,7 +1,7 @@
 /* archive_items.c: lists of an archive's objects, by offset. */
 #include <string.h>
 
-#include "base/file.h"
+#include "base/sys.h"
 #include "log/archive/archive_internal.h"
 
 #define TRIED "cannot read"
@@ -9,19 +9,11 @@
 int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item,
 		      struct sc_err *err)
 {
-	if (list->count == list->cap) {
-		size_t cap = list->cap ? 2 * list->cap : 256;
-		struct sc_archive_item *more;
-
-		if (list->count >= SC_ARCHIVE_OBJECTS_MAX)
-			return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u objects",
-					  SC_ARCHIVE_OBJECTS_MAX);
-		more = sc_realloc(list->items, cap * sizeof(*more));
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		list->items = more;
-		list->cap = cap;
-	}
+	if (list->count >= SC_ARCHIVE_OBJECTS_MAX)
+		return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u objects",
+				  SC_ARCHIVE_OBJECTS_MAX);
+	if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
+		return sc_err_nomem(err, TRIED);
 	list->items[list->count++] = *item;
 	return 0;
 }
@@ -31,19 +23,11 @@ int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_ite
 {
 	size_t at = list->count, covered;
 
-	if (list->count == list->cap) {
-		size_t cap = list->cap ? 2 * list->cap : 256;
-		struct sc_archive_item *more = NULL;
-
-		if (list->count >= SC_ARCHIVE_SEGMENTS_MAX)
-			return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u segments",
-					  SC_ARCHIVE_SEGMENTS_MAX);
-		more = sc_realloc(list->items, cap * sizeof(*more));
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		list->items = more;
-		list->cap = cap;
-	}
+	if (list->count >= SC_ARCHIVE_SEGMENTS_MAX)
+		return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u segments",
+				  SC_ARCHIVE_SEGMENTS_MAX);
+	if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
+		return sc_err_nomem(err, TRIED);
 	while (at > 0 && list->items[at - 1].first >= item->first)
 		at--;
 	/* of those that overlap, the one that holds all rows of the others counts: it was made of

@@ -5,8 +5,6 @@
 #include "base/file.h"
 #include "log/archive/archive_internal.h"
 
-#define TRIED "cannot archive"
-
 /* How many items go from the front. The newest stays: it says where the archive ends. */
 static int count_drop(struct sc_archive *archive, const struct sc_keep *keep, int64_t now_us,
 		      size_t *ret_drop, struct sc_err *err)
@@ -46,24 +44,8 @@ static int count_drop(struct sc_archive *archive, const struct sc_keep *keep, in
 struct sweep {
 	struct sc_archive *archive;
 	uint64_t floor;
-	struct sc_archive_item *items;
-	size_t count, cap;
+	struct sc_archive_items go;
 };
-
-static int add_item(struct sweep *s, const struct sc_archive_item *item, struct sc_err *err)
-{
-	if (s->count == s->cap) {
-		size_t cap = s->cap ? 2 * s->cap : 64;
-		struct sc_archive_item *more = sc_realloc(s->items, cap * sizeof(*more));
-
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		s->items = more;
-		s->cap = cap;
-	}
-	s->items[s->count++] = *item;
-	return 0;
-}
 
 static int each_below(void *arg, const struct sc_store_item *object, struct sc_err *err)
 {
@@ -76,7 +58,7 @@ static int each_below(void *arg, const struct sc_store_item *object, struct sc_e
 		return 1; /* names are in the order of offsets */
 	if (item.last >= s->floor)
 		return 0;
-	return add_item(s, &item, err);
+	return sc_archive_append(&s->go, &item, err);
 }
 
 static int by_name(const void *a, const void *b)
@@ -96,9 +78,9 @@ static int add_foreseen(struct sweep *s, struct sc_err *err)
 
 	for (size_t i = 0; rc >= 0 && i < archive->count; i++)
 		if (archive->items[i].foreseen && archive->items[i].last < s->floor)
-			rc = add_item(s, &archive->items[i], err);
-	if (s->count)
-		qsort(s->items, s->count, sizeof(*s->items), by_name);
+			rc = sc_archive_append(&s->go, &archive->items[i], err);
+	if (s->go.count)
+		qsort(s->go.items, s->go.count, sizeof(*s->go.items), by_name);
 	return rc;
 }
 
@@ -114,18 +96,18 @@ static int remove_below(struct sc_archive *archive, uint64_t floor,
 	rc = sc_store_list(archive->store, &what, each_below, &s, err);
 	if (rc == 0 && archive->dry)
 		rc = add_foreseen(&s, err);
-	for (size_t i = 0; rc == 0 && i < s.count; i++) {
-		sc_archive_key(archive, &s.items[i], key);
+	for (size_t i = 0; rc == 0 && i < s.go.count; i++) {
+		sc_archive_key(archive, &s.go.items[i], key);
 		if (!archive->dry) {
 			rc = sc_archive_fence(archive, err);
 			if (rc == 0)
 				rc = sc_store_delete(archive->store, key, err);
 		}
 		if (rc == 0)
-			sc_archive_tell(o, SC_ARCHIVE_REMOVED, s.items[i].first, s.items[i].last,
-					s.items[i].bytes);
+			sc_archive_tell(o, SC_ARCHIVE_REMOVED, s.go.items[i].first,
+					s.go.items[i].last, s.go.items[i].bytes);
 	}
-	free(s.items);
+	free(s.go.items);
 	return rc;
 }
 

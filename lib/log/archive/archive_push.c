@@ -34,8 +34,7 @@ static int open_file(const struct sc_archive *archive, const struct sc_sealed *s
 	}
 	if (errno == ENOENT)
 		return sc_tier_missing(archive->log, segment->first, segment->last, err);
-	rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO, errno,
-			TRIED);
+	rc = sc_err_sys(err, sc_log_denied_or(SC_E_IO), errno, TRIED);
 	sc_err_on(err, "segment", path);
 	sc_close(&fd);
 	return rc;

@@ -28,15 +28,8 @@ int sc_archive_record_add(struct sc_archive *archive, uint64_t first, uint64_t n
 	struct sc_archive_record *r = &archive->record;
 	size_t from = 0, to;
 
-	if (r->span_count == r->span_cap) {
-		size_t cap = r->span_cap ? 2 * r->span_cap : 16;
-		struct sc_archive_span *more = sc_realloc(r->spans, cap * sizeof(*more));
-
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		r->spans = more;
-		r->span_cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(r->spans, r->span_cap, r->span_count + 1) < 0)
+		return sc_err_nomem(err, TRIED);
 	while (from < r->span_count && r->spans[from].next < first)
 		from++;
 	for (to = from; to < r->span_count && r->spans[to].first <= next; to++) {

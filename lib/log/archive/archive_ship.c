@@ -426,17 +426,7 @@ static int each_spare(void *arg, const struct sc_store_item *object, struct sc_e
 		return 0;
 	if (stays(s->archive, &item))
 		return 0;
-	if (s->go.count == s->go.cap) {
-		size_t cap = s->go.cap ? 2 * s->go.cap : 64;
-		struct sc_archive_item *more = sc_realloc(s->go.items, cap * sizeof(*more));
-
-		if (!more)
-			return sc_err_nomem(err, TRIED);
-		s->go.items = more;
-		s->go.cap = cap;
-	}
-	s->go.items[s->go.count++] = item;
-	return 0;
+	return sc_archive_append(&s->go, &item, err);
 }
 
 int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)

@@ -89,15 +89,11 @@ static int check_folder(struct sc_restore *r, struct sc_err *err)
 static int make_folder(const struct sc_restore *r, const char *name, struct sc_err *err)
 {
 	char path[PATH_MAX];
-	int rc;
 
 	sc_log_file(&r->log, path, name);
 	if (sc_log_mkdir(&r->log, path) == 0 || errno == EEXIST)
 		return 0;
-	rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_CANTCREAT,
-			errno, "cannot make");
-	sc_err_on(err, "folder", path);
-	return rc;
+	return sc_log_sys_err(err, sc_log_denied_or(SC_E_CANTCREAT), "cannot make", "folder", path);
 }
 
 static int lock_folder(struct sc_restore *r, struct sc_err *err)

@@ -62,16 +62,10 @@ static void remove_scratch(struct sc_restore *r)
 static int clear_journals(struct sc_restore *r, struct sc_err *err)
 {
 	struct sc_names names = { NULL, 0 };
-	char path[PATH_MAX];
 	int rc = sc_journal_list(&r->log, &names, NULL, err);
 
-	for (size_t i = 0; rc == 0 && i < names.count; i++) {
-		sc_journal_path(&r->log, names.items[i], path);
-		if (sc_sys_unlink(path) < 0 && errno != ENOENT) {
-			rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
-			sc_err_on(err, "journal", path);
-		}
-	}
+	for (size_t i = 0; rc == 0 && i < names.count; i++)
+		rc = sc_journal_remove(&r->log, names.items[i], err);
 	sc_journal_list_done(&names);
 	remove_scratch(r);
 	return rc;
@@ -148,11 +142,8 @@ static int begin_journal(struct build *b, const struct sc_block *block, const ch
 	s->end = 0;
 	sc_journal_path(&b->r->log, s->journal, path);
 	b->fd = sc_log_open_file(&b->r->log, path, O_RDWR | O_TRUNC);
-	if (b->fd < 0) {
-		rc = sc_err_sys(b->err, SC_E_IO, errno, "cannot create");
-		sc_err_on(b->err, "journal", path);
-		return rc;
-	}
+	if (b->fd < 0)
+		return sc_log_sys_err(b->err, SC_E_IO, "cannot create", "journal", path);
 	return apply(b, exts);
 }
 

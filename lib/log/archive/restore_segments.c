@@ -44,10 +44,7 @@ static int check_segment(struct sc_restore *r, const struct sc_archive_item *ite
 
 static int open_failed(const char *path, struct sc_err *err)
 {
-	int rc = sc_err_sys(err, SC_E_IO, errno, "cannot create");
-
-	sc_err_on(err, "segment", path);
-	return rc;
+	return sc_log_sys_err(err, SC_E_IO, "cannot create", "segment", path);
 }
 
 /* One segment to this disk; one that is there already has its name, so it is whole. */
@@ -107,7 +104,7 @@ static int was_given_up(struct sc_restore *r, size_t i, uint64_t behind, uint64_
 static int sweep_segments(struct sc_restore *r, struct sc_err *err)
 {
 	const struct sc_archive *archive = &r->archive;
-	struct sc_tier_names names = { NULL, 0, 0 };
+	struct sc_tier_names names = { .items = NULL };
 	char path[PATH_MAX];
 	int rc = sc_tier_list(&r->log, &names, err);
 

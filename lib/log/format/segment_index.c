@@ -223,16 +223,9 @@ static bool read_frames(struct parse *p, const struct sc_json *value)
 
 		if (n == SC_SEGMENT_FRAMES_MAX)
 			return false;
-		if (n == p->cap) {
-			size_t cap = p->cap ? p->cap * 2 : 64;
-			struct sc_segment_frame *grown = sc_realloc(p->frames,
-								    cap * sizeof(*grown));
-
-			p->no_memory = !grown;
-			if (!grown)
-				return false;
-			p->frames = grown;
-			p->cap = cap;
+		if (SC_ARRAY_RESERVE(p->frames, p->cap, n + 1) < 0) {
+			p->no_memory = true;
+			return false;
 		}
 		if (!read_frame(&item, n ? &p->frames[n - 1] : NULL, &p->frames[n]))
 			return false;

@@ -122,23 +122,15 @@ uint64_t sc_segment_write_bytes(const struct sc_segment_writer *w)
 
 static int grow_frames(struct sc_segment_writer *w, struct sc_err *err)
 {
-	size_t cap = w->frame_cap ? w->frame_cap * 2 : 64;
-	struct sc_segment_frame *grown;
-
-	if (w->info.frames < w->frame_cap)
-		return 0;
 	if (w->info.frames == SC_SEGMENT_FRAMES_MAX) {
 		sc_err_set(err, SC_E_CONFIG, TRIED, "a segment holds at most %d frames",
 			   SC_SEGMENT_FRAMES_MAX);
 		sc_err_on(err, "file", w->o.name);
 		return sc_err_next(err, "seal at a smaller size");
 	}
-	grown = sc_realloc(w->frames, cap * sizeof(*grown));
-	if (!grown)
-		return sc_err_nomem(err, TRIED);
-	w->frames = grown;
-	w->frame_cap = cap;
-	return 0;
+	return SC_ARRAY_RESERVE(w->frames, w->frame_cap, w->info.frames + 1) == 0
+		       ? 0
+		       : sc_err_nomem(err, TRIED);
 }
 
 /* DATA as a zstd frame behind what PACKED holds: its size, or an error. */
@@ -243,15 +235,8 @@ static int note_row(struct sc_segment_writer *w, uint64_t offset, int64_t append
 		w->commits[w->commit_count - 1].rows++;
 		return 0;
 	}
-	if (w->commit_count == w->commit_cap) {
-		size_t cap = w->commit_cap ? w->commit_cap * 2 : 64;
-		struct sc_segment_commit *grown = sc_realloc(w->commits, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, TRIED);
-		w->commits = grown;
-		w->commit_cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(w->commits, w->commit_cap, w->commit_count + 1) < 0)
+		return sc_err_nomem(err, TRIED);
 	w->commits[w->commit_count++] = (struct sc_segment_commit){ .appended_us = appended_us,
 								    .rows = 1 };
 	return 0;

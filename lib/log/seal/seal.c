@@ -29,37 +29,30 @@ static int busy(int fd, const char *path, struct sc_err *err)
 
 	if (pid > 0) {
 		sc_err_set(err, SC_E_BUSY, "cannot seal", "another seal runs as process %ld", pid);
-		sc_err_on(err, "log", path);
-		sc_err_next(err, "wait for it to end");
 		sc_err_field_int(err, "pid", pid);
-		return SC_E_BUSY;
+	} else {
+		sc_err_set(err, SC_E_BUSY, "cannot seal", "another seal runs");
 	}
-	sc_err_set(err, SC_E_BUSY, "cannot seal", "another seal runs");
 	sc_err_on(err, "log", path);
-	return sc_err_next(err, "wait for it to end"), SC_E_BUSY;
+	sc_err_next(err, "wait for it to end");
+	return SC_E_BUSY;
 }
 
 static int take_lock(struct sc_seal *seal, struct sc_err *err)
 {
 	char path[PATH_MAX], text[32];
-	int n, rc;
+	int n;
 
 	sc_log_file(seal->log, path, LOCK_FILE);
 	seal->lock_fd = sc_log_open_file(seal->log, path, O_RDWR);
-	if (seal->lock_fd < 0) {
-		rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO,
-				errno, "cannot open");
-		sc_err_on(err, "file", path);
-		return rc;
-	}
+	if (seal->lock_fd < 0)
+		return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot open", "file", path);
 	while (flock(seal->lock_fd, LOCK_EX | LOCK_NB) < 0) {
 		if (errno == EINTR)
 			continue;
 		if (errno == EWOULDBLOCK)
 			return busy(seal->lock_fd, seal->log->path, err);
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot lock");
-		sc_err_on(err, "file", path);
-		return rc;
+		return sc_log_sys_err(err, SC_E_IO, "cannot lock", "file", path);
 	}
 	/* for whoever is refused: nothing depends on it */
 	n = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
@@ -71,17 +64,13 @@ static int take_lock(struct sc_seal *seal, struct sc_err *err)
 static int make_folder(const struct sc_log *log, struct sc_err *err)
 {
 	char path[PATH_MAX];
-	int rc;
 
 	sc_log_file(log, path, SC_SEALED_DIR);
 	if (sc_log_mkdir(log, path) == 0)
 		return sc_sync_dir(log->path, err);
 	if (errno == EEXIST)
 		return 0;
-	rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO, errno,
-			"cannot make");
-	sc_err_on(err, "folder", path);
-	return rc;
+	return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot make", "folder", path);
 }
 
 /* What the index knows, under its lock. */
@@ -173,7 +162,7 @@ static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
 /* What a seal left that died; looked for without the lock first: most often there is nothing. */
 static int sweep(struct sc_seal *seal, struct sc_err *err)
 {
-	struct sc_tier_names names = { NULL, 0, 0 };
+	struct sc_tier_names names = { .items = NULL };
 	struct sc_names journals = { NULL, 0 };
 	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
@@ -282,12 +271,19 @@ int sc_seal_begin(struct sc_seal *seal, struct sc_kv_txn **ret_txn, struct sc_st
 	return rc;
 }
 
-void sc_seal_ended(struct sc_seal *seal)
+int sc_seal_end(struct sc_seal *seal, struct sc_kv_txn **txn, const struct sc_state *state, int rc,
+		struct sc_err *err)
 {
-	int64_t held = sc_mono_us() - seal->begun_us;
+	int64_t held;
 
+	if (rc == 0)
+		rc = sc_index_end(seal->log, txn, state, 0, err);
+	else
+		sc_index_abort(seal->log, txn);
+	held = sc_mono_us() - seal->begun_us;
 	if (held > seal->report.held_us)
 		seal->report.held_us = held;
+	return rc;
 }
 
 int sc_seal_remove(struct sc_seal *seal, uint64_t before, const struct sc_seal_options *o,

@@ -137,11 +137,7 @@ static int record(struct sc_seal *seal, const struct sc_sealed *items, size_t co
 		rc = sc_index_put(txn, SC_T_SEGMENTS, sealed->first, sealed, sizeof(*sealed), err);
 	state.segments -= count - 1;
 	state.sealed_file_bytes += sealed->file_bytes;
-	if (rc == 0)
-		rc = sc_index_end(seal->log, &txn, &state, 0, err);
-	else
-		sc_index_abort(seal->log, &txn);
-	sc_seal_ended(seal);
+	rc = sc_seal_end(seal, &txn, &state, rc, err);
 	return rc < 0 ? rc : 1;
 }
 

@@ -21,12 +21,9 @@ int sc_seal_file_begin(struct sc_seal_file *file, struct sc_seal *seal,
 		return rc;
 	sc_log_file(seal->log, file->path, SC_SEAL_TEMPORARY);
 	file->fd = sc_log_open_file(seal->log, file->path, O_RDWR | O_TRUNC);
-	if (file->fd < 0) {
-		rc = sc_err_sys(err, errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO,
-				errno, "cannot create");
-		sc_err_on(err, "file", file->path);
-		return rc;
-	}
+	if (file->fd < 0)
+		return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot create", "file",
+				      file->path);
 	begin.fd = file->fd;
 	begin.name = file->path;
 	begin.schema = file->schema;
@@ -57,11 +54,8 @@ int sc_seal_file_finish(struct sc_seal_file *file, const struct sc_segment_tie *
 	if (rc < 0)
 		return rc;
 	sc_tier_path(file->seal->log, info.first, info.last, path);
-	if (sc_sys_rename(file->path, path) < 0) {
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot rename");
-		sc_err_on(err, "file", file->path);
-		return rc;
-	}
+	if (sc_sys_rename(file->path, path) < 0)
+		return sc_log_sys_err(err, SC_E_IO, "cannot rename", "file", file->path);
 	sc_close(&file->fd);
 	sc_tier_note(&info, ret_sealed);
 	rc = sc_tier_sync(file->seal->log, err);

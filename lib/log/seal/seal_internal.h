@@ -24,10 +24,12 @@ struct sc_seal {
 /* seal.c */
 void sc_seal_step_done(struct sc_seal *seal, const struct sc_seal_options *o, enum sc_seal_act act,
 		       const struct sc_sealed *segment, uint64_t from);
-/* sc_index_begin, timed: appends wait from here until sc_seal_ended. */
+/* sc_index_begin, timed: appends wait from here until sc_seal_end. */
 int sc_seal_begin(struct sc_seal *seal, struct sc_kv_txn **ret_txn, struct sc_state *ret_state,
 		  struct sc_err *err);
-void sc_seal_ended(struct sc_seal *seal);
+/* Commits if RC is 0, else aborts and returns RC. */
+int sc_seal_end(struct sc_seal *seal, struct sc_kv_txn **txn, const struct sc_state *state, int rc,
+		struct sc_err *err);
 
 /* seal_file.c: a segment that is being made under another name */
 struct sc_seal_file {

@@ -5,7 +5,6 @@
  * says what the journals before it held. A trim may take journals away meanwhile: then what was
  * made of them is thrown away, and that is all.
  */
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -152,11 +151,7 @@ static int end_active(struct sc_seal *seal, const struct journal *active, struct
 			state.suspect = 1;
 		else
 			rc = sc_journal_rotate(seal->log, txn, &state, err);
-		if (rc == 0)
-			rc = sc_index_end(seal->log, &txn, &state, 0, err);
-		else
-			sc_index_abort(seal->log, &txn);
-		sc_seal_ended(seal);
+		rc = sc_seal_end(seal, &txn, &state, rc, err);
 	}
 	seal->report.rotated = seal->report.rotated || rc == 0;
 	return rc;
@@ -261,30 +256,8 @@ static int record(struct sc_seal *seal, const struct journal *items, size_t coun
 	state.sealed_rows += sealed->rows;
 	state.sealed_bytes += sealed->bytes;
 	state.sealed_file_bytes += sealed->file_bytes;
-	if (rc == 0)
-		rc = sc_index_end(seal->log, &txn, &state, 0, err);
-	else
-		sc_index_abort(seal->log, &txn);
-	sc_seal_ended(seal);
+	rc = sc_seal_end(seal, &txn, &state, rc, err);
 	return rc < 0 ? rc : 1;
-}
-
-static int unlink_journals(struct sc_log *log, const struct journal *items, size_t count,
-			   struct sc_err *err)
-{
-	char path[PATH_MAX];
-	int rc;
-
-	for (size_t i = 0; i < count; i++) {
-		sc_journal_path(log, items[i].name, path);
-		if (sc_sys_unlink(path) == 0 || errno == ENOENT)
-			continue;
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
-		sc_err_on(err, "journal", path);
-		return rc;
-	}
-	sc_log_file(log, path, "journal");
-	return sc_sync_dir(path, err);
 }
 
 /* The schema of the first journal that has rows: no journal has rows of two. */
@@ -377,7 +350,10 @@ static int seal_group(struct sc_seal *seal, const struct sc_seal_options *o, con
 		rc = record(seal, items, count, &sealed, err);
 	if (rc != 1)
 		return rc;
-	rc = unlink_journals(seal->log, items, count, err);
+	for (size_t i = 0; rc >= 0 && i < count; i++)
+		rc = sc_journal_remove(seal->log, items[i].name, err);
+	if (rc == 0)
+		rc = sc_journal_sync_dir(seal->log, err);
 	sc_seal_step_done(seal, o, SC_SEAL_SEALED, &sealed, count);
 	return rc < 0 ? rc : 1;
 }
