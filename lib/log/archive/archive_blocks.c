@@ -152,3 +152,17 @@ int sc_archive_blocks_next(struct sc_archive_blocks *b, struct sc_block *ret_blo
 	*ret_data = data;
 	return 1;
 }
+
+int sc_archive_blocks_chain(struct sc_archive *archive, const struct sc_archive_item *item,
+			    struct sc_hash *ret_hash, struct sc_err *err)
+{
+	struct sc_archive_blocks *b = NULL;
+	struct sc_block block;
+	const char *data;
+	int rc = sc_archive_blocks_open(archive, item, &b, err);
+
+	while (b && (rc = sc_archive_blocks_next(b, &block, &data, err)) == 1)
+		*ret_hash = b->hash;
+	sc_archive_blocks_close(b);
+	return rc;
+}

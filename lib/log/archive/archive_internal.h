@@ -210,6 +210,10 @@ void sc_archive_cache_drop(struct sc_archive *archive);
 /* Where to start reading the rows from WHEN on: sc_archive_offset_at, or the start of a hole just
  * before that row, which may have had rows of that time. */
 int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset, struct sc_err *err);
+/* The row that was appended after N others, or the archive's first. 1; 0: it is past the end. */
+int sc_archive_offset_of_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset, struct sc_err *err);
+/* How many rows were appended up to the archive's end. */
+int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct sc_err *err);
 
 /* archive_loss.c */
 /* Adds to UNSEEN the rows of NAMED that no object of SEGMENTS has and retention did not remove.
@@ -234,6 +238,14 @@ int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *
 			    struct sc_archive_segment **ret_segment, struct sc_err *err);
 void sc_archive_segment_close(struct sc_archive_segment *segment);
 struct sc_segment *sc_archive_segment_inner(struct sc_archive_segment *segment);
+/* Reads the index of segment I. */
+struct sc_archive_ends {
+	uint64_t rows_before, rows_after; /* appended to the log before it, and up to its end */
+	struct sc_hash chain;             /* of its last block */
+};
+int sc_archive_peek(struct sc_archive *archive, size_t i, struct sc_archive_ends *ret_ends, struct sc_err *err);
+/* The same only for the times of item I, unless they are known. */
+int sc_archive_know_times(struct sc_archive *archive, size_t i, struct sc_err *err);
 
 /* archive_reader.c */
 /* The rows in [FROM, END) are right: their lines go into ALL, their numbers are added to PROOF. */
@@ -250,6 +262,9 @@ void sc_archive_blocks_close(struct sc_archive_blocks *blocks);
  * object, position, last good offset. */
 int sc_archive_blocks_next(struct sc_archive_blocks *blocks, struct sc_block *ret_block, const char **ret_data,
 			   struct sc_err *err);
+/* Reads all of ITEM for the hash of its last block. */
+int sc_archive_blocks_chain(struct sc_archive *archive, const struct sc_archive_item *item,
+			    struct sc_hash *ret_hash, struct sc_err *err);
 const char *sc_archive_blocks_name(const struct sc_archive_blocks *blocks);
 
 /* archive_writer.c */
@@ -288,10 +303,6 @@ int sc_archive_chains(struct sc_archive *archive, uint64_t last, const struct sc
 bool sc_archive_burn_add(struct sc_archive_epoch *now, const struct sc_archive_burn *burn);
 
 /* archive_reader.c */
-/* How many rows were appended between segment I and the one before it. */
-int sc_archive_rows_between(struct sc_archive *archive, size_t i, uint64_t *ret_rows,
-		struct sc_err *err);
-
 /* How many rows of what was shipped are in [from, end). */
 int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t end, uint64_t *ret_rows,
 			struct sc_err *err);

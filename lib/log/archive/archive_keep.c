@@ -22,16 +22,11 @@ static int count_drop(struct sc_archive *archive, const struct sc_keep *keep, in
 	drop = archive->count - kept;
 	/* by age: those that go anyway need not be asked for theirs */
 	while (keep->age_us && drop + 1 < archive->count) {
-		struct sc_archive_item *item = &archive->items[drop];
-		struct sc_archive_segment *segment = NULL;
-		int rc = 0;
+		int rc = sc_archive_know_times(archive, drop, err);
 
-		if (!item->last_us)
-			rc = sc_archive_segment_open(archive, item, &segment, err);
-		sc_archive_segment_close(segment);
 		if (rc < 0)
 			return rc;
-		if (item->last_us >= now_us - keep->age_us)
+		if (archive->items[drop].last_us >= now_us - keep->age_us)
 			break;
 		drop++;
 	}

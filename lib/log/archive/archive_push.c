@@ -133,28 +133,22 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 static void tell_skipped(struct sc_archive *archive, const struct sc_sealed *oldest,
 			 const struct sc_archive_options *o)
 {
-	struct sc_archive_segment *segment = NULL;
+	struct sc_archive_ends ends = { .rows_after = 0 };
 	struct sc_archive_state kept;
 	struct sc_err ignored;
-	uint64_t from = 0, rows = 0, shipped;
+	uint64_t from = 0, shipped;
 
 	sc_archive_state(archive, &kept);
 	if (kept.first_offset == kept.next_offset || kept.next_offset >= oldest->first ||
 	    archive->listed_next >= oldest->first)
 		return;
 	if (archive->count) {
-		const struct sc_segment_info *info;
-
-		if (sc_archive_segment_open(archive, &archive->items[archive->count - 1], &segment,
-					    &ignored) < 0)
+		if (sc_archive_peek(archive, archive->count - 1, &ends, &ignored) < 0)
 			return;
-		info = sc_segment_info(sc_archive_segment_inner(segment));
-		from = info->last + 1;
-		rows = info->tie.rows_before + info->rows;
-		sc_archive_segment_close(segment);
+		from = archive->items[archive->count - 1].last + 1;
 	}
 	if (sc_archive_rows_shipped(archive, from, oldest->first, &shipped, &ignored) == 0 &&
-	    rows + shipped < oldest->rows_before)
+	    ends.rows_after + shipped < oldest->rows_before)
 		sc_archive_tell(o, SC_ARCHIVE_SKIPPED, kept.next_offset, oldest->first - 1, 0);
 }
 

@@ -104,22 +104,16 @@ static void leave(struct sc_archive_reader *r)
 	r->rest.rows = 0;
 }
 
-static uint64_t rows_behind(const struct sc_segment_info *info)
-{
-	return info->tie.rows_before + info->rows;
-}
-
 /* How many rows were appended up to the end of the item before I. */
 static int look_before(struct sc_archive_reader *r, size_t i, struct sc_err *err)
 {
-	struct sc_archive_segment *segment = NULL;
-	int rc = sc_archive_segment_open(r->archive, &r->archive->items[i - 1], &segment, err);
+	struct sc_archive_ends ends;
+	int rc = sc_archive_peek(r->archive, i - 1, &ends, err);
 
 	if (rc == 0) {
 		r->before_last = r->archive->items[i - 1].last;
-		r->before_rows = rows_behind(sc_segment_info(sc_archive_segment_inner(segment)));
+		r->before_rows = ends.rows_after;
 	}
-	sc_archive_segment_close(segment);
 	return rc;
 }
 
@@ -153,39 +147,13 @@ int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t 
 	return rc < 0 ? rc : 0;
 }
 
-int sc_archive_rows_between(struct sc_archive *archive, size_t i, uint64_t *ret_rows,
-			    struct sc_err *err)
-{
-	struct sc_archive_segment *segment = NULL;
-	uint64_t before = 0, after = 0;
-	int rc = sc_archive_segment_open(archive, &archive->items[i], &segment, err);
-
-	if (rc == 0)
-		after = sc_segment_info(sc_archive_segment_inner(segment))->tie.rows_before;
-	sc_archive_segment_close(segment);
-	segment = NULL;
-	if (rc == 0 && i > 0)
-		rc = sc_archive_segment_open(archive, &archive->items[i - 1], &segment, err);
-	if (rc == 0 && i > 0)
-		before = rows_behind(sc_segment_info(sc_archive_segment_inner(segment)));
-	sc_archive_segment_close(segment);
-	*ret_rows = after - before;
-	return rc;
-}
-
 /* Sets the chain to the end of a shipped PIECE. */
 static int chain_after(struct sc_archive_reader *r, const struct sc_archive_item *piece,
 		       struct sc_err *err)
 {
-	struct sc_archive_blocks *blocks = NULL;
-	struct sc_block block;
-	const char *data;
-	int rc = sc_archive_blocks_open(r->archive, piece, &blocks, err);
+	int rc = sc_archive_blocks_chain(r->archive, piece, &r->chain, err);
 
-	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1)
-		r->chain = block.hash;
 	r->chained = rc == 0;
-	sc_archive_blocks_close(blocks);
 	return rc;
 }
 
@@ -264,19 +232,18 @@ static int chain_before(struct sc_archive_reader *r, size_t j, struct sc_err *er
 	struct sc_archive *archive = r->archive;
 	const struct sc_archive_item *ships = archive->ships.items;
 	size_t i = sc_archive_item_of(archive, ships[j].first);
-	struct sc_archive_segment *segment = NULL;
+	struct sc_archive_ends ends;
 	int rc;
 
 	if (j > 0 && (i == 0 || ships[j - 1].last > archive->items[i - 1].last))
 		return chain_after(r, &ships[j - 1], err);
 	if (i == 0)
 		return 0;
-	rc = sc_archive_segment_open(archive, &archive->items[i - 1], &segment, err);
+	rc = sc_archive_peek(archive, i - 1, &ends, err);
 	if (rc == 0) {
-		r->chain = sc_segment_info(sc_archive_segment_inner(segment))->tie.after;
+		r->chain = ends.chain;
 		r->chained = true;
 	}
-	sc_archive_segment_close(segment);
 	return rc;
 }
 
@@ -427,7 +394,7 @@ static int finish(struct sc_archive_reader *r, struct sc_err *err)
 		sc_err_field_u64(err, "last_good", r->first - 1);
 	}
 	r->before_last = r->last;
-	r->before_rows = rows_behind(info);
+	r->before_rows = info->tie.rows_before + info->rows;
 	r->chain = info->tie.after;
 	r->chained = true;
 	leave(r);

@@ -117,3 +117,26 @@ struct sc_segment *sc_archive_segment_inner(struct sc_archive_segment *s)
 {
 	return s->inner;
 }
+
+int sc_archive_peek(struct sc_archive *archive, size_t i, struct sc_archive_ends *ret_ends,
+		    struct sc_err *err)
+{
+	struct sc_archive_segment *s = NULL;
+	const struct sc_segment_info *info;
+	int rc = sc_archive_segment_open(archive, &archive->items[i], &s, err);
+
+	if (!s)
+		return rc;
+	info = sc_segment_info(s->inner);
+	*ret_ends = (struct sc_archive_ends){ info->tie.rows_before,
+					      info->tie.rows_before + info->rows, info->tie.after };
+	sc_archive_segment_close(s);
+	return 0;
+}
+
+int sc_archive_know_times(struct sc_archive *archive, size_t i, struct sc_err *err)
+{
+	struct sc_archive_ends ends;
+
+	return archive->items[i].last_us ? 0 : sc_archive_peek(archive, i, &ends, err);
+}

@@ -68,8 +68,7 @@ static int has_hole(struct sc_archive *archive, struct sc_err *err)
 static int is_crossed(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_item *item;
-	struct sc_archive_segment *segment = NULL;
-	struct sc_hash hash;
+	struct sc_archive_ends ends;
 	int rc;
 
 	if (!archive->count)
@@ -77,12 +76,9 @@ static int is_crossed(struct sc_archive *archive, struct sc_err *err)
 	item = &archive->items[archive->count - 1];
 	if (item->epoch == sc_archive_tag(archive) || archive->chained == item->last)
 		return 0;
-	rc = sc_archive_segment_open(archive, item, &segment, err);
+	rc = sc_archive_peek(archive, archive->count - 1, &ends, err);
 	if (rc == 0)
-		hash = sc_segment_info(sc_archive_segment_inner(segment))->tie.after;
-	sc_archive_segment_close(segment);
-	if (rc == 0)
-		rc = sc_archive_chains(archive, item->last, &hash, err);
+		rc = sc_archive_chains(archive, item->last, &ends.chain, err);
 	if (rc == 1)
 		archive->chained = item->last;
 	return rc < 0 ? rc : !rc;
@@ -358,11 +354,22 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 	return sc_archive_explain(archive, rc, err);
 }
 
+/* Were rows appended between segment I and the one before it? 1, 0. */
+static int has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err)
+{
+	struct sc_archive_ends ends, previous = { .rows_after = 0 };
+	int rc = sc_archive_peek(archive, i, &ends, err);
+
+	if (rc == 0 && i > 0)
+		rc = sc_archive_peek(archive, i - 1, &previous, err);
+	return rc < 0 ? rc : ends.rows_before != previous.rows_after;
+}
+
 /* Is a row of ITEM in no segment? */
 static int is_alone(struct sc_archive *archive, const struct sc_archive_item *item,
 		    struct sc_err *err)
 {
-	uint64_t floor = archive->epoch.floor, at = item->first > floor ? item->first : floor, rows;
+	uint64_t floor = archive->epoch.floor, at = item->first > floor ? item->first : floor;
 	int rc;
 
 	while (at <= item->last) {
@@ -371,9 +378,9 @@ static int is_alone(struct sc_archive *archive, const struct sc_archive_item *it
 		if (i == archive->count || archive->items[i].first > item->last)
 			return 1;                   /* its last row */
 		if (archive->items[i].first > at) { /* its name may begin below its rows */
-			rc = sc_archive_rows_between(archive, i, &rows, err);
-			if (rc < 0 || rows)
-				return rc < 0 ? rc : 1;
+			rc = has_rows_between(archive, i, err);
+			if (rc != 0)
+				return rc;
 		}
 		at = archive->items[i].last + 1;
 	}

@@ -226,15 +226,10 @@ int sc_archive_chains(struct sc_archive *archive, uint64_t last, const struct sc
 static int has_block(struct sc_archive *archive, const struct sc_archive_item *ship,
 		     struct sc_err *err)
 {
-	struct sc_archive_blocks *blocks = NULL;
-	struct sc_block block = { .rows = 0 };
-	const char *data;
-	int rc = sc_archive_blocks_open(archive, ship, &blocks, err);
+	struct sc_hash hash;
+	int rc = sc_archive_blocks_chain(archive, ship, &hash, err);
 
-	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1)
-		;
-	sc_archive_blocks_close(blocks);
-	return rc < 0 ? rc : sc_archive_chains(archive, ship->last, &block.hash, err);
+	return rc < 0 ? rc : sc_archive_chains(archive, ship->last, &hash, err);
 }
 
 /* From where on nothing counts of what the other one put there, or will have: behind what was
@@ -443,15 +438,6 @@ static int settle(struct sc_archive *archive, struct sc_archive_seizure *s, stru
 	return sc_archive_refresh(archive, err);
 }
 
-/* Nobody ever wrote there. */
-static int be_first(struct sc_archive *archive, struct sc_archive_seizure *s, struct sc_err *err)
-{
-	int rc = sc_archive_wrest(archive, err);
-
-	s->epoch = archive->epoch.epoch;
-	return rc;
-}
-
 int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
 		     struct sc_archive_seizure *s, struct sc_archive **ret_archive,
 		     struct sc_err *err)
@@ -467,7 +453,8 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 	if (rc == 0 && !s->dry)
 		rc = sc_store_check_conditions(archive->store, archive->prefix, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {
-		rc = be_first(archive, s, err);
+		rc = sc_archive_wrest(archive, err); /* nobody ever wrote there */
+		s->epoch = archive->epoch.epoch;
 	} else if (rc == 0 && !s->dry) {
 		rc = hold(archive, &was, err);
 		if (rc == 0) {

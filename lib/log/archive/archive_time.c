@@ -1,19 +1,7 @@
-/* archive_time.c: where in an archive a time is, and what a range of it is. */
+/* archive_time.c: where in an archive a time, a range or the Nth row is. */
 #include <stdint.h>
 
 #include "log/archive/archive_internal.h"
-
-/* When its last row was appended: from the segment itself, once. */
-static int know_times(struct sc_archive *archive, struct sc_archive_item *item, struct sc_err *err)
-{
-	struct sc_archive_segment *segment = NULL;
-	int rc = 0;
-
-	if (!item->last_us)
-		rc = sc_archive_segment_open(archive, item, &segment, err);
-	sc_archive_segment_close(segment);
-	return rc;
-}
 
 /* Walks SHIP: the first row appended at or after WHEN. 1, 0. */
 static int time_in_ship(struct sc_archive *archive, struct sc_archive_item *ship, int64_t when_us,
@@ -76,7 +64,7 @@ static int widen_to_time(struct sc_archive *archive, int64_t when_us, struct sc_
 		struct sc_archive_item *oldest = &archive->items[1];
 
 		if (!oldest->unseen) {
-			rc = know_times(archive, oldest, err);
+			rc = sc_archive_know_times(archive, 1, err);
 			if (rc < 0 || oldest->last_us < when_us)
 				break;
 		}
@@ -104,7 +92,7 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 			low = mid + 1;
 			continue;
 		}
-		rc = know_times(archive, &archive->items[at], err);
+		rc = sc_archive_know_times(archive, at, err);
 		if (rc < 0)
 			return rc;
 		if (archive->items[at].last_us < when_us)
@@ -197,4 +185,141 @@ int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, u
 	*ret_from = from;
 	*ret_end = end;
 	return 0;
+}
+
+/*
+ * Read on in the archive behind segment I - 1, in what was shipped of journals. The row that has N
+ * rows there before it: 1 and its offset; or 0, and *ret_rows is how many there are.
+ */
+static int tail_row(struct sc_archive *archive, size_t i, uint64_t n, uint64_t *ret_offset,
+		    uint64_t *ret_rows, struct sc_err *err)
+{
+	struct sc_archive_reader *reader = NULL;
+	struct sc_archive_state kept;
+	struct sc_run run;
+	uint64_t from = i ? archive->items[i - 1].last + 1 : 0, rows = 0;
+	int rc;
+
+	sc_archive_state(archive, &kept);
+	*ret_rows = 0;
+	if (!archive->ships.count || from >= kept.next_offset)
+		return 0;
+	rc = sc_archive_reader_open(archive, from, &reader, err);
+	while (rc >= 0 && (rc = sc_archive_reader_next(reader, 0, &run, err)) == 1) {
+		if (n < rows + run.rows) {
+			*ret_offset = sc_run_offset(&run, n - rows);
+			break;
+		}
+		rows += run.rows;
+	}
+	sc_archive_reader_close(reader);
+	*ret_rows = rows;
+	return rc;
+}
+
+/* The row of the archive's segments, or between them, that has N rows before it. 1, or 0: none
+ * has. */
+static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
+		      struct sc_err *err)
+{
+	struct sc_archive_segment *segment = NULL;
+	struct sc_segment_place place;
+	size_t high = archive->count, low = archive->window ? 1 : skip_unseen(archive, 0, high);
+	struct sc_archive_ends ends = { .rows_before = 0 };
+	uint64_t before, rows = 0;
+	int rc = 0;
+
+	if (high == 0)
+		return 0;
+	while (rc == 0 && high - low > 1) { /* the last one with at most N rows before it */
+		size_t mid = low + (high - low) / 2, at = skip_unseen(archive, mid, high);
+
+		if (at < high)
+			rc = sc_archive_peek(archive, at, &ends, err);
+		if (at < high && ends.rows_before <= n)
+			low = at;
+		else
+			high = mid;
+	}
+	if (rc == 0 && low < archive->count)
+		rc = sc_archive_peek(archive, low, &ends, err);
+	before = ends.rows_before;
+	if (rc == 0 && low > 0 && (low == archive->count || n < before)) {
+		*ret_offset =
+			archive->items[0].first; /* it is lost, as reading there will report */
+		return 1;
+	}
+	if (rc == 0 && n < before) { /* then LOW is 0: only what was shipped can be before it */
+		rc = sc_archive_rows_shipped(archive, 0, archive->items[0].first, &rows, err);
+		if (rc == 0 && rows)
+			return tail_row(archive, 0, n + rows > before ? n + rows - before : 0,
+					ret_offset, &rows, err);
+	}
+	if (rc == 0)
+		rc = sc_archive_segment_open(archive, &archive->items[low], &segment, err);
+	if (rc == 0)
+		rc = sc_segment_find_row(sc_archive_segment_inner(segment),
+					 n > before ? n - before : 0, &place, err);
+	if (rc == 1)
+		*ret_offset = place.offset;
+	sc_archive_segment_close(segment);
+	if (rc != 0 || low + 1 == archive->count)
+		return rc;
+	rc = tail_row(archive, low + 1, n - ends.rows_after, ret_offset, &rows, err);
+	if (rc == 0) { /* they are missing, as reading there will say */
+		*ret_offset = archive->items[low].last + 1;
+		rc = 1;
+	}
+	return rc;
+}
+
+/* Until the reader's window includes the row that has N rows before it. */
+static int widen_to_row(struct sc_archive *archive, uint64_t n, struct sc_err *err)
+{
+	struct sc_archive_ends ends;
+	int rc = 0;
+
+	while (rc == 0 && archive->window) {
+		if (!archive->items[1].unseen) {
+			rc = sc_archive_peek(archive, 1, &ends, err);
+			if (rc < 0 || ends.rows_before <= n)
+				break;
+		}
+		rc = sc_archive_widen(archive, archive->window - 1, err);
+	}
+	return rc;
+}
+
+/* The row after the last segment that has N rows before it: 1 and its offset; or 0, and *RET_ROWS
+ * were appended up to the archive's end. */
+static int shipped_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
+		       uint64_t *ret_rows, struct sc_err *err)
+{
+	struct sc_archive_ends ends = { .rows_after = 0 };
+	int rc = archive->count ? sc_archive_peek(archive, archive->count - 1, &ends, err) : 0;
+
+	if (rc < 0)
+		return rc;
+	rc = tail_row(archive, archive->count, n > ends.rows_after ? n - ends.rows_after : 0,
+		      ret_offset, ret_rows, err);
+	*ret_rows += ends.rows_after;
+	return rc;
+}
+
+int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct sc_err *err)
+{
+	uint64_t offset;
+
+	return shipped_row(archive, UINT64_MAX, &offset, ret_rows, err);
+}
+
+int sc_archive_offset_of_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
+			     struct sc_err *err)
+{
+	uint64_t rows;
+	int rc = widen_to_row(archive, n, err);
+
+	if (rc == 0)
+		rc = sealed_row(archive, n, ret_offset, err);
+	return rc == 0 ? shipped_row(archive, n, ret_offset, &rows, err) : rc;
 }

@@ -273,15 +273,12 @@ static int count_left(struct sc_restore *r, size_t *ret_left, struct sc_err *err
 
 	while (at > 0) {
 		struct sc_archive_item *item = &archive->items[at - 1];
-		struct sc_archive_segment *segment = NULL;
-		int rc = 0;
+		int rc;
 
 		bytes += item->bytes;
 		if (at < archive->count && r->o->keep_bytes && bytes > r->o->keep_bytes)
 			break;
-		if (r->o->keep_age_us && !item->last_us)
-			rc = sc_archive_segment_open(archive, item, &segment, err);
-		sc_archive_segment_close(segment);
+		rc = r->o->keep_age_us ? sc_archive_know_times(archive, at - 1, err) : 0;
 		if (rc < 0)
 			return rc;
 		if (at < archive->count && r->o->keep_age_us &&

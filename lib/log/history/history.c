@@ -29,14 +29,6 @@ struct sc_history {
 	bool stale;    /* the archive is to be seen anew before it is said what it holds */
 };
 
-static char *copy(const char *text)
-{
-	size_t size = strlen(text) + 1;
-	char *own = sc_malloc(size);
-
-	return own ? memcpy(own, text, size) : NULL;
-}
-
 /* The archive that sc-seal noted in the log. A note that does not tell it matters when the archive
  * is needed, as an archive that cannot be reached: what the log holds is there all the same. */
 static int take_note(struct sc_history *h, struct sc_err *err)
@@ -46,10 +38,10 @@ static int take_note(struct sc_history *h, struct sc_err *err)
 	int rc = sc_archive_note_read(h->log, &note, &why);
 
 	if (rc == 1 && note.url) {
-		h->url = copy(note.url);
+		h->url = sc_span_dup(sc_span_str(note.url));
 		rc = h->url ? 0 : sc_err_nomem(err, TRIED);
 	} else if (rc == SC_E_DATA) {
-		h->url = copy("");
+		h->url = sc_span_dup(sc_span_str(""));
 		h->unknown = sc_malloc(sizeof(*h->unknown));
 		rc = h->url && h->unknown ? 0 : sc_err_nomem(err, TRIED);
 		if (rc == 0)
@@ -79,7 +71,7 @@ int sc_history_open(const char *place, const char *archive,
 		if (rc == 0 && !archive) {
 			rc = take_note(h, err);
 		} else if (rc == 0 && *archive) {
-			h->url = copy(archive);
+			h->url = sc_span_dup(sc_span_str(archive));
 			if (!h->url)
 				rc = sc_err_nomem(err, TRIED);
 		}
@@ -159,57 +151,6 @@ static int look(struct sc_history *h, struct sc_archive_state *ret_state, struct
 }
 
 /*
- * Read on in the archive behind segment I - 1, in what was shipped of journals. The row that has N
- * rows there before it: 1 and its offset; or 0, and *ret_rows is how many there are.
- */
-static int tail_row(struct sc_history *h, size_t i, uint64_t n, uint64_t *ret_offset,
-		    uint64_t *ret_rows, struct sc_err *err)
-{
-	const struct sc_archive *archive = h->archive;
-	struct sc_archive_reader *reader = NULL;
-	struct sc_archive_state kept;
-	struct sc_run run;
-	uint64_t from = i ? archive->items[i - 1].last + 1 : 0, rows = 0;
-	int rc;
-
-	sc_archive_state(archive, &kept);
-	*ret_rows = 0;
-	if (!archive->ships.count || from >= kept.next_offset)
-		return 0;
-	rc = sc_archive_reader_open(h->archive, from, &reader, err);
-	while (rc >= 0 && (rc = sc_archive_reader_next(reader, 0, &run, err)) == 1) {
-		if (n < rows + run.rows) {
-			*ret_offset = sc_run_offset(&run, n - rows);
-			break;
-		}
-		rows += run.rows;
-	}
-	sc_archive_reader_close(reader);
-	*ret_rows = rows;
-	return rc;
-}
-
-/* How many rows were appended up to the archive's last segment. */
-static int sealed_rows(struct sc_history *h, uint64_t *ret_rows, struct sc_err *err)
-{
-	struct sc_archive *archive = h->archive;
-	struct sc_archive_segment *segment = NULL;
-	const struct sc_segment_info *info;
-	int rc;
-
-	*ret_rows = 0;
-	if (!archive->count)
-		return 0;
-	rc = sc_archive_segment_open(archive, &archive->items[archive->count - 1], &segment, err);
-	if (rc == 0) {
-		info = sc_segment_info(sc_archive_segment_inner(segment));
-		*ret_rows = info->tie.rows_before + info->rows;
-	}
-	sc_archive_segment_close(segment);
-	return rc;
-}
-
-/*
  * The rows that the archive does not hold from its end on up to the log's first: were there any?
  * Both count the rows that were ever appended, so offsets that were never given are told from rows
  * that are lost. 1: there are none.
@@ -217,19 +158,17 @@ static int sealed_rows(struct sc_history *h, uint64_t *ret_rows, struct sc_err *
 static int joined(struct sc_history *h, const struct sc_archive_state *kept,
 		  const struct sc_log_state *state, struct sc_err *err)
 {
-	uint64_t rows, more, offset;
+	uint64_t rows;
 	int rc;
 
 	if (h->archive->count && h->archive->items[h->archive->count - 1].unseen)
 		return 0; /* the count is lost with that segment */
-	rc = sealed_rows(h, &rows, err);
-	if (rc == 0)
-		rc = tail_row(h, h->archive->count, UINT64_MAX, &offset, &more, err);
+	rc = sc_archive_count_rows(h->archive, &rows, err);
 	if (rc < 0)
 		return rc;
 	if (!h->archive->count && kept->first_offset > 1)
 		return state->rows_before == 0; /* it is not known how many came before its first */
-	return rows + more >= state->rows_before;
+	return rows >= state->rows_before;
 }
 
 static int refuse_gap(const struct sc_history *h, uint64_t first, uint64_t next, struct sc_err *err)
@@ -485,120 +424,19 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 	return 0;
 }
 
-/* Of a segment of the archive: how many rows come before it. */
-static int rows_before(struct sc_archive *archive, size_t i, uint64_t *ret_rows, struct sc_err *err)
-{
-	struct sc_archive_segment *segment = NULL;
-	int rc = sc_archive_segment_open(archive, &archive->items[i], &segment, err);
-
-	if (rc == 0)
-		*ret_rows = sc_segment_info(sc_archive_segment_inner(segment))->tie.rows_before;
-	sc_archive_segment_close(segment);
-	return rc;
-}
-
-/* The first segment from I on that is not lost; END if there is none below it. */
-static size_t next_present(const struct sc_archive *archive, size_t i, size_t end)
-{
-	while (i < end && archive->items[i].unseen)
-		i++;
-	return i;
-}
-
-/* The row of the archive's segments, or between them, that has N rows before it. 1, or 0: none
- * has. */
-static int sealed_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
-{
-	struct sc_archive *archive = h->archive;
-	struct sc_archive_segment *segment = NULL;
-	struct sc_segment_place place;
-	size_t high = archive->count, low = archive->window ? 1 : next_present(archive, 0, high);
-	uint64_t before = 0, rows = 0;
-	int rc = 0;
-
-	if (high == 0)
-		return 0;
-	while (rc == 0 && high - low > 1) { /* the last one with at most N rows before it */
-		size_t mid = low + (high - low) / 2, at = next_present(archive, mid, high);
-
-		if (at < high)
-			rc = rows_before(archive, at, &before, err);
-		if (at < high && before <= n)
-			low = at;
-		else
-			high = mid;
-	}
-	if (rc == 0 && low < archive->count)
-		rc = rows_before(archive, low, &before, err);
-	if (rc == 0 && low > 0 && (low == archive->count || n < before)) {
-		*ret_offset =
-			archive->items[0].first; /* it is lost, as reading there will report */
-		return 1;
-	}
-	if (rc == 0 && n < before) { /* then LOW is 0: only what was shipped can be before it */
-		rc = sc_archive_rows_shipped(archive, 0, archive->items[0].first, &rows, err);
-		if (rc == 0 && rows)
-			return tail_row(h, 0, n + rows > before ? n + rows - before : 0, ret_offset,
-					&rows, err);
-	}
-	if (rc == 0)
-		rc = sc_archive_segment_open(archive, &archive->items[low], &segment, err);
-	if (rc == 0)
-		rc = sc_segment_find_row(sc_archive_segment_inner(segment),
-					 n > before ? n - before : 0, &place, err);
-	if (rc == 1)
-		*ret_offset = place.offset;
-	else if (rc == 0)
-		rows = sc_segment_info(sc_archive_segment_inner(segment))->rows;
-	sc_archive_segment_close(segment);
-	if (rc != 0 || low + 1 == archive->count)
-		return rc;
-	rc = tail_row(h, low + 1, n - before - rows, ret_offset, &rows, err);
-	if (rc == 0) { /* they are missing, as reading there will say */
-		*ret_offset = archive->items[low].last + 1;
-		rc = 1;
-	}
-	return rc;
-}
-
-/* Until the reader's window includes the row that has N rows before it. */
-static int widen_to_row(struct sc_archive *archive, uint64_t n, struct sc_err *err)
-{
-	uint64_t before = 0;
-	int rc = 0;
-
-	while (rc == 0 && archive->window) {
-		if (!archive->items[1].unseen) {
-			rc = rows_before(archive, 1, &before, err);
-			if (rc < 0 || before <= n)
-				break;
-		}
-		rc = sc_archive_widen(archive, archive->window - 1, err);
-	}
-	return rc;
-}
-
 /* The archive's row that has N rows before it, or its first; the end when there is none. */
 static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
 {
 	struct sc_archive_state kept;
-	uint64_t rows, more, at;
+	uint64_t at = 0;
 	int rc = look(h, &kept, err);
 
 	if (rc == 0)
-		rc = widen_to_row(h->archive, n, err);
+		rc = sc_archive_offset_of_row(h->archive, n, &at, err);
 	if (rc < 0)
 		return rc;
-	at = kept.next_offset;
-	rc = sealed_row(h, n, &at, err);
-	if (rc == 0) {
-		rc = sealed_rows(h, &rows, err);
-		if (rc == 0)
-			rc = tail_row(h, h->archive->count, n > rows ? n - rows : 0, &at, &more,
-				      err);
-	}
-	if (rc < 0)
-		return rc;
+	if (rc == 0)
+		at = kept.next_offset;
 	*ret_offset = at > kept.first_offset ? at : kept.first_offset;
 	return 0;
 }
