@@ -137,29 +137,23 @@ int sc_log_check_owner(const struct sc_log *log, struct sc_err *err)
 
 int sc_log_check_restore(const char *path, struct sc_err *err)
 {
-	char file[PATH_MAX], url[1024] = "URL";
-	struct sc_json root, member;
-	struct sc_bytes text, plain;
+	char file[PATH_MAX], url[1024] = "";
+	struct sc_json root;
+	struct sc_bytes text;
 	int rc;
 
 	if (snprintf(file, sizeof(file), "%s/" SC_RESTORE_FILE, path) >= (int)sizeof(file))
 		return 0;
 	sc_bytes_init(&text, 64u << 10);
-	sc_bytes_init(&plain, sizeof(url) - 1);
 	rc = sc_read_file(file, &text, NULL);
-	if (rc == SC_E_NOLOG) {
-		sc_bytes_done(&text);
-		return 0;
-	}
-	if (rc == 0 && sc_json_scan(sc_span(text.data, text.len), &root, NULL) == 0 &&
-	    sc_json_get(&root, "url", &member) && member.kind == SC_JSON_STRING &&
-	    sc_json_unescape(member.text, &plain) == 0)
-		snprintf(url, sizeof(url), "%.*s", (int)plain.len, plain.data);
+	if (rc == 0 && sc_json_scan(sc_bytes_span(&text), &root, NULL) == 0)
+		sc_json_get_text(&root, "url", url, sizeof(url));
 	sc_bytes_done(&text);
-	sc_bytes_done(&plain);
+	if (rc == SC_E_NOLOG)
+		return 0;
 	sc_err_set(err, SC_E_NOLOG, "cannot open", "its restore is not finished");
 	sc_err_on(err, "log", path);
-	sc_err_next(err, "run it again: sc-log restore %s --archive %s", path, url);
+	sc_err_next(err, "run it again: sc-log restore %s --archive %s", path, *url ? url : "URL");
 	return SC_E_NOLOG;
 }
 

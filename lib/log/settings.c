@@ -138,7 +138,7 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 	uint64_t format = 0, created = 0;
 	int rc;
 
-	if (!sc_json_get(root, "format", &member) || !sc_json_u64(&member, &format))
+	if (!sc_json_get_u64(root, "format", &format))
 		return refuse(path, "it holds no format number", err);
 	if (format != SC_LOG_FORMAT && format != SC_LOG_FORMAT_SCHEMAS) {
 		int code = sc_err_set(err, SC_E_CONFIG, "cannot open log",
@@ -159,14 +159,11 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 	if (rc < 0)
 		return rc;
 	if (sc_json_get(root, "settings", &member)) {
-		struct sc_json network;
-
 		if (!read_u64(&member, "message_max", 1, SC_MESSAGE_MAX, &s->message_max) ||
 		    !read_u64(&member, "journal_bytes", SC_JOURNAL_MIN, SC_JOURNAL_MAX,
 			      &s->journal_bytes))
 			return refuse(path, "a setting is not a number in its range", err);
-		s->network_ok = sc_json_get(&member, "network_ok", &network) &&
-				network.kind == SC_JSON_TRUE;
+		s->network_ok = sc_json_get_true(&member, "network_ok");
 	}
 	if (sc_json_get(root, "floor", &member) &&
 	    (!read_u64(&member, "offset", 1, UINT64_MAX - 1, &s->floor.offset) ||
@@ -301,68 +298,50 @@ bool sc_settings_leftover(const char *name)
 	       !strcmp(name + len - (sizeof(back) - 1), back);
 }
 
-static int put_schema(struct sc_bytes *text, const struct sc_schema_mark *mark)
-{
-	return mark->text.len ? sc_bytes_put(text, mark->text.data, mark->text.len)
-			      : sc_bytes_puts(text, "null");
-}
-
 /* The schema in force and, if there ever was another, its number and those before it. */
-static int put_schemas(struct sc_bytes *text, const struct sc_settings *s)
+static void put_schemas(struct sc_jsonw *w, const struct sc_settings *s)
 {
 	struct sc_schema_mark now = sc_settings_schema(s);
-	int rc = sc_bytes_puts(text, "\"schema\":");
 
-	if (rc == 0)
-		rc = put_schema(text, &now);
-	if (rc == 0 && now.version > 1)
-		rc = sc_bytes_putf(text,
-				   ",\n\"schema_version\":%llu,\n\"schema_from\":%llu,\n"
-				   "\"schema_before\":[",
-				   (unsigned long long)now.version, (unsigned long long)now.from);
-	for (size_t i = 0; rc == 0 && now.version > 1 && i + 1 < s->era_count; i++) {
+	sc_jsonw_raw(sc_jsonw_newline(w), "schema", now.text);
+	if (now.version <= 1)
+		return;
+	sc_jsonw_u64(sc_jsonw_newline(w), "schema_version", now.version);
+	sc_jsonw_u64(sc_jsonw_newline(w), "schema_from", now.from);
+	sc_jsonw_array(sc_jsonw_newline(w), "schema_before");
+	for (size_t i = 0; i + 1 < s->era_count; i++) {
 		struct sc_schema_mark mark = sc_settings_era(s, i);
 
-		rc = sc_bytes_putf(text,
-				   "%s{\"version\":%llu,\"from\":%llu,\"schema\":", i ? ",\n" : "",
-				   (unsigned long long)mark.version, (unsigned long long)mark.from);
-		if (rc == 0)
-			rc = put_schema(text, &mark);
-		if (rc == 0)
-			rc = sc_bytes_putc(text, '}');
+		sc_jsonw_object(i ? sc_jsonw_newline(w) : w, NULL);
+		sc_jsonw_u64(w, "version", mark.version);
+		sc_jsonw_u64(w, "from", mark.from);
+		sc_jsonw_raw(w, "schema", mark.text);
+		sc_jsonw_end(w);
 	}
-	return rc == 0 && now.version > 1 ? sc_bytes_putc(text, ']') : rc;
+	sc_jsonw_end(w);
 }
 
 static int make_text(const struct sc_settings *s, struct sc_bytes *text)
 {
-	char created[SC_TIME_TEXT];
-	int rc;
+	unsigned format = sc_settings_schema(s).version > 1 ? SC_LOG_FORMAT_SCHEMAS : SC_LOG_FORMAT;
+	struct sc_jsonw w = sc_meta_begin(text, format, s->stream_id);
 
-	sc_time_text(s->created_us, created);
-	rc = sc_bytes_putf(text,
-			   "{\"format\":%d,\n\"stream_id\":\"%s\",\n\"created\":\"%s\",\n"
-			   "\"created_us\":%lld,\n",
-			   sc_settings_schema(s).version > 1 ? SC_LOG_FORMAT_SCHEMAS
-							     : SC_LOG_FORMAT,
-			   s->stream_id, created, (long long)s->created_us);
-	if (rc == 0)
-		rc = put_schemas(text, s);
-	if (rc == 0)
-		rc = sc_bytes_putf(text,
-				   ",\n\"settings\":{\"message_max\":%llu,\"journal_bytes\":%llu,"
-				   "\"network_ok\":%s},\n",
-				   (unsigned long long)s->message_max,
-				   (unsigned long long)s->journal_bytes,
-				   s->network_ok ? "true" : "false");
-	if (rc == 0)
-		rc = sc_bytes_putf(text, "\"floor\":{\"offset\":%llu,\"rows\":%llu,\"bytes\":%llu}",
-				   (unsigned long long)s->floor.offset,
-				   (unsigned long long)s->floor.rows,
-				   (unsigned long long)s->floor.bytes);
-	if (rc == 0 && s->next)
-		rc = sc_bytes_putf(text, ",\n\"next\":%llu", (unsigned long long)s->next);
-	return rc == 0 ? sc_bytes_puts(text, "}\n") : rc;
+	sc_jsonw_time(sc_jsonw_newline(&w), "created", s->created_us);
+	sc_jsonw_i64(sc_jsonw_newline(&w), "created_us", s->created_us);
+	put_schemas(&w, s);
+	sc_jsonw_object(sc_jsonw_newline(&w), "settings");
+	sc_jsonw_u64(&w, "message_max", s->message_max);
+	sc_jsonw_u64(&w, "journal_bytes", s->journal_bytes);
+	sc_jsonw_bool(&w, "network_ok", s->network_ok);
+	sc_jsonw_end(&w);
+	sc_jsonw_object(sc_jsonw_newline(&w), "floor");
+	sc_jsonw_u64(&w, "offset", s->floor.offset);
+	sc_jsonw_u64(&w, "rows", s->floor.rows);
+	sc_jsonw_u64(&w, "bytes", s->floor.bytes);
+	sc_jsonw_end(&w);
+	if (s->next)
+		sc_jsonw_u64(sc_jsonw_newline(&w), "next", s->next);
+	return sc_jsonw_finish_line(&w);
 }
 
 /* Called under the log's lock, or before there is a log. */

@@ -65,7 +65,6 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 			 struct sc_json *ret_root, struct sc_store_info *ret_info,
 			 struct sc_err *err)
 {
-	struct sc_json member;
 	char key[SC_ARCHIVE_KEY];
 	uint64_t format;
 	int rc;
@@ -77,7 +76,7 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 	if (sc_json_scan(sc_span(text->data, text->len), ret_root, NULL) < 0 ||
 	    ret_root->kind != SC_JSON_OBJECT)
 		return no_sense(archive, name, "it is not a JSON object", err);
-	if (!sc_json_get(ret_root, "format", &member) || !sc_json_u64(&member, &format))
+	if (!sc_json_get_u64(ret_root, "format", &format))
 		return no_sense(archive, name, "it holds no format number", err);
 	if (format == SC_ARCHIVE_FORMAT ||
 	    (format == SC_LOG_FORMAT_SCHEMAS && !strcmp(name, SC_ARCHIVE_LOG)))
@@ -133,7 +132,7 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 {
 	struct sc_archive_epoch now = { .epoch = 0 };
 	struct sc_store_info info;
-	struct sc_json root, epoch, floor, since;
+	struct sc_json root;
 	struct sc_bytes text;
 	int rc;
 
@@ -142,16 +141,15 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	if (rc == 0) {
 		if (!sc_meta_text(&root, "stream_id", now.stream_id, sizeof(now.stream_id)) ||
 		    !sc_meta_text(&root, "owner", now.owner, sizeof(now.owner)) ||
-		    !sc_json_get(&root, "epoch", &epoch) || !sc_json_u64(&epoch, &now.epoch) ||
-		    now.epoch == 0 || !sc_json_get(&root, "floor", &floor) ||
-		    !sc_json_u64(&floor, &now.floor) || !read_number(&root, "named", &now.named) ||
+		    !sc_json_get_u64(&root, "epoch", &now.epoch) || now.epoch == 0 ||
+		    !sc_json_get_u64(&root, "floor", &now.floor) ||
+		    !read_number(&root, "named", &now.named) ||
 		    !read_number(&root, "lowest", &now.lowest) || !read_burns(&root, &now))
 			rc = no_sense(archive, SC_ARCHIVE_EPOCH,
 				      "its members are not those of an epoch", err);
 		if (!sc_meta_text(&root, "host", now.host, sizeof(now.host)))
 			snprintf(now.host, sizeof(now.host), "another machine");
-		if (sc_json_get(&root, "since_us", &since))
-			sc_json_i64(&since, &now.since_us);
+		sc_json_get_i64(&root, "since_us", &now.since_us);
 		memcpy(now.etag, info.etag, sizeof(now.etag));
 	}
 	sc_bytes_done(&text);

@@ -32,7 +32,6 @@ static bool parse(const struct sc_archive *archive, const struct sc_bytes *text,
 	const char *lf = text->len ? memchr(text->data, '\n', text->len) : NULL;
 	char owner[SC_UUID_TEXT];
 	struct sc_span line, list;
-	struct sc_json member;
 
 	if (!lf)
 		return false;
@@ -40,11 +39,9 @@ static bool parse(const struct sc_archive *archive, const struct sc_bytes *text,
 	list = sc_span(lf + 1, text->len - line.len - 1);
 	if (sc_json_scan(line, &c->header, NULL) < 0 || c->header.kind != SC_JSON_OBJECT ||
 	    !sc_meta_text(&c->header, "owner", owner, sizeof(owner)) ||
-	    !sc_json_get(&c->header, "checked_us", &member) ||
-	    !sc_json_i64(&member, &c->checked_us) ||
-	    !sc_json_get(&c->header, "etag_hash", &member) ||
-	    !sc_json_u64(&member, &c->etag_hash) ||
-	    !sc_json_get(&c->header, "list_hash", &member) || !sc_json_u64(&member, &c->list_hash))
+	    !sc_json_get_i64(&c->header, "checked_us", &c->checked_us) ||
+	    !sc_json_get_u64(&c->header, "etag_hash", &c->etag_hash) ||
+	    !sc_json_get_u64(&c->header, "list_hash", &c->list_hash))
 		return false;
 	return strcmp(owner, archive->record.owner) == 0 &&
 	       c->list_hash == XXH3_64bits(list.data, list.len) &&
@@ -101,24 +98,23 @@ void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span lis
 {
 	char path[PATH_MAX];
 	struct sc_bytes text;
-	int bad;
+	struct sc_jsonw w;
 
 	if (archive->count <= LISTED || archive->unseen.count || archive->restoring ||
 	    !archive->list_etag[0])
 		return;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	bad = sc_bytes_putf(&text,
-			    "{\"owner\":\"%s\",\"checked_us\":%lld,\"etag_hash\":%llu,\"list_"
-			    "hash\":%llu,\"late\":[",
-			    archive->record.owner, (long long)archive->checked_us,
-			    (unsigned long long)hash_etag(archive->list_etag),
-			    (unsigned long long)archive->list_hash);
+	w = sc_jsonw_bytes(&text);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "owner", archive->record.owner);
+	sc_jsonw_i64(&w, "checked_us", archive->checked_us);
+	sc_jsonw_u64(&w, "etag_hash", hash_etag(archive->list_etag));
+	sc_jsonw_u64(&w, "list_hash", archive->list_hash);
+	sc_jsonw_array(&w, "late");
 	for (size_t i = 0; i < archive->late.count; i++)
-		bad |= sc_archive_list_put(&text, i ? "," : "", &archive->late.items[i]);
-	bad |= sc_bytes_puts(&text, "]}\n");
-	bad |= sc_bytes_put(&text, list.data, list.len);
+		sc_archive_list_put(&w, &archive->late.items[i]);
 	sc_log_file(archive->log, path, SC_ARCHIVE_CACHE);
-	if (!bad)
+	if (sc_jsonw_finish_line(&w) == 0 && sc_bytes_put(&text, list.data, list.len) == 0)
 		sc_log_replace_file(archive->log, path, sc_span(text.data, text.len), NULL);
 	sc_bytes_done(&text);
 }

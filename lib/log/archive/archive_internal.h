@@ -190,8 +190,8 @@ int sc_archive_widen(struct sc_archive *archive, uint64_t offset, struct sc_err 
 /* Appends the entries of ROOT's array NAME to INTO. 1; 0: they are malformed. */
 int sc_archive_list_parse(const struct sc_json *root, const char *name, struct sc_archive_items *into,
 			  struct sc_err *err);
-/* One entry of such an array. Nonzero: out of memory. */
-int sc_archive_list_put(struct sc_bytes *text, const char *separator, const struct sc_archive_item *item);
+/* One entry of such an array. */
+void sc_archive_list_put(struct sc_jsonw *w, const struct sc_archive_item *item);
 /* The entries in the last tail_bytes of list.json. If that is not all, the first entry precedes them
  * and *RET_UNLISTED is 1. Returns 1; 0: the whole object has to be read. */
 int sc_archive_list_tail(struct sc_archive *archive, struct sc_archive_items *named, size_t *ret_unlisted,

@@ -44,19 +44,11 @@ int sc_archive_list_parse(const struct sc_json *root, const char *name,
 	return rc < 0 ? rc : 1;
 }
 
-int sc_archive_list_put(struct sc_bytes *text, const char *separator,
-			const struct sc_archive_item *item)
+void sc_archive_list_put(struct sc_jsonw *w, const struct sc_archive_item *item)
 {
 	const uint64_t numbers[] = { item->first, item->last, item->bytes, item->epoch };
-	char entry[4 * sizeof(",18446744073709551615")];
-	size_t len = 0;
 
-	for (int i = 0; i < (item->epoch ? 4 : 3); i++) {
-		entry[len++] = i ? ',' : '[';
-		len += sc_u64_digits(entry + len, numbers[i]);
-	}
-	entry[len++] = ']';
-	return sc_bytes_puts(text, separator) < 0 || sc_bytes_put(text, entry, len) < 0;
+	sc_meta_put_tuple(w, numbers, item->epoch ? 4 : 3);
 }
 
 /* Puts HEAD, up to its first entry, before the first whole entry of TAIL, which has room for it in
@@ -77,13 +69,12 @@ static struct sc_span join(struct sc_span head, char *tail, size_t tail_len)
 /* 1; 0: TEXT is not a list of this format in offset order. */
 static int parse_ordered(struct sc_span text, struct sc_archive_items *named, struct sc_err *err)
 {
-	struct sc_json root, member;
+	struct sc_json root;
 	uint64_t format;
 	int rc;
 
 	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT ||
-	    !sc_json_get(&root, "format", &member) || !sc_json_u64(&member, &format) ||
-	    format != SC_ARCHIVE_FORMAT)
+	    !sc_json_get_u64(&root, "format", &format) || format != SC_ARCHIVE_FORMAT)
 		return 0;
 	rc = sc_archive_list_parse(&root, "segments", named, err);
 	for (size_t i = 1; rc == 1 && i < named->count; i++)

@@ -125,8 +125,7 @@ int sc_archive_record_read(struct sc_archive *archive, struct sc_err *err)
 			rc = record_refused(path, err);
 		else if (record_is_ours(archive, &root)) {
 			if (!sc_meta_text(&root, "owner", r->owner, sizeof(r->owner)) ||
-			    !sc_json_get(&root, "epoch", &member) ||
-			    !sc_json_u64(&member, &r->epoch) ||
+			    !sc_json_get_u64(&root, "epoch", &r->epoch) ||
 			    !sc_json_get(&root, "held", &member))
 				rc = record_refused(path, err);
 			else
@@ -152,20 +151,19 @@ int sc_archive_record_write(struct sc_archive *archive, struct sc_err *err)
 	const struct sc_archive_record *r = &archive->record;
 	char path[PATH_MAX];
 	struct sc_bytes text;
-	int rc, bad = 0;
+	struct sc_jsonw w;
+	int rc, bad;
 
 	sc_log_file(archive->log, path, RECORD);
 	sc_bytes_init(&text, RECORD_MAX);
-	bad |= sc_bytes_putf(&text, "{\"format\":%d,\n\"stream_id\":\"%s\",\n\"archive\":",
-			     SC_ARCHIVE_FORMAT, archive->stream_id);
-	bad |= sc_bytes_put_json(&text, sc_span_str(archive->url));
-	bad |= sc_bytes_putf(&text, ",\n\"owner\":\"%s\",\n\"epoch\":%llu,\n\"held\":[", r->owner,
-			     (unsigned long long)r->epoch);
+	w = sc_meta_begin(&text, SC_ARCHIVE_FORMAT, archive->stream_id);
+	sc_jsonw_str(sc_jsonw_newline(&w), "archive", archive->url);
+	sc_jsonw_str(sc_jsonw_newline(&w), "owner", r->owner);
+	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", r->epoch);
+	sc_jsonw_array(sc_jsonw_newline(&w), "held");
 	for (size_t i = 0; i < r->span_count; i++)
-		bad |= sc_bytes_putf(&text, "%s[%llu,%llu]", i ? "," : "",
-				     (unsigned long long)r->spans[i].first,
-				     (unsigned long long)r->spans[i].next);
-	bad |= sc_bytes_puts(&text, "]}\n");
+		sc_meta_put_tuple(&w, (uint64_t[]){ r->spans[i].first, r->spans[i].next }, 2);
+	bad = sc_jsonw_finish_line(&w);
 	rc = bad ? sc_err_nomem(err, TRIED)
 		 : sc_log_replace_file(archive->log, path, sc_span(text.data, text.len), err);
 	if (rc < 0 && !bad && err && (err->errnum == ENOSPC || err->errnum == EDQUOT))
@@ -253,29 +251,23 @@ int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err)
 static int epoch_text(const struct sc_archive *archive, const struct sc_archive_epoch *now,
 		      struct sc_bytes *text)
 {
-	char since[SC_TIME_TEXT];
-	int bad = 0;
+	struct sc_jsonw w = sc_meta_begin(text, SC_ARCHIVE_FORMAT, archive->stream_id);
 
-	sc_time_text(now->since_us, since);
-	bad |= sc_bytes_putf(text,
-			     "{\"format\":%d,\n\"stream_id\":\"%s\",\n\"epoch\":%llu,\n"
-			     "\"owner\":\"%s\",\n\"host\":\"%s\",\n",
-			     SC_ARCHIVE_FORMAT, archive->stream_id, (unsigned long long)now->epoch,
-			     now->owner, now->host);
-	bad |= sc_bytes_putf(text, "\"since\":\"%s\",\n\"since_us\":%lld,\n\"floor\":%llu", since,
-			     (long long)now->since_us, (unsigned long long)now->floor);
+	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", now->epoch);
+	sc_jsonw_str(sc_jsonw_newline(&w), "owner", now->owner);
+	sc_jsonw_str(sc_jsonw_newline(&w), "host", now->host);
+	sc_jsonw_time(sc_jsonw_newline(&w), "since", now->since_us);
+	sc_jsonw_i64(sc_jsonw_newline(&w), "since_us", now->since_us);
+	sc_jsonw_u64(sc_jsonw_newline(&w), "floor", now->floor);
 	if (now->named)
-		bad |= sc_bytes_putf(text, ",\n\"named\":%llu", (unsigned long long)now->named);
+		sc_jsonw_u64(sc_jsonw_newline(&w), "named", now->named);
 	if (now->lowest)
-		bad |= sc_bytes_putf(text, ",\n\"lowest\":%llu", (unsigned long long)now->lowest);
-	for (size_t i = 0; i < now->burn_count; i++)
-		bad |= sc_bytes_putf(text, "%s[%llu,%llu,%llu,%llu]", i ? "," : ",\n\"burned\":[",
-				     (unsigned long long)now->burns[i].epoch,
-				     (unsigned long long)now->burns[i].first,
-				     (unsigned long long)now->burns[i].next,
-				     (unsigned long long)now->burns[i].from);
-	bad |= sc_bytes_puts(text, now->burn_count ? "]}\n" : "}\n");
-	return bad;
+		sc_jsonw_u64(sc_jsonw_newline(&w), "lowest", now->lowest);
+	if (now->burn_count)
+		sc_jsonw_array(sc_jsonw_newline(&w), "burned");
+	for (const struct sc_archive_burn *b = now->burns; b < now->burns + now->burn_count; b++)
+		sc_meta_put_tuple(&w, (uint64_t[]){ b->epoch, b->first, b->next, b->from }, 4);
+	return sc_jsonw_finish_line(&w);
 }
 
 int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_epoch *now,
@@ -364,22 +356,20 @@ int sc_archive_wrest(struct sc_archive *archive, struct sc_err *err)
 static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
 {
 	const struct sc_archive_items *lost = &archive->unseen;
-	int bad = sc_bytes_putf(text,
-				"{\"format\":%d,\n\"stream_id\":\"%s\",\n\"epoch\":%llu,\n"
-				"\"floor\":%llu,\n\"segments\":[",
-				SC_ARCHIVE_FORMAT, archive->stream_id,
-				(unsigned long long)archive->epoch.epoch,
-				(unsigned long long)archive->epoch.floor);
+	struct sc_jsonw w = sc_meta_begin(text, SC_ARCHIVE_FORMAT, archive->stream_id);
 
+	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", archive->epoch.epoch);
+	sc_jsonw_u64(sc_jsonw_newline(&w), "floor", archive->epoch.floor);
+	sc_jsonw_array(sc_jsonw_newline(&w), "segments");
 	for (size_t i = 0, k = 0; i < archive->count || k < lost->count;) {
 		bool is_lost = k < lost->count && (i == archive->count ||
 						   lost->items[k].first < archive->items[i].first);
 		const struct sc_archive_item *item = is_lost ? &lost->items[k++]
 							     : &archive->items[i++];
 
-		bad |= sc_archive_list_put(text, i + k > 1 ? ",\n" : "\n", item);
+		sc_archive_list_put(sc_jsonw_newline(&w), item);
 	}
-	return bad | sc_bytes_puts(text, "]}\n");
+	return sc_jsonw_finish_line(&w);
 }
 
 /* Learns the ETag and hash of list.json, and the epoch of its writer. */
@@ -387,15 +377,14 @@ static int fetch_list(struct sc_archive *archive, const char *key, uint64_t *ret
 		      struct sc_err *err)
 {
 	struct sc_store_info info = { .size = 0 };
-	struct sc_json root, member;
+	struct sc_json root;
 	struct sc_bytes there;
 	int rc;
 
 	sc_bytes_init(&there, SC_ARCHIVE_JSON_MAX);
 	rc = sc_store_get(archive->store, key, &there, &info, err);
-	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0 &&
-	    sc_json_get(&root, "epoch", &member))
-		sc_json_u64(&member, ret_epoch);
+	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0)
+		sc_json_get_u64(&root, "epoch", ret_epoch);
 	memcpy(archive->list_etag, info.etag, sizeof(info.etag));
 	archive->list_hash = XXH3_64bits(there.data, there.len);
 	sc_bytes_done(&there);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/hex.h"
 #include "json/scan.h"
 #include "store/place.h"
 
@@ -23,7 +24,7 @@ static int put_url(struct sc_bytes *out, const char *base, const char *name, boo
 	if (rc == 0 && (len == 0 || base[len - 1] != '/'))
 		rc = sc_bytes_putc(out, '/');
 	if (rc == 0)
-		rc = encode ? sc_place_encode(out, sc_span_str(name), false)
+		rc = encode ? sc_percent_encode(out, sc_span_str(name), SC_PERCENT_UNRESERVED)
 			    : sc_bytes_puts(out, name);
 	return rc == 0 ? sc_bytes_puts(out, query) : rc;
 }

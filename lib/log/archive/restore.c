@@ -119,7 +119,8 @@ static int mark_folder(struct sc_restore *r, struct sc_err *err)
 {
 	char path[PATH_MAX];
 	struct sc_bytes text;
-	int rc = sc_make_parents(r->log.path, true, err), bad = 0;
+	struct sc_jsonw w;
+	int rc = sc_make_parents(r->log.path, true, err);
 
 	if (rc == 0)
 		rc = make_folder(r, "", err);
@@ -132,14 +133,12 @@ static int mark_folder(struct sc_restore *r, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	sc_bytes_init(&text, 64u << 10);
-	bad |= sc_bytes_putf(&text,
-			     "{\"format\":%d,\n\"stream_id\":\"%s\",\n\"url\":", SC_ARCHIVE_FORMAT,
-			     r->archive.stream_id);
-	bad |= sc_bytes_put_json(&text, sc_span_str(sc_store_url(r->archive.store)));
-	bad |= sc_bytes_puts(&text, "}\n");
+	w = sc_meta_begin(&text, SC_ARCHIVE_FORMAT, r->archive.stream_id);
+	sc_jsonw_str(sc_jsonw_newline(&w), "url", sc_store_url(r->archive.store));
 	sc_log_file(&r->log, path, SC_RESTORE_FILE);
-	rc = bad ? sc_err_nomem(err, TRIED)
-		 : sc_replace_file(path, text.data, text.len, 0666, true, err);
+	rc = sc_jsonw_finish_line(&w) < 0
+		     ? sc_err_nomem(err, TRIED)
+		     : sc_replace_file(path, text.data, text.len, 0666, true, err);
 	sc_bytes_done(&text);
 	if (rc == 0)
 		rc = make_folder(r, "journal", err);

@@ -1,8 +1,8 @@
 /* block.c: bytes to blocks and back. All numbers are little endian. */
 #include "log/format/block.h"
 
-#include <endian.h>
-#include <xxhash.h>
+#include "base/endian.h"
+#include "base/hex.h"
 
 /* 0xff never occurs in UTF-8, so no line can hold this. The last byte is the version. */
 const char sc_block_magic[SC_BLOCK_MAGIC_LEN] = { '\xff', 'S', 'C', 'J', 'B', 'L', 'K', 1 };
@@ -22,34 +22,6 @@ enum {
 #define HASHED_FROM AT_PREV
 #define FLAG_MORE 1u
 #define EXT_HEAD 8
-
-static void put32(char *at, uint32_t value)
-{
-	value = htole32(value);
-	memcpy(at, &value, sizeof(value));
-}
-
-static void put64(char *at, uint64_t value)
-{
-	value = htole64(value);
-	memcpy(at, &value, sizeof(value));
-}
-
-static uint32_t get32(const char *at)
-{
-	uint32_t value;
-
-	memcpy(&value, at, sizeof(value));
-	return le32toh(value);
-}
-
-static uint64_t get64(const char *at)
-{
-	uint64_t value;
-
-	memcpy(&value, at, sizeof(value));
-	return le64toh(value);
-}
 
 static struct sc_hash canonical_hash(XXH128_hash_t value)
 {
@@ -86,14 +58,14 @@ bool sc_block_parse(const char *data, struct sc_block *ret_block)
 		return false;
 	memcpy(b.hash.bytes, data + AT_HASH, SC_HASH_LEN);
 	memcpy(b.prev.bytes, data + AT_PREV, SC_HASH_LEN);
-	b.first = get64(data + AT_FIRST);
-	b.last = get64(data + AT_LAST);
-	b.appended_us = (int64_t)get64(data + AT_TIME);
-	b.commit = get64(data + AT_COMMIT);
-	b.rows = get32(data + AT_ROWS);
-	b.body_len = get32(data + AT_BODY);
-	b.ext_len = get32(data + AT_EXT);
-	b.more = get32(data + AT_FLAGS) & FLAG_MORE;
+	b.first = sc_get_le64(data + AT_FIRST);
+	b.last = sc_get_le64(data + AT_LAST);
+	b.appended_us = (int64_t)sc_get_le64(data + AT_TIME);
+	b.commit = sc_get_le64(data + AT_COMMIT);
+	b.rows = sc_get_le32(data + AT_ROWS);
+	b.body_len = sc_get_le32(data + AT_BODY);
+	b.ext_len = sc_get_le32(data + AT_EXT);
+	b.more = sc_get_le32(data + AT_FLAGS) & FLAG_MORE;
 	/*
 	 * a body is at most SC_BLOCK_BODY_MAX, or one longer line; a line "[1,0]" and LF is 6
 	 * bytes
@@ -121,14 +93,14 @@ void sc_block_seal(char *data, struct sc_block *block)
 {
 	memcpy(data, sc_block_magic, SC_BLOCK_MAGIC_LEN);
 	memcpy(data + AT_PREV, block->prev.bytes, SC_HASH_LEN);
-	put64(data + AT_FIRST, block->first);
-	put64(data + AT_LAST, block->last);
-	put64(data + AT_TIME, (uint64_t)block->appended_us);
-	put64(data + AT_COMMIT, block->commit);
-	put32(data + AT_ROWS, block->rows);
-	put32(data + AT_BODY, block->body_len);
-	put32(data + AT_EXT, block->ext_len);
-	put32(data + AT_FLAGS, block->more ? FLAG_MORE : 0);
+	sc_put_le64(data + AT_FIRST, block->first);
+	sc_put_le64(data + AT_LAST, block->last);
+	sc_put_le64(data + AT_TIME, (uint64_t)block->appended_us);
+	sc_put_le64(data + AT_COMMIT, block->commit);
+	sc_put_le32(data + AT_ROWS, block->rows);
+	sc_put_le32(data + AT_BODY, block->body_len);
+	sc_put_le32(data + AT_EXT, block->ext_len);
+	sc_put_le32(data + AT_FLAGS, block->more ? FLAG_MORE : 0);
 	block->hash = sc_hash_of(data + HASHED_FROM, sc_block_size(block) - HASHED_FROM);
 	memcpy(data + AT_HASH, block->hash.bytes, SC_HASH_LEN);
 }
@@ -145,33 +117,7 @@ bool sc_hash_same(const struct sc_hash *a, const struct sc_hash *b)
 
 void sc_hash_text(const struct sc_hash *hash, char ret_text[2 * SC_HASH_LEN + 1])
 {
-	static const char digits[] = "0123456789abcdef";
-
-	for (int i = 0; i < SC_HASH_LEN; i++) {
-		ret_text[2 * i] = digits[hash->bytes[i] >> 4];
-		ret_text[2 * i + 1] = digits[hash->bytes[i] & 15];
-	}
-	ret_text[2 * SC_HASH_LEN] = 0;
-}
-
-bool sc_hash_parse(struct sc_span text, struct sc_hash *ret_hash)
-{
-	struct sc_hash hash = { { 0 } };
-
-	if (text.len != 2 * SC_HASH_LEN)
-		return false;
-	for (size_t i = 0; i < text.len; i++) {
-		char c = text.data[i];
-		int digit = c >= '0' && c <= '9'   ? c - '0'
-			    : c >= 'a' && c <= 'f' ? c - 'a' + 10
-						   : -1;
-
-		if (digit < 0)
-			return false;
-		hash.bytes[i / 2] = (unsigned char)(hash.bytes[i / 2] << 4 | digit);
-	}
-	*ret_hash = hash;
-	return true;
+	sc_hex_encode(ret_text, hash->bytes, SC_HASH_LEN);
 }
 
 /* An extension: u32 kind, u32 length of what follows, numbers, then a name to the end. */
@@ -181,10 +127,10 @@ static int put_ext(struct sc_bytes *out, uint32_t kind, const uint64_t *numbers,
 	char head[EXT_HEAD + 6 * 8];
 	size_t len = EXT_HEAD + count * 8;
 
-	put32(head, kind);
-	put32(head + 4, (uint32_t)(count * 8 + name.len));
+	sc_put_le32(head, kind);
+	sc_put_le32(head + 4, (uint32_t)(count * 8 + name.len));
 	for (size_t i = 0; i < count; i++)
-		put64(head + EXT_HEAD + i * 8, numbers[i]);
+		sc_put_le64(head + EXT_HEAD + i * 8, numbers[i]);
 	if (sc_bytes_reserve(out, len + name.len) < 0)
 		return SC_E_NOMEM;
 	sc_bytes_put(out, head, len);
@@ -235,7 +181,7 @@ static bool read_ext(uint32_t kind, const char *data, size_t len, struct sc_ext 
 	if (len < count * 8 || (kind != SC_EXT_SCHEMA && len - count * 8 > SC_NAME_MAX))
 		return false;
 	for (size_t i = 0; i < count; i++)
-		n[i] = get64(data + i * 8);
+		n[i] = sc_get_le64(data + i * 8);
 	memset(ret_ext, 0, sizeof(*ret_ext));
 	ret_ext->kind = (int)kind;
 	ret_ext->name = sc_span(data + count * 8, len - count * 8);
@@ -256,8 +202,8 @@ bool sc_ext_next(struct sc_span *rest, struct sc_ext *ret_ext)
 {
 	while (rest->len >= EXT_HEAD) {
 		const char *data = rest->data + EXT_HEAD;
-		uint32_t kind = get32(rest->data);
-		size_t len = get32(rest->data + 4);
+		uint32_t kind = sc_get_le32(rest->data);
+		size_t len = sc_get_le32(rest->data + 4);
 
 		if (len > rest->len - EXT_HEAD)
 			break;

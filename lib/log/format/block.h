@@ -83,7 +83,6 @@ struct sc_hash sc_hash_digest(const XXH3_state_t *state);
 bool sc_hash_matches(const XXH3_state_t *state, const struct sc_hash *hash);
 bool sc_hash_same(const struct sc_hash *a, const struct sc_hash *b);
 void sc_hash_text(const struct sc_hash *hash, char ret_text[2 * SC_HASH_LEN + 1]);
-bool sc_hash_parse(struct sc_span text, struct sc_hash *ret_hash);
 
 enum sc_ext_kind { SC_EXT_ANCHOR = 1, SC_EXT_SOURCE = 2, SC_EXT_PRODUCER = 3, SC_EXT_SCHEMA = 4 };
 

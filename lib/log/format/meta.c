@@ -34,3 +34,26 @@ size_t sc_meta_numbers(const struct sc_json *array, uint64_t *ret_numbers, size_
 		count++;
 	return count;
 }
+
+struct sc_jsonw sc_meta_begin(struct sc_bytes *out, unsigned format, const char *stream_id)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_u64(&w, "format", format);
+	sc_jsonw_str(sc_jsonw_newline(&w), "stream_id", stream_id);
+	return w;
+}
+
+void sc_meta_put_numbers(struct sc_jsonw *w, const uint64_t *numbers, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		sc_jsonw_u64(w, NULL, numbers[i]);
+}
+
+void sc_meta_put_tuple(struct sc_jsonw *w, const uint64_t *numbers, size_t count)
+{
+	sc_jsonw_array(w, NULL);
+	sc_meta_put_numbers(w, numbers, count);
+	sc_jsonw_end(w);
+}

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/hex.h"
+#include "base/utf8.h"
 #include "json/line.h"
 #include "log/format/meta.h"
 #include "log/format/segment_internal.h"
@@ -16,105 +18,100 @@
 const char sc_segment_tag[SC_INDEX_TAG_LEN] = { 'S', 'C', 'S', 'E', 'G', 'I', 'X', 1 };
 
 /* A name may be any bytes: as a string if it is UTF-8, else as {"$base64":"..."}. */
-static int put_name(struct sc_span name, struct sc_bytes *out)
+static void put_name(struct sc_jsonw *w, struct sc_span name)
 {
-	return sc_utf8_valid(name) ? sc_json_put_string(name, out)
-				   : sc_wrap_message(name, true, out);
+	char text[2 * SC_NAME_MAX];
+	struct sc_bytes wrapped = sc_bytes_fixed(text, sizeof(text));
+
+	if (sc_utf8_valid(name)) {
+		sc_jsonw_utf8(w, NULL, name);
+		return;
+	}
+	sc_jsonw_check(w, sc_wrap_message(name, true, &wrapped));
+	sc_jsonw_raw(w, NULL, sc_bytes_span(&wrapped));
 }
 
 /* The extensions of KIND. */
-static int put_checkpoint(struct sc_span rest, int kind, struct sc_bytes *out)
+static void put_checkpoint(struct sc_jsonw *w, const char *key, struct sc_span rest, int kind)
 {
 	struct sc_ext ext;
-	bool any = false;
-	int rc = sc_bytes_putc(out, '[');
+	size_t count = 0;
 
-	while (rc == 0 && sc_ext_next(&rest, &ext)) {
+	sc_jsonw_array(sc_jsonw_newline(w), key);
+	while (sc_ext_next(&rest, &ext)) {
 		const struct sc_producer *p = &ext.producer;
+		uint64_t numbers[] = { p->epoch, p->seq_first, p->seq_last,
+				       p->first, p->last,      p->commit };
 
 		if (ext.kind != kind || !ext.name.len)
 			continue;
-		rc = sc_bytes_puts(out, any ? ",\n[" : "[");
-		any = true;
-		if (rc == 0)
-			rc = put_name(ext.name, out);
-		if (rc == 0 && kind == SC_EXT_SOURCE)
-			rc = sc_bytes_putf(out, ",%" PRIu64 "]", ext.source_offset);
-		else if (rc == 0)
-			rc = sc_bytes_putf(out,
-					   ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
-					   ",%" PRIu64 ",%" PRIu64 "]",
-					   p->epoch, p->seq_first, p->seq_last, p->first, p->last,
-					   p->commit);
+		sc_jsonw_array(count++ ? sc_jsonw_newline(w) : w, NULL);
+		put_name(w, ext.name);
+		if (kind == SC_EXT_SOURCE)
+			sc_jsonw_u64(w, NULL, ext.source_offset);
+		else
+			sc_meta_put_numbers(w, numbers, SC_COUNT(numbers));
+		sc_jsonw_end(w);
 	}
-	return rc < 0 ? rc : sc_bytes_putc(out, ']');
+	sc_jsonw_end(w);
 }
 
-static int put_frames(const struct sc_segment_frame *frames, size_t count, struct sc_bytes *out)
+static void put_frame(struct sc_jsonw *w, const struct sc_segment_frame *f)
 {
-	int rc = 0;
+	uint64_t numbers[] = { f->at,    f->packed, f->table, f->size,
+			       f->check, f->rows,   f->first, f->last };
+	char hash[17];
 
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		const struct sc_segment_frame *f = &frames[i];
-
-		rc = sc_bytes_putf(out,
-				   "%s[%" PRIu64 ",%" PRIu32 ",%" PRIu32 ",%" PRIu32 ",%" PRIu32
-				   ",%" PRIu32 ",%" PRIu64 ",%" PRIu64 ",%" PRId64 ",%" PRId64
-				   ",\"%016" PRIx64 "\"]",
-				   i ? ",\n" : "", f->at, f->packed, f->table, f->size, f->check,
-				   f->rows, f->first, f->last, f->first_us, f->last_us, f->hash);
-	}
-	return rc;
+	snprintf(hash, sizeof(hash), "%016" PRIx64, f->hash);
+	sc_jsonw_array(sc_jsonw_newline(w), NULL);
+	sc_meta_put_numbers(w, numbers, SC_COUNT(numbers));
+	sc_jsonw_i64(w, NULL, f->first_us);
+	sc_jsonw_i64(w, NULL, f->last_us);
+	sc_jsonw_str(w, NULL, hash);
+	sc_jsonw_end(w);
 }
 
-static int put_numbers(const struct sc_segment_info *info, struct sc_bytes *out)
+static void put_hash(struct sc_jsonw *w, const struct sc_hash *hash)
 {
-	char hash[2 * SC_HASH_LEN + 1], before[sizeof(hash)], after[sizeof(hash)];
-	const struct sc_segment_tie *tie = &info->tie;
+	char text[2 * SC_HASH_LEN + 1];
 
-	sc_hash_text(&info->hash, hash);
-	sc_hash_text(&tie->before, before);
-	sc_hash_text(&tie->after, after);
-	return sc_bytes_putf(
-		out,
-		"{\"format\":%d,\n\"stream_id\":\"%s\",\n\"first\":%" PRIu64 ",\"last\":%" PRIu64
-		",\"rows\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\n\"first_us\":%" PRId64
-		",\"last_us\":%" PRId64 ",\n\"hash\":\"%s\",\n\"before\":{\"hash\":\"%s\","
-		"\"rows\":%" PRIu64 ",\"bytes\":%" PRIu64 "},\n\"after\":{\"hash\":\"%s\","
-		"\"next\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"journal\":%" PRIu64
-		",\"journal_end\":%" PRIu64 "},\n",
-		SC_SEGMENT_FORMAT, info->stream_id, info->first, info->last, info->rows,
-		info->bytes, info->first_us, info->last_us, hash, before, tie->rows_before,
-		tie->bytes_before, after, tie->next, tie->commit, tie->journal, tie->journal_end);
+	sc_hash_text(hash, text);
+	sc_jsonw_str(w, "hash", text);
 }
 
-int sc_segment_index_put(const struct sc_segment_info *info, struct sc_span columns,
+int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_segment_stats *stats,
 			 const struct sc_segment_frame *frames, struct sc_bytes *out)
 {
-	int rc = put_numbers(info, out);
+	struct sc_jsonw w = sc_meta_begin(out, SC_SEGMENT_FORMAT, info->stream_id);
+	const struct sc_segment_tie *tie = &info->tie;
 
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "\"schema\":");
-	if (rc == 0)
-		rc = info->schema.len ? sc_bytes_put(out, info->schema.data, info->schema.len)
-				      : sc_bytes_puts(out, "null");
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\n\"columns\":");
-	if (rc == 0)
-		rc = sc_bytes_put(out, columns.data, columns.len);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\n\"sources\":");
-	if (rc == 0)
-		rc = put_checkpoint(info->tie.checkpoint, SC_EXT_SOURCE, out);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\n\"producers\":");
-	if (rc == 0)
-		rc = put_checkpoint(info->tie.checkpoint, SC_EXT_PRODUCER, out);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\n\"frames\":[\n");
-	if (rc == 0)
-		rc = put_frames(frames, info->frames, out);
-	return rc < 0 ? rc : sc_bytes_puts(out, "]}\n");
+	sc_jsonw_u64(sc_jsonw_newline(&w), "first", info->first);
+	sc_jsonw_u64(&w, "last", info->last);
+	sc_jsonw_u64(&w, "rows", info->rows);
+	sc_jsonw_u64(&w, "bytes", info->bytes);
+	sc_jsonw_i64(sc_jsonw_newline(&w), "first_us", info->first_us);
+	sc_jsonw_i64(&w, "last_us", info->last_us);
+	put_hash(sc_jsonw_newline(&w), &info->hash);
+	sc_jsonw_object(sc_jsonw_newline(&w), "before");
+	put_hash(&w, &tie->before);
+	sc_jsonw_u64(&w, "rows", tie->rows_before);
+	sc_jsonw_u64(&w, "bytes", tie->bytes_before);
+	sc_jsonw_end(&w);
+	sc_jsonw_object(sc_jsonw_newline(&w), "after");
+	put_hash(&w, &tie->after);
+	sc_jsonw_u64(&w, "next", tie->next);
+	sc_jsonw_u64(&w, "commit", tie->commit);
+	sc_jsonw_u64(&w, "journal", tie->journal);
+	sc_jsonw_u64(&w, "journal_end", tie->journal_end);
+	sc_jsonw_end(&w);
+	sc_jsonw_raw(sc_jsonw_newline(&w), "schema", info->schema);
+	sc_segment_stats_put(sc_jsonw_newline(&w), "columns", stats);
+	put_checkpoint(&w, "sources", tie->checkpoint, SC_EXT_SOURCE);
+	put_checkpoint(&w, "producers", tie->checkpoint, SC_EXT_PRODUCER);
+	sc_jsonw_array(sc_jsonw_newline(&w), "frames");
+	for (size_t i = 0; i < info->frames; i++)
+		put_frame(&w, &frames[i]);
+	return sc_jsonw_finish_line(&w);
 }
 
 /* Reading */
@@ -154,25 +151,23 @@ static bool next_i64(struct sc_json_walk *walk, int64_t *ret_value)
 	return sc_json_walk_next(walk, NULL, &item) && sc_json_i64(&item, ret_value);
 }
 
+/* A string of lower-case digits for LEN bytes. */
+static bool read_hex(const struct sc_json *value, void *ret_data, size_t len)
+{
+	char text[2 * SC_HASH_LEN + 1];
+
+	return sc_meta_string(value, text, sizeof(text)) && !strpbrk(text, "ABCDEF") &&
+	       sc_hex_decode(ret_data, len, sc_span_str(text));
+}
+
 static bool next_hash(struct sc_json_walk *walk, uint64_t *ret_value)
 {
 	struct sc_json item;
-	uint64_t value = 0;
+	char bytes[8];
 
-	if (!sc_json_walk_next(walk, NULL, &item) || item.kind != SC_JSON_STRING ||
-	    item.text.len != 18)
+	if (!sc_json_walk_next(walk, NULL, &item) || !read_hex(&item, bytes, sizeof(bytes)))
 		return false;
-	for (size_t i = 1; i < 17; i++) {
-		char c = item.text.data[i];
-
-		if (c >= '0' && c <= '9')
-			value = value << 4 | (uint64_t)(c - '0');
-		else if (c >= 'a' && c <= 'f')
-			value = value << 4 | (uint64_t)(c - 'a' + 10);
-		else
-			return false;
-	}
-	*ret_value = value;
+	*ret_value = sc_get_be64(bytes);
 	return true;
 }
 
@@ -232,12 +227,6 @@ static bool read_frames(struct parse *p, const struct sc_json *value)
 		p->info.frames++;
 	}
 	return p->info.frames > 0;
-}
-
-static bool read_hash(const struct sc_json *value, struct sc_hash *ret_hash)
-{
-	return value->kind == SC_JSON_STRING &&
-	       sc_hash_parse(sc_span(value->text.data + 1, value->text.len - 2), ret_hash);
 }
 
 static bool read_name(const struct sc_json *value, char ret_name[SC_NAME_MAX],
@@ -300,30 +289,26 @@ static bool read_checkpoint(struct parse *p, const struct sc_json *value, int ki
 	return true;
 }
 
-static bool read_u64(const struct sc_json *object, const char *name, uint64_t *ret_value)
-{
-	struct sc_json member;
-
-	return sc_json_get(object, name, &member) && sc_json_u64(&member, ret_value);
-}
-
 static bool read_before(struct sc_segment_tie *tie, const struct sc_json *value)
 {
 	struct sc_json hash;
 
-	return sc_json_get(value, "hash", &hash) && read_hash(&hash, &tie->before) &&
-	       read_u64(value, "rows", &tie->rows_before) &&
-	       read_u64(value, "bytes", &tie->bytes_before);
+	return sc_json_get(value, "hash", &hash) &&
+	       read_hex(&hash, tie->before.bytes, SC_HASH_LEN) &&
+	       sc_json_get_u64(value, "rows", &tie->rows_before) &&
+	       sc_json_get_u64(value, "bytes", &tie->bytes_before);
 }
 
 static bool read_after(struct sc_segment_tie *tie, const struct sc_json *value)
 {
 	struct sc_json hash;
 
-	return sc_json_get(value, "hash", &hash) && read_hash(&hash, &tie->after) &&
-	       read_u64(value, "next", &tie->next) && read_u64(value, "commit", &tie->commit) &&
-	       read_u64(value, "journal", &tie->journal) &&
-	       read_u64(value, "journal_end", &tie->journal_end);
+	return sc_json_get(value, "hash", &hash) &&
+	       read_hex(&hash, tie->after.bytes, SC_HASH_LEN) &&
+	       sc_json_get_u64(value, "next", &tie->next) &&
+	       sc_json_get_u64(value, "commit", &tie->commit) &&
+	       sc_json_get_u64(value, "journal", &tie->journal) &&
+	       sc_json_get_u64(value, "journal_end", &tie->journal_end);
 }
 
 static bool take(struct sc_span *into, const struct sc_json *value, enum sc_json_kind kind)
@@ -362,7 +347,7 @@ static bool read_member(struct parse *p, size_t member, const struct sc_json *va
 	case 7:
 		return sc_json_i64(value, &info->last_us);
 	case 8:
-		return read_hash(value, &info->hash);
+		return read_hex(value, info->hash.bytes, SC_HASH_LEN);
 	case 9:
 		return read_before(&info->tie, value);
 	case 10:

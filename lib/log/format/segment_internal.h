@@ -14,8 +14,8 @@
 #ifndef SC_LOG_FORMAT_SEGMENT_INTERNAL_H
 #define SC_LOG_FORMAT_SEGMENT_INTERNAL_H
 
-#include <endian.h>
-
+#include "base/endian.h"
+#include "base/jsonw.h"
 #include "log/format/segment.h"
 
 #define SC_SKIP_HEAD 8                  /* u32 magic, u32 size of what follows */
@@ -31,20 +31,6 @@
 #define SC_INDEX_TAG_LEN 8
 #define SC_INDEX_HEAD (SC_SKIP_HEAD + SC_INDEX_TAG_LEN + SC_HASH_LEN) /* then JSON */
 extern const char sc_segment_tag[SC_INDEX_TAG_LEN]; /* its last byte is the version */
-
-static inline void sc_put_le32(char *at, uint32_t value)
-{
-	value = htole32(value);
-	memcpy(at, &value, sizeof(value));
-}
-
-static inline uint32_t sc_get_le32(const char *at)
-{
-	uint32_t value;
-
-	memcpy(&value, at, sizeof(value));
-	return le32toh(value);
-}
 
 /* The line at AT: its offset and message; returns what follows its LF, or NULL: it is no line. */
 static inline const char *sc_segment_line(const char *at, const char *end, uint64_t *ret_offset,
@@ -99,11 +85,11 @@ void sc_segment_stats_free(struct sc_segment_stats *stats);
 /* A row as stored. One that is not of the schema makes all of it unknown. SC_E_NOMEM */
 int sc_segment_stats_row(struct sc_segment_stats *stats, struct sc_span msg);
 /* JSON, null when unknown. */
-int sc_segment_stats_put(const struct sc_segment_stats *stats, struct sc_bytes *out);
+void sc_segment_stats_put(struct sc_jsonw *w, const char *key, const struct sc_segment_stats *stats);
 
 /* segment_index.c: the index as JSON */
-/* COLUMNS is JSON. SC_E_NOMEM; out->full: over the limit. */
-int sc_segment_index_put(const struct sc_segment_info *info, struct sc_span columns,
+/* SC_E_NOMEM; out->full: over the limit. */
+int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_segment_stats *stats,
 			 const struct sc_segment_frame *frames, struct sc_bytes *out);
 /* All but info->file_bytes. Spans of INFO borrow TEXT and CHECKPOINT; *RET_FRAMES is malloced.
  * 0; SC_E_DATA or SC_E_CONFIG with *RET_WHAT; SC_E_NOMEM. */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/utf8.h"
 #include "json/scan.h"
 #include "log/format/segment_internal.h"
 
@@ -283,75 +284,61 @@ int sc_segment_stats_row(struct sc_segment_stats *stats, struct sc_span msg)
 	return 0;
 }
 
-/* Whole characters of what is kept: the cut may have gone through one. */
-static size_t whole_characters(const struct text *text)
-{
-	size_t start = text->len, need;
-	unsigned char lead;
-
-	while (start && ((unsigned char)text->data[start - 1] & 0xc0) == 0x80)
-		start--;
-	if (!start)
-		return 0;
-	lead = (unsigned char)text->data[--start];
-	need = lead < 0xc0 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-	return start + need > text->len ? start : text->len;
-}
-
 /* A cut string is an object, so that nobody takes it for the value. */
-static int put_string(const struct text *text, struct sc_bytes *out)
+static void put_string(struct sc_jsonw *w, const struct text *text)
 {
-	int rc;
+	struct sc_span chars = sc_span(text->data, text->len);
 
-	if (!text->longer)
-		return sc_json_put_string(sc_span(text->data, text->len), out);
-	rc = sc_bytes_puts(out, "{\"prefix\":");
-	if (rc == 0)
-		rc = sc_json_put_string(sc_span(text->data, whole_characters(text)), out);
-	return rc < 0 ? rc : sc_bytes_putc(out, '}');
+	if (!text->longer) {
+		sc_jsonw_utf8(w, NULL, chars);
+		return;
+	}
+	chars.len = sc_utf8_valid_len(chars); /* the cut may have gone through a character */
+	sc_jsonw_object(w, NULL);
+	sc_jsonw_utf8(w, "prefix", chars);
+	sc_jsonw_end(w);
 }
 
-static int put_bound(const struct column *c, const struct bound *bound, struct sc_bytes *out)
+static void put_number(struct sc_jsonw *w, const struct bound *bound)
+{
+	char rounded[32];
+
+	snprintf(rounded, sizeof(rounded), "%.17g", bound->as.number);
+	sc_jsonw_raw(w, NULL,
+		     bound->text.longer ? sc_span_str(rounded)
+					: sc_span(bound->text.data, bound->text.len));
+}
+
+static void put_bound(struct sc_jsonw *w, const struct column *c, const struct bound *bound)
 {
 	if (!c->any)
-		return sc_bytes_puts(out, "null");
-	switch (c->type) {
-	case SC_COL_STRING:
-		return put_string(&bound->text, out);
-	case SC_COL_DOUBLE:
-	case SC_COL_FLOAT:
-		if (!bound->text.longer)
-			return sc_bytes_put(out, bound->text.data, bound->text.len);
-		return sc_bytes_putf(out, "%.17g", bound->as.number);
-	case SC_COL_BOOL:
-		return sc_bytes_puts(out, bound->as.integer ? "true" : "false");
-	default:
-		return sc_bytes_put_i64(out, bound->as.integer);
-	}
+		sc_jsonw_null(w, NULL);
+	else if (c->type == SC_COL_STRING)
+		put_string(w, &bound->text);
+	else if (c->type == SC_COL_DOUBLE || c->type == SC_COL_FLOAT)
+		put_number(w, bound);
+	else if (c->type == SC_COL_BOOL)
+		sc_jsonw_bool(w, NULL, bound->as.integer);
+	else
+		sc_jsonw_i64(w, NULL, bound->as.integer);
 }
 
-int sc_segment_stats_put(const struct sc_segment_stats *stats, struct sc_bytes *out)
+void sc_segment_stats_put(struct sc_jsonw *w, const char *key, const struct sc_segment_stats *stats)
 {
-	int rc = 0;
-
-	if (stats->unknown)
-		return sc_bytes_puts(out, "null");
-	for (size_t i = 0; rc == 0 && i < stats->count; i++) {
+	if (stats->unknown) {
+		sc_jsonw_null(w, key);
+		return;
+	}
+	sc_jsonw_array(w, key);
+	for (size_t i = 0; i < stats->count; i++) {
 		const struct column *c = &stats->columns[i];
 
-		rc = sc_bytes_puts(out, i ? ",\n[" : "[[");
-		if (rc == 0)
-			rc = sc_json_put_string(c->name, out);
-		if (rc == 0)
-			rc = sc_bytes_putc(out, ',');
-		if (rc == 0)
-			rc = put_bound(c, &c->min, out);
-		if (rc == 0)
-			rc = sc_bytes_putc(out, ',');
-		if (rc == 0)
-			rc = put_bound(c, &c->max, out);
-		if (rc == 0)
-			rc = sc_bytes_putf(out, ",%llu]", (unsigned long long)c->nulls);
+		sc_jsonw_array(i ? sc_jsonw_newline(w) : w, NULL);
+		sc_jsonw_utf8(w, NULL, c->name);
+		put_bound(w, c, &c->min);
+		put_bound(w, c, &c->max);
+		sc_jsonw_u64(w, NULL, c->nulls);
+		sc_jsonw_end(w);
 	}
-	return rc < 0 ? rc : sc_bytes_putc(out, ']');
+	sc_jsonw_end(w);
 }

@@ -310,7 +310,7 @@ int sc_segment_write_add(struct sc_segment_writer *w, const struct sc_run *run, 
 }
 
 /* Index and seek table into PACKED. */
-static int put_tail(struct sc_segment_writer *w, struct sc_span columns, struct sc_err *err)
+static int put_tail(struct sc_segment_writer *w, struct sc_err *err)
 {
 	struct sc_bytes *out = &w->packed;
 	size_t json, count = w->info.frames * 2 + 1, size = count * SC_SEEK_ENTRY + SC_SEEK_FOOT;
@@ -320,7 +320,7 @@ static int put_tail(struct sc_segment_writer *w, struct sc_span columns, struct 
 	if (sc_bytes_reserve(out, SC_INDEX_HEAD) < 0)
 		return sc_err_nomem(err, TRIED);
 	out->len = SC_INDEX_HEAD;
-	if (sc_segment_index_put(&w->info, columns, w->frames, out) < 0 ||
+	if (sc_segment_index_put(&w->info, w->stats, w->frames, out) < 0 ||
 	    out->len > SC_SEGMENT_INDEX_MAX || sc_bytes_reserve(out, SC_SKIP_HEAD + size) < 0) {
 		if (!out->full && out->len <= SC_SEGMENT_INDEX_MAX)
 			return sc_err_nomem(err, TRIED);
@@ -357,15 +357,8 @@ static int put_tail(struct sc_segment_writer *w, struct sc_span columns, struct 
 
 static int write_tail(struct sc_segment_writer *w, struct sc_err *err)
 {
-	struct sc_bytes columns;
-	int rc = 0;
+	int rc = put_tail(w, err);
 
-	sc_bytes_init(&columns, SC_SEGMENT_INDEX_MAX);
-	if (sc_segment_stats_put(w->stats, &columns) < 0)
-		rc = sc_err_nomem(err, TRIED);
-	if (rc == 0)
-		rc = put_tail(w, sc_span(columns.data, columns.len), err);
-	sc_bytes_done(&columns);
 	if (rc == 0)
 		rc = sc_pwrite_all(w->o.fd, w->packed.data, w->packed.len, (off_t)w->pos, w->o.name,
 				   err);
