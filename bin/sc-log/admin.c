@@ -99,92 +99,69 @@ int run_create(const void *given, char *const *operands, struct sc_err *err)
 	return rc;
 }
 
-struct sources {
-	bool json;
-	size_t count;
-	struct sc_bytes text;
-	size_t schema_count;
-	struct sc_bytes schemas; /* all that there were, for --json */
-};
-
-static int add_schema(void *arg, uint64_t version, uint64_t from, struct sc_span schema)
+static int put_schema(void *w, uint64_t version, uint64_t from, struct sc_span schema)
 {
-	struct sources *s = arg;
-	struct sc_bytes *out = &s->schemas;
-
-	if (!s->json)
-		return 0;
-	if (!schema.len)
-		schema = SC_SPAN("null");
-	return sc_bytes_putf(out, "%s{\"version\":%llu,\"from\":%llu,\"schema\":",
-			     s->schema_count++ ? "," : "", (unsigned long long)version,
-			     (unsigned long long)from) < 0 ||
-			       sc_bytes_put(out, schema.data, schema.len) < 0 ||
-			       sc_bytes_putc(out, '}') < 0
-		       ? SC_E_NOMEM
-		       : 0;
-}
-
-static int add_source(void *arg, struct sc_span name, uint64_t offset)
-{
-	struct sources *s = arg;
-
-	if (s->json) {
-		if ((s->count && sc_bytes_putc(&s->text, ',') < 0) ||
-		    sc_bytes_put_json(&s->text, name) < 0 ||
-		    sc_bytes_putf(&s->text, ":%llu", (unsigned long long)offset) < 0)
-			return SC_E_NOMEM;
-	} else if (sc_bytes_putf(&s->text, "source       %.*s at %llu\n", (int)name.len, name.data,
-				 (unsigned long long)offset) < 0) {
-		return SC_E_NOMEM;
-	}
-	s->count++;
+	sc_jsonw_object(w, NULL);
+	sc_jsonw_u64(w, "version", version);
+	sc_jsonw_u64(w, "from", from);
+	sc_jsonw_raw(w, "schema", schema);
+	sc_jsonw_end(w);
 	return 0;
 }
 
-static void print_json(struct sc_log *log, const struct sc_log_state *s,
-		       const struct sc_log_usage *u, const struct sources *sources)
+static int put_source(void *w, struct sc_span name, uint64_t offset)
+{
+	sc_jsonw_key(w, name);
+	sc_jsonw_u64(w, NULL, offset);
+	return 0;
+}
+
+static int add_source_line(void *out, struct sc_span name, uint64_t offset)
+{
+	return sc_bytes_putf(out, "source       %.*s at %llu\n", (int)name.len, name.data,
+			     (unsigned long long)offset);
+}
+
+static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
+		    struct sc_bytes *out, struct sc_err *err)
 {
 	const struct sc_schema *schema = sc_log_schema(log);
-	struct sc_bytes name;
-	struct sc_span text = schema ? sc_schema_text(schema) : SC_SPAN("null");
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 
-	sc_bytes_init(&name, 8192);
-	sc_bytes_put_json(&name, sc_span_str(sc_log_name(log)));
-	printf("{\"name\":%.*s,\"stream_id\":\"%s\",", (int)name.len, name.data ? name.data : "",
-	       sc_log_stream_id(log));
-	sc_bytes_done(&name);
-	if (s->rows)
-		printf("\"first\":%llu,\"last\":%llu,", (unsigned long long)s->first_offset,
-		       (unsigned long long)s->last_offset);
-	else
-		printf("\"first\":null,\"last\":null,");
-	printf("\"next\":%llu,\"rows\":%llu,\"bytes\":%llu,", (unsigned long long)s->next_offset,
-	       (unsigned long long)s->rows, (unsigned long long)s->bytes);
-	if (s->rows)
-		printf("\"first_us\":%lld,\"last_us\":%lld,", (long long)s->first_us,
-		       (long long)s->last_us);
-	else
-		printf("\"first_us\":null,\"last_us\":null,");
-	printf("\"commits\":%llu,\"journals\":%llu,\"segments\":%llu,\"journal_bytes\":%llu,"
-	       "\"segment_bytes\":%llu,\"sealed_rows\":%llu,\"sealed_bytes\":%llu,"
-	       "\"index_bytes\":%llu,\"readers\":%llu,",
-	       (unsigned long long)s->commit_seq, (unsigned long long)s->journals,
-	       (unsigned long long)s->segments, (unsigned long long)u->journal_bytes,
-	       (unsigned long long)u->segment_bytes, (unsigned long long)s->sealed_rows,
-	       (unsigned long long)s->sealed_bytes, (unsigned long long)u->index_bytes,
-	       (unsigned long long)u->readers);
-	printf("\"message_max\":%llu,\"schema\":%.*s,\"schema_version\":%llu,\"schema_from\":%llu,"
-	       "\"schemas\":[%.*s],\"sources\":{%.*s}}\n",
-	       (unsigned long long)sc_log_message_max(log), (int)text.len, text.data,
-	       (unsigned long long)sc_log_schema_version(log),
-	       (unsigned long long)sc_log_schema_from(log), (int)sources->schemas.len,
-	       sources->schemas.data ? sources->schemas.data : "", (int)sources->text.len,
-	       sources->text.data ? sources->text.data : "");
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "name", sc_log_name(log));
+	sc_jsonw_str(&w, "stream_id", sc_log_stream_id(log));
+	sc_jsonw_u64_or_null(&w, "first", s->rows, s->first_offset);
+	sc_jsonw_u64_or_null(&w, "last", s->rows, s->last_offset);
+	sc_jsonw_u64(&w, "next", s->next_offset);
+	sc_jsonw_u64(&w, "rows", s->rows);
+	sc_jsonw_u64(&w, "bytes", s->bytes);
+	sc_jsonw_i64_or_null(&w, "first_us", s->rows, s->first_us);
+	sc_jsonw_i64_or_null(&w, "last_us", s->rows, s->last_us);
+	sc_jsonw_u64(&w, "commits", s->commit_seq);
+	sc_jsonw_u64(&w, "journals", s->journals);
+	sc_jsonw_u64(&w, "segments", s->segments);
+	sc_jsonw_u64(&w, "journal_bytes", u->journal_bytes);
+	sc_jsonw_u64(&w, "segment_bytes", u->segment_bytes);
+	sc_jsonw_u64(&w, "sealed_rows", s->sealed_rows);
+	sc_jsonw_u64(&w, "sealed_bytes", s->sealed_bytes);
+	sc_jsonw_u64(&w, "index_bytes", u->index_bytes);
+	sc_jsonw_u64(&w, "readers", u->readers);
+	sc_jsonw_u64(&w, "message_max", sc_log_message_max(log));
+	sc_jsonw_raw(&w, "schema", schema ? sc_schema_text(schema) : SC_SPAN("null"));
+	sc_jsonw_u64(&w, "schema_version", sc_log_schema_version(log));
+	sc_jsonw_u64(&w, "schema_from", sc_log_schema_from(log));
+	sc_jsonw_array(&w, "schemas");
+	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
+	sc_jsonw_end(&w);
+	sc_jsonw_object(&w, "sources");
+	if (!w.error)
+		sc_jsonw_check(&w, sc_log_sources(log, put_source, &w, err));
+	return sc_jsonw_finish_line(&w);
 }
 
 static void print_text(struct sc_log *log, const struct sc_log_state *s,
-		       const struct sc_log_usage *u, const struct sources *sources)
+		       const struct sc_log_usage *u)
 {
 	char first[SC_TIME_TEXT], last[SC_TIME_TEXT];
 
@@ -218,37 +195,33 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 			       (unsigned long long)sc_log_schema_version(log),
 			       (unsigned long long)sc_log_schema_from(log));
 	}
-	printf("%.*s", (int)sources->text.len, sources->text.data ? sources->text.data : "");
 }
 
 int run_info(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
-	struct sources sources = { .json = o->common.json };
+	struct sc_bytes text;
 	struct sc_log_usage usage;
 	struct sc_log_state state;
 	struct sc_log *log = NULL;
 	int rc;
 
-	sc_bytes_init(&sources.text, 16u << 20);
-	sc_bytes_init(&sources.schemas, 16u << 20);
+	sc_bytes_init(&text, 64u << 20);
 	rc = sc_log_open(operands[0], SC_LOG_READ, &log, err);
 	if (rc == 0)
 		rc = sc_log_state(log, &state, err);
 	if (rc == 0)
 		rc = sc_log_usage(log, &usage, err);
 	if (rc == 0)
-		rc = sc_log_sources(log, add_source, &sources, err);
-	if (rc == 0)
-		rc = sc_log_schemas(log, add_schema, &sources, err);
+		rc = o->common.json ? put_info(log, &state, &usage, &text, err)
+				    : sc_log_sources(log, add_source_line, &text, err);
 	if (rc == SC_E_NOMEM)
 		sc_err_nomem(err, "cannot say what the log holds");
-	if (rc == 0 && o->common.json)
-		print_json(log, &state, &usage, &sources);
-	else if (rc == 0)
-		print_text(log, &state, &usage, &sources);
-	sc_bytes_done(&sources.text);
-	sc_bytes_done(&sources.schemas);
+	if (rc == 0 && !o->common.json)
+		print_text(log, &state, &usage);
+	if (rc == 0 && text.len)
+		fwrite(text.data, 1, text.len, stdout);
+	sc_bytes_done(&text);
 	sc_log_close(log);
 	return rc;
 }
@@ -288,16 +261,7 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 		       "%llu file%s in the log's folders journal/ and sealed/ belong%s to nothing",
 		       (unsigned long long)p.orphans, p.orphans == 1 ? "" : "s",
 		       p.orphans == 1 ? "s" : "");
-	if (o->common.json)
-		printf("{\"hash\":\"%s\",\"rows\":%llu,\"bytes\":%llu,\"first\":%llu,\"last\":%llu,"
-		       "\"blocks\":%llu,\"orphans\":%llu}\n",
-		       p.hash, (unsigned long long)p.rows, (unsigned long long)p.bytes,
-		       (unsigned long long)p.first, (unsigned long long)p.last,
-		       (unsigned long long)p.blocks, (unsigned long long)p.orphans);
-	else
-		printf("%s %llu-%llu %llu rows %llu bytes\n", p.hash, (unsigned long long)p.first,
-		       (unsigned long long)p.last, (unsigned long long)p.rows,
-		       (unsigned long long)p.bytes);
+	sc_log_proof_write(stdout, &p, o->common.json, true);
 	return 0;
 }
 
@@ -331,11 +295,16 @@ int run_source(const void *given, char *const *operands, struct sc_err *err)
 	 * a source that was never named has given nothing yet: 0, so that "--after 0" starts at
 	 * the first row
 	 */
-	if (rc >= 0 && o->common.json)
-		printf("{\"source_offset\":%llu,\"known\":%s}\n", (unsigned long long)offset,
-		       rc == 1 ? "true" : "false");
-	else if (rc >= 0)
+	if (rc >= 0 && o->common.json) {
+		struct sc_jsonw w = sc_jsonw_file(stdout);
+
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_u64(&w, "source_offset", offset);
+		sc_jsonw_bool(&w, "known", rc == 1);
+		sc_jsonw_finish_line(&w);
+	} else if (rc >= 0) {
 		printf("%llu\n", (unsigned long long)offset);
+	}
 	sc_log_close(log);
 	return rc < 0 ? rc : 0;
 }

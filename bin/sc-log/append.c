@@ -141,7 +141,7 @@ static int open_log(const char *path, const struct sc_intake_options *in, struct
 			say_waiting(NULL, err);
 		said = true;
 		if (poll(&stop, 1, SPACE_RETRY_MS) > 0)
-			return stop_signal() ? 128 + stop_signal() : rc;
+			return sc_stop_signal() ? 128 + sc_stop_signal() : rc;
 	}
 }
 
@@ -170,7 +170,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	int rc = check(o, err);
 
 	if (rc == 0)
-		rc = in.stop_fd = stop_begin(err);
+		rc = in.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc >= 0)
 		rc = open_log(operands[0], &in, &log, err);
 	if (rc == 0 && o->skip_bad)

@@ -50,9 +50,9 @@ int schema_fault(const char *file, int rc, struct sc_err *err)
 
 struct changes {
 	bool json;
-	size_t count;
 	int rc;
 	struct sc_bytes text;
+	struct sc_jsonw list; /* writes to TEXT */
 };
 
 static void add_change(void *arg, const struct sc_schema_change *change)
@@ -73,18 +73,17 @@ static void add_change(void *arg, const struct sc_schema_change *change)
 	int rc = 0;
 
 	if (c->json) {
-		rc = sc_bytes_putf(&c->text, "%s{\"change\":\"%s\"", c->count ? "," : "",
-				   words[change->act]);
-		if (rc == 0 && column)
-			rc = sc_bytes_puts(&c->text, ",\"column\":");
-		if (rc == 0 && column)
-			rc = sc_bytes_put_json(&c->text, column->name);
-		if (rc == 0 && column)
-			rc = sc_bytes_putf(&c->text, ",\"type\":\"%s\",\"nullable\":%s",
-					   sc_column_word(column->type),
-					   column->nullable ? "true" : "false");
-		if (rc == 0)
-			rc = sc_bytes_putc(&c->text, '}');
+		struct sc_jsonw *w = &c->list;
+
+		sc_jsonw_object(w, NULL);
+		sc_jsonw_str(w, "change", words[change->act]);
+		if (column) {
+			sc_jsonw_span(w, "column", column->name);
+			sc_jsonw_str(w, "type", sc_column_word(column->type));
+			sc_jsonw_bool(w, "nullable", column->nullable);
+		}
+		sc_jsonw_end(w);
+		rc = w->error;
 	} else if (column) {
 		rc = sc_bytes_putf(&c->text, "column %s ", verbs[change->act]);
 		if (rc == 0)
@@ -95,7 +94,6 @@ static void add_change(void *arg, const struct sc_schema_change *change)
 	} else {
 		rc = sc_bytes_puts(&c->text, "columns in another order\n");
 	}
-	c->count++;
 	c->rc = c->rc < 0 ? c->rc : rc;
 }
 
@@ -106,13 +104,20 @@ static void report(const struct changes *c, const struct sc_log_migrated *done,
 	bool dry = o->dry_run;
 
 	if (c->json) {
-		printf("{\"version\":%llu,\"from\":%llu,\"changed\":%s,\"dry_run\":%s,\"changes\":"
-		       "[%.*s]",
-		       version, from, done->changes || done->limit_raised ? "true" : "false",
-		       dry ? "true" : "false", (int)c->text.len, c->text.data ? c->text.data : "");
+		struct sc_jsonw w = sc_jsonw_file(stdout);
+
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_u64(&w, "version", version);
+		sc_jsonw_u64(&w, "from", from);
+		sc_jsonw_bool(&w, "changed", done->changes || done->limit_raised);
+		sc_jsonw_bool(&w, "dry_run", dry);
+		sc_jsonw_array(&w, "changes");
+		if (c->text.len)
+			sc_jsonw_raw(&w, NULL, sc_bytes_span(&c->text));
+		sc_jsonw_end(&w);
 		if (limit)
-			printf(",\"message_max\":%llu", limit);
-		printf("}\n");
+			sc_jsonw_u64(&w, "message_max", limit);
+		sc_jsonw_finish_line(&w);
 		return;
 	}
 	if (limit)
@@ -144,6 +149,7 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 				  "--max-message SIZE or --schema FILE is missing");
 	sc_bytes_init(&schema, SCHEMA_MAX);
 	sc_bytes_init(&changes.text, REPORT_MAX);
+	changes.list = sc_jsonw_bytes(&changes.text);
 	rc = o->schema ? read_schema(o->schema, &schema, err) : 0;
 	if (rc == 0)
 		rc = sc_log_open(operands[0], o->dry_run ? SC_LOG_READ : SC_LOG_APPEND, &log, err);

@@ -34,20 +34,24 @@ static void report_forced_exit(void)
 {
 	struct pollfd out = { .fd = STDERR_FILENO, .events = POLLOUT };
 	uint64_t first = progress.handled + 1;
-	bool json = sc_wants_json();
-	char line[256], *at;
+	char text[128], line[256], *at;
+	struct sc_jsonw w = sc_jsonw_fixed(line, sizeof(line));
 
 	if (progress.read < first || poll(&out, 1, 0) != 1)
 		return;
-	at = stpcpy(line,
-		    json ? "{\"program\":\"sc-log\",\"level\":\"error\",\"text\":\"" : "sc-log: ");
-	at = stpcpy(at,
+	at = stpcpy(text,
 		    "stopped by a signal: input was read and may not be stored, starting at line ");
-	at += sc_u64_digits(at, first);
-	if (json) {
-		at = stpcpy(at, "\",\"unstored_first\":");
-		at += sc_u64_digits(at, first);
-		*at++ = '}';
+	at[sc_u64_digits(at, first)] = 0;
+	if (sc_wants_json()) {
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_str(&w, "program", "sc-log");
+		sc_jsonw_str(&w, "level", "error");
+		sc_jsonw_str(&w, "text", text);
+		sc_jsonw_u64(&w, "unstored_first", first);
+		sc_jsonw_end(&w);
+		at = line + w.fixed.len;
+	} else {
+		at = stpcpy(stpcpy(line, "sc-log: "), text);
 	}
 	*at++ = '\n';
 	if (write(out.fd, line, (size_t)(at - line)) < 0)
@@ -63,17 +67,19 @@ void report_begin(struct sc_intake_options *in)
 	in->warn = print_warning;
 	in->refused = print_refusal;
 	in->progress = &progress;
-	stop_on_forced_exit(report_forced_exit);
+	sc_stop_on_forced_exit(report_forced_exit);
 }
 
 static void report_counts(const struct sc_intake_result *r, const char *bad_name)
 {
 	char fields[200];
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 
-	snprintf(fields, sizeof(fields),
-		 "\"rows\":%" PRIu64 ",\"commits\":%" PRIu64 ",\"skipped\":%" PRIu64
-		 ",\"set_aside\":%" PRIu64 ",\"last\":%" PRIu64,
-		 r->rows, r->commits, r->skipped, r->set_aside, r->last);
+	sc_jsonw_u64(&w, "rows", r->rows);
+	sc_jsonw_u64(&w, "commits", r->commits);
+	sc_jsonw_u64(&w, "skipped", r->skipped);
+	sc_jsonw_u64(&w, "set_aside", r->set_aside);
+	sc_jsonw_u64(&w, "last", r->last);
 	if (r->skipped || !r->set_aside)
 		sc_say_fields(r->skipped ? SC_NOTICE : SC_INFO, fields,
 			      "%" PRIu64 " rows in %" PRIu64 " commits, %" PRIu64
@@ -118,7 +124,7 @@ int report_end(const struct sc_intake_options *in, const struct sc_intake_result
 	       struct sc_err *err)
 {
 	bool unstored = progress.read > progress.handled;
-	int signum = result->stopped ? stop_signal() : 0;
+	int signum = result->stopped ? sc_stop_signal() : 0;
 
 	report_counts(result, in->bad_name);
 	if (rc == 0 && (unstored || (result->output_closed && has_unread_input(in->in_fd)))) {

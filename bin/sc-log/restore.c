@@ -59,46 +59,40 @@ static int keep_one(const char *text, struct sc_restore_options *options, struct
 	return sc_err_next(err, "give an age as 7d, a size as 10G, or both, each with its option");
 }
 
-static bool stopped(void *arg)
-{
-	(void)arg;
-	return stop_signal() != 0;
-}
-
 static bool on_progress(void *arg, uint64_t done, uint64_t total)
 {
 	sc_progress_show(arg, done, total);
-	return !stop_signal();
+	return !sc_stop_signal();
 }
 
 static void print_json(const struct sc_restore_report *r)
 {
-	struct sc_bytes b;
-	char last[SC_TIME_TEXT], since[SC_TIME_TEXT];
+	struct sc_jsonw w = sc_jsonw_file(stdout);
 
-	sc_bytes_init(&b, 64u << 10);
-	sc_time_text(r->last_us, last);
-	sc_time_text(r->since_us, since);
-	sc_bytes_puts(&b, "{\"archive\":");
-	sc_bytes_put_json(&b, sc_span_str(r->url));
-	sc_bytes_putf(&b, ",\"stream_id\":\"%s\",\"epoch\":%llu,\"resumed\":%s", r->stream_id,
-		      (ull)r->epoch, r->resumed ? "true" : "false");
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "archive", r->url);
+	sc_jsonw_str(&w, "stream_id", r->stream_id);
+	sc_jsonw_u64(&w, "epoch", r->epoch);
+	sc_jsonw_bool(&w, "resumed", r->resumed);
 	if (r->host[0]) {
-		sc_bytes_puts(&b, ",\"taken_from\":{\"host\":");
-		sc_bytes_put_json(&b, sc_span_str(r->host));
-		sc_bytes_putf(&b, ",\"since\":\"%s\"}", since);
+		sc_jsonw_object(&w, "taken_from");
+		sc_jsonw_str(&w, "host", r->host);
+		sc_jsonw_time(&w, "since", r->since_us);
+		sc_jsonw_end(&w);
 	}
-	sc_bytes_putf(&b, ",\"rows\":%llu,\"segments\":%llu,\"segment_bytes\":%llu,\"left\":%llu",
-		      (ull)r->rows, (ull)r->segments, (ull)r->segment_bytes, (ull)r->left);
-	sc_bytes_putf(&b, ",\"shipped_rows\":%llu", (ull)r->shipped);
+	sc_jsonw_u64(&w, "rows", r->rows);
+	sc_jsonw_u64(&w, "segments", r->segments);
+	sc_jsonw_u64(&w, "segment_bytes", r->segment_bytes);
+	sc_jsonw_u64(&w, "left", r->left);
+	sc_jsonw_u64(&w, "shipped_rows", r->shipped);
+	sc_jsonw_u64_or_null(&w, "first", r->rows, r->first);
+	sc_jsonw_u64_or_null(&w, "last", r->rows, r->last);
 	if (r->rows)
-		sc_bytes_putf(&b, ",\"first\":%llu,\"last\":%llu,\"last_appended\":\"%s\"",
-			      (ull)r->first, (ull)r->last, last);
+		sc_jsonw_time(&w, "last_appended", r->last_us);
 	else
-		sc_bytes_puts(&b, ",\"first\":null,\"last\":null,\"last_appended\":null");
-	sc_bytes_putf(&b, ",\"next\":%llu}\n", (ull)r->next);
-	fwrite(b.data, 1, b.len, stdout);
-	sc_bytes_done(&b);
+		sc_jsonw_null(&w, "last_appended");
+	sc_jsonw_u64(&w, "next", r->next);
+	sc_jsonw_finish_line(&w);
 }
 
 static void print_words(const struct sc_restore_report *r)
@@ -122,7 +116,7 @@ static void print_words(const struct sc_restore_report *r)
 int run_restore(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct restore_opts *o = given;
-	struct sc_store_settings settings = { .stop = stopped, .warn = print_warning };
+	struct sc_store_settings settings = { .stop = sc_stop_requested, .warn = print_warning };
 	struct sc_restore_options options = {
 		.jump = o->jump,
 		.partial = o->partial,
@@ -144,7 +138,7 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < o->keep_local.count; i++)
 		rc = keep_one(o->keep_local.items[i], &options, err);
 	if (rc == 0)
-		rc = stop_begin(err);
+		rc = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc < 0)
 		return rc;
 	sc_progress_init(&progress, STDERR_FILENO, !o->common.quiet && !o->common.json);
@@ -153,7 +147,7 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	rc = sc_log_restore(operands[0], o->archive, &options, &report, err);
 	sc_progress_clear(&progress);
 	if (rc < 0)
-		return rc == SC_E_TIMEOUT && stop_signal() ? 128 + stop_signal() : rc;
+		return rc == SC_E_TIMEOUT && sc_stop_signal() ? 128 + sc_stop_signal() : rc;
 	if (o->common.json)
 		print_json(&report);
 	else if (!o->common.quiet)

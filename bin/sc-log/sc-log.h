@@ -10,7 +10,9 @@
 #ifndef SC_LOG_PROGRAM_H
 #define SC_LOG_PROGRAM_H
 
+#include "base/jsonw.h"
 #include "cli/program.h"
+#include "cli/stop.h"
 #include "log/intake/intake.h"
 #include "log/log.h"
 #include "log/range.h"
@@ -64,14 +66,7 @@ int read_schema(const char *file, struct sc_bytes *out, struct sc_err *err);
 /* RC; an error that is about the schema names FILE. */
 int schema_fault(const char *file, int rc, struct sc_err *err);
 
-/*
- * TERM and INT make stop_fd readable; a second one, or two seconds that were not enough, ends the
- * process.
- */
-int stop_begin(struct sc_err *err);   /* the descriptor */
-int stop_signal(void);                /* the signal that came, or 0 */
-/* REPORT runs in the signal handler before such an exit, so it must be async-signal-safe. */
-void stop_on_forced_exit(void (*report)(void));
+#define STOP_GRACE_MS 1700 /* less than the two seconds that are promised */
 
 /* report.c */
 void print_warning(const struct sc_err *warning);

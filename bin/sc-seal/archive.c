@@ -35,19 +35,12 @@ static bool on_progress(void *arg, uint64_t done, uint64_t total)
 
 	sc_progress_show(r->progress, done, total);
 	ship_between(r);
-	return !stop_signal();
+	return !sc_stop_signal();
 }
 
 static void warn(const struct sc_err *err)
 {
 	sc_say_err(SC_WARNING, err);
-}
-
-/* A request that hangs must not hold up the end. */
-static bool stopped(void *arg)
-{
-	(void)arg;
-	return stop_signal() != 0;
 }
 
 /* What a dry run would have sealed, it would upload; and that would be there when it is looked for
@@ -74,7 +67,8 @@ static int foresee(struct round *r, struct sc_err *err)
 
 int archive_open(struct round *r, struct sc_err *err)
 {
-	static const struct sc_store_settings settings = { .stop = stopped, .warn = warn };
+	static const struct sc_store_settings settings = { .stop = sc_stop_requested,
+							   .warn = warn };
 	struct target *t = r->target;
 	int rc;
 
@@ -119,7 +113,7 @@ static int sync_segments(struct round *r, struct sc_err *err)
 		rc = sc_archive_push(t->archive, &options, err);
 	if (rc == 0 && r->o->dry_run)
 		rc = foresee(r, err);
-	if (rc < 0 || stop_signal())
+	if (rc < 0 || sc_stop_signal())
 		return rc;
 	if (accept) {
 		rc = sc_archive_report_losses(t->archive, true, &options, err);
@@ -146,13 +140,13 @@ int archive_run(struct round *r, struct sc_err *err)
 	if (r->target->archive)
 		rc = sync_segments(r, err);
 	/* Trouble with an old segment must not leave the newest rows without a copy. */
-	if (o->ship_given && r->target->archive && !stop_signal()) {
+	if (o->ship_given && r->target->archive && !sc_stop_signal()) {
 		int shipped = ship_run(r, true, &now);
 
 		r->shipped = shipped == 0;
 		rc = keep_first(rc, shipped, err, &now);
 	}
-	return rc == SC_E_TIMEOUT && stop_signal() ? 0 : rc;
+	return rc == SC_E_TIMEOUT && sc_stop_signal() ? 0 : rc;
 }
 
 static void on_ship(void *arg, const struct sc_archive_step *step)
@@ -178,7 +172,7 @@ static bool on_ship_progress(void *arg, uint64_t done, uint64_t total)
 	(void)arg;
 	(void)done;
 	(void)total;
-	return !stop_signal();
+	return !sc_stop_signal();
 }
 
 int ship_run(struct round *r, bool now, struct sc_err *err)
@@ -203,11 +197,11 @@ void ship_between(struct round *r)
 	struct sc_err err;
 	char line[1200];
 
-	if (!r->o->watch || r->o->dry_run || stop_signal())
+	if (!r->o->watch || r->o->dry_run || sc_stop_signal())
 		return;
 	r->unsealed = false;
 	sc_err_clear(&err);
-	if (ship_run(r, now, &err) == 0 || stop_signal())
+	if (ship_run(r, now, &err) == 0 || sc_stop_signal())
 		return;
 	sc_err_line(&err, line, sizeof(line));
 	sc_say(SC_WARNING, "%s; tried again", line); /* said once a minute at most */

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "sc-seal.h"
 
+#define STOP_GRACE_MS 2000
 #define INTO(member) offsetof(struct opts, member)
 
 static const struct sc_opt options[] = {
@@ -217,7 +218,7 @@ static int once(struct work *w, struct sc_err *err)
 {
 	int status = 0;
 
-	for (size_t i = 0; i < w->count && !stop_signal(); i++) {
+	for (size_t i = 0; i < w->count && !sc_stop_signal(); i++) {
 		int rc = one(w, &w->targets[i], false, err);
 
 		target_close(&w->targets[i]);
@@ -228,7 +229,7 @@ static int once(struct work *w, struct sc_err *err)
 			status = status ? status : sc_code_status(rc);
 		}
 	}
-	return stop_signal() ? 128 + stop_signal() : status;
+	return sc_stop_signal() ? 128 + sc_stop_signal() : status;
 }
 
 static void say_failed(const struct sc_err *err)
@@ -247,8 +248,8 @@ static bool wait_round(struct work *w)
 	bool asked = false;
 
 	if (!w->o->ship_given)
-		return stop_wait(w->o->interval_ms);
-	while (!asked && !stop_signal() && (left_ms = (end_us - sc_mono_us()) / 1000) > 0) {
+		return sc_stop_wait(w->o->interval_ms);
+	while (!asked && !sc_stop_signal() && (left_ms = (end_us - sc_mono_us()) / 1000) > 0) {
 		wait_ms = left_ms;
 		for (size_t i = 0; i < w->count; i++) {
 			struct target *t = &w->targets[i];
@@ -260,7 +261,7 @@ static bool wait_round(struct work *w)
 			if (t->archive && due_ms < wait_ms)
 				wait_ms = due_ms;
 		}
-		asked = stop_wait(wait_ms > 0 ? wait_ms : 1);
+		asked = sc_stop_wait(wait_ms > 0 ? wait_ms : 1);
 	}
 	return asked;
 }
@@ -278,8 +279,8 @@ static int watch(struct work *w, struct sc_err *err)
 			return rc;
 	}
 	sc_say(SC_INFO, "watching %zu log%s", w->count, w->count == 1 ? "" : "s");
-	while (!stop_signal()) {
-		for (size_t i = 0; i < w->count && !stop_signal(); i++) {
+	while (!sc_stop_signal()) {
+		for (size_t i = 0; i < w->count && !sc_stop_signal(); i++) {
 			int rc = one(w, &w->targets[i], force, err);
 
 			if (rc == 0)
@@ -349,6 +350,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		w.count++;
 	if (rc == 0)
 		rc = check_twice(operands, w.count, err);
+	if (rc == 0)
+		rc = sc_stop_begin(STOP_GRACE_MS,
+				   SC_STOP_RESTART | (o->watch ? SC_STOP_HUP_WAKES : 0), err);
 	if (rc < 0)
 		return rc;
 	w.targets = sc_calloc(w.count, sizeof(*w.targets));
@@ -357,7 +361,6 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	for (size_t i = 0; i < w.count; i++)
 		w.targets[i].path = operands[i];
 	sc_raise_descriptors();
-	stop_begin(o->watch);
 	sc_progress_init(&w.progress, STDERR_FILENO,
 			 !o->common.quiet && !o->common.json && !o->watch);
 	rc = o->watch ? watch(&w, err) : once(&w, err);

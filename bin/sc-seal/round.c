@@ -54,7 +54,7 @@ static bool on_progress(void *arg, uint64_t done, uint64_t total)
 	/* before the first journal goes, what is in it must be there: else the archive has a hole
 	 * until its segment is */
 	ship_between(r);
-	return !stop_signal();
+	return !sc_stop_signal();
 }
 
 static int list_add(struct held *l, const struct sc_sealed *segment, struct sc_err *err)
@@ -163,7 +163,7 @@ static int retain(struct round *r, const struct sc_seal_options *options, struct
 	for (size_t i = 0; i < go && !r->o->drop_unarchived; i++)
 		if (archive_lacks(r, &l.items[i]))
 			go = i;
-	if (go && !r->o->dry_run && !stop_signal())
+	if (go && !r->o->dry_run && !sc_stop_signal())
 		rc = sc_seal_remove(r->target->seal, l.items[go - 1].next, options, err);
 	else if (!r->o->dry_run)
 		go = 0;
@@ -224,12 +224,12 @@ int round_run(struct round *r, struct sc_err *err)
 	rc = keep_first(rc, sc_seal_compact(seal, &options, &now), err, &now);
 	sc_progress_begin(r->progress, "seal");
 	r->unsealed = true;
-	if (!stop_signal())
+	if (!sc_stop_signal())
 		rc = keep_first(rc, sc_seal_run(seal, &options, &now), err, &now);
 	r->unsealed = false;
 	sc_progress_clear(r->progress);
 	rc = keep_first(rc, find_due(r, &now), err, &now);
-	if (!stop_signal())
+	if (!sc_stop_signal())
 		rc = keep_first(rc, archive_run(r, &now), err, &now);
 	sc_progress_clear(r->progress);
 	rc = keep_first(rc, retain(r, &options, &now), err, &now);

@@ -13,8 +13,10 @@
 
 #include <sys/types.h>
 
+#include "base/jsonw.h"
 #include "cli/program.h"
 #include "cli/progress.h"
+#include "cli/stop.h"
 #include "log/archive/archive.h"
 #include "log/seal/seal.h"
 
@@ -133,11 +135,5 @@ void report_say(const struct round *r, const struct done *d);
 void report_late(const struct round *r);
 /* What became of the log at large, as a message. */
 void report_summary(const struct round *r, bool ok);
-
-/* TERM and INT end the work at the next step, or after two seconds; HUP asks for a round at
- * once. */
-void stop_begin(bool watch);
-int stop_signal(void);            /* the signal that came, or 0 */
-bool stop_wait(int64_t ms);       /* until then, or a signal: true when a round was asked for */
 
 #endif

@@ -94,3 +94,12 @@ int sc_range_check_earliest(struct sc_log *log, struct sc_err *err)
 	sc_err_field_u64(err, "last_good", state.floor - 1);
 	return SC_E_DATA;
 }
+
+int sc_range_check(const struct sc_range *range, const char *tried, struct sc_err *err)
+{
+	if (range->to_given && range->to < range->from)
+		return sc_err_set(err, SC_E_USAGE, tried, "--to is before --from");
+	if (range->since_given && range->until_given && range->until_us < range->since_us)
+		return sc_err_set(err, SC_E_USAGE, tried, "--until is before --since");
+	return 0;
+}

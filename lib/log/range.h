@@ -31,6 +31,8 @@ struct sc_range {
 	{ .name = "until", .kind = SC_OPT_TIME, .arg = "TIME", .into = offsetof(opts, member.until_us), \
 	  .seen = offsetof(opts, member.until_given), .help = "end before the first row appended at or after TIME" }
 
+/* SC_E_USAGE if it ends before it begins. */
+int sc_range_check(const struct sc_range *range, const char *tried, struct sc_err *err);
 /*
  * The first offset and the one behind the last, as the log is now: "until the end" means the end
  * as it was at the start. With FOLLOW an end that was not given is UINT64_MAX.

@@ -11,6 +11,7 @@
 #include <xxhash.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "log/log_internal.h"
 
 #define CHUNK (1u << 20)
@@ -470,4 +471,26 @@ int sc_log_verify(const char *path, uint64_t from, uint64_t to, struct sc_log_pr
 	}
 	XXH3_freeState(all);
 	return rc;
+}
+
+void sc_log_proof_write(FILE *out, const struct sc_log_proof *p, bool json, bool orphans)
+{
+	struct sc_jsonw w = sc_jsonw_file(out);
+
+	if (!json) {
+		fprintf(out, "%s %llu-%llu %llu rows %llu bytes\n", p->hash,
+			(unsigned long long)p->first, (unsigned long long)p->last,
+			(unsigned long long)p->rows, (unsigned long long)p->bytes);
+		return;
+	}
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "hash", p->hash);
+	sc_jsonw_u64(&w, "rows", p->rows);
+	sc_jsonw_u64(&w, "bytes", p->bytes);
+	sc_jsonw_u64(&w, "first", p->first);
+	sc_jsonw_u64(&w, "last", p->last);
+	sc_jsonw_u64(&w, "blocks", p->blocks);
+	if (orphans)
+		sc_jsonw_u64(&w, "orphans", p->orphans);
+	sc_jsonw_finish_line(&w);
 }

@@ -1,0 +1,176 @@
+/* replay.c: the rows of a history to a descriptor. */
+#include "log/history/replay.h"
+
+#include <errno.h>
+#include <poll.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "log/history/gaps.h"
+
+#define BUFFER (256u << 10)
+#define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))
+#define DIRECT (32u << 10) /* runs from this size on are written as they are */
+
+struct printer {
+	const struct sc_replay *o;
+	struct sc_bytes out;
+	struct sc_gaps gaps;
+	uint64_t left; /* rows still to print */
+	bool done;
+	int64_t row_us, mono_us; /* when the first row was appended, and printed */
+};
+
+static int flush(struct printer *p, struct sc_err *err)
+{
+	int rc = sc_write_all(p->o->out_fd, p->out.data, p->out.len, "standard output", err);
+
+	sc_bytes_clear(&p->out);
+	return rc;
+}
+
+/* One line in the form that was asked for. */
+static int print_line(struct printer *p, struct sc_span line, const struct sc_line *parsed,
+		      int64_t time_us, struct sc_err *err)
+{
+	struct sc_span text = p->o->payload || p->o->times ? parsed->msg : line;
+
+	if (sc_bytes_reserve(&p->out, line.len + 64) < 0)
+		return sc_err_nomem(err, "cannot print");
+	if (p->o->times)
+		sc_bytes_putf(&p->out, "[%llu,%lld,", (unsigned long long)parsed->offset,
+			      (long long)time_us);
+	sc_bytes_put(&p->out, text.data, text.len);
+	if (p->o->times)
+		sc_bytes_putc(&p->out, ']');
+	sc_bytes_putc(&p->out, '\n');
+	if (--p->left == 0)
+		p->done = true;
+	return p->out.len >= BUFFER ? flush(p, err) : 0;
+}
+
+/* Line by line: with a filter, another form, a count, or a run that holds more than is wanted. */
+static int print_lines(struct printer *p, const struct sc_run *run, struct sc_err *err)
+{
+	const char *at = run->lines.data, *end = at + run->lines.len;
+	int rc = 0;
+
+	while (rc == 0 && at < end && !p->done) {
+		const char *lf = memchr(at, '\n', (size_t)(end - at));
+		struct sc_span line = sc_span(at, (size_t)((lf ? lf : end) - at));
+		struct sc_line parsed;
+
+		at += line.len + 1;
+		if (!sc_line_parse(line, true, &parsed))
+			return sc_err_set(err, SC_E_DATA, "cannot read the log",
+					  "a line is not [offset,msg]");
+		if (parsed.offset >= p->o->end) {
+			p->done = true;
+			break;
+		}
+		rc = sc_gaps_row(&p->gaps, parsed.offset, err);
+		if (rc == 0)
+			rc = p->o->filter ? p->o->filter(p->o->arg, &parsed, err) : 1;
+		if (rc == 1)
+			rc = print_line(p, line, &parsed, run->appended_us, err);
+	}
+	return rc;
+}
+
+/* Writes what is buffered or, if nothing is, waits for a commit, a stop or the reader's exit. */
+static int idle(struct printer *p, int64_t wait_us, struct sc_err *err)
+{
+	struct timespec wait = { wait_us / 1000000, wait_us % 1000000 * 1000 };
+	struct pollfd fds[3] = {
+		{ .fd = p->o->out_fd },
+		{ .fd = p->o->stop_fd, .events = POLLIN },
+		{ .fd = p->o->follow ? sc_follow_fd(p->o->follow) : -1, .events = POLLIN },
+	};
+
+	if (p->out.len)
+		return flush(p, err);
+	if (ppoll(fds, 3, &wait, NULL) < 0 && errno != EINTR)
+		return sc_err_sys(err, SC_E_IO, errno, "cannot wait for the log");
+	if (fds[0].revents & (POLLERR | POLLHUP | POLLNVAL))
+		return sc_err_sys(err, SC_E_IO, EPIPE, "cannot write to standard output");
+	if (p->o->follow)
+		sc_follow_clear(p->o->follow);
+	return 0;
+}
+
+/* Waits until the rows appended at ROW_US are due. */
+static int pace(struct printer *p, int64_t row_us, struct sc_err *err)
+{
+	int64_t due, left;
+	double span;
+	int rc = 0;
+
+	if (!p->mono_us) {
+		p->row_us = row_us;
+		p->mono_us = sc_mono_us();
+	}
+	span = (double)(row_us - p->row_us) / p->o->speed;
+	due = p->mono_us + (int64_t)(span < 9e15 ? span : 9e15); /* centuries, without overflow */
+	while (rc == 0 && !p->o->stop(p->o->arg) && (left = due - sc_mono_us()) > 0)
+		rc = idle(p, left, err);
+	return rc;
+}
+
+static int print_run(struct printer *p, const struct sc_run *run, struct sc_err *err)
+{
+	int rc;
+
+	if (run->first >= p->o->end ||
+	    (p->o->range->until_given && run->appended_us >= p->o->range->until_us)) {
+		p->done = true;
+		return 0;
+	}
+	if (p->o->speed > 0) {
+		rc = pace(p, run->appended_us, err);
+		if (rc < 0 || p->o->stop(p->o->arg))
+			return rc;
+	}
+	if (p->o->filter || p->o->payload || p->o->times || run->last >= p->o->end ||
+	    run->rows > p->left || !sc_gaps_pass_run(&p->gaps, run))
+		return print_lines(p, run, err);
+	if (run->lines.len < DIRECT) {
+		if (sc_bytes_put(&p->out, run->lines.data, run->lines.len) < 0)
+			return sc_err_nomem(err, "cannot print");
+		rc = p->out.len >= BUFFER ? flush(p, err) : 0;
+	} else {
+		rc = flush(p, err);
+		if (rc == 0)
+			rc = sc_write_all(p->o->out_fd, run->lines.data, run->lines.len,
+					  "standard output", err);
+	}
+	p->left -= run->rows;
+	if (p->left == 0 || run->last + 1 >= p->o->end)
+		p->done = true;
+	return rc;
+}
+
+int sc_replay_run(struct sc_history *history, const struct sc_replay *o, struct sc_err *err)
+{
+	struct printer p = { .o = o, .left = o->count ? o->count : UINT64_MAX };
+	struct sc_run run;
+	int rc = 0, flushed;
+
+	p.gaps = (struct sc_gaps){ .warn = o->warn, .refuse = o->contiguous };
+	p.gaps.next = o->from == o->range->from ? o->from : 0;
+	sc_bytes_init(&p.out, BUFFER_MAX);
+	while (rc == 0 && !p.done && !o->stop(o->arg) && sc_history_offset(history) < o->end) {
+		rc = sc_history_next(history, 0, &run, err);
+		if (rc == 1)
+			rc = print_run(&p, &run, err);
+		else if (rc == 0 && o->follow)
+			rc = idle(&p, sc_follow_poll_ms(o->follow) * INT64_C(1000), err);
+		else
+			break;
+	}
+	if (rc == 0 && o->range->to_given && !o->range->until_given && p.left && !o->stop(o->arg))
+		rc = sc_gaps_row(&p.gaps, o->end, err); /* the range may end in a gap */
+	sc_gaps_finish(&p.gaps);
+	flushed = flush(&p, rc == 0 ? err : NULL); /* these rows are correct whatever follows */
+	sc_bytes_done(&p.out);
+	return rc < 0 ? rc : flushed;
+}
