@@ -1,11 +1,11 @@
 /* restore.c: a log made anew from its archive. */
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "cli/progress.h"
 #include "log/archive/restore.h"
+#include "log/seal/seal.h"
 #include "sc-log.h"
 
 #define INTO(member) offsetof(struct restore_opts, member)
@@ -37,27 +37,6 @@ const struct sc_opt restore_options[] = {
 	  .help = "leave out at least so many offsets, which the lost machine may have given" },
 	{ .name = NULL },
 };
-
-static int keep_one(const char *text, struct sc_restore_options *options, struct sc_err *err)
-{
-	int64_t ms;
-	uint64_t bytes;
-
-	if (*text && text[strspn(text, "0123456789.")]) {
-		if (sc_parse_duration(text, &ms, NULL) == 0 && ms > 0 && ms <= INT64_MAX / 1000 &&
-		    !options->keep_age_us) {
-			options->keep_age_us = ms * 1000;
-			return 0;
-		}
-		if (sc_parse_duration(text, &ms, NULL) < 0 &&
-		    sc_parse_size(text, &bytes, NULL) == 0 && bytes && !options->keep_bytes) {
-			options->keep_bytes = bytes;
-			return 0;
-		}
-	}
-	sc_err_set(err, SC_E_USAGE, "cannot use --keep-local", "'%s' is no age and no size", text);
-	return sc_err_next(err, "give an age as 7d, a size as 10G, or both, each with its option");
-}
 
 static bool on_progress(void *arg, uint64_t done, uint64_t total)
 {
@@ -125,7 +104,8 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	};
 	struct sc_restore_report report;
 	struct sc_progress progress;
-	int rc = 0;
+	struct sc_keep keep = { .bytes = 0 };
+	int rc;
 
 	if (!o->archive || !sc_store_is_url(o->archive)) {
 		if (o->archive)
@@ -135,8 +115,9 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 		return sc_err_next(err, "give the URL that sc-seal --archive has: file:///FOLDER "
 					"or s3://BUCKET/PREFIX");
 	}
-	for (size_t i = 0; rc == 0 && i < o->keep_local.count; i++)
-		rc = keep_one(o->keep_local.items[i], &options, err);
+	rc = sc_keep_parse(&o->keep_local, "--keep-local", &keep, err);
+	options.keep_age_us = keep.age_us;
+	options.keep_bytes = keep.bytes;
 	if (rc == 0)
 		rc = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc < 0)

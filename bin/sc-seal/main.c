@@ -8,10 +8,20 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "cli/program.h"
+#include "cli/stop.h"
 #include "sc-seal.h"
 
 #define STOP_GRACE_MS 2000
 #define INTO(member) offsetof(struct opts, member)
+
+struct opts {
+	struct sc_common common;
+	struct sc_round_options round;
+	bool force;
+	int64_t keep_rows, interval_ms;
+	struct sc_opt_list keep_local, keep_archive;
+};
 
 static const struct sc_opt options[] = {
 	SC_OPT_GROUP("What is sealed"),
@@ -22,7 +32,7 @@ static const struct sc_opt options[] = {
 	{ .name = "target",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
-	  .into = INTO(target),
+	  .into = INTO(round.target),
 	  .standard = "8M",
 	  .min = 4096,
 	  .max = 1 << 30,
@@ -31,19 +41,19 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .special = "none",
-	  .into = INTO(age_ms),
+	  .into = INTO(round.age_ms),
 	  .standard = "5m",
 	  .min = 1,
 	  .max = 0,
 	  .help = "seal less than that once the oldest row is this old" },
 	{ .name = "compact",
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(compact),
+	  .into = INTO(round.compact),
 	  .help = "put small segments together also where little is won" },
 	{ .name = "level",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
-	  .into = INTO(level),
+	  .into = INTO(round.level),
 	  .standard = "3",
 	  .min = 1,
 	  .max = 19,
@@ -63,14 +73,14 @@ static const struct sc_opt options[] = {
 	  .help = "remove sealed segments beyond those with the newest N sealed rows" },
 	{ .name = "drop-unarchived",
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(drop_unarchived),
+	  .into = INTO(round.drop_unarchived),
 	  .help = "apply these limits even to rows that the log's archive does not have" },
 	SC_OPT_GROUP("The archive"),
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URL",
-	  .into = INTO(archive),
+	  .into = INTO(round.archive),
 	  .help = "put every segment into URL/NAME, file:// or s3://, before it may go from here" },
 	{ .name = "keep-archive",
 	  .kind = SC_OPT_LIST,
@@ -81,36 +91,36 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .bare = "2s",
-	  .into = INTO(ship_ms),
-	  .seen = INTO(ship_given),
+	  .into = INTO(round.ship_ms),
+	  .seen = INTO(round.ship_given),
 	  .min = 50,
 	  .max = 86400000,
 	  .help = "put rows that are not sealed yet there too: with --watch, so often" },
 	{ .name = "check-archive",
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(check_archive),
+	  .into = INTO(round.check_archive),
 	  .help = "check now that every archived segment exists, not only once a day" },
 	{ .name = "accept-loss",
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(accept_loss),
+	  .into = INTO(round.accept_loss),
 	  .help = "stop reporting the rows that are now missing from the archive" },
 	{ .name = "take-over",
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(take_over),
+	  .into = INTO(round.take_over),
 	  .help = "this log writes the archive from now on, whoever did; its rows are compared "
 		  "before" },
 	{ .name = "jump",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
-	  .into = INTO(jump),
-	  .seen = INTO(jump_given),
+	  .into = INTO(round.jump),
+	  .seen = INTO(round.jump_given),
 	  .standard = "1048576",
 	  .help = "with --take-over, leave out at least so many offsets, which the other copy may "
 		  "have given; 0: none" },
 	SC_OPT_GROUP("How it runs"),
 	{ .name = "watch",
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(watch),
+	  .into = INTO(round.watch),
 	  .help = "go on, round after round, until told to end; HUP seals all at once" },
 	{ .name = "interval",
 	  .kind = SC_OPT_DURATION,
@@ -123,93 +133,50 @@ static const struct sc_opt options[] = {
 	{ .name = "dry-run",
 	  .letter = 'd',
 	  .kind = SC_OPT_FLAG,
-	  .into = INTO(dry_run),
+	  .into = INTO(round.dry_run),
 	  .help = "print what would be done, and change nothing" },
 	{ .name = NULL },
 };
 
 struct work {
 	const struct opts *o;
-	struct keep keep, keep_archive;
+	struct sc_round_options round; /* with the parsed limits */
 	struct sc_progress progress;
-	struct target *targets;
+	struct sc_round_target *targets;
 	size_t count;
 	bool unheard; /* nobody reads our reports any more, or they cannot be written */
 };
 
-/* Another log came into the folder, or this one got other settings: it is opened again. */
-static void forget_replaced(struct target *t)
+static void warn(const struct sc_err *err)
 {
-	char path[PATH_MAX];
-	struct stat now;
-
-	snprintf(path, sizeof(path), "%s/log.json", t->path);
-	if (stat(path, &now) < 0)
-		now = (struct stat){ .st_ino = 0 };
-	if (t->log && (now.st_dev != t->device || now.st_ino != t->inode))
-		target_close(t);
-	t->device = now.st_dev;
-	t->inode = now.st_ino;
+	sc_say_err(SC_WARNING, err);
 }
 
-int target_open(struct target *t, bool dry, struct sc_err *err)
+static struct sc_round new_round(struct work *w, struct sc_round_target *t)
 {
-	int rc = 0;
-
-	if (t->reopen)
-		target_close(t);
-	forget_replaced(t);
-	if (!t->log)
-		rc = sc_log_open(t->path, dry ? SC_LOG_READ : SC_LOG_APPEND, &t->log, err);
-	if (rc == 0 && !t->seal)
-		rc = sc_seal_open(t->log, dry, &t->seal, err);
-	if (rc < 0)
-		target_close(t);
-	return rc;
-}
-
-void target_close(struct target *t)
-{
-	sc_archive_close(t->archive);
-	sc_seal_close(t->seal);
-	t->archive = NULL;
-	sc_log_close(t->log);
-	t->seal = NULL;
-	t->log = NULL;
-	t->leftovers = 0;
-	t->reopen = false;
+	return (struct sc_round){
+		.o = &w->round, .hooks = &report_hooks, .arg = &w->progress, .target = t
+	};
 }
 
 /* One log, once. */
-static int one(struct work *w, struct target *t, bool force, struct sc_err *err)
+static int one(struct work *w, struct sc_round_target *t, bool force, struct sc_err *err)
 {
-	int64_t begun_us = sc_mono_us();
-	struct round r = { .o = w->o,
-			   .target = t,
-			   .keep = &w->keep,
-			   .keep_archive = &w->keep_archive,
-			   .progress = &w->progress,
-			   .force = force || w->o->force,
-			   .now_us = sc_wall_us() };
+	struct sc_round r = new_round(w, t);
 	struct sc_err printing;
-	int rc = target_open(t, w->o->dry_run, err), printed;
+	int rc, printed;
 
-	if (rc == 0)
-		rc = round_run(&r, err);
-	sc_progress_clear(&w->progress);
-	r.ms = (sc_mono_us() - begun_us) / 1000;
+	r.force = force || w->o->force;
+	rc = sc_round_run(&r, err);
 	report_summary(&r, rc == 0);
-	printed = report_print(&r, rc < 0 ? err : NULL, &printing);
+	printed = report_print(&r, w->o->common.json, rc < 0 ? err : NULL, &printing);
 	if (rc == 0 && printed < 0) {
 		if (err)
 			*err = printing;
 		rc = printed;
 		w->unheard = true;
 	}
-	t->reopen = rc < 0 && !r.loss_only;
-	if (t->reopen && !r.shipped)
-		target_close(t);
-	round_done(&r);
+	sc_round_done(&r);
 	return rc;
 }
 
@@ -221,7 +188,7 @@ static int once(struct work *w, struct sc_err *err)
 	for (size_t i = 0; i < w->count && !sc_stop_signal(); i++) {
 		int rc = one(w, &w->targets[i], false, err);
 
-		target_close(&w->targets[i]);
+		sc_round_target_close(&w->targets[i]);
 		if (rc < 0 && (w->count == 1 || w->unheard))
 			return rc;
 		if (rc < 0) {
@@ -247,17 +214,17 @@ static bool wait_round(struct work *w)
 	int64_t end_us = sc_mono_us() + w->o->interval_ms * 1000, left_ms, wait_ms;
 	bool asked = false;
 
-	if (!w->o->ship_given)
+	if (!w->o->round.ship_given)
 		return sc_stop_wait(w->o->interval_ms);
 	while (!asked && !sc_stop_signal() && (left_ms = (end_us - sc_mono_us()) / 1000) > 0) {
 		wait_ms = left_ms;
 		for (size_t i = 0; i < w->count; i++) {
-			struct target *t = &w->targets[i];
-			struct round r = { .o = w->o, .target = t, .progress = &w->progress };
+			struct sc_round_target *t = &w->targets[i];
+			struct sc_round r = new_round(w, t);
 			int64_t due_ms;
 
-			ship_between(&r);
-			due_ms = w->o->ship_ms - (sc_mono_us() - t->shipped_us) / 1000;
+			sc_round_ship(&r);
+			due_ms = w->o->round.ship_ms - (sc_mono_us() - t->shipped_us) / 1000;
 			if (t->archive && due_ms < wait_ms)
 				wait_ms = due_ms;
 		}
@@ -273,7 +240,7 @@ static int watch(struct work *w, struct sc_err *err)
 	bool force = false;
 
 	for (size_t i = 0; i < w->count; i++) {
-		int rc = target_open(&w->targets[i], false, err);
+		int rc = sc_round_target_open(&w->targets[i], false, err);
 
 		if (rc < 0)
 			return rc;
@@ -296,25 +263,25 @@ static int watch(struct work *w, struct sc_err *err)
 
 static int check(const struct opts *o, struct sc_err *err)
 {
-	if (o->watch && o->dry_run)
+	if (o->round.watch && o->round.dry_run)
 		return sc_err_set(err, SC_E_USAGE, "cannot watch",
 				  "--watch and --dry-run exclude each other");
-	if ((o->ship_given || o->take_over) && !o->archive)
+	if ((o->round.ship_given || o->round.take_over) && !o->round.archive)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
-				  o->ship_given ? "ship" : "take-over");
-	if ((o->accept_loss || o->check_archive) && !o->archive)
+				  o->round.ship_given ? "ship" : "take-over");
+	if ((o->round.accept_loss || o->round.check_archive) && !o->round.archive)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
-				  o->accept_loss ? "accept-loss" : "check-archive");
-	if (o->drop_unarchived && !o->keep_local.count && !o->keep_rows)
+				  o->round.accept_loss ? "accept-loss" : "check-archive");
+	if (o->round.drop_unarchived && !o->keep_local.count && !o->keep_rows)
 		return sc_err_set(err, SC_E_USAGE, "cannot seal",
 				  "--drop-unarchived needs --keep-local or --keep-rows");
-	if (o->jump_given && !o->take_over)
+	if (o->round.jump_given && !o->round.take_over)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--jump needs --take-over");
-	if (o->keep_archive.count && !o->archive)
+	if (o->keep_archive.count && !o->round.archive)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive",
 				  "--keep-archive needs --archive");
-	if (o->archive && !sc_store_is_url(o->archive)) {
-		sc_err_set(err, SC_E_USAGE, "cannot archive", "'%s' is no URL", o->archive);
+	if (o->round.archive && !sc_store_is_url(o->round.archive)) {
+		sc_err_set(err, SC_E_USAGE, "cannot archive", "'%s' is no URL", o->round.archive);
 		return sc_err_next(err, "give file:///FOLDER or s3://BUCKET/PREFIX");
 	}
 	return 0;
@@ -341,18 +308,22 @@ static int check_twice(char *const *paths, size_t count, struct sc_err *err)
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
-	struct work w = { .o = o };
+	struct work w = { .o = o, .round = o->round };
 	int rc = check(o, err);
 
+	w.round.store = (struct sc_store_settings){ .stop = sc_stop_requested, .warn = warn };
+	w.round.keep.rows = (uint64_t)o->keep_rows;
 	if (rc == 0)
-		rc = keep_parse(o, &w.keep, &w.keep_archive, err);
+		rc = sc_keep_parse(&o->keep_local, "--keep-local", &w.round.keep, err);
+	if (rc == 0)
+		rc = sc_keep_parse(&o->keep_archive, "--keep-archive", &w.round.keep_archive, err);
 	while (operands[w.count])
 		w.count++;
 	if (rc == 0)
 		rc = check_twice(operands, w.count, err);
 	if (rc == 0)
 		rc = sc_stop_begin(STOP_GRACE_MS,
-				   SC_STOP_RESTART | (o->watch ? SC_STOP_HUP_WAKES : 0), err);
+				   SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0), err);
 	if (rc < 0)
 		return rc;
 	w.targets = sc_calloc(w.count, sizeof(*w.targets));
@@ -362,10 +333,10 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		w.targets[i].path = operands[i];
 	sc_raise_descriptors();
 	sc_progress_init(&w.progress, STDERR_FILENO,
-			 !o->common.quiet && !o->common.json && !o->watch);
-	rc = o->watch ? watch(&w, err) : once(&w, err);
+			 !o->common.quiet && !o->common.json && !o->round.watch);
+	rc = o->round.watch ? watch(&w, err) : once(&w, err);
 	for (size_t i = 0; i < w.count; i++)
-		target_close(&w.targets[i]);
+		sc_round_target_close(&w.targets[i]);
 	free(w.targets);
 	return rc;
 }

@@ -3,10 +3,10 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/jsonw.h"
 #include "cli/say.h"
 #include "sc-seal.h"
 
-#define REPORT_MAX (256u << 20)
 #define WORDS_MAX 400
 
 typedef unsigned long long ull;
@@ -16,7 +16,7 @@ static const char *plural(uint64_t n)
 	return n == 1 ? "" : "s";
 }
 
-static void seizure_words(const struct round *r, char text[WORDS_MAX])
+static void seizure_words(const struct sc_round *r, char text[WORDS_MAX])
 {
 	const struct sc_archive_seizure *s = &r->target->seizure;
 	const char *tense = r->o->dry_run ? "would take" : "took";
@@ -35,7 +35,7 @@ static void seizure_words(const struct round *r, char text[WORDS_MAX])
 		snprintf(text, WORDS_MAX, "%s the archive, which nobody has", tense);
 }
 
-static void words(const struct round *r, const struct done *d, char text[WORDS_MAX])
+static void words(const struct sc_round *r, const struct sc_round_step *d, char text[WORDS_MAX])
 {
 	const struct sc_sealed *s = &d->segment;
 	const char *would = r->o->dry_run ? "would " : "";
@@ -62,19 +62,19 @@ static void words(const struct round *r, const struct done *d, char text[WORDS_M
 			 (ull)s->rows, d->foreseen ? "about " : "", (ull)s->file_bytes, d->why,
 			 d->unarchived ? ", which is not archived" : "");
 		break;
-	case ACT_UPLOADED:
+	case SC_ROUND_UPLOADED:
 		snprintf(text, WORDS_MAX, "%s%s segment %llu-%llu to the archive", would,
 			 r->o->dry_run ? "upload" : "uploaded", (ull)s->first, (ull)s->last);
 		break;
-	case ACT_FOUND:
+	case SC_ROUND_FOUND:
 		snprintf(text, WORDS_MAX, "%s%s segment %llu-%llu, which the archive has", would,
 			 r->o->dry_run ? "verify" : "verified", (ull)s->first, (ull)s->last);
 		break;
-	case ACT_EXPIRED:
+	case SC_ROUND_EXPIRED:
 		snprintf(text, WORDS_MAX, "%s%s segment %llu-%llu from the archive", would,
 			 r->o->dry_run ? "remove" : "removed", (ull)s->first, (ull)s->last);
 		break;
-	case ACT_SHIPPED:
+	case SC_ROUND_SHIPPED:
 		if (r->o->dry_run)
 			snprintf(text, WORDS_MAX, "would ship rows %llu to %llu to the archive",
 				 (ull)s->first, (ull)s->last);
@@ -83,7 +83,7 @@ static void words(const struct round *r, const struct done *d, char text[WORDS_M
 				 "shipped rows %llu to %llu to the archive (%llu bytes)",
 				 (ull)s->first, (ull)s->last, (ull)s->file_bytes);
 		break;
-	case ACT_LOST:
+	case SC_ROUND_LOST:
 		snprintf(text, WORDS_MAX,
 			 "rows %llu to %llu are not in the archive any more, nor in the log%s",
 			 (ull)s->first, (ull)s->last,
@@ -91,43 +91,44 @@ static void words(const struct round *r, const struct done *d, char text[WORDS_M
 			 : r->o->dry_run    ? "; would accept the loss"
 					    : "; accepting the loss");
 		break;
-	case ACT_SKIPPED:
+	case SC_ROUND_SKIPPED:
 		snprintf(text, WORDS_MAX,
 			 "rows %llu to %llu are neither in the log nor in the archive, which "
 			 "continues after this gap",
 			 (ull)s->first, (ull)s->last);
 		break;
-	case ACT_TAKEN_OVER:
+	case SC_ROUND_TAKEN_OVER:
 		seizure_words(r, text);
 		break;
 	}
 }
 
-void report_say(const struct round *r, const struct done *d)
+static void report_say(const struct sc_round *r, const struct sc_round_step *d)
 {
 	/* what changes the next offset is no routine */
-	enum sc_level level = d->act == ACT_TAKEN_OVER ? SC_NOTICE : SC_INFO;
+	enum sc_level level = d->act == SC_ROUND_TAKEN_OVER ? SC_NOTICE : SC_INFO;
 	char text[WORDS_MAX];
 
-	if (d->act == ACT_LOST && (!r->o->accept_loss || r->target->loss_accepted))
+	if (d->act == SC_ROUND_LOST && (!r->o->accept_loss || r->target->loss_accepted))
 		return; /* it is the round's error */
-	if (d->act == ACT_LOST || d->act == ACT_SKIPPED)
+	if (d->act == SC_ROUND_LOST || d->act == SC_ROUND_SKIPPED)
 		level = SC_WARNING;
 	if (r->o->dry_run || !sc_says(level))
 		return;
 	words(r, d, text);
-	sc_progress_clear(r->progress);
+	sc_progress_clear(r->arg);
 	sc_say(level, "log '%s': %s", r->target->path, text);
 }
 
-void report_late(const struct round *r)
+/* What is in the archive and counts for nothing, with -v. */
+static void report_late(const struct sc_round *r)
 {
 	struct sc_archive_state state;
 
 	sc_archive_state(r->target->archive, &state);
 	if (!state.late || r->o->dry_run || !sc_says(SC_INFO))
 		return;
-	sc_progress_clear(r->progress);
+	sc_progress_clear(r->arg);
 	sc_say(SC_INFO,
 	       "log '%s': passed over %llu segment%s in the archive: put there by a machine after "
 	       "it "
@@ -135,8 +136,43 @@ void report_late(const struct round *r)
 	       r->target->path, (ull)state.late, plural(state.late));
 }
 
+static void show_phase(const struct sc_round *r, const char *name)
+{
+	if (name)
+		sc_progress_begin(r->arg, name);
+	else
+		sc_progress_clear(r->arg);
+}
+
+static void show_progress(const struct sc_round *r, uint64_t done, uint64_t total)
+{
+	sc_progress_show(r->arg, done, total);
+}
+
+static void report_later_error(const struct sc_err *err)
+{
+	sc_say_err(SC_INFO, err);
+}
+
+static void report_ship_failed(const struct sc_err *err)
+{
+	char line[1200];
+
+	sc_err_line(err, line, sizeof(line));
+	sc_say(SC_WARNING, "%s; tried again", line); /* said once a minute at most */
+}
+
+const struct sc_round_hooks report_hooks = {
+	.phase = show_phase,
+	.progress = show_progress,
+	.step = report_say,
+	.archive_opened = report_late,
+	.later_error = report_later_error,
+	.ship_failed = report_ship_failed,
+};
+
 /* One warning for each run of segments that --drop-unarchived removed. */
-static void warn_unarchived(const struct round *r)
+static void warn_unarchived(const struct sc_round *r)
 {
 	for (size_t i = 0; i < r->count; i++) {
 		uint64_t first = r->done[i].segment.first;
@@ -152,7 +188,7 @@ static void warn_unarchived(const struct round *r)
 	}
 }
 
-void report_summary(const struct round *r, bool ok)
+void report_summary(const struct sc_round *r, bool ok)
 {
 	if (!r->o->dry_run)
 		warn_unarchived(r);
@@ -166,90 +202,72 @@ void report_summary(const struct round *r, bool ok)
 		       r->target->path, (long long)r->ms, (long long)r->report.held_us);
 }
 
-static void put_segment(struct sc_bytes *b, const struct sc_sealed *s, bool estimated)
+/* Opens an object with the offsets FIRST and LAST. */
+static void begin_range(struct sc_jsonw *w, const char *key, uint64_t first, uint64_t last)
 {
-	sc_bytes_putf(b,
-		      "{\"first\":%llu,\"last\":%llu,\"rows\":%llu,\"bytes\":%llu,\"file_bytes\":",
-		      (ull)s->first, (ull)s->last, (ull)s->rows, (ull)s->bytes);
-	if (estimated)
-		sc_bytes_puts(b, "null");
-	else
-		sc_bytes_putf(b, "%llu", (ull)s->file_bytes);
-	sc_bytes_putf(b, ",\"first_us\":%lld,\"last_us\":%lld", (long long)s->first_us,
-		      (long long)s->last_us);
+	sc_jsonw_object(w, key);
+	sc_jsonw_u64(w, "first", first);
+	sc_jsonw_u64(w, "last", last);
 }
 
-/* Of a segment in the archive, what its name says. */
-static void put_archived(const struct round *r, int act, const char *name, struct sc_bytes *b)
+static void put_segment(const struct sc_round *r, const struct sc_round_step *d, struct sc_jsonw *w)
 {
-	bool first = true;
+	const struct sc_sealed *s = &d->segment;
+	bool estimated = d->foreseen || (r->o->dry_run && d->act != SC_SEAL_REMOVED);
 
-	sc_bytes_putf(b, ",\"%s\":[", name);
-	for (size_t i = 0; i < r->count; i++) {
-		const struct sc_sealed *s = &r->done[i].segment;
-
-		if (r->done[i].act != act)
-			continue;
-		sc_bytes_putf(b, "%s{\"first\":%llu,\"last\":%llu}", first ? "" : ",",
-			      (ull)s->first, (ull)s->last);
-		first = false;
-	}
-	sc_bytes_putc(b, ']');
+	sc_jsonw_u64(w, "rows", s->rows);
+	sc_jsonw_u64(w, "bytes", s->bytes);
+	sc_jsonw_u64_or_null(w, "file_bytes", !estimated, s->file_bytes);
+	sc_jsonw_i64(w, "first_us", s->first_us);
+	sc_jsonw_i64(w, "last_us", s->last_us);
+	if (d->act != SC_SEAL_REMOVED)
+		sc_jsonw_u64(w, d->act == SC_SEAL_SEALED ? "journals" : "segments", d->from);
+	if (d->unarchived)
+		sc_jsonw_bool(w, "unarchived", true);
+	if (d->why)
+		sc_jsonw_str(w, "why", d->why);
 }
 
-static void put_acts(const struct round *r, int act, const char *name, const char *from,
-		     struct sc_bytes *b)
+static void put_acts(const struct sc_round *r, int act, const char *name, struct sc_jsonw *w)
 {
-	bool first = true;
-
-	sc_bytes_putf(b, ",\"%s\":[", name);
+	sc_jsonw_array(w, name);
 	for (size_t i = 0; i < r->count; i++) {
-		const struct done *d = &r->done[i];
+		const struct sc_round_step *d = &r->done[i];
 
 		if (d->act != act)
 			continue;
-		if (!first)
-			sc_bytes_putc(b, ',');
-		first = false;
-		put_segment(b, &d->segment,
-			    d->foreseen || (r->o->dry_run && act != SC_SEAL_REMOVED));
-		if (from)
-			sc_bytes_putf(b, ",\"%s\":%llu", from, (ull)d->from);
-		if (d->unarchived)
-			sc_bytes_puts(b, ",\"unarchived\":true");
-		if (d->why)
-			sc_bytes_putf(b, ",\"why\":\"%s\"", d->why);
-		sc_bytes_putc(b, '}');
+		begin_range(w, NULL, d->segment.first, d->segment.last);
+		if (act <= SC_SEAL_REMOVED) /* of an archived one only the offsets are known */
+			put_segment(r, d, w);
+		sc_jsonw_end(w);
 	}
-	sc_bytes_putc(b, ']');
+	sc_jsonw_end(w);
 }
 
 /* Segments that stay, as they are in the end, and the rows that are in none. */
-static void put_kept(const struct round *r, struct sc_bytes *b)
+static void put_kept(const struct sc_round *r, struct sc_jsonw *w)
 {
 	uint64_t rows = 0, bytes = 0, file_bytes = 0;
-	bool limited = r->keep->age_us || r->keep->bytes || r->keep->rows;
+	bool limited = r->o->keep.age_us || r->o->keep.bytes || r->o->keep.rows;
 
 	for (size_t i = 0; i < r->held_count; i++) {
 		rows += r->held[i].rows;
 		bytes += r->held[i].bytes;
 		file_bytes += r->held[i].file_bytes;
 	}
-	sc_bytes_putf(b, ",\"kept\":{\"segments\":%zu,\"rows\":%llu,\"bytes\":%llu,\"file_bytes\":",
-		      r->held_count, (ull)rows, (ull)bytes);
-	if (r->held_foreseen)
-		sc_bytes_puts(b, "null,");
-	else
-		sc_bytes_putf(b, "%llu,", (ull)file_bytes);
-	if (r->held_count)
-		sc_bytes_putf(b, "\"first\":%llu,\"last\":%llu,", (ull)r->held[0].first,
-			      (ull)r->held[r->held_count - 1].last);
-	else
-		sc_bytes_puts(b, "\"first\":null,\"last\":null,");
-	sc_bytes_putf(b, "\"why\":\"%s\"}", limited ? "within the limits" : "no limit");
+	sc_jsonw_object(w, "kept");
+	sc_jsonw_u64(w, "segments", r->held_count);
+	sc_jsonw_u64(w, "rows", rows);
+	sc_jsonw_u64(w, "bytes", bytes);
+	sc_jsonw_u64_or_null(w, "file_bytes", !r->held_foreseen, file_bytes);
+	sc_jsonw_u64_or_null(w, "first", r->held_count, r->held_count ? r->held[0].first : 0);
+	sc_jsonw_u64_or_null(w, "last", r->held_count,
+			     r->held_count ? r->held[r->held_count - 1].last : 0);
+	sc_jsonw_str(w, "why", limited ? "within the limits" : "no limit");
+	sc_jsonw_end(w);
 }
 
-static void put_unsealed(const struct round *r, struct sc_bytes *b)
+static void put_unsealed(const struct sc_round *r, struct sc_jsonw *w)
 {
 	uint64_t from = r->state.sealed_next, next = r->state.next_offset;
 
@@ -258,127 +276,131 @@ static void put_unsealed(const struct round *r, struct sc_bytes *b)
 			from = r->done[i].segment.next; /* also where it only would be */
 	if (from < r->state.first_offset)
 		from = r->state.first_offset;
-	if (from >= next)
-		sc_bytes_puts(b, ",\"unsealed\":null");
-	else
-		sc_bytes_putf(b, ",\"unsealed\":{\"first\":%llu,\"last\":%llu,\"why\":\"%s\"}",
-			      (ull)from, (ull)r->state.last_offset,
-			      r->force ? "appended meanwhile"
-				       : "neither as large nor as old as asked for");
+	if (from >= next) {
+		sc_jsonw_null(w, "unsealed");
+		return;
+	}
+	begin_range(w, "unsealed", from, r->state.last_offset);
+	sc_jsonw_str(w, "why",
+		     r->force ? "appended meanwhile" : "neither as large nor as old as asked for");
+	sc_jsonw_end(w);
 }
 
 /* Since it was told last: objects of rows that were in no segment. */
-static void put_shipped(const struct round *r, struct sc_bytes *b)
+static void put_shipped(const struct sc_round *r, struct sc_jsonw *w)
 {
-	struct ships *s = &r->target->ships;
+	struct sc_round_ships *s = &r->target->ships;
 
-	if (s->objects)
-		sc_bytes_putf(b,
-			      ",\"shipped\":{\"objects\":%llu,\"first\":%llu,\"last\":%llu,"
-			      "\"bytes\":%llu}",
-			      (ull)s->objects, (ull)s->first, (ull)s->last, (ull)s->bytes);
-	else
-		sc_bytes_puts(b, ",\"shipped\":null");
-	*s = (struct ships){ .objects = 0 };
+	if (!s->objects) {
+		sc_jsonw_null(w, "shipped");
+		return;
+	}
+	sc_jsonw_object(w, "shipped");
+	sc_jsonw_u64(w, "objects", s->objects);
+	sc_jsonw_u64(w, "first", s->first);
+	sc_jsonw_u64(w, "last", s->last);
+	sc_jsonw_u64(w, "bytes", s->bytes);
+	sc_jsonw_end(w);
+	*s = (struct sc_round_ships){ .objects = 0 };
 }
 
-static void put_seizure(const struct round *r, struct sc_bytes *b)
+static void put_seizure(const struct sc_round *r, struct sc_jsonw *w)
 {
 	const struct sc_archive_seizure *s = &r->target->seizure;
-	char since[SC_TIME_TEXT];
 	bool taken_over = false;
 
 	for (size_t i = 0; i < r->count; i++)
-		taken_over |= r->done[i].act == ACT_TAKEN_OVER;
+		taken_over |= r->done[i].act == SC_ROUND_TAKEN_OVER;
 	if (!taken_over) {
-		sc_bytes_puts(b, ",\"taken_over\":null");
+		sc_jsonw_null(w, "taken_over");
 		return;
 	}
-	sc_bytes_putf(b, ",\"taken_over\":{\"epoch\":%llu,\"from\":", (ull)s->epoch);
+	sc_jsonw_object(w, "taken_over");
+	sc_jsonw_u64(w, "epoch", s->epoch);
 	if (s->host[0]) {
-		sc_time_text(s->since_us, since);
-		sc_bytes_puts(b, "{\"host\":");
-		sc_bytes_put_json(b, sc_span_str(s->host));
-		sc_bytes_putf(b, ",\"since\":\"%s\"}", since);
+		sc_jsonw_object(w, "from");
+		sc_jsonw_str(w, "host", s->host);
+		sc_jsonw_time(w, "since", s->since_us);
+		sc_jsonw_end(w);
 	} else {
-		sc_bytes_puts(b, "null");
+		sc_jsonw_null(w, "from");
 	}
-	if (s->next > s->first)
-		sc_bytes_putf(b, ",\"left_out\":{\"first\":%llu,\"last\":%llu},\"next\":%llu}",
-			      (ull)s->first, (ull)s->next - 1, (ull)s->next);
-	else
-		sc_bytes_puts(b, ",\"left_out\":null,\"next\":null}");
+	if (s->next > s->first) {
+		begin_range(w, "left_out", s->first, s->next - 1);
+		sc_jsonw_end(w);
+	} else {
+		sc_jsonw_null(w, "left_out");
+	}
+	sc_jsonw_u64_or_null(w, "next", s->next > s->first, s->next);
+	sc_jsonw_end(w);
 }
 
-static void put_archive(const struct round *r, struct sc_bytes *b)
+static void put_archive(const struct sc_round *r, struct sc_jsonw *w)
 {
 	struct sc_archive_state state = { .late = 0 };
 
 	if (r->target->archive)
 		sc_archive_state(r->target->archive, &state);
-	put_seizure(r, b);
-	put_archived(r, ACT_UPLOADED, "uploaded", b);
-	put_archived(r, ACT_FOUND, "verified", b);
-	put_archived(r, ACT_EXPIRED, "expired", b);
-	put_archived(r, ACT_LOST, "lost", b);
-	put_archived(r, ACT_SKIPPED, "gaps", b);
-	put_shipped(r, b);
-	sc_bytes_putf(b, ",\"late\":%llu", (ull)state.late);
+	put_seizure(r, w);
+	put_acts(r, SC_ROUND_UPLOADED, "uploaded", w);
+	put_acts(r, SC_ROUND_FOUND, "verified", w);
+	put_acts(r, SC_ROUND_EXPIRED, "expired", w);
+	put_acts(r, SC_ROUND_LOST, "lost", w);
+	put_acts(r, SC_ROUND_SKIPPED, "gaps", w);
+	put_shipped(r, w);
+	sc_jsonw_u64(w, "late", state.late);
 }
 
-static void put_json(const struct round *r, const struct sc_err *err, struct sc_bytes *b)
+static void put_json(const struct sc_round *r, const struct sc_err *err, struct sc_jsonw *w)
 {
 	char text[SC_ERR_JSON];
 
-	sc_bytes_puts(b, "{\"log\":");
-	sc_bytes_put_json(b, sc_span_str(r->target->path));
-	sc_bytes_putf(b, ",\"ok\":%s,\"dry_run\":%s", err ? "false" : "true",
-		      r->o->dry_run ? "true" : "false");
+	sc_jsonw_object(w, NULL);
+	sc_jsonw_str(w, "log", r->target->path);
+	sc_jsonw_bool(w, "ok", !err);
+	sc_jsonw_bool(w, "dry_run", r->o->dry_run);
 	if (r->target->log)
-		sc_bytes_putf(b, ",\"stream_id\":\"%s\"", sc_log_stream_id(r->target->log));
-	put_acts(r, SC_SEAL_SEALED, "sealed", "journals", b);
-	put_acts(r, SC_SEAL_COMPACTED, "compacted", "segments", b);
-	put_acts(r, SC_SEAL_REMOVED, "removed", NULL, b);
+		sc_jsonw_str(w, "stream_id", sc_log_stream_id(r->target->log));
+	put_acts(r, SC_SEAL_SEALED, "sealed", w);
+	put_acts(r, SC_SEAL_COMPACTED, "compacted", w);
+	put_acts(r, SC_SEAL_REMOVED, "removed", w);
 	if (r->o->archive || r->target->archive)
-		put_archive(r, b);
+		put_archive(r, w);
 	if (r->target->log) {
-		put_kept(r, b);
-		put_unsealed(r, b);
+		put_kept(r, w);
+		put_unsealed(r, w);
 	}
-	sc_bytes_putf(b, ",\"leftovers\":%llu,\"held_us\":%lld,\"ms\":%lld", (ull)r->leftovers,
-		      (long long)r->report.held_us, (long long)r->ms);
+	sc_jsonw_u64(w, "leftovers", r->leftovers);
+	sc_jsonw_i64(w, "held_us", r->report.held_us);
+	sc_jsonw_i64(w, "ms", r->ms);
 	if (err) {
 		sc_err_json(err, text, sizeof(text));
-		sc_bytes_putf(b, ",\"error\":%s", text);
+		sc_jsonw_raw(w, "error", sc_span_str(text));
 	}
-	sc_bytes_puts(b, "}\n");
+	sc_jsonw_finish_line(w);
 }
 
 /* A round that changed nothing is not told. */
-static bool is_told(const struct round *r, const struct sc_err *err)
+static bool is_told(const struct sc_round *r, const struct sc_err *err)
 {
 	return !r->o->watch || r->count || r->leftovers || r->target->ships.objects || err;
 }
 
-int report_print(const struct round *r, const struct sc_err *err, struct sc_err *ret_err)
+int report_print(const struct sc_round *r, bool json, const struct sc_err *err,
+		 struct sc_err *ret_err)
 {
+	struct sc_jsonw w = sc_jsonw_file(stdout);
 	char text[WORDS_MAX];
-	struct sc_bytes b;
-	int rc = 0;
 
-	sc_bytes_init(&b, REPORT_MAX);
-	if (r->o->common.json && is_told(r, err)) {
-		put_json(r, err, &b);
-		/* a report that was cut would be no JSON */
-		if (b.len == 0 || b.data[b.len - 1] != '\n')
-			rc = sc_err_nomem(ret_err, "cannot write the report");
-	}
-	for (size_t i = 0; !r->o->common.json && r->o->dry_run && i < r->count; i++) {
+	if (json ? !is_told(r, err) : !r->o->dry_run || !r->count)
+		return 0;
+	if (json)
+		put_json(r, err, &w);
+	for (size_t i = 0; !json && i < r->count; i++) {
 		words(r, &r->done[i], text);
-		sc_bytes_putf(&b, "%s: %s\n", r->target->path, text);
+		printf("%s: %s\n", r->target->path, text);
 	}
-	if (rc == 0 && b.len && (fwrite(b.data, 1, b.len, stdout) != b.len || fflush(stdout) != 0))
-		rc = sc_err_sys(ret_err, SC_E_IO, errno, "cannot write the report");
-	sc_bytes_done(&b);
-	return rc;
+	if (fflush(stdout) != 0 || ferror(stdout))
+		return sc_err_sys(ret_err, SC_E_IO, errno, "cannot write the report");
+	return 0;
 }

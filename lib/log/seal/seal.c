@@ -309,21 +309,3 @@ int sc_seal_remove(struct sc_seal *seal, uint64_t before, const struct sc_seal_o
 	free(items);
 	return rc;
 }
-
-size_t sc_keep_drop(const struct sc_keep *keep, const struct sc_sealed *segments, size_t count,
-		    int64_t now_us)
-{
-	uint64_t bytes = 0;
-	size_t kept = 0;
-
-	while (kept < count) {
-		const struct sc_sealed *s = &segments[count - 1 - kept];
-
-		bytes += s->file_bytes;
-		if ((keep->age_us && s->last_us < now_us - keep->age_us) ||
-		    (keep->bytes && bytes > keep->bytes) || (keep->count && kept == keep->count))
-			break;
-		kept++;
-	}
-	return count - kept;
-}

@@ -15,8 +15,9 @@
 #ifndef SC_LOG_SEAL_SEAL_H
 #define SC_LOG_SEAL_SEAL_H
 
-#include "log/log.h"
+#include "cli/opt.h"
 #include "log/format/segment.h"
+#include "log/log.h"
 
 #define SC_SEAL_TARGET (8u << 20) /* lines of a segment, about */
 
@@ -84,9 +85,15 @@ struct sc_keep {
 	int64_t age_us;           /* segments whose last row is older go */
 	uint64_t bytes;           /* of files, of the newest ones */
 	uint64_t count;           /* of segments */
+	uint64_t rows;            /* the newest segments that hold this many stay; not for an archive */
 };
+/* Adds the values of the option FLAG, such as 7d and 10G, to KEEP. SC_E_USAGE */
+int sc_keep_parse(const struct sc_opt_list *list, const char *flag, struct sc_keep *keep, struct sc_err *err);
 /* How many of COUNT segments, in order, go from the front. */
 size_t sc_keep_drop(const struct sc_keep *keep, const struct sc_sealed *segments, size_t count,
 		int64_t now_us);
+/* The limit that removes the one at index AT: "age", "size" or "rows". */
+const char *sc_keep_why(const struct sc_keep *keep, const struct sc_sealed *items, size_t count, size_t at,
+			int64_t now_us);
 
 #endif

@@ -1,0 +1,83 @@
+/* keep.c: retention limits, and the segments that exceed them. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/parse.h"
+#include "log/seal/seal.h"
+
+static int refuse(struct sc_err *err, const char *text, const char *reason)
+{
+	sc_err_set(err, SC_E_USAGE, "cannot use", "'%s' %s", text, reason);
+	return sc_err_next(err, "give an age as 7d, a size as 10G, or both, each with its option");
+}
+
+static int keep_one(const char *text, struct sc_keep *keep, struct sc_err *err)
+{
+	int64_t ms;
+	uint64_t bytes;
+
+	if (*text == '\0' || text[strspn(text, "0123456789.")] == '\0')
+		return refuse(err, text, "has no unit");
+	if (sc_parse_duration(text, &ms, NULL) == 0) {
+		if (ms <= 0)
+			return refuse(err, text, "would keep nothing");
+		if (keep->age_us)
+			return refuse(err, text, "is a second age");
+		if (ms > INT64_MAX / 1000)
+			return refuse(err, text, "is too long");
+		keep->age_us = ms * 1000;
+		return 0;
+	}
+	if (sc_parse_size(text, &bytes, NULL) < 0)
+		return refuse(err, text, "is no age and no size");
+	if (bytes == 0)
+		return refuse(err, text, "would keep nothing");
+	if (keep->bytes)
+		return refuse(err, text, "is a second size");
+	keep->bytes = bytes;
+	return 0;
+}
+
+int sc_keep_parse(const struct sc_opt_list *list, const char *flag, struct sc_keep *keep,
+		  struct sc_err *err)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		int rc = keep_one(list->items[i], keep, err);
+
+		if (rc < 0 && err)
+			snprintf(err->tried, sizeof(err->tried), "cannot use %s", flag);
+		if (rc < 0)
+			return rc;
+	}
+	return 0;
+}
+
+size_t sc_keep_drop(const struct sc_keep *keep, const struct sc_sealed *segments, size_t count,
+		    int64_t now_us)
+{
+	uint64_t bytes = 0, rows = 0;
+	size_t kept = 0;
+
+	while (kept < count) {
+		const struct sc_sealed *s = &segments[count - 1 - kept];
+
+		bytes += s->file_bytes;
+		if ((keep->age_us && s->last_us < now_us - keep->age_us) ||
+		    (keep->bytes && bytes > keep->bytes) || (keep->count && kept == keep->count) ||
+		    (keep->rows && rows >= keep->rows))
+			break;
+		rows += s->rows;
+		kept++;
+	}
+	return count - kept;
+}
+
+const char *sc_keep_why(const struct sc_keep *keep, const struct sc_sealed *items, size_t count,
+			size_t at, int64_t now_us)
+{
+	struct sc_keep age = { .age_us = keep->age_us }, size = { .bytes = keep->bytes };
+
+	if (at < sc_keep_drop(&age, items, count, now_us))
+		return "age";
+	return at < sc_keep_drop(&size, items, count, now_us) ? "size" : "rows";
+}
