@@ -73,11 +73,6 @@ static const struct sc_opt options[] = {
 	{ .name = NULL },
 };
 
-static void warn(const struct sc_err *err)
-{
-	sc_say_err(SC_WARNING, err);
-}
-
 /* The rows: of a log and its archive, or of an archive alone. */
 struct origin {
 	const char *name;
@@ -112,7 +107,7 @@ static int origin_open(struct origin *at, const struct opts *o, const char *plac
 		.retry_for_ms = o->retry_for_ms,
 		.ca_file = o->ca,
 		.stop = sc_stop_requested,
-		.warn = warn,
+		.warn = sc_say_warning,
 	};
 	rc = sc_history_open(place, archive, &at->settings, &at->history, err);
 	if (rc < 0)

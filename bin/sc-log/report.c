@@ -1,7 +1,6 @@
 /* report.c: what append prints about input that it did not store. */
 #include <errno.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -12,11 +11,6 @@
 #define REFUSAL_INTERVAL_US 60000000
 
 static struct sc_intake_progress progress;
-
-void print_warning(const struct sc_err *warning)
-{
-	sc_say_err(SC_WARNING, warning);
-}
 
 static void print_refusal(const struct sc_err *refusal)
 {
@@ -32,30 +26,17 @@ static void print_refusal(const struct sc_err *refusal)
 /* Runs in a signal handler. A commit may be in progress, so its outcome is unknown. */
 static void report_forced_exit(void)
 {
-	struct pollfd out = { .fd = STDERR_FILENO, .events = POLLOUT };
+	char text[128] =
+		"stopped by a signal: input was read and may not be stored, starting at line ";
+	char fields[64];
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 	uint64_t first = progress.handled + 1;
-	char text[128], line[256], *at;
-	struct sc_jsonw w = sc_jsonw_fixed(line, sizeof(line));
 
-	if (progress.read < first || poll(&out, 1, 0) != 1)
+	if (progress.read < first)
 		return;
-	at = stpcpy(text,
-		    "stopped by a signal: input was read and may not be stored, starting at line ");
-	at[sc_u64_digits(at, first)] = 0;
-	if (sc_wants_json()) {
-		sc_jsonw_object(&w, NULL);
-		sc_jsonw_str(&w, "program", "sc-log");
-		sc_jsonw_str(&w, "level", "error");
-		sc_jsonw_str(&w, "text", text);
-		sc_jsonw_u64(&w, "unstored_first", first);
-		sc_jsonw_end(&w);
-		at = line + w.fixed.len;
-	} else {
-		at = stpcpy(stpcpy(line, "sc-log: "), text);
-	}
-	*at++ = '\n';
-	if (write(out.fd, line, (size_t)(at - line)) < 0)
-		errno = 0;
+	sc_u64_digits(text + strlen(text), first);
+	sc_jsonw_u64(&w, "unstored_first", first);
+	sc_say_from_handler(fields, text);
 }
 
 void report_begin(struct sc_intake_options *in)
@@ -64,7 +45,7 @@ void report_begin(struct sc_intake_options *in)
 	in->warn_size = sc_says(SC_WARNING);
 	if (!sc_says(SC_WARNING))
 		sc_say_setup(sc_program_name(), SC_WARNING, sc_wants_json());
-	in->warn = print_warning;
+	in->warn = sc_say_warning;
 	in->refused = print_refusal;
 	in->progress = &progress;
 	sc_stop_on_forced_exit(report_forced_exit);

@@ -95,7 +95,7 @@ static void print_words(const struct sc_restore_report *r)
 int run_restore(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct restore_opts *o = given;
-	struct sc_store_settings settings = { .stop = sc_stop_requested, .warn = print_warning };
+	struct sc_store_settings settings = { .stop = sc_stop_requested, .warn = sc_say_warning };
 	struct sc_restore_options options = {
 		.jump = o->jump,
 		.partial = o->partial,

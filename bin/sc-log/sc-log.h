@@ -69,7 +69,6 @@ int schema_fault(const char *file, int rc, struct sc_err *err);
 #define STOP_GRACE_MS 1700 /* less than the two seconds that are promised */
 
 /* report.c */
-void print_warning(const struct sc_err *warning);
 /* Set the callbacks of IN, and report unstored input if a signal forces an exit. */
 void report_begin(struct sc_intake_options *in);
 /* Report what became of the input. RC is the result of the intake; returns that of the program. */

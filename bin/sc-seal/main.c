@@ -147,11 +147,6 @@ struct work {
 	bool unheard; /* nobody reads our reports any more, or they cannot be written */
 };
 
-static void warn(const struct sc_err *err)
-{
-	sc_say_err(SC_WARNING, err);
-}
-
 static struct sc_round new_round(struct work *w, struct sc_round_target *t)
 {
 	return (struct sc_round){
@@ -311,7 +306,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct work w = { .o = o, .round = o->round };
 	int rc = check(o, err);
 
-	w.round.store = (struct sc_store_settings){ .stop = sc_stop_requested, .warn = warn };
+	w.round.store = (struct sc_store_settings){ .stop = sc_stop_requested,
+						    .warn = sc_say_warning };
 	w.round.keep.rows = (uint64_t)o->keep_rows;
 	if (rc == 0)
 		rc = sc_keep_parse(&o->keep_local, "--keep-local", &w.round.keep, err);

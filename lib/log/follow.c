@@ -9,14 +9,12 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/file.h"
 #include "log/log_internal.h"
 
@@ -42,8 +40,6 @@ struct sc_follow {
 	bool stale;    /* index.state was replaced */
 	dev_t device;  /* of the folder that is watched */
 	ino_t inode;
-	uint64_t seen,
-		seen_next; /* commits, and the next offset: of another copy one may be the same */
 };
 
 /* Followers of the same log share a watch descriptor; the last one removes it. */
@@ -178,13 +174,11 @@ int sc_follow_join(struct sc_follow_group *group, struct sc_log *log, void (*cha
 	f->next = group->members;
 	group->members = f;
 	watch_log(f);
-	rc = sc_index_now(log, &state, err);
+	rc = sc_index_now(log, &state, err); /* fails if the log is gone */
 	if (rc < 0) {
 		sc_follow_close(f);
 		return rc;
 	}
-	f->seen = state.commit;
-	f->seen_next = state.next;
 	*ret_follow = f;
 	return 0;
 }
@@ -250,43 +244,4 @@ void sc_follow_clear(struct sc_follow *f)
 	if (f->owns_group)
 		sc_follow_group_dispatch(f->group);
 	renew_watches(f);
-}
-
-/* Has a commit come since the last look? 1, 0 or an error. */
-static int grown(struct sc_follow *f, struct sc_err *err)
-{
-	struct sc_state state;
-	int rc = sc_index_now(f->log, &state, err);
-
-	if (rc < 0 || (state.commit == f->seen && state.next == f->seen_next))
-		return rc;
-	f->seen = state.commit;
-	f->seen_next = state.next;
-	return 1;
-}
-
-int sc_follow_wait(struct sc_follow *f, int stop_fd, int wait_ms, struct sc_err *err)
-{
-	int64_t end_us = sc_mono_us() + (int64_t)wait_ms * 1000;
-
-	for (;;) {
-		struct pollfd fds[2] = { { .fd = f->group->fd, .events = POLLIN },
-					 { .fd = stop_fd, .events = POLLIN } };
-		int64_t left_ms = wait_ms < 0 ? INT_MAX : (end_us - sc_mono_us() + 999) / 1000;
-		int rc, n, ms = sc_follow_poll_ms(f);
-
-		sc_follow_clear(f); /* before the look: a commit after it leaves a new notice */
-		rc = grown(f, err);
-		if (rc != 0 || left_ms <= 0)
-			return rc;
-		if (ms > left_ms)
-			ms = (int)left_ms;
-		n = poll(fds, 2, ms);
-		if (n < 0 && errno == EINTR)
-			return 0; /* a signal: the caller knows whether to go on */
-		if (n < 0)
-			return sc_err_sys(err, SC_E_IO, errno, "cannot wait for the log");
-		if (fds[1].revents)
-			return 0;
-	}
 }

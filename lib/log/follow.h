@@ -28,16 +28,11 @@ int sc_follow_join(struct sc_follow_group *group, struct sc_log *log, void (*cha
 /* True if inotify is unavailable for this log, with a warning for the user. */
 bool sc_follow_polling(const struct sc_follow *follow, struct sc_err *ret_warning);
 
-/* A follower in a private group. sc_follow_fd and sc_follow_wait are for these only. */
+/* A follower in a private group. sc_follow_fd is for these only. */
 int sc_follow_open(struct sc_log *log, struct sc_follow **ret_follow, struct sc_err *err);
 void sc_follow_close(struct sc_follow *follow);
 int sc_follow_fd(const struct sc_follow *follow);       /* to poll for reading; -1 when it can only poll by time */
 int sc_follow_poll_ms(const struct sc_follow *follow);  /* look again after so long at the latest */
 void sc_follow_clear(struct sc_follow *follow);         /* renew stale watches; dispatch a private group */
-/*
- * Wait until the log may have grown, STOP_FD is readable (-1 = none), or WAIT_MS passed (-1 = for
- * ever). 1 grown, 0 otherwise.
- */
-int sc_follow_wait(struct sc_follow *follow, int stop_fd, int wait_ms, struct sc_err *err);
 
 #endif

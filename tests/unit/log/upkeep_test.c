@@ -199,10 +199,11 @@ TEST(reindex_under_appenders)
 }
 
 /* A commit makes the descriptor readable, so the follower does not depend on its timer. */
-static void check_woken(struct sc_follow *follow, int round)
+static void check_woken(struct sc_follow *follow, struct sc_reader *reader, int round)
 {
 	struct pollfd notice = { .fd = sc_follow_fd(follow), .events = POLLIN };
 	struct sc_log *log;
+	struct sc_run run;
 
 	if (round == 3) /* the watched file is another one now */
 		CHECK_OK(sc_log_reindex(log_path, &err), &err);
@@ -213,7 +214,9 @@ static void check_woken(struct sc_follow *follow, int round)
 		sc_follow_clear(follow);
 	CHECK_OK(append_n(log, 100, 1, NULL), &err);
 	CHECK_INT(poll(&notice, 1, 0), 1);
-	CHECK_INT(sc_follow_wait(follow, -1, -1, &err), 1);
+	sc_follow_clear(follow);
+	CHECK_INT(sc_reader_next(reader, 0, &run, &err), 1);
+	CHECK_INT(run.first, 4 + round);
 	sc_log_close(log);
 }
 
@@ -221,20 +224,16 @@ TEST(follow_wakes)
 {
 	struct sc_log *log = filled(0, 3), *reader_log = open_log(SC_LOG_READ);
 	struct sc_follow *follow = NULL;
-	int pipe_fds[2];
+	struct sc_reader *reader = NULL;
 
-	CHECK(pipe(pipe_fds) == 0);
+	CHECK_OK(sc_reader_open(reader_log, 4, &reader, &err), &err);
 	CHECK_OK(sc_follow_open(reader_log, &follow, &err), &err);
 	CHECK(sc_follow_fd(follow) >= 0);
-	CHECK_INT(sc_follow_wait(follow, -1, 0, &err), 0);
-	CHECK_INT(sc_follow_wait(follow, -1, 20, &err), 0);
+	CHECK_INT(poll(&(struct pollfd){ .fd = sc_follow_fd(follow), .events = POLLIN }, 1, 20), 0);
 	for (int round = 0; round < 6; round++)
-		check_woken(follow, round);
-	CHECK(write(pipe_fds[1], "x", 1) == 1);
-	CHECK_INT(sc_follow_wait(follow, pipe_fds[0], -1, &err), 0);
+		check_woken(follow, reader, round);
 	sc_follow_close(follow);
-	close(pipe_fds[0]);
-	close(pipe_fds[1]);
+	sc_reader_close(reader);
 	sc_log_close(reader_log);
 	sc_log_close(log);
 	log_done();
@@ -296,6 +295,7 @@ TEST(another_copy_comes_to_its_path)
 	struct sc_reader *reader = NULL;
 	struct sc_log_commit commit;
 	char away[300], copy[300], command[900];
+	struct pollfd notice;
 	struct sc_run run;
 
 	snprintf(away, sizeof(away), "%s/away", log_dir);
@@ -318,16 +318,18 @@ TEST(another_copy_comes_to_its_path)
 	other = open_log(SC_LOG_APPEND);
 	CHECK_OK(sc_log_append(other, &jumped, &commit, &err), &err);
 	/* nobody says so: it is seen within a second or so */
-	while (sc_follow_wait(follow, -1, 10000, &err) == 0)
-		;
+	notice = (struct pollfd){ .fd = sc_follow_fd(follow), .events = POLLIN };
+	while (sc_reader_next(reader, 0, &run, &err) == 0) {
+		poll(&notice, 1, sc_follow_poll_ms(follow));
+		sc_follow_clear(follow);
+	}
 	sc_follow_clear(follow);
-	CHECK_INT(sc_reader_next(reader, 0, &run, &err), 1);
 	CHECK_INT(run.first, 1000);
 	CHECK_INT(run.last, 1001);
 	log->looked_us = 0;
 	CHECK_OK(append_n(log, 1, 1, &commit), &err);
 	CHECK_INT(commit.first, 1002);
-	CHECK_INT(sc_follow_wait(follow, -1, 10000, &err), 1);
+	CHECK_INT(poll(&notice, 1, 10000), 1);
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), 1);
 	CHECK_INT(run.first, 1002);
 	sc_log_close(other);
