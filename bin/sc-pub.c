@@ -4,14 +4,15 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
+#include "cast/client/outbox.h"
+#include "cast/client/publication.h"
+#include "cast/wire/target.h"
 #include "cli/program.h"
 #include "cli/say.h"
 #include "durable/client/dspub.h"
-#include "cast/client/outbox.h"
-#include "pipe/protocol.h"
-#include "cast/client/publication.h"
 #include "net/ws/opts.h"
-#include "cast/wire/target.h"
+#include "pipe/protocol.h"
 
 struct opts {
 	struct sc_common common;
@@ -94,11 +95,7 @@ static const struct sc_opt options[] = {
 	  .min = 1,
 	  .max = 10000,
 	  .help = "send up to N rows as one group, which is stored whole or not at all" },
-	{ .name = "events",
-	  .kind = SC_OPT_FD,
-	  .arg = "FD",
-	  .into = INTO(events),
-	  .help = "write lost and regained connections to this descriptor, as JSON lines" },
+	SC_EVENTS_OPTION(INTO(events), "lost and regained connections"),
 	{ .name = "quiet",
 	  .letter = 'q',
 	  .kind = SC_OPT_FLAG,
@@ -171,11 +168,12 @@ static enum sc_pubrow_form form(const struct opts *o)
 static void report(const struct sc_publication_result *r)
 {
 	char fields[200];
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 
-	snprintf(fields, sizeof(fields),
-		 "\"lines\":%llu,\"rows\":%llu,\"skipped\":%llu,\"last\":%llu",
-		 (unsigned long long)r->lines, (unsigned long long)r->rows,
-		 (unsigned long long)r->skipped, (unsigned long long)r->last);
+	sc_jsonw_u64(&w, "lines", r->lines);
+	sc_jsonw_u64(&w, "rows", r->rows);
+	sc_jsonw_u64(&w, "skipped", r->skipped);
+	sc_jsonw_u64(&w, "last", r->last);
 	sc_say_fields(r->skipped ? SC_NOTICE : SC_INFO, fields,
 		      "%llu rows of %llu lines stored, %llu skipped as there already",
 		      (unsigned long long)r->rows, (unsigned long long)r->lines,
@@ -185,14 +183,15 @@ static void report(const struct sc_publication_result *r)
 static void report_unfinished(const struct sc_publication_result *r)
 {
 	char fields[100];
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 
 	if (r->unprinted)
 		sc_say(SC_ERROR, "the last %llu stored rows were not printed",
 		       (unsigned long long)r->unprinted);
 	if (!r->unpublished)
 		return;
-	snprintf(fields, sizeof(fields), "\"unpublished\":%llu,\"first_line\":%llu",
-		 (unsigned long long)r->unpublished, (unsigned long long)r->unpublished_line);
+	sc_jsonw_u64(&w, "unpublished", r->unpublished);
+	sc_jsonw_u64(&w, "first_line", r->unpublished_line);
 	sc_say_fields(SC_ERROR, fields, "%llu %s read but not acknowledged, starting at line %llu",
 		      (unsigned long long)r->unpublished,
 		      r->unpublished == 1 ? "row was" : "rows were",

@@ -4,12 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/jsonw.h"
+#include "cast/client/subscription.h"
 #include "cli/program.h"
 #include "cli/say.h"
 #include "durable/client/dssub.h"
-#include "pipe/protocol.h"
-#include "cast/client/subscription.h"
 #include "net/ws/opts.h"
+#include "pipe/protocol.h"
 
 struct opts {
 	struct sc_common common;
@@ -105,12 +106,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, contiguous),
 	  .help = "fail when an offset is left out, instead of a warning" },
-	{ .name = "events",
-	  .kind = SC_OPT_FD,
-	  .arg = "FD",
-	  .into = offsetof(struct opts, events),
-	  .help = "write lost and regained connections and gaps to this descriptor, as JSON "
-		  "lines" },
+	SC_EVENTS_OPTION(offsetof(struct opts, events), "lost and regained connections and gaps"),
 	SC_OPT_GROUP("When a row is finished"),
 	{ .name = "exec",
 	  .letter = 'e',
@@ -333,6 +329,7 @@ static void report_undelivered(const struct opts *o, const struct sc_subscriptio
 	bool resumes = o->cursor && r->last;
 	enum sc_level level = !resumes ? SC_ERROR : o->exec ? SC_INFO : SC_WARNING;
 	char text[160], fields[80], advice[60] = "";
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 
 	if (r->unfinished)
 		snprintf(advice, sizeof(advice), "; the first unfinished offset is %llu",
@@ -340,8 +337,7 @@ static void report_undelivered(const struct opts *o, const struct sc_subscriptio
 	snprintf(text, sizeof(text), "at least %llu received %s not delivered%s",
 		 (unsigned long long)r->undelivered, r->undelivered == 1 ? "row was" : "rows were",
 		 advice);
-	snprintf(fields, sizeof(fields), "\"undelivered\":%llu",
-		 (unsigned long long)r->undelivered);
+	sc_jsonw_u64(&w, "undelivered", r->undelivered);
 	if (err && err->errnum == EPIPE) { /* the reader wants no more, as in `| head` */
 		sc_say_fields(SC_INFO, fields, "%s", text);
 	} else if (!err || err->errnum == ECANCELED) {

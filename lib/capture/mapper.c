@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "json/jq/jq.h"
 #include "json/line.h"
 #include "json/scan.h"
@@ -12,7 +13,7 @@
 struct sc_mapper {
 	struct sc_mapper_options o;
 	struct sc_jq *jq;
-	struct sc_bytes raw_key, stamp_key; /* {"raw": and {"received_us": */
+	struct sc_bytes wrapped, row; /* scratch */
 	uint64_t skipped;
 	bool warned;
 };
@@ -25,21 +26,6 @@ struct run {
 	uint64_t lines;
 };
 
-static int make_key(struct sc_bytes *key, const char *column)
-{
-	int rc;
-
-	sc_bytes_init(key, 1 << 20);
-	if (!column)
-		return 0;
-	rc = sc_bytes_putc(key, '{');
-	if (rc == 0)
-		rc = sc_bytes_put_json(key, sc_span_str(column));
-	if (rc == 0)
-		rc = sc_bytes_putc(key, ':');
-	return rc;
-}
-
 int sc_mapper_new(const struct sc_mapper_options *options, struct sc_mapper **ret_mapper,
 		  struct sc_err *err)
 {
@@ -49,11 +35,8 @@ int sc_mapper_new(const struct sc_mapper_options *options, struct sc_mapper **re
 	if (!m)
 		return sc_err_nomem(err, "cannot set up rows");
 	m->o = *options;
-	if (make_key(&m->raw_key, options->raw) < 0 ||
-	    make_key(&m->stamp_key, options->stamp) < 0) {
-		sc_mapper_free(m);
-		return sc_err_nomem(err, "cannot set up rows");
-	}
+	sc_bytes_init(&m->wrapped, SIZE_MAX / 4);
+	sc_bytes_init(&m->row, SIZE_MAX / 4);
 	if (options->program) {
 		rc = sc_jq_compile(options->program, &m->jq, err);
 		if (rc < 0) {
@@ -70,8 +53,8 @@ void sc_mapper_free(struct sc_mapper *m)
 	if (!m)
 		return;
 	sc_jq_free(m->jq);
-	sc_bytes_done(&m->raw_key);
-	sc_bytes_done(&m->stamp_key);
+	sc_bytes_done(&m->wrapped);
+	sc_bytes_done(&m->row);
 	free(m);
 }
 
@@ -111,49 +94,36 @@ static int put_value(struct sc_mapper *m, struct sc_span value, int64_t received
 		     struct sc_bytes *out)
 {
 	struct sc_json scanned;
-	int rc;
+	struct sc_jsonw w;
 
-	if (!m->o.stamp) {
-		rc = sc_bytes_put(out, value.data, value.len);
-		return rc < 0 ? rc : sc_bytes_putc(out, '\n');
-	}
-	rc = sc_json_scan(value, &scanned, NULL);
-	if (rc == 0)
-		rc = sc_bytes_put(out, m->stamp_key.data, m->stamp_key.len);
-	if (rc == 0)
-		rc = sc_bytes_put_i64(out, received_us);
-	if (rc < 0)
-		return rc;
+	if (!m->o.stamp)
+		return SC_BYTES_JOIN(out, value, SC_SPAN("\n"));
+	if (sc_json_scan(value, &scanned, NULL) < 0)
+		return SC_E_DATA;
+	w = sc_jsonw_bytes(out);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_i64(&w, m->o.stamp, received_us);
 	if (scanned.kind == SC_JSON_OBJECT && !stamp_collides(m, &scanned)) {
-		struct sc_span rest = sc_json_trim(
-			sc_span(scanned.text.data + 1, scanned.text.len - 1));
+		struct sc_span rest = sc_json_trim(sc_span_skip(scanned.text, 1));
 
-		if (rest.len > 1) /* more than the closing brace */
-			rc = sc_bytes_putc(out, ',');
-		if (rc == 0)
-			rc = sc_bytes_put(out, rest.data, rest.len);
+		if (rest.len > 1) /* members before the closing brace */
+			sc_jsonw_raw(&w, NULL, sc_span(rest.data, rest.len - 1));
 	} else {
-		rc = sc_bytes_putf(out, ",\"%s\":", nesting_key(m));
-		if (rc == 0)
-			rc = sc_bytes_put(out, scanned.text.data, scanned.text.len);
-		if (rc == 0)
-			rc = sc_bytes_putc(out, '}');
+		sc_jsonw_raw(&w, nesting_key(m), scanned.text);
 	}
-	return rc < 0 ? rc : sc_bytes_putc(out, '\n');
+	return sc_jsonw_finish_line(&w);
 }
 
 /* The message itself as a line's value. */
 static int put_message(struct sc_mapper *m, struct sc_span message, bool binary,
 		       int64_t received_us, struct sc_bytes *out, struct sc_err *err)
 {
-	struct sc_bytes wrapped;
 	int rc;
 
-	sc_bytes_init(&wrapped, SIZE_MAX / 4);
-	rc = sc_wrap_message(message, binary && m->o.binary == SC_BINARY_BASE64, &wrapped);
+	sc_bytes_clear(&m->wrapped);
+	rc = sc_wrap_message(message, binary && m->o.binary == SC_BINARY_BASE64, &m->wrapped);
 	if (rc == 0)
-		rc = put_value(m, sc_span(wrapped.data, wrapped.len), received_us, out);
-	sc_bytes_done(&wrapped);
+		rc = put_value(m, sc_bytes_span(&m->wrapped), received_us, out);
 	return rc < 0 ? sc_err_nomem(err, "cannot keep a message") : 0;
 }
 
@@ -161,25 +131,20 @@ static int put_message(struct sc_mapper *m, struct sc_span message, bool binary,
 static int put_raw(struct sc_mapper *m, struct sc_span message, bool binary, int64_t received_us,
 		   struct sc_bytes *out, struct sc_err *err)
 {
-	struct sc_bytes row, wrapped;
-	int rc;
+	struct sc_jsonw w;
 
-	sc_bytes_init(&row, SIZE_MAX / 4);
-	sc_bytes_init(&wrapped, SIZE_MAX / 4);
-	rc = sc_bytes_put(&row, m->raw_key.data, m->raw_key.len);
-	if (rc == 0 && (!sc_utf8_valid(message) || (binary && m->o.binary == SC_BINARY_BASE64))) {
-		rc = sc_wrap_message(message, true, &wrapped);
-		message = sc_span(wrapped.data, wrapped.len);
+	sc_bytes_clear(&m->row);
+	sc_bytes_clear(&m->wrapped);
+	w = sc_jsonw_bytes(&m->row);
+	if (!sc_utf8_valid(message) || (binary && m->o.binary == SC_BINARY_BASE64)) {
+		sc_jsonw_check(&w, sc_wrap_message(message, true, &m->wrapped));
+		message = sc_bytes_span(&m->wrapped);
 	}
-	if (rc == 0)
-		rc = sc_bytes_put_json(&row, message);
-	if (rc == 0)
-		rc = sc_bytes_putc(&row, '}');
-	if (rc == 0)
-		rc = put_value(m, sc_span(row.data, row.len), received_us, out);
-	sc_bytes_done(&row);
-	sc_bytes_done(&wrapped);
-	return rc < 0 ? sc_err_nomem(err, "cannot keep a message") : 0;
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_utf8(&w, m->o.raw, message);
+	if (sc_jsonw_finish(&w) < 0 || put_value(m, sc_bytes_span(&m->row), received_us, out) < 0)
+		return sc_err_nomem(err, "cannot keep a message");
+	return 0;
 }
 
 static int take_result(void *arg, struct sc_span result, struct sc_err *err)

@@ -26,8 +26,14 @@
 struct sc_events_options {
 	int fd;         /* -1: no JSON lines */
 	/* How a person is told, or NULL: sc_say_fields of cli/say.h fits. */
-	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
+	void (*say)(enum sc_level level, const char *fields, const char *format, ...)
+		__attribute__((format(printf, 3, 4)));
 };
+
+/* For an options table; INTO is the offset of an int, and WHAT describes the events. */
+#define SC_EVENTS_OPTION(INTO, WHAT) \
+	{ .name = "events", .kind = SC_OPT_FD, .arg = "FD", .into = (INTO), \
+	  .help = "write " WHAT " to this descriptor, as JSON lines" }
 
 struct sc_events;
 

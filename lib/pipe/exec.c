@@ -98,16 +98,8 @@ int sc_exec_put(struct sc_exec *e, struct sc_span line, uint64_t offset, struct 
 		settle_trailing(e);
 		return 0;
 	}
-	if (e->count == e->cap) {
-		size_t cap = e->cap ? e->cap * 2 : 64;
-		struct item *grown = sc_realloc(e->items, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, "cannot keep a line for the command");
-		e->items = grown;
-		e->cap = cap;
-	}
-	if (sc_bytes_put(&e->lines, line.data, line.len) < 0)
+	if (SC_ARRAY_RESERVE(e->items, e->cap, e->count + 1) < 0 ||
+	    sc_bytes_put(&e->lines, line.data, line.len) < 0)
 		return sc_err_nomem(err, "cannot keep a line for the command");
 	e->items[e->count++] = (struct item){ line.len, offset };
 	return 0;

@@ -81,3 +81,17 @@ bool sc_protocol_other(struct sc_span fields, struct sc_err *err)
 	sc_err_next(err, "it is a Durable Streams server: say --protocol durable");
 	return true;
 }
+
+bool sc_protocol_has_key(const char *url, const char *key)
+{
+	struct sc_span query = sc_span(url, strcspn(url, "#"));
+
+	sc_span_split(&query, '?');
+	while (query.len) {
+		struct sc_span item = sc_span_split(&query, '&');
+
+		if (sc_span_is(sc_span_split(&item, '='), key))
+			return true;
+	}
+	return false;
+}

@@ -37,4 +37,7 @@ int sc_protocol_choose(const char *url, enum sc_protocol said, const char *optio
  * Streams server. */
 bool sc_protocol_other(struct sc_span fields, struct sc_err *err);
 
+/* Whether the query of URL, or of a target, has KEY. Each protocol reserves some. */
+bool sc_protocol_has_key(const char *url, const char *key);
+
 #endif

@@ -56,8 +56,7 @@ int sc_pubrow_schema(struct sc_pubrow *p, struct sc_span text, struct sc_err *er
 {
 	struct sc_err why;
 
-	if (p->schema_text.len == text.len &&
-	    (text.len == 0 || !memcmp(p->schema_text.data, text.data, text.len)))
+	if (sc_span_equal(sc_bytes_span(&p->schema_text), text))
 		return 0;
 	sc_schema_free(p->schema);
 	p->schema = NULL;

@@ -65,9 +65,7 @@ void sc_catchup_free(struct sc_catchup *c)
 	sc_catchup_stop(c);
 	sc_feed_pool_free(c->pool);
 	sc_wake_free(c->wake);
-	if (c->url.data)
-		explicit_bzero(c->url.data, c->url.cap);
-	sc_bytes_done(&c->url);
+	sc_bytes_wipe(&c->url);
 	sc_bytes_done(&c->shown);
 	free(c);
 }
@@ -240,12 +238,8 @@ static int give(struct sc_catchup *c)
 	struct sc_err err;
 
 	while (c->rest.len && c->feed && !c->paused) {
-		const char *lf = memchr(c->rest.data, '\n', c->rest.len);
-		size_t len = lf ? (size_t)(lf - c->rest.data) : c->rest.len;
-		struct sc_span line = sc_span(c->rest.data, len);
+		struct sc_span line = sc_span_split(&c->rest, '\n');
 
-		len += lf != NULL;
-		c->rest = sc_span(c->rest.data + len, c->rest.len - len);
 		if (sc_session_archived(c->session, line, &step, &row, &err) < 0 ||
 		    c->o.row(c->o.arg, step, &row, &err) < 0) {
 			finish(c, &err);
@@ -296,9 +290,7 @@ static void read_on(struct sc_catchup *c)
 		c->next = hole_first;
 		rc = c->rows ? 0 : refuse_hole(c, hole_first, hole_next, &err);
 	}
-	if (rc < 0) {
-		finish(c, &err);
-	} else if (sc_session_archive_end(c->session, c->next, &err) < 0) {
+	if (rc < 0 || sc_session_archive_end(c->session, c->next, &err) < 0) {
 		finish(c, &err);
 	} else {
 		sc_events_caught_up(c->events, c->rows, sc_session_resume(c->session));

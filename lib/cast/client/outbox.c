@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "cast/wire/publish.h"
 
 static const char tried[] = "cannot publish";
@@ -113,15 +114,8 @@ bool sc_outbox_empty(const struct sc_outbox *b)
 
 static int add_note(struct frame *f, const struct note *note)
 {
-	if (f->count == f->cap) {
-		size_t cap = f->cap ? 2 * f->cap : 16;
-		void *more = sc_realloc(f->notes, cap * sizeof(*f->notes));
-
-		if (!more)
-			return SC_E_NOMEM;
-		f->notes = more;
-		f->cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(f->notes, f->cap, f->count + 1) < 0)
+		return SC_E_NOMEM;
 	f->notes[f->count++] = *note;
 	return 0;
 }
@@ -251,31 +245,26 @@ static int spell(struct sc_outbox *b, struct frame *f)
 	const struct note *last = &f->notes[f->count - 1];
 	const char *at = f->text.data;
 	bool tagged = !b->o.producer && needs_tag(f), group = f->count > 1 || tagged;
+	struct sc_jsonw w;
 
 	sc_bytes_clear(&b->out);
-	if (sc_bytes_reserve(&b->out, f->text.len + f->count + 80) < 0)
-		return SC_E_NOMEM;
+	w = sc_jsonw_bytes(&b->out);
 	if (b->o.producer) {
 		uint64_t seq = begins_with(b, f);
 
-		sc_bytes_puts(&b->out, "{\"seq\":");
-		sc_bytes_put_u64(&b->out, seq);
-		if (last->number - seq + 1 != f->count) {
-			sc_bytes_puts(&b->out, ",\"last\":");
-			sc_bytes_put_u64(&b->out, last->number);
-		}
-		sc_bytes_puts(&b->out, ",\"rows\":[");
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_u64(&w, "seq", seq);
+		if (last->number - seq + 1 != f->count)
+			sc_jsonw_u64(&w, "last", last->number);
+		sc_jsonw_array(&w, "rows");
 	} else if (group) {
-		sc_bytes_puts(&b->out, tagged ? "[" SC_PUBLISH_ROWS_TAG "," : "[");
+		sc_jsonw_array(&w, NULL);
 	}
-	for (size_t i = 0; i < f->count; at += f->notes[i++].len) {
-		if (i)
-			sc_bytes_putc(&b->out, ',');
-		sc_bytes_put(&b->out, at, f->notes[i].len);
-	}
-	return b->o.producer ? sc_bytes_puts(&b->out, "]}")
-	       : group       ? sc_bytes_putc(&b->out, ']')
-			     : 0;
+	if (tagged)
+		sc_jsonw_raw(&w, NULL, SC_SPAN(SC_PUBLISH_ROWS_TAG));
+	for (size_t i = 0; i < f->count; at += f->notes[i++].len)
+		sc_jsonw_raw(&w, NULL, sc_span(at, f->notes[i].len));
+	return sc_jsonw_finish(&w);
 }
 
 static struct frame *first_unsent(const struct sc_outbox *b)

@@ -3,11 +3,12 @@
 
 #include <string.h>
 
+#include "base/hex.h"
 #include "cast/client/outbox.h"
-#include "pipe/protocol.h"
 #include "cast/wire/greeting.h"
 #include "cast/wire/publish.h"
 #include "cast/wire/refusal.h"
+#include "pipe/protocol.h"
 
 #define LATER_MS 1000 /* before what a server could not store is sent again */
 #define LATER_MAX_MS 30000
@@ -165,38 +166,6 @@ static void take_reply(struct publication *p, struct sc_span text)
 		take_step(p, step);
 }
 
-/* Append a query parameter's value. */
-static int put_encoded(struct sc_bytes *out, const char *text)
-{
-	static const char hex[] = "0123456789ABCDEF";
-
-	for (; *text; text++) {
-		unsigned char c = (unsigned char)*text;
-		bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-			     (c >= '0' && c <= '9') || (c && strchr("-._~", c));
-		char code[3] = { '%', hex[c >> 4], hex[c & 15] };
-
-		if (sc_bytes_put(out, plain ? text : code, plain ? 1 : 3) < 0)
-			return SC_E_NOMEM;
-	}
-	return 0;
-}
-
-static bool has_key(const char *query, size_t len, const char *key)
-{
-	size_t n = strlen(key);
-
-	for (size_t at = 0; at < len;) {
-		const char *end = memchr(query + at, '&', len - at);
-		size_t item = end ? (size_t)(end - query) - at : len - at;
-
-		if (item >= n && !memcmp(query + at, key, n) && (item == n || query[at + n] == '='))
-			return true;
-		at += item + 1;
-	}
-	return false;
-}
-
 /* The URL with what makes us a publisher. */
 static int make_url(struct publication *p, struct sc_err *err)
 {
@@ -207,22 +176,19 @@ static int make_url(struct publication *p, struct sc_err *err)
 	struct sc_bytes *url = &p->url;
 	int rc;
 
-	if (has_key(text + query, len - query, "producer") ||
-	    has_key(text + query, len - query, "epoch")) {
+	if (sc_protocol_has_key(text, "producer") || sc_protocol_has_key(text, "epoch")) {
 		sc_err_set(err, SC_E_USAGE, tried, "the URL names a producer or an epoch");
 		return sc_err_next(err, "use --producer and --epoch");
 	}
 	sc_bytes_clear(url);
 	rc = sc_bytes_put(url, text, len);
-	if (rc == 0 && !has_key(text + query, len - query, "publish")) {
-		rc = sc_bytes_puts(url, !mark ? "?" : query < len ? "&" : "");
-		if (rc == 0)
-			rc = sc_bytes_puts(url, "publish");
-	}
+	if (rc == 0 && !sc_protocol_has_key(text, "publish"))
+		rc = sc_bytes_putf(url, "%spublish", !mark ? "?" : query < len ? "&" : "");
 	if (rc == 0 && p->o->producer) {
 		rc = sc_bytes_puts(url, "&producer=");
 		if (rc == 0)
-			rc = put_encoded(url, p->o->producer);
+			rc = sc_percent_encode(url, sc_span_str(p->o->producer),
+					       SC_PERCENT_UNRESERVED);
 		if (rc == 0)
 			rc = sc_bytes_putf(url, "&epoch=%llu", (unsigned long long)p->epoch);
 	}
@@ -454,9 +420,7 @@ static void tear_down(struct publication *p)
 	sc_pipe_done(&p->pipe);
 	sc_publines_free(p->lines);
 	sc_outbox_free(p->box);
-	if (p->url.data)
-		explicit_bzero(p->url.data, p->url.len); /* it may hold a password */
-	sc_bytes_done(&p->url);
+	sc_bytes_wipe(&p->url); /* it may hold a password */
 	sc_bytes_done(&p->store);
 }
 

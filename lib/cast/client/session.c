@@ -13,7 +13,7 @@
 struct sc_session {
 	struct sc_session_options o;
 	struct sc_bytes path;  /* the target up to '?' */
-	struct sc_bytes query; /* its query without an offset; may be empty */
+	struct sc_bytes query; /* '?' and its query without an offset; may be empty */
 	bool has_next;         /* next: where to resume, 0 = earliest */
 	uint64_t next;
 	bool explicit_start;
@@ -45,23 +45,17 @@ struct sc_session {
  * are two. */
 static int split_target(struct sc_session *s, const char *target, struct sc_span *ret_offset)
 {
-	const char *question = strchr(target, '?');
-	size_t path_len = question ? (size_t)(question - target) : strlen(target);
-	int rc = sc_bytes_put(&s->path, target, path_len);
+	struct sc_span rest = sc_span_str(target), path = sc_span_split(&rest, '?');
+	int rc = sc_bytes_put(&s->path, path.data, path.len);
 
 	*ret_offset = sc_span(NULL, 0);
-	for (const char *at = question ? question + 1 : ""; rc == 0 && *at;) {
-		size_t len = strcspn(at, "&");
+	while (rc == 0 && rest.len) {
+		struct sc_span item = sc_span_split(&rest, '&');
 
-		if (len >= 7 && !memcmp(at, "offset=", 7)) {
-			*ret_offset = sc_span(at + 7, len - 7);
-		} else if (len > 0) {
-			if (s->query.len > 0)
-				rc = sc_bytes_putc(&s->query, '&');
-			if (rc == 0)
-				rc = sc_bytes_put(&s->query, at, len);
-		}
-		at += len + (at[len] == '&');
+		if (sc_span_starts(item, SC_SPAN("offset=")))
+			*ret_offset = sc_span_skip(item, strlen("offset="));
+		else if (item.len)
+			rc = SC_BYTES_JOIN(&s->query, sc_span_str(s->query.len ? "&" : "?"), item);
 	}
 	return rc;
 }
@@ -139,16 +133,10 @@ static int put_target(struct sc_session *s, bool offset, struct sc_bytes *out, s
 	int rc;
 
 	sc_bytes_clear(out);
-	rc = sc_bytes_put(out, s->path.data, s->path.len);
-	if (rc == 0 && s->query.len > 0)
-		rc = sc_bytes_putc(out, '?');
-	if (rc == 0)
-		rc = sc_bytes_put(out, s->query.data, s->query.len);
-	if (rc == 0 && offset) {
-		rc = sc_bytes_puts(out, s->query.len > 0 ? "&offset=" : "?offset=");
-		if (rc == 0)
-			rc = sc_bytes_put_u64(out, s->next);
-	}
+	rc = SC_BYTES_JOIN(out, sc_bytes_span(&s->path), sc_bytes_span(&s->query));
+	if (rc == 0 && offset)
+		rc = sc_bytes_putf(out, "%coffset=%llu", s->query.len ? '&' : '?',
+				   (unsigned long long)s->next);
 	return rc < 0 ? sc_err_nomem(err, "cannot subscribe") : 0;
 }
 
@@ -167,11 +155,6 @@ void sc_session_connected(struct sc_session *s)
 	s->greeted = false;
 }
 
-static bool same_id(const struct sc_session *s, struct sc_span id)
-{
-	return s->stream_id.len == id.len && !memcmp(s->stream_id.data, id.data, id.len);
-}
-
 /* The same log as before? A server that was rebuilt gives offsets that mean other rows. */
 static int check_identity(struct sc_session *s, struct sc_err *err)
 {
@@ -183,7 +166,7 @@ static int check_identity(struct sc_session *s, struct sc_err *err)
 		return sc_bytes_put(&s->stream_id, id.data, id.len) < 0
 			       ? sc_err_nomem(err, "cannot subscribe")
 			       : 0;
-	if (same_id(s, id))
+	if (sc_span_equal(sc_bytes_span(&s->stream_id), id))
 		return 0;
 	sc_err_set(err, SC_E_REFUSED, "cannot resume",
 		   "the server has another log now (stream id %.*s, before %.*s)", (int)id.len,
@@ -531,7 +514,7 @@ int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept 
 			     struct sc_err *err)
 {
 	struct sc_span id = sc_span_str(kept->stream_id);
-	bool other = s->stream_id.len && !same_id(s, id);
+	bool other = s->stream_id.len && !sc_span_equal(sc_bytes_span(&s->stream_id), id);
 
 	if (other && !kept->trusted) {
 		sc_err_set(err, SC_E_CONFIG, "cannot catch up",

@@ -17,7 +17,7 @@ struct subscription {
 	struct sc_delivery *delivery;
 	struct sc_catchup *catchup; /* NULL: not asked for */
 	struct sc_timer *end_timer, *settle_timer;
-	struct sc_bytes url; /* up to the target */
+	struct sc_span origin; /* the URL up to the target */
 	struct sc_bytes target, full;
 	/* where is the archive? */
 	bool asked;       /* a connection was made for that alone */
@@ -277,8 +277,8 @@ static int aim(struct subscription *s, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	sc_bytes_clear(&s->full);
-	if (sc_bytes_put(&s->full, s->url.data, s->url.len) < 0 ||
-	    sc_bytes_put(&s->full, s->target.data, s->target.len) < 0 || !sc_bytes_str(&s->full))
+	if (SC_BYTES_JOIN(&s->full, s->origin, sc_bytes_span(&s->target)) < 0 ||
+	    !sc_bytes_str(&s->full))
 		return sc_err_nomem(err, "cannot subscribe");
 	return s->pipe.client ? sc_client_set_url(s->pipe.client, s->full.data, err) : 0;
 }
@@ -414,24 +414,15 @@ static void on_room(void *arg)
 }
 
 /* The URL in front of its target, however it was written. */
-static int split_url(struct subscription *s, struct sc_session_options *session, struct sc_url *url,
-		     struct sc_err *err)
+static struct sc_span origin_of(const char *url, struct sc_span target)
 {
-	const char *text = s->o->connection.url;
-	size_t len = strcspn(text, "#"), target_len;
-	int rc = sc_url_parse(text, url, err);
+	struct sc_span origin = sc_span(url, strcspn(url, "#"));
 
-	if (rc < 0)
-		return rc;
-	session->target = url->target;
-	target_len = strlen(url->target);
-	if (target_len <= len && !memcmp(text + len - target_len, url->target, target_len))
-		len -= target_len;
-	else if (target_len > 1 &&
-		 target_len - 1 <= len && /* "ws://host?query": the slash was added */
-		 !memcmp(text + len - (target_len - 1), url->target + 1, target_len - 1))
-		len -= target_len - 1;
-	return sc_bytes_put(&s->url, text, len) < 0 ? sc_err_nomem(err, "cannot subscribe") : 0;
+	if (sc_span_ends(origin, target))
+		origin.len -= target.len;
+	else if (sc_span_ends(origin, sc_span_skip(target, 1))) /* "ws://host?query" has no slash */
+		origin.len -= target.len - 1;
+	return origin;
 }
 
 static int set_up_session(struct subscription *s, struct sc_err *err)
@@ -450,9 +441,12 @@ static int set_up_session(struct subscription *s, struct sc_err *err)
 	}
 	session.check_greeting = check_greeting;
 	session.arg = s;
-	rc = split_url(s, &session, &url, err);
-	if (rc == 0)
-		rc = sc_session_new(&session, &s->session, err);
+	rc = sc_url_parse(s->o->connection.url, &url, err);
+	if (rc < 0)
+		return rc;
+	session.target = url.target;
+	s->origin = origin_of(s->o->connection.url, sc_span_str(url.target));
+	rc = sc_session_new(&session, &s->session, err);
 	if (rc == 0 && sc_session_explicit(s->session)) {
 		if (s->o->has_start)
 			rc = sc_opt_clash(err, "cannot use --start", "the URL specifies an offset",
@@ -519,7 +513,6 @@ static void tear_down(struct subscription *s)
 	sc_pipe_done(&s->pipe);
 	sc_session_free(s->session);
 	sc_delivery_free(s->delivery);
-	sc_bytes_done(&s->url);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
 }
@@ -554,7 +547,6 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 	int rc;
 
 	*ret_result = (struct sc_subscription_result){ 0 };
-	sc_bytes_init(&s.url, 1 << 20);
 	sc_bytes_init(&s.target, 1 << 20);
 	sc_bytes_init(&s.full, 2 << 20);
 	rc = set_up(&s, err);

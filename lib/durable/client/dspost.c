@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/jsonw.h"
 #include "json/line.h"
 #include "json/scan.h"
 
@@ -33,76 +34,38 @@ struct sc_dspost {
 	bool tail_exact;            /* its rows lie right before it */
 };
 
-static int put_u64(struct sc_bytes *out, const char *name, uint64_t value)
-{
-	return sc_bytes_putf(out, ",\"%s\":%llu", name, (unsigned long long)value);
-}
-
 int sc_dspost_state_put(struct sc_bytes *out, const char *producer, struct sc_span stream,
 			const struct sc_dspost_state *state)
 {
-	int rc = sc_bytes_puts(out, "{\"producer\":");
+	struct sc_jsonw w = sc_jsonw_bytes(out);
 
-	if (rc == 0)
-		rc = sc_json_put_string(sc_span_str(producer), out);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\"stream\":");
-	if (rc == 0)
-		rc = sc_json_put_string(stream, out);
-	if (rc == 0)
-		rc = sc_bytes_puts(out, ",\"stream_id\":");
-	if (rc == 0)
-		rc = sc_json_put_string(sc_span_str(state->stream_id), out);
-	if (rc == 0)
-		rc = put_u64(out, "end", state->end);
-	if (rc == 0)
-		rc = put_u64(out, "epoch", state->epoch);
-	if (rc == 0)
-		rc = put_u64(out, "seq", state->seq);
-	if (rc == 0)
-		rc = put_u64(out, "after", state->after);
-	if (rc == 0)
-		rc = put_u64(out, "last", state->last);
-	return rc == 0 ? sc_bytes_puts(out, "}\n") : rc;
-}
-
-static bool get_u64(const struct sc_json *object, const char *name, uint64_t *ret_value)
-{
-	struct sc_json member;
-
-	return sc_json_get(object, name, &member) && sc_json_u64(&member, ret_value);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_utf8(&w, "producer", sc_span_str(producer));
+	sc_jsonw_utf8(&w, "stream", stream);
+	sc_jsonw_utf8(&w, "stream_id", sc_span_str(state->stream_id));
+	sc_jsonw_u64(&w, "end", state->end);
+	sc_jsonw_u64(&w, "epoch", state->epoch);
+	sc_jsonw_u64(&w, "seq", state->seq);
+	sc_jsonw_u64(&w, "after", state->after);
+	sc_jsonw_u64(&w, "last", state->last);
+	return sc_jsonw_finish_line(&w);
 }
 
 static bool string_is(const struct sc_json *value, struct sc_span text)
 {
-	struct sc_bytes plain;
-	bool same;
-
-	sc_bytes_init(&plain, SIZE_MAX / 4);
-	same = value->kind == SC_JSON_STRING && sc_json_unescape(value->text, &plain) == 0 &&
-	       plain.len == text.len && (!text.len || !memcmp(plain.data, text.data, text.len));
-	sc_bytes_done(&plain);
-	return same;
+	return value->kind == SC_JSON_STRING &&
+	       sc_json_key_is(sc_span(value->text.data + 1, value->text.len - 2), text);
 }
 
 /* The members that older files lack. Returns false if one is present and malformed. */
 static bool get_optional(const struct sc_json *object, struct sc_dspost_state *state)
 {
 	struct sc_json member;
-	struct sc_bytes id;
-	bool valid;
 
 	if (sc_json_get(object, "end", &member) && !sc_json_u64(&member, &state->end))
 		return false;
-	if (!sc_json_get(object, "stream_id", &member))
-		return true;
-	sc_bytes_init(&id, SIZE_MAX / 4);
-	valid = member.kind == SC_JSON_STRING && sc_json_unescape(member.text, &id) == 0 &&
-		id.len < sizeof(state->stream_id);
-	if (valid && id.len)
-		memcpy(state->stream_id, id.data, id.len);
-	sc_bytes_done(&id);
-	return valid;
+	return !sc_json_get(object, "stream_id", &member) ||
+	       sc_json_get_text(object, "stream_id", state->stream_id, sizeof(state->stream_id));
 }
 
 int sc_dspost_state_parse(struct sc_span text, const char *producer, struct sc_span stream,
@@ -113,9 +76,11 @@ int sc_dspost_state_parse(struct sc_span text, const char *producer, struct sc_s
 
 	if (sc_json_scan(text, &value, NULL) < 0 || value.kind != SC_JSON_OBJECT ||
 	    !sc_json_get(&value, "producer", &member) || member.kind != SC_JSON_STRING ||
-	    !get_u64(&value, "epoch", &s.epoch) || !get_u64(&value, "seq", &s.seq) ||
-	    !get_u64(&value, "after", &s.after) || !get_u64(&value, "last", &s.last) ||
-	    s.last < s.after || !get_optional(&value, &s))
+	    !sc_json_get_u64(&value, "epoch", &s.epoch) ||
+	    !sc_json_get_u64(&value, "seq", &s.seq) ||
+	    !sc_json_get_u64(&value, "after", &s.after) ||
+	    !sc_json_get_u64(&value, "last", &s.last) || s.last < s.after ||
+	    !get_optional(&value, &s))
 		return sc_err_set(err, SC_E_DATA, "cannot use the", "it holds no producer's state");
 	if (!string_is(&member, sc_span_str(producer)))
 		return sc_err_set(err, SC_E_DATA, "cannot use the",
@@ -184,11 +149,6 @@ bool sc_dspost_full(const struct sc_dspost *d)
 	return f->count >= (d->o.json ? d->o.batch : 1) || f->text.len >= SC_DSPOST_BYTES;
 }
 
-bool sc_dspost_empty(const struct sc_dspost *d)
-{
-	return !d->filling.count && !d->sending.count;
-}
-
 int sc_dspost_put(struct sc_dspost *d, struct sc_span row, uint64_t line, uint64_t number,
 		  struct sc_err *err)
 {
@@ -201,16 +161,8 @@ int sc_dspost_put(struct sc_dspost *d, struct sc_span row, uint64_t line, uint64
 		sc_err_field_int(err, "line", (int64_t)line);
 		return sc_err_next(err, "give the same rows as then");
 	}
-	if (f->count == f->cap) {
-		size_t cap = f->cap ? 2 * f->cap : 64;
-		void *more = sc_realloc(f->notes, cap * sizeof(*f->notes));
-
-		if (!more)
-			return sc_err_nomem(err, tried);
-		f->notes = more;
-		f->cap = cap;
-	}
-	if (sc_bytes_put(&f->text, row.data, row.len) < 0)
+	if (SC_ARRAY_RESERVE(f->notes, f->cap, f->count + 1) < 0 ||
+	    sc_bytes_put(&f->text, row.data, row.len) < 0)
 		return sc_err_nomem(err, tried);
 	f->notes[f->count++] = (struct note){ line, number, row.len };
 	return 0;
@@ -230,7 +182,8 @@ static int spell(struct sc_dspost *d, struct sc_err *err)
 {
 	const struct rows *r = &d->sending;
 	const char *at = r->text.data;
-	int rc = 0;
+	struct sc_jsonw w;
+	int rc;
 
 	sc_bytes_clear(&d->body);
 	if (!d->o.json) { /* the message's own bytes */
@@ -239,14 +192,11 @@ static int spell(struct sc_dspost *d, struct sc_err *err)
 			rc = sc_bytes_put(&d->body, r->text.data, r->text.len);
 		return rc < 0 ? sc_err_nomem(err, tried) : 0;
 	}
-	rc = sc_bytes_reserve(&d->body, r->text.len + r->count + 2);
-	for (size_t i = 0; rc == 0 && i < r->count; at += r->notes[i++].len) {
-		sc_bytes_putc(&d->body, i ? ',' : '[');
-		sc_bytes_put(&d->body, at, r->notes[i].len);
-	}
-	if (rc == 0)
-		rc = sc_bytes_putc(&d->body, ']');
-	return rc < 0 ? sc_err_nomem(err, tried) : 0;
+	w = sc_jsonw_bytes(&d->body);
+	sc_jsonw_array(&w, NULL);
+	for (size_t i = 0; i < r->count; at += r->notes[i++].len)
+		sc_jsonw_raw(&w, NULL, sc_span(at, r->notes[i].len));
+	return sc_jsonw_finish(&w) < 0 ? sc_err_nomem(err, tried) : 0;
 }
 
 int sc_dspost_begin(struct sc_dspost *d, struct sc_span *ret_body, struct sc_err *err)

@@ -51,7 +51,6 @@ int sc_dspost_new(const struct sc_dspost_options *options, struct sc_dspost **re
 void sc_dspost_free(struct sc_dspost *dspost);
 
 bool sc_dspost_full(const struct sc_dspost *dspost);  /* take no more rows now */
-bool sc_dspost_empty(const struct sc_dspost *dspost); /* nothing is on its way or waits */
 int sc_dspost_put(struct sc_dspost *dspost, struct sc_span row, uint64_t line, uint64_t number,
 		struct sc_err *err);
 /* No more rows come. SC_E_DATA: the request of the last run is not whole. */

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "json/line.h"
 #include "json/scan.h"
+#include "pipe/protocol.h"
 
 #define CURSOR_MAX 64
 #define MESSAGE_OVERHEAD 4 /* what a message counts besides its bytes */
@@ -63,33 +64,18 @@ bool sc_ds_offset_valid(struct sc_span offset)
 	return offset.len > 0 && offset.len < SC_DS_OFFSET_MAX;
 }
 
-static bool is_key(const char *item, size_t len, const char *key)
-{
-	size_t n = strlen(key);
-
-	return len >= n && !memcmp(item, key, n) && (len == n || item[n] == '=');
-}
-
 static int take_target(struct sc_dsread *r, const char *target, struct sc_err *err)
 {
 	static const char *const ours[] = { "offset", "live", "cursor" };
 	const char *query = strchr(target, '?');
 
-	for (const char *at = query ? query + 1 : ""; *at;) {
-		size_t len = strcspn(at, "&");
-
-		for (size_t i = 0; i < sizeof(ours) / sizeof(*ours); i++)
-			if (is_key(at, len, ours[i])) {
-				sc_err_set(err, SC_E_USAGE, "cannot subscribe",
-					   "the URL's query has %s, which is told by options",
-					   ours[i]);
-				return sc_err_next(err, "leave it out of the URL");
-			}
-		at += len + (at[len] == '&');
-	}
-	if (sc_bytes_puts(&r->target, target) < 0 || sc_bytes_puts(&r->target, !query     ? "?"
-									       : query[1] ? "&"
-											  : "") < 0)
+	for (size_t i = 0; i < SC_COUNT(ours); i++)
+		if (sc_protocol_has_key(target, ours[i])) {
+			sc_err_set(err, SC_E_USAGE, "cannot subscribe",
+				   "the URL's query has %s, which is told by options", ours[i]);
+			return sc_err_next(err, "leave it out of the URL");
+		}
+	if (sc_bytes_putf(&r->target, "%s%s", target, !query ? "?" : query[1] ? "&" : "") < 0)
 		return sc_err_nomem(err, "cannot subscribe");
 	return 0;
 }
@@ -363,26 +349,16 @@ static int take_control(struct sc_dsread *r, struct sc_span text, struct sc_err 
 {
 	struct sc_json value, member;
 	char offset[SC_DS_OFFSET_MAX];
-	struct sc_bytes plain;
-	int rc;
 
-	if (sc_json_scan(text, &value, NULL) < 0 || value.kind != SC_JSON_OBJECT ||
-	    !sc_json_get(&value, "streamNextOffset", &member) || member.kind != SC_JSON_STRING)
+	if (sc_json_scan(text, &value, NULL) < 0 ||
+	    !sc_json_get_text(&value, "streamNextOffset", offset, sizeof(offset)))
 		return broken(err, "an event does not say where to go on");
-	sc_bytes_init(&plain, sizeof(offset));
-	rc = sc_json_unescape(member.text, &plain);
-	if (rc == 0)
-		rc = set_next(r, sc_span(plain.data ? plain.data : "", plain.len), err);
-	else
-		rc = broken(err, "an event does not say where to go on");
-	sc_bytes_done(&plain);
-	r->up_to_date = sc_json_get(&value, "upToDate", &member) && member.kind == SC_JSON_TRUE;
-	r->answer_closed = sc_json_get(&value, "streamClosed", &member) &&
-			   member.kind == SC_JSON_TRUE;
-	if (sc_json_get(&value, "streamCursor", &member) && member.kind == SC_JSON_STRING &&
+	r->up_to_date = sc_json_get_true(&value, "upToDate");
+	r->answer_closed = sc_json_get_true(&value, "streamClosed");
+	if (sc_json_get_kind(&value, "streamCursor", SC_JSON_STRING, &member) &&
 	    member.text.len > 2)
 		set_cursor(r, sc_span(member.text.data + 1, member.text.len - 2));
-	return rc;
+	return set_next(r, sc_span_str(offset), err);
 }
 
 /* Lists of JSON that come apart are one list. */

@@ -85,3 +85,11 @@ TEST(the_other_protocols_answer_is_known)
 	CHECK_STR(err.reason, "the server answered 200 OK");
 	CHECK_STR(err.next, "it is a Durable Streams server: say --protocol durable");
 }
+
+TEST(finds_only_whole_keys_of_the_query)
+{
+	CHECK(sc_protocol_has_key("/s?a=1&&live", "live"));
+	CHECK(sc_protocol_has_key("ws://h/s?live=sse#x", "live"));
+	CHECK(!sc_protocol_has_key("/s&live?lives&a=live#&live", "live"));
+	CHECK(!sc_protocol_has_key("live", "live"));
+}

@@ -73,7 +73,7 @@ TEST(positions)
 	sc_dspost_stored(d, 150, true, 0); /* a duplicate */
 	CHECK(sc_dspost_row(d, 0, &row) && row.position == 0);
 	sc_dspost_drop(d);
-	CHECK(sc_dspost_empty(d));
+	CHECK(sc_dspost_oldest_line(d) == 0);
 }
 
 TEST(what_is_not_json)
@@ -205,7 +205,7 @@ static bool live(struct sc_dspost_state *kept)
 			sc_dspost_stored(d, 0, false, 0);
 			sc_dspost_drop(d);
 		}
-		if (next == ROWS && sc_dspost_empty(d))
+		if (next == ROWS && sc_dspost_oldest_line(d) == 0)
 			return true;
 	}
 }
