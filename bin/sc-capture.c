@@ -1,15 +1,11 @@
 /* sc-capture: keep one connection to a WebSocket feed and print what it sends, one line a
  * message. */
-#include <stdlib.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "cli/program.h"
 #include "cli/say.h"
 #include "capture/capture.h"
 #include "net/ws/opts.h"
-
-#define SEND_FILE_MAX (16u << 20)
 
 struct opts {
 	struct sc_common common;
@@ -91,72 +87,6 @@ static const struct sc_opt options[] = {
 	SC_NET_OPTIONS(struct opts, net),
 	{ .name = NULL },
 };
-
-struct sends {
-	const char **items;
-	size_t count;
-	struct sc_bytes *texts; /* of files; items point into them */
-	size_t text_count;
-};
-
-static void free_sends(struct sends *s)
-{
-	for (size_t i = 0; i < s->text_count; i++)
-		sc_bytes_done(&s->texts[i]);
-	free(s->texts);
-	free(s->items);
-}
-
-static int add_send(struct sends *s, const char *text, struct sc_err *err)
-{
-	const char **grown = sc_realloc(s->items, (s->count + 1) * sizeof(*grown));
-
-	if (!grown)
-		return sc_err_nomem(err, "cannot read what to send");
-	s->items = grown;
-	s->items[s->count++] = text;
-	return 0;
-}
-
-static int read_sends(struct sends *s, const char *path, struct sc_err *err)
-{
-	struct sc_bytes *text = &s->texts[s->text_count++];
-	int rc;
-
-	sc_bytes_init(text, SEND_FILE_MAX);
-	rc = sc_read_file(strcmp(path, "-") ? path : "/dev/stdin", text, err);
-	if (rc < 0)
-		return rc;
-	if (!sc_bytes_str(text))
-		return sc_err_nomem(err, "cannot read what to send");
-	for (char *at = text->data, *end; *at; at = end) {
-		size_t len = strcspn(at, "\n");
-
-		end = at + len + (at[len] == '\n');
-		at[len] = 0;
-		if (len > 0 && at[len - 1] == '\r')
-			at[--len] = 0;
-		if (len > 0)
-			rc = add_send(s, at, err);
-		if (rc < 0)
-			return rc;
-	}
-	return 0;
-}
-
-static int collect_sends(const struct opts *o, struct sends *s, struct sc_err *err)
-{
-	int rc = 0;
-
-	s->texts = sc_calloc(o->send_files.count, sizeof(*s->texts));
-	if (!s->texts)
-		return sc_err_nomem(err, "cannot read what to send");
-	for (size_t i = 0; rc == 0 && i < o->sends.count; i++)
-		rc = add_send(s, o->sends.items[i], err);
-	for (size_t i = 0; rc == 0 && i < o->send_files.count; i++)
-		rc = read_sends(s, o->send_files.items[i], err);
-	return rc;
-}
 
 static int check(const struct opts *o, struct sc_err *err)
 {
@@ -243,6 +173,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 			  .raw = o->raw,
 			  .stamp = o->stamp,
 			  .binary = (enum sc_binary)o->binary },
+		.sends = o->sends,
+		.send_files = o->send_files,
 		.count = (uint64_t)o->count,
 		.for_ms = o->for_ms,
 		.quiet_ms = o->quiet_ms,
@@ -250,22 +182,16 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.events = { .fd = o->events, .say = sc_say_fields },
 	};
 	struct sc_capture_result result = { 0 };
-	struct sends sends = { 0 };
 	int rc = check(o, err);
 
-	if (rc == 0)
-		rc = collect_sends(o, &sends, err);
-	if (rc == 0) {
-		sc_net_opts_fill(&o->net, &c.connection);
-		c.connection.url = operands[0];
-		c.sends = sends.items;
-		c.send_count = sends.count;
-		rc = sc_capture_run(&c, &result, err);
-		sc_say(SC_INFO, "%llu messages, %llu lines, %llu skipped",
-		       (unsigned long long)result.messages, (unsigned long long)result.lines,
-		       (unsigned long long)result.skipped);
-	}
-	free_sends(&sends);
+	if (rc < 0)
+		return rc;
+	sc_net_opts_fill(&o->net, &c.connection);
+	c.connection.url = operands[0];
+	rc = sc_capture_run(&c, &result, err);
+	sc_say(SC_INFO, "%llu messages, %llu lines, %llu skipped",
+	       (unsigned long long)result.messages, (unsigned long long)result.lines,
+	       (unsigned long long)result.skipped);
 	return report_losses(&result, rc == 0 && result.signo ? 128 + result.signo : rc, err);
 }
 

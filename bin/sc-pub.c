@@ -1,6 +1,4 @@
 /* sc-pub: publish rows to a stream of a server, and print what was acknowledged. */
-#include <errno.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -198,18 +196,6 @@ static void report_unfinished(const struct sc_publication_result *r)
 		      (unsigned long long)r->unpublished_line);
 }
 
-/* A closed standard output normally ends a program with status 0. Not so with rows left over. */
-static int check_complete(int rc, const struct sc_publication_result *r, struct sc_err *err)
-{
-	if (rc != SC_E_IO || err->errnum != EPIPE || !(r->unpublished || r->unread))
-		return rc;
-	sc_err_set(err, SC_E_PARTIAL, "cannot publish",
-		   "standard output was closed before line %llu was acknowledged",
-		   (unsigned long long)r->unpublished_line);
-	sc_err_field_u64(err, "line", r->unpublished_line);
-	return sc_err_next(err, "use --quiet if the output is not needed");
-}
-
 static int print_last(const struct sc_publication_result *r, struct sc_err *err)
 {
 	char line[24];
@@ -324,7 +310,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		report(&result);
 	report_unfinished(&result);
 	if (rc < 0)
-		return check_complete(rc, &result, err);
+		return rc;
 	if (result.signo)
 		return 128 + result.signo;
 	return o->ask ? print_last(&result, err) : 0;

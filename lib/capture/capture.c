@@ -3,18 +3,21 @@
 
 #include <errno.h>
 
-#include "pipe/pipe.h"
+#include "base/file.h"
 #include "pipe/output.h"
+#include "pipe/pipe.h"
 
 /* While closing, the feed is read without backpressure. This much more than the read-ahead may
  * wait for a slow reader: enough for the socket buffers at both ends. */
 #define CLOSING_BYTES_MAX (64u << 20)
+#define SEND_FILE_MAX (16u << 20)
 
 struct capture {
 	struct sc_pipe pipe; /* first */
 	const struct sc_capture_options *o;
 	struct sc_mapper *mapper;
 	struct sc_timer *stop_timer;
+	struct sc_bytes sends; /* messages, each with a NUL */
 	struct sc_bytes lines;
 	uint64_t closing_bytes; /* of lines added to a full output while closing */
 	bool broken;            /* no more messages can be turned into lines */
@@ -68,8 +71,8 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	struct sc_err err;
 
 	sc_pipe_opened(&c->pipe, opened, NULL);
-	for (size_t i = 0; i < c->o->send_count; i++)
-		if (sc_client_send(c->pipe.client, sc_span_str(c->o->sends[i]), false, &err) < 0) {
+	for (struct sc_span rest = sc_bytes_span(&c->sends); rest.len;)
+		if (sc_client_send(c->pipe.client, sc_span_split(&rest, '\0'), false, &err) < 0) {
 			sc_pipe_give_up(&c->pipe, &err);
 			return;
 		}
@@ -144,6 +147,44 @@ static void on_sink_failed(void *arg, const struct sc_err *err)
 	sc_pipe_fail(arg, err);
 }
 
+static int add_send(struct capture *c, struct sc_span text, struct sc_err *err)
+{
+	if (SC_BYTES_JOIN(&c->sends, text, SC_SPAN("\0")) < 0)
+		return sc_err_nomem(err, "cannot read what to send");
+	return 0;
+}
+
+static int read_sends(struct capture *c, const char *path, struct sc_err *err)
+{
+	struct sc_bytes text;
+	struct sc_span rest;
+	int rc;
+
+	sc_bytes_init(&text, SEND_FILE_MAX);
+	rc = sc_read_file(strcmp(path, "-") ? path : "/dev/stdin", &text, err);
+	rest = sc_span(text.data, text.len ? strnlen(text.data, text.len) : 0);
+	while (rc == 0 && rest.len) {
+		struct sc_span line = sc_span_split(&rest, '\n');
+
+		line.len -= sc_span_ends(line, SC_SPAN("\r"));
+		if (line.len)
+			rc = add_send(c, line, err);
+	}
+	sc_bytes_done(&text);
+	return rc;
+}
+
+static int collect_sends(struct capture *c, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < c->o->sends.count; i++)
+		rc = add_send(c, sc_span_str(c->o->sends.items[i]), err);
+	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++)
+		rc = read_sends(c, c->o->send_files.items[i], err);
+	return rc;
+}
+
 static int set_up(struct capture *c, struct sc_err *err)
 {
 	static const struct sc_client_hooks hooks = {
@@ -209,7 +250,10 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	int rc;
 
 	sc_bytes_init(&c.lines, SIZE_MAX / 4);
-	rc = set_up(&c, err);
+	sc_bytes_init(&c.sends, SIZE_MAX / 4);
+	rc = collect_sends(&c, err);
+	if (rc == 0)
+		rc = set_up(&c, err);
 	if (rc == 0 && options->for_ms >= 0)
 		sc_timer_start(c.stop_timer, options->for_ms);
 	if (rc == 0)
@@ -217,6 +261,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_pipe_done(&c.pipe);
 	sc_mapper_free(c.mapper);
 	sc_bytes_done(&c.lines);
+	sc_bytes_done(&c.sends);
 	*ret_result = c.result;
 	return rc;
 }

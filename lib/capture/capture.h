@@ -10,15 +10,16 @@
 #ifndef SC_CAPTURE_CAPTURE_H
 #define SC_CAPTURE_CAPTURE_H
 
-#include "pipe/events.h"
 #include "capture/mapper.h"
+#include "cli/opt.h"
 #include "net/ws/client.h"
+#include "pipe/events.h"
 
 struct sc_capture_options {
 	struct sc_client_options connection;
 	struct sc_mapper_options rows;    /* without its hook */
-	const char *const *sends;         /* texts, sent on each connection in this order */
-	size_t send_count;
+	struct sc_opt_list sends;         /* texts, sent on each connection in this order */
+	struct sc_opt_list send_files;    /* then each line of these; "-" is standard input */
 	uint64_t count;                   /* stop after so many messages; 0 = no bound */
 	int64_t for_ms;                   /* stop after so long; -1 = no bound */
 	int64_t quiet_ms;                 /* stop when no message came for so long; -1 = no bound */

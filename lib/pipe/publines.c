@@ -1,12 +1,12 @@
 /* pipe/publines.c: see pipe/publines.h. */
 #include "pipe/publines.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "base/file.h"
 #include "json/line.h"
 #include "json/tail.h"
-#include "pipe/output.h"
 
 #define DRAIN_MS 1500 /* after a signal: how long replies and a busy reader are waited for */
 #define ENVELOPE_MAX (SC_LINE_HEAD_MAX + 2) /* "[offset," and "]\r" */
@@ -243,15 +243,24 @@ void sc_publines_print(struct sc_publines *l)
 	sc_bytes_clear(&l->text);
 }
 
-void sc_publines_finish(const struct sc_publines *l, uint64_t oldest_line,
-			struct sc_publication_result *ret_result)
+int sc_publines_finish(const struct sc_publines *l, int rc, uint64_t oldest_line,
+		       struct sc_publication_result *r, struct sc_err *err)
 {
-	*ret_result = l->result;
-	ret_result->unpublished = l->pending + l->oversized + sc_input_pending(l->pipe->input);
+	const struct sc_pipe *p = l->pipe;
+
+	*r = l->result;
+	r->unpublished = l->pending + l->oversized + sc_input_pending(p->input);
 	/* A row that was taken and is in no queue is the last one: it could not be queued. */
-	ret_result->unpublished_line = oldest_line ? oldest_line : l->result.lines + !l->pending;
-	ret_result->unprinted = l->pipe->sink ? sc_output_unwritten(sc_sink_output(l->pipe->sink))
-					      : 0;
-	ret_result->unread = sc_input_unread(l->pipe->input);
-	ret_result->signo = l->pipe->signo;
+	r->unpublished_line = oldest_line ? oldest_line : r->lines + !l->pending;
+	r->unprinted = p->sink ? sc_sink_undelivered(p->sink) : 0;
+	r->signo = p->signo;
+	/* A closed standard output normally means status 0. Not so with rows left over. */
+	if (rc != SC_E_IO || p->err.errnum != EPIPE ||
+	    !(r->unpublished || sc_input_unread(p->input)))
+		return rc;
+	sc_err_set(err, SC_E_PARTIAL, tried,
+		   "standard output was closed before line %llu was acknowledged",
+		   (unsigned long long)r->unpublished_line);
+	sc_err_field_u64(err, "line", r->unpublished_line);
+	return sc_err_next(err, "use --quiet if the output is not needed");
 }

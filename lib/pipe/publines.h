@@ -35,7 +35,6 @@ struct sc_publication_result {
 	uint64_t unpublished;       /* rows that were read and not acknowledged */
 	uint64_t unpublished_line;  /* the first of them */
 	uint64_t unprinted;         /* rows that were acknowledged and not written to out_fd */
-	bool unread;                /* more input was waiting to be read */
 	int signo;                  /* ended by this signal; 0 = not */
 };
 
@@ -76,8 +75,9 @@ void sc_publines_duplicate(struct sc_publines *publines, uint64_t line);
 /* Pass the lines of the acknowledged rows to the sink. */
 void sc_publines_print(struct sc_publines *publines);
 
-/* The final result. OLDEST_LINE: of the first row that was taken and not acknowledged, or 0. */
-void sc_publines_finish(const struct sc_publines *publines, uint64_t oldest_line,
-			struct sc_publication_result *ret_result);
+/* The final result of a run that returned RC. OLDEST_LINE: of the first row that was taken and not
+ * acknowledged, or 0. Returns RC, or SC_E_PARTIAL if the reader left before the input ended. */
+int sc_publines_finish(const struct sc_publines *publines, int rc, uint64_t oldest_line,
+		       struct sc_publication_result *ret_result, struct sc_err *err);
 
 #endif

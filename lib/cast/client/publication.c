@@ -440,7 +440,7 @@ int sc_publication_run(const struct sc_publication_options *options,
 	if (rc == 0 && sc_outbox_in_doubt(p.box, &first, &last))
 		sc_events_in_doubt(p.pipe.events, first, last);
 	if (p.lines)
-		sc_publines_finish(p.lines, sc_outbox_oldest_line(p.box), ret_result);
+		rc = sc_publines_finish(p.lines, rc, sc_outbox_oldest_line(p.box), ret_result, err);
 	tear_down(&p);
 	return rc;
 }

@@ -340,7 +340,8 @@ int sc_dspub_run(const struct sc_dspub_options *options, struct sc_publication_r
 	if (rc == 0)
 		tell_doubt(&p);
 	if (p.lines)
-		sc_publines_finish(p.lines, p.post ? sc_dspost_oldest_line(p.post) : 0, ret_result);
+		rc = sc_publines_finish(p.lines, rc, p.post ? sc_dspost_oldest_line(p.post) : 0,
+					ret_result, err);
 	tear_down(&p);
 	return rc;
 }
