@@ -14,11 +14,9 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/owner.h"
 
-#define SAVE_EVERY_US 1000000
 #define FILE_MAX 4096
 #define ID_MAX 512
 
@@ -29,10 +27,7 @@ struct sc_cursor {
 	const char *flaw;    /* why the content cannot be quoted; NULL if it can */
 	char id[ID_MAX + 1]; /* empty if unknown */
 	bool has_value;
-	uint64_t value; /* the highest offered or read */
-	bool has_saved;
-	uint64_t saved;            /* in the file */
-	int64_t saved_us;          /* monotonic; 0 = never */
+	uint64_t value;            /* in the file */
 	char text[SC_CURSOR_TEXT]; /* what the file held, or was moved to, as a text */
 };
 
@@ -75,8 +70,7 @@ static struct sc_span content_of(const struct sc_bytes *file)
 
 static void take_content(struct sc_cursor *c, struct sc_span s)
 {
-	c->has_value = c->has_saved = parse(s.data, s.len, &c->value);
-	c->saved = c->value;
+	c->has_value = parse(s.data, s.len, &c->value);
 	if (!s.len)
 		c->flaw = "it is empty";
 	else if (memchr(s.data, 0, s.len))
@@ -334,16 +328,7 @@ static int store(struct sc_cursor *c, const char *text, size_t len, struct sc_er
 
 int sc_cursor_create(struct sc_cursor *c, uint64_t offset, struct sc_err *err)
 {
-	if (c->exists)
-		return 0;
-	c->has_value = true;
-	c->value = offset;
-	return sc_cursor_move(c, offset, true, err);
-}
-
-bool sc_cursor_behind(const struct sc_cursor *c)
-{
-	return c->has_value && (!c->has_saved || c->saved < c->value);
+	return c->exists ? 0 : sc_cursor_move(c, offset, err);
 }
 
 const char *sc_cursor_text(const struct sc_cursor *c)
@@ -364,26 +349,17 @@ int sc_cursor_move_text(struct sc_cursor *c, const char *text, struct sc_err *er
 	return rc;
 }
 
-int sc_cursor_move(struct sc_cursor *c, uint64_t offset, bool now, struct sc_err *err)
+int sc_cursor_move(struct sc_cursor *c, uint64_t offset, struct sc_err *err)
 {
 	char digits[20];
-	int64_t now_us;
 	int rc;
 
-	if (offset > 0 && (!c->has_value || offset > c->value)) {
-		c->has_value = true;
-		c->value = offset;
-	}
-	if (!sc_cursor_behind(c))
+	if (c->has_value && offset <= c->value)
 		return 0;
-	now_us = sc_mono_us();
-	if (!now && c->saved_us && now_us - c->saved_us < SAVE_EVERY_US)
-		return 0;
-	rc = store(c, digits, sc_u64_digits(digits, c->value), err);
+	rc = store(c, digits, sc_u64_digits(digits, offset), err);
 	if (rc < 0)
 		return rc;
-	c->saved = c->value;
-	c->has_saved = true;
-	c->saved_us = now_us;
+	c->has_value = true;
+	c->value = offset;
 	return 0;
 }

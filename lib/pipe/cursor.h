@@ -8,8 +8,7 @@
  *           (SC_E_BUSY).
  * Source    streamcast-wire 12; man/sc-sub.1, "THE CURSOR FILE".
  *
- * The file holds decimal digits and nothing else. It is replaced whole, only moves forward, and is
- * written at most once a second unless asked for at the end.
+ * The file holds decimal digits and nothing else. It is replaced whole and only moves forward.
  *
  * FILE.stream-id names the stream that the offset belongs to. It is made durable before the cursor
  * is first written and is ignored while there is no cursor, so neither a crash nor deleting the
@@ -39,15 +38,12 @@ int sc_cursor_reject(const struct sc_cursor *cursor, struct sc_err *err);
 int sc_cursor_bind(struct sc_cursor *cursor, struct sc_span stream_id, struct sc_err *err);
 /* Unless the file exists, create it with OFFSET, the position before the first row. */
 int sc_cursor_create(struct sc_cursor *cursor, uint64_t offset, struct sc_err *err);
-/* Offer an offset: written if it is higher than any before and (NOW or a second has passed since
- * the last write). */
-int sc_cursor_move(struct sc_cursor *cursor, uint64_t offset, bool now, struct sc_err *err);
+/* Offer an offset: written if it is higher than any before. */
+int sc_cursor_move(struct sc_cursor *cursor, uint64_t offset, struct sc_err *err);
 /* The same for offsets that are texts: of servers whose offsets mean nothing to us. "" when
  * there is none. Not to be mixed with the numbers above. */
 #define SC_CURSOR_TEXT 256
 const char *sc_cursor_text(const struct sc_cursor *cursor);
 int sc_cursor_move_text(struct sc_cursor *cursor, const char *text, struct sc_err *err);
-/* An offset was offered that is not written yet: call sc_cursor_move again within a second. */
-bool sc_cursor_behind(const struct sc_cursor *cursor);
 
 #endif

@@ -40,7 +40,7 @@ static int save(struct sc_delivery *d, struct sc_err *err)
 	if (!done)
 		return 0;
 	return d->hooks.keep ? d->hooks.keep(d->pipe, d->cursor, done, err)
-			     : sc_cursor_move(d->cursor, done, true, err);
+			     : sc_cursor_move(d->cursor, done, err);
 }
 
 static void on_moved(void *arg)

@@ -4,15 +4,7 @@
 #include <unistd.h>
 
 #include "../check.h"
-#include "base/clock.h"
 #include "base/file.h"
-
-static int64_t now_us = 1000000;
-
-static int64_t fake_mono(void)
-{
-	return now_us;
-}
 
 static void write_text(const char *path, const char *text)
 {
@@ -85,7 +77,7 @@ TEST(reads_the_spellings_of_an_integer)
 	CHECK_INT(rmdir(folder), 0);
 }
 
-TEST(moves_forward_at_most_once_a_second)
+TEST(only_moves_forward)
 {
 	char folder[] = "/tmp/sc-cursor-XXXXXX", path[64], lock[64];
 	struct sc_cursor *c = NULL, *other = NULL;
@@ -94,25 +86,18 @@ TEST(moves_forward_at_most_once_a_second)
 	CHECK(mkdtemp(folder) != NULL);
 	snprintf(path, sizeof(path), "%s/c", folder);
 	snprintf(lock, sizeof(lock), "%s/c.lock", folder);
-	sc_clock_set(NULL, fake_mono);
 	CHECK_OK(sc_cursor_open(path, &c, &err), &err);
 	CHECK(!sc_cursor_exists(c));
 	CHECK_INT(sc_cursor_open(path, &other, &err), SC_E_BUSY);
-	CHECK_OK(sc_cursor_move(c, 5, false, &err), &err);
+	CHECK_OK(sc_cursor_move(c, 5, &err), &err);
 	check_content(path, "5");
-	CHECK_OK(sc_cursor_move(c, 6, false, &err), &err);
-	check_content(path, "5");
-	CHECK(sc_cursor_behind(c));
-	now_us += 1000000;
-	CHECK_OK(sc_cursor_move(c, 6, false, &err), &err);
+	CHECK_OK(sc_cursor_move(c, 6, &err), &err);
 	check_content(path, "6");
-	CHECK_OK(sc_cursor_move(c, 4, true, &err), &err);
+	CHECK_OK(sc_cursor_move(c, 4, &err), &err);
 	check_content(path, "6");
-	CHECK_OK(sc_cursor_move(c, 9, true, &err), &err);
+	CHECK_OK(sc_cursor_move(c, 9, &err), &err);
 	check_content(path, "9");
-	CHECK(!sc_cursor_behind(c));
 	sc_cursor_close(c);
-	sc_clock_set(NULL, NULL);
 	unlink(path);
 	unlink(lock);
 	CHECK_INT(rmdir(folder), 0);
