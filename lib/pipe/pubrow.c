@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "json/line.h"
 #include "json/schema.h"
+#include "pipe/rows.h"
 
 #define GAPS_MAX 1024
 
@@ -207,20 +208,9 @@ bool sc_pubrow_ambiguous(const struct sc_pubrow *p)
 
 int sc_pubrow_line(struct sc_pubrow *p, struct sc_span row, uint64_t offset, struct sc_bytes *out)
 {
-	char head[SC_LINE_HEAD_MAX];
-	size_t start = out->len, text;
-	int rc;
-
-	rc = offset ? sc_bytes_put(out, head, sc_line_head(head, offset))
-		    : sc_bytes_puts(out, "[null,");
-	text = out->len;
-	if (rc == 0 && (!p->schema || sc_row_project(p->schema, row, out, NULL) < 0)) {
-		out->len = text; /* judged by another schema: as it was sent */
-		rc = sc_bytes_put(out, row.data, row.len);
-	}
-	if (rc == 0)
-		rc = sc_bytes_puts(out, "]\n");
-	if (rc < 0)
-		out->len = start;
-	return rc;
+	sc_bytes_clear(&p->check);
+	/* A row that was judged by another schema stays as it was sent. */
+	if (p->schema && sc_row_project(p->schema, row, &p->check, NULL) >= 0)
+		row = sc_bytes_span(&p->check);
+	return sc_rows_put_line(out, offset != 0, offset, row);
 }

@@ -49,18 +49,26 @@ void sc_rows_free(struct sc_rows *r)
 	free(r);
 }
 
+int sc_rows_put_line(struct sc_bytes *out, bool has_offset, uint64_t offset, struct sc_span msg)
+{
+	char *at;
+
+	if (sc_bytes_reserve(out, SC_LINE_HEAD_MAX + msg.len + 2) < 0)
+		return SC_E_NOMEM;
+	at = out->data + out->len;
+	at = has_offset ? at + sc_line_head(at, offset) : stpcpy(at, "[null,");
+	at = mempcpy(at, msg.data, msg.len);
+	*at++ = ']';
+	*at++ = '\n';
+	out->len = (size_t)(at - out->data);
+	return 0;
+}
+
 static int put_line(const struct run *run, struct sc_span value)
 {
-	const struct sc_data *row = run->row;
-	char head[SC_LINE_HEAD_MAX];
-	int rc = 0;
-
-	if (!run->rows->payload)
-		rc = row->has_offset ? sc_bytes_put(run->out, head, sc_line_head(head, row->offset))
-				     : sc_bytes_puts(run->out, "[null,");
-	if (rc == 0)
-		rc = sc_bytes_put(run->out, value.data, value.len);
-	return rc < 0 ? rc : sc_bytes_puts(run->out, run->rows->payload ? "\n" : "]\n");
+	if (run->rows->payload)
+		return SC_BYTES_JOIN(run->out, value, SC_SPAN("\n"));
+	return sc_rows_put_line(run->out, run->row->has_offset, run->row->offset, value);
 }
 
 /* The row's own bytes, on one line. */

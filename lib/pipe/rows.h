@@ -32,5 +32,7 @@ void sc_rows_free(struct sc_rows *rows);
  * program that transforms gives. */
 int sc_rows_lines(struct sc_rows *rows, const struct sc_data *row, struct sc_bytes *out, uint64_t *ret_lines,
 		  struct sc_err *err);
+/* Appends [offset,msg] or [null,msg], and LF. */
+int sc_rows_put_line(struct sc_bytes *out, bool has_offset, uint64_t offset, struct sc_span msg);
 
 #endif
