@@ -24,6 +24,16 @@
 /* "[123,": returns its length. */
 size_t sc_line_head(char ret_text[SC_LINE_HEAD_MAX], uint64_t offset);
 
+/* The offset of the line that starts TEXT, unchecked: for lines that we wrote. 0 for "[null,". */
+static inline uint64_t sc_line_offset(struct sc_span text)
+{
+	uint64_t offset = 0;
+
+	for (size_t i = 1; i < text.len && text.data[i] >= '0' && text.data[i] <= '9'; i++)
+		offset = offset * 10 + (uint64_t)(text.data[i] - '0');
+	return offset;
+}
+
 struct sc_line {
 	uint64_t offset;
 	bool null_offset;      /* [null,msg]: a stream without a log */

@@ -238,3 +238,10 @@ TEST(a_full_buffer_is_left_as_it_was)
 		}
 	}
 }
+
+TEST(the_offset_is_read_within_the_span)
+{
+	CHECK(sc_line_offset(SC_SPAN("[18446744073709551615,1]")) == UINT64_MAX);
+	CHECK_INT(sc_line_offset(sc_span("[123", 3)), 12);
+	CHECK_INT(sc_line_offset(SC_SPAN("[null,1]")), 0);
+}
