@@ -382,6 +382,7 @@ TEST(tls_with_the_right_name_only)
 	snprintf(cert, sizeof(cert), "%s/cert.pem", dir);
 	snprintf(key, sizeof(key), "%s/key.pem", dir);
 	snprintf(command, sizeof(command),
+		 "env -u LD_LIBRARY_PATH " /* which may select another libcurl and OpenSSL */
 		 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes "
 		 "-days 2 -subj /CN=x -addext subjectAltName=DNS:localhost -keyout %s -out %s "
 		 "2>%s/log",
