@@ -141,7 +141,7 @@ int sc_ds_work_sid(struct sc_ds_work *work, uint64_t sid, struct sc_ds_entry **r
 
 	if (rc == 1) {
 		rc = sc_ds_work_path(work, stream.path, &entry, err);
-		if (rc == 0 && (!entry->exists || entry->stream.sid != sid))
+		if (entry && (!entry->exists || entry->stream.sid != sid))
 			rc = sc_ds_damaged(err, "its path belongs to another", sid);
 	}
 	if (rc == 0)
