@@ -29,7 +29,6 @@ struct sc_node {
 	struct entry *kept;
 	size_t kept_count, kept_cap, kept_sent, kept_acked;
 	struct sc_ulid_maker maker;
-	struct sc_span last_uid;    /* of what was put last */
 	char stats[SC_MSG_UID_MAX]; /* of the last stats command */
 	size_t stats_len;
 	struct sc_bytes acks; /* uids to be acknowledged, each behind a byte with its length */
@@ -77,41 +76,18 @@ static struct entry *ring_at(const struct sc_node *n, size_t i)
 	return &n->ring[(n->first + i) % n->window];
 }
 
-static struct sc_span take_span(const char **at, size_t len)
-{
-	struct sc_span span = sc_span(*at, len);
-
-	*at += len;
-	return span;
-}
-
 /* MSG into the entry's own store, with a uid in any case. */
 static int copy_into(struct sc_node *n, struct entry *e, const struct sc_msg *msg,
 		     struct sc_err *err)
 {
 	struct sc_ulid ulid = sc_ulid_make(&n->maker, sc_wall_us() / 1000);
 	struct sc_span uid = msg->uid.len ? msg->uid : sc_ulid_span(&ulid);
-	size_t len = uid.len + msg->channel.len + msg->subject.len + msg->reference.len +
-		     msg->data.len;
-	const char *at;
+	struct sc_msg whole = *msg;
 
+	whole.uid = uid;
 	sc_bytes_clear(&e->store);
-	if (sc_bytes_reserve(&e->store, len + 1) < 0)
+	if (sc_msg_copy(&e->store, &whole, n->order, &e->msg) < 0)
 		return sc_err_nomem(err, "cannot keep a message");
-	(void)sc_bytes_put(&e->store, uid.data, uid.len);
-	(void)sc_bytes_put(&e->store, msg->channel.data, msg->channel.len);
-	(void)sc_bytes_put(&e->store, msg->subject.data, msg->subject.len);
-	(void)sc_bytes_put(&e->store, msg->reference.data, msg->reference.len);
-	(void)sc_bytes_put(&e->store, msg->data.data, msg->data.len);
-	at = e->store.data;
-	e->msg.uid = take_span(&at, uid.len);
-	e->msg.channel = take_span(&at, msg->channel.len);
-	e->msg.subject = take_span(&at, msg->subject.len);
-	e->msg.reference = take_span(&at, msg->reference.len);
-	if (!msg->reference.data)
-		e->msg.reference.data = NULL;
-	e->msg.data = take_span(&at, msg->data.len);
-	n->last_uid = e->msg.uid;
 	if (sc_span_is(msg->channel, SC_MSG_SYSTEM) &&
 	    sc_msg_command(msg->subject) == SC_MSG_STATS && uid.len <= SC_MSG_UID_MAX) {
 		memcpy(n->stats, uid.data, uid.len);
@@ -144,15 +120,8 @@ int sc_node_keep(struct sc_node *n, const struct sc_msg *msg, uint64_t tag, stru
 	if (n->kept_count == KEPT_MAX)
 		return sc_err_set(err, SC_E_USAGE, "cannot subscribe", "%d patterns are the limit",
 				  KEPT_MAX);
-	if (n->kept_count == n->kept_cap) {
-		size_t cap = n->kept_cap ? 2 * n->kept_cap : 8;
-		struct entry *grown = sc_realloc(n->kept, cap * sizeof(*grown));
-
-		if (!grown)
-			return sc_err_nomem(err, "cannot subscribe");
-		n->kept = grown;
-		n->kept_cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(n->kept, n->kept_cap, n->kept_count + 1) < 0)
+		return sc_err_nomem(err, "cannot subscribe");
 	n->kept[n->kept_count] = (struct entry){ .tag = tag };
 	sc_bytes_init(&n->kept[n->kept_count].store, SIZE_MAX / 2);
 	rc = copy_into(n, &n->kept[n->kept_count], msg, err);
@@ -195,11 +164,6 @@ enum sc_msg_order sc_node_speaks(const struct sc_node *n)
 bool sc_node_answered(const struct sc_node *n)
 {
 	return n->answered;
-}
-
-struct sc_span sc_node_last_uid(const struct sc_node *n)
-{
-	return n->last_uid;
 }
 
 static void drop_acks(struct sc_node *n)
@@ -294,11 +258,6 @@ int sc_node_next(struct sc_node *n, struct sc_bytes *out, struct sc_err *err)
 	return rc < 0 ? sc_err_nomem(err, "cannot send a message") : 1;
 }
 
-static bool same(struct sc_span a, struct sc_span b)
-{
-	return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
-}
-
 /* What the answer with that reference is to. NULL: nothing of ours. */
 static struct entry *find(struct sc_node *n, struct sc_span uid, bool *ret_kept)
 {
@@ -306,13 +265,13 @@ static struct entry *find(struct sc_node *n, struct sc_span uid, bool *ret_kept)
 		return NULL;
 	*ret_kept = true;
 	for (size_t i = 0; i < n->kept_sent; i++)
-		if (!n->kept[i].settled && same(n->kept[i].msg.uid, uid))
+		if (!n->kept[i].settled && sc_span_equal(n->kept[i].msg.uid, uid))
 			return &n->kept[i];
 	*ret_kept = false;
 	for (size_t i = 0; i < n->sent; i++) {
 		struct entry *e = ring_at(n, i);
 
-		if (!e->settled && same(e->msg.uid, uid))
+		if (!e->settled && sc_span_equal(e->msg.uid, uid))
 			return e;
 	}
 	return NULL;
@@ -372,7 +331,7 @@ static void take_control(struct sc_node *n, struct sc_node_news *news)
 	} else if (sc_span_is(m->subject, SC_MSG_STOPPING_SUBJECT)) {
 		news->kind = SC_NODE_STOPPING;
 	} else if (sc_span_is(m->subject, SC_MSG_STATS_SUBJECT) && n->stats_len &&
-		   same(m->reference, sc_span(n->stats, n->stats_len))) {
+		   sc_span_equal(m->reference, sc_span(n->stats, n->stats_len))) {
 		/* a stats command of others is delivered like any other message */
 		news->kind = SC_NODE_STATS;
 	}

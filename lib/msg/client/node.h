@@ -42,8 +42,6 @@ bool sc_node_ready(const struct sc_node *node);     /* what is kept was acknowle
 /* The order that it speaks now, and whether the peer has ever said anything. */
 enum sc_msg_order sc_node_speaks(const struct sc_node *node);
 bool sc_node_answered(const struct sc_node *node);
-/* The uid of what was put or kept last. */
-struct sc_span sc_node_last_uid(const struct sc_node *node);
 
 /* A new connection: everything without an answer is to be sent (again). */
 void sc_node_opened(struct sc_node *node);

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/hex.h"
 
 #define STOPPING_MS 1500 /* after `stopping`: the broker closes after one second */
 #define SEND_AHEAD (4u << 20)
@@ -126,10 +127,8 @@ static int hold(struct sc_node_link *l, struct sc_span payload, struct sc_err *e
 		sc_bytes_drop(&l->held, l->held_at);
 		l->held_at = 0;
 	}
-	if (sc_bytes_reserve(&l->held, sizeof(head) + payload.len) < 0)
+	if (SC_BYTES_JOIN(&l->held, sc_span((const char *)&head, sizeof(head)), payload) < 0)
 		return sc_err_nomem(err, "cannot hold a message");
-	(void)sc_bytes_put(&l->held, &head, sizeof(head));
-	(void)sc_bytes_put(&l->held, payload.data, payload.len);
 	if (!l->closing && l->held.len - l->held_at >= SC_NODE_LINK_HELD)
 		sc_client_pause(l->client);
 	return 0;
@@ -253,8 +252,6 @@ static void on_warning(void *arg, const char *text)
 static int make_url(const char *root, const char *endpoint, struct sc_bytes *url,
 		    struct sc_err *err)
 {
-	static const char plain[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_~!*";
 	size_t len = strlen(root);
 	int rc;
 
@@ -269,9 +266,8 @@ static int make_url(const char *root, const char *endpoint, struct sc_bytes *url
 		rc = sc_bytes_putc(url, ':');
 	if (rc == 0)
 		rc = sc_bytes_putc(url, '/');
-	for (const char *c = endpoint; rc == 0 && *c; c++)
-		rc = strchr(plain, *c) ? sc_bytes_putc(url, *c)
-				       : sc_bytes_putf(url, "%%%02X", (unsigned char)*c);
+	if (rc == 0)
+		rc = sc_percent_encode(url, sc_span_str(endpoint), "-_~!*");
 	return rc < 0 || !sc_bytes_str(url) ? sc_err_nomem(err, "cannot connect") : 0;
 }
 
@@ -345,9 +341,7 @@ int sc_node_link_new(struct sc_loop *loop, const struct sc_node_link_options *op
 	if (rc == 0)
 		rc = connect_it(l, loop, options, &url, &header, err);
 	sc_bytes_done(&url);
-	if (header.len)
-		explicit_bzero(header.data, header.len);
-	sc_bytes_done(&header);
+	sc_bytes_wipe(&header);
 	if (rc < 0)
 		sc_node_link_free(l);
 	else

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/base64.h"
+#include "base/utf8.h"
 #include "msg/wire/json_internal.h"
 #include "msg/wire/scan.h"
 
@@ -16,45 +17,31 @@ const char *const sc_msg_json_names[] = {
 
 /*
  * Whether a map is an object can be told at its end only. So the value is read twice: first each
- * map, in the order in which they begin, gets its answer; then it is printed. Both are one pass
- * with a stack of their own, so the time does not grow with the depth.
+ * map, in the order in which they begin, gets its answer; then it is printed. Both are one pass,
+ * so the time does not grow with the depth. The recursion is limited by SC_PACKED_DEPTH_MAX.
  */
-struct level {
-	bool map;
-	bool plain;    /* a map that is an object */
-	uint64_t left; /* items to come; in a map an even number comes before a key */
-	uint64_t total;
-	size_t keys_from; /* of this map, among the keys of all that are open */
-	size_t number;    /* of this map */
+struct printer {
+	struct sc_jsonw *w;
+	struct sc_span rest;   /* not read yet in this pass */
+	struct sc_bytes plain; /* a byte a map: it is an object */
+	struct sc_bytes keys;  /* of the open maps, as struct sc_span */
+	size_t maps;           /* printed so far */
 };
 
-struct survey {
-	struct level levels[SC_PACKED_DEPTH_MAX];
-	size_t depth;
-	struct sc_bytes plain; /* a byte a map */
-	struct sc_bytes keys;  /* of struct sc_span */
-};
-
-static bool is_key(const struct level *l)
+static struct sc_packed next_item(struct printer *p)
 {
-	return l->map && l->left % 2 == 0;
-}
+	struct sc_packed item = { 0 };
 
-static int compare_keys(const void *a, const void *b)
-{
-	const struct sc_span *x = a, *y = b;
-
-	if (x->len != y->len)
-		return x->len < y->len ? -1 : 1;
-	return x->len ? memcmp(x->data, y->data, x->len) : 0;
+	(void)sc_packed_next(&p->rest, &item); /* the scanner has seen it */
+	return item;
 }
 
 static bool any_twice(struct sc_span *keys, size_t count)
 {
 	if (count > 1)
-		qsort(keys, count, sizeof(*keys), compare_keys);
+		qsort(keys, count, sizeof(*keys), sc_span_compare);
 	for (size_t i = 1; i < count; i++)
-		if (compare_keys(&keys[i - 1], &keys[i]) == 0)
+		if (sc_span_equal(keys[i - 1], keys[i]))
 			return true;
 	return false;
 }
@@ -67,222 +54,166 @@ static bool is_name(struct sc_span key)
 	return false;
 }
 
-static int note_key(struct survey *s, struct level *l, const struct sc_packed *item)
-{
-	if (item->kind != SC_PACKED_STR || !sc_utf8_valid(item->bytes))
-		l->plain = false;
-	return l->plain ? sc_bytes_put(&s->keys, &item->bytes, sizeof(item->bytes)) : 0;
-}
+static struct sc_packed survey(struct printer *p);
 
-static void end_level(struct survey *s)
+static void survey_map(struct printer *p, uint32_t count)
 {
-	struct level *l = &s->levels[--s->depth];
-	struct sc_span *keys;
-	size_t count;
+	size_t number = p->plain.len, keys_from = p->keys.len;
+	bool plain = true;
 
-	if (!l->map)
-		return;
-	if (l->plain) {
+	sc_jsonw_check(p->w, sc_bytes_putc(&p->plain, count == 0));
+	for (uint32_t i = 0; i < count; i++) {
+		struct sc_packed key = survey(p);
+
+		plain = plain && key.kind == SC_PACKED_STR && sc_utf8_valid(key.bytes);
+		if (plain)
+			sc_jsonw_check(p->w, sc_bytes_put(&p->keys, &key.bytes, sizeof(key.bytes)));
+		survey(p);
+	}
+	if (plain && count && !p->w->error) {
 		/* aligned: nothing but spans is in there */
-		keys = (struct sc_span *)(void *)(s->keys.data + l->keys_from);
-		count = (s->keys.len - l->keys_from) / sizeof(*keys);
-		if ((count == 1 && is_name(keys[0])) || any_twice(keys, count))
-			l->plain = false;
+		struct sc_span *keys = (void *)(p->keys.data + keys_from);
+
+		p->plain.data[number] = count == 1 ? !is_name(keys[0]) : !any_twice(keys, count);
 	}
-	s->plain.data[l->number] = l->plain;
-	s->keys.len = l->keys_from;
+	p->keys.len = keys_from;
 }
 
-static int survey(struct survey *s, struct sc_span data)
+/* Reads one whole value and returns its first item. */
+static struct sc_packed survey(struct printer *p)
 {
-	struct sc_packed item;
-	int rc = 0;
+	struct sc_packed item = next_item(p);
 
-	while (rc == 0 && sc_packed_next(&data, &item)) {
-		struct level *l = s->depth ? &s->levels[s->depth - 1] : NULL;
-		bool map = item.kind == SC_PACKED_MAP;
-
-		if (l && is_key(l))
-			rc = note_key(s, l, &item);
-		if (l)
-			l->left--;
-		if (rc == 0 && map)
-			rc = sc_bytes_putc(&s->plain, true);
-		if ((map || item.kind == SC_PACKED_ARRAY) && item.count) {
-			s->levels[s->depth++] = (struct level){
-				.map = map,
-				.plain = map,
-				.left = (uint64_t)item.count * (map ? 2 : 1),
-				.keys_from = s->keys.len,
-				.number = s->plain.len - 1,
-			};
-		}
-		while (s->depth && s->levels[s->depth - 1].left == 0)
-			end_level(s);
-	}
-	return rc;
+	if (item.kind == SC_PACKED_MAP)
+		survey_map(p, item.count);
+	for (uint32_t i = 0; item.kind == SC_PACKED_ARRAY && i < item.count; i++)
+		survey(p);
+	return item;
 }
 
-struct printer {
-	struct survey *s;
-	struct sc_bytes *out;
-	size_t maps;
-};
-
-static int begin_item(struct printer *p)
+static void put_base64(struct sc_jsonw *w, const char *key, struct sc_span data)
 {
-	const struct level *l = p->s->depth ? &p->s->levels[p->s->depth - 1] : NULL;
-	int rc = 0;
+	struct sc_bytes text;
 
-	if (!l)
-		return 0;
-	if (l->map && !is_key(l))
-		return sc_bytes_putc(p->out, l->plain ? ':' : ',');
-	if (l->left != l->total)
-		rc = sc_bytes_putc(p->out, ',');
-	if (rc == 0 && l->map && !l->plain)
-		rc = sc_bytes_putc(p->out, '[');
-	return rc;
+	sc_bytes_init(&text, SIZE_MAX / 2);
+	sc_jsonw_check(w, sc_base64_put(&text, data));
+	sc_jsonw_utf8(w, key, sc_bytes_span(&text));
+	sc_bytes_done(&text);
 }
 
-/* The item is out: close what it closes. */
-static int end_item(struct printer *p)
+static void put_bytes(struct sc_jsonw *w, const char *key, const char *name, struct sc_span data)
 {
-	int rc = 0;
-
-	while (rc == 0 && p->s->depth) {
-		struct level *l = &p->s->levels[p->s->depth - 1];
-
-		l->left--;
-		if (l->map && !l->plain && l->left % 2 == 0)
-			rc = sc_bytes_putc(p->out, ']');
-		if (l->left || rc < 0)
-			break;
-		rc = sc_bytes_puts(p->out, !l->map ? "]" : l->plain ? "}" : "]}");
-		p->s->depth--;
-	}
-	return rc;
+	sc_jsonw_object(w, key);
+	put_base64(w, name, data);
+	sc_jsonw_end(w);
 }
 
-static int put_container(struct printer *p, const struct sc_packed *item)
+void sc_msg_json_write_str(struct sc_jsonw *w, const char *key, struct sc_span text)
 {
-	bool map = item->kind == SC_PACKED_MAP;
-	bool plain = map && p->s->plain.data[p->maps++];
-	uint64_t total = (uint64_t)item->count * (map ? 2 : 1);
-	int rc;
-
-	if (item->count == 0) {
-		rc = sc_bytes_puts(p->out, map ? "{}" : "[]");
-		return rc < 0 ? rc : end_item(p);
-	}
-	rc = sc_bytes_puts(p->out, !map ? "[" : plain ? "{" : "{\"$map\":[");
-	p->s->levels[p->s->depth++] =
-		(struct level){ .map = map, .plain = plain, .left = total, .total = total };
-	return rc;
-}
-
-static int put_base64(struct sc_bytes *out, const char *before, struct sc_span data,
-		      const char *behind)
-{
-	int rc = sc_bytes_puts(out, before);
-
-	if (rc == 0)
-		rc = sc_base64_put(out, data);
-	return rc < 0 ? rc : sc_bytes_puts(out, behind);
-}
-
-int sc_msg_json_print_str(struct sc_span text, struct sc_bytes *out)
-{
-	size_t start = out->len;
-	int rc;
-
 	if (sc_utf8_valid(text))
-		return sc_json_put_string(text, out);
-	rc = put_base64(out, "{\"$str\":\"", text, "\"}");
-	if (rc < 0)
-		out->len = start;
-	return rc;
+		sc_jsonw_utf8(w, key, text);
+	else
+		put_bytes(w, key, "$str", text);
 }
 
 /* The fewest digits that give the same double again, and never the look of an integer. */
-static int put_float(struct sc_bytes *out, double value)
+static void put_float(struct sc_jsonw *w, double value)
 {
 	char text[40];
-	int rc;
 
-	if (isnan(value))
-		return sc_bytes_puts(out, "{\"$float\":\"nan\"}");
-	if (isinf(value))
-		return sc_bytes_puts(out,
-				     value > 0 ? "{\"$float\":\"inf\"}" : "{\"$float\":\"-inf\"}");
+	if (!isfinite(value)) {
+		sc_jsonw_object(w, NULL);
+		sc_jsonw_str(w, "$float", isnan(value) ? "nan" : value > 0 ? "inf" : "-inf");
+		sc_jsonw_end(w);
+		return;
+	}
 	/* a normal one gives back any 15 digits, without zeros behind them; below are fewer */
 	for (int digits = isnormal(value) ? 15 : 1; digits <= 17; digits++) {
 		snprintf(text, sizeof(text), "%.*g", digits, value);
 		if (strtod(text, NULL) == value)
 			break;
 	}
-	rc = sc_bytes_puts(out, text);
-	if (rc == 0 && !strpbrk(text, ".e"))
-		rc = sc_bytes_puts(out, ".0");
-	return rc;
+	if (!strpbrk(text, ".e"))
+		memcpy(text + strlen(text), ".0", 3);
+	sc_jsonw_raw(w, NULL, sc_span_str(text));
 }
 
-static int put_scalar(struct sc_bytes *out, const struct sc_packed *item)
-{
-	char head[32];
+static void put_value(struct printer *p);
 
-	switch (item->kind) {
+static void put_array(struct printer *p, uint32_t count)
+{
+	sc_jsonw_array(p->w, NULL);
+	while (count--)
+		put_value(p);
+	sc_jsonw_end(p->w);
+}
+
+static void put_map(struct printer *p, uint32_t count)
+{
+	sc_jsonw_object(p->w, NULL);
+	if (p->plain.data[p->maps++]) {
+		while (count--) {
+			sc_jsonw_key(p->w, next_item(p).bytes);
+			put_value(p);
+		}
+	} else {
+		sc_jsonw_array(p->w, "$map");
+		while (count--)
+			put_array(p, 2);
+		sc_jsonw_end(p->w);
+	}
+	sc_jsonw_end(p->w);
+}
+
+static void put_value(struct printer *p)
+{
+	struct sc_packed item = next_item(p);
+
+	switch (item.kind) {
 	case SC_PACKED_NIL:
-		return sc_bytes_puts(out, "null");
+		sc_jsonw_null(p->w, NULL);
+		break;
 	case SC_PACKED_BOOL:
-		return sc_bytes_puts(out, item->truth ? "true" : "false");
+		sc_jsonw_bool(p->w, NULL, item.truth);
+		break;
 	case SC_PACKED_UINT:
-		return sc_bytes_put_u64(out, item->u);
+		sc_jsonw_u64(p->w, NULL, item.u);
+		break;
 	case SC_PACKED_INT:
-		return sc_bytes_put_i64(out, item->i);
+		sc_jsonw_i64(p->w, NULL, item.i);
+		break;
 	case SC_PACKED_FLOAT:
-		return put_float(out, item->f);
+		put_float(p->w, item.f);
+		break;
 	case SC_PACKED_STR:
-		return sc_msg_json_print_str(item->bytes, out);
+		sc_msg_json_write_str(p->w, NULL, item.bytes);
+		break;
 	case SC_PACKED_BIN:
-		return put_base64(out, "{\"$bin\":\"", item->bytes, "\"}");
+		put_bytes(p->w, NULL, "$bin", item.bytes);
+		break;
 	case SC_PACKED_EXT:
-		snprintf(head, sizeof(head), "{\"$ext\":[%d,\"", item->ext);
-		return put_base64(out, head, item->bytes, "\"]}");
+		sc_jsonw_object(p->w, NULL);
+		sc_jsonw_array(p->w, "$ext");
+		sc_jsonw_i64(p->w, NULL, item.ext);
+		put_base64(p->w, NULL, item.bytes);
+		sc_jsonw_end(p->w);
+		sc_jsonw_end(p->w);
+		break;
 	case SC_PACKED_ARRAY:
+		put_array(p, item.count);
+		break;
 	case SC_PACKED_MAP:
+		put_map(p, item.count);
 		break;
 	}
-	return SC_E_INTERNAL;
-}
-
-static int print_all(struct survey *s, struct sc_span data, struct sc_bytes *out)
-{
-	struct printer p = { .s = s, .out = out };
-	struct sc_packed item;
-	int rc = 0;
-
-	while (rc == 0 && sc_packed_next(&data, &item)) {
-		rc = begin_item(&p);
-		if (rc < 0)
-			break;
-		if (item.kind == SC_PACKED_ARRAY || item.kind == SC_PACKED_MAP) {
-			rc = put_container(&p, &item);
-			continue;
-		}
-		rc = put_scalar(out, &item);
-		if (rc == 0)
-			rc = end_item(&p);
-	}
-	return rc;
 }
 
 int sc_msg_json_print(struct sc_span packed, struct sc_bytes *out, struct sc_err *err)
 {
-	struct survey s = { .depth = 0 };
-	size_t start = out->len, len = 0;
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	struct printer p = { .w = &w, .rest = packed };
+	size_t len = 0;
 	enum sc_packed_end end = sc_packed_value(packed, &len);
-	int rc;
 
 	if (end != SC_PACKED_OK)
 		return sc_err_set(err, SC_E_DATA, "cannot print a value", "%s",
@@ -290,16 +221,13 @@ int sc_msg_json_print(struct sc_span packed, struct sc_bytes *out, struct sc_err
 	if (len != packed.len)
 		return sc_err_set(err, SC_E_DATA, "cannot print a value",
 				  "%zu bytes follow its end", packed.len - len);
-	sc_bytes_init(&s.plain, SIZE_MAX / 2);
-	sc_bytes_init(&s.keys, SIZE_MAX / 2);
-	rc = survey(&s, packed);
-	if (rc == 0)
-		rc = print_all(&s, packed, out);
-	sc_bytes_done(&s.plain);
-	sc_bytes_done(&s.keys);
-	if (rc < 0) {
-		out->len = start;
-		return sc_err_nomem(err, "cannot print a value");
-	}
-	return 0;
+	sc_bytes_init(&p.plain, SIZE_MAX / 2);
+	sc_bytes_init(&p.keys, SIZE_MAX / 2);
+	survey(&p);
+	p.rest = packed;
+	if (!w.error)
+		put_value(&p);
+	sc_bytes_done(&p.plain);
+	sc_bytes_done(&p.keys);
+	return w.error ? sc_err_nomem(err, "cannot print a value") : 0;
 }

@@ -25,12 +25,13 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/jsonw.h"
 #include "json/scan.h"
 
 /* PACKED is one msgpack value; its text, on one line, has at most 3 times its levels. */
 int sc_msg_json_print(struct sc_span packed, struct sc_bytes *out, struct sc_err *err);
 /* A str by itself, UTF-8 or not. */
-int sc_msg_json_print_str(struct sc_span text, struct sc_bytes *out);
+void sc_msg_json_write_str(struct sc_jsonw *w, const char *key, struct sc_span text);
 /* VALUE is one that sc_json_scan accepted. */
 int sc_msg_json_pack(const struct sc_json *value, struct sc_bytes *out, struct sc_err *err);
 

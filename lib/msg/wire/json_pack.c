@@ -78,16 +78,11 @@ static int take_text(struct packer *p, struct sc_span raw)
 	return keep(p, sc_json_unescape(raw, &p->text));
 }
 
-static struct sc_span span_of(const struct sc_bytes *b)
-{
-	return sc_span(b->len ? b->data : "", b->len);
-}
-
 static int pack_text(struct packer *p, struct sc_span raw)
 {
 	int rc = take_text(p, raw);
 
-	return rc < 0 ? rc : keep(p, sc_pack_str(p->out, span_of(&p->text)));
+	return rc < 0 ? rc : keep(p, sc_pack_str(p->out, sc_bytes_span(&p->text)));
 }
 
 /* The bytes of a base64 string into p->raw. */
@@ -102,7 +97,7 @@ static int take_base64(struct packer *p, const struct sc_json *value, enum sc_ms
 	if (rc < 0)
 		return rc;
 	sc_bytes_clear(&p->raw);
-	rc = sc_base64_get(&p->raw, span_of(&p->text));
+	rc = sc_base64_get(&p->raw, sc_bytes_span(&p->text));
 	if (rc == SC_E_DATA)
 		return bad_form(p, name, takes);
 	return keep(p, rc);
@@ -114,8 +109,8 @@ static int pack_bytes(struct packer *p, const struct sc_json *value, enum sc_msg
 
 	if (rc < 0)
 		return rc;
-	return keep(p, name == SC_MSG_JSON_BIN ? sc_pack_bin(p->out, span_of(&p->raw))
-					       : sc_pack_str(p->out, span_of(&p->raw)));
+	return keep(p, name == SC_MSG_JSON_BIN ? sc_pack_bin(p->out, sc_bytes_span(&p->raw))
+					       : sc_pack_str(p->out, sc_bytes_span(&p->raw)));
 }
 
 /* VALUE is an array of two: they. */
@@ -143,7 +138,7 @@ static int pack_ext(struct packer *p, const struct sc_json *value)
 	    number > INT8_MAX)
 		return bad_form(p, SC_MSG_JSON_EXT, takes);
 	rc = take_base64(p, &data, SC_MSG_JSON_EXT, takes);
-	return rc < 0 ? rc : keep(p, sc_pack_ext(p->out, (int8_t)number, span_of(&p->raw)));
+	return rc < 0 ? rc : keep(p, sc_pack_ext(p->out, (int8_t)number, sc_bytes_span(&p->raw)));
 }
 
 static int pack_float(struct packer *p, const struct sc_json *value)
@@ -160,7 +155,7 @@ static int pack_float(struct packer *p, const struct sc_json *value)
 	if (rc < 0)
 		return rc;
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-		if (sc_span_is(span_of(&p->text), words[i].word))
+		if (sc_span_is(sc_bytes_span(&p->text), words[i].word))
 			return keep(p, sc_pack_f64(p->out, words[i].value));
 	return bad_form(p, SC_MSG_JSON_FLOAT, "\"nan\", \"inf\" or \"-inf\"");
 }

@@ -1,8 +1,7 @@
 /* msg/wire/line.c: messages as lines of JSON. */
 #include "msg/wire/line.h"
 
-#include <stdio.h>
-
+#include "base/hex.h"
 #include "msg/wire/json.h"
 #include "msg/wire/pack.h"
 #include "msg/wire/ulid.h"
@@ -19,16 +18,7 @@ void sc_msg_uid_text(struct sc_span uid, char ret_text[SC_MSG_UID_TEXT])
 		return;
 	}
 	memcpy(ret_text, "hex:", 5);
-	for (size_t i = 0; i < uid.len && i < SC_MSG_UID_MAX; i++)
-		snprintf(ret_text + 4 + 2 * i, 3, "%02x", (unsigned char)uid.data[i]);
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+	sc_hex_encode(ret_text + 4, uid.data, uid.len < SC_MSG_UID_MAX ? uid.len : SC_MSG_UID_MAX);
 }
 
 bool sc_msg_uid_parse(struct sc_span text, char ret_uid[SC_MSG_UID_MAX], size_t *ret_len)
@@ -41,72 +31,45 @@ bool sc_msg_uid_parse(struct sc_span text, char ret_uid[SC_MSG_UID_MAX], size_t 
 		*ret_len = SC_ULID_BYTES;
 		return true;
 	}
-	if (len == 0 || len > SC_MSG_UID_MAX || text.len % 2 || memcmp(text.data, "hex:", 4) != 0)
+	if (len == 0 || len > SC_MSG_UID_MAX || !sc_span_starts(text, SC_SPAN("hex:")) ||
+	    !sc_hex_decode(ret_uid, len, sc_span_skip(text, 4)))
 		return false;
-	for (size_t i = 0; i < len; i++) {
-		int high = hex_digit(text.data[4 + 2 * i]), low = hex_digit(text.data[5 + 2 * i]);
-
-		if (high < 0 || low < 0)
-			return false;
-		ret_uid[i] = (char)(high << 4 | low);
-	}
 	*ret_len = len;
 	return true;
 }
 
 /* Printing */
 
-static int put_uid(struct sc_bytes *out, const char *name, struct sc_span uid)
+static void put_uid(struct sc_jsonw *w, const char *key, struct sc_span uid)
 {
 	char text[SC_MSG_UID_TEXT];
-	int rc = sc_bytes_puts(out, name);
 
-	if (rc < 0)
-		return rc;
-	if (uid.len == 0)
-		return sc_bytes_puts(out, "null");
 	sc_msg_uid_text(uid, text);
-	return sc_bytes_putf(out, "\"%s\"", text);
-}
-
-static int put_name(struct sc_bytes *out, const char *before, struct sc_span name)
-{
-	int rc = sc_bytes_puts(out, before);
-
-	return rc < 0 ? rc : sc_msg_json_print_str(name, out);
-}
-
-static int put_head(struct sc_bytes *out, const struct sc_msg *msg, enum sc_msg_form form)
-{
-	int rc;
-
-	if (form == SC_MSG_BARE)
-		return 0;
-	rc = form == SC_MSG_OBJECT ? put_uid(out, "{\"uid\":", msg->uid) : 0;
-	if (rc == 0)
-		rc = put_name(out, form == SC_MSG_OBJECT ? ",\"channel\":" : "[", msg->channel);
-	if (rc == 0)
-		rc = put_name(out, form == SC_MSG_OBJECT ? ",\"subject\":" : ",", msg->subject);
-	if (rc == 0 && form == SC_MSG_OBJECT)
-		rc = put_uid(out, ",\"reference\":", msg->reference);
-	return rc < 0 ? rc : sc_bytes_puts(out, form == SC_MSG_OBJECT ? ",\"data\":" : ",");
+	sc_jsonw_str(w, key, uid.len ? text : NULL);
 }
 
 int sc_msg_line_print(const struct sc_msg *msg, enum sc_msg_form form, struct sc_bytes *out,
 		      struct sc_err *err)
 {
-	static const char *const ends[] = { "}\n", "]\n", "\n" };
-	size_t start = out->len;
-	int rc = put_head(out, msg, form);
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	int rc;
 
-	if (rc < 0)
-		sc_err_nomem(err, "cannot print a message");
-	else
-		rc = sc_msg_json_print(msg->data, out, err);
-	if (rc == 0 && sc_bytes_puts(out, ends[form]) < 0)
+	if (form == SC_MSG_OBJECT) {
+		sc_jsonw_object(&w, NULL);
+		put_uid(&w, "uid", msg->uid);
+		sc_msg_json_write_str(&w, "channel", msg->channel);
+		sc_msg_json_write_str(&w, "subject", msg->subject);
+		put_uid(&w, "reference", msg->reference);
+	} else if (form == SC_MSG_ARRAY) {
+		sc_jsonw_array(&w, NULL);
+		sc_msg_json_write_str(&w, NULL, msg->channel);
+		sc_msg_json_write_str(&w, NULL, msg->subject);
+	}
+	rc = sc_msg_json_print(msg->data, sc_jsonw_value(&w, form == SC_MSG_OBJECT ? "data" : NULL),
+			       err);
+	sc_jsonw_check(&w, rc);
+	if (rc == 0 && sc_jsonw_finish_line(&w) < 0)
 		rc = sc_err_nomem(err, "cannot print a message");
-	if (rc < 0)
-		out->len = start;
 	return rc;
 }
 
@@ -308,51 +271,31 @@ int sc_msg_line_parse(struct sc_span line, struct sc_bytes *store, struct sc_msg
 	return 0;
 }
 
-/* TEXT as a JSON string in BUF. */
-static int spell(struct sc_bytes *buf, const char *before, const char *text, struct sc_err *err)
-{
-	if (!sc_utf8_valid(sc_span_str(text)))
-		return sc_err_set(err, SC_E_DATA, TRIED, "a name is not UTF-8");
-	if (sc_bytes_puts(buf, before) < 0 || sc_json_put_string(sc_span_str(text), buf) < 0)
-		return sc_err_nomem(err, TRIED);
-	return 0;
-}
-
-static int spell_all(struct sc_bytes *buf, const char *channel, const char *subject,
-		     const char *reference, const char *uid, struct sc_span json,
-		     struct sc_err *err)
-{
-	int rc = spell(buf, "{\"channel\":", channel, err);
-
-	if (rc == 0)
-		rc = spell(buf, ",\"subject\":", subject, err);
-	if (rc == 0 && reference)
-		rc = spell(buf, ",\"reference\":", reference, err);
-	if (rc == 0 && uid)
-		rc = spell(buf, ",\"uid\":", uid, err);
-	if (rc < 0)
-		return rc;
-	if (sc_bytes_puts(buf, ",\"data\":") < 0 || sc_bytes_put(buf, json.data, json.len) < 0 ||
-	    sc_bytes_putc(buf, '}') < 0)
-		return sc_err_nomem(err, TRIED);
-	return 0;
-}
-
 int sc_msg_line_make(const char *channel, const char *subject, const char *reference,
 		     const char *uid, struct sc_span json, struct sc_bytes *store,
 		     struct sc_msg *ret_msg, struct sc_err *err)
 {
-	struct sc_bytes line;
+	static const char *const keys[] = { "channel", "subject", "reference", "uid" };
+	const char *texts[] = { channel, subject, reference, uid };
+	struct sc_bytes line = { .max = SIZE_MAX / 2 };
+	struct sc_jsonw w = sc_jsonw_bytes(&line);
 	struct sc_json value;
 	bool ack;
 	int rc = sc_json_scan(json, &value, err); /* by itself: it must not end the object */
 
 	if (rc < 0)
 		return rc;
-	sc_bytes_init(&line, SIZE_MAX / 2);
-	rc = spell_all(&line, channel, subject, reference, uid, value.text, err);
+	sc_jsonw_object(&w, NULL);
+	for (size_t i = 0; i < SC_COUNT(keys); i++) {
+		if (texts[i] && !sc_utf8_valid(sc_span_str(texts[i])))
+			rc = sc_err_set(err, SC_E_DATA, TRIED, "a name is not UTF-8");
+		sc_jsonw_str(&w, keys[i], texts[i]);
+	}
+	sc_jsonw_raw(&w, "data", value.text);
+	if (rc == 0 && sc_jsonw_finish(&w) < 0)
+		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0)
-		rc = sc_msg_line_parse(sc_span(line.data, line.len), store, ret_msg, &ack, err);
+		rc = sc_msg_line_parse(sc_bytes_span(&line), store, ret_msg, &ack, err);
 	sc_bytes_done(&line);
 	return rc;
 }

@@ -4,7 +4,6 @@
 
 #include "base/err.h"
 #include "cli/opt.h"
-#include "json/scan.h"
 #include "msg/wire/message.h"
 #include "msg/wire/pack.h"
 
@@ -86,8 +85,7 @@ static enum sc_msg_fault read_fields(struct sc_msg_reading *r,
 	struct sc_packed uid = item_of(e[0]), second = item_of(e[1]);
 	struct sc_msg msg = { 0 };
 	enum sc_msg_fault f;
-	bool good = uid.kind == SC_PACKED_BIN && uid.bytes.len > 0 &&
-		    uid.bytes.len <= SC_MSG_UID_MAX;
+	bool good = sc_msg_is_uid(&uid);
 
 	r->ordered = second.kind == SC_PACKED_STR || second.kind == SC_PACKED_BIN ||
 		     second.kind == SC_PACKED_NIL;
@@ -204,23 +202,13 @@ enum sc_msg_command sc_msg_command(struct sc_span subject)
 	return SC_MSG_NO_COMMAND;
 }
 
-const char *sc_msg_command_subject(enum sc_msg_command command)
-{
-	return commands[command];
-}
-
 const char *sc_msg_command_near(struct sc_span subject)
 {
-	const char *names[SC_MSG_COMMAND_COUNT];
 	char text[40];
 
-	if (subject.len >= sizeof(text) || memchr(subject.data, 0, subject.len))
+	if (!sc_span_copy(text, sizeof(text), subject) || strlen(text) != subject.len)
 		return NULL;
-	memcpy(text, subject.data, subject.len);
-	text[subject.len] = '\0';
-	memcpy(names, commands + 1, sizeof(names) - sizeof(*names));
-	names[SC_MSG_COMMAND_COUNT - 1] = NULL;
-	return sc_opt_nearest(text, names, SC_MSG_COMMAND_COUNT - 1);
+	return sc_opt_nearest(text, commands + 1, SC_MSG_COMMAND_COUNT - 1);
 }
 
 static const char *const events[] = {

@@ -27,6 +27,11 @@ static inline bool sc_msg_is_name(struct sc_span name, size_t least)
 	return name.len >= least && name.len <= SC_MSG_NAME_MAX && sc_utf8_valid(name);
 }
 
+static inline bool sc_msg_is_uid(const struct sc_packed *item)
+{
+	return item->kind == SC_PACKED_BIN && item->bytes.len > 0 && item->bytes.len <= SC_MSG_UID_MAX;
+}
+
 /* Which element is the second. */
 enum sc_msg_order { SC_MSG_DOCUMENT, SC_MSG_REFERENCE };
 
@@ -108,7 +113,6 @@ enum sc_msg_command {
 	SC_MSG_COMMAND_COUNT
 };
 enum sc_msg_command sc_msg_command(struct sc_span subject);
-const char *sc_msg_command_subject(enum sc_msg_command command);
 /* The command that a misspelt subject is nearest to, NULL if it is near none. */
 const char *sc_msg_command_near(struct sc_span subject);
 

@@ -1,4 +1,5 @@
 /* msg/wire/pack.c: msgpack, written in its shortest forms. */
+#include "base/endian.h"
 #include "base/err.h"
 #include "msg/wire/pack.h"
 
@@ -8,8 +9,8 @@ static int put_number(struct sc_bytes *out, unsigned char first, uint64_t value,
 	unsigned char head[9];
 
 	head[0] = first;
-	for (size_t i = 0; i < len; i++)
-		head[1 + i] = (unsigned char)(value >> 8 * (len - 1 - i));
+	if (len)
+		sc_put_be(head + 1, len, value);
 	return sc_bytes_put(out, head, 1 + len);
 }
 
@@ -65,11 +66,7 @@ int sc_pack_f64(struct sc_bytes *out, double value)
 static int put_content(struct sc_bytes *out, const unsigned char *head, size_t head_len,
 		       struct sc_span data)
 {
-	int rc = sc_bytes_reserve(out, head_len + data.len);
-
-	if (rc == 0)
-		rc = sc_bytes_put(out, head, head_len);
-	return rc < 0 ? rc : sc_bytes_put(out, data.data, data.len);
+	return SC_BYTES_JOIN(out, sc_span((const char *)head, head_len), data);
 }
 
 /* FIRST is the form with a length of one byte; those of two and four follow it. */
@@ -82,8 +79,7 @@ static int put_sized(struct sc_bytes *out, unsigned char first, const unsigned c
 	if (data.len > UINT32_MAX)
 		return SC_E_NOMEM;
 	head[0] = (unsigned char)(first + (n == 1 ? 0 : n == 2 ? 1 : 2));
-	for (size_t i = 0; i < n; i++)
-		head[1 + i] = (unsigned char)(data.len >> 8 * (n - 1 - i));
+	sc_put_be(head + 1, n, data.len);
 	n++;
 	if (behind)
 		head[n++] = *behind;

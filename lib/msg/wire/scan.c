@@ -2,16 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/endian.h"
 #include "msg/wire/scan.h"
-
-static uint64_t big_endian(const unsigned char *p, size_t len)
-{
-	uint64_t value = 0;
-
-	for (size_t i = 0; i < len; i++)
-		value = value << 8 | p[i];
-	return value;
-}
 
 static int64_t sign_extend(uint64_t value, size_t len)
 {
@@ -101,7 +93,8 @@ static enum sc_packed_end long_form(struct sc_span data, struct sc_packed *item,
 		return SC_PACKED_INVALID;
 	if (data.len - 1 < form.number)
 		return SC_PACKED_SHORT;
-	number = big_endian(p + 1, form.number);
+	/* the usual lengths, 0 and 1, need no copy of variable size */
+	number = form.number > 1 ? sc_get_be(p + 1, form.number) : form.number ? p[1] : 0;
 	item->kind = form.kind;
 	*ret_len = 1 + (size_t)form.number;
 	switch (item->kind) {

@@ -2,27 +2,18 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/endian.h"
 #include "msg/wire/ulid.h"
 
 static const char letters[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-
-static uint64_t time_of(const struct sc_ulid *ulid)
-{
-	uint64_t ms = 0;
-
-	for (int i = 0; i < 6; i++)
-		ms = ms << 8 | ulid->bytes[i];
-	return ms;
-}
 
 struct sc_ulid sc_ulid_make(struct sc_ulid_maker *maker, int64_t wall_ms)
 {
 	uint64_t ms = wall_ms < 0 ? 0 : (uint64_t)wall_ms & 0xffffffffffff;
 	struct sc_ulid *u = &maker->last;
 
-	if (ms > time_of(u)) {
-		for (int i = 0; i < 6; i++)
-			u->bytes[i] = (unsigned char)(ms >> 8 * (5 - i));
+	if (ms > sc_get_be(u->bytes, 6)) {
+		sc_put_be(u->bytes, 6, ms);
 		sc_random(u->bytes + 6, SC_ULID_BYTES - 6);
 		return *u;
 	}

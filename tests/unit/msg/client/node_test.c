@@ -102,7 +102,7 @@ TEST(each_is_sent_once_and_answered_once)
 	CHECK_INT(put("c", "x", 3), SC_E_BUSY);
 	CHECK_NEXT("a");
 	CHECK_INT(sent.order, SC_MSG_DOCUMENT);
-	CHECK(sc_node_last_uid(node).len == 16);
+	CHECK(sent.msg.uid.len == 16);
 	acked(1, false);
 	CHECK_INT(sc_node_room(node), 1);
 	CHECK_NEXT("b");
@@ -217,7 +217,7 @@ TEST(control_messages_are_told_from_others)
 	CHECK_INT(take("ack", sc_span(NULL, 0), SC_SPAN("\xc0")), SC_NODE_NOTHING);
 	CHECK_OK(sc_node_put(node, &stats, 1, &err), &err);
 	CHECK_NEXT("stats");
-	CHECK_INT(take("stats", sc_node_last_uid(node), SC_SPAN("\x80")), SC_NODE_STATS);
+	CHECK_INT(take("stats", sent.msg.uid, SC_SPAN("\x80")), SC_NODE_STATS);
 }
 
 TEST(what_is_no_message_is_told)
