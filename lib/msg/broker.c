@@ -33,32 +33,29 @@ int sc_broker_new(const struct sc_broker_options *options, const struct sc_broke
 	b->started_us = INT64_MIN;
 	sc_bytes_init(&b->scratch, SCRATCH_MAX);
 	sc_bytes_init(&b->data, SCRATCH_MAX);
-	sc_broker_list_init(&b->channel_list);
-	sc_broker_list_init(&b->endpoint_list);
-	sc_broker_list_init(&b->node_list);
-	sc_broker_list_init(&b->held_list);
-	sc_broker_list_init(&b->dirty_list);
+	TAILQ_INIT(&b->channel_list);
+	TAILQ_INIT(&b->endpoint_list);
+	TAILQ_INIT(&b->node_list);
+	TAILQ_INIT(&b->held_list);
+	TAILQ_INIT(&b->dirty_list);
 	*ret_broker = b;
 	return 0;
 }
 
 void sc_broker_free(struct sc_broker *b)
 {
+	struct sc_broker_node *node;
+
 	if (!b)
 		return;
-	while (!sc_broker_list_empty(&b->node_list)) {
-		struct sc_broker_node *node = SC_BROKER_OF(b->node_list.next, struct sc_broker_node,
-							   link);
-
-		sc_broker_list_drop(&node->link);
+	while ((node = TAILQ_FIRST(&b->node_list))) {
+		TAILQ_REMOVE(&b->node_list, node, link);
 		free(node);
 	}
-	while (!sc_broker_list_empty(&b->endpoint_list))
-		sc_broker_endpoint_free(b, SC_BROKER_OF(b->endpoint_list.next,
-							struct sc_broker_endpoint, link));
-	while (!sc_broker_list_empty(&b->channel_list))
-		sc_broker_channel_free(b, SC_BROKER_OF(b->channel_list.next,
-						       struct sc_broker_channel, used));
+	while (!TAILQ_EMPTY(&b->endpoint_list))
+		sc_broker_endpoint_free(b, TAILQ_FIRST(&b->endpoint_list));
+	while (!TAILQ_EMPTY(&b->channel_list))
+		sc_broker_channel_free(b, TAILQ_FIRST(&b->channel_list));
 	sc_table_done(&b->channels);
 	sc_table_done(&b->endpoints);
 	sc_table_done(&b->awaits);
@@ -79,20 +76,10 @@ void sc_broker_time(struct sc_broker *b, int64_t wall_us, int64_t mono_us)
 		b->started_us = mono_us;
 }
 
-struct sc_ulid sc_broker_uid(struct sc_broker *b)
-{
-	return sc_ulid_make(&b->ulids, b->wall_us / 1000);
-}
-
 bool sc_broker_admits(const struct sc_broker *b, struct sc_span endpoint)
 {
 	return !b->stopping &&
 	       (b->endpoints.count < b->o.endpoints_max || sc_broker_endpoint_find(b, endpoint));
-}
-
-const struct sc_ulid *sc_broker_node_uid(const struct sc_broker_node *node)
-{
-	return &node->uid;
 }
 
 int sc_broker_join(struct sc_broker *b, struct sc_span endpoint, const struct sc_ulid *uid,
@@ -120,7 +107,7 @@ int sc_broker_join(struct sc_broker *b, struct sc_span endpoint, const struct sc
 	}
 	sc_broker_hold(b, sizeof(*node));
 	b->count.nodes++;
-	sc_broker_list_add(&b->node_list, &node->link);
+	TAILQ_INSERT_TAIL(&b->node_list, node, link);
 	sc_broker_node_judge(b, node);
 	*ret_node = node;
 	sc_broker_note(b, SC_MSG_NODE_JOINED, node->endpoint->by_name.key, &node->uid);
@@ -130,13 +117,13 @@ int sc_broker_join(struct sc_broker *b, struct sc_span endpoint, const struct sc
 }
 
 /* The message that a node held is settled: acknowledged, or lost. */
-static void settle_held(struct sc_broker_node *node)
+static void settle_held(struct sc_broker *b, struct sc_broker_node *node)
 {
 	if (!node->holding)
 		return;
 	node->holding = false;
 	node->endpoint->waiting_ack--;
-	sc_broker_list_drop(&node->held);
+	TAILQ_REMOVE(&b->held_list, node, held);
 }
 
 void sc_broker_leave(struct sc_broker *b, struct sc_broker_node *node)
@@ -145,11 +132,11 @@ void sc_broker_leave(struct sc_broker *b, struct sc_broker_node *node)
 
 	if (node->holding)
 		b->count.lost_unacked++;
-	settle_held(node);
+	settle_held(b, node);
 	sc_broker_slot_leave(node);
 	if (endpoint->node_count == 0)
 		endpoint->alone_us = b->mono_us;
-	sc_broker_list_drop(&node->link);
+	TAILQ_REMOVE(&b->node_list, node, link);
 	b->count.nodes--;
 	sc_broker_note(b, SC_MSG_NODE_LEFT, endpoint->by_name.key, &node->uid);
 	sc_broker_tell_events(b);
@@ -157,16 +144,6 @@ void sc_broker_leave(struct sc_broker *b, struct sc_broker_node *node)
 	sc_broker_unhold(b, sizeof(*node));
 	free(node);
 	sc_broker_dispatch(b);
-}
-
-void sc_broker_close_node(struct sc_broker *b, struct sc_broker_node *node, int code,
-			  const char *reason)
-{
-	if (node->closing)
-		return;
-	node->closing = true;
-	sc_broker_node_judge(b, node);
-	b->hooks.close(b->arg, node->user, code, reason);
 }
 
 void sc_broker_refuse(struct sc_broker *b, struct sc_broker_node *node, int code,
@@ -189,12 +166,12 @@ void sc_broker_blocked(struct sc_broker *b, struct sc_broker_node *node, bool bl
 
 static void take_ack(struct sc_broker *b, struct sc_broker_node *node, const struct sc_msg *msg)
 {
-	if (!node->holding || msg->reference.len != node->held_len ||
-	    memcmp(msg->reference.data, node->held_uid, node->held_len) != 0) {
+	if (!node->holding ||
+	    !sc_span_equal(msg->reference, sc_span(node->held_uid, node->held_len))) {
 		b->count.stray_acks++;
 		return;
 	}
-	settle_held(node);
+	settle_held(b, node);
 	b->count.acked++;
 	sc_broker_node_judge(b, node);
 }
@@ -214,7 +191,7 @@ void sc_broker_input(struct sc_broker *b, struct sc_broker_node *node, struct sc
 		b->count.refused++;
 		sc_broker_close_node(b, node, 1007, r.reason);
 	} else if (fault != SC_MSG_OK) {
-		sc_broker_error(b, node, r.msg.uid, fault, "%s", r.reason);
+		sc_broker_error(b, node, r.msg.uid, fault, r.reason);
 	} else if (sc_msg_is_ack(&r.msg)) {
 		take_ack(b, node, &r.msg);
 	} else if (sc_span_is(r.msg.channel, SC_MSG_SYSTEM)) {
@@ -225,22 +202,6 @@ void sc_broker_input(struct sc_broker *b, struct sc_broker_node *node, struct sc
 	sc_broker_dispatch(b);
 }
 
-void sc_broker_stop(struct sc_broker *b)
-{
-	struct sc_broker_link *at;
-
-	if (b->stopping)
-		return;
-	b->stopping = true;
-	for (at = b->node_list.next; at != &b->node_list; at = at->next) {
-		struct sc_broker_node *node = SC_BROKER_OF(at, struct sc_broker_node, link);
-
-		if (!node->closing)
-			sc_broker_notice(b, node, SC_MSG_STOPPING_SUBJECT,
-					 (struct sc_span){ NULL, 0 }, SC_SPAN("\xc0"));
-	}
-}
-
 bool sc_broker_stopping(const struct sc_broker *b)
 {
 	return b->stopping;
@@ -248,13 +209,10 @@ bool sc_broker_stopping(const struct sc_broker *b)
 
 static void close_late(struct sc_broker *b)
 {
-	struct sc_broker_link *at = b->held_list.next, *next;
+	struct sc_broker_node *node;
 
-	for (; b->o.ack_timeout_us && at != &b->held_list; at = next) {
-		struct sc_broker_node *node = SC_BROKER_OF(at, struct sc_broker_node, held);
-
-		next = at->next;
-		if (b->mono_us - node->held_us < b->o.ack_timeout_us)
+	TAILQ_FOREACH(node, &b->held_list, held) {
+		if (!b->o.ack_timeout_us || b->mono_us - node->held_us < b->o.ack_timeout_us)
 			break;
 		sc_broker_close_node(b, node, 1008, "ack timeout");
 	}
@@ -263,13 +221,7 @@ static void close_late(struct sc_broker *b)
 void sc_broker_tick(struct sc_broker *b)
 {
 	close_late(b);
-	sc_broker_awaits_tick(b);
 	sc_broker_objects_tick(b);
-}
-
-bool sc_broker_busy(const struct sc_broker *b)
-{
-	return b->waiting.count > 0 && !b->paused && !b->stopping;
 }
 
 void sc_broker_work(struct sc_broker *b)

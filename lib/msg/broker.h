@@ -80,7 +80,6 @@ void sc_broker_blocked(struct sc_broker *broker, struct sc_broker_node *node, bo
 void sc_broker_leave(struct sc_broker *broker, struct sc_broker_node *node);
 /* What it sent was no message: the hook `close` is called. */
 void sc_broker_refuse(struct sc_broker *broker, struct sc_broker_node *node, int code, const char *reason);
-const struct sc_ulid *sc_broker_node_uid(const struct sc_broker_node *node);
 
 /* As the command stop does: the notice to every node, and nothing is delivered any more. Again:
  * nothing. */

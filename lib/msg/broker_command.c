@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json/scan.h"
 #include "msg/broker_internal.h"
 #include "msg/pattern.h"
 
@@ -131,8 +130,7 @@ static bool name_arg(const struct call *c, uint32_t i, size_t least, struct sc_s
 {
 	const struct sc_packed *arg = &c->args[i];
 
-	if (arg->kind != SC_PACKED_STR || arg->bytes.len < least ||
-	    arg->bytes.len > SC_MSG_NAME_MAX || !sc_utf8_valid(arg->bytes))
+	if (arg->kind != SC_PACKED_STR || !sc_msg_is_name(arg->bytes, least))
 		return false;
 	*ret_name = arg->bytes;
 	return true;
@@ -142,7 +140,7 @@ static bool uid_arg(const struct call *c, uint32_t i, struct sc_span *ret_uid)
 {
 	const struct sc_packed *arg = &c->args[i];
 
-	if (arg->kind != SC_PACKED_BIN || arg->bytes.len < 1 || arg->bytes.len > SC_MSG_UID_MAX)
+	if (!sc_msg_is_uid(arg))
 		return false;
 	*ret_uid = arg->bytes;
 	return true;
@@ -410,9 +408,7 @@ static bool denied(const struct call *c)
 {
 	bool other = c->count > 0 && c->command >= SC_MSG_SUBSCRIBE_CHANNEL &&
 		     c->command <= SC_MSG_UNSUBSCRIBE_MESSAGE && c->args[0].kind == SC_PACKED_STR &&
-		     (c->args[0].bytes.len != c->node->endpoint->by_name.key.len ||
-		      memcmp(c->args[0].bytes.data, c->node->endpoint->by_name.key.data,
-			     c->args[0].bytes.len) != 0);
+		     !sc_span_equal(c->args[0].bytes, c->node->endpoint->by_name.key);
 
 	return c->b->o.admins && !c->node->admin && (other || rules[c->command].admin);
 }
@@ -430,12 +426,10 @@ static enum sc_msg_fault judge(struct call *c)
 
 static void resume(struct sc_broker *b)
 {
-	struct sc_broker_link *at = b->endpoint_list.next;
+	struct sc_broker_endpoint *e;
 
 	sc_broker_forward(b);
-	for (; at != &b->endpoint_list; at = at->next) {
-		struct sc_broker_endpoint *e = SC_BROKER_OF(at, struct sc_broker_endpoint, link);
-
+	TAILQ_FOREACH(e, &b->endpoint_list, link) {
 		if (e->queue.count)
 			sc_broker_dirty(b, e);
 	}
@@ -445,13 +439,11 @@ static void refuse_unknown(struct sc_broker *b, struct sc_broker_node *node,
 			   const struct sc_msg *msg)
 {
 	const char *near = sc_msg_command_near(msg->subject);
+	char text[80] = "there is no such command";
 
 	if (near)
-		sc_broker_error(b, node, msg->uid, SC_MSG_UNKNOWN_COMMAND,
-				"there is no such command; did you mean %s?", near);
-	else
-		sc_broker_error(b, node, msg->uid, SC_MSG_UNKNOWN_COMMAND,
-				"there is no such command");
+		snprintf(text, sizeof(text), "there is no such command; did you mean %s?", near);
+	sc_broker_error(b, node, msg->uid, SC_MSG_UNKNOWN_COMMAND, text);
 }
 
 void sc_broker_command(struct sc_broker *b, struct sc_broker_node *node, const struct sc_msg *msg)
@@ -469,7 +461,7 @@ void sc_broker_command(struct sc_broker *b, struct sc_broker_node *node, const s
 	else
 		f = judge(&c);
 	if (f != SC_MSG_OK) {
-		sc_broker_error(b, node, msg->uid, f, "%s", c.text);
+		sc_broker_error(b, node, msg->uid, f, c.text);
 		return;
 	}
 	sc_broker_ack(b, node, msg->uid, -1);

@@ -8,9 +8,13 @@
  * Errors    as broker.h.
  * Safety    one thread.
  * Source    wsmsg 7 to 14.
+ *
+ * Calls run one way: broker.c, command, route, report, object, subscription.
  */
 #ifndef SC_MSG_BROKER_INTERNAL_H
 #define SC_MSG_BROKER_INTERNAL_H
+
+#include <sys/queue.h>
 
 #include "msg/broker.h"
 #include "base/heap.h"
@@ -19,47 +23,13 @@
 
 #define SC_BROKER_US 1000000
 
-/* Lists with a head; a link that is in none points nowhere. */
-struct sc_broker_link {
-	struct sc_broker_link *prev, *next;
-};
-
-static inline void sc_broker_list_init(struct sc_broker_link *head)
-{
-	head->prev = head->next = head;
-}
-
-static inline bool sc_broker_list_empty(const struct sc_broker_link *head)
-{
-	return head->next == head;
-}
-
-static inline void sc_broker_list_add(struct sc_broker_link *head, struct sc_broker_link *link)
-{
-	link->prev = head->prev;
-	link->next = head;
-	head->prev->next = link;
-	head->prev = link;
-}
-
-static inline void sc_broker_list_drop(struct sc_broker_link *link)
-{
-	if (!link->next)
-		return;
-	link->prev->next = link->next;
-	link->next->prev = link->prev;
-	link->prev = link->next = NULL;
-}
-
 /* What one thing costs beside its own size: the allocator's part, its places in tables, heaps and
  * slots. */
 #define SC_BROKER_OVERHEAD 64u
 
-#define SC_BROKER_OF(link, type, member) ((type *)((char *)(link) - offsetof(type, member)))
-
 struct sc_broker_channel {
 	struct sc_table_entry by_name; /* its key is the name */
-	struct sc_broker_link used;    /* of the broker's, the one used longest ago first */
+	TAILQ_ENTRY(sc_broker_channel) used; /* of the broker's, the one used longest ago first */
 	struct sc_heap_item waiting;   /* while it holds messages */
 	int64_t used_us;
 	struct sc_queue queue;
@@ -70,17 +40,18 @@ struct sc_broker_channel {
 
 struct sc_broker_endpoint {
 	struct sc_table_entry by_name;
-	struct sc_broker_link link;    /* of the broker's, in order of creation */
-	struct sc_broker_link dirty;   /* while it may have something to deliver */
+	TAILQ_ENTRY(sc_broker_endpoint) link;  /* of the broker's, in order of creation */
+	TAILQ_ENTRY(sc_broker_endpoint) dirty; /* while is_dirty: it may have something to deliver */
 	struct sc_queue queue;
-	bool kept, sized;
+	bool kept, sized, is_dirty;
 	uint64_t mark;                 /* of the last routing that found it */
 	/* Nodes have slots; rotation goes by them. */
 	struct sc_broker_node **slots;
 	uint64_t *ready;               /* a bit a slot */
 	uint32_t slot_cap, node_count, ready_count, waiting_ack, last_slot;
 	int64_t alone_us;              /* since when it has no node */
-	struct sc_broker_link subscriptions, awaits;
+	TAILQ_HEAD(, sc_broker_subscription) subscriptions;
+	TAILQ_HEAD(, sc_broker_await) awaits;
 	uint32_t subscription_count;   /* both kinds */
 	char name[];
 };
@@ -88,8 +59,8 @@ struct sc_broker_endpoint {
 struct sc_broker_node {
 	struct sc_broker_endpoint *endpoint;
 	void *user;
-	struct sc_broker_link link;    /* of the broker's */
-	struct sc_broker_link held;    /* of those that hold a message, the longest first */
+	TAILQ_ENTRY(sc_broker_node) link; /* of the broker's */
+	TAILQ_ENTRY(sc_broker_node) held; /* of those that hold a message, the longest first */
 	int64_t held_us;
 	struct sc_ulid uid;
 	uint32_t slot;
@@ -110,12 +81,12 @@ struct sc_broker_pattern {
 struct sc_broker_subject {
 	struct sc_router_entry entry;
 	struct sc_broker_pattern *channel;
-	struct sc_broker_link subscriptions;
+	TAILQ_HEAD(, sc_broker_subscription) subscriptions;
 	char text[];
 };
 
 struct sc_broker_subscription {
-	struct sc_broker_link of_subject, of_endpoint;
+	TAILQ_ENTRY(sc_broker_subscription) of_subject, of_endpoint;
 	struct sc_broker_subject *subject;
 	struct sc_broker_endpoint *endpoint;
 };
@@ -123,7 +94,7 @@ struct sc_broker_subscription {
 /* A message subscription: who awaits references to a uid. */
 struct sc_broker_await {
 	struct sc_table_entry by_uid;
-	struct sc_broker_link of_endpoint;
+	TAILQ_ENTRY(sc_broker_await) of_endpoint;
 	struct sc_heap_item expiry;
 	struct sc_broker_endpoint *endpoint;
 	int64_t expires_us;            /* wall */
@@ -151,7 +122,9 @@ struct sc_broker {
 	struct sc_table channels, endpoints, awaits;
 	struct sc_router patterns;
 	struct sc_heap waiting, expiries;
-	struct sc_broker_link channel_list, endpoint_list, node_list, held_list, dirty_list;
+	TAILQ_HEAD(, sc_broker_channel) channel_list;
+	TAILQ_HEAD(, sc_broker_endpoint) endpoint_list, dirty_list;
+	TAILQ_HEAD(, sc_broker_node) node_list, held_list;
 	struct sc_queue_totals totals;
 	struct sc_broker_stats count;  /* those that are counted; the rest is filled in when asked for */
 	struct sc_bytes scratch, data; /* a control message; the data of an event */
@@ -184,6 +157,9 @@ static inline bool sc_broker_has_room(const struct sc_broker *b, uint64_t bytes)
 }
 
 /* broker_object.c */
+void sc_broker_note(struct sc_broker *b, enum sc_msg_event event, struct sc_span name,
+		const struct sc_ulid *node);
+void sc_broker_dirty(struct sc_broker *b, struct sc_broker_endpoint *endpoint);
 struct sc_broker_channel *sc_broker_channel_find(const struct sc_broker *b, struct sc_span name);
 struct sc_broker_endpoint *sc_broker_endpoint_find(const struct sc_broker *b, struct sc_span name);
 /* Found, or made (an event is noted); SC_E_BUSY at the limit. */
@@ -222,7 +198,8 @@ void sc_broker_unawait(struct sc_broker *b, struct sc_broker_endpoint *endpoint,
 		struct sc_span uid);
 /* all */
 void sc_broker_subscriptions_drop(struct sc_broker *b, struct sc_broker_endpoint *endpoint);
-void sc_broker_awaits_tick(struct sc_broker *b);
+/* Drops one expired message subscription and returns its endpoint; NULL if there is none. */
+struct sc_broker_endpoint *sc_broker_await_expire(struct sc_broker *b);
 /* The endpoints that want MSG, into b->targets; message subscriptions that were for once are
  * gone. */
 void sc_broker_targets(struct sc_broker *b, const struct sc_msg *msg);
@@ -233,7 +210,9 @@ bool sc_broker_channel_wanted(const struct sc_broker *b, struct sc_span name);
 /* MSG to whoever wants it: how many got it. PARCEL: its own, or NULL: made when it is needed. */
 int64_t sc_broker_route(struct sc_broker *b, const struct sc_msg *msg, struct sc_parcel *parcel, unsigned priority,
 			enum sc_msg_order order);
-void sc_broker_dirty(struct sc_broker *b, struct sc_broker_endpoint *endpoint);
+void sc_broker_tell_events(struct sc_broker *b); /* those noted */
+/* MSG, on system, to whoever subscribed to that. */
+void sc_broker_tell(struct sc_broker *b, const struct sc_msg *msg, enum sc_msg_order order);
 void sc_broker_dispatch(struct sc_broker *b); /* what the dirty endpoints can deliver */
 void sc_broker_forward(struct sc_broker *b);  /* some of what waits in channels */
 /* A message of a node on an ordinary channel. */
@@ -247,15 +226,10 @@ void sc_broker_command(struct sc_broker *b, struct sc_broker_node *node, const s
 void sc_broker_ack(struct sc_broker *b, struct sc_broker_node *node, struct sc_span uid,
 		int64_t count);
 void sc_broker_error(struct sc_broker *b, struct sc_broker_node *node, struct sc_span uid, enum sc_msg_fault code,
-		     const char *text, ...) __attribute__((format(printf, 5, 6)));
+		     const char *text);
 void sc_broker_notice(struct sc_broker *b, struct sc_broker_node *node, const char *subject, struct sc_span uid,
 		      struct sc_span data);
 int sc_broker_stats_data(struct sc_broker *b, struct sc_bytes *out);
-void sc_broker_note(struct sc_broker *b, enum sc_msg_event event, struct sc_span name,
-		const struct sc_ulid *node);
-void sc_broker_tell_events(struct sc_broker *b); /* those noted */
-/* MSG, on system, to whoever subscribed to that. */
-void sc_broker_tell(struct sc_broker *b, const struct sc_msg *msg, enum sc_msg_order order);
 void sc_broker_close_node(struct sc_broker *b, struct sc_broker_node *node, int code,
 		const char *reason);
 

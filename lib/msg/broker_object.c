@@ -7,29 +7,26 @@
 
 #define CHANNEL_IDLE_US ((int64_t)3600 * SC_BROKER_US)
 
-/* Names. */
-
-static void name_it(struct sc_table *table, struct sc_table_entry *entry, char *copy,
-		    struct sc_span name)
+void sc_broker_note(struct sc_broker *b, enum sc_msg_event event, struct sc_span name,
+		    const struct sc_ulid *node)
 {
-	memcpy(copy, name.data, name.len);
-	entry->key = sc_span(copy, name.len);
-	entry->hash = sc_table_hash(entry->key);
-	sc_table_add(table, entry);
+	b->events[b->event_count++] = (struct sc_broker_event){ event, name, node };
 }
+
+/* Names. */
 
 struct sc_broker_channel *sc_broker_channel_find(const struct sc_broker *b, struct sc_span name)
 {
 	struct sc_table_entry *e = sc_table_find(&b->channels, name);
 
-	return e ? SC_BROKER_OF(e, struct sc_broker_channel, by_name) : NULL;
+	return e ? SC_CONTAINER_OF(e, struct sc_broker_channel, by_name) : NULL;
 }
 
 struct sc_broker_endpoint *sc_broker_endpoint_find(const struct sc_broker *b, struct sc_span name)
 {
 	struct sc_table_entry *e = sc_table_find(&b->endpoints, name);
 
-	return e ? SC_BROKER_OF(e, struct sc_broker_endpoint, by_name) : NULL;
+	return e ? SC_CONTAINER_OF(e, struct sc_broker_endpoint, by_name) : NULL;
 }
 
 /* Channels. */
@@ -48,9 +45,10 @@ int sc_broker_channel_need(struct sc_broker *b, struct sc_span name,
 		if (!c)
 			return SC_E_NOMEM;
 		sc_broker_hold(b, sizeof(*c) + name.len);
-		name_it(&b->channels, &c->by_name, c->name, name);
+		memcpy(c->name, name.data, name.len);
+		sc_table_insert(&b->channels, &c->by_name, sc_span(c->name, name.len));
 		sc_queue_init(&c->queue, &b->totals, b->o.queue_size);
-		sc_broker_list_add(&b->channel_list, &c->used);
+		TAILQ_INSERT_TAIL(&b->channel_list, c, used);
 		c->used_us = b->mono_us;
 		sc_broker_note(b, SC_MSG_CHANNEL_CREATED, c->by_name.key, NULL);
 	}
@@ -61,7 +59,7 @@ int sc_broker_channel_need(struct sc_broker *b, struct sc_span name,
 void sc_broker_channel_free(struct sc_broker *b, struct sc_broker_channel *c)
 {
 	sc_table_remove(&b->channels, &c->by_name);
-	sc_broker_list_drop(&c->used);
+	TAILQ_REMOVE(&b->channel_list, c, used);
 	sc_heap_remove(&b->waiting, &c->waiting);
 	sc_queue_done(&c->queue);
 	sc_broker_unhold(b, sizeof(*c) + c->by_name.key.len);
@@ -71,8 +69,8 @@ void sc_broker_channel_free(struct sc_broker *b, struct sc_broker_channel *c)
 void sc_broker_channel_touch(struct sc_broker *b, struct sc_broker_channel *c)
 {
 	c->used_us = b->mono_us;
-	sc_broker_list_drop(&c->used);
-	sc_broker_list_add(&b->channel_list, &c->used);
+	TAILQ_REMOVE(&b->channel_list, c, used);
+	TAILQ_INSERT_TAIL(&b->channel_list, c, used);
 }
 
 void sc_broker_channel_wait(struct sc_broker *b, struct sc_broker_channel *c)
@@ -90,12 +88,9 @@ void sc_broker_channel_wait(struct sc_broker *b, struct sc_broker_channel *c)
 /* Those that nobody has used for an hour, and that nothing needs. */
 static void forget_channels(struct sc_broker *b)
 {
-	while (!sc_broker_list_empty(&b->channel_list)) {
-		struct sc_broker_channel *c = SC_BROKER_OF(b->channel_list.next,
-							   struct sc_broker_channel, used);
+	struct sc_broker_channel *c;
 
-		if (b->mono_us - c->used_us < CHANNEL_IDLE_US)
-			break;
+	while ((c = TAILQ_FIRST(&b->channel_list)) && b->mono_us - c->used_us >= CHANNEL_IDLE_US) {
 		if (c->kept || c->queue.count || sc_broker_channel_wanted(b, c->by_name.key))
 			sc_broker_channel_touch(b, c);
 		else
@@ -117,11 +112,12 @@ int sc_broker_endpoint_need(struct sc_broker *b, struct sc_span name,
 		if (!e)
 			return SC_E_NOMEM;
 		sc_broker_hold(b, sizeof(*e) + name.len);
-		name_it(&b->endpoints, &e->by_name, e->name, name);
+		memcpy(e->name, name.data, name.len);
+		sc_table_insert(&b->endpoints, &e->by_name, sc_span(e->name, name.len));
 		sc_queue_init(&e->queue, &b->totals, b->o.queue_size);
-		sc_broker_list_add(&b->endpoint_list, &e->link);
-		sc_broker_list_init(&e->subscriptions);
-		sc_broker_list_init(&e->awaits);
+		TAILQ_INSERT_TAIL(&b->endpoint_list, e, link);
+		TAILQ_INIT(&e->subscriptions);
+		TAILQ_INIT(&e->awaits);
 		e->alone_us = b->mono_us;
 		sc_broker_note(b, SC_MSG_ENDPOINT_CREATED, e->by_name.key, NULL);
 	}
@@ -129,12 +125,20 @@ int sc_broker_endpoint_need(struct sc_broker *b, struct sc_span name,
 	return 0;
 }
 
+void sc_broker_dirty(struct sc_broker *b, struct sc_broker_endpoint *e)
+{
+	if (!e->is_dirty)
+		TAILQ_INSERT_TAIL(&b->dirty_list, e, dirty);
+	e->is_dirty = true;
+}
+
 void sc_broker_endpoint_free(struct sc_broker *b, struct sc_broker_endpoint *e)
 {
 	sc_broker_subscriptions_drop(b, e);
 	sc_table_remove(&b->endpoints, &e->by_name);
-	sc_broker_list_drop(&e->link);
-	sc_broker_list_drop(&e->dirty);
+	TAILQ_REMOVE(&b->endpoint_list, e, link);
+	if (e->is_dirty)
+		TAILQ_REMOVE(&b->dirty_list, e, dirty);
 	sc_queue_done(&e->queue);
 	free(e->slots);
 	free(e->ready);
@@ -150,12 +154,8 @@ void sc_broker_endpoint_settle(struct sc_broker *b, struct sc_broker_endpoint *e
 
 static void tick_endpoints(struct sc_broker *b)
 {
-	struct sc_broker_link *at = b->endpoint_list.next, *next;
-
-	for (; at != &b->endpoint_list; at = next) {
-		struct sc_broker_endpoint *e = SC_BROKER_OF(at, struct sc_broker_endpoint, link);
-
-		next = at->next;
+	for (struct sc_broker_endpoint *e = TAILQ_FIRST(&b->endpoint_list), *next; e; e = next) {
+		next = TAILQ_NEXT(e, link);
 		if (b->o.max_age_us && e->queue.count)
 			sc_queue_expire(&e->queue, b->mono_us - b->o.max_age_us);
 		if (b->o.endpoint_idle_us && e->node_count == 0 && !e->kept &&
@@ -168,11 +168,9 @@ static void tick_endpoints(struct sc_broker *b)
 
 static void age_channels(struct sc_broker *b)
 {
-	struct sc_broker_link *at = b->channel_list.next;
+	struct sc_broker_channel *c;
 
-	for (; at != &b->channel_list; at = at->next) {
-		struct sc_broker_channel *c = SC_BROKER_OF(at, struct sc_broker_channel, used);
-
+	TAILQ_FOREACH(c, &b->channel_list, used) {
 		if (c->queue.count == 0)
 			continue;
 		sc_queue_expire(&c->queue, b->mono_us - b->o.max_age_us);
@@ -182,6 +180,10 @@ static void age_channels(struct sc_broker *b)
 
 void sc_broker_objects_tick(struct sc_broker *b)
 {
+	struct sc_broker_endpoint *e;
+
+	while ((e = sc_broker_await_expire(b)))
+		sc_broker_endpoint_settle(b, e);
 	forget_channels(b);
 	if (b->o.max_age_us)
 		age_channels(b);

@@ -1,6 +1,4 @@
-/* msg/broker_report.c: what the broker itself sends: acks, errors, events, numbers. */
-#include <stdarg.h>
-#include <stdio.h>
+/* msg/broker_report.c: what the broker itself sends: acks, errors, notices, numbers. */
 
 #include "msg/broker_internal.h"
 #include "msg/wire/pack.h"
@@ -8,6 +6,21 @@
 #define PER_ENDPOINT_BYTES 262144u /* of stats: so that it fits where a message may have 1 MiB */
 
 static const struct sc_span nil = { "\xc0", 1 };
+
+struct sc_ulid sc_broker_uid(struct sc_broker *b)
+{
+	return sc_ulid_make(&b->ulids, b->wall_us / 1000);
+}
+
+void sc_broker_close_node(struct sc_broker *b, struct sc_broker_node *node, int code,
+			  const char *reason)
+{
+	if (node->closing)
+		return;
+	node->closing = true;
+	sc_broker_node_judge(b, node);
+	b->hooks.close(b->arg, node->user, code, reason);
+}
 
 void sc_broker_notice(struct sc_broker *b, struct sc_broker_node *node, const char *subject,
 		      struct sc_span uid, struct sc_span data)
@@ -40,22 +53,17 @@ void sc_broker_ack(struct sc_broker *b, struct sc_broker_node *node, struct sc_s
 }
 
 void sc_broker_error(struct sc_broker *b, struct sc_broker_node *node, struct sc_span uid,
-		     enum sc_msg_fault code, const char *text, ...)
+		     enum sc_msg_fault code, const char *text)
 {
-	char words[300];
-	va_list args;
 	int rc;
 
 	b->count.refused++;
-	va_start(args, text);
-	vsnprintf(words, sizeof(words), text, args);
-	va_end(args);
 	sc_bytes_clear(&b->data);
 	rc = sc_pack_array(&b->data, 2);
 	if (rc == 0)
 		rc = sc_pack_str(&b->data, sc_span_str(sc_msg_fault_word(code)));
 	if (rc == 0)
-		rc = sc_pack_str(&b->data, sc_span_str(words));
+		rc = sc_pack_str(&b->data, sc_span_str(text));
 	if (rc < 0)
 		sc_broker_close_node(b, node, 1011, "the broker is out of memory");
 	else
@@ -63,48 +71,15 @@ void sc_broker_error(struct sc_broker *b, struct sc_broker_node *node, struct sc
 				 sc_span(b->data.data, b->data.len));
 }
 
-/* Events, and commands that succeeded. They are given up where memory is full: nobody can be
- * told to send less of them. */
-void sc_broker_tell(struct sc_broker *b, const struct sc_msg *msg, enum sc_msg_order order)
+void sc_broker_stop(struct sc_broker *b)
 {
-	if (!sc_broker_has_room(b, sc_parcel_cost(msg)))
-		b->totals.dropped_full++;
-	else if (sc_broker_route(b, msg, NULL, SC_QUEUE_SYSTEM, order) < 0)
-		b->totals.dropped_full++;
-}
+	struct sc_broker_node *node;
 
-void sc_broker_note(struct sc_broker *b, enum sc_msg_event event, struct sc_span name,
-		    const struct sc_ulid *node)
-{
-	b->events[b->event_count++] = (struct sc_broker_event){ event, name, node };
-}
-
-static void tell_event(struct sc_broker *b, const struct sc_broker_event *event)
-{
-	struct sc_ulid uid = sc_broker_uid(b);
-	struct sc_msg msg = { .uid = sc_ulid_span(&uid),
-			      .channel = SC_SPAN(SC_MSG_SYSTEM),
-			      .subject = sc_span_str(sc_msg_event_subject(event->event)) };
-	int rc;
-
-	sc_bytes_clear(&b->data);
-	rc = sc_pack_array(&b->data, event->node ? 2 : 1);
-	if (rc == 0)
-		rc = sc_pack_str(&b->data, event->name);
-	if (rc == 0 && event->node)
-		rc = sc_pack_bin(&b->data, sc_ulid_span(event->node));
-	msg.data = sc_span(b->data.data, b->data.len);
-	if (rc < 0)
-		b->totals.dropped_full++;
-	else
-		sc_broker_tell(b, &msg, b->o.order);
-}
-
-void sc_broker_tell_events(struct sc_broker *b)
-{
-	for (int i = 0; i < b->event_count; i++)
-		tell_event(b, &b->events[i]);
-	b->event_count = 0;
+	if (b->stopping)
+		return;
+	b->stopping = true;
+	TAILQ_FOREACH(node, &b->node_list, link)
+		sc_broker_notice(b, node, SC_MSG_STOPPING_SUBJECT, sc_span(NULL, 0), nil);
 }
 
 /* Numbers. */
@@ -130,11 +105,9 @@ int sc_broker_each_endpoint(const struct sc_broker *b,
 			    int (*each)(void *arg, const struct sc_broker_endpoint_stats *stats),
 			    void *arg)
 {
-	const struct sc_broker_link *at = b->endpoint_list.next;
+	const struct sc_broker_endpoint *e;
 
-	for (; at != &b->endpoint_list; at = at->next) {
-		const struct sc_broker_endpoint *e = SC_BROKER_OF(at, struct sc_broker_endpoint,
-								  link);
+	TAILQ_FOREACH(e, &b->endpoint_list, link) {
 		struct sc_broker_endpoint_stats stats = {
 			.name = e->by_name.key,
 			.nodes = e->node_count,
@@ -158,45 +131,43 @@ static int put_count(struct sc_bytes *out, const char *name, uint64_t value)
 	return rc < 0 ? rc : sc_pack_u64(out, value);
 }
 
-struct listing {
-	struct sc_bytes *out;
-	uint32_t count; /* that fit */
-	size_t from;
-	bool measure; /* only how many fit */
-	uint32_t most;
-};
-
-static int list_endpoint(void *arg, const struct sc_broker_endpoint_stats *s)
+static int put_endpoint(struct sc_bytes *out, const struct sc_broker_endpoint *e)
 {
-	struct listing *l = arg;
+	int rc = sc_pack_str(out, e->by_name.key);
+
+	if (rc == 0)
+		rc = sc_pack_map(out, 3);
+	if (rc == 0)
+		rc = put_count(out, "nodes", e->node_count);
+	if (rc == 0)
+		rc = put_count(out, "queued", e->queue.count);
+	return rc < 0 ? rc : put_count(out, "waiting_ack", e->waiting_ack);
+}
+
+/* As many as fit in PER_ENDPOINT_BYTES. */
+static int put_endpoints(const struct sc_broker *b, struct sc_bytes *out)
+{
+	const struct sc_broker_endpoint *e;
+	uint32_t count = 0;
+	size_t bytes = 0;
 	int rc;
 
-	if (l->measure) {
-		l->from += s->name.len + 60;
-		l->count += l->from <= PER_ENDPOINT_BYTES;
-		return 0;
+	TAILQ_FOREACH(e, &b->endpoint_list, link) {
+		bytes += e->by_name.key.len + 60;
+		count += bytes <= PER_ENDPOINT_BYTES;
 	}
-	if (l->count++ >= l->most)
-		return 0;
-	rc = sc_pack_str(l->out, s->name);
-	if (rc == 0)
-		rc = sc_pack_map(l->out, 3);
-	if (rc == 0)
-		rc = put_count(l->out, "nodes", s->nodes);
-	if (rc == 0)
-		rc = put_count(l->out, "queued", s->queued);
-	return rc < 0 ? rc : put_count(l->out, "waiting_ack", s->waiting_ack);
+	rc = sc_pack_map(out, count);
+	for (e = TAILQ_FIRST(&b->endpoint_list); rc == 0 && count--; e = TAILQ_NEXT(e, link))
+		rc = put_endpoint(out, e);
+	return rc;
 }
 
 int sc_broker_stats_data(struct sc_broker *b, struct sc_bytes *out)
 {
 	struct sc_broker_stats s;
-	struct listing sizes = { .measure = true }, list = { .out = out };
 	int rc;
 
 	sc_broker_stats(b, &s);
-	(void)sc_broker_each_endpoint(b, list_endpoint, &sizes);
-	list.most = sizes.count;
 #define X(name, help, grows) +1
 	rc = sc_pack_map(out, 2 SC_BROKER_COUNTERS(X));
 #undef X
@@ -209,7 +180,5 @@ int sc_broker_stats_data(struct sc_broker *b, struct sc_bytes *out)
 #undef X
 	if (rc == 0)
 		rc = sc_pack_str(out, SC_SPAN("per_endpoint"));
-	if (rc == 0)
-		rc = sc_pack_map(out, list.most);
-	return rc < 0 ? rc : sc_broker_each_endpoint(b, list_endpoint, &list);
+	return rc < 0 ? rc : put_endpoints(b, out);
 }

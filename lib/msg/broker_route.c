@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "msg/broker_internal.h"
+#include "msg/wire/pack.h"
 
 #define FORWARD_MAX 1000 /* messages out of channels before the caller gets its turn */
 
@@ -17,12 +18,6 @@ static struct sc_parcel *wrap(struct sc_broker *b, const struct sc_msg *msg,
 		p->accepted_us = b->mono_us;
 	}
 	return p;
-}
-
-void sc_broker_dirty(struct sc_broker *b, struct sc_broker_endpoint *e)
-{
-	if (!e->dirty.next)
-		sc_broker_list_add(&b->dirty_list, &e->dirty);
 }
 
 static int64_t put_to_targets(struct sc_broker *b, struct sc_parcel *p, unsigned priority)
@@ -63,6 +58,44 @@ int64_t sc_broker_route(struct sc_broker *b, const struct sc_msg *msg, struct sc
 	return got;
 }
 
+/* Events, and commands that succeeded. They are given up where memory is full: nobody can be
+ * told to send less of them. */
+void sc_broker_tell(struct sc_broker *b, const struct sc_msg *msg, enum sc_msg_order order)
+{
+	if (!sc_broker_has_room(b, sc_parcel_cost(msg)))
+		b->totals.dropped_full++;
+	else if (sc_broker_route(b, msg, NULL, SC_QUEUE_SYSTEM, order) < 0)
+		b->totals.dropped_full++;
+}
+
+static void tell_event(struct sc_broker *b, const struct sc_broker_event *event)
+{
+	struct sc_ulid uid = sc_broker_uid(b);
+	struct sc_msg msg = { .uid = sc_ulid_span(&uid),
+			      .channel = SC_SPAN(SC_MSG_SYSTEM),
+			      .subject = sc_span_str(sc_msg_event_subject(event->event)) };
+	int rc;
+
+	sc_bytes_clear(&b->data);
+	rc = sc_pack_array(&b->data, event->node ? 2 : 1);
+	if (rc == 0)
+		rc = sc_pack_str(&b->data, event->name);
+	if (rc == 0 && event->node)
+		rc = sc_pack_bin(&b->data, sc_ulid_span(event->node));
+	msg.data = sc_span(b->data.data, b->data.len);
+	if (rc < 0)
+		b->totals.dropped_full++;
+	else
+		sc_broker_tell(b, &msg, b->o.order);
+}
+
+void sc_broker_tell_events(struct sc_broker *b)
+{
+	for (int i = 0; i < b->event_count; i++)
+		tell_event(b, &b->events[i]);
+	b->event_count = 0;
+}
+
 /* From the queues of endpoints to nodes. */
 
 static void hold(struct sc_broker *b, struct sc_broker_node *node, const struct sc_parcel *p)
@@ -71,7 +104,7 @@ static void hold(struct sc_broker *b, struct sc_broker_node *node, const struct 
 	node->held_len = (unsigned char)p->msg.uid.len;
 	memcpy(node->held_uid, p->msg.uid.data, p->msg.uid.len);
 	node->held_us = b->mono_us;
-	sc_broker_list_add(&b->held_list, &node->held);
+	TAILQ_INSERT_TAIL(&b->held_list, node, held);
 	node->endpoint->waiting_ack++;
 	node->endpoint->last_slot = node->slot;
 	sc_broker_node_judge(b, node);
@@ -103,17 +136,22 @@ static void serve(struct sc_broker *b, struct sc_broker_endpoint *e)
 
 void sc_broker_dispatch(struct sc_broker *b)
 {
-	while (!sc_broker_list_empty(&b->dirty_list)) {
-		struct sc_broker_endpoint *e = SC_BROKER_OF(b->dirty_list.next,
-							    struct sc_broker_endpoint, dirty);
+	struct sc_broker_endpoint *e;
 
-		sc_broker_list_drop(&e->dirty);
+	while ((e = TAILQ_FIRST(&b->dirty_list))) {
+		TAILQ_REMOVE(&b->dirty_list, e, dirty);
+		e->is_dirty = false;
 		if (!b->paused && !b->stopping)
 			serve(b, e);
 	}
 }
 
 /* From nodes to channels, and from there on. */
+
+bool sc_broker_busy(const struct sc_broker *b)
+{
+	return b->waiting.count > 0 && !b->paused && !b->stopping;
+}
 
 void sc_broker_forward(struct sc_broker *b)
 {
@@ -124,7 +162,7 @@ void sc_broker_forward(struct sc_broker *b)
 		struct sc_parcel *p;
 
 		first = sc_heap_first(&b->waiting);
-		c = SC_BROKER_OF(first, struct sc_broker_channel, waiting);
+		c = SC_CONTAINER_OF(first, struct sc_broker_channel, waiting);
 		if (b->o.max_age_us)
 			sc_queue_expire(&c->queue, b->mono_us - b->o.max_age_us);
 		p = sc_queue_pop(&c->queue, NULL);
@@ -162,7 +200,7 @@ void sc_broker_publish(struct sc_broker *b, struct sc_broker_node *node, const s
 	}
 	rc = sc_broker_channel_need(b, msg->channel, &c);
 	if (rc < 0) {
-		sc_broker_error(b, node, msg->uid, SC_MSG_LIMIT, "%s",
+		sc_broker_error(b, node, msg->uid, SC_MSG_LIMIT,
 				rc == SC_E_BUSY ? "there are as many channels as there may be"
 						: "the broker is out of memory");
 		return;

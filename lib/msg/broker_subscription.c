@@ -10,12 +10,12 @@
 
 static struct sc_broker_pattern *pattern_of(struct sc_router_entry *e)
 {
-	return SC_BROKER_OF(e, struct sc_broker_pattern, entry);
+	return SC_CONTAINER_OF(e, struct sc_broker_pattern, entry);
 }
 
 static struct sc_broker_subject *subject_of(struct sc_router_entry *e)
 {
-	return SC_BROKER_OF(e, struct sc_broker_subject, entry);
+	return SC_CONTAINER_OF(e, struct sc_broker_subject, entry);
 }
 
 static struct sc_broker_pattern *need_pattern(struct sc_broker *b, struct sc_span text)
@@ -61,7 +61,7 @@ static struct sc_broker_subject *need_subject(struct sc_broker *b, struct sc_bro
 	memcpy(s->text, text.data, text.len);
 	s->entry.pattern = sc_span(s->text, text.len);
 	s->channel = p;
-	sc_broker_list_init(&s->subscriptions);
+	TAILQ_INIT(&s->subscriptions);
 	if (sc_router_add(&p->subjects, &s->entry) < 0) {
 		free(s);
 		return NULL;
@@ -74,7 +74,7 @@ static void settle_subject(struct sc_broker *b, struct sc_broker_subject *s)
 {
 	struct sc_broker_pattern *p = s->channel;
 
-	if (!sc_broker_list_empty(&s->subscriptions))
+	if (!TAILQ_EMPTY(&s->subscriptions))
 		return;
 	sc_router_remove(&p->subjects, &s->entry);
 	sc_broker_unhold(b, sizeof(*s) + s->entry.pattern.len);
@@ -84,10 +84,10 @@ static void settle_subject(struct sc_broker *b, struct sc_broker_subject *s)
 
 static bool has(const struct sc_broker_endpoint *e, const struct sc_broker_subject *s)
 {
-	const struct sc_broker_link *at = e->subscriptions.next;
+	const struct sc_broker_subscription *sub;
 
-	for (; at != &e->subscriptions; at = at->next) {
-		if (SC_BROKER_OF(at, struct sc_broker_subscription, of_endpoint)->subject == s)
+	TAILQ_FOREACH(sub, &e->subscriptions, of_endpoint) {
+		if (sub->subject == s)
 			return true;
 	}
 	return false;
@@ -107,8 +107,8 @@ static int add(struct sc_broker *b, struct sc_broker_endpoint *e, struct sc_brok
 	sc_broker_hold(b, sizeof(*sub));
 	sub->subject = s;
 	sub->endpoint = e;
-	sc_broker_list_add(&s->subscriptions, &sub->of_subject);
-	sc_broker_list_add(&e->subscriptions, &sub->of_endpoint);
+	TAILQ_INSERT_TAIL(&s->subscriptions, sub, of_subject);
+	TAILQ_INSERT_TAIL(&e->subscriptions, sub, of_endpoint);
 	e->subscription_count++;
 	b->count.subscriptions++;
 	return 0;
@@ -139,8 +139,8 @@ bool sc_broker_subscribed(const struct sc_broker *b, const struct sc_broker_endp
 
 static void drop(struct sc_broker *b, struct sc_broker_subscription *sub)
 {
-	sc_broker_list_drop(&sub->of_subject);
-	sc_broker_list_drop(&sub->of_endpoint);
+	TAILQ_REMOVE(&sub->subject->subscriptions, sub, of_subject);
+	TAILQ_REMOVE(&sub->endpoint->subscriptions, sub, of_endpoint);
 	sub->endpoint->subscription_count--;
 	b->count.subscriptions--;
 	settle_subject(b, sub->subject);
@@ -151,16 +151,13 @@ static void drop(struct sc_broker *b, struct sc_broker_subscription *sub)
 void sc_broker_unsubscribe(struct sc_broker *b, struct sc_broker_endpoint *e,
 			   struct sc_span pattern)
 {
-	struct sc_broker_link *at = e->subscriptions.next, *next;
+	struct sc_broker_subscription *sub, *next;
 
-	for (; at != &e->subscriptions; at = next) {
-		struct sc_broker_subscription *sub = SC_BROKER_OF(at, struct sc_broker_subscription,
-								  of_endpoint);
+	for (sub = TAILQ_FIRST(&e->subscriptions); sub; sub = next) {
 		struct sc_span text = sub->subject->channel->entry.pattern;
 
-		next = at->next;
-		if ((text.len == pattern.len && memcmp(text.data, pattern.data, text.len) == 0) ||
-		    sc_pattern_match(pattern, text))
+		next = TAILQ_NEXT(sub, of_endpoint);
+		if (sc_span_equal(text, pattern) || sc_pattern_match(pattern, text))
 			drop(b, sub);
 	}
 }
@@ -176,7 +173,7 @@ bool sc_broker_channel_wanted(const struct sc_broker *b, struct sc_span name)
 
 static struct sc_broker_await *await_of(struct sc_table_entry *e)
 {
-	return SC_BROKER_OF(e, struct sc_broker_await, by_uid);
+	return SC_CONTAINER_OF(e, struct sc_broker_await, by_uid);
 }
 
 static struct sc_broker_await *find_await(const struct sc_broker *b,
@@ -200,7 +197,7 @@ static void drop_await(struct sc_broker *b, struct sc_broker_await *a)
 {
 	sc_table_remove(&b->awaits, &a->by_uid);
 	sc_heap_remove(&b->expiries, &a->expiry);
-	sc_broker_list_drop(&a->of_endpoint);
+	TAILQ_REMOVE(&a->endpoint->awaits, a, of_endpoint);
 	a->endpoint->subscription_count--;
 	b->count.subscriptions--;
 	sc_broker_unhold(b, sizeof(*a) + a->by_uid.key.len);
@@ -212,12 +209,8 @@ static void drop_await(struct sc_broker *b, struct sc_broker_await *a)
 /* Those that are over do not count. */
 static void drop_expired(struct sc_broker *b, struct sc_broker_endpoint *e)
 {
-	struct sc_broker_link *at = e->awaits.next, *next;
-
-	for (; at != &e->awaits; at = next) {
-		struct sc_broker_await *a = SC_BROKER_OF(at, struct sc_broker_await, of_endpoint);
-
-		next = at->next;
+	for (struct sc_broker_await *a = TAILQ_FIRST(&e->awaits), *next; a; a = next) {
+		next = TAILQ_NEXT(a, of_endpoint);
 		if (a->expires_us <= b->wall_us)
 			drop_await(b, a);
 	}
@@ -249,10 +242,8 @@ int sc_broker_await(struct sc_broker *b, struct sc_broker_endpoint *e, struct sc
 	sc_broker_hold(b, sizeof(*a) + uid.len);
 	a->endpoint = e;
 	memcpy(a->uid, uid.data, uid.len);
-	a->by_uid.key = sc_span(a->uid, uid.len);
-	a->by_uid.hash = sc_table_hash(a->by_uid.key);
-	sc_table_add(&b->awaits, &a->by_uid);
-	sc_broker_list_add(&e->awaits, &a->of_endpoint);
+	sc_table_insert(&b->awaits, &a->by_uid, sc_span(a->uid, uid.len));
+	TAILQ_INSERT_TAIL(&e->awaits, a, of_endpoint);
 	e->subscription_count++;
 	b->count.subscriptions++;
 	return 0;
@@ -266,28 +257,26 @@ void sc_broker_unawait(struct sc_broker *b, struct sc_broker_endpoint *e, struct
 		drop_await(b, a);
 }
 
-void sc_broker_awaits_tick(struct sc_broker *b)
+struct sc_broker_endpoint *sc_broker_await_expire(struct sc_broker *b)
 {
-	struct sc_heap_item *first;
+	struct sc_heap_item *first = sc_heap_first(&b->expiries);
+	struct sc_broker_await *a = first ? SC_CONTAINER_OF(first, struct sc_broker_await, expiry)
+					  : NULL;
+	struct sc_broker_endpoint *e;
 
-	while ((first = sc_heap_first(&b->expiries))) {
-		struct sc_broker_await *a = SC_BROKER_OF(first, struct sc_broker_await, expiry);
-		struct sc_broker_endpoint *e = a->endpoint;
-
-		if (a->expires_us > b->wall_us)
-			break;
-		drop_await(b, a);
-		sc_broker_endpoint_settle(b, e);
-	}
+	if (!a || a->expires_us > b->wall_us)
+		return NULL;
+	e = a->endpoint;
+	drop_await(b, a);
+	return e;
 }
 
 void sc_broker_subscriptions_drop(struct sc_broker *b, struct sc_broker_endpoint *e)
 {
-	while (!sc_broker_list_empty(&e->subscriptions))
-		drop(b, SC_BROKER_OF(e->subscriptions.next, struct sc_broker_subscription,
-				     of_endpoint));
-	while (!sc_broker_list_empty(&e->awaits))
-		drop_await(b, SC_BROKER_OF(e->awaits.next, struct sc_broker_await, of_endpoint));
+	while (!TAILQ_EMPTY(&e->subscriptions))
+		drop(b, TAILQ_FIRST(&e->subscriptions));
+	while (!TAILQ_EMPTY(&e->awaits))
+		drop_await(b, TAILQ_FIRST(&e->awaits));
 }
 
 /* Who wants a message. */
@@ -303,29 +292,19 @@ static void found(struct sc_broker *b, struct sc_broker_endpoint *e)
 	if (e->mark == b->mark)
 		return;
 	e->mark = b->mark;
-	if (b->target_count == b->target_cap) {
-		size_t cap = b->target_cap ? b->target_cap * 2 : 64;
-		struct sc_broker_endpoint **grown = sc_realloc(
-			b->targets, cap * sizeof(struct sc_broker_endpoint *));
-
-		if (!grown) {
-			b->totals.dropped_full++;
-			return;
-		}
-		b->targets = grown;
-		b->target_cap = cap;
-	}
-	b->targets[b->target_count++] = e;
+	if (SC_ARRAY_RESERVE(b->targets, b->target_cap, b->target_count + 1) < 0)
+		b->totals.dropped_full++;
+	else
+		b->targets[b->target_count++] = e;
 }
 
 static void found_subject(void *arg, struct sc_router_entry *entry)
 {
 	struct search *s = arg;
-	struct sc_broker_subject *subject = subject_of(entry);
-	struct sc_broker_link *at = subject->subscriptions.next;
+	struct sc_broker_subscription *sub;
 
-	for (; at != &subject->subscriptions; at = at->next)
-		found(s->b, SC_BROKER_OF(at, struct sc_broker_subscription, of_subject)->endpoint);
+	TAILQ_FOREACH(sub, &subject_of(entry)->subscriptions, of_subject)
+		found(s->b, sub->endpoint);
 }
 
 static void found_channel(void *arg, struct sc_router_entry *entry)

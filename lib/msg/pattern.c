@@ -2,32 +2,20 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "msg/pattern.h"
 
 /* The character at AT (before LEN), and where the next begins. A byte that is no UTF-8 is a
  * character of its own, beyond all others. */
 static uint32_t take(struct sc_span text, size_t *at)
 {
-	const unsigned char *p = (const unsigned char *)text.data + *at;
-	size_t left = text.len - *at, more = *p < 0xc2   ? 0
-					     : *p < 0xe0 ? 1
-					     : *p < 0xf0 ? 2
-					     : *p < 0xf5 ? 3
-							 : 0;
-	uint32_t c = more == 0 ? *p : *p & (0x3fu >> more);
+	const char *p = text.data + *at;
+	int len = sc_utf8_char(p, text.len - *at);
 
-	(*at)++;
-	if (*p < 0x80)
-		return c;
-	if (more == 0 || more >= left)
-		return 0x110000u + *p;
-	for (size_t i = 1; i <= more; i++) {
-		if ((p[i] & 0xc0) != 0x80)
-			return 0x110000u + *p;
-		c = c << 6 | (p[i] & 0x3f);
-	}
-	*at += more;
-	return c;
+	*at += len < 0 ? 1 : (size_t)len;
+	if (len < 0)
+		return 0x110000u + (unsigned char)*p;
+	return len == 1 ? (unsigned char)*p : sc_utf8_code_point(p, (size_t)len);
 }
 
 /* Where the set that begins at AT ends (its ']'), 0: it has no end, and '[' is a letter. */

@@ -62,15 +62,8 @@ static int count_shape(struct sc_router *r, const struct sc_router_entry *e)
 		shape->count++;
 		return 0;
 	}
-	if (r->shape_count == r->shape_cap) {
-		size_t cap = r->shape_cap ? r->shape_cap * 2 : 2;
-		struct sc_router_shape *grown = sc_realloc(r->shapes, cap * sizeof(*grown));
-
-		if (!grown)
-			return SC_E_NOMEM;
-		r->shapes = grown;
-		r->shape_cap = cap;
-	}
+	if (SC_ARRAY_RESERVE(r->shapes, r->shape_cap, r->shape_count + 1) < 0)
+		return SC_E_NOMEM;
 	r->shapes[r->shape_count++] = (struct sc_router_shape){ e->prefix, e->suffix, 1 };
 	return 0;
 }
@@ -104,12 +97,7 @@ void sc_router_done(struct sc_router *r)
 
 static struct sc_router_entry *entry_of(struct sc_table_entry *e)
 {
-	return (struct sc_router_entry *)((char *)e - offsetof(struct sc_router_entry, by_shape));
-}
-
-static bool same(struct sc_span a, struct sc_span b)
-{
-	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+	return SC_CONTAINER_OF(e, struct sc_router_entry, by_shape);
 }
 
 struct sc_router_entry *sc_router_find(const struct sc_router *r, struct sc_span pattern)
@@ -121,14 +109,14 @@ struct sc_router_entry *sc_router_find(const struct sc_router *r, struct sc_span
 		return NULL;
 	classify(&wanted);
 	e = sc_table_chain(&r->table, wanted.by_shape.hash);
-	while (e && (e->hash != wanted.by_shape.hash || !same(e->key, pattern)))
+	while (e && (e->hash != wanted.by_shape.hash || !sc_span_equal(e->key, pattern)))
 		e = e->next;
 	return e ? entry_of(e) : NULL;
 }
 
 static bool matches(const struct sc_router_entry *e, struct sc_span text)
 {
-	return e->literal ? same(e->pattern, text) : sc_pattern_match(e->pattern, text);
+	return e->literal ? sc_span_equal(e->pattern, text) : sc_pattern_match(e->pattern, text);
 }
 
 typedef void each_fn(void *arg, struct sc_router_entry *entry);

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include "base/file.h"
 #include "base/owner.h"
@@ -17,38 +18,6 @@
 #include "msg/state_internal.h"
 
 #define BUFFER 262144u /* bytes gathered before they are written */
-
-/* Four bytes a step. */
-uint32_t sc_state_crc(uint32_t crc, const void *data, size_t len)
-{
-	static uint32_t table[4][256];
-	const unsigned char *p = data;
-
-	if (!table[0][1]) {
-		for (uint32_t i = 0; i < 256; i++) {
-			uint32_t c = i;
-
-			for (int bit = 0; bit < 8; bit++)
-				c = c >> 1 ^ (c & 1 ? 0xedb88320u : 0);
-			table[0][i] = c;
-		}
-		for (int t = 1; t < 4; t++) {
-			for (int i = 0; i < 256; i++)
-				table[t][i] = table[t - 1][i] >> 8 ^
-					      table[0][table[t - 1][i] & 0xff];
-		}
-	}
-	crc = ~crc;
-	for (; len >= 4; len -= 4, p += 4) {
-		crc ^= (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 |
-		       (uint32_t)p[3] << 24;
-		crc = table[3][crc & 0xff] ^ table[2][crc >> 8 & 0xff] ^
-		      table[1][crc >> 16 & 0xff] ^ table[0][crc >> 24];
-	}
-	for (; len > 0; len--)
-		crc = crc >> 8 ^ table[0][(crc ^ *p++) & 0xff];
-	return ~crc;
-}
 
 /* Appends until something fails; then nothing more, and the failure is kept. */
 struct out {
@@ -67,7 +36,7 @@ static void flush(struct out *o)
 {
 	if (o->rc < 0)
 		return;
-	o->crc = sc_state_crc(o->crc, o->bytes.data, o->bytes.len);
+	o->crc = (uint32_t)crc32_z(o->crc, (const Bytef *)o->bytes.data, o->bytes.len);
 	o->rc = sc_write_all(o->fd, o->bytes.data, o->bytes.len, o->name, o->err);
 	sc_bytes_clear(&o->bytes);
 }
@@ -148,12 +117,9 @@ static int clear_number(void *arg, unsigned priority, struct sc_parcel *p)
 
 static void put_channels(struct out *o)
 {
-	const struct sc_broker_link *at = o->b->channel_list.next;
+	const struct sc_broker_channel *c;
 
-	for (; at != &o->b->channel_list; at = at->next) {
-		const struct sc_broker_channel *c = SC_BROKER_OF(at, struct sc_broker_channel,
-								 used);
-
+	TAILQ_FOREACH(c, &o->b->channel_list, used) {
 		begin(o, "channel", 4);
 		packed(o, sc_pack_str(&o->bytes, c->by_name.key));
 		packed(o, sc_pack_bool(&o->bytes, c->kept));
@@ -165,21 +131,16 @@ static void put_channels(struct out *o)
 
 static void put_subscriptions(struct out *o, const struct sc_broker_endpoint *e)
 {
-	const struct sc_broker_link *at = e->subscriptions.next;
+	const struct sc_broker_subscription *s;
+	const struct sc_broker_await *a;
 
-	for (; at != &e->subscriptions; at = at->next) {
-		const struct sc_broker_subject *s =
-			SC_BROKER_OF(at, struct sc_broker_subscription, of_endpoint)->subject;
-
+	TAILQ_FOREACH(s, &e->subscriptions, of_endpoint) {
 		begin(o, "subscription", 3);
 		packed(o, sc_pack_str(&o->bytes, e->by_name.key));
-		packed(o, sc_pack_str(&o->bytes, s->channel->entry.pattern));
-		packed(o, sc_pack_str(&o->bytes, s->entry.pattern));
+		packed(o, sc_pack_str(&o->bytes, s->subject->channel->entry.pattern));
+		packed(o, sc_pack_str(&o->bytes, s->subject->entry.pattern));
 	}
-	for (at = e->awaits.next; at != &e->awaits; at = at->next) {
-		const struct sc_broker_await *a = SC_BROKER_OF(at, struct sc_broker_await,
-							       of_endpoint);
-
+	TAILQ_FOREACH(a, &e->awaits, of_endpoint) {
 		if (a->expires_us <= o->b->wall_us)
 			continue;
 		begin(o, "await", 4);
@@ -192,12 +153,9 @@ static void put_subscriptions(struct out *o, const struct sc_broker_endpoint *e)
 
 static void put_endpoints(struct out *o)
 {
-	const struct sc_broker_link *at = o->b->endpoint_list.next;
+	const struct sc_broker_endpoint *e;
 
-	for (; at != &o->b->endpoint_list; at = at->next) {
-		const struct sc_broker_endpoint *e = SC_BROKER_OF(at, struct sc_broker_endpoint,
-								  link);
-
+	TAILQ_FOREACH(e, &o->b->endpoint_list, link) {
 		if (!e->kept && e->subscription_count == 0 && e->queue.count == 0)
 			continue;
 		begin(o, "endpoint", 3);
@@ -222,18 +180,18 @@ static void put_end(struct out *o)
 
 static void clear_numbers(struct sc_broker *b)
 {
-	struct sc_broker_link *at;
+	struct sc_broker_channel *c;
+	struct sc_broker_endpoint *e;
 
-	for (at = b->channel_list.next; at != &b->channel_list; at = at->next)
-		(void)sc_queue_each(&SC_BROKER_OF(at, struct sc_broker_channel, used)->queue,
-				    clear_number, NULL);
-	for (at = b->endpoint_list.next; at != &b->endpoint_list; at = at->next)
-		(void)sc_queue_each(&SC_BROKER_OF(at, struct sc_broker_endpoint, link)->queue,
-				    clear_number, NULL);
+	TAILQ_FOREACH(c, &b->channel_list, used)
+		(void)sc_queue_each(&c->queue, clear_number, NULL);
+	TAILQ_FOREACH(e, &b->endpoint_list, link)
+		(void)sc_queue_each(&e->queue, clear_number, NULL);
 }
 
-static int write_all(struct sc_broker *b, int fd, const char *name, struct sc_err *err)
+static int write_state(void *arg, int fd, const char *name, struct sc_err *err)
 {
+	struct sc_broker *b = arg;
 	struct out o = { .b = b, .fd = fd, .name = name, .err = err };
 
 	sc_bytes_init(&o.bytes, SIZE_MAX / 4);
@@ -259,21 +217,9 @@ static int failed(struct sc_err *err, int code, const char *tried, const char *p
 	return err ? err->code : code;
 }
 
-/* The folder that holds it. */
-static int folder_of(const char *path, char ret_folder[PATH_MAX], struct sc_err *err)
+static int too_long(struct sc_err *err)
 {
-	const char *slash = strrchr(path, '/');
-	size_t len = slash ? (size_t)(slash - path) : 1;
-
-	if (len >= PATH_MAX) {
-		sc_err_set(err, SC_E_CANTCREAT, "cannot keep the state", "the name is too long");
-		return SC_E_CANTCREAT;
-	}
-	memcpy(ret_folder, slash ? path : ".", len);
-	ret_folder[len] = '\0';
-	if (len == 0)
-		memcpy(ret_folder, "/", 2);
-	return 0;
+	return sc_err_set(err, SC_E_CANTCREAT, "cannot keep the state", "the name is too long");
 }
 
 int sc_state_prepare(const char *path, struct sc_err *err)
@@ -281,8 +227,8 @@ int sc_state_prepare(const char *path, struct sc_err *err)
 	char folder[PATH_MAX];
 	int rc = sc_make_parents(path, true, err);
 
-	if (rc == 0)
-		rc = folder_of(path, folder, err);
+	if (rc == 0 && sc_path_parent(path, folder) < 0)
+		rc = too_long(err);
 	if (rc == 0 && access(folder, W_OK | X_OK) < 0) {
 		rc = failed(err, SC_E_CANTCREAT, "cannot keep", path);
 		sc_err_next(err, "name another with --state, or give --no-state");
@@ -296,10 +242,8 @@ int sc_state_lock(const char *path, int *ret_lock, struct sc_err *err)
 	char name[PATH_MAX];
 	int n = snprintf(name, sizeof(name), "%s.lock", path), fd, rc;
 
-	if (n < 0 || (size_t)n >= sizeof(name)) {
-		sc_err_set(err, SC_E_CANTCREAT, "cannot keep the state", "the name is too long");
-		return SC_E_CANTCREAT;
-	}
+	if (n < 0 || (size_t)n >= sizeof(name))
+		return too_long(err);
 	fd = sc_owner_open(name, O_RDWR, 0600, path);
 	if (fd < 0)
 		return failed(err, SC_E_CANTCREAT, "cannot open", name);
@@ -322,11 +266,11 @@ int sc_state_lock(const char *path, int *ret_lock, struct sc_err *err)
 int sc_state_remove(const char *path, struct sc_err *err)
 {
 	char folder[PATH_MAX];
-	int rc = folder_of(path, folder, err);
+	int rc;
 
 	sc_replace_sweep(path);
-	if (rc < 0)
-		return rc;
+	if (sc_path_parent(path, folder) < 0)
+		return too_long(err);
 	if (sc_sys_unlink(path) < 0) {
 		if (errno == ENOENT)
 			return 0;
@@ -335,11 +279,6 @@ int sc_state_remove(const char *path, struct sc_err *err)
 		return rc;
 	}
 	return sc_sync_dir(folder, err);
-}
-
-static int write_state(void *arg, int fd, const char *name, struct sc_err *err)
-{
-	return write_all(arg, fd, name, err);
 }
 
 int sc_state_write(const char *path, struct sc_broker *broker, struct sc_err *err)

@@ -4,7 +4,7 @@
  * Owns      nothing.
  * Units     bytes.
  * Errors    none.
- * Safety    pure functions.
+ * Safety    constants.
  * Source    man/sc-wsmsg.7, "STATE"; CRC-32 of IEEE 802.3.
  *
  * The file is a row of msgpack arrays, each with its kind in front:
@@ -20,13 +20,7 @@
 #ifndef SC_MSG_STATE_INTERNAL_H
 #define SC_MSG_STATE_INTERNAL_H
 
-#include <stddef.h>
-#include <stdint.h>
-
 #define SC_STATE_KIND "wsmsg-state"
 #define SC_STATE_VERSION 1
-
-/* CRC so far (0 at first), and more bytes. */
-uint32_t sc_state_crc(uint32_t crc, const void *data, size_t len);
 
 #endif

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 
 #include "base/file.h"
-#include "json/scan.h"
 #include "msg/broker_internal.h"
 #include "msg/state.h"
 #include "msg/state_internal.h"
@@ -75,8 +75,7 @@ static bool has_u64(const struct record *r, int i, uint64_t most)
 
 static bool has_name(const struct record *r, int i, size_t least)
 {
-	return r->fields[i].kind == SC_PACKED_STR && r->fields[i].bytes.len >= least &&
-	       r->fields[i].bytes.len <= SC_MSG_NAME_MAX && sc_utf8_valid(r->fields[i].bytes);
+	return r->fields[i].kind == SC_PACKED_STR && sc_msg_is_name(r->fields[i].bytes, least);
 }
 
 /* Size or nil. */
@@ -108,7 +107,7 @@ static int check(struct in *in)
 	if (!has_u64(&r, 1, UINT64_MAX) || r.fields[1].u != arrays)
 		return damaged(in, "it is damaged: its count is wrong");
 	if (!has_u64(&r, 2, UINT32_MAX) ||
-	    r.fields[2].u != sc_state_crc(0, in->rest.data, in->rest.len - before.len))
+	    r.fields[2].u != crc32_z(0, (const Bytef *)in->rest.data, in->rest.len - before.len))
 		return damaged(in, "it is damaged: its checksum is wrong");
 	return 0;
 }
@@ -160,33 +159,18 @@ static int load_endpoint(struct in *in, const struct record *r)
 	return 0;
 }
 
-static int keep_message(struct in *in, struct sc_parcel *p)
-{
-	if (in->message_count == in->message_cap) {
-		size_t cap = in->message_cap ? in->message_cap * 2 : 256;
-		struct sc_parcel **grown = sc_realloc(in->messages,
-						      cap * sizeof(struct sc_parcel *));
-
-		if (!grown)
-			return no_memory(in);
-		in->messages = grown;
-		in->message_cap = cap;
-	}
-	in->messages[in->message_count++] = p;
-	return 0;
-}
-
 static int load_message(struct in *in, const struct record *r)
 {
 	struct sc_msg_reading reading;
 	struct sc_parcel *p;
-	int rc;
 
 	if (!has_u64(r, 1, UINT64_MAX) || r->fields[1].u != in->message_count + 1 ||
 	    !has_u64(r, 2, INT64_MAX) || !has_u64(r, 3, INT64_MAX / 2000) ||
 	    r->fields[4].kind != SC_PACKED_BIN ||
 	    sc_msg_read(r->fields[4].bytes, &reading) != SC_MSG_OK)
 		return damaged(in, "a message in it is wrong");
+	if (SC_ARRAY_RESERVE(in->messages, in->message_cap, in->message_count + 1) < 0)
+		return no_memory(in);
 	p = sc_parcel_new(&in->b->totals, &reading.msg, SC_MSG_DOCUMENT);
 	if (!p)
 		return no_memory(in);
@@ -196,10 +180,8 @@ static int load_message(struct in *in, const struct record *r)
 	p->accepted_us = (int64_t)r->fields[3].u * 1000 - in->offset_us;
 	if (p->accepted_us > in->b->mono_us)
 		p->accepted_us = in->b->mono_us; /* the wall clock went back */
-	rc = keep_message(in, p);
-	if (rc < 0)
-		sc_parcel_unref(p);
-	return rc;
+	in->messages[in->message_count++] = p;
+	return 0;
 }
 
 static int load_queued(struct in *in, const struct record *r)
@@ -235,8 +217,7 @@ static int load_await(struct in *in, const struct record *r)
 	struct sc_broker_endpoint *e;
 	int rc;
 
-	if (!has_name(r, 1, 1) || uid->kind != SC_PACKED_BIN || uid->bytes.len < 1 ||
-	    uid->bytes.len > SC_MSG_UID_MAX || !has_u64(r, 3, INT64_MAX) ||
+	if (!has_name(r, 1, 1) || !sc_msg_is_uid(uid) || !has_u64(r, 3, INT64_MAX) ||
 	    r->fields[4].kind != SC_PACKED_BOOL ||
 	    !(e = sc_broker_endpoint_find(in->b, r->fields[1].bytes)))
 		return damaged(in, "a message subscription in it is wrong");
@@ -266,11 +247,9 @@ static int load(struct in *in, const struct record *r)
 /* Endpoints that only an expired message subscription had kept. */
 static void settle(struct sc_broker *b)
 {
-	struct sc_broker_link *at = b->endpoint_list.next, *next;
-
-	for (; at != &b->endpoint_list; at = next) {
-		next = at->next;
-		sc_broker_endpoint_settle(b, SC_BROKER_OF(at, struct sc_broker_endpoint, link));
+	for (struct sc_broker_endpoint *e = TAILQ_FIRST(&b->endpoint_list), *next; e; e = next) {
+		next = TAILQ_NEXT(e, link);
+		sc_broker_endpoint_settle(b, e);
 	}
 }
 
