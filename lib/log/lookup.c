@@ -98,7 +98,7 @@ int sc_find_row(struct sc_log *log, const struct sc_state *state, uint64_t offse
 static int time_in_segments(struct sc_log *log, int64_t when_us, uint64_t *low,
 			    uint64_t *ret_offset, struct sc_err *err)
 {
-	struct sc_segment_place place;
+	struct sc_segment_place place = { .offset = 0 };
 	struct sc_sealed *items = NULL;
 	struct sc_tier *tier = NULL;
 	size_t count = 0, from = 0, to;

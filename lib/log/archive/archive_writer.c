@@ -193,9 +193,11 @@ int sc_archive_open_log(struct sc_log *log, const char *url,
 	struct sc_archive *archive = NULL;
 	int rc = sc_archive_open_only(log, url, settings, dry, &archive, err);
 
-	if (rc == 0 && !dry)
+	if (!archive)
+		return rc;
+	if (!dry)
 		rc = claim(archive, err);
-	else if (rc == 0 && archive->epoch.epoch)
+	else if (archive->epoch.epoch)
 		rc = sc_archive_fence(archive, err);
 	if (rc < 0) {
 		sc_archive_close(archive);

@@ -1,6 +1,8 @@
 /* run.c: cutting runs of lines by offset and by size. */
 #include "log/format/run.h"
 
+#include "json/line.h"
+
 /* N lines off the front of TEXT: their length. */
 static size_t skip_lines(struct sc_span text, uint64_t n)
 {
@@ -12,15 +14,6 @@ static size_t skip_lines(struct sc_span text, uint64_t n)
 		at = lf ? lf + 1 : end;
 	}
 	return (size_t)(at - text.data);
-}
-
-static uint64_t line_offset(struct sc_span text)
-{
-	uint64_t offset = 0;
-
-	for (size_t i = 1; i < text.len && text.data[i] >= '0' && text.data[i] <= '9'; i++)
-		offset = offset * 10 + (uint64_t)(text.data[i] - '0');
-	return offset;
 }
 
 void sc_run_drop(struct sc_run *rest, uint64_t offset)
@@ -43,7 +36,7 @@ void sc_run_drop(struct sc_run *rest, uint64_t offset)
 
 		rest->lines = sc_span(rest->lines.data + len, rest->lines.len - len);
 		rest->rows--;
-		rest->first = line_offset(rest->lines);
+		rest->first = sc_line_offset(rest->lines);
 	}
 }
 
@@ -69,14 +62,14 @@ static void cut(struct sc_run *rest, size_t max, struct sc_run *ret_run)
 	rest->rows -= rows;
 	if (rest->rows == 0)
 		return;
-	rest->first = line_offset(rest->lines);
+	rest->first = sc_line_offset(rest->lines);
 	ret_run->last = rest->first - 1;
 	if (ret_run->last - ret_run->first + 1 != rows) {
 		/* there are gaps: read the last line's own number */
 		const char *last = memrchr(text, '\n', len - 1);
 
 		last = last ? last + 1 : text;
-		ret_run->last = line_offset(sc_span(last, (size_t)(text + len - last)));
+		ret_run->last = sc_line_offset(sc_span(last, (size_t)(text + len - last)));
 	}
 }
 
@@ -96,10 +89,10 @@ void sc_run_truncate(struct sc_run *run, uint64_t end)
 
 	if (run->last < end)
 		return;
-	for (run->rows = 0; rest.len && line_offset(rest) < end; run->rows++) {
+	for (run->rows = 0; rest.len && sc_line_offset(rest) < end; run->rows++) {
 		size_t len = skip_lines(rest, 1);
 
-		run->last = line_offset(rest);
+		run->last = sc_line_offset(rest);
 		rest = sc_span(rest.data + len, rest.len - len);
 	}
 	run->lines.len -= rest.len;
@@ -109,5 +102,5 @@ uint64_t sc_run_offset(const struct sc_run *run, uint64_t n)
 {
 	size_t len = skip_lines(run->lines, n);
 
-	return line_offset(sc_span(run->lines.data + len, run->lines.len - len));
+	return sc_line_offset(sc_span(run->lines.data + len, run->lines.len - len));
 }
