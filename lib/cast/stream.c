@@ -284,13 +284,15 @@ int sc_stream_pump(struct sc_stream *s, size_t max_bytes, int *ret_wait_ms, stru
 	limit = limit ? (limit / 2 ? limit / 2 : 1) : UINT64_MAX;
 	while (sc_ring_head(s->ring)->pos - from < max_bytes && rows < limit &&
 	       (rc = more(s, err)) > 0) {
-		struct sc_span rest = s->lines;
+		size_t left = s->lines.len;
+		struct sc_span line = sc_span_split(&s->lines, '\n');
 
-		rc = put_line(s, sc_span_split(&rest, '\n'), s->lines_us, err);
-		if (rc < 0)
+		rc = put_line(s, line, s->lines_us, err);
+		if (rc < 0) {
+			s->lines = sc_span(line.data, left); /* for a retry */
 			break;
+		}
 		rc = 1;
-		s->lines = rest;
 		rows++;
 	}
 	if (rows) {

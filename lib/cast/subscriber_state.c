@@ -184,15 +184,17 @@ static int put_frame(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_
 int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch, struct sc_err *err)
 {
 	while (sub->lines.len) {
-		struct sc_span rest = sub->lines, line = sc_span_split(&rest, '\n');
+		size_t left = sub->lines.len;
+		struct sc_span line = sc_span_split(&sub->lines, '\n');
 		int match = sub->where ? sc_subscriber_match(sub, line, false) : 1;
 
 		if (match > 0 && batch->count &&
-		    batch->out->len + line.len + SC_HEAD_MAX + TIME_DIGITS_MAX > batch->max)
+		    batch->out->len + line.len + SC_HEAD_MAX + TIME_DIGITS_MAX > batch->max) {
+			sub->lines = sc_span(line.data, left); /* for the next batch */
 			return 0;
+		}
 		if (match < 0 || (match && put_frame(sub, batch->out, line) < 0))
 			return sc_err_nomem(err, "cannot replay");
-		sub->lines = rest;
 		batch->count += match > 0;
 		batch->next = sc_ring_offset_of(line.data, line.len) + 1;
 		if (!batch->count)
