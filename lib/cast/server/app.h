@@ -109,9 +109,9 @@ struct sc_visit {
 	struct sc_conn *conn;
 	struct sc_host *host; /* NULL when refused */
 	enum sc_visit_kind kind;
+	int refusal_code;     /* when refused; the reason is in out */
 	struct sc_subscriber *subscriber;
 	struct sc_publisher *publisher;
-	struct sc_close close; /* of a refusal */
 	struct sc_bytes out;   /* replies, events: what is not taken yet */
 	size_t out_at;
 	size_t filter_bytes;   /* of what it asks for, at most */

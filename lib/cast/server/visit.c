@@ -16,6 +16,7 @@ struct route {
 	int rc;               /* as sc_target_parse: 1 sets refusal, a negative code sets err */
 	struct sc_refusal refusal;
 	struct sc_err err;
+	struct sc_close close; /* why admit refused it */
 };
 
 static void parse_route(const struct sc_app *app, struct sc_span text, struct route *r)
@@ -76,16 +77,16 @@ static int attach(struct sc_visit *v, struct route *r)
 	return 1;
 }
 
-/* Makes it a visit of KIND. False: it stays refused, and `close` has the reason. */
+/* Makes it a visit of KIND. False: it stays refused, and r->close has the reason. */
 static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 {
 	int rc = attach(v, r);
 
 	if (rc < 0) {
 		sc_host_report_failure(v, &r->err);
-		v->close = sc_close_with(SC_CLOSE_FAILED, SC_APP_FAILED);
+		r->close = sc_close_with(SC_CLOSE_FAILED, SC_APP_FAILED);
 	} else if (rc == 1) {
-		v->close = sc_refusal_close(&r->refusal);
+		r->close = sc_refusal_close(&r->refusal);
 	} else {
 		v->kind = kind;
 	}
@@ -132,16 +133,19 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	} else {
 		v = sc_visit_new(app, conn, &r.target, reply);
 	}
-	if (v && !r.target.publish)
-		admit(v, SC_VISIT_SUBSCRIBER, &r);
-	else if (v && admit(v, SC_VISIT_PUBLISHER, &r))
+	if (v && !admit(v, r.target.publish ? SC_VISIT_PUBLISHER : SC_VISIT_SUBSCRIBER, &r)) {
+		v->refusal_code = r.close.code;
+		(void)sc_bytes_put(&v->out, r.close.reason, r.close.len); /* the code suffices */
+	} else if (v && r.target.publish) {
 		reply->message_max_bytes = publisher_limit(v->host);
+	}
 	sc_target_done(&r.target);
 }
 
 static void on_open(void *arg, struct sc_conn *conn)
 {
 	struct sc_visit *v = sc_conn_user(conn);
+	struct sc_span reason = v->out.len ? sc_bytes_span(&v->out) : SC_SPAN("");
 
 	(void)arg;
 	switch (v->kind) {
@@ -155,8 +159,8 @@ static void on_open(void *arg, struct sc_conn *conn)
 	default:
 		sc_conn_discard(conn);
 		sc_app_say(v->app, SC_INFO, "%s was refused: %d %.*s", sc_conn_peer(conn),
-			   v->close.code, (int)v->close.len, v->close.reason);
-		sc_conn_close(conn, v->close.code, sc_span(v->close.reason, v->close.len));
+			   v->refusal_code, (int)reason.len, reason.data);
+		sc_conn_close(conn, v->refusal_code, reason);
 	}
 }
 
@@ -322,7 +326,7 @@ static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct 
 	if (v && admit(v, SC_VISIT_EVENTS, &r)) {
 		sc_events_accept(v, reply); /* a HEAD too: it is closed after the headers */
 	} else if (v) {
-		*reply = sc_events_refusal(app, &v->close);
+		*reply = sc_events_refusal(app, &r.close);
 		sc_conn_holds(conn, 0);
 		sc_visit_free(v);
 	}
