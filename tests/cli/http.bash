@@ -34,3 +34,10 @@ handshake() {
 metric() {
 	curl -fsS "http://127.0.0.1:$port/metrics" | grep -xF -- "$1"
 }
+
+# each_server FUNCTION: call it with the command line of each server; the log t must exist.
+each_server() {
+	"$1" sc-serve t
+	"$1" sc-broker --no-state
+	"$1" sc-streams d
+}

@@ -16,13 +16,6 @@ teardown() { sc_teardown; }
 foreign='Origin: http://other.test'
 preflight=(-X OPTIONS -H 'Access-Control-Request-Method: GET' -H 'Access-Control-Request-Headers: authorization')
 
-# each_server FUNCTION: call it with the command line of each server.
-each_server() {
-	"$1" sc-serve t
-	"$1" sc-broker --no-state
-	"$1" sc-streams d
-}
-
 # broker_stop REPLY HEADER...: send the command stop and wait for a reply that contains REPLY.
 broker_stop() {
 	handshake 101 /e "${@:2}"
