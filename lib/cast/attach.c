@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "cast/stream_internal.h"
 #include "cast/wire/greeting.h"
-#include "cast/wire/head.h"
+#include "net/ws/frame.h"
 
 /* Rows in the archive are counted by their distance: to look would be to ask it. */
 static int64_t count_from(void *arg, uint64_t offset)
@@ -118,7 +118,7 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 /* With room for the frame's head in front. */
 static int build(struct sc_subscriber *sub, const struct sc_greeting *g, struct sc_err *err)
 {
-	static const char room[SC_HEAD_MAX];
+	static const char room[SC_FRAME_HEADER_MAX];
 
 	if (sc_bytes_put(&sub->greeting, room, sizeof(room)) == 0 &&
 	    sc_greeting_build(g, &sub->greeting) == 0)

@@ -6,7 +6,8 @@
 
 #include "base/file.h"
 #include "cast/ring.h"
-#include "cast/wire/head.h"
+#include "json/line.h"
+#include "net/ws/frame.h"
 
 /*
  * Marks: the ring's bytes are cut into granules of 2^shift bytes, and mark g is the first place at
@@ -122,7 +123,7 @@ uint64_t sc_ring_bytes(const struct sc_ring *ring)
 
 uint64_t sc_ring_payload_max(const struct sc_ring *ring)
 {
-	return ring->bytes / 2 - SC_HEAD_MAX;
+	return ring->bytes / 2 - SC_FRAME_HEADER_MAX;
 }
 
 const struct sc_ring_at *sc_ring_head(const struct sc_ring *ring)
@@ -142,13 +143,13 @@ char *sc_ring_begin(struct sc_ring *r, uint64_t payload)
 
 	if (payload > sc_ring_payload_max(r))
 		return NULL;
-	frame = sc_head_size(payload) + payload;
+	frame = sc_frame_header_len(payload) + payload;
 	/* More than half of the ring lies between tail and head then, so the mark after the tail's
 	 * granule was written. */
 	while (r->head.pos + frame - r->tail.pos > r->bytes)
 		r->tail = r->marks[((r->tail.pos >> r->shift) + 1) & r->mark_mask];
 	r->begun = frame;
-	return (char *)at + sc_head_put(at, payload);
+	return (char *)at + sc_frame_put_header(at, SC_FRAME_FIN | SC_FRAME_TEXT, payload);
 }
 
 void sc_ring_commit(struct sc_ring *r, uint64_t offset)
@@ -168,26 +169,17 @@ static const unsigned char *frame_at(const struct sc_ring *r, uint64_t pos)
 	return r->base + (pos & r->mask);
 }
 
-uint64_t sc_ring_offset_of(const char *payload, size_t len)
-{
-	uint64_t value = 0;
-
-	for (size_t i = 1; i < len && payload[i] >= '0' && payload[i] <= '9'; i++)
-		value = value * 10 + (uint64_t)(payload[i] - '0');
-	return value;
-}
-
 /* Over the frame at *at, which is not the head. */
 static struct sc_span step(const struct sc_ring *r, struct sc_ring_at *at)
 {
 	const unsigned char *frame = frame_at(r, at->pos);
 	size_t head;
-	uint64_t payload = sc_head_payload(frame, &head);
+	uint64_t payload = sc_frame_payload_len(frame, &head);
 	struct sc_span span = sc_span((const char *)frame + head, (size_t)payload);
 
 	at->pos += head + payload;
 	at->number++;
-	at->last = sc_ring_offset_of(span.data, span.len);
+	at->last = sc_line_offset(span);
 	return span;
 }
 

@@ -68,7 +68,4 @@ bool sc_ring_message(const struct sc_ring *ring, const struct sc_ring_at *at,
  * than the ring. */
 bool sc_ring_find(const struct sc_ring *ring, uint64_t offset, struct sc_ring_at *ret_at);
 
-/* The offset at the front of a payload "[123,...": 0 for null. */
-uint64_t sc_ring_offset_of(const char *payload, size_t len);
-
 #endif

@@ -5,8 +5,9 @@
 #include "base/file.h"
 #include "cast/stream_internal.h"
 #include "cast/wire/greeting.h"
-#include "cast/wire/head.h"
 #include "cast/wire/publish.h"
+#include "json/line.h"
+#include "net/ws/frame.h"
 
 #define PAYLOAD_EXTRA 64u  /* "[offset,ts,msg]" around a message */
 #define HELD_MAX_US 100000 /* the pump waits for its subscribers so long at most */
@@ -195,7 +196,7 @@ go:
 /* sc_ring_begin for a payload of any size. */
 static int begin_frame(struct sc_stream *s, size_t size, char **ret_payload, struct sc_err *err)
 {
-	int rc = sc_ring_grow(s->ring, RING_MESSAGES * ((uint64_t)size + SC_HEAD_MAX), err);
+	int rc = sc_ring_grow(s->ring, RING_MESSAGES * ((uint64_t)size + SC_FRAME_HEADER_MAX), err);
 
 	if (rc < 0)
 		return rc;
@@ -213,7 +214,7 @@ static int put_line(struct sc_stream *s, struct sc_span line, int64_t us, struct
 	if (rc < 0)
 		return rc;
 	sc_stream_payload(s, line, us, at);
-	sc_ring_commit(s->ring, sc_ring_offset_of(line.data, line.len));
+	sc_ring_commit(s->ring, sc_line_offset(line));
 	s->stats.messages_in++;
 	s->stats.bytes_in += size;
 	return 0;

@@ -4,7 +4,8 @@
 #include "base/file.h"
 #include "cast/stream_internal.h"
 #include "log/hole.h"
-#include "cast/wire/head.h"
+#include "json/line.h"
+#include "net/ws/frame.h"
 
 /* Readers of a stream that are kept open; beyond them, one is closed after so many bytes and opened
  * again. */
@@ -234,12 +235,13 @@ enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc
 	sc_subscriber_idle(sub, false);
 	if (sub->greeting.len) {
 		/* Built with room for its head in front (sc_stream_attach). */
-		unsigned char head[SC_HEAD_MAX];
-		size_t size = sc_head_put(head, sub->greeting.len - SC_HEAD_MAX);
+		unsigned char head[SC_FRAME_HEADER_MAX];
+		size_t size = sc_frame_put_header(head, SC_FRAME_FIN | SC_FRAME_TEXT,
+						  sub->greeting.len - SC_FRAME_HEADER_MAX);
 
-		memcpy(sub->greeting.data + SC_HEAD_MAX - size, head, size);
-		*ret_frames = sc_span(sub->greeting.data + SC_HEAD_MAX - size,
-				      sub->greeting.len - SC_HEAD_MAX + size);
+		memcpy(sub->greeting.data + SC_FRAME_HEADER_MAX - size, head, size);
+		*ret_frames = sc_span(sub->greeting.data + SC_FRAME_HEADER_MAX - size,
+				      sub->greeting.len - SC_FRAME_HEADER_MAX + size);
 		sub->pending = SC_PENDING_GREETING;
 		sub->pending_frames = *ret_frames;
 		return SC_NEXT_DATA;
@@ -288,13 +290,13 @@ enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery
 		if (next != SC_NEXT_DATA)
 			return next;
 		m.greeting = sub->pending == SC_PENDING_GREETING;
-		m.payload.len = (size_t)sc_head_payload((const unsigned char *)frame.data, &head);
+		m.payload.len = (size_t)sc_frame_payload_len((const unsigned char *)frame.data,
+							     &head);
 		m.payload.data = frame.data + head;
 	}
 	m.has_offset = sub->stream->log != NULL;
 	if (m.has_offset)
-		m.offset = m.greeting ? sub->want - 1
-				      : sc_ring_offset_of(m.payload.data, m.payload.len);
+		m.offset = m.greeting ? sub->want - 1 : sc_line_offset(m.payload);
 	*ret_message = m;
 	return SC_NEXT_DATA;
 }

@@ -5,7 +5,8 @@
 #include <errno.h>
 
 #include "cast/stream_internal.h"
-#include "cast/wire/head.h"
+#include "json/line.h"
+#include "net/ws/frame.h"
 
 #define TIME_DIGITS_MAX 21u /* sign, digits, comma */
 /* What is known of the archive may be so old, if it does. */
@@ -173,9 +174,10 @@ static int put_frame(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_
 {
 	size_t size = sc_stream_payload_size(sub->stream, line, sub->lines_us);
 
-	if (sc_bytes_reserve(out, SC_HEAD_MAX + size) < 0)
+	if (sc_bytes_reserve(out, SC_FRAME_HEADER_MAX + size) < 0)
 		return SC_E_NOMEM;
-	out->len += sc_head_put((unsigned char *)out->data + out->len, size);
+	out->len += sc_frame_put_header((unsigned char *)out->data + out->len,
+					SC_FRAME_FIN | SC_FRAME_TEXT, size);
 	sc_stream_payload(sub->stream, line, sub->lines_us, out->data + out->len);
 	out->len += size;
 	return 0;
@@ -189,14 +191,15 @@ int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch,
 		int match = sub->where ? sc_subscriber_match(sub, line, false) : 1;
 
 		if (match > 0 && batch->count &&
-		    batch->out->len + line.len + SC_HEAD_MAX + TIME_DIGITS_MAX > batch->max) {
+		    batch->out->len + line.len + SC_FRAME_HEADER_MAX + TIME_DIGITS_MAX >
+			    batch->max) {
 			sub->lines = sc_span(line.data, left); /* for the next batch */
 			return 0;
 		}
 		if (match < 0 || (match && put_frame(sub, batch->out, line) < 0))
 			return sc_err_nomem(err, "cannot replay");
 		batch->count += match > 0;
-		batch->next = sc_ring_offset_of(line.data, line.len) + 1;
+		batch->next = sc_line_offset(line) + 1;
 		if (!batch->count)
 			sub->want = batch->next;
 		batch->bytes += line.len;
@@ -215,13 +218,14 @@ void sc_subscriber_shorten(struct sc_subscriber *sub, size_t max)
 		return;
 	sub->pending_count = 0;
 	do {
-		size_t payload = (size_t)sc_head_payload((const unsigned char *)frames + len,
-							 &head);
+		size_t payload = (size_t)sc_frame_payload_len((const unsigned char *)frames + len,
+							      &head);
 
 		if (len && len + head + payload > max)
 			break;
 		if (len + head + payload < sub->pending_frames.len)
-			sub->pending_want = sc_ring_offset_of(frames + len + head, payload) + 1;
+			sub->pending_want = sc_line_offset(sc_span(frames + len + head, payload)) +
+					    1;
 		sub->pending_count++;
 		len += head + payload;
 	} while (len < max);

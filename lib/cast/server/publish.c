@@ -1,6 +1,6 @@
 /* cast/server/publish.c: publishers over a WebSocket: their frames to the writer, its replies back. */
 #include "cast/server/app.h"
-#include "cast/wire/head.h"
+#include "net/ws/frame.h"
 
 #define KEEP_BYTES (1u << 20) /* the buffer of a longer reply is freed */
 #define REPLIES_MAX \
@@ -27,8 +27,8 @@ static void break_off(struct sc_visit *v)
 /* One reply, as a frame behind those that wait. */
 static void reply(struct sc_visit *v, struct sc_span text)
 {
-	unsigned char head[SC_HEAD_MAX];
-	size_t head_len = sc_head_put(head, text.len);
+	unsigned char head[SC_FRAME_HEADER_MAX];
+	size_t head_len = sc_frame_put_header(head, SC_FRAME_FIN | SC_FRAME_TEXT, text.len);
 
 	if (v->out_at > 0) {
 		sc_bytes_drop(&v->out, v->out_at);

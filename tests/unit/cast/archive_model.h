@@ -12,7 +12,7 @@
 #include "../log/history/feed_help.h"
 
 #include "cast/stream.h"
-#include "cast/wire/head.h"
+#include "net/ws/frame.h"
 
 #define SUBS 12
 
@@ -199,7 +199,7 @@ static inline size_t check_frames(struct consumer *c, struct sc_span frames, uin
 	size_t at = 0, head;
 
 	for (; at < frames.len && at_most > 0; at_most--) {
-		uint64_t size = sc_head_payload((const unsigned char *)frames.data + at, &head);
+		uint64_t size = sc_frame_payload_len((const unsigned char *)frames.data + at, &head);
 
 		CHECK(at + head + size <= frames.len);
 		check_payload(c, sc_span(frames.data + at + head, (size_t)size));

@@ -5,7 +5,8 @@
  */
 #include "../check.h"
 #include "cast/ring.h"
-#include "cast/wire/head.h"
+#include "json/line.h"
+#include "net/ws/frame.h"
 
 static uint64_t seed;
 
@@ -55,13 +56,13 @@ static uint64_t check_frames(struct model *m, struct sc_span frames, uint64_t fr
 
 	while (p < end) {
 		size_t head;
-		uint64_t size = sc_head_payload(p, &head);
+		uint64_t size = sc_frame_payload_len(p, &head);
 
 		CHECK(from < m->count);
 		CHECK_INT(size, payload_of(from, m->max, m->spread));
 		CHECK(p + head + size <= end);
 		p += head;
-		CHECK_INT(sc_ring_offset_of((const char *)p, (size_t)size), m->offsets[from]);
+		CHECK_INT(sc_line_offset(sc_span((const char *)p, (size_t)size)), m->offsets[from]);
 		CHECK_INT(p[size - 1], ']');
 		if (size > 30)
 			CHECK_INT(p[size - 2], 'a' + (int)(from % 26));

@@ -11,7 +11,7 @@
 #include "../check.h"
 #include "base/clock.h"
 #include "cast/stream.h"
-#include "cast/wire/head.h"
+#include "net/ws/frame.h"
 
 #define SUBS 12
 
@@ -214,7 +214,7 @@ static inline void check_frames(struct consumer *c, struct sc_span frames)
 {
 	while (frames.len) {
 		size_t head;
-		uint64_t size = sc_head_payload((const unsigned char *)frames.data, &head);
+		uint64_t size = sc_frame_payload_len((const unsigned char *)frames.data, &head);
 
 		CHECK(head + size <= frames.len);
 		check_payload(c, sc_span(frames.data + head, (size_t)size));
@@ -228,7 +228,7 @@ static inline void take_part(struct consumer *c, struct sc_span frames)
 	size_t part = 0, head;
 
 	for (uint64_t n = rnd(4); n > 0 && part < frames.len; n--) {
-		uint64_t size = sc_head_payload((const unsigned char *)frames.data + part, &head);
+		uint64_t size = sc_frame_payload_len((const unsigned char *)frames.data + part, &head);
 
 		part += head + (size_t)size;
 	}

@@ -32,7 +32,8 @@ static void step_logless(struct consumer *c)
 	} else {
 		while (next == SC_NEXT_DATA && frames.len) {
 			size_t head;
-			uint64_t size = sc_head_payload((const unsigned char *)frames.data, &head);
+			uint64_t size = sc_frame_payload_len((const unsigned char *)frames.data,
+							     &head);
 			const char *p = frames.data + head;
 
 			if (c->greeted) {
@@ -190,7 +191,7 @@ TEST(greetings_and_refusals)
 	target.offset = 21;
 	CHECK_INT(sc_stream_attach(m.stream, &target, c, &c->sub, &r, &err), 0);
 	CHECK_INT(sc_subscriber_next(c->sub, 1000, &frames, &err), SC_NEXT_DATA);
-	sc_head_payload((const unsigned char *)frames.data, &head);
+	sc_frame_payload_len((const unsigned char *)frames.data, &head);
 	snprintf(want, sizeof(want),
 		 "{\"streamcast\":1,\"stream\":\"t\",\"end_offset\":21,\"replay\":[21,21],"
 		 "\"durable\":true,"

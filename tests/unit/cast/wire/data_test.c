@@ -2,7 +2,7 @@
 #include "../../check.h"
 #include "base/clock.h"
 #include "cast/wire/data.h"
-#include "cast/wire/head.h"
+#include "net/ws/frame.h"
 
 static struct sc_data d;
 static struct sc_err err;
@@ -102,15 +102,16 @@ TEST(heads)
 	} cases[] = {
 		{ 0, 2 }, { 125, 2 }, { 126, 4 }, { 65535, 4 }, { 65536, 10 }, { 1ull << 40, 10 },
 	};
-	unsigned char head[SC_HEAD_MAX];
+	unsigned char head[SC_FRAME_HEADER_MAX];
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		size_t size;
 
-		CHECK_INT(sc_head_put(head, cases[i].len), cases[i].head);
-		CHECK_INT(sc_head_size(cases[i].len), cases[i].head);
+		CHECK_INT(sc_frame_put_header(head, SC_FRAME_FIN | SC_FRAME_TEXT, cases[i].len),
+			  cases[i].head);
+		CHECK_INT(sc_frame_header_len(cases[i].len), cases[i].head);
 		CHECK_INT(head[0], 0x81);
-		CHECK_INT(sc_head_payload(head, &size), cases[i].len);
+		CHECK_INT(sc_frame_payload_len(head, &size), cases[i].len);
 		CHECK_INT(size, cases[i].head);
 	}
 }
