@@ -167,7 +167,6 @@ static int tell_ready(struct sc_app *app, struct sc_err *err)
 				 app->o->stream.publish ? "read and publish to these streams"
 							: "read these streams",
 				 app->o->service.say);
-	sc_jsonw_check(&w, sc_bytes_putc(&names, ','));
 	sc_jsonw_array(&w, "streams");
 	for (size_t i = 0; i < app->host_count; i++)
 		sc_jsonw_span(&w, NULL, app->names[i]);

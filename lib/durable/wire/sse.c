@@ -40,8 +40,3 @@ int sc_ds_sse_put(struct sc_bytes *out, const struct sc_ds_batch *batch)
 		out->len = before;
 	return rc;
 }
-
-int sc_ds_sse_comment(struct sc_bytes *out)
-{
-	return sc_bytes_puts(out, SC_SSE_KEEP_ALIVE);
-}

@@ -29,7 +29,5 @@ struct sc_ds_batch {
 	bool ended;             /* closed, and everything sent */
 };
 int sc_ds_sse_put(struct sc_bytes *out, const struct sc_ds_batch *batch);
-/* ":\n\n": says nothing, keeps a connection open. */
-int sc_ds_sse_comment(struct sc_bytes *out);
 
 #endif

@@ -31,31 +31,27 @@ void sc_port_opts_listen(const struct sc_port_opts *opts, const char *const *sta
 	*ret_count = 1;
 }
 
-void sc_port_opts_fill(const struct sc_port_opts *opts, const char *const *standard,
-		       struct sc_server_options *ret_options)
-{
-	sc_server_options_init(ret_options);
-	sc_port_opts_listen(opts, standard, &ret_options->listen, &ret_options->listen_count,
-			    &ret_options->activation);
-	ret_options->cert = opts->cert;
-	ret_options->key = opts->key;
-	ret_options->client_ca = opts->client_ca;
-	ret_options->origins = opts->origins.items;
-	ret_options->origin_count = opts->origins.count;
-	ret_options->hosts = opts->hosts.items;
-	ret_options->host_count = opts->hosts.count;
-	ret_options->clients_max = (size_t)opts->clients;
-	ret_options->per_address_max = (size_t)opts->per_address;
-	ret_options->handshake_ms = opts->handshake_ms;
-	ret_options->ping_ms = opts->ping_ms;
-	ret_options->pong_ms = opts->pong_ms;
-}
-
 void sc_port_opts_service(const struct sc_port_opts *opts, const char *const *standard,
 			  struct sc_service_options *ret_service)
 {
-	sc_port_opts_fill(opts, standard, &ret_service->server);
+	struct sc_server_options *server = &ret_service->server;
+
 	ret_service->token_file = opts->token_file;
 	ret_service->ready_fd = opts->ready_fd;
 	ret_service->say = sc_say_fields;
+	sc_server_options_init(server);
+	sc_port_opts_listen(opts, standard, &server->listen, &server->listen_count,
+			    &server->activation);
+	server->cert = opts->cert;
+	server->key = opts->key;
+	server->client_ca = opts->client_ca;
+	server->origins = opts->origins.items;
+	server->origin_count = opts->origins.count;
+	server->hosts = opts->hosts.items;
+	server->host_count = opts->hosts.count;
+	server->clients_max = (size_t)opts->clients;
+	server->per_address_max = (size_t)opts->per_address;
+	server->handshake_ms = opts->handshake_ms;
+	server->ping_ms = opts->ping_ms;
+	server->pong_ms = opts->pong_ms;
 }

@@ -25,8 +25,7 @@ struct sc_port_opts {
 };
 
 /* For an options table; IN is the struct, AT its member of type struct sc_port_opts. STANDARD is
- * where it listens when nothing is said; TLS stands in front of the names cert and key; WHO are
- * those who connect: "clients". */
+ * where it listens when nothing is said; WHO are those who connect: "clients". */
 #define SC_PORT_LISTEN_OPTIONS(IN, AT, STANDARD) \
 	{ .name = "listen", .letter = 'l', .kind = SC_OPT_LIST, .arg = "ADDRESS", .into = offsetof(IN, AT.listen), \
 	  .seen = offsetof(IN, AT.listen_given), .standard = STANDARD, \
@@ -34,13 +33,6 @@ struct sc_port_opts {
 		  "is a free one" }, \
 	{ .name = "ready-fd", .kind = SC_OPT_FD, .arg = "FD", .into = offsetof(IN, AT.ready_fd), \
 	  .help = "when it listens, write one JSON line with the real port to this descriptor and close it" }
-#define SC_PORT_TLS_OPTIONS(IN, AT, TLS, WHO) \
-	{ .name = TLS "cert", .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(IN, AT.cert), \
-	  .help = "speak TLS with the certificate in this PEM file (read again on SIGHUP)" }, \
-	{ .name = TLS "key", .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(IN, AT.key), \
-	  .help = "the key of --" TLS "cert" }, \
-	{ .name = "client-ca", .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(IN, AT.client_ca), \
-	  .help = "take only " WHO " with a certificate signed by one of these" }
 /* A file option, as --NAME and as --tls-NAME. */
 #define SC_PORT_PEM_OPTION(NAME, INTO, HELP) \
 	{ .name = NAME, .kind = SC_OPT_FILE, .arg = "FILE", .into = INTO, .help = HELP }, \
@@ -78,7 +70,8 @@ struct sc_port_opts {
 	{ .name = "pong-timeout", .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.pong_ms), \
 	  .standard = "20s", .min = 1, .max = 0, .help = "drop " WHO " that have not answered a ping after this long" }
 
-/* Certificate and key go together, and --client-ca only with them. TLS as above. */
+/* Certificate and key go together, and --client-ca only with them. TLS is the prefix of the
+ * spelling that errors use: "" or "tls-". */
 int sc_port_opts_check(const struct sc_port_opts *opts, const char *tls, struct sc_err *err);
 /*
  * Where to listen: what was given; else the sockets of the service manager, when there are some;
@@ -88,8 +81,6 @@ void sc_port_opts_listen(const struct sc_port_opts *opts, const char *const *sta
 			 const char *const **ret_listen, size_t *ret_count, bool *ret_activation);
 /* All of them, for a program that has the options of all the groups above. The rest has its
  * standard values. */
-void sc_port_opts_fill(const struct sc_port_opts *opts, const char *const *standard,
-		       struct sc_server_options *ret_options);
 void sc_port_opts_service(const struct sc_port_opts *opts, const char *const *standard,
 			  struct sc_service_options *ret_service);
 
