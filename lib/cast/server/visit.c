@@ -139,6 +139,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	} else if (v && r.target.publish) {
 		reply->message_max_bytes = publisher_limit(v->host);
 	}
+	if (v && v->kind != SC_VISIT_PUBLISHER)
+		sc_conn_discard(conn);
 	sc_target_done(&r.target);
 }
 
@@ -150,14 +152,12 @@ static void on_open(void *arg, struct sc_conn *conn)
 	(void)arg;
 	switch (v->kind) {
 	case SC_VISIT_SUBSCRIBER:
-		sc_conn_discard(conn);
 		sc_conn_want_write(conn);
 		break;
 	case SC_VISIT_PUBLISHER:
 		sc_publish_open(v);
 		break;
 	default:
-		sc_conn_discard(conn);
 		sc_app_say(v->app, SC_INFO, "%s was refused: %d %.*s", sc_conn_peer(conn),
 			   v->refusal_code, (int)reason.len, reason.data);
 		sc_conn_close(conn, v->refusal_code, reason);
