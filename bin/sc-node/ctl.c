@@ -1,6 +1,6 @@
 /* ctl.c: one command to the broker. */
 #include "msg/wire/pack.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 struct ctl {
 	struct hub hub;

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "pipe/output.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 #define SIGNAL_POLL_MS 100
 

@@ -1,5 +1,5 @@
 /* sc-node: the command line of the wsmsg broker: publish, subscribe, ask, answer, control. */
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 static const char *const orders[] = { "document", "reference", "auto", NULL };
 static const char *const forms[] = { "object", "array", "data", NULL };

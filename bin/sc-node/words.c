@@ -4,7 +4,7 @@
 
 #include "base/file.h"
 #include "cli/words.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 int split_pair(const char *option, const char *text, const char *standard, char ***ret_words,
 	       const char **ret_subject, struct sc_err *err)

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "cli/words.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 struct listen {
 	struct hub hub;

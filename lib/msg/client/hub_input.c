@@ -5,7 +5,7 @@
 
 #include "base/file.h"
 #include "net/loop/input.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 #define READ_BYTES (64u << 10)
 

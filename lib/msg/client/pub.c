@@ -1,5 +1,5 @@
 /* pub.c: lines, or one message, to the broker; over when the last one has its answer. */
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 struct pub {
 	struct hub hub;

@@ -11,7 +11,7 @@
 #include "msg/wire/pack.h"
 #include "msg/pattern.h"
 #include "msg/wire/ulid.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 #define RECEIVE_MAX \
 	(257ull << 20) /* the largest that a broker may be told to take, and its frame */

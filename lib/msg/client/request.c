@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "msg/wire/pack.h"
 #include "msg/wire/ulid.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 #define LONGEST_MS ((int64_t)24 * 3600 * 1000)
 

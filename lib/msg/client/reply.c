@@ -4,7 +4,7 @@
 
 #include "msg/wire/json.h"
 #include "msg/wire/pack.h"
-#include "sc-node.h"
+#include "msg/client/hub_internal.h"
 
 #define ERRORS_MAX (64u << 10) /* of a command's standard error, in an exception */
 
