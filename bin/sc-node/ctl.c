@@ -1,12 +1,10 @@
 /* ctl.c: one command to the broker. */
 #include "msg/wire/pack.h"
-#include "msg/client/hub_internal.h"
+#include "sc-node.h"
 
 struct ctl {
-	struct hub hub;
-	char subject[32];
+	const char *subject;
 	struct sc_bytes data;
-	bool stats, acked, answered;
 };
 
 /* words of the command line, the subject, their arguments: s a str, n a number, * a str that may be
@@ -80,8 +78,7 @@ static int make(struct ctl *c, char *const *operands, struct sc_err *err)
 		half = true;
 		if (f->second && (!operands[1] || strcmp(operands[1], f->second) != 0))
 			continue;
-		memcpy(c->subject, f->subject, strlen(f->subject) + 1);
-		c->stats = strcmp(f->subject, "stats") == 0;
+		c->subject = f->subject;
 		if (!f->args[0] && operands[1])
 			return usage(err, "there is nothing to do with '%s'", operands[1]);
 		if (!f->args[0])
@@ -94,68 +91,19 @@ static int make(struct ctl *c, char *const *operands, struct sc_err *err)
 		     operands[0]);
 }
 
-static void on_ready(struct hub *h)
-{
-	struct ctl *c = h->arg;
-	struct sc_err err;
-
-	if (hub_command(h, c->subject, sc_span(c->data.data, c->data.len), false, 0, &err) < 0)
-		hub_fail(h, &err);
-}
-
-static void check_end(struct ctl *c)
-{
-	if (c->acked && (!c->stats || c->answered))
-		hub_end(&c->hub);
-}
-
-static void on_settled(struct hub *h, const struct sc_node_news *news)
-{
-	struct ctl *c = h->arg;
-
-	c->acked = true;
-	if (news->kind == SC_NODE_REFUSED)
-		hub_end(h);
-	else
-		check_end(c);
-}
-
-static void on_stats(struct hub *h, const struct sc_msg *msg)
-{
-	struct ctl *c = h->arg;
-
-	c->answered = true;
-	if (hub_print(h, msg, SC_MSG_BARE) >= 0)
-		check_end(c);
-}
-
-static const struct hub_verb verb = {
-	.ready = on_ready,
-	.message = hub_lose,
-	.settled = on_settled,
-};
-
-static const struct hub_verb verb_of_stats = {
-	.ready = on_ready,
-	.message = hub_lose,
-	.settled = on_settled,
-	.stats = on_stats,
-	.prints = true,
-};
-
 int run_ctl(const void *given, char *const *operands, struct sc_err *err)
 {
-	const struct node_opts *o = given;
-	struct ctl c = { .stats = false };
+	struct node_opts o = complete_options(given);
+	struct ctl c = { 0 };
 	int rc;
 
 	sc_bytes_init(&c.data, 1 << 16);
 	rc = make(&c, operands, err);
-	if (rc == 0)
-		rc = hub_open(&c.hub, o, 1, c.stats ? &verb_of_stats : &verb, &c, err);
 	if (rc == 0) {
-		rc = hub_run(&c.hub, err);
-		hub_close(&c.hub);
+		struct sc_msg msg = sc_msg_system(c.subject, sc_bytes_span(&c.data));
+		struct sc_hub_result result;
+
+		rc = report_result(sc_hub_control(&o.hub, &msg, &result, err), &result, err);
 	}
 	sc_bytes_done(&c.data);
 	return rc;

@@ -1,5 +1,5 @@
 /* sc-node: the command line of the wsmsg broker: publish, subscribe, ask, answer, control. */
-#include "msg/client/hub_internal.h"
+#include "sc-node.h"
 
 static const char *const orders[] = { "document", "reference", "auto", NULL };
 static const char *const forms[] = { "object", "array", "data", NULL };
@@ -19,7 +19,7 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 		{ .name = "endpoint", \
 		  .kind = SC_OPT_TEXT, \
 		  .arg = "NAME", \
-		  OPT(endpoint), \
+		  OPT(hub.link.endpoint), \
 		  .help = "attach to this endpoint; without it to a new one of this run" }, \
 		{ .name = "token-file", \
 		  .letter = 'T', \
@@ -32,24 +32,24 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 		{ .name = "order", \
 		  .kind = SC_OPT_CHOICE, \
 		  .arg = "ORDER", \
-		  OPT(order), \
+		  OPT(hub.link.order), \
 		  .standard = "document", \
 		  .choices = orders, \
 		  .help = "the order of a message's elements; reference is that of the published " \
 			  "Python server" }, \
 		{ .name = "retry", \
 		  .kind = SC_OPT_FLAG, \
-		  OPT(retry), \
+		  OPT(hub.link.retry), \
 		  .help = "connect again when there is no connection, and send again what has no " \
 			  "answer" }, \
 	{ \
-		.name = "max-message", .kind = SC_OPT_SIZE, .arg = "SIZE", OPT(message_max), \
+		.name = "max-message", .kind = SC_OPT_SIZE, .arg = "SIZE", OPT(hub.message_max), \
 		.standard = "1MiB", .min = 64, .max = 256 << 20, \
 		.help = "send no message larger than this, which the broker would not take" \
 	}
 #define TIMEOUT_OPTION(STANDARD, HELP) \
 	{ \
-		.name = "timeout", .kind = SC_OPT_DURATION, .arg = "DUR", OPT(timeout_ms), \
+		.name = "timeout", .kind = SC_OPT_DURATION, .arg = "DUR", OPT(hub.timeout_ms), \
 		.standard = STANDARD, .special = "none", .help = HELP \
 	}
 #define WINDOW_OPTION \
@@ -60,12 +60,12 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 	}
 #define STRICT_OPTION \
 	{ \
-		.name = "strict", .kind = SC_OPT_FLAG, OPT(strict), \
+		.name = "strict", .kind = SC_OPT_FLAG, OPT(hub.strict), \
 		.help = "stop at the first line that cannot be sent, instead of leaving it out" \
 	}
 #define KEEP_OPTION \
 	{ \
-		.name = "keep", .kind = SC_OPT_FLAG, OPT(keep), \
+		.name = "keep", .kind = SC_OPT_FLAG, OPT(hub.keep), \
 		.help = "leave the subscriptions of an endpoint that was made for this run" \
 	}
 #define READY_OPTION \
@@ -77,13 +77,13 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 	}
 #define COUNT_OPTION(WHAT) \
 	{ \
-		.name = "count", .letter = 'n', .kind = SC_OPT_NUMBER, .arg = "N", OPT(count), \
+		.name = "count", .letter = 'n', .kind = SC_OPT_NUMBER, .arg = "N", OPT(hub.count), \
 		.min = 1, .max = 0, .help = "stop after N " WHAT \
 	}
 #define IDLE_OPTION \
 	{ \
 		.name = "idle", .letter = 'i', .kind = SC_OPT_DURATION, .arg = "DUR", \
-		OPT(idle_ms), .standard = "none", .special = "none", \
+		OPT(hub.idle_ms), .standard = "none", .special = "none", \
 		.help = "stop when no message came for this long" \
 	}
 #define REFERENCE_OPTION \
@@ -98,7 +98,7 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 	}
 #define FORMAT_OPTION \
 	{ \
-		.name = "format", .kind = SC_OPT_CHOICE, .arg = "FORM", OPT(format), \
+		.name = "format", .kind = SC_OPT_CHOICE, .arg = "FORM", OPT(hub.format), \
 		.standard = "object", .choices = forms, \
 		.help = "print the whole message, [channel,subject,data], or the data alone" \
 	}
@@ -107,7 +107,7 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 		{ .name = "ack", \
 		  .kind = SC_OPT_CHOICE, \
 		  .arg = "MODE", \
-		  OPT(ack), \
+		  OPT(hub.ack), \
 		  .standard = "auto", \
 		  .choices = acks, \
 		  .seen = offsetof(struct node_opts, ack_given), \
@@ -117,7 +117,7 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 		  .letter = 'e', \
 		  .kind = SC_OPT_TEXT, \
 		  .arg = "CMD", \
-		  OPT(exec), \
+		  OPT(listener.exec), \
 		  .help = "run the shell command CMD with each line as its input, instead of " \
 			  "printing it" }, \
 	{ \
@@ -126,7 +126,7 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 			"reference" \
 	}
 
-const struct sc_opt pub_options[] = {
+static const struct sc_opt pub_options[] = {
 	SC_OPT_GROUP("Messages"),
 	REFERENCE_OPTION,
 	{ .name = "uid",
@@ -141,7 +141,7 @@ const struct sc_opt pub_options[] = {
 	{ .name = NULL },
 };
 
-const struct sc_opt sub_options[] = {
+static const struct sc_opt sub_options[] = {
 	MESSAGE_OPTIONS,
 	STRICT_OPTION,
 	SC_OPT_GROUP("When to stop"),
@@ -154,14 +154,14 @@ const struct sc_opt sub_options[] = {
 	{ .name = NULL },
 };
 
-const struct sc_opt node_options[] = {
+static const struct sc_opt node_options[] = {
 	MESSAGE_OPTIONS,
 	WINDOW_OPTION,
 	STRICT_OPTION,
 	SC_OPT_GROUP("When to stop"),
 	{ .name = "exit-on-eof",
 	  .kind = SC_OPT_FLAG,
-	  OPT(exit_on_eof),
+	  OPT(listener.exit_on_eof),
 	  .help = "stop after the end of input, when the last line has its answer" },
 	COUNT_OPTION("messages"),
 	IDLE_OPTION,
@@ -172,7 +172,7 @@ const struct sc_opt node_options[] = {
 	{ .name = NULL },
 };
 
-const struct sc_opt request_options[] = {
+static const struct sc_opt request_options[] = {
 	SC_OPT_GROUP("The request"),
 	REFERENCE_OPTION,
 	{ .name = "replies",
@@ -193,7 +193,7 @@ const struct sc_opt request_options[] = {
 	{ .name = NULL },
 };
 
-const struct sc_opt reply_options[] = {
+static const struct sc_opt reply_options[] = {
 	SC_OPT_GROUP("Requests"),
 	{ .name = "raw",
 	  .letter = 'r',
@@ -203,7 +203,7 @@ const struct sc_opt reply_options[] = {
 	{ .name = "ack",
 	  .kind = SC_OPT_CHOICE,
 	  .arg = "MODE",
-	  OPT(ack),
+	  OPT(hub.ack),
 	  .standard = "exec",
 	  .choices = reply_acks,
 	  .help = "acknowledge a request when the command begins, or when it has ended" },
@@ -217,7 +217,7 @@ const struct sc_opt reply_options[] = {
 	{ .name = NULL },
 };
 
-const struct sc_opt ctl_options[] = {
+static const struct sc_opt ctl_options[] = {
 	TIMEOUT_OPTION("10s", "fail when the broker has not answered in this time"),
 	CONNECTION_OPTIONS,
 	{ .name = NULL },

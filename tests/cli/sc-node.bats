@@ -347,7 +347,7 @@ usage() { # WORDS ARGUMENT...
 	start pub sc-node pub --retry --window 1
 	say pub '["c","s",1]' '["c","s",2]' '["c","s",3]'
 	wait_for has pub.err 'trying again in'
-	ms=$(sed -n 's/.*trying again in \([0-9]*\) ms.*/\1/p' pub.err | head -n 1)
+	ms=$(sed -n 's/.*trying again in \([0-9]*\)\.\([0-9]*\) s.*/\1\2/p' pub.err | head -n 1)
 	[[ $ms -ge 1500 && $ms -le 1800 ]]
 	close_input pub
 	stop pub KILL

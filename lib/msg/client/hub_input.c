@@ -1,208 +1,114 @@
-/* input.c: standard input, line by line, only while they can be taken. */
-#include <errno.h>
-#include <stdlib.h>
+/* msg/client/hub_input.c: input lines become messages or acknowledgements, as the window allows. */
 #include <unistd.h>
 
-#include "base/file.h"
-#include "net/loop/input.h"
+#include "json/scan.h"
 #include "msg/client/hub_internal.h"
 
-#define READ_BYTES (64u << 10)
-
-struct input {
-	struct sc_loop *loop;
-	void (*line)(void *arg, struct sc_span line, uint64_t number);
-	void (*told_end)(void *arg);
-	void (*failed)(void *arg, const struct sc_err *err);
-	void *arg;
-	size_t line_max;
-	struct sc_watch *watch;
-	struct sc_timer *again; /* lines are there already */
-	struct sc_bytes bytes;
-	size_t at;
-	uint64_t number;
-	bool on, eof, told;
-	bool too_long; /* the front of this line is gone already */
-};
-
-static void turn(struct input *in);
-
-static void on_readable(void *arg, int events)
+/* Of a line of input, in JSON. */
+static size_t line_max(const struct sc_hub_options *o)
 {
-	(void)events;
-	turn(arg);
+	return o->message_max * SC_HUB_JSON_FACTOR + 1024;
 }
 
-static void on_again(void *arg)
+void sc_hub_name_line(struct sc_err *err, uint64_t number)
 {
-	turn(arg);
+	char text[24];
+
+	text[sc_u64_digits(text, number)] = '\0';
+	sc_err_on(err, "line", text);
+	sc_err_field_int(err, "line", (int64_t)number);
 }
 
-int input_open(struct sc_loop *loop, size_t line_max,
-	       void (*line)(void *arg, struct sc_span line, uint64_t number),
-	       void (*ended)(void *arg), void (*failed)(void *arg, const struct sc_err *err),
-	       void *arg, struct input **ret_input, struct sc_err *err)
+static int refuse_long_line(const struct sc_hub *h, struct sc_err *err)
 {
-	struct input *in = sc_calloc(1, sizeof(*in));
-	int rc;
-
-	if (!in)
-		return sc_err_nomem(err, "cannot read standard input");
-	in->loop = loop;
-	in->line_max = line_max;
-	in->line = line;
-	in->told_end = ended;
-	in->failed = failed;
-	in->arg = arg;
-	sc_bytes_init(&in->bytes, SIZE_MAX / 2);
-	rc = sc_timer_new(loop, on_again, in, &in->again, err);
-	if (rc < 0)
-		input_close(in);
-	else
-		*ret_input = in;
-	return rc;
+	sc_err_set(err, SC_E_DATA, "cannot send a message", "it is longer than %llu bytes",
+		   (unsigned long long)line_max(h->o));
+	return sc_err_next(err, "raise --max-message if the broker's is larger");
 }
 
-void input_close(struct input *in)
+void sc_hub_read(struct sc_hub *h, bool on)
 {
-	if (!in)
+	if (!h->pipe.input || h->reading == on)
 		return;
-	sc_watch_free(in->watch);
-	sc_timer_free(in->again);
-	sc_bytes_done(&in->bytes);
-	free(in);
+	h->reading = on && !h->pipe.signo && !h->pipe.ending;
+	if (h->reading)
+		sc_timer_start(h->read_timer, 0);
+	else
+		sc_input_pause(h->pipe.input);
 }
 
-bool input_ended(const struct input *in)
+static int use_line(struct sc_hub *h, struct sc_span text, uint64_t number, struct sc_err *err)
 {
-	return in->told;
+	struct sc_msg msg;
+	bool ack;
+
+	if (sc_json_trim(text).len == 0)
+		return 0;
+	text.len -= text.data[text.len - 1] == '\r';
+	if (sc_msg_line_parse(text, &h->parsed, &msg, &ack, err) < 0)
+		return err->code;
+	if (ack && h->role->ack_line)
+		return h->role->ack_line(h, msg.uid, err);
+	if (ack)
+		return sc_err_set(err, SC_E_DATA, "cannot send a message",
+				  "acknowledgements are not published");
+	if (!h->role->publishes) {
+		sc_err_set(err, SC_E_DATA, "cannot use it", "lines are {\"ack\":UID} here");
+		return sc_err_next(err, "sc-node node publishes lines as well");
+	}
+	if (sc_hub_check_size(h->o, &msg, err) < 0)
+		return err->code;
+	sc_hub_send(h, &msg, number);
+	/* a listener reserves one slot for what a failed command publishes */
+	if (sc_node_room(h->node) <= (h->role->stays ? 1 : 0))
+		sc_hub_read(h, false);
+	return 0;
 }
 
-uint64_t input_rest(const struct input *in, uint64_t *ret_first)
+static void bad_line(struct sc_hub *h, struct sc_err *err, uint64_t number)
 {
-	*ret_first = in->number + 1;
-	if (in->at == in->bytes.len)
-		return in->too_long;
-	return sc_input_count_rows(sc_span(in->bytes.data + in->at, in->bytes.len - in->at));
+	sc_hub_name_line(err, number);
+	sc_hub_partial(h, err);
+	if (!h->o->strict)
+		return;
+	sc_hub_read(h, false);
+	sc_hub_drain(h);
 }
 
-static void fail(struct input *in, struct sc_err *err)
+static void on_input(void *arg)
 {
-	input_set(in, false);
-	in->failed(in->arg, err);
-}
-
-/* Without a taker the input is not watched at all: a writer that has left would be told again and
- * again. */
-static void watch(struct input *in, bool on)
-{
+	struct sc_hub *h = arg;
+	struct sc_input_line line;
 	struct sc_err err;
 
-	if (!on) {
-		sc_watch_free(in->watch);
-		in->watch = NULL;
-	} else if (!in->watch && sc_watch_new(in->loop, STDIN_FILENO, SC_READABLE, on_readable, in,
-					      &in->watch, &err) < 0) {
-		fail(in, &err);
-	}
-}
+	while (h->reading && sc_input_next(h->pipe.input, &line)) {
+		int rc = line.too_long ? refuse_long_line(h, &err)
+				       : use_line(h, line.text, line.number, &err);
 
-void input_set(struct input *in, bool on)
-{
-	if (in->on == on)
+		if (rc == SC_E_DATA)
+			bad_line(h, &err, line.number);
+		else if (rc < 0)
+			sc_pipe_give_up(&h->pipe, &err);
+	}
+	if (!h->reading)
 		return;
-	in->on = on;
-	if (on)
-		sc_timer_start(in->again, 0);
-	else
-		sc_timer_stop(in->again);
-	if (!on)
-		watch(in, false);
+	if (sc_input_ended(h->pipe.input) && h->role->ends_at_eof)
+		sc_hub_drain(h);
+	else if (sc_input_resume(h->pipe.input, &err) < 0)
+		sc_pipe_give_up(&h->pipe, &err);
 }
 
-static void tell(struct input *in, const char *at, size_t len)
+static void on_failed(void *arg, const struct sc_err *err)
 {
-	struct sc_span line = { NULL, 0 };
-
-	in->number++;
-	if (!in->too_long && len <= in->line_max) {
-		if (len && at[len - 1] == '\r')
-			len--;
-		line = sc_span(at, len);
-	}
-	in->too_long = false;
-	in->line(in->arg, line, in->number);
+	sc_pipe_give_up(arg, err);
 }
 
-/* Whole lines that are there. false: nothing more can be told now. */
-static bool tell_lines(struct input *in)
+int sc_hub_input_open(struct sc_hub *h, struct sc_err *err)
 {
-	while (in->on) {
-		const char *at = in->bytes.len ? in->bytes.data + in->at : "";
-		size_t left = in->bytes.len - in->at;
-		const char *end = left ? memchr(at, '\n', left) : NULL;
-		size_t len = end ? (size_t)(end - at) : left;
+	static const struct sc_input_hooks hooks = { .ready = on_input, .failed = on_failed };
 
-		if (!end && !(in->eof && (left > 0 || in->too_long))) {
-			/* one that cannot be sent for its length is not collected for ever */
-			if (left > in->line_max) {
-				in->too_long = true;
-				in->at = in->bytes.len;
-			}
-			return !in->eof;
-		}
-		in->at += len + (end != NULL);
-		tell(in, at, len);
-	}
-	return false;
-}
-
-static bool read_some(struct input *in)
-{
-	struct sc_err err;
-	ssize_t n;
-
-	if (in->at > 0) {
-		sc_bytes_drop(&in->bytes, in->at);
-		in->at = 0;
-	}
-	if (sc_bytes_reserve(&in->bytes, READ_BYTES) < 0) {
-		sc_err_nomem(&err, "cannot read standard input");
-		fail(in, &err);
-		return false;
-	}
-	do
-		n = read(STDIN_FILENO, in->bytes.data + in->bytes.len, READ_BYTES);
-	while (n < 0 && errno == EINTR);
-	if (n < 0 && errno != EAGAIN) {
-		sc_err_sys(&err, SC_E_IO, errno, "cannot read");
-		sc_err_on(&err, "input", "standard input");
-		fail(in, &err);
-		return false;
-	}
-	if (n > 0)
-		in->bytes.len += (size_t)n;
-	in->eof = n == 0;
-	return true;
-}
-
-static void turn(struct input *in)
-{
-	if (!in->on)
-		return;
-	/* what is there first: it may be enough */
-	if (tell_lines(in)) {
-		if (in->watch && !read_some(in))
-			return;
-		if (tell_lines(in)) {
-			watch(in, true);
-			return;
-		}
-	}
-	if (in->on && in->eof && !in->told && in->at == in->bytes.len) {
-		in->told = true;
-		watch(in, false);
-		in->on = false;
-		in->told_end(in->arg);
-	}
+	if (sc_timer_new(h->pipe.loop, on_input, h, &h->read_timer, err) < 0)
+		return err->code;
+	return sc_input_open(h->pipe.loop, STDIN_FILENO, line_max(h->o), &hooks, h, &h->pipe.input,
+			     err);
 }

@@ -84,6 +84,12 @@ int sc_msg_write(struct sc_bytes *out, const struct sc_msg *msg, enum sc_msg_ord
 int sc_msg_copy(struct sc_bytes *out, const struct sc_msg *msg, enum sc_msg_order order,
 		struct sc_msg *ret_copy);
 
+/* A message on the channel system, without a uid. */
+static inline struct sc_msg sc_msg_system(const char *subject, struct sc_span data)
+{
+	return (struct sc_msg){ .channel = SC_SPAN(SC_MSG_SYSTEM), .subject = sc_span_str(subject), .data = data };
+}
+
 static inline bool sc_msg_is_ack(const struct sc_msg *msg)
 {
 	return sc_span_is(msg->channel, SC_MSG_SYSTEM) && sc_span_is(msg->subject, "ack");
