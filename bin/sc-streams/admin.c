@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/jsonw.h"
 #include "base/utf8.h"
 #include "cli/say.h"
@@ -51,18 +50,19 @@ static int put_shown(struct sc_bytes *out, struct sc_span path)
 
 /* The texts of one stream. */
 struct entry {
-	struct sc_bytes shown, base64; /* the path; base64 only if it is not UTF-8 */
+	struct sc_bytes shown; /* the path */
 	char first[SC_DS_OFFSET_TEXT], tail[SC_DS_OFFSET_TEXT], expires[SC_DS_TIME_TEXT];
 };
 
 static void print_json(const struct sc_ds_stream *s, const struct entry *e)
 {
 	struct sc_jsonw w = sc_jsonw_file(stdout);
+	bool binary = !sc_utf8_valid(s->path);
 
 	sc_jsonw_object(&w, NULL);
-	sc_jsonw_span(&w, "path", e->base64.len ? sc_bytes_span(&e->shown) : s->path);
-	if (e->base64.len)
-		sc_jsonw_span(&w, "path_base64", sc_bytes_span(&e->base64));
+	sc_jsonw_span(&w, "path", binary ? sc_bytes_span(&e->shown) : s->path);
+	if (binary)
+		sc_jsonw_base64(&w, "path_base64", s->path);
 	sc_jsonw_span(&w, "type", s->type);
 	sc_jsonw_str(&w, "first", e->first);
 	sc_jsonw_str(&w, "next", e->tail);
@@ -94,11 +94,9 @@ static void print_text(const struct sc_ds_stream *s, const struct entry *e)
 static int each(void *arg, const struct sc_ds_stream *s)
 {
 	const struct listing *l = arg;
-	struct entry e = { .shown.max = 4096, .base64.max = 4096 };
+	struct entry e = { .shown.max = 4096 };
 	int rc = put_shown(&e.shown, s->path);
 
-	if (rc == 0 && !sc_utf8_valid(s->path))
-		rc = sc_base64_put(&e.base64, s->path);
 	sc_ds_offset_format(s->first, e.first);
 	sc_ds_offset_format(s->tail, e.tail);
 	if (s->life.has_expiry)
@@ -108,7 +106,6 @@ static int each(void *arg, const struct sc_ds_stream *s)
 	else if (rc == 0)
 		print_text(s, &e);
 	sc_bytes_done(&e.shown);
-	sc_bytes_done(&e.base64);
 	return rc < 0 ? rc : ferror(stdout) ? SC_E_IO : 0;
 }
 

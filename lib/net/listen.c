@@ -336,7 +336,6 @@ static int put_ready(const struct sc_listen_list *list, struct sc_span members,
 	for (size_t i = 0; i < list->count; i++)
 		sc_jsonw_str(&w, NULL, list->sockets[i].name);
 	sc_jsonw_end(&w);
-	members = sc_span_skip(members, sc_span_starts(members, SC_SPAN(",")));
 	if (members.len)
 		sc_jsonw_raw(&w, NULL, members);
 	return sc_jsonw_finish_line(&w);

@@ -41,7 +41,7 @@ int sc_listen_add_passed(struct sc_listen_list *list, struct sc_err *err);
 void sc_listen_done(struct sc_listen_list *list);
 /* Tell the world that it listens: as one JSON line on READY_FD (-1: nowhere), which is closed
  * then, and in words for each address to SAY (may be NULL), which gets the line's members with
- * the first. MEMBERS: more of them, a leading comma is optional; ABOUT: words behind an address. */
+ * the first. MEMBERS: more of them, without braces; ABOUT: words behind an address. */
 int sc_listen_tell(const struct sc_listen_list *list, struct sc_span members, const char *about, int ready_fd,
 		   void (*say)(enum sc_level level, const char *fields, const char *format, ...), struct sc_err *err);
 /* "127.0.0.1:40812", "[::1]:40812", "unix". */

@@ -54,13 +54,13 @@ static bool is_loopback(struct sc_span host)
 		return sc_address_loopback(&address.any);
 	if (host.len > suffix.len)
 		return same_name(sc_span(host.data + host.len - suffix.len, suffix.len), suffix);
-	return sc_http_is(host, "localhost");
+	return sc_span_is_nocase(host, "localhost");
 }
 
 static bool listed(const char *const *list, size_t count, struct sc_span value)
 {
 	for (size_t i = 0; i < count; i++)
-		if (sc_http_is(value, list[i]))
+		if (sc_span_is_nocase(value, list[i]))
 			return true;
 	return false;
 }
@@ -119,7 +119,7 @@ enum sc_origin_kind sc_access_origin(const struct sc_access *access,
 	server = sc_http_field(head, "host");
 	/* A reverse proxy may change the scheme and rewrite Host. Pages cannot set Sec- headers. */
 	if (same_name(page, server) ||
-	    sc_http_is(sc_http_field(head, "sec-fetch-site"), "same-origin"))
+	    sc_span_is_nocase(sc_http_field(head, "sec-fetch-site"), "same-origin"))
 		return SC_ORIGIN_SAME;
 	page = without_port(page);
 	if (same_name(page, without_port(server)) || is_loopback(page))

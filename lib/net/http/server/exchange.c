@@ -45,8 +45,9 @@ void sc_http_read_framing(struct sc_http_exchange *x, const struct sc_http_head 
 
 	x->http10 = head->minor == 0;
 	x->head_only = sc_span_is(head->method, "HEAD");
-	x->expects_continue = sc_http_is(sc_http_field(head, "Expect"), "100-continue");
-	x->chunked = codings && sc_http_is(sc_http_field(head, "Transfer-Encoding"), "chunked");
+	x->expects_continue = sc_span_is_nocase(sc_http_field(head, "Expect"), "100-continue");
+	x->chunked = codings &&
+		     sc_span_is_nocase(sc_http_field(head, "Transfer-Encoding"), "chunked");
 	if (codings && lengths)
 		x->error = "Content-Length and Transfer-Encoding are both there";
 	else if (codings > 1 || (codings && (!x->chunked || x->http10)))
