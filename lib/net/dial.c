@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "net/loop/loop_internal.h"
+#include "net/loop/task.h"
 
 #define ADDRESS_TEXT 128
 

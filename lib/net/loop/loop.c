@@ -18,7 +18,7 @@
 #include "base/file.h"
 #include "base/heap.h"
 #include "cli/watchdog.h"
-#include "net/loop/loop_internal.h"
+#include "net/loop/task.h"
 
 enum { BATCH = 256, SIGNALS_MAX = 64 };
 

@@ -13,7 +13,7 @@
 #define SC_NET_WS_CLIENT_INTERNAL_H
 
 #include "net/http/client/transport.h"
-#include "net/loop/loop_internal.h"
+#include "net/loop/task.h"
 #include "net/ws/client.h"
 #include "net/ws/ws.h"
 

@@ -20,7 +20,7 @@
 
 #include "net/http/chunks.h"
 #include "net/http/http.h"
-#include "net/loop/loop_internal.h"
+#include "net/loop/task.h"
 
 enum { SC_HTTP_PARTS_MAX = 512 }; /* of one sc_http_conn_writev */
 

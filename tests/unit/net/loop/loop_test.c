@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "net/loop/loop_internal.h"
+#include "net/loop/task.h"
 #include "../../check.h"
 #include "loop_turns.h"
 #include "../test_clock.h"

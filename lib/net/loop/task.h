@@ -1,5 +1,5 @@
 /*
- * net/loop/loop_internal.h: what the rest of the room needs of the loop: edge-triggered watches, tasks.
+ * net/loop/task.h: what the rest of the room needs of the loop: edge-triggered watches, tasks.
  *
  * Owns      as net/loop/loop.h; tasks are the caller's memory.
  * Units     none.
@@ -7,8 +7,8 @@
  * Safety    the loop's thread.
  * Source    epoll(7).
  */
-#ifndef SC_NET_LOOP_LOOP_INTERNAL_H
-#define SC_NET_LOOP_LOOP_INTERNAL_H
+#ifndef SC_NET_LOOP_TASK_H
+#define SC_NET_LOOP_TASK_H
 
 #include <stdbool.h>
 #include <stdint.h>
