@@ -1,5 +1,5 @@
 /*
- * net/loop/task.h: what the rest of the room needs of the loop: edge-triggered watches, tasks.
+ * net/loop/task.h: deferred work, and the edge-triggered watches that rely on it.
  *
  * Owns      as net/loop/loop.h; tasks are the caller's memory.
  * Units     none.
