@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/base64.h"
 #include "base/utf8.h"
 #include "msg/wire/json_internal.h"
 #include "msg/wire/scan.h"
@@ -91,20 +90,10 @@ static struct sc_packed survey(struct printer *p)
 	return item;
 }
 
-static void put_base64(struct sc_jsonw *w, const char *key, struct sc_span data)
-{
-	struct sc_bytes text;
-
-	sc_bytes_init(&text, SIZE_MAX / 2);
-	sc_jsonw_check(w, sc_base64_put(&text, data));
-	sc_jsonw_utf8(w, key, sc_bytes_span(&text));
-	sc_bytes_done(&text);
-}
-
 static void put_bytes(struct sc_jsonw *w, const char *key, const char *name, struct sc_span data)
 {
 	sc_jsonw_object(w, key);
-	put_base64(w, name, data);
+	sc_jsonw_base64(w, name, data);
 	sc_jsonw_end(w);
 }
 
@@ -195,7 +184,7 @@ static void put_value(struct printer *p)
 		sc_jsonw_object(p->w, NULL);
 		sc_jsonw_array(p->w, "$ext");
 		sc_jsonw_i64(p->w, NULL, item.ext);
-		put_base64(p->w, NULL, item.bytes);
+		sc_jsonw_base64(p->w, NULL, item.bytes);
 		sc_jsonw_end(p->w);
 		sc_jsonw_end(p->w);
 		break;

@@ -158,25 +158,11 @@ uint64_t sc_input_taken(const struct sc_input *in)
 
 uint64_t sc_input_pending(const struct sc_input *in)
 {
-	return in->buf.len
-		       ? sc_input_count_rows(sc_span(in->buf.data + in->at, in->buf.len - in->at))
-		       : 0;
-}
-
-bool sc_input_unread(const struct sc_input *in)
-{
-	int bytes = 0;
-
-	return !in->eof && !in->failed && ioctl(in->fd, FIONREAD, &bytes) == 0 && bytes != 0;
-}
-
-uint64_t sc_input_count_rows(struct sc_span text)
-{
 	uint64_t rows = 0;
 	bool blank = true;
 
-	for (size_t i = 0; i < text.len; i++) {
-		char c = text.data[i];
+	for (size_t i = in->at; i < in->buf.len; i++) {
+		char c = in->buf.data[i];
 
 		if (c == '\n') {
 			blank = true;
@@ -186,4 +172,11 @@ uint64_t sc_input_count_rows(struct sc_span text)
 		}
 	}
 	return rows;
+}
+
+bool sc_input_unread(const struct sc_input *in)
+{
+	int bytes = 0;
+
+	return !in->eof && !in->failed && ioctl(in->fd, FIONREAD, &bytes) == 0 && bytes != 0;
 }

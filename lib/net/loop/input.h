@@ -48,6 +48,5 @@ bool sc_input_ended(const struct sc_input *input); /* end of file, and all lines
 uint64_t sc_input_taken(const struct sc_input *input);   /* the number of the last line taken */
 uint64_t sc_input_pending(const struct sc_input *input); /* buffered lines that are not blank */
 bool sc_input_unread(const struct sc_input *input);      /* the descriptor has more bytes */
-uint64_t sc_input_count_rows(struct sc_span text);
 
 #endif
