@@ -44,7 +44,7 @@ void report_begin(struct sc_intake_options *in)
 	/* --quiet is the usual way to suppress the echo of rows, so it must not hide a loss. */
 	in->warn_size = sc_says(SC_WARNING);
 	if (!sc_says(SC_WARNING))
-		sc_say_setup(sc_program_name(), SC_WARNING, sc_wants_json());
+		sc_say_set_level(SC_WARNING);
 	in->warn = sc_say_warning;
 	in->refused = print_refusal;
 	in->progress = &progress;

@@ -48,14 +48,9 @@ bool sc_says(enum sc_level level)
 	return level <= say.level;
 }
 
-bool sc_wants_json(void)
+void sc_say_set_level(enum sc_level level)
 {
-	return say.json;
-}
-
-const char *sc_program_name(void)
-{
-	return say.program;
+	say.level = level;
 }
 
 /* One write, so that lines of several threads and processes do not mix. WAIT_MS for room, where a

@@ -28,8 +28,7 @@ void sc_say(enum sc_level level, const char *format, ...) __attribute__((format(
 void sc_say_fields(enum sc_level level, const char *fields, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 bool sc_says(enum sc_level level);
-bool sc_wants_json(void);
-const char *sc_program_name(void);
+void sc_say_set_level(enum sc_level level);
 
 /* An error that does not end the program: printed at once, in the frame's form. */
 void sc_say_err(enum sc_level level, const struct sc_err *err);

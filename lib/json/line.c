@@ -90,14 +90,6 @@ static bool looks_wrapped(const struct sc_json *value)
 	return sc_json_walk_next(&walk, &key, &member) && is_mark(key, &base64);
 }
 
-int sc_json_put_string(struct sc_span text, struct sc_bytes *out)
-{
-	struct sc_jsonw w = sc_jsonw_bytes(out);
-
-	sc_jsonw_utf8(&w, NULL, text);
-	return w.error;
-}
-
 int sc_wrap_message(struct sc_span message, bool binary, struct sc_bytes *out)
 {
 	struct sc_json value;

@@ -105,7 +105,7 @@ enum sc_kv_move { SC_KV_FIRST, SC_KV_LAST, SC_KV_NEXT, SC_KV_PREV };
 /* 1, 0 */
 int sc_kv_cursor_move(struct sc_kv_cursor *cursor, enum sc_kv_move move, struct sc_span *ret_key,
 		      struct sc_span *ret_value, struct sc_err *err);
-/* at or after: 1, 0 */
+/* at or after (an empty KEY finds the first entry): 1, 0 */
 int sc_kv_cursor_seek(struct sc_kv_cursor *cursor, struct sc_span key, struct sc_span *ret_key,
 		      struct sc_span *ret_value, struct sc_err *err);
 /* at or before: 1, 0 */

@@ -26,7 +26,7 @@ static void check_string(struct sc_span raw)
 	must(sc_json_unescape(raw, &plain) == 0);
 	must(sc_utf8_valid(sc_span(plain.data, plain.len)));
 	must(sc_json_key_is(raw, sc_span(plain.data, plain.len)));
-	must(sc_json_put_string(sc_span(plain.data, plain.len), &again) == 0);
+	must(sc_bytes_put_json(&again, sc_bytes_span(&plain)) == 0);
 	must(sc_json_scan(sc_span(again.data, again.len), &value, NULL) == 0);
 	must(value.kind == SC_JSON_STRING &&
 	     sc_json_key_is(value.text, sc_span(plain.data, plain.len)));

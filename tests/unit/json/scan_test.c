@@ -255,8 +255,8 @@ TEST(escapes)
 	CHECK_INT(sc_json_unescape(SC_SPAN("\"x\""), &out), SC_E_NOMEM);
 	CHECK(out.full);
 	sc_bytes_clear(&out);
-	CHECK_INT(sc_json_put_string(SC_SPAN("\"\\/\b\f\n\r\t\x01\x1f\x7f\xc3\xa9\xe2\x80\xa8"),
-				     &out),
+	CHECK_INT(sc_bytes_put_json(&out,
+				    SC_SPAN("\"\\/\b\f\n\r\t\x01\x1f\x7f\xc3\xa9\xe2\x80\xa8")),
 		  0);
 	CHECK_SPAN(sc_span(out.data, out.len),
 		   "\"\\\"\\\\/\\b\\f\\n\\r\\t\\u0001\\u001f\x7f\xc3\xa9\xe2\x80\xa8\"");
