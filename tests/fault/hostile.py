@@ -69,6 +69,8 @@ BROKEN = [
     ("close with code 5000", close_frame(5000), 1002),
     ("close with a reason that is no UTF-8", close_frame(1000, b"\xff"), 1007),
     ("close after a good message", frame(TEXT, b"{}") + close_frame(4321, b"bye"), 4321),
+    ("close with code 1012", close_frame(1012), 1012),
+    ("close with code 1013 and more frames", close_frame(1013) + frame(TEXT, b"x"), 1013),
     ("close without a code", frame(CLOSE), 1005),
     ("length of 2^40", head_of(BINARY, 1 << 40) + b"mask", 1009),
     ("length of 2^63 - 1", head_of(BINARY, (1 << 63) - 1) + b"mask", 1009),
@@ -332,6 +334,18 @@ def a_flood_of_pings(folder):
             p.close()
         w.memory_below(before, 1024, "pings")
         w.files_back(files)
+
+
+@lab.test
+def pings_back_to_back(folder):
+    with World(folder, "--publish") as w:
+        for target in ("/s", "/s?publish"):
+            p = WebSocket(w.port, target)
+            p.send(b"".join(frame(PING, b"%d" % i) for i in range(20)))
+            for i in range(20):
+                got = p.next(skip=(TEXT, PING))
+                check(got and got[0] == PONG and got[1] == b"%d" % i, target, "ping", i, "got", got)
+            p.close()
 
 
 @lab.test
@@ -755,6 +769,8 @@ DEFLATE = "Sec-WebSocket-Extensions: permessage-deflate; client_no_context_takeo
 @lab.test
 def compressed_and_hostile(folder):
     with World(folder, "--publish", "--compress", "--ping", "none", "--max-message", "1MiB") as w:
+        if "built without extensions" in str(w.server.err()):
+            raise Skip("libwebsockets was built without extensions")
         before, files = w.memory(), w.files_open()
         bomb = packed(b'{"n":1,"s":"' + b"x" * (50 << 20) + b'"}')
         pieces = frame(TEXT, b"a", final=False, rsv=4) + frame(0, b"b", rsv=4)

@@ -26,14 +26,14 @@ static void add(struct sum *s, const void *data, size_t len)
 }
 
 /* Each message is summed; STEP 0 gives all bytes at once. */
-static struct sum run(const uint8_t *data, size_t size, size_t step, bool masked, bool compress)
+static struct sum run(const uint8_t *data, size_t size, size_t step, enum role role, bool compress)
 {
 	struct sum s = { 14695981039346656037u, 0, 0 };
 	struct sc_ws_event event;
 	struct endpoint e;
 	int rc = 0;
 
-	endpoint_open(&e, pool, masked, (struct sc_ws_options){ 3000, compress });
+	endpoint_open(&e, pool, role, (struct sc_ws_options){ 3000, compress });
 	for (size_t at = 0, n; at < size && rc == 0; at += n) {
 		n = step && step < size - at ? step : size - at;
 		sc_ws_feed(e.ws, sc_span((const char *)data + at, n));
@@ -55,7 +55,7 @@ static struct sum run(const uint8_t *data, size_t size, size_t step, bool masked
 		s.end = event.code;
 		must(s.end == 1002 || s.end == 1007 || s.end == 1009);
 	}
-	must(!masked || e.sockets[0] >= 0);
+	must(e.sockets[0] >= 0);
 	endpoint_close(&e);
 	sc_bytes_clear(&other.log);
 	must(!strcmp(endpoint_feed(&other, SC_SPAN("\x89\x81\0\0\0\0x"), 7), "p:x;"));
@@ -68,11 +68,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	if (!pool) {
 		must(sc_ws_pool_new(&pool, NULL) == 0);
-		endpoint_open(&other, pool, true, (struct sc_ws_options){ 100, false });
+		endpoint_open(&other, pool, SERVER, (struct sc_ws_options){ 100, false });
 	}
-	for (int mode = 0; mode < (sc_ws_can_compress() ? 4 : 2); mode++) {
-		struct sum whole = run(data + 1, size - 1, 0, mode & 1, mode & 2);
-		struct sum parts = run(data + 1, size - 1, 1 + data[0] % 17, mode & 1, mode & 2);
+	for (int mode = 0; mode < (sc_ws_can_compress() ? 2 * ROLES : ROLES); mode++) {
+		struct sum whole = run(data + 1, size - 1, 0, mode % ROLES, mode >= ROLES);
+		struct sum parts = run(data + 1, size - 1, 1 + data[0] % 17, mode % ROLES,
+				       mode >= ROLES);
 
 		if (whole.hash != parts.hash || whole.frames != parts.frames ||
 		    whole.end != parts.end)

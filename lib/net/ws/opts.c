@@ -1,6 +1,9 @@
 /* net/ws/opts.c: see net/ws/opts.h. */
 #include "net/ws/opts.h"
 
+#include "cli/say.h"
+#include "net/ws/ws.h"
+
 void sc_net_way_fill(const struct sc_net_way *way, struct sc_client_options *options)
 {
 	options->ca = way->ca;
@@ -27,6 +30,8 @@ void sc_net_opts_fill(const struct sc_net_opts *opts, struct sc_client_options *
 	o.user_file = opts->user_file;
 	sc_net_way_fill(&opts->way, &o);
 	o.compress = opts->compress;
+	if (opts->compress && opts->has_compress && !sc_ws_can_compress())
+		sc_say(SC_WARNING, SC_WS_NO_COMPRESSION);
 	o.upgrade_ms = opts->upgrade_ms;
 	o.ping_ms = opts->ping_ms;
 	o.pong_ms = opts->pong_ms;

@@ -26,7 +26,7 @@ struct sc_net_opts {
 	struct sc_opt_list headers, header_files;
 	const char *origin, *subprotocol, *user_agent, *token_file, *user_file;
 	struct sc_net_way way;
-	bool compress, retry_refused;
+	bool compress, has_compress, retry_refused;
 	int64_t upgrade_ms, ping_ms, pong_ms, idle_ms;
 	uint64_t message_max, ahead_max;
 	int64_t tries, retry_for_ms, retry_wait_ms;
@@ -71,7 +71,7 @@ struct sc_net_opts {
 	  .help = "send this User-Agent header" }, \
 	SC_NET_WAY_OPTIONS(IN, AT.way), \
 	{ .name = "compress", .letter = 'z', .kind = SC_OPT_FLAG, .into = offsetof(IN, AT.compress), .standard = "true", \
-	  .help = "offer the server to compress what it sends" }, \
+	  .seen = offsetof(IN, AT.has_compress), .help = "offer the server to compress what it sends" }, \
 	{ .name = "upgrade-timeout", .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.upgrade_ms), \
 	  .standard = "10s", .special = "none", .help = "limit for the server's answer to the upgrade" }, \
 	{ .name = "ping", .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.ping_ms), \

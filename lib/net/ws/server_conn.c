@@ -129,19 +129,20 @@ size_t sc_conn_write_frames(struct sc_conn *c, const void *data, size_t len)
 	return end;
 }
 
+static bool batch_full(const struct sc_conn *c, size_t more)
+{
+	return c->http.out.len > 0 && c->http.out.len + MAX(more, 1) > SC_CONN_OUT_BATCH;
+}
+
 bool sc_conn_write_message(struct sc_conn *c, enum sc_message kind, struct sc_span data)
 {
 	struct sc_span payload = data;
 
 	if (sc_conn_state(c) != SC_CONN_OPEN)
 		return false;
-	if (c->http.out.len > 0 && (c->http.out.len >= SC_CONN_OUT_BATCH ||
-				    data.len > SC_CONN_OUT_BATCH - c->http.out.len))
+	if (batch_full(c, data.len))
 		(void)sc_http_conn_flush(&c->http);
-	if (sc_conn_state(c) != SC_CONN_OPEN)
-		return false;
-	if (c->http.out.len > 0 && (c->http.out.len >= SC_CONN_OUT_BATCH ||
-				    data.len > SC_CONN_OUT_BATCH - c->http.out.len))
+	if (sc_conn_state(c) != SC_CONN_OPEN || batch_full(c, data.len))
 		return false;
 	if (c->deflate)
 		payload = sc_deflate_message(c->deflate, data);

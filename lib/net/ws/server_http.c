@@ -2,6 +2,8 @@
  * refusal. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "net/ws/server_internal.h"
@@ -143,6 +145,13 @@ static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_
 	return !preflight;
 }
 
+/* Two more descriptors make input faster (sc_ws_accept). They go to peers that send messages, while
+ * few are in use: the kernel assigns the lowest free number. */
+static bool may_spend_descriptors(const struct sc_conn *c)
+{
+	return !c->discard && c->http.fd < MIN(sysconf(_SC_OPEN_MAX) / 16, 1024);
+}
+
 static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 			   const struct sc_reply *reply, struct sc_span key)
 {
@@ -159,7 +168,8 @@ static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,
 	options.compress = c->deflate != NULL;
 	if (!options.message_max_bytes)
 		options.message_max_bytes = c->server->options.message_max_bytes;
-	rc = sc_ws_accept(c->server->pool, &c->http.fd, key, options, &c->http.out, &c->ws, NULL);
+	rc = sc_ws_accept(c->server->pool, may_spend_descriptors(c) ? NULL : &c->http.fd, key,
+			  options, &c->http.out, &c->ws, NULL);
 	if (rc == 0 && protocol.data)
 		rc = sc_bytes_putf(&c->http.out, "Sec-WebSocket-Protocol: %.*s\r\n",
 				   (int)protocol.len, protocol.data);

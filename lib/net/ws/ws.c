@@ -5,9 +5,9 @@
  * is filled, serviced with lws_service_fd and drained within one call, so it is empty between calls.
  * Neither the event loop nor the timers of lws ever run.
  *
- * A client has a bridge of its own. A server's connections share one, which saves two descriptors
- * each: lws knows a connection by the number of its socket, and while lws runs, that number refers
- * to the bridge (see enter). tests/unit/net/ws/ws_test.c pins what this file assumes about lws.
+ * A private bridge costs two descriptors, so a server's connections can share one instead: lws then
+ * knows a connection by the number of its socket, and while lws runs, that number refers to the
+ * bridge (see enter). tests/unit/net/ws/ws_test.c pins what this file assumes about lws.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -28,15 +28,16 @@
 
 enum {
 	/* The size of one read by lws, and of a buffer that it allocates for each connection. */
-	SERVER_READ_BYTES = 1024,
-	CLIENT_READ_BYTES = 65536,
+	SHARED_READ_BYTES = 1024,
+	PRIVATE_READ_BYTES = 16384,
 	/* Left to itself, lws sizes its tables by RLIMIT_NOFILE and scans them at every close. With
 	 * a fixed size it searches them linearly. Several small contexts avoid both costs. */
 	CONTEXT_CONNECTIONS = 256,
 	HANDSHAKE_BYTES = 1024,
+	SOCKET_TYPE = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
 };
 
-/* One lws context and its bridge. A server's pool is a list of these. */
+/* One lws context and its shared bridge. A server's pool is a list of these. */
 struct sc_ws_pool {
 	struct sc_ws_pool *prev, *next;
 	struct lws_context *context;
@@ -44,8 +45,8 @@ struct sc_ws_pool {
 	struct lws_protocols protocols[2];
 	size_t count;
 	struct sc_ws *current; /* the connection that lws is running for */
-	int outer;             /* our end of the bridge */
-	int inner, parked;     /* server: the other end; the socket that has lent its number */
+	int outer, inner;      /* our end of the bridge, and that of lws */
+	int parked;            /* the socket that has lent its number */
 	struct sc_inflate *inflate;
 };
 
@@ -120,7 +121,7 @@ bool sc_ws_can_compress(void)
 /* Creating and destroying a context changes process-wide state. */
 static pthread_mutex_t context_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
+static struct sc_ws_pool *context_new(unsigned connections)
 {
 	static const lws_retry_bo_t no_keepalive;
 	struct sc_ws_pool *p = sc_calloc(1, sizeof(*p));
@@ -132,7 +133,7 @@ static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
 		.gid = -1,
 		.user = p,
 		.fd_limit_per_thread = connections + 4, /* lws needs a few entries itself */
-		.pt_serv_buf_size = MAX(read_bytes, 4096),
+		.pt_serv_buf_size = PRIVATE_READ_BYTES,
 		.retry_and_idle_policy = &no_keepalive,
 		.http_proxy_address = "", /* or lws reads $http_proxy */
 	};
@@ -141,9 +142,7 @@ static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
 	if (!p)
 		return NULL;
 	p->outer = p->inner = p->parked = -1;
-	p->protocols[0] = (struct lws_protocols){ .name = "",
-						  .callback = on_event,
-						  .rx_buffer_size = read_bytes };
+	p->protocols[0] = (struct lws_protocols){ .name = "", .callback = on_event };
 	info.protocols = p->protocols;
 	pthread_mutex_lock(&context_lock);
 	lws_set_log_level(0, NULL);
@@ -164,7 +163,7 @@ static int setup_failed(struct sc_err *err)
 	return SC_E_IO;
 }
 
-/* Creates a server's bridge, or replaces one that lws may have shut down. */
+/* Creates the shared bridge, or replaces one that lws may have shut down. */
 static bool open_bridge(struct sc_ws_pool *p)
 {
 	int ends[2];
@@ -172,7 +171,7 @@ static bool open_bridge(struct sc_ws_pool *p)
 	sc_close(&p->outer);
 	sc_close(&p->inner);
 	sc_close(&p->parked);
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) < 0)
+	if (socketpair(AF_UNIX, SOCKET_TYPE, 0, ends) < 0)
 		return false;
 	p->outer = ends[0];
 	p->inner = ends[1];
@@ -182,7 +181,7 @@ static bool open_bridge(struct sc_ws_pool *p)
 
 int sc_ws_pool_new(struct sc_ws_pool **ret_pool, struct sc_err *err)
 {
-	struct sc_ws_pool *p = context_new(CONTEXT_CONNECTIONS, SERVER_READ_BYTES);
+	struct sc_ws_pool *p = context_new(CONTEXT_CONNECTIONS);
 
 	if (!p || !open_bridge(p)) {
 		int rc = setup_failed(err);
@@ -224,6 +223,9 @@ static bool enter(struct sc_ws *w)
 	if (w->socket && (dup3(*w->socket, p->parked, O_CLOEXEC) < 0 ||
 			  dup3(p->inner, *w->socket, O_CLOEXEC) < 0))
 		return false;
+	if (w->socket)
+		w->bridge = p->outer;
+	p->protocols[0].rx_buffer_size = w->socket ? SHARED_READ_BYTES : PRIVATE_READ_BYTES;
 	p->current = w;
 	return true;
 }
@@ -255,17 +257,17 @@ static bool purge(const struct sc_ws_pool *p)
 	char unread[16384];
 	bool found = false;
 
-	while (p->inner >= 0 && recv(p->inner, unread, sizeof(unread), 0) > 0)
+	while (recv(p->inner, unread, sizeof(unread), 0) > 0)
 		found = true;
 	return found;
 }
 
 static void parse(struct sc_ws *w, struct sc_span input)
 {
-	ssize_t read_bytes = w->client ? CLIENT_READ_BYTES : SERVER_READ_BYTES;
+	ssize_t read_bytes = (ssize_t)w->pool->protocols[0].rx_buffer_size;
 
 	while (input.len && !w->ended) {
-		ssize_t sent = send(w->pool->outer, input.data, input.len, MSG_NOSIGNAL);
+		ssize_t sent = send(w->bridge, input.data, input.len, MSG_NOSIGNAL);
 
 		if (sent <= 0) {
 			sc_ws_queue_fault(w, 1011, NULL);
@@ -278,7 +280,7 @@ static void parse(struct sc_ws *w, struct sc_span input)
 						  "its opcode, length, reserved bits or "
 						  "fragmentation is invalid");
 		/* For short input a callback proves that it was read, which saves a system call. */
-		if ((sent > read_bytes || !w->received) && purge(w->pool))
+		if (w->socket && (sent > read_bytes || !w->received) && purge(w->pool))
 			sc_ws_queue_fault(w, 1011, NULL);
 		input = sc_span_skip(input, (size_t)sent);
 	}
@@ -287,7 +289,7 @@ static void parse(struct sc_ws *w, struct sc_span input)
 /* What lws has written, NUL-terminated. */
 static struct sc_span take_output(const struct sc_ws *w, char buffer[HANDSHAKE_BYTES])
 {
-	ssize_t len = recv(w->pool->outer, buffer, HANDSHAKE_BYTES - 1, 0);
+	ssize_t len = recv(w->bridge, buffer, HANDSHAKE_BYTES - 1, 0);
 
 	buffer[MAX(len, 0)] = '\0';
 	return sc_span(buffer, (size_t)MAX(len, 0));
@@ -329,7 +331,7 @@ void sc_ws_feed(struct sc_ws *w, struct sc_span input)
 		sc_ws_queue_fault(w, plan.fault_code, plan.fault_reason);
 }
 
-static struct sc_ws *connection_new(struct sc_ws_options options, int *socket)
+static struct sc_ws *connection_new(struct sc_ws_options options, bool client, int *socket)
 {
 	struct sc_ws *w = sc_calloc(1, sizeof(*w));
 
@@ -338,7 +340,8 @@ static struct sc_ws *connection_new(struct sc_ws_options options, int *socket)
 	w->options.message_max_bytes = MIN(options.message_max_bytes, SIZE_MAX / 4);
 	w->options.compress = options.compress && sc_ws_can_compress();
 	w->socket = socket;
-	w->client = !socket;
+	w->client = client;
+	w->bridge = -1;
 	sc_bytes_init(&w->queue, SIZE_MAX / 2);
 	return w;
 }
@@ -378,18 +381,22 @@ int sc_ws_accept(struct sc_ws_pool *pool, int *socket, struct sc_span key,
 		 struct sc_ws_options options, struct sc_bytes *out, struct sc_ws **ret_ws,
 		 struct sc_err *err)
 {
-	struct sc_ws *w = connection_new(options, socket);
+	struct sc_ws *w = connection_new(options, false, socket);
 	char text[HANDSHAKE_BYTES];
 	const char *accept;
+	int ends[2] = { -1, socket ? *socket : -1 };
 
-	if (!w || !join(w, pool) || !enter(w))
+	if (!w || !join(w, pool) || (!socket && socketpair(AF_UNIX, SOCKET_TYPE, 0, ends) < 0))
+		return handshake_failed(w, err);
+	w->bridge = ends[0];
+	if (!enter(w))
 		return handshake_failed(w, err);
 	/* The caller has handled the real request. lws would decode and judge it differently. */
 	snprintf(text, sizeof(text),
 		 "GET / HTTP/1.1\r\nHost: sc\r\n" UPGRADE_HEADERS
 		 "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %.*s\r\n%s\r\n",
 		 (int)key.len, key.data, w->options.compress ? EXTENSION_HEADER : "");
-	w->wsi = lws_adopt_socket_vhost_readbuf(w->pool->vhost, *socket, text, strlen(text));
+	w->wsi = lws_adopt_socket_vhost_readbuf(w->pool->vhost, ends[1], text, strlen(text));
 	accept = strstr(take_output(w, text).data, "Sec-WebSocket-Accept:");
 	leave(w);
 	if (!w->wsi || !w->established || !accept ||
@@ -425,7 +432,7 @@ static bool connect_bridge(struct sc_ws *w)
 	struct lws_client_connect_info info = {
 		.context = p->context, .vhost = p->vhost, .address = name, .host = "sc", .path = "/"
 	};
-	int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int listener = socket(AF_UNIX, SOCKET_TYPE, 0);
 
 	/* Without a name, bind picks an abstract one of five characters: unix(7), "Autobind". */
 	if (listener >= 0 &&
@@ -434,18 +441,18 @@ static bool connect_bridge(struct sc_ws *w)
 	    getsockname(listener, (struct sockaddr *)&address, &len) == 0 && enter(w)) {
 		snprintf(name, sizeof(name), "+@%.5s", address.sun_path + 1);
 		w->wsi = lws_client_connect_via_info(&info);
-		p->outer = w->wsi ? accept_self(listener) : -1;
+		w->bridge = w->wsi ? accept_self(listener) : -1;
 		leave(w);
 	}
 	sc_close(&listener);
-	return p->outer >= 0;
+	return w->bridge >= 0;
 }
 
 int sc_ws_connect(struct sc_ws_options options, struct sc_bytes *out, struct sc_ws **ret_ws,
 		  struct sc_err *err)
 {
-	struct sc_ws *w = connection_new(options, NULL);
-	struct sc_ws_pool *p = w ? context_new(1, CLIENT_READ_BYTES) : NULL;
+	struct sc_ws *w = connection_new(options, true, NULL);
+	struct sc_ws_pool *p = w ? context_new(1) : NULL;
 	char text[HANDSHAKE_BYTES];
 	const char *headers;
 
@@ -496,7 +503,9 @@ void sc_ws_free(struct sc_ws *w)
 		if (w->socket)
 			*w->socket = -1;
 	}
-	if (p && p->parked >= 0) /* it may be the last reference to the socket */
+	if (!w->socket)
+		sc_close(&w->bridge);
+	else if (p && p->parked >= 0) /* it may be the last reference to the socket */
 		(void)dup3(p->inner, p->parked, O_CLOEXEC);
 	if (p && --p->count == 0 && (w->client || p->prev))
 		sc_ws_pool_free(p);

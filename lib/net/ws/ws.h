@@ -36,8 +36,9 @@ bool sc_ws_key_valid(struct sc_span key); /* a Sec-WebSocket-Key; libwebsockets 
  * The server's handshake. Appends the 101 response for KEY, which must be valid, to OUT. The
  * caller adds its own headers, including Sec-WebSocket-Extensions, and the empty line.
  *
- * libwebsockets knows the connection by the number of *SOCKET. It never reads or writes the socket,
- * but closes it in sc_ws_free, or earlier if it runs out of memory. *SOCKET is then set to -1.
+ * With SOCKET NULL the connection opens two descriptors. Otherwise it opens none, at the cost of three
+ * more system calls for each feed: libwebsockets uses the number of *SOCKET. It never reads or writes
+ * the socket, but closes it in sc_ws_free, or earlier if memory runs out. *SOCKET is then set to -1.
  */
 int sc_ws_accept(struct sc_ws_pool *pool, int *socket, struct sc_span key, struct sc_ws_options options,
 		 struct sc_bytes *out, struct sc_ws **ret_ws, struct sc_err *err);

@@ -24,7 +24,8 @@ struct sc_ws {
 	/* ws.c */
 	struct sc_ws_pool *pool;
 	struct lws *wsi;             /* NULL once libwebsockets has closed its descriptor */
-	int *socket;                 /* server: the descriptor whose number it uses */
+	int bridge;                  /* our end */
+	int *socket;                 /* with a shared bridge: the descriptor that lends its number */
 	bool established, received;
 
 	/* ws_queue.c */

@@ -114,6 +114,26 @@ TEST(a_connection_that_worked_starts_the_count_anew)
 	finish("open t:good lost:1012 open t:good lost:1012 open lost:1012 end:unavailable");
 }
 
+static void script_restart(struct peer *p)
+{
+	PEER_CHECK(p, peer_accept_upgrade(p));
+	PEER_CHECK(p, peer_puts(p, "\x89\x01x\x89\x01y\x88\x02\x03"));
+	PEER_CHECK(p, peer_expect(p, 0x8a, "x", 1));
+	PEER_CHECK(p, peer_expect(p, 0x8a, "y", 1));
+	PEER_CHECK(p, peer_puts(p, "\xf5\x81\x04more"));
+	PEER_CHECK(p, peer_expect(p, 0x88, "\x03\xf5", 2));
+	PEER_CHECK(p, peer_accept_upgrade(p));
+	PEER_CHECK(p, peer_close(p, 1012, ""));
+}
+
+TEST(two_pings_get_two_pongs_and_a_split_1013_leads_to_a_reconnect)
+{
+	begin(script_restart);
+	w.o.retry.tries = 1;
+	watcher_run(&w, url);
+	finish("open lost:1013 open lost:1012 end:unavailable");
+}
+
 static void script_closes(struct peer *p)
 {
 	while (peer_accept(p))

@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 #include <zlib.h>
 
+#include "net/ws/ws.h"
 #include "../peer.h"
 #include "watcher.h"
 
@@ -476,6 +477,7 @@ TEST(compressed_messages)
 {
 	static char zeros[4000000];
 
+	SKIP_UNLESS(sc_ws_can_compress());
 	deflated("permessage-deflate", true, zeros, 5000, "open " TWICE TWICE "t:plain b:5000");
 	CHECK(w.compressed);
 	deflated("permessage-deflate; server_no_context_takeover; client_max_window_bits=15", false,
@@ -525,5 +527,5 @@ TEST(extensions_that_were_not_offered)
 	begin(script_extension, "ws", "127.0.0.1");
 	w.o.close_ms = 20; /* this peer never closes */
 	watcher_run(&w, url);
-	finish("open lost:1006 end:protocol");
+	finish(sc_ws_can_compress() ? "open lost:1006 end:protocol" : "fail:0 end:protocol");
 }

@@ -6,7 +6,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "net/ws/ws.h"
+
+enum role { CLIENT, SERVER, PRIVATE_SERVER, ROLES }; /* SERVER uses the shared bridge */
 
 struct endpoint {
 	struct sc_ws *ws;
@@ -31,8 +34,9 @@ static inline struct sc_span header_value(struct sc_bytes *text, const char *nam
 }
 
 /* A client completes its handshake with a server of POOL. */
-static inline void endpoint_open(struct endpoint *e, struct sc_ws_pool *pool, bool server, struct sc_ws_options options)
+static inline void endpoint_open(struct endpoint *e, struct sc_ws_pool *pool, enum role role, struct sc_ws_options options)
 {
+	bool server = role != CLIENT;
 	struct sc_bytes request = { .max = 1000 }, response = { .max = 1000 };
 	struct sc_span key = SC_SPAN("dGhlIHNhbXBsZSBub25jZQ==");
 	struct sc_ws *client = NULL;
@@ -43,7 +47,7 @@ static inline void endpoint_open(struct endpoint *e, struct sc_ws_pool *pool, bo
 		key = header_value(&request, "Sec-WebSocket-Key: ");
 	}
 	must(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, e->sockets) == 0);
-	must(sc_ws_accept(pool, &e->sockets[0], key, options, &response, &e->ws, NULL) == 0);
+	must(sc_ws_accept(pool, role == SERVER ? &e->sockets[0] : NULL, key, options, &response, &e->ws, NULL) == 0);
 	if (!server) {
 		sc_ws_free(e->ws);
 		e->ws = client;
@@ -57,8 +61,8 @@ static inline void endpoint_open(struct endpoint *e, struct sc_ws_pool *pool, bo
 static inline void endpoint_close(struct endpoint *e)
 {
 	sc_ws_free(e->ws);
-	must(e->sockets[0] == -1);
-	close(e->sockets[1]);
+	sc_close(&e->sockets[0]);
+	sc_close(&e->sockets[1]);
 	sc_bytes_done(&e->log);
 }
 

@@ -18,7 +18,8 @@ static struct endpoint e;
 static void begin(bool masked, bool compress)
 {
 	CHECK_OK(sc_ws_pool_new(&pool, &err), &err);
-	endpoint_open(&e, pool, masked, (struct sc_ws_options){ 66000, compress });
+	endpoint_open(&e, pool, masked ? SERVER : CLIENT,
+		      (struct sc_ws_options){ 66000, compress });
 }
 
 static void end(void)

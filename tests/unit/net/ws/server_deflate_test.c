@@ -4,6 +4,7 @@
  */
 #include <zlib.h>
 
+#include "net/ws/ws.h"
 #include "server_peer.h"
 
 static struct peer peer;
@@ -82,12 +83,22 @@ static void expect_packed(const char *text, size_t len)
 
 static void set_up(void)
 {
+	SKIP_UNLESS(sc_ws_can_compress());
 	app_options();
 	app.options.deflate = true;
 	app_start();
 }
 
 #define BASE "permessage-deflate; client_no_context_takeover"
+
+TEST(a_build_without_extensions_declines_the_offer)
+{
+	app_options();
+	app.options.deflate = true;
+	app_start();
+	dial("/", "permessage-deflate", sc_ws_can_compress() ? BASE : NULL), hang_up();
+	app_end();
+}
 
 TEST(offers)
 {

@@ -54,14 +54,16 @@ static void expect_from(size_t step, struct sc_ws_options options, const char *w
 	struct endpoint e, other;
 
 	wire[0].len = wire[1].len = 0;
-	endpoint_open(&other, pool, true, plain);
+	endpoint_open(&other, pool, SERVER, plain);
 	endpoint_feed(&other, sc_span(HELLO.data, 8), 8);
 	for (bool whole = false; !whole; step = step < 20 ? step + 1 : step * 4) {
 		whole = step >= input[1].len;
-		for (int server = 0; server < 2; server++) {
-			endpoint_open(&e, pool, server, options);
+		for (enum role role = CLIENT; role < ROLES; role++) {
+			bool server = role != CLIENT;
+
+			endpoint_open(&e, pool, role, options);
 			if (strcmp(endpoint_feed(&e, input[server], step), want))
-				FAIL("server %d, step %zu: '%.500s', not '%.500s'", server, step,
+				FAIL("role %d, step %zu: '%.500s', not '%.500s'", role, step,
 				     e.log.data, want);
 			/* The socket is still usable for a Close, and libwebsockets wrote nothing to it. */
 			CHECK(!server || send(e.sockets[0], "x", 1, MSG_NOSIGNAL) == 1);
@@ -251,7 +253,7 @@ TEST(a_handshake_that_the_library_abandons_leaves_the_pool_usable)
 	struct sc_ws *ws;
 	int ends[2];
 
-	endpoint_open(&e, pool, true, plain);
+	endpoint_open(&e, pool, SERVER, plain);
 	CHECK_INT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
 	CHECK(sc_ws_accept(pool, &ends[0], SC_SPAN(""), plain, &out, &ws, NULL) < 0);
 	CHECK_INT(ends[0], -1);
@@ -288,7 +290,7 @@ TEST(a_socket_keeps_its_input_and_its_watch_until_the_connection_is_freed)
 	struct endpoint e;
 	char byte;
 
-	endpoint_open(&e, pool, true, plain);
+	endpoint_open(&e, pool, SERVER, plain);
 	CHECK_INT(epoll_ctl(poller, EPOLL_CTL_ADD, e.sockets[0], &event), 0);
 	CHECK_INT(write(e.sockets[1], "x", 1), 1);
 	endpoint_feed(&e, HELLO, 4);
@@ -297,6 +299,7 @@ TEST(a_socket_keeps_its_input_and_its_watch_until_the_connection_is_freed)
 	CHECK_INT(sc_ws_memory(e.ws), 0);
 	sc_ws_free(e.ws);
 	e.ws = NULL;
+	CHECK_INT(e.sockets[0], -1);
 	CHECK_INT(read(e.sockets[1], &byte, 1), 0);
 	endpoint_close(&e);
 	close(poller);
@@ -319,7 +322,7 @@ TEST(a_pool_takes_five_descriptors_for_256_connections_and_returns_them)
 	struct sc_ws_pool *pool = new_pool();
 
 	for (size_t i = 0; i < SC_COUNT(many); i++) {
-		endpoint_open(&many[i], pool, true, plain);
+		endpoint_open(&many[i], pool, SERVER, plain);
 		sc_close(&many[i].sockets[1]);
 	}
 	CHECK(descriptors(false) <= before + 600 + 3 * 5);
@@ -342,8 +345,8 @@ TEST(the_library_ignores_http_proxy_and_leaves_sigpipe_and_child_processes_alone
 	signal(SIGPIPE, SIG_DFL);
 	setenv("http_proxy", "+/nonexistent/proxy.sock:1", 1);
 	pool = new_pool();
-	endpoint_open(&e[0], pool, false, plain);
-	endpoint_open(&e[1], pool, true, plain);
+	endpoint_open(&e[0], pool, CLIENT, plain);
+	endpoint_open(&e[1], pool, SERVER, plain);
 	unsetenv("http_proxy");
 	CHECK(signal(SIGPIPE, SIG_DFL) == SIG_DFL);
 	CHECK_INT(descriptors(true), inherited);
@@ -358,8 +361,8 @@ static void *churn(void *arg)
 	struct endpoint e;
 
 	for (int i = 0; i < 100; i++) {
-		endpoint_open(&e, pool, i % 2, plain);
-		endpoint_feed(&e, i % 2 ? HELLO : SC_SPAN("\x81\x05Hello"), 3);
+		endpoint_open(&e, pool, i % ROLES, plain);
+		endpoint_feed(&e, i % ROLES ? HELLO : SC_SPAN("\x81\x05Hello"), 3);
 		must(strcmp(endpoint_feed(&e, SC_SPAN("\x83"), 1), "t:Hello;!1002") == 0);
 		endpoint_close(&e);
 	}
