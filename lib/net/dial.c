@@ -7,7 +7,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/thread.h"
 #include "net/loop/task.h"
 
 #define ADDRESS_TEXT 128
@@ -42,8 +42,6 @@ struct sc_dial {
 	struct sc_loop *loop;
 	sc_dial_done *done;
 	void *arg;
-	sc_dial_allow *allow;
-	void *allow_arg;
 	char host[256];
 	uint16_t port;
 	struct lookup *lookup;
@@ -262,28 +260,10 @@ static void stagger_due(void *arg)
 	next_attempt(arg);
 }
 
-/* Those that may not be tried go. */
-static void keep_allowed(struct sc_dial *d)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < d->count; i++)
-		if (d->allow(d->allow_arg, (const struct sockaddr *)&d->addresses[i]))
-			d->addresses[kept++] = d->addresses[i];
-	if (d->count && !kept) {
-		sc_err_set(&d->last, SC_E_NOAUTH, "cannot connect to",
-			   "its addresses are none that may be used here");
-		sc_err_on(&d->last, "host", d->host);
-	}
-	d->count = kept;
-}
-
 static void start_task(void *arg)
 {
 	struct sc_dial *d = arg;
 
-	if (d->allow)
-		keep_allowed(d);
 	if (d->count == 0)
 		finish(d, -1, NULL, &d->last);
 	else
@@ -320,8 +300,6 @@ static int lookup_begin(struct sc_dial *d, struct sc_err *err)
 {
 	struct lookup *l = sc_calloc(1, sizeof(*l));
 	pthread_t thread;
-	pthread_attr_t attr;
-	sigset_t all, before;
 	int rc;
 
 	if (!l)
@@ -337,18 +315,13 @@ static int lookup_begin(struct sc_dial *d, struct sc_err *err)
 	memcpy(l->host, d->host, sizeof(l->host));
 	snprintf(l->port, sizeof(l->port), "%u", d->port);
 	d->lookup = l;
-	sigfillset(&all);
-	pthread_attr_init(&attr);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are the loop's */
-	rc = pthread_create(&thread, &attr, lookup_thread, l);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	pthread_attr_destroy(&attr);
+	rc = sc_thread_start(&thread, lookup_thread, l);
 	if (rc != 0) {
 		l->holders = 1;
 		return sc_err_sys(err, SC_E_UNAVAILABLE, rc,
 				  "cannot start a thread to look up a name");
 	}
+	pthread_detach(thread);
 	return 0;
 }
 
@@ -421,12 +394,6 @@ int sc_dial_new(struct sc_loop *loop, const char *host, uint16_t port, const cha
 out:
 	sc_dial_free(d);
 	return rc;
-}
-
-void sc_dial_only(struct sc_dial *d, sc_dial_allow *allow, void *arg)
-{
-	d->allow = allow;
-	d->allow_arg = arg;
 }
 
 void sc_dial_free(struct sc_dial *d)

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct sc_httphead head;
-	struct sc_span name, value;
+	struct sc_http_field f;
 	size_t at = 0;
 	char *copy = malloc(size ? size : 1); /* so that the sanitizer sees each byte too far */
 	int64_t n;
@@ -26,8 +26,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (n > 0) {
 		if (head.status < 100 || head.status > 999)
 			abort();
-		while (sc_httphead_next(&head, &at, &name, &value))
-			if (name.len == 0 || value.data < copy || value.data + value.len > copy + n)
+		while (sc_httphead_next(&head, &at, &f))
+			if (f.name.len == 0 || f.value.data < copy ||
+			    f.value.data + f.value.len > copy + n)
 				abort();
 		if (at != head.fields.len)
 			abort();

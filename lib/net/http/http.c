@@ -36,6 +36,17 @@ bool sc_http_token(struct sc_span text)
 	return text.len > 0;
 }
 
+bool sc_http_text(struct sc_span text)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		unsigned char c = (unsigned char)text.data[i];
+
+		if ((c < ' ' && c != '\t') || c == 0x7f)
+			return false;
+	}
+	return true;
+}
+
 /* One line without its CRLF; the rest moves on. A CR or LF alone stays in the line and is refused
  * there. */
 static struct sc_span next_line(struct sc_span *rest)
@@ -87,14 +98,8 @@ bool sc_http_parse_field(struct sc_span line, struct sc_http_field *ret_field)
 	field.name = sc_span(line.data, (size_t)(colon - line.data));
 	field.value = sc_span_trim(sc_span(colon + 1, line.len - field.name.len - 1));
 	/* A folded line begins with a blank, which is no token: refused as RFC 9112 5.2 asks. */
-	if (!sc_http_token(field.name))
+	if (!sc_http_token(field.name) || !sc_http_text(field.value))
 		return false;
-	for (size_t i = 0; i < field.value.len; i++) {
-		unsigned char c = (unsigned char)field.value.data[i];
-
-		if ((c < ' ' && c != '\t') || c == 0x7f)
-			return false;
-	}
 	*ret_field = field;
 	return true;
 }
@@ -142,12 +147,7 @@ size_t sc_http_field_count(const struct sc_http_head *head, const char *name)
 
 struct sc_span sc_http_next_item(struct sc_span *list)
 {
-	const char *comma = memchr(list->data, ',', list->len);
-	struct sc_span item = sc_span(list->data, comma ? (size_t)(comma - list->data) : list->len);
-	size_t used = item.len + (comma != NULL);
-
-	*list = sc_span(list->data + used, list->len - used);
-	return sc_span_trim(item);
+	return sc_span_trim(sc_span_split(list, ','));
 }
 
 bool sc_http_lists(const struct sc_http_head *head, const char *name, const char *word)

@@ -38,30 +38,25 @@ struct given {
 static int put_line(struct sc_bytes *out, struct sc_span line, const char *from, struct given *g,
 		    struct sc_err *err)
 {
-	const char *colon = memchr(line.data, ':', line.len);
-	struct sc_span name = sc_span(line.data, colon ? (size_t)(colon - line.data) : 0);
-	bool ok = sc_http_token(name);
+	struct sc_http_field field;
 
-	for (size_t i = name.len; i < line.len && ok; i++)
-		ok = (unsigned char)line.data[i] >= ' ' ? line.data[i] != 0x7f
-							: line.data[i] == '\t';
-	if (!ok) {
+	if (!sc_http_parse_field(line, &field)) {
 		sc_err_set(err, SC_E_CONFIG, "cannot use a header from the",
 			   "it is not NAME: VALUE on one line");
 		return sc_err_on(err, "option", from);
 	}
-	if (reserved(name)) {
+	if (reserved(field.name)) {
 		char text[64];
 
-		snprintf(text, sizeof(text), "%.*s", (int)name.len, name.data);
+		snprintf(text, sizeof(text), "%.*s", (int)field.name.len, field.name.data);
 		sc_err_set(err, SC_E_CONFIG, "cannot use the", "the handshake writes it itself");
 		return sc_err_on(err, "header", text);
 	}
-	g->host |= sc_span_is_nocase(name, "Host");
-	g->user_agent |= sc_span_is_nocase(name, "User-Agent");
-	g->authorization |= sc_span_is_nocase(name, "Authorization");
-	g->origin |= sc_span_is_nocase(name, "Origin");
-	g->subprotocol |= sc_span_is_nocase(name, "Sec-WebSocket-Protocol");
+	g->host |= sc_span_is_nocase(field.name, "Host");
+	g->user_agent |= sc_span_is_nocase(field.name, "User-Agent");
+	g->authorization |= sc_span_is_nocase(field.name, "Authorization");
+	g->origin |= sc_span_is_nocase(field.name, "Origin");
+	g->subprotocol |= sc_span_is_nocase(field.name, "Sec-WebSocket-Protocol");
 	if (sc_bytes_put(out, line.data, line.len) < 0 || sc_bytes_puts(out, "\r\n") < 0)
 		return sc_err_nomem(err, "cannot write the request");
 	return 0;
@@ -70,20 +65,16 @@ static int put_line(struct sc_bytes *out, struct sc_span line, const char *from,
 static int put_file(struct sc_bytes *out, const char *path, struct given *g, struct sc_err *err)
 {
 	struct sc_bytes text;
-	size_t at = 0;
 	int rc;
 
 	sc_bytes_init(&text, FILE_MAX);
 	rc = sc_read_file(path, &text, err);
-	while (rc == 0 && at < text.len) {
-		const char *line = text.data + at, *lf = memchr(line, '\n', text.len - at);
-		size_t len = lf ? (size_t)(lf - line) : text.len - at;
+	for (struct sc_span rest = sc_bytes_span(&text); rc == 0 && rest.len;) {
+		struct sc_span line = sc_span_split(&rest, '\n');
 
-		at += len + 1;
-		if (len && line[len - 1] == '\r')
-			len--;
-		if (len && line[0] != '#')
-			rc = put_line(out, sc_span(line, len), "--header-file", g, err);
+		line.len -= sc_span_ends(line, SC_SPAN("\r"));
+		if (line.len && line.data[0] != '#')
+			rc = put_line(out, line, "--header-file", g, err);
 	}
 	sc_bytes_wipe(&text);
 	return rc;

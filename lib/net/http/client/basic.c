@@ -15,8 +15,6 @@ int sc_basic_put(struct sc_bytes *out, const char *user, const char *password)
 		rc = sc_bytes_puts(out, "Basic ");
 	if (rc == 0)
 		rc = sc_base64_put(out, sc_span(both.data, both.len));
-	if (both.data)
-		explicit_bzero(both.data, both.len);
-	sc_bytes_done(&both);
+	sc_bytes_wipe(&both);
 	return rc;
 }

@@ -12,24 +12,23 @@
 #ifndef SC_NET_HTTP_CLIENT_HTTPANSWER_H
 #define SC_NET_HTTP_CLIENT_HTTPANSWER_H
 
+#include "net/http/chunks.h"
 #include "net/http/client/httphead.h"
 
 #define SC_HTTPANSWER_HEAD_MAX 65536u
 
 enum sc_httpanswer_state {
-	SC_ANSWER_HEAD, SC_ANSWER_LENGTH, SC_ANSWER_SIZE, SC_ANSWER_CHUNK, SC_ANSWER_CHUNK_END, SC_ANSWER_TRAILER,
-	SC_ANSWER_TO_END, SC_ANSWER_OVER,
+	SC_ANSWER_HEAD, SC_ANSWER_LENGTH, SC_ANSWER_CHUNKS, SC_ANSWER_TO_END, SC_ANSWER_OVER,
 };
 struct sc_httpanswer {
 	enum sc_httpanswer_state state;
-	struct sc_bytes text;     /* the head; then a line of framing that is not whole */
-	size_t head_len;
+	struct sc_bytes text;     /* the head */
 	struct sc_httphead head;
 	bool bodyless;            /* the request was HEAD */
 	bool closes;              /* the connection can bear no other request */
 	bool told;                /* its head was told */
-	uint64_t left;            /* of the body, or of a chunk */
-	size_t trailer;           /* bytes of trailers seen */
+	uint64_t left;            /* of the body */
+	struct sc_chunks chunks;
 };
 
 enum sc_httpanswer_step {

@@ -2,10 +2,7 @@
 #include "net/http/client/httphead.h"
 
 #include <ctype.h>
-#include <strings.h>
 #include <time.h>
-
-#include "net/http/http.h"
 
 static int refuse(struct sc_err *err, const char *reason)
 {
@@ -30,17 +27,6 @@ static bool take_line(const char *data, size_t len, size_t *at, struct sc_span *
 	return true;
 }
 
-static bool clean(struct sc_span text)
-{
-	for (size_t i = 0; i < text.len; i++) {
-		unsigned char c = (unsigned char)text.data[i];
-
-		if ((c < ' ' && c != '\t') || c == 0x7f)
-			return false;
-	}
-	return true;
-}
-
 static int status_line(struct sc_span line, struct sc_httphead *head, struct sc_err *err)
 {
 	const char *p = line.data;
@@ -51,7 +37,7 @@ static int status_line(struct sc_span line, struct sc_httphead *head, struct sc_
 	for (int i = 9; i < 12; i++)
 		if (!isdigit((unsigned char)p[i]))
 			return refuse(err, "its status is not a number of three digits");
-	if (p[9] == '0' || (line.len > 12 && p[12] != ' ') || !clean(line))
+	if (p[9] == '0' || (line.len > 12 && p[12] != ' ') || !sc_http_text(line))
 		return refuse(err, "its status line is broken");
 	head->minor = p[7] - '0';
 	head->status = (p[9] - '0') * 100 + (p[10] - '0') * 10 + (p[11] - '0');
@@ -59,27 +45,12 @@ static int status_line(struct sc_span line, struct sc_httphead *head, struct sc_
 	return 0;
 }
 
-static bool split_field(struct sc_span line, struct sc_span *ret_name, struct sc_span *ret_value)
-{
-	const char *colon = memchr(line.data, ':', line.len);
-	size_t n = colon ? (size_t)(colon - line.data) : 0, from = n + 1, to = line.len;
-
-	if (!sc_http_token(sc_span(line.data, n)))
-		return false;
-	while (from < to && (line.data[from] == ' ' || line.data[from] == '\t'))
-		from++;
-	while (to > from && (line.data[to - 1] == ' ' || line.data[to - 1] == '\t'))
-		to--;
-	*ret_name = sc_span(line.data, n);
-	*ret_value = sc_span(line.data + from, to - from);
-	return clean(*ret_value);
-}
-
 int64_t sc_httphead_parse(const char *data, size_t len, size_t max, struct sc_httphead *ret_head,
 			  struct sc_err *err)
 {
 	struct sc_httphead head = { 0 };
-	struct sc_span line, name, value;
+	struct sc_span line;
+	struct sc_http_field field;
 	size_t at = 0, fields, before;
 	size_t seen = len < max ? len : max;
 
@@ -96,7 +67,7 @@ int64_t sc_httphead_parse(const char *data, size_t len, size_t max, struct sc_ht
 			goto more;
 		if (line.len == 0)
 			break;
-		if (!split_field(line, &name, &value))
+		if (!sc_http_parse_field(line, &field))
 			return refuse(err, "a header line is not NAME: VALUE");
 	}
 	head.fields = sc_span(data + fields, before - fields);
@@ -109,47 +80,25 @@ more:
 			  "its head is longer than %zu bytes", max);
 }
 
-bool sc_httphead_next(const struct sc_httphead *head, size_t *at, struct sc_span *ret_name,
-		      struct sc_span *ret_value)
+bool sc_httphead_next(const struct sc_httphead *head, size_t *at, struct sc_http_field *ret_field)
 {
 	struct sc_span line;
 
 	return take_line(head->fields.data, head->fields.len, at, &line) &&
-	       split_field(line, ret_name, ret_value);
+	       sc_http_parse_field(line, ret_field);
 }
 
 bool sc_httphead_find(const struct sc_httphead *head, const char *name, size_t nth,
 		      struct sc_span *ret_value)
 {
-	struct sc_span n, v;
+	struct sc_http_field field;
 	size_t at = 0;
 
-	while (sc_httphead_next(head, &at, &n, &v))
-		if (n.len == strlen(name) && !strncasecmp(n.data, name, n.len) && nth-- == 0) {
-			*ret_value = v;
+	while (sc_httphead_next(head, &at, &field))
+		if (sc_span_is_nocase(field.name, name) && nth-- == 0) {
+			*ret_value = field.value;
 			return true;
 		}
-	return false;
-}
-
-static bool list_has(struct sc_span list, const char *token)
-{
-	size_t len = strlen(token), i = 0;
-
-	while (i < list.len) {
-		size_t start, end;
-
-		while (i < list.len && strchr(" \t,", list.data[i]))
-			i++;
-		start = i;
-		while (i < list.len && list.data[i] != ',')
-			i++;
-		end = i;
-		while (end > start && strchr(" \t", list.data[end - 1]))
-			end--;
-		if (end - start == len && !strncasecmp(list.data + start, token, len))
-			return true;
-	}
 	return false;
 }
 
@@ -158,8 +107,9 @@ bool sc_httphead_has(const struct sc_httphead *head, const char *name, const cha
 	struct sc_span value;
 
 	for (size_t i = 0; sc_httphead_find(head, name, i, &value); i++)
-		if (list_has(value, token))
-			return true;
+		while (value.len)
+			if (sc_span_is_nocase(sc_http_next_item(&value), token))
+				return true;
 	return false;
 }
 
@@ -172,12 +122,11 @@ int64_t sc_httphead_retry_ms(const struct sc_httphead *head, int64_t now_us)
 	const char *end;
 	int64_t at_ms;
 
-	if (!sc_httphead_find(head, "Retry-After", 0, &value) || value.len >= sizeof(text))
+	if (!sc_httphead_find(head, "Retry-After", 0, &value) ||
+	    !sc_span_copy(text, sizeof(text), value))
 		return -1;
 	if (sc_u64_parse(value, &seconds))
 		return (int64_t)(seconds < 31536000 ? seconds : 31536000) * 1000;
-	memcpy(text, value.data, value.len);
-	text[value.len] = '\0';
 	end = strptime(text, "%a, %d %b %Y %H:%M:%S GMT",
 		       &tm); /* the C locale's names: programs set no other */
 	if (!end || *end)

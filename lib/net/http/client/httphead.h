@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "net/http/http.h"
 
 struct sc_httphead {
 	int status;             /* 100..999 */
@@ -31,8 +32,7 @@ int64_t sc_httphead_parse(const char *data, size_t len, size_t max, struct sc_ht
 bool sc_httphead_find(const struct sc_httphead *head, const char *name, size_t nth,
 		struct sc_span *ret_value);
 /* Field after field: *at begins at 0. */
-bool sc_httphead_next(const struct sc_httphead *head, size_t *at, struct sc_span *ret_name,
-		      struct sc_span *ret_value);
+bool sc_httphead_next(const struct sc_httphead *head, size_t *at, struct sc_http_field *ret_field);
 /* Does a comma-separated list (all fields of that name) hold the token, in any case? */
 bool sc_httphead_has(const struct sc_httphead *head, const char *name, const char *token);
 /* Retry-After in ms from now_us (seconds or a date); -1 when there is none that can be read. */

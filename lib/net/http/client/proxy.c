@@ -31,9 +31,7 @@ static int parse_as(struct sc_proxy *proxy, const char *scheme, const char *rest
 		rc = sc_err_nomem(err, "cannot use the proxy");
 	else
 		rc = sc_url_parse(sc_bytes_str(&text), &proxy->url, err);
-	if (text.data)
-		explicit_bzero(text.data, text.len);
-	sc_bytes_done(&text);
+	sc_bytes_wipe(&text);
 	return rc;
 }
 
@@ -289,9 +287,7 @@ int sc_proxy_begin(struct sc_proxy_talk *t, const struct sc_proxy *proxy, const 
 
 void sc_proxy_talk_done(struct sc_proxy_talk *t)
 {
-	if (t->out.data)
-		explicit_bzero(t->out.data, t->out.cap);
-	sc_bytes_done(&t->out);
+	sc_bytes_wipe(&t->out);
 	sc_bytes_done(&t->in);
 }
 
