@@ -121,17 +121,10 @@ int sc_http_parse(const char *data, size_t len, struct sc_http_head *head)
 	return status;
 }
 
-bool sc_http_is(struct sc_span text, const char *word)
-{
-	size_t len = strlen(word);
-
-	return text.len == len && strncasecmp(text.data, word, len) == 0;
-}
-
 struct sc_span sc_http_field(const struct sc_http_head *head, const char *name)
 {
 	for (size_t i = 0; i < head->count; i++)
-		if (sc_http_is(head->fields[i].name, name))
+		if (sc_span_is_nocase(head->fields[i].name, name))
 			return head->fields[i].value;
 	return sc_span(NULL, 0);
 }
@@ -141,7 +134,7 @@ size_t sc_http_field_count(const struct sc_http_head *head, const char *name)
 	size_t n = 0;
 
 	for (size_t i = 0; i < head->count; i++)
-		n += sc_http_is(head->fields[i].name, name);
+		n += sc_span_is_nocase(head->fields[i].name, name);
 	return n;
 }
 
@@ -155,10 +148,10 @@ bool sc_http_lists(const struct sc_http_head *head, const char *name, const char
 	for (size_t i = 0; i < head->count; i++) {
 		struct sc_span rest = head->fields[i].value;
 
-		if (!sc_http_is(head->fields[i].name, name))
+		if (!sc_span_is_nocase(head->fields[i].name, name))
 			continue;
 		while (rest.len)
-			if (sc_http_is(sc_http_next_item(&rest), word))
+			if (sc_span_is_nocase(sc_http_next_item(&rest), word))
 				return true;
 	}
 	return false;

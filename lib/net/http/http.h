@@ -46,7 +46,6 @@ struct sc_span sc_http_field(const struct sc_http_head *head, const char *name);
 size_t sc_http_field_count(const struct sc_http_head *head, const char *name);
 bool sc_http_token(struct sc_span text); /* RFC 9110, 5.6.2: one character of it or more */
 bool sc_http_text(struct sc_span text);  /* no control characters except tabs */
-bool sc_http_is(struct sc_span text, const char *word); /* ASCII, any case */
 /* Removes the first item from a comma-separated LIST, which is not empty, and returns it trimmed. */
 struct sc_span sc_http_next_item(struct sc_span *list);
 /* A comma-separated list, over all fields of that name, holds WORD (any case). */

@@ -372,7 +372,8 @@ bool sc_ws_key_valid(struct sc_span key)
 {
 	size_t n = 0;
 
-	while (n < key.len && (isalnum((unsigned char)key.data[n]) || memchr("+/", key.data[n], 2)))
+	while (n < key.len &&
+	       (isalnum((unsigned char)key.data[n]) || key.data[n] == '+' || key.data[n] == '/'))
 		n++;
 	return n == 22 && sc_span_is(sc_span_skip(key, n), "=="); /* 16 bytes in base64 */
 }

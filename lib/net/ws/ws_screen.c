@@ -71,8 +71,9 @@ void sc_ws_screen(struct sc_ws *w, struct sc_span input, struct sc_ws_plan *plan
 		payload_len = sc_frame_payload_len(w->frame, &header_len);
 		if (!w->frame_len && w->frame_at + left >= header_len) {
 			if (!admit(w, header_len, payload_len, plan)) {
-				/* Without its last byte the header can cause no event. */
-				plan->len += header_len - w->frame_at - 1;
+				/* A header that is also malformed gets 1002 from the library. */
+				if (plan->fault_code == 1009)
+					plan->len += header_len - w->frame_at - 1;
 				return;
 			}
 			w->frame_len = header_len + MIN(payload_len, INT64_MAX);

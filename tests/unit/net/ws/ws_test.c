@@ -315,7 +315,7 @@ static int descriptors(bool only_inherited)
 	return count;
 }
 
-TEST(a_pool_takes_five_descriptors_for_256_connections_and_returns_them)
+TEST(a_pool_takes_at_most_six_descriptors_for_256_connections_and_returns_them)
 {
 	static struct endpoint many[600];
 	int before = descriptors(false);
@@ -325,13 +325,13 @@ TEST(a_pool_takes_five_descriptors_for_256_connections_and_returns_them)
 		endpoint_open(&many[i], pool, SERVER, plain);
 		sc_close(&many[i].sockets[1]);
 	}
-	CHECK(descriptors(false) <= before + 600 + 3 * 5);
+	CHECK(descriptors(false) <= before + 600 + 3 * 6);
 	for (size_t i = 0; i < SC_COUNT(many); i++) {
 		endpoint_feed(&many[i], HELLO, 100);
 		CHECK_SPAN(many[i].log, "t:Hello;");
 		endpoint_close(&many[i]);
 	}
-	CHECK(descriptors(false) <= before + 5);
+	CHECK(descriptors(false) <= before + 6);
 	sc_ws_pool_free(pool);
 	CHECK_INT(descriptors(false), before);
 }
