@@ -72,6 +72,8 @@ int sc_json_unescape(struct sc_span raw, struct sc_bytes *out);
 /* Exact; false unless an INTEGER in range. */
 bool sc_json_i64(const struct sc_json *value, int64_t *ret_value);
 bool sc_json_u64(const struct sc_json *value, uint64_t *ret_value);
+/* Appends TEXT, valid UTF-8, as a JSON string. Released API; new code uses base/jsonw.h. */
+int sc_json_put_string(struct sc_span text, struct sc_bytes *out);
 /* Appends the value's bytes, white space outside strings dropped only where it is (or touches) LF
  * or CR. On SC_E_NOMEM OUT is as it was. */
 int sc_json_put_line(const struct sc_json *value, struct sc_bytes *out);

@@ -2,6 +2,7 @@
  * checked again. */
 #include "json/scan.h"
 
+#include "base/jsonw.h"
 #include "json/scan_internal.h"
 
 /* But where it ends is: rows of a file that somebody made up come here, too. */
@@ -301,6 +302,14 @@ bool sc_json_u64(const struct sc_json *value, uint64_t *ret_value)
 bool sc_json_i64(const struct sc_json *value, int64_t *ret_value)
 {
 	return value->kind == SC_JSON_INTEGER && sc_i64_parse(value->text, ret_value);
+}
+
+int sc_json_put_string(struct sc_span text, struct sc_bytes *out)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_utf8(&w, NULL, text);
+	return sc_jsonw_finish(&w);
 }
 
 int sc_json_put_line(const struct sc_json *value, struct sc_bytes *out)

@@ -1,7 +1,8 @@
 # A program written against a release's flags, routes, JSON keys, exit statuses or engine.h works with this one.
 #
 # RELEASE-interface.txt holds what `describe` prints for that release. To record one, run this file with SC_BUILD set to
-# the release's build and SC_RECORD to the new file's absolute path.
+# the release's build and SC_RECORD to the new file's absolute path. RELEASE-declarations.txt holds what
+# `declarations.sh` prints for the release's lib directory.
 
 load ../lib/common
 
@@ -114,9 +115,39 @@ describe() {
 	run -1 grep -vxFf now released
 }
 
-@test "a program that embeds the engine builds with the released link line and runs" {
-	gcc -std=gnu11 -Wall -Werror -I"$SC_ROOT/lib" -o user "$BATS_TEST_DIRNAME/engine_user.c" \
+# embed SOURCE [GCC-OPTION]...: builds ./user with the released link line.
+embed() {
+	gcc -std=gnu11 -Wall -Werror -I"$SC_ROOT/lib" -o user "$@" \
 		"$SC_BUILD"/lib/sc-{durable,net,log,store,kv,json,base}.a -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
+}
+
+@test "every declaration of the engine's headers is kept and links" {
+	cat "$BATS_TEST_DIRNAME"/*-declarations.txt >released
+	"$BATS_TEST_DIRNAME/declarations.sh" "$SC_ROOT/lib" >now
+	run -1 grep -vxFf now released
+
+	sed -nE 's/^extern [^(]*\b(sc_\w+)( \(|\[).*/-Wl,--require-defined=\1/p' released >symbols
+	[[ $(wc -l <symbols) -eq $(grep -c '^extern ' released) ]]
+	cat >user.c <<-'END'
+		#include <stdio.h>
+		#include "durable/engine.h"
+		int main(void)
+		{
+			struct sc_bytes out;
+
+			/* No program here calls this function. The second string does not fit. */
+			sc_bytes_init(&out, 16);
+			return sc_json_put_string(SC_SPAN("a\"\n\1"), &out) != 0 ||
+			       sc_json_put_string(SC_SPAN("long"), &out) != SC_E_NOMEM || puts(sc_bytes_str(&out)) < 0;
+		}
+	END
+	embed user.c @symbols
+	run -0 ./user
+	[[ $output == '"a\"\n\u0001"' ]]
+}
+
+@test "a program that embeds the engine builds with the released link line and runs" {
+	embed "$BATS_TEST_DIRNAME/engine_user.c"
 	./user store >got
 	diff - got <<-'END'
 		put 201

@@ -1,0 +1,28 @@
+#!/bin/bash
+# declarations.sh LIB: what the engine's public headers in the directory LIB declare, one item a line.
+set -euo pipefail
+
+lib=$1
+prototypes=$(mktemp)
+trap 'rm -f "$prototypes"' EXIT
+
+compile() {
+	printf '#include "durable/%s.h"\n' engine protocol stream messages text | gcc -std=gnu11 -I"$lib" "$@" -x c -
+}
+
+# Functions, without the parameter names of external ones.
+compile -fsyntax-only -aux-info "$prototypes"
+sed -nE 's|^/\*[^*]*\*/ ([^(]*\bsc_\w+ \([^;]*);.*|\1|p' "$prototypes"
+
+# Macros other than include guards.
+compile -E -dM | grep '^#define SC_' | grep -v '_H $' | LC_ALL=C sort
+
+# Variables, typedefs, and the members of structures and enumerations with their positions.
+compile -E -P | python3 -c '
+import re, sys
+text = " ".join(sys.stdin.read().split())
+print(*re.findall(r"extern [^;(]*\bsc_[^;(]*(?=;)|typedef [^;]*\bsc_[^;]*", text), sep="\n")
+for kind, name, body in re.findall(r"(struct|enum) (sc_\w+) \{((?:[^{}]|\{[^{}]*\})*)\}", text):
+    for n, member in enumerate(body.strip(" ,;").split("," if kind == "enum" else ";")):
+        print(f"{kind} {name} {n}: {member.strip()}")
+'
