@@ -308,8 +308,6 @@ static bool sweep_take(struct sweep *s, const struct sc_xml *xml)
 {
 	if (sc_xml_ends(xml, "IsTruncated"))
 		s->truncated = sc_span_is(xml->text, "true");
-	else if (sc_xml_ends(xml, "EncodingType"))
-		s->url_encoded = sc_span_is(xml->text, "url");
 	else if (sc_xml_ends(xml, "NextKeyMarker"))
 		return sc_s3_copy_name(&s->key_marker, xml->text, s->url_encoded);
 	else if (sc_xml_ends(xml, "NextUploadIdMarker"))
@@ -323,15 +321,27 @@ static bool sweep_take(struct sweep *s, const struct sc_xml *xml)
 	return true;
 }
 
-static int sweep_read(void *arg, const struct sc_xml *xml, struct sc_err *err)
+/* The first pass, because EncodingType may follow the keys that it applies to. */
+static int sweep_prepare(void *arg, const struct sc_xml *xml, struct sc_err *err)
 {
 	struct sweep *s = arg;
 
+	(void)err;
 	if (!xml->end && xml->depth == 1) {
 		s->truncated = s->url_encoded = false;
 		sc_bytes_clear(&s->key_marker);
 		sc_bytes_clear(&s->id_marker);
-	} else if (!xml->end && xml->depth == 2) {
+	} else if (sc_xml_ends(xml, "EncodingType")) {
+		s->url_encoded = sc_span_is(xml->text, "url");
+	}
+	return 0;
+}
+
+static int sweep_read(void *arg, const struct sc_xml *xml, struct sc_err *err)
+{
+	struct sweep *s = arg;
+
+	if (!xml->end && xml->depth == 2) {
 		s->begun_us = 0;
 		sc_bytes_clear(&s->key);
 		s->id[0] = 0;
@@ -384,6 +394,8 @@ static int sweep_page(struct sweep *s, struct sc_err *err)
 	}
 	call.query = s->query.data;
 	rc = sc_s3_call(s->store, &call, &a, err);
+	if (rc == 0)
+		rc = sc_xml_read(sc_bytes_span(&a.body), sweep_prepare, s, err);
 	if (rc == 0)
 		rc = sc_xml_read(sc_bytes_span(&a.body), sweep_read, s, err);
 	sc_request_answer_done(&a);
