@@ -120,19 +120,15 @@ def routes_and_methods(p):
 
 @test(ours=True, options=ON)
 def webhooks_may_not_be_everywhere(p):
-    """Only the text of each URL is judged: this server has no streams, so it delivers nothing."""
-    s = Sub(p, "a")
-    for url in ("http://10.0.0.1/", "http://example.com/", "https://10.1.2.3/", "https://172.16.0.1/", "https://172.31.255.255/", "https://192.168.1.1/",
-                "https://169.254.0.1/", "https://127.0.0.1/", "https://localhost/", "https://LOCALHOST./", "https://0.0.0.0/",
-                "https://0.1.2.3/", "https://100.64.0.1/", "https://2130706433/", "https://0x7f000001/", "https://127.1/", "https://0300.0250.1.1/",
-                "https://[::1]/", "https://[2606:4700::1111]/", "http://[::1]/", "https://224.0.0.1/", "https://255.255.255.255/", "ftp://a/", "a", "//a",
-                "ws://localhost/", "https://", "https:///x", "https://u:p@example.com/", "https://u@example.com/", "https://a b/", "https://a/#f", "https://a:0/",
-                "https://a:99999/", "javascript:x", "https://a\r\nX: y/", "https://a/\r\nX:y", "https://example.com/" + "x" * 2100):
-        code = s.webhook(url, 400, pattern="a").json["error"]["code"]
-        check(code == "WEBHOOK_URL_REJECTED", url, "is", code)
-    for n, url in enumerate(("https://example.com/x", "https://example.com:8443", "http://localhost:1/", "http://127.0.0.1:1/", "http://127.5.5.5:1/",
-                             "https://172.32.0.1/", "https://8.8.8.8/")):
-        check(Sub(p, f"good{n}").webhook(url, pattern="none/*").json["webhook"]["url"] == url, url)
+    """Each URL names our own receiver. Other hosts are in the unit test of sc_ds_sub_url_refused."""
+    with Receiver() as r:
+        host = f"127.0.0.1:{r.port}"
+        for url in (f"https://{host}/", f"ws://{host}/", f"http://u:p@{host}/", f"http://{host}/\r\nX:y", f"http://{host}/\0",
+                    f"http://{host}/" + "x" * 2100):
+            code = Sub(p, "a").webhook(url, 400, pattern="a").json["error"]["code"]
+            check(code == "WEBHOOK_URL_REJECTED", url, "is", code)
+        for n, url in enumerate((f"http://{host}", f"http://localhost:{r.port}/x")):
+            check(Sub(p, f"good{n}").webhook(url, pattern="none/*").json["webhook"]["url"] == url, url)
 
 
 @test(ours=True, options=[*ON, "--max-subscriptions", "3", "--max-links", "4"])

@@ -415,3 +415,59 @@ TEST(random_bodies_are_safe)
 	}
 	CHECK(good > 5000 && good < 29000);
 }
+
+/* The function only parses text: none of these hosts is resolved or contacted. */
+TEST(a_webhook_url_is_public_https_or_loopback_http)
+{
+	static const char *const rejected[] = {
+		"http://10.0.0.1/",
+		"http://example.com/",
+		"https://10.1.2.3/",
+		"https://172.16.0.1/",
+		"https://172.31.255.255/",
+		"https://192.168.1.1/",
+		"https://169.254.0.1/",
+		"https://127.0.0.1/",
+		"https://localhost/",
+		"https://LOCALHOST./",
+		"https://0.0.0.0/",
+		"https://0.1.2.3/",
+		"https://100.64.0.1/",
+		"https://2130706433/",
+		"https://0x7f000001/",
+		"https://127.1/",
+		"https://0300.0250.1.1/",
+		"https://[::1]/",
+		"https://[2606:4700::1111]/",
+		"http://[::1]/",
+		"https://224.0.0.1/",
+		"https://255.255.255.255/",
+		"ftp://a/",
+		"a",
+		"//a",
+		"ws://localhost/",
+		"https://",
+		"https:///x",
+		"https://u:p@example.com/",
+		"https://u@example.com/",
+		"https://a b/",
+		"https://a/#f",
+		"https://a:0/",
+		"https://a:99999/",
+		"javascript:x",
+		"https://a\r\nX: y/",
+		"https://a/\r\nX:y",
+	};
+	static const char *const accepted[] = {
+		"https://example.com/x", "https://example.com:8443", "http://localhost:1/",
+		"http://127.0.0.1:1/",   "http://127.5.5.5:1/",      "https://172.32.0.1/",
+		"https://8.8.8.8/",
+	};
+
+	for (size_t i = 0; i < SC_COUNT(rejected); i++)
+		if (!sc_ds_sub_url_refused(rejected[i]))
+			FAIL("%s is accepted", rejected[i]);
+	for (size_t i = 0; i < SC_COUNT(accepted); i++)
+		if (sc_ds_sub_url_refused(accepted[i]))
+			FAIL("%s is rejected", accepted[i]);
+}
