@@ -513,6 +513,7 @@ void sc_publisher_free(struct sc_publisher *p)
 	if (!p)
 		return;
 	LIST_REMOVE(p, link);
+	p->writer->stats.publishers--;
 	p->gone = true;
 	release(p);
 }

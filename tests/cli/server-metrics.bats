@@ -47,6 +47,16 @@ check_metrics() {
 	check_metrics
 }
 
+@test "sc-serve counts only the publishers that are connected" {
+	serve server --publish t
+	hold pub
+	start pub sc-pub "$url/t"
+	wait_for metric 'sc_publish_publishers{stream="t"} 1'
+	close_input pub
+	await pub
+	wait_for metric 'sc_publish_publishers{stream="t"} 0'
+}
+
 @test "sc-broker with two endpoints" {
 	ready server sc-broker -l :0
 	for name in e 'a"b\c'; do
