@@ -30,7 +30,7 @@ struct sc_pipe {
 	struct sc_input *input; /* or NULL */
 	int64_t drain_ms;
 	int64_t idle_ms;        /* see sc_pipe_watch; -1 = never */
-	bool silent;            /* a planned reconnect: no events until it has succeeded */
+	bool silent;            /* a planned reconnect: no events unless an attempt fails */
 	int signo;              /* the first signal; 0 = none */
 	/* It may read these. */
 	struct sc_loop *loop;

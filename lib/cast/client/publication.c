@@ -345,6 +345,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	p->greeted = false;
 	sc_timer_stop(p->later_timer);
 	sc_err_clear(&err);
+	p->pipe.silent &= ended->was_open;
 	if (!p->pipe.closing && !p->pipe.silent && judge(p, ended, &err) < 0)
 		sc_pipe_give_up(&p->pipe, &err);
 	return sc_pipe_ended(&p->pipe, ended, SC_CLIENT_STANDARD, 0);

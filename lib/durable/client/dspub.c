@@ -240,6 +240,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_err err;
 
 	sc_dshttp_end(&p->http);
+	p->pipe.silent &= ended->was_open;
 	if (p->pipe.silent)
 		return SC_CLIENT_STANDARD;
 	if (!p->pipe.closing && ended->was_open && was_asking &&
