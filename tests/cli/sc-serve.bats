@@ -278,7 +278,8 @@ P
 @test "--compress serves those that offer it and those that do not" {
 	serve server --compress rows
 	for flag in --compress --no-compress; do
-		run -0 sc-sub "$url/rows" --offset earliest --until-end $flag
+		run -0 --separate-stderr sc-sub "$url/rows" --offset earliest --until-end $flag
+		[[ -z $stderr || $flag$stderr == --compress*"built without extensions" ]]
 		[[ $output == "$(sc-log read rows)" ]]
 	done
 }

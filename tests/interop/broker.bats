@@ -172,12 +172,13 @@ published() {
 }
 
 # Lock-step, so that nothing is done in one: epoll_wait, recvfrom, an ack and the delivery; epoll_wait, recvfrom of its ack.
-@test "a message in and out, with its acks, costs six system calls" {
+@test "a message in and out, with its acks, costs ten system calls" {
+	# Four of them pass the two reads to libwebsockets.
 	ready broker env ASAN_OPTIONS=detect_leaks=0 strace -f -c -o calls sc-broker --listen 127.0.0.1:0 --no-state
 	"$SC_BUILD/bench/msgbench" one --port "$port" --secs 1 --warmup 0 >result
 	kill "$(jq .pid broker.ready)"
 	await broker
 	read -r calls < <(awk '$NF == "total" { print $4 }' calls)
 	count=$(jq .count result)
-	[[ $count -ge 1 && $calls -le $((6 * count + count / 20 + 400)) ]]
+	[[ $count -ge 1 && $calls -le $((10 * count + count / 20 + 400)) ]]
 }

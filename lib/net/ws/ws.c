@@ -28,7 +28,7 @@
 
 enum {
 	/* The size of one read by lws, and of a buffer that it allocates for each connection. */
-	SHARED_READ_BYTES = 1024,
+	SHARED_READ_BYTES = 512,
 	PRIVATE_READ_BYTES = 16384,
 	/* Left to itself, lws sizes its tables by RLIMIT_NOFILE and scans them at every close. With
 	 * a fixed size it searches them linearly. Several small contexts avoid both costs. */
@@ -42,7 +42,6 @@ struct sc_ws_pool {
 	struct sc_ws_pool *prev, *next;
 	struct lws_context *context;
 	struct lws_vhost *vhost;
-	struct lws_protocols protocols[2];
 	size_t count;
 	struct sc_ws *current; /* the connection that lws is running for */
 	int outer, inner;      /* our end of the bridge, and that of lws */
@@ -94,6 +93,13 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
 	return 0;
 }
 
+/* These only select a buffer size. No peer sees their names. */
+static const struct lws_protocols protocols[] = {
+	{ .name = "private", .callback = on_event, .rx_buffer_size = PRIVATE_READ_BYTES },
+	{ .name = "shared", .callback = on_event, .rx_buffer_size = SHARED_READ_BYTES },
+	{ 0 },
+};
+
 #ifdef LWS_WITHOUT_EXTENSIONS
 #pragma message "libwebsockets was built without extensions: WebSocket compression is disabled"
 static const struct lws_extension *const extensions = NULL;
@@ -128,6 +134,7 @@ static struct sc_ws_pool *context_new(unsigned connections)
 	struct lws_context_creation_info info = {
 		.port = CONTEXT_PORT_NO_LISTEN_SERVER,
 		.options = LWS_SERVER_OPTION_EXPLICIT_VHOSTS,
+		.protocols = protocols,
 		.extensions = extensions,
 		.uid = -1,
 		.gid = -1,
@@ -142,8 +149,6 @@ static struct sc_ws_pool *context_new(unsigned connections)
 	if (!p)
 		return NULL;
 	p->outer = p->inner = p->parked = -1;
-	p->protocols[0] = (struct lws_protocols){ .name = "", .callback = on_event };
-	info.protocols = p->protocols;
 	pthread_mutex_lock(&context_lock);
 	lws_set_log_level(0, NULL);
 	sigaction(SIGPIPE, NULL, &sigpipe); /* lws sets it to SIG_IGN */
@@ -225,7 +230,6 @@ static bool enter(struct sc_ws *w)
 		return false;
 	if (w->socket)
 		w->bridge = p->outer;
-	p->protocols[0].rx_buffer_size = w->socket ? SHARED_READ_BYTES : PRIVATE_READ_BYTES;
 	p->current = w;
 	return true;
 }
@@ -264,7 +268,7 @@ static bool purge(const struct sc_ws_pool *p)
 
 static void parse(struct sc_ws *w, struct sc_span input)
 {
-	ssize_t read_bytes = (ssize_t)w->pool->protocols[0].rx_buffer_size;
+	ssize_t read_bytes = w->socket ? SHARED_READ_BYTES : PRIVATE_READ_BYTES;
 
 	while (input.len && !w->ended) {
 		ssize_t sent = send(w->bridge, input.data, input.len, MSG_NOSIGNAL);
@@ -297,13 +301,22 @@ static struct sc_span take_output(const struct sc_ws *w, char buffer[HANDSHAKE_B
 
 static void queue_pong(struct sc_ws *w)
 {
-	char frame[HANDSHAKE_BYTES];
+	char buffer[HANDSHAKE_BYTES], copy[HANDSHAKE_BYTES];
+	struct sc_bytes masked = sc_bytes_fixed(copy, sizeof(copy));
+	struct sc_span frame;
 
 	if (w->ended)
 		return;
 	if (!service(w, POLLOUT) || lws_partial_buffered(w->wsi))
 		sc_ws_queue_fault(w, 1011, NULL);
-	sc_ws_queue(w, SC_FRAME_PING, take_output(w, frame));
+	frame = take_output(w, buffer);
+	if (w->client && frame.len >= 2 &&
+	    !(frame.data[1] & SC_FRAME_MASKED)) { /* see sc_ws_confirm */
+		(void)sc_frame_put(&masked, SC_FRAME_PONG, true, false, true,
+				   sc_span_skip(frame, 2));
+		frame = sc_bytes_span(&masked);
+	}
+	sc_ws_queue(w, SC_FRAME_PING, frame);
 }
 
 void sc_ws_feed(struct sc_ws *w, struct sc_span input)
@@ -378,29 +391,58 @@ bool sc_ws_key_valid(struct sc_span key)
 	return n == 22 && sc_span_is(sc_span_skip(key, n), "=="); /* 16 bytes in base64 */
 }
 
+/* Starts lws in the server role. Returns the Sec-WebSocket-Accept line within TEXT, or NULL. */
+static const char *adopt(struct sc_ws *w, struct sc_span key, char text[HANDSHAKE_BYTES])
+{
+	int ends[2] = { -1, w->socket ? *w->socket : -1 };
+
+	if (!w->socket && socketpair(AF_UNIX, SOCKET_TYPE, 0, ends) < 0)
+		return NULL;
+	w->bridge = ends[0];
+	if (!enter(w))
+		return NULL;
+	/* The caller has handled the real request. lws would decode and judge it differently. */
+	snprintf(text, HANDSHAKE_BYTES,
+		 "GET / HTTP/1.1\r\nHost: sc\r\n" UPGRADE_HEADERS
+		 "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %.*s\r\n"
+		 "Sec-WebSocket-Protocol: %s\r\n%s\r\n",
+		 (int)key.len, key.data, w->socket ? "shared" : "private",
+		 w->options.compress ? EXTENSION_HEADER : "");
+	w->wsi = lws_adopt_socket_vhost_readbuf(w->pool->vhost, ends[1], text, strlen(text));
+	(void)take_output(w, text);
+	leave(w);
+	return w->wsi && w->established ? strstr(text, "Sec-WebSocket-Accept:") : NULL;
+}
+
+/* Ends the lws connection, which closes its descriptor. */
+static void release(struct sc_ws *w)
+{
+	struct sc_ws_pool *p = w->pool;
+
+	if (w->wsi) {
+		p->current = w;
+		if (service(w, POLLHUP | POLLERR)) /* 4.3 may leave the rest to a timer */
+			lws_set_timeout(w->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC);
+		p->current = NULL;
+		if (w->socket)
+			*w->socket = -1;
+	}
+	w->established = false;
+	if (!w->socket)
+		sc_close(&w->bridge);
+	else if (p->parked >= 0) /* it may be the last reference to the socket */
+		(void)dup3(p->inner, p->parked, O_CLOEXEC);
+}
+
 int sc_ws_accept(struct sc_ws_pool *pool, int *socket, struct sc_span key,
 		 struct sc_ws_options options, struct sc_bytes *out, struct sc_ws **ret_ws,
 		 struct sc_err *err)
 {
 	struct sc_ws *w = connection_new(options, false, socket);
 	char text[HANDSHAKE_BYTES];
-	const char *accept;
-	int ends[2] = { -1, socket ? *socket : -1 };
+	const char *accept = w && join(w, pool) ? adopt(w, key, text) : NULL;
 
-	if (!w || !join(w, pool) || (!socket && socketpair(AF_UNIX, SOCKET_TYPE, 0, ends) < 0))
-		return handshake_failed(w, err);
-	w->bridge = ends[0];
-	if (!enter(w))
-		return handshake_failed(w, err);
-	/* The caller has handled the real request. lws would decode and judge it differently. */
-	snprintf(text, sizeof(text),
-		 "GET / HTTP/1.1\r\nHost: sc\r\n" UPGRADE_HEADERS
-		 "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %.*s\r\n%s\r\n",
-		 (int)key.len, key.data, w->options.compress ? EXTENSION_HEADER : "");
-	w->wsi = lws_adopt_socket_vhost_readbuf(w->pool->vhost, ends[1], text, strlen(text));
-	accept = strstr(take_output(w, text).data, "Sec-WebSocket-Accept:");
-	leave(w);
-	if (!w->wsi || !w->established || !accept ||
+	if (!accept ||
 	    sc_bytes_putf(out, "HTTP/1.1 101 Switching Protocols\r\n" UPGRADE_HEADERS "%.*s\r\n",
 			  (int)strcspn(accept, "\r"), accept) < 0)
 		return handshake_failed(w, err);
@@ -486,7 +528,12 @@ int sc_ws_confirm(struct sc_ws *w, struct sc_span accept, struct sc_span extensi
 	if (!w->established)
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at",
 				  "the server's Sec-WebSocket-Accept does not fit our key");
-	return 0;
+	/* The client role parses with a function call for each byte. Up to 4.3 the server role, which
+	 * parses in blocks, is known to accept a server's unmasked frames, so it takes over. */
+	if (LWS_LIBRARY_VERSION_NUMBER >= 4004000)
+		return 0;
+	release(w);
+	return adopt(w, SC_SPAN("unused"), text) ? 0 : setup_failed(err);
 }
 
 void sc_ws_free(struct sc_ws *w)
@@ -496,18 +543,8 @@ void sc_ws_free(struct sc_ws *w)
 	if (!w)
 		return;
 	sc_ws_stop(w);
-	if (p && w->wsi) {
-		p->current = w;
-		if (service(w, POLLHUP | POLLERR)) /* 4.3 may leave the rest to a timer */
-			lws_set_timeout(w->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC);
-		p->current = NULL;
-		if (w->socket)
-			*w->socket = -1;
-	}
-	if (!w->socket)
-		sc_close(&w->bridge);
-	else if (p && p->parked >= 0) /* it may be the last reference to the socket */
-		(void)dup3(p->inner, p->parked, O_CLOEXEC);
+	if (p)
+		release(w);
 	if (p && --p->count == 0 && (w->client || p->prev))
 		sc_ws_pool_free(p);
 	free(w);

@@ -306,26 +306,38 @@ TEST(a_socket_keeps_its_input_and_its_watch_until_the_connection_is_freed)
 	sc_ws_pool_free(pool);
 }
 
+/* libwebsockets 4.3 opens one without close-on-exec, to follow the routing table. */
+static bool is_netlink(int fd)
+{
+	int domain;
+	socklen_t len = sizeof(domain);
+
+	return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &len) == 0 && domain == AF_NETLINK;
+}
+
 static int descriptors(bool only_inherited)
 {
 	int count = 0;
 
 	for (int fd = 0; fd < 2048; fd++)
-		count += only_inherited ? fcntl(fd, F_GETFD) == 0 : fcntl(fd, F_GETFD) >= 0;
+		count += only_inherited ? fcntl(fd, F_GETFD) == 0 && !is_netlink(fd)
+					: fcntl(fd, F_GETFD) >= 0;
 	return count;
 }
 
-TEST(a_pool_takes_at_most_six_descriptors_for_256_connections_and_returns_them)
+TEST(connections_on_a_shared_bridge_cost_few_descriptors_and_little_memory)
 {
 	static struct endpoint many[600];
 	int before = descriptors(false);
 	struct sc_ws_pool *pool = new_pool();
+	size_t heap = mallinfo2().uordblks;
 
 	for (size_t i = 0; i < SC_COUNT(many); i++) {
 		endpoint_open(&many[i], pool, SERVER, plain);
 		sc_close(&many[i].sockets[1]);
 	}
 	CHECK(descriptors(false) <= before + 600 + 3 * 6);
+	CHECK(SC_SANITIZED || mallinfo2().uordblks - heap < SC_COUNT(many) * 3072);
 	for (size_t i = 0; i < SC_COUNT(many); i++) {
 		endpoint_feed(&many[i], HELLO, 100);
 		CHECK_SPAN(many[i].log, "t:Hello;");
