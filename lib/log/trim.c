@@ -17,9 +17,12 @@ static int forget_segments(struct sc_kv_txn *txn, struct sc_state *state, struct
 	for (;;) {
 		struct sc_sealed entry;
 		uint64_t lowest = 0;
-		int rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_ABOVE, &lowest, &entry,
-				       sizeof(entry), err);
+		int rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_ABOVE, &lowest, NULL, 0, err);
 
+		/* A wrong-sized entry is no error: a rebuild may need the space that this frees. */
+		if (rc == 1)
+			rc = sc_index_get(txn, SC_T_SEGMENTS, sc_u64_key(&lowest), &entry,
+					  sizeof(entry), err);
 		if (rc != 1 || entry.last >= state->floor)
 			return rc < 0 ? rc : 0;
 		rc = sc_kv_del(txn, SC_T_SEGMENTS, sc_u64_key(&entry.first), err);

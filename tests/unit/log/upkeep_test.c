@@ -5,7 +5,7 @@
 #include <poll.h>
 #include <sys/wait.h>
 
-#include "help.h"
+#include "archive/archive_help.h"
 
 #include "base/clock.h"
 #include "log/follow.h"
@@ -32,6 +32,30 @@ static size_t count_journals(void)
 		n += entry->d_name[0] == '0';
 	closedir(dir);
 	return n;
+}
+
+TEST(trim_passes_a_segment_entry_of_the_wrong_size)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	struct sc_log *log;
+	const char *oldest;
+
+	begin(4096);
+	grow_archived(1, 10, 10, 2048);
+	grow_archived(11, 20, 10, 2048);
+	oldest = file_of(in_log("sealed"), 0);
+	log = open_log(SC_LOG_APPEND);
+	CHECK_OK(sc_index_begin(log, &txn, &state, &err), &err);
+	CHECK_OK(sc_index_put(txn, SC_T_SEGMENTS, 1, "x", 1, &err), &err);
+	CHECK_OK(sc_index_end(log, &txn, &state, 0, &err), &err);
+
+	CHECK_OK(sc_log_trim(log, 11, &err), &err);
+	CHECK(access(oldest, F_OK) < 0);
+	CHECK_OK(sc_log_reindex(log_path, &err), &err);
+	check_holds(log, 11, 20);
+	sc_log_close(log);
+	log_done();
 }
 
 TEST(trim_is_exact_and_lasts)
