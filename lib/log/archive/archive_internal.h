@@ -151,6 +151,8 @@ bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_ar
 /* archive_items.c */
 /* Appends ITEM, whatever its offsets. */
 int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
+/* The same without SC_ARCHIVE_OBJECTS_MAX: deletions are how an archive gets back under it. */
+int sc_archive_collect(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
 /* Among the items, in their order; one that others cover is left out, and the other way round. */
 int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_item *item,
 		struct sc_err *err);

@@ -53,7 +53,7 @@ static int each_below(void *arg, const struct sc_store_item *object, struct sc_e
 		return 1; /* names are in the order of offsets */
 	if (item.last >= s->floor)
 		return 0;
-	return sc_archive_append(&s->go, &item, err);
+	return sc_archive_collect(&s->go, &item, err);
 }
 
 static int by_name(const void *a, const void *b)
@@ -73,7 +73,7 @@ static int add_foreseen(struct sweep *s, struct sc_err *err)
 
 	for (size_t i = 0; rc >= 0 && i < archive->count; i++)
 		if (archive->items[i].foreseen && archive->items[i].last < s->floor)
-			rc = sc_archive_append(&s->go, &archive->items[i], err);
+			rc = sc_archive_collect(&s->go, &archive->items[i], err);
 	if (s->go.count)
 		qsort(s->go.items, s->go.count, sizeof(*s->go.items), by_name);
 	return rc;
