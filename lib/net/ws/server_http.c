@@ -1,5 +1,6 @@
 /* net/ws/server_http.c: one request head a connection: a WebSocket, a stream, an answer or a
  * refusal. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -146,10 +147,18 @@ static bool admit(struct sc_conn *c, const struct sc_http_head *head, struct sc_
 }
 
 /* Two more descriptors make input faster (sc_ws_accept). They go to peers that send messages, while
- * few are in use: the kernel assigns the lowest free number. */
+ * few are in use: the kernel assigns the lowest free number. The socket may only have filled a gap,
+ * so a trial shows which numbers come next. */
 static bool may_spend_descriptors(const struct sc_conn *c)
 {
-	return !c->discard && c->http.fd < MIN(sysconf(_SC_OPEN_MAX) / 16, 1024);
+	long limit = MIN(sysconf(_SC_OPEN_MAX) / 16, 1024);
+	int next[2];
+
+	if (c->discard || c->http.fd >= limit || pipe2(next, O_CLOEXEC) < 0)
+		return false;
+	close(next[0]);
+	close(next[1]);
+	return next[1] < limit;
 }
 
 static void upgrade_answer(struct sc_conn *c, const struct sc_http_head *head,

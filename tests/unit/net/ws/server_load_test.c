@@ -7,6 +7,7 @@
 #include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "server_run.h"
@@ -398,6 +399,29 @@ TEST(without_descriptors_it_waits_and_does_not_spin)
 	check_serves();
 	while (n-- > 0)
 		close(fds[n]);
+	app_end();
+}
+
+/* Otherwise senders that replace early connections of a full server use up its spare descriptors. */
+TEST(a_sender_that_reuses_a_low_descriptor_gets_no_high_ones)
+{
+	int fds[1024], n = 0, before;
+	long plenty = MIN(sysconf(_SC_OPEN_MAX) / 16, 1024);
+
+	app_options();
+	app_start();
+	peer_init(&peer, peer_dial());
+	WAIT_FOR(app_stats().connections == 1);
+	do
+		CHECK((fds[n] = dup(peer.fd)) >= 0);
+	while (fds[n++] < plenty);
+	close(fds[0]); /* enough for half a bridge */
+	before = open_files();
+	CHECK(strstr(peer_upgrade(&peer, "/echo", ""), " 101 "));
+	CHECK_INT(open_files(), before);
+	while (--n > 0)
+		close(fds[n]);
+	peer_close(&peer);
 	app_end();
 }
 
