@@ -421,7 +421,8 @@ static void release(struct sc_ws *w)
 
 	if (w->wsi) {
 		p->current = w;
-		if (service(w, POLLHUP | POLLERR)) /* 4.3 may leave the rest to a timer */
+		/* A client that ran out of memory has no socket. 4.3 may leave the rest to a timer. */
+		if (lws_get_socket_fd(w->wsi) < 0 || service(w, POLLHUP | POLLERR))
 			lws_set_timeout(w->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC);
 		p->current = NULL;
 		if (w->socket)
