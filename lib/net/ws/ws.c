@@ -359,14 +359,31 @@ static struct sc_ws *connection_new(struct sc_ws_options options, bool client, i
 	return w;
 }
 
+/* Adds a context, unless that takes some of the last descriptors, which the logs need. */
+static bool grow(struct sc_ws_pool *last)
+{
+	long limit = sysconf(_SC_OPEN_MAX);
+	struct sc_ws_pool *p;
+
+	if (sc_ws_pool_new(&p, NULL) < 0)
+		return false;
+	if (p->parked >= limit - MIN(limit / 16, 64)) {
+		sc_ws_pool_free(p);
+		errno = EMFILE;
+		return false;
+	}
+	p->prev = last;
+	last->next = p;
+	return true;
+}
+
 /* Places W in the first context that has space, or in a new one. */
 static bool join(struct sc_ws *w, struct sc_ws_pool *p)
 {
 	w->inflate = &p->inflate;
 	for (; p->count == CONTEXT_CONNECTIONS; p = p->next) {
-		if (!p->next && sc_ws_pool_new(&p->next, NULL) < 0)
+		if (!p->next && !grow(p))
 			return false;
-		p->next->prev = p;
 	}
 	w->pool = p;
 	p->count++;

@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <zlib.h>
 
 #include "../../check.h"
@@ -371,6 +372,29 @@ TEST(connections_on_a_shared_bridge_cost_few_descriptors_and_little_memory)
 	CHECK(descriptors(false) <= before + 6);
 	sc_ws_pool_free(pool);
 	CHECK_INT(descriptors(false), before);
+}
+
+TEST(a_pool_does_not_grow_into_the_last_descriptors)
+{
+	static struct endpoint many[256];
+	struct sc_ws_pool *pool = new_pool();
+	struct sc_bytes out = { .max = 1000 };
+	struct rlimit limit;
+	struct sc_ws *ws;
+	int fd, rc;
+
+	for (size_t i = 0; i < SC_COUNT(many); i++)
+		endpoint_open(&many[i], pool, SERVER, plain);
+	fd = socket(AF_UNIX, SOCK_STREAM, 0);
+	getrlimit(RLIMIT_NOFILE, &limit);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ fd + 20, limit.rlim_max });
+	rc = sc_ws_accept(pool, &fd, KEY, plain, &out, &ws, NULL);
+	setrlimit(RLIMIT_NOFILE, &limit);
+	CHECK_INT(rc, SC_E_IO);
+	CHECK_INT(close(fd), 0);
+	for (size_t i = 0; i < SC_COUNT(many); i++)
+		endpoint_close(&many[i]);
+	sc_ws_pool_free(pool);
 }
 
 TEST(the_library_ignores_http_proxy_and_leaves_sigpipe_and_child_processes_alone)
