@@ -233,7 +233,8 @@ static size_t drop_sent(struct sc_http_conn *c, size_t n)
 	size_t own = n < c->out.len ? n : c->out.len;
 
 	sc_bytes_drop(&c->out, own);
-	if (c->out.len == 0 && c->out.cap > OUT_KEEP_BYTES)
+	/* The buffer is kept only for a next response: upgraded connections are many, and idle. */
+	if (c->out.len == 0 && (c->exchange.close || c->out.cap > OUT_KEEP_BYTES))
 		sc_bytes_done(&c->out);
 	return n - own;
 }
