@@ -170,6 +170,9 @@ done
 for module in $(grep -o '^[a-z/]*' lib/layers.txt); do
 	grep -qF "\`$module\`" lib/README.md || fail "lib/README.md does not describe the module $module"
 done
+for file in $(grep -oE '`[a-z_/]+\.[ch]`' lib/README.md | tr -d '`'); do
+	[[ -f lib/$file || -f $file ]] || fail "lib/README.md names $file, which does not exist"
+done
 # The family's page has every status of the one list.
 for status in $(sed -n 's/^[[:space:]]*X([A-Z]*, \([0-9]*\),.*/\1/p' lib/base/err.h | sort -un); do
 	grep -q "^\.It $status\$" man/sc.7 || fail "man/sc.7 does not list the exit status $status"
