@@ -1,6 +1,6 @@
 """Check the tree in the current directory against lib/layers.txt.
 
-    python3 tests/layers.py OBJECT_DIRECTORY [CYCLE_FILES_MAX]
+    python3 tests/layers.py OBJECT_DIRECTORY
 
 Dependencies are read from the includes and from the symbols of the objects, so a function that is declared in a lower
 module and defined in a higher one is found too.
@@ -13,8 +13,6 @@ from fnmatch import fnmatch
 from pathlib import Path
 
 FILES_MAX = 30
-# The number of files in link-level cycles. Lower it when a cycle is cut; never raise it.
-CYCLE_FILES_MAX = 89
 PROTOCOLS = {"cast", "durable", "msg"}
 LIB = Path("lib")
 
@@ -93,7 +91,7 @@ def find_cycles(uses):
     return sorted(component for component in components if len(component) > 1)
 
 
-def check_symbols(layers, objects, limit):
+def check_symbols(layers, objects):
     defined, needed = read_symbols(objects)
     for name, source in defined.items():
         if not name.startswith(("sc_", "__asan", "__odr")):
@@ -103,20 +101,15 @@ def check_symbols(layers, objects, limit):
         for used, name in uses[source].items():
             if not may_use(layers, source.parent, used.parent):
                 yield f"{source} may not use {name} of {used}"
-    cycles = find_cycles(uses)
-    for cycle in cycles:
-        print("layers: cycle:", *(source.relative_to(LIB) for source in cycle))
-    count = sum(map(len, cycles))
-    print(f"layers: {count} of {len(uses)} files are in link-level cycles")
-    if count > limit:
-        yield f"{count} files are in link-level cycles; the limit is {limit}"
+    for cycle in find_cycles(uses):
+        yield "link-level cycle: " + " ".join(str(source.relative_to(LIB)) for source in cycle)
 
 
-def main(objects, limit=CYCLE_FILES_MAX):
+def main(objects):
     layers = read_layers()
     problems = list(check_directories(layers))
     if not problems:
-        problems = [*check_sizes(layers), *check_includes(layers), *check_symbols(layers, Path(objects), int(limit))]
+        problems = [*check_sizes(layers), *check_includes(layers), *check_symbols(layers, Path(objects))]
     for problem in problems:
         print("layers:", problem, file=sys.stderr)
     return 1 if problems else 0

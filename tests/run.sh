@@ -14,7 +14,7 @@
 #     interop   tests/interop/*.bats            after tests/interop/setup.sh
 #     fault     tests/fault/*.bats, tests/fault/*_test.sh, $SC_BUILD/fault/*_test
 #     streams   tests/streams/*_test.sh         sc-streams over HTTP
-#     toolchain tests/toolchain.sh              current gcc, libcurl and libjq
+#     toolchain tests/toolchain.sh              current gcc, libcurl, libjq and libwebsockets
 # "all" (no argument) is all of them; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 #

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Build with current gcc, libcurl and libjq from conda-forge, with warnings as errors, and run the S3 and jq tests on
-# that build. Then repeat the signing tests with Debian 13's libcurl. tests/interop/setup.sh pins the versions.
+# Build with current gcc, libcurl, libjq and libwebsockets from conda-forge, with warnings as errors, and run the S3, jq
+# and WebSocket tests on that build. Then repeat the signing tests with Debian 13's libcurl.
+# tests/interop/setup.sh pins the versions.
 # The build goes to $SC_BUILD/toolchain. The last line is "N passed, N failed".
 set -u
 cd "$(dirname "$0")/.." || exit 70
@@ -13,7 +14,7 @@ prefix=$SC_INTEROP/toolchain
 passed=0 failed=0
 
 units=()
-for source in tests/unit/store/*_test.c tests/unit/json/jq/*_test.c; do
+for source in tests/unit/{store,json/jq,net/ws}/*_test.c tests/unit/net/http/post_test.c; do
 	source=${source#tests/}
 	units+=("$out/${source%.c}")
 done
@@ -68,11 +69,13 @@ run_bats() { bats --tap --print-output-on-failure "$@"; }
 
 if step build; then
 	step loads "$prefix/lib/libjq.so" "$out/bin/sc-capture" --version
+	step loads "$prefix/lib/libwebsockets.so" "$out/bin/sc-capture" --version
 	step loads_libcurl "$prefix"
 	for unit in "${units[@]}"; do
 		step "$unit"
 	done
 	step run_bats tests/cli/s3-*.bats tests/cli/*jq*.bats
+	step run_bats --filter-tags '!long' tests/cli/sc-{capture,serve,sub,pub,broker}.bats
 	step run_bats --filter 'SeaweedFS|signed|boto3 reads|credentials|TLS|lost|swept|web server' tests/interop/s3.bats
 
 	export LD_LIBRARY_PATH=$SC_INTEROP/libcurl-8.14.1/lib

@@ -15,7 +15,7 @@ define() {
 	gcc -c -o "lib/$1.o" "lib/$1.c"
 }
 
-layers() { python3 "$SC_ROOT/tests/layers.py" . "${1:-0}"; }
+layers() { python3 "$SC_ROOT/tests/layers.py" .; }
 
 @test "includes and calls that point down pass" {
 	echo '#include "base/a.h"' >lib/cast/wire/b.h
@@ -41,14 +41,13 @@ layers() { python3 "$SC_ROOT/tests/layers.py" . "${1:-0}"; }
 	[[ $output == *'lib/base/a.c may not use plain of lib/msg/c.c'* && $output == *'lib/msg/c.c exports plain'* ]]
 }
 
-@test "files in link-level cycles are counted against the limit" {
+@test "a link-level cycle fails, and its files are named" {
 	define msg/a sc_a sc_b
 	define msg/b sc_b sc_c
 	define msg/c sc_c sc_a
 	define msg/d sc_d sc_a
-	run -0 layers 3
-	run -1 layers 2
-	[[ $output == *'cycle: msg/a.c msg/b.c msg/c.c'$'\n'* ]]
+	run -1 layers
+	[[ $output == *'cycle: msg/a.c msg/b.c msg/c.c' ]]
 }
 
 @test "an oversized or unlisted directory fails" {
