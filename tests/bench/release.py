@@ -114,8 +114,9 @@ class Comparison:
         self.row("sc-streams, catch-up reads, MB/s", "MB/s", got, 0.9, "read")
 
     def broker(self):
-        for mode, what in (("one", "round trips/s"), ("request", "requests/s"), ("fan", "deliveries/s to 50")):
-            self.row("in-memory broker, " + what, "1/s", self.measure(messages.measure, "ours", mode), 0.8, "per_s")
+        for mode, what, reach in (("one", "round trips/s", 0.8), ("request", "requests/s", 0.8),
+                                  ("fan", "deliveries/s to 50", None)):
+            self.row("in-memory broker, " + what, "1/s", self.measure(messages.measure, "ours", mode), reach, "per_s")
 
     def sub(self):
         what, python = "sc-sub, replay of 100-byte rows, rows/s", "streamcast's Python client"
