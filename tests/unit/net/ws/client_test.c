@@ -80,7 +80,7 @@ static void script_nothing(struct peer *p)
 
 TEST(a_file_with_what_is_no_header_is_refused)
 {
-	static const char lines[][8] = { "X\0Y: aaa", "X Y: aaa", ": aaaaaa", "X: a\0bbb",
+	static const char lines[][9] = { "X\0Y: aaa", "X Y: aaa", ": aaaaaa", "X: a\0bbb",
 					 "X aaaaaa" };
 	static const char *const files[] = { token_path };
 
