@@ -19,6 +19,7 @@ struct sc_jq {
 	jq_state *careful;   /* with a guard on all that looks into numbers */
 	bool always_careful; /* the program itself holds inexact numbers */
 	struct sc_jq_run run;
+	struct sc_jq_counts counts;
 };
 
 struct words {
@@ -327,6 +328,7 @@ static int run_program(struct sc_jq *jq, struct sc_span text, struct sc_err *err
 	if (text.len > INT32_MAX / 4)
 		return sc_err_set(err, SC_E_DATA, RUNNING, "its input of %zu bytes is too long",
 				  text.len);
+	jq->counts.libjq++;
 	rc = sc_json_scan(text, &value, err);
 	if (rc < 0)
 		return rc;
@@ -387,4 +389,21 @@ int sc_jq_pass(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg
 		return rc;
 	*ret_answer = answer;
 	return 0;
+}
+
+const char *sc_jq_path(const struct sc_jq *jq)
+{
+	(void)jq;
+	return "uses libjq";
+}
+
+struct sc_jq_counts sc_jq_counts(const struct sc_jq *jq)
+{
+	return jq->counts;
+}
+
+bool sc_jq_may_match(const struct sc_jq *jq, const struct sc_jq_column *columns, size_t count)
+{
+	(void)jq, (void)columns, (void)count;
+	return true;
 }

@@ -37,6 +37,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "json/scan.h"
 
 #define SC_JQ_RESULTS_MAX (64u << 20) /* bytes of results of one input */
 
@@ -67,5 +68,30 @@ int sc_jq_filter(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct s
 enum sc_jq_answer { SC_JQ_DROP, SC_JQ_KEEP, SC_JQ_CHANGED };
 int sc_jq_pass(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg, enum sc_jq_answer *ret_answer,
 	       struct sc_err *err);
+
+/* For -v, after an option's name: "uses the fast path", or "uses libjq" and why. JQ owns the text. */
+const char *sc_jq_path(const struct sc_jq *jq);
+
+/* How many inputs each path has processed. */
+struct sc_jq_counts {
+	uint64_t fast, libjq;
+};
+struct sc_jq_counts sc_jq_counts(const struct sc_jq *jq);
+
+/* Statistics of one top-level member, in the form that a segment's index stores. */
+struct sc_jq_column {
+	struct sc_span name; /* unescaped */
+	/* Of the values other than null, which have one scalar type; both null if there is none. A
+	 * truncated string is {"prefix":STRING}. */
+	struct sc_json min, max;
+	bool nulls;    /* some row has null */
+	bool integers; /* the bounds are exact; other numbers were compared as doubles */
+};
+
+/*
+ * False only if sc_jq_filter would drop, without an error, every object within these statistics.
+ * A member that is not listed may have any value.
+ */
+bool sc_jq_may_match(const struct sc_jq *jq, const struct sc_jq_column *columns, size_t count);
 
 #endif
