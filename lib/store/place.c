@@ -1,24 +1,28 @@
 /* store/place.c: where a store is: its URL taken apart, and put together with a key. */
 #include "store/place.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/hex.h"
 #include "store/store.h"
 
 #define TRIED "cannot use archive"
-#define URL_MAX 4096
+#define URL_MAX SC_STORE_URL_SIZE
 
 static int refused(struct sc_err *err, const char *shown, const char *why)
 {
 	sc_err_set(err, SC_E_USAGE, TRIED, "%s", why);
 	if (shown)
 		sc_err_on(err, "URL", shown);
-	sc_err_next(err,
-		    "write file:///FOLDER, s3://BUCKET/PREFIX, or (to read) https://HOST/PATH");
+	sc_err_next(err, "use a directory, file:///PATH, s3://BUCKET/PREFIX or (read-only) "
+			 "https://HOST/PATH");
 	return SC_E_USAGE;
 }
 
@@ -260,4 +264,79 @@ void sc_place_done(struct sc_place *place)
 	free(place->query);
 	free(place->user);
 	memset(place, 0, sizeof(*place));
+}
+
+/* A colon in the first component (s3:bucket, host:dir), or a scheme without one (s3//bucket). */
+static bool resembles_url(const char *text)
+{
+	static const char *const schemes[] = { "file", "s3", "http", "https" };
+	size_t first = strcspn(text, "/"), word = strcspn(text, "/;");
+
+	if (memchr(text, ':', first) || strstr(text, "://"))
+		return true;
+	for (size_t i = 0; i < SC_COUNT(schemes); i++)
+		if (word == strlen(schemes[i]) && !strncasecmp(text, schemes[i], word))
+			return !strncmp(text + first, "//", 2);
+	return false;
+}
+
+/* Symbolic links are kept, as in a URL, unless ".." follows them. False sets errno. */
+static bool absolute_path(const char *text, char ret_path[PATH_MAX])
+{
+	char joined[PATH_MAX];
+
+	if (*text == '/')
+		memcpy(ret_path, "/", 2);
+	else if (!getcwd(ret_path, PATH_MAX))
+		return false;
+	while (*(text += strspn(text, "/"))) {
+		struct sc_span part = sc_span(text, strcspn(text, "/"));
+		int len = snprintf(joined, sizeof(joined), "%s/%.*s", ret_path[1] ? ret_path : "",
+				   (int)part.len, part.data);
+
+		text += part.len;
+		if (len >= PATH_MAX) {
+			errno = ENAMETOOLONG;
+			return false;
+		}
+		if (sc_span_is(part, "..")) {
+			if (!realpath(joined, ret_path))
+				return false;
+		} else if (!sc_span_is(part, ".")) {
+			memcpy(ret_path, joined, (size_t)len + 1);
+		}
+	}
+	return true;
+}
+
+int sc_store_locate(const char **location, char buffer[SC_STORE_URL_SIZE], struct sc_err *err)
+{
+	struct sc_bytes url = sc_bytes_fixed(buffer, SC_STORE_URL_SIZE);
+	const char *text = *location;
+	char path[PATH_MAX];
+
+	if (!text || sc_store_is_url(text))
+		return 0;
+	if (!*text)
+		return refused(err, NULL, "the location is empty");
+	if (resembles_url(text)) {
+		/* User information and queries may be secret. */
+		refused(err, strpbrk(text, "@?") ? NULL : text, "it looks like a mistyped URL");
+		return sc_err_next(err,
+				   "use s3://BUCKET/PREFIX, https://HOST/PATH or file:///PATH, "
+				   "or start a directory name with ./");
+	}
+	if (!strncmp(text, "~/", 2)) {
+		refused(err, NULL, "'~' was not expanded by a shell");
+		return sc_err_next(err, "specify the full path");
+	}
+	if (!absolute_path(text, path)) {
+		sc_err_sys(err, SC_E_NOLOG, errno, TRIED);
+		return sc_err_on(err, "directory", text);
+	}
+	if (sc_bytes_puts(&url, "file://") < 0 ||
+	    sc_place_encode(&url, sc_span_str(path), true) < 0 || sc_bytes_putc(&url, 0) < 0)
+		return refused(err, NULL, "the path is too long");
+	*location = buffer;
+	return 0;
 }

@@ -39,6 +39,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
+#define SC_STORE_URL_SIZE 4096
 #define SC_STORE_KEY_MAX 900
 #define SC_STORE_ETAG_SIZE 160
 #define SC_STORE_SHA256 32
@@ -71,6 +72,11 @@ struct sc_store_info {
 };
 
 bool sc_store_is_url(const char *text); /* SCHEME:..., so not the path of a log */
+/*
+ * For command lines: if *LOCATION is a path, writes its absolute file:// URL to BUFFER and points
+ * *LOCATION there. A URL or NULL is left as it is. Creates nothing. SC_E_USAGE for a mistyped URL.
+ */
+int sc_store_locate(const char **location, char buffer[SC_STORE_URL_SIZE], struct sc_err *err);
 /* Asks nothing of the network. SETTINGS may be NULL; its texts are copied. */
 int sc_store_open(const char *url, const struct sc_store_settings *settings, struct sc_store **ret_store,
 		  struct sc_err *err);
