@@ -22,6 +22,7 @@ import time
 
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
+from pipeline import pipeline_benches
 from release import release_benches
 from streams import bench_streams
 
@@ -158,6 +159,40 @@ def fan_once(b, side, conns, seconds=2.0):
     return got["frames_s"]
 
 
+def lagging_once(b, conns, seconds=3.0):
+    """Deliveries a second and the server's peak RSS in KiB, while an unthrottled appender outruns CONNS subscribers.
+
+    The appender writes to disk at full speed for the whole run, which can take a few GB."""
+    go, log = b.path("go"), b.path("feed")
+    if os.path.exists(go):
+        os.unlink(go)
+    subprocess.run([b.prog("sc-log"), "-q", "create", log], check=True)
+    feeder = b.spawn(["sh", "-c", "while [ ! -e '%s' ]; do sleep 0.02; done; exec '%s' --secs %g --format pair --size 100" % (
+        go, b.tool("pubbench"), seconds + 1)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    appender = b.spawn([b.prog("sc-log"), "append", "--quiet", "--pairs", log], stdin=feeder.stdout, stderr=subprocess.DEVNULL)
+    feeder.stdout.close()
+    server, port = b.serve("--max-clients", "0", log)
+    got = b.fan(port, "/feed", "--conns", str(conns), "--secs", str(seconds), "--warmup", "1", "--ready-file", go, "--greeting")
+    peak_kb = resident_kb(server.pid)
+    for child in (feeder, server, appender):
+        b.stop(child)
+    shutil.rmtree(log)
+    if got["closed"]:
+        sys.exit("bench: %d lagging subscribers were disconnected" % got["closed"])
+    return got["frames_s"], peak_kb
+
+
+def bench_lagging(b):
+    """Bare epoll has no log to lag in, so its subscribers keep up."""
+    ours, theirs = [], []
+    for _ in range(b.rounds):
+        theirs.append(fan_once(b, "limit", 1000))
+        ours.append(lagging_once(b, 1000))
+    rates, peaks_kb = zip(*ours, strict=True)
+    record("durable fan-out to 1000 that lag, deliveries/s", "1/s", rates, theirs, "bare epoll, in-memory", 0.6)
+    record("sc-serve, 1,000 that lag, peak RSS KiB", "KiB", peaks_kb, [96 << 10], "96 MiB", 1, "less")
+
+
 def peer_once(b, name, conns, seconds=2.0):
     port = free_port()
     if name == "redis":
@@ -186,13 +221,13 @@ def bench_fanout(b):
             missing("durable fan-out, deliveries/s", name, why)
         else:
             peers.append(name)
-    for conns in (1, 50, 1000):
+    for conns, target in ((1, 0.4), (50, 0.85), (1000, 0.95)):
         got = {side: [] for side in ("limit", "durable", "serve", *peers)}
         for _ in range(b.rounds):
             for side, figures in got.items():
                 figures.append((peer_once if side in peers else fan_once)(b, side, conns))
         what = "fan-out to %d, deliveries/s" % conns
-        record("durable " + what, "1/s", got["durable"], got["limit"], "bare epoll, in-memory", None)
+        record("durable " + what, "1/s", got["durable"], got["limit"], "bare epoll, in-memory", target)
         for name in peers:
             record("durable " + what, "1/s", got["durable"], got[name], name + ", in-memory", None)
         record("in-memory " + what, "1/s", got["serve"], got["limit"], "bare epoll, in-memory", 0.8)
@@ -495,10 +530,11 @@ def bench_pause(b):
     record("longest transaction of a seal, us", "us", held, [one[len(one) // 2] for one in quiet], "append of one row, p50", None, "less")
 
 
-BENCHES = {"fanout": bench_fanout, "append": bench_append, "bulk": bench_bulk, "replay": bench_replay,
+BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "append": bench_append, "bulk": bench_bulk, "replay": bench_replay,
            "latency": bench_latency, "memory": bench_memory, "scan": bench_scan, "segments": bench_segments,
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
            "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing),
+           **pipeline_benches(record, missing),
            **release_benches(record, missing, fan_once)}
 
 
