@@ -86,6 +86,7 @@ void sc_stream_close(struct sc_stream *s)
 		return;
 	sc_reader_close(s->reader);
 	sc_ring_free(s->ring);
+	sc_chunks_clear(&s->chunks);
 	sc_bytes_done(&s->scratch);
 	free(s->archive);
 	free(s->archive_shown);
@@ -137,7 +138,7 @@ static void check_all(struct sc_stream *s)
 }
 
 /* Is more than half of those that move far behind? They all read the same ring: what is
- * overwritten is lost to them, and each would have to read the log on its own. */
+ * overwritten is lost to them, and has to be read from the log again. */
 static bool crowded(struct sc_stream *s, bool start, bool look_for_stalled)
 {
 	const struct sc_ring_at *head = sc_ring_head(s->ring);
@@ -207,13 +208,13 @@ static int begin_frame(struct sc_stream *s, size_t size, char **ret_payload, str
 /* One line into the ring. */
 static int put_line(struct sc_stream *s, struct sc_span line, int64_t us, struct sc_err *err)
 {
-	size_t size = sc_stream_payload_size(s, line, us);
+	size_t size = sc_stream_payload_size(s->triples, line, us);
 	char *at;
 	int rc = begin_frame(s, size, &at, err);
 
 	if (rc < 0)
 		return rc;
-	sc_stream_payload(s, line, us, at);
+	sc_stream_payload(s->triples, line, us, at);
 	sc_ring_commit(s->ring, sc_line_offset(line));
 	s->stats.messages_in++;
 	s->stats.bytes_in += size;
@@ -380,6 +381,7 @@ void sc_stream_tick(struct sc_stream *s)
 {
 	stamp(s);
 	check_all(s);
+	sc_chunks_expire(&s->chunks);
 	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		/* A replay that did not move since the last tick need not hold a file and a
 		 * buffer. */

@@ -12,6 +12,7 @@
 
 #include <sys/queue.h>
 
+#include "cast/chunks.h"
 #include "cast/ring.h"
 #include "cast/stream.h"
 #include "cast/subscriber.h"
@@ -44,11 +45,15 @@ struct sc_subscriber {
 	LIST_ENTRY(sc_subscriber) all, idle;
 	bool is_idle, was_live, stalled, closing;
 	enum sc_place place;
+	bool times;               /* wants [offset,ts,msg], which the ring lacks: it always reads the log */
+	struct sc_lookup *lookup; /* only asks where a range begins; or NULL */
 
 	struct sc_ring_at at;     /* in the ring */
 	uint64_t want;            /* from the log: the next row is at or above it */
 	struct sc_reader *reader; /* open only while it reads the log */
 	size_t read_bytes;        /* through it */
+	uint64_t read_next;       /* where a chunk read through it would start */
+	struct sc_chunk_hint hint;
 	struct sc_span lines;     /* of the reader's or the feed's last run, not framed yet */
 	int64_t lines_us;         /* their append time */
 
@@ -89,7 +94,8 @@ struct sc_stream {
 	struct sc_span lines;     /* of its last run, not in the ring yet */
 	int64_t lines_us;
 	struct sc_ring *ring;
-	struct sc_bytes scratch; /* frames that are not in the ring: replays and filters */
+	struct sc_chunks chunks; /* frames for the subscribers behind the ring */
+	struct sc_bytes scratch; /* frames selected or rewritten for one subscriber */
 	LIST_HEAD(, sc_subscriber) all, idle;
 	size_t readers; /* that they have open */
 	uint64_t paced_pos,
@@ -100,18 +106,16 @@ struct sc_stream {
 };
 
 /* One line [offset,msg]\n as a payload: with its time between when the protocol has triples. */
-static inline size_t sc_stream_payload_size(const struct sc_stream *stream, struct sc_span line,
-					    int64_t us)
+static inline size_t sc_stream_payload_size(bool triples, struct sc_span line, int64_t us)
 {
 	char digits[24];
 
-	return stream->triples ? line.len + sc_i64_digits(digits, us) + 1 : line.len;
+	return triples ? line.len + sc_i64_digits(digits, us) + 1 : line.len;
 }
 
-static inline void sc_stream_payload(const struct sc_stream *stream, struct sc_span line,
-				     int64_t us, char *ret_payload)
+static inline void sc_stream_payload(bool triples, struct sc_span line, int64_t us, char *ret_payload)
 {
-	const char *comma = stream->triples ? memchr(line.data, ',', line.len) : NULL;
+	const char *comma = triples ? memchr(line.data, ',', line.len) : NULL;
 	size_t head;
 
 	if (!comma) {
@@ -126,6 +130,11 @@ static inline void sc_stream_payload(const struct sc_stream *stream, struct sc_s
 	memcpy(ret_payload, line.data + head, line.len - head);
 }
 
+static inline bool sc_subscriber_triples(const struct sc_subscriber *sub)
+{
+	return sub->stream->triples || sub->times;
+}
+
 static inline void sc_subscriber_idle(struct sc_subscriber *sub, bool idle)
 {
 	if (idle && !sub->is_idle)
@@ -136,6 +145,7 @@ static inline void sc_subscriber_idle(struct sc_subscriber *sub, bool idle)
 }
 
 /* subscriber_state.c */
+extern const struct sc_store_settings sc_stream_archive_settings;
 /* Too far behind, or passed by a ring with nothing below it: then it closes as too slow. */
 bool sc_subscriber_check(struct sc_subscriber *sub);
 void sc_subscriber_end(struct sc_subscriber *sub, struct sc_close close); /* the first one counts */
@@ -165,9 +175,17 @@ struct sc_batch {
 	size_t rows, bytes; /* scanned */
 	uint64_t count;     /* frames in out */
 	uint64_t next;      /* the offset after the last row scanned */
+	bool unfiltered;    /* ignore the subscriber's filter */
 };
+/* Counts ROW, and moves `want` past it if no row has matched yet. False: the scan limit is reached. */
+bool sc_subscriber_scanned(struct sc_subscriber *sub, struct sc_batch *batch, struct sc_span row,
+			   bool matched);
 /* Consumes `lines` and frames those that match. 1: more lines fit; 0: the batch is complete. */
 int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch, struct sc_err *err);
+
+/* replay.c */
+/* 1: frames from `want` on are pending, unless the filter matched none yet; 0: the end of the log. */
+int sc_subscriber_from_log(struct sc_subscriber *sub, size_t max, struct sc_err *err);
 
 /* archive.c */
 enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,

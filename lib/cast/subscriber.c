@@ -78,6 +78,14 @@ static enum where locate(struct sc_subscriber *sub)
 
 	if (sub->place == SC_PLACE_ARCHIVE)
 		return sc_subscriber_check(sub) ? CLOSED : IN_ARCHIVE;
+	if (sub->times) {
+		if (sub->want <= sc_ring_head(stream->ring)->last)
+			return sc_subscriber_check(sub) ? CLOSED : IN_LOG;
+		sub->was_live = true;
+		if (stream->readers > READERS_MAX)
+			sc_subscriber_let_go(sub);
+		return NOT_YET;
+	}
 	if (sub->place == SC_PLACE_RING) {
 		if (sc_ring_holds(stream->ring, &sub->at))
 			return IN_RING;
@@ -100,69 +108,21 @@ static enum where locate(struct sc_subscriber *sub)
 	return IN_RING;
 }
 
-static int open_reader(struct sc_subscriber *sub, struct sc_err *err)
-{
-	int rc = sc_reader_open(sub->stream->log, sub->want, &sub->reader, err);
-
-	if (rc == 0) {
-		sub->stream->readers++;
-		sub->read_bytes = 0;
-	}
-	return rc;
-}
-
-/* Have lines of the log from `want` on at hand. 1, 0 (all that was committed has been read), or a
- * negative code. */
-static int fetch(struct sc_subscriber *sub, struct sc_err *err)
-{
-	struct sc_run run;
-	int rc;
-
-	if (sub->lines.len)
-		return 1;
-	do {
-		rc = sub->reader ? 0 : open_reader(sub, err);
-		if (rc == 0)
-			rc = sc_reader_next(sub->reader, SC_SUBSCRIBER_RUN, &run, err);
-	} while (rc < 0 && sc_stream_spare(sub->stream, sub, err));
-	if (rc > 0) {
-		sub->lines = run.lines;
-		sub->lines_us = run.appended_us;
-	}
-	return rc;
-}
-
-/*
- * Frame lines of the log, of many commits if they are small, until MAX. The reader moves on at
- * once; `want` does when the frames were sent, and if they were not, the reader is opened again
- * there (sc_subscriber_next).
- */
 static enum sc_next next_from_log(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
 				  struct sc_err *err)
 {
-	struct sc_stream *stream = sub->stream;
-	struct sc_batch batch = { .out = &stream->scratch, .max = max };
-	int rc = 0, more = 1;
+	int rc = sc_subscriber_from_log(sub, max, err);
+	const struct sc_ring *ring = sub->stream->ring;
+	uint64_t end = (sub->times ? sc_ring_head(ring) : sc_ring_tail(ring))->last + 1;
 
-	sc_bytes_clear(&stream->scratch);
-	while (more > 0 && (rc = fetch(sub, err)) > 0)
-		more = sc_subscriber_frame_lines(sub, &batch, err);
-	if (more < 0)
-		return fail(sub, more, err);
-	if (rc < 0 && !batch.count)
-		return fail(sub, rc, err);
 	if (rc < 0)
-		sc_err_clear(err); /* what was framed before the failure is good; it comes again */
-	if (!batch.count) {
-		/* Nothing is left below the ring: rows were trimmed away, or offsets skipped. */
-		if (rc == 0)
-			sub->want = sc_ring_tail(stream->ring)->last + 1;
+		return fail(sub, rc, err);
+	/* Nothing is left below the ring: rows were trimmed away, or offsets skipped. */
+	if (rc == 0 && sub->want < end)
+		sub->want = end;
+	if (sub->pending == SC_PENDING_NONE)
 		return SC_NEXT_AGAIN;
-	}
-	sub->pending = SC_PENDING_LOG;
-	sub->pending_want = batch.next;
-	sub->pending_count = batch.count;
-	sub->pending_frames = *ret_frames = sc_span(stream->scratch.data, stream->scratch.len);
+	*ret_frames = sub->pending_frames;
 	return SC_NEXT_DATA;
 }
 
@@ -229,8 +189,6 @@ static enum sc_next filter_ring(struct sc_subscriber *sub, size_t max, struct sc
 enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
 				struct sc_err *err)
 {
-	if (sub->pending == SC_PENDING_LOG)
-		sc_subscriber_let_go(sub); /* it is ahead of what was sent */
 	sub->pending = SC_PENDING_NONE;
 	sc_subscriber_idle(sub, false);
 	if (sub->greeting.len) {
@@ -355,7 +313,7 @@ static struct sc_ring_at after_pending(const struct sc_subscriber *sub)
 void sc_subscriber_sent_part(struct sc_subscriber *sub, size_t bytes)
 {
 	if (bytes < sub->pending_frames.len) {
-		/* The reader is ahead, and a slow peer should hold no file or buffer. */
+		/* A slow peer should hold no file or buffer. */
 		if (sub->pending == SC_PENDING_LOG)
 			sc_subscriber_let_go(sub);
 		/* A greeting is one frame: it went whole or not at all. */
@@ -375,11 +333,13 @@ void sc_subscriber_free(struct sc_subscriber *sub)
 		return;
 	sc_subscriber_idle(sub, false);
 	LIST_REMOVE(sub, all);
-	sub->stream->stats.subscribers--;
+	if (--sub->stream->stats.subscribers == 0)
+		sc_chunks_clear(&sub->stream->chunks);
 	sc_subscriber_let_go(sub);
 	sc_subscriber_leave_archive(sub);
 	sc_bytes_done(&sub->kept);
 	sc_where_free(sub->where);
 	sc_bytes_done(&sub->greeting);
+	free(sub->lookup);
 	free(sub);
 }

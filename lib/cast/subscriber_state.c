@@ -13,10 +13,10 @@
 #define AGE_MS 2000
 
 /* A place that does not answer is given up before the clients give up on us. */
-static const struct sc_store_settings patience = { .tries = 4,
-						   .retry_for_ms = 20000,
-						   .connect_ms = 5000,
-						   .stall_ms = 10000 };
+const struct sc_store_settings sc_stream_archive_settings = { .tries = 4,
+							      .retry_for_ms = 20000,
+							      .connect_ms = 5000,
+							      .stall_ms = 10000 };
 
 void sc_subscriber_let_go(struct sc_subscriber *sub)
 {
@@ -71,8 +71,9 @@ int sc_subscriber_enter_archive(struct sc_subscriber *sub, uint64_t from, bool f
 		return sc_err_set(err, SC_E_CONFIG, "cannot read the archive",
 				  "the log has none any more");
 	if (rc == 0)
-		rc = sc_feed_open(stream->settings.feeds, stream->archive, &patience, from,
-				  fresh ? 0 : AGE_MS, sub, &sub->feed, err);
+		rc = sc_feed_open(stream->settings.feeds, stream->archive,
+				  &sc_stream_archive_settings, from, fresh ? 0 : AGE_MS, sub,
+				  &sub->feed, err);
 	if (rc < 0)
 		return rc;
 	sub->place = SC_PLACE_ARCHIVE;
@@ -172,15 +173,26 @@ int sc_subscriber_match(const struct sc_subscriber *sub, struct sc_span payload,
 
 static int put_frame(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_span line)
 {
-	size_t size = sc_stream_payload_size(sub->stream, line, sub->lines_us);
+	size_t size = sc_stream_payload_size(sc_subscriber_triples(sub), line, sub->lines_us);
 
 	if (sc_bytes_reserve(out, SC_FRAME_HEADER_MAX + size) < 0)
 		return SC_E_NOMEM;
 	out->len += sc_frame_put_header((unsigned char *)out->data + out->len,
 					SC_FRAME_FIN | SC_FRAME_TEXT, size);
-	sc_stream_payload(sub->stream, line, sub->lines_us, out->data + out->len);
+	sc_stream_payload(sc_subscriber_triples(sub), line, sub->lines_us, out->data + out->len);
 	out->len += size;
 	return 0;
+}
+
+bool sc_subscriber_scanned(struct sc_subscriber *sub, struct sc_batch *batch, struct sc_span row,
+			   bool matched)
+{
+	batch->count += matched;
+	batch->next = sc_line_offset(row) + 1;
+	if (!batch->count)
+		sub->want = batch->next;
+	batch->bytes += row.len;
+	return ++batch->rows < SC_SCAN_ROWS_MAX && batch->bytes < SC_SCAN_BYTES_MAX;
 }
 
 int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch, struct sc_err *err)
@@ -188,7 +200,8 @@ int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch,
 	while (sub->lines.len) {
 		size_t left = sub->lines.len;
 		struct sc_span line = sc_span_split(&sub->lines, '\n');
-		int match = sub->where ? sc_subscriber_match(sub, line, false) : 1;
+		int match = sub->where && !batch->unfiltered ? sc_subscriber_match(sub, line, false)
+							     : 1;
 
 		if (match > 0 && batch->count &&
 		    batch->out->len + line.len + SC_FRAME_HEADER_MAX + TIME_DIGITS_MAX >
@@ -198,12 +211,7 @@ int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch,
 		}
 		if (match < 0 || (match && put_frame(sub, batch->out, line) < 0))
 			return sc_err_nomem(err, "cannot replay");
-		batch->count += match > 0;
-		batch->next = sc_line_offset(line) + 1;
-		if (!batch->count)
-			sub->want = batch->next;
-		batch->bytes += line.len;
-		if (++batch->rows >= SC_SCAN_ROWS_MAX || batch->bytes >= SC_SCAN_BYTES_MAX)
+		if (!sc_subscriber_scanned(sub, batch, line, match))
 			return 0;
 	}
 	return 1;

@@ -2,6 +2,7 @@
  * A stream of a log and its subscribers, against the model: random appends, pumps, attaches at any
  * offset, steps with any maximum, spans that were not sent, trims, leaves.
  */
+#include <fcntl.h>
 #include <sys/resource.h>
 
 #include "stream_model.h"
@@ -73,38 +74,52 @@ static int next_fd(void)
 	return fd;
 }
 
+/* A reader that enters the next journal leaves a gap among the descriptors, so count them. */
+static int open_fds(void)
+{
+	int count = 0;
+
+	for (int fd = 0; fd < 256; fd++)
+		count += fcntl(fd, F_GETFD) >= 0;
+	return count;
+}
+
 /* As many replays as descriptors were left, in journals that all end soon: each has to open the
  * next, and the pump as well. */
 TEST(replays_share_the_descriptors_that_are_left)
 {
 	struct rlimit was, low;
 	struct sc_err err;
-	int wait, before, held;
+	int wait, before, held, gap;
 
 	seed = 3234567891234567u;
 	open_model(SC_RING_MIN, 1, 0, true);
 	for (int i = 0; i < 200; i++)
 		append(30);
 	CHECK(sc_stream_pump(m.stream, 200000, &wait, &err) >= 0);
-	before = next_fd();
+	before = open_fds();
 	for (int i = 0; i < SUBS; i++) {
-		struct sc_target target = { .has_offset = true, .offset = 1 };
+		uint64_t start = (uint64_t)(SUBS -
+					    i); /* below all cached chunks: it needs a reader */
+		struct sc_target target = { .has_offset = true, .offset = start };
 		struct sc_refusal refusal;
 		struct consumer *c = &m.subs[i];
 
-		*c = (struct consumer){ .start = 1, .next = 1 };
+		*c = (struct consumer){ .start = start, .next = start };
 		CHECK_OK(sc_stream_attach(m.stream, &target, c, &c->sub, &refusal, &err), &err);
-		while (c->next < 3)
+		while (c->next == start)
 			step(c);
 	}
+	CHECK(open_fds() > before + 4);
+	gap = dup(STDERR_FILENO);
 	held = next_fd();
-	CHECK(held > before + 4);
 	CHECK(getrlimit(RLIMIT_NOFILE, &was) == 0);
 	low = was;
 	low.rlim_cur = (rlim_t)held;
 	CHECK(setrlimit(RLIMIT_NOFILE, &low) == 0);
 	drain();
 	CHECK(setrlimit(RLIMIT_NOFILE, &was) == 0);
+	close(gap);
 	CHECK_INT(m.drops, 0);
 	close_model();
 }
@@ -124,21 +139,24 @@ TEST(a_replay_that_stalls_holds_no_file)
 	for (int i = 0; i < 100; i++)
 		append(30);
 	CHECK(sc_stream_pump(m.stream, 1 << 20, &wait, &err) >= 0);
-	before = next_fd();
+	before = open_fds();
 	CHECK_OK(sc_stream_attach(m.stream, &target, c, &c->sub, &refusal, &err), &err);
 	CHECK_INT(sc_subscriber_next(c->sub, 1, &frames, &err), SC_NEXT_DATA);
 	sc_subscriber_sent(c->sub);
 	CHECK_INT(sc_subscriber_next(c->sub, 4000, &frames, &err), SC_NEXT_DATA);
-	CHECK(next_fd() > before);
+	CHECK(open_fds() > before);
 	sc_subscriber_sent_part(c->sub, 0);
-	CHECK_INT(next_fd(), before);
+	CHECK_INT(open_fds(), before);
+	/* The chunk expires, so the next step needs a file again. */
+	sc_stream_tick(m.stream);
+	sc_stream_tick(m.stream);
 	/* One that is given message by message is found by the clock. */
 	CHECK_INT(sc_subscriber_message(c->sub, &message, &err), SC_NEXT_DATA);
 	CHECK_INT(message.offset, 1);
-	CHECK(next_fd() > before);
+	CHECK(open_fds() > before);
 	sc_stream_tick(m.stream);
 	sc_stream_tick(m.stream);
-	CHECK_INT(next_fd(), before);
+	CHECK_INT(open_fds(), before);
 	CHECK_INT(sc_subscriber_message(c->sub, &message, &err), SC_NEXT_DATA);
 	CHECK_INT(message.offset, 1);
 	sc_subscriber_sent(c->sub);
