@@ -144,6 +144,9 @@ static void warn_if_ambiguous(struct sc_publines *l, const struct sc_input_line 
 	if (line->unterminated && sc_tail_may_be_truncated(line->text))
 		l->events.say(SC_LOSS, NULL, "line %llu: " SC_TAIL_WARNING,
 			      (unsigned long long)line->number);
+	if (sc_pubrow_warning(l->rows))
+		l->events.say(SC_WARNING, NULL, "line %llu: %s", (unsigned long long)line->number,
+			      sc_pubrow_warning(l->rows));
 	if (l->warned_ambiguous || !sc_pubrow_ambiguous(l->rows))
 		return;
 	l->warned_ambiguous = true;

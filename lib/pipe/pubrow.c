@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "json/form.h"
 #include "json/line.h"
 #include "json/schema.h"
 #include "pipe/rows.h"
@@ -25,6 +26,8 @@ struct sc_pubrow {
 	} gaps[GAPS_MAX];
 	size_t gap_count;
 	bool ambiguous;
+	struct sc_form form;
+	struct sc_err warning;
 };
 
 int sc_pubrow_new(const struct sc_pubrow_options *options, struct sc_pubrow **ret_pubrow,
@@ -112,6 +115,11 @@ static int check(struct sc_pubrow *p, struct sc_span *row, struct sc_err *err)
 	int rc = sc_json_scan(*row, &value, err);
 
 	if (rc == SC_E_DATA && p->o.wrap && !p->schema) {
+		rc = sc_form_wrap(&p->form, *row, err);
+		if (rc < 0)
+			return rc;
+		if (rc == 1)
+			p->warning = *err;
 		sc_bytes_clear(&p->row);
 		if (sc_wrap_message(*row, false, &p->row) < 0)
 			return sc_err_nomem(err, tried);
@@ -176,10 +184,14 @@ static int not_above(const struct sc_pubrow *p, uint64_t offset, struct sc_err *
 int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_number,
 		   struct sc_span *ret_row, uint64_t *ret_number, struct sc_err *err)
 {
-	struct sc_span text = sc_json_trim(line);
+	struct sc_span text;
 	struct sc_line pair = { 0 };
 	int rc;
 
+	p->warning.code = 0;
+	if (sc_form_next(&p->form, &line, err) < 0)
+		return on_line(err, line_number);
+	text = sc_json_trim(line);
 	if (text.len == 0)
 		return 0;
 	rc = unpair(p, text, &pair, err);
@@ -192,6 +204,8 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 	}
 	if (rc >= 0)
 		rc = check(p, &text, err);
+	if (rc == SC_E_DATA)
+		sc_form_explain(&p->form, line, err);
 	if (rc < 0) {
 		on_line(err, line_number);
 		return rc;
@@ -199,6 +213,11 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 	advance(p, *ret_number);
 	*ret_row = text;
 	return 1;
+}
+
+const char *sc_pubrow_warning(const struct sc_pubrow *p)
+{
+	return p->warning.code ? p->warning.reason : NULL;
 }
 
 bool sc_pubrow_ambiguous(const struct sc_pubrow *p)
