@@ -66,6 +66,10 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 /* First offset whose append time is at or after WHEN; next_offset if there is none. */
 int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset,
 		struct sc_err *err);
+/* The offset of the row that was appended after ROW others: first_offset if that row has expired,
+ * next_offset if it is not archived yet. */
+int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *ret_offset,
+		struct sc_err *err);
 /* As sc_range_resolve. */
 int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, uint64_t *ret_from, uint64_t *ret_end,
 		     struct sc_err *err);

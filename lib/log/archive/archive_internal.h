@@ -212,8 +212,6 @@ void sc_archive_cache_drop(struct sc_archive *archive);
 /* Where to start reading the rows from WHEN on: sc_archive_offset_at, or the start of a hole just
  * before that row, which may have had rows of that time. */
 int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset, struct sc_err *err);
-/* The row that was appended after N others, or the archive's first. 1; 0: it is past the end. */
-int sc_archive_offset_of_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset, struct sc_err *err);
 /* How many rows were appended up to the archive's end. */
 int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct sc_err *err);
 

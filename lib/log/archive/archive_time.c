@@ -313,13 +313,22 @@ int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct
 	return shipped_row(archive, UINT64_MAX, &offset, ret_rows, err);
 }
 
-int sc_archive_offset_of_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
-			     struct sc_err *err)
+int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *ret_offset,
+			  struct sc_err *err)
 {
-	uint64_t rows;
-	int rc = widen_to_row(archive, n, err);
+	struct sc_archive_state state;
+	uint64_t rows, at = 0;
+	int rc = widen_to_row(archive, row, err);
 
 	if (rc == 0)
-		rc = sealed_row(archive, n, ret_offset, err);
-	return rc == 0 ? shipped_row(archive, n, ret_offset, &rows, err) : rc;
+		rc = sealed_row(archive, row, &at, err);
+	if (rc == 0)
+		rc = shipped_row(archive, row, &at, &rows, err);
+	if (rc < 0)
+		return rc;
+	sc_archive_state(archive, &state);
+	if (rc == 0)
+		at = state.next_offset;
+	*ret_offset = at > state.first_offset ? at : state.first_offset;
+	return 0;
 }

@@ -428,17 +428,9 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
 {
 	struct sc_archive_state kept;
-	uint64_t at = 0;
 	int rc = look(h, &kept, err);
 
-	if (rc == 0)
-		rc = sc_archive_offset_of_row(h->archive, n, &at, err);
-	if (rc < 0)
-		return rc;
-	if (rc == 0)
-		at = kept.next_offset;
-	*ret_offset = at > kept.first_offset ? at : kept.first_offset;
-	return 0;
+	return rc < 0 ? rc : sc_archive_row_offset(h->archive, n, ret_offset, err);
 }
 
 int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, struct sc_err *err)
