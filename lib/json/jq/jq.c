@@ -8,18 +8,24 @@
 
 #include "base/file.h"
 #include "cli/watchdog.h"
-#include "json/jq/jq_internal.h"
+#include "json/jq/fast_internal.h"
 
 #define COMPILING "cannot compile jq program"
 #define RUNNING "cannot run jq program"
 #define PROGRAM_MAX (4u << 20)
 
 struct sc_jq {
-	jq_state *fast;      /* as jq has it, but for tonumber and fromjson */
+	jq_state *plain;     /* as jq has it, but for tonumber and fromjson */
 	jq_state *careful;   /* with a guard on all that looks into numbers */
 	bool always_careful; /* the program itself holds inexact numbers */
 	struct sc_jq_run run;
 	struct sc_jq_counts counts;
+	char *source;
+	struct sc_bytes rewritten;
+	char path[120];
+	bool use_fast_path;
+	struct sc_fast_program program;
+	struct sc_fast fast;
 };
 
 struct words {
@@ -130,37 +136,26 @@ static int refuse_program(const char *program, const struct words *combined, str
 	return SC_E_CONFIG;
 }
 
-static int compile_both(struct sc_jq *jq, const char *program, struct sc_err *err)
+static int compile_both(struct sc_jq *jq, struct sc_err *err)
 {
 	struct words words = { "" };
-	struct sc_bytes rewritten;
-	jv builtins;
-	int rc;
+	jv builtins = probe();
 
-	sc_bytes_init(&rewritten, PROGRAM_MAX);
-	rc = sc_jq_rewrite(program, &rewritten, &jq->always_careful, err);
-	if (rc < 0) {
-		sc_bytes_done(&rewritten);
-		return rc;
-	}
-	builtins = probe();
 	if (jv_get_kind(builtins) != JV_KIND_ARRAY) {
-		rc = sc_err_set(err, SC_E_INTERNAL, COMPILING, "libjq does not list its builtins");
-		goto out;
+		jv_free(builtins);
+		return sc_err_set(err, SC_E_INTERNAL, COMPILING,
+				  "libjq does not list its builtins");
 	}
-	jq->fast = compile_with(builtins, false, &rewritten, &words);
-	if (jq->fast)
-		jq->careful = compile_with(builtins, true, &rewritten, &words);
-	if (!jq->fast || !jq->careful) {
-		rc = refuse_program(program, &words, err);
-		goto out;
-	}
-	sc_jq_attach(jq->fast, &jq->run);
-	sc_jq_attach(jq->careful, &jq->run);
-out:
+	if (!jq->plain)
+		jq->plain = compile_with(builtins, false, &jq->rewritten, &words);
+	if (jq->plain)
+		jq->careful = compile_with(builtins, true, &jq->rewritten, &words);
 	jv_free(builtins);
-	sc_bytes_done(&rewritten);
-	return rc;
+	if (!jq->careful)
+		return refuse_program(jq->source, &words, err);
+	sc_jq_attach(jq->plain, &jq->run);
+	sc_jq_attach(jq->careful, &jq->run);
+	return 0;
 }
 
 /*
@@ -181,10 +176,41 @@ static char *hide_home(void)
 	return old;
 }
 
+/*
+ * libjq 1.6 needs about 0.1 s to compile, so unless it is NEEDED that waits for the first input that
+ * the fast path declines. It cannot wait if HOME must change, which is unsafe once threads run.
+ */
+static int prepare_libjq(struct sc_jq *jq, bool needed, struct sc_err *err)
+{
+	char *home = hide_home();
+	int rc = needed || home ? compile_both(jq, err) : 0;
+
+	if (home)
+		setenv("HOME", home, 1);
+	free(home);
+	return rc;
+}
+
+static void choose_path(struct sc_jq *jq)
+{
+	const char *rest = sc_fast_parse(&jq->program, jq->source);
+	size_t len;
+
+	jq->use_fast_path = !rest;
+	if (!rest) {
+		snprintf(jq->path, sizeof(jq->path), "uses the fast path");
+		return;
+	}
+	len = strcspn(rest, "\r\n");
+	len = sc_utf8_valid_len(sc_span(rest, len < 24 ? len : 24));
+	snprintf(jq->path, sizeof(jq->path),
+		 "uses libjq: the fast path does not support the expression at '%.*s%s'", (int)len,
+		 rest, rest[len] ? "..." : "");
+}
+
 int sc_jq_compile(const char *program, struct sc_jq **ret_jq, struct sc_err *err)
 {
 	struct sc_jq *jq;
-	char *home;
 	int rc;
 
 	if (strlen(program) > PROGRAM_MAX / 4)
@@ -194,11 +220,14 @@ int sc_jq_compile(const char *program, struct sc_jq **ret_jq, struct sc_err *err
 	if (!jq)
 		return sc_err_nomem(err, COMPILING);
 	sc_jq_run_init(&jq->run);
-	home = hide_home();
-	rc = compile_both(jq, program, err);
-	if (home)
-		setenv("HOME", home, 1);
-	free(home);
+	sc_bytes_init(&jq->rewritten, PROGRAM_MAX);
+	jq->source = sc_span_dup(sc_span_str(program));
+	rc = jq->source ? sc_jq_rewrite(program, &jq->rewritten, &jq->always_careful, err)
+			: sc_err_nomem(err, COMPILING);
+	if (rc == 0) {
+		choose_path(jq);
+		rc = prepare_libjq(jq, !jq->use_fast_path, err);
+	}
 	if (rc < 0)
 		sc_jq_free(jq);
 	else
@@ -210,11 +239,14 @@ void sc_jq_free(struct sc_jq *jq)
 {
 	if (!jq)
 		return;
-	if (jq->fast)
-		jq_teardown(&jq->fast);
+	if (jq->plain)
+		jq_teardown(&jq->plain);
 	if (jq->careful)
 		jq_teardown(&jq->careful);
 	sc_jq_run_done(&jq->run);
+	sc_fast_done(&jq->fast);
+	sc_bytes_done(&jq->rewritten);
+	free(jq->source);
 	free(jq);
 }
 
@@ -269,7 +301,7 @@ static void cancel_run(void *state)
 
 static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value, struct sc_err *err)
 {
-	jq_state *state = careful ? jq->careful : jq->fast;
+	jq_state *state = careful ? jq->careful : jq->plain;
 	struct sc_jq_run *run = &jq->run;
 	jv input, result;
 	bool cancelled;
@@ -328,10 +360,16 @@ static int run_program(struct sc_jq *jq, struct sc_span text, struct sc_err *err
 	if (text.len > INT32_MAX / 4)
 		return sc_err_set(err, SC_E_DATA, RUNNING, "its input of %zu bytes is too long",
 				  text.len);
-	jq->counts.libjq++;
+	if (jq->use_fast_path && sc_fast_run(&jq->fast, jq->program.root, text, &jq->run)) {
+		jq->counts.fast++;
+		return 0;
+	}
 	rc = sc_json_scan(text, &value, err);
+	if (rc == 0 && !jq->careful)
+		rc = prepare_libjq(jq, true, err);
 	if (rc < 0)
 		return rc;
+	jq->counts.libjq++;
 	if (jq->always_careful)
 		return run_once(jq, true, &value, err);
 	rc = run_once(jq, false, &value, err);
@@ -393,8 +431,7 @@ int sc_jq_pass(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg
 
 const char *sc_jq_path(const struct sc_jq *jq)
 {
-	(void)jq;
-	return "uses libjq";
+	return jq->path;
 }
 
 struct sc_jq_counts sc_jq_counts(const struct sc_jq *jq)
@@ -404,6 +441,10 @@ struct sc_jq_counts sc_jq_counts(const struct sc_jq *jq)
 
 bool sc_jq_may_match(const struct sc_jq *jq, const struct sc_jq_column *columns, size_t count)
 {
-	(void)jq, (void)columns, (void)count;
-	return true;
+	return !jq->program.root || sc_fast_may_match(jq->program.root, columns, count);
+}
+
+void sc_jq_allow_fast_path(struct sc_jq *jq, bool allow)
+{
+	jq->use_fast_path = allow && jq->program.root;
 }

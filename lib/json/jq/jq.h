@@ -6,7 +6,7 @@
  * Errors    SC_E_CONFIG: the program does not compile (jq's words). SC_E_DATA: it failed on this
  *           input, its results are over SC_JQ_RESULTS_MAX, or it would have rounded a number,
  *           which is named; nothing was emitted then.
- * Safety    one thread a program. Compile before other threads start: libjq reads the environment.
+ * Safety    one thread for all programs. Compile before other threads start: HOME may be changed.
  * Source    jq 1.6 manual; streamcast-wire 8.2; man/sc.7, "JQ PROGRAMS".
  *
  * libjq 1.6 keeps every number as a double. What holds here:
@@ -31,6 +31,8 @@
  * include are refused, ~/.jq is not read. $ENV and env are the process's. libjq itself ends the
  * process when memory is out. A run has no time limit, but cli/watchdog.h can cancel it:
  * SC_E_TIMEOUT with errnum ECANCELED. man/sc.7 describes the remaining faults of libjq.
+ *
+ * Common programs run on a fast path with identical results; see fast_internal.h.
  */
 #ifndef SC_JSON_JQ_JQ_H
 #define SC_JSON_JQ_JQ_H
@@ -72,7 +74,7 @@ int sc_jq_pass(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg
 /* For -v, after an option's name: "uses the fast path", or "uses libjq" and why. JQ owns the text. */
 const char *sc_jq_path(const struct sc_jq *jq);
 
-/* How many inputs each path has processed. */
+/* How many valid JSON inputs each path has processed. */
 struct sc_jq_counts {
 	uint64_t fast, libjq;
 };
@@ -90,7 +92,7 @@ struct sc_jq_column {
 
 /*
  * False only if sc_jq_filter would drop, without an error, every object within these statistics.
- * A member that is not listed may have any value.
+ * COLUMNS must be complete: a member that is not listed counts as null.
  */
 bool sc_jq_may_match(const struct sc_jq *jq, const struct sc_jq_column *columns, size_t count);
 

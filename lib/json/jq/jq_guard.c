@@ -10,12 +10,13 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/parse.h"
 #include "cli/watchdog.h"
 #include "json/jq/jq_internal.h"
 #include "json/number_internal.h"
 #include "json/scan_internal.h"
 
-enum what { TO_NUMBER, FROM_JSON, ONE_NUMBER, DEEP, COMPARE, PRINT, NEGATE, HALT, LEAVE };
+enum what { TO_NUMBER, FROM_JSON, ONE_NUMBER, DEEP, COMPARE, PRINT, NEGATE, HALT, LEAVE, TIME };
 
 static jv stop(const char *text)
 {
@@ -265,6 +266,30 @@ static jv halt(struct sc_jq_run *run, jv message)
 	return stop("halted");
 }
 
+bool sc_jq_parse_time(struct sc_span text, int64_t *ret_us)
+{
+	char copy[64];
+	uint64_t year;
+
+	/* The result must not depend on the clock, so relative times are excluded. */
+	if (text.len < 10 || !sc_u64_parse(sc_span(text.data, 4), &year) || text.data[4] != '-' ||
+	    !sc_span_copy(copy, sizeof(copy), text) || strlen(copy) != text.len)
+		return false;
+	return sc_parse_rfc3339(text, ret_us) || sc_parse_time(copy, 0, ret_us, NULL) == 0;
+}
+
+/* [seconds, "microseconds"], or null. A double cannot hold microseconds after the year 2255. */
+static jv from_time(jv v)
+{
+	int64_t us = 0;
+	bool valid = jv_get_kind(v) == JV_KIND_STRING && sc_jq_parse_time(sc_jq_span(v), &us);
+
+	jv_free(v);
+	if (!valid)
+		return jv_null();
+	return JV_ARRAY(jv_number((double)us / 1e6), jv_string_fmt("%lld", (long long)us));
+}
+
 static jv serve(struct sc_jq_run *run, jv request)
 {
 	enum what what = (enum what)jv_number_value(jv_array_get(jv_copy(request), 0));
@@ -285,6 +310,8 @@ static jv serve(struct sc_jq_run *run, jv request)
 		return negate(run, v);
 	case HALT:
 		return halt(run, v);
+	case TIME:
+		return from_time(v);
 	case LEAVE:
 		sc_watchdog_leave();
 		return v;

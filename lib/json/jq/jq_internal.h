@@ -107,6 +107,12 @@ int sc_jq_repairs(struct sc_bytes *out, jv builtins, const char *program);
  * what is refused. */
 int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, struct sc_err *err);
 
+/* The input of fromdate_us: a time that starts with YYYY-MM-DD. */
+bool sc_jq_parse_time(struct sc_span text, int64_t *ret_us);
+
+/* For tests that compare the two paths. */
+void sc_jq_allow_fast_path(struct sc_jq *jq, bool allow);
+
 /* Does this libjq leave the size of numbers alone? */
 extern bool sc_jq_keeps_size;
 

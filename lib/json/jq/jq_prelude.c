@@ -32,6 +32,15 @@ static const char plain[] =
 	"def debug: .; def debug(m): .; def stderr: .;"
 	"def input: error(\"No more inputs\"); def inputs: empty; def input_filename: null;";
 
+/* libjq's fromdate accepts neither a fraction nor a zone. */
+static const char dates[] =
+	"def __sc_fromdate: fromdate;"
+	"def fromdate: ([9,.]|__sc_hook) as $t|if $t then $t[0] else __sc_fromdate end;"
+	"def fromdateiso8601: fromdate;"
+	"def fromdate_us: ([9,.]|__sc_hook) as $t|if $t then $t[1]|tonumber else error("
+	"\"fromdate_us needs a time such as \\\"2026-11-01T09:30:00.5+01:00\\\", not \\(tojson)\")"
+	" end;";
+
 static const char operators[] =
 	"def __sc_plus(a;b): a+b; def __sc_minus(a;b): a-b; def __sc_multiply(a;b): a*b;"
 	"def __sc_divide(a;b): a/b; def __sc_mod(a;b): a%b; def __sc_negate: -.;"
@@ -226,6 +235,8 @@ int sc_jq_prelude(struct sc_bytes *out, jv builtins, const char *program, bool c
 {
 	int rc = sc_bytes_puts(out, plain), count = jv_array_length(jv_copy(builtins));
 
+	if (rc == 0 && strstr(program, "fromdate"))
+		rc = sc_bytes_puts(out, dates);
 	if (rc == 0)
 		rc = sc_jq_repairs(out, jv_copy(builtins), program);
 	if (careful) {

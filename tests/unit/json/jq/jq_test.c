@@ -600,3 +600,15 @@ TEST(libjq_reads_the_same)
 	CHECK(good > 10000 && bad > 500);
 	sc_bytes_done(&text);
 }
+
+TEST(times_with_a_fraction_or_zone)
+{
+	maps(".[] | [fromdate_us, fromdate]",
+	     "[\"2026-11-01T09:30:00.123456789Z\",\"2026-11-01T10:30:00+01:00\","
+	     "\"2026-11-01 09:30:00Z\",\"1969-12-31T23:59:59.5Z\",\"9999-12-31T23:59:59Z\"]",
+	     "[1793525400123456,1793525400.123456]\n[1793525400000000,1793525400]\n"
+	     "[1793525400000000,1793525400]\n[-500000,-0.5]\n[253402300799000000,253402300799]");
+	maps("[.[] | fromdate_us?]", "[null,1,\"now\",\"10 minutes ago\",\"1793525400\"]", "[]");
+	fails("fromdate_us", "\"2026-02-30T00:00:00Z\"", "needs a time such as");
+	fails("fromdate", "\"soon\"", "does not match format");
+}

@@ -1,0 +1,218 @@
+/* json/jq/fast_value.c: reads, compares and prints the values of the fast path. */
+#include <math.h>
+
+#include "base/sys.h"
+#include "json/jq/fast_internal.h"
+#include "json/number_internal.h"
+#include "json/scan_internal.h"
+
+#define VALUES_MAX (1u << 20)
+#define DEPTH_MAX 64
+
+bool sc_fast_grow(struct sc_fast *f)
+{
+	return f->count < VALUES_MAX && SC_ARRAY_RESERVE(f->values, f->cap, f->count + 1) == 0;
+}
+
+/* P is after the opening quote. Like the scanner, these return what follows, or NULL. */
+static inline const char *read_string(struct sc_scan *s, const char *p, bool *escaped)
+{
+	const char *after;
+
+	p = sc_scan_plain(s, p);
+	if (p < s->end && *p == '"')
+		return p + 1;
+	after = sc_scan_string_rest(s, p);
+	*escaped = after && memchr(p, '\\', (size_t)(after - p));
+	return after;
+}
+
+static inline const char *read_key(struct sc_scan *s, const char *p, struct sc_fast_value *v)
+{
+	const char *after = p < s->end && *p == '"' ? read_string(s, p + 1, &v->key_escaped) : NULL;
+
+	if (!after)
+		return NULL;
+	v->key = sc_span(p + 1, (size_t)(after - p - 2));
+	p = sc_scan_blanks(s, after);
+	return p < s->end && *p == ':' ? sc_scan_blanks(s, p + 1) : NULL;
+}
+
+static const char *read_container(struct sc_fast *f, struct sc_scan *s, const char *p);
+
+/* Reads values separated by commas, and links them as siblings. */
+static const char *read_values(struct sc_fast *f, struct sc_scan *s, const char *p, bool keys)
+{
+	for (;;) {
+		size_t at = f->count;
+		struct sc_fast_value *v;
+		const char *after;
+
+		if (at == f->cap && !sc_fast_grow(f))
+			return NULL;
+		v = &f->values[f->count++];
+		*v = (struct sc_fast_value){ .kind = SC_JSON_STRING };
+		if (keys)
+			p = read_key(s, p, v);
+		if (!p || p == s->end)
+			return NULL;
+		if (*p == '"')
+			after = read_string(s, p + 1, &v->escaped);
+		else if (*p == '{' || *p == '[')
+			after = read_container(f, s, p);
+		else
+			after = sc_scan_value(s, p, &v->kind);
+		if (!after)
+			return NULL;
+		v = &f->values[at];
+		v->text = sc_span(p, (size_t)(after - p));
+		p = sc_scan_blanks(s, after);
+		if (p == s->end || *p != ',')
+			return p;
+		v->next = (uint32_t)f->count;
+		p = sc_scan_blanks(s, p + 1);
+	}
+}
+
+/* Completes the newest value. P is at its opening bracket. */
+static const char *read_container(struct sc_fast *f, struct sc_scan *s, const char *p)
+{
+	struct sc_fast_value *v = &f->values[f->count - 1];
+	bool object = *p == '{';
+	int closing = object ? '}' : ']';
+
+	v->kind = object ? SC_JSON_OBJECT : SC_JSON_ARRAY;
+	p = sc_scan_blanks(s, p + 1);
+	if (p < s->end && *p != closing) {
+		v->first = (uint32_t)f->count;
+		p = ++s->depth > DEPTH_MAX ? NULL : read_values(f, s, p, object);
+		s->depth--;
+	}
+	return p && p < s->end && *p == closing ? p + 1 : NULL;
+}
+
+bool sc_fast_read(struct sc_fast *f, struct sc_span text)
+{
+	struct sc_scan s;
+
+	f->count = 0;
+	sc_scan_init(&s, text);
+	if (read_values(f, &s, sc_scan_blanks(&s, s.start), false) != s.end)
+		return false;
+	f->newlines = s.newlines;
+	return !f->values[0].next;
+}
+
+static unsigned order_of(int difference)
+{
+	if (difference == 0)
+		return SC_FAST_EQUAL;
+	return difference < 0 ? SC_FAST_LESS : SC_FAST_GREATER;
+}
+
+static unsigned compare_bytes(struct sc_span a, struct sc_span b)
+{
+	return order_of(sc_span_compare(&a, &b));
+}
+
+static unsigned compare_escaped(struct sc_span a, struct sc_span b)
+{
+	struct sc_bytes x, y;
+	unsigned order = 0;
+
+	sc_bytes_init(&x, a.len);
+	sc_bytes_init(&y, b.len);
+	if (sc_json_unescape(a, &x) == 0 && sc_json_unescape(b, &y) == 0)
+		order = compare_bytes(sc_bytes_span(&x), sc_bytes_span(&y));
+	sc_bytes_done(&x);
+	sc_bytes_done(&y);
+	return order;
+}
+
+unsigned sc_fast_compare(const struct sc_fast_value *a, const struct sc_fast_value *b)
+{
+	/* Exact numbers are ordered like their doubles, and the guards compare others by digits. */
+	if (sc_fast_is_number(a->kind) && sc_fast_is_number(b->kind)) {
+		struct sc_decimal x = sc_decimal(a->text), y = sc_decimal(b->text);
+
+		return order_of(sc_decimal_cmp(&x, &y));
+	}
+	if (a->kind != b->kind) /* the kinds are declared in jq's order */
+		return order_of((int)a->kind - (int)b->kind);
+	if (a->escaped || b->escaped)
+		return compare_escaped(a->text, b->text);
+	if (a->kind == SC_JSON_STRING)
+		return compare_bytes(sc_fast_unquote(a->text), sc_fast_unquote(b->text));
+	return a->first && b->first ? 0 : order_of((int)a->first - (int)b->first);
+}
+
+static bool put(struct sc_jq_run *run, struct sc_span text)
+{
+	return sc_bytes_put(&run->results, text.data, text.len) == 0;
+}
+
+/* NUMBER as jq prints it, if that only removes trailing zeros; otherwise an empty span. */
+static struct sc_span trim_number(const struct sc_fast_value *number)
+{
+	struct sc_span text = number->text, none = { 0 };
+
+	if (number->kind == SC_JSON_NUMBER) {
+		if (memchr(text.data, 'e', text.len) || memchr(text.data, 'E', text.len))
+			return none;
+		while (text.data[text.len - 1] == '0')
+			text.len--;
+		text.len -= text.data[text.len - 1] == '.';
+		/* A longer number may be inexact, and a smaller one gets an exponent. */
+		if (text.len > 15 ||
+		    sc_span_starts(sc_span_skip(text, text.data[0] == '-'), SC_SPAN("0.0000")))
+			return none;
+	}
+	return sc_span_is(text, "-0") ? none : text;
+}
+
+static bool print_converted(const struct sc_fast_value *v, struct sc_jq_run *run)
+{
+	struct sc_span trimmed = trim_number(v);
+	double value;
+
+	if (trimmed.len)
+		return put(run, trimmed);
+	if (!sc_number_exact(v->text, &value) || fabs(value) >= SC_JQ_BIG)
+		return put(run, v->text);
+	return sc_jq_print(run, jv_number(value), &run->results, NULL) == 0;
+}
+
+static bool print_constructed(struct sc_fast *f, const struct sc_fast_value *v,
+			      struct sc_jq_run *run)
+{
+	bool object = v->kind == SC_JSON_OBJECT;
+	bool ok = put(run, sc_span(object ? "{" : "[", 1));
+
+	for (uint32_t i = v->first; ok && i; i = f->values[i].next) {
+		const struct sc_fast_value *child = &f->values[i];
+
+		if (object)
+			ok = SC_BYTES_JOIN(&run->results, SC_SPAN("\""), child->key,
+					   SC_SPAN("\":")) == 0;
+		ok = ok && sc_fast_print(f, child, run) && (!child->next || put(run, SC_SPAN(",")));
+	}
+	return ok && put(run, sc_span(object ? "}" : "]", 1));
+}
+
+bool sc_fast_print(struct sc_fast *f, const struct sc_fast_value *v, struct sc_jq_run *run)
+{
+	struct sc_json json = { .kind = v->kind, .text = v->text, .newlines = f->newlines };
+
+	if (!sc_fast_spend(f, v->text.len))
+		return false;
+	switch (v->origin) {
+	case SC_FAST_NUMBER_LITERAL: /* libjq versions print the other spellings differently */
+		return trim_number(v).len == v->text.len && put(run, v->text);
+	case SC_FAST_CONVERTED:
+		return print_converted(v, run);
+	case SC_FAST_CONSTRUCTED:
+		return print_constructed(f, v, run);
+	default:
+		return sc_json_put_line(&json, &run->results) == 0;
+	}
+}

@@ -1,0 +1,38 @@
+/*
+ * tests/fuzz/jqfast.c: a jq program on the first line, then a row. Whatever the fast path accepts,
+ * libjq must compile and run with the same results. libjq gets nothing else, since it may not end.
+ */
+#include <stdlib.h>
+
+#include "../unit/json/jq/both_paths.h"
+#include "json/jq/fast_internal.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static bool runs_on_fast_path(const char *source, struct sc_span row)
+{
+	struct sc_fast_program program = { 0 };
+	struct sc_fast fast = { 0 };
+	struct sc_jq_run run;
+	bool accepted;
+
+	sc_jq_run_init(&run);
+	accepted = !sc_fast_parse(&program, source) && sc_fast_run(&fast, program.root, row, &run);
+	sc_fast_done(&fast);
+	sc_jq_run_done(&run);
+	return accepted;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct sc_span row = sc_span((const char *)data, size);
+	char *source = sc_span_dup(sc_span_split(&row, '\n'));
+	struct sc_jq *jq = NULL;
+
+	if (source && runs_on_fast_path(source, row) && sc_jq_compile(source, &jq, NULL) == 0 &&
+	    !paths_agree(jq, row))
+		abort();
+	sc_jq_free(jq);
+	free(source);
+	return 0;
+}

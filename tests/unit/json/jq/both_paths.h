@@ -1,0 +1,59 @@
+/* Runs a program on the fast path and on libjq, for the unit test and the fuzz target. */
+#ifndef SC_TESTS_BOTH_PATHS_H
+#define SC_TESTS_BOTH_PATHS_H
+
+#include <stdio.h>
+
+#include "json/jq/jq_internal.h"
+
+/* Before 1.8, libjq leaks a key when an error ends an iteration over an object. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+const char *__lsan_default_suppressions(void);
+const char *__lsan_default_suppressions(void)
+{
+	return "leak:libjq.so\n";
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static int record_result(void *out, struct sc_span result, struct sc_err *err)
+{
+	(void)err;
+	return SC_BYTES_JOIN(out, result, SC_SPAN("\n"));
+}
+
+/* Everything that a caller can observe. */
+static void record_run(struct sc_jq *jq, struct sc_span row, struct sc_bytes *out)
+{
+	enum sc_jq_answer answer = SC_JQ_DROP;
+	struct sc_err err = { 0 };
+	bool keep = false;
+	int mapped = sc_jq_map(jq, row, record_result, out, &err);
+	int passed = sc_jq_pass(jq, row, record_result, out, &answer, NULL);
+	int filtered = sc_jq_filter(jq, row, &keep, NULL);
+
+	sc_bytes_putf(out, "map %d '%s', pass %d %d, filter %d %d", mapped,
+		      mapped < 0 ? err.reason : "", passed, (int)answer, filtered, keep);
+}
+
+/* Prints the difference, if there is one. */
+static bool paths_agree(struct sc_jq *jq, struct sc_span row)
+{
+	struct sc_bytes slow, fast;
+	bool same;
+
+	sc_bytes_init(&slow, SC_JQ_RESULTS_MAX);
+	sc_bytes_init(&fast, SC_JQ_RESULTS_MAX);
+	record_run(jq, row, &fast);
+	sc_jq_allow_fast_path(jq, false);
+	record_run(jq, row, &slow);
+	sc_jq_allow_fast_path(jq, true);
+	same = sc_span_equal(sc_bytes_span(&slow), sc_bytes_span(&fast));
+	if (!same)
+		fprintf(stderr, "libjq:\n%.*s\nfast path:\n%.*s\n", (int)slow.len, slow.data,
+			(int)fast.len, fast.data);
+	sc_bytes_done(&slow);
+	sc_bytes_done(&fast);
+	return same;
+}
+
+#endif

@@ -1,0 +1,296 @@
+/*
+ * Goal: the fast path and segment skipping never change a result. Method: seeded random programs and
+ * rows on both paths. SC_JQ_PROGRAMS sets the number of programs in the long test.
+ */
+#include <stdlib.h>
+
+#include "../../check.h"
+#include "both_paths.h"
+
+#define TEXT_MAX (1 << 20)
+#define CHOICES(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+/* @X expands to a choice from grammar['X']. At the depth limit, E becomes P and V becomes S. */
+static const char *const *const grammar[128] = {
+	['E'] = CHOICES("@P", "@L", "@E | @E", "@E, @E", "@E // @E", "@E and @E", "@E or @E",
+			"(@P @C @L)", "(@P @C @P)", "((@E) @C (@E))", "select(@E)",
+			"select(@P @C @L)", "[@E]", "[@E][]", "[@E][-1]", "(@E).a?",
+			"{a, \"x y\": (@E), end: @P | not}", "{b: @L, a: [@E]}", "(@E | not)",
+			"(.n? | tonumber)", "(.[]? | @E)"),
+	['P'] = CHOICES(".", ".a", ".b", ".a?", ".b?", ".n?", ".a.b?", ".b[0]?", ".[\"a\"]?",
+			".\"é\"?", ".[1]?", ".a[-2]?", ".[]", ".b[]?", "empty", "@L"),
+	['L'] = CHOICES("null", "true", "false", "\"a\"", "\"\"", "\"é\"", "[]", "{}", "1", "-2.5",
+			"@N"),
+	['C'] = CHOICES("==", "!=", "<", "<=", ">", ">="),
+	['D'] = CHOICES("0", "0", "00", "1", "5", "9", "1234567"),
+	['N'] = CHOICES("0", "-0", "1", "1.0", "-2.50", "1e0", "0.0001", "1E-5", "1e16", "1e400",
+			"-0.0", "9007199254740992", "-9007199254740993", "0.30000000000000004",
+			"1e300", "1.00000000000000000001", "0.@D@D@D@D", "-1@D@D.@D@D", "9@D@D@D"),
+	['S'] = CHOICES("null", "true", "false", "@N", "@N", "\"@N\"", "\"a\"", "\"\\u0061\"",
+			"\"\"", "\"a\\u0000\"", "\"é\"", "\"\\u00e9\"", "\"\\ud83d\\ude00\\n\"",
+			"\" 1\"", "\"a b\""),
+	['K'] = CHOICES("\"a\"", "\"b\"", "\"c\"", "\"d\"", "\"é\"", "\"\\u0061\"", "\"\""),
+	['W'] = CHOICES("", "", "", "", "", " ", "\t", " \r\n "),
+	['V'] = CHOICES("@S", "@S", "@S", "[@W]", "{@W}", "[@V@W,@W@V]", "{@K:@V,@W@K@W:@V}"),
+	['R'] = CHOICES("@W@V@W", "{\"a\":@V,\"b\":@W@V,\"n\":\"@N\"}",
+			"{\"n\":@N,\"b\":@S,\"a\":@S}", "{@W@K:@V,\"n\":\"@N\",@K:@V@W}"),
+	/* conditions for the statistics */
+	['Q'] = CHOICES(".a @C @L", "@L @C .a", ".a @C @N", ".a", ".a @C .b", "(.a | tonumber)"),
+	['B'] = CHOICES("@Q", "@Q and @Q", "@Q or @Q and @Q", "select(@Q) | @Q", "@Q or @Q | not",
+			"select(@Q) | not"),
+};
+
+static uint64_t random_state;
+
+static size_t below(size_t limit)
+{
+	random_state = random_state * 6364136223846793005u + 1442695040888963407u;
+	return limit ? (size_t)(random_state >> 33) % limit : 0;
+}
+
+static void expand(struct sc_bytes *out, const char *text, int depth)
+{
+	for (; *text; text++) {
+		size_t count = 0;
+		int symbol;
+
+		if (*text != '@') {
+			sc_bytes_putc(out, *text);
+			continue;
+		}
+		symbol = (unsigned char)*++text;
+		if (depth <= 0 && (symbol == 'E' || symbol == 'V'))
+			symbol = symbol == 'E' ? 'P' : 'S';
+		while (grammar[symbol][count])
+			count++;
+		expand(out, grammar[symbol][below(count)], depth - 1);
+	}
+}
+
+static const char *generate(struct sc_bytes *out, const char *pattern)
+{
+	sc_bytes_clear(out);
+	expand(out, pattern, 3);
+	return sc_bytes_str(out);
+}
+
+static struct sc_jq *compiled(const char *program)
+{
+	struct sc_err err = { 0 };
+	struct sc_jq *jq = NULL;
+
+	if (sc_jq_compile(program, &jq, &err) < 0)
+		FAIL("%s: %s", program, err.reason);
+	return jq;
+}
+
+/* Returns the percentage of rows that ran on the fast path. One row in ten is damaged. */
+static size_t compare_rows(const char *program, const char *pattern, size_t rows)
+{
+	struct sc_jq *jq = compiled(program);
+	struct sc_bytes row;
+	size_t fast = 0;
+
+	sc_bytes_init(&row, TEXT_MAX);
+	for (size_t i = 0; i < rows; i++) {
+		uint64_t before = sc_jq_counts(jq).fast;
+
+		generate(&row, pattern);
+		if (i % 20 == 9) {
+			size_t at = below(row.len);
+
+			row.data[at] = "\"\\,:[]{}0 \x01\xff"[below(12)];
+		} else if (i % 20 == 19) {
+			row.len = below(row.len);
+		}
+		if (!paths_agree(jq, sc_bytes_span(&row)))
+			FAIL("%s on %.*s", program, (int)row.len, row.data);
+		fast += sc_jq_counts(jq).fast > before;
+	}
+	sc_bytes_done(&row);
+	sc_jq_free(jq);
+	return 100 * fast / rows;
+}
+
+static void compare_programs(uint64_t seed, size_t count)
+{
+	struct sc_bytes program;
+	size_t percent = 0;
+
+	random_state = seed;
+	sc_bytes_init(&program, TEXT_MAX);
+	for (size_t i = 0; i < count; i++)
+		percent += compare_rows(generate(&program, i % 2 ? "@E" : "[@E], [@E]"), "@R", 100);
+	sc_bytes_done(&program);
+	/* Many rows are invalid or cause type errors on purpose. */
+	if (percent < 40 * count)
+		FAIL("only %zu%% of the rows ran on the fast path", percent / count);
+}
+
+TEST(random_programs_agree)
+{
+	compare_programs(1, 24);
+}
+
+LONG_TEST(many_random_programs_agree)
+{
+	const char *count = getenv("SC_JQ_PROGRAMS");
+
+	compare_programs(2, count ? strtoul(count, NULL, 10) : 120);
+}
+
+TEST(common_programs_stay_on_the_fast_path)
+{
+	random_state = 3;
+	CHECK(compare_rows("select(.event==\"trade\") | .data # a comment\n| "
+			   "{ts:(.t|tonumber),p,s:.type}",
+			   "{\"event\":\"trade\",\"data\":{\"t\":\"@N\",\"p\":@V}}", 2000) > 80);
+	CHECK(compare_rows(".[0] < .[1], .[0] == .[1], .[-1] >= 1.0", "[@S,@S]", 3000) >= 90);
+	CHECK(compare_rows("[.][0]", "@R", 2000) > 80);
+	CHECK(compare_rows("[.[]?], .a? // 1", "@R", 1000) > 60);
+	CHECK(compare_rows(".[] | fromdate_us",
+			   "[\"2026-11-01T09:30:00.@D@DZ\",\"9999-01-01T00:00:00.@D-08:00\"]",
+			   200) >= 90);
+}
+
+TEST(unusual_programs_and_rows_agree)
+{
+	static const char *const programs[] = { "[., (1 | 2)]", "[(., {a: 1}) | []]",
+						"{a: 1, a: 2}", "{a: (1 | 2), b: .}",
+						"{a: (1, 2)}, 1.50" };
+
+	for (size_t i = 0; i < SC_COUNT(programs); i++)
+		compare_rows(programs[i], "{}", 1);
+	CHECK_INT(compare_rows(".", "{},{}", 1), 0);
+}
+
+TEST(syntax_errors_are_reported_when_compiling)
+{
+	static const char *const programs[] = { "..a",    ".a ==",     "1 < 2 < 3", ".a?//1",
+						"{a b}",  "[1,]",      "nothing",   "nulls1",
+						"select", ".a andnot", "{_plus}",   "(.a",
+						"\"a" };
+	struct sc_jq *jq = NULL;
+
+	for (size_t i = 0; i < SC_COUNT(programs); i++)
+		if (sc_jq_compile(programs[i], &jq, NULL) != SC_E_CONFIG)
+			FAIL("%s compiles", programs[i]);
+}
+
+TEST(excessive_work_goes_to_libjq)
+{
+	CHECK_INT(compare_rows(
+			  "[.,.,.,.] | [.,.,.,.] | [.,.,.,.] | [.,.,.,.] | [.,.,.,.] | [.,.,.,.]",
+			  "{}", 1),
+		  0);
+	CHECK_INT(compare_rows(".,.,.,. | .,.,.,. | .,.,.,. | .,.,.,. | .,.,.,. | .,.,.,. | empty",
+			       "{}", 1),
+		  0);
+}
+
+TEST(the_path_is_reported)
+{
+	struct sc_jq *fast = compiled(".n == 0"), *slow = compiled(".n % 50 == 0");
+
+	CHECK_STR(sc_jq_path(fast), "uses the fast path");
+	CHECK_STR(sc_jq_path(slow),
+		  "uses libjq: the fast path does not support the expression at '% 50 == 0'");
+	CHECK(sc_jq_may_match(slow, NULL, 0));
+	sc_jq_free(fast);
+	sc_jq_free(slow);
+}
+
+static bool may_match(const struct sc_jq *jq, const char *min, const char *max, bool nulls,
+		      bool integers)
+{
+	struct sc_json one = { .kind = SC_JSON_INTEGER, .text = SC_SPAN("1") };
+	struct sc_jq_column columns[] = {
+		{ .name = SC_SPAN("a"), .nulls = nulls, .integers = integers },
+		{ .name = SC_SPAN("b"), .min = one, .max = one },
+	};
+
+	CHECK_INT(sc_json_scan(sc_span_str(min), &columns[0].min, NULL), 0);
+	CHECK_INT(sc_json_scan(sc_span_str(max), &columns[0].max, NULL), 0);
+	return sc_jq_may_match(jq, columns, SC_COUNT(columns));
+}
+
+TEST(statistics_exclude_conditions)
+{
+	static const struct {
+		const char *program, *min, *max;
+		bool nulls, integers, match;
+	} cases[] = {
+		{ ".a > 5", "1", "5", true, true, false },
+		{ ".a > 5", "1", "5", false, false, true }, /* 5.00000000000000000001 */
+		{ ".a > 5.1", "1", "5", false, false, false },
+		{ "1 > .a", "1", "5", false, true, false },
+		{ "1 > .a", "1", "5", true, true, true },
+		{ ".a == 9007199254740993", "1", "9007199254740992", false, true, false },
+		{ ".b == 1 and .a == 7", "1", "5", false, true, false },
+		{ ".b == 1 or .a == 7", "1", "5", false, true, true },
+		{ ".b.c and .a == 7", "1", "5", false, true, true }, /* may fail */
+		{ "select(.a == 7) | .b.c", "1", "5", false, true, false },
+		{ ".c > 0", "1", "5", false, true, false },
+		{ ".c < 0", "1", "5", false, true, true },
+		{ ".a != null", "null", "null", true, false, false },
+		{ ".a | not", "true", "true", false, false, false },
+		{ ".a == \"bz\"", "\"a\"", "{\"prefix\":\"b\"}", false, false, true },
+		{ ".a == \"c\"", "\"a\"", "{\"prefix\":\"b\"}", false, false, false },
+		{ ".a > (\"1970-01-01T00:00:01Z\" | fromdate_us)", "1", "1000000", false, true,
+		  false },
+		{ ".a > (\"1970-01-01T00:00:01Z\" | fromdate_us)", "1", "1000001", false, true,
+		  true },
+	};
+
+	for (size_t i = 0; i < SC_COUNT(cases); i++) {
+		struct sc_jq *jq = compiled(cases[i].program);
+
+		if (may_match(jq, cases[i].min, cases[i].max, cases[i].nulls, cases[i].integers) !=
+		    cases[i].match)
+			FAIL("case %zu: %s", i, cases[i].program);
+		sc_jq_free(jq);
+	}
+}
+
+static void check_dropped(struct sc_jq *jq, const char *program, const char *value)
+{
+	bool keep = true;
+	char row[80];
+
+	snprintf(row, sizeof(row), "{\"a\":%s,\"b\":1}", value);
+	if (sc_jq_filter(jq, sc_span_str(row), &keep, NULL) < 0 || keep)
+		FAIL("%s must not skip %s", program, row);
+}
+
+TEST(skipped_rows_never_match)
+{
+	static const char *const sorted[][4] = {
+		{ "-9007199254740993", "0", "1", "9007199254740992" },
+		{ "-2.5", "0.0001", "1.00000000000000000001", "1" }, /* sorted as doubles */
+		{ "\"\"", "\"\\n\"", "\"a\"", "\"é\"" },
+		{ "false", "false", "true", "true" },
+	};
+	struct sc_bytes text;
+	size_t skipped = 0;
+
+	unsetenv("HOME"); /* with ~/.jq, libjq would compile every program */
+	random_state = 4;
+	sc_bytes_init(&text, TEXT_MAX);
+	for (int i = 0; i < 10000; i++) {
+		const char *program = generate(&text, "@B");
+		size_t type = below(4), min = below(4), max = min + below(4 - min);
+		struct sc_jq *jq = compiled(program);
+		bool nulls = below(2);
+
+		if (!may_match(jq, sorted[type][min], sorted[type][max], nulls, type == 0)) {
+			skipped++;
+			for (size_t at = min; at <= max; at++)
+				check_dropped(jq, program, sorted[type][at]);
+			if (nulls)
+				check_dropped(jq, program, "null");
+		}
+		sc_jq_free(jq);
+	}
+	sc_bytes_done(&text);
+	CHECK(skipped > 1500);
+}
