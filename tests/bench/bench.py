@@ -167,8 +167,8 @@ def lagging_once(b, conns, seconds=3.0):
     if os.path.exists(go):
         os.unlink(go)
     subprocess.run([b.prog("sc-log"), "-q", "create", log], check=True)
-    feeder = b.spawn(["sh", "-c", "while [ ! -e '%s' ]; do sleep 0.02; done; exec '%s' --secs %g --format pair --size 100" % (
-        go, b.tool("pubbench"), seconds + 1)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    feeder = b.spawn(["sh", "-c", "while [ ! -e '%s' ]; do sleep 0.02; done; exec '%s' --secs %g --format pair --first 1 "
+                      "--size 100 2>/dev/null" % (go, b.tool("pubbench"), seconds + 1)], stdout=subprocess.PIPE)
     appender = b.spawn([b.prog("sc-log"), "append", "--quiet", "--pairs", log], stdin=feeder.stdout, stderr=subprocess.DEVNULL)
     feeder.stdout.close()
     server, port = b.serve("--max-clients", "0", log)
