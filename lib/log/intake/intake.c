@@ -54,10 +54,10 @@ static int refuse_line(struct sc_intake *in, struct sc_span line, uint64_t numbe
 	digits[sc_u64_digits(digits, number)] = 0;
 	sc_err_on(in->err, "on line", digits);
 	sc_err_field_u64(in->err, "line", number);
-	if (in->o->bad_fd < 0) {
+	if (in->o->bad_fd < 0 || in->form.encoding) {
 		if (!in->err->next[0])
 			sc_err_next(in->err,
-				    "mend it, or set such lines aside with --skip-bad FILE");
+				    "fix it, or set such lines aside with --skip-bad FILE");
 		return SC_E_DATA;
 	}
 	if (in->o->refused) {
@@ -106,8 +106,13 @@ static int project(struct sc_intake *in, struct sc_span msg, struct sc_batch *b)
 	size_t before = b->text.len;
 	int rc = sc_row_project(in->schema, msg, &b->text, in->err);
 
-	if (rc == SC_E_DATA && in->o->wrap && !in->schema)
-		rc = sc_wrap_message(msg, false, &b->text);
+	if (rc == SC_E_DATA && in->o->wrap && !in->schema) {
+		rc = sc_form_wrap(&in->form, msg, in->err);
+		if (rc == 1)
+			warn_line(in, in->result->lines, in->err->reason);
+		if (rc >= 0)
+			rc = sc_wrap_message(msg, false, &b->text);
+	}
 	if (rc == SC_E_NOMEM && (!b->text.full || in->again))
 		return sc_err_nomem(in->err, "cannot append");
 	if (rc == SC_E_NOMEM || (rc == 0 && b->text.len - before > in->message_max)) {
@@ -308,16 +313,23 @@ static int renew_schema(struct sc_intake *in)
 static int take_line(struct sc_intake *in, struct sc_span raw)
 {
 	uint64_t number = ++in->result->lines;
-	int rc = try_line(in, filling(in), raw, number), renewed;
+	struct sc_span text = raw;
+	int rc, renewed;
 
+	if (sc_form_next(&in->form, &text, in->err) < 0)
+		return refuse_line(in, raw, number, true);
+	rc = try_line(in, filling(in), text, number);
 	if (rc != SC_E_DATA)
 		return rc;
 	renewed = renew_schema(in);
 	if (renewed < 0)
 		return renewed;
 	if (renewed)
-		rc = try_line(in, filling(in), raw, number);
-	return rc == SC_E_DATA ? refuse_line(in, raw, number, true) : rc;
+		rc = try_line(in, filling(in), text, number);
+	if (rc != SC_E_DATA)
+		return rc;
+	sc_form_explain(&in->form, text, in->err);
+	return refuse_line(in, raw, number, true);
 }
 
 static bool batch_full(const struct sc_intake *in)

@@ -13,6 +13,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "json/form.h"
 #include "log/history/gaps.h"
 #include "log/intake/intake.h"
 
@@ -52,6 +53,7 @@ struct sc_intake {
 	bool warned_size, warned_order;
 	struct sc_intake_progress *progress;
 	struct sc_gaps gaps;
+	struct sc_form form;
 	uint64_t source_at, source_start;
 	uint64_t if_next;
 	struct sc_batch batches[2];
