@@ -94,7 +94,7 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 #define ALSO_OPTION \
 	{ \
 		.name = "also", .kind = SC_OPT_LIST, .arg = "'CHANNELPAT [SUBJECTPAT]'", \
-		OPT(also), .help = "subscribe to these too; may be given again" \
+		OPT(also), .help = "subscribe to these too" \
 	}
 #define FORMAT_OPTION \
 	{ \

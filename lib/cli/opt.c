@@ -12,6 +12,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cli/opt_internal.h"
+#include "cli/words.h"
+#include "text/textfile.h"
 
 /*
  * The one register of letters: a letter means one thing in the whole toolkit. A table that uses a
@@ -28,7 +30,7 @@ static const struct {
 	{ 'o', "offset" },   { 'P', "producer" }, { 'p', "payload" },  { 'q', "quiet" },
 	{ 'r', "raw" },      { 'S', "since" },    { 's', "send" },     { 'T', "token-file" },
 	{ 't', "times" },    { 'U', "until" },    { 'v', "verbose" },  { 'w', "where" },
-	{ 'z', "compress" },
+	{ 'z', "compress" }, { 'n', "lines" },
 };
 
 /* Where the words come from. */
@@ -38,6 +40,7 @@ struct source {
 	const char *kind, *name; /* NULL for the command line */
 	struct sc_err *err;
 	struct sc_opt_uses *uses; /* if set, values are recorded here instead of applied */
+	unsigned *line;           /* for a file: the line of the current option */
 };
 
 /* One use of an option: its name as it was written, for messages. */
@@ -132,7 +135,7 @@ void sc_opt_limits(const struct sc_opt *o, char *ret_text, size_t size)
 	if (has_max(o))
 		snprintf(ret_text, size, "from %s to %s", min, max);
 	else
-		snprintf(ret_text, size, "from %s up", min);
+		snprintf(ret_text, size, "of at least %s", min);
 }
 
 void sc_opt_takes(const struct sc_opt *o, char *ret_text, size_t size)
@@ -150,10 +153,10 @@ void sc_opt_takes(const struct sc_opt *o, char *ret_text, size_t size)
 		[SC_OPT_TIME] = { "a time",
 				  ", such as 2026-11-30T12:00:00Z, or 10m for ten minutes ago" },
 		[SC_OPT_TEXT] = { "a value", "" },
-		[SC_OPT_FILE] = { "a file's name", "" },
+		[SC_OPT_FILE] = { "a file name", "" },
 		[SC_OPT_CHOICE] = { "", "" },
 		[SC_OPT_LIST] = { "a value", "" },
-		[SC_OPT_FILES] = { "a file's name", "" },
+		[SC_OPT_FILES] = { "a file name", "" },
 		[SC_OPT_FD] = { "the number of an open descriptor", "" },
 		[SC_OPT_TITLE] = { "no value", "" },
 	};
@@ -206,7 +209,7 @@ static int list_add(const struct source *s, const struct sc_opt *o, const char *
 		items = sc_realloc(list->items,
 				   (list->count ? list->count * 2 : 1) * sizeof(*items));
 		if (!items)
-			return sc_err_nomem(s->err, "cannot take the options");
+			return sc_err_nomem(s->err, "cannot read the options");
 		list->items = items;
 	}
 	list->items[list->count++] = value;
@@ -258,8 +261,7 @@ static int set_fd(const struct source *s, const struct use *u, const char *value
 	if (!sc_i64_parse(sc_span_str(value), &fd) || fd < 0 || fd > INT_MAX)
 		return refuse_value(s, u, value, NULL);
 	if (fcntl((int)fd, F_GETFD) < 0)
-		return refuse_value(s, u, value,
-				    "nothing is open there: open it in the shell, as in 3>file");
+		return refuse_value(s, u, value, "open the descriptor in the shell, as in 3>file");
 	*(int *)member(u->o, s->into) = (int)fd;
 	return 0;
 }
@@ -505,13 +507,12 @@ static int take_value(const struct source *s, const struct use *u, const char *g
 	}
 	sc_opt_takes(u->o, takes, sizeof(takes));
 	if (*at + 1 >= count) {
-		sc_err_set(s->err, SC_E_USAGE, "cannot start", "%s needs %s behind it", u->flag,
-			   takes);
+		sc_err_set(s->err, SC_E_USAGE, "cannot start", "%s needs %s", u->flag, takes);
 		return located(s);
 	}
 	if (looks_like_option(s, words[*at + 1])) {
 		sc_err_set(s->err, SC_E_USAGE, "cannot start",
-			   "%s needs %s, and the option %s is behind it", u->flag, takes,
+			   "%s needs %s, but is followed by the option %s", u->flag, takes,
 			   words[*at + 1]);
 		sc_err_next(s->err, "if that is the value, write --%s=%s", u->o->name,
 			    words[*at + 1]);
@@ -547,7 +548,7 @@ static int take_long(const struct source *s, size_t count, char *const *words, s
 	if (u.no || !sc_opt_has_value(u.o)) {
 		if (given) {
 			sc_err_set(s->err, SC_E_USAGE, "cannot start",
-				   "%s takes no value, and has '%s'", u.flag, given);
+				   "%s takes no value, but was given '%s'", u.flag, given);
 			return located(s);
 		}
 		return apply(s, &u, NULL);
@@ -562,6 +563,11 @@ static int take_letters(const struct source *s, size_t count, char *const *words
 	const char *word = words[*at], *value = NULL;
 	int rc;
 
+	/* "-20", as in tail(1) */
+	if (!word[1 + strspn(word + 1, "0123456789")] && find_name(s->table, "lines", 5))
+		return apply(
+			s, &(struct use){ .o = find_name(s->table, "lines", 5), .flag = "--lines" },
+			word + 1);
 	for (const char *letter = word + 1; *letter; letter++) {
 		struct use u = { .o = find_letter(s->table, *letter) };
 
@@ -595,6 +601,8 @@ static int parse(const struct source *s, size_t count, char *const *words, char 
 		const char *word = words[i];
 		bool ends = strcmp(word, "--") == 0;
 
+		if (s->line)
+			*s->line = sc_words_line(words, count, i);
 		if (word[0] == '-' && word[1] == '-' && !ends) {
 			rc = take_long(s, count, words, &i);
 		} else if (word[0] == '-' && word[1] != '\0' && !ends) {
@@ -605,9 +613,11 @@ static int parse(const struct source *s, size_t count, char *const *words, char 
 		} else if (!operands) {
 			sc_err_set(s->err, SC_E_USAGE, "cannot start", "'%s' is not an option",
 				   word);
-			sc_err_next(
-				s->err,
-				"only options have defaults; quote a value that has blanks in it");
+			if (s->line) /* the word may be a secret */
+				sc_err_set(s->err, SC_E_USAGE, "cannot start",
+					   "a word is neither an --option nor its value");
+			sc_err_next(s->err, "operands belong on the command line; quote a value "
+					    "that contains spaces");
 			rc = located(s);
 		} else if (ends) {
 			while (++i < count)
@@ -629,7 +639,7 @@ int sc_opt_parse(const struct sc_opt *table, int argc, char *const *argv, void *
 	int rc;
 
 	if (!operands)
-		return sc_err_nomem(err, "cannot take the options");
+		return sc_err_nomem(err, "cannot read the options");
 	rc = parse(&s, count, argv + (argc > 0), operands, &found);
 	if (rc < 0) {
 		free(operands);
@@ -643,10 +653,26 @@ int sc_opt_parse(const struct sc_opt *table, int argc, char *const *argv, void *
 int sc_opt_words(const struct sc_opt *table, const struct sc_opt *foreign, const char *kind,
 		 const char *name, size_t count, char *const *words, void *into, struct sc_err *err)
 {
-	struct source s = { table, foreign, into, kind, name, err, NULL };
+	struct source s = { table, foreign, into, kind, name, err, NULL, NULL };
 	size_t found;
 
 	return parse(&s, count, words, NULL, &found);
+}
+
+int sc_opt_file_words(const struct sc_opt *table, const struct sc_opt *foreign, const char *path,
+		      size_t count, char *const *words, void *into, struct sc_err *err)
+{
+	struct sc_textfile file = { .path = path, .kind = "options file" };
+	struct sc_err why;
+	struct source s = { table, foreign, into, file.kind, path, &why, NULL, &file.line };
+	size_t found;
+	int rc = parse(&s, count, words, NULL, &found);
+
+	if (rc < 0) {
+		sc_textfile_error(&file, err, rc, "%s", why.reason);
+		sc_err_next(err, "%s", why.next);
+	}
+	return rc;
 }
 
 void sc_opt_find_uses(const struct sc_opt *table, const struct sc_opt *foreign, size_t count,

@@ -28,4 +28,8 @@ struct sc_opt_uses {
 void sc_opt_find_uses(const struct sc_opt *table, const struct sc_opt *foreign, size_t count,
 		      char *const *words, struct sc_opt_uses *uses);
 
+/* sc_opt_words for an options file split by sc_words_split; errors name the line. */
+int sc_opt_file_words(const struct sc_opt *table, const struct sc_opt *foreign, const char *path,
+		      size_t count, char *const *words, void *into, struct sc_err *err);
+
 #endif

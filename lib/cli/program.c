@@ -18,6 +18,7 @@
 #include "cli/usage.h"
 #include "cli/watchdog.h"
 #include "cli/words.h"
+#include "text/textfile.h"
 
 #define OPTIONS_FILE_MAX (1u << 20)
 #define VERBS_MAX 32
@@ -31,21 +32,21 @@ static const struct sc_opt common_options[] = {
 	  .letter = 'v',
 	  .kind = SC_OPT_COUNT,
 	  .into = COMMON(verbose),
-	  .help = "say more on stderr; twice for debugging" },
+	  .help = "log more to stderr; twice for debug output" },
 	{ .name = "quiet",
 	  .letter = 'q',
 	  .kind = SC_OPT_FLAG,
 	  .into = COMMON(quiet),
-	  .help = "say only errors" },
+	  .help = "log only errors and data loss" },
 	{ .name = "json",
 	  .kind = SC_OPT_FLAG,
 	  .into = COMMON(json),
-	  .help = "reports, messages and errors as JSON" },
+	  .help = "print reports, messages and errors as JSON" },
 	{ .name = "options-file",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = COMMON(options_file),
-	  .help = "take options from FILE, before those of the environment and the command line" },
+	  .help = "read options from FILE; the environment and the command line override them" },
 	{ .name = "help",
 	  .letter = 'h',
 	  .kind = SC_OPT_FLAG,
@@ -160,8 +161,8 @@ static int make_tables(struct frame *f, struct sc_err *err)
 	int rc = 0;
 
 	if (p->verb_count == 0 || p->verb_count > VERBS_MAX)
-		return sc_err_set(err, SC_E_INTERNAL, "cannot start", "a program has 1 to %d verbs",
-				  VERBS_MAX);
+		return sc_err_set(err, SC_E_INTERNAL, "cannot start",
+				  "a program has 1 to %d subcommands", VERBS_MAX);
 	for (size_t i = 0; rc == 0 && i < p->verb_count; i++) {
 		struct sc_opt *all = NULL;
 
@@ -241,13 +242,13 @@ static int no_such_verb(const struct frame *f, const char *word, struct sc_err *
 						i ? ", " : "", names[i]);
 	}
 	if (!word) {
-		sc_err_set(err, SC_E_USAGE, "cannot start", "the verb is missing");
-		return sc_err_next(err, "one of %s", list);
+		sc_err_set(err, SC_E_USAGE, "cannot start", "missing subcommand");
+		return sc_err_next(err, "use one of %s", list);
 	}
-	sc_err_set(err, SC_E_USAGE, "cannot start", "there is no verb '%s'", word);
+	sc_err_set(err, SC_E_USAGE, "cannot start", "there is no subcommand '%s'", word);
 	near = sc_opt_nearest(word, names, f->program->verb_count);
 	return near ? sc_err_next(err, "did you mean '%s'?", near)
-		    : sc_err_next(err, "it is one of %s", list);
+		    : sc_err_next(err, "use one of %s", list);
 }
 
 static void drop_word(struct frame *f, int at)
@@ -312,9 +313,8 @@ static int fill(struct frame *f, struct sc_err *err)
 	rc = sc_opt_defaults(table, f->opts, err);
 	if (rc == 0 && f->file_words) {
 		common = f->opts;
-		rc = sc_opt_words(table, f->foreign, "options file",
-				  f->file.data ? f->file.data : "", f->file_count, f->file_words,
-				  f->opts, err);
+		rc = sc_opt_file_words(table, f->foreign, f->file.data ? f->file.data : "",
+				       f->file_count, f->file_words, f->opts, err);
 		if (rc == 0 && common->options_file) {
 			sc_err_set(err, SC_E_USAGE, "cannot use",
 				   "an options file cannot name another");
@@ -352,21 +352,21 @@ static int read_environment(struct frame *f, struct sc_err *err)
 static int read_options_file(struct frame *f, struct sc_err *err)
 {
 	const struct sc_common *common = f->opts;
-	struct sc_bytes text;
+	struct sc_textfile file;
 	int rc;
 
 	if (!common->options_file)
 		return 0;
-	sc_bytes_init(&text, OPTIONS_FILE_MAX);
 	sc_bytes_init(&f->file, 8192);
-	rc = sc_read_file(common->options_file, &text, err);
+	rc = sc_textfile_read(&file, common->options_file, "options file", OPTIONS_FILE_MAX, err);
+	if (rc == SC_E_CONFIG)
+		err->code = rc = SC_E_USAGE;
 	if (rc == 0) {
-		rc = sc_words_split(sc_span(text.data, text.len), &f->file_words, &f->file_count,
-				    err);
+		rc = sc_words_split(sc_bytes_span(&file.text), &f->file_words, &f->file_count, err);
 		if (rc < 0)
 			sc_err_on(err, "of options file", common->options_file);
 	}
-	sc_bytes_done(&text);
+	sc_textfile_done(&file);
 	if (rc == 0 &&
 	    (sc_bytes_puts(&f->file, common->options_file) < 0 || !sc_bytes_str(&f->file)))
 		rc = sc_err_nomem(err, "cannot start");
@@ -386,7 +386,7 @@ static int check_operands(const struct frame *f, struct sc_err *err)
 		return with_help(f, err);
 	}
 	if (v->operands_max >= 0 && f->operand_count > (size_t)v->operands_max) {
-		sc_err_set(err, SC_E_USAGE, "cannot start", "there is nothing to do with '%s'",
+		sc_err_set(err, SC_E_USAGE, "cannot start", "unexpected argument '%s'",
 			   f->operands[v->operands_max]);
 		return with_help(f, err);
 	}
@@ -512,7 +512,7 @@ static int finish_stdout(struct sc_err *err)
 		errnum = errno;
 	else if (ferror(stdout) && !left)
 		return sc_err_set(err, SC_E_IO, "cannot write to standard output",
-				  "part of the output was not taken");
+				  "part of the output was not written");
 	if (close(STDOUT_FILENO) != 0 && errnum == 0 && errno != EINTR)
 		errnum = errno;
 	/* Nothing that is opened from here on may get the number. */
@@ -531,25 +531,25 @@ static void usual_move(struct sc_err *err)
 	switch (err->errnum) {
 	case ENOSPC:
 	case EDQUOT:
-		sc_err_next(err, "make room, and try again");
+		sc_err_next(err, "free some disk space and retry");
 		break;
 	case ENOENT:
 	case ENOTDIR:
 		sc_err_next(err, "check the path");
 		break;
 	case EADDRNOTAVAIL:
-		sc_err_next(err, "give an address of this machine");
+		sc_err_next(err, "specify an address of this host");
 		break;
 	case EACCES:
 	case EPERM:
-		sc_err_next(err, "give this user the right to it");
+		sc_err_next(err, "check its owner and permissions");
 		break;
 	case EMFILE:
 	case ENFILE:
 		sc_err_next(err, "allow more open files (ulimit -n)");
 		break;
 	case EIO:
-		sc_err_next(err, "look at the disk, and at what the kernel says of it");
+		sc_err_next(err, "check the disk and the kernel log (dmesg)");
 		break;
 	}
 }

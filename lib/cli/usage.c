@@ -16,7 +16,7 @@ void sc_usage_arg(const struct sc_opt *o, char *ret_text, size_t size)
 		snprintf(ret_text, size, "%s", arg);
 }
 
-/* "help (from 1 to 100; default 10)" */
+/* "help (from 1 to 100; default 10)". Omits an obvious minimum, and -1, which means unset. */
 void sc_usage_text(const struct sc_opt *o, char *ret_text, size_t size)
 {
 	char part[256] = "", notes[512] = "";
@@ -24,15 +24,16 @@ void sc_usage_text(const struct sc_opt *o, char *ret_text, size_t size)
 
 	if (o->kind == SC_OPT_CHOICE && !strchr(o->arg ? o->arg : "", '|'))
 		sc_opt_choices(o, part, sizeof(part));
-	else if (sc_opt_has_value(o))
+	else if (sc_opt_has_value(o) && (o->max > 0 || o->min > 1))
 		sc_opt_limits(o, part, sizeof(part));
 	if (*part)
-		len += (size_t)snprintf(notes, sizeof(notes), "; %s", part);
+		len += (size_t)snprintf(notes, sizeof(notes), "; %s",
+					part + (strncmp(part, "of ", 3) == 0 ? 3 : 0));
 	if (sc_opt_is_list(o))
 		len += (size_t)snprintf(notes + len, sizeof(notes) - len, "; may be repeated");
 	if (o->standard && o->kind == SC_OPT_FLAG && strcmp(o->standard, "true") == 0)
 		snprintf(notes + len, sizeof(notes) - len, "; on unless --no-%s", o->name);
-	else if (o->standard && sc_opt_has_value(o))
+	else if (o->standard && sc_opt_has_value(o) && strcmp(o->standard, "-1") != 0)
 		snprintf(notes + len, sizeof(notes) - len, "; default %s", o->standard);
 	if (*notes)
 		snprintf(ret_text, size, "%s (%s)", o->help ? o->help : "", notes + 2);
@@ -191,11 +192,32 @@ static void examples(FILE *out, const struct sc_program *program, const struct s
 	}
 }
 
+/* The texts in base/err.h belong to a released interface, so help rewords some of them here. */
+static const char *status_text(int status)
+{
+	switch (status) {
+	case 0:
+		return "success";
+	case 1:
+		return "partial success: some rows or messages were skipped or set aside";
+	case 64:
+		return "invalid command line";
+	case 65:
+		return "invalid or corrupt data";
+	case 69:
+		return "cannot connect or listen, or no retries are left";
+	case 81:
+		return "no responder";
+	default:
+		return sc_status_meaning(status);
+	}
+}
+
 void sc_usage_statuses(FILE *out, const struct sc_program *program,
 		       void (*print)(FILE *out, int status, const char *meaning))
 {
 	for (int status = 0; status < 128; status++) {
-		const char *meaning = sc_status_meaning(status);
+		const char *meaning = status_text(status);
 		bool used = status == 0 || status == sc_code_status(SC_E_USAGE);
 
 		for (const int *s = program->statuses; s && *s; s++)
@@ -232,7 +254,7 @@ static void usage_line(FILE *out, const struct sc_program *program, const struct
 
 static void verbs(FILE *out, const struct sc_program *program)
 {
-	fputs("\nVerbs:\n", out);
+	fputs("\nSubcommands:\n", out);
 	for (size_t i = 0; i < program->verb_count; i++) {
 		const struct sc_verb *v = &program->verbs[i];
 		char term[128];
@@ -243,9 +265,9 @@ static void verbs(FILE *out, const struct sc_program *program)
 	}
 	fprintf(out, "\n");
 	fputs("  ", out);
-	wrap(out, 2, 2, "Each verb has its own options: see VERB --help.");
+	wrap(out, 2, 2, "Each subcommand has its own options: see SUBCOMMAND --help.");
 	if (program->first_meant)
-		fprintf(out, "  Without a verb, %s is meant; its options:\n",
+		fprintf(out, "  The default subcommand is %s, with these options:\n",
 			program->verbs[0].name);
 }
 
@@ -257,7 +279,7 @@ void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
 	if (!v) {
 		if (p->first_meant)
 			fprintf(out, "Usage: %s [OPTION]... %s\n", p->name, p->verbs[0].operands);
-		fprintf(out, "%s %s VERB [OPTION]... OPERAND...\n",
+		fprintf(out, "%s %s SUBCOMMAND [OPTION]... OPERAND...\n",
 			p->first_meant ? "      " : "Usage:", p->name);
 		fprintf(out, "%s: ", p->name);
 		wrap(out, strlen(p->name) + 2, 2, p->purpose);
@@ -277,9 +299,13 @@ void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
 		verbs(out, p);
 	options(out, v ? u->tables[verb] : p->first_meant ? u->tables[0] : u->common);
 	examples(out, p, v);
-	fputs("\nExit status:\n", out);
-	sc_usage_statuses(out, p, status);
-	fputs("  128+n  ended by signal n\n", out);
+	if (v && v->name) {
+		fprintf(out, "\nExit status: see '%s --help'.\n", p->name);
+	} else {
+		fputs("\nExit status:\n", out);
+		sc_usage_statuses(out, p, status);
+		fputs("  128+n  ended by signal n\n", out);
+	}
 	fprintf(out,
 		"\nOptions may also come from --options-file and from the environment.\n"
 		"See %s(1) and sc(7).\n",

@@ -12,6 +12,7 @@ struct split {
 	const char *at, *end;
 	unsigned line;
 	char **words;
+	unsigned *lines; /* ends up directly after the NULL that ends words */
 	size_t count;
 	char *out;
 };
@@ -66,6 +67,7 @@ static bool quoted(struct split *s, char quote)
 
 static int word(struct split *s, struct sc_err *err)
 {
+	s->lines[s->count] = s->line;
 	s->words[s->count++] = s->out;
 	while (s->at < s->end && !is_blank(*s->at)) {
 		unsigned line = s->line;
@@ -73,7 +75,7 @@ static int word(struct split *s, struct sc_err *err)
 
 		if (c == '\'' || c == '"') {
 			if (!quoted(s, c))
-				return sc_err_set(err, SC_E_USAGE, "cannot read the words",
+				return sc_err_set(err, SC_E_USAGE, "cannot parse the arguments",
 						  "the quote %c opened in line %u is never closed",
 						  c, line);
 			continue;
@@ -96,14 +98,15 @@ int sc_words_split(struct sc_span text, char ***ret_words, size_t *ret_count, st
 	int rc;
 
 	if (text.len && memchr(text.data, '\0', text.len))
-		return sc_err_set(err, SC_E_USAGE, "cannot read the words",
+		return sc_err_set(err, SC_E_USAGE, "cannot parse the arguments",
 				  "there is a NUL byte in the text");
 	if (text.len > SIZE_MAX / 32)
-		return sc_err_nomem(err, "cannot read the words");
-	s.words = sc_malloc(pointers * sizeof(*s.words) + text.len + 2);
+		return sc_err_nomem(err, "cannot parse the arguments");
+	s.words = sc_malloc(pointers * (sizeof(*s.words) + sizeof(*s.lines)) + text.len + 2);
 	if (!s.words)
-		return sc_err_nomem(err, "cannot read the words");
-	s.out = (char *)(s.words + pointers);
+		return sc_err_nomem(err, "cannot parse the arguments");
+	s.lines = (unsigned *)(s.words + pointers);
+	s.out = (char *)(s.lines + pointers);
 	for (skip(&s); s.at < s.end; skip(&s)) {
 		rc = word(&s, err);
 		if (rc < 0) {
@@ -112,9 +115,15 @@ int sc_words_split(struct sc_span text, char ***ret_words, size_t *ret_count, st
 		}
 	}
 	s.words[s.count] = NULL;
+	memmove(s.words + s.count + 1, s.lines, s.count * sizeof(*s.lines));
 	*ret_words = s.words;
 	*ret_count = s.count;
 	return 0;
+}
+
+unsigned sc_words_line(char *const *words, size_t count, size_t index)
+{
+	return ((const unsigned *)(words + count + 1))[index];
 }
 
 void sc_words_free(char **words)

@@ -18,6 +18,8 @@
 #include "base/err.h"
 
 int sc_words_split(struct sc_span text, char ***ret_words, size_t *ret_count, struct sc_err *err);
+/* The line on which word INDEX begins. WORDS and COUNT are as sc_words_split returned them. */
+unsigned sc_words_line(char *const *words, size_t count, size_t index);
 void sc_words_free(char **words);
 
 #endif

@@ -19,7 +19,7 @@ flags() {
 
 	{
 		"$1" --help
-		for verb in $("$1" --help | awk '/^Verbs:/{on=1;next} /^$/{on=0} on && /^  [a-z]/{print $1}'); do
+		for verb in $("$1" --help | awk '/^Subcommands:/{on=1;next} /^$/{on=0} on && /^  [a-z]/{print $1}'); do
 			"$1" "$verb" --help
 		done
 	} | sed -nE 's/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p' | sort -u
@@ -211,7 +211,7 @@ offered() {
 	for program in "${programs[@]}"; do
 		# shellcheck source=/dev/null
 		source "$SC_ROOT/completions/$program.bash"
-		for verb in '' $("$program" --help | awk '/^Verbs:/{on=1;next} /^$/{on=0} on && /^  [a-z]/{print $1}'); do
+		for verb in '' $("$program" --help | awk '/^Subcommands:/{on=1;next} /^$/{on=0} on && /^  [a-z]/{print $1}'); do
 			all=" $(offered "$program" $verb --) "
 			for flag in $("$program" $verb --help | sed -nE 's/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p'); do
 				[[ $all == *" $flag "* ]] || { echo "$program $verb: $flag is not offered"; false; }

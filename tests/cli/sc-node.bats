@@ -58,7 +58,7 @@ usage() { # WORDS ARGUMENT...
 
 @test "--help of the whole and of the verbs; --version" {
 	run -0 --separate-stderr sc-node --help
-	[[ $output == *'Verbs:'* && $output == *'request'* && -z $stderr ]]
+	[[ $output == *'Subcommands:'* && $output == *'request'* && -z $stderr ]]
 	for verb in pub sub node request reply ctl; do
 		run -0 sc-node "$verb" --help
 		[[ $output == "Usage: sc-node $verb"* && $output == *'--order'* ]]
@@ -82,7 +82,7 @@ usage() { # WORDS ARGUMENT...
 	usage "cannot start: there is no command 'burn'; see 'sc-node ctl --help'" ctl channel burn x
 	usage "cannot start: an argument of 'channel.size' is missing; see 'sc-node ctl --help'" ctl channel size x
 	usage "cannot start: 'many' is not a number; see 'sc-node ctl --help'" ctl channel size x many
-	usage "cannot start: there is nothing to do with 'x'; see 'sc-node ctl --help'" ctl pause x
+	usage "cannot start: unexpected argument 'x'; see 'sc-node ctl --help'" ctl pause x
 	usage "cannot send data: not JSON: expected a value, found 'h' at byte 0; write JSON, in quotes of the shell: '\"text\"'" pub c s hello
 	usage "cannot send a message: the channel must be 1 to 255 bytes" pub '' s 1
 	run -64 sc-node sub a --ack sometimes

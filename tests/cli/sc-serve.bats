@@ -62,7 +62,7 @@ get() {
 	usage 78 "cannot listen on address 'foo': it is not HOST:PORT, [IPV6]:PORT, :PORT or unix:PATH (ports are 0 to 65535)" --listen foo rows
 	usage 78 "cannot listen on address '127.0.0.1:99999': it is not HOST:PORT, [IPV6]:PORT, :PORT or unix:PATH (ports are 0 to 65535)" \
 		--listen 127.0.0.1:99999 rows
-	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; give an address of this machine" --listen 192.0.2.1:8080 rows
+	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; specify an address of this host" --listen 192.0.2.1:8080 rows
 	serve server rows
 	run -69 --separate-stderr sc-serve --listen "127.0.0.1:$port" rows
 	[[ $stderr == "sc-serve: cannot listen on address '127.0.0.1:$port': Address already in use; stop the other program, or choose another port (port 0 takes a free one)" ]]

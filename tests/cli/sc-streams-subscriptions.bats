@@ -73,7 +73,7 @@ refused() { # WORDS OPTION...
 	refused "--max-subscriptions takes a number from 1 to 1000000, not 'many'" --max-subscriptions many
 	refused "--max-links takes a number from 1 to 10000000, not '-1'" --max-links=-1
 	refused "--max-links takes a number from 1 to 10000000, not '10000001'" --max-links 10000001
-	refused "--subscriptions takes no value, and has 'yes'" --subscriptions=yes
+	refused "--subscriptions takes no value, but was given 'yes'" --subscriptions=yes
 	run -64 --separate-stderr timeout 20 sc-streams --webhook-ca some.pem data
 	[[ $stderr == "sc-streams: cannot use --webhook-ca: no webhooks are delivered without --subscriptions; add --subscriptions" ]]
 	run -78 --separate-stderr timeout 20 sc-streams --listen 127.0.0.1:0 --subscriptions --webhook-ca none.pem data

@@ -54,7 +54,7 @@ usage() { # STATUS WORDS ARGUMENT...
 
 @test "--help, of the whole and of a verb; --version" {
 	run -0 --separate-stderr sc-streams --help
-	[[ $output == 'Usage: sc-streams [OPTION]... DIR'* && $output == *'Verbs:'* && $output == *'--long-poll'* && -z $stderr ]]
+	[[ $output == 'Usage: sc-streams [OPTION]... DIR'* && $output == *'Subcommands:'* && $output == *'--long-poll'* && -z $stderr ]]
 	run -0 sc-streams trim --help
 	[[ $output == 'Usage: sc-streams trim [OPTION]... DIR PATH OFFSET'* ]]
 	run -0 sc-streams --version
@@ -64,7 +64,7 @@ usage() { # STATUS WORDS ARGUMENT...
 
 @test "the command line: what is wrong and what to do" {
 	usage 64 "cannot start: DIR is missing; see 'sc-streams --help'"
-	usage 64 "cannot start: there is nothing to do with 'b'; see 'sc-streams --help'" a b
+	usage 64 "cannot start: unexpected argument 'b'; see 'sc-streams --help'" a b
 	usage 64 "cannot start: there is no option --lisen; did you mean --listen?" --lisen x data
 	usage 64 "cannot speak TLS: --key is missing; give both --cert and --key" --cert x data
 	usage 64 "cannot speak TLS: --cert is missing; give both --cert and --key" --key x data
@@ -108,7 +108,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	run -77 --separate-stderr "${plain[@]}" sc-streams ls data
 	chmod 755 data
 	rm -r data
-	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; give an address of this machine" --listen 192.0.2.1:8080 data
+	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; specify an address of this host" --listen 192.0.2.1:8080 data
 	usage 78 "cannot listen on address 'foo': it is not HOST:PORT, [IPV6]:PORT, :PORT or unix:PATH (ports are 0 to 65535)" --listen foo data
 	echo nonsense >x.pem
 	run -78 --separate-stderr sc-streams --listen :0 --cert x.pem --key x.pem data

@@ -199,7 +199,7 @@ TEST(no_name_takes_back)
 	CHECK_INT(got.headers.count, 1);
 	CHECK_STR(got.headers.items[0], "b");
 	BAD("there is no option --no-count; did you mean --count?", "--no-count");
-	BAD("--no-follow takes no value, and has 'x'", "--no-follow=x");
+	BAD("--no-follow takes no value, but was given 'x'", "--no-follow=x");
 }
 
 TEST(empty_values)
@@ -211,7 +211,7 @@ TEST(empty_values)
 	GOOD("--send==a=b");
 	CHECK_STR(got.text, "=a=b");
 	BAD("--count takes a number from 1 to 100, not ''", "--count=");
-	BAD("--schema takes a file's name, not ''", "--schema=");
+	BAD("--schema takes a file name, not ''", "--schema=");
 }
 
 TEST(bad_values_are_named)
@@ -221,7 +221,7 @@ TEST(bad_values_are_named)
 	BAD("--count takes a number from 1 to 100, not '0'", "--count=0");
 	BAD("--count takes a number from 1 to 100, not '99999999999999999999'",
 	    "--count=99999999999999999999");
-	BAD("--low takes a number from -5 up, not '-6'", "--low", "-6");
+	BAD("--low takes a number of at least -5, not '-6'", "--low", "-6");
 	BAD("--from takes an offset or 'earliest', not '-1'", "--from", "-1");
 	BAD("--from takes an offset or 'earliest', not 'last'", "--from", "last");
 	BAD("--target takes a size from 4K to 1G, such as 1000, 64K or 8MiB, not '5'", "--target",
@@ -229,10 +229,11 @@ TEST(bad_values_are_named)
 	BAD("--target takes a size from 4K to 1G, such as 1000, 64K or 8MiB, not "
 	    "'18446744073709551615'",
 	    "--target", "18446744073709551615");
-	BAD("--age takes a duration from 1s up, such as 250ms, 30s or 1h30m, or 'none', not "
+	BAD("--age takes a duration of at least 1s, such as 250ms, 30s or 1h30m, or 'none', not "
 	    "'999ms'",
 	    "--age", "999ms");
-	BAD("--age takes a duration from 1s up, such as 250ms, 30s or 1h30m, or 'none', not '5y'; "
+	BAD("--age takes a duration of at least 1s, such as 250ms, 30s or 1h30m, or 'none', not "
+	    "'5y'; "
 	    "units are w, d, h, m, s and ms",
 	    "--age", "5y");
 	BAD("--since takes a time, such as 2026-11-30T12:00:00Z, or 10m for ten minutes ago, not "
@@ -258,7 +259,7 @@ TEST(a_closed_descriptor_is_refused)
 	CHECK_INT(got.fd, fd);
 	close(fd);
 	CHECK_INT(parse(ARGS("--events", number)), SC_E_USAGE);
-	CHECK(strstr(err.next, "nothing is open there"));
+	CHECK(strstr(err.next, "open the descriptor"));
 }
 
 TEST(unknown_options)
@@ -270,23 +271,23 @@ TEST(unknown_options)
 	BAD("there is no option --x", "--x=3");
 	BAD("there is no option -Z", "-vZ");
 	BAD("there is no option -c; long options take two dashes: --count", "-count");
-	BAD("--follow takes no value, and has 'yes'", "--follow=yes");
+	BAD("--follow takes no value, but was given 'yes'", "--follow=yes");
 	/* A name is not shortened, and the title of a group is none. */
 	BAD("there is no option --Others", "--Others");
 }
 
 TEST(a_flag_never_swallows_an_option)
 {
-	BAD("--send needs a value behind it", "--send");
-	BAD("-n needs a number from 1 to 100 behind it", "-n");
-	BAD("--send needs a value, and the option --follow is behind it; if that is the value, "
+	BAD("--send needs a value", "--send");
+	BAD("-n needs a number from 1 to 100", "-n");
+	BAD("--send needs a value, but is followed by the option --follow; if that is the value, "
 	    "write "
 	    "--send=--follow",
 	    "--send", "--follow");
-	BAD("-s needs a value, and the option -f is behind it; if that is the value, write "
+	BAD("-s needs a value, but is followed by the option -f; if that is the value, write "
 	    "--send=-f",
 	    "-s", "-f");
-	BAD("--send needs a value, and the option -- is behind it; if that is the value, write "
+	BAD("--send needs a value, but is followed by the option --; if that is the value, write "
 	    "--send=--",
 	    "--send", "--", "x");
 	GOOD("--send=--follow");
@@ -356,15 +357,15 @@ TEST(elsewhere_is_named)
 	words_refused(
 		"cannot use options file 'f': there is no option --cuont; did you mean --count?", 1,
 		(char *const[]){ "--cuont" });
-	words_refused("cannot use options file 'f': 'data' is not an option; only options have "
-		      "defaults; quote a "
-		      "value that has blanks in it",
+	words_refused("cannot use options file 'f': 'data' is not an option; operands belong on "
+		      "the command line; quote a "
+		      "value that contains spaces",
 		      1, (char *const[]){ "data" });
-	words_refused("cannot use options file 'f': '--' is not an option; only options have "
-		      "defaults; quote a "
-		      "value that has blanks in it",
+	words_refused("cannot use options file 'f': '--' is not an option; operands belong on the "
+		      "command line; quote a "
+		      "value that contains spaces",
 		      2, (char *const[]){ "--", "data" });
-	words_refused("cannot use options file 'f': --skip-bad needs a file's name behind it", 1,
+	words_refused("cannot use options file 'f': --skip-bad needs a file name", 1,
 		      (char *const[]){ "--skip-bad" });
 }
 

@@ -229,8 +229,7 @@ TEST(usage_errors)
 	RUN(one);
 	expect(64, "", "sc-one: cannot start: WHAT... is missing; see 'sc-one --help'\n");
 	RUN(one, "a", "b", "c");
-	expect(64, "",
-	       "sc-one: cannot start: there is nothing to do with 'c'; see 'sc-one --help'\n");
+	expect(64, "", "sc-one: cannot start: unexpected argument 'c'; see 'sc-one --help'\n");
 	RUN(one, "--count", "x", "show");
 	expect(64, "",
 	       "sc-one: cannot start: --count takes a number from 1 to 100, not 'x'; see 'sc-one "
@@ -290,12 +289,14 @@ TEST(verbs)
 	RUN(many, "append", "-q", "show");
 	expect(0, "count 0 follow 0 quiet 1 headers\n", "");
 	RUN(many);
-	expect(64, "", "sc-many: cannot start: the verb is missing; one of read, append, info\n");
+	expect(64, "",
+	       "sc-many: cannot start: missing subcommand; use one of read, append, info\n");
 	RUN(many, "apend", "x");
-	expect(64, "", "sc-many: cannot start: there is no verb 'apend'; did you mean 'append'?\n");
+	expect(64, "",
+	       "sc-many: cannot start: there is no subcommand 'apend'; did you mean 'append'?\n");
 	RUN(many, "write", "x");
 	expect(64, "",
-	       "sc-many: cannot start: there is no verb 'write'; it is one of read, append, "
+	       "sc-many: cannot start: there is no subcommand 'write'; use one of read, append, "
 	       "info\n");
 	RUN(many, "append", "--count", "4", "x");
 	expect(64, "",
@@ -325,12 +326,12 @@ TEST(a_verb_that_is_meant)
 	expect(64, "", "sc-meant: cannot start: LOG is missing; see 'sc-meant --help'\n");
 	RUN(meant, "show", "append");
 	expect(64, "",
-	       "sc-meant: cannot start: there is nothing to do with 'append'; see 'sc-meant "
+	       "sc-meant: cannot start: unexpected argument 'append'; see 'sc-meant "
 	       "--help'\n");
 	RUN(meant, "--help");
 	check_help();
 	CHECK(strncmp(child.out, "Usage: sc-meant [OPTION]... LOG\n", 32) == 0);
-	CHECK(strstr(child.out, "Verbs:") && strstr(child.out, "--count"));
+	CHECK(strstr(child.out, "Subcommands:") && strstr(child.out, "--count"));
 	RUN(meant, "help", "append");
 	check_help();
 	CHECK(strncmp(child.out, "Usage: sc-meant append", 22) == 0);
@@ -347,7 +348,7 @@ TEST(help_of_verbs)
 	CHECK(strncmp(child.out, "Usage: sc-many append [OPTION]... LOG\n", 38) == 0);
 	CHECK(strstr(child.out, "print no lines, say only errors"));
 	CHECK(strstr(child.out, "      --every [DUR]         so often\n"));
-	CHECK(strstr(child.out, "  1    done in part:"));
+	CHECK(strstr(child.out, "Exit status: see 'sc-many --help'"));
 	/* The program's own word for a common option stands in for the frame's. */
 	CHECK(strstr(child.out, "--quiet") && !strstr(strstr(child.out, "--quiet") + 1, "--quiet"));
 	CHECK(strstr(child.out, "sc-many append show") && !strstr(child.out, "sc-one show"));
@@ -356,7 +357,7 @@ TEST(help_of_verbs)
 	CHECK(strncmp(child.out, "Usage: sc-many append", 21) == 0);
 	RUN(many, "help");
 	check_help();
-	CHECK(strstr(child.out, "Verbs:"));
+	CHECK(strstr(child.out, "Subcommands:") && strstr(child.out, "  1    partial success:"));
 	RUN(many, "help", "nothing");
 	CHECK_INT(child.status, 64);
 }
@@ -393,6 +394,12 @@ TEST(options_from_file_and_environment)
 	RUN(one, "show");
 	expect(0, "count 20 follow 0 quiet 0 headers <from file>\n", "");
 	unsetenv("SC_ONE_OPTIONS");
+	write_file(path, "\xef\xbb\xbf--count 20 \\\r\n --follow\r\n \r\n");
+	RUN(one, "--options-file", path, "show");
+	expect(0, "count 20 follow 1 quiet 0 headers\n", "");
+	write_file(path, "--follow\n\n--header Key: secret\n");
+	RUN(one, "--options-file", path, "show");
+	CHECK(child.status == 64 && strstr(child.err, "line 3: ") && !strstr(child.err, "secret"));
 	write_file(path, "--options-file x");
 	RUN(one, "--options-file", path, "show");
 	CHECK_INT(child.status, 64);
