@@ -1,4 +1,4 @@
-/* admin.c: create, info, verify, trim, source, reindex. */
+/* admin.c: info, verify, trim, source, reindex. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -7,39 +7,6 @@
 #include "log/archive/archive.h"
 #include "log/reader.h"
 #include "sc-log.h"
-
-#define SCHEMA_MAX (4u << 20)
-
-const struct sc_opt create_options[] = {
-	SC_OPT_GROUP("The new log"),
-	{ .name = "schema",
-	  .kind = SC_OPT_FILE,
-	  .arg = "FILE",
-	  .into = offsetof(struct create_opts, schema),
-	  .help = "JSON Schema of the rows (- is standard input); without one any JSON value is "
-		  "taken" },
-	{ .name = "max-message",
-	  .kind = SC_OPT_SIZE,
-	  .arg = "SIZE",
-	  .into = offsetof(struct create_opts, message_max),
-	  .standard = "16M",
-	  .min = 1,
-	  .max = SC_MESSAGE_MAX,
-	  .help = "refuse longer messages; migrate can raise the limit later" },
-	{ .name = "journal-size",
-	  .kind = SC_OPT_SIZE,
-	  .arg = "SIZE",
-	  .into = offsetof(struct create_opts, journal_bytes),
-	  .standard = "8M",
-	  .min = 4096,
-	  .max = 1 << 30,
-	  .help = "begin a new journal at this size" },
-	{ .name = "force-network-fs",
-	  .kind = SC_OPT_FLAG,
-	  .into = offsetof(struct create_opts, force_network_fs),
-	  .help = "create it on a network file system all the same, where a crash can lose rows" },
-	{ .name = NULL },
-};
 
 const struct sc_opt verify_options[] = {
 	SC_OPT_GROUP("Which rows"),
@@ -76,28 +43,6 @@ const struct sc_opt trim_options[] = {
 const struct sc_opt plain_options[] = {
 	{ .name = NULL },
 };
-
-int run_create(const void *given, char *const *operands, struct sc_err *err)
-{
-	const struct create_opts *o = given;
-	struct sc_log_settings settings = {
-		.message_max = o->message_max,
-		.journal_bytes = o->journal_bytes,
-		.force_network_fs = o->force_network_fs,
-	};
-	struct sc_bytes schema;
-	int rc = 0;
-
-	sc_bytes_init(&schema, SCHEMA_MAX);
-	if (o->schema) {
-		rc = read_schema(o->schema, &schema, err);
-		settings.schema = sc_span(schema.data, schema.len);
-	}
-	if (rc == 0)
-		rc = schema_fault(o->schema, sc_log_create(operands[0], &settings, err), err);
-	sc_bytes_done(&schema);
-	return rc;
-}
 
 static int put_schema(void *w, uint64_t version, uint64_t from, struct sc_span schema)
 {

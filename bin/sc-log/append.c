@@ -72,6 +72,13 @@ const struct sc_opt append_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct append_opts, common.quiet),
 	  .help = "print no lines, and report only errors and possible loss" },
+	SC_OPT_GROUP("Creating the log"),
+	{ .name = "create",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(create),
+	  .help = "create the log if it does not exist, with the settings below" },
+	NEW_LOG_OPTIONS(struct append_opts,
+			"JSON Schema of the rows; an existing log must have the same schema"),
 	{ .name = NULL },
 };
 
@@ -102,6 +109,17 @@ static int check(const struct append_opts *o, struct sc_err *err)
 	if (o->source && !*o->source)
 		return sc_err_set(err, SC_E_USAGE, "cannot append",
 				  "the name of --source is empty");
+	if (o->create && o->log.schema &&
+	    (!strcmp(o->log.schema, "-") || !strcmp(o->log.schema, "/dev/stdin")))
+		return sc_opt_clash(err, "cannot append",
+				    "standard input cannot hold both the schema and the rows",
+				    "pass a file to --schema");
+	/* Not an error: these may come from an options file that all subcommands share. */
+	if (!o->create && (o->log.schema || o->log.message_max_given || o->log.journal_bytes_given))
+		sc_say(SC_WARNING, "--%s has no effect without --create",
+		       o->log.schema              ? "schema"
+		       : o->log.message_max_given ? "max-message"
+						  : "journal-size");
 	return 0;
 }
 
@@ -126,15 +144,17 @@ static int open_bad_file(struct sc_intake_options *in, struct sc_err *err)
 
 /* Open for appending: that takes space when an index is to be made. With --wait-space it is waited
  * for. */
-static int open_log(const char *path, const struct sc_intake_options *in, struct sc_log **ret_log,
-		    struct sc_err *err)
+static int open_log(const char *path, const struct append_opts *o, const struct sc_schema *schema,
+		    const struct sc_intake_options *in, struct sc_log **ret_log, struct sc_err *err)
 {
 	bool said = false;
 
 	for (;;) {
 		struct pollfd stop = { .fd = in->stop_fd, .events = POLLIN };
-		int rc = sc_log_open(path, SC_LOG_APPEND, ret_log, err);
+		int rc = o->create ? create_if_missing(path, &o->log, schema, err) : 0;
 
+		if (rc == 0)
+			rc = sc_log_open(path, SC_LOG_APPEND, ret_log, err);
 		if (rc >= 0 || !in->wait_space || (err->errnum != ENOSPC && err->errnum != EDQUOT))
 			return rc;
 		if (!said)
@@ -149,6 +169,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct append_opts *o = given;
 	struct sc_intake_result result;
+	struct sc_schema *schema = NULL;
 	struct sc_log *log = NULL;
 	struct sc_intake_options in = {
 		.in_fd = STDIN_FILENO,
@@ -169,10 +190,14 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	};
 	int rc = check(o, err);
 
+	if (rc == 0 && o->create && o->log.schema)
+		rc = load_schema(o->log.schema, !log_exists(operands[0]), &schema, err);
 	if (rc == 0)
 		rc = in.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc >= 0)
-		rc = open_log(operands[0], &in, &log, err);
+		rc = open_log(operands[0], o, schema, &in, &log, err);
+	if (rc == 0 && o->create)
+		rc = check_settings(log, &o->log, schema, err);
 	if (rc == 0 && o->skip_bad)
 		rc = open_bad_file(&in, err);
 	if (rc != 0)
@@ -185,5 +210,6 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 out:
 	sc_close(&in.bad_fd);
 	sc_log_close(log);
+	sc_schema_free(schema);
 	return rc;
 }

@@ -14,6 +14,8 @@ static const struct sc_verb verbs[] = {
 	  verify_options, sizeof(struct verify_opts), run_verify },
 	{ "trim", "LOG", 1, 1, "give up the oldest rows", trim_options, sizeof(struct trim_opts),
 	  run_trim },
+	{ "schema", "[FILE]", 0, 1, "infer a schema from sample rows in FILE or on standard input",
+	  plain_options, sizeof(struct plain_opts), run_schema },
 	{ "migrate", "LOG", 1, 1,
 	  "change the schema or raise the message limit, from the next row on", migrate_options,
 	  sizeof(struct migrate_opts), run_migrate },

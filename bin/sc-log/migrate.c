@@ -4,7 +4,6 @@
 #include "base/file.h"
 #include "sc-log.h"
 
-#define SCHEMA_MAX (4u << 20)
 #define REPORT_MAX (16u << 20)
 
 const struct sc_opt migrate_options[] = {
@@ -27,26 +26,6 @@ const struct sc_opt migrate_options[] = {
 	  .help = "change nothing, only say what would be changed" },
 	{ .name = NULL },
 };
-
-int read_schema(const char *file, struct sc_bytes *out, struct sc_err *err)
-{
-	int rc = sc_read_file(strcmp(file, "-") ? file : "/dev/stdin", out, err);
-
-	if (rc == 0 && out->len == 0) {
-		rc = sc_err_set(err, SC_E_CONFIG, "cannot read the schema", "it is empty");
-		sc_err_on(err, "file", file);
-	}
-	return rc;
-}
-
-int schema_fault(const char *file, int rc, struct sc_err *err)
-{
-	if (rc == SC_E_CONFIG && file && err && !err->object[0]) {
-		sc_err_on(err, "file", file);
-		sc_err_next(err, "see sc-log(5), SCHEMA");
-	}
-	return rc;
-}
 
 struct changes {
 	bool json;
@@ -140,29 +119,28 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	struct changes changes = { .json = o->common.json };
 	struct sc_log_migration m = { .dry = o->dry_run, .arg = &changes, .change = add_change };
 	struct sc_log_migrated done;
-	struct sc_bytes schema;
+	struct sc_schema *schema = NULL;
 	struct sc_log *log = NULL;
 	int rc;
 
 	if (!o->schema && !o->message_max)
 		return sc_err_set(err, SC_E_USAGE, "cannot migrate",
 				  "--max-message SIZE or --schema FILE is missing");
-	sc_bytes_init(&schema, SCHEMA_MAX);
 	sc_bytes_init(&changes.text, REPORT_MAX);
 	changes.list = sc_jsonw_bytes(&changes.text);
-	rc = o->schema ? read_schema(o->schema, &schema, err) : 0;
+	rc = o->schema ? load_schema(o->schema, true, &schema, err) : 0;
 	if (rc == 0)
 		rc = sc_log_open(operands[0], o->dry_run ? SC_LOG_READ : SC_LOG_APPEND, &log, err);
 	m.message_max = o->message_max;
-	m.schema = sc_span(schema.data, schema.len);
+	m.schema = schema ? sc_schema_text(schema) : SC_SPAN("");
 	if (rc == 0)
-		rc = schema_fault(o->schema, sc_log_migrate(log, &m, &done, err), err);
+		rc = sc_log_migrate(log, &m, &done, err);
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);
 	if (rc == 0 && changes.rc < 0)
 		rc = sc_err_nomem(err, "cannot say all that was changed");
 	sc_log_close(log);
 	sc_bytes_done(&changes.text);
-	sc_bytes_done(&schema);
+	sc_schema_free(schema);
 	return rc;
 }

@@ -20,9 +20,31 @@
 extern const struct sc_opt create_options[], append_options[], read_options[], verify_options[], trim_options[],
 	migrate_options[],
 	plain_options[];
-struct create_opts { struct sc_common common; const char *schema; uint64_t message_max, journal_bytes; bool force_network_fs; };
+
+/* The settings of a new log: the member `log` of TYPE. */
+struct new_log_opts {
+	const char *schema;
+	uint64_t message_max, journal_bytes;
+	bool message_max_given, journal_bytes_given, force_network_fs;
+};
+#define NEW_LOG_OPTIONS(type, schema_help) \
+	{ .name = "schema", .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(type, log.schema), \
+	  .help = (schema_help) }, \
+	{ .name = "max-message", .kind = SC_OPT_SIZE, .arg = "SIZE", \
+	  .into = offsetof(type, log.message_max), .seen = offsetof(type, log.message_max_given), \
+	  .standard = "16M", .min = 1, .max = SC_MESSAGE_MAX, \
+	  .help = "refuse longer messages; migrate can raise the limit later" }, \
+	{ .name = "journal-size", .kind = SC_OPT_SIZE, .arg = "SIZE", \
+	  .into = offsetof(type, log.journal_bytes), .seen = offsetof(type, log.journal_bytes_given), \
+	  .standard = "8M", .min = 4096, .max = 1 << 30, .help = "start a new journal at this size" }, \
+	{ .name = "force-network-fs", .kind = SC_OPT_FLAG, .into = offsetof(type, log.force_network_fs), \
+	  .help = "allow a network file system, where a crash can lose rows" }
+
+struct create_opts { struct sc_common common; struct new_log_opts log; };
 struct append_opts {
 	struct sc_common common;
+	bool create;
+	struct new_log_opts log;
 	const char *source, *skip_bad;
 	bool mirror, pairs, no_pairs, wrap, wait_space, contiguous;
 	int64_t batch_rows;
@@ -61,10 +83,18 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err);
 int run_source(const void *given, char *const *operands, struct sc_err *err);
 int run_reindex(const void *given, char *const *operands, struct sc_err *err);
 
-/* A schema's text, "-" is standard input; an empty one is refused. */
-int read_schema(const char *file, struct sc_bytes *out, struct sc_err *err);
-/* RC; an error that is about the schema names FILE. */
-int schema_fault(const char *file, int rc, struct sc_err *err);
+/* schema.c */
+int run_schema(const void *given, char *const *operands, struct sc_err *err);
+/* PATH "-" is standard input. With NOTES, prints how the result differs from the file. */
+int load_schema(const char *path, bool notes, struct sc_schema **ret_schema, struct sc_err *err);
+
+/* create.c; SCHEMA is loaded from o->schema, or NULL. */
+bool log_exists(const char *path);
+int create_if_missing(const char *path, const struct new_log_opts *o, const struct sc_schema *schema,
+		      struct sc_err *err);
+/* Fails if LOG has a different schema, and warns of a different message limit. */
+int check_settings(const struct sc_log *log, const struct new_log_opts *o,
+		   const struct sc_schema *schema, struct sc_err *err);
 
 #define STOP_GRACE_MS 1700 /* less than the two seconds that are promised */
 

@@ -1,6 +1,7 @@
 /* json/schema.c: a schema read, refused in words, and published. */
 #include "json/schema.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -53,13 +54,21 @@ bool sc_name_is_reserved(struct sc_span name)
 	return sc_span_is(name, "litelink_offset") || sc_span_is(name, "streamcast_ts");
 }
 
+void sc_column_hint(struct sc_err *err, const char *advice, struct sc_span name, const char *filter)
+{
+	bool plain = name.len && !isdigit((unsigned char)name.data[0]);
+
+	for (size_t i = 0; i < name.len; i++)
+		plain = plain && (isalnum((unsigned char)name.data[i]) || name.data[i] == '_');
+	sc_err_next(err, "%s with jq -c '.%s%.*s%s |= %s'", advice, plain ? "" : "\"",
+		    NAME_SHOWN(name), plain ? "" : "\"", filter);
+}
+
 /* What is known of a column while the schema is read. */
 struct draft {
 	size_t name_at, name_len; /* in names */
 	struct sc_json spec;
 	bool required;
-	bool nullable;
-	enum sc_column_type type;
 };
 
 struct drafts {
@@ -190,20 +199,20 @@ static int refuse_column(struct sc_err *err, struct sc_span name, const char *re
 }
 
 /* "T", ["T"] or ["T","null"], in any order: the raw text of T, and whether null is there. */
-static int read_type(const struct draft *d, struct sc_span name, struct sc_span *ret_type,
+static int read_type(const struct sc_json *spec, struct sc_span name, struct sc_span *ret_type,
 		     bool *ret_null, struct sc_err *err)
 {
 	struct sc_json type, item;
 	struct sc_json_walk walk;
 	size_t types = 0;
 
-	if (d->spec.kind != SC_JSON_OBJECT) {
+	if (spec->kind != SC_JSON_OBJECT) {
 		sc_err_set(err, SC_E_CONFIG, TRIED,
 			   "column '%.*s': expected a schema object, found %s", NAME_SHOWN(name),
-			   sc_json_kind_name(d->spec.kind));
+			   sc_json_kind_name(spec->kind));
 		return SC_E_CONFIG;
 	}
-	if (!sc_json_get(&d->spec, "type", &type))
+	if (!sc_json_get(spec, "type", &type))
 		return refuse_column(err, name, "missing type", NULL);
 	*ret_null = false;
 	*ret_type = type.text;
@@ -249,13 +258,13 @@ static int refuse_pair(struct sc_err *err, struct sc_span name, struct sc_span t
 				"integer, double and float of a number");
 }
 
-static int read_column_type(struct draft *d, struct sc_span name, struct sc_span type,
-			    struct sc_err *err)
+static int read_column_type(const struct sc_json *spec, struct sc_span name, struct sc_span type,
+			    enum sc_column_type *ret_type, struct sc_err *err)
 {
 	static const char *const times[] = { "date-time", "date", "time" };
 	static const char *const blobs[] = { "byte", "binary" };
 	struct sc_json format;
-	bool formatted = sc_json_get(&d->spec, "format", &format) && format.kind != SC_JSON_NULL;
+	bool formatted = sc_json_get(spec, "format", &format) && format.kind != SC_JSON_NULL;
 
 	if (sc_json_key_is(type, SC_SPAN("object")) || sc_json_key_is(type, SC_SPAN("array")))
 		return refuse_column(err, name, "objects and arrays are not columns",
@@ -278,23 +287,21 @@ static int read_column_type(struct draft *d, struct sc_span name, struct sc_span
 		if (formatted && (format.kind != SC_JSON_STRING || !pairs[i].format ||
 				  !sc_json_key_is(format.text, sc_span_str(pairs[i].format))))
 			continue;
-		d->type = pairs[i].column;
+		*ret_type = pairs[i].column;
 		return 0;
 	}
 	return refuse_pair(err, name, type, formatted ? &format : NULL);
 }
 
-static int read_column(struct draft *d, struct sc_span name, struct sc_err *err)
+static int read_column(void *err, const struct sc_json *spec, bool required,
+		       struct sc_column *column)
 {
-	struct sc_span type = { 0 };
-	int rc;
+	struct sc_span name = column->name, type = { 0 };
+	int rc = read_type(spec, name, &type, &column->nullable, err);
 
-	if (sc_name_is_reserved(name))
-		return refuse_column(err, name, "the name is the system's", "choose another name");
-	rc = read_type(d, name, &type, &d->nullable, err);
 	if (rc == 0)
-		rc = read_column_type(d, name, type, err);
-	if (rc == 0 && !d->required && !d->nullable)
+		rc = read_column_type(spec, name, type, &column->type, err);
+	if (rc == 0 && !required && !column->nullable)
 		return refuse_column(err, name, "it is neither required nor nullable",
 				     "add it to required, or add null to its type");
 	return rc;
@@ -356,29 +363,33 @@ int sc_schema_find(const struct sc_schema *schema, struct sc_span name)
 	return entry ? (int)(entry - schema->entries) : -1;
 }
 
-/* The finished schema takes the names over from the drafts. */
-static int build(struct drafts *d, struct sc_schema **ret_schema)
+int sc_schema_from_columns(const struct sc_column *columns, size_t count,
+			   struct sc_schema **ret_schema)
 {
 	struct sc_schema *s = sc_calloc(1, sizeof(*s));
+	size_t names_size = 1;
 
 	if (!s)
 		return SC_E_NOMEM;
+	for (size_t i = 0; i < count; i++)
+		names_size += columns[i].name.len;
+	sc_bytes_init(&s->names, names_size);
 	sc_bytes_init(&s->text, TEXT_MAX * 8ul);
-	s->columns = sc_calloc(d->count, sizeof(*s->columns));
-	s->entries = sc_calloc(d->count, sizeof(*s->entries));
-	if (!s->columns || !s->entries) {
+	s->columns = sc_calloc(count, sizeof(*s->columns));
+	s->entries = sc_calloc(count, sizeof(*s->entries));
+	if (!s->columns || !s->entries || sc_bytes_reserve(&s->names, names_size) < 0) {
 		sc_schema_free(s);
 		return SC_E_NOMEM;
 	}
-	s->count = d->count;
-	for (size_t i = 0; i < s->count; i++) {
-		s->columns[i].name = draft_name(d, i);
-		s->columns[i].type = d->items[i].type;
-		s->columns[i].nullable = d->items[i].nullable;
+	s->count = count;
+	for (size_t i = 0; i < count; i++) {
+		struct sc_span name = columns[i].name;
+
+		s->columns[i] = columns[i];
+		s->columns[i].name.data = memcpy(s->names.data + s->names.len, name.data, name.len);
+		s->names.len += name.len;
 		sc_table_insert(&s->by_name, &s->entries[i], s->columns[i].name);
 	}
-	s->names = d->names;
-	sc_bytes_init(&d->names, 0);
 	if (publish(s) < 0) {
 		sc_schema_free(s);
 		return SC_E_NOMEM;
@@ -387,28 +398,42 @@ static int build(struct drafts *d, struct sc_schema **ret_schema)
 	return 0;
 }
 
+int sc_schema_read(const struct sc_json *schema, sc_column_read_fn *reader, void *arg,
+		   struct sc_schema **ret_schema, struct sc_err *err)
+{
+	struct sc_column columns[SC_SCHEMA_COLUMNS_MAX] = { 0 };
+	struct drafts d = { 0 };
+	int rc;
+
+	sc_bytes_init(&d.names, TEXT_MAX + 1ul);
+	rc = read_properties(schema, &d, err);
+	if (rc == 0)
+		rc = read_required(schema, &d, err);
+	for (size_t i = 0; rc == 0 && i < d.count; i++) {
+		columns[i] = (struct sc_column){ .name = draft_name(&d, i) };
+		if (sc_name_is_reserved(columns[i].name))
+			rc = refuse_column(err, columns[i].name, "the name is the system's",
+					   "choose another name");
+		else
+			rc = reader(arg, &d.items[i].spec, d.items[i].required, &columns[i]);
+	}
+	if (rc == 0 && sc_schema_from_columns(columns, d.count, ret_schema) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	free(d.items);
+	sc_bytes_done(&d.names);
+	return rc;
+}
+
 int sc_schema_parse(struct sc_span text, struct sc_schema **ret_schema, struct sc_err *err)
 {
-	struct drafts d = { 0 };
 	struct sc_json schema;
 	struct sc_err why = { 0 };
-	int rc;
 
 	if (text.len > TEXT_MAX)
 		return sc_err_set(err, SC_E_CONFIG, TRIED, "it is longer than %u bytes", TEXT_MAX);
 	if (sc_json_scan(text, &schema, &why) < 0)
 		return sc_err_set(err, SC_E_CONFIG, TRIED, "%s", why.reason);
-	sc_bytes_init(&d.names, TEXT_MAX + 1ul);
-	rc = read_properties(&schema, &d, err);
-	if (rc == 0)
-		rc = read_required(&schema, &d, err);
-	for (size_t i = 0; rc == 0 && i < d.count; i++)
-		rc = read_column(&d.items[i], draft_name(&d, i), err);
-	if (rc == 0 && build(&d, ret_schema) < 0)
-		rc = sc_err_nomem(err, TRIED);
-	free(d.items);
-	sc_bytes_done(&d.names);
-	return rc;
+	return sc_schema_read(&schema, read_column, err, ret_schema, err);
 }
 
 void sc_schema_free(struct sc_schema *schema)

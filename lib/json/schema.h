@@ -8,7 +8,7 @@
  * Source    streamcast-wire 9; man/sc-log.5, "Schema".
  *
  * A repeated key in a schema counts with its last value, in the place of the first. Other keywords
- * are ignored.
+ * are ignored. Files from users go through json/schema_import.h, which accepts more forms.
  */
 #ifndef SC_JSON_SCHEMA_H
 #define SC_JSON_SCHEMA_H

@@ -75,6 +75,15 @@ static inline bool sc_row_value_fits(enum sc_column_type type, enum sc_json_kind
 
 /* The words for a row that was scanned and does not fit; SC_E_DATA. */
 int sc_row_refuse(const struct sc_schema *schema, const struct sc_row *row, struct sc_err *err);
+/* Sets the type and nullability of COLUMN, whose name is set, from the schema of its property. */
+typedef int sc_column_read_fn(void *arg, const struct sc_json *spec, bool required, struct sc_column *column);
+/* Reads an object schema, calling READER for each property. */
+int sc_schema_read(const struct sc_json *schema, sc_column_read_fn *reader, void *arg,
+		   struct sc_schema **ret_schema, struct sc_err *err);
+/* Copies at least one column; the names are distinct and the keys are ignored. 0 or SC_E_NOMEM. */
+int sc_schema_from_columns(const struct sc_column *columns, size_t count, struct sc_schema **ret_schema);
+/* Sets the hint "ADVICE with jq -c '.NAME |= FILTER'". */
+void sc_column_hint(struct sc_err *err, const char *advice, struct sc_span name, const char *filter);
 /* Names that the storage assigns itself. */
 bool sc_name_is_reserved(struct sc_span name);
 

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "log/format/meta.h"
 #include "log/log_internal.h"
+#include "text/encoding.h"
 
 #define FILE_MAX (4u << 20)
 #define TRIES 16
@@ -180,7 +181,8 @@ int sc_settings_parse(struct sc_span text, const char *name, struct sc_settings 
 {
 	struct sc_json root;
 
-	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT)
+	if (sc_json_scan(sc_encoding_skip_bom(text), &root, NULL) < 0 ||
+	    root.kind != SC_JSON_OBJECT)
 		return refuse(name, "it is not a JSON object", err);
 	return read_members(&root, name, s, err);
 }

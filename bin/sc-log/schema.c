@@ -1,0 +1,184 @@
+/* schema.c: reads schema files, and infers a schema from sample rows. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "json/form.h"
+#include "json/line.h"
+#include "json/schema_import.h"
+#include "sc-log.h"
+#include "text/textfile.h"
+
+#define SCHEMA_MAX (4u << 20)
+#define CHUNK_BYTES (64u << 10)
+#define TRIED "cannot infer a schema"
+
+static void print_note(bool warning, const char *text)
+{
+	sc_say(warning ? SC_WARNING : SC_NOTICE, "%s", text);
+}
+
+/* The scanner ends its reason with a byte position, but editors count lines. */
+static void locate_syntax_error(struct sc_textfile *file, struct sc_err *err)
+{
+	const char *position = strrchr(err->reason, ' ');
+	size_t used = strlen(err->reason);
+	struct sc_json value;
+	struct sc_span first;
+	uint64_t byte;
+
+	if (sc_json_scan(sc_bytes_span(&file->text), &value, NULL) == 0)
+		return;
+	if (position && sc_u64_parse(sc_span_str(position + 1), &byte))
+		snprintf(err->reason + used, sizeof(err->reason) - used, " (line %u)",
+			 sc_textfile_line_at(file, byte));
+	if (sc_textfile_line(file, &first) && sc_json_scan(first, &value, NULL) == 0)
+		sc_err_next(err, "if these are rows, infer a schema with: sc-log schema %s",
+			    file->path);
+	else if (sc_span_starts(sc_bytes_span(&file->text), SC_SPAN("{'")))
+		sc_err_next(err, "if this is a Python dict, write it with json.dumps");
+}
+
+int load_schema(const char *path, bool notes, struct sc_schema **ret_schema, struct sc_err *err)
+{
+	struct sc_textfile file;
+	int rc = sc_textfile_read(&file, strcmp(path, "-") ? path : "/dev/stdin", "schema file",
+				  SCHEMA_MAX, err);
+
+	if (rc < 0)
+		return rc;
+	if (file.text.len == 0)
+		rc = sc_err_set(err, SC_E_CONFIG, "cannot use schema", "it is empty");
+	else
+		rc = sc_schema_import(sc_bytes_span(&file.text), notes ? print_note : NULL,
+				      ret_schema, err);
+	if (rc == SC_E_CONFIG) {
+		sc_err_on(err, "file", path);
+		if (file.text.len)
+			locate_syntax_error(&file, err);
+		if (!err->next[0])
+			sc_err_next(err, "see sc-log(5), SCHEMA");
+	}
+	sc_textfile_done(&file);
+	return rc;
+}
+
+struct sample {
+	struct sc_schema_infer *infer;
+	struct sc_form form;
+	struct sc_bytes line;
+	uint64_t number; /* of that line */
+};
+
+static int add_line(struct sample *s, struct sc_err *err)
+{
+	struct sc_span text = s->line.len ? sc_bytes_span(&s->line) : SC_SPAN("");
+	struct sc_line pair;
+	struct sc_json row;
+	int rc = sc_form_next(&s->form, &text, err);
+
+	if (rc < 0 || sc_json_trim(text).len == 0)
+		return rc;
+	rc = sc_json_scan(sc_line_parse(text, false, &pair) ? pair.msg : text, &row, err);
+	if (rc == 0)
+		return sc_schema_infer_add(s->infer, &row, s->number, err);
+	sc_form_explain(&s->form, text, err);
+	return rc;
+}
+
+static int add_chunk(struct sample *s, struct sc_span rest, struct sc_err *err)
+{
+	while (rest.len) {
+		size_t available = rest.len;
+		struct sc_span part = sc_span_split(&rest, '\n');
+		int rc;
+
+		if (sc_bytes_put(&s->line, part.data, part.len) < 0)
+			return s->line.full
+				       ? sc_err_set(
+						 err, SC_E_DATA, TRIED,
+						 "it exceeds the largest message limit, %u bytes",
+						 SC_MESSAGE_MAX)
+				       : sc_err_nomem(err, TRIED);
+		if (part.len == available)
+			break;
+		rc = add_line(s, err);
+		if (rc < 0)
+			return rc;
+		sc_bytes_clear(&s->line);
+		s->number++;
+	}
+	return 0;
+}
+
+static int read_failed(const char *path, struct sc_err *err)
+{
+	int code = errno == ENOENT || errno == EISDIR ? SC_E_NOLOG
+		   : errno == EACCES                  ? SC_E_NOAUTH
+						      : SC_E_IO;
+
+	sc_err_sys(err, code, errno, "cannot read");
+	if (log_exists(path))
+		sc_err_next(err,
+			    "sc-log info prints a log's schema; to infer one, run: sc-log read %s "
+			    "| sc-log schema",
+			    path);
+	return sc_err_on(err, "sample file", path);
+}
+
+static int read_sample(struct sample *s, int fd, const char *path, struct sc_err *err)
+{
+	struct pollfd readable = { .fd = fd, .events = POLLIN };
+	char chunk[CHUNK_BYTES], digits[24];
+	ssize_t len;
+	int rc = 0;
+
+	while (rc == 0 && (len = read(fd, chunk, sizeof(chunk))) != 0) {
+		if (len > 0)
+			rc = add_chunk(s, sc_span(chunk, (size_t)len), err);
+		else if (errno == EAGAIN)
+			poll(&readable, 1, -1);
+		else if (errno != EINTR)
+			return read_failed(path, err);
+	}
+	if (rc == 0)
+		rc = add_line(s, err);
+	if (rc == SC_E_DATA) {
+		digits[sc_u64_digits(digits, s->number)] = '\0';
+		snprintf(err->tried, sizeof(err->tried), TRIED);
+		sc_err_on(err, "from line", digits);
+		sc_err_field_u64(err, "line", s->number);
+	}
+	return rc;
+}
+
+int run_schema(const void *given, char *const *operands, struct sc_err *err)
+{
+	const char *path = operands[0] ? operands[0] : "-";
+	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
+	struct sample s = { .number = 1 };
+	struct sc_schema *schema = NULL;
+	int rc;
+
+	(void)given;
+	if (fd < 0)
+		return read_failed(path, err);
+	if (isatty(fd))
+		sc_say(SC_NOTICE, "reading sample rows from the terminal; end with Ctrl-D");
+	sc_bytes_init(&s.line, SC_MESSAGE_MAX + SC_LINE_HEAD_MAX + sizeof("]\r"));
+	s.infer = sc_schema_infer_new();
+	rc = s.infer ? read_sample(&s, fd, path, err) : sc_err_nomem(err, TRIED);
+	if (rc == 0)
+		rc = sc_schema_infer_finish(s.infer, print_note, &schema, err);
+	if (rc == 0)
+		printf("%.*s\n", (int)sc_schema_text(schema).len, sc_schema_text(schema).data);
+	sc_schema_free(schema);
+	sc_schema_infer_free(s.infer);
+	sc_bytes_done(&s.line);
+	if (fd != STDIN_FILENO)
+		sc_close(&fd);
+	return rc;
+}

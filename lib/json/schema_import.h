@@ -1,0 +1,33 @@
+/*
+ * json/schema_import.h: schemas from JSON Schema generators and from sample rows.
+ *
+ * Both are reduced to the published form, so stored and wire schemas need only sc_schema_parse.
+ *
+ * Owns      the caller frees a returned schema. An inference copies what it keeps of a row.
+ * Errors    SC_E_CONFIG for a schema and SC_E_DATA for a sample, naming the column; SC_E_NOMEM.
+ * Source    man/sc-log.5, "SCHEMA".
+ */
+#ifndef SC_JSON_SCHEMA_IMPORT_H
+#define SC_JSON_SCHEMA_IMPORT_H
+
+#include "json/schema.h"
+
+/* Receives, only on success, each way in which the result differs from its source. May be NULL. */
+typedef void sc_schema_note_fn(bool warning, const char *text);
+
+/* Any text that sc_schema_parse accepts gives the same schema here. */
+int sc_schema_import(struct sc_span text, sc_schema_note_fn *note, struct sc_schema **ret_schema,
+		     struct sc_err *err);
+
+struct sc_schema_infer;
+
+struct sc_schema_infer *sc_schema_infer_new(void); /* NULL without memory */
+void sc_schema_infer_free(struct sc_schema_infer *infer);
+/* ROW comes from sc_json_scan; LINE is for later errors. After a failure, only free INFER. */
+int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row, uint64_t line,
+			struct sc_err *err);
+/* A schema that accepts every added row, with the columns in order of first appearance. */
+int sc_schema_infer_finish(const struct sc_schema_infer *infer, sc_schema_note_fn *note,
+			   struct sc_schema **ret_schema, struct sc_err *err);
+
+#endif
