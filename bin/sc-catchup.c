@@ -5,6 +5,7 @@
 
 #include "cli/program.h"
 #include "cli/stop.h"
+#include "log/archive/archive_url.h"
 #include "log/history/replay.h"
 
 #define STOP_GRACE_MS 2000
@@ -12,44 +13,39 @@
 
 struct opts {
 	struct sc_common common;
-	struct sc_range range;
+	struct sc_selection rows;
 	double speed;
-	bool verify, payload, times, speed_given;
+	bool verify, contiguous, speed_given;
 	int64_t retries, retry_for_ms;
 	const char *archive, *ca;
 };
 
 static const struct sc_opt options[] = {
-	SC_RANGE_OPTIONS(struct opts, range),
-	SC_OPT_GROUP("How they are printed"),
-	{ .name = "payload",
-	  .letter = 'p',
+	SC_OPT_GROUP("Row selection"),
+	SC_SELECTION_OPTIONS(struct opts, rows),
+	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
-	  .into = offsetof(struct opts, payload),
-	  .help = "print the message alone" },
-	{ .name = "times",
-	  .letter = 't',
-	  .kind = SC_OPT_FLAG,
-	  .into = offsetof(struct opts, times),
-	  .help = "print [offset,time,msg], the time in microseconds since 1970" },
+	  .into = offsetof(struct opts, contiguous),
+	  .help = "exit with status 79 at an offset gap instead of warning" },
+	SC_OPT_GROUP("Output"),
+	SC_FORMAT_OPTIONS(struct opts, rows),
 	{ .name = "speed",
 	  .kind = SC_OPT_FACTOR,
 	  .arg = "FACTOR",
 	  .into = offsetof(struct opts, speed),
 	  .seen = offsetof(struct opts, speed_given),
-	  .help = "print them when they were appended, so many times faster: 1x is as it was" },
+	  .help = "replay at FACTOR times the original rate, such as 1x or 10x" },
 	{ .name = "verify",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, verify),
-	  .help = "print no rows: check every byte of them, and print one hash over the lines" },
-	SC_OPT_GROUP("The archive"),
+	  .help = "verify the rows and print their hash instead of the rows" },
+	SC_OPT_GROUP("Archive"),
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
-	  .arg = "URL",
+	  .arg = "DIR|URL",
 	  .into = offsetof(struct opts, archive),
-	  .help = "where LOG's rows are that it has no longer, instead of where sc-seal put them; "
-		  "none: nowhere" },
+	  .help = "use this archive instead of the one that LOG records; 'none' reads only LOG" },
 	{ .name = "retry",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -57,14 +53,14 @@ static const struct sc_opt options[] = {
 	  .standard = "5",
 	  .min = 0,
 	  .max = 1000,
-	  .help = "try again after at most N failures in a row" },
+	  .help = "retry a failed request at most N times" },
 	{ .name = "retry-for",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, retry_for_ms),
 	  .standard = "2m",
 	  .min = 1,
-	  .help = "give up when one request fails for this long" },
+	  .help = "stop retrying a request after this long" },
 	{ .name = "ca",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
@@ -94,14 +90,26 @@ static int check_start(const struct origin *at, struct sc_err *err)
 	return rc < 0 || at->from != state.first_offset ? rc : sc_range_check_earliest(log, err);
 }
 
+static bool is_archive(const char *place)
+{
+	return sc_store_is_url(place) || sc_archive_is_directory(place);
+}
+
 static int origin_open(struct origin *at, const struct opts *o, const char *place,
 		       struct sc_err *err)
 {
-	const char *archive = !o->archive                   ? SC_HISTORY_NOTED
-			      : !strcmp(o->archive, "none") ? SC_HISTORY_NONE
-							    : o->archive;
-	int rc;
+	const char *archive = o->archive; /* NULL is SC_HISTORY_NOTED */
+	char url[SC_STORE_URL_SIZE];
+	int rc = 0;
 
+	if (is_archive(place))
+		rc = sc_store_locate(&place, url, err);
+	else if (archive && !strcmp(archive, "none"))
+		archive = SC_HISTORY_NONE;
+	else
+		rc = sc_store_locate(&archive, url, err);
+	if (rc < 0)
+		return rc;
 	at->settings = (struct sc_store_settings){
 		.tries = (unsigned)o->retries + 1,
 		.retry_for_ms = o->retry_for_ms,
@@ -110,11 +118,14 @@ static int origin_open(struct origin *at, const struct opts *o, const char *plac
 		.warn = sc_say_warning,
 	};
 	rc = sc_history_open(place, archive, &at->settings, &at->history, err);
+	if (rc == SC_E_NOLOG && !sc_store_is_url(place))
+		sc_err_next(err, "specify a log's directory, or its archive as DIR/NAME or "
+				 "s3://BUCKET/PREFIX/NAME");
 	if (rc < 0)
 		return rc;
 	at->name = sc_history_name(at->history);
-	rc = sc_history_range(at->history, &o->range, false, &at->from, &at->end, err);
-	return rc < 0 || o->range.from ? rc : check_start(at, err);
+	rc = sc_history_select(at->history, &o->rows, false, &at->from, &at->end, err);
+	return rc < 0 || o->rows.range.from || o->rows.last ? rc : check_start(at, err);
 }
 
 static int verify(const struct opts *o, struct origin *from, struct sc_err *err)
@@ -128,22 +139,32 @@ static int verify(const struct opts *o, struct origin *from, struct sc_err *err)
 	return 0;
 }
 
+/* A given option that applies only to printed rows, or NULL. */
+static const char *printing_option(const struct opts *o)
+{
+	return o->rows.payload  ? "payload"
+	       : o->rows.times  ? "times"
+	       : o->rows.where  ? "where"
+	       : o->rows.count  ? "count"
+	       : o->contiguous  ? "contiguous"
+	       : o->speed_given ? "speed"
+				: NULL;
+}
+
 static int check(const struct opts *o, const char *place, struct sc_err *err)
 {
-	if (o->payload && o->times)
-		return sc_err_set(err, SC_E_USAGE, TRIED,
-				  "--payload and --times exclude each other");
-	if (o->verify && (o->payload || o->times || o->speed_given))
+	if (o->verify && printing_option(o))
 		return sc_err_set(err, SC_E_USAGE, TRIED, "--verify and --%s exclude each other",
-				  o->payload ? "payload"
-				  : o->times ? "times"
-					     : "speed");
-	if (o->archive && sc_store_is_url(place))
-		return sc_err_set(err, SC_E_USAGE, TRIED,
-				  "--archive is for a log: '%s' is an archive itself", place);
-	if (o->archive && !sc_store_is_url(o->archive) && strcmp(o->archive, "none") != 0)
-		return sc_err_set(err, SC_E_USAGE, TRIED, "--archive '%s' is no URL", o->archive);
-	return sc_range_check(&o->range, TRIED, err);
+				  printing_option(o));
+	if (o->archive && is_archive(place))
+		return sc_opt_clash(err, TRIED, "the operand is already an archive",
+				    "omit --archive, or specify a log");
+	return sc_selection_check(&o->rows, TRIED, err);
+}
+
+static void print_info(const char *text)
+{
+	sc_say(SC_INFO, "%s", text);
 }
 
 /* A range that reaches beyond what there is. */
@@ -154,7 +175,7 @@ static int say_end(const struct opts *o, const struct origin *from, struct sc_er
 
 	if (rc < 0)
 		return rc;
-	if (o->range.to_given && o->range.to >= next)
+	if (o->rows.range.to_given && o->rows.range.to >= next)
 		sc_say(SC_NOTICE, "'%s' ends before offset %llu", from->name,
 		       (unsigned long long)next);
 	else if (from->from >= from->end && first < next)
@@ -166,16 +187,18 @@ static int say_end(const struct opts *o, const struct origin *from, struct sc_er
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
-	struct sc_replay p = { .range = &o->range,
-			       .payload = o->payload,
-			       .times = o->times,
+	struct sc_replay p = { .rows = &o->rows,
+			       .contiguous = o->contiguous,
 			       .speed = o->speed_given ? o->speed : 0,
 			       .out_fd = STDOUT_FILENO,
 			       .stop = sc_stop_requested,
-			       .warn = sc_say_loss };
+			       .warn = sc_say_loss,
+			       .info = print_info };
 	struct origin from = { .history = NULL };
 	int rc = check(o, operands[0], err);
 
+	if (rc == 0 && o->rows.where)
+		rc = sc_jq_compile(o->rows.where, &p.where, err);
 	if (rc == 0)
 		rc = p.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc >= 0)
@@ -192,27 +215,29 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_replay_run(from.history, &p, err);
 	if (sc_stop_signal() && (rc == 0 || rc == SC_E_TIMEOUT))
 		rc = 128 + sc_stop_signal();
+	sc_jq_free(p.where);
 	sc_history_close(from.history);
 	return rc;
 }
 
 static const struct sc_example examples[] = {
-	{ "A morning, from the archive",
+	{ "Print one morning from an archive",
 	  "sc-catchup s3://bucket/prod/trades --since 2026-11-01T09:30:00Z --until "
 	  "2026-11-01T12:00:00Z" },
-	{ "The same again into a pipe, ten times as fast as it was",
+	{ "Replay the messages at ten times their original rate",
 	  "sc-catchup s3://bucket/prod/trades --since 2026-11-01T09:30:00Z --speed 10x --payload" },
-	{ "Check that an archive holds what the log holds",
-	  "sc-catchup file:///backup/trades --verify && sc-log verify data/trades" },
+	{ "Find the first ten large trades",
+	  "sc-catchup /backup/trades --where '.amount > 100' --count 10" },
+	{ "Compare an archive with its log",
+	  "sc-catchup /backup/trades --verify && sc-log verify data/trades" },
 	{ NULL, NULL },
 };
 
 static const int statuses[] = { 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 80, 0 };
 
 SC_PROGRAM("sc-catchup", "print the history of a log, from the log or its archive",
-	   "Prints rows as [offset,msg], the very bytes that a live subscriber got. No server and "
-	   "no index "
-	   "is needed for an archive: file:///FOLDER/NAME, s3://BUCKET/PREFIX/NAME, or https:// "
-	   "(by range "
-	   "requests). Of a range, only the segments that hold it are read.",
+	   "Prints rows as [offset,msg], byte for byte as a live subscriber received them, without "
+	   "a server. ARCHIVE is DIR/NAME, file:///PATH/NAME, s3://BUCKET/PREFIX/NAME or "
+	   "https://HOST/PATH/NAME, where NAME is the log's name. Only the segments in the "
+	   "selected range are read.",
 	   "LOG|ARCHIVE", 1, 1, struct opts, options, run, examples, statuses)

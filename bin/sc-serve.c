@@ -4,6 +4,7 @@
 #include "cli/program.h"
 #include "net/ws/port.h"
 #include "cast/server/serve.h"
+#include "store/store.h"
 
 #define STANDARD_ADDRESS "127.0.0.1:8765"
 
@@ -58,7 +59,7 @@ static const struct sc_opt options[] = {
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
-	  .arg = "URL",
+	  .arg = "DIR|URL",
 	  .into = offsetof(struct opts, archive),
 	  .help = "tell clients that the logs' archives are in this folder, as sc-seal --archive "
 		  "has it; else what each "
@@ -171,6 +172,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
 	struct sc_serve_options s = { 0 };
+	char url[SC_STORE_URL_SIZE];
 	int rc = sc_port_opts_check(&o->port, "", err);
 
 	if (rc < 0)
@@ -179,6 +181,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return sc_opt_clash(err, "cannot serve", "--bare and --pairs exclude each other",
 				    "omit one of them");
 	fill(o, &s);
+	rc = sc_store_locate(&s.archive, url, err);
+	if (rc < 0)
+		return rc;
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;

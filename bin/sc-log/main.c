@@ -8,6 +8,8 @@ static const struct sc_verb verbs[] = {
 	  "append the rows on standard input, and print them as [offset,msg] once they are on disk",
 	  append_options, sizeof(struct append_opts), run_append },
 	{ "read", "LOG", 1, 1, "print rows", read_options, sizeof(struct read_opts), run_read },
+	{ "tail", "LOG", 1, 1, "print the last rows, and with -f follow the log", tail_options,
+	  sizeof(struct read_opts), run_tail },
 	{ "info", "LOG", 1, 1, "say what a log holds", plain_options, sizeof(struct plain_opts),
 	  run_info },
 	{ "verify", "LOG", 1, 1, "check every byte, and print one hash over the lines",

@@ -1,86 +1,55 @@
-/* read.c: rows of a log to standard output. */
+/* read.c: the read and tail subcommands. */
 #include <unistd.h>
 
-#include "json/jq/jq.h"
+#include "log/archive/archive_url.h"
 #include "log/history/replay.h"
 #include "sc-log.h"
 
 #define INTO(member) offsetof(struct read_opts, member)
 
+/* clang-format off */
+#define SHARED_OPTIONS \
+	{ .name = "follow", .letter = 'f', .kind = SC_OPT_FLAG, .into = INTO(follow), \
+	  .help = "wait for new rows at the end of the log" }, \
+	{ .name = "contiguous", .kind = SC_OPT_FLAG, .into = INTO(contiguous), \
+	  .help = "exit with status 79 at an offset gap instead of warning" }, \
+	{ .name = "archive", .letter = 'A', .kind = SC_OPT_TEXT, .arg = "DIR|URL", \
+	  .into = INTO(archive), .help = "read rows that are no longer in LOG from this archive" }, \
+	SC_OPT_GROUP("Output"), \
+	SC_FORMAT_OPTIONS(struct read_opts, rows)
+/* clang-format on */
+
 const struct sc_opt read_options[] = {
-	SC_RANGE_OPTIONS(struct read_opts, range),
-	{ .name = "last",
-	  .kind = SC_OPT_NUMBER,
-	  .arg = "N",
-	  .into = INTO(last),
-	  .min = 1,
-	  .help = "begin N rows before the end" },
-	{ .name = "count",
-	  .letter = 'n',
-	  .kind = SC_OPT_NUMBER,
-	  .arg = "N",
-	  .into = INTO(count),
-	  .min = 1,
-	  .help = "end after N rows were printed" },
-	{ .name = "follow",
-	  .letter = 'f',
-	  .kind = SC_OPT_FLAG,
-	  .into = INTO(follow),
-	  .help = "at the end wait for more rows" },
-	{ .name = "contiguous",
-	  .kind = SC_OPT_FLAG,
-	  .into = INTO(contiguous),
-	  .help = "exit with status 79 at an offset gap instead of warning" },
-	{ .name = "where",
-	  .kind = SC_OPT_TEXT,
-	  .arg = "JQ",
-	  .into = INTO(where),
-	  .help = "print only rows for whose message this jq program gives something else than "
-		  "false or null" },
-	{ .name = "archive",
-	  .letter = 'A',
-	  .kind = SC_OPT_TEXT,
-	  .arg = "URL",
-	  .into = INTO(archive),
-	  .help = "read rows that LOG has no longer from its archive, file://, s3:// or https://" },
-	SC_OPT_GROUP("How they are printed"),
-	{ .name = "payload",
-	  .kind = SC_OPT_FLAG,
-	  .into = INTO(payload),
-	  .help = "print the message alone" },
-	{ .name = "times",
-	  .kind = SC_OPT_FLAG,
-	  .into = INTO(times),
-	  .help = "print [offset,time,msg], the time in microseconds since 1970" },
+	SC_OPT_GROUP("Row selection"),
+	SC_SELECTION_OPTIONS(struct read_opts, rows),
+	SHARED_OPTIONS,
 	{ .name = NULL },
 };
 
-static int check(const struct read_opts *o, struct sc_err *err)
-{
-	if (o->archive && !sc_store_is_url(o->archive))
-		return sc_err_set(err, SC_E_USAGE, "cannot read", "--archive '%s' is no URL",
-				  o->archive);
-	if (o->payload && o->times)
-		return sc_err_set(err, SC_E_USAGE, "cannot read",
-				  "--payload and --times exclude each other");
-	if (o->last && (o->range.from_given || o->range.since_given))
-		return sc_err_set(err, SC_E_USAGE, "cannot read",
-				  "--last and --%s exclude each other",
-				  o->range.from_given ? "from" : "since");
-	return sc_range_check(&o->range, "cannot read", err);
-}
+const struct sc_opt tail_options[] = {
+	SC_OPT_GROUP("Row selection"),
+	{ .name = "lines",
+	  .letter = 'n',
+	  .kind = SC_OPT_TEXT,
+	  .arg = "N",
+	  .into = INTO(lines),
+	  .standard = "10",
+	  .help = "start N rows before the end, or with +N at offset N" },
+	{ .name = "last",
+	  .letter = 'N',
+	  .kind = SC_OPT_TEXT,
+	  .arg = "N",
+	  .into = INTO(lines),
+	  .standard = "10",
+	  .help = "the same as --lines" },
+	SC_WHERE_OPTION(struct read_opts, rows),
+	SHARED_OPTIONS,
+	{ .name = NULL },
+};
 
-static int filter(void *jq, const struct sc_line *row, struct sc_err *err)
+static void print_info(const char *text)
 {
-	char offset[24];
-	bool keep = true;
-	int rc = sc_jq_filter(jq, row->msg, &keep, err);
-
-	if (rc >= 0)
-		return keep;
-	offset[sc_u64_digits(offset, row->offset)] = 0;
-	sc_err_on(err, "on row", offset);
-	return rc;
+	sc_say(SC_INFO, "%s", text);
 }
 
 /*
@@ -90,11 +59,11 @@ static int filter(void *jq, const struct sc_line *row, struct sc_err *err)
 static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t from,
 		       struct sc_err *err)
 {
-	const struct sc_range *range = &o->range;
+	const struct sc_range *range = &o->rows.range;
 	struct sc_log_state state;
 	int rc = sc_log_state(log, &state, err);
 
-	if (rc < 0 || range->from || o->last || o->archive || from != state.first_offset)
+	if (rc < 0 || range->from || o->rows.last || o->archive || from != state.first_offset)
 		return rc;
 	if (range->since_given && state.rows_before && range->since_us < state.first_us)
 		sc_say(SC_WARNING,
@@ -104,8 +73,20 @@ static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t f
 	return sc_range_check_earliest(log, err);
 }
 
+/* Completes the forms of tail's -n that depend on the log: 0 and +N. */
+static int place_tail(struct read_opts *o, struct sc_history *history, struct sc_err *err)
+{
+	struct sc_range *range = &o->rows.range;
+	uint64_t first, next;
+	int rc = sc_history_bounds(history, &first, &next, err);
+
+	if (rc == 0 && (!range->from_given || (range->from > next && !o->follow)))
+		range->from = next;
+	return rc;
+}
+
 /* The follower is opened before the range is taken: no commit falls between. */
-static int open_all(const struct read_opts *o, struct sc_history *history, struct sc_replay *p,
+static int open_all(struct read_opts *o, struct sc_history *history, struct sc_replay *p,
 		    struct sc_err *err)
 {
 	struct sc_err warning;
@@ -113,10 +94,10 @@ static int open_all(const struct read_opts *o, struct sc_history *history, struc
 
 	if (p->follow && sc_follow_polling(p->follow, &warning))
 		sc_say_err(SC_WARNING, &warning);
+	if (rc == 0 && o->lines && !o->rows.last)
+		rc = place_tail(o, history, err);
 	if (rc == 0)
-		rc = sc_history_range(history, &o->range, o->follow, &p->from, &p->end, err);
-	if (rc == 0 && o->last)
-		rc = sc_history_last(history, (uint64_t)o->last, &p->from, err);
+		rc = sc_history_select(history, &o->rows, o->follow, &p->from, &p->end, err);
 	if (rc == 0)
 		rc = sc_history_begin(history, p->from, p->end, err);
 	if (rc == 0)
@@ -124,39 +105,66 @@ static int open_all(const struct read_opts *o, struct sc_history *history, struc
 	return rc;
 }
 
-int run_read(const void *given, char *const *operands, struct sc_err *err)
+static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 {
-	const struct read_opts *o = given;
 	const struct sc_store_settings settings = { .stop = sc_stop_requested };
-	struct sc_replay p = { .range = &o->range,
-			       .count = (uint64_t)o->count,
-			       .payload = o->payload,
-			       .times = o->times,
-			       .contiguous = o->contiguous,
+	struct sc_replay p = { .rows = &o.rows,
+			       .contiguous = o.contiguous,
 			       .out_fd = STDOUT_FILENO,
 			       .stop = sc_stop_requested,
-			       .filter = o->where ? filter : NULL,
-			       .warn = sc_say_loss };
+			       .warn = sc_say_loss,
+			       .info = print_info };
 	struct sc_history *history = NULL;
-	struct sc_jq *jq = NULL;
-	int rc = check(o, err);
+	char url[SC_STORE_URL_SIZE];
+	int rc = sc_selection_check(&o.rows, "cannot read", err);
 
+	if (o.archive && !strcmp(o.archive, "none"))
+		o.archive = NULL;
+	if (rc == 0)
+		rc = sc_store_locate(&o.archive, url, err);
+	if (rc == 0 && sc_store_is_url(path))
+		rc = sc_opt_clash(err, "cannot read", "LOG is a directory, not a URL",
+				  "print an archive with sc-catchup");
 	if (rc == 0)
 		rc = p.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc >= 0)
-		rc = sc_history_open(operands[0], o->archive ? o->archive : SC_HISTORY_NONE,
-				     &settings, &history, err);
+		rc = sc_history_open(path, o.archive ? o.archive : SC_HISTORY_NONE, &settings,
+				     &history, err);
 	if (rc == 0)
-		rc = open_all(o, history, &p, err);
-	if (rc == 0 && o->where)
-		rc = sc_jq_compile(o->where, &jq, err);
-	p.arg = jq;
+		rc = open_all(&o, history, &p, err);
+	if (rc < 0 && sc_archive_is_directory(path))
+		sc_err_next(err, "this is an archive; print it with: sc-catchup %s", path);
+	if (rc == 0 && o.rows.where)
+		rc = sc_jq_compile(o.rows.where, &p.where, err);
 	if (rc == 0)
 		rc = sc_replay_run(history, &p, err);
 	if (sc_stop_signal() && (rc == 0 || rc == SC_E_TIMEOUT))
 		rc = 128 + sc_stop_signal();
-	sc_jq_free(jq);
+	sc_jq_free(p.where);
 	sc_follow_close(p.follow);
 	sc_history_close(history);
 	return rc;
+}
+
+int run_read(const void *given, char *const *operands, struct sc_err *err)
+{
+	return print_rows(*(const struct read_opts *)given, operands[0], err);
+}
+
+int run_tail(const void *given, char *const *operands, struct sc_err *err)
+{
+	struct read_opts o = *(const struct read_opts *)given;
+	char sign = o.lines[0];
+	uint64_t n;
+
+	if (!sc_u64_parse(sc_span_str(o.lines + (sign == '+' || sign == '-')), &n)) {
+		sc_err_set(err, SC_E_USAGE, "cannot read", "invalid number of rows '%s'", o.lines);
+		return sc_err_next(err,
+				   "use -n N for the last N rows, or -n +N to start at offset N");
+	}
+	if (sign == '+') /* +1 means everything, even in a trimmed log */
+		o.rows.range = (struct sc_range){ .from_given = true, .from = n > 1 ? n : 0 };
+	else
+		o.rows.last = n < INT64_MAX ? (int64_t)n : INT64_MAX;
+	return print_rows(o, operands[0], err);
 }

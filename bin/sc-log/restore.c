@@ -13,28 +13,28 @@
 typedef unsigned long long ull;
 
 const struct sc_opt restore_options[] = {
-	SC_OPT_GROUP("What is restored"),
+	SC_OPT_GROUP("Restore"),
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
-	  .arg = "URL",
+	  .arg = "DIR|URL",
 	  .into = INTO(archive),
-	  .help = "take the archive URL/NAME, file:// or s3://, as sc-seal wrote it" },
+	  .help = "restore from the location that was given to sc-seal --archive" },
 	{ .name = "keep-local",
 	  .kind = SC_OPT_LIST,
 	  .arg = "DUR|SIZE",
 	  .into = INTO(keep_local),
-	  .help = "download only segments that are not older, or the newest within this size" },
+	  .help = "download only the newest segments, up to this age or total size" },
 	{ .name = "partial",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(partial),
-	  .help = "where something is missing or damaged, take what is whole" },
+	  .help = "restore the intact rows even if others are missing or corrupt" },
 	{ .name = "jump",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .into = INTO(jump),
 	  .standard = "1048576",
-	  .help = "leave out at least so many offsets, which the lost machine may have given" },
+	  .help = "skip at least N offsets, which the failed host may have assigned" },
 	{ .name = NULL },
 };
 
@@ -105,16 +105,16 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_restore_report report;
 	struct sc_progress progress;
 	struct sc_keep keep = { .bytes = 0 };
-	int rc;
+	const char *archive = o->archive;
+	char url[SC_STORE_URL_SIZE];
+	int rc = sc_store_locate(&archive, url, err);
 
-	if (!o->archive || !sc_store_is_url(o->archive)) {
-		if (o->archive)
-			sc_err_set(err, SC_E_USAGE, "cannot restore", "'%s' is no URL", o->archive);
-		else
-			sc_err_set(err, SC_E_USAGE, "cannot restore", "--archive is missing");
-		return sc_err_next(err, "give the URL that sc-seal --archive has: file:///FOLDER "
-					"or s3://BUCKET/PREFIX");
-	}
+	if (rc < 0)
+		return rc;
+	if (!archive)
+		return sc_opt_clash(
+			err, "cannot restore", "--archive is missing",
+			"specify the directory or URL that was given to sc-seal --archive");
 	rc = sc_keep_parse(&o->keep_local, "--keep-local", &keep, err);
 	options.keep_age_us = keep.age_us;
 	options.keep_bytes = keep.bytes;
@@ -125,7 +125,7 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	sc_progress_init(&progress, STDERR_FILENO, !o->common.quiet && !o->common.json);
 	sc_progress_begin(&progress, "restore");
 	options.arg = &progress;
-	rc = sc_log_restore(operands[0], o->archive, &options, &report, err);
+	rc = sc_log_restore(operands[0], archive, &options, &report, err);
 	sc_progress_clear(&progress);
 	if (rc < 0)
 		return rc == SC_E_TIMEOUT && sc_stop_signal() ? 128 + sc_stop_signal() : rc;

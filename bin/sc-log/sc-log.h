@@ -13,9 +13,9 @@
 #include "base/jsonw.h"
 #include "cli/program.h"
 #include "cli/stop.h"
+#include "log/history/selection.h"
 #include "log/intake/intake.h"
 #include "log/log.h"
-#include "log/range.h"
 
 extern const struct sc_opt create_options[], append_options[], read_options[], verify_options[], trim_options[],
 	migrate_options[],
@@ -52,11 +52,12 @@ struct append_opts {
 };
 struct read_opts {
 	struct sc_common common;
-	struct sc_range range;
-	int64_t last, count;
-	bool follow, payload, times, contiguous;
-	const char *where, *archive;
+	struct sc_selection rows;
+	bool follow, contiguous;
+	const char *archive;
+	const char *lines; /* tail only */
 };
+extern const struct sc_opt tail_options[];
 struct verify_opts { struct sc_common common; uint64_t from, to; bool to_given; };
 struct trim_opts { struct sc_common common; uint64_t before; bool before_given, drop_unarchived; };
 struct migrate_opts { struct sc_common common; const char *schema; uint64_t message_max; bool dry_run; };
@@ -76,6 +77,7 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err);
 int run_create(const void *given, char *const *operands, struct sc_err *err);
 int run_append(const void *given, char *const *operands, struct sc_err *err);
 int run_read(const void *given, char *const *operands, struct sc_err *err);
+int run_tail(const void *given, char *const *operands, struct sc_err *err);
 int run_info(const void *given, char *const *operands, struct sc_err *err);
 int run_verify(const void *given, char *const *operands, struct sc_err *err);
 int run_trim(const void *given, char *const *operands, struct sc_err *err);

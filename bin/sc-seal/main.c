@@ -79,9 +79,10 @@ static const struct sc_opt options[] = {
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
-	  .arg = "URL",
+	  .arg = "DIR|URL",
 	  .into = INTO(round.archive),
-	  .help = "put every segment into URL/NAME, file:// or s3://, before it may go from here" },
+	  .help = "copy every segment to NAME in this directory, file:// or s3:// URL before "
+		  "retention may delete it" },
 	{ .name = "keep-archive",
 	  .kind = SC_OPT_LIST,
 	  .arg = "DUR|SIZE",
@@ -275,10 +276,6 @@ static int check(const struct opts *o, struct sc_err *err)
 	if (o->keep_archive.count && !o->round.archive)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive",
 				  "--keep-archive needs --archive");
-	if (o->round.archive && !sc_store_is_url(o->round.archive)) {
-		sc_err_set(err, SC_E_USAGE, "cannot archive", "'%s' is no URL", o->round.archive);
-		return sc_err_next(err, "give file:///FOLDER or s3://BUCKET/PREFIX");
-	}
 	return 0;
 }
 
@@ -304,8 +301,11 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
 	struct work w = { .o = o, .round = o->round };
+	char url[SC_STORE_URL_SIZE];
 	int rc = check(o, err);
 
+	if (rc == 0)
+		rc = sc_store_locate(&w.round.archive, url, err);
 	w.round.store = (struct sc_store_settings){ .stop = sc_stop_requested,
 						    .warn = sc_say_warning };
 	w.round.keep.rows = (uint64_t)o->keep_rows;

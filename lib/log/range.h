@@ -19,18 +19,6 @@ struct sc_range {
 	int64_t since_us, until_us;
 };
 
-#define SC_RANGE_OPTIONS(opts, member) \
-	SC_OPT_GROUP("Which rows"), \
-	{ .name = "from", .kind = SC_OPT_OFFSET, .arg = "N", .special = "earliest", \
-	  .into = offsetof(opts, member.from), .seen = offsetof(opts, member.from_given), \
-	  .help = "begin at offset N, or at the earliest row that is held" }, \
-	{ .name = "to", .kind = SC_OPT_OFFSET, .arg = "N", .into = offsetof(opts, member.to), \
-	  .seen = offsetof(opts, member.to_given), .help = "end after offset N" }, \
-	{ .name = "since", .kind = SC_OPT_TIME, .arg = "TIME", .into = offsetof(opts, member.since_us), \
-	  .seen = offsetof(opts, member.since_given), .help = "begin at the first row appended at or after TIME" }, \
-	{ .name = "until", .kind = SC_OPT_TIME, .arg = "TIME", .into = offsetof(opts, member.until_us), \
-	  .seen = offsetof(opts, member.until_given), .help = "end before the first row appended at or after TIME" }
-
 /* SC_E_USAGE if it ends before it begins. */
 int sc_range_check(const struct sc_range *range, const char *tried, struct sc_err *err);
 /*

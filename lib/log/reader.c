@@ -23,6 +23,7 @@ struct sc_reader {
 	uint64_t folders; /* of the log when it was opened */
 	int fd;
 	struct sc_tier *tier; /* or this is what is read */
+	const struct sc_segment_skip *skip;
 	struct sc_walk walk;
 	/* what is left of the block that was read last */
 	struct sc_run rest;
@@ -246,6 +247,11 @@ void sc_reader_close(struct sc_reader *reader)
 	free(reader);
 }
 
+void sc_reader_skip(struct sc_reader *reader, const struct sc_segment_skip *skip)
+{
+	reader->skip = skip;
+}
+
 uint64_t sc_reader_offset(const struct sc_reader *reader)
 {
 	return reader->rest.rows ? reader->rest.first : reader->offset;
@@ -305,7 +311,8 @@ static int next_here(struct sc_reader *reader, struct sc_err *err)
 	int rc;
 
 	if (reader->tier) {
-		rc = sc_segment_next(reader->tier->segment, 0, &reader->rest, err);
+		rc = sc_segment_next_or_skip(reader->tier->segment, reader->skip, 0, &reader->rest,
+					     err);
 		if (rc == 0)
 			leave_tier(reader);
 		return rc;

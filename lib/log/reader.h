@@ -15,6 +15,7 @@
 #include "log/log.h"
 
 struct sc_reader;
+struct sc_segment_skip;
 
 /*
  * Begin at the first row at or after FROM (0 = earliest). SC_E_REFUSED: "evicted" when FROM is
@@ -29,6 +30,8 @@ int sc_reader_open(struct sc_log *log, uint64_t from, struct sc_reader **ret_rea
  */
 int sc_reader_next(struct sc_reader *reader, size_t max_bytes, struct sc_run *ret_run,
 		struct sc_err *err);
+/* Read segments with sc_segment_next_or_skip from now on. SKIP is borrowed, and may be NULL. */
+void sc_reader_skip(struct sc_reader *reader, const struct sc_segment_skip *skip);
 /* of the row that comes next, as far as known */
 uint64_t sc_reader_offset(const struct sc_reader *reader);
 void sc_reader_close(struct sc_reader *reader);

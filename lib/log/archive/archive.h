@@ -81,6 +81,7 @@ int sc_archive_reader_open(struct sc_archive *archive, uint64_t from, struct sc_
 			   struct sc_err *err);
 int sc_archive_reader_next(struct sc_archive_reader *reader, size_t max_bytes, struct sc_run *ret_run,
 			   struct sc_err *err);
+void sc_archive_reader_skip(struct sc_archive_reader *reader, const struct sc_segment_skip *skip);
 void sc_archive_reader_close(struct sc_archive_reader *reader);
 /* Whether a reader's ERR reports a hole, which no retry cures, and its offsets [first, next). */
 bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t *ret_next);

@@ -41,6 +41,7 @@ struct sc_archive_reader {
 	uint64_t gone_ship; /* the same of blocks */
 	XXH3_state_t *hash; /* verifying: of the segment's lines */
 	bool whole;         /* verifying: from its first row */
+	const struct sc_segment_skip *skip;
 };
 
 static int refuse(const struct sc_archive_reader *r, bool ahead, uint64_t bound, struct sc_err *err)
@@ -367,6 +368,11 @@ int sc_archive_reader_open(struct sc_archive *archive, uint64_t from,
 	return 0;
 }
 
+void sc_archive_reader_skip(struct sc_archive_reader *r, const struct sc_segment_skip *skip)
+{
+	r->skip = skip;
+}
+
 void sc_archive_reader_close(struct sc_archive_reader *r)
 {
 	if (!r)
@@ -472,8 +478,8 @@ int sc_archive_reader_next(struct sc_archive_reader *r, size_t max_bytes, struct
 				return rc;
 		}
 		rc = r->blocks ? next_of_blocks(r, max_bytes, ret_run, err)
-			       : sc_segment_next(sc_archive_segment_inner(r->segment), max_bytes,
-						 ret_run, err);
+			       : sc_segment_next_or_skip(sc_archive_segment_inner(r->segment),
+							 r->skip, max_bytes, ret_run, err);
 		if (rc == SC_E_NOLOG && (r->blocks ? r->gone_ship : r->gone) != r->first) {
 			leave(r); /* it went while we read it */
 			continue;

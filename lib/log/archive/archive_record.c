@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "log/archive/archive_internal.h"
+#include "log/archive/archive_url.h"
 #include "log/log_internal.h"
 
 #define TRIED "cannot archive"
@@ -99,8 +100,8 @@ static bool record_is_ours(const struct sc_archive *archive, const struct sc_jso
 	    url.kind != SC_JSON_STRING)
 		return false;
 	sc_bytes_init(&text, 1u << 16);
-	same = sc_json_unescape(url.text, &text) == 0 &&
-	       sc_span_is(sc_span(text.data, text.len), archive->url);
+	same = sc_json_unescape(url.text, &text) == 0 && sc_bytes_str(&text) &&
+	       sc_archive_same_url(text.data, archive->url);
 	sc_bytes_done(&text);
 	return same;
 }

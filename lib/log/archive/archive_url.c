@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/hex.h"
 #include "json/scan.h"
+#include "log/archive/archive_internal.h"
 #include "store/place.h"
 
 #define TRIED "cannot find the archive"
@@ -83,6 +84,45 @@ int sc_archive_check_apart(const char *folder, const struct sc_log *log, struct 
 		*(strrchr(path + 1, '/') ? strrchr(path, '/') : path + 1) = 0;
 	}
 	return 0;
+}
+
+static bool has_file(const char *directory, const char *name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	return snprintf(path, sizeof(path), "%s/%s", directory, name) < PATH_MAX &&
+	       stat(path, &st) == 0;
+}
+
+bool sc_archive_is_directory(const char *path)
+{
+	return has_file(path, SC_ARCHIVE_LOG) && has_file(path, SC_ARCHIVE_EPOCH);
+}
+
+/* The directory of the file:// URL that ends at END. */
+static bool stat_url(const char *url, const char *end, struct stat *ret_stat)
+{
+	const size_t scheme = strlen("file://");
+	char text[PATH_MAX];
+	struct sc_bytes path = sc_bytes_fixed(text, sizeof(text));
+
+	return !strncmp(url, "file:///", scheme + 1) &&
+	       sc_percent_decode(&path, sc_span(url + scheme, (size_t)(end - url) - scheme), 0) ==
+		       0 &&
+	       sc_bytes_putc(&path, 0) == 0 && stat(text, ret_stat) == 0;
+}
+
+bool sc_archive_same_url(const char *a, const char *b)
+{
+	const char *name_a = strrchr(a, '/'), *name_b = strrchr(b, '/');
+	struct stat st_a, st_b;
+
+	if (!strcmp(a, b))
+		return true;
+	return name_a && name_b && !strcmp(name_a, name_b) && stat_url(a, name_a, &st_a) &&
+	       stat_url(b, name_b, &st_b) && st_a.st_dev == st_b.st_dev &&
+	       st_a.st_ino == st_b.st_ino;
 }
 
 /* The log was opened by that path, so it is not too long. */

@@ -129,6 +129,18 @@ void sc_segment_seek(struct sc_segment *segment, uint64_t offset);
  * one commit and one frame. */
 int sc_segment_next(struct sc_segment *segment, size_t max_bytes, struct sc_run *ret_run,
 		struct sc_err *err);
+/* TEST returns 1 if the lines of FRAME are not needed, 0 if they are, or an error. */
+struct sc_segment_skip {
+	int (*test)(void *arg, const struct sc_segment_info *info, const struct sc_segment_frame *frame,
+		    struct sc_err *err);
+	void *arg;
+};
+/*
+ * As sc_segment_next, but a frame that SKIP (may be NULL) does not need is not read: its remaining
+ * rows are one run with empty `lines` and the time of the last. A frame with an offset gap is read.
+ */
+int sc_segment_next_or_skip(struct sc_segment *segment, const struct sc_segment_skip *skip,
+		size_t max_bytes, struct sc_run *ret_run, struct sc_err *err);
 /* of the row that comes next, or lower when none has it */
 uint64_t sc_segment_offset(const struct sc_segment *segment);
 

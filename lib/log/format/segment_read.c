@@ -273,6 +273,30 @@ int sc_segment_next(struct sc_segment *s, size_t max_bytes, struct sc_run *ret_r
 	return 1;
 }
 
+int sc_segment_next_or_skip(struct sc_segment *s, const struct sc_segment_skip *skip,
+			    size_t max_bytes, struct sc_run *ret_run, struct sc_err *err)
+{
+	size_t index = skip && !s->rest.rows ? frame_of(s, s->offset) : s->frame;
+	const struct sc_segment_frame *f = s->frames + index;
+	uint64_t first;
+	int rc = 0;
+
+	if (index != s->frame && index < s->info.frames)
+		rc = skip->test(skip->arg, &s->info, f, err);
+	if (rc < 0)
+		return rc;
+	if (rc == 0 || f->last - f->first + 1 != f->rows)
+		return sc_segment_next(s, max_bytes, ret_run, err);
+	first = s->offset > f->first ? s->offset : f->first;
+	*ret_run = (struct sc_run){ .lines = SC_SPAN(""),
+				    .first = first,
+				    .last = f->last,
+				    .rows = f->last - first + 1,
+				    .appended_us = f->last_us };
+	sc_segment_seek(s, f->last + 1);
+	return 1;
+}
+
 int sc_segment_find(struct sc_segment *s, uint64_t offset, struct sc_segment_place *ret_place,
 		    struct sc_err *err)
 {

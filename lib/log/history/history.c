@@ -27,6 +27,7 @@ struct sc_history {
 	uint64_t end;  /* what is wanted */
 	uint64_t gap;  /* one that ends there was seen once */
 	bool stale;    /* the archive is to be seen anew before it is said what it holds */
+	const struct sc_segment_skip *skip;
 };
 
 /* The archive that sc-seal noted in the log. A note that does not tell it matters when the archive
@@ -117,6 +118,11 @@ struct sc_log *sc_history_log(const struct sc_history *h)
 uint64_t sc_history_offset(const struct sc_history *h)
 {
 	return h->log_reader ? sc_reader_offset(h->log_reader) : h->next;
+}
+
+void sc_history_skip(struct sc_history *h, const struct sc_segment_skip *skip)
+{
+	h->skip = skip;
 }
 
 /* The archive as it is now. */
@@ -311,6 +317,7 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 	for (;;) {
 		if (h->log_reader) {
 			h->next = sc_reader_offset(h->log_reader);
+			sc_reader_skip(h->log_reader, h->skip);
 			rc = sc_reader_next(h->log_reader, max_bytes, ret_run, &why);
 			if (rc != SC_E_REFUSED || !h->url) {
 				if (rc < 0 && err)
@@ -318,6 +325,7 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 				break;
 			}
 		} else {
+			sc_archive_reader_skip(h->archive_reader, h->skip);
 			/* the log is nearer */
 			rc = h->log && h->next >= h->seam
 				     ? 0
@@ -433,13 +441,28 @@ static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, 
 	return rc < 0 ? rc : sc_archive_row_offset(h->archive, n, ret_offset, err);
 }
 
+/* The count is in the last segment. If that is lost, reading it reports the missing offsets. */
+static int archived_rows(struct sc_history *h, uint64_t *ret_rows, struct sc_err *err)
+{
+	const struct sc_archive *archive = h->archive;
+	int rc = 0;
+
+	if (archive->count && archive->items[archive->count - 1].unseen)
+		rc = sc_history_begin(h, archive->items[archive->count - 1].first, UINT64_MAX, err);
+	return rc < 0 ? rc : sc_archive_count_rows(h->archive, ret_rows, err);
+}
+
 int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, struct sc_err *err)
 {
 	struct sc_log_state state;
 	uint64_t all;
 	int rc;
 
-	if (h->log && h->url) {
+	if (!h->log) {
+		rc = archived_rows(h, &all, err);
+		return rc < 0 ? rc : archived_row(h, count < all ? all - count : 0, ret_from, err);
+	}
+	if (h->url) {
 		rc = sc_log_state(h->log, &state, err);
 		if (rc < 0)
 			return rc;
@@ -448,6 +471,19 @@ int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, st
 			return archived_row(h, count < all ? all - count : 0, ret_from, err);
 	}
 	return sc_range_last(h->log, count, ret_from, err);
+}
+
+int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
+		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
+{
+	struct sc_range range = selection->range;
+	int rc = 0;
+
+	if (selection->last) {
+		range.from_given = true;
+		rc = sc_history_last(h, (uint64_t)selection->last, &range.from, err);
+	}
+	return rc < 0 ? rc : sc_history_range(h, &range, follow, ret_from, ret_end, err);
 }
 
 /* One part of what is to be proved, from *AT on, where h stands. *AT becomes the end of it. 0,

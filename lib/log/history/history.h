@@ -16,6 +16,7 @@
 #define SC_LOG_HISTORY_HISTORY_H
 
 #include "log/archive/archive.h"
+#include "log/history/selection.h"
 
 struct sc_history;
 
@@ -39,9 +40,18 @@ int sc_history_bounds(struct sc_history *history, uint64_t *ret_first, uint64_t 
 /* As sc_range_resolve. */
 int sc_history_range(struct sc_history *history, const struct sc_range *range, bool follow, uint64_t *ret_from,
 		     uint64_t *ret_end, struct sc_err *err);
-/* As sc_range_last; for a log. */
+/* As sc_range_last. */
 int sc_history_last(struct sc_history *history, uint64_t count, uint64_t *ret_from,
 		struct sc_err *err);
+
+/*
+ * Both for SELECTION. With --last, concurrent appends can make the range longer than requested, but
+ * never shorter.
+ */
+int sc_history_select(struct sc_history *history, const struct sc_selection *selection, bool follow,
+		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err);
+/* As sc_reader_skip, for both the log and the archive. */
+void sc_history_skip(struct sc_history *history, const struct sc_segment_skip *skip);
 
 /* FROM 0 is the earliest. A gap below END is refused now. */
 int sc_history_begin(struct sc_history *history, uint64_t from, uint64_t end, struct sc_err *err);

@@ -1,0 +1,97 @@
+/* prune.c: a segment's column statistics, tested against a jq program. */
+#include "log/history/prune.h"
+
+#include <stdlib.h>
+
+#include "base/file.h"
+
+/* Loads the schema TEXT unless the previous segment had the same. 1; 0: unusable; SC_E_NOMEM. */
+static int use_schema(struct sc_prune *p, struct sc_span text)
+{
+	struct sc_span known = p->schema ? sc_schema_text(p->schema) : SC_SPAN("");
+	struct sc_err why;
+	int rc = 0;
+
+	if (!text.len)
+		return 0;
+	if (known.len != text.len || memcmp(known.data, text.data, text.len) != 0) {
+		sc_schema_free(p->schema);
+		p->schema = NULL;
+		rc = sc_schema_parse(text, &p->schema, &why);
+	}
+	if (rc < 0)
+		return rc == SC_E_NOMEM ? rc : 0;
+	rc = SC_ARRAY_RESERVE(p->columns, p->columns_cap, sc_schema_count(p->schema));
+	return rc < 0 ? SC_E_NOMEM : 1;
+}
+
+/* ENTRY is [name,min,max,nulls]. */
+static bool read_column(const struct sc_json *entry, const struct sc_column *column,
+			struct sc_jq_column *into)
+{
+	struct sc_json name, nulls;
+	struct sc_json_walk walk;
+	uint64_t count;
+
+	if (entry->kind != SC_JSON_ARRAY)
+		return false;
+	sc_json_walk_init(&walk, entry);
+	if (!sc_json_walk_next(&walk, NULL, &name) || name.kind != SC_JSON_STRING ||
+	    !sc_json_walk_next(&walk, NULL, &into->min) ||
+	    !sc_json_walk_next(&walk, NULL, &into->max) ||
+	    !sc_json_walk_next(&walk, NULL, &nulls) || !sc_json_u64(&nulls, &count))
+		return false;
+	into->name = column->name;
+	into->nulls = count > 0;
+	into->integers = column->type == SC_COL_INT64 || column->type == SC_COL_INT32;
+	return sc_json_key_is(sc_span(name.text.data + 1, name.text.len - 2), column->name);
+}
+
+/* Do the statistics in TEXT prove that no row matches? */
+static bool excludes(struct sc_prune *p, struct sc_span text)
+{
+	size_t count = sc_schema_count(p->schema);
+	struct sc_json array, entry;
+	struct sc_json_walk walk;
+
+	if (sc_json_scan(text, &array, NULL) < 0 || array.kind != SC_JSON_ARRAY)
+		return false;
+	sc_json_walk_init(&walk, &array);
+	for (size_t i = 0; i < count; i++)
+		if (!sc_json_walk_next(&walk, NULL, &entry) ||
+		    !read_column(&entry, sc_schema_column(p->schema, i), &p->columns[i]))
+			return false;
+	return !sc_jq_may_match(p->where, p->columns, count);
+}
+
+static int test_frame(void *arg, const struct sc_segment_info *info,
+		      const struct sc_segment_frame *frame, struct sc_err *err)
+{
+	struct sc_prune *p = arg;
+
+	if (info->first != p->first || info->last != p->last) {
+		int usable = info->columns.len ? use_schema(p, info->schema) : 0;
+
+		if (usable < 0)
+			return sc_err_nomem(err, "cannot read segment statistics");
+		p->first = info->first;
+		p->last = info->last;
+		p->no_match = usable && excludes(p, info->columns);
+		p->segments++;
+		p->excluded += p->no_match;
+		p->unknown += !usable;
+	}
+	/* Only the frame itself has the time of each row. */
+	return p->no_match && !(p->range->until_given && frame->last_us >= p->range->until_us);
+}
+
+void sc_prune_init(struct sc_prune *p, const struct sc_jq *where, const struct sc_range *range)
+{
+	*p = (struct sc_prune){ .skip = { test_frame, p }, .where = where, .range = range };
+}
+
+void sc_prune_done(struct sc_prune *p)
+{
+	sc_schema_free(p->schema);
+	free(p->columns);
+}
