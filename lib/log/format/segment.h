@@ -55,6 +55,7 @@ struct sc_segment_info {
 	struct sc_segment_tie tie;
 	struct sc_span schema;    /* as published; empty = any JSON value */
 	struct sc_span columns;   /* JSON: [["name",min,max,nulls],...]; empty = not known (or from the writer) */
+	struct sc_span groups;    /* JSON: [[first,last,columns],...] for parts of it; may be empty, unchecked */
 	uint64_t frames;
 	uint64_t file_bytes;
 };

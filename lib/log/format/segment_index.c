@@ -105,7 +105,7 @@ int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_seg
 	sc_jsonw_u64(&w, "journal_end", tie->journal_end);
 	sc_jsonw_end(&w);
 	sc_jsonw_raw(sc_jsonw_newline(&w), "schema", info->schema);
-	sc_segment_stats_put(sc_jsonw_newline(&w), "columns", stats);
+	sc_segment_stats_put(sc_jsonw_newline(&w), stats, info->bytes);
 	put_checkpoint(&w, "sources", tie->checkpoint, SC_EXT_SOURCE);
 	put_checkpoint(&w, "producers", tie->checkpoint, SC_EXT_PRODUCER);
 	sc_jsonw_array(sc_jsonw_newline(&w), "frames");
@@ -395,6 +395,8 @@ static int read_members(struct parse *p, const struct sc_json *root, const char 
 
 		while (i < MEMBERS && !sc_span_is(key, members[i]))
 			i++;
+		if (sc_span_is(key, "groups") && value.kind == SC_JSON_ARRAY)
+			p->info.groups = value.text; /* optional */
 		if (i == MEMBERS)
 			continue;
 		if (seen & 1u << i || !read_member(p, i, &value)) {

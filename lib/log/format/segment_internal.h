@@ -84,8 +84,11 @@ struct sc_segment_stats *sc_segment_stats_new(const struct sc_schema *schema); /
 void sc_segment_stats_free(struct sc_segment_stats *stats);
 /* A row as stored. One that is not of the schema makes all of it unknown. SC_E_NOMEM */
 int sc_segment_stats_row(struct sc_segment_stats *stats, struct sc_span msg);
-/* JSON, null when unknown. */
-void sc_segment_stats_put(struct sc_jsonw *w, const char *key, const struct sc_segment_stats *stats);
+/* The rows since the last call have the offsets FIRST to LAST. Also due after the last row.
+ * SC_E_NOMEM */
+int sc_segment_stats_group(struct sc_segment_stats *stats, uint64_t first, uint64_t last);
+/* The index's "columns" and, if they are worth their size next to LINE_BYTES, its "groups". */
+void sc_segment_stats_put(struct sc_jsonw *w, const struct sc_segment_stats *stats, uint64_t line_bytes);
 
 /* segment_index.c: the index as JSON */
 /* SC_E_NOMEM; out->full: over the limit. */

@@ -16,6 +16,8 @@
 
 #define STRING_MAX 64
 #define NUMBER_MAX 32
+#define GROUPS_MAX (4u << 20) /* bytes of their JSON */
+#define GROUPS_SHARE 256      /* they are omitted above this fraction of the lines */
 
 struct text {
 	char data[STRING_MAX];
@@ -42,27 +44,33 @@ struct column {
 struct sc_segment_stats {
 	bool unknown;
 	size_t count;
-	struct sc_bytes plain; /* a string without its escapes */
-	struct column columns[];
+	struct sc_bytes plain;  /* a string without its escapes */
+	struct sc_bytes groups; /* a complete JSON array */
+	size_t group_count;
+	struct column *totals;   /* of the finished groups */
+	struct column columns[]; /* of the current group */
 };
 
 struct sc_segment_stats *sc_segment_stats_new(const struct sc_schema *schema)
 {
 	size_t count = schema ? sc_schema_count(schema) : 0;
-	struct sc_segment_stats *stats = sc_calloc(1,
-						   sizeof(*stats) + count * sizeof(struct column));
+	struct sc_segment_stats *stats = sc_calloc(1, sizeof(*stats) +
+							      2 * count * sizeof(struct column));
 
 	if (!stats)
 		return NULL;
 	stats->count = count;
 	stats->unknown = count == 0;
 	sc_bytes_init(&stats->plain, SC_MESSAGE_MAX);
+	sc_bytes_init(&stats->groups, GROUPS_MAX);
+	stats->totals = stats->columns + count;
 	for (size_t i = 0; i < count; i++) {
 		const struct sc_column *column = sc_schema_column(schema, i);
 
 		stats->columns[i].type = column->type;
 		stats->columns[i].key = column->key;
 		stats->columns[i].name = column->name;
+		stats->totals[i] = stats->columns[i];
 	}
 	return stats;
 }
@@ -72,6 +80,7 @@ void sc_segment_stats_free(struct sc_segment_stats *stats)
 	if (!stats)
 		return;
 	sc_bytes_done(&stats->plain);
+	sc_bytes_done(&stats->groups);
 	free(stats);
 }
 
@@ -323,15 +332,12 @@ static void put_bound(struct sc_jsonw *w, const struct column *c, const struct b
 		sc_jsonw_i64(w, NULL, bound->as.integer);
 }
 
-void sc_segment_stats_put(struct sc_jsonw *w, const char *key, const struct sc_segment_stats *stats)
+static void put_columns(struct sc_jsonw *w, const char *key, const struct column *columns,
+			size_t count)
 {
-	if (stats->unknown) {
-		sc_jsonw_null(w, key);
-		return;
-	}
 	sc_jsonw_array(w, key);
-	for (size_t i = 0; i < stats->count; i++) {
-		const struct column *c = &stats->columns[i];
+	for (size_t i = 0; i < count; i++) {
+		const struct column *c = &columns[i];
 
 		sc_jsonw_array(i ? sc_jsonw_newline(w) : w, NULL);
 		sc_jsonw_utf8(w, NULL, c->name);
@@ -341,4 +347,65 @@ void sc_segment_stats_put(struct sc_jsonw *w, const char *key, const struct sc_s
 		sc_jsonw_end(w);
 	}
 	sc_jsonw_end(w);
+}
+
+static bool less(enum sc_column_type type, const struct bound *a, const struct bound *b)
+{
+	if (type == SC_COL_STRING)
+		return compare_text(&a->text, &b->text) < 0;
+	if (type == SC_COL_DOUBLE || type == SC_COL_FLOAT)
+		return a->as.number < b->as.number;
+	return a->as.integer < b->as.integer;
+}
+
+/* Adds GROUP to TOTAL, and resets it. */
+static void merge(struct column *total, struct column *group)
+{
+	if (group->any && (!total->any || less(group->type, &group->min, &total->min)))
+		total->min = group->min;
+	if (group->any && (!total->any || less(group->type, &total->max, &group->max)))
+		total->max = group->max;
+	total->any |= group->any;
+	total->nulls += group->nulls;
+	group->any = false;
+	group->nulls = 0;
+}
+
+static int put_group(struct sc_segment_stats *stats, uint64_t first, uint64_t last)
+{
+	struct sc_bytes *out = &stats->groups;
+	struct sc_jsonw w;
+
+	if (stats->group_count++)
+		out->data[out->len - 1] = ','; /* reopen the array */
+	else if (sc_bytes_putc(out, '[') < 0)
+		return SC_E_NOMEM;
+	w = sc_jsonw_bytes(out);
+	sc_jsonw_array(&w, NULL);
+	sc_jsonw_u64(&w, NULL, first);
+	sc_jsonw_u64(&w, NULL, last);
+	put_columns(&w, NULL, stats->columns, stats->count);
+	return sc_jsonw_finish(&w) < 0 ? SC_E_NOMEM : sc_bytes_putc(out, ']');
+}
+
+int sc_segment_stats_group(struct sc_segment_stats *stats, uint64_t first, uint64_t last)
+{
+	int rc = stats->unknown || stats->groups.full ? 0 : put_group(stats, first, last);
+
+	for (size_t i = 0; i < stats->count; i++)
+		merge(&stats->totals[i], &stats->columns[i]);
+	return stats->groups.full ? 0 : rc;
+}
+
+void sc_segment_stats_put(struct sc_jsonw *w, const struct sc_segment_stats *stats,
+			  uint64_t line_bytes)
+{
+	if (stats->unknown) {
+		sc_jsonw_null(w, "columns");
+		return;
+	}
+	put_columns(w, "columns", stats->totals, stats->count);
+	if (stats->group_count > 1 && !stats->groups.full &&
+	    stats->groups.len <= line_bytes / GROUPS_SHARE)
+		sc_jsonw_raw(sc_jsonw_newline(w), "groups", sc_bytes_span(&stats->groups));
 }

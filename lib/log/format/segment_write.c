@@ -16,6 +16,7 @@
 #include "log/format/segment_internal.h"
 
 #define TRIED "cannot seal"
+#define GROUP_FRAMES 4 /* share one entry of statistics */
 
 struct sc_segment_writer {
 	struct sc_segment_begin o;
@@ -177,6 +178,15 @@ static int put_table(struct sc_segment_writer *w, struct sc_segment_frame *f, st
 	return 0;
 }
 
+static int end_group(struct sc_segment_writer *w, struct sc_err *err)
+{
+	size_t last = w->info.frames - 1, first = last - last % GROUP_FRAMES;
+
+	if (sc_segment_stats_group(w->stats, w->frames[first].first, w->frames[last].last) < 0)
+		return sc_err_nomem(err, TRIED);
+	return 0;
+}
+
 /* LINES, which the numbers of the frame being filled speak of, become a frame. */
 static int put_frame(struct sc_segment_writer *w, struct sc_span lines, struct sc_err *err)
 {
@@ -220,7 +230,7 @@ static int put_frame(struct sc_segment_writer *w, struct sc_span lines, struct s
 	w->rows = 0;
 	w->commit_count = 0;
 	sc_bytes_clear(&w->lines);
-	return 0;
+	return w->info.frames % GROUP_FRAMES ? 0 : end_group(w, err);
 }
 
 /* One more row in the frame being filled. */
@@ -379,6 +389,8 @@ int sc_segment_write_finish(struct sc_segment_writer *w, const struct sc_segment
 
 	if (w->rows)
 		rc = put_frame(w, sc_span(w->lines.data, w->lines.len), err);
+	if (rc == 0 && w->info.frames % GROUP_FRAMES)
+		rc = end_group(w, err);
 	if (rc == 0 && (w->info.rows == 0 || tie->next <= w->info.last))
 		rc = wrong(w, "there are no rows, or the frontier is not", err);
 	if (rc < 0)

@@ -64,25 +64,58 @@ static bool excludes(struct sc_prune *p, struct sc_span text)
 	return !sc_jq_may_match(p->where, p->columns, count);
 }
 
+/* Collects the entries [first,last,columns] of TEXT that have no match. SC_E_NOMEM */
+static int test_groups(struct sc_prune *p, struct sc_span text)
+{
+	struct sc_json array, entry, item;
+	struct sc_json_walk entries, walk;
+	struct sc_prune_group group;
+
+	if (!text.len || sc_json_scan(text, &array, NULL) < 0)
+		return 0;
+	sc_json_walk_init(&entries, &array);
+	while (sc_json_walk_next(&entries, NULL, &entry) && entry.kind == SC_JSON_ARRAY) {
+		sc_json_walk_init(&walk, &entry);
+		if (!sc_json_walk_next(&walk, NULL, &item) || !sc_json_u64(&item, &group.first) ||
+		    !sc_json_walk_next(&walk, NULL, &item) || !sc_json_u64(&item, &group.last) ||
+		    !sc_json_walk_next(&walk, NULL, &item) || !excludes(p, item.text))
+			continue;
+		if (SC_ARRAY_RESERVE(p->groups, p->groups_cap, p->group_count + 1) < 0)
+			return SC_E_NOMEM;
+		p->groups[p->group_count++] = group;
+	}
+	return 0;
+}
+
+static int test_segment(struct sc_prune *p, const struct sc_segment_info *info)
+{
+	int usable = info->columns.len ? use_schema(p, info->schema) : 0;
+
+	if (usable < 0)
+		return usable;
+	p->first = info->first;
+	p->last = info->last;
+	p->no_match = usable && excludes(p, info->columns);
+	p->group_count = 0;
+	p->segments++;
+	p->excluded += p->no_match;
+	p->unknown += !usable;
+	return usable && !p->no_match ? test_groups(p, info->groups) : 0;
+}
+
 static int test_frame(void *arg, const struct sc_segment_info *info,
 		      const struct sc_segment_frame *frame, struct sc_err *err)
 {
 	struct sc_prune *p = arg;
 
-	if (info->first != p->first || info->last != p->last) {
-		int usable = info->columns.len ? use_schema(p, info->schema) : 0;
-
-		if (usable < 0)
-			return sc_err_nomem(err, "cannot read segment statistics");
-		p->first = info->first;
-		p->last = info->last;
-		p->no_match = usable && excludes(p, info->columns);
-		p->segments++;
-		p->excluded += p->no_match;
-		p->unknown += !usable;
-	}
-	/* Only the frame itself has the time of each row. */
-	return p->no_match && !(p->range->until_given && frame->last_us >= p->range->until_us);
+	if ((info->first != p->first || info->last != p->last) && test_segment(p, info) < 0)
+		return sc_err_nomem(err, "cannot read segment statistics");
+	if (p->range->until_given && frame->last_us >= p->range->until_us)
+		return 0; /* only the frame itself has the time of each row */
+	for (size_t i = 0; i < p->group_count; i++)
+		if (p->groups[i].first <= frame->first && frame->last <= p->groups[i].last)
+			return 1;
+	return p->no_match;
 }
 
 void sc_prune_init(struct sc_prune *p, const struct sc_jq *where, const struct sc_range *range)
@@ -94,4 +127,5 @@ void sc_prune_done(struct sc_prune *p)
 {
 	sc_schema_free(p->schema);
 	free(p->columns);
+	free(p->groups);
 }

@@ -22,6 +22,10 @@ struct sc_prune {
 	const struct sc_range *range;
 	uint64_t first, last; /* of the current segment */
 	bool no_match;
+	struct sc_prune_group {
+		uint64_t first, last;
+	} *groups; /* its parts that have no match */
+	size_t group_count, groups_cap;
 	struct sc_schema *schema;
 	struct sc_jq_column *columns;
 	size_t columns_cap;

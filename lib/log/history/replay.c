@@ -223,7 +223,8 @@ static void report_totals(const struct printer *p, const struct sc_prune *prune)
 	if (!p->o->where || !p->o->info)
 		return;
 	snprintf(text, sizeof(text),
-		 "--where skipped %" PRIu64 " of %" PRIu64 " segments (%" PRIu64 " rows)%s",
+		 "--where skipped %" PRIu64 " of %" PRIu64 " segments, and %" PRIu64
+		 " rows in total%s",
 		 prune->excluded, prune->segments, p->skipped,
 		 prune->unknown ? "; segments without a schema have no statistics" : "");
 	p->o->info(text);
