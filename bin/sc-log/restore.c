@@ -86,7 +86,8 @@ static void print_words(const struct sc_restore_report *r)
 	printf("%llu rows, %llu to %llu; the last one was appended at %s: what came later is "
 	       "lost\n",
 	       (ull)r->rows, (ull)r->first, (ull)r->last, last);
-	printf("the next row gets offset %llu: the lost machine may have given those between\n",
+	printf("the next row gets offset %llu: the failed host may have assigned the skipped "
+	       "offsets\n",
 	       (ull)r->next);
 	if (r->left)
 		printf("%llu older segments stay in the archive only\n", (ull)r->left);

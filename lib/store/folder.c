@@ -75,9 +75,9 @@ static int need_root(struct sc_store *store, struct sc_err *err)
 
 	if (stat(store->place.path, &st) == 0 && S_ISDIR(st.st_mode))
 		return 0;
-	sc_err_set(err, SC_E_NOLOG, "cannot use", "there is no such folder");
+	sc_err_set(err, SC_E_NOLOG, "cannot use", "there is no such directory");
 	sc_store_on(store, "", err);
-	sc_err_next(err, "make the folder, or mount the disk that holds it");
+	sc_err_next(err, "create it with mkdir -p, or mount its disk");
 	return SC_E_NOLOG;
 }
 
@@ -197,7 +197,7 @@ static int make_folders(struct sc_store *store, const char *key, const char *pat
 		memcpy(folder, path, len);
 		folder[len] = 0;
 		if (sc_owner_mkdir(folder, model_for(folder, parent)) < 0 && errno != EEXIST)
-			return failed(store, key, errno, "cannot make a folder for", err);
+			return failed(store, key, errno, "cannot create a directory for", err);
 		rc = sync_folder(store, key, path, above, err);
 		if (rc < 0)
 			return rc;
@@ -278,7 +278,7 @@ static int lock(struct sc_store *store, const char *key, int *ret_fd, struct sc_
 	if (fd < 0 && errno == EACCES) /* another user's: it can be locked all the same */
 		fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
-		return failed(store, key, errno, "cannot lock the folder of", err);
+		return failed(store, key, errno, "cannot lock the directory of", err);
 	while (flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		int errnum = errno;
 		bool wait = errnum == EWOULDBLOCK || errnum == EINTR;
@@ -286,11 +286,11 @@ static int lock(struct sc_store *store, const char *key, int *ret_fd, struct sc_
 		if (wait && sc_mono_us() < end && sc_request_wait(&store->settings, 10))
 			continue;
 		if (wait) {
-			rc = sc_err_set(err, SC_E_TIMEOUT, "cannot lock the folder of",
+			rc = sc_err_set(err, SC_E_TIMEOUT, "cannot lock the directory of",
 					"another process holds its lock");
 			sc_store_on(store, key, err);
 		} else {
-			rc = failed(store, key, errnum, "cannot lock the folder of", err);
+			rc = failed(store, key, errnum, "cannot lock the directory of", err);
 		}
 		close(fd);
 		return rc;

@@ -99,8 +99,7 @@ static int parse_folder(const char *url, const char *rest, struct sc_place *p, s
 	else if (!strncmp(rest, "///", 3))
 		rest += 2;
 	else
-		return refused(err, url,
-			       "a folder's URL has no host, and its path begins with '/'");
+		return refused(err, url, "a file URL needs an absolute path and no host");
 	path = trim_slashes(sc_span_str(rest));
 	sc_bytes_init(&decoded, URL_MAX);
 	if (path.len == 0)
@@ -187,7 +186,7 @@ static int parse_web(const char *url, const char *rest, struct sc_place *p, stru
 		return refused(err, NULL, "it has no host");
 	for (const char *c = url; *c; c++)
 		if ((unsigned char)*c <= 0x20 || *c == 0x7f)
-			return refused(err, NULL, "it has a blank or a control byte");
+			return refused(err, NULL, "it contains a space or a control character");
 	sc_bytes_init(&text, URL_MAX);
 	if (sc_bytes_putf(&text, "%s://%.*s%.*s", strncasecmp(url, "https:", 6) ? "http" : "https",
 			  (int)host.len, host.data, (int)path.len, path.data) == 0)

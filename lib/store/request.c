@@ -410,8 +410,7 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 		return finally(t, SC_E_CONFIG, words_of(t, rc));
 	default: /* reset, cut short, garbled, TLS ended: the next one may go through */
 		told(t, SC_E_UNAVAILABLE, words_of(t, rc));
-		sc_err_next(t->err,
-			    "look whether the endpoint is the right one, and at the network");
+		sc_err_next(t->err, "check that the endpoint is the right one, and at the network");
 		return SC_VERDICT_RETRY;
 	}
 }

@@ -42,19 +42,19 @@ static const struct rule {
 	{ "InvalidObjectState", SC_E_CONFIG, false,
 	  "the object is in an offline storage class such as Glacier: restore it first (aws s3api "
 	  "restore-object)" },
-	{ "InvalidAccessKeyId", SC_E_NOAUTH, false, "look at AWS_ACCESS_KEY_ID, or the profile" },
+	{ "InvalidAccessKeyId", SC_E_NOAUTH, false, "check AWS_ACCESS_KEY_ID, or the profile" },
 	{ "SignatureDoesNotMatch", SC_E_NOAUTH, false,
-	  "look at AWS_SECRET_ACCESS_KEY, or the profile" },
+	  "check AWS_SECRET_ACCESS_KEY, or the profile" },
 	{ "ExpiredToken", SC_E_NOAUTH, false, "get new temporary credentials" },
-	{ "InvalidToken", SC_E_NOAUTH, false,
-	  "look at AWS_SESSION_TOKEN; permanent keys have none" },
+	{ "InvalidToken", SC_E_NOAUTH, false, "check AWS_SESSION_TOKEN; permanent keys have none" },
 	{ "TokenRefreshRequired", SC_E_NOAUTH, false, "get new temporary credentials" },
 	{ "RequestTimeTooSkewed", SC_E_NOAUTH, false, "set this machine's clock" },
 	{ "AccountProblem", SC_E_NOAUTH, false, "ask the provider of the account" },
 	{ "PreconditionFailed", SC_E_BUSY, false, NULL },
 	{ "ConditionalRequestConflict", SC_E_UNAVAILABLE, true, NULL },
 	{ "OperationAborted", SC_E_UNAVAILABLE, true, NULL },
-	{ "SlowDown", SC_E_UNAVAILABLE, true, "ask less often, or raise the limit of the service" },
+	{ "SlowDown", SC_E_UNAVAILABLE, true,
+	  "reduce the request rate, or raise the limit of the service" },
 	{ "InternalError", SC_E_UNAVAILABLE, true, NULL },
 	{ "ServiceUnavailable", SC_E_UNAVAILABLE, true, NULL },
 	{ "RequestTimeout", SC_E_TIMEOUT, true, NULL },
@@ -64,7 +64,7 @@ static const struct rule {
 	{ "XAmzContentSHA256Mismatch", SC_E_DATA, true,
 	  "the bytes changed on their way, or the file is being written" },
 	{ "EntityTooLarge", SC_E_DATA, false, NULL },
-	{ "QuotaExceeded", SC_E_IO, false, "make room in the bucket" },
+	{ "QuotaExceeded", SC_E_IO, false, "free space in the bucket" },
 	{ "NotImplemented", SC_E_CONFIG, false, "this server lacks what is needed here" },
 	{ "AuthorizationHeaderMalformed", SC_E_CONFIG, false,
 	  "set AWS_REGION to the bucket's region" },
@@ -79,7 +79,7 @@ static const struct rule *by_status(int status)
 	} known[] = {
 		{ 301, { NULL, SC_E_CONFIG, false, "set AWS_REGION to the bucket's region" } },
 		{ 307, { NULL, SC_E_CONFIG, false, "set AWS_REGION to the bucket's region" } },
-		{ 401, { NULL, SC_E_NOAUTH, false, "look at the credentials" } },
+		{ 401, { NULL, SC_E_NOAUTH, false, "check the credentials" } },
 		{ 403, { NULL, SC_E_NOAUTH, false, NULL } },
 		{ 404, { NULL, SC_E_NOLOG, false, NULL } },
 		{ 408, { NULL, SC_E_TIMEOUT, true, NULL } },
@@ -90,9 +90,9 @@ static const struct rule *by_status(int status)
 		{ 425, { NULL, SC_E_UNAVAILABLE, true, NULL } },
 		{ 429,
 		  { NULL, SC_E_UNAVAILABLE, true,
-		    "ask less often, or raise the limit of the service" } },
+		    "reduce the request rate, or raise the limit of the service" } },
 		{ 501, { NULL, SC_E_CONFIG, false, "this server lacks what is needed here" } },
-		{ 507, { NULL, SC_E_IO, false, "make room on the server" } },
+		{ 507, { NULL, SC_E_IO, false, "free space on the server" } },
 	};
 	static const struct rule failed = { NULL, SC_E_UNAVAILABLE, true, NULL };
 	static const struct rule refused = { NULL, SC_E_PROTOCOL, false, NULL };
@@ -176,7 +176,7 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 	else if (rule->code == SC_E_UNAVAILABLE || rule->code == SC_E_TIMEOUT)
 		sc_err_next(err, "the server failed: look there, or try again later");
 	else if (rule->code == SC_E_PROTOCOL)
-		sc_err_next(err, "look whether the endpoint is an S3 server");
+		sc_err_next(err, "check that the endpoint is an S3 server");
 	sc_err_field_int(err, "http_status", a->status);
 	if (w->code[0])
 		sc_err_field_str(err, "s3_code", w->code);

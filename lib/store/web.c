@@ -25,8 +25,8 @@ static enum sc_verdict judge(const struct sc_request *request, struct sc_answer 
 	switch (a->status) {
 	case 401:
 	case 403:
-		return say(request, a, SC_E_NOAUTH, false,
-			   "look at the user and password in the URL", err);
+		return say(request, a, SC_E_NOAUTH, false, "check the user and password in the URL",
+			   err);
 	case 404:
 	case 410:
 		return say(request, a, SC_E_NOLOG, false, NULL, err);
@@ -34,7 +34,7 @@ static enum sc_verdict judge(const struct sc_request *request, struct sc_answer 
 		return say(request, a, SC_E_TIMEOUT, true, NULL, err);
 	case 425:
 	case 429:
-		return say(request, a, SC_E_UNAVAILABLE, true, "ask less often", err);
+		return say(request, a, SC_E_UNAVAILABLE, true, "reduce the request rate", err);
 	case 501:
 	case 505:
 		return say(request, a, SC_E_PROTOCOL, false, NULL, err);
@@ -98,9 +98,9 @@ static int web_get(struct sc_store *store, const char *key, const char *range, v
 
 static int read_only(struct sc_store *store, const char *key, const char *tried, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_USAGE, tried, "a web server is only read from");
+	sc_err_set(err, SC_E_USAGE, tried, "a web server is read-only");
 	sc_store_on(store, key, err);
-	return sc_err_next(err, "name the archive as s3://BUCKET/PREFIX or file:///FOLDER");
+	return sc_err_next(err, "specify a directory or s3://BUCKET/PREFIX");
 }
 
 static int web_put(struct sc_store *store, const char *key, const struct sc_source *source,
@@ -130,8 +130,7 @@ static int web_list(struct sc_store *store, const struct sc_store_listing *what,
 {
 	(void)each;
 	(void)arg;
-	sc_err_set(err, SC_E_USAGE, "cannot list",
-		   "a web server does not tell which objects it has");
+	sc_err_set(err, SC_E_USAGE, "cannot list", "a web server cannot list its objects");
 	return sc_store_on(store, what->prefix ? what->prefix : "", err);
 }
 

@@ -276,7 +276,7 @@ make_both() {
 	sc-log trim t --before 2501 --drop-unarchived
 	for range in '' '--from 5' "--from $((end + 1))" "--from $((end + 100)) --to 2700" "--to $((end + 1))"; do
 		run -79 --separate-stderr sc-catchup t $range
-		[[ -z $output && $stderr == *"from offset $((end + 1)) to 2500;"* && $stderr == *" at $end, "*" at 2501" ]]
+		[[ -z $output && $stderr == *"from offset $((end + 1)) to 2500;"* && $stderr == *" --to $end, "*" --from 2501" ]]
 	done
 	run -79 --separate-stderr sc-catchup --json t
 	[[ $(jq -r .why <<<"$stderr") == gap && $(jq .first <<<"$stderr") -eq $((end + 1)) && $(jq .last <<<"$stderr") -eq 2500 ]]
@@ -395,7 +395,7 @@ make_both() {
 	find data copy -type f ! -name '*mdb-lock' ! -name seal.lock -exec cksum {} + | sort >before
 	for at in data data/t data/t/sealed other copy copy/../data/; do
 		run -78 --separate-stderr sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1
-		[[ ${#stderr_lines[@]} -eq 1 && ($stderr == *elsewhere* || $stderr == *'another folder than logs'*) ]]
+		[[ ${#stderr_lines[@]} -eq 1 && ($stderr == *elsewhere* || $stderr == *'separate directories'*) ]]
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1 --take-over
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --force --dry-run
 	done
@@ -403,7 +403,7 @@ make_both() {
 	same before after
 	# nor is it read as one: the rows of its journals would be left out
 	run -78 --separate-stderr sc-catchup "file://$PWD/data/t"
-	[[ -z $output && $stderr == *'the folder of a log'*path* ]]
+	[[ -z $output && $stderr == *'the directory of a log'*path* ]]
 	run -78 --separate-stderr sc-log restore elsewhere/t --archive "file://$PWD/data"
 	[[ ! -e elsewhere ]]
 	run -64 --separate-stderr sc-seal data/t --archive https://host/path
@@ -548,7 +548,7 @@ without() {
 	mv t renamed
 	cp note renamed/archive.json
 	run -65 --separate-stderr sc-catchup renamed
-	[[ -z $output && $stderr == *"$shelf/t"*'another name'* ]]
+	[[ -z $output && $stderr == *"$shelf/t"*'a different name'* ]]
 	sc-catchup renamed --archive "$shelf/t" >got
 	same all got
 }

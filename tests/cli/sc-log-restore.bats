@@ -183,14 +183,14 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	[[ ! -e t ]]
 	run -64 --separate-stderr sc-log restore t
 	[[ $stderr == *'--archive is missing'* ]]
-	run -64 --separate-stderr sc-log restore t --archive shelf
-	[[ $stderr == *'no URL'* ]]
+	run -64 --separate-stderr sc-log restore t --archive s3:shelf
+	[[ $stderr == *'mistyped URL'* ]]
 	mkdir t
 	: >t/file
 	make_log u/t 10
 	silent sc-seal u/t --force --archive "$shelf"
 	run -73 --separate-stderr sc-log restore t --archive "$shelf"
-	[[ $stderr == *'other files'* ]]
+	[[ $stderr == *'not empty'* ]]
 }
 
 @test "an archive whose log forgot it is taken over when it is asked for" {
@@ -366,7 +366,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	make_log t 10
 	sc-seal t --force --archive "$shelf"
 	run -66 --separate-stderr sc-log restore new/t --archive "$shelf/t"
-	[[ $stderr == *'URL/NAME'*'NAME is the last part of LOG'* ]]
+	[[ $stderr == *'--archive of sc-seal'*"ends in the original log's name"* ]]
 	[[ ! -e new ]]
 }
 
@@ -405,7 +405,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 
 @test "restore: an archive that is only read from is told to be so" {
 	run -64 --separate-stderr sc-log restore new/t --archive https://127.0.0.1:1/shelf
-	[[ $stderr == *'takes the archive over'*'s3://'* && ! -e new ]]
+	[[ $stderr == *'must write to the archive'*'s3://'* && ! -e new ]]
 }
 
 @test "a log whose name can be no archive's, an archive where a log is wanted: what to do" {
@@ -414,7 +414,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 		sc-log create "sub/$name"
 		fill "sub/$name" 1 10
 		run -64 --separate-stderr sc-seal "sub/$name" --force --archive "$shelf"
-		[[ $stderr == *"rename the log's folder"* ]]
+		[[ $stderr == *"rename the log's directory"* ]]
 	done
 	run -64 --separate-stderr sc-log verify "$shelf/t"
 	[[ $stderr == *sc-catchup* && $stderr != *create* ]]

@@ -141,7 +141,7 @@ silent() {
 @test "--dry-run that fails does not say that there is nothing to do" {
 	make_log t 10
 	run -66 --separate-stderr sc-seal t --dry-run --archive "file://$PWD/nowhere"
-	[[ -z $output && ${#stderr_lines[@]} -eq 1 && $stderr == *'no such folder'* ]]
+	[[ -z $output && ${#stderr_lines[@]} -eq 1 && $stderr == *'no such directory'* ]]
 }
 
 # foretold OPTION...: what a dry run says is what a run with -v then says, word for word, but for sizes that are estimates.

@@ -498,9 +498,9 @@ id: 1991'* ]]
 	start events curl -sN "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
 	wait_for has events.out '"sc_archive":"https://example.org/logs/old"}'
 	run -1 grep -E 'secret|hidden' events.out server.err
-	usage 64 "cannot use archive: its scheme is none of file, s3, https and http; write file:///FOLDER, s3://BUCKET/PREFIX, or (to read) https://HOST/PATH" \
+	usage 64 "cannot use archive: its scheme is none of file, s3, https and http; use a directory, file:///PATH, s3://BUCKET/PREFIX or (read-only) https://HOST/PATH" \
 		--archive ftp://x old
-	usage 64 "cannot use archive URL 's3://x': a bucket's name has 3 to 63 characters; write file:///FOLDER, s3://BUCKET/PREFIX, or (to read) https://HOST/PATH" \
+	usage 64 "cannot use archive URL 's3://x': a bucket's name has 3 to 63 characters; use a directory, file:///PATH, s3://BUCKET/PREFIX or (read-only) https://HOST/PATH" \
 		--archive s3://x old
 }
 

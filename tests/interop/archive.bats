@@ -51,7 +51,7 @@ whole() {
 	[[ $(sc-catchup "$web" --from 1999) == "$(tail -n 2 all)" ]]
 	run -66 sc-catchup "$web/none"
 	run -64 --separate-stderr sc-seal t --target 8K --archive "$web"
-	[[ $stderr == *'only read from'* ]]
+	[[ $stderr == *'read-only'* ]]
 }
 
 @test "failures on the way are tried again, and end with a status when they do not" {
@@ -79,7 +79,7 @@ whole() {
 	[[ $stderr == *'; the server failed: '* ]]
 	through "$weed" '* GET list-type say <html>a captive portal</html>'
 	run -76 --separate-stderr sc-catchup "$shelf/t"
-	[[ $stderr == *'; look whether the endpoint is an S3 server' ]]
+	[[ $stderr == *'; check that the endpoint is an S3 server' ]]
 	AWS_SECRET_ACCESS_KEY=wrong run -77 sc-catchup "$shelf/t"
 	run -66 --separate-stderr sc-catchup s3://no-such-bucket/t
 	[[ $stderr == *NoSuchBucket*'; create the bucket, or correct its name' ]]

@@ -328,7 +328,7 @@ P
 
 @test "wrong credentials are not tried again, and say what to look at" {
 	through "$weed"
-	AWS_SECRET_ACCESS_KEY=wrong fails 77 'look at AWS_SECRET_ACCESS_KEY' store put x hello
+	AWS_SECRET_ACCESS_KEY=wrong fails 77 'check AWS_SECRET_ACCESS_KEY' store put x hello
 	[ "$(grep -c . log)" -eq 1 ]
 	AWS_ACCESS_KEY_ID=nobody fails 77 'InvalidAccessKeyId' store list ''
 	AWS_SESSION_TOKEN=old fails 77 's3_code' store list ''
@@ -346,9 +346,9 @@ P
 	fails 66 'NoSuchBucket' store get x
 	fails 66 'no such bucket' store head x
 	place=file://$PWD/nowhere
-	fails 66 'mount the disk' store put x hello
-	fails 66 'mount the disk' store list ''
-	fails 66 'mount the disk' store get x
+	fails 66 'mount its disk' store put x hello
+	fails 66 'mount its disk' store list ''
+	fails 66 'mount its disk' store get x
 	[ ! -e nowhere ]
 	place=s3://prod/x
 	at "$(free_port)"
@@ -544,9 +544,9 @@ P
 	store head dir/large | grep -qx "size $(stat -c %s large)"
 	store verify dir/large large
 	fails 66 "$place/none" store get none
-	fails 64 'only read from' store put x hello
-	fails 64 'only read from' store delete dir/large
-	fails 64 'does not tell' store list ''
+	fails 64 'read-only' store put x hello
+	fails 64 'read-only' store delete dir/large
+	fails 64 'cannot list its objects' store list ''
 	place=http://127.0.0.1:$moto/no-such-bucket
 	fails 66 '404' store get x
 }

@@ -57,7 +57,7 @@ static int no_sense(const struct sc_archive *archive, const char *name, const ch
 	sc_archive_name(archive, name, key);
 	sc_err_set(err, SC_E_DATA, TRIED, "%s", what);
 	sc_archive_err(archive, key, err);
-	sc_err_next(err, "put a good copy of it back");
+	sc_err_next(err, "replace it with an intact copy");
 	return SC_E_DATA;
 }
 
@@ -77,7 +77,7 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 	    ret_root->kind != SC_JSON_OBJECT)
 		return no_sense(archive, name, "it is not a JSON object", err);
 	if (!sc_json_get_u64(ret_root, "format", &format))
-		return no_sense(archive, name, "it holds no format number", err);
+		return no_sense(archive, name, "it has no format number", err);
 	if (format == SC_ARCHIVE_FORMAT ||
 	    (format == SC_LOG_FORMAT_SCHEMAS && !strcmp(name, SC_ARCHIVE_LOG)))
 		return 0;
@@ -145,8 +145,8 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 		    !sc_json_get_u64(&root, "floor", &now.floor) ||
 		    !read_number(&root, "named", &now.named) ||
 		    !read_number(&root, "lowest", &now.lowest) || !read_burns(&root, &now))
-			rc = no_sense(archive, SC_ARCHIVE_EPOCH,
-				      "its members are not those of an epoch", err);
+			rc = no_sense(archive, SC_ARCHIVE_EPOCH, "it is not a valid epoch record",
+				      err);
 		if (!sc_meta_text(&root, "host", now.host, sizeof(now.host)))
 			snprintf(now.host, sizeof(now.host), "another machine");
 		sc_json_get_i64(&root, "since_us", &now.since_us);
@@ -172,12 +172,11 @@ int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	rc = sc_archive_read_json(archive, SC_ARCHIVE_LOG, &text, &root, NULL, err);
 	if (rc == SC_E_NOLOG && !sc_archive_no_bucket(err)) {
-		sc_err_next(
-			err,
-			"give the URL with the log's name at its end; sc-seal --archive writes it");
+		sc_err_next(err,
+			    "specify the --archive of sc-seal, with the log's name at its end");
 	} else if (rc == 0 && !sc_meta_text(&root, "stream_id", archive->stream_id,
 					    sizeof(archive->stream_id))) {
-		rc = no_sense(archive, SC_ARCHIVE_LOG, "it holds no stream_id", err);
+		rc = no_sense(archive, SC_ARCHIVE_LOG, "it has no stream_id", err);
 	}
 	sc_bytes_done(&text);
 	return rc;
@@ -281,10 +280,11 @@ static int list_all(struct sc_archive *archive, bool partial, struct found *foun
 	 * because its archive has it would go for good */
 	if (rc == 0 && found->journals) {
 		sc_err_set(err, SC_E_CONFIG, "cannot use",
-			   "it is the folder of a log, or a copy of one");
+			   "it is the directory of a log, or a copy of one");
 		sc_err_on(err, "archive", archive->url);
-		sc_err_next(err, "give that folder's path to read it; put archives in another "
-				 "folder than logs");
+		sc_err_next(
+			err,
+			"read it by its path, and keep archives and logs in separate directories");
 		return SC_E_CONFIG;
 	}
 	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
@@ -516,7 +516,8 @@ int sc_archive_find(const char *url, const char *name, const struct sc_store_set
 		return rc;
 	rc = open_at(url, name, settings, ret_archive, err);
 	if (rc == SC_E_NOLOG && !sc_archive_no_bucket(err))
-		sc_err_next(err, "give the URL of the archive, or of the folder where '%s' is one",
+		sc_err_next(err,
+			    "specify the archive, or the directory that contains the archive '%s'",
 			    name);
 	return rc;
 }

@@ -107,7 +107,8 @@ static int damaged(const struct sc_archive_blocks *b, const char *what, struct s
 	sc_err_set(err, SC_E_DATA, TRIED, "%s at byte %llu; the last good offset is %llu", what,
 		   (unsigned long long)b->pos, (unsigned long long)b->last_good);
 	sc_err_on(err, "file", b->name);
-	sc_err_next(err, "put a good copy of the file back, or read on behind it, from %llu",
+	sc_err_next(err,
+		    "replace the file with an intact copy, or continue after it with --from %llu",
 		    (unsigned long long)b->item.last + 1);
 	sc_err_field_str(err, "file", b->name);
 	sc_err_field_u64(err, "position", b->pos);
@@ -124,7 +125,7 @@ int sc_archive_blocks_next(struct sc_archive_blocks *b, struct sc_block *ret_blo
 
 	if (b->pos == b->size) {
 		if (b->last_good != b->item.last)
-			return damaged(b, "it does not end with the row that its name says", err);
+			return damaged(b, "its last offset does not match its name", err);
 		return 0;
 	}
 	rc = fill(b, SC_BLOCK_HEAD, err);
@@ -143,7 +144,7 @@ int sc_archive_blocks_next(struct sc_archive_blocks *b, struct sc_block *ret_blo
 	if (b->pos && !sc_hash_same(&block.prev, &b->hash))
 		return damaged(b, "the chain is broken", err);
 	if (block.rows && (block.first <= b->last_good || block.last > b->item.last))
-		return damaged(b, "there are other rows than its name says", err);
+		return damaged(b, "its offsets do not match its name", err);
 	b->hash = block.hash;
 	b->pos += sc_block_size(&block);
 	if (block.rows)

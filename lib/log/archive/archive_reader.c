@@ -86,7 +86,7 @@ static int missing(const struct sc_archive_reader *r, uint64_t last, uint64_t fi
 		   "offset is %llu",
 		   (unsigned long long)last, (unsigned long long)first, (unsigned long long)last);
 	sc_err_on(err, "archive", r->archive->url);
-	sc_err_next(err, "put them back, or read on behind them, from %llu",
+	sc_err_next(err, "replace them, or continue after them with --from %llu",
 		    (unsigned long long)first);
 	sc_err_field_str(err, "why", "gap");
 	sc_err_field_u64(err, "first", last + 1);

@@ -57,9 +57,9 @@ bool sc_archive_record_has(const struct sc_archive *archive, uint64_t first, uin
 
 static int record_refused(const char *path, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_DATA, TRIED, "it is not what sc-seal wrote");
+	sc_err_set(err, SC_E_DATA, TRIED, "it is not a valid archive record");
 	sc_err_on(err, "file", path);
-	sc_err_next(err, "put a good copy of the file back, or remove it and run sc-seal "
+	sc_err_next(err, "replace the file with an intact copy, or remove it and run sc-seal "
 			 "--take-over once");
 	return SC_E_DATA;
 }

@@ -55,9 +55,9 @@ static int check(const struct sc_archive *archive, const struct sc_archive_segme
 	const char *what = NULL;
 
 	if (strcmp(info->stream_id, archive->stream_id) != 0)
-		what = "it belongs to another stream than the archive's log.json";
+		what = "it belongs to another stream, according to the archive's log.json";
 	else if (info->first != item->first || info->last != item->last)
-		what = "it holds other rows than its name says";
+		what = "its offsets do not match its name";
 	if (!what)
 		return 0;
 	return sc_err_set(err, SC_E_DATA, TRIED, "%s", what);

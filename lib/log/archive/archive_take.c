@@ -293,7 +293,7 @@ static int no_offsets(const struct sc_archive *archive, struct sc_err *err)
 		   "so few offsets are left that none would be behind those that the other copy "
 		   "may have given");
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "give a smaller --jump, or append the rows to a new log: sc-catchup "
+	sc_err_next(err, "use a smaller --jump, or append the rows to a new log: sc-catchup "
 			 "--payload prints them");
 	sc_err_field_str(err, "why", "no_offsets");
 	return SC_E_REFUSED;

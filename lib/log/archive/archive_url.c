@@ -62,7 +62,7 @@ int sc_archive_check_name(const char *name, struct sc_err *err)
 {
 	if (sc_place_check_key(name, err) < 0)
 		return sc_err_next(err,
-				   "an archive is named after its log: rename the log's folder");
+				   "an archive is named after its log: rename the log's directory");
 	return 0;
 }
 
@@ -136,18 +136,17 @@ static int no_note(struct sc_log *log, struct sc_err *err)
 	char path[PATH_MAX];
 
 	note_path(log, path);
-	sc_err_set(err, SC_E_DATA, TRIED, "it is not what sc-seal wrote");
+	sc_err_set(err, SC_E_DATA, TRIED, "it is not a valid archive record");
 	sc_err_on(err, "file", path);
-	return sc_err_next(err, "put a good copy of the file back, or give --archive");
+	return sc_err_next(err, "replace the file with an intact copy, or specify --archive");
 }
 
 /* The log was renamed, is named by a link, or is a copy: whose archive that is, is not known. */
 static int other_name(struct sc_log *log, const char *url, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_DATA, TRIED,
-		   "the archive that is noted there, '%s', is of another name", url);
+	sc_err_set(err, SC_E_DATA, TRIED, "its recorded archive '%s' has a different name", url);
 	sc_err_on(err, "log", sc_log_path(log));
-	return sc_err_next(err, "give it with --archive, if it is this log's");
+	return sc_err_next(err, "specify it with --archive if it belongs to this log");
 }
 
 /* The URL in the note, which ends with the log's name as it is. */

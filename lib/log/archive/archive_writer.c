@@ -153,8 +153,8 @@ int sc_archive_begin(struct sc_archive *archive, struct sc_log *log, const char 
 	archive->listed_anew = true; /* it is compared once a run */
 	snprintf(archive->stream_id, sizeof(archive->stream_id), "%s", sc_log_stream_id(log));
 	if (strncasecmp(url, "http", 4) == 0) {
-		sc_err_set(err, SC_E_USAGE, TRIED, "http and https are only read from");
-		return sc_err_next(err, "give file:///FOLDER or s3://BUCKET/PREFIX");
+		sc_err_set(err, SC_E_USAGE, TRIED, "http and https are read-only");
+		return sc_err_next(err, "specify a directory or s3://BUCKET/PREFIX");
 	}
 	return sc_archive_connect(archive, url, sc_log_name(log), settings, err);
 }

@@ -63,7 +63,8 @@ static int check_folder(struct sc_restore *r, struct sc_err *err)
 
 	sc_log_file(&r->log, file, "log.json");
 	if (access(file, F_OK) == 0)
-		return cannot_create(r, "it exists already", "give the path of a new log", err);
+		return cannot_create(r, "it exists already", "specify a path that does not exist",
+				     err);
 	sc_log_file(&r->log, file, SC_RESTORE_FILE);
 	sc_bytes_init(&text, 64u << 10);
 	rc = sc_read_file(file, &text, err);
@@ -71,16 +72,17 @@ static int check_folder(struct sc_restore *r, struct sc_err *err)
 		sc_err_clear(err);
 		sc_replace_sweep(file); /* one that died before it could say that it was here */
 		rc = holds_files(r->log.path)
-			     ? cannot_create(r, "the folder exists and holds other files",
-					     "give the path of a new log", err)
+			     ? cannot_create(r, "the directory is not empty",
+					     "specify a path that does not exist", err)
 			     : 0;
 	} else if (rc == 0) {
 		r->report->resumed = true;
 		if (sc_json_scan(sc_span(text.data, text.len), &root, NULL) < 0 ||
 		    !sc_meta_text(&root, "stream_id", old, sizeof(old)) ||
 		    strcmp(old, r->archive.stream_id) != 0)
-			rc = cannot_create(r, "a restore of another archive is not finished there",
-					   "finish that one, or remove the folder", err);
+			rc = cannot_create(r,
+					   "it contains an unfinished restore of another archive",
+					   "finish that restore, or remove the directory", err);
 	}
 	sc_bytes_done(&text);
 	return rc;
@@ -104,7 +106,7 @@ static int lock_folder(struct sc_restore *r, struct sc_err *err)
 	if (r->log.dir_fd >= 0 && flock(r->log.dir_fd, LOCK_EX | LOCK_NB) == 0)
 		return 0;
 	if (r->log.dir_fd >= 0 && errno == EWOULDBLOCK) {
-		sc_err_set(err, SC_E_BUSY, TRIED, "another restore works there");
+		sc_err_set(err, SC_E_BUSY, TRIED, "another restore is running there");
 		sc_log_err(&r->log, err);
 		sc_err_next(err, "wait for it to end");
 		return SC_E_BUSY;
@@ -161,8 +163,8 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 
 	if (rc == SC_E_NOLOG &&
 	    !sc_archive_no_bucket(err)) /* its words are for those who name the archive itself */
-		sc_err_next(err, "the archive of LOG is URL/NAME, where NAME is the last part of "
-				 "LOG: give the URL that sc-seal has");
+		sc_err_next(err, "specify the --archive of sc-seal, and a LOG path that ends in "
+				 "the original log's name");
 	if (rc < 0)
 		return rc;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
@@ -179,13 +181,13 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 static int no_offsets(const struct sc_restore *r, uint64_t next, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, TRIED,
-		   "so few offsets are left behind %llu that none would be behind those that the "
-		   "lost machine may have given",
+		   "too few offsets remain after %llu to skip those that the failed host may have "
+		   "assigned",
 		   (unsigned long long)next - 1);
 	sc_log_err(&r->log, err);
 	sc_err_next(err,
 		    r->o->jump > SC_RESTORE_JUMP
-			    ? "give a smaller --jump"
+			    ? "use a smaller --jump"
 			    : "append the rows to a new log: sc-catchup --payload prints them");
 	sc_err_field_str(err, "why", "no_offsets");
 	return SC_E_REFUSED;
@@ -194,7 +196,8 @@ static int no_offsets(const struct sc_restore *r, uint64_t next, struct sc_err *
 static int too_often(const struct sc_restore *r, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, TRIED,
-		   "it was restored %u times, and rows from between are still in its archive",
+		   "it was restored %u times, and its archive still has rows from between those "
+		   "restores",
 		   SC_ARCHIVE_BURNS_MAX);
 	sc_log_err(&r->log, err);
 	sc_err_next(err, "append the rows to a new log: sc-catchup --payload prints them");
@@ -343,7 +346,8 @@ static int publish_burn(struct sc_restore *r, const struct sc_archive_epoch *now
 		return rc;
 	rc = sc_archive_fence(archive, err); /* somebody took it over: says who */
 	return rc < 0 ? rc
-		      : sc_err_set(err, SC_E_DATA, TRIED, "its epoch.json changes all the time");
+		      : sc_err_set(err, SC_E_DATA, TRIED,
+				   "another writer keeps changing its epoch.json");
 }
 
 /* The burned range of this epoch, published; then the log's next offset is behind it. */
@@ -415,7 +419,7 @@ static int stopped(struct sc_restore *r, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_TIMEOUT, TRIED, "stopped on request");
 	sc_log_err(&r->log, err);
-	sc_err_next(err, "run it again to go on");
+	sc_err_next(err, "run it again to resume");
 	return SC_E_TIMEOUT;
 }
 
@@ -472,7 +476,8 @@ static int run(struct sc_restore *r, struct sc_err *err)
 	if (rc < 0)
 		rc = sc_archive_explain(archive, rc, err);
 	if (rc == SC_E_DATA && !r->o->partial)
-		sc_err_next(err, "put a good copy back, or take what is whole: --partial");
+		sc_err_next(err, "replace it with an intact copy, or restore the intact rows with "
+				 "--partial");
 	if (rc == 0 && r->stopped)
 		rc = stopped(r, err);
 	if (rc == 0)
@@ -496,7 +501,8 @@ static int was_finished(struct sc_restore *r, struct sc_err *err)
 		return 0;
 	sc_log_file(&r->log, path, SC_RESTORE_FILE);
 	if (access(path, F_OK) < 0)
-		return cannot_create(r, "it exists already", "give the path of a new log", err);
+		return cannot_create(r, "it exists already", "specify a path that does not exist",
+				     err);
 	rc = sc_log_open(r->log.path, SC_LOG_READ, &log, err);
 	if (rc == 0) {
 		snprintf(archive->stream_id, sizeof(archive->stream_id), "%s",
@@ -504,8 +510,8 @@ static int was_finished(struct sc_restore *r, struct sc_err *err)
 		rc = sc_archive_record_read(archive, err);
 	}
 	if (rc == 0 && !archive->record.owner[0])
-		rc = cannot_create(r, "a log that was restored from another archive is there",
-				   "give the path of a new log", err);
+		rc = cannot_create(r, "it contains a log restored from another archive",
+				   "specify a path that does not exist", err);
 	if (rc == 0)
 		rc = sc_log_state(log, &state, err);
 	if (rc == 0) {
@@ -536,8 +542,8 @@ int sc_log_restore(const char *path, const char *url, const struct sc_restore_op
 	sc_bytes_init(&r.checkpoint, SC_BLOCK_EXT_MAX);
 	if (rc == 0 && strncasecmp(url, "http", 4) == 0) {
 		rc = sc_err_set(err, SC_E_USAGE, TRIED,
-				"who restores takes the archive over, and https is only read from");
-		sc_err_next(err, "give its s3:// or file:// URL; sc-catchup reads it as it is");
+				"a restore must write to the archive, and https is read-only");
+		sc_err_next(err, "specify its directory or s3:// URL, or read it with sc-catchup");
 	}
 	if (rc == 0)
 		rc = sc_archive_begin(&r.archive, &r.log, url, options->settings, err);

@@ -39,10 +39,10 @@ bool sc_restore_goes_on(struct sc_restore *r, uint64_t bytes)
 int sc_restore_hole(struct sc_restore *r, uint64_t offset, uint64_t next, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, TRIED,
-		   "'%s' has a hole: nothing in it holds the rows from offset %llu up to %llu",
+		   "'%s' has a hole: no object has the rows from offset %llu up to %llu",
 		   r->archive.url, (unsigned long long)offset, (unsigned long long)next);
 	sc_log_err(&r->log, err);
-	sc_err_next(err, "put the objects back, or take what is whole: --partial");
+	sc_err_next(err, "replace the missing objects, or restore the intact rows with --partial");
 	sc_err_field_str(err, "file", r->archive.url);
 	sc_err_field_u64(err, "last_good", offset - 1);
 	return SC_E_DATA;
@@ -108,7 +108,9 @@ static int wrong(struct build *b, const char *object, const char *what)
 	sc_err_set(b->err, SC_E_DATA, TRIED, "%s; the last good offset is %llu", what,
 		   (unsigned long long)b->s->last);
 	sc_err_on(b->err, "file", object);
-	sc_err_next(b->err, "put a good copy of the file back, or take what is whole: --partial");
+	sc_err_next(
+		b->err,
+		"replace the file with an intact copy, or restore the intact rows with --partial");
 	sc_err_field_str(b->err, "file", object);
 	sc_err_field_u64(b->err, "last_good", b->s->last);
 	return SC_E_DATA;
@@ -125,11 +127,13 @@ static int begin_journal(struct build *b, const struct sc_block *block, const ch
 	int rc;
 
 	if (!sc_ext_next(&exts, &ext) || ext.kind != SC_EXT_ANCHOR)
-		return wrong(b, object, "a block without rows is no anchor");
+		return wrong(b, object, "an empty block is not an anchor");
 	if (!sc_span_is(ext.anchor.stream_id, b->r->archive.stream_id))
-		return wrong(b, object, "it belongs to another stream than the archive's log.json");
+		return wrong(b, object,
+			     "it belongs to another stream, according to the archive's log.json");
 	if (s->commit && (ext.anchor.rows != s->rows || ext.anchor.bytes != s->bytes))
-		return wrong(b, object, "its counters are not those of what is before it");
+		return wrong(b, object,
+			     "its counters do not continue those of the preceding object");
 	rc = finish_journal(b);
 	if (rc < 0)
 		return rc;
@@ -212,7 +216,7 @@ static int take_object(struct build *b, const struct sc_archive_item *item)
 					     block.first > begin ? block.first : begin, b->err);
 	}
 	if (rc == 0 && b->open_commit)
-		rc = wrong(b, sc_archive_blocks_name(blocks), "its last commit is not whole");
+		rc = wrong(b, sc_archive_blocks_name(blocks), "its last commit is incomplete");
 	sc_archive_blocks_close(blocks);
 	return rc < 0 ? rc : 1;
 }

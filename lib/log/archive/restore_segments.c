@@ -33,8 +33,7 @@ static int check_segment(struct sc_restore *r, const struct sc_archive_item *ite
 		*ret_info = *sc_segment_info(segment);
 		if (ret_info->first != item->first || ret_info->last != item->last ||
 		    strcmp(ret_info->stream_id, r->archive.stream_id) != 0) {
-			rc = sc_err_set(err, SC_E_DATA, TRIED,
-					"it holds other rows than its name says");
+			rc = sc_err_set(err, SC_E_DATA, TRIED, "its offsets do not match its name");
 			sc_err_on(err, "file", path);
 		}
 	}

@@ -81,7 +81,7 @@ int sc_segment_damaged(const struct sc_segment *s, uint64_t position, uint64_t l
 	sc_err_set(err, SC_E_DATA, TRIED, "at byte %llu %s; the last good offset is %llu",
 		   (unsigned long long)position, what, (unsigned long long)last_good);
 	sc_err_on(err, "file", s->source.name);
-	sc_err_next(err, "put a good copy of the file back");
+	sc_err_next(err, "replace the file with an intact copy");
 	sc_err_field_str(err, "file", s->source.name);
 	sc_err_field_u64(err, "position", position);
 	sc_err_field_u64(err, "last_good", last_good);
@@ -101,7 +101,8 @@ int sc_segment_unreadable(const char *name, uint64_t first, uint64_t last, struc
 	sc_err_set(err, SC_E_DATA, TRIED, "%s; the last good offset is %llu", reason,
 		   (unsigned long long)(first - 1));
 	sc_err_on(err, "file", name);
-	sc_err_next(err, "put a good copy of the file back, or read on behind it, from %llu",
+	sc_err_next(err,
+		    "replace the file with an intact copy, or continue after it with --from %llu",
 		    (unsigned long long)last + 1);
 	sc_err_field_str(err, "file", name);
 	sc_err_field_u64(err, "last_good", first - 1);
@@ -144,10 +145,11 @@ static int find_index(struct sc_segment *s, size_t *ret_count, size_t *ret_index
 	foot = s->tail.data + s->tail.len - SC_SEEK_FOOT;
 	count = sc_get_le32(foot);
 	if (sc_get_le32(foot + 5) != SC_MAGIC_FOOT || (unsigned char)foot[4] != SC_SEEK_CHECKED)
-		return no_segment(s, "there is no seek table: it is cut short, or no segment", err);
+		return no_segment(
+			s, "there is no seek table: the file is truncated or not a segment", err);
 	table = SC_SKIP_HEAD + count * SC_SEEK_ENTRY + SC_SEEK_FOOT;
 	if (count % 2 == 0 || count > 2 * SC_SEGMENT_FRAMES_MAX + 1 || table > size)
-		return no_segment(s, "the seek table is not possible", err);
+		return no_segment(s, "the seek table is invalid", err);
 	rc = read_tail(s, table < s->tail.len ? s->tail.len : (size_t)table, err);
 	if (rc < 0)
 		return rc;
@@ -156,7 +158,7 @@ static int find_index(struct sc_segment *s, size_t *ret_count, size_t *ret_index
 	if (sc_get_le32(foot - count * SC_SEEK_ENTRY - SC_SKIP_HEAD) != SC_MAGIC_SEEK ||
 	    sc_get_le32(foot - count * SC_SEEK_ENTRY - 4) != table - SC_SKIP_HEAD ||
 	    index <= SC_INDEX_HEAD || index > SC_SEGMENT_INDEX_MAX || table + index > size)
-		return no_segment(s, "the seek table is not possible", err);
+		return no_segment(s, "the seek table is invalid", err);
 	rc = read_tail(s, table + index < s->tail.len ? s->tail.len : (size_t)(table + index), err);
 	if (rc < 0)
 		return rc;
@@ -229,7 +231,7 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 	if (rc == SC_E_CONFIG)
 		return newer_format(s, err);
 	if (rc < 0) {
-		snprintf(words, sizeof(words), "the index is not as it must be: %s", what);
+		snprintf(words, sizeof(words), "the index is invalid: %s", what);
 		return damaged_index(s, words, err);
 	}
 	if (!tables_agree(s, count, len))

@@ -176,19 +176,18 @@ static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 		return frame_damaged(s, index, "a frame does not match its checksum", err);
 	rc = unpack(s, sc_span(data, f->packed), f->size, &s->lines);
 	if (rc == 0)
-		return frame_damaged(s, index, "a frame does not unpack to what the index says",
+		return frame_damaged(s, index, "a frame does not decompress to its indexed size",
 				     err);
 	if (rc == 1) {
 		rc = unpack_table(s, f, data + f->packed);
 		if (rc == 0)
-			return frame_damaged(s, index, "the commits are not those of the frame",
+			return frame_damaged(s, index, "the commit table does not match its frame",
 					     err);
 	}
 	if (rc < 0)
 		return sc_err_nomem(err, TRIED);
 	if (!check_lines(s, f))
-		return frame_damaged(s, index, "the lines are not those that the index counts",
-				     err);
+		return frame_damaged(s, index, "the lines do not match the index", err);
 	s->frame = index;
 	return 0;
 }

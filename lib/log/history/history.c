@@ -141,9 +141,9 @@ static int look(struct sc_history *h, struct sc_archive_state *ret_state, struct
 		rc = sc_archive_find(h->url, sc_log_name(h->log), h->settings, &h->archive, err);
 		if (rc == 0 && strcmp(h->archive->stream_id, sc_log_stream_id(h->log)) != 0) {
 			sc_err_set(err, SC_E_CONFIG, TRIED,
-				   "the archive '%s' is that of another log", h->archive->url);
+				   "the archive '%s' belongs to another log", h->archive->url);
 			sc_log_err(h->log, err);
-			sc_err_next(err, "give this log's archive, or --archive none");
+			sc_err_next(err, "specify this log's archive, or --archive none");
 			sc_archive_close(h->archive);
 			h->archive = NULL;
 			rc = SC_E_CONFIG;
@@ -183,7 +183,7 @@ static int refuse_gap(const struct sc_history *h, uint64_t first, uint64_t next,
 		   "neither the log nor its archive '%s' holds the rows from offset %llu to %llu",
 		   h->archive->url, (unsigned long long)first, (unsigned long long)next - 1);
 	sc_log_err(h->log, err);
-	sc_err_next(err, "end before them, at %llu, or begin behind them, at %llu",
+	sc_err_next(err, "stop before them with --to %llu, or start after them with --from %llu",
 		    (unsigned long long)first - 1, (unsigned long long)next);
 	sc_err_field_str(err, "why", "gap");
 	sc_err_field_u64(err, "first", first);

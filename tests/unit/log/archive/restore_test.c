@@ -436,7 +436,7 @@ TEST(the_end_of_the_offsets)
 		make_high(i ? 1ull << 62 : UINT64_MAX - 3);
 		CHECK_INT(i ? restore_with(fresh, &o, &report) : restore(fresh, &report),
 			  SC_E_REFUSED);
-		CHECK(strstr(err.reason, "offsets are left") && strstr(err.fields, "no_offsets"));
+		CHECK(strstr(err.reason, "offsets remain") && strstr(err.fields, "no_offsets"));
 		CHECK(strstr(err.next, i ? "smaller --jump" : "sc-catchup"));
 		snprintf(folder, sizeof(folder), "%s/new", log_dir);
 		CHECK(access(folder, F_OK) < 0);
