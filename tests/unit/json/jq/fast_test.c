@@ -63,6 +63,7 @@ static void expand(struct sc_bytes *out, const char *text, int depth)
 			symbol = symbol == 'E' ? 'P' : 'S';
 		while (grammar[symbol][count])
 			count++;
+		CHECK(count > 0);
 		expand(out, grammar[symbol][below(count)], depth - 1);
 	}
 }
@@ -186,6 +187,16 @@ TEST(excessive_work_goes_to_libjq)
 	CHECK_INT(compare_rows(".,.,.,. | .,.,.,. | .,.,.,. | .,.,.,. | .,.,.,. | .,.,.,. | empty",
 			       "{}", 1),
 		  0);
+}
+
+TEST(deep_nesting_goes_to_libjq)
+{
+	char text[201] = "";
+
+	memset(text, '[', 100);
+	memset(text + 100, ']', 100);
+	CHECK_INT(compare_rows(".[0]", text, 1), 0);
+	CHECK_INT(compare_rows(text, "{}", 1), 0);
 }
 
 TEST(the_path_is_reported)
