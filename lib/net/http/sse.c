@@ -10,12 +10,16 @@ void sc_sse_init(struct sc_sse *s, size_t data_max)
 	memset(s, 0, sizeof(*s));
 	sc_bytes_init(&s->line, data_max);
 	sc_bytes_init(&s->data, data_max);
+	sc_bytes_init(&s->id, data_max);
+	sc_bytes_init(&s->next_id, data_max);
 }
 
 void sc_sse_done(struct sc_sse *s)
 {
 	sc_bytes_done(&s->line);
 	sc_bytes_done(&s->data);
+	sc_bytes_done(&s->id);
+	sc_bytes_done(&s->next_id);
 }
 
 void sc_sse_begin(struct sc_sse *s)
@@ -23,7 +27,7 @@ void sc_sse_begin(struct sc_sse *s)
 	sc_bytes_clear(&s->line);
 	sc_bytes_clear(&s->data);
 	s->name[0] = '\0';
-	s->has_data = s->after_cr = s->begun = s->told = false;
+	s->has_data = s->has_id = s->after_cr = s->begun = s->told = false;
 }
 
 static int too_long(const struct sc_bytes *b, struct sc_err *err)
@@ -41,6 +45,7 @@ static int take_field(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 	const char *colon = memchr(line.data, ':', line.len);
 	struct sc_span name = sc_span(line.data, colon ? (size_t)(colon - line.data) : line.len);
 	struct sc_span value = sc_span("", 0);
+	uint64_t ms;
 
 	if (colon)
 		value = sc_span(colon + 1, line.len - name.len - 1);
@@ -55,6 +60,13 @@ static int take_field(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 		    sc_bytes_put(&s->data, value.data, value.len) < 0)
 			return too_long(&s->data, err);
 		s->has_data = true;
+	} else if (sc_span_is(name, "id") && !memchr(value.data, '\0', value.len)) {
+		sc_bytes_clear(&s->next_id);
+		if (sc_bytes_put(&s->next_id, value.data, value.len) < 0)
+			return too_long(&s->next_id, err);
+		s->has_id = true;
+	} else if (sc_span_is(name, "retry") && sc_u64_parse(value, &ms) && ms <= INT32_MAX) {
+		s->retry_ms = (int64_t)ms;
 	}
 	return 0;
 }
@@ -69,6 +81,13 @@ static int take_line(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 	s->begun = true;
 	if (line.len)
 		return line.data[0] == ':' ? 0 : take_field(s, line, err);
+	if (s->has_id) {
+		struct sc_bytes old = s->id;
+
+		s->id = s->next_id;
+		s->next_id = old;
+		s->has_id = false;
+	}
 	due = s->has_data;
 	if (!due)
 		s->name[0] = '\0';

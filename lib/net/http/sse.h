@@ -6,7 +6,7 @@
  * Errors    SC_E_PROTOCOL (an event is longer than it may be), SC_E_NOMEM.
  * Safety    pure.
  * Source    the HTML standard, 9.2.6 "Interpreting an event stream". Bytes are passed on as they
- *           are, not decoded; the reader ignores id and retry.
+ *           are, not decoded.
  */
 #ifndef SC_NET_HTTP_SSE_H
 #define SC_NET_HTTP_SSE_H
@@ -16,12 +16,15 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-#define SC_SSE_NAME 32
+#define SC_SSE_NAME 256
 
 struct sc_sse {
 	struct sc_bytes line, data;
-	char name[SC_SSE_NAME];  /* cut: longer ones are none of ours */
-	bool has_data, after_cr, begun, told;
+	struct sc_bytes id;      /* as of the last complete event; survives sc_sse_begin */
+	struct sc_bytes next_id; /* of the event being read, if has_id */
+	int64_t retry_ms;        /* the last retry field, or 0 */
+	char name[SC_SSE_NAME];  /* truncated if longer */
+	bool has_data, has_id, after_cr, begun, told;
 };
 
 struct sc_sse_event {

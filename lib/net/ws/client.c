@@ -200,6 +200,18 @@ static void tell_ended(struct sc_client *c)
 	sc_link_free(l);
 }
 
+static void dial(struct sc_client *c)
+{
+	sc_link_begin(c->link);
+	if (!c->unreached.code) {
+		sc_err_set(&c->unreached, SC_E_UNAVAILABLE, "cannot connect to",
+			   "it did not respond");
+		sc_err_on(&c->unreached, "server", c->link->net.where);
+	}
+	if (c->hooks.connecting)
+		c->hooks.connecting(c->arg, c->link->net.where);
+}
+
 static void connect_now(struct sc_client *c)
 {
 	struct sc_err err;
@@ -214,14 +226,29 @@ static void connect_now(struct sc_client *c)
 	}
 	if (c->trouble_since_us < 0)
 		c->trouble_since_us = c->link->begun_us;
-	sc_link_begin(c->link);
-	if (!c->unreached.code) {
-		sc_err_set(&c->unreached, SC_E_UNAVAILABLE, "cannot connect to",
-			   "it did not respond");
-		sc_err_on(&c->unreached, "server", c->link->net.where);
+	if (c->hooks.prepare)
+		c->hooks.prepare(c->arg);
+	else
+		dial(c);
+}
+
+void sc_client_begin(struct sc_client *c, const struct sc_client_target *target)
+{
+	struct sc_err err;
+
+	if (!c->link || c->link->state != SC_LINK_CONNECT)
+		return;
+	c->link->target = *target;
+	c->link->target.url = NULL;
+	if (c->o.cert && c->tls_anonymous != target->anonymous) {
+		sc_tls_context_free(c->tls);
+		c->tls = NULL;
+		c->tls_anonymous = target->anonymous;
 	}
-	if (c->hooks.connecting)
-		c->hooks.connecting(c->arg, c->link->net.where);
+	if (sc_client_set_url(c, target->url, &err) < 0)
+		sc_link_fail(c->link, &err);
+	else
+		dial(c);
 }
 
 static void wait_due(void *arg)
@@ -394,7 +421,8 @@ int sc_client_set_url(struct sc_client *c, const char *url, struct sc_err *err)
 	copy = sc_span_dup(sc_span_str(url));
 	if (!copy)
 		return sc_err_nomem(err, "cannot change the URL");
-	explicit_bzero((char *)(uintptr_t)c->o.url, strlen(c->o.url));
+	if (c->o.url)
+		explicit_bzero((char *)(uintptr_t)c->o.url, strlen(c->o.url));
 	free((char *)(uintptr_t)c->o.url);
 	c->o.url = copy;
 	return 0;
@@ -422,7 +450,7 @@ void sc_client_abort(struct sc_client *c, const struct sc_err *cause)
 
 void sc_client_ping(struct sc_client *c)
 {
-	if (!sc_client_is_open(c) || c->o.raw)
+	if (!sc_client_is_open(c) || !c->link->ws)
 		return;
 	sc_link_ping(c->link, sc_mono_us());
 	sc_link_arm(c->link);

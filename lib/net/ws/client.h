@@ -114,6 +114,9 @@ enum sc_client_next {
 
 /* Each may be NULL. */
 struct sc_client_hooks {
+	/* Before each attempt, which then waits for sc_client_begin or sc_client_abort. With this
+	 * hook, the options need no URL. */
+	void (*prepare)(void *arg);
 	void (*connecting)(void *arg, const char *where);
 	void (*opened)(void *arg, const struct sc_client_opened *opened);
 	void (*message)(void *arg, const struct sc_client_message *message);
@@ -131,6 +134,19 @@ int sc_client_new(struct sc_loop *loop, const struct sc_client_options *options,
 		  void *arg, struct sc_client **ret_client, struct sc_err *err);
 /* At once, without a close frame; no hook is told any more. */
 void sc_client_free(struct sc_client *client);
+
+/* Where one attempt goes. */
+struct sc_client_target {
+	const char *url;
+	/* Request an event stream instead of an upgrade. Messages are then pieces of the response
+	 * body; there are no pings, and the caller must not send. */
+	bool events;
+	struct sc_span last_event_id; /* or empty; must stay valid until `opened` or `ended` */
+	bool anonymous; /* another origin: no custom headers, credentials, certificate or server name */
+	bool secret;    /* errors do not quote the response, which may repeat the URL */
+};
+/* Continues the attempt after `prepare`. A failure goes to `ended`. */
+void sc_client_begin(struct sc_client *client, const struct sc_client_target *target);
 
 bool sc_client_is_open(const struct sc_client *client); /* messages can be sent */
 /* In order, as one message. SC_E_BUSY when send_max would be passed (see drained), SC_E_UNAVAILABLE

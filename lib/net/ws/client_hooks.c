@@ -107,7 +107,7 @@ void sc_client_tell_held(struct sc_client *c)
 static void warn_about(struct sc_client *c, const struct sc_link *l)
 {
 	const struct sc_url *u = &l->net.url;
-	bool secret = c->o.token_file || c->o.user_file || u->user;
+	bool secret = !l->target.anonymous && (c->o.token_file || c->o.user_file || u->user);
 	bool near = u->socket || !strcmp(u->host, "localhost") || !strncmp(u->host, "127.", 4) ||
 		    !strcmp(u->host, "::1");
 

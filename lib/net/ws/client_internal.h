@@ -12,6 +12,7 @@
 #ifndef SC_NET_WS_CLIENT_INTERNAL_H
 #define SC_NET_WS_CLIENT_INTERNAL_H
 
+#include "net/http/client/httpanswer.h"
 #include "net/http/client/transport.h"
 #include "net/loop/task.h"
 #include "net/ws/client.h"
@@ -32,7 +33,9 @@ struct sc_link {
 	struct sc_client *client;
 	enum sc_link_state state;
 	struct sc_transport net;
-	struct sc_ws *ws;              /* NULL with `raw` */
+	struct sc_ws *ws;              /* NULL with `raw` and for an event stream */
+	struct sc_client_target target; /* without the URL */
+	struct sc_httpanswer response; /* of an event stream */
 	char address[160];
 	struct sc_watch *watch;
 	struct sc_timer *timer;
@@ -73,6 +76,7 @@ struct sc_client {
 	uint64_t undelivered;
 	bool paused, closing, reconnect, over, freed, batch_due, ever_open, checked_overrides;
 	bool warned_duplicate;
+	bool tls_anonymous;            /* `tls` lacks the client certificate */
 	bool finishing;                /* closing, but messages are still delivered */
 	bool start;                    /* connect in the next task */
 	int depth;                     /* inside how many of our callbacks */
@@ -81,6 +85,11 @@ struct sc_client {
 	uint64_t number;
 	struct sc_err unreached;       /* why no connection has been made yet */
 };
+
+static inline const char *sc_link_tried(const struct sc_link *l)
+{
+	return l->target.events ? "cannot open an event stream at" : "cannot open a WebSocket at";
+}
 
 /* client_hooks.c */
 void sc_client_warn(struct sc_client *c, const char *text);
@@ -111,9 +120,9 @@ void sc_link_watch(struct sc_link *l);               /* ask for the events that 
 void sc_link_arm(struct sc_link *l);                 /* the same for the timer */
 void sc_link_fail(struct sc_link *l, const struct sc_err *err); /* ends it at once */
 
-/* client_request.c: creates l->ws and queues the request. */
+/* client_request.c: queues the request and, for an upgrade, creates l->ws. */
 int sc_link_put_upgrade(struct sc_link *l, struct sc_err *err);
-/* client_response.c: 1 when the connection is a WebSocket, 0 to wait, or a failure. */
+/* client_response.c: 1 when the connection is open, 0 to wait, or a failure. */
 int sc_link_read_upgrade(struct sc_link *l, struct sc_span *ret_headers, struct sc_err *err);
 
 #endif

@@ -67,7 +67,7 @@ static void fault(struct sc_link *l, uint16_t code, const struct sc_err *err)
 	if (l->client->finishing && l->cause.code == SC_OK)
 		l->caused = false; /* a message that was still wanted is lost */
 	set_cause(l, err);
-	if (l->client->o.raw) {
+	if (!l->ws) {
 		end(l);
 		return;
 	}
@@ -207,6 +207,29 @@ static void got_frame(struct sc_link *l, const struct sc_ws_event *f)
 	}
 }
 
+static void got_body(struct sc_link *l, struct sc_span bytes)
+{
+	while (l->state == SC_LINK_OPEN || (l->client->finishing && bytes.len)) {
+		enum sc_httpanswer_step step;
+		struct sc_span piece;
+		struct sc_err err;
+		size_t used;
+		int rc = sc_httpanswer_read(&l->response, bytes.data, bytes.len, &used, &step,
+					    &piece, &err);
+
+		if (rc == 0 && step == SC_ANSWER_DONE)
+			rc = sc_err_set(&err, SC_E_UNAVAILABLE, "lost the connection to",
+					"the server ended the event stream");
+		if (rc < 0)
+			sc_link_fail(l, &err);
+		if (rc < 0 || step == SC_ANSWER_MORE)
+			return;
+		bytes = sc_span_skip(bytes, used);
+		if (step == SC_ANSWER_BODY)
+			got_message(l, piece, true);
+	}
+}
+
 static void got_bytes(struct sc_link *l, struct sc_span bytes)
 {
 	struct sc_err err;
@@ -216,6 +239,8 @@ static void got_bytes(struct sc_link *l, struct sc_span bytes)
 	if (l->ws) {
 		if (l->state <= SC_LINK_CLOSING)
 			sc_ws_feed(l->ws, bytes);
+	} else if (l->target.events) {
+		got_body(l, bytes);
 	} else if (sc_scheme_check(&l->net, bytes, &err) < 0) {
 		sc_link_fail(l, &err);
 	} else { /* not a WebSocket: what was read is delivered as it is */
@@ -249,8 +274,8 @@ static void lost(struct sc_link *l, ssize_t n, struct sc_err *err)
 {
 	if (n == 0)
 		sc_err_set(err, SC_E_UNAVAILABLE, "lost the connection to",
-			   l->client->o.raw ? "the server ended it"
-					    : "the server ended it without a close frame");
+			   !l->ws ? "the server ended it"
+				  : "the server ended it without a close frame");
 	sc_link_fail(l, err);
 }
 
@@ -424,8 +449,8 @@ static void open_late(struct sc_link *l)
 	struct sc_err err;
 
 	if (l->state == SC_LINK_UPGRADE)
-		sc_err_set(&err, SC_E_TIMEOUT, "cannot open a WebSocket at",
-			   "no answer to the upgrade within %lld ms",
+		sc_err_set(&err, SC_E_TIMEOUT, sc_link_tried(l),
+			   "no answer to the %s within %lld ms", l->ws ? "upgrade" : "request",
 			   (long long)l->client->o.upgrade_ms);
 	else
 		sc_transport_timed_out(&l->net, l->client->o.connect_ms, &err);
@@ -462,13 +487,14 @@ static void opened(struct sc_link *l, struct sc_span headers)
 {
 	l->state = SC_LINK_OPEN;
 	l->opened_us = l->last_read_us = l->last_message_us = sc_mono_us();
-	l->next_ping_us = l->opened_us + l->client->o.ping_ms * 1000;
-	if (l->ws) {
-		l->net.scheme_proven = true;
+	l->next_ping_us = l->ws ? l->opened_us + l->client->o.ping_ms * 1000 : INT64_MAX;
+	l->net.scheme_proven |= !l->client->o.raw;
+	if (l->ws)
 		got_bytes(l, l->in);
-	}
 	sc_link_arm(l);
 	sc_client_link_opened(l->client, headers);
+	if (l->target.events)
+		got_bytes(l, l->in);
 }
 
 /* 1 when the connection is open, 0 to wait, or a failure. */
@@ -523,6 +549,13 @@ static void dialed(void *arg, int fd, const char *address, const struct sc_err *
 	snprintf(l->address, sizeof(l->address), "%s", address);
 	/* Unanswered pings end the connection also while we do not read. Fails on a unix socket. */
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof(limit_ms));
+	if (l->target.events && o->ping_ms > 0) { /* TCP keepalive stands in for pings */
+		int on = 1, seconds = o->ping_ms < 3600000 ? (int)(o->ping_ms + 999) / 1000 : 3600;
+
+		(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof(seconds));
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds));
+	}
 	if (sc_transport_start(&l->net, fd, &err) < 0)
 		sc_link_fail(l, &err);
 	else
@@ -538,10 +571,12 @@ void sc_link_begin(struct sc_link *l)
 	struct sc_err err;
 	int rc = sc_transport_route(&l->net, c->o.url, c->o.proxy, &err);
 
+	if (l->target.anonymous)
+		files.cert = files.key = NULL;
 	if (rc == 0 && !c->tls && (l->net.url.tls || l->net.proxy.url.tls))
 		rc = sc_tls_context_new(&files, &c->tls, &err);
 	l->net.tls_context = c->tls;
-	l->net.server_name = c->o.server_name;
+	l->net.server_name = l->target.anonymous ? NULL : c->o.server_name;
 	l->net.scheme_proven = c->ever_open;
 	if (rc < 0 || sc_transport_dial(&l->net, c->loop, dialed, l, &err) < 0)
 		sc_link_fail(l, &err);
@@ -584,7 +619,7 @@ void sc_link_close(struct sc_link *l, uint16_t code, const char *reason)
 	struct sc_err none;
 
 	sc_err_clear(&none);
-	if (l->state < SC_LINK_OPEN || l->client->o.raw) {
+	if (l->state < SC_LINK_OPEN || !l->ws) {
 		sc_link_fail(l, &none);
 	} else if (l->state == SC_LINK_OPEN) {
 		set_cause(l, &none);
@@ -614,6 +649,8 @@ int sc_link_new(struct sc_client *c, struct sc_link **ret_link, struct sc_err *e
 	l->begun_us = sc_mono_us();
 	l->deadline_us = INT64_MAX;
 	l->retry_after_ms = -1;
+	sc_httpanswer_init(&l->response);
+	sc_httpanswer_begin(&l->response, false);
 	l->again = (struct sc_task){ .run = again_run, .arg = l };
 	sc_bytes_init(&l->net.out, c->o.send_max + CONTROL_ROOM + (1 << 20));
 	rc = sc_timer_new(c->loop, due, l, &l->timer, err);
@@ -633,6 +670,7 @@ void sc_link_free(struct sc_link *l)
 	sc_timer_free(l->timer);
 	sc_watch_free(l->watch);
 	sc_ws_free(l->ws);
+	sc_httpanswer_done(&l->response);
 	sc_transport_done(&l->net);
 	free(l);
 }

@@ -85,7 +85,7 @@ static int check(const struct sc_client_options *o, struct sc_err *err)
 {
 	struct sc_proxy proxy = { 0 };
 	struct sc_url url = { 0 };
-	int rc = sc_url_parse(o->url, &url, err);
+	int rc = o->url ? sc_url_parse(o->url, &url, err) : 0;
 
 	sc_url_done(&url);
 	if (rc == 0 && o->proxy) {

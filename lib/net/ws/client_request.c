@@ -32,7 +32,7 @@ static bool reserved(struct sc_span name)
 
 /* Which of the standard headers the user's own ones replace. */
 struct given {
-	bool host, user_agent, authorization, origin, subprotocol;
+	bool host, user_agent, authorization, origin, subprotocol, accept;
 };
 
 static int put_line(struct sc_bytes *out, struct sc_span line, const char *from, struct given *g,
@@ -55,6 +55,7 @@ static int put_line(struct sc_bytes *out, struct sc_span line, const char *from,
 	g->host |= sc_span_is_nocase(field.name, "Host");
 	g->user_agent |= sc_span_is_nocase(field.name, "User-Agent");
 	g->authorization |= sc_span_is_nocase(field.name, "Authorization");
+	g->accept |= sc_span_is_nocase(field.name, "Accept");
 	g->origin |= sc_span_is_nocase(field.name, "Origin");
 	g->subprotocol |= sc_span_is_nocase(field.name, "Sec-WebSocket-Protocol");
 	if (sc_bytes_put(out, line.data, line.len) < 0 || sc_bytes_puts(out, "\r\n") < 0)
@@ -196,7 +197,7 @@ static int put_head(struct sc_link *l, const char *method, struct sc_span target
 	int rc, put;
 
 	sc_bytes_init(&own, 1 << 20);
-	rc = put_own(l->client, &own, g, err);
+	rc = l->target.anonymous ? 0 : put_own(l->client, &own, g, err);
 	if (rc < 0)
 		goto out;
 	warn_overrides(l, g);
@@ -209,7 +210,7 @@ static int put_head(struct sc_link *l, const char *method, struct sc_span target
 	}
 	if (put == 0)
 		put = sc_bytes_put(out, own.data, own.len);
-	if (put == 0 && !g->authorization)
+	if (put == 0 && !g->authorization && !l->target.anonymous)
 		rc = put_authorization(l, out, err);
 	if (rc == 0 && put < 0)
 		rc = sc_err_nomem(err, "cannot write the request");
@@ -231,6 +232,23 @@ static int put_agent_and_origin(const struct sc_client_options *o, const struct 
 	return rc;
 }
 
+static int put_event_request(struct sc_link *l, const struct given *g, struct sc_err *err)
+{
+	struct sc_span id = l->target.last_event_id;
+	struct sc_bytes *out = &l->net.out;
+
+	for (size_t i = 0; i < id.len; i++)
+		if (id.data[i] == '\r' || id.data[i] == '\n' || !id.data[i])
+			return sc_err_set(
+				err, SC_E_CONFIG, sc_link_tried(l),
+				"the value for Last-Event-ID contains a line break or NUL");
+	if ((!g->accept && sc_bytes_puts(out, "Accept: text/event-stream\r\n") < 0) ||
+	    (id.len && SC_BYTES_JOIN(out, SC_SPAN("Last-Event-ID: "), id, SC_SPAN("\r\n")) < 0) ||
+	    sc_bytes_puts(out, "Accept-Encoding: identity\r\nCache-Control: no-cache\r\n\r\n") < 0)
+		return sc_err_nomem(err, "cannot write the request");
+	return 0;
+}
+
 int sc_link_put_upgrade(struct sc_link *l, struct sc_err *err)
 {
 	const struct sc_client_options *o = &l->client->o;
@@ -241,6 +259,8 @@ int sc_link_put_upgrade(struct sc_link *l, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	rc = put_agent_and_origin(o, &g, out);
+	if (rc == 0 && l->target.events)
+		return put_event_request(l, &g, err);
 	if (rc == 0 && o->subprotocol && !g.subprotocol)
 		rc = sc_bytes_putf(out, "Sec-WebSocket-Protocol: %s\r\n", o->subprotocol);
 	if (rc < 0)

@@ -40,14 +40,14 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 		   : head->status == 404 || head->status == 410                      ? SC_E_NOLOG
 		   : head->status < 300                                              ? SC_E_PROTOCOL
 					: SC_E_UNAVAILABLE;
-	bool said = !sc_httphead_has(head, "Transfer-Encoding", "chunked") &&
+	bool said = !l->target.secret && !sc_httphead_has(head, "Transfer-Encoding", "chunked") &&
 		    body_words(body, words, sizeof(words)) > 0;
 
 	l->status = head->status;
 	l->refusal_fields = head->fields;
 	l->retry_after_ms = sc_httphead_retry_ms(head, sc_wall_us());
-	sc_err_set(err, code, "cannot open a WebSocket at", "the server answered %d%s%.*s%s%s%s",
-		   head->status, head->reason.len ? " " : "",
+	sc_err_set(err, code, sc_link_tried(l), "the server answered %d%s%.*s%s%s%s", head->status,
+		   head->reason.len ? " " : "",
 		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
 		   said ? " ('" : "", words, said ? "')" : "");
 	sc_err_field_int(err, "http_status", head->status);
@@ -57,10 +57,12 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 		sc_err_next(err, "check the token, user or certificate");
 	else if (head->status == 404)
 		sc_err_next(err, "check the path of the URL");
-	else if (head->status >= 300 && head->status < 400 &&
-		 sc_httphead_find(head, "Location", 0, &location))
+	else if (head->status >= 300 && head->status < 400 && !l->target.secret &&
+		 sc_httphead_find(head, "Location", 0, &location)) {
+		location = sc_span_split(&location, '?'); /* the query may be secret */
 		sc_err_next(err, "it redirects to %.*s: use that",
 			    (int)(location.len < 180 ? location.len : 180), location.data);
+	}
 	return code;
 }
 
@@ -83,6 +85,15 @@ static int judge(struct sc_link *l, const struct sc_httphead *head, struct sc_sp
 {
 	struct sc_span value, accept = SC_SPAN(""), extension = SC_SPAN("");
 
+	if (l->target.events) {
+		if (head->status != 200)
+			return refused(l, head, body, err);
+		if (sc_httphead_find(head, "Content-Type", 0, &value) &&
+		    sc_span_starts_nocase(value, "text/event-stream"))
+			return 0;
+		refused(l, head, body, err);
+		return sc_err_next(err, "the Content-Type is not text/event-stream: check the URL");
+	}
 	if (head->status != 101)
 		return refused(l, head, body, err);
 	if (!sc_httphead_has(head, "Upgrade", "websocket") ||
@@ -115,11 +126,15 @@ int sc_link_read_upgrade(struct sc_link *l, struct sc_span *ret_headers, struct 
 		    (n = sc_httphead_parse(l->in.data, l->in.len, HEAD_MAX, &head, err)) < 0)
 			return (int)n;
 		if (n > 0) {
+			struct sc_span response = l->in;
+
 			l->in = sc_span_skip(l->in, (size_t)n);
 			if (head.status < 200 && head.status != 101)
 				continue; /* 100 and 103 precede the response */
 			*ret_headers = head.fields;
 			n = judge(l, &head, l->in, err);
+			if (l->target.events) /* the body parser needs the headers */
+				l->in = response;
 			return n < 0 ? (int)n : 1;
 		}
 		if (reads++ == READS_A_TURN) { /* a server may send 100 and 103 without end */
@@ -130,8 +145,9 @@ int sc_link_read_upgrade(struct sc_link *l, struct sc_span *ret_headers, struct 
 		n = sc_transport_read(&l->net, buffer + l->in.len, SC_CLIENT_READ_SIZE - l->in.len,
 				      err);
 		if (n == 0)
-			return sc_err_set(err, SC_E_UNAVAILABLE, "cannot open a WebSocket at",
-					  "the connection ended before the answer to the upgrade");
+			return sc_err_set(err, SC_E_UNAVAILABLE, sc_link_tried(l),
+					  "the connection ended before the answer to the %s",
+					  l->ws ? "upgrade" : "request");
 		if (n < 0)
 			return n == SC_TLS_READ || n == SC_TLS_WRITE ? 0 : (int)n;
 		l->in.len += (size_t)n;
