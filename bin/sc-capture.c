@@ -1,101 +1,271 @@
-/* sc-capture: keep one connection to a WebSocket feed and print what it sends, one line a
- * message. */
+/* sc-capture: print the messages of a WebSocket or server-sent events feed, one per line. */
 #include <unistd.h>
 
 #include "cli/program.h"
 #include "cli/say.h"
 #include "capture/capture.h"
+#include "capture/template.h"
 #include "net/ws/opts.h"
 
 struct opts {
 	struct sc_common common;
 	struct sc_net_opts net;
-	struct sc_opt_list sends, send_files;
-	const char *map, *raw, *stamp;
-	int binary;
-	int64_t count, for_ms, quiet_ms;
-	int events;
+	struct sc_capture_options capture;
+	const char *url;
+	struct sc_opt_list close_codes;
+	int binary, codec;
+	int64_t count, exit_status;
+	bool has_interval, has_exit_status;
 };
 
 static const char *const binary_words[] = { "base64", "drop", "text", NULL };
+static const char *const codec_words[] = { "none", "gzip", "deflate", "zstd", NULL };
 
 static const struct sc_opt options[] = {
-	SC_OPT_GROUP("What to say to the feed"),
+	SC_OPT_GROUP("Source"),
+	{ .name = "url",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct opts, url),
+	  .help = "connect to URL unless an operand is given; for options files" },
+	{ .name = "url-cmd",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "CMD",
+	  .into = offsetof(struct opts, capture.url_command),
+	  .help = "run CMD before each connection and connect to the URL that it prints" },
+	{ .name = "cmd-timeout",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, capture.command_ms),
+	  .standard = "30s",
+	  .special = "none",
+	  .help = "time limit for --url-cmd and --send-cmd" },
+	{ .name = "sse",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, capture.sse),
+	  .help = "request server-sent events without trying a WebSocket first" },
+	{ .name = "envelope",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, capture.envelope),
+	  .help = "wrap each event in an object with id, event and data; implies --sse" },
+	SC_OPT_GROUP("Sending"),
 	{ .name = "send",
-	  .letter = 's',
 	  .kind = SC_OPT_LIST,
 	  .arg = "TEXT",
-	  .into = offsetof(struct opts, sends),
-	  .help = "send this message on each connection, in the order given" },
+	  .into = offsetof(struct opts, capture.sends),
+	  .letter = 's',
+	  .help = "send this message on each connection" },
 	{ .name = "send-file",
 	  .kind = SC_OPT_FILES,
 	  .arg = "FILE",
-	  .into = offsetof(struct opts, send_files),
-	  .help = "send each line of FILE (- is standard input) as a message, after those of "
-		  "--send" },
-	SC_OPT_GROUP("What to print"),
-	{ .name = "map",
-	  .letter = 'm',
+	  .into = offsetof(struct opts, capture.send_files),
+	  .help = "then send the messages in FILE (- is standard input)" },
+	{ .name = "send-cmd",
 	  .kind = SC_OPT_TEXT,
+	  .arg = "CMD",
+	  .into = offsetof(struct opts, capture.send_command),
+	  .help = "then send the messages that CMD prints; it runs before each connection" },
+	{ .name = "send-delay",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, capture.send_delay_ms),
+	  .help = "wait this long between opening messages" },
+	{ .name = "reply",
+	  .kind = SC_OPT_LIST,
 	  .arg = "JQ",
-	  .into = offsetof(struct opts, map),
-	  .help = "print what this jq program makes of each message" },
-	{ .name = "raw",
-	  .letter = 'r',
+	  .into = offsetof(struct opts, capture.replies),
+	  .help = "run JQ on each message and send its results; a string is sent as plain text" },
+	{ .name = "heartbeat",
 	  .kind = SC_OPT_TEXT,
-	  .arg = "COLUMN",
-	  .into = offsetof(struct opts, raw),
-	  .help = "where --map makes no row of a message, print a row with its text in COLUMN" },
-	{ .name = "stamp",
-	  .kind = SC_OPT_TEXT,
-	  .arg = "COLUMN",
-	  .into = offsetof(struct opts, stamp),
-	  .help = "put the time of receipt (microseconds since 1970) into COLUMN of each line" },
+	  .arg = "TEXT",
+	  .into = offsetof(struct opts, capture.heartbeat),
+	  .help = "send this message periodically" },
+	{ .name = "heartbeat-every",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, capture.heartbeat_ms),
+	  .standard = "20s",
+	  .seen = offsetof(struct opts, has_interval),
+	  .help = "interval of --heartbeat" },
+	{ .name = "heartbeat-from",
+	  .kind = SC_OPT_LIST,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.heartbeat_from),
+	  .help = "set the interval to the milliseconds that JQ finds in a message" },
+	SC_OPT_GROUP("Output"),
+	{ .name = "decode",
+	  .kind = SC_OPT_CHOICE,
+	  .arg = "CODEC",
+	  .into = offsetof(struct opts, codec),
+	  .standard = "none",
+	  .choices = codec_words,
+	  .help = "decompress binary messages" },
+	{ .name = "dictionary",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct opts, capture.dictionary),
+	  .help = "dictionary for --decode zstd or deflate" },
 	{ .name = "binary",
 	  .kind = SC_OPT_CHOICE,
 	  .arg = "HOW",
 	  .into = offsetof(struct opts, binary),
 	  .standard = "base64",
 	  .choices = binary_words,
-	  .help = "print binary messages wrapped, drop them, or take them as text" },
-	SC_EVENTS_OPTION(offsetof(struct opts, events),
-			 "lost and regained connections and skipped messages"),
-	SC_OPT_GROUP("When to stop"),
+	  .help = "wrap binary messages, drop them, or treat them as text" },
+	{ .name = "text",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, capture.rows.text),
+	  .help = "pass text that is not JSON to the jq programs as a string" },
+	{ .name = "map",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.rows.program),
+	  .letter = 'm',
+	  .help = "run JQ on each message and print its results" },
+	{ .name = "raw",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "COLUMN",
+	  .into = offsetof(struct opts, capture.rows.raw),
+	  .letter = 'r',
+	  .help = "if --map produces no row, print one with the message text in COLUMN" },
+	{ .name = "stamp",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "COLUMN",
+	  .into = offsetof(struct opts, capture.rows.stamp),
+	  .help = "add the receive time (microseconds since 1970) to each row as COLUMN" },
+	SC_EVENTS_OPTION(offsetof(struct opts, capture.events.fd),
+			 "connection events and skipped messages"),
+	SC_OPT_GROUP("Resuming"),
+	{ .name = "resume",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.resume.program),
+	  .help = "extract {cursor} from each printed row, and drop replayed rows" },
+	{ .name = "resume-start",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "VALUE",
+	  .into = offsetof(struct opts, capture.resume.start),
+	  .help = "the cursor before the first row" },
+	{ .name = "resume-from",
+	  .kind = SC_OPT_FILE,
+	  .arg = "LOG",
+	  .into = offsetof(struct opts, capture.resume.log),
+	  .help = "start from the cursor of the last row in LOG" },
+	{ .name = "reconnect-on",
+	  .kind = SC_OPT_LIST,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.reconnect_on),
+	  .help = "reconnect after a message that matches JQ" },
+	{ .name = "idle-rows",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, capture.idle_rows),
+	  .help = "count only printed rows as activity for --idle and --until-idle" },
+	SC_OPT_GROUP("Stopping"),
 	{ .name = "count",
-	  .letter = 'n',
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = offsetof(struct opts, count),
+	  .letter = 'n',
 	  .min = 1,
-	  .max = 0,
 	  .help = "stop after N messages" },
 	{ .name = "for",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
-	  .into = offsetof(struct opts, for_ms),
+	  .into = offsetof(struct opts, capture.for_ms),
 	  .standard = "none",
 	  .special = "none",
 	  .help = "stop after this long" },
 	{ .name = "until-idle",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
-	  .into = offsetof(struct opts, quiet_ms),
+	  .into = offsetof(struct opts, capture.quiet_ms),
 	  .standard = "none",
 	  .special = "none",
-	  .help = "stop when no message came for this long" },
-	SC_OPT_GROUP("The connection"),
+	  .help = "stop when no message arrives for this long" },
+	{ .name = "exit-on",
+	  .kind = SC_OPT_LIST,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.exit_on),
+	  .help = "exit with status 76 after a message that matches JQ" },
+	{ .name = "exit-on-close",
+	  .kind = SC_OPT_LIST,
+	  .arg = "CODE",
+	  .into = offsetof(struct opts, close_codes),
+	  .help = "exit on these close codes, such as 4004,4010-4014; the status is 76, or 0 for "
+		  "code 1000" },
+	{ .name = "exit-status",
+	  .kind = SC_OPT_NUMBER,
+	  .arg = "N",
+	  .into = offsetof(struct opts, exit_status),
+	  .max = 125,
+	  .seen = offsetof(struct opts, has_exit_status),
+	  .help = "use this status for --exit-on and --exit-on-close" },
+	SC_OPT_GROUP("Connection"),
 	SC_NET_OPTIONS(struct opts, net),
 	{ .name = NULL },
 };
 
-static int check(const struct opts *o, struct sc_err *err)
+static bool has_placeholder(const char *text)
 {
-	if (o->raw && !o->map) {
-		sc_err_set(err, SC_E_USAGE, "cannot use --raw",
-			   "it says what to do where --map makes no row");
-		return sc_err_next(err, "give a program with --map, or leave out --raw: messages "
-					"are printed as they are");
-	}
+	return text && sc_template_has_cursor(sc_span_str(text));
+}
+
+static int check(const struct opts *o, const struct sc_capture_options *c, struct sc_err *err)
+{
+	const struct {
+		const char *option, *requirement;
+		bool unmet;
+	} needs[] = {
+		{ "--raw", "--map", c->rows.raw && !c->rows.program },
+		{ "--heartbeat-every", "--heartbeat", o->has_interval && !c->heartbeat },
+		{ "--heartbeat-every", "a duration above 0", c->heartbeat_ms <= 0 },
+		{ "--heartbeat-from", "--heartbeat", c->heartbeat_from.count && !c->heartbeat },
+		{ "--dictionary", "--decode zstd or --decode deflate",
+		  c->dictionary && c->codec != SC_CODEC_ZSTD && c->codec != SC_CODEC_DEFLATE },
+		{ "--resume-from", "--resume", c->resume.log && !c->resume.program },
+		{ "--idle-rows", "--idle or --until-idle",
+		  c->idle_rows && o->net.idle_ms < 0 && c->quiet_ms < 0 },
+		{ "--exit-status", "--exit-on or --exit-on-close",
+		  o->has_exit_status && !c->exit_on.count && !o->close_codes.count },
+		{ "sending", "a WebSocket, not --sse or --envelope",
+		  (c->sse || c->envelope) && sc_capture_sends(c) },
+	};
+
+	if (!c->connection.url && !c->url_command)
+		return sc_opt_clash(err, "cannot start", "URL is missing",
+				    "see 'sc-capture --help'");
+	for (size_t i = 0; i < SC_COUNT(needs); i++)
+		if (needs[i].unmet) {
+			sc_err_set(err, SC_E_USAGE, "cannot start", "%s requires %s",
+				   needs[i].option, needs[i].requirement);
+			return sc_err_next(err, "see 'sc-capture --help'");
+		}
+	if (!c->resume.program && !c->resume.start &&
+	    (has_placeholder(c->connection.url) || has_placeholder(c->heartbeat)))
+		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
+	return 0;
+}
+
+static int parse_close_codes(const char *text, bool *codes, struct sc_err *err)
+{
+	struct sc_span rest = sc_span_str(text);
+
+	do {
+		struct sc_span high = sc_span_trim(sc_span_split(&rest, ',')), low = high;
+		uint64_t first, last;
+
+		if (memchr(high.data, '-', high.len))
+			low = sc_span_split(&high, '-');
+		if (!sc_u64_parse(low, &first) || !sc_u64_parse(high, &last) || first < 1000 ||
+		    first > last || last >= SC_CAPTURE_CLOSE_CODES) {
+			sc_err_set(err, SC_E_USAGE, "cannot start", "invalid --exit-on-close '%s'",
+				   text);
+			return sc_err_next(err,
+					   "use codes from 1000 to 4999, as in 4004,4010-4014");
+		}
+		while (first <= last)
+			codes[first++] = true;
+	} while (rest.len);
 	return 0;
 }
 
@@ -103,17 +273,21 @@ static void describe_skipped(const struct sc_capture_result *r, struct sc_err *l
 {
 	uint64_t skipped = r->skipped + r->rejected;
 
-	sc_err_set(loss, SC_E_PARTIAL, "cannot make rows of all messages",
-		   "%llu of %llu were skipped", (unsigned long long)skipped,
-		   (unsigned long long)r->messages + r->rejected);
+	sc_err_set(loss, SC_E_PARTIAL, "cannot convert all messages", "%llu of %llu were skipped",
+		   (unsigned long long)skipped, (unsigned long long)r->messages + r->rejected);
 	sc_err_field_u64(loss, "skipped", skipped);
 	if (r->rejected)
 		sc_err_next(loss,
 			    "%llu were malformed or too large: check the feed and --max-message",
 			    (unsigned long long)r->rejected);
+	else if (r->undecoded)
+		sc_err_next(loss,
+			    "%llu could not be decompressed: check --decode, --dictionary and "
+			    "--max-message",
+			    (unsigned long long)r->undecoded);
 	else
-		sc_err_next(loss, "let the program select the messages that it is for, or keep the "
-				  "others with --raw");
+		sc_err_next(loss,
+			    "filter them out with select() in --map, or keep them with --raw");
 }
 
 static void describe_unprinted(const struct sc_capture_result *r, struct sc_err *loss)
@@ -168,30 +342,34 @@ static int report_losses(const struct sc_capture_result *r, int rc, struct sc_er
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
-	struct sc_capture_options c = {
-		.rows = { .program = o->map,
-			  .raw = o->raw,
-			  .stamp = o->stamp,
-			  .binary = (enum sc_binary)o->binary },
-		.sends = o->sends,
-		.send_files = o->send_files,
-		.count = (uint64_t)o->count,
-		.for_ms = o->for_ms,
-		.quiet_ms = o->quiet_ms,
-		.fd = STDOUT_FILENO,
-		.events = { .fd = o->events, .say = sc_say_fields },
-	};
+	struct sc_capture_options c = o->capture;
 	struct sc_capture_result result = { 0 };
-	int rc = check(o, err);
+	int rc;
 
+	c.rows.binary = (enum sc_binary)o->binary;
+	c.codec = (enum sc_codec)o->codec;
+	c.count = (uint64_t)o->count;
+	c.fd = STDOUT_FILENO;
+	c.events.say = sc_say_fields;
+	sc_net_opts_fill(&o->net, &c.connection);
+	c.connection.url = operands[0] ? operands[0] : o->url;
+	rc = check(o, &c, err);
+	for (size_t i = 0; rc == 0 && i < o->close_codes.count; i++)
+		rc = parse_close_codes(o->close_codes.items[i], c.exit_on_close, err);
 	if (rc < 0)
 		return rc;
-	sc_net_opts_fill(&o->net, &c.connection);
-	c.connection.url = operands[0];
 	rc = sc_capture_run(&c, &result, err);
 	sc_say(SC_INFO, "%llu messages, %llu lines, %llu skipped",
 	       (unsigned long long)result.messages, (unsigned long long)result.lines,
 	       (unsigned long long)result.skipped);
+	if (result.replayed)
+		sc_say(SC_INFO, "%llu replayed rows were dropped",
+		       (unsigned long long)result.replayed);
+	if (result.exit_matched && o->has_exit_status && (rc == 0 || rc == SC_E_PROTOCOL)) {
+		if (rc < 0)
+			sc_say_err(o->exit_status ? SC_ERROR : SC_INFO, err);
+		rc = (int)o->exit_status;
+	}
 	return report_losses(&result, rc == 0 && result.signo ? 128 + result.signo : rc, err);
 }
 
@@ -200,11 +378,13 @@ static const struct sc_example examples[] = {
 	  "sc-capture wss://ws.example/feed --send '{\"op\":\"subscribe\"}' --map "
 	  "'select(.event==\"trade\") | .data' | "
 	  "sc-log append --quiet data/trades" },
-	{ "see what a feed sends, for ten messages",
-	  "sc-capture wss://ws.example/feed --count 10" },
-	{ "keep every message, also those that the program does not understand",
+	{ "print the first ten messages", "sc-capture wss://ws.example/feed --count 10" },
+	{ "also keep the messages that --map fails on",
 	  "sc-capture wss://ws.example/feed --map '.data | {price,amount}' --raw raw" },
-	{ "keep a record of lost and regained connections",
+	{ "resume after a disconnect or a restart",
+	  "sc-capture 'wss://ws.example/feed?from={cursor}' --resume .seq --resume-from data/feed "
+	  "| sc-log append --quiet data/feed" },
+	{ "record disconnects and reconnects",
 	  "sc-capture wss://ws.example/feed --events 3 3>>events.ndjson | sc-log append --quiet "
 	  "data/feed" },
 	{ NULL, NULL },
@@ -212,11 +392,9 @@ static const struct sc_example examples[] = {
 
 static const int statuses[] = { 1, 66, 69, 70, 74, 76, 77, 78, 0 };
 
-SC_PROGRAM("sc-capture", "keep one connection to a WebSocket feed and print its messages",
-	   "Connects to URL (ws://, wss://, ws+unix:), sends what --send says, and prints each "
-	   "message as one line: JSON as "
-	   "it came, byte for byte, anything else wrapped so that it can be turned back. A lost "
-	   "connection is made again, with "
-	   "growing waits, until a limit is given and reached. When standard output is full the "
-	   "feed is read no further.",
-	   "URL", 1, 1, struct opts, options, run, examples, statuses)
+SC_PROGRAM("sc-capture", "print the messages of a WebSocket or server-sent events feed",
+	   "Connects to URL (ws://, wss://, http://, https://, ws+unix:) and prints each message "
+	   "as one line: JSON byte for byte, anything else in a reversible wrapper. Reconnects "
+	   "with backoff, and can log in, send heartbeats and resume from a cursor. URL may be "
+	   "omitted with --url or --url-cmd.",
+	   "URL", 0, 1, struct opts, options, run, examples, statuses)

@@ -3,58 +3,77 @@
 
 #include <errno.h>
 
-#include "base/file.h"
+#include "base/clock.h"
+#include "base/jsonw.h"
+#include "capture/capture_internal.h"
+#include "json/line.h"
 #include "pipe/output.h"
-#include "pipe/pipe.h"
 
 /* While closing, the feed is read without backpressure. This much more than the read-ahead may
  * wait for a slow reader: enough for the socket buffers at both ends. */
 #define CLOSING_BYTES_MAX (64u << 20)
-#define SEND_FILE_MAX (16u << 20)
 
-struct capture {
-	struct sc_pipe pipe; /* first */
-	const struct sc_capture_options *o;
-	struct sc_mapper *mapper;
-	struct sc_timer *stop_timer;
-	struct sc_bytes sends; /* messages, each with a NUL */
-	struct sc_bytes lines;
-	uint64_t closing_bytes; /* of lines added to a full output while closing */
-	bool broken;            /* no more messages can be turned into lines */
-	struct sc_capture_result result;
-};
-
-static bool count_reached(const struct capture *c)
+static bool count_reached(const struct sc_capture *c)
 {
 	return c->o->count && c->result.messages >= c->o->count;
 }
 
-/* --until-idle measures the feed's silence, so it does not run while our reader holds us up. */
-static void restart_quiet_timer(struct capture *c)
+/* The idle timers measure the feed's silence, so they do not run while our reader holds us up. */
+static void restart_row_timer(struct sc_capture *c)
+{
+	if (c->o->idle_rows && c->o->connection.silence_ms > 0)
+		sc_timer_start(c->row_timer, c->o->connection.silence_ms);
+}
+
+static void restart_idle_timers(struct sc_capture *c)
 {
 	sc_pipe_watch(&c->pipe, !sc_client_paused(c->pipe.client));
+	restart_row_timer(c);
+}
+
+/* Without a close frame, which some feeds take as the end of a resumable session. */
+static void drop_connection(struct sc_capture *c, const char *reason)
+{
+	struct sc_err err;
+
+	if (!sc_client_is_open(c->pipe.client))
+		return;
+	if (sc_mono_us() - c->opened_us >= c->o->connection.retry.stable_ms * 1000)
+		sc_client_proved(c->pipe.client);
+	sc_err_set(&err, SC_E_UNAVAILABLE, "dropped the connection to", "%s", reason);
+	sc_client_abort(c->pipe.client, &err);
+}
+
+static void on_no_rows(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	if (!sc_client_paused(c->pipe.client))
+		drop_connection(c, "no row was printed within --idle");
 }
 
 static void on_room(void *arg)
 {
-	struct capture *c = arg;
+	struct sc_capture *c = arg;
 
+	c->excess_bytes = 0;
 	sc_client_resume(c->pipe.client);
-	restart_quiet_timer(c);
+	restart_idle_timers(c);
 }
 
 static void on_skipped(void *arg, struct sc_span message, const struct sc_err *err)
 {
-	struct capture *c = arg;
+	struct sc_capture *c = arg;
 
 	sc_events_skipped(c->pipe.events, message, err,
-			  sc_mapper_skipped(c->mapper) + c->result.rejected);
+			  sc_mapper_skipped(c->mapper) + c->result.undecoded + c->result.rejected);
 }
 
 static void on_ending(void *arg)
 {
-	struct capture *c = arg;
+	struct sc_capture *c = arg;
 
+	c->excess_bytes = 0;
 	if (!count_reached(c))
 		sc_client_finish(c->pipe.client, 1000, "");
 	sc_pipe_close(&c->pipe);
@@ -65,81 +84,240 @@ static void on_stop(void *arg)
 	sc_pipe_end(arg);
 }
 
-static void on_opened(void *arg, const struct sc_client_opened *opened)
+/* An event stream's retry field, limited by --retry-wait. */
+static int64_t server_wait_ms(const struct sc_capture *c)
 {
-	struct capture *c = arg;
-	struct sc_err err;
+	int64_t ceiling_ms = c->o->connection.retry.ceiling_ms;
 
-	sc_pipe_opened(&c->pipe, opened, NULL);
-	for (struct sc_span rest = sc_bytes_span(&c->sends); rest.len;)
-		if (sc_client_send(c->pipe.client, sc_span_split(&rest, '\0'), false, &err) < 0) {
-			sc_pipe_give_up(&c->pipe, &err);
-			return;
-		}
-	restart_quiet_timer(c);
+	if (!c->sse.retry_ms)
+		return -1;
+	return c->sse.retry_ms < ceiling_ms ? c->sse.retry_ms : ceiling_ms;
 }
 
-static int queue_lines(struct capture *c, const struct sc_client_message *message,
+static void on_opened(void *arg, const struct sc_client_opened *opened)
+{
+	struct sc_capture *c = arg;
+
+	sc_pipe_opened(&c->pipe, opened, NULL);
+	c->opened_us = sc_mono_us();
+	c->events = 0;
+	c->bad_stream = c->rules.reconnect = false;
+	sc_sse_begin(&c->sse);
+	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
+	sc_resume_expect_replay(&c->resume);
+	if (c->o->resume.program && c->result.lines && !c->resume.rows)
+		sc_pipe_warning(c, "--resume has found no cursor in any printed row, so there may "
+				   "be a gap; check that --map keeps the value");
+	sc_feed_sender_opened(c);
+	if (c->o->idle_rows && opened->number > 1)
+		restart_row_timer(c);
+	else
+		restart_idle_timers(c);
+}
+
+static int queue_lines(struct sc_capture *c, const struct sc_client_message *message,
 		       struct sc_err *err)
 {
-	uint64_t lines;
-	int rc;
+	uint64_t mapped, lines, tracked = c->resume.rows;
+	int rc = sc_mapper_lines(c->mapper, message->payload, message->binary, message->received_us,
+				 &c->lines, &mapped, err);
 
-	sc_bytes_clear(&c->lines);
-	rc = sc_mapper_lines(c->mapper, message->payload, message->binary, message->received_us,
-			     &c->lines, &lines, err);
+	lines = mapped;
+	if (rc == 0)
+		rc = sc_resume_filter(&c->resume, &c->lines, &lines, err);
 	if (rc == 0)
 		rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
 		return rc;
-	c->result.messages++;
+	if (c->resume.rows > tracked)
+		sc_client_proved(c->pipe.client);
+	c->result.messages += lines || !mapped; /* a replay is not a new message */
 	c->result.lines += lines;
+	c->active |= lines > 0;
 	return 0;
 }
 
-static void on_message(void *arg, const struct sc_client_message *message)
+static int process(struct sc_capture *c, struct sc_client_message message, struct sc_err *err)
 {
-	struct capture *c = arg;
+	int rc;
+
+	sc_bytes_clear(&c->lines);
+	if (c->decoder && message.binary) {
+		rc = sc_decoder_run(c->decoder, message.payload, &message.payload, err);
+		if (rc == SC_E_DATA && !c->o->rows.raw) {
+			c->result.messages++;
+			c->result.undecoded++;
+			on_skipped(c, SC_SPAN(""), err);
+			return 0;
+		}
+		if (rc < 0 && rc != SC_E_DATA)
+			return rc;
+		message.binary = rc < 0;
+	}
+	rc = queue_lines(c, &message, err);
+	if (rc == 0 && c->rules.count && (!message.binary || c->o->rows.binary == SC_BINARY_TEXT))
+		sc_feed_rules_run(c, message.payload);
+	return rc;
+}
+
+/* The output is full. Rules must keep seeing messages, so with them the read-ahead holds rows. */
+static void apply_backpressure(struct sc_capture *c)
+{
+	uint64_t ahead_max = c->o->connection.ahead_max;
+
+	c->excess_bytes += c->lines.len;
+	if (c->pipe.ending) {
+		c->broken = c->excess_bytes > ahead_max + CLOSING_BYTES_MAX;
+	} else if (!c->rules.count || c->excess_bytes > ahead_max) {
+		sc_client_pause(c->pipe.client);
+		c->active = true;
+	}
+}
+
+static void take_message(struct sc_capture *c, const struct sc_client_message *message)
+{
 	struct sc_err err;
 
 	if (count_reached(c))
 		return;
-	if (!c->broken && queue_lines(c, message, &err) < 0) {
+	c->active |= !c->o->idle_rows;
+	if (!c->broken && process(c, *message, &err) < 0) {
 		c->broken = true;
 		sc_pipe_give_up(&c->pipe, &err);
 	}
-	if (c->broken) {
+	if (c->broken)
 		c->result.unprocessed++;
-	} else if (count_reached(c)) {
+	else if (count_reached(c))
 		sc_pipe_end(&c->pipe);
-	} else if (sc_sink_full(c->pipe.sink) && c->pipe.ending) {
-		c->closing_bytes += c->lines.len;
-		c->broken = c->closing_bytes > c->o->connection.ahead_max + CLOSING_BYTES_MAX;
-	} else if (sc_sink_full(c->pipe.sink)) {
-		sc_client_pause(c->pipe.client);
+	else if (sc_sink_full(c->pipe.sink))
+		apply_backpressure(c);
+	else
+		c->excess_bytes = 0;
+}
+
+static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct sc_err *err)
+{
+	struct sc_json data;
+	struct sc_jsonw w;
+
+	sc_bytes_clear(&c->envelope);
+	w = sc_jsonw_bytes(&c->envelope);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_span_or_null(&w, "id", sc_bytes_span(&c->sse.id));
+	sc_jsonw_str(&w, "event", event->name[0] ? event->name : "message");
+	if (sc_json_scan(event->data, &data, NULL) == 0)
+		sc_jsonw_raw(&w, "data", data.text);
+	else if (sc_utf8_valid(event->data))
+		sc_jsonw_utf8(&w, "data", event->data);
+	else
+		sc_jsonw_check(&w, sc_wrap_message(event->data, true, sc_jsonw_value(&w, "data")));
+	if (sc_jsonw_finish(&w) < 0)
+		return sc_err_nomem(err, "cannot read an event of");
+	event->data = sc_bytes_span(&c->envelope);
+	return 1;
+}
+
+static void reject(struct sc_capture *c, const struct sc_err *err)
+{
+	c->result.rejected++;
+	on_skipped(c, SC_SPAN(""), err);
+}
+
+static void take_events(struct sc_capture *c, const struct sc_client_message *piece)
+{
+	for (struct sc_span rest = piece->payload;
+	     rest.len && !c->bad_stream && !count_reached(c);) {
+		struct sc_sse_event event;
+		struct sc_err err;
+		size_t used = 0;
+		int rc = sc_sse_read(&c->sse, rest.data, rest.len, &used, &event, &err);
+
+		rest = sc_span_skip(rest, used);
+		if (rc > 0 && c->o->envelope)
+			rc = wrap_event(c, &event, &err);
+		if (rc > 0) {
+			struct sc_client_message message = { event.data, false,
+							     piece->received_us };
+
+			c->events++;
+			take_message(c, &message);
+		} else if (rc < 0) {
+			c->bad_stream = true;
+			reject(c, &err);
+			sc_client_abort(c->pipe.client, &err);
+		}
 	}
-	restart_quiet_timer(c);
+	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
+}
+
+static void on_message(void *arg, const struct sc_client_message *message)
+{
+	struct sc_capture *c = arg;
+
+	if (c->source.events)
+		take_events(c, message);
+	else
+		take_message(c, message);
 }
 
 static void on_batch(void *arg)
 {
-	struct capture *c = arg;
+	struct sc_capture *c = arg;
 
+	if (c->active)
+		restart_idle_timers(c);
+	c->active = false;
 	if (sc_sink_push(c->pipe.sink) && sc_client_paused(c->pipe.client) &&
 	    !sc_sink_full(c->pipe.sink))
 		on_room(c);
+	if (c->rules.reconnect) /* only now, so that the rest of the batch is printed */
+		drop_connection(c, "a message matched --reconnect-on");
+}
+
+/* Ends the capture if the feed has asked not to be reconnected to. */
+static void check_final(struct sc_capture *c, const struct sc_client_ended *ended)
+{
+	struct sc_err err = *ended->err;
+
+	if (c->source.events && ended->status == 204) {
+		c->no_content = true;
+		sc_pipe_end(&c->pipe);
+	} else if (ended->close_code < SC_CAPTURE_CLOSE_CODES &&
+		   c->o->exit_on_close[ended->close_code]) {
+		c->result.exit_matched = true;
+		err.code = SC_E_PROTOCOL;
+		sc_err_next(&err, "not reconnecting because of --exit-on-close");
+		if (ended->close_code != 1000)
+			sc_pipe_note(&c->pipe, &err);
+		sc_pipe_end(&c->pipe);
+	}
 }
 
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
 {
-	struct capture *c = arg;
+	struct sc_capture *c = arg;
+	struct sc_client_ended report = *ended;
+	struct sc_err err;
+	int rc = c->pipe.ending ? 0 : sc_feed_source_ended(c, ended, &err);
 
-	if (ended->was_open && !count_reached(c) &&
-	    (ended->err->code == SC_E_PROTOCOL || ended->err->code == SC_E_NOMEM)) {
-		c->result.rejected++;
-		on_skipped(c, SC_SPAN(""), ended->err);
-	}
-	return sc_pipe_ended(&c->pipe, ended, SC_CLIENT_STANDARD, 0);
+	if (rc > 0)
+		return SC_CLIENT_AT_ONCE;
+	if (rc < 0)
+		report.err = &err;
+	if (rc < 0 && ended->wait_ms < 0)
+		sc_pipe_give_up(&c->pipe, &err);
+	if (c->source.events)
+		report.messages = c->events;
+	if (ended->was_open && !count_reached(c) && !c->bad_stream &&
+	    (ended->err->code == SC_E_PROTOCOL || ended->err->code == SC_E_NOMEM))
+		reject(c, ended->err);
+	if (!c->pipe.ending)
+		check_final(c, ended);
+	/* A feed that resumes would replay an oversized message forever. */
+	if (c->resume.cursor.len || c->sse.id.len)
+		sc_pipe_check_stuck(&c->pipe, ended,
+				    c->resume.rows ? c->resume.rows : c->result.messages);
+	return sc_pipe_ended(&c->pipe, &report, SC_CLIENT_STANDARD, 0);
 }
 
 static void on_sink_failed(void *arg, const struct sc_err *err)
@@ -147,52 +325,16 @@ static void on_sink_failed(void *arg, const struct sc_err *err)
 	sc_pipe_fail(arg, err);
 }
 
-static int add_send(struct capture *c, struct sc_span text, struct sc_err *err)
-{
-	if (SC_BYTES_JOIN(&c->sends, text, SC_SPAN("\0")) < 0)
-		return sc_err_nomem(err, "cannot read what to send");
-	return 0;
-}
-
-static int read_sends(struct capture *c, const char *path, struct sc_err *err)
-{
-	struct sc_bytes text;
-	struct sc_span rest;
-	int rc;
-
-	sc_bytes_init(&text, SEND_FILE_MAX);
-	rc = sc_read_file(strcmp(path, "-") ? path : "/dev/stdin", &text, err);
-	rest = sc_span(text.data, text.len ? strnlen(text.data, text.len) : 0);
-	while (rc == 0 && rest.len) {
-		struct sc_span line = sc_span_split(&rest, '\n');
-
-		line.len -= sc_span_ends(line, SC_SPAN("\r"));
-		if (line.len)
-			rc = add_send(c, line, err);
-	}
-	sc_bytes_done(&text);
-	return rc;
-}
-
-static int collect_sends(struct capture *c, struct sc_err *err)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < c->o->sends.count; i++)
-		rc = add_send(c, sc_span_str(c->o->sends.items[i]), err);
-	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++)
-		rc = read_sends(c, c->o->send_files.items[i], err);
-	return rc;
-}
-
-static int set_up(struct capture *c, struct sc_err *err)
+static int set_up(struct sc_capture *c, struct sc_err *err)
 {
 	static const struct sc_client_hooks hooks = {
+		.prepare = sc_feed_source_prepare,
 		.opened = on_opened,
 		.message = on_message,
 		.batch = on_batch,
 		.ended = on_ended,
 	};
+	struct sc_client_options connection = c->o->connection;
 	struct sc_mapper_options rows = c->o->rows;
 	struct sc_sink_options sink = {
 		.fd = c->o->fd,
@@ -207,21 +349,39 @@ static int set_up(struct capture *c, struct sc_err *err)
 	rows.skipped = on_skipped;
 	rows.warning = sc_pipe_warning;
 	rows.arg = c;
+	rows.cursor = &c->resume.cursor;
+	connection.url = NULL; /* set for each attempt */
 	rc = sc_pipe_open(&c->pipe, &c->o->events, on_ending, err);
 	c->pipe.idle_ms = c->o->quiet_ms;
 	if (rc == 0)
 		rc = sc_mapper_new(&rows, &c->mapper, err);
 	if (rc == 0)
+		rc = sc_resume_init(&c->resume, &c->o->resume, rows.stamp, c->pipe.events, err);
+	if (rc == 0) {
+		sc_capture_report_path(c, "--map", sc_mapper_jq(c->mapper));
+		sc_capture_report_path(c, "--resume", c->resume.program.jq);
+		rc = sc_feed_rules_init(c, err);
+	}
+	if (rc == 0 && c->o->codec != SC_CODEC_NONE)
+		rc = sc_decoder_new(c->o->codec, c->o->dictionary, connection.message_max,
+				    &c->decoder, err);
+	if (rc == 0)
+		rc = sc_feed_sender_init(c, err);
+	if (rc == 0)
+		rc = sc_feed_source_init(c, err);
+	if (rc == 0)
+		rc = sc_timer_new(c->pipe.loop, on_no_rows, c, &c->row_timer, err);
+	if (rc == 0)
 		rc = sc_sink_new(c->pipe.loop, &sink, &c->pipe.sink, err);
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, on_stop, c, &c->stop_timer, err);
 	if (rc == 0)
-		rc = sc_pipe_connect(&c->pipe, &c->o->connection, &hooks, err);
+		rc = sc_pipe_connect(&c->pipe, &connection, &hooks, err);
 	return rc;
 }
 
 /* Run the loop, count what was received and not printed, and decide the result. */
-static int run(struct capture *c, struct sc_err *err)
+static int run(struct sc_capture *c, struct sc_err *err)
 {
 	struct sc_output *output = sc_sink_output(c->pipe.sink);
 	struct sc_capture_result *r = &c->result;
@@ -231,7 +391,8 @@ static int run(struct capture *c, struct sc_err *err)
 	sc_output_end_line(output);
 	r->unwritten = sc_output_unwritten(output);
 	r->backlogged = sc_output_backlogged(output);
-	r->skipped = sc_mapper_skipped(c->mapper);
+	r->skipped = sc_mapper_skipped(c->mapper) + r->undecoded;
+	r->replayed = c->resume.dropped;
 	if (!count_reached(c))
 		r->unprocessed += sc_client_undelivered(c->pipe.client);
 	r->signo = c->pipe.signo;
@@ -240,28 +401,34 @@ static int run(struct capture *c, struct sc_err *err)
 		return 0;
 	if (rc < 0 && err)
 		*err = why;
-	return rc < 0 || r->signo ? rc : sc_client_check_reached(c->pipe.client, err);
+	return rc < 0 || r->signo || c->no_content ? rc
+						   : sc_client_check_reached(c->pipe.client, err);
 }
 
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err)
 {
-	struct capture c = { .o = options };
+	struct sc_capture c = { .o = options };
 	int rc;
 
 	sc_bytes_init(&c.lines, SIZE_MAX / 4);
-	sc_bytes_init(&c.sends, SIZE_MAX / 4);
-	rc = collect_sends(&c, err);
-	if (rc == 0)
-		rc = set_up(&c, err);
+	sc_bytes_init(&c.envelope, SIZE_MAX / 4);
+	sc_sse_init(&c.sse, options->connection.message_max);
+	rc = set_up(&c, err);
 	if (rc == 0 && options->for_ms >= 0)
 		sc_timer_start(c.stop_timer, options->for_ms);
 	if (rc == 0)
 		rc = run(&c, err);
+	sc_feed_source_done(&c);
 	sc_pipe_done(&c.pipe);
+	sc_feed_sender_done(&c);
+	sc_feed_rules_done(&c);
+	sc_resume_done(&c.resume);
+	sc_decoder_free(c.decoder);
+	sc_sse_done(&c.sse);
 	sc_mapper_free(c.mapper);
 	sc_bytes_done(&c.lines);
-	sc_bytes_done(&c.sends);
+	sc_bytes_done(&c.envelope);
 	*ret_result = c.result;
 	return rc;
 }

@@ -10,16 +10,33 @@
 #ifndef SC_CAPTURE_CAPTURE_H
 #define SC_CAPTURE_CAPTURE_H
 
+#include "capture/decoder.h"
 #include "capture/mapper.h"
+#include "capture/resume.h"
 #include "cli/opt.h"
 #include "net/ws/client.h"
 #include "pipe/events.h"
 
+#define SC_CAPTURE_CLOSE_CODES 5000
+
+/* Texts that are not needed are NULL. */
 struct sc_capture_options {
 	struct sc_client_options connection;
-	struct sc_mapper_options rows;    /* without its hook */
+	struct sc_mapper_options rows;    /* without its hooks and cursor */
 	struct sc_opt_list sends;         /* texts, sent on each connection in this order */
-	struct sc_opt_list send_files;    /* then each line of these; "-" is standard input */
+	struct sc_opt_list send_files;    /* then the messages in these; "-" is standard input */
+	const char *url_command, *send_command; /* for sh, before each connection */
+	int64_t command_ms;               /* their time limit; -1 = none */
+	int64_t send_delay_ms;
+	const char *heartbeat;
+	int64_t heartbeat_ms;
+	struct sc_opt_list heartbeat_from, replies, reconnect_on, exit_on; /* jq programs */
+	bool exit_on_close[SC_CAPTURE_CLOSE_CODES];
+	struct sc_resume_options resume;
+	enum sc_codec codec;
+	const char *dictionary;
+	bool sse, envelope;
+	bool idle_rows;                   /* only printed rows count as activity */
 	uint64_t count;                   /* stop after so many messages; 0 = no bound */
 	int64_t for_ms;                   /* stop after so long; -1 = no bound */
 	int64_t quiet_ms;                 /* stop when no message came for so long; -1 = no bound */
@@ -29,14 +46,23 @@ struct sc_capture_options {
 
 struct sc_capture_result {
 	uint64_t messages, lines;
-	uint64_t skipped;                 /* messages that the jq program failed on */
+	uint64_t skipped;                 /* messages that could not be decoded or mapped */
+	uint64_t undecoded;               /* the former */
+	uint64_t replayed;                /* rows dropped as duplicates */
 	uint64_t rejected;                /* too large or malformed; each ended a connection */
 	uint64_t unprocessed;             /* messages received but not turned into lines */
 	uint64_t unwritten;               /* lines */
 	bool reader_left;                 /* the output was closed by its reader; not an error */
 	bool backlogged;                  /* the reader was behind at the end */
+	bool exit_matched;                /* the return value comes from exit_on or exit_on_close */
 	int signo;                        /* ended by this signal; 0 = not */
 };
+
+static inline bool sc_capture_sends(const struct sc_capture_options *o)
+{
+	return o->sends.count || o->send_files.count || o->send_command || o->replies.count ||
+	       o->heartbeat;
+}
 
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err);

@@ -6,13 +6,13 @@
 
 #include "base/file.h"
 #include "base/jsonw.h"
-#include "json/jq/jq.h"
+#include "capture/program.h"
 #include "json/line.h"
 #include "json/scan.h"
 
 struct sc_mapper {
 	struct sc_mapper_options o;
-	struct sc_jq *jq;
+	struct sc_feed_program program;
 	struct sc_bytes wrapped, row; /* scratch */
 	uint64_t skipped;
 	bool warned;
@@ -38,7 +38,8 @@ int sc_mapper_new(const struct sc_mapper_options *options, struct sc_mapper **re
 	sc_bytes_init(&m->wrapped, SIZE_MAX / 4);
 	sc_bytes_init(&m->row, SIZE_MAX / 4);
 	if (options->program) {
-		rc = sc_jq_compile(options->program, &m->jq, err);
+		rc = sc_feed_program_init(&m->program, options->program, options->cursor,
+					  options->text, err);
 		if (rc < 0) {
 			sc_mapper_free(m);
 			return rc;
@@ -52,7 +53,7 @@ void sc_mapper_free(struct sc_mapper *m)
 {
 	if (!m)
 		return;
-	sc_jq_free(m->jq);
+	sc_feed_program_done(&m->program);
 	sc_bytes_done(&m->wrapped);
 	sc_bytes_done(&m->row);
 	free(m);
@@ -61,6 +62,11 @@ void sc_mapper_free(struct sc_mapper *m)
 uint64_t sc_mapper_skipped(const struct sc_mapper *m)
 {
 	return m->skipped;
+}
+
+const struct sc_jq *sc_mapper_jq(const struct sc_mapper *m)
+{
+	return m->program.jq;
 }
 
 /* The key of a value that cannot hold the stamp itself. */
@@ -93,23 +99,21 @@ static bool stamp_collides(struct sc_mapper *m, const struct sc_json *object)
 static int put_value(struct sc_mapper *m, struct sc_span value, int64_t received_us,
 		     struct sc_bytes *out)
 {
-	struct sc_json scanned;
+	struct sc_json object = { .kind = SC_JSON_OBJECT, .text = value };
 	struct sc_jsonw w;
 
 	if (!m->o.stamp)
 		return SC_BYTES_JOIN(out, value, SC_SPAN("\n"));
-	if (sc_json_scan(value, &scanned, NULL) < 0)
-		return SC_E_DATA;
 	w = sc_jsonw_bytes(out);
 	sc_jsonw_object(&w, NULL);
 	sc_jsonw_i64(&w, m->o.stamp, received_us);
-	if (scanned.kind == SC_JSON_OBJECT && !stamp_collides(m, &scanned)) {
-		struct sc_span rest = sc_json_trim(sc_span_skip(scanned.text, 1));
+	if (value.data[0] == '{' && !stamp_collides(m, &object)) {
+		struct sc_span rest = sc_json_trim(sc_span_skip(value, 1));
 
 		if (rest.len > 1) /* members before the closing brace */
 			sc_jsonw_raw(&w, NULL, sc_span(rest.data, rest.len - 1));
 	} else {
-		sc_jsonw_raw(&w, nesting_key(m), scanned.text);
+		sc_jsonw_raw(&w, nesting_key(m), value);
 	}
 	return sc_jsonw_finish_line(&w);
 }
@@ -152,8 +156,7 @@ static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 	struct run *run = arg;
 
 	if (run->mapper->o.raw && (result.len == 0 || result.data[0] != '{')) {
-		sc_err_set(err, SC_E_DATA, "cannot make a row",
-			   "the program gave something else than an object");
+		sc_err_set(err, SC_E_DATA, "cannot map a message", "the result is not an object");
 		return SC_E_DATA;
 	}
 	if (put_value(run->mapper, result, run->received_us, run->out) < 0)
@@ -172,11 +175,12 @@ static int put_rows(struct sc_mapper *m, struct sc_span message, bool binary, st
 	size_t before = run->out->len;
 	int rc;
 
-	rc = binary && m->o.binary == SC_BINARY_BASE64
-		     ? sc_err_set(&why, SC_E_DATA, "cannot make a row", "the frame is binary")
-		     : sc_json_scan(message, &scanned, &why);
-	if (rc == 0)
-		rc = sc_jq_map(m->jq, message, take_result, run, &why);
+	if (binary && m->o.binary == SC_BINARY_BASE64) {
+		rc = sc_err_set(&why, SC_E_DATA, "cannot map a message", "the frame is binary");
+		sc_err_next(&why, "use --decode if it is compressed, or --binary text");
+	} else {
+		rc = sc_feed_program_run(&m->program, message, take_result, run, &why);
+	}
 	if (rc == 0 && (run->lines > 0 || !m->o.raw))
 		return 0;
 	run->out->len = before;
@@ -191,6 +195,8 @@ static int put_rows(struct sc_mapper *m, struct sc_span message, bool binary, st
 		run->lines = rc == 0;
 		return rc;
 	}
+	if (!why.next[0] && !m->o.text && sc_json_scan(message, &scanned, NULL) < 0)
+		sc_err_next(&why, "--text passes such messages to jq as strings");
 	m->skipped++;
 	if (m->o.skipped)
 		m->o.skipped(m->o.arg, message, &why);
@@ -206,7 +212,7 @@ int sc_mapper_lines(struct sc_mapper *m, struct sc_span message, bool binary, in
 	*ret_lines = 0;
 	if (binary && m->o.binary == SC_BINARY_DROP)
 		return 0;
-	if (m->jq) {
+	if (m->program.jq) {
 		rc = put_rows(m, message, binary, &run, err);
 		*ret_lines = run.lines;
 		return rc;

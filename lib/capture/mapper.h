@@ -25,6 +25,8 @@ struct sc_mapper_options {
 	const char *raw;      /* column for the text of messages that give no usable row, or NULL */
 	const char *stamp;    /* column for the time of receipt, or NULL */
 	enum sc_binary binary;
+	bool text;            /* these two: see capture/program.h */
+	const struct sc_bytes *cursor;
 	/* A message that was left out, and why. */
 	void (*skipped)(void *arg, struct sc_span message, const struct sc_err *err);
 	/* Called once, for the first row that has the key of `stamp` already. */
@@ -32,6 +34,7 @@ struct sc_mapper_options {
 	void *arg;
 };
 
+struct sc_jq;
 struct sc_mapper;
 
 int sc_mapper_new(const struct sc_mapper_options *options, struct sc_mapper **ret_mapper,
@@ -42,5 +45,6 @@ void sc_mapper_free(struct sc_mapper *mapper);
 int sc_mapper_lines(struct sc_mapper *mapper, struct sc_span message, bool binary, int64_t received_us,
 		    struct sc_bytes *out, uint64_t *ret_lines, struct sc_err *err);
 uint64_t sc_mapper_skipped(const struct sc_mapper *mapper);
+const struct sc_jq *sc_mapper_jq(const struct sc_mapper *mapper); /* or NULL */
 
 #endif

@@ -38,7 +38,7 @@ usage() {
 	usage "cannot start: there is nothing to do with 'b'; see 'sc-capture --help'" ws://a b
 	usage "cannot start: there is no option --sent; did you mean --send?" --sent x ws://a
 	usage "cannot start: --binary takes base64, drop or text, not 'hex'; see 'sc-capture --help'" --binary hex ws://a
-	usage "cannot use --raw: it says what to do where --map makes no row; give a program with --map, or leave out --raw: messages are printed as they are" \
+	usage "cannot start: --raw requires --map; see 'sc-capture --help'" \
 		--raw x ws://a
 	usage "cannot start: --events takes the number of an open descriptor, not '77'; nothing is open there: open it in the shell, as in 3>file" \
 		--events 77 ws://a
@@ -120,7 +120,7 @@ F
 	feed file lines
 	run -1 --separate-stderr sc-capture "$url" --count 5 --map '{p: (.p + 1)}' --events 6 6>events
 	[[ $output == $'{"p":2}\n{"p":3}' ]]
-	[[ ${stderr_lines[-1]} == 'sc-capture: cannot make rows of all messages: 3 of 5 were skipped; let the program select the messages that it is for, or keep the others with --raw' ]]
+	[[ ${stderr_lines[-1]} == 'sc-capture: cannot convert all messages: 3 of 5 were skipped; filter them out with select() in --map, or keep them with --raw' ]]
 	jq -es 'map(select(.event == "skipped")) | length == 3 and .[0].message == "pong" and .[2].skipped == 3 and (.[2].reason | length > 0)' events
 	run -1 --separate-stderr sc-capture "$url" --count 5 --map '{p: (.p + 1)}' --json --quiet
 	jq -e '.error == "partial" and .status == 1 and .skipped == 3' <<<"${stderr_lines[-1]}"

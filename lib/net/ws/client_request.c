@@ -1,5 +1,4 @@
 /* net/ws/client_request.c: a request's headers, from the options and the files that they name. */
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,6 +7,7 @@
 #include "net/http/client/basic.h"
 #include "net/ws/client_internal.h"
 #include "net/http/http.h"
+#include "text/textfile.h"
 
 #define FILE_MAX 65536
 
@@ -35,23 +35,18 @@ struct given {
 	bool host, user_agent, authorization, origin, subprotocol, accept;
 };
 
-static int put_line(struct sc_bytes *out, struct sc_span line, const char *from, struct given *g,
-		    struct sc_err *err)
+static int put_line(struct sc_bytes *out, struct sc_span line, const struct sc_textfile *from,
+		    struct given *g, struct sc_err *err)
 {
 	struct sc_http_field field;
 
-	if (!sc_http_parse_field(line, &field)) {
-		sc_err_set(err, SC_E_CONFIG, "cannot use a header from the",
-			   "it is not NAME: VALUE on one line");
-		return sc_err_on(err, "option", from);
-	}
-	if (reserved(field.name)) {
-		char text[64];
-
-		snprintf(text, sizeof(text), "%.*s", (int)field.name.len, field.name.data);
-		sc_err_set(err, SC_E_CONFIG, "cannot use the", "the handshake writes it itself");
-		return sc_err_on(err, "header", text);
-	}
+	if (!sc_http_parse_field(line, &field))
+		return sc_textfile_error(from, err, SC_E_CONFIG,
+					 "expected NAME: VALUE on one line");
+	if (reserved(field.name))
+		return sc_textfile_error(from, err, SC_E_CONFIG,
+					 "the %.*s header is reserved for the handshake",
+					 (int)field.name.len, field.name.data);
 	g->host |= sc_span_is_nocase(field.name, "Host");
 	g->user_agent |= sc_span_is_nocase(field.name, "User-Agent");
 	g->authorization |= sc_span_is_nocase(field.name, "Authorization");
@@ -65,58 +60,31 @@ static int put_line(struct sc_bytes *out, struct sc_span line, const char *from,
 
 static int put_file(struct sc_bytes *out, const char *path, struct given *g, struct sc_err *err)
 {
-	struct sc_bytes text;
-	int rc;
+	struct sc_textfile file;
+	struct sc_span line;
+	int rc = sc_textfile_read(&file, path, "header file", FILE_MAX, err);
 
-	sc_bytes_init(&text, FILE_MAX);
-	rc = sc_read_file(path, &text, err);
-	for (struct sc_span rest = sc_bytes_span(&text); rc == 0 && rest.len;) {
-		struct sc_span line = sc_span_split(&rest, '\n');
-
-		line.len -= sc_span_ends(line, SC_SPAN("\r"));
-		if (line.len && line.data[0] != '#')
-			rc = put_line(out, line, "--header-file", g, err);
-	}
-	sc_bytes_wipe(&text);
+	while (rc == 0 && sc_textfile_entry(&file, &line))
+		rc = put_line(out, line, &file, g, err);
+	sc_textfile_done(&file);
 	return rc;
 }
 
-/* A secret on the first line of a file, without the blanks around it. */
-static int read_secret(const char *path, const char *kind, struct sc_bytes *text,
+static int read_secret(const char *path, const char *kind, struct sc_textfile *file,
 		       struct sc_span *ret_secret, struct sc_err *err)
 {
-	int rc = sc_read_file(path, text, err);
-	struct sc_span s;
+	int rc = sc_textfile_read(file, path, kind, FILE_MAX, err);
 
-	if (rc < 0)
-		return rc;
-	s = sc_span(text->data ? text->data : "", text->len);
-	while (s.len && isspace((unsigned char)s.data[0]))
-		s = sc_span(s.data + 1, s.len - 1);
-	while (s.len && isspace((unsigned char)s.data[s.len - 1]))
-		s.len--;
-	for (size_t i = 0; i < s.len; i++)
-		if ((unsigned char)s.data[i] < ' ' || s.data[i] == 0x7f) {
-			sc_err_set(err, SC_E_CONFIG, "cannot use the",
-				   "it holds more than one line");
-			return sc_err_on(err, kind, path);
-		}
-	if (s.len == 0) {
-		sc_err_set(err, SC_E_CONFIG, "cannot use the", "it is empty");
-		return sc_err_on(err, kind, path);
-	}
-	*ret_secret = s;
-	return 0;
+	return rc < 0 ? rc : sc_textfile_value(file, ret_secret, err);
 }
 
 static int put_authorization(struct sc_link *l, struct sc_bytes *out, struct sc_err *err)
 {
 	const struct sc_client_options *o = &l->client->o;
-	struct sc_bytes text;
+	struct sc_textfile text = { 0 };
 	struct sc_span secret;
 	int rc = 0, put = 0;
 
-	sc_bytes_init(&text, FILE_MAX);
 	if (o->token_file) {
 		rc = read_secret(o->token_file, "token file", &text, &secret, err);
 		if (rc == 0)
@@ -134,7 +102,7 @@ static int put_authorization(struct sc_link *l, struct sc_bytes *out, struct sc_
 		put = put < 0 ? put : sc_basic_put(out, l->net.url.user, l->net.url.password);
 		put = put < 0 ? put : sc_bytes_puts(out, "\r\n");
 	}
-	sc_bytes_wipe(&text);
+	sc_textfile_done(&text);
 	if (rc == 0 && put < 0)
 		rc = sc_err_nomem(err, "cannot write the request");
 	return rc;
@@ -143,10 +111,11 @@ static int put_authorization(struct sc_link *l, struct sc_bytes *out, struct sc_
 /* The user's lines, each judged. */
 static int put_own(struct sc_client *c, struct sc_bytes *own, struct given *g, struct sc_err *err)
 {
+	static const struct sc_textfile option = { .kind = "option", .path = "--header" };
 	int rc = 0;
 
 	for (size_t i = 0; i < c->o.header_count && rc == 0; i++)
-		rc = put_line(own, sc_span_str(c->o.headers[i]), "--header", g, err);
+		rc = put_line(own, sc_span_str(c->o.headers[i]), &option, g, err);
 	for (size_t i = 0; i < c->o.header_file_count && rc == 0; i++)
 		rc = put_file(own, c->o.header_files[i], g, err);
 	return rc;

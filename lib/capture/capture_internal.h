@@ -1,0 +1,102 @@
+/*
+ * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
+ * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
+ * writes to the feed. Each `done` accepts a part that is zeroed or half initialized.
+ */
+#ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
+#define SC_CAPTURE_CAPTURE_INTERNAL_H
+
+#include "capture/capture.h"
+#include "net/http/sse.h"
+#include "net/loop/child.h"
+#include "pipe/pipe.h"
+#include "text/textfile.h"
+
+#define SC_CAPTURE_TEXT_MAX (16u << 20) /* of a message file or a command's output */
+
+/* A message list is a buffer of messages, each followed by a NUL. */
+struct sc_feed_sender {
+	struct sc_bytes *files;  /* a message list for each --send-file */
+	struct sc_bytes opening; /* the list for this connection */
+	size_t sent;             /* bytes of it */
+	struct sc_bytes scratch;
+	struct sc_timer *pace, *heartbeat;
+	int64_t heartbeat_ms;
+};
+
+struct sc_feed_source {
+	struct sc_bytes url, last_event_id;
+	struct sc_child *child;
+	struct sc_timer *child_timer;
+	bool child_gives_url, child_late;
+	bool cursor_in_url;
+	bool events;    /* the feed is an event stream */
+	bool reuse;     /* the next attempt continues this one, at `url` */
+	bool anonymous; /* a redirect has left the origin */
+	unsigned redirects;
+};
+
+struct sc_feed_rules {
+	struct sc_feed_rule *items;
+	size_t count;
+	struct sc_bytes scratch;
+	bool reconnect; /* --reconnect-on matched on this connection */
+};
+
+struct sc_capture {
+	struct sc_pipe pipe; /* first */
+	const struct sc_capture_options *o;
+	struct sc_feed_source source;
+	struct sc_feed_sender sender;
+	struct sc_feed_rules rules;
+	struct sc_resume resume;
+	struct sc_decoder *decoder;
+	struct sc_mapper *mapper;
+	struct sc_sse sse;
+	struct sc_timer *stop_timer, *row_timer;
+	struct sc_bytes lines, envelope;
+	int64_t opened_us;
+	uint64_t events;        /* received on this connection */
+	uint64_t excess_bytes;  /* of lines added since the output became full */
+	bool active;            /* this batch restarts the idle timers */
+	bool bad_stream;        /* the rest of this event stream is unusable */
+	bool no_content;        /* the server ended the event stream with 204 */
+	bool broken;            /* no more messages can be turned into lines */
+	struct sc_capture_result result;
+};
+
+/* Otherwise "{cursor}" is ordinary text, as in a GraphQL query. */
+static inline bool sc_capture_has_cursor(const struct sc_capture *c)
+{
+	return c->o->resume.program || c->o->resume.start;
+}
+
+static inline void sc_capture_report_path(const struct sc_capture *c, const char *option,
+					  const struct sc_jq *jq)
+{
+	if (jq && c->o->events.say)
+		c->o->events.say(SC_INFO, NULL, "%s %s", option, sc_jq_path(jq));
+}
+
+int sc_feed_source_init(struct sc_capture *c, struct sc_err *err);
+void sc_feed_source_done(struct sc_capture *c); /* kills a running command */
+void sc_feed_source_prepare(void *capture);
+/* 1 if the attempt continues at once, after a redirect or as an event stream; 0 if it is over. */
+int sc_feed_source_ended(struct sc_capture *c, const struct sc_client_ended *ended,
+			 struct sc_err *err);
+
+int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err);
+void sc_feed_rules_done(struct sc_capture *c);
+void sc_feed_rules_run(struct sc_capture *c, struct sc_span message);
+
+int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err);
+void sc_feed_sender_done(struct sc_capture *c);
+/* Rebuilds the opening messages from --send and --send-file; `add` appends those in FILE. */
+int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err);
+int sc_feed_sender_add(struct sc_capture *c, struct sc_textfile *file, struct sc_err *err);
+void sc_feed_sender_opened(struct sc_capture *c);
+void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms);
+/* Does nothing without a connection; a failure ends the connection or the capture. */
+void sc_feed_sender_send(struct sc_capture *c, struct sc_span message);
+
+#endif

@@ -1,0 +1,155 @@
+/* capture/rules.c: the jq programs that react to messages: reply, set the heartbeat, exit, reconnect. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/file.h"
+#include "capture/capture_internal.h"
+#include "capture/template.h"
+
+#define DAY_MS 86400000
+
+struct sc_feed_rule {
+	const char *option;
+	struct sc_feed_program program;
+	sc_jq_emit act;
+	bool warned_text;
+};
+
+static bool truthy(struct sc_span result)
+{
+	return !sc_span_is(result, "null") && !sc_span_is(result, "false");
+}
+
+static int reply(void *arg, struct sc_span result, struct sc_err *err)
+{
+	struct sc_capture *c = arg;
+	struct sc_bytes *text = &c->rules.scratch;
+
+	if (sc_span_is(result, "null"))
+		return 0;
+	sc_bytes_clear(text);
+	if (sc_template_plain(result, text) < 0 || !sc_bytes_str(text))
+		return sc_err_nomem(err, "cannot send a reply");
+	if (text->len > c->o->connection.send_max)
+		return sc_err_set(err, SC_E_DATA, "cannot send a reply", "the reply is too large");
+	sc_feed_sender_send(c, sc_bytes_span(text));
+	return 0;
+}
+
+static int set_interval(void *arg, struct sc_span result, struct sc_err *err)
+{
+	char text[40];
+	double ms = sc_span_copy(text, sizeof(text), result) ? strtod(text, NULL) : 0;
+
+	if (!truthy(result))
+		return 0;
+	if (ms < 1 || ms > DAY_MS)
+		return sc_err_set(err, SC_E_DATA, "cannot set the heartbeat",
+				  "the result is not a number of milliseconds from 1 to %d",
+				  DAY_MS);
+	sc_feed_sender_set_interval(arg, (int64_t)ms);
+	return 0;
+}
+
+/* Only a string is shown: the message itself may repeat a login. */
+static int stop(void *arg, struct sc_span result, struct sc_err *err)
+{
+	struct sc_capture *c = arg;
+	bool shown = result.data[0] == '"';
+
+	if (!truthy(result) || c->pipe.err.code)
+		return 0;
+	sc_err_set(err, SC_E_PROTOCOL, "stopped capturing", "a message matched --exit-on%s%.*s",
+		   shown ? ": " : "", shown ? (int)result.len : 0, result.data);
+	c->result.exit_matched = true;
+	sc_pipe_give_up(&c->pipe, err);
+	return 0;
+}
+
+static int reconnect(void *arg, struct sc_span result, struct sc_err *err)
+{
+	struct sc_capture *c = arg;
+
+	(void)err;
+	c->rules.reconnect |= truthy(result);
+	return 0;
+}
+
+static void warn(struct sc_capture *c, struct sc_feed_rule *rule, struct sc_span message,
+		 const struct sc_err *err)
+{
+	/* jq quotes values in its errors, and those of a reply may be credentials. */
+	size_t len = strcspn(err->reason, rule->act == reply ? "(\"'" : "");
+	struct sc_json value;
+	char text[400];
+
+	if (c->o->rows.text || sc_json_scan(message, &value, NULL) == 0) {
+		snprintf(text, sizeof(text), "%s failed on a message: %.*s%s", rule->option,
+			 (int)len, err->reason, err->reason[len] ? "..." : "");
+		sc_pipe_warning(c, text);
+	} else if (!rule->warned_text) {
+		rule->warned_text = true;
+		snprintf(
+			text, sizeof(text),
+			"%s does not see messages that are not JSON; --text passes them as strings",
+			rule->option);
+		sc_pipe_warning(c, text);
+	}
+}
+
+void sc_feed_rules_run(struct sc_capture *c, struct sc_span message)
+{
+	for (size_t i = 0; i < c->rules.count && !c->pipe.ending; i++) {
+		struct sc_feed_rule *rule = &c->rules.items[i];
+		struct sc_err err;
+		int rc = sc_feed_program_run(&rule->program, message, rule->act, c, &err);
+
+		if (rc == SC_E_DATA)
+			warn(c, rule, message, &err);
+		else if (rc < 0)
+			sc_pipe_give_up(&c->pipe, &err);
+	}
+}
+
+int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err)
+{
+	const struct {
+		const char *option;
+		struct sc_opt_list sources;
+		sc_jq_emit act;
+	} kinds[] = {
+		{ "--heartbeat-from", c->o->heartbeat_from, set_interval },
+		{ "--reply", c->o->replies, reply },
+		{ "--exit-on", c->o->exit_on, stop },
+		{ "--reconnect-on", c->o->reconnect_on, reconnect },
+	};
+	size_t total = 0;
+
+	for (size_t k = 0; k < SC_COUNT(kinds); k++)
+		total += kinds[k].sources.count;
+	sc_bytes_init(&c->rules.scratch, SIZE_MAX / 4);
+	c->rules.items = sc_calloc(total + 1, sizeof(*c->rules.items));
+	if (!c->rules.items)
+		return sc_err_nomem(err, "cannot compile jq program");
+	for (size_t k = 0; k < SC_COUNT(kinds); k++) {
+		for (size_t i = 0; i < kinds[k].sources.count; i++) {
+			struct sc_feed_rule *rule = &c->rules.items[c->rules.count++];
+
+			rule->option = kinds[k].option;
+			rule->act = kinds[k].act;
+			if (sc_feed_program_init(&rule->program, kinds[k].sources.items[i],
+						 &c->resume.cursor, c->o->rows.text, err) < 0)
+				return sc_err_on(err, "of", rule->option);
+			sc_capture_report_path(c, rule->option, rule->program.jq);
+		}
+	}
+	return 0;
+}
+
+void sc_feed_rules_done(struct sc_capture *c)
+{
+	for (size_t i = 0; i < c->rules.count; i++)
+		sc_feed_program_done(&c->rules.items[i].program);
+	free(c->rules.items);
+	sc_bytes_wipe(&c->rules.scratch);
+}

@@ -1,0 +1,240 @@
+/* capture/sender.c: opening messages and heartbeats. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "capture/capture_internal.h"
+#include "capture/template.h"
+
+#define TRIED "cannot prepare the messages to send"
+#define BUSY_WAIT_MS 10
+
+/* The length of TEXT through the line on which its brackets balance. */
+static size_t balanced_len(struct sc_span text)
+{
+	bool in_string = false;
+	int depth = 0;
+
+	for (size_t i = 0; i < text.len; i++) {
+		char c = text.data[i];
+
+		if (c == '\n' && (depth <= 0 || in_string))
+			return i;
+		in_string ^= c == '"';
+		if (in_string)
+			i += c == '\\';
+		else
+			depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+	}
+	return text.len;
+}
+
+/* Appends the message that starts with LINE: that line, or indented JSON joined into one. */
+static int take_message(struct sc_textfile *file, struct sc_span line, struct sc_bytes *scratch,
+			struct sc_bytes *list, struct sc_err *err)
+{
+	struct sc_span first = sc_json_trim(line), all = line;
+	struct sc_json value;
+	struct sc_err why;
+	int rc;
+
+	if (first.data[0] == '{' || first.data[0] == '[')
+		all.len = balanced_len(
+			sc_span(line.data, file->text.len - (size_t)(line.data - file->text.data)));
+	if (sc_json_trim(all).len == first.len)
+		return SC_BYTES_JOIN(list, line);
+	sc_bytes_clear(scratch);
+	if (sc_template_message(all, SC_SPAN(""), scratch) < 0)
+		return SC_E_NOMEM;
+	if (sc_json_scan(sc_bytes_span(scratch), &value, &why) < 0) {
+		if (!strchr("{[,", first.data[first.len - 1]))
+			return SC_BYTES_JOIN(list, line);
+		sc_textfile_error(file, err, SC_E_CONFIG,
+				  "the multi-line message that starts here is not valid JSON");
+		return sc_err_next(err, "check it with jq, or write one message per line");
+	}
+	do
+		rc = SC_BYTES_JOIN(list, sc_json_trim(line));
+	while (rc == 0 && line.data + line.len < all.data + all.len &&
+	       sc_textfile_line(file, &line));
+	return rc;
+}
+
+static int split(struct sc_capture *c, struct sc_textfile *file, struct sc_bytes *list,
+		 struct sc_err *err)
+{
+	struct sc_span line;
+	int rc = 0;
+
+	while (rc == 0 && sc_textfile_line(file, &line)) {
+		rc = take_message(file, line, &c->sender.scratch, list, err);
+		if (rc == 0)
+			rc = sc_bytes_putc(list, '\0');
+	}
+	return rc == SC_E_NOMEM ? sc_err_nomem(err, TRIED) : rc;
+}
+
+/* On failure the file's previous messages remain. */
+static int read_file(struct sc_capture *c, size_t index, struct sc_err *err)
+{
+	const char *path = c->o->send_files.items[index];
+	struct sc_textfile file;
+	struct sc_bytes list;
+	int rc = sc_textfile_read(&file, strcmp(path, "-") ? path : "/dev/stdin", "message file",
+				  SC_CAPTURE_TEXT_MAX, err);
+
+	sc_bytes_init(&list, SIZE_MAX / 4);
+	if (rc == 0)
+		rc = split(c, &file, &list, err);
+	sc_textfile_done(&file);
+	sc_bytes_wipe(rc < 0 ? &list : &c->sender.files[index]);
+	if (rc == 0)
+		c->sender.files[index] = list;
+	return rc;
+}
+
+static void reread_file(struct sc_capture *c, size_t index)
+{
+	const char *path = c->o->send_files.items[index];
+	struct sc_err err;
+	struct stat st;
+	char text[1200];
+
+	if (strcmp(path, "-") == 0 || (stat(path, &st) == 0 && !S_ISREG(st.st_mode)))
+		return; /* a pipe can be read only once */
+	if (read_file(c, index, &err) == 0)
+		return;
+	sc_err_next(&err, "sending its previous content");
+	sc_err_line(&err, text, sizeof(text));
+	sc_pipe_warning(c, text);
+}
+
+int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
+{
+	struct sc_feed_sender *s = &c->sender;
+	int rc = 0;
+
+	sc_bytes_wipe(&s->opening);
+	for (size_t i = 0; rc == 0 && i < c->o->sends.count; i++)
+		rc = SC_BYTES_JOIN(&s->opening, sc_span_str(c->o->sends.items[i]), SC_SPAN("\0"));
+	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
+		reread_file(c, i);
+		rc = sc_bytes_put(&s->opening, s->files[i].data, s->files[i].len);
+	}
+	return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
+}
+
+int sc_feed_sender_add(struct sc_capture *c, struct sc_textfile *file, struct sc_err *err)
+{
+	return split(c, file, &c->sender.opening, err);
+}
+
+void sc_feed_sender_send(struct sc_capture *c, struct sc_span message)
+{
+	struct sc_err err;
+	int rc = sc_client_send(c->pipe.client, message, false, &err);
+
+	if (rc == SC_E_BUSY) {
+		sc_err_set(&err, SC_E_UNAVAILABLE, "dropped the connection to",
+			   "it does not read the messages sent to it");
+		sc_client_abort(c->pipe.client, &err);
+	} else if (rc < 0 && rc != SC_E_UNAVAILABLE) {
+		sc_pipe_give_up(&c->pipe, &err);
+	}
+}
+
+static void send_template(struct sc_capture *c, struct sc_span text)
+{
+	struct sc_bytes *scratch = &c->sender.scratch;
+	struct sc_err err;
+
+	sc_bytes_clear(scratch);
+	if (!sc_capture_has_cursor(c) || !text.len) {
+		sc_feed_sender_send(c, text);
+	} else if (sc_template_message(text, sc_bytes_span(&c->resume.cursor), scratch) == 0) {
+		sc_feed_sender_send(c, sc_bytes_span(scratch));
+	} else {
+		sc_err_nomem(&err, TRIED);
+		sc_pipe_give_up(&c->pipe, &err);
+	}
+}
+
+static void send_opening(void *arg)
+{
+	struct sc_capture *c = arg;
+	struct sc_feed_sender *s = &c->sender;
+
+	while (sc_client_is_open(c->pipe.client) && s->sent < s->opening.len) {
+		struct sc_span message = sc_span_str(s->opening.data + s->sent);
+		uint64_t unsent = sc_client_unsent(c->pipe.client);
+
+		/* Half of the send buffer stays free for heartbeats and replies. */
+		if (unsent && unsent + message.len > c->o->connection.send_max / 2) {
+			sc_timer_start(s->pace, BUSY_WAIT_MS);
+			return;
+		}
+		s->sent += message.len + 1;
+		send_template(c, message);
+		if (c->o->send_delay_ms > 0) {
+			sc_timer_start(s->pace, c->o->send_delay_ms);
+			return;
+		}
+	}
+}
+
+static void send_heartbeat(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	if (!sc_client_is_open(c->pipe.client))
+		return;
+	sc_timer_start(c->sender.heartbeat, c->sender.heartbeat_ms);
+	send_template(c, sc_span_str(c->o->heartbeat));
+}
+
+void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms)
+{
+	/* A feed that repeats the interval must not postpone the heartbeat. */
+	if (!c->o->heartbeat || heartbeat_ms == c->sender.heartbeat_ms)
+		return;
+	c->sender.heartbeat_ms = heartbeat_ms;
+	sc_timer_start(c->sender.heartbeat, heartbeat_ms);
+}
+
+void sc_feed_sender_opened(struct sc_capture *c)
+{
+	c->sender.sent = 0;
+	c->sender.heartbeat_ms = 0;
+	sc_feed_sender_set_interval(c, c->o->heartbeat_ms);
+	send_opening(c);
+}
+
+int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err)
+{
+	struct sc_feed_sender *s = &c->sender;
+	int rc;
+
+	sc_bytes_init(&s->opening, SIZE_MAX / 4);
+	sc_bytes_init(&s->scratch, SIZE_MAX / 4);
+	s->files = sc_calloc(c->o->send_files.count + 1, sizeof(*s->files));
+	if (!s->files)
+		return sc_err_nomem(err, TRIED);
+	rc = sc_timer_new(c->pipe.loop, send_opening, c, &s->pace, err);
+	if (rc == 0)
+		rc = sc_timer_new(c->pipe.loop, send_heartbeat, c, &s->heartbeat, err);
+	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++)
+		rc = read_file(c, i, err);
+	return rc;
+}
+
+void sc_feed_sender_done(struct sc_capture *c)
+{
+	struct sc_feed_sender *s = &c->sender;
+
+	for (size_t i = 0; s->files && i < c->o->send_files.count; i++)
+		sc_bytes_wipe(&s->files[i]);
+	free(s->files);
+	sc_bytes_wipe(&s->opening);
+	sc_bytes_wipe(&s->scratch);
+}

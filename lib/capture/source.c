@@ -1,0 +1,249 @@
+/* capture/source.c: prepares each connection: runs the commands, builds the URL, follows redirects. */
+#include <signal.h>
+
+#include "capture/capture_internal.h"
+#include "capture/redirect.h"
+#include "capture/template.h"
+#include "net/http/client/httphead.h"
+#include "net/url.h"
+
+#define TRIED "cannot connect"
+#define REDIRECTS_MAX 5
+
+static void on_command_ended(void *arg, const struct sc_child_end *end);
+
+static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err)
+{
+	struct sc_feed_source *s = &c->source;
+	struct sc_url parsed = { 0 };
+	int rc = 0;
+
+	sc_bytes_clear(&s->url);
+	s->cursor_in_url = sc_capture_has_cursor(c) && sc_template_has_cursor(text);
+	if (s->cursor_in_url)
+		rc = sc_template_url(text, sc_bytes_span(&c->resume.cursor), &s->url, err);
+	else if (SC_BYTES_JOIN(&s->url, text) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	if (rc == 0)
+		rc = sc_bytes_str(&s->url) ? sc_url_parse(s->url.data, &parsed, err)
+					   : sc_err_nomem(err, TRIED);
+	sc_url_done(&parsed);
+	return rc;
+}
+
+static int begin(struct sc_capture *c, struct sc_err *err)
+{
+	struct sc_feed_source *s = &c->source;
+	struct sc_client_target target = {
+		.url = sc_bytes_str(&s->url),
+		.events = s->events,
+		.last_event_id = sc_bytes_span(&c->sse.id),
+		.anonymous = s->anonymous,
+		.secret = c->o->url_command != NULL,
+	};
+
+	sc_bytes_clear(&s->last_event_id);
+	if (!target.url ||
+	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &s->last_event_id) < 0)
+		return sc_err_nomem(err, TRIED);
+	if (!target.last_event_id.len && !s->cursor_in_url)
+		target.last_event_id = sc_bytes_span(&s->last_event_id);
+	sc_client_begin(c->pipe.client, &target);
+	return 0;
+}
+
+/* The cursor comes from the feed, so it goes into the environment and never into the command. */
+static int start_command(struct sc_capture *c, bool gives_url, struct sc_err *err)
+{
+	struct sc_feed_source *s = &c->source;
+	const char *url = c->o->connection.url, *env[3] = { NULL };
+	char shell[] = "/bin/sh", flag[] = "-c";
+	char *argv[] = { shell, flag,
+			 (char *)(uintptr_t)(gives_url ? c->o->url_command : c->o->send_command),
+			 NULL };
+	struct sc_child_options options = {
+		.argv = argv, .env = env, .detached = true, .output_max = SC_CAPTURE_TEXT_MAX
+	};
+	struct sc_bytes text;
+	int rc;
+
+	sc_bytes_init(&text, SIZE_MAX / 4);
+	if (SC_BYTES_JOIN(&text, SC_SPAN("SC_URL="), sc_span_str(url ? url : ""),
+			  SC_SPAN("\0SC_CURSOR=")) < 0 ||
+	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &text) < 0 ||
+	    !sc_bytes_str(&text)) {
+		rc = sc_err_nomem(err, TRIED);
+	} else {
+		env[0] = url ? text.data : "SC_URL";
+		env[1] = c->resume.cursor.len ? text.data + strlen(text.data) + 1 : "SC_CURSOR";
+		rc = sc_child_start(c->pipe.loop, &options, on_command_ended, c, &s->child, err);
+	}
+	sc_bytes_wipe(&text);
+	s->child_gives_url = gives_url;
+	s->child_late = false;
+	if (rc == 0 && c->o->command_ms > 0)
+		sc_timer_start(s->child_timer, c->o->command_ms);
+	return rc;
+}
+
+/* The command leads its own process group, so its pipelines end with it. */
+static void kill_command(void *arg)
+{
+	struct sc_feed_source *s = arg;
+
+	s->child_late = true;
+	if (s->child)
+		kill(-sc_child_pid(s->child), SIGKILL);
+}
+
+static int prepare_messages(struct sc_capture *c, struct sc_err *err)
+{
+	int rc = sc_feed_sender_reload(c, err);
+
+	if (rc < 0)
+		return rc;
+	return c->o->send_command ? start_command(c, false, err) : begin(c, err);
+}
+
+static int take_output(struct sc_capture *c, const struct sc_child_end *end, struct sc_err *err)
+{
+	const char *option = c->source.child_gives_url ? "--url-cmd" : "--send-cmd";
+	struct sc_textfile output;
+	struct sc_span url;
+	int rc = sc_child_result(end, "cannot run", err);
+
+	if (rc < 0 && c->source.child_late) {
+		sc_err_set(err, SC_E_TIMEOUT, "cannot run", "it did not finish within %lld ms",
+			   (long long)c->o->command_ms);
+		sc_err_next(err, "check the command, or raise --cmd-timeout");
+	} else if (rc == 0 && end->output_cut) {
+		rc = sc_err_set(err, SC_E_DATA, "cannot run", "it printed more than %u bytes",
+				SC_CAPTURE_TEXT_MAX);
+	} else if (rc == 0 && (!end->output.len || !sc_json_trim(end->output).len)) {
+		rc = sc_err_set(err, SC_E_DATA, "cannot run", "it printed nothing");
+	}
+	if (rc < 0)
+		return sc_err_on(err, "the command of", option);
+	rc = sc_textfile_init(&output, end->output, option, "the output of", err);
+	if (rc == 0 && !c->source.child_gives_url) {
+		rc = sc_feed_sender_add(c, &output, err);
+	} else if (rc == 0) {
+		rc = sc_textfile_value(&output, &url, err);
+		if (rc == 0 && set_url(c, url, err) < 0)
+			rc = sc_err_on(err, "from", option);
+	}
+	sc_textfile_done(&output);
+	return rc;
+}
+
+static void on_command_ended(void *arg, const struct sc_child_end *end)
+{
+	struct sc_capture *c = arg;
+	struct sc_feed_source *s = &c->source;
+	struct sc_err err;
+	int rc = take_output(c, end, &err);
+
+	sc_timer_stop(s->child_timer);
+	sc_child_free(s->child);
+	s->child = NULL;
+	if (c->pipe.ending)
+		return;
+	if (rc == 0)
+		rc = s->child_gives_url ? prepare_messages(c, &err) : begin(c, &err);
+	if (rc == 0)
+		return;
+	err.code = SC_E_UNAVAILABLE; /* the next run may succeed */
+	if (!err.next[0])
+		sc_err_next(&err, "check the command");
+	sc_client_abort(c->pipe.client, &err);
+}
+
+void sc_feed_source_prepare(void *capture)
+{
+	struct sc_capture *c = capture;
+	struct sc_feed_source *s = &c->source;
+	struct sc_err err;
+	int rc;
+
+	if (s->reuse) {
+		s->reuse = false;
+		rc = begin(c, &err);
+	} else {
+		s->redirects = 0;
+		s->anonymous = false;
+		if (c->o->url_command)
+			rc = start_command(c, true, &err);
+		else if ((rc = set_url(c, sc_span_str(c->o->connection.url), &err)) == 0)
+			rc = prepare_messages(c, &err);
+	}
+	if (rc < 0)
+		sc_client_abort(c->pipe.client, &err);
+}
+
+static int redirect(struct sc_capture *c, struct sc_span location, struct sc_err *err)
+{
+	struct sc_feed_source *s = &c->source;
+	int rc;
+
+	if (++s->redirects > REDIRECTS_MAX) {
+		sc_err_set(err, SC_E_UNAVAILABLE, "cannot follow a redirect",
+			   "more than %d redirects in a row", REDIRECTS_MAX);
+		return sc_err_next(err, "check the URL");
+	}
+	rc = sc_redirect_follow(&s->url, location, err);
+	if (rc < 0)
+		return rc;
+	/* Messages may hold a login, so the redirect is then reported like any other refusal. */
+	if (rc > 0 && sc_capture_sends(c->o))
+		return 0;
+	if (rc > 0 && c->o->events.say)
+		c->o->events.say(
+			SC_INFO, NULL,
+			"redirected to another origin; headers and credentials are not forwarded");
+	s->anonymous |= rc > 0;
+	return 1;
+}
+
+int sc_feed_source_ended(struct sc_capture *c, const struct sc_client_ended *ended,
+			 struct sc_err *err)
+{
+	struct sc_httphead head = { .fields = ended->headers };
+	struct sc_feed_source *s = &c->source;
+	struct sc_span value;
+	int status = ended->status, rc = 0;
+
+	if (((status >= 301 && status <= 303) || status == 307 || status == 308) &&
+	    sc_httphead_find(&head, "Location", 0, &value)) {
+		rc = redirect(c, value, err);
+	} else if (status == 200 && !s->events &&
+		   sc_httphead_find(&head, "Content-Type", 0, &value) &&
+		   sc_span_starts_nocase(value, "text/event-stream")) {
+		s->events = !sc_capture_sends(c->o);
+		rc = s->events ? 1
+			       : sc_opt_clash(err, "cannot send to the feed",
+					      "it is an event stream, which is one-way",
+					      "remove the --send, --reply and --heartbeat options");
+	}
+	s->reuse = rc > 0;
+	return rc;
+}
+
+int sc_feed_source_init(struct sc_capture *c, struct sc_err *err)
+{
+	struct sc_feed_source *s = &c->source;
+	int rc;
+
+	sc_bytes_init(&s->url, SC_CAPTURE_TEXT_MAX);
+	sc_bytes_init(&s->last_event_id, SIZE_MAX / 4);
+	s->events = c->o->sse || c->o->envelope;
+	rc = c->o->url_command ? 0 : set_url(c, sc_span_str(c->o->connection.url), err);
+	return rc < 0 ? rc : sc_timer_new(c->pipe.loop, kill_command, s, &s->child_timer, err);
+}
+
+void sc_feed_source_done(struct sc_capture *c)
+{
+	kill_command(&c->source);
+	sc_child_free(c->source.child);
+	sc_bytes_wipe(&c->source.url);
+	sc_bytes_done(&c->source.last_event_id);
+}

@@ -1,0 +1,23 @@
+/*
+ * capture/template.h: replaces {cursor} and {cursor.KEY}, escaped for their position.
+ *
+ * CURSOR is JSON, or empty before there is a value. Results are appended to OUT.
+ *
+ * Errors    SC_E_NOMEM.
+ * Source    man/sc-capture.1, "RESUMING".
+ */
+#ifndef SC_CAPTURE_TEMPLATE_H
+#define SC_CAPTURE_TEMPLATE_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+bool sc_template_has_cursor(struct sc_span text);
+/* A string's characters, or the text of any other JSON value. */
+int sc_template_plain(struct sc_span json, struct sc_bytes *out);
+int sc_template_message(struct sc_span text, struct sc_span cursor, struct sc_bytes *out);
+/* Omits a query parameter that has no value yet; before the query that is SC_E_USAGE. */
+int sc_template_url(struct sc_span url, struct sc_span cursor, struct sc_bytes *out,
+		    struct sc_err *err);
+
+#endif
