@@ -35,12 +35,12 @@ usage() {
 
 @test "the command line: what is wrong and what to do" {
 	usage "cannot start: URL is missing; see 'sc-capture --help'"
-	usage "cannot start: there is nothing to do with 'b'; see 'sc-capture --help'" ws://a b
+	usage "cannot start: unexpected argument 'b'; see 'sc-capture --help'" ws://a b
 	usage "cannot start: there is no option --sent; did you mean --send?" --sent x ws://a
 	usage "cannot start: --binary takes base64, drop or text, not 'hex'; see 'sc-capture --help'" --binary hex ws://a
 	usage "cannot start: --raw requires --map; see 'sc-capture --help'" \
 		--raw x ws://a
-	usage "cannot start: --events takes the number of an open descriptor, not '77'; nothing is open there: open it in the shell, as in 3>file" \
+	usage "cannot start: --events takes the number of an open descriptor, not '77'; open the descriptor in the shell, as in 3>file" \
 		--events 77 ws://a
 	usage "cannot use the URL: it does not begin with ws://, wss:// or ws+unix:; write it as ws://HOST:PORT/NAME" http:/a
 	usage "cannot start: --max-message takes a size from 1 to 1T, such as 1000, 64K or 8MiB, not 'big'; write bytes or a unit, as 1000, 64K or 8MiB" \
