@@ -1,4 +1,4 @@
-/* base/parse.c: sizes, durations, times and factors as people write them. */
+/* base/parse.c: sizes, durations and factors as people write them. */
 #include "base/parse.h"
 
 #include <ctype.h>
@@ -126,9 +126,9 @@ struct time_unit {
 static const struct time_unit time_units[] = {
 	{ { "w", "week", "weeks" }, 604800000 },
 	{ { "d", "day", "days" }, 86400000 },
-	{ { "h", "hour", "hours" }, 3600000 },
-	{ { "m", "min", "minute", "minutes" }, 60000 },
-	{ { "s", "sec", "second", "seconds" }, 1000 },
+	{ { "h", "hr", "hrs", "hour", "hours" }, 3600000 },
+	{ { "m", "min", "mins", "minute", "minutes" }, 60000 },
+	{ { "s", "sec", "secs", "second", "seconds" }, 1000 },
 	{ { "ms", "millisecond", "milliseconds" }, 1 },
 };
 #define TIME_UNITS (sizeof(time_units) / sizeof(time_units[0]))
@@ -150,10 +150,10 @@ static const char *skip_blanks(const char *at)
 }
 
 /*
- * "1h30m": numbers with units, each smaller than the one before. Ends at the text's end or, when
- * AGO, before that word. NULL on success, else what to do.
+ * "1h30m": numbers with units, each smaller than the one before.
+ * NULL on success, else what to do.
  */
-static const char *take_duration(const char *text, bool ago, int64_t *ret_ms)
+static const char *take_duration(const char *text, int64_t *ret_ms)
 {
 	const char *at = text;
 	uint64_t sum = 0, part;
@@ -179,7 +179,7 @@ static const char *take_duration(const char *text, bool ago, int64_t *ret_ms)
 		sum += part;
 		last = u;
 		at = skip_blanks(at + len);
-		if (*at == '\0' || (ago && strcmp(at, "ago") == 0))
+		if (*at == '\0')
 			break;
 	}
 	*ret_ms = (int64_t)sum;
@@ -198,7 +198,7 @@ int sc_parse_duration(const char *text, int64_t *ret_ms, struct sc_err *err)
 		*ret_ms = (int64_t)ms;
 		return 0;
 	}
-	next = take_duration(text, false, ret_ms);
+	next = take_duration(text, ret_ms);
 	return next ? refuse(err, "a duration", text, next) : 0;
 }
 
@@ -212,183 +212,4 @@ int sc_parse_factor(const char *text, double *ret_factor, struct sc_err *err)
 		return refuse(err, "a factor above 0", text, "write it as 2, 0.5 or 10x");
 	*ret_factor = (double)d.whole + (double)d.nano / FRACTION_ONE;
 	return 0;
-}
-
-/* COUNT digits as a number. */
-static bool take_digits(const char **text, int count, int *ret)
-{
-	int value = 0;
-
-	for (int i = 0; i < count; i++) {
-		if (!is_digit((*text)[i]))
-			return false;
-		value = value * 10 + ((*text)[i] - '0');
-	}
-	*text += count;
-	*ret = value;
-	return true;
-}
-
-static bool take_char(const char **text, char c)
-{
-	if (**text != c)
-		return false;
-	++*text;
-	return true;
-}
-
-static int month_days(int year, int month)
-{
-	static const int days[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
-	bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-
-	return month == 2 && leap ? 29 : days[month - 1];
-}
-
-/* Days from 1970-01-01 of a date in the proleptic Gregorian calendar; eras of 400 years that begin
- * in March. */
-static int64_t days_of(int year, int month, int day)
-{
-	int64_t y = year - (month <= 2);
-	int64_t era = (y >= 0 ? y : y - 399) / 400;
-	int64_t in_era = y - era * 400;
-	int64_t in_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-
-	return era * 146097 + in_era * 365 + in_era / 4 - in_era / 100 + in_year - 719468;
-}
-
-/* ".123456789": to the microsecond, further digits are cut. */
-static bool take_fraction(const char **text, int64_t *ret_us)
-{
-	int64_t us = 0, scale = 100000;
-
-	if (!is_digit(**text))
-		return false;
-	for (; is_digit(**text); ++*text, scale /= 10)
-		us += (**text - '0') * scale;
-	*ret_us = us;
-	return true;
-}
-
-/* "Z", "+01:00": minutes east of UTC. */
-static bool take_zone(const char **text, int *ret_minutes)
-{
-	int sign = **text == '-' ? -1 : 1, hours, minutes;
-
-	if (take_char(text, 'Z') || take_char(text, 'z')) {
-		*ret_minutes = 0;
-		return true;
-	}
-	if (!take_char(text, '+') && !take_char(text, '-'))
-		return false;
-	if (!take_digits(text, 2, &hours) || !take_char(text, ':') ||
-	    !take_digits(text, 2, &minutes) || hours > 23 || minutes > 59)
-		return false;
-	*ret_minutes = sign * (hours * 60 + minutes);
-	return true;
-}
-
-#define TIME_NEXT \
-	"write it as 2026-11-30T12:00:00Z, epoch seconds or milliseconds, 'now', or '10m' for " \
-	"ten minutes ago"
-
-/* RFC 3339, 5.6. NULL on success, else what to do. */
-static const char *take_rfc3339(const char *at, bool any_leap, int64_t *ret_us)
-{
-	int year, month, day, hour = 0, minute = 0, second = 0, zone = 0;
-	int64_t us = 0, seconds;
-
-	if (!take_digits(&at, 4, &year) || !take_char(&at, '-') || !take_digits(&at, 2, &month) ||
-	    !take_char(&at, '-') || !take_digits(&at, 2, &day))
-		return TIME_NEXT;
-	if (month < 1 || month > 12 || day < 1 || day > month_days(year, month))
-		return "there is no such day";
-	if (*at != '\0') {
-		if (*at != 'T' && *at != 't' && *at != ' ')
-			return TIME_NEXT;
-		at++;
-		if (!take_digits(&at, 2, &hour) || !take_char(&at, ':') ||
-		    !take_digits(&at, 2, &minute) || !take_char(&at, ':') ||
-		    !take_digits(&at, 2, &second))
-			return TIME_NEXT;
-		if (take_char(&at, '.') && !take_fraction(&at, &us))
-			return TIME_NEXT;
-		if (hour > 23 || minute > 59 || second > 60)
-			return "there is no such time of day";
-		if (*at == '\0')
-			return "it has no zone: add Z for UTC, or the distance from UTC as +01:00";
-		if (!take_zone(&at, &zone) || *at != '\0')
-			return "the zone must be Z or a distance from UTC as +01:00, at the end";
-	}
-	seconds = days_of(year, month, day) * 86400 + hour * 3600 + (minute - zone) * 60 + second;
-	/* A leap second ends a UTC day, and shares its number with the first second of the next. */
-	if (second == 60 && !any_leap && seconds % 86400 != 0)
-		return "second 60 is only at the end of a UTC day";
-	*ret_us = seconds * 1000000 + us;
-	return NULL;
-}
-
-bool sc_parse_rfc3339(struct sc_span text, int64_t *ret_us)
-{
-	const size_t head = strlen("2026-11-30T12:00:00.123456"), tail = strlen("+01:00");
-	char copy[40] = "";
-	size_t len = 0;
-
-	/* Between head and tail there can only be fraction digits, which do not count. */
-	for (size_t i = 0; i < text.len; i++) {
-		if (i < head || i + tail >= text.len)
-			copy[len++] = text.data[i];
-		else if (!is_digit(text.data[i]))
-			return false;
-	}
-	return strlen(copy) == len && (copy[10] == 'T' || copy[10] == 't') &&
-	       !take_rfc3339(copy, true, ret_us);
-}
-
-/* Seconds up to 11 digits (the year 5138), milliseconds up to 14, microseconds above. */
-static bool take_epoch(const char *text, int64_t *ret_us)
-{
-	struct decimal d;
-	uint64_t unit, us;
-
-	if (!take_decimal(&text, &d) || *text != '\0')
-		return false;
-	if (d.whole < 100000000000u)
-		unit = 1000000;
-	else if (d.whole < 100000000000000u)
-		unit = 1000;
-	else
-		unit = 1;
-	/* A finer fraction than a microsecond is cut, as in RFC 3339 times. */
-	d.cut = false;
-	d.nano -= d.nano % (uint32_t)(FRACTION_ONE / unit);
-	if (!multiply(&d, unit, INT64_MAX, &us))
-		return false;
-	*ret_us = (int64_t)us;
-	return true;
-}
-
-int sc_parse_time(const char *text, int64_t now_us, int64_t *ret_us, struct sc_err *err)
-{
-	const char *next = TIME_NEXT;
-	int64_t ms;
-	size_t digits = strspn(text, "0123456789");
-
-	if (strcmp(text, "now") == 0) {
-		*ret_us = now_us;
-		return 0;
-	}
-	if (digits == 4 && text[4] == '-') {
-		next = take_rfc3339(text, false, ret_us);
-	} else if (digits > 0) {
-		if (text[digits] == '\0' || text[strspn(text, "0123456789.")] == '\0') {
-			if (take_epoch(text, ret_us))
-				return 0;
-		} else {
-			next = take_duration(text, true, &ms);
-			if (next == NULL)
-				*ret_us = now_us - ms * 1000;
-		}
-	}
-	return next ? refuse(err, "a time", text, next) : 0;
 }

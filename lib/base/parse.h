@@ -4,7 +4,7 @@
  * Owns      nothing.
  * Units     sizes in bytes, durations in ms, times in us since 1970 UTC.
  * Errors    SC_E_USAGE; the reason quotes the text, next says what to write; results are untouched.
- * Safety    pure functions, any thread.
+ * Safety    any thread; only zone abbreviations depend on the local time zone.
  * Source    RFC 3339; man/sc.7, "VALUES".
  */
 #ifndef SC_BASE_PARSE_H
@@ -20,10 +20,13 @@
 int sc_parse_size(const char *text, uint64_t *ret_bytes, struct sc_err *err);
 /* 250ms, 30s, 1.5h, 1h30m, 7d, 2w; a bare number is seconds. */
 int sc_parse_duration(const char *text, int64_t *ret_ms, struct sc_err *err);
-/* RFC 3339, a date (its first moment in UTC), epoch seconds (also with a fraction), milliseconds
- * or microseconds told apart by their size, "now", a duration with a unit ("10m", "1h30m ago")
- * before now. */
+/* A calendar time (UTC unless it has a zone), an epoch time, or a time relative to NOW_US.
+ * Ambiguous text is refused. */
 int sc_parse_time(const char *text, int64_t now_us, int64_t *ret_us, struct sc_err *err);
+/* TEXT has no zone, and would be another instant in local time. */
+bool sc_parse_time_differs_locally(const char *text, int64_t now_us);
+/* For what other programs send: a full date, with a zone if it has a time of day. */
+bool sc_parse_timestamp(const char *text, int64_t *ret_us);
 /* Strictly RFC 3339's date-time, as protocols send it. Second 60 is accepted in any minute. */
 bool sc_parse_rfc3339(struct sc_span text, int64_t *ret_us);
 /* Above 0: "2", "0.5", "10x". */

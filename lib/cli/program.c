@@ -13,7 +13,9 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/file.h"
+#include "base/parse.h"
 #include "cli/opt_internal.h"
 #include "cli/usage.h"
 #include "cli/watchdog.h"
@@ -395,13 +397,13 @@ static int check_operands(const struct frame *f, struct sc_err *err)
 
 /* Two filters or files look as if they combined, so that is a warning. Repeating a number or a
  * choice is how wrappers override their defaults. */
-static int report_overrides(const struct frame *f, const char *source, size_t count,
+static int report_surprises(const struct frame *f, const char *source, size_t count,
 			    char *const *words, struct sc_err *err)
 {
 	const struct sc_opt *table = table_of(f);
 	struct sc_opt_uses *uses;
 
-	if (count < 2)
+	if (!count)
 		return 0;
 	uses = sc_calloc(table_size(table), sizeof(*uses));
 	if (!uses)
@@ -410,11 +412,18 @@ static int report_overrides(const struct frame *f, const char *source, size_t co
 	for (const struct sc_opt *o = table; o->name; o++) {
 		bool text = o->kind == SC_OPT_TEXT || o->kind == SC_OPT_FILE;
 		bool jq = o->arg && strcmp(o->arg, "JQ") == 0;
+		const char *last = uses[o - table].last;
 
 		if (uses[o - table].overridden)
 			sc_say(text ? SC_WARNING : SC_INFO,
 			       "%s repeats --%s: only the last value is used; %s", source, o->name,
 			       jq ? "combine the programs with '|' or 'and'" : "specify it once");
+		if (o->kind == SC_OPT_TIME && last &&
+		    sc_parse_time_differs_locally(last, sc_wall_us()))
+			sc_say(SC_NOTICE,
+			       "--%s '%s' is read as UTC, not local time; add a zone, such as UTC "
+			       "or +01:00",
+			       o->name, last);
 	}
 	free(uses);
 	return 0;
@@ -484,12 +493,12 @@ static int prepare(struct frame *f, int argc, char **argv, bool *ret_run, struct
 	if (rc < 0)
 		return rc;
 	speak(f);
-	rc = report_overrides(f, "the options file", f->file_count, f->file_words, err);
+	rc = report_surprises(f, "the options file", f->file_count, f->file_words, err);
 	if (rc == 0)
-		rc = report_overrides(f, f->environment, f->environment_count, f->environment_words,
+		rc = report_surprises(f, f->environment, f->environment_count, f->environment_words,
 				      err);
 	if (rc == 0)
-		rc = report_overrides(f, "the command line", (size_t)f->argc - 1, f->argv + 1, err);
+		rc = report_surprises(f, "the command line", (size_t)f->argc - 1, f->argv + 1, err);
 	*ret_run = rc == 0;
 	return rc;
 }

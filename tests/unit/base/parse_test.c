@@ -167,10 +167,7 @@ TEST(times)
 		"",
 		"x",
 		"-5",
-		"yesterday",
 		"ago",
-		"2026-11-30T12:00:00",
-		"2026-11-30T12:00Z",
 		"2026-11-30T12:00:00.Z",
 		"2026-11-30T24:00:00Z",
 		"2026-11-30T12:60:00Z",
@@ -181,9 +178,7 @@ TEST(times)
 		"2026-02-29",
 		"1900-02-29",
 		"2026-04-31",
-		"2026-1-1",
 		"2026-11-30T12:00:00Zx",
-		"2026-11-30T12:00:00+0100",
 		"2026-11-30T12:00:00+24:00",
 		"2026-11-30x",
 		"10m later",
@@ -208,15 +203,6 @@ TEST(times)
 			FAIL("time '%s' was taken", bad[i]);
 		CHECK(err.next[0]);
 	}
-}
-
-TEST(a_time_without_a_zone_says_so)
-{
-	struct sc_err err;
-	int64_t us;
-
-	CHECK_INT(sc_parse_time("2026-11-30T12:00:00", NOW_US, &us, &err), SC_E_USAGE);
-	CHECK(strstr(err.next, "zone"));
 }
 
 TEST(factors)
