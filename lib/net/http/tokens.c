@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "net/http/http.h"
 #include "net/url.h"
+#include "text/textfile.h"
 
 #define FILE_MAX (1u << 20)
 #define TOKENS_MAX 10000u
@@ -23,7 +24,7 @@ struct token {
 struct sc_tokens {
 	char *path;
 	const struct sc_token_word *words;
-	struct sc_bytes file; /* tokens point into it */
+	struct sc_textfile file; /* tokens point into it */
 	struct token *list;
 	size_t count;
 	struct stat seen;
@@ -42,13 +43,12 @@ static void list_words(const struct sc_tokens *t, const char *last, char *ret_te
 	}
 }
 
-static int refuse(struct sc_err *err, const struct sc_tokens *t, unsigned line, const char *reason)
+static int refuse(struct sc_err *err, const struct sc_tokens *t, const char *reason)
 {
 	char words[120];
 
 	list_words(t, " or ", words, sizeof(words));
-	sc_err_set(err, SC_E_CONFIG, "cannot use", "line %u: %s", line, reason);
-	sc_err_on(err, "token file", t->path);
+	sc_textfile_error(&t->file, err, SC_E_CONFIG, "%s", reason);
 	return sc_err_next(err, "write one token a line, with %s in front", words);
 }
 
@@ -86,7 +86,7 @@ static bool printable(struct sc_span text)
 	return text.len > 0;
 }
 
-static int parse_line(struct sc_tokens *t, struct sc_span line, unsigned number, struct sc_err *err)
+static int parse_line(struct sc_tokens *t, struct sc_span line, struct sc_err *err)
 {
 	struct sc_span first = take_word(&line), second = take_word(&line),
 		       third = take_word(&line);
@@ -97,56 +97,50 @@ static int parse_line(struct sc_tokens *t, struct sc_span line, unsigned number,
 	if (!token.may) {
 		list_words(t, ", ", words, sizeof(words));
 		snprintf(reason, sizeof(reason), "the first word is none of %s", words);
-		return refuse(err, t, number, reason);
+		return refuse(err, t, reason);
 	}
+	/* As left by: echo "read $UNSET". It would grant everything to the token "read". */
+	if (!second.len && word_may(t, &first))
+		return refuse(err, t, "the token is missing after the permission");
 	if (third.len > 0)
-		return refuse(err, t, number, "more than a word and a token");
+		return refuse(err, t, "more than a word and a token");
 	if (!printable(token.text))
-		return refuse(err, t, number, "a token is made of printable ASCII characters");
+		return refuse(err, t, "a token is made of printable ASCII characters");
 	t->list[t->count++] = token;
 	return 0;
 }
 
 static int parse(struct sc_tokens *t, struct sc_err *err)
 {
-	struct sc_span rest = sc_bytes_span(&t->file);
+	struct sc_span line;
 	size_t cap = 0;
-	unsigned number = 0;
 	int rc;
 
-	while (rest.len) {
-		struct sc_span line = sc_span_split(&rest, '\n');
-
-		number++;
-		if (line.len > 0 && line.data[line.len - 1] == '\r')
-			line.len--;
-		if (sc_span_trim(line).len == 0 || line.data[0] == '#')
-			continue;
+	while (sc_textfile_entry(&t->file, &line)) {
 		if (t->count == TOKENS_MAX)
-			return refuse(err, t, number, "more than 10000 tokens");
+			return refuse(err, t, "more than 10000 tokens");
 		if (SC_ARRAY_RESERVE(t->list, cap, t->count + 1) < 0)
 			return sc_err_nomem(err, "cannot read the token file");
-		rc = parse_line(t, line, number, err);
+		rc = parse_line(t, line, err);
 		if (rc < 0)
 			return rc;
 	}
-	return t->count ? 0 : refuse(err, t, number, "no token in the file");
+	return t->count ? 0 : refuse(err, t, "no token in the file");
 }
 
 static int load(struct sc_tokens *t, struct sc_err *err)
 {
 	int rc;
 
-	sc_bytes_init(&t->file, FILE_MAX);
 	if (stat(t->path, &t->seen) < 0)
 		memset(&t->seen, 0, sizeof(t->seen));
-	rc = sc_read_file(t->path, &t->file, err);
+	rc = sc_textfile_read(&t->file, t->path, "token file", FILE_MAX, err);
 	return rc < 0 ? rc : parse(t, err);
 }
 
 static void forget(struct sc_tokens *t)
 {
-	sc_bytes_wipe(&t->file);
+	sc_textfile_done(&t->file);
 	free(t->list);
 	t->list = NULL;
 	t->count = 0;
@@ -188,13 +182,13 @@ int sc_tokens_one(const char *name, const char *token, unsigned may, struct sc_t
 	t = sc_calloc(1, sizeof(*t));
 	if (!t)
 		return sc_err_nomem(err, "cannot keep the token");
-	sc_bytes_init(&t->file, FILE_MAX);
+	sc_bytes_init(&t->file.text, FILE_MAX);
 	t->list = sc_calloc(1, sizeof(*t->list));
-	if (!t->list || sc_bytes_puts(&t->file, token) < 0) {
+	if (!t->list || sc_bytes_puts(&t->file.text, token) < 0) {
 		sc_tokens_close(t);
 		return sc_err_nomem(err, "cannot keep the token");
 	}
-	t->list[t->count++] = (struct token){ sc_span(t->file.data, t->file.len), may };
+	t->list[t->count++] = (struct token){ sc_bytes_span(&t->file.text), may };
 	*ret_tokens = t;
 	return 0;
 }
