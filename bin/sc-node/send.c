@@ -2,15 +2,18 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "json/form.h"
 #include "json/scan.h"
 #include "sc-node.h"
 
 #define LONGEST_MS ((int64_t)24 * 3600 * 1000)
 
-static int read_input(struct sc_bytes *buf, struct sc_err *err)
+static int read_input(struct sc_bytes *buf, struct sc_span *ret_json, struct sc_err *err)
 {
-	if (sc_read_fd(STDIN_FILENO, "standard input", buf, err) == 0)
-		return 0;
+	if (sc_read_fd(STDIN_FILENO, "standard input", buf, err) == 0) {
+		*ret_json = sc_bytes_span(buf);
+		return sc_form_next(&(struct sc_form){ 0 }, ret_json, err);
+	}
 	if (!buf->full)
 		return sc_err_on(err, "input", "standard input");
 	sc_err_set(err, SC_E_DATA, "cannot read standard input", "it is larger than %zu bytes",
@@ -39,10 +42,10 @@ static int make_message(const struct node_opts *o, char *const *operands, struct
 	int rc;
 
 	sc_bytes_init(&input, o->hub.message_max * SC_HUB_JSON_FACTOR);
-	rc = piped ? read_input(&input, err) : check_json(json, err);
+	rc = piped ? read_input(&input, &json, err) : check_json(json, err);
 	if (rc == 0)
-		rc = sc_msg_line_make(operands[0], operands[1], o->reference, o->uid,
-				      piped ? sc_bytes_span(&input) : json, store, ret_msg, err);
+		rc = sc_msg_line_make(operands[0], operands[1], o->reference, o->uid, json, store,
+				      ret_msg, err);
 	sc_bytes_done(&input);
 	/* The limits of names are as much a matter of the command line as its options. */
 	if (rc == SC_E_DATA && !piped)

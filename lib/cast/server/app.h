@@ -24,6 +24,7 @@
 #include "log/follow.h"
 #include "cast/server/serve.h"
 #include "cast/wire/target.h"
+#include "json/form.h"
 #include "net/loop/input.h"
 
 #define SC_HOST_NAME_MAX 255
@@ -55,7 +56,8 @@ struct sc_stdin {
 	struct sc_input *reader;
 	struct sc_bytes message; /* built from one line */
 	bool rejected;           /* the last line taken caused the failure */
-	bool settled, noticed_pair;
+	bool settled, noticed_pair, has_rows;
+	struct sc_form form;
 	int64_t deadline_us;     /* for sending the rest; 0 while it is read */
 	int64_t warned_us;
 	uint64_t unsent_lines, cut_subscribers;

@@ -33,14 +33,41 @@ static uint64_t message_max(const struct sc_stdin *in)
 	return sc_stream_message_max(in->host->stream);
 }
 
-/* This line cannot be sent; those after it can. */
-static void skip_long_line(struct sc_stdin *in)
+/* Counts a line that is not sent. Returns whether a warning is due. */
+static bool count_unsent(struct sc_stdin *in)
 {
 	int64_t now_us = sc_mono_us();
 
 	if (in->unsent_lines++ > 0 && now_us - in->warned_us < WARN_AGAIN_US)
-		return;
+		return false;
 	in->warned_us = now_us;
+	return true;
+}
+
+/* Input that starts in the wrong form is an error; a running stream only loses the line. */
+static int refuse_form(struct sc_stdin *in, struct sc_err *err)
+{
+	uint64_t number = sc_input_taken(in->reader);
+	struct sc_err why = *err;
+
+	if (in->has_rows) {
+		if (count_unsent(in))
+			sc_app_say(in->host->app, SC_LOSS,
+				   "skipped line %" PRIu64 " of standard input: %s; %s", number,
+				   why.reason, why.next);
+		return 0;
+	}
+	sc_err_set(err, SC_E_DATA, "cannot serve standard input", "line %" PRIu64 ": %s", number,
+		   why.reason);
+	sc_err_field_u64(err, "line", number);
+	return sc_err_next(err, "%s", why.next);
+}
+
+/* This line cannot be sent; those after it can. */
+static void skip_long_line(struct sc_stdin *in)
+{
+	if (!count_unsent(in))
+		return;
 	sc_app_say(in->host->app, SC_WARNING,
 		   "a line of standard input was left out: line %" PRIu64 " exceeds %" PRIu64
 		   " bytes; raise --max-message",
@@ -75,6 +102,8 @@ static int add_line(struct sc_stdin *in, struct sc_span text, struct sc_err *err
 	struct sc_line line;
 	int rc;
 
+	if (sc_form_next(&in->form, &text, err) < 0)
+		return refuse_form(in, err);
 	if (sc_json_trim(text).len == 0)
 		return 0;
 	if (text.len > 0 && text.data[text.len - 1] == '\r')
@@ -88,8 +117,15 @@ static int add_line(struct sc_stdin *in, struct sc_span text, struct sc_err *err
 			notice_pair(in, text);
 		sc_bytes_clear(&in->message);
 		rc = sc_row_project(NULL, text, &in->message, err);
-		if (rc == SC_E_DATA)
+		if (rc == SC_E_DATA) {
+			rc = sc_form_wrap(&in->form, text, err);
+			if (rc < 0)
+				return refuse_form(in, err);
+			if (rc == 1)
+				sc_app_say(in->host->app, SC_WARNING, "line %" PRIu64 ": %s",
+					   sc_input_taken(in->reader), err->reason);
 			rc = sc_wrap_message(text, false, &in->message);
+		}
 		if (rc < 0)
 			return sc_err_nomem(err, "cannot read a line of standard input");
 		text = sc_span(in->message.data, in->message.len);
@@ -98,6 +134,7 @@ static int add_line(struct sc_stdin *in, struct sc_span text, struct sc_err *err
 		skip_long_line(in);
 		return 0;
 	}
+	in->has_rows = true;
 	return sc_stream_add(in->host->stream, text, err);
 }
 

@@ -42,11 +42,16 @@ static int use_line(struct sc_hub *h, struct sc_span text, uint64_t number, stru
 	struct sc_msg msg;
 	bool ack;
 
+	if (sc_form_next(&h->form, &text, err) < 0)
+		return err->code;
 	if (sc_json_trim(text).len == 0)
 		return 0;
 	text.len -= text.data[text.len - 1] == '\r';
-	if (sc_msg_line_parse(text, &h->parsed, &msg, &ack, err) < 0)
+	if (sc_msg_line_parse(text, &h->parsed, &msg, &ack, err) < 0) {
+		if (err->code == SC_E_DATA)
+			sc_form_explain(&h->form, text, err);
 		return err->code;
+	}
 	if (ack && h->role->ack_line)
 		return h->role->ack_line(h, msg.uid, err);
 	if (ack)
@@ -69,7 +74,7 @@ static void bad_line(struct sc_hub *h, struct sc_err *err, uint64_t number)
 {
 	sc_hub_name_line(err, number);
 	sc_hub_partial(h, err);
-	if (!h->o->strict)
+	if (!h->o->strict && !h->form.encoding)
 		return;
 	sc_hub_read(h, false);
 	sc_hub_drain(h);

@@ -10,6 +10,7 @@
 #ifndef SC_MSG_CLIENT_HUB_INTERNAL_H
 #define SC_MSG_CLIENT_HUB_INTERNAL_H
 
+#include "json/form.h"
 #include "msg/client/hub.h"
 #include "net/loop/child.h"
 #include "pipe/pipe.h"
@@ -51,6 +52,7 @@ struct sc_hub {
 	struct sc_msg held;     /* its message, in held_store */
 	struct sc_bytes held_store;
 	int64_t wanted; /* messages that the role still asks for */
+	struct sc_form form; /* of standard input */
 	bool ready, reading, reader_left;
 	bool printing;  /* the current message is finished once its line is written */
 	bool next_due;  /* the next message, once there is room for what it may publish */

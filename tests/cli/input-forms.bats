@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# Rows, small files and times as other tools write them: accepted, or refused by name.
+# shellcheck disable=SC2154 # common.bash sets url
+
+load ../lib/common
+load http
+
+setup() {
+	sc_setup
+	sc-log create t
+	printf '[\n  {"a":1},\n  {"a":2}\n]\n' >array
+	echo '{"a":1}' | iconv -t UTF-16 >wide
+}
+
+teardown() { sc_teardown; }
+
+@test "no option of sc-log append stores part of an indented array or of UTF-16" {
+	run -65 sc-log append --wrap t <array
+	[[ $output == *"jq -c '.[]'"* ]]
+	run -1 sc-log append --skip-bad bad t <array
+	cmp array bad
+	run -65 sc-log append --wrap --skip-bad bad t <wide
+	[[ $output == *'iconv -f UTF-16'* ]]
+	run -0 sc-log append t <<<$'\xef\xbb\xbf{"a":1}\r\n\x1e{"a":2}'
+	[[ $output == $'[1,{"a":1}]\n[2,{"a":2}]' ]]
+}
+
+@test "sc-pub diagnoses rows alike, and token files may be saved on Windows" {
+	printf '  # ours\r\n \r\nall abc\r\n' | iconv -t UTF-16 >tokens
+	echo abc >token
+	serve server --publish --token-file tokens t
+	run -65 sc-pub --token-file token --wrap "$url/t" <array
+	[[ $output == *"jq -c '.[]'"* ]]
+	run -0 sc-pub --token-file token "$url/t" <<<$'\xef\xbb\xbf{"a":1}'
+	[[ $output == '[1,{"a":1}]' ]]
+}
+
+@test "a permission without a token is not a token" {
+	printf '\nread \n' >tokens
+	run -78 timeout "$SC_WAIT_S" sc-serve --listen 127.0.0.1:0 --token-file tokens t
+	[[ $output == *"'tokens': line 2: the token is missing"* ]]
+}
+
+@test "sc-serve refuses input that starts in another form, and skips it later" {
+	run -65 sc-serve --listen 127.0.0.1:0 in=- <array
+	[[ $output == *"line 1: "*"jq -c '.[]'"* ]]
+	run -1 sc-serve --listen 127.0.0.1:0 in=- < <(echo 1 | cat - array)
+	[[ $output == *'skipped line 2'*'4 lines not sent'* ]]
+}
+
+@test "a time without a zone is UTC, with a notice where local time differs" {
+	TZ=CET-1 run -0 sc-log read t --since '2001-11-01 09:30'
+	[[ $output == *'is read as UTC'* ]]
+	TZ=CET-1 run -0 sc-log read t --since -1h
+	[[ -z $output ]]
+	run -64 sc-log read t --since 2027
+}
