@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "store/ini.h"
+#include "text/textfile.h"
 
 #define TRIED "cannot use the AWS settings"
 #define FILE_MAX (1u << 20)
@@ -44,6 +45,7 @@ static int read_profile_file(const char *name, const char *usual, struct sc_byte
 			     struct sc_err *err)
 {
 	const char *path = variable(name), *home = variable("HOME");
+	struct sc_textfile file;
 	struct sc_bytes made;
 	int rc;
 
@@ -54,17 +56,15 @@ static int read_profile_file(const char *name, const char *usual, struct sc_byte
 		sc_bytes_done(&made);
 		return 0;
 	}
-	rc = sc_read_file(path, into, err);
+	rc = sc_textfile_read(&file, path, "AWS profile file", FILE_MAX, err);
 	if (rc == SC_E_NOLOG && !variable(name)) {
 		sc_err_clear(err);
 		rc = 0;
 	} else if (rc == SC_E_NOLOG) {
 		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "%s names a file that is not there", name);
 		sc_err_on(err, "file", path);
-	} else if (rc == 0 && into->len && memchr(into->data, 0, into->len)) {
-		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "it contains NUL bytes, as UTF-16 does");
-		sc_err_on(err, "file", path);
-		sc_err_next(err, "save it as UTF-8");
+	} else if (rc == 0) {
+		*into = file.text;
 	}
 	sc_bytes_done(&made);
 	return rc;

@@ -56,8 +56,7 @@ static int read_expiration(struct sc_bytes *text, int64_t *ret_us, struct sc_err
 
 	if (!sc_bytes_str(text))
 		return sc_err_nomem(err, TRIED);
-	/* sc_parse_time also accepts durations and epoch times, which have no '-'. */
-	if (!strchr(text->data, '-') || sc_parse_time(text->data, 0, ret_us, NULL) < 0)
+	if (!sc_parse_timestamp(text->data, ret_us))
 		return invalid("must have an RFC 3339 time as ", "Expiration", err);
 	if (*ret_us > sc_wall_us())
 		return 0;

@@ -1,41 +1,11 @@
 /* store/ini.c: the syntax of the AWS config and credentials files. */
 #include "store/ini.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define NO_BREAK_SPACE "\xc2\xa0" /* comes with text pasted from a web page */
+#include "text/textfile.h"
 
 static bool is_blank(char c)
 {
 	return c == ' ' || c == '\t';
-}
-
-static bool drop_prefix(struct sc_span *text, const char *prefix)
-{
-	if (!sc_span_starts(*text, sc_span_str(prefix)))
-		return false;
-	*text = sc_span_skip(*text, strlen(prefix));
-	return true;
-}
-
-static bool drop_suffix(struct sc_span *text, const char *suffix)
-{
-	if (!sc_span_ends(*text, sc_span_str(suffix)))
-		return false;
-	text->len -= strlen(suffix);
-	return true;
-}
-
-static bool drop_either(struct sc_span *text, const char *affix)
-{
-	return drop_prefix(text, affix) || drop_suffix(text, affix);
-}
-
-static struct sc_span trim(struct sc_span text)
-{
-	while (drop_either(&text, " ") || drop_either(&text, "\t") ||
-	       drop_either(&text, NO_BREAK_SPACE))
-		;
-	return text;
 }
 
 /* Returns TEXT up to the first A or B, and leaves in TEXT what follows that. */
@@ -57,7 +27,7 @@ static struct sc_span bare(struct sc_span value)
 	for (size_t i = 1; i < value.len; i++)
 		if ((value.data[i] == '#' || value.data[i] == ';') && is_blank(value.data[i - 1]))
 			value.len = i;
-	value = trim(value);
+	value = sc_textfile_trim(value);
 	if (value.len >= 2 && (value.data[0] == '"' || value.data[0] == '\'') &&
 	    value.data[value.len - 1] == value.data[0])
 		return sc_span(value.data + 1, value.len - 2);
@@ -71,7 +41,7 @@ static bool section_is(struct sc_span line, const char *section)
 
 	if (!close)
 		return false;
-	name = trim(sc_span(line.data + 1, (size_t)(close - line.data) - 1));
+	name = sc_textfile_trim(sc_span(line.data + 1, (size_t)(close - line.data) - 1));
 	for (const char *want = section; *want || name.len;) {
 		/* A name may be quoted, and any whitespace may separate its words. */
 		if (name.len && (name.data[0] == '"' || name.data[0] == '\'')) {
@@ -81,7 +51,7 @@ static bool section_is(struct sc_span line, const char *section)
 		if (!*want || !name.len)
 			return false;
 		if (is_blank(*want) && is_blank(name.data[0]))
-			name = trim(name);
+			name = sc_textfile_trim(name);
 		else if (*want == name.data[0])
 			name = sc_span(name.data + 1, name.len - 1);
 		else
@@ -99,10 +69,9 @@ bool sc_ini_get(struct sc_span text, const char *section, const char *key, const
 	bool inside = false;
 	bool found = false;
 
-	drop_prefix(&text, BYTE_ORDER_MARK);
 	while (text.len > 0) {
-		struct sc_span raw = split(&text, '\n', '\r');
-		struct sc_span line = trim(raw);
+		struct sc_span raw = sc_span_split(&text, '\n');
+		struct sc_span line = sc_textfile_trim(raw);
 		ptrdiff_t indent = line.data - raw.data;
 		struct sc_span name;
 		bool wanted;
@@ -114,7 +83,7 @@ bool sc_ini_get(struct sc_span text, const char *section, const char *key, const
 			parent.len = 0;
 			continue;
 		}
-		name = trim(split(&line, '=', ':'));
+		name = sc_textfile_trim(split(&line, '=', ':'));
 		if (parent.len > 0 && indent > parent_indent) {
 			wanted = sub && sc_span_is_nocase(parent, key) &&
 				 sc_span_is_nocase(name, sub);
@@ -124,8 +93,9 @@ bool sc_ini_get(struct sc_span text, const char *section, const char *key, const
 			parent_indent = indent;
 		}
 		if (inside && wanted) {
-			*ret_value = sc_span_is_nocase(name, "credential_process") ? trim(line)
-										   : bare(line);
+			*ret_value = sc_span_is_nocase(name, "credential_process")
+					     ? sc_textfile_trim(line)
+					     : bare(line);
 			found = true;
 		}
 	}

@@ -217,7 +217,7 @@ static int read_contents(void *arg, const struct sc_xml *xml, struct sc_err *err
 	if (sc_xml_ends(xml, "Contents/Size") && !sc_u64_parse(xml->text, &w->item.size))
 		return strange(w, "a size in the listing is no number", err);
 	if (sc_xml_ends(xml, "Contents/LastModified") &&
-	    sc_parse_time(xml->text.data, 0, &w->item.modified_us, NULL) < 0)
+	    !sc_parse_timestamp(xml->text.data, &w->item.modified_us))
 		w->item.modified_us = 0;
 	if (!sc_xml_ends(xml, "Contents"))
 		return 0;

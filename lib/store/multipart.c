@@ -317,7 +317,7 @@ static bool sweep_take(struct sweep *s, const struct sc_xml *xml)
 	else if (sc_xml_ends(xml, "Upload/UploadId"))
 		return encode_id(s->id, xml->text);
 	else if (sc_xml_ends(xml, "Upload/Initiated"))
-		return sc_parse_time(xml->text.data, 0, &s->begun_us, NULL) == 0;
+		return sc_parse_timestamp(xml->text.data, &s->begun_us);
 	return true;
 }
 

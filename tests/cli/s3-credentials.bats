@@ -141,8 +141,10 @@ refused() {
 	refused 78 sso_session
 }
 
-@test "a profile file in UTF-16 is refused by name" {
+@test "a profile file may be UTF-16; a binary one is refused by name" {
 	iconv -t UTF-16 config >wide
+	AWS_CONFIG_FILE=wide sc-seal t --force --archive "$archive"
+	gzip <config >wide
 	AWS_CONFIG_FILE=wide run -78 sc-catchup "$archive/t"
-	[[ $output == *"'wide'"*'save it as UTF-8' ]]
+	[[ $output == *"'wide'"*'save it as plain UTF-8 text' ]]
 }
