@@ -44,14 +44,14 @@ usage() {
 
 @test "the command line: what is wrong and what to do" {
 	usage "cannot start: URL is missing; see 'sc-sub --help'"
-	usage "cannot start: there is nothing to do with 'y'; see 'sc-sub --help'" ws://x y
+	usage "cannot start: unexpected argument 'y'; see 'sc-sub --help'" ws://x y
 	usage "cannot start: there is no option --ofset; did you mean --offset?" --ofset 3 ws://x/
 	usage "cannot use the URL: it does not begin with ws://, wss:// or ws+unix:; write it as ws://HOST:PORT/NAME" ftp://x
 	usage "cannot start: --offset takes an offset or 'earliest', not '-1'; see 'sc-sub --help'" --offset -1 ws://x/t
-	usage "cannot start: --count takes a number from 1 up, not '0'; see 'sc-sub --help'" --count 0 ws://x/t
-	usage "cannot start: --cursor needs a file's name, and the option --payload is behind it; if that is the value, write --cursor=--payload" \
+	usage "cannot start: --count takes a number of at least 1, not '0'; see 'sc-sub --help'" --count 0 ws://x/t
+	usage "cannot start: --cursor needs a file name, but is followed by the option --payload; if that is the value, write --cursor=--payload" \
 		--cursor --payload ws://x
-	usage "cannot start: --ack-fd takes the number of an open descriptor, not '77'; nothing is open there: open it in the shell, as in 3>file" \
+	usage "cannot start: --ack-fd takes the number of an open descriptor, not '77'; open the descriptor in the shell, as in 3>file" \
 		--ack-fd 77 ws://x/t
 }
 
