@@ -264,7 +264,7 @@ make_both() {
 	sc-seal two/t --force --target 8K --archive "file://$PWD/two/shelf"
 	run -78 --separate-stderr sc-catchup t --archive "file://$PWD/two/shelf"
 	[[ $stderr == *'another log'* ]]
-	run -64 --separate-stderr sc-catchup t --archive shelf
+	run -64 --separate-stderr sc-catchup t --archive s3:shelf
 	run -64 --separate-stderr sc-catchup "$shelf/t" --archive "$shelf"
 }
 
@@ -407,7 +407,7 @@ make_both() {
 	run -78 --separate-stderr sc-log restore elsewhere/t --archive "file://$PWD/data"
 	[[ ! -e elsewhere ]]
 	run -64 --separate-stderr sc-seal data/t --archive https://host/path
-	[[ $stderr == *'; give file:'* ]]
+	[[ $stderr == *'; specify a directory'* ]]
 }
 
 # without WHICH: the archive of a log of some segments, but for its first, last, or any segment; what is missing is [$missing, $behind).
@@ -511,7 +511,7 @@ without() {
 	sc-catchup "$shelf/t" >got
 	same got <(sc-log read t --from "$first")
 	run -64 sc-seal t --keep-archive 7d
-	run -64 sc-seal t --archive shelf
+	run -64 sc-seal t --archive s3:shelf
 	run -64 --separate-stderr sc-seal t --archive "$shelf" --keep-archive soon
 	[[ $stderr == *--keep-archive* ]]
 }
