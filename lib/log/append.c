@@ -240,12 +240,32 @@ static int make_exts(struct commit *c, struct sc_err *err)
 	return 0;
 }
 
+/* "[offset,", formatted once for the ten offsets that differ only in the last digit. */
+struct prefix {
+	uint64_t base;
+	size_t len; /* 0 = not formatted yet */
+	char text[SC_LINE_HEAD_MAX];
+};
+
+/* Updates PREFIX for ROW, and returns the last digit of its offset. */
+static inline char prefix_seek(struct prefix *prefix, const struct commit *c, size_t row)
+{
+	uint64_t offset = c->rows->offsets ? c->rows->offsets[row] : c->first + row;
+
+	if (!prefix->len || offset - prefix->base > 9) {
+		prefix->base = offset - offset % 10;
+		prefix->len = sc_line_head(prefix->text, offset);
+	}
+	return (char)('0' + (offset - prefix->base));
+}
+
 /* All lines, behind c->lead bytes for the first block's front. */
 static int format_lines(struct commit *c, struct sc_err *err)
 {
 	const struct sc_log_rows *rows = c->rows;
 	struct sc_bytes *out = &c->log->out;
 	const char *msg = rows->text.data;
+	struct prefix prefix = { .len = 0 };
 	char *at;
 
 	c->lead = SC_BLOCK_HEAD + c->log->ext.len;
@@ -257,9 +277,11 @@ static int format_lines(struct commit *c, struct sc_err *err)
 		memcpy(out->data + SC_BLOCK_HEAD, c->log->ext.data, c->log->ext.len);
 	at = out->data + c->lead;
 	for (size_t i = 0; i < rows->count; i++) {
-		uint64_t offset = rows->offsets ? rows->offsets[i] : c->first + i;
+		char digit = prefix_seek(&prefix, c, i);
 
-		at += sc_line_head(at, offset);
+		memcpy(at, prefix.text, sizeof(prefix.text));
+		at += prefix.len;
+		at[-2] = digit;
 		memcpy(at, msg, rows->lens[i]);
 		msg += rows->lens[i];
 		at += rows->lens[i];
@@ -270,12 +292,22 @@ static int format_lines(struct commit *c, struct sc_err *err)
 	return 0;
 }
 
-static size_t line_len(const struct sc_log_rows *rows, uint64_t first, size_t i)
+/* Moves *ROW past the lines of one block, at least one, and returns their length. */
+static size_t fill_block(const struct commit *c, size_t *row)
 {
-	char head[SC_LINE_HEAD_MAX];
+	struct prefix prefix = { .len = 0 };
+	size_t len = 0;
 
-	return sc_line_head(head, rows->offsets ? rows->offsets[i] : first + i) + rows->lens[i] +
-	       TAIL_LEN;
+	for (; *row < c->rows->count; ++*row) {
+		size_t line;
+
+		prefix_seek(&prefix, c, *row);
+		line = prefix.len + c->rows->lens[*row] + TAIL_LEN;
+		if (len && len + line > SC_BLOCK_BODY_MAX)
+			break;
+		len += line;
+	}
+	return len;
 }
 
 /* One block, whose body is out[BODY, BODY + block->body_len): written behind the one before. */
@@ -311,17 +343,14 @@ static int write_blocks(struct commit *c, int64_t now_us, struct sc_err *err)
 
 	sc_bytes_clear(&c->log->places);
 	while (rc == 0 && at < end) {
-		size_t from = row, len = 0;
+		size_t from = row, len;
 		struct sc_block block = { .appended_us = now_us, .commit = c->state.commit + 1 };
 
 		if (end - at <= SC_BLOCK_BODY_MAX) {
 			len = end - at;
 			row = rows->count;
 		} else {
-			do {
-				len += line_len(rows, c->first, row++);
-			} while (row < rows->count &&
-				 len + line_len(rows, c->first, row) <= SC_BLOCK_BODY_MAX);
+			len = fill_block(c, &row);
 		}
 		block.first = rows->offsets ? rows->offsets[from] : c->first + from;
 		block.last = rows->offsets ? rows->offsets[row - 1] : c->first + row - 1;

@@ -14,7 +14,8 @@
 #include "base/file.h"
 #include "log/log_internal.h"
 
-#define CHUNK (256u << 10)
+/* Includes the header of a full block, which would otherwise be read twice. */
+#define CHUNK (SC_BLOCK_BODY_MAX + 4096)
 
 struct sc_reader {
 	struct sc_log *log;

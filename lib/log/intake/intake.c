@@ -80,15 +80,16 @@ static int too_long(struct sc_intake *in, size_t len)
 
 /*
  * Is the line a pair, and which message is in it? 1 yes; 0 it is a bare row; SC_E_DATA it had to
- * be one.
+ * be one. *MSG is the scanned message of a pair.
  */
-static int take_pair(struct sc_intake *in, struct sc_span text, struct sc_line *pair)
+static int take_pair(struct sc_intake *in, struct sc_span text, struct sc_line *pair,
+		     struct sc_json *msg)
 {
 	enum sc_pairs how = in->o->pairs;
 
 	if (how == SC_PAIRS_NEVER || (how == SC_PAIRS_AUTO && (!in->schema || text.data[0] != '[')))
 		return 0;
-	if (!sc_line_parse(text, false, pair)) {
+	if (!sc_line_parse(text, true, pair) || sc_json_scan(pair->msg, msg, NULL) < 0) {
 		if (how == SC_PAIRS_AUTO)
 			return 0;
 		return sc_err_set(
@@ -101,10 +102,13 @@ static int take_pair(struct sc_intake *in, struct sc_span text, struct sc_line *
 	return 1;
 }
 
-static int project(struct sc_intake *in, struct sc_span msg, struct sc_batch *b)
+/* SCANNED is MSG if that is known to be valid JSON, else NULL. */
+static int project(struct sc_intake *in, struct sc_span msg, const struct sc_json *scanned,
+		   struct sc_batch *b)
 {
 	size_t before = b->text.len;
-	int rc = sc_row_project(in->schema, msg, &b->text, in->err);
+	int rc = scanned && !in->schema ? sc_json_put_line(scanned, &b->text)
+					: sc_row_project(in->schema, msg, &b->text, in->err);
 
 	if (rc == SC_E_DATA && in->o->wrap && !in->schema) {
 		rc = sc_form_wrap(&in->form, msg, in->err);
@@ -190,11 +194,12 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, struct sc_span raw
 	struct sc_span text = sc_json_trim(raw);
 	struct sc_line pair = { .offset = 0 };
 	size_t before = b->text.len;
+	struct sc_json msg;
 	int is_pair, rc;
 
 	if (text.len == 0)
 		return 0; /* a blank line holds no message */
-	is_pair = take_pair(in, text, &pair);
+	is_pair = take_pair(in, text, &pair, &msg);
 	if (is_pair < 0)
 		return SC_E_DATA;
 	if (is_pair && (in->o->source || in->o->mirror) && !in->again) {
@@ -202,7 +207,7 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, struct sc_span raw
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
 	}
-	rc = project(in, is_pair ? pair.msg : text, b);
+	rc = project(in, is_pair ? pair.msg : text, is_pair ? &msg : NULL, b);
 	if (rc == 0)
 		rc = add_row(in, b, before, is_pair ? &pair : NULL, &origin, raw);
 	if (rc == 0 && is_pair && in->o->source && !in->again)
