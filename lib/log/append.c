@@ -49,7 +49,7 @@ static int check_rows(struct sc_log *log, const struct sc_log_rows *rows, struct
 		sc_err_set(err, SC_E_IO, "cannot append to",
 			   "an earlier sync failed, so what is on disk must be verified first");
 		sc_log_err(log, err);
-		sc_err_next(err, "look at the disk, then start again");
+		sc_err_next(err, "check the disk, then restart");
 		return SC_E_IO;
 	}
 	if (rows->source.len > SC_NAME_MAX || rows->producer.len > SC_NAME_MAX)
@@ -75,8 +75,8 @@ static int check_rows(struct sc_log *log, const struct sc_log_rows *rows, struct
 				      rows->offsets[i], UINT64_MAX - 2);
 		if (rows->offsets[i] <= before)
 			return refuse(log, err, "not_rising",
-				      "offset %llu does not rise above %llu", rows->offsets[i],
-				      before);
+				      "offset %llu is not above the previous offset, %llu",
+				      rows->offsets[i], before);
 		before = rows->offsets[i];
 	}
 	if (total != rows->text.len || rows->count > UINT32_MAX)
@@ -91,16 +91,16 @@ static int check_source(struct commit *c, struct sc_err *err)
 
 	if (rc == 0 && sc_kv_count(c->txn, SC_T_SOURCES) >= SC_SOURCES_MAX) {
 		sc_err_set(err, SC_E_CONFIG, "cannot append to",
-			   "it knows %d sources, and has no room for another", SC_SOURCES_MAX);
+			   "it has reached the limit of %d sources", SC_SOURCES_MAX);
 		sc_log_err(c->log, err);
-		sc_err_next(err, "append as one that it knows, or without a source");
+		sc_err_next(err, "use an existing source name, or omit --source");
 		return SC_E_CONFIG;
 	}
 	if (rc != 1)
 		return rc;
 	if (c->rows->source_offset > old)
 		return 0;
-	refuse(c->log, err, "source", "source offset %llu is not above %llu, which it has already",
+	refuse(c->log, err, "source", "source offset %llu is not above the stored one, %llu",
 	       c->rows->source_offset, old);
 	sc_err_field_u64(err, "source_offset", old);
 	return SC_E_REFUSED;
@@ -182,7 +182,7 @@ static int check_state(struct commit *c, struct sc_producer *dup, struct sc_err 
 
 	if (rows->if_next && rows->if_next != c->state.next) {
 		refuse(c->log, err, "if_next",
-		       "the next offset is asked to be %llu, but it is %llu", rows->if_next,
+		       "expected the next offset to be %llu, but it is %llu", rows->if_next,
 		       c->state.next);
 		sc_err_field_u64(err, "next_offset", c->state.next);
 		sc_err_next(err, "look at what was appended meanwhile, and try with that");

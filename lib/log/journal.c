@@ -258,15 +258,15 @@ static int make_anchor(struct sc_log *log, const struct sc_state *state, struct 
 
 	sc_bytes_clear(&log->out);
 	if (sc_bytes_reserve(&log->out, SC_BLOCK_HEAD) < 0)
-		return sc_err_nomem(err, "cannot make a journal");
+		return sc_err_nomem(err, "cannot create a journal");
 	memset(log->out.data, 0, SC_BLOCK_HEAD);
 	log->out.len = SC_BLOCK_HEAD;
 	if (sc_ext_put_anchor(&log->out, &anchor) < 0 ||
 	    (mark.version > 1 && sc_ext_put_schema(&log->out, &mark) < 0) ||
 	    sc_bytes_put(&log->out, checkpoint.data, checkpoint.len) < 0)
-		return sc_err_nomem(err, "cannot make a journal");
+		return sc_err_nomem(err, "cannot create a journal");
 	if (log->out.len - SC_BLOCK_HEAD > SC_BLOCK_EXT_MAX)
-		return sc_err_set(err, SC_E_INTERNAL, "cannot make a journal",
+		return sc_err_set(err, SC_E_INTERNAL, "cannot create a journal",
 				  "the schema, sources and producers take too much room");
 	block.ext_len = (uint32_t)(log->out.len - SC_BLOCK_HEAD);
 	sc_block_seal(log->out.data, &block);

@@ -43,7 +43,7 @@ static int refuse(const struct sc_reader *reader, const char *why, uint64_t boun
 	if (ahead)
 		sc_err_next(err, "start at %llu to get what comes next", (unsigned long long)bound);
 	else
-		sc_err_next(err, "start at the earliest, or read the archive");
+		sc_err_next(err, "start at the earliest offset, or read the archive");
 	sc_err_field_str(err, "why", why);
 	sc_err_field_u64(err, "offset", reader->offset);
 	sc_err_field_u64(err, bound_name, bound);
@@ -129,9 +129,7 @@ static int rows_missing(const struct sc_reader *reader, uint64_t last, uint64_t 
 		   "%llu",
 		   (unsigned long long)last, (unsigned long long)begin, (unsigned long long)last);
 	sc_log_err(reader->log, err);
-	sc_err_next(err,
-		    "put their files back and make the index anew (sc-log reindex), or read on "
-		    "behind them, from %llu",
+	sc_err_next(err, "restore their files and run sc-log reindex, or continue from %llu",
 		    (unsigned long long)begin);
 	sc_err_field_u64(err, "last_good", last);
 	return sc_log_or_gone(reader->log, SC_E_DATA, err);

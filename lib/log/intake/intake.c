@@ -57,7 +57,7 @@ static int refuse_line(struct sc_intake *in, struct sc_span line, uint64_t numbe
 	if (in->o->bad_fd < 0 || in->form.encoding) {
 		if (!in->err->next[0])
 			sc_err_next(in->err,
-				    "fix it, or set such lines aside with --skip-bad FILE");
+				    "fix the line, or skip invalid lines with --skip-bad FILE");
 		return SC_E_DATA;
 	}
 	if (in->o->refused) {
@@ -73,8 +73,8 @@ static int too_long(struct sc_intake *in, size_t len)
 	sc_err_set(in->err, SC_E_DATA, "cannot append",
 		   "the message is %s%zu bytes long; the limit of this log is %llu",
 		   in->discard ? "more than " : "", len, (unsigned long long)in->message_max);
-	sc_err_next(in->err, "raise it with sc-log migrate --max-message, or set such lines aside "
-			     "with --skip-bad FILE");
+	sc_err_next(in->err, "raise it with sc-log migrate --max-message, or skip such lines with "
+			     "--skip-bad FILE");
 	return SC_E_DATA;
 }
 
@@ -92,13 +92,15 @@ static int take_pair(struct sc_intake *in, struct sc_span text, struct sc_line *
 	if (!sc_line_parse(text, true, pair) || sc_json_scan(pair->msg, msg, NULL) < 0) {
 		if (how == SC_PAIRS_AUTO)
 			return 0;
-		return sc_err_set(
-			in->err, SC_E_DATA, "cannot append",
-			"it is not a pair [offset,msg], as --source, --mirror and --pairs need");
-	}
-	if (pair->null_offset && (in->o->source || in->o->mirror))
 		return sc_err_set(in->err, SC_E_DATA, "cannot append",
-				  "its offset is null: it is from a stream that is not durable");
+				  "the line is not a pair [offset,msg], which --source, --mirror "
+				  "and --pairs require");
+	}
+	if (pair->null_offset && (in->o->source || in->o->mirror)) {
+		sc_err_set(in->err, SC_E_DATA, "cannot append",
+			   "the offset is null because the source stream is not durable");
+		return sc_err_next(in->err, "use --pairs instead of --source or --mirror");
+	}
 	return 1;
 }
 
