@@ -18,8 +18,8 @@
 
 #include "base/bytes.h"
 
-#define SC_CHUNKS_MAX 256u
-#define SC_CHUNKS_BYTES (16u << 20) /* exceeded only by a single chunk with one long frame */
+#define SC_CHUNKS_MAX 512u
+#define SC_CHUNKS_BYTES (32u << 20) /* exceeded only by a single chunk with one long frame */
 
 /* The frames of all rows with from <= offset < next. The last one has offset next - 1. */
 struct sc_chunk {

@@ -4,6 +4,8 @@
  * The first subscriber to need a row reads, verifies and frames a chunk of the log. The others find
  * it in the stream's cache and need no reader. Chunks are unfiltered, so all filters share them.
  */
+#include <sys/param.h>
+
 #include "cast/stream_internal.h"
 #include "net/ws/frame.h"
 
@@ -41,12 +43,12 @@ static int fetch(struct sc_subscriber *sub, uint64_t from, struct sc_err *err)
 }
 
 /* Adds the chunk that starts at FROM to the cache. Returns as fetch does. */
-static int read_chunk(struct sc_subscriber *sub, uint64_t from, struct sc_err *err)
+static int read_chunk(struct sc_subscriber *sub, uint64_t from, size_t max, struct sc_err *err)
 {
 	struct sc_stream *stream = sub->stream;
 	struct sc_chunk chunk = { .from = from, .triples = sc_subscriber_triples(sub) };
 	struct sc_batch batch = { .out = &chunk.frames,
-				  .max = SC_SUBSCRIBER_RUN,
+				  .max = MAX(max, SC_SUBSCRIBER_RUN),
 				  .unfiltered = true };
 	int rc = 0, more = 1;
 
@@ -71,15 +73,15 @@ static int read_chunk(struct sc_subscriber *sub, uint64_t from, struct sc_err *e
 	return sc_chunks_add(&stream->chunks, &chunk) < 0 ? sc_err_nomem(err, tried) : 1;
 }
 
-/* Unfiltered frames, starting at offset FROM. Returns as fetch does. */
-static int view_at(struct sc_subscriber *sub, uint64_t from, struct sc_chunk_view *ret_view,
-		   struct sc_err *err)
+/* Unfiltered frames, starting at offset FROM. MAX only sizes a new chunk. Returns as fetch does. */
+static int view_at(struct sc_subscriber *sub, uint64_t from, size_t max,
+		   struct sc_chunk_view *ret_view, struct sc_err *err)
 {
 	struct sc_stream *stream = sub->stream;
 
 	while (!sc_chunks_find(&stream->chunks, from, sc_subscriber_triples(sub), &sub->hint,
 			       ret_view)) {
-		int rc = read_chunk(sub, from, err);
+		int rc = read_chunk(sub, from, max, err);
 
 		if (rc <= 0)
 			return rc;
@@ -122,7 +124,8 @@ static int filtered_view(struct sc_subscriber *sub, size_t max, struct sc_chunk_
 	int rc = 0, more = 1;
 
 	sc_bytes_clear(batch.out);
-	while (more > 0 && batch.next <= last && (rc = view_at(sub, batch.next, &all, err)) > 0)
+	while (more > 0 && batch.next <= last &&
+	       (rc = view_at(sub, batch.next, max, &all, err)) > 0)
 		more = filter_frames(sub, all.frames, &batch, err);
 	if (more < 0)
 		return more;
@@ -138,7 +141,7 @@ int sc_subscriber_from_log(struct sc_subscriber *sub, size_t max, struct sc_err 
 {
 	struct sc_chunk_view view = { .count = 0 };
 	int rc = sub->where ? filtered_view(sub, max, &view, err)
-			    : view_at(sub, sub->want, &view, err);
+			    : view_at(sub, sub->want, max, &view, err);
 
 	if (rc <= 0 || !view.count)
 		return rc;

@@ -1,5 +1,6 @@
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "cast/stream_internal.h"
@@ -214,8 +215,9 @@ enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc
 				  : next_from_ring(sub, max, ret_frames);
 	case IN_LOG:
 		return next_from_log(sub, max, ret_frames, err);
-	case IN_ARCHIVE:
-		return sc_subscriber_from_archive(sub, max, ret_frames, err);
+	case IN_ARCHIVE: /* each subscriber buffers these frames itself */
+		return sc_subscriber_from_archive(sub, MIN(max, SC_SUBSCRIBER_RUN), ret_frames,
+						  err);
 	case NOT_YET:
 		sc_subscriber_idle(sub, true);
 		return SC_NEXT_IDLE;

@@ -21,7 +21,8 @@
 #include "base/err.h"
 #include "cast/wire/refusal.h"
 
-#define SC_SUBSCRIBER_RUN (64u << 10) /* a good max: what the kernel takes at once */
+#define SC_SUBSCRIBER_WRITE (256u << 10) /* a good max for a socket: smaller writes cost more CPU */
+#define SC_SUBSCRIBER_RUN (64u << 10)    /* frames prepared ahead for a single subscriber */
 
 struct sc_subscriber;
 

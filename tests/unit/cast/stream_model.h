@@ -17,6 +17,7 @@
 
 static uint64_t seed;
 static char folder[64];
+static struct sc_span log_schema; /* for open_model; may be empty */
 
 static inline uint64_t rnd(uint64_t below)
 {
@@ -73,7 +74,7 @@ static inline void wake(void *arg)
 
 static inline void open_model(uint64_t ring, int wire, uint64_t max_backlog, bool durable)
 {
-	struct sc_log_settings log = { .message_max = 3000, .journal_bytes = 64 << 10 };
+	struct sc_log_settings log = { .schema = log_schema, .message_max = 3000, .journal_bytes = 64 << 10 };
 	struct sc_stream_settings s = { .name = "t",
 					.wire = wire,
 					.ring_bytes = ring,
