@@ -188,10 +188,20 @@ static int value_cmp(struct sc_jq_run *run, jv a, jv b)
 	return order;
 }
 
+/* REQUEST is not consumed. Since libjq 1.7, a number literal is reference-counted. */
+static int request_code(jv request, int index)
+{
+	jv number = jv_array_get(jv_copy(request), index);
+	int code = (int)jv_number_value(number);
+
+	jv_free(number);
+	return code;
+}
+
 /* [COMPARE, operator, a, b] */
 static jv compare(struct sc_jq_run *run, jv request)
 {
-	int op = (int)jv_number_value(jv_array_get(jv_copy(request), 1)), order;
+	int op = request_code(request, 1), order;
 	jv a = jv_array_get(jv_copy(request), 2), b = jv_array_get(request, 3);
 	bool inexact = sc_jq_find_inexact(run, a, 0) || sc_jq_find_inexact(run, b, 0);
 
@@ -292,7 +302,7 @@ static jv from_time(jv v)
 
 static jv serve(struct sc_jq_run *run, jv request)
 {
-	enum what what = (enum what)jv_number_value(jv_array_get(jv_copy(request), 0));
+	enum what what = (enum what)request_code(request, 0);
 	const struct sc_jq_number *number;
 	jv v;
 
