@@ -234,6 +234,25 @@ int sc_err_field_str(struct sc_err *err, const char *name, const char *value)
 	return add_field(err, name, sc_span_str(value), sc_jsonw_span);
 }
 
+/* "TRIED OBJECT", or just "line N" for an error on a line of input. */
+static void put_subject(struct text *t, const struct sc_err *err)
+{
+	const struct sc_span on_line = SC_SPAN("on line '");
+
+	if (sc_span_starts(sc_span_str(err->object), on_line)) {
+		const char *number = err->object + on_line.len;
+
+		text_put(t, "line ", 5);
+		text_put(t, number, strcspn(number, "'"));
+		return;
+	}
+	text_put(t, err->tried, strlen(err->tried));
+	if (err->object[0]) {
+		text_put(t, " ", 1);
+		text_put(t, err->object, strlen(err->object));
+	}
+}
+
 size_t sc_err_line(const struct sc_err *err, char *ret_text, size_t size)
 {
 	struct text t = { ret_text, 0, size, false };
@@ -241,11 +260,7 @@ size_t sc_err_line(const struct sc_err *err, char *ret_text, size_t size)
 	if (size == 0)
 		return 0;
 	ret_text[0] = 0;
-	text_put(&t, err->tried, strlen(err->tried));
-	if (err->object[0]) {
-		text_put(&t, " ", 1);
-		text_put(&t, err->object, strlen(err->object));
-	}
+	put_subject(&t, err);
 	if (err->reason[0]) {
 		text_put(&t, ": ", 2);
 		text_put(&t, err->reason, strlen(err->reason));

@@ -395,7 +395,8 @@ static int check_operands(const struct frame *f, struct sc_err *err)
 	return sc_opt_check_operands(v->operands, f->operands, err);
 }
 
-/* Two filters or files look as if they combined, so that is a warning. Repeating a number or a
+/* Reports times that are not local, and repeated options.
+ * Two filters or files look as if they combined, so that is a warning. Repeating a number or a
  * choice is how wrappers override their defaults. */
 static int report_surprises(const struct frame *f, const char *source, size_t count,
 			    char *const *words, struct sc_err *err)

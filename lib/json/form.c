@@ -10,10 +10,12 @@
 
 enum kind {
 	UNKNOWN,
+	MALFORMED,
 	OBJECT_PART,
 	ARRAY_PART,
 	CONCATENATED,
 	ELEMENT,
+	TRAILING_COMMA,
 	NOT_FINITE,
 	PYTHON,
 	JAVASCRIPT,
@@ -29,6 +31,8 @@ static const struct {
 	bool is_text; /* wrapping it may be what the user wants */
 } kinds[] = {
 	[UNKNOWN] = { NULL, NULL, true },
+	[MALFORMED] = { "it looks like malformed JSON", "check its syntax and that it is UTF-8",
+			true },
 	[OBJECT_PART] = { "incomplete JSON: the object is truncated or spans several lines",
 			  ONE_PER_LINE " (try `jq -c .`)", false },
 	[ARRAY_PART] = { "incomplete JSON: the array is truncated or spans several lines",
@@ -38,6 +42,7 @@ static const struct {
 			   false },
 	[ELEMENT] = { "a comma follows the value, as inside a JSON array",
 		      "pass the whole array through `jq -c '.[]'`", false },
+	[TRAILING_COMMA] = { "JSON allows no comma before a closing bracket", "remove it", false },
 	[NOT_FINITE] = { "NaN and Infinity are not JSON",
 			 "write null instead; `jq -c .` turns NaN into null and Infinity into the "
 			 "largest number",
@@ -62,7 +67,7 @@ static const struct {
 struct shape {
 	size_t depth, closed; /* brackets still open; outermost brackets closed */
 	char last;
-	bool prose, open_string, comma, not_finite, python, bare_key;
+	bool prose, open_string, comma, trailing_comma, not_finite, python, bare_key;
 };
 
 static bool is_one_of(char c, const char *set)
@@ -119,6 +124,7 @@ static void measure(struct sc_span text, struct shape *shape)
 		if (c == '{' || c == '[') {
 			shape->depth++;
 		} else if (c == '}' || c == ']') {
+			shape->trailing_comma |= shape->last == ',';
 			shape->closed += shape->depth == 1;
 			shape->depth -= shape->depth > 0;
 		} else if (c == '"' || c == '\'') {
@@ -179,6 +185,8 @@ static enum kind classify(struct sc_span text, struct shape *shape)
 		return UNKNOWN;
 	if (shape->depth)
 		return text.data[0] == '[' ? ARRAY_PART : OBJECT_PART;
+	if (shape->trailing_comma)
+		return TRAILING_COMMA;
 	if (shape->not_finite)
 		return NOT_FINITE;
 	return shape->comma ? ELEMENT : shape->closed > 1 ? CONCATENATED : UNKNOWN;
@@ -293,7 +301,9 @@ int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err)
 		return SC_E_DATA;
 	}
 	form->text = true;
-	if (kind == UNKNOWN || (was_text && kinds[kind].is_text))
+	if (kind == UNKNOWN && !form->warned && sc_span_starts(line, SC_SPAN("{\"")))
+		kind = MALFORMED;
+	else if (kind == UNKNOWN || (was_text && kinds[kind].is_text))
 		return 0;
 	form->warned = true;
 	sc_err_set(err, SC_E_DATA, TRIED, "wrapped as text: %s; %s", kinds[kind].reason,

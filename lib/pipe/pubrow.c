@@ -94,10 +94,15 @@ static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_
 	if (p->o.form == SC_PUBROW_BARE || p->o.form == SC_PUBROW_LINES)
 		return 0;
 	if (!sc_line_parse(text, false, ret_pair)) {
+		struct sc_err form;
+
 		if (p->o.form == SC_PUBROW_AUTO)
 			return 0;
+		sc_err_clear(&form);
+		sc_err_next(&form, "rows without offsets are taken with --bare or --numbered");
+		sc_form_explain(&p->form, text, &form);
 		sc_err_set(err, SC_E_DATA, tried, "it is not a pair [offset,msg]");
-		return sc_err_next(err, "rows without offsets are taken with --bare or --numbered");
+		return sc_err_next(err, "%s", form.next);
 	}
 	if (p->o.form == SC_PUBROW_AUTO && !p->schema_text.len) {
 		p->ambiguous = true;
@@ -202,10 +207,11 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 			return 2;
 		rc = not_above(p, pair.offset, err);
 	}
-	if (rc >= 0)
+	if (rc >= 0) {
 		rc = check(p, &text, err);
-	if (rc == SC_E_DATA)
-		sc_form_explain(&p->form, line, err);
+		if (rc == SC_E_DATA)
+			sc_form_explain(&p->form, line, err);
+	}
 	if (rc < 0) {
 		on_line(err, line_number);
 		return rc;

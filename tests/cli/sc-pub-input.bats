@@ -129,7 +129,7 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 @test "a producer's row that arrives out of order is not taken for a duplicate" {
 	streamcast
 	run -65 sc-pub -q -P p "$stream" <<<$'[5,1]\n[9,2]\n[5,1]\n[7,3]'
-	[[ $output == *"line '4': its offset is 7, and 9 came before it"* ]]
+	[[ $output == *"line 4: its offset is 7, and 9 came before it"* ]]
 }
 
 @test "new rows that the server ignores as duplicates are an error" {

@@ -96,11 +96,11 @@ usage() {
 	logs
 	run -65 --separate-stderr pub "$url/typed" <<<$'{"a":1}\n\n{"a":2}\n{"a":3.5}\n{"a":4}'
 	[[ $output == $'[1,{"a":1,"b":null}]\n[2,{"a":2,"b":null}]' ]]
-	[[ $stderr == "sc-pub: "*"on line '4': column 'a': 3.5 is a number with a fraction or exponent, and the column is an integer" ]]
+	[[ $stderr == "sc-pub: "*"line 4: column 'a': 3.5 is a number with a fraction or exponent, and the column is an integer" ]]
 	run -65 --separate-stderr pub --json "$url/rows" <<<$'{"a":1}\n{"a":'
 	[[ $(tail -1 <<<"$stderr" | jq .line) -eq 2 ]]
 	run -65 --separate-stderr pub "$url/typed" <<<$'3'
-	[[ $stderr == *"on line '1': a row is an object, not "* ]]
+	[[ $stderr == *"line 1: a row is an object, not "* ]]
 	run -65 --separate-stderr pub --pairs "$url/rows" <<<$'{"a":1}'
 	[[ $stderr == *"it is not a pair [offset,msg]"* ]]
 	[[ $(sc-log info --json rows | jq .rows) -eq 1 ]]
@@ -115,9 +115,9 @@ usage() {
 	echo '{"a":9}' >>in
 	run -65 --separate-stderr pub --window 1 "$url/short" <in
 	[[ ${#lines[@]} -eq 7 && ${lines[6]} == '[7,{"a":7}]' ]]
-	[[ $stderr == *"on line '8': the server refused the row: "*"limit is 100"* ]]
+	[[ $stderr == *"line 8: the server refused the row: "*"limit is 100"* ]]
 	run -65 --separate-stderr pub -P p --bare "$url/short" <in
-	[[ ${#lines[@]} -eq 7 && $stderr == *"on line '8': the server refused the row"* ]]
+	[[ ${#lines[@]} -eq 7 && $stderr == *"line 8: the server refused the row"* ]]
 	[[ $(sc-log info --json short | jq .rows) -eq 14 ]]
 }
 
@@ -247,7 +247,7 @@ usage() {
 	run -76 --separate-stderr pub "$url" <<<'{}'
 	liar text "$greeting" want 1 text '{"error":"rejected","detail":"so there"}'
 	run -65 --separate-stderr pub "$url" <<<'{}'
-	[[ $stderr == *"on line '1': the server refused the row: so there"* ]]
+	[[ $stderr == *"line 1: the server refused the row: so there"* ]]
 	liar text "$greeting" want 1 text '{"error":"commit_failed","detail":"disk"}'
 	run -75 --separate-stderr pub "$url" <<<'{}'
 	liar text "$greeting" want 1 close 1009 'too big'

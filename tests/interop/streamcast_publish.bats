@@ -23,7 +23,7 @@ publishes() {
 	run -0 pub "$url/live" <<<'{"x":1}'
 	[ "$output" = '[null,{"x":1}]' ]
 	run -65 --separate-stderr pub "$url/trades" <<<$'{"event_ts":1,"price":1}\n{"event_ts":1,"price":"x"}'
-	[[ $stderr == *"on line '2': column 'price'"* ]]
+	[[ $stderr == *"line 2: column 'price'"* ]]
 	run -66 --separate-stderr pub "$url/nothing" <<<'{}'
 	run -76 --separate-stderr pub -P p --bare "$url/trades" <<<'{}'
 	[[ $stderr == *'leave --producer out' ]]

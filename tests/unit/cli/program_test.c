@@ -394,10 +394,10 @@ TEST(options_from_file_and_environment)
 	RUN(one, "show");
 	expect(0, "count 20 follow 0 quiet 0 headers <from file>\n", "");
 	unsetenv("SC_ONE_OPTIONS");
-	write_file(path, "\xef\xbb\xbf--count 20 \\\r\n --follow\r\n \r\n");
+	write_file(path, "\xef\xbb\xbf--count 20 \\\r\n -H x\r\n \r\n");
 	RUN(one, "--options-file", path, "show");
-	expect(0, "count 20 follow 1 quiet 0 headers\n", "");
-	write_file(path, "--follow\n\n--header Key: secret\n");
+	expect(0, "count 20 follow 0 quiet 0 headers <x>\n", "");
+	write_file(path, "-n1\n\n--header Key: secret\n");
 	RUN(one, "--options-file", path, "show");
 	CHECK(child.status == 64 && strstr(child.err, "line 3: ") && !strstr(child.err, "secret"));
 	write_file(path, "--options-file x");
@@ -432,8 +432,8 @@ TEST(a_failed_stdout_is_an_error)
 {
 	RUN_OUT(OUT_FULL, "show");
 	CHECK_STR(child.err,
-		  "sc-one: cannot write to standard output: No space left on device; make "
-		  "room, and try again\n");
+		  "sc-one: cannot write to standard output: No space left on device; free "
+		  "some disk space and retry\n");
 	CHECK_INT(child.status, 74);
 	RUN_OUT(OUT_FULL, "--help");
 	CHECK_INT(child.status, 74);

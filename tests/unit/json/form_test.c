@@ -42,6 +42,7 @@ TEST(other_forms_are_named_and_give_no_rows)
 		expect(wrap, "{}{}\n{}\r{}", "--", "several JSON values");
 		expect(wrap, "{\"a\":NaN}\n[-Infinity]\n\"NaN\"", "--r", "NaN");
 		expect(wrap, "{'t': datetime.date(2026, 1, 1)}", "-", "json.dumps");
+		expect(wrap, "[1,]", "-", "comma");
 		expect(wrap, "{ a: 1, b: 'x' }", "-", "JSON.stringify");
 		expect(wrap, "\033[1;39m{\033[0m", "-", "color");
 		expect(wrap, "\x1f\x8b\x08\n7", "--", "gzip -dc");
@@ -66,6 +67,7 @@ TEST(text_is_wrapped)
 {
 	expect(true, "[INFO] got {'a': 1}\n{}", "tr", "");
 	expect(true, "[ 1.5] up {", "t", "");
+	expect(true, "{\"a\":01}", "w", "malformed");
 	expect(true, "a,b\n1,2", "wt", "CSV");
 	expect(true, "hello, world\n{\n}", "twt", "jq -c");
 }

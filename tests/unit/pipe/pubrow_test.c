@@ -48,7 +48,7 @@ TEST(either)
 	GIVES("  ", 0);
 	TAKES("[1,2,3]", "[1,2,3]", 4);
 	TAKES("[1,2]", "[1,2]", 5);
-	REFUSES("{\"a\":", "on line '7'");
+	REFUSES("{\"a\":", "line 7:");
 }
 
 TEST(pairs)
@@ -74,7 +74,7 @@ TEST(rising_numbers)
 	rising = false;
 	TAKES("[9,1]", "1", 9);
 	REFUSES("[9,1]", "its offset is 9, and 9 came before it");
-	REFUSES("[8,1]", "on line '3'");
+	REFUSES("[8,1]", "line 3:");
 	TAKES("[10,1]", "1", 10);
 }
 
@@ -121,7 +121,7 @@ TEST(checked)
 	CHECK_INT(sc_pubrow_line(rows, row, 17, &out), 0);
 	CHECK_STR(sc_bytes_str(&out), "[17,{\"a\":1,\"b\":\"x\"}]\n");
 	REFUSES("{\"a\":1.5}", "column 'a'");
-	REFUSES("no", "on line '3'");
+	REFUSES("no", "line 3:");
 	REFUSES("[1,2]", "a row is an object, not");
 	/* the row was judged by another schema than the one in force now */
 	CHECK_OK(sc_pubrow_schema(rows, SC_SPAN(SCHEMA("c")), &err), &err);
