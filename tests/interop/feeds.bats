@@ -1,0 +1,37 @@
+# The option files of examples/feeds against strict mocks (feeds/), with only the address and the timers overridden.
+# bats file_tags=long
+
+load ../lib/common
+
+setup() {
+	needs sc-capture sc-log
+	sc_setup
+}
+
+teardown() { sc_teardown; }
+
+scenario() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/interop/feeds/scenarios.py" "$@" 3>&-; }
+
+@test "every feed is captured byte for byte through three forced disconnects" {
+	scenario disconnects
+}
+
+@test "resumable feeds have no gap or duplicate across kill -9 of the pipeline" {
+	scenario kills
+}
+
+@test "each mock fails at the expected step when a required option is omitted" {
+	scenario omissions
+}
+
+@test "a rejection ends the capture with status 76 and the feed's reason" {
+	scenario rejection
+}
+
+@test "a feed that sends nothing, or only heartbeats, is reconnected" {
+	scenario silence
+}
+
+@test "Discord: an invalid session is recorded and replaced; a heartbeat is sent on request" {
+	scenario sessions
+}
