@@ -4,7 +4,7 @@
 #include "cast/wire/refusal.h"
 #include "net/http/metrics.h"
 
-#define RUNS_MAX 8       /* runs of frames to one subscriber before the others get their turn */
+#define RUNS_MAX 2       /* runs of frames to one subscriber before the others get their turn */
 #define MESSAGES_MAX 512 /* the same where each message is written by itself */
 
 #define ENVELOPE_BYTES 128 /* of a producer's frame, around its one row */
@@ -194,7 +194,7 @@ static void write_frames(struct sc_visit *v)
 	sc_err_clear(&err);
 	for (int run = 0; run < RUNS_MAX; run++) {
 		struct sc_span frames;
-		enum sc_next next = sc_subscriber_next(v->subscriber, SC_SUBSCRIBER_RUN, &frames,
+		enum sc_next next = sc_subscriber_next(v->subscriber, SC_SUBSCRIBER_WRITE, &frames,
 						       &err);
 		size_t taken;
 
