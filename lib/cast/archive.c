@@ -238,6 +238,8 @@ enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err)
 		return SC_NEXT_IDLE;
 	if (rc < 0 || sc_log_state(stream->log, &state, err) < 0)
 		return fail(sub);
+	if (sub->lookup)
+		return sc_subscriber_found(sub, &info, err) < 0 ? fail(sub) : SC_NEXT_AGAIN;
 	first = state.first_offset;
 	if (info.next_offset < state.floor) {
 		/* It does not reach the log: did it, when it was asked? */

@@ -2,7 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/file.h"
+#include "cast/lookup.h"
 #include "cast/stream_internal.h"
 #include "cast/wire/greeting.h"
 #include "net/ws/frame.h"
@@ -80,6 +82,18 @@ static void tell_replay(struct sc_greeting *g, const struct sc_log_state *state,
 	g->replay_end = state->next_offset;
 }
 
+/* True if the rows before the log's first were lost rather than trimmed. */
+static bool refuse_lost(struct sc_stream *s, const struct sc_log_state *state, struct sc_refusal *r,
+			struct sc_err *err)
+{
+	if (sc_range_check_earliest(s->log, err) != SC_E_DATA)
+		return false;
+	sc_err_clear(err);
+	sc_refusal_init_lost(r, s->wire, state->floor, state->first_offset);
+	s->stats.refused[r->why]++;
+	return true;
+}
+
 /* 1: refused. */
 static int resume(struct sc_stream *s, const struct sc_target *target,
 		  const struct sc_log_state *state, struct sc_greeting *g,
@@ -98,12 +112,8 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 		sub->asked = sub->want = target->offset;
 		return rc;
 	}
-	if (!target->offset && s->log && sc_range_check_earliest(s->log, err) == SC_E_DATA) {
-		sc_err_clear(err);
-		sc_refusal_init_lost(r, s->wire, state->floor, first);
-		s->stats.refused[r->why]++;
+	if (!target->offset && s->log && refuse_lost(s, state, r, err))
 		return 1;
-	}
 	rc = decide(s, target->offset, first, state, &start, r);
 	if (rc == 0) {
 		sub->want = start;
@@ -139,6 +149,60 @@ static uint64_t last_row(const struct sc_subscriber *sub, const struct sc_log_st
 	return last >= start ? last : 0;
 }
 
+/* A lookup ends with its greeting. */
+static int finish_lookup(struct sc_subscriber *sub, struct sc_greeting *g, struct sc_err *err)
+{
+	g->end_offset = sub->lookup->end;
+	g->sc_start = sub->want = sub->lookup->start;
+	g->has_older = sub->lookup->older;
+	g->sc_older = sub->lookup->seek.row;
+	g->sc_now_us = sub->requested_us;
+	if (build(sub, g, err) < 0)
+		return SC_E_NOMEM;
+	sub->asking = false;
+	sc_subscriber_end(sub, sc_close_with(SC_CLOSE_NORMAL, ""));
+	return 0;
+}
+
+int sc_subscriber_found(struct sc_subscriber *sub, const struct sc_feed_info *archive,
+			struct sc_err *err)
+{
+	struct sc_log_state state;
+	struct sc_greeting g;
+	int rc = describe(sub->stream, &g, &state, err);
+
+	sub->lookup->older = !sc_feed_seek_result(archive, &sub->lookup->start);
+	return rc < 0 ? rc : finish_lookup(sub, &g, err);
+}
+
+/* 1: refused. If only the archive can tell, the lookup continues in sc_subscriber_found. */
+static int look_up(struct sc_subscriber *sub, const struct sc_target *target,
+		   const struct sc_log_state *state, struct sc_refusal *r, struct sc_err *err)
+{
+	struct sc_stream *s = sub->stream;
+	int rc;
+
+	sub->lookup = sc_calloc(1, sizeof(*sub->lookup));
+	if (!sub->lookup)
+		return sc_err_nomem(err, "cannot look up an offset");
+	rc = sc_lookup_log(s->log, target, sub->lookup, err);
+	if (rc < 0 || !sub->lookup->older)
+		return rc;
+	if (!sc_stream_replays_archive(s))
+		return refuse_lost(s, state, r, err);
+	sub->asking = true;
+	sub->place = SC_PLACE_ARCHIVE;
+	return sc_feed_open_at(s->settings.feeds, s->archive, &sc_stream_archive_settings,
+			       &sub->lookup->seek, sub, &sub->feed, err);
+}
+
+/* The clock was read before the log's end, so later rows have later times. */
+static void confirm_times(const struct sc_subscriber *sub, struct sc_greeting *g)
+{
+	g->sc_times = sub->requested_us != 0;
+	g->sc_now_us = sub->requested_us;
+}
+
 int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_refusal *ret_refusal,
 			struct sc_err *err)
 {
@@ -154,6 +218,7 @@ int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_ref
 	if (sub->where)
 		g.where = sc_where_text(sub->where);
 	tell_replay(&g, &state, start);
+	confirm_times(sub, &g);
 	g.sc_last = last_row(sub, &state, start);
 	sub->want = start;
 	return build(sub, &g, err);
@@ -198,18 +263,26 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 	sub->place = SC_PLACE_LOG;
 	sc_bytes_init(&sub->greeting, SIZE_MAX);
 	sc_bytes_init(&sub->kept, SIZE_MAX);
+	if (s->log && (target->times || target->lookup))
+		sub->requested_us = sc_wall_us();
+	sub->times = s->log && target->times && !s->triples;
 	rc = describe(s, &g, &state, err);
 	if (rc == 0 && target->has_where)
 		rc = filter(s, target, &g, sub, ret_refusal, err);
 	sub->want = state.next_offset;
-	if (rc == 0 && target->has_offset)
+	if (!target->lookup)
+		confirm_times(sub, &g);
+	if (rc == 0 && target->lookup && s->log)
+		rc = look_up(sub, target, &state, ret_refusal, err);
+	else if (rc == 0 && target->has_offset)
 		rc = resume(s, target, &state, &g, sub, ret_refusal, err);
 	if (rc == 0 && !sub->asking)
-		rc = build(sub, &g, err);
+		rc = sub->lookup ? finish_lookup(sub, &g, err) : build(sub, &g, err);
 	if (rc != 0) {
 		sc_subscriber_leave_archive(sub);
 		sc_where_free(sub->where);
 		sc_bytes_done(&sub->greeting);
+		free(sub->lookup);
 		free(sub);
 		return rc;
 	}

@@ -47,6 +47,7 @@ struct sc_subscriber {
 	enum sc_place place;
 	bool times;               /* wants [offset,ts,msg], which the ring lacks: it always reads the log */
 	struct sc_lookup *lookup; /* only asks where a range begins; or NULL */
+	int64_t requested_us;     /* wall clock at a request for times or a lookup; else 0 */
 
 	struct sc_ring_at at;     /* in the ring */
 	uint64_t want;            /* from the log: the next row is at or above it */
@@ -195,6 +196,9 @@ enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,
 enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err);
 
 /* attach.c */
+/* Completes a lookup with the result from the archive. */
+int sc_subscriber_found(struct sc_subscriber *sub, const struct sc_feed_info *archive,
+			struct sc_err *err);
 /* Where it begins, decided with rows that are held from FIRST on; its greeting is built. 1:
  * refused. */
 int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_refusal *ret_refusal,

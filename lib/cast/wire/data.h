@@ -20,7 +20,7 @@
 /* Zeroed at the start of a stream. A new connection of the same consumer keeps `last`: the order
  * spans connections there. */
 struct sc_data_order {
-	bool triples;            /* sc_wire_triples of the greeting */
+	bool triples;            /* sc_greeting_triples */
 	bool has_last;
 	uint64_t last;
 };

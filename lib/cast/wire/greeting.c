@@ -44,6 +44,14 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 		sc_jsonw_span_or_null(&w, "stream_id", g->stream_id);
 	if (g->sc_last)
 		sc_jsonw_u64(&w, "sc_last", g->sc_last);
+	if (g->sc_times)
+		sc_jsonw_bool(&w, "sc_times", true);
+	if (g->sc_now_us)
+		sc_jsonw_i64(&w, "sc_now", g->sc_now_us);
+	if (g->sc_start)
+		sc_jsonw_u64(&w, "sc_start", g->sc_start);
+	if (g->has_older)
+		sc_jsonw_u64(&w, "sc_older", g->sc_older);
 	/* Not under a name of the original's: its clients would open it as theirs. */
 	if (g->sc_archive.len)
 		sc_jsonw_span(&w, "sc_archive", g->sc_archive);
@@ -161,6 +169,10 @@ int sc_greeting_parse(struct sc_span text, struct sc_bytes *store, struct sc_gre
 		g.archive = get_text(&log, "archive", store);
 	g.sc_archive = get_text(&value, "sc_archive", store);
 	sc_json_get_u64(&value, "sc_last", &g.sc_last);
+	g.sc_times = sc_json_get_true(&value, "sc_times");
+	sc_json_get_i64(&value, "sc_now", &g.sc_now_us);
+	sc_json_get_u64(&value, "sc_start", &g.sc_start);
+	g.has_older = sc_json_get_u64(&value, "sc_older", &g.sc_older);
 	g.durable = sc_json_get_true(&value, "durable");
 	g.group_commit = sc_json_get_true(&value, "group_commit");
 	g.schema = get_object(&value, "schema");

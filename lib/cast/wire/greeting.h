@@ -36,11 +36,22 @@ struct sc_greeting {
 	struct sc_span archive;     /* parsed only (protocols 1 and 2): a location of the original's; plain */
 	struct sc_span sc_archive;  /* ours: URL of the log's archive; plain; empty = no key */
 	uint64_t sc_last;           /* ours: offset of a row that the replay is certain to reach; 0 = no key */
+	/* ours, only on request: sc-wire(7), TIMES and LOOKUPS */
+	bool sc_times, has_older;
+	int64_t sc_now_us;          /* 0 = no key */
+	uint64_t sc_start;          /* 0 = no key */
+	uint64_t sc_older;
 	/* ours, the last key, for a connection that named a producer (else it is not there): what
 	 * was stored of it last, or null */
 	bool tells_producer, has_producer;
 	uint64_t producer_epoch, producer_seq;
 };
+
+/* Are the frames after this greeting [offset,ts,msg]? */
+static inline bool sc_greeting_triples(const struct sc_greeting *greeting)
+{
+	return greeting->sc_times || sc_wire_triples(greeting->wire);
+}
 
 int sc_greeting_build(const struct sc_greeting *greeting, struct sc_bytes *out);
 /* STORE keeps unescaped texts and must outlive *ret_greeting; it is emptied first. */

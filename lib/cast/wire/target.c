@@ -185,8 +185,8 @@ static bool split(struct sc_span text, struct sc_span *ret_name, struct sc_span 
 }
 
 struct query {
-	struct sc_span offset, epoch;
-	bool has_epoch;
+	struct sc_span offset, epoch, since, tail;
+	bool has_epoch, has_since, has_tail;
 	struct sc_span *unknown;
 	size_t unknown_count;
 };
@@ -210,6 +210,14 @@ static void item(struct sc_target *t, struct query *q, const struct sc_target_ru
 	} else if (sc_span_is(key, "epoch") && rules->publish) {
 		q->has_epoch = true;
 		q->epoch = value;
+	} else if (sc_span_is(key, "sc_times")) {
+		t->times = true;
+	} else if (sc_span_is(key, "sc_since")) {
+		t->lookup = q->has_since = true;
+		q->since = value;
+	} else if (sc_span_is(key, "sc_tail")) {
+		t->lookup = q->has_tail = true;
+		q->tail = value;
 	} else {
 		q->unknown[q->unknown_count++] = key;
 	}
@@ -240,6 +248,22 @@ static void refuse_unknown(struct query *q, struct sc_refusal *r)
 		if (!list[i])
 			list[i] = '?';
 	sc_refusal_detail(r, "unknown query parameters: %s", list);
+}
+
+/* False: refused. */
+static bool check_extensions(struct sc_target *t, const struct query *q, struct sc_refusal *r)
+{
+	if (t->publish && (t->times || t->lookup))
+		sc_refusal_detail(r, "sc_times, sc_since and sc_tail are for subscribers");
+	else if (t->has_offset + q->has_since + q->has_tail > 1)
+		sc_refusal_detail(r, "specify only one of offset, sc_since and sc_tail");
+	else if (q->has_since && !sc_i64_parse(q->since, &t->since_us))
+		sc_refusal_detail(r, "sc_since must be an integer: microseconds since 1970");
+	else if (q->has_tail && (!sc_u64_parse(q->tail, &t->tail) || !t->tail))
+		sc_refusal_detail(r, "sc_tail must be an integer, 1 or more");
+	else
+		return true;
+	return false;
 }
 
 /* Everything that depends on more than one key, in one order. false: refused. */
@@ -297,7 +321,7 @@ static bool settle(struct sc_target *t, struct query *q, const struct sc_target_
 		sc_refusal_detail(r, "where must be a JSON object");
 		return false;
 	}
-	return true;
+	return check_extensions(t, q, r);
 }
 
 int sc_target_parse(struct sc_span text, const struct sc_target_rules *rules,

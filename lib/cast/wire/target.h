@@ -30,6 +30,10 @@ struct sc_target {
 	struct sc_span where;     /* text of the JSON object, not looked at yet (cast/wire/where.h) */
 	struct sc_span producer;  /* UTF-8, 1 to 255 bytes */
 	uint64_t epoch;
+	bool times;          /* sc_times */
+	bool lookup;         /* sc_tail if `tail` is not 0, else sc_since */
+	uint64_t tail;
+	int64_t since_us;
 	struct sc_bytes store;
 };
 

@@ -69,9 +69,10 @@ static int want_thread(struct sc_feed_pool *pool)
 	return pool->threads ? 0 : rc;
 }
 
-int sc_feed_open(struct sc_feed_pool *pool, const char *url,
-		 const struct sc_store_settings *settings, uint64_t from, int64_t age_ms, void *arg,
-		 struct sc_feed **ret_feed, struct sc_err *err)
+static int open_feed(struct sc_feed_pool *pool, const char *url,
+		     const struct sc_store_settings *settings, uint64_t from,
+		     const struct sc_feed_seek *seek, int64_t age_ms, void *arg,
+		     struct sc_feed **ret_feed, struct sc_err *err)
 {
 	struct sc_feed *feed = sc_calloc(1, sizeof(*feed));
 	int rc;
@@ -85,6 +86,8 @@ int sc_feed_open(struct sc_feed_pool *pool, const char *url,
 	feed->pool = pool;
 	feed->arg = arg;
 	feed->at = from;
+	if (seek)
+		feed->seek = *seek;
 	feed->since_us = sc_mono_us() - age_ms * 1000;
 	/* a line, and its run in front */
 	sc_bytes_init(&feed->front.text, 2 * (size_t)SC_MESSAGE_MAX);
@@ -101,6 +104,29 @@ int sc_feed_open(struct sc_feed_pool *pool, const char *url,
 	pool->feeds++;
 	*ret_feed = feed;
 	return 0;
+}
+
+int sc_feed_open(struct sc_feed_pool *pool, const char *url,
+		 const struct sc_store_settings *settings, uint64_t from, int64_t age_ms, void *arg,
+		 struct sc_feed **ret_feed, struct sc_err *err)
+{
+	return open_feed(pool, url, settings, from, NULL, age_ms, arg, ret_feed, err);
+}
+
+int sc_feed_open_at(struct sc_feed_pool *pool, const char *url,
+		    const struct sc_store_settings *settings, const struct sc_feed_seek *seek,
+		    void *arg, struct sc_feed **ret_feed, struct sc_err *err)
+{
+	return open_feed(pool, url, settings, 0, seek, 0, arg, ret_feed, err);
+}
+
+bool sc_feed_seek_result(const struct sc_feed_info *info, uint64_t *start)
+{
+	if (info->first_offset >= info->next_offset)
+		return false;
+	if (info->start < *start)
+		*start = info->start;
+	return info->first_offset == 1 || info->start > info->first_offset;
 }
 
 void sc_feed_close(struct sc_feed *feed)

@@ -51,6 +51,16 @@ void sc_feed_pool_free(struct sc_feed_pool *pool);
  */
 int sc_feed_open(struct sc_feed_pool *pool, const char *url, const struct sc_store_settings *settings, uint64_t from,
 		 int64_t age_ms, void *arg, struct sc_feed **ret_feed, struct sc_err *err);
+
+struct sc_feed_seek {
+	enum { SC_FEED_BY_TIME = 1, SC_FEED_BY_ROW } by;
+	int64_t time_us; /* the first row appended at or after this time */
+	uint64_t row;    /* the row that was appended after this many others */
+};
+/* As sc_feed_open with age 0, but from the row that SEEK finds; sc_feed_info reports it as `start`. */
+int sc_feed_open_at(struct sc_feed_pool *pool, const char *url,
+		    const struct sc_store_settings *settings, const struct sc_feed_seek *seek,
+		    void *arg, struct sc_feed **ret_feed, struct sc_err *err);
 /* What is under way for it is cut off. */
 void sc_feed_close(struct sc_feed *feed);
 /* Each feed for which something new is there, once; NULL: no more. */
@@ -67,6 +77,8 @@ struct sc_feed_info {
 };
 /* 1: the archive is open, *ret_info as it was then; 0: not yet; or why it could not be opened. */
 int sc_feed_info(const struct sc_feed *feed, struct sc_feed_info *ret_info, struct sc_err *err);
+/* Lowers *START to the row that a seek found. False: rows before the archive's first may match. */
+bool sc_feed_seek_result(const struct sc_feed_info *info, uint64_t *start);
 
 enum sc_feed_next { SC_FEED_NONE, SC_FEED_RUN, SC_FEED_END };
 /*

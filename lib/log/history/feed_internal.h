@@ -62,6 +62,7 @@ struct sc_feed {
 	struct sc_feed_half back;  /* the thread's, or with the lock when it is full */
 
 	uint64_t at; /* the thread's: the next row */
+	struct sc_feed_seek seek; /* determines the first `at`, unless it is zero */
 	bool started;
 	struct sc_feed_worker *worker; /* whose handle it is; changed with the lock */
 	struct sc_feed_handle *handle; /* NULL: no reader is open */

@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "log/archive/archive_internal.h"
 #include "log/history/feed_internal.h"
 
 #define TRIED "cannot read an archive"
@@ -292,6 +293,15 @@ static void distrust(struct sc_feed_handle *handle, int rc)
 		handle->listed_us = 0;
 }
 
+static int seek(struct sc_feed *feed, struct sc_archive *archive, struct sc_err *err)
+{
+	if (feed->started || !feed->seek.by)
+		return 0;
+	if (feed->seek.by == SC_FEED_BY_ROW)
+		return sc_archive_row_offset(archive, feed->seek.row, &feed->at, err);
+	return sc_archive_offset_since(archive, feed->seek.time_us, &feed->at, err);
+}
+
 static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, struct sc_err *err)
 {
 	struct sc_feed_pool *pool = worker->pool;
@@ -312,6 +322,11 @@ static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, stru
 		if (rc < 0)
 			return rc;
 		forget_failures(pool, feed->place.url);
+	}
+	rc = seek(feed, handle->archive, err);
+	if (rc < 0) {
+		distrust(handle, rc);
+		return rc;
 	}
 	rc = sc_archive_reader_open(handle->archive, feed->at, &feed->reader, err);
 	if (rc < 0)
