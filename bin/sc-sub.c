@@ -15,12 +15,13 @@
 struct opts {
 	struct sc_common common;
 	struct sc_net_opts net;
-	uint64_t offset, after, to;
-	bool has_offset, has_after, has_to, has_exec_rows, has_rounds;
+	struct sc_selection rows;
+	uint64_t offset, after;
+	bool has_offset, has_after, has_exec_rows, has_rounds;
 	const char *cursor, *filter, *exec;
 	const char *archive, *archive_ca;
-	bool payload, until_end, contiguous, catch_up;
-	int64_t exec_rows, count, idle_ms, rounds;
+	bool until_end, contiguous, catch_up;
+	int64_t exec_rows, idle_ms, rounds;
 	int ack_fd, events;
 	int live, protocol;
 	const char *at, *start;
@@ -29,7 +30,20 @@ struct opts {
 static const char *const lives[] = { [SC_DS_LONG_POLL] = "long-poll", [SC_DS_SSE] = "sse", NULL };
 
 static const struct sc_opt options[] = {
-	SC_OPT_GROUP("Where to begin"),
+	SC_OPT_GROUP("Row selection"),
+	SC_SELECTION_OPTIONS(struct opts, rows),
+	{ .name = "until-end",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, until_end),
+	  .help = "stop after the last row that existed at the first connection" },
+	{ .name = "until-idle",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, idle_ms),
+	  .standard = "none",
+	  .special = "none",
+	  .help = "stop when no row arrives for this long" },
+	SC_OPT_GROUP("Start position"),
 	{ .name = "offset",
 	  .letter = 'o',
 	  .kind = SC_OPT_OFFSET,
@@ -37,44 +51,44 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, offset),
 	  .special = "earliest",
 	  .seen = offsetof(struct opts, has_offset),
-	  .help = "begin with offset N, even if there is a cursor" },
+	  .help = "older name of --from" },
 	{ .name = "after",
 	  .letter = 'a',
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .into = offsetof(struct opts, after),
 	  .seen = offsetof(struct opts, has_after),
-	  .help = "begin with the offset after N" },
+	  .help = "start after offset N" },
 	{ .name = "at",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "OFFSET",
 	  .into = offsetof(struct opts, at),
-	  .help = "begin at this offset of a Durable Streams server, as it was told" },
+	  .help = "start at an offset returned by a Durable Streams server" },
 	{ .name = "cursor",
 	  .letter = 'c',
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, cursor),
-	  .help = "begin after the offset in FILE, and keep in it what the consumer has finished" },
+	  .help = "resume after the offset in FILE, and record the consumer's progress there" },
 	{ .name = "start",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "earliest|latest|N",
 	  .into = offsetof(struct opts, start),
-	  .help = "where to begin while there is no cursor; latest, the default, is the next new "
+	  .help = "where to start if there is no cursor yet; the default, latest, is the next new "
 		  "row" },
-	SC_OPT_GROUP("Rows that the server has no more"),
+	SC_OPT_GROUP("Archived rows"),
 	{ .name = "catch-up",
 	  .letter = 'C',
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, catch_up),
-	  .help = "when the server does not go back so far, read them from the stream's archive "
-		  "first" },
+	  .help = "read rows that the server cannot replay from the stream's archive" },
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
-	  .arg = "URL",
+	  .arg = "PATH|URL",
 	  .into = offsetof(struct opts, archive),
-	  .help = "where the archive is, file://, s3:// or https://; else where the server says" },
+	  .help = "use this archive (a path, file://, s3:// or https://) instead of the advertised "
+		  "one" },
 	{ .name = "catch-up-rounds",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -83,31 +97,26 @@ static const struct sc_opt options[] = {
 	  .standard = "3",
 	  .min = 1,
 	  .max = 1000000,
-	  .help = "read the archive at most N times in a row before a connection is accepted" },
+	  .help = "fail if the server still refuses the offset after N reads of the archive" },
 	{ .name = "archive-ca",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, archive_ca),
 	  .help = "for the archive, trust only the certificate authorities in this PEM file" },
-	SC_OPT_GROUP("What to print"),
+	SC_OPT_GROUP("Output"),
+	SC_FORMAT_OPTIONS(struct opts, rows),
 	{ .name = "filter",
 	  .letter = 'F',
 	  .kind = SC_OPT_TEXT,
 	  .arg = "JQ",
 	  .into = offsetof(struct opts, filter),
-	  .help = "print only rows for which this jq program gives true, or what it makes of "
-		  "them" },
-	{ .name = "payload",
-	  .letter = 'p',
-	  .kind = SC_OPT_FLAG,
-	  .into = offsetof(struct opts, payload),
-	  .help = "print rows without their offsets" },
+	  .help = "select or transform messages with this jq program, after --where" },
 	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, contiguous),
-	  .help = "fail when an offset is left out, instead of a warning" },
-	SC_EVENTS_OPTION(offsetof(struct opts, events), "lost and regained connections and gaps"),
-	SC_OPT_GROUP("When a row is finished"),
+	  .help = "exit with status 76 at an offset gap instead of warning" },
+	SC_EVENTS_OPTION(offsetof(struct opts, events), "connection and gap events"),
+	SC_OPT_GROUP("Delivery"),
 	{ .name = "exec",
 	  .letter = 'e',
 	  .kind = SC_OPT_TEXT,
@@ -123,83 +132,90 @@ static const struct sc_opt options[] = {
 	  .standard = "1",
 	  .min = 1,
 	  .max = 100000,
-	  .help = "give --exec up to N lines at a time" },
+	  .help = "pass up to N lines to each run of --exec" },
 	{ .name = "ack-fd",
 	  .kind = SC_OPT_FD,
 	  .arg = "FD",
 	  .into = offsetof(struct opts, ack_fd),
-	  .help = "a row is finished when its offset is read from this descriptor, one a line" },
-	SC_OPT_GROUP("When to stop"),
-	{ .name = "count",
-	  .letter = 'n',
-	  .kind = SC_OPT_NUMBER,
-	  .arg = "N",
-	  .into = offsetof(struct opts, count),
-	  .min = 1,
-	  .max = 0,
-	  .help = "stop after N lines" },
-	{ .name = "to",
-	  .kind = SC_OPT_OFFSET,
-	  .arg = "N",
-	  .into = offsetof(struct opts, to),
-	  .seen = offsetof(struct opts, has_to),
-	  .help = "stop after offset N" },
-	{ .name = "until-end",
-	  .kind = SC_OPT_FLAG,
-	  .into = offsetof(struct opts, until_end),
-	  .help = "stop after the last row that was there at the start" },
-	{ .name = "until-idle",
-	  .kind = SC_OPT_DURATION,
-	  .arg = "DUR",
-	  .into = offsetof(struct opts, idle_ms),
-	  .standard = "none",
-	  .special = "none",
-	  .help = "stop when no row came for this long" },
-	SC_OPT_GROUP("The connection"),
+	  .help = "read the offsets of finished rows from this descriptor, one per line" },
+	SC_OPT_GROUP("Connection"),
 	SC_PROTOCOL_OPTION(offsetof(struct opts, protocol)),
 	{ .name = "live",
 	  .kind = SC_OPT_CHOICE,
 	  .into = offsetof(struct opts, live),
 	  .choices = lives,
 	  .standard = "long-poll",
-	  .help = "how a Durable Streams server is asked for what comes next" },
+	  .help = "how to wait for new messages from a Durable Streams server" },
 	SC_NET_OPTIONS_MAX(struct opts, net, "65MiB"), /* the largest row of a log, framed */
 	{ .name = NULL },
 };
 
+static bool has_from(const struct opts *o)
+{
+	return o->has_offset || o->rows.range.from_given;
+}
+
+static uint64_t from(const struct opts *o)
+{
+	return o->has_offset ? o->offset : o->rows.range.from;
+}
+
+static int check_start(const struct opts *o, struct sc_err *err)
+{
+	const struct {
+		const char *name;
+		bool given;
+	} starts[] = {
+		{ "--from", o->rows.range.from_given },
+		{ "--offset", o->has_offset },
+		{ "--after", o->has_after },
+		{ "--at", o->at != NULL },
+		/* With an offset, the later of the two applies. */
+		{ "--since", o->rows.range.since_given && !has_from(o) && !o->has_after },
+		{ "--last", o->rows.last != 0 },
+		{ "--start", o->start != NULL },
+	};
+	const char *first = NULL;
+	char tried[32];
+
+	for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
+		if (!starts[i].given)
+			continue;
+		if (first) {
+			snprintf(tried, sizeof(tried), "cannot use %s", starts[i].name);
+			sc_err_set(err, SC_E_USAGE, tried, "%s already specifies the start", first);
+			return sc_err_next(err, "remove one of them");
+		}
+		first = starts[i].name;
+	}
+	return 0;
+}
+
 static int check(const struct opts *o, struct sc_err *err)
 {
-	if (o->start && (o->has_offset || o->has_after || o->at))
-		return sc_opt_clash(err, "cannot use --start",
-				    "--offset, --after and --at always override it",
-				    "remove one of them");
-	if (o->has_offset && o->has_after)
-		return sc_opt_clash(err, "cannot use --after",
-				    "--offset says where to begin already",
-				    "leave one of them out");
+	int rc = check_start(o, err);
+
+	if (rc < 0)
+		return rc;
 	if (o->has_after && o->after == UINT64_MAX)
-		return sc_opt_clash(err, "cannot use --after", "no offset comes after it",
-				    "give a smaller one");
-	if (o->has_to && o->to == 0)
+		return sc_opt_clash(err, "cannot use --after", "it is the highest possible offset",
+				    "specify a smaller one");
+	if (o->rows.range.to_given && o->rows.range.to == 0)
 		return sc_opt_clash(err, "cannot use --to", "offsets begin at 1",
-				    "give the last offset that is wanted");
-	if (o->has_to &&
-	    ((o->has_offset && o->offset > o->to) || (o->has_after && o->after >= o->to)))
-		return sc_opt_clash(err, "cannot use --to", "it is before the offset to begin with",
-				    "give the last offset that is wanted");
+				    "specify the last offset to read");
+	if (o->rows.range.to_given && ((has_from(o) && from(o) > o->rows.range.to) ||
+				       (o->has_after && o->after >= o->rows.range.to)))
+		return sc_opt_clash(err, "cannot use --to", "it is before the start offset",
+				    "specify the last offset to read");
 	if (o->exec && o->ack_fd >= 0)
 		return sc_opt_clash(err, "cannot use --ack-fd",
 				    "with --exec the command's success finishes a row",
-				    "leave one of them out");
+				    "remove one of them");
 	if (!o->catch_up && (o->archive || o->archive_ca))
 		return sc_opt_clash(err,
 				    o->archive ? "cannot use --archive" : "cannot use --archive-ca",
-				    "nothing is read there without --catch-up", "add --catch-up");
-	if (o->archive && !sc_store_is_url(o->archive))
-		return sc_opt_clash(
-			err, "cannot use --archive", "it is no URL",
-			"give file:///FOLDER/NAME, s3://BUCKET/PREFIX/NAME or https://...");
-	return 0;
+				    "the archive is read only with --catch-up", "add --catch-up");
+	return sc_selection_check(&o->rows, "cannot subscribe", err);
 }
 
 static void warn_unused(const struct opts *o, bool durable)
@@ -228,21 +244,31 @@ static int invalid_start(const struct opts *o, struct sc_err *err)
 	return sc_err_next(err, "specify earliest, latest or an offset");
 }
 
+static void report_jq(const char *option, const char *path)
+{
+	sc_say(SC_INFO, "%s %s", option, path);
+}
+
 static void fill(const struct opts *o, const char *url, const struct sc_store_settings *store,
 		 struct sc_subscription_options *s)
 {
 	*s = (struct sc_subscription_options){
 		.session = {
-			.has_offset = o->has_offset || o->has_after,
-			.offset = o->has_after ? o->after + 1 : o->offset,
-			.count = (uint64_t)o->count, .to = o->to, .until_end = o->until_end,
-			.contiguous = o->contiguous,
+			.has_offset = has_from(o) || o->has_after,
+			.offset = o->has_after ? o->after + 1 : from(o),
+			.count = (uint64_t)o->rows.count, .to = o->rows.range.to,
+			.has_until = o->rows.range.until_given, .until_us = o->rows.range.until_us,
+			.until_end = o->until_end, .contiguous = o->contiguous,
+			.whole_history = o->rows.range.from_given,
 			.rounds = o->catch_up ? (unsigned)o->rounds : 0,
 		},
+		.selection = o->rows,
 		.has_start = o->start != NULL,
 		.archive = o->archive, .store = store,
 		.delivery = {
-			.cursor = o->cursor, .filter = o->filter, .payload = o->payload,
+			.cursor = o->cursor,
+			.rows = { .where = o->rows.where, .filter = o->filter, .compiled = report_jq,
+				  .payload = o->rows.payload, .times = o->rows.times },
 			.exec = o->exec, .exec_rows = (unsigned)o->exec_rows, .ack_fd = o->ack_fd,
 			.fd = STDOUT_FILENO, .idle_ms = o->idle_ms,
 		},
@@ -255,29 +281,36 @@ static void fill(const struct opts *o, const char *url, const struct sc_store_se
 /* What has no meaning for a server that does not number rows. */
 static int check_ds(const struct opts *o, struct sc_err *err)
 {
-	static const char next[] = "leave it out";
+	static const char next[] = "omit it";
+	static const char no_times[] = "a Durable Streams server reports no append times";
 
-	if (o->has_to)
+	if (o->rows.range.since_given || o->rows.range.until_given)
+		return sc_opt_clash(err,
+				    o->rows.range.since_given ? "cannot use --since"
+							      : "cannot use --until",
+				    no_times, "use --where on a time in the message");
+	if (o->rows.times)
+		return sc_opt_clash(err, "cannot use --times", no_times, next);
+	if (o->rows.last)
+		return sc_opt_clash(err, "cannot use --last",
+				    "a Durable Streams server does not number rows",
+				    "pipe --from earliest --until-end into tail");
+	if (o->rows.range.to_given)
 		return sc_opt_clash(err, "cannot use --to",
-				    "a Durable Streams server numbers no rows",
+				    "a Durable Streams server does not number rows",
 				    "use --count or --until-end");
 	if (o->contiguous || o->catch_up)
 		return sc_opt_clash(
 			err, o->contiguous ? "cannot use --contiguous" : "cannot use --catch-up",
-			"a Durable Streams server numbers no rows and has no archive", next);
-	if (o->has_offset && o->offset)
+			"a Durable Streams server does not number rows and has no archive", next);
+	if (has_from(o) && from(o))
 		return sc_opt_clash(
-			err, "cannot use --offset",
-			"a Durable Streams server begins behind a message, not with one",
+			err, o->has_offset ? "cannot use --offset" : "cannot use --from",
+			"a Durable Streams server has offsets between messages, not of messages",
 			"use --after with the offset of a line, or --at with one of the server's");
-	if (o->at && (o->has_offset || o->has_after))
-		return sc_opt_clash(err, "cannot use --at",
-				    "another option says where to begin already",
-				    "leave one of them out");
 	if (o->at && !sc_ds_offset_valid(sc_span_str(o->at)))
-		return sc_opt_clash(err, "cannot use --at",
-				    "that is no offset of a Durable Streams server",
-				    "give it as the server told it");
+		return sc_opt_clash(err, "cannot use --at", "it is not a Durable Streams offset",
+				    "specify it exactly as the server returned it");
 	return 0;
 }
 
@@ -301,7 +334,7 @@ static int run_ds(const struct opts *o, const struct sc_subscription_options *s,
 		d.start = starts_earliest(o) ? "-1" : o->start;
 	if (d.start && !sc_ds_offset_valid(sc_span_str(d.start)))
 		return invalid_start(o, err);
-	d.offset = o->at ? o->at : o->has_offset ? "-1" : NULL;
+	d.offset = o->at ? o->at : has_from(o) ? "-1" : NULL;
 	if (o->has_after) {
 		sc_ds_position_text(o->after, after);
 		d.offset = after;
@@ -316,7 +349,7 @@ static int run_streamcast(const struct opts *o, struct sc_subscription_options *
 	if (s->session.has_fallback && !starts_earliest(o) &&
 	    !sc_u64_parse(sc_span_str(o->start), &s->session.fallback))
 		return invalid_start(o, err);
-	if (o->has_to && s->session.fallback > o->to)
+	if (o->rows.range.to_given && s->session.fallback > o->rows.range.to)
 		return sc_opt_clash(err, "cannot use --to", "it is before the offset of --start",
 				    "specify the last offset to read");
 	return sc_subscription_run(s, result, err);
@@ -358,6 +391,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_subscription_options s;
 	struct sc_subscription_result result = { 0 };
 	bool durable = false;
+	char archive[SC_STORE_URL_SIZE];
 	int rc = check(o, err);
 
 	if (rc == 0)
@@ -367,6 +401,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return rc;
 	warn_unused(o, durable);
 	fill(o, operands[0], &store, &s);
+	rc = sc_store_locate(&s.archive, archive, err);
+	if (rc < 0)
+		return rc;
 	rc = durable ? run_ds(o, &s, &result, err) : run_streamcast(o, &s, &result, err);
 	sc_say(SC_INFO, "%llu rows, %llu lines, last offset %llu, next %llu",
 	       (unsigned long long)result.rows, (unsigned long long)result.lines,
@@ -382,15 +419,19 @@ static const struct sc_example examples[] = {
 	{ "read a stream from its beginning, resuming after each restart",
 	  "sc-sub ws://127.0.0.1:8765/trades --cursor .trades.offset --start earliest | "
 	  "while read -r line; do echo \"$line\"; done" },
-	{ "everything that is there now, then stop",
-	  "sc-sub ws://127.0.0.1:8765/trades --offset earliest --until-end >trades.ndjson" },
-	{ "run a command for each row; one that fails stops, and the row comes again",
+	{ "print all stored rows, then stop",
+	  "sc-sub ws://127.0.0.1:8765/trades --from earliest --until-end >trades.ndjson" },
+	{ "print the last 10 rows, then follow", "sc-sub ws://127.0.0.1:8765/trades --last 10" },
+	{ "print the large trades of the last hour, with their times",
+	  "sc-sub ws://127.0.0.1:8765/trades --since '1 hour ago' --until now --where '.amount > "
+	  "1' --times" },
+	{ "run a command for each row; after a failure, the next run retries that row",
 	  "sc-sub ws://127.0.0.1:8765/trades --cursor c --start earliest --exec ./work.sh" },
-	{ "go on after a week, with the rows that the server has no more out of its archive",
+	{ "resume after a long pause, reading older rows from the archive",
 	  "sc-sub ws://host:8765/trades --cursor c --catch-up --archive s3://bucket/prod" },
 	{ "follow a stream of a Durable Streams server, resuming after a restart",
 	  "sc-sub http://127.0.0.1:4437/v1/stream/chat/1 --cursor .chat" },
-	{ "keep an exact copy of a stream in a log of one's own, resuming from that log",
+	{ "keep an exact copy of a stream in a local log, resuming from that log",
 	  "sc-sub --after \"$(sc-log source copy trades)\" ws://host:8765/trades | "
 	  "sc-log append --source trades --mirror --quiet copy" },
 	{ NULL, NULL },
@@ -399,10 +440,8 @@ static const struct sc_example examples[] = {
 static const int statuses[] = { 1, 65, 66, 69, 70, 73, 74, 75, 76, 77, 78, 79, 80, 0 };
 
 SC_PROGRAM("sc-sub", "subscribe to a stream and print its rows",
-	   "Connects to URL (ws://HOST:PORT/STREAM) and prints each row as a line [offset,row], "
-	   "byte for byte as the server has "
-	   "it. A lost connection is made again and the stream resumed, so that no row is missing "
-	   "and none comes twice. With "
-	   "--cursor that holds across runs: the file follows what the consumer has finished and "
-	   "never leads it.",
+	   "Connects to URL (ws://HOST:PORT/STREAM) and prints each row as a line [offset,msg]. By "
+	   "default it starts at the next new row and keeps following the stream. It reconnects "
+	   "and resumes without gaps or duplicates. With --cursor, the next run resumes after the "
+	   "last row that the consumer finished.",
 	   "URL", 1, 1, struct opts, options, run, examples, statuses)

@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/file.h"
 #include "base/owner.h"
+#include "text/textfile.h"
 
 #define FILE_MAX 4096
 #define ID_MAX 512
@@ -54,18 +55,16 @@ static bool parse(const char *text, size_t len, uint64_t *ret_value)
 	return digit && value < UINT64_MAX; /* nothing could come after the last one */
 }
 
-/* Without the byte order mark and whitespace that an editor adds. */
-static struct sc_span content_of(const struct sc_bytes *file)
+/* Without the whitespace that an editor adds. */
+static struct sc_span content_of(const struct sc_textfile *file)
 {
-	struct sc_span s = sc_span(file->len ? file->data : "", file->len);
+	struct sc_span s = sc_span(file->text.len ? file->text.data : "", file->text.len);
 
-	if (s.len >= 3 && !memcmp(s.data, "\xef\xbb\xbf", 3))
-		s = sc_span(s.data + 3, s.len - 3);
 	while (s.len && isspace((unsigned char)s.data[0]))
 		s = sc_span(s.data + 1, s.len - 1);
 	while (s.len && isspace((unsigned char)s.data[s.len - 1]))
 		s.len--;
-	return s;
+	return sc_textfile_trim(s);
 }
 
 static void take_content(struct sc_cursor *c, struct sc_span s)
@@ -74,7 +73,7 @@ static void take_content(struct sc_cursor *c, struct sc_span s)
 	if (!s.len)
 		c->flaw = "it is empty";
 	else if (memchr(s.data, 0, s.len))
-		c->flaw = "it contains NUL bytes (UTF-16 text, or a damaged file)";
+		c->flaw = "it contains NUL bytes (a corrupt file)";
 	else if (s.len >= sizeof(c->text))
 		c->flaw = "it is too long for an offset";
 	else
@@ -84,27 +83,28 @@ static void take_content(struct sc_cursor *c, struct sc_span s)
 /* A file that is there and cannot be read says nothing of where to begin: not the same as none. */
 static int read_value(struct sc_cursor *c, struct sc_err *err)
 {
-	struct sc_bytes b;
+	struct sc_textfile file = { 0 };
 	struct sc_err why;
 	struct stat st;
 	int rc;
 
-	sc_bytes_init(&b, FILE_MAX);
-	rc = sc_read_file(c->path, &b, &why);
+	rc = sc_textfile_read(&file, c->path, "cursor file", FILE_MAX, &why);
 	c->exists = rc != SC_E_NOLOG || lstat(c->path, &st) == 0;
 	if (rc == 0)
-		take_content(c, content_of(&b));
+		take_content(c, content_of(&file));
 	else if (rc == SC_E_DATA)
 		c->flaw = "it is too long for an offset";
+	else if (rc == SC_E_CONFIG)
+		c->flaw = "it is not a short text file";
 	else if (rc == SC_E_NOLOG && c->exists)
 		c->flaw = "it is a symbolic link to a missing file";
-	sc_bytes_done(&b);
-	if (rc == 0 || rc == SC_E_NOLOG || rc == SC_E_DATA)
+	sc_textfile_done(&file);
+	if (rc == 0 || rc == SC_E_NOLOG || c->flaw)
 		return 0;
 	if (err)
 		*err = why;
 	sc_err_on(err, "cursor file", c->path);
-	return sc_err_next(err, "give the right to read it, or another file");
+	return sc_err_next(err, "check its permissions, or specify another file");
 }
 
 static int named(struct sc_err *err, int code, int errnum, const char *tried, const char *path)
@@ -131,8 +131,8 @@ static int lock(struct sc_cursor *c, struct sc_err *err)
 		return named(err, SC_E_IO, errno, "cannot lock", c->lock_path);
 	sc_err_set(err, SC_E_BUSY, "cannot use", "another process is using it");
 	sc_err_on(err, "cursor file", c->path);
-	return sc_err_next(err,
-			   "give each consumer a cursor file of its own, or end the other one");
+	return sc_err_next(
+		err, "use a separate cursor file for each consumer, or stop the other process");
 }
 
 /* It will be replaced by a rename: what is there must be a file, or nothing. */
@@ -142,14 +142,14 @@ static int check_path(const char *path, struct sc_err *err)
 	struct stat st;
 
 	if (!path[0] || path[strlen(path) - 1] == '/')
-		reason = "that names no file";
+		reason = "it is not a file name";
 	else if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
-		reason = S_ISDIR(st.st_mode) ? "it is a folder" : "it is no regular file";
+		reason = S_ISDIR(st.st_mode) ? "it is a directory" : "it is not a regular file";
 	if (!reason)
 		return 0;
 	sc_err_set(err, SC_E_CANTCREAT, "cannot use", "%s", reason);
 	sc_err_on(err, "cursor file", path);
-	return sc_err_next(err, "name a file to keep the offset in");
+	return sc_err_next(err, "specify a file to store the offset in");
 }
 
 static char *with_suffix(const char *path, const char *suffix)
@@ -240,18 +240,17 @@ static bool is_id(struct sc_span text)
 
 static int read_id(struct sc_cursor *c, struct sc_err *err)
 {
-	struct sc_bytes b;
+	struct sc_textfile file = { 0 };
 	struct sc_span id;
 	int rc;
 
-	sc_bytes_init(&b, FILE_MAX);
-	rc = sc_read_file(c->id_path, &b, err);
-	id = content_of(&b);
+	rc = sc_textfile_read(&file, c->id_path, "file", FILE_MAX, err);
+	id = content_of(&file);
 	if (rc == 0 && is_id(id))
 		memcpy(c->id, id.data, id.len);
-	else if (rc == 0)
+	else if (rc == 0 || rc == SC_E_CONFIG)
 		rc = sc_err_set(err, SC_E_DATA, "cannot use", "it does not hold a stream id");
-	sc_bytes_done(&b);
+	sc_textfile_done(&file);
 	if (rc == 0 || rc == SC_E_NOLOG)
 		return 0;
 	sc_err_on(err, "file", c->id_path);

@@ -97,7 +97,7 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 		.failed = on_failed,
 		.arg = d,
 	};
-	int rc = sc_rows_new(o->filter, o->payload, &d->rows, err);
+	int rc = sc_rows_new(&o->rows, &d->rows, err);
 
 	if (rc == 0 && o->cursor)
 		rc = sc_cursor_open(o->cursor, &d->cursor, err);

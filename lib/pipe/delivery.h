@@ -20,8 +20,7 @@ struct sc_delivery;
 
 struct sc_delivery_options {
 	const char *cursor;     /* file, or NULL */
-	const char *filter;     /* jq, or NULL */
-	bool payload;           /* print rows without their offsets */
+	struct sc_rows_options rows;
 	const char *exec;       /* see pipe/sink.h */
 	unsigned exec_rows;
 	int ack_fd;

@@ -85,7 +85,7 @@ static void end(struct sc_events *e)
 	if (sc_output_flush(e->output, &err) < 0) {
 		sc_output_close(e->output);
 		e->output = NULL;
-		SAY(e, SC_WARNING, "events are not told any more: %s", err.reason);
+		SAY(e, SC_WARNING, "events are no longer reported: %s", err.reason);
 	}
 }
 
@@ -147,7 +147,7 @@ void sc_events_gap(struct sc_events *e, bool known, uint64_t first, uint64_t las
 	}
 	end(e);
 	if (known)
-		SAY(e, SC_LOSS, "offsets %llu to %llu are left out: the log does not have them",
+		SAY(e, SC_LOSS, "offsets %llu to %llu are skipped: the log does not have them",
 		    (unsigned long long)first, (unsigned long long)last);
 	else
 		SAY(e, SC_LOSS,

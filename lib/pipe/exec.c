@@ -100,7 +100,7 @@ int sc_exec_put(struct sc_exec *e, struct sc_span line, uint64_t offset, struct 
 	}
 	if (SC_ARRAY_RESERVE(e->items, e->cap, e->count + 1) < 0 ||
 	    sc_bytes_put(&e->lines, line.data, line.len) < 0)
-		return sc_err_nomem(err, "cannot keep a line for the command");
+		return sc_err_nomem(err, "cannot buffer a line for the command");
 	e->items[e->count++] = (struct item){ line.len, offset };
 	return 0;
 }
@@ -112,10 +112,10 @@ static void name_unfinished(const struct sc_exec *e, struct sc_err *err)
 		sc_err_field_u64(err, "offset", e->run_last);
 		sc_err_next(
 			err,
-			"offsets %llu to %llu are not finished and come again at the next start",
+			"offsets %llu to %llu are not finished and are retried at the next start",
 			(unsigned long long)e->run_first, (unsigned long long)e->run_last);
 	} else {
-		sc_err_next(err, "the row it had is not finished");
+		sc_err_next(err, "its row is not finished");
 	}
 }
 

@@ -49,8 +49,9 @@ static int write_error(const struct sc_output *o, int errnum, struct sc_err *err
 
 	sc_err_on(err, "output", o->name);
 	if (errnum == ENOSPC || errnum == EDQUOT)
-		sc_err_next(err, "make room, then run again: nothing that was not written counts "
-				 "as delivered");
+		sc_err_next(err,
+			    "free disk space, then run again: nothing that was not written counts "
+			    "as delivered");
 	return code;
 }
 
@@ -153,7 +154,7 @@ int sc_output_put(struct sc_output *o, struct sc_span line, uint64_t offset, str
 		o->written = 0;
 	}
 	if (sc_bytes_put(&o->buf, line.data, line.len) < 0) {
-		sc_err_nomem(err, "cannot keep a line for");
+		sc_err_nomem(err, "cannot buffer a line for");
 		return sc_err_on(err, "output", o->name);
 	}
 	if (offset > 0)

@@ -63,8 +63,8 @@ int sc_protocol_choose(const char *url, enum sc_protocol said, const char *optio
 	if (!durable && option)
 		return not_for_it(option,
 				  said == SC_PROTOCOL_STREAMCAST
-					  ? "leave it out, or say --protocol durable"
-					  : "leave it out, or give the URL of one, as "
+					  ? "omit it, or specify --protocol durable"
+					  : "omit it, or specify the URL of one, as "
 					    "http://HOST:PORT/NAME",
 				  err);
 	*ret_durable = durable;
@@ -78,7 +78,7 @@ bool sc_protocol_other(struct sc_span fields, struct sc_err *err)
 
 	if (!sc_httphead_find(&head, "Stream-Next-Offset", 0, &value))
 		return false;
-	sc_err_next(err, "it is a Durable Streams server: say --protocol durable");
+	sc_err_next(err, "it is a Durable Streams server: specify --protocol durable");
 	return true;
 }
 

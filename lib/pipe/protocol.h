@@ -25,8 +25,8 @@ extern const char *const sc_protocol_words[];
 #define SC_PROTOCOL_OPTION(INTO) \
 	{ .name = "protocol", .kind = SC_OPT_CHOICE, .arg = "NAME", .into = (INTO), \
 	  .choices = sc_protocol_words, .standard = "auto", \
-	  .help = "what the server speaks; auto: durable for http(s):// with /v1/stream/ in the path, " \
-		  "or with an option that only such servers know" }
+	  .help = "server protocol; auto selects durable for http(s):// with /v1/stream/ in the path, " \
+		  "or with an option that only applies to it" }
 
 /* SAID: by --protocol. OPTION: the name of an option that was given and that only servers of
  * Durable Streams know, or NULL. */

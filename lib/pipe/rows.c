@@ -9,8 +9,8 @@
 #include "json/scan.h"
 
 struct sc_rows {
-	struct sc_jq *jq;
-	bool payload;
+	struct sc_jq *where, *jq;
+	bool payload, times;
 	struct sc_bytes value; /* a row whose white space would break the line */
 };
 
@@ -22,16 +22,29 @@ struct run {
 	uint64_t lines;
 };
 
-int sc_rows_new(const char *filter, bool payload, struct sc_rows **ret_rows, struct sc_err *err)
+static int compile(const struct sc_rows_options *o, const char *option, const char *program,
+		   struct sc_jq **ret_jq, struct sc_err *err)
+{
+	int rc = program ? sc_jq_compile(program, ret_jq, err) : 0;
+
+	if (rc == 0 && program && o->compiled)
+		o->compiled(option, sc_jq_path(*ret_jq));
+	return rc;
+}
+
+int sc_rows_new(const struct sc_rows_options *o, struct sc_rows **ret_rows, struct sc_err *err)
 {
 	struct sc_rows *r = sc_calloc(1, sizeof(*r));
 	int rc;
 
 	if (!r)
 		return sc_err_nomem(err, "cannot set up rows");
-	r->payload = payload;
+	r->payload = o->payload;
+	r->times = o->times;
 	sc_bytes_init(&r->value, SIZE_MAX / 4);
-	rc = filter ? sc_jq_compile(filter, &r->jq, err) : 0;
+	rc = compile(o, "--where", o->where, &r->where, err);
+	if (rc == 0)
+		rc = compile(o, "--filter", o->filter, &r->jq, err);
 	if (rc < 0) {
 		sc_rows_free(r);
 		return rc;
@@ -44,6 +57,7 @@ void sc_rows_free(struct sc_rows *r)
 {
 	if (!r)
 		return;
+	sc_jq_free(r->where);
 	sc_jq_free(r->jq);
 	sc_bytes_done(&r->value);
 	free(r);
@@ -64,8 +78,21 @@ int sc_rows_put_line(struct sc_bytes *out, bool has_offset, uint64_t offset, str
 	return 0;
 }
 
+static int put_timed(struct sc_bytes *out, const struct sc_data *row, struct sc_span value)
+{
+	char head[SC_LINE_HEAD_MAX + 24];
+	char *at = row->has_offset ? head + sc_line_head(head, row->offset)
+				   : stpcpy(head, "[null,");
+
+	at += sc_i64_digits(at, row->ts_us);
+	*at++ = ',';
+	return SC_BYTES_JOIN(out, sc_span(head, (size_t)(at - head)), value, SC_SPAN("]\n"));
+}
+
 static int put_line(const struct run *run, struct sc_span value)
 {
+	if (run->rows->times)
+		return put_timed(run->out, run->row, value);
 	if (run->rows->payload)
 		return SC_BYTES_JOIN(run->out, value, SC_SPAN("\n"));
 	return sc_rows_put_line(run->out, run->row->has_offset, run->row->offset, value);
@@ -93,7 +120,7 @@ static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 	struct run *run = arg;
 
 	if (put_line(run, result) < 0)
-		return sc_err_nomem(err, "cannot keep a row");
+		return sc_err_nomem(err, "cannot buffer a row");
 	run->lines++;
 	return 0;
 }
@@ -106,8 +133,7 @@ static int name_row(uint64_t offset, struct sc_err *err)
 	digits[sc_u64_digits(digits, offset)] = 0;
 	sc_err_field_u64(err, "offset", offset);
 	if (err && err->code == SC_E_DATA && !err->next[0])
-		sc_err_next(err,
-			    "let the program handle such rows (with ? or //), or leave it out");
+		sc_err_next(err, "let the program handle such rows (with ? or //)");
 	return sc_err_on(err, "on row", digits);
 }
 
@@ -117,18 +143,18 @@ int sc_rows_lines(struct sc_rows *r, const struct sc_data *row, struct sc_bytes 
 	struct run run = { r, row, out, 0 };
 	size_t before = out->len;
 	enum sc_jq_answer answer = SC_JQ_KEEP;
-	int rc = 0;
+	bool keep = true;
+	int rc = r->where ? sc_jq_filter(r->where, row->msg, &keep, err) : 0;
 
-	if (r->jq) {
+	if (rc >= 0 && keep && r->jq)
 		rc = sc_jq_pass(r->jq, row->msg, take_result, &run, &answer, err);
-		if (rc < 0) {
-			out->len = before;
-			return row->has_offset ? name_row(row->offset, err) : rc;
-		}
-	}
-	if (answer == SC_JQ_KEEP && put_row(&run) < 0) {
+	if (rc < 0) {
 		out->len = before;
-		return sc_err_nomem(err, "cannot keep a row");
+		return row->has_offset ? name_row(row->offset, err) : rc;
+	}
+	if (keep && answer == SC_JQ_KEEP && put_row(&run) < 0) {
+		out->len = before;
+		return sc_err_nomem(err, "cannot buffer a row");
 	}
 	*ret_lines = run.lines;
 	return 0;

@@ -26,7 +26,17 @@ struct sc_data {
 
 struct sc_rows;
 
-int sc_rows_new(const char *filter, bool payload, struct sc_rows **ret_rows, struct sc_err *err);
+struct sc_rows_options {
+	const char *where;  /* jq condition, or NULL */
+	const char *filter; /* jq program that may transform, run after `where`; or NULL */
+	bool payload;       /* msg alone */
+	bool times;         /* [offset,time,msg] */
+	/* Reports sc_jq_path for each program; may be NULL. */
+	void (*compiled)(const char *option, const char *path);
+};
+
+int sc_rows_new(const struct sc_rows_options *options, struct sc_rows **ret_rows,
+		struct sc_err *err);
 void sc_rows_free(struct sc_rows *rows);
 /* Append the row's lines, each with its LF: one, none if the filter drops it, or as many as a
  * program that transforms gives. */

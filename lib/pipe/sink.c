@@ -93,12 +93,12 @@ static void on_exec_ended(void *arg, const struct sc_err *failure)
 
 static int take_ack(struct sc_sink *s, const struct sc_input_line *ack, struct sc_err *err)
 {
-	static const char advice[] = "write the decimal offset of a finished line, one a line";
+	static const char advice[] = "write the decimal offset of a finished row, one per line";
 	struct sc_span line = ack->text;
 	uint64_t offset;
 
 	if (ack->too_long) {
-		sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
+		sc_err_set(err, SC_E_DATA, "cannot accept an acknowledgement",
 			   "the line is too long");
 		return sc_err_next(err, advice);
 	}
@@ -107,12 +107,12 @@ static int take_ack(struct sc_sink *s, const struct sc_input_line *ack, struct s
 	if (line.len == 0 || ack->unterminated)
 		return 0;
 	if (!sc_u64_parse(line, &offset)) {
-		sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
+		sc_err_set(err, SC_E_DATA, "cannot accept an acknowledgement",
 			   "'%.*s' is not an offset", (int)line.len, line.data);
 		return sc_err_next(err, advice);
 	}
 	if (offset > s->last_put) {
-		sc_err_set(err, SC_E_DATA, "cannot take an acknowledgement",
+		sc_err_set(err, SC_E_DATA, "cannot accept an acknowledgement",
 			   "offset %llu was not delivered, the last one is %llu",
 			   (unsigned long long)offset, (unsigned long long)s->last_put);
 		return sc_err_next(err, "acknowledge the first element of lines that arrived");

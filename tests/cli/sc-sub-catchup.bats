@@ -41,7 +41,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 		[[ $kind == too_old ]] || limit=()
 		serve server "${limit[@]}" t
 		run -79 --separate-stderr sc-sub "$url/t" --offset 1 --quiet
-		[[ $stderr == *"($kind); read them from the archive with --catch-up, or accept the loss and begin with"* ]]
+		[[ $stderr == *"($kind); read them from the archive with --catch-up, or accept the loss and start with"* ]]
 		for from in 1 2 1000 1900; do
 			whole --offset $from >got
 			same <(tail -n +$from all) got
@@ -109,9 +109,9 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	[[ ${#lines[@]} -eq 599 ]]
 	# with an end that the server told while it was asked where the archive is, too
 	run -64 --separate-stderr sc-sub "$url/t" --archive "$shelf"
-	[[ $stderr == *'without --catch-up; add --catch-up' ]]
-	run -64 --separate-stderr sc-sub "$url/t" --catch-up --archive shelf
-	[[ $stderr == *'it is no URL'* ]]
+	[[ $stderr == *'only with --catch-up; add --catch-up' ]]
+	run -64 --separate-stderr sc-sub "$url/t" --catch-up --archive s3:/shelf
+	[[ $stderr == *'s3:/shelf'* ]]
 }
 
 @test "delivery in the archive: cursor, --exec, --ack-fd, a consumer that leaves, one that fails" {
@@ -197,7 +197,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	sc-log trim t --before 3001 --drop-unarchived
 	serve server t
 	run -79 --separate-stderr sc-sub "$url/t" --offset "$end" --catch-up --archive "$shelf" --quiet
-	[[ -z $output && $stderr == *"neither the server nor the archive '$shelf/t' has the rows from offset $end to 3000; accept the loss with --offset 3001" ]]
+	[[ -z $output && $stderr == *"neither the server nor the archive '$shelf/t' has the rows from offset $end to 3000; accept the loss with --from 3001" ]]
 	run -79 --separate-stderr sc-sub "$url/t" --offset 2500 --catch-up --archive "$shelf" --quiet --json
 	jq -e '.why == "gap" and .first == 2500 and .last == 3000' <<<"${stderr_lines[-1]}"
 	# those that there are come first
@@ -211,7 +211,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	first=$(sc-catchup "$shelf/t" | head -n 1 | jq '.[0]')
 	[[ $first -gt 1 ]]
 	run -79 --separate-stderr sc-sub "$url/t" --offset 1 --catch-up --archive "$shelf" --quiet
-	[[ -z $output && $stderr == *"from offset 1 to $((first - 1)); "*"--offset $first" ]]
+	[[ -z $output && $stderr == *"from offset 1 to $((first - 1)); "*"--from $first" ]]
 }
 
 greeting() { # greeting FROM END [MORE]
@@ -258,14 +258,14 @@ asked() { grep -c . <(grep '^asked ' peer.out); }
 	# nobody says
 	peer_steps close 4416 "$(refusal 1 1900)" next text "$(greeting 2400 2401)"
 	run -66 --separate-stderr sc-sub "$url/t" --offset 1 --catch-up --quiet
-	[[ $stderr == *'nothing says where the archive is: the server names none; name it with --archive' ]]
+	[[ $stderr == *'the server advertises no archive; specify one with --archive' ]]
 	[[ $(asked) -eq 2 ]]
 	# one of another kind, as other servers have them
 	mkdir shelf/ice
 	for where in ice no; do
 		peer_steps close 4416 "$(says $where)"
 		run -66 --separate-stderr sc-sub "$url/t" --offset 1 --catch-up --quiet
-		[[ $stderr == *"file://$short/$where"*'name that of sc-seal with --archive' && $(asked) -eq 1 ]]
+		[[ $stderr == *"file://$short/$where"*'specify an sc-seal archive with --archive' && $(asked) -eq 1 ]]
 	done
 	rm "$short"
 	# of another log

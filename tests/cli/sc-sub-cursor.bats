@@ -66,7 +66,7 @@ killed_before_first_row() {
 	run -64 sub --start first
 	[[ $output == *"'first' is not a position; specify earliest, latest or an offset" ]]
 	run -64 sub --start earliest --offset 1
-	[[ $output == *'always override it'* ]]
+	[[ $output == *'already specifies the start'* ]]
 	run -64 sub --start 5 --to 4
 	run -64 sc-sub "$stream?offset=1" --start latest
 	run -79 sub --start 9
@@ -89,7 +89,7 @@ killed_before_first_row() {
 
 @test "an unusable cursor is an error and stays unchanged" {
 	new_log 5
-	for text in '' '\n' abc -1 1.5 '1\n2' '\0\0' '\xff\xfe3\0' 18446744073709551616 "$(seq 2000)"; do
+	for text in '' '\n' abc -1 1.5 '1\n2' '\0\0' '\xff\xfex\0' 18446744073709551616 "$(seq 2000)"; do
 		printf %b "$text" >c
 		refused 65
 	done

@@ -56,15 +56,15 @@ usage() {
 }
 
 @test "options that clash" {
-	usage "cannot use --after: --offset says where to begin already; leave one of them out" --offset 1 --after 2 ws://x/t
-	usage "cannot use --after: no offset comes after it; give a smaller one" --after 18446744073709551615 ws://x/t
-	usage "cannot use --to: it is before the offset to begin with; give the last offset that is wanted" --to 3 --offset 5 ws://x/t
-	usage "cannot use --to: it is before the offset to begin with; give the last offset that is wanted" --to 3 --after 3 ws://x/t
-	usage "cannot use --to: offsets begin at 1; give the last offset that is wanted" --to 0 ws://x/t
-	usage "cannot use --ack-fd: with --exec the command's success finishes a row; leave one of them out" \
+	usage "cannot use --after: --offset already specifies the start; remove one of them" --offset 1 --after 2 ws://x/t
+	usage "cannot use --after: it is the highest possible offset; specify a smaller one" --after 18446744073709551615 ws://x/t
+	usage "cannot use --to: it is before the start offset; specify the last offset to read" --to 3 --offset 5 ws://x/t
+	usage "cannot use --to: it is before the start offset; specify the last offset to read" --to 3 --after 3 ws://x/t
+	usage "cannot use --to: offsets begin at 1; specify the last offset to read" --to 0 ws://x/t
+	usage "cannot use --ack-fd: with --exec the command's success finishes a row; remove one of them" \
 		--exec true --ack-fd 0 ws://x/t
-	usage "cannot subscribe: the URL names an offset, and so does an option; leave one of them out" --offset 1 'ws://x/t?offset=3'
-	usage "cannot subscribe: the URL's offset 'x' is no offset; give a number of 1 or more, or 0 for the earliest" 'ws://x/t?offset=x'
+	usage "cannot subscribe: both the URL and an option specify an offset; remove one of them" --offset 1 'ws://x/t?offset=3'
+	usage "cannot subscribe: the URL's offset 'x' is invalid; specify a number of 1 or more, or 0 for the earliest" 'ws://x/t?offset=x'
 }
 
 @test "--json: errors as one object" {
@@ -163,14 +163,14 @@ usage() {
 	start first sc-sub "$url" --cursor c
 	wait_for subscribers 1
 	run -75 --separate-stderr sc-sub "$url" --cursor c
-	[[ $stderr == "sc-sub: cannot use cursor file 'c': another process is using it; give each consumer a cursor file of its own, or end the other one" ]]
+	[[ $stderr == "sc-sub: cannot use cursor file 'c': another process is using it; use a separate cursor file for each consumer, or stop the other process" ]]
 }
 
 @test "a cursor that is there and cannot be read is not taken for none" {
 	ten
 	ln -s c c
 	run -74 --separate-stderr sc-sub "$url" --cursor c --until-idle 100ms
-	[[ -z $output && $stderr == *"'c': Too many levels of symbolic links; give the right to read it, or another file" ]]
+	[[ -z $output && $stderr == *"'c': Too many levels of symbolic links; check its permissions, or specify another file" ]]
 	[[ -L c ]]
 }
 
@@ -180,7 +180,7 @@ usage() {
 	# found at the start, not at the first save
 	mkdir folder
 	run -73 --separate-stderr sc-sub ws://127.0.0.1:1/t --cursor folder
-	[[ $stderr == "sc-sub: cannot use cursor file 'folder': it is a folder; name a file to keep the offset in" ]]
+	[[ $stderr == "sc-sub: cannot use cursor file 'folder': it is a directory; specify a file to store the offset in" ]]
 	run -73 sc-sub ws://127.0.0.1:1/t --cursor new/
 	run -73 sc-sub ws://127.0.0.1:1/t --cursor /dev/null
 	[[ ! -e folder.lock && ! -e new && -c /dev/null ]]
@@ -222,13 +222,13 @@ usage() {
 	ten
 	run -1 --separate-stderr sc-sub "$url" --cursor c --offset earliest --until-end --exec 'read -r l; echo "$SC_FIRST_OFFSET-$SC_OFFSET $l"; test $SC_OFFSET != 3'
 	[[ $output == $'1-1 [1,1]\n2-2 [2,2]\n3-3 [3,3]' && $(<c) == 2 ]]
-	[[ ${stderr_lines[-1]} == *": it ended with status 1; offsets 3 to 3 are not finished and come again at the next start" ]]
+	[[ ${stderr_lines[-1]} == *": it ended with status 1; offsets 3 to 3 are not finished and are retried at the next start" ]]
 	run -0 sc-sub "$url" --cursor c --to 4 --exec cat
 	[[ $output == $'[3,3]\n[4,4]' && $(<c) == 4 ]]
 	run -0 sc-sub "$url" --cursor c --to 6 --exec true # a command need not read
 	[[ $(<c) == 6 ]]
 	run -1 --separate-stderr sc-sub "$url" --cursor c --until-end --exec 'kill -9 $$'
-	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offsets 7 to 7 are not finished and come again at the next start" && $(<c) == 6 ]]
+	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offsets 7 to 7 are not finished and are retried at the next start" && $(<c) == 6 ]]
 }
 
 @test "--exec: ended together with its command, as by Ctrl-C: the signal's status, and the row comes again" {
@@ -266,9 +266,9 @@ usage() {
 @test "--ack-fd: what is no offset, or was not delivered, ends it with 65" {
 	ten
 	run -65 --separate-stderr sc-sub "$url" --offset 9 --ack-fd 6 6< <(echo 99)
-	[[ ${stderr_lines[-1]} == 'sc-sub: cannot take an acknowledgement: offset 99 was not delivered'* ]]
+	[[ ${stderr_lines[-1]} == 'sc-sub: cannot accept an acknowledgement: offset 99 was not delivered'* ]]
 	run -65 --separate-stderr sc-sub "$url" --offset 9 --ack-fd 6 6< <(echo nine)
-	[[ ${stderr_lines[-1]} == "sc-sub: cannot take an acknowledgement: 'nine' is not an offset; write the decimal offset of a finished line, one a line"* ]]
+	[[ ${stderr_lines[-1]} == "sc-sub: cannot accept an acknowledgement: 'nine' is not an offset; write the decimal offset of a finished row, one per line"* ]]
 }
 
 @test "--filter: selects in their own bytes, makes new rows, moves the cursor past what it drops" {
@@ -304,7 +304,7 @@ usage() {
 @test "refused offsets, 79: why, the numbers, and what to do" {
 	ten
 	run -79 --separate-stderr sc-sub "$url" --offset 12 --quiet
-	[[ $stderr == "sc-sub: cannot subscribe at stream '127.0.0.1:$port/rows': offset 12 is above the end of the log at 11 (ahead); see whether the log was made anew" ]]
+	[[ $stderr == "sc-sub: cannot subscribe at stream '127.0.0.1:$port/rows': offset 12 is above the end of the log at 11 (ahead); check whether the log was recreated" ]]
 	run -79 --separate-stderr sc-sub "$url" --offset 12 --json --quiet
 	jq -e '.error == "offset_refused" and .why == "ahead" and .offset == 12 and .end_offset == 11' <<<"${stderr_lines[-1]}"
 	sc-log trim rows --before 5
@@ -436,10 +436,10 @@ usage() {
 	printf '%s\n' '[1,1]' '[2,2]' '[9,9]' '[10,10]' | sc-log append --quiet --mirror rows
 	serve server rows
 	run -0 --separate-stderr sc-sub "$url/rows" --offset 1 --until-end --events 6 6>events
-	[[ ${#lines[@]} -eq 4 && $stderr == *'offsets 3 to 8 are left out'* ]]
+	[[ ${#lines[@]} -eq 4 && $stderr == *'offsets 3 to 8 are skipped'* ]]
 	jq -es 'map(select(.event == "gap"))[0] | .first == 3 and .last == 8' events
 	run -76 --separate-stderr sc-sub "$url/rows" --offset 1 --until-end --contiguous
-	[[ ${#lines[@]} -eq 2 && ${stderr_lines[-1]} == *'offset 9 came where 3 was due'* ]]
+	[[ ${#lines[@]} -eq 2 && ${stderr_lines[-1]} == *'received offset 9, expected 3'* ]]
 }
 
 @test "the stream of standard input ends: so does its subscriber" {

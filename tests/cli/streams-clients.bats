@@ -135,14 +135,14 @@ chain() {
 	for client in sc-sub sc-pub; do
 		run -76 --separate-stderr timeout 60 "$client" "$url/s" </dev/null
 		[[ -z $output ]]
-		[[ $stderr == "$client: cannot open a WebSocket at server '127.0.0.1:$port': the server answered 200 OK ('[1]'); it is a Durable Streams server: say --protocol durable" ]]
+		[[ $stderr == "$client: cannot open a WebSocket at server '127.0.0.1:$port': the server answered 200 OK ('[1]'); it is a Durable Streams server: specify --protocol durable" ]]
 	done
 	run -76 --separate-stderr sub --retry-refused "$url/s"
 	run -76 --separate-stderr sub --protocol streamcast "$url/s"
 	run -64 --separate-stderr pub --protocol streamcast --create application/json "$url/s"
-	[[ $stderr == 'sc-pub: cannot use --create: it is for Durable Streams servers; leave it out, or say --protocol durable' ]]
+	[[ $stderr == 'sc-pub: cannot use --create: it is for Durable Streams servers; omit it, or specify --protocol durable' ]]
 	run -64 --separate-stderr sub --at -1 "ws://127.0.0.1:$port/feeds/s"
-	[[ $stderr == 'sc-sub: cannot use --at: it is for Durable Streams servers; leave it out, or give the URL of one, as http://HOST:PORT/NAME' ]]
+	[[ $stderr == 'sc-sub: cannot use --at: it is for Durable Streams servers; omit it, or specify the URL of one, as http://HOST:PORT/NAME' ]]
 	run -64 --separate-stderr sub --protocol durable "127.0.0.1:$port/feeds/s"
 	[[ $stderr == *"; write it as http://127.0.0.1:$port/feeds/s" ]]
 	run -64 --separate-stderr sub --protocol other "$url/s"
@@ -152,7 +152,7 @@ chain() {
 	serve server --publish v1
 	url=http://127.0.0.1:$port
 	run -76 --separate-stderr sub --protocol durable "$url/v1"
-	[[ $stderr == *'; is this a Durable Streams server? to one of sc-serve say --protocol streamcast' ]]
+	[[ $stderr == *'; is this a Durable Streams server? for sc-serve, specify --protocol streamcast' ]]
 	run -76 --separate-stderr sub --protocol durable --offset earliest "$url/v1"
 	[[ $stderr == *'--protocol streamcast' ]]
 	run -76 --separate-stderr pub --protocol durable "$url/v1" <<<'{"a":2}'
@@ -175,7 +175,7 @@ chain() {
 	run -66 --separate-stderr sub "$url/none"
 	run -66 --separate-stderr pub "$url/none" <<<1
 	run -79 --separate-stderr sub --after 12 "$url/s"
-	[[ $stderr == *'400 Bad Request; is the offset one of this stream? begin with --offset earliest' ]]
+	[[ $stderr == *'400 Bad Request; check that the offset belongs to this stream, or start with --from earliest' ]]
 	run -64 --separate-stderr sub --offset 5 "$url/s"
 	run -64 --separate-stderr sub --to 5 "$url/s"
 	run -64 --separate-stderr sub --contiguous "$url/s"
@@ -376,7 +376,7 @@ differ() {
 
 @test "--stream-seq: options, numbers, what is refused and what is skipped" {
 	run -64 --separate-stderr pub --stream-seq end ws://127.0.0.1:1/s
-	[[ $stderr == "sc-pub: cannot use --stream-seq: it is for Durable Streams servers; leave it out, or give the URL of one, as http://HOST:PORT/NAME" ]]
+	[[ $stderr == "sc-pub: cannot use --stream-seq: it is for Durable Streams servers; omit it, or specify the URL of one, as http://HOST:PORT/NAME" ]]
 	run -64 --separate-stderr pub --stream-seq end --bare "$url/s"
 	[[ $stderr == "sc-pub: cannot use --stream-seq: with --bare rows have no numbers to send; use --pairs or --numbered" ]]
 	run -64 --separate-stderr pub --stream-seq skip --at-least-once "$url/s"

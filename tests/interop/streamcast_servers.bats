@@ -78,7 +78,7 @@ catches_up() {
 
 	# Its own archive is of another kind, or there is none.
 	run -66 --separate-stderr sub --offset 3 --catch-up "$url/trades" --quiet
-	[[ -z $output && $stderr == *'nothing says where the archive is'*'name it with --archive' ]]
+	[[ -z $output && $stderr == *'the server advertises no archive'*'specify one with --archive' ]]
 	run -66 --separate-stderr sub --offset 3 --catch-up --archive "file://$PWD/shelf" "$url/trades" --quiet
 	[[ -z $output && $stderr == *"$PWD/shelf/trades"* ]]
 

@@ -115,7 +115,7 @@ both() {
 	# without it a WebSocket is asked for, and what answers is told
 	for client in sub pub; do
 		run -76 --separate-stderr "$client" "$base/b" </dev/null
-		[[ -z $output && $stderr == *'; it is a Durable Streams server: say --protocol durable' ]]
+		[[ -z $output && $stderr == *'; it is a Durable Streams server: specify --protocol durable' ]]
 	done
 }
 
@@ -364,7 +364,7 @@ stored() {
 	# an offset of another stream
 	pub -q --create application/json "$url/o" <<<1
 	run -79 --separate-stderr sub --at 'no_such!' --until-end "$url/o"
-	[[ $stderr == *'is the offset one of this stream?'* ]]
+	[[ $stderr == *'check that the offset belongs to this stream'* ]]
 	# or behind the end: that server has nothing against it, and goes back; a stream that was made anew looks so
 	for live in long-poll sse; do
 		run -79 --separate-stderr sub --live "$live" --json --at 0000000000000000_0000000000000999 "$url/o"

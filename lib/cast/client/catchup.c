@@ -22,8 +22,10 @@ struct sc_catchup {
 	struct sc_bytes url, shown;
 	bool in_folder; /* URL is that of NAME in the folder that was given */
 	bool open, paused;
-	struct sc_span rest; /* lines that were read and not given on; the feed's */
-	uint64_t rows, next; /* how many were given on; where the archive ends */
+	struct sc_span rest;             /* lines that were read and not given on; the feed's */
+	int64_t rest_us;                 /* their append time */
+	const struct sc_feed_seek *seek; /* NULL in a round that reads rows */
+	uint64_t rows, next;             /* how many were given on; where the archive ends */
 };
 
 static void on_wake(void *arg);
@@ -119,9 +121,8 @@ static void finish(struct sc_catchup *c, const struct sc_err *err)
 
 static int nowhere(struct sc_err *err)
 {
-	sc_err_set(err, SC_E_NOLOG, "cannot catch up",
-		   "nothing says where the archive is: the server names none");
-	return sc_err_next(err, "name it with --archive");
+	sc_err_set(err, SC_E_NOLOG, "cannot catch up", "the server advertises no archive");
+	return sc_err_next(err, "specify one with --archive");
 }
 
 /* c->url becomes URL, or that of NAME in the folder URL; c->shown the same without what is secret. */
@@ -155,7 +156,9 @@ static void open_feed(struct sc_catchup *c, const char *name)
 	rc = *url ? 0 : nowhere(&err);
 	if (rc == 0)
 		rc = put_url(c, url, name, &err);
-	if (rc == 0)
+	if (rc == 0 && c->seek)
+		rc = sc_feed_open_at(c->pool, c->url.data, c->o.store, c->seek, c, &c->feed, &err);
+	else if (rc == 0)
 		rc = sc_feed_open(c->pool, c->url.data, c->o.store, sc_session_resume(c->session),
 				  0, c, &c->feed, &err);
 	if (rc < 0)
@@ -165,6 +168,13 @@ static void open_feed(struct sc_catchup *c, const char *name)
 void sc_catchup_begin(struct sc_catchup *c)
 {
 	c->rows = 0;
+	c->seek = NULL;
+	open_feed(c, "");
+}
+
+void sc_catchup_seek(struct sc_catchup *c, const struct sc_feed_seek *seek)
+{
+	c->seek = seek;
 	open_feed(c, "");
 }
 
@@ -188,12 +198,24 @@ static void try_folder(struct sc_catchup *c, struct sc_err *err)
 		return;
 	}
 	if (c->o.archive)
-		sc_err_next(err, "give --archive the URL of the archive that sc-seal writes, or of "
-				 "the folder where it is");
+		sc_err_next(err, "set --archive to the archive that sc-seal writes, or to its "
+				 "parent directory");
 	else
-		sc_err_next(err, "the server says that its archive is there: if it is one of "
-				 "another kind, name that of sc-seal with --archive");
+		sc_err_next(err, "the server advertises this location; if it has another format, "
+				 "specify an sc-seal archive with --archive");
 	finish(c, err);
+}
+
+/* A mirror's archive is not trusted here: it has other times and row numbers. */
+static void finish_seek(struct sc_catchup *c, const struct sc_feed_info *info)
+{
+	struct sc_session_kept kept = { .archive = c->shown.data, .stream_id = info->stream_id };
+	struct sc_err err;
+	int rc = sc_session_archive_check(c->session, &kept, &err);
+
+	if (rc == 0)
+		c->o.found(c->o.arg, info);
+	finish(c, rc < 0 ? &err : NULL);
 }
 
 /* 1: the archive is open, and has what is wanted; 0: not yet, or not at all. */
@@ -210,6 +232,10 @@ static int check_open(struct sc_catchup *c)
 		try_folder(c, &err);
 		return 0;
 	}
+	if (rc == 1 && c->seek) {
+		finish_seek(c, &info);
+		return 0;
+	}
 	if (rc == 1) {
 		kept.stream_id = info.stream_id;
 		kept.first = info.first_offset;
@@ -222,8 +248,8 @@ static int check_open(struct sc_catchup *c)
 	}
 	if (rc == 1)
 		sc_events_warning(c->events,
-				  "the archive is that of another log than the server's: it is "
-				  "taken for a copy of it, since --archive names it");
+				  "the archive belongs to another log than the server's; treating "
+				  "it as a copy, because --archive specifies it");
 	c->open = true;
 	c->next = kept.next;
 	sc_events_catch_up(c->events, c->shown.data, sc_session_resume(c->session), kept.next);
@@ -240,7 +266,7 @@ static int give(struct sc_catchup *c)
 	while (c->rest.len && c->feed && !c->paused) {
 		struct sc_span line = sc_span_split(&c->rest, '\n');
 
-		if (sc_session_archived(c->session, line, &step, &row, &err) < 0 ||
+		if (sc_session_archived(c->session, line, c->rest_us, &step, &row, &err) < 0 ||
 		    c->o.row(c->o.arg, step, &row, &err) < 0) {
 			finish(c, &err);
 			return 0;
@@ -258,7 +284,7 @@ static int refuse_hole(const struct sc_catchup *c, uint64_t first, uint64_t next
 		   "offset %llu to %llu",
 		   (unsigned long long)first, c->shown.data, (unsigned long long)first,
 		   (unsigned long long)next - 1);
-	sc_err_next(err, "accept the loss with --offset %llu", (unsigned long long)next);
+	sc_err_next(err, "accept the loss with --from %llu", (unsigned long long)next);
 	sc_err_field_str(err, "why", "gap");
 	sc_err_field_u64(err, "first", first);
 	sc_err_field_u64(err, "last", next - 1);
@@ -277,8 +303,10 @@ static void read_on(struct sc_catchup *c)
 		if (!give(c))
 			break;
 		rc = sc_feed_next(c->feed, &run, &err);
-		if (rc == SC_FEED_RUN)
+		if (rc == SC_FEED_RUN) {
 			c->rest = run.lines;
+			c->rest_us = run.appended_us;
+		}
 	}
 	if (rc == SC_FEED_RUN && c->feed && !c->paused)
 		sc_wake_up(c->wake); /* there is more */

@@ -16,6 +16,7 @@
 
 #include "pipe/events.h"
 #include "cast/client/session.h"
+#include "log/history/feed.h"
 #include "net/loop/loop.h"
 #include "store/store.h"
 
@@ -30,6 +31,8 @@ struct sc_catchup_options {
 	void (*batch)(void *arg);
 	/* Read to its end: connect; or why not (code 0: to its end). Not after sc_catchup_stop. */
 	void (*done)(void *arg, const struct sc_err *err);
+	/* The result of sc_catchup_seek; `done` follows. */
+	void (*found)(void *arg, const struct sc_feed_info *archive);
 	void *arg;
 };
 
@@ -43,6 +46,8 @@ void sc_catchup_free(struct sc_catchup *catchup);
 bool sc_catchup_located(const struct sc_catchup *catchup);
 /* A round: the archive, opened anew, from where the session is. What goes wrong is told by DONE. */
 void sc_catchup_begin(struct sc_catchup *catchup);
+/* Instead of a round: only find SEEK, which is borrowed until `done`. */
+void sc_catchup_seek(struct sc_catchup *catchup, const struct sc_feed_seek *seek);
 bool sc_catchup_active(const struct sc_catchup *catchup);
 void sc_catchup_stop(struct sc_catchup *catchup);
 void sc_catchup_pause(struct sc_catchup *catchup);

@@ -67,15 +67,15 @@ static int take_url_offset(struct sc_session *s, struct sc_span text, struct sc_
 
 	if (s->o.has_offset) {
 		sc_err_set(err, SC_E_USAGE, "cannot subscribe",
-			   "the URL names an offset, and so does an option");
-		return sc_err_next(err, "leave one of them out");
+			   "both the URL and an option specify an offset");
+		return sc_err_next(err, "remove one of them");
 	}
 	if (!sc_target_integer(text, &negative, &s->next, digits, sizeof(digits)) ||
 	    (negative && s->next)) {
 		sc_err_set(err, SC_E_USAGE, "cannot subscribe",
-			   "the URL's offset '%.*s' is no offset",
+			   "the URL's offset '%.*s' is invalid",
 			   (int)(text.len < 60 ? text.len : 60), text.data);
-		return sc_err_next(err, "give a number of 1 or more, or 0 for the earliest");
+		return sc_err_next(err, "specify a number of 1 or more, or 0 for the earliest");
 	}
 	s->has_next = true;
 	return 0;
@@ -150,6 +150,20 @@ int sc_session_peek_target(struct sc_session *s, struct sc_bytes *out, struct sc
 	return put_target(s, false, out, err);
 }
 
+void sc_session_start_at(struct sc_session *s, uint64_t offset)
+{
+	s->has_next = true;
+	s->next = offset;
+	s->greeted = false;
+}
+
+void sc_session_end_at(struct sc_session *s, uint64_t end)
+{
+	if (!s->has_end)
+		s->end = end;
+	s->has_end = true;
+}
+
 void sc_session_connected(struct sc_session *s)
 {
 	s->greeted = false;
@@ -172,8 +186,7 @@ static int check_identity(struct sc_session *s, struct sc_err *err)
 		   "the server has another log now (stream id %.*s, before %.*s)", (int)id.len,
 		   id.data, (int)s->stream_id.len, s->stream_id.data);
 	sc_err_field_str(err, "why", "other_log");
-	return sc_err_next(
-		err, "its offsets are not those of before: start again with --offset earliest");
+	return sc_err_next(err, "the old offsets do not apply; start again with --from earliest");
 }
 
 /* The texts stay in s->store until the next one. */
@@ -205,10 +218,8 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 
 static void note_end(struct sc_session *s)
 {
-	if (!s->o.until_end || s->has_end)
-		return;
-	s->has_end = true;
-	s->end = s->greeting.has_end ? s->greeting.end_offset : 0;
+	if (s->o.until_end)
+		sc_session_end_at(s, s->greeting.has_end ? s->greeting.end_offset : 0);
 }
 
 static int take_greeting(struct sc_session *s, struct sc_span message, bool binary,
@@ -220,8 +231,8 @@ static int take_greeting(struct sc_session *s, struct sc_span message, bool bina
 	if (rc < 0)
 		return rc;
 	s->round = 0;
-	s->may_rewind = s->has_next && next == 0 && !s->explicit_start;
-	s->order.triples = sc_wire_triples(s->greeting.wire);
+	s->may_rewind = s->has_next && next == 0 && (!s->explicit_start || s->o.whole_history);
+	s->order.triples = sc_greeting_triples(&s->greeting);
 	if (!s->greeting.durable && s->ever_greeted) { /* what was sent meanwhile is gone */
 		s->has_gap = true;
 		s->gap = (struct sc_gap){ false, 0, 0 };
@@ -247,21 +258,21 @@ static int note_gap(struct sc_session *s, uint64_t offset, struct sc_err *err)
 	if (offset > s->next && s->greeting.where.len > 0)
 		return 0; /* the server's filter leaves rows out */
 	if (offset < s->next) {
-		sc_err_set(err, SC_E_PROTOCOL, "cannot go on",
-			   "offset %llu came, below %llu which was asked for",
+		sc_err_set(err, SC_E_PROTOCOL, "cannot continue",
+			   "received offset %llu, below the requested %llu",
 			   (unsigned long long)offset, (unsigned long long)s->next);
-		return sc_err_next(err, "the server repeats rows: report it to whoever runs it");
+		return sc_err_next(err, "the server repeats rows: report it to its operator");
 	}
 	s->has_gap = true;
 	s->gap = (struct sc_gap){ true, s->next, offset - 1 };
 	if (!s->o.contiguous)
 		return 0;
-	sc_err_set(err, SC_E_PROTOCOL, "cannot go on", "offset %llu came where %llu was due",
+	sc_err_set(err, SC_E_PROTOCOL, "cannot continue", "received offset %llu, expected %llu",
 		   (unsigned long long)offset, (unsigned long long)s->next);
 	sc_err_field_u64(err, "offset", offset);
 	sc_err_field_u64(err, "expected", s->next);
-	return sc_err_next(err, "offsets may leave some out after a restore: without --contiguous "
-				"they are let pass");
+	return sc_err_next(err,
+			   "a restored log can have offset gaps; omit --contiguous to accept them");
 }
 
 /* No row exists below OFFSET any more. The part of that gap that was asked for is noted. */
@@ -280,6 +291,11 @@ static int take_row(struct sc_session *s, const struct sc_data *row, enum sc_ses
 {
 	int rc;
 
+	if (s->o.has_until && row->has_ts && row->ts_us >= s->o.until_us) {
+		s->past = true;
+		*ret_step = SC_STEP_PAST;
+		return 0;
+	}
 	if ((s->o.to && row->offset > s->o.to) || (s->has_end && row->offset >= s->end)) {
 		s->past = true;
 		*ret_step = SC_STEP_PAST;
@@ -351,8 +367,8 @@ static enum sc_session_verdict judge_old(struct sc_session *s, const struct sc_r
 	if (!s->o.rounds) {
 		sc_err_next(err,
 			    "read them from the archive with --catch-up, or accept the loss and "
-			    "begin %s",
-			    refusal->why == SC_WHY_EVICTED ? "with --offset earliest"
+			    "start %s",
+			    refusal->why == SC_WHY_EVICTED ? "with --from earliest"
 							   : "without an offset");
 		return SC_VERDICT_FAIL;
 	}
@@ -480,7 +496,7 @@ static int refuse_gap(const struct sc_session *s, const struct sc_session_kept *
 	sc_err_set(err, SC_E_REFUSED, "cannot catch up",
 		   "neither the server nor the archive '%s' has the rows from offset %llu to %llu",
 		   kept->archive, (unsigned long long)s->next, (unsigned long long)next - 1);
-	sc_err_next(err, "accept the loss with --offset %llu", (unsigned long long)next);
+	sc_err_next(err, "accept the loss with --from %llu", (unsigned long long)next);
 	sc_err_field_str(err, "why", "gap");
 	sc_err_field_u64(err, "first", s->next);
 	sc_err_field_u64(err, "last", next - 1);
@@ -495,10 +511,11 @@ static int refuse_end(const struct sc_session *s, const struct sc_session_kept *
 
 	if (r->why == SC_WHY_EVICTED && (r->has & SC_HAS_EARLIEST) && r->earliest > s->next)
 		return refuse_gap(s, kept, r->earliest, err);
-	sc_err_set(err, SC_E_REFUSED, "cannot catch up",
-		   "neither the server nor the archive '%s' gives offset %llu: the archive ends at "
-		   "%llu",
-		   kept->archive, (unsigned long long)s->next, (unsigned long long)kept->next);
+	sc_err_set(
+		err, SC_E_REFUSED, "cannot catch up",
+		"neither the server nor the archive '%s' provides offset %llu: the archive ends at "
+		"%llu",
+		kept->archive, (unsigned long long)s->next, (unsigned long long)kept->next);
 	if (r->has & SC_HAS_MAX_REPLAY)
 		sc_err_next(err,
 			    "the server replays at most %llu rows: raise that, or archive "
@@ -510,7 +527,7 @@ static int refuse_end(const struct sc_session *s, const struct sc_session_kept *
 	return SC_E_REFUSED;
 }
 
-int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept *kept,
+int sc_session_archive_check(const struct sc_session *s, const struct sc_session_kept *kept,
 			     struct sc_err *err)
 {
 	struct sc_span id = sc_span_str(kept->stream_id);
@@ -518,12 +535,23 @@ int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept 
 
 	if (other && !kept->trusted) {
 		sc_err_set(err, SC_E_CONFIG, "cannot catch up",
-			   "the archive '%s' is that of another log: its stream id is %s, the "
+			   "the archive '%s' belongs to another log: its stream id is %s, the "
 			   "server's %.*s",
 			   kept->archive, kept->stream_id, (int)s->stream_id.len,
 			   s->stream_id.data);
-		return sc_err_next(err, "name the right one with --archive");
+		return sc_err_next(err, "specify the right one with --archive");
 	}
+	return other;
+}
+
+int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept *kept,
+			     struct sc_err *err)
+{
+	struct sc_span id = sc_span_str(kept->stream_id);
+	int other = sc_session_archive_check(s, kept, err);
+
+	if (other < 0)
+		return other;
 	if (!s->stream_id.len && !kept->trusted && id.len &&
 	    sc_bytes_put(&s->stream_id, id.data, id.len) < 0)
 		return sc_err_nomem(err, "cannot catch up");
@@ -544,10 +572,12 @@ int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept 
 	return other;
 }
 
-int sc_session_archived(struct sc_session *s, struct sc_span line, enum sc_session_step *ret_step,
-			struct sc_data *ret_row, struct sc_err *err)
+int sc_session_archived(struct sc_session *s, struct sc_span line, int64_t time_us,
+			enum sc_session_step *ret_step, struct sc_data *ret_row, struct sc_err *err)
 {
-	struct sc_data row = { .has_offset = true, .is_line = true };
+	struct sc_data row = {
+		.has_offset = true, .is_line = true, .has_ts = true, .ts_us = time_us
+	};
 	struct sc_line parsed;
 	int rc = know_where(s, err);
 

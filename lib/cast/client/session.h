@@ -37,6 +37,9 @@ struct sc_session_options {
 	uint64_t count;          /* stop after so many rows were delivered; 0 = no bound */
 	uint64_t to;             /* stop after this offset; 0 = no bound */
 	bool until_end;          /* stop at the end as the first greeting tells it */
+	bool has_until;          /* stop before the first row appended at or after until_us */
+	int64_t until_us;
+	bool whole_history;      /* an explicit "earliest" includes the archive, as a fallback does */
 	bool contiguous;         /* a gap in the offsets is an error */
 	unsigned rounds;         /* catch up so many times in a row; 0 = not at all */
 	/* Called for each greeting before it takes effect; an error ends the session. May be NULL. */
@@ -70,6 +73,11 @@ int sc_session_new(const struct sc_session_options *options, struct sc_session *
 		struct sc_err *err);
 void sc_session_free(struct sc_session *session);
 
+/* Before the first row: start at OFFSET (0 = earliest) instead, on a new connection. */
+void sc_session_start_at(struct sc_session *session, uint64_t offset);
+/* Stop below END, unless an end is already set. */
+void sc_session_end_at(struct sc_session *session, uint64_t end);
+
 /* The target for the next connection: the given one with the offset to resume at. */
 int sc_session_target(struct sc_session *session, struct sc_bytes *out, struct sc_err *err);
 void sc_session_connected(struct sc_session *session);
@@ -100,6 +108,9 @@ struct sc_session_kept {
 	uint64_t first, next;    /* the first row that it holds, and its end */
 	bool trusted;            /* the user named it: it may be another log's, say a mirror's */
 };
+/* SC_E_CONFIG if the archive belongs to another log; 1 if it does but is trusted. */
+int sc_session_archive_check(const struct sc_session *session, const struct sc_session_kept *kept,
+			     struct sc_err *err);
 /*
  * The archive is open. SC_E_REFUSED, why "gap": neither the server nor the archive has what comes
  * next; fields first and last. 1: the stream ids differ, and it is trusted.
@@ -108,7 +119,7 @@ int sc_session_archive_begin(struct sc_session *session, const struct sc_session
 			     struct sc_err *err);
 /* A line of the archive. As sc_session_message, SC_STEP_ROW and SC_STEP_PAST; also
  * SC_STEP_DROPPED. */
-int sc_session_archived(struct sc_session *session, struct sc_span line,
+int sc_session_archived(struct sc_session *session, struct sc_span line, int64_t time_us,
 			enum sc_session_step *ret_step, struct sc_data *ret_row,
 			struct sc_err *err);
 

@@ -7,16 +7,21 @@
 #include "pipe/protocol.h"
 #include "net/url.h"
 
-#define END_QUIET_MS 2500  /* without a row below the end: ping the server */
-#define END_SETTLE_MS 2500 /* still none this long after the pong: they do not exist */
+#define END_QUIET_MS 2500     /* without a row below the end: ping the server */
+#define END_SETTLE_MS 2500    /* still none this long after the pong: they do not exist */
+#define UNTIL_GRACE_MS 1000   /* for a commit that was stamped before --until to become visible */
+#define UNTIL_MAX_MS 86400000 /* then the server's clock is read again */
 
 struct subscription {
 	struct sc_pipe pipe; /* first */
 	const struct sc_subscription_options *o;
 	struct sc_session *session;
+	struct sc_query query;
+	bool positioned; /* an option, the URL or a cursor specifies the start */
+	bool restarting; /* this connection is being replaced, which is no event */
 	struct sc_delivery *delivery;
 	struct sc_catchup *catchup; /* NULL: not asked for */
-	struct sc_timer *end_timer, *settle_timer;
+	struct sc_timer *end_timer, *settle_timer, *until_timer;
 	struct sc_span origin; /* the URL up to the target */
 	struct sc_bytes target, full;
 	/* where is the archive? */
@@ -42,6 +47,7 @@ static void on_ending(void *arg)
 	struct subscription *s = arg;
 
 	stop_end_timers(s);
+	sc_timer_stop(s->until_timer);
 	sc_catchup_stop(s->catchup);
 	sc_pipe_close(&s->pipe);
 }
@@ -136,23 +142,31 @@ static bool rows_paused(const struct subscription *s)
 					     : sc_client_paused(s->pipe.client);
 }
 
+static void restart(struct subscription *s)
+{
+	s->restarting = true;
+	sc_client_reconnect(s->pipe.client);
+}
+
+/* --until has passed without a later row. A new greeting reports where the range ends. */
+static void on_until(void *arg)
+{
+	struct subscription *s = arg;
+
+	if (rows_paused(s))
+		sc_timer_start(s->until_timer, UNTIL_GRACE_MS);
+	else
+		restart(s);
+}
+
 static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct subscription *s = arg;
 
-	s->pipe.silent = s->peeking && s->verifying;
+	s->pipe.silent = s->restarting || (s->peeking && s->verifying);
+	s->restarting = false;
 	sc_pipe_opened(&s->pipe, opened, "at stream");
 	sc_session_connected(s->session);
-}
-
-static int deliver(struct subscription *s, const struct sc_data *row, struct sc_err *err)
-{
-	uint64_t lines;
-	int rc = sc_delivery_row(s->delivery, row, row->has_offset ? row->offset : 0, &lines, err);
-
-	if (rc == 0)
-		sc_session_delivered(s->session, lines);
-	return rc;
 }
 
 /* After a row or a greeting: is that all, or too much for now? */
@@ -178,10 +192,11 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 	struct subscription *s = arg;
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 	uint64_t saved;
+	int rc = sc_query_greeting(&s->query, g, err);
 
 	s->answered = s->served = true;
-	if (!cursor)
-		return 0;
+	if (rc < 0 || !cursor)
+		return rc;
 	if (!g->durable) {
 		sc_events_warning(s->pipe.events,
 				  "the stream has no log, so --cursor cannot resume it");
@@ -202,9 +217,53 @@ static int save_start(struct subscription *s, uint64_t first, struct sc_err *err
 {
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 
-	if (!cursor || !first || sc_session_explicit(s->session))
+	if (!cursor || !first || s->query.early || sc_session_explicit(s->session))
 		return 0;
 	return sc_cursor_create(cursor, first - 1, err);
+}
+
+static int deliver(struct subscription *s, const struct sc_data *row, struct sc_err *err)
+{
+	bool early = s->query.early;
+	uint64_t lines;
+	int rc = sc_query_row(&s->query, row, err);
+
+	if (rc <= 0)
+		return rc;
+	rc = early ? save_start(s, row->offset, err) : 0;
+	if (rc == 0)
+		rc = sc_delivery_row(s->delivery, row, row->has_offset ? row->offset : 0, &lines,
+				     err);
+	if (rc == 0)
+		sc_session_delivered(s->session, lines);
+	return rc;
+}
+
+/* After a greeting. True: the range begins earlier, so this connection is being closed. */
+static bool start_earlier(struct subscription *s)
+{
+	bool live = !s->positioned;
+
+	s->positioned = true;
+	if (live && s->query.elapsed) { /* only stored rows can be meant */
+		sc_session_start_at(s->session, 0);
+		restart(s);
+		return true;
+	}
+	if (!s->catchup || !sc_catchup_located(s->catchup) || !sc_session_rewind(s->session))
+		return false;
+	s->peeked = s->asked = true;
+	sc_client_reconnect(s->pipe.client); /* on_ended opens the archive */
+	return true;
+}
+
+static void await_until(struct subscription *s)
+{
+	int64_t ms = s->query.until_ms;
+
+	if (ms)
+		sc_timer_start(s->until_timer,
+			       ms < UNTIL_MAX_MS ? ms + UNTIL_GRACE_MS : UNTIL_MAX_MS);
 }
 
 /* The first message of a connection that is made for it alone. */
@@ -236,14 +295,11 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		return;
 	}
 	rc = sc_session_message(s->session, message->payload, message->binary, &step, &row, &err);
-	if (rc == 0 && step == SC_STEP_GREETED && s->catchup && sc_catchup_located(s->catchup) &&
-	    sc_session_rewind(s->session)) {
-		s->peeked = s->asked = true;
-		sc_client_reconnect(s->pipe.client); /* on_ended opens the archive */
+	if (rc == 0 && step == SC_STEP_GREETED && start_earlier(s))
 		return;
-	}
 	if (rc == 0 && step == SC_STEP_GREETED) {
 		s->asked = false;
+		await_until(s);
 		sc_client_expect_silence(s->pipe.client);
 		rc = save_start(s, sc_session_resume(s->session), &err);
 	} else if (rc == 0 && step == SC_STEP_ROW) {
@@ -277,7 +333,8 @@ static int aim(struct subscription *s, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	sc_bytes_clear(&s->full);
-	if (SC_BYTES_JOIN(&s->full, s->origin, sc_bytes_span(&s->target)) < 0 ||
+	if (sc_query_append(&s->query, &s->target) < 0 ||
+	    SC_BYTES_JOIN(&s->full, s->origin, sc_bytes_span(&s->target)) < 0 ||
 	    !sc_bytes_str(&s->full))
 		return sc_err_nomem(err, "cannot subscribe");
 	return s->pipe.client ? sc_client_set_url(s->pipe.client, s->full.data, err) : 0;
@@ -300,6 +357,29 @@ static int go_back(struct subscription *s, enum sc_client_next *ret_next, struct
 	return 0;
 }
 
+/* The server has responded to the lookup. Rows that it has dropped are looked up in the archive. */
+static int finish_lookup(struct subscription *s, enum sc_client_next *ret_next, struct sc_err *err)
+{
+	s->peeked = false;
+	s->asked = s->restarting = s->pipe.silent = true;
+	if (s->query.older && s->catchup && sc_catchup_located(s->catchup)) {
+		sc_catchup_seek(s->catchup, &s->query.seek);
+		watch_rows(s, false);
+		*ret_next = SC_CLIENT_REST;
+		return 0;
+	}
+	sc_query_resolve(&s->query, NULL);
+	*ret_next = SC_CLIENT_AT_ONCE;
+	return aim(s, err);
+}
+
+static void on_found(void *arg, const struct sc_feed_info *archive)
+{
+	struct subscription *s = arg;
+
+	sc_query_resolve(&s->query, archive);
+}
+
 /* The server refused the cursor's offset as beyond its end. */
 static bool cursor_ahead(struct subscription *s, const struct sc_client_ended *ended)
 {
@@ -317,16 +397,23 @@ static enum sc_client_next judge(struct subscription *s, const struct sc_client_
 	enum sc_session_verdict verdict = s->peeked ? SC_VERDICT_CATCH_UP : SC_VERDICT_AGAIN;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
 	struct sc_err err;
-	int rc = 0;
+	int rc;
 
 	sc_err_clear(&err);
-	if (!s->peeked && ended->was_open)
+	rc = sc_query_closed(&s->query, ended->close_code, ended->close_reason, &err);
+	if (rc == 1 || s->restarting) {
+		s->pipe.silent = s->restarting = true;
+		next = SC_CLIENT_AT_ONCE;
+	} else if (rc < 0) {
+		verdict = SC_VERDICT_FAIL;
+	} else if (!s->peeked && ended->was_open) {
 		verdict = sc_session_closed(s->session, ended->close_code, ended->close_reason,
 					    &err);
+	}
 	if (verdict == SC_VERDICT_AGAIN || (verdict == SC_VERDICT_CATCH_UP && s->peeking))
 		rc = aim(s, &err);
 	else if (verdict == SC_VERDICT_CATCH_UP)
-		rc = go_back(s, &next, &err);
+		rc = s->query.unresolved ? finish_lookup(s, &next, &err) : go_back(s, &next, &err);
 	else if (verdict == SC_VERDICT_FAIL)
 		rc = cursor_ahead(s, ended) ? advise_new_cursor(s, &err) : err.code;
 	s->served |= verdict != SC_VERDICT_AGAIN || ended->close_code == SC_CLOSE_NOT_REPLAYABLE;
@@ -349,6 +436,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_err refused;
 
 	s->pipe.silent = s->peeked && s->verifying;
+	s->restarting &= ended->was_open;
+	sc_timer_stop(s->until_timer);
 	stop_end_timers(s);
 	if (!s->answered)
 		sc_pipe_watch(&s->pipe, true);
@@ -425,6 +514,17 @@ static struct sc_span origin_of(const char *url, struct sc_span target)
 	return origin;
 }
 
+static int set_up_query(struct subscription *s, bool has_cursor, struct sc_err *err)
+{
+	bool has_offset = sc_session_explicit(s->session);
+
+	sc_query_init(&s->query, &s->o->selection, s->session, s->pipe.events,
+		      has_cursor && !has_offset);
+	s->peeking = s->query.unresolved;
+	s->positioned = has_cursor || has_offset || s->o->has_start || s->query.unresolved;
+	return aim(s, err);
+}
+
 static int set_up_session(struct subscription *s, struct sc_err *err)
 {
 	struct sc_session_options session = s->o->session;
@@ -448,14 +548,15 @@ static int set_up_session(struct subscription *s, struct sc_err *err)
 	s->origin = origin_of(s->o->connection.url, sc_span_str(url.target));
 	rc = sc_session_new(&session, &s->session, err);
 	if (rc == 0 && sc_session_explicit(s->session)) {
-		if (s->o->has_start)
-			rc = sc_opt_clash(err, "cannot use --start", "the URL specifies an offset",
-					  "remove one of them");
+		if (s->o->has_start || s->o->selection.last)
+			rc = sc_opt_clash(
+				err, s->o->has_start ? "cannot use --start" : "cannot use --last",
+				"the URL specifies an offset", "remove one of them");
 		else
 			sc_delivery_override(s->delivery);
 	}
 	if (rc == 0)
-		rc = aim(s, err);
+		rc = set_up_query(s, cursor && sc_cursor_exists(cursor), err);
 	sc_url_done(&url);
 	return rc;
 }
@@ -468,6 +569,7 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 		.row = on_archived,
 		.batch = on_batch,
 		.done = on_caught_up,
+		.found = on_found,
 		.arg = s,
 	};
 
@@ -499,6 +601,8 @@ static int set_up(struct subscription *s, struct sc_err *err)
 		rc = sc_timer_new(s->pipe.loop, on_end_quiet, s, &s->end_timer, err);
 	if (rc == 0)
 		rc = sc_timer_new(s->pipe.loop, on_end_settled, s, &s->settle_timer, err);
+	if (rc == 0)
+		rc = sc_timer_new(s->pipe.loop, on_until, s, &s->until_timer, err);
 	if (rc == 0)
 		rc = set_up_catchup(s, err);
 	connection.url = s->full.data;

@@ -14,13 +14,14 @@
 
 #include "pipe/delivery.h"
 #include "pipe/events.h"
-#include "cast/client/session.h"
+#include "cast/client/query.h"
 #include "net/ws/client.h"
 #include "store/store.h"
 
 struct sc_subscription_options {
 	struct sc_client_options connection;
 	struct sc_session_options session; /* without its target, which the URL gives */
+	struct sc_selection selection;
 	bool has_start;                    /* --start was given: the URL may not name an offset */
 	struct sc_delivery_options delivery;
 	const char *archive;               /* see cast/client/catchup.h; session.rounds asks for it */

@@ -26,7 +26,7 @@ static void explain_lost(const struct sc_refusal *r, const char *tried, struct s
 	sc_err_set(err, SC_E_REFUSED, tried,
 		   "offsets %llu to %llu are lost: the server has no copy of them (evicted)",
 		   (unsigned long long)r->offset, (unsigned long long)r->earliest - 1);
-	sc_err_next(err, "accept the loss with --offset %llu", (unsigned long long)r->earliest);
+	sc_err_next(err, "accept the loss with --from %llu", (unsigned long long)r->earliest);
 	sc_err_field_u64(err, "first", r->offset);
 	sc_err_field_u64(err, "last", r->earliest - 1);
 }
@@ -61,7 +61,7 @@ static int explain_why(const struct sc_refusal *r, const char *tried, struct sc_
 	case SC_WHY_AHEAD:
 		sc_err_set(err, rc, tried, "offset %s is above the end of the log at %s (ahead)", a,
 			   number(r, SC_HAS_END, r->end_offset, b));
-		sc_err_next(err, "see whether the log was made anew");
+		sc_err_next(err, "check whether the log was recreated");
 		break;
 	case SC_WHY_TOO_OLD:
 		sc_err_set(

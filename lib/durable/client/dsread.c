@@ -15,7 +15,7 @@
 
 static const char tried[] = "cannot read";
 static const char doubt[] =
-	"is this a Durable Streams server? to one of sc-serve say --protocol streamcast";
+	"is this a Durable Streams server? for sc-serve, specify --protocol streamcast";
 
 struct sc_dsread {
 	struct sc_bytes target; /* with '?' or '&' behind it */
@@ -72,8 +72,8 @@ static int take_target(struct sc_dsread *r, const char *target, struct sc_err *e
 	for (size_t i = 0; i < SC_COUNT(ours); i++)
 		if (sc_protocol_has_key(target, ours[i])) {
 			sc_err_set(err, SC_E_USAGE, "cannot subscribe",
-				   "the URL's query has %s, which is told by options", ours[i]);
-			return sc_err_next(err, "leave it out of the URL");
+				   "the URL's query has %s, which is set by options", ours[i]);
+			return sc_err_next(err, "remove it from the URL");
 		}
 	if (sc_bytes_putf(&r->target, "%s%s", target, !query ? "?" : query[1] ? "&" : "") < 0)
 		return sc_err_nomem(err, "cannot subscribe");
@@ -173,12 +173,13 @@ static int read_refused(const struct sc_dsread *r, const struct sc_httphead *hea
 		sc_err_next(err, "%s", doubt);
 	} else if (head->status == 400) {
 		sc_err_field_str(err, "why", "offset");
-		sc_err_next(err, "is the offset one of this stream? begin with --offset earliest");
+		sc_err_next(err, "check that the offset belongs to this stream, or start with "
+				 "--from earliest");
 	} else if (head->status == 410) {
 		sc_err_field_str(err, "why", "gone");
 		sc_err_next(err,
 			    "the messages there were trimmed, or the stream was deleted; begin "
-			    "with --offset earliest and accept the loss");
+			    "with --from earliest and accept the loss");
 	}
 	return rc;
 }
@@ -192,7 +193,7 @@ static int broken(struct sc_err *err, const char *reason)
 static int set_next(struct sc_dsread *r, struct sc_span offset, struct sc_err *err)
 {
 	if (!sc_ds_offset_valid(offset))
-		return broken(err, "the answer names no offset to go on at");
+		return broken(err, "the response has no next offset");
 	memcpy(r->next, offset.data, offset.len);
 	r->next[offset.len] = '\0';
 	return 0;
@@ -248,7 +249,7 @@ int sc_dsread_head(struct sc_dsread *r, const struct sc_httphead *head,
 	sc_httphead_find(head, "Content-Type", 0, &type);
 	if (head->status == 200 && r->tail && r->live == SC_DS_SSE) {
 		if (!sc_ds_type_same(type, SC_SPAN("text/event-stream")))
-			return broken(err, "events were asked for, and something else came");
+			return broken(err, "the response is not an event stream");
 		r->base64 = sc_httphead_find(head, "Stream-SSE-Data-Encoding", 0, &value) &&
 			    sc_span_is(value, "base64");
 		r->has_payload = false;
@@ -307,7 +308,7 @@ static int take_list(struct sc_dsread *r, struct sc_span body, struct sc_err *er
 	struct sc_span key;
 
 	if (sc_json_scan(body, &list, NULL) < 0 || list.kind != SC_JSON_ARRAY)
-		return broken(err, "a JSON stream answered with something else than an array");
+		return broken(err, "the response of a JSON stream is not an array");
 	find_steps(r, &list);
 	sc_json_walk_init(&r->walk, &list);
 	r->walking = true;
@@ -338,7 +339,7 @@ int sc_dsread_page(struct sc_dsread *r, struct sc_span body, struct sc_err *err)
 
 	if (rc == 0 && r->more && goes_back(r)) {
 		r->more = false;
-		return broken(err, "the answer ends before the offset that was asked for");
+		return broken(err, "the response ends before the requested offset");
 	}
 	if (rc == 0 && !r->more)
 		move_on(r);
@@ -352,7 +353,7 @@ static int take_control(struct sc_dsread *r, struct sc_span text, struct sc_err 
 
 	if (sc_json_scan(text, &value, NULL) < 0 ||
 	    !sc_json_get_text(&value, "streamNextOffset", offset, sizeof(offset)))
-		return broken(err, "an event does not say where to go on");
+		return broken(err, "an event has no next offset");
 	r->up_to_date = sc_json_get_true(&value, "upToDate");
 	r->answer_closed = sc_json_get_true(&value, "streamClosed");
 	if (sc_json_get_kind(&value, "streamCursor", SC_JSON_STRING, &member) &&
@@ -369,7 +370,7 @@ static int join_lists(struct sc_bytes *list, struct sc_span more, struct sc_err 
 	more = sc_json_trim(more);
 	if (first.len < 2 || first.data[first.len - 1] != ']' || more.len < 2 ||
 	    more.data[0] != '[' || more.data[more.len - 1] != ']')
-		return broken(err, "a JSON stream answered with something else than an array");
+		return broken(err, "the response of a JSON stream is not an array");
 	next = sc_json_trim(sc_span(more.data + 1, more.len - 2));
 	if (!next.len)
 		return 0;
@@ -414,7 +415,7 @@ static int take_data(struct sc_dsread *r, struct sc_span data, struct sc_err *er
 		return rc;
 	if (!r->payload.full)
 		return sc_err_nomem(err, tried);
-	sc_err_set(err, SC_E_PROTOCOL, tried, "the answer is longer than %zu bytes",
+	sc_err_set(err, SC_E_PROTOCOL, tried, "the response is longer than %zu bytes",
 		   r->payload.max);
 	return sc_err_next(err, "allow longer messages with --max-message");
 }

@@ -40,7 +40,8 @@ static void on_message(void *arg, const struct sc_client_message *m)
 	if (s->pipe.ending)
 		return;
 	if (!s->http.asking) {
-		sc_err_set(&err, SC_E_PROTOCOL, "cannot read", "more than an answer came");
+		sc_err_set(&err, SC_E_PROTOCOL, "cannot read",
+			   "unexpected data after the response");
 		sc_pipe_give_up(&s->pipe, &err);
 		return;
 	}

@@ -46,7 +46,7 @@ void sc_dssub_late(void *arg)
 		sc_timer_start(s->http.answer_timer, WAITS_MS);
 		return;
 	}
-	sc_err_set(&err, SC_E_TIMEOUT, "cannot read from", "the server did not answer in time");
+	sc_err_set(&err, SC_E_TIMEOUT, "cannot read from", "the server did not respond in time");
 	sc_client_abort(s->pipe.client, &err);
 }
 
@@ -106,8 +106,8 @@ static int take_body(struct sc_dssub *s, struct sc_span piece, size_t *ret_used,
 			return 0;
 		if (!s->body.full)
 			return sc_err_nomem(err, "cannot read");
-		sc_err_set(err, SC_E_PROTOCOL, "cannot read", "the answer is longer than %zu bytes",
-			   s->body.max);
+		sc_err_set(err, SC_E_PROTOCOL, "cannot read",
+			   "the response is longer than %zu bytes", s->body.max);
 		return sc_err_next(err, "allow longer messages with --max-message");
 	}
 	rc = sc_sse_read(&s->sse, piece.data, piece.len, ret_used, &event, err);
@@ -127,7 +127,7 @@ static void wait_for_end(struct sc_dssub *s)
 	sc_err_set(&err, SC_E_REFUSED, "cannot read", "it ends before the offset %.*s",
 		   (int)sc_dsread_offset(s->read).len, sc_dsread_offset(s->read).data);
 	sc_err_field_str(&err, "why", "other_log");
-	sc_err_next(&err, "was it made anew? begin with --offset earliest");
+	sc_err_next(&err, "if it was recreated, start with --from earliest");
 	name_cursor(s, &err);
 	sc_pipe_give_up(&s->pipe, &err);
 }

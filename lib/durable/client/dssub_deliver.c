@@ -58,7 +58,7 @@ int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct
 		   "it was recreated (stream id %.*s, previously %s)", (int)id.len, id.data,
 		   s->stream_id);
 	sc_err_field_str(err, "why", "other_log");
-	return sc_err_next(err, "read the new stream with --offset earliest");
+	return sc_err_next(err, "read the new stream with --from earliest");
 }
 
 void sc_dssub_answered(struct sc_dssub *s)

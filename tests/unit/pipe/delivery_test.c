@@ -121,7 +121,7 @@ static void end_after(int64_t ms)
 
 TEST(rows_past_the_filter_and_a_cursor_behind_them)
 {
-	open_all((struct sc_delivery_options){ .filter = ". > 1" }, false);
+	open_all((struct sc_delivery_options){ .rows.filter = ". > 1" }, false);
 	CHECK_INT(put("2", 5), 1);
 	CHECK_INT(put("1", 6), 0);
 	CHECK_OK(sc_delivery_skip(d, 7, &err), &err);
@@ -137,7 +137,7 @@ TEST(rows_past_the_filter_and_a_cursor_behind_them)
 
 TEST(a_cursor_in_the_servers_own_words)
 {
-	open_all((struct sc_delivery_options){ .payload = true }, true);
+	open_all((struct sc_delivery_options){ .rows.payload = true }, true);
 	CHECK_INT(put("2", 5), 1);
 	CHECK(sc_sink_push(p.sink));
 	end_after(1);

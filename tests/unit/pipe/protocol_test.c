@@ -56,11 +56,11 @@ TEST(an_option_says_it)
 	CHECK_INT(choose("ws://h/v1/stream/a", SC_PROTOCOL_AUTO, "--close"), SC_E_USAGE);
 	CHECK_STR(err.tried, "cannot use --close");
 	CHECK_STR(err.reason, "it is for Durable Streams servers");
-	CHECK_STR(err.next, "leave it out, or give the URL of one, as http://HOST:PORT/NAME");
+	CHECK_STR(err.next, "omit it, or specify the URL of one, as http://HOST:PORT/NAME");
 	CHECK_INT(choose("ws+unix:/sock:/v1/stream/a", SC_PROTOCOL_AUTO, "--at"), SC_E_USAGE);
 	CHECK_INT(choose("http://h/v1/stream/a", SC_PROTOCOL_STREAMCAST, "--state"), SC_E_USAGE);
 	CHECK_STR(err.tried, "cannot use --state");
-	CHECK_STR(err.next, "leave it out, or say --protocol durable");
+	CHECK_STR(err.next, "omit it, or specify --protocol durable");
 }
 
 TEST(a_url_without_a_scheme)
@@ -83,7 +83,7 @@ TEST(the_other_protocols_answer_is_known)
 	CHECK(sc_protocol_other(SC_SPAN("Content-Type: text/html\r\nstream-next-offset: 1\r\n"),
 				&err));
 	CHECK_STR(err.reason, "the server answered 200 OK");
-	CHECK_STR(err.next, "it is a Durable Streams server: say --protocol durable");
+	CHECK_STR(err.next, "it is a Durable Streams server: specify --protocol durable");
 }
 
 TEST(finds_only_whole_keys_of_the_query)

@@ -212,7 +212,7 @@ TEST(what_is_not_there_is_told)
 		/* a server says where it is, not where its folder is */
 		CHECK_INT(l.end.code, i == 0 ? 0 : i == 1 ? SC_E_NOLOG : SC_E_USAGE);
 		if (i == 1)
-			CHECK(strstr(l.end.next, "another kind"));
+			CHECK(strstr(l.end.next, "another format"));
 		die(&l);
 	}
 	log_done();

@@ -54,7 +54,7 @@ static void archived(struct sc_session *s, const char *line, enum sc_session_ste
 	enum sc_session_step step;
 	struct sc_data row;
 
-	CHECK_OK(sc_session_archived(s, sc_span_str(line), &step, &row, &err), &err);
+	CHECK_OK(sc_session_archived(s, sc_span_str(line), 0, &step, &row, &err), &err);
 	CHECK_INT(step, want);
 	if (step == SC_STEP_ROW)
 		sc_session_delivered(s, 1);
@@ -92,7 +92,7 @@ TEST(only_when_asked_for_and_only_for_what_is_too_old)
 	CHECK_INT(refused(s, too_old), SC_VERDICT_FAIL);
 	CHECK(strstr(err.next, "--catch-up") && strstr(err.fields, "\"why\":\"too_old\""));
 	CHECK_INT(refused(s, evicted), SC_VERDICT_FAIL);
-	CHECK(strstr(err.next, "--catch-up") && strstr(err.next, "--offset earliest"));
+	CHECK(strstr(err.next, "--catch-up") && strstr(err.next, "--from earliest"));
 	sc_session_free(s);
 	s = open_session((struct sc_session_options){
 		.target = "/t", .has_offset = true, .offset = 3, .rounds = 3 });
@@ -149,14 +149,16 @@ TEST(a_step_back_in_the_archive_is_a_fault)
 	CHECK_INT(refused(s, too_old), SC_VERDICT_CATCH_UP);
 	CHECK_INT(begin(s, 1, 9), 0);
 	archived(s, "[3,{}]", SC_STEP_ROW);
-	CHECK_INT(sc_session_archived(s, sc_span_str("[3,{}]"), &step, &row, &err), SC_E_PROTOCOL);
-	CHECK_INT(sc_session_archived(s, sc_span_str("3,{}]"), &step, &row, &err), SC_E_DATA);
+	CHECK_INT(sc_session_archived(s, sc_span_str("[3,{}]"), 0, &step, &row, &err),
+		  SC_E_PROTOCOL);
+	CHECK_INT(sc_session_archived(s, sc_span_str("3,{}]"), 0, &step, &row, &err), SC_E_DATA);
 	sc_session_free(s);
 	s = open_session((struct sc_session_options){
 		.target = "/t", .has_offset = true, .offset = 3, .rounds = 3, .contiguous = true });
 	CHECK_INT(refused(s, too_old), SC_VERDICT_CATCH_UP);
 	CHECK_INT(begin(s, 1, 9), 0);
-	CHECK_INT(sc_session_archived(s, sc_span_str("[4,{}]"), &step, &row, &err), SC_E_PROTOCOL);
+	CHECK_INT(sc_session_archived(s, sc_span_str("[4,{}]"), 0, &step, &row, &err),
+		  SC_E_PROTOCOL);
 	sc_session_free(s);
 }
 
@@ -363,7 +365,7 @@ TEST(the_filter_in_the_url_holds_for_archived_rows)
 		.target = "/t?filter=a", .has_offset = true, .offset = 3, .rounds = 3 });
 	CHECK_INT(refused(s, evicted), SC_VERDICT_CATCH_UP);
 	CHECK_INT(begin(s, 1, 9), 0);
-	CHECK_INT(sc_session_archived(s, sc_span_str("[3,{}]"), &(enum sc_session_step){ 0 },
+	CHECK_INT(sc_session_archived(s, sc_span_str("[3,{}]"), 0, &(enum sc_session_step){ 0 },
 				      &(struct sc_data){ 0 }, &err),
 		  SC_E_USAGE);
 	sc_session_free(s);

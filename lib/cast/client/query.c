@@ -1,0 +1,155 @@
+/* cast/client/query.c: see cast/client/query.h. */
+#include "cast/client/query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *start_option(const struct sc_query *q)
+{
+	return q->o.last ? "--last" : "--since";
+}
+
+/* The option that needs the time of each row, or NULL. */
+static const char *time_option(const struct sc_query *q)
+{
+	if (q->o.range.until_given)
+		return "--until";
+	if (q->o.times)
+		return "--times";
+	return q->early ? "--since" : NULL;
+}
+
+void sc_query_init(struct sc_query *q, const struct sc_selection *options,
+		   struct sc_session *session, struct sc_events *events, bool resumes)
+{
+	char text[160];
+
+	*q = (struct sc_query){ .o = *options, .session = session, .events = events };
+	q->unresolved = options->last || options->range.since_given;
+	if (!q->unresolved || !resumes)
+		return;
+	q->unresolved = false;
+	snprintf(text, sizeof(text),
+		 "resuming at offset %llu; %s applies only while the cursor file does not exist",
+		 (unsigned long long)sc_session_resume(session), start_option(q));
+	sc_events_warning(events, text);
+}
+
+int sc_query_append(const struct sc_query *q, struct sc_bytes *target)
+{
+	char separator = memchr(target->data, '?', target->len) ? '&' : '?';
+
+	if (q->unresolved && q->o.last)
+		return sc_bytes_putf(target, "%csc_tail=%llu", separator,
+				     (unsigned long long)q->o.last);
+	if (q->unresolved)
+		return sc_bytes_putf(target, "%csc_since=%lld", separator,
+				     (long long)q->o.range.since_us);
+	return time_option(q) && !q->plain ? sc_bytes_putf(target, "%csc_times", separator) : 0;
+}
+
+static int no_log(const char *option, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_REFUSED, "cannot subscribe",
+		   "%s needs a log, and the stream has none (not_durable)", option);
+	sc_err_next(err, "serve the stream from a log, or omit %s", option);
+	sc_err_field_str(err, "why", "not_durable");
+	return SC_E_REFUSED;
+}
+
+static int unsupported(const struct sc_query *q, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_USAGE, "cannot subscribe", "the server does not support %s",
+		   q->unresolved ? start_option(q) : time_option(q));
+	sc_err_next(err, q->unresolved || q->o.range.until_given
+				 ? "use a current sc-serve, or specify offsets with --from and --to"
+				 : "use a current sc-serve, or a server that sends timestamps "
+				   "(streamcast protocol 4 or later)");
+	return SC_E_USAGE;
+}
+
+static int read_lookup(struct sc_query *q, const struct sc_greeting *g, struct sc_err *err)
+{
+	uint64_t from = sc_session_resume(q->session);
+
+	if (!g->sc_start)
+		return g->durable ? unsupported(q, err) : no_log(start_option(q), err);
+	q->start = g->sc_start;
+	q->older = g->has_older && from < q->start;
+	q->seek = (struct sc_feed_seek){ .by = q->o.last ? SC_FEED_BY_ROW : SC_FEED_BY_TIME,
+					 .row = g->sc_older,
+					 .time_us = q->o.range.since_us };
+	q->early = !q->o.last && q->o.range.since_us > g->sc_now_us;
+	return 0;
+}
+
+int sc_query_greeting(struct sc_query *q, const struct sc_greeting *g, struct sc_err *err)
+{
+	const struct sc_range *range = &q->o.range;
+
+	if (q->unresolved)
+		return read_lookup(q, g, err);
+	if (time_option(q) && !sc_greeting_triples(g))
+		return g->durable ? unsupported(q, err) : no_log(time_option(q), err);
+	if (range->to_given && !g->has_end)
+		return no_log("--to", err);
+	q->elapsed = range->to_given && range->to < g->end_offset;
+	q->until_ms = 0;
+	if (!range->until_given)
+		return 0;
+	/* Only the clock that stamps the rows can prove that no more of them will match. */
+	if (g->sc_now_us <= 0)
+		return g->durable ? unsupported(q, err) : no_log("--until", err);
+	if (range->until_us > g->sc_now_us) {
+		q->until_ms = (range->until_us - g->sc_now_us) / 1000 + 1;
+	} else {
+		q->elapsed = true;
+		sc_session_end_at(q->session, g->end_offset);
+	}
+	return 0;
+}
+
+int sc_query_closed(struct sc_query *q, int code, struct sc_span reason, struct sc_err *err)
+{
+	struct sc_refusal refusal;
+
+	sc_refusal_parse(code, reason, &refusal);
+	if (refusal.kind != SC_REFUSAL_BAD_REQUEST)
+		return 0;
+	if (q->unresolved || q->o.range.until_given)
+		return strstr(refusal.detail, "sc_") || !refusal.detail[0] ? unsupported(q, err)
+									   : 0;
+	if (!time_option(q) || q->plain)
+		return 0;
+	q->plain = true; /* protocols 4 and 5 send times without being asked */
+	return 1;
+}
+
+void sc_query_resolve(struct sc_query *q, const struct sc_feed_info *archive)
+{
+	uint64_t from = sc_session_resume(q->session);
+	char text[200];
+
+	if (archive)
+		q->older = !sc_feed_seek_result(archive, &q->start);
+	if (q->older && from < q->start) {
+		snprintf(text, sizeof(text),
+			 "rows before offset %llu were removed and may match %s%s",
+			 (unsigned long long)q->start, start_option(q),
+			 archive ? ""
+				 : "; use --catch-up to include archived rows (with --archive if "
+				   "the server advertises none)");
+		sc_events_warning(q->events, text);
+	}
+	sc_session_start_at(q->session, from > q->start ? from : q->start);
+	q->unresolved = false;
+}
+
+int sc_query_row(struct sc_query *q, const struct sc_data *row, struct sc_err *err)
+{
+	if (!row->has_ts && time_option(q))
+		return unsupported(q, err);
+	if (q->early && row->ts_us >= q->o.range.since_us)
+		q->early = false;
+	return !q->early;
+}
