@@ -32,27 +32,41 @@ _sc_log() {
 		esac
 		;;
 	append)
-		options='--source --mirror --contiguous --pairs --bare --wrap --skip-bad --batch-rows --if-next --wait-space -q --quiet -v --verbose --json --options-file -h --help --version'
+		options='--source --mirror --contiguous --pairs --bare --wrap --skip-bad --batch-rows --if-next --wait-space -q --quiet --create --schema --max-message --journal-size --force-network-fs -v --verbose --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--source) kind=none ;;
 		--skip-bad) kind=files ;;
 		--batch-rows) kind=none ;;
 		--if-next) kind=none ;;
+		--schema) kind=files ;;
+		--max-message) kind=none ;;
+		--journal-size) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	read)
-		options='--from --to --since --until --last -n --count -f --follow --contiguous --where -A --archive --payload --times -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--from --to -S --since -U --until -N --last -n --count -w --where -f --follow --contiguous -A --archive -p --payload -t --times -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--from) kind=words words='earliest' ;;
 		--to) kind=none ;;
-		--since) kind=none ;;
-		--until) kind=none ;;
-		--last) kind=none ;;
+		-S | --since) kind=none ;;
+		-U | --until) kind=none ;;
+		-N | --last) kind=none ;;
 		-n | --count) kind=none ;;
-		--where) kind=none ;;
+		-w | --where) kind=none ;;
+		-A | --archive) kind=none ;;
+		--options-file) kind=files ;;
+		esac
+		;;
+	tail)
+		options='-n --lines -N --last -w --where -f --follow --contiguous -A --archive -p --payload -t --times -v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		-n | --lines) kind=none ;;
+		-N | --last) kind=none ;;
+		-w | --where) kind=none ;;
 		-A | --archive) kind=none ;;
 		--options-file) kind=files ;;
 		esac
@@ -78,6 +92,13 @@ _sc_log() {
 		paths=1
 		case $prev in
 		--before) kind=none ;;
+		--options-file) kind=files ;;
+		esac
+		;;
+	schema)
+		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
 		--options-file) kind=files ;;
 		esac
 		;;
@@ -116,7 +137,7 @@ _sc_log() {
 		;;
 	*)
 		options='-v --verbose -q --quiet --json --options-file -h --help --version'
-		verbs='help create append read info verify trim migrate source restore reindex'
+		verbs='help create append read tail info verify trim schema migrate source restore reindex'
 		case $prev in
 		--options-file) kind=files ;;
 		esac

@@ -9,30 +9,30 @@
 #include "sc-log.h"
 
 const struct sc_opt verify_options[] = {
-	SC_OPT_GROUP("Which rows"),
+	SC_OPT_GROUP("Range"),
 	{ .name = "from",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .special = "earliest",
 	  .into = offsetof(struct verify_opts, from),
-	  .help = "begin at offset N" },
+	  .help = "start at offset N" },
 	{ .name = "to",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .into = offsetof(struct verify_opts, to),
 	  .seen = offsetof(struct verify_opts, to_given),
-	  .help = "end after offset N" },
+	  .help = "stop after offset N" },
 	{ .name = NULL },
 };
 
 const struct sc_opt trim_options[] = {
-	SC_OPT_GROUP("What goes"),
+	SC_OPT_GROUP("Rows to remove"),
 	{ .name = "before",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .into = offsetof(struct trim_opts, before),
 	  .seen = offsetof(struct trim_opts, before_given),
-	  .help = "give up all rows below offset N" },
+	  .help = "remove all rows below offset N" },
 	{ .name = "drop-unarchived",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct trim_opts, drop_unarchived),
@@ -161,7 +161,7 @@ int run_info(const void *given, char *const *operands, struct sc_err *err)
 		rc = o->common.json ? put_info(log, &state, &usage, &text, err)
 				    : sc_log_sources(log, add_source_line, &text, err);
 	if (rc == SC_E_NOMEM)
-		sc_err_nomem(err, "cannot say what the log holds");
+		sc_err_nomem(err, "cannot describe the log");
 	if (rc == 0 && !o->common.json)
 		print_text(log, &state, &usage);
 	if (rc == 0 && text.len)
@@ -203,7 +203,7 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 		return rc;
 	if (p.orphans)
 		sc_say(SC_WARNING,
-		       "%llu file%s in the log's folders journal/ and sealed/ belong%s to nothing",
+		       "%llu file%s in journal/ or sealed/ belong%s to no part of the log",
 		       (unsigned long long)p.orphans, p.orphans == 1 ? "" : "s",
 		       p.orphans == 1 ? "s" : "");
 	sc_log_proof_write(stdout, &p, o->common.json, true);
@@ -261,9 +261,9 @@ int run_reindex(const void *given, char *const *operands, struct sc_err *err)
 	(void)given;
 	if (rc == 1)
 		sc_say(SC_WARNING,
-		       "log '%s': rows are missing, of files that are not there or damaged; it "
-		       "goes on "
-		       "without them: put the files back and do this again, or see sc-log verify",
+		       "log '%s': rows are missing because files are absent or damaged; the log "
+		       "continues without them; run sc-log verify for details, or restore the "
+		       "files and reindex again",
 		       operands[0]);
 	return rc;
 }

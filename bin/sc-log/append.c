@@ -15,17 +15,17 @@
 #define SPACE_RETRY_MS 500
 
 const struct sc_opt append_options[] = {
-	SC_OPT_GROUP("What comes in"),
+	SC_OPT_GROUP("Input"),
 	{ .name = "source",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "NAME",
 	  .into = INTO(source),
-	  .help = "lines are [offset,msg] of this source: remember the last offset with the rows, "
-		  "and skip what is here already" },
+	  .help = "read [offset,msg] lines from source NAME, commit its last offset with the rows, "
+		  "and skip duplicates" },
 	{ .name = "mirror",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(mirror),
-	  .help = "keep the offsets of the [offset,msg] lines: an exact copy" },
+	  .help = "keep the offsets of [offset,msg] lines, to create an exact copy" },
 	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(contiguous),
@@ -34,21 +34,21 @@ const struct sc_opt append_options[] = {
 	{ .name = "pairs",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(pairs),
-	  .help = "every line is [offset,msg]: append the msg" },
+	  .help = "require [offset,msg] lines and append only msg" },
 	{ .name = "bare",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(no_pairs),
-	  .help = "no line is [offset,msg]: append each as it is" },
+	  .help = "append each line whole, even if it looks like [offset,msg]" },
 	{ .name = "wrap",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(wrap),
-	  .help = "take a line that is not JSON as {\"$text\":...} (a log without a schema)" },
+	  .help = "store a non-JSON line as {\"$text\":...}, in a log without a schema" },
 	{ .name = "skip-bad",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = INTO(skip_bad),
-	  .help = "append refused lines to FILE unchanged and go on; the exit status is 1 then" },
-	SC_OPT_GROUP("How it is stored"),
+	  .help = "append refused lines to FILE unchanged, continue, and exit with status 1" },
+	SC_OPT_GROUP("Commits and output"),
 	{ .name = "batch-rows",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -61,8 +61,7 @@ const struct sc_opt append_options[] = {
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .into = INTO(if_next),
-	  .help = "append only if the first row gets offset N and no other writer comes between "
-		  "the rows" },
+	  .help = "append only if the rows get consecutive offsets starting at N" },
 	{ .name = "wait-space",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(wait_space),
@@ -139,7 +138,7 @@ static int open_bad_file(struct sc_intake_options *in, struct sc_err *err)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot write refused lines to", "it is also the input");
 	sc_err_on(err, "file", in->bad_name);
-	return sc_err_next(err, "give --skip-bad another file");
+	return sc_err_next(err, "pass a different file to --skip-bad");
 }
 
 /* Open for appending: that takes space when an index is to be made. With --wait-space it is waited

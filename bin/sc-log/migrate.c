@@ -7,12 +7,12 @@
 #define REPORT_MAX (16u << 20)
 
 const struct sc_opt migrate_options[] = {
-	SC_OPT_GROUP("What changes"),
+	SC_OPT_GROUP("Changes"),
 	{ .name = "schema",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct migrate_opts, schema),
-	  .help = "JSON Schema that rows are checked by from now on (- is standard input)" },
+	  .help = "JSON Schema for new rows (- is standard input)" },
 	{ .name = "max-message",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -23,7 +23,7 @@ const struct sc_opt migrate_options[] = {
 	{ .name = "dry-run",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct migrate_opts, dry_run),
-	  .help = "change nothing, only say what would be changed" },
+	  .help = "print the changes without applying them" },
 	{ .name = NULL },
 };
 
@@ -138,7 +138,7 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);
 	if (rc == 0 && changes.rc < 0)
-		rc = sc_err_nomem(err, "cannot say all that was changed");
+		rc = sc_err_nomem(err, "cannot list all changes");
 	sc_log_close(log);
 	sc_bytes_done(&changes.text);
 	sc_schema_free(schema);

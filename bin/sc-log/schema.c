@@ -40,6 +40,9 @@ static void locate_syntax_error(struct sc_textfile *file, struct sc_err *err)
 			    file->path);
 	else if (sc_span_starts(sc_bytes_span(&file->text), SC_SPAN("{'")))
 		sc_err_next(err, "if this is a Python dict, write it with json.dumps");
+	else if (strpbrk(err->reason, "/#`") || strstr(err->reason, "found '}'") ||
+		 strstr(err->reason, "found ']'"))
+		sc_err_next(err, "JSON allows no comments, trailing commas or Markdown fences");
 }
 
 int load_schema(const char *path, bool notes, struct sc_schema **ret_schema, struct sc_err *err)
@@ -51,7 +54,7 @@ int load_schema(const char *path, bool notes, struct sc_schema **ret_schema, str
 	if (rc < 0)
 		return rc;
 	if (file.text.len == 0)
-		rc = sc_err_set(err, SC_E_CONFIG, "cannot use schema", "it is empty");
+		rc = sc_err_set(err, SC_E_CONFIG, "cannot read the schema", "it is empty");
 	else
 		rc = sc_schema_import(sc_bytes_span(&file.text), notes ? print_note : NULL,
 				      ret_schema, err);
@@ -59,7 +62,7 @@ int load_schema(const char *path, bool notes, struct sc_schema **ret_schema, str
 		sc_err_on(err, "file", path);
 		if (file.text.len)
 			locate_syntax_error(&file, err);
-		if (!err->next[0])
+		if (file.text.len && !err->next[0])
 			sc_err_next(err, "see sc-log(5), SCHEMA");
 	}
 	sc_textfile_done(&file);

@@ -5,7 +5,7 @@
 
 #include "json/schema_internal.h"
 
-#define TRIED "cannot take row"
+#define TRIED "cannot accept row"
 #define NO_COLUMN SIZE_MAX
 
 /* P is at a quote. Is it KEY, with its quotes and colon, to the byte? KEY has 16 readable bytes

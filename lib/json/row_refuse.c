@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "json/schema_internal.h"
 
-#define TRIED "cannot take row"
+#define TRIED "cannot accept row"
 #define NAMES_MAX 2048
 
 /* Names for a message, sorted, each once. Those beyond the maximum are left out: the text is cut

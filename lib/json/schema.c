@@ -123,24 +123,24 @@ static int read_properties(const struct sc_json *schema, struct drafts *d, struc
 	int rc = 0;
 
 	if (schema->kind != SC_JSON_OBJECT)
-		return sc_err_set(err, SC_E_CONFIG, TRIED,
-				  "a stream's schema is an object schema, and this is %s",
+		return sc_err_set(err, SC_E_CONFIG, TRIED, "expected an object schema, found %s",
 				  sc_json_kind_name(schema->kind));
 	if (sc_json_get(schema, "type", &type) &&
 	    (type.kind != SC_JSON_STRING || !sc_json_key_is(type.text, SC_SPAN("object"))))
+		return sc_err_set(err, SC_E_CONFIG, TRIED,
+				  "expected an object schema, found type %.*s",
+				  NAME_SHOWN(type.text));
+	if (!sc_json_get(schema, "properties", &properties) || properties.kind != SC_JSON_OBJECT)
 		return sc_err_set(
 			err, SC_E_CONFIG, TRIED,
-			"a stream's schema is an object schema, and this one has type %.*s",
-			NAME_SHOWN(type.text));
-	if (!sc_json_get(schema, "properties", &properties) || properties.kind != SC_JSON_OBJECT)
-		return sc_err_set(err, SC_E_CONFIG, TRIED,
-				  "it needs a non-empty properties object: the columns");
+			"it needs a non-empty properties object that defines the columns");
 	sc_json_walk_init(&walk, &properties);
 	while (rc == 0 && sc_json_walk_next(&walk, &key, &spec))
 		rc = draft_add(d, key, &spec, err);
 	if (rc == 0 && d->count == 0)
-		return sc_err_set(err, SC_E_CONFIG, TRIED,
-				  "it needs a non-empty properties object: the columns");
+		return sc_err_set(
+			err, SC_E_CONFIG, TRIED,
+			"it needs a non-empty properties object that defines the columns");
 	return rc;
 }
 
@@ -156,14 +156,14 @@ static int read_required(const struct sc_json *schema, struct drafts *d, struct 
 		return 0;
 	if (required.kind != SC_JSON_ARRAY)
 		return sc_err_set(err, SC_E_CONFIG, TRIED,
-				  "required is a list of names, and this is %s",
+				  "required must be a list of names, found %s",
 				  sc_json_kind_name(required.kind));
 	sc_bytes_init(&unknown, 2000);
 	sc_json_walk_init(&walk, &required);
 	while (sc_json_walk_next(&walk, NULL, &item)) {
 		if (item.kind != SC_JSON_STRING) {
 			rc = sc_err_set(err, SC_E_CONFIG, TRIED,
-					"required is a list of names, and it holds %s",
+					"required must be a list of names, but contains %s",
 					sc_json_kind_name(item.kind));
 			goto out;
 		}
@@ -182,9 +182,7 @@ static int read_required(const struct sc_json *schema, struct drafts *d, struct 
 		sc_err_set(err, SC_E_CONFIG, TRIED,
 			   "required names columns that are not declared: %.*s", (int)unknown.len,
 			   unknown.data);
-		rc = sc_err_next(
-			err,
-			"a typo there would silently make a column nullable, so it is refused");
+		rc = sc_err_next(err, "check for a typo, or add them to properties");
 	}
 out:
 	sc_bytes_done(&unknown);
@@ -222,9 +220,9 @@ static int read_type(const struct sc_json *spec, struct sc_span name, struct sc_
 		sc_json_walk_init(&walk, &type);
 		while (sc_json_walk_next(&walk, NULL, &item)) {
 			if (item.kind != SC_JSON_STRING)
-				return refuse_column(
-					err, name,
-					"a list of types holds something that is no name", NULL);
+				return refuse_column(err, name,
+						     "a list of types must contain only strings",
+						     NULL);
 			if (sc_json_key_is(item.text, SC_SPAN("null"))) {
 				*ret_null = true;
 			} else {
@@ -236,13 +234,14 @@ static int read_type(const struct sc_json *spec, struct sc_span name, struct sc_
 			return 0;
 		if (types > 1)
 			return refuse_column(err, name, "a union is not a column",
-					     "give one type, and optionally null");
+					     "specify one type, and optionally null");
 		if (!*ret_null)
 			return refuse_column(err, name, "missing type: the list is empty", NULL);
 	} else if (type.kind != SC_JSON_STRING) {
-		return refuse_column(err, name, "type is a name, or a list of one and null", NULL);
+		return refuse_column(err, name,
+				     "type must be a name, or a list of one name and null", NULL);
 	}
-	return refuse_column(err, name, "null alone carries nothing", "give it a type");
+	return refuse_column(err, name, "null alone is not a column type", "add another type");
 }
 
 static int refuse_pair(struct sc_err *err, struct sc_span name, struct sc_span type,
@@ -412,7 +411,7 @@ int sc_schema_read(const struct sc_json *schema, sc_column_read_fn *reader, void
 	for (size_t i = 0; rc == 0 && i < d.count; i++) {
 		columns[i] = (struct sc_column){ .name = draft_name(&d, i) };
 		if (sc_name_is_reserved(columns[i].name))
-			rc = refuse_column(err, columns[i].name, "the name is the system's",
+			rc = refuse_column(err, columns[i].name, "the name is reserved",
 					   "choose another name");
 		else
 			rc = reader(arg, &d.items[i].spec, d.items[i].required, &columns[i]);

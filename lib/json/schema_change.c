@@ -22,12 +22,12 @@ static int check_type(const struct sc_schema *const *before, size_t count,
 			continue;
 		if (old->type == column->type)
 			return 0;
-		sc_err_set(err, SC_E_CONFIG, TRIED,
-			   "column '%.*s' cannot be %s: it %s %s, and a column keeps its type for "
-			   "ever",
-			   NAME_SHOWN(column->name), sc_column_word(column->type),
-			   i + 1 < count ? "was removed as" : "is", sc_column_word(old->type));
-		return sc_err_next(err, "give the new column another name");
+		sc_err_set(
+			err, SC_E_CONFIG, TRIED,
+			"column '%.*s' cannot be %s: it %s %s, and a column's type cannot change",
+			NAME_SHOWN(column->name), sc_column_word(column->type),
+			i + 1 < count ? "was removed as" : "is", sc_column_word(old->type));
+		return sc_err_next(err, "use a different name for the new column");
 	}
 	return 0;
 }
@@ -42,13 +42,14 @@ static int check_null(const struct sc_schema *last, const struct sc_column *colu
 		return 0;
 	if (old) {
 		sc_err_set(err, SC_E_CONFIG, TRIED,
-			   "column '%.*s' could be null so far and cannot be made required: rows "
-			   "with null are stored",
+			   "column '%.*s' is nullable and cannot be made required: stored rows may "
+			   "contain null",
 			   NAME_SHOWN(column->name));
-		return sc_err_next(err, "leave null in its type, or add a column of another name");
+		return sc_err_next(err,
+				   "keep null in its type, or add a column with a different name");
 	}
 	sc_err_set(err, SC_E_CONFIG, TRIED,
-		   "column '%.*s' is added and cannot be required: the rows before it have none",
+		   "column '%.*s' is added and cannot be required: earlier rows lack it",
 		   NAME_SHOWN(column->name));
 	return sc_err_next(err, "add null to its type");
 }

@@ -39,7 +39,7 @@ int sc_log_corrupt(struct sc_err *err, const char *kind, const char *path, uint6
 		   uint64_t last_good)
 {
 	sc_err_on(err, kind, path);
-	sc_err_next(err, "put a good copy of the file back, or give up its rows with sc-log trim");
+	sc_err_next(err, "restore the file from a backup, or discard its rows with sc-log trim");
 	sc_err_field_str(err, "file", path);
 	sc_err_field_u64(err, "position", pos);
 	sc_err_field_u64(err, "last_good", last_good);
@@ -80,7 +80,7 @@ int sc_log_open_rows(const char *kind, const char *path, bool write, int *ret_fd
 	sc_err_sys(err, code, errno, write ? "cannot open for writing" : "cannot open");
 	sc_err_on(err, kind, path);
 	if (code == SC_E_NOAUTH)
-		sc_err_next(err, "the file needs the right to %s for this user",
+		sc_err_next(err, "this user needs permission to %s the file",
 			    write ? "read and write" : "read");
 	return code;
 }
@@ -170,11 +170,11 @@ int sc_log_open_folder(struct sc_log *log, struct sc_err *err)
 	sc_err_sys(err, code, errno, "cannot open");
 	sc_log_err(log, err);
 	if (code == SC_E_NOLOG && sc_store_is_url(log->path))
-		sc_err_next(err, "an archive is read by sc-catchup; give the folder of a log");
+		sc_err_next(err, "specify a log directory, or read the archive with sc-catchup");
 	else if (code == SC_E_NOLOG)
-		sc_err_next(err, "make it with: sc-log create %s", log->path);
+		sc_err_next(err, "create it with: sc-log create %s", log->path);
 	if (code == SC_E_NOAUTH)
-		sc_err_next(err, "the folder needs the rights to read and enter for this user");
+		sc_err_next(err, "this user needs read and search permission on the directory");
 	return code;
 }
 
@@ -202,10 +202,10 @@ bool sc_log_moved(struct sc_log *log)
 
 static int tell_gone(const struct sc_log *log, const char *what, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_NOLOG, "cannot go on with", "%s", what);
+	sc_err_set(err, SC_E_NOLOG, "cannot continue with", "%s", what);
 	sc_log_err(log, err);
-	sc_err_next(err, "start again when it is there; if it is lost, sc-log "
-			 "restore makes it anew of its archive");
+	sc_err_next(err, "restart when it is back; if it is lost, sc-log restore rebuilds it from "
+			 "its archive");
 	return SC_E_NOLOG;
 }
 
@@ -221,7 +221,7 @@ int sc_log_gone(const struct sc_log *log, struct sc_err *err)
 	if (log->dir_fd < 0)
 		return 0;
 	if (is_missing(log->path) || is_another(log))
-		return tell_gone(log, "its folder is gone", err);
+		return tell_gone(log, "its directory is gone", err);
 	sc_log_file(log, settings, "log.json");
 	sc_log_file(log, restore, SC_RESTORE_FILE);
 	if (is_missing(settings) && is_missing(restore)) /* rm -r is at work */
@@ -247,7 +247,7 @@ int sc_log_find_folder(struct sc_log *log, struct sc_err *err)
 	int old = log->dir_fd, rc;
 
 	if (is_missing(log->path))
-		return tell_gone(log, "its folder is gone", err);
+		return tell_gone(log, "its directory is gone", err);
 	if (!is_another(log))
 		return 0;
 	rc = sc_log_open_folder(log, err);

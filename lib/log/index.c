@@ -42,7 +42,7 @@ static int kv_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct sc
 	if (rc < 0)
 		return rc;
 	if (rc == 0 || value.len != sizeof(*ret_state))
-		return sc_err_set(err, SC_E_DATA, "cannot read the index", "it holds no state");
+		return sc_err_set(err, SC_E_DATA, "cannot read the index", "it contains no state");
 	memcpy(ret_state, value.data, sizeof(*ret_state));
 	return 0;
 }
@@ -80,9 +80,10 @@ static int journals_lost(struct sc_log *log, const struct sc_state *state, uint6
 		   "rows up to offset %llu were acknowledged, but the journals end at %llu",
 		   (unsigned long long)(state->next - 1), (unsigned long long)(next - 1));
 	sc_err_on(err, "journal", path);
-	sc_err_next(err,
-		    "put the missing journals back, or go on without these rows: sc-log reindex %s",
-		    log->path);
+	sc_err_next(
+		err,
+		"restore the missing journals, or continue without these rows: sc-log reindex %s",
+		log->path);
 	sc_err_field_u64(err, "last_good", next - 1);
 	return sc_log_or_gone(log, SC_E_DATA, err);
 }
@@ -182,7 +183,7 @@ static const char *why_not(const char *path)
 
 	return statvfs(path, &fs) == 0 && (fs.f_flag & ST_RDONLY)
 		       ? "its file system is mounted read-only"
-		       : "this user may not write there";
+		       : "this user has no write permission";
 }
 
 /* 1 open, 0 there is nothing that can be trusted. Under the lock. */
@@ -204,7 +205,8 @@ static int try_open(struct sc_log *log, struct sc_err *err)
 			return 1; /* no right to lock: the record and the files are enough to read */
 		sc_err_set(err, SC_E_NOAUTH, "cannot append to the log", "%s", why_not(path));
 		sc_err_on(err, "file", path);
-		sc_err_next(err, "give the right to read and write it, and all files beside it");
+		sc_err_next(err, "grant read and write permission on it and on the other files in "
+				 "its directory");
 		return SC_E_NOAUTH;
 	}
 	rc = sc_log_check_owner(log, &why);
@@ -552,7 +554,7 @@ int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_sta
 		sc_journal_close(log);
 		sc_index_close(log);
 	}
-	sc_err_set(err, SC_E_BUSY, "cannot append to", "its index is replaced again and again");
+	sc_err_set(err, SC_E_BUSY, "cannot append to", "its index keeps being replaced");
 	sc_log_err(log, err);
 	return SC_E_BUSY;
 }

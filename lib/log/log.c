@@ -43,9 +43,9 @@ static bool holds_more(int folder, const char *name)
 static int journals_alone(const char *path, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_CANTCREAT, "cannot create",
-		   "the folder holds the journals of a log without its log.json");
+		   "the directory contains the journals of a log without its log.json");
 	sc_err_on(err, "log", path);
-	sc_err_next(err, "put its log.json back, or choose another name");
+	sc_err_next(err, "restore its log.json, or choose another name");
 	return SC_E_CANTCREAT;
 }
 
@@ -67,11 +67,11 @@ static int check_folder(const char *path, struct sc_err *err)
 	if (access(inner, F_OK) == 0)
 		reason = "it exists already";
 	else if (sc_log_check_restore(path, NULL) < 0)
-		reason = "a restore is not finished there";
+		reason = "it contains an unfinished restore";
 	while (!reason && (entry = readdir(dir))) {
 		if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
 		    strcmp(entry->d_name, "journal") && !sc_settings_leftover(entry->d_name))
-			reason = "the folder exists and holds other files";
+			reason = "the directory exists and contains other files";
 	}
 	closedir(dir);
 	snprintf(inner, sizeof(inner), "%s/journal", path);
@@ -187,7 +187,8 @@ static int take_settings(struct sc_log *log, const struct sc_log_settings *given
 				  "a message can be at most %u bytes", SC_MESSAGE_MAX);
 	if (s->journal_bytes < SC_JOURNAL_MIN || s->journal_bytes > SC_JOURNAL_MAX)
 		return sc_err_set(err, SC_E_USAGE, "cannot create a log",
-				  "a journal is %u to %u bytes", SC_JOURNAL_MIN, SC_JOURNAL_MAX);
+				  "the journal size must be %u to %u bytes", SC_JOURNAL_MIN,
+				  SC_JOURNAL_MAX);
 	if (given->schema.len) {
 		rc = sc_schema_parse(given->schema, &log->schema, err);
 		if (rc == 0)

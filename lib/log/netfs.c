@@ -37,8 +37,7 @@ int sc_netfs_check(const char *path, struct sc_err *err)
 	if (!name)
 		return 0;
 	sc_err_set(err, SC_E_CONFIG, "cannot keep",
-		   "it is on a %s file system, where neither locks nor syncs can be relied on",
-		   name);
+		   "it is on a %s file system, where locks and syncs are unreliable", name);
 	sc_err_on(err, "log", path);
 	sc_err_next(err, "keep it on a local disk, and serve it with sc-serve; or create it with "
 			 "--force-network-fs");

@@ -41,7 +41,7 @@ static int refuse(const struct sc_reader *reader, const char *why, uint64_t boun
 		   (unsigned long long)reader->offset, (unsigned long long)bound);
 	sc_log_err(reader->log, err);
 	if (ahead)
-		sc_err_next(err, "start at %llu to get what comes next", (unsigned long long)bound);
+		sc_err_next(err, "start at %llu to read only new rows", (unsigned long long)bound);
 	else
 		sc_err_next(err, "start at the earliest offset, or read the archive");
 	sc_err_field_str(err, "why", why);

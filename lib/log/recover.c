@@ -43,7 +43,7 @@ static int missing(struct scan *s, uint64_t name, const char *reason, uint64_t g
 	sc_err_set(s->err, SC_E_DATA, "cannot open the log", "%s", reason);
 	sc_err_on(s->err, "journal", path);
 	sc_err_next(s->err,
-		    "put a good copy of it back, or give its rows up: sc-log trim %s --before %llu",
+		    "restore it from a backup, or discard its rows: sc-log trim %s --before %llu",
 		    s->log->path, (unsigned long long)give_up);
 	sc_err_field_str(s->err, "file", path);
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
@@ -244,7 +244,7 @@ static int foreign(struct scan *s, uint64_t name)
 	sc_err_set(s->err, SC_E_DATA, "cannot open the log",
 		   "it belongs to another stream than log.json");
 	sc_err_on(s->err, "journal", path);
-	sc_err_next(s->err, "move it away, or put the right log.json back");
+	sc_err_next(s->err, "move it elsewhere, or restore the matching log.json");
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }
 
@@ -277,8 +277,7 @@ static int check_anchor(struct scan *s, uint64_t name, const struct sc_block *bl
 	if (prior->name && a->prev_journal != prior->name)
 		return missing(s, a->prev_journal, "it is missing", name);
 	if (prior->name && prior->size < a->prev_end)
-		return missing(s, prior->name, "it is shorter than the journal after it says",
-			       name);
+		return missing(s, prior->name, "it is shorter than the next journal records", name);
 	if (!prior->name && a->rows > state->floor_rows)
 		return missing(s, a->prev_journal, "it is missing", name);
 	if (prior->sealed && (!sc_hash_same(&block->prev, &state->hash) || a->rows != state->rows))
@@ -392,7 +391,7 @@ static int segment_lost(struct scan *s, const struct sc_tier_name *n, uint64_t f
 	sc_err_set(s->err, SC_E_DATA, "cannot open the log",
 		   "rows from offset %llu on are missing before it", (unsigned long long)from);
 	sc_err_on(s->err, "segment", path);
-	sc_err_next(s->err, "put their segment back, or give them up: sc-log trim %s --before %llu",
+	sc_err_next(s->err, "restore their segment, or discard them: sc-log trim %s --before %llu",
 		    s->log->path, (unsigned long long)n->first);
 	sc_err_field_str(s->err, "file", path);
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
@@ -462,7 +461,7 @@ static int no_journal(struct scan *s, const char *reason)
 {
 	sc_err_set(s->err, SC_E_DATA, "cannot open", "%s", reason);
 	sc_log_err(s->log, s->err);
-	sc_err_next(s->err, "put the files of its folder journal/ back");
+	sc_err_next(s->err, "restore the files in its journal/ directory");
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }
 
@@ -476,7 +475,7 @@ static int scan_journals(struct scan *s, const struct sc_names *names)
 	while (from < to && names->items[from] <= s->r->sealed_last)
 		from++;
 	if (from == to)
-		return no_journal(s, "it has no journal behind its segments");
+		return no_journal(s, "it has no journal after its segments");
 	if (from + 1 < to)
 		torn = anchor_is_torn(s, names->items[to - 1]);
 	if (torn < 0)

@@ -75,7 +75,7 @@ static int refuse(const char *path, const char *what, struct sc_err *err)
 	int code = sc_err_set(err, SC_E_DATA, "cannot open log", "%s", what);
 
 	sc_err_on(err, "file", path);
-	sc_err_next(err, "put a good copy of the file back");
+	sc_err_next(err, "restore the file from a backup");
 	return code;
 }
 
@@ -125,9 +125,7 @@ static int read_schemas(const struct sc_json *root, const char *path, struct sc_
 		while (rc == 0 && sc_json_walk_next(&walk, NULL, &item))
 			rc = item.kind == SC_JSON_OBJECT
 				     ? read_era(&item, "version", "from", path, s, err)
-				     : refuse(path,
-					      "schema_before holds something else than objects",
-					      err);
+				     : refuse(path, "schema_before must contain only objects", err);
 	}
 	return rc < 0 ? rc : read_era(root, "schema_version", "schema_from", path, s, err);
 }
@@ -140,10 +138,10 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 	int rc;
 
 	if (!sc_json_get_u64(root, "format", &format))
-		return refuse(path, "it holds no format number", err);
+		return refuse(path, "it has no format number", err);
 	if (format != SC_LOG_FORMAT && format != SC_LOG_FORMAT_SCHEMAS) {
 		int code = sc_err_set(err, SC_E_CONFIG, "cannot open log",
-				      "it has format %llu; this program knows formats %d and %d",
+				      "it has format %llu; this program supports formats %d and %d",
 				      (unsigned long long)format, SC_LOG_FORMAT,
 				      SC_LOG_FORMAT_SCHEMAS);
 
@@ -152,7 +150,7 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 		return code;
 	}
 	if (!sc_meta_text(root, "stream_id", s->stream_id, sizeof(s->stream_id)))
-		return refuse(path, "it holds no stream_id", err);
+		return refuse(path, "it has no stream_id", err);
 	if (!read_u64(root, "created_us", 0, INT64_MAX, &created))
 		return refuse(path, "created_us is not a time", err);
 	s->created_us = (int64_t)created;
@@ -195,9 +193,9 @@ static void no_settings(const char *log_path, struct sc_err *err)
 	sc_err_on(err, "log", log_path);
 	if (snprintf(path, sizeof(path), "%s/journal", log_path) < (int)sizeof(path) &&
 	    access(path, F_OK) == 0)
-		sc_err_next(err, "put its log.json back: its journals are there");
+		sc_err_next(err, "restore its log.json; its journals still exist");
 	else
-		sc_err_next(err, "make it with: sc-log create %s", log_path);
+		sc_err_next(err, "create it with: sc-log create %s", log_path);
 }
 
 int sc_settings_read(const char *log_path, struct sc_settings *s, struct sc_err *err)
@@ -270,7 +268,7 @@ int sc_settings_refresh(struct sc_log *log, struct sc_err *err)
 		return rc;
 	if (log->settings.stream_id[0] && strcmp(now.stream_id, log->settings.stream_id) != 0) {
 		sc_settings_done(&now);
-		rc = sc_err_set(err, SC_E_NOLOG, "cannot use", "another log was made in its place");
+		rc = sc_err_set(err, SC_E_NOLOG, "cannot use", "it was replaced by another log");
 		sc_log_err(log, err);
 		sc_err_next(err, "open it again");
 		return rc;

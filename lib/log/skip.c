@@ -8,11 +8,11 @@
 #include "base/file.h"
 #include "log/log_internal.h"
 
-#define TRIED "cannot leave offsets out"
+#define TRIED "cannot skip offsets"
 
 static int refuse(const struct sc_log *log, uint64_t count, uint64_t next, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_REFUSED, TRIED, "there are not %llu more behind %llu",
+	sc_err_set(err, SC_E_REFUSED, TRIED, "fewer than %llu remain after %llu",
 		   (unsigned long long)count, (unsigned long long)next - 1);
 	sc_log_err(log, err);
 	sc_err_field_str(err, "why", "no_offsets");

@@ -78,7 +78,7 @@ int sc_index_near(struct sc_kv_txn *txn, int table, enum sc_near near, uint64_t 
 		     : sc_kv_cursor_seek(cursor, sc_u64_key(key), &found, &value, err);
 	if (rc == 1 && ret_entry && value.len != size)
 		rc = sc_err_set(err, SC_E_DATA, "cannot read the index",
-				"an entry has another size");
+				"an entry has the wrong size");
 	if (rc == 1)
 		memmove(key, found.data, sizeof(*key));
 	if (rc == 1 && ret_entry)
@@ -180,7 +180,7 @@ static int put_source(void *arg, struct sc_span name, const void *value, struct 
 
 	memcpy(&offset, value, sizeof(offset));
 	return sc_ext_put_source(arg, name, offset) < 0
-		       ? sc_err_nomem(err, "cannot note the sources")
+		       ? sc_err_nomem(err, "cannot record the sources")
 		       : 0;
 }
 
@@ -190,7 +190,7 @@ static int put_producer(void *arg, struct sc_span name, const void *value, struc
 
 	memcpy(&producer, value, sizeof(producer));
 	return sc_ext_put_producer(arg, name, &producer) < 0
-		       ? sc_err_nomem(err, "cannot note the producers")
+		       ? sc_err_nomem(err, "cannot record the producers")
 		       : 0;
 }
 
@@ -228,7 +228,7 @@ static int forget_producers(struct sc_kv_txn *txn, uint64_t count, struct sc_err
 	int rc;
 
 	if (!ages.items)
-		return sc_err_nomem(err, "cannot note the producers");
+		return sc_err_nomem(err, "cannot record the producers");
 	rc = sc_index_each(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), note_age, &ages, err);
 	if (rc == 0 && ages.count > SC_PRODUCERS_MAX) {
 		qsort(ages.items, ages.count, sizeof(*ages.items), newest_first);

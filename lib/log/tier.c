@@ -98,8 +98,7 @@ static int check_info(const struct sc_log *log, const struct sc_segment_info *in
 		return sc_err_set(err, SC_E_DATA, "cannot read",
 				  "it belongs to another stream than log.json");
 	if (info->first != first || info->last != last)
-		return sc_err_set(err, SC_E_DATA, "cannot read",
-				  "it holds other rows than its name says");
+		return sc_err_set(err, SC_E_DATA, "cannot read", "its rows do not match its name");
 	return 0;
 }
 
@@ -174,7 +173,7 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 		   "the segment is missing; the last good offset is %llu",
 		   (unsigned long long)(first - 1));
 	sc_err_on(err, "file", path);
-	sc_err_next(err, "put it back, or give its rows up: sc-log trim %s --before %llu",
+	sc_err_next(err, "put it back, or discard its rows: sc-log trim %s --before %llu",
 		    log->path, (unsigned long long)(last + 1));
 	sc_err_field_str(err, "file", path);
 	sc_err_field_u64(err, "last_good", first - 1);
@@ -202,7 +201,7 @@ static int all_from_index(struct sc_log *log, struct sc_sealed **ret_items, size
 	while (rc == 1 && count < room) {
 		if (value.len != sizeof(*items)) {
 			rc = sc_err_set(err, SC_E_DATA, "cannot read the index",
-					"an entry has another size");
+					"an entry has the wrong size");
 			break;
 		}
 		memcpy(&items[count++], value.data, sizeof(*items));

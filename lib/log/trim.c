@@ -53,7 +53,7 @@ int sc_trim_refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t nex
 	sc_err_set(err, SC_E_REFUSED, "cannot trim", "offset %llu is ahead of the end, %llu",
 		   (unsigned long long)before, (unsigned long long)next);
 	sc_log_err(log, err);
-	sc_err_next(err, "give an offset up to that one");
+	sc_err_next(err, "specify that offset or a lower one");
 	sc_err_field_str(err, "why", "ahead");
 	sc_err_field_u64(err, "offset", before);
 	sc_err_field_u64(err, "end_offset", next);

@@ -88,13 +88,13 @@ static int check_lines(struct verify *v, const struct sc_block *block, const cha
 		uint64_t offset = lf ? head_offset(at, lf) : 0;
 
 		if (!lf || offset <= last || lf[-1] != ']' || (rows == 0 && offset != block->first))
-			return damaged(v, "a line is not what the header says");
+			return damaged(v, "a line does not match the header");
 		last = offset;
 		rows++;
 		at = lf + 1;
 	}
 	if (rows != block->rows || last != block->last)
-		return damaged(v, "the lines are not those that the header counts");
+		return damaged(v, "the lines do not match the header's counts");
 	prove_run(v, run);
 	return 0;
 }
@@ -108,7 +108,7 @@ static int check_anchor(struct verify *v, const struct sc_block *block, const ch
 	    ext.kind != SC_EXT_ANCHOR)
 		return damaged(v, "there is no anchor");
 	if (!sc_span_is(ext.anchor.stream_id, v->log->settings.stream_id))
-		return damaged(v, "another stream is named");
+		return damaged(v, "the stream id differs");
 	if (!v->chain.begun) {
 		v->chain = (struct sc_proof_state){
 			.begun = true,
@@ -122,7 +122,7 @@ static int check_anchor(struct verify *v, const struct sc_block *block, const ch
 		return 0;
 	}
 	if (ext.anchor.rows != v->chain.rows || ext.anchor.bytes != v->chain.bytes)
-		return damaged(v, "the counters are not those of the journal before");
+		return damaged(v, "the counters do not match the previous journal");
 	if (!sc_hash_same(&block->prev, &v->chain.hash) || block->first < v->chain.next)
 		return damaged(v, "the chain is broken");
 	v->chain.hash = block->hash;
@@ -137,7 +137,7 @@ static int check_block(struct verify *v, const struct sc_block *block, const cha
 	if (!sc_hash_same(&block->prev, &v->chain.hash))
 		return damaged(v, "the chain is broken");
 	if (block->first < v->chain.next || block->rows == 0)
-		return damaged(v, "the offsets do not rise");
+		return damaged(v, "the offsets do not increase");
 	if (block->commit < v->chain.commit || block->commit > v->chain.commit + 1 ||
 	    block->appended_us < v->chain.last_us)
 		return damaged(v, "the commit's number or time is out of order");
@@ -173,7 +173,7 @@ static int check_journal(struct verify *v, uint64_t end)
 			break;
 	}
 	if (rc == SC_E_DATA && walk.pos == v->at)
-		rc = damaged(v, "the checksum does not match, or it is cut short");
+		rc = damaged(v, "the checksum does not match, or the block is truncated");
 	sc_walk_close(&walk);
 	v->proof.journals++;
 	return rc < 0 ? rc : 0;
@@ -198,7 +198,7 @@ static int check_tie(struct verify *v, const struct sc_tier *tier)
 		return 0;
 	if (tie->rows_before > v->chain.rows ||
 	    (tie->rows_before == v->chain.rows && tie->bytes_before != v->chain.bytes))
-		return segment_damaged(v, tier, "its counters are not those of what is before it");
+		return segment_damaged(v, tier, "its counters do not match the preceding data");
 	/* or it was made of files that were read before it was, and of more */
 	if (tie->rows_before == v->chain.rows && !sc_hash_same(&tie->before, &v->chain.hash))
 		return segment_damaged(v, tier, "the chain is broken before it");
@@ -280,13 +280,13 @@ static int check_file(struct verify *v, const struct sc_spot *spot)
 
 static int front_missing(struct verify *v)
 {
-	sc_err_set(v->err, SC_E_DATA, "cannot verify",
-		   "%llu rows before the first one that it holds, %llu, are missing; the last good "
-		   "offset is %llu",
-		   (unsigned long long)(v->state.rows - v->state.floor_rows - v->proof.rows),
-		   (unsigned long long)v->proof.first, (unsigned long long)v->state.floor - 1);
+	sc_err_set(
+		v->err, SC_E_DATA, "cannot verify",
+		"%llu rows before its first row, %llu, are missing; the last good offset is %llu",
+		(unsigned long long)(v->state.rows - v->state.floor_rows - v->proof.rows),
+		(unsigned long long)v->proof.first, (unsigned long long)v->state.floor - 1);
 	sc_log_err(v->log, v->err);
-	sc_err_next(v->err, "put their files back, or verify what is there: --from %llu",
+	sc_err_next(v->err, "restore their files, or verify the remaining rows with --from %llu",
 		    (unsigned long long)v->proof.first);
 	sc_err_field_u64(v->err, "last_good", v->state.floor - 1);
 	return SC_E_DATA;
@@ -297,7 +297,7 @@ static int check_end(struct verify *v, uint64_t from)
 {
 	if (!v->chain.begun || !sc_hash_same(&v->chain.hash, &v->state.hash) ||
 	    v->chain.rows != v->state.rows || v->chain.bytes != v->state.bytes)
-		return damaged(v, "the journals do not end as the index says");
+		return damaged(v, "the end of the journals does not match the index");
 	if (from == 0 && v->proof.rows != v->state.rows - v->state.floor_rows)
 		return front_missing(v);
 	return 0;
@@ -314,10 +314,10 @@ static int explain(struct verify *v, int rc, uint64_t at)
 		return rc;
 	earliest = now.first ? now.first : now.next;
 	sc_err_set(v->err, SC_E_REFUSED, "cannot verify",
-		   "offset %llu is not held any more; the earliest is %llu", (unsigned long long)at,
+		   "offset %llu is no longer held; the earliest is %llu", (unsigned long long)at,
 		   (unsigned long long)earliest);
 	sc_log_err(v->log, v->err);
-	sc_err_next(v->err, "verify it again: rows were removed meanwhile");
+	sc_err_next(v->err, "rows were removed during the check; verify it again");
 	sc_err_field_str(v->err, "why", "evicted");
 	sc_err_field_u64(v->err, "offset", at);
 	sc_err_field_u64(v->err, "earliest", earliest);
@@ -417,8 +417,8 @@ static int prove(const char *path, uint64_t from, uint64_t to, bool strict, XXH3
 		return rc;
 	rc = sc_index_now(v.log, &v.state, err);
 	if (rc == 0 && strict && from < v.state.floor) {
-		rc = sc_err_set(err, SC_E_REFUSED, "cannot verify",
-				"offset %llu is not held any more", (unsigned long long)from);
+		rc = sc_err_set(err, SC_E_REFUSED, "cannot verify", "offset %llu is no longer held",
+				(unsigned long long)from);
 		sc_log_err(v.log, err);
 	}
 	v.first = v.from = from < v.state.floor ? v.state.floor : from;

@@ -54,14 +54,14 @@ schema 2 would be in force from offset 4 on' ]]
 
 @test "what may not be changed: the column and the rule" {
 	schema new '"n":{"type":"integer"},"a":{"type":["string","null"]},"c":{"type":"string"}' '"n","c"'
-	refused 78 "cannot change the schema of log 't': column 'c' is added and cannot be required: the rows before it have none; add null to its type"
+	refused 78 "cannot change the schema of log 't': column 'c' is added and cannot be required: earlier rows lack it; add null to its type"
 	schema new '"n":{"type":"integer"},"a":{"type":"string"}' '"n","a"'
-	refused 78 "cannot change the schema of log 't': column 'a' could be null so far and cannot be made required: rows with null are stored; leave null in its type, or add a column of another name"
+	refused 78 "cannot change the schema of log 't': column 'a' is nullable and cannot be made required: stored rows may contain null; keep null in its type, or add a column with a different name"
 	schema new '"n":{"type":"integer","format":"int32"}' '"n"'
-	refused 78 "cannot change the schema of log 't': column 'n' cannot be int32: it is int64, and a column keeps its type for ever; give the new column another name"
+	refused 78 "cannot change the schema of log 't': column 'n' cannot be int32: it is int64, and a column's type cannot change; use a different name for the new column"
 	sc-log migrate t --schema two
 	schema new '"n":{"type":"integer"},"a":{"type":["integer","null"]}' '"n"'
-	refused 78 "cannot change the schema of log 't': column 'a' cannot be int64: it was removed as string, and a column keeps its type for ever; give the new column another name"
+	refused 78 "cannot change the schema of log 't': column 'a' cannot be int64: it was removed as string, and a column's type cannot change; use a different name for the new column"
 	# it comes back as what it was
 	sc-log migrate t --schema one
 	run -78 sc-log migrate t --schema new --json --dry-run

@@ -43,7 +43,7 @@ generated() { # GENERATOR COLUMNS
 	sc-log create b --schema wide.json
 	[[ $(columns a) == 'a:string?' && $(columns b) == 'a:string?' ]]
 	run -78 sc-log create c --schema - <<<$'{\n"properties":{},\n}'
-	[[ $output == *'(line 3)'* ]]
+	[[ $output == *'(line 3)'*'trailing commas'* ]]
 	run -78 sc-log create c --schema - <<<'{"properties":{"bids":{"type":"array"}}}'
 	[[ $output == *"jq -c '.bids |= tojson'" ]]
 	run -78 sc-log create c --schema - <<<$'{"a":1}\n{"a":2}'

@@ -168,7 +168,7 @@ rows() { # rows FROM TO: {"n":FROM} ...
 @test "--if-next" {
 	sc-log create t
 	run -79 --separate-stderr sc-log append --if-next 2 t <<<1
-	[[ $stderr == *'; look at what was appended meanwhile, and try with that' ]]
+	[[ $stderr == *'; read the new rows, then retry with the current offset' ]]
 	[[ $stderr == *"2"*"1"* ]]
 	run -0 sc-log append --if-next 1 t <<<1
 	run -79 sc-log append --if-next 1 t <<<1
@@ -191,9 +191,9 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	[[ $(sc-log read t --from 19 --to 1000 | wc -l) == 2 ]]
 	[[ -z $(sc-log read t --from 21) ]]
 	run -79 --separate-stderr sc-log read t --from 22
-	[[ $stderr == "sc-log: cannot read log 't': offset 22 is ahead of the end, 21; start at 21 to get what comes next" ]]
+	[[ $stderr == "sc-log: cannot read log 't': offset 22 is ahead of the end, 21; start at 21 to read only new rows" ]]
 	run -79 --separate-stderr sc-log trim t --before 22
-	[[ $stderr == "sc-log: cannot trim log 't': offset 22 is ahead of the end, 21; give an offset up to that one" ]]
+	[[ $stderr == "sc-log: cannot trim log 't': offset 22 is ahead of the end, 21; specify that offset or a lower one" ]]
 	run -79 --separate-stderr sc-log read --json t --from 22
 	[[ $(jq -r '.why, .end_offset' <<<"${stderr_lines[-1]}") == $'ahead\n21' ]]
 	run -64 sc-log read t --last 3 --from 2
@@ -444,7 +444,7 @@ hole() {
 	rm -rf t && cp -a segments t
 	hole t/sealed/*0001-*
 	run -65 --separate-stderr sc-log verify t
-	[[ $stderr == *'400 rows before the first one that it holds, 401, are missing; the last good offset is 0;'*'--from 401'* ]]
+	[[ $stderr == *'400 rows before its first row, 401, are missing; the last good offset is 0;'*'--from 401'* ]]
 	run -0 sc-log verify t --from 401
 	# between journals
 	rm -rf t && cp -a journals t

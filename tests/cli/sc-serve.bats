@@ -51,7 +51,7 @@ get() {
 }
 
 @test "streams that cannot be: named, 64 and 66" {
-	usage 66 "cannot open log 'nolog': No such file or directory; make it with: sc-log create nolog" nolog
+	usage 66 "cannot open log 'nolog': No such file or directory; create it with: sc-log create nolog" nolog
 	usage 64 "cannot serve standard input: it has no name; name the stream: NAME=-" -
 	usage 64 "cannot serve standard input twice: stream 'a' reads it already; name '-' once" a=- b=-
 	usage 64 "cannot serve stream 'rows': another stream has that name; name one of them otherwise: NAME=LOG" rows ./rows

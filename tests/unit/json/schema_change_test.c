@@ -62,19 +62,17 @@ TEST(what_may_follow)
 		{ A, "\"a\"", "\"a\":{\"format\":\"int64\"," INT "}", "\"a\"", "", NULL },
 
 		{ A, "\"a\"", A "," B, "\"a\",\"b\"", NULL,
-		  "column 'b' is added and cannot be required: the rows before it have none" },
+		  "column 'b' is added and cannot be required: earlier rows lack it" },
 		{ A_NULL, "", A, "\"a\"", NULL,
-		  "column 'a' could be null so far and cannot be made required: rows with null are "
-		  "stored" },
+		  "column 'a' is nullable and cannot be made required: stored rows may contain "
+		  "null" },
 		{ A, "\"a\"", "\"a\":{\"format\":\"int32\"," INT "}", "\"a\"", NULL,
-		  "column 'a' cannot be int32: it is int64, and a column keeps its type for ever" },
+		  "column 'a' cannot be int32: it is int64, and a column's type cannot change" },
 		{ A, "\"a\"", "\"a\":{\"type\":[\"string\",\"null\"]}", "", NULL,
-		  "column 'a' cannot be string: it is int64, and a column keeps its type for "
-		  "ever" },
+		  "column 'a' cannot be string: it is int64, and a column's type cannot change" },
 		{ "\"a\":{\"type\":\"number\"}", "\"a\"",
 		  "\"a\":{\"type\":\"number\",\"format\":\"float\"}", "\"a\"", NULL,
-		  "column 'a' cannot be float: it is double, and a column keeps its type for "
-		  "ever" },
+		  "column 'a' cannot be float: it is double, and a column's type cannot change" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -117,11 +115,11 @@ TEST(a_type_is_for_ever)
 	for (size_t count = 2; count <= 3; count++) {
 		CHECK_OK(sc_schema_may_follow(before, count, again, &err), &err);
 		CHECK_INT(sc_schema_may_follow(before, count, strict, &err), SC_E_CONFIG);
-		CHECK_STR(err.reason, "column 'b' is added and cannot be required: the rows before "
-				      "it have none");
+		CHECK_STR(err.reason,
+			  "column 'b' is added and cannot be required: earlier rows lack it");
 		CHECK_INT(sc_schema_may_follow(before, count, other, &err), SC_E_CONFIG);
 		CHECK_STR(err.reason, "column 'b' cannot be boolean: it was removed as string, and "
-				      "a column keeps its type for ever");
+				      "a column's type cannot change");
 	}
 	sc_schema_free(one);
 	sc_schema_free(two);

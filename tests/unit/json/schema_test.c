@@ -97,21 +97,22 @@ TEST(columns)
 
 TEST(schema_refusals)
 {
-	refused("[1]", "a stream's schema is an object schema, and this is an array", "");
-	refused("{\"type\":\"array\"}",
-		"a stream's schema is an object schema, and this one has type \"array\"", "");
-	refused("{\"type\":[\"object\"]}",
-		"a stream's schema is an object schema, and this one has type [\"object\"]", "");
-	refused("{}", "it needs a non-empty properties object: the columns", "");
-	refused("{\"properties\":{}}", "it needs a non-empty properties object: the columns", "");
-	refused("{\"properties\":[]}", "it needs a non-empty properties object: the columns", "");
+	refused("[1]", "expected an object schema, found an array", "");
+	refused("{\"type\":\"array\"}", "expected an object schema, found type \"array\"", "");
+	refused("{\"type\":[\"object\"]}", "expected an object schema, found type [\"object\"]",
+		"");
+	refused("{}", "it needs a non-empty properties object that defines the columns", "");
+	refused("{\"properties\":{}}",
+		"it needs a non-empty properties object that defines the columns", "");
+	refused("{\"properties\":[]}",
+		"it needs a non-empty properties object that defines the columns", "");
 	refused("{\"properties\":{\"a\":{\"type\":\"string\"}},\"required\":\"a\"}",
-		"required is a list of names, and this is a string", "");
+		"required must be a list of names, found a string", "");
 	refused("{\"properties\":{\"a\":{\"type\":\"string\"}},\"required\":[1]}",
-		"required is a list of names, and it holds an integer", "");
+		"required must be a list of names, but contains an integer", "");
 	refused("{\"properties\":{\"a\":{\"type\":\"string\"}},\"required\":[\"a\",\"b\",\"c\"]}",
 		"required names columns that are not declared: \"b\", \"c\"",
-		"a typo there would silently make a column nullable, so it is refused");
+		"check for a typo, or add them to properties");
 	refused("{\"a\":", "not JSON: the text ends inside a value at byte 5", "");
 }
 
@@ -133,17 +134,17 @@ TEST(column_refusals)
 	column_refused("1", "column 'price': expected a schema object, found an integer", "");
 	column_refused("{}", "column 'price': missing type", "");
 	column_refused("{\"type\":[]}", "column 'price': missing type: the list is empty", "");
-	column_refused("{\"type\":1}", "column 'price': type is a name, or a list of one and null",
-		       "");
+	column_refused("{\"type\":1}",
+		       "column 'price': type must be a name, or a list of one name and null", "");
 	column_refused("{\"type\":[1]}",
-		       "column 'price': a list of types holds something that is no name", "");
+		       "column 'price': a list of types must contain only strings", "");
 	column_refused("{\"type\":[\"integer\",\"string\"]}",
 		       "column 'price': a union is not a column",
-		       "give one type, and optionally null");
-	column_refused("{\"type\":\"null\"}", "column 'price': null alone carries nothing",
-		       "give it a type");
-	column_refused("{\"type\":[\"null\"]}", "column 'price': null alone carries nothing",
-		       "give it a type");
+		       "specify one type, and optionally null");
+	column_refused("{\"type\":\"null\"}", "column 'price': null alone is not a column type",
+		       "add another type");
+	column_refused("{\"type\":[\"null\"]}", "column 'price': null alone is not a column type",
+		       "add another type");
 	column_refused("{\"type\":\"object\"}",
 		       "column 'price': objects and arrays are not columns",
 		       "flatten it, or send it as a JSON string");
@@ -173,9 +174,9 @@ TEST(column_refusals)
 		"add it to required, or add null to its type");
 	refused("{\"properties\":{\"streamcast_ts\":{\"type\":\"integer\"}},\"required\":["
 		"\"streamcast_ts\"]}",
-		"column 'streamcast_ts': the name is the system's", "choose another name");
+		"column 'streamcast_ts': the name is reserved", "choose another name");
 	refused("{\"properties\":{\"litelink_offset\":{\"type\":\"integer\"}}}",
-		"column 'litelink_offset': the name is the system's", "choose another name");
+		"column 'litelink_offset': the name is reserved", "choose another name");
 }
 
 TEST(too_many_columns)

@@ -69,7 +69,7 @@ TEST(two_handles)
 	CHECK_INT(migrate(b, "{\"properties\":{\"old\":{\"type\":[\"integer\",\"null\"]}}}", NULL),
 		  SC_E_CONFIG);
 	CHECK_STR(err.reason, "column 'old' cannot be int64: it was removed as string, and a "
-			      "column keeps its type for ever");
+			      "column's type cannot change");
 	CHECK_INT(sc_log_reload(b, &err), 1);
 	CHECK_OK(append_checked(b, 21, 1), &err);
 	CHECK_INT(check_forms(b), 21);
@@ -509,8 +509,9 @@ static void golden(const char *name, uint64_t rows, const char *hash)
 	CHECK_INT(at, 240);
 	CHECK_OK(append_checked(log, 1, 5), &err);
 	CHECK_INT(migrate(log, OLD, NULL), SC_E_CONFIG); /* n could be null */
-	CHECK_STR(err.reason, "column 'n' could be null so far and cannot be made required: rows "
-			      "with null are stored");
+	CHECK_STR(
+		err.reason,
+		"column 'n' is nullable and cannot be made required: stored rows may contain null");
 	sc_log_close(log);
 	log_done();
 }

@@ -131,7 +131,7 @@ TEST(create_over_journals_alone)
 	CHECK(rename(in_log("log.json"), settings_file) == 0);
 	drop_index();
 	CHECK_INT(sc_log_open(log_path, SC_LOG_APPEND, &log, &err), SC_E_NOLOG);
-	CHECK(strstr(err.next, "put its log.json back"));
+	CHECK(strstr(err.next, "restore its log.json"));
 	CHECK_INT(sc_log_create(log_path, &settings, &err), SC_E_CANTCREAT);
 	CHECK(strstr(err.reason, "the journals of a log"));
 	CHECK(rename(settings_file, in_log("log.json")) == 0);

@@ -337,7 +337,7 @@ TEST(another_copy_comes_to_its_path)
 	log->looked_us = seen->looked_us = 0;
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), 0);
 	CHECK_INT(append_n(log, 41, 1, NULL), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its folder is gone"));
+	CHECK(strstr(err.reason, "its directory is gone"));
 	move(copy, log_path);
 	other = open_log(SC_LOG_APPEND);
 	CHECK_OK(sc_log_append(other, &jumped, &commit, &err), &err);
@@ -360,11 +360,11 @@ TEST(another_copy_comes_to_its_path)
 	/* none any more; and another one */
 	remove_tree(log_path);
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its folder is gone"));
+	CHECK(strstr(err.reason, "its directory is gone"));
 	CHECK_INT(append_n(log, 1, 1, NULL), SC_E_NOLOG);
 	CHECK_OK(sc_log_create(log_path, &plain, &err), &err);
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "another log was made"));
+	CHECK(strstr(err.reason, "replaced by another log"));
 	CHECK_INT(append_n(log, 1, 1, NULL), SC_E_NOLOG);
 	sc_reader_close(reader);
 	sc_follow_close(follow);
@@ -481,10 +481,10 @@ TEST(what_is_missing_of_a_log_that_went)
 	while ((rc = sc_reader_next(reader, 0, &run, &err)) == 1)
 		;
 	CHECK_INT(rc, SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its folder is gone"));
+	CHECK(strstr(err.reason, "its directory is gone"));
 	remove_tree(log_path);
 	CHECK_INT(sc_journal_list(seen, &names, NULL, &err), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its folder is gone"));
+	CHECK(strstr(err.reason, "its directory is gone"));
 	sc_reader_close(reader);
 	sc_log_close(seen);
 	sc_log_close(log);
