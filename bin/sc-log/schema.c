@@ -152,7 +152,7 @@ static int read_sample(struct sample *s, int fd, const char *path, struct sc_err
 	if (rc == SC_E_DATA) {
 		digits[sc_u64_digits(digits, s->number)] = '\0';
 		snprintf(err->tried, sizeof(err->tried), TRIED);
-		sc_err_on(err, "from line", digits);
+		sc_err_on(err, "on line", digits);
 		sc_err_field_u64(err, "line", s->number);
 	}
 	return rc;

@@ -74,7 +74,7 @@ start_with_half_a_line() {
 	hold appender
 	start appender sc-log append -q --skip-bad bad t
 	say appender '{"p":1,"extra":1}'
-	wait_for grep "line '1'.*extra.*'bad'" appender.err
+	wait_for grep "line 1:.*extra.*'bad'" appender.err
 	say appender {1..99}
 	close_input appender
 	await appender

@@ -94,7 +94,7 @@ schema 2 would be in force from offset 4 on' ]]
 	say app '' '{"n":4,"a":"x"}'
 	await app || :
 	[[ $ended -eq 65 ]]
-	[[ $(cat app.err) == *"on line '5': not columns: a"* ]]
+	[[ $(cat app.err) == *"line 5: not columns: a"* ]]
 	close_input app
 	[[ $(sc-log read t | wc -l) -eq 3 ]]
 }

@@ -565,7 +565,7 @@ hole() {
 	run -66 sc-log read t --archive "file://$PWD/shelf" --from 1
 	sc-log read t --archive "file://$PWD/shelf" --from "$first" >got
 	same <(sed -n "$first,2100p" all; tail -n 2 follow.out) got
-	run -64 --separate-stderr sc-log read t --archive shelf
+	run -64 --separate-stderr sc-log read t --archive s3:shelf
 	run -64 --separate-stderr sc-log read "file://$PWD/away/t"
 	[[ $stderr == *"sc-catchup file://$PWD/away/t" ]]
 }
