@@ -170,6 +170,10 @@ static void apply_backpressure(struct sc_capture *c)
 		c->broken = c->excess_bytes > ahead_max + CLOSING_BYTES_MAX;
 	} else if (!c->rules.count || c->excess_bytes > ahead_max) {
 		sc_client_pause(c->pipe.client);
+		if (c->o->replies.count)
+			sc_pipe_warning(
+				c, "the output is blocked and --read-ahead is full, so replies are "
+				   "delayed; speed up the reader or raise --read-ahead");
 		c->active = true;
 	}
 }

@@ -75,17 +75,31 @@ static int reconnect(void *arg, struct sc_span result, struct sc_err *err)
 	return 0;
 }
 
-static void warn(struct sc_capture *c, struct sc_feed_rule *rule, struct sc_span message,
-		 const struct sc_err *err)
+/* jq quotes values in its errors, and those of a reply may be credentials. */
+static void hide_values(char *reason)
 {
-	/* jq quotes values in its errors, and those of a reply may be credentials. */
-	size_t len = strcspn(err->reason, rule->act == reply ? "(\"'" : "");
+	char *first = strpbrk(reason, "(\"'"), *last = strrchr(reason, ')');
+
+	if (first && last && last - first >= 2 &&
+	    sc_span_starts(sc_span_str(last), SC_SPAN(") cannot"))) {
+		first[1] = '*';
+		memmove(first + 2, last, strlen(last) + 1);
+	} else if (first) {
+		*first = '\0';
+	}
+}
+
+static void warn(struct sc_capture *c, struct sc_feed_rule *rule, struct sc_span message,
+		 struct sc_err *err)
+{
 	struct sc_json value;
 	char text[400];
 
 	if (c->o->rows.text || sc_json_scan(message, &value, NULL) == 0) {
-		snprintf(text, sizeof(text), "%s failed on a message: %.*s%s", rule->option,
-			 (int)len, err->reason, err->reason[len] ? "..." : "");
+		if (rule->act == reply)
+			hide_values(err->reason);
+		snprintf(text, sizeof(text), "%s failed on a message: %s", rule->option,
+			 err->reason);
 		sc_pipe_warning(c, text);
 	} else if (!rule->warned_text) {
 		rule->warned_text = true;

@@ -8,7 +8,7 @@ people's programs (tests/interop/feedserver.py can do much more). Prints its por
     file PATH        each line of the file as a text message
     text TEXT        hex BYTES (binary)     close CODE REASON     cut (end without a close frame)
     want N           wait for N messages             run COMMAND (by the shell)
-    http TEXT        (first step) send TEXT in place of the handshake response
+    http TEXT        (first step) send TEXT in place of the handshake response; prints `request LINE` for each request line
     next             the steps behind it are for the next connection; the last ones for all that follow
 After the steps it holds the connection until the client leaves. Pings are answered.
 """
@@ -96,7 +96,10 @@ class Peer:
     async def run(self):
         head = (await self.reader.readuntil(b"\r\n\r\n")).decode("latin-1")
         if TURNS[0] and TURNS[0][0][0] == "http":
-            self.writer.write(TURNS[0][0][1][0].encode())
+            for line in head.strip().split("\r\n"):
+                print("request", line, flush=True)
+            turn = TURNS.pop(0) if len(TURNS) > 1 else TURNS[0]
+            self.writer.write(turn[0][1][0].encode())
             await self.writer.drain()
             return
         key = next(line.split(":", 1)[1].strip() for line in head.split("\r\n")

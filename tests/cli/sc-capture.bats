@@ -175,14 +175,14 @@ F
 @test "the tries are spent, 69" {
 	feed text 1 cut
 	run -69 --separate-stderr sc-capture "$url" --retry 2 --retry-wait 50ms
-	[[ $output == $'1\n1\n1' && ${stderr_lines[-1]} == *'gave up after 3 tries'* ]]
+	[[ $output == $'1\n1\n1' && ${stderr_lines[-1]} == *'gave up after 3 attempts'* ]]
 	run -69 --separate-stderr sc-capture --retry 0 "ws://127.0.0.1:$(free_port)/"
 	[[ $stderr == "sc-capture: cannot connect to address '127.0.0.1:"*"': Connection refused; start the server, or correct the address" ]]
 	run -69 --separate-stderr sc-capture --retry 0 ws://no..such/ # an empty label needs no DNS query
 	[[ $stderr == "sc-capture: cannot look up host 'no..such': "*"; check the name, and that this machine can look it up" ]]
 	feed cut
 	run -69 --separate-stderr sc-capture "$url" --retry 0
-	[[ $stderr == *'; try again later, or allow more tries with --retry' ]]
+	[[ $stderr == *'; try again later, or allow more attempts with --retry' ]]
 }
 
 @test "a server that speaks no WebSocket, 76: which one, and how it is seen" {

@@ -93,7 +93,7 @@ static const char *advice(const struct sc_err *err)
 		return "check the address and the network";
 	}
 	return err->code == SC_E_UNAVAILABLE || err->code == SC_E_TIMEOUT
-		       ? "try again later, or allow more tries with --retry"
+		       ? "try again later, or allow more attempts with --retry"
 		       : "";
 }
 
@@ -108,7 +108,8 @@ static void give_up(struct sc_client *c, const struct sc_err *cause, bool spent,
 		err.code = SC_E_UNAVAILABLE;
 	sc_err_field_int(&err, "tries", c->failures);
 	if (spent && !err.next[0] && c->failures > 1)
-		sc_err_next(&err, "gave up after %lld tries in %lld s%s%s", (long long)c->failures,
+		sc_err_next(&err, "gave up after %lld attempts in %lld s%s%s",
+			    (long long)c->failures,
 			    (long long)((now_us - c->trouble_since_us) / 1000000),
 			    *what ? "; " : "", what);
 	else if (spent && !err.next[0] && *what)

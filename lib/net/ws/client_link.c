@@ -425,7 +425,7 @@ static void tick_open(struct sc_link *l, int64_t now)
 		return;
 	}
 	if (l->ping_waits && o->pong_ms > 0 && now >= l->ping_us + o->pong_ms * 1000) {
-		dead(l, "nothing came back for a ping", o->pong_ms);
+		dead(l, "no response to a ping", o->pong_ms);
 		return;
 	}
 	if (o->ping_ms > 0 && now >= l->next_ping_us) {
@@ -450,7 +450,7 @@ static void open_late(struct sc_link *l)
 
 	if (l->state == SC_LINK_UPGRADE)
 		sc_err_set(&err, SC_E_TIMEOUT, sc_link_tried(l),
-			   "no answer to the %s within %lld ms", l->ws ? "upgrade" : "request",
+			   "no response to the %s within %lld ms", l->ws ? "upgrade" : "request",
 			   (long long)l->client->o.upgrade_ms);
 	else
 		sc_transport_timed_out(&l->net, l->client->o.connect_ms, &err);
@@ -602,8 +602,8 @@ int sc_link_send(struct sc_link *l, struct sc_span payload, bool binary, struct 
 				  "it is larger than %zu bytes", max);
 	if (payload.len + 14 > max - (waiting < max ? waiting : max) && waiting) {
 		l->told_busy = true;
-		return sc_err_set(err, SC_E_BUSY, "cannot send a message", "%zu bytes wait already",
-				  waiting);
+		return sc_err_set(err, SC_E_BUSY, "cannot send a message",
+				  "%zu bytes are already queued", waiting);
 	}
 	if (l->client->o.raw ? sc_bytes_put(&l->net.out, payload.data, payload.len) < 0
 			     : sc_frame_put(&l->net.out, binary ? SC_FRAME_BINARY : SC_FRAME_TEXT,

@@ -75,7 +75,7 @@ static int check_value(const char *what, const char *value, struct sc_err *err)
 	for (const char *p = value; p && *p; p++)
 		if ((unsigned char)*p < ' ' || *p == 0x7f) {
 			sc_err_set(err, SC_E_USAGE, "cannot use the",
-				   "it holds a control character");
+				   "it contains a control character");
 			return sc_err_on(err, "value", what);
 		}
 	return 0;

@@ -98,7 +98,7 @@ static int judge(struct sc_link *l, const struct sc_httphead *head, struct sc_sp
 		return refused(l, head, body, err);
 	if (!sc_httphead_has(head, "Upgrade", "websocket") ||
 	    !sc_httphead_has(head, "Connection", "upgrade"))
-		return refuse(err, "the server's answer 101 is not for a WebSocket");
+		return refuse(err, "the server's 101 response is not for a WebSocket");
 	if (sc_httphead_find(head, "Sec-WebSocket-Protocol", 0, &value) && value.len) {
 		if (l->client->o.subprotocol && !offered(l->client->o.subprotocol, value))
 			return refuse(err, "the server chose a subprotocol that was not offered");
@@ -146,7 +146,7 @@ int sc_link_read_upgrade(struct sc_link *l, struct sc_span *ret_headers, struct 
 				      err);
 		if (n == 0)
 			return sc_err_set(err, SC_E_UNAVAILABLE, sc_link_tried(l),
-					  "the connection ended before the answer to the %s",
+					  "the connection ended before the response to the %s",
 					  l->ws ? "upgrade" : "request");
 		if (n < 0)
 			return n == SC_TLS_READ || n == SC_TLS_WRITE ? 0 : (int)n;

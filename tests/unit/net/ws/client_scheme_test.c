@@ -103,7 +103,7 @@ TEST(a_server_that_waits_for_the_end_of_a_head)
 	test_clock_stop();
 	w.o.upgrade_ms = 50;
 	watcher_run(&w, url);
-	finish("fail:0 end:unavailable", "no answer to the upgrade within 50 ms", "");
+	finish("fail:0 end:unavailable", "no response to the upgrade within 50 ms", "");
 }
 
 TEST(an_alert_to_a_handshake_is_tls)
@@ -137,7 +137,7 @@ TEST(plain_text_where_tls_is_spoken)
 	for (size_t i = 0; i < sizeof(told) / sizeof(*told); i++)
 		certain("ws://", sc_span_str(told[i]), "it speaks TLS",
 			"write the URL with wss://");
-	doubtful("ws://", "the connection ended before the answer to the upgrade",
+	doubtful("ws://", "the connection ended before the response to the upgrade",
 		 "if it speaks TLS, write the URL with wss://");
 }
 
@@ -175,7 +175,7 @@ TEST(a_server_that_spoke_it_before)
 	w.o.retry.tries = 2;
 	watcher_run(&w, url);
 	finish("open lost:1000 fail:0 fail:0 end:unavailable",
-	       "the connection ended before the answer to the upgrade", "");
+	       "the connection ended before the response to the upgrade", "");
 	answer = sc_span(ALERT, 7);
 	begin(script_changes, "ws://");
 	w.o.retry.tries = 2;
