@@ -72,10 +72,14 @@ static void on_skipped(void *arg, struct sc_span message, const struct sc_err *e
 static void on_ending(void *arg)
 {
 	struct sc_capture *c = arg;
+	/* Some feeds discard a resumable session after a normal close. */
+	uint16_t code = c->o->resume.log ? 4000 : 1000;
 
 	c->excess_bytes = 0;
-	if (!count_reached(c))
-		sc_client_finish(c->pipe.client, 1000, "");
+	if (count_reached(c))
+		sc_client_close(c->pipe.client, code, "");
+	else
+		sc_client_finish(c->pipe.client, code, "");
 	sc_pipe_close(&c->pipe);
 }
 
@@ -362,8 +366,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_resume_init(&c->resume, &c->o->resume, rows.stamp, c->pipe.events, err);
 	if (rc == 0) {
-		sc_capture_report_path(c, "--map", sc_mapper_jq(c->mapper));
-		sc_capture_report_path(c, "--resume", c->resume.program.jq);
+		sc_capture_report_path(c, "--map", sc_mapper_program(c->mapper));
+		sc_capture_report_path(c, "--resume", &c->resume.program);
 		rc = sc_feed_rules_init(c, err);
 	}
 	if (rc == 0 && c->o->codec != SC_CODEC_NONE)

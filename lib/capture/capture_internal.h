@@ -72,10 +72,11 @@ static inline bool sc_capture_has_cursor(const struct sc_capture *c)
 }
 
 static inline void sc_capture_report_path(const struct sc_capture *c, const char *option,
-					  const struct sc_jq *jq)
+					  const struct sc_feed_program *p)
 {
-	if (jq && c->o->events.say)
-		c->o->events.say(SC_INFO, NULL, "%s %s", option, sc_jq_path(jq));
+	if (p->jq && c->o->events.say)
+		c->o->events.say(SC_INFO, NULL, "%s %s", option,
+				 p->cursor ? "uses libjq: it reads $cursor" : sc_jq_path(p->jq));
 }
 
 int sc_feed_source_init(struct sc_capture *c, struct sc_err *err);

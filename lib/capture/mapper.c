@@ -64,9 +64,9 @@ uint64_t sc_mapper_skipped(const struct sc_mapper *m)
 	return m->skipped;
 }
 
-const struct sc_jq *sc_mapper_jq(const struct sc_mapper *m)
+const struct sc_feed_program *sc_mapper_program(const struct sc_mapper *m)
 {
-	return m->program.jq;
+	return &m->program;
 }
 
 /* The key of a value that cannot hold the stamp itself. */

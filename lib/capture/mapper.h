@@ -34,7 +34,7 @@ struct sc_mapper_options {
 	void *arg;
 };
 
-struct sc_jq;
+struct sc_feed_program;
 struct sc_mapper;
 
 int sc_mapper_new(const struct sc_mapper_options *options, struct sc_mapper **ret_mapper,
@@ -45,6 +45,6 @@ void sc_mapper_free(struct sc_mapper *mapper);
 int sc_mapper_lines(struct sc_mapper *mapper, struct sc_span message, bool binary, int64_t received_us,
 		    struct sc_bytes *out, uint64_t *ret_lines, struct sc_err *err);
 uint64_t sc_mapper_skipped(const struct sc_mapper *mapper);
-const struct sc_jq *sc_mapper_jq(const struct sc_mapper *mapper); /* or NULL */
+const struct sc_feed_program *sc_mapper_program(const struct sc_mapper *mapper);
 
 #endif

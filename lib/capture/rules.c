@@ -154,7 +154,7 @@ int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err)
 			if (sc_feed_program_init(&rule->program, kinds[k].sources.items[i],
 						 &c->resume.cursor, c->o->rows.text, err) < 0)
 				return sc_err_on(err, "of", rule->option);
-			sc_capture_report_path(c, rule->option, rule->program.jq);
+			sc_capture_report_path(c, rule->option, &rule->program);
 		}
 	}
 	return 0;
