@@ -9,19 +9,37 @@ _sc_capture() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='-s --send --send-file -m --map -r --raw --stamp --binary --events -n --count --for --until-idle -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--url --url-cmd --cmd-timeout --sse --envelope -s --send --send-file --send-cmd --send-delay --reply --heartbeat --heartbeat-every --heartbeat-from --decode --dictionary --binary --text -m --map -r --raw --stamp --events --resume --resume-start --resume-from --reconnect-on --idle-rows -n --count --for --until-idle --exit-on --exit-on-close --exit-status -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=0
 		case $prev in
+		--url) kind=none ;;
+		--url-cmd) kind=none ;;
+		--cmd-timeout) kind=words words='none' ;;
 		-s | --send) kind=none ;;
 		--send-file) kind=files ;;
+		--send-cmd) kind=none ;;
+		--send-delay) kind=none ;;
+		--reply) kind=none ;;
+		--heartbeat) kind=none ;;
+		--heartbeat-every) kind=none ;;
+		--heartbeat-from) kind=none ;;
+		--decode) kind=words words='none gzip deflate zstd' ;;
+		--dictionary) kind=files ;;
+		--binary) kind=words words='base64 drop text' ;;
 		-m | --map) kind=none ;;
 		-r | --raw) kind=none ;;
 		--stamp) kind=none ;;
-		--binary) kind=words words='base64 drop text' ;;
 		--events) kind=none ;;
+		--resume) kind=none ;;
+		--resume-start) kind=none ;;
+		--resume-from) kind=files ;;
+		--reconnect-on) kind=none ;;
 		-n | --count) kind=none ;;
 		--for) kind=words words='none' ;;
 		--until-idle) kind=words words='none' ;;
+		--exit-on) kind=none ;;
+		--exit-on-close) kind=none ;;
+		--exit-status) kind=none ;;
 		-H | --header) kind=none ;;
 		--header-file) kind=files ;;
 		-T | --token-file) kind=files ;;
