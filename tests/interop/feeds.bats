@@ -32,6 +32,6 @@ scenario() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/in
 	scenario silence
 }
 
-@test "Discord: an invalid session is recorded and replaced; a heartbeat is sent on request" {
+@test "Discord: a session survives SIGTERM; an invalid one is replaced; a heartbeat is sent on request" {
 	scenario sessions
 }

@@ -216,6 +216,11 @@ async def silence(name):
 
 async def sessions(name):
     async with running(name) as (mock, pipeline):
+        await pipeline.exchange()
+        await pipeline.finish()
+        await mock.expect_session_kept()
+        mock.produce(7)
+        await pipeline.start()
         for _ in range(2):
             await pipeline.exchange()
             await mock.invalidate()

@@ -454,6 +454,10 @@ class Discord(Mock):
 
     async def dismiss(self):
         await super().dismiss()
+        await self.expect_session_kept()
+
+    async def expect_session_kept(self):
+        await self.wait("close", self.ws.wait_closed())
         require(self.ws.close_code not in (1000, 1001), "close code", "this close code ends the session")
 
     async def invalidate(self):
