@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -18,6 +19,7 @@
 #include "base/file.h"
 #include "crypto/reason.h"
 #include "net/tls_internal.h"
+#include "text/encoding.h"
 
 struct sc_tls_context {
 	SSL_CTX *ssl;
@@ -122,10 +124,27 @@ static int no_pass_phrase(char *ret_text, int size, int writing, void *arg)
 	return -1;
 }
 
+/* OpenSSL only reports that it found no PEM block. A pipe cannot be read again, and gives NULL. */
+static const struct sc_encoding *file_encoding(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	char start[16];
+	size_t len = 0;
+
+	if (fd >= 0)
+		(void)sc_pread_all(fd, start, sizeof(start), 0, &len, path, NULL);
+	sc_close(&fd);
+	return sc_encoding_detect(sc_span(start, len));
+}
+
 static int file_failed(struct sc_err *err, const char *kind, const char *path)
 {
+	const struct sc_encoding *encoding = file_encoding(path);
+
 	sc_err_set(err, SC_E_CONFIG, "cannot use the", "%s", sc_crypto_reason());
 	sc_err_on(err, kind, path);
+	if (encoding)
+		return sc_err_next(err, "it is %s: %s", encoding->name, encoding->hint);
 	return sc_err_next(err, "give a PEM file that can be read");
 }
 

@@ -35,6 +35,11 @@ teardown() { sc_teardown; }
 	[[ $output == '[1,{"a":1}]' ]]
 }
 
+@test "a certificate in UTF-16 is refused by name" {
+	run -78 sc-serve --listen 127.0.0.1:0 --tls-cert wide --tls-key wide t
+	[[ $output == *"'wide'"*'it is UTF-16'* ]]
+}
+
 @test "a permission without a token is not a token" {
 	printf '\nread \n' >tokens
 	run -78 timeout "$SC_WAIT_S" sc-serve --listen 127.0.0.1:0 --token-file tokens t
