@@ -56,7 +56,7 @@ static int pack_args(struct ctl *c, const struct form *f, char *const *words, st
 	while (words[given])
 		given++;
 	if (given > wanted)
-		return usage(err, "there is nothing to do with '%s'", words[wanted]);
+		return usage(err, "unexpected argument '%s'", words[wanted]);
 	if (given < wanted && f->args[given] != '*')
 		return usage(err, "an argument of '%s' is missing", f->subject);
 	/* a subject pattern that is left out means all subjects; of an unsubscribe there is none */
@@ -80,7 +80,7 @@ static int make(struct ctl *c, char *const *operands, struct sc_err *err)
 			continue;
 		c->subject = f->subject;
 		if (!f->args[0] && operands[1])
-			return usage(err, "there is nothing to do with '%s'", operands[1]);
+			return usage(err, "unexpected argument '%s'", operands[1]);
 		if (!f->args[0])
 			return sc_pack_nil(&c->data) < 0 ? sc_err_nomem(err, "cannot start") : 0;
 		return pack_args(c, f, operands + (f->second ? 2 : 1), err);
