@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "json/line.h"
+#include "log/format/segment_internal.h"
 #include "log/history/gaps.h"
 #include "log/history/prune.h"
 
@@ -117,12 +118,11 @@ static int print_lines(struct printer *p, const struct sc_run *run, struct sc_er
 	int rc = 0;
 
 	while (rc == 0 && at < end && !p->done) {
-		const char *lf = memchr(at, '\n', (size_t)(end - at));
-		struct sc_span line = sc_span(at, (size_t)((lf ? lf : end) - at));
-		struct sc_line parsed;
+		const char *start = at;
+		struct sc_line parsed = { .offset = 0 };
 
-		at += line.len + 1;
-		if (!sc_line_parse(line, true, &parsed))
+		at = sc_segment_line(start, end, &parsed.offset, &parsed.msg);
+		if (!at)
 			return sc_err_set(err, SC_E_DATA, "cannot read the log",
 					  "a line is not [offset,msg]");
 		if (parsed.offset >= p->end) {
@@ -140,7 +140,8 @@ static int print_lines(struct printer *p, const struct sc_run *run, struct sc_er
 				return rc;
 			due = true;
 		}
-		rc = print_line(p, line, &parsed, run->appended_us, err);
+		rc = print_line(p, sc_span(start, (size_t)(at - 1 - start)), &parsed,
+				run->appended_us, err);
 	}
 	return rc;
 }
