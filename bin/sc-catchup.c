@@ -118,7 +118,8 @@ static int origin_open(struct origin *at, const struct opts *o, const char *plac
 		.warn = sc_say_warning,
 	};
 	rc = sc_history_open(place, archive, &at->settings, &at->history, err);
-	if (rc == SC_E_NOLOG && !sc_store_is_url(place))
+	/* Creating a log would not help; other hints, such as finishing a restore, do. */
+	if (rc == SC_E_NOLOG && strstr(err->next, "sc-log create"))
 		sc_err_next(err, "specify a log's directory, or its archive as DIR/NAME or "
 				 "s3://BUCKET/PREFIX/NAME");
 	if (rc < 0)

@@ -22,39 +22,46 @@ struct sc_selection {
 	bool payload, times;
 };
 
+#define SC_SELECTION_AT(opts, member, field) \
+	(offsetof(opts, member) + offsetof(struct sc_selection, field))
+
 /* Rows of an option table. MEMBER is a struct sc_selection in OPTS. None includes a group title. */
 #define SC_SELECTION_OPTIONS(opts, member) \
 	{ .name = "from", .kind = SC_OPT_OFFSET, .arg = "N", .special = "earliest", \
-	  .into = offsetof(opts, member.range.from), \
-	  .seen = offsetof(opts, member.range.from_given), \
+	  .into = SC_SELECTION_AT(opts, member, range.from), \
+	  .seen = SC_SELECTION_AT(opts, member, range.from_given), \
 	  .help = "start at offset N, or at the earliest available row" }, \
 	{ .name = "to", .kind = SC_OPT_OFFSET, .arg = "N", \
-	  .into = offsetof(opts, member.range.to), .seen = offsetof(opts, member.range.to_given), \
+	  .into = SC_SELECTION_AT(opts, member, range.to), \
+	  .seen = SC_SELECTION_AT(opts, member, range.to_given), \
 	  .help = "stop after offset N" }, \
 	{ .name = "since", .letter = 'S', .kind = SC_OPT_TIME, .arg = "TIME", \
-	  .into = offsetof(opts, member.range.since_us), \
-	  .seen = offsetof(opts, member.range.since_given), \
+	  .into = SC_SELECTION_AT(opts, member, range.since_us), \
+	  .seen = SC_SELECTION_AT(opts, member, range.since_given), \
 	  .help = "start at the first row appended at or after TIME" }, \
 	{ .name = "until", .letter = 'U', .kind = SC_OPT_TIME, .arg = "TIME", \
-	  .into = offsetof(opts, member.range.until_us), \
-	  .seen = offsetof(opts, member.range.until_given), \
+	  .into = SC_SELECTION_AT(opts, member, range.until_us), \
+	  .seen = SC_SELECTION_AT(opts, member, range.until_given), \
 	  .help = "stop before the first row appended at or after TIME" }, \
 	{ .name = "last", .letter = 'N', .kind = SC_OPT_NUMBER, .arg = "N", .min = 1, \
-	  .into = offsetof(opts, member.last), .help = "start N rows before the end" }, \
+	  .into = SC_SELECTION_AT(opts, member, last), \
+	  .help = "start N rows before the end" }, \
 	{ .name = "count", .letter = 'n', .kind = SC_OPT_NUMBER, .arg = "N", .min = 1, \
-	  .into = offsetof(opts, member.count), .help = "stop after printing N rows" }, \
+	  .into = SC_SELECTION_AT(opts, member, count), \
+	  .help = "stop after printing N rows" }, \
 	SC_WHERE_OPTION(opts, member)
 
 #define SC_WHERE_OPTION(opts, member) \
 	{ .name = "where", .letter = 'w', .kind = SC_OPT_TEXT, .arg = "JQ", \
-	  .into = offsetof(opts, member.where), \
+	  .into = SC_SELECTION_AT(opts, member, where), \
 	  .help = "print only rows for whose message this jq program returns neither false nor null" }
 
 #define SC_FORMAT_OPTIONS(opts, member) \
 	{ .name = "payload", .letter = 'p', .kind = SC_OPT_FLAG, \
-	  .into = offsetof(opts, member.payload), .help = "print messages without their offsets" }, \
+	  .into = SC_SELECTION_AT(opts, member, payload), \
+	  .help = "print messages without their offsets" }, \
 	{ .name = "times", .letter = 't', .kind = SC_OPT_FLAG, \
-	  .into = offsetof(opts, member.times), \
+	  .into = SC_SELECTION_AT(opts, member, times), \
 	  .help = "print [offset,time,msg], with the append time in microseconds since 1970" }
 
 int sc_selection_check(const struct sc_selection *selection, const char *tried, struct sc_err *err);

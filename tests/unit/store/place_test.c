@@ -127,3 +127,31 @@ TEST(what_is_a_url)
 	CHECK(!sc_store_is_url("data:trades"));
 	CHECK(!sc_store_is_url(""));
 }
+
+static const char *located(const char *location)
+{
+	static char url[SC_STORE_URL_SIZE];
+	struct sc_err err;
+
+	if (sc_store_locate(&location, url, &err) == 0)
+		return location;
+	CHECK(!strstr(err.object, "secret"));
+	return "refused";
+}
+
+TEST(paths_become_absolute_urls)
+{
+	char spaces[2 * SC_STORE_URL_SIZE] = "/";
+
+	CHECK_STR(located("/"), "file:///");
+	CHECK_STR(located("/..//a/./b c%:/"), "file:///a/b%20c%25%3A");
+	CHECK_STR(located("s3://bucket/a b"), "s3://bucket/a b");
+	CHECK(!strncmp(located("s3/a"), "file:///", 8));
+	CHECK(!located(NULL));
+	CHECK_STR(located("~/a"), "refused");
+	CHECK_STR(located("https//user:secret@host/a"), "refused");
+	memset(spaces + 1, ' ', SC_STORE_URL_SIZE / 2); /* too long once it is encoded */
+	CHECK_STR(located(spaces), "refused");
+	memset(spaces + 1, ' ', sizeof(spaces) - 2);
+	CHECK_STR(located(spaces), "refused");
+}
