@@ -62,11 +62,13 @@ static struct sc_chunk *search(struct sc_chunks *cache, uint64_t offset, bool tr
 bool sc_chunks_find(struct sc_chunks *cache, uint64_t offset, bool triples,
 		    struct sc_chunk_hint *hint, struct sc_chunk_view *ret_view)
 {
-	struct sc_chunk *chunk = hint->slot < cache->count ? &cache->items[hint->slot] : NULL;
+	struct sc_chunk *chunk;
 	struct sc_span frames;
 
-	if (!chunk || chunk->id != hint->id || offset < hint->offset ||
-	    !covers(chunk, offset, triples)) {
+	if (hint->slot < cache->count && cache->items[hint->slot].id == hint->id &&
+	    offset >= hint->offset && covers(&cache->items[hint->slot], offset, triples)) {
+		chunk = &cache->items[hint->slot];
+	} else {
 		chunk = search(cache, offset, triples);
 		if (!chunk)
 			return false;

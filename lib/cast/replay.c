@@ -25,7 +25,7 @@ static int open_reader(struct sc_subscriber *sub, uint64_t from, struct sc_err *
 /* Fills sub->lines. 1, 0 at the end of the log, or a negative code. */
 static int fetch(struct sc_subscriber *sub, uint64_t from, struct sc_err *err)
 {
-	struct sc_run run;
+	struct sc_run run = { .rows = 0 };
 	int rc;
 
 	if (sub->lines.len)

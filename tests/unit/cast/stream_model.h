@@ -245,20 +245,21 @@ static inline enum sc_next step(struct consumer *c)
 	struct sc_span frames;
 	struct sc_err err;
 	enum sc_next next;
+	bool messages = c->messages;
 	uint64_t delivered = m.delivered;
 
 	sc_err_clear(&err);
-	next = c->messages ? sc_subscriber_message(c->sub, &message, &err)
-			   : sc_subscriber_next(c->sub, maxima[rnd(5)], &frames, &err);
+	next = messages ? sc_subscriber_message(c->sub, &message, &err)
+			: sc_subscriber_next(c->sub, maxima[rnd(5)], &frames, &err);
 	if (err.code)
 		FAIL("%s: %s", err.tried, err.reason);
 	switch (next) {
 	case SC_NEXT_DATA:
-		if (!c->messages && rnd(8) == 0) {
+		if (!messages && rnd(8) == 0) {
 			take_part(c, frames);
 			break;
 		}
-		if (c->messages) {
+		if (messages) {
 			CHECK_INT(message.greeting, !c->greeted);
 			check_payload(c, message.payload);
 		} else {
