@@ -431,7 +431,7 @@ TEST(a_line_under_way_is_refused)
 		migrating_log_new(0);
 		change_under_way(MANY, at[i], 7, -1);
 		CHECK_INT(run.rc, SC_E_DATA);
-		snprintf(number, sizeof(number), "line %zu:", at[i]);
+		snprintf(number, sizeof(number), "on line '%zu'", at[i]);
 		CHECK_STR(run.error.object, number);
 		CHECK_INT(run.result.rows, at[i] - 1);
 		log = open_log(SC_LOG_READ);
