@@ -88,8 +88,11 @@ static int follow(const struct sc_url *from, struct sc_span location, struct sc_
 int sc_redirect_follow(struct sc_bytes *url, struct sc_span location, struct sc_err *err)
 {
 	struct sc_url from = { 0 }, to = { 0 };
-	int rc = sc_bytes_str(url) ? sc_url_parse(url->data, &from, err) : sc_err_nomem(err, TRIED);
+	int rc;
 
+	if (!sc_bytes_str(url))
+		return sc_err_nomem(err, TRIED);
+	rc = sc_url_parse(url->data, &from, err);
 	if (rc == 0)
 		rc = follow(&from, location, &to, url, err);
 	sc_url_done(&from);

@@ -58,8 +58,7 @@ static int start_command(struct sc_capture *c, bool gives_url, struct sc_err *er
 	struct sc_feed_source *s = &c->source;
 	const char *url = c->o->connection.url, *env[3] = { NULL };
 	char shell[] = "/bin/sh", flag[] = "-c";
-	char *argv[] = { shell, flag,
-			 (char *)(uintptr_t)(gives_url ? c->o->url_command : c->o->send_command),
+	char *argv[] = { shell, flag, (char *)(gives_url ? c->o->url_command : c->o->send_command),
 			 NULL };
 	struct sc_child_options options = {
 		.argv = argv, .env = env, .detached = true, .output_max = SC_CAPTURE_TEXT_MAX

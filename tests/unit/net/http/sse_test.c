@@ -57,8 +57,8 @@ TEST(events)
 	GIVES("event:lost\n\ndata:x\n\n", "=x;");
 	GIVES("event:data\ndata:\n\n", "data=;");
 	GIVES("data:not ended\n", "");
-	GIVES("event:a name that is far too long to be one of those\ndata:x\n\n",
-	      "a name that is far too long to =x;");
+	GIVES("event:a name that is longer than thirty-two bytes\ndata:x\n\n",
+	      "a name that is longer than thirty-two bytes=x;");
 }
 
 TEST(too_long)
@@ -66,4 +66,25 @@ TEST(too_long)
 	CHECK_INT(feed("data:0123456789\n\n", 100, 12), SC_E_PROTOCOL);
 	CHECK_INT(feed("data:01234\ndata:56789\ndata:x\n\n", 100, 11), SC_E_PROTOCOL);
 	CHECK_INT(feed("data:012\n\n", 100, 12), 0);
+}
+
+TEST(only_complete_events_set_the_id_and_long_names_are_truncated)
+{
+	struct sc_sse_event event;
+	struct sc_sse sse;
+	char text[400];
+	size_t used,
+		len = (size_t)snprintf(text, sizeof(text),
+				       "retry: 7\nretry: x\nid: a\nevent: %0300d\ndata\n\nid: b\n",
+				       0);
+
+	sc_sse_init(&sse, sizeof(text));
+	CHECK_INT(sc_sse_read(&sse, text, len, &used, &event, &err), 1);
+	CHECK_INT(strlen(event.name), SC_SSE_NAME - 1);
+	CHECK_INT(sc_sse_read(&sse, text + used, len - used, &used, &event, &err), 0);
+	sc_sse_begin(&sse);
+	CHECK_INT(sc_sse_read(&sse, "\n", 1, &used, &event, &err), 0);
+	CHECK_MEM(sse.id.data, sse.id.len, "a");
+	CHECK_INT(sse.retry_ms, 7);
+	sc_sse_done(&sse);
 }
