@@ -1,12 +1,15 @@
 /* cast/chunks.c: an unordered array, since one linear search serves a whole chunk of frames. */
 #include "cast/chunks.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 
 #include "base/err.h"
 #include "base/sys.h"
 #include "json/line.h"
 #include "net/ws/frame.h"
+
+#define TRIM_BYTES (256u << 10)
 
 static void evict(struct sc_chunks *cache, size_t slot)
 {
@@ -37,6 +40,8 @@ int sc_chunks_add(struct sc_chunks *cache, struct sc_chunk *chunk)
 	chunk->id = chunk->used = ++cache->clock;
 	cache->items[cache->count++] = *chunk;
 	cache->bytes += chunk->frames.cap;
+	if (cache->peak_bytes < cache->bytes)
+		cache->peak_bytes = cache->bytes;
 	return 0;
 }
 
@@ -98,6 +103,11 @@ void sc_chunks_expire(struct sc_chunks *cache)
 		if (cache->items[i - 1].used <= cache->expired_at)
 			evict(cache, i - 1);
 	cache->expired_at = cache->clock;
+	/* Freed chunks lie between live allocations, where free() alone keeps them resident. */
+	if (cache->peak_bytes >= 2 * cache->bytes + TRIM_BYTES) {
+		(void)malloc_trim(0);
+		cache->peak_bytes = cache->bytes;
+	}
 }
 
 void sc_chunks_clear(struct sc_chunks *cache)

@@ -32,6 +32,7 @@ struct sc_chunk {
 struct sc_chunks {
 	struct sc_chunk *items;
 	size_t count, cap, bytes;
+	size_t peak_bytes; /* since memory was last returned to the system */
 	uint64_t clock, expired_at;
 };
 
