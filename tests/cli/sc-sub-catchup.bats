@@ -110,8 +110,8 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	# with an end that the server told while it was asked where the archive is, too
 	run -64 --separate-stderr sc-sub "$url/t" --archive "$shelf"
 	[[ $stderr == *'only with --catch-up; add --catch-up' ]]
-	run -64 --separate-stderr sc-sub "$url/t" --catch-up --archive s3:/shelf
-	[[ $stderr == *'s3:/shelf'* ]]
+	run -64 --separate-stderr sc-sub "$url/t" --catch-up --until-end --archive \~/shelf
+	[[ $stderr == *'was not expanded'* ]]
 }
 
 @test "delivery in the archive: cursor, --exec, --ack-fd, a consumer that leaves, one that fails" {

@@ -361,7 +361,7 @@ usage() {
 	[[ $stderr == "sc-sub: cannot connect to address '${gone:5:-2}': Connection refused; start the server, or correct the address" ]]
 	run -69 --separate-stderr sc-sub --retry 2 --retry-wait 50ms "$gone"
 	[[ $(grep -c 'trying again' <<<"$stderr") -eq 2 && $(grep -c 'start the server' <<<"$stderr") -eq 1 ]]
-	[[ ${stderr_lines[-1]} == *'gave up after 3 tries in '*' s; start the server, or correct the address' ]]
+	[[ ${stderr_lines[-1]} == *'gave up after 3 attempts in '*' s; start the server, or correct the address' ]]
 	run -69 sc-sub --retry-for 200ms --retry-wait 50ms "$gone"
 }
 

@@ -191,7 +191,7 @@ chain() {
 	run -64 --separate-stderr pub --state f "$url/s"
 	run -64 --separate-stderr pub -P p --bare --state f "$url/s"
 	run -65 --separate-stderr pub "$url/s" <<<$'1\n{"a":'
-	[[ $stderr == *"on line '2'"* && $output == '[36,1]' ]]
+	[[ $stderr == *"line 2:"* && $output == '[36,1]' ]]
 	run -65 --separate-stderr pub --create text/plain "$url/s" <<<1
 	stop server
 	run -69 --separate-stderr sub --retry 0 "$url/s"
@@ -396,7 +396,7 @@ differ() {
 	[[ -z $output ]]
 	tail -1 <<<"$stderr" | jq -e '.why == "stream_seq" and .offset == 10 and .line == 1 and .last_line == 1 and .status == 79'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<$'[11,1]\n[100,3]\n[99,4]\n[101,5]'
-	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: cannot publish on line '3': its offset is 99, and 100 came before it; give rows in the order of their offsets" ]]
+	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: line 3: its offset is 99, and 100 came before it; give rows in the order of their offsets" ]]
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'[null,1]'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'{}'
 	# the line's number, of a file that is given again

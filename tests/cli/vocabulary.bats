@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The row selection options give the same output in sc-log read, sc-catchup and sc-sub.
-# shellcheck disable=SC2154 # common.bash sets url, port and ended; run sets stderr
+# shellcheck disable=SC2030,SC2031,SC2154 # common.bash sets url, port and ended; run sets stderr
 
 load ../lib/common
 

@@ -125,7 +125,7 @@ TEST(a_refused_row_is_found)
 	REPLY("{\"error\":\"rejected\",\"detail\":\"column 'a'\"}", SC_OUTBOX_WAIT);
 	SENDS("{}");
 	FAILS("{\"error\":\"rejected\",\"detail\":\"column 'a'\"}", SC_E_DATA,
-	      "on line '4': the server refused the row: column 'a'");
+	      "line 4: the server refused the row: column 'a'");
 }
 
 /* Four rows on their way in two groups of two. */
@@ -156,7 +156,7 @@ TEST(what_stands_behind_a_refused_group)
 	REPLY("{\"error\":\"rejected\",\"detail\":\"no\"}", SC_OUTBOX_WAIT);
 	REPLY("{\"error\":\"rejected\",\"detail\":\"later\"}", SC_OUTBOX_WAIT);
 	SENDS("{}");
-	FAILS("{\"error\":\"rejected\",\"detail\":\"no\"}", SC_E_DATA, "on line '1'");
+	FAILS("{\"error\":\"rejected\",\"detail\":\"no\"}", SC_E_DATA, "line 1:");
 	two_groups();
 	REPLY("{\"error\":\"rejected\",\"detail\":\"no\"}", SC_OUTBOX_WAIT);
 	REPLY("{\"ok\":[1,2]}", SC_OUTBOX_STORED);
@@ -191,7 +191,7 @@ TEST(a_server_that_cannot_store)
 	open_box(4, 1, false);
 	PUTS("{}", 8, 1);
 	SENDS("{}");
-	FAILS("{\"error\":\"commit_failed\",\"detail\":\"disk\"}", SC_E_BUSY, "on line '8'");
+	FAILS("{\"error\":\"commit_failed\",\"detail\":\"disk\"}", SC_E_BUSY, "line 8:");
 }
 
 TEST(a_server_that_lies)
