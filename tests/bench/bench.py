@@ -140,8 +140,9 @@ def fan_once(b, side, conns, seconds=2.0):
         path, more = "/feed", ["--greeting"]
     elif side == "limit":
         port = free_port()
-        server = b.spawn([b.tool("limit"), "--port", str(port), "--stdin", "--wait", str(conns)], stdin=feeder.stdout,
-                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        # It writes as much in one call as sc-serve does.
+        server = b.spawn([b.tool("limit"), "--port", str(port), "--stdin", "--wait", str(conns), "--chunk", "256k"],
+                         stdin=feeder.stdout, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         time.sleep(0.3)
         path, more = "/", []
     else:
