@@ -64,7 +64,7 @@ struct sc_opt {
 /* A group's title in a table of options. */
 #define SC_OPT_GROUP(title) { .name = (title), .kind = SC_OPT_TITLE }
 
-/* Groups are spliced into a table with a macro of initialisers, as SC_RANGE_OPTIONS(struct opts,
+/* Groups are spliced into a table with a macro of initialisers, as SC_SELECTION_OPTIONS(struct opts,
  * range). */
 
 /* Fill *into with the defaults. */
