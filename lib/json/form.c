@@ -245,7 +245,10 @@ int sc_form_next(struct sc_form *form, struct sc_span *line, struct sc_err *err)
 	*line = sc_encoding_skip_bom(*line);
 	if (line->len && line->data[0] == RECORD_SEPARATOR && !form->text)
 		*line = sc_span_skip(*line, 1);
-	return form->depth ? check_open_value(form, *line, err) : 0;
+	if (form->depth && check_open_value(form, *line, err) < 0)
+		return SC_E_DATA;
+	form->accepted += line->len > 0;
+	return 0;
 }
 
 static void suggest_elements(struct sc_err *err)
@@ -263,6 +266,7 @@ void sc_form_explain(struct sc_form *form, struct sc_span line, struct sc_err *e
 	struct shape shape = { 0 };
 	enum kind kind;
 
+	form->accepted -= form->accepted > 0;
 	if (encoding) {
 		refuse_encoding(encoding, err);
 		return;
@@ -294,9 +298,11 @@ int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err)
 	struct shape shape = { 0 };
 	enum kind kind = form->warned ? UNKNOWN : classify(sc_json_trim(line), &shape);
 	bool was_text = form->text;
+	/* One bad line among rows must not stop a feed, unless it opens an indented value. */
+	bool stray = form->accepted > 1 && !is_one_of(shape.last, "{[");
 
 	/* Text, such as a program's log, may quote anything. */
-	if (!was_text && !kinds[kind].is_text) {
+	if (!was_text && !stray && !kinds[kind].is_text) {
 		sc_form_explain(form, line, err);
 		return SC_E_DATA;
 	}

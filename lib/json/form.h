@@ -20,6 +20,7 @@ struct sc_form {
 	bool started;
 	bool text;   /* a line has been wrapped as text */
 	bool warned;
+	uint64_t accepted; /* nonempty lines that were not refused, including the current one */
 	/* A value that continues on the next line, while depth is above 0. */
 	size_t depth, indent;
 	char first, last;  /* its first and latest character outside strings */

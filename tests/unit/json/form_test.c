@@ -63,6 +63,13 @@ TEST(rows_after_a_truncated_row_are_kept)
 	expect(false, "{\n{}\n{\"a\":\n{}\n{\"a\":1,\n{}\n[7,\n[8,{}]\n{\"a\n{}", "-r-r-r-r-r", "");
 }
 
+TEST(a_bad_line_among_rows_is_wrapped_with_a_warning)
+{
+	expect(true, "{}\n{\"a\":NaN}\n{}", "rwr", "NaN");
+	expect(true, "{}\n{\"a\":1,\n{}", "rwr", "truncated");
+	expect(true, "{}\n[\n 1\n]", "r---", "jq -c");
+}
+
 TEST(text_is_wrapped)
 {
 	expect(true, "[INFO] got {'a': 1}\n{}", "tr", "");
