@@ -67,7 +67,7 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	printf '%s\n' '{"ts":1,"price":1}' '{"ts":1,"price":"x"}' '{"ts":2,"price":2}' >in
 	run -65 --separate-stderr sc-log append t <in
 	[[ $output == '[1,{"ts":1,"price":1,"side":null}]' ]]
-	[[ $stderr == *"'2'"* && $stderr == *price* && $stderr != *$'\n'* ]]
+	[[ $stderr == *'line 2: '* && $stderr == *price* && $stderr != *$'\n'* ]]
 	run -65 --separate-stderr sc-log append --json t <in
 	[[ $(jq -r .line <<<"${stderr_lines[-1]}") == 2 ]]
 	run -0 sc-log info --json t
