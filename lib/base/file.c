@@ -134,9 +134,9 @@ int sc_sync_dir(const char *path, struct sc_err *err)
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;
 
 	if (fd < 0)
-		return failed(err, SC_E_IO, "cannot open folder", path);
+		return failed(err, SC_E_IO, "cannot open directory", path);
 	if (sc_sys_fsync(fd) < 0)
-		rc = failed(err, SC_E_IO, "cannot sync folder", path);
+		rc = failed(err, SC_E_IO, "cannot sync directory", path);
 	close(fd);
 	return rc;
 }

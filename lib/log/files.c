@@ -98,7 +98,7 @@ int sc_log_each_name(DIR *dir, const char *path, const char *tried,
 	if (rc == 0 && errno)
 		rc = sc_err_sys(err, SC_E_IO, errno, tried);
 	if (rc < 0)
-		sc_err_on(err, "folder", path);
+		sc_err_on(err, "directory", path);
 	closedir(dir);
 	return rc;
 }

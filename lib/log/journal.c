@@ -69,7 +69,7 @@ int sc_journal_list(const struct sc_log *log, struct sc_names *ret_names, uint64
 		int code = errno == ENOENT ? SC_E_DATA : errno == EACCES ? SC_E_NOAUTH : SC_E_IO;
 
 		sc_err_sys(err, code, errno, "cannot open");
-		sc_err_on(err, "folder", path);
+		sc_err_on(err, "directory", path);
 		return sc_log_or_gone(log, code, err);
 	}
 	rc = sc_log_each_name(dir, path, "cannot list the journals", add_name, &l, err);

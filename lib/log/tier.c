@@ -66,7 +66,7 @@ int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, stru
 	dir = opendir(path);
 	if (!dir && errno != ENOENT)
 		return sc_log_sys_err(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, "cannot open",
-				      "folder", path);
+				      "directory", path);
 	rc = dir ? sc_log_each_name(dir, path, "cannot list the segments", add_name, &names, err)
 		 : 0;
 	if (rc < 0) {

@@ -199,8 +199,7 @@ int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_ep
 			   archive->url, now->host, since);
 	sc_log_err(archive->log, err);
 	if (archive->restoring)
-		sc_err_next(err,
-			    "go on with the log there; if it is lost, remove '%s' and restore anew",
+		sc_err_next(err, "use the log there; if it is lost, remove '%s' and restore again",
 			    archive->log->path);
 	else if (archive->record.owner[0])
 		sc_err_next(err, "go on with the log there; if it is lost: sc-log restore");

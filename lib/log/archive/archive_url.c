@@ -78,7 +78,7 @@ int sc_archive_check_apart(const char *folder, const struct sc_log *log, struct 
 			sc_err_set(err, SC_E_CONFIG, "cannot archive",
 				   "'%s' is in the log itself: it would go with it", folder);
 			sc_err_on(err, "log", sc_log_path(log));
-			sc_err_next(err, "give a folder elsewhere, best on another disk");
+			sc_err_next(err, "use another directory, preferably on another disk");
 			return SC_E_CONFIG;
 		}
 		*(strrchr(path + 1, '/') ? strrchr(path, '/') : path + 1) = 0;

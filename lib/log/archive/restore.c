@@ -95,7 +95,8 @@ static int make_folder(const struct sc_restore *r, const char *name, struct sc_e
 	sc_log_file(&r->log, path, name);
 	if (sc_log_mkdir(&r->log, path) == 0 || errno == EEXIST)
 		return 0;
-	return sc_log_sys_err(err, sc_log_denied_or(SC_E_CANTCREAT), "cannot make", "folder", path);
+	return sc_log_sys_err(err, sc_log_denied_or(SC_E_CANTCREAT), "cannot create", "directory",
+			      path);
 }
 
 static int lock_folder(struct sc_restore *r, struct sc_err *err)

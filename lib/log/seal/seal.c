@@ -70,7 +70,7 @@ static int make_folder(const struct sc_log *log, struct sc_err *err)
 		return sc_sync_dir(log->path, err);
 	if (errno == EEXIST)
 		return 0;
-	return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot make", "folder", path);
+	return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot create", "directory", path);
 }
 
 /* What the index knows, under its lock. */
