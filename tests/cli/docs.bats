@@ -78,7 +78,7 @@ prose() {
 		} | sort -u | while read -r flag; do
 			grep -qx -- "$flag" all.flags && continue
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
-			[[ $flag == @(--name|--unbuffered|--profile) ]] && continue # a placeholder in sc(7); flags of jq and aws
+			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl) ]] && continue # a placeholder; flags of jq, aws and mlr
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"
 		done >found
 		[[ -s found ]] && { cat found; bad=1; }
