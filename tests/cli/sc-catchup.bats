@@ -395,7 +395,7 @@ make_both() {
 	find data copy -type f ! -name '*mdb-lock' ! -name seal.lock -exec cksum {} + | sort >before
 	for at in data data/t data/t/sealed other copy copy/../data/; do
 		run -78 --separate-stderr sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1
-		[[ ${#stderr_lines[@]} -eq 1 && ($stderr == *elsewhere* || $stderr == *'separate directories'*) ]]
+		[[ ${#stderr_lines[@]} -eq 1 && ($stderr == *'another directory'* || $stderr == *'separate directories'*) ]]
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1 --take-over
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --force --dry-run
 	done

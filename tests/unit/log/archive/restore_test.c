@@ -551,9 +551,10 @@ TEST(of_two_one_wins)
 
 			snprintf(path, sizeof(path), "%s/new-%d/trades", log_dir, i);
 			rc = restore(path, &report);
-			_exit(rc == 0                                                 ? 0
-			      : rc == SC_E_NOAUTH && strstr(err.reason, "taken over") ? 1
-										      : 2);
+			if (rc == 0 || (rc == SC_E_NOAUTH && strstr(err.reason, "taken over")))
+				_exit(rc != 0);
+			fprintf(stderr, "restore returned %d: %s\n", rc, err.reason);
+			_exit(2);
 		}
 	}
 	for (int i = 0; i < 4; i++) {
