@@ -167,12 +167,29 @@ static int read_history(struct sc_resume *r, struct sc_history *history, struct 
 	return rc;
 }
 
+/*
+ * A killed appender may leave a complete commit that readers see only after the next appender has
+ * recovered it. Resuming before those rows would store them twice.
+ */
+static void recover_log(struct sc_resume *r, const char *path)
+{
+	struct sc_log *log = NULL;
+
+	if (sc_log_open(path, SC_LOG_APPEND, &log, NULL) == SC_E_NOAUTH)
+		sc_events_warning(r->events,
+				  "--resume-from has no write access to recover the log, so the "
+				  "last rows of a killed appender may be repeated");
+	sc_log_close(log); /* the read that follows reports other errors */
+}
+
 static int read_log(struct sc_resume *r, const char *path, struct sc_err *err)
 {
 	struct sc_history *history = NULL;
 	char text[400];
-	int rc = sc_history_open(path, SC_HISTORY_NOTED, NULL, &history, err);
+	int rc;
 
+	recover_log(r, path);
+	rc = sc_history_open(path, SC_HISTORY_NOTED, NULL, &history, err);
 	if (rc == SC_E_NOLOG) { /* the other end of the pipeline may be creating it */
 		snprintf(text, sizeof(text),
 			 "log '%.300s' does not exist yet; there is no row to resume from", path);

@@ -146,6 +146,16 @@ saw() { same <(printf '%s\n' "${@:2}") <(sed -n "s/^$1 //p" feed.out); }
 	saw asked /3 /3 /9007199254740993
 }
 
+@test "--resume-from includes rows that a killed appender wrote but did not acknowledge" {
+	feed text '{"n":3}'
+	sc-log append --create log <<<'{"n":1}'
+	run -137 strace -qq -o /dev/null -e inject=fdatasync:signal=KILL sc-log append log <<<'{"n":2}'
+	run -0 capture "$url/{cursor}" -n 1 --resume .n --resume-from log
+	saw asked /2
+	run -0 sc-log append log <<<"$output"
+	[[ $output == '[3,{"n":3}]' ]]
+}
+
 @test "a resumed feed that repeats an oversized message ends the capture" {
 	feed text 1 text 123456789
 	run -76 capture --resume . --max-message 5
