@@ -456,6 +456,8 @@ static int run(struct sc_restore *r, struct sc_err *err)
 	rc = take_over(r, err);
 	if (rc == 0)
 		rc = sc_archive_refresh(archive, err); /* nothing comes any more that counts */
+	if (rc == 0) /* the refresh may have read the epoch and ETag of a later restore */
+		rc = sc_archive_fence(archive, err);
 	if (rc == 0)
 		rc = count_left(r, &left, err);
 	r->report->left = left;

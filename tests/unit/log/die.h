@@ -26,12 +26,15 @@ enum how {
 static bool counting;
 static enum how how;
 static long left; /* calls until the one that is the last */
+static void (*before_call)(void); /* or NULL */
 
 enum { CHECK_FAILED = 1, THROUGH = 2, FAILED = 3, DIED = 9 }; /* a child's status */
 
 /* 0: go on; 1: tear it; -1: it fails. Dies here. */
 static int call(bool write)
 {
+	if (before_call)
+		before_call();
 	if (!counting || (how == TEAR && !write))
 		return 0;
 	if (--left != 0)

@@ -534,6 +534,42 @@ TEST(finished_and_not_said)
 	log_done();
 }
 
+static struct sc_bytes rival_epoch;
+
+/* As soon as the restore has claimed epoch 2, claims epoch 3 as a second restore would. */
+static void overtake(void)
+{
+	char *number;
+
+	sc_bytes_clear(&rival_epoch);
+	CHECK_OK(sc_read_file(shelved("epoch.json"), &rival_epoch, &err), &err);
+	number = memmem(rival_epoch.data, rival_epoch.len, "\"epoch\":2", 9);
+	if (!number)
+		return;
+	before_call = NULL;
+	number[8] = '3';
+	CHECK_OK(sc_replace_file(shelved("epoch.json"), rival_epoch.data, rival_epoch.len, 0666,
+				 false, &err),
+		 &err);
+}
+
+TEST(an_overtaken_restore_leaves_the_new_epoch_unchanged)
+{
+	struct sc_restore_report report;
+	struct sc_bytes after;
+
+	make(300, 500);
+	sc_bytes_init(&rival_epoch, 4096);
+	sc_bytes_init(&after, 4096);
+	before_call = overtake;
+	CHECK_INT(restore(fresh, &report), SC_E_NOAUTH);
+	CHECK_OK(sc_read_file(shelved("epoch.json"), &after, &err), &err);
+	same_bytes(&after, &rival_epoch);
+	sc_bytes_done(&rival_epoch);
+	sc_bytes_done(&after);
+	log_done();
+}
+
 /* Two at once: one wins, and the other is told who. */
 TEST(of_two_one_wins)
 {
