@@ -19,7 +19,7 @@ ifeq ($(origin CC),default)
 CC := gcc
 endif
 
-# libcurl is loaded, not linked: lib/net/http/libcurl.h.
+# libcurl and DuckDB are loaded at run time, not linked.
 LIBS := -lwebsockets -lexpat -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
 
 CFLAGS ?= -O2 -g
@@ -47,6 +47,7 @@ BENCH := $(patsubst tests/bench/%.c,$(OUT)/bench/%,$(wildcard tests/bench/*.c))
 LIBRARY := $(OUT)/lib/libsc.a
 # The archive names of release 0.1.0, for programs that link with them.
 LIBRARY_ALIASES := $(patsubst %,$(OUT)/lib/sc-%.a,base cast client durable json kv log msg net serve store wire)
+DUCKDB := $(OUT)/lib/sc/libduckdb.so
 
 all: $(PROGRAMS:%=$(OUT)/bin/%) $(LIBRARY_ALIASES) ## build the programs into build/bin
 
@@ -111,6 +112,10 @@ unit: $(UNITS)
 deps: ## install the Debian packages that are missing (root or sudo)
 	@.ci/deps
 
+duckdb: $(DUCKDB) ## download DuckDB's library, which sc-sql and sc-seal --table need
+$(DUCKDB): .ci/duckdb
+	@.ci/duckdb $(@D)
+
 demo: ## show it at work
 	@.ci/deps demo
 	+@$(BUILD) all
@@ -124,20 +129,20 @@ THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history
 	cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
 
 check: deps ## run the quick tier of the tests
-	+@$(BUILD) all tests $(OUT)/bench/msgbench
+	+@$(BUILD) duckdb all tests $(OUT)/bench/msgbench
 	@SC_BUILD=$(OUT) tests/run.sh --tier quick
 
 check-all: ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
 	@.ci/deps long
-	+@$(BUILD) all tests bench-tools
+	+@$(BUILD) duckdb all tests bench-tools
 	@SC_BUILD=$(OUT) tests/run.sh --tier $(TIER)
 
 check-asan: deps ## run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
-	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) all tests
+	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) duckdb all tests
 	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) unit seeds cli released/data fault streams
 
 check-tsan: deps ## run the tests of threaded code under ThreadSanitizer
-	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) all tests
+	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb all tests
 	@SC_BUILD=build/tsan tests/run.sh --tier $(TIER) $(THREADED)
 
 check-docs: all ## compare help, completions and man pages with the option tables
@@ -165,14 +170,15 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZ)
 
 bench: deps ## install the peers and measure against them
-	+@$(BUILD) all bench-tools
+	+@$(BUILD) duckdb all bench-tools
 	@SC_BUILD=$(OUT) tests/bench/run.sh
 
 # Every folder is quoted: DESTDIR and PREFIX may hold blanks.
 TO = $(DESTDIR)$(PREFIX)
-install: all ## install programs, man pages and completions below DESTDIR PREFIX
+install: all ## install programs, man pages, completions and a downloaded DuckDB below DESTDIR PREFIX
 	install -d "$(TO)/bin" "$(TO)/share/bash-completion/completions" "$(TO)/share/zsh/site-functions"
 	install -m 755 $(PROGRAMS:%=$(OUT)/bin/%) "$(TO)/bin/"
+	[ ! -f $(DUCKDB) ] || install -D -m 644 -t "$(TO)/lib/sc" $(DUCKDB) $(DUCKDB:.so=.LICENSE)
 	@for page in man/*.[1-8]; do \
 		section="$(TO)/share/man/man$${page##*.}"; \
 		install -d "$$section" && install -m 644 "$$page" "$$section/" || exit 1; \
@@ -183,6 +189,7 @@ install: all ## install programs, man pages and completions below DESTDIR PREFIX
 	done
 
 uninstall: ## remove what install installed
+	@rm -f "$(TO)/lib/sc/libduckdb.so" "$(TO)/lib/sc/libduckdb.LICENSE"
 	@for program in $(PROGRAMS); do \
 		rm -f "$(TO)/bin/$$program" "$(TO)/share/bash-completion/completions/$$program" \
 			"$(TO)/share/zsh/site-functions/_$$program" || exit 1; \
@@ -200,7 +207,7 @@ help: ## list the targets
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: all tests objects bench-tools unit deps demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
+.PHONY: all tests objects bench-tools unit deps duckdb demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
 	lint format fuzz bench install uninstall clean help
 .SECONDARY:
 .DELETE_ON_ERROR:
