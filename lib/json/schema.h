@@ -17,18 +17,32 @@
 #include "base/err.h"
 #include "json/scan.h"
 
-#define SC_SCHEMA_COLUMNS_MAX 1024
+#define SC_SCHEMA_COLUMNS_MAX 1024 /* of a row, or fields of a struct */
+#define SC_SCHEMA_DEPTH_MAX 16     /* lists, structs and maps around a value */
+#define SC_SCHEMA_NODES_MAX 4096   /* columns and all their descendants */
 
-enum sc_column_type { SC_COL_BOOL, SC_COL_INT64, SC_COL_INT32, SC_COL_DOUBLE, SC_COL_FLOAT, SC_COL_STRING };
+enum sc_column_type {
+	SC_COL_BOOL, SC_COL_INT64, SC_COL_INT32, SC_COL_DOUBLE, SC_COL_FLOAT, SC_COL_STRING,
+	SC_COL_BINARY, SC_COL_LIST, SC_COL_STRUCT, SC_COL_MAP
+};
 
+struct sc_schema;
+
+/* A column, or a node of its type tree. */
 struct sc_column {
 	struct sc_span name;   /* unescaped */
 	struct sc_span key;    /* the key as it is written out, quotes and colon included: "price": */
 	enum sc_column_type type;
 	bool nullable;
+	bool hex;              /* binary: a string in base16, not base64 */
+	uint32_t fixed_bytes;  /* binary: the size of every value, or 0 for any size */
+	/* A struct's fields; a list's one "item"; a map's one "value" (keys are strings); else NULL. */
+	struct sc_schema *children;
 };
 
-struct sc_schema;
+/* Appends the bytes that VALUE, a JSON string with its quotes, encodes in a binary column.
+ * SC_E_DATA or SC_E_NOMEM leaves OUT unchanged. The size is not compared with fixed_bytes. */
+int sc_column_decode(const struct sc_column *column, struct sc_span value, struct sc_bytes *out);
 
 int sc_schema_parse(struct sc_span text, struct sc_schema **ret_schema, struct sc_err *err);
 void sc_schema_free(struct sc_schema *schema);

@@ -69,8 +69,9 @@ static inline bool sc_row_value_fits(enum sc_column_type type, enum sc_json_kind
 		if (kind == SC_JSON_INTEGER)
 			return value.len <= 7 || sc_number_within(value, SC_NUMBER_2_24);
 		return kind == SC_JSON_NUMBER && sc_number_fits_float(value);
+	default:
+		return false;
 	}
-	return false;
 }
 
 /* The words for a row that was scanned and does not fit; SC_E_DATA. */
