@@ -1,0 +1,116 @@
+/*
+ * iceberg/iceberg.h: the metadata of an Iceberg v2 table whose files are ranges of a log's offsets.
+ *
+ * Owns      a handle borrows its store. The view and its files are valid until the next commit,
+ *           expiry or close; they may be passed to that commit.
+ * Units     sizes in bytes; times in us since 1970 UTC.
+ * Errors    those of store/store.h, and: SC_E_DATA for damaged metadata; SC_E_CONFIG for a table of
+ *           a newer sc, another stream or another program; SC_E_BUSY if another writer committed
+ *           first. A failed commit may have taken effect: close the handle, and leave the new data
+ *           files to sc_iceberg_expire.
+ * Safety    one thread per handle. Readers need no lock. A writer may die at any point.
+ * Source    the Apache Iceberg table specification, format version 2; man/sc-table.5.
+ */
+#ifndef SC_ICEBERG_ICEBERG_H
+#define SC_ICEBERG_ICEBERG_H
+
+#include "iceberg/schema.h"
+#include "store/store.h"
+
+#define SC_ICEBERG_FORMAT 1
+#define SC_ICEBERG_NAME_SIZE 80
+#define SC_ICEBERG_SORT_MAX 8
+#define SC_ICEBERG_VERSIONS_MAX 32 /* older versions and snapshots are deleted at any age */
+#define SC_ICEBERG_GRACE_US INT64_C(3600000000)
+
+/* Field ids, with 0 in the unused places. Each column is ascending, with nulls last. */
+struct sc_iceberg_sort {
+	int ids[SC_ICEBERG_SORT_MAX];
+};
+
+struct sc_iceberg_file {
+	char name[SC_ICEBERG_NAME_SIZE]; /* from sc_iceberg_file_name; relative to the table */
+	uint64_t first, last;            /* it has every row in this inclusive range of offsets */
+	uint64_t rows, size;
+	int64_t min_us, max_us; /* of the append times */
+	int64_t written_us;     /* stored for the caller */
+	struct sc_iceberg_sort sort;
+	struct sc_span stats;        /* from sc_iceberg_stats_add */
+	uint64_t snapshot, sequence; /* set by the commit that adds the file */
+};
+
+/* Sets a new name, "data/FIRST-LAST-RANDOM.parquet", from file->first and file->last. */
+void sc_iceberg_file_name(struct sc_iceberg_file *file);
+
+struct sc_iceberg_view {
+	uint64_t version;     /* 0: there is no table yet */
+	const char *location; /* the table's present URI */
+	bool moved;           /* the metadata names another location; any commit corrects that */
+	const struct sc_iceberg_file *files; /* ordered by offset, without overlap */
+	size_t file_count;
+	uint64_t rows, size; /* of all files */
+	uint64_t end;        /* the offset after the last file, or 0 */
+};
+
+struct sc_iceberg_options {
+	const char *prefix;    /* the table's directory in the store, "NAME/"; NULL for the root */
+	const char *stream_id; /* a writer must give it; a reader may */
+	bool write;            /* also completes an interrupted commit and repairs the hint */
+	/* Optional. Called before a commit takes effect and before files expire; an error stops it. */
+	int (*fence)(void *arg, struct sc_err *err);
+	void *arg;
+};
+
+struct sc_iceberg;
+
+/* Reads three objects; a writer also lists one directory. A missing table is not an error. */
+int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *options,
+		    struct sc_iceberg **ret_table, struct sc_err *err);
+void sc_iceberg_close(struct sc_iceberg *table);
+const struct sc_iceberg_view *sc_iceberg_view(const struct sc_iceberg *table);
+
+struct sc_iceberg_change {
+	const struct sc_iceberg_field *fields; /* all columns; NULL keeps them and the sort order */
+	size_t field_count;
+	struct sc_iceberg_sort sort;
+	/* Already durable in the store. Each replaces every file whose range overlaps its own. */
+	const struct sc_iceberg_file *add;
+	size_t add_count;
+	const struct sc_iceberg_file *drop; /* matched by name; may be a slice of view->files */
+	size_t drop_count;
+};
+
+/* Commits one snapshot, creating the table if needed. Sends no request if nothing would change. */
+int sc_iceberg_commit(struct sc_iceberg *table, const struct sc_iceberg_change *change,
+		      struct sc_err *err);
+
+/*
+ * Expires snapshots, and deletes files that sc wrote once they have been unused for GRACE_US. Call
+ * it after commits, never between writing a data file and committing it. It reads one object, and
+ * does more at most four times per GRACE_US. *RET_DUE_US is when to call it again even without a
+ * commit, or 0 if nothing waits for deletion.
+ */
+int sc_iceberg_expire(struct sc_iceberg *table, int64_t grace_us, int64_t *ret_due_us,
+		      struct sc_err *err);
+
+/* Checks that the current manifests are intact and that each data file has its recorded size. */
+int sc_iceberg_verify(struct sc_iceberg *table, struct sc_err *err);
+
+/* Deletes at once all files that sc wrote for a table, even a damaged one. */
+int sc_iceberg_destroy(struct sc_store *store, const struct sc_iceberg_options *options,
+		       struct sc_err *err);
+
+/* streamcast's clients find the table through the key PREFIX NAME SC_ICEBERG_STREAM_HINT. */
+#define SC_ICEBERG_STREAM_HINT ".metadata/version-hint.text"
+
+struct sc_iceberg_stream {
+	const char *name;
+	struct sc_span schema; /* JSON Schema, as in the greeting; empty withdraws the announcement */
+	uint64_t start_offset;
+};
+
+/* Writes streamcast's description of a committed table. Reads one object if it is up to date. */
+int sc_iceberg_announce(struct sc_iceberg *table, const struct sc_iceberg_stream *stream,
+			struct sc_err *err);
+
+#endif
