@@ -1,0 +1,49 @@
+/*
+ * log/seal/table_record.h: LOG/table.json, the settings of a log's Iceberg tables and a summary of
+ * their last update. It answers questions about them without DuckDB or a request to the archive.
+ *
+ * Errors    SC_E_DATA for a corrupt file; those of base/file.h.
+ * Safety    any process may read; the writer holds LOG/table.lock.
+ * Source    man/sc-seal.1, FILES.
+ */
+#ifndef SC_LOG_SEAL_TABLE_RECORD_H
+#define SC_LOG_SEAL_TABLE_RECORD_H
+
+#include "base/clock.h"
+#include "store/store.h"
+
+#define SC_TABLES_RECORD "table.json"
+#define SC_TABLES_RECORD_MAX (64u << 10)
+
+struct sc_log;
+
+struct sc_tables_settings {
+	char build[SC_UUID_TEXT]; /* changes when every file must be rewritten */
+	char sort_by[1024];       /* column names, separated by commas */
+	bool times;               /* the table has streamcast_ts */
+};
+
+struct sc_tables_summary {
+	char location[SC_STORE_URL_SIZE]; /* a URI; empty: no update has finished */
+	uint64_t first, next;             /* the sealed offsets that it covers */
+	uint64_t epoch, schema_version;   /* of the archive and the log, at the update */
+	uint64_t files, rows, bytes;
+	uint64_t size_percent; /* its size relative to the segments with the same rows */
+	uint64_t due_us;       /* when it needs maintenance even without new rows */
+	bool streamcast;       /* LOCATION/NAME.metadata exists, and the columns suit that client */
+};
+
+struct sc_tables_record {
+	struct sc_tables_settings settings;
+	struct sc_tables_summary local, archive;
+};
+
+/* 1, or 0 if the log has no table. *RECORD is zeroed unless the result is 1. */
+int sc_tables_record_read(const struct sc_log *log, struct sc_tables_record *record, struct sc_err *err);
+int sc_tables_record_write(const struct sc_log *log, const struct sc_tables_record *record,
+			   struct sc_err *err);
+/* The text of the file. 0 or SC_E_NOMEM. */
+int sc_tables_record_format(const struct sc_log *log, const struct sc_tables_record *record,
+			    struct sc_bytes *out);
+
+#endif
