@@ -7,6 +7,7 @@
 #     python     venv/, streamcast-VERSION/    PyPI: requirements*.txt
 #     wsmsg      wsmsg/                        PyPI: wsmsg.txt
 #     socketio   socketio/                     PyPI: socketio.txt
+#     clickhouse clickhouse/                   PyPI: clickhouse.txt
 #     node       node/                         npm: package.json
 #     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
@@ -114,7 +115,7 @@ install_set() {
 		install_set node
 		;;
 	python) set_of python "$(cat "$here"/requirements*.txt <("$python" --version))" lay_python ;;
-	wsmsg | socketio) overlay_set "$1" ;;
+	wsmsg | socketio | clickhouse) overlay_set "$1" ;;
 	node) set_of node "$(cat "$here/package.json" <(node --version))" lay_node node "$here/package.json" ;;
 	durable)
 		set_of durable "$(cat "$here/durable/package.json" <(node --version))" lay_durable
@@ -131,13 +132,13 @@ install_set() {
 		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
 		;;
 	*)
-		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, node, durable, s3 or toolchain" >&2
+		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3 or toolchain" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick socketio durable s3 toolchain
+[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 toolchain
 for name in "$@"; do
 	install_set "$name"
 done
