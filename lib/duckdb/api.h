@@ -217,6 +217,9 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(idx_t, init_get_column_index, duckdb_init_info, idx_t) \
 	X(void, init_set_init_data, duckdb_init_info, void *, duckdb_delete_callback_t) \
 	X(void, init_set_error, duckdb_init_info, const char *) \
+	X(const char *, prepared_statement_column_name, duckdb_prepared_statement, idx_t) \
+	X(void, vector_reference_vector, duckdb_vector, duckdb_vector) \
+	X(void *, function_get_extra_info, duckdb_function_info) \
 	X(void *, function_get_init_data, duckdb_function_info) \
 	X(void, function_set_error, duckdb_function_info, const char *)
 

@@ -26,6 +26,7 @@ struct sc_db_options {
 /* Loads the library. Extensions are never installed or loaded automatically. */
 int sc_db_open(const struct sc_db_options *options, struct sc_db **ret_db, struct sc_err *err);
 void sc_db_close(struct sc_db *db);
+duckdb_database sc_db_database(const struct sc_db *db);
 duckdb_connection sc_db_connection(const struct sc_db *db);
 
 /* Runs SQL to completion. RET_RESULT may be NULL; otherwise the caller destroys it after success. */

@@ -156,6 +156,42 @@ static int look(struct sc_history *h, struct sc_archive_state *ret_state, struct
 	return 0;
 }
 
+int sc_history_archive(struct sc_history *h, struct sc_archive **ret_archive, struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	int rc = h->url ? look(h, &kept, err) : 0;
+
+	if (rc == 0)
+		*ret_archive = h->archive;
+	return rc;
+}
+
+int sc_history_schemas(struct sc_history *h,
+		       int (*each)(void *arg, uint64_t version, uint64_t from,
+				   struct sc_span schema),
+		       void *arg, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
+	struct sc_settings settings;
+	struct sc_json root;
+	int rc;
+
+	if (h->log)
+		return sc_log_schemas(h->log, each, arg, err);
+	sc_settings_init(&settings);
+	rc = sc_archive_read_json(h->archive, SC_ARCHIVE_LOG, &text, &root, NULL, err);
+	if (rc == 0)
+		rc = sc_settings_parse(sc_bytes_span(&text), h->archive->url, &settings, err);
+	for (size_t i = 0; rc == 0 && i < settings.era_count; i++) {
+		struct sc_schema_mark mark = sc_settings_era(&settings, i);
+
+		rc = each(arg, mark.version, mark.from, mark.text);
+	}
+	sc_settings_done(&settings);
+	sc_bytes_done(&text);
+	return rc;
+}
+
 /*
  * The rows that the archive does not hold from its end on up to the log's first: were there any?
  * Both count the rows that were ever appended, so offsets that were never given are told from rows

@@ -34,6 +34,12 @@ void sc_history_close(struct sc_history *history);
 
 const char *sc_history_name(const struct sc_history *history); /* of the place, to show */
 struct sc_log *sc_history_log(const struct sc_history *history); /* NULL: an archive alone */
+/* Opens the archive if necessary, and lends it. *RET_ARCHIVE is NULL if there is none. */
+int sc_history_archive(struct sc_history *history, struct sc_archive **ret_archive, struct sc_err *err);
+/* As sc_log_schemas, also for an archive alone. */
+int sc_history_schemas(struct sc_history *history,
+		       int (*each)(void *arg, uint64_t version, uint64_t from, struct sc_span schema),
+		       void *arg, struct sc_err *err);
 /* The first row held, as far as was looked yet, and the end. */
 int sc_history_bounds(struct sc_history *history, uint64_t *ret_first, uint64_t *ret_next,
 		struct sc_err *err);

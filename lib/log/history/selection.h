@@ -26,7 +26,7 @@ struct sc_selection {
 	(offsetof(opts, member) + offsetof(struct sc_selection, field))
 
 /* Rows of an option table. MEMBER is a struct sc_selection in OPTS. None includes a group title. */
-#define SC_SELECTION_OPTIONS(opts, member) \
+#define SC_RANGE_OPTIONS(opts, member) \
 	{ .name = "from", .kind = SC_OPT_OFFSET, .arg = "N", .special = "earliest", \
 	  .into = SC_SELECTION_AT(opts, member, range.from), \
 	  .seen = SC_SELECTION_AT(opts, member, range.from_given), \
@@ -45,7 +45,10 @@ struct sc_selection {
 	  .help = "stop before the first row appended at or after TIME" }, \
 	{ .name = "last", .letter = 'N', .kind = SC_OPT_NUMBER, .arg = "N", .min = 1, \
 	  .into = SC_SELECTION_AT(opts, member, last), \
-	  .help = "start N rows before the end" }, \
+	  .help = "start N rows before the end" }
+
+#define SC_SELECTION_OPTIONS(opts, member) \
+	SC_RANGE_OPTIONS(opts, member), \
 	{ .name = "count", .letter = 'n', .kind = SC_OPT_NUMBER, .arg = "N", .min = 1, \
 	  .into = SC_SELECTION_AT(opts, member, count), \
 	  .help = "stop after printing N rows" }, \

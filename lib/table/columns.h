@@ -1,0 +1,47 @@
+/*
+ * table/columns.h: the columns of a log's table: every column that any of its schemas had.
+ *
+ * Owns      everything that the structure points to, until sc_columns_free.
+ * Errors    those of log/history/history.h; SC_E_DATA if a column has two types.
+ * Safety    immutable once read; any thread.
+ * Source    man/sc-table.5.
+ *
+ * The offset has id 1 and the append time id 2. Other ids count from 3, depth first, in order of
+ * first appearance, so a migration only appends. Rows stored without a schema are in the column
+ * "msg". DuckDB ignores ASCII case, so a name that clashes with an earlier one gets "_ID" appended.
+ */
+#ifndef SC_TABLE_COLUMNS_H
+#define SC_TABLE_COLUMNS_H
+
+#include "iceberg/iceberg.h"
+#include "log/history/history.h"
+
+#define SC_COLUMNS_OFFSET "litelink_offset"
+#define SC_COLUMNS_TIME "streamcast_ts"
+enum { SC_COLUMNS_OFFSET_ID = 1, SC_COLUMNS_TIME_ID = 2 };
+
+struct sc_columns {
+	struct sc_iceberg_field *fields;
+	size_t count;
+	bool times;            /* fields[1] is the append time */
+	size_t msg;            /* the index of "msg", or 0 if every row has a schema */
+	size_t renamed;        /* how many columns and struct fields have another name here */
+	struct sc_err warning; /* describes them, if there are any */
+	struct sc_columns_era {
+		uint64_t from;            /* its first offset */
+		struct sc_schema *schema; /* NULL: any JSON value */
+		size_t *fields;           /* the index in `fields` of each of its columns */
+	} *eras;
+	size_t era_count;
+};
+
+/* Call it after fixing the last offset to read, so that no row is newer than the columns. */
+int sc_columns_read(struct sc_history *history, bool times, struct sc_columns **ret_columns,
+		    struct sc_err *err);
+void sc_columns_free(struct sc_columns *columns);
+
+/* Resolves NAMES, separated by commas; NULL or "" is no order. SC_E_USAGE lists the valid names. */
+int sc_columns_sort(const struct sc_columns *columns, const char *names,
+		    struct sc_iceberg_sort *ret_sort, struct sc_err *err);
+
+#endif

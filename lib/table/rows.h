@@ -1,0 +1,33 @@
+/*
+ * table/rows.h: a log and its archive as a DuckDB table function.
+ *
+ * Owns      nothing: the source, and what it points to, must outlive the database.
+ * Errors    a scan fails its query through sc_db_set_failure: with the errors of
+ *           log/history/history.h, or SC_E_DATA for a row that does not fit the columns.
+ * Safety    each scan opens its own history. Callbacks are called from DuckDB's threads.
+ * Source    man/sc-table.5.
+ */
+#ifndef SC_TABLE_ROWS_H
+#define SC_TABLE_ROWS_H
+
+#include <stdatomic.h>
+
+#include "duckdb/db.h"
+#include "table/columns.h"
+
+struct sc_rows {
+	const char *place, *archive; /* these three as for sc_history_open */
+	const struct sc_store_settings *settings;
+	const struct sc_columns *columns;
+	void (*warn)(const struct sc_err *gap); /* offsets that no row ever had; may be NULL */
+	_Atomic uint64_t offsets_read, rows_read; /* by all scans so far */
+	struct sc_db *db;                         /* set by sc_rows_register */
+};
+
+/*
+ * Defines NAME(from, end): the rows with from <= offset < end, in order; `from` 0 is the earliest.
+ * An empty range opens nothing. One call uses one thread; a UNION ALL of ranges runs in parallel.
+ */
+int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, struct sc_err *err);
+
+#endif
