@@ -82,6 +82,8 @@ int run_info(const void *given, char *const *operands, struct sc_err *err);
 int run_verify(const void *given, char *const *operands, struct sc_err *err);
 int run_trim(const void *given, char *const *operands, struct sc_err *err);
 int run_migrate(const void *given, char *const *operands, struct sc_err *err);
+int run_retire(const void *given, char *const *operands, struct sc_err *err);
+int run_revive(const void *given, char *const *operands, struct sc_err *err);
 int run_source(const void *given, char *const *operands, struct sc_err *err);
 int run_reindex(const void *given, char *const *operands, struct sc_err *err);
 

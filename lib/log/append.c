@@ -444,6 +444,8 @@ int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
 	sc_journal_leave_out(log, &c.state);
 	rc = check_state(&c, &dup, err);
 	if (rc == 0)
+		rc = sc_log_check_retired(log, "cannot append to", err);
+	if (rc == 0)
 		rc = check_schema(&c, err);
 	if (rc != 0) {
 		sc_index_abort(log, &c.txn);

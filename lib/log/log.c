@@ -388,6 +388,23 @@ uint64_t sc_log_message_max(const struct sc_log *log)
 	return log->settings.message_max;
 }
 
+struct sc_retirement sc_log_retirement(const struct sc_log *log)
+{
+	return log->settings.retired;
+}
+
+int sc_log_check_retired(const struct sc_log *log, const char *tried, struct sc_err *err)
+{
+	if (!log->settings.retired.end_offset)
+		return 0;
+	sc_err_set(err, SC_E_REFUSED, tried, "it is retired");
+	sc_log_err(log, err);
+	sc_err_next(err, "to accept rows again, run: sc-log revive %s", log->path);
+	sc_err_field_str(err, "why", "retired");
+	sc_err_field_u64(err, "end_offset", log->settings.retired.end_offset);
+	return SC_E_REFUSED;
+}
+
 int sc_log_state(struct sc_log *log, struct sc_log_state *ret_state, struct sc_err *err)
 {
 	struct sc_state s;

@@ -139,6 +139,21 @@ struct sc_log_migrated {
 int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *migration,
 		   struct sc_log_migrated *ret_migrated, struct sc_err *err);
 
+/*
+ * A retired log refuses appends and migrations from every process. Reading, sealing and trimming
+ * continue.
+ */
+struct sc_retirement {
+	int64_t at_us;
+	uint64_t end_offset;      /* the next offset at that time; 0: the log is not retired */
+};
+/* As of the handle's last sc_log_open, sc_log_reload or sc_log_append. */
+struct sc_retirement sc_log_retirement(const struct sc_log *log);
+/* By the same state: SC_E_REFUSED, with the field why=retired, or 0. */
+int sc_log_check_retired(const struct sc_log *log, const char *tried, struct sc_err *err);
+/* Retires or revives the log, durably. 1: changed; 0: it was in that state already. */
+int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err);
+
 /* 1 and the offset; 0 if the log knows no source of that name. */
 int sc_log_source(struct sc_log *log, struct sc_span name, uint64_t *ret_offset,
 		struct sc_err *err);
@@ -148,7 +163,8 @@ int sc_log_sources(struct sc_log *log, int (*each)(void *arg, struct sc_span nam
 
 /* 1 and what a producer's last commit was; 0 if the log knows none of that name. */
 struct sc_log_produced {
-	uint64_t epoch, seq_last;
+	uint64_t epoch, seq_first, seq_last;
+	uint64_t last_offset;
 };
 int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produced *ret_produced,
 		    struct sc_err *err);

@@ -41,6 +41,7 @@ struct sc_log;
 /* log.json */
 #define SC_LOG_FORMAT 1
 #define SC_LOG_FORMAT_SCHEMAS 2 /* the schema was changed; the rest is the same */
+#define SC_LOG_FORMAT_RETIRED 4 /* only while retired, so that older programs cannot append */
 struct sc_floor {
 	uint64_t offset;       /* rows below are given up; 1 in a new log */
 	uint64_t rows, bytes;  /* how many there were, and their lines */
@@ -60,6 +61,7 @@ struct sc_settings {
 	bool network_ok;
 	struct sc_floor floor;
 	uint64_t next;         /* offsets below it are not given any more; 0: nothing is left out */
+	struct sc_retirement retired;
 };
 void sc_settings_init(struct sc_settings *s);
 void sc_settings_done(struct sc_settings *s);

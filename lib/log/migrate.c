@@ -1,5 +1,5 @@
 /*
- * migrate.c: another schema from the next row on.
+ * migrate.c: changes what the log accepts from the next row on: its schema, or its retirement.
  *
  * The rename of log.json under the index's lock is the moment: whoever appends looks at log.json
  * under that lock, and begins a new journal for the first row of a new schema. So there is no
@@ -112,6 +112,8 @@ int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *m,
 		rc = sc_index_begin(log, &txn, &state, err);
 	}
 	if (rc == 0)
+		rc = sc_log_check_retired(log, TRIED, err);
+	if (rc == 0)
 		rc = check_limit(log, m->message_max, err);
 	if (rc == 0 && next)
 		rc = decide(log, next, m, &changes, err);
@@ -140,4 +142,28 @@ out:
 	}
 	sc_schema_free(next);
 	return rc;
+}
+
+int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err)
+{
+	struct sc_retirement next = { 0 };
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	bool changes;
+	int rc = sc_index_begin(log, &txn, &state, err);
+
+	if (rc < 0)
+		return rc;
+	changes = retired != (log->settings.retired.end_offset != 0);
+	if (changes && retired) {
+		sc_journal_leave_out(log, &state);
+		next = (struct sc_retirement){ sc_wall_us(), state.next };
+		rc = sc_journal_clear_behind(log, &state, err);
+	}
+	if (changes && rc == 0) {
+		log->settings.retired = next;
+		rc = sc_settings_put(log, err);
+	}
+	sc_index_abort(log, &txn);
+	return rc < 0 ? rc : changes;
 }

@@ -139,11 +139,11 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 
 	if (!sc_json_get_u64(root, "format", &format))
 		return refuse(path, "it has no format number", err);
-	if (format != SC_LOG_FORMAT && format != SC_LOG_FORMAT_SCHEMAS) {
+	if (format < SC_LOG_FORMAT || format > SC_LOG_FORMAT_RETIRED) {
 		int code = sc_err_set(err, SC_E_CONFIG, "cannot open log",
-				      "it has format %llu; this program supports formats %d and %d",
+				      "it has format %llu; this program supports formats %d to %d",
 				      (unsigned long long)format, SC_LOG_FORMAT,
-				      SC_LOG_FORMAT_SCHEMAS);
+				      SC_LOG_FORMAT_RETIRED);
 
 		sc_err_on(err, "file", path);
 		sc_err_next(err, "use a newer release");
@@ -171,6 +171,12 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 		return refuse(path, "the floor is not three numbers", err);
 	if (!read_u64(root, "next", 1, UINT64_MAX - 1, &s->next))
 		return refuse(path, "next is not an offset", err);
+	if (format == SC_LOG_FORMAT_RETIRED &&
+	    !(sc_json_get(root, "retired", &member) &&
+	      sc_json_get_i64(&member, "at_us", &s->retired.at_us) &&
+	      sc_json_get_u64(&member, "end_offset", &s->retired.end_offset) &&
+	      s->retired.end_offset))
+		return refuse(path, "format 4 requires retired.at_us and retired.end_offset", err);
 	return 0;
 }
 
@@ -324,7 +330,8 @@ static void put_schemas(struct sc_jsonw *w, const struct sc_settings *s)
 static int make_text(const struct sc_settings *s, struct sc_bytes *text)
 {
 	unsigned format = sc_settings_schema(s).version > 1 ? SC_LOG_FORMAT_SCHEMAS : SC_LOG_FORMAT;
-	struct sc_jsonw w = sc_meta_begin(text, format, s->stream_id);
+	struct sc_jsonw w = sc_meta_begin(
+		text, s->retired.end_offset ? SC_LOG_FORMAT_RETIRED : format, s->stream_id);
 
 	sc_jsonw_time(sc_jsonw_newline(&w), "created", s->created_us);
 	sc_jsonw_i64(sc_jsonw_newline(&w), "created_us", s->created_us);
@@ -341,6 +348,12 @@ static int make_text(const struct sc_settings *s, struct sc_bytes *text)
 	sc_jsonw_end(&w);
 	if (s->next)
 		sc_jsonw_u64(sc_jsonw_newline(&w), "next", s->next);
+	if (s->retired.end_offset) {
+		sc_jsonw_object(sc_jsonw_newline(&w), "retired");
+		sc_jsonw_i64(&w, "at_us", s->retired.at_us);
+		sc_jsonw_u64(&w, "end_offset", s->retired.end_offset);
+		sc_jsonw_end(&w);
+	}
 	return sc_jsonw_finish_line(&w);
 }
 

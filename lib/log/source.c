@@ -161,7 +161,8 @@ int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produ
 		return rc;
 	rc = sc_index_get(txn, SC_T_PRODUCERS, name, &producer, sizeof(producer), err);
 	if (rc == 1)
-		*ret_produced = (struct sc_log_produced){ producer.epoch, producer.seq_last };
+		*ret_produced = (struct sc_log_produced){ producer.epoch, producer.seq_first,
+							  producer.seq_last, producer.last };
 	sc_kv_abort(&txn);
 	return rc;
 }
