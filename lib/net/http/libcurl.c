@@ -1,10 +1,11 @@
 /* net/http/libcurl.c: libcurl, loaded when the first request needs it. */
 #include "net/http/libcurl.h"
 
-#include <dlfcn.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <string.h>
+
+#include "base/bytes.h"
+#include "dl/dl.h"
 
 static struct sc_libcurl lib;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -19,31 +20,14 @@ static void keep(int code, const char *words)
 
 static void load(void)
 {
-	static const char *const names[] = {
-#define NAME(name) "curl_" #name,
-		SC_LIBCURL_EACH(NAME)
-#undef NAME
-	};
-	void *members[] = {
-#define MEMBER(name) &lib.name,
-		SC_LIBCURL_EACH(MEMBER)
-#undef MEMBER
-	};
-	void *handle = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
+#define SYMBOL(name) { "curl_" #name, &lib.name },
+	static const struct sc_dl_symbol symbols[] = { SC_LIBCURL_EACH(SYMBOL) };
+	const char *missing = sc_dl_load("libcurl.so.4", symbols, SC_COUNT(symbols));
 	CURLcode begun;
 
-	if (!handle) {
-		keep(SC_E_CONFIG, dlerror());
+	if (missing) {
+		keep(SC_E_CONFIG, missing);
 		return;
-	}
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		void *symbol = dlsym(handle, names[i]);
-
-		if (!symbol) {
-			keep(SC_E_CONFIG, dlerror());
-			return;
-		}
-		memcpy(members[i], &symbol, sizeof(symbol)); /* POSIX: one size for both kinds */
 	}
 	begun = lib.global_init(CURL_GLOBAL_DEFAULT);
 	if (begun != CURLE_OK)

@@ -1,0 +1,15 @@
+/* dl/dl.h: load a shared library at run time. It stays loaded until the process ends. */
+#ifndef SC_DL_DL_H
+#define SC_DL_DL_H
+
+#include <stddef.h>
+
+struct sc_dl_symbol {
+	const char *name;
+	void *pointer; /* the address of the function pointer to set */
+};
+
+/* FILE as for dlopen(3). Returns NULL, or why it failed: valid until this thread's next call. */
+const char *sc_dl_load(const char *file, const struct sc_dl_symbol *symbols, size_t count);
+
+#endif
