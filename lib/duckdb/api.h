@@ -170,6 +170,8 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(uint64_t *, vector_get_validity, duckdb_vector) \
 	X(void, vector_ensure_validity_writable, duckdb_vector) \
 	X(void, vector_assign_string_element_len, duckdb_vector, idx_t, const char *, idx_t) \
+	X(void, unsafe_vector_assign_string_element_len, duckdb_vector, idx_t, const char *, idx_t) \
+	X(bool, is_null_value, duckdb_value) \
 	X(duckdb_vector, list_vector_get_child, duckdb_vector) \
 	X(duckdb_state, list_vector_reserve, duckdb_vector, idx_t) \
 	X(duckdb_state, list_vector_set_size, duckdb_vector, idx_t) \

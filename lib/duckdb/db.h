@@ -14,13 +14,14 @@
 #include "duckdb/api.h"
 
 #define SC_DB_MEMORY_BYTES (320u << 20)
+#define SC_DB_FIELD_ID "__duckdb_field_id" /* a reserved key in the FIELD_IDS option of COPY */
 
 struct sc_db;
 
 struct sc_db_options {
 	unsigned threads;      /* 0: one for each processor, as far as the memory allows */
 	uint64_t memory_bytes; /* larger work spills to disk; 0: SC_DB_MEMORY_BYTES */
-	const char *temp_dir;  /* the spill directory is created in it on demand; NULL: $TMPDIR or /var/tmp */
+	const char *temp_dir;  /* the parent of the spill directory; NULL: $TMPDIR or /var/tmp */
 };
 
 /* Loads the library. Extensions are never installed or loaded automatically. */
@@ -51,6 +52,8 @@ void sc_db_put_name(struct sc_db_text *sql, const char *name);   /* "name" */
 void sc_db_put_string(struct sc_db_text *sql, const char *text); /* 'text' */
 /* A string that names exactly the file PATH to a function that expands wildcards. */
 void sc_db_put_path(struct sc_db_text *sql, const char *path);
+/* The same for COPY TO, which does not. */
+void sc_db_put_target(struct sc_db_text *sql, const char *path);
 /* As sc_db_run; releases SQL. */
 int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 		   duckdb_result *ret_result, struct sc_err *err);

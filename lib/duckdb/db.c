@@ -1,0 +1,249 @@
+/* duckdb/db.c: open a database, run statements and quote SQL. */
+#include "duckdb/db.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "duckdb/spill_internal.h"
+
+#define TRIED "cannot start DuckDB"
+#define THREAD_BYTES \
+	(64u << 20) /* with less for each thread, large queries fail instead of spilling */
+
+struct sc_db {
+	duckdb_database database;
+	duckdb_connection connection;
+	struct sc_spill spill;
+	pthread_mutex_t lock; /* guards the failure */
+	struct sc_err failure;
+};
+
+static unsigned default_threads(uint64_t memory_bytes)
+{
+	uint64_t most = memory_bytes / THREAD_BYTES;
+	cpu_set_t set;
+	unsigned cpus = sched_getaffinity(0, sizeof(set), &set) == 0 ? (unsigned)CPU_COUNT(&set)
+								     : 1;
+
+	return cpus <= most ? cpus : most ? (unsigned)most : 1;
+}
+
+static int configure(const struct sc_db *db, const struct sc_db_options *o, duckdb_config config,
+		     struct sc_err *err)
+{
+	uint64_t memory_bytes = o->memory_bytes ? o->memory_bytes : SC_DB_MEMORY_BYTES;
+	char memory[24], threads[12];
+	const char *const settings[][2] = {
+		{ "autoinstall_known_extensions", "false" },
+		{ "autoload_known_extensions", "false" },
+		{ "enable_external_file_cache", "false" }, /* it duplicates the kernel's */
+		{ "memory_limit", memory },
+		{ "temp_directory", db->spill.path },
+		{ "threads", threads },
+	};
+
+	snprintf(memory, sizeof(memory), "%" PRIu64 "B", memory_bytes);
+	snprintf(threads, sizeof(threads), "%u",
+		 o->threads ? o->threads : default_threads(memory_bytes));
+	for (size_t i = 0; i < SC_COUNT(settings); i++)
+		if (sc_duckdb.set_config(config, settings[i][0], settings[i][1]) != DuckDBSuccess)
+			return sc_err_set(err, SC_E_CONFIG, TRIED, "DuckDB %s rejects %s='%s'",
+					  sc_duckdb.library_version(), settings[i][0],
+					  settings[i][1]);
+	return 0;
+}
+
+static int start(struct sc_db *db, duckdb_config config, struct sc_err *err)
+{
+	sigset_t all, old;
+	char *why = NULL;
+	int rc = 0;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &old); /* the worker threads inherit it */
+	if (sc_duckdb.open_ext(NULL, &db->database, config, &why) != DuckDBSuccess ||
+	    sc_duckdb.connect(db->database, &db->connection) != DuckDBSuccess)
+		rc = sc_err_set(err, SC_E_INTERNAL, TRIED, "%s",
+				why ? why : "it refuses a connection");
+	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	sc_duckdb.free(why);
+	return rc;
+}
+
+int sc_db_open(const struct sc_db_options *options, struct sc_db **ret_db, struct sc_err *err)
+{
+	duckdb_config config = NULL;
+	struct sc_db *db;
+	int rc = sc_duckdb_load(err);
+
+	if (rc < 0)
+		return rc;
+	db = sc_calloc(1, sizeof(*db));
+	if (!db)
+		return sc_err_nomem(err, TRIED);
+	pthread_mutex_init(&db->lock, NULL);
+	sc_spill_open(&db->spill, options->temp_dir);
+	rc = sc_duckdb.create_config(&config) == DuckDBSuccess ? configure(db, options, config, err)
+							       : sc_err_nomem(err, TRIED);
+	if (rc == 0)
+		rc = start(db, config, err);
+	sc_duckdb.destroy_config(&config);
+	if (rc < 0)
+		sc_db_close(db);
+	else
+		*ret_db = db;
+	return rc;
+}
+
+void sc_db_close(struct sc_db *db)
+{
+	if (!db)
+		return;
+	sc_duckdb.disconnect(&db->connection);
+	sc_duckdb.close(&db->database);
+	sc_spill_close(&db->spill);
+	pthread_mutex_destroy(&db->lock);
+	free(db);
+}
+
+duckdb_database sc_db_database(const struct sc_db *db)
+{
+	return db->database;
+}
+
+duckdb_connection sc_db_connection(const struct sc_db *db)
+{
+	return db->connection;
+}
+
+void sc_db_interrupt(struct sc_db *db)
+{
+	sc_duckdb.interrupt(db->connection);
+}
+
+void sc_db_set_failure(struct sc_db *db, const struct sc_err *failure)
+{
+	pthread_mutex_lock(&db->lock);
+	if (!db->failure.code)
+		db->failure = *failure;
+	pthread_mutex_unlock(&db->lock);
+}
+
+int sc_db_take_failure(struct sc_db *db, struct sc_err *err)
+{
+	int rc;
+
+	pthread_mutex_lock(&db->lock);
+	rc = db->failure.code;
+	if (rc && err)
+		*err = db->failure;
+	db->failure.code = 0;
+	pthread_mutex_unlock(&db->lock);
+	return rc;
+}
+
+static int error_code(duckdb_error_type type)
+{
+	switch (type) {
+	case DUCKDB_ERROR_IO:
+		return SC_E_IO;
+	case DUCKDB_ERROR_OUT_OF_MEMORY:
+		return SC_E_NOMEM;
+	case DUCKDB_ERROR_FATAL:
+	case DUCKDB_ERROR_INTERNAL:
+		return SC_E_INTERNAL;
+	default:
+		return SC_E_DATA;
+	}
+}
+
+int sc_db_run(struct sc_db *db, const char *sql, const char *tried, duckdb_result *ret_result,
+	      struct sc_err *err)
+{
+	duckdb_result result = { 0 };
+	bool failed = sc_duckdb.query(db->connection, sql, &result) != DuckDBSuccess;
+	int rc = sc_db_take_failure(db, err);
+
+	if (failed && rc == 0) {
+		const char *why = sc_duckdb.result_error(&result);
+
+		why = why ? why : "DuckDB reports no reason";
+		rc = sc_err_set(err, error_code(sc_duckdb.result_error_type(&result)), tried,
+				"%.*s", (int)strcspn(why, "\n"), why);
+	}
+	if (rc == 0 && ret_result)
+		*ret_result = result;
+	else
+		sc_duckdb.destroy_result(&result);
+	return rc;
+}
+
+int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
+		   duckdb_result *ret_result, struct sc_err *err)
+{
+	const char *text = sql->failed ? NULL : sc_bytes_str(&sql->bytes);
+	int rc = text ? sc_db_run(db, text, tried, ret_result, err) : sc_err_nomem(err, tried);
+
+	sc_bytes_done(&sql->bytes);
+	return rc;
+}
+
+void sc_db_putf(struct sc_db_text *sql, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	if (vasprintf(&text, format, args) < 0)
+		text = NULL;
+	va_end(args);
+	sql->failed |= !text || sc_bytes_puts(&sql->bytes, text) < 0;
+	free(text);
+}
+
+/* Appends TEXT and the closing QUOTE. */
+static void put_quoted(struct sc_db_text *sql, const char *text, char quote, const char *wildcards)
+{
+	for (; *text; text++) {
+		if (*text == quote)
+			sc_db_putf(sql, "%c%c", quote, quote);
+		else if (strchr(wildcards, *text))
+			sc_db_putf(sql, "[%c]", *text);
+		else
+			sql->failed |= sc_bytes_putc(&sql->bytes, *text) < 0;
+	}
+	sc_db_putf(sql, "%c", quote);
+}
+
+void sc_db_put_name(struct sc_db_text *sql, const char *name)
+{
+	sc_db_putf(sql, "\"");
+	put_quoted(sql, name, '"', "");
+}
+
+void sc_db_put_string(struct sc_db_text *sql, const char *text)
+{
+	sc_db_putf(sql, "'");
+	put_quoted(sql, text, '\'', "");
+}
+
+static void put_file(struct sc_db_text *sql, const char *path, const char *wildcards)
+{
+	sc_db_putf(sql, "'%s", *path == '/' ? "" : "./"); /* DuckDB interprets "~" and "file:" */
+	put_quoted(sql, path, '\'', wildcards);
+}
+
+void sc_db_put_path(struct sc_db_text *sql, const char *path)
+{
+	put_file(sql, path, "*?[");
+}
+
+void sc_db_put_target(struct sc_db_text *sql, const char *path)
+{
+	put_file(sql, path, "");
+}
