@@ -1,0 +1,365 @@
+/* table/parquet.c: write Parquet files with DuckDB, and read them back. */
+#include "table/parquet.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/sys.h"
+
+#define WRITE "cannot write"
+#define VERIFY "cannot verify"
+#define MEMORY_BYTES (256u << 20)
+#define STATS_MAX (16u << 20)
+
+struct sc_parquet {
+	struct sc_db *db;
+	struct sc_rows *source;
+	struct sc_bytes stats;
+};
+
+/* The result of a query that returns one row. */
+struct row {
+	duckdb_result result;
+	duckdb_data_chunk chunk;
+	idx_t next; /* column */
+};
+
+/* A field and the structs around it. */
+struct path {
+	const struct path *parent;
+	const char *name;
+};
+
+int sc_parquet_open(struct sc_rows *source, const char *temp_dir, struct sc_parquet **ret_parquet,
+		    struct sc_err *err)
+{
+	struct sc_db_options options = { .threads = 1,
+					 .memory_bytes = MEMORY_BYTES,
+					 .temp_dir = temp_dir };
+	struct sc_parquet *p = sc_calloc(1, sizeof(*p));
+	int rc;
+
+	if (!p)
+		return sc_err_nomem(err, WRITE);
+	p->source = source;
+	sc_bytes_init(&p->stats, STATS_MAX);
+	rc = sc_db_open(&options, &p->db, err);
+	if (rc == 0)
+		rc = sc_rows_register(p->db, "sc_rows", source, err);
+	/* ROW_GROUP_SIZE_BYTES requires this. With one thread, rows stay in order anyway. */
+	if (rc == 0)
+		rc = sc_db_run(p->db, "SET preserve_insertion_order = false", WRITE, NULL, err);
+	if (rc < 0)
+		sc_parquet_close(p);
+	else
+		*ret_parquet = p;
+	return rc;
+}
+
+void sc_parquet_close(struct sc_parquet *p)
+{
+	if (!p)
+		return;
+	sc_db_close(p->db);
+	sc_bytes_done(&p->stats);
+	free(p);
+}
+
+static void row_done(struct row *row)
+{
+	sc_duckdb.destroy_data_chunk(&row->chunk);
+	sc_duckdb.destroy_result(&row->result);
+}
+
+static int query_row(struct sc_parquet *p, struct sc_db_text *sql, const char *tried,
+		     struct row *row, struct sc_err *err)
+{
+	int rc = sc_db_run_text(p->db, sql, tried, &row->result, err);
+
+	if (rc < 0)
+		return rc;
+	row->next = 0;
+	row->chunk = sc_duckdb.fetch_chunk(row->result);
+	if (row->chunk)
+		return 0;
+	row_done(row);
+	return sc_err_nomem(err, tried);
+}
+
+static const void *next_data(struct row *row)
+{
+	return sc_duckdb.vector_get_data(sc_duckdb.data_chunk_get_vector(row->chunk, row->next++));
+}
+
+static uint64_t next_u64(struct row *row)
+{
+	return *(const uint64_t *)next_data(row);
+}
+
+static union sc_iceberg_value next_value(struct row *row, enum sc_iceberg_type type)
+{
+	const void *data = next_data(row);
+
+	switch (type) {
+	case SC_ICEBERG_BOOLEAN:
+		return (union sc_iceberg_value){ .integer = *(const bool *)data };
+	case SC_ICEBERG_INT:
+		return (union sc_iceberg_value){ .integer = *(const int32_t *)data };
+	case SC_ICEBERG_LONG:
+		return (union sc_iceberg_value){ .integer = *(const int64_t *)data };
+	case SC_ICEBERG_FLOAT:
+		return (union sc_iceberg_value){ .real = *(const float *)data };
+	case SC_ICEBERG_DOUBLE:
+		return (union sc_iceberg_value){ .real = *(const double *)data };
+	default:
+		return (union sc_iceberg_value){ .bytes = sc_db_string(data, 0) };
+	}
+}
+
+static void put_names(struct sc_db_text *sql, const struct sc_columns *columns)
+{
+	for (size_t i = 0; i < columns->count; i++) {
+		sc_db_putf(sql, "%s", i ? ", " : "");
+		sc_db_put_name(sql, columns->fields[i].name);
+	}
+}
+
+static void put_files(struct sc_db_text *sql, const char *const *paths, size_t count)
+{
+	sc_db_putf(sql, " FROM read_parquet([");
+	for (size_t i = 0; i < count; i++) {
+		sc_db_putf(sql, "%s", i ? ", " : "");
+		sc_db_put_path(sql, paths[i]);
+	}
+	sc_db_putf(sql, "], union_by_name = true, hive_partitioning = false)");
+}
+
+static void put_input(struct sc_db_text *sql, const struct sc_parquet_job *job)
+{
+	if (!job->input_count) {
+		sc_db_putf(sql, " FROM sc_rows(%" PRIu64 ", %" PRIu64 ")", job->from, job->end);
+		return;
+	}
+	/* The empty scan supplies the columns that were added after the files were written. */
+	sc_db_putf(sql, " FROM ((FROM sc_rows(0, 0) LIMIT 0) UNION ALL BY NAME");
+	put_files(sql, job->inputs, job->input_count);
+	sc_db_putf(sql,
+		   " WHERE " SC_COLUMNS_OFFSET " >= %" PRIu64 " AND " SC_COLUMNS_OFFSET
+		   " < %" PRIu64 ")",
+		   job->from, job->end);
+}
+
+static void put_order(struct sc_db_text *sql, const struct sc_columns *columns,
+		      const struct sc_iceberg_sort *sort)
+{
+	if (!sort->ids[0])
+		return;
+	sc_db_putf(sql, " ORDER BY ");
+	for (size_t k = 0; k < SC_ICEBERG_SORT_MAX; k++) {
+		for (size_t i = 0; i < columns->count; i++) {
+			if (columns->fields[i].id != sort->ids[k])
+				continue;
+			sc_db_put_name(sql, columns->fields[i].name);
+			sc_db_putf(sql, " NULLS LAST, ");
+		}
+	}
+	sc_db_putf(sql, SC_COLUMNS_OFFSET);
+}
+
+static void put_ids(struct sc_db_text *sql, const struct sc_iceberg_field *fields, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		sc_db_put_name(sql, fields[i].name);
+		sc_db_putf(sql, ": {" SC_DB_FIELD_ID ": %d, ", fields[i].id);
+		put_ids(sql, fields[i].children, fields[i].child_count);
+		sc_db_putf(sql, "}, ");
+	}
+}
+
+/* Writes the rows in the order of file->sort, and sets file->rows. */
+static int copy(struct sc_parquet *p, const struct sc_parquet_job *job,
+		struct sc_iceberg_file *file, struct sc_err *err)
+{
+	const struct sc_columns *columns = p->source->columns;
+	struct sc_db_text sql = SC_DB_TEXT;
+	struct row row = { 0 };
+	int rc;
+
+	sc_db_putf(&sql, "COPY (SELECT ");
+	put_names(&sql, columns);
+	put_input(&sql, job);
+	put_order(&sql, columns, &file->sort);
+	sc_db_putf(&sql, ") TO ");
+	sc_db_put_target(&sql, job->path);
+	sc_db_putf(&sql, " (FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, "
+			 "ROW_GROUP_SIZE_BYTES '16MiB', FIELD_IDS {");
+	put_ids(&sql, columns->fields, columns->count);
+	sc_db_putf(&sql, "})");
+	rc = query_row(p, &sql, WRITE, &row, err);
+	if (rc < 0)
+		return rc;
+	file->rows = next_u64(&row);
+	row_done(&row);
+	return 0;
+}
+
+static void put_path(struct sc_db_text *sql, const struct path *path)
+{
+	if (!path->parent) {
+		sc_db_put_name(sql, path->name);
+		return;
+	}
+	put_path(sql, path->parent);
+	sc_db_putf(sql, "[");
+	sc_db_put_string(sql, path->name);
+	sc_db_putf(sql, "]");
+}
+
+static void put_stats(struct sc_db_text *sql, const struct path *parent,
+		      const struct sc_iceberg_field *field)
+{
+	static const char *const functions[] = { "count", "min", "max" };
+	struct path path = { parent, field->name };
+
+	for (size_t i = 0; field->type == SC_ICEBERG_STRUCT && i < field->child_count; i++)
+		put_stats(sql, &path, &field->children[i]);
+	for (size_t i = 0; !field->children && i < SC_COUNT(functions); i++) {
+		sc_db_putf(sql, ", %s(", functions[i]);
+		put_path(sql, &path);
+		sc_db_putf(sql, ")");
+	}
+}
+
+/* Reads what put_stats selected. */
+static int take_stats(struct sc_bytes *stats, struct row *row, const struct sc_iceberg_field *field,
+		      struct sc_iceberg_file *file)
+{
+	union sc_iceberg_value lower, upper;
+	uint64_t values;
+
+	if (field->children) {
+		for (size_t i = 0; field->type == SC_ICEBERG_STRUCT && i < field->child_count; i++)
+			if (take_stats(stats, row, &field->children[i], file) < 0)
+				return SC_E_NOMEM;
+		return 0;
+	}
+	values = next_u64(row);
+	if (!values) {
+		row->next += 2;
+		return sc_iceberg_stats_add(stats, field, file->rows, NULL, NULL);
+	}
+	lower = next_value(row, field->type);
+	upper = next_value(row, field->type);
+	if (field->id == SC_COLUMNS_TIME_ID) {
+		file->min_us = lower.integer;
+		file->max_us = upper.integer;
+	}
+	return sc_iceberg_stats_add(stats, field, file->rows - values, &lower, &upper);
+}
+
+static int read_back(struct sc_parquet *p, const char *path, struct sc_iceberg_file *file,
+		     struct sc_err *err)
+{
+	const struct sc_columns *columns = p->source->columns;
+	struct sc_db_text sql = SC_DB_TEXT;
+	struct row row = { 0 };
+	struct stat st;
+	int rc;
+
+	if (stat(path, &st) < 0)
+		return sc_err_sys(err, SC_E_IO, errno, WRITE);
+	file->size = (uint64_t)st.st_size;
+	sc_db_putf(&sql, "SELECT count(*)");
+	for (size_t i = 0; i < columns->count; i++)
+		put_stats(&sql, NULL, &columns->fields[i]);
+	put_files(&sql, &path, 1);
+	rc = query_row(p, &sql, "cannot read back", &row, err);
+	if (rc < 0)
+		return rc;
+	if (next_u64(&row) != file->rows)
+		rc = sc_err_set(err, SC_E_IO, WRITE,
+				"it does not have the %" PRIu64 " rows written", file->rows);
+	sc_bytes_clear(&p->stats);
+	for (size_t i = 0; rc == 0 && i < columns->count; i++)
+		if (take_stats(&p->stats, &row, &columns->fields[i], file) < 0)
+			rc = sc_err_nomem(err, WRITE);
+	file->stats = sc_bytes_span(&p->stats);
+	row_done(&row);
+	return rc;
+}
+
+static int name_file(int rc, const char *path, struct sc_err *err)
+{
+	if (rc < 0 && err && !err->object[0])
+		sc_err_on(err, "Parquet file", path);
+	return rc;
+}
+
+int sc_parquet_write(struct sc_parquet *p, const struct sc_parquet_job *job,
+		     struct sc_iceberg_file *file, struct sc_err *err)
+{
+	int rc;
+
+	file->sort = job->sort;
+	rc = copy(p, job, file, err);
+	if (rc == SC_E_NOMEM && file->sort.ids[0]) {
+		file->sort = (struct sc_iceberg_sort){ 0 };
+		rc = copy(p, job, file, err);
+	}
+	if (rc == 0)
+		rc = read_back(p, job->path, file, err);
+	if (rc < 0)
+		sc_sys_unlink(job->path);
+	return name_file(rc, job->path, err);
+}
+
+struct digest {
+	uint64_t rows, hash;
+};
+
+/* It does not depend on the order of the rows. */
+static int digest(struct sc_parquet *p, const struct sc_parquet_job *job, struct digest *ret_digest,
+		  struct sc_err *err)
+{
+	struct sc_db_text sql = SC_DB_TEXT;
+	struct row row = { 0 };
+	int rc;
+
+	/* The inner hash adds its last column by XOR, so alone it would miss swapped values. */
+	sc_db_putf(&sql, "SELECT count(*), coalesce(bit_xor(hash(hash(");
+	put_names(&sql, p->source->columns);
+	sc_db_putf(&sql, "))), 0)::UBIGINT");
+	put_input(&sql, job);
+	rc = query_row(p, &sql, VERIFY, &row, err);
+	if (rc < 0)
+		return rc;
+	ret_digest->rows = next_u64(&row);
+	ret_digest->hash = next_u64(&row);
+	row_done(&row);
+	return 0;
+}
+
+int sc_parquet_verify(struct sc_parquet *p, const char *path, uint64_t from, uint64_t end,
+		      struct sc_err *err)
+{
+	struct sc_parquet_job job = { .from = from, .end = end, .inputs = &path };
+	struct digest log = { 0 }, file = { 0 };
+	int rc = digest(p, &job, &log, err);
+
+	job.input_count = 1;
+	if (rc == 0)
+		rc = digest(p, &job, &file, err);
+	if (rc == 0 && file.rows != log.rows)
+		rc = sc_err_set(err, SC_E_DATA, VERIFY,
+				"it has %" PRIu64 " rows from offset %" PRIu64 " to %" PRIu64
+				", and the log has %" PRIu64,
+				file.rows, from, end - 1, log.rows);
+	else if (rc == 0 && file.hash != log.hash)
+		rc = sc_err_set(err, SC_E_DATA, VERIFY,
+				"its values differ from the log's between offsets %" PRIu64
+				" and %" PRIu64,
+				from, end - 1);
+	return name_file(rc, path, err);
+}

@@ -1,0 +1,303 @@
+/* table/rows.c: the table function over a log's history. */
+#include "table/rows.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "json/line.h"
+#include "log/history/gaps.h"
+#include "table/vector_internal.h"
+
+#define TRIED "cannot read"
+#define CHUNK_BYTES (1u << 20) /* of lines: large rows end a chunk early */
+
+struct call {
+	struct sc_rows *rows;
+	uint64_t from, end;
+};
+
+struct output {
+	struct sc_vector vector; /* without a field if the query does not use the column */
+	idx_t position;          /* in the chunk */
+	bool absent;             /* from the current schema */
+};
+
+struct scan {
+	struct sc_rows *rows;
+	const struct sc_columns *columns;
+	uint64_t next, end;
+	struct sc_history *history; /* open only while rows are being read */
+	struct sc_run run;
+	struct sc_gaps gaps;
+	const struct sc_columns_era *era;
+	uint64_t era_end;
+	size_t members; /* of each row that must be parsed */
+	bool any_absent;
+	struct sc_bytes scratch;
+	struct output outputs[]; /* one for each column of the table */
+};
+
+static const char *out_of_memory(struct sc_rows *rows)
+{
+	struct sc_err err;
+
+	sc_err_nomem(&err, TRIED);
+	sc_db_set_failure(rows->db, &err);
+	return "out of memory";
+}
+
+static uint64_t parameter(duckdb_bind_info info, idx_t index)
+{
+	duckdb_value value = sc_duckdb.bind_get_parameter(info, index);
+	uint64_t number = sc_duckdb.is_null_value(value) ? 0 : sc_duckdb.get_uint64(value);
+
+	sc_duckdb.destroy_value(&value);
+	return number;
+}
+
+static bool add_result_columns(duckdb_bind_info info, const struct sc_columns *columns)
+{
+	for (size_t i = 0; i < columns->count; i++) {
+		duckdb_logical_type type = sc_vector_type(&columns->fields[i]);
+
+		if (!type)
+			return false;
+		sc_duckdb.bind_add_result_column(info, columns->fields[i].name, type);
+		sc_duckdb.destroy_logical_type(&type);
+	}
+	return true;
+}
+
+static void bind_call(duckdb_bind_info info)
+{
+	struct sc_rows *rows = sc_duckdb.bind_get_extra_info(info);
+	struct call *call = add_result_columns(info, rows->columns) ? sc_malloc(sizeof(*call))
+								    : NULL;
+	uint64_t count;
+
+	if (!call) {
+		sc_duckdb.bind_set_error(info, out_of_memory(rows));
+		return;
+	}
+	*call = (struct call){ rows, parameter(info, 0), parameter(info, 1) };
+	count = call->from < call->end ? call->end - call->from : 0;
+	sc_duckdb.bind_set_cardinality(info, count < UINT32_MAX ? count : UINT32_MAX, false);
+	sc_duckdb.bind_set_bind_data(info, call, free);
+}
+
+static void stop_reading(struct scan *s)
+{
+	if (s->history)
+		sc_gaps_finish(&s->gaps);
+	sc_history_close(s->history);
+	sc_bytes_done(&s->scratch);
+	s->history = NULL;
+	s->next = s->end;
+}
+
+static void free_scan(void *arg)
+{
+	struct scan *s = arg;
+
+	stop_reading(s);
+	for (size_t i = 0; i < s->columns->count; i++)
+		sc_vector_done(&s->outputs[i].vector);
+	free(s);
+}
+
+static void init_scan(duckdb_init_info info)
+{
+	const struct call *call = sc_duckdb.init_get_bind_data(info);
+	const struct sc_columns *columns = call->rows->columns;
+	struct scan *s = sc_calloc(1, sizeof(*s) + columns->count * sizeof(s->outputs[0]));
+	int rc = s ? 0 : SC_E_NOMEM;
+
+	if (s) {
+		s->rows = call->rows;
+		s->columns = columns;
+		s->next = call->from;
+		s->end = call->end;
+		s->gaps = (struct sc_gaps){ .warn = call->rows->warn, .next = call->from };
+		sc_bytes_init(&s->scratch, 2 * SC_MESSAGE_MAX);
+		sc_duckdb.init_set_init_data(info, s, free_scan);
+	}
+	for (idx_t i = 0; rc == 0 && i < sc_duckdb.init_get_column_count(info); i++) {
+		idx_t at = sc_duckdb.init_get_column_index(info, i);
+
+		if (at >= columns->count)
+			continue; /* a placeholder, in a query that only counts rows */
+		s->outputs[at].position = i;
+		rc = sc_vector_init(&s->outputs[at].vector, &columns->fields[at], &s->scratch);
+	}
+	if (rc < 0)
+		sc_duckdb.init_set_error(info, out_of_memory(call->rows));
+}
+
+/* NULL if the query does not use the column. */
+static struct sc_vector *vector_of(struct scan *s, size_t column)
+{
+	return s->outputs[column].vector.field ? &s->outputs[column].vector : NULL;
+}
+
+static void enter_era(struct scan *s, uint64_t offset)
+{
+	const struct sc_columns *c = s->columns;
+	const struct sc_columns_era *era = &c->eras[c->era_count - 1];
+
+	for (s->era_end = UINT64_MAX; era > c->eras && era->from > offset; era--)
+		s->era_end = era->from;
+	s->era = era;
+	s->members = 0;
+	for (size_t i = 1 + c->times; i < c->count; i++)
+		s->outputs[i].absent = vector_of(s, i) && (era->schema || i != c->msg);
+	for (size_t i = 0; era->schema && i < sc_schema_count(era->schema); i++) {
+		s->outputs[era->fields[i]].absent = false;
+		if (vector_of(s, era->fields[i]))
+			s->members = i + 1;
+	}
+	s->any_absent = false;
+	for (size_t i = 0; i < c->count; i++)
+		s->any_absent |= s->outputs[i].absent;
+}
+
+/* A stored row has exactly the columns of its schema, in order. */
+static int put_members(struct scan *s, idx_t row, struct sc_span msg)
+{
+	const struct sc_schema *schema = s->era->schema;
+	struct sc_json_walk walk;
+	int rc = 0;
+
+	sc_json_walk_init(&walk, &(struct sc_json){ .kind = SC_JSON_OBJECT, .text = msg });
+	for (size_t i = 0; rc == 0 && i < s->members; i++)
+		rc = sc_vector_set_member(vector_of(s, s->era->fields[i]), row,
+					  sc_schema_column(schema, i), &walk);
+	return rc == 0 && s->members == sc_schema_count(schema) && walk.at != walk.end ? SC_E_DATA
+										       : rc;
+}
+
+static int put_row(struct scan *s, idx_t row, const struct sc_line *line)
+{
+	const struct sc_columns *c = s->columns;
+
+	if (line->offset >= s->era_end)
+		enter_era(s, line->offset);
+	if (vector_of(s, 0))
+		((int64_t *)s->outputs[0].vector.data)[row] = (int64_t)line->offset;
+	if (c->times && vector_of(s, 1))
+		((int64_t *)s->outputs[1].vector.data)[row] = s->run.appended_us;
+	for (size_t i = 0; s->any_absent && i < c->count; i++)
+		if (s->outputs[i].absent)
+			sc_vector_set_null(&s->outputs[i].vector, row);
+	if (s->era->schema)
+		return put_members(s, row, line->msg);
+	if (!c->msg)
+		return SC_E_DATA;
+	return vector_of(s, c->msg) ? sc_vector_set_text(vector_of(s, c->msg), row, line->msg) : 0;
+}
+
+static int refuse_row(const struct scan *s, uint64_t offset, struct sc_err *err)
+{
+	bool too_high = offset > INT64_MAX;
+
+	sc_err_set(err, SC_E_DATA, TRIED, "the row at offset %" PRIu64 " %s", offset,
+		   too_high ? "is above 2^63-1, the highest offset of a table"
+			    : "does not match its schema in log.json");
+	sc_err_on(err, "log", sc_history_name(s->history));
+	sc_err_next(err, "read it with sc-catchup --from %" PRIu64, offset);
+	sc_err_field_u64(err, "offset", offset);
+	return SC_E_DATA;
+}
+
+/* 1 and a line, or 0 at the end of the range. */
+static int next_line(struct scan *s, struct sc_line *line, struct sc_err *err)
+{
+	int rc;
+
+	if (s->next >= s->end)
+		return 0;
+	rc = s->run.lines.len ? 1 : sc_history_next(s->history, 0, &s->run, err);
+	if (rc <= 0)
+		return rc;
+	if (!sc_line_parse(sc_span_split(&s->run.lines, '\n'), true, line))
+		return refuse_row(s, s->next, err);
+	sc_gaps_row(&s->gaps, line->offset < s->end ? line->offset : s->end, NULL);
+	if (line->offset >= s->end)
+		return 0;
+	s->next = line->offset + 1;
+	return line->offset > INT64_MAX ? refuse_row(s, line->offset, err) : 1;
+}
+
+/* 1 if more rows may follow. */
+static int fill(struct scan *s, duckdb_data_chunk chunk, struct sc_err *err)
+{
+	idx_t count = 0, count_max = sc_duckdb.vector_size();
+	uint64_t from = s->next;
+	struct sc_line line;
+	int more = 1;
+
+	for (size_t i = 0; i < s->columns->count; i++)
+		if (vector_of(s, i))
+			sc_vector_begin(vector_of(s, i), sc_duckdb.data_chunk_get_vector(
+								 chunk, s->outputs[i].position));
+	for (size_t bytes = 0; count < count_max && bytes < CHUNK_BYTES; bytes += line.msg.len) {
+		int rc;
+
+		more = next_line(s, &line, err);
+		if (more <= 0)
+			break;
+		rc = put_row(s, count++, &line);
+		if (rc < 0)
+			return rc == SC_E_DATA ? refuse_row(s, line.offset, err)
+					       : sc_err_nomem(err, TRIED);
+	}
+	sc_duckdb.data_chunk_set_size(chunk, count);
+	s->rows->rows_read += count;
+	s->rows->offsets_read += from ? s->next - from : count;
+	return more;
+}
+
+static void next_chunk(duckdb_function_info info, duckdb_data_chunk chunk)
+{
+	struct scan *s = sc_duckdb.function_get_init_data(info);
+	struct sc_rows *rows = s->rows;
+	struct sc_err err;
+	int rc = 0;
+
+	if (!s->history && s->next < s->end) {
+		rc = sc_history_open(rows->place, rows->archive, rows->settings, &s->history, &err);
+		if (rc == 0)
+			rc = sc_history_begin(s->history, s->next, s->end, &err);
+	}
+	if (rc == 0)
+		rc = fill(s, chunk, &err);
+	if (rc <= 0)
+		stop_reading(s);
+	if (rc < 0) {
+		sc_db_set_failure(rows->db, &err);
+		sc_duckdb.function_set_error(info, err.reason);
+	}
+}
+
+int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, struct sc_err *err)
+{
+	duckdb_logical_type offset = sc_duckdb.create_logical_type(DUCKDB_TYPE_UBIGINT);
+	duckdb_table_function function = sc_duckdb.create_table_function();
+	int rc = 0;
+
+	rows->db = db;
+	sc_duckdb.table_function_set_name(function, name);
+	sc_duckdb.table_function_add_parameter(function, offset);
+	sc_duckdb.table_function_add_parameter(function, offset);
+	sc_duckdb.table_function_set_extra_info(function, rows, NULL);
+	sc_duckdb.table_function_set_bind(function, bind_call);
+	sc_duckdb.table_function_set_init(function, init_scan);
+	sc_duckdb.table_function_set_function(function, next_chunk);
+	sc_duckdb.table_function_supports_projection_pushdown(function, true);
+	if (sc_duckdb.register_table_function(sc_db_connection(db), function) != DuckDBSuccess)
+		rc = sc_err_set(err, SC_E_INTERNAL, TRIED, "DuckDB rejects the table function '%s'",
+				name);
+	sc_duckdb.destroy_table_function(&function);
+	sc_duckdb.destroy_logical_type(&offset);
+	return rc;
+}

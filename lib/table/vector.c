@@ -1,0 +1,260 @@
+/* table/vector.c: store JSON values in DuckDB vectors. */
+#include "table/vector_internal.h"
+
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "json/real.h"
+
+static duckdb_logical_type nested_type(const struct sc_iceberg_field *field)
+{
+	size_t count = field->child_count, made = 0;
+	duckdb_logical_type *types = sc_calloc(count, sizeof(duckdb_logical_type)), type = NULL;
+	const char **names = sc_calloc(count, sizeof(*names));
+
+	if (!types || !names)
+		goto out;
+	for (; made < count; made++) {
+		names[made] = field->children[made].name;
+		types[made] = sc_vector_type(&field->children[made]);
+		if (!types[made])
+			goto out;
+	}
+	if (field->type == SC_ICEBERG_LIST)
+		type = sc_duckdb.create_list_type(types[0]);
+	else if (field->type == SC_ICEBERG_MAP)
+		type = sc_duckdb.create_map_type(types[0], types[1]);
+	else
+		type = sc_duckdb.create_struct_type(types, names, count);
+out:
+	while (made)
+		sc_duckdb.destroy_logical_type(&types[--made]);
+	free(types);
+	free(names);
+	return type;
+}
+
+duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field)
+{
+	static const duckdb_type types[] = {
+		[SC_ICEBERG_BOOLEAN] = DUCKDB_TYPE_BOOLEAN,
+		[SC_ICEBERG_INT] = DUCKDB_TYPE_INTEGER,
+		[SC_ICEBERG_LONG] = DUCKDB_TYPE_BIGINT,
+		[SC_ICEBERG_FLOAT] = DUCKDB_TYPE_FLOAT,
+		[SC_ICEBERG_DOUBLE] = DUCKDB_TYPE_DOUBLE,
+		[SC_ICEBERG_STRING] = DUCKDB_TYPE_VARCHAR,
+		[SC_ICEBERG_BINARY] = DUCKDB_TYPE_BLOB,
+	};
+
+	return field->children ? nested_type(field)
+			       : sc_duckdb.create_logical_type(types[field->type]);
+}
+
+int sc_vector_init(struct sc_vector *v, const struct sc_iceberg_field *field,
+		   struct sc_bytes *scratch)
+{
+	int rc = 0;
+
+	*v = (struct sc_vector){ .field = field, .scratch = scratch };
+	if (!field->children)
+		return 0;
+	v->children = sc_calloc(field->child_count, sizeof(*v));
+	if (!v->children)
+		return SC_E_NOMEM;
+	for (size_t i = 0; rc == 0 && i < field->child_count; i++)
+		rc = sc_vector_init(&v->children[i], &field->children[i], scratch);
+	return rc;
+}
+
+void sc_vector_done(struct sc_vector *v)
+{
+	for (size_t i = 0; v->children && i < v->field->child_count; i++)
+		sc_vector_done(&v->children[i]);
+	free(v->children);
+}
+
+/* Looks up the addresses of the tree's buffers, which change with each chunk and when a list grows. */
+static void locate(struct sc_vector *v, duckdb_vector handle, bool empty)
+{
+	enum sc_iceberg_type type = v->field->type;
+
+	v->handle = handle;
+	v->data = type == SC_ICEBERG_STRUCT ? NULL : sc_duckdb.vector_get_data(handle);
+	v->validity = NULL;
+	if (empty)
+		v->items = v->items_cap = 0;
+	/* A map is a list of structs with a key and a value. */
+	if (type == SC_ICEBERG_LIST || type == SC_ICEBERG_MAP)
+		handle = sc_duckdb.list_vector_get_child(handle);
+	for (size_t i = 0; i < v->field->child_count; i++)
+		locate(&v->children[i],
+		       type == SC_ICEBERG_LIST ? handle
+					       : sc_duckdb.struct_vector_get_child(handle, i),
+		       empty);
+}
+
+void sc_vector_begin(struct sc_vector *v, duckdb_vector handle)
+{
+	locate(v, handle, true);
+}
+
+void sc_vector_set_null(struct sc_vector *v, idx_t row)
+{
+	if (!v->validity) {
+		sc_duckdb.vector_ensure_validity_writable(v->handle);
+		v->validity = sc_duckdb.vector_get_validity(v->handle);
+	}
+	v->validity[row / 64] &= ~(UINT64_C(1) << row % 64);
+	if (v->field->type == SC_ICEBERG_STRUCT) {
+		for (size_t i = 0; i < v->field->child_count; i++)
+			sc_vector_set_null(&v->children[i], row);
+	} else if (v->children) {
+		((duckdb_list_entry *)v->data)[row] = (duckdb_list_entry){ v->items, 0 };
+	}
+}
+
+static int set_bytes(struct sc_vector *v, idx_t row, struct sc_span bytes)
+{
+	sc_duckdb.unsafe_vector_assign_string_element_len(v->handle, row,
+							  bytes.len ? bytes.data : "", bytes.len);
+	return 0;
+}
+
+/* DuckDB's own check would turn invalid text into a null. */
+int sc_vector_set_text(struct sc_vector *v, idx_t row, struct sc_span text)
+{
+	return sc_utf8_valid(text) ? set_bytes(v, row, text) : SC_E_DATA;
+}
+
+/* RAW is what stands between the quotes. */
+static int set_escaped(struct sc_vector *v, idx_t row, struct sc_span raw)
+{
+	if (!memchr(raw.data, '\\', raw.len))
+		return sc_vector_set_text(v, row, raw);
+	sc_bytes_clear(v->scratch);
+	if (sc_json_unescape(raw, v->scratch) < 0)
+		return SC_E_NOMEM;
+	return sc_vector_set_text(v, row, sc_bytes_span(v->scratch));
+}
+
+static int set_string(struct sc_vector *v, idx_t row, const struct sc_column *column,
+		      const struct sc_json *value)
+{
+	int rc;
+
+	if (value->kind != SC_JSON_STRING || value->text.len < 2)
+		return SC_E_DATA;
+	if (column->type == SC_COL_STRING)
+		return set_escaped(v, row, sc_span(value->text.data + 1, value->text.len - 2));
+	sc_bytes_clear(v->scratch);
+	rc = sc_column_decode(column, value->text, v->scratch);
+	return rc < 0 ? rc : set_bytes(v, row, sc_bytes_span(v->scratch));
+}
+
+static int set_value(struct sc_vector *v, idx_t row, const struct sc_column *column,
+		     const struct sc_json *value);
+
+static int reserve_item(struct sc_vector *v)
+{
+	if (v->items < v->items_cap)
+		return 0;
+	/* The size tells DuckDB how much to keep. */
+	sc_duckdb.list_vector_set_size(v->handle, v->items);
+	v->items_cap = v->items ? 2 * v->items : sc_duckdb.vector_size();
+	if (sc_duckdb.list_vector_reserve(v->handle, v->items_cap) != DuckDBSuccess)
+		return SC_E_NOMEM;
+	locate(v, v->handle, false);
+	return 0;
+}
+
+static int set_items(struct sc_vector *v, idx_t row, const struct sc_column *column,
+		     const struct sc_json *value)
+{
+	const struct sc_column *item_column = sc_schema_column(column->children, 0);
+	bool map = column->type == SC_COL_MAP;
+	idx_t first = v->items;
+	struct sc_json_walk walk;
+	struct sc_json item;
+	struct sc_span key;
+
+	if (value->kind != (map ? SC_JSON_OBJECT : SC_JSON_ARRAY))
+		return SC_E_DATA;
+	for (sc_json_walk_init(&walk, value); sc_json_walk_next(&walk, &key, &item); v->items++) {
+		int rc = reserve_item(v);
+
+		if (rc == 0 && map)
+			rc = set_escaped(&v->children[0], v->items, key);
+		if (rc == 0)
+			rc = set_value(&v->children[map], v->items, item_column, &item);
+		if (rc < 0)
+			return rc;
+	}
+	((duckdb_list_entry *)v->data)[row] = (duckdb_list_entry){ first, v->items - first };
+	sc_duckdb.list_vector_set_size(v->handle, v->items);
+	return 0;
+}
+
+static int set_struct(struct sc_vector *v, idx_t row, const struct sc_column *column,
+		      const struct sc_json *value)
+{
+	int rc = value->kind == SC_JSON_OBJECT ? 0 : SC_E_DATA;
+	struct sc_json_walk walk;
+
+	sc_json_walk_init(&walk, value);
+	for (size_t i = 0; rc == 0 && i < v->field->child_count; i++)
+		rc = sc_vector_set_member(&v->children[i], row,
+					  sc_schema_column(column->children, i), &walk);
+	return rc == 0 && walk.at != walk.end ? SC_E_DATA : rc;
+}
+
+static int set_value(struct sc_vector *v, idx_t row, const struct sc_column *column,
+		     const struct sc_json *value)
+{
+	bool valid = false;
+	int64_t n = 0;
+
+	if (value->kind == SC_JSON_NULL) {
+		sc_vector_set_null(v, row);
+		return 0;
+	}
+	switch (column->type) {
+	case SC_COL_BOOL:
+		valid = value->kind == SC_JSON_TRUE || value->kind == SC_JSON_FALSE;
+		((bool *)v->data)[row] = value->kind == SC_JSON_TRUE;
+		break;
+	case SC_COL_INT32:
+		valid = sc_json_i64(value, &n) && n >= INT32_MIN && n <= INT32_MAX;
+		((int32_t *)v->data)[row] = (int32_t)n;
+		break;
+	case SC_COL_INT64:
+		valid = sc_json_i64(value, (int64_t *)v->data + row);
+		break;
+	case SC_COL_FLOAT:
+		valid = sc_real_float(value->text, (float *)v->data + row);
+		break;
+	case SC_COL_DOUBLE:
+		valid = sc_real_double(value->text, (double *)v->data + row);
+		break;
+	case SC_COL_STRING:
+	case SC_COL_BINARY:
+		return set_string(v, row, column, value);
+	case SC_COL_LIST:
+	case SC_COL_MAP:
+		return set_items(v, row, column, value);
+	case SC_COL_STRUCT:
+		return set_struct(v, row, column, value);
+	}
+	return valid ? 0 : SC_E_DATA;
+}
+
+int sc_vector_set_member(struct sc_vector *v, idx_t row, const struct sc_column *column,
+			 struct sc_json_walk *object)
+{
+	struct sc_json value;
+	struct sc_span key;
+
+	if (!sc_json_walk_next(object, &key, &value) ||
+	    !(sc_span_equal(key, column->name) || sc_json_key_is(key, column->name)))
+		return SC_E_DATA;
+	return v ? set_value(v, row, column, &value) : 0;
+}

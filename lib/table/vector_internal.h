@@ -1,0 +1,39 @@
+/*
+ * table/vector_internal.h: store the JSON values of one column in a DuckDB vector.
+ *
+ * Errors    SC_E_NOMEM; SC_E_DATA for a value of another type. Any bytes are safe input, provided
+ *           that a delimiter follows them, as it does in a line.
+ */
+#ifndef SC_TABLE_VECTOR_INTERNAL_H
+#define SC_TABLE_VECTOR_INTERNAL_H
+
+#include "duckdb/db.h"
+#include "iceberg/schema.h"
+#include "json/schema.h"
+
+struct sc_vector {
+	const struct sc_iceberg_field *field;
+	struct sc_bytes *scratch; /* borrowed, for decoding a string */
+	duckdb_vector handle;
+	void *data;
+	uint64_t *validity;         /* NULL until a null is stored */
+	idx_t items, items_cap;     /* of all lists or maps in the chunk */
+	struct sc_vector *children; /* one for each child of the field */
+};
+
+/* The caller destroys it. NULL: out of memory. */
+duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field);
+
+/* Call sc_vector_done after a failure too. */
+int sc_vector_init(struct sc_vector *v, const struct sc_iceberg_field *field, struct sc_bytes *scratch);
+void sc_vector_done(struct sc_vector *v);
+/* Starts a chunk. */
+void sc_vector_begin(struct sc_vector *v, duckdb_vector handle);
+
+void sc_vector_set_null(struct sc_vector *v, idx_t row);
+int sc_vector_set_text(struct sc_vector *v, idx_t row, struct sc_span text);
+/* Stores the next member of an object, which must be COLUMN. A NULL V skips it. */
+int sc_vector_set_member(struct sc_vector *v, idx_t row, const struct sc_column *column,
+			 struct sc_json_walk *object);
+
+#endif
