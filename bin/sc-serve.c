@@ -50,7 +50,8 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, wire),
 	  .standard = "1",
 	  .choices = wire_words,
-	  .help = "speak this version of the streamcast protocol" },
+	  .help = "default version of the streamcast protocol; a client selects another with "
+		  "?wire=N in its URL" },
 	{ .name = "compress",
 	  .letter = 'z',
 	  .kind = SC_OPT_FLAG,
@@ -198,6 +199,8 @@ static const struct sc_example examples[] = {
 	{ "fan out lines as they come, without a log",
 	  "sc-capture wss://ws.example/feed | sc-serve feed=-" },
 	{ "take rows from publishers", "sc-serve --publish data/orders" },
+	{ "serve the current streamcast client without ?wire=5 in its URL",
+	  "sc-serve --wire 5 data/trades" },
 	{ "the whole history, also what sc-seal moved into the archive",
 	  "sc-serve --replay-archive data/trades" },
 	{ NULL, NULL },

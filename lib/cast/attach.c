@@ -7,6 +7,7 @@
 #include "cast/lookup.h"
 #include "cast/stream_internal.h"
 #include "cast/wire/greeting.h"
+#include "cast/writer.h"
 #include "net/ws/frame.h"
 
 /* Rows in the archive are counted by their distance: to look would be to ask it. */
@@ -28,14 +29,14 @@ static int64_t count_from(void *arg, uint64_t offset)
 }
 
 /* What all greetings of the stream say; *ret_state is the frontier of this moment. */
-static int describe(struct sc_stream *s, struct sc_greeting *g, struct sc_log_state *ret_state,
-		    struct sc_err *err)
+static int describe(struct sc_stream *s, int wire, struct sc_greeting *g,
+		    struct sc_log_state *ret_state, struct sc_err *err)
 {
 	int rc;
 
 	memset(g, 0, sizeof(*g));
 	memset(ret_state, 0, sizeof(*ret_state));
-	g->wire = s->wire;
+	g->wire = wire;
 	g->stream = sc_span_str(s->name);
 	g->group_commit = s->settings.publish && s->log;
 	if (!s->log)
@@ -57,13 +58,14 @@ static int describe(struct sc_stream *s, struct sc_greeting *g, struct sc_log_st
 }
 
 /* 1: refused; else *ret_start. Rows are held from FIRST on. */
-static int decide(struct sc_stream *s, uint64_t offset, uint64_t first,
+static int decide(const struct sc_subscriber *sub, uint64_t offset, uint64_t first,
 		  const struct sc_log_state *state, uint64_t *ret_start, struct sc_refusal *r)
 {
+	struct sc_stream *s = sub->stream;
 	struct sc_resume at = {
 		.durable = s->log != NULL,
 		.bounded = s->settings.bounded_replay,
-		.wire = s->wire,
+		.wire = sub->wire,
 		.first_offset = first,
 		.end_offset = state->next_offset,
 		.max_replay = s->settings.max_replay,
@@ -83,13 +85,15 @@ static void tell_replay(struct sc_greeting *g, const struct sc_log_state *state,
 }
 
 /* True if the rows before the log's first were lost rather than trimmed. */
-static bool refuse_lost(struct sc_stream *s, const struct sc_log_state *state, struct sc_refusal *r,
-			struct sc_err *err)
+static bool refuse_lost(const struct sc_subscriber *sub, const struct sc_log_state *state,
+			struct sc_refusal *r, struct sc_err *err)
 {
+	struct sc_stream *s = sub->stream;
+
 	if (sc_range_check_earliest(s->log, err) != SC_E_DATA)
 		return false;
 	sc_err_clear(err);
-	sc_refusal_init_lost(r, s->wire, state->floor, state->first_offset);
+	sc_refusal_init_lost(r, sub->wire, state->floor, state->first_offset);
 	s->stats.refused[r->why]++;
 	return true;
 }
@@ -105,16 +109,16 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 
 	if (below && sc_stream_replays_archive(s)) {
 		/* Unless it is too old for any archive, that one is asked what it has. */
-		rc = target->offset ? decide(s, target->offset, 1, state, &start, r) : 0;
+		rc = target->offset ? decide(sub, target->offset, 1, state, &start, r) : 0;
 		if (rc == 0)
 			rc = sc_subscriber_enter_archive(sub, target->offset, false, err);
 		sub->asking = true;
 		sub->asked = sub->want = target->offset;
 		return rc;
 	}
-	if (!target->offset && s->log && refuse_lost(s, state, r, err))
+	if (!target->offset && s->log && refuse_lost(sub, state, r, err))
 		return 1;
-	rc = decide(s, target->offset, first, state, &start, r);
+	rc = decide(sub, target->offset, first, state, &start, r);
 	if (rc == 0) {
 		sub->want = start;
 		tell_replay(g, state, start);
@@ -125,13 +129,24 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 	return rc;
 }
 
+static int write_greeting(const struct sc_stream *s, struct sc_greeting g, struct sc_bytes *out)
+{
+	struct sc_bytes table = { .max = SIZE_MAX };
+	int rc = sc_stream_announce(s, &g, &table);
+
+	if (rc == 0)
+		rc = sc_greeting_build(&g, out);
+	sc_bytes_done(&table);
+	return rc;
+}
+
 /* With room for the frame's head in front. */
 static int build(struct sc_subscriber *sub, const struct sc_greeting *g, struct sc_err *err)
 {
 	static const char room[SC_FRAME_HEADER_MAX];
 
 	if (sc_bytes_put(&sub->greeting, room, sizeof(room)) == 0 &&
-	    sc_greeting_build(g, &sub->greeting) == 0)
+	    write_greeting(sub->stream, *g, &sub->greeting) == 0)
 		return 0;
 	sc_bytes_done(&sub->greeting);
 	return sc_err_nomem(err, "cannot take a subscriber");
@@ -169,7 +184,7 @@ int sc_subscriber_found(struct sc_subscriber *sub, const struct sc_feed_info *ar
 {
 	struct sc_log_state state;
 	struct sc_greeting g;
-	int rc = describe(sub->stream, &g, &state, err);
+	int rc = describe(sub->stream, sub->wire, &g, &state, err);
 
 	sub->lookup->older = !sc_feed_seek_result(archive, &sub->lookup->start);
 	return rc < 0 ? rc : finish_lookup(sub, &g, err);
@@ -189,7 +204,7 @@ static int look_up(struct sc_subscriber *sub, const struct sc_target *target,
 	if (rc < 0 || !sub->lookup->older)
 		return rc;
 	if (!sc_stream_replays_archive(s))
-		return refuse_lost(s, state, r, err);
+		return refuse_lost(sub, state, r, err);
 	sub->asking = true;
 	sub->place = SC_PLACE_ARCHIVE;
 	return sc_feed_open_at(s->settings.feeds, s->archive, &sc_stream_archive_settings,
@@ -209,10 +224,10 @@ int sc_subscriber_begin(struct sc_subscriber *sub, uint64_t first, struct sc_ref
 	struct sc_log_state state;
 	struct sc_greeting g;
 	uint64_t start;
-	int rc = describe(sub->stream, &g, &state, err);
+	int rc = describe(sub->stream, sub->wire, &g, &state, err);
 
 	if (rc == 0)
-		rc = decide(sub->stream, sub->asked, first, &state, &start, ret_refusal);
+		rc = decide(sub, sub->asked, first, &state, &start, ret_refusal);
 	if (rc != 0)
 		return rc;
 	if (sub->where)
@@ -235,7 +250,7 @@ static int filter(struct sc_stream *s, const struct sc_target *target, struct sc
 			    &why);
 	if (rc == SC_E_DATA) {
 		sc_refusal_init(r, SC_REFUSAL_BAD_REQUEST);
-		r->wire = s->wire;
+		r->wire = sub->wire;
 		sc_refusal_detail(r, "where: %s", why.reason);
 		s->stats.refused_bad++;
 		return 1;
@@ -244,6 +259,20 @@ static int filter(struct sc_stream *s, const struct sc_target *target, struct sc
 		return sc_err_nomem(err, "cannot take a subscriber");
 	g->where = sc_where_text(sub->where);
 	return 0;
+}
+
+/* A new ring starts empty at the head of the first one; earlier rows come from the log. */
+static int choose_ring(struct sc_subscriber *sub, struct sc_err *err)
+{
+	struct sc_stream *s = sub->stream;
+	bool other = sub->triples != s->triples && !sub->lookup;
+	int rc = 0;
+
+	if (other && !s->other_ring)
+		rc = sc_ring_new(sc_ring_bytes(s->ring), sc_ring_head(s->ring)->last + 1,
+				 &s->other_ring, err);
+	sub->ring = other ? s->other_ring : s->ring;
+	return rc;
 }
 
 int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *arg,
@@ -265,8 +294,9 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 	sc_bytes_init(&sub->kept, SIZE_MAX);
 	if (s->log && (target->times || target->lookup))
 		sub->requested_us = sc_wall_us();
-	sub->times = s->log && target->times && !s->triples;
-	rc = describe(s, &g, &state, err);
+	sub->wire = target->wire ? target->wire : s->wire;
+	sub->triples = sc_wire_triples(sub->wire) || (s->log && target->times);
+	rc = describe(s, sub->wire, &g, &state, err);
 	if (rc == 0 && target->has_where)
 		rc = filter(s, target, &g, sub, ret_refusal, err);
 	sub->want = state.next_offset;
@@ -276,6 +306,8 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 		rc = look_up(sub, target, &state, ret_refusal, err);
 	else if (rc == 0 && target->has_offset)
 		rc = resume(s, target, &state, &g, sub, ret_refusal, err);
+	if (rc == 0)
+		rc = choose_ring(sub, err);
 	if (rc == 0 && !sub->asking)
 		rc = sub->lookup ? finish_lookup(sub, &g, err) : build(sub, &g, err);
 	if (rc != 0) {
@@ -288,7 +320,7 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 	}
 	if (!s->log) {
 		sub->place = SC_PLACE_RING;
-		sub->at = *sc_ring_head(s->ring);
+		sub->at = *sc_ring_head(sub->ring);
 		sub->was_live = true;
 	}
 	LIST_INSERT_HEAD(&s->all, sub, all);
@@ -298,13 +330,14 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 	return 0;
 }
 
-int sc_stream_greet(struct sc_stream *s, struct sc_span producer, struct sc_bytes *out,
-		    struct sc_err *err)
+int sc_stream_greet(struct sc_stream *s, int wire, const struct sc_publisher *publisher,
+		    struct sc_bytes *out, struct sc_err *err)
 {
+	struct sc_span producer = sc_publisher_name(publisher);
 	struct sc_log_produced produced = { 0 };
 	struct sc_log_state state;
 	struct sc_greeting g;
-	int rc = describe(s, &g, &state, err);
+	int rc = describe(s, wire ? wire : s->wire, &g, &state, err);
 
 	if (rc == 0 && s->log && producer.len) {
 		rc = sc_log_producer(s->log, producer, &produced, err);
@@ -312,9 +345,11 @@ int sc_stream_greet(struct sc_stream *s, struct sc_span producer, struct sc_byte
 		g.has_producer = rc == 1;
 		g.producer_epoch = produced.epoch;
 		g.producer_seq = produced.seq_last;
+		g.publisher = sc_publisher_id(publisher);
+		g.publisher_offset = produced.last_offset;
 		rc = rc < 0 ? rc : 0;
 	}
-	if (rc == 0 && sc_greeting_build(&g, out) < 0)
+	if (rc == 0 && write_greeting(s, g, out) < 0)
 		rc = sc_err_nomem(err, "cannot take a publisher");
 	return rc;
 }

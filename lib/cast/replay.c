@@ -46,7 +46,7 @@ static int fetch(struct sc_subscriber *sub, uint64_t from, struct sc_err *err)
 static int read_chunk(struct sc_subscriber *sub, uint64_t from, size_t max, struct sc_err *err)
 {
 	struct sc_stream *stream = sub->stream;
-	struct sc_chunk chunk = { .from = from, .triples = sc_subscriber_triples(sub) };
+	struct sc_chunk chunk = { .from = from, .triples = sub->triples };
 	struct sc_batch batch = { .out = &chunk.frames,
 				  .max = MAX(max, SC_SUBSCRIBER_RUN),
 				  .unfiltered = true };
@@ -79,8 +79,7 @@ static int view_at(struct sc_subscriber *sub, uint64_t from, size_t max,
 {
 	struct sc_stream *stream = sub->stream;
 
-	while (!sc_chunks_find(&stream->chunks, from, sc_subscriber_triples(sub), &sub->hint,
-			       ret_view)) {
+	while (!sc_chunks_find(&stream->chunks, from, sub->triples, &sub->hint, ret_view)) {
 		int rc = read_chunk(sub, from, max, err);
 
 		if (rc <= 0)
@@ -100,7 +99,7 @@ static int filter_frames(struct sc_subscriber *sub, struct sc_span frames, struc
 		size_t len = (size_t)sc_frame_payload_len((const unsigned char *)frames.data,
 							  &header);
 		struct sc_span payload = sc_span(frames.data + header, len);
-		int match = sc_subscriber_match(sub, payload, sc_subscriber_triples(sub));
+		int match = sc_subscriber_match(sub, payload, sub->triples);
 
 		if (match > 0 && batch->count && batch->out->len + header + len > batch->max)
 			return 0;
@@ -119,7 +118,7 @@ static int filtered_view(struct sc_subscriber *sub, size_t max, struct sc_chunk_
 			 struct sc_err *err)
 {
 	struct sc_batch batch = { .out = &sub->stream->scratch, .max = max, .next = sub->want };
-	uint64_t last = sc_ring_head(sub->stream->ring)->last;
+	uint64_t last = sc_ring_head(sub->ring)->last;
 	struct sc_chunk_view all;
 	int rc = 0, more = 1;
 

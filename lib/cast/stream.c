@@ -86,6 +86,7 @@ void sc_stream_close(struct sc_stream *s)
 		return;
 	sc_reader_close(s->reader);
 	sc_ring_free(s->ring);
+	sc_ring_free(s->other_ring);
 	sc_chunks_clear(&s->chunks);
 	sc_bytes_done(&s->scratch);
 	free(s->archive);
@@ -137,21 +138,21 @@ static void check_all(struct sc_stream *s)
 	}
 }
 
-/* Is more than half of those that move far behind? They all read the same ring: what is
+/* Is more than half of those that move far behind? They share the rings: what is
  * overwritten is lost to them, and has to be read from the log again. */
 static bool crowded(struct sc_stream *s, bool start, bool look_for_stalled)
 {
-	const struct sc_ring_at *head = sc_ring_head(s->ring);
-	uint64_t bytes = sc_ring_bytes(s->ring) / 2, messages = s->settings.max_backlog / 2;
+	uint64_t messages = s->settings.max_backlog / 2;
 	size_t moving = 0, behind = 0;
 
 	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
+		const struct sc_ring_at *head = sc_ring_head(sub->ring);
 		bool far;
 
 		if (sub->place != SC_PLACE_RING || sub->closing ||
-		    !sc_ring_holds(s->ring, &sub->at))
+		    !sc_ring_holds(sub->ring, &sub->at))
 			continue;
-		far = head->pos - sub->at.pos > bytes ||
+		far = head->pos - sub->at.pos > sc_ring_bytes(sub->ring) / 2 ||
 		      (messages && head->number - sub->at.number > messages);
 		if (far && look_for_stalled && sub->at.pos == sub->held_pos)
 			sub->stalled = true;
@@ -194,30 +195,37 @@ go:
 	return 0;
 }
 
-/* sc_ring_begin for a payload of any size. */
-static int begin_frame(struct sc_stream *s, size_t size, char **ret_payload, struct sc_err *err)
+/* Grows the rings for a line of any length, so that adding it cannot fail. */
+static inline int make_room(struct sc_stream *s, size_t line_len, struct sc_err *err)
 {
-	int rc = sc_ring_grow(s->ring, RING_MESSAGES * ((uint64_t)size + SC_FRAME_HEADER_MAX), err);
+	uint64_t bytes = RING_MESSAGES *
+			 ((uint64_t)line_len + SC_FRAME_HEADER_MAX + SC_TIME_BYTES_MAX);
+	int rc = sc_ring_grow(s->ring, bytes, err);
 
-	if (rc < 0)
-		return rc;
-	*ret_payload = sc_ring_begin(s->ring, size);
-	return 0;
+	return rc < 0 || !s->other_ring ? rc : sc_ring_grow(s->other_ring, bytes, err);
 }
 
-/* One line into the ring. */
+/* Returns the size of the payload. */
+static inline size_t put_frame(struct sc_ring *ring, bool triples, struct sc_span line, int64_t us)
+{
+	size_t size = sc_stream_payload_size(triples, line, us);
+
+	sc_stream_payload(triples, line, us, sc_ring_begin(ring, size));
+	sc_ring_commit(ring, sc_line_offset(line));
+	return size;
+}
+
+/* One line into both rings, or into neither. */
 static int put_line(struct sc_stream *s, struct sc_span line, int64_t us, struct sc_err *err)
 {
-	size_t size = sc_stream_payload_size(s->triples, line, us);
-	char *at;
-	int rc = begin_frame(s, size, &at, err);
+	int rc = make_room(s, line.len, err);
 
 	if (rc < 0)
 		return rc;
-	sc_stream_payload(s->triples, line, us, at);
-	sc_ring_commit(s->ring, sc_line_offset(line));
 	s->stats.messages_in++;
-	s->stats.bytes_in += size;
+	s->stats.bytes_in += put_frame(s->ring, s->triples, line, us);
+	if (s->other_ring)
+		put_frame(s->other_ring, !s->triples, line, us);
 	return 0;
 }
 
@@ -240,6 +248,8 @@ static int restart(struct sc_stream *s, struct sc_err *err)
 	rc = open_log(s, &next, err);
 	if (rc == 0) {
 		sc_ring_restart(s->ring, next);
+		if (s->other_ring)
+			sc_ring_restart(s->other_ring, next);
 		s->paced_pos = sc_ring_head(s->ring)->pos;
 		wake_idle(s);
 	}
@@ -311,11 +321,28 @@ size_t sc_stream_room(struct sc_stream *s, int *ret_wait_ms)
 	return *ret_wait_ms ? 0 : (size_t)(sc_ring_bytes(s->ring) / MARK_SHARE);
 }
 
+/* As put_frame, for a message without an offset. */
+static inline size_t put_message(struct sc_ring *ring, bool triples, struct sc_span message)
+{
+	char head[32] = "[null,";
+	size_t len = strlen(head), size;
+	char *at;
+
+	if (triples) {
+		len += sc_i64_digits(head + len, sc_wall_us());
+		head[len++] = ',';
+	}
+	size = len + message.len + 1;
+	at = sc_ring_begin(ring, size);
+	memcpy(at, head, len);
+	memcpy(at + len, message.data, message.len);
+	at[size - 1] = ']';
+	sc_ring_commit(ring, 0);
+	return size;
+}
+
 int sc_stream_add(struct sc_stream *s, struct sc_span message, struct sc_err *err)
 {
-	char time[24];
-	size_t time_len = 0, size;
-	char *at;
 	int rc;
 
 	if (message.len > s->message_max) {
@@ -324,21 +351,13 @@ int sc_stream_add(struct sc_stream *s, struct sc_span message, struct sc_err *er
 			   (unsigned long long)s->message_max);
 		return sc_err_next(err, "raise --max-message");
 	}
-	if (s->triples) {
-		time_len = sc_i64_digits(time, sc_wall_us());
-		time[time_len++] = ',';
-	}
-	size = 6 + time_len + message.len + 1;
-	rc = begin_frame(s, size, &at, err);
+	rc = make_room(s, message.len + strlen("[null,]"), err);
 	if (rc < 0)
 		return rc;
-	memcpy(at, "[null,", 6);
-	memcpy(at + 6, time, time_len);
-	memcpy(at + 6 + time_len, message.data, message.len);
-	at[size - 1] = ']';
-	sc_ring_commit(s->ring, 0);
 	s->stats.messages_in++;
-	s->stats.bytes_in += size;
+	s->stats.bytes_in += put_message(s->ring, s->triples, message);
+	if (s->other_ring)
+		put_message(s->other_ring, !s->triples, message);
 	s->stats.unheard += LIST_EMPTY(&s->all);
 	if (!LIST_EMPTY(&s->idle)) {
 		stamp(s);
@@ -379,6 +398,8 @@ int sc_stream_publish(struct sc_stream *s, struct sc_span frame, struct sc_bytes
 
 void sc_stream_tick(struct sc_stream *s)
 {
+	bool other_used = false;
+
 	stamp(s);
 	check_all(s);
 	sc_chunks_expire(&s->chunks);
@@ -394,6 +415,11 @@ void sc_stream_tick(struct sc_stream *s)
 		else if (++sub->stalled_ticks > STALLED_TICKS)
 			sc_subscriber_leave_archive(sub);
 		sub->tick_want = sub->want;
+		other_used |= sub->ring == s->other_ring;
+	}
+	if (!other_used) {
+		sc_ring_free(s->other_ring);
+		s->other_ring = NULL;
 	}
 }
 
@@ -415,7 +441,8 @@ int sc_stream_stats(struct sc_stream *s, struct sc_stream_stats *ret_stats, stru
 
 	stamp(s);
 	stats = s->stats;
-	stats.ring_bytes = sc_ring_bytes(s->ring);
+	stats.ring_bytes = sc_ring_bytes(s->ring) +
+			   (s->other_ring ? sc_ring_bytes(s->other_ring) : 0);
 	stats.ring_messages = head->number - sc_ring_tail(s->ring)->number;
 	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		uint64_t backlog = sc_subscriber_backlog(sub);

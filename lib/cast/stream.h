@@ -35,11 +35,12 @@
 #include "cast/wire/refusal.h"
 #include "cast/wire/target.h"
 
+struct sc_publisher;
 struct sc_stream;
 
 struct sc_stream_settings {
 	const char *name;     /* "" = the unnamed one */
-	int wire;             /* 0 = 1 */
+	int wire;             /* the default protocol; 0 = 1 */
 	uint64_t ring_bytes;  /* 0 = SC_RING_STANDARD; grows to hold four of the longest message so far */
 	uint64_t message_max; /* of a stream without a log; 0 = SC_MESSAGE_STANDARD */
 	uint64_t max_backlog; /* 0 = none: back to the log, or dropped when the ring has passed */
@@ -93,10 +94,9 @@ void sc_stream_tick(struct sc_stream *stream);
 int sc_stream_attach(struct sc_stream *stream, const struct sc_target *target, void *arg,
 		     struct sc_subscriber **ret_subscriber, struct sc_refusal *ret_refusal,
 		     struct sc_err *err);
-/* The greeting of a publisher, appended to OUT. PRODUCER: its name, or empty; then it is told what
- * was stored of it last. */
-int sc_stream_greet(struct sc_stream *stream, struct sc_span producer, struct sc_bytes *out,
-		    struct sc_err *err);
+/* The greeting of a publisher, appended to OUT. WIRE 0: the default. PUBLISHER is NULL without a log. */
+int sc_stream_greet(struct sc_stream *stream, int wire, const struct sc_publisher *publisher,
+		    struct sc_bytes *out, struct sc_err *err);
 /* Close all subscribers with this code after what they have already been given (shutdown: 1001). */
 void sc_stream_close_all(struct sc_stream *stream, int code, const char *reason);
 

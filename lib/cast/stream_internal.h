@@ -18,11 +18,13 @@
 #include "cast/subscriber.h"
 #include "log/history/feed.h"
 #include "log/reader.h"
+#include "cast/wire/greeting.h"
 #include "cast/wire/where.h"
 
 /* Rows and bytes that one call looks at before it lets the loop go on. */
 #define SC_SCAN_ROWS_MAX 8192u
 #define SC_SCAN_BYTES_MAX (1u << 20)
+#define SC_TIME_BYTES_MAX 21u /* that a time adds to a payload: sign, digits, comma */
 
 enum sc_place {
 	SC_PLACE_ARCHIVE, /* below the log: `framed` is next there, `want` to be sent */
@@ -45,7 +47,9 @@ struct sc_subscriber {
 	LIST_ENTRY(sc_subscriber) all, idle;
 	bool is_idle, was_live, stalled, closing;
 	enum sc_place place;
-	bool times;               /* wants [offset,ts,msg], which the ring lacks: it always reads the log */
+	int wire;
+	bool triples;             /* its frames are [offset,ts,msg] */
+	struct sc_ring *ring;     /* the stream's ring with that form */
 	struct sc_lookup *lookup; /* only asks where a range begins; or NULL */
 	int64_t requested_us;     /* wall clock at a request for times or a lookup; else 0 */
 
@@ -94,7 +98,8 @@ struct sc_stream {
 	struct sc_reader *reader; /* the pump's */
 	struct sc_span lines;     /* of its last run, not in the ring yet */
 	int64_t lines_us;
-	struct sc_ring *ring;
+	struct sc_ring *ring;       /* frames of the default protocol */
+	struct sc_ring *other_ring; /* the same rows in the other form; NULL while nobody needs it */
 	struct sc_chunks chunks; /* frames for the subscribers behind the ring */
 	struct sc_bytes scratch; /* frames selected or rewritten for one subscriber */
 	LIST_HEAD(, sc_subscriber) all, idle;
@@ -129,11 +134,6 @@ static inline void sc_stream_payload(bool triples, struct sc_span line, int64_t 
 	ret_payload += sc_i64_digits(ret_payload, us);
 	*ret_payload++ = ',';
 	memcpy(ret_payload, line.data + head, line.len - head);
-}
-
-static inline bool sc_subscriber_triples(const struct sc_subscriber *sub)
-{
-	return sub->stream->triples || sub->times;
 }
 
 static inline void sc_subscriber_idle(struct sc_subscriber *sub, bool idle)
@@ -194,6 +194,10 @@ enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,
 /* Has the archive answered the one that is asking? SC_NEXT_AGAIN: it has a greeting, or is at work
  * elsewhere. */
 enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err);
+
+/* announce.c */
+/* Adds the log's Iceberg table to G if that protocol's clients can read it. G borrows from STORE. */
+int sc_stream_announce(const struct sc_stream *stream, struct sc_greeting *g, struct sc_bytes *store);
 
 /* attach.c */
 /* Completes a lookup with the result from the archive. */

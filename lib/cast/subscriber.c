@@ -19,13 +19,13 @@ static void caught_up(struct sc_subscriber *sub)
 {
 	uint64_t limit = sub->stream->settings.max_backlog;
 
-	if (!limit || sc_ring_head(sub->stream->ring)->number - sub->at.number <= limit)
+	if (!limit || sc_ring_head(sub->ring)->number - sub->at.number <= limit)
 		sub->was_live = true;
 }
 
 bool sc_subscriber_replays(const struct sc_subscriber *sub)
 {
-	return sub->place != SC_PLACE_RING && sub->want <= sc_ring_tail(sub->stream->ring)->last;
+	return sub->place != SC_PLACE_RING && sub->want <= sc_ring_tail(sub->ring)->last;
 }
 
 bool sc_subscriber_in_archive(const struct sc_subscriber *sub)
@@ -75,33 +75,23 @@ enum where { IN_RING, IN_LOG, IN_ARCHIVE, NOT_YET, CLOSED };
  * is read there, and what the log holds is not read from the archive. */
 static enum where locate(struct sc_subscriber *sub)
 {
-	struct sc_stream *stream = sub->stream;
-
 	if (sub->place == SC_PLACE_ARCHIVE)
 		return sc_subscriber_check(sub) ? CLOSED : IN_ARCHIVE;
-	if (sub->times) {
-		if (sub->want <= sc_ring_head(stream->ring)->last)
-			return sc_subscriber_check(sub) ? CLOSED : IN_LOG;
-		sub->was_live = true;
-		if (stream->readers > READERS_MAX)
-			sc_subscriber_let_go(sub);
-		return NOT_YET;
-	}
 	if (sub->place == SC_PLACE_RING) {
-		if (sc_ring_holds(stream->ring, &sub->at))
+		if (sc_ring_holds(sub->ring, &sub->at))
 			return IN_RING;
 		if (sc_subscriber_check(sub))
 			return CLOSED;
 		sub->want = sub->at.last + 1;
 		sub->place = SC_PLACE_LOG;
 	}
-	if (sub->want <= sc_ring_tail(stream->ring)->last)
+	if (sub->want <= sc_ring_tail(sub->ring)->last)
 		return sc_subscriber_check(sub) ? CLOSED : IN_LOG;
 	/* Rows that this one must not see again, or that were before its time, are still to come
 	 * into the ring. */
-	if (sub->want > sc_ring_head(stream->ring)->last + 1)
+	if (sub->want > sc_ring_head(sub->ring)->last + 1)
 		return NOT_YET;
-	if (!sc_ring_find(stream->ring, sub->want, &sub->at))
+	if (!sc_ring_find(sub->ring, sub->want, &sub->at))
 		return IN_LOG;
 	sub->place = SC_PLACE_RING;
 	caught_up(sub);
@@ -113,8 +103,7 @@ static enum sc_next next_from_log(struct sc_subscriber *sub, size_t max, struct 
 				  struct sc_err *err)
 {
 	int rc = sc_subscriber_from_log(sub, max, err);
-	const struct sc_ring *ring = sub->stream->ring;
-	uint64_t end = (sub->times ? sc_ring_head(ring) : sc_ring_tail(ring))->last + 1;
+	uint64_t end = sc_ring_tail(sub->ring)->last + 1;
 
 	if (rc < 0)
 		return fail(sub, rc, err);
@@ -130,7 +119,7 @@ static enum sc_next next_from_log(struct sc_subscriber *sub, size_t max, struct 
 static enum sc_next next_from_ring(struct sc_subscriber *sub, size_t max,
 				   struct sc_span *ret_frames)
 {
-	if (!sc_ring_run(sub->stream->ring, &sub->at, max, ret_frames, &sub->pending_at)) {
+	if (!sc_ring_run(sub->ring, &sub->at, max, ret_frames, &sub->pending_at)) {
 		sc_subscriber_idle(sub, true);
 		return SC_NEXT_IDLE;
 	}
@@ -152,8 +141,8 @@ static enum sc_next filter_ring(struct sc_subscriber *sub, size_t max, struct sc
 
 	sc_bytes_clear(&stream->scratch);
 	while (rows < SC_SCAN_ROWS_MAX && bytes < SC_SCAN_BYTES_MAX &&
-	       sc_ring_message(stream->ring, &at, &payload, &after)) {
-		int match = sc_subscriber_match(sub, payload, stream->triples);
+	       sc_ring_message(sub->ring, &at, &payload, &after)) {
+		int match = sc_subscriber_match(sub, payload, sub->triples);
 
 		rows++;
 		bytes += payload.len;
@@ -173,7 +162,7 @@ static enum sc_next filter_ring(struct sc_subscriber *sub, size_t max, struct sc
 		if (!count)
 			sub->at = at;
 	}
-	if (!count && at.pos == sc_ring_head(stream->ring)->pos) {
+	if (!count && at.pos == sc_ring_head(sub->ring)->pos) {
 		caught_up(sub);
 		sc_subscriber_idle(sub, true);
 		return SC_NEXT_IDLE;
@@ -238,7 +227,7 @@ enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery
 	if (!sub->greeting.len && !sub->closing && !sub->where && locate(sub) == IN_RING) {
 		sub->pending = SC_PENDING_NONE;
 		sc_subscriber_idle(sub, false);
-		if (!sc_ring_message(sub->stream->ring, &sub->at, &m.payload, &sub->pending_at)) {
+		if (!sc_ring_message(sub->ring, &sub->at, &m.payload, &sub->pending_at)) {
 			sc_subscriber_idle(sub, true);
 			return SC_NEXT_IDLE;
 		}
@@ -307,8 +296,8 @@ static struct sc_ring_at after_pending(const struct sc_subscriber *sub)
 	if (!sub->where)
 		return (struct sc_ring_at){ at.pos + sub->pending_frames.len, at.number + count,
 					    sub->pending_want - 1 };
-	while (count > 0 && sc_ring_message(sub->stream->ring, &at, &payload, &at))
-		count -= sc_subscriber_match(sub, payload, sub->stream->triples) != 0;
+	while (count > 0 && sc_ring_message(sub->ring, &at, &payload, &at))
+		count -= sc_subscriber_match(sub, payload, sub->triples) != 0;
 	return at;
 }
 

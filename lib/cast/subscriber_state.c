@@ -8,7 +8,6 @@
 #include "json/line.h"
 #include "net/ws/frame.h"
 
-#define TIME_DIGITS_MAX 21u /* sign, digits, comma */
 /* What is known of the archive may be so old, if it does. */
 #define AGE_MS 2000
 
@@ -99,7 +98,7 @@ void sc_subscriber_evicted(struct sc_subscriber *sub, uint64_t earliest, bool lo
 {
 	struct sc_refusal r;
 
-	sc_refusal_init_lost(&r, sub->stream->wire, sub->want, earliest);
+	sc_refusal_init_lost(&r, sub->wire, sub->want, earliest);
 	r.lost = lost;
 	if (sub->asking)
 		sub->stream->stats.refused[SC_WHY_EVICTED]++;
@@ -125,7 +124,7 @@ static void too_slow(struct sc_subscriber *sub, uint64_t limit)
 
 uint64_t sc_subscriber_backlog(const struct sc_subscriber *sub)
 {
-	const struct sc_ring_at *head = sc_ring_head(sub->stream->ring);
+	const struct sc_ring_at *head = sc_ring_head(sub->ring);
 
 	if (!sub->was_live)
 		return 0; /* a replay is never dropped for being long: it counts only once it had caught up */
@@ -145,9 +144,9 @@ bool sc_subscriber_check(struct sc_subscriber *sub)
 		too_slow(sub, limit);
 		return true;
 	}
-	if (!stream->log && !sc_ring_holds(stream->ring, &sub->at)) {
-		const struct sc_ring_at *head = sc_ring_head(stream->ring),
-					*tail = sc_ring_tail(stream->ring);
+	if (!stream->log && !sc_ring_holds(sub->ring, &sub->at)) {
+		const struct sc_ring_at *head = sc_ring_head(sub->ring),
+					*tail = sc_ring_tail(sub->ring);
 
 		too_slow(sub, limit ? limit : head->number - tail->number);
 		return true;
@@ -173,13 +172,13 @@ int sc_subscriber_match(const struct sc_subscriber *sub, struct sc_span payload,
 
 static int put_frame(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_span line)
 {
-	size_t size = sc_stream_payload_size(sc_subscriber_triples(sub), line, sub->lines_us);
+	size_t size = sc_stream_payload_size(sub->triples, line, sub->lines_us);
 
 	if (sc_bytes_reserve(out, SC_FRAME_HEADER_MAX + size) < 0)
 		return SC_E_NOMEM;
 	out->len += sc_frame_put_header((unsigned char *)out->data + out->len,
 					SC_FRAME_FIN | SC_FRAME_TEXT, size);
-	sc_stream_payload(sc_subscriber_triples(sub), line, sub->lines_us, out->data + out->len);
+	sc_stream_payload(sub->triples, line, sub->lines_us, out->data + out->len);
 	out->len += size;
 	return 0;
 }
@@ -204,7 +203,7 @@ int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_batch *batch,
 							     : 1;
 
 		if (match > 0 && batch->count &&
-		    batch->out->len + line.len + SC_FRAME_HEADER_MAX + TIME_DIGITS_MAX >
+		    batch->out->len + line.len + SC_FRAME_HEADER_MAX + SC_TIME_BYTES_MAX >
 			    batch->max) {
 			sub->lines = sc_span(line.data, left); /* for the next batch */
 			return 0;

@@ -37,9 +37,15 @@ void sc_writer_close(struct sc_writer *writer);
 /* PRODUCER empty: an ordinary one. ARG comes back with the replies. */
 int sc_publisher_new(struct sc_writer *writer, struct sc_span producer, uint64_t epoch, void *arg,
 		     struct sc_publisher **ret_publisher, struct sc_err *err);
+/* An exactly-once publisher of streamcast. Call sc_publisher_claim before its first frame. */
+int sc_publisher_new_numbered(struct sc_writer *writer, struct sc_span id, void *arg,
+			      struct sc_publisher **ret_publisher, struct sc_err *err);
+/* Closes earlier publishers with its id. Once their frames are committed, a reply sets `greet`. */
+int sc_publisher_claim(struct sc_publisher *publisher, struct sc_err *err);
 /* Its frames are still committed; replies to them are dropped. */
 void sc_publisher_free(struct sc_publisher *publisher);
 struct sc_span sc_publisher_name(const struct sc_publisher *publisher); /* empty: no producer */
+struct sc_span sc_publisher_id(const struct sc_publisher *publisher);   /* empty: not exactly-once */
 /* 0: taken. 1: taken, and stop reading from it until a reply says resume. */
 int sc_publisher_frame(struct sc_publisher *publisher, struct sc_span frame, struct sc_err *err);
 
@@ -47,6 +53,8 @@ struct sc_writer_reply {
 	void *arg;           /* of the publisher */
 	struct sc_span text; /* the frame to send; empty when there is only a resume */
 	bool resume;         /* read from it again */
+	bool greet;          /* send the greeting now; there is no text */
+	int close_code;      /* not 0: close with the text as the reason; later frames are not stored */
 };
 bool sc_writer_next(struct sc_writer *writer, struct sc_writer_reply *ret_reply);
 

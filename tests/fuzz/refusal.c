@@ -39,10 +39,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size >= 2)
 		codes(data[0] << 8 | data[1], sc_span(text.data + 2, size - 2));
 	sc_publish_reply_parse(text, &reply, NULL);
-	for (int producer = 0; producer < 2; producer++) {
+	for (int form = 0; form < 3; form++) {
 		size_t count = 0;
+		int rc = form == 2 ? sc_publish_parse_numbered(text, &publish, NULL)
+				   : sc_publish_parse(text, form, &publish, NULL);
 
-		if (sc_publish_parse(text, producer, &publish, NULL) < 0)
+		if (rc < 0)
 			continue;
 		while (sc_publish_next(&publish, &row))
 			count++;

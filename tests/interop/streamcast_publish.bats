@@ -26,7 +26,7 @@ publishes() {
 	[[ $stderr == *"line 2: column 'price'"* ]]
 	run -66 --separate-stderr pub "$url/nothing" <<<'{}'
 	run -76 --separate-stderr pub -P p --bare "$url/trades" <<<'{}'
-	[[ $stderr == *'leave --producer out' ]]
+	[[ $stderr == *'omit --producer' ]]
 }
 
 @test "publishing to 0.8.0" {

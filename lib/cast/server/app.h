@@ -111,7 +111,8 @@ struct sc_visit {
 	struct sc_conn *conn;
 	struct sc_host *host; /* NULL when refused */
 	enum sc_visit_kind kind;
-	int refusal_code;     /* when refused; the reason is in out */
+	int wire;              /* that it selected; 0: the default */
+	struct sc_close close; /* why it was refused; for a publisher, what follows `out` */
 	struct sc_subscriber *subscriber;
 	struct sc_publisher *publisher;
 	struct sc_bytes out;   /* replies, events: what is not taken yet */

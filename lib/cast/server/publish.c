@@ -42,18 +42,25 @@ static void reply(struct sc_visit *v, struct sc_span text)
 	sc_publish_writable(v);
 }
 
-void sc_publish_open(struct sc_visit *v)
+static void greet(struct sc_visit *v)
 {
-	struct sc_span producer = sc_publisher_name(v->publisher);
 	struct sc_bytes greeting;
 	struct sc_err err;
 
 	sc_bytes_init(&greeting, SIZE_MAX / 4);
-	if (sc_stream_greet(v->host->stream, producer, &greeting, &err) < 0)
+	if (sc_stream_greet(v->host->stream, v->wire, v->publisher, &greeting, &err) < 0)
 		break_off(v);
 	else
 		reply(v, sc_span(greeting.data, greeting.len));
 	sc_bytes_done(&greeting);
+}
+
+void sc_publish_open(struct sc_visit *v)
+{
+	if (!sc_publisher_id(v->publisher).len)
+		greet(v);
+	else if (sc_publisher_claim(v->publisher, NULL) < 0)
+		break_off(v);
 }
 
 void sc_publish_message(struct sc_visit *v, struct sc_span data)
@@ -62,6 +69,8 @@ void sc_publish_message(struct sc_visit *v, struct sc_span data)
 	struct sc_err err;
 	int rc;
 
+	if (v->close.code)
+		return;
 	if (v->publisher) {
 		rc = sc_publisher_frame(v->publisher, data, &err);
 		v->queue_full = rc == 1;
@@ -82,8 +91,21 @@ void sc_publish_message(struct sc_visit *v, struct sc_span data)
 
 void sc_publish_writable(struct sc_visit *v)
 {
-	sc_visit_flush(v, KEEP_BYTES);
-	set_pace(v);
+	if (sc_visit_flush(v, KEEP_BYTES) && v->close.code)
+		sc_conn_close(v->conn, v->close.code, sc_span(v->close.reason, v->close.len));
+	else
+		set_pace(v);
+}
+
+/* The close follows the replies that are still buffered. */
+static void close_after_replies(struct sc_visit *v, int code, struct sc_span reason)
+{
+	char text[SC_REASON_MAX + 1] = "";
+
+	sc_span_copy(text, sizeof(text), reason);
+	v->close = sc_close_with(code, text);
+	sc_app_say(v->app, SC_INFO, "%s is closed: %d %s", sc_conn_peer(v->conn), code, text);
+	sc_publish_writable(v);
 }
 
 void sc_publish_replies(struct sc_host *host)
@@ -93,7 +115,13 @@ void sc_publish_replies(struct sc_host *host)
 	while (sc_writer_next(host->writer, &r)) {
 		struct sc_visit *v = r.arg;
 
-		if (r.text.len > 0)
+		if (v->close.code)
+			continue;
+		if (r.close_code)
+			close_after_replies(v, r.close_code, r.text);
+		else if (r.greet)
+			greet(v);
+		else if (r.text.len > 0)
 			reply(v, r.text);
 		else if (!r.resume) /* no memory for a reply: the publisher must not wait for it */
 			break_off(v);

@@ -16,7 +16,6 @@ struct route {
 	int rc;               /* as sc_target_parse: 1 sets refusal, a negative code sets err */
 	struct sc_refusal refusal;
 	struct sc_err err;
-	struct sc_close close; /* why admit refused it */
 };
 
 static void parse_route(const struct sc_app *app, struct sc_span text, struct route *r)
@@ -46,6 +45,44 @@ static unsigned allow(struct sc_app *app, const struct sc_request *request, stru
 	return 0;
 }
 
+/* 1: refused, because TARGET needs state that only a log has. */
+static int refuse_without_log(const struct sc_target *target, struct sc_refusal *refusal)
+{
+	if (target->publisher.len) {
+		sc_refusal_init(refusal, SC_REFUSAL_NO_EXACTLY_ONCE);
+		return 1;
+	}
+	if (!target->producer.len)
+		return 0;
+	sc_refusal_init(refusal, SC_REFUSAL_BAD_REQUEST);
+	sc_refusal_detail(refusal, "a stream without a log knows no producers");
+	return 1;
+}
+
+static int attach_publisher(struct sc_visit *v, struct route *r)
+{
+	const struct sc_target *target = &r->target;
+	struct sc_host *host = v->host;
+	struct sc_retirement retired;
+	int rc;
+
+	if (!host->log)
+		return refuse_without_log(target, &r->refusal);
+	rc = sc_log_reload(host->log, &r->err);
+	if (rc < 0)
+		return rc;
+	retired = sc_log_retirement(host->log);
+	if (retired.end_offset) {
+		sc_refusal_init_retired(&r->refusal, retired.at_us, retired.end_offset);
+		return 1;
+	}
+	if (target->publisher.len)
+		return sc_publisher_new_numbered(host->writer, target->publisher, v, &v->publisher,
+						 &r->err);
+	return sc_publisher_new(host->writer, target->producer, target->epoch, v, &v->publisher,
+				&r->err);
+}
+
 /* Creates its subscriber or publisher; 1: refused. A missing stream is reported first. */
 static int attach(struct sc_visit *v, struct route *r)
 {
@@ -60,33 +97,24 @@ static int attach(struct sc_visit *v, struct route *r)
 	if (r->rc != 0)
 		return r->rc;
 	v->host = r->host;
-	if (!target->publish) {
-		/* A first archive may have taken rows from the log since the last tick. */
-		if (!v->host->note.url)
-			sc_host_look_at_archive(v->host);
-		return sc_stream_attach(v->host->stream, target, v, &v->subscriber, &r->refusal,
-					&r->err);
-	}
-	if (v->host->writer)
-		return sc_publisher_new(v->host->writer, target->producer, target->epoch, v,
-					&v->publisher, &r->err);
-	if (!target->producer.len)
-		return 0;
-	sc_refusal_init(&r->refusal, SC_REFUSAL_BAD_REQUEST);
-	sc_refusal_detail(&r->refusal, "a stream without a log knows no producers");
-	return 1;
+	if (target->publish)
+		return attach_publisher(v, r);
+	/* A first archive may have taken rows from the log since the last tick. */
+	if (!v->host->note.url)
+		sc_host_look_at_archive(v->host);
+	return sc_stream_attach(v->host->stream, target, v, &v->subscriber, &r->refusal, &r->err);
 }
 
-/* Makes it a visit of KIND. False: it stays refused, and r->close has the reason. */
+/* Makes it a visit of KIND. False: it stays refused, and v->close has the reason. */
 static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 {
 	int rc = attach(v, r);
 
 	if (rc < 0) {
 		sc_host_report_failure(v, &r->err);
-		r->close = sc_close_with(SC_CLOSE_FAILED, SC_APP_FAILED);
+		v->close = sc_close_with(SC_CLOSE_FAILED, SC_APP_FAILED);
 	} else if (rc == 1) {
-		r->close = sc_refusal_close(&r->refusal);
+		v->close = sc_refusal_close(&r->refusal);
 	} else {
 		v->kind = kind;
 	}
@@ -104,8 +132,6 @@ static size_t publisher_limit(const struct sc_host *host)
 
 	if (o->stream.message_max)
 		return 0;
-	if (host->log)
-		(void)sc_log_reload(host->log, NULL); /* the greeting reports a failure */
 	row_max = sc_stream_message_max(host->stream);
 	return row_max < o->service.server.message_max_bytes ? 0 : (size_t)row_max + ENVELOPE_BYTES;
 }
@@ -133,12 +159,9 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	} else {
 		v = sc_visit_new(app, conn, &r.target, reply);
 	}
-	if (v && !admit(v, r.target.publish ? SC_VISIT_PUBLISHER : SC_VISIT_SUBSCRIBER, &r)) {
-		v->refusal_code = r.close.code;
-		(void)sc_bytes_put(&v->out, r.close.reason, r.close.len); /* the code suffices */
-	} else if (v && r.target.publish) {
+	if (v && admit(v, r.target.publish ? SC_VISIT_PUBLISHER : SC_VISIT_SUBSCRIBER, &r) &&
+	    r.target.publish)
 		reply->message_max_bytes = publisher_limit(v->host);
-	}
 	if (v && v->kind != SC_VISIT_PUBLISHER)
 		sc_conn_discard(conn);
 	sc_target_done(&r.target);
@@ -147,7 +170,7 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 static void on_open(void *arg, struct sc_conn *conn)
 {
 	struct sc_visit *v = sc_conn_user(conn);
-	struct sc_span reason = v->out.len ? sc_bytes_span(&v->out) : SC_SPAN("");
+	struct sc_span reason = sc_span(v->close.reason, v->close.len);
 
 	(void)arg;
 	switch (v->kind) {
@@ -159,8 +182,8 @@ static void on_open(void *arg, struct sc_conn *conn)
 		break;
 	default:
 		sc_app_say(v->app, SC_INFO, "%s was refused: %d %.*s", sc_conn_peer(conn),
-			   v->refusal_code, (int)reason.len, reason.data);
-		sc_conn_close(conn, v->refusal_code, reason);
+			   v->close.code, (int)reason.len, reason.data);
+		sc_conn_close(conn, v->close.code, reason);
 	}
 }
 
@@ -326,7 +349,7 @@ static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct 
 	if (v && admit(v, SC_VISIT_EVENTS, &r)) {
 		sc_events_accept(v, reply); /* a HEAD too: it is closed after the headers */
 	} else if (v) {
-		*reply = sc_events_refusal(app, &r.close);
+		*reply = sc_events_refusal(app, &v->close);
 		sc_conn_holds(conn, 0);
 		sc_visit_free(v);
 	}

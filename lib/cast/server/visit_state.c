@@ -30,7 +30,9 @@ struct sc_visit *sc_visit_new(struct sc_app *app, struct sc_conn *conn,
 		reply->status = 503;
 		return NULL;
 	}
-	*v = (struct sc_visit){ .app = app, .conn = conn, .filter_bytes = filter_bytes };
+	*v = (struct sc_visit){
+		.app = app, .conn = conn, .wire = target->wire, .filter_bytes = filter_bytes
+	};
 	sc_bytes_init(&v->out, SIZE_MAX / 4);
 	sc_conn_set_user(conn, v);
 	sc_visit_weigh(v);

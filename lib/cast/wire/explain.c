@@ -106,6 +106,7 @@ int sc_refusal_err(const struct sc_refusal *r, const char *tried, struct sc_err 
 		break;
 	case SC_REFUSAL_RETIRED:
 		rc = sc_err_set(err, SC_E_REFUSED, tried, "the stream was retired");
+		sc_err_next(err, "revive it on the server with: sc-log revive LOG");
 		break;
 	default:
 		rc = sc_err_set(err, SC_E_PROTOCOL, tried, "the server refused the request%s%s",

@@ -14,6 +14,31 @@ bool sc_wire_known(int wire)
 	return wire >= 1 && wire <= 5;
 }
 
+static void put_table(struct sc_jsonw *w, const struct sc_greeting *g)
+{
+	if (g->wire == 1) {
+		sc_jsonw_span_or_null(w, "archive", g->archive);
+	} else if (g->wire == 2 && g->archive.len) {
+		sc_jsonw_object(w, "log");
+		sc_jsonw_span(w, "name", g->log_name);
+		sc_jsonw_span(w, "archive", g->archive);
+		sc_jsonw_array(w, "owned");
+		sc_jsonw_str(w, NULL, "litelink_offset");
+		if (g->table_times)
+			sc_jsonw_str(w, NULL, "streamcast_ts");
+		sc_jsonw_end(w);
+		sc_jsonw_end(w);
+	} else if (g->wire == 2) {
+		sc_jsonw_null(w, "log");
+	} else if (g->wire == 4 && g->metadata.len) {
+		/* Clients before 0.18 would read `metadata` as the JSON file itself. */
+		sc_jsonw_null(w, "metadata");
+		sc_jsonw_span(w, "metadata_hint", g->metadata);
+	} else {
+		sc_jsonw_span_or_null(w, "metadata", g->metadata);
+	}
+}
+
 int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 {
 	struct sc_jsonw w = sc_jsonw_bytes(out);
@@ -34,7 +59,7 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 	if (g->wire >= 4)
 		sc_jsonw_bool(&w, "group_commit", g->group_commit);
 	sc_jsonw_raw(&w, "schema", g->schema);
-	sc_jsonw_null(&w, g->wire == 1 ? "archive" : g->wire == 2 ? "log" : "metadata");
+	put_table(&w, g);
 	if (g->wire >= 3)
 		sc_jsonw_span_or_null(&w, "stream_id", g->stream_id);
 	if (g->wire >= 2)
@@ -55,7 +80,12 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 	/* Not under a name of the original's: its clients would open it as theirs. */
 	if (g->sc_archive.len)
 		sc_jsonw_span(&w, "sc_archive", g->sc_archive);
-	if (g->tells_producer && g->has_producer) {
+	if (g->publisher.len) {
+		sc_jsonw_object(&w, "publisher");
+		sc_jsonw_span(&w, "id", g->publisher);
+		sc_jsonw_u64(&w, "last_seq", g->producer_seq);
+		sc_jsonw_u64_or_null(&w, "last_offset", g->has_producer, g->publisher_offset);
+	} else if (g->tells_producer && g->has_producer) {
 		sc_jsonw_object(&w, "producer");
 		sc_jsonw_u64(&w, "epoch", g->producer_epoch);
 		sc_jsonw_u64(&w, "seq", g->producer_seq);

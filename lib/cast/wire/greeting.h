@@ -33,7 +33,11 @@ struct sc_greeting {
 	struct sc_span schema;      /* JSON text; empty = null */
 	struct sc_span where;       /* JSON text; empty = null */
 	struct sc_span stream_id;   /* plain; empty = null */
-	struct sc_span archive;     /* parsed only (protocols 1 and 2): a location of the original's; plain */
+	/* The Iceberg table; plain; empty = null. Only `archive` is parsed. */
+	struct sc_span archive;     /* protocols 1 and 2: the URL of its parent directory */
+	struct sc_span log_name;    /* protocol 2: its name there */
+	bool table_times;           /* protocol 2: it has streamcast_ts */
+	struct sc_span metadata;    /* protocols 4 and 5: the URI of the stream's version hint */
 	struct sc_span sc_archive;  /* ours: URL of the log's archive; plain; empty = no key */
 	uint64_t sc_last;           /* ours: offset of a row that the replay is certain to reach; 0 = no key */
 	/* ours, only on request: sc-wire(7), TIMES and LOOKUPS */
@@ -45,6 +49,9 @@ struct sc_greeting {
 	 * was stored of it last, or null */
 	bool tells_producer, has_producer;
 	uint64_t producer_epoch, producer_seq;
+	/* Built only: an exactly-once publisher's id, or empty. Its last row has producer_seq. */
+	struct sc_span publisher;
+	uint64_t publisher_offset;
 };
 
 /* Are the frames after this greeting [offset,ts,msg]? */

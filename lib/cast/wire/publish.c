@@ -57,19 +57,25 @@ static bool skip_tag(struct sc_json_walk *walk)
 	return true;
 }
 
-int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret_publish,
-		     struct sc_err *err)
+static int scan(struct sc_span frame, struct sc_json *ret_value, struct sc_err *err)
 {
-	struct sc_publish p = { 0 };
-	struct sc_json value, item;
-	struct sc_json_walk walk;
-	struct sc_span key;
 	struct sc_err json_err;
-	bool any_values;
 
 	sc_err_clear(&json_err);
-	if (sc_json_scan(frame, &value, &json_err) < 0)
+	if (sc_json_scan(frame, ret_value, &json_err) < 0)
 		return sc_err_set(err, SC_E_DATA, tried, "it is not JSON: %s", json_err.reason);
+	return 0;
+}
+
+static int parse_rows(struct sc_json value, bool producer, struct sc_publish *ret_publish,
+		      struct sc_err *err)
+{
+	struct sc_publish p = { 0 };
+	struct sc_json item;
+	struct sc_json_walk walk;
+	struct sc_span key;
+	bool any_values;
+
 	if (producer) {
 		int rc = producer_frame(&value, &p, &value, err);
 
@@ -107,6 +113,50 @@ int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret
 	return 0;
 }
 
+int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret_publish,
+		     struct sc_err *err)
+{
+	struct sc_json value;
+	int rc = scan(frame, &value, err);
+
+	return rc < 0 ? rc : parse_rows(value, producer, ret_publish, err);
+}
+
+static bool split_pair(const struct sc_json *value, struct sc_json *ret_first,
+		       struct sc_json *ret_second)
+{
+	struct sc_json_walk walk;
+	struct sc_json third;
+
+	if (value->kind != SC_JSON_ARRAY)
+		return false;
+	sc_json_walk_init(&walk, value);
+	return sc_json_walk_next(&walk, NULL, ret_first) &&
+	       sc_json_walk_next(&walk, NULL, ret_second) &&
+	       !sc_json_walk_next(&walk, NULL, &third);
+}
+
+int sc_publish_parse_numbered(struct sc_span frame, struct sc_publish *ret_publish,
+			      struct sc_err *err)
+{
+	struct sc_json value, number, rows;
+	uint64_t seq;
+	int rc = scan(frame, &value, err);
+
+	if (rc < 0)
+		return rc;
+	if (!split_pair(&value, &number, &rows) || !sc_json_u64(&number, &seq) || !seq ||
+	    seq > INT64_MAX)
+		return sc_err_set(err, SC_E_DATA, tried,
+				  "expected [seq,row] or [seq,[rows]], with seq from 1");
+	rc = parse_rows(rows, false, ret_publish, err);
+	if (rc < 0)
+		return rc;
+	ret_publish->seq = seq;
+	ret_publish->last = seq + ret_publish->count - 1;
+	return 0;
+}
+
 bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row)
 {
 	struct sc_json item;
@@ -136,6 +186,35 @@ int sc_publish_ok(struct sc_bytes *out, uint64_t first, size_t count, bool dupli
 	sc_jsonw_end(&w);
 	if (duplicate)
 		sc_jsonw_bool(&w, "duplicate", true);
+	return sc_jsonw_finish(&w);
+}
+
+int sc_publish_ok_numbered(struct sc_bytes *out, const struct sc_publish_repeat *repeat,
+			   uint64_t first, size_t count)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_array(&w, "ok");
+	for (size_t left = repeat->count; left > 0; left--)
+		sc_jsonw_u64_or_null(&w, NULL, left <= repeat->known,
+				     repeat->last_offset + 1 - left);
+	for (size_t i = 0; i < count; i++)
+		sc_jsonw_u64(&w, NULL, first + i);
+	sc_jsonw_end(&w);
+	if (repeat->count)
+		sc_jsonw_u64(&w, "dup", repeat->count);
+	return sc_jsonw_finish(&w);
+}
+
+int sc_publish_gap(struct sc_bytes *out, uint64_t expected, uint64_t got)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "error", "gap");
+	sc_jsonw_u64(&w, "expected", expected);
+	sc_jsonw_u64(&w, "got", got);
 	return sc_jsonw_finish(&w);
 }
 

@@ -42,11 +42,22 @@ struct sc_publish {
  */
 int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret_publish,
 		struct sc_err *err);
+/* The frame of an exactly-once publisher: [seq,row] or [seq,[rows]]. */
+int sc_publish_parse_numbered(struct sc_span frame, struct sc_publish *ret_publish, struct sc_err *err);
 bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row);
 
 /* {"ok":[first,first+1,...]}: COUNT offsets; nulls when FIRST is 0. DUPLICATE adds
  * "duplicate":true. */
 int sc_publish_ok(struct sc_bytes *out, uint64_t first, size_t count, bool duplicate);
+/* The leading rows of an exactly-once frame that were already stored. */
+struct sc_publish_repeat {
+	size_t count, known;  /* the last `known` of them have consecutive offsets; the others get null */
+	uint64_t last_offset; /* of the last one, if known */
+};
+/* {"ok":[...],"dup":N}: the offsets of REPEAT, then COUNT offsets from FIRST. */
+int sc_publish_ok_numbered(struct sc_bytes *out, const struct sc_publish_repeat *repeat, uint64_t first,
+			   size_t count);
+int sc_publish_gap(struct sc_bytes *out, uint64_t expected, uint64_t got);
 int sc_publish_error(struct sc_bytes *out, const char *word, const char *detail);
 
 /* A client's side of it. */

@@ -17,6 +17,8 @@ static const struct {
 	[SC_REFUSAL_RETIRED] = { SC_CLOSE_RETIRED, "stream_retired" },
 	[SC_REFUSAL_NOT_REPLAYABLE] = { SC_CLOSE_NOT_REPLAYABLE, "not_replayable" },
 	[SC_REFUSAL_TOO_SLOW] = { SC_CLOSE_TOO_SLOW, "too_slow" },
+	[SC_REFUSAL_SUPERSEDED] = { SC_CLOSE_SUPERSEDED, "superseded" },
+	[SC_REFUSAL_NO_EXACTLY_ONCE] = { SC_CLOSE_NO_EXACTLY_ONCE, "exactly_once_unavailable" },
 };
 
 static const char *const whys[SC_WHY_KINDS] = {
@@ -41,6 +43,14 @@ void sc_refusal_init_lost(struct sc_refusal *refusal, int wire, uint64_t first, 
 	refusal->earliest = next;
 	refusal->has = SC_HAS_OFFSET | SC_HAS_EARLIEST;
 	refusal->lost = true;
+}
+
+void sc_refusal_init_retired(struct sc_refusal *refusal, int64_t at_us, uint64_t end_offset)
+{
+	sc_refusal_init(refusal, SC_REFUSAL_RETIRED);
+	refusal->at_us = at_us;
+	refusal->end_offset = end_offset;
+	refusal->has = SC_HAS_AT | SC_HAS_END;
 }
 
 int sc_refusal_code(const struct sc_refusal *refusal)
@@ -103,7 +113,7 @@ static void add_why(struct sc_jsonw *w, const struct sc_refusal *r)
 		sc_jsonw_u64(w, "behind", r->behind);
 		sc_jsonw_u64(w, "max_replay", r->max_replay);
 	}
-	/* To 0.9.0 the archive's place follows; we have none to name (streamcast-wire 3.2). */
+	/* A location rarely fits here. On null, clients read it from a greeting. */
 	if (r->wire <= 2)
 		sc_jsonw_null(w, "archive");
 	if (r->lost)
@@ -132,6 +142,8 @@ size_t sc_refusal_reason(const struct sc_refusal *r, char ret_text[SC_REASON_MAX
 		sc_jsonw_u64(&w, "end_offset", r->end_offset);
 	} else if (r->kind == SC_REFUSAL_NOT_REPLAYABLE) {
 		add_why(&w, r);
+	} else if (r->kind == SC_REFUSAL_NO_EXACTLY_ONCE) {
+		sc_jsonw_str(&w, "why", "stream");
 	} else if (r->kind == SC_REFUSAL_TOO_SLOW) {
 		sc_jsonw_u64(&w, "backlog", r->backlog);
 		if (r->has & SC_HAS_RESUME)

@@ -27,6 +27,7 @@ enum sc_close_code {
 	SC_CLOSE_NORMAL = 1000, SC_CLOSE_SHUTDOWN = 1001, SC_CLOSE_MALFORMED = 1002, SC_CLOSE_TEXT = 1007,
 	SC_CLOSE_TOO_BIG = 1009, SC_CLOSE_FAILED = 1011,
 	SC_CLOSE_BAD_REQUEST = 4400, SC_CLOSE_NO_SUCH_STREAM = 4404, SC_CLOSE_RETIRED = 4410,
+	SC_CLOSE_SUPERSEDED = 4409, SC_CLOSE_NO_EXACTLY_ONCE = 4412,
 	SC_CLOSE_NOT_REPLAYABLE = 4416, SC_CLOSE_TOO_SLOW = 4429
 };
 
@@ -35,9 +36,11 @@ enum sc_refusal_kind {
 	SC_REFUSAL_BAD_REQUEST,      /* detail */
 	SC_REFUSAL_PUBLISH_DISABLED,
 	SC_REFUSAL_NO_SUCH_STREAM,   /* serves */
-	SC_REFUSAL_RETIRED,          /* at, end_offset: never built here, read from newer servers */
+	SC_REFUSAL_RETIRED,          /* at, end_offset */
 	SC_REFUSAL_NOT_REPLAYABLE,   /* why and its numbers */
 	SC_REFUSAL_TOO_SLOW,         /* backlog, and ours: resume */
+	SC_REFUSAL_SUPERSEDED,       /* a newer connection has the same publisher id */
+	SC_REFUSAL_NO_EXACTLY_ONCE,  /* a publisher id on a stream without a log */
 	SC_REFUSAL_KINDS
 };
 
@@ -71,6 +74,7 @@ struct sc_refusal {
 void sc_refusal_init(struct sc_refusal *refusal, enum sc_refusal_kind kind);
 /* The refusal of a replay that has reached the lost offsets [FIRST, NEXT). */
 void sc_refusal_init_lost(struct sc_refusal *refusal, int wire, uint64_t first, uint64_t next);
+void sc_refusal_init_retired(struct sc_refusal *refusal, int64_t at_us, uint64_t end_offset);
 /* detail from a format; cut to 80 code points, what is not UTF-8 replaced. */
 void sc_refusal_detail(struct sc_refusal *refusal, const char *format,
 		...) __attribute__((format(printf, 2, 3)));

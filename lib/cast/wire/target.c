@@ -5,6 +5,7 @@
 #include "base/hex.h"
 #include "base/utf8.h"
 #include "json/scan.h"
+#include "cast/wire/greeting.h"
 #include "cast/wire/target.h"
 
 /* Zeros of the decimal digits (Unicode category Nd), each followed by its one to nine: what int()
@@ -185,8 +186,8 @@ static bool split(struct sc_span text, struct sc_span *ret_name, struct sc_span 
 }
 
 struct query {
-	struct sc_span offset, epoch, since, tail;
-	bool has_epoch, has_since, has_tail;
+	struct sc_span offset, epoch, since, tail, wire;
+	bool has_epoch, has_since, has_tail, has_wire, has_publisher;
 	struct sc_span *unknown;
 	size_t unknown_count;
 };
@@ -194,14 +195,12 @@ struct query {
 static void item(struct sc_target *t, struct query *q, const struct sc_target_rules *rules,
 		 struct sc_span key, struct sc_span value)
 {
-	bool publish_known = rules->publish || rules->wire >= 2;
-
 	if (sc_span_is(key, "offset")) {
 		t->has_offset = true;
 		q->offset = value;
-	} else if (sc_span_is(key, "publish") && publish_known) {
+	} else if (sc_span_is(key, "publish")) {
 		t->publish = true;
-	} else if (sc_span_is(key, "where") && rules->wire >= 2) {
+	} else if (sc_span_is(key, "where")) {
 		t->has_where = true;
 		t->where = value;
 	} else if (sc_span_is(key, "producer") && rules->publish) {
@@ -210,6 +209,12 @@ static void item(struct sc_target *t, struct query *q, const struct sc_target_ru
 	} else if (sc_span_is(key, "epoch") && rules->publish) {
 		q->has_epoch = true;
 		q->epoch = value;
+	} else if (sc_span_is(key, "publisher")) {
+		q->has_publisher = true;
+		t->publisher = value;
+	} else if (sc_span_is(key, "wire")) {
+		q->has_wire = true;
+		q->wire = value;
 	} else if (sc_span_is(key, "sc_times")) {
 		t->times = true;
 	} else if (sc_span_is(key, "sc_since")) {
@@ -250,11 +255,39 @@ static void refuse_unknown(struct query *q, struct sc_refusal *r)
 	sc_refusal_detail(r, "unknown query parameters: %s", list);
 }
 
+/* Sets the protocol, and marks the keys that it lacks as unknown. False: refused. */
+static bool select_wire(struct sc_target *t, struct query *q, const struct sc_target_rules *rules,
+			struct sc_refusal *r)
+{
+	if (q->has_wire) {
+		if (q->wire.len != 1 || !sc_wire_served(q->wire.data[0] - '0')) {
+			sc_refusal_detail(r, "wire must be 1, 2, 4 or 5");
+			return false;
+		}
+		t->wire = q->wire.data[0] - '0';
+	} else if (q->has_publisher && !sc_wire_triples(rules->wire)) {
+		t->wire = 5; /* no older client sends this key */
+	}
+	if ((t->wire ? t->wire : rules->wire) >= 2)
+		return true;
+	if (t->publish && !rules->publish)
+		q->unknown[q->unknown_count++] = SC_SPAN("publish");
+	if (t->has_where)
+		q->unknown[q->unknown_count++] = SC_SPAN("where");
+	return true;
+}
+
 /* False: refused. */
 static bool check_extensions(struct sc_target *t, const struct query *q, struct sc_refusal *r)
 {
 	if (t->publish && (t->times || t->lookup))
 		sc_refusal_detail(r, "sc_times, sc_since and sc_tail are for subscribers");
+	else if (q->has_publisher && (!t->publish || t->has_producer))
+		sc_refusal_detail(r, "publisher requires publish and excludes producer");
+	else if (q->has_publisher && (!t->publisher.len || t->publisher.len > SC_PUBLISHER_ID_MAX ||
+				      find(t->publisher, '\0')))
+		sc_refusal_detail(r, "publisher must be 1 to %u bytes, without NUL",
+				  SC_PUBLISHER_ID_MAX);
 	else if (t->has_offset + q->has_since + q->has_tail > 1)
 		sc_refusal_detail(r, "specify only one of offset, sc_since and sc_tail");
 	else if (q->has_since && !sc_i64_parse(q->since, &t->since_us))
@@ -274,6 +307,8 @@ static bool settle(struct sc_target *t, struct query *q, const struct sc_target_
 	bool negative;
 	struct sc_json value;
 
+	if (!select_wire(t, q, rules, r))
+		return false;
 	if (q->unknown_count) {
 		refuse_unknown(q, r);
 		return false;

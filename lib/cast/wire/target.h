@@ -16,20 +16,23 @@
 #include "cast/wire/refusal.h"
 
 #define SC_PRODUCER_ID_MAX 255u
+#define SC_PUBLISHER_ID_MAX 128u
 
 struct sc_target_rules {
-	int wire;            /* protocol number: decides the known keys */
+	int wire;            /* the default protocol; the protocol in use decides the known keys */
 	bool publish;        /* publishers are welcome */
 };
 
 struct sc_target {
 	struct sc_span name; /* bytes as sent, never percent-decoded; "" is the unnamed stream */
 	bool has_offset, publish, has_where, has_producer;
+	int wire;            /* the protocol that the query selects; 0: the default */
 	uint64_t offset;
 	char offset_digits[SC_REASON_MAX + 1]; /* not empty: an offset beyond 64 bits, then offset is UINT64_MAX */
 	struct sc_span where;     /* text of the JSON object, not looked at yet (cast/wire/where.h) */
 	struct sc_span producer;  /* UTF-8, 1 to 255 bytes */
 	uint64_t epoch;
+	struct sc_span publisher; /* id of an exactly-once publisher, or empty */
 	bool times;          /* sc_times */
 	bool lookup;         /* sc_tail if `tail` is not 0, else sc_since */
 	uint64_t tail;

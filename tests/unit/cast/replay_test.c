@@ -18,7 +18,7 @@ static void append_and_pump(int commits)
 }
 
 /* Subscriber I starts at offset I + 1. They cover filters, single messages, both and neither. */
-static void open_lagging(int wire)
+static void open_mixed(int wire, unsigned times_mask)
 {
 	seed = 1234567u + (unsigned)wire;
 	open_model(SC_RING_MIN, wire, 0, true);
@@ -28,6 +28,7 @@ static void open_lagging(int wire)
 		struct sc_target target = { .has_offset = true,
 					    .offset = i + 1,
 					    .has_where = i & 1,
+					    .times = i & times_mask,
 					    .where = SC_SPAN("{\"k\":1}") };
 		struct sc_refusal refusal;
 		struct sc_err err;
@@ -35,6 +36,11 @@ static void open_lagging(int wire)
 		*c = (struct consumer){ .next = i + 1, .filtered = i & 1, .messages = i & 2 };
 		CHECK_INT(sc_stream_attach(m.stream, &target, c, &c->sub, &refusal, &err), 0);
 	}
+}
+
+static void open_lagging(int wire)
+{
+	open_mixed(wire, 0);
 }
 
 static void advance(struct consumer *c, uint64_t offset)
@@ -125,9 +131,9 @@ TEST(a_trim_ends_the_replay_without_a_gap)
 
 TEST(subscribers_with_and_without_times_get_their_own_frames)
 {
-	open_lagging(1);
+	open_mixed(1, 4);
 	for (int i = 0; i < SUBS; i++) {
-		m.triples = m.subs[i].sub->times = i & 4;
+		m.triples = i & 4;
 		advance(&m.subs[i], m.next - 50);
 	}
 	close_model();

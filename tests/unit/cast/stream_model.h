@@ -52,6 +52,7 @@ struct consumer {
 	uint64_t next; /* offset, or number without a log */
 	bool greeted, waits, messages, filtered, sent_all;
 	uint64_t start;
+	int wire; /* 0: the default */
 };
 
 static struct {
@@ -168,6 +169,8 @@ static inline void attach(struct consumer *c)
 	memset(c, 0, sizeof(*c));
 	target.has_offset = rnd(4) != 0;
 	target.offset = rnd(3) ? m.floor + rnd(m.next - m.floor + 1) : 0;
+	if (m.attaches % 3 == 2)
+		target.wire = c->wire = m.triples ? 2 : 5;
 	if (rnd(4) == 0) {
 		target.has_where = true;
 		target.where = SC_SPAN("{\"k\":1}");
@@ -189,7 +192,7 @@ static inline void check_payload(struct consumer *c, struct sc_span payload)
 	size_t n;
 
 	if (!c->greeted) {
-		snprintf(head, sizeof(head), "{\"streamcast\":%d,\"stream\":\"t\",", m.wire);
+		snprintf(head, sizeof(head), "{\"streamcast\":%d,\"stream\":\"t\",", c->wire ? c->wire : m.wire);
 		CHECK(payload.len > strlen(head) && !memcmp(payload.data, head, strlen(head)));
 		c->greeted = true;
 		return;
@@ -198,7 +201,7 @@ static inline void check_payload(struct consumer *c, struct sc_span payload)
 		c->next++;
 	CHECK(c->next < m.next);
 	row = m.rows[c->next];
-	if (m.triples)
+	if (c->wire ? c->wire >= 4 : m.triples)
 		n = (size_t)snprintf(head, sizeof(head), "[%" PRIu64 ",%" PRId64 ",", c->next,
 				     m.times[c->next]);
 	else

@@ -416,3 +416,84 @@ TEST(the_schema_changes_all_the_time)
 	sc_publisher_free(p);
 	close_writer();
 }
+
+static struct sc_publisher *claim(const char *id, void *arg)
+{
+	struct sc_publisher *p;
+
+	CHECK_OK(sc_publisher_new_numbered(writer, sc_span_str(id), arg, &p, &err), &err);
+	CHECK_OK(sc_publisher_claim(p, &err), &err);
+	return p;
+}
+
+TEST(numbered_rows_are_stored_once_however_they_are_regrouped)
+{
+	static const char *const steps[][2] = {
+		{ "[2,{}]", "{\"error\":\"gap\",\"expected\":1,\"got\":2}" },
+		{ "[1,{}]", "{\"ok\":[1]}" },
+		{ "[1,{}]", "{\"ok\":[1],\"dup\":1}" },
+		{ "[2,[{},{},{}]]", "{\"ok\":[2,3,4]}" },
+		{ "[1,[{},{},{}]]", "{\"ok\":[null,2,3],\"dup\":3}" },
+		{ "[4,[{},{}]]", "{\"ok\":[4,5],\"dup\":1}" },
+		{ "[6,{}]", "{\"ok\":[6]}" },
+		{ "[8,{}]", "{\"error\":\"gap\",\"expected\":7,\"got\":8}" },
+	};
+	static const char *const bad[] = { "{}",     "[7]",   "[0,{}]",    "[7.0,{}]",
+					   "[7,[]]", "[7,1]", "[7,{},{}]", "[7," };
+	struct sc_publisher *p;
+
+	open_writer("");
+	p = claim("a", NULL);
+	CHECK(reply().greet);
+	for (size_t i = 0; i < SC_COUNT(steps); i++)
+		SENDS(p, steps[i][0]);
+	for (size_t i = 0; i < SC_COUNT(steps); i++)
+		REPLY(NULL, steps[i][1]);
+	for (size_t i = 0; i < SC_COUNT(bad); i++) {
+		SENDS(p, bad[i]);
+		BEGINS(p, "{\"error\":\"bad_frame\"");
+	}
+	CHECK_INT(rows_held(), 6);
+	sc_publisher_free(p);
+	close_writer();
+}
+
+TEST(a_claim_waits_for_earlier_frames_and_drops_later_ones)
+{
+	struct sc_publisher *first, *second;
+
+	open_writer("");
+	first = claim("a", &first);
+	SENDS(first, "[1,{}]");
+	second = claim("a", &second);
+	SENDS(first, "[2,{}]");
+	CHECK(reply().greet);
+	REPLY(&first, "{\"ok\":[1]}");
+	REPLY(&first, "{\"error\":\"superseded\"}");
+	CHECK(reply().greet);
+	CHECK_INT(reply().close_code, 4409);
+	CHECK_INT(rows_held(), 1);
+	sc_publisher_free(first);
+	sc_publisher_free(second);
+	close_writer();
+}
+
+TEST(a_publisher_refused_by_retirement_stays_closed_after_revival)
+{
+	struct sc_publisher *p;
+	struct sc_log *log;
+
+	open_writer("");
+	CHECK_OK(sc_log_open(path, SC_LOG_APPEND, &log, &err), &err);
+	CHECK_OK(sc_publisher_new(writer, SC_SPAN(""), 0, NULL, &p, &err), &err);
+	CHECK_INT(sc_log_set_retired(log, true, &err), 1);
+	SENDS(p, "{}");
+	CHECK_INT(reply().close_code, 4410);
+	CHECK_INT(sc_log_set_retired(log, false, &err), 1);
+	SENDS(p, "{}");
+	CHECK_INT(reply().close_code, 4410);
+	CHECK_INT(rows_held(), 0);
+	sc_publisher_free(p);
+	sc_log_close(log);
+	close_writer();
+}

@@ -22,6 +22,28 @@ static int parse(int wire, bool publish, const char *text)
 		CHECK_SPAN(target.name, WANT); \
 	} while (0)
 
+TEST(wire_and_publisher_select_the_protocol)
+{
+	static const char *const refused[] = { "/t?wire",
+					       "/t?wire=3",
+					       "/t?wire=55",
+					       "/t?where={}&wire=1",
+					       "/t?publisher=a",
+					       "/t?publish&publisher=",
+					       "/t?publish&publisher=a%00",
+					       "/t?publish&publisher=a&producer=b" };
+
+	CHECK_INT(parse(1, false, "/t?where={}&wire=2"), 0);
+	CHECK_INT(target.wire, 2);
+	CHECK_INT(parse(1, true, "/t?publish&publisher=a%2Fb"), 0);
+	CHECK_INT(target.wire, 5);
+	CHECK_SPAN(target.publisher, "a/b");
+	CHECK_INT(parse(1, false, "/t?publish&publisher=a"), 1);
+	CHECK_INT(refusal.kind, SC_REFUSAL_PUBLISH_DISABLED);
+	for (size_t i = 0; i < SC_COUNT(refused); i++)
+		CHECK_INT(parse(5, true, refused[i]), 1);
+}
+
 TEST(names_are_bytes)
 {
 	NAME("/trades?offset=1", "trades");

@@ -1,0 +1,73 @@
+/* cast/writer_internal.h: the state that writer.c and writer_commit.c share; see cast/writer.h. */
+#ifndef SC_CAST_WRITER_INTERNAL_H
+#define SC_CAST_WRITER_INTERNAL_H
+
+#include <pthread.h>
+#include <sys/queue.h>
+
+#include "cast/wire/publish.h"
+#include "cast/writer.h"
+#include "log/log.h"
+
+struct sc_publisher {
+	struct sc_writer *writer;
+	LIST_ENTRY(sc_publisher) link;
+	void *arg;
+	struct sc_bytes id; /* empty: no producer */
+	uint64_t epoch;
+	size_t outstanding;
+	bool numbered; /* an exactly-once publisher */
+	bool paused, gone;
+	int close_code; /* the thread's; not 0: its frames are dropped */
+};
+
+enum request_kind { FRAME, GREET, SUPERSEDE };
+
+struct request {
+	STAILQ_ENTRY(request) link;
+	struct sc_publisher *publisher;
+	enum request_kind kind;
+	int close_code;
+	struct sc_publish_repeat repeat;
+	struct sc_bytes frame;
+	struct sc_bytes reply;
+	uint64_t seq, seq_last;
+	size_t text_at, text_len, first, count; /* its rows in the batch */
+};
+
+STAILQ_HEAD(list, request);
+
+struct sc_writer {
+	void (*wake)(void *arg);
+	void *arg;
+	char *path;
+	pthread_t thread;
+	bool started;
+
+	pthread_mutex_t lock; /* guards what follows, up to the blank line */
+	pthread_cond_t changed;
+	struct list queue, done;
+	bool stop;
+	struct sc_writer_stats stats;
+
+	/* the loop's */
+	LIST_HEAD(, sc_publisher) publishers;
+	struct request *given; /* whose reply was handed out last */
+	uint64_t queued_bytes; /* without a reply taken */
+	size_t waiting;        /* frames without a reply taken */
+
+	/* the thread's */
+	struct sc_log *log;
+	struct sc_bytes text;
+	uint32_t *lens;
+	size_t lens_cap, rows;
+	uint64_t schema_version; /* that the batch's rows were checked by */
+	struct request **batch;
+	size_t batch_count, batch_cap;
+	struct sc_writer_stats moved; /* added to stats when the replies are given over */
+};
+
+/* In the writer's thread: stores the frames in as few commits as possible, and sets every reply. */
+void sc_writer_commit(struct sc_writer *writer, struct list *requests);
+
+#endif
