@@ -1,0 +1,311 @@
+/* iceberg/open.c: finding, loading and checking the current version. */
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "iceberg/iceberg_internal.h"
+
+#define TRIED "cannot use"
+
+int sc_iceberg_damaged(struct sc_iceberg *t, const char *name, const char *how, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, TRIED, "%s is %s", name, how);
+	sc_err_on(err, "table", t->location);
+	sc_err_next(err,
+		    "delete the table's metadata directory and run sc-seal --table to rebuild it");
+	return SC_E_DATA;
+}
+
+static int not_ours(struct sc_iceberg *t, const char *name, const char *whose, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_CONFIG, TRIED, "%s belongs to another %s", name, whose);
+	sc_err_on(err, "table", t->location);
+	sc_err_next(
+		err,
+		"move that table's metadata and data directories away, or use another location");
+	return SC_E_CONFIG;
+}
+
+static int too_new(struct sc_iceberg *t, uint64_t format, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_CONFIG, TRIED,
+		   "it has table format %" PRIu64 ", and this release supports format %d", format,
+		   SC_ICEBERG_FORMAT);
+	sc_err_on(err, "table", t->location);
+	sc_err_next(err, "use a newer release");
+	return SC_E_CONFIG;
+}
+
+/* Engines do not decode percent-escapes in a location, so a path goes in as it is. */
+static bool locate(struct sc_iceberg *t)
+{
+	const char *directory = sc_store_folder(t->store);
+	const char *root = directory ? directory : sc_store_url(t->store);
+	char real[PATH_MAX];
+	int len;
+
+	if (directory && realpath(directory, real))
+		root = real;
+	len = snprintf(t->location, sizeof(t->location), "%s%s/%s", directory ? "file://" : "",
+		       strcmp(root, "/") ? root : "", t->prefix);
+	if (len < 1 || (size_t)len >= sizeof(t->location))
+		return false;
+	t->location[len - 1] = '\0';
+	return true;
+}
+
+int sc_iceberg_new(struct sc_store *store, const struct sc_iceberg_options *options,
+		   struct sc_iceberg **ret_table, struct sc_err *err)
+{
+	struct sc_iceberg *t = sc_calloc(1, sizeof(*t));
+
+	if (!t) {
+		sc_err_nomem(err, "cannot open the table");
+		return SC_E_NOMEM;
+	}
+	t->store = store;
+	t->options = *options;
+	if (options->prefix)
+		snprintf(t->prefix, sizeof(t->prefix), "%s", options->prefix);
+	if (options->stream_id)
+		snprintf(t->stream_id, sizeof(t->stream_id), "%s", options->stream_id);
+	if (!locate(t) || (options->write && !sc_utf8_valid(sc_span_str(t->location)))) {
+		sc_err_set(err, SC_E_CONFIG, TRIED, "its location is too long or is not UTF-8");
+		sc_err_on(err, "table", t->location);
+		sc_err_next(err, "rename the directory");
+		free(t);
+		return SC_E_CONFIG;
+	}
+	*ret_table = t;
+	return 0;
+}
+
+static int read_hint(struct sc_iceberg *t, struct sc_err *err)
+{
+	char buffer[32];
+	struct sc_span text = { buffer, 0 };
+	int rc = sc_store_range(t->store, sc_iceberg_key(t, SC_ICEBERG_HINT), NULL, 0,
+				sizeof(buffer), buffer, &text.len, &t->hint, err);
+
+	t->hinted = 0;
+	if (rc == 0 && text.len && buffer[0] == 'v')
+		sc_u64_parse(sc_span_skip(text, 1), &t->hinted);
+	if (rc != SC_E_NOLOG)
+		return rc;
+	t->hint = (struct sc_store_info){ .etag = SC_STORE_ABSENT };
+	return 0;
+}
+
+int sc_iceberg_write_hint(struct sc_iceberg *t, struct sc_err *err)
+{
+	char text[22] = "v"; /* litelink appends ".metadata.json" to the hint */
+	struct sc_store_info before = t->hint;
+
+	sc_u64_digits(text + 1, t->state.version);
+	return sc_iceberg_put(t, SC_ICEBERG_HINT, sc_span_str(text), before.etag, &t->hint, err);
+}
+
+static int read_required(struct sc_iceberg *t, const char *name, struct sc_err *err)
+{
+	int rc = sc_store_get(t->store, sc_iceberg_key(t, name), &t->state.text, NULL, err);
+
+	return rc == SC_E_NOLOG ? sc_iceberg_damaged(t, name, "missing", err) : rc;
+}
+
+static int load(struct sc_iceberg *t, uint64_t version, struct sc_err *err)
+{
+	struct sc_iceberg_name name = sc_iceberg_name(SC_ICEBERG_VERSION, version, 0), list;
+	struct sc_iceberg_state *s = &t->state;
+	uint64_t format;
+	int rc;
+
+	sc_bytes_init(&s->text, SC_ICEBERG_OBJECT_MAX);
+	rc = read_required(t, name.text, err);
+	if (rc < 0)
+		return rc;
+	rc = sc_iceberg_metadata_parse(sc_bytes_span(&s->text), &format, &list);
+	if (rc == SC_E_DATA)
+		return sc_iceberg_damaged(t, name.text, "damaged", err);
+	if (format > SC_ICEBERG_FORMAT)
+		return too_new(t, format, err);
+	/* Another engine's commit copies our properties from the version before it. */
+	if (rc < 0 || list.version != version)
+		return not_ours(t, name.text, "program", err);
+	rc = read_required(t, list.text, err);
+	if (rc < 0)
+		return rc;
+	rc = sc_iceberg_state_parse(s);
+	if (rc == SC_E_NOMEM)
+		return sc_err_nomem(err, "cannot open the table");
+	if (rc < 0 || s->version != version)
+		return sc_iceberg_damaged(t, list.text, "damaged", err);
+	if (t->stream_id[0] && strcmp(t->stream_id, s->stream_id))
+		return not_ours(t, name.text, "stream", err);
+	s->id = list.id;
+	return 0;
+}
+
+int sc_iceberg_load_newest(struct sc_iceberg *t, struct sc_err *err)
+{
+	struct sc_iceberg_listing listing = { 0 };
+	const char *metadata = NULL;
+	uint64_t newest = 0;
+	bool ours = false, other = false;
+	int rc = sc_iceberg_list(t, "metadata/", &listing, err);
+
+	for (size_t i = 0; i < listing.count; i++) {
+		const char *text = listing.entries[i].name;
+		struct sc_iceberg_name name = sc_iceberg_name_parse(text);
+
+		ours |= name.kind >= SC_ICEBERG_FILE_LIST;
+		if (name.kind == SC_ICEBERG_VERSION && name.version > newest)
+			newest = name.version;
+		if (sc_span_ends(sc_span_str(text), SC_SPAN(".metadata.json")))
+			metadata = text;
+	}
+	if (rc == 0 && newest) {
+		rc = load(t, newest, err);
+		other = rc == SC_E_DATA && !ours;
+	} else if (rc == 0) {
+		other = metadata != NULL;
+	}
+	if (other)
+		rc = not_ours(t, metadata, "program", err);
+	sc_iceberg_listing_done(&listing);
+	return rc;
+}
+
+/* A version can be deleted while it is being read; the hint has then changed. */
+static int load_hinted(struct sc_iceberg *t, struct sc_err *err)
+{
+	for (int attempt = 1; t->hinted; attempt++) {
+		uint64_t version = t->hinted;
+		int rc = load(t, version, err);
+
+		if (rc != SC_E_DATA || attempt == 3 || read_hint(t, NULL) < 0 ||
+		    t->hinted == version)
+			return rc;
+		sc_iceberg_state_done(&t->state);
+	}
+	if (!strcmp(t->hint.etag, SC_STORE_ABSENT))
+		return 0;
+	sc_iceberg_damaged(t, SC_ICEBERG_HINT, "not a version that sc wrote", err);
+	sc_err_next(err, "run sc-seal --table to repair it");
+	return SC_E_DATA;
+}
+
+void sc_iceberg_update_view(struct sc_iceberg *t)
+{
+	const struct sc_iceberg_state *s = &t->state;
+
+	t->view = (struct sc_iceberg_view){
+		.version = s->version,
+		.location = t->location,
+		.moved = s->version && strcmp(s->location, t->location),
+		.files = s->files,
+		.file_count = s->file_count,
+	};
+	for (size_t i = 0; i < s->file_count; i++) {
+		t->view.rows += s->files[i].rows;
+		t->view.size += s->files[i].size;
+		t->view.end = s->files[i].last + 1;
+	}
+}
+
+int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *options,
+		    struct sc_iceberg **ret_table, struct sc_err *err)
+{
+	struct sc_iceberg *t = NULL;
+	int rc = sc_iceberg_new(store, options, &t, err);
+
+	if (rc == 0)
+		rc = read_hint(t, err);
+	if (rc == 0)
+		rc = options->write ? sc_iceberg_load_newest(t, err) : load_hinted(t, err);
+	if (rc == 0 && t->state.version && t->state.version != t->hinted)
+		rc = sc_iceberg_write_hint(t, err);
+	if (rc != 0) {
+		sc_iceberg_close(t);
+		return rc;
+	}
+	sc_iceberg_update_view(t);
+	*ret_table = t;
+	return 0;
+}
+
+void sc_iceberg_close(struct sc_iceberg *t)
+{
+	if (t)
+		sc_iceberg_state_done(&t->state);
+	free(t);
+}
+
+const struct sc_iceberg_view *sc_iceberg_view(const struct sc_iceberg *t)
+{
+	return &t->view;
+}
+
+static int compare_name(const void *name, const void *file)
+{
+	return strcmp(name, ((const struct sc_iceberg_file *)file)->name);
+}
+
+bool sc_iceberg_in_use(const struct sc_iceberg *t, const struct sc_iceberg_name *name)
+{
+	const struct sc_iceberg_state *s = &t->state;
+
+	switch (name->kind) {
+	case SC_ICEBERG_FOREIGN:
+		return true;
+	case SC_ICEBERG_DATA:
+		return s->file_count && bsearch(name->text, s->files, s->file_count,
+						sizeof(*s->files), compare_name);
+	case SC_ICEBERG_VERSION:
+		return name->version == s->version;
+	case SC_ICEBERG_FILE_LIST:
+		return name->id == s->id;
+	default:
+		return s->version && name->id == s->snapshots[s->snapshot_count - 1].id;
+	}
+}
+
+static int verified(struct sc_iceberg *t, const char *name, int rc, struct sc_err *err)
+{
+	if (rc == SC_E_NOLOG || rc == SC_E_DATA)
+		return sc_iceberg_damaged(t, name, rc == SC_E_NOLOG ? "missing" : "damaged", err);
+	return rc;
+}
+
+static int verify_avro(struct sc_iceberg *t, enum sc_iceberg_kind kind,
+		       const struct sc_iceberg_digest *digest, struct sc_err *err)
+{
+	const struct sc_iceberg_snapshot *current =
+		&t->state.snapshots[t->state.snapshot_count - 1];
+	struct sc_iceberg_name name = sc_iceberg_name(kind, current->sequence, current->id);
+	int rc = sc_store_verify(t->store, sc_iceberg_key(t, name.text), digest->size,
+				 digest->sha256, err);
+
+	return verified(t, name.text, rc, err);
+}
+
+int sc_iceberg_verify(struct sc_iceberg *t, struct sc_err *err)
+{
+	const struct sc_iceberg_state *s = &t->state;
+	int rc;
+
+	if (!s->version)
+		return 0;
+	rc = verify_avro(t, SC_ICEBERG_MANIFEST_LIST, &s->manifest_list, err);
+	if (rc == 0)
+		rc = verify_avro(t, SC_ICEBERG_MANIFEST, &s->manifest, err);
+	for (size_t i = 0; rc == 0 && i < s->file_count; i++) {
+		struct sc_store_info info;
+
+		rc = sc_store_head(t->store, sc_iceberg_key(t, s->files[i].name), &info, err);
+		if (rc == 0 && info.size != s->files[i].size)
+			rc = SC_E_DATA;
+		rc = verified(t, s->files[i].name, rc, err);
+	}
+	return rc;
+}
