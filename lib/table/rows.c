@@ -281,7 +281,8 @@ static void next_chunk(duckdb_function_info info, duckdb_data_chunk chunk)
 
 int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, struct sc_err *err)
 {
-	duckdb_logical_type offset = sc_duckdb.create_logical_type(DUCKDB_TYPE_UBIGINT);
+	/* An integer literal does not convert to UBIGINT without a cast. */
+	duckdb_logical_type offset = sc_duckdb.create_logical_type(DUCKDB_TYPE_HUGEINT);
 	duckdb_table_function function = sc_duckdb.create_table_function();
 	int rc = 0;
 
