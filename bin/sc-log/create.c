@@ -63,12 +63,12 @@ static void describe_difference(const struct sc_schema *stored, const struct sc_
 		int at = sc_schema_find(stored, column->name);
 		const struct sc_column *old = at < 0 ? NULL : sc_schema_column(stored, (size_t)at);
 
-		if (old && old->type == column->type && old->nullable == column->nullable)
+		if (old && sc_column_same_type(old, column) && old->nullable == column->nullable)
 			continue;
 		snprintf(ret_text, size, "column '%.*s' is %s%s in the log and %s%s in the file",
 			 (int)column->name.len, column->name.data,
-			 old ? sc_column_word(old->type) : "absent",
-			 old && old->nullable ? " or null" : "", sc_column_word(column->type),
+			 old ? sc_column_describe(old).text : "absent",
+			 old && old->nullable ? " or null" : "", sc_column_describe(column).text,
 			 column->nullable ? " or null" : "");
 		return;
 	}
@@ -88,7 +88,7 @@ int check_settings(const struct sc_log *log, const struct new_log_opts *o,
 		   const struct sc_schema *schema, struct sc_err *err)
 {
 	const struct sc_schema *stored = sc_log_schema(log);
-	char difference[240] = "the log has no schema";
+	char difference[400] = "the log has no schema";
 
 	if (o->message_max_given && o->message_max != sc_log_message_max(log))
 		sc_say(SC_WARNING,

@@ -68,7 +68,7 @@ static void add_change(void *arg, const struct sc_schema_change *change)
 		if (rc == 0)
 			rc = sc_bytes_put_json(&c->text, column->name);
 		if (rc == 0)
-			rc = sc_bytes_putf(&c->text, ", %s%s\n", sc_column_word(column->type),
+			rc = sc_bytes_putf(&c->text, ", %s%s\n", sc_column_describe(column).text,
 					   column->nullable ? " or null" : "");
 	} else {
 		rc = sc_bytes_puts(&c->text, "columns in another order\n");

@@ -6,7 +6,6 @@
 #include "json/schema_internal.h"
 
 #define TRIED "cannot accept row"
-#define NO_COLUMN SIZE_MAX
 
 /* P is at a quote. Is it KEY, with its quotes and colon, to the byte? KEY has 16 readable bytes
  * after its start. */
@@ -26,33 +25,6 @@ static inline bool key_matches(const char *p, const char *end, struct sc_span ke
 	return memcmp(p, key.data, key.len) == 0;
 }
 
-/* Which column a raw key names; escapes resolved. A key that is longer than any name could be is no
- * column. */
-static size_t find_column(const struct sc_schema *schema, struct sc_span raw)
-{
-	char plain[1024];
-	int index;
-
-	if (raw.len && memchr(raw.data, '\\', raw.len)) {
-		struct sc_bytes name = sc_bytes_fixed(plain, sizeof(plain));
-
-		/* rare and long: compare with each name in place */
-		if (raw.len > sizeof(plain)) {
-			for (size_t i = 0; i < schema->count; i++) {
-				if (sc_json_key_is(raw, schema->columns[i].name))
-					return i;
-			}
-			return NO_COLUMN;
-		}
-		/* what is unescaped is never longer, so it fits and the buffer is never grown */
-		if (sc_json_unescape(raw, &name) < 0)
-			return NO_COLUMN;
-		raw = sc_span(plain, name.len);
-	}
-	index = sc_schema_find(schema, raw);
-	return index < 0 ? NO_COLUMN : (size_t)index;
-}
-
 /* Not the key that was expected: scan it, pass the colon, find the column. P is at the quote. */
 static const char *scan_other_key(const struct sc_schema *schema, struct sc_scan *s, const char *p,
 				  size_t *ret_column)
@@ -68,7 +40,7 @@ static const char *scan_other_key(const struct sc_schema *schema, struct sc_scan
 		return sc_scan_fail(s, SC_FAULT_END, p);
 	if (*p != ':')
 		return sc_scan_fail(s, SC_FAULT_COLON, p);
-	*ret_column = find_column(schema, raw);
+	*ret_column = sc_schema_find_key(schema, raw);
 	return p + 1;
 }
 
@@ -97,7 +69,7 @@ static inline const char *scan_key(const struct sc_schema *schema, struct sc_sca
 		s->blanks = true; /* the key may be spelled in another way than the log spells it */
 		p = scan_other_key(schema, s, p, ret_column);
 	}
-	if (place < PLACES && *ret_column != NO_COLUMN)
+	if (place < PLACES && *ret_column != SC_NO_COLUMN)
 		last_seen[place] = (uint16_t)*ret_column;
 	return p;
 }
@@ -106,7 +78,7 @@ static inline const char *scan_key(const struct sc_schema *schema, struct sc_sca
 static const char *scan_members(const struct sc_schema *schema, struct sc_row *row, const char *p)
 {
 	struct sc_scan *s = &row->scan;
-	size_t place = 0, column = NO_COLUMN;
+	size_t place = 0, column = SC_NO_COLUMN;
 	enum sc_json_kind kind;
 	bool in_order = true;
 
@@ -130,7 +102,7 @@ static const char *scan_members(const struct sc_schema *schema, struct sc_row *r
 			return sc_scan_fail(s, SC_FAULT_END, p);
 		value = p;
 		p = sc_scan_value(s, p, &kind);
-		if (column == NO_COLUMN) {
+		if (column == SC_NO_COLUMN) {
 			if (!p)
 				return NULL;
 			row->unknown = true;
@@ -273,6 +245,8 @@ int sc_row_project(const struct sc_schema *schema, struct sc_span text, struct s
 		return SC_E_DATA;
 	if (row.unknown || !row_fits(schema, &row, &size))
 		return sc_row_refuse(schema, &row, err);
+	if (schema->extended)
+		return sc_row_put_extended(schema, &row, out, err);
 	if (row.as_stored) {
 		if (sc_bytes_put(out, row.whole.text.data, row.whole.text.len) < 0)
 			return no_room(out, row.whole.text.len, err);

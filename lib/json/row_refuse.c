@@ -114,31 +114,33 @@ static int shown(struct sc_span value)
 	return (int)sc_utf8_truncate(value, 60).len;
 }
 
-static int refuse_value(const struct sc_column *c, enum sc_json_kind kind, struct sc_span value,
-			struct sc_err *err)
+int sc_row_refuse_value(const struct sc_column *c, const struct sc_column_path *path,
+			enum sc_json_kind kind, struct sc_span value, struct sc_err *err)
 {
 	const char *type = sc_column_type_name(c->type), *format = sc_column_format_name(c->type);
+	struct sc_column_text label = sc_column_path_text(path);
+	struct sc_span name = path->parent ? sc_span_str(label.text)
+					   : sc_utf8_truncate(c->name, 60);
 	bool number = kind == SC_JSON_INTEGER || kind == SC_JSON_NUMBER;
 	bool floats = c->type == SC_COL_DOUBLE || c->type == SC_COL_FLOAT;
 
 	if (floats && kind == SC_JSON_INTEGER) {
 		sc_err_set(err, SC_E_DATA, TRIED,
 			   "column '%.*s' is a number (%s), and the integer %.*s is beyond %s",
-			   shown(c->name), c->name.data, format, shown(value), value.data,
+			   (int)name.len, name.data, format, shown(value), value.data,
 			   c->type == SC_COL_DOUBLE ? "2^53" : "2^24");
 		return sc_err_next(
 			err, "write it with a fraction or exponent, or make the column an integer");
 	}
 	if ((floats && number) || (!floats && kind == SC_JSON_INTEGER && format))
 		return sc_err_set(err, SC_E_DATA, TRIED,
-				  "column '%.*s': %.*s is out of the range of %s %s",
-				  shown(c->name), c->name.data, shown(value), value.data,
+				  "column '%.*s': %.*s is out of the range of %s %s", (int)name.len,
+				  name.data, shown(value), value.data,
 				  floats ? "a number," : "an integer,", format);
 	return sc_err_set(err, SC_E_DATA, TRIED,
-			  "column '%.*s': %.*s%s is %s, and the column is %s %s", shown(c->name),
-			  c->name.data, shown(value), value.data, value.len > 60 ? "..." : "",
-			  sc_json_kind_name(kind),
-			  c->type == SC_COL_INT64 || c->type == SC_COL_INT32 ? "an" : "a", type);
+			  "column '%.*s': %.*s%s is %s, and the column is %s %s", (int)name.len,
+			  name.data, shown(value), value.data, value.len > 60 ? "..." : "",
+			  sc_json_kind_name(kind), strchr("aio", type[0]) ? "an" : "a", type);
 }
 
 int sc_row_refuse(const struct sc_schema *schema, const struct sc_row *row, struct sc_err *err)
@@ -156,11 +158,13 @@ int sc_row_refuse(const struct sc_schema *schema, const struct sc_row *row, stru
 	if (rc == 0)
 		rc = refuse_missing(schema, row, n, err);
 	for (size_t i = 0; rc == 0 && i < schema->count; i++) {
+		struct sc_column_path path = { .name = schema->columns[i].name };
 		uint8_t kind = row->kind[i];
 
 		if (kind != SC_ROW_ABSENT && kind != SC_JSON_NULL &&
 		    !sc_row_value_fits(schema->columns[i].type, kind, row->value[i]))
-			rc = refuse_value(&schema->columns[i], kind, row->value[i], err);
+			rc = sc_row_refuse_value(&schema->columns[i], &path, kind, row->value[i],
+						 err);
 	}
 	sc_bytes_done(&n->text);
 	free(n);

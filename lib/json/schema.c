@@ -1,7 +1,6 @@
 /* json/schema.c: a schema read, refused in words, and published. */
 #include "json/schema.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,56 +11,9 @@
 #define TRIED "cannot use schema"
 #define TEXT_MAX (16u << 20)
 
-/* Types as a schema spells them; the first of a type is what an absent format means. */
-static const struct pair {
-	const char *type, *format;
-	enum sc_column_type column;
-} pairs[] = {
-	{ "boolean", NULL, SC_COL_BOOL },     { "integer", "int64", SC_COL_INT64 },
-	{ "integer", "int32", SC_COL_INT32 }, { "number", "double", SC_COL_DOUBLE },
-	{ "number", "float", SC_COL_FLOAT },  { "string", NULL, SC_COL_STRING },
-};
-#define PAIR_COUNT (sizeof(pairs) / sizeof(pairs[0]))
-
-static const struct pair *pair_of(enum sc_column_type type)
-{
-	const struct pair *p = pairs;
-
-	while (p->column != type)
-		p++;
-	return p;
-}
-
-const char *sc_column_type_name(enum sc_column_type type)
-{
-	return pair_of(type)->type;
-}
-
-const char *sc_column_format_name(enum sc_column_type type)
-{
-	return pair_of(type)->format;
-}
-
-const char *sc_column_word(enum sc_column_type type)
-{
-	const char *format = sc_column_format_name(type);
-
-	return format ? format : sc_column_type_name(type);
-}
-
 bool sc_name_is_reserved(struct sc_span name)
 {
 	return sc_span_is(name, "litelink_offset") || sc_span_is(name, "streamcast_ts");
-}
-
-void sc_column_hint(struct sc_err *err, const char *advice, struct sc_span name, const char *filter)
-{
-	bool plain = name.len && !isdigit((unsigned char)name.data[0]);
-
-	for (size_t i = 0; i < name.len; i++)
-		plain = plain && (isalnum((unsigned char)name.data[i]) || name.data[i] == '_');
-	sc_err_next(err, "%s with jq -c '.%s%.*s%s |= %s'", advice, plain ? "" : "\"",
-		    NAME_SHOWN(name), plain ? "" : "\"", filter);
 }
 
 /* What is known of a column while the schema is read. */
@@ -115,12 +67,9 @@ static int draft_add(struct drafts *d, struct sc_span raw_key, const struct sc_j
 	return 0;
 }
 
-static int read_properties(const struct sc_json *schema, struct drafts *d, struct sc_err *err)
+static int check_record(const struct sc_json *schema, struct sc_err *err)
 {
-	struct sc_json type, properties, spec;
-	struct sc_json_walk walk;
-	struct sc_span key;
-	int rc = 0;
+	struct sc_json type;
 
 	if (schema->kind != SC_JSON_OBJECT)
 		return sc_err_set(err, SC_E_CONFIG, TRIED, "expected an object schema, found %s",
@@ -130,6 +79,16 @@ static int read_properties(const struct sc_json *schema, struct drafts *d, struc
 		return sc_err_set(err, SC_E_CONFIG, TRIED,
 				  "expected an object schema, found type %.*s",
 				  NAME_SHOWN(type.text));
+	return 0;
+}
+
+static int read_properties(const struct sc_json *schema, struct drafts *d, struct sc_err *err)
+{
+	struct sc_json properties, spec;
+	struct sc_json_walk walk;
+	struct sc_span key;
+	int rc = 0;
+
 	if (!sc_json_get(schema, "properties", &properties) || properties.kind != SC_JSON_OBJECT)
 		return sc_err_set(
 			err, SC_E_CONFIG, TRIED,
@@ -252,9 +211,9 @@ static int refuse_pair(struct sc_err *err, struct sc_span name, struct sc_span t
 		   format ? " with format " : "",
 		   format ? (int)(format->text.len < 60 ? format->text.len : 60) : 0,
 		   format ? format->text.data : "");
-	return sc_err_next(err, "the types are boolean, integer, number and string; the formats "
-				"int64 and int32 of an "
-				"integer, double and float of a number");
+	return sc_err_next(
+		err, "the types are boolean, integer, number, string, array and object; "
+		     "the formats int64 and int32 of an integer, double and float of a number");
 }
 
 static int read_column_type(const struct sc_json *spec, struct sc_span name, struct sc_span type,
@@ -265,9 +224,6 @@ static int read_column_type(const struct sc_json *spec, struct sc_span name, str
 	struct sc_json format;
 	bool formatted = sc_json_get(spec, "format", &format) && format.kind != SC_JSON_NULL;
 
-	if (sc_json_key_is(type, SC_SPAN("object")) || sc_json_key_is(type, SC_SPAN("array")))
-		return refuse_column(err, name, "objects and arrays are not columns",
-				     "flatten it, or send it as a JSON string");
 	if (formatted && format.kind == SC_JSON_STRING) {
 		for (size_t i = 0; i < 3; i++) {
 			if (sc_json_key_is(format.text, sc_span_str(times[i])))
@@ -276,41 +232,82 @@ static int read_column_type(const struct sc_json *spec, struct sc_span name, str
 		}
 		for (size_t i = 0; i < 2; i++) {
 			if (sc_json_key_is(format.text, sc_span_str(blobs[i])))
-				return refuse_column(err, name, "bytes are not stored",
-						     "use a string");
+				return refuse_column(err, name,
+						     "this format does not declare binary",
+						     "use contentEncoding base64 or base16");
 		}
 	}
-	for (size_t i = 0; i < PAIR_COUNT; i++) {
-		if (!sc_json_key_is(type, sc_span_str(pairs[i].type)))
+	/* The first match is what an absent format means. */
+	for (enum sc_column_type t = SC_COL_BOOL; t <= SC_COL_STRING; t++) {
+		const char *width = sc_column_format_name(t);
+
+		if (!sc_json_key_is(type, sc_span_str(sc_column_type_name(t))))
 			continue;
-		if (formatted && (format.kind != SC_JSON_STRING || !pairs[i].format ||
-				  !sc_json_key_is(format.text, sc_span_str(pairs[i].format))))
+		if (formatted && (format.kind != SC_JSON_STRING || !width ||
+				  !sc_json_key_is(format.text, sc_span_str(width))))
 			continue;
-		*ret_type = pairs[i].column;
+		*ret_type = t;
 		return 0;
 	}
 	return refuse_pair(err, name, type, formatted ? &format : NULL);
 }
 
-static int read_column(void *err, const struct sc_json *spec, bool required,
-		       struct sc_column *column)
+static int read_binary(const struct sc_json *spec, const struct sc_json *encoding,
+		       struct sc_span name, struct sc_column *column, struct sc_err *err)
 {
-	struct sc_span name = column->name, type = { 0 };
-	int rc = read_type(spec, name, &type, &column->nullable, err);
+	struct sc_json format;
 
-	if (rc == 0)
-		rc = read_column_type(spec, name, type, &column->type, err);
-	if (rc == 0 && !required && !column->nullable)
-		return refuse_column(err, name, "it is neither required nor nullable",
-				     "add it to required, or add null to its type");
-	return rc;
+	if (!sc_column_set_encoding(column, encoding))
+		return refuse_column(err, name, "unsupported contentEncoding",
+				     "use base64 or base16");
+	if (sc_json_get(spec, "format", &format) && format.kind != SC_JSON_NULL &&
+	    !sc_column_set_size(column, &format))
+		return refuse_column(err, name, "unsupported format for binary",
+				     "omit it, or specify a fixed size such as bytes16");
+	return 0;
 }
 
-static void publish_column(struct sc_jsonw *w, const struct sc_column *c)
+static int read_column(struct sc_schema_reader *reader, const struct sc_column_path *path,
+		       const struct sc_json *spec, bool required, struct sc_column *column)
+{
+	struct sc_column_text label = sc_column_path_text(path);
+	struct sc_span name = sc_span_str(label.text), type = { 0 };
+	struct sc_err *err = reader->err;
+	struct sc_json member;
+	int rc = read_type(spec, name, &type, &column->nullable, err);
+
+	if (rc < 0)
+		return rc;
+	if (sc_json_key_is(type, SC_SPAN("object")))
+		rc = sc_schema_read_object(reader, path, spec, column);
+	else if (sc_json_key_is(type, SC_SPAN("array")))
+		rc = sc_schema_read_list(
+			reader, path, sc_json_get(spec, "items", &member) ? &member : NULL, column);
+	else if (sc_json_key_is(type, SC_SPAN("string")) &&
+		 sc_json_get(spec, "contentEncoding", &member))
+		rc = read_binary(spec, &member, name, column, err);
+	else
+		rc = read_column_type(spec, name, type, &column->type, err);
+	if (rc < 0)
+		return rc;
+	if (column->type == SC_COL_STRUCT &&
+	    sc_json_get_kind(spec, "additionalProperties", SC_JSON_OBJECT, &member))
+		return refuse_column(err, name, "it is both a struct and a map",
+				     "keep either properties or additionalProperties");
+	if (!required && !column->nullable)
+		return refuse_column(err, name, "it is neither required nor nullable",
+				     "add it to required, or add null to its type");
+	return 0;
+}
+
+static void publish_fields(struct sc_jsonw *w, struct sc_schema *s, size_t *key_at);
+
+static void publish_column(struct sc_jsonw *w, const char *key, const struct sc_column *c)
 {
 	const char *type = sc_column_type_name(c->type), *format = sc_column_format_name(c->type);
+	char size[24];
 
-	sc_jsonw_object(w, NULL);
+	sc_jsonw_object(w, key);
 	if (c->nullable) {
 		sc_jsonw_array(w, "type");
 		sc_jsonw_str(w, NULL, type);
@@ -319,8 +316,41 @@ static void publish_column(struct sc_jsonw *w, const struct sc_column *c)
 	} else {
 		sc_jsonw_str(w, "type", type);
 	}
+	if (c->type == SC_COL_BINARY) {
+		sc_jsonw_str(w, "contentEncoding", c->hex ? "base16" : "base64");
+		snprintf(size, sizeof(size), "bytes%u", c->fixed_bytes);
+		format = c->fixed_bytes ? size : NULL;
+	} else if (c->type == SC_COL_STRUCT) {
+		publish_fields(w, c->children, NULL);
+		sc_jsonw_bool(w, "additionalProperties", false);
+	} else if (c->children) {
+		publish_column(w, c->type == SC_COL_LIST ? "items" : "additionalProperties",
+			       c->children->columns);
+	}
 	if (format)
 		sc_jsonw_str(w, "format", format);
+	sc_jsonw_end(w);
+}
+
+/* KEY_AT receives the position of each key if W writes the text of S itself; else it is NULL. */
+static void publish_fields(struct sc_jsonw *w, struct sc_schema *s, size_t *key_at)
+{
+	sc_jsonw_object(w, "properties");
+	for (size_t i = 0; i < s->count; i++) {
+		size_t at = s->text.len + (i > 0); /* after the comma */
+
+		sc_jsonw_key(w, s->columns[i].name);
+		if (key_at) {
+			key_at[i] = at;
+			s->columns[i].key.len = s->text.len - at;
+		}
+		publish_column(w, NULL, &s->columns[i]);
+	}
+	sc_jsonw_end(w);
+	sc_jsonw_array(w, "required");
+	for (size_t i = 0; i < s->count; i++)
+		if (!s->columns[i].nullable)
+			sc_jsonw_utf8(w, NULL, s->columns[i].name);
 	sc_jsonw_end(w);
 }
 
@@ -329,22 +359,11 @@ static void publish_column(struct sc_jsonw *w, const struct sc_column *c)
 static int publish(struct sc_schema *s)
 {
 	struct sc_jsonw w = sc_jsonw_bytes(&s->text);
-	size_t key_at[SC_SCHEMA_COLUMNS_MAX];
+	size_t key_at[SC_SCHEMA_COLUMNS_MAX] = { 0 };
 
 	sc_jsonw_object(&w, NULL);
 	sc_jsonw_str(&w, "type", "object");
-	sc_jsonw_object(&w, "properties");
-	for (size_t i = 0; i < s->count; i++) {
-		key_at[i] = s->text.len + (i > 0); /* after the comma */
-		sc_jsonw_key(&w, s->columns[i].name);
-		s->columns[i].key.len = s->text.len - key_at[i];
-		publish_column(&w, &s->columns[i]);
-	}
-	sc_jsonw_end(&w);
-	sc_jsonw_array(&w, "required");
-	for (size_t i = 0; i < s->count; i++)
-		if (!s->columns[i].nullable)
-			sc_jsonw_utf8(&w, NULL, s->columns[i].name);
+	publish_fields(&w, s, key_at);
 	if (sc_jsonw_finish(&w) < 0)
 		return SC_E_NOMEM;
 	s->frame_size = 2 + s->count - 1;
@@ -360,6 +379,47 @@ int sc_schema_find(const struct sc_schema *schema, struct sc_span name)
 	const struct sc_table_entry *entry = sc_table_find(&schema->by_name, name);
 
 	return entry ? (int)(entry - schema->entries) : -1;
+}
+
+size_t sc_schema_find_key(const struct sc_schema *schema, struct sc_span raw)
+{
+	char plain[1024];
+	int index;
+
+	if (raw.len && memchr(raw.data, '\\', raw.len)) {
+		struct sc_bytes name = sc_bytes_fixed(plain, sizeof(plain));
+
+		/* rare and long: compare with each name in place */
+		if (raw.len > sizeof(plain)) {
+			for (size_t i = 0; i < schema->count; i++) {
+				if (sc_json_key_is(raw, schema->columns[i].name))
+					return i;
+			}
+			return SC_NO_COLUMN;
+		}
+		/* what is unescaped is never longer, so it fits and the buffer is never grown */
+		if (sc_json_unescape(raw, &name) < 0)
+			return SC_NO_COLUMN;
+		raw = sc_span(plain, name.len);
+	}
+	index = sc_schema_find(schema, raw);
+	return index < 0 ? SC_NO_COLUMN : (size_t)index;
+}
+
+bool sc_schema_text_is_extended(struct sc_span text)
+{
+	struct sc_json schema = { .kind = SC_JSON_OBJECT, .text = text }, properties, spec, member;
+	struct sc_json_walk walk;
+
+	if (!text.len || !sc_json_get(&schema, "properties", &properties))
+		return false;
+	sc_json_walk_init(&walk, &properties);
+	while (sc_json_walk_next(&walk, NULL, &spec))
+		if (sc_json_get(&spec, "items", &member) ||
+		    sc_json_get(&spec, "additionalProperties", &member) ||
+		    sc_json_get(&spec, "contentEncoding", &member))
+			return true;
+	return false;
 }
 
 int sc_schema_from_columns(const struct sc_column *columns, size_t count,
@@ -387,9 +447,11 @@ int sc_schema_from_columns(const struct sc_column *columns, size_t count,
 		s->columns[i] = columns[i];
 		s->columns[i].name.data = memcpy(s->names.data + s->names.len, name.data, name.len);
 		s->names.len += name.len;
+		s->extended |= columns[i].children || columns[i].type == SC_COL_BINARY;
 		sc_table_insert(&s->by_name, &s->entries[i], s->columns[i].name);
 	}
 	if (publish(s) < 0) {
+		s->count = 0; /* the caller keeps the children */
 		sc_schema_free(s);
 		return SC_E_NOMEM;
 	}
@@ -397,34 +459,144 @@ int sc_schema_from_columns(const struct sc_column *columns, size_t count,
 	return 0;
 }
 
-int sc_schema_read(const struct sc_json *schema, sc_column_read_fn *reader, void *arg,
-		   struct sc_schema **ret_schema, struct sc_err *err)
+/* For a type that has no column form. */
+static int refuse_nested(struct sc_err *err, const struct sc_column_path *path, const char *reason)
 {
-	struct sc_column columns[SC_SCHEMA_COLUMNS_MAX] = { 0 };
+	sc_err_set(err, SC_E_CONFIG, TRIED, "column '%s': %s", sc_column_path_text(path).text,
+		   reason);
+	sc_column_hint(err, "to store any JSON, declare a string and convert the value", path,
+		       "tojson");
+	return SC_E_CONFIG;
+}
+
+static int read_node(struct sc_schema_reader *reader, const struct sc_column_path *path,
+		     const struct sc_json *spec, bool required, struct sc_column *column)
+{
+	const struct sc_column_path *top = path;
+	unsigned depth = 0;
+
+	for (; top->parent; top = top->parent)
+		depth++;
+	_Static_assert(SC_SCHEMA_DEPTH_MAX == 16, "the message names the limit");
+	if (depth > SC_SCHEMA_DEPTH_MAX)
+		return refuse_nested(reader->err, top,
+				     "it is recursive, or nested more than 16 levels deep");
+	if (++reader->nodes > SC_SCHEMA_NODES_MAX)
+		return sc_err_set(reader->err, SC_E_CONFIG, TRIED,
+				  "it has more than %d columns and nested fields",
+				  SC_SCHEMA_NODES_MAX);
+	if (depth == 0 && sc_name_is_reserved(column->name))
+		return refuse_column(reader->err, column->name, "the name is reserved",
+				     "choose another name");
+	return reader->read_column(reader, path, spec, required, column);
+}
+
+static int read_drafts(const struct sc_column_path *path, const struct sc_json *schema,
+		       struct drafts *d, struct sc_err *err)
+{
+	int rc = path ? 0 : check_record(schema, err);
+
+	if (rc == 0)
+		rc = read_properties(schema, d, err);
+	if (rc == 0)
+		rc = read_required(schema, d, err);
+	if (rc == SC_E_CONFIG && path && err) {
+		struct sc_column_text label = sc_column_path_text(path);
+		struct sc_err why = *err;
+
+		refuse_column(err, sc_span_str(label.text), why.reason, why.next);
+	}
+	return rc;
+}
+
+int sc_schema_read(struct sc_schema_reader *reader, const struct sc_column_path *path,
+		   const struct sc_json *schema, struct sc_schema **ret_schema)
+{
+	struct sc_column *columns = NULL;
 	struct drafts d = { 0 };
 	int rc;
 
 	sc_bytes_init(&d.names, TEXT_MAX + 1ul);
-	rc = read_properties(schema, &d, err);
-	if (rc == 0)
-		rc = read_required(schema, &d, err);
+	rc = read_drafts(path, schema, &d, reader->err);
+	if (rc < 0)
+		goto out;
+	columns = sc_calloc(d.count, sizeof(*columns));
+	if (!columns) {
+		rc = sc_err_nomem(reader->err, TRIED);
+		goto out;
+	}
 	for (size_t i = 0; rc == 0 && i < d.count; i++) {
-		columns[i] = (struct sc_column){ .name = draft_name(&d, i) };
-		if (sc_name_is_reserved(columns[i].name))
-			rc = refuse_column(err, columns[i].name, "the name is reserved",
-					   "choose another name");
-		else
-			rc = reader(arg, &d.items[i].spec, d.items[i].required, &columns[i]);
+		struct sc_column_path field = { .parent = path, .name = draft_name(&d, i) };
+
+		columns[i].name = field.name;
+		rc = read_node(reader, &field, &d.items[i].spec, d.items[i].required, &columns[i]);
 	}
 	if (rc == 0 && sc_schema_from_columns(columns, d.count, ret_schema) < 0)
-		rc = sc_err_nomem(err, TRIED);
+		rc = sc_err_nomem(reader->err, TRIED);
+	for (size_t i = 0; rc < 0 && i < d.count; i++)
+		sc_schema_free(columns[i].children);
+out:
+	free(columns);
 	free(d.items);
 	sc_bytes_done(&d.names);
 	return rc;
 }
 
+static int read_element(struct sc_schema_reader *reader, const struct sc_column_path *path,
+			const struct sc_json *spec, const char *name,
+			struct sc_schema **ret_children)
+{
+	struct sc_column_path each = { .parent = path, .step = SC_STEP_EACH };
+	struct sc_column element = { .name = sc_span_str(name) };
+	int rc = read_node(reader, &each, spec, true, &element);
+
+	if (rc == 0 && sc_schema_from_columns(&element, 1, ret_children) < 0)
+		rc = sc_err_nomem(reader->err, TRIED);
+	if (rc < 0)
+		sc_schema_free(element.children);
+	return rc;
+}
+
+/* Whether VALUE is an object or array with something in it. */
+static bool has_members(const struct sc_json *value)
+{
+	struct sc_json_walk walk;
+	struct sc_json member;
+
+	sc_json_walk_init(&walk, value);
+	return sc_json_walk_next(&walk, NULL, &member);
+}
+
+int sc_schema_read_list(struct sc_schema_reader *reader, const struct sc_column_path *path,
+			const struct sc_json *items, struct sc_column *column)
+{
+	if (!items || !has_members(items))
+		return refuse_nested(reader->err, path, "an array needs a type in items");
+	column->type = SC_COL_LIST;
+	return read_element(reader, path, items, "item", &column->children);
+}
+
+int sc_schema_read_object(struct sc_schema_reader *reader, const struct sc_column_path *path,
+			  const struct sc_json *spec, struct sc_column *column)
+{
+	struct sc_json member;
+
+	if (sc_json_get_kind(spec, "properties", SC_JSON_OBJECT, &member) && has_members(&member)) {
+		column->type = SC_COL_STRUCT;
+		return sc_schema_read(reader, path, spec, &column->children);
+	}
+	if (!sc_json_get_kind(spec, "additionalProperties", SC_JSON_OBJECT, &member) ||
+	    !has_members(&member))
+		return refuse_nested(reader->err, path,
+				     "an object needs properties (a struct) or a type in "
+				     "additionalProperties (a map)");
+	column->type = SC_COL_MAP;
+	return read_element(reader, path, &member, "value", &column->children);
+}
+
 int sc_schema_parse(struct sc_span text, struct sc_schema **ret_schema, struct sc_err *err)
 {
+	struct sc_schema_reader reader = { .read_column = read_column, .err = err };
 	struct sc_json schema;
 	struct sc_err why = { 0 };
 
@@ -432,13 +604,15 @@ int sc_schema_parse(struct sc_span text, struct sc_schema **ret_schema, struct s
 		return sc_err_set(err, SC_E_CONFIG, TRIED, "it is longer than %u bytes", TEXT_MAX);
 	if (sc_json_scan(text, &schema, &why) < 0)
 		return sc_err_set(err, SC_E_CONFIG, TRIED, "%s", why.reason);
-	return sc_schema_read(&schema, read_column, err, ret_schema, err);
+	return sc_schema_read(&reader, NULL, &schema, ret_schema);
 }
 
 void sc_schema_free(struct sc_schema *schema)
 {
 	if (!schema)
 		return;
+	for (size_t i = 0; i < schema->count; i++)
+		sc_schema_free(schema->columns[i].children);
 	free(schema->columns);
 	free(schema->entries);
 	sc_table_done(&schema->by_name);
@@ -470,11 +644,11 @@ static void describe(const struct sc_schema *s, char *ret_text, size_t size)
 	ret_text[0] = '\0';
 	for (size_t i = 0; i < s->count && len < size; i++) {
 		const struct sc_column *c = &s->columns[i];
-		const char *type = sc_column_word(c->type);
+		struct sc_column_text type = sc_column_describe(c);
 		int n;
 
 		n = snprintf(ret_text + len, size - len, "%s%.*s %s%s", i ? ", " : "",
-			     NAME_SHOWN(c->name), type, c->nullable ? " or null" : "");
+			     NAME_SHOWN(c->name), type.text, c->nullable ? " or null" : "");
 		len += n > 0 ? (size_t)n : 0;
 	}
 	if (len >= size)
@@ -489,7 +663,7 @@ int sc_schema_same(const struct sc_schema *a, const struct sc_schema *b, struct 
 	for (; i < a->count && i < b->count; i++) {
 		const struct sc_column *x = &a->columns[i], *y = &b->columns[i];
 
-		if (x->type != y->type || x->nullable != y->nullable ||
+		if (!sc_column_same_type(x, y) || x->nullable != y->nullable ||
 		    !sc_span_equal(x->key, y->key))
 			break;
 	}

@@ -43,6 +43,19 @@ struct sc_column {
 /* Appends the bytes that VALUE, a JSON string with its quotes, encodes in a binary column.
  * SC_E_DATA or SC_E_NOMEM leaves OUT unchanged. The size is not compared with fixed_bytes. */
 int sc_column_decode(const struct sc_column *column, struct sc_span value, struct sc_bytes *out);
+/* Compares at every depth, ignoring only the names and nullability of A and B themselves. */
+bool sc_column_same_type(const struct sc_column *a, const struct sc_column *b);
+/* For messages, and cut to fit: "list<struct<price double, id base16[8] or null>>". */
+struct sc_column_text {
+	char text[120];
+};
+struct sc_column_text sc_column_describe(const struct sc_column *column);
+/* Checks a scanned VALUE and appends its stored form. Errors as sc_row_project. */
+int sc_column_project(const struct sc_column *column, const struct sc_json *value, struct sc_bytes *out,
+		      struct sc_err *err);
+
+/* Whether TEXT, a published schema or empty, has a nested or binary column. */
+bool sc_schema_text_is_extended(struct sc_span text);
 
 int sc_schema_parse(struct sc_span text, struct sc_schema **ret_schema, struct sc_err *err);
 void sc_schema_free(struct sc_schema *schema);
@@ -59,7 +72,7 @@ int sc_schema_same(const struct sc_schema *a, const struct sc_schema *b, struct 
 /*
  * May NEXT take the place of the last of COUNT schemas that a stream had, oldest first (NULL: a
  * time without one)? Else SC_E_CONFIG naming the column and the rule:
- *     a column keeps its type for ever, also after it was removed;
+ *     a column keeps its type (sc_column_same_type) for ever, also after it was removed;
  *     one that can be null stays so, since rows with null are stored;
  *     one that the last schema does not have can be null, since the rows before it have none, and
  *     writers that do not know it must go on.
@@ -91,6 +104,9 @@ const char *sc_column_word(enum sc_column_type type);
  * (float: 2^24) and any number that, read as a double (a float), is not an infinity:
  * 1.7976931348623158e308 is taken, 1e400 and NaN are not, 1e-400 is. A value of a float column
  * keeps its bytes, too: it is not rounded to the float32 that the original stores and prints.
+ *
+ * Structs follow the rules of a row. Nested values lose their whitespace, a map keeps each key
+ * once, and binary is re-encoded (lower-case base16, padded base64).
  */
 int sc_row_project(const struct sc_schema *schema, struct sc_span text, struct sc_bytes *out,
 		   struct sc_err *err);

@@ -11,6 +11,36 @@ static const struct sc_column *find(const struct sc_schema *schema, struct sc_sp
 	return at < 0 ? NULL : sc_schema_column(schema, (size_t)at);
 }
 
+/* Names the innermost field whose type differs. */
+static int refuse_type(const struct sc_column *old, const struct sc_column *column,
+		       const struct sc_column_path *path, const char *verb, struct sc_err *err)
+{
+	size_t count = column->children && old->type == column->type ? column->children->count : 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct sc_column *child = &column->children->columns[i];
+		const struct sc_column *old_child = find(old->children, child->name);
+		struct sc_column_path inner = {
+			.parent = path,
+			.step = column->type == SC_COL_STRUCT ? SC_STEP_FIELD : SC_STEP_EACH,
+			.name = child->name,
+		};
+
+		if (old_child && !sc_column_same_type(old_child, child))
+			return refuse_type(old_child, child, &inner, verb, err);
+	}
+	sc_err_set(err, SC_E_CONFIG, TRIED,
+		   "column '%s' cannot be %s: it %s %s, and a column's type cannot change",
+		   sc_column_path_text(path).text, sc_column_describe(column).text, verb,
+		   sc_column_describe(old).text);
+	sc_err_next(err, "%suse a different name for the new %scolumn",
+		    old->type == SC_COL_STRING && column->type == SC_COL_BINARY
+			    ? "remove contentEncoding, or "
+			    : "",
+		    path->parent ? "top-level " : "");
+	return SC_E_CONFIG;
+}
+
 /* The type that the column had, in the newest schema that has it. */
 static int check_type(const struct sc_schema *const *before, size_t count,
 		      const struct sc_column *column, struct sc_err *err)
@@ -20,14 +50,10 @@ static int check_type(const struct sc_schema *const *before, size_t count,
 
 		if (!old)
 			continue;
-		if (old->type == column->type)
+		if (sc_column_same_type(old, column))
 			return 0;
-		sc_err_set(
-			err, SC_E_CONFIG, TRIED,
-			"column '%.*s' cannot be %s: it %s %s, and a column's type cannot change",
-			NAME_SHOWN(column->name), sc_column_word(column->type),
-			i + 1 < count ? "was removed as" : "is", sc_column_word(old->type));
-		return sc_err_next(err, "use a different name for the new column");
+		return refuse_type(old, column, &(struct sc_column_path){ .name = column->name },
+				   i + 1 < count ? "was removed as" : "is", err);
 	}
 	return 0;
 }

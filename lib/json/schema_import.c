@@ -1,4 +1,4 @@
-/* json/schema_import.c: reduces the JSON Schema of a flat record to columns. */
+/* json/schema_import.c: reduces the JSON Schema of a record to columns. */
 #include "json/schema_import.h"
 
 #include <stdio.h>
@@ -7,28 +7,42 @@
 #include "json/schema_internal.h"
 
 #define TRIED "cannot use schema"
+#define TYPES_HINT "use boolean, integer, number, string, array or object"
 #define DEPTH_MAX 32
 #define LOOKUP_BYTES_MAX (1ull << 30) /* nested references can multiply the work */
 #define LOOKUP_BYTES_MIN 4096
 
 /* A set of JSON types. The type "number" is INTEGER | FRACTION. */
-enum { NUL = 1, BOOLEAN = 2, INTEGER = 4, FRACTION = 8, STRING = 16, NESTED = 32, ANY = 63 };
+enum {
+	NUL = 1,
+	BOOLEAN = 2,
+	INTEGER = 4,
+	FRACTION = 8,
+	STRING = 16,
+	ARRAY = 32,
+	OBJECT = 64,
+	ANY = 127
+};
 
 struct import {
+	struct sc_schema_reader reader;
 	struct sc_json document;
 	bool strict; /* sc_schema_parse accepts the document, and its result must not change */
 	uint64_t lookup_bytes;
 	sc_schema_note_fn *note;
-	struct sc_err *err;
 };
 
 /* What is collected about one column, or about the record. */
 struct subject {
-	char label[120];
+	char label[140];
 	char ignored[400]; /* keywords, each after ", " */
 	struct sc_json format;
-	bool wide; /* some numeric alternative has another format than FORMAT, or none */
+	bool wide; /* some alternative has another format than FORMAT, or none */
 	bool alternatives;
+	struct sc_json encoding;
+	bool text;            /* some string alternative has another encoding, or none */
+	struct sc_json shape; /* the schema that declares an array or object */
+	bool shapes_differ;
 };
 
 static bool is_text(const struct sc_json *value, const char *text)
@@ -59,8 +73,9 @@ static void report(const struct import *im, const struct subject *s, bool warnin
 static int refuse(const struct import *im, const struct subject *s, const char *reason,
 		  struct sc_span detail, const char *hint)
 {
-	sc_err_set(im->err, SC_E_CONFIG, TRIED, "%s: %s%.*s", s->label, reason, NAME_SHOWN(detail));
-	sc_err_next(im->err, "%s", hint);
+	sc_err_set(im->reader.err, SC_E_CONFIG, TRIED, "%s: %s%.*s", s->label, reason,
+		   NAME_SHOWN(detail));
+	sc_err_next(im->reader.err, "%s", hint);
 	return SC_E_CONFIG;
 }
 
@@ -166,14 +181,14 @@ static int types_of_name(const struct import *im, const struct subject *s,
 	} names[] = {
 		{ "null", NUL },        { "boolean", BOOLEAN },
 		{ "integer", INTEGER }, { "number", INTEGER | FRACTION },
-		{ "string", STRING },   { "array", NESTED },
-		{ "object", NESTED },
+		{ "string", STRING },   { "array", ARRAY },
+		{ "object", OBJECT },
 	};
 
 	for (size_t i = 0; i < SC_COUNT(names); i++)
 		if (is_text(name, names[i].name))
 			return names[i].types;
-	return refuse(im, s, "invalid type ", name->text, "use boolean, integer, number or string");
+	return refuse(im, s, "invalid type ", name->text, TYPES_HINT);
 }
 
 static int types_of_value(const struct sc_json *value)
@@ -185,8 +200,8 @@ static int types_of_value(const struct sc_json *value)
 		[SC_JSON_INTEGER] = INTEGER,
 		[SC_JSON_NUMBER] = INTEGER | FRACTION,
 		[SC_JSON_STRING] = STRING,
-		[SC_JSON_ARRAY] = NESTED,
-		[SC_JSON_OBJECT] = NESTED,
+		[SC_JSON_ARRAY] = ARRAY,
+		[SC_JSON_OBJECT] = OBJECT,
 	};
 
 	return types[value->kind];
@@ -229,6 +244,29 @@ static bool is_empty_object(const struct sc_json *value)
 	return value->kind == SC_JSON_OBJECT && sc_json_trim(sc_span_skip(value->text, 1)).len == 1;
 }
 
+/* Records what SPEC, whose own type keyword names TYPES, declares about the contents of a value.
+ * Returns the keywords of SPEC that are used. */
+static const char *note_contents(struct subject *s, const struct sc_json *spec, int types)
+{
+	struct sc_json member = { 0 };
+
+	if (types & (ARRAY | OBJECT)) {
+		s->shapes_differ |= s->shape.text.len && !sc_span_equal(s->shape.text, spec->text);
+		s->shape = *spec;
+		if (types & OBJECT)
+			return "type properties required additionalProperties";
+		return sc_json_get_kind(spec, "items", SC_JSON_OBJECT, &member)
+			       ? "type items"
+			       : "type items prefixItems";
+	}
+	if (!(types & STRING))
+		return "type";
+	if (sc_json_get(spec, "contentEncoding", &member) && !s->encoding.text.len)
+		s->encoding = member;
+	s->text |= !member.text.len || !sc_span_equal(s->encoding.text, member.text);
+	return "type contentEncoding";
+}
+
 static int types_of_spec(struct import *im, struct subject *s, const struct sc_json *spec,
 			 int depth)
 {
@@ -259,14 +297,19 @@ static int types_of_spec(struct import *im, struct subject *s, const struct sc_j
 	}
 	if (types < 0)
 		return types;
-	ignore_others(s, spec, "format nullable", keyword < ENUM ? keywords[keyword] : "");
+	ignore_others(s, spec, "format nullable",
+		      keyword == TYPE  ? note_contents(s, spec, types)
+		      : keyword < ENUM ? keywords[keyword]
+				       : "");
+	s->text |= (keyword == ENUM || keyword == CONST) && (types & STRING);
 	if (sc_json_get(spec, "format", &value) && value.kind != SC_JSON_NULL) {
 		if (depth == 0)
 			s->wide = false; /* it applies to all alternatives */
 		else if (s->format.text.len && !sc_span_equal(s->format.text, value.text))
 			s->wide = true;
 		s->format = value;
-	} else if ((keyword == TYPE || keyword == ENUM || keyword == CONST) && (types & INTEGER)) {
+	} else if ((keyword == TYPE || keyword == ENUM || keyword == CONST) &&
+		   (types & (INTEGER | STRING))) {
 		s->wide = true;
 	}
 	if ((types & NUL) || !sc_json_get_true(spec, "nullable"))
@@ -277,22 +320,41 @@ static int types_of_spec(struct import *im, struct subject *s, const struct sc_j
 	return types;
 }
 
-static int choose_type(const struct import *im, const struct subject *s, int types,
-		       struct sc_column *column)
+static void report_extra_keys(const struct import *im, const struct subject *s,
+			      const struct sc_json *spec)
+{
+	struct sc_json extra;
+
+	if (sc_json_get(spec, "additionalProperties", &extra) && extra.kind != SC_JSON_FALSE)
+		report(im, s, true,
+		       "additionalProperties is ignored; rows with other keys will be refused", "");
+}
+
+static int read_list(struct import *im, const struct subject *s, const struct sc_column_path *path,
+		     struct sc_column *column)
+{
+	struct sc_json items;
+	bool found = sc_json_get_kind(&s->shape, "items", SC_JSON_OBJECT, &items) ||
+		     sc_json_get(&s->shape, "prefixItems", &items) ||
+		     sc_json_get(&s->shape, "items", &items);
+
+	if (found && items.kind == SC_JSON_ARRAY)
+		report(im, s, false, "a tuple becomes a list of any length", "");
+	return sc_schema_read_list(&im->reader, path, found ? &items : NULL, column);
+}
+
+static int choose_type(struct import *im, const struct subject *s,
+		       const struct sc_column_path *path, int types, struct sc_column *column)
 {
 	int values = types & ~NUL;
 
 	column->type = SC_COL_STRING;
 	if (types == ANY || types == 0)
-		return refuse(im, s, "missing type", SC_SPAN(""),
-			      "use boolean, integer, number or string");
-	if (types & NESTED) {
-		sc_err_set(im->err, SC_E_CONFIG, TRIED, "%s: objects and arrays are not columns",
-			   s->label);
-		sc_column_hint(im->err, "flatten it, or declare a string and convert it",
-			       column->name, "tojson");
-		return SC_E_CONFIG;
-	}
+		return refuse(im, s, "missing type", SC_SPAN(""), TYPES_HINT);
+	if (values == ARRAY && !s->shapes_differ)
+		return read_list(im, s, path, column);
+	if (values == OBJECT && !s->shapes_differ)
+		return sc_schema_read_object(&im->reader, path, &s->shape, column);
 	if (values == BOOLEAN) {
 		column->type = SC_COL_BOOL;
 	} else if (values == INTEGER) {
@@ -309,32 +371,48 @@ static int choose_type(const struct import *im, const struct subject *s, int typ
 	} else if (values == 0) {
 		report(im, s, true, "its only type is null; assuming a nullable string", "");
 	} else if (values != STRING) {
-		sc_err_set(im->err, SC_E_CONFIG, TRIED, "%s: a union is not a column", s->label);
-		sc_column_hint(im->err, "choose one type, or declare a string and convert it",
-			       column->name, "tostring");
+		sc_err_set(im->reader.err, SC_E_CONFIG, TRIED, "%s: a union is not a column",
+			   s->label);
+		sc_column_hint(im->reader.err,
+			       "choose one type, or declare a string and convert it", path,
+			       "tostring");
 		return SC_E_CONFIG;
 	}
 	return 0;
 }
 
-static int read_column(void *arg, const struct sc_json *spec, bool required,
-		       struct sc_column *column)
+static bool apply_format(const struct subject *s, struct sc_column *column)
 {
-	struct import *im = arg;
-	struct subject s = { 0 };
-	const char *width;
-	int types;
+	const char *width = sc_column_format_name(column->type);
 
-	snprintf(s.label, sizeof(s.label), "column '%.*s'", NAME_SHOWN(column->name));
-	types = types_of_spec(im, &s, spec, 0);
-	if (types < 0 || choose_type(im, &s, types, column) < 0)
-		return SC_E_CONFIG;
+	if (column->type == SC_COL_BINARY)
+		return !s->wide && sc_column_set_size(column, &s->format);
+	return width && is_text(&s->format, width);
+}
+
+static int read_column(struct sc_schema_reader *reader, const struct sc_column_path *path,
+		       const struct sc_json *spec, bool required, struct sc_column *column)
+{
+	struct import *im = SC_CONTAINER_OF(reader, struct import, reader);
+	bool tuple = path->step == SC_STEP_EACH && spec->kind == SC_JSON_ARRAY;
+	struct subject s = { 0 };
+	int types, rc;
+
+	snprintf(s.label, sizeof(s.label), "column '%s'", sc_column_path_text(path).text);
+	types = tuple ? types_of_list(im, &s, ONE_OF, spec, 0) : types_of_spec(im, &s, spec, 0);
+	rc = types < 0 ? types : choose_type(im, &s, path, types, column);
+	if (rc < 0)
+		return rc;
+	if (column->type == SC_COL_STRUCT)
+		report_extra_keys(im, &s, &s.shape);
+	if (s.encoding.text.len &&
+	    (s.text || (types & ~NUL) != STRING || !sc_column_set_encoding(column, &s.encoding)))
+		ignore(&s, SC_SPAN("contentEncoding"));
 	column->nullable = !required || (types & NUL);
 	if (!required && !(types & NUL))
 		report(im, &s, false,
 		       "not required, so it is nullable; a missing value is stored as null", "");
-	width = sc_column_format_name(column->type);
-	if (s.format.text.len && !(width && is_text(&s.format, width)))
+	if (s.format.text.len && !apply_format(&s, column))
 		ignore(&s, SC_SPAN("format"));
 	if (s.ignored[0])
 		report(im, &s, true, "not enforced:", s.ignored + 1);
@@ -378,9 +456,9 @@ static int unwrap_record(struct import *im, struct subject *s, struct sc_json *r
 			return refuse(im, s, "it combines several schemas", SC_SPAN(""),
 				      "merge their properties into one object");
 		} else {
-			sc_err_set(im->err, SC_E_CONFIG, TRIED,
+			sc_err_set(im->reader.err, SC_E_CONFIG, TRIED,
 				   "expected an object schema with properties");
-			sc_err_next(im->err,
+			sc_err_next(im->reader.err,
 				    "to infer one from sample rows, run sc-log schema FILE");
 			return SC_E_CONFIG;
 		}
@@ -391,24 +469,23 @@ static int unwrap_record(struct import *im, struct subject *s, struct sc_json *r
 static int reduce(struct import *im, struct sc_schema **ret_schema)
 {
 	struct subject s = { .label = "top level" };
-	struct sc_json record = im->document, extra;
+	struct sc_json record = im->document;
 
 	im->lookup_bytes = 0;
+	im->reader.nodes = 0;
 	if (unwrap_record(im, &s, &record) < 0)
 		return SC_E_CONFIG;
 	ignore_others(&s, &record, "type properties required", "additionalProperties");
 	if (s.ignored[0])
 		report(im, &s, true, "not enforced:", s.ignored + 1);
-	if (sc_json_get(&record, "additionalProperties", &extra) && extra.kind != SC_JSON_FALSE)
-		report(im, &s, true,
-		       "additionalProperties is ignored; rows with other keys will be refused", "");
-	return sc_schema_read(&record, read_column, im, ret_schema, im->err);
+	report_extra_keys(im, &s, &record);
+	return sc_schema_read(&im->reader, NULL, &record, ret_schema);
 }
 
 int sc_schema_import(struct sc_span text, sc_schema_note_fn *note, struct sc_schema **ret_schema,
 		     struct sc_err *err)
 {
-	struct import im = { .err = err };
+	struct import im = { .reader = { .read_column = read_column, .err = err } };
 	struct sc_schema *trial = NULL;
 	struct sc_err why;
 	int rc = sc_schema_parse(text, &trial, &why);

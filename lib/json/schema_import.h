@@ -26,8 +26,9 @@ void sc_schema_infer_free(struct sc_schema_infer *infer);
 /* ROW comes from sc_json_scan; LINE is for later errors. After a failure, only free INFER. */
 int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row, uint64_t line,
 			struct sc_err *err);
-/* A schema that accepts every added row, with the columns in order of first appearance. */
-int sc_schema_infer_finish(const struct sc_schema_infer *infer, sc_schema_note_fn *note,
+/* A schema that accepts every added row, with the columns in order of first appearance. Add no
+ * rows afterwards. */
+int sc_schema_infer_finish(struct sc_schema_infer *infer, sc_schema_note_fn *note,
 			   struct sc_schema **ret_schema, struct sc_err *err);
 
 #endif

@@ -24,6 +24,7 @@ struct sc_schema {
 	struct sc_bytes text;   /* the published form; every column's key is a part of it, with more than 16 bytes after */
 	struct sc_bytes names;  /* the unescaped names, back to back */
 	size_t frame_size;      /* of a row without its values: braces, keys, commas */
+	bool extended;          /* some column is nested or binary */
 	struct sc_table by_name;
 	struct sc_table_entry *entries; /* one per column */
 };
@@ -43,7 +44,7 @@ struct sc_row {
 /* "integer", "number"... and "int64"..., NULL where there is none. */
 const char *sc_column_type_name(enum sc_column_type type);
 const char *sc_column_format_name(enum sc_column_type type);
-/* Value and kind suit the column; null and absent are not asked here. */
+/* Value and kind suit the column; null, absent, children and encodings are not checked here. */
 static inline bool sc_row_value_fits(enum sc_column_type type, enum sc_json_kind kind,
 				     struct sc_span value)
 {
@@ -54,6 +55,7 @@ static inline bool sc_row_value_fits(enum sc_column_type type, enum sc_json_kind
 	case SC_COL_BOOL:
 		return kind == SC_JSON_TRUE || kind == SC_JSON_FALSE;
 	case SC_COL_STRING:
+	case SC_COL_BINARY:
 		return kind == SC_JSON_STRING;
 	case SC_COL_INT64:
 		return kind == SC_JSON_INTEGER && (value.len <= 18 || sc_json_i64(&json, &integer));
@@ -69,22 +71,60 @@ static inline bool sc_row_value_fits(enum sc_column_type type, enum sc_json_kind
 		if (kind == SC_JSON_INTEGER)
 			return value.len <= 7 || sc_number_within(value, SC_NUMBER_2_24);
 		return kind == SC_JSON_NUMBER && sc_number_fits_float(value);
-	default:
-		return false;
+	case SC_COL_LIST:
+		return kind == SC_JSON_ARRAY;
+	case SC_COL_STRUCT:
+	case SC_COL_MAP:
+		return kind == SC_JSON_OBJECT;
 	}
+	return false;
 }
 
 /* The words for a row that was scanned and does not fit; SC_E_DATA. */
 int sc_row_refuse(const struct sc_schema *schema, const struct sc_row *row, struct sc_err *err);
-/* Sets the type and nullability of COLUMN, whose name is set, from the schema of its property. */
-typedef int sc_column_read_fn(void *arg, const struct sc_json *spec, bool required, struct sc_column *column);
-/* Reads an object schema, calling READER for each property. */
-int sc_schema_read(const struct sc_json *schema, sc_column_read_fn *reader, void *arg,
-		   struct sc_schema **ret_schema, struct sc_err *err);
-/* Copies at least one column; the names are distinct and the keys are ignored. 0 or SC_E_NOMEM. */
+/* Appends a ROW of an extended schema whose top level fits. */
+int sc_row_put_extended(const struct sc_schema *schema, const struct sc_row *row, struct sc_bytes *out,
+			struct sc_err *err);
+/* The column that a raw key names, or SC_NO_COLUMN. */
+size_t sc_schema_find_key(const struct sc_schema *schema, struct sc_span raw);
+#define SC_NO_COLUMN SIZE_MAX
+
+/* A position in a schema or a row, for messages: bids[].price, bids[3].price, tags["a"]. */
+struct sc_column_path {
+	const struct sc_column_path *parent; /* NULL for a column */
+	enum { SC_STEP_FIELD, SC_STEP_EACH, SC_STEP_INDEX, SC_STEP_KEY } step;
+	struct sc_span name;
+	size_t index;
+};
+struct sc_column_text sc_column_path_text(const struct sc_column_path *path);
+/* Sets the hint "ADVICE with jq -c '.PATH |= FILTER'". */
+void sc_column_hint(struct sc_err *err, const char *advice, const struct sc_column_path *path, const char *filter);
+/* Explains why sc_row_value_fits is false; SC_E_DATA. */
+int sc_row_refuse_value(const struct sc_column *column, const struct sc_column_path *path,
+			enum sc_json_kind kind, struct sc_span value, struct sc_err *err);
+
+struct sc_schema_reader {
+	/* Fills COLUMN, whose name is set, from SPEC. The caller frees its children, also on failure. */
+	int (*read_column)(struct sc_schema_reader *reader, const struct sc_column_path *path,
+			   const struct sc_json *spec, bool required, struct sc_column *column);
+	struct sc_err *err;
+	size_t nodes;
+};
+/* Reads the properties of the record (PATH is NULL) or of a struct. */
+int sc_schema_read(struct sc_schema_reader *reader, const struct sc_column_path *path,
+		   const struct sc_json *schema, struct sc_schema **ret_schema);
+/* Completes COLUMN from the SPEC of an object, as a struct or a map. */
+int sc_schema_read_object(struct sc_schema_reader *reader, const struct sc_column_path *path,
+			  const struct sc_json *spec, struct sc_column *column);
+/* Completes COLUMN as a list of ITEMS, which is NULL if the schema has none. */
+int sc_schema_read_list(struct sc_schema_reader *reader, const struct sc_column_path *path,
+			const struct sc_json *items, struct sc_column *column);
+/* These two set COLUMN from a contentEncoding and a format "bytesN"; false for other values. */
+bool sc_column_set_encoding(struct sc_column *column, const struct sc_json *encoding);
+bool sc_column_set_size(struct sc_column *column, const struct sc_json *format);
+/* Copies at least one column; the names are distinct and the keys are ignored. The schema owns
+ * their children only on success. 0 or SC_E_NOMEM. */
 int sc_schema_from_columns(const struct sc_column *columns, size_t count, struct sc_schema **ret_schema);
-/* Sets the hint "ADVICE with jq -c '.NAME |= FILTER'". */
-void sc_column_hint(struct sc_err *err, const char *advice, struct sc_span name, const char *filter);
 /* Names that the storage assigns itself. */
 bool sc_name_is_reserved(struct sc_span name);
 

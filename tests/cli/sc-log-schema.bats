@@ -63,7 +63,7 @@ generated() { # GENERATOR COLUMNS
 @test "a sample without a possible schema is refused with the line and a remedy" {
 	run -65 sc-log schema <<<$'{"a":1}\n\n{"a":"x"}'
 	[[ $output == *'line 3: '*'a string here, but an integer on line 1'*tostring* ]]
-	run -65 sc-log schema <<<'{"a b":{}}'
+	run -65 sc-log schema <<<$'{"a b":{}}\n{"a b":[]}'
 	[[ $output == *'."a b" |= tojson'* ]]
 	run -65 sc-log schema <<<$'{"a":9007199254740993}\n{"a":0.5}'
 	[[ $output == *'2^53'* ]]

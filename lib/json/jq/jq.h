@@ -83,8 +83,8 @@ struct sc_jq_counts sc_jq_counts(const struct sc_jq *jq);
 /* Statistics of one top-level member, in the form that a segment's index stores. */
 struct sc_jq_column {
 	struct sc_span name; /* unescaped */
-	/* Of the values other than null, which have one scalar type; both null if there is none. A
-	 * truncated string is {"prefix":STRING}. */
+	/* Of the values other than null, which have one type; both null if there is none. A
+	 * truncated string is {"prefix":STRING}, and {} stands for any value. */
 	struct sc_json min, max;
 	bool nulls;    /* some row has null */
 	bool integers; /* the bounds are exact; other numbers were compared as doubles */

@@ -6,6 +6,7 @@
  * made up could do harm: before they are unescaped, and before they become a bound. A row of
  * another form makes everything unknown rather than wrong. Integers are compared as integers,
  * numbers as doubles, strings by their characters' UTF-8, of which STRING_MAX bytes are kept.
+ * Binary is compared as its encoded text, which is what jq sees. Nested columns have no bounds.
  */
 #include <stdlib.h>
 
@@ -36,7 +37,7 @@ struct bound {
 struct column {
 	enum sc_column_type type;
 	struct sc_span key, name;
-	bool any;
+	bool nested, any;
 	uint64_t nulls;
 	struct bound min, max;
 };
@@ -67,7 +68,9 @@ struct sc_segment_stats *sc_segment_stats_new(const struct sc_schema *schema)
 	for (size_t i = 0; i < count; i++) {
 		const struct sc_column *column = sc_schema_column(schema, i);
 
-		stats->columns[i].type = column->type;
+		stats->columns[i].type = column->type == SC_COL_BINARY ? SC_COL_STRING
+								       : column->type;
+		stats->columns[i].nested = column->children != NULL;
 		stats->columns[i].key = column->key;
 		stats->columns[i].name = column->name;
 		stats->totals[i] = stats->columns[i];
@@ -100,6 +103,14 @@ static const char *pass_value(const char *p, const char *end, bool *ret_escapes)
 	while (p < end && *p != ',' && *p != '}')
 		p++;
 	return p < end ? p : NULL;
+}
+
+static const char *pass_nested(const char *p, const char *end)
+{
+	struct sc_json_walk walk = { .at = p, .end = end };
+	struct sc_json value;
+
+	return sc_json_walk_next(&walk, NULL, &value) && value.text.data == p ? walk.at : NULL;
 }
 
 static int compare_text(const struct text *a, const struct text *b)
@@ -255,6 +266,11 @@ static int value_row(struct sc_segment_stats *stats, struct column *c, struct sc
 			return 0;
 		integer_row(c, value.data[0] == 't');
 		return 1;
+	case SC_COL_LIST:
+	case SC_COL_STRUCT:
+	case SC_COL_MAP:
+		c->any = true;
+		return 1;
 	default:
 		if (!sc_i64_parse(value, &integer))
 			return 0;
@@ -270,7 +286,7 @@ int sc_segment_stats_row(struct sc_segment_stats *stats, struct sc_span msg)
 	for (size_t i = 0; i < stats->count && !stats->unknown; i++) {
 		struct column *c = &stats->columns[i];
 		const char *value, *behind;
-		bool escapes;
+		bool escapes = false;
 		int rc = 0;
 
 		/* '{' or ',', then the key with its quotes and colon */
@@ -280,7 +296,7 @@ int sc_segment_stats_row(struct sc_segment_stats *stats, struct sc_span msg)
 			break;
 		}
 		value = p + 1 + c->key.len;
-		behind = pass_value(value, end, &escapes);
+		behind = c->nested ? pass_nested(value, end) : pass_value(value, end, &escapes);
 		if (behind)
 			rc = value_row(stats, c, sc_span(value, (size_t)(behind - value)), escapes);
 		if (rc < 0)
@@ -322,6 +338,8 @@ static void put_bound(struct sc_jsonw *w, const struct column *c, const struct b
 {
 	if (!c->any)
 		sc_jsonw_null(w, NULL);
+	else if (c->nested)
+		sc_jsonw_raw(w, NULL, SC_SPAN("{}"));
 	else if (c->type == SC_COL_STRING)
 		put_string(w, &bound->text);
 	else if (c->type == SC_COL_DOUBLE || c->type == SC_COL_FLOAT)

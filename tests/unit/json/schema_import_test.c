@@ -101,10 +101,10 @@ static bool infer_and_check(const char *first, const char *second)
 TEST(inference_succeeds_when_one_type_fits_both_rows)
 {
 	static const struct {
-		const char *row, *types; /* boolean, integer, number, string */
+		const char *row, *types; /* boolean, integer, number, string; then nested types */
 	} cases[] = {
-		{ "{\"a\":null}", "bins" },
-		{ "{\"\":1}", "bins" },
+		{ "{\"a\":null}", "binsLNOP" },
+		{ "{\"\":1}", "binsLNOP" },
 		{ "{\"a\":true}", "b" },
 		{ "{\"a\":-0}", "in" },
 		{ "{\"a\":1e3}", "n" },
@@ -112,7 +112,14 @@ TEST(inference_succeeds_when_one_type_fits_both_rows)
 		{ "{\"a\":1,\"a\":\"x\"}", "s" },
 		{ "{\"a\":9223372036854775808}", "" },
 		{ "{\"a\":1e999}", "" },
-		{ "{\"a\":[]}", "" },
+		{ "{\"a\":[]}", "LN" },
+		{ "{\"a\":[1,null,2.5]}", "L" },
+		{ "{\"a\":[[],[{\"streamcast_ts\":1},{}]]}", "N" },
+		{ "{\"a\":[1,\"x\"]}", "" },
+		{ "{\"a\":{}}", "OP" },
+		{ "{\"a\":{\"b\":1}}", "O" },
+		{ "{\"a\":{\"b\":[],\"c\":{\"1.5\":2}}}", "P" },
+		{ "{\"a\":{\"c\":{}}}", "OP" },
 		{ "1", "" },
 	};
 

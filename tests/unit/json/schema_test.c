@@ -127,9 +127,10 @@ static void column_refused(const char *spec, const char *reason, const char *nex
 
 TEST(column_refusals)
 {
-	static const char list[] = "the types are boolean, integer, number and string; the formats "
-				   "int64 and int32 of an "
-				   "integer, double and float of a number";
+	static const char list[] =
+		"the types are boolean, integer, number, string, array and object; the formats "
+		"int64 and int32 of an "
+		"integer, double and float of a number";
 
 	column_refused("1", "column 'price': expected a schema object, found an integer", "");
 	column_refused("{}", "column 'price': missing type", "");
@@ -146,15 +147,19 @@ TEST(column_refusals)
 	column_refused("{\"type\":[\"null\"]}", "column 'price': null alone is not a column type",
 		       "add another type");
 	column_refused("{\"type\":\"object\"}",
-		       "column 'price': objects and arrays are not columns",
-		       "flatten it, or send it as a JSON string");
+		       "column 'price': an object needs properties (a struct) or a type in "
+		       "additionalProperties (a map)",
+		       "to store any JSON, declare a string and convert the value with jq -c "
+		       "'.price |= tojson'");
 	column_refused("{\"type\":[\"array\",\"null\"]}",
-		       "column 'price': objects and arrays are not columns",
-		       "flatten it, or send it as a JSON string");
+		       "column 'price': an array needs a type in items",
+		       "to store any JSON, declare a string and convert the value with jq -c "
+		       "'.price |= tojson'");
 	column_refused("{\"type\":\"string\",\"format\":\"date-time\"}",
 		       "column 'price': dates and times are not stored", "store epoch integers");
 	column_refused("{\"type\":\"string\",\"format\":\"binary\"}",
-		       "column 'price': bytes are not stored", "use a string");
+		       "column 'price': this format does not declare binary",
+		       "use contentEncoding base64 or base16");
 	column_refused(
 		"{\"type\":\"integer\",\"format\":\"uint64\"}",
 		"column 'price': type \"integer\" with format \"uint64\" is not a column type",
