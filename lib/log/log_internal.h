@@ -41,6 +41,7 @@ struct sc_log;
 /* log.json */
 #define SC_LOG_FORMAT 1
 #define SC_LOG_FORMAT_SCHEMAS 2 /* the schema was changed; the rest is the same */
+#define SC_LOG_FORMAT_TYPES 3   /* some schema, current or earlier, has a nested or binary column */
 #define SC_LOG_FORMAT_RETIRED 4 /* only while retired, so that older programs cannot append */
 struct sc_floor {
 	uint64_t offset;       /* rows below are given up; 1 in a new log */

@@ -327,11 +327,20 @@ static void put_schemas(struct sc_jsonw *w, const struct sc_settings *s)
 	sc_jsonw_end(w);
 }
 
+/* The lowest format whose readers understand S. */
+static unsigned format_of(const struct sc_settings *s)
+{
+	if (s->retired.end_offset)
+		return SC_LOG_FORMAT_RETIRED;
+	for (size_t i = 0; i < s->era_count; i++)
+		if (sc_schema_text_is_extended(sc_settings_era(s, i).text))
+			return SC_LOG_FORMAT_TYPES;
+	return sc_settings_schema(s).version > 1 ? SC_LOG_FORMAT_SCHEMAS : SC_LOG_FORMAT;
+}
+
 static int make_text(const struct sc_settings *s, struct sc_bytes *text)
 {
-	unsigned format = sc_settings_schema(s).version > 1 ? SC_LOG_FORMAT_SCHEMAS : SC_LOG_FORMAT;
-	struct sc_jsonw w = sc_meta_begin(
-		text, s->retired.end_offset ? SC_LOG_FORMAT_RETIRED : format, s->stream_id);
+	struct sc_jsonw w = sc_meta_begin(text, format_of(s), s->stream_id);
 
 	sc_jsonw_time(sc_jsonw_newline(&w), "created", s->created_us);
 	sc_jsonw_i64(sc_jsonw_newline(&w), "created_us", s->created_us);

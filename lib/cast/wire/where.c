@@ -96,17 +96,40 @@ static bool equal(const struct value *a, const char *a_store, const struct value
 	return a->len == b->len && (!a->len || !memcmp(a_store + a->at, b_store + b->at, a->len));
 }
 
+/* Rows store one spelling of a binary value, so a filter that uses it can compare text. */
+static int canonical_binary(struct sc_column column, const struct sc_json *json,
+			    struct sc_bytes *store, struct value *ret, struct sc_err *err)
+{
+	size_t at = store->len;
+	struct sc_err why;
+	int rc;
+
+	column.fixed_bytes = 0; /* as in streamcast, another size matches nothing */
+	rc = sc_column_project(&column, json, store, &why);
+	if (rc < 0)
+		return sc_err_set(err, rc, tried, "%s", why.reason);
+	*ret = (struct value){ .kind = TEXT, .at = at + 1, .len = store->len - at - 2 };
+	return 0;
+}
+
+/* COLUMN is NULL without a schema. */
 static int add_value(struct sc_where *w, struct sc_jsonw *echo, const struct sc_json *json,
-		     struct sc_span name, struct sc_err *err)
+		     const struct sc_column *column, struct sc_span name, struct sc_err *err)
 {
 	int shown = name.len < 100 ? (int)name.len : 100;
+	struct value *value = &w->values[w->value_count];
+	int rc = 0;
 
 	if (json->kind == SC_JSON_ARRAY || json->kind == SC_JSON_OBJECT)
 		return sc_err_set(err, SC_E_DATA, tried,
 				  "'%.*s' is compared with %s, not with a scalar", shown, name.data,
 				  sc_json_kind_name(json->kind));
-	if (canonical(json, &w->store, &w->values[w->value_count]) < 0)
-		return sc_err_nomem(err, tried);
+	if (column && column->type == SC_COL_BINARY && json->kind == SC_JSON_STRING)
+		rc = canonical_binary(*column, json, &w->store, value, err);
+	else if (canonical(json, &w->store, value) < 0)
+		rc = sc_err_nomem(err, tried);
+	if (rc < 0)
+		return rc;
 	w->value_count++;
 	sc_jsonw_raw(echo, NULL, json->text);
 	return 0;
@@ -136,6 +159,7 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 		    const struct sc_schema *schema, struct sc_err *err)
 {
 	struct term *t = &w->terms[w->term_count];
+	const struct sc_column *column;
 	struct sc_json_walk walk;
 	struct sc_json item;
 	struct sc_span name, none;
@@ -151,6 +175,12 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 	name = sc_span(w->store.data + t->name_at, t->name_len);
 	if (schema && sc_schema_find(schema, name) < 0)
 		return unknown_column(schema, name, err);
+	column = schema ? sc_schema_column(schema, (size_t)sc_schema_find(schema, name)) : NULL;
+	if (column && column->children)
+		return sc_err_set(err, SC_E_DATA, tried,
+				  "'%.*s' is a %s, not a scalar or binary column",
+				  name.len < 100 ? (int)name.len : 100, name.data,
+				  sc_column_word(column->type));
 	if (memchr(name.data, '\0', name.len))
 		return sc_err_set(err, SC_E_DATA, tried, "a name holds U+0000");
 	t->first = w->value_count;
@@ -159,9 +189,9 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 		sc_jsonw_array(&echo, NULL);
 		sc_json_walk_init(&walk, json);
 		while (rc == 0 && sc_json_walk_next(&walk, &none, &item))
-			rc = add_value(w, &echo, &item, key, err);
+			rc = add_value(w, &echo, &item, column, key, err);
 	} else {
-		rc = add_value(w, &echo, json, key, err);
+		rc = add_value(w, &echo, json, column, key, err);
 	}
 	if (rc < 0)
 		return rc;
