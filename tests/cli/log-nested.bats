@@ -1,0 +1,60 @@
+#!/usr/bin/env bats
+# Nested and binary columns, from the schema file to sealed segments.
+
+load ../lib/common
+setup() { sc_setup; }
+teardown() { sc_teardown; }
+
+@test "an order book is checked, sealed, filtered and restored" {
+	sc-log create book --schema "$SC_TESTS/../examples/book.schema.json"
+	run -65 sc-log append book <<<'{"event_ts":1,"symbol":"a","asks":[],"bids":[{"price":"1"}]}'
+	[[ $output == *"'bids[0].price'"* ]]
+	sc-log append book >rows <<-'END'
+		{"event_ts":1,"symbol":"a","asks":[],"bids":[{"amount":2, "price":1.50}],"checksum":"DEADBEEF"}
+		{"event_ts":2,"symbol":"b","asks":[],"bids":[],"tags":{"},\"":"]"}}
+	END
+	has rows '"bids":[{"price":1.50,"amount":2,"orders":null}],"asks":[],"checksum":"deadbeef"'
+	sc-seal book --archive "file://$PWD/archive"
+	grep -qaF '["tags",{},{},1]' book/sealed/*.zst
+	for where in .tags '.tags == null' '.tags > "z"' '.bids == []' '.bids[0].price > 1' '.checksum == "deadbeef"'; do
+		[[ $(sc-log read book --where "$where" | wc -l) == 1 ]]
+	done
+	sc-log restore new/book --archive "file://$PWD/archive"
+	sc-log read new/book | cmp - rows
+}
+
+@test "a log has format 3 once any of its schemas has a new column type" {
+	sc-log schema <<<'{"items":1,"contentEncoding":"base64"}' >flat.json
+	sc-log create t --schema flat.json
+	[[ $(jq .format t/log.json) == 1 ]]
+	jq '.properties.id = {type: "string", contentEncoding: "base64"}' flat.json | sc-log migrate t --schema -
+	[[ $(jq .format t/log.json) == 3 ]]
+	sc-log migrate t --schema flat.json
+	[[ $(jq .format t/log.json) == 3 ]]
+}
+
+@test "inference finds lists, structs and maps" {
+	printf '%s\n' '{"l":[[1,2.5]],"s":{},"m":{},"e":[]}' '{"l":[],"s":{"a":1},"m":{"99.5":3},"e":[]}' >rows
+	sc-log schema rows >s.json 2>notes
+	has notes "'e[]': no value"
+	sc-log create t
+	run -0 sc-log migrate t --schema s.json
+	[[ $output == *'list<list<double>>'*'struct<a int64 or null>'*'map<int64>'*'list<string or null>'* ]]
+	sc-log append t <rows
+	run -65 sc-log schema <<<'{"l":[{"a b":1},{"a b":"x"}]}'
+	[[ $output == *'.l[]."a b" |= tostring'* ]]
+}
+
+@test "depth and size are limited" {
+	jq -nc '{a: (reduce range(16) as $i (1; [.]))}' >row
+	sc-log schema row >s.json
+	sc-log append --create --schema s.json t <row
+	run -65 sc-log schema <(jq -c '.a |= [.]' row)
+	[[ $output == *'16 levels'* ]]
+	run -78 sc-log create deep --schema <(jq '.properties.a |= {type: "array", items: .}' s.json)
+	[[ $output == *'16 levels'* ]]
+	run -78 sc-log create wide --schema <(jq -c '.properties |= . + ([{"c\(range(250))": .a}] | add)' s.json)
+	[[ $output == *'more than 4096'* ]]
+	run -65 sc-log schema <(jq -nc '{a: {"k\(range(1025))": 1}}')
+	[[ $output == *'line 1025'*'with a map'* ]]
+}
