@@ -25,7 +25,8 @@ const struct sc_opt append_options[] = {
 	{ .name = "mirror",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(mirror),
-	  .help = "keep the offsets of [offset,msg] lines, to create an exact copy" },
+	  .help = "keep the offsets of [offset,msg] lines, and also the times of [offset,time,msg] "
+		  "lines, to create an exact copy" },
 	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(contiguous),
@@ -195,6 +196,8 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		rc = in.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc >= 0)
 		rc = open_log(operands[0], o, schema, &in, &log, err);
+	if (rc == 0)
+		rc = sc_log_check_retired(log, "cannot append to", err);
 	if (rc == 0 && o->create)
 		rc = check_settings(log, &o->log, schema, err);
 	if (rc == 0 && o->skip_bad)

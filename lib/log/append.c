@@ -23,6 +23,8 @@ struct commit {
 	size_t lead; /* header and extensions in front of the lines */
 	uint64_t first, last;
 	uint64_t begin; /* where the commit starts in the journal */
+	int64_t now_us;
+	uint64_t raised;
 	bool wrote;
 };
 
@@ -292,8 +294,22 @@ static int format_lines(struct commit *c, struct sc_err *err)
 	return 0;
 }
 
+/* Times never fall, though the clock or a mirror's input may. */
+static int64_t row_time(struct commit *c, size_t row)
+{
+	const struct sc_log_rows *rows = c->rows;
+	int64_t given_us = rows->times_us ? rows->times_us[row] : 0;
+	int64_t time_us = given_us ? given_us : c->now_us;
+
+	if (time_us >= c->state.last_us)
+		return time_us;
+	if (given_us && !c->raised)
+		c->raised = rows->offsets ? rows->offsets[row] : c->first + row;
+	return c->state.last_us;
+}
+
 /* Moves *ROW past the lines of one block, at least one, and returns their length. */
-static size_t fill_block(const struct commit *c, size_t *row)
+static size_t fill_block(struct commit *c, size_t *row)
 {
 	struct prefix prefix = { .len = 0 };
 	size_t len = 0;
@@ -303,7 +319,8 @@ static size_t fill_block(const struct commit *c, size_t *row)
 
 		prefix_seek(&prefix, c, *row);
 		line = prefix.len + c->rows->lens[*row] + TAIL_LEN;
-		if (len && len + line > SC_BLOCK_BODY_MAX)
+		if (len &&
+		    (len + line > SC_BLOCK_BODY_MAX || row_time(c, *row) != c->state.last_us))
 			break;
 		len += line;
 	}
@@ -335,7 +352,7 @@ static int write_block(struct commit *c, struct sc_block *block, size_t body, st
 	return 0;
 }
 
-static int write_blocks(struct commit *c, int64_t now_us, struct sc_err *err)
+static int write_blocks(struct commit *c, struct sc_err *err)
 {
 	const struct sc_log_rows *rows = c->rows;
 	size_t at = c->lead, row = 0, end = c->log->out.len;
@@ -344,9 +361,12 @@ static int write_blocks(struct commit *c, int64_t now_us, struct sc_err *err)
 	sc_bytes_clear(&c->log->places);
 	while (rc == 0 && at < end) {
 		size_t from = row, len;
-		struct sc_block block = { .appended_us = now_us, .commit = c->state.commit + 1 };
+		struct sc_block block = { .commit = c->state.commit + 1 };
 
-		if (end - at <= SC_BLOCK_BODY_MAX) {
+		block.appended_us = c->state.last_us = row_time(c, row);
+		if (c->state.first == 0 && row == 0)
+			c->state.first_us = block.appended_us;
+		if (end - at <= SC_BLOCK_BODY_MAX && !rows->times_us) {
 			len = end - at;
 			row = rows->count;
 		} else {
@@ -396,7 +416,7 @@ static void suspect(struct commit *c)
 }
 
 /* Write, sync, index; on failure nothing of it stays. */
-static int commit_rows(struct commit *c, int64_t now_us, struct sc_err *err)
+static int commit_rows(struct commit *c, struct sc_err *err)
 {
 	struct sc_state *s = &c->state;
 	int rc = choose_journal(c, err);
@@ -410,7 +430,7 @@ static int commit_rows(struct commit *c, int64_t now_us, struct sc_err *err)
 		return rc;
 	c->begin = s->end;
 	sc_journal_ahead(c->log, s->end, c->log->out.len);
-	rc = write_blocks(c, now_us, err);
+	rc = write_blocks(c, err);
 	if (rc < 0)
 		return rc;
 	rc = sc_journal_sync(c->log, err);
@@ -418,13 +438,10 @@ static int commit_rows(struct commit *c, int64_t now_us, struct sc_err *err)
 		suspect(c);
 		return rc;
 	}
-	if (s->first == 0) {
+	if (s->first == 0)
 		s->first = c->first;
-		s->first_us = now_us;
-	}
 	s->last = c->last;
 	s->next = c->last + 1;
-	s->last_us = now_us;
 	s->commit++;
 	return sc_index_put_commit(c->txn, &c->log->places, &c->log->ext, err);
 }
@@ -434,7 +451,6 @@ int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
 {
 	struct commit c = { .log = log, .rows = rows };
 	struct sc_producer dup = { 0 };
-	int64_t now_us;
 	int rc = check_rows(log, rows, err);
 
 	if (rc == 0)
@@ -455,10 +471,8 @@ int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
 							      .duplicate = true };
 		return rc < 0 ? rc : 0;
 	}
-	now_us = sc_wall_us();
-	if (now_us < c.state.last_us)
-		now_us = c.state.last_us; /* times never fall, though the clock may */
-	rc = commit_rows(&c, now_us, err);
+	c.now_us = sc_wall_us();
+	rc = commit_rows(&c, err);
 	if (rc == 0)
 		rc = sc_index_end(log, &c.txn, &c.state, c.begin, err);
 	else if (c.wrote && !log->poisoned)
@@ -472,7 +486,8 @@ int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
 	*ret_commit = (struct sc_log_commit){
 		.first = c.first,
 		.last = c.last,
-		.appended_us = now_us,
+		.appended_us = c.state.last_us,
+		.raised = c.raised,
 		.lines = sc_span(log->out.data + c.lead, log->out.len - c.lead),
 	};
 	return 0;

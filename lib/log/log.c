@@ -102,7 +102,7 @@ static int sync_parent(const char *path, struct sc_err *err)
 static int make_files(struct sc_log *log, struct sc_err *err)
 {
 	char path[PATH_MAX];
-	struct sc_state state = { .next = 1, .last_us = log->settings.created_us };
+	struct sc_state state = { .next = 1 }; /* no time yet: a mirror may bring older rows */
 	int rc;
 
 	state.hash = sc_block_genesis(log->settings.stream_id);

@@ -94,6 +94,7 @@ struct sc_log_rows {
 	struct sc_span text;
 	const uint32_t *lens;
 	const uint64_t *offsets;  /* NULL = assign */
+	const int64_t *times_us;  /* append times; NULL, or 0 for a row, is now. One below the log's last is raised */
 	size_t count;
 	uint64_t if_next;         /* not 0: refuse (SC_E_REFUSED) unless the next offset is this */
 	struct sc_span source;    /* named source to move in the same commit, or empty */
@@ -111,7 +112,8 @@ struct sc_log_rows {
 };
 struct sc_log_commit {
 	uint64_t first, last;     /* offsets given */
-	int64_t appended_us;
+	int64_t appended_us;      /* of the last row */
+	uint64_t raised;          /* offset of the first row whose time in times_us was raised, or 0 */
 	bool duplicate;           /* the producer's rows were already there: first/last are theirs, nothing was appended */
 	struct sc_span lines;     /* the [offset,msg]\n lines, as they are on disk; borrowed until the next append */
 };

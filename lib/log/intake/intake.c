@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "json/line.h"
 #include "json/tail.h"
@@ -15,6 +16,8 @@
 #define READ_CHUNK (256u << 10)
 #define PORTABLE_BYTES ((1u << 20) - 24) /* a message whose line fits in 1 MiB */
 #define INLINE_BYTES (64u << 10)
+#define TIME_MIN_US 100000000000000  /* 1973: a lower time is in seconds or milliseconds */
+#define TIME_AHEAD_MAX_US 3600000000 /* later rows could not get a time below a future one */
 
 static struct sc_batch *filling(struct sc_intake *in)
 {
@@ -78,18 +81,43 @@ static int too_long(struct sc_intake *in, size_t len)
 	return SC_E_DATA;
 }
 
+/* Removes "TIME," from the start of *MSG, if it is there. */
+static int split_time(struct sc_span *msg, int64_t *ret_us, struct sc_err *err)
+{
+	struct sc_span rest = *msg;
+	int64_t us;
+
+	if (!sc_i64_parse(sc_json_trim(sc_span_split(&rest, ',')), &us) || !rest.len)
+		return 0;
+	if (us < TIME_MIN_US || us > sc_wall_us() + TIME_AHEAD_MAX_US) {
+		sc_err_set(err, SC_E_DATA, "cannot append", "the time %lld is %s", (long long)us,
+			   us < TIME_MIN_US ? "before March 1973"
+					    : "more than an hour in the future");
+		sc_err_next(err, "[offset,time,msg] needs microseconds since 1970; a pair "
+				 "[offset,msg] gets the current time");
+		return SC_E_DATA;
+	}
+	*msg = sc_json_trim(rest);
+	*ret_us = us;
+	return 0;
+}
+
 /*
  * Is the line a pair, and which message is in it? 1 yes; 0 it is a bare row; SC_E_DATA it had to
- * be one. *MSG is the scanned message of a pair.
+ * be one. *MSG is the scanned message of a pair, and *TIME_US is set if a mirrored line has a time.
  */
 static int take_pair(struct sc_intake *in, struct sc_span text, struct sc_line *pair,
-		     struct sc_json *msg)
+		     struct sc_json *msg, int64_t *time_us)
 {
 	enum sc_pairs how = in->o->pairs;
+	bool parsed;
 
 	if (how == SC_PAIRS_NEVER || (how == SC_PAIRS_AUTO && (!in->schema || text.data[0] != '[')))
 		return 0;
-	if (!sc_line_parse(text, true, pair) || sc_json_scan(pair->msg, msg, NULL) < 0) {
+	parsed = sc_line_parse(text, true, pair);
+	if (parsed && in->o->mirror && split_time(&pair->msg, time_us, in->err) < 0)
+		return SC_E_DATA;
+	if (!parsed || sc_json_scan(pair->msg, msg, NULL) < 0) {
 		if (how == SC_PAIRS_AUTO)
 			return 0;
 		return sc_err_set(in->err, SC_E_DATA, "cannot append",
@@ -136,6 +164,7 @@ static int grow(struct sc_batch *b)
 	uint32_t *lens = sc_realloc(b->lens, cap * sizeof(*lens));
 	struct sc_origin *origins;
 	uint64_t *offsets;
+	int64_t *times_us;
 
 	if (!lens)
 		return SC_E_NOMEM;
@@ -144,6 +173,10 @@ static int grow(struct sc_batch *b)
 	if (!offsets)
 		return SC_E_NOMEM;
 	b->offsets = offsets;
+	times_us = sc_realloc(b->times_us, cap * sizeof(*times_us));
+	if (!times_us)
+		return SC_E_NOMEM;
+	b->times_us = times_us;
 	origins = sc_realloc(b->origins, cap * sizeof(*origins));
 	if (!origins)
 		return SC_E_NOMEM;
@@ -197,11 +230,12 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, struct sc_span raw
 	struct sc_line pair = { .offset = 0 };
 	size_t before = b->text.len;
 	struct sc_json msg;
+	int64_t time_us = 0;
 	int is_pair, rc;
 
 	if (text.len == 0)
 		return 0; /* a blank line holds no message */
-	is_pair = take_pair(in, text, &pair, &msg);
+	is_pair = take_pair(in, text, &pair, &msg, &time_us);
 	if (is_pair < 0)
 		return SC_E_DATA;
 	if (is_pair && (in->o->source || in->o->mirror) && !in->again) {
@@ -212,6 +246,8 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, struct sc_span raw
 	rc = project(in, is_pair ? pair.msg : text, is_pair ? &msg : NULL, b);
 	if (rc == 0)
 		rc = add_row(in, b, before, is_pair ? &pair : NULL, &origin, raw);
+	if (rc == 0 && in->o->mirror)
+		b->times_us[b->count - 1] = time_us;
 	if (rc == 0 && is_pair && in->o->source && !in->again)
 		in->source_at = pair.offset;
 	return rc;

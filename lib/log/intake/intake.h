@@ -43,7 +43,7 @@ struct sc_intake_options {
 	int stop_fd;               /* readable: take no more; -1 = none */
 	enum sc_pairs pairs;
 	bool wrap;                 /* a line that is not JSON is taken wrapped */
-	bool mirror;               /* the pairs' offsets are kept */
+	bool mirror;               /* keep the offsets, and the times of [offset,time,msg] lines */
 	const char *source;        /* or NULL */
 	uint64_t if_next;
 	uint64_t batch_rows;       /* 0 = SC_BATCH_ROWS */

@@ -94,6 +94,21 @@ static int sync_bad_file(struct sc_intake *in, struct sc_err *err)
 	return sc_err_on(err, "file", in->o->bad_name);
 }
 
+static void warn_raised(struct sc_intake *in, uint64_t offset)
+{
+	struct sc_err warning;
+
+	if (in->warned_time || !in->o->warn)
+		return;
+	in->warned_time = true;
+	sc_err_set(&warning, SC_E_DATA, "cannot keep every append time",
+		   "offset %llu is older than the log's latest time, so it and other such rows get "
+		   "that time",
+		   (unsigned long long)offset);
+	sc_err_field_u64(&warning, "offset", offset);
+	in->o->warn(&warning);
+}
+
 static int commit_batch(struct sc_intake *in, struct sc_batch *b, struct sc_err *err)
 {
 	struct sc_log_commit commit;
@@ -102,6 +117,7 @@ static int commit_batch(struct sc_intake *in, struct sc_batch *b, struct sc_err 
 		.lens = b->lens,
 		.count = b->count,
 		.offsets = in->o->mirror ? b->offsets : NULL,
+		.times_us = in->o->mirror ? b->times_us : NULL,
 		.if_next = in->if_next,
 		.schema_version = in->schema_version,
 	};
@@ -118,6 +134,8 @@ static int commit_batch(struct sc_intake *in, struct sc_batch *b, struct sc_err 
 		in->append_failed = in->append_failed || rc != SC_E_STALE;
 		return rc;
 	}
+	if (commit.raised)
+		warn_raised(in, commit.raised);
 	if (in->if_next)
 		in->if_next = commit.last +
 			      1; /* the rows follow each other without another's between them */
@@ -269,5 +287,6 @@ void sc_intake_done(struct sc_intake *in)
 		free(in->batches[i].origins);
 		free(in->batches[i].lens);
 		free(in->batches[i].offsets);
+		free(in->batches[i].times_us);
 	}
 }

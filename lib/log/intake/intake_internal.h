@@ -28,6 +28,7 @@ struct sc_batch {
 	struct sc_origin *origins;
 	uint32_t *lens;
 	uint64_t *offsets;
+	int64_t *times_us;         /* 0: the line has none */
 	size_t count, cap;
 	uint64_t source_offset;
 };
@@ -67,6 +68,7 @@ struct sc_intake {
 	struct sc_batch *job;      /* under the lock: NULL = none */
 	bool done, quit;           /* under the lock */
 	bool busy;                 /* the caller's: a job was given and not settled */
+	bool warned_time;
 	int job_rc;
 	struct sc_err job_err;
 	struct sc_err out_err;     /* once out_failed */
