@@ -12,6 +12,7 @@
 
 #include "base/file.h"
 #include "base/utf8.h"
+#include "json/real.h"
 #include "json/scan.h"
 #include "log/format/segment_internal.h"
 
@@ -169,54 +170,12 @@ static int string_row(struct sc_segment_stats *stats, struct column *c, struct s
 	return 1;
 }
 
-/* Digits and a point, at most 15 that count: mantissa and power are exact, so one division rounds
- * right. */
-static bool quick_double(struct sc_span text, double *ret_value)
-{
-	static const double powers[] = { 1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-					 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15 };
-	size_t i = text.data[0] == '-', digits = 0, after = 0;
-	uint64_t mantissa = 0;
-	bool point = false;
-
-	if (text.len - i > 16)
-		return false;
-	for (; i < text.len; i++) {
-		char c = text.data[i];
-
-		if (c == '.' && !point) {
-			point = true;
-			continue;
-		}
-		if (c < '0' || c > '9' || ++digits > 15)
-			return false;
-		mantissa = mantissa * 10 + (uint64_t)(c - '0');
-		after += point;
-	}
-	*ret_value = (double)mantissa / powers[after];
-	if (text.data[0] == '-')
-		*ret_value = -*ret_value;
-	return digits > 0;
-}
-
-static bool read_double(struct sc_span text, double *ret_value)
-{
-	if (quick_double(text, ret_value))
-		return true;
-	for (size_t i = 0; i < text.len; i++)
-		if (!memchr("0123456789+-.eE", text.data[i], 15))
-			return false;
-	/* what follows a value in a row, a comma or a brace, ends the number */
-	*ret_value = strtod(text.data, NULL);
-	return true;
-}
-
 static bool number_row(struct column *c, struct sc_span value)
 {
 	bool least, greatest;
 	double number;
 
-	if (!read_double(value, &number))
+	if (!sc_real_double(value, &number))
 		return false;
 	least = !c->any || number < c->min.as.number;
 	greatest = !c->any || number > c->max.as.number;
