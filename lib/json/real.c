@@ -3,38 +3,25 @@
 
 #include <stdlib.h>
 
-/* Up to 15 digits and their power of ten are exact as doubles, so one division rounds correctly. */
-static bool quick_double(struct sc_span text, double *ret_value)
+/* Both operands are exact as doubles, so the division rounds correctly. */
+bool sc_real_divide(const struct sc_real_plain *plain, double *ret_value)
 {
-	static const double powers[] = { 1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-					 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15 };
-	size_t i = text.data[0] == '-', digits = 0, after = 0;
-	uint64_t mantissa = 0;
-	bool point = false;
+	static const double powers[] = { 1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8, 1e9,
+					 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18 };
+	double value = (double)plain->mantissa / powers[plain->scale];
 
-	if (text.len - i > 16)
+	if (plain->mantissa > INT64_C(1) << 53)
 		return false;
-	for (; i < text.len; i++) {
-		char c = text.data[i];
-
-		if (c == '.' && !point) {
-			point = true;
-			continue;
-		}
-		if (c < '0' || c > '9' || ++digits > 15)
-			return false;
-		mantissa = mantissa * 10 + (uint64_t)(c - '0');
-		after += point;
-	}
-	*ret_value = (double)mantissa / powers[after];
-	if (text.data[0] == '-')
-		*ret_value = -*ret_value;
-	return digits > 0;
+	*ret_value = plain->negative ? -value : value;
+	return true;
 }
 
 bool sc_real_double(struct sc_span text, double *ret_value)
 {
-	if (quick_double(text, ret_value))
+	struct sc_real_plain plain;
+	size_t len = sc_real_scan(text, &plain);
+
+	if (len && len == text.len && sc_real_divide(&plain, ret_value))
 		return true;
 	for (size_t i = 0; i < text.len; i++)
 		if ((text.data[i] < '0' || text.data[i] > '9') && !memchr("+-.eE", text.data[i], 5))

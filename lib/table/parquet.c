@@ -12,11 +12,23 @@
 #define VERIFY "cannot verify"
 #define MEMORY_BYTES (256u << 20)
 #define STATS_MAX (16u << 20)
+#define DICTIONARY_MAX 4096 /* values; a larger one rarely repays the time to try it */
+/* Level 1 is a quarter faster than the default, for 1% more bytes. A row group is held in memory. */
+#define FORMAT \
+	"FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, COMPRESSION_LEVEL 1, " \
+	"ROW_GROUP_SIZE_BYTES '16MiB'"
+
+/*
+ * DuckDB's dictionaries store 0.0 and -0.0 as one value. A file that contains -0.0 is therefore
+ * written without dictionaries, and this key in its metadata passes that on to merged files.
+ */
+#define PLAIN_KEY "sc_negative_zero"
 
 struct sc_parquet {
 	struct sc_db *db;
 	struct sc_rows *source;
 	struct sc_bytes stats;
+	bool plain; /* the current file needs PLAIN_KEY */
 };
 
 /* The result of a query that returns one row. */
@@ -126,14 +138,36 @@ static void put_names(struct sc_db_text *sql, const struct sc_columns *columns)
 	}
 }
 
-static void put_files(struct sc_db_text *sql, const char *const *paths, size_t count)
+static void put_paths(struct sc_db_text *sql, const char *const *paths, size_t count)
 {
-	sc_db_putf(sql, " FROM read_parquet([");
 	for (size_t i = 0; i < count; i++) {
 		sc_db_putf(sql, "%s", i ? ", " : "");
 		sc_db_put_path(sql, paths[i]);
 	}
+}
+
+static void put_files(struct sc_db_text *sql, const char *const *paths, size_t count)
+{
+	sc_db_putf(sql, " FROM read_parquet([");
+	put_paths(sql, paths, count);
 	sc_db_putf(sql, "], union_by_name = true, hive_partitioning = false)");
+}
+
+static int inherit_plain(struct sc_parquet *p, const struct sc_parquet_job *job, struct sc_err *err)
+{
+	struct sc_db_text sql = SC_DB_TEXT;
+	struct row row = { 0 };
+	int rc;
+
+	sc_db_putf(&sql, "SELECT count(*) FROM parquet_kv_metadata([");
+	put_paths(&sql, job->inputs, job->input_count);
+	sc_db_putf(&sql, "]) WHERE key = '" PLAIN_KEY "'");
+	rc = query_row(p, &sql, WRITE, &row, err);
+	if (rc < 0)
+		return rc;
+	p->plain = next_u64(&row) != 0;
+	row_done(&row);
+	return 0;
 }
 
 static void put_input(struct sc_db_text *sql, const struct sc_parquet_job *job)
@@ -159,10 +193,15 @@ static void put_order(struct sc_db_text *sql, const struct sc_columns *columns,
 	sc_db_putf(sql, " ORDER BY ");
 	for (size_t k = 0; k < SC_ICEBERG_SORT_MAX; k++) {
 		for (size_t i = 0; i < columns->count; i++) {
-			if (columns->fields[i].id != sort->ids[k])
+			const struct sc_iceberg_field *field = &columns->fields[i];
+			bool real = field->type == SC_ICEBERG_FLOAT ||
+				    field->type == SC_ICEBERG_DOUBLE;
+
+			if (field->id != sort->ids[k])
 				continue;
-			sc_db_put_name(sql, columns->fields[i].name);
-			sc_db_putf(sql, " NULLS LAST, ");
+			/* A bare column would be rebuilt from its sort key, which has no -0.0. */
+			sc_db_put_name(sql, field->name);
+			sc_db_putf(sql, "%s NULLS LAST, ", real ? " + 0" : "");
 		}
 	}
 	sc_db_putf(sql, SC_COLUMNS_OFFSET);
@@ -193,16 +232,39 @@ static int copy(struct sc_parquet *p, const struct sc_parquet_job *job,
 	put_order(&sql, columns, &file->sort);
 	sc_db_putf(&sql, ") TO ");
 	sc_db_put_target(&sql, job->path);
-	sc_db_putf(&sql, " (FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, "
-			 "ROW_GROUP_SIZE_BYTES '16MiB', FIELD_IDS {");
+	sc_db_putf(&sql, " (" FORMAT ", DICTIONARY_SIZE_LIMIT %d, ", p->plain ? 0 : DICTIONARY_MAX);
+	if (p->plain)
+		sc_db_putf(&sql, "KV_METADATA {" PLAIN_KEY ": 'true'}, ");
+	sc_db_putf(&sql, "FIELD_IDS {");
 	put_ids(&sql, columns->fields, columns->count);
 	sc_db_putf(&sql, "})");
+	p->source->refuse_negative_zero = !p->plain;
 	rc = query_row(p, &sql, WRITE, &row, err);
+	p->source->refuse_negative_zero = false;
 	if (rc < 0)
 		return rc;
 	file->rows = next_u64(&row);
 	row_done(&row);
 	return 0;
+}
+
+static int copy_adapting(struct sc_parquet *p, const struct sc_parquet_job *job,
+			 struct sc_iceberg_file *file, struct sc_err *err)
+{
+	uint64_t rows = p->source->rows_read, offsets = p->source->offsets_read;
+
+	for (;;) {
+		int rc = copy(p, job, file, err);
+
+		if (rc == SC_E_STALE && !p->plain)
+			p->plain = true;
+		else if (rc == SC_E_NOMEM && file->sort.ids[0])
+			file->sort = (struct sc_iceberg_sort){ 0 };
+		else
+			return rc;
+		p->source->rows_read = rows;
+		p->source->offsets_read = offsets;
+	}
 }
 
 static void put_path(struct sc_db_text *sql, const struct path *path)
@@ -303,11 +365,10 @@ int sc_parquet_write(struct sc_parquet *p, const struct sc_parquet_job *job,
 	int rc;
 
 	file->sort = job->sort;
-	rc = copy(p, job, file, err);
-	if (rc == SC_E_NOMEM && file->sort.ids[0]) {
-		file->sort = (struct sc_iceberg_sort){ 0 };
-		rc = copy(p, job, file, err);
-	}
+	p->plain = false;
+	rc = job->input_count ? inherit_plain(p, job, err) : 0;
+	if (rc == 0)
+		rc = copy_adapting(p, job, file, err);
 	if (rc == 0)
 		rc = read_back(p, job->path, file, err);
 	if (rc < 0)

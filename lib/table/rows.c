@@ -34,7 +34,7 @@ struct scan {
 	uint64_t era_end;
 	size_t members; /* of each row that must be parsed */
 	bool any_absent;
-	struct sc_bytes scratch;
+	struct sc_vector_shared shared;
 	struct output outputs[]; /* one for each column of the table */
 };
 
@@ -91,7 +91,7 @@ static void stop_reading(struct scan *s)
 	if (s->history)
 		sc_gaps_finish(&s->gaps);
 	sc_history_close(s->history);
-	sc_bytes_done(&s->scratch);
+	sc_bytes_done(&s->shared.scratch);
 	s->history = NULL;
 	s->next = s->end;
 }
@@ -119,7 +119,7 @@ static void init_scan(duckdb_init_info info)
 		s->next = call->from;
 		s->end = call->end;
 		s->gaps = (struct sc_gaps){ .warn = call->rows->warn, .next = call->from };
-		sc_bytes_init(&s->scratch, 2 * SC_MESSAGE_MAX);
+		sc_bytes_init(&s->shared.scratch, 2 * SC_MESSAGE_MAX);
 		sc_duckdb.init_set_init_data(info, s, free_scan);
 	}
 	for (idx_t i = 0; rc == 0 && i < sc_duckdb.init_get_column_count(info); i++) {
@@ -128,7 +128,7 @@ static void init_scan(duckdb_init_info info)
 		if (at >= columns->count)
 			continue; /* a placeholder, in a query that only counts rows */
 		s->outputs[at].position = i;
-		rc = sc_vector_init(&s->outputs[at].vector, &columns->fields[at], &s->scratch);
+		rc = sc_vector_init(&s->outputs[at].vector, &columns->fields[at], &s->shared);
 	}
 	if (rc < 0)
 		sc_duckdb.init_set_error(info, out_of_memory(call->rows));
@@ -251,6 +251,8 @@ static int fill(struct scan *s, duckdb_data_chunk chunk, struct sc_err *err)
 			return rc == SC_E_DATA ? refuse_row(s, line.offset, err)
 					       : sc_err_nomem(err, TRIED);
 	}
+	if (more >= 0 && s->shared.negative_zero && s->rows->refuse_negative_zero)
+		return sc_err_set(err, SC_E_STALE, TRIED, "a value is -0.0");
 	sc_duckdb.data_chunk_set_size(chunk, count);
 	s->rows->rows_read += count;
 	s->rows->offsets_read += from ? s->next - from : count;

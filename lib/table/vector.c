@@ -1,6 +1,7 @@
 /* table/vector.c: store JSON values in DuckDB vectors. */
 #include "table/vector_internal.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 #include "base/sys.h"
@@ -51,18 +52,18 @@ duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field)
 }
 
 int sc_vector_init(struct sc_vector *v, const struct sc_iceberg_field *field,
-		   struct sc_bytes *scratch)
+		   struct sc_vector_shared *shared)
 {
 	int rc = 0;
 
-	*v = (struct sc_vector){ .field = field, .scratch = scratch };
+	*v = (struct sc_vector){ .field = field, .shared = shared };
 	if (!field->children)
 		return 0;
 	v->children = sc_calloc(field->child_count, sizeof(*v));
 	if (!v->children)
 		return SC_E_NOMEM;
 	for (size_t i = 0; rc == 0 && i < field->child_count; i++)
-		rc = sc_vector_init(&v->children[i], &field->children[i], scratch);
+		rc = sc_vector_init(&v->children[i], &field->children[i], shared);
 	return rc;
 }
 
@@ -131,10 +132,10 @@ static int set_escaped(struct sc_vector *v, idx_t row, struct sc_span raw)
 {
 	if (!memchr(raw.data, '\\', raw.len))
 		return sc_vector_set_text(v, row, raw);
-	sc_bytes_clear(v->scratch);
-	if (sc_json_unescape(raw, v->scratch) < 0)
+	sc_bytes_clear(&v->shared->scratch);
+	if (sc_json_unescape(raw, &v->shared->scratch) < 0)
 		return SC_E_NOMEM;
-	return sc_vector_set_text(v, row, sc_bytes_span(v->scratch));
+	return sc_vector_set_text(v, row, sc_bytes_span(&v->shared->scratch));
 }
 
 static int set_string(struct sc_vector *v, idx_t row, const struct sc_column *column,
@@ -146,9 +147,35 @@ static int set_string(struct sc_vector *v, idx_t row, const struct sc_column *co
 		return SC_E_DATA;
 	if (column->type == SC_COL_STRING)
 		return set_escaped(v, row, sc_span(value->text.data + 1, value->text.len - 2));
-	sc_bytes_clear(v->scratch);
-	rc = sc_column_decode(column, value->text, v->scratch);
-	return rc < 0 ? rc : set_bytes(v, row, sc_bytes_span(v->scratch));
+	sc_bytes_clear(&v->shared->scratch);
+	rc = sc_column_decode(column, value->text, &v->shared->scratch);
+	return rc < 0 ? rc : set_bytes(v, row, sc_bytes_span(&v->shared->scratch));
+}
+
+static void note_real(struct sc_vector *v, double value)
+{
+	if (value == 0 && signbit(value))
+		v->shared->negative_zero = true;
+}
+
+/* The common case, in one pass: consumes a plain number. False leaves the value to set_value. */
+static bool take_number(struct sc_vector *v, idx_t row, enum sc_column_type type,
+			struct sc_json_walk *walk)
+{
+	struct sc_real_plain n;
+	size_t len;
+
+	if (type != SC_COL_INT64 && type != SC_COL_DOUBLE)
+		return false;
+	len = sc_real_scan(sc_span(walk->at, (size_t)(walk->end - walk->at)), &n);
+	if (!len || (n.negative && !n.mantissa) || (type == SC_COL_INT64 && n.scale))
+		return false;
+	if (v && type == SC_COL_INT64)
+		((int64_t *)v->data)[row] = n.negative ? -n.mantissa : n.mantissa;
+	else if (v && !sc_real_divide(&n, (double *)v->data + row))
+		return false;
+	walk->at += len;
+	return true;
 }
 
 static int set_value(struct sc_vector *v, idx_t row, const struct sc_column *column,
@@ -179,9 +206,14 @@ static int set_items(struct sc_vector *v, idx_t row, const struct sc_column *col
 
 	if (value->kind != (map ? SC_JSON_OBJECT : SC_JSON_ARRAY))
 		return SC_E_DATA;
-	for (sc_json_walk_init(&walk, value); sc_json_walk_next(&walk, &key, &item); v->items++) {
+	for (sc_json_walk_init(&walk, value); walk.at < walk.end; v->items++) {
 		int rc = reserve_item(v);
 
+		walk.at += *walk.at == ',';
+		if (rc == 0 && !map && take_number(v->children, v->items, item_column->type, &walk))
+			continue;
+		if (!sc_json_walk_next(&walk, &key, &item))
+			return SC_E_DATA;
 		if (rc == 0 && map)
 			rc = set_escaped(&v->children[0], v->items, key);
 		if (rc == 0)
@@ -231,9 +263,11 @@ static int set_value(struct sc_vector *v, idx_t row, const struct sc_column *col
 		break;
 	case SC_COL_FLOAT:
 		valid = sc_real_float(value->text, (float *)v->data + row);
+		note_real(v, ((float *)v->data)[row]);
 		break;
 	case SC_COL_DOUBLE:
 		valid = sc_real_double(value->text, (double *)v->data + row);
+		note_real(v, ((double *)v->data)[row]);
 		break;
 	case SC_COL_STRING:
 	case SC_COL_BINARY:
@@ -247,14 +281,29 @@ static int set_value(struct sc_vector *v, idx_t row, const struct sc_column *col
 	return valid ? 0 : SC_E_DATA;
 }
 
+/* Consumes the comma and the key if they are spelled as the schema spells them. */
+static bool take_key(struct sc_json_walk *object, struct sc_span key)
+{
+	const char *at = object->at + (object->at < object->end && *object->at == ',');
+
+	if ((size_t)(object->end - at) <= key.len || memcmp(at, key.data, key.len) != 0)
+		return false;
+	object->at = at + key.len;
+	return true;
+}
+
 int sc_vector_set_member(struct sc_vector *v, idx_t row, const struct sc_column *column,
 			 struct sc_json_walk *object)
 {
 	struct sc_json value;
 	struct sc_span key;
 
+	/* After the key, the walk continues as in an array. */
+	object->object = !take_key(object, column->key);
+	if (!object->object && take_number(v, row, column->type, object))
+		return 0;
 	if (!sc_json_walk_next(object, &key, &value) ||
-	    !(sc_span_equal(key, column->name) || sc_json_key_is(key, column->name)))
+	    (object->object && !sc_json_key_is(key, column->name)))
 		return SC_E_DATA;
 	return v ? set_value(v, row, column, &value) : 0;
 }

@@ -11,9 +11,15 @@
 #include "iceberg/schema.h"
 #include "json/schema.h"
 
+/* Common to the vectors of a scan. */
+struct sc_vector_shared {
+	struct sc_bytes scratch; /* for decoding a string */
+	bool negative_zero;      /* -0.0 was stored */
+};
+
 struct sc_vector {
 	const struct sc_iceberg_field *field;
-	struct sc_bytes *scratch; /* borrowed, for decoding a string */
+	struct sc_vector_shared *shared;
 	duckdb_vector handle;
 	void *data;
 	uint64_t *validity;         /* NULL until a null is stored */
@@ -25,7 +31,8 @@ struct sc_vector {
 duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field);
 
 /* Call sc_vector_done after a failure too. */
-int sc_vector_init(struct sc_vector *v, const struct sc_iceberg_field *field, struct sc_bytes *scratch);
+int sc_vector_init(struct sc_vector *v, const struct sc_iceberg_field *field,
+		   struct sc_vector_shared *shared);
 void sc_vector_done(struct sc_vector *v);
 /* Starts a chunk. */
 void sc_vector_begin(struct sc_vector *v, duckdb_vector handle);
