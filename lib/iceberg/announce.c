@@ -14,6 +14,10 @@
 #define DIGEST_BYTES 12
 #define DIRECTORY_SIZE 512
 #define PATH_SIZE (DIRECTORY_SIZE + SC_ICEBERG_NAME_SIZE)
+#define TIME_FIELD "{\"id\":2,\"name\":\"streamcast_ts\""
+#define TIME_SCHEMA \
+	"\"required\":[\"streamcast_ts\"]," \
+	"\"properties\":{\"streamcast_ts\":{\"type\":\"integer\",\"format\":\"int64\"}}"
 
 static bool is_ours(const char *name)
 {
@@ -87,6 +91,7 @@ static int describe(const struct sc_iceberg *t, const struct sc_iceberg_stream *
 		    struct sc_bytes *out)
 {
 	const char *slash = strrchr(t->location, '/');
+	struct sc_span fields = t->state.schemas[t->state.schema_count - 1];
 	struct sc_jsonw w = sc_jsonw_bytes(out);
 
 	sc_jsonw_object(&w, NULL);
@@ -102,9 +107,11 @@ static int describe(const struct sc_iceberg *t, const struct sc_iceberg_stream *
 	sc_jsonw_null(&w, "start_ts");
 	sc_jsonw_null(&w, "sort_by");
 	sc_jsonw_raw(&w, "schema", stream->schema);
-	sc_jsonw_raw(&w, "system_schema",
-		     SC_SPAN("{\"type\":\"object\",\"required\":[\"streamcast_ts\"],\"properties\":"
-			     "{\"streamcast_ts\":{\"type\":\"integer\",\"format\":\"int64\"}}}"));
+	sc_jsonw_object(&w, "system_schema");
+	sc_jsonw_str(&w, "type", "object");
+	sc_jsonw_members(&w, memmem(fields.data, fields.len, TIME_FIELD, strlen(TIME_FIELD))
+				     ? TIME_SCHEMA
+				     : "\"properties\":{}");
 	return sc_jsonw_finish_line(&w);
 }
 

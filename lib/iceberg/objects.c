@@ -33,6 +33,7 @@ int sc_iceberg_fence(struct sc_iceberg *t, struct sc_err *err)
 
 struct collector {
 	struct sc_iceberg_listing *listing;
+	struct sc_span directory; /* as a key */
 	size_t prefix_len;
 };
 
@@ -42,6 +43,8 @@ static int collect(void *arg, const struct sc_store_item *item, struct sc_err *e
 	struct sc_iceberg_listing *l = c->listing;
 	char *name = NULL;
 
+	if (!sc_span_starts(sc_span_str(item->key), c->directory))
+		return 0;
 	if (SC_ARRAY_RESERVE(l->entries, l->cap, l->count + 1) == 0)
 		name = sc_span_dup(sc_span_str(item->key + c->prefix_len));
 	if (!name)
@@ -54,7 +57,7 @@ int sc_iceberg_list(struct sc_iceberg *t, const char *directory, struct sc_icebe
 		    struct sc_err *err)
 {
 	struct sc_store_listing what = { .prefix = sc_iceberg_key(t, directory), .folders = true };
-	struct collector c = { listing, strlen(t->prefix) };
+	struct collector c = { listing, sc_span_str(what.prefix), strlen(t->prefix) };
 
 	return sc_store_list(t->store, &what, collect, &c, err);
 }

@@ -12,8 +12,7 @@ int sc_iceberg_damaged(struct sc_iceberg *t, const char *name, const char *how, 
 {
 	sc_err_set(err, SC_E_DATA, TRIED, "%s is %s", name, how);
 	sc_err_on(err, "table", t->location);
-	sc_err_next(err,
-		    "delete the table's metadata directory and run sc-seal --table to rebuild it");
+	sc_err_next(err, "run sc-seal --rebuild-table on the log");
 	return SC_E_DATA;
 }
 
@@ -190,9 +189,7 @@ static int load_hinted(struct sc_iceberg *t, struct sc_err *err)
 	}
 	if (!strcmp(t->hint.etag, SC_STORE_ABSENT))
 		return 0;
-	sc_iceberg_damaged(t, SC_ICEBERG_HINT, "not a version that sc wrote", err);
-	sc_err_next(err, "run sc-seal --table to repair it");
-	return SC_E_DATA;
+	return sc_iceberg_damaged(t, SC_ICEBERG_HINT, "not a version that sc wrote", err);
 }
 
 void sc_iceberg_update_view(struct sc_iceberg *t)
