@@ -7,6 +7,7 @@
 #include "log/archive/archive.h"
 #include "log/reader.h"
 #include "sc-log.h"
+#include "table/upkeep/upkeep.h"
 
 const struct sc_opt verify_options[] = {
 	SC_OPT_GROUP("Range"),
@@ -67,6 +68,51 @@ static int add_source_line(void *out, struct sc_span name, uint64_t offset)
 			     (unsigned long long)offset);
 }
 
+static bool read_table(const struct sc_log *log, struct sc_tables_record *record)
+{
+	struct sc_err err;
+	int rc = sc_tables_record_read(log, record, &err);
+
+	if (rc < 0)
+		sc_say_warning(&err);
+	return rc == 1;
+}
+
+static void put_table(const struct sc_log *log, struct sc_jsonw *w)
+{
+	struct sc_tables_record record;
+
+	if (!read_table(log, &record))
+		return;
+	sc_jsonw_object(w, "table");
+	sc_tables_record_describe(&record, w);
+	sc_jsonw_span_or_null(w, "sort_by", sc_span_str(record.settings.sort_by));
+	sc_jsonw_bool(w, "times", record.settings.times);
+	sc_jsonw_end(w);
+}
+
+static void print_table(const struct sc_log *log)
+{
+	struct sc_tables_record record;
+	const struct sc_tables_summary *tables[] = { &record.local, &record.archive };
+
+	if (!read_table(log, &record))
+		return;
+	if (!record.local.location[0])
+		printf("table        not built yet; run sc-seal\n");
+	for (size_t i = 0; i < SC_COUNT(tables); i++)
+		if (tables[i]->location[0])
+			printf("table        %s (%llu rows, %llu file%s, %llu bytes)\n",
+			       tables[i]->location, (unsigned long long)tables[i]->rows,
+			       (unsigned long long)tables[i]->files,
+			       tables[i]->files == 1 ? "" : "s",
+			       (unsigned long long)tables[i]->bytes);
+	if (record.settings.sort_by[0])
+		printf("             sorted by %s\n", record.settings.sort_by);
+	if (!record.settings.times)
+		printf("             without " SC_COLUMNS_TIME "\n");
+}
+
 static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
 		    struct sc_bytes *out, struct sc_err *err)
 {
@@ -96,6 +142,9 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	sc_jsonw_raw(&w, "schema", schema ? sc_schema_text(schema) : SC_SPAN("null"));
 	sc_jsonw_u64(&w, "schema_version", sc_log_schema_version(log));
 	sc_jsonw_u64(&w, "schema_from", sc_log_schema_from(log));
+	if (sc_log_retirement(log).end_offset)
+		sc_jsonw_time(&w, "retired", sc_log_retirement(log).at_us);
+	put_table(log, &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
 	sc_jsonw_end(&w);
@@ -130,6 +179,11 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	       (unsigned long long)s->journals, (unsigned long long)u->journal_bytes,
 	       (unsigned long long)u->index_bytes, (unsigned long long)u->readers,
 	       u->readers == 1 ? "" : "s");
+	if (sc_log_retirement(log).end_offset) {
+		sc_time_text(sc_log_retirement(log).at_us, last);
+		printf("retired      %s\n", last);
+	}
+	print_table(log);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
 	if (sc_log_schema(log)) {
 		struct sc_span text = sc_schema_text(sc_log_schema(log));
@@ -207,7 +261,9 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 		       (unsigned long long)p.orphans, p.orphans == 1 ? "" : "s",
 		       p.orphans == 1 ? "s" : "");
 	sc_log_proof_write(stdout, &p, o->common.json, true);
-	return 0;
+	return sc_upkeep_verify(operands[0], o->from,
+				o->to && o->to < UINT64_MAX ? o->to + 1 : UINT64_MAX,
+				sc_say_warning, err);
 }
 
 int run_trim(const void *given, char *const *operands, struct sc_err *err)

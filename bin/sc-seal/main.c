@@ -13,22 +13,24 @@
 #include "sc-seal.h"
 
 #define STOP_GRACE_MS 2000
+#define WORKER_POLL_MS 50
 #define INTO(member) offsetof(struct opts, member)
 
 struct opts {
 	struct sc_common common;
 	struct sc_round_options round;
-	bool force;
+	struct sc_upkeep_request table;
+	bool force, table_given, sort_given;
 	int64_t keep_rows, interval_ms;
-	struct sc_opt_list keep_local, keep_archive;
+	struct sc_opt_list keep_local, keep_archive, sort_by;
 };
 
 static const struct sc_opt options[] = {
-	SC_OPT_GROUP("What is sealed"),
+	SC_OPT_GROUP("Sealing"),
 	{ .name = "force",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(force),
-	  .help = "seal all rows there are, whatever their size and age" },
+	  .help = "seal all rows, regardless of size and age" },
 	{ .name = "target",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -36,7 +38,7 @@ static const struct sc_opt options[] = {
 	  .standard = "8M",
 	  .min = 4096,
 	  .max = 1 << 30,
-	  .help = "make segments of about this much of lines, before compression" },
+	  .help = "uncompressed size of a segment" },
 	{ .name = "age",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -45,11 +47,11 @@ static const struct sc_opt options[] = {
 	  .standard = "5m",
 	  .min = 1,
 	  .max = 0,
-	  .help = "seal less than that once the oldest row is this old" },
+	  .help = "seal a smaller segment once its oldest row is this old" },
 	{ .name = "compact",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.compact),
-	  .help = "put small segments together also where little is won" },
+	  .help = "compact small segments even if the gain is small" },
 	{ .name = "level",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -57,25 +59,25 @@ static const struct sc_opt options[] = {
 	  .standard = "3",
 	  .min = 1,
 	  .max = 19,
-	  .help = "compress harder, and slower: the level of zstd" },
-	SC_OPT_GROUP("What is kept"),
+	  .help = "zstd compression level" },
+	SC_OPT_GROUP("Retention"),
 	{ .name = "keep-local",
 	  .kind = SC_OPT_LIST,
 	  .arg = "DUR|SIZE",
 	  .into = INTO(keep_local),
-	  .help = "remove sealed segments that are older, or beyond this size, from the lowest" },
+	  .help = "delete the oldest local segments beyond this age or total size" },
 	{ .name = "keep-rows",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = INTO(keep_rows),
 	  .min = 1,
 	  .max = 0,
-	  .help = "remove sealed segments beyond those with the newest N sealed rows" },
+	  .help = "keep only the segments with the newest N sealed rows" },
 	{ .name = "drop-unarchived",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.drop_unarchived),
 	  .help = "apply these limits even to rows that the log's archive does not have" },
-	SC_OPT_GROUP("The archive"),
+	SC_OPT_GROUP("Archive"),
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
@@ -87,7 +89,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_LIST,
 	  .arg = "DUR|SIZE",
 	  .into = INTO(keep_archive),
-	  .help = "remove segments from the archive that are older, or beyond this size" },
+	  .help = "delete the oldest archived segments beyond this age or total size" },
 	{ .name = "ship",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -96,7 +98,7 @@ static const struct sc_opt options[] = {
 	  .seen = INTO(round.ship_given),
 	  .min = 50,
 	  .max = 86400000,
-	  .help = "put rows that are not sealed yet there too: with --watch, so often" },
+	  .help = "also upload unsealed rows; with --watch, at this interval, or every 2s" },
 	{ .name = "check-archive",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.check_archive),
@@ -108,21 +110,47 @@ static const struct sc_opt options[] = {
 	{ .name = "take-over",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.take_over),
-	  .help = "this log writes the archive from now on, whoever did; its rows are compared "
-		  "before" },
+	  .help = "make this log the archive's owner if their rows match" },
 	{ .name = "jump",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
 	  .into = INTO(round.jump),
 	  .seen = INTO(round.jump_given),
 	  .standard = "1048576",
-	  .help = "with --take-over, leave out at least so many offsets, which the other copy may "
-		  "have given; 0: none" },
-	SC_OPT_GROUP("How it runs"),
+	  .help = "with --take-over, skip at least N offsets, which the other copy may have "
+		  "assigned; 0 skips none" },
+	SC_OPT_GROUP("Table"),
+	{ .name = "table",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(table.enable),
+	  .seen = INTO(table_given),
+	  .help = "maintain an Iceberg table of the sealed rows from now on; --no-table skips it "
+		  "in this run" },
+	{ .name = "sort-by",
+	  .kind = SC_OPT_LIST,
+	  .arg = "COLUMN",
+	  .into = INTO(sort_by),
+	  .seen = INTO(sort_given),
+	  .help = "sort the rows of new Parquet files by this column from now on" },
+	{ .name = "table-times",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(table.times),
+	  .seen = INTO(table.times_given),
+	  .help = "include the column streamcast_ts (the default); use --no-table-times for the "
+		  "streamcast 0.1.0 client" },
+	{ .name = "rebuild-table",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(table.rebuild),
+	  .help = "delete the table and create it again from the segments" },
+	{ .name = "drop-table",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(table.drop),
+	  .help = "delete the table, also in the archive, and stop maintaining it" },
+	SC_OPT_GROUP("Operation"),
 	{ .name = "watch",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.watch),
-	  .help = "go on, round after round, until told to end; HUP seals all at once" },
+	  .help = "repeat until stopped; SIGHUP seals all rows at once" },
 	{ .name = "interval",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -139,52 +167,63 @@ static const struct sc_opt options[] = {
 	{ .name = NULL },
 };
 
-struct work {
-	const struct opts *o;
-	struct sc_round_options round; /* with the parsed limits */
-	struct sc_progress progress;
-	struct sc_round_target *targets;
-	size_t count;
-	bool unheard; /* nobody reads our reports any more, or they cannot be written */
-};
-
 static struct sc_round new_round(struct work *w, struct sc_round_target *t)
 {
 	return (struct sc_round){
-		.o = &w->round, .hooks = &report_hooks, .arg = &w->progress, .target = t
+		.o = &w->round, .hooks = &w->hooks, .arg = &w->progress, .target = t
 	};
 }
 
-/* One log, once. */
-static int one(struct work *w, struct sc_round_target *t, bool force, struct sc_err *err)
+static void run_round(struct work *w, struct entry *e, bool force)
 {
-	struct sc_round r = new_round(w, t);
-	struct sc_err printing;
-	int rc, printed;
+	e->round = new_round(w, &e->target);
+	e->round.force = force || w->o->force;
+	e->rc = sc_round_run(&e->round, &e->err);
+}
 
-	r.force = force || w->o->force;
-	rc = sc_round_run(&r, err);
-	report_summary(&r, rc == 0);
-	printed = report_print(&r, w->o->common.json, rc < 0 ? err : NULL, &printing);
+/* Reports the round and the finished table updates, and returns the first error. */
+static int end_round(struct work *w, struct entry *e, struct sc_err *err)
+{
+	int printed, rc = e->rc < 0 ? e->rc : e->table_err.code;
+	struct sc_err printing;
+
+	*err = e->rc < 0 ? e->err : e->table_err;
+	if (e->rc < 0 && e->table_err.code)
+		sc_say_warning(&e->table_err);
+	report_summary(&e->round, rc == 0);
+	printed = report_print(&e->round, w->o->common.json, rc < 0 ? err : NULL, &printing);
 	if (rc == 0 && printed < 0) {
-		if (err)
-			*err = printing;
+		*err = printing;
 		rc = printed;
 		w->unheard = true;
 	}
-	sc_round_done(&r);
+	sc_round_done(&e->round);
+	sc_err_clear(&e->table_err);
+	memset(e->steps, 0, sizeof(e->steps));
+	e->table_changed = false;
 	return rc;
 }
 
-/* Each log in turn; one that fails does not stop the others. */
+/* Each log in turn. One that fails, or waits for its table, does not stop the others. */
 static int once(struct work *w, struct sc_err *err)
 {
+	size_t sealed = 0;
 	int status = 0;
 
-	for (size_t i = 0; i < w->count && !sc_stop_signal(); i++) {
-		int rc = one(w, &w->targets[i], false, err);
+	for (size_t i = 0; i < w->count; i++) {
+		struct entry *e = &w->entries[i];
+		int rc;
 
-		sc_round_target_close(&w->targets[i]);
+		while (sealed < w->count && (sealed == i || table_pending(e)) &&
+		       !sc_stop_signal()) {
+			run_round(w, &w->entries[sealed], false);
+			sc_round_target_unlock(&w->entries[sealed++].target);
+		}
+		if (sealed == i)
+			break;
+		table_wait(e, INT64_MAX);
+		rc = end_round(w, e, err);
+		sc_round_target_close(&e->target);
 		if (rc < 0 && (w->count == 1 || w->unheard))
 			return rc;
 		if (rc < 0) {
@@ -195,27 +234,17 @@ static int once(struct work *w, struct sc_err *err)
 	return sc_stop_signal() ? 128 + sc_stop_signal() : status;
 }
 
-static void say_failed(const struct sc_err *err)
-{
-	char line[1200];
-
-	sc_err_line(err, line, sizeof(line));
-	sc_say(SC_WARNING, "%s; tried again in the next round",
-	       line); /* said once a minute at most */
-}
-
 /* Until the next round, and meanwhile what is new is shipped. True: a round was asked for. */
 static bool wait_round(struct work *w)
 {
 	int64_t end_us = sc_mono_us() + w->o->interval_ms * 1000, left_ms, wait_ms;
 	bool asked = false;
 
-	if (!w->o->round.ship_given)
-		return sc_stop_wait(w->o->interval_ms);
 	while (!asked && !sc_stop_signal() && (left_ms = (end_us - sc_mono_us()) / 1000) > 0) {
-		wait_ms = left_ms;
-		for (size_t i = 0; i < w->count; i++) {
-			struct sc_round_target *t = &w->targets[i];
+		table_poll(w, 0);
+		wait_ms = w->worker && left_ms > WORKER_POLL_MS ? WORKER_POLL_MS : left_ms;
+		for (size_t i = 0; w->round.ship_given && i < w->count; i++) {
+			struct sc_round_target *t = &w->entries[i].target;
 			struct sc_round r = new_round(w, t);
 			int64_t due_ms;
 
@@ -236,7 +265,7 @@ static int watch(struct work *w, struct sc_err *err)
 	bool force = false;
 
 	for (size_t i = 0; i < w->count; i++) {
-		int rc = sc_round_target_open(&w->targets[i], false, err);
+		int rc = sc_round_target_open(&w->entries[i].target, false, err);
 
 		if (rc < 0)
 			return rc;
@@ -244,13 +273,15 @@ static int watch(struct work *w, struct sc_err *err)
 	sc_say(SC_INFO, "watching %zu log%s", w->count, w->count == 1 ? "" : "s");
 	while (!sc_stop_signal()) {
 		for (size_t i = 0; i < w->count && !sc_stop_signal(); i++) {
-			int rc = one(w, &w->targets[i], force, err);
+			int rc;
 
+			run_round(w, &w->entries[i], force);
+			rc = end_round(w, &w->entries[i], err);
 			if (rc == 0)
 				continue;
 			if (w->unheard)
 				return rc;
-			say_failed(err);
+			report_retry(err);
 		}
 		force = wait_round(w);
 	}
@@ -259,6 +290,13 @@ static int watch(struct work *w, struct sc_err *err)
 
 static int check(const struct opts *o, struct sc_err *err)
 {
+	bool configures = o->table.rebuild || o->sort_given || o->table.times_given;
+
+	if (o->table.drop ? configures || o->table_given
+			  : configures && o->table_given && !o->table.enable)
+		return sc_err_set(err, SC_E_USAGE, "cannot seal",
+				  "--%s-table excludes the other table options",
+				  o->table.drop ? "drop" : "no");
 	if (o->round.watch && o->round.dry_run)
 		return sc_err_set(err, SC_E_USAGE, "cannot watch",
 				  "--watch and --dry-run exclude each other");
@@ -297,13 +335,28 @@ static int check_twice(char *const *paths, size_t count, struct sc_err *err)
 	return 0;
 }
 
+static int join_columns(const struct sc_opt_list *list, char ret_text[SC_TABLES_SORT_SIZE],
+			struct sc_err *err)
+{
+	struct sc_bytes text = sc_bytes_fixed(ret_text, SC_TABLES_SORT_SIZE - 1);
+
+	for (size_t i = 0; i < list->count; i++)
+		if (SC_BYTES_JOIN(&text, sc_span(",", i > 0), sc_span_str(list->items[i])) < 0)
+			return sc_err_set(err, SC_E_USAGE, "cannot use --sort-by",
+					  "the list is too long");
+	ret_text[text.len] = '\0';
+	return 0;
+}
+
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
-	struct work w = { .o = o, .round = o->round };
-	char url[SC_STORE_URL_SIZE];
+	struct work w = { .o = o, .round = o->round, .hooks = report_hooks };
+	char url[SC_STORE_URL_SIZE], sort_by[SC_TABLES_SORT_SIZE];
 	int rc = check(o, err);
 
+	if (rc == 0)
+		rc = join_columns(&o->sort_by, sort_by, err);
 	if (rc == 0)
 		rc = sc_store_locate(&w.round.archive, url, err);
 	w.round.store = (struct sc_store_settings){ .stop = sc_stop_requested,
@@ -322,43 +375,53 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 				   SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0), err);
 	if (rc < 0)
 		return rc;
-	w.targets = sc_calloc(w.count, sizeof(*w.targets));
-	if (!w.targets)
+	w.entries = sc_calloc(w.count, sizeof(*w.entries));
+	if (!w.entries)
 		return sc_err_nomem(err, "cannot seal");
-	for (size_t i = 0; i < w.count; i++)
-		w.targets[i].path = operands[i];
+	for (size_t i = 0; i < w.count; i++) {
+		w.entries[i].work = &w;
+		w.entries[i].target.path = operands[i];
+		w.entries[i].round.target = &w.entries[i].target;
+		w.entries[i].job.request = o->table;
+		w.entries[i].job.request.sort_by = o->sort_given ? sort_by : NULL;
+	}
+	w.skip_tables = o->table_given && !o->table.enable;
+	w.hooks.table = table_hook;
 	sc_raise_descriptors();
 	sc_progress_init(&w.progress, STDERR_FILENO,
 			 !o->common.quiet && !o->common.json && !o->round.watch);
 	rc = o->round.watch ? watch(&w, err) : once(&w, err);
-	for (size_t i = 0; i < w.count; i++)
-		sc_round_target_close(&w.targets[i]);
-	free(w.targets);
+	sc_upkeep_worker_free(w.worker);
+	for (size_t i = 0; i < w.count; i++) {
+		sc_round_done(&w.entries[i].round);
+		sc_round_target_close(&w.entries[i].target);
+	}
+	free(w.entries);
 	return rc;
 }
 
 static const struct sc_example examples[] = {
 	{ "in cron, every five minutes: keep a week on this disk",
 	  "sc-seal data/trades data/l2 --keep-local 7d" },
-	{ "see what that would do", "sc-seal data/trades --keep-local 7d --dry-run" },
+	{ "preview that run", "sc-seal data/trades --keep-local 7d --dry-run" },
 	{ "seal all rows now, and read them with other tools",
 	  "sc-seal --force data/trades && zstdcat data/trades/sealed/*.zst | jq -c '.[1]'" },
 	{ "keep a week here and everything in a bucket",
 	  "sc-seal data/trades --archive s3://bucket/prod --keep-local 7d" },
-	{ "as a service that loses two seconds at most when this machine is lost",
+	{ "as a service that loses about two seconds of rows if this host fails",
 	  "sc-seal --watch --ship 2s data/trades --archive s3://bucket/prod --keep-local 7d" },
 	{ "as a service: a week, but never over 10 GiB",
 	  "sc-seal --watch --keep-local 7d --keep-local 10G data/trades" },
+	{ "publish an Iceberg table",
+	  "sc-seal data/trades --table --sort-by event_ts --archive s3://bucket/prod" },
 	{ NULL, NULL },
 };
 
 static const int statuses[] = { 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 80, 0 };
 
 SC_PROGRAM("sc-seal",
-	   "seal the rows of logs into compressed segments, archive them, and remove old ones",
-	   "Makes segments of each LOG's finished journals: compressed, checked files that any "
-	   "zstd reads. "
-	   "Puts small segments together, and removes those that are not to be kept. The log can "
-	   "be appended to "
-	   "and read all the time. Silent when all is well; made for cron.",
+	   "compress, archive and expire the rows of logs, and maintain their Iceberg tables",
+	   "Seals each LOG's finished journals into segments: checksummed files that zstd can "
+	   "read. Also compacts and archives segments and applies retention limits. The log stays "
+	   "readable and writable. Prints nothing on success, which suits cron.",
 	   "LOG...", 1, -1, struct opts, options, run, examples, statuses)

@@ -162,6 +162,86 @@ static void report_ship_failed(const struct sc_err *err)
 	sc_say(SC_WARNING, "%s; tried again", line); /* said once a minute at most */
 }
 
+void report_retry(const struct sc_err *err)
+{
+	char line[1200];
+
+	sc_err_line(err, line, sizeof(line));
+	sc_say(SC_WARNING, "%s; tried again in the next round", line);
+}
+
+static const char *const table_names[SC_UPKEEP_TABLES] = { "local", "archive" };
+static const struct {
+	const char *verb, *past, *preposition;
+} table_actions[SC_UPKEEP_ACTIONS] = {
+	[SC_UPKEEP_DELETE] = { "delete", "deleted", NULL },
+	[SC_UPKEEP_REMOVE] = { "remove", "removed", "from" },
+	[SC_UPKEEP_ADD] = { "add", "added", "to" },
+	[SC_UPKEEP_MERGE] = { "merge", "merged", "in" },
+};
+
+static void table_words(bool dry, int table, int action, const struct sc_upkeep_step *step,
+			char text[WORDS_MAX])
+{
+	char rows[80] = "";
+
+	if (action != SC_UPKEEP_DELETE)
+		snprintf(rows, sizeof(rows), " rows %llu to %llu %s", (ull)step->first,
+			 (ull)step->last, table_actions[action].preposition);
+	snprintf(text, WORDS_MAX, "%s%s%s the %s table", dry ? "would " : "",
+		 dry ? table_actions[action].verb : table_actions[action].past, rows,
+		 table_names[table]);
+}
+
+void report_table_step(const struct entry *e, int table, int action,
+		       const struct sc_upkeep_step *step)
+{
+	char text[WORDS_MAX];
+
+	if (e->work->round.dry_run)
+		return;
+	table_words(false, table, action, step, text);
+	sc_say(SC_INFO, "log '%s': %s", e->target.path, text);
+}
+
+/* As array elements, or as the lines of a dry run if W is NULL. */
+static void put_table_steps(const struct entry *e, struct sc_jsonw *w)
+{
+	char text[WORDS_MAX];
+
+	for (int table = 0; table < SC_UPKEEP_TABLES; table++) {
+		for (int action = 0; action < SC_UPKEEP_ACTIONS; action++) {
+			const struct sc_upkeep_step *step = &e->steps[table][action];
+
+			if (step->done && w) {
+				sc_jsonw_object(w, NULL);
+				sc_jsonw_str(w, "table", table_names[table]);
+				sc_jsonw_str(w, "action", table_actions[action].verb);
+				sc_jsonw_u64_or_null(w, "first", step->first, step->first);
+				sc_jsonw_u64_or_null(w, "last", step->last, step->last);
+				sc_jsonw_end(w);
+			} else if (step->done) {
+				table_words(true, table, action, step, text);
+				printf("%s: %s\n", e->target.path, text);
+			}
+		}
+	}
+}
+
+static void put_table(const struct entry *e, struct sc_jsonw *w)
+{
+	struct sc_tables_record record;
+
+	if (sc_tables_record_read(e->target.log, &record, NULL) != 1 && !e->table_changed)
+		return;
+	sc_jsonw_object(w, "table");
+	sc_tables_record_describe(&record, w);
+	sc_jsonw_array(w, "steps");
+	put_table_steps(e, w);
+	sc_jsonw_end(w);
+	sc_jsonw_end(w);
+}
+
 const struct sc_round_hooks report_hooks = {
 	.phase = show_phase,
 	.progress = show_progress,
@@ -195,7 +275,7 @@ void report_summary(const struct sc_round *r, bool ok)
 	if (r->leftovers)
 		sc_say(SC_INFO, "log '%s': removed %llu file%s that a seal left when it died",
 		       r->target->path, (ull)r->leftovers, plural(r->leftovers));
-	if (r->o->dry_run && r->count == 0 && ok)
+	if (r->o->dry_run && r->count == 0 && !entry_of(r)->table_changed && ok)
 		sc_say(SC_NOTICE, "log '%s': nothing to do", r->target->path);
 	else if (r->count)
 		sc_say(SC_DEBUG, "log '%s': %lld ms, appends held up for %lld us at most",
@@ -369,6 +449,7 @@ static void put_json(const struct sc_round *r, const struct sc_err *err, struct 
 	if (r->target->log) {
 		put_kept(r, w);
 		put_unsealed(r, w);
+		put_table(entry_of(r), w);
 	}
 	sc_jsonw_u64(w, "leftovers", r->leftovers);
 	sc_jsonw_i64(w, "held_us", r->report.held_us);
@@ -383,7 +464,8 @@ static void put_json(const struct sc_round *r, const struct sc_err *err, struct 
 /* A round that changed nothing is not told. */
 static bool is_told(const struct sc_round *r, const struct sc_err *err)
 {
-	return !r->o->watch || r->count || r->leftovers || r->target->ships.objects || err;
+	return !r->o->watch || r->count || r->leftovers || r->target->ships.objects ||
+	       entry_of(r)->table_changed || err;
 }
 
 int report_print(const struct sc_round *r, bool json, const struct sc_err *err,
@@ -392,7 +474,7 @@ int report_print(const struct sc_round *r, bool json, const struct sc_err *err,
 	struct sc_jsonw w = sc_jsonw_file(stdout);
 	char text[WORDS_MAX];
 
-	if (json ? !is_told(r, err) : !r->o->dry_run || !r->count)
+	if (json ? !is_told(r, err) : !r->o->dry_run)
 		return 0;
 	if (json)
 		put_json(r, err, &w);
@@ -400,6 +482,8 @@ int report_print(const struct sc_round *r, bool json, const struct sc_err *err,
 		words(r, &r->done[i], text);
 		printf("%s: %s\n", r->target->path, text);
 	}
+	if (!json)
+		put_table_steps(entry_of(r), NULL);
 	if (fflush(stdout) != 0 || ferror(stdout))
 		return sc_err_sys(ret_err, SC_E_IO, errno, "cannot write the report");
 	return 0;

@@ -1,15 +1,60 @@
-/* sc-seal.h: what report.c prints about a round, whose arg is a struct sc_progress. */
+/* sc-seal.h: the state of a run. The arg of its rounds is the progress bar. */
 #ifndef SC_SEAL_PROGRAM_H
 #define SC_SEAL_PROGRAM_H
 
 #include "cli/progress.h"
-#include "log/archive/round.h"
+#include "table/upkeep/worker.h"
 
+/* One LOG operand. */
+struct entry {
+	struct work *work;
+	struct sc_round_target target;
+	struct sc_round round; /* kept, with its result, until it is reported */
+	int rc;
+	struct sc_err err;
+	struct sc_upkeep_job job;
+	bool queued;
+	/* The results of table updates since the last report. */
+	bool table_changed;
+	struct sc_upkeep_step steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
+	struct sc_err table_err;
+};
+
+struct work {
+	const struct opts *o;
+	struct sc_round_options round; /* with the parsed limits */
+	struct sc_progress progress;
+	struct entry *entries;
+	size_t count;
+	bool unheard; /* reports cannot be written */
+	bool skip_tables;
+	struct sc_upkeep_worker *worker;
+	struct entry *updating; /* by the worker */
+	size_t turn;            /* where the search for a queued entry continues */
+	struct sc_round_hooks hooks;
+};
+
+static inline struct entry *entry_of(const struct sc_round *r)
+{
+	return SC_CONTAINER_OF(r->target, struct entry, target);
+}
+
+/* report.c */
 extern const struct sc_round_hooks report_hooks;
 
 /* On stdout: with JSON an object, in a dry run lines. ERR is NULL when all went well. */
 int report_print(const struct sc_round *r, bool json, const struct sc_err *err, struct sc_err *ret_err);
 /* What became of the log at large, as a message. */
 void report_summary(const struct sc_round *r, bool ok);
+void report_retry(const struct sc_err *err);
+void report_table_step(const struct entry *e, int table, int action, const struct sc_upkeep_step *step);
+
+/* table.c */
+void table_hook(const struct sc_round *r);
+/* Collects the worker's result if it ends within WAIT_MS, and starts the next update. */
+void table_poll(struct work *w, int wait_ms);
+bool table_pending(const struct entry *e);
+/* Until E's update has ended, a stop signal, or the deadline on the monotonic clock. */
+void table_wait(struct entry *e, int64_t deadline_us);
 
 #endif

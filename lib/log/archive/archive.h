@@ -182,4 +182,34 @@ bool sc_archive_holds(const struct sc_archive *archive, const struct sc_sealed *
 int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep, const struct sc_archive_options *options,
 		    struct sc_err *err);
 
+/* The rest is for the archive's table. A reader may call sc_archive_host and sc_archive_skipped. */
+
+/* sc_archive_open_recorded without its sweep and its hint about retention. */
+int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
+			  struct sc_archive **ret_archive, struct sc_err *err);
+/* Reads epoch.json again. SC_E_NOAUTH if the log no longer owns the archive. */
+int sc_archive_fence(struct sc_archive *archive, struct sc_err *err);
+struct sc_archive_host {
+	struct sc_log *log;
+	struct sc_store *store;
+	const char *prefix;       /* of the archive's keys */
+	const char *owner;        /* changes with each restore and take-over */
+	uint64_t first, next;     /* the offsets of its segments, including lost ones */
+};
+struct sc_archive_host sc_archive_host(const struct sc_archive *archive);
+/* Sets only first, last, file_bytes and an estimate of bytes. The caller frees the array. */
+int sc_archive_segments(const struct sc_archive *archive, struct sc_sealed **ret_segments,
+			size_t *ret_count, struct sc_err *err);
+/* 1 if rows were appended between segment I and the one before it. */
+int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err);
+/* Whether a restore or take-over skipped OFFSET. A table file that ends there is invalid. */
+bool sc_archive_skipped(const struct sc_archive *archive, uint64_t offset);
+struct sc_tables_settings;
+/* 1, or 0 and zeroed settings if the archive has no valid ones. */
+int sc_archive_get_table_settings(struct sc_archive *archive, struct sc_tables_settings *ret_settings,
+				  struct sc_err *err);
+/* NULL deletes them. */
+int sc_archive_put_table_settings(struct sc_archive *archive, const struct sc_tables_settings *settings,
+				  struct sc_err *err);
+
 #endif

@@ -105,8 +105,8 @@ static void explain_recorded(struct sc_err *err)
 		    next[0] ? "; " : "", next);
 }
 
-int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
-			     struct sc_archive **ret_archive, struct sc_err *err)
+int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
+			  struct sc_archive **ret_archive, struct sc_err *err)
 {
 	struct sc_archive_note note = { .url = NULL };
 	struct sc_archive *archive = NULL;
@@ -118,17 +118,26 @@ int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings 
 		/* No claim: an empty location is an unmounted disk or the wrong endpoint. */
 		if (rc == 0)
 			rc = sc_archive_fence(archive, err);
-		if (rc == 0 && !dry)
-			sc_archive_sweep(archive);
 	}
 	sc_archive_note_done(&note);
 	if (rc < 0) {
-		explain_recorded(err);
 		sc_archive_close(archive);
 		return rc;
 	}
 	*ret_archive = archive;
 	return 0;
+}
+
+int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
+			     struct sc_archive **ret_archive, struct sc_err *err)
+{
+	int rc = sc_archive_open_owned(log, settings, dry, ret_archive, err);
+
+	if (rc < 0)
+		explain_recorded(err);
+	else if (*ret_archive && !dry)
+		sc_archive_sweep(*ret_archive);
+	return rc;
 }
 
 /* This log verified ITEM from offset AT on, and its own copy, if any, has the same size. */

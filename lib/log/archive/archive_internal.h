@@ -119,7 +119,7 @@ struct sc_archive {
 	bool expired;             /* objects below the floor are left to delete */
 	struct sc_archive_record record;
 	/* shipping */
-	bool has_log;             /* log.json was put there, or was there, since the opening */
+	uint64_t schema_version;  /* the archive's log.json has this one; 0: not checked yet */
 	uint64_t shipped_next;    /* all rows below are there; 0: to be found out */
 	uint64_t sealed_seen;     /* all segments below this offset are held */
 	uint64_t foreseen_next;   /* in a dry run, rows below would be in segments */
@@ -289,6 +289,10 @@ void sc_archive_sweep(struct sc_archive *archive);
 /* The part of it that was put off if archive->unswept is set. */
 void sc_archive_sweep_store(struct sc_archive *archive);
 
+/* archive_table.c */
+/* Copies the archive's table settings to a log that has none. */
+int sc_archive_inherit_table(struct sc_archive *archive, struct sc_err *err);
+
 /* archive_take.c */
 /* How many offsets are to be left out, LEAST at least: whoever was replaced may have given them, as
  * fast as before, PACE_ROWS from PACE_US to LAST_US, twice over, since LAST_US. */
@@ -323,8 +327,6 @@ void sc_archive_record_sweep(struct sc_archive *archive);
 int sc_archive_record_add(struct sc_archive *archive, uint64_t first, uint64_t next,
 		struct sc_err *err);
 bool sc_archive_record_has(const struct sc_archive *archive, uint64_t first, uint64_t next);
-/* Not in a dry run: the archive is still ours; archive->epoch is as it is now. */
-int sc_archive_fence(struct sc_archive *archive, struct sc_err *err);
 /* What went wrong may be that another machine took it over, and replaced or swept away what we were
  * at: then it is that. */
 int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err);

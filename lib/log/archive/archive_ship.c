@@ -347,15 +347,17 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 			&archive->epoch,
 			state.sealed_next); /* sealed, and pushed, before they could be shipped */
 	archive->shipped_next = start;
-	if (start < state.next && !archive->has_log && !archive->dry)
-		rc = sc_archive_put_log(archive, true, err);
+	if (start < state.next && !archive->dry) { /* a schema must arrive before its rows */
+		rc = sc_log_reload(archive->log, err);
+		if (rc >= 0 && archive->schema_version != sc_log_schema_version(archive->log))
+			rc = sc_archive_put_log(archive, true, err);
+	}
 	if (rc >= 0)
 		rc = ship_from(archive, &state, start, options, err);
 	return sc_archive_explain(archive, rc, err);
 }
 
-/* Were rows appended between segment I and the one before it? 1, 0. */
-static int has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err)
+int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err)
 {
 	struct sc_archive_ends ends, previous = { .rows_after = 0 };
 	int rc = sc_archive_peek(archive, i, &ends, err);
@@ -378,7 +380,7 @@ static int is_alone(struct sc_archive *archive, const struct sc_archive_item *it
 		if (i == archive->count || archive->items[i].first > item->last)
 			return 1;                   /* its last row */
 		if (archive->items[i].first > at) { /* its name may begin below its rows */
-			rc = has_rows_between(archive, i, err);
+			rc = sc_archive_has_rows_between(archive, i, err);
 			if (rc != 0)
 				return rc;
 		}

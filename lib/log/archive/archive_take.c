@@ -412,15 +412,31 @@ static int take(struct sc_archive *archive, const struct sc_archive_burn *burn, 
 	return rc;
 }
 
+/* A refresh adopts the current epoch and ETag, with which we could overwrite a later owner's. */
+static int refresh_held(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_archive_epoch held = archive->epoch;
+	int rc = sc_archive_refresh(archive, err);
+
+	if (rc == 0 &&
+	    (archive->epoch.epoch != held.epoch || strcmp(archive->epoch.owner, held.owner) != 0)) {
+		rc = sc_archive_taken_over(archive, &archive->epoch, err);
+		archive->epoch = held;
+	}
+	return rc;
+}
+
 /* While it is nobody's: what came until then, and what is to come. */
 static int settle(struct sc_archive *archive, struct sc_archive_seizure *s, struct sc_err *err)
 {
 	struct sc_archive_burn burn = { .epoch = 0 };
 	uint64_t jump, least;
-	int rc = sc_archive_refresh(archive, err);
+	int rc = refresh_held(archive, err);
 
 	if (rc == 0)
 		rc = check_part(archive, err);
+	if (rc == 0)
+		rc = sc_archive_inherit_table(archive, err);
 	if (rc == 0)
 		rc = find_fork(archive, &burn.from, err);
 	if (rc == 0)
@@ -435,7 +451,7 @@ static int settle(struct sc_archive *archive, struct sc_archive_seizure *s, stru
 	s->first = burn.first;
 	s->next = burn.next;
 	/* what counts for nothing from now on */
-	return sc_archive_refresh(archive, err);
+	return refresh_held(archive, err);
 }
 
 int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,

@@ -99,7 +99,8 @@ int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *er
 	for (int i = 0; i < 2 && rc == SC_E_BUSY; i++)
 		rc = put_log_once(archive, &ours, write, err);
 	sc_bytes_done(&ours);
-	archive->has_log |= rc == 0 && write;
+	if (rc == 0 && write)
+		archive->schema_version = sc_log_schema_version(archive->log);
 	return rc;
 }
 

@@ -404,6 +404,8 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_archive_record_write(archive, err);
 	if (rc == 0)
+		rc = sc_archive_inherit_table(archive, err);
+	if (rc == 0)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	r->log.settings.floor = r->floor;
 	if (!r->floor.offset)

@@ -11,6 +11,7 @@
 #include "base/sys.h"
 #include "log/archive/archive_url.h"
 #include "log/log_internal.h"
+#include "log/seal/table_record.h"
 
 struct held {
 	struct sc_sealed *items; /* the caller frees it */
@@ -46,6 +47,13 @@ int sc_round_target_open(struct sc_round_target *t, bool dry, struct sc_err *err
 	if (rc < 0)
 		sc_round_target_close(t);
 	return rc;
+}
+
+void sc_round_target_unlock(struct sc_round_target *t)
+{
+	sc_seal_close(t->seal);
+	t->seal = NULL;
+	t->reopen = true;
 }
 
 void sc_round_target_close(struct sc_round_target *t)
@@ -320,7 +328,7 @@ static int sync_segments(struct sc_round *r, struct sc_err *err)
 	struct sc_archive_options options = {
 		.arg = r, .step = on_archive_step, .progress = on_progress, .now_us = r->now_us
 	};
-	const struct sc_keep *keep = &r->o->keep_archive;
+	const struct sc_keep *keep = &r->keep_archive;
 	struct sc_round_target *t = r->target;
 	bool accept = r->o->accept_loss && !t->loss_accepted;
 	int rc = sc_archive_check(t->archive, r->due_first, r->due_next,
@@ -333,6 +341,7 @@ static int sync_segments(struct sc_round *r, struct sc_err *err)
 		rc = foresee(r, err);
 	if (rc < 0 || stopped(r))
 		return rc;
+	r->uploaded = true;
 	if (accept) {
 		rc = sc_archive_report_losses(t->archive, true, &options, err);
 		t->loss_accepted = rc == 0;
@@ -398,7 +407,7 @@ static int find_due(struct sc_round *r, struct sc_err *err)
 {
 	struct held l = { NULL, 0, 0 };
 	int rc = round_held(r, &l, err);
-	size_t due = rc == 0 ? sc_keep_drop(&r->o->keep, l.items, l.count, r->now_us) : 0;
+	size_t due = rc == 0 ? sc_keep_drop(&r->keep, l.items, l.count, r->now_us) : 0;
 
 	if (due) {
 		r->due_first = l.items[0].first;
@@ -413,18 +422,23 @@ static int retain(struct sc_round *r, const struct sc_seal_options *options, str
 	struct held l = { NULL, 0, 0 };
 	int rc = round_held(r, &l, err);
 	size_t before = r->count;
-	size_t go = rc == 0 ? sc_keep_drop(&r->o->keep, l.items, l.count, r->now_us) : 0;
+	size_t go = rc == 0 ? sc_keep_drop(&r->keep, l.items, l.count, r->now_us) : 0;
 
 	for (size_t i = 0; i < go && !r->o->drop_unarchived; i++)
 		if (archive_lacks(r, &l.items[i]))
 			go = i;
+	if (rc == 0 && r->hooks->table && !stopped(r)) {
+		r->floor = go ? l.items[go - 1].next : 0;
+		r->sealed_next = l.count ? l.items[l.count - 1].last + 1 : 0;
+		r->hooks->table(r);
+	}
 	if (go && !r->o->dry_run && !stopped(r))
 		rc = sc_seal_remove(r->target->seal, l.items[go - 1].next, options, err);
 	else if (!r->o->dry_run)
 		go = 0;
 	for (size_t i = 0; rc == 0 && i < go; i++) {
 		round_note(r, SC_SEAL_REMOVED, &l.items[i], 1,
-			   sc_keep_why(&r->o->keep, l.items, l.count, i, r->now_us));
+			   sc_keep_why(&r->keep, l.items, l.count, i, r->now_us));
 		if (r->count > before) {
 			r->done[r->count - 1].foreseen = is_foreseen(r, before, &l.items[i]);
 			r->done[r->count - 1].unarchived = archive_lacks(r, &l.items[i]);
@@ -440,6 +454,24 @@ static int retain(struct sc_round *r, const struct sc_seal_options *options, str
 	}
 	free(l.items);
 	return rc;
+}
+
+static struct sc_keep less_table(struct sc_keep keep, const struct sc_tables_summary *table)
+{
+	if (keep.bytes && table->size_percent)
+		keep.bytes = (uint64_t)((double)keep.bytes /
+					(1 + (double)table->size_percent / 100)) +
+			     1;
+	return keep;
+}
+
+static void set_limits(struct sc_round *r)
+{
+	struct sc_tables_record record;
+
+	sc_tables_record_read(r->target->log, &record, NULL); /* the table hook reports errors */
+	r->keep = less_table(r->o->keep, &record.local);
+	r->keep_archive = less_table(r->o->keep_archive, &record.archive);
 }
 
 static int run_steps(struct sc_round *r, struct sc_err *err)
@@ -493,8 +525,11 @@ int sc_round_run(struct sc_round *r, struct sc_err *err)
 
 	r->now_us = sc_wall_us();
 	rc = sc_round_target_open(r->target, r->o->dry_run, err);
-	if (rc == 0)
+	if (rc == 0) {
+		r->force |= sc_log_retirement(r->target->log).end_offset != 0;
+		set_limits(r);
 		rc = run_steps(r, err);
+	}
 	r->ms = (sc_mono_us() - begun_us) / 1000;
 	r->target->reopen = rc < 0 && !r->loss_only;
 	return rc;

@@ -44,6 +44,8 @@ struct sc_round_target {
 };
 /* Optional before a round. Set PATH and zero the rest first. */
 int sc_round_target_open(struct sc_round_target *t, bool dry, struct sc_err *err);
+/* Lets another process seal the log, which stays open for reports. */
+void sc_round_target_unlock(struct sc_round_target *t);
 void sc_round_target_close(struct sc_round_target *t);
 
 /* One step of a round: an sc_seal_act, or one of these on the archive. */
@@ -59,7 +61,7 @@ struct sc_round_step {
 };
 
 struct sc_round;
-/* How a round reports while it runs. All are required. */
+/* How a round reports while it runs. All but the last are required. */
 struct sc_round_hooks {
 	void (*phase)(const struct sc_round *r, const char *name); /* NULL: it has ended */
 	void (*progress)(const struct sc_round *r, uint64_t done, uint64_t total);
@@ -67,6 +69,8 @@ struct sc_round_hooks {
 	void (*archive_opened)(const struct sc_round *r);
 	void (*later_error)(const struct sc_err *err); /* after the one that the round returns */
 	void (*ship_failed)(const struct sc_err *err); /* it will be retried */
+	/* After the upload and before local retention; uploaded, floor and sealed_next are set. */
+	void (*table)(const struct sc_round *r);
 };
 
 struct sc_round {
@@ -82,6 +86,10 @@ struct sc_round {
 	bool short_of_memory;     /* a step could not be noted */
 	bool unsealed;            /* of this round nothing is sealed yet: what it seals is shipped before */
 	uint64_t due_first, due_next; /* offsets of the segments that retention is to remove */
+	struct sc_keep keep, keep_archive; /* the limits, less the tables' share of the size */
+	uint64_t floor;           /* retention removes the rows below it; 0: none */
+	uint64_t sealed_next;     /* after the last row in a local segment; 0: there is none */
+	bool uploaded;            /* the archive has every local segment */
 	bool no_archive;          /* none is given, and the log records none */
 	bool checked;             /* the archived copies of the due segments were checked */
 	bool shipped;             /* shipping was asked for and succeeded */

@@ -15,10 +15,13 @@ static const struct {
 	const char *name;
 	size_t at;
 } numbers[] = {
-	{ "first", AT(first) },   { "next", AT(next) },
-	{ "epoch", AT(epoch) },   { "schema_version", AT(schema_version) },
-	{ "files", AT(files) },   { "rows", AT(rows) },
-	{ "bytes", AT(bytes) },   { "size_percent", AT(size_percent) },
+	{ "first", AT(first) },
+	{ "next", AT(next) },
+	{ "schema_version", AT(schema_version) },
+	{ "files", AT(files) },
+	{ "rows", AT(rows) },
+	{ "bytes", AT(bytes) },
+	{ "size_percent", AT(size_percent) },
 	{ "due_us", AT(due_us) },
 };
 
@@ -29,12 +32,14 @@ static void parse_summary(const struct sc_json *root, const char *key, struct sc
 	if (!sc_json_get(root, key, &object))
 		return;
 	sc_json_get_text(&object, "location", s->location, sizeof(s->location));
+	sc_json_get_text(&object, "identity", s->identity, sizeof(s->identity));
 	for (size_t i = 0; i < SC_COUNT(numbers); i++)
 		sc_json_get_u64(&object, numbers[i].name, (void *)((char *)s + numbers[i].at));
 	s->streamcast = sc_json_get_true(&object, "streamcast");
 }
 
-static int parse(struct sc_span text, const char *stream_id, struct sc_tables_record *record)
+int sc_tables_record_parse(struct sc_span text, const char *stream_id,
+			   struct sc_tables_record *record)
 {
 	struct sc_tables_settings s;
 	struct sc_json root;
@@ -69,7 +74,7 @@ int sc_tables_record_read(const struct sc_log *log, struct sc_tables_record *rec
 	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);
 	rc = sc_read_file(path, &text, err);
 	if (rc == 0)
-		rc = parse(sc_bytes_span(&text), sc_log_stream_id(log), record);
+		rc = sc_tables_record_parse(sc_bytes_span(&text), sc_log_stream_id(log), record);
 	sc_bytes_done(&text);
 	if (rc == SC_E_DATA) {
 		sc_err_set(err, rc, "cannot read", "it is not a valid table record");
@@ -85,6 +90,7 @@ static void put_summary(struct sc_jsonw *w, const char *key, const struct sc_tab
 		return;
 	sc_jsonw_object(sc_jsonw_newline(w), key);
 	sc_jsonw_str(w, "location", s->location);
+	sc_jsonw_str(w, "identity", s->identity);
 	for (size_t i = 0; i < SC_COUNT(numbers); i++) {
 		const uint64_t *value = (const void *)((const char *)s + numbers[i].at);
 
@@ -122,4 +128,25 @@ int sc_tables_record_write(const struct sc_log *log, const struct sc_tables_reco
 		     : sc_log_replace_file(log, path, sc_bytes_span(&text), err);
 	sc_bytes_done(&text);
 	return rc;
+}
+
+static void describe(struct sc_jsonw *w, const char *key, const struct sc_tables_summary *s)
+{
+	if (!s->location[0]) {
+		sc_jsonw_null(w, key);
+		return;
+	}
+	sc_jsonw_object(w, key);
+	sc_jsonw_str(w, "location", s->location);
+	sc_jsonw_u64(w, "files", s->files);
+	sc_jsonw_u64(w, "rows", s->rows);
+	sc_jsonw_u64(w, "bytes", s->bytes);
+	sc_jsonw_u64(w, "next", s->next);
+	sc_jsonw_end(w);
+}
+
+void sc_tables_record_describe(const struct sc_tables_record *record, struct sc_jsonw *w)
+{
+	describe(w, "local", &record->local);
+	describe(w, "archive", &record->archive);
 }

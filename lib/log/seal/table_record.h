@@ -9,24 +9,29 @@
 #ifndef SC_LOG_SEAL_TABLE_RECORD_H
 #define SC_LOG_SEAL_TABLE_RECORD_H
 
+#include <limits.h>
+
 #include "base/clock.h"
+#include "base/jsonw.h"
 #include "store/store.h"
 
 #define SC_TABLES_RECORD "table.json"
+#define SC_TABLES_SORT_SIZE 1024
 #define SC_TABLES_RECORD_MAX (64u << 10)
 
 struct sc_log;
 
 struct sc_tables_settings {
 	char build[SC_UUID_TEXT]; /* changes when every file must be rewritten */
-	char sort_by[1024];       /* column names, separated by commas */
+	char sort_by[SC_TABLES_SORT_SIZE]; /* column names, separated by commas */
 	bool times;               /* the table has streamcast_ts */
 };
 
 struct sc_tables_summary {
 	char location[SC_STORE_URL_SIZE]; /* a URI; empty: no update has finished */
 	uint64_t first, next;             /* the sealed offsets that it covers */
-	uint64_t epoch, schema_version;   /* of the archive and the log, at the update */
+	char identity[PATH_MAX];          /* the log's real path, or the archive's owner id */
+	uint64_t schema_version;
 	uint64_t files, rows, bytes;
 	uint64_t size_percent; /* its size relative to the segments with the same rows */
 	uint64_t due_us;       /* when it needs maintenance even without new rows */
@@ -42,8 +47,12 @@ struct sc_tables_record {
 int sc_tables_record_read(const struct sc_log *log, struct sc_tables_record *record, struct sc_err *err);
 int sc_tables_record_write(const struct sc_log *log, const struct sc_tables_record *record,
 			   struct sc_err *err);
+/* 1; 0 for the record of another stream; SC_E_DATA. Zero *RECORD first. */
+int sc_tables_record_parse(struct sc_span text, const char *stream_id, struct sc_tables_record *record);
 /* The text of the file. 0 or SC_E_NOMEM. */
 int sc_tables_record_format(const struct sc_log *log, const struct sc_tables_record *record,
 			    struct sc_bytes *out);
+/* Adds the members "local" and "archive" of a --json report. */
+void sc_tables_record_describe(const struct sc_tables_record *record, struct sc_jsonw *w);
 
 #endif

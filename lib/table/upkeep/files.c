@@ -1,0 +1,395 @@
+/*
+ * files.c: making the data files of one table match its segments, with one commit for each file.
+ *
+ * A file's range includes the unassigned offsets before its first row. Two files are therefore
+ * contiguous unless rows are missing between them, and only contiguous files are merged.
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "table/upkeep/upkeep_internal.h"
+
+#define BATCH_BYTES (256u << 20) /* of lines in a new file */
+#define CUT_INTERVAL_US INT64_C(3600000000)
+
+static uint64_t max_of(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static int commit(const struct sc_upkeep *u, struct sc_upkeep_side *side,
+		  struct sc_iceberg_change change, struct sc_err *err)
+{
+	change.fields = u->columns->fields;
+	change.field_count = u->columns->count;
+	change.sort = u->sort;
+	return sc_iceberg_commit(side->table, &change, err);
+}
+
+/* The index of the first file that ends at or after OFFSET. */
+static size_t file_at(const struct sc_iceberg_view *view, uint64_t offset)
+{
+	size_t low = 0, high = view->file_count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (view->files[middle].last < offset)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static bool find_local(const struct sc_upkeep *u, const struct sc_iceberg_file *file,
+		       char ret_path[PATH_MAX])
+{
+	struct stat st;
+
+	sc_upkeep_path(u->log, ret_path, file->name);
+	return stat(ret_path, &st) == 0 && (uint64_t)st.st_size == file->size;
+}
+
+static void make_key(const struct sc_upkeep_side *side, const struct sc_iceberg_file *file,
+		     char ret_key[SC_STORE_KEY_MAX])
+{
+	snprintf(ret_key, SC_STORE_KEY_MAX, "%s%s", side->options.prefix, file->name);
+}
+
+/* Stores the contents of PATH as FILE, which replaces the files that it overlaps. */
+static int publish(struct sc_upkeep *u, struct sc_upkeep_side *side, const char *path,
+		   const struct sc_iceberg_file *file, struct sc_err *err)
+{
+	char key[SC_STORE_KEY_MAX];
+	int rc, fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return sc_upkeep_file_error(err, "cannot open", "file", path);
+	make_key(side, file, key);
+	rc = sc_store_put_fd(side->store, key, fd, 0, file->size, SC_STORE_ALWAYS, NULL, err);
+	sc_close(&fd);
+	return rc < 0 ? rc
+		      : commit(u, side, (struct sc_iceberg_change){ .add = file, .add_count = 1 },
+			       err);
+}
+
+/* A local path with the contents of FILE, downloaded as input number N if necessary. */
+static int fetch(struct sc_upkeep *u, struct sc_upkeep_side *side,
+		 const struct sc_iceberg_file *file, size_t n, char ret_path[PATH_MAX],
+		 struct sc_err *err)
+{
+	char key[SC_STORE_KEY_MAX], name[64];
+	int rc, fd;
+
+	if (find_local(u, file, ret_path))
+		return 0;
+	snprintf(name, sizeof(name), SC_UPKEEP_TEMP "/%zu.parquet", n);
+	sc_upkeep_path(u->log, ret_path, name);
+	fd = sc_upkeep_create(u->log, ret_path, O_WRONLY | O_TRUNC);
+	if (fd < 0)
+		return sc_upkeep_file_error(err, "cannot create", "file", ret_path);
+	make_key(side, file, key);
+	rc = sc_store_copy(side->store, key, fd, ret_path, NULL, err);
+	sc_close(&fd);
+	return rc;
+}
+
+static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
+			    struct sc_parquet_job job, const struct sc_iceberg_file *inputs,
+			    size_t count, struct sc_iceberg_file *file, struct sc_err *err)
+{
+	char *buffer = sc_calloc(count, PATH_MAX);
+	const char *paths[SC_UPKEEP_MERGE_MAX];
+	int rc = 0;
+
+	if (!buffer)
+		return sc_err_nomem(err, "cannot merge Parquet files");
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		paths[i] = buffer + i * PATH_MAX;
+		rc = fetch(u, side, &inputs[i], i, buffer + i * PATH_MAX, err);
+	}
+	job.inputs = paths;
+	job.input_count = count;
+	if (rc == 0)
+		rc = sc_parquet_write(u->parquet, &job, file, err);
+	free(buffer);
+	return rc;
+}
+
+/* Writes and commits the range of FILE: from INPUTS if they are readable, or from the segments. */
+static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
+		      struct sc_iceberg_file *file, const struct sc_iceberg_file *inputs,
+		      size_t count, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	struct sc_parquet_job job = {
+		.path = path, .from = file->first, .end = file->last + 1, .sort = u->sort
+	};
+	int rc = 0;
+
+	sc_upkeep_path(u->log, path, SC_UPKEEP_TEMP);
+	if (!u->parquet)
+		rc = sc_parquet_open(&u->report->source, path, &u->parquet, err);
+	if (rc < 0)
+		return rc;
+	sc_upkeep_path(u->log, path, SC_UPKEEP_TEMP "/new.parquet");
+	if (count)
+		rc = write_from_files(u, side, job, inputs, count, file, err);
+	if (!count || rc == SC_E_DATA || rc == SC_E_NOLOG || rc == SC_E_IO)
+		rc = sc_parquet_write(u->parquet, &job, file, err);
+	if (rc == 0 && file->rows) {
+		if (u->sort.ids[0] && !file->sort.ids[0]) {
+			sc_err_set(&u->report->warning, SC_E_PARTIAL, "cannot sort the table of",
+				   "rows %llu to %llu are too large and stay in offset order",
+				   (unsigned long long)file->first, (unsigned long long)file->last);
+			sc_err_on(&u->report->warning, "log", sc_log_path(u->log));
+		}
+		sc_iceberg_file_name(file);
+		rc = publish(u, side, path, file, err);
+	}
+	unlink(path);
+	return rc;
+}
+
+/* 1 if FILE has expired, has rows that a restore gave up, or is lost. */
+static int is_obsolete(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+		       const struct sc_iceberg_file *file, struct sc_err *err)
+{
+	struct sc_store_info info;
+	char path[PATH_MAX];
+	int rc;
+
+	if (file->last < side->summary.first || file->last >= side->summary.next)
+		return 1;
+	if (!side->archive)
+		return !find_local(u, file, path);
+	if (sc_archive_skipped(side->archive, file->last))
+		return 1;
+	if (!u->job->check_archive)
+		return 0;
+	make_key(side, file, path);
+	rc = sc_store_head(side->store, path, &info, err);
+	return rc == SC_E_NOLOG ? 1 : rc < 0 ? rc : info.size != file->size;
+}
+
+/* The commit also creates the table, adds new columns and corrects the location. */
+static int remove_obsolete(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
+	struct sc_iceberg_file *drop = sc_calloc(view->file_count + 1, sizeof(*drop));
+	size_t count = 0;
+	int rc = 0;
+
+	if (!drop)
+		return sc_err_nomem(err, "cannot remove Parquet files");
+	for (size_t i = 0; rc >= 0 && i < view->file_count; i++) {
+		rc = is_obsolete(u, side, &view->files[i], err);
+		if (rc == 1)
+			drop[count++] = view->files[i];
+	}
+	if (rc >= 0)
+		rc = commit(u, side,
+			    (struct sc_iceberg_change){ .drop = drop, .drop_count = count }, err);
+	if (rc == 0 && count)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_REMOVE], drop[0].first, drop[count - 1].last);
+	free(drop);
+	return rc;
+}
+
+/* Uploads the local FILE if that saves the archive's table a conversion or a merge. */
+static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_iceberg_file file,
+		 struct sc_err *err)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
+	uint64_t rows = 0, count = 0, added = file.first;
+	char path[PATH_MAX];
+	int rc;
+
+	if (file.first < side->summary.first || file.last >= side->summary.next)
+		return 0;
+	for (size_t i = file_at(view, file.first);
+	     i < view->file_count && view->files[i].first <= file.last; i++) {
+		if (view->files[i].first < file.first || view->files[i].last > file.last)
+			return 0;
+		if (view->files[i].first == added)
+			added = view->files[i].last + 1;
+		rows += view->files[i].rows;
+		count++;
+	}
+	if ((rows >= file.rows && count < SC_UPKEEP_MERGE_MIN) || !find_local(u, &file, path))
+		return 0;
+	rc = publish(u, side, path, &file, err);
+	if (rc == 0 && added <= file.last)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], added, file.last);
+	if (rc == 0 && count)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_MERGE], file.first, file.last);
+	return rc;
+}
+
+static int share_all(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	const struct sc_iceberg_view *local = sc_iceberg_view(u->local.table);
+	int rc = 0;
+
+	u->report->done_bytes = 0;
+	u->report->total_bytes = local->size;
+	for (size_t i = 0; rc == 0 && i < local->file_count; i++) {
+		rc = share(u, side, local->files[i], err);
+		u->report->done_bytes += local->files[i].size;
+	}
+	return rc;
+}
+
+/* 1 if rows are missing between segment I and the one before it. */
+static int has_hole(struct sc_upkeep_side *side, size_t i, struct sc_err *err)
+{
+	const struct sc_sealed *previous = &side->segments[i - 1], *segment = &side->segments[i];
+
+	if (segment->first <= previous->last + 1)
+		return 0;
+	if (side->archive)
+		return sc_archive_has_rows_between(side->archive, i, err);
+	return previous->rows_before + previous->rows != segment->rows_before;
+}
+
+/* The first offset from AT on that is in no file, and where the next file begins. */
+static uint64_t skip_files(const struct sc_upkeep_side *side, uint64_t at, uint64_t *ret_end)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
+	size_t i = file_at(view, at);
+
+	for (; i < view->file_count && view->files[i].first <= at; i++)
+		at = view->files[i].last + 1;
+	*ret_end = i < view->file_count ? view->files[i].first : side->summary.next;
+	return at;
+}
+
+/* Converts one batch of the rows in [*AT, END), which begin in segment I, and advances *AT. */
+static int convert(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t i, uint64_t *at,
+		   uint64_t end, struct sc_err *err)
+{
+	const struct sc_sealed *segments = side->segments;
+	struct sc_upkeep_report *report = u->report;
+	struct sc_iceberg_file file = { .first = *at };
+	uint64_t bytes = segments[i].bytes;
+	int rc = i && *at == segments[i].first ? has_hole(side, i, err) : 1;
+
+	if (rc == 0 && segments[i - 1].last < *at)
+		file.first = max_of(segments[i - 1].last + 1, side->summary.first);
+	while (rc >= 0 && i + 1 < side->count && segments[i + 1].first < end &&
+	       bytes < BATCH_BYTES) {
+		rc = has_hole(side, i + 1, err);
+		if (rc != 0)
+			break;
+		bytes += segments[++i].bytes;
+	}
+	if (rc < 0)
+		return rc;
+	file.last = segments[i].last < end ? segments[i].last : end - 1;
+	report->source.offsets_read = 0;
+	report->batch_offsets = file.last + 1 - file.first;
+	report->batch_bytes = bytes;
+	rc = write_file(u, side, &file, NULL, 0, err);
+	report->batch_bytes = 0;
+	report->done_bytes += bytes;
+	if (rc == 0 && file.rows)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], *at, file.last);
+	*at = file.last + 1;
+	return rc;
+}
+
+static int add_missing(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	uint64_t at = side->summary.first, end;
+	int rc = 0;
+
+	u->report->done_bytes = 0;
+	u->report->total_bytes = 0;
+	for (size_t i = 0; i < side->count; i++) {
+		at = skip_files(side, max_of(at, side->segments[i].first), &end);
+		if (at <= side->segments[i].last)
+			u->report->total_bytes += side->segments[i].bytes;
+	}
+	at = side->summary.first;
+	for (size_t i = 0; rc == 0 && i < side->count;) {
+		at = skip_files(side, max_of(at, side->segments[i].first), &end);
+		if (at <= side->segments[i].last)
+			rc = convert(u, side, i, &at, end, err);
+		else
+			i++;
+	}
+	return rc;
+}
+
+/* No input may have over a quarter of the rows, so a row is rewritten O(log n) times. */
+size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count)
+{
+	uint64_t size = 0, rows = 0, largest = 0;
+	size_t best = 0;
+
+	for (size_t i = 0; i < count && i < SC_UPKEEP_MERGE_MAX; i++) {
+		size += files[i].size;
+		if (size > SC_UPKEEP_FILE_BYTES || (i && files[i].first != files[i - 1].last + 1))
+			break;
+		rows += files[i].rows;
+		largest = max_of(largest, files[i].rows);
+		if (i + 1 >= SC_UPKEEP_MERGE_MIN && largest <= rows / 4)
+			best = i + 1;
+	}
+	return best;
+}
+
+/* Replaces FILES with one that omits the expired rows. Only such a cut sets written_us. */
+static int rewrite(struct sc_upkeep *u, struct sc_upkeep_side *side,
+		   const struct sc_iceberg_file *files, size_t count, struct sc_err *err)
+{
+	uint64_t first = files[0].first;
+	struct sc_iceberg_file file = { .first = max_of(first, side->summary.first),
+					.last = files[count - 1].last };
+	int rc;
+
+	file.written_us = first < file.first ? sc_wall_us() : 0;
+	rc = write_file(u, side, &file, files, count, err);
+	if (rc == 0 && first < file.first)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_REMOVE], first, file.first - 1);
+	if (rc == 0 && count > 1)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_MERGE], file.first, file.last);
+	return rc;
+}
+
+static int merge_and_cut(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
+	int64_t due_us;
+
+	for (size_t i = 0; i < view->file_count; i++) {
+		size_t count = sc_upkeep_merge_count(view->files + i, view->file_count - i);
+		int rc = count ? rewrite(u, side, view->files + i, count, err) : 0;
+
+		if (rc < 0)
+			return rc;
+		view = sc_iceberg_view(side->table);
+	}
+	if (!view->file_count || view->files[0].first >= side->summary.first)
+		return 0;
+	due_us = view->files[0].written_us + CUT_INTERVAL_US;
+	if (due_us <= sc_wall_us())
+		return rewrite(u, side, view->files, 1, err);
+	side->summary.due_us = (uint64_t)due_us;
+	return 0;
+}
+
+int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int rc = remove_obsolete(u, side, err);
+
+	if (rc == 0 && side->archive && u->local.table)
+		rc = share_all(u, side, err);
+	if (rc == 0)
+		rc = add_missing(u, side, err);
+	return rc < 0 ? rc : merge_and_cut(u, side, err);
+}

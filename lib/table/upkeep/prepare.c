@@ -1,0 +1,175 @@
+/* prepare.c: deciding from the log's record whether its tables need an update. */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "table/upkeep/upkeep_internal.h"
+
+void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last)
+{
+	if (!step->done || first < step->first)
+		step->first = first;
+	if (last > step->last)
+		step->last = last;
+	step->done = true;
+}
+
+int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
+		    struct sc_tables_settings *settings, struct sc_err *err)
+{
+	bool rebuild = request->rebuild;
+
+	if (!settings->build[0]) {
+		if (!request->enable && !rebuild) {
+			if (!request->sort_by && !request->times_given)
+				return 0;
+			sc_err_set(err, SC_E_USAGE, SC_UPKEEP_TRIED, "the log has no table");
+			sc_err_on(err, "log", path);
+			return sc_err_next(err, "add --table");
+		}
+		settings->times = rebuild = true;
+	}
+	if (request->times_given && request->times != settings->times) {
+		settings->times = request->times;
+		rebuild = true;
+	}
+	if (rebuild)
+		sc_uuid(settings->build);
+	if (!request->sort_by || !strcmp(request->sort_by, settings->sort_by))
+		return rebuild;
+	snprintf(settings->sort_by, sizeof(settings->sort_by), "%s", request->sort_by);
+	return 1;
+}
+
+int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings, struct sc_err *err)
+{
+	struct sc_history *history = NULL;
+	struct sc_columns *columns = NULL;
+	struct sc_iceberg_sort sort;
+	int rc = sc_history_open(path, SC_HISTORY_NONE, NULL, &history, err);
+
+	if (rc == 0)
+		rc = sc_columns_read(history, settings->times, &columns, err);
+	if (rc == 0)
+		rc = sc_columns_sort(columns, settings->sort_by, &sort, err);
+	sc_columns_free(columns);
+	sc_history_close(history);
+	return rc < 0 ? rc : sc_duckdb_load(err);
+}
+
+static int resolve(const char *path, char ret_path[PATH_MAX], struct sc_err *err)
+{
+	return realpath(path, ret_path) ? 0 : sc_upkeep_file_error(err, "cannot find", "log", path);
+}
+
+int sc_upkeep_open_store(const char *path, struct sc_store **ret_store, struct sc_err *err)
+{
+	char real[PATH_MAX], url[SC_STORE_URL_SIZE];
+	const char *location = real;
+	int rc = resolve(path, real, err);
+
+	if (rc == 0)
+		rc = sc_store_locate(&location, url, err);
+	return rc < 0 ? rc : sc_store_open(location, NULL, ret_store, err);
+}
+
+int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
+			 struct sc_tables_summary *goal, struct sc_err *err)
+{
+	struct sc_log_state state;
+	int rc = sc_log_state(log, &state, err);
+
+	if (rc < 0)
+		return rc;
+	goal->first = floor > state.first_offset ? floor : state.first_offset;
+	goal->next = next > goal->first ? next : goal->first;
+	goal->schema_version = sc_log_schema_version(log);
+	return resolve(sc_log_path(log), goal->identity, err);
+}
+
+void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal)
+{
+	struct sc_archive_host host = sc_archive_host(archive);
+
+	goal->first = host.first;
+	goal->next = host.next;
+	goal->schema_version = sc_log_schema_version(host.log);
+	snprintf(goal->identity, sizeof(goal->identity), "%s", host.owner);
+}
+
+static bool is_current(const struct sc_tables_summary *have, const struct sc_tables_summary *goal)
+{
+	return have->first == goal->first && have->next == goal->next &&
+	       have->schema_version == goal->schema_version &&
+	       !strcmp(have->identity, goal->identity) && (uint64_t)sc_wall_us() < have->due_us;
+}
+
+static bool has_file(const struct sc_log *log, const char *name)
+{
+	char path[PATH_MAX];
+
+	sc_upkeep_path(log, path, name);
+	return access(path, F_OK) == 0;
+}
+
+static void predict(const struct sc_tables_summary *have, const struct sc_tables_summary *goal,
+		    bool deleted, struct sc_upkeep_step *steps)
+{
+	uint64_t from = !deleted && have->next > goal->first ? have->next : goal->first;
+
+	if (deleted)
+		steps[SC_UPKEEP_DELETE].done = have->location[0];
+	else if (have->rows && have->first < goal->first)
+		sc_upkeep_note(&steps[SC_UPKEEP_REMOVE], have->first,
+			       (goal->first < have->next ? goal->first : have->next) - 1);
+	if (from < goal->next)
+		sc_upkeep_note(&steps[SC_UPKEEP_ADD], from, goal->next - 1);
+}
+
+int sc_upkeep_prepare(const struct sc_round *round, struct sc_upkeep_job *job,
+		      struct sc_upkeep_report *report, struct sc_err *err)
+{
+	struct sc_tables_summary local = { .first = 0 }, remote = { .first = 0 };
+	struct sc_log *log = round->target->log;
+	struct sc_tables_record record;
+	int changed, rc = sc_tables_record_read(log, &record, err);
+	struct sc_tables_settings settings = record.settings;
+	bool rebuild;
+
+	job->path = round->target->path;
+	job->store = &round->o->store;
+	job->floor = round->floor;
+	job->check_archive = round->o->check_archive;
+	if (job->request.drop) {
+		if (!round->o->dry_run)
+			return 1;
+		predict(&record.local, &local, true, report->steps[SC_UPKEEP_LOCAL]);
+		predict(&record.archive, &remote, true, report->steps[SC_UPKEEP_ARCHIVE]);
+		return 0;
+	}
+	changed = rc < 0 ? rc : sc_upkeep_apply(&job->request, job->path, &settings, err);
+	if (changed < 0 || !settings.build[0])
+		return changed;
+	rc = sc_upkeep_local_goal(log, round->floor, round->sealed_next, &local, err);
+	if (rc < 0)
+		return rc;
+	if (!has_file(log, "metadata/version-hint.text") ||
+	    (record.local.files && !has_file(log, "data")))
+		memset(&record.local, 0, sizeof(record.local));
+	if (round->uploaded)
+		sc_upkeep_archive_goal(round->target->archive, &remote);
+	job->archive = round->uploaded &&
+		       (changed || job->check_archive || !is_current(&record.archive, &remote));
+	rc = changed || job->archive || !is_current(&record.local, &local);
+	if (!round->o->dry_run)
+		return rc;
+
+	for (size_t i = 0; i < round->count;
+	     i++) /* a dry run leaves the archive's floor as it is */
+		if (round->done[i].act == SC_ROUND_EXPIRED)
+			remote.first = round->done[i].segment.last + 1;
+	rebuild = strcmp(settings.build, record.settings.build) != 0;
+	predict(&record.local, &local, rebuild, report->steps[SC_UPKEEP_LOCAL]);
+	if (round->uploaded)
+		predict(&record.archive, &remote, rebuild, report->steps[SC_UPKEEP_ARCHIVE]);
+	return rc ? sc_upkeep_check(job->path, &settings, err) : 0;
+}

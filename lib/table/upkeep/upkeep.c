@@ -1,0 +1,345 @@
+/* upkeep.c: one update: the settings, then the local table, then the archive's. */
+#include "table/upkeep/upkeep.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "log/archive/archive_url.h"
+#include "table/upkeep/upkeep_internal.h"
+
+#define ATTEMPTS 3
+#define LOCK_WAIT_MS 1000 /* the child of a killed run may still be exiting */
+#define RECHECK_US (24 * 3600 * INT64_C(1000000))
+
+static int lock_tables(const struct sc_log *log, int *fd, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	sc_upkeep_path(log, path, "table.lock");
+	*fd = sc_upkeep_create(log, path, O_RDWR);
+	if (*fd < 0)
+		return sc_upkeep_file_error(err, "cannot open", "file", path);
+	for (int ms = 0; ms < LOCK_WAIT_MS; ms += 10) {
+		if (flock(*fd, LOCK_EX | LOCK_NB) == 0)
+			return 0;
+		if (errno != EWOULDBLOCK)
+			return sc_upkeep_file_error(err, "cannot lock", "file", path);
+		usleep(10000);
+	}
+	sc_err_set(err, SC_E_BUSY, SC_UPKEEP_TRIED, "an earlier sc-seal is still updating it");
+	sc_err_on(err, "log", sc_log_path(log));
+	return sc_err_next(err, "sealing is not affected; retry when it has finished");
+}
+
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *walk)
+{
+	(void)st;
+	(void)type;
+	(void)walk;
+	remove(path);
+	return 0;
+}
+
+static void remove_temp(const char *path)
+{
+	nftw(path, remove_entry, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+static int add_segment(void *arg, const struct sc_sealed *segment)
+{
+	struct sc_upkeep_side *side = arg;
+
+	if (SC_ARRAY_RESERVE(side->segments, side->cap, side->count + 1) < 0)
+		return SC_E_NOMEM;
+	side->segments[side->count++] = *segment;
+	return 0;
+}
+
+static int open_local(struct sc_upkeep *u, struct sc_err *err)
+{
+	struct sc_upkeep_side *side = &u->local;
+	int rc = sc_upkeep_open_store(u->job->path, &side->store, err);
+
+	side->steps = u->report->steps[SC_UPKEEP_LOCAL];
+	side->options = (struct sc_iceberg_options){ .prefix = "",
+						     .stream_id = sc_log_stream_id(u->log),
+						     .write = true };
+	if (rc == 0)
+		rc = sc_log_segments(u->log, add_segment, side, err);
+	if (rc == SC_E_NOMEM)
+		return sc_err_nomem(err, "cannot list the segments");
+	if (rc < 0)
+		return rc;
+	return sc_upkeep_local_goal(u->log, u->job->floor,
+				    side->count ? side->segments[side->count - 1].last + 1 : 0,
+				    &side->summary, err);
+}
+
+static int fence(void *archive, struct sc_err *err)
+{
+	return sc_archive_fence(archive, err);
+}
+
+/* Leaves u->remote.archive NULL if the log records none. */
+static int open_remote(struct sc_upkeep *u, struct sc_err *err)
+{
+	struct sc_upkeep_side *side = &u->remote;
+	struct sc_archive_host host;
+	int rc = sc_archive_open_owned(u->log, u->job->store, true, &side->archive, err);
+
+	if (rc < 0 || !side->archive)
+		return rc;
+	host = sc_archive_host(side->archive);
+	side->store = host.store;
+	side->steps = u->report->steps[SC_UPKEEP_ARCHIVE];
+	side->options = u->local.options;
+	side->options.prefix = host.prefix;
+	side->options.fence = fence;
+	side->options.arg = side->archive;
+	sc_upkeep_archive_goal(side->archive, &side->summary);
+	return sc_archive_segments(side->archive, &side->segments, &side->count, err);
+}
+
+static void close_table(struct sc_upkeep_side *side)
+{
+	sc_iceberg_close(side->table);
+	side->table = NULL;
+}
+
+/* A table that is not this log's is deleted only on an explicit request. */
+static int destroy(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int rc = sc_iceberg_open(side->store, &side->options, &side->table, err);
+	bool exists = rc < 0 || sc_iceberg_view(side->table)->version;
+
+	close_table(side);
+	if (rc < 0 && rc != SC_E_DATA && !u->job->request.rebuild && !u->job->request.drop)
+		return rc;
+	rc = sc_iceberg_destroy(side->store, &side->options, err);
+	side->steps[SC_UPKEEP_DELETE].done |= exists && rc == 0;
+	return rc;
+}
+
+/* Stops announcing both tables, and makes the next round update them. */
+static int forget_summaries(struct sc_upkeep *u, struct sc_err *err)
+{
+	u->record = (struct sc_tables_record){ .settings = u->record.settings };
+	return u->record.settings.build[0] ? sc_tables_record_write(u->log, &u->record, err) : 0;
+}
+
+/* The record goes first: whatever fails later, no round maintains a half-deleted table. */
+static int drop(struct sc_upkeep *u, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	int rc;
+
+	sc_upkeep_path(u->log, path, SC_TABLES_RECORD);
+	if (sc_sys_unlink(path) < 0 && errno != ENOENT)
+		return sc_upkeep_file_error(err, "cannot remove", "file", path);
+	rc = sc_sync_dir(u->job->path, err);
+	if (rc == 0)
+		rc = destroy(u, &u->local, err);
+	if (rc == 0)
+		rc = open_remote(u, err);
+	if (rc == 0 && u->remote.archive)
+		rc = sc_archive_put_table_settings(u->remote.archive, NULL, err);
+	if (rc == 0 && u->remote.archive)
+		rc = destroy(u, &u->remote, err);
+	u->report->configured = rc == 0;
+	return rc;
+}
+
+/* Settings that cannot work are not recorded, so that they do not fail later runs. */
+static int configure(struct sc_upkeep *u, struct sc_err *err)
+{
+	struct sc_tables_settings settings = u->record.settings;
+	int rc = sc_upkeep_apply(&u->job->request, u->job->path, &settings, err);
+
+	if (rc <= 0)
+		return rc;
+	rc = sc_upkeep_check(u->job->path, &settings, err);
+	if (rc == 0 && strcmp(settings.build, u->record.settings.build) != 0) {
+		rc = forget_summaries(u, err);
+		if (rc == 0)
+			rc = destroy(u, &u->local, err);
+	}
+	u->record.settings = settings;
+	u->record.local.due_us = u->record.archive.due_us = 0;
+	return rc < 0 ? rc : sc_tables_record_write(u->log, &u->record, err);
+}
+
+static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
+{
+	const struct sc_tables_settings *ours = &u->record.settings;
+	struct sc_tables_settings theirs;
+	int rc = sc_archive_get_table_settings(u->remote.archive, &theirs, err);
+
+	if (rc < 0)
+		return rc;
+	if (strcmp(ours->build, theirs.build) != 0)
+		rc = destroy(u, &u->remote, err);
+	else if (!strcmp(ours->sort_by, theirs.sort_by))
+		return 0;
+	return rc < 0 ? rc : sc_archive_put_table_settings(u->remote.archive, ours, err);
+}
+
+/* Call it after listing the segments, so that none has a newer schema. */
+static int read_columns(struct sc_upkeep *u, struct sc_err *err)
+{
+	struct sc_rows *source = &u->report->source;
+	int rc = sc_columns_read(u->history, u->record.settings.times, &u->columns, err);
+
+	if (rc < 0)
+		return rc;
+	source->place = u->job->path;
+	source->archive = SC_HISTORY_NOTED;
+	source->settings = u->job->store;
+	source->columns = u->columns;
+	if (u->columns->renamed &&
+	    u->record.local.schema_version != u->local.summary.schema_version)
+		u->report->warning = u->columns->warning;
+	return sc_columns_sort(u->columns, u->record.settings.sort_by, &u->sort, err);
+}
+
+static int announce(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	const struct sc_schema *schema = sc_log_schema(u->log);
+	struct sc_iceberg_stream stream = { .name = sc_log_name(u->log),
+					    .start_offset = side->summary.first };
+
+	if (sc_archive_check_name(stream.name, NULL) < 0)
+		return 0; /* it cannot be part of a key */
+	side->summary.streamcast = schema && !u->columns->msg && !u->columns->renamed;
+	if (side->summary.streamcast)
+		stream.schema = sc_schema_text(schema);
+	return sc_iceberg_announce(side->table, &stream, err);
+}
+
+static void summarize(struct sc_upkeep_side *side)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
+	struct sc_tables_summary *s = &side->summary;
+	double live = (double)view->size, segments = 0;
+
+	snprintf(s->location, sizeof(s->location), "%s", view->location);
+	s->files = view->file_count;
+	s->rows = view->rows;
+	s->bytes = view->size;
+	if (view->file_count && view->files->first < s->first)
+		live -= (double)view->files->size * (double)(s->first - view->files->first) /
+			(double)(view->files->last + 1 - view->files->first);
+	for (size_t i = 0; i < side->count; i++)
+		if (side->segments[i].last >= s->first)
+			segments += (double)side->segments[i].file_bytes;
+	s->size_percent = segments > 0 ? (uint64_t)(100 * live / segments) + 1 : 0;
+}
+
+static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int64_t due_us = 0;
+	struct sc_err ignored;
+	int rc = sc_iceberg_open(side->store, &side->options, &side->table, err);
+
+	if (rc < 0)
+		return rc;
+	side->summary.due_us = (uint64_t)(sc_wall_us() + RECHECK_US);
+	rc = sc_upkeep_sync_files(u, side, err);
+	if (rc == 0)
+		rc = announce(u, side, err);
+	if (rc < 0) { /* expiry may free the space that was missing */
+		close_table(side);
+		if (rc == SC_E_IO &&
+		    sc_iceberg_open(side->store, &side->options, &side->table, &ignored) == 0)
+			sc_iceberg_expire(side->table, SC_ICEBERG_GRACE_US, &due_us, &ignored);
+		close_table(side);
+		return rc;
+	}
+	summarize(side);
+	rc = sc_iceberg_expire(side->table, SC_ICEBERG_GRACE_US, &due_us, err);
+	if (rc < 0) /* the new rows are published all the same */
+		close_table(side);
+	if (rc < 0 || (due_us && (uint64_t)due_us < side->summary.due_us))
+		side->summary.due_us = (uint64_t)due_us;
+	*(side->archive ? &u->record.archive : &u->record.local) = side->summary;
+	if (sc_tables_record_write(u->log, &u->record, rc < 0 ? &ignored : err) < 0)
+		return err->code;
+	return rc;
+}
+
+/* A failure of either table does not stop the other. */
+static int update(struct sc_upkeep *u, struct sc_err *err)
+{
+	struct sc_err remote_err;
+	int remote = 0, rc = sc_tables_record_read(u->log, &u->record, err);
+
+	if (rc >= 0 && !u->report->configured)
+		rc = configure(u, err);
+	if (rc < 0 || !u->record.settings.build[0])
+		return rc;
+	u->report->configured = true;
+	if (u->job->archive)
+		remote = open_remote(u, &remote_err);
+	if (remote == 0 && u->remote.archive)
+		remote = configure_remote(u, &remote_err);
+	rc = read_columns(u, err);
+	if (rc < 0)
+		return rc;
+	rc = update_side(u, &u->local, err);
+	if (remote == 0 && u->remote.archive)
+		remote = update_side(u, &u->remote, &remote_err);
+	if (rc == 0 && remote < 0)
+		*err = remote_err;
+	return rc < 0 ? rc : remote;
+}
+
+static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
+		   struct sc_upkeep_report *report, struct sc_err *err)
+{
+	struct sc_upkeep u = {
+		.job = job, .report = report, .history = history, .log = sc_history_log(history)
+	};
+	char temp[PATH_MAX];
+	int rc = open_local(&u, err);
+
+	sc_upkeep_path(u.log, temp, SC_UPKEEP_TEMP);
+	remove_temp(temp);
+	if (rc == 0 && !job->request.drop && sc_owner_mkdir(temp, job->path) < 0 && errno != EEXIST)
+		rc = sc_upkeep_file_error(err, "cannot create", "directory", temp);
+	if (rc == 0)
+		rc = job->request.drop ? drop(&u, err) : update(&u, err);
+	sc_parquet_close(u.parquet);
+	remove_temp(temp);
+	close_table(&u.remote);
+	close_table(&u.local);
+	sc_columns_free(u.columns);
+	sc_archive_close(u.remote.archive);
+	sc_store_close(u.local.store);
+	free(u.remote.segments);
+	free(u.local.segments);
+	return rc;
+}
+
+int sc_upkeep_run(const struct sc_upkeep_job *job, struct sc_upkeep_report *report,
+		  struct sc_err *err)
+{
+	struct sc_history *history = NULL;
+	int fd = -1, rc = sc_history_open(job->path, SC_HISTORY_NONE, NULL, &history, err);
+
+	if (rc == 0)
+		rc = lock_tables(sc_history_log(history), &fd, err);
+	/* A concurrent round can expire the rows being read or sweep an unfinished upload, and a
+	 * replaced owner can win one commit. */
+	for (int left = rc == 0 ? ATTEMPTS : 0; left > 0; left--) {
+		rc = attempt(history, job, report, err);
+		if (rc != SC_E_REFUSED && rc != SC_E_NOLOG && rc != SC_E_BUSY)
+			break;
+	}
+	sc_close(&fd);
+	sc_history_close(history);
+	return rc;
+}

@@ -1,0 +1,66 @@
+/*
+ * table/upkeep/upkeep.h: bring a log's Iceberg tables up to date with its segments.
+ *
+ * Owns      nothing; a job borrows its strings and store settings.
+ * Errors    those of table/parquet.h and iceberg/iceberg.h; SC_E_USAGE for an invalid request;
+ *           SC_E_BUSY if another process is updating the tables.
+ * Safety    an update holds LOG/table.lock and changes no segment, so rounds may run meanwhile. It
+ *           may be killed at any point.
+ * Source    man/sc-seal.1, "THE TABLE".
+ */
+#ifndef SC_TABLE_UPKEEP_UPKEEP_H
+#define SC_TABLE_UPKEEP_UPKEEP_H
+
+#include "log/archive/round.h"
+#include "log/seal/table_record.h"
+#include "table/rows.h"
+
+enum sc_upkeep_table { SC_UPKEEP_LOCAL, SC_UPKEEP_ARCHIVE, SC_UPKEEP_TABLES };
+enum sc_upkeep_action { SC_UPKEEP_DELETE, SC_UPKEEP_REMOVE, SC_UPKEEP_ADD, SC_UPKEEP_MERGE, SC_UPKEEP_ACTIONS };
+
+/* Changes to the remembered settings. */
+struct sc_upkeep_request {
+	bool enable, rebuild, drop, times_given, times;
+	const char *sort_by; /* NULL: unchanged */
+};
+
+struct sc_upkeep_job {
+	struct sc_upkeep_request request;
+	const char *path;
+	const struct sc_store_settings *store;
+	uint64_t floor;                /* retention is deleting the local rows below it */
+	bool archive;                  /* also update the table of the recorded archive */
+	bool check_archive;            /* and replace its lost data files */
+};
+
+/* Start with zeroes. Another process may watch the progress in shared memory. */
+struct sc_upkeep_report {
+	struct sc_upkeep_step {
+		bool done;
+		uint64_t first, last; /* the span of all such changes */
+	} steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
+	bool configured;       /* the request has taken effect */
+	struct sc_err warning; /* if it has a reason */
+	struct sc_rows source;
+	_Atomic uint64_t done_bytes, total_bytes, batch_bytes, batch_offsets;
+};
+
+/*
+ * For ROUND's table hook: completes JOB, whose request is set. Returns 1 if there is work, judged
+ * by local files alone. A dry run returns 0 and puts the expected steps in REPORT.
+ */
+int sc_upkeep_prepare(const struct sc_round *round, struct sc_upkeep_job *job,
+		      struct sc_upkeep_report *report, struct sc_err *err);
+/* ERR is required. */
+int sc_upkeep_run(const struct sc_upkeep_job *job, struct sc_upkeep_report *report, struct sc_err *err);
+/* Extends STEP to include these offsets. */
+void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last);
+
+/*
+ * Compares the local table, if there is one, with the log's rows in [FROM, END). WARN receives
+ * what could not be checked, such as the values when DuckDB is missing. ERR is required.
+ */
+int sc_upkeep_verify(const char *path, uint64_t from, uint64_t end,
+		     void (*warn)(const struct sc_err *err), struct sc_err *err);
+
+#endif

@@ -1,0 +1,84 @@
+/* table/upkeep/upkeep_internal.h: the state of one update. */
+#ifndef SC_TABLE_UPKEEP_UPKEEP_INTERNAL_H
+#define SC_TABLE_UPKEEP_UPKEEP_INTERNAL_H
+
+#include <errno.h>
+
+#include "base/owner.h"
+#include "table/parquet.h"
+#include "table/upkeep/upkeep.h"
+
+#define SC_UPKEEP_TRIED "cannot update the table of"
+#define SC_UPKEEP_TEMP "table.tmp"
+#define SC_UPKEEP_MERGE_MIN 8
+#define SC_UPKEEP_MERGE_MAX 64
+#define SC_UPKEEP_FILE_BYTES (128u << 20)
+
+/* The local table or the archive's, and the segments that it mirrors. */
+struct sc_upkeep_side {
+	struct sc_archive *archive; /* NULL: the local one */
+	struct sc_store *store;
+	struct sc_iceberg_options options;
+	struct sc_iceberg *table;
+	struct sc_sealed *segments; /* of an archive: only offsets and sizes */
+	size_t count, cap;
+	struct sc_tables_summary summary; /* first and next are the offsets to cover */
+	struct sc_upkeep_step *steps;
+};
+
+struct sc_upkeep {
+	const struct sc_upkeep_job *job;
+	struct sc_upkeep_report *report;
+	struct sc_history *history;
+	struct sc_log *log;
+	struct sc_tables_record record;
+	struct sc_columns *columns;
+	struct sc_iceberg_sort sort;
+	struct sc_parquet *parquet; /* opened on first use */
+	struct sc_upkeep_side local, remote;
+};
+
+static inline void sc_upkeep_path(const struct sc_log *log, char ret_path[PATH_MAX], const char *name)
+{
+	if (snprintf(ret_path, PATH_MAX, "%s/%s", sc_log_path(log), name) >= PATH_MAX)
+		ret_path[0] = '\0';
+}
+
+/* As sc_owner_open, with the ownership of the log's files. */
+static inline int sc_upkeep_create(const struct sc_log *log, const char *path, int flags)
+{
+	char model[PATH_MAX];
+
+	sc_upkeep_path(log, model, "log.json");
+	return sc_owner_open(path, flags, 0666, model);
+}
+
+static inline int sc_upkeep_file_error(struct sc_err *err, const char *tried, const char *kind, const char *path)
+{
+	int code = errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO;
+
+	sc_err_sys(err, code, errno, tried);
+	sc_err_on(err, kind, path);
+	return code;
+}
+
+/* prepare.c */
+/* Applies REQUEST to SETTINGS, which are zero without a table. 1 if they changed. */
+int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
+		    struct sc_tables_settings *settings, struct sc_err *err);
+/* SC_E_USAGE for an invalid sort order, SC_E_CONFIG without DuckDB. */
+int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings, struct sc_err *err);
+/* These set the members of GOAL that tell whether a table is current. */
+int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
+			 struct sc_tables_summary *goal, struct sc_err *err);
+void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal);
+/* The log's directory as a store. */
+int sc_upkeep_open_store(const char *path, struct sc_store **ret_store, struct sc_err *err);
+
+/* files.c */
+/* Removes, adds and merges data files until they match the segments. */
+int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
+/* How many files to merge, starting with the first of FILES; 0: none. */
+size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count);
+
+#endif
