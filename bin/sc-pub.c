@@ -32,33 +32,32 @@ static const char *const seqs[] = { [SC_DSPUB_SEQ_NONE] = "no",
 				    NULL };
 
 static const struct sc_opt options[] = {
-	SC_OPT_GROUP("What comes in"),
+	SC_OPT_GROUP("Input"),
 	{ .name = "pairs",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(pairs),
-	  .help = "every line is [offset,msg]: publish the msg" },
+	  .help = "every line is [offset,msg]; publish only msg" },
 	{ .name = "bare",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(bare),
-	  .help = "no line is [offset,msg]: publish each as it is" },
+	  .help = "publish each line whole, even if it looks like [offset,msg]" },
 	{ .name = "numbered",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(numbered),
-	  .help = "with --producer or --stream-seq: lines are bare, and the input is the same "
-		  "from its first line in every run" },
+	  .help = "with --producer or --stream-seq, identify bare rows by line number; every run "
+		  "must read the same input from its start" },
 	{ .name = "wrap",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(wrap),
-	  .help = "take a line that is not JSON as {\"$text\":...} (a stream without a schema)" },
-	SC_OPT_GROUP("How it is published"),
+	  .help = "wrap lines that are not JSON as {\"$text\":...} (streams without a schema)" },
+	SC_OPT_GROUP("Publishing"),
 	{ .name = "producer",
 	  .letter = 'P',
 	  .kind = SC_OPT_TEXT,
 	  .arg = "ID",
 	  .into = INTO(producer),
-	  .help = "publish as this producer: what is sent again is not stored twice, and the "
-		  "offset "
-		  "of each line says what the server has already" },
+	  .help = "publish exactly once under this name; by default each line's offset identifies "
+		  "its row" },
 	{ .name = "epoch",
 	  .kind = SC_OPT_OFFSET,
 	  .arg = "N",
@@ -68,13 +67,11 @@ static const struct sc_opt options[] = {
 	{ .name = "last",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(ask),
-	  .help = "only print the offset of the last line that the server has of this producer; 0 "
-		  "if it knows none" },
+	  .help = "print the input offset of the producer's last stored row (0 if none) and exit" },
 	{ .name = "at-least-once",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(again),
-	  .help = "after a lost connection send again what was not acknowledged, which may store "
-		  "it twice" },
+	  .help = "resend unacknowledged rows after a lost connection, which may duplicate them" },
 	{ .name = "window",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -83,7 +80,7 @@ static const struct sc_opt options[] = {
 	  .standard = "32",
 	  .min = 1,
 	  .max = SC_OUTBOX_WINDOW_MAX,
-	  .help = "send up to N groups of rows ahead of the replies" },
+	  .help = "keep up to N unacknowledged batches in flight" },
 	{ .name = "batch",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -92,39 +89,38 @@ static const struct sc_opt options[] = {
 	  .standard = "1000",
 	  .min = 1,
 	  .max = 10000,
-	  .help = "send up to N rows as one group, which is stored whole or not at all" },
-	SC_EVENTS_OPTION(INTO(events), "lost and regained connections"),
+	  .help = "send up to N rows in one atomic batch" },
+	SC_EVENTS_OPTION(INTO(events), "connection events"),
 	{ .name = "quiet",
 	  .letter = 'q',
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(common.quiet),
-	  .help = "print no lines, and say only errors" },
+	  .help = "do not print acknowledged rows; log only errors and data loss" },
 	SC_OPT_GROUP("Durable Streams servers"),
 	{ .name = "create",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "TYPE",
 	  .into = INTO(create),
-	  .help = "make the stream if it is not there, with this content type, as "
+	  .help = "create the stream if it is missing, with a content type such as "
 		  "application/json" },
 	{ .name = "close",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(close),
-	  .help = "close the stream for good when all is stored" },
+	  .help = "close the stream permanently after the last row" },
 	{ .name = "state",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = INTO(state),
-	  .help = "keep in FILE what the producer has published, so that it is exactly once over "
+	  .help = "record the producer's progress in FILE, to publish exactly once across "
 		  "restarts" },
 	{ .name = "stream-seq",
 	  .kind = SC_OPT_CHOICE,
 	  .into = INTO(seq),
 	  .choices = seqs,
 	  .standard = "no",
-	  .help = "send each line's offset as Stream-Seq, one line a request, so that the stream "
-		  "takes no line twice and none out of order from any number of writers; a line "
-		  "that it has, or is past, ends this one or is skipped" },
-	SC_OPT_GROUP("The connection"),
+	  .help = "send each line's offset as Stream-Seq, so that several writers store it once "
+		  "and in order; exit at a line that the stream has reached, or skip it" },
+	SC_OPT_GROUP("Connection"),
 	SC_PROTOCOL_OPTION(INTO(protocol)),
 	SC_NET_OPTIONS(struct opts, net),
 	{ .name = NULL },
@@ -134,21 +130,20 @@ static int check(const struct opts *o, struct sc_err *err)
 {
 	if (o->pairs + o->bare + o->numbered > 1)
 		return sc_opt_clash(err, "cannot publish",
-				    "--pairs, --bare and --numbered exclude each other",
-				    "say which one the lines are");
+				    "--pairs, --bare and --numbered are mutually exclusive",
+				    "specify only one");
 	if (o->producer && (!*o->producer || strlen(o->producer) > SC_PRODUCER_ID_MAX))
-		return sc_opt_clash(err, "cannot use --producer",
-				    "its name has no or more than 255 bytes",
-				    "give it a short name");
+		return sc_opt_clash(err, "cannot use --producer", "the name is empty or too long",
+				    "use 1 to 255 bytes");
 	if (o->producer && o->again)
 		return sc_opt_clash(err, "cannot use --at-least-once",
-				    "with --producer every row is stored once", "leave it out");
+				    "with --producer every row is stored once", "omit it");
 	if (!o->producer && (o->ask || o->has_epoch))
 		return sc_opt_clash(err, o->ask ? "cannot use --last" : "cannot use --epoch",
-				    "it is about a producer", "name one with --producer");
+				    "it requires a producer", "add --producer ID");
 	if (!o->producer && !o->seq && o->numbered)
-		return sc_opt_clash(err, "cannot use --numbered", "it is about a producer",
-				    "name one with --producer");
+		return sc_opt_clash(err, "cannot use --numbered", "it requires a producer",
+				    "add --producer ID");
 	return 0;
 }
 
@@ -173,7 +168,7 @@ static void report(const struct sc_publication_result *r)
 	sc_jsonw_u64(&w, "skipped", r->skipped);
 	sc_jsonw_u64(&w, "last", r->last);
 	sc_say_fields(r->skipped ? SC_NOTICE : SC_INFO, fields,
-		      "%llu rows of %llu lines stored, %llu skipped as there already",
+		      "%llu rows of %llu lines stored, %llu skipped as duplicates",
 		      (unsigned long long)r->rows, (unsigned long long)r->lines,
 		      (unsigned long long)r->skipped);
 }
@@ -227,33 +222,35 @@ static const char *durable_option(const struct opts *o)
 static int check_ds(const struct opts *o, struct sc_err *err)
 {
 	if (o->state && !o->producer)
-		return sc_opt_clash(err, "cannot use --state", "it is about a producer",
-				    "name one with --producer");
+		return sc_opt_clash(err, "cannot use --state", "it requires a producer",
+				    "add --producer ID");
 	if (o->state && o->bare)
 		return sc_opt_clash(err, "cannot use --state",
-				    "with --bare rows have no numbers to know them by again",
+				    "with --bare, rows cannot be identified after a restart",
 				    "use --pairs or --numbered");
 	if (o->ask && !o->state)
-		return sc_opt_clash(err, "cannot use --last",
-				    "a Durable Streams server does not tell it",
-				    "name the --state file");
+		return sc_opt_clash(
+			err, "cannot use --last",
+			"a Durable Streams server does not report a producer's position",
+			"add --state FILE");
 	if (o->producer && !clean(o->producer))
 		return sc_opt_clash(err, "cannot use --producer",
-				    "its name holds a control character", "give it a plain name");
+				    "the name contains a control character",
+				    "use printable characters");
 	if (o->seq && o->bare)
 		return sc_opt_clash(err, "cannot use --stream-seq",
 				    "with --bare rows have no numbers to send",
 				    "use --pairs or --numbered");
 	if (o->seq && o->again)
 		return sc_opt_clash(err, "cannot use --at-least-once",
-				    "with --stream-seq no row is stored twice", "leave it out");
+				    "with --stream-seq no row is stored twice", "omit it");
 	if (o->seq == SC_DSPUB_SEQ_SKIP && o->producer)
 		return sc_opt_clash(err, "cannot use --stream-seq skip",
-				    "with --producer the server counts its requests",
+				    "a producer's requests are numbered, so none can be skipped",
 				    "use one of them, or --stream-seq end");
 	if (o->create && (!*o->create || !clean(o->create)))
-		return sc_opt_clash(err, "cannot use --create", "that is no content type",
-				    "give one such as application/json");
+		return sc_opt_clash(err, "cannot use --create", "invalid content type",
+				    "specify one such as application/json");
 	return 0;
 }
 
@@ -318,19 +315,19 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 
 static const struct sc_example examples[] = {
 	{ "publish a file of rows", "sc-pub ws://127.0.0.1:8765/trades <rows.ndjson" },
-	{ "copy a stream to another server: kill and start it at will, nothing is lost or repeated",
+	{ "copy a stream to another server, exactly once across restarts",
 	  "sc-sub --after \"$(sc-pub --last -P copy ws://b:8765/trades)\" ws://a:8765/trades | "
 	  "sc-pub -q -P "
 	  "copy ws://b:8765/trades" },
-	{ "publish a file that is given whole again after a crash",
+	{ "publish a file exactly once; after a crash, run the same command again",
 	  "sc-pub --producer load-7 --numbered ws://127.0.0.1:8765/trades <rows.ndjson" },
-	{ "the same to a Durable Streams server, made if it is not there",
+	{ "do the same on a Durable Streams server, creating the stream if needed",
 	  "sc-pub --create application/json -P load-7 --numbered --state load-7.state "
 	  "http://127.0.0.1:4437/v1/stream/trades <rows.ndjson" },
 	{ "copy a stream to it from two machines at once, so that either may fail",
 	  "sc-sub --offset earliest ws://a:8765/trades | sc-pub -q --stream-seq skip "
 	  "http://b:4437/v1/stream/trades" },
-	{ "publish what a feed sends, over lost connections, each row once",
+	{ "publish a live feed without duplicates after a reconnect",
 	  "sc-capture wss://feed.example/ | sc-pub -q --producer feed --bare "
 	  "ws://127.0.0.1:8765/trades" },
 	{ NULL, NULL },
@@ -338,13 +335,9 @@ static const struct sc_example examples[] = {
 
 static const int statuses[] = { 1, 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 0 };
 
-SC_PROGRAM(
-	"sc-pub", "publish rows to a stream of a server",
-	"Reads rows, one JSON text a line, publishes them to the stream at URL "
-	"(ws://HOST:PORT/STREAM), and prints each as a "
-	"line [offset,row] when the server has acknowledged it. Ends when all are acknowledged. "
-	"With --producer a lost connection, a "
-	"crash of the server or of this program neither loses nor repeats a row; without it what "
-	"was not acknowledged is told, line "
-	"by line, and not sent again.",
-	"URL", 1, 1, struct opts, options, run, examples, statuses)
+SC_PROGRAM("sc-pub", "publish rows to a stream",
+	   "Reads one JSON value per line, publishes it to URL (ws://HOST:PORT/STREAM), and prints "
+	   "[offset,row] once the server acknowledges it. Exits when every row is acknowledged. "
+	   "With --producer, rows are stored exactly once despite lost connections and crashes. "
+	   "Without it, unacknowledged lines are reported and not resent.",
+	   "URL", 1, 1, struct opts, options, run, examples, statuses)

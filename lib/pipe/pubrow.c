@@ -99,7 +99,7 @@ static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_
 		if (p->o.form == SC_PUBROW_AUTO)
 			return 0;
 		sc_err_clear(&form);
-		sc_err_next(&form, "rows without offsets are taken with --bare or --numbered");
+		sc_err_next(&form, "for rows without offsets, use --bare or --numbered");
 		sc_form_explain(&p->form, text, &form);
 		sc_err_set(err, SC_E_DATA, tried, "it is not a pair [offset,msg]");
 		return sc_err_next(err, "%s", form.next);
@@ -183,7 +183,7 @@ static int not_above(const struct sc_pubrow *p, uint64_t offset, struct sc_err *
 {
 	sc_err_set(err, SC_E_DATA, tried, "its offset is %llu, and %llu came before it",
 		   (unsigned long long)offset, (unsigned long long)p->last);
-	return sc_err_next(err, "give rows in the order of their offsets");
+	return sc_err_next(err, "sort the input by offset");
 }
 
 int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_number,

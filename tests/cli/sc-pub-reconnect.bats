@@ -35,3 +35,25 @@ events() { jq -r .event "$1" | uniq | xargs; }
 	wait_for lines pub.out 2
 	[[ $(events events.json) == 'connected failed connected' ]]
 }
+
+@test "a retired stream ends a publisher without a reconnect, and keeps its subscribers" {
+	sc-log create rows
+	serve server --publish rows
+	start sub sc-sub --from earliest "$url/rows"
+	hold pub
+	start pub sc-pub --producer p --bare "$url/rows"
+	say pub 1
+	wait_for lines pub.out 1
+	sc-log retire rows
+	say pub 2
+	await pub
+	[[ $ended -eq 79 ]]
+	has pub.err 'sc-log revive'
+	run -79 sc-pub "$url/rows" <<<3
+	[[ $output == *retired* ]]
+	sc-log revive rows
+	wait_for sc-pub "$url/rows" </dev/null
+	sc-pub "$url/rows" <<<4
+	wait_for lines sub.out 2
+	[[ $(<sub.out) == $'[1,1]\n[2,4]' ]]
+}

@@ -49,12 +49,12 @@ usage() {
 
 @test "the command line: what is wrong and what to do" {
 	usage "cannot start: URL is missing; see 'sc-pub --help'"
-	usage "cannot use --last: it is about a producer; name one with --producer" --last ws://127.0.0.1:1/t
-	usage "cannot use --numbered: it is about a producer; name one with --producer" --numbered ws://127.0.0.1:1/t
-	usage "cannot use --epoch: it is about a producer; name one with --producer" --epoch 4 ws://127.0.0.1:1/t
-	usage "cannot use --at-least-once: with --producer every row is stored once; leave it out" -P p --at-least-once ws://127.0.0.1:1/t
-	usage "cannot publish: --pairs, --bare and --numbered exclude each other; say which one the lines are" --bare --pairs ws://127.0.0.1:1/t
-	usage "cannot use --producer: its name has no or more than 255 bytes; give it a short name" -P '' ws://127.0.0.1:1/t
+	usage "cannot use --last: it requires a producer; add --producer ID" --last ws://127.0.0.1:1/t
+	usage "cannot use --numbered: it requires a producer; add --producer ID" --numbered ws://127.0.0.1:1/t
+	usage "cannot use --epoch: it requires a producer; add --producer ID" --epoch 4 ws://127.0.0.1:1/t
+	usage "cannot use --at-least-once: with --producer every row is stored once; omit it" -P p --at-least-once ws://127.0.0.1:1/t
+	usage "cannot publish: --pairs, --bare and --numbered are mutually exclusive; specify only one" --bare --pairs ws://127.0.0.1:1/t
+	usage "cannot use --producer: the name is empty or too long; use 1 to 255 bytes" -P '' ws://127.0.0.1:1/t
 	usage "cannot publish: the URL names a producer or an epoch; use --producer and --epoch" 'ws://127.0.0.1:1/t?producer=p'
 	usage "cannot start: --window takes a number from 1 to 1024, not '0'; see 'sc-pub --help'" --window 0 ws://127.0.0.1:1/t
 }
@@ -151,7 +151,7 @@ usage() {
 	run -0 pub "$url/live" <<<'{"a":1}'
 	[[ $output == '[null,{"a":1}]' ]]
 	run -76 --separate-stderr pub -P p "$url/live" <<<'[1,{"a":1}]'
-	[[ $stderr == *'a stream without a log knows no producers; '*'leave --producer out' ]]
+	[[ $stderr == *'a stream without a log knows no producers; '*'omit --producer' ]]
 }
 
 @test "a producer: the offsets of pairs say what is there already" {
@@ -167,7 +167,7 @@ usage() {
 	run -0 sc-pub --last -P 'an other/&%é' "$url/rows"
 	[[ $output == 0 ]]
 	run -65 --separate-stderr pub -P p "$url/rows" <<<'{"a":1}'
-	[[ $stderr == *'it is not a pair [offset,msg]; rows without offsets are taken with --bare or --numbered' ]]
+	[[ $stderr == *'it is not a pair [offset,msg]; for rows without offsets, use --bare or --numbered' ]]
 	run -65 --separate-stderr pub -P p "$url/rows" <<<'[null,1]'
 }
 
@@ -252,10 +252,10 @@ usage() {
 	run -75 --separate-stderr pub "$url" <<<'{}'
 	liar text "$greeting" want 1 close 1009 'too big'
 	run -65 --separate-stderr pub "$url" <<<'{}'
-	[[ $stderr == *'longer than the server takes'* ]]
+	[[ $stderr == *'longer than the server accepts'* ]]
 	liar text "$greeting"
 	run -76 --separate-stderr pub -P p --bare "$url" <<<'{}'
-	[[ $stderr == *'the server knows no producers; leave --producer out' ]]
+	[[ $stderr == *'the server does not support producers; omit --producer' ]]
 }
 
 @test "TERM waits for replies, then says which lines are in doubt" {

@@ -211,7 +211,7 @@ chain() {
 	run -0 sc-pub --last -P p --state st2 "$url/s"
 	[[ $output == 9 ]]
 	run -65 --separate-stderr pub -P p --state st2 "$url/s" <<<'[13,4]'
-	[[ $stderr == *'row 13 came where 12 was due, which the last run was publishing; give the same rows as then' ]]
+	[[ $stderr == *'found row 13 instead of 12, which the last run was publishing; supply the same input as in that run' ]]
 	run -65 --separate-stderr pub -P p --state st2 "$url/s" </dev/null
 	run -0 --separate-stderr pub -P p --state st2 "$url/s" <<<$'[9,90]\n[12,3]\n[13,4]'
 	[[ $output == $'[null,3]\n[53,4]' ]]
@@ -219,7 +219,7 @@ chain() {
 	start pub sc-pub -v -P p --state st2 "$url/s"
 	wait_for has pub.err 'connected to'
 	run -75 --separate-stderr pub -P p --state st2 "$url/s" </dev/null
-	[[ $stderr == "sc-pub: cannot use state file 'st2': another process is using it; end the other one, or publish as another producer with a file of its own" ]]
+	[[ $stderr == "sc-pub: cannot use state file 'st2': another process is using it; stop the other process, or use another producer and state file" ]]
 	close_input pub
 	await pub
 	run -65 --separate-stderr pub -P q --state st2 "$url/s" <<<'[14,4]'
@@ -380,9 +380,9 @@ differ() {
 	run -64 --separate-stderr pub --stream-seq end --bare "$url/s"
 	[[ $stderr == "sc-pub: cannot use --stream-seq: with --bare rows have no numbers to send; use --pairs or --numbered" ]]
 	run -64 --separate-stderr pub --stream-seq skip --at-least-once "$url/s"
-	[[ $stderr == "sc-pub: cannot use --at-least-once: with --stream-seq no row is stored twice; leave it out" ]]
+	[[ $stderr == "sc-pub: cannot use --at-least-once: with --stream-seq no row is stored twice; omit it" ]]
 	run -64 --separate-stderr pub --stream-seq skip -P p "$url/s"
-	[[ $stderr == "sc-pub: cannot use --stream-seq skip: with --producer the server counts its requests; use one of them, or --stream-seq end" ]]
+	[[ $stderr == "sc-pub: cannot use --stream-seq skip: a producer's requests are numbered, so none can be skipped; use one of them, or --stream-seq end" ]]
 	run -64 --separate-stderr pub --stream-seq maybe "$url/s"
 	[[ $stderr == "sc-pub: cannot start: --stream-seq takes no, end or skip, not 'maybe'; see 'sc-pub --help'" ]]
 	run -0 pub --create application/json --stream-seq end "$url/s" <<<$'[5,50]\n[9,90]'
@@ -396,7 +396,7 @@ differ() {
 	[[ -z $output ]]
 	tail -1 <<<"$stderr" | jq -e '.why == "stream_seq" and .offset == 10 and .line == 1 and .last_line == 1 and .status == 79'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<$'[11,1]\n[100,3]\n[99,4]\n[101,5]'
-	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: line 3: its offset is 99, and 100 came before it; give rows in the order of their offsets" ]]
+	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: line 3: its offset is 99, and 100 came before it; sort the input by offset" ]]
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'[null,1]'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'{}'
 	# the line's number, of a file that is given again
@@ -425,7 +425,7 @@ differ() {
 	say pub '[21,1]'
 	await pub
 	[[ $ended -eq 79 ]]
-	has pub.err "it was made anew, of type text/plain; it was of type application/json; see what it is for now"
+	has pub.err "it was recreated with type text/plain; it had type application/json; check that it is still the right stream"
 }
 
 @test "--stream-seq skip: the server killed under two writers of the same lines" {
@@ -473,7 +473,7 @@ stored_up_to() {
 	wait_for asked
 	stop cut
 	[[ $ended -eq 143 ]]
-	has cut.err 'lines 2 to 2 were sent and not acknowledged: they may be stored or not'
+	has cut.err 'lines 2 to 2 were sent and not acknowledged: they may or may not be stored'
 	stop server CONT
 	# a reader that takes nothing: the first signal waits for it, the second does not
 	seq 1 200000 >pub2.in

@@ -298,11 +298,11 @@ stream_seq() {
 	pub -q --create application/json --stream-seq end "$url/q" <<<$'[5,50]\n[9,90]\n[12,3]'
 	run -79 --separate-stderr pub --stream-seq end "$url/q" <<<$'[12,3]\n[13,4]'
 	[[ -z $output ]]
-	[[ $stderr == *"/q': its Stream-Seq is 12 or more already: another writer is ahead; see what the stream has, or pass such rows over with --stream-seq skip" ]]
+	[[ $stderr == *"/q': its Stream-Seq is 12 or more already: another writer is ahead; check the stream, or ignore such rows with --stream-seq skip" ]]
 	# bytewise 100 is below 13, and it is not here
 	pub -q --stream-seq end "$url/q" <<<'[100,4]'
 	run -0 --separate-stderr pub -v --stream-seq skip "$url/q" <<<$'[9,90]\n[13,0]\n[100,4]\n[18446744073709551615,5]'
-	[[ ${#lines[@]} -eq 1 && $output == *',5]' && $stderr == *'1 rows of 4 lines stored, 3 skipped as there already'* ]]
+	[[ ${#lines[@]} -eq 1 && $output == *',5]' && $stderr == *'1 rows of 4 lines stored, 3 skipped as duplicates'* ]]
 	run -0 messages q
 	[[ $output == $'50\n90\n3\n4\n5' ]]
 }

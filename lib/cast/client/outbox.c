@@ -193,12 +193,12 @@ int sc_outbox_connected(struct sc_outbox *b, uint64_t stored, struct sc_err *err
 	if (!b->o.producer)
 		return 0;
 	if (stored < b->acked) {
-		sc_err_set(err, SC_E_REFUSED, "cannot go on",
+		sc_err_set(err, SC_E_REFUSED, "cannot continue",
 			   "the server has the producer's rows up to number %llu now, and had "
 			   "acknowledged %llu",
 			   (unsigned long long)stored, (unsigned long long)b->acked);
 		sc_err_field_str(err, "why", "other_log");
-		return sc_err_next(err, "see whether the log was made anew or restored");
+		return sc_err_next(err, "check whether the log was recreated or restored");
 	}
 	b->known = stored;
 	for (struct frame *f = b->first; f; f = f->next) {
@@ -334,13 +334,12 @@ static int refused(struct sc_outbox *b, const struct frame *f, struct sc_err *er
 	put_lines(err, first, last);
 	sc_err_field_str(err, "refused", b->word);
 	if (b->later_stored)
-		return sc_err_next(err, "rows behind it were on their way already and are stored: "
-					"with --window 1 none are");
+		return sc_err_next(err, "later rows were already in flight and are stored; "
+					"--window 1 prevents this");
 	if (!b->o.producer && needs_tag(f) && !strcmp(b->word, SC_PUBLISH_BAD_FRAME))
 		return sc_err_next(err, "this server accepts only objects; convert the rows with "
 					"jq -c '{value: .}'");
-	return sc_err_next(err,
-			   "mend it, then publish from there on: the rows before it are stored");
+	return sc_err_next(err, "fix it and resume from that line; the rows before it are stored");
 }
 
 /* Producers: the numbers do not follow what the server has. It is asked once; then that is an
@@ -390,10 +389,10 @@ static int decide(struct sc_outbox *b, enum sc_outbox_step *ret_step, struct sc_
 		sc_err_set(err, SC_E_BUSY, tried, "the server cannot store rows now: %s",
 			   b->detail[0] ? b->detail : b->word);
 		put_lines(err, f->notes[0].line, f->notes[f->count - 1].line);
-		return sc_err_next(err, "see to the server's disk, then publish from there on");
+		return sc_err_next(err, "check the server's disk, then resume from that line");
 	}
 	if (!is_word(b, SC_PUBLISH_REJECTED) && !is_word(b, SC_PUBLISH_BAD_FRAME)) {
-		sc_err_set(err, SC_E_PROTOCOL, tried, "the server answered '%s': %s", b->word,
+		sc_err_set(err, SC_E_PROTOCOL, tried, "the server replied '%s': %s", b->word,
 			   b->detail);
 		put_lines(err, f->notes[0].line, f->notes[f->count - 1].line);
 		return err ? err->code : SC_E_PROTOCOL;
@@ -430,18 +429,18 @@ static int check_offsets(struct sc_outbox *b, const struct frame *f,
 		sc_err_set(err, SC_E_PROTOCOL, tried, "%zu rows were acknowledged with %zu offsets",
 			   f->count, r->count);
 		put_lines(err, f->notes[0].line, f->notes[f->count - 1].line);
-		return sc_err_next(err, "report it to whoever runs the server");
+		return sc_err_next(err, "report it to the server's operator");
 	}
 	if (!r->has_offsets)
 		return 0;
 	if (r->first == 0 || r->last - r->first != f->count - 1 ||
 	    (!r->duplicate && r->first <= b->last_offset)) {
 		sc_err_set(err, SC_E_PROTOCOL, tried,
-			   "rows were acknowledged with the offsets %llu to %llu behind %llu",
+			   "rows were acknowledged with the offsets %llu to %llu after %llu",
 			   (unsigned long long)r->first, (unsigned long long)r->last,
 			   (unsigned long long)b->last_offset);
 		put_lines(err, f->notes[0].line, f->notes[f->count - 1].line);
-		return sc_err_next(err, "report it to whoever runs the server");
+		return sc_err_next(err, "report it to the server's operator");
 	}
 	if (r->last > b->last_offset)
 		b->last_offset = r->last;
@@ -468,8 +467,8 @@ int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_ste
 	if (rc < 0)
 		return rc;
 	if (!f) {
-		sc_err_set(err, SC_E_PROTOCOL, tried, "a reply came where none was due");
-		return sc_err_next(err, "report it to whoever runs the server");
+		sc_err_set(err, SC_E_PROTOCOL, tried, "the server sent an unexpected reply");
+		return sc_err_next(err, "report it to the server's operator");
 	}
 	if (r.duplicate && b->o.fresh && !f->doubtful)
 		return collided(f, err);
@@ -568,18 +567,17 @@ int sc_outbox_lost(struct sc_outbox *b, struct sc_err *err)
 		return 0;
 	if (first == last)
 		sc_err_set(err, SC_E_UNAVAILABLE, "lost the connection",
-			   "line %llu was sent and not acknowledged: it may be stored or not",
+			   "line %llu was sent and not acknowledged: it may or may not be stored",
 			   (unsigned long long)first);
 	else
-		sc_err_set(
-			err, SC_E_UNAVAILABLE, "lost the connection",
-			"the lines %llu to %llu were sent and not acknowledged: they may be stored "
-			"or not",
-			(unsigned long long)first, (unsigned long long)last);
+		sc_err_set(err, SC_E_UNAVAILABLE, "lost the connection",
+			   "the lines %llu to %llu were sent and not acknowledged: they may or may "
+			   "not be stored",
+			   (unsigned long long)first, (unsigned long long)last);
 	put_lines(err, first, last);
 	sc_err_field_u64(err, "stored_line", b->line);
-	return sc_err_next(err, "see what the stream has, then publish from the next line on; "
-				"--producer spares this");
+	return sc_err_next(err, "check the stream and resume after its last row; --producer does "
+				"this automatically");
 }
 
 uint64_t sc_outbox_line(const struct sc_outbox *b)

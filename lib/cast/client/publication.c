@@ -128,7 +128,7 @@ static void wait_for_server(struct publication *p)
 	if (p->later_ms > LATER_MAX_MS)
 		p->later_ms = LATER_MAX_MS;
 	sc_timer_start(p->later_timer, p->later_ms);
-	sc_events_warning(p->pipe.events, "the server cannot store rows now; they are sent again");
+	sc_events_warning(p->pipe.events, "the server cannot store rows now; retrying");
 }
 
 static void take_step(struct publication *p, enum sc_outbox_step step)
@@ -209,7 +209,8 @@ static int check_epoch(struct publication *p, const struct sc_greeting *g, struc
 			   (unsigned long long)g->producer_epoch, (unsigned long long)p->epoch);
 		sc_err_field_str(err, "why", SC_PUBLISH_FENCED);
 		sc_err_field_u64(err, "epoch", g->producer_epoch);
-		return sc_err_next(err, "let that one go on, or take over with a higher --epoch");
+		return sc_err_next(err,
+				   "let that process continue, or take over with a higher --epoch");
 	}
 	p->adopted = true;
 	p->epoch = g->producer_epoch;
@@ -236,8 +237,8 @@ static int take_greeting(struct publication *p, const struct sc_client_message *
 	if (rc < 0)
 		return rc;
 	if (p->o->producer && !g.tells_producer) {
-		sc_err_set(err, SC_E_PROTOCOL, tried, "the server knows no producers");
-		return sc_err_next(err, "leave --producer out");
+		sc_err_set(err, SC_E_PROTOCOL, tried, "the server does not support producers");
+		return sc_err_next(err, "omit --producer");
 	}
 	rc = check_epoch(p, &g, err);
 	if (rc != 0)
@@ -320,16 +321,16 @@ static int judge(struct publication *p, const struct sc_client_ended *ended, str
 	if (refusal.kind != SC_REFUSAL_NONE) {
 		rc = sc_refusal_err(&refusal, tried, err);
 		if (refusal.kind == SC_REFUSAL_BAD_REQUEST && strstr(refusal.detail, "producer"))
-			sc_err_next(err, "the server knows no producers: leave --producer out");
+			sc_err_next(err, "the server does not support producers: omit --producer");
 		return rc;
 	}
 	if (ended->close_code == SC_CLOSE_TOO_BIG && sc_outbox_in_doubt(p->box, &first, &last)) {
 		sc_err_set(err, SC_E_DATA, tried,
-			   "one of the lines %llu to %llu is longer than the server takes",
+			   "one of the lines %llu to %llu is longer than the server accepts",
 			   (unsigned long long)first, (unsigned long long)last);
 		sc_err_field_u64(err, "line", first);
 		sc_err_field_u64(err, "last_line", last);
-		return sc_err_next(err, "the server's limit is its --max-message");
+		return sc_err_next(err, "raise the server's --max-message");
 	}
 	rc = sc_outbox_lost(p->box, err);
 	if (rc == 0)

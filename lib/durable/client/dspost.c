@@ -156,10 +156,10 @@ int sc_dspost_put(struct sc_dspost *d, struct sc_span row, uint64_t line, uint64
 
 	if (d->pending && number > d->pending) {
 		sc_err_set(err, SC_E_DATA, tried,
-			   "row %llu came where %llu was due, which the last run was publishing",
+			   "found row %llu instead of %llu, which the last run was publishing",
 			   (unsigned long long)number, (unsigned long long)d->pending);
 		sc_err_field_int(err, "line", (int64_t)line);
-		return sc_err_next(err, "give the same rows as then");
+		return sc_err_next(err, "supply the same input as in that run");
 	}
 	if (SC_ARRAY_RESERVE(f->notes, f->cap, f->count + 1) < 0 ||
 	    sc_bytes_put(&f->text, row.data, row.len) < 0)
@@ -175,7 +175,7 @@ int sc_dspost_ended(const struct sc_dspost *d, struct sc_err *err)
 	sc_err_set(err, SC_E_DATA, tried,
 		   "the input ended before row %llu, which the last run was publishing",
 		   (unsigned long long)d->pending);
-	return sc_err_next(err, "give the same rows as then");
+	return sc_err_next(err, "supply the same input as in that run");
 }
 
 static int spell(struct sc_dspost *d, struct sc_err *err)
@@ -313,11 +313,11 @@ int sc_dspost_doubt(const struct sc_dspost *d, struct sc_err *err)
 
 	sc_dspost_lines(d, &first, &last);
 	sc_err_set(err, SC_E_UNAVAILABLE, "lost the connection",
-		   "the lines %llu to %llu were sent and not acknowledged: they may be stored or "
-		   "not",
+		   "the lines %llu to %llu were sent and not acknowledged: they may or may not be "
+		   "stored",
 		   (unsigned long long)first, (unsigned long long)last);
 	sc_err_field_int(err, "line", (int64_t)first);
 	sc_err_field_int(err, "last_line", (int64_t)last);
-	return sc_err_next(err, "see what the stream has, then publish from the next line on; "
-				"--producer spares this");
+	return sc_err_next(err, "check the stream and resume after its last row; --producer does "
+				"this automatically");
 }

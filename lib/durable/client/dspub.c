@@ -26,7 +26,7 @@ static int choose_epoch(struct sc_dspub *p, struct sc_err *err)
 		return 0;
 	if (p->has_state && p->o->epoch != p->state.epoch && p->state.last > p->state.after) {
 		sc_err_set(err, SC_E_CONFIG, "cannot use --epoch",
-			   "rows %llu to %llu are on their way under epoch %llu",
+			   "rows %llu to %llu are pending under epoch %llu",
 			   (unsigned long long)p->state.after + 1,
 			   (unsigned long long)p->state.last, (unsigned long long)p->state.epoch);
 		return sc_err_next(err, "run once without --epoch");
@@ -205,7 +205,8 @@ static void on_message(void *arg, const struct sc_client_message *m)
 
 		if (!p->http.asking) {
 			if (at < m->payload.len) {
-				sc_err_set(&err, SC_E_PROTOCOL, tried, "more than an answer came");
+				sc_err_set(&err, SC_E_PROTOCOL, tried,
+					   "the server sent data after its response");
 				sc_pipe_give_up(&p->pipe, &err);
 			}
 			return;

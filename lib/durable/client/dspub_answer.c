@@ -89,17 +89,17 @@ static int behind(struct sc_dspub *p, struct sc_err *err)
 	sc_err_field_u64(err, "offset", state.last);
 	sc_err_field_u64(err, "line", first);
 	sc_err_field_u64(err, "last_line", last);
-	return sc_err_next(err, "see what the stream has, or pass such rows over with "
-				"--stream-seq skip");
+	return sc_err_next(err, "check the stream, or ignore such rows with --stream-seq skip");
 }
 
 /* 409 says that too. */
 static int other_type(const struct sc_dspub *p, struct sc_span type, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_REFUSED, tried, "it was made anew, of type %.*s", (int)type.len,
+	sc_err_set(err, SC_E_REFUSED, tried, "it was recreated with type %.*s", (int)type.len,
 		   type.data);
 	sc_err_field_str(err, "why", "type");
-	return sc_err_next(err, "it was of type %s; see what it is for now", p->type.data);
+	return sc_err_next(err, "it had type %s; check that it is still the right stream",
+			   p->type.data);
 }
 
 static int looked(struct sc_dspub *p, struct sc_err *err)
@@ -112,8 +112,8 @@ static int looked(struct sc_dspub *p, struct sc_err *err)
 	if (!sc_httphead_find(&p->http.answer.head, "Content-Type", 0, &type) || !type.len ||
 	    !sc_httphead_find(&p->http.answer.head, "Stream-Next-Offset", 0, &end)) {
 		sc_err_set(err, SC_E_PROTOCOL, tried,
-			   "the server does not say what the stream holds and where it ends");
-		return sc_err_next(err, "is this a Durable Streams server? to one of sc-serve say "
+			   "the response lacks the stream's content type or end offset");
+		return sc_err_next(err, "is this a Durable Streams server? for sc-serve, specify "
 					"--protocol streamcast");
 	}
 	if (p->seq_refused)
@@ -190,7 +190,7 @@ static int fenced(struct sc_dspub *p, uint64_t epoch, struct sc_err *err)
 		   (unsigned long long)epoch);
 	sc_err_field_str(err, "why", "fenced");
 	sc_err_field_int(err, "epoch", (int64_t)epoch);
-	sc_err_next(err, "let that one go on, or take over with a higher --epoch");
+	sc_err_next(err, "let that process continue, or take over with a higher --epoch");
 	return sc_dspub_reject_state(p, err);
 }
 
@@ -224,10 +224,10 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 	if (head->status == 409 && told_closed(p))
 		return closed_err(err);
 	if (head->status == 409 && told_number(p, "Producer-Expected-Seq", &number)) {
-		sc_err_set(err, SC_E_REFUSED, tried,
-			   "the server has another number of the producer's requests: it expects "
-			   "%llu",
-			   (unsigned long long)number);
+		sc_err_set(
+			err, SC_E_REFUSED, tried,
+			"the producer's sequence number differs from the server's: it expects %llu",
+			(unsigned long long)number);
 		sc_err_field_str(err, "why", "sequence");
 		sc_err_next(err,
 			    "check whether the stream was recreated or the state file is stale");
@@ -241,7 +241,7 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 	if (p->words_len) {
 		struct sc_err plain = *err;
 
-		sc_err_set(err, rc, tried, "the server answered %d ('%.*s')", head->status,
+		sc_err_set(err, rc, tried, "the server responded with %d ('%.*s')", head->status,
 			   (int)p->words_len, p->words);
 		sc_err_field_int(err, "http_status", head->status);
 		if (plain.next[0])
@@ -252,8 +252,8 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 		err->code = rc = SC_E_DATA;
 		sc_err_field_int(err, "line", (int64_t)first);
 		sc_err_field_int(err, "last_line", (int64_t)last);
-		sc_err_next(err, "it was about the lines %llu to %llu", (unsigned long long)first,
-			    (unsigned long long)last);
+		sc_err_next(err, "the request held the lines %llu to %llu",
+			    (unsigned long long)first, (unsigned long long)last);
 	}
 	return rc;
 }

@@ -37,9 +37,7 @@ int sc_dspub_load_state(struct sc_dspub *p, struct sc_err *err)
 		return 0;
 	rc = sc_cursor_open(p->d->state, &p->state_lock, err);
 	if (rc == SC_E_BUSY)
-		sc_err_next(
-			err,
-			"end the other one, or publish as another producer with a file of its own");
+		sc_err_next(err, "stop the other process, or use another producer and state file");
 	if (rc < 0)
 		return sc_err_on(err, "state file", p->d->state);
 	rc = read_state(p->d, p->http.url.target, &p->loaded, &p->state, err);

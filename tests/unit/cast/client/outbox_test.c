@@ -197,7 +197,7 @@ TEST(a_server_that_cannot_store)
 TEST(a_server_that_lies)
 {
 	open_box(4, 10, false);
-	FAILS("{\"ok\":[1]}", SC_E_PROTOCOL, "none was due");
+	FAILS("{\"ok\":[1]}", SC_E_PROTOCOL, "unexpected reply");
 	PUTS("{}", 1, 1);
 	SENDS("{}");
 	FAILS("{\"ok\":[1,2]}", SC_E_PROTOCOL, "1 rows were acknowledged with 2 offsets");
@@ -213,7 +213,7 @@ TEST(a_server_that_lies)
 	SENDS("{}");
 	REPLY("{\"ok\":[4]}", SC_OUTBOX_STORED);
 	sc_outbox_drop(box);
-	FAILS("{\"ok\":[4]}", SC_E_PROTOCOL, "behind 4");
+	FAILS("{\"ok\":[4]}", SC_E_PROTOCOL, "after 4");
 	FAILS("[]", SC_E_PROTOCOL, "no JSON object");
 	FAILS("{\"error\":\"strange\"}", SC_E_PROTOCOL, "'strange'");
 }
