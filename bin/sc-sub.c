@@ -11,17 +11,18 @@
 #include "durable/client/dssub.h"
 #include "net/ws/opts.h"
 #include "pipe/protocol.h"
+#include "store/place.h"
 
 struct opts {
 	struct sc_common common;
 	struct sc_net_opts net;
 	struct sc_selection rows;
 	uint64_t offset, after;
-	bool has_offset, has_after, has_exec_rows, has_rounds;
-	const char *cursor, *filter, *exec;
+	bool has_offset, has_after, has_exec_rows, has_rounds, has_upload;
+	const char *cursor, *cursor_uri, *filter, *exec;
 	const char *archive, *archive_ca;
 	bool until_end, contiguous, catch_up;
-	int64_t exec_rows, idle_ms, rounds;
+	int64_t exec_rows, idle_ms, upload_ms, rounds;
 	int ack_fd, events;
 	int live, protocol;
 	const char *at, *start;
@@ -70,6 +71,20 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, cursor),
 	  .help = "resume after the offset in FILE, and record the consumer's progress there" },
+	{ .name = "cursor-uri",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URI",
+	  .into = offsetof(struct opts, cursor_uri),
+	  .help = "back up the cursor to s3://BUCKET/KEY, and restore it if its file is missing" },
+	{ .name = "upload-every",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, upload_ms),
+	  .seen = offsetof(struct opts, has_upload),
+	  .standard = "30s",
+	  .min = 1000,
+	  .max = 86400000,
+	  .help = "interval between uploads to --cursor-uri" },
 	{ .name = "start",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "earliest|latest|N",
@@ -207,6 +222,9 @@ static int check(const struct opts *o, struct sc_err *err)
 				       (o->has_after && o->after >= o->rows.range.to)))
 		return sc_opt_clash(err, "cannot use --to", "it is before the start offset",
 				    "specify the last offset to read");
+	if (o->cursor_uri && !o->cursor)
+		return sc_opt_clash(err, "cannot use --cursor-uri",
+				    "it is the backup of a local cursor file", "add --cursor FILE");
 	if (o->exec && o->ack_fd >= 0)
 		return sc_opt_clash(err, "cannot use --ack-fd",
 				    "with --exec the command's success finishes a row",
@@ -222,6 +240,8 @@ static void warn_unused(const struct opts *o, bool durable)
 {
 	if (o->has_exec_rows && !o->exec)
 		sc_say(SC_WARNING, "--exec-rows has no effect without --exec");
+	if (o->has_upload && !o->cursor_uri)
+		sc_say(SC_WARNING, "--upload-every has no effect without --cursor-uri");
 	if (o->has_rounds && !o->catch_up)
 		sc_say(SC_WARNING, "--catch-up-rounds has no effect without --catch-up");
 	if (o->live != SC_DS_LONG_POLL && !durable)
@@ -266,7 +286,7 @@ static void fill(const struct opts *o, const char *url, const struct sc_store_se
 		.has_start = o->start != NULL,
 		.archive = o->archive, .store = store,
 		.delivery = {
-			.cursor = o->cursor,
+			.cursor = o->cursor, .cursor_uri = o->cursor_uri, .upload_ms = o->upload_ms,
 			.rows = { .where = o->rows.where, .filter = o->filter, .compiled = report_jq,
 				  .payload = o->rows.payload, .times = o->rows.times },
 			.exec = o->exec, .exec_rows = (unsigned)o->exec_rows, .ack_fd = o->ack_fd,
@@ -384,6 +404,16 @@ static void report_undelivered(const struct opts *o, const struct sc_subscriptio
 	}
 }
 
+/* The archive may not be needed for months, so a mistake in its URL is reported now. */
+static int check_archive(const char *url, struct sc_err *err)
+{
+	struct sc_place place = { 0 };
+	int rc = sc_place_parse(url, &place, err);
+
+	sc_place_done(&place);
+	return rc;
+}
+
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
@@ -402,6 +432,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	warn_unused(o, durable);
 	fill(o, operands[0], &store, &s);
 	rc = sc_store_locate(&s.archive, archive, err);
+	if (rc == 0 && s.archive)
+		rc = check_archive(s.archive, err);
 	if (rc < 0)
 		return rc;
 	rc = durable ? run_ds(o, &s, &result, err) : run_streamcast(o, &s, &result, err);
@@ -429,6 +461,9 @@ static const struct sc_example examples[] = {
 	  "sc-sub ws://127.0.0.1:8765/trades --cursor c --start earliest --exec ./work.sh" },
 	{ "resume after a long pause, reading older rows from the archive",
 	  "sc-sub ws://host:8765/trades --cursor c --catch-up --archive s3://bucket/prod" },
+	{ "back up the cursor, so that another host can resume",
+	  "sc-sub ws://host:8765/trades --cursor c --cursor-uri "
+	  "s3://bucket/consumer1/trades.offset" },
 	{ "follow a stream of a Durable Streams server, resuming after a restart",
 	  "sc-sub http://127.0.0.1:4437/v1/stream/chat/1 --cursor .chat" },
 	{ "keep an exact copy of a stream in a local log, resuming from that log",

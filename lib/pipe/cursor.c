@@ -19,12 +19,12 @@
 #include "text/textfile.h"
 
 #define FILE_MAX 4096
-#define ID_MAX 512
+#define ID_MAX SC_CURSOR_ID_MAX
 
 struct sc_cursor {
 	char *path, *lock_path, *id_path;
 	int lock_fd;
-	bool exists, bound;
+	bool exists, bound, refused;
 	const char *flaw;    /* why the content cannot be quoted; NULL if it can */
 	char id[ID_MAX + 1]; /* empty if unknown */
 	bool has_value;
@@ -56,10 +56,10 @@ static bool parse(const char *text, size_t len, uint64_t *ret_value)
 }
 
 /* Without the whitespace that an editor adds. */
-static struct sc_span content_of(const struct sc_textfile *file)
+static struct sc_span trimmed(struct sc_span s)
 {
-	struct sc_span s = sc_span(file->text.len ? file->text.data : "", file->text.len);
-
+	if (!s.len)
+		return SC_SPAN("");
 	while (s.len && isspace((unsigned char)s.data[0]))
 		s = sc_span(s.data + 1, s.len - 1);
 	while (s.len && isspace((unsigned char)s.data[s.len - 1]))
@@ -91,7 +91,7 @@ static int read_value(struct sc_cursor *c, struct sc_err *err)
 	rc = sc_textfile_read(&file, c->path, "cursor file", FILE_MAX, &why);
 	c->exists = rc != SC_E_NOLOG || lstat(c->path, &st) == 0;
 	if (rc == 0)
-		take_content(c, content_of(&file));
+		take_content(c, trimmed(sc_bytes_span(&file.text)));
 	else if (rc == SC_E_DATA)
 		c->flaw = "it is too long for an offset";
 	else if (rc == SC_E_CONFIG)
@@ -245,7 +245,7 @@ static int read_id(struct sc_cursor *c, struct sc_err *err)
 	int rc;
 
 	rc = sc_textfile_read(&file, c->id_path, "file", FILE_MAX, err);
-	id = content_of(&file);
+	id = trimmed(sc_bytes_span(&file.text));
 	if (rc == 0 && is_id(id))
 		memcpy(c->id, id.data, id.len);
 	else if (rc == 0 || rc == SC_E_CONFIG)
@@ -304,7 +304,8 @@ int sc_cursor_bind(struct sc_cursor *c, struct sc_span stream_id, struct sc_err 
 	c->bound = true;
 	if (!is_id(stream_id) || sc_span_is(stream_id, c->id))
 		return 0;
-	if (c->id[0])
+	c->refused = c->id[0] != 0;
+	if (c->refused)
 		return other_stream(c, stream_id, err);
 	memcpy(c->id, stream_id.data, stream_id.len);
 	return write_id(c, err);
@@ -350,7 +351,7 @@ int sc_cursor_move_text(struct sc_cursor *c, const char *text, struct sc_err *er
 
 int sc_cursor_move(struct sc_cursor *c, uint64_t offset, struct sc_err *err)
 {
-	char digits[20];
+	char digits[21] = "";
 	int rc;
 
 	if (c->has_value && offset <= c->value)
@@ -360,5 +361,36 @@ int sc_cursor_move(struct sc_cursor *c, uint64_t offset, struct sc_err *err)
 		return rc;
 	c->has_value = true;
 	c->value = offset;
+	memcpy(c->text, digits, sizeof(digits));
 	return 0;
+}
+
+bool sc_cursor_export(const struct sc_cursor *c, struct sc_cursor_state *ret_state)
+{
+	if (!c->exists || !c->bound || c->refused || !c->text[0])
+		return false;
+	memcpy(ret_state->offset, c->text, sizeof(c->text));
+	memcpy(ret_state->id, c->id, sizeof(c->id));
+	return true;
+}
+
+int sc_cursor_import(struct sc_cursor *c, struct sc_span offset, struct sc_span id, bool numeric,
+		     struct sc_err *err)
+{
+	int rc;
+
+	offset = trimmed(offset);
+	id = trimmed(id);
+	take_content(c, offset);
+	if (c->flaw || !is_id(offset) || (numeric && !c->has_value))
+		return sc_cursor_reject(c, err);
+	if (id.len && !is_id(id)) {
+		sc_err_set(err, SC_E_DATA, "cannot use",
+			   "its .stream-id does not hold a stream id");
+		sc_err_next(err, "remove that if the cursor belongs to this stream");
+		return SC_E_DATA;
+	}
+	memcpy(c->id, id.data, id.len);
+	rc = remove_id(c, err);
+	return rc < 0 ? rc : store(c, offset.data, offset.len, err);
 }

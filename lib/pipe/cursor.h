@@ -46,4 +46,16 @@ int sc_cursor_move(struct sc_cursor *cursor, uint64_t offset, struct sc_err *err
 const char *sc_cursor_text(const struct sc_cursor *cursor);
 int sc_cursor_move_text(struct sc_cursor *cursor, const char *text, struct sc_err *err);
 
+#define SC_CURSOR_ID_MAX 512
+struct sc_cursor_state {
+	char offset[SC_CURSOR_TEXT];
+	char id[SC_CURSOR_ID_MAX + 1]; /* empty if unknown */
+};
+/* What the files hold. False until the cursor exists and a server has accepted its id. */
+bool sc_cursor_export(const struct sc_cursor *cursor, struct sc_cursor_state *ret_state);
+/* Creates a missing cursor from a copy of its files; ID may be empty. SC_E_DATA, with no file written
+ * and no object named, unless OFFSET is one word, and with NUMERIC a number. */
+int sc_cursor_import(struct sc_cursor *cursor, struct sc_span offset, struct sc_span id, bool numeric,
+		     struct sc_err *err);
+
 #endif

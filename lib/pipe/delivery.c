@@ -4,17 +4,22 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/file.h"
+#include "pipe/cursor_backup.h"
 #include "pipe/output.h"
 
-#define SAVE_MS 1000 /* how often the cursor follows a pipe's reader */
+#define SAVE_MS 1000   /* how often the cursor follows a pipe's reader */
+#define UPLOAD_MS 5000 /* for the cursor's final upload */
+#define SIGNAL_UPLOAD_MS 2000
 
 struct sc_delivery {
 	struct sc_pipe *pipe;
 	struct sc_delivery_hooks hooks;
 	struct sc_rows *rows;
 	struct sc_cursor *cursor;
+	struct sc_cursor_backup *backup;
 	const char *cursor_path;
 	struct sc_timer *save_timer;
 	struct sc_bytes text;
@@ -57,6 +62,8 @@ static void on_save(void *arg)
 	struct sc_delivery *d = arg;
 
 	on_moved(d);
+	if (d->backup)
+		sc_cursor_backup_poll(d->backup, d->cursor);
 	sc_timer_start(d->save_timer, SAVE_MS);
 }
 
@@ -99,8 +106,13 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 	};
 	int rc = sc_rows_new(&o->rows, &d->rows, err);
 
+	if (rc == 0 && o->cursor && o->cursor_uri)
+		rc = sc_cursor_backup_open(o->cursor_uri, o->upload_ms, d->pipe->events, &d->backup,
+					   err);
 	if (rc == 0 && o->cursor)
 		rc = sc_cursor_open(o->cursor, &d->cursor, err);
+	if (rc == 0 && d->backup && !sc_cursor_exists(d->cursor))
+		rc = sc_cursor_backup_restore(d->backup, d->cursor, !d->hooks.keep, err);
 	if (rc == 0)
 		rc = sc_sink_new(d->pipe->loop, &sink, &d->pipe->sink, err);
 	if (rc == 0)
@@ -135,6 +147,7 @@ void sc_delivery_free(struct sc_delivery *d)
 {
 	if (!d)
 		return;
+	sc_cursor_backup_close(d->backup);
 	sc_cursor_close(d->cursor);
 	sc_rows_free(d->rows);
 	sc_bytes_done(&d->text);
@@ -197,11 +210,18 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 		sc_output_end_line(sc_sink_output(d->pipe->sink));
 	if (rc == SC_E_REFUSED && d->cursor && sc_cursor_exists(d->cursor))
 		sc_err_field_str(err, "cursor", d->cursor_path);
-	if (save(d, &late) == 0 || (rc < 0 && !d->left))
-		return rc;
-	if (err)
-		*err = late;
-	return late.code;
+	if (rc == SC_E_REFUSED && d->backup && err && strstr(err->next, "remove"))
+		sc_pipe_warning(d->pipe, "a removed cursor file is restored from --cursor-uri; to "
+					 "start over, delete that object too");
+	if (save(d, &late) < 0 && (rc >= 0 || d->left)) {
+		rc = late.code;
+		if (err)
+			*err = late;
+	}
+	if (d->backup)
+		sc_cursor_backup_finish(d->backup, d->cursor,
+					d->pipe->signo ? SIGNAL_UPLOAD_MS : UPLOAD_MS);
+	return rc;
 }
 
 uint64_t sc_delivery_undelivered(const struct sc_delivery *d)

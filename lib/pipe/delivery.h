@@ -20,6 +20,8 @@ struct sc_delivery;
 
 struct sc_delivery_options {
 	const char *cursor;     /* file, or NULL */
+	const char *cursor_uri; /* its backup (pipe/cursor_backup.h), or NULL */
+	int64_t upload_ms;
 	struct sc_rows_options rows;
 	const char *exec;       /* see pipe/sink.h */
 	unsigned exec_rows;

@@ -198,6 +198,16 @@ void sc_events_caught_up(struct sc_events *e, uint64_t rows, uint64_t resume)
 	    (unsigned long long)rows, (unsigned long long)resume);
 }
 
+void sc_events_cursor(struct sc_events *e, bool restored, const char *uri, const char *offset)
+{
+	begin(e, restored ? "cursor_restored" : "cursor_uploaded");
+	sc_jsonw_str(&e->w, "uri", uri);
+	sc_jsonw_str(&e->w, "cursor", offset);
+	end(e);
+	SAY(e, SC_NOTICE, "%s cursor %s %s '%s'", restored ? "restored" : "uploaded", offset,
+	    restored ? "from" : "to", uri);
+}
+
 void sc_events_warning(struct sc_events *e, const char *text)
 {
 	begin(e, "warning");
@@ -211,7 +221,7 @@ void sc_events_in_doubt(struct sc_events *e, uint64_t first, uint64_t last)
 	char text[200];
 
 	snprintf(text, sizeof(text),
-		 "lines %llu to %llu were sent and not acknowledged: they may be stored or not",
+		 "lines %llu to %llu were sent and not acknowledged: they may or may not be stored",
 		 (unsigned long long)first, (unsigned long long)last);
 	sc_events_warning(e, text);
 }

@@ -10,7 +10,7 @@
  * Source    man/sc.7, "EVENTS".
  *
  * A line is {"time":"2026-...Z","event":"lost",...}. Events: connected, lost, failed, gap, slow,
- * skipped, catch_up, caught_up, warning.
+ * skipped, catch_up, caught_up, cursor_restored, cursor_uploaded, warning.
  */
 #ifndef SC_PIPE_EVENTS_H
 #define SC_PIPE_EVENTS_H
@@ -54,6 +54,8 @@ void sc_events_catch_up(struct sc_events *events, const char *url, uint64_t firs
 void sc_events_caught_up(struct sc_events *events, uint64_t rows, uint64_t resume);
 /* Lines of a publisher that were sent and not acknowledged. */
 void sc_events_in_doubt(struct sc_events *events, uint64_t first, uint64_t last);
+/* The cursor was RESTORED from its backup at URI, or was uploaded again after an outage. */
+void sc_events_cursor(struct sc_events *events, bool restored, const char *uri, const char *offset);
 void sc_events_warning(struct sc_events *events, const char *text);
 
 #endif

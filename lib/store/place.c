@@ -60,15 +60,25 @@ static const char *key_fault(const char *key, size_t max, bool dots)
 	return NULL;
 }
 
-int sc_place_check_key(const char *key, struct sc_err *err)
+static int check_key(const char *key, bool dots, struct sc_err *err)
 {
-	const char *why = key_fault(key, SC_STORE_KEY_MAX, false);
+	const char *why = key_fault(key, SC_STORE_KEY_MAX, dots);
 
 	if (!why)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot use key", "%s", why);
 	sc_err_on(err, "object", key);
 	return SC_E_USAGE;
+}
+
+int sc_place_check_key(const char *key, struct sc_err *err)
+{
+	return check_key(key, false, err);
+}
+
+int sc_place_check_object(const struct sc_place *place, const char *key, struct sc_err *err)
+{
+	return check_key(key, place->kind == SC_PLACE_S3, err);
 }
 
 int sc_place_show(const struct sc_place *place, const char *key, struct sc_bytes *out)

@@ -31,6 +31,9 @@ int sc_place_parse(const char *url, struct sc_place *ret_place, struct sc_err *e
 void sc_place_done(struct sc_place *place);
 /* A key of an object, as store.h says. */
 int sc_place_check_key(const char *key, struct sc_err *err);
+/* The same, but in S3 a part may begin with '.', as in keys that users choose. sc_store_put and reads
+ * accept such keys; listings omit them. */
+int sc_place_check_object(const struct sc_place *place, const char *key, struct sc_err *err);
 /* SHOWN/KEY */
 int sc_place_show(const struct sc_place *place, const char *key, struct sc_bytes *out);
 /* Percent-encodes all but unreserved characters, and '/' when SLASH says so. */

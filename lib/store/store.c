@@ -54,7 +54,7 @@ int sc_store_put(struct sc_store *store, const char *key, const void *data, size
 {
 	NEED_ERR(err);
 	struct sc_source source = { .data = data ? data : "", .fd = -1, .len = len };
-	int rc = sc_place_check_key(key, err);
+	int rc = sc_place_check_object(&store->place, key, err);
 
 	return rc < 0 ? rc : put(store, key, &source, only_if, ret_info, err);
 }
@@ -83,7 +83,7 @@ static int read_window(struct sc_store *store, const char *key, const char *etag
 {
 	struct sc_store_info info;
 	size_t len = 0;
-	int rc = sc_place_check_key(key, err);
+	int rc = sc_place_check_object(&store->place, key, err);
 
 	if (rc == 0 && window->len == 0)
 		rc = store->ops->head(store, key, &info, err);

@@ -34,6 +34,7 @@ struct sc_session {
 	unsigned round;            /* since the last connection that was accepted */
 	struct sc_refusal refusal; /* the one that began the round */
 	struct sc_bytes archive;   /* where the server says that the archive is */
+	bool sc_archive;           /* it came from that key; "archive" may name a table instead */
 	bool may_rewind;           /* the last greeting resolved a fallback of "earliest" */
 	uint64_t rewound_from;     /* the server's earliest offset, while the archive is opened */
 	bool nothing_older;        /* the archive has no row below that */
@@ -207,7 +208,8 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 		rc = s->o.check_greeting(s->o.arg, &s->greeting, err);
 	if (rc < 0)
 		return rc;
-	at = s->greeting.sc_archive.len ? s->greeting.sc_archive : s->greeting.archive;
+	s->sc_archive = s->greeting.sc_archive.len != 0;
+	at = s->sc_archive ? s->greeting.sc_archive : s->greeting.archive;
 	if (at.len && !memchr(at.data, 0, at.len)) {
 		sc_bytes_clear(&s->archive);
 		if (sc_bytes_put(&s->archive, at.data, at.len) < 0 || !sc_bytes_str(&s->archive))
@@ -386,7 +388,7 @@ static enum sc_session_verdict judge_old(struct sc_session *s, const struct sc_r
 	}
 	s->round++;
 	s->refusal = *refusal;
-	if (refusal->archive[0]) {
+	if (refusal->archive[0] && !s->sc_archive) {
 		sc_bytes_clear(&s->archive);
 		if (sc_bytes_puts(&s->archive, refusal->archive) < 0 ||
 		    !sc_bytes_str(&s->archive)) {

@@ -306,6 +306,23 @@ TEST(the_server_tells_where_the_archive_is)
 	sc_session_free(s);
 }
 
+TEST(sc_archive_wins_over_the_location_of_a_table)
+{
+	static const char greeting[] =
+		"{\"streamcast\":1,\"stream\":\"t\",\"end_offset\":50,\"replay\":null,"
+		"\"durable\":true,\"sc_archive\":\"s3://b/p/t\",\"archive\":\"s3://b/p\"}";
+	struct sc_session *s = open_session(
+		(struct sc_session_options){ .target = "/t", .rounds = 3 });
+
+	CHECK_OK(sc_session_peeked(s, sc_span_str(greeting), false, &err), &err);
+	CHECK_STR(sc_session_archive(s), "s3://b/p/t");
+	CHECK_INT(refused(s, "{\"error\":\"not_replayable\",\"why\":\"evicted\",\"offset\":3,"
+			     "\"earliest\":9,\"archive\":\"s3://b/p\"}"),
+		  SC_VERDICT_CATCH_UP);
+	CHECK_STR(sc_session_archive(s), "s3://b/p/t");
+	sc_session_free(s);
+}
+
 TEST(an_archive_of_another_log)
 {
 	struct sc_session *s = open_session((struct sc_session_options){
