@@ -483,6 +483,13 @@ static bool looks_like_option(const struct source *s, const char *value)
 							find_letter(s->foreign, value[1])));
 }
 
+/* Lines of SQL that begin with a comment are an operand. */
+static bool is_commented(const char *word)
+{
+	return strncmp(word, "--", 2) == 0 && strchr(word, '\n') &&
+	       word[strcspn(word, "= \n")] != '=';
+}
+
 /* A word that can be meant as one, and hardly as anything else. */
 static bool is_duration(const char *word)
 {
@@ -600,12 +607,13 @@ static int parse(const struct source *s, size_t count, char *const *words, char 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		const char *word = words[i];
 		bool ends = strcmp(word, "--") == 0;
+		bool option = word[0] == '-' && word[1] != '\0' && !ends && !is_commented(word);
 
 		if (s->line)
 			*s->line = sc_words_line(words, count, i);
-		if (word[0] == '-' && word[1] == '-' && !ends) {
+		if (option && word[1] == '-') {
 			rc = take_long(s, count, words, &i);
-		} else if (word[0] == '-' && word[1] != '\0' && !ends) {
+		} else if (option) {
 			rc = take_letters(s, count, words, &i);
 		} else if (s->uses) {
 			if (ends)

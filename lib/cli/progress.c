@@ -43,26 +43,41 @@ static void put(int fd, const char *text, size_t len)
 	}
 }
 
-void sc_progress_show(struct sc_progress *p, uint64_t done, uint64_t total)
+/* The columns of the line to draw now, or 0 if none is due. */
+static size_t due_columns(struct sc_progress *p)
 {
-	char line[sizeof(ERASE) + SC_PROGRESS_COLUMNS], *text = line + sizeof(ERASE) - 1;
 	struct winsize size = { .ws_col = 0 };
 	int64_t now_us;
-	size_t len;
 
 	if (p->fd < 0)
-		return;
+		return 0;
 	now_us = sc_mono_us();
 	if (now_us - p->begun_us < FIRST_US || (p->drawn && now_us - p->drawn_us < AGAIN_US))
-		return;
+		return 0;
 	if (ioctl(p->fd, TIOCGWINSZ, &size) < 0 || size.ws_col < 2)
 		size.ws_col = 80;
-	/* one column less: a full line would wrap */
-	len = sc_progress_line(p->label, done, total, now_us - p->begun_us, size.ws_col - 1u, text);
-	memcpy(line, ERASE, sizeof(ERASE) - 1);
-	put(p->fd, line, sizeof(ERASE) - 1 + len);
-	p->drawn = true;
 	p->drawn_us = now_us;
+	return size.ws_col - 1u; /* a full line would wrap */
+}
+
+static void draw(struct sc_progress *p, const char *text, size_t columns)
+{
+	char line[sizeof(ERASE) + SC_PROGRESS_COLUMNS];
+
+	snprintf(line, sizeof(line), ERASE "%.*s", (int)columns, text);
+	put(p->fd, line, strlen(line));
+	p->drawn = true;
+}
+
+void sc_progress_show(struct sc_progress *p, uint64_t done, uint64_t total)
+{
+	char text[SC_PROGRESS_COLUMNS + 1];
+	size_t columns = due_columns(p);
+
+	if (!columns)
+		return;
+	sc_progress_line(p->label, done, total, p->drawn_us - p->begun_us, columns, text);
+	draw(p, text, columns);
 }
 
 void sc_progress_clear(struct sc_progress *p)
@@ -95,6 +110,20 @@ static void left_text(double left_s, char text[16])
 		snprintf(text, 16, "%dh%02dm", (int)left_s / 3600, (int)left_s / 60 % 60);
 	else
 		snprintf(text, 16, "%d:%02d", (int)left_s / 60, (int)left_s % 60);
+}
+
+void sc_progress_show_percent(struct sc_progress *p, int percent)
+{
+	char text[SC_PROGRESS_COLUMNS + 1], share[16] = "", spent[16];
+	size_t columns = due_columns(p);
+
+	if (!columns)
+		return;
+	if (percent >= 0)
+		snprintf(share, sizeof(share), " %d%%", percent);
+	left_text((double)(p->drawn_us - p->begun_us) / 1e6, spent);
+	snprintf(text, sizeof(text), "%s%s, %s elapsed", p->label, share, spent);
+	draw(p, text, columns);
 }
 
 size_t sc_progress_line(const char *label, uint64_t done, uint64_t total, int64_t spent_us,

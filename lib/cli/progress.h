@@ -30,6 +30,8 @@ void sc_progress_init(struct sc_progress *p, int fd, bool wants);
 void sc_progress_begin(struct sc_progress *p, const char *label);
 /* Cheap: it draws a few times a second, and not at all when the work is done soon. */
 void sc_progress_show(struct sc_progress *p, uint64_t done, uint64_t total);
+/* The same for work that is not measured in bytes. PERCENT is negative if it is unknown. */
+void sc_progress_show_percent(struct sc_progress *p, int percent);
 void sc_progress_clear(struct sc_progress *p);
 
 /*
