@@ -98,6 +98,7 @@ typedef enum {
 typedef enum {
 	DUCKDB_STATEMENT_TYPE_SELECT = 1,
 	DUCKDB_STATEMENT_TYPE_EXPLAIN = 4,
+	DUCKDB_STATEMENT_TYPE_SET = 20,
 } duckdb_statement_type;
 typedef enum {
 	DUCKDB_PENDING_RESULT_READY = 0,

@@ -3,7 +3,7 @@
 
 load ../lib/common
 
-programs=(sc-broker sc-capture sc-catchup sc-log sc-node sc-pub sc-seal sc-serve sc-streams sc-sub)
+programs=(sc-broker sc-capture sc-catchup sc-log sc-node sc-pub sc-seal sc-serve sc-sql sc-streams sc-sub)
 
 setup() {
 	needs "${programs[@]}"
@@ -162,7 +162,7 @@ parses() {
 @test "--help is set line by line, and no limit is the machine's own" {
 	local program
 
-	for program in sc-broker sc-capture sc-catchup sc-log sc-node sc-pub sc-seal sc-serve sc-streams sc-sub; do
+	for program in sc-broker sc-capture sc-catchup sc-log sc-node sc-pub sc-seal sc-serve sc-sql sc-streams sc-sub; do
 		"$program" --help >help
 		run ! grep -E '[0-9]{16}' help
 		# of two lines of a paragraph the first has no room for the second's first word

@@ -1,0 +1,316 @@
+/* sc-sql: SQL over logs and archives. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/utf8.h"
+#include "cli/program.h"
+#include "cli/stop.h"
+#include "log/history/history.h"
+#include "sql/sql.h"
+#include "text/textfile.h"
+
+#define TRIED "cannot start"
+#define STOP_GRACE_MS 2000
+#define QUERY_MAX (16U << 20)
+
+struct opts {
+	struct sc_common common;
+	struct sc_sql_options sql;
+	const char *file;
+	int format;
+	bool format_given;
+	int64_t retries;
+};
+
+/* In the order of enum sc_print_format. */
+static const char *const formats[] = { "json", "csv", "table", "parquet", NULL };
+
+static const struct sc_opt options[] = {
+	SC_OPT_GROUP("Query"),
+	{ .name = "file",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct opts, file),
+	  .help = "read the query from FILE instead of the last operand" },
+	{ .name = "allow-dir",
+	  .kind = SC_OPT_FILES,
+	  .arg = "DIR",
+	  .into = offsetof(struct opts, sql.allowed),
+	  .help = "let the query read and write files below DIR" },
+	{ .name = "memory",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct opts, sql.memory_bytes),
+	  .standard = "320M",
+	  .min = 16 << 20,
+	  .help = "working memory; larger sorts, joins and groupings spill to disk" },
+	{ .name = "threads",
+	  .kind = SC_OPT_NUMBER,
+	  .arg = "N",
+	  .into = offsetof(struct opts, sql.threads),
+	  .min = 1,
+	  .max = 1024,
+	  .help = "use N threads instead of as many as the processors and --memory allow" },
+	SC_OPT_GROUP("Row selection"),
+	SC_RANGE_OPTIONS(struct opts, sql.rows),
+	{ .name = "segments-only",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, sql.segments_only),
+	  .help = "ignore the table and read every row from segments and journals" },
+	SC_OPT_GROUP("Output"),
+	{ .name = "format",
+	  .kind = SC_OPT_CHOICE,
+	  .arg = "FORMAT",
+	  .choices = formats,
+	  .into = offsetof(struct opts, format),
+	  .seen = offsetof(struct opts, format_given),
+	  .help = "output format; by default table on a terminal, otherwise json" },
+	{ .name = "keep-formulas",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, sql.print.keep_formulas),
+	  .help = "in CSV, add no apostrophe before text that a spreadsheet would run" },
+	SC_OPT_GROUP("Archive"),
+	{ .name = "archive",
+	  .letter = 'A',
+	  .kind = SC_OPT_TEXT,
+	  .arg = "DIR|URL",
+	  .into = offsetof(struct opts, sql.archive),
+	  .help = "use this archive instead of the one that LOG records; 'none' reads only LOG" },
+	{ .name = "cache-dir",
+	  .kind = SC_OPT_FILE,
+	  .arg = "DIR",
+	  .into = offsetof(struct opts, sql.cache_dir),
+	  .help = "keep downloaded Parquet files in DIR instead of ~/.cache/sc/sql" },
+	{ .name = "cache-size",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct opts, sql.cache_bytes),
+	  .standard = "2G",
+	  .help = "limit the cache to SIZE; 0 disables it" },
+	{ .name = "retry",
+	  .kind = SC_OPT_NUMBER,
+	  .arg = "N",
+	  .into = offsetof(struct opts, retries),
+	  .standard = "5",
+	  .max = 1000,
+	  .help = "retry a failed request at most N times" },
+	{ .name = "retry-for",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, sql.store.retry_for_ms),
+	  .standard = "2m",
+	  .min = 1,
+	  .help = "stop retrying a request after this long" },
+	{ .name = "ca",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct opts, sql.store.ca_file),
+	  .help = "trust only the certificate authorities in this PEM file" },
+	{ .name = NULL },
+};
+
+static bool has_type(const char *path, mode_t type)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && (st.st_mode & S_IFMT) == type;
+}
+
+/* OPERAND without its NAME=. */
+static const char *location_of(const char *operand)
+{
+	size_t len = strcspn(operand, "=/: \t\n");
+
+	return len && operand[len] == '=' && !has_type(operand, S_IFDIR) ? operand + len + 1
+									 : operand;
+}
+
+static bool is_input(const char *operand)
+{
+	const char *location = location_of(operand);
+
+	return sc_store_is_url(location) || has_type(location, S_IFDIR);
+}
+
+static bool looks_like_sql(const char *operand)
+{
+	return !is_input(operand) && (strpbrk(operand, " \t\n") || !strcasecmp(operand, "select"));
+}
+
+static int parse_inputs(char *const *operands, size_t count, struct sc_sql_input *inputs,
+			struct sc_err *err)
+{
+	for (size_t i = 0; i < count; i++) {
+		const char *location = location_of(operands[i]);
+		struct sc_span name = SC_SPAN("log");
+
+		if (looks_like_sql(operands[i])) {
+			sc_err_set(err, SC_E_USAGE, TRIED, "'%s' is not a log or an archive",
+				   operands[i]);
+			return sc_err_next(err, "specify the logs first, then one query in quotes: "
+						"sc-sql LOG 'SELECT * FROM log'");
+		}
+		if (location != operands[i])
+			name = sc_span(operands[i], (size_t)(location - operands[i]) - 1);
+		if (!sc_span_copy(inputs[i].name, sizeof(inputs[i].name), name))
+			return sc_err_set(err, SC_E_USAGE, TRIED,
+					  "the name in operand %zu is too long", i + 1);
+		inputs[i].location = location;
+		for (size_t j = 0; j < i; j++) {
+			if (strcasecmp(inputs[i].name, inputs[j].name) != 0)
+				continue;
+			sc_err_set(err, SC_E_USAGE, TRIED, "two operands have the name '%s'",
+				   inputs[i].name);
+			return sc_err_next(
+				err, "name each log as NAME=LOG, and put the query in quotes");
+		}
+	}
+	return 0;
+}
+
+static int read_standard_input(struct sc_textfile *query, struct sc_err *err)
+{
+	struct sc_bytes text;
+	int rc;
+
+	sc_bytes_init(&text, QUERY_MAX);
+	rc = sc_read_fd(STDIN_FILENO, "standard input", &text, err);
+	if (rc == 0)
+		rc = sc_textfile_init(query, sc_bytes_span(&text), "standard input", "query", err);
+	sc_bytes_done(&text);
+	return rc;
+}
+
+/* OPERAND is NULL if all operands are inputs. */
+static int read_query(const char *file, const char *operand, struct sc_textfile *query,
+		      struct sc_err *err)
+{
+	const char *given = file ? file : operand;
+	size_t valid;
+	int rc = 0;
+
+	if (!given && isatty(STDIN_FILENO))
+		return sc_opt_clash(err, TRIED, "the query is missing",
+				    "add one, such as 'SELECT * FROM log LIMIT 10'");
+	if (operand && has_type(operand, S_IFREG))
+		return sc_opt_clash(err, TRIED, "the query is the name of a file",
+				    "to run the SQL in it, use --file");
+	if (!given || strcmp(given, "-") == 0)
+		rc = read_standard_input(query, err);
+	else if (file)
+		rc = sc_textfile_read(query, file, "query file", QUERY_MAX, err);
+	else if (sc_bytes_puts(&query->text, given) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	if (rc < 0)
+		return rc;
+	valid = sc_utf8_valid_len(sc_bytes_span(&query->text));
+	if (valid < query->text.len) {
+		sc_err_set(err, SC_E_DATA, "cannot read the query", "line %u is not valid UTF-8",
+			   sc_textfile_line_at(query, valid));
+		return sc_err_next(err, "convert it to UTF-8");
+	}
+	return sc_bytes_str(&query->text) ? 0 : sc_err_nomem(err, TRIED);
+}
+
+static void print_info(const char *text)
+{
+	sc_say(SC_INFO, "%s", text);
+}
+
+static int configure(const struct opts *o, struct sc_sql_options *sql, struct sc_err *err)
+{
+	sql->store.tries = (unsigned)o->retries + 1;
+	sql->store.stop = sc_stop_requested;
+	sql->store.warn = sc_say_warning;
+	sql->info = print_info;
+	if (sql->archive && strcmp(sql->archive, "none") == 0)
+		sql->archive = SC_HISTORY_NONE;
+	sql->out_fd = STDOUT_FILENO;
+	sql->progress_fd = o->common.quiet || o->common.json ? -1 : STDERR_FILENO;
+	sql->print.terminal = isatty(STDOUT_FILENO);
+	sql->print.format = sql->print.terminal && !o->common.json ? SC_PRINT_TABLE : SC_PRINT_JSON;
+	if (o->format_given)
+		sql->print.format = (enum sc_print_format)o->format;
+	if (sql->print.format == SC_PRINT_PARQUET && sql->print.terminal)
+		return sc_opt_clash(err, TRIED, "Parquet is binary and the output is a terminal",
+				    "redirect it: >result.parquet");
+	return sc_selection_check(&sql->rows, TRIED, err);
+}
+
+static int execute(const struct sc_sql_options *sql, const char *query, bool json,
+		   struct sc_err *err)
+{
+	struct sc_bytes detail;
+	int rc;
+
+	sc_raise_descriptors(); /* each Parquet file stays open */
+	sc_bytes_init(&detail, QUERY_MAX);
+	rc = sc_sql_run(sql, query, &detail, err);
+	if (sc_stop_signal()) {
+		rc = 128 + sc_stop_signal();
+	} else if (rc < 0 && detail.len && sc_bytes_str(&detail)) {
+		sc_err_field_str(err, "detail", detail.data);
+		sc_say_last(err);
+		if (!json)
+			fprintf(stderr, "%s\n", detail.data);
+		rc = sc_code_status(rc);
+	}
+	sc_bytes_done(&detail);
+	return rc;
+}
+
+static int run(const void *given, char *const *operands, struct sc_err *err)
+{
+	const struct opts *o = given;
+	struct sc_sql_options sql = o->sql;
+	struct sc_textfile query = { .text.max = QUERY_MAX };
+	struct sc_sql_input *inputs;
+	size_t count = 1;
+	int rc;
+
+	while (operands[count])
+		count++;
+	if (count > 1 && !o->file && !is_input(operands[count - 1]))
+		count--;
+	inputs = sc_calloc(count, sizeof(*inputs));
+	if (!inputs)
+		return sc_err_nomem(err, TRIED);
+	sql.inputs = inputs;
+	sql.input_count = count;
+	rc = parse_inputs(operands, count, inputs, err);
+	if (rc == 0)
+		rc = configure(o, &sql, err);
+	if (rc == 0)
+		rc = read_query(o->file, operands[count], &query, err);
+	if (rc == 0)
+		rc = sc_stop_begin(STOP_GRACE_MS, 0, err);
+	if (rc >= 0)
+		rc = execute(&sql, query.text.data, o->common.json, err);
+	sc_textfile_done(&query);
+	free(inputs);
+	return rc;
+}
+
+static const struct sc_example examples[] = {
+	{ "List the columns", "sc-sql data/trades 'DESCRIBE log'" },
+	{ "Aggregate all rows",
+	  "sc-sql data/trades 'SELECT count(*), max(price), sum(amount) FROM log'" },
+	{ "Export the last day of an archive",
+	  "sc-sql s3://bucket/prod/trades --since 1d --format csv 'FROM log'" },
+	{ "Join two logs",
+	  "sc-sql t=data/trades q=data/quotes 'FROM t ASOF JOIN q USING (event_ts)'" },
+	{ NULL, NULL },
+};
+
+static const int statuses[] = { 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 80, 0 };
+
+SC_PROGRAM("sc-sql", "query logs and archives with SQL",
+	   "Runs QUERY with DuckDB. Each log or archive is a view called NAME, or 'log', with all "
+	   "its rows, sealed or not. The columns are litelink_offset, streamcast_ts (the append "
+	   "time in microseconds) and those of the schema; without a schema, msg holds the JSON. "
+	   "If QUERY is omitted or '-', it is read from standard input.",
+	   "[NAME=]LOG|ARCHIVE... [QUERY]", 1, -1, struct opts, options, run, examples, statuses)

@@ -1,0 +1,36 @@
+/*
+ * sql/cache.h: a directory of downloaded files, bounded in size and shared between processes.
+ *
+ * A file is not evicted while a descriptor from here is open. The least recently used go first.
+ * Other files in the directory are left alone.
+ *
+ * Owns      nothing; the caller closes the descriptors.
+ * Errors    those of store/store.h; SC_E_IO for the directory; SC_E_DATA for an unexpected size.
+ */
+#ifndef SC_SQL_CACHE_H
+#define SC_SQL_CACHE_H
+
+#include "store/store.h"
+
+struct sc_sql_cache {
+	const char *dir; /* NULL: sc/sql in $XDG_CACHE_HOME or ~/.cache */
+	uint64_t max_bytes;
+	void (*progress)(void *arg, uint64_t more_bytes); /* may be NULL */
+	void *arg;
+};
+
+/* An object that never changes, and whose last path component is unique. */
+struct sc_sql_cache_object {
+	struct sc_store *store;
+	const char *key;
+	uint64_t size;
+};
+
+/* A descriptor, or -1 if OBJECT is not cached. */
+int sc_sql_cache_find(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object);
+/* Downloads OBJECT. *RET_FD is -1 if it does not fit, or if another process is downloading it. */
+int sc_sql_cache_fetch(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
+		       int *ret_fd, struct sc_err *err);
+void sc_sql_cache_remove(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object);
+
+#endif

@@ -1,0 +1,86 @@
+/* error.c: DuckDB's messages as errors. Its API gives only text for some, so all go by prefix. */
+#include "sql/sql_internal.h"
+
+#define REASON_MAX 300
+
+static const struct error_class {
+	const char *prefix;
+	int code;
+	const char *hint;
+} classes[] = {
+	{ "Parser Error", SC_E_DATA, NULL },
+	{ "Catalog Error", SC_E_DATA, NULL },
+	{ "Binder Error", SC_E_DATA, NULL },
+	{ "Conversion Error", SC_E_DATA, NULL },
+	{ "Out of Range Error", SC_E_DATA, NULL },
+	{ "Invalid Input Error: Malformed JSON", SC_E_DATA, NULL },
+	{ "Invalid Input Error: Cannot change configuration", SC_E_DATA,
+	  "see --memory, --threads and --allow-dir" },
+	{ "Permission Error: Cannot access file", SC_E_NOAUTH,
+	  "allow its directory with --allow-dir DIR" },
+	{ "Permission Error", SC_E_NOAUTH, "extensions are not available" },
+	{ "Out of Memory Error", SC_E_NOMEM, "raise --memory, or lower --threads" },
+	{ "IO Error", SC_E_IO, NULL },
+};
+
+static const struct error_class *classify(struct sc_span message)
+{
+	for (size_t i = 0; i < SC_COUNT(classes); i++)
+		if (sc_span_starts(message, sc_span_str(classes[i].prefix)))
+			return &classes[i];
+	return NULL;
+}
+
+static void suggest_views(const struct sc_sql_options *o, struct sc_err *err)
+{
+	char names[200];
+	struct sc_bytes list = sc_bytes_fixed(names, sizeof(names));
+
+	for (size_t i = 0; i < o->input_count; i++)
+		SC_BYTES_JOIN(&list, sc_span_str(i ? ", " : ""), sc_span_str(o->inputs[i].name));
+	sc_err_next(err, "the rows are in: %.*s", (int)list.len, names);
+}
+
+int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
+{
+	struct sc_span rest = sc_span_str(message ? message : "DuckDB gave no reason");
+	const struct error_class *class = classify(rest);
+	struct sc_span line;
+	int rc = sc_sql_cancelled(sql, err);
+
+	if (rc == 0)
+		rc = sc_db_take_failure(sql->db, err);
+	if (rc < 0)
+		return rc;
+	sc_bytes_clear(&sql->message);
+	sc_bytes_put(&sql->message, rest.data, rest.len);
+	line = sc_span_split(&rest, '\n');
+	if (sc_span_ends(line, SC_SPAN("!")) || sc_span_ends(line, SC_SPAN(".")))
+		line.len--; /* a hint may follow */
+	rc = sc_err_set(err, class ? class->code : SC_E_DATA, SC_SQL_TRIED, "%.*s", (int)line.len,
+			line.data);
+	if (class && class->hint)
+		sc_err_next(err, "%s", class->hint);
+	else if (sc_span_starts(line, SC_SPAN("Catalog Error: Table with name")))
+		suggest_views(sql->options, err);
+	return rc;
+}
+
+bool sc_sql_suspects_files(const struct sc_sql *sql)
+{
+	const struct error_class *class = classify(sc_bytes_span(&sql->message));
+
+	return sql->message.len && (!class || memmem(sql->message.data, sql->message.len,
+						     SC_SQL_FD_DIR, strlen(SC_SQL_FD_DIR)));
+}
+
+void sc_sql_error_detail(const struct sc_sql *sql, struct sc_bytes *detail)
+{
+	struct sc_span whole = sc_bytes_span(&sql->message), rest = whole;
+	const struct error_class *class = classify(whole);
+
+	/* DuckDB's advice about memory is to change settings that are locked. */
+	if (whole.len && !(class && class->code == SC_E_NOMEM))
+		sc_printer_escape_lines(detail,
+					sc_span_split(&rest, '\n').len > REASON_MAX ? whole : rest);
+}

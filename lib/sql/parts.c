@@ -1,0 +1,258 @@
+/* parts.c: the Parquet files that can replace segments in a view. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "sql/sql_internal.h"
+
+#define TRIED "cannot use"
+#define DOWNLOAD_SHARE 16 /* for less than 1/16 of a file, its segments are cheaper */
+
+struct download {
+	struct sc_sql *sql;
+	uint64_t done, total;
+};
+
+static struct sc_sql_cache cache_of(const struct sc_sql_view *view)
+{
+	return (struct sc_sql_cache){ .dir = view->sql->options->cache_dir,
+				      .max_bytes = view->sql->options->cache_bytes };
+}
+
+/* Reports WHY and continues, unless the run is cancelled. */
+static int fall_back(struct sc_sql_view *view, struct sc_err *why, struct sc_err *err)
+{
+	int rc = sc_sql_cancelled(view->sql, err);
+
+	if (rc < 0)
+		return rc;
+	sc_err_next(why, "reading segments instead, which is slower");
+	sc_sql_warn(view->sql, why);
+	return 0;
+}
+
+static int reject(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_err *why,
+		  struct sc_err *err)
+{
+	const char *dir = sc_store_folder(part->file.store);
+	char name[PATH_MAX];
+
+	sc_close(&part->fd);
+	snprintf(name, sizeof(name), "%s/%s", dir ? dir : sc_store_url(part->file.store),
+		 part->file.key);
+	sc_err_on(why, "table file", name);
+	return fall_back(view, why, err);
+}
+
+static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	struct sc_err why;
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/%s", sc_store_folder(part->file.store), part->file.key);
+	part->fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (part->fd < 0 || fstat(part->fd, &st) < 0)
+		sc_err_sys(&why, SC_E_IO, errno, TRIED);
+	else if ((uint64_t)st.st_size != part->file.size)
+		sc_err_set(&why, SC_E_DATA, TRIED, "its size is not the recorded one");
+	else
+		return 0;
+	return reject(view, part, &why, err);
+}
+
+/* A table, and the offsets [from, end) to take from it. */
+struct origin {
+	struct sc_store *store;
+	struct sc_iceberg_options table;
+	const struct sc_archive *archive; /* NULL for the log's own table */
+	uint64_t from, end;
+};
+
+/* A writer that was replaced may have published rows that are not part of the log. */
+static bool is_void(const struct sc_archive *archive, const struct sc_iceberg_file *file)
+{
+	return sc_archive_skipped(archive, file->last) ||
+	       file->last >= sc_archive_host(archive).next;
+}
+
+static int add_file(struct sc_sql_view *view, const struct origin *origin,
+		    const struct sc_iceberg_file *file, struct sc_err *err)
+{
+	struct sc_sql_cache cache = cache_of(view);
+	uint64_t from = file->first > origin->from ? file->first : origin->from;
+	uint64_t end = file->last < origin->end ? file->last + 1 : origin->end;
+	char key[SC_STORE_KEY_MAX + 1];
+	struct sc_sql_part *part;
+
+	if (from >= end || (origin->archive && is_void(origin->archive, file)))
+		return 0;
+	if (SC_ARRAY_RESERVE(view->parts, view->part_capacity, view->part_count + 1) < 0)
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	snprintf(key, sizeof(key), "%s%s", origin->table.prefix, file->name);
+	part = &view->parts[view->part_count++];
+	*part = (struct sc_sql_part){
+		.from = from,
+		.end = end,
+		.whole = from == file->first && end == file->last + 1,
+		.fd = -1,
+		.file = { origin->store, sc_span_dup(sc_span_str(key)), file->size },
+	};
+	if (!part->file.key)
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	if (sc_store_folder(origin->store))
+		return open_local(view, part, err);
+	part->fd = sc_sql_cache_find(&cache, &part->file);
+	part->wanted = part->fd < 0 && end - from >= file->rows / DOWNLOAD_SHARE;
+	return 0;
+}
+
+static int add_table(struct sc_sql_view *view, const struct origin *origin, struct sc_err *err)
+{
+	const struct sc_iceberg_view *committed;
+	struct sc_iceberg *table;
+	struct sc_err why;
+	int rc = 0;
+
+	if (sc_iceberg_open(origin->store, &origin->table, &table, &why) < 0)
+		return fall_back(view, &why, err);
+	committed = sc_iceberg_view(table);
+	for (size_t i = 0; rc == 0 && i < committed->file_count; i++)
+		rc = add_file(view, origin, &committed->files[i], err);
+	sc_iceberg_close(table);
+	return rc;
+}
+
+static int add_archive(struct sc_sql_view *view, uint64_t end, struct sc_err *err)
+{
+	struct origin origin = { .from = view->from, .end = end };
+	struct sc_archive_state state;
+	struct sc_archive *archive;
+	int rc = sc_history_archive(view->history, &archive, err);
+
+	if (rc < 0 || !archive)
+		return rc;
+	sc_archive_state(archive, &state);
+	origin.archive = archive;
+	origin.store = sc_archive_host(archive).store;
+	origin.table.prefix = sc_archive_host(archive).prefix;
+	origin.table.stream_id = state.stream_id;
+	return add_table(view, &origin, err);
+}
+
+static int add_log(struct sc_sql_view *view, struct sc_log *log, uint64_t from, struct sc_err *err)
+{
+	struct origin origin = { .table = { .prefix = "", .stream_id = sc_log_stream_id(log) },
+				 .from = from,
+				 .end = view->end };
+	const char *location = sc_log_path(log);
+	char url[SC_STORE_URL_SIZE];
+	struct sc_err why;
+
+	if (sc_store_locate(&location, url, &why) < 0 ||
+	    sc_store_open(location, NULL, &view->log_store, &why) < 0)
+		return fall_back(view, &why, err);
+	origin.store = view->log_store;
+	return add_table(view, &origin, err);
+}
+
+int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
+{
+	struct sc_log *log = sc_history_log(view->history);
+	struct sc_log_state state = { .first_offset = UINT64_MAX };
+	int rc = log ? sc_log_state(log, &state, err) : 0;
+	uint64_t local = state.first_offset > view->from ? state.first_offset : view->from;
+
+	if (rc == 0 && view->from < local)
+		rc = add_archive(view, local < view->end ? local : view->end, err);
+	if (rc == 0 && local < view->end)
+		rc = add_log(view, log, local, err);
+	return rc;
+}
+
+void sc_sql_parts_done(struct sc_sql_view *view)
+{
+	for (size_t i = 0; i < view->part_count; i++) {
+		sc_close(&view->parts[i].fd);
+		free((char *)view->parts[i].file.key);
+	}
+	free(view->parts);
+	sc_store_close(view->log_store);
+}
+
+static void on_download(void *arg, uint64_t more_bytes)
+{
+	struct download *d = arg;
+
+	d->done += more_bytes;
+	sc_sql_show_download(d->sql, d->done, d->total);
+}
+
+int sc_sql_parts_download(struct sc_sql_view *view, struct sc_err *err)
+{
+	struct download download = { .sql = view->sql };
+	struct sc_sql_cache cache = cache_of(view);
+	bool usable = true;
+	struct sc_err why;
+	int rc = 0;
+
+	cache.progress = on_download;
+	cache.arg = &download;
+	for (size_t i = 0; i < view->part_count; i++)
+		if (view->parts[i].wanted &&
+		    download.total + view->parts[i].file.size <= cache.max_bytes)
+			download.total += view->parts[i].file.size;
+	on_download(&download, 0);
+	for (size_t i = 0; rc == 0 && i < view->part_count; i++) {
+		struct sc_sql_part *part = &view->parts[i];
+
+		if (!part->wanted)
+			continue;
+		part->wanted = false;
+		if (usable && sc_sql_cache_fetch(&cache, &part->file, &part->fd, &why) < 0) {
+			/* Any other failure would repeat for each file. */
+			usable = why.code == SC_E_NOLOG || why.code == SC_E_DATA;
+			rc = fall_back(view, &why, err);
+		}
+	}
+	sc_sql_show_download(view->sql, 0, 0);
+	return rc;
+}
+
+int sc_sql_parts_drop_corrupt(struct sc_sql_view *view, struct sc_err *err)
+{
+	struct sc_sql_cache cache = cache_of(view);
+	bool changed = false;
+
+	for (size_t i = 0; i < view->part_count; i++) {
+		struct sc_sql_part *part = &view->parts[i];
+		struct sc_err why;
+		char scan[128];
+		int rc, cancelled;
+
+		if (part->fd < 0)
+			continue;
+		snprintf(scan, sizeof(scan),
+			 "SELECT max(hash(COLUMNS(*))) FROM read_parquet('" SC_SQL_FD_DIR "%d')",
+			 part->fd);
+		rc = sc_db_run(view->sql->db, scan, TRIED, NULL, &why);
+		cancelled = sc_sql_cancelled(view->sql, err);
+		if (cancelled)
+			return cancelled;
+		if (rc == 0)
+			continue;
+		if (sc_duckdb.query(sc_db_connection(view->sql->db), "SELECT 1", NULL))
+			break; /* everything fails in the user's aborted transaction */
+		if (!sc_store_folder(part->file.store))
+			sc_sql_cache_remove(&cache, &part->file);
+		rc = reject(view, part, &why, err);
+		if (rc < 0)
+			return rc;
+		changed = true;
+	}
+	return changed;
+}

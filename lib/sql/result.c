@@ -1,0 +1,383 @@
+/*
+ * result.c: streams the result of a statement to the output.
+ *
+ * A second connection reads the result through the table function sc_result(), and converts it to
+ * text or Parquet. The user's SQL is therefore never rewritten, and every kind of statement works.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/thread.h"
+#include "sql/sql_internal.h"
+
+#define COLUMN_ID_SIZE 24
+
+struct columns {
+	struct sc_print_column *items; /* the names are owned */
+	size_t count;
+};
+
+static void column_id(size_t index, char ret_id[COLUMN_ID_SIZE])
+{
+	snprintf(ret_id, COLUMN_ID_SIZE, "c%zu", index);
+}
+
+static void relay_bind(duckdb_bind_info info)
+{
+	struct sc_sql *sql = sc_duckdb.bind_get_extra_info(info);
+
+	if (!sql->result) {
+		sc_duckdb.bind_set_error(info, "sc_result is internal");
+		return;
+	}
+	for (idx_t i = 0; i < sc_duckdb.column_count(sql->result); i++) {
+		duckdb_logical_type type = sc_duckdb.column_logical_type(sql->result, i);
+		char id[COLUMN_ID_SIZE];
+
+		column_id(i, id);
+		sc_duckdb.bind_add_result_column(info, id, type);
+		sc_duckdb.destroy_logical_type(&type);
+	}
+}
+
+static void relay_init(duckdb_init_info info)
+{
+	sc_duckdb.init_set_init_data(info, NULL, NULL);
+}
+
+static void relay_next(duckdb_function_info info, duckdb_data_chunk out)
+{
+	struct sc_sql *sql = sc_duckdb.function_get_extra_info(info);
+
+	sc_duckdb.destroy_data_chunk(&sql->chunk);
+	sql->chunk = sc_duckdb.fetch_chunk(*sql->result);
+	if (!sql->chunk) {
+		if (sc_duckdb.result_error(sql->result))
+			sc_duckdb.function_set_error(info, "the statement failed");
+		return;
+	}
+	for (idx_t i = 0; i < sc_duckdb.column_count(sql->result); i++)
+		sc_duckdb.vector_reference_vector(sc_duckdb.data_chunk_get_vector(out, i),
+						  sc_duckdb.data_chunk_get_vector(sql->chunk, i));
+	sc_duckdb.data_chunk_set_size(out, sc_duckdb.data_chunk_get_size(sql->chunk));
+}
+
+/* The statement's own error explains the formatter's. */
+static int fail(struct sc_sql *sql, const char *message, struct sc_err *err)
+{
+	const char *cause = sql->result ? sc_duckdb.result_error(sql->result) : NULL;
+
+	return sc_sql_fail(sql, cause ? cause : message, err);
+}
+
+/* Runs TEXT on the formatter and releases it. The caller destroys *OUT, also after a failure. */
+static int execute(struct sc_sql *sql, struct sc_db_text *text, duckdb_result *out,
+		   struct sc_err *err)
+{
+	duckdb_prepared_statement statement = NULL;
+	int rc = 0;
+
+	memset(out, 0, sizeof(*out));
+	if (text->failed || !sc_bytes_str(&text->bytes))
+		rc = sc_err_nomem(err, SC_SQL_TRIED);
+	else if (sc_duckdb.prepare(sql->formatter, text->bytes.data, &statement))
+		rc = fail(sql, sc_duckdb.prepare_error(statement), err);
+	else if (sc_duckdb.execute_prepared_streaming(statement, out))
+		rc = fail(sql, sc_duckdb.result_error(out), err);
+	sc_duckdb.destroy_prepare(&statement);
+	sc_bytes_done(&text->bytes);
+	return rc;
+}
+
+static int run(struct sc_sql *sql, struct sc_db_text *text, struct sc_err *err)
+{
+	duckdb_result result;
+	int rc = execute(sql, text, &result, err);
+
+	sc_duckdb.destroy_result(&result);
+	return rc;
+}
+
+int sc_sql_result_init(struct sc_sql *sql, struct sc_err *err)
+{
+	duckdb_table_function relay = sc_duckdb.create_table_function();
+	struct sc_db_text text = SC_DB_TEXT;
+	bool failed;
+
+	sc_duckdb.table_function_set_name(relay, "sc_result");
+	sc_duckdb.table_function_set_extra_info(relay, sql, NULL);
+	sc_duckdb.table_function_set_bind(relay, relay_bind);
+	sc_duckdb.table_function_set_init(relay, relay_init);
+	sc_duckdb.table_function_set_function(relay, relay_next);
+	failed = sc_duckdb.connect(sc_db_database(sql->db), &sql->formatter) ||
+		 sc_duckdb.register_table_function(sql->formatter, relay);
+	sc_duckdb.destroy_table_function(&relay);
+	if (failed)
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	sc_db_putf(&text, "SET streaming_buffer_size = '" SC_SQL_STREAM_BUFFER "'");
+	return run(sql, &text, err);
+}
+
+void sc_sql_result_done(struct sc_sql *sql)
+{
+	if (sql->formatter)
+		sc_duckdb.disconnect(&sql->formatter);
+}
+
+static struct sc_span text_at(duckdb_data_chunk chunk, idx_t column, idx_t row)
+{
+	duckdb_vector vector = sc_duckdb.data_chunk_get_vector(chunk, column);
+
+	if (sc_db_is_null(sc_duckdb.vector_get_validity(vector), row))
+		return sc_span(NULL, 0);
+	return sc_db_string(sc_duckdb.vector_get_data(vector), row);
+}
+
+int sc_sql_result_sync_zone(struct sc_sql *sql, struct sc_err *err)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	duckdb_data_chunk chunk;
+	duckdb_result result;
+	char zone[128] = "UTC";
+	int rc = sc_db_run(sql->db, "SELECT current_setting('TimeZone')", SC_SQL_TRIED, &result,
+			   err);
+
+	if (rc < 0)
+		return rc;
+	chunk = sc_duckdb.fetch_chunk(result);
+	if (chunk)
+		sc_span_copy(zone, sizeof(zone), text_at(chunk, 0, 0));
+	sc_duckdb.destroy_data_chunk(&chunk);
+	sc_duckdb.destroy_result(&result);
+	sc_db_putf(&text, "SET TimeZone = ");
+	sc_db_put_string(&text, zone);
+	return run(sql, &text, err);
+}
+
+/* A generated name must also leave the names of later columns free. */
+static bool is_taken(const struct columns *columns, duckdb_result *result, const char *name,
+		     bool generated)
+{
+	for (size_t i = 0; i < columns->count; i++)
+		if (strcmp(columns->items[i].name, name) == 0)
+			return true;
+	for (idx_t i = columns->count; generated && i < sc_duckdb.column_count(result); i++)
+		if (strcmp(sc_duckdb.column_name(result, i), name) == 0)
+			return true;
+	return false;
+}
+
+/* A join repeats names, and a JSON reader would keep only one of the values. */
+static int name_columns(struct columns *columns, duckdb_result *result, struct sc_err *err)
+{
+	size_t count = sc_duckdb.column_count(result);
+
+	columns->items = sc_calloc(count, sizeof(*columns->items));
+	if (!columns->items)
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	while (columns->count < count) {
+		const char *given = sc_duckdb.column_name(result, columns->count);
+		size_t size = strlen(given) + COLUMN_ID_SIZE;
+		char *name = sc_malloc(size);
+
+		if (!name)
+			return sc_err_nomem(err, SC_SQL_TRIED);
+		snprintf(name, size, "%s", given);
+		for (unsigned n = 1; is_taken(columns, result, name, n > 1); n++)
+			snprintf(name, size, "%s_%u", given, n);
+		columns->items[columns->count++].name = name;
+	}
+	return 0;
+}
+
+static int print_rows(struct sc_sql *sql, const struct columns *columns, duckdb_result *texts,
+		      struct sc_err *err)
+{
+	struct sc_printer *printer = sc_printer_new(&sql->options->print, columns->items,
+						    columns->count, sc_sql_write, sql);
+	struct sc_span *values = sc_calloc(columns->count, sizeof(*values));
+	duckdb_data_chunk chunk;
+	int rc = 0;
+
+	if (!printer || !values) {
+		rc = sc_err_nomem(err, SC_SQL_TRIED);
+		goto out;
+	}
+	while (rc == 0 && (chunk = sc_duckdb.fetch_chunk(*texts))) {
+		idx_t rows = sc_duckdb.data_chunk_get_size(chunk);
+
+		for (idx_t row = 0; rc == 0 && row < rows; row++) {
+			for (size_t i = 0; i < columns->count; i++)
+				values[i] = text_at(chunk, i, row);
+			rc = sc_printer_row(printer, values, err);
+		}
+		sc_duckdb.destroy_data_chunk(&chunk);
+	}
+	if (rc == 0 && sc_duckdb.result_error(texts))
+		rc = fail(sql, sc_duckdb.result_error(texts), err);
+	else if (rc == 0)
+		rc = sc_printer_flush(printer, err);
+out:
+	free(values);
+	sc_printer_free(printer);
+	return rc;
+}
+
+/* A worker may still be reading the result. A new statement waits until it has finished. */
+static void cancel_formatter(struct sc_sql *sql)
+{
+	sc_db_interrupt(sql->db);
+	sc_duckdb.query(sql->formatter, "SELECT 1", NULL);
+}
+
+static int print_text(struct sc_sql *sql, struct columns *columns, struct sc_err *err)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	duckdb_result texts;
+	int rc;
+
+	for (size_t i = 0; i < columns->count; i++) {
+		duckdb_logical_type type = sc_duckdb.column_logical_type(sql->result, i);
+		char id[COLUMN_ID_SIZE];
+
+		column_id(i, id);
+		sc_db_putf(&text, "%s", i ? ", " : "SELECT ");
+		columns->items[i].kind = sc_sql_render(&text, id, type);
+		sc_duckdb.destroy_logical_type(&type);
+	}
+	sc_db_putf(&text, " FROM sc_result()");
+	rc = execute(sql, &text, &texts, err);
+	if (rc == 0)
+		rc = print_rows(sql, columns, &texts, err);
+	if (rc < 0)
+		cancel_formatter(sql);
+	sc_duckdb.destroy_result(&texts);
+	return rc;
+}
+
+/* The second column of EXPLAIN is a drawing of several lines. */
+static int print_plan(struct sc_sql *sql, struct sc_err *err)
+{
+	struct sc_bytes plan;
+	duckdb_data_chunk chunk;
+	int rc = 0;
+
+	sc_bytes_init(&plan, SIZE_MAX / 2);
+	while (rc == 0 && (chunk = sc_duckdb.fetch_chunk(*sql->result))) {
+		for (idx_t row = 0; rc == 0 && row < sc_duckdb.data_chunk_get_size(chunk); row++)
+			rc = sc_printer_escape_lines(&plan, text_at(chunk, 1, row));
+		sc_duckdb.destroy_data_chunk(&chunk);
+	}
+	if (rc < 0)
+		rc = sc_err_nomem(err, SC_SQL_TRIED);
+	else if (sc_duckdb.result_error(sql->result))
+		rc = fail(sql, NULL, err);
+	else
+		rc = sc_sql_write(sql, sc_bytes_span(&plan), err);
+	sc_bytes_done(&plan);
+	return rc;
+}
+
+/* DuckDB writes Parquet to a path. Opening the output again would truncate a file and fail for a
+ * socket, so it gets a pipe, which a thread copies. */
+struct copier {
+	struct sc_sql *sql;
+	int pipe[2];
+	int rc;
+	struct sc_err err;
+};
+
+static void *copy_pipe(void *arg)
+{
+	struct copier *c = arg;
+	char buffer[64 << 10];
+	ssize_t len;
+
+	while ((len = read(c->pipe[0], buffer, sizeof(buffer))) > 0) {
+		if (c->rc == 0)
+			c->rc = sc_sql_write(c->sql, sc_span(buffer, (size_t)len), &c->err);
+		if (c->rc < 0)
+			sc_db_interrupt(c->sql->db);
+	}
+	return NULL;
+}
+
+static int write_parquet(struct sc_sql *sql, const struct columns *columns, int fd,
+			 struct sc_err *err)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	int rc;
+
+	/* ROW_GROUP_SIZE_BYTES requires this. The order stays, since one thread reads the result. */
+	sc_db_putf(&text, "SET preserve_insertion_order = false");
+	rc = run(sql, &text, err);
+	if (rc < 0)
+		return rc;
+	for (size_t i = 0; i < columns->count; i++) {
+		duckdb_logical_type type = sc_duckdb.column_logical_type(sql->result, i);
+		duckdb_type id = sc_duckdb.get_type_id(type);
+		/* The sum of a BIGINT has this type, which DuckDB would round to a DOUBLE. */
+		bool huge = id == DUCKDB_TYPE_HUGEINT || id == DUCKDB_TYPE_UHUGEINT;
+
+		sc_db_putf(&text, "%s c%zu%s AS ", i ? "," : "COPY (SELECT", i,
+			   huge ? "::DECIMAL(38, 0)" : "");
+		sc_db_put_name(&text, columns->items[i].name);
+		sc_duckdb.destroy_logical_type(&type);
+	}
+	sc_db_putf(&text, " FROM sc_result()) TO '" SC_SQL_FD_DIR "%d' ", fd);
+	sc_db_putf(&text, "(FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '16MB', "
+			  "USE_TMP_FILE false)");
+	return run(sql, &text, err);
+}
+
+static int print_parquet(struct sc_sql *sql, const struct columns *columns, struct sc_err *err)
+{
+	struct copier copier = { .sql = sql, .pipe = { -1, -1 } };
+	pthread_t thread;
+	int rc, errnum;
+
+	if (sql->printed_earlier)
+		return sc_opt_clash(err, "cannot print a second result",
+				    "a Parquet file holds only one", "run each query separately");
+	errnum = pipe2(copier.pipe, O_CLOEXEC) < 0 ? errno : 0;
+	if (errnum)
+		return sc_err_sys(err, SC_E_INTERNAL, errnum, SC_SQL_TRIED);
+	errnum = sc_thread_start(&thread, copy_pipe, &copier);
+	rc = errnum ? sc_err_sys(err, SC_E_INTERNAL, errnum, SC_SQL_TRIED)
+		    : write_parquet(sql, columns, copier.pipe[1], err);
+	sc_close(&copier.pipe[1]);
+	if (!errnum)
+		pthread_join(thread, NULL);
+	sc_close(&copier.pipe[0]);
+	if (copier.rc == 0)
+		return rc;
+	sc_bytes_clear(&sql->message);
+	if (err)
+		*err = copier.err;
+	return copier.rc;
+}
+
+int sc_sql_result_print(struct sc_sql *sql, duckdb_result *result, bool is_plan, struct sc_err *err)
+{
+	enum sc_print_format format = sql->options->print.format;
+	struct columns columns = { .count = 0 };
+	int rc = name_columns(&columns, result, err);
+
+	sql->result = result;
+	if (rc == 0 && format == SC_PRINT_PARQUET)
+		rc = print_parquet(sql, &columns, err);
+	else if (rc == 0 && format == SC_PRINT_TABLE && is_plan)
+		rc = print_plan(sql, err);
+	else if (rc == 0)
+		rc = print_text(sql, &columns, err);
+	sql->result = NULL;
+	sc_duckdb.destroy_data_chunk(&sql->chunk);
+	for (size_t i = 0; i < columns.count; i++)
+		free((char *)columns.items[i].name);
+	free(columns.items);
+	return rc;
+}

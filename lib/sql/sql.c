@@ -1,0 +1,211 @@
+/* sql.c: sets up the database and runs the statements. */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "sql/sql_internal.h"
+
+#define MESSAGE_MAX (16U << 20)
+
+static int put_allowed(struct sc_db_text *text, const char *dir, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	if (!realpath(dir, path)) {
+		sc_err_sys(err, SC_E_NOLOG, errno, "cannot allow");
+		sc_err_on(err, "directory", dir);
+		return SC_E_NOLOG;
+	}
+	sc_db_putf(text, ", ");
+	sc_db_put_string(text, path);
+	return 0;
+}
+
+/* From here on, DuckDB opens only the views' files and those in the allowed directories. */
+static int confine(struct sc_sql *sql, struct sc_err *err)
+{
+	const struct sc_sql_options *o = sql->options;
+	struct sc_db_text text = SC_DB_TEXT;
+	int rc = 0;
+
+	sc_db_putf(&text, "SET streaming_buffer_size = '" SC_SQL_STREAM_BUFFER "';");
+	if (sql->progress.fd >= 0)
+		sc_db_putf(&text,
+			   "SET enable_progress_bar_print = false; SET progress_bar_time = 0;");
+	/* DuckDB resolves symbolic links, so this directory admits only pipes and deleted files. */
+	sc_db_putf(&text, "SET allowed_directories = ['" SC_SQL_FD_DIR "'");
+	for (size_t i = 0; rc == 0 && i < o->allowed.count; i++)
+		rc = put_allowed(&text, o->allowed.items[i], err);
+	sc_db_putf(&text, "]; SET allowed_paths = [");
+	for (const struct sc_sql_view *v = sql->views; v < sql->views + o->input_count; v++)
+		for (size_t i = 0; i < v->part_count; i++)
+			if (v->parts[i].fd >= 0)
+				sc_db_putf(&text, "'" SC_SQL_FD_DIR "%d',", v->parts[i].fd);
+	sc_db_putf(&text, "]; SET allowed_configs = ['TimeZone', 'preserve_insertion_order'];"
+			  "SET enable_external_access = false; SET lock_configuration = true");
+	if (rc == 0)
+		return sc_db_run_text(sql->db, &text, SC_SQL_TRIED, NULL, err);
+	sc_bytes_done(&text.bytes);
+	return rc;
+}
+
+/* Returns the number of statements. The caller destroys *OUT, also after a failure. */
+static int parse(struct sc_sql *sql, const char *query, duckdb_extracted_statements *out,
+		 struct sc_err *err)
+{
+	idx_t count;
+
+	sc_duckdb.destroy_extracted(out);
+	count = sc_duckdb.extract_statements(sc_db_connection(sql->db), query, out);
+	if (count)
+		return (int)count;
+	if (sc_duckdb.extract_statements_error(*out))
+		return sc_sql_fail(sql, sc_duckdb.extract_statements_error(*out), err);
+	return sc_opt_clash(err, SC_SQL_TRIED, "it is empty",
+			    "add one after the log, such as 'SELECT * FROM log LIMIT 10'");
+}
+
+static int execute(struct sc_sql *sql, duckdb_prepared_statement statement, struct sc_err *err)
+{
+	duckdb_statement_type type = sc_duckdb.prepared_statement_type(statement);
+	duckdb_result result = { 0 };
+	int rc = 0;
+
+	if (sc_duckdb.execute_prepared_streaming(statement, &result))
+		rc = sc_sql_fail(sql, sc_duckdb.result_error(&result), err);
+	else if (sc_duckdb.result_return_type(result) == DUCKDB_RESULT_TYPE_QUERY_RESULT)
+		rc = sc_sql_result_print(sql, &result, type == DUCKDB_STATEMENT_TYPE_EXPLAIN, err);
+	sc_duckdb.destroy_result(&result);
+	return rc == 0 && type == DUCKDB_STATEMENT_TYPE_SET ? sc_sql_result_sync_zone(sql, err)
+							    : rc;
+}
+
+static int run_statement(struct sc_sql *sql, duckdb_extracted_statements statements, int index,
+			 struct sc_err *err)
+{
+	duckdb_prepared_statement statement = NULL;
+	int rc = sc_sql_cancelled(sql, err);
+
+	sc_bytes_clear(&sql->message);
+	for (size_t i = 0; i < sql->options->input_count; i++)
+		sql->views[i].rows.offsets_read = 0;
+	if (rc == 0 && sc_duckdb.prepare_extracted_statement(sc_db_connection(sql->db), statements,
+							     (idx_t)index, &statement))
+		rc = sc_sql_fail(sql, sc_duckdb.prepare_error(statement), err);
+	else if (rc == 0)
+		rc = execute(sql, statement, err);
+	sc_duckdb.destroy_prepare(&statement);
+	return rc;
+}
+
+/* After a statement has failed with RC. Returns 0 if it can run again without corrupt files. */
+static int recover(struct sc_sql *sql, int rc, struct sc_err *err)
+{
+	bool changed = false;
+
+	if (!sc_sql_suspects_files(sql))
+		return rc;
+	if (sql->printed) {
+		for (size_t i = 0; i < sql->options->input_count; i++)
+			if (sql->views[i].part_count)
+				sc_err_next(err, "the output is incomplete; if a table file is "
+						 "corrupt, use --segments-only");
+		return rc;
+	}
+	for (size_t i = 0; i < sql->options->input_count; i++) {
+		int dropped = sc_sql_parts_drop_corrupt(&sql->views[i], err);
+
+		changed |= dropped == 1;
+		if (dropped == 1)
+			dropped = sc_sql_view_define(&sql->views[i], err);
+		if (dropped < 0)
+			return dropped;
+	}
+	return changed ? 0 : rc;
+}
+
+static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *err)
+{
+	duckdb_extracted_statements statements = NULL;
+	int count = parse(sql, query, &statements, err), rc = count;
+
+	for (int i = 0; rc >= 0 && i < count;) {
+		rc = run_statement(sql, statements, i, err);
+		if (rc == 0) {
+			if (atomic_exchange(&sql->printed, false))
+				sql->printed_earlier = true;
+			i++;
+			continue;
+		}
+		rc = recover(sql, rc, err);
+		if (rc == 0) /* preparing has consumed the statement */
+			rc = parse(sql, query, &statements, err);
+	}
+	sc_duckdb.destroy_extracted(&statements);
+	return rc;
+}
+
+/* False for a lone DESCRIBE or SHOW, which is not worth a download. */
+static bool may_read_rows(const char *query)
+{
+	struct sc_span text = sc_span_str(query + strspn(query, " \t\n"));
+	const char *rest = query + strcspn(query, ";");
+
+	return rest[strspn(rest, "; \t\n")] ||
+	       !(sc_span_starts_nocase(text, "desc") || sc_span_starts_nocase(text, "show"));
+}
+
+static int open_views(struct sc_sql *sql, const char *query, struct sc_err *err)
+{
+	size_t count = sql->options->input_count;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = sc_sql_view_open(sql, i, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (may_read_rows(query))
+			rc = sc_sql_parts_download(&sql->views[i], err);
+		if (rc == 0)
+			rc = sc_sql_view_define(&sql->views[i], err);
+	}
+	return rc;
+}
+
+int sc_sql_run(const struct sc_sql_options *options, const char *query, struct sc_bytes *detail,
+	       struct sc_err *err)
+{
+	struct sc_db_options db = { .threads = (unsigned)options->threads,
+				    .memory_bytes = options->memory_bytes };
+	struct sc_sql sql = { .options = options,
+			      .message.max = MESSAGE_MAX,
+			      .monitor_fd = -1,
+			      .terminal = PTHREAD_MUTEX_INITIALIZER };
+	int rc;
+
+	sql.views = sc_calloc(options->input_count, sizeof(*sql.views));
+	if (!sql.views)
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	sc_progress_init(&sql.progress, options->progress_fd, true);
+	rc = sc_db_open(&db, &sql.db, err);
+	if (rc == 0)
+		rc = sc_sql_monitor_start(&sql, err);
+	if (rc == 0)
+		rc = sc_sql_result_init(&sql, err);
+	if (rc == 0)
+		rc = open_views(&sql, query, err);
+	if (rc == 0)
+		rc = confine(&sql, err);
+	if (rc == 0)
+		rc = run_statements(&sql, query, err);
+	if (rc < 0)
+		sc_sql_error_detail(&sql, detail);
+	sc_sql_monitor_stop(&sql);
+	sc_sql_result_done(&sql);
+	sc_db_close(sql.db);
+	for (size_t i = 0; i < options->input_count; i++)
+		sc_sql_view_close(&sql.views[i]);
+	free(sql.views);
+	sc_bytes_done(&sql.message);
+	return rc;
+}

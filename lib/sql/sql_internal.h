@@ -1,0 +1,106 @@
+/* sql/sql_internal.h: the state of one sc_sql_run, and the parts that share it. */
+#ifndef SC_SQL_SQL_INTERNAL_H
+#define SC_SQL_SQL_INTERNAL_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "cli/progress.h"
+#include "duckdb/db.h"
+#include "sql/cache.h"
+#include "sql/sql.h"
+#include "table/rows.h"
+
+#define SC_SQL_TRIED "cannot run the query"
+/* DuckDB opens Parquet files through our descriptors, so deleting them cannot fail a query. */
+#define SC_SQL_FD_DIR "/proc/self/fd/"
+/* DuckDB counts 16 bytes for a string of any length, so its default can hold gigabytes. */
+#define SC_SQL_STREAM_BUFFER "32KB"
+
+/* The rows [from, end) of a Parquet file. They come from segments while `fd` is -1. */
+struct sc_sql_part {
+	uint64_t from, end;
+	bool whole;  /* the file has no other rows */
+	bool wanted; /* it is to be downloaded */
+	int fd;
+	struct sc_sql_cache_object file; /* the key is owned */
+};
+
+struct sc_sql_view {
+	struct sc_sql *sql;
+	const char *name;
+	char function[32]; /* the table function of `rows` */
+	char url[SC_STORE_URL_SIZE];
+	struct sc_history *history;
+	struct sc_columns *columns;
+	struct sc_rows rows;
+	struct sc_store *log_store;
+	uint64_t from, end;
+	struct sc_sql_part *parts; /* in order, without overlap */
+	size_t part_count, part_capacity;
+	_Atomic uint64_t segment_offsets; /* how many of its offsets no open file has */
+};
+
+struct sc_sql {
+	const struct sc_sql_options *options;
+	struct sc_db *db;
+	struct sc_sql_view *views;  /* one per input */
+	struct sc_bytes message;    /* DuckDB's, if the current statement failed there */
+
+	/* result.c */
+	duckdb_connection formatter;
+	duckdb_result *result;
+	duckdb_data_chunk chunk;
+	atomic_bool printed, printed_earlier; /* by the current statement, and by those before it */
+
+	/* monitor.c */
+	pthread_t monitor;
+	int monitor_fd; /* ends the thread; -1 while there is none */
+	pthread_mutex_t terminal;
+	struct sc_progress progress;
+	bool downloading;
+	bool output_visible; /* it may reach the terminal, where progress would overwrite it */
+	atomic_bool reader_gone;
+};
+
+/* monitor.c: cancellation, progress and the output descriptor. */
+int sc_sql_monitor_start(struct sc_sql *sql, struct sc_err *err);
+void sc_sql_monitor_stop(struct sc_sql *sql);
+/* An error if the user has stopped the run or nobody reads its output; otherwise 0. */
+int sc_sql_cancelled(const struct sc_sql *sql, struct sc_err *err);
+/* A TOTAL of 0 ends the download. */
+void sc_sql_show_download(struct sc_sql *sql, uint64_t done, uint64_t total);
+void sc_sql_warn(struct sc_sql *sql, const struct sc_err *warning);
+sc_printer_write sc_sql_write;
+
+/* error.c: records DuckDB's MESSAGE and returns its code, or the failure that caused it. */
+int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err);
+/* Whether a corrupt Parquet file could explain the recorded message. */
+bool sc_sql_suspects_files(const struct sc_sql *sql);
+void sc_sql_error_detail(const struct sc_sql *sql, struct sc_bytes *detail);
+
+/* render.c: appends the expression that turns VALUE, of TYPE, into the text to print. */
+enum sc_print_kind sc_sql_render(struct sc_db_text *text, const char *value,
+				 duckdb_logical_type type);
+
+/* result.c */
+int sc_sql_result_init(struct sc_sql *sql, struct sc_err *err);
+void sc_sql_result_done(struct sc_sql *sql);
+/* Call after a statement that may have changed the time zone. */
+int sc_sql_result_sync_zone(struct sc_sql *sql, struct sc_err *err);
+int sc_sql_result_print(struct sc_sql *sql, duckdb_result *result, bool is_plan,
+			struct sc_err *err);
+
+/* parts.c: a table that cannot be used is only a warning. Finding downloads no data file. */
+int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err);
+void sc_sql_parts_done(struct sc_sql_view *view);
+int sc_sql_parts_download(struct sc_sql_view *view, struct sc_err *err);
+/* Reads every file. Returns 1 if it has closed one, so that the view must be defined again. */
+int sc_sql_parts_drop_corrupt(struct sc_sql_view *view, struct sc_err *err);
+
+/* view.c: opening fixes the range of input INDEX. */
+int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err);
+int sc_sql_view_define(struct sc_sql_view *view, struct sc_err *err);
+void sc_sql_view_close(struct sc_sql_view *view); /* after the database is closed */
+
+#endif

@@ -1,0 +1,182 @@
+/* view.c: one input as a view: its Parquet files, and the table function for all other rows. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "log/archive/archive_url.h"
+#include "sql/sql_internal.h"
+
+#define LAST_ATTEMPTS 8
+#define SLICE_OFFSETS 500000 /* a scan uses one thread, so longer ranges are divided */
+#define SLICES_MAX 8
+
+static int open_history(struct sc_sql_view *view, const char *location, struct sc_err *err)
+{
+	const struct sc_sql_options *o = view->sql->options;
+	struct sc_rows *rows = &view->rows;
+	bool is_archive = sc_store_is_url(location) || sc_archive_is_directory(location);
+	int rc = 0;
+
+	rows->place = location;
+	rows->archive = o->archive;
+	rows->settings = &o->store;
+	if (is_archive && o->archive && o->input_count == 1)
+		return sc_opt_clash(err, SC_SQL_TRIED, "the operand is already an archive",
+				    "omit --archive, or specify a log");
+	if (is_archive)
+		rc = sc_store_locate(&rows->place, view->url, err);
+	else if (o->archive && *o->archive)
+		rc = sc_store_locate(&rows->archive, view->url, err);
+	if (rc == 0)
+		rc = sc_history_open(rows->place, rows->archive, &o->store, &view->history, err);
+	if (rc == SC_E_NOLOG && err && strstr(err->next, "sc-log create"))
+		sc_err_next(err, "specify a log's directory, or its archive as DIR/NAME or "
+				 "s3://BUCKET/PREFIX/NAME");
+	return rc;
+}
+
+/* An append between finding the start of --last and fixing the end would add rows. */
+static int select_range(struct sc_sql_view *view, struct sc_err *err)
+{
+	const struct sc_selection *rows = &view->sql->options->rows;
+	uint64_t first, next;
+	int rc, attempts = 0;
+
+	do {
+		rc = sc_history_bounds(view->history, &first, &next, err);
+		if (rc == 0)
+			rc = sc_history_select(view->history, rows, false, &view->from, &view->end,
+					       err);
+	} while (rc == 0 && rows->last && view->end > next && ++attempts < LAST_ATTEMPTS);
+	return rc;
+}
+
+/* Refuses expired and lost rows, even if the table still has them. */
+static int check_range(struct sc_sql_view *view, struct sc_err *err)
+{
+	const struct sc_selection *rows = &view->sql->options->rows;
+	struct sc_log *log = sc_history_log(view->history);
+	struct sc_log_state state;
+	int rc = sc_history_begin(view->history, view->from, view->end, err);
+
+	if (rc < 0 || !log || rows->range.from || rows->last)
+		return rc;
+	rc = sc_log_state(log, &state, err);
+	return rc < 0 || view->from != state.first_offset ? rc : sc_range_check_earliest(log, err);
+}
+
+int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)
+{
+	struct sc_sql_view *view = &sql->views[index];
+	int rc;
+
+	view->sql = sql;
+	view->name = sql->options->inputs[index].name;
+	snprintf(view->function, sizeof(view->function), "sc_rows_%zu", index + 1);
+	rc = open_history(view, sql->options->inputs[index].location, err);
+	if (rc == 0)
+		rc = select_range(view, err);
+	if (rc == 0)
+		rc = check_range(view, err);
+	if (rc == 0)
+		rc = sc_columns_read(view->history, true, &view->columns, err);
+	if (rc < 0)
+		return rc;
+	if (view->columns->renamed)
+		sc_sql_warn(sql, &view->columns->warning);
+	view->rows.columns = view->columns;
+	rc = sc_rows_register(sql->db, view->function, &view->rows, err);
+	if (rc < 0 || sql->options->segments_only || view->from >= view->end)
+		return rc;
+	return sc_sql_parts_find(view, err);
+}
+
+void sc_sql_view_close(struct sc_sql_view *view)
+{
+	sc_sql_parts_done(view);
+	sc_columns_free(view->columns);
+	sc_history_close(view->history);
+}
+
+static void put_segments(struct sc_sql_view *view, struct sc_db_text *text, uint64_t from,
+			 uint64_t end)
+{
+	uint64_t step = (end - from) / SLICES_MAX + SLICE_OFFSETS;
+
+	while (from < end) {
+		uint64_t next = end - from > step ? from + step : end;
+
+		sc_db_putf(text, " UNION ALL BY NAME FROM %s(%" PRIu64 ", %" PRIu64 ")",
+			   view->function, from, next);
+		view->segment_offsets += next - from;
+		from = next;
+	}
+}
+
+/* Appends one scan of the adjacent whole files from part FIRST on. Returns the index after them. */
+static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
+{
+	const struct sc_sql_part *parts = view->parts;
+	size_t i = first;
+
+	sc_db_putf(text, " UNION ALL BY NAME FROM read_parquet([");
+	do
+		sc_db_putf(text, "'" SC_SQL_FD_DIR "%d',", parts[i++].fd);
+	while (parts[first].whole && i < view->part_count && parts[i].whole && parts[i].fd >= 0 &&
+	       parts[i].from == parts[i - 1].end);
+	sc_db_putf(text, "], union_by_name = true, hive_partitioning = false)");
+	if (!parts[first].whole)
+		sc_db_putf(text, " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
+			   parts[first].from, parts[first].end - 1);
+	return i;
+}
+
+static int create_view(struct sc_sql_view *view, struct sc_err *err)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	uint64_t next = view->from;
+
+	view->segment_offsets = 0;
+	sc_db_putf(&text, "CREATE OR REPLACE VIEW ");
+	sc_db_put_name(&text, view->name);
+	/* The optimizer removes this branch; it gives the columns and their order. */
+	sc_db_putf(&text, " AS FROM %s(0, 0) WHERE false", view->function);
+	for (size_t i = 0; i < view->part_count;) {
+		if (view->parts[i].fd < 0) {
+			i++;
+			continue;
+		}
+		put_segments(view, &text, next, view->parts[i].from);
+		i = put_files(view, &text, i);
+		next = view->parts[i - 1].end;
+	}
+	put_segments(view, &text, next, view->end);
+	return sc_db_run_text(view->sql->db, &text, SC_SQL_TRIED, NULL, err);
+}
+
+static void report(const struct sc_sql_view *view)
+{
+	char text[SC_SQL_NAME_SIZE + 128];
+	size_t files = 0;
+
+	for (size_t i = 0; i < view->part_count; i++)
+		files += view->parts[i].fd >= 0;
+	snprintf(text, sizeof(text),
+		 "view '%s': %zu Parquet files, %" PRIu64 " offsets from segments and journals",
+		 view->name, files, (uint64_t)view->segment_offsets);
+	view->sql->options->info(text);
+}
+
+int sc_sql_view_define(struct sc_sql_view *view, struct sc_err *err)
+{
+	int rc = create_view(view, err);
+
+	if (rc < 0) {
+		int dropped = sc_sql_parts_drop_corrupt(view, err);
+
+		if (dropped)
+			rc = dropped < 0 ? dropped : create_view(view, err);
+	}
+	if (rc == 0 && view->sql->options->info)
+		report(view);
+	return rc;
+}

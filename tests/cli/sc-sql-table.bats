@@ -1,0 +1,125 @@
+#!/usr/bin/env bats
+# sc-sql returns the log's rows whatever the state of its table, and bounds its download cache.
+
+load ../lib/common
+load ../interop/s3mock
+
+setup() {
+	sc_setup
+	export TMPDIR=$PWD XDG_CACHE_HOME=$PWD/cache
+	echo '{"type":"object","properties":{"n":{"type":"integer"}},"required":["n"]}' >schema
+	sc-log create t --schema schema
+}
+
+teardown() { sc_teardown; }
+
+append() { # FIRST LAST
+	seq "$1" "$2" | sed 's/.*/{"n":&}/' | sc-log append -q t
+}
+
+# Rows 1 to 300 in three Parquet files, and ten unsealed rows.
+fill() { # SEAL_OPTION...
+	local first
+
+	for first in 1 101 201; do
+		append "$first" $((first + 99))
+		sc-seal t --force --table "$@"
+	done
+	append 301 310
+	files=(t/data/*.parquet)
+	[[ ${#files[@]} -eq 3 ]]
+}
+
+returns() { # FIRST LAST PARQUET_FILES ARGUMENT...
+	sc-sql -v --format csv "${@:4}" 'SELECT n FROM log ORDER BY litelink_offset' >got 2>err
+	cat err
+	diff <(echo n && seq "$1" "$2") got
+	grep 'Parquet files' err | tail -n 1 | grep -q ": $3 Parquet"
+}
+
+overwrite() { # FILE POSITION
+	printf '\377%.0s' {1..8} | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
+}
+
+@test "the view joins table files and unsealed rows, above the floor" {
+	fill
+	returns 1 310 3 t
+	returns 150 201 2 t --from 150 --to 201
+	sc-log trim t --before 120
+	mv t "it's [a]=*"
+	returns 120 310 2 "it's [a]=*"
+}
+
+# bats test_tags=long
+@test "a column that no file has yet is null there" {
+	fill
+	echo '{"type":"object","properties":{"n":{"type":"integer"},"s":{"type":["string","null"]}},"required":["n"]}' |
+		sc-log migrate t --schema -
+	echo '{"n":311,"s":"x"}' | sc-log append -q t
+	[[ $(sc-sql t --to 1 'SELECT n, s FROM log') == '{"n":1,"s":null}' ]]
+	sc-seal t --force
+	diff <(sc-sql t 'FROM log ORDER BY 1') <(sc-sql t --segments-only 'FROM log')
+}
+
+# bats test_tags=long
+@test "segments replace corrupt and missing parts of the table, with a warning" {
+	fill
+	overwrite "${files[1]}" 4
+	returns 1 310 2 t
+	grep -q "${files[1]}.*reading segments instead" err
+	overwrite "${files[0]}" $(($(stat -c %s "${files[0]}") - 8))
+	returns 1 310 1 t
+	rm "${files[2]}"
+	returns 1 310 0 t
+	truncate -s 5 t/metadata/*.json
+	returns 1 310 0 t
+	grep -q 'reading segments instead' err
+}
+
+# bats test_tags=long
+@test "deleting files and appending rows does not change a running query" {
+	fill
+	sc-sql t 'FROM range(100000); SELECT max(n), min(n) FROM log' 2>err | {
+		read -r _
+		rm "${files[@]}"
+		append 311 320
+		tail -n 1 >got
+	}
+	[[ $(<got) == '{"max(n)":310,"min(n)":1}' && ! -s err ]]
+}
+
+# bats test_tags=long
+@test "rows that the log has dropped come from the archive's table" {
+	mkdir archive
+	fill --archive archive
+	sc-log trim t --before 150
+	returns 1 310 4 t
+	returns 150 310 2 t --archive none
+	returns 1 300 3 archive/t
+	run -79 sc-sql t --archive none --from 1 'FROM log'
+	[[ ! -e cache ]]
+}
+
+# bats test_tags=long
+@test "files from S3 are cached, evicted and replaced when corrupt" {
+	local archive=s3://bucket/logs/t one cached
+
+	s3_mock
+	fill --archive s3://bucket/logs
+	one=$(($(stat -c %s "${files[0]}") * 3 / 2))
+	sc-sql "$archive" 'DESCRIBE log'
+	returns 300 300 0 "$archive" --last 1
+	[[ ! -e cache ]]
+	returns 1 300 1 "$archive" --cache-size "$one"
+	returns 201 300 1 "$archive" --cache-size "$one" --from 201
+	cached=(cache/sc/sql/*)
+	[[ ${#cached[@]} -eq 1 ]]
+	overwrite "${cached[0]}" 4
+	returns 1 300 2 "$archive"
+	returns 1 300 3 "$archive"
+	: >s3.log
+	returns 1 300 3 "$archive"
+	run -1 grep parquet s3.log
+	returns 1 300 0 "$archive" --cache-dir schema/not-a-directory
+	grep -q 'reading segments instead' err
+}
