@@ -81,6 +81,8 @@ int sc_iceberg_withdraw(struct sc_iceberg *t, const char *keep, struct sc_err *e
 			rc = sc_iceberg_delete(t, join(path, directory, HINT), err);
 		if (rc == 0)
 			rc = delete_descriptions(t, directory, "", err);
+		if (rc == 0 && is_ours(name))
+			sc_iceberg_remove_if_empty(t, directory);
 	}
 	sc_iceberg_listing_done(&listing);
 	return rc;

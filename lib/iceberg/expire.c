@@ -198,8 +198,11 @@ int sc_iceberg_destroy(struct sc_store *store, const struct sc_iceberg_options *
 		rc = sc_iceberg_delete(t, SC_ICEBERG_UNUSED, err);
 	if (rc == 0)
 		rc = delete_listed(t, &listing, listing.count, err);
-	if (rc == 0)
+	if (rc == 0) {
 		delete_temporaries(t, sc_wall_us());
+		sc_iceberg_remove_if_empty(t, "data");
+		sc_iceberg_remove_if_empty(t, "metadata");
+	}
 	sc_iceberg_listing_done(&listing);
 	sc_iceberg_close(t);
 	return rc;

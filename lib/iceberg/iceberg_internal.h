@@ -102,6 +102,7 @@ const char *sc_iceberg_key(struct sc_iceberg *table, const char *name); /* until
 int sc_iceberg_put(struct sc_iceberg *table, const char *name, struct sc_span data,
 		   const char *only_if, struct sc_store_info *ret_info, struct sc_err *err);
 int sc_iceberg_delete(struct sc_iceberg *table, const char *name, struct sc_err *err);
+void sc_iceberg_remove_if_empty(struct sc_iceberg *table, const char *directory);
 int sc_iceberg_fence(struct sc_iceberg *table, struct sc_err *err);
 
 struct sc_iceberg_listing {

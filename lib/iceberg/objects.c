@@ -1,5 +1,7 @@
 /* iceberg/objects.c: the store, with names relative to the table. */
+#include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/sys.h"
 #include "iceberg/iceberg_internal.h"
@@ -22,6 +24,15 @@ int sc_iceberg_put(struct sc_iceberg *t, const char *name, struct sc_span data, 
 int sc_iceberg_delete(struct sc_iceberg *t, const char *name, struct sc_err *err)
 {
 	return sc_store_delete(t->store, sc_iceberg_key(t, name), err);
+}
+
+void sc_iceberg_remove_if_empty(struct sc_iceberg *t, const char *directory)
+{
+	const char *root = sc_store_folder(t->store);
+	char path[PATH_MAX];
+
+	if (root && snprintf(path, PATH_MAX, "%s/%s%s", root, t->prefix, directory) < PATH_MAX)
+		rmdir(path);
 }
 
 int sc_iceberg_fence(struct sc_iceberg *t, struct sc_err *err)

@@ -322,7 +322,7 @@ TEST(damage_is_reported_by_name)
 		CHECK_INT(rc < 0 ? rc : sc_iceberg_verify(table, &err), SC_E_DATA);
 		CHECK(strstr(err.reason, name.text));
 		CHECK_OK(sc_iceberg_destroy(store, &options, &err), &err);
-		CHECK_INT(usage("data").files + usage("metadata").files, 0);
+		CHECK(!present("data") && !present("metadata"));
 		finish();
 	}
 }
@@ -391,7 +391,7 @@ TEST(an_announcement_is_replaced_and_withdrawn)
 	CHECK(!strstr(announced(), "streamcast_ts"));
 	CHECK_INT(usage("trades.metadata").files, 3);
 	CHECK_OK(announce(5, ""), &err);
-	CHECK_INT(usage("trades.metadata").files, 0);
+	CHECK(!present("trades.metadata"));
 	finish();
 }
 
