@@ -25,6 +25,7 @@ from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
 from release import release_benches
 from streams import bench_streams
+from tables import bench_table
 
 SCHEMA = {
     "type": "object",
@@ -535,6 +536,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "append": bench_app
            "latency": bench_latency, "memory": bench_memory, "scan": bench_scan, "segments": bench_segments,
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
            "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing),
+           "table": lambda b: bench_table(b, record, missing),
            **pipeline_benches(record, missing),
            **release_benches(record, missing, fan_once)}
 
@@ -546,11 +548,14 @@ def main():
     p.add_argument("--rounds", type=int, default=5)
     p.add_argument("--only", default=",".join(BENCHES), help="names or globs, of " + ", ".join(BENCHES))
     p.add_argument("--json", help="write the figures to this file as well")
+    p.add_argument("--table-rows", type=int, nargs="*", default=[3_000_000, 30_000_000], help="log sizes of the table group")
+    p.add_argument("--table-rounds", type=int, default=1000, help="seal rounds of the table group: 0, or at least 10")
     o = p.parse_args()
     names = []
     for pattern in o.only.split(","):
         names += fnmatch.filter(BENCHES, pattern) or p.error("no group is named '%s'; see --help" % pattern)
     b = Bench(o.build, o.tmp, o.rounds)
+    b.table_rows, b.table_rounds = o.table_rows, o.table_rounds
     try:
         print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
         for name in names:

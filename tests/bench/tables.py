@@ -1,0 +1,190 @@
+"""sc-sql and sc-seal --table against streamcast, DuckDB and sealing (rows of bench.py)."""
+
+import contextlib
+import json
+import math
+import os
+import random
+import shutil
+import statistics
+import struct
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from peer_programs import why_missing
+from pipeline import FIRST_US, SCHEMA
+from streams import INTEROP
+
+PEERS = Path(__file__).parent / "peers"
+STEP_US = 50_000
+AGGREGATE = "SELECT count(*), max(price), sum(amount) FROM log"
+ROUND_ROWS, ROUND_US = 1000, 300_000_000
+Report = Callable[..., None]
+
+
+class Cost(NamedTuple):
+    """Seconds and MiB, including child processes."""
+
+    wall: float
+    cpu: float
+    rss: float = 0
+    row: tuple[float, ...] = ()
+
+
+def tree_rss_kb(pid: int) -> int:
+    total = 0
+    with contextlib.suppress(OSError):
+        total = int(Path(f"/proc/{pid}/statm").read_bytes().split()[1]) * os.sysconf("SC_PAGE_SIZE") // 1024
+        total += sum(tree_rss_kb(int(child)) for child in Path(f"/proc/{pid}/task/{pid}/children").read_bytes().split())
+    return total
+
+
+def measure(*command: str | Path, env: dict[str, str] | None = None) -> Cost:
+    """wait4 reports only the largest process, so the sum over the process tree is sampled too."""
+    ended, samples = threading.Event(), [0]
+
+    def sample() -> None:
+        while not ended.wait(0.05):
+            samples.append(tree_rss_kb(child.pid))
+
+    began = time.perf_counter()
+    with subprocess.Popen(command, stdout=subprocess.PIPE, env=env) as child:
+        threading.Thread(target=sample, daemon=True).start()
+        _, status, usage = os.wait4(child.pid, 0)
+        wall = time.perf_counter() - began
+        ended.set()
+        output = child.communicate()[0]
+    if status:
+        sys.exit(f"bench: {command[0]} failed")
+    row = tuple(json.loads(output or "{}").values())
+    return Cost(wall, usage.ru_utime + usage.ru_stime, max(usage.ru_maxrss, *samples) / 1024, row)
+
+
+def compare(record: Report, what: str, pairs: list[tuple[Cost, Cost]], against: str, target: float | None) -> None:
+    for ours, theirs in pairs:
+        if not all(math.isclose(a, b) for a, b in zip(ours.row, theirs.row, strict=True)):
+            sys.exit(f"bench: {what} returned {ours.row}, and {against} {theirs.row}")
+    for clock in ("wall", "CPU"):
+        sides = ([1000 * getattr(cost, clock.lower()) for cost in side] for side in zip(*pairs, strict=True))
+        record(f"{what}, {clock} ms", "ms", *sides, against, target, "less")
+
+
+def record_memory(record: Report, what: str, costs: list[Cost]) -> None:
+    record(f"{what}, peak RSS MiB", "MiB", [max(cost.rss for cost in costs)], [512], "512 MiB", 1, "less")
+
+
+def trades(first: int, count: int) -> bytes:
+    """Trades at about 20 a second, with random prices, amounts and intervals."""
+    bits = random.Random(first).getrandbits
+    line = b'{"event_ts":%d,"price":%d.5,"amount":0.%08d,"side":%d}\n'
+    times = range(FIRST_US + first * STEP_US, FIRST_US + (first + count) * STEP_US, STEP_US)
+    return b"".join([line % (at + bits(15), 80000 + bits(12), bits(24), bits(1)) for at in times])
+
+
+def make_log(b: Any, rows: int) -> Path:
+    log = Path(b.path("table"))
+    subprocess.run([b.prog("sc-log"), "-q", "create", log, "--schema", SCHEMA], check=True)
+    with subprocess.Popen([b.prog("sc-log"), "append", "--quiet", log], stdin=subprocess.PIPE, pipesize=1 << 20) as child:
+        assert child.stdin
+        child.stdin.writelines(trades(at, min(10_000, rows - at)) for at in range(0, rows, 10_000))
+    if child.returncode:
+        sys.exit("bench: sc-log append failed")
+    return log
+
+
+def live_files(log: Path) -> list[str]:
+    """Compaction keeps the files that it replaced for a while; each lies within the offsets of a live file."""
+    files, end = [], 0
+    ranges = ((*map(int, path.name.split("-")[:2]), path) for path in log.glob("data/*.parquet"))
+    for _, last, path in sorted(ranges, key=lambda entry: (entry[0], -entry[1])):
+        if last > end:
+            files.append(str(path))
+            end = last
+    return files
+
+
+def bench_aggregate(b: Any, record: Report, log: Path, size: str) -> None:
+    library = os.environ.get("SC_DUCKDB") or Path(b.bin).parent / "lib/sc/libduckdb.so"
+    query = AGGREGATE.replace("FROM log", f"FROM read_parquet({live_files(log)})")
+    ours, theirs = [], []
+    for _ in range(2 * b.rounds + 1):
+        theirs.append(json.loads(subprocess.check_output([sys.executable, PEERS / "duckdb_query.py", library, query])))
+        ours.append(measure(b.prog("sc-sql"), log, AGGREGATE))
+    for run, against, target in (("cold", "DuckDB: load, open and query", 1.2), ("warm", "DuckDB: warm query alone", None)):
+        costs = [Cost(*got[run])._replace(row=got["row"]) for got in theirs]
+        compare(record, f"sc-sql, aggregate of {size}", list(zip(ours, costs, strict=True)), against, target)
+    record_memory(record, f"sc-sql, aggregate of {size}", ours)
+
+
+def selective_pairs(b: Any, log: Path, rows: int) -> list[tuple[Cost, Cost]]:
+    """One minute of event_ts, at positions spread over the log."""
+    command = [f"{INTEROP}/venv/bin/python", PEERS / "streamcast_sql.py", b.path("litelink"), *live_files(log)]
+    peer = b.spawn(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    pairs, count = [], 4 * b.rounds + 1
+    for position in range(count):
+        start = FIRST_US + rows * position // count * STEP_US
+        query = f"{AGGREGATE} WHERE event_ts >= {start} AND event_ts < {start + 60_000_000}"
+        print(query, file=peer.stdin, flush=True)
+        got = json.loads(peer.stdout.readline() or sys.exit("bench: streamcast failed"))
+        pairs.append((measure(b.prog("sc-sql"), log, query), Cost(*got["warm"])._replace(row=got["row"])))
+    b.stop(peer)
+    shutil.rmtree(b.path("litelink"))
+    return pairs
+
+
+def bench_size(b: Any, record: Report, missing: Report, rows: int) -> None:
+    """Sealing and conversion are measured once."""
+    log, size = make_log(b, rows), f"{rows / 1e6:g} M"
+    sealing = measure(b.prog("sc-seal"), "--force", log)
+    conversion = measure(b.prog("sc-seal"), "--force", "--table", "--sort-by", "event_ts", log)
+    compare(record, f"conversion of {size} rows", [(conversion, sealing)], "sealing them", 1.5)
+    record_memory(record, f"conversion of {size} rows", [conversion])
+    bench_aggregate(b, record, log, size)
+    what, against = f"sc-sql, one minute of {size}", "streamcast: warm log.sql alone"
+    if why := why_missing("python"):
+        missing(what, against, why)
+    else:
+        pairs = selective_pairs(b, log, rows)
+        compare(record, what, pairs, against, 1)
+        record_memory(record, what, [ours for ours, _ in pairs])
+    shutil.rmtree(log)
+
+
+def bench_rounds(b: Any, record: Report, rounds: int) -> None:
+    """sc-seal from cron, every five minutes of a simulated clock, so that snapshots expire. No row is removed."""
+    log, clock = make_log(b, 0), Path(b.path("clock"))
+    env = os.environ | {"LD_PRELOAD": str(Path(b.bin).parent / "fault/clock.so"), "SC_CLOCK_FILE": str(clock)}
+    if not Path(env["LD_PRELOAD"]).exists():
+        sys.exit(f"bench: {env['LD_PRELOAD']} is missing; run 'make bench-tools'")
+    costs, sizes = [], []
+    for number in range(rounds):
+        clock.write_bytes(struct.pack("qq", time.time_ns() // 1000 + number * ROUND_US, 0))
+        rows = trades(number * ROUND_ROWS, ROUND_ROWS)
+        subprocess.run([b.prog("sc-log"), "append", "--quiet", log], input=rows, env=env, check=True)
+        costs.append(measure(b.prog("sc-seal"), "--force", "--table", "--sort-by", "event_ts", log, env=env))
+        sizes.append(sum(path.stat().st_size for path in log.glob("*metadata/*")) / 1024)
+
+    def mean(window: slice) -> Cost:
+        """Not the median, which would hide compactions."""
+        return Cost(statistics.mean(c.wall for c in costs[window]), statistics.mean(c.cpu for c in costs[window]))
+
+    tenth = max(rounds // 10, 1)
+    late = slice(rounds - tenth, rounds)
+    for early in (slice(tenth, 2 * tenth), slice(4 * tenth, 5 * tenth)):
+        what, against = (f"rounds {window.start + 1} to {window.stop}" for window in (late, early))
+        compare(record, f"sc-seal --table, {what}", [(mean(late), mean(early))], against, 1.25)
+        record(f"table metadata, {what}, KiB", "KiB", sizes[late], sizes[early], against, 1.25, "less")
+    record_memory(record, f"sc-seal --table, {rounds} rounds", costs)
+    shutil.rmtree(log)
+
+
+def bench_table(b: Any, record: Report, missing: Report) -> None:
+    for rows in b.table_rows:
+        bench_size(b, record, missing, rows)
+    if b.table_rounds:
+        bench_rounds(b, record, b.table_rounds)
