@@ -121,6 +121,11 @@ duckdb_connection sc_db_connection(const struct sc_db *db)
 	return db->connection;
 }
 
+const char *sc_db_temp_dir(const struct sc_db *db)
+{
+	return db->spill.path;
+}
+
 void sc_db_interrupt(struct sc_db *db)
 {
 	sc_duckdb.interrupt(db->connection);

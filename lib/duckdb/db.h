@@ -29,6 +29,8 @@ int sc_db_open(const struct sc_db_options *options, struct sc_db **ret_db, struc
 void sc_db_close(struct sc_db *db);
 duckdb_database sc_db_database(const struct sc_db *db);
 duckdb_connection sc_db_connection(const struct sc_db *db);
+/* The spill directory, or "". Callers may put files in it, which are removed with it. */
+const char *sc_db_temp_dir(const struct sc_db *db);
 
 /* Runs SQL to completion. RET_RESULT may be NULL; otherwise the caller destroys it after success. */
 int sc_db_run(struct sc_db *db, const char *sql, const char *tried, duckdb_result *ret_result,

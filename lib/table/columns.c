@@ -27,29 +27,41 @@ static const enum sc_iceberg_type types[] = {
 	[SC_COL_STRUCT] = SC_ICEBERG_STRUCT, [SC_COL_MAP] = SC_ICEBERG_MAP,
 };
 
+/* Iceberg refers to a nested field as "outer.inner", which must not be another field's name. */
+static bool is_inside(const char *name, const char *outer)
+{
+	return sc_span_starts_nocase(sc_span_str(name), outer) && name[strlen(outer)] == '.';
+}
+
 static bool is_usable(const struct builder *b, const struct sc_iceberg_field *parent,
-		      const char *name)
+		      const char *name, bool nested)
 {
 	/* Names are the same in a table without the append time. */
 	if (parent == &b->row && b->next_id > SC_COLUMNS_TIME_ID &&
 	    !strcasecmp(name, SC_COLUMNS_TIME))
 		return false;
-	for (size_t i = 0; i < parent->child_count; i++)
-		if (!strcasecmp(name, parent->children[i].name))
+	for (size_t i = 0; i < parent->child_count; i++) {
+		const struct sc_iceberg_field *other = &parent->children[i];
+
+		if (!strcasecmp(name, other->name) || (nested && is_inside(other->name, name)) ||
+		    (other->children && is_inside(name, other->name)))
 			return false;
+	}
 	return *name && strcasecmp(name, SC_DB_FIELD_ID);
 }
 
 /* The name of the next field. NULL: out of memory. */
 static char *choose_name(struct builder *b, const struct sc_iceberg_field *parent,
-			 struct sc_span wanted)
+			 struct sc_span wanted, bool nested)
 {
 	char *name = sc_span_dup(wanted);
 	size_t used = strlen(b->renames);
 
-	while (name && !is_usable(b, parent, name)) {
+	while (name && !is_usable(b, parent, name, nested)) {
 		char *longer;
 
+		for (char *dot = name; (dot = strchr(dot, '.'));)
+			*dot = '_';
 		if (asprintf(&longer, "%s_%d", name, b->next_id) < 0)
 			longer = NULL;
 		free(name);
@@ -65,7 +77,7 @@ static char *choose_name(struct builder *b, const struct sc_iceberg_field *paren
 static int add_leaf(struct builder *b, struct sc_iceberg_field *parent, struct sc_span wanted,
 		    enum sc_iceberg_type type, bool required)
 {
-	char *name = choose_name(b, parent, wanted);
+	char *name = choose_name(b, parent, wanted, type >= SC_ICEBERG_LIST);
 
 	if (!name) {
 		sc_err_nomem(b->err, TRIED);
@@ -215,7 +227,7 @@ int sc_columns_read(struct sc_history *history, bool times, struct sc_columns **
 	}
 	if (c->renamed) {
 		sc_err_set(&c->warning, SC_E_CONFIG, "renamed columns of",
-			   "SQL names must differ in more than case, so %s%s", b.renames,
+			   "SQL ignores case and needs unambiguous names, so %s%s", b.renames,
 			   strlen(b.renames) + 1 == sizeof(b.renames) ? "..." : "");
 		sc_err_on(&c->warning, "log", sc_history_name(history));
 	}

@@ -8,7 +8,8 @@
  *
  * The offset has id 1 and the append time id 2. Other ids count from 3, depth first, in order of
  * first appearance, so a migration only appends. Rows stored without a schema are in the column
- * "msg". DuckDB ignores ASCII case, so a name that clashes with an earlier one gets "_ID" appended.
+ * "msg". A name that clashes with an earlier one, as "E" does with "e" or "a.x" with a struct "a",
+ * gets "_ID" appended, and underscores for its dots.
  */
 #ifndef SC_TABLE_COLUMNS_H
 #define SC_TABLE_COLUMNS_H

@@ -10,13 +10,17 @@
 
 #define WRITE "cannot write"
 #define VERIFY "cannot verify"
-#define MEMORY_BYTES (256u << 20)
+/* A sort uses all that it may. Other work holds one row group, and must succeed for any valid row. */
+#define SORT_MEMORY "192MiB"
+#define STREAM_MEMORY "8GiB"
+#define SET_MEMORY(size) "SET memory_limit = '" size "'"
+#define SLICES_MAX 128
+#define DICTIONARIES_BYTES (16u << 20) /* shared by all columns */
 #define STATS_MAX (16u << 20)
 #define DICTIONARY_MAX 4096 /* values; a larger one rarely repays the time to try it */
-/* Level 1 is a quarter faster than the default, for 1% more bytes. A row group is held in memory. */
-#define FORMAT \
-	"FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, COMPRESSION_LEVEL 1, " \
-	"ROW_GROUP_SIZE_BYTES '16MiB'"
+#define ROW_GROUP_BYTES (16u << 20)
+/* Level 1 is a quarter faster than the default, for 1% more bytes. */
+#define FORMAT "FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, COMPRESSION_LEVEL 1"
 
 /*
  * DuckDB's dictionaries store 0.0 and -0.0 as one value. A file that contains -0.0 is therefore
@@ -47,9 +51,7 @@ struct path {
 int sc_parquet_open(struct sc_rows *source, const char *temp_dir, struct sc_parquet **ret_parquet,
 		    struct sc_err *err)
 {
-	struct sc_db_options options = { .threads = 1,
-					 .memory_bytes = MEMORY_BYTES,
-					 .temp_dir = temp_dir };
+	struct sc_db_options options = { .threads = 1, .temp_dir = temp_dir };
 	struct sc_parquet *p = sc_calloc(1, sizeof(*p));
 	int rc;
 
@@ -62,7 +64,9 @@ int sc_parquet_open(struct sc_rows *source, const char *temp_dir, struct sc_parq
 		rc = sc_rows_register(p->db, "sc_rows", source, err);
 	/* ROW_GROUP_SIZE_BYTES requires this. With one thread, rows stay in order anyway. */
 	if (rc == 0)
-		rc = sc_db_run(p->db, "SET preserve_insertion_order = false", WRITE, NULL, err);
+		rc = sc_db_run(p->db,
+			       "SET preserve_insertion_order = false; " SET_MEMORY(STREAM_MEMORY),
+			       WRITE, NULL, err);
 	if (rc < 0)
 		sc_parquet_close(p);
 	else
@@ -110,6 +114,19 @@ static uint64_t next_u64(struct row *row)
 	return *(const uint64_t *)next_data(row);
 }
 
+static int query_count(struct sc_parquet *p, struct sc_db_text *sql, uint64_t *ret_count,
+		       struct sc_err *err)
+{
+	struct row row = { 0 };
+	int rc = query_row(p, sql, WRITE, &row, err);
+
+	if (rc < 0)
+		return rc;
+	*ret_count = next_u64(&row);
+	row_done(&row);
+	return 0;
+}
+
 static union sc_iceberg_value next_value(struct row *row, enum sc_iceberg_type type)
 {
 	const void *data = next_data(row);
@@ -151,23 +168,6 @@ static void put_files(struct sc_db_text *sql, const char *const *paths, size_t c
 	sc_db_putf(sql, " FROM read_parquet([");
 	put_paths(sql, paths, count);
 	sc_db_putf(sql, "], union_by_name = true, hive_partitioning = false)");
-}
-
-static int inherit_plain(struct sc_parquet *p, const struct sc_parquet_job *job, struct sc_err *err)
-{
-	struct sc_db_text sql = SC_DB_TEXT;
-	struct row row = { 0 };
-	int rc;
-
-	sc_db_putf(&sql, "SELECT count(*) FROM parquet_kv_metadata([");
-	put_paths(&sql, job->inputs, job->input_count);
-	sc_db_putf(&sql, "]) WHERE key = '" PLAIN_KEY "'");
-	rc = query_row(p, &sql, WRITE, &row, err);
-	if (rc < 0)
-		return rc;
-	p->plain = next_u64(&row) != 0;
-	row_done(&row);
-	return 0;
 }
 
 static void put_input(struct sc_db_text *sql, const struct sc_parquet_job *job)
@@ -217,54 +217,162 @@ static void put_ids(struct sc_db_text *sql, const struct sc_iceberg_field *field
 	}
 }
 
-/* Writes the rows in the order of file->sort, and sets file->rows. */
-static int copy(struct sc_parquet *p, const struct sc_parquet_job *job,
-		struct sc_iceberg_file *file, struct sc_err *err)
+/* The most 8-byte words that a row occupies in vectors, apart from long strings and lists. */
+static size_t row_words(const struct sc_iceberg_field *fields, size_t count)
+{
+	size_t words = 0;
+
+	for (size_t i = 0; i < count; i++)
+		words += (fields[i].type <= SC_ICEBERG_DOUBLE ? 1 : 2) +
+			 row_words(fields[i].children, fields[i].child_count);
+	return words;
+}
+
+static void put_options(struct sc_db_text *sql, const struct sc_columns *columns, bool plain)
+{
+	size_t words = row_words(columns->fields, columns->count);
+	size_t bytes = DICTIONARIES_BYTES / (words ? words : 1);
+	size_t values = bytes / 64 < DICTIONARY_MAX ? bytes / 64 : DICTIONARY_MAX;
+
+	sc_db_putf(sql, " (" FORMAT ", DICTIONARY_SIZE_LIMIT %zu, ", plain ? 0 : values);
+	sc_db_putf(sql, "STRING_DICTIONARY_PAGE_SIZE_LIMIT %zu, ", bytes);
+	/* Empty vectors count too, and would end the row groups of a wide table at once. */
+	sc_db_putf(sql, "ROW_GROUP_SIZE_BYTES %" PRIu64 ", ",
+		   ROW_GROUP_BYTES + 8 * words * sc_duckdb.vector_size());
+	if (plain)
+		sc_db_putf(sql, "KV_METADATA {" PLAIN_KEY ": 'true'}, ");
+	sc_db_putf(sql, "FIELD_IDS {");
+	put_ids(sql, columns->fields, columns->count);
+	sc_db_putf(sql, "})");
+}
+
+/* Consecutive rows in the sort order. */
+struct slice {
+	uint64_t skip, rows;
+};
+
+/* SLICE may be NULL. */
+static int copy(struct sc_parquet *p, const struct sc_parquet_job *job, const struct slice *slice,
+		uint64_t *ret_rows, struct sc_err *err)
 {
 	const struct sc_columns *columns = p->source->columns;
 	struct sc_db_text sql = SC_DB_TEXT;
-	struct row row = { 0 };
-	int rc;
+	int rc, reset;
 
+	if (job->sort.ids[0])
+		sc_db_putf(&sql, SET_MEMORY(SORT_MEMORY) "; ");
 	sc_db_putf(&sql, "COPY (SELECT ");
 	put_names(&sql, columns);
 	put_input(&sql, job);
-	put_order(&sql, columns, &file->sort);
+	if (slice) {
+		sc_db_putf(&sql, " WHERE " SC_COLUMNS_OFFSET " IN (SELECT " SC_COLUMNS_OFFSET);
+		put_input(&sql, job);
+		put_order(&sql, columns, &job->sort);
+		sc_db_putf(&sql, " LIMIT %" PRIu64 " OFFSET %" PRIu64 ")", slice->rows,
+			   slice->skip);
+	}
+	put_order(&sql, columns, &job->sort);
 	sc_db_putf(&sql, ") TO ");
 	sc_db_put_target(&sql, job->path);
-	sc_db_putf(&sql, " (" FORMAT ", DICTIONARY_SIZE_LIMIT %d, ", p->plain ? 0 : DICTIONARY_MAX);
-	if (p->plain)
-		sc_db_putf(&sql, "KV_METADATA {" PLAIN_KEY ": 'true'}, ");
-	sc_db_putf(&sql, "FIELD_IDS {");
-	put_ids(&sql, columns->fields, columns->count);
-	sc_db_putf(&sql, "})");
+	put_options(&sql, columns, p->plain);
 	p->source->refuse_negative_zero = !p->plain;
-	rc = query_row(p, &sql, WRITE, &row, err);
+	rc = query_count(p, &sql, ret_rows, err);
 	p->source->refuse_negative_zero = false;
-	if (rc < 0)
-		return rc;
-	file->rows = next_u64(&row);
-	row_done(&row);
-	return 0;
+	reset = sc_db_run(p->db, SET_MEMORY(STREAM_MEMORY), WRITE, NULL, rc < 0 ? NULL : err);
+	return rc < 0 ? rc : reset;
 }
 
-static int copy_adapting(struct sc_parquet *p, const struct sc_parquet_job *job,
+static int inherit_plain(struct sc_parquet *p, const struct sc_parquet_job *job, struct sc_err *err)
+{
+	struct sc_db_text sql = SC_DB_TEXT;
+	uint64_t count = 0;
+	int rc;
+
+	sc_db_putf(&sql, "SELECT count(*) FROM parquet_kv_metadata([");
+	put_paths(&sql, job->inputs, job->input_count);
+	sc_db_putf(&sql, "]) WHERE key = '" PLAIN_KEY "'");
+	rc = query_count(p, &sql, &count, err);
+	p->plain = count > 0;
+	return rc;
+}
+
+/* Starts again without dictionaries, or without the sort, if the rows require it. */
+static int copy_adapting(struct sc_parquet *p, struct sc_parquet_job job,
 			 struct sc_iceberg_file *file, struct sc_err *err)
 {
 	uint64_t rows = p->source->rows_read, offsets = p->source->offsets_read;
 
 	for (;;) {
-		int rc = copy(p, job, file, err);
+		int rc = copy(p, &job, NULL, &file->rows, err);
 
+		file->sort = job.sort;
 		if (rc == SC_E_STALE && !p->plain)
 			p->plain = true;
-		else if (rc == SC_E_NOMEM && file->sort.ids[0])
-			file->sort = (struct sc_iceberg_sort){ 0 };
+		else if (rc == SC_E_NOMEM && job.sort.ids[0])
+			job.sort = (struct sc_iceberg_sort){ 0 };
 		else
 			return rc;
 		p->source->rows_read = rows;
 		p->source->offsets_read = offsets;
 	}
+}
+
+/* Writes COUNT sorted slices of the file at job->path. The caller frees PATHS, also on failure. */
+static int write_slices(struct sc_parquet *p, const struct sc_parquet_job *job, uint64_t rows,
+			char **paths, size_t count, struct sc_err *err)
+{
+	struct slice slice = { .rows = (rows + count - 1) / count };
+	struct sc_parquet_job part = *job;
+	int rc = 0;
+
+	part.inputs = &job->path;
+	part.input_count = 1;
+	for (size_t i = 0; rc == 0 && i < count; i++, slice.skip += slice.rows) {
+		char *path;
+
+		if (asprintf(&path, "%s/slice-%zu", sc_db_temp_dir(p->db), i) < 0)
+			return sc_err_nomem(err, WRITE);
+		part.path = paths[i] = path;
+		rc = copy(p, &part, &slice, &rows, err);
+	}
+	return rc;
+}
+
+/*
+ * DuckDB's sort runs out of memory with rows of a few KiB, although it spills. This sorts the
+ * unsorted file in slices of two row groups. If those are too large as well, it stays unsorted.
+ */
+static int sort_in_slices(struct sc_parquet *p, const struct sc_parquet_job *job,
+			  struct sc_iceberg_file *file, struct sc_err *err)
+{
+	char *paths[SLICES_MAX] = { NULL };
+	struct sc_parquet_job join = { .path = job->path,
+				       .from = job->from,
+				       .end = job->end,
+				       .inputs = (const char *const *)paths };
+	struct sc_db_text sql = SC_DB_TEXT;
+	uint64_t count = 0, rows;
+	int rc;
+
+	sc_db_putf(&sql, "SELECT (num_row_groups + 1) // 2 FROM parquet_file_metadata(");
+	sc_db_put_path(&sql, job->path);
+	sc_db_putf(&sql, ")");
+	rc = query_count(p, &sql, &count, err);
+	if (rc < 0 || !count || count > SLICES_MAX || !*sc_db_temp_dir(p->db))
+		return rc;
+	rc = write_slices(p, job, file->rows, paths, count, err);
+	if (rc == 0) {
+		join.input_count = count;
+		file->sort = job->sort;
+		rc = copy(p, &join, NULL, &rows, err);
+	} else if (rc == SC_E_NOMEM) {
+		rc = 0;
+	}
+	for (size_t i = 0; i < count && paths[i]; i++) {
+		sc_sys_unlink(paths[i]);
+		free(paths[i]);
+	}
+	return rc;
 }
 
 static void put_path(struct sc_db_text *sql, const struct path *path)
@@ -364,11 +472,12 @@ int sc_parquet_write(struct sc_parquet *p, const struct sc_parquet_job *job,
 {
 	int rc;
 
-	file->sort = job->sort;
 	p->plain = false;
 	rc = job->input_count ? inherit_plain(p, job, err) : 0;
 	if (rc == 0)
-		rc = copy_adapting(p, job, file, err);
+		rc = copy_adapting(p, *job, file, err);
+	if (rc == 0 && job->sort.ids[0] && !file->sort.ids[0])
+		rc = sort_in_slices(p, job, file, err);
 	if (rc == 0)
 		rc = read_back(p, job->path, file, err);
 	if (rc < 0)

@@ -270,6 +270,59 @@ TEST(any_name_can_be_a_column)
 	finish();
 }
 
+TEST(a_dotted_name_never_equals_the_path_of_a_nested_field)
+{
+	create(SCHEMA("'a.x':" LONG
+		      ",'a':" OBJECT("'x':" LONG) ",'l':" LIST(LONG) ",'l.element':" LONG));
+	open_table(false);
+	convert("a", 1, NULL);
+	check_query(source.db, "FROM ids", "a.x=3 a_4=4 x=5 l=6 element=7 l_element_8=8");
+	finish();
+}
+
+LONG_TEST(large_rows_are_sorted_beyond_the_memory_limit)
+{
+	struct sc_bytes row = { .max = 1 << 20 };
+
+	create(SCHEMA("'n':" LONG ",'s':" TEXT));
+	for (int i = 0; i < 250; i++) {
+		sc_bytes_clear(&row);
+		sc_bytes_putf(&row, "{\"n\":%d,\"s\":\"%800000d\"}", i * 7 % 250, i);
+		append_raw(0, sc_bytes_span(&row));
+	}
+	sc_bytes_done(&row);
+	open_table(true);
+	convert("a", 1, "n");
+	CHECK(file.sort.ids[0] == 3 &&
+	      source.rows_read == 2 * file.rows); /* written and verified */
+	check_query(source.db, "SELECT list(n) = range(250) FROM t", "true");
+	finish();
+}
+
+LONG_TEST(the_widest_schema_fits)
+{
+	struct sc_bytes schema = { .max = 1 << 20 }, row = { .max = 1 << 20 };
+	char query[700];
+
+	sc_bytes_puts(&schema, "{\"type\":\"object\",\"properties\":{");
+	for (int i = 0; i < SC_SCHEMA_COLUMNS_MAX; i++)
+		sc_bytes_putf(&schema, "%s\"c%d\":%s", i ? "," : "", i, json(TEXT).data);
+	sc_bytes_puts(&schema, "}}");
+	log_new_with(&(struct sc_log_settings){ .schema = sc_bytes_span(&schema) });
+	writer = open_log(SC_LOG_APPEND);
+	CHECK_OK(sc_row_project(sc_log_schema(writer), json("{'c9':'x'}"), &row, &err), &err);
+	for (int i = 0; i < 200; i++)
+		append_raw(0, sc_bytes_span(&row));
+	sc_bytes_done(&schema);
+	sc_bytes_done(&row);
+	open_table(true);
+	convert("a", 1, NULL);
+	snprintf(query, sizeof(query), "SELECT num_row_groups FROM parquet_file_metadata('%s')",
+		 in_log("a"));
+	check_query(source.db, query, "1");
+	finish();
+}
+
 TEST(statistics_cover_columns_and_struct_fields)
 {
 	const union sc_iceberg_value one = { .integer = 1 }, three = { .integer = 3 };
