@@ -8,7 +8,8 @@ teardown() { sc_teardown; }
 @test "mirrored times survive reindexing, sealing and restoring" {
 	seq 3000 | awk '{ printf "[%d,160000%04d000000,%d]\n", $1, $1 / 2, $1 }' >rows
 	sc-log append --quiet --create --journal-size 64K --batch-rows 700 --mirror t <rows
-	for step in 'true' 'sc-log reindex' "sc-seal --archive file://$PWD/archive"; do
+	mkdir archive new
+	for step in 'true' 'sc-log reindex' "sc-seal --force --archive file://$PWD/archive"; do
 		$step t
 		sc-log verify t
 		sc-log read t --times | cmp - rows

@@ -6,7 +6,7 @@ setup() { sc_setup; }
 teardown() { sc_teardown; }
 
 @test "an order book is checked, sealed, filtered and restored" {
-	sc-log create book --schema "$SC_TESTS/../examples/book.schema.json"
+	sc-log create book --schema "$SC_ROOT/examples/book.schema.json"
 	run -65 sc-log append book <<<'{"event_ts":1,"symbol":"a","asks":[],"bids":[{"price":"1"}]}'
 	[[ $output == *"'bids[0].price'"* ]]
 	sc-log append book >rows <<-'END'
@@ -14,7 +14,8 @@ teardown() { sc_teardown; }
 		{"event_ts":2,"symbol":"b","asks":[],"bids":[],"tags":{"},\"":"]"}}
 	END
 	has rows '"bids":[{"price":1.50,"amount":2,"orders":null}],"asks":[],"checksum":"deadbeef"'
-	sc-seal book --archive "file://$PWD/archive"
+	mkdir archive new
+	sc-seal book --force --archive "file://$PWD/archive"
 	grep -qaF '["tags",{},{},1]' book/sealed/*.zst
 	for where in .tags '.tags == null' '.tags > "z"' '.bids == []' '.bids[0].price > 1' '.checksum == "deadbeef"'; do
 		[[ $(sc-log read book --where "$where" | wc -l) == 1 ]]
@@ -57,4 +58,13 @@ teardown() { sc_teardown; }
 	[[ $output == *'more than 4096'* ]]
 	run -65 sc-log schema <(jq -nc '{a: {"k\(range(1025))": 1}}')
 	[[ $output == *'line 1025'*'with a map'* ]]
+}
+
+@test "nested models of pydantic and zod are imported" {
+	for generator in pydantic zod; do
+		sc-log create "$generator"
+		run -0 sc-log migrate "$generator" --schema "$SC_DATA/schemas/$generator-nested.json"
+		[[ $output == *'list<list<double>>'*'list<list<string>>'*'region string or null> or null'*'map<int64>'* ]]
+	done
+	[[ $output == *'"raw", base64'* ]]
 }

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "json/schema.h"
+#include "json/schema_import.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -18,6 +18,10 @@ static const char *const texts[] = {
 	"\"null\"]},"
 	"\"a\\\"\\u00e9\":{\"type\":[\"integer\",\"null\"]},"
 	"\"a_name_of_more_than_sixteen_bytes\":{\"type\":[\"boolean\",\"null\"]}}}",
+	"{\"properties\":{\"l\":{\"type\":[\"array\",\"null\"],\"items\":{\"type\":\"object\","
+	"\"properties\":{\"p\":{\"type\":[\"number\",\"null\"]},\"h\":{\"type\":[\"string\","
+	"\"null\"],\"contentEncoding\":\"base16\"}}}},\"m\":{\"type\":[\"object\",\"null\"],"
+	"\"additionalProperties\":{\"type\":\"string\",\"contentEncoding\":\"base64\"}}}}",
 };
 #define SCHEMAS (sizeof(texts) / sizeof(texts[0]))
 
@@ -25,6 +29,26 @@ static void must(bool good)
 {
 	if (!good)
 		abort();
+}
+
+/* A schema that is inferred from a row accepts it. */
+static void check_inference(struct sc_span text)
+{
+	struct sc_schema *schema = NULL;
+	struct sc_schema_infer *infer;
+	struct sc_bytes out;
+	struct sc_json row;
+
+	if (sc_json_scan(text, &row, NULL) < 0)
+		return;
+	infer = sc_schema_infer_new();
+	sc_bytes_init(&out, SIZE_MAX);
+	if (sc_schema_infer_add(infer, &row, 1, NULL) == 0 &&
+	    sc_schema_infer_finish(infer, NULL, &schema, NULL) == 0)
+		must(sc_row_project(schema, text, &out, NULL) == 0);
+	sc_bytes_done(&out);
+	sc_schema_free(schema);
+	sc_schema_infer_free(infer);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -41,8 +65,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	schema = schemas[data[0] % (SCHEMAS + 1)];
 	row = sc_span((const char *)data + 1, size - 1);
-	sc_bytes_init(&out, 2 * size + 1000);
-	sc_bytes_init(&again, 2 * size + 1000);
+	if (!schema)
+		check_inference(row);
+	sc_bytes_init(&out, 8 * size + 1000);
+	sc_bytes_init(&again, 8 * size + 1000);
 	must(sc_bytes_putc(&out, 'x') == 0);
 	if (sc_row_project(schema, row, &out, &err) < 0) {
 		must(err.code == SC_E_DATA && err.reason[0] && out.len == 1 && out.data[0] == 'x');
