@@ -50,3 +50,17 @@ teardown() { sc_teardown; }
 	run -79 sc-pub "$url/t" <<<'{"a":3}'
 	[ "$(sc-log read t | wc -l)" -eq 3 ]
 }
+
+@test "sc-seal archives all rows of a retired log, and a restore keeps its state" {
+	sc-log retire t
+	mkdir archive
+	sc-seal --archive archive t
+	sc-log restore --archive archive second/t
+	[ "$(sc-log read second/t)" = '[1,{"a":1}]' ]
+	sc-log info --json second/t | jq -e .retired
+	run -79 sc-log append second/t <<<'{}'
+	sc-log revive second/t
+	sc-seal --archive archive second/t
+	sc-log restore --archive archive third/t
+	sc-log append third/t <<<'{}'
+}

@@ -4,7 +4,7 @@
 load ../lib/common
 
 setup() {
-	needs sc-log sc-serve sc-sub
+	needs sc-log sc-seal sc-serve sc-sub
 	sc_setup
 }
 
@@ -31,4 +31,23 @@ teardown() { sc_teardown; }
 	[ "$output" = '[2,{"a":2}]' ]
 	run -76 sc-sub "$url/t?wire=3"
 	[[ $output == *'wire must be 1, 2, 4 or 5'* ]]
+}
+
+# metadata STREAM: that key of its greeting in protocol 5.
+metadata() {
+	curl -s --noproxy '*' "http://127.0.0.1:$port/$1?wire=5&sc_tail=1" | sed -n 's/^data: *//p' | jq -rs '.[0].metadata'
+}
+
+@test "a table is announced only while it exists and has the stream's columns" {
+	sc-log append --quiet --create --schema "$SC_DATA/trades.schema.json" t <<<'{"event_ts":1,"price":1}'
+	sc-log append --quiet --create untyped <<<'{}'
+	serve server t untyped
+	[ "$(metadata t)" = null ]
+	sc-seal --force --table t untyped
+	[ "$(metadata t)" = "file://$(pwd -P)/t/t.metadata/version-hint.text" ]
+	[ "$(metadata untyped)" = null ]
+	sc-seal --drop-table t
+	[ "$(metadata t)" = null ]
+	echo corrupt >t/table.json
+	sc-sub --from 1 --until-end "$url/t?wire=5"
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A real streamcast subscriber, of 0.1.0 or of the newest release, whichever is imported.
 
-    streamcast_client.py [--offset N] [--cursor FILE] [--count N] [--pause-after N --resume FILE] URL
+    streamcast_client.py [--offset N] [--catch-up] [--cursor FILE] [--count N] [--pause-after N --resume FILE] URL
     streamcast_client.py --each
 
 Prints {"info": ...} (what it made of the greeting), then every item it was given as a JSON line. A refusal is one JSON
@@ -18,12 +18,16 @@ import os
 import sys
 
 import streamcast
+from streamcast_sqlite import add_octet_length
 
 
 async def run(options):
     keywords = {}
     if options.offset is not None:
         keywords["offset"] = options.offset
+    if options.catch_up:
+        keywords["catch_up"] = True
+        add_octet_length()
     if options.cursor:
         keywords["cursor"] = options.cursor
     if options.pause_after is not None:
@@ -64,6 +68,7 @@ async def each():
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--offset", type=int)
+    parser.add_argument("--catch-up", action="store_true")
     parser.add_argument("--cursor")
     parser.add_argument("--count", type=int)
     parser.add_argument("--pause-after", type=int)

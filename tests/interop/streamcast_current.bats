@@ -1,8 +1,9 @@
 # The current streamcast client against an sc-serve with the default protocol.
-# shellcheck disable=SC2154 # url, python_new and python_old come from common.bash
+# shellcheck disable=SC2154 # url and python_* come from common.bash
 
 load ../lib/common
 load interop
+load s3mock
 
 setup() {
 	needs sc-log sc-serve sc-seal
@@ -58,3 +59,56 @@ scenario() { "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" "$@"; 
 	serve server --publish data/trades
 	scenario retire "$url/trades?wire=5"
 }
+
+use_s3() {
+	s3_mock
+	mkdir -p s3/bucket
+	export AWS_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true HOME=$PWD
+}
+
+# build_history SEAL_OPTION...: a table with a migration, then 10 unsealed rows. All rows are in `want`.
+build_history() {
+	rows 1 100 | sc-log append --quiet data/trades
+	sc-seal --force --table "$@" data/trades
+	jq 'del(.properties.side) | .properties.venue = {type: ["string", "null"]}' \
+		"$SC_DATA/trades.schema.json" | sc-log migrate --quiet --schema - data/trades
+	rows 101 210 | sed 's/"side".*/"venue":"x"}/' >migrated
+	head -100 migrated | sc-log append --quiet data/trades
+	sc-seal --force "$@" data/trades
+	tail -10 migrated | sc-log append --quiet data/trades
+	sc-log read --times data/trades >want
+}
+
+# bats test_tags=long
+@test "catch_up and snapshots read a local table that appears while the server runs" {
+	serve server --max-replay 20 renamed=data/trades
+	build_history --sort-by price
+	[ "$(scenario history "$url/renamed?wire=4")" = "file://$(pwd -P)/data/trades/trades.metadata/version-hint.text" ]
+}
+
+# bats test_tags=long
+@test "catch_up and snapshots read evicted rows from S3, with default server flags" {
+	use_s3
+	serve server data/trades
+	build_history --archive s3://bucket/prod
+	sc-log trim --before 201 data/trades
+	[ "$(scenario history "$url/trades?wire=5")" = s3://bucket/prod/trades/trades.metadata/version-hint.text ]
+}
+
+# old_catch_up WIRE SEAL_OPTION PYTHON...
+old_catch_up() {
+	use_s3
+	serve server data/trades
+	printf '{"event_ts":%d,"price":1.5,"side":"b"}\n' {1..20} | sc-log append data/trades >want
+	sc-seal --force --table "$2" --archive s3://bucket/prod data/trades
+	sc-log append data/trades <<<'{"event_ts":21,"price":1.5}' >>want
+	sc-log trim --before 21 data/trades
+	"${@:3}" "$SC_TESTS/interop/streamcast_client.py" --catch-up --offset 1 --count 21 "$url/trades?wire=$1" | sed 1d >got
+	same want got
+}
+
+# bats test_tags=long
+@test "0.1.0 catches up from S3" { old_catch_up 1 --no-table-times "${python_old[@]}"; }
+
+# bats test_tags=long
+@test "0.8.0 catches up from S3" { old_catch_up 2 --quiet "${python_mid[@]}"; }

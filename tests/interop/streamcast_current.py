@@ -11,6 +11,7 @@ import json
 import subprocess
 import sys
 from collections.abc import Awaitable
+from pathlib import Path
 from typing import Any
 
 import streamcast
@@ -85,6 +86,30 @@ async def retire(url: str) -> None:
         async with streamcast.publish(url, publisher="a") as revived:
             assert await revived.send(row(2), seq=2) == 2
         assert (await subscription.recv())[2] == row(2)
+
+
+async def history(url: str) -> None:
+    """Compares a catch-up and snapshots with the file `want`. Its last 10 rows are not in the table."""
+    want = [tuple(json.loads(line)) for line in Path("want").read_text(encoding="utf-8").splitlines()]
+    await raises(streamcast.NotReplayable, streamcast.connect(url, offset=1))
+    async with streamcast.connect(url, offset=1, catch_up=True) as subscription:
+        for offset, time, message in want:
+            got = await subscription.recv()
+            assert got == (offset, time, dict.fromkeys(got[2]) | message), got
+        metadata = subscription.info.metadata
+    for keywords, rows in (
+        ({}, want[:-10]),
+        ({"as_of_offset": 7}, want[:7]),
+        ({"as_of_ts": want[0][1]}, [r for r in want if r[1] == want[0][1]]),
+        ({"as_of_offset": streamcast.LATEST, "broker": url}, want),
+    ):
+        async with await streamcast.Stream.snapshot(metadata, **keywords) as snapshot:
+            result = await snapshot.sql("SELECT count(*) AS n, max(event_ts) AS last FROM log").read_all()
+            assert result.to_pylist() == [{"n": len(rows), "last": rows[-1][2]["event_ts"]}], keywords
+    async with await streamcast.Stream.live(url) as live:
+        await live.wait_for(want[-1][0])
+        assert (await live.sql("SELECT count(*) AS n FROM log").read_all()).to_pylist() == [{"n": len(want)}]
+    print(metadata)
 
 
 if __name__ == "__main__":

@@ -15,23 +15,12 @@ import argparse
 import asyncio
 import json
 import socket
-import sqlite3
 import sys
 
-if sqlite3.sqlite_version_info < (3, 43):
-    # The storage library of streamcast 0.1.0 calls a function that Debian 12's SQLite has not got yet.
-    plain_connect = sqlite3.connect
+import streamcast
+from streamcast_sqlite import add_octet_length
 
-    def connect(*arguments, **keywords):
-        connection = plain_connect(*arguments, **keywords)
-        connection.create_function(
-            "octet_length", 1, lambda value: None if value is None else
-            len(value if isinstance(value, bytes) else str(value).encode()), deterministic=True)
-        return connection
-
-    sqlite3.connect = connect
-
-import streamcast  # noqa: E402
+add_octet_length()
 
 OLD = hasattr(streamcast, "serve")
 SCHEMA = {
