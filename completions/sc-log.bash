@@ -111,6 +111,20 @@ _sc_log() {
 		--options-file) kind=files ;;
 		esac
 		;;
+	retire)
+		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		--options-file) kind=files ;;
+		esac
+		;;
+	revive)
+		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		--options-file) kind=files ;;
+		esac
+		;;
 	source)
 		options='-v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
@@ -137,7 +151,7 @@ _sc_log() {
 		;;
 	*)
 		options='-v --verbose -q --quiet --json --options-file -h --help --version'
-		verbs='help create append read tail info verify trim schema migrate source restore reindex'
+		verbs='help create append read tail info verify trim schema migrate retire revive source restore reindex'
 		case $prev in
 		--options-file) kind=files ;;
 		esac
