@@ -23,7 +23,6 @@ typedef struct duckdb_database *duckdb_database;
 typedef struct duckdb_connection *duckdb_connection;
 typedef struct duckdb_extracted_statements *duckdb_extracted_statements;
 typedef struct duckdb_prepared_statement *duckdb_prepared_statement;
-typedef struct duckdb_pending_result *duckdb_pending_result;
 typedef struct duckdb_data_chunk *duckdb_data_chunk;
 typedef struct duckdb_vector *duckdb_vector;
 typedef struct duckdb_logical_type *duckdb_logical_type;
@@ -100,12 +99,6 @@ typedef enum {
 	DUCKDB_STATEMENT_TYPE_EXPLAIN = 4,
 	DUCKDB_STATEMENT_TYPE_SET = 20,
 } duckdb_statement_type;
-typedef enum {
-	DUCKDB_PENDING_RESULT_READY = 0,
-	DUCKDB_PENDING_RESULT_NOT_READY = 1,
-	DUCKDB_PENDING_ERROR = 2,
-	DUCKDB_PENDING_NO_TASKS_AVAILABLE = 3,
-} duckdb_pending_state;
 
 typedef struct { uint64_t opaque[6]; } duckdb_result;
 typedef struct { uint64_t offset, length; } duckdb_list_entry;
@@ -157,11 +150,6 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(duckdb_statement_type, prepared_statement_type, duckdb_prepared_statement) \
 	X(void, destroy_prepare, duckdb_prepared_statement *) \
 	X(duckdb_state, execute_prepared_streaming, duckdb_prepared_statement, duckdb_result *) \
-	X(duckdb_state, pending_prepared_streaming, duckdb_prepared_statement, duckdb_pending_result *) \
-	X(duckdb_pending_state, pending_execute_task, duckdb_pending_result) \
-	X(const char *, pending_error, duckdb_pending_result) \
-	X(duckdb_state, execute_pending, duckdb_pending_result, duckdb_result *) \
-	X(void, destroy_pending, duckdb_pending_result *) \
 	X(void, destroy_data_chunk, duckdb_data_chunk *) \
 	X(idx_t, data_chunk_get_size, duckdb_data_chunk) \
 	X(void, data_chunk_set_size, duckdb_data_chunk, idx_t) \
@@ -170,14 +158,12 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(void *, vector_get_data, duckdb_vector) \
 	X(uint64_t *, vector_get_validity, duckdb_vector) \
 	X(void, vector_ensure_validity_writable, duckdb_vector) \
-	X(void, vector_assign_string_element_len, duckdb_vector, idx_t, const char *, idx_t) \
 	X(void, unsafe_vector_assign_string_element_len, duckdb_vector, idx_t, const char *, idx_t) \
 	X(bool, is_null_value, duckdb_value) \
 	X(duckdb_vector, list_vector_get_child, duckdb_vector) \
 	X(duckdb_state, list_vector_reserve, duckdb_vector, idx_t) \
 	X(duckdb_state, list_vector_set_size, duckdb_vector, idx_t) \
 	X(duckdb_vector, struct_vector_get_child, duckdb_vector, idx_t) \
-	X(duckdb_vector, array_vector_get_child, duckdb_vector) \
 	X(duckdb_logical_type, create_logical_type, duckdb_type) \
 	X(duckdb_logical_type, create_list_type, duckdb_logical_type) \
 	X(duckdb_logical_type, create_map_type, duckdb_logical_type, duckdb_logical_type) \
@@ -185,13 +171,8 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(void, destroy_logical_type, duckdb_logical_type *) \
 	X(duckdb_type, get_type_id, duckdb_logical_type) \
 	X(char *, logical_type_get_alias, duckdb_logical_type) \
-	X(uint8_t, decimal_scale, duckdb_logical_type) \
-	X(duckdb_type, decimal_internal_type, duckdb_logical_type) \
-	X(duckdb_type, enum_internal_type, duckdb_logical_type) \
-	X(char *, enum_dictionary_value, duckdb_logical_type, idx_t) \
 	X(duckdb_logical_type, list_type_child_type, duckdb_logical_type) \
 	X(duckdb_logical_type, array_type_child_type, duckdb_logical_type) \
-	X(idx_t, array_type_array_size, duckdb_logical_type) \
 	X(duckdb_logical_type, map_type_key_type, duckdb_logical_type) \
 	X(duckdb_logical_type, map_type_value_type, duckdb_logical_type) \
 	X(idx_t, struct_type_child_count, duckdb_logical_type) \
@@ -220,7 +201,6 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(idx_t, init_get_column_index, duckdb_init_info, idx_t) \
 	X(void, init_set_init_data, duckdb_init_info, void *, duckdb_delete_callback_t) \
 	X(void, init_set_error, duckdb_init_info, const char *) \
-	X(const char *, prepared_statement_column_name, duckdb_prepared_statement, idx_t) \
 	X(void, vector_reference_vector, duckdb_vector, duckdb_vector) \
 	X(void *, function_get_extra_info, duckdb_function_info) \
 	X(void *, function_get_init_data, duckdb_function_info) \

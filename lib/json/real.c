@@ -23,9 +23,12 @@ bool sc_real_double(struct sc_span text, double *ret_value)
 
 	if (len && len == text.len && sc_real_divide(&plain, ret_value))
 		return true;
-	for (size_t i = 0; i < text.len; i++)
-		if ((text.data[i] < '0' || text.data[i] > '9') && !memchr("+-.eE", text.data[i], 5))
+	for (size_t i = 0; i < text.len; i++) {
+		char c = text.data[i];
+
+		if ((c < '0' || c > '9') && c != '.' && c != '-' && c != '+' && (c | 0x20) != 'e')
 			return false;
+	}
 	*ret_value = strtod(text.data, NULL);
 	return true;
 }

@@ -80,7 +80,8 @@ static void locate(struct sc_vector *v, duckdb_vector handle, bool empty)
 	enum sc_iceberg_type type = v->field->type;
 
 	v->handle = handle;
-	v->data = type == SC_ICEBERG_STRUCT ? NULL : sc_duckdb.vector_get_data(handle);
+	if (type != SC_ICEBERG_STRUCT)
+		v->data = sc_duckdb.vector_get_data(handle);
 	v->validity = NULL;
 	if (empty)
 		v->items = v->items_cap = 0;
