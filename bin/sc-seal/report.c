@@ -25,14 +25,13 @@ static void seizure_words(const struct sc_round *r, char text[WORDS_MAX])
 	sc_time_text(s->since_us, since);
 	if (s->next > s->first)
 		snprintf(gap, sizeof(gap),
-			 ", leaving offsets %llu to %llu out: the next row gets %llu",
-			 (ull)s->first, (ull)s->next - 1, (ull)s->next);
+			 ", skipping offsets %llu to %llu: the next row gets %llu", (ull)s->first,
+			 (ull)s->next - 1, (ull)s->next);
 	if (s->host[0])
-		snprintf(text, WORDS_MAX,
-			 "%s the archive over from %s, which has had it since %s%s", tense, s->host,
-			 since, gap);
+		snprintf(text, WORDS_MAX, "%s the archive over from %s, its owner since %s%s",
+			 tense, s->host, since, gap);
 	else
-		snprintf(text, WORDS_MAX, "%s the archive, which nobody has", tense);
+		snprintf(text, WORDS_MAX, "%s the archive, which had no owner", tense);
 }
 
 static void words(const struct sc_round *r, const struct sc_round_step *d, char text[WORDS_MAX])
@@ -85,7 +84,7 @@ static void words(const struct sc_round *r, const struct sc_round_step *d, char 
 		break;
 	case SC_ROUND_LOST:
 		snprintf(text, WORDS_MAX,
-			 "rows %llu to %llu are not in the archive any more, nor in the log%s",
+			 "rows %llu to %llu are lost from both the archive and the log%s",
 			 (ull)s->first, (ull)s->last,
 			 !r->o->accept_loss ? ""
 			 : r->o->dry_run    ? "; would accept the loss"
@@ -130,9 +129,8 @@ static void report_late(const struct sc_round *r)
 		return;
 	sc_progress_clear(r->arg);
 	sc_say(SC_INFO,
-	       "log '%s': passed over %llu segment%s in the archive: put there by a machine after "
-	       "it "
-	       "was replaced",
+	       "log '%s': ignored %llu segment%s in the archive, uploaded by a host after it was "
+	       "replaced",
 	       r->target->path, (ull)state.late, plural(state.late));
 }
 
@@ -159,7 +157,7 @@ static void report_ship_failed(const struct sc_err *err)
 	char line[1200];
 
 	sc_err_line(err, line, sizeof(line));
-	sc_say(SC_WARNING, "%s; tried again", line); /* said once a minute at most */
+	sc_say(SC_WARNING, "%s; retrying", line); /* said once a minute at most */
 }
 
 void report_retry(const struct sc_err *err)
@@ -167,7 +165,7 @@ void report_retry(const struct sc_err *err)
 	char line[1200];
 
 	sc_err_line(err, line, sizeof(line));
-	sc_say(SC_WARNING, "%s; tried again in the next round", line);
+	sc_say(SC_WARNING, "%s; retrying in the next round", line);
 }
 
 static const char *const table_names[SC_UPKEEP_TABLES] = { "local", "archive" };
@@ -273,12 +271,12 @@ void report_summary(const struct sc_round *r, bool ok)
 	if (!r->o->dry_run)
 		warn_unarchived(r);
 	if (r->leftovers)
-		sc_say(SC_INFO, "log '%s': removed %llu file%s that a seal left when it died",
+		sc_say(SC_INFO, "log '%s': removed %llu file%s left by an interrupted run",
 		       r->target->path, (ull)r->leftovers, plural(r->leftovers));
 	if (r->o->dry_run && r->count == 0 && !entry_of(r)->table_changed && ok)
 		sc_say(SC_NOTICE, "log '%s': nothing to do", r->target->path);
 	else if (r->count)
-		sc_say(SC_DEBUG, "log '%s': %lld ms, appends held up for %lld us at most",
+		sc_say(SC_DEBUG, "log '%s': %lld ms, appends waited for %lld us at most",
 		       r->target->path, (long long)r->ms, (long long)r->report.held_us);
 }
 

@@ -462,7 +462,7 @@ without() {
 	run -65 sc-seal t --archive "$shelf"
 	run -0 --separate-stderr sc-seal t --archive "$shelf" --json --accept-loss
 	[[ ${#stderr_lines[@]} -eq 1 ]]
-	jq -e '.level == "warning" and (.text | test("rows 1 to [0-9]+ are not in the archive any more"))' <<<"$stderr"
+	jq -e '.level == "warning" and (.text | test("rows 1 to [0-9]+ are lost from both the archive and the log"))' <<<"$stderr"
 	jq -e '.lost | length == 1 and .[0].first == 1' <<<"$output"
 	run -0 --separate-stderr sc-seal t --archive "$shelf"
 	[[ -z $stderr ]]

@@ -223,8 +223,8 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	fill t 401 450 # the copy knows nothing of these
 	cp -a shelf before
 	run -0 --separate-stderr sc-seal other/t --archive "$shelf" --take-over --dry-run
-	[[ $output == *'would take the archive over from '*', which has had it since '* ]]
-	[[ $output == *', leaving offsets 401 to 1048976 out: the next row gets 1048977'* ]]
+	[[ $output == *'would take the archive over from '*', its owner since '* ]]
+	[[ $output == *', skipping offsets 401 to 1048976: the next row gets 1048977'* ]]
 	run -0 --separate-stderr sc-seal other/t --archive "$shelf" --take-over --dry-run --json
 	jq -e '.taken_over | .left_out.first == 401 and .left_out.last == 1048976 and .next == 1048977 and .epoch == 3 and
 		(.from | has("host") and has("since"))' <<<"$output"
@@ -239,7 +239,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	cp "$(find t/sealed -name '*450.ndjson.zst')" shelf/t/sealed/00000000000000000301-00000000000000000450.ndjson.zst
 	fill other/t 1 10
 	run -0 --separate-stderr sc-seal other/t --archive "$shelf" --ship -v
-	[[ $stderr == *'passed over 1 segment in the archive: put there by a machine after it was replaced'* ]]
+	[[ $stderr == *'ignored 1 segment in the archive, uploaded by a host after it was replaced'* ]]
 	run -0 --separate-stderr sc-seal other/t --archive "$shelf" --force --json
 	jq -e '.taken_over == null and .late == 1' <<<"$output"
 	sc-log read other/t >all
@@ -262,10 +262,10 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	silent sc-seal t --force --archive "$shelf"
 	rm t/archive.json
 	run -0 --separate-stderr sc-seal t --archive "$shelf" --take-over
-	[[ -z $output && $stderr == *"log 't': took the archive over from "*', leaving offsets 101 to 1048676 out: the next row gets 1048677'* ]]
+	[[ -z $output && $stderr == *"log 't': took the archive over from "*', skipping offsets 101 to 1048676: the next row gets 1048677'* ]]
 	rm t/archive.json
 	run -0 --separate-stderr sc-seal t --archive "$shelf" --take-over --jump 2000000
-	[[ $stderr == *'leaving offsets 1048677 to 3048676 out'* ]]
+	[[ $stderr == *'skipping offsets 1048677 to 3048676'* ]]
 	# nobody had it
 	sc-log create u
 	echo 1 | sc-log append --quiet u
@@ -392,7 +392,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	make_log small/t 500
 	head -c 2000000 /dev/zero >small/fill 2>/dev/null || :
 	run --separate-stderr sc-seal small/t --ship --archive "$shelf"
-	if [[ $status != 74 || $stderr != *archive.json*'No space left'*'make a little room'* ]]; then umount -l small; false; fi
+	if [[ $status != 74 || $stderr != *archive.json*'No space left'*'free 4 KiB'* ]]; then umount -l small; false; fi
 	rm small/fill
 	sc-seal small/t --ship --archive "$shelf"
 	head -c 30000 /dev/zero | tr '\0' x | fold -w 100 | sed 's/.*/"&"/' | sc-log append --quiet small/t

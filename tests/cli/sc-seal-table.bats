@@ -29,8 +29,9 @@ segments() {
 
 @test "the settings are remembered, and an idle round needs no DuckDB" {
 	fill 1 10
+	chmod 600 t/log.json
 	run -0 sc-seal t --force --table --sort-by n -A a
-	[[ -z $output ]]
+	[[ -z $output && -z $(find t/data t/metadata -perm /077) ]]
 	fill 11 20
 	no_duckdb sc-seal t -A a
 	sc-seal t --force -A a --json | jq -e '.table.steps == [
@@ -78,6 +79,24 @@ segments() {
 	cp a/t/metadata/version-hint.text before
 	run -77 sc-seal t --drop-table
 	same before a/t/metadata/version-hint.text
+}
+
+@test "a new schema is shipped before its rows" {
+	fill 1 1
+	start watch sc-seal t --watch --interval 1h -A a --ship 50ms
+	wait_for archived 1
+	jq '.properties.added = {type: ["string", "null"]}' schema >next
+	sc-log migrate t --schema next
+	fill 2 2
+	wait_for archived 2
+	has a/t/log.json added
+}
+
+@test "a retired log is sealed completely" {
+	fill 1 10
+	sc-log retire t
+	sc-seal t
+	sc-log info --json t | jq -e '.retired and .sealed_rows == 10'
 }
 
 @test "a stuck or crashed child stops neither sealing nor shipping" {
@@ -163,7 +182,7 @@ segments() {
 	diff -r t/data a/t/data
 	rm -r t/data a/t/data
 	sc-seal t -A a --check-archive
-	diff -r t/data a/t/data
+	cmp t/data/* a/t/data/*
 	mkdir new
 	mv t new
 	no_duckdb sc-seal new/t

@@ -348,7 +348,7 @@ sealed_to() { # sealed_to LOG LAST: for wait_for
 	start w sc-seal --watch --age 1ms --interval 20ms t
 	wait_for sealed_to t 100
 	mv t gone
-	wait_for has w.err 'tried again'
+	wait_for has w.err 'retrying'
 	make_log t 50
 	wait_for sealed_to t 50
 	running w

@@ -168,9 +168,8 @@ int sc_archive_record_write(struct sc_archive *archive, struct sc_err *err)
 	rc = bad ? sc_err_nomem(err, TRIED)
 		 : sc_log_replace_file(archive->log, path, sc_span(text.data, text.len), err);
 	if (rc < 0 && !bad && err && (err->errnum == ENOSPC || err->errnum == EDQUOT))
-		sc_err_next(err,
-			    "make a little room there, 4 KiB will do: the log has to note whose "
-			    "the archive is before it can write there");
+		sc_err_next(err, "free 4 KiB on that disk: the log must record that it owns the "
+				 "archive before it uploads");
 	sc_bytes_done(&text);
 	return rc;
 }
@@ -183,8 +182,7 @@ int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_ep
 	sc_time_text(now->since_us, since);
 	if (archive->record.owner[0] && now->epoch == archive->record.epoch)
 		sc_err_set(err, SC_E_NOAUTH, TRIED,
-			   "'%s' was taken over by %s at %s: of several that wanted it at once, "
-			   "that one was first",
+			   "'%s' was taken over by %s at %s, which won a concurrent claim",
 			   archive->url, now->host, since);
 	else if (archive->record.owner[0])
 		sc_err_set(
@@ -194,18 +192,17 @@ int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_ep
 			(unsigned long long)archive->record.epoch);
 	else
 		sc_err_set(err, SC_E_NOAUTH, TRIED,
-			   "'%s' is written by another copy of this log, or was before this one "
-			   "went to another archive: on %s since %s",
+			   "'%s' is written by another copy of this log, or by this one before it "
+			   "changed archives: on %s since %s",
 			   archive->url, now->host, since);
 	sc_log_err(archive->log, err);
 	if (archive->restoring)
 		sc_err_next(err, "use the log there; if it is lost, remove '%s' and restore again",
 			    archive->log->path);
 	else if (archive->record.owner[0])
-		sc_err_next(err, "go on with the log there; if it is lost: sc-log restore");
+		sc_err_next(err, "use the log on that host; if it is lost, run sc-log restore");
 	else
-		sc_err_next(err,
-			    "go on with that one; if there is none any more: sc-seal --take-over");
+		sc_err_next(err, "use that copy; if it no longer exists, run sc-seal --take-over");
 	sc_err_field_u64(err, "epoch", now->epoch);
 	return SC_E_NOAUTH;
 }
@@ -222,7 +219,7 @@ int sc_archive_fence(struct sc_archive *archive, struct sc_err *err)
 			   "'%s' holds another stream of that name, %s; this one is %s",
 			   archive->url, now.stream_id, archive->stream_id);
 		sc_log_err(archive->log, err);
-		sc_err_next(err, "give another URL");
+		sc_err_next(err, "use a different --archive");
 		return SC_E_CONFIG;
 	}
 	if (now.epoch != archive->record.epoch || strcmp(now.owner, archive->record.owner) != 0) {
@@ -437,9 +434,9 @@ int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
 		rc = publish_once(archive, &text, err);
 	if (rc == SC_E_BUSY) {
-		sc_err_set(err, SC_E_DATA, TRIED, "its list is replaced again and again");
+		sc_err_set(err, SC_E_DATA, TRIED, "another writer keeps replacing its list.json");
 		sc_err_on(err, "archive", archive->url);
-		sc_err_next(err, "find out who else writes there");
+		sc_err_next(err, "stop that writer");
 		rc = SC_E_DATA;
 	}
 	sc_bytes_done(&text);

@@ -89,12 +89,12 @@ static int check_gaps(struct sc_archive *archive, struct sc_err *err)
 		if (rc <= 0 || found.offset >= b->next)
 			continue;
 		sc_err_set(err, SC_E_DATA, TRIED,
-			   "this log has a row at offset %llu; another copy, whose '%s' is, left "
-			   "those from %llu to %llu out and went on behind them",
+			   "this log has a row at offset %llu, but the copy that owns '%s' skipped "
+			   "offsets %llu to %llu",
 			   (unsigned long long)found.offset, archive->url,
 			   (unsigned long long)b->first, (unsigned long long)b->next - 1);
 		sc_log_err(archive->log, err);
-		sc_err_next(err, "go on with that copy, or give another URL");
+		sc_err_next(err, "continue with that copy, or use a different --archive");
 		return SC_E_DATA;
 	}
 	return rc < 0 ? rc : 0;
@@ -106,7 +106,7 @@ static int ahead(const struct sc_archive *archive, uint64_t last, struct sc_err 
 		   "'%s' has rows up to offset %llu, which this log does not have", archive->url,
 		   (unsigned long long)last);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "make a log of the archive: sc-log restore");
+	sc_err_next(err, "create a log from the archive with sc-log restore");
 	sc_err_field_str(err, "why", "ahead");
 	return SC_E_REFUSED;
 }
@@ -145,11 +145,10 @@ static int check_part_once(struct sc_archive *archive, struct sc_err *err)
 		rc = sc_log_verify(archive->log->path, theirs.first, theirs.last, &ours, err);
 	if (rc < 0 || theirs.rows == 0 || strcmp(ours.hash, theirs.hash) == 0)
 		return rc;
-	sc_err_set(err, SC_E_DATA, TRIED,
-		   "'%s' has other rows than this log, from offset %llu to %llu", archive->url,
-		   (unsigned long long)theirs.first, (unsigned long long)theirs.last);
+	sc_err_set(err, SC_E_DATA, TRIED, "'%s' differs from this log from offset %llu to %llu",
+		   archive->url, (unsigned long long)theirs.first, (unsigned long long)theirs.last);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "give another URL");
+	sc_err_next(err, "use a different --archive");
 	return SC_E_DATA;
 }
 
@@ -290,8 +289,7 @@ static int find_jump(struct sc_archive *archive, const struct sc_archive_seizure
 static int no_offsets(const struct sc_archive *archive, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, TRIED,
-		   "so few offsets are left that none would be behind those that the other copy "
-		   "may have given");
+		   "too few offsets remain to skip those that the other copy may have assigned");
 	sc_log_err(archive->log, err);
 	sc_err_next(err, "use a smaller --jump, or append the rows to a new log: sc-catchup "
 			 "--payload prints them");
@@ -302,10 +300,10 @@ static int no_offsets(const struct sc_archive *archive, struct sc_err *err)
 static int too_often(const struct sc_archive *archive, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, TRIED,
-		   "'%s' was taken over %u times, and rows from between are still in it",
+		   "'%s' was taken over %u times, and still has rows from between those take-overs",
 		   archive->url, SC_ARCHIVE_BURNS_MAX);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "give another URL, or remove older rows there: --keep-archive");
+	sc_err_next(err, "use a different --archive, or expire older rows with --keep-archive");
 	sc_err_field_str(err, "why", "too_often");
 	return SC_E_REFUSED;
 }

@@ -76,7 +76,7 @@ int sc_archive_check_apart(const char *folder, const struct sc_log *log, struct 
 	while (path[1] && stat(path, &st) == 0) {
 		if (st.st_dev == ours.st_dev && st.st_ino == ours.st_ino) {
 			sc_err_set(err, SC_E_CONFIG, "cannot archive",
-				   "'%s' is in the log itself: it would go with it", folder);
+				   "'%s' is in the log itself and would be lost with it", folder);
 			sc_err_on(err, "log", sc_log_path(log));
 			sc_err_next(err, "use another directory, preferably on another disk");
 			return SC_E_CONFIG;

@@ -34,10 +34,10 @@ static int check_log(struct sc_archive *archive, const struct sc_bytes *ours, bo
 			!sc_meta_text(&root, "stream_id", id, sizeof(id)) ||
 			strcmp(id, archive->stream_id) != 0)) {
 		rc = sc_err_set(err, SC_E_CONFIG, TRIED,
-				"another stream's log.json, or something else, is in '%s'",
+				"'%s' has another stream's log.json, or an invalid one",
 				archive->url);
 		sc_log_err(archive->log, err);
-		sc_err_next(err, "give another URL");
+		sc_err_next(err, "use a different --archive");
 	}
 	if (rc == 0) {
 		*ret_same = text.len == ours->len && !memcmp(text.data, ours->data, text.len);
@@ -251,10 +251,10 @@ bool sc_archive_holds(const struct sc_archive *archive, const struct sc_sealed *
 static int differs(const struct sc_archive *archive, const char *path, const char *key,
 		   struct sc_err *err)
 {
-	sc_err_set(err, SC_E_DATA, TRIED, "'%s/%s' has the name of '%s' and other bytes",
+	sc_err_set(err, SC_E_DATA, TRIED, "'%s/%s' has the name of '%s' but different contents",
 		   sc_store_url(archive->store), key, path);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "find out which of them is right, and remove the other");
+	sc_err_next(err, "determine which is correct, and remove the other");
 	sc_err_field_str(err, "file", path);
 	return SC_E_DATA;
 }

@@ -8,7 +8,8 @@
 static int refuse(struct sc_err *err, const char *text, const char *reason)
 {
 	sc_err_set(err, SC_E_USAGE, "cannot use", "'%s' %s", text, reason);
-	return sc_err_next(err, "give an age as 7d, a size as 10G, or both, each with its option");
+	return sc_err_next(
+		err, "specify an age such as 7d or a size such as 10G; repeat the option for both");
 }
 
 static int keep_one(const char *text, struct sc_keep *keep, struct sc_err *err)
@@ -29,7 +30,7 @@ static int keep_one(const char *text, struct sc_keep *keep, struct sc_err *err)
 		return 0;
 	}
 	if (sc_parse_size(text, &bytes, NULL) < 0)
-		return refuse(err, text, "is no age and no size");
+		return refuse(err, text, "is neither an age nor a size");
 	if (bytes == 0)
 		return refuse(err, text, "would keep nothing");
 	if (keep->bytes)

@@ -104,11 +104,13 @@ static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
 {
 	char *buffer = sc_calloc(count, PATH_MAX);
 	const char *paths[SC_UPKEEP_MERGE_MAX];
+	uint64_t rows = 0;
 	int rc = 0;
 
 	if (!buffer)
 		return sc_err_nomem(err, "cannot merge Parquet files");
 	for (size_t i = 0; rc == 0 && i < count; i++) {
+		rows += inputs[i].rows;
 		paths[i] = buffer + i * PATH_MAX;
 		rc = fetch(u, side, &inputs[i], i, buffer + i * PATH_MAX, err);
 	}
@@ -116,6 +118,12 @@ static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	job.input_count = count;
 	if (rc == 0)
 		rc = sc_parquet_write(u->parquet, &job, file, err);
+	/* A cut removes at most one row for each offset. */
+	if (rc == 0 && (file->rows > rows || file->rows + (job.from - inputs->first) < rows)) {
+		unlink(job.path);
+		rc = sc_err_set(err, SC_E_DATA, "cannot merge Parquet files",
+				"the row count changed");
+	}
 	free(buffer);
 	return rc;
 }
@@ -155,25 +163,11 @@ static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
-/* 1 if FILE has expired, has rows that a restore gave up, or is lost. */
-static int is_obsolete(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
-		       const struct sc_iceberg_file *file, struct sc_err *err)
+/* Whether FILE has expired, or has rows that a restore gave up. */
+static bool is_obsolete(const struct sc_upkeep_side *side, const struct sc_iceberg_file *file)
 {
-	struct sc_store_info info;
-	char path[PATH_MAX];
-	int rc;
-
-	if (file->last < side->summary.first || file->last >= side->summary.next)
-		return 1;
-	if (!side->archive)
-		return !find_local(u, file, path);
-	if (sc_archive_skipped(side->archive, file->last))
-		return 1;
-	if (!u->job->check_archive)
-		return 0;
-	make_key(side, file, path);
-	rc = sc_store_head(side->store, path, &info, err);
-	return rc == SC_E_NOLOG ? 1 : rc < 0 ? rc : info.size != file->size;
+	return file->last < side->summary.first || file->last >= side->summary.next ||
+	       (side->archive && sc_archive_skipped(side->archive, file->last));
 }
 
 /* The commit also creates the table, adds new columns and corrects the location. */
@@ -182,65 +176,17 @@ static int remove_obsolete(struct sc_upkeep *u, struct sc_upkeep_side *side, str
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
 	struct sc_iceberg_file *drop = sc_calloc(view->file_count + 1, sizeof(*drop));
 	size_t count = 0;
-	int rc = 0;
+	int rc;
 
 	if (!drop)
 		return sc_err_nomem(err, "cannot remove Parquet files");
-	for (size_t i = 0; rc >= 0 && i < view->file_count; i++) {
-		rc = is_obsolete(u, side, &view->files[i], err);
-		if (rc == 1)
+	for (size_t i = 0; i < view->file_count; i++)
+		if (is_obsolete(side, &view->files[i]))
 			drop[count++] = view->files[i];
-	}
-	if (rc >= 0)
-		rc = commit(u, side,
-			    (struct sc_iceberg_change){ .drop = drop, .drop_count = count }, err);
+	rc = commit(u, side, (struct sc_iceberg_change){ .drop = drop, .drop_count = count }, err);
 	if (rc == 0 && count)
 		sc_upkeep_note(&side->steps[SC_UPKEEP_REMOVE], drop[0].first, drop[count - 1].last);
 	free(drop);
-	return rc;
-}
-
-/* Uploads the local FILE if that saves the archive's table a conversion or a merge. */
-static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_iceberg_file file,
-		 struct sc_err *err)
-{
-	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
-	uint64_t rows = 0, count = 0, added = file.first;
-	char path[PATH_MAX];
-	int rc;
-
-	if (file.first < side->summary.first || file.last >= side->summary.next)
-		return 0;
-	for (size_t i = file_at(view, file.first);
-	     i < view->file_count && view->files[i].first <= file.last; i++) {
-		if (view->files[i].first < file.first || view->files[i].last > file.last)
-			return 0;
-		if (view->files[i].first == added)
-			added = view->files[i].last + 1;
-		rows += view->files[i].rows;
-		count++;
-	}
-	if ((rows >= file.rows && count < SC_UPKEEP_MERGE_MIN) || !find_local(u, &file, path))
-		return 0;
-	rc = publish(u, side, path, &file, err);
-	if (rc == 0 && added <= file.last)
-		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], added, file.last);
-	if (rc == 0 && count)
-		sc_upkeep_note(&side->steps[SC_UPKEEP_MERGE], file.first, file.last);
-	return rc;
-}
-
-static int share_all(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
-{
-	const struct sc_iceberg_view *local = sc_iceberg_view(u->local.table);
-	int rc = 0;
-
-	u->report->done_bytes = 0;
-	u->report->total_bytes = local->size;
-	for (size_t i = 0; rc == 0 && i < local->file_count; i++) {
-		rc = share(u, side, local->files[i], err);
-		u->report->done_bytes += local->files[i].size;
-	}
 	return rc;
 }
 
@@ -302,7 +248,9 @@ static int convert(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t i, u
 	return rc;
 }
 
-static int add_missing(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+/* Converts the rows below LIMIT that no file has. */
+static int add_missing(struct sc_upkeep *u, struct sc_upkeep_side *side, uint64_t limit,
+		       struct sc_err *err)
 {
 	uint64_t at = side->summary.first, end;
 	int rc = 0;
@@ -311,16 +259,63 @@ static int add_missing(struct sc_upkeep *u, struct sc_upkeep_side *side, struct 
 	u->report->total_bytes = 0;
 	for (size_t i = 0; i < side->count; i++) {
 		at = skip_files(side, max_of(at, side->segments[i].first), &end);
-		if (at <= side->segments[i].last)
+		if (at <= side->segments[i].last && at < limit)
 			u->report->total_bytes += side->segments[i].bytes;
 	}
 	at = side->summary.first;
 	for (size_t i = 0; rc == 0 && i < side->count;) {
 		at = skip_files(side, max_of(at, side->segments[i].first), &end);
-		if (at <= side->segments[i].last)
-			rc = convert(u, side, i, &at, end, err);
+		if (at <= side->segments[i].last && at < limit)
+			rc = convert(u, side, i, &at, end < limit ? end : limit, err);
 		else
 			i++;
+	}
+	return rc;
+}
+
+/* Uploads the local FILE if that saves the archive's table a conversion or a merge. */
+static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_iceberg_file file,
+		 uint64_t position, struct sc_err *err)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
+	uint64_t rows = 0, count = 0, added = file.first;
+	char path[PATH_MAX];
+	int rc;
+
+	if (file.first < side->summary.first || file.last >= side->summary.next)
+		return 0;
+	for (size_t i = file_at(view, file.first);
+	     i < view->file_count && view->files[i].first <= file.last; i++) {
+		if (view->files[i].first < file.first || view->files[i].last > file.last)
+			return 0;
+		if (view->files[i].first == added)
+			added = view->files[i].last + 1;
+		rows += view->files[i].rows;
+		count++;
+	}
+	if ((rows >= file.rows && count < SC_UPKEEP_MERGE_MIN) || !find_local(u, &file, path))
+		return 0;
+	rc = add_missing(u, side, file.first, err); /* readers must never see a hole */
+	u->report->done_bytes = position;
+	u->report->total_bytes = sc_iceberg_view(u->local.table)->size;
+	if (rc == 0)
+		rc = publish(u, side, path, &file, err);
+	if (rc == 0 && added <= file.last)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], added, file.last);
+	if (rc == 0 && count)
+		sc_upkeep_note(&side->steps[SC_UPKEEP_MERGE], file.first, file.last);
+	return rc;
+}
+
+static int share_all(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	const struct sc_iceberg_view *local = sc_iceberg_view(u->local.table);
+	uint64_t position = 0; /* in bytes, for the progress bar */
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < local->file_count; i++) {
+		rc = share(u, side, local->files[i], position, err);
+		position += local->files[i].size;
 	}
 	return rc;
 }
@@ -361,6 +356,27 @@ static int rewrite(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
+static int replace_lost(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < sc_iceberg_view(side->table)->file_count; i++) {
+		struct sc_iceberg_file file = sc_iceberg_view(side->table)->files[i];
+		struct sc_store_info info;
+		char key[SC_STORE_KEY_MAX];
+
+		make_key(side, &file, key);
+		rc = sc_store_head(side->store, key, &info, err);
+		if (rc == 0 ? info.size == file.size : rc != SC_E_NOLOG)
+			continue;
+		rc = rewrite(u, side, &file, 1, err);
+		if (rc == 0)
+			sc_upkeep_note(&side->steps[SC_UPKEEP_ADD],
+				       max_of(file.first, side->summary.first), file.last);
+	}
+	return rc;
+}
+
 static int merge_and_cut(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
@@ -390,6 +406,8 @@ int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struc
 	if (rc == 0 && side->archive && u->local.table)
 		rc = share_all(u, side, err);
 	if (rc == 0)
-		rc = add_missing(u, side, err);
+		rc = add_missing(u, side, UINT64_MAX, err);
+	if (rc == 0 && (!side->archive || u->job->check_archive))
+		rc = replace_lost(u, side, err);
 	return rc < 0 ? rc : merge_and_cut(u, side, err);
 }

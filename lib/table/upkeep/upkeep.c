@@ -111,15 +111,12 @@ static void close_table(struct sc_upkeep_side *side)
 	side->table = NULL;
 }
 
-/* A table that is not this log's is deleted only on an explicit request. */
-static int destroy(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+static int destroy(struct sc_upkeep_side *side, struct sc_err *err)
 {
 	int rc = sc_iceberg_open(side->store, &side->options, &side->table, err);
 	bool exists = rc < 0 || sc_iceberg_view(side->table)->version;
 
 	close_table(side);
-	if (rc < 0 && rc != SC_E_DATA && !u->job->request.rebuild && !u->job->request.drop)
-		return rc;
 	rc = sc_iceberg_destroy(side->store, &side->options, err);
 	side->steps[SC_UPKEEP_DELETE].done |= exists && rc == 0;
 	return rc;
@@ -143,13 +140,13 @@ static int drop(struct sc_upkeep *u, struct sc_err *err)
 		return sc_upkeep_file_error(err, "cannot remove", "file", path);
 	rc = sc_sync_dir(u->job->path, err);
 	if (rc == 0)
-		rc = destroy(u, &u->local, err);
+		rc = destroy(&u->local, err);
 	if (rc == 0)
 		rc = open_remote(u, err);
 	if (rc == 0 && u->remote.archive)
 		rc = sc_archive_put_table_settings(u->remote.archive, NULL, err);
 	if (rc == 0 && u->remote.archive)
-		rc = destroy(u, &u->remote, err);
+		rc = destroy(&u->remote, err);
 	u->report->configured = rc == 0;
 	return rc;
 }
@@ -166,7 +163,7 @@ static int configure(struct sc_upkeep *u, struct sc_err *err)
 	if (rc == 0 && strcmp(settings.build, u->record.settings.build) != 0) {
 		rc = forget_summaries(u, err);
 		if (rc == 0)
-			rc = destroy(u, &u->local, err);
+			rc = destroy(&u->local, err);
 	}
 	u->record.settings = settings;
 	u->record.local.due_us = u->record.archive.due_us = 0;
@@ -182,7 +179,7 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	if (strcmp(ours->build, theirs.build) != 0)
-		rc = destroy(u, &u->remote, err);
+		rc = destroy(&u->remote, err);
 	else if (!strcmp(ours->sort_by, theirs.sort_by))
 		return 0;
 	return rc < 0 ? rc : sc_archive_put_table_settings(u->remote.archive, ours, err);
@@ -251,9 +248,9 @@ static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct 
 	rc = sc_upkeep_sync_files(u, side, err);
 	if (rc == 0)
 		rc = announce(u, side, err);
-	if (rc < 0) { /* expiry may free the space that was missing */
+	if (rc < 0) { /* a lasting failure must not accumulate files */
 		close_table(side);
-		if (rc == SC_E_IO &&
+		if (rc != SC_E_UNAVAILABLE && rc != SC_E_TIMEOUT &&
 		    sc_iceberg_open(side->store, &side->options, &side->table, &ignored) == 0)
 			sc_iceberg_expire(side->table, SC_ICEBERG_GRACE_US, &due_us, &ignored);
 		close_table(side);
@@ -261,13 +258,32 @@ static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct 
 	}
 	summarize(side);
 	rc = sc_iceberg_expire(side->table, SC_ICEBERG_GRACE_US, &due_us, err);
-	if (rc < 0) /* the new rows are published all the same */
+	if (rc < 0) { /* the new rows are published all the same */
 		close_table(side);
-	if (rc < 0 || (due_us && (uint64_t)due_us < side->summary.due_us))
+		due_us = sc_wall_us() + SC_ICEBERG_GRACE_US / 4;
+	}
+	if (due_us && (uint64_t)due_us < side->summary.due_us)
 		side->summary.due_us = (uint64_t)due_us;
 	*(side->archive ? &u->record.archive : &u->record.local) = side->summary;
 	if (sc_tables_record_write(u->log, &u->record, rc < 0 ? &ignored : err) < 0)
 		return err->code;
+	return rc;
+}
+
+/* A store creates files by the umask, but the table must be as private or shared as its log. */
+static int update_local(struct sc_upkeep *u, struct sc_err *err)
+{
+	char model[PATH_MAX];
+	struct stat st;
+	mode_t mask;
+	int rc;
+
+	sc_upkeep_path(u->log, model, "log.json");
+	if (stat(model, &st) < 0)
+		return sc_upkeep_file_error(err, "cannot read", "file", model);
+	mask = umask(~(st.st_mode | (st.st_mode & 0444) >> 2) & 077);
+	rc = update_side(u, &u->local, err);
+	umask(mask);
 	return rc;
 }
 
@@ -289,7 +305,7 @@ static int update(struct sc_upkeep *u, struct sc_err *err)
 	rc = read_columns(u, err);
 	if (rc < 0)
 		return rc;
-	rc = update_side(u, &u->local, err);
+	rc = update_local(u, err);
 	if (remote == 0 && u->remote.archive)
 		remote = update_side(u, &u->remote, &remote_err);
 	if (rc == 0 && remote < 0)
@@ -303,12 +319,13 @@ static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
 	struct sc_upkeep u = {
 		.job = job, .report = report, .history = history, .log = sc_history_log(history)
 	};
-	char temp[PATH_MAX];
+	char temp[PATH_MAX], model[PATH_MAX];
 	int rc = open_local(&u, err);
 
+	sc_upkeep_path(u.log, model, "log.json");
 	sc_upkeep_path(u.log, temp, SC_UPKEEP_TEMP);
 	remove_temp(temp);
-	if (rc == 0 && !job->request.drop && sc_owner_mkdir(temp, job->path) < 0 && errno != EEXIST)
+	if (rc == 0 && !job->request.drop && sc_owner_mkdir(temp, model) < 0 && errno != EEXIST)
 		rc = sc_upkeep_file_error(err, "cannot create", "directory", temp);
 	if (rc == 0)
 		rc = job->request.drop ? drop(&u, err) : update(&u, err);

@@ -51,7 +51,7 @@ struct sc_upkeep_report {
  */
 int sc_upkeep_prepare(const struct sc_round *round, struct sc_upkeep_job *job,
 		      struct sc_upkeep_report *report, struct sc_err *err);
-/* ERR is required. */
+/* Changes the process's umask while it runs. ERR is required. */
 int sc_upkeep_run(const struct sc_upkeep_job *job, struct sc_upkeep_report *report, struct sc_err *err);
 /* Extends STEP to include these offsets. */
 void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last);

@@ -38,6 +38,30 @@ static int compare_values(struct sc_history *history, const struct sc_iceberg_vi
 	return rc;
 }
 
+/* The log must have no row between two files. */
+static int check_gaps(struct sc_log *log, const struct sc_iceberg_view *view, uint64_t from,
+		      uint64_t end, struct sc_err *err)
+{
+	for (size_t i = 1; i < view->file_count; i++) {
+		uint64_t first = view->files[i - 1].last >= from ? view->files[i - 1].last + 1
+								 : from;
+		uint64_t next = view->files[i].first < end ? view->files[i].first : end;
+		struct sc_reader *reader = NULL;
+		struct sc_run run;
+		bool missing = first < next && sc_reader_open(log, first, &reader, err) == 0 &&
+			       sc_reader_next(reader, 1, &run, err) == 1 && run.first < next;
+
+		sc_reader_close(reader);
+		if (missing) {
+			sc_err_set(err, SC_E_DATA, "cannot verify the table of",
+				   "it lacks rows %llu to %llu", (unsigned long long)first,
+				   (unsigned long long)next - 1);
+			return sc_err_on(err, "log", sc_log_path(log));
+		}
+	}
+	return 0;
+}
+
 static int check(struct sc_history *history, struct sc_iceberg *table,
 		 const struct sc_tables_record *record, uint64_t from, uint64_t end,
 		 void (*warn)(const struct sc_err *err), struct sc_err *err)
@@ -65,6 +89,9 @@ static int check(struct sc_history *history, struct sc_iceberg *table,
 	}
 	if (view->version)
 		rc = sc_iceberg_verify(table, err);
+	if (rc == 0)
+		rc = check_gaps(log, view, from > state.first_offset ? from : state.first_offset,
+				end, err);
 	if (rc < 0 || !view->file_count)
 		return rc;
 	if (sc_duckdb_load(&warning) == 0)

@@ -147,7 +147,7 @@ TEST(damaged_and_missing_segments_are_named)
 	CHECK(truncate(file, 100) == 0);
 	CHECK_INT(push_at(log_path, NULL, false, NULL),
 		  SC_E_DATA); /* it is not held as it was seen */
-	CHECK(strstr(err.reason, "other bytes"));
+	CHECK(strstr(err.reason, "different contents"));
 	CHECK_INT(read_archive(1, 0, &out), SC_E_DATA);
 	expect_rows(&out, 1, first - 1);
 	CHECK(unlink(file) == 0);
@@ -183,7 +183,7 @@ TEST(another_object_of_that_name)
 	flip(object("sealed", 1), 20);
 	CHECK_INT(push_at(log_path, NULL, false, &count), SC_E_DATA);
 	CHECK_INT(count.found, 1);
-	CHECK(strstr(err.reason, "file://") && strstr(err.reason, "other bytes"));
+	CHECK(strstr(err.reason, "file://") && strstr(err.reason, "different contents"));
 	log_done();
 }
 

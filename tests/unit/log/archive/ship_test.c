@@ -264,7 +264,7 @@ TEST(an_archive_is_seized)
 	/* nor one that went another way */
 	CHECK_OK(grow(path, 1, 100, 10), &err);
 	CHECK_INT(work_on(path, &(struct work){ .seize = true }), SC_E_DATA);
-	CHECK(strstr(err.reason, "other rows"));
+	CHECK(strstr(err.reason, "differs from this log"));
 	/* nor another stream */
 	copy_tree("/dev/null", path);
 	CHECK(unlink(path) == 0);

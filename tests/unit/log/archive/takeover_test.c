@@ -274,7 +274,7 @@ TEST(it_is_refused)
 	/* others */
 	CHECK_OK(grow(other, 601, 610, 10), &err);
 	CHECK_INT(work_on(other, &(struct work){ .seize = true }), SC_E_DATA);
-	CHECK(strstr(err.reason, "other rows"));
+	CHECK(strstr(err.reason, "differs from this log"));
 	CHECK_OK(work_on(log_path, &ship_only), &err);
 	CHECK_INT(archive_now().epoch, 1);
 	log_done();
@@ -323,7 +323,7 @@ TEST(a_copy_that_was_left_behind)
 	CHECK_OK(sc_log_append(log, &rows, &commit, &err), &err);
 	sc_log_close(log);
 	CHECK_INT(work_on(log_path, &(struct work){ .seize = true }), SC_E_DATA);
-	CHECK(strstr(err.reason, "at offset 501") && strstr(err.reason, "left those from 501 to"));
+	CHECK(strstr(err.reason, "at offset 501") && strstr(err.reason, "skipped offsets 501 to"));
 	CHECK_OK(work_on(third, &ship_only), &err);
 	log_done();
 }
@@ -523,4 +523,36 @@ TEST(dies_in_every_write)
 TEST(fails_at_every_call)
 {
 	every_call(FAIL_ONCE);
+}
+
+static struct sc_bytes rival_epoch;
+static char overtaken[] = "\"epoch\":2";
+
+/* As soon as the take-over has written that epoch, claims epoch 9 as a rival would. */
+static void overtake(void)
+{
+	char *number;
+
+	CHECK_OK(sc_read_file(shelved("epoch.json"), &rival_epoch, &err), &err);
+	number = memmem(rival_epoch.data, rival_epoch.len, overtaken, 9);
+	if (!number)
+		return;
+	before_call = NULL;
+	number[8] = '9';
+	CHECK_OK(sc_replace_file(shelved("epoch.json"), rival_epoch.data, rival_epoch.len, 0666,
+				 false, &err),
+		 &err);
+}
+
+TEST(an_overtaken_take_over_leaves_the_new_epoch_unchanged)
+{
+	for (; overtaken[8] <= '3'; overtaken[8]++) {
+		copy();
+		sc_bytes_init(&rival_epoch, 4096);
+		before_call = overtake;
+		CHECK_INT(work_on(other, &(struct work){ .seize = true }), SC_E_NOAUTH);
+		CHECK_INT(archive_now().epoch, 9);
+		sc_bytes_done(&rival_epoch);
+		log_done();
+	}
 }
