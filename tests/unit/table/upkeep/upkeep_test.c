@@ -1,11 +1,11 @@
 /* upkeep_test: the merge policy, updates that die at each call, and 1,000 rounds. */
 // run: limit 400
-#include "../../log/archive/archive_help.h"
-#include "../../log/die.h"
-
 #include <sys/file.h>
 
 #include "table/upkeep/upkeep_internal.h"
+
+#include "../../log/archive/archive_help.h"
+#include "../../log/die.h"
 
 #define MINUTE_US INT64_C(60000000)
 
