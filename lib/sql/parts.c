@@ -89,7 +89,8 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 	char key[SC_STORE_KEY_MAX + 1];
 	struct sc_sql_part *part;
 
-	if (from >= end || (origin->archive && is_void(origin->archive, file)))
+	/* A file without max_us lacks the column of append times. */
+	if (from >= end || !file->max_us || (origin->archive && is_void(origin->archive, file)))
 		return 0;
 	if (SC_ARRAY_RESERVE(view->parts, view->part_capacity, view->part_count + 1) < 0)
 		return sc_err_nomem(err, SC_SQL_TRIED);

@@ -161,6 +161,12 @@ static int open_views(struct sc_sql *sql, const char *query, struct sc_err *err)
 	size_t count = sql->options->input_count;
 	int rc = 0;
 
+	/* Saves parsing each footer three times. Our files never change, but the user's may. */
+	if (!sql->options->allowed.count)
+		rc = sc_db_run(sql->db,
+			       "SET parquet_metadata_cache = true;"
+			       "SET validate_external_file_cache = 'NO_VALIDATION'",
+			       SC_SQL_TRIED, NULL, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = sc_sql_view_open(sql, i, err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {

@@ -123,7 +123,9 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 		sc_db_putf(text, "'" SC_SQL_FD_DIR "%d',", parts[i++].fd);
 	while (parts[first].whole && i < view->part_count && parts[i].whole && parts[i].fd >= 0 &&
 	       parts[i].from == parts[i - 1].end);
-	sc_db_putf(text, "], union_by_name = true, hive_partitioning = false)");
+	/* Matching names opens every file at each bind, and only a migration makes them differ. */
+	sc_db_putf(text, "], union_by_name = %s, hive_partitioning = false)",
+		   view->columns->era_count > 1 ? "true" : "false");
 	if (!parts[first].whole)
 		sc_db_putf(text, " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
 			   parts[first].from, parts[first].end - 1);

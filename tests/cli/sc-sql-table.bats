@@ -62,6 +62,12 @@ overwrite() { # FILE POSITION
 }
 
 # bats test_tags=long
+@test "append times do not depend on the table having them" {
+	fill --no-table-times
+	[[ $(sc-sql t 'SELECT count(streamcast_ts) n FROM log') == '{"n":310}' ]]
+}
+
+# bats test_tags=long
 @test "segments replace corrupt and missing parts of the table, with a warning" {
 	fill
 	overwrite "${files[1]}" 4
