@@ -1,0 +1,30 @@
+#!/usr/bin/env bats
+# pyiceberg, ClickHouse and sc-sql return exactly a log's values from its tables; see table_cases.py.
+# shellcheck disable=SC2154 # bats and common.bash set the variables
+# bats file_tags=long
+# run: limit 600
+
+load ../lib/common
+load places
+
+setup() {
+	places_setup
+	export XDG_CACHE_HOME=$PWD/cache
+}
+
+teardown() { sc_teardown; }
+
+scenario() { PYTHONPATH=$SC_TESTS/fault "${python_new[@]}" -B "$SC_TESTS/interop/table_cases.py" "$@"; }
+
+@test "every type survives migration, compaction, retention and restore in a directory" {
+	mkdir archive
+	scenario life_cycle "$PWD/archive"
+}
+
+@test "every type survives migration, compaction, retention and restore in S3" {
+	scenario life_cycle "$shelf"
+}
+
+@test "a log without a schema keeps its bytes, also after it gets a schema" {
+	scenario no_schema "$shelf"
+}
