@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154
 
 load ../lib/common
+load ../interop/s3mock
 setup() {
 	sc_setup
 	echo '{"type":"object","properties":{"n":{"type":"integer"}},"required":["n"]}' >schema
@@ -221,4 +222,20 @@ segments() {
 	fill 1 7 new/t
 	sc-seal new/t -A a --force
 	table '.local.rows == 207 and .archive.rows == 207' new/t
+}
+
+# bats test_tags=long
+@test "--watch publishes to S3, and an idle run requests nothing of the table" {
+	s3_mock
+	start watch sc-seal t --watch --interval 200ms --age 1ms --table --ship 50ms -A s3://bucket
+	fill 1 10
+	wait_for table '.archive.rows == 10'
+	fill 11 20
+	wait_for table '.archive.rows == 20'
+	stop watch
+	[[ $ended -eq 0 && ! -s watch.err ]]
+	: >s3.log
+	no_duckdb sc-seal t -A s3://bucket
+	has s3.log epoch.json
+	run -1 grep -E 'table|data' s3.log
 }

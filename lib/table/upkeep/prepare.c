@@ -51,6 +51,10 @@ int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings,
 		rc = sc_columns_read(history, settings->times, &columns, err);
 	if (rc == 0)
 		rc = sc_columns_sort(columns, settings->sort_by, &sort, err);
+	if (rc == SC_E_USAGE && err) {
+		snprintf(err->tried, sizeof(err->tried), "cannot sort the table of");
+		sc_err_on(err, "log", path);
+	}
 	sc_columns_free(columns);
 	sc_history_close(history);
 	return rc < 0 ? rc : sc_duckdb_load(err);
