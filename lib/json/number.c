@@ -134,10 +134,14 @@ bool sc_number_within(struct sc_span number, const char *limit)
 	return sc_decimal_cmp_size(&a, &b) <= 0;
 }
 
+/* LIMIT is an integer of at least 10^38. It is long, so it is parsed only for a large NUMBER. */
 static bool below(struct sc_span number, const char *limit)
 {
-	struct sc_decimal a = sc_decimal(number), b = sc_decimal(sc_span_str(limit));
+	struct sc_decimal a = sc_decimal(number), b;
 
+	if (a.exponent < 38)
+		return true;
+	b = sc_decimal(sc_span_str(limit));
 	return sc_decimal_cmp_size(&a, &b) < 0;
 }
 
