@@ -104,7 +104,7 @@ $(OUT)/interop-bin/%: $(OUT)/obj/tests/interop/%.o $(LIBRARY)
 
 tests: $(UNITS) $(FUZZ:%=$(OUT)/fuzz/%) $(FAULTS) $(INTEROP) ## build what the tests run
 objects: $(call objects_of,$(filter-out tests/bench/peers/% tests/released/% %_preload.c,$(call below,lib bin tests,*.c)))
-bench-tools: $(BENCH)
+bench-tools: $(BENCH) $(OUT)/fault/clock.so
 
 unit: $(UNITS)
 	@for t in $(UNITS); do $$t || exit 1; done
@@ -121,7 +121,9 @@ demo: ## show it at work
 	+@$(BUILD) all
 	@PATH="$(abspath $(OUT))/bin:$$PATH" examples/demo.sh
 
-sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' EXTRA_LDFLAGS='$(2)'
+# The sanitizers intercept C++ exceptions, which DuckDB throws, and need libstdc++ for that at start-up.
+sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' \
+	EXTRA_LDFLAGS='$(2) -Wl,--no-as-needed -l:libstdc++.so.6'
 TIER ?= all
 # The tests of the code that starts threads.
 THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history/feed unit/log/upkeep unit/net/loop/loop \
