@@ -329,9 +329,11 @@ static int write_parquet(struct sc_sql *sql, const struct columns *columns, int 
 		sc_duckdb.destroy_logical_type(&type);
 	}
 	sc_db_putf(&text, " FROM sc_result()) TO '" SC_SQL_FD_DIR "%d' ", fd);
-	sc_db_putf(&text, "(FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '16MB', "
+	sc_db_putf(&text, "(FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '4MB', "
 			  "USE_TMP_FILE false)");
-	return run(sql, &text, err);
+	rc = run(sql, &text, err);
+	sc_duckdb.query(sql->formatter, "RESET preserve_insertion_order", NULL);
+	return rc;
 }
 
 static int print_parquet(struct sc_sql *sql, const struct columns *columns, struct sc_err *err)

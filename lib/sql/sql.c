@@ -42,7 +42,8 @@ static int confine(struct sc_sql *sql, struct sc_err *err)
 		for (size_t i = 0; i < v->part_count; i++)
 			if (v->parts[i].fd >= 0)
 				sc_db_putf(&text, "'" SC_SQL_FD_DIR "%d',", v->parts[i].fd);
-	sc_db_putf(&text, "]; SET allowed_configs = ['TimeZone', 'preserve_insertion_order'];"
+	sc_db_putf(&text, "]; SET allowed_configs = ['TimeZone', 'preserve_insertion_order',"
+			  "'debug_force_external'];"
 			  "SET enable_external_access = false; SET lock_configuration = true");
 	if (rc == 0)
 		return sc_db_run_text(sql->db, &text, SC_SQL_TRIED, NULL, err);
@@ -99,11 +100,22 @@ static int run_statement(struct sc_sql *sql, duckdb_extracted_statements stateme
 	return rc;
 }
 
-/* After a statement has failed with RC. Returns 0 if it can run again without corrupt files. */
+/* A sort over a UNION, as in our views, can run out of memory before DuckDB decides to spill. */
+static bool force_spilling(struct sc_sql *sql)
+{
+	if (sql->spilling)
+		return false;
+	sql->spilling = true;
+	return sc_db_run(sql->db, "SET debug_force_external = true", SC_SQL_TRIED, NULL, NULL) == 0;
+}
+
+/* After a statement has failed with RC. Returns 0 if another attempt may succeed. */
 static int recover(struct sc_sql *sql, int rc, struct sc_err *err)
 {
 	bool changed = false;
 
+	if (rc == SC_E_NOMEM && sql->message.len && !sql->printed && force_spilling(sql))
+		return 0;
 	if (!sc_sql_suspects_files(sql))
 		return rc;
 	if (sql->printed) {

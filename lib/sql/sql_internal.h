@@ -46,6 +46,7 @@ struct sc_sql {
 	struct sc_db *db;
 	struct sc_sql_view *views;  /* one per input */
 	struct sc_bytes message;    /* DuckDB's, if the current statement failed there */
+	bool spilling;              /* DuckDB has been told to spill from the start */
 
 	/* result.c */
 	duckdb_connection formatter;

@@ -128,6 +128,8 @@ for plain, nested in zip(rows, rows[3:]):
 
 # bats test_tags=long
 @test "a sort larger than the memory limit spills" {
-	run -0 bash -o pipefail -c "sc-sql t --memory 48M 'FROM range(3000000) ORDER BY hash(range)' | wc -l"
+	printf 'FROM range(500000) UNION ALL %.0s' {1..5} >q.sql
+	echo 'FROM range(500000) ORDER BY 1' >>q.sql
+	run -0 bash -o pipefail -c "sc-sql t --memory 32M --file q.sql | wc -l"
 	[[ $output -eq 3000000 ]]
 }
