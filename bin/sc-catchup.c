@@ -66,6 +66,7 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, ca),
 	  .help = "trust only the certificate authorities in this PEM file" },
+	SC_OPT_SHORT_HELP("from to since until last where payload speed"),
 	{ .name = NULL },
 };
 
@@ -225,8 +226,8 @@ static const struct sc_example examples[] = {
 	{ "Print one morning from an archive",
 	  "sc-catchup s3://bucket/prod/trades --since 2026-11-01T09:30:00Z --until "
 	  "2026-11-01T12:00:00Z" },
-	{ "Replay the messages at ten times their original rate",
-	  "sc-catchup s3://bucket/prod/trades --since 2026-11-01T09:30:00Z --speed 10x --payload" },
+	{ "Replay the last hour of a log at ten times the original rate",
+	  "sc-catchup data/trades --since 1h --speed 10x --payload" },
 	{ "Find the first ten large trades",
 	  "sc-catchup /backup/trades --where '.amount > 100' --count 10" },
 	{ "Compare an archive with its log",

@@ -123,6 +123,7 @@ static const struct sc_opt options[] = {
 	SC_OPT_GROUP("Connection"),
 	SC_PROTOCOL_OPTION(INTO(protocol)),
 	SC_NET_OPTIONS(struct opts, net),
+	SC_OPT_SHORT_HELP("producer numbered at-least-once token-file quiet"),
 	{ .name = NULL },
 };
 
@@ -314,20 +315,20 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "publish a file of rows", "sc-pub ws://127.0.0.1:8765/trades <rows.ndjson" },
-	{ "copy a stream to another server, exactly once across restarts",
+	{ "Publish a file of rows", "sc-pub ws://127.0.0.1:8765/trades <rows.ndjson" },
+	{ "Publish a file exactly once; after a crash, run the same command again",
+	  "sc-pub --producer load-7 --numbered ws://127.0.0.1:8765/trades <rows.ndjson" },
+	{ "Copy a stream to another server, exactly once across restarts",
 	  "sc-sub --after \"$(sc-pub --last -P copy ws://b:8765/trades)\" ws://a:8765/trades | "
 	  "sc-pub -q -P "
 	  "copy ws://b:8765/trades" },
-	{ "publish a file exactly once; after a crash, run the same command again",
-	  "sc-pub --producer load-7 --numbered ws://127.0.0.1:8765/trades <rows.ndjson" },
-	{ "do the same on a Durable Streams server, creating the stream if needed",
+	{ "Publish exactly once to a Durable Streams server, creating the stream",
 	  "sc-pub --create application/json -P load-7 --numbered --state load-7.state "
 	  "http://127.0.0.1:4437/v1/stream/trades <rows.ndjson" },
-	{ "copy a stream to it from two machines at once, so that either may fail",
+	{ "Copy a stream to it from two machines at once, so that either may fail",
 	  "sc-sub --offset earliest ws://a:8765/trades | sc-pub -q --stream-seq skip "
 	  "http://b:4437/v1/stream/trades" },
-	{ "publish a live feed without duplicates after a reconnect",
+	{ "Publish a live feed without duplicates after a reconnect",
 	  "sc-capture wss://feed.example/ | sc-pub -q --producer feed --bare "
 	  "ws://127.0.0.1:8765/trades" },
 	{ NULL, NULL },

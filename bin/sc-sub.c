@@ -162,6 +162,7 @@ static const struct sc_opt options[] = {
 	  .standard = "long-poll",
 	  .help = "how to wait for new messages from a Durable Streams server" },
 	SC_NET_OPTIONS_MAX(struct opts, net, "65MiB"), /* the largest row of a log, framed */
+	SC_OPT_SHORT_HELP("from since last count where until-end cursor payload"),
 	{ .name = NULL },
 };
 
@@ -448,25 +449,25 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "read a stream from its beginning, resuming after each restart",
+	{ "Print the last 10 rows, then follow", "sc-sub ws://127.0.0.1:8765/trades --last 10" },
+	{ "Read a stream from its beginning, resuming after each restart",
 	  "sc-sub ws://127.0.0.1:8765/trades --cursor .trades.offset --start earliest | "
 	  "while read -r line; do echo \"$line\"; done" },
-	{ "print all stored rows, then stop",
+	{ "Print all stored rows, then stop",
 	  "sc-sub ws://127.0.0.1:8765/trades --from earliest --until-end >trades.ndjson" },
-	{ "print the last 10 rows, then follow", "sc-sub ws://127.0.0.1:8765/trades --last 10" },
-	{ "print the large trades of the last hour, with their times",
+	{ "Print the large trades of the last hour, with their times",
 	  "sc-sub ws://127.0.0.1:8765/trades --since '1 hour ago' --until now --where '.amount > "
 	  "1' --times" },
-	{ "run a command for each row; after a failure, the next run retries that row",
+	{ "Run a command for each row; after a failure, the next run retries that row",
 	  "sc-sub ws://127.0.0.1:8765/trades --cursor c --start earliest --exec ./work.sh" },
-	{ "resume after a long pause, reading older rows from the archive",
+	{ "Resume after a long pause, reading older rows from the archive",
 	  "sc-sub ws://host:8765/trades --cursor c --catch-up --archive s3://bucket/prod" },
-	{ "back up the cursor, so that another host can resume",
+	{ "Back up the cursor, so that another host can resume",
 	  "sc-sub ws://host:8765/trades --cursor c --cursor-uri "
 	  "s3://bucket/consumer1/trades.offset" },
-	{ "follow a stream of a Durable Streams server, resuming after a restart",
+	{ "Follow a stream of a Durable Streams server, resuming after a restart",
 	  "sc-sub http://127.0.0.1:4437/v1/stream/chat/1 --cursor .chat" },
-	{ "keep an exact copy of a stream in a local log, resuming from that log",
+	{ "Keep an exact copy of a stream in a local log, resuming from that log",
 	  "sc-sub --after \"$(sc-log source copy trades)\" ws://host:8765/trades | "
 	  "sc-log append --source trades --mirror --quiet copy" },
 	{ NULL, NULL },

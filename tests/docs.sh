@@ -74,20 +74,20 @@ check_page() { # PROGRAM VERBS
 		# A verb that only has the common options needs no block.
 		[[ $verb && $(block "$program" OPTIONS "$verb") == 'None besides the common ones.' ]] && continue
 		grep -q "^\.\\\\\" BEGIN OPTIONS${verb:+ $verb}\$" "$page" ||
-			fail "$page: no line .\\\" BEGIN OPTIONS${verb:+ $verb} (and .\\\" END behind it)"
+			fail "$page: no line .\\\" BEGIN OPTIONS${verb:+ $verb} (and .\\\" END after it)"
 	done
 	# A group's title is a paragraph of its own.
 	awk -v page="$page" '/^\.\\" BEGIN OPTIONS/ && before !~ /^\.(Pp|Sh OPTIONS|Ss .*)$/ {
 		print page ":" NR ": .Pp is missing before " $0; bad = 1 } { before = $0 } END { exit bad }' "$page" >"$work/pp" ||
 		fail "$(cat "$work/pp")"
-	grep -q '^\.\\" BEGIN STATUSES$' "$page" || fail "$page: no line .\\\" BEGIN STATUSES (and .\\\" END behind it)"
+	grep -q '^\.\\" BEGIN STATUSES$' "$page" || fail "$page: no line .\\\" BEGIN STATUSES (and .\\\" END after it)"
 	if fill "$program" "$page" >"$work/page"; then
 		same "$work/page" "$page"
 	else
 		fail "$page: its BEGIN and END lines do not pair, or name what the program does not have"
 	fi
 	for verb in $2; do
-		grep -qE "(^|[^a-z-])$verb([^a-z-]|\$)" "$page" || fail "$page: says nothing of the verb $verb"
+		grep -qE "(^|[^a-z-])$verb([^a-z-]|\$)" "$page" || fail "$page: does not mention the subcommand $verb"
 	done
 }
 
@@ -112,6 +112,23 @@ check_help() { # PROGRAM VERB NAMES
 	fi
 }
 
+# -h fits a screen of 24 lines and 80 columns, and has two examples.
+check_short_help() { # PROGRAM [SUBCOMMAND]
+	local problem
+
+	if ! "$build/bin/$1" "${@:2}" -h >"$work/help" 2>"$work/err" || [[ -s $work/err ]]; then
+		fail "$* -h fails: $(cat "$work/err")"
+		return
+	fi
+	problem=$(awk 'length > 80 { printf "; line %d is over 80 columns", NR }
+		/^  # / { examples++ }
+		END {
+			if (NR > 24) printf "; %d lines, but a screen has 24", NR
+			if (examples != 2) printf "; needs two examples, has %d", examples
+		}' "$work/help")
+	[[ -z $problem ]] || fail "$* -h:${problem#;}"
+}
+
 check_program() {
 	local program=$1 verbs options verb
 
@@ -130,10 +147,12 @@ check_program() {
 	[[ $mode == check ]] || return
 	options=$(sed -n "s/^[[:space:]]*options='\(.*\)'\$/\1/p" "$work/bash" | tail -n 1)
 	check_help "$program" '' "$options"
+	check_short_help "$program"
 	for verb in $verbs; do
 		options=$(awk -v verb="$verb" '$1 == verb ")" { found = 1 } found' "$work/bash" |
 			sed -n "s/^[[:space:]]*options='\(.*\)'\$/\1/p" | head -n 1)
 		check_help "$program" "$verb" "$options"
+		check_short_help "$program" "$verb"
 	done
 	[[ $("$build/bin/$program" --version) == "$program "[0-9]* ]] || fail "$program --version prints no version"
 }

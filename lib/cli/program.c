@@ -53,7 +53,7 @@ static const struct sc_opt common_options[] = {
 	  .letter = 'h',
 	  .kind = SC_OPT_FLAG,
 	  .into = COMMON(help),
-	  .help = "print this help" },
+	  .help = "print the full help; -h prints a one-screen summary" },
 	{ .name = "version",
 	  .kind = SC_OPT_FLAG,
 	  .into = COMMON(version),
@@ -430,6 +430,14 @@ static int report_surprises(const struct frame *f, const char *source, size_t co
 	return 0;
 }
 
+static bool has_flag(int argc, char *const *argv, const char *flag)
+{
+	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+		if (strcmp(argv[i], flag) == 0)
+			return true;
+	return false;
+}
+
 /* --help and its like. True when one was asked for: it is printed, there is nothing to run. */
 static bool answer(const struct frame *f)
 {
@@ -437,7 +445,9 @@ static bool answer(const struct frame *f)
 	struct sc_usage u = { f->program, (const struct sc_opt *const *)f->tables, common_options };
 	int verb = f->unnamed ? -1 : f->verb;
 
-	if (f->help || common->help)
+	if (common->help && !has_flag(f->argc, f->argv, "--help"))
+		sc_usage_short_help(stdout, &u, verb);
+	else if (f->help || common->help)
 		sc_usage_help(stdout, &u, verb);
 	else if (common->version)
 		printf("%s %s\n", f->program->name, sc_version());
@@ -597,7 +607,7 @@ int sc_program_main(const struct sc_program *program, int argc, char **argv)
 {
 	struct frame f = { .program = program };
 	struct sc_err err;
-	bool runs, json = false;
+	bool runs;
 	int rc;
 
 	sc_err_clear(&err);
@@ -607,9 +617,7 @@ int sc_program_main(const struct sc_program *program, int argc, char **argv)
 	       SIG_IGN); /* a limit on file sizes is an error with words, EFBIG, like a full disk */
 	set_buffering();
 	/* Also what is wrong with the arguments is told as JSON. */
-	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
-		json |= strcmp(argv[i], "--json") == 0;
-	sc_say_setup(program->name, SC_NOTICE, json);
+	sc_say_setup(program->name, SC_NOTICE, has_flag(argc, argv, "--json"));
 	rc = prepare(&f, argc, argv, &runs, &err);
 	if (rc == 0 && runs)
 		rc = program->verbs[f.verb].run(f.opts, f.operands, &err);

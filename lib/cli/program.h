@@ -41,6 +41,13 @@ struct sc_common {
 	bool completion_asked, print_man_options, print_man_statuses;
 };
 
+/*
+ * The last entry of an option table: the long names of the options that -h shows, in order and
+ * separated by spaces. Without it, -h shows the table's first options.
+ */
+#define SC_OPT_SHORT_HELP(names) { .name = (names), .kind = SC_OPT_TITLE, .hidden = true }
+
+/* A subcommand's help shows the examples that run it. -h shows only the first two. */
 struct sc_example {
 	const char *what;     /* "follow a log from its start" */
 	const char *command;  /* one line */

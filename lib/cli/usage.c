@@ -1,10 +1,14 @@
-/* cli/usage.c: --help. */
+/* cli/usage.c: -h and --help. */
 #include "cli/usage.h"
 
 #include <string.h>
 
+#include "base/bytes.h"
+
 #define WIDTH 79
 #define TERM_COLUMN 28
+#define SHORT_OPTIONS 5 /* of a table without SC_OPT_SHORT_HELP */
+#define SHORT_SUBCOMMANDS 6
 
 void sc_usage_arg(const struct sc_opt *o, char *ret_text, size_t size)
 {
@@ -127,9 +131,11 @@ static void options(FILE *out, const struct sc_opt *table)
 	if (!titled)
 		fputs("\nOptions:\n", out);
 	for (const struct sc_opt *o = table; o->name; o++) {
+		if (o->hidden)
+			continue;
 		if (o->kind == SC_OPT_TITLE)
 			fprintf(out, "\n%s:\n", o->name);
-		else if (!o->hidden)
+		else
 			option(out, o);
 	}
 }
@@ -163,29 +169,31 @@ static void command(FILE *out, const char *text)
 	fputc('\n', out);
 }
 
-/* Of a program with verbs, a verb's help shows the examples that begin with it. */
 static bool is_example_of(const struct sc_example *e, const struct sc_program *p,
 			  const struct sc_verb *v)
 {
-	size_t name = strlen(p->name), verb = v && v->name ? strlen(v->name) : 0;
+	char call[128];
 
-	if (!verb || (p->first_meant && v == p->verbs))
+	if (!v || !v->name || (p->first_meant && v == p->verbs))
 		return true;
-	return strncmp(e->command, p->name, name) == 0 && e->command[name] == ' ' &&
-	       strncmp(e->command + name + 1, v->name, verb) == 0 &&
-	       strchr(" ", e->command[name + 1 + verb]);
+	snprintf(call, sizeof(call), "%s %s", p->name, v->name);
+	for (const char *at = strstr(e->command, call); at; at = strstr(at + 1, call))
+		if (strchr(" )", at[strlen(call)]))
+			return true;
+	return false;
 }
 
-static void examples(FILE *out, const struct sc_program *program, const struct sc_verb *v)
+static void examples(FILE *out, const struct sc_program *program, const struct sc_verb *v,
+		     size_t limit)
 {
-	bool any = false;
+	size_t shown = 0;
 
-	for (const struct sc_example *e = program->examples; e && e->command; e++) {
+	for (const struct sc_example *e = program->examples; e && e->command && shown < limit;
+	     e++) {
 		if (!is_example_of(e, program, v))
 			continue;
-		if (!any)
+		if (shown++ == 0)
 			fputs("\nExamples:\n", out);
-		any = true;
 		fputs("  # ", out);
 		wrap(out, 4, 4, e->what);
 		command(out, e->command);
@@ -271,11 +279,8 @@ static void verbs(FILE *out, const struct sc_program *program)
 			program->verbs[0].name);
 }
 
-void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
+static void heading(FILE *out, const struct sc_program *p, const struct sc_verb *v)
 {
-	const struct sc_program *p = u->program;
-	const struct sc_verb *v = verb < 0 ? NULL : &p->verbs[verb];
-
 	if (!v) {
 		if (p->first_meant)
 			fprintf(out, "Usage: %s [OPTION]... %s\n", p->name, p->verbs[0].operands);
@@ -291,6 +296,108 @@ void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
 		wrap(out, strlen(p->name) + (v->name ? strlen(v->name) + 1 : 0) + 2, 2,
 		     what ? what : "");
 	}
+}
+
+/* The summary omits an option's limits. */
+static void short_option(FILE *out, const struct sc_opt *o)
+{
+	struct sc_opt unlimited = *o;
+
+	unlimited.min = unlimited.max = 0;
+	option(out, &unlimited);
+}
+
+static void named_option(FILE *out, const struct sc_opt *table, struct sc_span name)
+{
+	for (const struct sc_opt *o = table; o->name; o++) {
+		if (o->kind != SC_OPT_TITLE && sc_span_is(name, o->name)) {
+			short_option(out, o);
+			return;
+		}
+	}
+	sc_say(SC_ERROR, "SC_OPT_SHORT_HELP names the unknown option --%.*s", (int)name.len,
+	       name.data);
+}
+
+static void short_options(FILE *out, const struct sc_opt *table)
+{
+	const struct sc_opt *list = table;
+	size_t shown = 0;
+
+	fputs("\nOptions:\n", out);
+	while (list->name && !(list->kind == SC_OPT_TITLE && list->hidden))
+		list++;
+	if (list->name) {
+		for (const char *name = list->name; *name; name += strspn(name, " ")) {
+			size_t len = strcspn(name, " ");
+
+			named_option(out, table, sc_span(name, len));
+			name += len;
+		}
+		return;
+	}
+	for (const struct sc_opt *o = table; o->name && shown < SHORT_OPTIONS; o++) {
+		if (o->into == offsetof(struct sc_common, options_file))
+			break;
+		if (o->kind != SC_OPT_TITLE && !o->hidden) {
+			short_option(out, o);
+			shown++;
+		}
+	}
+}
+
+/* Describes the first subcommands and names the rest. A default subcommand needs those lines for
+ * its options. */
+static void short_subcommands(FILE *out, const struct sc_program *p)
+{
+	const char *label = p->first_meant ? "Subcommands: " : "  Others: ";
+	char rest[512] = "";
+	size_t len = 0;
+
+	if (!p->first_meant)
+		fputs("\nSubcommands:\n", out);
+	for (size_t i = 0; i < p->verb_count && len < sizeof(rest); i++) {
+		const struct sc_verb *v = &p->verbs[i];
+
+		if (!p->first_meant && i < SHORT_SUBCOMMANDS) {
+			fprintf(out, "  %-7s ", v->name);
+			wrap(out, 10, 10, v->summary ? v->summary : "");
+		} else {
+			len += (size_t)snprintf(rest + len, sizeof(rest) - len, "%s%s%s",
+						len ? ", " : "", v->name, i ? "" : " (default)");
+		}
+	}
+	if (len) {
+		fputs(label, out);
+		wrap(out, strlen(label), strlen(label), rest);
+	}
+}
+
+void sc_usage_short_help(FILE *out, const struct sc_usage *u, int verb)
+{
+	const struct sc_program *p = u->program;
+	const struct sc_verb *v = verb < 0 ? NULL : &p->verbs[verb];
+
+	heading(out, p, v);
+	if (!v)
+		short_subcommands(out, p);
+	if (v || p->first_meant)
+		short_options(out, u->tables[v ? verb : 0]);
+	examples(out, p, v, 2);
+	if (v)
+		fprintf(out, "\nSee '%s%s%s --help' for all options, and %s(1).\n", p->name,
+			v->name ? " " : "", v->name ? v->name : "", p->name);
+	else
+		fprintf(out, "\nSee '%s SUBCOMMAND -h', '%s --help' and %s(1).\n", p->name, p->name,
+			p->name);
+}
+
+void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
+{
+	const struct sc_program *p = u->program;
+	const struct sc_verb *v = verb < 0 ? NULL : &p->verbs[verb];
+
+	heading(out, p, v);
 	if (p->description && (!v || !v->name)) {
 		fputc('\n', out);
 		wrap(out, 0, 0, p->description);
@@ -298,7 +405,7 @@ void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
 	if (!v)
 		verbs(out, p);
 	options(out, v ? u->tables[verb] : p->first_meant ? u->tables[0] : u->common);
-	examples(out, p, v);
+	examples(out, p, v, SIZE_MAX);
 	if (v && v->name) {
 		fprintf(out, "\nExit status: see '%s --help'.\n", p->name);
 	} else {

@@ -22,6 +22,8 @@ struct sc_usage {
 
 /* VERB is an index into the program's verbs, or -1 for the whole of a program that has some. */
 void sc_usage_help(FILE *out, const struct sc_usage *u, int verb);
+/* The same for -h: common options and two examples. tests/docs.sh checks that it fits 24 lines. */
+void sc_usage_short_help(FILE *out, const struct sc_usage *u, int verb);
 void sc_usage_bash(FILE *out, const struct sc_usage *u);
 void sc_usage_zsh(FILE *out, const struct sc_usage *u);
 /* mdoc(7) source of the list in OPTIONS; with VERB -1 the frame's options only. */

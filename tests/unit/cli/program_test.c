@@ -40,6 +40,7 @@ static const struct sc_opt options[] = {
 	  .arg = "HEADER",
 	  INTO(headers),
 	  .help = "send this header" },
+	SC_OPT_SHORT_HELP("json count"),
 	{ 0 },
 };
 static const struct sc_opt append_options[] = {
@@ -278,6 +279,32 @@ TEST(help)
 	check_help();
 	RUN(one, "--version");
 	expect(0, "sc-one " SC_VERSION "\n", "");
+}
+
+TEST(short_help)
+{
+	RUN(one, "-vh");
+	expect(0,
+	       "Usage: sc-one [OPTION]... WHAT...\n"
+	       "sc-one: one thing\n"
+	       "\nOptions:\n"
+	       "      --json                print reports, messages and errors as JSON\n"
+	       "  -n, --count N             stop after N messages (default 10)\n"
+	       "\nExamples:\n"
+	       "  # show it\n  sc-one show\n"
+	       "  # append to it\n  sc-many append show\n"
+	       "\nSee 'sc-one --help' for all options, and sc-one(1).\n",
+	       "");
+	RUN(one, "-h", "--help");
+	CHECK(strstr(child.out, "Exit status:") && !strstr(child.out, "json count"));
+	RUN(many, "-h");
+	CHECK(strstr(child.out, "  append  append rows\n") && !strstr(child.out, "Options:"));
+	RUN(many, "append", "-h");
+	CHECK(strstr(child.out, "--follow") && !strstr(child.out, "--version"));
+	CHECK(strstr(child.out, "sc-many append show") && !strstr(child.out, "sc-one"));
+	RUN(meant, "-h");
+	CHECK(strstr(child.out, "Subcommands: read (default), append, info\n"));
+	CHECK(strstr(child.out, "--count"));
 }
 
 TEST(verbs)
