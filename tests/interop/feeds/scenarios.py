@@ -236,7 +236,7 @@ async def sessions(name):
 
 
 async def main(scenario, *names):
-    every = sorted(path.stem for path in FEEDS.glob("*.options"))
+    every = sorted(path.stem for path in FEEDS.glob("*.options") if path.stem != "mock")  # see tests/package
     run, default = {
         "disconnects": (disconnects, every),
         "kills": (kills, [name for name in every if mock_class(name).resumable]),
