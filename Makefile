@@ -56,6 +56,8 @@ $(OUT)/obj/%.o: %.c
 	$(call say,CC,$<)
 	$(Q)$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 
+$(OUT)/obj/lib/cast/server/status.o: lib/cast/server/status.html
+
 # The directories are prerequisites so that a deleted source leaves the archive.
 $(LIBRARY): $(call objects_of,$(call below,lib,*.c)) $(shell find lib -type d)
 	@mkdir -p $(@D)
@@ -83,6 +85,7 @@ $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))
 $(OUT)/%_test: $(OUT)/obj/tests/%_test.o $(LIBRARY)
 	$(link)
 
+-include lib/sc/libsc.mk
 -include tests/fault/fault.mk
 
 # For LD_PRELOAD; not sanitized, so that it fits into any program.
