@@ -88,8 +88,8 @@ static void on_tick(void *arg)
 	struct sc_app *app = arg;
 
 	for (size_t i = 0; i < app->host_count; i++) {
-		sc_stream_tick(app->hosts[i].stream);
-		sc_host_look_at_archive(&app->hosts[i]);
+		sc_stream_tick(app->hosts[i]->stream);
+		sc_host_look_at_archive(app->hosts[i]);
 	}
 	if (++app->ticks % KEEP_ALIVE_TICKS == 0)
 		sc_events_keep_alive(app);
@@ -138,11 +138,15 @@ static int open_hosts(struct sc_app *app, struct sc_err *err)
 	if (!app->hosts || !app->names)
 		return sc_err_nomem(err, "cannot serve");
 	for (size_t i = 0; i < count; i++) {
-		struct sc_host *host = &app->hosts[i];
-		int rc = sc_host_open(app, app->o->streams[i], host, err);
+		struct sc_host *host = sc_calloc(1, sizeof(*host));
+		int rc = host ? sc_host_open(app, app->o->streams[i], host, err)
+			      : sc_err_nomem(err, "cannot serve");
 
-		if (rc < 0)
+		if (rc < 0) {
+			free(host);
 			return rc;
+		}
+		app->hosts[i] = host;
 		if (sc_app_host(app, sc_span_str(host->name))) {
 			app->host_count++;
 			sc_err_set(err, SC_E_USAGE, "cannot serve", "another stream has that name");
@@ -202,7 +206,7 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_service_listen(&app->service, &sc_visit_hooks, on_stop, app, err);
 	for (size_t i = 0; rc == 0 && i < app->host_count; i++)
-		rc = start_host(&app->hosts[i], err);
+		rc = start_host(app->hosts[i], err);
 	if (rc == 0)
 		rc = tell_ready(app, err);
 	return rc;
@@ -227,8 +231,10 @@ int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 		rc = sc_stdin_result(&app.input, err);
 	sc_stdin_done(&app.input);
 	sc_service_disconnect(&app.service);
-	for (size_t i = 0; i < app.host_count; i++)
-		sc_host_close(&app.hosts[i]);
+	for (size_t i = 0; i < app.host_count; i++) {
+		sc_host_close(app.hosts[i]);
+		free(app.hosts[i]);
+	}
 	sc_watch_free(app.follows_watch);
 	sc_follow_group_close(app.follows);
 	sc_feed_pool_free(app.feeds);

@@ -66,7 +66,7 @@ struct sc_stdin {
 struct sc_app {
 	const struct sc_serve_options *o;
 	struct sc_service service;
-	struct sc_host *hosts;
+	struct sc_host **hosts; /* may change between two turns of the loop */
 	size_t host_count;
 	struct sc_span *names; /* sorted, for refusals */
 	struct sc_follow_group *follows; /* of all logs */

@@ -61,9 +61,9 @@ static int split_spec(const char *spec, char *ret_name, const char **ret_path, s
 static int check_input(struct sc_app *app, struct sc_err *err)
 {
 	for (size_t i = 0; i < app->host_count; i++)
-		if (!app->hosts[i].log) {
+		if (!app->hosts[i]->log) {
 			sc_err_set(err, SC_E_USAGE, "cannot serve standard input twice",
-				   "stream '%s' reads it already", app->hosts[i].name);
+				   "stream '%s' reads it already", app->hosts[i]->name);
 			return sc_err_next(err, "name '-' once");
 		}
 	return 0;
@@ -234,7 +234,7 @@ void sc_host_close(struct sc_host *host)
 struct sc_host *sc_app_host(const struct sc_app *app, struct sc_span name)
 {
 	for (size_t i = 0; i < app->host_count; i++)
-		if (sc_span_is(name, app->hosts[i].name))
-			return &app->hosts[i];
+		if (sc_span_is(name, app->hosts[i]->name))
+			return app->hosts[i];
 	return NULL;
 }

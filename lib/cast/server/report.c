@@ -63,7 +63,8 @@ static void put_per_stream(const struct sc_app *app, struct sc_metrics *m,
 	for (const struct stream_metric *metric = table; metric < table + count; metric++) {
 		if (metric->name)
 			sc_metrics_family(m, metric->name, metric->help);
-		for (const struct sc_host *h = app->hosts; h < app->hosts + app->host_count; h++) {
+		for (size_t i = 0; i < app->host_count; i++) {
+			const struct sc_host *h = app->hosts[i];
 			union {
 				struct sc_stream_stats stream;
 				struct sc_writer_stats writer;
@@ -143,7 +144,7 @@ int sc_report_stats(void *arg, struct sc_bytes *out)
 	sc_jsonw_seconds(&w, "served_at", now_us);
 	sc_jsonw_array(&w, "streams");
 	for (size_t i = 0; i < app->host_count; i++) {
-		struct sc_host *h = &app->hosts[i];
+		struct sc_host *h = app->hosts[i];
 		struct sc_stream_stats s;
 		int rc = sc_stream_stats(h->stream, &s, NULL);
 
@@ -216,12 +217,12 @@ int sc_report_page(void *arg, struct sc_bytes *out)
 	    sc_version());
 	for (size_t i = 0; i < app->host_count; i++) {
 		struct sc_stream_stats s;
-		int rc = sc_stream_stats(app->hosts[i].stream, &s, NULL);
+		int rc = sc_stream_stats(app->hosts[i]->stream, &s, NULL);
 
 		if (rc < 0)
 			return rc;
 		PUT(&t, "<tr><td>/");
-		put_html(&t, app->hosts[i].name);
+		put_html(&t, app->hosts[i]->name);
 		if (s.durable)
 			PUT(&t, "</td><td>%llu</td><td>%llu</td>",
 			    (unsigned long long)s.first_offset, (unsigned long long)s.end_offset);
