@@ -173,7 +173,7 @@ int sc_make_parents(const char *path, bool sync, struct sc_err *err)
 				return rc;
 		} else if (errno != EEXIST) {
 			rc = errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_CANTCREAT;
-			rc = sc_err_sys(err, rc, errno, "cannot create the directories of");
+			rc = sc_err_sys(err, rc, errno, "cannot create the parent directory of");
 			sc_err_on(err, "file", path);
 			return rc;
 		}

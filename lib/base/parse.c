@@ -172,7 +172,7 @@ static const char *take_duration(const char *text, int64_t *ret_ms)
 		if (u == TIME_UNITS)
 			return "units are w, d, h, m, s and ms";
 		if (last != TIME_UNITS && u <= last)
-			return "write the larger unit first, each once, as 1h30m";
+			return "write the larger unit first, and each unit once, as in 1h30m";
 		if (!multiply(&d, time_units[u].ms, DURATION_MAX, &part) ||
 		    part > DURATION_MAX - sum)
 			return DURATION_HINT;

@@ -81,8 +81,8 @@ static int check_letter(const struct sc_opt *o, struct sc_err *err)
 	for (size_t i = 0; i < sizeof(letters) / sizeof(letters[0]); i++)
 		if (letters[i].letter == o->letter && strcmp(letters[i].name, o->name) == 0)
 			return 0;
-	sc_err_set(err, SC_E_INTERNAL, "cannot use the options",
-		   "the letter -%c is not --%s in this toolkit", o->letter, o->name);
+	sc_err_set(err, SC_E_INTERNAL, "cannot use the options", "-%c is not registered for --%s",
+		   o->letter, o->name);
 	sc_err_next(err, "correct the table, or the register of letters in lib/cli/opt.c");
 	return SC_E_INTERNAL;
 }

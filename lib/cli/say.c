@@ -126,9 +126,9 @@ static void write_held(const struct repeat *r)
 	char text[sizeof(r->text) + 40];
 
 	if (r->held == 1)
-		snprintf(text, sizeof(text), "%s (once more)", r->text);
+		snprintf(text, sizeof(text), "%s (repeated once)", r->text);
 	else
-		snprintf(text, sizeof(text), "%s (%u times more)", r->text, r->held);
+		snprintf(text, sizeof(text), "%s (repeated %u times)", r->text, r->held);
 	write_line(r->level, NULL, text);
 }
 

@@ -140,6 +140,17 @@ static void options(FILE *out, const struct sc_opt *table)
 	}
 }
 
+/* The length of the shell word at TEXT, including quoted spaces. */
+static size_t word_length(const char *text)
+{
+	size_t len = 0;
+
+	for (char quote = 0; text[len] && (quote || text[len] != ' '); len++)
+		if (quote ? text[len] == quote : text[len] == '\'' || text[len] == '"')
+			quote = (char)(quote ? 0 : text[len]);
+	return len;
+}
+
 /* A long pipeline is broken in front of its next part, outside of quotes, as a shell would read
  * it. */
 static void command(FILE *out, const char *text)
@@ -152,12 +163,14 @@ static void command(FILE *out, const char *text)
 		if (quote ? *c == quote : *c == '\'' || *c == '"')
 			quote = quote ? 0 : *c;
 		if (*c == ' ' && !quote) {
-			size_t next = strcspn(c + 1, " ");
+			size_t next = word_length(c + 1);
 
-			if (c[1] == '|' && c[2] == ' ')
-				next += 1 + strcspn(c + 3, " ");
-			if (at + 1 + next > WIDTH - 2 ||
-			    (c[1] == '|' && at + strlen(c) > WIDTH - 2)) {
+			/* Keep a pipe with its command, and an option with its value. */
+			if ((c[1] == '|' || c[1] == '-') && c[1 + next] == ' ' &&
+			    !strchr("-|", c[2 + next]))
+				next += 1 + word_length(c + 2 + next);
+			if (at + 1 + next > (c[1 + next] ? WIDTH - 2 : WIDTH) ||
+			    (c[1] == '|' && at + strlen(c) > WIDTH)) {
 				fputs(" \\\n      ", out);
 				at = 6;
 				continue;

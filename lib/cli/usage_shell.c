@@ -244,10 +244,10 @@ static void zsh_verbs(FILE *out, const struct sc_usage *u)
 		zsh_text(out, p->verbs[i].summary ? p->verbs[i].summary : "");
 		fputs("'\n", out);
 	}
-	fputs("\t\t'help:print the help of a verb'\n\t)\n\t_arguments -C -s -S", out);
+	fputs("\t\t'help:print the help of a subcommand'\n\t)\n\t_arguments -C -s -S", out);
 	zsh_options(out, p->first_meant ? u->tables[0] : u->common);
 	fputs(" \\\n\t\t'1:verb:->verb' \\\n\t\t'*::operand:->rest'\n"
-	      "\tcase $state in\n\tverb) _describe verb verbs ",
+	      "\tcase $state in\n\tverb) _describe subcommand verbs ",
 	      out);
 	if (p->first_meant && is_path(p->verbs[0].operands))
 		fputs("&& return\n\t\t_files ", out);
@@ -258,7 +258,7 @@ static void zsh_verbs(FILE *out, const struct sc_usage *u)
 		zsh_operands(out, &p->verbs[i]);
 		fputs("\n\t\t;;\n", out);
 	}
-	fputs("\t\thelp) _describe verb verbs ;;\n\t\tesac\n\t\t;;\n\tesac\n", out);
+	fputs("\t\thelp) _describe subcommand verbs ;;\n\t\tesac\n\t\t;;\n\tesac\n", out);
 }
 
 void sc_usage_zsh(FILE *out, const struct sc_usage *u)

@@ -531,7 +531,7 @@ TEST(messages)
 	expect(0, "",
 	       "sc-one: T warning: cannot reach\\x0ait\nsc-one: T notice: ready\n"
 	       "sc-one: T error: cannot open: no such log\n"
-	       "sc-one: T warning: cannot reach\\x0ait (3 times more)\n");
+	       "sc-one: T warning: cannot reach\\x0ait (repeated 3 times)\n");
 	RUN(one, "say", "-q");
 	strip_times();
 	expect(0, "", "sc-one: T error: cannot open: no such log\n");
@@ -552,7 +552,7 @@ TEST(messages)
 	       "\"error\":\"not_found\",\"status\":66,\"tried\":\"cannot open\",\"reason\":\"no "
 	       "such log\"}\n"
 	       "{\"time\":\"T\",\"program\":\"sc-one\",\"level\":\"warning\",\"text\":\"cannot "
-	       "reach\\nit (3 times more)\"}\n");
+	       "reach\\nit (repeated 3 times)\"}\n");
 }
 
 TEST(generated_documents)
