@@ -1,6 +1,6 @@
 #!/bin/sh
-# --ack-fd: the consumer says which rows it has finished, here every fifth one. It dies in between; what was not
-# acknowledged comes again, nothing else does.
+# With --ack-fd, the consumer acknowledges the rows that it has finished, here every fifth one. After it crashes,
+# only the unacknowledged rows are delivered again.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -34,5 +34,5 @@ echo "first run: rows 1 to $(wc -l <"$work/first"), acknowledged up to $(cat "$w
 sc-sub "$url/rows" --cursor "$work/cursor" --start earliest --until-end --ack-fd 3 3<>"$work/acks" |
 	consume "$work/second" 100
 echo "second run: rows 11 to 23, acknowledged up to $(cat "$work/cursor")"
-sc-log read "$work/rows" --from 11 | cmp - "$work/second" || give_up "the rows after the last acknowledged one did not come"
+sc-log read "$work/rows" --from 11 | cmp - "$work/second" || give_up "the unacknowledged rows were not delivered again"
 [ "$(cat "$work/cursor")" -eq 23 ] || give_up "the cursor is not at the end"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Direct delivery: a channel for each node by its name, one for all of them. A message reaches an endpoint once, however many of its
-# subscriptions it fits.
+# Direct delivery: each node has its own channel, and all share a broadcast channel. An endpoint receives a message
+# once, however many of its subscriptions match.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Fan-out: one endpoint a node, and each gets a copy of its own. A subscription belongs to the endpoint: a node that was away finds
-# what came meanwhile.
+# Fan-out: each node has its own endpoint and receives a copy. Subscriptions belong to the endpoint, so a node that
+# reconnects receives the messages that it missed.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -22,9 +22,9 @@ sc-node pub prices EURUSD 1.0715
 sc-node pub prices EURGBP 0.8402
 await "the others" holds "$work/a.out" 3
 node b sub prices 'EUR*' --endpoint b --format data
-await "what came meanwhile" holds "$work/b.out" 2
+await "the missed prices" holds "$work/b.out" 2
 
-cat "$work/before" "$work/b.out" | cmp - "$work/a.out" || give_up "a and b did not get the same"
+cat "$work/before" "$work/b.out" | cmp - "$work/a.out" || give_up "a and b received different messages"
 cat "$work/a.out"
 
 # No more of it for a.

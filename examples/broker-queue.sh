@@ -1,6 +1,6 @@
 #!/bin/sh
-# A queue of tasks: workers at one endpoint share the messages of a channel. Each task goes to one of them, the next one to whoever
-# has acknowledged its last; a worker that holds its task gets no other.
+# A work queue: the workers of one endpoint share a channel's messages. Each task goes to one worker, which receives
+# no other until it acknowledges that task.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -23,7 +23,7 @@ await "the quick workers" worked_on $tasks
 touch "$work/go"
 
 wc -l "$work"/*.tasks | sed "s|$work/||"
-[ "$(wc -l <"$work/slow.tasks")" -eq 1 ] || give_up "the slow worker got more than it could do"
+[ "$(wc -l <"$work/slow.tasks")" -eq 1 ] || give_up "the slow worker did not receive exactly one task"
 cat "$work"/*.tasks | jq .task | sort -n >"$work/got"
-seq $tasks | cmp - "$work/got" || give_up "not every task was worked on once"
+seq $tasks | cmp - "$work/got" || give_up "not every task was processed exactly once"
 echo "$tasks tasks, each once"

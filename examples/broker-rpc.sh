@@ -1,5 +1,6 @@
 #!/bin/sh
-# Requests and replies: by reference, which sc-node does by itself; and on a channel that both know, told apart by subject.
+# Request and reply in two ways: routed by reference, which sc-node does automatically, and on a shared channel,
+# distinguished by subject.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -9,7 +10,7 @@ broker --no-state
 # By reference. Nobody serves, somebody does, somebody fails.
 status=0
 sc-node request rpc order.get.request 42 2>"$work/nobody.words" || status=$?
-[ "$status" -eq 81 ] || give_up "a request that nobody serves gave status $status"
+[ "$status" -eq 81 ] || give_up "a request without a responder gave status $status"
 cat "$work/nobody.words"
 
 cat >"$work/serve.sh" <<'W'
@@ -22,11 +23,11 @@ sc-node ctl channel priority rpc 99
 sc-node ctl endpoint size api 10
 
 sc-node request rpc order.get.request 42 --timeout 1m | tee "$work/reply"
-[ "$(jq -r .state "$work/reply")" = paid ] || give_up "the reply is another one"
+[ "$(jq -r .state "$work/reply")" = paid ] || give_up "unexpected reply"
 status=0
 sc-node request rpc order.get.request 0 --timeout 1m 2>"$work/exception" || status=$?
 [ "$status" -eq 1 ] || give_up "a request that failed gave status $status"
-jq -e '.exit == 3' "$work/exception" >/dev/null || give_up "the exception is another one"
+jq -e '.exit == 3' "$work/exception" >/dev/null || give_up "unexpected exception"
 cat "$work/exception"
 
 # On a known channel: the reference says which order a message is about, the subject how it went.

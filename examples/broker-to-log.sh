@@ -1,7 +1,7 @@
 #!/bin/sh
-# From a broker's channel into a log. A broker delivers at most once, so the bridge can lose a message and never doubles one: the
-# broker lets go of a message when it hands it over, and the bridge acknowledges it when it is on disk. Killed (kill -9) in
-# between, it loses the one that it holds; what waits at its endpoint is there when it comes back.
+# A bridge from a broker channel to a log. Delivery is at most once: the broker discards a message on delivery, and
+# the bridge acknowledges it once it is on disk. If the bridge is killed in between, it loses that message, but not
+# those queued at its endpoint. No message is duplicated.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -38,5 +38,5 @@ await "the queue to be empty" drained
 sc-log read "$LOG" --payload | jq .order >"$work/got"
 sort -n "$work/got" | uniq -d | cmp - /dev/null || give_up "an order is in the log twice"
 got=$(wc -l <"$work/got")
-[ "$got" -ge $((messages - 2)) ] || give_up "more than one message was lost for each kill: $got of $messages are there"
-echo "$got of $messages in the log, none twice"
+[ "$got" -ge $((messages - 2)) ] || give_up "more than one message was lost for each kill: $got of $messages were stored"
+echo "$got of $messages in the log, no duplicates"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Rows that a log has no longer: from its archive, with a server and without one.
+# Read rows that only the archive still has, with and without a server.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -24,13 +24,13 @@ if sc-sub "$url/trades" --cursor "$work/cursor" --until-end >"$work/out" 2>"$wor
 fi
 cat "$work/refused"
 sc-sub "$url/trades" --cursor "$work/cursor" --until-end --catch-up --archive "file://$work/backup" >"$work/out"
-tail -n +12346 "$work/all" | cmp - "$work/out" || give_up "the rows are not those that were missing"
+tail -n +12346 "$work/all" | cmp - "$work/out" || give_up "the subscriber did not receive the missed rows"
 echo "caught up: $(wc -l <"$work/out") rows, the cursor is at $(cat "$work/cursor")"
 
 # Without a server: the log and its archive are one sequence, by offset and by time.
 sc-catchup "$log" >"$work/out"
-cmp "$work/all" "$work/out" || give_up "the log and its archive are not all rows"
+cmp "$work/all" "$work/out" || give_up "the log and its archive do not contain all rows"
 sc-log read "$log" --archive "file://$work/backup" --last 20000 --payload | head -n 1
 hash=$(sc-catchup "$log" --verify | cut -d ' ' -f 1)
-[ "$hash" = "$(sc-catchup "file://$work/backup/trades" --verify | cut -d ' ' -f 1)" ] || give_up "another hash"
-echo "proved: $hash"
+[ "$hash" = "$(sc-catchup "file://$work/backup/trades" --verify | cut -d ' ' -f 1)" ] || give_up "the archive has a different hash"
+echo "verified: $hash"

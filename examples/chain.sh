@@ -1,6 +1,6 @@
 #!/bin/sh
-# A chain of logs, exactly once: log A -> server -> sc-sub -> jq -> log B, killed (kill -9) again and again.
-# B keeps, in the same commit as the rows, how far it is in A (--source A); the chain goes on from there.
+# An exactly-once chain that is killed repeatedly: log A -> server -> sc-sub -> jq -> log B. With --source A, B
+# commits its position in A together with the rows, and the chain resumes from there.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -42,6 +42,6 @@ done
 # Every even number is in B once, in order.
 sc-log read "$B" --payload | jq .n >"$work/got"
 seq 2 2 $rows >"$work/wanted"
-cmp "$work/got" "$work/wanted" || give_up "B does not hold A exactly"
+cmp "$work/got" "$work/wanted" || give_up "B does not match A"
 sc-log verify "$B" >/dev/null
 echo "B holds $((rows / 2)) rows, each once"

@@ -1,11 +1,11 @@
 #!/bin/sh
-# The main job in a minute, on a local feed: capture, log, fan out, resume, replay. `make demo` runs it.
-# The programs are taken from PATH, else from the build.
+# A one-minute demo on a local feed: capture, log, fan out, resume, replay. `make demo` runs it. It uses the
+# programs in PATH, or else those in build/bin.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 command -v sc-log >/dev/null || PATH=$here/../build/bin:$PATH
 command -v sc-log >/dev/null || {
-	echo "demo: sc-log is not in PATH and not in build/bin: make builds it" >&2
+	echo "demo: sc-log is not in PATH or build/bin; run make first" >&2
 	exit 1
 }
 work=$(mktemp -d "${TMPDIR:-/tmp}/sc-demo.XXXXXX")
@@ -35,7 +35,7 @@ await() {
 	until [ -s "$1" ]; do
 		n=$((n + 1))
 		if [ "$n" -gt 1200 ]; then
-			echo "demo: gave up waiting for $1" >&2
+			echo "demo: timed out waiting for $1" >&2
 			cat "$work"/*.err >&2 2>/dev/null || :
 			exit 1
 		fi
@@ -43,7 +43,7 @@ await() {
 	done
 }
 
-say "A local feed in the shape of an exchange's, 20 trades a second"
+say "A simulated exchange feed, 20 trades a second"
 python3 "$here/feed.py" 0 20 >"$work/feed.url" 2>"$work/feed.err" &
 pids="$pids $!"
 await "$work/feed.url"
@@ -72,15 +72,15 @@ port=$(sed 's/.*"port":\([0-9]*\).*/\1/' "$work/ready")
 url=ws://127.0.0.1:$port/trades
 echo "  $url"
 
-say "3. A subscriber from the first row on, with a cursor: rows arrive as they are traded"
+say "3. A subscriber with a cursor starts at the first row and follows the stream"
 show "sc-sub $url --cursor c --start earliest --count 5"
 sc-sub "$url" --cursor "$work/c" --start earliest --count 5 | sed 's/^/  /'
 
-say "4. The same subscriber comes back: it goes on where it stopped (cursor: $(cat "$work/c"))"
+say "4. The same command resumes where it stopped (cursor: $(cat "$work/c"))"
 show "sc-sub $url --cursor c --start earliest --count 5"
 sc-sub "$url" --cursor "$work/c" --start earliest --count 5 | sed 's/^/  /'
 
-say "5. Kill the server (kill -9) while a subscriber listens, start it again: no row is missing"
+say "5. Kill the server (kill -9) and restart it while a subscriber is connected: no row is missing"
 sc-sub "$url" --offset earliest --count 40 >"$work/live" 2>"$work/sub.err" &
 sub=$!
 pids="$pids $sub"
@@ -93,15 +93,15 @@ await "$work/ready2"
 wait "$sub"
 echo "  $(wc -l <"$work/live") rows, offsets $(sed -n '1s/^\[\([0-9]*\),.*/\1/p' "$work/live") to $(sed -n '$s/^\[\([0-9]*\),.*/\1/p' "$work/live")"
 
-say "6. Replay: what the subscriber got is what the log holds, byte for byte"
+say "6. Replay: the subscriber's output matches the log, byte for byte"
 show "sc-log read trades --to 40"
 sc-log read "$work/trades" --to 40 >"$work/read"
 cmp "$work/live" "$work/read"
 tail -n 3 "$work/read" | sed 's/^/  /'
 echo "  identical"
 
-say "7. The log proves itself"
+say "7. Verify the log's checksums"
 show "sc-log verify trades"
 sc-log verify "$work/trades" | sed 's/^/  /'
 
-say "Done. All of it was in $work, which is gone now; README.md goes on from here."
+say "Done. Removing $work. Continue with README.md or sc-cookbook(7)."

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A stream without a log: lines of standard input to several subscribers. Nothing is kept; who is there gets it.
+# A stream without a log: send standard input to the connected subscribers, and store nothing.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"

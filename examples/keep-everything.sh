@@ -1,6 +1,6 @@
 #!/bin/sh
-# A feed whose messages change shape, are cut, or are no JSON at all: --map makes rows of those that fit, --raw keeps the
-# others as text, so that the capture holds every message and a better program can be run over it later.
+# Capture a feed whose messages change shape, are truncated, or are not JSON. --map converts the expected messages
+# to rows, and --raw stores the others as text, so that they can be reprocessed later.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -54,10 +54,10 @@ wait "$capture"
 
 sc-log read "$work/trades" --payload | sed 's/"at":[0-9]*,//' | tee "$work/rows"
 [ "$(wc -l <"$work/rows")" -eq 8 ] || give_up "a message is missing"
-[ "$(grep -c '"raw":null' "$work/rows")" -eq 4 ] || give_up "not four rows of trades"
-grep -q '^{"id":9007199254740993,"price":8.394607e4,"amount":1e-8,' "$work/rows" || give_up "a number was spelled anew"
+[ "$(grep -c '"raw":null' "$work/rows")" -eq 4 ] || give_up "expected four trade rows"
+grep -q '^{"id":9007199254740993,"price":8.394607e4,"amount":1e-8,' "$work/rows" || give_up "a number was reformatted"
 grep -q 'pong' "$work/rows" || give_up "the text was not kept"
 
 # Later: the greeting and the rest, as they came.
 sc-log read "$work/trades" --where '.raw != null' --payload | jq -r .raw >"$work/kept"
-[ "$(wc -l <"$work/kept")" -eq 4 ] || give_up "not four messages as text"
+[ "$(wc -l <"$work/kept")" -eq 4 ] || give_up "expected four raw messages"

@@ -1,7 +1,7 @@
 #!/bin/sh
-# From a log into a broker's channel. The cursor moves when the broker holds the rows, so none is left out; a bridge that is killed
-# (kill -9) between the two sends its last rows again. Each message has its row's offset, by which a receiver knows a row that it
-# had; from the broker on delivery is at most once.
+# A bridge from a log to a broker channel. The cursor moves only after the broker has the rows, so none is skipped;
+# a bridge that is killed in between resends its last rows. Each message includes its row's offset, so receivers can
+# detect duplicates. The broker itself delivers at most once.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Publishing over the wire, exactly once: a stream of one server is copied to another by sc-sub | sc-pub, which is killed
-# (kill -9) again and again. The server that it publishes to knows how far the copy is.
+# Exactly-once publishing: sc-sub | sc-pub copies a stream and is killed repeatedly. The destination server records
+# the position from which the copy resumes.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -28,7 +28,7 @@ for round in 1 2 3 4 5 6; do
 		await "the copy to move" beyond "$before"
 		kill -9 "-$link" || : # both programs at once, wherever they are
 	else
-		await "the copy to be whole" beyond $((rows - 1))
+		await "the copy to finish" beyond $((rows - 1))
 		kill -TERM "-$link" || :
 	fi
 	wait "$link" 2>/dev/null || :
@@ -38,5 +38,5 @@ done
 # Every row is in B once, in order.
 sc-log read "$work/A" --payload >"$work/wanted"
 sc-log read "$work/B" --payload >"$work/got"
-cmp "$work/got" "$work/wanted" || give_up "B does not hold A exactly"
+cmp "$work/got" "$work/wanted" || give_up "B does not match A"
 echo "B holds $rows rows, each once"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# The machine that had a log is lost: what it shipped to an archive every 200 ms is a log again, which goes on.
+# Recover from the loss of a host: rebuild a log from the rows that it shipped to an archive every 200 ms, then
+# continue appending.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -22,14 +23,14 @@ hash=$(sc-log verify "$log" | cut -d ' ' -f 1)
 
 kill -KILL "$sealer"
 wait "$sealer" || :
-mv "$log" "$work/lost" # it burns
+mv "$log" "$work/lost" # simulate the loss of the host
 
 sc-log restore "$log" --archive "$archive"
-[ "$(sc-log verify "$log" | cut -d ' ' -f 1)" = "$hash" ] || give_up "the restored log has another hash"
+[ "$(sc-log verify "$log" | cut -d ' ' -f 1)" = "$hash" ] || give_up "the restored log has a different hash"
 echo "the restored log has the same hash"
 printf '{"n":501,"price":0.10}\n' | sc-log append "$log"
 sc-seal "$log" --archive "$archive" --ship
-in_archive 1049077 || give_up "the archive does not go on with the new log"
+in_archive 1049077 || give_up "the archive lacks the restored log's new row"
 
 # and the lost one, should it wake up, is refused
 mkdir "$work/old"
