@@ -30,11 +30,13 @@ int64_t sc_mono_us(void)
 	return fake_mono_us ? fake_mono_us() : now_us(CLOCK_MONOTONIC);
 }
 
+#ifdef SC_TEST_HOOKS
 void sc_clock_set(int64_t (*wall_us)(void), int64_t (*mono_us)(void))
 {
 	fake_wall_us = wall_us;
 	fake_mono_us = mono_us;
 }
+#endif
 
 void sc_time_text(int64_t wall_us, char ret_text[SC_TIME_TEXT])
 {
@@ -103,15 +105,18 @@ void sc_uuid(char ret_text[SC_UUID_TEXT])
 
 void sc_boot_id(char ret_text[SC_UUID_TEXT])
 {
-	const char *fake = getenv("SC_BOOT_ID");
 	ssize_t n = -1;
 	int fd;
 
 	memset(ret_text, 0, SC_UUID_TEXT);
+#ifdef SC_TEST_HOOKS
+	const char *fake = getenv("SC_BOOT_ID");
+
 	if (fake) {
 		snprintf(ret_text, SC_UUID_TEXT, "%s", fake);
 		return;
 	}
+#endif
 	fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
 	if (fd >= 0) {
 		n = read(fd, ret_text, SC_UUID_TEXT - 1);

@@ -10,7 +10,6 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* Failure injection: SC_FAULT=CALL:N[+]:ERRNO[,...]. */
 enum call {
 	CALL_WRITE,
 	CALL_PWRITE,
@@ -23,6 +22,8 @@ enum call {
 	CALLS
 };
 
+#ifdef SC_TEST_HOOKS
+/* Failure injection: SC_FAULT=CALL:N[+]:ERRNO[,...]. Installed builds omit it. */
 static const char *const call_names[CALLS] = { "write",  "pwrite", "fdatasync", "fsync",
 					       "rename", "link",   "unlink",    "malloc" };
 static const struct {
@@ -97,6 +98,9 @@ static bool fails(enum call call)
 	errno = f->errnum;
 	return true;
 }
+#else
+#define fails(call) false
+#endif
 
 ssize_t sc_sys_write(int fd, const void *data, size_t len)
 {

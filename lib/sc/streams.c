@@ -1,0 +1,402 @@
+/* <sc/streams.h>: calls as requests to the engine, and its HTTP statuses as error codes. */
+#include "sc/streams.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+
+#include "base/file.h"
+#include "base/owner.h"
+#include "durable/engine.h"
+#include "sc/common_internal.h"
+
+#define APPEND_MAX (1u << 30) /* the highest --max-body of sc-streams */
+
+_Static_assert(SC_DS_OFFSET_TEXT <= SC_STREAMS_OFFSET_SIZE, "offsets must fit the public buffer");
+
+struct sc_streams {
+	struct sc_ds *engine;
+	int lock_fd;
+	pthread_mutex_t mutex; /* guards failure */
+	struct sc_err failure; /* the writer thread's latest, which its responses do not carry */
+};
+
+struct sc_streams_reader {
+	struct sc_ds *engine;
+	char *path;
+	struct sc_ds_reader position;
+	struct sc_ds_answer response;
+	bool pending; /* the response holds a chunk that has not been returned */
+	struct sc_ds_waiter waiter;
+	int event_fd; /* opened on first use */
+	struct sc_streams_chunk chunk;
+	char next_offset[SC_DS_OFFSET_TEXT];
+};
+
+static void record_failure(void *arg, const struct sc_err *err)
+{
+	struct sc_streams *store = arg;
+
+	pthread_mutex_lock(&store->mutex);
+	store->failure = *err;
+	pthread_mutex_unlock(&store->mutex);
+}
+
+/* The lock of sc-streams serve: an engine does not wake the readers of another. */
+static int lock_store(struct sc_streams *store, const char *directory, struct sc_err *err)
+{
+	char path[PATH_MAX], model[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/serving", directory);
+	snprintf(model, sizeof(model), "%s/streams.mdb", directory);
+	store->lock_fd = sc_owner_open(path, O_RDWR, 0644, model);
+	if (store->lock_fd >= 0 &&
+	    fcntl(store->lock_fd, F_OFD_SETLK, &(struct flock){ .l_type = F_WRLCK }) == 0)
+		return 0;
+	if (errno != EAGAIN) {
+		sc_err_sys(err, SC_E_IO, errno, "cannot lock");
+		return sc_err_on(err, "file", path);
+	}
+	sc_err_set(err, SC_E_BUSY, "cannot open", "a server or another handle has it open");
+	sc_err_on(err, "store", directory);
+	return sc_err_next(err, "stop the server, or share one handle");
+}
+
+int sc_streams_open(const char *directory, struct sc_streams **ret_store, struct sc_error *error)
+{
+	/* Callers block and lend their own memory, so nothing queues up that would need a limit. */
+	struct sc_ds_settings settings = {
+		.stream_inflight_max = UINT64_MAX,
+		.inflight_max = UINT64_MAX,
+		.trouble = record_failure,
+	};
+	struct sc_streams *store;
+	struct sc_err err;
+
+	if (!directory || !*directory || !ret_store)
+		return sc_api_fail_null(error, __func__);
+	store = sc_calloc(1, sizeof(*store));
+	if (!store)
+		return sc_api_fail_errno(error, ENOMEM, "cannot open the store");
+	store->lock_fd = -1;
+	pthread_mutex_init(&store->mutex, NULL);
+	settings.arg = store;
+	if (sc_ds_open(directory, &settings, &store->engine, &err) < 0 ||
+	    lock_store(store, directory, &err) < 0) {
+		sc_streams_close(store);
+		return sc_api_fail(error, &err);
+	}
+	*ret_store = store;
+	return 0;
+}
+
+void sc_streams_close(struct sc_streams *store)
+{
+	if (!store)
+		return;
+	sc_ds_close(store->engine);
+	if (store->lock_fd >= 0) /* a forked child would otherwise keep the lock */
+		fcntl(store->lock_fd, F_OFD_SETLK, &(struct flock){ .l_type = F_UNLCK });
+	sc_close(&store->lock_fd);
+	pthread_mutex_destroy(&store->mutex);
+	free(store);
+}
+
+static int reject(struct sc_error *error, enum sc_error_code code, const char *tried,
+		  const char *path, const char *reason)
+{
+	struct sc_err err;
+
+	sc_err_set(&err, SC_E_USAGE, tried, "%s", reason);
+	sc_err_on(&err, "stream", path);
+	return sc_api_fail_as(error, code, &err);
+}
+
+static int explain(struct sc_streams *store, const struct sc_ds_call *call, const char *tried,
+		   struct sc_error *error)
+{
+	const struct sc_ds_answer *response = &call->answer;
+	enum sc_error_code code = SC_ERROR_INVALID;
+	struct sc_err err;
+
+	sc_err_set(&err, SC_E_USAGE, tried, "%s", response->error);
+	sc_err_on(&err, "stream", call->request.path.data);
+	if (response->status >= 500) {
+		pthread_mutex_lock(&store->mutex);
+		code = store->failure.code == SC_E_DATA ? SC_ERROR_CORRUPT : SC_ERROR_IO;
+		err.errnum = store->failure.errnum;
+		if (store->failure.code)
+			sc_err_next(&err, "the store's last error: %s", store->failure.reason);
+		pthread_mutex_unlock(&store->mutex);
+	} else if (response->status == 404 || response->status == 410) {
+		code = SC_ERROR_NOT_FOUND;
+	} else if (response->status == 403) {
+		code = SC_ERROR_FENCED;
+		sc_err_next(&err, "its epoch is %" PRIu64, response->epoch);
+	} else if (response->has_expected) {
+		code = SC_ERROR_SEQUENCE;
+		sc_err_next(&err, "expected %" PRIu64 ", got %" PRIu64, response->expected,
+			    response->received);
+	} else if (response->status == 409 && call->request.method == SC_DS_PUT) {
+		code = SC_ERROR_EXISTS;
+	} else if (response->closed) {
+		code = SC_ERROR_CLOSED;
+	}
+	return sc_api_fail_as(error, code, &err);
+}
+
+/* Returns a 2xx status or a public code. */
+static int submit(struct sc_streams *store, const char *path, const struct sc_ds_request *request,
+		  const char *tried, char *ret_offset, struct sc_error *error)
+{
+	struct sc_ds_call call = { .op = SC_DS_OP_REQUEST, .request = *request };
+	int rc;
+
+	call.request.path = sc_span_str(path);
+	sc_ds_answer_init(&call.answer);
+	sc_ds_call(store->engine, &call);
+	rc = call.answer.status < 300 ? call.answer.status : explain(store, &call, tried, error);
+	if (rc > 0 && ret_offset)
+		sc_ds_offset_format(call.answer.next, ret_offset);
+	sc_ds_answer_done(&call.answer);
+	return rc;
+}
+
+static int look_up(struct sc_streams *store, const char *path, const char *tried,
+		   struct sc_ds_answer *response, struct sc_error *error)
+{
+	struct sc_err err;
+
+	if (sc_ds_head(store->engine, sc_span_str(path), response, &err) < 0)
+		return sc_api_fail(error, &err);
+	if (response->status >= 300)
+		return reject(error, SC_ERROR_NOT_FOUND, tried, path, response->error);
+	return 0;
+}
+
+static bool is_url_path(const char *path)
+{
+	for (const unsigned char *at = (const unsigned char *)path; *at; at++)
+		if (*at <= ' ' || *at > '~' || *at == '?' || *at == '#')
+			return false;
+	return path[0] == '/' && path[1];
+}
+
+int sc_streams_create(struct sc_streams *store, const char *path, const char *content_type,
+		      struct sc_error *error)
+{
+	struct sc_ds_request request = { .method = SC_DS_PUT };
+	int rc;
+
+	if (!store || !path)
+		return sc_api_fail_null(error, __func__);
+	if (!is_url_path(path))
+		return reject(error, SC_ERROR_INVALID, "cannot create", path,
+			      "expected a percent-encoded URL path, such as /v1/stream/orders");
+	request.content_type = sc_span_trim(
+		sc_span_str(content_type ? content_type : SC_DS_TYPE_STANDARD));
+	rc = submit(store, path, &request, "cannot create", NULL, error);
+	return rc < 0 ? rc : rc == 200;
+}
+
+int sc_streams_append(struct sc_streams *store, const char *path, const void *data, size_t size,
+		      const struct sc_streams_producer *producer,
+		      char ret_offset[SC_STREAMS_OFFSET_SIZE], struct sc_error *error)
+{
+	struct sc_ds_request request = { .method = SC_DS_POST, .body = sc_span(data, size) };
+	const char *tried = "cannot append to";
+	char epoch[24], sequence[24];
+	struct sc_ds_answer stream;
+	int rc;
+
+	if (!store || !path || !data || (producer && !producer->id))
+		return sc_api_fail_null(error, __func__);
+	if (size > APPEND_MAX)
+		return reject(error, SC_ERROR_INVALID, tried, path,
+			      "the data exceeds 1 GiB; split it");
+	if (producer) {
+		snprintf(epoch, sizeof(epoch), "%" PRIu64, producer->epoch);
+		snprintf(sequence, sizeof(sequence), "%" PRIu64, producer->sequence);
+		request.producer_id = sc_span_str(producer->id);
+		request.producer_epoch = sc_span_str(epoch);
+		request.producer_seq = sc_span_str(sequence);
+	}
+	sc_ds_answer_init(&stream);
+	rc = look_up(store, path, tried, &stream, error);
+	request.content_type = sc_bytes_span(&stream.type);
+	if (rc == 0)
+		rc = submit(store, path, &request, tried, ret_offset, error);
+	sc_ds_answer_done(&stream);
+	return rc < 0 ? rc : producer && rc == 204;
+}
+
+int sc_streams_close_stream(struct sc_streams *store, const char *path, struct sc_error *error)
+{
+	struct sc_ds_request request = { .method = SC_DS_POST, .closed = SC_SPAN("true") };
+	int rc;
+
+	if (!store || !path)
+		return sc_api_fail_null(error, __func__);
+	rc = submit(store, path, &request, "cannot close", NULL, error);
+	return rc < 0 ? rc : 0;
+}
+
+int sc_streams_delete(struct sc_streams *store, const char *path, struct sc_error *error)
+{
+	struct sc_ds_request request = { .method = SC_DS_DELETE };
+	int rc;
+
+	if (!store || !path)
+		return sc_api_fail_null(error, __func__);
+	rc = submit(store, path, &request, "cannot delete", NULL, error);
+	return rc < 0 ? rc : 0;
+}
+
+/* One read, without waiting. The engine uses FROM only in a reader's first. */
+static int fetch(struct sc_streams_reader *reader, const char *from, struct sc_error *error)
+{
+	struct sc_ds_request request = {
+		.method = SC_DS_GET,
+		.path = sc_span_str(reader->path),
+		.query = { .offset = sc_span_str(from), .live = SC_SPAN("long-poll") },
+	};
+	struct sc_ds_answer *response = &reader->response;
+	struct sc_ds_reader position = reader->position; /* a failed read must not advance it */
+	struct sc_err err;
+
+	if (sc_ds_read(reader->engine, &request, &position, false, response, &err) < 0)
+		return sc_api_fail(error, &err);
+	if (response->status >= 300)
+		return reject(error, response->status == 404 ? SC_ERROR_NOT_FOUND : SC_ERROR_OFFSET,
+			      "cannot read", reader->path, response->error);
+	reader->position = position;
+	reader->pending = response->status == 200;
+	return 0;
+}
+
+static void wake(struct sc_ds_waiter *waiter, enum sc_ds_woken why)
+{
+	const struct sc_streams_reader *reader = waiter->arg;
+
+	(void)why;
+	eventfd_write(reader->event_fd, 1);
+}
+
+int sc_streams_reader_open(struct sc_streams *store, const char *path, const char *from,
+			   struct sc_streams_reader **ret_reader, struct sc_error *error)
+{
+	struct sc_streams_reader *reader;
+	int rc;
+
+	if (!store || !path || !from || !ret_reader)
+		return sc_api_fail_null(error, __func__);
+	reader = sc_malloc(sizeof(*reader));
+	if (!reader)
+		return sc_api_fail_errno(error, ENOMEM, "cannot read the stream");
+	*reader = (struct sc_streams_reader){
+		.engine = store->engine,
+		.path = sc_span_dup(sc_span_str(path)),
+		.waiter = { .woken = wake, .arg = reader },
+		.event_fd = -1,
+	};
+	sc_ds_answer_init(&reader->response);
+	/* A first read has the same status for a deleted stream as for a trimmed offset. */
+	rc = look_up(store, path, "cannot read", &reader->response, error);
+	if (rc == 0)
+		rc = reader->path ? fetch(reader, from, error)
+				  : sc_api_fail_errno(error, ENOMEM, "cannot read the stream");
+	if (rc < 0)
+		sc_streams_reader_close(reader);
+	else
+		*ret_reader = reader;
+	return rc;
+}
+
+int sc_streams_reader_fd(struct sc_streams_reader *reader, struct sc_error *error)
+{
+	if (!reader)
+		return sc_api_fail_null(error, __func__);
+	if (reader->event_fd < 0) /* readable at first, since no waiter is registered yet */
+		reader->event_fd = eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (reader->event_fd < 0)
+		return sc_api_fail_errno(error, errno, "cannot wait for the stream");
+	return reader->event_fd;
+}
+
+/* Leaves the descriptor readable, or a waiter registered that will make it so. */
+static int rearm(struct sc_streams_reader *reader, struct sc_error *error)
+{
+	struct sc_err err;
+	eventfd_t count;
+	int rc;
+
+	sc_ds_unwait(reader->engine, &reader->waiter);
+	eventfd_read(reader->event_fd, &count);
+	rc = sc_ds_wait(reader->engine, &reader->position, &reader->waiter, &err);
+	if (rc != 0)
+		eventfd_write(reader->event_fd, 1);
+	return rc < 0 ? sc_api_fail(error, &err) : 0;
+}
+
+static int wait_for_chunk(struct sc_streams_reader *reader, int timeout_ms, struct sc_error *error)
+{
+	int64_t deadline_us = sc_api_deadline_us(timeout_ms);
+	int rc;
+
+	do {
+		rc = fetch(reader, "", error);
+		if (rc < 0 || reader->pending)
+			return rc < 0 ? rc : 1;
+		if (reader->response.closed)
+			return reject(error, SC_ERROR_CLOSED, "cannot read", reader->path,
+				      "it is closed and has no more data");
+		if (timeout_ms == 0 && reader->event_fd < 0)
+			return 0;
+		rc = sc_streams_reader_fd(reader, error);
+		if (rc >= 0)
+			rc = rearm(reader, error);
+		if (rc >= 0)
+			rc = sc_api_wait(reader->event_fd, deadline_us, error);
+	} while (rc > 0);
+	return rc;
+}
+
+int sc_streams_reader_next(struct sc_streams_reader *reader, int timeout_ms,
+			   const struct sc_streams_chunk **ret_chunk, struct sc_error *error)
+{
+	int rc;
+
+	if (!reader || !ret_chunk)
+		return sc_api_fail_null(error, __func__);
+	rc = reader->pending ? 1 : wait_for_chunk(reader, timeout_ms, error);
+	if (rc <= 0)
+		return rc;
+	sc_ds_offset_format(reader->response.next, reader->next_offset);
+	reader->chunk = (struct sc_streams_chunk){
+		.data = sc_bytes_str(&reader->response.body),
+		.size = reader->response.body.len,
+		.content_type = sc_bytes_str(&reader->response.type),
+		.next_offset = reader->next_offset,
+	};
+	if (!reader->chunk.data || !reader->chunk.content_type)
+		return sc_api_fail_errno(error, ENOMEM, "cannot read the stream");
+	reader->pending = false;
+	*ret_chunk = &reader->chunk;
+	return 1;
+}
+
+void sc_streams_reader_close(struct sc_streams_reader *reader)
+{
+	if (!reader)
+		return;
+	sc_ds_unwait(reader->engine, &reader->waiter);
+	sc_close(&reader->event_fd);
+	sc_ds_answer_done(&reader->response);
+	free(reader->path);
+	free(reader);
+}

@@ -1,0 +1,81 @@
+/*
+ * <sc/streams.h>: the Durable Streams engine of sc-streams(1), without HTTP. See libsc(3).
+ *
+ * Ownership  The caller closes each handle, readers before their store. Arguments other than the
+ *            store are not used after a call returns.
+ * Errors     A negative sc_error_code. ret_ parameters are written only on success.
+ * Threads    Any number of threads may share a store; one thread at a time for each reader. Handles
+ *            do not survive fork(2).
+ *
+ * Every change is on disk when its function returns.
+ */
+#ifndef SC_SC_STREAMS_H
+#define SC_SC_STREAMS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include <sc/error.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct sc_streams;
+struct sc_streams_reader;
+
+/* Offsets are the protocol's: opaque strings that sort in stream order. */
+#define SC_STREAMS_OFFSET_SIZE 64 /* holds any offset and its NUL */
+#define SC_STREAMS_START "-1"
+#define SC_STREAMS_END "now"
+
+/* Creates the store if necessary. SC_ERROR_BUSY if another handle or a server has it open. */
+int sc_streams_open(const char *directory, struct sc_streams **ret_store, struct sc_error *error);
+void sc_streams_close(struct sc_streams *store); /* accepts NULL */
+
+/* PATH is a URL path such as "/v1/stream/orders". A NULL CONTENT_TYPE is application/octet-stream.
+ * Returns 0, or 1 if an open stream with the same settings exists. */
+int sc_streams_create(struct sc_streams *store, const char *path, const char *content_type,
+		      struct sc_error *error);
+
+/* Identifies an append, so that a retry is stored only once. SEQUENCE counts from 0 in each epoch. */
+struct sc_streams_producer {
+	const char *id;
+	uint64_t epoch;
+	uint64_t sequence;
+};
+
+/* Returns 0, or 1 if PRODUCER has made this append before. RET_OFFSET receives the end of the
+ * stream. PRODUCER and RET_OFFSET may be NULL. */
+int sc_streams_append(struct sc_streams *store, const char *path, const void *data, size_t size,
+		      const struct sc_streams_producer *producer,
+		      char ret_offset[SC_STREAMS_OFFSET_SIZE], struct sc_error *error);
+/* Ends the stream permanently. It stays readable. */
+int sc_streams_close_stream(struct sc_streams *store, const char *path, struct sc_error *error);
+int sc_streams_delete(struct sc_streams *store, const char *path, struct sc_error *error);
+
+/* Owned by the reader, and valid until it is read again or closed. Members may be added. */
+struct sc_streams_chunk {
+	const char *data; /* whole messages, concatenated or as a JSON array; followed by a NUL */
+	size_t size;
+	const char *content_type;
+	const char *next_offset; /* where to resume after this chunk */
+};
+
+/* FROM is an offset of this stream, SC_STREAMS_START or SC_STREAMS_END. */
+int sc_streams_reader_open(struct sc_streams *store, const char *path, const char *from,
+			   struct sc_streams_reader **ret_reader, struct sc_error *error);
+/* Returns 1 and a chunk, 0 if none arrived in TIMEOUT_MS (0: do not wait; -1: no limit), or
+ * SC_ERROR_CLOSED after the last chunk of a closed stream. */
+int sc_streams_reader_next(struct sc_streams_reader *reader, int timeout_ms,
+			   const struct sc_streams_chunk **ret_chunk, struct sc_error *error);
+/* Returns a descriptor that the reader owns. Whenever it is readable, call sc_streams_reader_next
+ * with a timeout of 0 until that returns 0. */
+int sc_streams_reader_fd(struct sc_streams_reader *reader, struct sc_error *error);
+void sc_streams_reader_close(struct sc_streams_reader *reader); /* accepts NULL */
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
