@@ -133,7 +133,9 @@ P
 	get /metrics
 	grep -qx 'sc_stream_end_offset{stream="rows"} 11' <<<"$output"
 	get /
-	[[ $output == *'<td>/rows</td>'* ]]
+	[[ $output == *'<title>sc-serve</title>'* && $code == 200 ]]
+	get '/stats?overview'
+	jq -e '.streams[0].name == "rows"' <<<"${lines[0]}"
 	get /nothing
 	[[ ${lines[0]} == '{"error":"no_such_stream","serves":["rows"]}' && $code == 404 ]]
 	get '/rows?offset=99'

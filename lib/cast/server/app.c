@@ -204,6 +204,8 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_timer_new(app->service.loop, on_tick, app, &app->tick, err);
 	if (rc == 0)
+		rc = sc_survey_start(app, err);
+	if (rc == 0)
 		rc = sc_service_listen(&app->service, &sc_visit_hooks, on_stop, app, err);
 	for (size_t i = 0; rc == 0 && i < app->host_count; i++)
 		rc = start_host(app->hosts[i], err);
@@ -240,6 +242,7 @@ int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 	sc_feed_pool_free(app.feeds);
 	sc_wake_free(app.fed);
 	sc_timer_free(app.tick);
+	sc_survey_stop(&app);
 	sc_service_close(&app.service);
 	free(app.hosts);
 	free(app.names);

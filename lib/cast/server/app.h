@@ -23,6 +23,7 @@
 #include "log/archive/archive_url.h"
 #include "log/follow.h"
 #include "cast/server/serve.h"
+#include "cast/server/survey.h"
 #include "cast/wire/target.h"
 #include "json/form.h"
 #include "net/loop/input.h"
@@ -40,6 +41,7 @@ struct sc_host {
 	struct sc_stream *stream;
 	struct sc_log *log; /* NULL: standard input */
 	struct sc_follow *follow;
+	struct sc_storage storage;
 	struct sc_timer *timer;   /* the next pump, or look at the input */
 	struct sc_archive_note note; /* which archive its log says it has */
 	char *archive_said;          /* what was said of the archive last */
@@ -76,6 +78,7 @@ struct sc_app {
 	struct sc_wake *fed;
 	struct sc_timer *tick;
 	unsigned ticks;
+	struct sc_survey survey;
 	struct sc_stdin input;
 	LIST_HEAD(, sc_visit) subscribers; /* WebSockets and server-sent events */
 	int64_t started_us;
@@ -155,6 +158,10 @@ void sc_events_keep_alive(struct sc_app *app);
 /* Bodies of the other answers, appended to OUT; ARG is the app. */
 int sc_report_metrics(void *arg, struct sc_bytes *out);
 int sc_report_stats(void *arg, struct sc_bytes *out);
-int sc_report_page(void *arg, struct sc_bytes *out);
+
+/* Serves the status page or its data to a client that may read. False: REQUEST is for neither. */
+bool sc_status_serve(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply);
+/* Adapts a 401 or 403 in REPLY so that a browser shows the page's sign-in form. */
+void sc_status_refuse(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply);
 
 #endif

@@ -1,9 +1,21 @@
-/* cast/server/report.c: the numbers of a server: for Prometheus, for programs, for people. */
+/* cast/server/report.c: the bodies of /metrics and /stats. */
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "base/jsonw.h"
+#include "base/sys.h"
 #include "cli/program.h"
+#include "cast/sample.h"
 #include "cast/server/app.h"
 #include "net/http/metrics.h"
+
+/* One stream's statistics, read once for all metric families. */
+struct reading {
+	const struct sc_host *host;
+	struct sc_stream_stats stream;
+	struct sc_writer_stats writer;
+};
 
 struct stream_metric {
 	const char *name, *help; /* NULL: another sample of the family above */
@@ -11,7 +23,7 @@ struct stream_metric {
 	const char *label, *text;
 };
 
-#define OF(member) .at = offsetof(struct sc_stream_stats, member)
+#define OF(member) .at = offsetof(struct reading, stream.member)
 static const struct stream_metric stream_metrics[] = {
 	{ "stream_subscribers", "Subscribers connected now.", OF(subscribers) },
 	{ "stream_replaying", "Subscribers that read the log or its archive, not the ring.",
@@ -44,7 +56,7 @@ static const struct stream_metric stream_metrics[] = {
 };
 #undef OF
 
-#define OF(member) .at = offsetof(struct sc_writer_stats, member)
+#define OF(member) .at = offsetof(struct reading, writer.member)
 static const struct stream_metric writer_metrics[] = {
 	{ "publish_publishers", "Publishers connected now.", OF(publishers) },
 	{ "publish_rows_total", "Published rows stored.", OF(rows) },
@@ -56,31 +68,98 @@ static const struct stream_metric writer_metrics[] = {
 };
 #undef OF
 
-/* Each metric of TABLE for each stream, from its writer's statistics or its own. */
-static void put_per_stream(const struct sc_app *app, struct sc_metrics *m,
+static struct sc_metrics *labelled(struct sc_metrics *m, const struct reading *r)
+{
+	sc_metrics_label(m, "stream", sc_span_str(r->host->name));
+	return m;
+}
+
+/* Each metric of TABLE for each stream. READINGS ends with one that has no host. */
+static void put_per_stream(const struct reading *readings, struct sc_metrics *m,
 			   const struct stream_metric *table, size_t count, bool of_writer)
 {
 	for (const struct stream_metric *metric = table; metric < table + count; metric++) {
 		if (metric->name)
 			sc_metrics_family(m, metric->name, metric->help);
-		for (size_t i = 0; i < app->host_count; i++) {
-			const struct sc_host *h = app->hosts[i];
-			union {
-				struct sc_stream_stats stream;
-				struct sc_writer_stats writer;
-			} stats;
-
-			if (of_writer && h->writer)
-				sc_writer_stats(h->writer, &stats.writer);
-			else if (of_writer || sc_stream_stats(h->stream, &stats.stream, NULL) < 0)
+		for (const struct reading *r = readings; r->host; r++) {
+			if (of_writer && !r->host->writer)
 				continue;
-			sc_metrics_label(m, "stream", sc_span_str(h->name));
+			labelled(m, r);
 			if (metric->label)
 				sc_metrics_label(m, metric->label, sc_span_str(metric->text));
-			sc_metrics_sample(m,
-					  *(const uint64_t *)((const char *)&stats + metric->at));
+			sc_metrics_sample(m, *(const uint64_t *)((const char *)r + metric->at));
 		}
 	}
+}
+
+static void put_activity(const struct reading *readings, struct sc_metrics *m)
+{
+	int64_t now_us = sc_wall_us();
+
+	sc_metrics_family(m, "stream_last_row_age_seconds",
+			  "Age of the last row; without one, how long the stream has been served.");
+	for (const struct reading *r = readings; r->host; r++) {
+		int64_t last_us = sc_sample_last_row_us(r->host->stream);
+		int64_t age_us = now_us - (last_us ? last_us : r->stream.started_us);
+
+		sc_metrics_sample_seconds(labelled(m, r), MAX(age_us, 0));
+	}
+	sc_metrics_family(m, "stream_subscriber_lag_rows",
+			  "Rows that the slowest subscriber is behind, replays included.");
+	for (const struct reading *r = readings; r->host; r++)
+		sc_metrics_sample(labelled(m, r), sc_sample_lag(r->host->stream));
+}
+
+static void put_storage(const struct reading *readings, struct sc_metrics *m)
+{
+	sc_metrics_family(m, "stream_size_bytes", "Size of the log's files, by tier.");
+	for (const struct reading *r = readings; r->host; r++) {
+		const struct sc_storage *s = &r->host->storage;
+
+		if (s->known) {
+			sc_metrics_sample_by(labelled(m, r), "tier", "journal", s->journal_bytes);
+			sc_metrics_sample_by(labelled(m, r), "tier", "segment", s->segment_bytes);
+		}
+		if (s->has_archive)
+			sc_metrics_sample_by(labelled(m, r), "tier", "archive", s->archive_bytes);
+	}
+	sc_metrics_family(m, "stream_unarchived_rows", "Rows that the log's archive lacks.");
+	for (const struct reading *r = readings; r->host; r++)
+		if (r->host->storage.has_archive)
+			sc_metrics_sample(labelled(m, r), r->host->storage.unarchived_rows);
+	sc_metrics_family(m, "stream_unarchived_age_seconds",
+			  "Age of the oldest row that the log's archive lacks, or 0.");
+	for (const struct reading *r = readings; r->host; r++)
+		if (r->host->storage.has_archive)
+			sc_metrics_sample_seconds(labelled(m, r),
+						  r->host->storage.unarchived_age_us);
+}
+
+static void put_streams(const struct sc_app *app, struct sc_metrics *m)
+{
+	struct reading *readings = sc_calloc(app->host_count + 1, sizeof(*readings));
+	struct reading *r = readings;
+
+	if (!readings) {
+		m->rc = SC_E_NOMEM;
+		return;
+	}
+	for (size_t i = 0; i < app->host_count; i++) {
+		const struct sc_host *host = app->hosts[i];
+
+		if (sc_stream_stats(host->stream, &r->stream, NULL) < 0)
+			continue;
+		if (host->writer)
+			sc_writer_stats(host->writer, &r->writer);
+		r->host = host;
+		r++;
+	}
+	put_per_stream(readings, m, stream_metrics, SC_COUNT(stream_metrics), false);
+	if (app->o->stream.publish)
+		put_per_stream(readings, m, writer_metrics, SC_COUNT(writer_metrics), true);
+	put_activity(readings, m);
+	put_storage(readings, m);
+	free(readings);
 }
 
 int sc_report_metrics(void *arg, struct sc_bytes *out)
@@ -119,9 +198,7 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 		       s.refused_memory);
 	sc_metrics_put(&m, "bytes_in_total", "Bytes received.", s.bytes_in);
 	sc_metrics_put(&m, "bytes_out_total", "Bytes sent.", s.bytes_out);
-	put_per_stream(app, &m, stream_metrics, SC_COUNT(stream_metrics), false);
-	if (app->o->stream.publish)
-		put_per_stream(app, &m, writer_metrics, SC_COUNT(writer_metrics), true);
+	put_streams(app, &m);
 	return m.rc;
 }
 
@@ -172,71 +249,4 @@ int sc_report_stats(void *arg, struct sc_bytes *out)
 		sc_jsonw_end(&w);
 	}
 	return sc_jsonw_finish_line(&w);
-}
-
-/* Appends until one fails; then nothing more, and the failure is kept. */
-struct text {
-	struct sc_bytes *out;
-	int rc;
-};
-
-#define PUT(T, ...) ((T)->rc = (T)->rc < 0 ? (T)->rc : sc_bytes_putf((T)->out, __VA_ARGS__))
-
-static void put_html(struct text *t, const char *text)
-{
-	static const char *const entities[128] = {
-		['<'] = "lt", ['>'] = "gt", ['&'] = "amp", ['"'] = "quot"
-	};
-
-	for (const unsigned char *p = (const unsigned char *)text; *p; p++)
-		if (*p < SC_COUNT(entities) && entities[*p])
-			PUT(t, "&%s;", entities[*p]);
-		else
-			PUT(t, "%c", *p);
-}
-
-int sc_report_page(void *arg, struct sc_bytes *out)
-{
-	const struct sc_app *app = arg;
-	struct text t = { out, 0 };
-	char now[SC_TIME_TEXT];
-
-	sc_time_text(sc_wall_us(), now);
-	PUT(&t,
-	    "<!doctype html>\n<html lang=\"en\"><head><meta "
-	    "charset=\"utf-8\"><title>sc-serve</title>\n"
-	    "<meta http-equiv=\"refresh\" content=\"5\">\n"
-	    "<style>body{font:14px/1.5 "
-	    "system-ui,sans-serif;margin:2em}table{border-collapse:collapse}"
-	    "td,th{padding:.3em .9em;border-bottom:1px solid #ccc;text-align:right}"
-	    "td:first-child,th:first-child{text-align:left}</style></head>\n"
-	    "<body><h1>sc-serve %s</h1>\n<table><tr><th>stream</th><th>first offset</th><th>next "
-	    "offset</th>"
-	    "<th>subscribers</th><th>replaying</th><th>backlog</th><th>sent</th><th>dropped</th></"
-	    "tr>\n",
-	    sc_version());
-	for (size_t i = 0; i < app->host_count; i++) {
-		struct sc_stream_stats s;
-		int rc = sc_stream_stats(app->hosts[i]->stream, &s, NULL);
-
-		if (rc < 0)
-			return rc;
-		PUT(&t, "<tr><td>/");
-		put_html(&t, app->hosts[i]->name);
-		if (s.durable)
-			PUT(&t, "</td><td>%llu</td><td>%llu</td>",
-			    (unsigned long long)s.first_offset, (unsigned long long)s.end_offset);
-		else
-			PUT(&t, "</td><td>&ndash;</td><td>&ndash;</td>");
-		PUT(&t, "<td>%llu</td><td>%llu</td><td>%llu</td><td>%llu</td><td>%llu</td></tr>\n",
-		    (unsigned long long)s.subscribers, (unsigned long long)s.replaying,
-		    (unsigned long long)s.backlog_max, (unsigned long long)s.messages_out,
-		    (unsigned long long)s.dropped_slow);
-	}
-	PUT(&t,
-	    "</table>\n<p>%s &middot; <a href=\"/stats\">stats</a> &middot; <a "
-	    "href=\"/metrics\">metrics</a> &middot; "
-	    "<a href=\"/healthz\">health</a></p></body></html>\n",
-	    now);
-	return t.rc;
 }

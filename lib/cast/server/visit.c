@@ -369,20 +369,22 @@ static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *re
 {
 	struct sc_app *app = arg;
 	struct sc_span path = sc_http_path(request->target);
-	bool wants_events = request->accept.data &&
-			    memmem(request->accept.data, request->accept.len, "text/event-stream",
-				   17) != NULL;
 
-	if (is_health(app, path))
+	if (is_health(app, path)) {
 		sc_service_health(&app->service, app->service.closing ? "ending" : NULL, reply);
-	else if (!(allow(app, request, reply) & SC_MAY_READ))
+		return;
+	}
+	if (!(allow(app, request, reply) & SC_MAY_READ)) {
 		reply->status = reply->status ? reply->status : 403;
-	else if (sc_span_is(path, "/metrics"))
+		sc_status_refuse(app, request, reply);
+		return;
+	}
+	if (sc_status_serve(app, request, reply))
+		return;
+	if (sc_span_is(path, "/metrics"))
 		sc_service_page(&app->service, SC_METRICS_TYPE, sc_report_metrics, reply);
 	else if (sc_span_is(path, "/stats"))
 		sc_service_page(&app->service, "application/json", sc_report_stats, reply);
-	else if (sc_span_is(path, "/") && !wants_events)
-		sc_service_page(&app->service, "text/html; charset=utf-8", sc_report_page, reply);
 	else
 		serve_events(app, conn, request, reply);
 }

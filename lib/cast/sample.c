@@ -1,0 +1,133 @@
+/* cast/sample.c: see cast/sample.h. */
+#include "cast/sample.h"
+
+#include <sys/param.h>
+
+#include "cast/stream_internal.h"
+#include "json/line.h"
+
+struct sample {
+	uint64_t after;
+	sc_sample_row_fn *each;
+	void *arg;
+};
+
+static void emit(const struct sample *sample, uint64_t position, struct sc_span row, bool triple)
+{
+	if (position <= sample->after)
+		return;
+	sc_span_split(&row, ',');
+	if (triple)
+		sc_span_split(&row, ',');
+	sample->each(sample->arg, position, sc_span(row.data, row.len - 1));
+}
+
+static void sample_ring(const struct sc_stream *stream, const struct sample *sample)
+{
+	const struct sc_ring *ring = stream->ring;
+	const struct sc_ring_at *head = sc_ring_head(ring);
+	struct sc_ring_at at = *sc_ring_tail(ring), next;
+	struct sc_span row;
+
+	/* Approach the head in shrinking strides, the last of which is a single frame. */
+	for (size_t stride = (size_t)(head->pos - at.pos); stride; stride /= 2)
+		while (sc_ring_run(ring, &at, stride, &row, &next) &&
+		       head->number - next.number >= SC_SAMPLE_ROWS)
+			at = next;
+	for (; sc_ring_message(ring, &at, &row, &next); at = next)
+		emit(sample, stream->log ? next.last : next.number, row, stream->triples);
+}
+
+/* Up to COUNT rows from just before the ring: fewer if the log's rows are long. */
+static int sample_log(struct sc_stream *stream, uint64_t count, const struct sample *sample,
+		      struct sc_err *err)
+{
+	struct sc_reader *reader = NULL;
+	struct sc_log_state state;
+	struct sc_run run;
+	uint64_t last, done;
+	int rc = sc_log_state(stream->log, &state, err);
+
+	if (rc < 0 || !state.rows)
+		return rc;
+	count = MIN(count, 1 + SC_SCAN_BYTES_MAX / (1 + state.bytes / state.rows));
+	last = MIN(state.last_offset, sc_ring_tail(stream->ring)->last);
+	done = MAX(sample->after, state.first_offset - 1);
+	if (done >= last)
+		return 0;
+	if (last - done > count)
+		done = last - count;
+	rc = sc_reader_open(stream->log, done + 1, &reader, err);
+	while (rc >= 0 && done < last) {
+		rc = sc_reader_next(reader, 1, &run, err);
+		if (rc <= 0)
+			break;
+		done = sc_line_offset(run.lines);
+		if (done <= last)
+			emit(sample, done, sc_span_split(&run.lines, '\n'), false);
+	}
+	sc_reader_close(reader);
+	return MIN(rc, 0);
+}
+
+int sc_sample_rows(struct sc_stream *stream, uint64_t after, sc_sample_row_fn *each, void *arg,
+		   struct sc_err *err)
+{
+	struct sample sample = { after, each, arg };
+	uint64_t received = stream->stats.messages_in;
+	int rc = 0;
+
+	if (stream->log && received < SC_SAMPLE_ROWS)
+		rc = sample_log(stream, SC_SAMPLE_ROWS - received, &sample, err);
+	sample_ring(stream, &sample);
+	return rc;
+}
+
+static uint64_t lag_of(const struct sc_subscriber *sub)
+{
+	const struct sc_ring_at *head = sc_ring_head(sub->ring);
+
+	if (sub->asking || sub->lookup)
+		return 0; /* it has no position */
+	if (sub->place == SC_PLACE_RING)
+		return head->number - sub->at.number;
+	return head->last >= sub->want ? head->last + 1 - sub->want : 0;
+}
+
+size_t sc_sample_subscribers(const struct sc_stream *stream, size_t max,
+			     struct sc_sample_subscriber *ret_slowest)
+{
+	size_t count = 0;
+
+	for (struct sc_subscriber *sub = LIST_FIRST(&stream->all); sub; sub = LIST_NEXT(sub, all)) {
+		uint64_t lag = lag_of(sub);
+		size_t i = count;
+
+		for (; i > 0 && ret_slowest[i - 1].lag_rows < lag; i--)
+			if (i < max)
+				ret_slowest[i] = ret_slowest[i - 1];
+		if (i < max)
+			ret_slowest[i] = (struct sc_sample_subscriber){ sub->arg, lag };
+		count = MIN(count + 1, max);
+	}
+	return count;
+}
+
+uint64_t sc_sample_lag(const struct sc_stream *stream)
+{
+	struct sc_sample_subscriber slowest = { 0 };
+
+	sc_sample_subscribers(stream, 1, &slowest);
+	return slowest.lag_rows;
+}
+
+int64_t sc_sample_last_row_us(const struct sc_stream *stream)
+{
+	struct sc_log_state state;
+
+	if (!stream->log)
+		return stream->stats.last_send_us;
+	if (stream->lines_us)
+		return stream->lines_us;
+	return sc_log_state(stream->log, &state, NULL) == 0 ? state.last_us : 0;
+}

@@ -1,0 +1,34 @@
+/*
+ * cast/sample.h: a view of a stream's latest rows and slowest subscribers, without subscribing.
+ *
+ * Owns      nothing; a message is borrowed until the callback returns.
+ * Units     lag counts the rows that have not been written to a subscriber's socket.
+ * Errors    those of log/reader.h.
+ * Safety    the loop's thread. The cost does not depend on the stream's rate.
+ */
+#ifndef SC_CAST_SAMPLE_H
+#define SC_CAST_SAMPLE_H
+
+#include "cast/stream.h"
+
+#define SC_SAMPLE_ROWS 20U
+
+/* POSITION is the offset or, without a log, the row's number from 1. */
+typedef void sc_sample_row_fn(void *arg, uint64_t position, struct sc_span message);
+/* Passes on at most the last SC_SAMPLE_ROWS rows that follow position AFTER, oldest first. */
+int sc_sample_rows(struct sc_stream *stream, uint64_t after, sc_sample_row_fn *each, void *arg,
+		   struct sc_err *err);
+
+struct sc_sample_subscriber {
+	void *arg; /* as passed to sc_stream_attach */
+	uint64_t lag_rows;
+};
+/* Stores at most MAX subscribers, the largest lag first, and returns their number. */
+size_t sc_sample_subscribers(const struct sc_stream *stream, size_t max,
+			     struct sc_sample_subscriber *ret_slowest);
+/* The largest lag, or 0. Unlike the backlog, it includes replays. */
+uint64_t sc_sample_lag(const struct sc_stream *stream);
+/* When the last row was appended, or received if there is no log; 0 if that is not known. */
+int64_t sc_sample_last_row_us(const struct sc_stream *stream);
+
+#endif

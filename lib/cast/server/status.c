@@ -1,0 +1,279 @@
+/* cast/server/status.c: the status page, and the two queries of /stats that it polls. */
+#include "base/base64.h"
+#include "base/clock.h"
+#include "base/hex.h"
+#include "base/jsonw.h"
+#include "base/utf8.h"
+#include "cast/sample.h"
+#include "cast/server/app.h"
+#include "cli/program.h"
+#include "crypto/sign.h"
+#include "net/http/http.h"
+
+#define ROW_BYTES_MAX 1024U
+#define SUBSCRIBERS_MAX 10U
+#define COMMON_FIELDS "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
+/* A Basic challenge would open the browser's password dialog in place of the page's form. */
+#define CHALLENGE "WWW-Authenticate: Bearer realm=\"sc-serve\"\r\n"
+
+__asm__(".pushsection .rodata\n"
+	".globl sc_status_html\n"
+	".hidden sc_status_html\n"
+	"sc_status_html:\n"
+	".incbin \"lib/cast/server/status.html\"\n"
+	".byte 0\n"
+	".popsection");
+extern const char sc_status_html[];
+
+/* Appends the directive that allows the page's one element named TAG. */
+static int put_directive(struct sc_bytes *out, const char *tag)
+{
+	unsigned char sum[SC_SHA256_BYTES];
+	char open[16], close[16];
+	const char *start;
+	int rc;
+
+	snprintf(open, sizeof(open), "<%s>", tag);
+	snprintf(close, sizeof(close), "</%s>", tag);
+	start = strstr(sc_status_html, open) + strlen(open);
+	rc = sc_sha256(sc_span(start, (size_t)(strstr(start, close) - start)), sum, NULL);
+	if (rc == 0)
+		rc = sc_bytes_putf(out, "; %s-src 'sha256-", tag);
+	if (rc == 0)
+		rc = sc_base64_put(out, sc_span((const char *)sum, sizeof(sum)));
+	return rc < 0 ? rc : sc_bytes_putc(out, '\'');
+}
+
+static void serve_page(struct sc_app *app, int status, struct sc_reply *reply)
+{
+	static const char policy[] =
+		"Content-Security-Policy: default-src 'none'; connect-src 'self'; img-src data:; "
+		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+		"require-trusted-types-for 'script'";
+	struct sc_bytes *fields = &app->service.body; /* unused, as this body is constant */
+
+	sc_bytes_clear(fields);
+	if (sc_bytes_puts(fields, policy) < 0 || put_directive(fields, "style") < 0 ||
+	    put_directive(fields, "script") < 0 ||
+	    sc_bytes_putf(fields, "\r\n" COMMON_FIELDS "%s", status == 401 ? CHALLENGE : "") < 0 ||
+	    !sc_bytes_str(fields)) {
+		*reply = (struct sc_reply){ .status = 503 };
+		return;
+	}
+	*reply = (struct sc_reply){ .status = status,
+				    .type = "text/html; charset=utf-8",
+				    .fields = fields->data,
+				    .body = sc_span_str(sc_status_html) };
+}
+
+/* As a string, because JavaScript rounds numbers above 2^53. */
+static void put_offset(struct sc_jsonw *w, const char *key, uint64_t offset)
+{
+	char digits[20];
+
+	sc_jsonw_utf8(w, key, sc_span(digits, sc_u64_digits(digits, offset)));
+}
+
+static void put_error(struct sc_jsonw *w, const char *key, const struct sc_err *err)
+{
+	char line[1200];
+
+	sc_err_line(err, line, sizeof(line));
+	sc_jsonw_str(w, key, line);
+}
+
+/* The members that the overview and the detail share. */
+static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
+{
+	const struct sc_storage *storage = &host->storage;
+	struct sc_stream_stats stats = { 0 };
+	struct sc_err err;
+	int64_t last_us;
+
+	sc_jsonw_str(w, "name", host->name);
+	if (sc_stream_stats(host->stream, &stats, &err) < 0)
+		put_error(w, "error", &err);
+	else if (storage->error[0])
+		sc_jsonw_str(w, "error", storage->error);
+	last_us = sc_sample_last_row_us(host->stream);
+	sc_jsonw_bool(w, "durable", host->log != NULL);
+	sc_jsonw_i64(w, "started_us", stats.started_us);
+	sc_jsonw_u64(w, "rows_in", stats.messages_in);
+	sc_jsonw_i64_or_null(w, "age_ms", last_us != 0, (sc_wall_us() - last_us) / 1000);
+	sc_jsonw_u64(w, "subscribers", stats.subscribers);
+	sc_jsonw_u64(w, "lag_rows", sc_sample_lag(host->stream));
+	if (storage->known) {
+		sc_jsonw_u64(w, "journal_bytes", storage->journal_bytes);
+		sc_jsonw_u64(w, "segment_bytes", storage->segment_bytes);
+	}
+	if (storage->has_archive) {
+		sc_jsonw_u64(w, "archive_bytes", storage->archive_bytes);
+		sc_jsonw_u64(w, "unarchived_rows", storage->unarchived_rows);
+		sc_jsonw_i64(w, "unarchived_ms", storage->unarchived_age_us / 1000);
+	}
+}
+
+static void put_overview(struct sc_jsonw *w, const struct sc_app *app)
+{
+	sc_jsonw_str(w, "version", sc_version());
+	sc_jsonw_i64(w, "clock_ms", sc_mono_us() / 1000);
+	sc_jsonw_i64(w, "uptime_ms", (sc_wall_us() - app->started_us) / 1000);
+	sc_jsonw_bool(w, "tokens", sc_service_needs_token(&app->service));
+	sc_jsonw_array(w, "streams");
+	for (size_t i = 0; i < app->host_count; i++) {
+		sc_jsonw_object(w, NULL);
+		put_summary(w, app->hosts[i]);
+		sc_jsonw_end(w);
+	}
+	sc_jsonw_end(w);
+}
+
+static void put_subscribers(struct sc_jsonw *w, const struct sc_host *host)
+{
+	struct sc_sample_subscriber slowest[SUBSCRIBERS_MAX];
+	size_t count = sc_sample_subscribers(host->stream, SUBSCRIBERS_MAX, slowest);
+
+	sc_jsonw_array(w, "slowest");
+	for (size_t i = 0; i < count; i++) {
+		const struct sc_visit *visit = slowest[i].arg;
+		const char *reading = sc_subscriber_replays(visit->subscriber) ? "log" : "live";
+
+		if (sc_subscriber_in_archive(visit->subscriber))
+			reading = "archive";
+		sc_jsonw_object(w, NULL);
+		sc_jsonw_str(w, "peer", sc_conn_peer(visit->conn));
+		sc_jsonw_str(w, "reading", reading);
+		sc_jsonw_u64(w, "lag_rows", slowest[i].lag_rows);
+		sc_jsonw_end(w);
+	}
+	sc_jsonw_end(w);
+}
+
+static void put_row(void *arg, uint64_t position, struct sc_span message)
+{
+	struct sc_jsonw *w = arg;
+	struct sc_span text = sc_utf8_truncate(message, ROW_BYTES_MAX);
+
+	sc_jsonw_object(w, NULL);
+	put_offset(w, "position", position);
+	sc_jsonw_span(w, "text", text);
+	sc_jsonw_u64(w, "omitted_bytes", message.len - text.len);
+	sc_jsonw_end(w);
+}
+
+static void put_detail(struct sc_jsonw *w, const struct sc_host *host, uint64_t after)
+{
+	struct sc_log_state state;
+	struct sc_err err;
+	int rc;
+
+	put_summary(w, host);
+	if (host->log && sc_log_state(host->log, &state, NULL) == 0) {
+		put_offset(w, "first_offset", state.first_offset);
+		put_offset(w, "end_offset", state.next_offset);
+	}
+	put_subscribers(w, host);
+	sc_jsonw_array(w, "rows");
+	rc = sc_sample_rows(host->stream, after, put_row, w, &err);
+	sc_jsonw_end(w);
+	if (rc < 0)
+		put_error(w, "tail_error", &err);
+}
+
+/* The undecoded value of KEY in the query of TARGET; false if it is absent. */
+static bool query_value(struct sc_span target, const char *key, struct sc_span *ret_value)
+{
+	sc_span_split(&target, '?');
+	while (target.len) {
+		struct sc_span pair = sc_span_split(&target, '&');
+
+		if (sc_span_is(sc_span_split(&pair, '='), key)) {
+			*ret_value = pair;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Writes the members that TARGET requests, and returns the HTTP status. */
+static int put_data(struct sc_jsonw *w, const struct sc_app *app, struct sc_span target)
+{
+	char decoded[3 * SC_HOST_NAME_MAX];
+	struct sc_bytes name = sc_bytes_fixed(decoded, sizeof(decoded));
+	const struct sc_host *host = NULL;
+	struct sc_span value;
+	uint64_t after = 0;
+
+	if (!query_value(target, "detail", &value)) {
+		put_overview(w, app);
+		return 200;
+	}
+	if (sc_percent_decode(&name, value, 0) == 0)
+		host = sc_app_host(app, sc_bytes_span(&name));
+	if (!host) {
+		sc_jsonw_str(w, "error", "no_such_stream");
+		return 404;
+	}
+	if (query_value(target, "after", &value) && !sc_u64_parse(value, &after)) {
+		sc_jsonw_str(w, "error", "bad_request");
+		sc_jsonw_str(w, "detail", "after must be the position of a row");
+		return 400;
+	}
+	put_detail(w, host, after);
+	return 200;
+}
+
+static void serve_data(struct sc_app *app, struct sc_span target, struct sc_reply *reply)
+{
+	struct sc_jsonw w;
+
+	sc_bytes_clear(&app->service.body);
+	w = sc_jsonw_bytes(&app->service.body);
+	sc_jsonw_object(&w, NULL);
+	reply->status = put_data(&w, app, target);
+	if (sc_jsonw_finish_line(&w) < 0)
+		reply->status = 503;
+	reply->type = "application/json";
+	reply->fields = COMMON_FIELDS;
+	reply->body = sc_bytes_span(&app->service.body);
+}
+
+static bool accepts(const struct sc_request *request, const char *type)
+{
+	return request->accept.data &&
+	       memmem(request->accept.data, request->accept.len, type, strlen(type));
+}
+
+static bool wants_page(const struct sc_request *request)
+{
+	return sc_span_is(sc_http_path(request->target), "/") &&
+	       !accepts(request, "text/event-stream");
+}
+
+static bool wants_data(const struct sc_request *request)
+{
+	struct sc_span value;
+
+	return sc_span_is(sc_http_path(request->target), "/stats") &&
+	       (query_value(request->target, "overview", &value) ||
+		query_value(request->target, "detail", &value));
+}
+
+bool sc_status_serve(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply)
+{
+	if (wants_page(request))
+		serve_page(app, 200, reply);
+	else if (wants_data(request))
+		serve_data(app, request->target, reply);
+	else
+		return false;
+	return true;
+}
+
+void sc_status_refuse(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply)
+{
+	if (wants_page(request) && accepts(request, "text/html"))
+		serve_page(app, reply->status, reply);
+	else if (wants_data(request) && reply->status == 401)
+		reply->fields = CHALLENGE;
+}

@@ -1,0 +1,62 @@
+/* cast/server/survey.c: see cast/server/survey.h. */
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "cast/server/app.h"
+
+#define STEP_LOGS 5U
+#define STEP_US 500 /* a step begins no further log after this time */
+#define PASS_MS 1000U
+#define LOG_MS 10U /* the shortest pause for each log read */
+
+static void read_storage(struct sc_host *host)
+{
+	struct sc_storage *storage = &host->storage;
+	struct sc_log_usage usage;
+	struct sc_err err;
+
+	*storage = (struct sc_storage){ 0 };
+	if (!host->log)
+		return;
+	if (sc_log_usage(host->log, &usage, &err) < 0) {
+		sc_err_line(&err, storage->error, sizeof(storage->error));
+		return;
+	}
+	storage->known = true;
+	storage->journal_bytes = usage.journal_bytes;
+	storage->segment_bytes = usage.segment_bytes;
+}
+
+static void step(void *arg)
+{
+	struct sc_app *app = arg;
+	struct sc_survey *survey = &app->survey;
+	int64_t deadline_us = sc_mono_us() + STEP_US;
+	size_t count = 0, pause_ms = PASS_MS;
+
+	while (survey->next < app->host_count) {
+		read_storage(app->hosts[survey->next++]);
+		pause_ms = ++count * MAX(PASS_MS / app->host_count, LOG_MS);
+		if (count == STEP_LOGS || sc_mono_us() >= deadline_us)
+			break;
+	}
+	if (survey->next >= app->host_count) {
+		survey->next = 0;
+		survey->primed = true;
+	}
+	sc_timer_start(survey->timer, survey->primed ? (int64_t)pause_ms : 1);
+}
+
+int sc_survey_start(struct sc_app *app, struct sc_err *err)
+{
+	int rc = sc_timer_new(app->service.loop, step, app, &app->survey.timer, err);
+
+	if (rc == 0)
+		step(app);
+	return rc;
+}
+
+void sc_survey_stop(struct sc_app *app)
+{
+	sc_timer_free(app->survey.timer);
+}

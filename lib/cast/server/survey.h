@@ -1,0 +1,37 @@
+/*
+ * cast/server/survey.h: a cache of each log's sizes and archive state.
+ *
+ * Reading them takes several file operations per log, too many to do for all logs in a request.
+ * A timer reads a few logs per turn of the loop instead: each log every second, or 100 logs a
+ * second if there are more.
+ *
+ * Owns      a timer, until sc_survey_stop. No host is referenced between turns.
+ * Errors    a log that cannot be read has its error in the cache.
+ * Safety    the loop's thread.
+ */
+#ifndef SC_CAST_SERVER_SURVEY_H
+#define SC_CAST_SERVER_SURVEY_H
+
+#include "net/loop/loop.h"
+
+struct sc_app;
+
+/* All zero for a stream without a log, and until the first reading. */
+struct sc_storage {
+	bool known, has_archive;
+	uint64_t journal_bytes, segment_bytes, archive_bytes;
+	uint64_t unarchived_rows;
+	int64_t unarchived_age_us; /* of the oldest such row; 0 if there is none */
+	char error[400];           /* empty if the last reading succeeded */
+};
+
+struct sc_survey {
+	struct sc_timer *timer;
+	size_t next; /* index of a host */
+	bool primed; /* the first pass, which is faster, is complete */
+};
+
+int sc_survey_start(struct sc_app *app, struct sc_err *err);
+void sc_survey_stop(struct sc_app *app);
+
+#endif
