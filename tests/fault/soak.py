@@ -215,7 +215,8 @@ class Stream:
         segments = {n: s for n, s in files.items() if n.startswith("sealed/")}
         journals = {n: s for n, s in files.items() if n.startswith("journal/")}
         rest = set(files) - set(segments) - set(journals)
-        known = {"log.json", "archive.json", "archive-list.json", "index.mdb", "index.mdb-lock", "index.state", "index.lock",
+        known = {"log.json", "archive.json", "archive-list.json", "archive.state",
+                 "index.mdb", "index.mdb-lock", "index.state", "index.lock",
                  "seal.lock", "identity"}
         check(rest <= known, self.name, "has files left over:", sorted(rest - known))
         check(len(segments) == info["segments"] and sum(segments.values()) == info["segment_bytes"], self.name, "has", segments,

@@ -11,6 +11,7 @@
 #     node       node/                         npm: package.json
 #     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
+#     prometheus prometheus/                   conda-forge, for promtool
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #
 # "quick" is python, wsmsg and node, which need no micromamba. Without an argument, every set is installed.
@@ -126,19 +127,20 @@ install_set() {
 		conda_set seaweedfs seaweedfs=4.18
 		overlay_set moto
 		;;
+	prometheus) conda_set prometheus prometheus=2.34.0 ;;
 	toolchain)
 		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
 			xxhash=0.8.3 zlib=1.3.2 zstd=1.5.7 libwebsockets=4.3.3 expat=2.8.5
 		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
 		;;
 	*)
-		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3 or toolchain" >&2
+		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3, prometheus or toolchain" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 toolchain
+[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 prometheus toolchain
 for name in "$@"; do
 	install_set "$name"
 done

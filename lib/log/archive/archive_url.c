@@ -187,8 +187,7 @@ static int take_url(struct sc_log *log, const struct sc_json *root, char **ret_u
 	return rc;
 }
 
-/* The last number in "held":[[first,next],...]; 0 if there is none. */
-static uint64_t held_next(const struct sc_json *root)
+uint64_t sc_archive_held_next(const struct sc_json *root)
 {
 	struct sc_json value, member;
 	struct sc_json_walk walk;
@@ -237,7 +236,7 @@ int sc_archive_note_read(struct sc_log *log, struct sc_archive_note *note, struc
 		else
 			rc = take_url(log, &root, &url, err);
 	}
-	note->held_next = url ? held_next(&root) : 0;
+	note->held_next = url ? sc_archive_held_next(&root) : 0;
 	sc_bytes_done(&text);
 	if (rc < 0)
 		return rc;

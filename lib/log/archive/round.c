@@ -114,6 +114,7 @@ static void on_ship(void *arg, const struct sc_archive_step *step)
 	ships->last = step->last;
 	ships->bytes += step->file_bytes;
 	ships->objects++;
+	sc_archive_status_save(r->target->archive);
 	r->hooks->step(r, &d);
 }
 
@@ -374,6 +375,8 @@ static int archive_run(struct sc_round *r, struct sc_err *err)
 		r->shipped = shipped == 0;
 		rc = keep_first(r, rc, shipped, err, &now);
 	}
+	if (r->target->archive)
+		sc_archive_status_save(r->target->archive);
 	return rc == SC_E_TIMEOUT && stopped(r) ? 0 : rc;
 }
 
