@@ -120,17 +120,17 @@ static void put_storage(const struct reading *readings, struct sc_metrics *m)
 			sc_metrics_sample_by(labelled(m, r), "tier", "journal", s->journal_bytes);
 			sc_metrics_sample_by(labelled(m, r), "tier", "segment", s->segment_bytes);
 		}
-		if (s->has_archive)
-			sc_metrics_sample_by(labelled(m, r), "tier", "archive", s->archive_bytes);
+		if (s->archive.bytes)
+			sc_metrics_sample_by(labelled(m, r), "tier", "archive", s->archive.bytes);
 	}
 	sc_metrics_family(m, "stream_unarchived_rows", "Rows that the log's archive lacks.");
 	for (const struct reading *r = readings; r->host; r++)
-		if (r->host->storage.has_archive)
-			sc_metrics_sample(labelled(m, r), r->host->storage.unarchived_rows);
+		if (r->host->storage.archive.has_archive)
+			sc_metrics_sample(labelled(m, r), r->host->storage.archive.unarchived_rows);
 	sc_metrics_family(m, "stream_unarchived_age_seconds",
 			  "Age of the oldest row that the log's archive lacks, or 0.");
 	for (const struct reading *r = readings; r->host; r++)
-		if (r->host->storage.has_archive)
+		if (r->host->storage.archive.has_archive)
 			sc_metrics_sample_seconds(labelled(m, r),
 						  r->host->storage.unarchived_age_us);
 }

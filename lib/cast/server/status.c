@@ -106,9 +106,12 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 		sc_jsonw_u64(w, "journal_bytes", storage->journal_bytes);
 		sc_jsonw_u64(w, "segment_bytes", storage->segment_bytes);
 	}
-	if (storage->has_archive) {
-		sc_jsonw_u64(w, "archive_bytes", storage->archive_bytes);
-		sc_jsonw_u64(w, "unarchived_rows", storage->unarchived_rows);
+	if (storage->archive.has_archive) {
+		if (storage->archive.lost)
+			sc_jsonw_bool(w, "archive_lost", true);
+		if (storage->archive.bytes)
+			sc_jsonw_u64(w, "archive_bytes", storage->archive.bytes);
+		sc_jsonw_u64(w, "unarchived_rows", storage->archive.unarchived_rows);
 		sc_jsonw_i64(w, "unarchived_ms", storage->unarchived_age_us / 1000);
 	}
 }

@@ -18,13 +18,15 @@ static void read_storage(struct sc_host *host)
 	*storage = (struct sc_storage){ 0 };
 	if (!host->log)
 		return;
-	if (sc_log_usage(host->log, &usage, &err) < 0) {
-		sc_err_line(&err, storage->error, sizeof(storage->error));
-		return;
+	if (sc_log_usage(host->log, &usage, &err) == 0) {
+		storage->known = true;
+		storage->journal_bytes = usage.journal_bytes;
+		storage->segment_bytes = usage.segment_bytes;
 	}
-	storage->known = true;
-	storage->journal_bytes = usage.journal_bytes;
-	storage->segment_bytes = usage.segment_bytes;
+	if (!storage->known || sc_archive_status(host->log, &storage->archive, &err) < 0)
+		sc_err_line(&err, storage->error, sizeof(storage->error));
+	else if (storage->archive.unarchived_rows)
+		storage->unarchived_age_us = MAX(sc_wall_us() - storage->archive.unarchived_us, 0);
 }
 
 static void step(void *arg)

@@ -12,16 +12,17 @@
 #ifndef SC_CAST_SERVER_SURVEY_H
 #define SC_CAST_SERVER_SURVEY_H
 
+#include "log/archive/archive_url.h"
 #include "net/loop/loop.h"
 
 struct sc_app;
 
 /* All zero for a stream without a log, and until the first reading. */
 struct sc_storage {
-	bool known, has_archive;
-	uint64_t journal_bytes, segment_bytes, archive_bytes;
-	uint64_t unarchived_rows;
-	int64_t unarchived_age_us; /* of the oldest such row; 0 if there is none */
+	bool known;
+	uint64_t journal_bytes, segment_bytes;
+	struct sc_archive_status archive;
+	int64_t unarchived_age_us; /* of the oldest unarchived row; 0 if there is none */
 	char error[400];           /* empty if the last reading succeeded */
 };
 
