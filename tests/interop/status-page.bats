@@ -1,0 +1,49 @@
+#!/usr/bin/env bats
+# The status page of sc-serve and the example dashboard in Chromium. status-page.js has the steps.
+# shellcheck disable=SC2154 # common.bash sets port and url
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	sc-log create t
+}
+
+teardown() { sc_teardown; }
+
+browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
+
+# bats test_tags=long
+@test "the page shows exact rows as text, pauses, samples a burst and copies a working command" {
+	echo '[9007199254740993,1]' | sc-log append -q --mirror t
+	mkdir archive
+	sc-seal --force --archive "file://$PWD/archive" t
+	sc-log create other
+	echo '"quoted"' | sc-log append -q other
+	serve server t "it's&<i>\$x=other"
+	start subscriber sc-sub "$url/t"
+	browse stream
+}
+
+# bats test_tags=long
+@test "behind a proxy prefix, the page asks for a token and recovers from an outage" {
+	printf '%s\n' 'read a/b+c=' 'publish writer' >tokens
+	serve server --token-file tokens --origin https://app.example t
+	browse tokens
+}
+
+# bats test_tags=long
+@test "on a phone, many streams can be sorted, filtered and opened by keyboard" {
+	sc-log create wide
+	printf '"%05000d"\n' 0 | sc-log append -q wide
+	serve server wide s{1..199}=t
+	browse many
+}
+
+# bats test_tags=long
+@test "the example dashboard receives only the last 50 rows, by WebSocket and by events" {
+	printf '[%s,0]\n' 9007199254741{000..998} | sc-log append -q --mirror t
+	serve server t
+	browse dashboard
+	curl -fsS "http://127.0.0.1:$port/stats" | jq -e '.streams[0].messages_out == 100'
+}

@@ -1,0 +1,134 @@
+// The status page of sc-serve and the example dashboard, in headless Chromium.
+//     node status-page.js SCENARIO PORT
+// status-page.bats starts the server, whose logs are in the current directory.
+const assert = require('assert/strict');
+const { execFileSync } = require('child_process');
+const http = require('http');
+const { withPage } = require('./chromium');
+
+const [scenario, port] = process.argv.slice(2);
+const home = `http://127.0.0.1:${port}/`;
+
+const append = (log, input) => execFileSync('sc-log', ['append', '-q', log], { input });
+const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const names = (page) => page.locator('#streams a').allTextContents();
+
+// A reverse proxy that serves sc-serve below /prefix, without WebSockets. Set `down` to drop requests.
+async function startProxy() {
+	const proxy = http.createServer((request, response) => {
+		if (proxy.down || request.headers.upgrade || !request.url.startsWith('/prefix')) {
+			return response.destroy();
+		}
+		const target = home + request.url.replace(/^\/prefix\/?/, '');
+		const upstream = http.get(target, { headers: request.headers }, (reply) => {
+			reply.pipe(response.writeHead(reply.statusCode, reply.headers));
+		}).on('error', () => response.destroy());
+		response.on('close', () => upstream.destroy());
+	}).unref();
+	await new Promise((listening) => proxy.listen(0, '127.0.0.1', listening));
+	return Object.assign(proxy, { prefix: `127.0.0.1:${proxy.address().port}/prefix` });
+}
+
+const scenarios = {
+	async stream(page) {
+		await page.goto(`${home}#stream=t`);
+		await shows(page, '#archive', 'Every row is archived');
+		await shows(page, '#peers', 'live');
+		await shows(page, '#tail', '9007199254740993');
+
+		const row = '{"html":"<b>bold</b>","n":18446744073709551615,"x":1.0}';
+		append('t', `${row}\n`);
+		await shows(page, '#tail', row);
+		assert.equal(await page.locator('#tail b').count(), 0);
+		await shows(page, '#archive', '1 row not archived');
+
+		await page.click('#pause');
+		const paused = await page.textContent('#tail');
+		append('t', '0\n'.repeat(100000));
+		await shows(page, '#end-offset', '9007199254840995');
+		assert.equal(await page.textContent('#tail'), paused);
+		await shows(page, '#peak', /Peak [\d.]+K/);
+		await page.click('#pause');
+		await shows(page, '#tail', /[\d,]+ rows not shown/);
+
+		await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+		await page.getByRole('link', { name: "it's&<i>$x" }).click();
+		await shows(page, '#tail', 'quoted');
+		await page.click('#copy');
+		await shows(page, '#copy', 'Copied');
+		const command = await page.evaluate(() => navigator.clipboard.readText());
+		assert.equal(String(execFileSync('sh', ['-c', `${command} --until-end`])), '[1,"quoted"]\n');
+	},
+
+	async tokens(page) {
+		const proxy = await startProxy();
+		const signIn = async (token) => {
+			await page.fill('#token', token);
+			await page.keyboard.press('Enter');
+		};
+		await page.goto(`http://${proxy.prefix}`);
+		await signIn('wrong');
+		await shows(page, '#login-error', 'does not accept');
+		await signIn('writer');
+		await shows(page, '#login-error', 'no read permission');
+		await signIn('a/b+c=');
+		await shows(page, '#command', `sc-sub ws://${proxy.prefix}/t --last 10 --token-file TOKEN_FILE`);
+		await page.reload();
+		await shows(page, '#tail-state', 'waiting for a row');
+
+		proxy.down = true;
+		await shows(page, '#notice', 'The figures below are from');
+		proxy.down = false;
+		await shows(page, '#connection', 'Live');
+		await page.click('#logout');
+		await page.locator('#login').waitFor();
+		assert.ok(await page.isHidden('#main'));
+	},
+
+	async many(page) {
+		const fits = () => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
+		const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+		await page.setViewportSize({ width: 360, height: 700 });
+		await page.goto(home);
+		await shows(page, '#range', '1–20 of 200');
+		assert.ok(await fits());
+		await page.click('#next');
+		assert.equal((await names(page))[0], 's21');
+		await page.selectOption('#sort', 'age');
+		assert.equal((await names(page))[0], 'wide');
+
+		await page.keyboard.type('/nothing');
+		await shows(page, '#empty', 'No stream matches');
+		await page.fill('#filter', 'WID');
+		await page.keyboard.press('ArrowDown');
+		await page.keyboard.press('Enter');
+		await shows(page, '#tail', 'KiB more');
+		assert.ok(await page.isHidden('#list'));
+		assert.ok(await fits());
+		await page.keyboard.press('Escape');
+		assert.equal(await page.textContent(':focus'), 'wide');
+
+		const light = await background();
+		await page.emulateMedia({ colorScheme: 'dark' });
+		assert.notEqual(await background(), light);
+	},
+
+	async dashboard(page, pagePort) {
+		const proxy = await startProxy();
+		for (const address of [`127.0.0.1:${port}`, proxy.prefix]) {
+			await page.goto(`http://127.0.0.1:${pagePort}/dashboard.html?ws://${address}/t`);
+			await shows(page, 'tr:first-child', '9007199254741998');
+			assert.equal(await page.locator('tr').count(), 50);
+			assert.equal(await page.textContent('#state'), 'live');
+		}
+	},
+};
+
+withPage(async (page, pagePort) => {
+	const problems = [];
+	page.on('pageerror', (error) => problems.push(error.message));
+	page.on('console', (message) => /Content.Security.Policy/.test(message.text()) && problems.push(message.text()));
+	page.on('request', (request) => request.url().startsWith('http://127.0.0.1:') || problems.push(request.url()));
+	await scenarios[scenario](page, pagePort);
+	assert.deepEqual(problems, []);
+});
