@@ -49,6 +49,8 @@ LIBRARY := $(OUT)/lib/libsc.a
 LIBRARY_ALIASES := $(patsubst %,$(OUT)/lib/sc-%.a,base cast client durable json kv log msg net serve store wire)
 DUCKDB := $(OUT)/lib/sc/libduckdb.so
 
+default: all installable
+
 all: $(PROGRAMS:%=$(OUT)/bin/%) $(LIBRARY_ALIASES) ## build the programs into build/bin
 
 $(OUT)/obj/%.o: %.c
@@ -85,7 +87,7 @@ $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))
 $(OUT)/%_test: $(OUT)/obj/tests/%_test.o $(LIBRARY)
 	$(link)
 
--include lib/sc/libsc.mk
+include lib/sc/libsc.mk
 -include tests/fault/fault.mk
 
 # For LD_PRELOAD; not sanitized, so that it fits into any program.
@@ -180,9 +182,13 @@ bench: deps ## install the peers and measure against them
 
 # Every folder is quoted: DESTDIR and PREFIX may hold blanks.
 TO = $(DESTDIR)$(PREFIX)
-install: all ## install programs, man pages, completions and a downloaded DuckDB below DESTDIR PREFIX
+# Files of examples/, installed under the same names in share/sc.
+DATA_FILES := feed.py dashboard.html $(patsubst examples/%,%,$(wildcard examples/*.json examples/*.yml examples/feeds/*))
+C_EXAMPLES := $(notdir $(wildcard examples/c/*.c))
+SYSTEMD_UNITS := $(notdir $(wildcard examples/systemd/sc-*))
+install: installable install-lib ## install programs, libsc, manual, recipes, units and a downloaded DuckDB below DESTDIR PREFIX
 	install -d "$(TO)/bin" "$(TO)/share/bash-completion/completions" "$(TO)/share/zsh/site-functions"
-	install -m 755 $(PROGRAMS:%=$(OUT)/bin/%) "$(TO)/bin/"
+	install -m 755 $(INSTALL_PROGRAMS) "$(TO)/bin/"
 	[ ! -f $(DUCKDB) ] || install -D -m 644 -t "$(TO)/lib/sc" $(DUCKDB) $(DUCKDB:.so=.LICENSE)
 	@for page in man/*.[1-8]; do \
 		section="$(TO)/share/man/man$${page##*.}"; \
@@ -192,8 +198,27 @@ install: all ## install programs, man pages, completions and a downloaded DuckDB
 		install -m 644 completions/$$program.bash "$(TO)/share/bash-completion/completions/$$program" && \
 		install -m 644 completions/_$$program "$(TO)/share/zsh/site-functions/" || exit 1; \
 	done
+	@for file in $(DATA_FILES); do install -D -m 644 examples/$$file "$(TO)/share/sc/$$file" || exit 1; done
+	@install -D -m 644 -t "$(TO)/share/doc/sc/examples" $(C_EXAMPLES:%=examples/c/%)
+	@install -D -m 644 -t "$(TO)/share/doc/sc" README.md
+	@install -D -m 755 -t "$(TO)/lib/sc" examples/systemd/capture-into
+	@install -D -m 644 examples/systemd/sysusers.conf "$(TO)/lib/sysusers.d/sc.conf"
+	@install -D -m 644 -t "$(TO)/lib/systemd/system" $(SYSTEMD_UNITS:%=examples/systemd/%)
+	@cd "$(TO)/lib/systemd/system" && sed -i "s|/usr/local/|$(PREFIX)/|" $(SYSTEMD_UNITS)
+	@case "$$(id -u):$(DESTDIR)$(LIBDIR)" in 0:/usr/lib* | 0:/usr/local/lib*) PATH="$$PATH:/sbin" ldconfig ;; esac
 
-uninstall: ## remove what install installed
+deb: ## build the Debian packages sc and sc-dev into build/
+	@.ci/deps deb
+	+@$(BUILD) duckdb installable
+	@rm -rf "$(OUT)/deb"
+	+@$(BUILD) install DESTDIR="$(OUT)/deb/debian/tmp" PREFIX=/usr LIBDIR=/usr/lib/$$(dpkg-architecture -qDEB_HOST_MULTIARCH)
+	@.ci/debian/build "$(OUT)" $(VERSION)
+
+uninstall: uninstall-lib ## remove what install installed
+	@for file in $(DATA_FILES:%=share/sc/%) $(C_EXAMPLES:%=share/doc/sc/examples/%) share/doc/sc/README.md \
+		$(SYSTEMD_UNITS:%=lib/systemd/system/%) lib/sysusers.d/sc.conf lib/sc/capture-into; do \
+		rm -f "$(TO)/$$file" || exit 1; \
+	done
 	@rm -f "$(TO)/lib/sc/libduckdb.so" "$(TO)/lib/sc/libduckdb.LICENSE"
 	@for program in $(PROGRAMS); do \
 		rm -f "$(TO)/bin/$$program" "$(TO)/share/bash-completion/completions/$$program" \
@@ -208,11 +233,11 @@ clean: ## remove OUT
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1	\2/p' Makefile | expand -t 16
-	@echo "Variables: CC (gcc, clang), PREFIX, DESTDIR, OUT, CPPFLAGS, CFLAGS, LDFLAGS, EXTRA_CFLAGS, EXTRA_LDFLAGS, HARDEN,"
+	@echo "Variables: CC (gcc, clang), PREFIX, LIBDIR, DESTDIR, OUT, CPPFLAGS, CFLAGS, LDFLAGS, EXTRA_CFLAGS, EXTRA_LDFLAGS, HARDEN,"
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: all tests objects bench-tools unit deps duckdb demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
-	lint format fuzz bench install uninstall clean help
+.PHONY: default all tests objects bench-tools unit deps duckdb demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
+	lint format fuzz bench install deb uninstall clean help
 .SECONDARY:
 .DELETE_ON_ERROR:
