@@ -113,21 +113,16 @@ size_t sc_sample_subscribers(const struct sc_stream *stream, size_t max,
 	return count;
 }
 
-uint64_t sc_sample_lag(const struct sc_stream *stream)
+struct sc_sample_activity sc_sample_activity(const struct sc_stream *stream)
 {
 	struct sc_sample_subscriber slowest = { 0 };
 
 	sc_sample_subscribers(stream, 1, &slowest);
-	return slowest.lag_rows;
-}
-
-int64_t sc_sample_last_row_us(const struct sc_stream *stream)
-{
-	struct sc_log_state state;
-
-	if (!stream->log)
-		return stream->stats.last_send_us;
-	if (stream->lines_us)
-		return stream->lines_us;
-	return sc_log_state(stream->log, &state, NULL) == 0 ? state.last_us : 0;
+	return (struct sc_sample_activity){
+		.rows_in = stream->stats.messages_in,
+		.subscribers = stream->stats.subscribers,
+		.lag_rows = slowest.lag_rows,
+		.started_us = stream->stats.started_us,
+		.last_row_us = stream->log ? stream->lines_us : stream->stats.last_send_us,
+	};
 }

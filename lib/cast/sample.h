@@ -26,9 +26,14 @@ struct sc_sample_subscriber {
 /* Stores at most MAX subscribers, the largest lag first, and returns their number. */
 size_t sc_sample_subscribers(const struct sc_stream *stream, size_t max,
 			     struct sc_sample_subscriber *ret_slowest);
-/* The largest lag, or 0. Unlike the backlog, it includes replays. */
-uint64_t sc_sample_lag(const struct sc_stream *stream);
-/* When the last row was appended, or received if there is no log; 0 if that is not known. */
-int64_t sc_sample_last_row_us(const struct sc_stream *stream);
+
+struct sc_sample_activity {
+	uint64_t rows_in, subscribers;
+	uint64_t lag_rows;   /* the largest; unlike the backlog, it includes replays */
+	int64_t started_us;
+	int64_t last_row_us; /* when the last of rows_in was appended or received; 0: none */
+};
+/* Unlike sc_stream_stats, this does not read the log. */
+struct sc_sample_activity sc_sample_activity(const struct sc_stream *stream);
 
 #endif

@@ -15,6 +15,7 @@ struct reading {
 	const struct sc_host *host;
 	struct sc_stream_stats stream;
 	struct sc_writer_stats writer;
+	struct sc_sample_activity activity;
 };
 
 struct stream_metric {
@@ -99,7 +100,7 @@ static void put_activity(const struct reading *readings, struct sc_metrics *m)
 	sc_metrics_family(m, "stream_last_row_age_seconds",
 			  "Age of the last row; without one, how long the stream has been served.");
 	for (const struct reading *r = readings; r->host; r++) {
-		int64_t last_us = sc_sample_last_row_us(r->host->stream);
+		int64_t last_us = MAX(r->activity.last_row_us, r->host->storage.last_row_us);
 		int64_t age_us = now_us - (last_us ? last_us : r->stream.started_us);
 
 		sc_metrics_sample_seconds(labelled(m, r), MAX(age_us, 0));
@@ -107,7 +108,7 @@ static void put_activity(const struct reading *readings, struct sc_metrics *m)
 	sc_metrics_family(m, "stream_subscriber_lag_rows",
 			  "Rows that the slowest subscriber is behind, replays included.");
 	for (const struct reading *r = readings; r->host; r++)
-		sc_metrics_sample(labelled(m, r), sc_sample_lag(r->host->stream));
+		sc_metrics_sample(labelled(m, r), r->activity.lag_rows);
 }
 
 static void put_storage(const struct reading *readings, struct sc_metrics *m)
@@ -151,6 +152,7 @@ static void put_streams(const struct sc_app *app, struct sc_metrics *m)
 			continue;
 		if (host->writer)
 			sc_writer_stats(host->writer, &r->writer);
+		r->activity = sc_sample_activity(host->stream);
 		r->host = host;
 		r++;
 	}

@@ -1,4 +1,6 @@
 /* cast/server/status.c: the status page, and the two queries of /stats that it polls. */
+#include <sys/param.h>
+
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/hex.h"
@@ -86,22 +88,18 @@ static void put_error(struct sc_jsonw *w, const char *key, const struct sc_err *
 static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 {
 	const struct sc_storage *storage = &host->storage;
-	struct sc_stream_stats stats = { 0 };
-	struct sc_err err;
-	int64_t last_us;
+	struct sc_sample_activity activity = sc_sample_activity(host->stream);
+	int64_t last_us = MAX(activity.last_row_us, storage->last_row_us);
 
 	sc_jsonw_str(w, "name", host->name);
-	if (sc_stream_stats(host->stream, &stats, &err) < 0)
-		put_error(w, "error", &err);
-	else if (storage->error[0])
+	if (storage->error[0])
 		sc_jsonw_str(w, "error", storage->error);
-	last_us = sc_sample_last_row_us(host->stream);
 	sc_jsonw_bool(w, "durable", host->log != NULL);
-	sc_jsonw_i64(w, "started_us", stats.started_us);
-	sc_jsonw_u64(w, "rows_in", stats.messages_in);
+	sc_jsonw_i64(w, "started_us", activity.started_us);
+	sc_jsonw_u64(w, "rows_in", activity.rows_in);
 	sc_jsonw_i64_or_null(w, "age_ms", last_us != 0, (sc_wall_us() - last_us) / 1000);
-	sc_jsonw_u64(w, "subscribers", stats.subscribers);
-	sc_jsonw_u64(w, "lag_rows", sc_sample_lag(host->stream));
+	sc_jsonw_u64(w, "subscribers", activity.subscribers);
+	sc_jsonw_u64(w, "lag_rows", activity.lag_rows);
 	if (storage->known) {
 		sc_jsonw_u64(w, "journal_bytes", storage->journal_bytes);
 		sc_jsonw_u64(w, "segment_bytes", storage->segment_bytes);

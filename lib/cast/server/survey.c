@@ -13,13 +13,16 @@ static void read_storage(struct sc_host *host)
 {
 	struct sc_storage *storage = &host->storage;
 	struct sc_log_usage usage;
+	struct sc_log_state state;
 	struct sc_err err;
 
 	*storage = (struct sc_storage){ 0 };
 	if (!host->log)
 		return;
-	if (sc_log_usage(host->log, &usage, &err) == 0) {
+	if (sc_log_state(host->log, &state, &err) == 0 &&
+	    sc_log_usage(host->log, &usage, &err) == 0) {
 		storage->known = true;
+		storage->last_row_us = state.last_us;
 		storage->journal_bytes = usage.journal_bytes;
 		storage->segment_bytes = usage.segment_bytes;
 	}

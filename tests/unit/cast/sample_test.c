@@ -58,12 +58,12 @@ TEST(lists_the_slowest_subscribers_first)
 	struct sc_refusal refusal;
 
 	open_stream(1);
-	CHECK_INT(sc_sample_lag(stream), 0);
+	CHECK_INT(sc_sample_activity(stream).lag_rows, 0);
 	for (size_t i = 0; i < 5; i++) {
 		CHECK_INT(sc_stream_attach(stream, &target, &subs[i], &subs[i], &refusal, NULL), 0);
 		CHECK_INT(sc_stream_add(stream, message_of(i), NULL), 0);
 	}
-	CHECK_INT(sc_sample_lag(stream), 5);
+	CHECK_INT(sc_sample_activity(stream).lag_rows, 5);
 	CHECK_INT(sc_sample_subscribers(stream, 3, slowest), 3);
 	for (size_t i = 0; i < 3; i++) {
 		CHECK(slowest[i].arg == &subs[i]);
