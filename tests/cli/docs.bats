@@ -78,7 +78,7 @@ prose() {
 		} | sort -u | while read -r flag; do
 			grep -qx -- "$flag" all.flags && continue
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
-			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl) ]] && continue # a placeholder; flags of jq, aws and mlr
+			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl|--cflags|--libs|--static) ]] && continue # a placeholder; flags of jq, aws, mlr and pkg-config
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"
 		done >found
 		[[ -s found ]] && { cat found; bad=1; }
@@ -89,6 +89,7 @@ prose() {
 @test "every flag that the README names exists" {
 	for program in "${programs[@]}"; do flags "$program"; done | sort -u >all.flags
 	grep -oE '(^|[ `(])--[a-z][a-z-]+' "$SC_ROOT/README.md" | tr -d ' `(' | sort -u | while read -r flag; do
+		[[ $flag == @(--cflags|--libs) ]] && continue # flags of pkg-config
 		grep -qx -- "$flag" all.flags || { echo "README.md: $flag"; exit 1; }
 	done
 }
