@@ -105,7 +105,8 @@ int sc_parse_size(const char *text, uint64_t *ret_bytes, struct sc_err *err)
 	uint64_t unit, bytes;
 
 	if (!take_decimal(&at, &d))
-		return refuse(err, "a size", text, "write bytes or a unit, as 1000, 64K or 8MiB");
+		return refuse(err, "a size", text,
+			      "write bytes or a unit, as in 1000, 64K or 8MiB");
 	while (*at == ' ')
 		at++;
 	if (!size_unit(at, &unit))
@@ -164,7 +165,7 @@ static const char *take_duration(const char *text, int64_t *ret_ms)
 		size_t len = 0;
 
 		if (!take_decimal(&at, &d))
-			return "write a number and a unit, as 250ms, 30s, 5m, 1h30m or 7d";
+			return "write a number and a unit, as in 250ms, 30s, 5m, 1h30m or 7d";
 		at = skip_blanks(at);
 		while (isalpha((unsigned char)at[len]))
 			len++;

@@ -67,7 +67,7 @@ refused() { # WORDS OPTION...
 	refused "$timeout, not '0'" --webhook-timeout 0
 	refused "$timeout, not '601s'" --webhook-timeout 601s
 	run -64 --separate-stderr timeout 20 sc-streams --webhook-timeout soon data
-	[[ $stderr == "sc-streams: cannot start: $timeout, not 'soon'; write a number and a unit, as 250ms, 30s, 5m, 1h30m or 7d" ]]
+	[[ $stderr == "sc-streams: cannot start: $timeout, not 'soon'; write a number and a unit, as in 250ms, 30s, 5m, 1h30m or 7d" ]]
 	refused "--max-subscriptions takes a number from 1 to 1000000, not '0'" --max-subscriptions 0
 	refused "--max-subscriptions takes a number from 1 to 1000000, not '1000001'" --max-subscriptions 1000001
 	refused "--max-subscriptions takes a number from 1 to 1000000, not 'many'" --max-subscriptions many

@@ -318,7 +318,7 @@ TEST(a_value_may_be_missing)
 	GOOD("--every", "5x");
 	CHECK_INT(operand_count, 1);
 	BAD("--every takes a duration from 50ms to 1h, such as 250ms, 30s or 1h30m, not 'x'; write "
-	    "a number and a unit, as 250ms, 30s, 5m, 1h30m or 7d",
+	    "a number and a unit, as in 250ms, 30s, 5m, 1h30m or 7d",
 	    "--every=x");
 }
 
