@@ -1,6 +1,7 @@
 /* sc-serve: fan logs out to any number of subscribers, with replay from any offset. */
 #include <stdlib.h>
 
+#include "base/sys.h"
 #include "cli/program.h"
 #include "net/ws/port.h"
 #include "cast/server/serve.h"
@@ -12,7 +13,10 @@ struct opts {
 	struct sc_common common;
 	struct sc_port_opts port;
 	bool compress, publish, has_max_replay, replay_archive, pairs, bare;
-	const char *archive;
+	bool maintain, table;
+	const char *archive, *dir, *seal_options;
+	struct sc_opt_list keep_local, keep_archive;
+	int64_t ship_ms;
 	int64_t max_backlog, max_replay, idle_ms, grace_ms;
 	uint64_t ring, max_message, max_memory, header;
 	int wire;
@@ -22,11 +26,58 @@ static const char *const wire_words[] = { "1", "2", "4", "5", NULL };
 static const int wire_numbers[] = { 1, 2, 4, 5 };
 
 static const struct sc_opt options[] = {
-	SC_OPT_GROUP("Where to listen"),
+	SC_OPT_GROUP("Logs and maintenance"),
+	{ .name = "dir",
+	  .kind = SC_OPT_FILE,
+	  .arg = "DIR",
+	  .into = offsetof(struct opts, dir),
+	  .help = "serve every log in DIR, including those added later" },
+	{ .name = "maintain",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, maintain),
+	  .help = "seal and archive the logs with sc-seal --watch" },
+	{ .name = "archive",
+	  .letter = 'A',
+	  .kind = SC_OPT_TEXT,
+	  .arg = "DIR|URL",
+	  .into = offsetof(struct opts, archive),
+	  .help = "location of the logs' archives; it is advertised to clients, and --maintain "
+		  "uploads to it; by default, the one that each log records" },
+	{ .name = "ship",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .bare = "2s",
+	  .into = offsetof(struct opts, ship_ms),
+	  .min = 50,
+	  .max = 86400000,
+	  .help = "with --maintain, also upload unsealed rows at this interval, or every 2s" },
+	{ .name = "keep-local",
+	  .kind = SC_OPT_LIST,
+	  .arg = "DUR|SIZE",
+	  .into = offsetof(struct opts, keep_local),
+	  .help = "with --maintain, delete each log's oldest local segments beyond this age or "
+		  "size" },
+	{ .name = "keep-archive",
+	  .kind = SC_OPT_LIST,
+	  .arg = "DUR|SIZE",
+	  .into = offsetof(struct opts, keep_archive),
+	  .help = "with --maintain, delete each log's oldest archived segments beyond this age or "
+		  "size" },
+	{ .name = "table",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, table),
+	  .help = "with --maintain, keep an Iceberg table of each log from now on" },
+	{ .name = "seal-options",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct opts, seal_options),
+	  .help = "with --maintain, read further sc-seal options from FILE" },
+	SC_OPT_GROUP("Listening"),
 	SC_PORT_LISTEN_OPTIONS(struct opts, port, STANDARD_ADDRESS),
 	SC_PORT_CERT_OPTIONS(struct opts, port, "clients"),
-	SC_OPT_GROUP("Who may come"),
-	SC_PORT_TOKEN_OPTION(struct opts, port, ": one a line, with read, publish or all in front"),
+	SC_OPT_GROUP("Access control"),
+	SC_PORT_TOKEN_OPTION(struct opts, port,
+			     "; one per line, optionally after read, publish or all"),
 	SC_PORT_ORIGIN_OPTION(struct opts, port),
 	SC_PORT_HOST_OPTION(struct opts, port),
 	{ .name = "publish",
@@ -37,13 +88,12 @@ static const struct sc_opt options[] = {
 	{ .name = "pairs",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, pairs),
-	  .help = "every line is [offset,msg]: send the msg" },
+	  .help = "require [offset,msg] lines and send only the msg" },
 	{ .name = "bare",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, bare),
-	  .help = "no line is [offset,msg]: send each as it is; the default does too, with a "
-		  "notice" },
-	SC_OPT_GROUP("What subscribers get"),
+	  .help = "send [offset,msg] lines unchanged, without the notice about --pairs" },
+	SC_OPT_GROUP("Delivery"),
 	{ .name = "wire",
 	  .kind = SC_OPT_CHOICE,
 	  .arg = "N",
@@ -56,19 +106,11 @@ static const struct sc_opt options[] = {
 	  .letter = 'z',
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, compress),
-	  .help = "compress for clients that offer it; costs processor time for each of them" },
-	{ .name = "archive",
-	  .letter = 'A',
-	  .kind = SC_OPT_TEXT,
-	  .arg = "DIR|URL",
-	  .into = offsetof(struct opts, archive),
-	  .help = "tell clients that the logs' archives are in this folder, as sc-seal --archive "
-		  "has it; else what each "
-		  "log notes" },
+	  .help = "compress messages for clients that support it; costs CPU time per client" },
 	{ .name = "replay-archive",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, replay_archive),
-	  .help = "serve from its archive what a log does not hold any more" },
+	  .help = "replay rows from the archive when the log no longer has them" },
 	{ .name = "max-replay",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -76,15 +118,14 @@ static const struct sc_opt options[] = {
 	  .seen = offsetof(struct opts, has_max_replay),
 	  .min = 0,
 	  .max = -1,
-	  .help = "refuse subscribers that are more than N rows behind; without it there is no "
-		  "bound" },
+	  .help = "refuse subscribers that are more than N rows behind; unlimited by default" },
 	{ .name = "max-backlog",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = offsetof(struct opts, max_backlog),
 	  .min = 1,
 	  .max = 0,
-	  .help = "drop a subscriber that fell N messages behind, instead of letting it read the "
+	  .help = "drop a subscriber that falls N messages behind, instead of serving it from the "
 		  "log" },
 	{ .name = "ring",
 	  .kind = SC_OPT_SIZE,
@@ -93,8 +134,8 @@ static const struct sc_opt options[] = {
 	  .standard = "16MiB",
 	  .min = 65536,
 	  .max = (int64_t)1 << 32,
-	  .help = "keep this much of each stream ready for all subscribers, or more if four "
-		  "messages need it" },
+	  .help = "size of each stream's buffer of recent messages; it grows to hold at least "
+		  "four" },
 	{ .name = "max-message",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -113,8 +154,8 @@ static const struct sc_opt options[] = {
 	  .standard = "512MiB",
 	  .min = 0,
 	  .max = -1,
-	  .help = "bytes that all connections hold together, half received or not taken yet, 0 "
-		  "for any number; beyond it 503, and 1013 for who brings more" },
+	  .help = "total buffer memory of all connections, 0 for no limit; above it, reject "
+		  "requests with 503 and close WebSockets that send more with 1013" },
 	{ .name = "max-header",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -122,7 +163,7 @@ static const struct sc_opt options[] = {
 	  .standard = "16KiB",
 	  .min = 256,
 	  .max = 1 << 20,
-	  .help = "longest request head" },
+	  .help = "maximum size of the request line and headers" },
 	SC_PORT_HANDSHAKE_OPTIONS(struct opts, port),
 	{ .name = "idle-timeout",
 	  .kind = SC_OPT_DURATION,
@@ -131,14 +172,15 @@ static const struct sc_opt options[] = {
 	  .standard = "60s",
 	  .min = 1,
 	  .max = 0,
-	  .help = "cut HTTP answers whose client takes nothing for this long" },
+	  .help = "close an HTTP response whose client reads nothing for this long" },
 	SC_PORT_PING_OPTIONS(struct opts, port, "clients"),
 	{ .name = "grace",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, grace_ms),
 	  .standard = "1500ms",
-	  .help = "at the end, give clients this long to close" },
+	  .help = "at shutdown, wait this long for clients to close" },
+	SC_OPT_SHORT_HELP("listen dir maintain publish token-file"),
 	{ .name = NULL },
 };
 
@@ -163,10 +205,69 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 		.max_replay = (uint64_t)o->max_replay,
 		.publish = o->publish,
 	};
+	s->dir = o->dir;
+	s->maintain = o->maintain;
 	s->archive = o->archive;
 	s->replay_archive = o->replay_archive;
 	s->pairs = o->pairs ? SC_PAIRS_ALWAYS : o->bare ? SC_PAIRS_NEVER : SC_PAIRS_AUTO;
 	s->service.grace_ms = o->grace_ms;
+}
+
+static int check_maintenance(const struct opts *o, struct sc_err *err)
+{
+	const char *name = o->ship_ms              ? "ship"
+			   : o->keep_local.count   ? "keep-local"
+			   : o->keep_archive.count ? "keep-archive"
+			   : o->table              ? "table"
+			   : o->seal_options       ? "seal-options"
+						   : NULL;
+
+	if (!name || o->maintain)
+		return 0;
+	sc_err_set(err, SC_E_USAGE, "cannot start", "--%s needs --maintain", name);
+	return sc_err_next(err, "add it, or run sc-seal separately");
+}
+
+static const char **put_option(const char **at, const char *name, const char *value)
+{
+	if (value) {
+		*at++ = name;
+		*at++ = value;
+	}
+	return at;
+}
+
+/* Runs the server, with the options that it passes on to sc-seal. */
+static int serve(const struct opts *o, struct sc_serve_options s, struct sc_err *err)
+{
+	size_t count = SC_COUNT(options) + o->keep_local.count + o->keep_archive.count;
+	const char **args = sc_calloc(2 * count, sizeof(*args)), **at = args;
+	char ship[32];
+	int rc;
+
+	if (!args)
+		return sc_err_nomem(err, "cannot serve");
+	snprintf(ship, sizeof(ship), "%lldms", (long long)o->ship_ms);
+	at = put_option(at, "--options-file", o->seal_options);
+	at = put_option(at, "--archive", s.archive);
+	at = put_option(at, "--ship", o->ship_ms ? ship : NULL);
+	for (size_t i = 0; i < o->keep_local.count; i++)
+		at = put_option(at, "--keep-local", o->keep_local.items[i]);
+	for (size_t i = 0; i < o->keep_archive.count; i++)
+		at = put_option(at, "--keep-archive", o->keep_archive.items[i]);
+	if (o->table)
+		*at++ = "--table";
+	if (o->common.json)
+		*at++ = "--json";
+	if (o->common.quiet)
+		*at++ = "--quiet";
+	else if (o->common.verbose)
+		*at++ = "--verbose";
+	s.seal_args = args;
+	s.seal_arg_count = (size_t)(at - args);
+	rc = sc_serve_run(&s, err); /* a signal is how a server ends: status 0 */
+	free(args);
+	return rc;
 }
 
 static int run(const void *given, char *const *operands, struct sc_err *err)
@@ -176,8 +277,13 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	char url[SC_STORE_URL_SIZE];
 	int rc = sc_port_opts_check(&o->port, "", err);
 
+	if (rc == 0)
+		rc = check_maintenance(o, err);
 	if (rc < 0)
 		return rc;
+	if (!operands[0] && !o->dir)
+		return sc_opt_clash(err, "cannot start", "[NAME=]LOG... is missing",
+				    "see 'sc-serve --help'");
 	if (o->pairs && o->bare)
 		return sc_opt_clash(err, "cannot serve", "--bare and --pairs exclude each other",
 				    "omit one of them");
@@ -188,20 +294,22 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;
-	return sc_serve_run(&s, err); /* a signal is how a server ends: status 0 */
+	return serve(o, s, err);
 }
 
 static const struct sc_example examples[] = {
-	{ "serve a log as ws://127.0.0.1:8765/trades", "sc-serve data/trades" },
-	{ "several streams, on every address, with TLS and tokens",
+	{ "Serve a log as ws://127.0.0.1:8765/trades", "sc-serve data/trades" },
+	{ "Serve, seal and archive every log in a directory",
+	  "sc-serve --dir data --maintain --archive s3://bucket/prod --keep-local 7d" },
+	{ "Serve several streams, on every address, with TLS and tokens",
 	  "sc-serve --listen '*:443' --cert cert.pem --key key.pem --token-file tokens data/trades "
 	  "book=data/l2" },
-	{ "fan out lines as they come, without a log",
+	{ "Fan out lines as they arrive, without a log",
 	  "sc-capture wss://ws.example/feed | sc-serve feed=-" },
-	{ "take rows from publishers", "sc-serve --publish data/orders" },
-	{ "serve the current streamcast client without ?wire=5 in its URL",
+	{ "Accept rows from publishers", "sc-serve --publish data/orders" },
+	{ "Serve the current streamcast client without ?wire=5 in its URL",
 	  "sc-serve --wire 5 data/trades" },
-	{ "the whole history, also what sc-seal moved into the archive",
+	{ "Serve the whole history, including archived rows",
 	  "sc-serve --replay-archive data/trades" },
 	{ NULL, NULL },
 };
@@ -209,11 +317,9 @@ static const struct sc_example examples[] = {
 static const int statuses[] = { 1, 65, 66, 69, 70, 74, 77, 78, 0 };
 
 SC_PROGRAM("sc-serve", "fan logs out to WebSocket subscribers, with replay from any offset",
-	   "Serves each LOG as a stream at ws://HOST:PORT/NAME (NAME is the folder's, unless "
-	   "given), and standard input for NAME=-. "
-	   "A subscriber names the offset it wants with ?offset=N; it gets what the log has from "
-	   "there on, then what is "
-	   "committed next, without a gap or a repeat. Also on the port: /healthz, /metrics, "
-	   "/stats, a status page at /, and each "
-	   "stream as server-sent events.",
-	   "[NAME=]LOG...", 1, -1, struct opts, options, run, examples, statuses)
+	   "Serves each LOG, and each log in --dir, at ws://HOST:PORT/NAME. NAME defaults to the "
+	   "name of the log's directory; NAME=- serves standard input. A subscriber that requests "
+	   "?offset=N receives the stored rows from N on and then new ones, without gaps or "
+	   "duplicates. The port also serves a status page at /, /healthz, /metrics, /stats, and "
+	   "each stream as server-sent events.",
+	   "[NAME=]LOG...", 0, -1, struct opts, options, run, examples, statuses)

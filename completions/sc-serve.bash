@@ -9,9 +9,14 @@ _sc_serve() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='-l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress -A --archive --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--dir --maintain -A --archive --ship --keep-local --keep-archive --table --seal-options -l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--dir) kind=files ;;
+		-A | --archive) kind=none ;;
+		--keep-local) kind=none ;;
+		--keep-archive) kind=none ;;
+		--seal-options) kind=files ;;
 		-l | --listen) kind=none ;;
 		--ready-fd) kind=none ;;
 		--cert) kind=files ;;
@@ -24,7 +29,6 @@ _sc_serve() {
 		--origin) kind=none ;;
 		--host) kind=none ;;
 		--wire) kind=words words='1 2 4 5' ;;
-		-A | --archive) kind=none ;;
 		--max-replay) kind=none ;;
 		--max-backlog) kind=none ;;
 		--ring) kind=none ;;

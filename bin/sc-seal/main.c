@@ -20,8 +20,8 @@ struct opts {
 	struct sc_common common;
 	struct sc_round_options round;
 	struct sc_upkeep_request table;
-	bool force, table_given, sort_given;
-	int64_t keep_rows, interval_ms;
+	bool force, table_given, sort_given, check_options;
+	int64_t keep_rows, interval_ms, supervisor;
 	struct sc_opt_list keep_local, keep_archive, sort_by;
 };
 
@@ -159,6 +159,17 @@ static const struct sc_opt options[] = {
 	  .min = 10,
 	  .max = 86400000,
 	  .help = "with --watch, the time between two rounds" },
+	{ .name = "supervisor",
+	  .kind = SC_OPT_NUMBER,
+	  .arg = "PID",
+	  .into = INTO(supervisor),
+	  .hidden = true,
+	  .help = "run as the child of this sc-serve" },
+	{ .name = "check-options",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(check_options),
+	  .hidden = true,
+	  .help = "only validate the options" },
 	{ .name = "dry-run",
 	  .letter = 'd',
 	  .kind = SC_OPT_FLAG,
@@ -179,6 +190,8 @@ static void run_round(struct work *w, struct entry *e, bool force)
 	e->round = new_round(w, &e->target);
 	e->round.force = force || w->o->force;
 	e->rc = sc_round_run(&e->round, &e->err);
+	if (e->rc == 0 && w->o->supervisor)
+		e->rc = supervised_check_round(&e->round, &e->err);
 }
 
 /* Reports the round and the finished table updates, and returns the first error. */
@@ -191,7 +204,11 @@ static int end_round(struct work *w, struct entry *e, struct sc_err *err)
 	if (e->rc < 0 && e->table_err.code)
 		sc_say_warning(&e->table_err);
 	report_summary(&e->round, rc == 0);
-	printed = report_print(&e->round, w->o->common.json, rc < 0 ? err : NULL, &printing);
+	if (w->o->supervisor)
+		printed = supervised_report(rc, &printing);
+	else
+		printed = report_print(&e->round, w->o->common.json, rc < 0 ? err : NULL,
+				       &printing);
 	if (rc == 0 && printed < 0) {
 		*err = printing;
 		rc = printed;
@@ -264,7 +281,7 @@ static int watch(struct work *w, struct sc_err *err)
 {
 	bool force = false;
 
-	for (size_t i = 0; i < w->count; i++) {
+	for (size_t i = 0; i < w->count && !w->o->supervisor; i++) {
 		int rc = sc_round_target_open(&w->entries[i].target, false, err);
 
 		if (rc < 0)
@@ -290,6 +307,7 @@ static int watch(struct work *w, struct sc_err *err)
 
 static int check(const struct opts *o, struct sc_err *err)
 {
+	bool archives = o->round.archive || o->supervisor;
 	bool configures = o->table.rebuild || o->sort_given || o->table.times_given;
 
 	if (o->table.drop ? configures || o->table_given
@@ -300,10 +318,10 @@ static int check(const struct opts *o, struct sc_err *err)
 	if (o->round.watch && o->round.dry_run)
 		return sc_err_set(err, SC_E_USAGE, "cannot watch",
 				  "--watch and --dry-run exclude each other");
-	if ((o->round.ship_given || o->round.take_over) && !o->round.archive)
+	if ((o->round.ship_given || o->round.take_over) && !archives)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
 				  o->round.ship_given ? "ship" : "take-over");
-	if ((o->round.accept_loss || o->round.check_archive) && !o->round.archive)
+	if ((o->round.accept_loss || o->round.check_archive) && !archives)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
 				  o->round.accept_loss ? "accept-loss" : "check-archive");
 	if (o->round.drop_unarchived && !o->keep_local.count && !o->keep_rows)
@@ -311,7 +329,7 @@ static int check(const struct opts *o, struct sc_err *err)
 				  "--drop-unarchived needs --keep-local or --keep-rows");
 	if (o->round.jump_given && !o->round.take_over)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--jump needs --take-over");
-	if (o->keep_archive.count && !o->round.archive)
+	if (o->keep_archive.count && !archives)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive",
 				  "--keep-archive needs --archive");
 	return 0;
@@ -368,8 +386,13 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_keep_parse(&o->keep_archive, "--keep-archive", &w.round.keep_archive, err);
 	while (operands[w.count])
 		w.count++;
-	if (rc == 0)
+	w.round.sync_recorded = o->supervisor != 0;
+	if (rc == 0 && o->supervisor)
+		rc = supervised_begin((pid_t)o->supervisor, &o->round, &o->table, err);
+	else if (rc == 0)
 		rc = check_twice(operands, w.count, err);
+	if (o->check_options)
+		return rc;
 	if (rc == 0)
 		rc = sc_stop_begin(STOP_GRACE_MS,
 				   SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0), err);

@@ -49,6 +49,12 @@ void report_summary(const struct sc_round *r, bool ok);
 void report_retry(const struct sc_err *err);
 void report_table_step(const struct entry *e, int table, int action, const struct sc_upkeep_step *step);
 
+/* supervised.c */
+int supervised_begin(pid_t supervisor, const struct sc_round_options *round,
+		     const struct sc_upkeep_request *table, struct sc_err *err);
+int supervised_check_round(const struct sc_round *r, struct sc_err *err);
+int supervised_report(int rc, struct sc_err *err);
+
 /* table.c */
 void table_hook(const struct sc_round *r);
 /* Collects the worker's result if it ends within WAIT_MS, and starts the next update. */

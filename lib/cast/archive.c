@@ -105,10 +105,10 @@ static int known(struct sc_subscriber *sub, struct sc_feed_info *ret_info, struc
 	}
 	if (rc == 1 && strcmp(ret_info->stream_id, sc_log_stream_id(stream->log)) != 0) {
 		sc_err_set(err, SC_E_CONFIG, "cannot read the archive",
-			   "it holds another stream, %s; the log's is %s", ret_info->stream_id,
+			   "it contains another stream, %s; the log's is %s", ret_info->stream_id,
 			   sc_log_stream_id(stream->log));
 		sc_err_on(err, "archive", stream->archive_shown);
-		return sc_err_next(err, "give the URL that sc-seal archives the log to");
+		return sc_err_next(err, "specify the URL that sc-seal archives the log to");
 	}
 	sub->feed_known = rc == 1;
 	return rc;

@@ -149,7 +149,7 @@ static int build(struct sc_subscriber *sub, const struct sc_greeting *g, struct 
 	    write_greeting(sub->stream, *g, &sub->greeting) == 0)
 		return 0;
 	sc_bytes_done(&sub->greeting);
-	return sc_err_nomem(err, "cannot take a subscriber");
+	return sc_err_nomem(err, "cannot accept a subscriber");
 }
 
 /* The offset that a replay from the archive reaches, unless it is refused at a hole before. */
@@ -256,7 +256,7 @@ static int filter(struct sc_stream *s, const struct sc_target *target, struct sc
 		return 1;
 	}
 	if (rc < 0)
-		return sc_err_nomem(err, "cannot take a subscriber");
+		return sc_err_nomem(err, "cannot accept a subscriber");
 	g->where = sc_where_text(sub->where);
 	return 0;
 }
@@ -279,7 +279,7 @@ int sc_stream_attach(struct sc_stream *s, const struct sc_target *target, void *
 		     struct sc_subscriber **ret_subscriber, struct sc_refusal *ret_refusal,
 		     struct sc_err *err)
 {
-	static const char tried[] = "cannot take a subscriber";
+	static const char tried[] = "cannot accept a subscriber";
 	struct sc_subscriber *sub = sc_calloc(1, sizeof(*sub));
 	struct sc_log_state state;
 	struct sc_greeting g;
@@ -350,6 +350,6 @@ int sc_stream_greet(struct sc_stream *s, int wire, const struct sc_publisher *pu
 		rc = rc < 0 ? rc : 0;
 	}
 	if (rc == 0 && write_greeting(s, g, out) < 0)
-		rc = sc_err_nomem(err, "cannot take a publisher");
+		rc = sc_err_nomem(err, "cannot accept a publisher");
 	return rc;
 }

@@ -65,16 +65,16 @@ int sc_ring_new(uint64_t bytes, uint64_t next, struct sc_ring **ret_ring, struct
 	int rc;
 
 	if (bytes > SC_RING_MAX) {
-		sc_err_set(err, SC_E_CONFIG, "cannot make a ring",
+		sc_err_set(err, SC_E_CONFIG, "cannot create a ring",
 			   "%llu bytes is over the limit of %llu", (unsigned long long)bytes,
 			   (unsigned long long)SC_RING_MAX);
-		return sc_err_next(err, "give a smaller --ring");
+		return sc_err_next(err, "use a smaller --ring");
 	}
 	while (size < bytes || size < (uint64_t)sysconf(_SC_PAGESIZE))
 		size *= 2;
 	r = sc_calloc(1, sizeof(*r));
 	if (!r)
-		return sc_err_nomem(err, "cannot make a ring");
+		return sc_err_nomem(err, "cannot create a ring");
 	r->bytes = size;
 	r->mask = size - 1;
 	/* Eight granules at least, so that the oldest can go while half of the ring is wanted for
@@ -84,7 +84,7 @@ int sc_ring_new(uint64_t bytes, uint64_t next, struct sc_ring **ret_ring, struct
 	marks = (size >> r->shift) * 2;
 	r->mark_mask = marks - 1;
 	r->marks = sc_calloc(marks, sizeof(*r->marks));
-	rc = r->marks ? map_twice(r, err) : sc_err_nomem(err, "cannot make a ring");
+	rc = r->marks ? map_twice(r, err) : sc_err_nomem(err, "cannot create a ring");
 	if (rc < 0) {
 		sc_ring_free(r);
 		return rc;

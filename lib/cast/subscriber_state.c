@@ -68,7 +68,7 @@ int sc_subscriber_enter_archive(struct sc_subscriber *sub, uint64_t from, bool f
 	sc_subscriber_leave_archive(sub);
 	if (rc == 0 && !stream->archive)
 		return sc_err_set(err, SC_E_CONFIG, "cannot read the archive",
-				  "the log has none any more");
+				  "the log no longer has one");
 	if (rc == 0)
 		rc = sc_feed_open(stream->settings.feeds, stream->archive,
 				  &sc_stream_archive_settings, from, fresh ? 0 : AGE_MS, sub,

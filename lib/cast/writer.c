@@ -162,14 +162,14 @@ int sc_publisher_new(struct sc_writer *writer, struct sc_span producer, uint64_t
 	struct sc_publisher *p = sc_calloc(1, sizeof(*p));
 
 	if (!p)
-		return sc_err_nomem(err, "cannot take a publisher");
+		return sc_err_nomem(err, "cannot accept a publisher");
 	p->writer = writer;
 	p->arg = arg;
 	p->epoch = epoch;
 	sc_bytes_init(&p->id, SIZE_MAX);
 	if (producer.len && sc_bytes_put(&p->id, producer.data, producer.len) < 0) {
 		free(p);
-		return sc_err_nomem(err, "cannot take a publisher");
+		return sc_err_nomem(err, "cannot accept a publisher");
 	}
 	LIST_INSERT_HEAD(&writer->publishers, p, link);
 	writer->stats.publishers++;

@@ -53,9 +53,9 @@ get() {
 @test "streams that cannot be: named, 64 and 66" {
 	usage 66 "cannot open log 'nolog': No such file or directory; create it with: sc-log create nolog" nolog
 	usage 64 "cannot serve standard input: it has no name; name the stream: NAME=-" -
-	usage 64 "cannot serve standard input twice: stream 'a' reads it already; name '-' once" a=- b=-
-	usage 64 "cannot serve stream 'rows': another stream has that name; name one of them otherwise: NAME=LOG" rows ./rows
-	usage 64 "cannot serve stream 'a b': it holds '?', '#', a blank or a control character; give the stream another name: NAME=LOG" 'a b=rows'
+	usage 64 "cannot serve standard input twice: stream 'a' already reads it; specify '-' once" a=- b=-
+	usage 64 "cannot serve stream 'rows': another stream has that name; rename one of them with NAME=LOG" rows ./rows
+	usage 64 "cannot serve stream 'a b': its name contains '?', '#', a space or a control character; rename the stream with NAME=LOG" 'a b=rows'
 }
 
 @test "addresses that cannot be: 78, 69" {
@@ -176,7 +176,7 @@ P
 	say server '{"a":0.10}' '[7,{"b":1}]' '[null,2]' 'text' '' "\"$(printf '%0200d' 0)\"" '"last"'
 	wait_for lines sub.out 5
 	[[ $(cat sub.out) == $'[null,{"a":0.10}]\n[null,[7,{"b":1}]]\n[null,[null,2]]\n[null,{"$text":"text"}]\n[null,"last"]' ]]
-	has server.err 'a line of standard input was left out'
+	has server.err 'a line of standard input was skipped'
 	close_input server
 	await server
 	[[ $ended -eq 1 ]]
@@ -509,7 +509,7 @@ id: 1991'* ]]
 @test "an archive that comes while the server runs is found" {
 	sc-log create old --journal-size 8192
 	serve server --replay-archive old
-	has server.err "stream 'old' has no archive yet: sc-seal --archive makes one"
+	has server.err "stream 'old' has no archive yet; create one with sc-seal --archive"
 	seq 1 500 | sc-log append --quiet old
 	sc-log read old >all
 	mkdir shelf

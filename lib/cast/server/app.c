@@ -1,5 +1,4 @@
-/* cast/server/app.c: the server as a whole: set up, following the logs, end. */
-#include <errno.h>
+/* cast/server/app.c: the server as a whole: start-up, periodic work, shutdown. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -8,72 +7,10 @@
 #include "base/jsonw.h"
 #include "cast/server/app.h"
 
-#define PUMP_BYTES (4u << 20) /* taken into the ring before the sockets get their turn */
-#define STARVED_MS 100        /* without descriptors: then it tries again */
 #define TICK_MS 1000
+#define UNSEALED_TICKS 10u
 #define KEEP_ALIVE_TICKS 15u
 #define FEED_THREADS 4u /* half of them for one archive that does not answer */
-
-static void pump(struct sc_host *host)
-{
-	struct sc_err err;
-	int wait_ms = 0;
-	int rc = sc_stream_pump(host->stream, PUMP_BYTES, &wait_ms, &err);
-
-	if (rc < 0 && (err.errnum == EMFILE || err.errnum == ENFILE)) {
-		/* It passes when clients leave, and a stream that is late is better than none. */
-		if (!host->starved)
-			sc_app_say(host->app, SC_WARNING, "stream '%s' waits: %s", host->name,
-				   err.reason);
-		host->starved = true;
-		sc_timer_start(host->timer, STARVED_MS);
-		return;
-	}
-	host->starved = false;
-	if (rc < 0) {
-		host->app->failure = err;
-		sc_stdin_settle(&host->app->input);
-		sc_service_shutdown(&host->app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
-		return;
-	}
-	sc_timer_start(host->timer, rc == 1 ? wait_ms : sc_follow_poll_ms(host->follow));
-}
-
-static void on_change(void *arg)
-{
-	struct sc_host *host = arg;
-
-	if (!host->app->service.closing)
-		pump(host);
-}
-
-static void on_timer(void *arg)
-{
-	struct sc_host *host = arg;
-	struct sc_err warning;
-
-	if (host->app->service.closing)
-		return;
-	sc_follow_clear(host->follow); /* its watches may have to be set anew */
-	if (!host->app->warned_polling && sc_follow_polling(host->follow, &warning)) {
-		host->app->warned_polling = true;
-		sc_service_say_err(&host->app->service, SC_WARNING, &warning, NULL);
-	}
-	pump(host);
-}
-
-static int start_host(struct sc_host *host, struct sc_err *err)
-{
-	int rc;
-
-	if (!host->log)
-		return sc_stdin_start(&host->app->input, host, err);
-	rc = sc_timer_new(host->app->service.loop, on_timer, host, &host->timer, err);
-	if (rc < 0)
-		return rc;
-	sc_timer_start(host->timer, 0);
-	return sc_follow_join(host->app->follows, host->log, on_change, host, &host->follow, err);
-}
 
 static void on_stop(void *arg)
 {
@@ -90,6 +27,8 @@ static void on_tick(void *arg)
 	for (size_t i = 0; i < app->host_count; i++) {
 		sc_stream_tick(app->hosts[i]->stream);
 		sc_host_look_at_archive(app->hosts[i]);
+		if (!app->maintain && app->ticks % UNSEALED_TICKS == i % UNSEALED_TICKS)
+			sc_host_check_unsealed(app->hosts[i]);
 	}
 	if (++app->ticks % KEEP_ALIVE_TICKS == 0)
 		sc_events_keep_alive(app);
@@ -129,37 +68,6 @@ static int open_follows(struct sc_app *app, struct sc_err *err)
 			    on_logs_changed, app->follows, &app->follows_watch, err);
 }
 
-static int open_hosts(struct sc_app *app, struct sc_err *err)
-{
-	size_t count = app->o->stream_count;
-
-	app->hosts = sc_calloc(count, sizeof(*app->hosts));
-	app->names = sc_calloc(count, sizeof(*app->names));
-	if (!app->hosts || !app->names)
-		return sc_err_nomem(err, "cannot serve");
-	for (size_t i = 0; i < count; i++) {
-		struct sc_host *host = sc_calloc(1, sizeof(*host));
-		int rc = host ? sc_host_open(app, app->o->streams[i], host, err)
-			      : sc_err_nomem(err, "cannot serve");
-
-		if (rc < 0) {
-			free(host);
-			return rc;
-		}
-		app->hosts[i] = host;
-		if (sc_app_host(app, sc_span_str(host->name))) {
-			app->host_count++;
-			sc_err_set(err, SC_E_USAGE, "cannot serve", "another stream has that name");
-			sc_err_on(err, "stream", host->name);
-			return sc_err_next(err, "name one of them otherwise: NAME=LOG");
-		}
-		app->host_count++;
-		app->names[i] = sc_span_str(host->name);
-	}
-	qsort(app->names, count, sizeof(*app->names), sc_span_compare);
-	return 0;
-}
-
 static int tell_ready(struct sc_app *app, struct sc_err *err)
 {
 	struct sc_bytes names = { .max = 1 << 20 };
@@ -177,7 +85,7 @@ static int tell_ready(struct sc_app *app, struct sc_err *err)
 	snprintf(about, sizeof(about), ", %zu stream%s", app->host_count,
 		 app->host_count == 1 ? "" : "s");
 	rc = sc_jsonw_finish(&w) < 0
-		     ? sc_err_nomem(err, "cannot tell that it is ready")
+		     ? sc_err_nomem(err, "cannot report readiness")
 		     : sc_server_tell(app->service.server, sc_span(names.data, names.len), about,
 				      app->o->service.ready_fd, app->o->service.say, err);
 	sc_bytes_done(&names);
@@ -195,20 +103,26 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 {
 	int rc = sc_service_open(&app->service, &app->o->service, token_words, err);
 
+	sc_raise_descriptors();
 	if (rc == 0 && app->o->replay_archive)
 		rc = open_feeds(app, err);
 	if (rc == 0)
 		rc = open_follows(app, err);
-	if (rc == 0)
-		rc = open_hosts(app, err);
+	for (size_t i = 0; rc == 0 && i < app->o->stream_count; i++)
+		rc = sc_streams_add(app, app->o->streams[i], NULL, NULL, err);
+	if (rc == 0 && app->o->dir)
+		rc = sc_directory_open(app, err);
 	if (rc == 0)
 		rc = sc_timer_new(app->service.loop, on_tick, app, &app->tick, err);
 	if (rc == 0)
 		rc = sc_survey_start(app, err);
 	if (rc == 0)
 		rc = sc_service_listen(&app->service, &sc_visit_hooks, on_stop, app, err);
+	if (rc == 0 && app->o->maintain) /* inherited listeners are close-on-exec by now */
+		rc = sc_maintain_open(app, err);
 	for (size_t i = 0; rc == 0 && i < app->host_count; i++)
-		rc = start_host(app->hosts[i], err);
+		if (!app->hosts[i]->log)
+			rc = sc_stdin_start(&app->input, app->hosts[i], err);
 	if (rc == 0)
 		rc = tell_ready(app, err);
 	return rc;
@@ -233,6 +147,8 @@ int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 		rc = sc_stdin_result(&app.input, err);
 	sc_stdin_done(&app.input);
 	sc_service_disconnect(&app.service);
+	sc_maintain_close(app.maintain);
+	sc_directory_close(app.directory);
 	for (size_t i = 0; i < app.host_count; i++) {
 		sc_host_close(app.hosts[i]);
 		free(app.hosts[i]);

@@ -10,7 +10,7 @@
  *
  * app      the server as a whole (app.c)
  * host     one stream and what feeds it: a log that is followed, or lines from standard input
- *          (host.c, stdin.c)
+ *          (host.c, stdin.c). streams.c keeps their list, which directory.c changes for --dir
  * visit    one connection: a subscriber, a publisher, or server-sent events. visit.c routes it and
  *          calls events.c and publish.c; visit_state.c is what they share
  */
@@ -34,12 +34,21 @@
 #define SC_APP_STOPPING "server shutting down"
 
 struct sc_app;
+struct sc_jsonw;
+struct sc_metrics;
 
 struct sc_host {
 	struct sc_app *app;
 	char name[SC_HOST_NAME_MAX + 1];
 	struct sc_stream *stream;
 	struct sc_log *log; /* NULL: standard input */
+	struct stat identity; /* of the log's directory */
+	bool is_link;         /* the log's path is a symbolic link */
+	bool discovered;      /* in --dir: a failure affects only this stream */
+	struct sc_err failure; /* of a discovered log, until directory.c removes it; or code 0 */
+	const unsigned char *seal_status; /* of its last round of maintenance; NULL: it has none */
+	uint64_t unsealed_warned_bytes;
+	LIST_HEAD(, sc_visit) visits;
 	struct sc_follow *follow;
 	struct sc_storage storage;
 	struct sc_timer *timer;   /* the next pump, or look at the input */
@@ -69,7 +78,11 @@ struct sc_app {
 	const struct sc_serve_options *o;
 	struct sc_service service;
 	struct sc_host **hosts; /* may change between two turns of the loop */
-	size_t host_count;
+	size_t host_count, hosts_cap, names_cap;
+	uint64_t generation;   /* counts changes of hosts */
+	size_t unavailable;    /* logs in --dir that cannot be served */
+	struct sc_directory *directory; /* NULL: no --dir */
+	struct sc_maintain *maintain;   /* NULL: no --maintain */
 	struct sc_span *names; /* sorted, for refusals */
 	struct sc_follow_group *follows; /* of all logs */
 	struct sc_watch *follows_watch;
@@ -89,8 +102,33 @@ struct sc_host *sc_app_host(const struct sc_app *app,
 			    struct sc_span name); /* NULL: no such stream */
 #define sc_app_say(app, ...) sc_service_say(&(app)->service, __VA_ARGS__)
 
-/* SPEC is "[NAME=]LOG" or "NAME=-". */
-int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, struct sc_err *err);
+static inline bool sc_same_inode(const struct stat *a, const struct stat *b)
+{
+	return a->st_ino == b->st_ino && a->st_dev == b->st_dev;
+}
+
+/* SPEC and PATH are those of sc_host_open. RET_HOST may be NULL. */
+int sc_streams_add(struct sc_app *app, const char *spec, const char *path,
+		   struct sc_host **ret_host, struct sc_err *err);
+/* Closes the connections of HOST with CODE, and frees it. */
+void sc_streams_remove(struct sc_host *host, int code, const char *reason);
+
+/* Each open sets its member of APP, to be closed even after a failure. The others accept NULL. */
+int sc_directory_open(struct sc_app *app, struct sc_err *err);
+/* Adds, replaces or removes the stream NAME now. True if it has a log, usable or not. */
+bool sc_directory_check(struct sc_directory *directory, struct sc_span name);
+void sc_directory_close(struct sc_directory *directory);
+int sc_maintain_open(struct sc_app *app, struct sc_err *err);
+void sc_maintain_stats(const struct sc_maintain *maintain, struct sc_jsonw *w);
+void sc_maintain_metrics(const struct sc_maintain *maintain, struct sc_metrics *out);
+void sc_maintain_close(struct sc_maintain *maintain); /* stops sc-seal and waits for it */
+
+/* SPEC is "[NAME=]LOG" or "NAME=-" if PATH is NULL, or else the name of a discovered log. */
+int sc_host_open(struct sc_app *app, const char *spec, const char *path, struct sc_host *host,
+		 struct sc_err *err);
+int sc_host_open_writer(struct sc_host *host, struct sc_err *err); /* unless it is open */
+/* Warns about unsealed data, and again each time that it has doubled. */
+void sc_host_check_unsealed(struct sc_host *host);
 void sc_host_close(struct sc_host *host);
 /* Which archive its log has may have changed. */
 void sc_host_look_at_archive(struct sc_host *host);
@@ -123,6 +161,7 @@ struct sc_visit {
 	size_t filter_bytes;   /* of what it asks for, at most */
 	struct sc_timer *slow;         /* a subscriber that is dropped and takes nothing */
 	LIST_ENTRY(sc_visit) link;     /* among the app's subscribers */
+	LIST_ENTRY(sc_visit) host_link;
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
 	bool queue_full; /* a publisher's frames are not read until the writer says resume */
@@ -136,6 +175,8 @@ void sc_visit_dropped(void *arg);
 /* NULL, and a 503 in REPLY, if there is no memory for it or its filter. */
 struct sc_visit *sc_visit_new(struct sc_app *app, struct sc_conn *conn,
 			      const struct sc_target *target, struct sc_reply *reply);
+/* Releases its stream. It counts as refused from then on. */
+void sc_visit_detach(struct sc_visit *visit);
 void sc_visit_free(struct sc_visit *visit);
 /* Writes `out`, and frees it if larger than KEEP_BYTES. False: the rest waits for `writable`. */
 bool sc_visit_flush(struct sc_visit *visit, size_t keep_bytes);

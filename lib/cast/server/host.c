@@ -1,10 +1,13 @@
 /* cast/server/host.c: one stream and what feeds it. */
+#include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "cast/server/app.h"
+#include "log/seal/unsealed.h"
 
 #define SAY_AGAIN_US 600000000 /* what was said of an archive is said again then, if it goes on */
 
@@ -14,15 +17,15 @@ static int check_name(const char *name, struct sc_err *err)
 	const char *reason = NULL;
 
 	if (name[0] == '/')
-		reason = "it begins with a slash";
+		reason = "its name begins with a slash";
 	for (const char *p = name; *p && !reason; p++)
 		if (*p == '?' || *p == '#' || (unsigned char)*p <= ' ' || *p == 0x7f)
-			reason = "it holds '?', '#', a blank or a control character";
+			reason = "its name contains '?', '#', a space or a control character";
 	if (!reason)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot serve", "%s", reason);
 	sc_err_on(err, "stream", name);
-	return sc_err_next(err, "give the stream another name: NAME=LOG");
+	return sc_err_next(err, "rename the stream with NAME=LOG");
 }
 
 /* "[NAME=]LOG": a path may hold '=' behind a slash. */
@@ -50,7 +53,7 @@ static int split_spec(const char *spec, char *ret_name, const char **ret_path, s
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "its name is longer than %d bytes",
 			   SC_HOST_NAME_MAX);
 		sc_err_on(err, "stream", spec);
-		return sc_err_next(err, "give the stream a shorter name");
+		return sc_err_next(err, "use a shorter name");
 	}
 	memcpy(ret_name, spec, len);
 	ret_name[len] = 0;
@@ -63,8 +66,8 @@ static int check_input(struct sc_app *app, struct sc_err *err)
 	for (size_t i = 0; i < app->host_count; i++)
 		if (!app->hosts[i]->log) {
 			sc_err_set(err, SC_E_USAGE, "cannot serve standard input twice",
-				   "stream '%s' reads it already", app->hosts[i]->name);
-			return sc_err_next(err, "name '-' once");
+				   "stream '%s' already reads it", app->hosts[i]->name);
+			return sc_err_next(err, "specify '-' once");
 		}
 	return 0;
 }
@@ -79,16 +82,64 @@ static void on_wake(void *arg)
 	sc_publish_replies(arg);
 }
 
+int sc_host_open_writer(struct sc_host *host, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (!host->wake)
+		rc = sc_wake_new(host->app->service.loop, on_wake, host, &host->wake, err);
+	if (rc == 0 && !host->writer)
+		rc = sc_writer_open(sc_log_path(host->log), on_writer, host, &host->writer, err);
+	return rc;
+}
+
+static bool contains_logs(const char *path)
+{
+	char pattern[PATH_MAX];
+	glob_t found;
+
+	if (snprintf(pattern, sizeof(pattern), "%s/*/log.json", path) >= (int)sizeof(pattern) ||
+	    glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
+		return false;
+	globfree(&found);
+	return true;
+}
+
 static int open_log(struct sc_host *host, const char *path, struct sc_err *err)
 {
+	struct stat st;
 	int rc = sc_log_open(path, SC_LOG_READ, &host->log, err);
 
-	if (rc == 0 && host->app->o->stream.publish) {
-		rc = sc_wake_new(host->app->service.loop, on_wake, host, &host->wake, err);
-		if (rc == 0)
-			rc = sc_writer_open(path, on_writer, host, &host->writer, err);
+	if (rc == SC_E_NOLOG && contains_logs(path))
+		sc_err_next(err, "to serve the logs inside it, use --dir %s", path);
+	if (rc < 0)
+		return rc;
+	if (lstat(sc_log_path(host->log), &st) < 0 || stat(path, &host->identity) < 0) {
+		sc_err_sys(err, SC_E_NOLOG, errno, "cannot open");
+		return sc_err_on(err, "log", path);
 	}
-	return rc;
+	host->is_link = S_ISLNK(st.st_mode);
+	/* A writer is a thread, so the many logs of a directory get theirs on first use. */
+	return host->app->o->stream.publish && !host->discovered ? sc_host_open_writer(host, err)
+								 : 0;
+}
+
+void sc_host_check_unsealed(struct sc_host *host)
+{
+	struct sc_log_state state;
+	struct sc_err err;
+	uint64_t bytes;
+
+	if (!host->log || sc_log_state(host->log, &state, &err) < 0)
+		return;
+	bytes = sc_unsealed_bytes(&state);
+	if (bytes < host->unsealed_warned_bytes / 2)
+		host->unsealed_warned_bytes = 0;
+	if (bytes / 2 < host->unsealed_warned_bytes ||
+	    !sc_unsealed_warning(host->log, &state, sc_wall_us(), &err))
+		return;
+	host->unsealed_warned_bytes = bytes;
+	sc_service_say_err(&host->app->service, SC_WARNING, &err, NULL);
 }
 
 /* Say ERR of the archive, unless it was said just now: then it is counted. */
@@ -174,7 +225,7 @@ static int find_archive(struct sc_host *host, struct sc_err *err)
 	sc_host_look_at_archive(host);
 	if (host->app->o->replay_archive && !host->note.url)
 		sc_app_say(host->app, SC_NOTICE,
-			   "stream '%s' has no archive yet: sc-seal --archive makes one",
+			   "stream '%s' has no archive yet; create one with sc-seal --archive",
 			   host->name);
 	return 0;
 }
@@ -191,14 +242,18 @@ static void warn_of_route(const struct sc_host *host)
 				   host->name, routes[i]);
 }
 
-int sc_host_open(struct sc_app *app, const char *spec, struct sc_host *host, struct sc_err *err)
+int sc_host_open(struct sc_app *app, const char *spec, const char *path, struct sc_host *host,
+		 struct sc_err *err)
 {
 	struct sc_stream_settings settings = app->o->stream;
-	const char *path = NULL;
-	int rc;
+	int rc = 0;
 
 	host->app = app;
-	rc = split_spec(spec, host->name, &path, err);
+	host->discovered = path != NULL;
+	if (path)
+		sc_span_copy(host->name, sizeof(host->name), sc_span_str(spec));
+	else
+		rc = split_spec(spec, host->name, &path, err);
 	if (rc == 0)
 		rc = check_name(host->name, err);
 	if (rc == 0)

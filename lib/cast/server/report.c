@@ -201,6 +201,10 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 	sc_metrics_put(&m, "bytes_in_total", "Bytes received.", s.bytes_in);
 	sc_metrics_put(&m, "bytes_out_total", "Bytes sent.", s.bytes_out);
 	put_streams(app, &m);
+	if (app->directory)
+		sc_metrics_put(&m, "logs_unavailable", "Logs in --dir that cannot be served.",
+			       app->unavailable);
+	sc_maintain_metrics(app->maintain, &m);
 	return m.rc;
 }
 
@@ -227,6 +231,8 @@ int sc_report_stats(void *arg, struct sc_bytes *out)
 		struct sc_stream_stats s;
 		int rc = sc_stream_stats(h->stream, &s, NULL);
 
+		if (rc < 0 && h->discovered) /* it is about to be removed */
+			continue;
 		if (rc < 0)
 			return rc;
 		sc_jsonw_object(&w, NULL);
@@ -250,5 +256,8 @@ int sc_report_stats(void *arg, struct sc_bytes *out)
 		sc_jsonw_u64(&w, "dropped_slow", s.dropped_slow);
 		sc_jsonw_end(&w);
 	}
+	sc_jsonw_end(&w);
+	sc_jsonw_u64(&w, "unavailable", app->unavailable);
+	sc_maintain_stats(app->maintain, &w);
 	return sc_jsonw_finish_line(&w);
 }

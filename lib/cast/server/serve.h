@@ -3,7 +3,7 @@
  *
  * Owns      everything it opens, until sc_serve_run returns.
  * Units     bytes, messages, ms as the names say.
- * Errors    SC_E_NOLOG, SC_E_CONFIG, SC_E_IO, SC_E_USAGE (names); a stream that fails while it is
+ * Errors    SC_E_NOLOG, SC_E_CONFIG, SC_E_IO, SC_E_USAGE (names); an operand that fails while it is
  *           served ends the server. SC_E_PARTIAL: some of standard input was read and not sent.
  * Safety    runs a loop of its own in the caller's thread; blocks INT, TERM and HUP for the
  *           process.
@@ -23,6 +23,10 @@ struct sc_serve_options {
 					   * each log's own limit applies to its publishers */
 	const char *const *streams;       /* "[NAME=]LOG", "NAME=-" */
 	size_t stream_count;
+	const char *dir;              /* serve the logs in it too; may be NULL */
+	bool maintain;                /* supervise sc-seal --watch */
+	const char *const *seal_args; /* its options */
+	size_t seal_arg_count;
 	const char *archive;    /* the folder of the logs' archives, as sc-seal has it; NULL: what each log notes */
 	bool replay_archive;    /* what a log does not hold any more is served from its archive */
 	enum sc_pairs pairs;    /* for standard input, as for a log without a schema */

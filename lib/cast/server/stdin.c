@@ -69,7 +69,7 @@ static void skip_long_line(struct sc_stdin *in)
 	if (!count_unsent(in))
 		return;
 	sc_app_say(in->host->app, SC_WARNING,
-		   "a line of standard input was left out: line %" PRIu64 " exceeds %" PRIu64
+		   "a line of standard input was skipped: line %" PRIu64 " exceeds %" PRIu64
 		   " bytes; raise --max-message",
 		   sc_input_taken(in->reader), message_max(in));
 }
@@ -266,7 +266,7 @@ void sc_stdin_settle(struct sc_stdin *in)
 static void end_stream(struct sc_host *host)
 {
 	sc_stream_close_all(host->stream, SC_CLOSE_NORMAL, "end of stream");
-	if (host->app->host_count > 1)
+	if (host->app->host_count > 1 || host->app->directory)
 		return;
 	/* The shutdown would end event streams before their close event. */
 	for (struct sc_visit *v = LIST_FIRST(&host->app->subscribers); v; v = LIST_NEXT(v, link))

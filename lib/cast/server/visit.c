@@ -13,6 +13,7 @@
 struct route {
 	struct sc_target target;
 	struct sc_host *host; /* NULL: no such stream */
+	bool in_directory;    /* --dir has a log of that name */
 	int rc;               /* as sc_target_parse: 1 sets refusal, a negative code sets err */
 	struct sc_refusal refusal;
 	struct sc_err err;
@@ -24,6 +25,7 @@ static void parse_route(const struct sc_app *app, struct sc_span text, struct ro
 					 .publish = app->o->stream.publish };
 
 	r->rc = sc_target_parse(text, &rules, &r->target, &r->refusal, &r->err);
+	r->in_directory = sc_directory_check(app->directory, r->target.name);
 	r->host = sc_app_host(app, r->target.name);
 }
 
@@ -76,6 +78,9 @@ static int attach_publisher(struct sc_visit *v, struct route *r)
 		sc_refusal_init_retired(&r->refusal, retired.at_us, retired.end_offset);
 		return 1;
 	}
+	rc = sc_host_open_writer(host, &r->err);
+	if (rc < 0)
+		return rc;
 	if (target->publisher.len)
 		return sc_publisher_new_numbered(host->writer, target->publisher, v, &v->publisher,
 						 &r->err);
@@ -97,6 +102,7 @@ static int attach(struct sc_visit *v, struct route *r)
 	if (r->rc != 0)
 		return r->rc;
 	v->host = r->host;
+	LIST_INSERT_HEAD(&v->host->visits, v, host_link);
 	if (target->publish)
 		return attach_publisher(v, r);
 	/* A first archive may have taken rows from the log since the last tick. */
@@ -108,8 +114,13 @@ static int attach(struct sc_visit *v, struct route *r)
 /* Makes it a visit of KIND. False: it stays refused, and v->close has the reason. */
 static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 {
-	int rc = attach(v, r);
+	int rc;
 
+	if (r->in_directory && !r->host) { /* unlike a missing stream, this is worth a retry */
+		v->close = sc_close_with(SC_CLOSE_FAILED, "the log cannot be read");
+		return false;
+	}
+	rc = attach(v, r);
 	if (rc < 0) {
 		sc_host_report_failure(v, &r->err);
 		v->close = sc_close_with(SC_CLOSE_FAILED, SC_APP_FAILED);
@@ -307,11 +318,11 @@ static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span 
 		return;
 	if (code == 1013 && !by_peer)
 		sc_app_say(v->app, SC_INFO,
-			   "%s was cut off: connections hold as much as they may (--max-memory)",
+			   "%s was cut off: connection buffers reached --max-memory",
 			   sc_conn_peer(conn));
 	else
 		sc_app_say(v->app, SC_DEBUG, "%s left: %d%s", sc_conn_peer(conn), code,
-			   by_peer ? " (it closed)" : "");
+			   by_peer ? " (closed by the client)" : "");
 	sc_visit_free(v);
 }
 

@@ -39,12 +39,23 @@ struct sc_visit *sc_visit_new(struct sc_app *app, struct sc_conn *conn,
 	return v;
 }
 
-void sc_visit_free(struct sc_visit *v)
+void sc_visit_detach(struct sc_visit *v)
 {
+	if (v->host)
+		LIST_REMOVE(v, host_link);
 	if (v->subscriber)
 		LIST_REMOVE(v, link);
 	sc_subscriber_free(v->subscriber);
 	sc_publisher_free(v->publisher);
+	v->host = NULL;
+	v->subscriber = NULL;
+	v->publisher = NULL;
+	v->kind = SC_VISIT_REFUSED;
+}
+
+void sc_visit_free(struct sc_visit *v)
+{
+	sc_visit_detach(v);
 	sc_timer_free(v->slow);
 	sc_bytes_done(&v->out);
 	sc_conn_set_user(v->conn, NULL);

@@ -361,7 +361,7 @@ static int archive_run(struct sc_round *r, struct sc_err *err)
 	struct sc_err now;
 	int rc;
 
-	if (!o->archive && (!r->due_next || o->drop_unarchived))
+	if (!o->archive && !o->sync_recorded && (!r->due_next || o->drop_unarchived))
 		return 0;
 	r->hooks->phase(r, "archive");
 	rc = archive_open(r, err);

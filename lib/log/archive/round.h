@@ -19,6 +19,7 @@
 struct sc_round_options {
 	bool compact, dry_run, watch, ship_given, take_over, jump_given;
 	bool drop_unarchived, accept_loss, check_archive;
+	bool sync_recorded; /* use the recorded archive in every round, not only before retention */
 	uint64_t target, jump;
 	int64_t age_ms, level, ship_ms;
 	struct sc_keep keep, keep_archive;
