@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cli/notify.h"
 #include "net/http/server/server_internal.h"
 
 enum {
@@ -188,6 +189,7 @@ static void on_worker_empty(void *arg)
 void sc_http_server_shutdown(struct sc_http_server *s, int64_t grace_ms, void (*done)(void *arg),
 			     void *arg)
 {
+	sc_notify_stopping();
 	s->done = done;
 	s->done_arg = arg;
 	stop_accepting(s);
@@ -207,6 +209,7 @@ void sc_http_server_free(struct sc_http_server *s)
 	sc_wake_free(s->emptied);
 	sc_timer_free(s->grace_timer);
 	sc_timer_free(s->accept_timer);
+	sc_timer_free(s->notify_timer);
 	sc_tls_context_free(s->tls);
 	sc_peers_done(&s->peers);
 	free(s->listeners);
@@ -215,6 +218,24 @@ void sc_http_server_free(struct sc_http_server *s)
 }
 
 /* Starting. */
+
+/* First runs when the program has finished its set-up and entered the loop. */
+static void notify_manager(void *arg)
+{
+	struct sc_http_server *s = arg;
+	bool stuck = false;
+
+	sc_notify_ready();
+	if (!sc_notify_interval_ms())
+		return;
+	for (size_t i = 0; i < s->worker_count; i++) {
+		stuck |= atomic_exchange(&s->workers[i].probed, true);
+		sc_wake_up(s->workers[i].wake);
+	}
+	if (!stuck)
+		sc_notify_alive();
+	sc_timer_start(s->notify_timer, sc_notify_interval_ms());
+}
 
 int sc_http_server_reload_tls(struct sc_http_server *s, struct sc_err *err)
 {
@@ -245,6 +266,8 @@ int sc_http_server_new(struct sc_loop *loop, const struct sc_http_options *optio
 		rc = sc_timer_new(loop, on_grace_over, s, &s->grace_timer, err);
 	if (rc == 0)
 		rc = sc_wake_new(loop, on_worker_empty, s, &s->emptied, err);
+	if (rc == 0 && sc_notify_init())
+		rc = sc_timer_new(loop, notify_manager, s, &s->notify_timer, err);
 	if (rc < 0) {
 		sc_http_server_free(s);
 		return rc;
@@ -271,6 +294,8 @@ int sc_http_server_start(struct sc_http_server *s, const struct sc_listen_list *
 		*l = (struct sc_http_listener){ .server = s, .fd = sockets->sockets[i].fd };
 		rc = sc_watch_new(s->loop, l->fd, SC_READABLE, on_listener, l, &l->watch, err);
 	}
+	if (rc == 0 && s->notify_timer)
+		sc_timer_start(s->notify_timer, 0);
 	return rc;
 }
 

@@ -40,6 +40,7 @@ struct sc_http_worker {
 	pthread_mutex_t lock; /* of `woken` */
 	struct sc_http_conns woken;
 	atomic_size_t wakers; /* threads inside sc_http_conn_wake */
+	atomic_bool probed;   /* the watchdog waits for its loop to respond */
 };
 
 struct sc_http_server {
@@ -51,6 +52,7 @@ struct sc_http_server {
 	struct sc_http_listener *listeners;
 	size_t listener_count;
 	struct sc_timer *accept_timer;
+	struct sc_timer *notify_timer; /* NULL without a service manager */
 	int fd_limit;
 	struct sc_peers peers;
 	atomic_size_t counted, uncounted, over_limit; /* connections */

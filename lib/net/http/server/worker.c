@@ -274,6 +274,7 @@ static void on_wake(void *arg)
 	struct sc_http_worker *w = arg;
 	struct sc_http_conn *c;
 
+	w->probed = false;
 	pthread_mutex_lock(&w->lock);
 	c = TAILQ_FIRST(&w->woken);
 	TAILQ_INIT(&w->woken);
