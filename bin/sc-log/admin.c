@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "log/archive/archive.h"
 #include "log/reader.h"
+#include "log/seal/unsealed.h"
 #include "sc-log.h"
 #include "table/upkeep/upkeep.h"
 
@@ -200,6 +201,7 @@ int run_info(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
 	struct sc_bytes text;
+	struct sc_err warning;
 	struct sc_log_usage usage;
 	struct sc_log_state state;
 	struct sc_log *log = NULL;
@@ -220,6 +222,8 @@ int run_info(const void *given, char *const *operands, struct sc_err *err)
 		print_text(log, &state, &usage);
 	if (rc == 0 && text.len)
 		fwrite(text.data, 1, text.len, stdout);
+	if (rc == 0 && sc_unsealed_warning(log, &state, sc_wall_us(), &warning))
+		sc_say_warning(&warning);
 	sc_bytes_done(&text);
 	sc_log_close(log);
 	return rc;

@@ -23,6 +23,7 @@ const struct sc_opt read_options[] = {
 	SC_OPT_GROUP("Row selection"),
 	SC_SELECTION_OPTIONS(struct read_opts, rows),
 	SHARED_OPTIONS,
+	SC_OPT_SHORT_HELP("from since last follow where payload"),
 	{ .name = NULL },
 };
 
@@ -44,6 +45,7 @@ const struct sc_opt tail_options[] = {
 	  .help = "the same as --lines" },
 	SC_WHERE_OPTION(struct read_opts, rows),
 	SHARED_OPTIONS,
+	SC_OPT_SHORT_HELP("lines follow where payload"),
 	{ .name = NULL },
 };
 

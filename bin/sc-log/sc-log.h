@@ -63,6 +63,11 @@ struct trim_opts { struct sc_common common; uint64_t before; bool before_given, 
 struct migrate_opts { struct sc_common common; const char *schema; uint64_t message_max; bool dry_run; };
 struct plain_opts { struct sc_common common; };
 
+/* check.c */
+extern const struct sc_opt check_options[];
+struct check_opts { struct sc_common common; int64_t max_age_ms, max_unarchived_ms; };
+int run_check(const void *given, char *const *operands, struct sc_err *err);
+
 /* restore.c */
 extern const struct sc_opt restore_options[];
 struct restore_opts {

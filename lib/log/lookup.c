@@ -207,3 +207,13 @@ int sc_log_count_from(struct sc_log *log, uint64_t from, uint64_t *ret_rows, str
 	*ret_rows = rc == 1 ? state.rows - found.rows : 0;
 	return 0;
 }
+
+int sc_log_idle_since(struct sc_log *log, int64_t *ret_us, struct sc_err *err)
+{
+	struct sc_state state;
+	int rc = sc_index_now(log, &state, err);
+
+	if (rc == 0)
+		*ret_us = state.rows && state.last_us ? state.last_us : log->settings.created_us;
+	return rc;
+}

@@ -1,0 +1,206 @@
+/* sc-log check: one line and an exit status, in the form of a Nagios plugin. */
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "log/archive/archive_url.h"
+#include "log/reader.h"
+#include "sc-log.h"
+
+enum { CHECK_OK = 0, CHECK_CRITICAL = 2, CHECK_UNKNOWN = 3 };
+
+const struct sc_opt check_options[] = {
+	SC_OPT_GROUP("Limits"),
+	{ .name = "max-age",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct check_opts, max_age_ms),
+	  .standard = "none",
+	  .special = "none",
+	  .help = "fail if no row was appended for this long" },
+	{ .name = "max-unarchived",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct check_opts, max_unarchived_ms),
+	  .standard = "none",
+	  .special = "none",
+	  .help = "fail if a row this old is neither uploaded nor shipped" },
+	SC_OPT_SHORT_HELP("max-age max-unarchived quiet json"),
+	{ .name = NULL },
+};
+
+struct health {
+	struct sc_log_state state;
+	struct sc_archive_status archive;
+	int64_t age_ms, unarchived_ms;
+	bool retired, silent, stale;
+};
+
+static int64_t ms_since(int64_t us)
+{
+	int64_t now_us = sc_wall_us();
+
+	return now_us > us ? (now_us - us) / 1000 : 0;
+}
+
+static int measure(const struct check_opts *o, const char *path, struct health *h,
+		   struct sc_err *err)
+{
+	struct sc_log *log = NULL;
+	int64_t idle_us = 0;
+	int rc = sc_log_open(path, SC_LOG_READ, &log, err);
+
+	if (rc == 0)
+		rc = sc_log_state(log, &h->state, err);
+	if (rc == 0)
+		rc = sc_log_idle_since(log, &idle_us, err);
+	if (rc == 0)
+		rc = sc_archive_status(log, &h->archive, err);
+	if (rc == 0)
+		h->retired = sc_log_retirement(log).end_offset != 0;
+	sc_log_close(log);
+	if (rc < 0)
+		return rc;
+	if (!h->archive.has_archive) {
+		h->archive.unarchived_rows = h->state.rows;
+		h->archive.unarchived_us = h->state.first_us;
+	}
+	h->age_ms = ms_since(idle_us);
+	h->unarchived_ms = h->archive.unarchived_rows ? ms_since(h->archive.unarchived_us) : 0;
+	h->silent = o->max_age_ms >= 0 && !h->retired && h->age_ms > o->max_age_ms;
+	h->stale = o->max_unarchived_ms >= 0 && h->unarchived_ms > o->max_unarchived_ms;
+	return 0;
+}
+
+/* In its two largest units, as in "5m2s". */
+static void put_duration(struct sc_bytes *out, const char *before, int64_t ms, const char *after)
+{
+	static const struct {
+		int64_t ms;
+		const char *name;
+	} units[] = {
+		{ 86400000, "d" }, { 3600000, "h" }, { 60000, "m" }, { 1000, "s" }, { 1, "ms" }
+	};
+	size_t i = 0;
+
+	while (units[i].ms > 1 && ms < units[i].ms)
+		i++;
+	sc_bytes_putf(out, "%s%" PRId64 "%s", before, ms / units[i].ms, units[i].name);
+	ms %= units[i].ms;
+	if (units[i].ms > 1000 && ms >= units[i + 1].ms)
+		sc_bytes_putf(out, "%" PRId64 "%s", ms / units[i + 1].ms, units[i + 1].name);
+	sc_bytes_puts(out, after);
+}
+
+static void describe(const struct check_opts *o, const struct health *h, struct sc_bytes *out)
+{
+	uint64_t rows = h->archive.unarchived_rows;
+
+	if (h->retired)
+		sc_bytes_puts(out, "retired; ");
+	if (h->state.rows || h->state.rows_before)
+		put_duration(out, "last row is ", h->age_ms, " old");
+	else
+		put_duration(out, "no rows since its creation ", h->age_ms, " ago");
+	if (h->silent)
+		put_duration(out, " (limit ", o->max_age_ms, ")");
+	if (!h->archive.has_archive && o->max_unarchived_ms < 0)
+		return;
+	if (rows) {
+		sc_bytes_putf(out, "; %" PRIu64 " row%s", rows, rows == 1 ? "" : "s");
+		put_duration(out, " unarchived for up to ", h->unarchived_ms, "");
+	}
+	if (h->stale)
+		put_duration(out, " (limit ", o->max_unarchived_ms, ")");
+	if (!h->archive.has_archive)
+		sc_bytes_puts(out, "; no archive yet, run sc-seal --archive");
+	else if (h->archive.lost)
+		sc_bytes_puts(out,
+			      "; the archive has lost rows, run sc-seal --archive for details");
+	else if (!rows)
+		sc_bytes_puts(out, "; all rows are archived");
+}
+
+/* A newline would end the status line, and a bar would begin the performance data. */
+static void print_field(const char *text)
+{
+	fputs(": ", stdout);
+	for (; *text; text++)
+		putchar((unsigned char)*text < ' ' || *text == '|' ? '?' : *text);
+}
+
+static void print_performance(const char *label, int64_t ms, int64_t limit_ms)
+{
+	printf(" %s=%.3fs", label, (double)ms / 1000);
+	if (limit_ms >= 0)
+		printf(";;%.3f", (double)limit_ms / 1000);
+}
+
+static void print_line(const struct check_opts *o, const char *path, int status,
+		       const char *message, const struct health *h)
+{
+	fputs(status == CHECK_OK         ? "OK"
+	      : status == CHECK_CRITICAL ? "CRITICAL"
+					 : "UNKNOWN",
+	      stdout);
+	print_field(path);
+	print_field(message);
+	if (status != CHECK_UNKNOWN) {
+		fputs(" |", stdout);
+		print_performance("age", h->age_ms, h->retired ? -1 : o->max_age_ms);
+		if (h->archive.has_archive || o->max_unarchived_ms >= 0)
+			print_performance("unarchived", h->unarchived_ms, o->max_unarchived_ms);
+	}
+	putchar('\n');
+}
+
+static void print_json(const char *path, int status, const char *message, const struct health *h)
+{
+	struct sc_jsonw w = sc_jsonw_file(stdout);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "status",
+		     status == CHECK_OK         ? "ok"
+		     : status == CHECK_CRITICAL ? "critical"
+						: "unknown");
+	sc_jsonw_str(&w, "log", path);
+	sc_jsonw_str(&w, "message", message);
+	if (status != CHECK_UNKNOWN) {
+		sc_jsonw_u64(&w, "rows", h->state.rows);
+		sc_jsonw_bool(&w, "retired", h->retired);
+		sc_jsonw_i64(&w, "age_ms", h->age_ms);
+		sc_jsonw_bool(&w, "has_archive", h->archive.has_archive);
+		sc_jsonw_u64(&w, "unarchived_rows", h->archive.unarchived_rows);
+		sc_jsonw_i64(&w, "unarchived_ms", h->unarchived_ms);
+		sc_jsonw_array(&w, "failed");
+		if (h->silent)
+			sc_jsonw_str(&w, NULL, "max-age");
+		if (h->stale)
+			sc_jsonw_str(&w, NULL, "max-unarchived");
+		if (h->archive.lost)
+			sc_jsonw_str(&w, NULL, "lost");
+	}
+	sc_jsonw_finish_line(&w);
+}
+
+int run_check(const void *given, char *const *operands, struct sc_err *err)
+{
+	const struct check_opts *o = given;
+	struct health h = { .retired = false };
+	char message[1200] = "";
+	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
+	int status = CHECK_UNKNOWN;
+
+	if (measure(o, operands[0], &h, err) < 0) {
+		sc_err_line(err, message, sizeof(message));
+	} else {
+		status = h.silent || h.stale || h.archive.lost ? CHECK_CRITICAL : CHECK_OK;
+		describe(o, &h, &text);
+	}
+	if (status == CHECK_OK && o->common.quiet)
+		return status;
+	if (o->common.json)
+		print_json(operands[0], status, message, &h);
+	else
+		print_line(o, operands[0], status, message, &h);
+	return status;
+}
