@@ -15,7 +15,7 @@ struct opts {
 	struct sc_opt_list close_codes;
 	int binary, codec;
 	int64_t count, exit_status;
-	bool has_interval, has_exit_status;
+	bool has_interval, has_exit_status, has_metrics_interval;
 };
 
 static const char *const binary_words[] = { "base64", "drop", "text", NULL };
@@ -200,8 +200,24 @@ static const struct sc_opt options[] = {
 	  .max = 125,
 	  .seen = offsetof(struct opts, has_exit_status),
 	  .help = "use this status for --exit-on and --exit-on-close" },
+	SC_OPT_GROUP("Monitoring"),
+	{ .name = "metrics-file",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct opts, capture.metrics_file),
+	  .help = "write Prometheus metrics to FILE, such as trades.prom" },
+	{ .name = "metrics-interval",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct opts, capture.metrics_ms),
+	  .seen = offsetof(struct opts, has_metrics_interval),
+	  .standard = "5s",
+	  .min = 10,
+	  .max = 86400000,
+	  .help = "time between two updates of --metrics-file" },
 	SC_OPT_GROUP("Connection"),
 	SC_NET_OPTIONS(struct opts, net),
+	SC_OPT_SHORT_HELP("send map stamp resume count header options-file"),
 	{ .name = NULL },
 };
 
@@ -222,6 +238,8 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 		{ "--heartbeat-from", "--heartbeat", c->heartbeat_from.count && !c->heartbeat },
 		{ "--dictionary", "--decode zstd or --decode deflate",
 		  c->dictionary && c->codec != SC_CODEC_ZSTD && c->codec != SC_CODEC_DEFLATE },
+		{ "--metrics-interval", "--metrics-file",
+		  o->has_metrics_interval && !c->metrics_file },
 		{ "--resume-from", "--resume", c->resume.log && !c->resume.program },
 		{ "--idle-rows", "--idle or --until-idle",
 		  c->idle_rows && o->net.idle_ms < 0 && c->quiet_ms < 0 },
@@ -374,23 +392,23 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "fill a log with the trades of a feed",
+	{ "Print the first ten messages", "sc-capture wss://ws.example/feed --count 10" },
+	{ "Fill a log with the trades of a feed",
 	  "sc-capture wss://ws.example/feed --send '{\"op\":\"subscribe\"}' --map "
 	  "'select(.event==\"trade\") | .data' | "
 	  "sc-log append --quiet data/trades" },
-	{ "print the first ten messages", "sc-capture wss://ws.example/feed --count 10" },
-	{ "also keep the messages that --map fails on",
+	{ "Also keep the messages that --map fails on",
 	  "sc-capture wss://ws.example/feed --map '.data | {price,amount}' --raw raw" },
-	{ "resume after a disconnect or a restart",
+	{ "Resume after a disconnect or a restart",
 	  "sc-capture 'wss://ws.example/feed?from={cursor}' --resume .seq --resume-from data/feed "
 	  "| sc-log append --quiet data/feed" },
-	{ "record disconnects and reconnects",
+	{ "Record disconnects and reconnects",
 	  "sc-capture wss://ws.example/feed --events 3 3>>events.ndjson | sc-log append --quiet "
 	  "data/feed" },
 	{ NULL, NULL },
 };
 
-static const int statuses[] = { 1, 66, 69, 70, 74, 76, 77, 78, 0 };
+static const int statuses[] = { 1, 66, 69, 70, 74, 75, 76, 77, 78, 0 };
 
 SC_PROGRAM("sc-capture", "print the messages of a WebSocket or server-sent events feed",
 	   "Connects to URL (ws://, wss://, http://, https://, ws+unix:) and prints each message "

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "cli/notify.h"
 #include "cli/program.h"
 #include "cli/stop.h"
 #include "sc-seal.h"
@@ -23,6 +24,7 @@ struct opts {
 	bool force, table_given, sort_given, check_options;
 	int64_t keep_rows, interval_ms, supervisor;
 	struct sc_opt_list keep_local, keep_archive, sort_by;
+	const char *metrics_file;
 };
 
 static const struct sc_opt options[] = {
@@ -170,13 +172,28 @@ static const struct sc_opt options[] = {
 	  .into = INTO(check_options),
 	  .hidden = true,
 	  .help = "only validate the options" },
+	{ .name = "metrics-file",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = INTO(metrics_file),
+	  .help = "write Prometheus metrics to FILE after each round" },
 	{ .name = "dry-run",
 	  .letter = 'd',
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.dry_run),
 	  .help = "print what would be done, and change nothing" },
+	SC_OPT_SHORT_HELP("force keep-local archive watch dry-run"),
 	{ .name = NULL },
 };
+
+/* Rounds and archive requests poll this while they work, so it also resets the watchdog. */
+static bool poll_stop(void *unused)
+{
+	if (sc_stop_signal())
+		sc_notify_stopping();
+	sc_notify_alive();
+	return sc_stop_requested(unused);
+}
 
 static struct sc_round new_round(struct work *w, struct sc_round_target *t)
 {
@@ -214,6 +231,7 @@ static int end_round(struct work *w, struct entry *e, struct sc_err *err)
 		rc = printed;
 		w->unheard = true;
 	}
+	metrics_measure(e);
 	sc_round_done(&e->round);
 	sc_err_clear(&e->table_err);
 	memset(e->steps, 0, sizeof(e->steps));
@@ -257,9 +275,11 @@ static bool wait_round(struct work *w)
 	int64_t end_us = sc_mono_us() + w->o->interval_ms * 1000, left_ms, wait_ms;
 	bool asked = false;
 
-	while (!asked && !sc_stop_signal() && (left_ms = (end_us - sc_mono_us()) / 1000) > 0) {
+	while (!asked && !poll_stop(NULL) && (left_ms = (end_us - sc_mono_us()) / 1000) > 0) {
 		table_poll(w, 0);
 		wait_ms = w->worker && left_ms > WORKER_POLL_MS ? WORKER_POLL_MS : left_ms;
+		if (sc_notify_interval_ms() && wait_ms > sc_notify_interval_ms())
+			wait_ms = sc_notify_interval_ms();
 		for (size_t i = 0; w->round.ship_given && i < w->count; i++) {
 			struct sc_round_target *t = &w->entries[i].target;
 			struct sc_round r = new_round(w, t);
@@ -281,14 +301,17 @@ static int watch(struct work *w, struct sc_err *err)
 {
 	bool force = false;
 
-	for (size_t i = 0; i < w->count && !w->o->supervisor; i++) {
-		int rc = sc_round_target_open(&w->entries[i].target, false, err);
-
-		if (rc < 0)
-			return rc;
+	sc_notify_init();
+	for (struct entry *e = w->entries; e < w->entries + w->count && !w->o->supervisor; e++) {
+		e->rc = sc_round_target_open(&e->target, false, err);
+		if (e->rc < 0) {
+			metrics_measure(e);
+			return e->rc;
+		}
 	}
+	sc_notify_ready();
 	sc_say(SC_INFO, "watching %zu log%s", w->count, w->count == 1 ? "" : "s");
-	while (!sc_stop_signal()) {
+	while (!poll_stop(NULL)) {
 		for (size_t i = 0; i < w->count && !sc_stop_signal(); i++) {
 			int rc;
 
@@ -300,9 +323,32 @@ static int watch(struct work *w, struct sc_err *err)
 				return rc;
 			report_retry(err);
 		}
+		if (metrics_write(w, err) < 0)
+			report_retry(err);
 		force = wait_round(w);
 	}
 	return 0; /* a signal is how it ends */
+}
+
+static int maintain(struct work *w, struct sc_err *err)
+{
+	struct sc_err writing;
+	int rc = 0;
+
+	if (w->o->metrics_file && !w->round.dry_run)
+		rc = sc_metrics_file_open(&w->metrics, w->o->metrics_file, err);
+	if (rc == 0)
+		rc = w->round.watch ? watch(w, err) : once(w, err);
+	if (metrics_write(w, &writing) < 0) {
+		if (rc == 0 && !w->round.watch) {
+			*err = writing;
+			rc = writing.code;
+		} else {
+			sc_say_warning(&writing);
+		}
+	}
+	sc_metrics_file_close(&w->metrics);
+	return rc;
 }
 
 static int check(const struct opts *o, struct sc_err *err)
@@ -377,8 +423,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = join_columns(&o->sort_by, sort_by, err);
 	if (rc == 0)
 		rc = sc_store_locate(&w.round.archive, url, err);
-	w.round.store = (struct sc_store_settings){ .stop = sc_stop_requested,
-						    .warn = sc_say_warning };
+	w.round.store = (struct sc_store_settings){ .stop = poll_stop, .warn = sc_say_warning };
 	w.round.keep.rows = (uint64_t)o->keep_rows;
 	if (rc == 0)
 		rc = sc_keep_parse(&o->keep_local, "--keep-local", &w.round.keep, err);
@@ -413,7 +458,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	sc_raise_descriptors();
 	sc_progress_init(&w.progress, STDERR_FILENO,
 			 !o->common.quiet && !o->common.json && !o->round.watch);
-	rc = o->round.watch ? watch(&w, err) : once(&w, err);
+	rc = maintain(&w, err);
 	sc_upkeep_worker_free(w.worker);
 	for (size_t i = 0; i < w.count; i++) {
 		sc_round_done(&w.entries[i].round);
@@ -424,18 +469,18 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "in cron, every five minutes: keep a week on this disk",
+	{ "In cron, every five minutes: keep a week on this disk",
 	  "sc-seal data/trades data/l2 --keep-local 7d" },
-	{ "preview that run", "sc-seal data/trades --keep-local 7d --dry-run" },
-	{ "seal all rows now, and read them with other tools",
+	{ "Preview that run", "sc-seal data/trades --keep-local 7d --dry-run" },
+	{ "Seal all rows now, and read them with other tools",
 	  "sc-seal --force data/trades && zstdcat data/trades/sealed/*.zst | jq -c '.[1]'" },
-	{ "keep a week here and everything in a bucket",
+	{ "Keep a week here and everything in a bucket",
 	  "sc-seal data/trades --archive s3://bucket/prod --keep-local 7d" },
-	{ "as a service that loses about two seconds of rows if this host fails",
+	{ "As a service that loses about two seconds of rows if this host fails",
 	  "sc-seal --watch --ship 2s data/trades --archive s3://bucket/prod --keep-local 7d" },
-	{ "as a service: a week, but never over 10 GiB",
+	{ "As a service: a week, but never over 10 GiB",
 	  "sc-seal --watch --keep-local 7d --keep-local 10G data/trades" },
-	{ "publish an Iceberg table",
+	{ "Publish an Iceberg table",
 	  "sc-seal data/trades --table --sort-by event_ts --archive s3://bucket/prod" },
 	{ NULL, NULL },
 };

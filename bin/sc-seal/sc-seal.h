@@ -3,7 +3,13 @@
 #define SC_SEAL_PROGRAM_H
 
 #include "cli/progress.h"
+#include "net/http/metrics_file.h"
 #include "table/upkeep/worker.h"
+
+enum metric {
+	METRIC_ROUND, METRIC_FAILED, METRIC_TABLE_FAILED, METRIC_UNSEALED, METRIC_LOCAL_BYTES,
+	METRIC_ARCHIVE_BYTES, METRIC_UNARCHIVED, METRIC_ARCHIVED_UNTIL, METRIC_COUNT
+};
 
 /* One LOG operand. */
 struct entry {
@@ -18,6 +24,8 @@ struct entry {
 	bool table_changed;
 	struct sc_upkeep_step steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
 	struct sc_err table_err;
+	bool table_failed; /* until an update succeeds, or none is needed */
+	struct { bool known; uint64_t value; } metrics[METRIC_COUNT];
 };
 
 struct work {
@@ -32,6 +40,7 @@ struct work {
 	struct entry *updating; /* by the worker */
 	size_t turn;            /* where the search for a queued entry continues */
 	struct sc_round_hooks hooks;
+	struct sc_metrics_file metrics;
 };
 
 static inline struct entry *entry_of(const struct sc_round *r)
@@ -54,6 +63,10 @@ int supervised_begin(pid_t supervisor, const struct sc_round_options *round,
 		     const struct sc_upkeep_request *table, struct sc_err *err);
 int supervised_check_round(const struct sc_round *r, struct sc_err *err);
 int supervised_report(int rc, struct sc_err *err);
+
+/* metrics.c; both do nothing without --metrics-file. */
+void metrics_measure(struct entry *e); /* after a round, before its log is closed */
+int metrics_write(struct work *w, struct sc_err *err);
 
 /* table.c */
 void table_hook(const struct sc_round *r);

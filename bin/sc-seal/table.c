@@ -16,6 +16,8 @@ static void start_next(struct work *w)
 		e->queued = false;
 		if (sc_upkeep_worker_new(&e->job, &w->worker, &e->table_err) == 0)
 			w->updating = e;
+		else
+			e->table_failed = true;
 	}
 }
 
@@ -62,6 +64,8 @@ void table_poll(struct work *w, int wait_ms)
 		}
 		sc_progress_clear(&w->progress);
 		collect(e, report);
+		if (!sc_stop_signal())
+			e->table_failed = rc < 0;
 		if (sc_stop_signal()) /* the child may have received it too */
 			sc_err_clear(&e->table_err);
 		else if (rc < 0 && w->round.watch)
@@ -102,6 +106,8 @@ void table_hook(const struct sc_round *r)
 	else
 		collect(e, &expected);
 	e->queued = rc == 1;
+	if (!e->queued)
+		e->table_failed = e->table_err.code != 0;
 	start_next(e->work);
 	/* Rows that retention deletes before they are converted have to be downloaded again. */
 	if (e->work->updating == e && e->job.archive && r->floor && !r->o->watch &&

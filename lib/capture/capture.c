@@ -104,6 +104,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 
 	sc_pipe_opened(&c->pipe, opened, NULL);
 	c->opened_us = sc_mono_us();
+	c->monitor.connections++;
 	c->events = 0;
 	c->bad_stream = c->rules.reconnect = false;
 	sc_sse_begin(&c->sse);
@@ -138,6 +139,8 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	c->result.messages += lines || !mapped; /* a replay is not a new message */
 	c->result.lines += lines;
 	c->active |= lines > 0;
+	if (lines)
+		c->monitor.row_us = message->received_us;
 	return 0;
 }
 
@@ -188,6 +191,7 @@ static void take_message(struct sc_capture *c, const struct sc_client_message *m
 
 	if (count_reached(c))
 		return;
+	c->monitor.message_us = message->received_us;
 	c->active |= !c->o->idle_rows;
 	if (!c->broken && process(c, *message, &err) < 0) {
 		c->broken = true;
@@ -362,6 +366,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	rc = sc_pipe_open(&c->pipe, &c->o->events, on_ending, err);
 	c->pipe.idle_ms = c->o->quiet_ms;
 	if (rc == 0)
+		rc = sc_feed_monitor_init(c, err);
+	if (rc == 0)
 		rc = sc_mapper_new(&rows, &c->mapper, err);
 	if (rc == 0)
 		rc = sc_resume_init(&c->resume, &c->o->resume, rows.stamp, c->pipe.events, err);
@@ -427,6 +433,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 		sc_timer_start(c.stop_timer, options->for_ms);
 	if (rc == 0)
 		rc = run(&c, err);
+	sc_feed_monitor_done(&c, rc < 0);
 	sc_feed_source_done(&c);
 	sc_pipe_done(&c.pipe);
 	sc_feed_sender_done(&c);

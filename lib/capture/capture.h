@@ -40,6 +40,8 @@ struct sc_capture_options {
 	uint64_t count;                   /* stop after so many messages; 0 = no bound */
 	int64_t for_ms;                   /* stop after so long; -1 = no bound */
 	int64_t quiet_ms;                 /* stop when no message came for so long; -1 = no bound */
+	const char *metrics_file;
+	int64_t metrics_ms;               /* between two updates of it */
 	int fd;                           /* the lines */
 	struct sc_events_options events;
 };

@@ -1,12 +1,14 @@
 /*
  * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
  * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
- * writes to the feed. Each `done` accepts a part that is zeroed or half initialized.
+ * writes to the feed; monitor.c writes the metrics. Each `done` accepts a part that is zeroed or
+ * half initialized.
  */
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
 #define SC_CAPTURE_CAPTURE_INTERNAL_H
 
 #include "capture/capture.h"
+#include "net/http/metrics_file.h"
 #include "net/http/sse.h"
 #include "net/loop/child.h"
 #include "pipe/pipe.h"
@@ -43,12 +45,21 @@ struct sc_feed_rules {
 	bool reconnect; /* --reconnect-on matched on this connection */
 };
 
+struct sc_feed_monitor {
+	struct sc_metrics_file file;
+	struct sc_timer *timer;
+	uint64_t connections;
+	int64_t message_us, row_us; /* the latest receive times */
+	bool failing;               /* the last update failed */
+};
+
 struct sc_capture {
 	struct sc_pipe pipe; /* first */
 	const struct sc_capture_options *o;
 	struct sc_feed_source source;
 	struct sc_feed_sender sender;
 	struct sc_feed_rules rules;
+	struct sc_feed_monitor monitor;
 	struct sc_resume resume;
 	struct sc_decoder *decoder;
 	struct sc_mapper *mapper;
@@ -99,5 +110,8 @@ void sc_feed_sender_opened(struct sc_capture *c);
 void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms);
 /* Does nothing without a connection; a failure ends the connection or the capture. */
 void sc_feed_sender_send(struct sc_capture *c, struct sc_span message);
+
+int sc_feed_monitor_init(struct sc_capture *c, struct sc_err *err);
+void sc_feed_monitor_done(struct sc_capture *c, bool failed); /* writes the final values */
 
 #endif

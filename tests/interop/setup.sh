@@ -11,7 +11,7 @@
 #     node       node/                         npm: package.json
 #     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
-#     prometheus prometheus/                   conda-forge, for promtool
+#     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #
 # "quick" is python, wsmsg and node, which need no micromamba. Without an argument, every set is installed.
@@ -109,6 +109,22 @@ lay_durable() {
 	ln -s "$node" "$out/durable/bin/node"
 }
 
+# Debian 12 has promtool only in the server's package, whose installation would start a service.
+extract_promtool() (
+	rm -rf "$out/promtool"
+	mkdir "$out/promtool"
+	cd "$out/promtool"
+	if command -v promtool >/dev/null; then
+		ln -s "$(command -v promtool)" promtool
+	elif apt-get -qq download promtool 2>/dev/null || apt-get -qq download prometheus; then
+		dpkg-deb --fsys-tarfile ./*.deb | tar -x --strip-components 3 ./usr/bin/promtool
+		rm ./*.deb
+	else
+		echo "$0: cannot download promtool; run 'apt-get update', or install it in PATH" >&2
+		exit 69
+	fi
+)
+
 install_set() {
 	case $1 in
 	quick)
@@ -127,20 +143,20 @@ install_set() {
 		conda_set seaweedfs seaweedfs=4.18
 		overlay_set moto
 		;;
-	prometheus) conda_set prometheus prometheus=2.34.0 ;;
+	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
 	toolchain)
 		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
 			xxhash=0.8.3 zlib=1.3.2 zstd=1.5.7 libwebsockets=4.3.3 expat=2.8.5
 		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
 		;;
 	*)
-		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3, prometheus or toolchain" >&2
+		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3, promtool or toolchain" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 prometheus toolchain
+[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 promtool toolchain
 for name in "$@"; do
 	install_set "$name"
 done

@@ -70,7 +70,7 @@ static void put_series(struct sc_metrics *m, const char *suffix, size_t keep)
 
 void sc_metrics_sample(struct sc_metrics *m, uint64_t value)
 {
-	put_series(m, "", 0);
+	put_series(m, "", m->common_labels);
 	PUT(m, "%" PRIu64 "\n", value);
 }
 
@@ -82,7 +82,7 @@ void sc_metrics_sample_by(struct sc_metrics *m, const char *label, const char *t
 
 void sc_metrics_sample_seconds(struct sc_metrics *m, int64_t us)
 {
-	put_series(m, "", 0);
+	put_series(m, "", m->common_labels);
 	PUT(m, "%.3f\n", (double)us / 1e6);
 }
 
@@ -110,6 +110,6 @@ void sc_metrics_histogram(struct sc_metrics *m, const int64_t *bounds_us, size_t
 	}
 	put_series(m, "_sum", labels);
 	PUT(m, "%.6f\n", (double)sum_us / 1e6);
-	put_series(m, "_count", 0);
+	put_series(m, "_count", m->common_labels);
 	PUT(m, "%" PRIu64 "\n", total);
 }

@@ -30,6 +30,7 @@ struct sc_metrics {
 		struct sc_span value;
 	} labels[SC_METRICS_LABELS_MAX];
 	size_t label_count;
+	size_t common_labels; /* the first labels, which apply to every sample */
 };
 
 /* True for /health and /healthz, which every server serves without a token. */

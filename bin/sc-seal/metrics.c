@@ -1,0 +1,89 @@
+/* metrics.c: --metrics-file. It holds times, not ages, so it stays true if sc-seal stops. */
+#include "base/clock.h"
+#include "log/archive/archive_url.h"
+#include "sc-seal.h"
+
+static const struct {
+	const char *name, *help;
+	bool is_time;
+} families[METRIC_COUNT] = {
+	[METRIC_ROUND] = { "last_round_timestamp_seconds", "When the last round ended.", true },
+	[METRIC_FAILED] = { "failed", "1 if the last round failed.", false },
+	[METRIC_TABLE_FAILED] = { "table_failed", "1 if the last table update failed.", false },
+	[METRIC_UNSEALED] = { "unsealed_rows", "Rows that are in no segment.", false },
+	[METRIC_LOCAL_BYTES] = { "local_bytes", "Size of the journals and segments.", false },
+	[METRIC_ARCHIVE_BYTES] = { "archive_bytes", "Size of the archived rows.", false },
+	[METRIC_UNARCHIVED] = { "unarchived_rows", "Rows neither uploaded nor shipped.", false },
+	[METRIC_ARCHIVED_UNTIL] = { "archived_until_timestamp_seconds",
+				    "Rows appended before this time are archived.", true },
+};
+
+static void set(struct entry *e, enum metric metric, uint64_t value)
+{
+	e->metrics[metric].known = true;
+	e->metrics[metric].value = value;
+}
+
+static void measure_log(struct entry *e, int64_t now_us)
+{
+	struct sc_log *log = e->target.log;
+	struct sc_archive_status archive;
+	struct sc_log_state state;
+	struct sc_log_usage usage;
+	struct sc_err ignored; /* the round reports an unreadable log */
+	uint64_t rows;
+
+	if (sc_log_state(log, &state, &ignored) < 0)
+		return;
+	if (sc_log_count_from(log, state.sealed_next, &rows, &ignored) == 0)
+		set(e, METRIC_UNSEALED, rows);
+	if (sc_log_usage(log, &usage, &ignored) == 0)
+		set(e, METRIC_LOCAL_BYTES, usage.journal_bytes + usage.segment_bytes);
+	if (sc_archive_status(log, &archive, &ignored) < 0 ||
+	    (!archive.has_archive && !e->work->round.archive))
+		return;
+	if (!archive.has_archive) { /* it has never been reached */
+		archive.unarchived_rows = state.rows;
+		archive.unarchived_us = state.first_us;
+	}
+	set(e, METRIC_ARCHIVE_BYTES, archive.bytes);
+	set(e, METRIC_UNARCHIVED, archive.unarchived_rows);
+	set(e, METRIC_ARCHIVED_UNTIL,
+	    (uint64_t)(archive.unarchived_rows ? archive.unarchived_us : now_us));
+}
+
+void metrics_measure(struct entry *e)
+{
+	int64_t now_us = sc_wall_us();
+
+	if (!e->work->metrics.path)
+		return;
+	set(e, METRIC_ROUND, (uint64_t)now_us);
+	set(e, METRIC_FAILED, e->rc < 0);
+	set(e, METRIC_TABLE_FAILED, e->table_failed);
+	if (e->target.log)
+		measure_log(e, now_us);
+}
+
+int metrics_write(struct work *w, struct sc_err *err)
+{
+	struct sc_metrics m;
+
+	if (!w->metrics.path)
+		return 0;
+	m = sc_metrics_file_begin(&w->metrics, "sc_seal_");
+	for (int i = 0; i < METRIC_COUNT; i++) {
+		for (const struct entry *e = w->entries; e < w->entries + w->count; e++) {
+			if (!e->metrics[i].known)
+				continue;
+			if (m.family != families[i].name)
+				sc_metrics_family(&m, families[i].name, families[i].help);
+			sc_metrics_label(&m, "log", sc_span_str(e->target.path));
+			if (families[i].is_time)
+				sc_metrics_sample_seconds(&m, (int64_t)e->metrics[i].value);
+			else
+				sc_metrics_sample(&m, e->metrics[i].value);
+		}
+	}
+	return m.family ? sc_metrics_file_commit(&w->metrics, &m, err) : 0;
+}

@@ -1,0 +1,70 @@
+/* capture/monitor.c: the metrics file. It omits the URL, which may contain a secret. */
+#include "base/clock.h"
+#include "capture/capture_internal.h"
+
+static void put_time(struct sc_metrics *m, const char *name, const char *help, int64_t us)
+{
+	sc_metrics_family(m, name, help);
+	sc_metrics_sample_seconds(m, us);
+}
+
+static void write_file(struct sc_capture *c, bool running, bool failed)
+{
+	struct sc_feed_monitor *monitor = &c->monitor;
+	struct sc_metrics m = sc_metrics_file_begin(&monitor->file, "sc_capture_");
+	const struct sc_capture_result *r = &c->result;
+	bool was_failing = monitor->failing;
+	struct sc_err err;
+	char line[1200];
+
+	put_time(&m, "updated_timestamp_seconds", "When this file was written.", sc_wall_us());
+	sc_metrics_put(&m, "running", "0 after the process has exited.", running);
+	sc_metrics_put(&m, "failed", "1 if an error ended the capture.", failed);
+	sc_metrics_put(&m, "connected", "1 while the feed is connected.",
+		       running && sc_client_is_open(c->pipe.client));
+	sc_metrics_put(&m, "output_blocked", "1 while the output buffer is full.",
+		       running && sc_pipe_full(&c->pipe));
+	sc_metrics_put(&m, "connections_total", "Connections opened.", monitor->connections);
+	sc_metrics_put(&m, "messages_total", "Messages processed.", r->messages);
+	sc_metrics_put(&m, "rows_total", "Rows produced.", r->lines);
+	sc_metrics_put(&m, "skipped_messages_total", "Messages that could not be converted.",
+		       (c->mapper ? sc_mapper_skipped(c->mapper) : 0) + r->undecoded + r->rejected);
+	put_time(&m, "last_message_timestamp_seconds", "Receive time of the last message, or 0.",
+		 monitor->message_us);
+	put_time(&m, "last_row_timestamp_seconds", "Receive time of the last row, or 0.",
+		 monitor->row_us);
+	monitor->failing = sc_metrics_file_commit(&monitor->file, &m, &err) < 0;
+	if (monitor->failing && !was_failing) {
+		sc_err_line(&err, line, sizeof(line));
+		sc_pipe_warning(c, line);
+	}
+}
+
+static void on_due(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	write_file(c, true, false);
+	sc_timer_start(c->monitor.timer, c->o->metrics_ms);
+}
+
+int sc_feed_monitor_init(struct sc_capture *c, struct sc_err *err)
+{
+	int rc;
+
+	if (!c->o->metrics_file)
+		return 0;
+	rc = sc_metrics_file_open(&c->monitor.file, c->o->metrics_file, err);
+	if (rc == 0)
+		rc = sc_timer_new(c->pipe.loop, on_due, c, &c->monitor.timer, err);
+	if (rc == 0)
+		sc_timer_start(c->monitor.timer, 0);
+	return rc;
+}
+
+void sc_feed_monitor_done(struct sc_capture *c, bool failed)
+{
+	if (c->monitor.file.path)
+		write_file(c, false, failed);
+	sc_metrics_file_close(&c->monitor.file);
+}

@@ -1,0 +1,52 @@
+# For `promtool test rules`: each alert stays quiet while all is well, fires, and ends.
+rule_files: [../../examples/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a feed stops at 5m and returns at 11m
+    interval: 1m
+    input_series:
+      - {series: 'sc_capture_last_row_timestamp_seconds{name="t"}', values: 0+60x5 300+0x4 660}
+      - {series: 'sc_capture_last_row_timestamp_seconds{name="restarted"}', values: 0+60x7 0 540+60x2}
+      - {series: 'sc_stream_last_row_age_seconds{stream="t"}', values: 0+0x5 60+60x4 0}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 6m}
+      - eval_time: 8m
+        expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="ScFeedSilent"}', value: 1}
+          - {labels: '{alertname="ScStreamSilent"}', value: 1}
+      - {expr: ALERTS, eval_time: 11m}
+
+  - name: lasting lag counts, and a burst does not
+    interval: 1m
+    input_series:
+      - {series: 'sc_stream_subscriber_lag_rows{stream="slow"}', values: 5000+0x6 0}
+      - {series: 'sc_stream_subscriber_lag_rows{stream="burst"}', values: 0+0x3 5000+0x2 0}
+    alert_rule_test:
+      - alertname: ScSubscriberLagging
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, stream: slow}
+            exp_annotations:
+              summary: A subscriber of slow is 5k rows behind
+              description: See the status page of sc-serve. A long replay also counts as lag.
+      - {alertname: ScSubscriberLagging, eval_time: 7m}
+
+  - name: sc-seal fails, stops running, and recovers at 36m
+    interval: 1m
+    input_series:
+      - {series: 'sc_stream_unarchived_age_seconds{stream="t"}', values: 0+60x35 0}
+      - {series: 'sc_seal_archived_until_timestamp_seconds{log="t"}', values: 0+0x35 2160}
+      - {series: 'sc_seal_last_round_timestamp_seconds{log="t"}', values: 0+0x35 2160}
+      - {series: 'sc_seal_failed{log="t"}', values: 1+0x35 0}
+      - {series: 'sc_seal_table_failed{log="t"}', values: 1+0x35 0}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - eval_time: 35m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="ScArchiveStale"}', value: 2}
+          - {labels: '{alertname="ScSealFailing"}', value: 1}
+          - {labels: '{alertname="ScTableFailing"}', value: 1}
+          - {labels: '{alertname="ScSealNotRunning"}', value: 1}
+      - {expr: ALERTS, eval_time: 36m}
