@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 
 #define PUT(m, ...) ((m)->rc = (m)->rc < 0 ? (m)->rc : sc_bytes_putf((m)->out, __VA_ARGS__))
+#define JOIN(m, ...) ((m)->rc = (m)->rc < 0 ? (m)->rc : SC_BYTES_JOIN((m)->out, __VA_ARGS__))
 
 bool sc_metrics_is_health(struct sc_span path)
 {
@@ -59,12 +60,13 @@ static void put_escaped(struct sc_metrics *m, struct sc_span text)
 /* A sample up to its value. The first KEEP labels also apply to the next one. */
 static void put_series(struct sc_metrics *m, const char *suffix, size_t keep)
 {
-	PUT(m, "%s%s%s", m->prefix, m->family, suffix);
+	JOIN(m, sc_span_str(m->prefix), sc_span_str(m->family), sc_span_str(suffix));
 	for (size_t i = 0; i < m->label_count; i++) {
-		PUT(m, "%s%s=\"", i ? "\"," : "{", m->labels[i].name);
+		JOIN(m, sc_span_str(i ? "\"," : "{"), sc_span_str(m->labels[i].name),
+		     SC_SPAN("=\""));
 		put_escaped(m, m->labels[i].value);
 	}
-	PUT(m, m->label_count ? "\"} " : " ");
+	JOIN(m, sc_span_str(m->label_count ? "\"} " : " "));
 	m->label_count = keep;
 }
 

@@ -2,7 +2,8 @@
 #include "net/http/metrics.h"
 
 #include "../../check.h"
-#include "base/err.h"
+#include "base/file.h"
+#include "net/http/metrics_file.h"
 
 static char text[1024];
 static struct sc_bytes out;
@@ -61,4 +62,36 @@ TEST(nothing_is_written_after_a_failure)
 	sc_metrics_put(&m, "n", "N.", 1);
 	CHECK_INT(m.rc, SC_E_NOMEM);
 	CHECK_INT(out.len, 0);
+}
+
+TEST(a_file_labels_every_sample_and_survives_a_failed_update)
+{
+	char directory[] = "/tmp/sc-metrics.XXXXXX", path[64];
+	struct sc_metrics_file file;
+	struct sc_bytes stored;
+	struct sc_metrics m;
+	struct sc_err err;
+
+	CHECK(mkdtemp(directory));
+	CHECK_INT(sc_metrics_file_open(&file, directory, &err), SC_E_CONFIG);
+	snprintf(path, sizeof(path), "%s/f.prom", directory);
+	CHECK_OK(sc_metrics_file_open(&file, path, &err), &err);
+	m = sc_metrics_file_begin(&file, "");
+	sc_metrics_put(&m, "n", "N.", 1);
+	sc_metrics_sample_by(&m, "a", "x", 2);
+	CHECK_OK(sc_metrics_file_commit(&file, &m, &err), &err);
+	m = sc_metrics_file_begin(&file, "");
+	m.rc = SC_E_NOMEM;
+	CHECK_INT(sc_metrics_file_commit(&file, &m, &err), SC_E_NOMEM);
+	sc_metrics_file_close(&file);
+
+	sc_bytes_init(&stored, sizeof(text));
+	CHECK_OK(sc_read_file(path, &stored, &err), &err);
+	CHECK_SPAN(stored,
+		   "# HELP n N.\n# TYPE n gauge\nn{name=\"f\"} 1\nn{name=\"f\",a=\"x\"} 2\n");
+	sc_bytes_done(&stored);
+	CHECK_INT(remove(path), 0);
+	snprintf(path, sizeof(path), "%s/f.prom.lock", directory);
+	CHECK_INT(remove(path), 0);
+	CHECK_INT(remove(directory), 0);
 }
