@@ -73,8 +73,8 @@ static int check_rows(struct sc_log *log, const struct sc_log_rows *rows, struct
 			continue;
 		if (rows->offsets[i] >= UINT64_MAX - 1)
 			return refuse(log, err, "too_high",
-				      "offset %llu is above the highest that there can be, %llu",
-				      rows->offsets[i], UINT64_MAX - 2);
+				      "offset %llu is above the maximum, %llu", rows->offsets[i],
+				      UINT64_MAX - 2);
 		if (rows->offsets[i] <= before)
 			return refuse(log, err, "not_rising",
 				      "offset %llu is not above the previous offset, %llu",
@@ -82,7 +82,8 @@ static int check_rows(struct sc_log *log, const struct sc_log_rows *rows, struct
 		before = rows->offsets[i];
 	}
 	if (total != rows->text.len || rows->count > UINT32_MAX)
-		return sc_err_set(err, SC_E_INTERNAL, "cannot append", "the lengths do not add up");
+		return sc_err_set(err, SC_E_INTERNAL, "cannot append",
+				  "the row lengths do not match the text");
 	return 0;
 }
 
@@ -143,8 +144,9 @@ static int check_producer(struct commit *c, struct sc_producer *dup, struct sc_e
 	if (rc != 1)
 		return rc;
 	if (rows->producer_epoch < old.epoch) {
-		refuse(c->log, err, "fenced", "producer epoch %llu is below %llu, which took over",
-		       rows->producer_epoch, old.epoch);
+		refuse(c->log, err, "fenced",
+		       "producer epoch %llu is below the current epoch, %llu", rows->producer_epoch,
+		       old.epoch);
 		sc_err_field_u64(err, "epoch", old.epoch);
 		return SC_E_REFUSED;
 	}

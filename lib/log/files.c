@@ -221,11 +221,11 @@ int sc_log_gone(const struct sc_log *log, struct sc_err *err)
 	if (log->dir_fd < 0)
 		return 0;
 	if (is_missing(log->path) || is_another(log))
-		return tell_gone(log, "its directory is gone", err);
+		return tell_gone(log, "its directory no longer exists", err);
 	sc_log_file(log, settings, "log.json");
 	sc_log_file(log, restore, SC_RESTORE_FILE);
 	if (is_missing(settings) && is_missing(restore)) /* rm -r is at work */
-		return tell_gone(log, "there is no log.json in it any more", err);
+		return tell_gone(log, "there is no log.json in it", err);
 	return 0;
 }
 
@@ -247,7 +247,7 @@ int sc_log_find_folder(struct sc_log *log, struct sc_err *err)
 	int old = log->dir_fd, rc;
 
 	if (is_missing(log->path))
-		return tell_gone(log, "its directory is gone", err);
+		return tell_gone(log, "its directory no longer exists", err);
 	if (!is_another(log))
 		return 0;
 	rc = sc_log_open_folder(log, err);

@@ -267,7 +267,7 @@ static int make_anchor(struct sc_log *log, const struct sc_state *state, struct 
 		return sc_err_nomem(err, "cannot create a journal");
 	if (log->out.len - SC_BLOCK_HEAD > SC_BLOCK_EXT_MAX)
 		return sc_err_set(err, SC_E_INTERNAL, "cannot create a journal",
-				  "the schema, sources and producers take too much room");
+				  "the schema, sources and producers are too large");
 	block.ext_len = (uint32_t)(log->out.len - SC_BLOCK_HEAD);
 	sc_block_seal(log->out.data, &block);
 	*ret_block = block;

@@ -65,7 +65,7 @@ static int check_folder(const char *path, struct sc_err *err)
 		return create_failed(err, path);
 	snprintf(inner, sizeof(inner), "%s/log.json", path);
 	if (access(inner, F_OK) == 0)
-		reason = "it exists already";
+		reason = "it already exists";
 	else if (sc_log_check_restore(path, NULL) < 0)
 		reason = "it contains an unfinished restore";
 	while (!reason && (entry = readdir(dir))) {

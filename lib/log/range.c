@@ -89,7 +89,7 @@ int sc_range_check_earliest(struct sc_log *log, struct sc_err *err)
 	sc_err_set(err, SC_E_DATA, "cannot read", "the rows from offset %llu to %llu are missing",
 		   (unsigned long long)state.floor, (unsigned long long)first - 1);
 	sc_err_on(err, "log", sc_log_path(log));
-	sc_err_next(err, "put their files back and run sc-log reindex, or use --from %llu",
+	sc_err_next(err, "restore their files and run sc-log reindex, or use --from %llu",
 		    (unsigned long long)first);
 	sc_err_field_u64(err, "last_good", state.floor - 1);
 	return SC_E_DATA;

@@ -37,7 +37,7 @@ static int refuse(const struct sc_reader *reader, const char *why, uint64_t boun
 
 	sc_err_set(err, SC_E_REFUSED, "cannot read",
 		   ahead ? "offset %llu is ahead of the end, %llu"
-			 : "offset %llu is not held any more; the earliest is %llu",
+			 : "offset %llu is no longer held; the earliest is %llu",
 		   (unsigned long long)reader->offset, (unsigned long long)bound);
 	sc_log_err(reader->log, err);
 	if (ahead)

@@ -242,7 +242,7 @@ static int foreign(struct scan *s, uint64_t name)
 
 	sc_journal_path(s->log, name, path);
 	sc_err_set(s->err, SC_E_DATA, "cannot open the log",
-		   "it belongs to another stream than log.json");
+		   "it belongs to another stream, not the one in log.json");
 	sc_err_on(s->err, "journal", path);
 	sc_err_next(s->err, "move it elsewhere, or restore the matching log.json");
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);

@@ -96,7 +96,7 @@ static int check_info(const struct sc_log *log, const struct sc_segment_info *in
 {
 	if (strcmp(info->stream_id, log->settings.stream_id) != 0)
 		return sc_err_set(err, SC_E_DATA, "cannot read",
-				  "it belongs to another stream than log.json");
+				  "it belongs to another stream, not the one in log.json");
 	if (info->first != first || info->last != last)
 		return sc_err_set(err, SC_E_DATA, "cannot read", "its rows do not match its name");
 	return 0;
@@ -173,8 +173,8 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 		   "the segment is missing; the last good offset is %llu",
 		   (unsigned long long)(first - 1));
 	sc_err_on(err, "file", path);
-	sc_err_next(err, "put it back, or discard its rows: sc-log trim %s --before %llu",
-		    log->path, (unsigned long long)(last + 1));
+	sc_err_next(err, "restore it, or discard its rows: sc-log trim %s --before %llu", log->path,
+		    (unsigned long long)(last + 1));
 	sc_err_field_str(err, "file", path);
 	sc_err_field_u64(err, "last_good", first - 1);
 	return sc_log_or_gone(log, SC_E_DATA, err);

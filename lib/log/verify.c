@@ -353,7 +353,7 @@ static int check_files(struct verify *v, uint64_t from)
 			return 0;
 		rc = sc_find_spot(v->log, at, &spot, v->err);
 	}
-	return rc == 0 && !v->chain.begun ? damaged(v, "there is nothing") : rc;
+	return rc == 0 && !v->chain.begun ? damaged(v, "no block was found") : rc;
 }
 
 /* Does the index know this file? Those of a seal that runs now are not counted. */

@@ -102,7 +102,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	same all got
 	[[ $(sc-log info t --json | jq .next) -eq $((next + 1)) ]]
 	run -73 --separate-stderr sc-log restore t --archive "$shelf"
-	[[ $stderr == *'exists already'* ]]
+	[[ $stderr == *'already exists'* ]]
 }
 
 @test "a schema that was changed since the archive's log.json is restored with the rows" {

@@ -267,7 +267,7 @@ rows() { # rows FROM TO: {"n":FROM} ...
 		[[ $done_ones == 1 ]]
 		[[ $(echo 1 | sc-log append "t$round") == '[1,1]' ]]
 	done
-	[[ $(sort -u refused | sed 's/t[0-9]/T/' | sort -u) == "sc-log: cannot create log 'T': it exists already; choose another name" ]]
+	[[ $(sort -u refused | sed 's/t[0-9]/T/' | sort -u) == "sc-log: cannot create log 'T': it already exists; choose another name" ]]
 }
 
 @test "a stop while nobody takes the output: the end all the same, at once with the second signal" {
@@ -354,7 +354,7 @@ rows() { # rows FROM TO: {"n":FROM} ...
 	sc-log trim t --before 2000
 	first=$(sc-log info t --json | jq .first)
 	run -79 --separate-stderr sc-log verify t --from 1
-	[[ -z $output && $stderr == *"offset 1 is not held any more; the earliest is $first"* ]]
+	[[ -z $output && $stderr == *"offset 1 is no longer held; the earliest is $first"* ]]
 	run -79 --separate-stderr sc-log verify t --from 3002
 	[[ -z $output && $stderr == *'ahead of the end, 3001'* ]]
 	run -64 --separate-stderr sc-log verify t --to 0
@@ -516,7 +516,7 @@ hole() {
 	run -66 sc-log append nothing </dev/null
 	sc-log create t
 	run -73 --separate-stderr sc-log create t
-	[[ $stderr == *"exists already"* ]]
+	[[ $stderr == *"already exists"* ]]
 	echo '{}' >bad.json
 	run -78 sc-log create u --schema bad.json
 	[[ ! -e u ]]

@@ -82,7 +82,7 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 	    (format >= SC_LOG_FORMAT && format <= SC_LOG_FORMAT_RETIRED &&
 	     !strcmp(name, SC_ARCHIVE_LOG)))
 		return 0;
-	sc_err_set(err, SC_E_CONFIG, TRIED, "it has format %llu; this program knows format %d",
+	sc_err_set(err, SC_E_CONFIG, TRIED, "it has format %llu; this program supports format %d",
 		   (unsigned long long)format, SC_ARCHIVE_FORMAT);
 	sc_archive_err(archive, key, err);
 	sc_err_next(err, "use a newer release");

@@ -134,7 +134,7 @@ int sc_archive_blocks_next(struct sc_archive_blocks *b, struct sc_block *ret_blo
 	data = b->buf + (b->pos - b->at);
 	if (b->size - b->pos < SC_BLOCK_HEAD || b->len - (b->pos - b->at) < SC_BLOCK_HEAD ||
 	    !sc_block_parse(data, &block) || sc_block_size(&block) > b->size - b->pos)
-		return damaged(b, "there is no block", err);
+		return damaged(b, "no valid block begins here", err);
 	rc = fill(b, sc_block_size(&block), err);
 	if (rc < 0)
 		return rc;

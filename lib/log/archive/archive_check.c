@@ -235,7 +235,7 @@ static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_
 		   (unsigned long long)first, (unsigned long long)last,
 		   more ? " and later ones" : "");
 	sc_err_on(err, "archive", archive->url);
-	sc_err_next(err, "put the objects back, or run sc-seal once with --accept-loss");
+	sc_err_next(err, "restore the objects, or run sc-seal once with --accept-loss");
 	sc_err_field_str(err, "why", "lost");
 	sc_err_field_u64(err, "first", first);
 	sc_err_field_u64(err, "last", last);

@@ -48,7 +48,7 @@ static int refuse(const struct sc_archive_reader *r, bool ahead, uint64_t bound,
 {
 	sc_err_set(err, SC_E_REFUSED, TRIED,
 		   ahead ? "offset %llu is ahead of the archive's end, %llu"
-			 : "offset %llu is not held any more; the earliest is %llu",
+			 : "offset %llu is no longer held; the earliest is %llu",
 		   (unsigned long long)r->offset, (unsigned long long)bound);
 	sc_err_on(err, "archive", r->archive->url);
 	if (!ahead)

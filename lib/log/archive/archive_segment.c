@@ -43,7 +43,7 @@ static int read_at(const struct sc_segment_source *source, uint64_t at, size_t l
 			    &got, NULL, err);
 	if (rc < 0 || got == front)
 		return rc;
-	sc_err_set(err, SC_E_DATA, TRIED, "it became shorter while it was read");
+	sc_err_set(err, SC_E_DATA, TRIED, "it was truncated while it was read");
 	sc_err_on(err, "file", s->name);
 	return SC_E_DATA;
 }

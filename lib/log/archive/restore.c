@@ -63,7 +63,7 @@ static int check_folder(struct sc_restore *r, struct sc_err *err)
 
 	sc_log_file(&r->log, file, "log.json");
 	if (access(file, F_OK) == 0)
-		return cannot_create(r, "it exists already", "specify a path that does not exist",
+		return cannot_create(r, "it already exists", "specify a path that does not exist",
 				     err);
 	sc_log_file(&r->log, file, SC_RESTORE_FILE);
 	sc_bytes_init(&text, 64u << 10);
@@ -506,7 +506,7 @@ static int was_finished(struct sc_restore *r, struct sc_err *err)
 		return 0;
 	sc_log_file(&r->log, path, SC_RESTORE_FILE);
 	if (access(path, F_OK) < 0)
-		return cannot_create(r, "it exists already", "specify a path that does not exist",
+		return cannot_create(r, "it already exists", "specify a path that does not exist",
 				     err);
 	rc = sc_log_open(r->log.path, SC_LOG_READ, &log, err);
 	if (rc == 0) {

@@ -50,7 +50,7 @@ static int read_fd(const struct sc_segment_source *source, uint64_t at, size_t l
 
 	if (rc < 0 || got == len)
 		return rc;
-	sc_err_set(err, SC_E_DATA, TRIED, "it became shorter while it was read");
+	sc_err_set(err, SC_E_DATA, TRIED, "it was truncated while it was read");
 	sc_err_on(err, "file", source->name);
 	return SC_E_DATA;
 }
@@ -198,7 +198,7 @@ static bool tables_agree(const struct sc_segment *s, size_t count, size_t index_
 
 static int newer_format(const struct sc_segment *s, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_CONFIG, TRIED, "its format is not %d, which this program knows",
+	sc_err_set(err, SC_E_CONFIG, TRIED, "its format is not %d, which this program supports",
 		   SC_SEGMENT_FORMAT);
 	sc_err_on(err, "file", s->source.name);
 	sc_err_next(err, "use a newer release");

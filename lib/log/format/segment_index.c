@@ -375,10 +375,10 @@ static const char *check(const struct parse *p)
 	    info->first_us != first->first_us || info->last_us != last->last_us ||
 	    info->rows != last->rows_before + last->rows ||
 	    info->bytes != last->bytes_before + last->size)
-		return "its totals are not those of its frames";
+		return "its totals do not match its frames";
 	if (info->tie.next <= info->last || info->tie.rows_before > UINT64_MAX - info->rows ||
 	    info->tie.bytes_before > UINT64_MAX - info->bytes)
-		return "its place in the log is not possible";
+		return "its position in the log is invalid";
 	return NULL;
 }
 

@@ -91,7 +91,7 @@ int sc_segment_write_begin(const struct sc_segment_begin *begin,
 	rc = set_up(w, err);
 	if (rc == 0 && (strlen(begin->stream_id) == 0 ||
 			strlen(begin->stream_id) >= sizeof(w->info.stream_id)))
-		rc = sc_err_set(err, SC_E_INTERNAL, TRIED, "the stream's id is of no use");
+		rc = sc_err_set(err, SC_E_INTERNAL, TRIED, "the stream id is invalid");
 	if (rc < 0) {
 		sc_segment_write_free(w);
 		return rc;
@@ -274,7 +274,7 @@ static int add_lines(struct sc_segment_writer *w, const struct sc_run *run, stru
 		size_t len;
 
 		if (!next || offset <= w->info.last)
-			return wrong(w, "a line is not what its run says", err);
+			return wrong(w, "a line does not match its run", err);
 		len = (size_t)(next - at);
 		/* over the frame's size: it ends before this line */
 		if (w->rows && w->lines.len + (size_t)(next - kept) > SC_SEGMENT_FRAME) {
@@ -304,9 +304,9 @@ int sc_segment_write_add(struct sc_segment_writer *w, const struct sc_run *run, 
 	if (run->rows == 0)
 		return 0;
 	if (run->first <= w->info.last || run->last == UINT64_MAX)
-		return wrong(w, "the offsets do not rise", err);
+		return wrong(w, "the offsets do not increase", err);
 	if (rows && run->appended_us < w->info.last_us)
-		return wrong(w, "the times do not rise", err);
+		return wrong(w, "the append times decrease", err);
 	if (!rows) {
 		w->info.first = run->first;
 		w->info.first_us = run->appended_us;
@@ -315,7 +315,7 @@ int sc_segment_write_add(struct sc_segment_writer *w, const struct sc_run *run, 
 	if (rc < 0)
 		return rc;
 	if (w->info.rows + w->rows - rows != run->rows || w->info.last != run->last)
-		return wrong(w, "the lines are not those that the run counts", err);
+		return wrong(w, "the lines do not match the run's counts", err);
 	return 0;
 }
 
@@ -392,7 +392,7 @@ int sc_segment_write_finish(struct sc_segment_writer *w, const struct sc_segment
 	if (rc == 0 && w->info.frames % GROUP_FRAMES)
 		rc = end_group(w, err);
 	if (rc == 0 && (w->info.rows == 0 || tie->next <= w->info.last))
-		rc = wrong(w, "there are no rows, or the frontier is not", err);
+		rc = wrong(w, "there are no rows, or the next offset is not", err);
 	if (rc < 0)
 		return rc;
 	w->info.hash = sc_hash_digest(w->hash);

@@ -337,7 +337,7 @@ TEST(another_copy_comes_to_its_path)
 	log->looked_us = seen->looked_us = 0;
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), 0);
 	CHECK_INT(append_n(log, 41, 1, NULL), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its directory is gone"));
+	CHECK(strstr(err.reason, "its directory no longer exists"));
 	move(copy, log_path);
 	other = open_log(SC_LOG_APPEND);
 	CHECK_OK(sc_log_append(other, &jumped, &commit, &err), &err);
@@ -360,7 +360,7 @@ TEST(another_copy_comes_to_its_path)
 	/* none any more; and another one */
 	remove_tree(log_path);
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its directory is gone"));
+	CHECK(strstr(err.reason, "its directory no longer exists"));
 	CHECK_INT(append_n(log, 1, 1, NULL), SC_E_NOLOG);
 	CHECK_OK(sc_log_create(log_path, &plain, &err), &err);
 	CHECK_INT(sc_reader_next(reader, 0, &run, &err), SC_E_NOLOG);
@@ -481,10 +481,10 @@ TEST(what_is_missing_of_a_log_that_went)
 	while ((rc = sc_reader_next(reader, 0, &run, &err)) == 1)
 		;
 	CHECK_INT(rc, SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its directory is gone"));
+	CHECK(strstr(err.reason, "its directory no longer exists"));
 	remove_tree(log_path);
 	CHECK_INT(sc_journal_list(seen, &names, NULL, &err), SC_E_NOLOG);
-	CHECK(strstr(err.reason, "its directory is gone"));
+	CHECK(strstr(err.reason, "its directory no longer exists"));
 	sc_reader_close(reader);
 	sc_log_close(seen);
 	sc_log_close(log);
@@ -533,7 +533,7 @@ TEST(create_refusals)
 	sc_log_close(log);
 	CHECK_INT(sc_log_create(log_path, &(struct sc_log_settings){ .message_max = 0 }, &err),
 		  SC_E_CANTCREAT);
-	CHECK(strstr(err.reason, "exists already") != NULL);
+	CHECK(strstr(err.reason, "already exists") != NULL);
 	log = open_log(SC_LOG_READ);
 	check_holds(log, 1, 3);
 	sc_log_close(log);

@@ -688,7 +688,7 @@ static void check_left(bool through)
 	same_rows(log_path, 1); /* the archive is as it was to its readers */
 	rc = restore(fresh, &report);
 	if (rc == SC_E_CANTCREAT) /* it was finished, and had said so */
-		CHECK(strstr(err.reason, "exists already") &&
+		CHECK(strstr(err.reason, "already exists") &&
 		      access(in_log("log.json"), F_OK) == 0);
 	else
 		CHECK_OK(rc, &err);
