@@ -9,7 +9,7 @@ _sc_capture() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--url --url-cmd --cmd-timeout --sse --envelope -s --send --send-file --send-cmd --send-delay --reply --heartbeat --heartbeat-every --heartbeat-from --decode --dictionary --binary --text -m --map -r --raw --stamp --events --resume --resume-start --resume-from --reconnect-on --idle-rows -n --count --for --until-idle --exit-on --exit-on-close --exit-status -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--url --url-cmd --cmd-timeout --sse --envelope -s --send --send-file --send-cmd --send-delay --reply --heartbeat --heartbeat-every --heartbeat-from --decode --dictionary --binary --text -m --map -r --raw --stamp --events --resume --resume-start --resume-from --reconnect-on --idle-rows -n --count --for --until-idle --exit-on --exit-on-close --exit-status --metrics-file --metrics-interval -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=0
 		case $prev in
 		--url) kind=none ;;
@@ -40,6 +40,8 @@ _sc_capture() {
 		--exit-on) kind=none ;;
 		--exit-on-close) kind=none ;;
 		--exit-status) kind=none ;;
+		--metrics-file) kind=files ;;
+		--metrics-interval) kind=none ;;
 		-H | --header) kind=none ;;
 		--header-file) kind=files ;;
 		-T | --token-file) kind=files ;;

@@ -78,6 +78,15 @@ _sc_log() {
 		--options-file) kind=files ;;
 		esac
 		;;
+	check)
+		options='--max-age --max-unarchived -v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		--max-age) kind=words words='none' ;;
+		--max-unarchived) kind=words words='none' ;;
+		--options-file) kind=files ;;
+		esac
+		;;
 	verify)
 		options='--from --to -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
@@ -151,7 +160,7 @@ _sc_log() {
 		;;
 	*)
 		options='-v --verbose -q --quiet --json --options-file -h --help --version'
-		verbs='help create append read tail info verify trim schema migrate retire revive source restore reindex'
+		verbs='help create append read tail info check verify trim schema migrate retire revive source restore reindex'
 		case $prev in
 		--options-file) kind=files ;;
 		esac
