@@ -79,7 +79,7 @@ _sc_log() {
 		esac
 		;;
 	check)
-		options='--max-age --max-unarchived -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--max-age --max-unarchived -q --quiet -v --verbose --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--max-age) kind=words words='none' ;;

@@ -24,6 +24,12 @@ const struct sc_opt check_options[] = {
 	  .standard = "none",
 	  .special = "none",
 	  .help = "fail if a row this old is neither uploaded nor shipped" },
+	SC_OPT_GROUP("Output"),
+	{ .name = "quiet",
+	  .letter = 'q',
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct check_opts, common.quiet),
+	  .help = "print nothing if the log is healthy" },
 	SC_OPT_SHORT_HELP("max-age max-unarchived quiet json"),
 	{ .name = NULL },
 };

@@ -472,7 +472,7 @@ without() {
 	make_log 500
 	rm -rf shelf/t t/archive.json "$(nth t/sealed 2)"
 	run -65 --separate-stderr sc-seal t --archive "$shelf"
-	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'last good offset'*'put it back'* ]]
+	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'last good offset'*'restore it'* ]]
 }
 
 @test "sc-seal: another object of that name is an error that names both" {
@@ -584,7 +584,7 @@ without() {
 	done
 	sc-log create m
 	run -79 --separate-stderr sc-log append m --mirror <<<'[18446744073709551614,1]'
-	[[ $stderr == *'18446744073709551614 is above the highest that there can be, 18446744073709551613'* ]]
+	[[ $stderr == *'18446744073709551614 is above the maximum, 18446744073709551613'* ]]
 }
 
 @test "libcurl is loaded when an archive needs it, and not before; one that does not load is named" {
