@@ -15,7 +15,7 @@ struct sc_digest {
 
 static int refused(struct sc_err *err)
 {
-	return sc_err_set(err, SC_E_INTERNAL, "cannot make a checksum",
+	return sc_err_set(err, SC_E_INTERNAL, "cannot compute a checksum",
 			  "OpenSSL has no SHA-256 here");
 }
 
@@ -24,12 +24,12 @@ int sc_digest_new(struct sc_digest **ret_digest, struct sc_err *err)
 	struct sc_digest *d = sc_calloc(1, sizeof(*d));
 
 	if (!d)
-		return sc_err_nomem(err, "cannot make a checksum");
+		return sc_err_nomem(err, "cannot compute a checksum");
 	d->sha256 = EVP_MD_CTX_new();
 	d->md5 = EVP_MD_CTX_new();
 	if (!d->sha256 || !d->md5) {
 		sc_digest_free(d);
-		return sc_err_nomem(err, "cannot make a checksum");
+		return sc_err_nomem(err, "cannot compute a checksum");
 	}
 	if (EVP_DigestInit_ex(d->sha256, EVP_sha256(), NULL) != 1) {
 		sc_digest_free(d);
@@ -81,7 +81,7 @@ int sc_digest_source(const struct sc_source *source, sc_digest_each *each, void 
 	int rc;
 
 	if (source->fd >= 0 && !buffer)
-		return sc_err_nomem(err, "cannot make a checksum");
+		return sc_err_nomem(err, "cannot compute a checksum");
 	rc = sc_digest_new(&d, err);
 	for (uint64_t at = 0; rc == 0 && at < source->len; at += CHUNK) {
 		size_t want = source->len - at < CHUNK ? (size_t)(source->len - at) : CHUNK;
@@ -91,7 +91,7 @@ int sc_digest_source(const struct sc_source *source, sc_digest_each *each, void 
 			rc = sc_pread_all(source->fd, buffer, want, (off_t)(source->at + at),
 					  &chunk.len, "to upload", err);
 		if (rc == 0 && chunk.len < want)
-			rc = sc_err_set(err, SC_E_DATA, "cannot make a checksum",
+			rc = sc_err_set(err, SC_E_DATA, "cannot compute a checksum",
 					"the file ends %llu bytes too early",
 					(unsigned long long)(source->len - at - chunk.len));
 		if (rc == 0)

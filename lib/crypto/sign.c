@@ -77,14 +77,14 @@ int sc_hmac(const unsigned char key[32], struct sc_span text, unsigned char ret_
 	if (!HMAC(EVP_sha256(), key, 32, (const unsigned char *)text.data, text.len, ret_mac,
 		  &len) ||
 	    len != SC_HMAC_BYTES)
-		return failed(err, "cannot make a token");
+		return failed(err, "cannot generate a token");
 	return 0;
 }
 
 int sc_sha256(struct sc_span text, unsigned char ret_sum[SC_SHA256_BYTES], struct sc_err *err)
 {
 	if (EVP_Digest(text.data, text.len, ret_sum, NULL, EVP_sha256(), NULL) != 1)
-		return failed(err, "cannot make a digest");
+		return failed(err, "cannot compute a digest");
 	return 0;
 }
 
