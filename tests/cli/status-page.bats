@@ -49,6 +49,17 @@ has_metric() { get /metrics >metrics && grep -qx "sc_stream_$1" metrics; }
 	has_metric 'size_bytes{stream="t",tier="archive"} [1-9][0-9]*'
 }
 
+# bats test_tags=long
+@test "a stalled replay is listed with its lag" {
+	printf '"%032000d"\n' {1..1000} | sc-log append -q t
+	serve server t
+	exec {socket}<>"/dev/tcp/127.0.0.1/$port"
+	printf 'GET /t?offset=0 HTTP/1.1\r\nHost: localhost\r\n\r\n' >&"$socket"
+	wait_for holds detail=t '.lag_rows > 0 and .lag_rows == .slowest[0].lag_rows and .slowest[0].reading == "log"'
+	has_metric 'subscriber_lag_rows{stream="t"} [1-9][0-9]*'
+	exec {socket}>&-
+}
+
 @test "without a token, a browser gets the sign-in form and no data" {
 	printf '%s\n' 'read reader' 'publish writer' >tokens
 	serve server --token-file tokens private=t

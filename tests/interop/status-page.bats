@@ -41,6 +41,15 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 }
 
 # bats test_tags=long
+@test "the page follows a directory from empty to a retired log" {
+	mkdir data
+	serve server --dir data
+	browse directory
+	run -0 curl -fsS "http://127.0.0.1:$port/metrics"
+	[[ $output != *'sc_stream_last_row_age_seconds{'* ]]
+}
+
+# bats test_tags=long
 @test "the example dashboard receives only the last 50 rows, by WebSocket and by events" {
 	printf '[%s,0]\n' 9007199254741{000..998} | sc-log append -q --mirror t
 	serve server t

@@ -113,6 +113,17 @@ const scenarios = {
 		assert.notEqual(await background(), light);
 	},
 
+	async directory(page) {
+		await page.goto(`${home}#stream=new`);
+		await shows(page, '#empty', 'No streams yet');
+		await shows(page, '#notice', 'not served');
+		execFileSync('sc-log', ['create', 'data/new']);
+		append('data/new', '"first"\n');
+		await shows(page, '#tail', 'first');
+		execFileSync('sc-log', ['retire', 'data/new']);
+		await shows(page, '#age', 'retired');
+	},
+
 	async dashboard(page, pagePort) {
 		const proxy = await startProxy();
 		for (const address of [`127.0.0.1:${port}`, proxy.prefix]) {

@@ -103,7 +103,8 @@ static void put_activity(const struct reading *readings, struct sc_metrics *m)
 		int64_t last_us = MAX(r->activity.last_row_us, r->host->storage.last_row_us);
 		int64_t age_us = now_us - (last_us ? last_us : r->stream.started_us);
 
-		sc_metrics_sample_seconds(labelled(m, r), MAX(age_us, 0));
+		if (!r->host->storage.retired) /* its silence must raise no alert */
+			sc_metrics_sample_seconds(labelled(m, r), MAX(age_us, 0));
 	}
 	sc_metrics_family(m, "stream_subscriber_lag_rows",
 			  "Rows that the slowest subscriber is behind, replays included.");

@@ -19,9 +19,10 @@ static void read_storage(struct sc_host *host)
 	*storage = (struct sc_storage){ 0 };
 	if (!host->log)
 		return;
-	if (sc_log_state(host->log, &state, &err) == 0 &&
+	if (sc_log_reload(host->log, &err) >= 0 && sc_log_state(host->log, &state, &err) == 0 &&
 	    sc_log_usage(host->log, &usage, &err) == 0) {
 		storage->known = true;
+		storage->retired = sc_log_retirement(host->log).end_offset != 0;
 		storage->last_row_us = state.last_us;
 		storage->journal_bytes = usage.journal_bytes;
 		storage->segment_bytes = usage.segment_bytes;

@@ -19,7 +19,7 @@ struct sc_app;
 
 /* All zero for a stream without a log, and until the first reading. */
 struct sc_storage {
-	bool known;
+	bool known, retired;
 	uint64_t journal_bytes, segment_bytes;
 	int64_t last_row_us; /* append time; 0 if the log holds no row */
 	struct sc_archive_status archive;
