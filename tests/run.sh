@@ -11,6 +11,7 @@
 #     cli       tests/cli/*.bats
 #     released  tests/released/*.bats           compatibility with earlier releases
 #     examples  examples/*.sh                   each in an empty folder, the programs in PATH; one test each
+#     package   tests/package/*.bats            the Debian packages and the README's commands
 #     interop   tests/interop/*.bats            after tests/interop/setup.sh
 #     fault     tests/fault/*.bats, tests/fault/*_test.sh, $SC_BUILD/fault/*_test
 #     streams   tests/streams/*_test.sh         sc-streams over HTTP
@@ -171,7 +172,7 @@ add_suite() {
 	case $1 in
 	unit) suite_unit ;;
 	seeds) suite_seeds ;;
-	cli | released) suite_bats "$1" 900 ;;
+	cli | released | package) suite_bats "$1" 900 ;;
 	toolchain) job toolchain current 1800 count "$root/tests/toolchain.sh" tests/toolchain.sh ;;
 	examples) suite_examples ;;
 	interop)
@@ -181,7 +182,7 @@ add_suite() {
 	fault) suite_fault ;;
 	streams) suite_streams ;;
 	*)
-		echo "tests/run.sh: '$1' is no suite; give all, unit, seeds, cli, released, examples, interop, fault, streams or toolchain" >&2
+		echo "tests/run.sh: '$1' is no suite; give all, unit, seeds, cli, released, examples, package, interop, fault, streams or toolchain" >&2
 		exit 64
 		;;
 	esac
@@ -320,7 +321,7 @@ main() {
 	[[ ${#wanted[@]} -gt 0 ]] || wanted=(all)
 	for word in "${wanted[@]}"; do
 		case $word in
-		all) for suite in unit seeds cli released examples interop toolchain fault streams; do add_suite $suite; done ;;
+		all) for suite in unit seeds cli released examples package interop toolchain fault streams; do add_suite $suite; done ;;
 		*/*)
 			local -a before=("${queue[@]+"${queue[@]}"}")
 			queue=()
