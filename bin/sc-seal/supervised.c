@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "kv/heap.h"
 #include "sc-seal.h"
 
 int supervised_begin(pid_t supervisor, const struct sc_round_options *round,
@@ -26,6 +27,7 @@ int supervised_begin(pid_t supervisor, const struct sc_round_options *round,
 	}
 	if (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != supervisor)
 		return sc_err_set(err, SC_E_UNAVAILABLE, "cannot watch", "sc-serve has exited");
+	sc_kv_tune_heap();
 	return 0;
 }
 

@@ -106,6 +106,7 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	wait_for grep "stream 'b' was removed" server.err
 }
 
+# bats test_tags=long
 @test "too many logs leave descriptors for clients" {
 	for i in {1..20}; do sc-log create "data/$i"; done
 	ready server prlimit --nofile=128 sc-serve -l :0 --dir data
@@ -131,6 +132,7 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	run -1 grep ^sc-seal: server.err
 }
 
+# bats test_tags=long
 @test "--maintain passes on archive and retention options" {
 	new_log data/a
 	serve server --maintain --archive archive --keep-local 1ms --keep-archive 1d data/a
@@ -138,6 +140,7 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	archived archive/a 3
 }
 
+# bats test_tags=long
 @test "a locked or failing log does not stop shipping of the others" {
 	for name in a b c d; do new_log "data/$name"; done
 	unset SC_SEAL_OPTIONS

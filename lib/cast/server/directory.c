@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cast/server/app.h"
+#include "kv/heap.h"
 
 #define SCAN_MS 1000
 #define SLICE_US 5000 /* of scanning, before connections get their turn */
@@ -262,6 +263,7 @@ int sc_directory_open(struct sc_app *app, struct sc_err *err)
 	if (!d)
 		return sc_err_nomem(err, "cannot serve");
 	d->app = app;
+	sc_kv_tune_heap();
 	rc = sc_timer_new(app->service.loop, on_timer, d, &d->timer, err);
 	if (rc == 0)
 		rc = begin_scan(d, err);
