@@ -84,18 +84,13 @@ static void describe_difference(const struct sc_schema *stored, const struct sc_
 	snprintf(ret_text, size, "the columns are in a different order");
 }
 
-int check_settings(const struct sc_log *log, const struct new_log_opts *o,
-		   const struct sc_schema *schema, struct sc_err *err)
+static int check_schema(const struct sc_log *log, const struct new_log_opts *o,
+			const struct sc_schema *schema, struct sc_err *err)
 {
 	const struct sc_schema *stored = sc_log_schema(log);
 	char difference[400] = "the log has no schema";
 
-	if (o->message_max_given && o->message_max != sc_log_message_max(log))
-		sc_say(SC_WARNING,
-		       "log '%s' exists and keeps its message limit of %" PRIu64
-		       " bytes; sc-log migrate --max-message raises it",
-		       sc_log_path(log), sc_log_message_max(log));
-	if (!schema || (stored && sc_schema_same(stored, schema, NULL) == 0))
+	if (stored && sc_schema_same(stored, schema, NULL) == 0)
 		return 0;
 	if (stored)
 		describe_difference(stored, schema, difference, sizeof(difference));
@@ -107,4 +102,26 @@ int check_settings(const struct sc_log *log, const struct new_log_opts *o,
 				   "omit --schema to use the log's schema, or append to a new log");
 	return sc_err_next(err, "omit --schema, or run: sc-log migrate %s --schema %s",
 			   sc_log_path(log), o->schema);
+}
+
+int check_settings(const struct sc_log *log, const struct new_log_opts *o,
+		   const struct sc_schema *schema, struct sc_err *err)
+{
+	struct sc_schema *copy = NULL;
+	int rc;
+
+	if (o->message_max_given && o->message_max != sc_log_message_max(log))
+		sc_say(SC_WARNING,
+		       "log '%s' exists and keeps its message limit of %" PRIu64
+		       " bytes; sc-log migrate --max-message raises it",
+		       sc_log_path(log), sc_log_message_max(log));
+	if (!schema)
+		return 0;
+	rc = sc_schema_parse(sc_schema_text(schema), &copy, err);
+	if (rc == 0 && sc_log_schema(log))
+		rc = sc_schema_keep_strings(&copy, sc_schema_text(sc_log_schema(log)), err);
+	if (rc == 0)
+		rc = check_schema(log, o, copy, err);
+	sc_schema_free(copy);
+	return rc;
 }

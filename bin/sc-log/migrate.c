@@ -113,6 +113,41 @@ static void report(const struct changes *c, const struct sc_log_migrated *done,
 		       dry ? "would be" : "is", from);
 }
 
+struct next_schema {
+	struct sc_schema **schema;
+	struct sc_err *err;
+};
+
+static int keep_strings_of(void *arg, uint64_t version, uint64_t from, struct sc_span stored)
+{
+	const struct next_schema *next = arg;
+
+	(void)version;
+	(void)from;
+	return sc_schema_keep_strings(next->schema, stored, next->err);
+}
+
+/* The same file may have created the log when contentEncoding was still ignored. */
+static int keep_strings(struct sc_log *log, struct sc_schema **schema, struct sc_err *err)
+{
+	bool binary[SC_SCHEMA_COLUMNS_MAX] = { false };
+	int rc;
+
+	for (size_t i = 0; i < sc_schema_count(*schema); i++)
+		binary[i] = sc_schema_column(*schema, i)->type == SC_COL_BINARY;
+	rc = sc_log_schemas(log, keep_strings_of, &(struct next_schema){ schema, err }, err);
+	for (size_t i = 0; rc == 0 && i < sc_schema_count(*schema); i++) {
+		const struct sc_column *column = sc_schema_column(*schema, i);
+
+		if (binary[i] && column->type == SC_COL_STRING)
+			sc_say(SC_WARNING,
+			       "column '%.*s' stays a string, so its contentEncoding is ignored; "
+			       "a binary column needs a new name",
+			       (int)column->name.len, column->name.data);
+	}
+	return rc;
+}
+
 int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct migrate_opts *o = given;
@@ -131,6 +166,8 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	rc = o->schema ? load_schema(o->schema, true, &schema, err) : 0;
 	if (rc == 0)
 		rc = sc_log_open(operands[0], o->dry_run ? SC_LOG_READ : SC_LOG_APPEND, &log, err);
+	if (rc == 0 && schema)
+		rc = keep_strings(log, &schema, err);
 	m.message_max = o->message_max;
 	m.schema = schema ? sc_schema_text(schema) : SC_SPAN("");
 	if (rc == 0)

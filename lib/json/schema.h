@@ -81,6 +81,9 @@ int sc_schema_same(const struct sc_schema *a, const struct sc_schema *b, struct 
  */
 int sc_schema_may_follow(const struct sc_schema *const *before, size_t count,
 		const struct sc_schema *next, struct sc_err *err);
+/* Turns each binary column of *SCHEMA that is a string in STORED, a published schema or empty, into
+ * a string. Replaces *SCHEMA; after a failure it can only be freed. */
+int sc_schema_keep_strings(struct sc_schema **schema, struct sc_span stored, struct sc_err *err);
 /* What is different, in NEXT's order, then what was removed, then the order. FROM NULL: no schema,
  * all columns are added. How many; EACH may be NULL. */
 enum sc_schema_act { SC_SCHEMA_ADDED, SC_SCHEMA_NULLABLE, SC_SCHEMA_REMOVED, SC_SCHEMA_ORDER };

@@ -95,6 +95,29 @@ int sc_schema_may_follow(const struct sc_schema *const *before, size_t count,
 	return rc;
 }
 
+int sc_schema_keep_strings(struct sc_schema **schema, struct sc_span stored, struct sc_err *err)
+{
+	struct sc_schema *given = *schema, *before = NULL;
+	int rc = stored.len && given->extended ? sc_schema_parse(stored, &before, err) : 0;
+
+	if (!before)
+		return rc;
+	for (struct sc_column *c = given->columns; c < given->columns + given->count; c++) {
+		const struct sc_column *old = find(before, c->name);
+
+		if (old && old->type == SC_COL_STRING && c->type == SC_COL_BINARY)
+			*c = (struct sc_column){ .name = c->name,
+						 .type = SC_COL_STRING,
+						 .nullable = c->nullable };
+	}
+	sc_schema_free(before);
+	if (sc_schema_from_columns(given->columns, given->count, schema) < 0)
+		return sc_err_nomem(err, "cannot use schema");
+	given->count = 0; /* the children have moved */
+	sc_schema_free(given);
+	return 0;
+}
+
 struct changes {
 	size_t count;
 	void (*each)(void *arg, const struct sc_schema_change *change);

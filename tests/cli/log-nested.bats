@@ -68,3 +68,17 @@ teardown() { sc_teardown; }
 	done
 	[[ $output == *'"raw", base64'* ]]
 }
+
+@test "an existing string column stays a string despite contentEncoding" {
+	sc-log schema <<<'{"id":"a","n":1}' >plain.json
+	jq '.properties.id.contentEncoding = "base64"' plain.json >s.json
+	sc-log create t --schema plain.json
+	run -0 sc-log migrate t --schema s.json
+	[[ $output == *"'id' stays a string"*'nothing to change'* ]]
+	sc-log append --create --schema s.json t <<<'{"id":"not base64!","n":1}'
+	sc-log schema <<<'{"n":1}' | sc-log migrate t --schema -
+	jq '.required = [] | .properties |= . + {raw: .id, list: {type: "array", items: .id}}' s.json >more.json
+	run -0 sc-log migrate t --schema more.json
+	[[ $output == *'"id", string'*'"raw", base64'*'list<base64>'* ]]
+	sc-log append --create --schema more.json t <<<'{"id":"!"}'
+}
