@@ -161,26 +161,42 @@ def bench_rounds(b: Any, record: Report, rounds: int) -> None:
     env = os.environ | {"LD_PRELOAD": str(Path(b.bin).parent / "fault/clock.so"), "SC_CLOCK_FILE": str(clock)}
     if not Path(env["LD_PRELOAD"]).exists():
         sys.exit(f"bench: {env['LD_PRELOAD']} is missing; run 'make bench-tools'")
-    costs, sizes = [], []
-    for number in range(rounds):
+
+    def run_round(number: int) -> tuple[Cost, float]:
         clock.write_bytes(struct.pack("qq", time.time_ns() // 1000 + number * ROUND_US, 0))
         rows = trades(number * ROUND_ROWS, ROUND_ROWS)
         subprocess.run([b.prog("sc-log"), "append", "--quiet", log], input=rows, env=env, check=True)
-        costs.append(measure(b.prog("sc-seal"), "--force", "--table", "--sort-by", "event_ts", log, env=env))
-        sizes.append(sum(path.stat().st_size for path in log.glob("*metadata/*")) / 1024)
-
-    def mean(window: slice) -> Cost:
-        """Not the median, which would hide compactions."""
-        return Cost(statistics.mean(c.wall for c in costs[window]), statistics.mean(c.cpu for c in costs[window]))
+        cost = measure(b.prog("sc-seal"), "--force", "--table", "--sort-by", "event_ts", log, env=env)
+        return cost, sum(path.stat().st_size for path in log.glob("*metadata/*")) / 1024
 
     tenth = max(rounds // 10, 1)
-    late = slice(rounds - tenth, rounds)
-    for early in (slice(tenth, 2 * tenth), slice(4 * tenth, 5 * tenth)):
-        what, against = (f"rounds {window.start + 1} to {window.stop}" for window in (late, early))
-        compare(record, f"sc-seal --table, {what}", [(mean(late), mean(early))], against, 1.25)
-        record(f"table metadata, {what}, KiB", "KiB", sizes[late], sizes[early], against, 1.25, "less")
-    record_memory(record, f"sc-seal --table, {rounds} rounds", costs)
-    shutil.rmtree(log)
+    late = rounds - tenth
+    copies = {start: Path(f"{log}-{start}") for start in (tenth, 4 * tenth, late) if start <= late}
+    costs, sizes = {}, {}
+    for number in range(late):
+        if number in copies:
+            subprocess.run(["cp", "-a", log, copies[number]], check=True)
+        costs[number], sizes[number] = run_round(number)
+    log.rename(copies[late])
+    # The compared windows take turns, so that a change in the machine's speed affects all alike.
+    for step in range(tenth):
+        for start, copy in copies.items():
+            copy.rename(log)
+            costs[start + step], sizes[start + step] = run_round(start + step)
+            log.rename(copy)
+
+    def mean(window: range) -> Cost:
+        """Not the median, which would hide compactions."""
+        return Cost(statistics.mean(costs[n].wall for n in window), statistics.mean(costs[n].cpu for n in window))
+
+    *earlier, last = (range(start, start + tenth) for start in copies)
+    for early in earlier:
+        what, against = (f"rounds {window.start + 1} to {window.stop}" for window in (last, early))
+        compare(record, f"sc-seal --table, {what}", [(mean(last), mean(early))], against, 1.25)
+        record(f"table metadata, {what}, KiB", "KiB", [sizes[n] for n in last], [sizes[n] for n in early], against, 1.25, "less")
+    record_memory(record, f"sc-seal --table, {rounds} rounds", list(costs.values()))
+    for copy in copies.values():
+        shutil.rmtree(copy)
 
 
 def bench_table(b: Any, record: Report, missing: Report) -> None:
