@@ -252,6 +252,35 @@ static void count_files(const char *path)
 	closedir(dir);
 }
 
+/* Starting DuckDB is most of a small update, so the rounds share one database. Its table function
+ * stays valid, because every update uses `report`. */
+static struct sc_duckdb real;
+static duckdb_database shared;
+
+static duckdb_state open_shared(const char *path, duckdb_database *out, duckdb_config config,
+				char **why)
+{
+	(void)path;
+	(void)config;
+	(void)why;
+	*out = shared;
+	return DuckDBSuccess;
+}
+
+static duckdb_state keep_function(duckdb_connection connection, duckdb_table_function function)
+{
+	(void)connection;
+	(void)function;
+	return DuckDBSuccess;
+}
+
+static void share_database(duckdb_database *database)
+{
+	shared = *database;
+	sc_duckdb.open_ext = open_shared;
+	sc_duckdb.register_table_function = keep_function;
+}
+
 /* Five minutes apart, with local retention and an archive that keeps everything. */
 LONG_TEST(metadata_and_work_stop_growing_within_1000_rounds)
 {
@@ -259,6 +288,9 @@ LONG_TEST(metadata_and_work_stop_growing_within_1000_rounds)
 	struct cost quarters[4] = { { 0 } };
 
 	setup();
+	CHECK_OK(sc_duckdb_load(&err), &err);
+	real = sc_duckdb;
+	sc_duckdb.close = share_database;
 	options.keep.rows = ROUNDS;
 	for (int i = 0; i < ROUNDS; i++) {
 		cost = &quarters[i / QUARTER];
@@ -275,6 +307,8 @@ LONG_TEST(metadata_and_work_stop_growing_within_1000_rounds)
 			count_files(shelved(parts[k]));
 		}
 	}
+	sc_duckdb = real;
+	sc_duckdb.close(&shared);
 	for (int i = 0; i < 4; i++)
 		printf("# quarter %d, per round: %.0f files, %.0f bytes of metadata, %.0f calls\n",
 		       i + 1, (double)quarters[i].files / QUARTER,
