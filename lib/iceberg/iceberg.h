@@ -34,6 +34,8 @@ struct sc_iceberg_file {
 	uint64_t rows, size;
 	int64_t min_us, max_us; /* of the append times */
 	int64_t written_us;     /* stored for the caller */
+	bool hashed;            /* sha256 is set */
+	unsigned char sha256[SC_STORE_SHA256];
 	struct sc_iceberg_sort sort;
 	struct sc_span stats;        /* from sc_iceberg_stats_add */
 	uint64_t snapshot, sequence; /* set by the commit that adds the file */

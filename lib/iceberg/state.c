@@ -157,6 +157,10 @@ static int parse_file(struct sc_span line, struct sc_iceberg_state *s)
 	file.snapshot = natural(&r);
 	file.sequence = natural(&r);
 	file.stats = inside(&r, SC_JSON_ARRAY);
+	file.hashed = next(&(struct reader){ r.walk, r.rc }, &value);
+	if (file.hashed)
+		require(&rc,
+			sc_hex_decode(file.sha256, SC_STORE_SHA256, inside(&r, SC_JSON_STRING)));
 	require(&rc, name.kind == SC_ICEBERG_DATA && file.first <= file.last &&
 			     file.last <= INT64_MAX && file.rows <= file.last - file.first + 1);
 	require(&rc, !s->file_count || file.first > s->files[s->file_count - 1].last);
@@ -267,6 +271,7 @@ int sc_iceberg_state_write(const struct sc_iceberg_state *s, struct sc_bytes *ou
 
 	for (size_t i = 0; rc == 0 && i < s->file_count; i++) {
 		const struct sc_iceberg_file *file = &s->files[i];
+		char hex[2 * SC_STORE_SHA256 + 1];
 
 		sc_jsonw_array(&w, NULL);
 		sc_jsonw_str(&w, NULL, file->name);
@@ -281,6 +286,10 @@ int sc_iceberg_state_write(const struct sc_iceberg_state *s, struct sc_bytes *ou
 		sc_jsonw_array(&w, NULL);
 		if (file->stats.len)
 			sc_jsonw_raw(&w, NULL, file->stats);
+		sc_jsonw_end(&w);
+		sc_hex_encode(hex, file->sha256, SC_STORE_SHA256);
+		if (file->hashed)
+			sc_jsonw_str(&w, NULL, hex);
 		rc = sc_jsonw_finish_line(&w);
 	}
 	return rc;

@@ -17,8 +17,8 @@
 #define SLICES_MAX 128
 #define DICTIONARIES_BYTES (16u << 20) /* shared by all columns */
 #define STATS_MAX (16u << 20)
-#define DICTIONARY_MAX 4096 /* values; a larger one rarely repays the time to try it */
-#define ROW_GROUP_BYTES (16u << 20)
+#define DICTIONARY_MAX 4096        /* values; a larger one rarely repays the time to try it */
+#define ROW_GROUP_BYTES (8u << 20) /* each thread of a reader holds several */
 /* Level 1 is a quarter faster than the default, for 1% more bytes. */
 #define FORMAT "FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, COMPRESSION_LEVEL 1"
 
@@ -340,7 +340,7 @@ static int write_slices(struct sc_parquet *p, const struct sc_parquet_job *job, 
 
 /*
  * DuckDB's sort runs out of memory with rows of a few KiB, although it spills. This sorts the
- * unsorted file in slices of two row groups. If those are too large as well, it stays unsorted.
+ * unsorted file in slices of four row groups. If those are too large as well, it stays unsorted.
  */
 static int sort_in_slices(struct sc_parquet *p, const struct sc_parquet_job *job,
 			  struct sc_iceberg_file *file, struct sc_err *err)
@@ -354,7 +354,7 @@ static int sort_in_slices(struct sc_parquet *p, const struct sc_parquet_job *job
 	uint64_t count = 0, rows;
 	int rc;
 
-	sc_db_putf(&sql, "SELECT (num_row_groups + 1) // 2 FROM parquet_file_metadata(");
+	sc_db_putf(&sql, "SELECT (num_row_groups + 3) // 4 FROM parquet_file_metadata(");
 	sc_db_put_path(&sql, job->path);
 	sc_db_putf(&sql, ")");
 	rc = query_count(p, &sql, &count, err);

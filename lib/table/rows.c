@@ -304,3 +304,38 @@ int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, s
 	sc_duckdb.destroy_logical_type(&offset);
 	return rc;
 }
+
+static int ends_alike(void *arg, const struct sc_sealed *segment)
+{
+	const struct sc_iceberg_file *file = arg;
+
+	return segment->last == file->last && segment->last_us == file->max_us;
+}
+
+/* A row that reuses an offset has another append time. An unreadable row proves nothing. */
+static bool is_stale(struct sc_log *log, const struct sc_iceberg_file *file)
+{
+	struct sc_reader *reader = NULL;
+	struct sc_log_state state;
+	struct sc_run run;
+	struct sc_err ignored;
+	bool stale;
+
+	if (sc_log_state(log, &state, &ignored) == 0 && file->last >= state.next_offset)
+		return true;
+	if (sc_log_segments(log, ends_alike, (void *)file, &ignored) == 1)
+		return false; /* the usual case needs only the index */
+	stale = file->max_us && sc_reader_open(log, file->last, &reader, &ignored) == 0 &&
+		sc_reader_next(reader, 1, &run, &ignored) == 1 && run.appended_us != file->max_us;
+	sc_reader_close(reader);
+	return stale;
+}
+
+size_t sc_rows_current_files(struct sc_log *log, const struct sc_iceberg_view *view)
+{
+	size_t count = view->file_count;
+
+	while (count && is_stale(log, &view->files[count - 1]))
+		count--;
+	return count;
+}

@@ -31,4 +31,8 @@ struct sc_rows {
  */
 int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, struct sc_err *err);
 
+/* How many of the first files of VIEW, the log's own table, belong to LOG. The others have rows that
+ * it lost when it was reset to a backup. */
+size_t sc_rows_current_files(struct sc_log *log, const struct sc_iceberg_view *view);
+
 #endif

@@ -239,3 +239,11 @@ segments() {
 	has s3.log epoch.json
 	run -1 grep -E 'table|data' s3.log
 }
+
+@test "table files have the log's group" {
+	fill 1 10
+	chgrp -R 4200 t 2>/dev/null || skip "changing the group needs root"
+	chmod -R g+rX t
+	sc-seal t --force --table
+	[[ -z $(find t ! -gid 4200) ]]
+}

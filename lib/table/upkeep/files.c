@@ -45,13 +45,21 @@ static size_t file_at(const struct sc_iceberg_view *view, uint64_t offset)
 	return low;
 }
 
+/* DuckDB's Parquet has no checksums, so a changed value would be copied unnoticed. */
+static int check_contents(struct sc_store *store, const char *key,
+			  const struct sc_iceberg_file *file, struct sc_err *err)
+{
+	return file->hashed ? sc_store_verify(store, key, file->size, file->sha256, err) : 0;
+}
+
 static bool find_local(const struct sc_upkeep *u, const struct sc_iceberg_file *file,
 		       char ret_path[PATH_MAX])
 {
 	struct stat st;
 
 	sc_upkeep_path(u->log, ret_path, file->name);
-	return stat(ret_path, &st) == 0 && (uint64_t)st.st_size == file->size;
+	return stat(ret_path, &st) == 0 && (uint64_t)st.st_size == file->size &&
+	       check_contents(u->local.store, file->name, file, NULL) == 0;
 }
 
 static void make_key(const struct sc_upkeep_side *side, const struct sc_iceberg_file *file,
@@ -62,19 +70,22 @@ static void make_key(const struct sc_upkeep_side *side, const struct sc_iceberg_
 
 /* Stores the contents of PATH as FILE, which replaces the files that it overlaps. */
 static int publish(struct sc_upkeep *u, struct sc_upkeep_side *side, const char *path,
-		   const struct sc_iceberg_file *file, struct sc_err *err)
+		   struct sc_iceberg_file *file, struct sc_err *err)
 {
 	char key[SC_STORE_KEY_MAX];
+	struct sc_store_info info;
 	int rc, fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return sc_upkeep_file_error(err, "cannot open", "file", path);
 	make_key(side, file, key);
-	rc = sc_store_put_fd(side->store, key, fd, 0, file->size, SC_STORE_ALWAYS, NULL, err);
+	rc = sc_store_put_fd(side->store, key, fd, 0, file->size, SC_STORE_ALWAYS, &info, err);
 	sc_close(&fd);
-	return rc < 0 ? rc
-		      : commit(u, side, (struct sc_iceberg_change){ .add = file, .add_count = 1 },
-			       err);
+	if (rc < 0)
+		return rc;
+	file->hashed = info.hashed;
+	memcpy(file->sha256, info.sha256, sizeof(file->sha256));
+	return commit(u, side, (struct sc_iceberg_change){ .add = file, .add_count = 1 }, err);
 }
 
 /* A local path with the contents of FILE, downloaded as input number N if necessary. */
@@ -95,7 +106,7 @@ static int fetch(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	make_key(side, file, key);
 	rc = sc_store_copy(side->store, key, fd, ret_path, NULL, err);
 	sc_close(&fd);
-	return rc;
+	return rc < 0 ? rc : check_contents(u->local.store, name, file, err);
 }
 
 static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
@@ -175,13 +186,14 @@ static int remove_obsolete(struct sc_upkeep *u, struct sc_upkeep_side *side, str
 {
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
 	struct sc_iceberg_file *drop = sc_calloc(view->file_count + 1, sizeof(*drop));
+	size_t current = side->archive ? view->file_count : sc_rows_current_files(u->log, view);
 	size_t count = 0;
 	int rc;
 
 	if (!drop)
 		return sc_err_nomem(err, "cannot remove Parquet files");
 	for (size_t i = 0; i < view->file_count; i++)
-		if (is_obsolete(side, &view->files[i]))
+		if (i >= current || is_obsolete(side, &view->files[i]))
 			drop[count++] = view->files[i];
 	rc = commit(u, side, (struct sc_iceberg_change){ .drop = drop, .drop_count = count }, err);
 	if (rc == 0 && count)
@@ -367,7 +379,9 @@ static int replace_lost(struct sc_upkeep *u, struct sc_upkeep_side *side, struct
 
 		make_key(side, &file, key);
 		rc = sc_store_head(side->store, key, &info, err);
-		if (rc == 0 ? info.size == file.size : rc != SC_E_NOLOG)
+		if (rc == 0 && u->job->check_archive)
+			rc = check_contents(side->store, key, &file, err);
+		if (rc == 0 ? info.size == file.size : rc != SC_E_NOLOG && rc != SC_E_DATA)
 			continue;
 		rc = rewrite(u, side, &file, 1, err);
 		if (rc == 0)

@@ -203,6 +203,12 @@ static int read_columns(struct sc_upkeep *u, struct sc_err *err)
 	return sc_columns_sort(u->columns, u->record.settings.sort_by, &u->sort, err);
 }
 
+static bool can_announce(const struct sc_upkeep *u)
+{
+	return sc_log_schema(u->log) && !u->columns->msg && !u->columns->renamed &&
+	       sc_archive_check_name(sc_log_name(u->log), NULL) == 0;
+}
+
 static int announce(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
 	const struct sc_schema *schema = sc_log_schema(u->log);
@@ -211,7 +217,7 @@ static int announce(const struct sc_upkeep *u, struct sc_upkeep_side *side, stru
 
 	if (sc_archive_check_name(stream.name, NULL) < 0)
 		return 0; /* it cannot be part of a key */
-	side->summary.streamcast = schema && !u->columns->msg && !u->columns->renamed;
+	side->summary.streamcast = can_announce(u);
 	if (side->summary.streamcast)
 		stream.schema = sc_schema_text(schema);
 	return sc_iceberg_announce(side->table, &stream, err);
@@ -270,6 +276,36 @@ static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct 
 	return rc;
 }
 
+/* Makes new files in the directory NAME inherit the group of MODEL. Errors recur in the store. */
+static void inherit_group(const struct sc_log *log, const char *name, const char *model)
+{
+	char path[PATH_MAX];
+	struct stat st;
+	int fd;
+
+	sc_upkeep_path(log, path, name);
+	sc_owner_mkdir(path, model);
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0 && fstat(fd, &st) == 0 && !(st.st_mode & S_ISGID))
+		(void)fchmod(fd, (st.st_mode & 07777) | S_ISGID);
+	sc_close(&fd);
+}
+
+static void share_with_group(const struct sc_upkeep *u, const char *model)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	inherit_group(u->log, "data", model);
+	inherit_group(u->log, "metadata", model);
+	snprintf(path, sizeof(path), "%s.metadata", sc_log_name(u->log));
+	if (can_announce(u))
+		inherit_group(u->log, path, model);
+	sc_upkeep_path(u->log, path, ".sc-lock"); /* the store's */
+	fd = sc_upkeep_create(u->log, path, O_RDWR);
+	sc_close(&fd);
+}
+
 /* A store creates files by the umask, but the table must be as private or shared as its log. */
 static int update_local(struct sc_upkeep *u, struct sc_err *err)
 {
@@ -281,6 +317,8 @@ static int update_local(struct sc_upkeep *u, struct sc_err *err)
 	sc_upkeep_path(u->log, model, "log.json");
 	if (stat(model, &st) < 0)
 		return sc_upkeep_file_error(err, "cannot read", "file", model);
+	if (st.st_gid != getegid() && (st.st_mode & S_IRWXG))
+		share_with_group(u, model);
 	mask = umask(~(st.st_mode | (st.st_mode & 0444) >> 2) & 077);
 	rc = update_side(u, &u->local, err);
 	umask(mask);

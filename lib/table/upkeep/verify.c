@@ -103,6 +103,21 @@ static int check(struct sc_history *history, struct sc_iceberg *table,
 	return 0;
 }
 
+/* This needs no DuckDB, and also covers the statistics by which readers skip row groups. */
+static int check_sums(struct sc_store *store, const struct sc_iceberg_view *view, uint64_t from,
+		      uint64_t end, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < view->file_count; i++) {
+		const struct sc_iceberg_file *file = &view->files[i];
+
+		if (file->hashed && file->last >= from && file->first < end)
+			rc = sc_store_verify(store, file->name, file->size, file->sha256, err);
+	}
+	return rc;
+}
+
 int sc_upkeep_verify(const char *path, uint64_t from, uint64_t end,
 		     void (*warn)(const struct sc_err *err), struct sc_err *err)
 {
@@ -129,6 +144,8 @@ int sc_upkeep_verify(const char *path, uint64_t from, uint64_t end,
 			rc = sc_iceberg_open(store, &options, &table, err);
 		if (rc == 0)
 			rc = check(history, table, &record, from, end, warn, err);
+		if (rc == 0)
+			rc = check_sums(store, sc_iceberg_view(table), from, end, err);
 		if (rc == SC_E_DATA)
 			sc_err_next(err, "the log itself is intact; run sc-seal --rebuild-table");
 	}
