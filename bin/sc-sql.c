@@ -110,6 +110,7 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, sql.store.ca_file),
 	  .help = "trust only the certificate authorities in this PEM file" },
+	SC_OPT_SHORT_HELP("format file since until from last memory"),
 	{ .name = NULL },
 };
 

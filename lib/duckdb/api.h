@@ -23,6 +23,7 @@ typedef struct duckdb_database *duckdb_database;
 typedef struct duckdb_connection *duckdb_connection;
 typedef struct duckdb_extracted_statements *duckdb_extracted_statements;
 typedef struct duckdb_prepared_statement *duckdb_prepared_statement;
+typedef struct duckdb_pending_result *duckdb_pending_result;
 typedef struct duckdb_data_chunk *duckdb_data_chunk;
 typedef struct duckdb_vector *duckdb_vector;
 typedef struct duckdb_logical_type *duckdb_logical_type;
@@ -33,6 +34,12 @@ typedef struct duckdb_init_info *duckdb_init_info;
 typedef struct duckdb_function_info *duckdb_function_info;
 
 typedef enum { DuckDBSuccess, DuckDBError } duckdb_state;
+typedef enum {
+	DUCKDB_PENDING_RESULT_READY,
+	DUCKDB_PENDING_RESULT_NOT_READY,
+	DUCKDB_PENDING_ERROR,
+	DUCKDB_PENDING_NO_TASKS_AVAILABLE
+} duckdb_pending_state;
 typedef enum {
 	DUCKDB_TYPE_INVALID = 0,
 	DUCKDB_TYPE_BOOLEAN = 1,
@@ -149,7 +156,11 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(const char *, prepare_error, duckdb_prepared_statement) \
 	X(duckdb_statement_type, prepared_statement_type, duckdb_prepared_statement) \
 	X(void, destroy_prepare, duckdb_prepared_statement *) \
-	X(duckdb_state, execute_prepared_streaming, duckdb_prepared_statement, duckdb_result *) \
+	X(duckdb_state, pending_prepared_streaming, duckdb_prepared_statement, duckdb_pending_result *) \
+	X(duckdb_pending_state, pending_execute_task, duckdb_pending_result) \
+	X(const char *, pending_error, duckdb_pending_result) \
+	X(duckdb_state, execute_pending, duckdb_pending_result, duckdb_result *) \
+	X(void, destroy_pending, duckdb_pending_result *) \
 	X(void, destroy_data_chunk, duckdb_data_chunk *) \
 	X(idx_t, data_chunk_get_size, duckdb_data_chunk) \
 	X(void, data_chunk_set_size, duckdb_data_chunk, idx_t) \

@@ -111,6 +111,15 @@ void sc_db_close(struct sc_db *db)
 	free(db);
 }
 
+void sc_db_abandon(struct sc_db *db)
+{
+	static duckdb_database reachable __attribute__((used)); /* for leak checkers */
+
+	reachable = db->database;
+	db->database = NULL;
+	sc_db_close(db);
+}
+
 duckdb_database sc_db_database(const struct sc_db *db)
 {
 	return db->database;

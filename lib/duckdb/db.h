@@ -27,6 +27,9 @@ struct sc_db_options {
 /* Loads the library. Extensions are never installed or loaded automatically. */
 int sc_db_open(const struct sc_db_options *options, struct sc_db **ret_db, struct sc_err *err);
 void sc_db_close(struct sc_db *db);
+/* As sc_db_close, but leaves DuckDB's memory and idle threads to the exit of the process, which is
+ * faster. Call it once at most, and not if a database file may be attached. */
+void sc_db_abandon(struct sc_db *db);
 duckdb_database sc_db_database(const struct sc_db *db);
 duckdb_connection sc_db_connection(const struct sc_db *db);
 /* The spill directory, or "". Callers may put files in it, which are removed with it. */

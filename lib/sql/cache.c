@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "crypto/digest.h"
 
 #define TRIED "cannot use"
 #define SUFFIX ".sc-cache"
@@ -160,6 +161,18 @@ static int reserve(const struct sc_sql_cache *cache, const char *path, uint64_t 
 	return rc;
 }
 
+static int check_sum(const struct sc_sql_cache_object *object, int fd, struct sc_err *err)
+{
+	struct sc_sums sums;
+	int rc = sc_digest_fd(fd, 0, object->size, &sums, err);
+
+	if (rc < 0 || memcmp(sums.sha256, object->sha256, sizeof(sums.sha256)) == 0)
+		return rc;
+	sc_err_set(err, SC_E_DATA, TRIED, "its checksum is not the recorded one");
+	sc_err_on(err, "file", object->key);
+	return SC_E_DATA;
+}
+
 static int download(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
 		    int fd, const char *path, struct sc_err *err)
 {
@@ -181,7 +194,7 @@ static int download(const struct sc_sql_cache *cache, const struct sc_sql_cache_
 			cache->progress(cache->arg, len);
 	}
 	free(buffer);
-	return rc;
+	return rc == 0 && object->hashed ? check_sum(object, fd, err) : rc;
 }
 
 int sc_sql_cache_fetch(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,

@@ -24,6 +24,8 @@ struct sc_sql_cache_object {
 	struct sc_store *store;
 	const char *key;
 	uint64_t size;
+	bool hashed; /* a download must match sha256 */
+	unsigned char sha256[SC_STORE_SHA256];
 };
 
 /* A descriptor, or -1 if OBJECT is not cached. */

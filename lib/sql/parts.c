@@ -10,7 +10,9 @@
 #include "sql/sql_internal.h"
 
 #define TRIED "cannot use"
-#define DOWNLOAD_SHARE 16 /* for less than 1/16 of a file, its segments are cheaper */
+#define DOWNLOAD_SHARE 16    /* for less than 1/16 of a file, its segments are cheaper */
+#define LARGE_ROW_BYTES 2048 /* compressed */
+#define LARGE_FILE_BYTES (1U << 20)
 
 struct download {
 	struct sc_sql *sql;
@@ -94,6 +96,8 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		return 0;
 	if (SC_ARRAY_RESERVE(view->parts, view->part_capacity, view->part_count + 1) < 0)
 		return sc_err_nomem(err, SC_SQL_TRIED);
+	if (file->size > LARGE_FILE_BYTES && file->size / LARGE_ROW_BYTES > file->rows)
+		view->sql->large_rows = true;
 	snprintf(key, sizeof(key), "%s%s", origin->table.prefix, file->name);
 	part = &view->parts[view->part_count++];
 	*part = (struct sc_sql_part){
@@ -101,8 +105,12 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		.end = end,
 		.whole = from == file->first && end == file->last + 1,
 		.fd = -1,
-		.file = { origin->store, sc_span_dup(sc_span_str(key)), file->size },
+		.file = { .store = origin->store,
+			  .key = sc_span_dup(sc_span_str(key)),
+			  .size = file->size,
+			  .hashed = file->hashed },
 	};
+	memcpy(part->file.sha256, file->sha256, sizeof(file->sha256));
 	if (!part->file.key)
 		return sc_err_nomem(err, SC_SQL_TRIED);
 	if (sc_store_folder(origin->store))
@@ -116,13 +124,16 @@ static int add_table(struct sc_sql_view *view, const struct origin *origin, stru
 {
 	const struct sc_iceberg_view *committed;
 	struct sc_iceberg *table;
+	size_t count;
 	struct sc_err why;
 	int rc = 0;
 
 	if (sc_iceberg_open(origin->store, &origin->table, &table, &why) < 0)
 		return fall_back(view, &why, err);
 	committed = sc_iceberg_view(table);
-	for (size_t i = 0; rc == 0 && i < committed->file_count; i++)
+	count = origin->archive ? committed->file_count
+				: sc_rows_current_files(sc_history_log(view->history), committed);
+	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = add_file(view, origin, &committed->files[i], err);
 	sc_iceberg_close(table);
 	return rc;

@@ -15,6 +15,7 @@
 #include "sql/sql_internal.h"
 
 #define COLUMN_ID_SIZE 24
+#define IDLE_US 100
 
 struct columns {
 	struct sc_print_column *items; /* the names are owned */
@@ -74,6 +75,29 @@ static int fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	return sc_sql_fail(sql, cause ? cause : message, err);
 }
 
+/* DuckDB's own loop spins while other threads have all the tasks. */
+int sc_sql_result_start(struct sc_sql *sql, duckdb_prepared_statement statement, duckdb_result *out,
+			struct sc_err *err)
+{
+	duckdb_pending_state state = DUCKDB_PENDING_RESULT_NOT_READY;
+	duckdb_pending_result pending = NULL;
+	int rc = 0;
+
+	if (sc_duckdb.pending_prepared_streaming(statement, &pending))
+		state = DUCKDB_PENDING_ERROR;
+	while (state != DUCKDB_PENDING_RESULT_READY && state != DUCKDB_PENDING_ERROR) {
+		if (state == DUCKDB_PENDING_NO_TASKS_AVAILABLE)
+			usleep(IDLE_US);
+		state = sc_duckdb.pending_execute_task(pending);
+	}
+	if (state == DUCKDB_PENDING_ERROR)
+		rc = fail(sql, sc_duckdb.pending_error(pending), err);
+	else if (sc_duckdb.execute_pending(pending, out))
+		rc = fail(sql, sc_duckdb.result_error(out), err);
+	sc_duckdb.destroy_pending(&pending);
+	return rc;
+}
+
 /* Runs TEXT on the formatter and releases it. The caller destroys *OUT, also after a failure. */
 static int execute(struct sc_sql *sql, struct sc_db_text *text, duckdb_result *out,
 		   struct sc_err *err)
@@ -86,8 +110,8 @@ static int execute(struct sc_sql *sql, struct sc_db_text *text, duckdb_result *o
 		rc = sc_err_nomem(err, SC_SQL_TRIED);
 	else if (sc_duckdb.prepare(sql->formatter, text->bytes.data, &statement))
 		rc = fail(sql, sc_duckdb.prepare_error(statement), err);
-	else if (sc_duckdb.execute_prepared_streaming(statement, out))
-		rc = fail(sql, sc_duckdb.result_error(out), err);
+	else
+		rc = sc_sql_result_start(sql, statement, out, err);
 	sc_duckdb.destroy_prepare(&statement);
 	sc_bytes_done(&text->bytes);
 	return rc;

@@ -30,6 +30,9 @@ static int confine(struct sc_sql *sql, struct sc_err *err)
 	int rc = 0;
 
 	sc_db_putf(&text, "SET streaming_buffer_size = '" SC_SQL_STREAM_BUFFER "';");
+	/* Each thread holds copies of a row group of such rows, and cannot spill them. */
+	if (sql->large_rows && !o->threads && o->memory_bytes <= SC_DB_MEMORY_BYTES)
+		sc_db_putf(&text, "SET threads = 1;");
 	if (sql->progress.fd >= 0)
 		sc_db_putf(&text,
 			   "SET enable_progress_bar_print = false; SET progress_bar_time = 0;");
@@ -71,11 +74,9 @@ static int execute(struct sc_sql *sql, duckdb_prepared_statement statement, stru
 {
 	duckdb_statement_type type = sc_duckdb.prepared_statement_type(statement);
 	duckdb_result result = { 0 };
-	int rc = 0;
+	int rc = sc_sql_result_start(sql, statement, &result, err);
 
-	if (sc_duckdb.execute_prepared_streaming(statement, &result))
-		rc = sc_sql_fail(sql, sc_duckdb.result_error(&result), err);
-	else if (sc_duckdb.result_return_type(result) == DUCKDB_RESULT_TYPE_QUERY_RESULT)
+	if (rc == 0 && sc_duckdb.result_return_type(result) == DUCKDB_RESULT_TYPE_QUERY_RESULT)
 		rc = sc_sql_result_print(sql, &result, type == DUCKDB_STATEMENT_TYPE_EXPLAIN, err);
 	sc_duckdb.destroy_result(&result);
 	return rc == 0 && type == DUCKDB_STATEMENT_TYPE_SET ? sc_sql_result_sync_zone(sql, err)
@@ -220,7 +221,10 @@ int sc_sql_run(const struct sc_sql_options *options, const char *query, struct s
 		sc_sql_error_detail(&sql, detail);
 	sc_sql_monitor_stop(&sql);
 	sc_sql_result_done(&sql);
-	sc_db_close(sql.db);
+	if (rc == 0 && !options->allowed.count)
+		sc_db_abandon(sql.db);
+	else
+		sc_db_close(sql.db);
 	for (size_t i = 0; i < options->input_count; i++)
 		sc_sql_view_close(&sql.views[i]);
 	free(sql.views);

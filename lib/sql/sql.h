@@ -1,7 +1,7 @@
 /*
  * sql/sql.h: runs SQL over logs and archives, and prints the results.
  *
- * Owns      nothing after it returns.
+ * Owns      DuckDB's memory and threads may remain until the process exits, so call it once.
  * Errors    SC_E_DATA for a query that DuckDB rejects; SC_E_NOAUTH for file access that is not
  *           allowed; SC_E_TIMEOUT after a stop; those of duckdb/db.h and log/history/history.h.
  * Safety    the callbacks of the store settings may run in any thread. SIGPIPE must be ignored.

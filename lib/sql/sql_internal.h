@@ -15,7 +15,7 @@
 /* DuckDB opens Parquet files through our descriptors, so deleting them cannot fail a query. */
 #define SC_SQL_FD_DIR "/proc/self/fd/"
 /* DuckDB counts 16 bytes for a string of any length, so its default can hold gigabytes. */
-#define SC_SQL_STREAM_BUFFER "32KB"
+#define SC_SQL_STREAM_BUFFER "2KB"
 
 /* The rows [from, end) of a Parquet file. They come from segments while `fd` is -1. */
 struct sc_sql_part {
@@ -46,6 +46,7 @@ struct sc_sql {
 	struct sc_db *db;
 	struct sc_sql_view *views;  /* one per input */
 	struct sc_bytes message;    /* DuckDB's, if the current statement failed there */
+	bool large_rows;            /* in some Parquet file */
 	bool spilling;              /* DuckDB has been told to spill from the start */
 
 	/* result.c */
@@ -87,6 +88,9 @@ enum sc_print_kind sc_sql_render(struct sc_db_text *text, const char *value,
 /* result.c */
 int sc_sql_result_init(struct sc_sql *sql, struct sc_err *err);
 void sc_sql_result_done(struct sc_sql *sql);
+/* Runs STATEMENT until its first rows are ready. The caller destroys *OUT, also after a failure. */
+int sc_sql_result_start(struct sc_sql *sql, duckdb_prepared_statement statement, duckdb_result *out,
+			struct sc_err *err);
 /* Call after a statement that may have changed the time zone. */
 int sc_sql_result_sync_zone(struct sc_sql *sql, struct sc_err *err);
 int sc_sql_result_print(struct sc_sql *sql, duckdb_result *result, bool is_plan,

@@ -129,3 +129,76 @@ overwrite() { # FILE POSITION
 	returns 1 300 0 "$archive" --cache-dir schema/not-a-directory
 	grep -q 'reading segments instead' err
 }
+
+# bats test_tags=long
+@test "a table that is newer than its log's backup is neither read nor kept" {
+	append 1 10
+	sc-seal t --force --table
+	cp -a t backup
+	append 911 920
+	sc-seal t --force
+	rm -r t/{sealed,journal,index.*}
+	cp -a backup/{sealed,journal} t/
+	append 11 25
+	returns 1 25 1 t
+	sc-seal t --force
+	returns 1 25 2 t
+	sc-log verify t
+}
+
+# Changes the file in a way that Parquet readers accept.
+alter() { LC_ALL=C sed -i 's/DuckDB version/DuckDB Version/' "$1"; }
+
+# bats test_tags=long
+@test "a changed file that still decodes is reported, not uploaded, and replaced" {
+	fill
+	alter "${files[1]}"
+	run -65 sc-log verify t
+	[[ $output == *"${files[1]}"*--rebuild-table* ]]
+	sc-log verify t --to 100
+	mkdir a
+	sc-seal t -A a
+	run -1 grep -r 'DuckDB Version' a
+	alter "a/${files[0]}"
+	sc-seal t -A a --check-archive
+	rm "a/${files[0]}"
+	sc-log verify t
+	returns 1 300 3 a/t
+}
+
+# bats test_tags=long
+@test "a merge does not copy changed values" {
+	fill
+	sc-sql t --allow-dir . "COPY (SELECT * REPLACE (0::BIGINT AS n) FROM log WHERE n <= 100) TO 'other'"' (FORMAT parquet, COMPRESSION zstd)'
+	# Padding before the footer gives it the recorded size.
+	python3 - "${files[0]}" <<-'END'
+		import pathlib, sys
+		path, data = pathlib.Path(sys.argv[1]), pathlib.Path("other").read_bytes()
+		footer = -8 - int.from_bytes(data[-8:-4], "little")
+		path.write_bytes(data[:footer] + bytes(path.stat().st_size - len(data)) + data[footer:])
+	END
+	for first in 311 411 511 611 711; do
+		append "$first" $((first + 99))
+		sc-seal t --force
+	done
+	returns 1 810 1 t
+}
+
+# bats test_tags=long
+@test "a download with the wrong checksum is not used" {
+	mkdir a
+	fill -A a
+	alter "a/${files[1]}"
+	start web python3 -u -m http.server --bind 127.0.0.1 --directory a 0
+	wait_for lines web.out 1
+	returns 1 300 2 "http://127.0.0.1:$(sed -E 's/.* port ([0-9]+).*/\1/' web.out)/t"
+	grep -q 'checksum.*reading segments instead' err
+}
+
+# bats test_tags=long
+@test "large rows are read by one thread unless the user chooses" {
+	head -c 1500000 /dev/urandom | base64 -w 100000 | sed 's/.*/"&"/' | sc-log append -q --create large
+	sc-seal large --force --table
+	[[ $(sc-sql large "SELECT current_setting('threads') n") == '{"n":1}' ]]
+	[[ $(sc-sql large --threads 3 "SELECT current_setting('threads') n") == '{"n":3}' ]]
+}
