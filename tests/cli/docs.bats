@@ -22,7 +22,7 @@ flags() {
 		for verb in $("$1" --help | awk '/^Subcommands:/{on=1;next} /^$/{on=0} on && /^  [a-z]/{print $1}'); do
 			"$1" "$verb" --help
 		done
-	} | sed -nE 's/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p' | sort -u
+	} | sed -nE '/^Examples:/,/^$/d; s/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p' | sort -u
 }
 
 # prose PAGE: a page without what is generated
@@ -214,7 +214,7 @@ offered() {
 		source "$SC_ROOT/completions/$program.bash"
 		for verb in '' $("$program" --help | awk '/^Subcommands:/{on=1;next} /^$/{on=0} on && /^  [a-z]/{print $1}'); do
 			all=" $(offered "$program" $verb --) "
-			for flag in $("$program" $verb --help | sed -nE 's/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p'); do
+			for flag in $("$program" $verb --help | sed -nE '/^Examples:/,/^$/d; s/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p'); do
 				[[ $all == *" $flag "* ]] || { echo "$program $verb: $flag is not offered"; false; }
 			done
 		done
