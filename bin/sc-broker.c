@@ -27,27 +27,27 @@ struct opts {
 static const char *const order_words[] = { "document", "reference", NULL };
 
 static const struct sc_opt options[] = {
-	SC_OPT_GROUP("Where to listen"),
+	SC_OPT_GROUP("Listening"),
 	SC_PORT_LISTEN_OPTIONS(struct opts, port, STANDARD_ADDRESS),
 	{ .name = "root",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "PATH",
 	  .into = offsetof(struct opts, root),
 	  .standard = "/",
-	  .help = "endpoints are below this path" },
+	  .help = "URL path prefix of endpoints" },
 	SC_PORT_CERT_OPTIONS(struct opts, port, "nodes"),
-	SC_OPT_GROUP("Who may come"),
-	SC_PORT_TOKEN_OPTION(struct opts, port, ", one a line (or the one in SC_TOKEN)"),
+	SC_OPT_GROUP("Access control"),
+	SC_PORT_TOKEN_OPTION(struct opts, port, ", one per line, or from SC_TOKEN"),
 	{ .name = "admin-token-file",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, admin_token_file),
-	  .help = "only nodes with a token of FILE may pause, resume, stop, change channels and "
-		  "endpoints, and subscribe others" },
+	  .help = "require a token from FILE to pause, resume, stop, configure channels and "
+		  "endpoints, or change another endpoint's subscriptions" },
 	{ .name = "no-auth",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, no_auth),
-	  .help = "listen on other addresses than this machine's own without any token" },
+	  .help = "allow listening on non-loopback addresses without a token" },
 	SC_PORT_ORIGIN_OPTION(struct opts, port),
 	SC_PORT_HOST_OPTION(struct opts, port),
 	SC_OPT_GROUP("Queues"),
@@ -58,7 +58,7 @@ static const struct sc_opt options[] = {
 	  .standard = "100000",
 	  .min = 1,
 	  .max = SC_BROKER_SIZE_MAX,
-	  .help = "messages that a queue holds, unless a command sets its size" },
+	  .help = "default queue capacity, in messages" },
 	{ .name = "max-memory",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -66,15 +66,15 @@ static const struct sc_opt options[] = {
 	  .standard = "512MiB",
 	  .min = 0,
 	  .max = -1,
-	  .help = "bytes that queues and subscriptions hold together, 0 for any number; beyond it "
-		  "publishers and who subscribes get the error limit" },
+	  .help = "memory limit for queues and subscriptions, 0 for unlimited; above it, "
+		  "publishing and subscribing fail with the error 'limit'" },
 	{ .name = "max-age",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, max_age_ms),
 	  .min = 0,
 	  .max = -1,
-	  .help = "drop messages that have waited in queues for so long; 0 for never" },
+	  .help = "drop messages that have been queued this long; 0 for never" },
 	{ .name = "max-message",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -82,36 +82,37 @@ static const struct sc_opt options[] = {
 	  .standard = "1MiB",
 	  .min = 64,
 	  .max = 256 << 20,
-	  .help = "longest message; a longer one closes its connection with 1009" },
+	  .help = "maximum message size; a larger message closes its connection with 1009" },
 	{ .name = "state",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, state),
-	  .help = "keep here, from stop to start, what could not be delivered; without it "
-		  "wsmsg/PORT.state in $XDG_STATE_HOME" },
+	  .help = "save queues and subscriptions to FILE at shutdown, instead of "
+		  "$XDG_STATE_HOME/wsmsg/PORT.state" },
 	{ .name = "no-state",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, no_state),
-	  .help = "keep nothing" },
-	SC_OPT_GROUP("What nodes get"),
+	  .help = "do not load or save a state file" },
+	SC_OPT_GROUP("Delivery"),
 	{ .name = "ack-timeout",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, ack_timeout_ms),
 	  .min = 0,
 	  .max = -1,
-	  .help = "close nodes that hold a message for so long without an ack; 0 for never" },
+	  .help = "disconnect nodes that do not acknowledge a message within this time; 0 for "
+		  "never" },
 	{ .name = "order",
 	  .kind = SC_OPT_CHOICE,
 	  .arg = "ORDER",
 	  .into = offsetof(struct opts, order),
 	  .standard = "document",
 	  .choices = order_words,
-	  .help = "order of the elements to nodes that have not sent anything yet" },
+	  .help = "element order for nodes that have not sent a message yet" },
 	{ .name = "plain-acks",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, plain_acks),
-	  .help = "acks carry nil, not the number of endpoints that a message went to" },
+	  .help = "send nil in acks instead of the number of endpoints reached" },
 	SC_OPT_GROUP("Limits"),
 	SC_PORT_CLIENTS_OPTION(struct opts, port, "max-nodes", "nodes", "10000"),
 	SC_PORT_ADDRESS_OPTIONS(struct opts, port),
@@ -121,8 +122,8 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, endpoint_idle_ms),
 	  .min = 0,
 	  .max = -1,
-	  .help = "forget endpoints, with their subscriptions and messages, that have had no node "
-		  "for so long; 0 for never" },
+	  .help = "delete endpoints, with their subscriptions and messages, after this long "
+		  "without a node; 0 for never" },
 	SC_PORT_HANDSHAKE_OPTIONS(struct opts, port),
 	SC_PORT_PING_OPTIONS(struct opts, port, "nodes"),
 	{ .name = "notice",
@@ -130,13 +131,13 @@ static const struct sc_opt options[] = {
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, notice_ms),
 	  .standard = "1s",
-	  .help = "at the end, notify nodes this long before closing their connections" },
+	  .help = "at shutdown, notify nodes this long before closing their connections" },
 	{ .name = "grace",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, grace_ms),
 	  .standard = "500ms",
-	  .help = "at the end, after the notice, give nodes this long to close" },
+	  .help = "after the shutdown notice, wait this long for nodes to close" },
 	SC_OPT_GROUP("Reports"),
 	{ .name = "stats",
 	  .kind = SC_OPT_DURATION,
@@ -145,6 +146,7 @@ static const struct sc_opt options[] = {
 	  .min = 0,
 	  .max = -1,
 	  .help = "print the counters as a JSON line on standard error this often; 0 for never" },
+	SC_OPT_SHORT_HELP("listen token-file queue-size state no-state"),
 	{ .name = NULL },
 };
 
@@ -155,13 +157,12 @@ static int check(const struct opts *o, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	if (o->root[0] != '/' || strpbrk(o->root, "?#%")) {
-		sc_err_set(err, SC_E_USAGE, "cannot use --root", "'%s' is no path", o->root);
-		return sc_err_next(err, "give one that begins with '/', without '?', '#' and '%%'");
+		sc_err_set(err, SC_E_USAGE, "cannot use --root", "invalid path '%s'", o->root);
+		return sc_err_next(err, "it must begin with '/' and contain no '?', '#' or '%%'");
 	}
 	if (o->state && o->no_state) {
-		sc_err_set(err, SC_E_USAGE, "cannot keep the state",
-			   "--state and --no-state are both given");
-		return sc_err_next(err, "leave out one of them");
+		sc_err_set(err, SC_E_USAGE, "cannot use --state", "it conflicts with --no-state");
+		return sc_err_next(err, "specify only one of them");
 	}
 	return 0;
 }
@@ -199,7 +200,7 @@ static bool default_state(const struct sc_server_options *net, char ret_path[PAT
 
 static void warn_of_loss(void)
 {
-	sc_say(SC_WARNING, "messages that are not delivered when it stops will be lost");
+	sc_say(SC_WARNING, "undelivered messages will be lost at shutdown");
 }
 
 /* A place that a person named must be good; the usual one need not be there. */
@@ -214,8 +215,8 @@ static int choose_state(const struct opts *o, struct sc_daemon_options *d, char 
 	else if (default_state(&d->service.server, path))
 		d->state = path;
 	if (!d->state && port_of(&d->service.server)) {
-		sc_say(SC_WARNING, "there is no usual place for the state: neither XDG_STATE_HOME "
-				   "nor HOME says where; name a file with --state");
+		sc_say(SC_WARNING, "no default state file: neither XDG_STATE_HOME nor HOME is a "
+				   "usable absolute path; specify a file with --state");
 		warn_of_loss();
 	}
 	if (!d->state)
@@ -283,12 +284,12 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "a broker for this machine, at ws://127.0.0.1:1234/ENDPOINT", "sc-broker" },
-	{ "for others, with TLS and tokens",
-	  "sc-broker --listen '*:1234' --tls-cert cert.pem --tls-key key.pem --token-file tokens" },
-	{ "small queues, and nothing kept from run to run",
+	{ "Run a local broker at ws://127.0.0.1:1234/ENDPOINT", "sc-broker" },
+	{ "Accept remote nodes, with TLS and tokens",
+	  "sc-broker -l '*:1234' --cert cert.pem --key key.pem --token-file tokens" },
+	{ "Use small queues, and discard them at shutdown",
 	  "sc-broker --queue-size 1000 --max-memory 64M --no-state" },
-	{ "nodes that do not acknowledge within a minute are closed",
+	{ "Disconnect nodes that do not acknowledge within a minute",
 	  "sc-broker --ack-timeout 60s" },
 	{ NULL, NULL },
 };
@@ -303,13 +304,11 @@ static const struct sc_verb verb = { .operands = "",
 static const struct sc_program program = {
 	.name = "sc-broker",
 	.purpose = "a wsmsg broker: publish, subscribe, share work, request and reply",
-	.description =
-		"Nodes connect to ws://HOST:PORT/ENDPOINT and send messages to channels; the "
-		"broker "
-		"puts each message into the queue of every endpoint that has subscribed to it, and "
-		"the nodes of an endpoint share what is there, one message at a time each, the "
-		"next when it has acknowledged the last. Nothing is delivered twice. Also on the "
-		"port: /health (or /healthz), /metrics and /stats.",
+	.description = "Nodes connect to ws://HOST:PORT/ENDPOINT and publish messages to channels. "
+		       "The broker queues each message for every subscribed endpoint. The nodes of "
+		       "an endpoint share its queue, and each must acknowledge a message to "
+		       "receive the next. Delivery is at most once, and a crash loses queued "
+		       "messages. The port also serves /health (or /healthz), /metrics and /stats.",
 	.verbs = &verb,
 	.verb_count = 1,
 	.examples = examples,

@@ -87,7 +87,9 @@ static int make(struct ctl *c, char *const *operands, struct sc_err *err)
 	}
 	if (half && operands[1])
 		return usage(err, "there is no command '%s'", operands[1]);
-	return usage(err, half ? "what to do with the %s is missing" : "there is no command '%s'",
+	return usage(err,
+		     half ? "'%s' needs an action, such as create or size"
+			  : "there is no command '%s'",
 		     operands[0]);
 }
 

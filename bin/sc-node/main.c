@@ -9,25 +9,25 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 #define OPT(MEMBER) .into = offsetof(struct node_opts, MEMBER)
 
 #define CONNECTION_OPTIONS \
-	SC_OPT_GROUP("The broker"), \
+	SC_OPT_GROUP("Connection"), \
 		{ .name = "url", \
 		  .kind = SC_OPT_TEXT, \
 		  .arg = "URL", \
 		  OPT(url), \
-		  .help = "the broker: ws://HOST:PORT or wss://..., with its root; else " \
-			  "SC_BROKER_URL, else ws://127.0.0.1:1234" }, \
+		  .help = "root URL of the broker (default $SC_BROKER_URL, or " \
+			  "ws://127.0.0.1:1234)" }, \
 		{ .name = "endpoint", \
 		  .kind = SC_OPT_TEXT, \
 		  .arg = "NAME", \
 		  OPT(hub.link.endpoint), \
-		  .help = "attach to this endpoint; without it to a new one of this run" }, \
+		  .help = "attach to this endpoint instead of a temporary one" }, \
 		{ .name = "token-file", \
 		  .letter = 'T', \
 		  .kind = SC_OPT_FILE, \
 		  .arg = "FILE", \
 		  OPT(token_file), \
-		  .help = "send the bearer token in FILE, read again for each connection; else " \
-			  "that in SC_TOKEN" }, \
+		  .help = "send the bearer token in FILE, reread for each connection; overrides " \
+			  "SC_TOKEN" }, \
 		SC_NET_WAY_OPTIONS(struct node_opts, way), \
 		{ .name = "order", \
 		  .kind = SC_OPT_CHOICE, \
@@ -35,17 +35,15 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 		  OPT(hub.link.order), \
 		  .standard = "document", \
 		  .choices = orders, \
-		  .help = "the order of a message's elements; reference is that of the published " \
-			  "Python server" }, \
+		  .help = "order of message elements; the Python wsmsg server needs reference" }, \
 		{ .name = "retry", \
 		  .kind = SC_OPT_FLAG, \
 		  OPT(hub.link.retry), \
-		  .help = "connect again when there is no connection, and send again what has no " \
-			  "answer" }, \
+		  .help = "reconnect, and resend unacknowledged messages" }, \
 	{ \
 		.name = "max-message", .kind = SC_OPT_SIZE, .arg = "SIZE", OPT(hub.message_max), \
 		.standard = "1MiB", .min = 64, .max = 256 << 20, \
-		.help = "send no message larger than this, which the broker would not take" \
+		.help = "maximum size of a sent message; match the broker's limit" \
 	}
 #define TIMEOUT_OPTION(STANDARD, HELP) \
 	{ \
@@ -56,24 +54,22 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 	{ \
 		.name = "window", .kind = SC_OPT_NUMBER, .arg = "N", OPT(window), \
 		.standard = "64", .min = 1, .max = 100000, \
-		.help = "have at most N messages without an answer" \
+		.help = "maximum number of unacknowledged messages" \
 	}
 #define STRICT_OPTION \
 	{ \
 		.name = "strict", .kind = SC_OPT_FLAG, OPT(hub.strict), \
-		.help = "stop at the first line that cannot be sent, instead of leaving it out" \
+		.help = "stop at the first invalid line instead of skipping it" \
 	}
 #define KEEP_OPTION \
 	{ \
 		.name = "keep", .kind = SC_OPT_FLAG, OPT(hub.keep), \
-		.help = "leave the subscriptions of an endpoint that was made for this run" \
+		.help = "keep the temporary endpoint's subscriptions at exit" \
 	}
 #define READY_OPTION \
 	{ \
 		.name = "ready-fd", .kind = SC_OPT_FD, .arg = "FD", OPT(ready_fd), \
-		.help = "write a JSON line to this descriptor once everything is subscribed to, " \
-			"and " \
-			"close it" \
+		.help = "once subscribed, write a JSON line to this descriptor and close it" \
 	}
 #define COUNT_OPTION(WHAT) \
 	{ \
@@ -84,23 +80,23 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 	{ \
 		.name = "idle", .letter = 'i', .kind = SC_OPT_DURATION, .arg = "DUR", \
 		OPT(hub.idle_ms), .standard = "none", .special = "none", \
-		.help = "stop when no message came for this long" \
+		.help = "stop after this long without a message" \
 	}
 #define REFERENCE_OPTION \
 	{ \
 		.name = "reference", .kind = SC_OPT_TEXT, .arg = "UID", OPT(reference), \
-		.help = "refer to the message of this uid: a ULID, or hex: and its digits" \
+		.help = "refer to the message with this uid (a ULID or hex:DIGITS)" \
 	}
 #define ALSO_OPTION \
 	{ \
 		.name = "also", .kind = SC_OPT_LIST, .arg = "'CHANNELPAT [SUBJECTPAT]'", \
-		OPT(also), .help = "subscribe to these too" \
+		OPT(also), .help = "add another subscription" \
 	}
 #define FORMAT_OPTION \
 	{ \
 		.name = "format", .kind = SC_OPT_CHOICE, .arg = "FORM", OPT(hub.format), \
 		.standard = "object", .choices = forms, \
-		.help = "print the whole message, [channel,subject,data], or the data alone" \
+		.help = "print the whole message, [channel,subject,data], or only the data" \
 	}
 #define MESSAGE_OPTIONS \
 	SC_OPT_GROUP("Messages"), ALSO_OPTION, FORMAT_OPTION, \
@@ -111,18 +107,17 @@ static const char *const reply_acks[] = { "auto", "exec", NULL };
 		  .standard = "auto", \
 		  .choices = acks, \
 		  .seen = offsetof(struct node_opts, ack_given), \
-		  .help = "acknowledge when the line is out, when --exec has ended, on a line " \
+		  .help = "acknowledge after printing, after --exec exits, on an input line " \
 			  "{\"ack\":UID}, or never" }, \
 		{ .name = "exec", \
 		  .letter = 'e', \
 		  .kind = SC_OPT_TEXT, \
 		  .arg = "CMD", \
 		  OPT(listener.exec), \
-		  .help = "run the shell command CMD with each line as its input, instead of " \
-			  "printing it" }, \
+		  .help = "pipe each message to a new run of the shell command CMD" }, \
 	{ \
 		.name = "on-fail", .kind = SC_OPT_TEXT, .arg = "'CHANNEL SUBJECT'", OPT(on_fail), \
-		.help = "when --exec failed, publish the data there, with the message's uid as " \
+		.help = "if --exec fails, publish the data here, with the message's uid as the " \
 			"reference" \
 	}
 
@@ -133,11 +128,12 @@ static const struct sc_opt pub_options[] = {
 	  .kind = SC_OPT_TEXT,
 	  .arg = "UID",
 	  OPT(uid),
-	  .help = "the message's own uid: a ULID; without it a new one" },
+	  .help = "use this ULID as the uid instead of generating one" },
 	WINDOW_OPTION,
 	STRICT_OPTION,
-	TIMEOUT_OPTION("none", "fail when it takes longer"),
+	TIMEOUT_OPTION("none", "fail if publishing takes longer than this"),
 	CONNECTION_OPTIONS,
+	SC_OPT_SHORT_HELP("url token-file retry strict timeout"),
 	{ .name = NULL },
 };
 
@@ -147,10 +143,11 @@ static const struct sc_opt sub_options[] = {
 	SC_OPT_GROUP("When to stop"),
 	COUNT_OPTION("messages"),
 	IDLE_OPTION,
-	TIMEOUT_OPTION("none", "stop after this time; a failure when --count was not reached"),
+	TIMEOUT_OPTION("none", "stop after this long; fail if --count was not reached"),
 	KEEP_OPTION,
 	READY_OPTION,
 	CONNECTION_OPTIONS,
+	SC_OPT_SHORT_HELP("url endpoint format exec count retry"),
 	{ .name = NULL },
 };
 
@@ -162,18 +159,20 @@ static const struct sc_opt node_options[] = {
 	{ .name = "exit-on-eof",
 	  .kind = SC_OPT_FLAG,
 	  OPT(listener.exit_on_eof),
-	  .help = "stop after the end of input, when the last line has its answer" },
+	  .help = "stop once all input is published and acknowledged" },
 	COUNT_OPTION("messages"),
 	IDLE_OPTION,
-	TIMEOUT_OPTION("none", "stop after this time; a failure when another end was asked for"),
+	TIMEOUT_OPTION("none",
+		       "stop after this long; fail if --count or --exit-on-eof was not reached"),
 	KEEP_OPTION,
 	READY_OPTION,
 	CONNECTION_OPTIONS,
+	SC_OPT_SHORT_HELP("url endpoint format exit-on-eof count retry"),
 	{ .name = NULL },
 };
 
 static const struct sc_opt request_options[] = {
-	SC_OPT_GROUP("The request"),
+	SC_OPT_GROUP("Request"),
 	REFERENCE_OPTION,
 	{ .name = "replies",
 	  .kind = SC_OPT_NUMBER,
@@ -186,10 +185,11 @@ static const struct sc_opt request_options[] = {
 	{ .name = "full",
 	  .kind = SC_OPT_FLAG,
 	  OPT(full),
-	  .help = "print the whole reply as an object, instead of its data" },
-	TIMEOUT_OPTION("10s", "how long to wait for the replies, a day at most"),
+	  .help = "print the whole reply instead of only its data" },
+	TIMEOUT_OPTION("10s", "time limit for the replies, at most one day"),
 	KEEP_OPTION,
 	CONNECTION_OPTIONS,
+	SC_OPT_SHORT_HELP("url token-file timeout replies full"),
 	{ .name = NULL },
 };
 
@@ -199,59 +199,70 @@ static const struct sc_opt reply_options[] = {
 	  .letter = 'r',
 	  .kind = SC_OPT_FLAG,
 	  OPT(raw),
-	  .help = "the command's output is the reply as it is, a string; else it is JSON" },
+	  .help = "send the command's output as a string instead of parsing it as JSON" },
 	{ .name = "ack",
 	  .kind = SC_OPT_CHOICE,
 	  .arg = "MODE",
 	  OPT(hub.ack),
 	  .standard = "exec",
 	  .choices = reply_acks,
-	  .help = "acknowledge a request when the command begins, or when it has ended" },
+	  .help = "acknowledge a request when the command starts, or when it exits" },
 	SC_OPT_GROUP("When to stop"),
 	COUNT_OPTION("requests"),
 	IDLE_OPTION,
-	TIMEOUT_OPTION("none", "stop after this time; a failure when --count was not reached"),
+	TIMEOUT_OPTION("none", "stop after this long; fail if --count was not reached"),
 	KEEP_OPTION,
 	READY_OPTION,
 	CONNECTION_OPTIONS,
+	SC_OPT_SHORT_HELP("url endpoint raw count retry"),
 	{ .name = NULL },
 };
 
 static const struct sc_opt ctl_options[] = {
-	TIMEOUT_OPTION("10s", "fail when the broker has not answered in this time"),
-	CONNECTION_OPTIONS,
+	SC_OPT_GROUP("Command"), TIMEOUT_OPTION("10s", "time limit for the broker's response"),
+	CONNECTION_OPTIONS,      SC_OPT_SHORT_HELP("url token-file timeout"),
 	{ .name = NULL },
 };
 
 static const struct sc_verb verbs[] = {
 	{ "pub", "[CHANNEL SUBJECT [JSON]]", 0, 3,
-	  "publish one message, or those on standard input, one a line", pub_options,
+	  "publish one message, or one per line of standard input", pub_options,
 	  sizeof(struct node_opts), run_pub },
 	{ "sub", "CHANNELPAT [SUBJECTPAT]", 1, 2,
-	  "print the messages that fit, or run a command for each", sub_options,
+	  "print matching messages, or run a command for each", sub_options,
 	  sizeof(struct node_opts), run_sub },
 	{ "node", "[CHANNELPAT [SUBJECTPAT]]", 0, 2,
-	  "both: publish the lines of input, print what comes", node_options,
-	  sizeof(struct node_opts), run_node },
-	{ "request", "CHANNEL SUBJECT [JSON]", 2, 3, "publish a message and print the reply to it",
+	  "publish input lines and print received messages", node_options, sizeof(struct node_opts),
+	  run_node },
+	{ "request", "CHANNEL SUBJECT [JSON]", 2, 3, "publish a request and print the reply",
 	  request_options, sizeof(struct node_opts), run_request },
 	{ "reply", "CHANNEL SUBJECTPAT -- CMD [ARG]...", 3, -1,
-	  "answer requests with the output of a command", reply_options, sizeof(struct node_opts),
+	  "reply to requests with the output of a command", reply_options, sizeof(struct node_opts),
 	  run_reply },
 	{ "ctl", "COMMAND [NAME [N]]", 1, 4,
-	  "tell the broker to do something, or ask it for its numbers", ctl_options,
+	  "pause, resume, stop or configure the broker, or print its stats", ctl_options,
 	  sizeof(struct node_opts), run_ctl },
 };
 
 static const struct sc_example examples[] = {
-	{ "workers that share the messages of a channel",
+	{ "Print the messages of a channel", "sc-node sub orders" },
+	{ "Publish one message", "sc-node pub orders submitted '{\"id\":42}'" },
+	{ "Share a channel's messages among workers",
 	  "sc-node sub orders submitted --endpoint workers --exec ./work.sh" },
-	{ "publish the lines of a file",
+	{ "Publish the lines of a file",
 	  "jq -c '[\"orders\",\"submitted\",.]' orders.ndjson | sc-node pub" },
-	{ "answer requests", "sc-node reply rpc 'order.*.request' -- ./serve.sh" },
-	{ "ask, and wait two seconds at most",
+	{ "Print a channel while publishing typed [CHANNEL,SUBJECT,DATA] lines",
+	  "sc-node node chat" },
+	{ "Publish a file, and print results until none arrives for 5 seconds",
+	  "sc-node node results --idle 5s <jobs.ndjson" },
+	{ "Reply with plain text", "sc-node reply rpc time.request --raw -- date" },
+	{ "Reply to requests with a script", "sc-node reply rpc 'order.*.request' -- ./serve.sh" },
+	{ "Send a request without data", "sc-node request rpc time.request" },
+	{ "Send a request and wait up to two seconds",
 	  "sc-node request rpc order.get.request 42 --timeout 2s" },
-	{ "what the broker has to tell", "sc-node ctl stats | jq .queued" },
+	{ "Count the queued messages", "sc-node ctl stats | jq .queued" },
+	{ "Queue a channel for workers that will connect later",
+	  "sc-node ctl subscribe workers orders" },
 	{ NULL, NULL },
 };
 
@@ -259,15 +270,12 @@ static const int statuses[] = { 1, 65, 66, 69, 70, 74, 76, 77, 78, 80, 81, 0 };
 
 static const struct sc_program program = {
 	.name = "sc-node",
-	.purpose = "publish to, subscribe to, ask and control a wsmsg broker",
-	.description =
-		"A node at the broker of sc-broker, or of any other that speaks wsmsg. Messages "
-		"are "
-		"lines of JSON, in and out, and lose nothing on the way to msgpack and back. "
-		"Commands of ctl: pause, resume, stop, stats, channel create|size|priority NAME "
-		"[N], "
-		"endpoint create|size NAME [N], subscribe ENDPOINT CHANNELPAT [SUBJECTPAT], "
-		"unsubscribe ENDPOINT CHANNELPAT.",
+	.purpose = "a wsmsg client: publish, subscribe, request, reply and administer",
+	.description = "A client for sc-broker or any other wsmsg broker. It reads and prints "
+		       "messages as JSON lines, and converts them to and from MessagePack without "
+		       "loss. The ctl commands are: pause, resume, stop, stats, channel "
+		       "create|size|priority NAME [N], endpoint create|size NAME [N], subscribe "
+		       "ENDPOINT CHANNELPAT [SUBJECTPAT], unsubscribe ENDPOINT CHANNELPAT.",
 	.verbs = verbs,
 	.verb_count = sizeof(verbs) / sizeof(verbs[0]),
 	.examples = examples,

@@ -39,9 +39,9 @@ static int split_pair(const char *option, const char *text, const char *standard
 		return rc;
 	if (count < (standard ? 1 : 2) || count > 2) {
 		sc_words_free(words);
-		sc_err_set(err, SC_E_USAGE, "cannot start", "%s takes '%s', not '%s'", option,
+		sc_err_set(err, SC_E_USAGE, "cannot start", "%s expects '%s', not '%s'", option,
 			   standard ? "CHANNEL [SUBJECT]" : "CHANNEL SUBJECT", text);
-		return sc_err_next(err, "names with blanks are quoted as in a shell");
+		return sc_err_next(err, "quote names that contain spaces, as in a shell");
 	}
 	*ret_words = words;
 	*ret_topic = (struct sc_hub_topic){ words[0], count == 2 ? words[1] : standard };
@@ -54,14 +54,15 @@ static int check(struct node_opts *o, struct sc_err *err)
 		o->hub.ack = SC_HUB_ACK_EXEC;
 	if (o->listener.exec && o->hub.ack != SC_HUB_ACK_EXEC)
 		return sc_opt_clash(err, "cannot use --exec",
-				    "the command's end acknowledges a message",
-				    "leave --ack out, or give --ack exec");
+				    "it acknowledges each message when the command exits",
+				    "omit --ack, or specify --ack exec");
 	if (o->hub.ack == SC_HUB_ACK_EXEC && !o->listener.exec)
 		return sc_opt_clash(err, "cannot use --ack exec", "there is no command",
-				    "give one with --exec");
+				    "specify one with --exec");
 	if (o->on_fail && !o->listener.exec)
 		return sc_opt_clash(err, "cannot use --on-fail",
-				    "there is no command that could fail", "give one with --exec");
+				    "there is no command that could fail",
+				    "specify one with --exec");
 	if (o->listener.publishes && o->window < 2)
 		o->hub.link.window = 2; /* one for lines, one for --on-fail */
 	return 0;

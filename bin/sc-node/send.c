@@ -29,7 +29,7 @@ static int check_json(struct sc_span text, struct sc_err *err)
 	if (sc_json_scan(text, &value, &cause) == 0)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot send data", "%s", cause.reason);
-	return sc_err_next(err, "write JSON, in quotes of the shell: '\"text\"'");
+	return sc_err_next(err, "the data must be JSON; quote a string as '\"text\"'");
 }
 
 /* From CHANNEL SUBJECT [JSON], where "-" is standard input. The message borrows from STORE. */
@@ -67,14 +67,15 @@ int run_pub(const void *given, char *const *operands, struct sc_err *err)
 				    "see 'sc-node pub --help'");
 	if (!single && (o.reference || o.uid))
 		return sc_opt_clash(err, o.uid ? "cannot use --uid" : "cannot use --reference",
-				    "lines say their own",
-				    "give CHANNEL and SUBJECT, or leave it out");
+				    "it does not apply to input lines",
+				    "specify CHANNEL and SUBJECT, or set it in each line");
 	sc_bytes_init(&store, SIZE_MAX / 2);
 	rc = single ? make_message(&o, operands, &store, &msg, err) : 0;
 	if (rc == 0) {
 		rc = sc_hub_publish(&o.hub, single ? &msg : NULL, &result, err);
 		rc = report_result(rc, &result, err);
-		sc_say(SC_INFO, "%llu messages, %llu acknowledged, %llu of them reached nobody",
+		sc_say(SC_INFO,
+		       "%llu messages, %llu acknowledged, %llu of them reached no endpoint",
 		       (unsigned long long)result.sent, (unsigned long long)result.acked,
 		       (unsigned long long)result.unrouted);
 	}

@@ -10,6 +10,7 @@
 #include "sc-streams.h"
 
 const struct sc_opt plain_options[] = {
+	SC_OPT_SHORT_HELP("json"),
 	{ .name = NULL },
 };
 
@@ -117,8 +118,7 @@ int run_ls(const void *given, char *const *operands, struct sc_err *err)
 	int rc = 0;
 
 	if (operands[1] && operands[1][0] && operands[1][0] != '/') {
-		sc_err_set(err, SC_E_USAGE, "cannot list", "'%s' begins no path of a stream",
-			   operands[1]);
+		sc_err_set(err, SC_E_USAGE, "cannot list", "invalid path prefix '%s'", operands[1]);
 		return sc_err_next(err, "begin it with a '/', as in /v1/stream/chat/");
 	}
 	rc = open_to_read(operands[0], &ds, err);
@@ -158,8 +158,8 @@ static int tell(const struct sc_ds_answer *answer, const char *tried, const char
 	}
 	sc_err_on(err, kind, name);
 	return code == SC_E_USAGE
-		       ? sc_err_next(err, "give the front of a path, up to its first part that "
-					  "begins with a dot: /v1/stream/orders")
+		       ? sc_err_next(err, "specify a stream path up to its first segment that "
+					  "begins with a dot, such as /v1/stream/orders")
 		       : code;
 }
 
@@ -200,10 +200,10 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 	call.request.path = sc_span_str(operands[1]);
 	if (!sc_ds_offset_parse(sc_span_str(operands[2]), &kind, &call.position) ||
 	    kind == SC_DS_OFFSET_NOW) {
-		sc_err_set(err, SC_E_USAGE, "cannot trim", "'%s' is not an offset of a stream",
-			   operands[2]);
-		return sc_err_next(err,
-				   "give one as Stream-Next-Offset says it, with all its zeros");
+		sc_err_set(err, SC_E_USAGE, "cannot trim", "invalid offset '%s'", operands[2]);
+		return sc_err_next(
+			err,
+			"copy it from Stream-Next-Offset or sc-streams ls, with all its zeros");
 	}
 	return call_it(operands[0], &call, "cannot trim", "stream", operands[1], err);
 }
@@ -269,6 +269,7 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 		print_verified(&v);
 	if (v.faults == 0)
 		return 0;
-	sc_err_set(err, SC_E_DATA, "cannot vouch for", "%" PRIu64 " faults were found", v.faults);
-	return sc_err_on(err, "folder", operands[0]);
+	sc_err_set(err, SC_E_DATA, "verification failed for", "%" PRIu64 " faults were found",
+		   v.faults);
+	return sc_err_on(err, "directory", operands[0]);
 }

@@ -4,30 +4,40 @@
 static const struct sc_verb verbs[] = {
 	{ "serve", "DIR", 1, 1, "serve the streams in DIR over HTTP", serve_options,
 	  sizeof(struct serve_opts), run_serve },
-	{ "ls", "DIR [PREFIX]", 1, 2, "print the streams whose path begins with PREFIX",
-	  plain_options, sizeof(struct plain_opts), run_ls },
-	{ "trim", "DIR PATH OFFSET", 3, 3, "give up a stream's messages in front of OFFSET",
+	{ "ls", "DIR [PREFIX]", 1, 2, "list streams, optionally by path prefix", plain_options,
+	  sizeof(struct plain_opts), run_ls },
+	{ "trim", "DIR PATH OFFSET", 3, 3, "delete a stream's messages before OFFSET",
 	  plain_options, sizeof(struct plain_opts), run_trim },
-	{ "seal", "DIR GROUP", 2, 2, "let no new streams be made in a group, for good",
-	  plain_options, sizeof(struct plain_opts), run_seal },
-	{ "verify", "DIR", 1, 1, "read everything, and tell what does not fit", plain_options,
+	{ "seal", "DIR GROUP", 2, 2, "permanently forbid new streams in a group", plain_options,
+	  sizeof(struct plain_opts), run_seal },
+	{ "verify", "DIR", 1, 1, "check the whole store for corruption", plain_options,
 	  sizeof(struct plain_opts), run_verify },
 };
 
 static const struct sc_example examples[] = {
-	{ "Serve the folder at http://127.0.0.1:4437/v1/stream/", "sc-streams data/streams" },
-	{ "Append to a stream, and follow it",
-	  "curl -d hello -H 'Content-Type: text/plain' localhost:4437/v1/stream/a && curl -N "
-	  "'localhost:4437/v1/stream/a?offset=-1&live=sse'" },
-	{ "On every address, with TLS and tokens",
-	  "sc-streams --listen '*:443' --cert cert.pem --key key.pem --token-file tokens "
-	  "data/streams" },
-	{ "A log of sc-log beside the streams, to read only",
+	{ "Serve a directory at http://127.0.0.1:4437/v1/stream/",
+	  "sc-streams serve data/streams" },
+	{ "Create a stream with one message, and follow it",
+	  "curl -X PUT -d hello -H 'Content-Type: text/plain' localhost:4437/v1/stream/a && curl "
+	  "-N 'localhost:4437/v1/stream/a?offset=-1&live=sse'" },
+	{ "Listen on all addresses, with TLS and tokens",
+	  "sc-streams serve -l '*:443' --cert cert.pem --key key.pem -T tokens data/streams" },
+	{ "Also serve a log as a read-only stream",
 	  "sc-streams --log trades=data/trades data/streams" },
-	{ "Webhooks and pull-wake: subscriptions below /v1/stream/__ds/",
+	{ "Enable webhook and pull-wake subscriptions under /v1/stream/__ds/",
 	  "sc-streams --subscriptions data/streams" },
-	{ "What is there, while a server runs", "sc-streams ls data/streams /v1/stream/chat/" },
+	{ "List all streams", "sc-streams ls data/streams" },
+	{ "List the streams under a prefix", "sc-streams ls data/streams /v1/stream/chat/" },
+	{ "Delete the messages before an offset",
+	  "sc-streams trim data/streams /v1/stream/a 0000000000000000_0000000000000009" },
+	{ "Delete the messages before a saved offset",
+	  "sc-streams trim data/streams /v1/stream/a \"$(cat a.offset)\"" },
+	{ "Forbid new streams such as /v1/stream/orders/.2027",
+	  "sc-streams seal data/streams /v1/stream/orders" },
+	{ "Seal a group, reporting errors as JSON",
+	  "sc-streams seal --json data/streams /v1/stream/chat/1" },
 	{ "Check every message", "sc-streams verify data/streams" },
+	{ "Count the stored messages", "sc-streams verify --json data/streams | jq .messages" },
 	{ NULL, NULL },
 };
 
@@ -36,11 +46,10 @@ static const int statuses[] = { 65, 66, 69, 70, 73, 74, 75, 77, 78, 79, 0 };
 static const struct sc_program program = {
 	.name = "sc-streams",
 	.purpose = "a Durable Streams server: append-only streams over HTTP",
-	.description =
-		"A stream is a URL below http://HOST:PORT/v1/stream/. PUT makes it, POST appends "
-		"to it, GET reads it from any offset, and waits for more with live=long-poll or "
-		"live=sse. What was answered with success is on disk. Also on the port: /health "
-		"and /metrics.",
+	.description = "A stream is a URL under http://HOST:PORT/v1/stream/. PUT creates it, POST "
+		       "appends to it, and GET reads it from any offset, waiting for new data with "
+		       "live=long-poll or live=sse. A write is on disk before it is acknowledged. "
+		       "The port also serves /health and /metrics.",
 	.verbs = verbs,
 	.verb_count = sizeof(verbs) / sizeof(verbs[0]),
 	.examples = examples,

@@ -16,18 +16,18 @@
 #define STANDARD_ADDRESS "127.0.0.1:4437"
 
 const struct sc_opt serve_options[] = {
-	SC_OPT_GROUP("Where to listen"),
+	SC_OPT_GROUP("Listening"),
 	SC_PORT_LISTEN_OPTIONS(struct serve_opts, port, STANDARD_ADDRESS),
 	{ .name = "prefix",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "PATH",
 	  .into = offsetof(struct serve_opts, prefix),
 	  .standard = "/v1/stream/",
-	  .help = "the path under which streams are" },
+	  .help = "URL path prefix of streams" },
 	SC_PORT_CERT_OPTIONS(struct serve_opts, port, "clients"),
-	SC_OPT_GROUP("Who may come"),
+	SC_OPT_GROUP("Access control"),
 	SC_PORT_TOKEN_OPTION(struct serve_opts, port,
-			     ": one a line, with read, write, admin or all in front"),
+			     ": one per line, after read, write, admin or all"),
 	{ .name = "cors",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "ORIGIN|none",
@@ -35,12 +35,12 @@ const struct sc_opt serve_options[] = {
 	  .standard = "*",
 	  .help = "the origin whose web pages may read and write streams, * for all" },
 	SC_PORT_HOST_OPTION(struct serve_opts, port),
-	SC_OPT_GROUP("What is served"),
+	SC_OPT_GROUP("Streams"),
 	{ .name = "log",
 	  .kind = SC_OPT_LIST,
 	  .arg = "NAME=LOG",
 	  .into = offsetof(struct serve_opts, logs),
-	  .help = "serve a log of sc-log as the JSON stream NAME, to read only" },
+	  .help = "serve LOG as the read-only JSON stream NAME" },
 	{ .name = "long-poll",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -56,26 +56,25 @@ const struct sc_opt serve_options[] = {
 	  .standard = "60s",
 	  .min = 1,
 	  .max = 86400000,
-	  .help = "how long a response of server-sent events lasts" },
+	  .help = "duration of a server-sent events response" },
 	{ .name = "private-cache",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct serve_opts, private_cache),
-	  .help = "let only the reader's own cache keep answers, no shared one" },
+	  .help = "forbid shared caches to store responses" },
 	{ .name = "trust-forwarded",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct serve_opts, trust_forwarded),
-	  .help = "take scheme and host of a Location from X-Forwarded-Proto and "
-		  "X-Forwarded-Host" },
+	  .help = "build Location and callback URLs from X-Forwarded-Proto and X-Forwarded-Host" },
 	SC_OPT_GROUP("Subscriptions"),
 	{ .name = "subscriptions",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct serve_opts, subscriptions),
-	  .help = "serve subscriptions under PREFIX__ds/, and deliver to their webhooks" },
+	  .help = "enable webhook and pull-wake subscriptions under PREFIX__ds/" },
 	{ .name = "webhook-ca",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
 	  .into = offsetof(struct serve_opts, webhook_ca),
-	  .help = "trust only certificates of webhooks that are signed by one of these" },
+	  .help = "for webhooks, trust only the certificate authorities in this PEM file" },
 	{ .name = "webhook-timeout",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -83,7 +82,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "30s",
 	  .min = 1,
 	  .max = 600000,
-	  .help = "how long a webhook may take to answer" },
+	  .help = "time limit for a webhook's response" },
 	{ .name = "max-subscriptions",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -91,7 +90,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "10000",
 	  .min = 1,
 	  .max = 1000000,
-	  .help = "most subscriptions" },
+	  .help = "maximum number of subscriptions" },
 	{ .name = "max-links",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -99,7 +98,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "100000",
 	  .min = 1,
 	  .max = 10000000,
-	  .help = "most streams of one subscription" },
+	  .help = "maximum number of streams per subscription" },
 	SC_OPT_GROUP("Limits"),
 	{ .name = "max-body",
 	  .kind = SC_OPT_SIZE,
@@ -108,7 +107,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "64MiB",
 	  .min = 1,
 	  .max = (int64_t)1 << 30,
-	  .help = "longest body of a request; longer ones get 413" },
+	  .help = "maximum request body size; larger bodies get 413" },
 	{ .name = "max-held",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -116,7 +115,8 @@ const struct sc_opt serve_options[] = {
 	  .standard = "512MiB",
 	  .min = 1 << 20,
 	  .max = (int64_t)1 << 40,
-	  .help = "most bytes of request bodies in memory, and of answers; beyond it 503" },
+	  .help = "memory limit for request bodies, and separately for responses; above it, "
+		  "requests get 503" },
 	{ .name = "max-read",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -124,7 +124,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "1MiB",
 	  .min = 1,
 	  .max = (int64_t)1 << 28,
-	  .help = "about how much one read returns" },
+	  .help = "approximate size limit of one read response" },
 	{ .name = "max-path",
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
@@ -132,7 +132,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "512",
 	  .min = 1,
 	  .max = SC_DS_PATH_MAX,
-	  .help = "longest path in bytes, prefix included; longer ones get 414" },
+	  .help = "maximum path length in bytes, including the prefix; longer paths get 414" },
 	SC_PORT_CLIENTS_OPTION(struct serve_opts, port, "max-clients", "connections", "20000"),
 	SC_PORT_ADDRESS_OPTIONS(struct serve_opts, port),
 	{ .name = "head-timeout",
@@ -142,7 +142,7 @@ const struct sc_opt serve_options[] = {
 	  .standard = "10s",
 	  .min = 1,
 	  .max = 86400000,
-	  .help = "cut connections whose request head takes longer" },
+	  .help = "time limit for receiving request headers" },
 	{ .name = "idle-timeout",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -150,22 +150,22 @@ const struct sc_opt serve_options[] = {
 	  .standard = "60s",
 	  .min = 1,
 	  .max = 86400000,
-	  .help = "cut connections that ask for nothing, give a body or take an answer too slowly "
-		  "for this long" },
+	  .help = "close connections that are idle, or transfer a body too slowly, for this long" },
 	{ .name = "grace",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct serve_opts, grace_ms),
 	  .standard = "5s",
-	  .help = "at the end, give answers this long to be taken" },
+	  .help = "at shutdown, wait this long for clients to read their responses" },
+	SC_OPT_SHORT_HELP("listen token-file log"),
 	{ .name = NULL },
 };
 
 static int check(const struct serve_opts *o, struct sc_err *err)
 {
 	if (!o->cors[0]) {
-		sc_err_set(err, SC_E_USAGE, "cannot serve", "--cors names no origin");
-		return sc_err_next(err, "name one, * for all, or none");
+		sc_err_set(err, SC_E_USAGE, "cannot serve", "--cors is empty");
+		return sc_err_next(err, "specify an origin, * for all, or none");
 	}
 	if (o->webhook_ca && !o->subscriptions) {
 		sc_err_set(err, SC_E_USAGE, "cannot use --webhook-ca",
@@ -225,7 +225,7 @@ static int lock_folder(const char *folder, struct sc_err *err)
 	if (snprintf(path, sizeof(path), "%s/serving", folder) >= (int)sizeof(path) ||
 	    snprintf(store, sizeof(store), "%s/streams.mdb", folder) >= (int)sizeof(store)) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "its path is too long");
-		return sc_err_on(err, "folder", folder);
+		return sc_err_on(err, "directory", folder);
 	}
 	fd = sc_owner_open(path, O_RDWR, 0644, store);
 	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0)
@@ -239,10 +239,13 @@ static int lock_folder(const char *folder, struct sc_err *err)
 	lock.l_pid = 0;
 	(void)fcntl(fd, F_GETLK, &lock);
 	close(fd);
-	sc_err_set(err, SC_E_BUSY, "cannot serve", "sc-streams serves it already, as process %ld",
-		   (long)lock.l_pid);
-	sc_err_on(err, "folder", folder);
-	return sc_err_next(err, "end that one, or give this one a folder of its own");
+	if (lock.l_pid > 0)
+		sc_err_set(err, SC_E_BUSY, "cannot serve",
+			   "sc-streams is already serving it as process %ld", (long)lock.l_pid);
+	else
+		sc_err_set(err, SC_E_BUSY, "cannot serve", "another process has it open");
+	sc_err_on(err, "directory", folder);
+	return sc_err_next(err, "stop that process, or use another directory");
 }
 
 int run_serve(const void *given, char *const *operands, struct sc_err *err)

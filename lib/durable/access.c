@@ -57,8 +57,8 @@ int sc_ds_access_note(struct sc_ds *ds, const struct sc_ds_stream *stream, int64
 	pthread_mutex_lock(&ds->access_lock);
 	visit = find(ds, stream->sid);
 	if (!visit && ds->visits.count >= WAIT_MAX) {
-		sc_err_set(err, SC_E_BUSY, "cannot keep a stream's last access",
-			   "too many others are not stored yet");
+		sc_err_set(err, SC_E_BUSY, "cannot record a stream's last access",
+			   "too many updates are pending");
 		sc_err_next(err, "try again");
 		rc = SC_E_BUSY;
 		goto out;
@@ -66,7 +66,7 @@ int sc_ds_access_note(struct sc_ds *ds, const struct sc_ds_stream *stream, int64
 	if (!visit) {
 		visit = sc_calloc(1, sizeof(*visit));
 		if (!visit) {
-			rc = sc_err_nomem(err, "cannot keep a stream's last access");
+			rc = sc_err_nomem(err, "cannot record a stream's last access");
 			goto out;
 		}
 		visit->sid = stream->sid;

@@ -195,7 +195,7 @@ int sc_ds_upkeep(struct sc_ds *ds, struct sc_err *err)
 	int rc = 0;
 
 	if (!ds->has_writer)
-		return sc_err_set(err, SC_E_USAGE, "cannot look after the store",
+		return sc_err_set(err, SC_E_USAGE, "cannot maintain the store",
 				  "it was opened for reading only");
 	pthread_mutex_lock(&ds->lock);
 	mine = ++ds->upkeep_wanted;

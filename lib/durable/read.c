@@ -177,7 +177,7 @@ int sc_ds_head(struct sc_ds *ds, struct sc_span path, struct sc_ds_answer *answe
 	if (rc == 1)
 		sc_ds_access_see(ds, &stream, now_us);
 	if (rc >= 0 && sc_ds_head_answer(rc == 1 ? &stream : NULL, now_us, answer) < 0)
-		rc = sc_err_nomem(err, "cannot look at a stream");
+		rc = sc_err_nomem(err, "cannot read a stream's metadata");
 	sc_kv_abort(&txn);
 	return rc < 0 ? fail(answer, rc) : 0;
 }

@@ -104,7 +104,7 @@ static int find_run(struct walk *w, struct sc_err *err)
 	sc_kv_fetch(run);
 	while (skip > 0) {
 		if (!sc_ds_frame_first(run, &message))
-			return sc_ds_damaged(err, "a run of messages is torn", w->owner);
+			return sc_ds_damaged(err, "a run of messages is truncated", w->owner);
 		if (SC_DS_FRAME_HEAD + message.len > skip)
 			return 0;
 		skip -= SC_DS_FRAME_HEAD + message.len;
@@ -161,7 +161,7 @@ static int next(struct walk *w, struct sc_span *ret_message, struct sc_err *err)
 						      w->owner);
 	}
 	if (!sc_ds_frame_first(w->run, ret_message))
-		return sc_ds_damaged(err, "a run of messages is torn", w->owner);
+		return sc_ds_damaged(err, "a run of messages is truncated", w->owner);
 	w->at += SC_DS_FRAME_HEAD + ret_message->len;
 	w->run = sc_span(ret_message->data + ret_message->len,
 			 w->run.len - SC_DS_FRAME_HEAD - ret_message->len);

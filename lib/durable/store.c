@@ -70,9 +70,9 @@ static int check_format(struct sc_kv *kv, bool read_only, const char *path, stru
 		return rc;
 	rc = sc_kv_get(txn, SC_DS_META, SC_SPAN("format"), &value, err);
 	if (rc == 1 && (value.len != 8 || sc_get_be64(value.data) != SC_DS_FORMAT)) {
-		sc_err_set(err, SC_E_CONFIG, tried, "its format is not known here");
+		sc_err_set(err, SC_E_CONFIG, tried, "its format is not supported");
 		sc_err_on(err, "store", path);
-		rc = sc_err_next(err, "use the version that made it, or a newer one");
+		rc = sc_err_next(err, "use the version that created it, or a newer one");
 	} else if (rc == 0 && !read_only) {
 		sc_put_be64(format, SC_DS_FORMAT);
 		rc = sc_kv_put(txn, SC_DS_META, SC_SPAN("format"), sc_span(format, 8), err);

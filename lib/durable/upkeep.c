@@ -117,7 +117,7 @@ int sc_ds_sweep(struct sc_ds_work *work, unsigned max, bool *ret_more, struct sc
 		if (rc < 0)
 			return rc;
 		if (rc == 1 && key.len != 16)
-			return sc_ds_damaged(err, "a row of its expiry index is none", 0);
+			return sc_ds_damaged(err, "its expiry index entry is invalid", 0);
 		work->ds->due_us = rc == 1 ? sc_ds_key_time(key.data) : INT64_MAX;
 		if (rc == 0 || work->ds->due_us > now_us) {
 			*ret_more = false;
@@ -164,7 +164,7 @@ static int go_down(struct sc_ds_walk *walk, const struct sc_ds_stream *stream, s
 	if (walk->depth > SC_DS_FORK_DEPTH_MAX)
 		return sc_ds_damaged(err, "it is its own source", stream->sid);
 	if (SC_ARRAY_RESERVE(walk->levels, walk->cap, walk->depth + 1) < 0)
-		return sc_err_nomem(err, "cannot look at forks");
+		return sc_err_nomem(err, "cannot examine forks");
 	walk->levels[walk->depth++] = (struct sc_ds_level){ .sid = stream->sid,
 							    .least = stream->first,
 							    .fork_at = stream->fork_at };

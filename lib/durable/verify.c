@@ -46,7 +46,7 @@ static int frames(struct check *c, uint64_t sid, struct sc_span run)
 		run = sc_span(message.data + message.len, run.len - SC_DS_FRAME_HEAD - message.len);
 	}
 	if (run.len)
-		fault(c, sid, "a run of messages is torn");
+		fault(c, sid, "a run of messages is truncated");
 	return 0;
 }
 
@@ -79,7 +79,7 @@ static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	if (rc < 0)
 		return rc;
 	if (any ? at != s->tail : begin != s->tail)
-		fault(c, s->sid, "its end is not where its messages end");
+		fault(c, s->sid, "its tail does not match the end of its messages");
 	return 0;
 }
 
@@ -104,7 +104,7 @@ static int check_forks(struct check *c, const struct sc_ds_stream *s, struct sc_
 	if (forks != s->forks)
 		fault(c, s->sid, "its forks are miscounted");
 	if (s->gone && !forks)
-		fault(c, s->sid, "it was deleted and nobody forks it, but it is there");
+		fault(c, s->sid, "it was deleted and has no forks, but still exists");
 	return 0;
 }
 
@@ -123,17 +123,17 @@ static int check_rows(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	int rc = 0;
 
 	if (!sc_ds_path_valid(s->path))
-		fault(c, s->sid, "its path is none");
+		fault(c, s->sid, "its path is invalid");
 	else
 		rc = sc_kv_get(c->txn, SC_DS_PATHS, sc_span(s->path.data + 1, s->path.len - 1),
 			       &value, err);
 	if (rc >= 0 && (value.len != 8 || sc_get_be64(value.data) != s->sid))
-		fault(c, s->sid, "its path leads elsewhere");
+		fault(c, s->sid, "its path does not resolve to it");
 	if (rc >= 0 && s->indexed_us != INT64_MAX) {
 		sc_ds_key2(&key, sc_ds_time_key(s->indexed_us), s->sid);
 		rc = has(c, SC_DS_EXPIRY, &key, &value, err);
 		if (rc == 0)
-			fault(c, s->sid, "it is not where the expiry index should have it");
+			fault(c, s->sid, "its expiry index entry is missing");
 	}
 	if (s->indexed_us > sc_ds_stream_deadline(s))
 		fault(c, s->sid, "it would expire too late");
@@ -142,7 +142,7 @@ static int check_rows(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	sc_ds_key2(&key, s->source_sid, s->sid);
 	rc = has(c, SC_DS_FORKS, &key, &value, err);
 	if (rc == 0)
-		fault(c, s->sid, "its source does not know of it");
+		fault(c, s->sid, "its source does not list it as a fork");
 	if (rc >= 0)
 		rc = load(c, s->source_sid, &source, err);
 	if (rc == 0)
@@ -185,7 +185,7 @@ static int check_streams(struct check *c, struct sc_err *err)
 			sid = sc_get_be64(key.data);
 			rc = check_stream(c, record, err);
 			if (rc == 1)
-				fault(c, sid, "its record is damaged");
+				fault(c, sid, "its record is corrupt");
 			rc = rc < 0 ? rc : 1;
 			sid++;
 		}
@@ -220,7 +220,7 @@ static int check_owner(struct check *c, struct sc_ds_key *key, struct sc_err *er
 	if (rc == 0)
 		rc = has(c, SC_DS_DELETES, key, &value, err);
 	if (rc == 0)
-		fault(c, sid, "it is away, but not what was in it");
+		fault(c, sid, "it was removed, but its data remains");
 	key->len = 0;
 	if (sid < UINT64_MAX)
 		sc_ds_key1(key, sid + 1);
@@ -238,9 +238,9 @@ static int check_index(struct check *c, int table, struct sc_ds_key *key, struct
 		return rc;
 	if (table == SC_DS_EXPIRY &&
 	    (rc == 0 || (rc == 1 && stream.indexed_us != sc_ds_key_time(key->data))))
-		fault(c, sid, "the expiry index has it where it is not");
+		fault(c, sid, "it has a stale expiry index entry");
 	if (table == SC_DS_FORKS && (rc == 0 || (rc == 1 && stream.source_sid != first)))
-		fault(c, sid, "it is listed as a fork, and is none");
+		fault(c, sid, "it is wrongly listed as a fork");
 	after(key);
 	return 0;
 }
@@ -254,7 +254,7 @@ static int check_path(struct check *c, struct sc_ds_key *key, struct sc_span val
 
 	if (rc == 0 || (rc == 1 && (stream.path.len != key->len + 1 ||
 				    memcmp(stream.path.data + 1, key->data, key->len))))
-		fault(c, sid, "a path leads to it that is not its own");
+		fault(c, sid, "another path resolves to it");
 	after(key);
 	return rc < 0 ? rc : 0;
 }
@@ -265,7 +265,7 @@ static int check_row(struct check *c, int table, struct sc_ds_key *key, struct s
 	if (table == SC_DS_PATHS)
 		return check_path(c, key, value, err);
 	if (key->len < 8 || ((table == SC_DS_EXPIRY || table == SC_DS_FORKS) && key->len != 16))
-		return sc_ds_damaged(err, "a key is damaged", 0);
+		return sc_ds_damaged(err, "a key is corrupt", 0);
 	if (table == SC_DS_RUNS || table == SC_DS_PRODUCERS)
 		return check_owner(c, key, err);
 	return check_index(c, table, key, err);

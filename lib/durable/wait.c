@@ -30,7 +30,7 @@ int sc_ds_wait_init(struct sc_ds *ds, struct sc_err *err)
 			continue;
 		while (i-- > 0)
 			pthread_mutex_destroy(&ds->shelves[i].lock);
-		return sc_err_sys(err, SC_E_INTERNAL, rc, "cannot make a lock");
+		return sc_err_sys(err, SC_E_INTERNAL, rc, "cannot create a lock");
 	}
 	return 0;
 }

@@ -142,7 +142,7 @@ int sc_ds_work_sid(struct sc_ds_work *work, uint64_t sid, struct sc_ds_entry **r
 	if (rc == 1) {
 		rc = sc_ds_work_path(work, stream.path, &entry, err);
 		if (entry && (!entry->exists || entry->stream.sid != sid))
-			rc = sc_ds_damaged(err, "its path belongs to another", sid);
+			rc = sc_ds_damaged(err, "its path belongs to another stream", sid);
 	}
 	if (rc == 0)
 		*ret_entry = entry;
@@ -158,7 +158,7 @@ int sc_ds_work_tell(struct sc_ds_work *work, enum sc_ds_happened happened,
 	if (rc < 0 || (happened == SC_DS_CHANGED && entry->told))
 		return rc;
 	if (SC_ARRAY_RESERVE(ds->events, ds->events_cap, ds->events_count + 1) < 0)
-		return sc_err_nomem(err, "cannot note a change");
+		return sc_err_nomem(err, "cannot record a change");
 	ds->events[ds->events_count++] = (struct sc_ds_event){
 		.happened = happened,
 		.sid = entry->stream.sid,

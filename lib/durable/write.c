@@ -171,7 +171,7 @@ static int find_fork(struct sc_ds_work *work, const struct sc_ds_create *create,
 	/* it lies in the store's page, which the next write may move */
 	sc_bytes_clear(copy);
 	if (sc_bytes_put(copy, prefix.data, prefix.len) < 0)
-		return sc_err_nomem(err, "cannot make a fork");
+		return sc_err_nomem(err, "cannot create a fork");
 	ret_fork->prefix = sc_span(copy->data, prefix.len);
 	ret_fork->source = source;
 	return 1;
@@ -314,7 +314,7 @@ static int get_producer(struct sc_ds_work *work, const struct sc_ds_entry *entry
 	if (rc == 0)
 		rc = sc_kv_get(work->txn, SC_DS_PRODUCERS, sc_ds_key_span(ret_key), &record, err);
 	if (rc == 1 && !sc_ds_producer_decode(record, ret_producer))
-		rc = sc_ds_damaged(err, "a producer's record is damaged", entry->stream.sid);
+		rc = sc_ds_damaged(err, "a producer's record is corrupt", entry->stream.sid);
 	return rc;
 }
 
@@ -405,8 +405,7 @@ static int trim(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_err 
 	if (rc <= 0)
 		return rc;
 	if (call->position > entry->stream.tail) {
-		sc_ds_answer_error(&call->answer, 400,
-				   "the offset is behind the end of the stream");
+		sc_ds_answer_error(&call->answer, 400, "the offset is past the end of the stream");
 		call->answer.has_next = true;
 		call->answer.next = entry->stream.tail;
 		return 0;

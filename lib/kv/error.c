@@ -11,12 +11,12 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 		err = &own;
 	switch (rc) {
 	case MDB_READERS_FULL:
-		sc_err_set(err, SC_E_BUSY, tried, "all its reader slots are taken");
+		sc_err_set(err, SC_E_BUSY, tried, "all its reader slots are in use");
 		break;
 	case MDB_MAP_FULL:
 	case MDB_TXN_FULL:
 		sc_err_set(err, SC_E_IO, tried,
-			   rc == MDB_MAP_FULL ? "it is full" : "it is too much at once");
+			   rc == MDB_MAP_FULL ? "it is full" : "the transaction is too large");
 		err->errnum = ENOSPC;
 		break;
 	case MDB_CORRUPTED:
@@ -48,6 +48,6 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 	if (rc == MDB_CORRUPTED || rc == MDB_PAGE_NOTFOUND || rc == MDB_INVALID ||
 	    rc == MDB_VERSION_MISMATCH)
 		sc_err_next(err, !kv->kind ? "rebuild it with sc-log reindex"
-					   : "put a good copy of it back");
+					   : "restore it from a backup");
 	return err->code;
 }

@@ -182,8 +182,8 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 
 		if (options->read_only && rc == EACCES)
 			sc_err_next(err,
-				    "it takes the right to read it, and to write %s-lock, "
-				    "where its readers are noted",
+				    "readers need read permission on it and write permission on "
+				    "%s-lock",
 				    kv->path);
 		return code;
 	}

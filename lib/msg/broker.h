@@ -94,15 +94,15 @@ bool sc_broker_stopping(const struct sc_broker *broker);
 	X(subscriptions, "subscriptions, to channels and to messages", false) \
 	X(queued, "messages in queues", false) \
 	X(queued_bytes, "bytes of queues and of the messages in them", false) \
-	X(memory_bytes, "bytes of these, of subscriptions, channels, endpoints and nodes", false) \
+	X(memory_bytes, "bytes of queues, messages, subscriptions, channels, endpoints and nodes", false) \
 	X(received, "messages received from nodes, acks included", true) \
 	X(delivered, "messages sent to nodes", true) \
 	X(acked, "delivered messages that were acknowledged", true) \
-	X(unrouted, "messages that no endpoint wanted", true) \
+	X(unrouted, "messages that matched no subscription", true) \
 	X(dropped_full, "messages dropped because a queue was full", true) \
 	X(dropped_age, "messages dropped because they were too old", true) \
 	X(lost_unacked, "messages lost with a node that had not acknowledged them", true) \
-	X(refused, "messages answered with an error, or with a close", true) \
+	X(refused, "messages rejected with an error or a close", true) \
 	X(stray_acks, "acks that acknowledged nothing", true)
 struct sc_broker_stats {
 	uint64_t uptime_s;

@@ -219,7 +219,7 @@ static int failed(struct sc_err *err, int code, const char *tried, const char *p
 
 static int too_long(struct sc_err *err)
 {
-	return sc_err_set(err, SC_E_CANTCREAT, "cannot keep the state", "the name is too long");
+	return sc_err_set(err, SC_E_CANTCREAT, "cannot use --state", "the name is too long");
 }
 
 int sc_state_prepare(const char *path, struct sc_err *err)
@@ -230,8 +230,8 @@ int sc_state_prepare(const char *path, struct sc_err *err)
 	if (rc == 0 && sc_path_parent(path, folder) < 0)
 		rc = too_long(err);
 	if (rc == 0 && access(folder, W_OK | X_OK) < 0) {
-		rc = failed(err, SC_E_CANTCREAT, "cannot keep", path);
-		sc_err_next(err, "name another with --state, or give --no-state");
+		rc = failed(err, SC_E_CANTCREAT, "cannot create", path);
+		sc_err_next(err, "specify another with --state, or use --no-state");
 	}
 	return rc;
 }
@@ -252,9 +252,9 @@ int sc_state_lock(const char *path, int *ret_lock, struct sc_err *err)
 		return 0;
 	}
 	if (errno == EWOULDBLOCK) {
-		sc_err_set(err, SC_E_BUSY, "cannot use", "another broker will write it");
+		sc_err_set(err, SC_E_BUSY, "cannot use", "another broker is using it");
 		sc_err_on(err, "state file", path);
-		sc_err_next(err, "name another with --state, or give --no-state");
+		sc_err_next(err, "specify another with --state, or use --no-state");
 		rc = SC_E_BUSY;
 	} else {
 		rc = failed(err, SC_E_IO, "cannot lock", name);

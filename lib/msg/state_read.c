@@ -34,7 +34,7 @@ static int damaged(struct in *in, const char *why)
 {
 	sc_err_set(in->err, SC_E_DATA, "cannot use", "%s", why);
 	sc_err_on(in->err, "state file", in->path);
-	sc_err_next(in->err, "move it away to start without what it holds, or give --no-state");
+	sc_err_next(in->err, "move it away to start with empty queues, or use --no-state");
 	return SC_E_DATA;
 }
 
@@ -93,22 +93,22 @@ static int check(struct in *in)
 	uint64_t arrays = 0;
 
 	if (!take(&rest, &r) || !is(&r, SC_STATE_KIND, 2))
-		return damaged(in, "it is no state file");
+		return damaged(in, "it is not a state file");
 	if (!has_u64(&r, 1, UINT64_MAX) || r.fields[1].u != SC_STATE_VERSION)
-		return damaged(in, "it is of a version that this program does not know");
+		return damaged(in, "its version is not supported");
 	do {
 		arrays++;
 		before = rest;
 		if (!take(&rest, &r))
-			return damaged(in, "it is damaged, or not all of it is there");
+			return damaged(in, "it is corrupt or truncated");
 	} while (!is(&r, "end", 2));
 	if (rest.len)
-		return damaged(in, "it is damaged: there is more behind its end");
+		return damaged(in, "it is corrupt: data follows the end record");
 	if (!has_u64(&r, 1, UINT64_MAX) || r.fields[1].u != arrays)
-		return damaged(in, "it is damaged: its count is wrong");
+		return damaged(in, "it is corrupt: its count is wrong");
 	if (!has_u64(&r, 2, UINT32_MAX) ||
 	    r.fields[2].u != crc32_z(0, (const Bytef *)in->rest.data, in->rest.len - before.len))
-		return damaged(in, "it is damaged: its checksum is wrong");
+		return damaged(in, "it is corrupt: its checksum is wrong");
 	return 0;
 }
 
@@ -126,7 +126,7 @@ static int load_channel(struct in *in, const struct record *r)
 
 	if (!has_name(r, 1, 1) || r->fields[2].kind != SC_PACKED_BOOL || !has_size(r, 3) ||
 	    !has_u64(r, 4, SC_QUEUE_SYSTEM - 1))
-		return damaged(in, "a channel in it is wrong");
+		return damaged(in, "it has an invalid channel record");
 	rc = sc_broker_channel_need(in->b, r->fields[1].bytes, &c);
 	if (rc < 0)
 		return no_room(in, rc);
@@ -146,7 +146,7 @@ static int load_endpoint(struct in *in, const struct record *r)
 	int rc;
 
 	if (!has_name(r, 1, 1) || r->fields[2].kind != SC_PACKED_BOOL || !has_size(r, 3))
-		return damaged(in, "an endpoint in it is wrong");
+		return damaged(in, "it has an invalid endpoint record");
 	rc = sc_broker_endpoint_need(in->b, r->fields[1].bytes, &e);
 	if (rc < 0)
 		return no_room(in, rc);
@@ -168,7 +168,7 @@ static int load_message(struct in *in, const struct record *r)
 	    !has_u64(r, 2, INT64_MAX) || !has_u64(r, 3, INT64_MAX / 2000) ||
 	    r->fields[4].kind != SC_PACKED_BIN ||
 	    sc_msg_read(r->fields[4].bytes, &reading) != SC_MSG_OK)
-		return damaged(in, "a message in it is wrong");
+		return damaged(in, "it has an invalid message record");
 	if (SC_ARRAY_RESERVE(in->messages, in->message_cap, in->message_count + 1) < 0)
 		return no_memory(in);
 	p = sc_parcel_new(&in->b->totals, &reading.msg, SC_MSG_DOCUMENT);
@@ -190,7 +190,7 @@ static int load_queued(struct in *in, const struct record *r)
 
 	if (!in->queue || !has_u64(r, 1, in->channel ? 0 : SC_QUEUE_SYSTEM) ||
 	    !has_u64(r, 2, in->message_count) || r->fields[2].u == 0)
-		return damaged(in, "a queue in it is wrong");
+		return damaged(in, "it has an invalid queue record");
 	rc = sc_queue_push(in->queue, (unsigned)r->fields[1].u, in->messages[r->fields[2].u - 1]);
 	if (rc < 0)
 		return no_memory(in);
@@ -206,7 +206,7 @@ static int load_subscription(struct in *in, const struct record *r)
 
 	if (!has_name(r, 1, 1) || !has_name(r, 2, 1) || !has_name(r, 3, 0) ||
 	    !(e = sc_broker_endpoint_find(in->b, r->fields[1].bytes)))
-		return damaged(in, "a subscription in it is wrong");
+		return damaged(in, "it has an invalid subscription record");
 	rc = sc_broker_subscribe(in->b, e, r->fields[2].bytes, r->fields[3].bytes);
 	return rc < 0 ? no_room(in, rc) : 0;
 }
@@ -220,7 +220,7 @@ static int load_await(struct in *in, const struct record *r)
 	if (!has_name(r, 1, 1) || !sc_msg_is_uid(uid) || !has_u64(r, 3, INT64_MAX) ||
 	    r->fields[4].kind != SC_PACKED_BOOL ||
 	    !(e = sc_broker_endpoint_find(in->b, r->fields[1].bytes)))
-		return damaged(in, "a message subscription in it is wrong");
+		return damaged(in, "it has an invalid message subscription record");
 	if ((int64_t)r->fields[3].u <= in->b->wall_us)
 		return 0;
 	rc = sc_broker_await(in->b, e, uid->bytes, (int64_t)r->fields[3].u, r->fields[4].truth);
@@ -241,7 +241,7 @@ static int load(struct in *in, const struct record *r)
 		return load_subscription(in, r);
 	if (is(r, "await", 4))
 		return load_await(in, r);
-	return damaged(in, "it holds something that this program does not know");
+	return damaged(in, "it has an unsupported record");
 }
 
 /* Endpoints that only an expired message subscription had kept. */

@@ -289,7 +289,7 @@ static void looked_up(void *arg)
 		sc_err_set(&d->last, SC_E_UNAVAILABLE, "cannot look up", "%s",
 			   l->result == EAI_SYSTEM ? strerror(l->errnum) : gai_strerror(l->result));
 		sc_err_on(&d->last, "host", d->host);
-		sc_err_next(&d->last, "check the name, and that this machine can look it up");
+		sc_err_next(&d->last, "check the host name and the DNS settings");
 	}
 	d->lookup = NULL;
 	lookup_drop(l);
@@ -354,7 +354,7 @@ static bool take_literal(struct sc_dial *d, const char *socket)
 	n = test_resolver(d->host, d->port, d->addresses, SC_DIAL_ADDRESSES_MAX);
 	d->count = n > 0 ? (size_t)n : 0;
 	if (n <= 0) {
-		sc_err_set(&d->last, SC_E_UNAVAILABLE, "cannot look up", "it is not known");
+		sc_err_set(&d->last, SC_E_UNAVAILABLE, "cannot look up", "host not found");
 		sc_err_on(&d->last, "host", d->host);
 	}
 	return true;

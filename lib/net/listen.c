@@ -59,9 +59,8 @@ static int fail_sys(struct sc_err *err, const char *address, int errnum)
 	sc_err_sys(err, code, errnum, tried);
 	sc_err_on(err, "address", address);
 	if (errnum == EADDRINUSE)
-		sc_err_next(
-			err,
-			"stop the other program, or choose another port (port 0 takes a free one)");
+		sc_err_next(err, "stop the other program, or choose another port (port 0 selects a "
+				 "free one)");
 	return err ? err->code : code;
 }
 
@@ -111,8 +110,7 @@ static int remove_stale(const struct sockaddr_un *un, const char *address, struc
 	if (lstat(un->sun_path, &st) < 0)
 		return 0;
 	if (!S_ISSOCK(st.st_mode))
-		return fail(err, address, SC_E_UNAVAILABLE,
-			    "there is a file of that name that is no socket");
+		return fail(err, address, SC_E_UNAVAILABLE, "the path exists and is not a socket");
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0)
 		return fail_sys(err, address, errno);
@@ -168,8 +166,7 @@ static int add_inherited(struct sc_listen_list *list, int fd, const char *addres
 	if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) < 0)
 		return fail_sys(err, address, errno);
 	if (!listens)
-		return fail(err, address, SC_E_CONFIG,
-			    "that descriptor is a socket that does not listen");
+		return fail(err, address, SC_E_CONFIG, "the descriptor is not a listening socket");
 	if (fcntl(fd, F_SETFD, FD_CLOEXEC) < 0)
 		return fail_sys(err, address, errno);
 	return add_fd(list, fd, address, &s, err);
@@ -288,7 +285,7 @@ int sc_listen_add(struct sc_listen_list *list, const char *address, struct sc_er
 	if (strncmp(address, "fd:", 3) == 0) {
 		if (!sc_u64_parse(sc_span_str(address + 3), &port) || port > 1000000)
 			return fail(err, address, SC_E_CONFIG,
-				    "after fd: comes a descriptor's number");
+				    "expected a descriptor number after fd:");
 		return add_inherited(list, (int)port, address, err);
 	}
 	len = colon ? (size_t)(colon - address) : 0;
@@ -303,7 +300,7 @@ int sc_listen_add(struct sc_listen_list *list, const char *address, struct sc_er
 		snprintf(host, sizeof(host), "%.*s", (int)len - 2, address + 1);
 	else if (len && memchr(address, ':', len))
 		return fail(err, address, SC_E_CONFIG,
-			    "an IPv6 address stands in brackets: [::1]:8765");
+			    "an IPv6 address needs brackets: [::1]:8765");
 	else if (len)
 		snprintf(host, sizeof(host), "%.*s", (int)len, address);
 	return add_tcp(list, address, host, (uint16_t)port, err);
@@ -341,6 +338,20 @@ static int put_ready(const struct sc_listen_list *list, struct sc_span members,
 	return sc_jsonw_finish_line(&w);
 }
 
+/* Standard descriptors stay occupied, and messages still need stderr. */
+static void close_ready(int fd)
+{
+	if (fd > STDERR_FILENO) {
+		close(fd);
+	} else if (fd != STDERR_FILENO) {
+		int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+		if (null >= 0)
+			(void)dup2(null, fd);
+		sc_close(&null);
+	}
+}
+
 int sc_listen_tell(const struct sc_listen_list *list, struct sc_span members, const char *about,
 		   int ready_fd,
 		   void (*say)(enum sc_level level, const char *fields, const char *format, ...),
@@ -351,10 +362,10 @@ int sc_listen_tell(const struct sc_listen_list *list, struct sc_span members, co
 
 	sc_bytes_init(&line, 1 << 20);
 	if (put_ready(list, members, &line) < 0) {
-		rc = sc_err_nomem(err, "cannot tell that it is ready");
+		rc = sc_err_nomem(err, "cannot report readiness");
 	} else if (ready_fd >= 0) {
 		rc = sc_write_all(ready_fd, line.data, line.len, "ready", err);
-		close(ready_fd);
+		close_ready(ready_fd);
 	}
 	if (rc == 0 && say) {
 		/* the JSON line without its braces and newline is the message's fields */

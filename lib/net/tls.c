@@ -145,7 +145,7 @@ static int file_failed(struct sc_err *err, const char *kind, const char *path)
 	sc_err_on(err, kind, path);
 	if (encoding)
 		return sc_err_next(err, "it is %s: %s", encoding->name, encoding->hint);
-	return sc_err_next(err, "give a PEM file that can be read");
+	return sc_err_next(err, "specify a readable PEM file");
 }
 
 static int load_key(SSL_CTX *ssl, const char *key, struct sc_err *err)
@@ -159,9 +159,9 @@ static int load_key(SSL_CTX *ssl, const char *key, struct sc_err *err)
 		rc = file_failed(err, "key", key);
 	SSL_CTX_set_default_passwd_cb_userdata(ssl, NULL);
 	if (rc < 0 && locked) {
-		sc_err_set(err, rc, "cannot use the", "it is locked with a pass phrase");
+		sc_err_set(err, rc, "cannot use the", "it is encrypted with a passphrase");
 		sc_err_on(err, "key", key);
-		sc_err_next(err, "give one without: openssl pkey -in '%s' makes it", key);
+		sc_err_next(err, "decrypt it with openssl pkey -in '%s'", key);
 	}
 	return rc;
 }
@@ -393,13 +393,12 @@ static const char *next_move(long verify)
 	switch (verify) {
 	case X509_V_ERR_CERT_HAS_EXPIRED:
 	case X509_V_ERR_CERT_NOT_YET_VALID:
-		return "the server needs a new one, unless it is this machine's clock that is "
-		       "wrong";
+		return "renew the server's certificate, or check the local clock";
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
-		return "use the name that it is for, in the URL or with --server-name";
+		return "use a name that the certificate covers, in the URL or with --server-name";
 	default:
-		return "give the authority's PEM file with --ca";
+		return "specify the certificate authority's PEM file with --ca";
 	}
 }
 
@@ -419,7 +418,7 @@ static int stopped(struct sc_tls *t, int rc, const char *tried, struct sc_err *e
 		return 0;
 	if (t->heard == SC_TLS_FOREIGN) {
 		ERR_clear_error();
-		return sc_err_set(err, SC_E_UNAVAILABLE, tried, "it speaks no TLS");
+		return sc_err_set(err, SC_E_UNAVAILABLE, tried, "it does not use TLS");
 	}
 	e = ERR_peek_last_error();
 	if (why == SSL_ERROR_SYSCALL ||
@@ -428,7 +427,7 @@ static int stopped(struct sc_tls *t, int rc, const char *tried, struct sc_err *e
 		if (t->errnum)
 			return sc_err_sys(err, SC_E_UNAVAILABLE, t->errnum, tried);
 		return sc_err_set(err, SC_E_UNAVAILABLE, tried,
-				  "the peer ended the connection without a farewell");
+				  "the peer closed the connection without a TLS close_notify");
 	}
 	if (verify != X509_V_OK && !t->insecure && !SSL_is_init_finished(t->ssl)) {
 		ERR_clear_error();

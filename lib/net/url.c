@@ -95,8 +95,8 @@ static int take_target(struct sc_url *url, const char *text, struct sc_err *err)
 {
 	for (const char *p = text; *p; p++) {
 		if ((unsigned char)*p <= ' ' || *p == 0x7f)
-			return refuse(err,
-				      "it holds a blank or a control character; write it as %XX");
+			return refuse(
+				err, "it contains a space or a control character; write it as %XX");
 		if (*p == '#')
 			return refuse(err,
 				      "a WebSocket URL has no #fragment; write the '#' as %23");
@@ -124,7 +124,7 @@ static int take_user(struct sc_url *url, struct sc_span info, struct sc_err *err
 	if (rc == SC_E_NOMEM)
 		return sc_err_nomem(err, "cannot use the URL");
 	if (rc < 0)
-		return refuse(err, "the user or password holds a broken %XX");
+		return refuse(err, "the user or password has an invalid %XX escape");
 	if (url->user && strchr(url->user, ':'))
 		return refuse(err, "a user name with a ':' cannot be sent");
 	return 0;
@@ -158,7 +158,7 @@ static int take_ipv6(struct sc_url *url, struct sc_span text, struct sc_err *err
 	url->host[n] = '\0';
 	if (strspn(url->host, "0123456789abcdefABCDEF:.") < strcspn(url->host, "%") ||
 	    !strchr(url->host, ':'))
-		return refuse(err, "what stands in [ ] is not an IPv6 address");
+		return refuse(err, "the text in [ ] is not an IPv6 address");
 	return 0;
 }
 
@@ -173,7 +173,7 @@ static int take_name(struct sc_url *url, struct sc_span text, struct sc_err *err
 		if ((unsigned char)*p >= 0x80)
 			return refuse(err, "the host name is not ASCII; write its xn-- form");
 		if (!isalnum((unsigned char)*p) && !strchr("-._~", *p))
-			return refuse(err, "the host name holds a character that no name has");
+			return refuse(err, "the host name contains an invalid character");
 		*p = (char)tolower((unsigned char)*p);
 	}
 	return 0;
@@ -195,7 +195,7 @@ static int take_authority(struct sc_url *url, struct sc_span text, struct sc_err
 		const char *close = memchr(text.data, ']', text.len);
 
 		if (!close || (close + 1 < end && close[1] != ':'))
-			return refuse(err, "the brackets of the IPv6 address do not close");
+			return refuse(err, "the brackets of the IPv6 address are malformed");
 		rc = take_ipv6(url, sc_span(text.data + 1, (size_t)(close - text.data - 1)), err);
 		colon = close + 1 < end ? close + 1 : NULL;
 	} else {

@@ -61,7 +61,8 @@ static int read_profile_file(const char *name, const char *usual, struct sc_byte
 		sc_err_clear(err);
 		rc = 0;
 	} else if (rc == SC_E_NOLOG) {
-		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "%s names a file that is not there", name);
+		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "%s names a file that does not exist",
+				name);
 		sc_err_on(err, "file", path);
 	} else if (rc == 0) {
 		*into = file.text;
@@ -257,7 +258,7 @@ static int take_endpoint(struct sc_aws *aws, const struct files *f, struct sc_er
 			scheme = 0;
 	if (scheme == 0) {
 		sc_err_set(err, SC_E_CONFIG, TRIED,
-			   "the endpoint is no http:// or https:// URL of a host");
+			   "the endpoint is not an http:// or https:// URL with a host");
 		return sc_err_next(err, "write AWS_ENDPOINT_URL like http://127.0.0.1:9000");
 	}
 	return keep(&aws->endpoint, value, err);

@@ -15,8 +15,8 @@ int sc_fetch_head_result(struct sc_store *store, const char *key, const struct s
 			 struct sc_store_info *ret_info, struct sc_err *err)
 {
 	if (a->length < 0) {
-		sc_err_set(err, SC_E_PROTOCOL, "cannot look for",
-			   "the server does not tell its size");
+		sc_err_set(err, SC_E_PROTOCOL, "cannot look up",
+			   "the server does not report its size");
 		return sc_store_on(store, key, err);
 	}
 	info_of(a, (uint64_t)a->length, ret_info);
@@ -52,12 +52,12 @@ int sc_fetch_read(struct sc_store *store, const char *key, const struct sc_windo
 		info_of(&a, a.total, ret_info);
 	} else {
 		sc_err_set(err, SC_E_PROTOCOL, "cannot read",
-			   "the server sends other bytes than were asked for");
+			   "the server returned the wrong byte range");
 		rc = sc_store_on(store, key, err);
 		no_ranges = true;
 	}
 	if (no_ranges && store->place.kind == SC_PLACE_WEB)
-		sc_err_next(err, "serve it by a server that answers range requests");
+		sc_err_next(err, "use a server that supports range requests");
 	if (rc == 0)
 		*ret_len = a.into_len;
 	sc_request_answer_done(&a);

@@ -100,7 +100,7 @@ static int open_object(struct sc_store *store, const char *key, const char *trie
 	if (fstat(fd, ret_st) < 0) {
 		rc = failed(store, key, errno, tried, err);
 	} else if (!S_ISREG(ret_st->st_mode)) {
-		rc = sc_err_set(err, SC_E_NOLOG, tried, "it is no file");
+		rc = sc_err_set(err, SC_E_NOLOG, tried, "it is not a regular file");
 		sc_store_on(store, key, err);
 	}
 	if (rc < 0) {
@@ -115,7 +115,7 @@ static int folder_head(struct sc_store *store, const char *key, struct sc_store_
 		       struct sc_err *err)
 {
 	struct stat st;
-	int fd, rc = open_object(store, key, "cannot look for", &fd, &st, err);
+	int fd, rc = open_object(store, key, "cannot look up", &fd, &st, err);
 
 	if (rc < 0)
 		return rc;
@@ -259,7 +259,7 @@ static int temporary_prove(struct sc_store *store, const char *key, struct tempo
 	if (rc == 0 && ((uint64_t)st.st_size != size ||
 			memcmp(sums.sha256, t->sums.sha256, sizeof(sums.sha256)) != 0))
 		rc = sc_err_set(err, SC_E_DATA, "cannot verify",
-				"the disk gives other bytes than were written");
+				"the data read back differs from the data written");
 	if (rc < 0)
 		sc_store_on(store, key, err);
 	return rc;
@@ -330,7 +330,7 @@ static int publish_new(struct sc_store *store, const char *key, struct temporary
 		}
 	}
 	if (errno == EEXIST)
-		return busy(store, key, "it is there already", err);
+		return busy(store, key, "it already exists", err);
 	return failed(store, key, errno, "cannot put", err);
 }
 
@@ -368,9 +368,9 @@ static int publish_over(struct sc_store *store, const char *key, struct temporar
 	if (!there && errno != ENOENT)
 		rc = failed(store, key, errno, "cannot put", err);
 	else if (!there && only_if)
-		rc = busy(store, key, "it is not there any more", err);
+		rc = busy(store, key, "it no longer exists", err);
 	else if (there && only_if && strcmp(info.etag, only_if) != 0)
-		rc = busy(store, key, "it was replaced meanwhile", err);
+		rc = busy(store, key, "it was replaced concurrently", err);
 	else if (there && age_beyond(&st, t->fd) < 0)
 		rc = failed(store, key, errno, "cannot put", err);
 	else if (sc_sys_rename(t->path, path) < 0)
@@ -392,7 +392,7 @@ static int folder_put(struct sc_store *store, const char *key, const struct sc_s
 	if (rc == 0)
 		rc = need_root(store, err);
 	if (rc == 0 && only_if && !strcmp(only_if, "*") && lstat(path, &st) == 0)
-		return busy(store, key, "it is there already", err);
+		return busy(store, key, "it already exists", err);
 	if (rc == 0)
 		rc = make_folders(store, key, path, err);
 	if (rc == 0)

@@ -37,14 +37,14 @@ int sc_keys_set(struct sc_keys *keys, struct sc_span id, struct sc_span secret,
 	if (id.len == 0 && secret.len == 0)
 		return 0;
 	if (id.len == 0 || secret.len == 0) {
-		sc_err_set(err, SC_E_CONFIG, TRIED, "%s has half of the credentials: %s without %s",
+		sc_err_set(err, SC_E_CONFIG, TRIED, "%s has incomplete credentials: %s without %s",
 			   origin, id.len ? "the access key id" : "the secret access key",
 			   id.len ? "the secret access key" : "the access key id");
-		return sc_err_next(err, "give both, or none");
+		return sc_err_next(err, "specify both or neither");
 	}
 	if (has_control(id) || has_control(secret) || has_control(token))
 		return sc_err_set(err, SC_E_CONFIG, TRIED,
-				  "a control byte is in the credentials of %s", origin);
+				  "the credentials from %s contain a control character", origin);
 	rc = replace(keys, id, secret, token, err);
 	return rc < 0 ? rc : 1;
 }

@@ -92,7 +92,7 @@ static int copy_text(struct sc_bytes *into, const struct sc_xml *xml, bool encod
 {
 	if (!sc_s3_copy_name(into, xml->text, encoded))
 		return sc_err_set(err, SC_E_PROTOCOL, TRIED,
-				  "a name in the listing is too long, or not as it should be");
+				  "a key in the listing is too long or invalid");
 	return 0;
 }
 
@@ -133,7 +133,7 @@ static int give(struct walk *w, char *key, size_t len, struct sc_store_item item
 	if (len < skip || strlen(key) != len ||
 	    (*w->store->place.prefix &&
 	     (memcmp(key, w->store->place.prefix, skip - 1) || key[skip - 1] != '/')))
-		return strange(w, "the server lists what was not asked for", err);
+		return strange(w, "the server lists a key that was not requested", err);
 	key += skip;
 	if (!could_be_ours(key, item.folder) || (item.folder && !strcmp(key, last)))
 		return 0;
@@ -142,7 +142,7 @@ static int give(struct walk *w, char *key, size_t len, struct sc_store_item item
 		return 0;
 	if (strcmp(key, last) <= 0 && *last) {
 		sc_err_set(err, SC_E_PROTOCOL, TRIED,
-			   "the server lists '%s' behind '%s', out of order", key, last);
+			   "the server lists '%s' after '%s', out of order", key, last);
 		return sc_store_on(w->store, "", err);
 	}
 	sc_bytes_clear(&w->last);
@@ -177,7 +177,7 @@ static int read_page_head(void *arg, const struct sc_xml *xml, struct sc_err *er
 	struct walk *w = arg;
 
 	if (sc_xml_ends(xml, "") && strcmp(xml->name, "ListBucketResult") != 0)
-		return strange(w, "the answer is no listing", err);
+		return strange(w, "the response is not a listing", err);
 	if (sc_xml_ends(xml, "IsTruncated"))
 		w->truncated = sc_span_is(xml->text, "true");
 	else if (sc_xml_ends(xml, "EncodingType"))
@@ -215,7 +215,7 @@ static int read_contents(void *arg, const struct sc_xml *xml, struct sc_err *err
 	if (sc_xml_ends(xml, "Contents/ETag"))
 		return copy_text(&w->etag, xml, false, err);
 	if (sc_xml_ends(xml, "Contents/Size") && !sc_u64_parse(xml->text, &w->item.size))
-		return strange(w, "a size in the listing is no number", err);
+		return strange(w, "a size in the listing is not a number", err);
 	if (sc_xml_ends(xml, "Contents/LastModified") &&
 	    !sc_parse_timestamp(xml->text.data, &w->item.modified_us))
 		w->item.modified_us = 0;
@@ -240,12 +240,10 @@ static int read_page(struct walk *w, struct sc_span page, struct sc_err *err)
 	w->folders_given = 0;
 	rc = sc_xml_read(page, read_page_head, w, err);
 	if (rc == 0 && w->truncated && !w->token.len)
-		rc = strange(w, "the server says that there is more, and not how to ask for it",
-			     err);
+		rc = strange(w, "the listing is truncated but has no continuation token", err);
 	if (rc == 0 && w->truncated &&
 	    sc_span_equal(sc_bytes_span(&w->token), sc_bytes_span(&w->asked)))
-		rc = strange(w, "the listing does not end: the server names the same page again",
-			     err);
+		rc = strange(w, "the listing does not end: the server repeats a page", err);
 	if (rc == 0)
 		rc = sc_xml_read(page, read_folders, w, err);
 	if (rc == 0)

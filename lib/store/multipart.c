@@ -43,9 +43,9 @@ static int read_id(void *arg, const struct sc_xml *xml, struct sc_err *err)
 
 	if (sc_xml_ends(xml, "UploadId") && !encode_id(u->id, xml->text))
 		return sc_err_set(err, SC_E_PROTOCOL, TRIED,
-				  "the server's name of the upload cannot be used");
+				  "the server returned an invalid upload id");
 	if (sc_xml_ends(xml, "") && !u->id[0])
-		return sc_err_set(err, SC_E_PROTOCOL, TRIED, "the server gives the upload no name");
+		return sc_err_set(err, SC_E_PROTOCOL, TRIED, "the server returned no upload id");
 	return 0;
 }
 
@@ -126,8 +126,8 @@ static int put_part(struct upload *u, const struct sc_source *part, struct sc_er
 	call.headers[0] = headers.md5[0] ? headers.md5 : NULL;
 	rc = sc_s3_call(u->store, &call, &a, err);
 	if (rc == 0 && !a.etag[0]) {
-		rc = sc_err_set(err, SC_E_PROTOCOL, TRIED, "the server gives part %u no ETag",
-				u->parts);
+		rc = sc_err_set(err, SC_E_PROTOCOL, TRIED,
+				"the server returned no ETag for part %u", u->parts);
 		sc_store_on(u->store, u->key, err);
 	}
 	if (rc == 0 &&
@@ -235,7 +235,7 @@ static int look_first(struct sc_store *store, const char *key, struct sc_err *er
 		return 0;
 	}
 	if (rc == 0) {
-		rc = sc_err_set(err, SC_E_BUSY, TRIED, "it is there already");
+		rc = sc_err_set(err, SC_E_BUSY, TRIED, "it already exists");
 		sc_store_on(store, key, err);
 	}
 	return rc;

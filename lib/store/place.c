@@ -45,11 +45,11 @@ static const char *key_fault(const char *key, size_t max, bool dots)
 		size_t n = strcspn(part, "/");
 
 		if (n == 0)
-			return "a part between two '/' is empty";
+			return "it has an empty path segment";
 		if ((n == 1 && part[0] == '.') || (n == 2 && !memcmp(part, "..", 2)))
-			return "it has a part '.' or '..'";
+			return "it has a path segment '.' or '..'";
 		if (!dots && part[0] == '.')
-			return "a part begins with '.'";
+			return "a path segment begins with '.'";
 		part += n;
 		if (!*part)
 			break;
@@ -256,7 +256,7 @@ int sc_place_parse(const char *url, struct sc_place *ret_place, struct sc_err *e
 		return rc;
 	}
 	/* not shown: it may hold a password */
-	return refused(err, NULL, "its scheme is none of file, s3, https and http");
+	return refused(err, NULL, "its scheme must be file, s3, https or http");
 }
 
 void sc_place_done(struct sc_place *place)

@@ -230,7 +230,7 @@ static size_t on_read(char *data, size_t size, size_t count, void *arg)
 					 "to upload", t->err);
 		if (t->source == 0 && got < len)
 			t->source = sc_err_set(t->err, SC_E_DATA, "cannot upload",
-					       "the file became shorter meanwhile");
+					       "the file shrank during the upload");
 		if (t->source < 0)
 			return CURL_READFUNC_ABORT;
 	}
@@ -381,17 +381,17 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 	if (t->nomem || rc == CURLE_OUT_OF_MEMORY)
 		return finally(t, SC_E_NOMEM, "out of memory");
 	if (t->overflow)
-		return finally(t, SC_E_PROTOCOL, "the server sends more than was asked for");
+		return finally(t, SC_E_PROTOCOL, "the server sent more data than requested");
 	switch (rc) {
 	case CURLE_OPERATION_TIMEDOUT:
 		told(t, SC_E_TIMEOUT, words_of(t, rc));
-		sc_err_next(t->err, "look whether the server can be reached and is not overloaded");
+		sc_err_next(t->err, "check that the server is reachable and not overloaded");
 		return SC_VERDICT_RETRY;
 	case CURLE_COULDNT_RESOLVE_HOST:
 	case CURLE_COULDNT_RESOLVE_PROXY:
 	case CURLE_COULDNT_CONNECT:
 		told(t, SC_E_UNAVAILABLE, words_of(t, rc));
-		sc_err_next(t->err, "look at the endpoint's name and port, and at the network");
+		sc_err_next(t->err, "check the endpoint's host and port, and the network");
 		return SC_VERDICT_RETRY;
 	case CURLE_PEER_FAILED_VERIFICATION:
 	case CURLE_SSL_CACERT_BADFILE:
@@ -399,7 +399,7 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 		told(t, SC_E_UNAVAILABLE, words_of(t, rc));
 		sc_err_next(
 			t->err,
-			"name the authority that signed the server's certificate: AWS_CA_BUNDLE");
+			"set AWS_CA_BUNDLE to the authority that signed the server's certificate");
 		return SC_VERDICT_FINAL;
 	case CURLE_URL_MALFORMAT:
 	case CURLE_UNSUPPORTED_PROTOCOL:
@@ -410,7 +410,7 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 		return finally(t, SC_E_CONFIG, words_of(t, rc));
 	default: /* reset, cut short, garbled, TLS ended: the next one may go through */
 		told(t, SC_E_UNAVAILABLE, words_of(t, rc));
-		sc_err_next(t->err, "check that the endpoint is the right one, and at the network");
+		sc_err_next(t->err, "check the endpoint and the network");
 		return SC_VERDICT_RETRY;
 	}
 }

@@ -236,7 +236,7 @@ static int head(struct sc_store *store, const char *key, struct sc_store_info *r
 {
 	struct sc_s3_call call = { .method = "HEAD",
 				   .key = key,
-				   .tried = "cannot look for",
+				   .tried = "cannot look up",
 				   .headers = { ret_checksum ? "x-amz-checksum-mode: ENABLED"
 							     : NULL } };
 	struct sc_answer a;

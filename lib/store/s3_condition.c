@@ -82,9 +82,9 @@ int sc_s3_call_if(struct sc_store *store, const struct sc_s3_call *call, const c
 	if (ret_answer->status == 501)
 		return sc_err_next(err, SC_S3_NEEDS_CONDITIONS);
 	if (rc == SC_E_BUSY)
-		reason = is_create(only_if) ? "it is there already" : "it was replaced meanwhile";
+		reason = is_create(only_if) ? "it already exists" : "it was replaced concurrently";
 	else if (rc == SC_E_NOLOG && strcmp(ret_answer->code, "NoSuchKey") == 0)
-		reason = "it is not there any more";
+		reason = "it no longer exists";
 	else
 		return rc;
 	sc_err_set(err, SC_E_BUSY, call->tried, "%s", reason);

@@ -49,7 +49,7 @@ static const struct rule {
 	{ "InvalidToken", SC_E_NOAUTH, false, "check AWS_SESSION_TOKEN; permanent keys have none" },
 	{ "TokenRefreshRequired", SC_E_NOAUTH, false, "get new temporary credentials" },
 	{ "RequestTimeTooSkewed", SC_E_NOAUTH, false, "set this machine's clock" },
-	{ "AccountProblem", SC_E_NOAUTH, false, "ask the provider of the account" },
+	{ "AccountProblem", SC_E_NOAUTH, false, "contact the account's provider" },
 	{ "PreconditionFailed", SC_E_BUSY, false, NULL },
 	{ "ConditionalRequestConflict", SC_E_UNAVAILABLE, true, NULL },
 	{ "OperationAborted", SC_E_UNAVAILABLE, true, NULL },
@@ -60,12 +60,12 @@ static const struct rule {
 	{ "RequestTimeout", SC_E_TIMEOUT, true, NULL },
 	{ "IncompleteBody", SC_E_UNAVAILABLE, true, NULL },
 	{ "BadDigest", SC_E_DATA, true,
-	  "the bytes changed on their way, or the file is being written" },
+	  "the data was corrupted in transit, or the file is being written" },
 	{ "XAmzContentSHA256Mismatch", SC_E_DATA, true,
-	  "the bytes changed on their way, or the file is being written" },
+	  "the data was corrupted in transit, or the file is being written" },
 	{ "EntityTooLarge", SC_E_DATA, false, NULL },
 	{ "QuotaExceeded", SC_E_IO, false, "free space in the bucket" },
-	{ "NotImplemented", SC_E_CONFIG, false, "this server lacks what is needed here" },
+	{ "NotImplemented", SC_E_CONFIG, false, "this server lacks a required S3 feature" },
 	{ "AuthorizationHeaderMalformed", SC_E_CONFIG, false,
 	  "set AWS_REGION to the bucket's region" },
 	{ "PermanentRedirect", SC_E_CONFIG, false, "set AWS_REGION to the bucket's region" },
@@ -91,7 +91,7 @@ static const struct rule *by_status(int status)
 		{ 429,
 		  { NULL, SC_E_UNAVAILABLE, true,
 		    "reduce the request rate, or raise the limit of the service" } },
-		{ 501, { NULL, SC_E_CONFIG, false, "this server lacks what is needed here" } },
+		{ 501, { NULL, SC_E_CONFIG, false, "this server lacks a required S3 feature" } },
 		{ 507, { NULL, SC_E_IO, false, "free space on the server" } },
 	};
 	static const struct rule failed = { NULL, SC_E_UNAVAILABLE, true, NULL };
@@ -174,7 +174,7 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 		sc_err_next(err, "use credentials that are allowed %s; see sc-s3(7)",
 			    permission_of(request));
 	else if (rule->code == SC_E_UNAVAILABLE || rule->code == SC_E_TIMEOUT)
-		sc_err_next(err, "the server failed: look there, or try again later");
+		sc_err_next(err, "the server failed: check its logs, or try again later");
 	else if (rule->code == SC_E_PROTOCOL)
 		sc_err_next(err, "check that the endpoint is an S3 server");
 	sc_err_field_int(err, "http_status", a->status);

@@ -40,7 +40,7 @@ static int put(struct sc_store *store, const char *key, const struct sc_source *
 
 	if (only_if &&
 	    (!*only_if || strlen(only_if) >= SC_STORE_ETAG_SIZE || strpbrk(only_if, "\r\n"))) {
-		sc_err_set(err, SC_E_USAGE, "cannot put", "what is to be replaced has no ETag");
+		sc_err_set(err, SC_E_USAGE, "cannot put", "the object to replace has no ETag");
 		return sc_store_on(store, key, err);
 	}
 	rc = store->ops->put(store, key, source, only_if, &info, err);
@@ -67,13 +67,13 @@ int sc_store_put_fd(struct sc_store *store, const char *key, int fd, uint64_t at
 	int rc = sc_place_check_key(key, err);
 
 	if (rc == 0 && (at > INT64_MAX || len > INT64_MAX - at))
-		rc = sc_err_set(err, SC_E_USAGE, "cannot put", "no file is that large");
+		rc = sc_err_set(err, SC_E_USAGE, "cannot put", "the file range is too large");
 	return rc < 0 ? rc : put(store, key, &source, only_if, ret_info, err);
 }
 
 static int replaced(const struct sc_store *store, const char *key, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_BUSY, "cannot read", "it was replaced meanwhile");
+	sc_err_set(err, SC_E_BUSY, "cannot read", "it was replaced concurrently");
 	return sc_store_on(store, key, err);
 }
 
@@ -107,7 +107,7 @@ int sc_store_range(struct sc_store *store, const char *key, const char *etag, ui
 	struct sc_window window = { .at = at, .len = len };
 
 	if (at > INT64_MAX || len > INT64_MAX - at) {
-		sc_err_set(err, SC_E_USAGE, "cannot read", "no object is that large");
+		sc_err_set(err, SC_E_USAGE, "cannot read", "the object range is too large");
 		sc_store_on(store, key, err);
 		return SC_E_USAGE;
 	}
@@ -265,7 +265,7 @@ int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t
 				(unsigned long long)info.size, (unsigned long long)size);
 	else if (rc == 0 && memcmp(sums.sha256, sha256, sizeof(sums.sha256)) != 0)
 		rc = sc_err_set(err, SC_E_DATA, "cannot verify",
-				"its bytes are not those that were put there");
+				"its contents differ from the uploaded data");
 	if (rc == SC_E_DATA)
 		sc_store_on(store, key, err);
 	sc_digest_free(digest);
@@ -290,7 +290,7 @@ static int check_prefix(const struct sc_store *store, const char *prefix, struct
 		wrong |= (unsigned char)*c < 0x20 || *c == 0x7f;
 	if (!wrong)
 		return 0;
-	sc_err_set(err, SC_E_USAGE, "cannot list", "no key begins like this");
+	sc_err_set(err, SC_E_USAGE, "cannot list", "invalid key prefix");
 	return sc_store_on(store, prefix, err);
 }
 

@@ -73,7 +73,7 @@ static int web_head(struct sc_store *store, const char *key, struct sc_store_inf
 		    struct sc_err *err)
 {
 	struct sc_request r = { .method = "HEAD",
-				.tried = "cannot look for",
+				.tried = "cannot look up",
 				.headers = { "Accept-Encoding: identity" } };
 	struct sc_answer a;
 	int rc = ask(store, key, &r, &a, err);

@@ -35,7 +35,7 @@ static void reject(struct reader *r, const char *why)
 static void append(struct reader *r, struct sc_bytes *to, struct sc_span text)
 {
 	if (to->len + text.len > SC_XML_TEXT)
-		reject(r, "a text in it is too long");
+		reject(r, "an element's text is too long");
 	if (r->rc == 0 && (sc_bytes_put(to, text.data, text.len) < 0 || !sc_bytes_str(to)))
 		stop_if(r, sc_err_nomem(r->err, TRIED));
 }

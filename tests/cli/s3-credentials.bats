@@ -107,7 +107,7 @@ refused() {
 		refused 78 "$(cut -d '"' -f 2 <<<"$member")"
 	done
 	supply FIRST '"SessionToken": "secret\r\nX: y"'
-	refused 78 'control byte'
+	refused 78 'control character'
 	supply FIRST '"Expiration": "2020-01-01T02:00:00+02:00"'
 	refused 77 'expired at 2020-01-01T00:00:00'
 	supply FIRST secret

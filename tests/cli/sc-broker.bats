@@ -56,19 +56,19 @@ upgrade() {
 
 @test "the command line: what is wrong and what to do" {
 	usage 64 "cannot start: there is no option --lisen; did you mean --listen?" --lisen x
-	usage 64 "cannot speak TLS: --tls-key is missing; give both --tls-cert and --tls-key" --tls-cert x
-	usage 64 "cannot speak TLS: --tls-cert is missing; give both --tls-cert and --tls-key" --key x
-	usage 64 "cannot use --client-ca: there is no TLS without --tls-cert and --tls-key; give a certificate of the server's own, or leave out --client-ca" \
+	usage 64 "cannot enable TLS: --tls-key is missing; specify both --tls-cert and --tls-key" --tls-cert x
+	usage 64 "cannot enable TLS: --tls-cert is missing; specify both --tls-cert and --tls-key" --key x
+	usage 64 "cannot use --client-ca: it requires --tls-cert and --tls-key; specify a server certificate, or omit --client-ca" \
 		--client-ca x
-	usage 64 "cannot use --root: 'x' is no path; give one that begins with '/', without '?', '#' and '%'" --root x
-	usage 64 "cannot keep the state: --state and --no-state are both given; leave out one of them" --state x --no-state
+	usage 64 "cannot use --root: invalid path 'x'; it must begin with '/' and contain no '?', '#' or '%'" --root x
+	usage 64 "cannot use --state: it conflicts with --no-state; specify only one of them" --state x --no-state
 	usage 64 "cannot start: --queue-size takes a number from 1 to 1000000, not '0'; see 'sc-broker --help'" --queue-size 0
 	usage 64 "cannot start: --order takes document or reference, not 'x'; see 'sc-broker --help'" --order x
 	run -64 --separate-stderr sc-broker operand
 }
 
 @test "without a token only this machine may connect" {
-	local words="cannot listen: without a token, other machines may not connect; give --token-file, or --no-auth to let everybody in"
+	local words="cannot listen: a non-loopback address requires a token; specify --token-file, or --no-auth to allow anyone to connect"
 
 	usage 64 "$words" --listen 0.0.0.0:0
 	usage 64 "$words" --listen 127.0.0.1:0 --listen '*:0'
@@ -179,7 +179,7 @@ subscribed() {
 	printf 'a b c\n' >tokens
 	run -78 --separate-stderr sc-broker --token-file tokens
 	run -78 --separate-stderr env SC_TOKEN='a b' sc-broker
-	[[ $stderr == "sc-broker: cannot use token of 'SC_TOKEN': a token is made of printable ASCII characters" ]]
+	[[ $stderr == "sc-broker: cannot use token of 'SC_TOKEN': a token must be printable ASCII" ]]
 }
 
 @test "origins, and as many nodes as there may be" {
@@ -269,7 +269,7 @@ subscribed() {
 	local port where
 
 	broker --state s
-	usage 75 "cannot use state file 's': another broker will write it; name another with --state, or give --no-state" \
+	usage 75 "cannot use state file 's': another broker is using it; specify another with --state, or use --no-state" \
 		--listen 127.0.0.1:0 --state s
 	sc-node ctl endpoint create kept
 	stop broker
@@ -278,8 +278,8 @@ subscribed() {
 	where=home/.local/state/wsmsg/$port.state
 	ready first sc-broker --listen "127.0.0.1:$port"
 	ready second sc-broker --listen "127.0.0.2:$port"
-	has second.err "cannot use state file '$PWD/$where': another broker will write it"
-	has second.err 'messages that are not delivered when it stops will be lost'
+	has second.err "cannot use state file '$PWD/$where': another broker is using it"
+	has second.err 'undelivered messages will be lost at shutdown'
 	SC_BROKER_URL=ws://127.0.0.2:$port sc-node ctl endpoint create of-the-second
 	SC_BROKER_URL=ws://127.0.0.1:$port sc-node ctl endpoint create of-the-first
 	stop second
@@ -296,7 +296,7 @@ subscribed() {
 
 @test "a state that cannot be used: 1, and the file stays; nor written: 1; a place that is none: 73" {
 	echo rubbish >s
-	usage 1 "cannot use state file 's': it is no state file; move it away to start without what it holds, or give --no-state" \
+	usage 1 "cannot use state file 's': it is not a state file; move it away to start with empty queues, or use --no-state" \
 		--listen 127.0.0.1:0 --state s
 	[[ $(<s) == rubbish ]]
 	broker --state s2
@@ -309,12 +309,12 @@ subscribed() {
 	# the usual place need not be there
 	: >home/.local
 	ready broker sc-broker --listen "127.0.0.1:$(free_port)"
-	has broker.err 'messages that are not delivered when it stops will be lost'
+	has broker.err 'undelivered messages will be lost at shutdown'
 	stop broker
 	[[ $ended -eq 0 ]]
 	ready broker env -u HOME sc-broker --listen "127.0.0.1:$(free_port)"
-	has broker.err 'neither XDG_STATE_HOME nor HOME says where; name a file with --state'
-	has broker.err 'messages that are not delivered when it stops will be lost'
+	has broker.err 'neither XDG_STATE_HOME nor HOME is a usable absolute path; specify a file with --state'
+	has broker.err 'undelivered messages will be lost at shutdown'
 	stop broker
 	[[ $ended -eq 0 ]]
 	broker --no-state
@@ -374,4 +374,8 @@ subscribed() {
 	sc-node ctl subscribe e c
 	forgotten() { curl -s -m "$SC_WAIT_S" "http://127.0.0.1:$port/stats" | jq -e '.endpoints == 0 and .subscriptions == 0'; }
 	wait_for forgotten
+}
+
+@test "--ready-fd 1 prints the ready line, and the exit is clean" {
+	run -0 bash -o pipefail -c 'timeout 60 sc-broker --listen :0 --ready-fd 1 | head -n 1 | jq .pid | xargs kill'
 }

@@ -179,7 +179,7 @@ F
 	run -69 --separate-stderr sc-capture --retry 0 "ws://127.0.0.1:$(free_port)/"
 	[[ $stderr == "sc-capture: cannot connect to address '127.0.0.1:"*"': Connection refused; start the server, or correct the address" ]]
 	run -69 --separate-stderr sc-capture --retry 0 ws://no..such/ # an empty label needs no DNS query
-	[[ $stderr == "sc-capture: cannot look up host 'no..such': "*"; check the name, and that this machine can look it up" ]]
+	[[ $stderr == "sc-capture: cannot look up host 'no..such': "*"; check the host name and the DNS settings" ]]
 	feed cut
 	run -69 --separate-stderr sc-capture "$url" --retry 0
 	[[ $stderr == *'; try again later, or allow more attempts with --retry' ]]
@@ -189,7 +189,7 @@ F
 	local words where="server '127.0.0.1:"
 
 	# what it answers to whatever comes
-	for words in "SSH-2.0 there|cannot read the HTTP answer of $where*': it does not begin with HTTP/1.1" \
+	for words in "SSH-2.0 there|cannot read the HTTP response of $where*': it does not begin with HTTP/1.1" \
 		"HTTP/1.1 101 Yes\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n|cannot open a WebSocket at $where*"; do
 		stop feed
 		rm -f feed.out

@@ -591,7 +591,7 @@ without() {
 	mkdir broken
 	: >broken/libcurl.so.4
 	run -78 --separate-stderr env LD_LIBRARY_PATH="$PWD/broken" sc-catchup http://127.0.0.1:1/t
-	[[ $stderr == "sc-catchup: cannot use archive 'http://127.0.0.1:1/t': libcurl does not start: "*libcurl.so.4*"install Debian's libcurl4"* ]]
+	[[ $stderr == "sc-catchup: cannot use archive 'http://127.0.0.1:1/t': libcurl failed to initialize: "*libcurl.so.4*"install Debian's libcurl4"* ]]
 	make_log 300
 	sc-catchup t >all
 	LD_LIBRARY_PATH="$PWD/broken" sc-catchup "$shelf/t" >got

@@ -69,21 +69,21 @@ usage() { # WORDS ARGUMENT...
 
 @test "the command line: what is wrong and what to do" {
 	usage "cannot start: SUBJECT is missing; see 'sc-node pub --help'" pub orders
-	usage "cannot use --uid: lines say their own; give CHANNEL and SUBJECT, or leave it out" pub --uid 01KB88X0G0AAAAAAAAAAAAAAA1
-	usage "cannot use --exec: the command's end acknowledges a message; leave --ack out, or give --ack exec" sub a --ack auto --exec true
-	usage "cannot use --ack exec: there is no command; give one with --exec" sub a --ack exec
-	usage "cannot use --on-fail: there is no command that could fail; give one with --exec" sub a --on-fail 'b c'
-	usage "cannot start: --on-fail takes 'CHANNEL SUBJECT', not 'b'; names with blanks are quoted as in a shell" \
+	usage "cannot use --uid: it does not apply to input lines; specify CHANNEL and SUBJECT, or set it in each line" pub --uid 01KB88X0G0AAAAAAAAAAAAAAA1
+	usage "cannot use --exec: it acknowledges each message when the command exits; omit --ack, or specify --ack exec" sub a --ack auto --exec true
+	usage "cannot use --ack exec: there is no command; specify one with --exec" sub a --ack exec
+	usage "cannot use --on-fail: there is no command that could fail; specify one with --exec" sub a --on-fail 'b c'
+	usage "cannot start: --on-fail expects 'CHANNEL SUBJECT', not 'b'; quote names that contain spaces, as in a shell" \
 		sub a --exec true --on-fail b
-	usage "cannot start: --also takes 'CHANNEL [SUBJECT]', not 'a b c'; names with blanks are quoted as in a shell" sub a --also 'a b c'
-	usage "cannot start: 'a/b' cannot be the name of an endpoint; it is one segment of a path: no '/' in it" sub a --endpoint a/b
-	usage "cannot use URL: it has a query or a fragment; give the broker's root: ws://HOST:PORT" sub a --url 'ws://127.0.0.1:1/?a'
+	usage "cannot start: --also expects 'CHANNEL [SUBJECT]', not 'a b c'; quote names that contain spaces, as in a shell" sub a --also 'a b c'
+	usage "cannot start: invalid endpoint name 'a/b'; use a single path segment, without '/'" sub a --endpoint a/b
+	usage "cannot use URL: it has a query or a fragment; specify the broker's root: ws://HOST:PORT" sub a --url 'ws://127.0.0.1:1/?a'
 	usage "cannot start: there is no command 'paws'; see 'sc-node ctl --help'" ctl paws
 	usage "cannot start: there is no command 'burn'; see 'sc-node ctl --help'" ctl channel burn x
 	usage "cannot start: an argument of 'channel.size' is missing; see 'sc-node ctl --help'" ctl channel size x
 	usage "cannot start: 'many' is not a number; see 'sc-node ctl --help'" ctl channel size x many
 	usage "cannot start: unexpected argument 'x'; see 'sc-node ctl --help'" ctl pause x
-	usage "cannot send data: not JSON: expected a value, found 'h' at byte 0; write JSON, in quotes of the shell: '\"text\"'" pub c s hello
+	usage "cannot send data: not JSON: expected a value, found 'h' at byte 0; the data must be JSON; quote a string as '\"text\"'" pub c s hello
 	usage "cannot send a message: the channel must be 1 to 255 bytes" pub '' s 1
 	run -64 sc-node sub a --ack sometimes
 	run -64 sc-node reply a b
@@ -211,9 +211,9 @@ usage() { # WORDS ARGUMENT...
 	sc-node ctl subscribe w c
 	sc-node pub < <(printf '["c","s",%d]\n' 1 2 3)
 	run -1 --separate-stderr sc-node pub --endpoint w other s
-	[[ $stderr == "sc-node: "*"error: message 01"*" of endpoint 'w' was delivered here and is lost; give"* ]]
+	[[ $stderr == "sc-node: "*"error: message 01"*" of endpoint 'w' was delivered here and is lost; use a shared"* ]]
 	run -1 --separate-stderr sc-node ctl endpoint size w 5 --endpoint w
-	[[ $stderr == "sc-node: "*"error: message 01"*" of endpoint 'w' was delivered here and is lost; give"* ]]
+	[[ $stderr == "sc-node: "*"error: message 01"*" of endpoint 'w' was delivered here and is lost; use a shared"* ]]
 	run -0 sc-node sub other --endpoint w --format data --count 1
 	[[ $output == 3 ]]
 }
@@ -302,7 +302,7 @@ usage() { # WORDS ARGUMENT...
 	run -69 sc-node pub c s 1
 	fake --bad 9401020304
 	run -76 --separate-stderr sc-node sub c
-	[[ $stderr == *"what it sent is no message: need 5 elements, got 4"* ]]
+	[[ $stderr == *"it sent an invalid message: need 5 elements, got 4"* ]]
 	fake --text
 	run -76 sc-node sub c
 }
@@ -358,7 +358,7 @@ usage() { # WORDS ARGUMENT...
 	run -0 sc-node pub c s 1 --order auto
 	jq -se '[.[] | select(.channel == "c") | .order] == ["D", "R"]' broker.out
 	run -69 --separate-stderr sc-node pub c s 1
-	[[ $stderr == *'closed it with 1000; a server of the published package speaks the other order: --order auto finds out' ]]
+	[[ $stderr == *'closed it with 1000; the Python wsmsg server uses another element order; try --order auto' ]]
 	node sub sub c 's*' --order auto --count 1 --format data
 	sc-node pub --order reference < <(printf '["c","x",1]\n["c","sub",2]\n')
 	await sub
@@ -499,7 +499,7 @@ usage() { # WORDS ARGUMENT...
 	wait_for lines sub.out 1
 	say sub '{"ack":"hex:00"}' '["c","s",1]'
 	wait_for has sub.err "line '2'"
-	has sub.err "line '1': no message of that uid waits for it"
+	has sub.err "line '1': no unacknowledged message has that uid"
 	[[ $(wc -l <sub.out) -eq 1 ]]
 	say sub "{\"ack\":$(jq -c .uid sub.out)}"
 	wait_for lines sub.out 2
@@ -524,7 +524,7 @@ usage() { # WORDS ARGUMENT...
 	broker
 	run -0 sc-node sub c --idle 100ms
 	run -80 --separate-stderr sc-node sub c --timeout 100ms --count 1
-	[[ $stderr == 'sc-node: cannot finish: 0 messages came within 100 ms' ]]
+	[[ $stderr == 'sc-node: cannot finish: 0 messages arrived within 100 ms' ]]
 	run sc-node sub c --timeout 200ms --ready-fd 9 9>subscribed
 	if [[ -s subscribed ]]; then [[ $status -eq 0 ]]; else [[ $status -eq 0 || $status -eq 69 ]]; fi
 	for signal in TERM INT; do
@@ -596,7 +596,7 @@ usage() { # WORDS ARGUMENT...
 	[[ $stderr == "sc-node: cannot get a reply: nobody is subscribed to subject 'a.request' of channel 'rpc'; start a responder: sc-node reply" ]]
 	node s sub rpc
 	run -80 --separate-stderr sc-node request rpc a.request 1 --timeout 200ms
-	[[ $stderr == 'sc-node: cannot get a reply: 0 of 1 came within 200 ms' ]]
+	[[ $stderr == 'sc-node: cannot get a reply: 0 of 1 arrived within 200 ms' ]]
 	node r1 reply rpc 'a.request' -- echo 1
 	node r2 reply rpc 'a.request' -- echo 2
 	run -0 sc-node request --timeout 1m rpc a.request 1 --replies 2
@@ -604,7 +604,7 @@ usage() { # WORDS ARGUMENT...
 	run -0 timeout 60 sc-node request rpc a.request 1 --replies 2 --timeout none
 	[[ $(sort <<<"$output") == $'1\n2' ]]
 	run -80 --separate-stderr sc-node request rpc a.request 1 --replies 3 --timeout 1s
-	[[ $stderr == *"${#lines[@]} of 3 came"* ]]
+	[[ $stderr == *"${#lines[@]} of 3 arrived"* ]]
 }
 
 @test "reply: a command that fails is an exception; request prints it and gives 1" {

@@ -42,9 +42,9 @@ get() {
 	usage 64 "cannot start: [NAME=]LOG... is missing; see 'sc-serve --help'"
 	usage 64 "cannot start: there is no option --lisen; did you mean --listen?" --lisen x rows
 	usage 64 "cannot start: --wire takes 1, 2, 4 or 5, not '3'; see 'sc-serve --help'" --wire 3 rows
-	usage 64 "cannot speak TLS: --key is missing; give both --cert and --key" --cert x rows
-	usage 64 "cannot speak TLS: --cert is missing; give both --cert and --key" --key x rows
-	usage 64 "cannot use --client-ca: there is no TLS without --cert and --key; give a certificate of the server's own, or leave out --client-ca" \
+	usage 64 "cannot enable TLS: --key is missing; specify both --cert and --key" --cert x rows
+	usage 64 "cannot enable TLS: --cert is missing; specify both --cert and --key" --key x rows
+	usage 64 "cannot use --client-ca: it requires --cert and --key; specify a server certificate, or omit --client-ca" \
 		--client-ca x rows
 	run -64 --separate-stderr sc-serve --ring 1k rows
 	[[ $stderr == "sc-serve: cannot start: --ring takes a size from 64K to 4G"* ]]
@@ -65,7 +65,7 @@ get() {
 	usage 69 "cannot listen on address '192.0.2.1:8080': Cannot assign requested address; specify an address of this host" --listen 192.0.2.1:8080 rows
 	serve server rows
 	run -69 --separate-stderr sc-serve --listen "127.0.0.1:$port" rows
-	[[ $stderr == "sc-serve: cannot listen on address '127.0.0.1:$port': Address already in use; stop the other program, or choose another port (port 0 takes a free one)" ]]
+	[[ $stderr == "sc-serve: cannot listen on address '127.0.0.1:$port': Address already in use; stop the other program, or choose another port (port 0 selects a free one)" ]]
 }
 
 @test "a log that is damaged, 65; a folder that is none, 66 or 78" {
@@ -217,7 +217,7 @@ P
 @test "token files that cannot be used: 66, 78, the line named" {
 	usage 66 "cannot read file 'none': No such file or directory; check the path" --listen :0 --token-file none rows
 	printf 'read good\nwrite bad\n' >tokens
-	usage 78 "cannot use token file 'tokens': line 2: the first word is none of read, publish, all; write one token a line, with read, publish or all in front" \
+	usage 78 "cannot use token file 'tokens': line 2: the first word must be one of read, publish, all; write one token per line, after read, publish or all" \
 		--listen :0 --token-file tokens rows
 	: >tokens
 	run -78 sc-serve --listen :0 --token-file tokens rows
@@ -238,7 +238,7 @@ P
 	start sub sc-sub "$url/rows" --offset earliest
 	wait_for lines sub.out 10
 	run -69 --separate-stderr sc-sub "$url/rows" --retry 0
-	[[ $stderr == *'the server answered 503'* ]]
+	[[ $stderr == *'the server responded with 503'* ]]
 	get /stats
 	[[ $code == 200 ]]
 	get /stats -H "X: $(printf '%02000d' 0)"
@@ -342,13 +342,13 @@ P
 	wait_for sc-sub "$secure" --ca two.pem --offset 10 --until-end --retry 0
 	echo none >cert.pem
 	kill -HUP "$pid"
-	wait_for has server.err 'the old certificate stays'
+	wait_for has server.err 'keeping the old certificate'
 	run -0 sc-sub "$secure" --ca two.pem --offset 10 --until-end
 	stop server
 	serve server --cert one.pem --key one.key --client-ca two.pem rows
 	run -69 sc-sub "wss://127.0.0.1:$port/rows" --ca one.pem --offset 10 --until-end --retry 0
 	run -0 sc-sub "wss://127.0.0.1:$port/rows" --ca one.pem --cert two.pem --key two.key --offset 10 --until-end
-	usage 78 "cannot use the certificate 'none': No such file or directory; give a PEM file that can be read" --listen :0 --cert none --key one.key rows
+	usage 78 "cannot use the certificate 'none': No such file or directory; specify a readable PEM file" --listen :0 --cert none --key one.key rows
 }
 
 @test "--publish: rows come in over a WebSocket and are stored; without it the request is refused" {
@@ -500,7 +500,7 @@ id: 1991'* ]]
 	start events curl -sN "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
 	wait_for has events.out '"sc_archive":"https://example.org/logs/old"}'
 	run -1 grep -E 'secret|hidden' events.out server.err
-	usage 64 "cannot use archive: its scheme is none of file, s3, https and http; use a directory, file:///PATH, s3://BUCKET/PREFIX or (read-only) https://HOST/PATH" \
+	usage 64 "cannot use archive: its scheme must be file, s3, https or http; use a directory, file:///PATH, s3://BUCKET/PREFIX or (read-only) https://HOST/PATH" \
 		--archive ftp://x old
 	usage 64 "cannot use archive URL 's3://x': a bucket's name has 3 to 63 characters; use a directory, file:///PATH, s3://BUCKET/PREFIX or (read-only) https://HOST/PATH" \
 		--archive s3://x old

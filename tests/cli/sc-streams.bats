@@ -66,21 +66,21 @@ usage() { # STATUS WORDS ARGUMENT...
 	usage 64 "cannot start: DIR is missing; see 'sc-streams --help'"
 	usage 64 "cannot start: unexpected argument 'b'; see 'sc-streams --help'" a b
 	usage 64 "cannot start: there is no option --lisen; did you mean --listen?" --lisen x data
-	usage 64 "cannot speak TLS: --key is missing; give both --cert and --key" --cert x data
-	usage 64 "cannot speak TLS: --cert is missing; give both --cert and --key" --key x data
-	usage 64 "cannot use --client-ca: there is no TLS without --cert and --key; give a certificate of the server's own, or leave out --client-ca" \
+	usage 64 "cannot enable TLS: --key is missing; specify both --cert and --key" --cert x data
+	usage 64 "cannot enable TLS: --cert is missing; specify both --cert and --key" --key x data
+	usage 64 "cannot use --client-ca: it requires --cert and --key; specify a server certificate, or omit --client-ca" \
 		--client-ca x data
-	usage 64 "cannot serve prefix 'v1/': a prefix begins and ends with '/'; write it as in /v1/stream/" --listen :0 --prefix v1/ data
-	usage 64 "cannot serve CORS origin 'https://a.example, https://b.example': it is not one origin; write it as in https://app.example.com, or take * for all" \
+	usage 64 "cannot serve prefix 'v1/': a prefix must begin and end with '/'; write it as in /v1/stream/" --listen :0 --prefix v1/ data
+	usage 64 "cannot serve CORS origin 'https://a.example, https://b.example': expected a single origin; use the form https://app.example.com, or * for all" \
 		--listen :0 --cors 'https://a.example, https://b.example' data
 	run -64 --separate-stderr sc-streams --listen :0 --cors $'https://a.example\r\nX: y' data
-	usage 64 "cannot serve: --cors names no origin; name one, * for all, or none" --listen :0 --cors '' data
-	usage 64 "cannot serve log 'rows': it is not NAME=LOG; name the stream that the log becomes: trades=data/trades" --listen :0 --log rows data
+	usage 64 "cannot serve: --cors is empty; specify an origin, * for all, or none" --listen :0 --cors '' data
+	usage 64 "cannot serve log 'rows': expected NAME=LOG; specify a stream name and a log, such as trades=data/trades" --listen :0 --log rows data
 	for name in '' 'a b' 'a?b' __ds __ds/x; do
-		usage 64 "cannot serve log '$name=rows': no stream can have this name; name the stream that the log becomes: trades=data/trades" \
+		usage 64 "cannot serve log '$name=rows': invalid stream name; specify a stream name and a log, such as trades=data/trades" \
 			--listen :0 --log "$name=rows" data
 	done
-	usage 64 "cannot trim: '5' is not an offset of a stream; give one as Stream-Next-Offset says it, with all its zeros" trim data /a 5
+	usage 64 "cannot trim: invalid offset '5'; copy it from Stream-Next-Offset or sc-streams ls, with all its zeros" trim data /a 5
 	run -64 --separate-stderr sc-streams --max-path 513 data
 	[[ $stderr == "sc-streams: cannot start: --max-path takes a number from 1 to 512, not '513'"* ]]
 }
@@ -98,12 +98,12 @@ usage() { # STATUS WORDS ARGUMENT...
 	head -c 5000 data/streams.mdb >short
 	mkdir broken
 	mv short broken/streams.mdb
-	usage 65 "cannot open store 'broken/streams.mdb': MDB_CORRUPTED: Located page was wrong type; put a good copy of it back" ls broken
+	usage 65 "cannot open store 'broken/streams.mdb': MDB_CORRUPTED: Located page was wrong type; restore it from a backup" ls broken
 	chmod 444 data/streams.mdb-lock
 	local plain=()
 	[[ $EUID -ne 0 ]] || plain=(setpriv "--bounding-set=-dac_override,-dac_read_search")
 	run -77 --separate-stderr "${plain[@]}" sc-streams ls data
-	[[ $stderr == *'; it takes the right to read it, and to write data/streams.mdb-lock, where its readers are noted' ]]
+	[[ $stderr == *'; readers need read permission on it and write permission on data/streams.mdb-lock' ]]
 	chmod 0 data
 	run -77 --separate-stderr "${plain[@]}" sc-streams ls data
 	chmod 755 data
@@ -152,7 +152,7 @@ usage() { # STATUS WORDS ARGUMENT...
 
 @test "two servers on one folder: the second says which process, 75" {
 	streams server
-	usage 75 "cannot serve folder 'data': sc-streams serves it already, as process $pid; end that one, or give this one a folder of its own" \
+	usage 75 "cannot serve directory 'data': sc-streams is already serving it as process $pid; stop that process, or use another directory" \
 		--listen :0 data
 	stop server KILL
 	streams server
@@ -183,7 +183,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	ask 410 "$base/chat/1?offset=0000000000000000_0000000000000000"
 	ask 200 "$base/chat/1"
 	[[ $output == two ]]
-	usage 79 "cannot trim stream '/v1/stream/chat/1': the offset is behind the end of the stream, 0000000000000000_0000000000000014" \
+	usage 79 "cannot trim stream '/v1/stream/chat/1': the offset is past the end of the stream, 0000000000000000_0000000000000014" \
 		trim data /v1/stream/chat/1 0000000000000000_0000000000000099
 	run -66 --separate-stderr sc-streams trim data /v1/stream/none 0000000000000000_0000000000000000
 	sc-streams seal data /v1/stream/chat
@@ -191,9 +191,9 @@ usage() { # STATUS WORDS ARGUMENT...
 	put other
 	run -75 --separate-stderr bash -c 'ulimit -f 1; exec sc-streams seal data /v1/stream/none'
 	[[ $stderr == *'warning: cannot commit to store '*'No space left on device'*'the write failed: it was not stored' ]]
-	usage 64 "cannot seal group '/v1/stream/chat/.new': this is not a group of streams; give the front of a path, up to its first part that begins with a dot: /v1/stream/orders" \
+	usage 64 "cannot seal group '/v1/stream/chat/.new': this is not a group of streams; specify a stream path up to its first segment that begins with a dot, such as /v1/stream/orders" \
 		seal data /v1/stream/chat/.new
-	usage 64 "cannot list: 'v1/stream' begins no path of a stream; begin it with a '/', as in /v1/stream/chat/" ls data v1/stream
+	usage 64 "cannot list: invalid path prefix 'v1/stream'; begin it with a '/', as in /v1/stream/chat/" ls data v1/stream
 }
 
 @test "paths that are no text are listed without a loss" {
@@ -232,7 +232,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	wait_for ask 200 -H 'Authorization: Bearer new' "$base/x"
 	ask 401 -H 'Authorization: Bearer r' "$base/x"
 	echo 'nonsense here' >tokens
-	wait_for has server.err 'the old tokens stay'
+	wait_for has server.err 'keeping the old tokens'
 	ask 200 -H 'Authorization: Bearer new' "$base/x"
 }
 

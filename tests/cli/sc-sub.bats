@@ -378,7 +378,7 @@ usage() {
 	echo 'read right' >tokens
 	ten --token-file tokens
 	run -77 --separate-stderr sc-sub "$url" --until-end --quiet
-	[[ $stderr == *'the server answered 401'*'; check the token, user or certificate' ]]
+	[[ $stderr == *'the server responded with 401'*'; check the token, user or certificate' ]]
 	run -77 --separate-stderr sc-sub "$url" --until-end --quiet --json
 	[[ $(jq -c '[.status, .http_status]' <<<"$stderr") == '[77,401]' ]]
 	[[ $(grep -o '"status"' <<<"$stderr" | wc -l) -eq 1 ]]

@@ -19,9 +19,9 @@ wrong() {
 
 # both_wrong PATH CLIENT...: to the ports $plain and $secure; $ws and $wss are the schemes.
 both_wrong() {
-	wrong "$ws://localhost:$secure$1" "cannot talk to server 'localhost:$secure': it speaks TLS; write the URL with $wss://" "${@:2}"
+	wrong "$ws://localhost:$secure$1" "cannot talk to server 'localhost:$secure': it uses TLS; write the URL with $wss://" "${@:2}"
 	wrong "$wss://localhost:$plain$1" \
-		"cannot set up TLS with server 'localhost:$plain': it speaks no TLS; write the URL with $ws://" "${@:2}"
+		"cannot set up TLS with server 'localhost:$plain': it does not use TLS; write the URL with $ws://" "${@:2}"
 }
 
 @test "streams of sc-serve: sc-capture, sc-sub, sc-pub" {
@@ -82,15 +82,15 @@ both_wrong() {
 		run -69 --separate-stderr timeout 60 "$client" "ws://localhost:$port/t" --retry 1 --retry-wait 10ms </dev/null
 		[[ ${#stderr_lines[@]} -eq 2 && ${stderr_lines[0]} == *'; trying again in '* ]]
 		for line in "${stderr_lines[@]}"; do
-			[[ $line == *'; if it speaks TLS, write the URL with wss://'* ]]
+			[[ $line == *'; if it uses TLS, write the URL with wss://'* ]]
 		done
 	done
 	# its tries are not spent unless it is told to try again
 	run -69 --separate-stderr timeout 60 sc-node sub c --url "ws://localhost:$port"
-	[[ $stderr == *'; if it speaks TLS, write the URL with wss://' ]]
+	[[ $stderr == *'; if it uses TLS, write the URL with wss://' ]]
 	for client in sc-sub sc-pub; do
 		run -69 --separate-stderr timeout 60 "$client" "http://localhost:$port/v1/stream/t" --retry 1 --retry-wait 10ms </dev/null
-		[[ ${stderr_lines[0]} == *'; if it speaks TLS, write the URL with https://; trying again in '* ]]
-		[[ ${stderr_lines[-1]} == *'; if it speaks TLS, write the URL with https://' ]]
+		[[ ${stderr_lines[0]} == *'; if it uses TLS, write the URL with https://; trying again in '* ]]
+		[[ ${stderr_lines[-1]} == *'; if it uses TLS, write the URL with https://' ]]
 	done
 }

@@ -109,22 +109,22 @@ refused() {
 	pub -q -T w --create application/json "$url/s" <<<1
 	certificate other 20200101000000Z 20991231000000Z
 	extra=(-T both --ca other.pem)
-	refused 69 "cannot trust the certificate of host 'localhost': self-signed certificate; give the authority's PEM file with --ca"
+	refused 69 "cannot trust the certificate of host 'localhost': self-signed certificate; specify the certificate authority's PEM file with --ca"
 	extra=(-T both)
-	refused 69 "cannot trust the certificate of host 'localhost': self-signed certificate; give the authority's PEM file with --ca"
+	refused 69 "cannot trust the certificate of host 'localhost': self-signed certificate; specify the certificate authority's PEM file with --ca"
 	extra=(-T both --ca good.pem --server-name elsewhere.example)
-	refused 69 "certificate of host 'elsewhere.example': hostname mismatch; use the name that it is for, in the URL or with --server-name"
+	refused 69 "certificate of host 'elsewhere.example': hostname mismatch; use a name that the certificate covers, in the URL or with --server-name"
 	extra=(-T both --ca nowhere.pem)
 	run -78 --separate-stderr sc-sub "${extra[@]}" "$url/s"
 	[[ $stderr == *"'nowhere.pem'"* ]]
 	certificate old 20200101000000Z 20200102000000Z
 	secure server old
 	extra=(-T both --ca old.pem)
-	refused 69 "certificate of host 'localhost': certificate has expired; the server needs a new one, unless it is this machine's clock that is wrong"
+	refused 69 "certificate of host 'localhost': certificate has expired; renew the server's certificate, or check the local clock"
 	certificate soon 20980101000000Z 20991231000000Z
 	secure server soon
 	extra=(-T both --ca soon.pem)
-	refused 69 "certificate is not yet valid; the server needs a new one, unless it is this machine's clock that is wrong"
+	refused 69 "certificate is not yet valid; renew the server's certificate, or check the local clock"
 	# whoever wants it takes any, and is told
 	run -0 --separate-stderr sc-sub -k -T r --offset earliest --until-end "$url/s"
 	[[ $output == '[5,1]' && $stderr == *'warning: '*'certificate'* ]]
@@ -134,12 +134,12 @@ refused() {
 	pub -q -T w --create application/json "$url/s" <<<1
 	echo other >bad
 	extra=(--ca good.pem -T bad)
-	refused 77 "the server answered 401 Unauthorized; check the token, user or certificate"
+	refused 77 "the server responded with 401 Unauthorized; check the token, user or certificate"
 	extra=(--ca good.pem)
-	refused 77 "the server answered 401 Unauthorized; check the token, user or certificate"
+	refused 77 "the server responded with 401 Unauthorized; check the token, user or certificate"
 	# the right one for the other thing
 	run -77 --separate-stderr sub -T w --offset earliest "$url/s"
-	[[ -z $output && $stderr == *"the server answered 403 Forbidden; check the token, user or certificate" ]]
+	[[ -z $output && $stderr == *"the server responded with 403 Forbidden; check the token, user or certificate" ]]
 	run -77 --separate-stderr pub -T r "$url/s" <<<1
 	[[ -z $output && $stderr == *"the server responded with 403 ('the token does not allow this'); check the token, user or certificate" ]]
 	run -77 --separate-stderr pub --json -T r --create application/json "$url/t" <<<1

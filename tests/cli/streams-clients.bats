@@ -135,7 +135,7 @@ chain() {
 	for client in sc-sub sc-pub; do
 		run -76 --separate-stderr timeout 60 "$client" "$url/s" </dev/null
 		[[ -z $output ]]
-		[[ $stderr == "$client: cannot open a WebSocket at server '127.0.0.1:$port': the server answered 200 OK ('[1]'); it is a Durable Streams server: specify --protocol durable" ]]
+		[[ $stderr == "$client: cannot open a WebSocket at server '127.0.0.1:$port': the server responded with 200 OK ('[1]'); it is a Durable Streams server: specify --protocol durable" ]]
 	done
 	run -76 --separate-stderr sub --retry-refused "$url/s"
 	run -76 --separate-stderr sub --protocol streamcast "$url/s"

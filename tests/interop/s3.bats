@@ -115,12 +115,12 @@ conditions() {
 
 	store check
 	store put once hello absent >first
-	fails 75 'it is there already' store put once other absent
+	fails 75 'it already exists' store put once other absent
 	holds once hello
 	etag=$(sed -n 's/^etag //p' first)
 	[ "$(store head once | sed -n 's/^etag //p')" = "$etag" ]
 	store put once other "$etag" >second
-	fails 75 'it was replaced meanwhile' store put once hello "$etag"
+	fails 75 'it was replaced concurrently' store put once hello "$etag"
 	holds once other
 	store put once hello "$(sed -n 's/^etag //p' second)"
 	store delete once
@@ -316,7 +316,7 @@ P
 		grep -q -- '-4"$' got
 		holds big larger
 		store verify big larger
-		fails 75 'it is there already' store multipart=1000000 put big large absent
+		fails 75 'it already exists' store multipart=1000000 put big large absent
 		store multipart=1000000 part=5242880 put big large >got
 		holds big large
 		store multipart=1000000 part=5242880 memory=1 put big larger "$(sed -n 's/^etag //p' got)"
@@ -352,7 +352,7 @@ P
 	[ ! -e nowhere ]
 	place=s3://prod/x
 	at "$(free_port)"
-	fails 69 'look at the endpoint' store get x
+	fails 69 'check the endpoint' store get x
 }
 
 @test "profile files, and credentials that are renewed in them" {
@@ -456,7 +456,7 @@ P
 	at "$weed"
 	store put theirs other
 	at "$port"
-	fails 75 'it is there already' store put theirs hello absent
+	fails 75 'it already exists' store put theirs hello absent
 	store multipart=1000000 part=5242880 put parts large absent
 	holds parts large
 	store delete mine
@@ -517,7 +517,7 @@ P
 @test "answers that make no sense" {
 	store put x hello
 	through "$weed" '1 GET list-type say <html></html>' '1 GET list-type say <ListBucketResult><a></b>' '1 GET list-type say hello' '1 GET /x status 301:PermanentRedirect' '1 GET /x status 418' '1 GET /x status 307'
-	fails 76 'no listing' store list ''
+	fails 76 'not a listing' store list ''
 	fails 76 'XML' store list ''
 	fails 76 'XML' store list ''
 	fails 78 'AWS_REGION' store get x

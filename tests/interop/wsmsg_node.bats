@@ -43,7 +43,7 @@ publish() { # JSON
 
 @test "the document's order is refused; reference and auto work" {
 	run -69 --separate-stderr sc-node pub c s 1
-	[[ $stderr == *'--order auto finds out' ]]
+	[[ $stderr == *'try --order auto' ]]
 	run -0 sc-node pub c s 1 --order reference
 	run -0 sc-node pub c s 1 --order auto
 }

@@ -389,7 +389,7 @@ def a_wake_stream_that_is_not_there(p):
     s = Sub(p, "s")
     s.pull("wake", pattern="ev/*")
     one.post(b"1", kind="application/json")
-    check("its wake stream is not there; make the stream; a worker may" in p.server.log() and p.server.metric("subscription_wakes_unheard_total") == 1, p.server.log())
+    check("its wake stream does not exist; create the stream; a worker can" in p.server.log() and p.server.metric("subscription_wakes_unheard_total") == 1, p.server.log())
     s.say("ack", s.claim(), [("ev/one", one.head().next)], done=True)
     wake = stream(p, "wake")
     one.post(b"2", kind="application/json")
@@ -397,7 +397,7 @@ def a_wake_stream_that_is_not_there(p):
     wake.close()
     s.say("release", s.claim(), status=204)
     check(s.claim()["generation"] == 3 and len(events(wake)) == 1, "a closed one")
-    check("its wake stream is closed; delete the stream, and make it anew; a worker may" in p.server.log(), p.server.log())
+    check("its wake stream is closed; delete the stream and recreate it; a worker can" in p.server.log(), p.server.log())
 
 
 @test(ours=True, options=ON)
@@ -708,7 +708,7 @@ def a_name_that_means_an_inner_address_is_refused(p):
             until(lambda s=s: s.get()["status"] == "failed", s.id + " is refused")
         check(r.connections == 0, "it was connected to")
         check(os.path.getsize(os.path.join(folder, "names")) >= len(inner) + 1, "the names were not looked up")
-        check("none that may be used here" in server.log(), server.log())
+        check("no permitted address" in server.log(), server.log())
         # Without the final dot, libcurl uses the loopback address and does not ask the resolver.
         Sub(q, "builtin").webhook(f"http://localhost:{r.port}/builtin", streams=["builtin"])
         stream(q, "builtin", b"[1]")
@@ -803,7 +803,7 @@ def all_of_it_survives(p):
             try:
                 server.start()
             except Exception as e:  # noqa: BLE001
-                check("others may read it" in str(e), e)
+                check("other users can access it" in str(e), e)
             else:
                 check(False, "it takes keys that others may read")
             os.chmod(path, 0o600)

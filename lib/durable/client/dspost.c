@@ -81,7 +81,8 @@ int sc_dspost_state_parse(struct sc_span text, const char *producer, struct sc_s
 	    !sc_json_get_u64(&value, "after", &s.after) ||
 	    !sc_json_get_u64(&value, "last", &s.last) || s.last < s.after ||
 	    !get_optional(&value, &s))
-		return sc_err_set(err, SC_E_DATA, "cannot use the", "it holds no producer's state");
+		return sc_err_set(err, SC_E_DATA, "cannot use the",
+				  "it is not a producer state file");
 	if (!string_is(&member, sc_span_str(producer)))
 		return sc_err_set(err, SC_E_DATA, "cannot use the",
 				  "it is the state of another producer");

@@ -144,7 +144,8 @@ int sc_ds_status_err(const struct sc_httphead *head, const char *what, struct sc
 		   : s == 429 || s == 408 || s >= 500 ? SC_E_BUSY
 						      : SC_E_PROTOCOL;
 
-	sc_err_set(err, code, what, "the server answered %d%s%.*s", s, head->reason.len ? " " : "",
+	sc_err_set(err, code, what, "the server responded with %d%s%.*s", s,
+		   head->reason.len ? " " : "",
 		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data);
 	sc_err_field_int(err, "http_status", s);
 	if (code == SC_E_NOAUTH)

@@ -92,7 +92,7 @@ static int add_mark(struct sc_dssub *s, uint64_t *ret_key, struct sc_err *err)
 		return 0;
 	m = sc_calloc(1, sizeof(*m));
 	if (!m)
-		return sc_err_nomem(err, "cannot keep an offset");
+		return sc_err_nomem(err, "cannot store an offset");
 	m->key = s->keys;
 	memcpy(m->offset, offset.data, offset.len);
 	*s->end_mark = m;

@@ -53,7 +53,7 @@ static int check_prefix(struct sc_ds_http *http, struct sc_err *err)
 	http->prefix = sc_span(prefix, len);
 	if (clean)
 		return 0;
-	sc_err_set(err, SC_E_USAGE, "cannot serve", "a prefix begins and ends with '/'");
+	sc_err_set(err, SC_E_USAGE, "cannot serve", "a prefix must begin and end with '/'");
 	sc_err_on(err, "prefix", prefix);
 	return sc_err_next(err, "write it as in /v1/stream/");
 }
@@ -67,9 +67,9 @@ static int check_cors(const struct sc_ds_http *http, struct sc_err *err)
 		clean = *c > ' ' && *c < 0x7f && *c != ',';
 	if (clean)
 		return 0;
-	sc_err_set(err, SC_E_USAGE, "cannot serve", "it is not one origin");
+	sc_err_set(err, SC_E_USAGE, "cannot serve", "expected a single origin");
 	sc_err_on(err, "CORS origin", http->o.cors);
-	return sc_err_next(err, "write it as in https://app.example.com, or take * for all");
+	return sc_err_next(err, "use the form https://app.example.com, or * for all");
 }
 
 /* The parts of responses that never change. */
@@ -123,7 +123,7 @@ static int open_sockets(struct sc_ds_http *http, struct sc_err *err)
 		rc = sc_listen_add(&http->listen, http->o.listen[i], err);
 	if (rc == 0 && http->listen.count == 0) {
 		sc_err_set(err, SC_E_CONFIG, "cannot serve", "there is no address to listen on");
-		rc = sc_err_next(err, "name one with --listen");
+		rc = sc_err_next(err, "specify one with --listen");
 	}
 	return rc;
 }
@@ -250,7 +250,7 @@ static void refresh_tokens(struct sc_ds_http *http)
 	rc = sc_tokens_refresh(http->tokens, &err);
 	pthread_rwlock_unlock(&http->tokens_lock);
 	if (rc < 0)
-		sc_ds_http_warn(http, &err, "; the old tokens stay");
+		sc_ds_http_warn(http, &err, "; keeping the old tokens");
 }
 
 static void on_tick(void *arg)
@@ -280,7 +280,7 @@ static void on_reload(void *arg, int signo)
 	(void)signo;
 	refresh_tokens(http);
 	if (sc_http_server_reload_tls(http->server, &err) < 0)
-		sc_ds_http_warn(http, &err, "; the old certificate stays");
+		sc_ds_http_warn(http, &err, "; keeping the old certificate");
 }
 
 static void on_drained(void *loop)

@@ -36,10 +36,10 @@ static int make(const char *spec, struct sc_ds_log *log, struct sc_err *err)
 
 	if (!equals || !equals[1] || !is_name(spec, (size_t)(equals - spec))) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve",
-			   equals && equals[1] ? "no stream can have this name"
-					       : "it is not NAME=LOG");
+			   equals && equals[1] ? "invalid stream name" : "expected NAME=LOG");
 		sc_err_on(err, "log", spec);
-		return sc_err_next(err, "name the stream that the log becomes: trades=data/trades");
+		return sc_err_next(err,
+				   "specify a stream name and a log, such as trades=data/trades");
 	}
 	log->name = sc_span_dup(sc_span(spec, (size_t)(equals - spec)));
 	log->path = sc_span_dup(sc_span_str(equals + 1));
@@ -71,8 +71,7 @@ int sc_ds_logs_init(struct sc_ds_logs *logs, const char *const *specs, size_t co
 		rc = make(specs[i], &logs->logs[i], err);
 		if (rc == 0 && sc_ds_logs_find(logs, sc_span_str(logs->logs[i].name), &other) &&
 		    other != i) {
-			sc_err_set(err, SC_E_USAGE, "cannot serve",
-				   "two logs are to have this name");
+			sc_err_set(err, SC_E_USAGE, "cannot serve", "two logs have this name");
 			rc = sc_err_on(err, "stream", logs->logs[i].name);
 		}
 	}
@@ -159,8 +158,7 @@ static int put_rows(struct sc_span lines, uint64_t tail, size_t most, struct sc_
 		struct sc_line line;
 
 		if (!stop || !sc_line_parse(sc_span(at, (size_t)(stop - at)), true, &line))
-			return sc_err_set(err, SC_E_DATA, tried_read,
-					  "what lies behind row %llu is no line",
+			return sc_err_set(err, SC_E_DATA, tried_read, "invalid line after row %llu",
 					  (unsigned long long)*ret_end);
 		if (line.offset > tail)
 			return 1;

@@ -92,8 +92,8 @@ void sc_ds_page_health(struct sc_ds_conn *conn)
 static void put_requests(const struct sc_ds_http *http, struct sc_metrics *out)
 {
 	sc_metrics_family(out, "http_requests_total",
-			  "Requests, by method and status; 0 is a connection that ended before its "
-			  "answer.");
+			  "Requests, by method and status; 0 means that the connection closed "
+			  "before the response.");
 	for (size_t m = 0; m < SC_DS_METHOD_KINDS; m++)
 		for (size_t s = 0; s < SC_DS_STATUS_KINDS; s++) {
 			uint64_t total = 0;
@@ -113,9 +113,9 @@ static void put_requests(const struct sc_ds_http *http, struct sc_metrics *out)
 
 static void put_durations(const struct sc_ds_http *http, struct sc_metrics *out)
 {
-	sc_metrics_histogram_family(
-		out, "http_request_duration_seconds",
-		"From the request line to the last byte of the answer; without live reads.");
+	sc_metrics_histogram_family(out, "http_request_duration_seconds",
+				    "Time from the request line to the last byte of the response, "
+				    "excluding live reads.");
 	for (size_t m = 0; m < SC_DS_METHOD_KINDS; m++) {
 		uint64_t buckets[SC_DS_BOUNDS + 1] = { 0 }, sum_us = 0, any = 0;
 
@@ -146,20 +146,19 @@ static void put_face(struct sc_ds_http *http, struct sc_metrics *out)
 		sent += atomic_load(&http->shards[i].counts.sent_bytes);
 	put_requests(http, out);
 	if (http->webhooks)
-		sc_metrics_put(out, "webhook_deliveries_running",
-			       "Deliveries to webhooks that are on their way.",
+		sc_metrics_put(out, "webhook_deliveries_running", "Webhook deliveries in progress.",
 			       sc_ds_webhooks_running(http->webhooks));
 	put_durations(http, out);
 	sc_metrics_put(out, "http_received_bytes_total", "Bytes of request bodies.",
 		       net.body_bytes);
-	sc_metrics_put(out, "http_sent_bytes_total", "Bytes of answers' bodies.", sent);
+	sc_metrics_put(out, "http_sent_bytes_total", "Bytes of response bodies.", sent);
 	sc_metrics_put(out, "connections", "Connections that are open.", net.connections);
-	sc_metrics_put(out, "connections_total", "Connections that came.", net.accepted);
-	sc_metrics_put(out, "connections_refused_total", "Connections refused for a limit.",
+	sc_metrics_put(out, "connections_total", "Connections accepted.", net.accepted);
+	sc_metrics_put(out, "connections_refused_total", "Connections refused because of a limit.",
 		       net.rejected);
 	sc_metrics_put(out, "body_bytes", "Request bodies in memory.", atomic_load(&http->held));
-	sc_metrics_put(out, "answer_bytes", "Answers in memory.", atomic_load(&http->held_out));
-	sc_metrics_family(out, "live_reads", "Readers that wait.");
+	sc_metrics_put(out, "answer_bytes", "Responses in memory.", atomic_load(&http->held_out));
+	sc_metrics_family(out, "live_reads", "Waiting readers.");
 	sc_metrics_sample_by(out, "mode", "long-poll", atomic_load(&http->waiting[0]));
 	sc_metrics_sample_by(out, "mode", "sse", atomic_load(&http->waiting[1]));
 }
@@ -173,11 +172,11 @@ static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 		{ "append_bytes_total", "Bytes of stored messages.", s->append_bytes },
 		{ "write_failures_total", "Commits that failed.", s->write_failures },
 		{ "commits_total", "Commits.", s->commits },
-		{ "calls_total", "Writes of all kinds that commits have decided.", s->calls },
+		{ "calls_total", "Writes of all kinds processed by commits.", s->calls },
 		{ "reads_total", "Reads of streams.", s->reads },
 		{ "read_bytes_total", "Bytes read from streams.", s->read_bytes },
 		{ "expired_total", "Streams that expired.", s->expired },
-		{ "trimmed_bytes_total", "Bytes of streams that trims gave up.", s->trimmed },
+		{ "trimmed_bytes_total", "Bytes trimmed from streams.", s->trimmed },
 		{ "deleted_bytes_total", "Bytes removed from the store.", s->deleted_bytes },
 		{ "inflight_bytes", "Bytes written and not yet durable.", s->inflight_bytes },
 		{ "inflight_requests", "Writes not yet durable.", s->inflight_calls },
@@ -187,27 +186,26 @@ static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 		  s->delete_backlog },
 		{ "expiry_due", "Streams that have expired and are still to be removed.",
 		  s->expiry_due },
-		{ "set_aside",
-		  "Streams that cannot be expired, trimmed or repaired, being damaged.",
+		{ "set_aside", "Corrupt streams that cannot be expired, trimmed or repaired.",
 		  s->set_aside },
 		{ "store_used_bytes", "Bytes of the store in use.", s->store_used_bytes },
 		{ "store_file_bytes", "Bytes of the store's file.", s->store_file_bytes },
 		{ "subscriptions", "Subscriptions.", s->subs },
 		{ "subscription_links", "Links of subscriptions to streams.", s->links },
-		{ "subscription_links_pending",
-		  "Links whose streams have more than was acknowledged.", s->links_pending },
-		{ "subscription_links_refused_total", "Links that were not made, for the limit.",
+		{ "subscription_links_pending", "Links with unacknowledged data.",
+		  s->links_pending },
+		{ "subscription_links_refused_total", "Links not created because of --max-links.",
 		  s->links_refused },
 		{ "subscription_wakes_total", "Wakes of subscriptions.", s->wakes },
 		{ "subscription_wakes_unheard_total",
 		  "Wakes whose wake stream could not be written.", s->wakes_unheard },
-		{ "subscription_leases_over_total", "Leases that ended by time.", s->leases_over },
-		{ "subscription_fenced_total", "Requests of workers whose wake was over.",
+		{ "subscription_leases_over_total", "Leases that expired.", s->leases_over },
+		{ "subscription_fenced_total", "Worker requests for a wake that had ended.",
 		  s->fenced },
-		{ "store_ok", "1 while the store takes writes.", !s->broken },
+		{ "store_ok", "1 while the store accepts writes.", !s->broken },
 	};
 
-	sc_metrics_family(out, "appends_total", "Appends, by what they did.");
+	sc_metrics_family(out, "appends_total", "Appends, by outcome.");
 	sc_metrics_sample_by(out, "result", "appended", s->appended);
 	sc_metrics_sample_by(out, "result", "closed", s->closed);
 	sc_metrics_family(out, "appends_rejected_total", "Appends refused.");
@@ -216,8 +214,7 @@ static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 				    "From an append's acceptance to its durability.");
 	sc_metrics_histogram(out, sc_ds_bounds_us, SC_DS_BOUNDS, s->append_us.buckets,
 			     s->append_us.sum_us);
-	sc_metrics_family(out, "webhook_deliveries_total",
-			  "Deliveries to webhooks, by what became of them.");
+	sc_metrics_family(out, "webhook_deliveries_total", "Webhook deliveries, by outcome.");
 	sc_metrics_sample_by(out, "result", "done", s->hooks_done);
 	sc_metrics_sample_by(out, "result", "taken", s->hooks_taken);
 	sc_metrics_sample_by(out, "result", "failed", s->hooks_failed);

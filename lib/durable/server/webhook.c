@@ -152,10 +152,10 @@ static void say_failed(struct delivery *d, const struct sc_err *err, int status)
 		sc_err_set(&told, SC_E_UNAVAILABLE, "cannot deliver a wake to", "%s", line);
 	} else {
 		sc_err_set(&told, SC_E_UNAVAILABLE, "cannot deliver a wake to",
-			   "it answers with status %d", status);
+			   "it responded with status %d", status);
 	}
 	sc_err_on(&told, "webhook", d->url.shown);
-	sc_err_next(&told, "it is tried again");
+	sc_err_next(&told, "will retry");
 	say(d->hooks, &told);
 }
 

@@ -28,7 +28,7 @@ struct sc_ds_keys {
 	char x[KEY_TEXT];                   /* the public key */
 };
 
-static const char tried[] = "cannot use the keys of the subscriptions";
+static const char tried[] = "cannot use the subscription keys";
 
 static int bad(struct sc_err *err, const char *path, const char *why, const char *next)
 {
@@ -90,9 +90,8 @@ static int read_file(const char *path, struct sc_bytes *text, struct sc_err *err
 		return sc_err_on(err, "file", path);
 	}
 	if (st.st_mode & 077)
-		return bad(err, path, "others may read it",
-			   "chmod 600 it, or remove it: "
-			   "then new keys are made");
+		return bad(err, path, "other users can access it",
+			   "chmod 600 it, or remove it to generate new keys");
 	return sc_read_file(path, text, err);
 }
 
@@ -124,8 +123,8 @@ static int take_keys(struct sc_ds_keys *keys, const char *path, struct sc_span t
 
 	if (sc_json_scan(text, &top, NULL) < 0 || !get_secret(&top, "ed25519", seed) ||
 	    !get_secret(&top, "hmac", keys->secret))
-		return bad(err, path, "it is no file of keys",
-			   "put the right one back, or remove it: then new keys are made");
+		return bad(err, path, "it is not a key file",
+			   "restore it from a backup, or remove it to generate new keys");
 	rc = sc_sign_key_new(seed, &keys->sign, err);
 	explicit_bzero(seed, sizeof(seed));
 	return rc < 0 ? rc : name_key(keys, err);
@@ -241,13 +240,13 @@ int sc_ds_token_put(const struct sc_ds_keys *keys, struct sc_span id, uint64_t g
 		rc = sc_base64url_put(out, sc_span(claims.data, claims.len));
 	sc_bytes_done(&claims);
 	if (rc < 0)
-		return sc_err_nomem(err, "cannot make a token");
+		return sc_err_nomem(err, "cannot generate a token");
 	rc = sc_hmac(keys->secret, sc_span(out->data + start, out->len - start), mac, err);
 	if (rc < 0)
 		return rc;
 	if (sc_bytes_putc(out, '.') < 0 ||
 	    sc_base64url_put(out, sc_span((const char *)mac, sizeof(mac))) < 0)
-		return sc_err_nomem(err, "cannot make a token");
+		return sc_err_nomem(err, "cannot generate a token");
 	return 0;
 }
 

@@ -57,7 +57,7 @@ int sc_ds_sub_encode(const struct sc_ds_sub *s, struct sc_bytes *out)
 static int damaged(struct sc_err *err, const char *what)
 {
 	return sc_err_set(err, SC_E_DATA, "cannot read the record of a subscription",
-			  "%s is damaged, or not known here", what);
+			  "%s is corrupt or has an unsupported format", what);
 }
 
 static void get_numbers(struct sc_ds_in *in, struct sc_ds_sub *s)
@@ -136,7 +136,7 @@ int sc_ds_link_decode(struct sc_span record, struct sc_ds_link *ret_link, struct
 	l.path = sc_ds_get_text(&in, true);
 	if (version != VERSION || in.torn || in.rest.len || flags > 7 || !(flags & 3) ||
 	    !l.path.len || (l.fresh && l.acked))
-		return damaged(err, "a link of it");
+		return damaged(err, "one of its links");
 	*ret_link = l;
 	return 0;
 }

@@ -120,7 +120,7 @@ static int fill(struct sc_kv_txn *txn, const struct sc_ds_keys *keys, const stru
 	if (rc == 0)
 		rc = put_body(txn, keys, sub, now_us, &d->body, &pending, err);
 	if (rc < 0)
-		return rc == SC_E_NOMEM ? sc_err_nomem(err, "cannot make a delivery") : rc;
+		return rc == SC_E_NOMEM ? sc_err_nomem(err, "cannot prepare a delivery") : rc;
 	if (!pending)
 		sc_bytes_clear(&d->body);
 	return 1;

@@ -207,7 +207,7 @@ static bool pattern_fits(struct sc_span value, struct sc_span path)
 static int add_number(struct sc_ds_work *work, const char *number, struct sc_err *err)
 {
 	if (sc_bytes_put(&work->ds->numbers, number, 8) < 0)
-		return sc_err_nomem(err, "cannot tell subscriptions");
+		return sc_err_nomem(err, "cannot notify subscriptions");
 	return 0;
 }
 
@@ -383,7 +383,7 @@ int sc_ds_link_next(struct sc_kv_txn *txn, uint64_t number, bool pending, struct
 	if (pending) {
 		rc = sc_kv_get(txn, SC_DS_LINKS, sc_ds_key_span(&at), &record, err);
 		if (rc == 0)
-			return sc_ds_damaged(err, "of a subscription: what is pending has no link",
+			return sc_ds_damaged(err, "a subscription's pending entry has no link",
 					     number);
 	}
 	if (rc == 1)
@@ -413,7 +413,7 @@ int sc_ds_subs_delete_links(struct sc_ds_work *work, uint64_t number, unsigned *
 		key.len = 0;
 		rc = sc_ds_link_next(work->txn, number, false, &key, &link, err);
 		if (rc == 1 && link.path.len > sizeof(room.data))
-			rc = sc_ds_damaged(err, "of a subscription: a link is too long", number);
+			rc = sc_ds_damaged(err, "a subscription's link is too long", number);
 		if (rc != 1)
 			return rc;
 		memcpy(room.data, link.path.data, link.path.len);

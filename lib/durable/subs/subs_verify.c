@@ -28,7 +28,7 @@ static int load(struct check *c, uint64_t number, struct sc_ds_sub_row *row, str
 
 	if (rc != SC_E_DATA)
 		return rc;
-	fault(c, "its record is damaged");
+	fault(c, "its record is corrupt");
 	return 2;
 }
 
@@ -42,12 +42,12 @@ static int check_link(struct check *c, const struct sc_ds_sub *sub, const struct
 
 	if (link->path.len <= sub->prefix.len ||
 	    memcmp(link->path.data, sub->prefix.data, sub->prefix.len) != 0)
-		fault(c, "a link is to what is not below its prefix");
+		fault(c, "a link points outside its prefix");
 	rc = sc_ds_tail_of(c->txn, NULL, link->path, &tail, err);
 	if (rc == SC_E_DATA)
 		return 0; /* the stream's own fault */
 	if (rc == 0 && link->acked > tail)
-		fault(c, "more was acknowledged than there is");
+		fault(c, "an acknowledged offset is past the end of its stream");
 	if (rc == 0)
 		rc = sc_ds_key_link(&key, sub->number, link->path, err);
 	if (rc == 0)
@@ -55,13 +55,13 @@ static int check_link(struct check *c, const struct sc_ds_sub *sub, const struct
 	if (rc < 0)
 		return rc;
 	if (rc != sc_ds_link_pending(link, tail))
-		fault(c, "what is pending is not what is there");
+		fault(c, "the pending index does not match its links");
 	c->pending += rc == 1;
 	rc = sc_ds_key_linked(&key, link->path, sub->number, err);
 	if (rc == 0)
 		rc = sc_kv_get(c->txn, SC_DS_LINKED, sc_ds_key_span(&key), &value, err);
 	if (rc == 0)
-		fault(c, "a stream does not know of its link");
+		fault(c, "a link is missing from the index by stream");
 	return rc < 0 ? rc : 0;
 }
 
@@ -79,7 +79,7 @@ static int check_links(struct check *c, const struct sc_ds_sub *sub, struct sc_e
 			return rc;
 	}
 	if (rc == SC_E_DATA) {
-		fault(c, "a link is damaged");
+		fault(c, "a link is corrupt");
 		return 0;
 	}
 	if (rc == 0 && count != sub->links)
@@ -99,7 +99,7 @@ static int check_due(struct check *c, char kind, int64_t at_us, struct sc_err *e
 	sc_ds_key_due(&key, kind, at_us, c->number);
 	rc = sc_kv_get(c->txn, SC_DS_DUE, sc_ds_key_span(&key), &value, err);
 	if (rc == 0)
-		fault(c, "nobody would look at it when it is due");
+		fault(c, "its deadline is missing from the due index");
 	return rc < 0 ? rc : 0;
 }
 
@@ -112,10 +112,10 @@ static int check_sub(struct check *c, struct sc_ds_sub_row *row, struct sc_err *
 	if (rc != 1)
 		return rc < 0 ? rc : 0;
 	if (row->sub.number != c->number)
-		fault(c, "its record is of another");
+		fault(c, "its record belongs to another subscription");
 	rc = sc_kv_get(c->txn, SC_DS_SUB_IDS, row->sub.id, &number, err);
 	if (rc == 0 || (rc == 1 && (number.len != 8 || sc_get_be64(number.data) != c->number)))
-		fault(c, "its id does not lead to it");
+		fault(c, "its id does not resolve to it");
 	if (rc >= 0)
 		rc = check_due(c, 'L', row->sub.lease_us, err);
 	if (rc >= 0)
@@ -139,12 +139,12 @@ static int check_counts(struct check *c, struct sc_err *err)
 		return rc < 0 ? rc : 0;
 	c->number = 0;
 	if (sc_kv_count(c->txn, SC_DS_SUB_IDS) != c->got->subs)
-		fault(c, "an id leads to none");
+		fault(c, "the id index does not match the subscriptions");
 	if (sc_kv_count(c->txn, SC_DS_LINKS) != c->got->links ||
 	    sc_kv_count(c->txn, SC_DS_LINKED) != c->got->links)
-		fault(c, "there are links of none");
+		fault(c, "the link tables do not match the subscriptions");
 	if (sc_kv_count(c->txn, SC_DS_PENDING) != c->pending)
-		fault(c, "something is pending for none");
+		fault(c, "the pending index does not match the subscriptions");
 	return 0;
 }
 

@@ -92,7 +92,8 @@ int sc_ds_sub_view(struct sc_kv_txn *txn, const struct sc_ds_keys *keys, struct 
 	sc_jsonw_time(&w, "created_at", sub->created_us);
 	sc_jsonw_str(&w, "status", sc_ds_sub_is_failing(sub) ? "failed" : "active");
 	put_text(&w, "description", sub->description);
-	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot tell a subscription") : rc;
+	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot describe a subscription")
+					    : rc;
 }
 
 struct listing {

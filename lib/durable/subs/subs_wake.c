@@ -60,9 +60,9 @@ static void say_unheard(struct sc_ds_work *work, const struct sc_ds_sub *sub, co
 	memcpy(id, sub->id.data, sub->id.len);
 	id[sub->id.len] = 0;
 	work->wakes_unheard++;
-	sc_err_set(&err, SC_E_NOLOG, "cannot tell workers of a wake of", "its wake stream %s", why);
+	sc_err_set(&err, SC_E_NOLOG, "cannot notify the workers of", "its wake stream %s", why);
 	sc_err_on(&err, "subscription", id);
-	sc_err_next(&err, "%s; a worker may claim the wake all the same", next);
+	sc_err_next(&err, "%s; a worker can still claim the wake", next);
 	sc_ds_trouble(work->ds, &err);
 }
 
@@ -75,8 +75,8 @@ static int append_event(struct sc_ds_work *work, struct sc_ds_entry *entry, stru
 
 	if (sc_ds_messages_split(event, sc_ds_type_is_json(stream->type), &messages) !=
 	    SC_DS_SPLIT_OK)
-		return sc_err_set(err, SC_E_INTERNAL, "cannot tell workers of a wake",
-				  "the event is no message");
+		return sc_err_set(err, SC_E_INTERNAL, "cannot notify workers of a wake",
+				  "the event is not a valid message");
 	rc = sc_ds_work_append(work, entry, stream->tail, &messages, err);
 	stream->tail += messages.size;
 	if (stream->accessed_us < now_us)
@@ -96,23 +96,23 @@ static int tell_workers(struct sc_ds_work *work, const struct sc_ds_sub *sub, st
 
 	if (!sc_ds_path_valid(path)) {
 		say_unheard(work, sub, "has a path that is too long",
-			    "make the subscription anew, with a shorter one");
+			    "recreate the subscription with a shorter path");
 		return 0;
 	}
 	rc = sc_ds_work_path(work, path, &entry, err);
 	if (rc < 0)
 		return rc;
 	if (!entry->exists || entry->stream.gone || sc_ds_stream_expired(&entry->stream, now_us)) {
-		say_unheard(work, sub, "is not there", "make the stream");
+		say_unheard(work, sub, "does not exist", "create the stream");
 		return 0;
 	}
 	if (entry->stream.closed) {
-		say_unheard(work, sub, "is closed", "delete the stream, and make it anew");
+		say_unheard(work, sub, "is closed", "delete the stream and recreate it");
 		return 0;
 	}
 	sc_bytes_init(&event, EVENT_MAX);
 	rc = put_event(sub, name, now_us, &event) < 0
-		     ? sc_err_nomem(err, "cannot tell workers of a wake")
+		     ? sc_err_nomem(err, "cannot notify workers of a wake")
 		     : append_event(work, entry, sc_span(event.data, event.len), now_us, err);
 	sc_bytes_done(&event);
 	return rc;

@@ -154,7 +154,7 @@ static int put_claim(struct ask *ask, struct sc_err *err)
 		rc = sc_ds_sub_view_streams(ask->work->txn, ask->work, sub, false, &w, &pending,
 					    err);
 	sc_jsonw_u64(&w, "lease_ttl_ms", sub->lease_ms);
-	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot answer") : rc;
+	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot build the response") : rc;
 }
 
 static int claim(struct ask *ask, struct sc_err *err)
@@ -299,7 +299,7 @@ static int answer_worker(struct ask *ask, enum sc_ds_sub_type type, struct sc_er
 	w = sc_ds_sub_respond(ask->answer, 200);
 	sc_jsonw_bool(&w, "ok", true);
 	sc_jsonw_bool(&w, "next_wake", next);
-	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot answer") : 0;
+	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot build the response") : 0;
 }
 
 /* What became of a delivery. Of one that is not of the wake that runs nothing is said. */

@@ -122,7 +122,7 @@ int sc_ds_stream_decode(struct sc_span record, struct sc_ds_stream *ret_stream, 
 	uint64_t version = sc_ds_get(&in, 1), flags = sc_ds_get(&in, 4);
 
 	if (!in.torn && (version != VERSION || flags & ~(uint64_t)KNOWN))
-		return sc_err_set(err, SC_E_DATA, tried, "its version %d is not known here",
+		return sc_err_set(err, SC_E_DATA, tried, "its version %d is not supported",
 				  (int)version);
 	s.closed = flags & CLOSED;
 	s.gone = flags & GONE;
@@ -141,7 +141,7 @@ int sc_ds_stream_decode(struct sc_span record, struct sc_ds_stream *ret_stream, 
 	s.asked.forked_from = sc_ds_get_text(&in, flags & ASKED_FORK);
 	if (in.torn || in.rest.len || s.tail < s.fork_at || s.first > s.tail || !s.sid ||
 	    s.life.ttl_s > INT64_MAX / 1000000)
-		return sc_err_set(err, SC_E_DATA, tried, "it is damaged");
+		return sc_err_set(err, SC_E_DATA, tried, "it is corrupt");
 	*ret_stream = s;
 	return 0;
 }

@@ -20,8 +20,8 @@ static int check_name(const char *what, const char *name, size_t least, struct s
 {
 	if (sc_msg_is_name(sc_span_str(name), least))
 		return 0;
-	sc_err_set(err, SC_E_USAGE, "cannot start", "%s has %zu to %d bytes of UTF-8", what, least,
-		   SC_MSG_NAME_MAX);
+	sc_err_set(err, SC_E_USAGE, "cannot start", "%s must be %zu to %d bytes of UTF-8", what,
+		   least, SC_MSG_NAME_MAX);
 	return err->code;
 }
 
@@ -288,9 +288,8 @@ static int choose_endpoint(struct sc_hub *h, struct sc_err *err)
 		return 0;
 	}
 	if (strchr(name, '/') || strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
-		sc_err_set(err, SC_E_USAGE, "cannot start",
-			   "'%s' cannot be the name of an endpoint", name);
-		return sc_err_next(err, "it is one segment of a path: no '/' in it");
+		sc_err_set(err, SC_E_USAGE, "cannot start", "invalid endpoint name '%s'", name);
+		return sc_err_next(err, "use a single path segment, without '/'");
 	}
 	if (check_name("an endpoint", name, 1, err) < 0)
 		return err->code;

@@ -76,7 +76,7 @@ int sc_hub_execute(struct sc_hub *h, const struct sc_msg *msg, enum sc_msg_form 
 	h->held = (struct sc_msg){ 0 };
 	sc_bytes_clear(&h->held_store);
 	if (sc_msg_copy(&h->held_store, msg, SC_MSG_DOCUMENT, &h->held) < 0)
-		return sc_err_nomem(err, "cannot keep a message");
+		return sc_err_nomem(err, "cannot buffer a message");
 	if (sc_hub_format(h, msg, form, err) < 0)
 		return err->code;
 	/* a NUL ends a variable early: names may hold one, a variable cannot */
@@ -112,8 +112,8 @@ void sc_hub_lose(struct sc_hub *h, const struct sc_msg *msg)
 	sc_msg_uid_text(msg->uid, uid);
 	h->result->partial = true;
 	h->o->say(SC_ERROR, NULL,
-		  "message %s of endpoint '%s' was delivered here and is lost; give --endpoint of "
-		  "others to sub, node and reply only",
+		  "message %s of endpoint '%s' was delivered here and is lost; use a shared "
+		  "--endpoint only with sub, node and reply",
 		  uid, h->result->endpoint);
 }
 

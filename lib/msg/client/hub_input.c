@@ -58,8 +58,8 @@ static int use_line(struct sc_hub *h, struct sc_span text, uint64_t number, stru
 		return sc_err_set(err, SC_E_DATA, "cannot send a message",
 				  "acknowledgements are not published");
 	if (!h->role->publishes) {
-		sc_err_set(err, SC_E_DATA, "cannot use it", "lines are {\"ack\":UID} here");
-		return sc_err_next(err, "sc-node node publishes lines as well");
+		sc_err_set(err, SC_E_DATA, "cannot use input", "expected {\"ack\":UID}");
+		return sc_err_next(err, "use sc-node node to publish as well");
 	}
 	if (sc_hub_check_size(h->o, &msg, err) < 0)
 		return err->code;

@@ -65,10 +65,10 @@ static int on_ack_line(struct sc_hub *h, struct sc_span uid, struct sc_err *err)
 {
 	if (h->o->ack != SC_HUB_ACK_MANUAL)
 		return sc_err_set(err, SC_E_DATA, "cannot acknowledge",
-				  "lines do that with --ack manual only");
+				  "ack lines require --ack manual");
 	if (!sc_span_equal(uid, sc_node_link_holds(h->link)))
 		return sc_err_set(err, SC_E_DATA, "cannot acknowledge",
-				  "no message of that uid waits for it");
+				  "no unacknowledged message has that uid");
 	sc_hub_finish(h, true);
 	return 0;
 }
@@ -79,7 +79,7 @@ static int on_late(struct sc_hub *h, struct sc_err *err)
 
 	if (!h->o->count && !l->exit_on_eof)
 		return 0;
-	sc_err_set(err, SC_E_TIMEOUT, "cannot finish", "%lld messages came within %lld ms",
+	sc_err_set(err, SC_E_TIMEOUT, "cannot finish", "%lld messages arrived within %lld ms",
 		   (long long)h->result->finished, (long long)h->o->timeout_ms);
 	return sc_err_field_int(err, "count", h->result->finished);
 }

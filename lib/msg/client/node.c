@@ -87,7 +87,7 @@ static int copy_into(struct sc_node *n, struct entry *e, const struct sc_msg *ms
 	whole.uid = uid;
 	sc_bytes_clear(&e->store);
 	if (sc_msg_copy(&e->store, &whole, n->order, &e->msg) < 0)
-		return sc_err_nomem(err, "cannot keep a message");
+		return sc_err_nomem(err, "cannot buffer a message");
 	if (sc_span_is(msg->channel, SC_MSG_SYSTEM) &&
 	    sc_msg_command(msg->subject) == SC_MSG_STATS && uid.len <= SC_MSG_UID_MAX) {
 		memcpy(n->stats, uid.data, uid.len);
@@ -103,7 +103,7 @@ int sc_node_put(struct sc_node *n, const struct sc_msg *msg, uint64_t tag, struc
 
 	if (n->count == n->window)
 		return sc_err_set(err, SC_E_BUSY, "cannot send a message",
-				  "%zu wait for an answer already", n->count);
+				  "%zu messages are already unacknowledged", n->count);
 	rc = copy_into(n, e, msg, err);
 	if (rc < 0)
 		return rc;
@@ -118,7 +118,7 @@ int sc_node_keep(struct sc_node *n, const struct sc_msg *msg, uint64_t tag, stru
 	int rc;
 
 	if (n->kept_count == KEPT_MAX)
-		return sc_err_set(err, SC_E_USAGE, "cannot subscribe", "%d patterns are the limit",
+		return sc_err_set(err, SC_E_USAGE, "cannot subscribe", "the limit is %d patterns",
 				  KEPT_MAX);
 	if (SC_ARRAY_RESERVE(n->kept, n->kept_cap, n->kept_count + 1) < 0)
 		return sc_err_nomem(err, "cannot subscribe");
@@ -345,7 +345,7 @@ int sc_node_take(struct sc_node *n, struct sc_span payload, struct sc_node_news 
 
 	if (sc_msg_read(payload, &reading) != SC_MSG_OK)
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot understand the broker",
-				  "what it sent is no message: %s", reading.reason);
+				  "it sent an invalid message: %s", reading.reason);
 	n->answered = true;
 	news.msg = reading.msg;
 	take_control(n, &news);

@@ -128,7 +128,7 @@ static int hold(struct sc_node_link *l, struct sc_span payload, struct sc_err *e
 		l->held_at = 0;
 	}
 	if (SC_BYTES_JOIN(&l->held, sc_span((const char *)&head, sizeof(head)), payload) < 0)
-		return sc_err_nomem(err, "cannot hold a message");
+		return sc_err_nomem(err, "cannot buffer a message");
 	if (!l->closing && l->held.len - l->held_at >= SC_NODE_LINK_HELD)
 		sc_client_pause(l->client);
 	return 0;
@@ -227,8 +227,8 @@ static void on_finished(void *arg, const struct sc_err *err)
 	/* more to the point than what is said of any connection that was lost */
 	if (l->other_order &&
 	    (told.code == SC_E_UNAVAILABLE ? !told.errnum : told.code && !told.next[0]))
-		sc_err_next(&told, "a server of the published package speaks the other order: "
-				   "--order auto finds out");
+		sc_err_next(&told,
+			    "the Python wsmsg server uses another element order; try --order auto");
 	if (told.code == SC_E_NOLOG && !told.errnum) /* 404: nothing to connect to; not a file */
 		told.code = SC_E_UNAVAILABLE;
 	if (l->hooks.finished)
@@ -257,7 +257,7 @@ static int make_url(const char *root, const char *endpoint, struct sc_bytes *url
 
 	if (strpbrk(root, "?#")) {
 		sc_err_set(err, SC_E_USAGE, "cannot use URL", "it has a query or a fragment");
-		return sc_err_next(err, "give the broker's root: ws://HOST:PORT");
+		return sc_err_next(err, "specify the broker's root: ws://HOST:PORT");
 	}
 	while (len && root[len - 1] == '/')
 		len--;
@@ -275,8 +275,9 @@ static int make_token(const char *token, struct sc_bytes *header, struct sc_err 
 {
 	for (const char *c = token; *c; c++)
 		if ((unsigned char)*c <= ' ' || (unsigned char)*c >= 0x7f)
-			return sc_err_set(err, SC_E_CONFIG, "cannot use the token",
-					  "it has a character that no bearer token has");
+			return sc_err_set(
+				err, SC_E_CONFIG, "cannot use the token",
+				"it contains a character that is invalid in a bearer token");
 	if (sc_bytes_putf(header, "Authorization: Bearer %s", token) < 0 || !sc_bytes_str(header))
 		return sc_err_nomem(err, "cannot connect");
 	return 0;

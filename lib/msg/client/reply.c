@@ -114,7 +114,7 @@ static int make_data(struct reply *r, const struct sc_child_end *end, struct sc_
 	sc_bytes_clear(&r->data);
 	if (end->output_cut)
 		return sc_err_set(err, SC_E_DATA, "cannot reply",
-				  "the output is larger than a message may be");
+				  "the output exceeds --max-message");
 	if (r->raw)
 		return put_text(&r->data, end->output) < 0 ? sc_err_nomem(err, "cannot reply") : 0;
 	if (text.len == 0)
@@ -149,7 +149,7 @@ static int respond(struct sc_hub *h, const struct sc_child_end *end, struct sc_e
 {
 	int status = WIFSIGNALED(end->status) ? 128 + WTERMSIG(end->status)
 					      : WEXITSTATUS(end->status);
-	const char *why = end->errnum ? "how it ended cannot be learned" : NULL;
+	const char *why = end->errnum ? "its exit status is unavailable" : NULL;
 	struct sc_err cause;
 
 	if (status == 0 && !why) {
@@ -224,8 +224,9 @@ static int on_late(struct sc_hub *h, struct sc_err *err)
 {
 	if (!h->o->count)
 		return 0;
-	return sc_err_set(err, SC_E_TIMEOUT, "cannot finish", "%lld requests came within %lld ms",
-			  (long long)h->result->finished, (long long)h->o->timeout_ms);
+	return sc_err_set(err, SC_E_TIMEOUT, "cannot finish",
+			  "%lld requests arrived within %lld ms", (long long)h->result->finished,
+			  (long long)h->o->timeout_ms);
 }
 
 int sc_hub_reply(const struct sc_hub_options *options, char *const *argv, bool raw,

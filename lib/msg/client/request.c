@@ -100,7 +100,7 @@ static int on_late(struct sc_hub *h, struct sc_err *err)
 	const struct sc_hub_request *r = h->arg;
 
 	return sc_err_set(err, SC_E_TIMEOUT, "cannot get a reply",
-			  "%lld of %lld came within %lld ms", (long long)h->result->finished,
+			  "%lld of %lld arrived within %lld ms", (long long)h->result->finished,
 			  (long long)r->replies, (long long)h->o->timeout_ms);
 }
 

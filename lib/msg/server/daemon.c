@@ -76,7 +76,7 @@ static int lock_state(struct sc_daemon *d, struct sc_err *err)
 	if (rc == 0 || d->o->state_asked)
 		return rc;
 	sc_service_say_err(&d->service, SC_WARNING, err,
-			   "messages that are not delivered when it stops will be lost");
+			   "undelivered messages will be lost at shutdown");
 	d->state = NULL;
 	return 0;
 }
@@ -118,9 +118,8 @@ static int check_door(const struct sc_daemon *d, struct sc_err *err)
 			       "need a token");
 	if (d->o->no_auth || sc_service_needs_token(&d->service) || !sc_daemon_is_open(d))
 		return 0;
-	sc_err_set(err, SC_E_USAGE, "cannot listen",
-		   "without a token, other machines may not connect");
-	return sc_err_next(err, "give --token-file, or --no-auth to let everybody in");
+	sc_err_set(err, SC_E_USAGE, "cannot listen", "a non-loopback address requires a token");
+	return sc_err_next(err, "specify --token-file, or --no-auth to allow anyone to connect");
 }
 
 static int set_timers(struct sc_daemon *d, struct sc_err *err)
@@ -142,7 +141,7 @@ static void put_back(const struct sc_daemon *d)
 	struct sc_err err;
 
 	if (d->state && sc_state_write(d->state, d->broker, &err) < 0)
-		sc_service_say_err(&d->service, SC_ERROR, &err, "what it held is lost");
+		sc_service_say_err(&d->service, SC_ERROR, &err, "its contents are lost");
 }
 
 static int open_door(struct sc_daemon *d, struct sc_err *err)

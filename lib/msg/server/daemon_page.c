@@ -69,17 +69,18 @@ static void put_server(struct sc_metrics *m, const struct sc_daemon *d)
 	sc_server_stats(d->service.server, &s);
 	sc_metrics_put(m, "connections", "sockets open.", s.connections);
 	sc_metrics_put(m, "accepted_total", "sockets accepted.", s.accepted);
-	sc_metrics_put(m, "refused_auth_total", "requests refused, no good token.", s.refused_auth);
+	sc_metrics_put(m, "refused_auth_total", "requests refused, missing or invalid token.",
+		       s.refused_auth);
 	sc_metrics_put(m, "refused_path_total", "requests refused, no endpoint.", d->refused_path);
 	sc_metrics_put(m, "refused_limit_total", "requests refused, a limit was reached.",
 		       s.refused_limit + d->refused_full);
 	sc_metrics_put(m, "keepalive_drops_total", "connections dropped, silent too long.",
 		       s.keepalive_drops);
 	sc_metrics_put(m, "connection_memory_bytes",
-		       "bytes that connections hold, half received or not taken yet.",
+		       "bytes of partly received and unsent data in connection buffers.",
 		       s.memory_bytes);
 	sc_metrics_put(m, "refused_memory_total",
-		       "answers, messages and connections refused for want of such memory.",
+		       "responses, messages and connections refused for lack of connection memory.",
 		       s.refused_memory);
 	sc_metrics_put(m, "bytes_in_total", "bytes received.", s.bytes_in);
 	sc_metrics_put(m, "bytes_out_total", "bytes sent.", s.bytes_out);

@@ -32,10 +32,10 @@ static int keep(struct packer *p, int rc)
 
 static int bad_form(struct packer *p, enum sc_msg_json_name name, const char *takes)
 {
-	sc_err_set(p->err, SC_E_DATA, TRIED, "{\"%s\":..} takes %s", sc_msg_json_names[name],
+	sc_err_set(p->err, SC_E_DATA, TRIED, "{\"%s\":..} expects %s", sc_msg_json_names[name],
 		   takes);
 	return sc_err_next(p->err,
-			   "an object that only looks like it is written {\"$map\":[[\"%s\",..]]}",
+			   "write an ordinary object with this key as {\"$map\":[[\"%s\",..]]}",
 			   sc_msg_json_names[name]);
 }
 
@@ -65,7 +65,8 @@ static int pack_number(struct packer *p, const struct sc_json *value)
 		return nomem(p);
 	number = strtod(text, NULL); /* in the C locale: no program of ours sets another */
 	if (isinf(number)) {
-		sc_err_set(p->err, SC_E_DATA, TRIED, "the number %.60s is beyond a double", text);
+		sc_err_set(p->err, SC_E_DATA, TRIED,
+			   "the number %.60s is out of range for a double", text);
 		return sc_err_next(p->err, "send it as a string");
 	}
 	return keep(p, sc_pack_f64(p->out, number));

@@ -92,7 +92,7 @@ static struct sc_span placed(const struct sc_bytes *store, struct place p)
 
 static int no_form(struct sc_err *err)
 {
-	sc_err_set(err, SC_E_DATA, TRIED, "the line is not of a form that is read");
+	sc_err_set(err, SC_E_DATA, TRIED, "unsupported line format");
 	return sc_err_next(err, "write [CHANNEL,SUBJECT,DATA], [CHANNEL,SUBJECT,REFERENCE,DATA] or "
 				"an object with channel and subject");
 }
@@ -139,10 +139,10 @@ static int take_object(const struct sc_json *value, struct fields *f, bool *ret_
 			;
 		if (i == n || names[i].seen) {
 			sc_err_set(err, SC_E_DATA, TRIED, "the line has %s \"%.*s\"",
-				   i == n ? "the member" : "twice the member",
+				   i == n ? "an unexpected member" : "a duplicate member",
 				   (int)(key.len < 60 ? key.len : 60), key.data);
-			return sc_err_next(err, "an object takes channel, subject, reference, uid "
-						"and data, each once");
+			return sc_err_next(err, "the allowed members are channel, subject, "
+						"reference, uid and data, each once");
 		}
 		names[i].seen = true;
 		*names[i].into = member;
@@ -192,7 +192,7 @@ static int add_uid(struct sc_bytes *store, const struct sc_json *value, const ch
 	if (!good)
 		return out_of_limits(err, field, "a ULID or \"hex:..\" of 1 to 64 bytes");
 	if (whole && len != SC_ULID_BYTES)
-		return out_of_limits(err, field, "of 16 bytes: other nodes take no other");
+		return out_of_limits(err, field, "16 bytes long, as other nodes require");
 	if (sc_bytes_put(store, uid, len) < 0)
 		return sc_err_nomem(err, TRIED);
 	ret_place->to = store->len;

@@ -75,7 +75,7 @@ int sc_access_check(const struct sc_access *access, struct sc_err *err)
 		if ((sc_http_token(host) && !strchr(given, '*')) || parse_address(host, &address))
 			continue;
 		sc_err_set(err, SC_E_USAGE, "cannot use --host", "'%s' is not a host name", given);
-		sc_err_next(err, "give NAME or NAME:PORT, without a scheme or wildcard");
+		sc_err_next(err, "specify NAME or NAME:PORT, without a scheme or wildcard");
 		return SC_E_USAGE;
 	}
 	return 0;

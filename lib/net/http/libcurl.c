@@ -38,7 +38,7 @@ int sc_libcurl_load(const struct sc_libcurl **ret_libcurl, struct sc_err *err)
 {
 	pthread_once(&once, load);
 	if (failed) {
-		sc_err_set(err, failed, "cannot use", "libcurl does not start: %s", why);
+		sc_err_set(err, failed, "cannot use", "libcurl failed to initialize: %s", why);
 		return sc_err_next(err, "install Debian's libcurl4");
 	}
 	*ret_libcurl = &lib;

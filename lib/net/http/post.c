@@ -8,7 +8,7 @@
 #include "net/http/libcurl.h"
 #include "net/tls_internal.h"
 
-#define TRIED "cannot make a request"
+#define TRIED "cannot create a request"
 #define MULTI_QUICK_EXIT ((CURLMoption)21) /* CURLMOPT_QUICK_EXIT of libcurl 8.20 */
 
 struct sc_poster {
@@ -48,7 +48,7 @@ static int check_result(const struct sc_post *p, CURLcode result, struct sc_err 
 {
 	if (p->any_refused && !p->any_allowed)
 		return sc_err_set(err, SC_E_NOAUTH, "cannot connect to",
-				  "its addresses are none that may be used here");
+				  "it resolves to no permitted address");
 	if (p->invalid || (result == CURLE_OK && !p->has_headers))
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot read the response of", "%s",
 				  p->invalid ? p->invalid : "its headers are incomplete");

@@ -49,7 +49,7 @@ static int refuse(struct sc_err *err, const struct sc_tokens *t, const char *rea
 
 	list_words(t, " or ", words, sizeof(words));
 	sc_textfile_error(&t->file, err, SC_E_CONFIG, "%s", reason);
-	return sc_err_next(err, "write one token a line, with %s in front", words);
+	return sc_err_next(err, "write one token per line, after %s", words);
 }
 
 /* What WORD stands for, NULL: for what no word does; 0: nothing. */
@@ -96,16 +96,16 @@ static int parse_line(struct sc_tokens *t, struct sc_span line, struct sc_err *e
 
 	if (!token.may) {
 		list_words(t, ", ", words, sizeof(words));
-		snprintf(reason, sizeof(reason), "the first word is none of %s", words);
+		snprintf(reason, sizeof(reason), "the first word must be one of %s", words);
 		return refuse(err, t, reason);
 	}
 	/* As left by: echo "read $UNSET". It would grant everything to the token "read". */
 	if (!second.len && word_may(t, &first))
 		return refuse(err, t, "the token is missing after the permission");
 	if (third.len > 0)
-		return refuse(err, t, "more than a word and a token");
+		return refuse(err, t, "unexpected text after the token");
 	if (!printable(token.text))
-		return refuse(err, t, "a token is made of printable ASCII characters");
+		return refuse(err, t, "a token must be printable ASCII");
 	t->list[t->count++] = token;
 	return 0;
 }
@@ -175,18 +175,17 @@ int sc_tokens_one(const char *name, const char *token, unsigned may, struct sc_t
 	struct sc_tokens *t;
 
 	if (!printable(sc_span_str(token))) {
-		sc_err_set(err, SC_E_CONFIG, "cannot use",
-			   "a token is made of printable ASCII characters");
+		sc_err_set(err, SC_E_CONFIG, "cannot use", "a token must be printable ASCII");
 		return sc_err_on(err, "token of", name);
 	}
 	t = sc_calloc(1, sizeof(*t));
 	if (!t)
-		return sc_err_nomem(err, "cannot keep the token");
+		return sc_err_nomem(err, "cannot store the token");
 	sc_bytes_init(&t->file.text, FILE_MAX);
 	t->list = sc_calloc(1, sizeof(*t->list));
 	if (!t->list || sc_bytes_puts(&t->file.text, token) < 0) {
 		sc_tokens_close(t);
-		return sc_err_nomem(err, "cannot keep the token");
+		return sc_err_nomem(err, "cannot store the token");
 	}
 	t->list[t->count++] = (struct token){ sc_bytes_span(&t->file.text), may };
 	*ret_tokens = t;

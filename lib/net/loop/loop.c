@@ -262,10 +262,10 @@ int sc_timer_new(struct sc_loop *loop, void (*due)(void *arg), void *arg,
 	struct sc_timer *t;
 
 	if (sc_heap_reserve(&loop->heap, loop->timers + 1) < 0)
-		return sc_err_nomem(err, "cannot make a timer");
+		return sc_err_nomem(err, "cannot create a timer");
 	t = sc_calloc(1, sizeof(*t));
 	if (!t)
-		return sc_err_nomem(err, "cannot make a timer");
+		return sc_err_nomem(err, "cannot create a timer");
 	*t = (struct sc_timer){ .loop = loop, .due = due, .arg = arg };
 	loop->timers++;
 	LIST_INSERT_HEAD(&loop->all_timers, t, link);
@@ -439,12 +439,12 @@ int sc_wake_new(struct sc_loop *loop, void (*woken)(void *arg), void *arg,
 	int rc;
 
 	if (!w)
-		return sc_err_nomem(err, "cannot make a wake-up");
+		return sc_err_nomem(err, "cannot create a wake-up descriptor");
 	w->woken = woken;
 	w->arg = arg;
 	w->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (w->fd < 0) {
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot make a wake-up");
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot create a wake-up descriptor");
 		goto out;
 	}
 	rc = sc_watch_new(loop, w->fd, SC_READABLE, wake_ready, w, &w->watch, err);
@@ -563,7 +563,7 @@ int sc_loop_run(struct sc_loop *loop, struct sc_err *err)
 		turn(loop, busy ? 0 : -1);
 		if (loop->failed)
 			return sc_err_set(err, SC_E_IO, "cannot run the loop",
-					  "the kernel refused a wait");
+					  "waiting for events failed");
 	}
 	return 0;
 }

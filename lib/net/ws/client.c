@@ -465,7 +465,8 @@ int sc_client_check_reached(const struct sc_client *c, struct sc_err *err)
 	if (c->ever_open)
 		return 0;
 	if (!why.code)
-		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot connect", "no time was left to try");
+		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot connect",
+			   "the time limit expired before an attempt");
 	why.code = SC_E_UNAVAILABLE;
 	if (!why.next[0])
 		sc_err_next(&why, "no connection was ever made: check the server and its address");

@@ -41,7 +41,7 @@ static int hold(struct sc_client *c, const struct sc_client_message *m, struct s
 		c->held_at = 0;
 	}
 	if (sc_bytes_reserve(&c->held, sizeof(head) + m->payload.len) < 0)
-		return sc_err_nomem(err, "cannot hold a message");
+		return sc_err_nomem(err, "cannot buffer a message");
 	(void)sc_bytes_put(&c->held, &head, sizeof(head));
 	(void)sc_bytes_put(&c->held, m->payload.data, m->payload.len);
 	c->undelivered++;
@@ -112,12 +112,11 @@ static void warn_about(struct sc_client *c, const struct sc_link *l)
 		    !strcmp(u->host, "::1");
 
 	if (c->o.insecure && u->tls)
-		sc_client_warn(c, "the server's certificate is not checked (insecure): anyone in "
-				  "between can read and "
-				  "change what is sent");
+		sc_client_warn(c, "the server's certificate is not checked (insecure): traffic can "
+				  "be intercepted and modified");
 	if (secret && !u->tls && !near)
-		sc_client_warn(c, "the token or password was sent without TLS: anyone in between "
-				  "can read it");
+		sc_client_warn(c,
+			       "the token or password was sent without TLS and can be intercepted");
 }
 
 /* The path stands in front of a " through proxy ...". */

@@ -46,8 +46,8 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 	l->status = head->status;
 	l->refusal_fields = head->fields;
 	l->retry_after_ms = sc_httphead_retry_ms(head, sc_wall_us());
-	sc_err_set(err, code, sc_link_tried(l), "the server answered %d%s%.*s%s%s%s", head->status,
-		   head->reason.len ? " " : "",
+	sc_err_set(err, code, sc_link_tried(l), "the server responded with %d%s%.*s%s%s%s",
+		   head->status, head->reason.len ? " " : "",
 		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
 		   said ? " ('" : "", words, said ? "')" : "");
 	sc_err_field_int(err, "http_status", head->status);

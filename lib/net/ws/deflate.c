@@ -181,7 +181,7 @@ struct sc_span sc_deflate_message(struct sc_deflate *d, struct sc_span message)
 
 static int refuse(struct sc_err *err, const char *reason)
 {
-	return sc_err_set(err, SC_E_PROTOCOL, "cannot agree on compression", "%s", reason);
+	return sc_err_set(err, SC_E_PROTOCOL, "cannot negotiate compression", "%s", reason);
 }
 
 int sc_inflate_agree(struct sc_span response, bool *ret_takeover, struct sc_err *err)

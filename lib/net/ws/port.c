@@ -6,15 +6,14 @@
 int sc_port_opts_check(const struct sc_port_opts *opts, const char *tls, struct sc_err *err)
 {
 	if (!opts->cert != !opts->key) {
-		sc_err_set(err, SC_E_USAGE, "cannot speak TLS", "--%s%s is missing", tls,
+		sc_err_set(err, SC_E_USAGE, "cannot enable TLS", "--%s%s is missing", tls,
 			   opts->cert ? "key" : "cert");
-		return sc_err_next(err, "give both --%scert and --%skey", tls, tls);
+		return sc_err_next(err, "specify both --%scert and --%skey", tls, tls);
 	}
 	if (opts->client_ca && !opts->cert) {
 		sc_err_set(err, SC_E_USAGE, "cannot use --client-ca",
-			   "there is no TLS without --%scert and --%skey", tls, tls);
-		return sc_err_next(
-			err, "give a certificate of the server's own, or leave out --client-ca");
+			   "it requires --%scert and --%skey", tls, tls);
+		return sc_err_next(err, "specify a server certificate, or omit --client-ca");
 	}
 	return 0;
 }

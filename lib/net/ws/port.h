@@ -29,24 +29,24 @@ struct sc_port_opts {
 #define SC_PORT_LISTEN_OPTIONS(IN, AT, STANDARD) \
 	{ .name = "listen", .letter = 'l', .kind = SC_OPT_LIST, .arg = "ADDRESS", .into = offsetof(IN, AT.listen), \
 	  .seen = offsetof(IN, AT.listen_given), .standard = STANDARD, \
-	  .help = "HOST:PORT, [IPV6]:PORT, :PORT (on 127.0.0.1), *:PORT (on every address), unix:PATH or fd:N; port 0 " \
-		  "is a free one" }, \
+	  .help = "HOST:PORT, [IPV6]:PORT, :PORT (127.0.0.1), *:PORT (all addresses), unix:PATH or fd:N; " \
+		  "port 0 selects a free port" }, \
 	{ .name = "ready-fd", .kind = SC_OPT_FD, .arg = "FD", .into = offsetof(IN, AT.ready_fd), \
-	  .help = "when it listens, write one JSON line with the real port to this descriptor and close it" }
+	  .help = "once listening, write a JSON line with the bound port to this descriptor and close it" }
 /* A file option, as --NAME and as --tls-NAME. */
 #define SC_PORT_PEM_OPTION(NAME, INTO, HELP) \
 	{ .name = NAME, .kind = SC_OPT_FILE, .arg = "FILE", .into = INTO, .help = HELP }, \
-	{ .name = "tls-" NAME, .kind = SC_OPT_FILE, .arg = "FILE", .into = INTO, .help = "the same as --" NAME }
+	{ .name = "tls-" NAME, .kind = SC_OPT_FILE, .arg = "FILE", .into = INTO, .help = "alias for --" NAME }
 #define SC_PORT_CERT_OPTIONS(IN, AT, WHO) \
 	SC_PORT_PEM_OPTION("cert", offsetof(IN, AT.cert), \
-			   "speak TLS with the certificate in this PEM file (read again on SIGHUP)"), \
-	SC_PORT_PEM_OPTION("key", offsetof(IN, AT.key), "the key of --cert"), \
+			   "enable TLS with this PEM certificate (reloaded on SIGHUP)"), \
+	SC_PORT_PEM_OPTION("key", offsetof(IN, AT.key), "private key for --cert"), \
 	SC_PORT_PEM_OPTION("client-ca", offsetof(IN, AT.client_ca), \
-			   "take only " WHO " with a certificate signed by one of these")
+			   "accept only " WHO " with a certificate signed by an authority in this PEM file")
 /* MORE: what the lines of the file are. */
 #define SC_PORT_TOKEN_OPTION(IN, AT, MORE) \
 	{ .name = "token-file", .letter = 'T', .kind = SC_OPT_FILE, .arg = "FILE", .into = offsetof(IN, AT.token_file), \
-	  .help = "take only requests with a token of FILE" MORE }
+	  .help = "require a token from FILE" MORE }
 #define SC_PORT_ORIGIN_OPTION(IN, AT) \
 	{ .name = "origin", .kind = SC_OPT_LIST, .arg = "ORIGIN", .into = offsetof(IN, AT.origins), \
 	  .help = "give web pages of this origin full access and refuse all other pages; * allows every origin" }
@@ -56,19 +56,19 @@ struct sc_port_opts {
 /* NAME: "max-clients"; WHO are counted; MOST of them when nothing is said. */
 #define SC_PORT_CLIENTS_OPTION(IN, AT, NAME, WHO, MOST) \
 	{ .name = NAME, .kind = SC_OPT_NUMBER, .arg = "N", .into = offsetof(IN, AT.clients), .standard = MOST, .min = 0, \
-	  .max = -1, .help = "most " WHO " at once, 0 for any number; more get 503" }
+	  .max = -1, .help = "maximum number of " WHO ", 0 for unlimited; further ones get 503" }
 #define SC_PORT_ADDRESS_OPTIONS(IN, AT) \
 	{ .name = "max-per-address", .kind = SC_OPT_NUMBER, .arg = "N", .into = offsetof(IN, AT.per_address), .min = 0, \
-	  .max = -1, .help = "most connections from one address, 0 for any number" }
+	  .max = -1, .help = "maximum number of connections per address, 0 for unlimited" }
 #define SC_PORT_HANDSHAKE_OPTIONS(IN, AT) \
 	{ .name = "handshake-timeout", .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.handshake_ms), \
 	  .standard = "10s", .min = 1, .max = 0, \
-	  .help = "cut connections that have not asked for anything after this long" }
+	  .help = "close connections that send no complete request within this time" }
 #define SC_PORT_PING_OPTIONS(IN, AT, WHO) \
 	{ .name = "ping", .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.ping_ms), .standard = "20s", \
 	  .special = "none", .help = "ping " WHO " this often" }, \
 	{ .name = "pong-timeout", .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.pong_ms), \
-	  .standard = "20s", .min = 1, .max = 0, .help = "drop " WHO " that have not answered a ping after this long" }
+	  .standard = "20s", .min = 1, .max = 0, .help = "drop " WHO " that do not respond to a ping within this time" }
 
 /* Certificate and key go together, and --client-ca only with them. TLS is the prefix of the
  * spelling that errors use: "" or "tls-". */

@@ -80,20 +80,20 @@ static int check_options(const struct sc_server_options *o, struct sc_err *err)
 
 	if (!o->cert != !o->key) {
 		sc_err_set(err, SC_E_CONFIG, tried, "TLS needs a certificate and its key");
-		return sc_err_next(err, "give both, or none");
+		return sc_err_next(err, "specify both or neither");
 	}
 	if (o->client_ca && !o->cert)
 		return sc_err_set(err, SC_E_CONFIG, tried,
 				  "client certificates need TLS: a certificate and a key");
 	if (o->head_max_bytes < 256 || o->head_max_bytes > 1 << 24)
 		return sc_err_set(err, SC_E_CONFIG, tried,
-				  "a request head may have 256 bytes to 16 MiB");
+				  "the request header limit must be 256 bytes to 16 MiB");
 	if (o->message_max_bytes < 1 || o->message_max_bytes > SIZE_MAX / 4)
-		return sc_err_set(err, SC_E_CONFIG, tried, "the largest message must have a size");
+		return sc_err_set(err, SC_E_CONFIG, tried,
+				  "the message size limit must be positive");
 	if (o->handshake_ms < 1 || o->idle_ms < 1 || o->close_ms < 1 || o->pong_ms < 1 ||
 	    o->ping_ms == 0)
-		return sc_err_set(err, SC_E_CONFIG, tried,
-				  "a time-out must be longer than nothing");
+		return sc_err_set(err, SC_E_CONFIG, tried, "a timeout must be positive");
 	return 0;
 }
 

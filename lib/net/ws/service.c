@@ -37,7 +37,7 @@ static void reload_tokens(struct sc_service *service)
 
 	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++)
 		if (service->tokens[i] && sc_tokens_refresh(service->tokens[i], &err) < 0)
-			sc_service_say_err(service, SC_WARNING, &err, "the old tokens stay");
+			sc_service_say_err(service, SC_WARNING, &err, "keeping the old tokens");
 }
 
 bool sc_service_needs_token(const struct sc_service *service)
@@ -92,13 +92,14 @@ static void on_signal(void *arg, int signo)
 
 	if (signo == SIGHUP) {
 		if (service->o->server.cert && sc_server_reload_tls(service->server, &err) < 0)
-			sc_service_say_err(service, SC_WARNING, &err, "the old certificate stays");
+			sc_service_say_err(service, SC_WARNING, &err,
+					   "keeping the old certificate");
 		reload_tokens(service);
 	} else if (service->signo) {
 		sc_loop_stop(service->loop);
 	} else {
 		service->signo = signo;
-		sc_service_say(service, SC_INFO, "ending on signal %d", signo);
+		sc_service_say(service, SC_INFO, "stopping on signal %d", signo);
 		service->stop(service->arg);
 	}
 }

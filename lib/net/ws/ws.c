@@ -545,7 +545,7 @@ int sc_ws_confirm(struct sc_ws *w, struct sc_span accept, struct sc_span extensi
 	leave(w);
 	if (!w->established)
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at",
-				  "the server's Sec-WebSocket-Accept does not fit our key");
+				  "the server's Sec-WebSocket-Accept does not match the key");
 	/* The client role parses with a function call for each byte. Up to 4.3 the server role, which
 	 * parses in blocks, is known to accept a server's unmasked frames, so it takes over. */
 	if (LWS_LIBRARY_VERSION_NUMBER >= 4004000)

@@ -317,7 +317,7 @@ TEST(another_version_is_refused)
 	free(data);
 	CHECK_INT(reload(&err), SC_E_DATA);
 	sc_err_line(&err, line, sizeof(line));
-	CHECK(strstr(line, "of a version that this program does not know"));
+	CHECK(strstr(line, "its version is not supported"));
 }
 
 /* This program as its own child: it writes the state, perhaps with a fault. */

@@ -75,14 +75,15 @@ TEST(a_url_without_a_scheme)
 
 TEST(the_other_protocols_answer_is_known)
 {
-	sc_err_set(&err, SC_E_PROTOCOL, "cannot open a WebSocket at", "the server answered 200 OK");
+	sc_err_set(&err, SC_E_PROTOCOL, "cannot open a WebSocket at",
+		   "the server responded with 200 OK");
 	CHECK(!sc_protocol_other(SC_SPAN("Content-Type: text/html\r\nX: Stream-Next-Offset: 1\r\n"),
 				 &err));
 	CHECK(!sc_protocol_other(sc_span(NULL, 0), &err));
 	CHECK_STR(err.next, "");
 	CHECK(sc_protocol_other(SC_SPAN("Content-Type: text/html\r\nstream-next-offset: 1\r\n"),
 				&err));
-	CHECK_STR(err.reason, "the server answered 200 OK");
+	CHECK_STR(err.reason, "the server responded with 200 OK");
 	CHECK_STR(err.next, "it is a Durable Streams server: specify --protocol durable");
 }
 

@@ -3,7 +3,7 @@
 
 static int refuse(struct sc_err *err, const char *reason)
 {
-	return sc_err_set(err, SC_E_PROTOCOL, "cannot read the HTTP answer of", "%s", reason);
+	return sc_err_set(err, SC_E_PROTOCOL, "cannot read the HTTP response of", "%s", reason);
 }
 
 void sc_httpanswer_init(struct sc_httpanswer *a)
@@ -52,12 +52,12 @@ static int frame_body(struct sc_httpanswer *a, struct sc_err *err)
 	a->closes = head->minor == 0 ? !sc_httphead_has(head, "Connection", "keep-alive")
 				     : sc_httphead_has(head, "Connection", "close");
 	if (length == -2)
-		return refuse(err, "its Content-Length is no number, or two of them differ");
+		return refuse(err, "its Content-Length is invalid, or has conflicting values");
 	if (a->bodyless || head->status == 204 || head->status == 304) {
 		a->state = SC_ANSWER_OVER;
 	} else if (sc_httphead_find(head, "Transfer-Encoding", 0, &coding)) {
 		if (!sc_httphead_has(head, "Transfer-Encoding", "chunked") || length >= 0)
-			return refuse(err, "its body is framed in a way that is not to be trusted");
+			return refuse(err, "its body framing is ambiguous or unsupported");
 		a->state = SC_ANSWER_CHUNKS;
 	} else if (length >= 0) {
 		a->left = (uint64_t)length;
@@ -76,7 +76,7 @@ static int take_head(struct sc_httpanswer *a, struct sc_span *input, enum sc_htt
 	int64_t n;
 
 	if (sc_bytes_put(&a->text, input->data, input->len < room ? input->len : room) < 0)
-		return sc_err_nomem(err, "cannot read the HTTP answer of");
+		return sc_err_nomem(err, "cannot read the HTTP response of");
 	n = sc_httphead_parse(a->text.data, a->text.len, SC_HTTPANSWER_HEAD_MAX, &a->head, err);
 	if (n < 0)
 		return (int)n;
@@ -85,7 +85,7 @@ static int take_head(struct sc_httpanswer *a, struct sc_span *input, enum sc_htt
 		return 0;
 	a->text.len = (size_t)n;
 	if (a->head.status == 101)
-		return refuse(err, "it changes the protocol, which was not asked for");
+		return refuse(err, "it switches protocols unexpectedly");
 	if (a->head.status < 200) { /* 100 and 103 come before the answer */
 		sc_bytes_clear(&a->text);
 		return 0;

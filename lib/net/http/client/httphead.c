@@ -6,7 +6,7 @@
 
 static int refuse(struct sc_err *err, const char *reason)
 {
-	return sc_err_set(err, SC_E_PROTOCOL, "cannot read the HTTP answer of", "%s", reason);
+	return sc_err_set(err, SC_E_PROTOCOL, "cannot read the HTTP response of", "%s", reason);
 }
 
 /* One line without its end; false when its end is not there yet. A bare LF ends a line too (RFC
@@ -38,7 +38,7 @@ static int status_line(struct sc_span line, struct sc_httphead *head, struct sc_
 		if (!isdigit((unsigned char)p[i]))
 			return refuse(err, "its status is not a number of three digits");
 	if (p[9] == '0' || (line.len > 12 && p[12] != ' ') || !sc_http_text(line))
-		return refuse(err, "its status line is broken");
+		return refuse(err, "its status line is malformed");
 	head->minor = p[7] - '0';
 	head->status = (p[9] - '0') * 100 + (p[10] - '0') * 10 + (p[11] - '0');
 	head->reason = line.len > 13 ? sc_span(p + 13, line.len - 13) : sc_span(p + line.len, 0);
@@ -76,8 +76,8 @@ int64_t sc_httphead_parse(const char *data, size_t len, size_t max, struct sc_ht
 more:
 	if (len < max)
 		return 0;
-	return sc_err_set(err, SC_E_PROTOCOL, "cannot read the HTTP answer of",
-			  "its head is longer than %zu bytes", max);
+	return sc_err_set(err, SC_E_PROTOCOL, "cannot read the HTTP response of",
+			  "its headers are longer than %zu bytes", max);
 }
 
 bool sc_httphead_next(const struct sc_httphead *head, size_t *at, struct sc_http_field *ret_field)

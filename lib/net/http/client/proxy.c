@@ -91,8 +91,7 @@ int sc_proxy_parse(const char *text, struct sc_proxy *ret_proxy, struct sc_err *
 	     (proxy.url.password && strlen(proxy.url.password) > 255))) {
 		sc_proxy_done(&proxy);
 		return sc_err_set(err, SC_E_USAGE, "cannot use the proxy",
-				  "SOCKS5 takes a user and a password of 255"
-				  " bytes each");
+				  "SOCKS5 limits the user and password to 255 bytes each");
 	}
 	*ret_proxy = proxy;
 	return 0;
@@ -276,13 +275,13 @@ int sc_proxy_begin(struct sc_proxy_talk *t, const struct sc_proxy *proxy, const 
 	if (proxy->kind == SC_PROXY_HTTP) {
 		rc = begin_http(t);
 	} else if (strcspn(host, "%") > 255) {
-		return fail(t, SC_E_CONFIG, err, "SOCKS5 takes a host's name of 255 bytes");
+		return fail(t, SC_E_CONFIG, err, "SOCKS5 limits the host name to 255 bytes");
 	} else {
 		t->step = STEP_SOCKS_METHOD;
 		rc = proxy->url.user ? sc_bytes_put(&t->out, "\5\2\0\2", 4)
 				     : sc_bytes_put(&t->out, "\5\1\0", 3);
 	}
-	return rc < 0 ? sc_err_nomem(err, "cannot ask the proxy") : 0;
+	return rc < 0 ? sc_err_nomem(err, "cannot build the proxy request") : 0;
 }
 
 void sc_proxy_talk_done(struct sc_proxy_talk *t)
@@ -298,18 +297,18 @@ static int feed_http(struct sc_proxy_talk *t, size_t *ret_head, struct sc_err *e
 	int64_t n = sc_httphead_parse(t->in.data, t->in.len, HEAD_MAX, &head, err);
 
 	if (n < 0)
-		return fail(t, (int)n, err, "its answer is not HTTP");
+		return fail(t, (int)n, err, "its response is not HTTP");
 	if (n == 0)
 		return 0;
 	*ret_head = (size_t)n;
 	if (head.status >= 200 && head.status < 300)
 		return 1;
-	snprintf(reason, sizeof(reason), "it answered %d %.*s", head.status,
+	snprintf(reason, sizeof(reason), "it responded with %d %.*s", head.status,
 		 (int)(head.reason.len < 100 ? head.reason.len : 100), head.reason.data);
 	if (head.status == 407) {
 		fail(t, SC_E_NOAUTH, err, reason);
-		return sc_err_next(err,
-				   "give its user and password as http://USER:PASSWORD@HOST:PORT");
+		return sc_err_next(
+			err, "specify its user and password as http://USER:PASSWORD@HOST:PORT");
 	}
 	return fail(t, SC_E_UNAVAILABLE, err, reason);
 }
@@ -376,25 +375,25 @@ static int socks_answer(struct sc_proxy_talk *t, struct sc_err *err)
 		"it cannot reach the network",
 		"it cannot reach the host",
 		"the host refused the connection",
-		"the time to live ran out",
-		"it does not know the command",
-		"it does not know the kind of address",
+		"the TTL expired",
+		"it does not support the command",
+		"it does not support the address type",
 	};
 	const unsigned char *p = (const unsigned char *)t->in.data;
 	int rc = 0;
 
 	if (p[0] != (t->step == STEP_SOCKS_AUTH ? 1 : 5))
-		return fail(t, SC_E_PROTOCOL, err, "its answer is not SOCKS5");
+		return fail(t, SC_E_PROTOCOL, err, "its response is not SOCKS5");
 	if (t->step == STEP_SOCKS_METHOD) {
 		if (p[1] == 0xff || (p[1] == 2 && !t->proxy->url.user)) {
-			fail(t, SC_E_NOAUTH, err, "it takes none of our ways to log in");
-			return sc_err_next(
-				err,
-				"give its user and password as socks5://USER:PASSWORD@HOST:PORT");
+			fail(t, SC_E_NOAUTH, err,
+			     "it accepts none of the offered authentication methods");
+			return sc_err_next(err, "specify its user and password as "
+						"socks5://USER:PASSWORD@HOST:PORT");
 		}
 		if (p[1] != 0 && p[1] != 2)
 			return fail(t, SC_E_PROTOCOL, err,
-				    "it chose a way to log in that was not offered");
+				    "it chose an authentication method that was not offered");
 		rc = p[1] == 2 ? socks_auth(t) : socks_request(t);
 	} else if (t->step == STEP_SOCKS_AUTH) {
 		if (p[1] != 0)
@@ -405,10 +404,10 @@ static int socks_answer(struct sc_proxy_talk *t, struct sc_err *err)
 			return fail(t, SC_E_UNAVAILABLE, err,
 				    p[1] < 9 ? replies[p[1]] : "it refused");
 		if (p[3] != 1 && p[3] != 3 && p[3] != 4)
-			return fail(t, SC_E_PROTOCOL, err, "its answer is not SOCKS5");
+			return fail(t, SC_E_PROTOCOL, err, "its response is not SOCKS5");
 		return 1;
 	}
-	return rc < 0 ? sc_err_nomem(err, "cannot ask the proxy") : 0;
+	return rc < 0 ? sc_err_nomem(err, "cannot build the proxy request") : 0;
 }
 
 int sc_proxy_feed(struct sc_proxy_talk *t, const char *data, size_t len, size_t *ret_used,
@@ -423,7 +422,7 @@ int sc_proxy_feed(struct sc_proxy_talk *t, const char *data, size_t len, size_t 
 		if (len > HEAD_MAX - before)
 			len = HEAD_MAX - before;
 		if (sc_bytes_put(&t->in, data, len) < 0)
-			return sc_err_nomem(err, "cannot ask the proxy");
+			return sc_err_nomem(err, "cannot build the proxy request");
 		rc = feed_http(t, &head, err);
 		if (rc == 1)
 			*ret_used = head - before;
@@ -431,7 +430,7 @@ int sc_proxy_feed(struct sc_proxy_talk *t, const char *data, size_t len, size_t 
 	}
 	while (rc == 0 && at < len) {
 		if (sc_bytes_putc(&t->in, data[at++]) < 0)
-			return sc_err_nomem(err, "cannot ask the proxy");
+			return sc_err_nomem(err, "cannot build the proxy request");
 		if (t->in.len < socks_need(t))
 			continue;
 		rc = socks_answer(t, err);

@@ -57,7 +57,7 @@ int sc_scheme_check(struct sc_transport *t, struct sc_span response, struct sc_e
 	if ((unsigned char)response.data[0] != TLS_ALERT && !told_in_words(response))
 		return 0;
 	put_instead(t, instead, sizeof(instead));
-	sc_err_set(err, SC_E_UNAVAILABLE, "cannot talk to", "it speaks TLS");
+	sc_err_set(err, SC_E_UNAVAILABLE, "cannot talk to", "it uses TLS");
 	sc_err_next(err, "%s", instead);
 	t->final = true;
 	return SC_E_UNAVAILABLE;
@@ -100,5 +100,5 @@ void sc_scheme_doubt(const struct sc_transport *t, struct sc_err *err)
 	if (t->scheme_proven || t->url.socket || err->next[0] || !unanswered(t))
 		return;
 	put_instead(t, instead, sizeof(instead));
-	sc_err_next(err, "if it speaks %sTLS, %s", says_tls(t) ? "no " : "", instead);
+	sc_err_next(err, "if it %s TLS, %s", says_tls(t) ? "does not use" : "uses", instead);
 }

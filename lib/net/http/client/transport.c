@@ -133,19 +133,19 @@ static int talk(struct sc_transport *t, struct sc_err *err)
 	int rc;
 
 	if (sc_bytes_put(&t->out, t->talk.out.data, t->talk.out.len) < 0)
-		return sc_err_nomem(err, "cannot ask the proxy");
+		return sc_err_nomem(err, "cannot build the proxy request");
 	sc_bytes_wipe(&t->talk.out);
 	rc = sc_transport_flush(t, err);
 	n = rc < 0 ? rc : sc_transport_read(t, in, sizeof(in), err);
 	if (n == 0)
 		return sc_err_set(err, SC_E_UNAVAILABLE, "cannot open a WebSocket at",
-				  "the connection ended before the proxy's answer");
+				  "the connection ended before the proxy's response");
 	rc = n < 0 ? (int)n : sc_scheme_check(t, sc_span(in, (size_t)n), err);
 	if (rc == 0)
 		rc = sc_proxy_feed(&t->talk, in, (size_t)n, &used, err);
 	if (rc == 1 && used < (size_t)n)
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot use the proxy",
-				  "it sent more than its answer");
+				  "it sent unexpected data after its response");
 	return rc == 1 ? next_step(t, err) : rc;
 }
 
@@ -163,11 +163,11 @@ void sc_transport_timed_out(const struct sc_transport *t, int64_t limit_ms, stru
 	static const char *const steps[] = {
 		[SC_TRANSPORT_DIAL] = "to connect",
 		[SC_TRANSPORT_PROXY_TLS] = "for TLS with the proxy",
-		[SC_TRANSPORT_PROXY] = "for the proxy's answer",
+		[SC_TRANSPORT_PROXY] = "for the proxy's response",
 		[SC_TRANSPORT_TLS] = "for TLS",
 	};
 
-	sc_err_set(err, SC_E_TIMEOUT, "cannot connect to", "%lld ms were not enough %s",
+	sc_err_set(err, SC_E_TIMEOUT, "cannot connect to", "timed out after %lld ms waiting %s",
 		   (long long)limit_ms, steps[t->state]);
 }
 

@@ -254,7 +254,7 @@ TEST(tokens_and_keys_last_and_expire)
 		struct sc_ds_keys *none = NULL;
 
 		CHECK_INT(sc_ds_keys_open(folder, &none, &err), SC_E_CONFIG);
-		CHECK(!none && strstr(err.reason, "no file of keys"));
+		CHECK(!none && strstr(err.reason, "not a key file"));
 	}
 	sc_bytes_done(&token);
 	end();
@@ -311,14 +311,14 @@ TEST(verify_finds_each_kind_of_damage)
 		int table;
 		const char *front, *value, *says;
 	} rows[] = {
-		{ SC_DS_SUBS, "", "x", "its record is damaged" },
-		{ SC_DS_SUBS, "", NULL, "an id leads to none" },
-		{ SC_DS_SUB_IDS, "", NULL, "its id does not lead to it" },
+		{ SC_DS_SUBS, "", "x", "its record is corrupt" },
+		{ SC_DS_SUBS, "", NULL, "the id index does not match the subscriptions" },
+		{ SC_DS_SUB_IDS, "", NULL, "its id does not resolve to it" },
 		{ SC_DS_LINKS, "", NULL, "miscounted" },
-		{ SC_DS_LINKS, "", "y", "a link is damaged" },
-		{ SC_DS_LINKED, "", NULL, "does not know of its link" },
-		{ SC_DS_PENDING, "", NULL, "what is pending is not" },
-		{ SC_DS_DUE, "L", NULL, "nobody would look at it" },
+		{ SC_DS_LINKS, "", "y", "a link is corrupt" },
+		{ SC_DS_LINKED, "", NULL, "missing from the index by stream" },
+		{ SC_DS_PENDING, "", NULL, "the pending index does not match" },
+		{ SC_DS_DUE, "L", NULL, "its deadline is missing" },
 	};
 	struct sc_bytes value;
 	struct sc_ds_key key;

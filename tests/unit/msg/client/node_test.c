@@ -225,7 +225,7 @@ TEST(what_is_no_message_is_told)
 	begin(SC_NODE_DOCUMENT, 4);
 	sc_node_opened(node);
 	CHECK_INT(sc_node_take(node, SC_SPAN("\x94\x01\x02\x03\x04"), &news, &err), SC_E_PROTOCOL);
-	CHECK_STR(err.reason, "what it sent is no message: need 5 elements, got 4");
+	CHECK_STR(err.reason, "it sent an invalid message: need 5 elements, got 4");
 	CHECK_INT(sc_node_take(node, SC_SPAN(""), &news, &err), SC_E_PROTOCOL);
 }
 

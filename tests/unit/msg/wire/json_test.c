@@ -117,29 +117,28 @@ TEST(what_json_cannot_say_is_refused)
 	refused("[-9223372036854775809]",
 		"cannot send data: the integer -9223372036854775809 is not in -2^63 to 2^64-1; "
 		"send it as a string, or with a fraction as a float");
-	refused("1e999",
-		"cannot send data: the number 1e999 is beyond a double; send it as a string");
-	refused("{\"$bin\":5}",
-		"cannot send data: {\"$bin\":..} takes base64 in a string; an object that only "
-		"looks like it is written {\"$map\":[[\"$bin\",..]]}");
+	refused("1e999", "cannot send data: the number 1e999 is out of range for a double; send it "
+			 "as a string");
+	refused("{\"$bin\":5}", "cannot send data: {\"$bin\":..} expects base64 in a string; write "
+				"an ordinary object with this key as {\"$map\":[[\"$bin\",..]]}");
 	refused("{\"$str\":\"a\"}",
-		"cannot send data: {\"$str\":..} takes base64 in a string; an object that only "
-		"looks like it is written {\"$map\":[[\"$str\",..]]}");
+		"cannot send data: {\"$str\":..} expects base64 in a string; write an ordinary "
+		"object with this key as {\"$map\":[[\"$str\",..]]}");
 	refused("{\"$ext\":[128,\"\"]}",
-		"cannot send data: {\"$ext\":..} takes [TYPE,BASE64] with a type from -128 to "
-		"127; an object that only looks like it is written {\"$map\":[[\"$ext\",..]]}");
+		"cannot send data: {\"$ext\":..} expects [TYPE,BASE64] with a type from -128 to "
+		"127; write an ordinary object with this key as {\"$map\":[[\"$ext\",..]]}");
 	refused("{\"$ext\":[1,\"\",2]}",
-		"cannot send data: {\"$ext\":..} takes [TYPE,BASE64] with a type from -128 to "
-		"127; an object that only looks like it is written {\"$map\":[[\"$ext\",..]]}");
+		"cannot send data: {\"$ext\":..} expects [TYPE,BASE64] with a type from -128 to "
+		"127; write an ordinary object with this key as {\"$map\":[[\"$ext\",..]]}");
 	refused("{\"$float\":\"NaN\"}",
-		"cannot send data: {\"$float\":..} takes \"nan\", \"inf\" or \"-inf\"; an object "
-		"that only looks like it is written {\"$map\":[[\"$float\",..]]}");
+		"cannot send data: {\"$float\":..} expects \"nan\", \"inf\" or \"-inf\"; write an "
+		"ordinary object with this key as {\"$map\":[[\"$float\",..]]}");
 	refused("{\"$map\":[[1]]}",
-		"cannot send data: {\"$map\":..} takes an array of [KEY,VALUE]; an object that "
-		"only looks like it is written {\"$map\":[[\"$map\",..]]}");
+		"cannot send data: {\"$map\":..} expects an array of [KEY,VALUE]; write an "
+		"ordinary object with this key as {\"$map\":[[\"$map\",..]]}");
 	refused("{\"$map\":{}}",
-		"cannot send data: {\"$map\":..} takes an array of [KEY,VALUE]; an object that "
-		"only looks like it is written {\"$map\":[[\"$map\",..]]}");
+		"cannot send data: {\"$map\":..} expects an array of [KEY,VALUE]; write an "
+		"ordinary object with this key as {\"$map\":[[\"$map\",..]]}");
 }
 
 TEST(numbers_keep_their_kind)

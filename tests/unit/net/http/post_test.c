@@ -343,7 +343,7 @@ TEST(an_address_that_is_not_allowed_is_never_connected_to)
 	snprintf(url, sizeof(url), "http://inner.test:%u/", p.port);
 	r = ask(url, NULL, true, 60000);
 	CHECK_INT(r.code, SC_E_NOAUTH);
-	CHECK(strstr(r.why, "none that may be used here"));
+	CHECK(strstr(r.why, "no permitted address"));
 	snprintf(url, sizeof(url), "http://127.0.0.1:%u/", p.port);
 	r = ask(url, NULL, true, 60000);
 	CHECK_INT(r.code, SC_E_NOAUTH);

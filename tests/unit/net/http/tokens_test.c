@@ -50,7 +50,7 @@ TEST(tokens_allow_what_they_say)
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer r2")), MAY_READ);
 	write_text(path, "write x\n");
 	CHECK_INT(sc_tokens_refresh(t, &err), SC_E_CONFIG);
-	CHECK_STR(err.reason, "line 1: the first word is none of read, publish, all");
+	CHECK_STR(err.reason, "line 1: the first word must be one of read, publish, all");
 	CHECK_INT(sc_tokens_refresh(t, &err), 0); /* told once */
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer r2")), MAY_READ);
 	sc_tokens_close(t);

@@ -72,13 +72,13 @@ TEST(tls_where_none_is_spoken)
 {
 	struct sc_span http = SC_SPAN("HTTP/1.1 400 Bad Request\r\n\r\n");
 
-	certain("wss://", http, "it speaks no TLS", "write the URL with ws://");
-	certain("https://", http, "it speaks no TLS", "write the URL with http://");
-	certain("wss://", SC_SPAN("S"), "it speaks no TLS", "write the URL with ws://");
-	certain("wss://", SC_SPAN("\x05 no handshake"), "it speaks no TLS",
+	certain("wss://", http, "it does not use TLS", "write the URL with ws://");
+	certain("https://", http, "it does not use TLS", "write the URL with http://");
+	certain("wss://", SC_SPAN("S"), "it does not use TLS", "write the URL with ws://");
+	certain("wss://", SC_SPAN("\x05 no handshake"), "it does not use TLS",
 		"write the URL with ws://");
-	doubtful("wss://", "the peer ended the connection without a farewell",
-		 "if it speaks no TLS, write the URL with ws://");
+	doubtful("wss://", "the peer closed the connection without a TLS close_notify",
+		 "if it does not use TLS, write the URL with ws://");
 }
 
 static void script_wait(struct peer *p)
@@ -96,8 +96,8 @@ TEST(a_server_that_waits_for_the_end_of_a_head)
 	test_clock_stop();
 	w.o.connect_ms = 50;
 	watcher_run(&w, url);
-	finish("fail:0 end:unavailable", "50 ms were not enough for TLS",
-	       "if it speaks no TLS, write the URL with ws://");
+	finish("fail:0 end:unavailable", "timed out after 50 ms waiting for TLS",
+	       "if it does not use TLS, write the URL with ws://");
 	/* in plain text there is nothing that both would wait for */
 	begin(script_wait, "ws://");
 	test_clock_stop();
@@ -132,13 +132,12 @@ static const char *const told[] = {
 
 TEST(plain_text_where_tls_is_spoken)
 {
-	certain("ws://", sc_span(ALERT, 7), "it speaks TLS", "write the URL with wss://");
-	certain("http://", sc_span(ALERT, 7), "it speaks TLS", "write the URL with https://");
+	certain("ws://", sc_span(ALERT, 7), "it uses TLS", "write the URL with wss://");
+	certain("http://", sc_span(ALERT, 7), "it uses TLS", "write the URL with https://");
 	for (size_t i = 0; i < sizeof(told) / sizeof(*told); i++)
-		certain("ws://", sc_span_str(told[i]), "it speaks TLS",
-			"write the URL with wss://");
+		certain("ws://", sc_span_str(told[i]), "it uses TLS", "write the URL with wss://");
 	doubtful("ws://", "the connection ended before the response to the upgrade",
-		 "if it speaks TLS, write the URL with wss://");
+		 "if it uses TLS, write the URL with wss://");
 }
 
 TEST(other_refusals_are_no_hint)
@@ -207,12 +206,12 @@ static void raw(struct sc_span said, int times, const char *words, const char *r
 
 TEST(http_in_plain_text_where_tls_is_spoken)
 {
-	raw(sc_span(ALERT, 7), 1, "open lost:1006 end:unavailable", "it speaks TLS",
+	raw(sc_span(ALERT, 7), 1, "open lost:1006 end:unavailable", "it uses TLS",
 	    "write the URL with https://");
-	raw(sc_span_str(told[2]), 1, "open lost:1006 end:unavailable", "it speaks TLS",
+	raw(sc_span_str(told[2]), 1, "open lost:1006 end:unavailable", "it uses TLS",
 	    "write the URL with https://");
 	raw(sc_span("", 0), 2, "open lost:1006 open lost:1006 end:unavailable",
-	    "the server ended it", "if it speaks TLS, write the URL with https://");
+	    "the server ended it", "if it uses TLS, write the URL with https://");
 	/* not where it is another answer, nor after one */
 	raw(SC_SPAN("HTTP/1.1 400 no\r\n\r\n"), 2,
 	    "open b:19 lost:1006 open b:19 lost:1006 end:unavailable", "the server ended it", "");
@@ -239,18 +238,18 @@ static void through(const char *scheme, struct sc_span said, int times, const ch
 TEST(proxies)
 {
 	through("https://", SC_SPAN("HTTP/1.1 400 Bad Request\r\n\r\n"), 1, "unavailable",
-		"it speaks no TLS", "write the proxy with http://");
+		"it does not use TLS", "write the proxy with http://");
 	through("https://", sc_span("", 0), 2, "unavailable",
-		"the peer ended the connection without a farewell",
-		"if it speaks no TLS, write the proxy with http://");
-	through("http://", sc_span(ALERT, 7), 1, "unavailable", "it speaks TLS",
+		"the peer closed the connection without a TLS close_notify",
+		"if it does not use TLS, write the proxy with http://");
+	through("http://", sc_span(ALERT, 7), 1, "unavailable", "it uses TLS",
 		"write the proxy with https://");
-	through("http://", sc_span_str(told[2]), 1, "unavailable", "it speaks TLS",
+	through("http://", sc_span_str(told[2]), 1, "unavailable", "it uses TLS",
 		"write the proxy with https://");
 	through("http://", sc_span("", 0), 2, "unavailable",
-		"the connection ended before the proxy's answer",
-		"if it speaks TLS, write the proxy with https://");
-	through("socks5://", sc_span(ALERT, 7), 2, "protocol", "its answer is not SOCKS5", "");
+		"the connection ended before the proxy's response",
+		"if it uses TLS, write the proxy with https://");
+	through("socks5://", sc_span(ALERT, 7), 2, "protocol", "its response is not SOCKS5", "");
 	through("socks5://", sc_span("", 0), 2, "unavailable",
-		"the connection ended before the proxy's answer", "");
+		"the connection ended before the proxy's response", "");
 }

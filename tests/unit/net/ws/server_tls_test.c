@@ -298,7 +298,7 @@ TEST(a_key_with_a_pass_phrase_is_refused_and_nobody_is_asked_for_it)
 	/* a terminal would be asked through /dev/tty, or standard input */
 	CHECK_INT(sc_server_new(loop, &o, &hooks, NULL, &server, &err), SC_E_CONFIG);
 	CHECK(strstr(err.object, "locked.pem"));
-	CHECK_STR(err.reason, "it is locked with a pass phrase");
+	CHECK_STR(err.reason, "it is encrypted with a passphrase");
 	sc_loop_free(loop);
 	shell("rm -rf %s", dir);
 }
