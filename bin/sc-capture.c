@@ -217,7 +217,7 @@ static const struct sc_opt options[] = {
 	  .help = "time between two updates of --metrics-file" },
 	SC_OPT_GROUP("Connection"),
 	SC_NET_OPTIONS(struct opts, net),
-	SC_OPT_SHORT_HELP("send map stamp resume count header options-file"),
+	SC_OPT_SHORT_HELP("send map stamp count header options-file"),
 	{ .name = NULL },
 };
 

@@ -62,4 +62,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "sc-seal has not finished a round on {{ $labels.log }} for 30 minutes"
-          description: Check its service or cron job. Delete its metrics file if it was stopped for good.
+          description: Check its service or cron job. Delete its metrics file if it was stopped permanently.

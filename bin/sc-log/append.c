@@ -76,7 +76,7 @@ const struct sc_opt append_options[] = {
 	{ .name = "create",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(create),
-	  .help = "create the log if it does not exist, with the settings below" },
+	  .help = "create the log if it does not exist" },
 	NEW_LOG_OPTIONS(struct append_opts,
 			"JSON Schema of the rows; an existing log must have the same schema"),
 	SC_OPT_SHORT_HELP("create schema quiet skip-bad source"),

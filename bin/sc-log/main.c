@@ -70,7 +70,7 @@ static const struct sc_example examples[] = {
 	{ "Accept rows again", "sc-log revive data/trades" },
 	{ "Refuse writers during a backup",
 	  "sc-log retire data/l2 && cp -a data/l2 backup && sc-log revive data/l2" },
-	{ "Print how far a copy has got", "sc-log source copy trades" },
+	{ "Print a copy's position", "sc-log source copy trades" },
 	{ "Rebuild a log, downloading only the last day",
 	  "sc-log restore data/trades --archive /mnt/backup --keep-local 1d" },
 	{ "Rebuild the index", "sc-log reindex data/trades" },
