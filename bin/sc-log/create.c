@@ -9,6 +9,7 @@ const struct sc_opt create_options[] = {
 	SC_OPT_GROUP("Log settings"),
 	NEW_LOG_OPTIONS(struct create_opts, "JSON Schema of the rows (- is standard input); "
 					    "without one, any JSON value is accepted"),
+	SC_OPT_SHORT_HELP("schema max-message journal-size"),
 	{ .name = NULL },
 };
 
