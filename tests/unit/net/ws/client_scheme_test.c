@@ -152,7 +152,7 @@ TEST(other_refusals_are_no_hint)
 		connections = 1;
 		begin(script_say, "ws://");
 		watcher_run(&w, url);
-		CHECK(!strstr(w.reason, "TLS") || strstr(w.reason, "answered 400"));
+		CHECK(!strstr(w.reason, "TLS") || strstr(w.reason, "responded with 400"));
 		finish(i ? "fail:0 end:unavailable" : "fail:400 end:unavailable", w.reason, "");
 	}
 }
