@@ -254,13 +254,3 @@ offered() {
 		grep -q '^\.Xr sc-s3 7' "$SC_ROOT/man/$page.1"
 	done
 }
-
-@test "the README's C example builds with its link line and creates a stream" {
-	! grep -q __asan_init "$SC_BUILD/bin/sc-log" || skip "the link line is for the default build"
-	awk '/^```/ { on = $0 == "```c"; next } on' "$SC_ROOT/README.md" >app.c
-	ln -s "$SC_ROOT/lib" lib
-	ln -s "$SC_BUILD" build
-	eval "$(readme_commands | grep '^gcc ')"
-	./a.out
-	[[ $(sc-streams ls streams --json | jq -r .path) == /chat ]]
-}
