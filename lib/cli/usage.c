@@ -170,7 +170,8 @@ static void command(FILE *out, const char *text)
 			    !strchr("-|", c[2 + next]))
 				next += 1 + word_length(c + 2 + next);
 			if (at + 1 + next > (c[1 + next] ? WIDTH - 2 : WIDTH) ||
-			    (c[1] == '|' && at + strlen(c) > WIDTH)) {
+			    ((c[1] == '|' || strncmp(c, " &&", 3) == 0) &&
+			     at + strlen(c) > WIDTH)) {
 				fputs(" \\\n      ", out);
 				at = 6;
 				continue;
