@@ -118,10 +118,10 @@ static void describe(const struct check_opts *o, const struct health *h, struct 
 	if (h->stale)
 		put_duration(out, " (limit ", o->max_unarchived_ms, ")");
 	if (!h->archive.has_archive)
-		sc_bytes_puts(out, "; no archive yet, run sc-seal --archive");
-	else if (h->archive.lost)
 		sc_bytes_puts(out,
-			      "; the archive has lost rows, run sc-seal --archive for details");
+			      "; no archive yet, add --archive to sc-seal or sc-serve --maintain");
+	else if (h->archive.lost)
+		sc_bytes_puts(out, "; the archive has lost rows, see the errors of sc-seal");
 	else if (!rows)
 		sc_bytes_puts(out, "; all rows are archived");
 }

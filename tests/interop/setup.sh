@@ -109,18 +109,23 @@ lay_durable() {
 	ln -s "$node" "$out/durable/bin/node"
 }
 
+download_promtool() { apt-get -qq "$@" download promtool 2>/dev/null || apt-get -qq "$@" download prometheus; }
+
 # Debian 12 has promtool only in the server's package, whose installation would start a service.
 extract_promtool() (
+	# Used if the system's package lists are missing or outdated; needs no root.
+	local own_lists=(-o "Dir::State::Lists=$out/promtool/apt" -o "Dir::Cache=$out/promtool/apt")
+
 	rm -rf "$out/promtool"
-	mkdir "$out/promtool"
+	mkdir -p "$out/promtool/apt/partial"
 	cd "$out/promtool"
 	if command -v promtool >/dev/null; then
 		ln -s "$(command -v promtool)" promtool
-	elif apt-get -qq download promtool 2>/dev/null || apt-get -qq download prometheus; then
+	elif download_promtool || { apt-get -qq "${own_lists[@]}" update && download_promtool "${own_lists[@]}"; }; then
 		dpkg-deb --fsys-tarfile ./*.deb | tar -x --strip-components 3 ./usr/bin/promtool
-		rm ./*.deb
+		rm -r ./*.deb apt
 	else
-		echo "$0: cannot download promtool; run 'apt-get update', or install it in PATH" >&2
+		echo "$0: cannot download promtool; install it in PATH" >&2
 		exit 69
 	fi
 )

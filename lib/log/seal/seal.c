@@ -34,7 +34,8 @@ static int busy(int fd, const char *path, struct sc_err *err)
 		sc_err_set(err, SC_E_BUSY, "cannot seal", "another seal runs");
 	}
 	sc_err_on(err, "log", path);
-	sc_err_next(err, "wait for it to end");
+	sc_err_next(err, "wait for it to end; if it is sc-seal --watch, as under sc-serve "
+			 "--maintain, send it SIGHUP to seal now");
 	return SC_E_BUSY;
 }
 
