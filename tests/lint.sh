@@ -86,11 +86,12 @@ sizes() {
 
 compilers() {
 	local compiler
+	local -A level=([gcc]=-O2 [clang]=-O0) # only gcc's warnings depend on the optimizer
 
 	for compiler in gcc clang; do
 		need "$compiler" || continue
 		if ! make --no-print-directory -s -k -j2 OUT="build/lint-$compiler" CC="$compiler" WERROR=1 objects \
-			>"build/lint-$compiler.log" 2>&1; then
+			CFLAGS="${level[$compiler]}" >"build/lint-$compiler.log" 2>&1; then
 			fail "$compiler is not content:"
 			grep -E 'error|warning' "build/lint-$compiler.log" | head -n 20 | sed 's/^/     /' >&2
 		fi
