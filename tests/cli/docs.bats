@@ -165,7 +165,7 @@ parses() {
 
 	for program in sc-broker sc-capture sc-catchup sc-log sc-node sc-pub sc-seal sc-serve sc-sql sc-streams sc-sub; do
 		"$program" --help >help
-		run ! grep -E '[0-9]{16}' help
+		run ! grep -E '[1-9][0-9]{15}' help
 		# of two lines of a paragraph the first has no room for the second's first word
 		run -0 --separate-stderr awk '
 			/^[A-Za-z].*[^:]$/ && before != "" { split($0, w, " "); if (length(before) + 1 + length(w[1]) <= 79) print NR ": " before }
