@@ -41,6 +41,17 @@ static void suggest_views(const struct sc_sql_options *o, struct sc_err *err)
 	sc_err_next(err, "the rows are in: %.*s", (int)list.len, names);
 }
 
+static void suggest_msg(const struct sc_sql *sql, struct sc_err *err)
+{
+	for (const struct sc_sql_view *v = sql->views; v < sql->views + sql->options->input_count;
+	     v++)
+		if (v->columns && !v->columns->eras[v->columns->era_count - 1].schema)
+			sc_err_next(err,
+				    "'%s' has no schema, so its JSON is in the column msg; "
+				    "read a field as (msg->>'$.price')::DOUBLE",
+				    v->name);
+}
+
 int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 {
 	struct sc_span rest = sc_span_str(message ? message : "DuckDB gave no reason");
@@ -63,6 +74,8 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 		sc_err_next(err, "%s", class->hint);
 	else if (sc_span_starts(line, SC_SPAN("Catalog Error: Table with name")))
 		suggest_views(sql->options, err);
+	else if (sc_span_starts(line, SC_SPAN("Binder Error: Referenced column")))
+		suggest_msg(sql, err);
 	return rc;
 }
 

@@ -202,3 +202,9 @@ alter() { LC_ALL=C sed -i 's/DuckDB version/DuckDB Version/' "$1"; }
 	[[ $(sc-sql large "SELECT current_setting('threads') n") == '{"n":1}' ]]
 	[[ $(sc-sql large --threads 3 "SELECT current_setting('threads') n") == '{"n":3}' ]]
 }
+
+@test "a missing column in a log without a schema points to msg" {
+	sc-log create plain
+	run -65 sc-sql plain 'SELECT price FROM log'
+	[[ $output == *'has no schema'*'msg->>'* ]]
+}
