@@ -19,7 +19,7 @@ ifeq ($(origin CC),default)
 CC := gcc
 endif
 
-# libcurl and DuckDB are loaded at run time, not linked.
+# libcurl, DuckDB and SlateDB are loaded at run time, not linked.
 LIBS := -lwebsockets -lexpat -ljq -llmdb -lzstd -lxxhash -lssl -lcrypto -lz -lpthread -lm
 
 CFLAGS ?= -O2 -g
@@ -48,6 +48,7 @@ LIBRARY := $(OUT)/lib/libsc.a
 # The archive names of release 0.1.0, for programs that link with them.
 LIBRARY_ALIASES := $(patsubst %,$(OUT)/lib/sc-%.a,base cast client durable json kv log msg net serve store wire)
 DUCKDB := $(OUT)/lib/sc/libduckdb.so
+SLATEDB := $(OUT)/lib/sc/libslatedb_uniffi.so
 
 default: all installable
 
@@ -121,6 +122,10 @@ duckdb: $(DUCKDB) ## download DuckDB's library, which sc-sql and sc-seal --table
 $(DUCKDB): .ci/duckdb
 	@.ci/duckdb $(@D)
 
+slatedb: $(SLATEDB) ## download SlateDB's library, which sc-streams --store needs
+$(SLATEDB): .ci/slatedb
+	@.ci/slatedb $(@D)
+
 demo: ## show it at work
 	@.ci/deps demo
 	+@$(BUILD) all
@@ -136,20 +141,20 @@ THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history
 	cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
 
 check: deps ## run the quick tier of the tests
-	+@$(BUILD) duckdb all tests $(OUT)/bench/msgbench
+	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
 	@SC_BUILD=$(OUT) tests/run.sh --tier quick
 
 check-all: ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
 	@.ci/deps long
-	+@$(BUILD) duckdb all tests bench-tools
+	+@$(BUILD) duckdb slatedb all tests bench-tools
 	@SC_BUILD=$(OUT) tests/run.sh --tier $(TIER)
 
 check-asan: deps ## run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
-	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) duckdb all tests
+	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) duckdb slatedb all tests
 	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) unit seeds cli released/data fault streams
 
 check-tsan: deps ## run the tests of threaded code under ThreadSanitizer
-	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb all tests
+	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb slatedb all tests
 	@SC_BUILD=build/tsan tests/run.sh --tier $(TIER) $(THREADED)
 
 check-docs: all ## compare help, completions and man pages with the option tables
@@ -177,7 +182,7 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZ)
 
 bench: deps ## install the peers and measure against them
-	+@$(BUILD) duckdb all bench-tools
+	+@$(BUILD) duckdb slatedb all bench-tools
 	@SC_BUILD=$(OUT) tests/bench/run.sh
 
 # Every folder is quoted: DESTDIR and PREFIX may hold blanks.
@@ -186,10 +191,11 @@ TO = $(DESTDIR)$(PREFIX)
 DATA_FILES := feed.py dashboard.html $(patsubst examples/%,%,$(wildcard examples/*.json examples/*.yml examples/feeds/*))
 C_EXAMPLES := $(notdir $(wildcard examples/c/*.c))
 SYSTEMD_UNITS := $(notdir $(wildcard examples/systemd/sc-*))
-install: installable install-lib ## install programs, libsc, manual, recipes, units and a downloaded DuckDB below DESTDIR PREFIX
+install: installable install-lib ## install programs, libsc, manual, recipes, units and downloaded libraries below DESTDIR PREFIX
 	install -d "$(TO)/bin" "$(TO)/share/bash-completion/completions" "$(TO)/share/zsh/site-functions"
 	install -m 755 $(INSTALL_PROGRAMS) "$(TO)/bin/"
 	[ ! -f $(DUCKDB) ] || install -D -m 644 -t "$(TO)/lib/sc" $(DUCKDB) $(DUCKDB:.so=.LICENSE)
+	[ ! -f $(SLATEDB) ] || install -D -m 644 -t "$(TO)/lib/sc" $(SLATEDB)
 	@for page in man/*.[1-8]; do \
 		section="$(TO)/share/man/man$${page##*.}"; \
 		install -d "$$section" && install -m 644 "$$page" "$$section/" || exit 1; \
@@ -209,7 +215,7 @@ install: installable install-lib ## install programs, libsc, manual, recipes, un
 
 deb: ## build the Debian packages sc and sc-dev into build/
 	@.ci/deps deb
-	+@$(BUILD) duckdb installable
+	+@$(BUILD) duckdb slatedb installable
 	@rm -rf "$(OUT)/deb"
 	+@$(BUILD) install DESTDIR="$(OUT)/deb/debian/tmp" PREFIX=/usr LIBDIR=/usr/lib/$$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 	@.ci/debian/build "$(OUT)" $(VERSION)
@@ -219,7 +225,7 @@ uninstall: uninstall-lib ## remove what install installed
 		$(SYSTEMD_UNITS:%=lib/systemd/system/%) lib/sysusers.d/sc.conf lib/sc/capture-into; do \
 		rm -f "$(TO)/$$file" || exit 1; \
 	done
-	@rm -f "$(TO)/lib/sc/libduckdb.so" "$(TO)/lib/sc/libduckdb.LICENSE"
+	@rm -f "$(TO)/lib/sc/libduckdb.so" "$(TO)/lib/sc/libduckdb.LICENSE" "$(TO)/lib/sc/$(notdir $(SLATEDB))"
 	@for program in $(PROGRAMS); do \
 		rm -f "$(TO)/bin/$$program" "$(TO)/share/bash-completion/completions/$$program" \
 			"$(TO)/share/zsh/site-functions/_$$program" || exit 1; \
@@ -237,7 +243,7 @@ help: ## list the targets
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: default all tests objects bench-tools unit deps duckdb demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
+.PHONY: default all tests objects bench-tools unit deps duckdb slatedb demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
 	lint format fuzz bench install deb uninstall clean help
 .SECONDARY:
 .DELETE_ON_ERROR:
