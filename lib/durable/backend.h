@@ -1,0 +1,20 @@
+/* durable/backend.h: the engine on a key-value store that the caller has opened. */
+#ifndef SC_DURABLE_BACKEND_H
+#define SC_DURABLE_BACKEND_H
+
+#include "durable/engine.h"
+#include "kv/kv.h"
+
+/* Bit i: the engine needs the row count of table i. Part of the stored format. */
+extern const uint32_t sc_ds_counted_tables;
+
+/*
+ * Like sc_ds_open. The engine owns KV, also on failure. DIRECTORY holds the subscription keys and
+ * must exist; it may be NULL if subscriptions will not be enabled.
+ */
+int sc_ds_open_on(struct sc_kv *kv, const char *directory, const struct sc_ds_settings *settings,
+		  struct sc_ds **ret_ds, struct sc_err *err);
+/* Copies one snapshot of the local store in DIRECTORY to the empty store TO, in many commits. */
+int sc_ds_copy(const char *directory, struct sc_kv *to, struct sc_err *err);
+
+#endif

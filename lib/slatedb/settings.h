@@ -1,0 +1,25 @@
+/* slatedb/settings.h: loading SlateDB, and the choices made when a database is opened. */
+#ifndef SC_SLATEDB_SETTINGS_H
+#define SC_SLATEDB_SETTINGS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* 0 is the default everywhere. */
+struct sc_slate_settings {
+	bool read_only;             /* the state at the time of opening; writes and fences nothing */
+	const char *cache_dir;      /* for the disk cache alone; NULL: no disk cache */
+	uint64_t cache_bytes;       /* limit of the disk cache: 1 GiB */
+	int64_t timeout_ms;         /* of a read, or of a commit for each 16 MiB: 10 s */
+	int64_t open_timeout_ms;    /* 60 s */
+	int64_t commit_interval_ms; /* minimum time between the starts of two commits: none */
+	bool (*stop)(void *arg);    /* polled only while opening: true ends the attempt */
+	void *stop_arg;
+};
+
+/* SC_E_CONFIG if the library is missing or of another version. Opening a database calls it too. */
+int sc_slate_load(struct sc_err *err);
+
+#endif
