@@ -2,7 +2,32 @@
 #include "dl/dl.h"
 
 #include <dlfcn.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+
+static bool find_installed(const char *name, char ret_file[PATH_MAX])
+{
+	char program[PATH_MAX], bin[PATH_MAX];
+
+	return realpath("/proc/self/exe", program) && sc_path_parent(program, bin) >= 0 &&
+	       snprintf(ret_file, PATH_MAX, "%s/../lib/sc/%s", bin, name) < PATH_MAX &&
+	       access(ret_file, F_OK) == 0;
+}
+
+bool sc_dl_find(const char *variable, const char *name, char ret_file[PATH_MAX])
+{
+	const char *file = secure_getenv(variable);
+	bool given = file && *file;
+
+	/* dlopen would not look for a bare name in the working directory. */
+	if (given ? !realpath(file, ret_file) : !find_installed(name, ret_file))
+		(void)snprintf(ret_file, PATH_MAX, "%s", given ? file : name);
+	return given;
+}
 
 static const char *failure(void)
 {

@@ -2,6 +2,8 @@
 #ifndef SC_DL_DL_H
 #define SC_DL_DL_H
 
+#include <limits.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 struct sc_dl_symbol {
@@ -9,6 +11,11 @@ struct sc_dl_symbol {
 	void *pointer; /* the address of the function pointer to set */
 };
 
+/*
+ * Chooses the file of an optional library: the one that the environment VARIABLE names (returns
+ * true), else NAME in ../lib/sc from the program's directory, else NAME on the system's search path.
+ */
+bool sc_dl_find(const char *variable, const char *name, char ret_file[PATH_MAX]);
 /* FILE as for dlopen(3). Returns NULL, or why it failed: valid until this thread's next call. */
 const char *sc_dl_load(const char *file, const struct sc_dl_symbol *symbols, size_t count);
 
