@@ -9,7 +9,7 @@
 
 /* 0 is the default everywhere. */
 struct sc_slate_settings {
-	bool read_only;             /* the state at the time of opening; writes and fences nothing */
+	bool read_only;             /* writes and fences nothing; see sc_slate_read */
 	const char *cache_dir;      /* for the disk cache alone; NULL: no disk cache */
 	uint64_t cache_bytes;       /* limit of the disk cache: 1 GiB */
 	int64_t timeout_ms;         /* of a read, or of a commit for each 16 MiB: 10 s */

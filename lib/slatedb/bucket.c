@@ -1,0 +1,116 @@
+/*
+ * slatedb/bucket.c: sc's S3 settings as an ObjectStore. Credentials are always given, because the
+ * library would otherwise ask the instance metadata service.
+ */
+#include <stdlib.h>
+
+#include "base/file.h"
+#include "slatedb/db_internal.h"
+#include "store/credentials.h"
+
+#define CA_FILE_MAX (4U << 20)
+
+enum { STORE_S3 = 1, STORE_LOCAL = 4 };
+
+struct builder {
+	struct sc_ffi_call *call;
+	uint64_t handle;
+	int rc; /* the first error */
+};
+
+static void set(struct builder *b, const char *key, const char *value)
+{
+	sc_ffi_status status = { 0 };
+
+	if (b->rc < 0 || !value)
+		return;
+	SC_FFI_CALL(objectstorebuilder, with_config, b->handle, sc_ffi_string(key),
+		    sc_ffi_string(value), &status);
+	b->rc = sc_ffi_check(b->call, &status);
+}
+
+static const char *variable(const char *lower, const char *upper)
+{
+	const char *value = getenv(lower);
+
+	if (!value || !*value)
+		value = getenv(upper);
+	return value && *value ? value : NULL;
+}
+
+/*
+ * The only setting for extra certificates belongs to the proxy, although they apply to every
+ * connection. So a proxy is always named; if the user has none, all hosts are excluded from it.
+ */
+static void set_ca(struct builder *b, const char *file, const char *endpoint)
+{
+	const char *proxy = variable("https_proxy", "HTTPS_PROXY");
+	struct sc_bytes pem;
+
+	if (!proxy)
+		proxy = variable("all_proxy", "ALL_PROXY");
+	sc_bytes_init(&pem, CA_FILE_MAX);
+	b->rc = sc_read_file(file, &pem, b->call->err);
+	if (b->rc >= 0 && !sc_bytes_str(&pem))
+		b->rc = sc_err_nomem(b->call->err, b->call->tried);
+	set(b, "proxy_ca_certificate", pem.data);
+	set(b, "proxy_url", proxy ? proxy : endpoint);
+	set(b, "proxy_excludes", proxy ? variable("no_proxy", "NO_PROXY") : "*,0.0.0.0/0,::/0");
+	sc_bytes_done(&pem);
+}
+
+static void set_credentials(struct builder *b, struct sc_aws *aws)
+{
+	const struct sc_store_settings settings = { .stop = b->call->stop,
+						    .stop_arg = b->call->stop_arg };
+
+	if (b->rc == 0 && aws->process)
+		b->rc = sc_credentials_get(aws, &settings, b->call->err);
+	set(b, "skip_signature", aws->keys.id ? "false" : "true");
+	set(b, "access_key_id", aws->keys.id ? aws->keys.id : "anonymous");
+	set(b, "secret_access_key", aws->keys.id ? aws->keys.secret : "anonymous");
+	set(b, "token", aws->keys.token);
+}
+
+static void set_s3(struct builder *b, const char *bucket)
+{
+	struct sc_aws aws = { 0 };
+	struct sc_bytes url;
+
+	sc_bytes_init(&url, SC_STORE_URL_SIZE);
+	b->rc = sc_aws_load(false, &aws, b->call->err);
+	if (b->rc == 0)
+		b->rc = sc_aws_bucket_url(&aws, bucket, &url, b->call->err);
+	if (b->rc == 0 && !sc_bytes_str(&url))
+		b->rc = sc_err_nomem(b->call->err, b->call->tried);
+	set(b, "bucket", bucket);
+	set(b, "region", aws.region);
+	set(b, "endpoint", url.data);
+	set(b, "virtual_hosted_style_request", "true"); /* the endpoint includes the bucket */
+	set(b, "allow_http", "true");
+	set_credentials(b, &aws);
+	if (b->rc == 0 && aws.ca_file && sc_span_starts_nocase(sc_bytes_span(&url), "https:"))
+		set_ca(b, aws.ca_file, url.data);
+	sc_bytes_done(&url);
+	sc_aws_done(&aws);
+}
+
+int sc_slate_bucket(struct sc_ffi_call *call, const struct sc_place *place, uint64_t *ret_store)
+{
+	bool s3 = place->kind == SC_PLACE_S3;
+	struct builder b = { .call = call };
+	sc_ffi_status status = { 0 };
+
+	if (place->kind == SC_PLACE_WEB)
+		return sc_ffi_fail(call, SC_E_USAGE, "its URL must begin with s3:// or file://");
+	b.handle = sc_slate_api.objectstorebuilder_new(sc_ffi_int(4, s3 ? STORE_S3 : STORE_LOCAL),
+						       SC_FFI_INFALLIBLE);
+	if (s3)
+		set_s3(&b, place->bucket);
+	else
+		set(&b, "local_path", "/");
+	if (b.rc == 0)
+		*ret_store = SC_FFI_CALL(objectstorebuilder, build, b.handle, &status);
+	SC_FFI_FREE(objectstorebuilder, b.handle);
+	return b.rc < 0 ? b.rc : sc_ffi_check(call, &status);
+}
