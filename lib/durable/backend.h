@@ -10,7 +10,7 @@ extern const uint32_t sc_ds_counted_tables;
 
 /*
  * Like sc_ds_open. The engine owns KV, also on failure. DIRECTORY holds the subscription keys and
- * must exist; it may be NULL if subscriptions will not be enabled.
+ * must exist; it may be NULL if subscriptions will not be enabled. A NULL KV means the local store.
  */
 int sc_ds_open_on(struct sc_kv *kv, const char *directory, const struct sc_ds_settings *settings,
 		  struct sc_ds **ret_ds, struct sc_err *err);

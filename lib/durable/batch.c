@@ -121,7 +121,7 @@ static int attempt(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chor
 	sc_kv_abort(&work.txn);
 	if (rc == 0) {
 		settle(&work);
-		if (work.deleted_bytes)
+		if (work.deleted_bytes && !sc_kv_is_remote(ds->kv))
 			ds->turns = 2;
 		else if (ds->turns)
 			ds->turns--;

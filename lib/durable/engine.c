@@ -162,9 +162,14 @@ static void *write_on(void *arg)
 	pthread_mutex_lock(&ds->lock);
 	for (;;) {
 		uint64_t wanted = ds->upkeep_wanted;
-		struct sc_ds_call *calls = take_calls(ds);
-		int64_t in_ms;
+		struct sc_ds_call *calls;
+		int64_t in_ms = sc_kv_commit_delay_ms(ds->kv);
 
+		if (in_ms > 0 && !atomic_load(&ds->stopping)) {
+			wait_for_work(ds, in_ms);
+			continue;
+		}
+		calls = take_calls(ds);
 		chores = chores_now(ds, &in_ms);
 		if (!calls && atomic_load(&ds->closing))
 			break;
@@ -272,20 +277,24 @@ static void free_ds(struct sc_ds *ds)
 	free(ds);
 }
 
-int sc_ds_engine_open(const char *folder, const struct sc_ds_settings *settings,
+int sc_ds_engine_open(struct sc_kv *kv, const char *folder, const struct sc_ds_settings *settings,
 		      const struct sc_ds_subs_hooks *subs, struct sc_ds **ret_ds,
 		      struct sc_err *err)
 {
 	struct sc_ds *ds = sc_calloc(1, sizeof(*ds));
 	int rc;
 
-	if (!ds)
+	if (!ds) {
+		sc_kv_close(kv);
 		return sc_err_nomem(err, "cannot open streams");
+	}
 	rc = init_locks(ds, err);
 	if (rc < 0) {
+		sc_kv_close(kv);
 		free(ds);
 		return rc;
 	}
+	ds->kv = kv;
 	if (settings)
 		ds->set = *settings;
 	settle_settings(&ds->set);
@@ -297,12 +306,13 @@ int sc_ds_engine_open(const char *folder, const struct sc_ds_settings *settings,
 	sc_bytes_init(&ds->prefix, SCRATCH_MAX);
 	sc_bytes_init(&ds->numbers, SCRATCH_MAX);
 	ds->lease_us = INT64_MAX;
-	ds->folder = strdup(folder);
-	if (!ds->folder) {
+	ds->folder = folder ? strdup(folder) : NULL;
+	if (folder && !ds->folder) {
 		free_ds(ds);
 		return sc_err_nomem(err, "cannot open streams");
 	}
-	rc = sc_ds_store_open(folder, &ds->set, &ds->kv, err);
+	rc = kv ? sc_ds_store_check(kv, ds->set.read_only, NULL, err)
+		: sc_ds_store_open(folder, &ds->set, &ds->kv, err);
 	if (rc == 0)
 		rc = sc_ds_batch_look(ds, err);
 	if (rc == 0 && !ds->set.read_only) {

@@ -21,10 +21,10 @@
 #include "base/endian.h"
 #include "base/err.h"
 #include "base/table.h"
-#include "durable/engine.h"
-#include "kv/kv.h"
+#include "durable/backend.h"
 
-/* The tables. Numbers in keys are 8 bytes big-endian, so that they sort. */
+/* The tables. Numbers in keys are 8 bytes big-endian, so that they sort. SlateDB stores these
+ * values in its keys: add new tables at the end. */
 enum sc_ds_table {
 	SC_DS_META,      /* "format" -> 1; "sid" -> the next sid; "turn" -> nothing that matters */
 	SC_DS_PATHS,     /* path without its first '/' -> sid; gone streams too */
@@ -83,6 +83,8 @@ int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span i
 		       struct sc_err *err);
 int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 		     struct sc_kv **ret_kv, struct sc_err *err);
+/* Rejects an unknown format, and marks a new store. NAME is for errors and may be NULL. */
+int sc_ds_store_check(struct sc_kv *kv, bool read_only, const char *name, struct sc_err *err);
 /* 1 = found: the stream borrows from the transaction. */
 int sc_ds_load_path(struct sc_kv_txn *txn, struct sc_span path, struct sc_ds_stream *ret_stream,
 		    struct sc_err *err);
@@ -362,8 +364,8 @@ void sc_ds_wake(struct sc_ds *ds, uint64_t sid, enum sc_ds_woken why);
 void sc_ds_wake_all(struct sc_ds *ds, enum sc_ds_woken why);
 
 /* -- engine.c -- */
-/* The body of sc_ds_open, which is in subs_open.c and supplies SUBS. */
-int sc_ds_engine_open(const char *folder, const struct sc_ds_settings *settings,
+/* The body of sc_ds_open_on, which is in subs_open.c and supplies SUBS. */
+int sc_ds_engine_open(struct sc_kv *kv, const char *folder, const struct sc_ds_settings *settings,
 		      const struct sc_ds_subs_hooks *subs, struct sc_ds **ret_ds,
 		      struct sc_err *err);
 

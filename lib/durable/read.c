@@ -110,7 +110,8 @@ static int read_in(struct sc_ds *ds, struct sc_kv_txn *txn, const struct sc_ds_r
 	if (reader->started ? !resume(there, now_us, reader, answer)
 			    : !begin(request, there, now_us, reader, answer))
 		return 0;
-	pages.loan = reader->loan;
+	/* A remote cursor frees each run when it moves on. */
+	pages.loan = sc_kv_is_remote(ds->kv) ? NULL : reader->loan;
 	pages.json = reader->json;
 	pages.limit = ds->set.read_bytes ? ds->set.read_bytes : READ_STANDARD;
 	if (reader->read_bytes && reader->read_bytes < pages.limit)
@@ -126,7 +127,7 @@ static int read_in(struct sc_ds *ds, struct sc_kv_txn *txn, const struct sc_ds_r
 		return rc;
 	reader->started = true;
 	atomic_fetch_add(&ds->reads, 1);
-	atomic_fetch_add(&ds->read_bytes, reader->loan ? reader->loan->bytes : answer->body.len);
+	atomic_fetch_add(&ds->read_bytes, pages.loan ? pages.loan->bytes : answer->body.len);
 	rc = answer_it(request, there, end, last, now_us, reader, answer);
 	return rc < 0 ? sc_err_nomem(err, "cannot read a stream") : 0;
 }

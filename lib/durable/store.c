@@ -23,6 +23,11 @@ static const char *const tables[] = {
 	[SC_DS_DUE] = "due",     [SC_DS_TABLES] = NULL,
 };
 
+const uint32_t sc_ds_counted_tables = 1U << SC_DS_PATHS | 1U << SC_DS_PRODUCERS |
+				      1U << SC_DS_DELETES | 1U << SC_DS_SUBS | 1U << SC_DS_SUB_IDS |
+				      1U << SC_DS_PATTERNS | 1U << SC_DS_LINKS |
+				      1U << SC_DS_LINKED | 1U << SC_DS_PENDING;
+
 void sc_ds_key1(struct sc_ds_key *ret_key, uint64_t a)
 {
 	sc_put_be64(ret_key->data, a);
@@ -58,7 +63,7 @@ int sc_ds_damaged(struct sc_err *err, const char *what, uint64_t sid)
 	return SC_E_DATA;
 }
 
-static int check_format(struct sc_kv *kv, bool read_only, const char *path, struct sc_err *err)
+int sc_ds_store_check(struct sc_kv *kv, bool read_only, const char *name, struct sc_err *err)
 {
 	static const char tried[] = "cannot open";
 	struct sc_kv_txn *txn = NULL;
@@ -71,7 +76,8 @@ static int check_format(struct sc_kv *kv, bool read_only, const char *path, stru
 	rc = sc_kv_get(txn, SC_DS_META, SC_SPAN("format"), &value, err);
 	if (rc == 1 && (value.len != 8 || sc_get_be64(value.data) != SC_DS_FORMAT)) {
 		sc_err_set(err, SC_E_CONFIG, tried, "its format is not supported");
-		sc_err_on(err, "store", path);
+		if (name)
+			sc_err_on(err, "store", name);
 		rc = sc_err_next(err, "use the version that created it, or a newer one");
 	} else if (rc == 0 && !read_only) {
 		sc_put_be64(format, SC_DS_FORMAT);
@@ -116,7 +122,7 @@ int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 	if (rc == 0)
 		rc = sc_kv_open(path, &options, &kv, err);
 	if (rc == 0)
-		rc = check_format(kv, settings->read_only, path, err);
+		rc = sc_ds_store_check(kv, settings->read_only, path, err);
 	/* a file that is new must have a name that lasts */
 	if (rc == 0 && !settings->read_only)
 		rc = sc_sync_dir(folder, err);

@@ -5,6 +5,9 @@
 #include "base/file.h"
 #include "durable/engine_internal.h"
 
+/* Rows are downloaded to be deleted, and appends wait meanwhile. */
+#define REMOTE_PAGE_BYTES (2U << 20)
+
 /* -- what cannot be done -- */
 
 static uint64_t row_hash(int table, const struct sc_ds_key *key)
@@ -135,26 +138,35 @@ int sc_ds_sweep(struct sc_ds_work *work, unsigned max, bool *ret_more, struct sc
 static int delete_rows(struct sc_ds_work *work, int table, uint64_t sid, uint64_t end,
 		       unsigned *max, struct sc_err *err)
 {
-	struct sc_ds_key from, key;
-	struct sc_span value;
-	int rc;
+	bool remote = sc_kv_is_remote(work->ds->kv);
+	struct sc_kv_cursor *cursor = NULL;
+	struct sc_span key, value;
+	struct sc_ds_key at;
+	int rc = sc_kv_cursor_open(work->txn, table, &cursor, err);
 
-	sc_ds_key1(&from, sid);
-	for (; *max > 0; --*max) {
-		rc = sc_ds_row_from(work->txn, table, sc_ds_key_span(&from), &key, &value, err);
-		if (rc <= 0)
-			return rc;
-		if (key.len < 8 || sc_get_be64(key.data) != sid)
-			return 0;
-		if (table == SC_DS_RUNS && key.len == 16 &&
-		    sc_get_be64(key.data + 8) + value.len > end)
-			return 0;
+	sc_ds_key1(&at, sid);
+	if (rc == 0)
+		rc = *max ? sc_kv_cursor_seek(cursor, sc_ds_key_span(&at), &key, &value, err) : 1;
+	while (rc == 1 && *max > 0) {
+		if (key.len < 8 || key.len > SC_DS_KEY_MAX || sc_get_be64(key.data) != sid ||
+		    (table == SC_DS_RUNS && key.len == 16 &&
+		     sc_get_be64(key.data + 8) + value.len > end)) {
+			rc = 0;
+			break;
+		}
+		memcpy(at.data, key.data, key.len);
+		at.len = key.len;
 		work->deleted_bytes += value.len;
-		rc = sc_kv_del(work->txn, table, sc_ds_key_span(&key), err);
-		if (rc < 0)
-			return rc;
+		*max = remote && work->deleted_bytes >= REMOTE_PAGE_BYTES ? 0 : *max - 1;
+		rc = sc_kv_del(work->txn, table, sc_ds_key_span(&at), err);
+		if (rc < 0 || !*max)
+			break;
+		/* A seek is costly in an LSM tree. In LMDB the deletion has moved the cursor. */
+		rc = remote ? sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err)
+			    : sc_kv_cursor_seek(cursor, sc_ds_key_span(&at), &key, &value, err);
 	}
-	return 1;
+	sc_kv_cursor_close(cursor);
+	return rc;
 }
 
 /* -- what forks of a trimmed stream still show -- */

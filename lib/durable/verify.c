@@ -294,8 +294,8 @@ static int check_table(struct check *c, int table, struct sc_err *err)
 	return rc < 0 ? rc : 0;
 }
 
-int sc_ds_verify(struct sc_ds *ds, void (*told)(void *arg, const char *what), void *arg,
-		 struct sc_ds_verified *ret_verified, struct sc_err *err)
+static int check_all(struct sc_ds *ds, void (*told)(void *arg, const char *what), void *arg,
+		     struct sc_ds_verified *ret_verified, struct sc_err *err)
 {
 	static const int others[] = { SC_DS_PATHS, SC_DS_RUNS, SC_DS_PRODUCERS, SC_DS_EXPIRY,
 				      SC_DS_FORKS };
@@ -309,4 +309,23 @@ int sc_ds_verify(struct sc_ds *ds, void (*told)(void *arg, const char *what), vo
 	if (rc == 0)
 		*ret_verified = c.got;
 	return rc;
+}
+
+static void ignore_fault(void *arg, const char *what)
+{
+	(void)arg;
+	(void)what;
+}
+
+int sc_ds_verify(struct sc_ds *ds, void (*told)(void *arg, const char *what), void *arg,
+		 struct sc_ds_verified *ret_verified, struct sc_err *err)
+{
+	/* A remote reader's state may advance once, which looks like damage: confirm any fault. */
+	if (ds->set.read_only && sc_kv_is_remote(ds->kv)) {
+		int rc = check_all(ds, ignore_fault, NULL, ret_verified, err);
+
+		if (rc < 0 ? rc != SC_E_DATA : !ret_verified->faults)
+			return rc;
+	}
+	return check_all(ds, told, arg, ret_verified, err);
 }

@@ -6,6 +6,7 @@
 #include "kv/kv_internal.h"
 
 struct sc_kv_cursor {
+	const struct sc_kv_ops *ops; /* NULL: see kv/backend.h */
 	MDB_cursor *cursor;
 	struct sc_kv *kv;
 	MDB_txn *txn;
@@ -15,9 +16,12 @@ struct sc_kv_cursor {
 int sc_kv_cursor_open(struct sc_kv_txn *txn, int table, struct sc_kv_cursor **ret_cursor,
 		      struct sc_err *err)
 {
-	struct sc_kv_cursor *cursor = sc_calloc(1, sizeof(*cursor));
+	struct sc_kv_cursor *cursor;
 	int rc;
 
+	if (txn->ops)
+		return txn->ops->cursor_open(txn, table, ret_cursor, err);
+	cursor = sc_calloc(1, sizeof(*cursor));
 	if (!cursor)
 		return sc_err_nomem(err, "cannot read the index");
 	cursor->kv = txn->kv;
@@ -36,6 +40,10 @@ void sc_kv_cursor_close(struct sc_kv_cursor *cursor)
 {
 	if (!cursor)
 		return;
+	if (cursor->ops) {
+		cursor->ops->cursor_close(cursor);
+		return;
+	}
 	mdb_cursor_close(cursor->cursor);
 	free(cursor);
 }
@@ -66,6 +74,8 @@ int sc_kv_cursor_move(struct sc_kv_cursor *cursor, enum sc_kv_move move, struct 
 	};
 	MDB_val key;
 
+	if (cursor->ops)
+		return cursor->ops->cursor_move(cursor, move, ret_key, ret_value, err);
 	return get(cursor, ops[move], &key, ret_key, ret_value, err);
 }
 
@@ -74,6 +84,8 @@ int sc_kv_cursor_seek(struct sc_kv_cursor *cursor, struct sc_span key, struct sc
 {
 	MDB_val k = { key.len, (void *)(uintptr_t)key.data };
 
+	if (cursor->ops)
+		return cursor->ops->cursor_seek(cursor, key, ret_key, ret_value, err);
 	return get(cursor, key.len ? MDB_SET_RANGE : MDB_FIRST, &k, ret_key, ret_value, err);
 }
 
@@ -82,8 +94,11 @@ int sc_kv_cursor_floor(struct sc_kv_cursor *cursor, struct sc_span key, struct s
 {
 	MDB_val want = { key.len, (void *)(uintptr_t)key.data };
 	struct sc_span at, value;
-	int rc = sc_kv_cursor_seek(cursor, key, &at, &value, err);
+	int rc;
 
+	if (cursor->ops)
+		return cursor->ops->cursor_floor(cursor, key, ret_key, ret_value, err);
+	rc = sc_kv_cursor_seek(cursor, key, &at, &value, err);
 	if (rc < 0)
 		return rc;
 	if (rc == 1) {

@@ -287,12 +287,26 @@ void sc_kv_close(struct sc_kv *kv)
 	if (--kv->users == 0) {
 		struct sc_kv **at = &registry;
 
+		if (kv && kv->ops) {
+			kv->ops->close(kv);
+			return;
+		}
 		while (*at != kv)
 			at = &(*at)->next;
 		*at = kv->next;
 		env_free(kv);
 	}
 	pthread_mutex_unlock(&registry_lock);
+}
+
+bool sc_kv_is_remote(const struct sc_kv *kv)
+{
+	return kv->ops != NULL;
+}
+
+int64_t sc_kv_commit_delay_ms(struct sc_kv *kv)
+{
+	return kv->ops ? kv->ops->commit_delay_ms(kv) : 0;
 }
 
 void sc_kv_identity(const struct sc_kv *kv, uint64_t *ret_dev, uint64_t *ret_ino)
@@ -305,14 +319,20 @@ void sc_kv_reap(struct sc_kv *kv)
 {
 	int dead;
 
-	mdb_reader_check(kv->env, &dead);
+	if (!kv->ops)
+		mdb_reader_check(kv->env, &dead);
 }
 
 int sc_kv_stat(struct sc_kv *kv, struct sc_kv_stat *ret_stat, struct sc_err *err)
 {
 	struct sc_kv_extent size;
-	int rc = sc_kv_measure(kv->env, &size);
+	int rc;
 
+	if (kv->ops) {
+		*ret_stat = (struct sc_kv_stat){ .last_txn = kv->ops->commits(kv) };
+		return 0;
+	}
+	rc = sc_kv_measure(kv->env, &size);
 	if (rc)
 		return sc_kv_fail(kv, rc, "cannot examine", err);
 	*ret_stat = (struct sc_kv_stat){
@@ -401,23 +421,30 @@ static int begin(struct sc_kv *kv, unsigned flags, struct sc_kv_txn **ret_txn, s
 
 int sc_kv_read(struct sc_kv *kv, struct sc_kv_txn **ret_txn, struct sc_err *err)
 {
+	if (kv->ops)
+		return kv->ops->begin(kv, false, ret_txn, err);
 	return begin(kv, MDB_RDONLY, ret_txn, err);
 }
 
 int sc_kv_write(struct sc_kv *kv, struct sc_kv_txn **ret_txn, struct sc_err *err)
 {
+	if (kv->ops)
+		return kv->ops->begin(kv, true, ret_txn, err);
 	return begin(kv, 0, ret_txn, err);
 }
 
 int sc_kv_commit(struct sc_kv_txn **txn, struct sc_err *err)
 {
 	struct sc_kv_txn *t = *txn;
-	int rc = t->writes ? sc_kv_commit_locked(t->kv, t->txn) : mdb_txn_commit(t->txn);
+	int rc;
 
+	*txn = NULL;
+	if (t->ops)
+		return t->ops->commit(t, err);
+	rc = t->writes ? sc_kv_commit_locked(t->kv, t->txn) : mdb_txn_commit(t->txn);
 	if (rc)
 		rc = sc_kv_fail(t->kv, sc_kv_why(t->kv, rc, t->bytes), "cannot commit to", err);
 	txn_free(t);
-	*txn = NULL;
 	return rc;
 }
 
@@ -425,8 +452,12 @@ void sc_kv_abort(struct sc_kv_txn **txn)
 {
 	if (!*txn)
 		return;
-	mdb_txn_abort((*txn)->txn);
-	txn_free(*txn);
+	if ((*txn)->ops) {
+		(*txn)->ops->abort(*txn);
+	} else {
+		mdb_txn_abort((*txn)->txn);
+		txn_free(*txn);
+	}
 	*txn = NULL;
 }
 
@@ -439,8 +470,11 @@ int sc_kv_get(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_sp
 	      struct sc_err *err)
 {
 	MDB_val k = to_val(key), v;
-	int rc = mdb_get(txn->txn, txn->dbis[table], &k, &v);
+	int rc;
 
+	if (txn->ops)
+		return txn->ops->get(txn, table, key, ret_value, err);
+	rc = mdb_get(txn->txn, txn->dbis[table], &k, &v);
 	if (rc == MDB_NOTFOUND)
 		return 0;
 	if (rc)
@@ -477,8 +511,11 @@ int sc_kv_put(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_sp
 	      struct sc_err *err)
 {
 	MDB_val k = to_val(key), v = to_val(value);
-	int rc = mdb_put(txn->txn, txn->dbis[table], &k, &v, 0);
+	int rc;
 
+	if (txn->ops)
+		return txn->ops->put(txn, table, key, value, err);
+	rc = mdb_put(txn->txn, txn->dbis[table], &k, &v, 0);
 	txn->bytes += key.len + value.len;
 	return rc ? sc_kv_fail(txn->kv, rc, "cannot write", err) : 0;
 }
@@ -487,8 +524,11 @@ int sc_kv_reserve(struct sc_kv_txn *txn, int table, struct sc_span key, size_t l
 		  struct sc_err *err)
 {
 	MDB_val k = to_val(key), v = { .mv_size = len };
-	int rc = mdb_put(txn->txn, txn->dbis[table], &k, &v, MDB_RESERVE);
+	int rc;
 
+	if (txn->ops)
+		return txn->ops->reserve(txn, table, key, len, ret_data, err);
+	rc = mdb_put(txn->txn, txn->dbis[table], &k, &v, MDB_RESERVE);
 	txn->bytes += key.len + len;
 	if (rc)
 		return sc_kv_fail(txn->kv, rc, "cannot write", err);
@@ -499,8 +539,11 @@ int sc_kv_reserve(struct sc_kv_txn *txn, int table, struct sc_span key, size_t l
 int sc_kv_del(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_err *err)
 {
 	MDB_val k = to_val(key);
-	int rc = mdb_del(txn->txn, txn->dbis[table], &k, NULL);
+	int rc;
 
+	if (txn->ops)
+		return txn->ops->del(txn, table, key, err);
+	rc = mdb_del(txn->txn, txn->dbis[table], &k, NULL);
 	if (rc == MDB_NOTFOUND)
 		return 0;
 	return rc ? sc_kv_fail(txn->kv, rc, "cannot write", err) : 1;
@@ -517,5 +560,7 @@ uint64_t sc_kv_count(struct sc_kv_txn *txn, int table)
 {
 	MDB_stat st;
 
+	if (txn->ops)
+		return txn->ops->count(txn, table);
 	return mdb_stat(txn->txn, txn->dbis[table], &st) ? 0 : st.ms_entries;
 }

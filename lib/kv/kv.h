@@ -1,5 +1,5 @@
 /*
- * kv/kv.h: LMDB behind a small face: environment, transactions, tables, cursors.
+ * kv/kv.h: transactions, tables and cursors on LMDB. kv/slate/slate.h opens the other back end.
  *
  * Owns      an environment until sc_kv_close; values handed out are borrowed until their
  *           transaction ends.
@@ -50,6 +50,10 @@ struct sc_kv_options {
 int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_kv **ret_kv,
 	       struct sc_err *err);
 void sc_kv_close(struct sc_kv *kv);
+/* Whether calls may wait for the network. If so, identity, readers and drop must not be called. */
+bool sc_kv_is_remote(const struct sc_kv *kv);
+/* How long a writer should collect work before it begins, to keep the minimum commit interval. */
+int64_t sc_kv_commit_delay_ms(struct sc_kv *kv);
 /* Device and inode of the data file that is open: to see whether the path names another one by
  * now. */
 void sc_kv_identity(const struct sc_kv *kv, uint64_t *ret_dev, uint64_t *ret_ino);

@@ -15,9 +15,10 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
-#include "kv/kv.h"
+#include "kv/backend.h"
 
 struct sc_kv {
+	const struct sc_kv_ops *ops; /* NULL: see kv/backend.h */
 	MDB_env *env;
 	MDB_dbi dbis[SC_KV_TABLES_MAX];
 	atomic_bool dbis_open; /* with a view, not before the first write */
@@ -38,6 +39,7 @@ struct sc_kv {
 };
 
 struct sc_kv_txn {
+	const struct sc_kv_ops *ops; /* NULL: see kv/backend.h */
 	MDB_txn *txn;
 	struct sc_kv *kv;
 	const MDB_dbi *dbis; /* of the environment or of the view */

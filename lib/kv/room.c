@@ -78,7 +78,7 @@ void sc_kv_ahead(struct sc_kv_txn *txn, uint64_t bytes)
 {
 	struct sc_kv_extent size;
 
-	if (sc_kv_measure(txn->kv->env, &size))
+	if (txn->ops || sc_kv_measure(txn->kv->env, &size))
 		return;
 	/* in steps; never below the end of the file, where another's pages may be */
 	if (size.file >= size.used && size.file <= size.used + bytes / 2)
@@ -172,12 +172,12 @@ static uint64_t free_bytes(struct sc_kv *kv, uint64_t last_txn, uint64_t page)
 
 int sc_kv_room(struct sc_kv_txn *txn, uint64_t bytes, uint64_t *ret_room, struct sc_err *err)
 {
-	struct sc_kv *kv = txn->kv;
+	struct sc_kv *kv = txn->ops ? NULL : txn->kv;
 	struct sc_kv_extent size;
 	uint64_t end, room, rounded;
 
 	*ret_room = UINT64_MAX;
-	if (kv->watch_fd < 0 || sc_kv_measure(kv->env, &size))
+	if (!kv || kv->watch_fd < 0 || sc_kv_measure(kv->env, &size))
 		return 0;
 	end = size.used + bytes;
 	rounded = (end + ROOM_STEP - 1) & ~(uint64_t)(ROOM_STEP - 1);

@@ -7,11 +7,12 @@
  *
  * Opening for writing creates the database and fences its previous writer.
  *
- * Unlike with LMDB, a cursor's key and value last only until it moves again. Its last row, and the
- * results of sc_kv_get, last until the transaction ends.
+ * Unlike with LMDB, a cursor's key and value last only until it moves. Its last value, and the
+ * results of sc_kv_get, last until the transaction ends. A cursor may miss writes made ahead of it
+ * since it was positioned.
  *
- * Format: a key is the table's number in one byte, then the table's own key. Key 0xff and a table's
- * number holds its row count, in 8 bytes, big-endian.
+ * Format: a key is the table's number in one byte, then the table's own key. Key 0xff holds the
+ * row counts of the tables in order, each in 8 bytes, big-endian; a missing one is 0.
  */
 #ifndef SC_KV_SLATE_SLATE_H
 #define SC_KV_SLATE_SLATE_H

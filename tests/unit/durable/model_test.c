@@ -18,12 +18,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../kv/slate/fixture.h"
 #include "folder.h"
 #include "oracle.h"
 #include "sequence.h"
 
 #include "base/clock.h"
-#include "durable/engine.h"
+#include "durable/backend.h"
 
 #define OPS 400
 
@@ -39,6 +40,7 @@ static int64_t test_wall(void)
 static struct sc_ds *ds;
 static uint64_t seed_now;
 static int op_now;
+static bool on_slatedb;
 
 #define WRONG(...) \
 	do { \
@@ -59,8 +61,12 @@ static void open_ds(void)
 		.delete_page = 3,
 	};
 	struct sc_err err = { 0 };
+	struct sc_kv *kv = NULL;
 
-	if (sc_ds_open(folder, &set, &ds, &err) < 0)
+	if (on_slatedb && slate_open(folder, sc_ds_counted_tables, (struct sc_slate_settings){ 0 },
+				     &kv, &err) < 0)
+		WRONG("cannot open SlateDB: %s", err.reason);
+	if (sc_ds_open_on(kv, folder, &set, &ds, &err) < 0)
 		WRONG("cannot open: %s", err.reason);
 }
 
@@ -582,6 +588,8 @@ static void run_seed(uint64_t seed)
 			run_on(sh, seed);
 		CHECK(waitpid(pid, &status, 0) == pid);
 	} while (WIFEXITED(status) && WEXITSTATUS(status) == 42);
+	if (on_slatedb)
+		slate_empty_directory(folder);
 	folder_done();
 	munmap(sh, sizeof(*sh));
 	if (!WIFEXITED(status) || WEXITSTATUS(status))
@@ -620,4 +628,16 @@ LONG_TEST(random_sequences)
 		printf("seed %llu\n", (unsigned long long)seed);
 		run_seed(seed);
 	}
+}
+
+LONG_TEST(the_engine_on_slatedb_does_what_the_oracle_does)
+{
+	const char *more = getenv("SC_DS_SEEDS");
+	uint64_t count = 4 + (more ? strtoull(more, NULL, 10) : 0);
+
+	SKIP_UNLESS(sc_slate_load(NULL) == 0);
+	on_slatedb = true;
+	for (uint64_t seed = 1; seed <= count; seed++)
+		run_seed(seed);
+	on_slatedb = false;
 }
