@@ -98,5 +98,11 @@ void sc_http_conn_wake(struct sc_http_conn *conn);
 void sc_http_conn_cancel_wake(struct sc_http_conn *conn);
 /* From a hook of a server with threads: no turn, time-out or `closed` until the next wake-up. */
 void sc_http_conn_suspend(struct sc_http_conn *conn);
+/* From the `request` hook: the connection no longer counts against per_address_max. */
+void sc_http_conn_exempt(struct sc_http_conn *conn);
+/* From the `request` hook: sends options.rejection and closes, as for any connection beyond a limit. */
+void sc_http_conn_reject(struct sc_http_conn *conn);
+/* The loop of the connection's worker, which sc_http_server_free frees if the server has threads. */
+struct sc_loop *sc_http_conn_loop(const struct sc_http_conn *conn);
 
 #endif

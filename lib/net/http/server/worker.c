@@ -19,6 +19,31 @@ static const struct sc_http_hooks *hooks_of(const struct sc_http_conn *c)
 	return c->worker->server->options.hooks;
 }
 
+struct sc_loop *sc_http_conn_loop(const struct sc_http_conn *c)
+{
+	return c->worker->loop;
+}
+
+void sc_http_conn_exempt(struct sc_http_conn *c)
+{
+	struct sc_http_server *s = c->worker->server;
+
+	sc_peers_leave(&s->peers, c->address);
+	s->over_limit -= c->over_limit;
+	c->address = NULL;
+	c->over_limit = false;
+}
+
+void sc_http_conn_reject(struct sc_http_conn *c)
+{
+	struct sc_http_server *s = c->worker->server;
+
+	s->rejected++;
+	c->exchange.close = true;
+	sc_http_put(c, s->options.rejection);
+	sc_http_finish(c);
+}
+
 /* Closing. */
 
 static void leave_limits(struct sc_http_conn *c)
