@@ -13,7 +13,8 @@
 
 #define TICK_MS 1000
 #define HEAD_MAX 16384
-#define LINGERING_MAX 1000 /* connections outside --max-clients */
+#define LINGERING_MAX 1000    /* connections outside --max-clients */
+#define UNIDENTIFIED_MAX 5000 /* connections beyond --max-per-address, without --max-clients */
 
 static const struct sc_token_word token_words[] = {
 	{ "read", SC_DS_MAY_READ },
@@ -107,6 +108,10 @@ static int open_server(struct sc_ds_http *http, struct sc_err *err)
 		.per_address_max = o->per_address_max,
 		.ipv6_by_network = true,
 		.rejection = sc_bytes_span(&http->rejection),
+		/* Only its first request tells whether a connection is another node's. */
+		.over_limit_max = !o->node         ? 0
+				  : o->clients_max ? o->clients_max / 4 + 1
+						   : UNIDENTIFIED_MAX,
 		.uncounted_max = LINGERING_MAX,
 	};
 
@@ -144,23 +149,13 @@ static int open_shards(struct sc_ds_http *http, struct sc_err *err)
 	return 0;
 }
 
-static int open_subscriptions(struct sc_ds_http *http, struct sc_err *err)
-{
-	struct sc_ds_webhook_options options = { .ca = http->o.webhook_ca,
-						 .limit_ms = http->o.webhook_ms,
-						 .say = http->o.say };
-	int rc = sc_ds_subs_enable(http->ds, err);
-
-	return rc < 0 ? rc : sc_ds_webhooks_start(http->ds, &options, &http->webhooks, err);
-}
-
 /* A served log has precedence over a stored stream of the same name. */
 static void warn_of_hidden_streams(struct sc_ds_http *http)
 {
 	struct sc_ds_answer answer;
 
 	sc_ds_answer_init(&answer);
-	for (size_t i = 0; http->o.say && i < http->logs.count; i++) {
+	for (size_t i = 0; http->ds && http->o.say && i < http->logs.count; i++) {
 		const char *name = http->logs.logs[i].name;
 		char path[2 * SC_DS_PATH_MAX];
 
@@ -198,8 +193,8 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 	}
 	if (rc == 0)
 		rc = open_shards(http, err);
-	if (rc == 0 && http->o.subscriptions)
-		rc = open_subscriptions(http, err);
+	if (rc == 0)
+		rc = sc_ds_http_attach(http, err);
 	return rc;
 }
 
@@ -207,7 +202,7 @@ static void close_all(struct sc_ds_http *http)
 {
 	sc_http_server_free(http->server);
 	sc_loop_free(http->loop);
-	sc_ds_webhooks_stop(http->webhooks);
+	sc_ds_http_detach(http);
 	for (size_t i = 0; http->shards && i < http->shard_count; i++) {
 		for (size_t k = 0; http->shards[i].logs && k < http->logs.count; k++)
 			sc_log_close(http->shards[i].logs[k]);
@@ -219,6 +214,8 @@ static void close_all(struct sc_ds_http *http)
 	sc_tokens_close(http->tokens);
 	sc_bytes_done(&http->rejection);
 	sc_bytes_done(&http->every);
+	pthread_mutex_destroy(&http->webhooks_lock);
+	pthread_mutex_destroy(&http->peer_tls.lock);
 	pthread_rwlock_destroy(&http->tokens_lock);
 }
 
@@ -281,6 +278,8 @@ static void on_reload(void *arg, int signo)
 	refresh_tokens(http);
 	if (sc_http_server_reload_tls(http->server, &err) < 0)
 		sc_ds_http_warn(http, &err, "; keeping the old certificate");
+	if (http->o.node && sc_ds_http_load_peer_tls(http, &err) < 0)
+		sc_ds_http_warn(http, &err, "; keeping the old certificates for forwarding");
 }
 
 static void on_drained(void *loop)
@@ -298,7 +297,10 @@ static void on_stop(void *arg, int signo)
 		sc_loop_stop(http->loop);
 		return;
 	}
-	sc_ds_stop(http->ds);
+	if (http->o.node)
+		sc_ds_node_drain(http->o.node);
+	else
+		sc_ds_stop(http->ds);
 	sc_ds_logs_stop(&http->logs);
 	sc_http_server_shutdown(http->server, http->o.grace_ms, on_drained, http->loop);
 }
@@ -342,6 +344,8 @@ int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, s
 	http->ds = ds;
 	http->began_us = sc_wall_us();
 	fill_in(http);
+	pthread_mutex_init(&http->webhooks_lock, NULL);
+	pthread_mutex_init(&http->peer_tls.lock, NULL);
 	pthread_rwlock_init(&http->tokens_lock, NULL);
 	rc = open_loop(http, err);
 	if (rc == 0)

@@ -18,6 +18,8 @@
 #include "cli/say.h"
 #include "durable/engine.h"
 
+struct sc_ds_node;
+
 struct sc_ds_http_options { /* the defaults are those of sc-streams's option table */
 	const char *const *listen;    /* net/listen.h */
 	size_t listen_count;
@@ -45,11 +47,15 @@ struct sc_ds_http_options { /* the defaults are those of sc-streams's option tab
 	size_t path_max;              /* at most SC_DS_PATH_MAX */
 	size_t clients_max;           /* 0: any number */
 	size_t per_address_max;       /* 0: any number */
+	struct sc_ds_node *node;      /* of a cluster, or NULL; the next three lines apply to it */
+	const char *peer_ca;          /* signs the owner's certificate; NULL: the system's */
+	const char *peer_cert, *peer_key; /* presented to the owner; NULL: cert and key */
+	int64_t forward_ms;           /* limit on the owner's silence, beyond a live read's wait; 0: 30 s */
 	int ready_fd;                 /* -1: none */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 
-/* Serves until a signal ends it. */
+/* Serves until a signal ends it. DS is NULL with options->node. */
 int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, struct sc_err *err);
 
 #endif

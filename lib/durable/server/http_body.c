@@ -24,6 +24,8 @@ static uint64_t body_max(const struct sc_ds_conn *conn)
 {
 	uint64_t max = conn->shard->http->o.body_max;
 
+	if (conn->route == SC_DS_ROUTE_ADMIN && max > SC_DS_PATH_MAX)
+		return SC_DS_PATH_MAX;
 	return conn->route == SC_DS_ROUTE_RESERVED && max > SC_DS_SUB_BODY_MAX ? SC_DS_SUB_BODY_MAX
 									       : max;
 }

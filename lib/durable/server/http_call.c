@@ -2,6 +2,75 @@
 #include "base/clock.h"
 #include "durable/server/http_internal.h"
 
+/* The engine of a cluster node. */
+
+bool sc_ds_conn_hold(struct sc_ds_conn *conn)
+{
+	struct sc_ds_node *node = conn->shard->http->o.node;
+
+	if (node && !conn->ds)
+		conn->ds = sc_ds_node_acquire(node);
+	return conn->ds != NULL;
+}
+
+static void remove_waiter(struct sc_ds_conn *conn)
+{
+	sc_ds_unwait(conn->ds, &conn->waiter);
+	conn->waiter.sid = 0;
+	atomic_store_explicit(&conn->waiter_state, SC_DS_WAITER_NONE, memory_order_relaxed);
+}
+
+void sc_ds_conn_release(struct sc_ds_conn *conn)
+{
+	struct sc_ds_node *node = conn->shard->http->o.node;
+
+	if (!node || !conn->ds)
+		return;
+	remove_waiter(conn);
+	sc_ds_node_release(node, conn->ds);
+	conn->ds = NULL;
+}
+
+bool sc_ds_conn_check_lease(struct sc_ds_conn *conn)
+{
+	struct sc_ds_node *node = conn->shard->http->o.node;
+
+	if (!node || conn->route == SC_DS_ROUTE_METRICS ||
+	    (conn->ds && sc_ds_node_valid(node, conn->ds)))
+		return true;
+	sc_ds_answer_busy(&conn->call.answer, "this node no longer owns the store");
+	return false;
+}
+
+static void suspend(struct sc_ds_conn *conn)
+{
+	conn->suspended = true;
+	sc_http_conn_suspend(&conn->net);
+}
+
+/* In a thread of the pool. */
+static void run_job(struct sc_ds_job *job)
+{
+	struct sc_ds_conn *conn = SC_CONTAINER_OF(job, struct sc_ds_conn, job);
+
+	if (sc_ds_conn_check_lease(conn))
+		conn->query_engine(conn);
+	sc_http_conn_wake(&conn->net);
+}
+
+static void start_job(struct sc_ds_conn *conn, void (*query)(struct sc_ds_conn *conn))
+{
+	conn->job.run = run_job;
+	conn->query_engine = query;
+	suspend(conn);
+	sc_ds_jobs_submit(conn->shard->http->pool, &conn->job);
+}
+
+static bool reads_may_block(const struct sc_ds_conn *conn)
+{
+	return conn->shard->http->pool && conn->route != SC_DS_ROUTE_LOG;
+}
+
 /* Writes. */
 
 /* In the engine's writer thread. */
@@ -16,16 +85,27 @@ bool sc_ds_conn_submit(struct sc_ds_conn *conn)
 
 	call->done = on_done;
 	call->arg = conn;
-	if (sc_ds_submit(conn->shard->http->ds, call) != 0)
+	if (sc_ds_submit(conn->ds, call) != 0)
 		return false;
-	conn->phase = SC_DS_AT_WRITING;
-	sc_http_conn_suspend(&conn->net);
+	conn->phase = SC_DS_AT_CALLING;
+	suspend(conn);
 	return true;
 }
 
 /* Reads. */
 
-void sc_ds_conn_read(struct sc_ds_conn *conn)
+bool sc_ds_conn_query(struct sc_ds_conn *conn, void (*query)(struct sc_ds_conn *conn))
+{
+	if (!reads_may_block(conn) || !sc_ds_conn_hold(conn)) {
+		query(conn);
+		return false;
+	}
+	conn->phase = SC_DS_AT_CALLING;
+	start_job(conn, query);
+	return true;
+}
+
+static void read_once(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
@@ -41,13 +121,59 @@ void sc_ds_conn_read(struct sc_ds_conn *conn)
 				    &conn->call.request, &conn->log_reader, conn->over, answer,
 				    &err);
 	else
-		rc = sc_ds_read(http->ds, &conn->call.request, &conn->reader, conn->over, answer,
+		rc = sc_ds_read(conn->ds, &conn->call.request, &conn->reader, conn->over, answer,
 				&err);
 	if (rc < 0) {
 		sc_ds_http_warn(http, &err, "");
 		sc_ds_answer_busy(answer, "the stream cannot be read now");
 	}
 	sc_ds_conn_charge(conn);
+}
+
+static void on_armed_woken(struct sc_ds_waiter *waiter, enum sc_ds_woken why)
+{
+	struct sc_ds_conn *conn = waiter->arg;
+
+	(void)why;
+	if (atomic_exchange(&conn->waiter_state, SC_DS_WAITER_NONE) == SC_DS_WAITER_WAITING)
+		sc_http_conn_wake(&conn->net);
+}
+
+/* In a thread of the pool, because registering a waiter reads the store too. */
+static void read_and_arm(struct sc_ds_conn *conn)
+{
+	struct sc_err err;
+	int rc;
+
+	remove_waiter(conn);
+	read_once(conn);
+	if (!conn->call.answer.wait)
+		return;
+	conn->waiter = (struct sc_ds_waiter){ .woken = on_armed_woken, .arg = conn };
+	conn->waiter_state = SC_DS_WAITER_ARMED;
+	rc = sc_ds_wait(conn->ds, &conn->reader, &conn->waiter, &err);
+	if (rc != 0)
+		conn->waiter_state = SC_DS_WAITER_NONE;
+	if (rc < 0) {
+		sc_ds_http_warn(conn->shard->http, &err, "");
+		sc_ds_answer_busy(&conn->call.answer, "the stream cannot be read now");
+	}
+}
+
+bool sc_ds_conn_read(struct sc_ds_conn *conn)
+{
+	if (!reads_may_block(conn)) {
+		read_once(conn);
+		return true;
+	}
+	if (!conn->read_pending && sc_ds_conn_hold(conn)) {
+		conn->read_pending = true;
+		start_job(conn, read_and_arm);
+		return false;
+	}
+	conn->read_pending = false;
+	(void)sc_ds_conn_check_lease(conn);
+	return true;
 }
 
 /* In the engine's writer thread, with its lock held. */
@@ -73,9 +199,14 @@ int sc_ds_conn_wait(struct sc_ds_conn *conn, int64_t until_us)
 	if (conn->route == SC_DS_ROUTE_LOG) {
 		conn->log_wait = (struct sc_ds_log_wait){ .woken = on_log, .arg = conn };
 		rc = sc_ds_logs_wait(&http->logs, &conn->log_reader, &conn->log_wait);
+	} else if (reads_may_block(conn)) {
+		enum sc_ds_waiter_state armed = SC_DS_WAITER_ARMED;
+
+		rc = !atomic_compare_exchange_strong(&conn->waiter_state, &armed,
+						     SC_DS_WAITER_WAITING);
 	} else {
 		conn->waiter = (struct sc_ds_waiter){ .woken = on_woken, .arg = conn };
-		rc = sc_ds_wait(http->ds, &conn->reader, &conn->waiter, &err);
+		rc = sc_ds_wait(conn->ds, &conn->reader, &conn->waiter, &err);
 		if (rc < 0)
 			sc_ds_http_warn(http, &err, "");
 	}
@@ -94,7 +225,7 @@ void sc_ds_conn_unwait(struct sc_ds_conn *conn)
 	if (conn->route == SC_DS_ROUTE_LOG)
 		sc_ds_logs_unwait(&http->logs, &conn->log_wait);
 	else
-		sc_ds_unwait(http->ds, &conn->waiter);
+		remove_waiter(conn);
 	sc_http_conn_cancel_wake(&conn->net);
 	sc_timer_stop(conn->net.timer);
 	atomic_fetch_sub(&http->waiting[conn->phase == SC_DS_AT_EVENTS], 1);

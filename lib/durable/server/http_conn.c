@@ -1,5 +1,6 @@
 /* http_conn.c: the life of a connection, as hooks of the HTTP server. */
 #include "base/clock.h"
+#include "crypto/sign.h"
 #include "durable/server/http_internal.h"
 
 #define TEXT_MAX (1u << 18) /* of a decoded query or a Location */
@@ -11,6 +12,7 @@ static void on_open(void *arg, struct sc_http_conn *net, unsigned worker)
 	struct sc_ds_http *http = arg;
 
 	conn->shard = &http->shards[worker];
+	conn->ds = http->ds;
 	sc_bytes_init(&conn->scratch, TEXT_MAX);
 	sc_bytes_init(&conn->location, TEXT_MAX);
 	sc_bytes_init(&conn->body, http->o.body_max + 1);
@@ -27,6 +29,19 @@ static void begin_request(struct sc_ds_conn *conn, struct sc_span method)
 	conn->phase = SC_DS_AT_REQUEST;
 }
 
+/* Another node carries the requests of many clients, and has applied the per-address limit itself. */
+static void identify_peer(struct sc_ds_conn *conn, const struct sc_http_head *head)
+{
+	struct sc_span key = sc_span_str(sc_ds_node_secret(conn->shard->http->o.node));
+	struct sc_span given = sc_http_field(head, SC_DS_PEER_FIELD);
+
+	conn->hop = sc_http_field(head, SC_DS_HOP_FIELD);
+	conn->from_peer = key.len && given.len == key.len &&
+			  sc_same_secret(given.data, key.data, key.len);
+	if (conn->from_peer)
+		sc_http_conn_exempt(&conn->net);
+}
+
 static void on_request(struct sc_http_conn *net, const struct sc_http_head *head)
 {
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
@@ -34,6 +49,13 @@ static void on_request(struct sc_http_conn *net, const struct sc_http_head *head
 	uint64_t len = net->exchange.length;
 
 	begin_request(conn, head->method);
+	if (o->node)
+		identify_peer(conn, head);
+	if (net->over_limit) {
+		conn->status = 503;
+		sc_http_conn_reject(net);
+		return;
+	}
 	sc_ds_conn_head(conn, head);
 	if (!net->exchange.chunked && len == 0)
 		return;
@@ -68,20 +90,41 @@ static void on_body(struct sc_http_conn *net, size_t len)
 		sc_ds_conn_reply(conn);
 }
 
+/* True if the turn was spent on forwarding. */
+static bool forward(struct sc_ds_conn *conn)
+{
+	bool needs_engine = conn->route == SC_DS_ROUTE_STREAM || conn->route == SC_DS_ROUTE_ADMIN ||
+			    conn->route == SC_DS_ROUTE_RESERVED;
+
+	if (conn->phase == SC_DS_AT_REQUEST && needs_engine && !sc_ds_conn_hold(conn))
+		sc_ds_forward_begin(conn);
+	if (conn->phase == SC_DS_AT_FORWARDING)
+		sc_ds_forward_run(conn);
+	return conn->phase == SC_DS_AT_FORWARDING;
+}
+
+static void finish_call(struct sc_ds_conn *conn)
+{
+	(void)sc_ds_conn_check_lease(conn);
+	sc_ds_conn_reply(conn);
+}
+
 static void on_run(struct sc_http_conn *net)
 {
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
 
+	if (!conn->ds && forward(conn))
+		return;
 	if (conn->waiting && !net->woken && !conn->over) {
 		if (net->input_ends)
 			sc_http_conn_abort(net); /* who waits for nobody frees the place */
 		return;
 	}
-	net->woken = false;
+	net->woken = conn->suspended = false;
 	if (conn->waiting)
 		sc_ds_conn_unwait(conn);
-	if (conn->phase == SC_DS_AT_WRITING)
-		sc_ds_conn_reply(conn);
+	if (conn->phase == SC_DS_AT_CALLING)
+		finish_call(conn);
 	else if (conn->phase == SC_DS_AT_POLLING)
 		sc_ds_conn_poll(conn);
 	else if (conn->phase == SC_DS_AT_EVENTS)
@@ -90,11 +133,19 @@ static void on_run(struct sc_http_conn *net)
 		sc_ds_conn_work(conn);
 }
 
+static void after_turn(struct sc_http_conn *net)
+{
+	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
+
+	if (!conn->suspended && !conn->waiting)
+		sc_ds_conn_release(conn);
+}
+
 static void on_expired(struct sc_http_conn *net)
 {
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
 
-	if (conn->waiting) {
+	if (conn->waiting || (conn->phase == SC_DS_AT_FORWARDING && net->state == SC_HTTP_ACTIVE)) {
 		conn->over = true;
 	} else {
 		sc_tls_end(net->tls);
@@ -116,6 +167,8 @@ static void end_request(struct sc_http_conn *net)
 	struct sc_ds_answer answer = conn->call.answer;
 
 	sc_ds_count(conn);
+	sc_ds_forward_end(conn);
+	sc_ds_conn_release(conn);
 	atomic_fetch_sub_explicit(&conn->shard->http->held, conn->held, memory_order_relaxed);
 	sc_ds_reserved_forget(conn);
 	drop(&conn->body);
@@ -129,6 +182,7 @@ static void end_request(struct sc_http_conn *net)
 		conn->forwarded_proto = (struct sc_span){ NULL, 0 };
 	conn->discarded = conn->held = conn->sent_bytes = 0;
 	conn->collects = conn->live = conn->over = conn->resumed = false;
+	conn->read_pending = conn->from_peer = false;
 	conn->status = 0;
 	sc_ds_reader_init(&conn->reader);
 	conn->log_reader = (struct sc_ds_log_reader){ .started = false };
@@ -156,5 +210,6 @@ const struct sc_http_hooks sc_ds_http_hooks = {
 	.run = on_run,
 	.expired = on_expired,
 	.sent = end_request,
+	.after_turn = after_turn,
 	.closed = on_closed,
 };

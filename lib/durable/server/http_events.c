@@ -3,13 +3,12 @@
 #include "durable/server/http_internal.h"
 #include "net/http/sse.h"
 
-#define COMMENT_US 15000000 /* silence that a proxy may take for death */
-#define TURN_BATCHES 32     /* before other connections get a turn */
+#define TURN_BATCHES 32 /* before other connections get a turn */
 
 static void set_patience(struct sc_ds_conn *conn)
 {
 	sc_ds_conn_time_send(conn, conn->call.answer.body.len);
-	conn->comment_us = sc_mono_us() + COMMENT_US;
+	conn->comment_us = sc_mono_us() + SC_DS_SSE_COMMENT_MS * 1000L;
 }
 
 /* Nothing is held for one that waits. */
@@ -31,26 +30,29 @@ static bool time_passed(struct sc_ds_conn *conn)
 	return true;
 }
 
-/* true: the answer's body holds something, or the connection waits; false: the end. */
+/* true: the answer's body holds something, or the connection waits or is suspended; false: the end. */
 static bool next_batch(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
-	bool read = conn->resumed || !answer->wait;
+	bool read = conn->read_pending || conn->resumed || !answer->wait;
 	int rc;
 
 	conn->resumed = false;
-	empty(conn);
-	if (answer->end)
-		return false;
-	if (conn->over)
-		return time_passed(conn);
+	if (!conn->read_pending) {
+		empty(conn);
+		if (answer->end)
+			return false;
+		if (conn->over)
+			return time_passed(conn);
+	}
 	for (;; read = true) {
 		if (conn->net.input_ends || atomic_load(&http->stopping) ||
 		    sc_mono_us() >= conn->ends_us)
 			return false;
 		if (read) {
-			sc_ds_conn_read(conn);
+			if (!sc_ds_conn_read(conn))
+				return true;
 			set_patience(conn);
 			if (answer->status != 200)
 				return false;
@@ -94,7 +96,7 @@ void sc_ds_conn_more_events(struct sc_ds_conn *conn)
 			end_events(conn);
 			return;
 		}
-		if (conn->waiting)
+		if (conn->waiting || conn->suspended)
 			return;
 		put_chunk(conn);
 	}

@@ -5,7 +5,8 @@
  * Units     us of sc_mono_us, sizes in bytes.
  * Errors    as http.h.
  * Safety    a connection stays in its shard's thread. Other threads (the engine's writer, the
- *           thread that follows logs) only call sc_http_conn_wake.
+ *           thread that follows logs) only call sc_http_conn_wake. In a cluster, a thread of the pool
+ *           has the request, the reader and the answer of a connection while it is suspended.
  * Source    RFC 9110.
  *
  * The files are listed below in calling order: each uses only those after it.
@@ -16,24 +17,34 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "durable/node/node.h"
 #include "durable/server/http.h"
 #include "durable/server/http_fields.h"
 #include "durable/server/http_log.h"
+#include "durable/server/jobs.h"
 #include "durable/subs/subs.h"
 #include "durable/server/webhook.h"
 #include "net/http/access.h"
+#include "net/http/client/upstream.h"
 #include "net/http/server/server.h"
 #include "net/http/tokens.h"
 
 #define SC_DS_SHARDS_MAX 64
 #define SC_DS_KEEP_BYTES 4096 /* a buffer up to this stays for the next request, and is not counted */
+#define SC_DS_SSE_COMMENT_MS 15000 /* the longest silence in an SSE response; proxies may not allow more */
+
+/* Marks a forwarded request. Its value is "http://HOST" as the client knows the first node. */
+#define SC_DS_HOP_FIELD "Sc-Forwarded"
+/* Proves that the sender is a node: the value above is used, and no per-address limit applies. */
+#define SC_DS_PEER_FIELD "Sc-Peer-Key"
 
 enum { SC_DS_MAY_READ = 1, SC_DS_MAY_WRITE = 2, SC_DS_MAY_ADMIN = 4 };
 
 enum sc_ds_phase {
 	SC_DS_AT_HEAD,      /* between two requests, and while a head comes */
 	SC_DS_AT_REQUEST,   /* the head is there */
-	SC_DS_AT_WRITING,   /* the engine has the call */
+	SC_DS_AT_CALLING,   /* the engine's writer or the pool is producing the final answer */
+	SC_DS_AT_FORWARDING, /* the request is for another node */
 	SC_DS_AT_POLLING,   /* a long-poll waits */
 	SC_DS_AT_EVENTS     /* an answer that is SSE: a batch is sent, or it waits */
 };
@@ -45,7 +56,24 @@ enum sc_ds_route {
 	SC_DS_ROUTE_OPTIONS,
 	SC_DS_ROUTE_HEALTH,
 	SC_DS_ROUTE_METRICS,
+	SC_DS_ROUTE_ADMIN,   /* trim and seal in a cluster */
 	SC_DS_ROUTE_RESERVED /* PREFIX/__ds */
+};
+
+/* In a cluster, the pool registers a waiter together with the read that finds nothing more. */
+enum sc_ds_waiter_state {
+	SC_DS_WAITER_NONE,
+	SC_DS_WAITER_ARMED,  /* registered, but the connection must not be woken yet */
+	SC_DS_WAITER_WAITING
+};
+
+struct sc_ds_forward {
+	struct sc_upstream *upstream; /* NULL between attempts */
+	uint64_t epoch;               /* of the owner that it connects to */
+	int64_t connect_by_us;        /* the end of all attempts */
+	int64_t moved_us;             /* the last progress, with the owner or the client */
+	int64_t silence_max_us;
+	bool chunked;                 /* the response */
 };
 
 struct sc_ds_conn {
@@ -55,6 +83,8 @@ struct sc_ds_conn {
 	bool waiting;       /* for a change of a stream or a log */
 	bool over;          /* the wait is, by time */
 	bool resumed;       /* from a wait */
+	bool suspended;     /* another thread has the call */
+	struct sc_ds *ds;   /* in a cluster: a reference, or NULL; see sc_ds_conn_hold */
 
 	/* the request; its spans are of `net.head`, `scratch` and `body` */
 	enum sc_ds_route route;
@@ -80,6 +110,15 @@ struct sc_ds_conn {
 	struct sc_ds_log_reader log_reader;
 	size_t log_at;    /* which log */
 	int64_t ends_us, comment_us;
+
+	/* in a cluster */
+	struct sc_span hop; /* SC_DS_HOP_FIELD */
+	bool from_peer;
+	struct sc_ds_forward forward;
+	struct sc_ds_job job;
+	void (*query_engine)(struct sc_ds_conn *conn); /* what the job runs */
+	bool read_pending;  /* the next sc_ds_conn_read returns the job's result */
+	_Atomic enum sc_ds_waiter_state waiter_state;
 };
 
 #define SC_DS_METHOD_KINDS 7 /* the last is OTHER */
@@ -98,13 +137,14 @@ struct sc_ds_shard {
 	char date[40];
 	struct sc_ds_loan loan; /* while a read is answered */
 	struct sc_ds_counts counts;
+	struct sc_upstream_pool upstreams;
 };
 
 struct sc_ds_http {
 	struct sc_ds_http_options o;
 	struct sc_ds_face face;
 	struct sc_access access;
-	struct sc_ds *ds;
+	struct sc_ds *ds; /* NULL in a cluster */
 	struct sc_span prefix; /* ends with '/' */
 	struct sc_listen_list listen;
 	struct sc_http_server *server;
@@ -115,17 +155,31 @@ struct sc_ds_http {
 	struct sc_ds_logs logs;
 	struct sc_bytes every; /* the fields of every answer, as lines */
 	struct sc_bytes rejection; /* the response to a connection beyond a limit */
-	struct sc_ds_webhooks *webhooks; /* NULL: no subscriptions */
+	pthread_mutex_t webhooks_lock;
+	struct sc_ds_webhooks *webhooks; /* NULL: no subscriptions, or no engine */
 	int64_t began_us; /* wall */
 	atomic_bool stopping;
 	atomic_uint_fast64_t held, held_out;
 	atomic_size_t waiting[2]; /* long-polls, SSE */
+
+	/* In a cluster. */
+	struct sc_ds_jobs *pool;
+	struct sc_upstream_tls peer_tls;
+	atomic_uint_fast64_t forwarded, forward_failures;
+	_Atomic int64_t next_warning_us; /* about forwarding */
 
 	/* The main thread, which accepts, reads signals and follows the logs. */
 	struct sc_loop *loop;
 	struct sc_timer *tick;
 	bool warned_of_polling;
 };
+
+/* -- http_node.c -- */
+/* Starts the webhooks or, in a cluster, the node, which runs them while it is the owner. */
+int sc_ds_http_attach(struct sc_ds_http *http, struct sc_err *err);
+/* After the server has been freed; also if attaching failed or was never tried. */
+void sc_ds_http_detach(struct sc_ds_http *http);
+int sc_ds_http_load_peer_tls(struct sc_ds_http *http, struct sc_err *err);
 
 /* -- http_conn.c: the life of a connection -- */
 extern const struct sc_http_hooks sc_ds_http_hooks;
@@ -138,6 +192,12 @@ void sc_ds_conn_head(struct sc_ds_conn *conn, const struct sc_http_head *head);
 bool sc_ds_conn_body_fits(struct sc_ds_conn *conn);
 /* Before LEN more bytes are read. */
 bool sc_ds_conn_body(struct sc_ds_conn *conn, size_t len);
+
+/* -- http_forward.c: requests that another node must serve -- */
+void sc_ds_forward_begin(struct sc_ds_conn *conn);
+/* One turn. The phase returns to SC_DS_AT_REQUEST if this node has become the owner. */
+void sc_ds_forward_run(struct sc_ds_conn *conn);
+void sc_ds_forward_end(struct sc_ds_conn *conn);
 
 /* -- http_work.c: what a route does -- */
 void sc_ds_conn_work(struct sc_ds_conn *conn);
@@ -161,10 +221,19 @@ bool sc_ds_reserved(struct sc_ds_conn *conn);
 void sc_ds_reserved_forget(struct sc_ds_conn *conn);
 
 /* -- http_call.c: calls to the engine or a served log -- */
+/* Sets conn->ds; false if this node is not the owner. The reference lasts for the turn and while the
+ * connection is suspended or waiting, so a slow client never delays closing the engine. */
+bool sc_ds_conn_hold(struct sc_ds_conn *conn);
+void sc_ds_conn_release(struct sc_ds_conn *conn);
+/* False, with 503 as the answer, if another node may own the store by now. */
+bool sc_ds_conn_check_lease(struct sc_ds_conn *conn);
 /* True: the engine has conn->call, and the connection is suspended; false: the answer is ready. */
 bool sc_ds_conn_submit(struct sc_ds_conn *conn);
-/* One read of the stream or log of CONN into its answer. */
-void sc_ds_conn_read(struct sc_ds_conn *conn);
+/* The same for a function that reads from conn->ds into the answer. */
+bool sc_ds_conn_query(struct sc_ds_conn *conn, void (*query)(struct sc_ds_conn *conn));
+/* One read of the stream or log of CONN into its answer. False: the connection is suspended; call
+ * again in its next turn, and leave the answer alone until then. */
+bool sc_ds_conn_read(struct sc_ds_conn *conn);
 /* 0: it waits, at most until UNTIL_US; 1: read again; negative: it cannot wait. */
 int sc_ds_conn_wait(struct sc_ds_conn *conn, int64_t until_us);
 /* Ends the wait: no wake-up follows. */

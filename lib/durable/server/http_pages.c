@@ -74,15 +74,30 @@ void sc_ds_count(struct sc_ds_conn *conn)
 
 /* Pages. */
 
-void sc_ds_page_health(struct sc_ds_conn *conn)
+/* NULL if there is none. */
+static const char *health_problem(struct sc_ds_http *http)
 {
-	struct sc_ds_answer *answer = &conn->call.answer;
+	struct sc_ds_node_status status;
 	struct sc_ds_stats stats;
 	struct sc_err err;
 
+	if (http->o.node) {
+		sc_ds_node_status(http->o.node, &status);
+		return status.problem;
+	}
+	if (sc_ds_stats(http->ds, &stats, &err) < 0 || stats.broken)
+		return "the store takes no writes";
+	return NULL;
+}
+
+void sc_ds_page_health(struct sc_ds_conn *conn)
+{
+	struct sc_ds_answer *answer = &conn->call.answer;
+	const char *problem = health_problem(conn->shard->http);
+
 	answer->cache = SC_DS_CACHE_NO_STORE;
-	if (sc_ds_stats(conn->shard->http->ds, &stats, &err) < 0 || stats.broken) {
-		sc_ds_answer_busy(answer, "the store takes no writes");
+	if (problem) {
+		sc_ds_answer_busy(answer, problem);
 		return;
 	}
 	answer->status = 200;
@@ -145,9 +160,11 @@ static void put_face(struct sc_ds_http *http, struct sc_metrics *out)
 	for (size_t i = 0; i < http->shard_count; i++)
 		sent += atomic_load(&http->shards[i].counts.sent_bytes);
 	put_requests(http, out);
+	pthread_mutex_lock(&http->webhooks_lock);
 	if (http->webhooks)
 		sc_metrics_put(out, "webhook_deliveries_running", "Webhook deliveries in progress.",
 			       sc_ds_webhooks_running(http->webhooks));
+	pthread_mutex_unlock(&http->webhooks_lock);
 	put_durations(http, out);
 	sc_metrics_put(out, "http_received_bytes_total", "Bytes of request bodies.",
 		       net.body_bytes);
@@ -222,6 +239,29 @@ static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 		sc_metrics_put(out, rows[i].name, rows[i].help, rows[i].value);
 }
 
+static void put_node(struct sc_ds_http *http, struct sc_metrics *out)
+{
+	struct sc_ds_node_status s;
+
+	sc_ds_node_status(http->o.node, &s);
+	sc_metrics_family(out, "role", "1 for this node's current role.");
+	sc_metrics_sample_by(out, "role", "owner", s.role == SC_DS_OWNER);
+	sc_metrics_sample_by(out, "role", "opening", s.role == SC_DS_OPENING);
+	sc_metrics_sample_by(out, "role", "standby", s.role == SC_DS_STANDBY);
+	sc_metrics_put(out, "node_ok", "1 while the health check passes.", !s.problem);
+	sc_metrics_put(out, "lease_epoch", "Increases with every change of owner.", s.epoch);
+	sc_metrics_put(out, "lease_claims_total", "Times this node took the lease.", s.claims);
+	sc_metrics_put(out, "lease_losses_total", "Times this node lost the lease.", s.losses);
+	sc_metrics_put(out, "lease_errors_total", "Failed reads and writes of the lease.",
+		       s.lease_errors);
+	sc_metrics_put(out, "forwarded_total", "Responses relayed from the owner.",
+		       http->forwarded);
+	sc_metrics_put(out, "forward_failures_total",
+		       "Requests that got no complete response from an owner.",
+		       http->forward_failures);
+}
+
+/* A cluster node omits the engine's metrics when it has none to report. */
 void sc_ds_page_metrics(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;
@@ -229,9 +269,9 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	struct sc_metrics m = { .out = &answer->body, .prefix = "sc_streams_" };
 	struct sc_ds_stats stats;
 	struct sc_err err;
-	int rc = sc_ds_stats(http->ds, &stats, &err);
+	int rc = conn->ds ? sc_ds_stats(conn->ds, &stats, &err) : 0;
 
-	if (rc < 0) {
+	if (rc < 0 && !http->o.node) {
 		sc_ds_http_warn(conn->shard->http, &err, "");
 		sc_ds_answer_busy(answer, "the store cannot be asked now");
 		return;
@@ -243,7 +283,10 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	sc_metrics_put(&m, "start_time_seconds", "When the server started, since 1970 UTC.",
 		       (uint64_t)(http->began_us / 1000000));
 	put_face(http, &m);
-	put_engine(&stats, &m);
+	if (http->o.node)
+		put_node(http, &m);
+	if (conn->ds && rc == 0)
+		put_engine(&stats, &m);
 	if (m.rc < 0 || sc_bytes_puts(&answer->type, SC_METRICS_TYPE) < 0)
 		sc_ds_answer_busy(answer, "out of memory");
 }

@@ -77,6 +77,8 @@ int sc_ds_conn_put_base(struct sc_ds_conn *conn, struct sc_bytes *out)
 	struct sc_span proxy_host = first_of(conn->forwarded_host);
 	struct sc_span proxy_scheme = first_of(conn->forwarded_proto);
 
+	if (conn->from_peer && conn->hop.len)
+		return sc_bytes_put(out, conn->hop.data, conn->hop.len);
 	if (http->o.cert)
 		scheme = SC_SPAN("https");
 	if (http->o.trust_forwarded && sc_ds_filled(proxy_host))

@@ -80,6 +80,24 @@ static bool page(struct sc_ds_conn *conn, bool known)
 	return true;
 }
 
+/* In a cluster only the owner may open the store for writing, so trim and seal are requests. */
+static bool route_admin(struct sc_ds_conn *conn, const struct sc_http_head *head)
+{
+	struct sc_span path = conn->call.request.path;
+	bool trim = sc_span_is(path, "/__ds/trim");
+
+	if (strcmp(conn->method, "POST") != 0 || (!trim && !sc_span_is(path, "/__ds/seal")))
+		return false;
+	if (sc_http_field(head, "Origin").data) {
+		sc_ds_conn_refuse(conn, 403, "web pages may not trim or seal");
+	} else if (sc_ds_conn_may(conn, SC_DS_MAY_ADMIN)) {
+		conn->route = SC_DS_ROUTE_ADMIN;
+		conn->call.op = trim ? SC_DS_OP_TRIM : SC_DS_OP_SEAL;
+		conn->collects = true;
+	}
+	return true;
+}
+
 static bool is_reserved(struct sc_span name)
 {
 	return sc_span_starts(name, SC_SPAN("__ds")) && (name.len == 4 || name.data[4] == '/');
@@ -160,6 +178,8 @@ void sc_ds_conn_head(struct sc_ds_conn *conn, const struct sc_http_head *head)
 		sc_ds_conn_refuse(conn, 400, conn->net.exchange.error);
 	else
 		check_access(conn, head);
-	if (conn->route != SC_DS_ROUTE_REFUSED)
+	if (conn->route == SC_DS_ROUTE_REFUSED)
+		return;
+	if (!conn->shard->http->o.node || !route_admin(conn, head))
 		route(conn);
 }

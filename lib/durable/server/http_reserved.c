@@ -49,10 +49,14 @@ static void show_keys(struct sc_ds_conn *conn)
 		no_method(conn);
 		return;
 	}
+	if (!sc_ds_conn_hold(conn)) {
+		conn->route = SC_DS_ROUTE_RESERVED; /* without conn->sub; the owner has the keys */
+		return;
+	}
 	answer->status = 200;
 	answer->cache = SC_DS_CACHE_KEYS;
 	if (sc_bytes_puts(&answer->type, "application/jwk-set+json") < 0 ||
-	    sc_ds_keys_put_set(sc_ds_subs_keys(conn->shard->http->ds), &answer->body) < 0)
+	    sc_ds_keys_put_set(sc_ds_subs_keys(conn->ds), &answer->body) < 0)
 		no_memory(conn);
 	conn->route = SC_DS_ROUTE_REFUSED;
 }
@@ -95,8 +99,10 @@ static bool may(struct sc_ds_conn *conn)
 		conn->route = SC_DS_ROUTE_REFUSED;
 		return false;
 	}
-	if (sc_ds_token_check(sc_ds_subs_keys(conn->shard->http->ds), sc_span(NULL, 0), r->token,
-			      sc_wall_us(), &generation) != SC_DS_TOKEN_INVALID)
+	if (!sc_ds_conn_hold(conn))
+		return true; /* the owner checks it */
+	if (sc_ds_token_check(sc_ds_subs_keys(conn->ds), sc_span(NULL, 0), r->token, sc_wall_us(),
+			      &generation) != SC_DS_TOKEN_INVALID)
 		return true;
 	refuse(conn, SC_DS_SUB_TOKEN_INVALID, 0, "the token is none of this server");
 	return false;
@@ -109,7 +115,7 @@ void sc_ds_reserved_head(struct sc_ds_conn *conn)
 	size_t skip = http->prefix.len + 5; /* "__ds/" */
 	bool other_method;
 
-	if (!http->webhooks || path.len <= skip) {
+	if (!http->o.subscriptions || path.len <= skip) {
 		nothing_here(conn);
 		return;
 	}
@@ -139,7 +145,7 @@ static void get(struct sc_ds_conn *conn)
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_err err;
 
-	if (sc_ds_subs_get(conn->shard->http->ds, conn->sub, answer, &err) < 0) {
+	if (sc_ds_subs_get(conn->ds, conn->sub, answer, &err) < 0) {
 		sc_ds_http_warn(conn->shard->http, &err, "");
 		sc_ds_answer_busy(answer, "the subscription cannot be read now");
 	}
@@ -152,6 +158,10 @@ bool sc_ds_reserved(struct sc_ds_conn *conn)
 	struct sc_bytes *base = &conn->location;
 	int rc;
 
+	if (!r) {
+		show_keys(conn);
+		return false;
+	}
 	r->prefix = conn->shard->http->prefix;
 	sc_bytes_clear(base);
 	if (sc_ds_conn_put_base(conn, base) < 0 || base->len > BASE_MAX) {
@@ -165,10 +175,8 @@ bool sc_ds_reserved(struct sc_ds_conn *conn)
 		no_memory(conn);
 	if (rc <= 0)
 		return false;
-	if (r->op == SC_DS_SUB_GET) {
-		get(conn);
-		return false;
-	}
+	if (r->op == SC_DS_SUB_GET)
+		return sc_ds_conn_query(conn, get);
 	sc_ds_subs_call(&conn->call, r);
 	return sc_ds_conn_submit(conn);
 }

@@ -12,6 +12,29 @@ static bool write_stream(struct sc_ds_conn *conn)
 	return sc_ds_conn_submit(conn);
 }
 
+static bool parse_position(struct sc_ds_conn *conn)
+{
+	struct sc_ds_query query;
+	enum sc_ds_offset_kind kind;
+
+	return sc_ds_query_parse(conn->query, &conn->scratch, &query) == 0 && query.offset.len &&
+	       !query.offset_repeated &&
+	       sc_ds_offset_parse(query.offset, &kind, &conn->call.position) &&
+	       kind != SC_DS_OFFSET_NOW;
+}
+
+/* Trims the stream, or seals the group, whose path is the request body. */
+static bool administer(struct sc_ds_conn *conn)
+{
+	struct sc_ds_call *call = &conn->call;
+
+	call->request.path = sc_span(conn->body.data ? conn->body.data : "", conn->body.len);
+	if (call->op == SC_DS_OP_SEAL || parse_position(conn))
+		return sc_ds_conn_submit(conn);
+	sc_ds_conn_refuse(conn, 400, "the offset parameter is missing or invalid");
+	return false;
+}
+
 static bool is_events(const struct sc_ds_conn *conn)
 {
 	if (conn->call.answer.status != 200)
@@ -27,7 +50,8 @@ void sc_ds_conn_poll(struct sc_ds_conn *conn)
 	int rc = 1;
 
 	do {
-		sc_ds_conn_read(conn);
+		if (!sc_ds_conn_read(conn))
+			return;
 		if (is_events(conn)) {
 			sc_ds_conn_events(conn);
 			return;
@@ -61,7 +85,7 @@ static void begin_read(struct sc_ds_conn *conn)
 	}
 	if (request->query.live.data && sc_span_is(request->query.live, "sse"))
 		conn->reader.read_bytes = SC_DS_SSE_BYTES;
-	if (!conn->net.tls)
+	if (!conn->net.tls && !conn->shard->http->pool)
 		conn->reader.loan = &conn->shard->loan;
 	sc_ds_conn_poll(conn);
 }
@@ -77,7 +101,7 @@ static void head_stream(struct sc_ds_conn *conn)
 		rc = sc_ds_log_head(&http->logs, conn->log_at, &conn->shard->logs[conn->log_at],
 				    answer, &err);
 	else
-		rc = sc_ds_head(http->ds, conn->call.request.path, answer, &err);
+		rc = sc_ds_head(conn->ds, conn->call.request.path, answer, &err);
 	if (rc == 0)
 		return;
 	sc_ds_http_warn(http, &err, "");
@@ -95,7 +119,7 @@ void sc_ds_conn_work(struct sc_ds_conn *conn)
 		return;
 	}
 	if (stream && conn->call.request.method == SC_DS_HEAD)
-		head_stream(conn);
+		submitted = sc_ds_conn_query(conn, head_stream);
 	else if (stream)
 		submitted = write_stream(conn);
 	else if (conn->route == SC_DS_ROUTE_OPTIONS)
@@ -103,7 +127,9 @@ void sc_ds_conn_work(struct sc_ds_conn *conn)
 	else if (conn->route == SC_DS_ROUTE_HEALTH)
 		sc_ds_page_health(conn);
 	else if (conn->route == SC_DS_ROUTE_METRICS)
-		sc_ds_page_metrics(conn);
+		submitted = sc_ds_conn_query(conn, sc_ds_page_metrics);
+	else if (conn->route == SC_DS_ROUTE_ADMIN)
+		submitted = administer(conn);
 	else if (conn->route == SC_DS_ROUTE_RESERVED)
 		submitted = sc_ds_reserved(conn);
 	if (!submitted)

@@ -18,6 +18,7 @@
 #include "base/err.h"
 #include "cli/say.h"
 #include "durable/engine.h"
+#include "durable/node/node.h"
 
 #define SC_DS_WEBHOOKS_MAX 64u        /* on their way at once */
 #define SC_DS_WEBHOOKS_OF_ONE_MAX 2u  /* of one subscription: one whose wake is over, and the next */
@@ -28,6 +29,7 @@ struct sc_ds_webhooks;
 struct sc_ds_webhook_options {
 	const char *ca;     /* NULL: the system's */
 	int64_t limit_ms;   /* for one delivery */
+	struct sc_ds_node *node; /* a delivery starts only under its lease; NULL: no cluster */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 
