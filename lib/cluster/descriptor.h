@@ -1,0 +1,44 @@
+/*
+ * cluster/descriptor.h: store.json, which marks a prefix in a bucket as a store that nodes share.
+ *
+ * The descriptor is written once. All data is below data/ID/, so an import can prepare a store under
+ * a new ID and publish it with that one write. sc-streams(5) describes the layout.
+ *
+ * Errors    those of store/store.h; SC_E_CONFIG for a store or a prefix that cannot be used.
+ * Safety    any number of machines may create or import at once; one of them wins.
+ */
+#ifndef SC_CLUSTER_DESCRIPTOR_H
+#define SC_CLUSTER_DESCRIPTOR_H
+
+#include "base/clock.h"
+#include "store/store.h"
+
+#define SC_DESCRIPTOR_FORMAT 1
+#define SC_DESCRIPTOR_KEY_SIZE 128
+
+struct sc_descriptor {
+	const char *kind; /* the caller sets these two, and the store must match */
+	unsigned shards;
+	char id[SC_UUID_TEXT];
+	char secret[SC_UUID_TEXT]; /* by which nodes recognize each other; never shown */
+};
+
+/* Writes nothing. SC_E_NOLOG if there is no store. */
+int sc_descriptor_read(struct sc_store *store, struct sc_descriptor *d, struct sc_err *err);
+/* For writers: also checks conditional writes, and creates the store if the prefix is empty.
+ * Returns 1 if it did, otherwise 0. */
+int sc_descriptor_ensure(struct sc_store *store, struct sc_descriptor *d, struct sc_err *err);
+/* "data/ID/NAME" */
+void sc_descriptor_key(const struct sc_descriptor *d, const char *name,
+		       char ret_key[SC_DESCRIPTOR_KEY_SIZE]);
+
+/* Chooses the ID under which the caller then writes. Nodes refuse the prefix until the commit.
+ * Both fail with SC_E_CANTCREAT if a store exists. */
+int sc_descriptor_begin_import(struct sc_store *store, struct sc_descriptor *d, struct sc_err *err);
+int sc_descriptor_commit_import(struct sc_store *store, const struct sc_descriptor *d,
+				struct sc_err *err);
+/* After the commit: deletes the import's marker and the data of unfinished imports. */
+int sc_descriptor_clean_imports(struct sc_store *store, const struct sc_descriptor *d,
+				struct sc_err *err);
+
+#endif

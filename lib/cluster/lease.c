@@ -1,0 +1,155 @@
+/* cluster/lease.c: see cluster/lease.h. */
+#include "cluster/lease.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "base/jsonw.h"
+#include "json/scan.h"
+
+#define RECORD_MAX 4096
+
+int64_t sc_lease_clock_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_BOOTTIME, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shard, const char *url,
+		   int64_t ttl_ms)
+{
+	*lease = (struct sc_lease){ .clock_ms = sc_lease_clock_ms, .store = store };
+	snprintf(lease->key, sizeof(lease->key), "leases/%u", shard);
+	snprintf(lease->own.url, sizeof(lease->own.url), "%s", url);
+	sc_uuid(lease->own.holder);
+	lease->own.ttl_ms = ttl_ms;
+}
+
+bool sc_lease_is_own(const struct sc_lease *lease)
+{
+	return strcmp(lease->current.holder, lease->own.holder) == 0;
+}
+
+static bool parse_record(struct sc_span text, struct sc_lease_record *r)
+{
+	struct sc_json top;
+
+	return sc_json_scan(text, &top, NULL) >= 0 &&
+	       sc_json_get_text(&top, "holder", r->holder, sizeof(r->holder)) &&
+	       sc_json_get_text(&top, "url", r->url, sizeof(r->url)) &&
+	       sc_json_get_u64(&top, "epoch", &r->epoch) &&
+	       sc_json_get_u64(&top, "sequence", &r->sequence) &&
+	       sc_json_get_i64(&top, "ttl_ms", &r->ttl_ms) && r->ttl_ms > 0 &&
+	       r->ttl_ms <= SC_LEASE_TTL_MAX_MS;
+}
+
+static void observe(struct sc_lease *lease, const struct sc_lease_record *record, const char *etag)
+{
+	if (strcmp(lease->etag, etag) != 0)
+		lease->changed_ms = lease->clock_ms();
+	snprintf(lease->etag, sizeof(lease->etag), "%s", etag);
+	lease->current = *record;
+	lease->in_doubt = false;
+	if (!sc_lease_is_own(lease))
+		lease->valid_until_ms = 0;
+}
+
+static int read_record(struct sc_lease *lease, struct sc_err *err)
+{
+	struct sc_lease_record record = lease->current;
+	struct sc_bytes text = { .max = RECORD_MAX };
+	struct sc_store_info info;
+	int rc = sc_store_get(lease->store, lease->key, &text, &info, err);
+
+	if (rc == SC_E_NOLOG) {
+		/* The holder of a deleted lease may still be serving, so its record applies. */
+		observe(lease, &record, SC_STORE_ABSENT);
+		lease->valid_until_ms = 0;
+		rc = 0;
+	} else if (rc == 0 && parse_record(sc_bytes_span(&text), &record)) {
+		observe(lease, &record, info.etag);
+	} else if (rc == 0) {
+		rc = sc_err_set(err, SC_E_DATA, "cannot use", "%s is not a valid lease",
+				lease->key);
+		sc_err_on(err, "store", sc_store_url(lease->store));
+		sc_err_next(err, "stop all nodes, then delete that object");
+	}
+	sc_bytes_done(&text);
+	return rc;
+}
+
+static int write_record(struct sc_lease *lease, bool hold, struct sc_err *err)
+{
+	struct sc_lease_record record = lease->own;
+	char text[RECORD_MAX];
+	struct sc_jsonw w = sc_jsonw_fixed(text, sizeof(text));
+	struct sc_store_info info;
+	int64_t sent_ms = lease->clock_ms();
+	int rc;
+
+	/* Recreating a deleted lease is a new claim: anything may have happened meanwhile. */
+	record.epoch = lease->current.epoch +
+		       (!sc_lease_is_own(lease) || strcmp(lease->etag, SC_STORE_ABSENT) == 0);
+	/* Every attempt differs, or a delayed one could be mistaken for its successor. */
+	if (lease->own.sequence < lease->current.sequence)
+		lease->own.sequence = lease->current.sequence;
+	record.sequence = ++lease->own.sequence;
+	if (!hold)
+		record.holder[0] = record.url[0] = 0;
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "holder", record.holder);
+	sc_jsonw_str(&w, "url", record.url);
+	sc_jsonw_i64(&w, "ttl_ms", record.ttl_ms);
+	sc_jsonw_u64(&w, "epoch", record.epoch);
+	sc_jsonw_u64(&w, "sequence", record.sequence);
+	(void)sc_jsonw_finish_line(&w);
+	lease->in_doubt = true;
+	rc = sc_store_put(lease->store, lease->key, text, strlen(text), lease->etag, &info, err);
+	if (rc < 0)
+		return rc;
+	observe(lease, &record, info.etag);
+	if (hold)
+		lease->valid_until_ms = sent_ms + record.ttl_ms * 4 / 5;
+	return 0;
+}
+
+static int64_t claimable_ms(const struct sc_lease *lease)
+{
+	return lease->current.holder[0] ? lease->changed_ms + lease->current.ttl_ms : 0;
+}
+
+static int exchange(struct sc_lease *lease, bool wanted, struct sc_err *err)
+{
+	int rc = lease->in_doubt || !sc_lease_is_own(lease) ? read_record(lease, err) : 0;
+
+	/* The second attempt follows a conflict with a delayed write of this handle. */
+	for (int attempt = 0; rc == 0 && attempt < 2; attempt++) {
+		if (!sc_lease_is_own(lease) && (!wanted || lease->clock_ms() < claimable_ms(lease)))
+			break;
+		rc = write_record(lease, wanted, err);
+		/* SC_E_DATA: the object was replaced again before the write was verified. */
+		if (rc != SC_E_BUSY && rc != SC_E_DATA)
+			break;
+		rc = read_record(lease, err);
+	}
+	return rc;
+}
+
+int sc_lease_step(struct sc_lease *lease, bool wanted, struct sc_err *err)
+{
+	int64_t began_ms = lease->clock_ms(), ttl_ms = lease->own.ttl_ms;
+	int rc;
+
+	if (!wanted)
+		lease->valid_until_ms = 0;
+	rc = exchange(lease, wanted, err);
+	if (lease->current.holder[0] && lease->current.ttl_ms < ttl_ms)
+		ttl_ms = lease->current.ttl_ms;
+	lease->next_step_ms = began_ms + ttl_ms / (rc < 0 ? 10 : 5);
+	if (rc == 0 && wanted && lease->current.holder[0] && !sc_lease_is_own(lease) &&
+	    claimable_ms(lease) < lease->next_step_ms)
+		lease->next_step_ms = claimable_ms(lease);
+	return rc;
+}

@@ -1,0 +1,56 @@
+/*
+ * cluster/lease.h: the exclusive right to serve a shard, as one object that is replaced by
+ * conditional writes.
+ *
+ * The holder rewrites the object every TTL/5 and may serve until 0.8 TTL after it sent the last
+ * write that succeeded. Others claim the lease when it is released, or when they have seen it
+ * unchanged for the holder's TTL. Clocks are never compared; their rates must agree within 20%.
+ *
+ * Owns      nothing; the store is borrowed.
+ * Errors    those of store/store.h; SC_E_DATA for an object that is not a lease.
+ * Safety    one thread. It does no waiting of its own: the caller schedules the steps.
+ */
+#ifndef SC_CLUSTER_LEASE_H
+#define SC_CLUSTER_LEASE_H
+
+#include "base/clock.h"
+#include "store/store.h"
+
+#define SC_LEASE_URL_SIZE 512
+#define SC_LEASE_TTL_MAX_MS 3600000
+
+struct sc_lease_record {
+	char holder[SC_UUID_TEXT];   /* "": released */
+	char url[SC_LEASE_URL_SIZE]; /* "": the holder accepts no requests */
+	int64_t ttl_ms;
+	uint64_t epoch;    /* counts claims */
+	uint64_t sequence; /* counts writes, so that no ETag repeats */
+};
+
+struct sc_lease {
+	/* The results of a step, with times on `clock_ms`. */
+	struct sc_lease_record current; /* as last read or written */
+	int64_t valid_until_ms;         /* 0: not held */
+	int64_t next_step_ms;
+
+	int64_t (*clock_ms)(void); /* sc_lease_clock_ms, unless a test replaces it */
+	struct sc_store *store;
+	char key[32];
+	struct sc_lease_record own;
+	char etag[SC_STORE_ETAG_SIZE]; /* of `current` */
+	int64_t changed_ms;            /* when that ETag was first seen */
+	bool in_doubt;                 /* a failed write may have been stored */
+};
+
+/* A monotonic clock that keeps running while the machine is suspended. */
+int64_t sc_lease_clock_ms(void);
+
+void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shard, const char *url,
+		   int64_t ttl_ms);
+/* If WANTED, renews the lease or claims it if possible. Otherwise releases it or only reads it; the
+ * caller must have stopped serving. Losing to another node is not an error. */
+int sc_lease_step(struct sc_lease *lease, bool wanted, struct sc_err *err);
+/* Whether `current` names this handle, even if it has expired. */
+bool sc_lease_is_own(const struct sc_lease *lease);
+
+#endif
