@@ -1,24 +1,92 @@
-/* admin.c: ls, trim, seal, verify: on a folder, whether a server runs on it or not. */
+/* admin.c: ls, trim, seal and verify, which work whether or not a server runs, and import. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/jsonw.h"
 #include "base/utf8.h"
 #include "cli/say.h"
+#include "durable/node/admin.h"
+#include "durable/node/bucket.h"
 #include "net/http/http.h"
 #include "sc-streams.h"
 
 const struct sc_opt plain_options[] = {
+	{ .name = "store",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct plain_opts, store),
+	  .help = "use the store in s3://BUCKET/PREFIX and ignore DIR" },
 	SC_OPT_SHORT_HELP("json"),
 	{ .name = NULL },
 };
 
-static int open_to_read(const char *folder, struct sc_ds **ret_ds, struct sc_err *err)
+const struct sc_opt change_options[] = {
+	{ .name = "store",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct plain_opts, store),
+	  .help = "use the store in s3://BUCKET/PREFIX and ignore DIR" },
+	{ .name = "token-file",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct plain_opts, token_file),
+	  .letter = 'T',
+	  .help = "send the admin token in FILE to the store's owner" },
+	{ .name = "ca",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct plain_opts, ca),
+	  .help = "for the owner, trust only the certificate authorities in this PEM file" },
+	{ .name = "cert",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct plain_opts, cert),
+	  .help = "present the client certificate in this PEM file to the owner" },
+	{ .name = "key",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct plain_opts, key),
+	  .help = "private key for --cert, if it is in a separate PEM file" },
+	SC_OPT_SHORT_HELP("json"),
+	{ .name = NULL },
+};
+
+const struct sc_opt import_options[] = {
+	{ .name = "store",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct plain_opts, store),
+	  .help = "the destination, an empty s3://BUCKET/PREFIX (required)" },
+	SC_OPT_SHORT_HELP("store json"),
+	{ .name = NULL },
+};
+
+/* The URL of the store that a command names, or NULL if OPERAND is a local store. */
+static const char *store_url(const struct plain_opts *o, const char *operand)
+{
+	return strstr(operand, "://") && sc_store_is_url(operand) ? operand : o->store;
+}
+
+/* A directory that holds a local store is never ignored in favor of --store, nor is a cache read as a store. */
+static int check_operand(const char *url, const char *operand, struct sc_err *err)
+{
+	if (!url)
+		return sc_ds_cache_refuse(operand, err);
+	return url == operand ? 0 : sc_ds_cache_check(operand, err);
+}
+
+static int open_to_read(const char *url, const char *folder, struct sc_ds **ret_ds,
+			struct sc_err *err)
 {
 	struct sc_ds_settings settings = { .read_only = true };
+	int rc = check_operand(url, folder, err);
 
-	return sc_ds_open(folder, &settings, ret_ds, err);
+	if (rc < 0)
+		return rc;
+	return url ? sc_ds_bucket_read(url, ret_ds, err)
+		   : sc_ds_open(folder, &settings, ret_ds, err);
 }
 
 /* ls */
@@ -121,7 +189,11 @@ int run_ls(const void *given, char *const *operands, struct sc_err *err)
 		sc_err_set(err, SC_E_USAGE, "cannot list", "invalid path prefix '%s'", operands[1]);
 		return sc_err_next(err, "begin it with a '/', as in /v1/stream/chat/");
 	}
-	rc = open_to_read(operands[0], &ds, err);
+	if (o->store && !operands[1] && operands[0][0] == '/' && access(operands[0], F_OK) < 0)
+		sc_say(SC_WARNING,
+		       "'%s' is taken as DIR; to list a prefix, run sc-streams ls URL PREFIX",
+		       operands[0]);
+	rc = open_to_read(store_url(o, operands[0]), operands[0], &ds, err);
 	if (rc == 0)
 		rc = sc_ds_list(ds, operands[1] ? sc_span_str(operands[1]) : SC_SPAN(""), each, &l,
 				err);
@@ -169,25 +241,43 @@ void on_trouble(void *arg, const struct sc_err *err)
 	sc_say_err(SC_WARNING, err);
 }
 
-static int call_it(const char *folder, struct sc_ds_call *call, const char *tried, const char *kind,
-		   const char *name, struct sc_err *err)
+static int call_local(const char *folder, struct sc_ds_call *call, struct sc_err *err)
 {
 	/* upkeep is the server's, or the next one's */
 	struct sc_ds_settings settings = { .sweep_ms = -1, .repair_ms = -1, .trouble = on_trouble };
 	struct sc_ds *ds = NULL;
-	int rc = open_to_read(folder, &ds, err); /* the folder must be there */
+	int rc = open_to_read(NULL, folder, &ds, err); /* the folder must be there */
 
 	sc_ds_close(ds);
 	ds = NULL;
 	if (rc == 0)
 		rc = sc_ds_open(folder, &settings, &ds, err);
-	if (rc < 0)
-		return rc;
-	sc_ds_answer_init(&call->answer);
-	sc_ds_call(ds, call);
-	rc = tell(&call->answer, tried, kind, name, err);
-	sc_ds_answer_done(&call->answer);
+	if (rc == 0)
+		sc_ds_call(ds, call);
 	sc_ds_close(ds);
+	return rc;
+}
+
+static int call_it(const struct plain_opts *o, const char *folder, struct sc_ds_call *call,
+		   const char *tried, const char *kind, const char *name, struct sc_err *err)
+{
+	const struct sc_ds_admin_options remote = {
+		.store = store_url(o, folder),
+		.token_file = o->token_file,
+		.ca = o->ca,
+		.cert = o->cert,
+		.key = o->key,
+		.say = sc_say_fields,
+	};
+	int rc = check_operand(remote.store, folder, err);
+
+	sc_ds_answer_init(&call->answer);
+	if (rc == 0)
+		rc = remote.store ? sc_ds_admin_call(&remote, call, err)
+				  : call_local(folder, call, err);
+	if (rc == 0)
+		rc = tell(&call->answer, tried, kind, name, err);
+	sc_ds_answer_done(&call->answer);
 	return rc;
 }
 
@@ -196,7 +286,6 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_ds_call call = { .op = SC_DS_OP_TRIM };
 	enum sc_ds_offset_kind kind;
 
-	(void)given;
 	call.request.path = sc_span_str(operands[1]);
 	if (!sc_ds_offset_parse(sc_span_str(operands[2]), &kind, &call.position) ||
 	    kind == SC_DS_OFFSET_NOW) {
@@ -205,16 +294,15 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 			err,
 			"copy it from Stream-Next-Offset or sc-streams ls, with all its zeros");
 	}
-	return call_it(operands[0], &call, "cannot trim", "stream", operands[1], err);
+	return call_it(given, operands[0], &call, "cannot trim", "stream", operands[1], err);
 }
 
 int run_seal(const void *given, char *const *operands, struct sc_err *err)
 {
 	struct sc_ds_call call = { .op = SC_DS_OP_SEAL };
 
-	(void)given;
 	call.request.path = sc_span_str(operands[1]);
-	return call_it(operands[0], &call, "cannot seal", "group", operands[1], err);
+	return call_it(given, operands[0], &call, "cannot seal", "group", operands[1], err);
 }
 
 /* verify */
@@ -251,25 +339,71 @@ static void print_verified(const struct sc_ds_verified *v)
 	printf(": %s\n", v->faults ? "NOT in order" : "in order");
 }
 
+/* Faults are counted in V, and make it fail. */
+static int verify(const char *url, const char *folder, struct sc_ds_verified *v, struct sc_err *err)
+{
+	struct sc_ds *ds = NULL;
+	int rc = open_to_read(url, folder, &ds, err);
+
+	if (rc == 0)
+		rc = sc_ds_verify(ds, on_fault, NULL, v, err);
+	sc_ds_close(ds);
+	if (rc < 0 || v->faults == 0)
+		return rc;
+	sc_err_set(err, SC_E_DATA, "verification failed for", "%" PRIu64 " faults were found",
+		   v->faults);
+	return sc_err_on(err, url ? "store" : "directory", url ? url : folder);
+}
+
+static void report(const struct plain_opts *o, const struct sc_ds_verified *v)
+{
+	if (o->common.json)
+		print_verified_json(v);
+	else
+		print_verified(v);
+}
+
 int run_verify(const void *given, char *const *operands, struct sc_err *err)
+{
+	struct sc_ds_verified v = { 0 };
+	int rc = verify(store_url(given, operands[0]), operands[0], &v, err);
+
+	if (rc == 0 || v.faults)
+		report(given, &v);
+	return rc;
+}
+
+/* import */
+
+int run_import(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
 	struct sc_ds_verified v = { 0 };
 	struct sc_ds *ds = NULL;
-	int rc = open_to_read(operands[0], &ds, err);
+	int lock_fd, rc;
 
-	if (rc == 0)
-		rc = sc_ds_verify(ds, on_fault, NULL, &v, err);
+	if (!o->store) {
+		sc_err_set(err, SC_E_USAGE, "cannot import", "--store is missing");
+		return sc_err_next(err, "specify the destination as --store s3://BUCKET/PREFIX");
+	}
+	/* Only a directory that holds a store gets a lock file. */
+	rc = sc_ds_open(operands[0], &(struct sc_ds_settings){ .read_only = true }, &ds, err);
 	sc_ds_close(ds);
 	if (rc < 0)
 		return rc;
-	if (o->common.json)
-		print_verified_json(&v);
-	else
-		print_verified(&v);
-	if (v.faults == 0)
-		return 0;
-	sc_err_set(err, SC_E_DATA, "verification failed for", "%" PRIu64 " faults were found",
-		   v.faults);
-	return sc_err_on(err, "directory", operands[0]);
+	lock_fd = lock_folder(operands[0], "cannot import", err);
+	if (lock_fd == SC_E_BUSY)
+		return sc_err_next(err, "stop it first, or its later writes would not be copied");
+	if (lock_fd < 0)
+		return lock_fd;
+	rc = verify(NULL, operands[0], &v, err);
+	if (rc == 0)
+		rc = sc_ds_import(operands[0], o->store, sc_say_warning, err);
+	close(lock_fd);
+	if (rc < 0)
+		return rc;
+	report(o, &v);
+	sc_say(SC_NOTICE, "imported '%s'; start each node with --store %s and a new directory",
+	       operands[0], o->store);
+	return 0;
 }

@@ -4,14 +4,16 @@
 static const struct sc_verb verbs[] = {
 	{ "serve", "DIR", 1, 1, "serve the streams in DIR over HTTP", serve_options,
 	  sizeof(struct serve_opts), run_serve },
-	{ "ls", "DIR [PREFIX]", 1, 2, "list streams, optionally by path prefix", plain_options,
+	{ "ls", "DIR|URL [PREFIX]", 1, 2, "list streams, optionally by path prefix", plain_options,
 	  sizeof(struct plain_opts), run_ls },
-	{ "trim", "DIR PATH OFFSET", 3, 3, "delete a stream's messages before OFFSET",
-	  plain_options, sizeof(struct plain_opts), run_trim },
-	{ "seal", "DIR GROUP", 2, 2, "permanently forbid new streams in a group", plain_options,
-	  sizeof(struct plain_opts), run_seal },
-	{ "verify", "DIR", 1, 1, "check the whole store for corruption", plain_options,
+	{ "trim", "DIR|URL PATH OFFSET", 3, 3, "delete a stream's messages before OFFSET",
+	  change_options, sizeof(struct plain_opts), run_trim },
+	{ "seal", "DIR|URL GROUP", 2, 2, "permanently forbid new streams in a group",
+	  change_options, sizeof(struct plain_opts), run_seal },
+	{ "verify", "DIR|URL", 1, 1, "check the whole store for corruption", plain_options,
 	  sizeof(struct plain_opts), run_verify },
+	{ "import", "DIR", 1, 1, "copy the local store in DIR to a new store in a bucket",
+	  import_options, sizeof(struct plain_opts), run_import },
 };
 
 static const struct sc_example examples[] = {
@@ -26,6 +28,9 @@ static const struct sc_example examples[] = {
 	  "sc-streams --log trades=data/trades data/streams" },
 	{ "Enable webhook and pull-wake subscriptions under /v1/stream/__ds/",
 	  "sc-streams --subscriptions data/streams" },
+	{ "Run one of several nodes that keep their streams in a bucket",
+	  "sc-streams --store s3://bucket/streams --advertise http://node1:4437 -l '*:4437' "
+	  "cache" },
 	{ "List all streams", "sc-streams ls data/streams" },
 	{ "List the streams under a prefix", "sc-streams ls data/streams /v1/stream/chat/" },
 	{ "Delete the messages before an offset",
@@ -38,17 +43,24 @@ static const struct sc_example examples[] = {
 	  "sc-streams seal --json data/streams /v1/stream/chat/1" },
 	{ "Check every message", "sc-streams verify data/streams" },
 	{ "Count the stored messages", "sc-streams verify --json data/streams | jq .messages" },
+	{ "Check a store in a bucket while its nodes run",
+	  "sc-streams verify s3://bucket/streams" },
+	{ "Copy a local store to a bucket",
+	  "sc-streams import --store s3://bucket/streams data/streams" },
+	{ "Count the messages that were copied",
+	  "sc-streams import --json --store s3://bucket/streams data/streams | jq .messages" },
 	{ NULL, NULL },
 };
 
-static const int statuses[] = { 65, 66, 69, 70, 73, 74, 75, 77, 78, 79, 0 };
+static const int statuses[] = { 65, 66, 69, 70, 73, 74, 75, 76, 77, 78, 79, 80, 0 };
 
 static const struct sc_program program = {
 	.name = "sc-streams",
 	.purpose = "a Durable Streams server: append-only streams over HTTP",
 	.description = "A stream is a URL under http://HOST:PORT/v1/stream/. PUT creates it, POST "
 		       "appends to it, and GET reads it from any offset, waiting for new data with "
-		       "live=long-poll or live=sse. A write is on disk before it is acknowledged. "
+		       "live=long-poll or live=sse. A write is on disk, or with --store in the "
+		       "bucket, before it is acknowledged. "
 		       "The port also serves /health and /metrics.",
 	.verbs = verbs,
 	.verb_count = sizeof(verbs) / sizeof(verbs[0]),

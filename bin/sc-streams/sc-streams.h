@@ -23,18 +23,27 @@ struct serve_opts {
 	int64_t long_poll_ms, sse_ms, head_ms, idle_ms, grace_ms;
 	int64_t max_path, max_subscriptions, max_links, webhook_ms;
 	uint64_t max_body, max_held, max_read;
+	const char *store, *advertise, *peer_ca, *peer_cert, *peer_key;
+	int64_t lease_ttl_ms, forward_ms, commit_interval_ms;
+	uint64_t cache_bytes;
 };
 struct plain_opts {
 	struct sc_common common;
+	const char *store;
+	const char *token_file, *ca, *cert, *key;
 };
 
-extern const struct sc_opt serve_options[], plain_options[];
+extern const struct sc_opt serve_options[], plain_options[], change_options[], import_options[];
 
 int run_serve(const void *given, char *const *operands, struct sc_err *err);
 int run_ls(const void *given, char *const *operands, struct sc_err *err);
 int run_trim(const void *given, char *const *operands, struct sc_err *err);
 int run_seal(const void *given, char *const *operands, struct sc_err *err);
 int run_verify(const void *given, char *const *operands, struct sc_err *err);
+int run_import(const void *given, char *const *operands, struct sc_err *err);
+
+/* Keeps servers out of FOLDER until the returned descriptor is closed. */
+int lock_folder(const char *folder, const char *tried, struct sc_err *err);
 
 /* Why a write failed, which the answer does not say. */
 void on_trouble(void *arg, const struct sc_err *err);

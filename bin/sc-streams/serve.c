@@ -9,7 +9,11 @@
 
 #include "base/owner.h"
 #include "cli/say.h"
+#include "cluster/lease.h"
+#include "durable/node/bucket.h"
+#include "durable/node/node.h"
 #include "durable/server/http.h"
+#include "net/url.h"
 #include "net/ws/port.h"
 #include "sc-streams.h"
 
@@ -99,6 +103,65 @@ const struct sc_opt serve_options[] = {
 	  .min = 1,
 	  .max = 10000000,
 	  .help = "maximum number of streams per subscription" },
+	SC_OPT_GROUP("Cluster"),
+	{ .name = "store",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct serve_opts, store),
+	  .help = "keep the streams in s3://BUCKET/PREFIX, shared with other nodes; DIR is then a "
+		  "cache" },
+	{ .name = "advertise",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct serve_opts, advertise),
+	  .help = "the http:// or https:// URL at which the other nodes reach this one" },
+	{ .name = "lease-ttl",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct serve_opts, lease_ttl_ms),
+	  .standard = "15s",
+	  .min = 500,
+	  .max = SC_LEASE_TTL_MAX_MS,
+	  .help = "how long the other nodes wait before they take over from this one" },
+	{ .name = "cache-size",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct serve_opts, cache_bytes),
+	  .standard = "1GiB",
+	  .min = 16 << 20,
+	  .max = (int64_t)1 << 44,
+	  .help = "approximate size limit of the cache in DIR" },
+	{ .name = "commit-interval",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct serve_opts, commit_interval_ms),
+	  .max = 5000,
+	  .help = "commit to the bucket at most this often, which trades latency for fewer "
+		  "requests" },
+	{ .name = "forward-timeout",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct serve_opts, forward_ms),
+	  .standard = "30s",
+	  .min = 1,
+	  .max = 86400000,
+	  .help = "time limit for the owner's response to a forwarded request, beyond any wait for "
+		  "data" },
+	{ .name = "peer-ca",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct serve_opts, peer_ca),
+	  .help = "for other nodes, trust only the certificate authorities in this PEM file" },
+	{ .name = "peer-cert",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct serve_opts, peer_cert),
+	  .help = "present this PEM certificate to other nodes instead of --cert" },
+	{ .name = "peer-key",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct serve_opts, peer_key),
+	  .help = "private key for --peer-cert" },
 	SC_OPT_GROUP("Limits"),
 	{ .name = "max-body",
 	  .kind = SC_OPT_SIZE,
@@ -161,8 +224,65 @@ const struct sc_opt serve_options[] = {
 	{ .name = NULL },
 };
 
+static int check_cluster(const struct serve_opts *o, struct sc_err *err)
+{
+	if (!o->store && (o->advertise || o->peer_ca || o->peer_cert || o->peer_key)) {
+		sc_err_set(err, SC_E_USAGE, "cannot serve", "%s only to the nodes of a cluster",
+			   o->advertise ? "--advertise applies" : "the --peer options apply");
+		return sc_err_next(err, "add --store s3://BUCKET/PREFIX");
+	}
+	if (o->store && !o->advertise) {
+		sc_err_set(err, SC_E_USAGE, "cannot serve", "--store requires --advertise");
+		return sc_err_next(err, "specify the URL at which the other nodes reach this one, "
+					"such as http://node1:4437");
+	}
+	if (!o->peer_cert != !o->peer_key) {
+		sc_err_set(err, SC_E_USAGE, "cannot serve", "--peer-%s is missing",
+			   o->peer_cert ? "key" : "cert");
+		return sc_err_next(err, "specify both --peer-cert and --peer-key");
+	}
+	return 0;
+}
+
+/* RET_URL is --advertise without a trailing slash. */
+static int parse_advertise(const struct serve_opts *o, char ret_url[SC_DS_NODE_URL_SIZE],
+			   struct sc_err *err)
+{
+	size_t len = strlen(o->advertise);
+	const char *problem = NULL;
+	struct sc_url url = { 0 };
+
+	if (len >= SC_DS_NODE_URL_SIZE || sc_url_parse(o->advertise, &url, NULL) < 0 ||
+	    url.socket || strncmp(url.scheme, "http", 4) != 0)
+		problem = "it is not a valid http:// or https:// URL";
+	else if (url.user || strcmp(url.target, "/") != 0 || strchr(o->advertise, '#'))
+		problem = "it must have only a host and a port";
+	else if (!strcmp(url.host, "0.0.0.0") || !strcmp(url.host, "::"))
+		problem = "other nodes cannot connect to a wildcard address";
+	else if (o->port.cert && !url.tls)
+		problem = "it begins with http://, but --cert enables TLS";
+	else if (!o->port.listen.count && !getenv("LISTEN_FDS") &&
+		 strcmp(url.host, "localhost") != 0 && strcmp(url.host, "127.0.0.1") != 0)
+		sc_say(SC_WARNING,
+		       "this node advertises %s but listens only on " STANDARD_ADDRESS
+		       "; add --listen '*:%u'",
+		       o->advertise, url.port);
+	sc_url_done(&url);
+	if (problem) {
+		sc_err_set(err, SC_E_USAGE, "cannot use --advertise", "%s", problem);
+		return sc_err_next(err,
+				   "specify this node's own address, such as http%s://node1:4437",
+				   o->port.cert ? "s" : "");
+	}
+	sc_span_copy(ret_url, SC_DS_NODE_URL_SIZE,
+		     sc_span(o->advertise, len - (o->advertise[len - 1] == '/')));
+	return 0;
+}
+
 static int check(const struct serve_opts *o, struct sc_err *err)
 {
+	if (check_cluster(o, err) < 0)
+		return SC_E_USAGE;
 	if (!o->cors[0]) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "--cors is empty");
 		return sc_err_next(err, "specify an origin, * for all, or none");
@@ -206,6 +326,10 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
 		.path_max = (size_t)o->max_path,
 		.clients_max = (size_t)o->port.clients,
 		.per_address_max = (size_t)o->port.per_address,
+		.peer_ca = o->peer_ca,
+		.peer_cert = o->peer_cert,
+		.peer_key = o->peer_key,
+		.forward_ms = o->forward_ms,
 		.ready_fd = o->port.ready_fd,
 		.say = sc_say_fields,
 	};
@@ -213,10 +337,10 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
 }
 
 /*
- * One server a folder: a long-poll at one would not hear of what another takes. The verbs need no
- * lock. The lock goes with the process.
+ * One server a folder: a long-poll at one would not hear of what another takes. Of the other
+ * subcommands, only import needs the lock. The lock goes with the process.
  */
-static int lock_folder(const char *folder, struct sc_err *err)
+int lock_folder(const char *folder, const char *tried, struct sc_err *err)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	char path[PATH_MAX], store[PATH_MAX];
@@ -224,7 +348,7 @@ static int lock_folder(const char *folder, struct sc_err *err)
 
 	if (snprintf(path, sizeof(path), "%s/serving", folder) >= (int)sizeof(path) ||
 	    snprintf(store, sizeof(store), "%s/streams.mdb", folder) >= (int)sizeof(store)) {
-		sc_err_set(err, SC_E_USAGE, "cannot serve", "its path is too long");
+		sc_err_set(err, SC_E_USAGE, tried, "its path is too long");
 		return sc_err_on(err, "directory", folder);
 	}
 	fd = sc_owner_open(path, O_RDWR, 0644, store);
@@ -240,12 +364,61 @@ static int lock_folder(const char *folder, struct sc_err *err)
 	(void)fcntl(fd, F_GETLK, &lock);
 	close(fd);
 	if (lock.l_pid > 0)
-		sc_err_set(err, SC_E_BUSY, "cannot serve",
-			   "sc-streams is already serving it as process %ld", (long)lock.l_pid);
+		sc_err_set(err, SC_E_BUSY, tried, "sc-streams is already serving it as process %ld",
+			   (long)lock.l_pid);
 	else
-		sc_err_set(err, SC_E_BUSY, "cannot serve", "another process has it open");
+		sc_err_set(err, SC_E_BUSY, tried, "another process has it open");
 	sc_err_on(err, "directory", folder);
 	return sc_err_next(err, "stop that process, or use another directory");
+}
+
+/* Call before there are threads, so that only the event loop receives them. */
+static void block_signals(void)
+{
+	sigset_t signals;
+
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGINT);
+	sigaddset(&signals, SIGTERM);
+	sigaddset(&signals, SIGHUP);
+	pthread_sigmask(SIG_BLOCK, &signals, NULL);
+}
+
+static int serve_as_node(const struct serve_opts *o, const char *directory,
+			 const struct sc_ds_settings *settings, struct sc_ds_http_options *http,
+			 struct sc_err *err)
+{
+	char advertise[SC_DS_NODE_URL_SIZE];
+	const struct sc_ds_node_options options = {
+		.store = o->store,
+		.directory = directory,
+		.advertise = advertise,
+		.lease_ttl_ms = o->lease_ttl_ms,
+		.subscriptions = o->subscriptions,
+		.cache_bytes = o->cache_bytes,
+		.commit_interval_ms = o->commit_interval_ms,
+		.engine = *settings,
+		.say = sc_say_fields,
+	};
+	int lock_fd, rc = parse_advertise(o, advertise, err);
+
+	if (rc == 0)
+		rc = sc_ds_bucket_check(o->store, err);
+	if (rc == 0)
+		rc = sc_ds_cache_create(directory, err);
+	if (rc < 0)
+		return rc;
+	lock_fd = lock_folder(directory, "cannot serve", err);
+	if (lock_fd < 0)
+		return lock_fd;
+	/* Signals still end the process here, where it may wait for the bucket and holds no lease. */
+	rc = sc_ds_node_open(&options, &http->node, err);
+	block_signals();
+	if (rc == 0)
+		rc = sc_ds_http_run(NULL, http, err);
+	sc_ds_node_close(http->node);
+	close(lock_fd);
+	return rc;
 }
 
 int run_serve(const void *given, char *const *operands, struct sc_err *err)
@@ -259,20 +432,18 @@ int run_serve(const void *given, char *const *operands, struct sc_err *err)
 	};
 	struct sc_ds_http_options s;
 	struct sc_ds *ds = NULL;
-	sigset_t signals;
 	int lock_fd = -1, rc = check(o, err);
 
-	/* before there are threads: the one that waits for them takes them */
-	sigemptyset(&signals);
-	sigaddset(&signals, SIGINT);
-	sigaddset(&signals, SIGTERM);
-	sigaddset(&signals, SIGHUP);
-	pthread_sigmask(SIG_BLOCK, &signals, NULL);
 	fill(o, &s);
+	if (rc == 0 && o->store)
+		return serve_as_node(o, operands[0], &settings, &s, err);
+	block_signals();
+	if (rc == 0)
+		rc = sc_ds_cache_refuse(operands[0], err);
 	if (rc == 0)
 		rc = sc_ds_open(operands[0], &settings, &ds, err);
 	if (rc == 0) {
-		lock_fd = lock_folder(operands[0], err);
+		lock_fd = lock_folder(operands[0], "cannot serve", err);
 		rc = lock_fd < 0 ? lock_fd : 0;
 	}
 	if (rc == 0)

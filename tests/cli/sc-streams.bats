@@ -56,7 +56,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	run -0 --separate-stderr sc-streams --help
 	[[ $output == 'Usage: sc-streams [OPTION]... DIR'* && $output == *'Subcommands:'* && $output == *'--long-poll'* && -z $stderr ]]
 	run -0 sc-streams trim --help
-	[[ $output == 'Usage: sc-streams trim [OPTION]... DIR PATH OFFSET'* ]]
+	[[ $output == 'Usage: sc-streams trim [OPTION]... DIR|URL PATH OFFSET'* ]]
 	run -0 sc-streams --version
 	[[ $output == 'sc-streams '[0-9]*.[0-9]*.[0-9]* ]]
 	run -74 bash -c 'sc-streams --help >/dev/full'

@@ -18,11 +18,14 @@
 
 struct sc_ds_node;
 
+/* A command that only needs the lease passes no directory and advertises "". It creates no store. */
 struct sc_ds_node_options {
 	const char *store;     /* the store's URL */
-	const char *directory; /* this node's cache */
+	const char *directory; /* this node's cache, which must exist */
 	const char *advertise; /* http(s)://HOST[:PORT], where the other nodes reach this one */
 	int64_t lease_ttl_ms;
+	uint64_t cache_bytes; /* these two as in slatedb/settings.h */
+	int64_t commit_interval_ms;
 	bool subscriptions; /* enable them in each engine, with the store's keys */
 	struct sc_ds_settings engine;
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
@@ -48,13 +51,14 @@ struct sc_ds_node_status {
 	char owner[SC_DS_NODE_URL_SIZE]; /* without a trailing slash; "": none, or this node */
 	const char *problem;             /* a static text; NULL: healthy */
 	uint64_t epoch;                  /* increases with every change of owner */
+	int64_t owner_ttl_ms;
 	uint64_t claims, losses, lease_errors;
 };
 
-/* Checks the library, the directory and the store, and creates the store if the prefix is empty. */
+/* Checks the library and the store, and creates the store if the prefix is empty. */
 int sc_ds_node_open(const struct sc_ds_node_options *options, struct sc_ds_node **ret_node,
 		    struct sc_err *err);
-/* Starts competing for the lease. If it is free, returns only when the engine is open. */
+/* Starts competing for the lease. If it is free, waits up to 10 s for the engine to open. */
 int sc_ds_node_start(struct sc_ds_node *node, const struct sc_ds_node_hooks *hooks,
 		     struct sc_err *err);
 /* Begins the shutdown without waiting: stops the engine, and after the last reference closes it

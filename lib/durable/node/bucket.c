@@ -1,0 +1,208 @@
+/* durable/node/bucket.c: see durable/node/bucket.h. */
+#include "durable/node/bucket.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "durable/backend.h"
+#include "durable/subs/sub_keys.h"
+
+#define KEYS "subscription-keys"
+#define KEYS_MAX 4096
+#define MARKER "store-url"
+#define LOCAL_STORE "streams.mdb"
+#define RETRY_FOR_MS 10000
+
+static int join(char ret_path[PATH_MAX], const char *directory, const char *name,
+		struct sc_err *err)
+{
+	if (*directory && snprintf(ret_path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX)
+		return 0;
+	sc_err_set(err, SC_E_USAGE, "cannot use", "its path is %s",
+		   *directory ? "too long" : "empty");
+	sc_err_on(err, "directory", directory);
+	return SC_E_USAGE;
+}
+
+static bool find(char ret_path[PATH_MAX], const char *directory, const char *name)
+{
+	return join(ret_path, directory, name, NULL) == 0 && access(ret_path, F_OK) == 0;
+}
+
+int sc_ds_bucket_check(const char *url, struct sc_err *err)
+{
+	if (strncmp(url, "s3://", 5) == 0 || strncmp(url, "file://", 7) == 0)
+		return sc_slate_load(err);
+	sc_err_set(err, SC_E_USAGE, "cannot open the store", "its URL does not begin with s3://");
+	return sc_err_next(err, "use s3://BUCKET/PREFIX, and set AWS_ENDPOINT_URL for a provider "
+				"other than Amazon");
+}
+
+int sc_ds_bucket_open(struct sc_ds_bucket *b, const char *url, struct sc_err *err)
+{
+	const struct sc_store_settings settings = { .tries = 4, .retry_for_ms = RETRY_FOR_MS };
+	int rc = sc_ds_bucket_check(url, err);
+
+	*b = (struct sc_ds_bucket){ .url = url, .descriptor = { .kind = "streams", .shards = 1 } };
+	if (rc < 0)
+		return rc;
+	rc = sc_store_open(url, &settings, &b->store, err);
+	/* The store module calls every location an archive. */
+	if (rc < 0 && err && strstr(err->tried, "archive"))
+		snprintf(err->tried, sizeof(err->tried), "cannot use store");
+	if (rc < 0 && err && strncmp(err->object, "archive ", 8) == 0)
+		sc_err_on(err, "store", url);
+	return rc;
+}
+
+void sc_ds_bucket_close(struct sc_ds_bucket *b)
+{
+	sc_store_close(b->store);
+	b->store = NULL;
+}
+
+int sc_ds_bucket_check_identity(struct sc_ds_bucket *b, struct sc_err *err)
+{
+	struct sc_descriptor now = b->descriptor;
+	int rc = sc_descriptor_read(b->store, &now, err);
+
+	if (rc < 0 || strcmp(now.id, b->descriptor.id) == 0)
+		return rc;
+	sc_err_set(err, SC_E_CONFIG, "cannot open", "it was replaced by another store");
+	sc_err_on(err, "store", b->url);
+	return sc_err_next(err, "restart this node");
+}
+
+int sc_ds_bucket_open_kv(const struct sc_ds_bucket *b, const struct sc_slate_settings *settings,
+			 struct sc_kv **ret_kv, struct sc_err *err)
+{
+	char key[SC_DESCRIPTOR_KEY_SIZE], url[SC_STORE_URL_SIZE];
+	int len = (int)strlen(b->url);
+
+	while (b->url[len - 1] == '/')
+		len--;
+	sc_descriptor_key(&b->descriptor, "0", key);
+	if (snprintf(url, sizeof(url), "%.*s/%s", len, b->url, key) >= (int)sizeof(url))
+		return sc_err_set(err, SC_E_USAGE, "cannot open the store", "its URL is too long");
+	return sc_kv_slate_open(url, sc_ds_counted_tables, settings, ret_kv, err);
+}
+
+int sc_ds_bucket_read(const char *url, struct sc_ds **ret_ds, struct sc_err *err)
+{
+	const struct sc_slate_settings slate = { .read_only = true };
+	const struct sc_ds_settings engine = { .read_only = true };
+	struct sc_kv *kv = NULL;
+	struct sc_ds_bucket b;
+	int rc = sc_ds_bucket_open(&b, url, err);
+
+	if (rc == 0)
+		rc = sc_descriptor_read(b.store, &b.descriptor, err);
+	if (rc == 0)
+		rc = sc_ds_bucket_open_kv(&b, &slate, &kv, err);
+	sc_ds_bucket_close(&b);
+	return rc < 0 ? rc : sc_ds_open_on(kv, NULL, &engine, ret_ds, err);
+}
+
+/* Generates the keys of DIRECTORY if it has none. */
+static int check_keys(const char *directory, struct sc_err *err)
+{
+	struct sc_ds_keys *keys = NULL;
+	int rc = sc_ds_keys_open(directory, &keys, err);
+
+	sc_ds_keys_close(keys);
+	return rc;
+}
+
+int sc_ds_bucket_offer_keys(struct sc_ds_bucket *b, const char *directory, struct sc_err *err)
+{
+	char path[PATH_MAX], key[SC_DESCRIPTOR_KEY_SIZE];
+	struct sc_bytes text = { .max = KEYS_MAX };
+	int rc;
+
+	if (!find(path, directory, KEYS))
+		return 0;
+	sc_descriptor_key(&b->descriptor, KEYS, key);
+	rc = check_keys(directory, err);
+	if (rc == 0)
+		rc = sc_read_file(path, &text, err);
+	if (rc == 0)
+		rc = sc_store_put(b->store, key, text.data, text.len, SC_STORE_ABSENT, NULL, err);
+	sc_bytes_wipe(&text);
+	return rc == SC_E_BUSY ? 0 : rc;
+}
+
+int sc_ds_bucket_share_keys(struct sc_ds_bucket *b, const char *directory, struct sc_err *err)
+{
+	char path[PATH_MAX], key[SC_DESCRIPTOR_KEY_SIZE];
+	struct sc_bytes text = { .max = KEYS_MAX };
+	int rc = join(path, directory, KEYS, err);
+
+	if (rc < 0)
+		return rc;
+	(void)unlink(path); /* a cached copy may be another store's, or revoked */
+	sc_descriptor_key(&b->descriptor, KEYS, key);
+	rc = sc_store_get(b->store, key, &text, NULL, err);
+	if (rc == SC_E_NOLOG) {
+		rc = check_keys(directory, err);
+		if (rc == 0)
+			rc = sc_ds_bucket_offer_keys(b, directory, err);
+		if (rc == 0)
+			rc = sc_store_get(b->store, key, &text, NULL, err);
+	}
+	if (rc == 0)
+		rc = sc_replace_file(path, text.data, text.len, 0600, false, err);
+	sc_bytes_wipe(&text);
+	if (rc == 0 && check_keys(directory, err) < 0)
+		rc = sc_err_on(err, "object", key);
+	return rc;
+}
+
+int sc_ds_cache_check(const char *directory, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	if (!find(path, directory, LOCAL_STORE))
+		return 0;
+	sc_err_set(err, SC_E_CONFIG, "cannot use --store with", "it holds a local store");
+	sc_err_on(err, "directory", directory);
+	return sc_err_next(err, "specify another directory as the cache; to copy these streams to "
+				"the bucket, first run sc-streams import");
+}
+
+int sc_ds_cache_create(const char *directory, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	int rc = join(path, directory, SC_DS_CACHE_BLOCKS, err);
+
+	if (rc == 0)
+		rc = sc_ds_cache_check(directory, err);
+	return rc < 0 ? rc : sc_make_parents(path, false, err);
+}
+
+int sc_ds_cache_mark(const char *directory, const struct sc_ds_bucket *b, struct sc_err *err)
+{
+	char path[PATH_MAX], line[SC_STORE_URL_SIZE];
+	int rc = join(path, directory, MARKER, err);
+
+	snprintf(line, sizeof(line), "%s\n", b->url);
+	return rc < 0 ? rc : sc_replace_file(path, line, strlen(line), 0644, true, err);
+}
+
+int sc_ds_cache_refuse(const char *directory, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = SC_STORE_URL_SIZE };
+	struct sc_span url = SC_SPAN("URL");
+	char path[PATH_MAX];
+
+	if (find(path, directory, LOCAL_STORE) || !find(path, directory, MARKER))
+		return 0;
+	if (sc_read_file(path, &text, NULL) == 0 && text.len > 1)
+		url = sc_span(text.data, text.len - 1);
+	sc_err_set(err, SC_E_CONFIG, "cannot use", "it is only the cache of a store in a bucket");
+	sc_err_on(err, "directory", directory);
+	sc_err_next(err, "add --store %.*s", (int)url.len, url.data);
+	sc_bytes_done(&text);
+	return SC_E_CONFIG;
+}
