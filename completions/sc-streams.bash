@@ -22,7 +22,7 @@ _sc_streams() {
 	done
 	case $verb in
 	serve)
-		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --store --advertise --lease-ttl --cache-size --commit-interval --forward-timeout --peer-ca --peer-cert --peer-key --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		-l | --listen) kind=none ;;
@@ -44,6 +44,15 @@ _sc_streams() {
 		--webhook-timeout) kind=none ;;
 		--max-subscriptions) kind=none ;;
 		--max-links) kind=none ;;
+		--store) kind=none ;;
+		--advertise) kind=none ;;
+		--lease-ttl) kind=none ;;
+		--cache-size) kind=none ;;
+		--commit-interval) kind=none ;;
+		--forward-timeout) kind=none ;;
+		--peer-ca) kind=files ;;
+		--peer-cert) kind=files ;;
+		--peer-key) kind=files ;;
 		--max-body) kind=none ;;
 		--max-held) kind=none ;;
 		--max-read) kind=none ;;
@@ -57,36 +66,56 @@ _sc_streams() {
 		esac
 		;;
 	ls)
-		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	trim)
-		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store -T --token-file --ca --cert --key -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--store) kind=none ;;
+		-T | --token-file) kind=files ;;
+		--ca) kind=files ;;
+		--cert) kind=files ;;
+		--key) kind=files ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	seal)
-		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store -T --token-file --ca --cert --key -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--store) kind=none ;;
+		-T | --token-file) kind=files ;;
+		--ca) kind=files ;;
+		--cert) kind=files ;;
+		--key) kind=files ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	verify)
-		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--store) kind=none ;;
+		--options-file) kind=files ;;
+		esac
+		;;
+	import)
+		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	*)
-		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
-		verbs='help serve ls trim seal verify'
+		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --store --advertise --lease-ttl --cache-size --commit-interval --forward-timeout --peer-ca --peer-cert --peer-key --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		verbs='help serve ls trim seal verify import'
 		paths=1
 		case $prev in
 		-l | --listen) kind=none ;;
@@ -108,6 +137,15 @@ _sc_streams() {
 		--webhook-timeout) kind=none ;;
 		--max-subscriptions) kind=none ;;
 		--max-links) kind=none ;;
+		--store) kind=none ;;
+		--advertise) kind=none ;;
+		--lease-ttl) kind=none ;;
+		--cache-size) kind=none ;;
+		--commit-interval) kind=none ;;
+		--forward-timeout) kind=none ;;
+		--peer-ca) kind=files ;;
+		--peer-cert) kind=files ;;
+		--peer-key) kind=files ;;
 		--max-body) kind=none ;;
 		--max-held) kind=none ;;
 		--max-read) kind=none ;;
