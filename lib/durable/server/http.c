@@ -2,7 +2,6 @@
 #include "durable/server/http.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -149,27 +148,6 @@ static int open_shards(struct sc_ds_http *http, struct sc_err *err)
 	return 0;
 }
 
-/* A served log has precedence over a stored stream of the same name. */
-static void warn_of_hidden_streams(struct sc_ds_http *http)
-{
-	struct sc_ds_answer answer;
-
-	sc_ds_answer_init(&answer);
-	for (size_t i = 0; http->ds && http->o.say && i < http->logs.count; i++) {
-		const char *name = http->logs.logs[i].name;
-		char path[2 * SC_DS_PATH_MAX];
-
-		snprintf(path, sizeof(path), "%s%s", http->o.prefix, name);
-		if (sc_ds_head(http->ds, sc_span_str(path), &answer, NULL) == 0 &&
-		    answer.status == 200)
-			http->o.say(
-				SC_WARNING, NULL,
-				"--log %s hides the stored stream '%s'; give the log another name",
-				name, path);
-	}
-	sc_ds_answer_done(&answer);
-}
-
 static int open_all(struct sc_ds_http *http, struct sc_err *err)
 {
 	int rc = check_prefix(http, err);
@@ -187,10 +165,8 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 		rc = open_server(http, err);
 	if (rc == 0)
 		rc = sc_ds_logs_init(&http->logs, http->o.logs, http->o.log_count, err);
-	if (rc == 0) {
-		warn_of_hidden_streams(http);
+	if (rc == 0)
 		rc = open_sockets(http, err);
-	}
 	if (rc == 0)
 		rc = open_shards(http, err);
 	if (rc == 0)

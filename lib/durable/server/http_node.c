@@ -1,8 +1,30 @@
 /* http_node.c: what starts and stops with the engine, and with the node of a cluster. */
+#include <stdio.h>
+
 #include "durable/server/http_internal.h"
 #include "net/http/post.h"
 
 enum { FORWARD_MS = 30000 };
+
+/* A served log has precedence over a stored stream of the same name. */
+static void warn_of_hidden_streams(struct sc_ds_http *http, struct sc_ds *ds)
+{
+	struct sc_ds_answer answer;
+
+	sc_ds_answer_init(&answer);
+	for (size_t i = 0; http->o.say && i < http->logs.count; i++) {
+		const char *name = http->logs.logs[i].name;
+		char path[2 * SC_DS_PATH_MAX];
+
+		snprintf(path, sizeof(path), "%s%s", http->o.prefix, name);
+		if (sc_ds_head(ds, sc_span_str(path), &answer, NULL) == 0 && answer.status == 200)
+			http->o.say(
+				SC_WARNING, NULL,
+				"--log %s hides the stored stream '%s'; give the log another name",
+				name, path);
+	}
+	sc_ds_answer_done(&answer);
+}
 
 static void set_webhooks(struct sc_ds_http *http, struct sc_ds_webhooks *webhooks)
 {
@@ -11,7 +33,7 @@ static void set_webhooks(struct sc_ds_http *http, struct sc_ds_webhooks *webhook
 	pthread_mutex_unlock(&http->webhooks_lock);
 }
 
-static int start_webhooks(void *arg, struct sc_ds *ds, struct sc_err *err)
+static int on_gained(void *arg, struct sc_ds *ds, struct sc_err *err)
 {
 	struct sc_ds_http *http = arg;
 	struct sc_ds_webhook_options options = {
@@ -24,10 +46,11 @@ static int start_webhooks(void *arg, struct sc_ds *ds, struct sc_err *err)
 	int rc = http->o.subscriptions ? sc_ds_webhooks_start(ds, &options, &webhooks, err) : 0;
 
 	set_webhooks(http, webhooks);
+	warn_of_hidden_streams(http, ds);
 	return rc;
 }
 
-static void stop_webhooks(void *arg, struct sc_ds *ds)
+static void on_losing(void *arg, struct sc_ds *ds)
 {
 	struct sc_ds_http *http = arg;
 	struct sc_ds_webhooks *webhooks = http->webhooks;
@@ -61,8 +84,8 @@ int sc_ds_http_load_peer_tls(struct sc_ds_http *http, struct sc_err *err)
 
 static int start_node(struct sc_ds_http *http, struct sc_err *err)
 {
-	const struct sc_ds_node_hooks hooks = { .gained = start_webhooks,
-						.losing = stop_webhooks,
+	const struct sc_ds_node_hooks hooks = { .gained = on_gained,
+						.losing = on_losing,
 						.arg = http };
 	int rc = sc_ds_http_load_peer_tls(http, err);
 
@@ -86,7 +109,7 @@ int sc_ds_http_attach(struct sc_ds_http *http, struct sc_err *err)
 	if (http->o.node)
 		return start_node(http, err);
 	rc = http->o.subscriptions ? sc_ds_subs_enable(http->ds, err) : 0;
-	return rc < 0 ? rc : start_webhooks(http, http->ds, err);
+	return rc < 0 ? rc : on_gained(http, http->ds, err);
 }
 
 void sc_ds_http_detach(struct sc_ds_http *http)
@@ -95,7 +118,7 @@ void sc_ds_http_detach(struct sc_ds_http *http)
 	if (http->o.node)
 		sc_ds_node_stop(http->o.node);
 	else
-		stop_webhooks(http, http->ds);
+		on_losing(http, http->ds);
 	for (size_t i = 0; http->shards && i < http->shard_count; i++)
 		sc_upstream_pool_done(&http->shards[i].upstreams);
 	sc_tls_context_free(http->peer_tls.context);
