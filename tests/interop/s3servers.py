@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Two S3 servers of other people on loopback, each with a bucket "prod": SeaweedFS (weed) and moto.
 
-    s3servers.py --ready FILE --dir FOLDER
+    s3servers.py --ready FILE --dir FOLDER [--no-moto]
 
 The ready file is JSON: {"port": weed's, "weed": ..., "moto": ..., "filer": weed's plain HTTP server of the same files}.
 Ends both when it is ended. The credentials are KEY_ID and SECRET below; moto takes any.
@@ -117,11 +117,13 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--ready", required=True)
     parser.add_argument("--dir", required=True)
+    parser.add_argument("--no-moto", action="store_true")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     try:
         ports = dict(zip(("weed", "filer"), weed(options.dir)))
-        ports["moto"] = moto(options.dir)
+        if not options.no_moto:
+            ports["moto"] = moto(options.dir)
         ports["port"] = ports["weed"]
         with open(options.ready + ".new", "w", encoding="utf-8") as ready:
             json.dump(ports, ready)

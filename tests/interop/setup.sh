@@ -11,6 +11,8 @@
 #     node       node/                         npm: package.json
 #     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
+#     seaweedfs  seaweedfs/                    conda-forge; with python, which starts it
+#     porcupine  porcupine/                    Go modules: cluster/linearizable/go.sum; Go from conda-forge
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #
@@ -130,6 +132,16 @@ extract_promtool() (
 	fi
 )
 
+# Only the checker is kept, not the compiler or its caches.
+build_porcupine() {
+	local go=$out/porcupine/go
+
+	conda_env porcupine/go go-nocgo=1.24.13
+	env -u GOROOT GOTOOLCHAIN=local CGO_ENABLED=0 GOMODCACHE="$go/modules" GOCACHE="$go/cache" "$go/bin/go" build \
+		-C "$here/cluster/linearizable" -mod=readonly -modcacherw -buildvcs=false -o "$out/porcupine/linearizable"
+	rm -rf "$go"
+}
+
 install_set() {
 	case $1 in
 	quick)
@@ -144,8 +156,13 @@ install_set() {
 		# Node resolves a script's imports relative to the script.
 		cp "$here"/durable/*.mjs "$out/durable/"
 		;;
-	s3)
+	seaweedfs)
+		install_set python
 		conda_set seaweedfs seaweedfs=4.18
+		;;
+	porcupine) set_of porcupine "$(cat "$here"/cluster/linearizable/{go.mod,go.sum,main.go})" build_porcupine ;;
+	s3)
+		install_set seaweedfs
 		overlay_set moto
 		;;
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
@@ -155,13 +172,14 @@ install_set() {
 		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
 		;;
 	*)
-		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3, promtool or toolchain" >&2
+		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3," \
+			"seaweedfs, porcupine, promtool or toolchain" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 promtool toolchain
+[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 porcupine promtool toolchain
 for name in "$@"; do
 	install_set "$name"
 done

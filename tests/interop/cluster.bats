@@ -1,0 +1,58 @@
+# sc-streams --store on SeaweedFS. The cases are in cluster/; the long forms run without bats and its time limits:
+#
+#     SC_TAKEOVERS=100 python3 tests/interop/cluster/cases.py takeovers
+#     SC_CLUSTER_SOAK_S=1800 python3 tests/interop/cluster/cases.py soak
+
+load ../lib/common
+
+setup_file() {
+	export SC_CLUSTER_S3=$BATS_FILE_TMPDIR/ready.json
+	"$SC_INTEROP/venv/bin/python" "$SC_TESTS/interop/s3servers.py" --no-moto --ready "$SC_CLUSTER_S3" \
+		--dir "$BATS_FILE_TMPDIR" >"$BATS_FILE_TMPDIR/s3.log" 2>&1 3>&- &
+	s3_pid=$!
+	wait_for -t 180 test -s "$SC_CLUSTER_S3"
+}
+
+teardown_file() {
+	kill "$s3_pid"
+	wait "$s3_pid"
+}
+
+cluster() { python3 -B "$SC_TESTS/interop/cluster/$1.py" "${@:2}" 3>&-; }
+
+@test "the official suite passes through a standby: 337 tests, without the one that names a remote address" {
+	cluster cases suite
+}
+
+@test "takeovers under load lose and repeat nothing; Porcupine accepts the history and rejects corrupted copies" {
+	cluster cases takeovers
+}
+
+@test "an owner and a standby that were paused during a soak rejoin without harm" {
+	cluster cases soak
+}
+
+@test "an unreachable bucket gives 503 and failing health checks until it returns" {
+	cluster cases outage
+}
+
+@test "an owner whose credentials expire logs the reason and is replaced" {
+	cluster cases expiry
+}
+
+@test "a wrong library, credentials or shard count, or ignored conditions: one error, nothing stored" {
+	cluster cases refusals
+}
+
+@test "TLS, tokens and SSE work through a standby, which takes over after SIGTERM" {
+	cluster cases secure
+}
+
+@test "ls, verify, trim and seal do not fence the owner" {
+	cluster cases administration
+}
+
+@test "the demo loses nothing" {
+	run -0 cluster demo
+	[[ $output == *"none lost, none repeated"* ]]
+}
