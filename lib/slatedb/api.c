@@ -10,6 +10,7 @@
 #define LIBRARY "libslatedb_uniffi.so"
 #define VERSION "0.17.0"
 #define CONTRACT 30
+#define RECORD "UNIFFI_META_SLATEDB_UNIFFI_RECORD_"
 #define TRIED "cannot load SlateDB"
 
 #define SYMBOL(name, member) { name, &sc_slate_api.member },
@@ -24,8 +25,9 @@
 	RUNTIME("rust_future_complete_" #type, complete_##type)
 #define ALL_SYMBOLS \
 	SC_SLATE_FUNCTIONS(FUNCTION) \
-	SC_SLATE_OBJECTS(OBJECT) FUTURE(u64) FUTURE(rust_buffer) FUTURE(void) \
-		RUNTIME("rustbuffer_alloc", buffer_alloc) RUNTIME("rustbuffer_free", buffer_free)
+	SC_SLATE_OBJECTS(OBJECT) \
+	FUTURE(u64) FUTURE(rust_buffer) FUTURE(void) RUNTIME("rustbuffer_alloc", buffer_alloc) \
+		RUNTIME("rustbuffer_free", buffer_free)
 #define CHECKSUM(kind, name, sum, ...) { "uniffi_slatedb_uniffi_checksum_" #kind "_" #name, sum },
 
 struct sc_slate_api sc_slate_api;
@@ -54,6 +56,33 @@ static bool functions_match(const char *file)
 	return true;
 }
 
+/*
+ * Checksums do not cover records, so their fields are counted. A record's description is a type
+ * byte, the module's name and its own (each after a length byte), then the number of fields.
+ */
+static bool records_match(const char *file)
+{
+	static const struct {
+		const char *name;
+		uint8_t fields;
+	} records[] = {
+		{ RECORD "CLOSEOPTIONS", 1 },  { RECORD "DBSTATUS", 3 },
+		{ RECORD "FLUSHOPTIONS", 1 },  { RECORD "KEYRANGE", 4 },
+		{ RECORD "KEYVALUE", 5 },      { RECORD "MOKACACHEOPTIONS", 3 },
+		{ RECORD "READEROPTIONS", 5 }, { RECORD "SCANOPTIONS", 8 },
+	};
+	const uint8_t *at;
+
+	for (size_t i = 0; i < SC_COUNT(records); i++) {
+		if (!find(file, records[i].name, &at))
+			return false;
+		at += 2 + at[1];
+		if (at[1 + at[0]] != records[i].fields)
+			return false;
+	}
+	return true;
+}
+
 static void load(void)
 {
 	static const struct sc_dl_symbol symbols[] = { ALL_SYMBOLS };
@@ -63,7 +92,8 @@ static void load(void)
 
 	if (why)
 		sc_err_set(&failure, SC_E_CONFIG, TRIED, "%s", why);
-	else if (!functions_match(file) || sc_dl_load(file, symbols, SC_COUNT(symbols)))
+	else if (!functions_match(file) || !records_match(file) ||
+		 sc_dl_load(file, symbols, SC_COUNT(symbols)))
 		sc_err_set(&failure, SC_E_CONFIG, TRIED, "'%s' is not SlateDB " VERSION, file);
 	else
 		return;
