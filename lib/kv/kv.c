@@ -281,16 +281,16 @@ out:
 
 void sc_kv_close(struct sc_kv *kv)
 {
+	if (kv && kv->ops) {
+		kv->ops->close(kv);
+		return;
+	}
 	if (!kv || kv->pid != getpid())
 		return;
 	pthread_mutex_lock(&registry_lock);
 	if (--kv->users == 0) {
 		struct sc_kv **at = &registry;
 
-		if (kv && kv->ops) {
-			kv->ops->close(kv);
-			return;
-		}
 		while (*at != kv)
 			at = &(*at)->next;
 		*at = kv->next;
