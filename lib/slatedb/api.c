@@ -17,6 +17,7 @@
 #define RUNTIME(name, member) SYMBOL("ffi_slatedb_uniffi_" name, member)
 #define EXPORT(name, member) SYMBOL("uniffi_slatedb_uniffi_fn_" name, member)
 #define FUNCTION(kind, name, ...) EXPORT(#kind "_" #name, name)
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): NAME is a member */
 #define OBJECT(name) EXPORT("clone_" #name, name.clone) EXPORT("free_" #name, name.release)
 #define FUTURE(type) \
 	RUNTIME("rust_future_poll_" #type, future_##type.poll) \
@@ -26,7 +27,8 @@
 #define ALL_SYMBOLS \
 	SC_SLATE_FUNCTIONS(FUNCTION) \
 	SC_SLATE_OBJECTS(OBJECT) \
-	FUTURE(u64) FUTURE(rust_buffer) FUTURE(void) RUNTIME("rustbuffer_alloc", buffer_alloc) \
+	FUTURE(u64) \
+	FUTURE(rust_buffer) FUTURE(void) RUNTIME("rustbuffer_alloc", buffer_alloc) \
 		RUNTIME("rustbuffer_free", buffer_free)
 #define CHECKSUM(kind, name, sum, ...) { "uniffi_slatedb_uniffi_checksum_" #kind "_" #name, sum },
 

@@ -87,7 +87,8 @@ static void set_renewal(struct builder *b)
 
 static void set_credentials(struct builder *b, struct sc_aws *aws)
 {
-	const struct sc_store_settings settings = { .stop = b->call->stop,
+	const struct sc_store_settings settings = { .retry_for_ms = SC_SLATE_COMMAND_MS,
+						    .stop = b->call->stop,
 						    .stop_arg = b->call->stop_arg };
 
 	if (b->rc == 0 && aws->process)

@@ -104,20 +104,13 @@ int sc_ffi_fail(struct sc_ffi_call *call, int code, const char *reason)
 	return fail(call, code, sc_span_str(reason));
 }
 
-int sc_ffi_closed(struct sc_ffi_call *call, uint64_t close_reason)
-{
-	if (close_reason == CLOSED_FENCED)
-		return sc_ffi_fail(call, SC_E_STALE, "another writer has taken it over");
-	return sc_ffi_fail(call, SC_E_IO, "SlateDB closed it after a background task failed");
-}
-
 static int decode_error(struct sc_ffi_call *call, struct sc_span rest)
 {
 	uint64_t kind = take_u32(&rest);
 	int code = SC_E_IO;
 
 	if (kind == ERROR_CLOSED && take_u32(&rest) == CLOSED_FENCED)
-		return sc_ffi_closed(call, CLOSED_FENCED);
+		return sc_ffi_fail(call, SC_E_STALE, "another writer has taken it over");
 	if (kind == ERROR_DATA && memmem(rest.data, rest.len, NO_MANIFEST, strlen(NO_MANIFEST)))
 		return sc_ffi_fail(call, SC_E_NOLOG, "it does not exist");
 	if (kind == ERROR_UNAVAILABLE)

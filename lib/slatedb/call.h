@@ -34,9 +34,8 @@ struct sc_ffi_call {
 	bool starts_threads;     /* they inherit a mask that blocks all signals */
 };
 
-/* Each of these three sets the call's error and returns its code. The last returns 0 on success. */
+/* These set the call's error and return its code. The second returns 0 on success. */
 int sc_ffi_fail(struct sc_ffi_call *call, int code, const char *reason);
-int sc_ffi_closed(struct sc_ffi_call *call, uint64_t close_reason);
 int sc_ffi_check(struct sc_ffi_call *call, sc_ffi_status *status);
 
 /* These consume FUTURE. SC_E_TIMEOUT: it was cancelled, but may still have an effect. */

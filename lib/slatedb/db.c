@@ -1,7 +1,6 @@
 /* slatedb/db.c: the life of a database: opening, poisoning, memtable flushes, closing. */
 #include <stdlib.h>
 
-#include "base/endian.h"
 #include "base/file.h"
 #include "base/thread.h"
 #include "slatedb/db_internal.h"
@@ -60,11 +59,13 @@ int sc_slate_check(struct sc_slate *db, struct sc_err *err)
 	struct sc_ffi_call call = sc_slate_call(db, "cannot use", &cause);
 	sc_ffi_buffer status = { 0 };
 
-	if (!db->read_only)
+	if (!db->read_only && !db->poisoned)
 		status = SC_FFI_CALL(db, status, db->handle, SC_FFI_INFALLIBLE);
 	/* A sequence number of 8 bytes, then the optional reason for closing. */
-	if (status.len >= 13 && status.data[8]) {
-		sc_ffi_closed(&call, sc_get_be(status.data + 9, 4));
+	if (status.len > 8 && status.data[8]) {
+		/* Any call now fails at once, with the error of the task that closed it. */
+		if (sc_ffi_await(&call, SC_FFI_CALL(db, flush, db->handle)) == 0)
+			sc_ffi_fail(&call, SC_E_IO, "SlateDB has closed it");
 		sc_slate_poison(db, &cause);
 	}
 	sc_ffi_free(&status);

@@ -53,11 +53,12 @@ static void put_member(struct sc_bytes *out, const char *name, const char *value
 
 static void respond(int fd)
 {
+	const struct sc_store_settings settings = { .retry_for_ms = SC_SLATE_COMMAND_MS };
 	char text[RESPONSE_MAX], expiration[SC_TIME_TEXT];
 	struct sc_bytes out = sc_bytes_fixed(text, sizeof(text));
 	struct sc_err err;
 
-	if (sc_credentials_get(&service.aws, &(struct sc_store_settings){ 0 }, &err) < 0) {
+	if (sc_credentials_get(&service.aws, &settings, &err) < 0) {
 		sc_bytes_putf(&out, "HTTP/1.0 403 Forbidden\r\n\r\n%s", err.reason);
 	} else {
 		sc_time_text(sc_wall_us() + LIFETIME_US, expiration);

@@ -11,6 +11,7 @@
 #include "base/err.h"
 
 #define SC_SLATE_RENEWAL_HOST "127.0.0.1"
+#define SC_SLATE_COMMAND_MS 30000 /* time limit of credential_process */
 
 struct sc_slate_renewal {
 	char url[32], token_file[32];
