@@ -13,6 +13,7 @@
 #include "sc-streams.h"
 
 const struct sc_opt plain_options[] = {
+	SC_OPT_GROUP("Cluster"),
 	{ .name = "store",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URL",
@@ -23,6 +24,7 @@ const struct sc_opt plain_options[] = {
 };
 
 const struct sc_opt change_options[] = {
+	SC_OPT_GROUP("Cluster"),
 	{ .name = "store",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URL",
@@ -54,6 +56,7 @@ const struct sc_opt change_options[] = {
 };
 
 const struct sc_opt import_options[] = {
+	SC_OPT_GROUP("Cluster"),
 	{ .name = "store",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URL",
@@ -66,15 +69,19 @@ const struct sc_opt import_options[] = {
 /* The URL of the store that a command names, or NULL if OPERAND is a local store. */
 static const char *store_url(const struct plain_opts *o, const char *operand)
 {
-	return strstr(operand, "://") && sc_store_is_url(operand) ? operand : o->store;
+	return operand && strstr(operand, "://") && sc_store_is_url(operand) ? operand : o->store;
 }
 
 /* A directory that holds a local store is never ignored in favor of --store, nor is a cache read as a store. */
 static int check_operand(const char *url, const char *operand, struct sc_err *err)
 {
+	if (!url && !operand) {
+		sc_err_set(err, SC_E_USAGE, "cannot start", "DIR or URL is missing");
+		return sc_err_next(err, "see 'sc-streams --help'");
+	}
 	if (!url)
 		return sc_ds_cache_refuse(operand, err);
-	return url == operand ? 0 : sc_ds_cache_check(operand, err);
+	return !operand || url == operand ? 0 : sc_ds_cache_check(operand, err);
 }
 
 static int open_to_read(const char *url, const char *folder, struct sc_ds **ret_ds,
@@ -181,22 +188,23 @@ static int each(void *arg, const struct sc_ds_stream *s)
 int run_ls(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
+	const char *prefix = operands[0] ? operands[1] : NULL;
 	struct listing l = { o->common.json };
 	struct sc_ds *ds = NULL;
 	int rc = 0;
 
-	if (operands[1] && operands[1][0] && operands[1][0] != '/') {
-		sc_err_set(err, SC_E_USAGE, "cannot list", "invalid path prefix '%s'", operands[1]);
+	if (prefix && prefix[0] && prefix[0] != '/') {
+		sc_err_set(err, SC_E_USAGE, "cannot list", "invalid path prefix '%s'", prefix);
 		return sc_err_next(err, "begin it with a '/', as in /v1/stream/chat/");
 	}
-	if (o->store && !operands[1] && operands[0][0] == '/' && access(operands[0], F_OK) < 0)
+	if (o->store && operands[0] && !prefix && operands[0][0] == '/' &&
+	    access(operands[0], F_OK) < 0)
 		sc_say(SC_WARNING,
 		       "'%s' is taken as DIR; to list a prefix, run sc-streams ls URL PREFIX",
 		       operands[0]);
 	rc = open_to_read(store_url(o, operands[0]), operands[0], &ds, err);
 	if (rc == 0)
-		rc = sc_ds_list(ds, operands[1] ? sc_span_str(operands[1]) : SC_SPAN(""), each, &l,
-				err);
+		rc = sc_ds_list(ds, prefix ? sc_span_str(prefix) : SC_SPAN(""), each, &l, err);
 	if (rc == SC_E_NOMEM)
 		sc_err_nomem(err, "cannot list the streams");
 	sc_ds_close(ds);

@@ -1,5 +1,6 @@
 # sc-streams --store: the command line, a node's life cycle, the subcommands and import.
 # A directory serves as the bucket; tests/interop has the cases that need S3.
+# shellcheck disable=SC2030,SC2031 # every test sets base itself
 
 load ../lib/common
 
@@ -51,6 +52,7 @@ refused() { # STATUS TEXT ARGUMENT...
 	refused 64 'only a host and a port' --store "$store" --advertise http://127.0.0.1:1/v1 a
 	refused 64 'wildcard' --store "$store" --advertise http://0.0.0.0:1 a
 	refused 64 's3://BUCKET/PREFIX' --store bucket --advertise http://127.0.0.1:1 a
+	refused 64 'DIR or URL is missing' ls
 	refused 64 '--store is missing' import a
 	SC_SLATEDB=$PWD/missing.so refused 78 missing.so --store "$store" --advertise http://127.0.0.1:1 a
 	[[ ! -e a && -z $(ls -A bucket) ]]
@@ -79,7 +81,7 @@ refused() { # STATUS TEXT ARGUMENT...
 	echo admin secret-of-the-admin >tokens
 	node a --lease-ttl 1h -T tokens
 	fill
-	[[ $(sc-streams ls "$store") == '/v1/stream/s '* ]]
+	[[ $(sc-streams ls --store "$store") == '/v1/stream/s '* ]]
 	[[ $(sc-streams verify --store "$store" a) == *'2 messages'* ]]
 	refused 77 --token-file trim "$store" /v1/stream/s "$second"
 	refused 66 /v1/stream/x trim -T token "$store" /v1/stream/x "$second"
@@ -131,4 +133,17 @@ refused() { # STATUS TEXT ARGUMENT...
 	stop a KILL
 	sc-streams trim "$store" /v1/stream/s "$second"
 	[[ $(sc-streams ls "$store") == *trimmed ]]
+}
+
+# bats test_tags=long
+@test "a node whose store was deleted stops serving and reports it" {
+	needs_slatedb
+	node a --lease-ttl 2s
+	fill
+	stop a STOP
+	rm bucket/store.json bucket/leases/0
+	stop a CONT
+	wait_for has a.err 'no store.json'
+	run -22 curl -fs "${base%/v1/stream}/health"
+	running a
 }

@@ -131,7 +131,7 @@ static int call_owner(struct admin *a, const char *owner, struct sc_err *err)
 	if (code == CURLE_OK)
 		return read_response(a, err) < 0 ? sc_err_on(err, "the owner", owner) : 0;
 	tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
-	      code == CURLE_SSL_CERTPROBLEM;
+	      code == CURLE_SSL_CERTPROBLEM || strstr(a->failure, " alert ");
 	sc_err_set(err, tls ? SC_E_CONFIG : SC_E_UNAVAILABLE, tried, "%s",
 		   a->failure[0] ? a->failure : a->lib->easy_strerror(code));
 	sc_err_on(err, "the owner", owner);

@@ -54,6 +54,8 @@ int sc_ds_bucket_open(struct sc_ds_bucket *b, const char *url, struct sc_err *er
 		snprintf(err->tried, sizeof(err->tried), "cannot use store");
 	if (rc < 0 && err && strncmp(err->object, "archive ", 8) == 0)
 		sc_err_on(err, "store", url);
+	if (rc == SC_E_USAGE)
+		sc_err_next(err, "use s3://BUCKET/PREFIX");
 	return rc;
 }
 

@@ -15,6 +15,7 @@
 #include "base/thread.h"
 #include "cluster/lease.h"
 #include "durable/backend.h"
+#include "durable/engine_internal.h"
 #include "durable/node/bucket.h"
 #include "durable/subs/subs.h"
 
@@ -249,6 +250,17 @@ static int open_engine(struct sc_ds_node *node, struct sc_ds **ds, struct sc_err
 	return rc;
 }
 
+/* The engine also stops accepting writes after errors that leave its database usable. */
+static int check_engine(struct sc_ds_node *node, struct sc_ds *ds, struct sc_err *err)
+{
+	int rc = sc_kv_slate_check(node->kv, err);
+
+	if (rc < 0 || !atomic_load(&ds->broken))
+		return rc;
+	sc_err_set(err, SC_E_IO, "closing", "a write failed");
+	return sc_err_on(err, "store", node->o.store);
+}
+
 /* Lends DS until the node drains and all references are back (0), or the term fails. */
 static int lend_engine(struct sc_ds_node *node, struct sc_ds *ds, struct sc_err *err)
 {
@@ -274,7 +286,7 @@ static int lend_engine(struct sc_ds_node *node, struct sc_ds *ds, struct sc_err 
 			sc_ds_stop(ds);
 		rc = check_term(node, err);
 		if (rc == 0)
-			rc = sc_kv_slate_check(node->kv, err);
+			rc = check_engine(node, ds, err);
 	}
 	return rc;
 }
