@@ -20,6 +20,7 @@ import tempfile
 import threading
 import time
 
+from cluster import bench_cluster
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
@@ -536,7 +537,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "append": bench_app
            "latency": bench_latency, "memory": bench_memory, "scan": bench_scan, "segments": bench_segments,
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
            "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing),
-           "table": lambda b: bench_table(b, record, missing),
+           "table": lambda b: bench_table(b, record, missing), "cluster": lambda b: bench_cluster(b, record, missing),
            **pipeline_benches(record, missing),
            **release_benches(record, missing, fan_once)}
 

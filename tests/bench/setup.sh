@@ -3,6 +3,7 @@
 # and no service starts: Debian's packages are fetched by apt-get and unpacked there.
 #     redis, nats  the fan-out peers
 #     durable      the reference server of Durable Streams, shared with the tests
+#     seaweedfs    the S3 server of the cluster group, shared with the tests
 #     mosquitto    the MQTT broker
 #     lwspair      peers/lwspair.c over libwebsockets: a bare ping-pong
 #     wsmsg        the published Python server, pinned as for the tests
@@ -79,9 +80,10 @@ lay_wsmsg() {
 
 peer redis 1 debian redis redis-server redis-tools
 peer nats 1 debian nats nats-server
-rm -f "$out"/{durable,python}.stamp # the tests' set-up has its own stamps
+rm -f "$out"/{durable,python,seaweedfs}.stamp # the tests' set-up has its own stamps
 peer python 1 "$here/../interop/setup.sh" python
 peer durable 1 "$here/../interop/setup.sh" durable
+peer seaweedfs 1 "$here/../interop/setup.sh" seaweedfs
 peer mosquitto 1 debian mosquitto mosquitto
 peer lwspair "$(cat "$here/peers/lwspair.c")" gcc -O2 -Wall -Wextra -o "$out/lwspair" "$here/peers/lwspair.c" -lwebsockets
 peer wsmsg "$(cat "$here/../interop/wsmsg.txt" <("$python" --version))" lay_wsmsg
