@@ -5,6 +5,8 @@
 
 load ../lib/common
 
+export BATS_TEST_TIMEOUT=600
+
 setup_file() {
 	export SC_CLUSTER_S3=$BATS_FILE_TMPDIR/ready.json
 	"$SC_INTEROP/venv/bin/python" "$SC_TESTS/interop/s3servers.py" --no-moto --ready "$SC_CLUSTER_S3" \
@@ -46,6 +48,14 @@ cluster() { python3 -B "$SC_TESTS/interop/cluster/$1.py" "${@:2}" 3>&-; }
 
 @test "TLS, tokens and SSE work through a standby, which takes over after SIGTERM" {
 	cluster cases secure
+}
+
+@test "a commit and a lease renewal whose responses are lost repeat nothing" {
+	cluster cases lost_response
+}
+
+@test "an imported store keeps its offsets and producer state" {
+	cluster cases imported
 }
 
 @test "ls, verify, trim and seal do not fence the owner" {

@@ -3,12 +3,14 @@ import ctypes.util
 import json
 import re
 import signal
+import socket
 import ssl
 import subprocess
 import sys
 
 from nodes import INTEROP, WAIT_S, Cluster, environment, presigned_put, seaweedfs, wait_until
-from takeovers import soak, takeovers
+from takeovers import check, soak, takeovers
+from workload import Workload
 
 
 def suite(s3):
@@ -17,7 +19,7 @@ def suite(s3):
         owner, standby = cluster.start()
         report, packages = cluster.directory / "report.json", INTEROP / "durable"
         subprocess.run([packages / "bin/node", "node_modules/.bin/vitest", "run", "--reporter=json", f"--outputFile={report}",
-                        "--reporter=verbose", "--testNamePattern", f"^(?!.*{omitted})"], cwd=packages,
+                        "--testNamePattern", f"^(?!.*{omitted})"], cwd=packages,
                        env=environment(DS_URL=f"http://127.0.0.1:{standby.port}", DS_SUBSCRIPTIONS="1"))
         tests = json.loads(report.read_text())["testResults"][0]["assertionResults"]
         others = {test["title"]: "".join(test["failureMessages"])[:300] for test in tests if test["status"] != "passed"}
@@ -142,8 +144,47 @@ def administration(s3):
         assert cluster.holder() is owner
 
 
+def imported(s3):
+    with Cluster(s3, size=2, ttl_s=60) as cluster:
+        local, node = cluster.nodes
+        local.command = lambda: [cluster.program, "--listen", "127.0.0.1:0", local.directory]
+        local.start()
+        append = ("POST", "a", "once", {"Producer-Id": "p", "Producer-Epoch": 0, "Producer-Seq": 0})
+        offset = local.request("PUT", "a", "first").headers["Stream-Next-Offset"]
+        assert local.request(*append).status == 200
+        local.stop(signal.SIGTERM)
+        subprocess.run([cluster.program, "import", "--store", cluster.url, local.directory], env=local.env, check=True)
+        node.start()
+        assert cluster.owner().request(*append).status == 204
+        assert node.request("GET", f"a?offset={offset}").body == b"once"
+
+
+def lost_response(s3):
+    """The bucket stores a PUT but reports a failure, so a retry finds its own object."""
+    with Cluster(s3, size=1, ttl_s=5) as cluster:
+        (node,) = cluster.start()
+        pending = {"/wal/", "/leases/"}
+
+        def store_and_fail(method, target, data):
+            kinds = {kind for kind in list(pending) if kind in target}
+            if method != "PUT" or not kinds:
+                return data
+            with socket.create_connection(("127.0.0.1", s3["weed"])) as bucket:
+                bucket.sendall(data)
+                if bucket.recv(4096).startswith(b"HTTP/1.1 200"):
+                    pending.difference_update(kinds)
+            return b"HTTP/1.1 500 Internal Server Error\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
+
+        with Workload(cluster) as load:
+            node.s3.intercept = store_and_fail
+            wait_until("both lost responses", lambda: not pending)
+            load.progress(30)
+        check(cluster, load)
+
+
 if __name__ == "__main__":
-    cases = {case.__name__: case for case in (suite, takeovers, soak, outage, expiry, refusals, secure, administration)}
+    cases = {case.__name__: case for case in (suite, takeovers, soak, outage, expiry, refusals, secure, administration,
+                                              imported, lost_response)}
     if len(sys.argv) != 2 or sys.argv[1] not in cases:
         sys.exit("usage: cases.py " + "|".join(cases))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))

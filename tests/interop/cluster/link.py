@@ -13,11 +13,22 @@ def background(function, *args):
     threading.Thread(target=function, args=args, daemon=True).start()
 
 
+def with_body(source, data):
+    if (expect := b"\r\nExpect: 100-continue") in data:
+        source.sendall(b"HTTP/1.1 100 Continue\r\n\r\n")
+        data = data.replace(expect, b"", 1)
+    head = data.partition(b"\r\n\r\n")[0]
+    length = re.search(rb"(?i)\ncontent-length: *(\d+)", head)
+    while length and len(data) < len(head) + 4 + int(length[1]) and (more := source.recv(1 << 18)):
+        data += more
+    return data
+
+
 class Link:
     """Relays `port` to `target`. While `connected` is clear, bytes are held and arrive late, as after a real partition.
 
-    Plain HTTP requests are counted in `requests` and delayed by `delay_s`. `intercept(method, target, data)` sees the first
-    bytes of each, and returns the bytes to send instead, or a response for the client.
+    Plain HTTP requests are counted in `requests` and delayed by `delay_s`. `intercept(method, target, data)` sees each
+    with its body, and returns the bytes to send instead, or a response for the client.
     """
 
     def __init__(self, target=None, delay_s=0):
@@ -57,7 +68,7 @@ class Link:
                     self.requests["LIST" if "list-type=" in target else method] += 1
                     time.sleep(self.delay_s)
                     if intercept := self.intercept:
-                        data = intercept(method, target, data)
+                        data = intercept(method, target, with_body(source, data))
                     if data.startswith(b"HTTP/"):
                         source.sendall(data)
                         while source.recv(1 << 18):

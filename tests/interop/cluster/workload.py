@@ -89,7 +89,7 @@ class Workload:
             response = self._client(node).request("POST", stream, message,
                                                   {"Producer-Id": name, "Producer-Epoch": 0, "Producer-Seq": number})
             if response.status in UNAVAILABLE:
-                node = random.choice(self.cluster.others(node))
+                node = random.choice(self.cluster.others(node) or [node])
                 continue
             assert response.status in (200, 204), f"{node.name}, {message!r}: {response}"
             self._record("append", stream, call, message, response if response.status == 200 else None)
