@@ -73,6 +73,7 @@ refused() { # STATUS TEXT ARGUMENT...
 	refused 78 "add --store $store" ls a
 }
 
+# bats test_tags=long
 @test "subcommands leave the owner in place, and work without one" {
 	needs_slatedb
 	refused 66 'no store.json' ls "$store"
@@ -98,6 +99,7 @@ refused() { # STATUS TEXT ARGUMENT...
 	run -22 request h/.1 -X PUT
 }
 
+# bats test_tags=long
 @test "import copies a stopped local store, once" {
 	needs_slatedb
 	ready local sc-streams --listen 127.0.0.1:0 --subscriptions data
