@@ -62,6 +62,14 @@ cluster() { python3 -B "$SC_TESTS/interop/cluster/$1.py" "${@:2}" 3>&-; }
 	cluster cases administration
 }
 
+@test "forwarding: header fields, limits, reuse, a silent owner and client certificates" {
+	cluster forwarding relaying silent_owner client_certificates
+}
+
+@test "a lost lease ends live reads and moves webhooks; a cold read blocks no other" {
+	cluster forwarding lost_lease cold_read
+}
+
 @test "the demo loses nothing" {
 	run -0 cluster demo
 	[[ $output == *"none lost, none repeated"* ]]
