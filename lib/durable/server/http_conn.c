@@ -105,7 +105,9 @@ static bool forward(struct sc_ds_conn *conn)
 
 static void finish_call(struct sc_ds_conn *conn)
 {
-	(void)sc_ds_conn_check_lease(conn);
+	/* A 503 from the engine already tells whether the write is in doubt. */
+	if (conn->call.answer.status != 503 && !sc_ds_conn_check_lease(conn))
+		sc_ds_conn_mark_in_doubt(conn);
 	sc_ds_conn_reply(conn);
 }
 

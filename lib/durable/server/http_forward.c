@@ -136,8 +136,10 @@ static void give_up(struct sc_ds_conn *conn, const char *why)
 {
 	conn->shard->http->forward_failures++;
 	if (!conn->status) {
-		sc_ds_forward_end(conn);
 		sc_ds_answer_busy(&conn->call.answer, why);
+		if (conn->forward.upstream && sc_upstream_sent(conn->forward.upstream))
+			sc_ds_conn_mark_in_doubt(conn);
+		sc_ds_forward_end(conn);
 		sc_ds_conn_reply(conn);
 	} else if (sc_upstream_between_chunks(conn->forward.upstream)) {
 		finish(conn);
@@ -172,8 +174,7 @@ static void fail_attempt(struct sc_ds_conn *conn, const char *reason)
 	warn(conn->shard->http, sc_upstream_url(upstream), reason);
 	sc_ds_node_refresh(conn->shard->http->o.node);
 	if (sc_upstream_sent(upstream)) {
-		give_up(conn,
-			"the owner of the store did not respond; a write may have been stored");
+		give_up(conn, "the owner of the store did not respond");
 		return;
 	}
 	sc_ds_forward_end(conn);

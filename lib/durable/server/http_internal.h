@@ -242,6 +242,9 @@ void sc_ds_conn_unwait(struct sc_ds_conn *conn);
 /* -- http_reply.c -- */
 void sc_ds_conn_reply(struct sc_ds_conn *conn);
 void sc_ds_conn_refuse(struct sc_ds_conn *conn, int status, const char *error);
+/* After a 503 has become the answer to a request that may have been carried out. A write loses its
+ * Retry-After, which promises that nothing was stored. */
+void sc_ds_conn_mark_in_doubt(struct sc_ds_conn *conn);
 /* Whether its token allows what NEED says; false: refused. */
 bool sc_ds_conn_may(struct sc_ds_conn *conn, unsigned need);
 /* "http://HOST" as the client (or, when it is trusted, its proxy) knows this server, appended to

@@ -23,6 +23,14 @@ void sc_ds_conn_refuse(struct sc_ds_conn *conn, int status, const char *error)
 	conn->route = SC_DS_ROUTE_REFUSED;
 }
 
+void sc_ds_conn_mark_in_doubt(struct sc_ds_conn *conn)
+{
+	if (strcmp(conn->method, "GET") != 0 && strcmp(conn->method, "HEAD") != 0)
+		sc_ds_answer_error(
+			&conn->call.answer, 503,
+			"the owner of the store was lost; the write may have been stored");
+}
+
 static unsigned allowed(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->shard->http;

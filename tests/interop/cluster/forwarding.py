@@ -35,8 +35,8 @@ def begin_read(node, target):
     return client.connection
 
 
-def assert_unavailable(response):
-    assert (response.status, response.headers.get("Retry-After")) == (503, "1"), response
+def assert_unavailable(response, retry_after="1"):
+    assert (response.status, response.headers.get("Retry-After")) == (503, retry_after), response
 
 
 def relaying(s3):
@@ -85,7 +85,7 @@ def silent_owner(s3):
         owner, standby = start_with(cluster, [], ["--forward-timeout", "1s"])
         assert owner.request("PUT", "a").status == 201
         owner.peers.connected.clear()
-        assert_unavailable(standby.request("POST", "a", "once"))
+        assert_unavailable(standby.request("POST", "a", "once"), retry_after=None)  # it may have been stored
         owner.peers.connected.set()
         assert wait_until("the delayed write", lambda: owner.request("GET", "a?offset=-1").body) == b"once"
         assert owner.peers.requests["POST"] == 1
@@ -106,7 +106,7 @@ def client_certificates(s3):
             cluster, tls, [*tls, "--peer-ca", good], [*tls, "--peer-ca", other],
             [*tls, "--peer-ca", good, "--peer-cert", other, "--peer-key", f"{other}.key"])
         for node in (distrusting, distrusted):
-            assert_unavailable(node.request("PUT", "a"))
+            assert_unavailable(node.request("GET", "a"))
             assert "--peer-ca and --peer-cert" in node.log.read_text()
         large = b"0123456789" * 100_000
         assert standby.request("PUT", "a", large).status == 201
