@@ -39,9 +39,10 @@ def outage(s3):
             node.s3.connected.clear()
         for node in nodes:
             response = node.request(*append)
-            assert response.status == 503 and response.headers["Retry-After"], response
+            assert response.status == 503, response
             wait_until("a failing health check", lambda node=node: node.request("GET", "/health").status == 503)
-            assert node.request("GET", "a").status == 503
+            response = node.request("GET", "a")
+            assert response.status == 503 and response.headers["Retry-After"], response
         for node in nodes:
             node.s3.connected.set()
         wait_until("the retried append", lambda: nodes[1].request(*append).status in (200, 204))
@@ -126,7 +127,8 @@ def secure(s3):
         assert any(b"hello" in line for line in events)
         owner.stop(signal.SIGTERM)
         events.read()  # ends with the owner
-        assert cluster.owner(owner).request("GET", "a", headers=token).body == b"hello"
+        wait_until("the takeover", standby.serves)
+        assert standby.request("GET", "a", headers=token).body == b"hello"
 
 
 def administration(s3):
