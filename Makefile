@@ -151,7 +151,7 @@ check-all: ## also run soaks, crash enumerations, browser and heavy interop test
 
 check-asan: deps ## run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) duckdb slatedb all tests
-	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) unit seeds cli released/data fault streams
+	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) fault unit seeds cli released/data streams
 
 check-tsan: deps ## run the tests of threaded code under ThreadSanitizer
 	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb slatedb all tests

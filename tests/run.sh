@@ -5,7 +5,7 @@
 #
 # The long tier is the files of tests/long.txt and the tests marked long in other files; the quick tier is the rest.
 #
-# Suites, in the order in which they run:
+# Suites (those with the longest files start first, so that no core idles at the end):
 #     unit      $SC_BUILD/unit/MODULE/*_test    C tests; last line "...: N passed, N failed"
 #     seeds     $SC_BUILD/fuzz/TARGET           each on the files of tests/fuzz/seeds/TARGET
 #     cli       tests/cli/*.bats
@@ -322,7 +322,7 @@ main() {
 	[[ ${#wanted[@]} -gt 0 ]] || wanted=(all)
 	for word in "${wanted[@]}"; do
 		case $word in
-		all) for suite in unit seeds cli released examples package interop toolchain fault streams; do add_suite $suite; done ;;
+		all) for suite in fault unit seeds cli released examples package toolchain interop streams; do add_suite $suite; done ;;
 		*/*)
 			local -a before=("${queue[@]+"${queue[@]}"}")
 			queue=()
