@@ -129,7 +129,7 @@ usage() {
 	serve server rows
 	for producer in '' '-P p --bare'; do
 		run -77 --separate-stderr pub $producer "$url/rows" <<<'{}'
-		[[ $stderr == *': the server takes no publishers; start it with --publish' ]]
+		[[ $stderr == *': the server does not accept publishers; start it with --publish' ]]
 	done
 	stop server
 	serve server --wire 2 rows

@@ -101,7 +101,7 @@ int sc_refusal_err(const struct sc_refusal *r, const char *tried, struct sc_err 
 		sc_err_next(err, "connect again and resume after the last offset");
 		break;
 	case SC_REFUSAL_PUBLISH_DISABLED:
-		rc = sc_err_set(err, SC_E_NOAUTH, tried, "the server takes no publishers");
+		rc = sc_err_set(err, SC_E_NOAUTH, tried, "the server does not accept publishers");
 		sc_err_next(err, "start it with --publish");
 		break;
 	case SC_REFUSAL_RETIRED:
