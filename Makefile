@@ -131,6 +131,11 @@ demo: ## show it at work
 	+@$(BUILD) all
 	@PATH="$(abspath $(OUT))/bin:$$PATH" examples/demo.sh
 
+demo-cluster: deps ## run three sc-streams nodes on a local S3 server and kill one under load (needs micromamba)
+	+@$(BUILD) slatedb all
+	@tests/interop/setup.sh seaweedfs
+	@SC_BUILD=$(OUT) python3 -B tests/interop/cluster/demo.py
+
 # The sanitizers intercept C++ exceptions, which DuckDB throws, and need libstdc++ for that at start-up.
 sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' \
 	EXTRA_LDFLAGS='$(2) -Wl,--no-as-needed -l:libstdc++.so.6'
@@ -138,7 +143,7 @@ TIER ?= all
 # The tests of the code that starts threads.
 THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history/feed unit/log/upkeep unit/net/loop/loop \
 	unit/net/http/post unit/net/http/server unit/net/ws/ws unit/durable/engine unit/durable/subs/subs unit/sc/streams \
-	cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
+	unit/durable/server/jobs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
 
 check: deps ## run the quick tier of the tests
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
@@ -243,7 +248,7 @@ help: ## list the targets
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: default all tests objects bench-tools unit deps duckdb slatedb demo check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
+.PHONY: default all tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
 	lint format fuzz bench install deb uninstall clean help
 .SECONDARY:
 .DELETE_ON_ERROR:
