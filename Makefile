@@ -140,6 +140,7 @@ demo-cluster: deps ## run three sc-streams nodes on a local S3 server and kill o
 sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' \
 	EXTRA_LDFLAGS='$(2) -Wl,--no-as-needed -l:libstdc++.so.6'
 TIER ?= all
+ASAN_SUITES ?= fault unit seeds cli released/data streams
 # The tests of the code that starts threads.
 THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history/feed unit/log/upkeep unit/net/loop/loop \
 	unit/net/http/post unit/net/http/server unit/net/ws/ws unit/durable/engine unit/durable/subs/subs unit/sc/streams \
@@ -156,7 +157,7 @@ check-all: ## also run soaks, crash enumerations, browser and heavy interop test
 
 check-asan: deps ## run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 	+@$(BUILD) $(call sanitized,asan,$(SANITIZE)) duckdb slatedb all tests
-	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) fault unit seeds cli released/data streams
+	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) $(ASAN_SUITES)
 
 check-tsan: deps ## run the tests of threaded code under ThreadSanitizer
 	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb slatedb all tests
