@@ -150,7 +150,8 @@ typedef void (*duckdb_table_function_t)(duckdb_function_info, duckdb_data_chunk)
 	X(duckdb_data_chunk, fetch_chunk, duckdb_result) \
 	X(idx_t, extract_statements, duckdb_connection, const char *, duckdb_extracted_statements *) \
 	X(const char *, extract_statements_error, duckdb_extracted_statements) \
-	X(duckdb_state, prepare_extracted_statement, duckdb_connection, duckdb_extracted_statements, idx_t, duckdb_prepared_statement *) \
+	X(duckdb_state, prepare_extracted_statement, duckdb_connection, duckdb_extracted_statements, idx_t, \
+	  duckdb_prepared_statement *) \
 	X(void, destroy_extracted, duckdb_extracted_statements *) \
 	X(duckdb_state, prepare, duckdb_connection, const char *, duckdb_prepared_statement *) \
 	X(const char *, prepare_error, duckdb_prepared_statement) \

@@ -28,8 +28,10 @@
 	SC_SLATE_FUNCTIONS(FUNCTION) \
 	SC_SLATE_OBJECTS(OBJECT) \
 	FUTURE(u64) \
-	FUTURE(rust_buffer) FUTURE(void) RUNTIME("rustbuffer_alloc", buffer_alloc) \
-		RUNTIME("rustbuffer_free", buffer_free)
+	FUTURE(rust_buffer) \
+	FUTURE(void) \
+	RUNTIME("rustbuffer_alloc", buffer_alloc) \
+	RUNTIME("rustbuffer_free", buffer_free)
 #define CHECKSUM(kind, name, sum, ...) { "uniffi_slatedb_uniffi_checksum_" #kind "_" #name, sum },
 
 struct sc_slate_api sc_slate_api;

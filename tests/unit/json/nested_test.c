@@ -8,8 +8,8 @@
 #define LIST(item) "{'type':'array','items':" item "}"
 #define MAP(value) "{'type':'object','additionalProperties':" value "}"
 #define STRUCT(x) \
-	"{'type':'object','properties':{'x':" x ",'y':{'type':['string','null']}},'required':['x'" \
-						"]}"
+	"{'type':'object','properties':{'x':" x ",'y':{'type':['string','null']}}," \
+	"'required':['x']}"
 
 /* Valid until the next call. */
 static const char *json(const char *before, const char *text, const char *after)
