@@ -51,8 +51,10 @@ done
 
 status=0
 if [[ ${#c[@]} -gt 0 ]]; then
+	# The analyzer's default budget for a function is nine times larger, and takes too long.
 	printf '%s\n' "${c[@]}" | xargs -P "$(nproc)" -I {} clang-tidy --quiet --header-filter="/(-$headers)$" {} -- \
-		-std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"0"' -Ilib -fno-caret-diagnostics || status=1
+		-std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"0"' -Ilib -fno-caret-diagnostics \
+		-Xclang -analyzer-config -Xclang max-nodes=25000 || status=1
 fi
 if [[ ${#python[@]} -gt 0 ]]; then
 	install_ruff

@@ -88,7 +88,7 @@ compilers() {
 	local compiler
 	local -A level=([gcc]=-O2 [clang]=-O0) # only gcc's warnings depend on the optimizer
 
-	for compiler in gcc clang; do
+	for compiler in ${SC_LINT_COMPILERS:-gcc clang}; do
 		need "$compiler" || continue
 		if ! make --no-print-directory -s -k -j2 OUT="build/lint-$compiler" CC="$compiler" WERROR=1 objects \
 			CFLAGS="${level[$compiler]}" >"build/lint-$compiler.log" 2>&1; then
