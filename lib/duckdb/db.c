@@ -113,9 +113,10 @@ void sc_db_close(struct sc_db *db)
 
 void sc_db_abandon(struct sc_db *db)
 {
-	static duckdb_database reachable __attribute__((used)); /* for leak checkers */
+	static volatile duckdb_database reachable; /* for leak checkers */
 
 	reachable = db->database;
+	(void)reachable;
 	db->database = NULL;
 	sc_db_close(db);
 }
