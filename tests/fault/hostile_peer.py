@@ -248,9 +248,9 @@ class Good(threading.Thread):
                     raise Wrong("the good subscriber was cut off:", got)
                 if got[1].startswith(b"["):
                     now = time.monotonic()
-                    if clock := self.clock:
+                    if (clock := self.clock) and not self.peer.inbox:  # a backlog may hide a ping
                         clock.advance(min(now - self.last, 0.02))
-                    self.last = now
+                        self.last = now
                     self.lines.append(got[1])
         except (Wrong, OSError) as e:
             if not self.done:
