@@ -2,6 +2,9 @@
 #
 #     SC_TAKEOVERS=100 python3 tests/interop/cluster/cases.py takeovers
 #     SC_CLUSTER_SOAK_S=1800 python3 tests/interop/cluster/cases.py soak
+#
+# Leases and the official suite have deadlines in real time, which other tests must not use up.
+# run: alone
 
 load ../lib/common
 

@@ -15,7 +15,7 @@ from workload import Workload
 
 def suite(s3):
     omitted = "rejects unsafe webhook URLs"  # it names an address outside loopback
-    with Cluster(s3, size=2, ttl_s=60, options=["--subscriptions", "--long-poll", "500ms"]) as cluster:
+    with Cluster(s3, size=2, ttl_s=60, options=["--subscriptions", "--long-poll", "3s"]) as cluster:
         owner, standby = cluster.start()
         report, packages = cluster.directory / "report.json", INTEROP / "durable"
         subprocess.run([packages / "bin/node", "node_modules/.bin/vitest", "run", "--reporter=json", f"--outputFile={report}",
