@@ -74,6 +74,8 @@ static bool records_match(const char *file)
 		{ RECORD "FLUSHOPTIONS", 1 },  { RECORD "KEYRANGE", 4 },
 		{ RECORD "KEYVALUE", 5 },      { RECORD "MOKACACHEOPTIONS", 3 },
 		{ RECORD "READEROPTIONS", 5 }, { RECORD "SCANOPTIONS", 8 },
+		{ RECORD "ROWENTRY", 6 },      { RECORD "SLATEDBWALREADEROPTIONS", 3 },
+		{ RECORD "WALROWS", 2 },
 	};
 	const uint8_t *at;
 

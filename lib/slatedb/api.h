@@ -68,11 +68,16 @@ typedef void sc_ffi_wake(uint64_t arg, int8_t poll_again);
 	X(constructor, settings_default, 64704, uint64_t, sc_ffi_status *) \
 	X(method, settings_set, 16989, void, \
 	  uint64_t, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_status *) \
+	X(method, slatedbwaliterator_next, 46461, uint64_t, uint64_t) \
+	X(constructor, slatedbwalreader_with_options, 41949, uint64_t, \
+	  sc_ffi_buffer, uint64_t, sc_ffi_buffer, sc_ffi_status *) \
+	X(method, slatedbwalreader_iterator, 10327, uint64_t, uint64_t, uint64_t) \
 	X(method, writehandle_await_durable, 2953, uint64_t, uint64_t)
 
 #define SC_SLATE_OBJECTS(X) \
 	X(db) X(dbbuilder) X(dbcache) X(dbiterator) X(dbreader) X(dbreaderbuilder) X(dbsnapshot) \
-	X(dbtransaction) X(objectstore) X(objectstorebuilder) X(settings) X(writehandle)
+	X(dbtransaction) X(objectstore) X(objectstorebuilder) X(settings) X(slatedbwaliterator) \
+	X(slatedbwalreader) X(writehandle)
 
 struct sc_ffi_object {
 	uint64_t (*clone)(uint64_t, sc_ffi_status *);

@@ -74,17 +74,17 @@ sc_ffi_buffer sc_ffi_string(const char *text)
 	return buffer;
 }
 
-static uint64_t take_u32(struct sc_span *rest)
+uint64_t sc_ffi_take_int(struct sc_span *rest, size_t len)
 {
-	uint64_t value = rest->len < 4 ? 0 : sc_get_be(rest->data, 4);
+	uint64_t value = rest->len < len ? 0 : sc_get_be(rest->data, len);
 
-	*rest = sc_span_skip(*rest, MIN(rest->len, 4));
+	*rest = sc_span_skip(*rest, MIN(rest->len, len));
 	return value;
 }
 
 struct sc_span sc_ffi_take_bytes(struct sc_span *rest)
 {
-	size_t len = take_u32(rest);
+	size_t len = sc_ffi_take_int(rest, 4);
 	struct sc_span bytes = sc_span(rest->data, MIN(len, rest->len));
 
 	*rest = sc_span_skip(*rest, bytes.len);
@@ -106,10 +106,10 @@ int sc_ffi_fail(struct sc_ffi_call *call, int code, const char *reason)
 
 static int decode_error(struct sc_ffi_call *call, struct sc_span rest)
 {
-	uint64_t kind = take_u32(&rest);
+	uint64_t kind = sc_ffi_take_int(&rest, 4);
 	int code = SC_E_IO;
 
-	if (kind == ERROR_CLOSED && take_u32(&rest) == CLOSED_FENCED)
+	if (kind == ERROR_CLOSED && sc_ffi_take_int(&rest, 4) == CLOSED_FENCED)
 		return sc_ffi_fail(call, SC_E_STALE, "another writer has taken it over");
 	if (kind == ERROR_DATA && memmem(rest.data, rest.len, NO_MANIFEST, strlen(NO_MANIFEST)))
 		return sc_ffi_fail(call, SC_E_NOLOG, "it does not exist");

@@ -21,7 +21,8 @@ void sc_ffi_put_bytes(sc_ffi_buffer *buffer, struct sc_span bytes);
 sc_ffi_buffer sc_ffi_int(size_t len, uint64_t value);
 sc_ffi_buffer sc_ffi_bytes(struct sc_span bytes);
 sc_ffi_buffer sc_ffi_string(const char *text);
-/* Removes a length and its bytes from the front of REST. */
+/* These remove an integer of LEN bytes, or a length and its bytes, from the front of REST. */
+uint64_t sc_ffi_take_int(struct sc_span *rest, size_t len);
 struct sc_span sc_ffi_take_bytes(struct sc_span *rest);
 
 /* One operation, which may be several calls under one deadline. */
