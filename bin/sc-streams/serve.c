@@ -403,7 +403,7 @@ static int serve_as_node(const struct serve_opts *o, const char *directory,
 	int lock_fd, rc = parse_advertise(o, advertise, err);
 
 	if (rc == 0)
-		rc = sc_ds_bucket_check(o->store, err);
+		rc = sc_bucket_check(o->store, err);
 	if (rc == 0)
 		rc = sc_ds_cache_create(directory, err);
 	if (rc < 0)

@@ -13,7 +13,6 @@
 #define KEYS_MAX 4096
 #define MARKER "store-url"
 #define LOCAL_STORE "streams.mdb"
-#define RETRY_FOR_MS 10000
 
 static int join(char ret_path[PATH_MAX], const char *directory, const char *name,
 		struct sc_err *err)
@@ -31,64 +30,18 @@ static bool find(char ret_path[PATH_MAX], const char *directory, const char *nam
 	return join(ret_path, directory, name, NULL) == 0 && access(ret_path, F_OK) == 0;
 }
 
-int sc_ds_bucket_check(const char *url, struct sc_err *err)
+int sc_ds_bucket_open(struct sc_bucket *b, const char *url, struct sc_err *err)
 {
-	if (strncmp(url, "s3://", 5) == 0 || strncmp(url, "file://", 7) == 0)
-		return sc_slate_load(err);
-	sc_err_set(err, SC_E_USAGE, "cannot open the store", "its URL does not begin with s3://");
-	return sc_err_next(err, "use s3://BUCKET/PREFIX, and set AWS_ENDPOINT_URL for a provider "
-				"other than Amazon");
+	return sc_bucket_open(b, url, "streams", NULL, NULL, err);
 }
 
-int sc_ds_bucket_open(struct sc_ds_bucket *b, const char *url, struct sc_err *err)
-{
-	const struct sc_store_settings settings = { .tries = 4, .retry_for_ms = RETRY_FOR_MS };
-	int rc = sc_ds_bucket_check(url, err);
-
-	*b = (struct sc_ds_bucket){ .url = url, .descriptor = { .kind = "streams", .shards = 1 } };
-	if (rc < 0)
-		return rc;
-	rc = sc_store_open(url, &settings, &b->store, err);
-	/* The store module calls every location an archive. */
-	if (rc < 0 && err && strstr(err->tried, "archive"))
-		snprintf(err->tried, sizeof(err->tried), "cannot use store");
-	if (rc < 0 && err && strncmp(err->object, "archive ", 8) == 0)
-		sc_err_on(err, "store", url);
-	if (rc == SC_E_USAGE)
-		sc_err_next(err, "use s3://BUCKET/PREFIX");
-	return rc;
-}
-
-void sc_ds_bucket_close(struct sc_ds_bucket *b)
-{
-	sc_store_close(b->store);
-	b->store = NULL;
-}
-
-int sc_ds_bucket_check_identity(struct sc_ds_bucket *b, struct sc_err *err)
-{
-	struct sc_descriptor now = b->descriptor;
-	int rc = sc_descriptor_read(b->store, &now, err);
-
-	if (rc < 0 || strcmp(now.id, b->descriptor.id) == 0)
-		return rc;
-	sc_err_set(err, SC_E_CONFIG, "cannot open", "it was replaced by another store");
-	sc_err_on(err, "store", b->url);
-	return sc_err_next(err, "restart this node");
-}
-
-int sc_ds_bucket_open_kv(const struct sc_ds_bucket *b, const struct sc_slate_settings *settings,
+int sc_ds_bucket_open_kv(const struct sc_bucket *b, const struct sc_slate_settings *settings,
 			 struct sc_kv **ret_kv, struct sc_err *err)
 {
-	char key[SC_DESCRIPTOR_KEY_SIZE], url[SC_STORE_URL_SIZE];
-	int len = (int)strlen(b->url);
+	char url[SC_STORE_URL_SIZE];
+	int rc = sc_bucket_database(b, 0, url, err);
 
-	while (b->url[len - 1] == '/')
-		len--;
-	sc_descriptor_key(&b->descriptor, "0", key);
-	if (snprintf(url, sizeof(url), "%.*s/%s", len, b->url, key) >= (int)sizeof(url))
-		return sc_err_set(err, SC_E_USAGE, "cannot open the store", "its URL is too long");
-	return sc_kv_slate_open(url, sc_ds_counted_tables, settings, ret_kv, err);
+	return rc < 0 ? rc : sc_kv_slate_open(url, sc_ds_counted_tables, settings, ret_kv, err);
 }
 
 int sc_ds_bucket_read(const char *url, struct sc_ds **ret_ds, struct sc_err *err)
@@ -96,14 +49,14 @@ int sc_ds_bucket_read(const char *url, struct sc_ds **ret_ds, struct sc_err *err
 	const struct sc_slate_settings slate = { .read_only = true };
 	const struct sc_ds_settings engine = { .read_only = true };
 	struct sc_kv *kv = NULL;
-	struct sc_ds_bucket b;
+	struct sc_bucket b;
 	int rc = sc_ds_bucket_open(&b, url, err);
 
 	if (rc == 0)
 		rc = sc_descriptor_read(b.store, &b.descriptor, err);
 	if (rc == 0)
 		rc = sc_ds_bucket_open_kv(&b, &slate, &kv, err);
-	sc_ds_bucket_close(&b);
+	sc_bucket_close(&b);
 	return rc < 0 ? rc : sc_ds_open_on(kv, NULL, &engine, ret_ds, err);
 }
 
@@ -117,7 +70,7 @@ static int check_keys(const char *directory, struct sc_err *err)
 	return rc;
 }
 
-int sc_ds_bucket_offer_keys(struct sc_ds_bucket *b, const char *directory, struct sc_err *err)
+int sc_ds_bucket_offer_keys(struct sc_bucket *b, const char *directory, struct sc_err *err)
 {
 	char path[PATH_MAX], key[SC_DESCRIPTOR_KEY_SIZE];
 	struct sc_bytes text = { .max = KEYS_MAX };
@@ -135,7 +88,7 @@ int sc_ds_bucket_offer_keys(struct sc_ds_bucket *b, const char *directory, struc
 	return rc == SC_E_BUSY ? 0 : rc;
 }
 
-int sc_ds_bucket_share_keys(struct sc_ds_bucket *b, const char *directory, struct sc_err *err)
+int sc_ds_bucket_share_keys(struct sc_bucket *b, const char *directory, struct sc_err *err)
 {
 	char path[PATH_MAX], key[SC_DESCRIPTOR_KEY_SIZE];
 	struct sc_bytes text = { .max = KEYS_MAX };
@@ -183,7 +136,7 @@ int sc_ds_cache_create(const char *directory, struct sc_err *err)
 	return rc < 0 ? rc : sc_make_parents(path, false, err);
 }
 
-int sc_ds_cache_mark(const char *directory, const struct sc_ds_bucket *b, struct sc_err *err)
+int sc_ds_cache_mark(const char *directory, const struct sc_bucket *b, struct sc_err *err)
 {
 	char path[PATH_MAX], line[SC_STORE_URL_SIZE];
 	int rc = join(path, directory, MARKER, err);

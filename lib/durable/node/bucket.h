@@ -8,42 +8,31 @@
 #ifndef SC_DURABLE_NODE_BUCKET_H
 #define SC_DURABLE_NODE_BUCKET_H
 
-#include "cluster/descriptor.h"
+#include "cluster/bucket.h"
 #include "durable/engine.h"
 #include "kv/slate/slate.h"
 
 #define SC_DS_CACHE_BLOCKS "slatedb-cache" /* in a cache directory */
 
-struct sc_ds_bucket {
-	const char *url; /* borrowed */
-	struct sc_store *store;
-	struct sc_descriptor descriptor; /* the caller reads or creates it */
-};
-
-/* Checks the URL's scheme and loads SlateDB. */
-int sc_ds_bucket_check(const char *url, struct sc_err *err);
-/* Includes that check, and makes no request. Close B after a failure too. */
-int sc_ds_bucket_open(struct sc_ds_bucket *b, const char *url, struct sc_err *err);
-void sc_ds_bucket_close(struct sc_ds_bucket *b);
-/* Fails if the store was deleted or replaced since its descriptor was read. */
-int sc_ds_bucket_check_identity(struct sc_ds_bucket *b, struct sc_err *err);
+/* sc_bucket_open for a store of streams. */
+int sc_ds_bucket_open(struct sc_bucket *b, const char *url, struct sc_err *err);
 /* Unless read-only, this fences the owner. */
-int sc_ds_bucket_open_kv(const struct sc_ds_bucket *b, const struct sc_slate_settings *settings,
+int sc_ds_bucket_open_kv(const struct sc_bucket *b, const struct sc_slate_settings *settings,
 			 struct sc_kv **ret_kv, struct sc_err *err);
 /* A read-only engine on the current state of the store. */
 int sc_ds_bucket_read(const char *url, struct sc_ds **ret_ds, struct sc_err *err);
 
 /* Uploads the subscription keys of DIRECTORY, if it has keys and the store has none. */
-int sc_ds_bucket_offer_keys(struct sc_ds_bucket *b, const char *directory, struct sc_err *err);
+int sc_ds_bucket_offer_keys(struct sc_bucket *b, const char *directory, struct sc_err *err);
 /* Gives DIRECTORY the store's subscription keys, which the first caller generates. */
-int sc_ds_bucket_share_keys(struct sc_ds_bucket *b, const char *directory, struct sc_err *err);
+int sc_ds_bucket_share_keys(struct sc_bucket *b, const char *directory, struct sc_err *err);
 
 /* Fails if DIRECTORY holds a local store. */
 int sc_ds_cache_check(const char *directory, struct sc_err *err);
 /* The same, and creates DIRECTORY if necessary. */
 int sc_ds_cache_create(const char *directory, struct sc_err *err);
 /* Records that DIRECTORY is a cache of B. */
-int sc_ds_cache_mark(const char *directory, const struct sc_ds_bucket *b, struct sc_err *err);
+int sc_ds_cache_mark(const char *directory, const struct sc_bucket *b, struct sc_err *err);
 /* Fails if DIRECTORY is a cache and not a local store. */
 int sc_ds_cache_refuse(const char *directory, struct sc_err *err);
 

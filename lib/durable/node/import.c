@@ -34,7 +34,7 @@ static int compare_table(struct sc_kv_txn *const txn[2], int table, struct sc_er
 }
 
 /* Opens the copy again, so that every row is read from the bucket. */
-static int compare(const char *directory, const struct sc_ds_bucket *b, struct sc_err *err)
+static int compare(const char *directory, const struct sc_bucket *b, struct sc_err *err)
 {
 	const struct sc_ds_settings local = { .read_only = true };
 	const struct sc_slate_settings remote = { .read_only = true };
@@ -55,7 +55,7 @@ static int compare(const char *directory, const struct sc_ds_bucket *b, struct s
 	return rc;
 }
 
-static int copy(const char *directory, struct sc_ds_bucket *b, struct sc_err *err)
+static int copy(const char *directory, struct sc_bucket *b, struct sc_err *err)
 {
 	/* No client waits for these commits, and the uplink may be slow. */
 	const struct sc_slate_settings settings = { .timeout_ms = 120000 };
@@ -74,7 +74,7 @@ int sc_ds_import(const char *directory, const char *url, void (*warn)(const stru
 		 struct sc_err *err)
 {
 	struct sc_err cleanup;
-	struct sc_ds_bucket b;
+	struct sc_bucket b;
 	int rc = sc_ds_bucket_open(&b, url, err);
 
 	if (rc == 0)
@@ -87,6 +87,6 @@ int sc_ds_import(const char *directory, const char *url, void (*warn)(const stru
 		rc = sc_descriptor_commit_import(b.store, &b.descriptor, err);
 	if (rc == 0 && sc_descriptor_clean_imports(b.store, &b.descriptor, &cleanup) < 0)
 		warn(&cleanup);
-	sc_ds_bucket_close(&b);
+	sc_bucket_close(&b);
 	return rc;
 }

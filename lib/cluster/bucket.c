@@ -1,0 +1,72 @@
+/* cluster/bucket.c: see cluster/bucket.h. */
+#include "cluster/bucket.h"
+
+#include <stdio.h>
+
+#include "slatedb/settings.h"
+
+#define RETRY_FOR_MS 10000
+
+int sc_bucket_check(const char *url, struct sc_err *err)
+{
+	if (strncmp(url, "s3://", 5) == 0 || strncmp(url, "file://", 7) == 0)
+		return sc_slate_load(err);
+	sc_err_set(err, SC_E_USAGE, "cannot open the store", "its URL does not begin with s3://");
+	return sc_err_next(err, "use s3://BUCKET/PREFIX, and set AWS_ENDPOINT_URL for a provider "
+				"other than Amazon");
+}
+
+int sc_bucket_open(struct sc_bucket *b, const char *url, const char *kind, bool (*stop)(void *arg),
+		   void *stop_arg, struct sc_err *err)
+{
+	const struct sc_store_settings settings = {
+		.tries = 4, .retry_for_ms = RETRY_FOR_MS, .stop = stop, .stop_arg = stop_arg
+	};
+	int rc = sc_bucket_check(url, err);
+
+	*b = (struct sc_bucket){ .url = url, .descriptor = { .kind = kind, .shards = 1 } };
+	if (rc < 0)
+		return rc;
+	rc = sc_store_open(url, &settings, &b->store, err);
+	/* The store module calls every location an archive. */
+	if (rc < 0 && err && strstr(err->tried, "archive"))
+		snprintf(err->tried, sizeof(err->tried), "cannot use store");
+	if (rc < 0 && err && strncmp(err->object, "archive ", 8) == 0)
+		sc_err_on(err, "store", url);
+	if (rc == SC_E_USAGE)
+		sc_err_next(err, "use s3://BUCKET/PREFIX");
+	return rc;
+}
+
+void sc_bucket_close(struct sc_bucket *b)
+{
+	sc_store_close(b->store);
+	b->store = NULL;
+}
+
+int sc_bucket_check_identity(struct sc_bucket *b, struct sc_err *err)
+{
+	struct sc_descriptor now = b->descriptor;
+	int rc = sc_descriptor_read(b->store, &now, err);
+
+	if (rc < 0 || strcmp(now.id, b->descriptor.id) == 0)
+		return rc;
+	sc_err_set(err, SC_E_CONFIG, "cannot open", "it was replaced by another store");
+	sc_err_on(err, "store", b->url);
+	return sc_err_next(err, "restart this node");
+}
+
+int sc_bucket_database(const struct sc_bucket *b, unsigned shard, char ret_url[SC_STORE_URL_SIZE],
+		       struct sc_err *err)
+{
+	char name[16], key[SC_DESCRIPTOR_KEY_SIZE];
+	int len = (int)strlen(b->url);
+
+	while (b->url[len - 1] == '/')
+		len--;
+	snprintf(name, sizeof(name), "%u", shard);
+	sc_descriptor_key(&b->descriptor, name, key);
+	if (snprintf(ret_url, SC_STORE_URL_SIZE, "%.*s/%s", len, b->url, key) >= SC_STORE_URL_SIZE)
+		return sc_err_set(err, SC_E_USAGE, "cannot open the store", "its URL is too long");
+	return 0;
+}
