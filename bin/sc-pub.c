@@ -10,7 +10,7 @@
 #include "cli/say.h"
 #include "durable/client/dspub.h"
 #include "net/ws/opts.h"
-#include "pipe/protocol.h"
+#include "pipe/urls.h"
 
 struct opts {
 	struct sc_common common;
@@ -292,17 +292,20 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.events = { .fd = o->events, .say = sc_say_fields },
 	};
 	bool ds = false;
-	int rc = check(o, err);
+	struct sc_urls urls;
+	int rc = sc_urls_from_operands("sc-pub", operands, &urls, err);
 
 	if (rc == 0)
-		rc = sc_protocol_choose(operands[0], (enum sc_protocol)o->protocol,
-					durable_option(o), &ds, err);
+		rc = check(o, err);
+	if (rc == 0)
+		rc = sc_urls_check(&urls, (enum sc_protocol)o->protocol, durable_option(o), &ds,
+				   err);
 	if (rc == 0 && ds)
 		rc = check_ds(o, err);
 	if (rc < 0)
 		return rc;
 	sc_net_opts_fill(&o->net, &p.connection);
-	p.connection.url = operands[0];
+	sc_urls_fill(&urls, &p.connection);
 	rc = ds ? run_ds(o, &p, &result, err) : sc_publication_run(&p, &result, err);
 	if (!o->ask)
 		report(&result);
@@ -331,6 +334,8 @@ static const struct sc_example examples[] = {
 	{ "Publish a live feed without duplicates after a reconnect",
 	  "sc-capture wss://feed.example/ | sc-pub -q --producer feed --bare "
 	  "ws://127.0.0.1:8765/trades" },
+	{ "Publish exactly once to whichever node leads a replicated log",
+	  "sc-pub -P load-7 --numbered ws://a:8765/trades ws://b:8765/trades <rows.ndjson" },
 	{ NULL, NULL },
 };
 
@@ -340,5 +345,6 @@ SC_PROGRAM("sc-pub", "publish rows to a stream",
 	   "Reads one JSON value per line, publishes it to URL (ws://HOST:PORT/STREAM), and prints "
 	   "[offset,row] once the server acknowledges it. Exits when every row is acknowledged. "
 	   "With --producer, rows are stored exactly once despite lost connections and crashes. "
-	   "Without it, unacknowledged lines are reported and not resent.",
-	   "URL", 1, 1, struct opts, options, run, examples, statuses)
+	   "Without it, unacknowledged lines are reported and not resent. With several URLs, it "
+	   "fails over between servers of the same stream.",
+	   "URL...", 0, -1, struct opts, options, run, examples, statuses)

@@ -10,7 +10,7 @@
 #include "cli/say.h"
 #include "durable/client/dssub.h"
 #include "net/ws/opts.h"
-#include "pipe/protocol.h"
+#include "pipe/urls.h"
 #include "store/place.h"
 
 struct opts {
@@ -270,8 +270,8 @@ static void report_jq(const char *option, const char *path)
 	sc_say(SC_INFO, "%s %s", option, path);
 }
 
-static void fill(const struct opts *o, const char *url, const struct sc_store_settings *store,
-		 struct sc_subscription_options *s)
+static void fill(const struct opts *o, const struct sc_urls *urls,
+		 const struct sc_store_settings *store, struct sc_subscription_options *s)
 {
 	*s = (struct sc_subscription_options){
 		.session = {
@@ -296,7 +296,7 @@ static void fill(const struct opts *o, const char *url, const struct sc_store_se
 		.events = { .fd = o->events, .say = sc_say_fields },
 	};
 	sc_net_opts_fill(&o->net, &s->connection);
-	s->connection.url = url;
+	sc_urls_fill(urls, &s->connection);
 }
 
 /* What has no meaning for a server that does not number rows. */
@@ -423,15 +423,18 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_subscription_result result = { 0 };
 	bool durable = false;
 	char archive[SC_STORE_URL_SIZE];
-	int rc = check(o, err);
+	struct sc_urls urls;
+	int rc = sc_urls_from_operands("sc-sub", operands, &urls, err);
 
 	if (rc == 0)
-		rc = sc_protocol_choose(operands[0], (enum sc_protocol)o->protocol,
-					o->at ? "--at" : NULL, &durable, err);
+		rc = check(o, err);
+	if (rc == 0)
+		rc = sc_urls_check(&urls, (enum sc_protocol)o->protocol, o->at ? "--at" : NULL,
+				   &durable, err);
 	if (rc < 0)
 		return rc;
 	warn_unused(o, durable);
-	fill(o, operands[0], &store, &s);
+	fill(o, &urls, &store, &s);
 	rc = sc_store_locate(&s.archive, archive, err);
 	if (rc == 0 && s.archive)
 		rc = check_archive(s.archive, err);
@@ -462,6 +465,8 @@ static const struct sc_example examples[] = {
 	  "sc-sub ws://127.0.0.1:8765/trades --cursor c --start earliest --exec ./work.sh" },
 	{ "Resume after a long pause, reading older rows from the archive",
 	  "sc-sub ws://host:8765/trades --cursor c --catch-up --archive s3://bucket/prod" },
+	{ "Follow a replicated log, failing over between its nodes",
+	  "sc-sub ws://a:8765/trades ws://b:8765/trades --cursor c --start earliest" },
 	{ "Back up the cursor, so that another host can resume",
 	  "sc-sub ws://host:8765/trades --cursor c --cursor-uri "
 	  "s3://bucket/consumer1/trades.offset" },
@@ -479,5 +484,6 @@ SC_PROGRAM("sc-sub", "subscribe to a stream and print its rows",
 	   "Connects to URL (ws://HOST:PORT/STREAM) and prints each row as a line [offset,msg]. By "
 	   "default it starts at the next new row and keeps following the stream. It reconnects "
 	   "and resumes without gaps or duplicates. With --cursor, the next run resumes after the "
-	   "last row that the consumer finished.",
-	   "URL", 1, 1, struct opts, options, run, examples, statuses)
+	   "last row that the consumer finished. With several URLs, it fails over between servers "
+	   "of the same stream.",
+	   "URL...", 0, -1, struct opts, options, run, examples, statuses)

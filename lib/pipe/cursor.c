@@ -302,6 +302,7 @@ int sc_cursor_bind(struct sc_cursor *c, struct sc_span stream_id, struct sc_err 
 	if (rc < 0)
 		return rc;
 	c->bound = true;
+	c->refused = false; /* by another server of the list */
 	if (!is_id(stream_id) || sc_span_is(stream_id, c->id))
 		return 0;
 	c->refused = c->id[0] != 0;

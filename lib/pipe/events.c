@@ -100,14 +100,18 @@ void sc_events_connected(struct sc_events *e, const struct sc_client_opened *ope
 		sc_jsonw_i64(&e->w, "down_ms", opened->down_ms);
 	end(e);
 	if (opened->down_ms >= 0)
-		SAY(e, SC_NOTICE, "connected to %s again after %lld.%03lld s", opened->where,
-		    (long long)(opened->down_ms / 1000), (long long)(opened->down_ms % 1000));
+		SAY(e, SC_NOTICE, "connected to %s%s after %lld.%03lld s", opened->where,
+		    opened->new_server ? "" : " again", (long long)(opened->down_ms / 1000),
+		    (long long)(opened->down_ms % 1000));
 	else
 		SAY(e, SC_INFO, "connected to %s", opened->where);
 }
 
 void sc_events_ended(struct sc_events *e, const struct sc_client_ended *ended, uint64_t resume)
 {
+	bool fails_over = ended->next_where && ended->wait_ms >= 0;
+	/* That is how a standby responds, so it is no news until a whole round has failed. */
+	bool routine = ended->status == 503 && ended->failures == 0;
 	char reason[1200] = "";
 
 	begin(e, ended->was_open ? "lost" : "failed");
@@ -127,10 +131,15 @@ void sc_events_ended(struct sc_events *e, const struct sc_client_ended *ended, u
 		sc_jsonw_u64(&e->w, "resume", resume);
 	if (ended->wait_ms >= 0)
 		sc_jsonw_i64(&e->w, "retry_ms", ended->wait_ms);
+	if (fails_over)
+		sc_jsonw_str(&e->w, "next", ended->next_where);
 	end(e);
 	if (ended->err && ended->err->code)
 		sc_err_line(ended->err, reason, sizeof(reason));
-	if (ended->wait_ms >= 0) /* a failure that ends the program is told by its last line */
+	if (fails_over)
+		SAY(e, routine ? SC_INFO : SC_WARNING, "%s; trying '%s' next",
+		    reason[0] ? reason : "the connection was closed", ended->next_where);
+	else if (ended->wait_ms >= 0) /* a failure that ends the program is told by its last line */
 		SAY(e, SC_WARNING, "%s; trying again in %lld.%03lld s",
 		    reason[0] ? reason : "the connection was closed",
 		    (long long)(ended->wait_ms / 1000), (long long)(ended->wait_ms % 1000));

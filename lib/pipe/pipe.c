@@ -3,6 +3,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 
 #define DRAIN_MS 1000 /* after a signal: how long a busy consumer is waited for */
 #define POLL_MS 10    /* between checks whether it has taken everything */
@@ -154,13 +155,18 @@ void sc_pipe_drop_sink(struct sc_pipe *p)
 	sc_pipe_end(p);
 }
 
+static void name_place(const struct sc_pipe *p, struct sc_err *err)
+{
+	if (!err->object[0] && p->kind)
+		sc_err_on(err, p->kind, p->place);
+}
+
 void sc_pipe_note(struct sc_pipe *p, const struct sc_err *err)
 {
 	if (p->err.code)
 		return;
 	p->err = *err;
-	if (!err->object[0] && p->kind)
-		sc_err_on(&p->err, p->kind, p->place);
+	name_place(p, &p->err);
 }
 
 void sc_pipe_give_up(struct sc_pipe *p, const struct sc_err *err)
@@ -208,13 +214,55 @@ enum sc_client_next sc_pipe_ended(struct sc_pipe *p, const struct sc_client_ende
 /* Retrying does not help against, say, a row that is larger than we accept. */
 void sc_pipe_check_stuck(struct sc_pipe *p, const struct sc_client_ended *ended, uint64_t progress)
 {
-	if (p->closing || !ended->was_open || ended->err->code != SC_E_PROTOCOL)
+	if (p->closing || !ended->was_open || ended->err->code != SC_E_PROTOCOL ||
+	    (p->client && sc_client_failing_over(p->client)))
 		return;
 	if (progress != p->fault_progress)
 		p->faults = 0;
 	p->fault_progress = progress;
 	if (++p->faults >= FAULTS_MAX)
 		sc_pipe_give_up(p, ended->err);
+}
+
+static bool leave_server(struct sc_pipe *p, const struct sc_err *cause, bool refused)
+{
+	if (p->ending || !sc_client_fail_over(p->client, cause, refused))
+		return false;
+	p->silent = false;
+	return true;
+}
+
+bool sc_pipe_fail_over(struct sc_pipe *p, const struct sc_err *cause, int64_t hold_ms)
+{
+	struct sc_err named = *cause;
+
+	name_place(p, &named);
+	if (!leave_server(p, &named, false))
+		return false;
+	sc_client_hold_off(p->client, hold_ms);
+	return true;
+}
+
+int sc_pipe_refused(struct sc_pipe *p, struct sc_err *err)
+{
+	name_place(p, err);
+	sc_client_name_server(p->client, err);
+	return leave_server(p, err, true) ? 0 : err->code;
+}
+
+int sc_pipe_check_stream(struct sc_pipe *p, struct sc_span id, struct sc_err *err)
+{
+	if (!sc_client_has_failover(p->client) || !id.len || id.len >= sizeof(p->stream_id))
+		return 0;
+	if (!p->stream_id[0])
+		memcpy(p->stream_id, id.data, id.len);
+	if (sc_span_is(id, p->stream_id))
+		return 0;
+	sc_err_set(err, SC_E_REFUSED, "cannot publish",
+		   "it is another stream (stream id %.*s, previously %s)", (int)id.len, id.data,
+		   p->stream_id);
+	sc_err_field_str(err, "why", "other_log");
+	return sc_err_next(err, "list only servers that replicate the same stream");
 }
 
 void sc_pipe_reconnect(struct sc_pipe *p)

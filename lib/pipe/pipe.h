@@ -43,6 +43,7 @@ struct sc_pipe {
 	struct sc_timer *drain_timer, *poll_timer, *idle_timer;
 	const char *kind;
 	char place[256];
+	char stream_id[513];
 	uint64_t fault_progress;
 	unsigned faults;
 };
@@ -82,6 +83,15 @@ enum sc_client_next sc_pipe_ended(struct sc_pipe *p, const struct sc_client_ende
 				  enum sc_client_next next, uint64_t resume);
 /* Gives up after several protocol errors between which the counter PROGRESS did not change. */
 void sc_pipe_check_stuck(struct sc_pipe *p, const struct sc_client_ended *ended, uint64_t progress);
+/* With several URLs: leave this server, which cannot serve now and asks for HOLD_MS (or -1) before a
+ * retry. False with one URL. */
+bool sc_pipe_fail_over(struct sc_pipe *p, const struct sc_err *cause, int64_t hold_ms);
+/* ERR is this server's refusal, which another need not share. Returns 0 after leaving the server, or
+ * ERR's code if no other is left. */
+int sc_pipe_refused(struct sc_pipe *p, struct sc_err *err);
+/* For publishers with several URLs: SC_E_REFUSED if ID differs from the first one seen. An empty ID
+ * matches any. */
+int sc_pipe_check_stream(struct sc_pipe *p, struct sc_span id, struct sc_err *err);
 void sc_pipe_reconnect(struct sc_pipe *p); /* silently */
 void sc_pipe_finished(void *arg, const struct sc_err *err);
 void sc_pipe_warning(void *arg, const char *text);

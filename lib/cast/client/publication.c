@@ -124,6 +124,11 @@ static void on_later(void *arg)
 /* The server cannot store rows now. */
 static void wait_for_server(struct publication *p)
 {
+	struct sc_err err;
+
+	sc_err_set(&err, SC_E_BUSY, tried, "the server cannot store rows now");
+	if (sc_pipe_fail_over(&p->pipe, &err, -1))
+		return;
 	p->later_ms = p->later_ms ? 2 * p->later_ms : LATER_MS;
 	if (p->later_ms > LATER_MAX_MS)
 		p->later_ms = LATER_MAX_MS;
@@ -223,28 +228,41 @@ static int check_epoch(struct publication *p, const struct sc_greeting *g, struc
 	return 1;
 }
 
-static int take_greeting(struct publication *p, const struct sc_client_message *m,
-			 struct sc_err *err)
+/* Fails if this server cannot continue the publication. */
+static int read_greeting(struct publication *p, const struct sc_client_message *m,
+			 struct sc_greeting *g, struct sc_err *err)
 {
-	struct sc_greeting g;
-	uint64_t stored;
 	int rc;
 
 	if (m->binary)
 		return sc_err_set(err, SC_E_PROTOCOL, tried,
 				  "the first message is binary, not a greeting");
-	rc = sc_greeting_parse(m->payload, &p->store, &g, err);
+	rc = sc_greeting_parse(m->payload, &p->store, g, err);
 	if (rc < 0)
 		return rc;
-	if (p->o->producer && !g.tells_producer) {
+	if (p->o->producer && !g->tells_producer) {
 		sc_err_set(err, SC_E_PROTOCOL, tried, "the server does not support producers");
 		return sc_err_next(err, "omit --producer");
 	}
+	return sc_pipe_check_stream(&p->pipe, g->stream_id, err);
+}
+
+static int take_greeting(struct publication *p, const struct sc_client_message *m,
+			 struct sc_err *err)
+{
+	struct sc_greeting g = { 0 };
+	uint64_t stored;
+	int rc;
+
+	if (read_greeting(p, m, &g, err) < 0)
+		return sc_pipe_refused(&p->pipe, err);
 	rc = check_epoch(p, &g, err);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	stored = g.has_producer ? g.producer_seq : 0;
 	rc = sc_outbox_connected(p->box, stored, err);
+	if (rc == SC_E_REFUSED)
+		return sc_pipe_refused(&p->pipe, err);
 	if (rc == 0)
 		rc = sc_pubrow_schema(sc_publines_rows(p->lines), g.schema, err);
 	if (rc < 0)
@@ -303,7 +321,8 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 }
 
 /* The peer closed, or the connection is lost: may it be made again? */
-static int judge(struct publication *p, const struct sc_client_ended *ended, struct sc_err *err)
+static int judge(struct publication *p, const struct sc_client_ended *ended, bool greeted,
+		 struct sc_err *err)
 {
 	struct sc_refusal refusal;
 	uint64_t first, last;
@@ -311,7 +330,7 @@ static int judge(struct publication *p, const struct sc_client_ended *ended, str
 
 	if (!ended->was_open) {
 		*err = *ended->err;
-		return sc_protocol_other(ended->headers, err) ? err->code : 0;
+		return sc_protocol_other(ended->headers, err) ? sc_pipe_refused(&p->pipe, err) : 0;
 	}
 	sc_refusal_parse(ended->close_code, ended->close_reason, &refusal);
 	/* protocol 1 has no word for it: the key is not known */
@@ -322,6 +341,10 @@ static int judge(struct publication *p, const struct sc_client_ended *ended, str
 		rc = sc_refusal_err(&refusal, tried, err);
 		if (refusal.kind == SC_REFUSAL_BAD_REQUEST && strstr(refusal.detail, "producer"))
 			sc_err_next(err, "the server does not support producers: omit --producer");
+		/* These concern one server, and before its greeting no row can be in doubt. */
+		if (!greeted && (refusal.kind == SC_REFUSAL_PUBLISH_DISABLED ||
+				 refusal.kind == SC_REFUSAL_NO_SUCH_STREAM))
+			return sc_pipe_refused(&p->pipe, err);
 		return rc;
 	}
 	if (ended->close_code == SC_CLOSE_TOO_BIG && sc_outbox_in_doubt(p->box, &first, &last)) {
@@ -341,13 +364,15 @@ static int judge(struct publication *p, const struct sc_client_ended *ended, str
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
 {
 	struct publication *p = arg;
+	bool greeted = p->greeted;
 	struct sc_err err;
 
 	p->greeted = false;
 	sc_timer_stop(p->later_timer);
 	sc_err_clear(&err);
 	p->pipe.silent &= ended->was_open;
-	if (!p->pipe.closing && !p->pipe.silent && judge(p, ended, &err) < 0)
+	if (!p->pipe.closing && !p->pipe.silent && !sc_client_failing_over(p->pipe.client) &&
+	    judge(p, ended, greeted, &err) < 0)
 		sc_pipe_give_up(&p->pipe, &err);
 	return sc_pipe_ended(&p->pipe, ended, SC_CLIENT_STANDARD, 0);
 }

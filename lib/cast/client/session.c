@@ -194,6 +194,7 @@ static int check_identity(struct sc_session *s, struct sc_err *err)
 static int parse_greeting(struct sc_session *s, struct sc_span message, bool binary,
 			  struct sc_err *err)
 {
+	bool had_end = s->has_end;
 	struct sc_span at;
 	int rc;
 
@@ -206,8 +207,12 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 	rc = sc_greeting_parse(message, &s->store, &s->greeting, err);
 	if (rc == 0 && s->o.check_greeting)
 		rc = s->o.check_greeting(s->o.arg, &s->greeting, err);
-	if (rc < 0)
+	if (rc == 0)
+		rc = check_identity(s, err);
+	if (rc < 0) {
+		s->has_end = had_end; /* the session may continue on another server */
 		return rc;
+	}
 	s->sc_archive = s->greeting.sc_archive.len != 0;
 	at = s->sc_archive ? s->greeting.sc_archive : s->greeting.archive;
 	if (at.len && !memchr(at.data, 0, at.len)) {
@@ -215,7 +220,7 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 		if (sc_bytes_put(&s->archive, at.data, at.len) < 0 || !sc_bytes_str(&s->archive))
 			return sc_err_nomem(err, "cannot subscribe");
 	}
-	return check_identity(s, err);
+	return 0;
 }
 
 static void note_end(struct sc_session *s)
@@ -432,6 +437,12 @@ int sc_session_peeked(struct sc_session *s, struct sc_span message, bool binary,
 	if (rc == 0)
 		note_end(s);
 	return rc;
+}
+
+void sc_session_cancel_round(struct sc_session *s)
+{
+	if (s->round)
+		s->round--;
 }
 
 bool sc_session_rewind(struct sc_session *s)

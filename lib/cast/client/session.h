@@ -42,7 +42,7 @@ struct sc_session_options {
 	bool whole_history;      /* an explicit "earliest" includes the archive, as a fallback does */
 	bool contiguous;         /* a gap in the offsets is an error */
 	unsigned rounds;         /* catch up so many times in a row; 0 = not at all */
-	/* Called for each greeting before it takes effect; an error ends the session. May be NULL. */
+	/* Called for each greeting before it takes effect; an error rejects it. May be NULL. */
 	int (*check_greeting)(void *arg, const struct sc_greeting *greeting, struct sc_err *err);
 	void *arg;
 };
@@ -97,6 +97,8 @@ enum sc_session_verdict sc_session_closed(struct sc_session *session, int code, 
 int sc_session_peek_target(struct sc_session *session, struct sc_bytes *out, struct sc_err *err);
 int sc_session_peeked(struct sc_session *session, struct sc_span message, bool binary,
 		      struct sc_err *err);
+/* The refusal that began this round came from a server with another stream. */
+void sc_session_cancel_round(struct sc_session *session);
 /* Where the archive of this stream is, as the server has it; empty when it does not say. */
 const char *sc_session_archive(const struct sc_session *session);
 /* The stream's name, for the folder of archives. */

@@ -194,7 +194,6 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 	uint64_t saved;
 	int rc = sc_query_greeting(&s->query, g, err);
 
-	s->answered = s->served = true;
 	if (rc < 0 || !cursor)
 		return rc;
 	if (!g->durable) {
@@ -266,13 +265,37 @@ static void await_until(struct subscription *s)
 			       ms < UNTIL_MAX_MS ? ms + UNTIL_GRACE_MS : UNTIL_MAX_MS);
 }
 
+/* RC is the result of a greeting. False: it was rejected, and this server or the run is over. */
+static bool accept_greeting(struct subscription *s, int rc, struct sc_err *err)
+{
+	if (rc == 0) {
+		s->answered = s->served = true;
+		return true;
+	}
+	if (rc == SC_E_REFUSED || rc == SC_E_USAGE || rc == SC_E_PROTOCOL) /* not a local failure */
+		rc = sc_pipe_refused(&s->pipe, err);
+	if (rc < 0)
+		sc_pipe_give_up(&s->pipe, err);
+	return false;
+}
+
+/* The server whose refusal began a catch-up was rejected. The next one may have the rows itself. */
+static void cancel_catchup(struct subscription *s)
+{
+	if (s->query.unresolved)
+		return;
+	s->peeking = s->asked = false;
+	sc_session_cancel_round(s->session);
+}
+
 /* The first message of a connection that is made for it alone. */
 static void peek(struct subscription *s, const struct sc_client_message *message)
 {
 	struct sc_err err;
+	int rc = sc_session_peeked(s->session, message->payload, message->binary, &err);
 
-	if (sc_session_peeked(s->session, message->payload, message->binary, &err) < 0) {
-		sc_pipe_give_up(&s->pipe, &err);
+	if (!accept_greeting(s, rc, &err)) {
+		cancel_catchup(s);
 		return;
 	}
 	s->peeking = false;
@@ -283,6 +306,7 @@ static void peek(struct subscription *s, const struct sc_client_message *message
 static void on_message(void *arg, const struct sc_client_message *message)
 {
 	struct subscription *s = arg;
+	bool greeting = !sc_session_greeted(s->session);
 	enum sc_session_step step;
 	struct sc_data row;
 	struct sc_err err;
@@ -295,9 +319,9 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		return;
 	}
 	rc = sc_session_message(s->session, message->payload, message->binary, &step, &row, &err);
-	if (rc == 0 && step == SC_STEP_GREETED && start_earlier(s))
+	if (greeting && (!accept_greeting(s, rc, &err) || start_earlier(s)))
 		return;
-	if (rc == 0 && step == SC_STEP_GREETED) {
+	if (greeting) {
 		s->asked = false;
 		await_until(s);
 		sc_client_expect_silence(s->pipe.client);
@@ -391,6 +415,16 @@ static bool cursor_ahead(struct subscription *s, const struct sc_client_ended *e
 	       !sc_session_explicit(s->session);
 }
 
+/* The server refused the subscription, as ERR says. Another may have the stream or the rows. */
+static int refused(struct subscription *s, const struct sc_client_ended *ended, struct sc_err *err)
+{
+	int rc = cursor_ahead(s, ended) ? advise_new_cursor(s, err) : err->code;
+
+	if (rc == SC_E_REFUSED || rc == SC_E_NOLOG || rc == SC_E_USAGE)
+		rc = sc_pipe_refused(&s->pipe, err);
+	return rc < 0 ? rc : aim(s, err);
+}
+
 /* What the end of a connection means, and what comes next. */
 static enum sc_client_next judge(struct subscription *s, const struct sc_client_ended *ended)
 {
@@ -399,6 +433,11 @@ static enum sc_client_next judge(struct subscription *s, const struct sc_client_
 	struct sc_err err;
 	int rc;
 
+	if (sc_client_failing_over(s->pipe.client)) { /* how it closed does not matter */
+		if (aim(s, &err) < 0)
+			sc_pipe_give_up(&s->pipe, &err);
+		return next;
+	}
 	sc_err_clear(&err);
 	rc = sc_query_closed(&s->query, ended->close_code, ended->close_reason, &err);
 	if (rc == 1 || s->restarting) {
@@ -415,8 +454,10 @@ static enum sc_client_next judge(struct subscription *s, const struct sc_client_
 	else if (verdict == SC_VERDICT_CATCH_UP)
 		rc = s->query.unresolved ? finish_lookup(s, &next, &err) : go_back(s, &next, &err);
 	else if (verdict == SC_VERDICT_FAIL)
-		rc = cursor_ahead(s, ended) ? advise_new_cursor(s, &err) : err.code;
-	s->served |= verdict != SC_VERDICT_AGAIN || ended->close_code == SC_CLOSE_NOT_REPLAYABLE;
+		rc = refused(s, ended, &err);
+	if (verdict != SC_VERDICT_FAIL)
+		s->served |= verdict != SC_VERDICT_AGAIN ||
+			     ended->close_code == SC_CLOSE_NOT_REPLAYABLE;
 	if (rc == 0 && err.code && verdict == SC_VERDICT_AGAIN) {
 		sc_events_slow(s->pipe.events, &err, sc_session_resume(s->session));
 		if (ended->wait_ms < 0) /* no retry is left: being too slow is the cause */
@@ -433,19 +474,20 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 {
 	struct subscription *s = arg;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
-	struct sc_err refused;
+	struct sc_err err = *ended->err;
 
 	s->pipe.silent = s->peeked && s->verifying;
 	s->restarting &= ended->was_open;
 	sc_timer_stop(s->until_timer);
 	stop_end_timers(s);
-	if (!s->answered)
+	if (!s->answered && !ended->next_where) {
 		sc_pipe_watch(&s->pipe, true);
-	s->answered = true;
+		s->answered = true;
+	}
 	sc_pipe_check_stuck(&s->pipe, ended, sc_session_rows(s->session));
-	refused = *ended->err;
-	if (!s->pipe.ending && !ended->was_open && sc_protocol_other(ended->headers, &refused))
-		sc_pipe_give_up(&s->pipe, &refused);
+	if (!s->pipe.ending && !ended->was_open && sc_protocol_other(ended->headers, &err) &&
+	    sc_pipe_refused(&s->pipe, &err) < 0)
+		sc_pipe_give_up(&s->pipe, &err);
 	if (!s->pipe.ending)
 		next = judge(s, ended);
 	return sc_pipe_ended(&s->pipe, ended, next, sc_session_resume(s->session));
@@ -630,7 +672,9 @@ static int check_complete(struct subscription *s, struct sc_err *err)
 		return SC_E_UNAVAILABLE;
 	if (!s->served) {
 		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot subscribe",
-			   "the server sent no greeting");
+			   sc_client_has_failover(s->pipe.client)
+				   ? "no server accepted the subscription"
+				   : "the server sent no greeting");
 		sc_err_next(&why, "check the URL and the server's messages");
 	} else if (s->outages) {
 		sc_err_set(
@@ -655,7 +699,7 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 	sc_bytes_init(&s.full, 2 << 20);
 	rc = set_up(&s, err);
 	if (rc == 0) {
-		sc_pipe_await(&s.pipe, options->connection.upgrade_ms);
+		sc_pipe_await(&s.pipe, sc_client_first_response_ms(&options->connection));
 		rc = sc_delivery_run(s.delivery, err);
 		report_gap(&s);
 		if (rc == 0 && !s.pipe.signo)

@@ -67,6 +67,12 @@ bool sc_dshttp_retryable(const struct sc_dshttp *h, int code)
 	       (h->retry.refused && (code == SC_E_NOAUTH || code == SC_E_NOLOG));
 }
 
+bool sc_dshttp_fail_over(struct sc_dshttp *h, const struct sc_err *refusal)
+{
+	return sc_pipe_fail_over(h->pipe, refusal,
+				 sc_httphead_retry_ms(&h->answer.head, sc_wall_us()));
+}
+
 int64_t sc_dshttp_backoff(struct sc_dshttp *h, const struct sc_err *refusal)
 {
 	int64_t after_ms = sc_httphead_retry_ms(&h->answer.head, sc_wall_us()), wait_ms;

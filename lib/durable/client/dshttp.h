@@ -38,6 +38,8 @@ bool sc_dshttp_send(struct sc_dshttp *h, const char *method, struct sc_span targ
 void sc_dshttp_end(struct sc_dshttp *h);
 /* CODE is from sc_ds_status_err: the server is overloaded, or --retry-refused applies. */
 bool sc_dshttp_retryable(const struct sc_dshttp *h, int code);
+/* With several URLs: leave the server that sent this retryable response. False with one URL. */
+bool sc_dshttp_fail_over(struct sc_dshttp *h, const struct sc_err *refusal);
 /* Warns about the refusal and returns the wait before the retry; -1 if no retry is left. */
 int64_t sc_dshttp_backoff(struct sc_dshttp *h, const struct sc_err *refusal);
 

@@ -66,6 +66,7 @@ static const char *method_of(struct sc_dspub *p, struct sc_span *ret_body)
 		sc_bytes_putf(&p->fields, "Content-Type: %s\r\n", p->d->create);
 		break;
 	case STEP_LOOK:
+	case STEP_CHECK:
 		sc_bytes_puts(&p->fields, "\r\n");
 		return "HEAD";
 	case STEP_POST:
@@ -82,6 +83,21 @@ static const char *method_of(struct sc_dspub *p, struct sc_span *ret_body)
 	return p->step == STEP_CREATE ? "PUT" : "POST";
 }
 
+static bool is_write(enum sc_dspub_step step)
+{
+	return step == STEP_POST || step == STEP_CLOSE;
+}
+
+/* The requests before a write act as the handshake when another server could be tried. */
+static int64_t answer_limit_ms(const struct sc_dspub *p)
+{
+	int64_t upgrade_ms = p->o->connection.upgrade_ms;
+
+	if (is_write(p->step) || upgrade_ms <= 0 || !sc_client_has_failover(p->pipe.client))
+		return ANSWER_MS;
+	return upgrade_ms;
+}
+
 static void ask(void *arg)
 {
 	struct sc_dspub *p = arg;
@@ -90,11 +106,15 @@ static void ask(void *arg)
 
 	if (!sc_dshttp_ready(&p->http))
 		return;
+	if (is_write(p->step) && p->checked_server != sc_client_server(p->pipe.client)) {
+		p->step_after_check = p->step;
+		p->step = STEP_CHECK;
+	}
 	method = method_of(p, &body);
 	p->words_len = 0;
 	if (sc_dshttp_send(&p->http, method, sc_span_str(p->http.url.target),
 			   sc_span(p->fields.data, p->fields.len), body))
-		sc_timer_start(p->http.answer_timer, ANSWER_MS);
+		sc_timer_start(p->http.answer_timer, answer_limit_ms(p));
 }
 
 static void on_late(void *arg)
@@ -102,7 +122,8 @@ static void on_late(void *arg)
 	struct sc_dspub *p = arg;
 	struct sc_err err;
 
-	sc_err_set(&err, SC_E_TIMEOUT, tried, "the server did not respond within %d ms", ANSWER_MS);
+	sc_err_set(&err, SC_E_TIMEOUT, tried, "the server did not respond within %lld ms",
+		   (long long)answer_limit_ms(p));
 	sc_client_abort(p->pipe.client, &err);
 }
 
@@ -187,6 +208,8 @@ static void answered(struct sc_dspub *p)
 	sc_dshttp_end(&p->http);
 	if (sc_dspub_answered(p, &err) < 0)
 		sc_pipe_give_up(&p->pipe, &err);
+	else if (sc_client_failing_over(p->pipe.client))
+		return;
 	else if (p->http.answer.closes && !p->pipe.closing)
 		sc_pipe_reconnect(&p->pipe);
 	else
@@ -248,8 +271,11 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	    sc_httpanswer_ends(&p->http.answer)) {
 		p->pipe.silent = true; /* its body was up to the end of the connection */
 		answered(p);
-		return p->pipe.closing ? SC_CLIENT_END : SC_CLIENT_AT_ONCE;
+		if (!sc_client_failing_over(p->pipe.client))
+			return p->pipe.closing ? SC_CLIENT_END : SC_CLIENT_AT_ONCE;
 	}
+	if (sc_client_failing_over(p->pipe.client)) /* after a response: nothing is in doubt */
+		return sc_pipe_ended(&p->pipe, ended, SC_CLIENT_STANDARD, 0);
 	if (!p->pipe.closing && ended->was_open && !was_asking && !p->pipe.ending) {
 		p->pipe.silent = true; /* an idle connection may be closed at any time */
 		return SC_CLIENT_AT_ONCE;

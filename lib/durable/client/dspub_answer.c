@@ -66,6 +66,7 @@ static int behind(struct sc_dspub *p, struct sc_err *err)
 	struct sc_dspost_row row;
 	uint64_t first, last;
 
+	sc_client_proved(p->pipe.client);
 	p->seq_refused = false;
 	p->step = STEP_POST;
 	if (p->d->seq == SC_DSPUB_SEQ_SKIP && p->sent_before) {
@@ -102,19 +103,41 @@ static int other_type(const struct sc_dspub *p, struct sc_span type, struct sc_e
 			   p->type.data);
 }
 
+static int check_stream(struct sc_dspub *p, struct sc_err *err)
+{
+	struct sc_span id;
+
+	if (sc_httphead_find(&p->http.answer.head, "Sc-Stream-Id", 0, &id) &&
+	    sc_pipe_check_stream(&p->pipe, id, err) < 0)
+		return err->code;
+	p->checked_server = sc_client_server(p->pipe.client);
+	return 0;
+}
+
+static int checked(struct sc_dspub *p, struct sc_err *err)
+{
+	if (check_stream(p, err) < 0)
+		return sc_pipe_refused(&p->pipe, err);
+	p->step = p->step_after_check;
+	return 0;
+}
+
 static int looked(struct sc_dspub *p, struct sc_err *err)
 {
 	struct sc_span type, end;
 	int rc;
 
+	if (p->seq_refused && check_stream(p, err) < 0)
+		return sc_pipe_refused(&p->pipe, err);
 	if (told_closed(p))
 		return closed_err(err);
 	if (!sc_httphead_find(&p->http.answer.head, "Content-Type", 0, &type) || !type.len ||
 	    !sc_httphead_find(&p->http.answer.head, "Stream-Next-Offset", 0, &end)) {
 		sc_err_set(err, SC_E_PROTOCOL, tried,
 			   "the response lacks the stream's content type or end offset");
-		return sc_err_next(err, "is this a Durable Streams server? for sc-serve, specify "
-					"--protocol streamcast");
+		sc_err_next(err, "is this a Durable Streams server? for sc-serve, specify "
+				 "--protocol streamcast");
+		return sc_pipe_refused(&p->pipe, err);
 	}
 	if (p->seq_refused)
 		return sc_span_is(type, sc_bytes_str(&p->type)) ? behind(p, err)
@@ -123,9 +146,9 @@ static int looked(struct sc_dspub *p, struct sc_err *err)
 	if (sc_bytes_put(&p->type, type.data, type.len) < 0 || !sc_bytes_str(&p->type))
 		return sc_err_nomem(err, tried);
 	p->tail_known = told_tail(p, &p->tail);
-	rc = sc_dspub_check_state(p, err);
-	if (rc == 0)
-		rc = make_post(p, sc_ds_type_is_json(type), err);
+	if (sc_dspub_check_state(p, err) < 0 || check_stream(p, err) < 0)
+		return sc_pipe_refused(&p->pipe, err);
+	rc = make_post(p, sc_ds_type_is_json(type), err);
 	if (rc == 0)
 		p->step = STEP_POST;
 	return rc;
@@ -203,11 +226,13 @@ static int later(struct sc_dspub *p, struct sc_err *err)
 
 	if (p->step == STEP_POST && sc_dspub_in_doubt(p) && !not_done)
 		return sc_dspost_doubt(p->post, err);
-	wait = sc_dshttp_backoff(&p->http, err);
-	if (wait < 0)
-		return err->code;
+	if (!sc_dshttp_fail_over(&p->http, err)) {
+		wait = sc_dshttp_backoff(&p->http, err);
+		if (wait < 0)
+			return err->code;
+		sc_timer_start(p->http.later_timer, wait);
+	}
 	p->sent_before |= p->step == STEP_POST && !not_done;
-	sc_timer_start(p->http.later_timer, wait);
 	return 0;
 }
 
@@ -255,7 +280,7 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 		sc_err_next(err, "the request held the lines %llu to %llu",
 			    (unsigned long long)first, (unsigned long long)last);
 	}
-	return rc;
+	return rc == SC_E_NOAUTH || rc == SC_E_NOLOG ? sc_pipe_refused(&p->pipe, err) : rc;
 }
 
 int sc_dspub_answered(struct sc_dspub *p, struct sc_err *err)
@@ -263,8 +288,10 @@ int sc_dspub_answered(struct sc_dspub *p, struct sc_err *err)
 	if (p->http.answer.head.status >= 300 || p->http.answer.head.status < 200)
 		return refused(p, err);
 	p->http.refusals = 0;
-	if (p->step == STEP_POST || p->seq_refused)
+	if (p->step == STEP_POST)
 		sc_client_proved(p->pipe.client);
+	if (p->step == STEP_CHECK)
+		return checked(p, err);
 	if (p->step == STEP_LOOK)
 		return looked(p, err);
 	if (p->step == STEP_POST)

@@ -19,7 +19,8 @@
 
 #define SC_DSPUB_WORDS 120 /* of what a server says to a refusal */
 
-enum sc_dspub_step { STEP_CREATE, STEP_LOOK, STEP_POST, STEP_CLOSE };
+/* STEP_CHECK precedes the first write to another server, which may have another stream. */
+enum sc_dspub_step { STEP_CREATE, STEP_LOOK, STEP_POST, STEP_CLOSE, STEP_CHECK };
 
 struct sc_dspub {
 	struct sc_pipe pipe; /* first */
@@ -35,7 +36,8 @@ struct sc_dspub {
 	struct sc_bytes loaded; /* the state file as it was at the start */
 	char words[SC_DSPUB_WORDS]; /* the start of a refusal's body */
 	size_t words_len;
-	enum sc_dspub_step step;
+	enum sc_dspub_step step, step_after_check;
+	size_t checked_server; /* the last one that was seen to have the stream */
 	bool epoch_tried;
 	bool tail_known;
 	bool seq_refused; /* the request, as it seems, for its Stream-Seq */

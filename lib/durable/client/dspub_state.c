@@ -78,19 +78,19 @@ int sc_dspub_check_state(struct sc_dspub *p, struct sc_err *err)
 {
 	struct sc_dspost_state *state = &p->state;
 	struct sc_span id;
+	bool has_id;
 
 	if (!p->d->state)
 		return 0;
-	if (sc_httphead_find(&p->http.answer.head, "Sc-Stream-Id", 0, &id) &&
-	    id.len < sizeof(state->stream_id)) {
-		if (state->stream_id[0] && !sc_span_is(id, state->stream_id))
-			return other_stream(p, "it belongs to another stream with the same path",
-					    err);
-		memcpy(state->stream_id, id.data, id.len);
-	}
+	has_id = sc_httphead_find(&p->http.answer.head, "Sc-Stream-Id", 0, &id) &&
+		 id.len < sizeof(state->stream_id);
+	if (has_id && state->stream_id[0] && !sc_span_is(id, state->stream_id))
+		return other_stream(p, "it belongs to another stream with the same path", err);
 	/* Older files record no end, but a stream that holds their rows cannot be empty. */
 	if (p->tail_known && (p->tail < state->end || (p->tail == 0 && state->after > 0)))
 		return other_stream(p, "the stream ends before the rows that it records", err);
+	if (has_id)
+		memcpy(state->stream_id, id.data, id.len);
 	return 0;
 }
 

@@ -63,7 +63,7 @@ static bool ended_normally(struct sc_dssub *s, const struct sc_client_ended *end
 	struct sc_err err;
 
 	if (!s->http.asking)
-		return ended->was_open;
+		return ended->was_open && !sc_client_failing_over(s->pipe.client);
 	if (!sc_httpanswer_ends(&s->http.answer))
 		return false;
 	if (s->kind == SC_DS_EVENTS)
@@ -80,7 +80,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_dssub *s = arg;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
 
-	sc_dssub_answered(s);
+	if (!ended->next_where)
+		sc_dssub_answered(s);
 	s->pipe.silent &= ended->was_open && !s->pipe.ending;
 	if (!s->pipe.ending && !s->pipe.silent && ended_normally(s, ended)) {
 		s->pipe.silent = true;
@@ -188,7 +189,7 @@ int sc_dssub_run(const struct sc_dssub_options *options, struct sc_subscription_
 	sc_bytes_init(&s.target, 1 << 20);
 	rc = set_up(&s, err);
 	if (rc == 0) {
-		sc_pipe_await(&s.pipe, s.o->connection.upgrade_ms);
+		sc_pipe_await(&s.pipe, sc_client_first_response_ms(&s.o->connection));
 		rc = sc_delivery_run(s.delivery, err);
 		if (rc == 0 && !s.served && !s.pipe.signo)
 			rc = never_served(&s, err);

@@ -67,29 +67,48 @@ static void name_cursor(struct sc_dssub *s, struct sc_err *err)
 			    s->o->delivery.cursor);
 }
 
+/* The response is a failure, as ERR says: retry the request, try another server, or give up. */
+static void take_failure(struct sc_dssub *s, struct sc_err *err)
+{
+	s->kind = SC_DS_NOTHING;
+	if (!sc_dshttp_retryable(&s->http, err->code)) {
+		if (sc_pipe_refused(&s->pipe, err) < 0)
+			sc_pipe_give_up(&s->pipe, err);
+	} else if (!sc_dshttp_fail_over(&s->http, err)) {
+		s->refused = true;
+		s->wait_ms = sc_dshttp_backoff(&s->http, err);
+		if (s->wait_ms < 0)
+			sc_pipe_give_up(&s->pipe, err);
+	}
+	s->refusal = *err;
+	if (sc_client_failing_over(s->pipe.client))
+		sc_dshttp_end(&s->http); /* the rest of the response is not read */
+}
+
 static void take_head(struct sc_dssub *s)
 {
+	const struct sc_httphead *head = &s->http.answer.head;
 	struct sc_err err;
-	int rc = sc_dsread_head(s->read, &s->http.answer.head, &s->kind, &err);
+	/* First, so that another stream's response cannot move the offset. */
+	int rc = head->status == 200 || head->status == 204 ? sc_dssub_identify(s, head, &err) : 0;
 
-	if (rc == SC_E_REFUSED)
-		name_cursor(s, &err);
-	if (sc_dshttp_retryable(&s->http, rc)) {
-		s->kind = SC_DS_NOTHING;
-		s->refused = true;
-		s->refusal = err;
-		s->wait_ms = sc_dshttp_backoff(&s->http, &err);
-		if (s->wait_ms < 0)
-			sc_pipe_give_up(&s->pipe, &err);
-	} else if (rc < 0 || sc_dssub_identify(s, &s->http.answer.head, &err) < 0) {
+	if (rc < 0 && rc != SC_E_REFUSED) { /* the cursor's files cannot be used */
 		sc_pipe_give_up(&s->pipe, &err);
-	} else {
-		s->http.refusals = 0;
-		s->served = true;
-		if (s->kind == SC_DS_EVENTS)
-			sc_timer_stop(
-				s->http.answer_timer); /* silence is its nature: --idle judges */
+		return;
 	}
+	if (rc == 0) {
+		rc = sc_dsread_head(s->read, head, &s->kind, &err);
+		if (rc == SC_E_REFUSED)
+			name_cursor(s, &err);
+	}
+	if (rc < 0) {
+		take_failure(s, &err);
+		return;
+	}
+	s->http.refusals = 0;
+	s->served = true;
+	if (s->kind == SC_DS_EVENTS)
+		sc_timer_stop(s->http.answer_timer); /* silence is its nature: --idle judges */
 }
 
 /* A piece of body: how much of it was taken. */

@@ -44,6 +44,7 @@ static bool hopeless(const struct sc_client *c, const struct sc_link *l)
 static int64_t next_wait(struct sc_client *c, const struct sc_link *l, int64_t now_us)
 {
 	const struct sc_client_retry *r = &c->o.retry;
+	int64_t hold_ms = sc_rotation_hold_ms(&c->rotation, l->retry_after_ms, now_us / 1000);
 	uint64_t random;
 	int64_t wait;
 
@@ -51,12 +52,12 @@ static int64_t next_wait(struct sc_client *c, const struct sc_link *l, int64_t n
 		return -1;
 	sc_random(&random, sizeof(random));
 	wait = sc_client_backoff_ms(r, c->failures, random);
-	if (l->retry_after_ms > wait)
-		wait = l->retry_after_ms;
+	if (hold_ms > wait)
+		wait = hold_ms;
 	if (r->for_ms >= 0) { /* the last try is at the end of that time, not before it */
 		int64_t left = r->for_ms - (now_us - c->trouble_since_us) / 1000;
 
-		if (left <= 0 || l->retry_after_ms > left)
+		if (left <= 0 || hold_ms > left)
 			return -1;
 		if (wait > left)
 			wait = left;
@@ -97,6 +98,19 @@ static const char *advice(const struct sc_err *err)
 		       : "";
 }
 
+static void advise_rounds(const struct sc_client *c, struct sc_err *err, const char *what,
+			  int64_t now_us)
+{
+	char rounds[64] = "";
+
+	if (c->failures > 1)
+		snprintf(rounds, sizeof(rounds), " in %lld rounds and %lld s",
+			 (long long)c->failures,
+			 (long long)((now_us - c->trouble_since_us) / 1000000));
+	sc_err_next(err, "all %zu URLs failed%s%s%s", c->rotation.count, rounds, *what ? "; " : "",
+		    what);
+}
+
 /* The last error, with what was tried before it. */
 static void give_up(struct sc_client *c, const struct sc_err *cause, bool spent, int64_t now_us)
 {
@@ -107,7 +121,9 @@ static void give_up(struct sc_client *c, const struct sc_err *cause, bool spent,
 		      err.code == SC_OK))
 		err.code = SC_E_UNAVAILABLE;
 	sc_err_field_int(&err, "tries", c->failures);
-	if (spent && !err.next[0] && c->failures > 1)
+	if (spent && sc_client_has_failover(c))
+		advise_rounds(c, &err, cause->next[0] ? cause->next : what, now_us);
+	else if (spent && !err.next[0] && c->failures > 1)
 		sc_err_next(&err, "gave up after %lld attempts in %lld s%s%s",
 			    (long long)c->failures,
 			    (long long)((now_us - c->trouble_since_us) / 1000000),
@@ -115,6 +131,28 @@ static void give_up(struct sc_client *c, const struct sc_err *cause, bool spent,
 	else if (spent && !err.next[0] && *what)
 		sc_err_next(&err, "%s", what);
 	finish(c, &err);
+}
+
+/* No retry is left. A refusal does not decide the result while another server might have accepted. */
+static const struct sc_err *final_cause(struct sc_client *c, const struct sc_link *l)
+{
+	char text[1100];
+
+	if (!l->refused || !c->outage.code)
+		return &l->cause;
+	sc_err_line(&l->cause, text, sizeof(text));
+	sc_client_warn(c, text);
+	return &c->outage;
+}
+
+static void try_again(struct sc_client *c, const struct sc_link *l, int64_t backoff_ms,
+		      int64_t now_us)
+{
+	const struct sc_rotation_failure failure = { l->refused, l->retry_after_ms, backoff_ms };
+
+	if (!l->refused)
+		c->outage = l->cause;
+	sc_timer_start(c->wait, sc_rotation_fail(&c->rotation, &failure, now_us / 1000));
 }
 
 static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64_t now,
@@ -149,6 +187,7 @@ static void credit_connection(struct sc_client *c, const struct sc_link *l, int6
 	if (l->proved || (!l->aborted && up_us >= c->o.retry.stable_ms * 1000)) {
 		c->failures = 0;
 		c->trouble_since_us = now_us;
+		sc_rotation_restart(&c->rotation);
 	} else if (!l->aborted) {
 		c->trouble_since_us += up_us;
 	}
@@ -160,19 +199,28 @@ static void tell_ended(struct sc_client *c)
 	struct sc_client_ended ended;
 	int64_t now = sc_mono_us(), usual = 0;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
+	const struct sc_rotation_server *other = NULL;
 	bool asked = c->closing || c->reconnect, no_hope;
 
 	c->reconnect = false;
+	sc_client_name_server(c, &l->cause);
 	if (l->opened_us)
 		credit_connection(c, l, now);
 	if (!c->ever_open && l->cause.code)
 		c->unreached = l->cause;
 	no_hope = !asked && hopeless(c, l);
-	if (!asked) {
+	if (no_hope && !sc_rotation_others_refused(&c->rotation)) {
+		l->refused = true;
+		no_hope = false;
+	}
+	if (!asked && !no_hope)
+		other = sc_rotation_next(&c->rotation, now / 1000);
+	if (!asked && !other) {
 		c->failures++;
 		usual = next_wait(c, l, now);
 	}
 	fill_ended(c, l, now, &ended);
+	ended.next_where = other ? other->where : NULL;
 	ended.wait_ms = c->closing || no_hope ? -1 : usual;
 	if (c->hooks.ended)
 		next = c->hooks.ended(c->arg, &ended);
@@ -186,17 +234,18 @@ static void tell_ended(struct sc_client *c)
 	} else if (next == SC_CLIENT_REST && !c->reconnect) {
 		c->failures = 0;
 		c->down_since_us = c->trouble_since_us = -1;
+		sc_rotation_restart(&c->rotation);
 	} else if (next == SC_CLIENT_AT_ONCE || asked || c->reconnect) {
-		if (!asked)
+		if (!asked && !other)
 			c->failures--;
 		c->reconnect = false;
 		sc_timer_start(c->wait, 0);
 	} else if (next == SC_CLIENT_END) {
 		finish(c, &l->cause);
 	} else if (usual < 0 || (no_hope && next == SC_CLIENT_STANDARD)) {
-		give_up(c, &l->cause, usual < 0 && !no_hope, now);
+		give_up(c, final_cause(c, l), usual < 0 && !no_hope, now);
 	} else {
-		sc_timer_start(c->wait, usual);
+		try_again(c, l, usual, now);
 	}
 	sc_link_free(l);
 }
@@ -303,6 +352,8 @@ int sc_client_new(struct sc_loop *loop, const struct sc_client_options *options,
 	sc_bytes_init(&c->held,
 		      SIZE_MAX / 2); /* bounded by sc_client_full: ahead_max and one message */
 	rc = sc_client_options_copy(options, &c->o, err);
+	if (rc == 0 && options->server_count > 1)
+		rc = sc_rotation_init(&c->rotation, options->servers, options->server_count, err);
 	if (rc < 0)
 		goto out;
 	/* Files that cannot be used are told now, not at the first wss://. */
@@ -431,8 +482,10 @@ int sc_client_set_url(struct sc_client *c, const char *url, struct sc_err *err)
 
 void sc_client_proved(struct sc_client *c)
 {
-	if (c->link)
-		c->link->proved = true;
+	if (!c->link || c->link->proved)
+		return;
+	c->link->proved = true;
+	sc_rotation_forget_refusals(&c->rotation);
 }
 
 void sc_client_expect_silence(struct sc_client *c)
@@ -447,6 +500,62 @@ void sc_client_abort(struct sc_client *c, const struct sc_err *cause)
 		return;
 	c->link->aborted = true;
 	sc_link_fail(c->link, cause);
+}
+
+bool sc_client_has_failover(const struct sc_client *c)
+{
+	return c->rotation.count > 1;
+}
+
+size_t sc_client_server(const struct sc_client *c)
+{
+	return c->rotation.current;
+}
+
+bool sc_client_fail_over(struct sc_client *c, const struct sc_err *cause, bool refused)
+{
+	struct sc_link *l = c->link;
+
+	if (!l || c->closing || !sc_client_has_failover(c) ||
+	    (refused && sc_rotation_others_refused(&c->rotation)))
+		return false;
+	l->abandoned = true;
+	l->refused = refused;
+	l->caused = false; /* the connection may have ended already */
+	sc_client_abort(c, cause);
+	sc_task_queue(c->loop, &c->task);
+	return true;
+}
+
+bool sc_client_failing_over(const struct sc_client *c)
+{
+	return c->link && c->link->abandoned;
+}
+
+void sc_client_name_server(const struct sc_client *c, struct sc_err *err)
+{
+	const struct sc_rotation_server *server = sc_rotation_current(&c->rotation);
+	struct sc_bytes reason = sc_bytes_fixed(err->reason, sizeof(err->reason) - 1);
+
+	if (!server || !err->code || strstr(err->object, server->where) ||
+	    strstr(err->reason, server->where))
+		return;
+	reason.len = strlen(err->reason);
+	(void)SC_BYTES_JOIN(&reason, SC_SPAN(" (server '"), sc_span_str(server->where),
+			    SC_SPAN("')"));
+	err->reason[reason.len] = '\0';
+}
+
+int64_t sc_client_first_response_ms(const struct sc_client_options *o)
+{
+	int64_t connect_ms = o->connect_ms > 0 ? o->connect_ms : 0;
+	int64_t upgrade_ms = o->upgrade_ms > 0 ? o->upgrade_ms : 0;
+	int64_t round_ms;
+
+	if (o->server_count < 2 || __builtin_add_overflow(connect_ms, upgrade_ms, &round_ms) ||
+	    __builtin_mul_overflow(round_ms, o->server_count, &round_ms))
+		return o->upgrade_ms;
+	return round_ms;
 }
 
 void sc_client_ping(struct sc_client *c)

@@ -16,6 +16,10 @@
  * are answered, until it holds ahead_max bytes of messages (and what one read brought); then it
  * stops reading. While it reads no more, the limits on silence and pongs rest. What is held when
  * the connection ends is still told, before `ended`.
+ *
+ * Failover. With several `servers`, a failure leads to the next one at once, and the retry policy
+ * counts and delays rounds instead of attempts (net/http/client/rotation.h). A failure that would end
+ * the client does so only when every server has refused.
  */
 #ifndef SC_NET_WS_CLIENT_H
 #define SC_NET_WS_CLIENT_H
@@ -41,6 +45,8 @@ struct sc_client_retry {
 
 struct sc_client_options {
 	const char *url;
+	const char *const *servers;      /* URLs; if there are several, `url` supplies only the target */
+	size_t server_count;
 	const char *const *headers;      /* "Name: value" */
 	size_t header_count;
 	const char *const *header_files; /* files of such lines, read again for each connection */
@@ -87,6 +93,7 @@ struct sc_client_opened {
 	int64_t took_ms;         /* from the start of this try */
 	int64_t down_ms;         /* since the last connection was lost, -1 for the first one */
 	uint64_t number;         /* of this connection, from 1 */
+	bool new_server;         /* of several: no earlier connection was to this one */
 };
 
 struct sc_client_ended {
@@ -102,6 +109,7 @@ struct sc_client_ended {
 	uint64_t messages, bytes;    /* received on this connection */
 	int64_t failures;            /* in a row, with this one */
 	int64_t wait_ms;             /* what the policy does next: try after this; -1 ends */
+	const char *next_where;      /* the server that is tried next in this round, or NULL */
 };
 
 enum sc_client_next {
@@ -177,6 +185,22 @@ void sc_client_proved(struct sc_client *client);
 void sc_client_expect_silence(struct sc_client *client);
 /* Drop the connection as a failed attempt, however long it lasted; the retry policy applies. */
 void sc_client_abort(struct sc_client *client, const struct sc_err *cause);
+
+bool sc_client_has_failover(const struct sc_client *client); /* there are several servers */
+size_t sc_client_server(const struct sc_client *client);     /* the index of the current one */
+/*
+ * Leave the current server because of CAUSE, discarding its undelivered messages. In the `ended` hook
+ * this replaces the cause. REFUSED: a retry would fail in the same way. False, with nothing changed,
+ * if there is no other server, or if REFUSED and all others have refused too.
+ */
+bool sc_client_fail_over(struct sc_client *client, const struct sc_err *cause, bool refused);
+/* That call succeeded for the current connection. Valid until `ended` returns. */
+bool sc_client_failing_over(const struct sc_client *client);
+/* With several servers, adds the current one to ERR unless ERR names it. */
+void sc_client_name_server(const struct sc_client *client, struct sc_err *err);
+/* The time to allow for finding a server that responds. */
+int64_t sc_client_first_response_ms(const struct sc_client_options *options);
+
 /* Send a ping now, if the WebSocket is open. */
 void sc_client_ping(struct sc_client *client);
 /* 0 if a connection was ever made; otherwise SC_E_UNAVAILABLE with the last attempt's cause. */

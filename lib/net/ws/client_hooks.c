@@ -70,7 +70,7 @@ void sc_client_batch(struct sc_client *c)
 
 static bool discards(const struct sc_client *c)
 {
-	return (c->closing && !c->finishing) || c->reconnect;
+	return (c->closing && !c->finishing) || c->reconnect || (c->link && c->link->abandoned);
 }
 
 void sc_client_tell_held(struct sc_client *c)
@@ -133,6 +133,7 @@ static void put_place(const struct sc_link *l, char *ret_text, size_t size)
 void sc_client_link_opened(struct sc_client *c, struct sc_span headers)
 {
 	struct sc_link *l = c->link;
+	struct sc_rotation_server *server = sc_rotation_current(&c->rotation);
 	int64_t now = l->opened_us;
 	char place[SC_TRANSPORT_WHERE];
 	struct sc_client_opened opened = {
@@ -145,11 +146,14 @@ void sc_client_link_opened(struct sc_client *c, struct sc_span headers)
 		.took_ms = (now - l->begun_us) / 1000,
 		.down_ms = c->down_since_us < 0 ? -1 : (now - c->down_since_us) / 1000,
 		.number = ++c->number,
+		.new_server = server && !server->reached,
 	};
 
 	put_place(l, place, sizeof(place));
-	if (c->number == 1)
+	if (c->number == 1 || opened.new_server)
 		warn_about(c, l);
+	if (server)
+		server->reached = true;
 	c->ever_open |= !c->o.raw; /* else with the first bytes: so far it is only connected */
 	if (c->hooks.opened)
 		c->hooks.opened(c->arg, &opened);

@@ -13,6 +13,7 @@
 #define SC_NET_WS_CLIENT_INTERNAL_H
 
 #include "net/http/client/httpanswer.h"
+#include "net/http/client/rotation.h"
 #include "net/http/client/transport.h"
 #include "net/loop/task.h"
 #include "net/ws/client.h"
@@ -51,6 +52,8 @@ struct sc_link {
 	/* how it ended */
 	bool caused;
 	struct sc_err cause;
+	bool abandoned;                /* by sc_client_fail_over */
+	bool refused;                  /* for good, but another server may accept */
 	int status;
 	struct sc_span refusal_fields; /* in the client's `in` */
 	int64_t retry_after_ms;
@@ -80,7 +83,9 @@ struct sc_client {
 	bool finishing;                /* closing, but messages are still delivered */
 	bool start;                    /* connect in the next task */
 	int depth;                     /* inside how many of our callbacks */
-	int64_t failures;
+	int64_t failures;              /* failed rounds in a row */
+	struct sc_rotation rotation;   /* all-zero with one server */
+	struct sc_err outage;          /* the last failure that was not a refusal */
 	int64_t down_since_us, trouble_since_us; /* -1: not */
 	uint64_t number;
 	struct sc_err unreached;       /* why no connection has been made yet */

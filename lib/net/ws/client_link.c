@@ -562,22 +562,43 @@ static void dialed(void *arg, int fd, const char *address, const struct sc_err *
 		ready(l, 0);
 }
 
+/* The current server of the rotation, with the target of the client's URL. */
+static int route_to(struct sc_link *l, const struct sc_rotation_server *server, struct sc_err *err)
+{
+	struct sc_url url = { 0 };
+	int rc = sc_transport_route(&l->net, server->url, l->client->o.proxy, err);
+
+	if (rc == 0)
+		rc = sc_url_parse(l->client->o.url, &url, err);
+	if (rc == 0) {
+		free(l->net.url.target);
+		l->net.url.target = url.target;
+		url.target = NULL;
+	}
+	sc_url_done(&url);
+	return rc;
+}
+
 /* The face to client.c. */
 
 void sc_link_begin(struct sc_link *l)
 {
 	struct sc_client *c = l->client;
 	struct sc_tls_files files = { c->o.ca, c->o.cert, c->o.key, c->o.insecure };
+	const struct sc_rotation_server *server = sc_rotation_current(&c->rotation);
 	struct sc_err err;
-	int rc = sc_transport_route(&l->net, c->o.url, c->o.proxy, &err);
+	int rc = server ? route_to(l, server, &err)
+			: sc_transport_route(&l->net, c->o.url, c->o.proxy, &err);
 
+	if (server && !server->reached) /* its URL may have credentials of its own */
+		c->checked_overrides = false;
 	if (l->target.anonymous)
 		files.cert = files.key = NULL;
 	if (rc == 0 && !c->tls && (l->net.url.tls || l->net.proxy.url.tls))
 		rc = sc_tls_context_new(&files, &c->tls, &err);
 	l->net.tls_context = c->tls;
 	l->net.server_name = l->target.anonymous ? NULL : c->o.server_name;
-	l->net.scheme_proven = c->ever_open;
+	l->net.scheme_proven = c->ever_open && (!server || server->reached);
 	if (rc < 0 || sc_transport_dial(&l->net, c->loop, dialed, l, &err) < 0)
 		sc_link_fail(l, &err);
 	else
@@ -690,6 +711,7 @@ void sc_client_leave(struct sc_client *c)
 	sc_tls_context_free(c->tls);
 	sc_bytes_done(&c->held);
 	sc_client_options_done(&c->o);
+	sc_rotation_done(&c->rotation);
 	free(c->in);
 	free(c);
 }

@@ -113,8 +113,8 @@ int sc_client_options_copy(const struct sc_client_options *from, struct sc_clien
 		return rc;
 	if (o.raw)
 		o.ping_ms = 0;
-	o.headers = o.header_files = NULL;
-	o.header_count = o.header_file_count = 0;
+	o.headers = o.header_files = o.servers = NULL; /* the rotation copies the servers */
+	o.header_count = o.header_file_count = o.server_count = 0;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
 		char **to = text_at(&o, i);
 
