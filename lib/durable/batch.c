@@ -23,6 +23,8 @@ static void settle(struct sc_ds_work *work)
 		if (entry->told)
 			ds->events[entry->told - 1].tail = entry->stream.tail;
 	}
+	if (work->unsettled)
+		atomic_store(&ds->forks_due, true);
 	pthread_mutex_lock(&ds->lock);
 	ds->stats.commits++;
 	ds->stats.appended += work->appended;

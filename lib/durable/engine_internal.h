@@ -16,6 +16,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/bytes.h"
 #include "base/endian.h"
@@ -45,6 +46,15 @@ enum sc_ds_table {
 	SC_DS_DUE,       /* 'L' a lease or 'A' a delivery, time, number -> nothing */
 	SC_DS_TABLES
 };
+
+/* The tables for forks across shards, which a local store does not have. */
+enum {
+	SC_DS_REMOTE_FORKS = SC_KV_TABLES_MAX - 2, /* source sid, fork's shard, fork sid -> nothing */
+	SC_DS_UNSETTLED /* sid of a placeholder or a removed fork -> its source's path */
+};
+_Static_assert((int)SC_DS_TABLES <= (int)SC_DS_REMOTE_FORKS && SC_DS_REMOTE_FORKS == 22,
+	       "table numbers are stored");
+#define SC_DS_REMOTE_FORK_KEY 24
 
 #define SC_DS_FORMAT 1
 #define SC_DS_RUN_MAX 65520u   /* 16 whole pages of LMDB; a longer message is a run alone */
@@ -79,6 +89,7 @@ static inline struct sc_span sc_ds_key_span(const struct sc_ds_key *key)
 }
 void sc_ds_key1(struct sc_ds_key *ret_key, uint64_t a);
 void sc_ds_key2(struct sc_ds_key *ret_key, uint64_t a, uint64_t b);
+void sc_ds_key_remote_fork(struct sc_ds_key *ret_key, uint64_t source, unsigned shard, uint64_t sid);
 int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span id,
 		       struct sc_err *err);
 int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
@@ -111,6 +122,9 @@ struct sc_ds_pages {
  * FROM is inside a message. A loan borrows from the transaction. */
 int sc_ds_runs_read(struct sc_kv_txn *txn, const struct sc_ds_stream *stream, uint64_t from,
 		    const struct sc_ds_pages *pages, uint64_t *ret_end, struct sc_err *err);
+/* Appends the frames that begin in [FROM, TO) to OUT. FROM must be a boundary. */
+int sc_ds_runs_frames(struct sc_kv_txn *txn, const struct sc_ds_stream *stream, uint64_t from,
+		      uint64_t to, struct sc_bytes *out, struct sc_err *err);
 
 /* -- loan.c -- */
 /* Whether MESSAGE is worth a part of its own, and there is one. */
@@ -185,6 +199,12 @@ struct sc_ds_subs_hooks {
 	void (*close_keys)(struct sc_ds_keys *keys);
 };
 
+/* A thread that fills a placeholder. */
+struct sc_ds_copying {
+	LIST_ENTRY(sc_ds_copying) link;
+	uint64_t sid; /* only the writer's thread sets it */
+};
+
 #define SC_DS_ASIDE_MAX 256u
 
 struct sc_ds {
@@ -203,6 +223,8 @@ struct sc_ds {
 	atomic_bool stopping, broken, closing;
 	pthread_t writer;
 	bool has_writer;
+	LIST_HEAD(, sc_ds_copying) copying; /* with `lock` */
+	atomic_bool forks_due;
 
 	struct sc_ds_shelf shelves[SC_DS_SHELVES];
 	atomic_uint_fast64_t waiters;
@@ -275,6 +297,7 @@ struct sc_ds_work {
 	struct sc_ds_entry *news;/* streams that subscriptions have not heard of yet */
 	uint64_t wakes, leases_over, fenced, links_refused, wakes_unheard;
 	uint64_t hooks[3];       /* enum sc_ds_outcome */
+	uint64_t unsettled;      /* the last copied fork that was removed; 0: none */
 };
 
 int sc_ds_work_path(struct sc_ds_work *work, struct sc_span path, struct sc_ds_entry **ret_entry,
@@ -317,6 +340,29 @@ int sc_ds_batch_look(struct sc_ds *ds, struct sc_err *err);
 /* -- write.c -- */
 /* Decides one call: its answer, and what it changes. */
 int sc_ds_write(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_err *err);
+/* The parts of a PUT and a DELETE. The two that find something return 1 unless ANSWER is final. */
+struct sc_ds_fork_point {
+	struct sc_ds_entry *source; /* NULL: no fork */
+	uint64_t at;
+	struct sc_span prefix; /* in ds->prefix */
+};
+int sc_ds_is_sealed(struct sc_ds_work *work, struct sc_span path, struct sc_err *err);
+int sc_ds_find_target(struct sc_ds_work *work, struct sc_span path, const struct sc_ds_create *plan,
+		      int64_t now_us, struct sc_ds_entry **ret_entry, struct sc_ds_answer *answer,
+		      struct sc_err *err);
+int sc_ds_find_fork(struct sc_ds_work *work, const struct sc_ds_create *create, int64_t now_us,
+		    struct sc_ds_fork_point *ret_fork, struct sc_ds_answer *answer,
+		    struct sc_err *err);
+int sc_ds_insert(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_ds_stream *made,
+		 struct sc_err *err);
+/* Appends the first messages of a new stream, and answers 201. */
+int sc_ds_fill(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_span fork_prefix,
+	       const struct sc_ds_messages *messages, struct sc_ds_answer *answer,
+	       struct sc_err *err);
+int sc_ds_delete(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_err *err);
+/* Records that the source of FORK, in another shard, may have to release it. */
+int sc_ds_note_unsettled(struct sc_ds_work *work, const struct sc_ds_stream *fork,
+			 struct sc_err *err);
 /* Gone when forks refer to it, else away, with the gone sources that nobody else refers to. */
 int sc_ds_remove(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err);
 int sc_ds_purge(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err);
@@ -327,6 +373,10 @@ int sc_ds_mark(struct sc_ds_work *work, uint64_t sid, char what, struct sc_err *
 /* When to look at it again: its row of the expiry index. INT64_MAX: never. */
 int sc_ds_index(struct sc_ds_work *work, struct sc_ds_entry *entry, int64_t at_us,
 		struct sc_err *err);
+
+/* -- fork_repair.c -- */
+/* Removes ENTRY if it is a placeholder that no thread fills. */
+int sc_ds_purge_abandoned(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err);
 
 /* -- upkeep.c: in the writer's transactions -- */
 int sc_ds_store_accesses(struct sc_ds_work *work, size_t max, struct sc_err *err);
@@ -372,5 +422,8 @@ int sc_ds_engine_open(struct sc_kv *kv, const char *folder, const struct sc_ds_s
 /* -- queue.c -- */
 /* A list of calls is answered: their loads go, `done` is called. */
 void sc_ds_finish(struct sc_ds *ds, struct sc_ds_call *calls);
+typedef int sc_ds_work_fn(struct sc_ds_call *call, struct sc_ds_work *work, struct sc_err *err);
+/* Runs call->work and waits for its commit. ANSWER takes the place of call->answer. */
+void sc_ds_call_work(struct sc_ds *ds, struct sc_ds_call *call, struct sc_ds_answer *answer);
 
 #endif

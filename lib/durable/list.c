@@ -27,7 +27,7 @@ static int row(struct listing *l, struct sc_kv_txn *txn, struct sc_span key, str
 	if (key.len < below.len || memcmp(key.data, below.data, below.len))
 		return 0;
 	rc = sc_ds_load_named(txn, value, &stream, err);
-	if (rc < 0 || stream.gone)
+	if (rc < 0 || stream.gone || stream.copying)
 		return rc;
 	if (sc_bytes_put(&l->page, &len, sizeof(len)) < 0 ||
 	    sc_ds_stream_encode(&stream, &l->page) < 0)

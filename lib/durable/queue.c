@@ -166,3 +166,11 @@ void sc_ds_call(struct sc_ds *ds, struct sc_ds_call *call)
 	pthread_cond_destroy(&b.done);
 	pthread_mutex_destroy(&b.lock);
 }
+
+void sc_ds_call_work(struct sc_ds *ds, struct sc_ds_call *call, struct sc_ds_answer *answer)
+{
+	call->op = SC_DS_OP_WORK;
+	call->answer = *answer;
+	sc_ds_call(ds, call);
+	*answer = call->answer;
+}

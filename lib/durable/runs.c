@@ -267,6 +267,25 @@ int sc_ds_runs_read(struct sc_kv_txn *txn, const struct sc_ds_stream *stream, ui
 	return rc;
 }
 
+int sc_ds_runs_frames(struct sc_kv_txn *txn, const struct sc_ds_stream *stream, uint64_t from,
+		      uint64_t to, struct sc_bytes *out, struct sc_err *err)
+{
+	struct walk w = { .cursor = NULL };
+	struct sc_span message;
+	int rc = start(&w, txn, stream, from, err);
+
+	if (rc == 0)
+		rc = find_run(&w, err);
+	while (rc == 1 && w.at < to && (rc = next(&w, &message, err)) == 1)
+		if (sc_bytes_put(out, message.data - SC_DS_FRAME_HEAD,
+				 SC_DS_FRAME_HEAD + message.len) < 0)
+			rc = sc_err_nomem(err, "cannot read a stream");
+	done(&w);
+	if (rc == 0)
+		return sc_ds_damaged(err, "a copy begins inside a message", stream->sid);
+	return rc < 0 ? rc : 0;
+}
+
 int sc_ds_runs_point(struct sc_kv_txn *txn, const struct sc_ds_stream *stream, uint64_t at,
 		     bool json, uint64_t count, struct sc_ds_point *ret_point, struct sc_err *err)
 {

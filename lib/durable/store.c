@@ -41,6 +41,13 @@ void sc_ds_key2(struct sc_ds_key *ret_key, uint64_t a, uint64_t b)
 	ret_key->len = 16;
 }
 
+void sc_ds_key_remote_fork(struct sc_ds_key *ret_key, uint64_t source, unsigned shard, uint64_t sid)
+{
+	sc_ds_key2(ret_key, source, shard);
+	sc_put_be64(ret_key->data + 16, sid);
+	ret_key->len = SC_DS_REMOTE_FORK_KEY;
+}
+
 int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span id,
 		       struct sc_err *err)
 {

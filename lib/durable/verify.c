@@ -83,22 +83,34 @@ static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	return 0;
 }
 
-static int check_forks(struct check *c, const struct sc_ds_stream *s, struct sc_err *err)
+/* Adds the rows of TABLE that name SID as their source to *FORKS. */
+static int count_forks(struct check *c, int table, uint64_t sid, uint64_t *forks,
+		       struct sc_err *err)
 {
+	size_t key_len = table == SC_DS_FORKS ? 16 : SC_DS_REMOTE_FORK_KEY;
 	struct sc_kv_cursor *cursor = NULL;
 	struct sc_span key, value;
 	struct sc_ds_key from;
-	uint64_t forks = 0;
-	int rc = sc_kv_cursor_open(c->txn, SC_DS_FORKS, &cursor, err);
+	int rc = sc_kv_cursor_open(c->txn, table, &cursor, err);
 
-	sc_ds_key1(&from, s->sid);
+	sc_ds_key1(&from, sid);
 	if (rc == 0)
 		rc = sc_kv_cursor_seek(cursor, sc_ds_key_span(&from), &key, &value, err);
-	while (rc == 1 && key.len == 16 && sc_get_be64(key.data) == s->sid) {
-		forks++;
+	while (rc == 1 && key.len == key_len && sc_get_be64(key.data) == sid) {
+		++*forks;
 		rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
 	}
 	sc_kv_cursor_close(cursor);
+	return rc < 0 ? rc : 0;
+}
+
+static int check_forks(struct check *c, const struct sc_ds_stream *s, struct sc_err *err)
+{
+	uint64_t forks = 0;
+	int rc = count_forks(c, SC_DS_FORKS, s->sid, &forks, err);
+
+	if (rc == 0 && sc_kv_is_remote(c->ds->kv))
+		rc = count_forks(c, SC_DS_REMOTE_FORKS, s->sid, &forks, err);
 	if (rc < 0)
 		return rc;
 	if (forks != s->forks)
@@ -137,6 +149,12 @@ static int check_rows(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	}
 	if (s->indexed_us > sc_ds_stream_deadline(s))
 		fault(c, s->sid, "it would expire too late");
+	if (rc >= 0 && s->copying && sc_kv_is_remote(c->ds->kv)) {
+		sc_ds_key1(&key, s->sid);
+		rc = has(c, SC_DS_UNSETTLED, &key, &value, err);
+		if (rc == 0)
+			fault(c, s->sid, "it is an unfinished copy that repair would not find");
+	}
 	if (rc < 0 || !s->source_sid)
 		return rc < 0 ? rc : 0;
 	sc_ds_key2(&key, s->source_sid, s->sid);
@@ -157,7 +175,7 @@ static int check_stream(struct check *c, struct sc_span record, struct sc_err *e
 
 	if (sc_ds_stream_decode(record, &stream, NULL) < 0)
 		return 1;
-	c->got.streams++;
+	c->got.streams += !stream.copying;
 	c->got.gone += stream.gone;
 	rc = check_rows(c, &stream, err);
 	if (rc == 0)

@@ -50,6 +50,16 @@ int sc_ds_mark(struct sc_ds_work *work, uint64_t sid, char what, struct sc_err *
 	return sc_kv_put(work->txn, SC_DS_DELETES, sc_ds_key_span(&key), sc_span(&what, 1), err);
 }
 
+int sc_ds_note_unsettled(struct sc_ds_work *work, const struct sc_ds_stream *fork,
+			 struct sc_err *err)
+{
+	struct sc_ds_key key;
+
+	sc_ds_key1(&key, fork->sid);
+	return sc_kv_put(work->txn, SC_DS_UNSETTLED, sc_ds_key_span(&key), fork->asked.forked_from,
+			 err);
+}
+
 /* The rows of one stream that nobody refers to, but for its data, which goes in the background. */
 static int erase(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err)
 {
@@ -70,6 +80,9 @@ static int erase(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_e
 	if (rc >= 0 && stream->source_sid) {
 		sc_ds_key2(&key, stream->source_sid, stream->sid);
 		rc = sc_kv_del(work->txn, SC_DS_FORKS, sc_ds_key_span(&key), err);
+	} else if (rc >= 0 && stream->asked.forked_from.data && sc_kv_is_remote(work->ds->kv)) {
+		rc = sc_ds_note_unsettled(work, stream, err);
+		work->unsettled = stream->sid;
 	}
 	entry->exists = entry->dirty = false;
 	sc_bytes_clear(&entry->run);
@@ -134,15 +147,9 @@ int sc_ds_next_sid(struct sc_ds_work *work, uint64_t *ret_sid, struct sc_err *er
 	return 0;
 }
 
-struct fork {
-	struct sc_ds_entry *source; /* NULL: no fork */
-	uint64_t at;
-	struct sc_span prefix; /* in ds->prefix */
-};
-
-/* 1 = the fork can be made. */
-static int find_fork(struct sc_ds_work *work, const struct sc_ds_create *create, int64_t now_us,
-		     struct fork *ret_fork, struct sc_ds_answer *answer, struct sc_err *err)
+int sc_ds_find_fork(struct sc_ds_work *work, const struct sc_ds_create *create, int64_t now_us,
+		    struct sc_ds_fork_point *ret_fork, struct sc_ds_answer *answer,
+		    struct sc_err *err)
 {
 	struct sc_bytes *copy = &work->ds->prefix;
 	struct sc_ds_entry *source = NULL;
@@ -178,8 +185,8 @@ static int find_fork(struct sc_ds_work *work, const struct sc_ds_create *create,
 }
 
 /* The rows of a new stream; its spans move into the entry's own memory. */
-static int insert(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_ds_stream *made,
-		  struct sc_err *err)
+int sc_ds_insert(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_ds_stream *made,
+		 struct sc_err *err)
 {
 	struct sc_ds_key key;
 	char sid[8];
@@ -211,8 +218,8 @@ static int insert(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_
 	return rc;
 }
 
-static int refer(struct sc_ds_work *work, const struct fork *fork, struct sc_ds_entry *entry,
-		 struct sc_err *err)
+static int refer(struct sc_ds_work *work, const struct sc_ds_fork_point *fork,
+		 struct sc_ds_entry *entry, struct sc_err *err)
 {
 	struct sc_ds_key key;
 
@@ -222,31 +229,43 @@ static int refer(struct sc_ds_work *work, const struct fork *fork, struct sc_ds_
 	return sc_kv_put(work->txn, SC_DS_FORKS, sc_ds_key_span(&key), sc_span("", 0), err);
 }
 
-static int fill(struct sc_ds_work *work, struct sc_ds_entry *entry, const struct fork *fork,
-		const struct sc_ds_messages *messages, struct sc_err *err)
+int sc_ds_fill(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_span fork_prefix,
+	       const struct sc_ds_messages *messages, struct sc_ds_answer *answer,
+	       struct sc_err *err)
 {
-	struct sc_ds_messages prefix = { .bytes = fork->prefix, .count = 1 };
+	struct sc_ds_messages prefix = { .bytes = fork_prefix, .count = 1 };
 	uint64_t *tail = &entry->stream.tail;
 	int rc = 0;
 
-	if (fork->prefix.len) {
-		prefix.size = SC_DS_FRAME_HEAD + fork->prefix.len;
+	if (fork_prefix.len) {
+		prefix.size = SC_DS_FRAME_HEAD + fork_prefix.len;
 		rc = sc_ds_work_append(work, entry, *tail, &prefix, err);
 		*tail += prefix.size;
 	}
 	if (rc == 0)
 		rc = sc_ds_work_append(work, entry, *tail, messages, err);
 	*tail += messages->size;
+	if (rc == 0)
+		rc = sc_ds_work_tell(work, SC_DS_CREATED, entry, err);
+	if (rc == 0 && sc_ds_create_answer(&entry->stream, true, answer) < 0)
+		rc = sc_err_nomem(err, "cannot create a stream");
 	return rc;
 }
 
-/* What is at the path of a PUT; an expired stream that nobody forks makes room. 1 = go on. */
-static int find_target(struct sc_ds_work *work, struct sc_span path,
-		       const struct sc_ds_create *plan, int64_t now_us,
-		       struct sc_ds_entry **ret_entry, struct sc_ds_answer *answer,
-		       struct sc_err *err)
+int sc_ds_is_sealed(struct sc_ds_work *work, struct sc_span path, struct sc_err *err)
 {
 	struct sc_span group = sc_ds_path_group(path), value;
+
+	return group.len > 1
+		       ? sc_kv_get(work->txn, SC_DS_SEALS, sc_span_skip(group, 1), &value, err)
+		       : 0;
+}
+
+/* What is at the path of a PUT; an expired stream that nobody forks makes room. 1 = go on. */
+int sc_ds_find_target(struct sc_ds_work *work, struct sc_span path, const struct sc_ds_create *plan,
+		      int64_t now_us, struct sc_ds_entry **ret_entry, struct sc_ds_answer *answer,
+		      struct sc_err *err)
+{
 	struct sc_ds_entry *entry;
 	int rc = sc_ds_work_path(work, path, &entry, err);
 
@@ -255,9 +274,8 @@ static int find_target(struct sc_ds_work *work, struct sc_span path,
 		rc = sc_ds_purge(work, entry, err);
 		work->expired++;
 	}
-	if (rc == 0 && group.len > 1)
-		rc = sc_kv_get(work->txn, SC_DS_SEALS, sc_span(group.data + 1, group.len - 1),
-			       &value, err);
+	if (rc == 0)
+		rc = sc_ds_is_sealed(work, path, err);
 	if (rc < 0)
 		return rc;
 	*ret_entry = entry;
@@ -274,16 +292,16 @@ static int create(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_er
 	struct sc_ds_entry *entry;
 	struct sc_ds_create plan;
 	struct sc_ds_stream made;
-	struct fork fork = { .at = 0 };
+	struct sc_ds_fork_point fork = { .at = 0 };
 	int rc;
 
 	if (!sc_ds_create_parse(request, &plan, answer))
 		return 0;
-	rc = find_target(work, request->path, &plan, now_us, &entry, answer, err);
+	rc = sc_ds_find_target(work, request->path, &plan, now_us, &entry, answer, err);
 	if (rc <= 0)
 		return rc;
 	if (plan.asked.forked_from.data) {
-		rc = find_fork(work, &plan, now_us, &fork, answer, err);
+		rc = sc_ds_find_fork(work, &plan, now_us, &fork, answer, err);
 		if (rc <= 0)
 			return rc;
 	}
@@ -292,15 +310,11 @@ static int create(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_er
 		return 0;
 	rc = sc_ds_work_claim(work, messages.size + fork.prefix.len, err);
 	if (rc == 0)
-		rc = insert(work, entry, &made, err);
+		rc = sc_ds_insert(work, entry, &made, err);
 	if (rc == 0 && fork.source)
 		rc = refer(work, &fork, entry, err);
 	if (rc == 0)
-		rc = fill(work, entry, &fork, &messages, err);
-	if (rc == 0)
-		rc = sc_ds_work_tell(work, SC_DS_CREATED, entry, err);
-	if (rc == 0 && sc_ds_create_answer(&entry->stream, true, answer) < 0)
-		rc = sc_err_nomem(err, "cannot create a stream");
+		rc = sc_ds_fill(work, entry, fork.prefix, &messages, answer, err);
 	return rc;
 }
 
@@ -389,7 +403,7 @@ static int find_live(struct sc_ds_work *work, struct sc_ds_call *call,
 				   &call->answer);
 }
 
-static int delete (struct sc_ds_work *work, struct sc_ds_call *call, struct sc_err *err)
+int sc_ds_delete(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_err *err)
 {
 	struct sc_ds_entry *entry;
 	int rc = find_live(work, call, &entry, err);
@@ -463,7 +477,7 @@ int sc_ds_write(struct sc_ds_work *work, struct sc_ds_call *call, struct sc_err 
 	case SC_DS_POST:
 		return append(work, call, err);
 	case SC_DS_DELETE:
-		return delete (work, call, err);
+		return sc_ds_delete(work, call, err);
 	case SC_DS_HEAD:
 	case SC_DS_GET:
 		break;

@@ -113,6 +113,8 @@ bool sc_ds_create_target(const struct sc_ds_create *create, const struct sc_ds_s
 {
 	if (!stream)
 		return !sealed || refuse(answer, CONFLICT, "no new streams in this group: sealed");
+	if (stream->copying)
+		return refuse_placeholder(answer);
 	if (stream->gone || sc_ds_stream_expired(stream, now_us))
 		return refuse(answer, CONFLICT, "the path is held by a deleted stream with forks");
 	if (!config_same(create, stream))
@@ -130,6 +132,8 @@ bool sc_ds_create_source(const struct sc_ds_create *create, const struct sc_ds_s
 
 	if (!source)
 		return refuse(answer, 404, "there is no stream to fork");
+	if (source->copying)
+		return refuse_placeholder(answer);
 	if (source->gone)
 		return refuse(answer, CONFLICT, "the stream to fork was deleted");
 	if (sc_ds_stream_expired(source, now_us))

@@ -24,7 +24,8 @@ enum {
 	ASKED_EXPIRY = 1u << 8,
 	ASKED_FORK = 1u << 9,
 	ASKED_OFFSET = 1u << 10,
-	KNOWN = (1u << 11) - 1,
+	COPYING = 1u << 11,
+	KNOWN = (1u << 12) - 1,
 };
 
 int64_t sc_ds_stream_deadline(const struct sc_ds_stream *stream)
@@ -48,7 +49,7 @@ static uint32_t flags_of(const struct sc_ds_stream *s)
 	       (s->asked.life.has_ttl ? ASKED_TTL : 0) |
 	       (s->asked.life.has_expiry ? ASKED_EXPIRY : 0) |
 	       (s->asked.forked_from.data ? ASKED_FORK : 0) |
-	       (s->asked.has_offset ? ASKED_OFFSET : 0);
+	       (s->asked.has_offset ? ASKED_OFFSET : 0) | (s->copying ? COPYING : 0);
 }
 
 int sc_ds_stream_encode(const struct sc_ds_stream *s, struct sc_bytes *out)
@@ -126,6 +127,7 @@ int sc_ds_stream_decode(struct sc_span record, struct sc_ds_stream *ret_stream, 
 				  (int)version);
 	s.closed = flags & CLOSED;
 	s.gone = flags & GONE;
+	s.copying = flags & COPYING;
 	s.has_closer = flags & CLOSER;
 	s.life.has_ttl = flags & TTL;
 	s.life.has_expiry = flags & EXPIRY;

@@ -51,6 +51,7 @@ struct sc_ds_stream {
 	uint32_t fork_depth;  /* sources behind it */
 	uint64_t forks;       /* that refer to it, gone ones with forks of their own too */
 	struct sc_ds_asked asked;
+	bool copying;         /* only a placeholder: its source is in another shard (durable/fork.h) */
 };
 
 struct sc_ds_producer {
