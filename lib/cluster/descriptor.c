@@ -47,7 +47,8 @@ static int parse(struct sc_store *store, struct sc_span text, struct sc_descript
 		return advise(store, "upgrade to a newer version", err);
 	}
 	if (!format || !sc_json_get_text(&top, "kind", kind, sizeof(kind)) ||
-	    !sc_json_get_u64(&top, "shards", &shards) ||
+	    !sc_json_get_u64(&top, "shards", &shards) || !shards ||
+	    shards > SC_DESCRIPTOR_SHARDS_MAX ||
 	    !sc_json_get_text(&top, "id", d->id, sizeof(d->id)) || !is_id(d->id) ||
 	    !sc_json_get_text(&top, "secret", d->secret, sizeof(d->secret)) || !is_id(d->secret)) {
 		sc_err_set(err, SC_E_CONFIG, tried, "its " NAME " is not a store descriptor");
@@ -57,11 +58,12 @@ static int parse(struct sc_store *store, struct sc_span text, struct sc_descript
 		sc_err_set(err, SC_E_CONFIG, tried, "its kind is '%s', not '%s'", kind, d->kind);
 		return advise(store, "use another prefix", err);
 	}
-	if (shards != d->shards) {
-		sc_err_set(err, SC_E_CONFIG, tried, "it has %" PRIu64 " shards, not %u", shards,
-			   d->shards);
-		return advise(store, "use the version and settings that created it", err);
+	if (d->shards && d->shards != shards) {
+		sc_err_set(err, SC_E_CONFIG, tried, "it has %" PRIu64 " shard%s, not %u", shards,
+			   shards == 1 ? "" : "s", d->shards);
+		return advise(store, "omit --shards; a store's shard count cannot be changed", err);
 	}
+	d->shards = (unsigned)shards;
 	return 0;
 }
 
@@ -86,7 +88,7 @@ static int create(struct sc_store *store, const struct sc_descriptor *d, struct 
 	sc_jsonw_u64(&w, "format", SC_DESCRIPTOR_FORMAT);
 	sc_jsonw_str(&w, "kind", d->kind);
 	sc_jsonw_str(&w, "id", d->id);
-	sc_jsonw_u64(&w, "shards", d->shards);
+	sc_jsonw_u64(&w, "shards", d->shards ? d->shards : 1);
 	sc_jsonw_str(&w, "secret", d->secret);
 	(void)sc_jsonw_finish_line(&w);
 	return sc_store_put(store, NAME, text, strlen(text), SC_STORE_ABSENT, NULL, err);
@@ -218,6 +220,8 @@ int sc_descriptor_ensure(struct sc_store *store, struct sc_descriptor *d, struct
 	rc = create(store, d, err);
 	if (rc == SC_E_BUSY)
 		return sc_descriptor_read(store, d, err);
+	if (rc == 0 && !d->shards)
+		d->shards = 1;
 	return rc < 0 ? rc : 1;
 }
 

@@ -15,10 +15,11 @@
 
 #define SC_DESCRIPTOR_FORMAT 1
 #define SC_DESCRIPTOR_KEY_SIZE 128
+#define SC_DESCRIPTOR_SHARDS_MAX 256
 
 struct sc_descriptor {
 	const char *kind; /* the caller sets these two, and the store must match */
-	unsigned shards;
+	unsigned shards;  /* 0 accepts any count, and creates one shard; becomes the store's count */
 	char id[SC_UUID_TEXT];
 	char secret[SC_UUID_TEXT]; /* by which nodes recognize each other; never shown */
 };

@@ -8,6 +8,7 @@
 #include "json/scan.h"
 
 #define RECORD_MAX 4096
+#define REQUEST_MIN_MS 2000
 
 int64_t sc_lease_clock_ms(void)
 {
@@ -15,6 +16,17 @@ int64_t sc_lease_clock_ms(void)
 
 	clock_gettime(CLOCK_BOOTTIME, &now);
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+int sc_lease_open_store(const char *url, int64_t ttl_ms, struct sc_store **ret_store,
+			struct sc_err *err)
+{
+	const struct sc_store_settings settings = {
+		.tries = 1,
+		.retry_for_ms = ttl_ms / 5 < REQUEST_MIN_MS ? REQUEST_MIN_MS : ttl_ms / 5,
+	};
+
+	return sc_store_open(url, &settings, ret_store, err);
 }
 
 void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shard, const char *url,
@@ -30,6 +42,26 @@ void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shar
 bool sc_lease_is_own(const struct sc_lease *lease)
 {
 	return strcmp(lease->current.holder, lease->own.holder) == 0;
+}
+
+static struct sc_span unquoted(const char *etag)
+{
+	size_t len = strlen(etag);
+
+	return len >= 2 && etag[0] == '"' ? sc_span(etag + 1, len - 2) : sc_span(etag, len);
+}
+
+bool sc_lease_same_etag(const char *a, const char *b)
+{
+	return a[0] && sc_span_equal(unquoted(a), unquoted(b));
+}
+
+void sc_lease_backdate(struct sc_lease *lease, const char *etag, int64_t seen_ms)
+{
+	/* Absence is the only version that can recur. */
+	if (sc_lease_same_etag(lease->etag, etag) && strcmp(etag, SC_STORE_ABSENT) != 0 &&
+	    seen_ms < lease->changed_ms)
+		lease->changed_ms = seen_ms;
 }
 
 static bool parse_record(struct sc_span text, struct sc_lease_record *r)

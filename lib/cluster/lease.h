@@ -45,11 +45,19 @@ struct sc_lease {
 /* A monotonic clock that keeps running while the machine is suspended. */
 int64_t sc_lease_clock_ms(void);
 
+/* A store handle whose requests give up in time for another before a lease of TTL_MS expires. */
+int sc_lease_open_store(const char *url, int64_t ttl_ms, struct sc_store **ret_store,
+			struct sc_err *err);
+
 void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shard, const char *url,
 		   int64_t ttl_ms);
 /* If WANTED, renews the lease or claims it if possible. Otherwise releases it or only reads it; the
  * caller must have stopped serving. Losing to another node is not an error. */
 int sc_lease_step(struct sc_lease *lease, bool wanted, struct sc_err *err);
+/* A listing showed ETAG at SEEN_MS. If that is the version of `current`, its TTL runs from then. */
+void sc_lease_backdate(struct sc_lease *lease, const char *etag, int64_t seen_ms);
+/* Ignores quotes, which some servers omit in listings. */
+bool sc_lease_same_etag(const char *a, const char *b);
 /* Whether `current` names this handle, even if it has expired. */
 bool sc_lease_is_own(const struct sc_lease *lease);
 

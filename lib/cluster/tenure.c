@@ -1,6 +1,7 @@
 /* cluster/tenure.c: see cluster/tenure.h. */
 #include "cluster/tenure.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/sys.h"
@@ -8,8 +9,7 @@
 
 #define CHECK_MS 100   /* between checks of an open term */
 #define REFRESH_MS 200 /* at least, between reads of the lease that requests cause */
-#define REQUEST_MIN_MS 2000
-#define START_MS 10000
+#define IDLE_MS 3600000
 #define PROBATION_MS 60000 /* a second failure within this time may be the fault of this node */
 #define YIELD_MAX_MS 5000
 
@@ -22,6 +22,7 @@ struct sc_tenure {
 	pthread_mutex_t lock; /* for all that follows */
 	pthread_cond_t changed;
 	struct sc_lease_record record;
+	char etag[SC_STORE_ETAG_SIZE];
 	int64_t valid_until_ms;
 	int64_t contact_ms;     /* the start of the last lease step that succeeded */
 	int64_t claim_after_ms; /* until then, the other nodes get their chance first */
@@ -29,7 +30,10 @@ struct sc_tenure {
 	size_t references;
 	bool in_term, lending, lost;
 	bool refresh, draining, finished;
-	bool open_failed;
+	bool open_failed, step_failed;
+	bool claiming; /* if directed */
+	char listed_etag[SC_STORE_ETAG_SIZE];
+	int64_t listed_ms;
 	bool settled; /* the first attempt to become the owner is over */
 	struct sc_err start_err;
 	uint64_t claims, losses, lease_errors;
@@ -52,11 +56,16 @@ static bool term_valid(const struct sc_tenure *t)
 	return t->in_term && !t->lost && holds_lease(t);
 }
 
+static bool is_leaving(const struct sc_tenure *t)
+{
+	return t->draining || (t->o.directed && !t->claiming);
+}
+
 static bool wants_lease(const struct sc_tenure *t)
 {
 	if (t->in_term)
 		return !t->lost;
-	return !t->draining && sc_lease_clock_ms() >= t->claim_after_ms;
+	return !is_leaving(t) && sc_lease_clock_ms() >= t->claim_after_ms;
 }
 
 /* Ends the wait in sc_tenure_start. True if that will return ERR, which no retry would cure. */
@@ -87,6 +96,7 @@ static void step_lease(struct sc_tenure *t, bool wanted)
 	int rc;
 
 	t->refresh = false;
+	sc_lease_backdate(lease, t->listed_etag, t->listed_ms);
 	if (!wanted)
 		t->valid_until_ms = 0;
 	pthread_mutex_unlock(&t->lock);
@@ -102,12 +112,17 @@ static void step_lease(struct sc_tenure *t, bool wanted)
 		t->lost = true;
 	t->record = lease->current;
 	t->valid_until_ms = lease->valid_until_ms;
+	memcpy(t->etag, lease->etag, sizeof(t->etag));
+	t->step_failed = rc < 0;
 	if (rc < 0)
 		t->lease_errors++;
 	else
 		t->contact_ms = began_ms;
-	if (!t->in_term && !holds_lease(t))
-		settle(t, rc, &err);
+	if (!t->in_term && !holds_lease(t)) {
+		t->claiming &= !wanted;
+		if (!t->o.directed || rc < 0)
+			settle(t, rc, &err);
+	}
 	pthread_cond_broadcast(&t->changed);
 }
 
@@ -121,9 +136,13 @@ static void *keep_lease(void *arg)
 	while (!t->finished) {
 		int64_t now_ms = sc_lease_clock_ms(), due_ms = t->lease.next_step_ms;
 
+		if (t->o.directed && !sc_lease_is_own(&t->lease) && !t->lease.in_doubt) {
+			due_ms = now_ms + IDLE_MS;
+			wanted = wanted && t->in_term;
+		}
 		if (t->refresh && stepped_ms + REFRESH_MS < due_ms)
 			due_ms = stepped_ms + REFRESH_MS;
-		if (now_ms < t->claim_after_ms && t->claim_after_ms < due_ms)
+		if (!t->o.directed && now_ms < t->claim_after_ms && t->claim_after_ms < due_ms)
 			due_ms = t->claim_after_ms;
 		if (now_ms < due_ms && (t->draining || wanted == wants_lease(t))) {
 			wait_for_change(t, due_ms - now_ms);
@@ -162,7 +181,7 @@ bool sc_tenure_cancelled(void *tenure)
 	bool cancel;
 
 	pthread_mutex_lock(&t->lock);
-	cancel = t->draining || !term_valid(t);
+	cancel = is_leaving(t) || !term_valid(t);
 	pthread_mutex_unlock(&t->lock);
 	return cancel;
 }
@@ -183,7 +202,7 @@ static int lend(struct sc_tenure *t, struct sc_err *err)
 
 		pthread_mutex_lock(&t->lock);
 		wait_for_change(t, CHECK_MS);
-		draining = t->draining;
+		draining = is_leaving(t);
 		drained = draining && t->references == 0;
 		pthread_mutex_unlock(&t->lock);
 		rc = sc_tenure_check(t, err);
@@ -215,13 +234,24 @@ static void fail_term(struct sc_tenure *t, const struct sc_err *err)
 		t->o.warn(t->o.arg, err);
 }
 
+/* A yield cancels an open, which is then no failure. */
+static bool has_yielded(struct sc_tenure *t)
+{
+	bool yielded;
+
+	pthread_mutex_lock(&t->lock);
+	yielded = t->o.directed && is_leaving(t);
+	pthread_mutex_unlock(&t->lock);
+	return yielded;
+}
+
 static void run_term(struct sc_tenure *t)
 {
 	struct sc_err err;
 	bool opened = t->o.open(t->o.arg, &err) == 0;
 	bool failed = !opened || lend(t, &err) < 0;
 
-	if (failed)
+	if (failed && (opened || !has_yielded(t)))
 		fail_term(t, &err);
 	if (opened)
 		t->o.end(t->o.arg, failed);
@@ -249,7 +279,7 @@ static void *run_terms(void *arg)
 		pthread_mutex_unlock(&t->lock);
 		run_term(t);
 		pthread_mutex_lock(&t->lock);
-		t->in_term = false;
+		t->in_term = t->claiming = false;
 		pthread_cond_broadcast(&t->changed);
 	}
 	t->finished = true;
@@ -263,19 +293,13 @@ static void *run_terms(void *arg)
 int sc_tenure_open(const struct sc_tenure_options *options, struct sc_tenure **ret_tenure,
 		   struct sc_err *err)
 {
-	/* A request that hangs must leave time for another before the lease expires. */
-	int64_t limit_ms = options->ttl_ms / 5;
-	const struct sc_store_settings settings = {
-		.tries = 1,
-		.retry_for_ms = limit_ms < REQUEST_MIN_MS ? REQUEST_MIN_MS : limit_ms,
-	};
 	struct sc_tenure *t = sc_calloc(1, sizeof(*t));
 	struct sc_store *store;
 	int rc;
 
 	if (!t)
 		return sc_err_nomem(err, "cannot open the store");
-	rc = sc_store_open(options->store, &settings, &store, err);
+	rc = sc_lease_open_store(options->store, options->ttl_ms, &store, err);
 	if (rc < 0) {
 		free(t);
 		return rc;
@@ -290,7 +314,7 @@ int sc_tenure_open(const struct sc_tenure_options *options, struct sc_tenure **r
 
 int sc_tenure_start(struct sc_tenure *t, struct sc_err *err)
 {
-	int64_t until_ms = sc_lease_clock_ms() + START_MS;
+	int64_t until_ms = sc_lease_clock_ms() + SC_TENURE_START_MS;
 	int failed;
 
 	failed = sc_thread_start(&t->term_thread, run_terms, t);
@@ -300,9 +324,18 @@ int sc_tenure_start(struct sc_tenure *t, struct sc_err *err)
 	t->has_lease_thread = !failed;
 	if (failed)
 		return sc_err_sys(err, SC_E_INTERNAL, failed, "cannot start a thread");
+	if (t->o.directed)
+		return 0;
 	pthread_mutex_lock(&t->lock);
 	while (!t->settled && sc_lease_clock_ms() < until_ms)
 		wait_for_change(t, CHECK_MS);
+	pthread_mutex_unlock(&t->lock);
+	return sc_tenure_end_start(t, err);
+}
+
+int sc_tenure_end_start(struct sc_tenure *t, struct sc_err *err)
+{
+	pthread_mutex_lock(&t->lock);
 	t->settled = true;
 	pthread_mutex_unlock(&t->lock);
 	if (t->start_err.code && err)
@@ -339,12 +372,37 @@ void sc_tenure_close(struct sc_tenure *t)
 	free(t);
 }
 
+static bool is_resting(const struct sc_tenure *t)
+{
+	return t->in_term || t->draining || sc_lease_clock_ms() < t->claim_after_ms;
+}
+
+void sc_tenure_claim(struct sc_tenure *t, const char *etag, int64_t seen_ms)
+{
+	pthread_mutex_lock(&t->lock);
+	if (!is_resting(t)) {
+		t->claiming = true;
+		snprintf(t->listed_etag, sizeof(t->listed_etag), "%s", etag);
+		t->listed_ms = seen_ms;
+		pthread_cond_broadcast(&t->changed);
+	}
+	pthread_mutex_unlock(&t->lock);
+}
+
+void sc_tenure_yield(struct sc_tenure *t)
+{
+	pthread_mutex_lock(&t->lock);
+	t->claiming = false;
+	pthread_cond_broadcast(&t->changed);
+	pthread_mutex_unlock(&t->lock);
+}
+
 bool sc_tenure_acquire(struct sc_tenure *t)
 {
 	bool acquired;
 
 	pthread_mutex_lock(&t->lock);
-	acquired = term_valid(t) && !t->draining && t->lending;
+	acquired = term_valid(t) && !is_leaving(t) && t->lending;
 	t->references += acquired;
 	pthread_mutex_unlock(&t->lock);
 	return acquired;
@@ -353,7 +411,7 @@ bool sc_tenure_acquire(struct sc_tenure *t)
 void sc_tenure_release(struct sc_tenure *t)
 {
 	pthread_mutex_lock(&t->lock);
-	if (--t->references == 0 && (t->draining || !t->lending))
+	if (--t->references == 0 && (is_leaving(t) || !t->lending))
 		pthread_cond_broadcast(&t->changed);
 	pthread_mutex_unlock(&t->lock);
 }
@@ -368,7 +426,12 @@ void sc_tenure_status(struct sc_tenure *t, struct sc_tenure_status *ret_status)
 	s.record = t->record;
 	s.unreachable = s.role != SC_TENURE_OWNER &&
 			sc_lease_clock_ms() - t->contact_ms >= t->o.ttl_ms * 4 / 5;
+	memcpy(s.etag, t->etag, sizeof(s.etag));
 	s.open_failed = t->open_failed;
+	s.step_failed = t->step_failed;
+	s.leaving = t->in_term && (t->lost || is_leaving(t));
+	s.claiming = t->claiming && !s.leaving && !t->draining;
+	s.resting = is_resting(t);
 	s.claims = t->claims;
 	s.losses = t->losses;
 	s.lease_errors = t->lease_errors;

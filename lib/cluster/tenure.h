@@ -3,7 +3,7 @@
  *
  * A term lasts from the start of an open to the end of the close. One thread keeps the lease and
  * another runs the terms, so that neither delays the other. When a term fails, the lease is released
- * and claimed again later.
+ * and claimed again later. A directed tenure instead makes no request until it is told to.
  *
  * Owns      two threads and the lease. The options' texts are borrowed until close.
  * Safety    open, start, stop and close belong to one thread. The other functions may be called
@@ -14,6 +14,8 @@
 
 #include "cluster/lease.h"
 
+#define SC_TENURE_START_MS 10000
+
 struct sc_tenure;
 
 struct sc_tenure_options {
@@ -21,6 +23,7 @@ struct sc_tenure_options {
 	unsigned shard;
 	const char *url; /* what the lease says about its holder */
 	int64_t ttl_ms;
+	bool directed; /* by sc_tenure_claim and sc_tenure_yield */
 
 	/* In the term's thread, in this order. Only `close` follows a failed `open`. */
 	int (*open)(void *arg, struct sc_err *err);
@@ -43,8 +46,12 @@ enum sc_tenure_role {
 struct sc_tenure_status {
 	enum sc_tenure_role role;
 	struct sc_lease_record record;
+	char etag[SC_STORE_ETAG_SIZE]; /* of that record */
 	bool unreachable; /* not the owner, and no lease request has succeeded for 0.8 TTL */
 	bool open_failed; /* the last open did, although the lease was held */
+	bool step_failed; /* the last lease request did */
+	/* If directed: a claim or its term is under way; a term is ending; a claim would be ignored. */
+	bool claiming, leaving, resting;
 	uint64_t claims, losses, lease_errors;
 };
 
@@ -54,12 +61,21 @@ int sc_tenure_open(const struct sc_tenure_options *options, struct sc_tenure **r
 /* Starts competing. If the lease is free, waits up to 10 s for the term's open, and returns its
  * error if no retry would cure it. */
 int sc_tenure_start(struct sc_tenure *tenure, struct sc_err *err);
+/* A directed tenure starts without waiting. This returns such an error if it has had one since;
+ * later ones are warnings. */
+int sc_tenure_end_start(struct sc_tenure *tenure, struct sc_err *err);
 /* Begins the shutdown without waiting: after the last reference, the term ends and the lease is
  * released. Existing references stay valid. */
 void sc_tenure_drain(struct sc_tenure *tenure);
 /* Drains and waits for the result. No hook runs afterwards. Accepts one that never started. */
 void sc_tenure_stop(struct sc_tenure *tenure);
 void sc_tenure_close(struct sc_tenure *tenure);
+
+/* Makes one attempt to get the lease, and keeps it for one term. ETAG and SEEN_MS are as for
+ * sc_lease_backdate. */
+void sc_tenure_claim(struct sc_tenure *tenure, const char *etag, int64_t seen_ms);
+/* Ends that claim or term as a drain does, but allows another claim. */
+void sc_tenure_yield(struct sc_tenure *tenure);
 
 /* True, with a reference that delays `close`, if this is the owner. */
 bool sc_tenure_acquire(struct sc_tenure *tenure);

@@ -1,5 +1,6 @@
 /* slatedb/build.c: how sc configures a writer and a reader. */
 #include <limits.h>
+#include <sys/param.h>
 
 #include "slatedb/db_internal.h"
 
@@ -22,19 +23,32 @@ static const char *const tuning[][2] = {
 	{ "l0_max_ssts", "64" },
 	{ "l0_max_ssts_per_key", "64" },
 	{ "min_filter_keys", "1" },
-	/* Memory: 32, 128 and 64 MiB. */
-	{ "l0_sst_size_bytes", "33554432" },
-	{ "max_unflushed_bytes", "134217728" },
-	{ "compactor_options.worker.max_sst_size", "67108864" },
-	{ "compactor_options.max_concurrent_compactions", "2" },
-	{ "compactor_options.worker.max_concurrent_compactions", "2" },
 	{ "compactor_options.worker.max_subcompactions", "1" },
-	{ "compactor_options.worker.max_fetch_tasks", "2" },
 	/* The writer should not have to download what it has just uploaded. */
 	{ "object_store_cache_options.cache_on_flush", "true" },
 	{ "object_store_cache_options.cache_on_compaction", "true" },
 	{ "object_store_cache_options.part_size_bytes", "1048576" },
-	{ "object_store_cache_options.max_open_file_handles", "64" },
+};
+
+/* A process with many databases gives each a part of `alone`, but at least `least`. */
+static const struct {
+	const char *key;
+	uint64_t alone, least;
+} budgets[] = {
+	{ "l0_sst_size_bytes", 32 << 20, 1 << 20 },
+	{ "max_unflushed_bytes", 128 << 20, 4 << 20 },
+	{ "compactor_options.worker.max_sst_size", 64 << 20, 2 << 20 },
+	{ "compactor_options.max_concurrent_compactions", 2, 1 },
+	{ "compactor_options.worker.max_concurrent_compactions", 2, 1 },
+	{ "compactor_options.worker.max_fetch_tasks", 2, 1 },
+	{ "compactor_options.worker.bytes_to_fetch", 2 << 20, 256 << 10 },
+	{ "object_store_cache_options.max_open_file_handles", 64, 8 },
+};
+
+/* Such a process also polls less. A writer only learns of finished compactions later. */
+static const char *const shared_tuning[][2] = {
+	{ "manifest_poll_interval", "\"5s\"" },
+	{ "compactor_options.commit_compacted_interval", "\"5s\"" },
 };
 
 static uint64_t block_cache;
@@ -72,6 +86,21 @@ static int set_disk_cache(struct sc_ffi_call *call, uint64_t config,
 		      : set(call, config, "object_store_cache_options.max_cache_size_bytes", size);
 }
 
+static int set_budgets(struct sc_ffi_call *call, uint64_t config, unsigned databases)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < SC_COUNT(budgets); i++) {
+		char number[21] = "";
+
+		sc_u64_digits(number, MAX(budgets[i].alone / databases, budgets[i].least));
+		rc = set(call, config, budgets[i].key, number);
+	}
+	for (size_t i = 0; rc == 0 && databases > 1 && i < SC_COUNT(shared_tuning); i++)
+		rc = set(call, config, shared_tuning[i][0], shared_tuning[i][1]);
+	return rc;
+}
+
 static int build_writer(struct sc_ffi_call *call, const char *path, uint64_t store,
 			const struct sc_slate_settings *settings, uint64_t *ret_handle)
 {
@@ -80,6 +109,8 @@ static int build_writer(struct sc_ffi_call *call, const char *path, uint64_t sto
 
 	for (size_t i = 0; rc == 0 && i < SC_COUNT(tuning); i++)
 		rc = set(call, config, tuning[i][0], tuning[i][1]);
+	if (rc == 0)
+		rc = set_budgets(call, config, MAX(settings->databases, 1));
 	builder = sc_slate_api.dbbuilder_new(sc_ffi_string(path), store, SC_FFI_INFALLIBLE);
 	SC_FFI_CALL(dbbuilder, with_settings, builder, config, SC_FFI_INFALLIBLE);
 	SC_FFI_CALL(dbbuilder, with_db_cache, builder, SC_FFI_CLONE(dbcache, block_cache),
