@@ -22,7 +22,7 @@ _sc_streams() {
 	done
 	case $verb in
 	serve)
-		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --store --advertise --lease-ttl --cache-size --commit-interval --forward-timeout --peer-ca --peer-cert --peer-key --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --store --advertise --shards --lease-ttl --cache-size --commit-interval --forward-timeout --peer-ca --peer-cert --peer-key --max-body --max-held --max-inflight-stream --max-inflight-shard --max-fork-copy --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		-l | --listen) kind=none ;;
@@ -46,6 +46,7 @@ _sc_streams() {
 		--max-links) kind=none ;;
 		--store) kind=none ;;
 		--advertise) kind=none ;;
+		--shards) kind=none ;;
 		--lease-ttl) kind=none ;;
 		--cache-size) kind=none ;;
 		--commit-interval) kind=none ;;
@@ -55,6 +56,9 @@ _sc_streams() {
 		--peer-key) kind=files ;;
 		--max-body) kind=none ;;
 		--max-held) kind=none ;;
+		--max-inflight-stream) kind=none ;;
+		--max-inflight-shard) kind=none ;;
+		--max-fork-copy) kind=none ;;
 		--max-read) kind=none ;;
 		--max-path) kind=none ;;
 		--max-clients) kind=none ;;
@@ -106,15 +110,16 @@ _sc_streams() {
 		esac
 		;;
 	import)
-		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store --shards -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--store) kind=none ;;
+		--shards) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	*)
-		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --store --advertise --lease-ttl --cache-size --commit-interval --forward-timeout --peer-ca --peer-cert --peer-key --max-body --max-held --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-l --listen --ready-fd --prefix --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --cors --host --log --long-poll --sse --private-cache --trust-forwarded --subscriptions --webhook-ca --webhook-timeout --max-subscriptions --max-links --store --advertise --shards --lease-ttl --cache-size --commit-interval --forward-timeout --peer-ca --peer-cert --peer-key --max-body --max-held --max-inflight-stream --max-inflight-shard --max-fork-copy --max-read --max-path --max-clients --max-per-address --head-timeout --idle-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		verbs='help serve ls trim seal verify import'
 		paths=1
 		case $prev in
@@ -139,6 +144,7 @@ _sc_streams() {
 		--max-links) kind=none ;;
 		--store) kind=none ;;
 		--advertise) kind=none ;;
+		--shards) kind=none ;;
 		--lease-ttl) kind=none ;;
 		--cache-size) kind=none ;;
 		--commit-interval) kind=none ;;
@@ -148,6 +154,9 @@ _sc_streams() {
 		--peer-key) kind=files ;;
 		--max-body) kind=none ;;
 		--max-held) kind=none ;;
+		--max-inflight-stream) kind=none ;;
+		--max-inflight-shard) kind=none ;;
+		--max-fork-copy) kind=none ;;
 		--max-read) kind=none ;;
 		--max-path) kind=none ;;
 		--max-clients) kind=none ;;

@@ -9,6 +9,7 @@
 #include "cli/say.h"
 #include "durable/node/admin.h"
 #include "durable/node/bucket.h"
+#include "durable/node/survey.h"
 #include "net/http/http.h"
 #include "sc-streams.h"
 
@@ -62,6 +63,14 @@ const struct sc_opt import_options[] = {
 	  .arg = "URL",
 	  .into = offsetof(struct plain_opts, store),
 	  .help = "the destination, an empty s3://BUCKET/PREFIX (required)" },
+	{ .name = "shards",
+	  .kind = SC_OPT_NUMBER,
+	  .arg = "N",
+	  .into = offsetof(struct plain_opts, shards),
+	  .standard = "1",
+	  .min = 1,
+	  .max = SC_DESCRIPTOR_SHARDS_MAX,
+	  .help = "divide the new store into N shards" },
 	SC_OPT_SHORT_HELP("store json"),
 	{ .name = NULL },
 };
@@ -84,16 +93,14 @@ static int check_operand(const char *url, const char *operand, struct sc_err *er
 	return !operand || url == operand ? 0 : sc_ds_cache_check(operand, err);
 }
 
+/* Sets *RET_DS for a local store only. */
 static int open_to_read(const char *url, const char *folder, struct sc_ds **ret_ds,
 			struct sc_err *err)
 {
 	struct sc_ds_settings settings = { .read_only = true };
 	int rc = check_operand(url, folder, err);
 
-	if (rc < 0)
-		return rc;
-	return url ? sc_ds_bucket_read(url, ret_ds, err)
-		   : sc_ds_open(folder, &settings, ret_ds, err);
+	return rc < 0 || url ? rc : sc_ds_open(folder, &settings, ret_ds, err);
 }
 
 /* ls */
@@ -189,6 +196,8 @@ int run_ls(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
 	const char *prefix = operands[0] ? operands[1] : NULL;
+	struct sc_span below = prefix ? sc_span_str(prefix) : SC_SPAN("");
+	const char *url = store_url(o, operands[0]);
 	struct listing l = { o->common.json };
 	struct sc_ds *ds = NULL;
 	int rc = 0;
@@ -202,9 +211,10 @@ int run_ls(const void *given, char *const *operands, struct sc_err *err)
 		sc_say(SC_WARNING,
 		       "'%s' is taken as DIR; to list a prefix, run sc-streams ls URL PREFIX",
 		       operands[0]);
-	rc = open_to_read(store_url(o, operands[0]), operands[0], &ds, err);
+	rc = open_to_read(url, operands[0], &ds, err);
 	if (rc == 0)
-		rc = sc_ds_list(ds, prefix ? sc_span_str(prefix) : SC_SPAN(""), each, &l, err);
+		rc = url ? sc_ds_survey_list(url, below, each, &l, sc_say_warning, err)
+			 : sc_ds_list(ds, below, each, &l, err);
 	if (rc == SC_E_NOMEM)
 		sc_err_nomem(err, "cannot list the streams");
 	sc_ds_close(ds);
@@ -354,7 +364,8 @@ static int verify(const char *url, const char *folder, struct sc_ds_verified *v,
 	int rc = open_to_read(url, folder, &ds, err);
 
 	if (rc == 0)
-		rc = sc_ds_verify(ds, on_fault, NULL, v, err);
+		rc = url ? sc_ds_survey_verify(url, on_fault, NULL, sc_say_warning, v, err)
+			 : sc_ds_verify(ds, on_fault, NULL, v, err);
 	sc_ds_close(ds);
 	if (rc < 0 || v->faults == 0)
 		return rc;
@@ -406,7 +417,7 @@ int run_import(const void *given, char *const *operands, struct sc_err *err)
 		return lock_fd;
 	rc = verify(NULL, operands[0], &v, err);
 	if (rc == 0)
-		rc = sc_ds_import(operands[0], o->store, sc_say_warning, err);
+		rc = sc_ds_import(operands[0], o->store, (unsigned)o->shards, sc_say_warning, err);
 	close(lock_fd);
 	if (rc < 0)
 		return rc;

@@ -22,15 +22,16 @@ struct serve_opts {
 	const char *cors, *prefix, *webhook_ca;
 	int64_t long_poll_ms, sse_ms, head_ms, idle_ms, grace_ms;
 	int64_t max_path, max_subscriptions, max_links, webhook_ms;
-	uint64_t max_body, max_held, max_read;
+	uint64_t max_body, max_held, max_read, max_inflight_stream, max_inflight_shard, max_fork_copy;
 	const char *store, *advertise, *peer_ca, *peer_cert, *peer_key;
-	int64_t lease_ttl_ms, forward_ms, commit_interval_ms;
+	int64_t shards, lease_ttl_ms, forward_ms, commit_interval_ms;
 	uint64_t cache_bytes;
 };
 struct plain_opts {
 	struct sc_common common;
 	const char *store;
 	const char *token_file, *ca, *cert, *key;
+	int64_t shards;
 };
 
 extern const struct sc_opt serve_options[], plain_options[], change_options[], import_options[];

@@ -18,6 +18,7 @@
 #include "sc-streams.h"
 
 #define STANDARD_ADDRESS "127.0.0.1:4437"
+#define FORK_AUDIT_TTLS 4
 
 const struct sc_opt serve_options[] = {
 	SC_OPT_GROUP("Listening"),
@@ -115,6 +116,14 @@ const struct sc_opt serve_options[] = {
 	  .arg = "URL",
 	  .into = offsetof(struct serve_opts, advertise),
 	  .help = "the http:// or https:// URL at which the other nodes reach this one" },
+	{ .name = "shards",
+	  .kind = SC_OPT_NUMBER,
+	  .arg = "N",
+	  .into = offsetof(struct serve_opts, shards),
+	  .min = 1,
+	  .max = SC_DESCRIPTOR_SHARDS_MAX,
+	  .help = "divide a new store into N shards, which the nodes share; without it, a new "
+		  "store has one and an existing store keeps its count" },
 	{ .name = "lease-ttl",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -180,6 +189,32 @@ const struct sc_opt serve_options[] = {
 	  .max = (int64_t)1 << 40,
 	  .help = "memory limit for request bodies, and separately for responses; above it, "
 		  "requests get 503" },
+	{ .name = "max-inflight-stream",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct serve_opts, max_inflight_stream),
+	  .standard = "64MiB",
+	  .min = 1,
+	  .max = (int64_t)1 << 40,
+	  .help = "limit on one stream's writes that are not yet durable; above it, writes get "
+		  "503" },
+	{ .name = "max-inflight-shard",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct serve_opts, max_inflight_shard),
+	  .standard = "256MiB",
+	  .min = 1,
+	  .max = (int64_t)1 << 40,
+	  .help = "the same limit for one shard, or for a local store" },
+	{ .name = "max-fork-copy",
+	  .kind = SC_OPT_SIZE,
+	  .arg = "SIZE",
+	  .into = offsetof(struct serve_opts, max_fork_copy),
+	  .standard = "64MiB",
+	  .min = 1,
+	  .max = (int64_t)1 << 40,
+	  .help = "maximum size that a fork copies from a source in another shard; larger forks "
+		  "get 413" },
 	{ .name = "max-read",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -226,15 +261,21 @@ const struct sc_opt serve_options[] = {
 
 static int check_cluster(const struct serve_opts *o, struct sc_err *err)
 {
-	if (!o->store && (o->advertise || o->peer_ca || o->peer_cert || o->peer_key)) {
+	if (!o->store && (o->advertise || o->shards || o->peer_ca || o->peer_cert || o->peer_key)) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "%s only to the nodes of a cluster",
-			   o->advertise ? "--advertise applies" : "the --peer options apply");
+			   o->advertise ? "--advertise applies"
+			   : o->shards  ? "--shards applies"
+					: "the --peer options apply");
 		return sc_err_next(err, "add --store s3://BUCKET/PREFIX");
 	}
 	if (o->store && !o->advertise) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "--store requires --advertise");
 		return sc_err_next(err, "specify the URL at which the other nodes reach this one, "
 					"such as http://node1:4437");
+	}
+	if (o->subscriptions && o->shards > 1) {
+		sc_err_set(err, SC_E_USAGE, "cannot serve", "--subscriptions requires one shard");
+		return sc_err_next(err, "omit --subscriptions or --shards");
 	}
 	if (!o->peer_cert != !o->peer_key) {
 		sc_err_set(err, SC_E_USAGE, "cannot serve", "--peer-%s is missing",
@@ -330,6 +371,8 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
 		.peer_cert = o->peer_cert,
 		.peer_key = o->peer_key,
 		.forward_ms = o->forward_ms,
+		.fork_copy_max = o->max_fork_copy,
+		.fork_audit_ms = FORK_AUDIT_TTLS * o->lease_ttl_ms,
 		.ready_fd = o->port.ready_fd,
 		.say = sc_say_fields,
 	};
@@ -393,6 +436,7 @@ static int serve_as_node(const struct serve_opts *o, const char *directory,
 		.store = o->store,
 		.directory = directory,
 		.advertise = advertise,
+		.shards = (unsigned)o->shards,
 		.lease_ttl_ms = o->lease_ttl_ms,
 		.subscriptions = o->subscriptions,
 		.cache_bytes = o->cache_bytes,
@@ -426,6 +470,8 @@ int run_serve(const void *given, char *const *operands, struct sc_err *err)
 	const struct serve_opts *o = given;
 	struct sc_ds_settings settings = {
 		.read_bytes = o->max_read,
+		.stream_inflight_max = o->max_inflight_stream,
+		.inflight_max = o->max_inflight_shard,
 		.subs_max = (unsigned)o->max_subscriptions,
 		.links_max = (unsigned)o->max_links,
 		.trouble = on_trouble,

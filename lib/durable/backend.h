@@ -14,7 +14,11 @@ extern const uint32_t sc_ds_counted_tables;
  */
 int sc_ds_open_on(struct sc_kv *kv, const char *directory, const struct sc_ds_settings *settings,
 		  struct sc_ds **ret_ds, struct sc_err *err);
-/* Copies one snapshot of the local store in DIRECTORY to the empty store TO, in many commits. */
-int sc_ds_copy(const char *directory, struct sc_kv *to, struct sc_err *err);
+/* Whether sc_ds_stop has been called. */
+bool sc_ds_stopping(const struct sc_ds *ds);
+/* sc_ds_list over several engines, in one order. It skips those that are NULL. */
+int sc_ds_list_merged(struct sc_ds *const *engines, size_t count, struct sc_span prefix,
+		      int (*each)(void *arg, const struct sc_ds_stream *stream), void *arg,
+		      struct sc_err *err);
 
 #endif

@@ -337,6 +337,11 @@ void sc_ds_stop(struct sc_ds *ds)
 	sc_ds_wake_all(ds, SC_DS_WOKEN_STOP);
 }
 
+bool sc_ds_stopping(const struct sc_ds *ds)
+{
+	return atomic_load(&ds->stopping);
+}
+
 void sc_ds_close(struct sc_ds *ds)
 {
 	if (!ds)

@@ -1,6 +1,8 @@
 /* list.c: streams by the beginning of their paths, in short transactions. */
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/sys.h"
 #include "durable/engine_internal.h"
 
 #define PAGE 1000
@@ -12,6 +14,11 @@ struct listing {
 	struct sc_span prefix;
 	struct sc_ds_key at;  /* the key to go on with */
 	struct sc_bytes page; /* records, each with its length in front */
+	size_t taken;         /* of the page */
+	int more;             /* as the last page returned */
+	struct sc_err err;
+	bool has_next;
+	struct sc_ds_stream next;
 };
 
 /* One row: 1 = it belongs to the list (or is passed over), 0 = the end. */
@@ -64,20 +71,70 @@ static int page(struct listing *l, struct sc_err *err)
 	return rc;
 }
 
-/* EACH may take its time: a transaction that is open meanwhile would keep what others delete. */
-static int tell(const struct listing *l, int (*each)(void *arg, const struct sc_ds_stream *stream),
-		void *arg, struct sc_err *err)
+/* Moves l->next on. An error is returned after the streams that came before it. */
+static int advance(struct listing *l, struct sc_err *err)
 {
-	struct sc_ds_stream stream;
+	size_t len;
+
+	while (l->taken == l->page.len && l->more == 1) {
+		l->more = page(l, &l->err);
+		l->taken = 0;
+	}
+	l->has_next = l->taken < l->page.len;
+	if (!l->has_next) {
+		if (l->more < 0 && err)
+			*err = l->err;
+		return l->more;
+	}
+	memcpy(&len, l->page.data + l->taken, sizeof(len));
+	l->taken += sizeof(len) + len;
+	return sc_ds_stream_decode(sc_span(l->page.data + l->taken - len, len), &l->next, err);
+}
+
+static struct listing *least(struct listing *all, size_t count)
+{
+	struct listing *found = NULL;
+
+	for (struct listing *l = all; l < all + count; l++)
+		if (l->has_next &&
+		    (!found || sc_span_compare(&l->next.path, &found->next.path) < 0))
+			found = l;
+	return found;
+}
+
+/* EACH may take its time: a transaction that is open meanwhile would keep what others delete. */
+int sc_ds_list_merged(struct sc_ds *const *engines, size_t count, struct sc_span prefix,
+		      int (*each)(void *arg, const struct sc_ds_stream *stream), void *arg,
+		      struct sc_err *err)
+{
+	struct listing *all, *l;
 	int rc = 0;
 
-	for (size_t at = 0, len; rc == 0 && at < l->page.len; at += len) {
-		memcpy(&len, l->page.data + at, sizeof(len));
-		at += sizeof(len);
-		rc = sc_ds_stream_decode(sc_span(l->page.data + at, len), &stream, err);
-		if (rc == 0)
-			rc = each(arg, &stream);
+	if (prefix.len > SC_DS_PATH_MAX || (prefix.len && prefix.data[0] != '/'))
+		return 0;
+	all = sc_calloc(count, sizeof(*all));
+	if (!all)
+		return sc_err_nomem(err, "cannot list the streams");
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		l = &all[i];
+		*l = (struct listing){ .ds = engines[i],
+				       .prefix = prefix,
+				       .more = engines[i] != NULL };
+		if (prefix.len > 1) {
+			memcpy(l->at.data, prefix.data + 1, prefix.len - 1);
+			l->at.len = prefix.len - 1;
+		}
+		sc_bytes_init(&l->page, PAGE_MAX);
+		rc = advance(l, err);
 	}
+	while (rc == 0 && (l = least(all, count))) {
+		rc = each(arg, &l->next);
+		if (rc == 0)
+			rc = advance(l, err);
+	}
+	for (size_t i = 0; i < count; i++)
+		sc_bytes_done(&all[i].page);
+	free(all);
 	return rc;
 }
 
@@ -85,22 +142,5 @@ int sc_ds_list(struct sc_ds *ds, struct sc_span prefix,
 	       int (*each)(void *arg, const struct sc_ds_stream *stream), void *arg,
 	       struct sc_err *err)
 {
-	struct listing l = { .ds = ds, .prefix = prefix };
-	int rc, more;
-
-	if (prefix.len > SC_DS_PATH_MAX || (prefix.len && prefix.data[0] != '/'))
-		return 0;
-	if (prefix.len > 1) {
-		memcpy(l.at.data, prefix.data + 1, prefix.len - 1);
-		l.at.len = prefix.len - 1;
-	}
-	sc_bytes_init(&l.page, PAGE_MAX);
-	do {
-		more = page(&l, err);
-		rc = tell(&l, each, arg, err);
-	} while (rc == 0 && more == 1);
-	if (rc == 0 && more < 0)
-		rc = more;
-	sc_bytes_done(&l.page);
-	return rc;
+	return sc_ds_list_merged(&ds, 1, prefix, each, arg, err);
 }

@@ -6,152 +6,94 @@
 
 #include "cluster/lease.h"
 #include "durable/node/node.h"
-#include "net/http/client/httphead.h"
-#include "net/http/libcurl.h"
+#include "durable/node/peer.h"
 #include "text/textfile.h"
 
 #define LEASE_TTL_MS 15000
 #define RETRY_MS 200
 #define OPEN_MS 5000 /* allowed for a new owner to open the store */
-#define CONNECT_MS 3000L
-#define REQUEST_MS 15000L
+#define REQUEST_MS 15000
 #define TEXT_MAX 65536
 
 struct admin {
 	const struct sc_ds_admin_options *o;
 	struct sc_ds_call *call;
 	struct sc_ds_node *node;
-	const struct sc_libcurl *lib;
-	struct curl_slist *headers;
-	struct sc_bytes response; /* headers and body */
-	char failure[CURL_ERROR_SIZE];
+	unsigned shard;
+	struct sc_ds_peer *peer;
 };
 
-static const char tried[] = "cannot send the request to";
-
-static int prepare_headers(struct admin *a, struct sc_err *err)
+static int open_peer(struct admin *a, struct sc_err *err)
 {
-	const char *lines[] = { "Content-Type: text/plain", "Expect:", NULL, NULL };
+	const char *headers[] = { NULL, NULL };
+	const struct sc_ds_peer_options options = {
+		.tls = { .ca = a->o->ca, .cert = a->o->cert, .key = a->o->key },
+		.headers = headers,
+		.timeout_ms = REQUEST_MS,
+	};
 	struct sc_bytes line = { .max = 2 * TEXT_MAX };
 	struct sc_textfile file = { 0 };
 	struct sc_span token;
-	int rc = sc_libcurl_load(&a->lib, err);
+	int rc = 0;
 
-	if (rc == 0 && a->o->token_file) {
+	if (a->o->token_file) {
 		rc = sc_textfile_read(&file, a->o->token_file, "token file", TEXT_MAX, err);
 		if (rc == 0)
 			rc = sc_textfile_value(&file, &token, err);
 		if (rc == 0 && sc_bytes_putf(&line, "Authorization: Bearer %.*s", (int)token.len,
 					     token.data) == 0)
-			lines[2] = sc_bytes_str(&line);
+			headers[0] = sc_bytes_str(&line);
+		if (rc == 0 && !headers[0])
+			rc = sc_err_nomem(err, "cannot prepare the request");
 	}
-	if (rc == 0 && ((a->o->token_file && !lines[2]) || !sc_libcurl_append(&a->headers, lines)))
-		rc = sc_err_nomem(err, "cannot prepare the request");
+	if (rc == 0)
+		rc = sc_ds_peer_open(&options, &a->peer, err);
 	sc_textfile_done(&file);
 	sc_bytes_wipe(&line);
 	return rc;
 }
 
-static size_t collect(char *data, size_t size, size_t count, void *response)
-{
-	return sc_bytes_put(response, data, size * count) < 0 ? 0 : size * count;
-}
-
-static CURLcode post(struct admin *a, const char *url)
-{
-	const struct sc_libcurl *lib = a->lib;
-	CURL *curl = lib->easy_init();
-	CURLcode rc = curl ? CURLE_OK : CURLE_OUT_OF_MEMORY;
-
-	sc_bytes_clear(&a->response);
-	a->failure[0] = 0;
-	SC_CURL_SET(CURLOPT_ERRORBUFFER, a->failure);
-	SC_CURL_SET(CURLOPT_URL, url);
-#if LIBCURL_VERSION_NUM >= 0x075500
-	SC_CURL_SET(CURLOPT_PROTOCOLS_STR, "http,https");
-#endif
-	SC_CURL_SET(CURLOPT_PROXY, "");
-	SC_CURL_SET(CURLOPT_NOSIGNAL, 1L);
-	SC_CURL_SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	SC_CURL_SET(CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS);
-	SC_CURL_SET(CURLOPT_TIMEOUT_MS, REQUEST_MS);
-	SC_CURL_SET(CURLOPT_HTTPHEADER, a->headers);
-	SC_CURL_SET(CURLOPT_POSTFIELDSIZE, (long)a->call->request.path.len);
-	SC_CURL_SET(CURLOPT_POSTFIELDS, a->call->request.path.data);
-	SC_CURL_SET(CURLOPT_HEADER, 1L);
-	SC_CURL_SET(CURLOPT_WRITEFUNCTION, collect);
-	SC_CURL_SET(CURLOPT_WRITEDATA, &a->response);
-	SC_CURL_SET(CURLOPT_SSLCERT, a->o->cert);
-	SC_CURL_SET(CURLOPT_SSLKEY, a->o->key);
-	if (a->o->ca) {
-		SC_CURL_SET(CURLOPT_CAINFO, a->o->ca);
-		SC_CURL_SET(CURLOPT_CAPATH, NULL);
-	}
-	if (rc == CURLE_OK)
-		rc = lib->easy_perform(curl);
-	lib->easy_cleanup(curl);
-	return rc;
-}
-
-static int read_response(struct admin *a, struct sc_err *err)
-{
-	struct sc_ds_answer *answer = &a->call->answer;
-	struct sc_span text = sc_bytes_span(&a->response), next, reason;
-	enum sc_ds_offset_kind kind;
-	struct sc_httphead head;
-	int64_t len = sc_httphead_parse(text.data, text.len, TEXT_MAX, &head, NULL);
-
-	if (len <= 0)
-		return sc_err_set(err, SC_E_UNAVAILABLE, tried, "its response is malformed");
-	text = sc_span_skip(text, (size_t)len);
-	reason = sc_span_split(&text, '\n');
-	if (sc_bytes_put(&answer->body, reason.data, reason.len) == 0 && reason.len)
-		answer->error = sc_bytes_str(&answer->body);
-	answer->status = head.status;
-	answer->has_next = sc_httphead_find(&head, "Stream-Next-Offset", 0, &next) &&
-			   sc_ds_offset_parse(next, &kind, &answer->next);
-	if (head.status != 401 && head.status != 403)
-		return 0;
-	sc_err_set(err, SC_E_NOAUTH, tried, "%s", answer->error ? answer->error : "access denied");
-	return sc_err_next(err, "specify --token-file with a file that holds only an admin token");
-}
-
 static int call_owner(struct admin *a, const char *owner, struct sc_err *err)
 {
-	char url[SC_DS_NODE_URL_SIZE + 128], offset[SC_DS_OFFSET_TEXT];
-	CURLcode code;
-	bool tls;
+	struct sc_ds_answer *answer = &a->call->answer;
+	char target[128] = "/__ds/seal", offset[SC_DS_OFFSET_TEXT];
+	struct sc_span text;
+	int rc;
 
 	sc_ds_offset_format(a->call->position, offset);
 	if (a->call->op == SC_DS_OP_TRIM)
-		snprintf(url, sizeof(url), "%s/__ds/trim?offset=%s", owner, offset);
-	else
-		snprintf(url, sizeof(url), "%s/__ds/seal", owner);
-	code = post(a, url);
-	if (code == CURLE_OK)
-		return read_response(a, err) < 0 ? sc_err_on(err, "the owner", owner) : 0;
-	tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
-	      code == CURLE_SSL_CERTPROBLEM || strstr(a->failure, " alert ");
-	sc_err_set(err, tls ? SC_E_CONFIG : SC_E_UNAVAILABLE, tried, "%s",
-		   a->failure[0] ? a->failure : a->lib->easy_strerror(code));
+		snprintf(target, sizeof(target), "/__ds/trim?offset=%s", offset);
+	rc = sc_ds_peer_post(a->peer, owner, target, a->call->request.path, answer, err);
+	if (rc < 0)
+		return sc_err_next(
+			err, "%s",
+			rc == SC_E_CONFIG
+				? "check --ca, --cert and --key"
+				: "run this command on a machine that can connect to the owner");
+	text = sc_bytes_span(&answer->body);
+	answer->body.len = text.len ? sc_span_split(&text, '\n').len : 0;
+	if (answer->body.len)
+		answer->error = sc_bytes_str(&answer->body);
+	if (answer->status != 401 && answer->status != 403)
+		return 0;
+	sc_err_set(err, SC_E_NOAUTH, "cannot send the request to", "%s",
+		   answer->error ? answer->error : "access denied");
 	sc_err_on(err, "the owner", owner);
-	return sc_err_next(err, "%s",
-			   tls ? "check --ca, --cert and --key"
-			       : "run this command on a machine that can connect to the owner");
+	return sc_err_next(err, "specify --token-file with a file that holds only an admin token");
 }
 
 /* SC_E_UNAVAILABLE or status 503: another attempt may succeed. */
-static int attempt(struct admin *a, const struct sc_ds_node_status *status, struct sc_err *err)
+static int attempt(struct admin *a, const struct sc_ds_shard_status *status, struct sc_err *err)
 {
-	struct sc_ds *ds = sc_ds_node_acquire(a->node);
+	struct sc_ds *ds = sc_ds_node_acquire(a->node, a->shard);
 
 	sc_ds_answer_clear(&a->call->answer);
 	if (ds) {
 		bool valid;
 
 		sc_ds_call(ds, a->call);
-		valid = sc_ds_node_valid(a->node, ds);
-		sc_ds_node_release(a->node, ds);
+		valid = sc_ds_node_valid(a->node, a->shard);
+		sc_ds_node_release(a->node, a->shard);
 		if (valid)
 			return 0;
 	} else if (status->owner[0]) {
@@ -167,12 +109,13 @@ static int run(struct admin *a, struct sc_err *err)
 {
 	int64_t began_ms = sc_lease_clock_ms();
 
+	a->shard = sc_ds_node_place(a->node, a->call->request.path);
 	for (bool first = true;; first = false) {
-		struct sc_ds_node_status status;
+		struct sc_ds_shard_status status;
 		bool last;
 		int rc;
 
-		sc_ds_node_status(a->node, &status);
+		sc_ds_node_shard_status(a->node, a->shard, &status);
 		last = status.role != SC_DS_OPENING &&
 		       sc_lease_clock_ms() - began_ms > status.owner_ttl_ms * 7 / 5 + OPEN_MS;
 		rc = attempt(a, &status, err);
@@ -183,7 +126,7 @@ static int run(struct admin *a, struct sc_err *err)
 				  "the owner %s is unavailable; waiting for it, or for its lease "
 				  "of %g s to expire",
 				  status.owner, (double)status.owner_ttl_ms / 1000);
-		sc_ds_node_refresh(a->node);
+		sc_ds_node_refresh(a->node, a->shard);
 		poll(NULL, 0, RETRY_MS);
 	}
 }
@@ -194,12 +137,13 @@ int sc_ds_admin_call(const struct sc_ds_admin_options *options, struct sc_ds_cal
 	const struct sc_ds_node_options node = {
 		.store = options->store,
 		.advertise = "",
+		.path = call->request.path,
 		.lease_ttl_ms = LEASE_TTL_MS,
 		.engine = { .sweep_ms = -1, .repair_ms = -1 },
 		.say = options->say,
 	};
-	struct admin a = { .o = options, .call = call, .response.max = TEXT_MAX };
-	int rc = prepare_headers(&a, err);
+	struct admin a = { .o = options, .call = call };
+	int rc = open_peer(&a, err);
 
 	if (rc == 0)
 		rc = sc_ds_node_open(&node, &a.node, err);
@@ -208,8 +152,6 @@ int sc_ds_admin_call(const struct sc_ds_admin_options *options, struct sc_ds_cal
 	if (rc == 0)
 		rc = run(&a, err);
 	sc_ds_node_close(a.node);
-	if (a.headers)
-		a.lib->slist_free_all(a.headers);
-	sc_bytes_done(&a.response);
+	sc_ds_peer_close(a.peer);
 	return rc;
 }

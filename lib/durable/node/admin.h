@@ -17,7 +17,7 @@ struct sc_ds_admin_options {
 };
 
 /*
- * Runs CALL, a trim or a seal, at the owner. If no node runs, takes the lease and runs it here.
+ * Runs CALL, a trim or a seal, at its shard's owner. Without one, takes the lease and runs it here.
  * Returns 0 if call->answer holds the result. SC_E_UNAVAILABLE if an owner that keeps its lease
  * cannot be reached, SC_E_NOAUTH if it rejects the token.
  */
@@ -25,10 +25,10 @@ int sc_ds_admin_call(const struct sc_ds_admin_options *options, struct sc_ds_cal
 		     struct sc_err *err);
 
 /*
- * Copies the local store in DIRECTORY to a new store at URL, and compares the copy with it. The new
- * store exists only after success. SC_E_CANTCREAT if there is one already.
+ * Copies the local store in DIRECTORY to a new store at URL with SHARDS shards, and compares the
+ * copy with it. The new store exists only after success. SC_E_CANTCREAT if there is one already.
  */
-int sc_ds_import(const char *directory, const char *url, void (*warn)(const struct sc_err *err),
-		 struct sc_err *err);
+int sc_ds_import(const char *directory, const char *url, unsigned shards,
+		 void (*warn)(const struct sc_err *err), struct sc_err *err);
 
 #endif

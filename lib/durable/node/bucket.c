@@ -30,34 +30,22 @@ static bool find(char ret_path[PATH_MAX], const char *directory, const char *nam
 	return join(ret_path, directory, name, NULL) == 0 && access(ret_path, F_OK) == 0;
 }
 
-int sc_ds_bucket_open(struct sc_bucket *b, const char *url, struct sc_err *err)
+int sc_ds_bucket_open(struct sc_bucket *b, const char *url, unsigned shards, struct sc_err *err)
 {
-	return sc_bucket_open(b, url, "streams", NULL, NULL, err);
+	int rc = sc_bucket_open(b, url, "streams", NULL, NULL, err);
+
+	b->descriptor.shards = shards;
+	return rc;
 }
 
-int sc_ds_bucket_open_kv(const struct sc_bucket *b, const struct sc_slate_settings *settings,
-			 struct sc_kv **ret_kv, struct sc_err *err)
+int sc_ds_bucket_open_kv(const struct sc_bucket *b, unsigned shard,
+			 const struct sc_slate_settings *settings, struct sc_kv **ret_kv,
+			 struct sc_err *err)
 {
 	char url[SC_STORE_URL_SIZE];
-	int rc = sc_bucket_database(b, 0, url, err);
+	int rc = sc_bucket_database(b, shard, url, err);
 
 	return rc < 0 ? rc : sc_kv_slate_open(url, sc_ds_counted_tables, settings, ret_kv, err);
-}
-
-int sc_ds_bucket_read(const char *url, struct sc_ds **ret_ds, struct sc_err *err)
-{
-	const struct sc_slate_settings slate = { .read_only = true };
-	const struct sc_ds_settings engine = { .read_only = true };
-	struct sc_kv *kv = NULL;
-	struct sc_bucket b;
-	int rc = sc_ds_bucket_open(&b, url, err);
-
-	if (rc == 0)
-		rc = sc_descriptor_read(b.store, &b.descriptor, err);
-	if (rc == 0)
-		rc = sc_ds_bucket_open_kv(&b, &slate, &kv, err);
-	sc_bucket_close(&b);
-	return rc < 0 ? rc : sc_ds_open_on(kv, NULL, &engine, ret_ds, err);
 }
 
 /* Generates the keys of DIRECTORY if it has none. */

@@ -14,13 +14,12 @@
 
 #define SC_DS_CACHE_BLOCKS "slatedb-cache" /* in a cache directory */
 
-/* sc_bucket_open for a store of streams. */
-int sc_ds_bucket_open(struct sc_bucket *b, const char *url, struct sc_err *err);
-/* Unless read-only, this fences the owner. */
-int sc_ds_bucket_open_kv(const struct sc_bucket *b, const struct sc_slate_settings *settings,
-			 struct sc_kv **ret_kv, struct sc_err *err);
-/* A read-only engine on the current state of the store. */
-int sc_ds_bucket_read(const char *url, struct sc_ds **ret_ds, struct sc_err *err);
+/* sc_bucket_open for a store of streams. SHARDS is as in cluster/descriptor.h. */
+int sc_ds_bucket_open(struct sc_bucket *b, const char *url, unsigned shards, struct sc_err *err);
+/* Unless read-only, this fences the shard's owner. Any thread. */
+int sc_ds_bucket_open_kv(const struct sc_bucket *b, unsigned shard,
+			 const struct sc_slate_settings *settings, struct sc_kv **ret_kv,
+			 struct sc_err *err);
 
 /* Uploads the subscription keys of DIRECTORY, if it has keys and the store has none. */
 int sc_ds_bucket_offer_keys(struct sc_bucket *b, const char *directory, struct sc_err *err);

@@ -28,9 +28,9 @@ static void fill_in(struct sc_ds_http *http)
 	struct sc_ds_http_options *o = &http->o;
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 
-	http->shard_count = cores < 1                  ? 1
-			    : cores > SC_DS_SHARDS_MAX ? SC_DS_SHARDS_MAX
-						       : (size_t)cores;
+	http->worker_count = cores < 1                   ? 1
+			     : cores > SC_DS_WORKERS_MAX ? SC_DS_WORKERS_MAX
+							 : (size_t)cores;
 	http->face = (struct sc_ds_face){ o->cors, o->private_cache };
 	http->access = (struct sc_access){
 		.origins = &o->cors,
@@ -98,7 +98,7 @@ static int open_server(struct sc_ds_http *http, struct sc_err *err)
 		.hooks = &sc_ds_http_hooks,
 		.arg = http,
 		.conn_bytes = sizeof(struct sc_ds_conn),
-		.threads = (unsigned)http->shard_count,
+		.threads = (unsigned)http->worker_count,
 		.tls = { .ca = o->client_ca, .cert = o->cert, .key = o->key },
 		.head_max_bytes = HEAD_MAX,
 		.head_ms = o->head_ms,
@@ -132,17 +132,17 @@ static int open_sockets(struct sc_ds_http *http, struct sc_err *err)
 	return rc;
 }
 
-static int open_shards(struct sc_ds_http *http, struct sc_err *err)
+static int open_workers(struct sc_ds_http *http, struct sc_err *err)
 {
-	http->shards = sc_calloc(http->shard_count, sizeof(*http->shards));
-	if (!http->shards)
+	http->workers = sc_calloc(http->worker_count, sizeof(*http->workers));
+	if (!http->workers)
 		return sc_err_nomem(err, "cannot serve");
-	for (size_t i = 0; i < http->shard_count; i++) {
-		struct sc_ds_shard *shard = &http->shards[i];
+	for (size_t i = 0; i < http->worker_count; i++) {
+		struct sc_ds_worker *worker = &http->workers[i];
 
-		shard->http = http;
-		shard->logs = sc_calloc(http->logs.count + 1, sizeof(struct sc_log *));
-		if (!shard->logs)
+		worker->http = http;
+		worker->logs = sc_calloc(http->logs.count + 1, sizeof(struct sc_log *));
+		if (!worker->logs)
 			return sc_err_nomem(err, "cannot serve");
 	}
 	return 0;
@@ -168,7 +168,7 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 	if (rc == 0)
 		rc = open_sockets(http, err);
 	if (rc == 0)
-		rc = open_shards(http, err);
+		rc = open_workers(http, err);
 	if (rc == 0)
 		rc = sc_ds_http_attach(http, err);
 	return rc;
@@ -179,12 +179,12 @@ static void close_all(struct sc_ds_http *http)
 	sc_http_server_free(http->server);
 	sc_loop_free(http->loop);
 	sc_ds_http_detach(http);
-	for (size_t i = 0; http->shards && i < http->shard_count; i++) {
-		for (size_t k = 0; http->shards[i].logs && k < http->logs.count; k++)
-			sc_log_close(http->shards[i].logs[k]);
-		free(http->shards[i].logs);
+	for (size_t i = 0; http->workers && i < http->worker_count; i++) {
+		for (size_t k = 0; http->workers[i].logs && k < http->logs.count; k++)
+			sc_log_close(http->workers[i].logs[k]);
+		free(http->workers[i].logs);
 	}
-	free(http->shards);
+	free(http->workers);
 	sc_listen_done(&http->listen);
 	sc_ds_logs_done(&http->logs);
 	sc_tokens_close(http->tokens);

@@ -47,10 +47,12 @@ struct sc_ds_http_options { /* the defaults are those of sc-streams's option tab
 	size_t path_max;              /* at most SC_DS_PATH_MAX */
 	size_t clients_max;           /* 0: any number */
 	size_t per_address_max;       /* 0: any number */
-	struct sc_ds_node *node;      /* of a cluster, or NULL; the next three lines apply to it */
+	struct sc_ds_node *node;      /* of a cluster, or NULL; the next five lines apply to it */
 	const char *peer_ca;          /* signs the owner's certificate; NULL: the system's */
 	const char *peer_cert, *peer_key; /* presented to the owner; NULL: cert and key */
 	int64_t forward_ms;           /* limit on the owner's silence, beyond a live read's wait; 0: 30 s */
+	uint64_t fork_copy_max;       /* for a fork from another shard */
+	int64_t fork_audit_ms;        /* see durable/node/forks.h */
 	int ready_fd;                 /* -1: none */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };

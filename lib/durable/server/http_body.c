@@ -22,8 +22,10 @@ static void too_large(struct sc_ds_conn *conn)
 /* The longest body that is taken. */
 static uint64_t body_max(const struct sc_ds_conn *conn)
 {
-	uint64_t max = conn->shard->http->o.body_max;
+	uint64_t max = conn->worker->http->o.body_max;
 
+	if (conn->route == SC_DS_ROUTE_FORK)
+		return SC_DS_FORK_QUERY_MAX;
 	if (conn->route == SC_DS_ROUTE_ADMIN && max > SC_DS_PATH_MAX)
 		return SC_DS_PATH_MAX;
 	return conn->route == SC_DS_ROUTE_RESERVED && max > SC_DS_SUB_BODY_MAX ? SC_DS_SUB_BODY_MAX
@@ -52,7 +54,7 @@ static bool has_syntax(struct sc_ds_conn *conn)
 
 bool sc_ds_conn_body_fits(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	uint64_t held = atomic_load_explicit(&http->held, memory_order_relaxed);
 	bool long_one = conn->net.exchange.length > DISCARD_MAX;
 	bool large = conn->net.exchange.length > (conn->collects ? body_max(conn) : DISCARD_MAX);
@@ -77,7 +79,7 @@ bool sc_ds_conn_body_fits(struct sc_ds_conn *conn)
 /* Room for MORE bytes, counted. The buffer grows with what comes, whatever was declared. */
 static bool make_room(struct sc_ds_conn *conn, size_t more)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_bytes *body = &conn->body;
 	size_t need = body->len + more, want = (size_t)conn->held * 2;
 	uint64_t held;

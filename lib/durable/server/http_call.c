@@ -1,15 +1,16 @@
 /* http_call.c: calls to the engine or a served log, and the waits for them. */
 #include "base/clock.h"
+#include "durable/backend.h"
 #include "durable/server/http_internal.h"
 
 /* The engine of a cluster node. */
 
 bool sc_ds_conn_hold(struct sc_ds_conn *conn)
 {
-	struct sc_ds_node *node = conn->shard->http->o.node;
+	struct sc_ds_node *node = conn->worker->http->o.node;
 
 	if (node && !conn->ds)
-		conn->ds = sc_ds_node_acquire(node);
+		conn->ds = sc_ds_node_acquire(node, conn->shard);
 	return conn->ds != NULL;
 }
 
@@ -22,30 +23,43 @@ static void remove_waiter(struct sc_ds_conn *conn)
 
 void sc_ds_conn_release(struct sc_ds_conn *conn)
 {
-	struct sc_ds_node *node = conn->shard->http->o.node;
+	struct sc_ds_node *node = conn->worker->http->o.node;
 
 	if (!node || !conn->ds)
 		return;
 	remove_waiter(conn);
-	sc_ds_node_release(node, conn->ds);
+	sc_ds_node_release(node, conn->shard);
 	conn->ds = NULL;
 }
 
 bool sc_ds_conn_check_lease(struct sc_ds_conn *conn)
 {
-	struct sc_ds_node *node = conn->shard->http->o.node;
+	struct sc_ds_node *node = conn->worker->http->o.node;
 
 	if (!node || conn->route == SC_DS_ROUTE_METRICS ||
-	    (conn->ds && sc_ds_node_valid(node, conn->ds)))
+	    (conn->ds && sc_ds_node_valid(node, conn->shard)))
 		return true;
 	sc_ds_answer_busy(&conn->call.answer, "this node no longer owns the store");
 	return false;
+}
+
+bool sc_ds_conn_handing_over(const struct sc_ds_conn *conn)
+{
+	return conn->worker->http->forks && conn->ds && sc_ds_stopping(conn->ds);
 }
 
 static void suspend(struct sc_ds_conn *conn)
 {
 	conn->suspended = true;
 	sc_http_conn_suspend(&conn->net);
+}
+
+void sc_ds_conn_start_job(struct sc_ds_conn *conn, struct sc_ds_jobs *pool,
+			  void (*run)(struct sc_ds_job *job))
+{
+	conn->job.run = run;
+	suspend(conn);
+	sc_ds_jobs_submit(pool, &conn->job);
 }
 
 /* In a thread of the pool. */
@@ -60,15 +74,13 @@ static void run_job(struct sc_ds_job *job)
 
 static void start_job(struct sc_ds_conn *conn, void (*query)(struct sc_ds_conn *conn))
 {
-	conn->job.run = run_job;
 	conn->query_engine = query;
-	suspend(conn);
-	sc_ds_jobs_submit(conn->shard->http->pool, &conn->job);
+	sc_ds_conn_start_job(conn, conn->worker->http->pool, run_job);
 }
 
 static bool reads_may_block(const struct sc_ds_conn *conn)
 {
-	return conn->shard->http->pool && conn->route != SC_DS_ROUTE_LOG;
+	return conn->worker->http->pool && conn->route != SC_DS_ROUTE_LOG;
 }
 
 /* Writes. */
@@ -96,7 +108,8 @@ bool sc_ds_conn_submit(struct sc_ds_conn *conn)
 
 bool sc_ds_conn_query(struct sc_ds_conn *conn, void (*query)(struct sc_ds_conn *conn))
 {
-	if (!reads_may_block(conn) || !sc_ds_conn_hold(conn)) {
+	if (!reads_may_block(conn) ||
+	    (conn->route != SC_DS_ROUTE_METRICS && !sc_ds_conn_hold(conn))) {
 		query(conn);
 		return false;
 	}
@@ -107,7 +120,7 @@ bool sc_ds_conn_query(struct sc_ds_conn *conn, void (*query)(struct sc_ds_conn *
 
 static void read_once(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_err err;
 	int rc;
@@ -117,7 +130,7 @@ static void read_once(struct sc_ds_conn *conn)
 		return;
 	}
 	if (conn->route == SC_DS_ROUTE_LOG)
-		rc = sc_ds_log_read(&http->logs, conn->log_at, &conn->shard->logs[conn->log_at],
+		rc = sc_ds_log_read(&http->logs, conn->log_at, &conn->worker->logs[conn->log_at],
 				    &conn->call.request, &conn->log_reader, conn->over, answer,
 				    &err);
 	else
@@ -155,7 +168,7 @@ static void read_and_arm(struct sc_ds_conn *conn)
 	if (rc != 0)
 		conn->waiter_state = SC_DS_WAITER_NONE;
 	if (rc < 0) {
-		sc_ds_http_warn(conn->shard->http, &err, "");
+		sc_ds_http_warn(conn->worker->http, &err, "");
 		sc_ds_answer_busy(&conn->call.answer, "the stream cannot be read now");
 	}
 }
@@ -190,7 +203,7 @@ static void on_log(struct sc_ds_log_wait *wait)
 
 int sc_ds_conn_wait(struct sc_ds_conn *conn, int64_t until_us)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_err err;
 	int rc;
 
@@ -220,7 +233,7 @@ int sc_ds_conn_wait(struct sc_ds_conn *conn, int64_t until_us)
 
 void sc_ds_conn_unwait(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 
 	if (conn->route == SC_DS_ROUTE_LOG)
 		sc_ds_logs_unwait(&http->logs, &conn->log_wait);

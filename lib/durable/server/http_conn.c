@@ -11,11 +11,11 @@ static void on_open(void *arg, struct sc_http_conn *net, unsigned worker)
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
 	struct sc_ds_http *http = arg;
 
-	conn->shard = &http->shards[worker];
+	conn->worker = &http->workers[worker];
 	conn->ds = http->ds;
 	sc_bytes_init(&conn->scratch, TEXT_MAX);
 	sc_bytes_init(&conn->location, TEXT_MAX);
-	sc_bytes_init(&conn->body, http->o.body_max + 1);
+	sc_bytes_init(&conn->body, http->o.body_max + 1 + (http->forks ? SC_DS_FORK_QUERY_MAX : 0));
 	sc_ds_answer_init(&conn->call.answer);
 }
 
@@ -32,7 +32,7 @@ static void begin_request(struct sc_ds_conn *conn, struct sc_span method)
 /* Another node carries the requests of many clients, and has applied the per-address limit itself. */
 static void identify_peer(struct sc_ds_conn *conn, const struct sc_http_head *head)
 {
-	struct sc_span key = sc_span_str(sc_ds_node_secret(conn->shard->http->o.node));
+	struct sc_span key = sc_span_str(sc_ds_node_secret(conn->worker->http->o.node));
 	struct sc_span given = sc_http_field(head, SC_DS_PEER_FIELD);
 
 	conn->hop = sc_http_field(head, SC_DS_HOP_FIELD);
@@ -45,7 +45,7 @@ static void identify_peer(struct sc_ds_conn *conn, const struct sc_http_head *he
 static void on_request(struct sc_http_conn *net, const struct sc_http_head *head)
 {
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
-	const struct sc_ds_http_options *o = &conn->shard->http->o;
+	const struct sc_ds_http_options *o = &conn->worker->http->o;
 	uint64_t len = net->exchange.length;
 
 	begin_request(conn, head->method);
@@ -90,13 +90,25 @@ static void on_body(struct sc_http_conn *net, size_t len)
 		sc_ds_conn_reply(conn);
 }
 
+/* Sets conn->shard. False if the request needs no engine. */
+static bool place(struct sc_ds_conn *conn)
+{
+	const struct sc_ds_node *node = conn->worker->http->o.node;
+
+	if (conn->route == SC_DS_ROUTE_FORK)
+		sc_ds_conn_place_query(conn);
+	else if (conn->route == SC_DS_ROUTE_STREAM)
+		conn->shard = sc_ds_node_place(node, conn->call.request.path);
+	else if (conn->route == SC_DS_ROUTE_ADMIN)
+		conn->shard = sc_ds_node_place(node, sc_bytes_span(&conn->body));
+	return conn->route == SC_DS_ROUTE_STREAM || conn->route == SC_DS_ROUTE_ADMIN ||
+	       conn->route == SC_DS_ROUTE_FORK || conn->route == SC_DS_ROUTE_RESERVED;
+}
+
 /* True if the turn was spent on forwarding. */
 static bool forward(struct sc_ds_conn *conn)
 {
-	bool needs_engine = conn->route == SC_DS_ROUTE_STREAM || conn->route == SC_DS_ROUTE_ADMIN ||
-			    conn->route == SC_DS_ROUTE_RESERVED;
-
-	if (conn->phase == SC_DS_AT_REQUEST && needs_engine && !sc_ds_conn_hold(conn))
+	if (conn->phase == SC_DS_AT_REQUEST && place(conn) && !sc_ds_conn_hold(conn))
 		sc_ds_forward_begin(conn);
 	if (conn->phase == SC_DS_AT_FORWARDING)
 		sc_ds_forward_run(conn);
@@ -105,6 +117,8 @@ static bool forward(struct sc_ds_conn *conn)
 
 static void finish_call(struct sc_ds_conn *conn)
 {
+	if (sc_ds_conn_settle_fork(conn))
+		return;
 	/* A 503 from the engine already tells whether the write is in doubt. */
 	if (conn->call.answer.status != 503 && !sc_ds_conn_check_lease(conn))
 		sc_ds_conn_mark_in_doubt(conn);
@@ -171,7 +185,7 @@ static void end_request(struct sc_http_conn *net)
 	sc_ds_count(conn);
 	sc_ds_forward_end(conn);
 	sc_ds_conn_release(conn);
-	atomic_fetch_sub_explicit(&conn->shard->http->held, conn->held, memory_order_relaxed);
+	atomic_fetch_sub_explicit(&conn->worker->http->held, conn->held, memory_order_relaxed);
 	sc_ds_reserved_forget(conn);
 	drop(&conn->body);
 	drop(&answer.body);
@@ -184,7 +198,7 @@ static void end_request(struct sc_http_conn *net)
 		conn->forwarded_proto = (struct sc_span){ NULL, 0 };
 	conn->discarded = conn->held = conn->sent_bytes = 0;
 	conn->collects = conn->live = conn->over = conn->resumed = false;
-	conn->read_pending = conn->from_peer = false;
+	conn->read_pending = conn->from_peer = conn->not_owner = false;
 	conn->status = 0;
 	sc_ds_reader_init(&conn->reader);
 	conn->log_reader = (struct sc_ds_log_reader){ .started = false };

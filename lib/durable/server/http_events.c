@@ -33,7 +33,7 @@ static bool time_passed(struct sc_ds_conn *conn)
 /* true: the answer's body holds something, or the connection waits or is suspended; false: the end. */
 static bool next_batch(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	bool read = conn->read_pending || conn->resumed || !answer->wait;
 	int rc;
@@ -48,7 +48,7 @@ static bool next_batch(struct sc_ds_conn *conn)
 	}
 	for (;; read = true) {
 		if (conn->net.input_ends || atomic_load(&http->stopping) ||
-		    sc_mono_us() >= conn->ends_us)
+		    sc_ds_conn_handing_over(conn) || sc_mono_us() >= conn->ends_us)
 			return false;
 		if (read) {
 			if (!sc_ds_conn_read(conn))
@@ -82,7 +82,7 @@ static void end_events(struct sc_ds_conn *conn)
 	empty(conn);
 	put_chunk(conn);
 	set_patience(conn);
-	if (atomic_load(&conn->shard->http->stopping))
+	if (atomic_load(&conn->worker->http->stopping))
 		conn->net.exchange.close = true;
 	sc_http_finish(&conn->net);
 }
@@ -112,7 +112,7 @@ void sc_ds_conn_events(struct sc_ds_conn *conn)
 	sc_ds_conn_put_head(conn);
 	sc_http_end_head(&conn->net, true);
 	conn->phase = SC_DS_AT_EVENTS;
-	conn->ends_us = sc_mono_us() + conn->shard->http->o.sse_ms * 1000;
+	conn->ends_us = sc_mono_us() + conn->worker->http->o.sse_ms * 1000;
 	set_patience(conn);
 	if (answer->body.len)
 		put_chunk(conn);

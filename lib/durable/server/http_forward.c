@@ -12,7 +12,6 @@ enum {
 	CONNECT_MS = 3000, /* to find an owner that accepts a connection; covers a handover */
 	RETRY_MS = 100,
 	TICK_MS = 500,
-	WARNING_INTERVAL_MS = 10000,
 	TURN_STEPS = 16, /* before other connections get a turn */
 	HEAD_MAX_BYTES = 49152,
 };
@@ -55,7 +54,7 @@ static int put_request(struct sc_ds_conn *conn, struct sc_bytes *out)
 		rc = sc_bytes_puts(out, "Host: localhost\r\n");
 	if (rc == 0)
 		rc = sc_bytes_putf(out, "Content-Length: %zu\r\n%s: %s\r\n%s: ", conn->body.len,
-				   SC_DS_PEER_FIELD, sc_ds_node_secret(conn->shard->http->o.node),
+				   SC_DS_PEER_FIELD, sc_ds_node_secret(conn->worker->http->o.node),
 				   SC_DS_HOP_FIELD);
 	if (rc == 0)
 		rc = sc_ds_conn_put_base(conn, out);
@@ -81,14 +80,19 @@ static void on_ready(void *arg)
 static void on_response(void *arg, const struct sc_httpanswer *response)
 {
 	struct sc_ds_conn *conn = arg;
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_http_field field;
 	struct sc_ds_fields own;
 
+	if (response->head.status == 503) {
+		sc_ds_node_refresh(http->o.node, conn->shard);
+		conn->forward.misdirected = sc_httphead_find(&response->head, SC_DS_NOT_OWNER_FIELD,
+							     0, &field.value);
+	}
+	if (conn->forward.misdirected)
+		return;
 	http->forwarded++;
 	conn->status = response->head.status;
-	if (conn->status == 503)
-		sc_ds_node_refresh(http->o.node);
 	conn->forward.chunked = response->state == SC_ANSWER_CHUNKS || sc_httpanswer_ends(response);
 	conn->net.exchange.close |= http->stopping;
 	sc_ds_fields_every(&own, &http->face);
@@ -106,6 +110,8 @@ static void on_data(void *arg, struct sc_span piece)
 	struct sc_ds_conn *conn = arg;
 	bool framed = conn->forward.chunked && !conn->net.exchange.http10;
 
+	if (conn->forward.misdirected)
+		return;
 	if (framed && sc_bytes_putf(&conn->net.out, "%zx\r\n", piece.len) < 0)
 		sc_http_conn_abort(&conn->net);
 	sc_http_put(&conn->net, piece);
@@ -131,14 +137,21 @@ static void finish(struct sc_ds_conn *conn)
 	sc_http_finish(&conn->net);
 }
 
+static bool came_from_node(const struct sc_ds_conn *conn)
+{
+	return conn->hop.data || conn->route == SC_DS_ROUTE_FORK;
+}
+
 /* The owner sends each SSE batch as one chunk, so the response can end normally between two. */
 static void give_up(struct sc_ds_conn *conn, const char *why)
 {
-	conn->shard->http->forward_failures++;
+	conn->worker->http->forward_failures++;
 	if (!conn->status) {
 		sc_ds_answer_busy(&conn->call.answer, why);
 		if (conn->forward.upstream && sc_upstream_sent(conn->forward.upstream))
 			sc_ds_conn_mark_in_doubt(conn);
+		else
+			conn->not_owner = came_from_node(conn);
 		sc_ds_forward_end(conn);
 		sc_ds_conn_reply(conn);
 	} else if (sc_upstream_between_chunks(conn->forward.upstream)) {
@@ -150,12 +163,9 @@ static void give_up(struct sc_ds_conn *conn, const char *why)
 
 static void warn(struct sc_ds_http *http, const char *url, const char *reason)
 {
-	int64_t now_us = sc_mono_us(), next_us = http->next_warning_us;
 	struct sc_err err;
 
-	if (now_us < next_us ||
-	    !atomic_compare_exchange_strong(&http->next_warning_us, &next_us,
-					    now_us + WARNING_INTERVAL_MS * 1000L))
+	if (!sc_ds_http_may_warn_of_peer(http))
 		return;
 	sc_err_set(&err, SC_E_UNAVAILABLE, "cannot forward a request to", "%s", reason);
 	sc_err_on(&err, "owner", url);
@@ -166,26 +176,31 @@ static void warn(struct sc_ds_http *http, const char *url, const char *reason)
 	sc_ds_http_warn(http, &err, "");
 }
 
+static void retry(struct sc_ds_conn *conn)
+{
+	sc_ds_forward_end(conn);
+	conn->forward.misdirected = false;
+	sc_timer_start(conn->net.timer, RETRY_MS);
+}
+
 /* A request that may have reached the owner is never repeated: it could be applied twice. */
 static void fail_attempt(struct sc_ds_conn *conn, const char *reason)
 {
 	struct sc_upstream *upstream = conn->forward.upstream;
 
-	warn(conn->shard->http, sc_upstream_url(upstream), reason);
-	sc_ds_node_refresh(conn->shard->http->o.node);
-	if (sc_upstream_sent(upstream)) {
+	warn(conn->worker->http, sc_upstream_url(upstream), reason);
+	sc_ds_node_refresh(conn->worker->http->o.node, conn->shard);
+	if (sc_upstream_sent(upstream) && !conn->forward.misdirected)
 		give_up(conn, "the owner of the store did not respond");
-		return;
-	}
-	sc_ds_forward_end(conn);
-	sc_timer_start(conn->net.timer, RETRY_MS);
+	else
+		retry(conn);
 }
 
 /* Attempts. */
 
 static void connect_to(struct sc_ds_conn *conn, const char *url)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_bytes head = { .max = HEAD_MAX_BYTES };
 	struct sc_upstream_request request = {
 		.url = url,
@@ -205,8 +220,8 @@ static void connect_to(struct sc_ds_conn *conn, const char *url)
 		rc = sc_err_nomem(&err, "cannot forward a request");
 	} else {
 		request.head = sc_bytes_span(&head);
-		conn->shard->upstreams.loop = sc_http_conn_loop(&conn->net);
-		rc = sc_upstream_open(&conn->shard->upstreams, &request, &conn->forward.upstream,
+		conn->worker->upstreams.loop = sc_http_conn_loop(&conn->net);
+		rc = sc_upstream_open(&conn->worker->upstreams, &request, &conn->forward.upstream,
 				      &err);
 	}
 	sc_bytes_wipe(&head);
@@ -220,27 +235,27 @@ static void connect_to(struct sc_ds_conn *conn, const char *url)
 
 static void attempt(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
-	struct sc_ds_node_status status;
+	struct sc_ds_http *http = conn->worker->http;
+	struct sc_ds_shard_status status;
 
 	if (sc_ds_conn_hold(conn)) {
 		conn->phase = SC_DS_AT_REQUEST;
 		return;
 	}
-	sc_ds_node_status(http->o.node, &status);
+	sc_ds_node_shard_status(http->o.node, conn->shard, &status);
 	conn->forward.epoch = status.epoch;
 	if (!status.owner[0])
-		sc_ds_node_refresh(http->o.node);
+		sc_ds_node_refresh(http->o.node, conn->shard);
 	if (status.problem && !status.owner[0])
 		give_up(conn, status.problem);
 	else if (http->stopping && !status.owner[0])
 		give_up(conn, "the server is stopping");
-	else if (conn->hop.data && status.role == SC_DS_STANDBY)
+	else if (came_from_node(conn) && status.role == SC_DS_STANDBY)
 		give_up(conn, "the request was forwarded to a node that does not own the store");
 	else if (sc_mono_us() >= conn->forward.connect_by_us)
 		give_up(conn, status.owner[0] ? "the owner of the store is unreachable"
 					      : "no node is serving the store yet");
-	else if (status.owner[0])
+	else if (status.owner[0] && !came_from_node(conn))
 		connect_to(conn, status.owner);
 	else
 		sc_timer_start(conn->net.timer, RETRY_MS);
@@ -248,9 +263,9 @@ static void attempt(struct sc_ds_conn *conn)
 
 static bool owner_changed(struct sc_ds_conn *conn)
 {
-	struct sc_ds_node_status status;
+	struct sc_ds_shard_status status;
 
-	sc_ds_node_status(conn->shard->http->o.node, &status);
+	sc_ds_node_shard_status(conn->worker->http->o.node, conn->shard, &status);
 	return status.epoch != conn->forward.epoch;
 }
 
@@ -266,13 +281,15 @@ static void check_owner(struct sc_ds_conn *conn)
 					: "connecting timed out");
 	else if (sc_mono_us() - f->moved_us >= TICK_MS * 1000L && owner_changed(conn))
 		fail_attempt(conn, "it lost the lease before it responded");
+	else if (!sent)
+		sc_ds_node_refresh(conn->worker->http->o.node, conn->shard);
 }
 
 static void check_client(struct sc_ds_conn *conn)
 {
 	if (sc_http_conn_flow(&conn->net) != SC_HTTP_FLOW_STALLED)
 		conn->forward.moved_us = sc_mono_us();
-	else if (sc_mono_us() - conn->forward.moved_us >= conn->shard->http->o.idle_ms * 1000)
+	else if (sc_mono_us() - conn->forward.moved_us >= conn->worker->http->o.idle_ms * 1000)
 		sc_http_conn_abort(&conn->net);
 }
 
@@ -294,11 +311,13 @@ static void relay(struct sc_ds_conn *conn, bool tick)
 	}
 	if (rc < 0)
 		fail_attempt(conn, err.reason);
+	else if (rc == SC_UPSTREAM_COMPLETE && conn->forward.misdirected)
+		retry(conn);
 	else if (rc == SC_UPSTREAM_COMPLETE)
 		finish(conn);
 	else if (rc == SC_UPSTREAM_MOVED)
 		sc_http_conn_schedule(&conn->net);
-	else if (conn->live && conn->shard->http->stopping)
+	else if (conn->live && conn->worker->http->stopping)
 		give_up(conn, "the server is stopping");
 	else if (tick)
 		check_owner(conn);
@@ -328,12 +347,12 @@ static int64_t live_wait_ms(struct sc_ds_conn *conn)
 	    sc_ds_query_parse(conn->query, &conn->scratch, &query) < 0 || !query.live.data)
 		return 0;
 	return sc_span_is(query.live, "sse") ? SC_DS_SSE_COMMENT_MS
-					     : conn->shard->http->o.long_poll_ms;
+					     : conn->worker->http->o.long_poll_ms;
 }
 
 void sc_ds_forward_begin(struct sc_ds_conn *conn)
 {
-	int64_t limit_ms = conn->shard->http->o.forward_ms, wait_ms = live_wait_ms(conn);
+	int64_t limit_ms = conn->worker->http->o.forward_ms, wait_ms = live_wait_ms(conn);
 
 	conn->forward = (struct sc_ds_forward){
 		.connect_by_us = sc_mono_us() +

@@ -1,10 +1,10 @@
 /*
  * durable/server/http_internal.h: the Durable Streams handler of net/http/server.
  *
- * Owns      a connection owns what its request needs; a shard is the state of one worker thread.
+ * Owns      a connection owns what its request needs; a worker is the state of one thread.
  * Units     us of sc_mono_us, sizes in bytes.
  * Errors    as http.h.
- * Safety    a connection stays in its shard's thread. Other threads (the engine's writer, the
+ * Safety    a connection stays in its worker's thread. Other threads (the engine's writer, the
  *           thread that follows logs) only call sc_http_conn_wake. In a cluster, a thread of the pool
  *           has the request, the reader and the answer of a connection while it is suspended.
  * Source    RFC 9110.
@@ -17,7 +17,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "durable/node/forks.h"
 #include "durable/node/node.h"
+#include "durable/node/peer.h"
 #include "durable/server/http.h"
 #include "durable/server/http_fields.h"
 #include "durable/server/http_log.h"
@@ -26,17 +28,17 @@
 #include "durable/server/webhook.h"
 #include "net/http/access.h"
 #include "net/http/client/upstream.h"
+#include "net/http/metrics.h"
 #include "net/http/server/server.h"
 #include "net/http/tokens.h"
 
-#define SC_DS_SHARDS_MAX 64
+#define SC_DS_WORKERS_MAX 64
 #define SC_DS_KEEP_BYTES 4096 /* a buffer up to this stays for the next request, and is not counted */
 #define SC_DS_SSE_COMMENT_MS 15000 /* the longest silence in an SSE response; proxies may not allow more */
 
-/* Marks a forwarded request. Its value is "http://HOST" as the client knows the first node. */
+/* Marks a forwarded request. Its value is "http://HOST" as the client knows the first node.
+ * Only with SC_DS_PEER_FIELD is that value used, and the per-address limit lifted. */
 #define SC_DS_HOP_FIELD "Sc-Forwarded"
-/* Proves that the sender is a node: the value above is used, and no per-address limit applies. */
-#define SC_DS_PEER_FIELD "Sc-Peer-Key"
 
 enum { SC_DS_MAY_READ = 1, SC_DS_MAY_WRITE = 2, SC_DS_MAY_ADMIN = 4 };
 
@@ -57,6 +59,7 @@ enum sc_ds_route {
 	SC_DS_ROUTE_HEALTH,
 	SC_DS_ROUTE_METRICS,
 	SC_DS_ROUTE_ADMIN,   /* trim and seal in a cluster */
+	SC_DS_ROUTE_FORK,    /* a query from another shard */
 	SC_DS_ROUTE_RESERVED /* PREFIX/__ds */
 };
 
@@ -74,11 +77,12 @@ struct sc_ds_forward {
 	int64_t moved_us;             /* the last progress, with the owner or the client */
 	int64_t silence_max_us;
 	bool chunked;                 /* the response */
+	bool misdirected;             /* the response has SC_DS_NOT_OWNER_FIELD */
 };
 
 struct sc_ds_conn {
 	struct sc_http_conn net;
-	struct sc_ds_shard *shard;
+	struct sc_ds_worker *worker;
 	enum sc_ds_phase phase;
 	bool waiting;       /* for a change of a stream or a log */
 	bool over;          /* the wait is, by time */
@@ -114,6 +118,8 @@ struct sc_ds_conn {
 	/* in a cluster */
 	struct sc_span hop; /* SC_DS_HOP_FIELD */
 	bool from_peer;
+	bool not_owner;     /* the response gets SC_DS_NOT_OWNER_FIELD */
+	unsigned shard;     /* of the request, and of `ds` */
 	struct sc_ds_forward forward;
 	struct sc_ds_job job;
 	void (*query_engine)(struct sc_ds_conn *conn); /* what the job runs */
@@ -123,14 +129,14 @@ struct sc_ds_conn {
 
 #define SC_DS_METHOD_KINDS 7 /* the last is OTHER */
 #define SC_DS_STATUS_KINDS 24
-struct sc_ds_counts { /* written by the shard's thread, read by any */
+struct sc_ds_counts { /* written by the worker's thread, read by any */
 	atomic_uint_fast64_t requests[SC_DS_METHOD_KINDS][SC_DS_STATUS_KINDS];
 	atomic_uint_fast64_t buckets[SC_DS_METHOD_KINDS][SC_DS_BOUNDS + 1];
 	atomic_uint_fast64_t sum_us[SC_DS_METHOD_KINDS];
 	atomic_uint_fast64_t sent_bytes;
 };
 
-struct sc_ds_shard {
+struct sc_ds_worker {
 	struct sc_ds_http *http;
 	struct sc_log **logs;
 	int64_t date_s;     /* which second `date` says */
@@ -148,8 +154,8 @@ struct sc_ds_http {
 	struct sc_span prefix; /* ends with '/' */
 	struct sc_listen_list listen;
 	struct sc_http_server *server;
-	struct sc_ds_shard *shards;
-	size_t shard_count;
+	struct sc_ds_worker *workers;
+	size_t worker_count;
 	pthread_rwlock_t tokens_lock;
 	struct sc_tokens *tokens;
 	struct sc_ds_logs logs;
@@ -164,9 +170,11 @@ struct sc_ds_http {
 
 	/* In a cluster. */
 	struct sc_ds_jobs *pool;
+	struct sc_ds_jobs *fork_pool; /* these two only with several shards */
+	struct sc_ds_forks *forks;
 	struct sc_upstream_tls peer_tls;
 	atomic_uint_fast64_t forwarded, forward_failures;
-	_Atomic int64_t next_warning_us; /* about forwarding */
+	_Atomic int64_t next_warning_us; /* about other nodes */
 
 	/* The main thread, which accepts, reads signals and follows the logs. */
 	struct sc_loop *loop;
@@ -204,6 +212,15 @@ void sc_ds_conn_work(struct sc_ds_conn *conn);
 /* Reads, then responds or waits. */
 void sc_ds_conn_poll(struct sc_ds_conn *conn);
 
+/* -- http_fork.c. True: the connection is suspended; false: the answer is ready. -- */
+/* Sets conn->shard for SC_DS_ROUTE_FORK, or refuses the request. */
+void sc_ds_conn_place_query(struct sc_ds_conn *conn);
+bool sc_ds_conn_answer_query(struct sc_ds_conn *conn);
+/* sc_ds_conn_submit for a stream in one of several shards. */
+bool sc_ds_conn_write_shard(struct sc_ds_conn *conn);
+/* After a call: if it deleted a fork, tells the source's shard before the client. */
+bool sc_ds_conn_settle_fork(struct sc_ds_conn *conn);
+
 /* -- http_events.c -- */
 void sc_ds_conn_events(struct sc_ds_conn *conn);
 void sc_ds_conn_more_events(struct sc_ds_conn *conn);
@@ -213,6 +230,10 @@ void sc_ds_page_health(struct sc_ds_conn *conn);
 void sc_ds_page_metrics(struct sc_ds_conn *conn);
 void sc_ds_count(struct sc_ds_conn *conn);
 
+/* -- http_cluster_metrics.c: may block. False if this node has no engine to report on. -- */
+bool sc_ds_put_cluster_metrics(struct sc_ds_http *http, struct sc_metrics *out,
+			       struct sc_ds_stats *ret_sum);
+
 /* -- http_reserved.c: PREFIX/__ds -- */
 /* Where a request below the reserved name goes, and whether it may: before its body is taken. */
 void sc_ds_reserved_head(struct sc_ds_conn *conn);
@@ -221,12 +242,17 @@ bool sc_ds_reserved(struct sc_ds_conn *conn);
 void sc_ds_reserved_forget(struct sc_ds_conn *conn);
 
 /* -- http_call.c: calls to the engine or a served log -- */
-/* Sets conn->ds; false if this node is not the owner. The reference lasts for the turn and while the
- * connection is suspended or waiting, so a slow client never delays closing the engine. */
+/* Sets conn->ds; false unless this node owns conn->shard. The reference lasts for the turn and while
+ * the connection is suspended or waiting, so a slow client never delays closing the engine. */
 bool sc_ds_conn_hold(struct sc_ds_conn *conn);
 void sc_ds_conn_release(struct sc_ds_conn *conn);
-/* False, with 503 as the answer, if another node may own the store by now. */
+/* False, with 503 as the answer, if another node may own the shard by now. */
 bool sc_ds_conn_check_lease(struct sc_ds_conn *conn);
+/* Whether the engine that it holds is being handed over, so that a live read must end. */
+bool sc_ds_conn_handing_over(const struct sc_ds_conn *conn);
+/* Suspends the connection, which RUN must wake. */
+void sc_ds_conn_start_job(struct sc_ds_conn *conn, struct sc_ds_jobs *pool,
+			  void (*run)(struct sc_ds_job *job));
 /* True: the engine has conn->call, and the connection is suspended; false: the answer is ready. */
 bool sc_ds_conn_submit(struct sc_ds_conn *conn);
 /* The same for a function that reads from conn->ds into the answer. */
@@ -258,5 +284,7 @@ void sc_ds_conn_time_send(struct sc_ds_conn *conn, uint64_t len);
 void sc_ds_conn_charge(struct sc_ds_conn *conn);
 /* Logs ERR followed by SUFFIX. */
 void sc_ds_http_warn(const struct sc_ds_http *http, const struct sc_err *err, const char *suffix);
+/* Limits the rate of warnings about other nodes. Any thread. */
+bool sc_ds_http_may_warn_of_peer(struct sc_ds_http *http);
 
 #endif

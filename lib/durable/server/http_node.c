@@ -4,7 +4,7 @@
 #include "durable/server/http_internal.h"
 #include "net/http/post.h"
 
-enum { FORWARD_MS = 30000 };
+enum { FORWARD_MS = 30000, FORK_THREADS_MAX = 16 };
 
 /* A served log has precedence over a stored stream of the same name. */
 static void warn_of_hidden_streams(struct sc_ds_http *http, struct sc_ds *ds)
@@ -26,11 +26,16 @@ static void warn_of_hidden_streams(struct sc_ds_http *http, struct sc_ds *ds)
 	sc_ds_answer_done(&answer);
 }
 
-static void set_webhooks(struct sc_ds_http *http, struct sc_ds_webhooks *webhooks)
+static struct sc_ds_webhooks *swap_webhooks(struct sc_ds_http *http,
+					    struct sc_ds_webhooks *webhooks)
 {
+	struct sc_ds_webhooks *before;
+
 	pthread_mutex_lock(&http->webhooks_lock);
+	before = http->webhooks;
 	http->webhooks = webhooks;
 	pthread_mutex_unlock(&http->webhooks_lock);
+	return before;
 }
 
 static int on_gained(void *arg, struct sc_ds *ds, struct sc_err *err)
@@ -45,7 +50,7 @@ static int on_gained(void *arg, struct sc_ds *ds, struct sc_err *err)
 	struct sc_ds_webhooks *webhooks = NULL;
 	int rc = http->o.subscriptions ? sc_ds_webhooks_start(ds, &options, &webhooks, err) : 0;
 
-	set_webhooks(http, webhooks);
+	(void)swap_webhooks(http, webhooks);
 	warn_of_hidden_streams(http, ds);
 	return rc;
 }
@@ -53,11 +58,9 @@ static int on_gained(void *arg, struct sc_ds *ds, struct sc_err *err)
 static void on_losing(void *arg, struct sc_ds *ds)
 {
 	struct sc_ds_http *http = arg;
-	struct sc_ds_webhooks *webhooks = http->webhooks;
 
 	(void)ds;
-	set_webhooks(http, NULL);
-	sc_ds_webhooks_stop(webhooks);
+	sc_ds_webhooks_stop(swap_webhooks(http, NULL));
 }
 
 /* A standby reports an unusable --webhook-ca at its start, not at a takeover. */
@@ -70,16 +73,43 @@ static int check_webhooks(struct sc_ds_http *http, struct sc_err *err)
 	return rc;
 }
 
-int sc_ds_http_load_peer_tls(struct sc_ds_http *http, struct sc_err *err)
+static struct sc_tls_files peer_files(const struct sc_ds_http_options *o)
 {
-	const struct sc_ds_http_options *o = &http->o;
-	const struct sc_tls_files files = {
+	return (struct sc_tls_files){
 		.ca = o->peer_ca,
 		.cert = o->peer_cert ? o->peer_cert : o->cert,
 		.key = o->peer_cert ? o->peer_key : o->key,
 	};
+}
+
+int sc_ds_http_load_peer_tls(struct sc_ds_http *http, struct sc_err *err)
+{
+	const struct sc_tls_files files = peer_files(&http->o);
 
 	return sc_upstream_tls_load(&http->peer_tls, &files, err);
+}
+
+static void on_fork_warning(void *http, const struct sc_err *err)
+{
+	if (sc_ds_http_may_warn_of_peer(http))
+		sc_ds_http_warn(http, err, "");
+}
+
+static int start_forks(struct sc_ds_http *http, struct sc_err *err)
+{
+	const struct sc_ds_forks_options options = {
+		.node = http->o.node,
+		.tls = peer_files(&http->o),
+		.tls_only = http->o.cert != NULL,
+		.copy_max = http->o.fork_copy_max,
+		.timeout_ms = http->o.forward_ms,
+		.audit_ms = http->o.fork_audit_ms,
+		.warn = on_fork_warning,
+		.arg = http,
+	};
+	int rc = sc_ds_jobs_new(FORK_THREADS_MAX, &http->fork_pool, err);
+
+	return rc < 0 ? rc : sc_ds_forks_start(&options, &http->forks, err);
 }
 
 static int start_node(struct sc_ds_http *http, struct sc_err *err)
@@ -91,14 +121,16 @@ static int start_node(struct sc_ds_http *http, struct sc_err *err)
 
 	if (!http->o.forward_ms)
 		http->o.forward_ms = FORWARD_MS;
-	for (size_t i = 0; i < http->shard_count; i++) {
-		http->shards[i].upstreams.tls = &http->peer_tls;
-		http->shards[i].upstreams.idle_ms = http->o.idle_ms / 2;
+	for (size_t i = 0; i < http->worker_count; i++) {
+		http->workers[i].upstreams.tls = &http->peer_tls;
+		http->workers[i].upstreams.idle_ms = http->o.idle_ms / 2;
 	}
 	if (rc == 0 && http->o.subscriptions)
 		rc = check_webhooks(http, err);
 	if (rc == 0)
-		rc = sc_ds_jobs_new(&http->pool, err);
+		rc = sc_ds_jobs_new(SC_DS_JOBS_THREADS_MAX, &http->pool, err);
+	if (rc == 0 && sc_ds_node_shards(http->o.node) > 1)
+		rc = start_forks(http, err);
 	return rc < 0 ? rc : sc_ds_node_start(http->o.node, &hooks, err);
 }
 
@@ -115,11 +147,13 @@ int sc_ds_http_attach(struct sc_ds_http *http, struct sc_err *err)
 void sc_ds_http_detach(struct sc_ds_http *http)
 {
 	sc_ds_jobs_free(http->pool);
+	sc_ds_jobs_free(http->fork_pool);
 	if (http->o.node)
 		sc_ds_node_stop(http->o.node);
 	else
 		on_losing(http, http->ds);
-	for (size_t i = 0; http->shards && i < http->shard_count; i++)
-		sc_upstream_pool_done(&http->shards[i].upstreams);
+	sc_ds_forks_stop(http->forks);
+	for (size_t i = 0; http->workers && i < http->worker_count; i++)
+		sc_upstream_pool_done(&http->workers[i].upstreams);
 	sc_tls_context_free(http->peer_tls.context);
 }

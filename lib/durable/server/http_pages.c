@@ -36,7 +36,7 @@ static void add(atomic_uint_fast64_t *count, uint64_t more)
 
 static void tell(const struct sc_ds_conn *conn, int64_t took_us)
 {
-	const struct sc_ds_http *http = conn->shard->http;
+	const struct sc_ds_http *http = conn->worker->http;
 	struct sc_bytes fields = { .max = 4 << 20 };
 	struct sc_jsonw w = sc_jsonw_bytes(&fields);
 
@@ -56,7 +56,7 @@ static void tell(const struct sc_ds_conn *conn, int64_t took_us)
 
 void sc_ds_count(struct sc_ds_conn *conn)
 {
-	struct sc_ds_counts *counts = &conn->shard->counts;
+	struct sc_ds_counts *counts = &conn->worker->counts;
 	size_t method = method_at(conn->method), bucket = 0;
 	int64_t took_us = sc_mono_us() - conn->started_us;
 
@@ -68,7 +68,7 @@ void sc_ds_count(struct sc_ds_conn *conn)
 		add(&counts->buckets[method][bucket], 1);
 		add(&counts->sum_us[method], took_us > 0 ? (uint64_t)took_us : 0);
 	}
-	if (conn->shard->http->o.access_log && conn->shard->http->o.say)
+	if (conn->worker->http->o.access_log && conn->worker->http->o.say)
 		tell(conn, took_us);
 }
 
@@ -93,7 +93,7 @@ static const char *health_problem(struct sc_ds_http *http)
 void sc_ds_page_health(struct sc_ds_conn *conn)
 {
 	struct sc_ds_answer *answer = &conn->call.answer;
-	const char *problem = health_problem(conn->shard->http);
+	const char *problem = health_problem(conn->worker->http);
 
 	answer->cache = SC_DS_CACHE_NO_STORE;
 	if (problem) {
@@ -114,9 +114,9 @@ static void put_requests(const struct sc_ds_http *http, struct sc_metrics *out)
 			uint64_t total = 0;
 			char status[12];
 
-			for (size_t i = 0; i < http->shard_count; i++)
+			for (size_t i = 0; i < http->worker_count; i++)
 				total += atomic_load_explicit(
-					&http->shards[i].counts.requests[m][s],
+					&http->workers[i].counts.requests[m][s],
 					memory_order_relaxed);
 			if (!total)
 				continue;
@@ -134,8 +134,8 @@ static void put_durations(const struct sc_ds_http *http, struct sc_metrics *out)
 	for (size_t m = 0; m < SC_DS_METHOD_KINDS; m++) {
 		uint64_t buckets[SC_DS_BOUNDS + 1] = { 0 }, sum_us = 0, any = 0;
 
-		for (size_t i = 0; i < http->shard_count; i++) {
-			const struct sc_ds_counts *c = &http->shards[i].counts;
+		for (size_t i = 0; i < http->worker_count; i++) {
+			const struct sc_ds_counts *c = &http->workers[i].counts;
 
 			sum_us += atomic_load_explicit(&c->sum_us[m], memory_order_relaxed);
 			for (size_t b = 0; b <= SC_DS_BOUNDS; b++) {
@@ -157,8 +157,8 @@ static void put_face(struct sc_ds_http *http, struct sc_metrics *out)
 	uint64_t sent = 0;
 
 	sc_http_server_stats(http->server, &net);
-	for (size_t i = 0; i < http->shard_count; i++)
-		sent += atomic_load(&http->shards[i].counts.sent_bytes);
+	for (size_t i = 0; i < http->worker_count; i++)
+		sent += atomic_load(&http->workers[i].counts.sent_bytes);
 	put_requests(http, out);
 	pthread_mutex_lock(&http->webhooks_lock);
 	if (http->webhooks)
@@ -239,40 +239,17 @@ static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 		sc_metrics_put(out, rows[i].name, rows[i].help, rows[i].value);
 }
 
-static void put_node(struct sc_ds_http *http, struct sc_metrics *out)
-{
-	struct sc_ds_node_status s;
-
-	sc_ds_node_status(http->o.node, &s);
-	sc_metrics_family(out, "role", "1 for this node's current role.");
-	sc_metrics_sample_by(out, "role", "owner", s.role == SC_DS_OWNER);
-	sc_metrics_sample_by(out, "role", "opening", s.role == SC_DS_OPENING);
-	sc_metrics_sample_by(out, "role", "standby", s.role == SC_DS_STANDBY);
-	sc_metrics_put(out, "node_ok", "1 while the health check passes.", !s.problem);
-	sc_metrics_put(out, "lease_epoch", "Increases with every change of owner.", s.epoch);
-	sc_metrics_put(out, "lease_claims_total", "Times this node took the lease.", s.claims);
-	sc_metrics_put(out, "lease_losses_total", "Times this node lost the lease.", s.losses);
-	sc_metrics_put(out, "lease_errors_total", "Failed reads and writes of the lease.",
-		       s.lease_errors);
-	sc_metrics_put(out, "forwarded_total", "Responses relayed from the owner.",
-		       http->forwarded);
-	sc_metrics_put(out, "forward_failures_total",
-		       "Requests that got no complete response from an owner.",
-		       http->forward_failures);
-}
-
-/* A cluster node omits the engine's metrics when it has none to report. */
+/* A cluster node reports the sum of its engines' metrics, and omits them when it has none. */
 void sc_ds_page_metrics(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_metrics m = { .out = &answer->body, .prefix = "sc_streams_" };
 	struct sc_ds_stats stats;
 	struct sc_err err;
-	int rc = conn->ds ? sc_ds_stats(conn->ds, &stats, &err) : 0;
 
-	if (rc < 0 && !http->o.node) {
-		sc_ds_http_warn(conn->shard->http, &err, "");
+	if (!http->o.node && sc_ds_stats(conn->ds, &stats, &err) < 0) {
+		sc_ds_http_warn(conn->worker->http, &err, "");
 		sc_ds_answer_busy(answer, "the store cannot be asked now");
 		return;
 	}
@@ -283,9 +260,7 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	sc_metrics_put(&m, "start_time_seconds", "When the server started, since 1970 UTC.",
 		       (uint64_t)(http->began_us / 1000000));
 	put_face(http, &m);
-	if (http->o.node)
-		put_node(http, &m);
-	if (conn->ds && rc == 0)
+	if (!http->o.node || sc_ds_put_cluster_metrics(http, &m, &stats))
 		put_engine(&stats, &m);
 	if (m.rc < 0 || sc_bytes_puts(&answer->type, SC_METRICS_TYPE) < 0)
 		sc_ds_answer_busy(answer, "out of memory");

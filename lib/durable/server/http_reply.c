@@ -1,9 +1,11 @@
 /* http_reply.c: answers and refusals. */
 #include <time.h>
 
+#include "base/clock.h"
 #include "durable/server/http_internal.h"
 
 #define SEND_RATE 16384 /* bytes a second: the least a reader must take */
+#define PEER_WARNING_INTERVAL_US 10000000
 
 _Static_assert(SC_DS_LOAN_PARTS <= SC_HTTP_PARTS_MAX, "a loan is sent with one call");
 
@@ -15,6 +17,15 @@ void sc_ds_http_warn(const struct sc_ds_http *http, const struct sc_err *err, co
 		return;
 	sc_err_line(err, line, sizeof(line));
 	http->o.say(SC_WARNING, NULL, "%s%s", line, suffix);
+}
+
+bool sc_ds_http_may_warn_of_peer(struct sc_ds_http *http)
+{
+	int64_t now_us = sc_mono_us(), next_us = http->next_warning_us;
+
+	return now_us >= next_us &&
+	       atomic_compare_exchange_strong(&http->next_warning_us, &next_us,
+					      now_us + PEER_WARNING_INTERVAL_US);
 }
 
 void sc_ds_conn_refuse(struct sc_ds_conn *conn, int status, const char *error)
@@ -33,7 +44,7 @@ void sc_ds_conn_mark_in_doubt(struct sc_ds_conn *conn)
 
 static unsigned allowed(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	unsigned may;
 
 	if (!http->tokens)
@@ -67,7 +78,7 @@ void sc_ds_conn_charge(struct sc_ds_conn *conn)
 
 	if (now <= SC_DS_KEEP_BYTES)
 		now = 0;
-	atomic_fetch_add_explicit(&conn->shard->http->held_out, now - conn->held_out,
+	atomic_fetch_add_explicit(&conn->worker->http->held_out, now - conn->held_out,
 				  memory_order_relaxed);
 	conn->held_out = now;
 }
@@ -80,7 +91,7 @@ static struct sc_span first_of(struct sc_span list)
 
 int sc_ds_conn_put_base(struct sc_ds_conn *conn, struct sc_bytes *out)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_span host = conn->host, scheme = SC_SPAN("http");
 	struct sc_span proxy_host = first_of(conn->forwarded_host);
 	struct sc_span proxy_scheme = first_of(conn->forwarded_proto);
@@ -124,27 +135,29 @@ static void word_it(struct sc_ds_answer *answer)
 }
 
 /* "Date: ...", made once a second. */
-static const char *date(struct sc_ds_shard *shard)
+static const char *date(struct sc_ds_worker *worker)
 {
 	time_t now = time(NULL);
 	struct tm tm;
 
-	if (now != shard->date_s && gmtime_r(&now, &tm) &&
-	    strftime(shard->date, sizeof(shard->date), "Date: %a, %d %b %Y %T GMT\r\n", &tm))
-		shard->date_s = now;
-	return shard->date;
+	if (now != worker->date_s && gmtime_r(&now, &tm) &&
+	    strftime(worker->date, sizeof(worker->date), "Date: %a, %d %b %Y %T GMT\r\n", &tm))
+		worker->date_s = now;
+	return worker->date;
 }
 
 void sc_ds_conn_put_head(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_ds_fields fields;
 
 	conn->status = answer->status;
 	sc_ds_fields_make(&fields, &http->face, answer, answer->created ? location(conn) : NULL);
+	if (conn->not_owner)
+		sc_ds_fields_add(&fields, SC_DS_NOT_OWNER_FIELD, "true");
 	sc_http_put_status(&conn->net, answer->status);
-	sc_http_put(&conn->net, sc_span_str(date(conn->shard)));
+	sc_http_put(&conn->net, sc_span_str(date(conn->worker)));
 	sc_http_put(&conn->net, sc_bytes_span(&http->every));
 	if (sc_ds_fields_put(&fields, &conn->net.out) < 0)
 		sc_http_conn_abort(&conn->net);
@@ -153,7 +166,7 @@ void sc_ds_conn_put_head(struct sc_ds_conn *conn)
 void sc_ds_conn_time_send(struct sc_ds_conn *conn, uint64_t len)
 {
 	sc_timer_start(conn->net.timer,
-		       conn->shard->http->o.idle_ms + (int64_t)(len / SEND_RATE) * 1000);
+		       conn->worker->http->o.idle_ms + (int64_t)(len / SEND_RATE) * 1000);
 }
 
 /* What the socket does not take now is copied: a slow reader holds nothing of the store. */
@@ -172,13 +185,13 @@ static void send_loan(struct sc_ds_conn *conn, struct sc_ds_loan *loan)
 void sc_ds_conn_reply(struct sc_ds_conn *conn)
 {
 	struct sc_ds_answer *answer = &conn->call.answer;
-	struct sc_ds_loan *loan = &conn->shard->loan;
+	struct sc_ds_loan *loan = &conn->worker->loan;
 	bool heads = conn->net.exchange.head_only;
 	bool bodiless = answer->status == 204 || answer->status == 304;
 	uint64_t length;
 
 	word_it(answer);
-	if (atomic_load_explicit(&conn->shard->http->stopping, memory_order_relaxed))
+	if (atomic_load_explicit(&conn->worker->http->stopping, memory_order_relaxed))
 		conn->net.exchange.close = true;
 	length = loan->count ? loan->bytes : answer->body.len;
 	sc_ds_conn_put_head(conn);

@@ -69,7 +69,7 @@ static bool page(struct sc_ds_conn *conn, bool known)
 	bool reads = known && (conn->call.request.method == SC_DS_GET ||
 			       conn->call.request.method == SC_DS_HEAD);
 
-	if (reads && is_health(conn->shard->http, path))
+	if (reads && is_health(conn->worker->http, path))
 		conn->route = SC_DS_ROUTE_HEALTH;
 	else if (reads && sc_span_is(path, "/metrics"))
 		conn->route = SC_DS_ROUTE_METRICS;
@@ -98,6 +98,21 @@ static bool route_admin(struct sc_ds_conn *conn, const struct sc_http_head *head
 	return true;
 }
 
+/* It is never forwarded, which would add the proof that a node sent it. */
+static bool route_fork(struct sc_ds_conn *conn)
+{
+	if (!conn->worker->http->forks || strcmp(conn->method, "POST") != 0 ||
+	    !sc_span_is(conn->call.request.path, SC_DS_FORKS_TARGET))
+		return false;
+	if (conn->from_peer) {
+		conn->route = SC_DS_ROUTE_FORK;
+		conn->collects = true;
+	} else {
+		sc_ds_conn_refuse(conn, 403, "only the nodes of this store may use this path");
+	}
+	return true;
+}
+
 static bool is_reserved(struct sc_span name)
 {
 	return sc_span_starts(name, SC_SPAN("__ds")) && (name.len == 4 || name.data[4] == '/');
@@ -115,7 +130,7 @@ static void route_stream(struct sc_ds_conn *conn, struct sc_span name)
 	if (!sc_ds_conn_may(conn, may))
 		return;
 	conn->route = SC_DS_ROUTE_STREAM;
-	if (!sc_ds_logs_find(&conn->shard->http->logs, name, &conn->log_at)) {
+	if (!sc_ds_logs_find(&conn->worker->http->logs, name, &conn->log_at)) {
 		conn->collects = method == SC_DS_PUT || method == SC_DS_POST;
 		return;
 	}
@@ -126,7 +141,7 @@ static void route_stream(struct sc_ds_conn *conn, struct sc_span name)
 
 static void route(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_span path = conn->call.request.path, name;
 	bool known = method_of(conn->method, &conn->call.request.method);
 
@@ -158,7 +173,7 @@ static bool is_safe(const char *method)
 /* CORS headers only hide the response: a browser sends a simple POST without a preflight. */
 static void check_access(struct sc_ds_conn *conn, const struct sc_http_head *head)
 {
-	const struct sc_access *access = &conn->shard->http->access;
+	const struct sc_access *access = &conn->worker->http->access;
 	enum sc_origin_kind origin = sc_access_origin(access, head);
 
 	if (!sc_access_host_allowed(access, head))
@@ -180,6 +195,6 @@ void sc_ds_conn_head(struct sc_ds_conn *conn, const struct sc_http_head *head)
 		check_access(conn, head);
 	if (conn->route == SC_DS_ROUTE_REFUSED)
 		return;
-	if (!conn->shard->http->o.node || !route_admin(conn, head))
+	if (!conn->worker->http->o.node || (!route_admin(conn, head) && !route_fork(conn)))
 		route(conn);
 }

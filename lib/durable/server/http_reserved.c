@@ -110,7 +110,7 @@ static bool may(struct sc_ds_conn *conn)
 
 void sc_ds_reserved_head(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_span path = conn->call.request.path, below;
 	size_t skip = http->prefix.len + 5; /* "__ds/" */
 	bool other_method;
@@ -146,7 +146,7 @@ static void get(struct sc_ds_conn *conn)
 	struct sc_err err;
 
 	if (sc_ds_subs_get(conn->ds, conn->sub, answer, &err) < 0) {
-		sc_ds_http_warn(conn->shard->http, &err, "");
+		sc_ds_http_warn(conn->worker->http, &err, "");
 		sc_ds_answer_busy(answer, "the subscription cannot be read now");
 	}
 	sc_ds_conn_charge(conn);
@@ -162,7 +162,7 @@ bool sc_ds_reserved(struct sc_ds_conn *conn)
 		show_keys(conn);
 		return false;
 	}
-	r->prefix = conn->shard->http->prefix;
+	r->prefix = conn->worker->http->prefix;
 	sc_bytes_clear(base);
 	if (sc_ds_conn_put_base(conn, base) < 0 || base->len > BASE_MAX) {
 		no_memory(conn);

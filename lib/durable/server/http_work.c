@@ -9,7 +9,7 @@ static bool write_stream(struct sc_ds_conn *conn)
 
 	call->op = SC_DS_OP_REQUEST;
 	call->request.body = sc_span(conn->body.data ? conn->body.data : "", conn->body.len);
-	return sc_ds_conn_submit(conn);
+	return conn->worker->http->forks ? sc_ds_conn_write_shard(conn) : sc_ds_conn_submit(conn);
 }
 
 static bool parse_position(struct sc_ds_conn *conn)
@@ -45,7 +45,7 @@ static bool is_events(const struct sc_ds_conn *conn)
 
 void sc_ds_conn_poll(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	int rc = 1;
 
@@ -65,7 +65,7 @@ void sc_ds_conn_poll(struct sc_ds_conn *conn)
 		if (conn->phase != SC_DS_AT_POLLING)
 			conn->ends_us = sc_mono_us() + http->o.long_poll_ms * 1000;
 		conn->phase = SC_DS_AT_POLLING;
-		if (sc_mono_us() >= conn->ends_us)
+		if (sc_mono_us() >= conn->ends_us || sc_ds_conn_handing_over(conn))
 			conn->over = true;
 		else
 			rc = sc_ds_conn_wait(conn, conn->ends_us);
@@ -85,20 +85,20 @@ static void begin_read(struct sc_ds_conn *conn)
 	}
 	if (request->query.live.data && sc_span_is(request->query.live, "sse"))
 		conn->reader.read_bytes = SC_DS_SSE_BYTES;
-	if (!conn->net.tls && !conn->shard->http->pool)
-		conn->reader.loan = &conn->shard->loan;
+	if (!conn->net.tls && !conn->worker->http->pool)
+		conn->reader.loan = &conn->worker->loan;
 	sc_ds_conn_poll(conn);
 }
 
 static void head_stream(struct sc_ds_conn *conn)
 {
-	struct sc_ds_http *http = conn->shard->http;
+	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
 	struct sc_err err;
 	int rc;
 
 	if (conn->route == SC_DS_ROUTE_LOG)
-		rc = sc_ds_log_head(&http->logs, conn->log_at, &conn->shard->logs[conn->log_at],
+		rc = sc_ds_log_head(&http->logs, conn->log_at, &conn->worker->logs[conn->log_at],
 				    answer, &err);
 	else
 		rc = sc_ds_head(conn->ds, conn->call.request.path, answer, &err);
@@ -130,6 +130,8 @@ void sc_ds_conn_work(struct sc_ds_conn *conn)
 		submitted = sc_ds_conn_query(conn, sc_ds_page_metrics);
 	else if (conn->route == SC_DS_ROUTE_ADMIN)
 		submitted = administer(conn);
+	else if (conn->route == SC_DS_ROUTE_FORK)
+		submitted = sc_ds_conn_answer_query(conn);
 	else if (conn->route == SC_DS_ROUTE_RESERVED)
 		submitted = sc_ds_reserved(conn);
 	if (!submitted)

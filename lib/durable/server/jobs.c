@@ -14,7 +14,7 @@ struct sc_ds_jobs {
 	size_t job_count; /* queued or running */
 	bool closing;
 	pthread_t threads[SC_DS_JOBS_THREADS_MAX];
-	size_t thread_count;
+	size_t thread_count, threads_max;
 };
 
 static void *run_thread(void *arg)
@@ -48,7 +48,7 @@ static int add_thread(struct sc_ds_jobs *pool)
 	return errnum;
 }
 
-int sc_ds_jobs_new(struct sc_ds_jobs **ret_pool, struct sc_err *err)
+int sc_ds_jobs_new(size_t threads_max, struct sc_ds_jobs **ret_pool, struct sc_err *err)
 {
 	struct sc_ds_jobs *pool = sc_calloc(1, sizeof(*pool));
 	int errnum;
@@ -57,6 +57,7 @@ int sc_ds_jobs_new(struct sc_ds_jobs **ret_pool, struct sc_err *err)
 		return sc_err_nomem(err, "cannot start a thread");
 	pthread_mutex_init(&pool->lock, NULL);
 	pthread_cond_init(&pool->changed, NULL);
+	pool->threads_max = threads_max;
 	STAILQ_INIT(&pool->queue);
 	errnum = add_thread(pool);
 	if (errnum) {
@@ -72,7 +73,7 @@ void sc_ds_jobs_submit(struct sc_ds_jobs *pool, struct sc_ds_job *job)
 	pthread_mutex_lock(&pool->lock);
 	STAILQ_INSERT_TAIL(&pool->queue, job, link);
 	pool->job_count++;
-	if (pool->job_count > pool->thread_count && pool->thread_count < SC_DS_JOBS_THREADS_MAX)
+	if (pool->job_count > pool->thread_count && pool->thread_count < pool->threads_max)
 		(void)add_thread(pool); /* on failure the job waits for an existing thread */
 	pthread_mutex_unlock(&pool->lock);
 	pthread_cond_signal(&pool->changed);

@@ -1,11 +1,11 @@
 /*
- * durable/server/jobs.h: threads for reads that may wait for object storage.
+ * durable/server/jobs.h: threads for requests that may wait for object storage.
  *
  * Owns      its threads; jobs are the caller's memory.
  * Errors    SC_E_NOMEM.
  * Safety    any thread.
  *
- * A thread is added whenever a job would have to wait for one, up to SC_DS_JOBS_THREADS_MAX.
+ * A thread is added whenever a job would have to wait for one, up to the pool's maximum.
  */
 #ifndef SC_DURABLE_SERVER_JOBS_H
 #define SC_DURABLE_SERVER_JOBS_H
@@ -14,7 +14,7 @@
 
 #include "base/err.h"
 
-enum { SC_DS_JOBS_THREADS_MAX = 128 };
+enum { SC_DS_JOBS_THREADS_MAX = 128 }; /* of any pool */
 
 struct sc_ds_jobs;
 
@@ -23,7 +23,7 @@ struct sc_ds_job {
 	STAILQ_ENTRY(sc_ds_job) link;
 };
 
-int sc_ds_jobs_new(struct sc_ds_jobs **ret_pool, struct sc_err *err);
+int sc_ds_jobs_new(size_t threads_max, struct sc_ds_jobs **ret_pool, struct sc_err *err);
 void sc_ds_jobs_submit(struct sc_ds_jobs *pool, struct sc_ds_job *job);
 /* Waits for all jobs. Accepts NULL. */
 void sc_ds_jobs_free(struct sc_ds_jobs *pool);

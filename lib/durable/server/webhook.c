@@ -241,7 +241,7 @@ static void start(struct sc_ds_webhooks *hooks, uint64_t number)
 	for (struct delivery *other = hooks->list; rc == 1 && other; other = other->next)
 		if (other->what.number == number && other->what.generation == d->what.generation)
 			rc = 0; /* it runs */
-	if (rc <= 0 || (hooks->o.node && !sc_ds_node_valid(hooks->o.node, hooks->ds))) {
+	if (rc <= 0 || (hooks->o.node && !sc_ds_node_valid(hooks->o.node, 0))) {
 		free_delivery(d);
 		return;
 	}

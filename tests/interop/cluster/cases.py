@@ -1,6 +1,5 @@
 """Runs one case of cluster.bats: cases.py NAME."""
 import ctypes.util
-import json
 import re
 import signal
 import socket
@@ -8,22 +7,16 @@ import ssl
 import subprocess
 import sys
 
-from nodes import INTEROP, WAIT_S, Cluster, environment, presigned_put, seaweedfs, wait_until
+from nodes import WAIT_S, Cluster, environment, presigned_put, seaweedfs, wait_until
+from official import official_suite
 from takeovers import check, soak, takeovers
 from workload import Workload
 
 
 def suite(s3):
-    omitted = "rejects unsafe webhook URLs"  # it names an address outside loopback
     with Cluster(s3, size=2, ttl_s=60, options=["--subscriptions", "--long-poll", "3s"]) as cluster:
         owner, standby = cluster.start()
-        report, packages = cluster.directory / "report.json", INTEROP / "durable"
-        subprocess.run([packages / "bin/node", "node_modules/.bin/vitest", "run", "--reporter=json", f"--outputFile={report}",
-                        "--testNamePattern", f"^(?!.*{omitted})"], cwd=packages,
-                       env=environment(DS_URL=f"http://127.0.0.1:{standby.port}", DS_SUBSCRIPTIONS="1"))
-        tests = json.loads(report.read_text())["testResults"][0]["assertionResults"]
-        others = {test["title"]: "".join(test["failureMessages"])[:300] for test in tests if test["status"] != "passed"}
-        assert (len(tests), others) == (338, {omitted: ""}), json.dumps(others, indent=1)
+        assert official_suite(standby, subscriptions=True) == 337
         assert cluster.holder() is owner
         cluster.run("verify")
         standby.stop(signal.SIGTERM)
@@ -101,22 +94,26 @@ def refusals(s3):
         node.s3.intercept = None
         cluster.start()
         node.stop(signal.SIGTERM)
-        descriptor = json.loads(cluster.stored("GET", "store.json").body)
-        assert cluster.stored("PUT", "store.json", json.dumps({**descriptor, "shards": 8})).status == 201
-        refused(cluster, "8 shards")
+        cluster.shards = 8
+        refused(cluster, "1 shard, not 8")
+
+
+def secure_options(cluster):
+    """Creates a certificate, which the cluster's clients then trust, and a token."""
+    cert, key, tokens = (cluster.directory / name for name in ("cert.pem", "key.pem", "tokens"))
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                    "/CN=node", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", cert],
+                   check=True, capture_output=True)
+    cluster.tls.load_verify_locations(cert)
+    tokens.touch(0o600)
+    tokens.write_text("all a-token-for-this-test\n")
+    return ["--cert", cert, "--key", key, "--peer-ca", cert, "--token-file", tokens]
 
 
 def secure(s3):
     trust, token = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), {"Authorization": "Bearer a-token-for-this-test"}
     with Cluster(s3, size=2, ttl_s=60, tls=trust, headers=token) as cluster:
-        cert, key, tokens = (cluster.directory / name for name in ("cert.pem", "key.pem", "tokens"))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
-                        "/CN=node", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", cert],
-                       check=True, capture_output=True)
-        trust.load_verify_locations(cert)
-        tokens.touch(0o600)
-        tokens.write_text("all a-token-for-this-test\n")
-        cluster.options = ["--cert", cert, "--key", key, "--peer-ca", cert, "--token-file", tokens, "--sse", "1h"]
+        cluster.options = [*secure_options(cluster), "--sse", "1h"]
         owner, standby = cluster.start()
         assert standby.request("PUT", "a").status == 401
         assert standby.request("PUT", "a", headers=token).status == 201

@@ -1,7 +1,9 @@
 """sc-streams nodes on a local SeaweedFS, each with its own links to the bucket and from its peers."""
 import collections
 import contextlib
+import ctypes
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -32,6 +34,14 @@ def wait_until(what, condition):
         assert time.monotonic() < deadline, f"timed out waiting for {what}"
         time.sleep(0.05)
     return value
+
+
+def place(name, shards):
+    """The shard of a stream, computed independently of the server."""
+    xxh64 = ctypes.CDLL("libxxhash.so.0").XXH64
+    xxh64.argtypes, xxh64.restype = (ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64), ctypes.c_uint64
+    key = f"/v1/stream/{name}".split("/.")[0].encode()
+    return xxh64(key, len(key), 0) % shards
 
 
 class Client:
@@ -104,8 +114,9 @@ class Node:
         self.env = environment(AWS_ENDPOINT_URL=f"http://127.0.0.1:{self.s3.port}")
 
     def command(self):
+        shards = ["--shards", str(self.cluster.shards)] if self.cluster.shards > 1 else []
         return [self.cluster.program, "--store", self.cluster.url, "--advertise", self.url, "--listen", "127.0.0.1:0",
-                "--lease-ttl", f"{self.cluster.ttl_s}s", *self.cluster.options, self.directory]
+                "--lease-ttl", f"{self.cluster.ttl_s}s", *shards, *self.cluster.options, self.directory]
 
     def start(self):
         """Starts with an empty disk, like a replacement machine."""
@@ -134,7 +145,16 @@ class Node:
 
     def serves(self):
         assert self.process.poll() is None, f"{self.name} ended with status {self.process.returncode}"
-        return self.request("HEAD", "absent", headers=self.cluster.headers).status == 404
+        client = self.client()
+        return all(client.request("HEAD", name, headers=self.cluster.headers).status == 404 for name in self.cluster.absent)
+
+    def metrics(self):
+        lines = self.request("GET", "/metrics", headers=self.cluster.headers).body.decode().splitlines()
+        return {line.split()[0].removeprefix("sc_streams_"): float(line.split()[1]) for line in lines if line[0] != "#"}
+
+    def owned(self):
+        metrics = self.metrics()
+        return {shard for shard in range(self.cluster.shards) if metrics.get(f'shard_owned{{shard="{shard}"}}')}
 
     def resident_mib(self, field="VmRSS"):
         return int(pathlib.Path(f"/proc/{self.process.pid}/status").read_text().split(field + ":")[1].split()[0]) // 1024
@@ -143,9 +163,11 @@ class Node:
 class Cluster:
     """A new prefix in the bucket and its nodes, not yet started. Prints their logs if the `with` block fails."""
 
-    def __init__(self, s3, size=3, ttl_s=15, delay_s=0, options=(), tls=None, headers=None, program=BUILD / "bin/sc-streams"):
+    def __init__(self, s3, size=3, ttl_s=15, delay_s=0, options=(), tls=None, headers=None, program=BUILD / "bin/sc-streams",
+                 shards=1):
         self.s3, self.ttl_s, self.delay_s, self.options, self.program = s3, ttl_s, delay_s, options, program
-        self.tls, self.headers = tls, headers
+        self.tls, self.headers, self.shards = tls, headers, shards
+        self.absent = [self.name_in(shard, "absent") for shard in range(shards)]
         self.prefix = uuid.uuid4().hex[:12]
         self.url = f"s3://prod/{self.prefix}"
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="sc-cluster-"))
@@ -166,11 +188,15 @@ class Cluster:
         shutil.rmtree(self.directory)
 
     def start(self):
-        """Returns the nodes, the owner first."""
+        """Returns the nodes, the owner of shard 0 first."""
         for node in self.nodes:
             node.start()
         owner = self.settle()
         return [owner, *self.others(owner)]
+
+    def name_in(self, shard, stem):
+        """The name of a stream in SHARD: STEM, with a number if necessary."""
+        return next(name for i in itertools.count() if place(name := f"{stem}{i or ''}", self.shards) == shard)
 
     def others(self, *excluded):
         return [node for node in self.nodes if node not in excluded]
@@ -189,16 +215,25 @@ class Cluster:
             keys += self.objects(key + "/") if entry["Mode"] >> 31 else [key]
         return keys
 
-    def holder(self):
-        lease = self.stored("GET", "leases/0").body.decode()
+    def holder(self, shard=0):
+        lease = self.stored("GET", f"leases/{shard}").body.decode()
         return next((node for node in self.nodes if f'"{node.url}"' in lease), None)
 
     def owner(self, *excluded):
-        """Waits until a node other than the excluded ones holds the lease and serves."""
+        """Waits until a node other than the excluded ones holds the lease of shard 0 and serves."""
         return wait_until("an owner", lambda: (node := self.holder()) in self.others(*excluded) and node.serves() and node)
 
+    def is_balanced(self):
+        running = [node for node in self.nodes if node.port]
+        owned = [node.owned() for node in running]
+        return (sorted(itertools.chain(*owned)) == list(range(self.shards)) and
+                max(map(len, owned)) <= -(-self.shards // len(running)) and
+                all(node.metrics().get("nodes") == len(running) for node in running))
+
     def settle(self):
-        """Waits until every node serves; returns the owner."""
+        """Waits until the shards are balanced and every node serves; returns the owner of shard 0."""
+        if self.shards > 1:
+            wait_until("balanced shards", self.is_balanced)
         for node in self.nodes:
             wait_until(f"{node.name} to serve", node.serves)
         return self.owner()

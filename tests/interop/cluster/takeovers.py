@@ -1,4 +1,4 @@
-"""Ways to lose the owner under load. Each function waits for a successor that accepts writes, then repairs the fault."""
+"""Ways to lose the owner of shard 0 under load. Each function waits for a successor that accepts writes, then repairs the fault."""
 import itertools
 import os
 import signal
@@ -73,7 +73,7 @@ def cut_from_s3(cluster, load, owner):
 def cut_from_peers(cluster, load, owner):
     """The owner keeps its lease and its own clients until it is stopped."""
     owner.peers.connected.clear()
-    status = cluster.others(owner)[0].request("HEAD", "a").status
+    status = cluster.others(owner)[0].request("HEAD", load.streams[0]).status
     assert status == 503 or cluster.holder() is not owner, status
     load.progress()
     owner.stop(signal.SIGTERM)
@@ -85,10 +85,10 @@ def cut_from_peers(cluster, load, owner):
 FAULTS = (kill, pause, pause_before_open, cut_from_s3, cut_from_peers)
 
 
-def corruptions(history):
+def corruptions(history, stream):
     """Yields copies of a correct history with one anomaly each."""
-    append = next(op for op in history if op["kind"] == "append" and op["stream"] == "a" and op["return"] != NEVER)
-    final = [op for op in history if op["stream"] == "a"][-1]
+    append = next(op for op in history if op["kind"] == "append" and op["stream"] == stream and op["return"] != NEVER)
+    final = [op for op in history if op["stream"] == stream][-1]
     messages, rest = final["messages"], [op for op in history if op is not final]
     yield "stale read", [*history, {**final, "call": append["return"] + 1, "length": append["length"] - 1, "messages": []}]
     yield "lost write", [*history, {**append, "messages": ["lost"]}]
@@ -96,10 +96,11 @@ def corruptions(history):
     yield "reordering", [*rest, {**final, "messages": [messages[1], messages[0], *messages[2:]]}]
 
 
-def check(cluster, load):
+def check(cluster, load, how=signal.SIGKILL):
     """Judges the history by what a new process finds in the bucket."""
     for node in cluster.nodes:
-        node.stop()
+        if node.port:
+            node.stop(how)
     cluster.start()
     acknowledged = load.audit()
     assert (result := porcupine(load.history)) == "Ok", f"Porcupine: {result}"
@@ -107,8 +108,8 @@ def check(cluster, load):
     cluster.run("verify")
 
 
-def takeovers(s3):
-    with Cluster(s3, ttl_s=2, options=["--forward-timeout", "2s"]) as cluster:
+def takeovers(s3, shards=1):
+    with Cluster(s3, ttl_s=2, options=["--forward-timeout", "2s"], shards=shards) as cluster:
         cluster.start()
         with Workload(cluster) as load:
             for i in range(int(os.environ.get("SC_TAKEOVERS", len(FAULTS)))):
@@ -120,7 +121,7 @@ def takeovers(s3):
             cluster.settle()
             load.progress()
         check(cluster, load)
-    for name, history in corruptions(load.history):
+    for name, history in corruptions(load.history, load.streams[0]):
         assert (result := porcupine(history)) == "Illegal", f"Porcupine on a {name}: {result}"
         print(f"the same history with a {name}: rejected")
 

@@ -10,7 +10,6 @@ import time
 
 from nodes import INTEROP, Client, wait_until
 
-STREAMS = ("a", "b")
 NEVER = 1 << 62  # the return time of an append whose outcome is unknown
 UNAVAILABLE = (0, 503)
 
@@ -26,17 +25,19 @@ class Workload:
 
     def __init__(self, cluster, pause_s=0.03):
         self.cluster, self.pause_s = cluster, pause_s
+        # At least two, and one in each shard.
+        self.streams = [cluster.name_in(i % cluster.shards, chr(ord("a") + i)) for i in range(max(2, cluster.shards))]
         self.history, self.workers = [], []
         self.acknowledged = collections.Counter()  # by writer
         self.stopping, self.local = threading.Event(), threading.local()
-        self.pool = concurrent.futures.ThreadPoolExecutor(32)
+        self.pool = concurrent.futures.ThreadPoolExecutor(2 * len(self.streams) + 2 * len(cluster.nodes))
         # All messages have one size, so an offset can be converted to a number of messages.
         self.stride = self._position(self._create("stride", self._message("", 0)))
-        for stream in STREAMS:
+        for stream in self.streams:
             self._create(stream)
 
     def __enter__(self):
-        for stream, i in itertools.product(STREAMS, range(2)):
+        for stream, i in itertools.product(self.streams, range(2)):
             self._spawn(self._produce, stream, f"{stream}{i}")
         for node in self.cluster.nodes:
             self._spawn(self._write, node)
@@ -101,7 +102,7 @@ class Workload:
     def _write(self, node):
         numbers = itertools.count()
         while self._running():
-            call, stream, message = time.monotonic_ns(), random.choice(STREAMS), self._message(node.name, next(numbers))
+            call, stream, message = time.monotonic_ns(), random.choice(self.streams), self._message(node.name, next(numbers))
             response = self._client(node).request("POST", stream, message)
             if response.status in UNAVAILABLE:
                 self._record("append", stream, call, message, end=NEVER)
@@ -121,18 +122,18 @@ class Workload:
         return offset if method == "HEAD" else response.headers["Stream-Next-Offset"]
 
     def _follow(self, node):
-        offsets = dict.fromkeys(STREAMS, "-1")
+        offsets = dict.fromkeys(self.streams, "-1")
         while self._running():
-            stream = random.choice(STREAMS)
+            stream = random.choice(self.streams)
             offsets[stream] = self._read(self._client(node), random.choice(("GET", "HEAD")), stream, offsets[stream])
 
     def probe(self, node, sent=lambda: None):
         """Adds a read from a node that may be stale to the history; calls sent() before waiting for the response."""
-        self._read(node.client(), "HEAD", STREAMS[0], sent=sent)
+        self._read(node.client(), "HEAD", self.streams[0], sent=sent)
 
     def progress(self, appends=3):
         """Waits until every producer has had more appends acknowledged."""
-        goals = {f"{stream}{i}": self.acknowledged[f"{stream}{i}"] + appends for stream in STREAMS for i in range(2)}
+        goals = {f"{stream}{i}": self.acknowledged[f"{stream}{i}"] + appends for stream in self.streams for i in range(2)}
 
         def reached():
             for worker in self.workers:
@@ -145,7 +146,7 @@ class Workload:
     def audit(self):
         """Reads everything back, checks it and completes the history. Returns the number of acknowledged appends."""
         positions = {}
-        for stream in STREAMS:
+        for stream in self.streams:
             call, text, offset = time.monotonic_ns(), "", "-1"
             while True:
                 response = self._available("GET", f"{stream}?offset={offset}")

@@ -22,7 +22,7 @@ TEST(jobs_run_concurrently_up_to_the_limit_and_the_rest_follow)
 
 	sem_init(&started, 0, 0);
 	sem_init(&released, 0, 0);
-	CHECK_INT(sc_ds_jobs_new(&pool, NULL), 0);
+	CHECK_INT(sc_ds_jobs_new(SC_DS_JOBS_THREADS_MAX, &pool, NULL), 0);
 	for (int i = 0; i < COUNT; i++) {
 		jobs[i].run = block;
 		sc_ds_jobs_submit(pool, &jobs[i]);
