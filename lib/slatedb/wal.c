@@ -1,0 +1,216 @@
+/*
+ * slatedb/wal.c: see slatedb/wal.h.
+ *
+ * The library finds the last file with about ten requests, and only from a file that still exists.
+ * So this looks at the names itself: wal/NUMBER.sst, with 20 digits.
+ */
+#include "slatedb/wal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/endian.h"
+#include "base/sys.h"
+#include "slatedb/db_internal.h"
+#include "store/store.h"
+
+#define PREFIX "wal/"
+#define SUFFIX ".sst"
+#define DIGITS 20
+#define KEY_SIZE (sizeof(PREFIX SUFFIX) + DIGITS)
+#define LIST_EVERY_US 30000000 /* well within the five minutes that a new file is kept */
+#define REQUEST_MS 10000
+#define FILE_MS 50000 /* a file may hold the largest commit */
+#define FETCHES_MAX 8 /* the library also requests so many files beyond the last */
+#define BUFFER_BYTES (16U << 20)
+#define READ_AHEAD_BYTES (4U << 20)
+
+enum { KIND_VALUE = 1 };
+
+struct sc_slate_wal {
+	struct sc_slate_settings settings;
+	struct sc_place place;
+	struct sc_store *names;
+	uint64_t store;
+	int64_t listed_us; /* on the wall clock, which also runs during a suspend */
+};
+
+static struct sc_ffi_call new_call(const struct sc_slate_wal *wal, struct sc_err *err)
+{
+	return (struct sc_ffi_call){
+		.tried = "cannot read",
+		.url = wal->place.shown,
+		.err = err,
+		.timeout_ms = FILE_MS,
+		.stop = wal->settings.stop,
+		.stop_arg = wal->settings.stop_arg,
+		.starts_threads = true,
+	};
+}
+
+int sc_slate_wal_open(const char *url, const struct sc_slate_settings *settings,
+		      struct sc_slate_wal **ret_wal, struct sc_err *err)
+{
+	const struct sc_store_settings requests = { .tries = 2,
+						    .retry_for_ms = REQUEST_MS,
+						    .stop = settings->stop,
+						    .stop_arg = settings->stop_arg };
+	struct sc_slate_wal *wal = sc_calloc(1, sizeof(*wal));
+	struct sc_ffi_call call;
+	int rc;
+
+	if (!wal)
+		return sc_err_nomem(err, "cannot open a database");
+	wal->settings = *settings;
+	rc = sc_slate_load(err);
+	if (rc == 0)
+		rc = sc_place_parse(url, &wal->place, err);
+	if (rc == 0)
+		rc = sc_store_open(url, &requests, &wal->names, err);
+	call = new_call(wal, err);
+	if (rc == 0)
+		rc = sc_slate_bucket(&call, &wal->place, &wal->store);
+	if (rc < 0)
+		sc_slate_wal_close(wal);
+	else
+		*ret_wal = wal;
+	return rc;
+}
+
+void sc_slate_wal_close(struct sc_slate_wal *wal)
+{
+	if (!wal)
+		return;
+	if (wal->store)
+		SC_FFI_FREE(objectstore, wal->store);
+	sc_store_close(wal->names);
+	sc_place_done(&wal->place);
+	free(wal);
+}
+
+static const char *key_of(uint64_t number, char ret_key[KEY_SIZE])
+{
+	snprintf(ret_key, KEY_SIZE, PREFIX "%020" PRIu64 SUFFIX, number);
+	return ret_key;
+}
+
+static int note_file(void *last, const struct sc_store_item *item, struct sc_err *err)
+{
+	(void)err;
+	if (strlen(item->key) == KEY_SIZE - 1 &&
+	    sc_span_ends(sc_span_str(item->key), SC_SPAN(SUFFIX)))
+		sc_u64_parse(sc_span(item->key + strlen(PREFIX), DIGITS), last);
+	return 0;
+}
+
+/* The last file from FROM on, or 0. */
+static int list_from(struct sc_slate_wal *wal, uint64_t from, uint64_t *ret_last,
+		     struct sc_err *err)
+{
+	char key[KEY_SIZE];
+	const struct sc_store_listing what = { .prefix = PREFIX,
+					       .after = from ? key_of(from - 1, key) : NULL };
+
+	*ret_last = 0;
+	return sc_store_list(wal->names, &what, note_file, ret_last, err);
+}
+
+int sc_slate_wal_last(struct sc_slate_wal *wal, uint64_t known, uint64_t *ret_last,
+		      struct sc_err *err)
+{
+	int64_t now_us = sc_wall_us();
+	uint64_t last = known;
+	char key[KEY_SIZE];
+	int rc = 0;
+
+	/* A listing costs as much as twelve HEADs, so an idle database gets few. */
+	if (known && llabs(now_us - wal->listed_us) < LIST_EVERY_US)
+		rc = sc_store_head(wal->names, key_of(known + 1, key), NULL, err);
+	if (rc == 0) {
+		rc = list_from(wal, known, &last, err);
+		if (rc == 0 && known && !last)
+			rc = list_from(wal, 0, &last, err);
+		wal->listed_us = rc == 0 ? now_us : 0;
+	} else if (rc == SC_E_NOLOG) {
+		rc = 0;
+	}
+	if (rc == 0)
+		*ret_last = last;
+	return rc;
+}
+
+static void skip_optional_time(struct sc_span *rest)
+{
+	if (sc_ffi_take_int(rest, 1))
+		sc_ffi_take_int(rest, 8);
+}
+
+/* FILE is an optional WalRows: a list of RowEntry, then the file's number. */
+static int pass_rows(struct sc_ffi_call *call, struct sc_span file, uint64_t number,
+		     sc_slate_wal_each *each, void *arg)
+{
+	uint64_t count = sc_ffi_take_int(&file, 1) ? sc_ffi_take_int(&file, 4) : 0;
+	int rc = 0;
+
+	if (file.len < 8 || sc_get_be64(file.data + file.len - 8) != number)
+		return sc_ffi_fail(call, SC_E_INTERNAL, "its WAL files arrived out of order");
+	for (; rc == 0 && count > 0; count--) {
+		uint64_t kind = sc_ffi_take_int(&file, 4);
+		struct sc_span key = sc_ffi_take_bytes(&file), value = SC_SPAN("");
+
+		if (sc_ffi_take_int(&file, 1))
+			value = sc_ffi_take_bytes(&file);
+		sc_ffi_take_int(&file, 8); /* its sequence number */
+		skip_optional_time(&file);
+		skip_optional_time(&file);
+		if (kind == KIND_VALUE)
+			rc = each(arg, key, value, call->err);
+	}
+	return rc;
+}
+
+static int open_iterator(struct sc_slate_wal *wal, struct sc_ffi_call *call, uint64_t first,
+			 uint64_t count, uint64_t *ret_iterator)
+{
+	const char *path = wal->place.kind == SC_PLACE_S3 ? wal->place.prefix : wal->place.path;
+	sc_ffi_buffer options = sc_ffi_new(24);
+	sc_ffi_status status = { 0 };
+	uint64_t reader;
+	int rc;
+
+	sc_ffi_put_int(&options, 8, BUFFER_BYTES);
+	sc_ffi_put_int(&options, 8, MIN((count + 3) / 4, FETCHES_MAX));
+	sc_ffi_put_int(&options, 8, READ_AHEAD_BYTES);
+	reader = sc_slate_api.slatedbwalreader_with_options(
+		sc_ffi_string(path), SC_FFI_CLONE(objectstore, wal->store), options, &status);
+	rc = sc_ffi_check(call, &status);
+	return rc < 0 ? rc
+		      : sc_ffi_await_handle(call,
+					    sc_slate_api.slatedbwalreader_iterator(reader, first),
+					    ret_iterator);
+}
+
+int sc_slate_wal_read(struct sc_slate_wal *wal, uint64_t first, uint64_t last,
+		      sc_slate_wal_each *each, void *arg, struct sc_err *err)
+{
+	struct sc_ffi_call call = new_call(wal, err);
+	uint64_t iterator = 0;
+	int rc = first <= last ? open_iterator(wal, &call, first, last - first + 1, &iterator) : 0;
+
+	for (uint64_t number = first; rc == 0 && number <= last; number++) {
+		sc_ffi_buffer file = { 0 };
+
+		call.waited_us = 0;
+		rc = sc_ffi_await_buffer(&call, SC_FFI_CALL(slatedbwaliterator, next, iterator),
+					 &file);
+		if (rc == 0)
+			rc = pass_rows(&call, sc_span(file.data, file.len), number, each, arg);
+		sc_ffi_free(&file);
+	}
+	if (iterator)
+		SC_FFI_FREE(slatedbwaliterator, iterator);
+	return rc;
+}
