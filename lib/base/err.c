@@ -168,6 +168,14 @@ int sc_err_sys(struct sc_err *err, int code, int errnum, const char *tried)
 	return code;
 }
 
+bool sc_err_is(const struct sc_err *err, const char *why)
+{
+	char field[64];
+
+	snprintf(field, sizeof(field), "\"why\":\"%s\"", why);
+	return strstr(err->fields, field) != NULL;
+}
+
 int sc_err_nomem(struct sc_err *err, const char *tried)
 {
 	return sc_err_sys(err, SC_E_NOMEM, ENOMEM, tried);

@@ -18,6 +18,7 @@
 #define SC_BASE_ERR_H
 
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -86,6 +87,8 @@ int sc_err_next(struct sc_err *err, const char *next, ...) __attribute__((format
 int sc_err_field_int(struct sc_err *err, const char *name, int64_t value);
 int sc_err_field_u64(struct sc_err *err, const char *name, uint64_t value); /* offsets, sizes */
 int sc_err_field_str(struct sc_err *err, const char *name, const char *value);
+/* Whether its field "why" is WHY. */
+bool sc_err_is(const struct sc_err *err, const char *why);
 
 /* Out of memory while TRIED. Never allocates. */
 int sc_err_nomem(struct sc_err *err, const char *tried);

@@ -26,6 +26,10 @@ struct commit {
 	int64_t now_us;
 	uint64_t raised;
 	bool wrote;
+	bool stored_remotely;
+	const struct sc_span *facts; /* of sc_log_apply, or NULL */
+	uint64_t rows_before;        /* likewise */
+	size_t facts_at;             /* in log->ext */
 };
 
 static int refuse(const struct sc_log *log, struct sc_err *err, const char *why, const char *reason,
@@ -224,6 +228,9 @@ static int make_exts(struct commit *c, struct sc_err *err)
 	sc_bytes_clear(ext);
 	if (mark.version > 1 && c->state.last < mark.from && sc_ext_put_schema(ext, &mark) < 0)
 		return sc_err_nomem(err, "cannot append");
+	c->facts_at = ext->len;
+	if (c->facts && sc_bytes_put(ext, c->facts->data, c->facts->len) < 0)
+		return sc_err_nomem(err, "cannot append");
 	c->first = rows->offsets ? rows->offsets[0] : c->state.next;
 	c->last = rows->offsets ? rows->offsets[rows->count - 1] : c->state.next + rows->count - 1;
 	if (rows->source.len && sc_ext_put_source(ext, rows->source, rows->source_offset) < 0)
@@ -417,6 +424,24 @@ static void suspect(struct commit *c)
 	sc_index_end(c->log, &txn, &state, 0, NULL);
 }
 
+/* The store comes first, so that the log is always a prefix of it. */
+static int store_remotely(struct commit *c, struct sc_err *err)
+{
+	struct sc_log *log = c->log;
+	const struct sc_pending pending = {
+		.before = &c->state,
+		.rows = c->rows,
+		.lines = sc_span_skip(sc_bytes_span(&log->out), c->lead),
+		.facts = sc_span_skip(sc_bytes_span(&log->ext), c->facts_at),
+		.last = c->last,
+		.now_us = c->now_us,
+	};
+	int rc = log->remote->store_rows(log->remote->arg, log, &pending, err);
+
+	c->stored_remotely = rc == 0;
+	return rc;
+}
+
 /* Write, sync, index; on failure nothing of it stays. */
 static int commit_rows(struct commit *c, struct sc_err *err)
 {
@@ -428,6 +453,8 @@ static int commit_rows(struct commit *c, struct sc_err *err)
 	rc = make_exts(c, err);
 	if (rc == 0)
 		rc = format_lines(c, err);
+	if (rc == 0 && c->log->remote)
+		rc = store_remotely(c, err);
 	if (rc < 0)
 		return rc;
 	c->begin = s->end;
@@ -448,49 +475,88 @@ static int commit_rows(struct commit *c, struct sc_err *err)
 	return sc_index_put_commit(c->txn, &c->log->places, &c->log->ext, err);
 }
 
-int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
-		  struct sc_log_commit *ret_commit, struct sc_err *err)
+/* Under the lock. 1: the rows are duplicates. */
+static int admit(struct commit *c, struct sc_producer *dup, struct sc_err *err)
 {
-	struct commit c = { .log = log, .rows = rows };
+	int rc;
+
+	if (c->facts && c->state.rows != c->rows_before)
+		return sc_err_set(err, SC_E_STALE, "cannot append",
+				  "another process has extended the replica");
+	if (c->facts) /* the leader has checked the rest */
+		return check_state(c, dup, err);
+	rc = sc_log_check_replica(c->log, "cannot append to", err);
+	if (rc == 0)
+		rc = check_state(c, dup, err);
+	if (rc == 0)
+		rc = sc_log_check_retired(c->log, "cannot append to", err);
+	return rc == 0 ? check_schema(c, err) : rc;
+}
+
+static int append(struct commit *c, struct sc_log_commit *ret_commit, struct sc_err *err)
+{
+	struct sc_log *log = c->log;
 	struct sc_producer dup = { 0 };
-	int rc = check_rows(log, rows, err);
+	int rc = check_rows(log, c->rows, err);
 
 	if (rc == 0)
-		rc = sc_index_begin(log, &c.txn, &c.state, err);
+		rc = sc_index_begin(log, &c->txn, &c->state, err);
 	if (rc < 0)
 		return rc;
-	sc_journal_leave_out(log, &c.state);
-	rc = check_state(&c, &dup, err);
-	if (rc == 0)
-		rc = sc_log_check_retired(log, "cannot append to", err);
-	if (rc == 0)
-		rc = check_schema(&c, err);
+	sc_journal_leave_out(log, &c->state);
+	rc = admit(c, &dup, err);
 	if (rc != 0) {
-		sc_index_abort(log, &c.txn);
+		sc_index_abort(log, &c->txn);
 		if (rc == 1)
 			*ret_commit = (struct sc_log_commit){ .first = dup.first,
 							      .last = dup.last,
 							      .duplicate = true };
 		return rc < 0 ? rc : 0;
 	}
-	c.now_us = sc_wall_us();
-	rc = commit_rows(&c, err);
+	c->now_us = sc_wall_us();
+	rc = commit_rows(c, err);
 	if (rc == 0)
-		rc = sc_index_end(log, &c.txn, &c.state, c.begin, err);
-	else if (c.wrote && !log->poisoned)
-		sc_journal_wipe(log, c.begin);
+		rc = sc_index_end(log, &c->txn, &c->state, c->begin, err);
+	else if (c->wrote && !log->poisoned)
+		sc_journal_wipe(log, c->begin);
 	if (rc < 0) {
-		if (c.txn)
-			sc_index_abort(log, &c.txn);
+		if (c->txn)
+			sc_index_abort(log, &c->txn);
 		/* what was written may be there all the same, wherever the folder went: in doubt */
-		return c.wrote || log->poisoned ? rc : sc_log_or_gone(log, rc, err);
+		return c->wrote || log->poisoned ? rc : sc_log_or_gone(log, rc, err);
 	}
 	*ret_commit = (struct sc_log_commit){
-		.first = c.first,
-		.last = c.last,
-		.appended_us = c.state.last_us,
-		.raised = c.raised,
-		.lines = sc_span(log->out.data + c.lead, log->out.len - c.lead),
+		.first = c->first,
+		.last = c->last,
+		.appended_us = c->state.last_us,
+		.raised = c->raised,
+		.lines = sc_span(log->out.data + c->lead, log->out.len - c->lead),
 	};
 	return 0;
+}
+
+int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
+		  struct sc_log_commit *ret_commit, struct sc_err *err)
+{
+	const struct sc_log_remote *remote = log->remote;
+	struct commit c = { .log = log, .rows = rows };
+	int rc = remote ? remote->begin(remote->arg, err) : 0;
+
+	if (rc < 0)
+		return rc;
+	rc = append(&c, ret_commit, err);
+	if (rc < 0 && c.stored_remotely)
+		sc_err_field_str(err, "why", "in_doubt");
+	if (remote)
+		remote->end(remote->arg, rc == SC_E_IO || (rc < 0 && c.stored_remotely));
+	return rc;
+}
+
+int sc_log_apply(struct sc_log *log, const struct sc_log_rows *rows, struct sc_span facts,
+		 uint64_t rows_before, struct sc_err *err)
+{
+	struct commit c = { .log = log, .rows = rows, .facts = &facts, .rows_before = rows_before };
+	struct sc_log_commit done;
+
+	return append(&c, &done, err);
 }

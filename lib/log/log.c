@@ -90,6 +90,19 @@ static int check_folder(const char *path, struct sc_err *err)
 	return SC_E_CANTCREAT;
 }
 
+int sc_log_check_vacant(const char *path, struct sc_err *err)
+{
+	return access(path, F_OK) < 0 && errno == ENOENT ? 0 : check_folder(path, err);
+}
+
+bool sc_log_exists(const char *path)
+{
+	char file[PATH_MAX];
+
+	return snprintf(file, sizeof(file), "%s/log.json", path) < (int)sizeof(file) &&
+	       access(file, F_OK) == 0;
+}
+
 static int sync_parent(const char *path, struct sc_err *err)
 {
 	char parent[PATH_MAX];
@@ -168,7 +181,7 @@ int sc_log_init(struct sc_log *log, const char *path, struct sc_err *err)
 	return set_path(log, path, err);
 }
 
-static int take_settings(struct sc_log *log, const struct sc_log_settings *given,
+int sc_log_init_settings(struct sc_log *log, const struct sc_log_settings *given,
 			 struct sc_err *err)
 {
 	struct sc_settings *s = &log->settings;
@@ -220,7 +233,7 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 	int rc = sc_log_init(&log, path, err);
 
 	if (rc == 0)
-		rc = take_settings(&log, settings, err);
+		rc = sc_log_init_settings(&log, settings, err);
 	if (rc == 0) {
 		rc = sc_make_parents(log.path, true, err);
 		if (rc < 0)
@@ -403,6 +416,22 @@ int sc_log_check_retired(const struct sc_log *log, const char *tried, struct sc_
 	sc_err_field_str(err, "why", "retired");
 	sc_err_field_u64(err, "end_offset", log->settings.retired.end_offset);
 	return SC_E_REFUSED;
+}
+
+const char *sc_log_store(const struct sc_log *log)
+{
+	return log->settings.replica.store[0] ? log->settings.replica.store : NULL;
+}
+
+int sc_log_check_replica(const struct sc_log *log, const char *tried, struct sc_err *err)
+{
+	if (!sc_log_store(log) || log->remote)
+		return 0;
+	sc_err_set(err, SC_E_CONFIG, tried, "it is a replica, which only its leader may change");
+	sc_log_err(log, err);
+	sc_err_next(err, "add --store %s", sc_log_store(log));
+	sc_err_field_str(err, "why", "replica");
+	return SC_E_CONFIG;
 }
 
 int sc_log_state(struct sc_log *log, struct sc_log_state *ret_state, struct sc_err *err)

@@ -34,6 +34,7 @@ struct sc_log_settings {
 	bool force_network_fs;    /* not refused, only said */
 };
 int sc_log_create(const char *path, const struct sc_log_settings *settings, struct sc_err *err);
+bool sc_log_exists(const char *path);
 
 /* SC_LOG_REPAIR appends too, and goes on although rows are missing from the files: for a trim by
  * hand. */
@@ -155,6 +156,14 @@ struct sc_retirement sc_log_retirement(const struct sc_log *log);
 int sc_log_check_retired(const struct sc_log *log, const char *tried, struct sc_err *err);
 /* Retires or revives the log, durably. 1: changed; 0: it was in that state already. */
 int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err);
+
+/*
+ * The URL of the store of which this log is a replica, or NULL. A replica refuses appends, migrations
+ * and retirement with SC_E_CONFIG, except through its leader (log/replication/replication.h).
+ */
+const char *sc_log_store(const struct sc_log *log);
+/* That refusal, by the same state as sc_log_retirement, or 0. */
+int sc_log_check_replica(const struct sc_log *log, const char *tried, struct sc_err *err);
 
 /* 1 and the offset; 0 if the log knows no source of that name. */
 int sc_log_source(struct sc_log *log, struct sc_span name, uint64_t *ret_offset,

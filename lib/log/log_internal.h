@@ -37,12 +37,14 @@
 #define SC_PRODUCERS_MAX 4096        /* remembered; the longest idle ones are forgotten first */
 
 struct sc_log;
+struct sc_state;
 
 /* log.json */
 #define SC_LOG_FORMAT 1
 #define SC_LOG_FORMAT_SCHEMAS 2 /* the schema was changed; the rest is the same */
 #define SC_LOG_FORMAT_TYPES 3   /* some schema, current or earlier, has a nested or binary column */
 #define SC_LOG_FORMAT_RETIRED 4 /* only while retired, so that older programs cannot append */
+#define SC_LOG_FORMAT_REPLICA 5 /* only while it is a replica, for the same reason */
 struct sc_floor {
 	uint64_t offset;       /* rows below are given up; 1 in a new log */
 	uint64_t rows, bytes;  /* how many there were, and their lines */
@@ -51,6 +53,11 @@ struct sc_floor {
 struct sc_era {
 	uint64_t version, from;
 	size_t at, len;        /* of its text in settings.schemas; 0 = any JSON value is a row */
+};
+struct sc_replica_mark {
+	char store[1024];      /* the URL; empty: the log is not a replica */
+	char store_id[SC_UUID_TEXT];
+	uint64_t revision;     /* of the store's settings, which the log has adopted in full */
 };
 struct sc_settings {
 	char stream_id[40];
@@ -63,6 +70,7 @@ struct sc_settings {
 	struct sc_floor floor;
 	uint64_t next;         /* offsets below it are not given any more; 0: nothing is left out */
 	struct sc_retirement retired;
+	struct sc_replica_mark replica;
 };
 void sc_settings_init(struct sc_settings *s);
 void sc_settings_done(struct sc_settings *s);
@@ -83,9 +91,13 @@ int sc_settings_refresh(struct sc_log *log, struct sc_err *err);
  * to date by it: log.json is replaced under that lock only.
  */
 int sc_settings_check(struct sc_log *log, struct sc_err *err);
+/* The text of log.json. A PORTABLE one has the format that S would have if it were no replica. */
+int sc_settings_text(const struct sc_settings *s, bool portable, struct sc_bytes *out, struct sc_err *err);
 int sc_settings_write(const char *log_path, const struct sc_settings *s, struct sc_err *err);
 /* The same of LOG's own, which were changed; on failure they are what the file says. */
 int sc_settings_put(struct sc_log *log, struct sc_err *err);
+/* The same for a change that all replicas share: a leader stores it remotely first. */
+int sc_settings_share(struct sc_log *log, const struct sc_state *state, struct sc_err *err);
 /* Is NAME a log.json that was being written when its process died? The next write removes it. */
 bool sc_settings_leftover(const char *name);
 
@@ -126,6 +138,29 @@ struct sc_journal_entry {
 
 enum sc_table { SC_T_STATE, SC_T_BLOCKS, SC_T_JOURNALS, SC_T_SOURCES, SC_T_PRODUCERS, SC_T_SEGMENTS };
 
+/* A commit that is formatted and not yet written. */
+struct sc_pending {
+	const struct sc_state *before;
+	const struct sc_log_rows *rows;
+	struct sc_span lines;
+	struct sc_span facts;     /* its source and producer, as extensions */
+	uint64_t last;
+	int64_t now_us;
+};
+
+/* How the leader of a replicated log stores a change before the log gets it. */
+struct sc_log_remote {
+	/* Around each append, outside the lock. FAILED: the log could not be written. */
+	int (*begin)(void *arg, struct sc_err *err);
+	void (*end)(void *arg, bool failed);
+	/* Under the lock. A failure with the field why=in_doubt may have been stored. */
+	int (*store_rows)(void *arg, const struct sc_log *log, const struct sc_pending *commit,
+			  struct sc_err *err);
+	int (*store_settings)(void *arg, const struct sc_log *log, const struct sc_state *state,
+			      struct sc_err *err);
+	void *arg;
+};
+
 struct sc_log {
 	char *path;
 	char name[NAME_MAX + 1];
@@ -152,6 +187,7 @@ struct sc_log {
 	uint64_t journal_size;    /* written with zeros so far */
 	bool journal_new;         /* the index does not know it yet */
 	bool poisoned;
+	const struct sc_log_remote *remote; /* NULL unless it writes for a leader */
 	struct sc_bytes out, ext, places;
 };
 
@@ -159,6 +195,18 @@ struct sc_log {
 /* No log yet: a handle that knows its PATH and has buffers; sc_log_done releases what it holds. */
 int sc_log_init(struct sc_log *log, const char *path, struct sc_err *err);
 void sc_log_done(struct sc_log *log);
+/* SC_E_CANTCREAT unless PATH does not exist or is an empty directory. */
+int sc_log_check_vacant(const char *path, struct sc_err *err);
+/* Gives such a handle the settings of a new log. */
+int sc_log_init_settings(struct sc_log *log, const struct sc_log_settings *given, struct sc_err *err);
+
+/* append.c */
+/*
+ * Appends to a replica what its leader has committed: ROWS with their offsets and times, and FACTS,
+ * which are source and producer extensions. SC_E_STALE unless ROWS_BEFORE rows precede them.
+ */
+int sc_log_apply(struct sc_log *log, const struct sc_log_rows *rows, struct sc_span facts,
+		 uint64_t rows_before, struct sc_err *err);
 
 /* files.c */
 /* The folder of a restore that did not end: refused by everybody else. */
@@ -197,6 +245,15 @@ int sc_log_open_file(const struct sc_log *log, const char *path, int flags);
 int sc_log_mkdir(const struct sc_log *log, const char *path);
 int sc_log_replace_file(const struct sc_log *log, const char *path, struct sc_span data,
 			struct sc_err *err);
+/*
+ * A file of a few numbers for monitoring: overwritten in place, never synced, and read as zeros if it
+ * is invalid or was written with another KEY.
+ */
+#define SC_HINT_NUMBERS_MAX 7
+void sc_log_read_hint(const struct sc_log *log, const char *name, const char *key, uint64_t *ret_numbers,
+		      size_t count);
+void sc_log_write_hint(const struct sc_log *log, const char *name, const char *key, const uint64_t *numbers,
+		       size_t count);
 /* SC_E_NOAUTH if files created by this process would lock the log's owner out. */
 int sc_log_check_owner(const struct sc_log *log, struct sc_err *err);
 
@@ -454,6 +511,10 @@ int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_e
 /* All sources and producers as extensions, appended to OUT; forgets producers beyond
  * SC_PRODUCERS_MAX. */
 int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_err *err);
+
+/* source.c */
+/* sc_source_checkpoint under the lock, with the state at that moment. */
+int sc_log_facts(struct sc_log *log, struct sc_bytes *out, struct sc_state *ret_state, struct sc_err *err);
 
 /* trim.c */
 /* sc_log_trim, and how long its transaction made appends wait, where it came to that. */

@@ -85,7 +85,7 @@ static int put_in_force(struct sc_log *log, const struct sc_state *state,
 		rc = sc_settings_add(&log->settings, mark, err);
 	if (rc == 0 && limit)
 		log->settings.message_max = limit;
-	return rc < 0 ? rc : sc_settings_put(log, err);
+	return rc < 0 ? rc : sc_settings_share(log, state, err);
 }
 
 int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *m,
@@ -111,6 +111,8 @@ int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *m,
 	} else {
 		rc = sc_index_begin(log, &txn, &state, err);
 	}
+	if (rc == 0 && !m->dry)
+		rc = sc_log_check_replica(log, TRIED, err);
 	if (rc == 0)
 		rc = sc_log_check_retired(log, TRIED, err);
 	if (rc == 0)
@@ -154,7 +156,8 @@ int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
-	changes = retired != (log->settings.retired.end_offset != 0);
+	rc = sc_log_check_replica(log, retired ? "cannot retire" : "cannot revive", err);
+	changes = rc == 0 && retired != (log->settings.retired.end_offset != 0);
 	if (changes && retired) {
 		sc_journal_leave_out(log, &state);
 		next = (struct sc_retirement){ sc_wall_us(), state.next };
@@ -162,7 +165,7 @@ int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err)
 	}
 	if (changes && rc == 0) {
 		log->settings.retired = next;
-		rc = sc_settings_put(log, err);
+		rc = sc_settings_share(log, &state, err);
 	}
 	sc_index_abort(log, &txn);
 	return rc < 0 ? rc : changes;

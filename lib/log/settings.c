@@ -130,6 +130,16 @@ static int read_schemas(const struct sc_json *root, const char *path, struct sc_
 	return rc < 0 ? rc : read_era(root, "schema_version", "schema_from", path, s, err);
 }
 
+static bool read_replica(const struct sc_json *root, struct sc_replica_mark *mark)
+{
+	struct sc_json object;
+
+	return sc_json_get(root, "replica", &object) &&
+	       sc_json_get_text(&object, "store", mark->store, sizeof(mark->store)) &&
+	       sc_meta_text(&object, "store_id", mark->store_id, sizeof(mark->store_id)) &&
+	       sc_json_get_u64(&object, "revision", &mark->revision) && mark->store[0];
+}
+
 static int read_members(const struct sc_json *root, const char *path, struct sc_settings *s,
 			struct sc_err *err)
 {
@@ -139,11 +149,11 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 
 	if (!sc_json_get_u64(root, "format", &format))
 		return refuse(path, "it has no format number", err);
-	if (format < SC_LOG_FORMAT || format > SC_LOG_FORMAT_RETIRED) {
+	if (format < SC_LOG_FORMAT || format > SC_LOG_FORMAT_REPLICA) {
 		int code = sc_err_set(err, SC_E_CONFIG, "cannot open log",
 				      "it has format %llu; this program supports formats %d to %d",
 				      (unsigned long long)format, SC_LOG_FORMAT,
-				      SC_LOG_FORMAT_RETIRED);
+				      SC_LOG_FORMAT_REPLICA);
 
 		sc_err_on(err, "file", path);
 		sc_err_next(err, "use a newer release");
@@ -171,7 +181,11 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 		return refuse(path, "the floor is not three numbers", err);
 	if (!read_u64(root, "next", 1, UINT64_MAX - 1, &s->next))
 		return refuse(path, "next is not an offset", err);
-	if (format == SC_LOG_FORMAT_RETIRED &&
+	if ((format == SC_LOG_FORMAT_REPLICA || sc_json_get(root, "replica", &member)) &&
+	    !read_replica(root, &s->replica))
+		return refuse(path, "replica must have store, store_id and revision", err);
+	if ((format == SC_LOG_FORMAT_RETIRED ||
+	     (format == SC_LOG_FORMAT_REPLICA && sc_json_get(root, "retired", &member))) &&
 	    !(sc_json_get(root, "retired", &member) &&
 	      sc_json_get_i64(&member, "at_us", &s->retired.at_us) &&
 	      sc_json_get_u64(&member, "end_offset", &s->retired.end_offset) &&
@@ -328,8 +342,10 @@ static void put_schemas(struct sc_jsonw *w, const struct sc_settings *s)
 }
 
 /* The lowest format whose readers understand S. */
-static unsigned format_of(const struct sc_settings *s)
+static unsigned format_of(const struct sc_settings *s, bool portable)
 {
+	if (s->replica.store[0] && !portable)
+		return SC_LOG_FORMAT_REPLICA;
 	if (s->retired.end_offset)
 		return SC_LOG_FORMAT_RETIRED;
 	for (size_t i = 0; i < s->era_count; i++)
@@ -338,9 +354,9 @@ static unsigned format_of(const struct sc_settings *s)
 	return sc_settings_schema(s).version > 1 ? SC_LOG_FORMAT_SCHEMAS : SC_LOG_FORMAT;
 }
 
-static int make_text(const struct sc_settings *s, struct sc_bytes *text)
+static int make_text(const struct sc_settings *s, bool portable, struct sc_bytes *text)
 {
-	struct sc_jsonw w = sc_meta_begin(text, format_of(s), s->stream_id);
+	struct sc_jsonw w = sc_meta_begin(text, format_of(s, portable), s->stream_id);
 
 	sc_jsonw_time(sc_jsonw_newline(&w), "created", s->created_us);
 	sc_jsonw_i64(sc_jsonw_newline(&w), "created_us", s->created_us);
@@ -363,7 +379,26 @@ static int make_text(const struct sc_settings *s, struct sc_bytes *text)
 		sc_jsonw_u64(&w, "end_offset", s->retired.end_offset);
 		sc_jsonw_end(&w);
 	}
+	if (s->replica.store[0]) {
+		sc_jsonw_object(sc_jsonw_newline(&w), "replica");
+		sc_jsonw_str(&w, "store", s->replica.store);
+		sc_jsonw_str(&w, "store_id", s->replica.store_id);
+		sc_jsonw_u64(&w, "revision", s->replica.revision);
+		sc_jsonw_end(&w);
+	}
 	return sc_jsonw_finish_line(&w);
+}
+
+int sc_settings_text(const struct sc_settings *s, bool portable, struct sc_bytes *out,
+		     struct sc_err *err)
+{
+	size_t before = out->len;
+	int rc = make_text(s, portable, out);
+
+	if (out->full || out->len - before > FILE_MAX) /* what can be read back */
+		return sc_err_set(err, SC_E_CONFIG, "cannot write log.json",
+				  "all schemas together are longer than %u bytes", FILE_MAX);
+	return rc < 0 ? sc_err_nomem(err, "cannot write log.json") : 0;
 }
 
 /* Called under the log's lock, or before there is a log. */
@@ -376,18 +411,20 @@ int sc_settings_write(const char *log_path, const struct sc_settings *s, struct 
 	if (snprintf(path, sizeof(path), "%s/log.json", log_path) >= (int)sizeof(path))
 		return sc_err_set(err, SC_E_CANTCREAT, "cannot write log.json",
 				  "its path is too long");
-	sc_bytes_init(&text, FILE_MAX); /* what can be read back */
-	rc = make_text(s, &text);
+	sc_bytes_init(&text, FILE_MAX);
+	rc = sc_settings_text(s, false, &text, err);
 	if (rc == 0)
 		rc = sc_replace_file(path, text.data, text.len, 0666, true, err);
-	else if (text.full)
-		rc = sc_err_set(err, SC_E_CONFIG, "cannot write log.json",
-				"all schemas together are longer than %u bytes", FILE_MAX);
-	else
-		rc = sc_err_nomem(err, "cannot write log.json");
 	sc_bytes_done(&text);
 	if (rc == 0)
 		sc_replace_sweep(path);
+	return rc;
+}
+
+static int discard_changes(struct sc_log *log, int rc)
+{
+	sc_close(&log->settings_fd); /* whoever needs it reads what is there */
+	sc_settings_refresh(log, NULL);
 	return rc;
 }
 
@@ -395,9 +432,16 @@ int sc_settings_put(struct sc_log *log, struct sc_err *err)
 {
 	int rc = sc_settings_write(log->path, &log->settings, err);
 
-	if (rc < 0) {
-		sc_close(&log->settings_fd); /* whoever needs it reads what is there */
-		sc_settings_refresh(log, NULL);
+	return rc < 0 ? discard_changes(log, rc) : 0;
+}
+
+int sc_settings_share(struct sc_log *log, const struct sc_state *state, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (log->remote) {
+		log->settings.replica.revision++;
+		rc = log->remote->store_settings(log->remote->arg, log, state, err);
 	}
-	return rc;
+	return rc < 0 ? discard_changes(log, rc) : sc_settings_put(log, err);
 }

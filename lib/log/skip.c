@@ -36,7 +36,12 @@ int sc_log_skip(struct sc_log *log, uint64_t count, uint64_t least, uint64_t *re
 		goto out;
 	}
 	next = first + count > least ? first + count : least;
-	if (next > first) {
+	if (next > first && sc_log_store(log)) {
+		rc = sc_err_set(err, SC_E_CONFIG, TRIED,
+				"it is a replica, and all replicas have the same offsets");
+		sc_log_err(log, err);
+		sc_err_next(err, "omit --jump");
+	} else if (next > first) {
 		rc = sc_journal_clear_behind(log, &state, err);
 		if (rc == 0) {
 			log->settings.next = next;

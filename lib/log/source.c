@@ -166,3 +166,16 @@ int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produ
 	sc_kv_abort(&txn);
 	return rc;
 }
+
+int sc_log_facts(struct sc_log *log, struct sc_bytes *out, struct sc_state *ret_state,
+		 struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	int rc = sc_index_begin(log, &txn, ret_state, err);
+
+	if (rc < 0)
+		return rc;
+	rc = sc_source_checkpoint(txn, out, err);
+	sc_index_abort(log, &txn);
+	return rc;
+}

@@ -207,7 +207,7 @@ static int note_age(void *arg, struct sc_span name, const void *value, struct sc
 	(void)name;
 	(void)err;
 	memcpy(&producer, value, sizeof(producer));
-	ages->items[ages->count++] = producer.commit;
+	ages->items[ages->count++] = producer.last; /* unlike a commit number, equal on replicas */
 	return 0;
 }
 
@@ -249,7 +249,7 @@ static int forget_producers(struct sc_kv_txn *txn, uint64_t count, struct sc_err
 
 		memcpy(&producer, value.data, sizeof(producer));
 		memcpy(name, key.data, copy.len); /* a delete may move the page under the key */
-		if (producer.commit < oldest) {
+		if (producer.last < oldest) {
 			rc = sc_kv_del(txn, SC_T_PRODUCERS, copy, err);
 			if (rc >= 0)
 				rc = sc_kv_cursor_seek(cursor, copy, &key, &value, err);

@@ -4,73 +4,32 @@
  * archive.json records the archived segments. archive.state adds what changes with every shipment.
  * It is only for monitoring, so it is overwritten in place, never synced, and ignored if invalid.
  */
-#include <endian.h>
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "base/file.h"
-#include "base/owner.h"
 #include "log/archive/archive_internal.h"
 #include "log/archive/archive_url.h"
 #include "log/log_internal.h"
 
 #define STATE_FILE "archive.state"
-#define READ_ATTEMPTS 3 /* a read can overlap a write */
 
-struct saved {
-	uint64_t shipped_next, bytes, lost_ranges, checksum; /* little-endian */
-};
+enum { SHIPPED_NEXT, BYTES, LOST_RANGES, NUMBERS };
 
-/* The seed ties the file to one claim of one archive. */
-static uint64_t checksum(const struct saved *s, const char *owner)
-{
-	return htole64(XXH3_64bits_withSeed(s, offsetof(struct saved, checksum),
-					    XXH3_64bits(owner, strlen(owner))));
-}
-
-static struct saved load(const struct sc_log *log, const char *owner)
-{
-	char path[PATH_MAX];
-	struct saved s = { 0 };
-	bool valid = false;
-	int fd;
-
-	sc_log_file(log, path, STATE_FILE);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	for (int i = 0; fd >= 0 && i < READ_ATTEMPTS && !valid; i++)
-		valid = pread(fd, &s, sizeof(s), 0) == (ssize_t)sizeof(s) &&
-			s.checksum == checksum(&s, owner);
-	sc_close(&fd);
-	return valid ? s : (struct saved){ 0 };
-}
-
+/* The owner's name ties the file to one claim of one archive. */
 void sc_archive_status_save(const struct sc_archive *archive)
 {
 	const struct sc_archive_items *ships = &archive->ships;
-	char path[PATH_MAX], model[PATH_MAX];
+	const char *owner = archive->record.owner;
+	uint64_t now[NUMBERS], saved[NUMBERS];
 	struct sc_archive_state state;
-	struct saved s;
-	int fd;
 
 	if (archive->dry || archive->lost)
 		return;
 	sc_archive_state(archive, &state);
-	s = (struct saved){
-		.shipped_next = htole64(ships->count ? ships->items[ships->count - 1].last + 1 : 0),
-		.bytes = htole64(state.file_bytes + state.shipped_bytes),
-		.lost_ranges = htole64(archive->unseen.count),
-	};
-	s.checksum = checksum(&s, archive->record.owner);
-	if (s.checksum == load(archive->log, archive->record.owner).checksum)
-		return;
-	sc_log_file(archive->log, path, STATE_FILE);
-	sc_log_model(archive->log, model);
-	fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-	if (fd < 0)
-		fd = sc_owner_open(path, O_WRONLY, 0666, model);
-	if (fd >= 0)
-		(void)!pwrite(fd, &s, sizeof(s), 0);
-	sc_close(&fd);
+	now[SHIPPED_NEXT] = ships->count ? ships->items[ships->count - 1].last + 1 : 0;
+	now[BYTES] = archive->window ? 0 : state.file_bytes + state.shipped_bytes;
+	now[LOST_RANGES] = archive->unseen.count;
+	sc_log_read_hint(archive->log, STATE_FILE, owner, saved, NUMBERS);
+	if (memcmp(now, saved, sizeof(now)) != 0)
+		sc_log_write_hint(archive->log, STATE_FILE, owner, now, NUMBERS);
 }
 
 static int read_records(struct sc_log *log, struct sc_archive_status *status, struct sc_err *err)
@@ -91,16 +50,16 @@ static int read_records(struct sc_log *log, struct sc_archive_status *status, st
 		sc_err_on(err, "file", path);
 		sc_err_next(err, "replace it with an intact copy");
 	} else if (rc == 0 && !strcmp(id, sc_log_stream_id(log))) {
-		struct saved s;
+		uint64_t saved[NUMBERS];
 
 		sc_meta_text(&root, "owner", owner, sizeof(owner));
-		s = load(log, owner);
+		sc_log_read_hint(log, STATE_FILE, owner, saved, NUMBERS);
 		status->has_archive = true;
 		status->next = sc_archive_held_next(&root);
-		if (le64toh(s.shipped_next) > status->next)
-			status->next = le64toh(s.shipped_next);
-		status->bytes = le64toh(s.bytes);
-		status->lost = s.lost_ranges != 0;
+		if (saved[SHIPPED_NEXT] > status->next)
+			status->next = saved[SHIPPED_NEXT];
+		status->bytes = saved[BYTES];
+		status->lost = saved[LOST_RANGES] != 0;
 	}
 	sc_bytes_done(&text);
 	return rc == SC_E_NOLOG ? 0 : rc;
