@@ -46,6 +46,9 @@ int sc_archive_open(const char *url, const struct sc_store_settings *settings, s
  * folder of archives there. */
 int sc_archive_find(const char *url, const char *name, const struct sc_store_settings *settings,
 		    struct sc_archive **ret_archive, struct sc_err *err);
+/* As sc_archive_open, for a URL as archive.json records it. SC_E_NOLOG also if it is not LOG's. */
+int sc_archive_open_noted(const struct sc_log *log, const char *url, const struct sc_store_settings *settings,
+			  struct sc_archive **ret_archive, struct sc_err *err);
 void sc_archive_close(struct sc_archive *archive);
 /* See what is there now. Readers that are open go on. */
 int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err);
@@ -101,6 +104,20 @@ int sc_archive_open_log(struct sc_log *log, const char *url, const struct sc_sto
  * if it records none. */
 int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, bool dry,
 			     struct sc_archive **ret_archive, struct sc_err *err);
+/*
+ * The replicas of a log share its archive, and one of them owns it. For the others, this records in
+ * archive.json what the archive holds. URL is as for sc_archive_open_log, or NULL for the recorded one.
+ * 1: another replica owns it. 0: this one does, or there is no archive yet.
+ */
+struct sc_archive_view {
+	bool dry;
+	uint64_t from;                 /* where the next field begins to count; 0: nowhere */
+	uint64_t next;                 /* the archive has, or has expired, all rows from `from` up to here */
+	char url[1024];                /* to show */
+	char host[80];                 /* of the owner */
+};
+int sc_archive_observe(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
+		       struct sc_archive_view *view, struct sc_err *err);
 /* Call before sc_log_trim. SC_E_REFUSED "unarchived", with first and last: LOG records an archive
  * that lacks rows below BEFORE. */
 int sc_archive_check_trim(struct sc_log *log, uint64_t before, struct sc_err *err);

@@ -140,6 +140,95 @@ int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings 
 	return rc;
 }
 
+/* The end of the rows from FROM on that the segments have without a hole. */
+static int find_covered(struct sc_archive *archive, uint64_t from, uint64_t *ret_next,
+			struct sc_err *err)
+{
+	uint64_t at = from < archive->epoch.floor ? archive->epoch.floor : from;
+	int rc = 0;
+
+	for (size_t i = sc_archive_item_of(archive, at); i < archive->count; i++) {
+		const struct sc_archive_item *item = &archive->items[i];
+
+		if (item->first > at && !item->unseen) /* a gap in the offsets is no hole */
+			rc = i && archive->items[i - 1].unseen
+				     ? 1
+				     : sc_archive_has_rows_between(archive, i, err);
+		if (rc != 0 || item->unseen || item->resized)
+			break;
+		at = item->last + 1;
+	}
+	*ret_next = at;
+	return rc < 0 ? rc : 0;
+}
+
+/* ARCHIVE was opened by a reader, and is borrowed for the log's record. */
+static int observe(struct sc_archive *archive, struct sc_log *log, uint64_t recorded_next,
+		   struct sc_archive_view *view, struct sc_err *err)
+{
+	struct sc_archive_record *r = &archive->record;
+	bool changed;
+	int rc;
+
+	archive->log = log;
+	rc = sc_archive_record_read(archive, err);
+	archive->log = NULL;
+	if (rc < 0 || !archive->epoch.epoch || !strcmp(r->owner, archive->epoch.owner))
+		return rc;
+	changed = !r->owner[0];
+	if (changed) {
+		sc_uuid(r->owner); /* a name that owns nothing */
+		recorded_next = 0;
+	}
+	rc = sc_archive_widen(archive,
+			      view->from && view->from < recorded_next ? view->from : recorded_next,
+			      err);
+	if (rc == 0 && view->from)
+		rc = find_covered(archive, view->from, &view->next, err);
+	for (size_t i = 0; rc == 0 && i < archive->count; i++) {
+		const struct sc_archive_item *item = &archive->items[i];
+
+		if (item->unseen || sc_archive_record_has(archive, item->first, item->last + 1))
+			continue;
+		rc = sc_archive_record_add(archive, item->first, item->last + 1, err);
+		changed = true;
+	}
+	archive->log = log;
+	archive->dry = view->dry;
+	if (rc == 0 && changed && !view->dry)
+		rc = sc_archive_record_write(archive, err);
+	if (rc == 0)
+		sc_archive_status_save(archive);
+	snprintf(view->url, sizeof(view->url), "%s", archive->url);
+	snprintf(view->host, sizeof(view->host), "%s", archive->epoch.host);
+	return rc < 0 ? rc : 1;
+}
+
+int sc_archive_observe(struct sc_log *log, const char *url,
+		       const struct sc_store_settings *settings, struct sc_archive_view *view,
+		       struct sc_err *err)
+{
+	struct sc_archive_note note = { .url = NULL };
+	char whole[SC_STORE_URL_SIZE + NAME_MAX + 1];
+	struct sc_archive *archive = NULL;
+	int rc = sc_archive_note_read(log, &note, err);
+
+	if (rc >= 0 && (url || note.url)) {
+		if (!url)
+			*strrchr(note.url, '/') = 0;
+		snprintf(whole, sizeof(whole), "%s/%s", url ? url : note.url, sc_log_name(log));
+		rc = sc_archive_open_noted(log, whole, settings, &archive, err);
+	}
+	if (archive)
+		rc = observe(archive, log, note.held_next, view, err);
+	else if (rc > 0 ||
+		 rc == SC_E_NOLOG) /* opening it to write creates it, or explains why not */
+		rc = 0;
+	sc_archive_close(archive);
+	sc_archive_note_done(&note);
+	return rc;
+}
+
 /* This log verified ITEM from offset AT on, and its own copy, if any, has the same size. */
 static bool is_verified(const struct sc_archive *archive, const struct sc_archive_item *item,
 			uint64_t at)
@@ -179,19 +268,23 @@ static uint64_t skip_unassigned(struct sc_log *log, const struct sc_state *state
 	return rc == 1 ? found.offset : state->next;
 }
 
-static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, uint64_t end,
-			     struct sc_err *err)
+/* Where the unarchived rows from FIRST on end, at most at END. */
+static uint64_t end_of_hole(const struct sc_archive *archive, uint64_t first, uint64_t end)
 {
 	size_t i = sc_archive_item_of(archive, first);
 
 	if (i < archive->count && archive->items[i].first <= first)
 		i++;
-	if (i < archive->count && archive->items[i].first < end)
-		end = archive->items[i].first;
+	return i < archive->count && archive->items[i].first < end ? archive->items[i].first : end;
+}
+
+static int refuse_unarchived(const struct sc_log *log, const char *url, uint64_t first,
+			     uint64_t end, struct sc_err *err)
+{
 	sc_err_set(err, SC_E_REFUSED, "cannot trim",
 		   "rows %llu to %llu are not in its archive '%s'", (unsigned long long)first,
-		   (unsigned long long)end - 1, archive->url);
-	sc_log_err(archive->log, err);
+		   (unsigned long long)end - 1, url);
+	sc_log_err(log, err);
 	sc_err_next(err, "archive them with sc-seal --force --archive, or add --drop-unarchived");
 	sc_err_field_str(err, "why", "unarchived");
 	sc_err_field_u64(err, "first", first);
@@ -208,6 +301,17 @@ int sc_archive_check_trim(struct sc_log *log, uint64_t before, struct sc_err *er
 
 	if (rc < 0 || before <= state.floor)
 		return rc;
+	if (sc_log_store(log)) {
+		struct sc_archive_view view = { .dry = true, .from = state.floor };
+
+		rc = sc_archive_observe(log, NULL, NULL, &view, err);
+		if (rc == 1 && before > state.next)
+			return sc_trim_refuse_ahead(log, before, state.next, err);
+		if (rc == 1 && skip_unassigned(log, &state, view.next) < before)
+			return refuse_unarchived(log, view.url, view.next, before, err);
+		if (rc != 0)
+			return rc < 0 ? rc : 0;
+	}
 	rc = sc_archive_open_recorded(log, NULL, true, &archive, err);
 	if (rc < 0 || !archive)
 		return rc;
@@ -220,7 +324,8 @@ int sc_archive_check_trim(struct sc_log *log, uint64_t before, struct sc_err *er
 		if (next == at)
 			next = skip_unassigned(log, &state, at);
 		if (next == at)
-			rc = refuse_unarchived(archive, at, before, err);
+			rc = refuse_unarchived(log, archive->url, at,
+					       end_of_hole(archive, at, before), err);
 	}
 	sc_archive_close(archive);
 	return rc;

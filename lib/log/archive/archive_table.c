@@ -98,11 +98,19 @@ int sc_archive_put_table_settings(struct sc_archive *archive,
 
 int sc_archive_inherit_table(struct sc_archive *archive, struct sc_err *err)
 {
+	struct sc_tables_settings theirs;
 	struct sc_tables_record record;
-	int rc;
+	int has_own = sc_tables_record_read(archive->log, &record, NULL), rc;
 
-	if (sc_tables_record_read(archive->log, &record, NULL) != 0)
+	if (has_own < 0 || (has_own && !sc_log_store(archive->log)))
 		return 0;
-	rc = sc_archive_get_table_settings(archive, &record.settings, err);
-	return rc == 1 ? sc_tables_record_write(archive->log, &record, err) : rc;
+	rc = sc_archive_get_table_settings(archive, &theirs, err);
+	if (rc != 1 || (has_own && theirs.times != record.settings.times))
+		return rc < 0 ? rc : 0;
+	/* Each replica configures its own table, but another build would rewrite the archive's. */
+	if (has_own)
+		memcpy(record.settings.build, theirs.build, sizeof(theirs.build));
+	else
+		record.settings = theirs;
+	return sc_tables_record_write(archive->log, &record, err);
 }

@@ -106,7 +106,9 @@ static int ahead(const struct sc_archive *archive, uint64_t last, struct sc_err 
 		   "'%s' has rows up to offset %llu, which this log does not have", archive->url,
 		   (unsigned long long)last);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "create a log from the archive with sc-log restore");
+	sc_err_next(err, sc_log_store(archive->log)
+				 ? "let it catch up with sc-log replicate --once"
+				 : "create a log from the archive with sc-log restore");
 	sc_err_field_str(err, "why", "ahead");
 	return SC_E_REFUSED;
 }

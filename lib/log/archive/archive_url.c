@@ -187,7 +187,8 @@ static int take_url(struct sc_log *log, const struct sc_json *root, char **ret_u
 	return rc;
 }
 
-uint64_t sc_archive_held_next(const struct sc_json *root)
+/* The first or the last number in "held". */
+static uint64_t held_bound(const struct sc_json *root, bool last)
 {
 	struct sc_json value, member;
 	struct sc_json_walk walk;
@@ -200,10 +201,15 @@ uint64_t sc_archive_held_next(const struct sc_json *root)
 		struct sc_json array = value;
 
 		sc_json_walk_init(&walk, &array);
-		while (sc_json_walk_next(&walk, &key, &member))
+		for (bool more = true; more && sc_json_walk_next(&walk, &key, &member); more = last)
 			value = member;
 	}
 	return sc_json_u64(&value, &next) ? next : 0;
+}
+
+uint64_t sc_archive_held_next(const struct sc_json *root)
+{
+	return held_bound(root, true);
 }
 
 static bool same_file(const struct stat *a, const struct stat *b)
@@ -236,6 +242,7 @@ int sc_archive_note_read(struct sc_log *log, struct sc_archive_note *note, struc
 		else
 			rc = take_url(log, &root, &url, err);
 	}
+	note->held_first = url ? held_bound(&root, false) : 0;
 	note->held_next = url ? sc_archive_held_next(&root) : 0;
 	sc_bytes_done(&text);
 	if (rc < 0)

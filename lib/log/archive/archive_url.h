@@ -36,6 +36,7 @@ bool sc_archive_same_url(const char *a, const char *b);
 struct sc_archive_note {
 	char *url;           /* of the archive; no secrets; NULL: none is noted */
 	uint64_t held_next;  /* no row from this offset on was recorded as archived */
+	uint64_t held_first; /* nor any below this one */
 	struct stat seen;    /* of the file */
 };
 /* Look again. 1: *NOTE is another one now; 0: it is the same, or the file is the same. */

@@ -81,6 +81,21 @@ static int put_log_once(struct sc_archive *archive, const struct sc_bytes *ours,
 				     etag[0] ? etag : SC_STORE_ABSENT, NULL, err);
 }
 
+/* Readers of an archive need not know about replicas. */
+static int make_portable(const char *path, struct sc_bytes *text, struct sc_err *err)
+{
+	struct sc_settings settings;
+	int rc;
+
+	sc_settings_init(&settings);
+	rc = sc_settings_parse(sc_bytes_span(text), path, &settings, err);
+	sc_bytes_clear(text);
+	if (rc == 0)
+		rc = sc_settings_text(&settings, true, text, err);
+	sc_settings_done(&settings);
+	return rc;
+}
+
 int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *err)
 {
 	char path[PATH_MAX];
@@ -90,6 +105,8 @@ int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *er
 	sc_log_file(archive->log, path, SC_ARCHIVE_LOG);
 	sc_bytes_init(&ours, SC_ARCHIVE_JSON_MAX);
 	rc = sc_read_file(path, &ours, err);
+	if (rc == 0 && sc_log_store(archive->log))
+		rc = make_portable(path, &ours, err);
 	if (rc == 0 && add_epoch(archive, &ours) < 0)
 		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0)

@@ -118,7 +118,7 @@ static int lock_folder(struct sc_restore *r, struct sc_err *err)
 }
 
 /* The folder is ours, and says what it is to become. */
-static int mark_folder(struct sc_restore *r, struct sc_err *err)
+static int mark_folder(struct sc_restore *r, const char *key, const char *url, struct sc_err *err)
 {
 	char path[PATH_MAX];
 	struct sc_bytes text;
@@ -137,7 +137,7 @@ static int mark_folder(struct sc_restore *r, struct sc_err *err)
 		return rc;
 	sc_bytes_init(&text, 64u << 10);
 	w = sc_meta_begin(&text, SC_ARCHIVE_FORMAT, r->archive.stream_id);
-	sc_jsonw_str(sc_jsonw_newline(&w), "url", sc_store_url(r->archive.store));
+	sc_jsonw_str(sc_jsonw_newline(&w), key, url);
 	sc_log_file(&r->log, path, SC_RESTORE_FILE);
 	rc = sc_jsonw_finish_line(&w) < 0
 		     ? sc_err_nomem(err, TRIED)
@@ -176,6 +176,16 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 		rc = sc_settings_parse(sc_span(text.data, text.len), name, &r->log.settings, err);
 	sc_bytes_done(&text);
 	snprintf(archive->stream_id, sizeof(archive->stream_id), "%s", r->log.settings.stream_id);
+	if (rc == 0 && sc_log_store(&r->log) && !r->o->detach) {
+		rc = sc_err_set(
+			err, SC_E_CONFIG, TRIED,
+			"it is replicated, and a restore would take the archive from its replicas");
+		sc_log_err(&r->log, err);
+		sc_err_next(err,
+			    "run sc-log replicate --store %s; if that store is lost, add --detach",
+			    sc_log_store(&r->log));
+	}
+	r->log.settings.replica = (struct sc_replica_mark){ .revision = 0 };
 	return rc;
 }
 
@@ -401,11 +411,11 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 	sc_journal_close(&r->log);
 	if (rc == 0)
 		rc = sc_tier_sync(&r->log, err);
-	if (rc == 0)
+	if (rc == 0 && archive->restoring)
 		rc = sc_archive_record_write(archive, err);
-	if (rc == 0)
+	if (rc == 0 && archive->restoring)
 		rc = sc_archive_inherit_table(archive, err);
-	if (rc == 0)
+	if (rc == 0 && archive->restoring)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	r->log.settings.floor = r->floor;
 	if (!r->floor.offset)
@@ -562,12 +572,56 @@ int sc_log_restore(const char *path, const char *url, const struct sc_restore_op
 	if (rc == 0)
 		rc = look(&r, err);
 	if (rc == 0)
-		rc = mark_folder(&r, err);
+		rc = mark_folder(&r, "url", sc_store_url(r.archive.store), err);
 	if (rc == 0)
 		rc = run(&r, err);
 out:
-	sc_archive_done(&r.archive);
-	sc_bytes_done(&r.checkpoint);
-	sc_log_done(&r.log);
+	sc_restore_done(&r);
 	return rc < 0 ? rc : 0;
+}
+
+void sc_restore_done(struct sc_restore *r)
+{
+	sc_archive_done(&r->archive);
+	sc_bytes_done(&r->checkpoint);
+	sc_log_done(&r->log);
+}
+
+int sc_restore_begin_copy(struct sc_restore *r, const char *store, struct sc_err *err)
+{
+	memcpy(r->archive.stream_id, r->log.settings.stream_id, sizeof(r->archive.stream_id));
+	return mark_folder(r, "store", store, err);
+}
+
+int sc_restore_plan_copy(struct sc_restore *r, const char *url, uint64_t rows, struct sc_err *err)
+{
+	struct sc_bytes checkpoint = { .max = SC_BLOCK_EXT_MAX };
+	size_t left = 0;
+	int rc = sc_archive_read_noted(&r->archive, &r->log, url, r->o->settings, err);
+
+	r->archive.ships.count = 0; /* the store has those rows */
+	if (rc == 0)
+		rc = begin_state(r, &checkpoint, err);
+	if (rc == 0)
+		rc = count_left(r, &left, err);
+	if (rc < 0 || r->state.rows < rows) {
+		sc_bytes_done(&checkpoint);
+		r->archive.count = 0;
+		return rc;
+	}
+	sc_bytes_done(&r->checkpoint);
+	r->checkpoint = checkpoint;
+	r->report->left = left;
+	return 1;
+}
+
+int sc_restore_finish_copy(struct sc_restore *r, struct sc_err *err)
+{
+	int rc = sc_restore_journals(r, sc_bytes_span(&r->checkpoint), err);
+
+	if (rc == 0)
+		rc = sc_restore_segments(r, r->report->left, err);
+	if (rc == 0 && r->stopped)
+		rc = stopped(r, err);
+	return rc < 0 ? rc : finish(r, err);
 }

@@ -25,6 +25,7 @@ struct sc_restore_options {
 	int64_t keep_age_us;
 	uint64_t keep_bytes;
 	uint64_t jump;            /* offsets left out, at least; less than SC_RESTORE_JUMP is that */
+	bool detach;              /* allow the archive of a replicated log, and make a local log of it */
 	bool partial;             /* where there is a hole, take what is behind it (segments) or before it (the rest) */
 	int64_t now_us;           /* 0 = the clock's */
 	const struct sc_store_settings *settings; /* or NULL */

@@ -29,6 +29,17 @@ struct sc_restore {
 	struct sc_bytes checkpoint; /* sources and producers as they stand at the end */
 };
 
+/*
+ * A copy is a restore for a replica: it only reads the archive, and skips no offsets. Set the log's
+ * stream ID, begin, optionally plan, complete the settings, and finish. Unless the plan returned 1,
+ * the caller also sets the state, the floor and the checkpoint.
+ */
+int sc_restore_begin_copy(struct sc_restore *r, const char *store, struct sc_err *err);
+/* 1 if the segments of the archive at URL end after at least ROWS rows of the log. */
+int sc_restore_plan_copy(struct sc_restore *r, const char *url, uint64_t rows, struct sc_err *err);
+int sc_restore_finish_copy(struct sc_restore *r, struct sc_err *err);
+void sc_restore_done(struct sc_restore *r);
+
 /* false: stop here. */
 bool sc_restore_goes_on(struct sc_restore *r, uint64_t bytes);
 /* SC_E_DATA: no object holds the rows from OFFSET up to NEXT. */

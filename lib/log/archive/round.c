@@ -9,8 +9,10 @@
 #include <stdlib.h>
 
 #include "base/sys.h"
+#include "log/archive/archive_internal.h"
 #include "log/archive/archive_url.h"
 #include "log/log_internal.h"
+#include "log/replica/status.h"
 #include "log/seal/table_record.h"
 
 struct held {
@@ -125,6 +127,14 @@ static bool on_ship_progress(void *arg, uint64_t done, uint64_t total)
 	return !stopped(arg);
 }
 
+/* For a replica it is no error that the leader has taken the archive over. */
+static bool was_handed_over(struct sc_round *r)
+{
+	struct sc_round_target *t = r->target;
+
+	return sc_log_store(t->log) && t->archive && t->archive->lost;
+}
+
 /* What is in journals, when it is asked for and due, or NOW. */
 static int ship_run(struct sc_round *r, bool now, struct sc_err *err)
 {
@@ -134,7 +144,7 @@ static int ship_run(struct sc_round *r, bool now, struct sc_err *err)
 	struct sc_round_target *t = r->target;
 	int64_t now_us = sc_mono_us();
 
-	if (!r->o->ship_given || !t->archive)
+	if (!r->o->ship_given || !t->archive || was_handed_over(r))
 		return 0;
 	if (!now && now_us - t->shipped_us < r->o->ship_ms * 1000)
 		return 0;
@@ -151,7 +161,7 @@ void sc_round_ship(struct sc_round *r)
 		return;
 	r->unsealed = false;
 	sc_err_clear(&err);
-	if (ship_run(r, now, &err) < 0 && !stopped(r))
+	if (ship_run(r, now, &err) < 0 && !stopped(r) && !was_handed_over(r))
 		r->hooks->ship_failed(&err);
 }
 
@@ -292,32 +302,64 @@ static int foresee(struct sc_round *r, struct sc_err *err)
 	return rc;
 }
 
+/* The replicas of a log have assigned the same offsets, so they skip none. */
+static int seize(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_round_target *t = r->target;
+	int rc;
+
+	t->seizure = (struct sc_archive_seizure){
+		.dry = r->o->dry_run,
+		.no_jump = r->o->jump_given ? !r->o->jump : sc_log_store(t->log) != NULL,
+		.jump = r->o->jump,
+	};
+	rc = sc_archive_seize(t->log, r->o->archive, &r->o->store, &t->seizure, &t->archive, err);
+	t->seized = rc == 0;
+	if (rc == 0)
+		round_note(r, SC_ROUND_TAKEN_OVER, &(struct sc_sealed){ .first = 0 }, 1, NULL);
+	return rc;
+}
+
+/* For a replica. 1: another one owns the archive, and keeps it because this is not the leader. */
+static int share_archive(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_round_target *t = r->target;
+	struct sc_replica_status status = sc_replica_status_read(t->log);
+	int rc;
+
+	r->view = (struct sc_archive_view){ .dry = r->o->dry_run, .from = r->due_first };
+	rc = sc_archive_observe(t->log, r->o->archive, &r->o->store, &r->view, err);
+	if (rc == 1 && r->o->archive && sc_replica_seems_leader(&status))
+		rc = seize(r, err);
+	r->shared = rc == 1;
+	return rc;
+}
+
 /* Opened when it is not; without a URL, the one that the log records, if any. */
 static int archive_open(struct sc_round *r, struct sc_err *err)
 {
 	const struct sc_store_settings *settings = &r->o->store;
 	struct sc_round_target *t = r->target;
-	int rc;
+	bool take_over = r->o->archive && r->o->take_over && !t->seized;
+	int rc = 0;
 
+	if (was_handed_over(r)) {
+		sc_archive_close(t->archive);
+		t->archive = NULL;
+	}
 	if (t->archive)
 		return 0;
+	if (sc_log_store(t->log) && !take_over)
+		rc = share_archive(r, err);
+	if (rc != 0)
+		return rc < 0 ? rc : 0;
 	if (!r->o->archive)
 		return sc_archive_open_recorded(t->log, settings, r->o->dry_run, &t->archive, err);
-	if (r->o->take_over && !t->seized) {
-		t->seizure = (struct sc_archive_seizure){ .dry = r->o->dry_run,
-							  .no_jump = r->o->jump_given &&
-								     !r->o->jump,
-							  .jump = r->o->jump };
-		rc = sc_archive_seize(t->log, r->o->archive, settings, &t->seizure, &t->archive,
-				      err);
-		t->seized = rc == 0;
-		if (rc == 0)
-			round_note(r, SC_ROUND_TAKEN_OVER, &(struct sc_sealed){ .first = 0 }, 1,
-				   NULL);
-	} else {
+	if (take_over)
+		rc = seize(r, err);
+	else if (!t->archive)
 		rc = sc_archive_open_log(t->log, r->o->archive, settings, r->o->dry_run,
 					 &t->archive, err);
-	}
 	if (rc == 0)
 		r->hooks->archive_opened(r);
 	return rc;
@@ -365,13 +407,20 @@ static int archive_run(struct sc_round *r, struct sc_err *err)
 		return 0;
 	r->hooks->phase(r, "archive");
 	rc = archive_open(r, err);
-	r->no_archive = rc == 0 && !r->target->archive;
+	r->no_archive = rc == 0 && !r->target->archive && !r->shared;
 	if (r->target->archive)
 		rc = sync_segments(r, err);
+	if (rc == SC_E_NOAUTH && sc_log_store(r->target->log)) { /* another replica was faster */
+		r->uploaded = r->checked = false;
+		if (archive_open(r, &now) == 0 && r->shared)
+			rc = 0;
+	}
 	/* Trouble with an old segment must not leave the newest rows without a copy. */
 	if (o->ship_given && r->target->archive && !stopped(r)) {
 		int shipped = ship_run(r, true, &now);
 
+		if (was_handed_over(r))
+			shipped = 0;
 		r->shipped = shipped == 0;
 		rc = keep_first(r, rc, shipped, err, &now);
 	}
@@ -397,6 +446,8 @@ static bool archive_lacks(const struct sc_round *r, const struct sc_sealed *segm
 {
 	if (r->no_archive)
 		return false;
+	if (r->shared)
+		return segment->last >= r->view.next;
 	if (r->o->drop_unarchived && !r->o->archive)
 		return record_lacks(r->target->log, segment);
 	if (!r->checked || segment->last >= r->due_next)

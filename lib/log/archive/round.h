@@ -92,6 +92,8 @@ struct sc_round {
 	uint64_t sealed_next;     /* after the last row in a local segment; 0: there is none */
 	bool uploaded;            /* the archive has every local segment */
 	bool no_archive;          /* none is given, and the log records none */
+	bool shared;              /* another replica owns the archive, as `view` describes */
+	struct sc_archive_view view;
 	bool checked;             /* the archived copies of the due segments were checked */
 	bool shipped;             /* shipping was asked for and succeeded */
 	bool loss_only;           /* the round's only error is a loss on record */
