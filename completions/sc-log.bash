@@ -22,17 +22,18 @@ _sc_log() {
 	done
 	case $verb in
 	create)
-		options='--schema --max-message --journal-size --force-network-fs -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--schema --max-message --journal-size --force-network-fs --store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--schema) kind=files ;;
 		--max-message) kind=none ;;
 		--journal-size) kind=none ;;
+		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	append)
-		options='--source --mirror --contiguous --pairs --bare --wrap --skip-bad --batch-rows --if-next --wait-space -q --quiet --create --schema --max-message --journal-size --force-network-fs -v --verbose --json --options-file -h --help --version'
+		options='--source --mirror --contiguous --pairs --bare --wrap --skip-bad --batch-rows --if-next --wait-space -q --quiet --create --schema --max-message --journal-size --force-network-fs --store --lease-ttl --commit-interval --keep-store --poll --max-lag -v --verbose --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--source) kind=none ;;
@@ -42,6 +43,12 @@ _sc_log() {
 		--schema) kind=files ;;
 		--max-message) kind=none ;;
 		--journal-size) kind=none ;;
+		--store) kind=none ;;
+		--lease-ttl) kind=none ;;
+		--commit-interval) kind=none ;;
+		--keep-store) kind=none ;;
+		--poll) kind=none ;;
+		--max-lag) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
@@ -112,25 +119,28 @@ _sc_log() {
 		esac
 		;;
 	migrate)
-		options='--schema --max-message --dry-run -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--schema --max-message --dry-run --store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--schema) kind=files ;;
 		--max-message) kind=none ;;
+		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	retire)
-		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
 	revive)
-		options='-v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;
@@ -142,11 +152,38 @@ _sc_log() {
 		esac
 		;;
 	restore)
-		options='-A --archive --keep-local --partial --jump -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='-A --archive --keep-local --partial --jump --detach -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		-A | --archive) kind=none ;;
 		--keep-local) kind=none ;;
+		--jump) kind=none ;;
+		--options-file) kind=files ;;
+		esac
+		;;
+	replicate)
+		options='--store --once --keep-local --poll --max-lag -v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		--store) kind=none ;;
+		--keep-local) kind=none ;;
+		--poll) kind=none ;;
+		--max-lag) kind=none ;;
+		--options-file) kind=files ;;
+		esac
+		;;
+	attach)
+		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
+		--store) kind=none ;;
+		--options-file) kind=files ;;
+		esac
+		;;
+	detach)
+		options='--jump -v --verbose -q --quiet --json --options-file -h --help --version'
+		paths=1
+		case $prev in
 		--jump) kind=none ;;
 		--options-file) kind=files ;;
 		esac
@@ -160,7 +197,7 @@ _sc_log() {
 		;;
 	*)
 		options='-v --verbose -q --quiet --json --options-file -h --help --version'
-		verbs='help create append read tail info check verify trim schema migrate retire revive source restore reindex'
+		verbs='help create append read tail info check verify trim schema migrate retire revive source restore replicate attach detach reindex'
 		case $prev in
 		--options-file) kind=files ;;
 		esac

@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "log/archive/archive.h"
 #include "log/reader.h"
+#include "log/replica/status.h"
 #include "log/seal/unsealed.h"
 #include "sc-log.h"
 #include "table/upkeep/upkeep.h"
@@ -114,6 +115,32 @@ static void print_table(const struct sc_log *log)
 		printf("             without " SC_COLUMNS_TIME "\n");
 }
 
+static void put_replica(const struct sc_log *log, struct sc_jsonw *w)
+{
+	struct sc_replica_status status = sc_replica_status_read(log);
+
+	sc_jsonw_object(w, "replica");
+	sc_jsonw_str(w, "store", sc_log_store(log));
+	sc_jsonw_i64_or_null(w, "synced_us", status.synced_us, status.synced_us);
+	sc_jsonw_bool(w, "stale", sc_replica_is_stale(&status));
+	sc_jsonw_bool(w, "leader", sc_replica_seems_leader(&status));
+	sc_jsonw_end(w);
+}
+
+static void print_replica(const struct sc_log *log)
+{
+	struct sc_replica_status status = sc_replica_status_read(log);
+	char synced[SC_TIME_TEXT] = "no known time";
+
+	if (status.synced_us)
+		sc_time_text(status.synced_us, synced);
+	printf("replica of   %s\n             %s, in sync at %s\n", sc_log_store(log),
+	       sc_replica_is_stale(&status)       ? "stale"
+	       : sc_replica_seems_leader(&status) ? "leader"
+						  : "follower",
+	       synced);
+}
+
 static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
 		    struct sc_bytes *out, struct sc_err *err)
 {
@@ -145,6 +172,8 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	sc_jsonw_u64(&w, "schema_from", sc_log_schema_from(log));
 	if (sc_log_retirement(log).end_offset)
 		sc_jsonw_time(&w, "retired", sc_log_retirement(log).at_us);
+	if (sc_log_store(log))
+		put_replica(log, &w);
 	put_table(log, &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
@@ -184,6 +213,8 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 		sc_time_text(sc_log_retirement(log).at_us, last);
 		printf("retired      %s\n", last);
 	}
+	if (sc_log_store(log))
+		print_replica(log);
 	print_table(log);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
 	if (sc_log_schema(log)) {

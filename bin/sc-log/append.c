@@ -79,6 +79,11 @@ const struct sc_opt append_options[] = {
 	  .help = "create the log if it does not exist" },
 	NEW_LOG_OPTIONS(struct append_opts,
 			"JSON Schema of the rows; an existing log must have the same schema"),
+	SC_OPT_GROUP("Replication"),
+	STORE_OPTION(struct append_opts, "wait to become the leader of the replicated log in "
+					 "s3://BUCKET/PREFIX, and store each row there first"),
+	SC_LEADER_OPTIONS(struct append_opts),
+	SC_FOLLOWER_OPTIONS(struct append_opts),
 	SC_OPT_SHORT_HELP("create schema quiet skip-bad source"),
 	{ .name = NULL },
 };
@@ -104,6 +109,10 @@ static int check(const struct append_opts *o, struct sc_err *err)
 	if (o->mirror && o->if_next)
 		return sc_err_set(err, SC_E_USAGE, "cannot append",
 				  "--mirror and --if-next exclude each other");
+	if (o->wait_space && o->replication.store)
+		return sc_opt_clash(
+			err, "cannot append", "--store and --wait-space exclude each other",
+			"omit --wait-space; a leader with a full disk has to give way to another");
 	if (o->contiguous && !o->mirror && !o->source)
 		return sc_err_set(err, SC_E_USAGE, "cannot append",
 				  "--contiguous needs --source or --mirror");
@@ -152,7 +161,8 @@ static int open_log(const char *path, const struct append_opts *o, const struct 
 
 	for (;;) {
 		struct pollfd stop = { .fd = in->stop_fd, .events = POLLIN };
-		int rc = o->create ? create_if_missing(path, &o->log, schema, err) : 0;
+		int rc = o->create ? create_if_missing(path, &o->log, schema, &o->replication, err)
+				   : 0;
 
 		if (rc == 0)
 			rc = sc_log_open(path, SC_LOG_APPEND, ret_log, err);
@@ -166,9 +176,35 @@ static int open_log(const char *path, const struct append_opts *o, const struct 
 	}
 }
 
+/* No input is read before this process leads. */
+static int lead(const char *path, const struct append_opts *o, const struct sc_schema *schema,
+		struct sc_replication **replication, struct sc_log **ret_log, struct sc_err *err)
+{
+	struct sc_replication_options store = replication_options(&o->replication, path);
+	int rc;
+
+	store.candidate = true;
+	store.force_network_fs = o->log.force_network_fs;
+	store.append_wait_ms = 2 * store.lease_ttl_ms;
+	store.standby_level = SC_WARNING;
+	if (!sc_says(SC_WARNING)) /* --quiet must not hide why it waits */
+		sc_say_set_level(SC_WARNING);
+	rc = o->create ? create_if_missing(path, &o->log, schema, &store, err) : 0;
+	if (rc == 0)
+		rc = sc_replication_open(&store, replication, err);
+	if (rc == 0)
+		rc = sc_replication_await_lead(*replication, err);
+	if (rc == 0)
+		rc = sc_log_open(path, SC_LOG_APPEND, ret_log, err);
+	if (rc == 0)
+		sc_replication_connect(*replication, *ret_log);
+	return status_after_stop(rc);
+}
+
 int run_append(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct append_opts *o = given;
+	struct sc_replication *replication = NULL;
 	struct sc_intake_result result;
 	struct sc_schema *schema = NULL;
 	struct sc_log *log = NULL;
@@ -192,11 +228,14 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	int rc = check(o, err);
 
 	if (rc == 0 && o->create && o->log.schema)
-		rc = load_schema(o->log.schema, !log_exists(operands[0]), &schema, err);
+		rc = load_schema(o->log.schema, !sc_log_exists(operands[0]), &schema, err);
 	if (rc == 0)
 		rc = in.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
 	if (rc >= 0)
-		rc = open_log(operands[0], o, schema, &in, &log, err);
+		rc = o->replication.store ? lead(operands[0], o, schema, &replication, &log, err)
+					  : open_log(operands[0], o, schema, &in, &log, err);
+	if (rc == 0)
+		rc = sc_log_check_replica(log, "cannot append to", err);
 	if (rc == 0)
 		rc = sc_log_check_retired(log, "cannot append to", err);
 	if (rc == 0 && o->create)
@@ -210,7 +249,11 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	report_begin(&in);
 	rc = sc_intake_run(&log, &in, &result, err);
 	rc = report_end(&in, &result, rc, err);
+	/* A short run has had no time to maintain the store. Failures are reported as warnings. */
+	if (rc == 0 && replication && sc_replication_leads(replication))
+		(void)sc_replication_sync(replication, NULL);
 out:
+	sc_replication_close(replication);
 	sc_close(&in.bad_fd);
 	sc_log_close(log);
 	sc_schema_free(schema);

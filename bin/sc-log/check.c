@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "log/archive/archive_url.h"
 #include "log/reader.h"
+#include "log/replica/status.h"
 #include "sc-log.h"
 
 enum { CHECK_OK = 0, CHECK_CRITICAL = 2, CHECK_UNKNOWN = 3 };
@@ -39,6 +40,7 @@ struct health {
 	struct sc_archive_status archive;
 	int64_t age_ms, unarchived_ms;
 	bool retired, silent, stale;
+	bool lags; /* it is a replica that is not in sync */
 };
 
 static int64_t ms_since(int64_t us)
@@ -63,6 +65,11 @@ static int measure(const struct check_opts *o, const char *path, struct health *
 		rc = sc_archive_status(log, &h->archive, err);
 	if (rc == 0)
 		h->retired = sc_log_retirement(log).end_offset != 0;
+	if (rc == 0 && sc_log_store(log)) {
+		struct sc_replica_status status = sc_replica_status_read(log);
+
+		h->lags = sc_replica_is_stale(&status);
+	}
 	sc_log_close(log);
 	if (rc < 0)
 		return rc;
@@ -101,6 +108,8 @@ static void describe(const struct check_opts *o, const struct health *h, struct 
 {
 	uint64_t rows = h->archive.unarchived_rows;
 
+	if (h->lags)
+		sc_bytes_puts(out, "the replica is not in sync with its store; ");
 	if (h->retired)
 		sc_bytes_puts(out, "retired; ");
 	if (h->state.rows || h->state.rows_before)
@@ -184,6 +193,8 @@ static void print_json(const char *path, int status, const char *message, const 
 			sc_jsonw_str(&w, NULL, "max-unarchived");
 		if (h->archive.lost)
 			sc_jsonw_str(&w, NULL, "lost");
+		if (h->lags)
+			sc_jsonw_str(&w, NULL, "max-lag");
 	}
 	sc_jsonw_finish_line(&w);
 }
@@ -199,7 +210,8 @@ int run_check(const void *given, char *const *operands, struct sc_err *err)
 	if (measure(o, operands[0], &h, err) < 0) {
 		sc_err_line(err, message, sizeof(message));
 	} else {
-		status = h.silent || h.stale || h.archive.lost ? CHECK_CRITICAL : CHECK_OK;
+		status = h.silent || h.stale || h.archive.lost || h.lags ? CHECK_CRITICAL
+									 : CHECK_OK;
 		describe(o, &h, &text);
 	}
 	if (status == CHECK_OK && o->common.quiet)

@@ -1,7 +1,6 @@
 /* create.c: the create subcommand, and append --create. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "sc-log.h"
 
@@ -9,12 +8,15 @@ const struct sc_opt create_options[] = {
 	SC_OPT_GROUP("Log settings"),
 	NEW_LOG_OPTIONS(struct create_opts, "JSON Schema of the rows (- is standard input); "
 					    "without one, any JSON value is accepted"),
-	SC_OPT_SHORT_HELP("schema max-message journal-size"),
+	STORE_OPTION(
+		struct create_opts,
+		"create a replicated log in s3://BUCKET/PREFIX, with LOG as its first replica"),
+	SC_OPT_SHORT_HELP("schema max-message journal-size store"),
 	{ .name = NULL },
 };
 
 static int create(const char *path, const struct new_log_opts *o, const struct sc_schema *schema,
-		  struct sc_err *err)
+		  const struct sc_replication_options *replication, struct sc_err *err)
 {
 	struct sc_log_settings settings = {
 		.schema = schema ? sc_schema_text(schema) : SC_SPAN(""),
@@ -23,36 +25,39 @@ static int create(const char *path, const struct new_log_opts *o, const struct s
 		.force_network_fs = o->force_network_fs,
 	};
 
-	return sc_log_create(path, &settings, err);
+	return replication->store ? sc_replication_create(replication, &settings, err)
+				  : sc_log_create(path, &settings, err);
 }
 
 int run_create(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct create_opts *o = given;
+	struct sc_replication_options store = replication_options(&o->replication, operands[0]);
+	struct sc_replication *replication = NULL;
 	struct sc_schema *schema = NULL;
 	int rc = o->log.schema ? load_schema(o->log.schema, true, &schema, err) : 0;
 
+	store.force_network_fs = o->log.force_network_fs;
 	if (rc == 0)
-		rc = create(operands[0], &o->log, schema, err);
+		rc = create(operands[0], &o->log, schema, &store, err);
+	if (rc == 0 && store.store)
+		rc = sc_replication_open(&store, &replication, err);
+	sc_replication_close(replication);
 	sc_schema_free(schema);
 	return rc;
 }
 
-bool log_exists(const char *path)
-{
-	char file[PATH_MAX];
-
-	return snprintf(file, sizeof(file), "%s/log.json", path) < (int)sizeof(file) &&
-	       access(file, F_OK) == 0;
-}
-
 int create_if_missing(const char *path, const struct new_log_opts *o,
-		      const struct sc_schema *schema, struct sc_err *err)
+		      const struct sc_schema *schema,
+		      const struct sc_replication_options *replication, struct sc_err *err)
 {
-	int rc = log_exists(path) ? 0 : create(path, o, schema, err);
+	int rc = sc_log_exists(path) ? 0 : create(path, o, schema, replication, err);
 
-	/* Creation locks the directory, so the loser of a race finds a complete log. */
-	return rc == SC_E_CANTCREAT && !err->errnum && log_exists(path) ? 0 : rc;
+	/* Creation locks the directory, so the loser of a race finds a complete log. If the store
+	 * exists, opening it creates the replica. */
+	return rc == SC_E_CANTCREAT && !err->errnum && (replication->store || sc_log_exists(path))
+		       ? 0
+		       : rc;
 }
 
 /* Names the first difference between two schemas that are not the same. */

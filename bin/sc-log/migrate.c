@@ -24,6 +24,8 @@ const struct sc_opt migrate_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct migrate_opts, dry_run),
 	  .help = "print the changes without applying them" },
+	STORE_OPTION(struct migrate_opts,
+		     "have the leader of the replicated log in s3://BUCKET/PREFIX make the change"),
 	{ .name = NULL },
 };
 
@@ -148,11 +150,29 @@ static int keep_strings(struct sc_log *log, struct sc_schema **schema, struct sc
 	return rc;
 }
 
+/* The replica has accepted M in a dry run, which listed the changes. */
+static int ask_leader(struct sc_replication *replication, struct sc_log *log,
+		      const struct sc_log_migration *m, struct sc_log_migrated *done,
+		      struct sc_err *err)
+{
+	const struct sc_change change = { SC_CHANGE_MIGRATE, m->schema, m->message_max };
+	int rc = sc_replication_change(replication, &change, err);
+
+	if (rc >= 0)
+		rc = sc_log_reload(log, err);
+	done->version = sc_log_schema_version(log);
+	done->from = sc_log_schema_from(log);
+	return rc < 0 ? rc : 0;
+}
+
 int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct migrate_opts *o = given;
 	struct changes changes = { .json = o->common.json };
-	struct sc_log_migration m = { .dry = o->dry_run, .arg = &changes, .change = add_change };
+	struct sc_log_migration m = { .dry = o->dry_run || o->replication.store,
+				      .arg = &changes,
+				      .change = add_change };
+	struct sc_replication *replication = NULL;
 	struct sc_log_migrated done;
 	struct sc_schema *schema = NULL;
 	struct sc_log *log = NULL;
@@ -164,20 +184,25 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	sc_bytes_init(&changes.text, REPORT_MAX);
 	changes.list = sc_jsonw_bytes(&changes.text);
 	rc = o->schema ? load_schema(o->schema, true, &schema, err) : 0;
+	if (rc == 0 && o->replication.store)
+		rc = open_for_change(&o->replication, operands[0], o->dry_run, &replication, err);
 	if (rc == 0)
-		rc = sc_log_open(operands[0], o->dry_run ? SC_LOG_READ : SC_LOG_APPEND, &log, err);
+		rc = sc_log_open(operands[0], m.dry ? SC_LOG_READ : SC_LOG_APPEND, &log, err);
 	if (rc == 0 && schema)
 		rc = keep_strings(log, &schema, err);
 	m.message_max = o->message_max;
 	m.schema = schema ? sc_schema_text(schema) : SC_SPAN("");
 	if (rc == 0)
 		rc = sc_log_migrate(log, &m, &done, err);
+	if (rc == 0 && replication && !o->dry_run && (done.changes || done.limit_raised))
+		rc = ask_leader(replication, log, &m, &done, err);
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);
 	if (rc == 0 && changes.rc < 0)
 		rc = sc_err_nomem(err, "cannot list all changes");
+	sc_replication_close(replication);
 	sc_log_close(log);
 	sc_bytes_done(&changes.text);
 	sc_schema_free(schema);
-	return rc;
+	return status_after_stop(rc);
 }

@@ -77,17 +77,19 @@ static void add_unstored(struct sc_err *err)
 {
 	uint64_t first = progress.handled + 1, last = progress.read;
 	size_t used = strlen(err->reason);
-	char text[96];
+	const char *fate = sc_err_is(err, "in_doubt") ? "and may or may not be stored"
+						      : "but not stored";
+	char text[128];
 
 	if (last < first)
 		return;
 	sc_err_field_u64(err, "unstored_first", first);
 	sc_err_field_u64(err, "unstored_last", last);
 	if (first == last)
-		snprintf(text, sizeof(text), "line %" PRIu64 " was read but not stored", first);
+		snprintf(text, sizeof(text), "line %" PRIu64 " was read %s", first, fate);
 	else
-		snprintf(text, sizeof(text),
-			 "lines %" PRIu64 " to %" PRIu64 " were read but not stored", first, last);
+		snprintf(text, sizeof(text), "lines %" PRIu64 " to %" PRIu64 " were read %s", first,
+			 last, fate);
 	if (used + strlen(text) + sizeof(" ()") <= sizeof(err->reason))
 		snprintf(err->reason + used, sizeof(err->reason) - used, " (%s)", text);
 	else

@@ -35,6 +35,10 @@ const struct sc_opt restore_options[] = {
 	  .into = INTO(jump),
 	  .standard = "1048576",
 	  .help = "skip at least N offsets, which the failed host may have assigned" },
+	{ .name = "detach",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(detach),
+	  .help = "restore a replicated log, whose store and replicas are lost, as a local log" },
 	{ .name = NULL },
 };
 
@@ -100,6 +104,7 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_restore_options options = {
 		.jump = o->jump,
 		.partial = o->partial,
+		.detach = o->detach,
 		.settings = &settings,
 		.progress = on_progress,
 	};
@@ -129,7 +134,7 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 	rc = sc_log_restore(operands[0], archive, &options, &report, err);
 	sc_progress_clear(&progress);
 	if (rc < 0)
-		return rc == SC_E_TIMEOUT && sc_stop_signal() ? 128 + sc_stop_signal() : rc;
+		return status_after_stop(rc);
 	if (o->common.json)
 		print_json(&report);
 	else if (!o->common.quiet)

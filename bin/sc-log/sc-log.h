@@ -16,6 +16,7 @@
 #include "log/history/selection.h"
 #include "log/intake/intake.h"
 #include "log/log.h"
+#include "log/replication/replication.h"
 
 extern const struct sc_opt create_options[], append_options[], read_options[], verify_options[], trim_options[],
 	migrate_options[],
@@ -40,7 +41,15 @@ struct new_log_opts {
 	{ .name = "force-network-fs", .kind = SC_OPT_FLAG, .into = offsetof(type, log.force_network_fs), \
 	  .help = "allow a network file system, where a crash can lose rows" }
 
-struct create_opts { struct sc_common common; struct new_log_opts log; };
+#define STORE_OPTION(type, help_) \
+	{ .name = "store", .kind = SC_OPT_TEXT, .arg = "URL", .into = offsetof(type, replication.store), \
+	  .help = (help_) }
+
+struct create_opts {
+	struct sc_common common;
+	struct new_log_opts log;
+	struct sc_replication_options replication;
+};
 struct append_opts {
 	struct sc_common common;
 	bool create;
@@ -49,6 +58,7 @@ struct append_opts {
 	bool mirror, pairs, no_pairs, wrap, wait_space, contiguous;
 	int64_t batch_rows;
 	uint64_t if_next;
+	struct sc_replication_options replication;
 };
 struct read_opts {
 	struct sc_common common;
@@ -60,7 +70,15 @@ struct read_opts {
 extern const struct sc_opt tail_options[];
 struct verify_opts { struct sc_common common; uint64_t from, to; bool to_given; };
 struct trim_opts { struct sc_common common; uint64_t before; bool before_given, drop_unarchived; };
-struct migrate_opts { struct sc_common common; const char *schema; uint64_t message_max; bool dry_run; };
+struct migrate_opts {
+	struct sc_common common;
+	const char *schema;
+	uint64_t message_max;
+	bool dry_run;
+	struct sc_replication_options replication;
+};
+extern const struct sc_opt retire_options[];
+struct retire_opts { struct sc_common common; struct sc_replication_options replication; };
 struct plain_opts { struct sc_common common; };
 
 /* check.c */
@@ -75,9 +93,30 @@ struct restore_opts {
 	const char *archive;
 	struct sc_opt_list keep_local;
 	uint64_t jump;
-	bool partial;
+	bool partial, detach;
 };
 int run_restore(const void *given, char *const *operands, struct sc_err *err);
+
+/* replicate.c */
+extern const struct sc_opt replicate_options[], attach_options[], detach_options[];
+struct replicate_opts {
+	struct sc_common common;
+	struct sc_replication_options replication;
+	struct sc_opt_list keep_local;
+	bool once;
+};
+struct detach_opts { struct sc_common common; uint64_t jump; };
+int run_replicate(const void *given, char *const *operands, struct sc_err *err);
+int run_attach(const void *given, char *const *operands, struct sc_err *err);
+int run_detach(const void *given, char *const *operands, struct sc_err *err);
+/* GIVEN for the replica at PATH, with defaults for the options that a subcommand lacks. */
+struct sc_replication_options replication_options(const struct sc_replication_options *given,
+						  const char *path);
+/* Opens a candidate for a change of settings. Begins to handle stop signals. */
+int open_for_change(const struct sc_replication_options *given, const char *path, bool dry,
+		    struct sc_replication **ret_replication, struct sc_err *err);
+/* RC, or the exit status of the signal that caused it. */
+int status_after_stop(int rc);
 
 int run_create(const void *given, char *const *operands, struct sc_err *err);
 int run_append(const void *given, char *const *operands, struct sc_err *err);
@@ -98,9 +137,8 @@ int run_schema(const void *given, char *const *operands, struct sc_err *err);
 int load_schema(const char *path, bool notes, struct sc_schema **ret_schema, struct sc_err *err);
 
 /* create.c; SCHEMA is loaded from o->schema, or NULL. */
-bool log_exists(const char *path);
 int create_if_missing(const char *path, const struct new_log_opts *o, const struct sc_schema *schema,
-		      struct sc_err *err);
+		      const struct sc_replication_options *replication, struct sc_err *err);
 /* Fails if LOG has a different schema, and warns of a different message limit. */
 int check_settings(const struct sc_log *log, const struct new_log_opts *o,
 		   const struct sc_schema *schema, struct sc_err *err);

@@ -124,7 +124,7 @@ static int read_failed(const char *path, struct sc_err *err)
 						      : SC_E_IO;
 
 	sc_err_sys(err, code, errno, "cannot read");
-	if (log_exists(path))
+	if (sc_log_exists(path))
 		sc_err_next(err,
 			    "sc-log info prints a log's schema; to infer one, run: sc-log read %s "
 			    "| sc-log schema",
