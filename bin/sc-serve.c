@@ -16,6 +16,8 @@ struct opts {
 	bool maintain, table;
 	const char *archive, *dir, *seal_options;
 	struct sc_opt_list keep_local, keep_archive;
+	struct sc_opt_list stores;
+	struct sc_replication_options replication;
 	int64_t ship_ms;
 	int64_t max_backlog, max_replay, idle_ms, grace_ms;
 	uint64_t ring, max_message, max_memory, header;
@@ -72,6 +74,15 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, seal_options),
 	  .help = "with --maintain, read further sc-seal options from FILE" },
+	SC_OPT_GROUP("Replication"),
+	{ .name = "store",
+	  .kind = SC_OPT_LIST,
+	  .arg = "URL",
+	  .into = offsetof(struct opts, stores),
+	  .help = "keep LOG as a replica of the log in s3://BUCKET/PREFIX, and with --publish "
+		  "compete to be its leader; one for each LOG, in order" },
+	SC_LEADER_OPTIONS(struct opts),
+	SC_FOLLOWER_OPTIONS(struct opts),
 	SC_OPT_GROUP("Listening"),
 	SC_PORT_LISTEN_OPTIONS(struct opts, port, STANDARD_ADDRESS),
 	SC_PORT_CERT_OPTIONS(struct opts, port, "clients"),
@@ -205,6 +216,8 @@ static void fill(const struct opts *o, struct sc_serve_options *s)
 		.max_replay = (uint64_t)o->max_replay,
 		.publish = o->publish,
 	};
+	s->stores = o->stores.count ? o->stores.items : NULL;
+	s->replication = o->replication;
 	s->dir = o->dir;
 	s->maintain = o->maintain;
 	s->archive = o->archive;
@@ -226,6 +239,19 @@ static int check_maintenance(const struct opts *o, struct sc_err *err)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot start", "--%s needs --maintain", name);
 	return sc_err_next(err, "add it, or run sc-seal separately");
+}
+
+static int check_stores(const struct opts *o, const struct sc_serve_options *s, struct sc_err *err)
+{
+	if (o->stores.count && o->stores.count != s->stream_count)
+		return sc_opt_clash(err, "cannot start", "each LOG needs its own --store",
+				    "specify as many of each, in the same order");
+	for (size_t i = 0; i < o->stores.count; i++)
+		if (sc_span_ends(sc_span_str(s->streams[i]), SC_SPAN("=-")))
+			return sc_opt_clash(err, "cannot start",
+					    "standard input cannot be replicated",
+					    "pipe it to sc-log append --store or sc-pub");
+	return 0;
 }
 
 static const char **put_option(const char **at, const char *name, const char *value)
@@ -294,7 +320,10 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;
-	return serve(o, s, err);
+	rc = check_stores(o, &s, err);
+	if (rc == 0 && s.stores)
+		rc = sc_keep_parse(&o->keep_local, "--keep-local", &s.replication.download, err);
+	return rc < 0 ? rc : serve(o, s, err);
 }
 
 static const struct sc_example examples[] = {
@@ -307,6 +336,8 @@ static const struct sc_example examples[] = {
 	{ "Fan out lines as they arrive, without a log",
 	  "sc-capture wss://ws.example/feed | sc-serve feed=-" },
 	{ "Accept rows from publishers", "sc-serve --publish data/orders" },
+	{ "Lead a replicated log, or stand by to take it over",
+	  "sc-serve --publish --store s3://bucket/trades data/trades" },
 	{ "Serve the current streamcast client without ?wire=5 in its URL",
 	  "sc-serve --wire 5 data/trades" },
 	{ "Serve the whole history, including archived rows",
@@ -314,7 +345,7 @@ static const struct sc_example examples[] = {
 	{ NULL, NULL },
 };
 
-static const int statuses[] = { 1, 65, 66, 69, 70, 74, 77, 78, 0 };
+static const int statuses[] = { 1, 65, 66, 69, 70, 73, 74, 75, 77, 78, 79, 80, 0 };
 
 SC_PROGRAM("sc-serve", "fan logs out to WebSocket subscribers, with replay from any offset",
 	   "Serves each LOG, and each log in --dir, at ws://HOST:PORT/NAME. NAME defaults to the "

@@ -9,7 +9,7 @@ _sc_serve() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--dir --maintain -A --archive --ship --keep-local --keep-archive --table --seal-options -l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--dir --maintain -A --archive --ship --keep-local --keep-archive --table --seal-options --store --lease-ttl --commit-interval --keep-store --poll --max-lag -l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--dir) kind=files ;;
@@ -17,6 +17,12 @@ _sc_serve() {
 		--keep-local) kind=none ;;
 		--keep-archive) kind=none ;;
 		--seal-options) kind=files ;;
+		--store) kind=none ;;
+		--lease-ttl) kind=none ;;
+		--commit-interval) kind=none ;;
+		--keep-store) kind=none ;;
+		--poll) kind=none ;;
+		--max-lag) kind=none ;;
 		-l | --listen) kind=none ;;
 		--ready-fd) kind=none ;;
 		--cert) kind=files ;;

@@ -68,7 +68,7 @@ static void *work(void *given)
 
 static int start(struct sc_writer *w, struct sc_err *err)
 {
-	int rc = sc_log_open(w->path, SC_LOG_APPEND, &w->log, err);
+	int rc = sc_writer_open_log(w, err);
 
 	if (rc < 0)
 		return rc;
@@ -77,14 +77,16 @@ static int start(struct sc_writer *w, struct sc_err *err)
 	return rc ? sc_err_sys(err, SC_E_INTERNAL, rc, "cannot start the writer") : 0;
 }
 
-int sc_writer_open(const char *log_path, void (*wake)(void *arg), void *arg,
-		   struct sc_writer **ret_writer, struct sc_err *err)
+int sc_writer_open(const char *log_path, struct sc_replication *replication,
+		   void (*wake)(void *arg), void *arg, struct sc_writer **ret_writer,
+		   struct sc_err *err)
 {
 	struct sc_writer *w = sc_calloc(1, sizeof(*w));
 	int rc;
 
 	if (!w)
 		return sc_err_nomem(err, "cannot start the writer");
+	w->replication = replication;
 	w->wake = wake;
 	w->arg = arg;
 	pthread_mutex_init(&w->lock, NULL);
@@ -248,6 +250,11 @@ int sc_publisher_claim(struct sc_publisher *p, struct sc_err *err)
 			return SC_E_NOMEM;
 	}
 	return submit(p, GREET, SC_SPAN(""), err);
+}
+
+int sc_publisher_dismiss(struct sc_publisher *p)
+{
+	return submit(p, DISMISS, SC_SPAN(""), NULL);
 }
 
 int sc_publisher_frame(struct sc_publisher *p, struct sc_span frame, struct sc_err *err)

@@ -25,11 +25,15 @@
 #define SC_WRITER_ROWS_MAX 65536u      /* in one commit, unless one frame has more */
 #define SC_WRITER_FRAMES_MAX 64u       /* of one publisher without a reply */
 
+#define SC_WRITER_NOT_LEADER "this node is not the leader"
+
+struct sc_replication;
 struct sc_writer;
 struct sc_publisher;
 
-/* WAKE(arg), from the writer's thread, when sc_writer_next has something. */
-int sc_writer_open(const char *log_path, void (*wake)(void *arg), void *arg,
+/* WAKE(arg), from the writer's thread, when sc_writer_next has something. With a
+ * REPLICATION, which outlives the writer, publishers are closed with 1013 unless it leads. */
+int sc_writer_open(const char *log_path, struct sc_replication *replication, void (*wake)(void *arg), void *arg,
 		   struct sc_writer **ret_writer, struct sc_err *err);
 /* Commits what was accepted, ends the thread. All publishers must be freed before. */
 void sc_writer_close(struct sc_writer *writer);
@@ -42,6 +46,8 @@ int sc_publisher_new_numbered(struct sc_writer *writer, struct sc_span id, void 
 			      struct sc_publisher **ret_publisher, struct sc_err *err);
 /* Closes earlier publishers with its id. Once their frames are committed, a reply sets `greet`. */
 int sc_publisher_claim(struct sc_publisher *publisher, struct sc_err *err);
+/* After the replies to its frames, one closes it because this node is not the leader. */
+int sc_publisher_dismiss(struct sc_publisher *publisher);
 /* Its frames are still committed; replies to them are dropped. */
 void sc_publisher_free(struct sc_publisher *publisher);
 struct sc_span sc_publisher_name(const struct sc_publisher *publisher); /* empty: no producer */

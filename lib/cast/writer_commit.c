@@ -5,6 +5,7 @@
 #include "base/sys.h"
 #include "cast/wire/refusal.h"
 #include "cast/writer_internal.h"
+#include "log/replication/replication.h"
 
 #define COMMIT_BYTES_MAX (4u << 20) /* of rows in one commit, unless one frame has more */
 
@@ -27,6 +28,13 @@ static void reply_close(struct request *r, const struct sc_refusal *refusal)
 
 	r->close_code = r->publisher->close_code = close.code;
 	(void)sc_bytes_put(&r->reply, close.reason, close.len); /* the code suffices */
+}
+
+/* Its unanswered frames are in doubt, as after any lost connection. */
+static void reply_not_leader(struct request *r)
+{
+	r->close_code = r->publisher->close_code = SC_CLOSE_TRY_AGAIN;
+	(void)sc_bytes_puts(&r->reply, SC_WRITER_NOT_LEADER);
 }
 
 /* After a close nothing more is stored, even if the log was revived meanwhile. */
@@ -68,6 +76,13 @@ static void reply_failure(struct sc_writer *w, struct request *r, int rc, const 
 		w->moved.refused++;
 		return;
 	}
+	/* Such a failure ends the term. The log may also have been attached meanwhile. */
+	if ((w->replication && (rc == SC_E_BUSY || rc == SC_E_UNAVAILABLE || rc == SC_E_IO)) ||
+	    sc_err_is(err, "in_doubt") || sc_err_is(err, "replica")) {
+		reply_not_leader(r);
+		w->moved.failed++;
+		return;
+	}
 	if (rc == SC_E_DATA || rc == SC_E_USAGE || rc == SC_E_CONFIG)
 		word = SC_PUBLISH_REJECTED;
 	else if (rc == SC_E_REFUSED && !r->publisher->numbered)
@@ -77,11 +92,13 @@ static void reply_failure(struct sc_writer *w, struct request *r, int rc, const 
 
 /* After a failed sync the handle is of no more use: only a log opened anew knows what is on
  * disk. */
-static int open_log(struct sc_writer *w, struct sc_err *err)
+int sc_writer_open_log(struct sc_writer *w, struct sc_err *err)
 {
-	if (w->log)
-		return 0;
-	return sc_log_open(w->path, SC_LOG_APPEND, &w->log, err);
+	int rc = w->log ? 0 : sc_log_open(w->path, SC_LOG_APPEND, &w->log, err);
+
+	if (rc == 0 && w->replication)
+		sc_replication_connect(w->replication, w->log);
+	return rc;
 }
 
 static int commit(struct sc_writer *w, struct request *const *requests, size_t count,
@@ -90,7 +107,7 @@ static int commit(struct sc_writer *w, struct request *const *requests, size_t c
 	const struct sc_publisher *p = requests[0]->publisher;
 	struct sc_log_rows rows = { .lens = w->lens + requests[0]->first,
 				    .schema_version = w->schema_version };
-	int rc = open_log(w, err);
+	int rc = sc_writer_open_log(w, err);
 
 	if (rc < 0)
 		return rc;
@@ -343,7 +360,7 @@ static void take(struct sc_writer *w, struct request *r)
 		flush(w);
 	if (is_dropped(r))
 		return;
-	rc = open_log(w, &err);
+	rc = sc_writer_open_log(w, &err);
 	if (rc < 0) {
 		reply_error(w, r, SC_PUBLISH_FAILED, err.reason);
 		return;
@@ -380,8 +397,14 @@ static void take(struct sc_writer *w, struct request *r)
 /* A GREET needs no work: like every reply, it is delivered after the commits before it. */
 void sc_writer_commit(struct sc_writer *w, struct list *requests)
 {
+	/* Some replies come from the log without a commit, so it must have had every row by now. */
+	bool leads = !w->replication || sc_replication_leads(w->replication);
+
 	for (struct request *r = STAILQ_FIRST(requests); r; r = STAILQ_NEXT(r, link)) {
-		if (r->kind == FRAME) {
+		if (!leads || r->kind == DISMISS) {
+			flush(w);
+			reply_not_leader(r);
+		} else if (r->kind == FRAME) {
 			take(w, r);
 		} else if (r->kind == SUPERSEDE) {
 			flush(w);

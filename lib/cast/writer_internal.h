@@ -21,7 +21,7 @@ struct sc_publisher {
 	int close_code; /* the thread's; not 0: its frames are dropped */
 };
 
-enum request_kind { FRAME, GREET, SUPERSEDE };
+enum request_kind { FRAME, GREET, SUPERSEDE, DISMISS };
 
 struct request {
 	STAILQ_ENTRY(request) link;
@@ -41,6 +41,7 @@ struct sc_writer {
 	void (*wake)(void *arg);
 	void *arg;
 	char *path;
+	struct sc_replication *replication; /* or NULL */
 	pthread_t thread;
 	bool started;
 
@@ -67,6 +68,8 @@ struct sc_writer {
 	struct sc_writer_stats moved; /* added to stats when the replies are given over */
 };
 
+/* Unless it is open. */
+int sc_writer_open_log(struct sc_writer *writer, struct sc_err *err);
 /* In the writer's thread: stores the frames in as few commits as possible, and sets every reply. */
 void sc_writer_commit(struct sc_writer *writer, struct list *requests);
 

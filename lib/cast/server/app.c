@@ -23,10 +23,15 @@ static void on_stop(void *arg)
 static void on_tick(void *arg)
 {
 	struct sc_app *app = arg;
+	struct sc_err err;
 
 	for (size_t i = 0; i < app->host_count; i++) {
 		sc_stream_tick(app->hosts[i]->stream);
 		sc_host_look_at_archive(app->hosts[i]);
+		sc_replica_tick(app->hosts[i]);
+		if (!app->service.closing && app->hosts[i]->replication &&
+		    sc_replication_check(app->hosts[i]->replication, &err) < 0)
+			sc_app_fail(app, &err);
 		if (!app->maintain && app->ticks % UNSEALED_TICKS == i % UNSEALED_TICKS)
 			sc_host_check_unsealed(app->hosts[i]);
 	}

@@ -32,6 +32,7 @@
 /* Close reasons. */
 #define SC_APP_FAILED "the server failed"
 #define SC_APP_STOPPING "server shutting down"
+#define SC_APP_STALE "this replica is not in sync with its store"
 
 struct sc_app;
 struct sc_jsonw;
@@ -59,6 +60,9 @@ struct sc_host {
 	bool starved;             /* it was told that there are no descriptors for the log */
 	struct sc_writer *writer; /* NULL: no publishers */
 	struct sc_wake *wake;
+	struct sc_replication *replication; /* NULL: no --store */
+	struct sc_timer *recheck; /* of the visits that wait for a replica */
+	bool stale;               /* as last reported */
 };
 
 /* Standard input. */
@@ -100,6 +104,8 @@ struct sc_app {
 
 struct sc_host *sc_app_host(const struct sc_app *app,
 			    struct sc_span name); /* NULL: no such stream */
+/* Ends the server with ERR. */
+void sc_app_fail(struct sc_app *app, const struct sc_err *err);
 #define sc_app_say(app, ...) sc_service_say(&(app)->service, __VA_ARGS__)
 
 static inline bool sc_same_inode(const struct stat *a, const struct stat *b)
@@ -145,7 +151,13 @@ void sc_stdin_settle(struct sc_stdin *in);
 int sc_stdin_result(const struct sc_stdin *in, struct sc_err *err);
 void sc_stdin_done(struct sc_stdin *in);
 
-enum sc_visit_kind { SC_VISIT_REFUSED, SC_VISIT_SUBSCRIBER, SC_VISIT_PUBLISHER, SC_VISIT_EVENTS };
+enum sc_visit_kind {
+	SC_VISIT_REFUSED,
+	SC_VISIT_SUBSCRIBER,
+	SC_VISIT_PUBLISHER,
+	SC_VISIT_EVENTS,
+	SC_VISIT_WAITING /* a subscriber or events, ahead of a replica; `out` holds its target */
+};
 
 struct sc_visit {
 	struct sc_app *app;
@@ -165,6 +177,11 @@ struct sc_visit {
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
 	bool queue_full; /* a publisher's frames are not read until the writer says resume */
+	struct {
+		uint64_t offset;
+		int64_t since_us;
+		bool over, stale;
+	} wait;
 };
 
 /* The server's hooks; arg is the app. */
@@ -177,6 +194,8 @@ struct sc_visit *sc_visit_new(struct sc_app *app, struct sc_conn *conn,
 			      const struct sc_target *target, struct sc_reply *reply);
 /* Releases its stream. It counts as refused from then on. */
 void sc_visit_detach(struct sc_visit *visit);
+/* Detaches it, and closes its connection. */
+void sc_visit_dismiss(struct sc_visit *visit, int code, const char *reason);
 void sc_visit_free(struct sc_visit *visit);
 /* Writes `out`, and frees it if larger than KEEP_BYTES. False: the rest waits for `writable`. */
 bool sc_visit_flush(struct sc_visit *visit, size_t keep_bytes);
@@ -188,7 +207,22 @@ enum { SC_MAY_READ = 1, SC_MAY_PUBLISH = 2 };
 void sc_publish_open(struct sc_visit *visit);
 void sc_publish_message(struct sc_visit *visit, struct sc_span data);
 void sc_publish_writable(struct sc_visit *visit);
+/* Closes it after its replies, because this node no longer leads. */
+void sc_publish_dismiss(struct sc_visit *visit);
 void sc_publish_replies(struct sc_host *host); /* the writer has some */
+
+/* replica.c. STORE and PATH are borrowed until the host is closed. */
+int sc_replica_open(struct sc_host *host, const char *store, const char *path, struct sc_err *err);
+/* True, with a 503 in REPLY, if a client should try another node. HOST may be NULL. */
+bool sc_replica_refuse(struct sc_host *host, bool publish, struct sc_reply *reply);
+/* 1: VISIT now waits, because TARGET, parsed from TEXT, may be ahead only of this replica. It becomes
+ * writable when the wait is over. */
+int sc_replica_hold(struct sc_visit *visit, struct sc_host *host, const struct sc_target *target,
+		    struct sc_span text, struct sc_err *err);
+/* Disconnects the clients that should move to another node. */
+void sc_replica_tick(struct sc_host *host);
+const char *sc_replica_problem(const struct sc_app *app, bool need_lead); /* NULL: none */
+void sc_replica_metrics(const struct sc_app *app, struct sc_metrics *out);
 
 /* A stream requested without a WebSocket. */
 void sc_events_accept(struct sc_visit *visit, struct sc_reply *reply);

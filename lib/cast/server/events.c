@@ -131,7 +131,7 @@ void sc_events_keep_alive(struct sc_app *app)
 void sc_events_accept(struct sc_visit *v, struct sc_reply *reply)
 {
 	*reply = accepted;
-	reply->deferred = v->deferred = sc_subscriber_in_archive(v->subscriber);
+	reply->deferred = v->deferred = !v->subscriber || sc_subscriber_in_archive(v->subscriber);
 	sc_conn_want_write(v->conn);
 }
 
@@ -140,7 +140,7 @@ struct sc_reply sc_events_refusal(struct sc_app *app, const struct sc_close *clo
 {
 	struct sc_bytes *body = &app->service.body;
 
-	if (close->code == SC_CLOSE_FAILED)
+	if (close->code == SC_CLOSE_FAILED || close->code == SC_CLOSE_TRY_AGAIN)
 		return (struct sc_reply){ .status = 503 };
 	sc_bytes_clear(body);
 	(void)sc_bytes_putf(body, "%s\n", close->reason); /* the status is enough without it */

@@ -89,7 +89,8 @@ int sc_host_open_writer(struct sc_host *host, struct sc_err *err)
 	if (!host->wake)
 		rc = sc_wake_new(host->app->service.loop, on_wake, host, &host->wake, err);
 	if (rc == 0 && !host->writer)
-		rc = sc_writer_open(sc_log_path(host->log), on_writer, host, &host->writer, err);
+		rc = sc_writer_open(sc_log_path(host->log), host->replication, on_writer, host,
+				    &host->writer, err);
 	return rc;
 }
 
@@ -119,6 +120,10 @@ static int open_log(struct sc_host *host, const char *path, struct sc_err *err)
 		return sc_err_on(err, "log", path);
 	}
 	host->is_link = S_ISLNK(st.st_mode);
+	if (host->app->o->stream.publish && !host->discovered && !host->replication)
+		rc = sc_log_check_replica(host->log, "cannot accept publishers for", err);
+	if (rc < 0)
+		return rc;
 	/* A writer is a thread, so the many logs of a directory get theirs on first use. */
 	return host->app->o->stream.publish && !host->discovered ? sc_host_open_writer(host, err)
 								 : 0;
@@ -256,6 +261,9 @@ int sc_host_open(struct sc_app *app, const char *spec, const char *path, struct 
 		rc = split_spec(spec, host->name, &path, err);
 	if (rc == 0)
 		rc = check_name(host->name, err);
+	/* The operands are opened first, in their order. */
+	if (rc == 0 && app->o->stores && !host->discovered && strcmp(path, "-") != 0)
+		rc = sc_replica_open(host, app->o->stores[app->host_count], path, err);
 	if (rc == 0)
 		rc = !strcmp(path, "-") ? check_input(app, err) : open_log(host, path, err);
 	settings.name = host->name;
@@ -277,6 +285,8 @@ void sc_host_close(struct sc_host *host)
 {
 	sc_timer_free(host->timer);
 	sc_writer_close(host->writer);
+	sc_replication_close(host->replication);
+	sc_timer_free(host->recheck);
 	sc_wake_free(host->wake);
 	sc_stream_close(host->stream);
 	sc_follow_close(host->follow);

@@ -108,6 +108,12 @@ static void close_after_replies(struct sc_visit *v, int code, struct sc_span rea
 	sc_publish_writable(v);
 }
 
+void sc_publish_dismiss(struct sc_visit *v)
+{
+	if (!v->close.code && sc_publisher_dismiss(v->publisher) < 0)
+		break_off(v);
+}
+
 void sc_publish_replies(struct sc_host *host)
 {
 	struct sc_writer_reply r;

@@ -202,6 +202,7 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 	sc_metrics_put(&m, "bytes_in_total", "Bytes received.", s.bytes_in);
 	sc_metrics_put(&m, "bytes_out_total", "Bytes sent.", s.bytes_out);
 	put_streams(app, &m);
+	sc_replica_metrics(app, &m);
 	if (app->directory)
 		sc_metrics_put(&m, "logs_unavailable", "Logs in --dir that cannot be served.",
 			       app->unavailable);

@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "cast/stream.h"
 #include "log/intake/intake.h"
+#include "log/replication/replication.h"
 #include "net/ws/service.h"
 
 struct sc_serve_options {
@@ -23,6 +24,8 @@ struct sc_serve_options {
 					   * each log's own limit applies to its publishers */
 	const char *const *streams;       /* "[NAME=]LOG", "NAME=-" */
 	size_t stream_count;
+	const char *const *stores;    /* one for each of those streams; NULL: none is replicated here */
+	struct sc_replication_options replication; /* the durations */
 	const char *dir;              /* serve the logs in it too; may be NULL */
 	bool maintain;                /* supervise sc-seal --watch */
 	const char *const *seal_args; /* its options */

@@ -8,6 +8,13 @@
 #define PUMP_BYTES (4u << 20) /* taken into the ring before the sockets get their turn */
 #define STARVED_MS 100        /* without descriptors: then it tries again */
 
+void sc_app_fail(struct sc_app *app, const struct sc_err *err)
+{
+	app->failure = *err;
+	sc_stdin_settle(&app->input);
+	sc_service_shutdown(&app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
+}
+
 static void pump(struct sc_host *host)
 {
 	struct sc_err err;
@@ -29,9 +36,7 @@ static void pump(struct sc_host *host)
 		return;
 	}
 	if (rc < 0) {
-		host->app->failure = err;
-		sc_stdin_settle(&host->app->input);
-		sc_service_shutdown(&host->app->service, SC_CLOSE_FAILED, SC_APP_FAILED);
+		sc_app_fail(host->app, &err);
 		return;
 	}
 	sc_timer_start(host->timer, rc == 1 ? wait_ms : sc_follow_poll_ms(host->follow));
@@ -117,16 +122,8 @@ void sc_streams_remove(struct sc_host *host, int code, const char *reason)
 	struct sc_app *app = host->app;
 	size_t hosts = 0, names = 0;
 
-	while (!LIST_EMPTY(&host->visits)) {
-		struct sc_visit *v = LIST_FIRST(&host->visits);
-
-		sc_visit_detach(v);
-		v->close = sc_close_with(code, reason);
-		if (v->deferred)
-			sc_conn_abort(v->conn);
-		else
-			sc_conn_close(v->conn, code, sc_span_str(reason));
-	}
+	while (!LIST_EMPTY(&host->visits))
+		sc_visit_dismiss(LIST_FIRST(&host->visits), code, reason);
 	for (size_t i = 0; i < app->host_count; i++) {
 		if (app->hosts[i] != host)
 			app->hosts[hosts++] = app->hosts[i];

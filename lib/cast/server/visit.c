@@ -11,6 +11,7 @@
 
 /* A parsed request target. */
 struct route {
+	struct sc_span text;
 	struct sc_target target;
 	struct sc_host *host; /* NULL: no such stream */
 	bool in_directory;    /* --dir has a log of that name */
@@ -24,6 +25,7 @@ static void parse_route(const struct sc_app *app, struct sc_span text, struct ro
 	struct sc_target_rules rules = { .wire = app->o->stream.wire ? app->o->stream.wire : 1,
 					 .publish = app->o->stream.publish };
 
+	r->text = text;
 	r->rc = sc_target_parse(text, &rules, &r->target, &r->refusal, &r->err);
 	r->in_directory = sc_directory_check(app->directory, r->target.name);
 	r->host = sc_app_host(app, r->target.name);
@@ -111,7 +113,7 @@ static int attach(struct sc_visit *v, struct route *r)
 	return sc_stream_attach(v->host->stream, target, v, &v->subscriber, &r->refusal, &r->err);
 }
 
-/* Makes it a visit of KIND. False: it stays refused, and v->close has the reason. */
+/* Makes it a visit of KIND, or a waiting one. False: it stays refused, and v->close has the reason. */
 static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 {
 	int rc;
@@ -120,7 +122,12 @@ static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 		v->close = sc_close_with(SC_CLOSE_FAILED, "the log cannot be read");
 		return false;
 	}
-	rc = attach(v, r);
+	rc = r->rc == 0 && !v->wait.over ? sc_replica_hold(v, r->host, &r->target, r->text, &r->err)
+					 : 0;
+	if (rc == 1)
+		return true;
+	if (rc == 0)
+		rc = attach(v, r);
 	if (rc < 0) {
 		sc_host_report_failure(v, &r->err);
 		v->close = sc_close_with(SC_CLOSE_FAILED, SC_APP_FAILED);
@@ -147,6 +154,15 @@ static size_t publisher_limit(const struct sc_host *host)
 	return row_max < o->service.server.message_max_bytes ? 0 : (size_t)row_max + ENVELOPE_BYTES;
 }
 
+/* True, with a 503 in REPLY, if another replica may accept the request. */
+static bool is_redirected(const struct sc_app *app, const struct route *r, struct sc_reply *reply)
+{
+	bool only_disabled = r->rc == 1 && r->target.publish && !app->o->stream.publish;
+
+	return (r->rc == 0 || only_disabled) &&
+	       sc_replica_refuse(r->host, r->target.publish, reply);
+}
+
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		       struct sc_reply *reply)
 {
@@ -167,7 +183,7 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 			reply->body = SC_SPAN("this token may not publish\n");
 		else
 			reply->body = SC_SPAN("this token may not read\n");
-	} else {
+	} else if (!is_redirected(app, &r, reply)) {
 		v = sc_visit_new(app, conn, &r.target, reply);
 	}
 	if (v && admit(v, r.target.publish ? SC_VISIT_PUBLISHER : SC_VISIT_SUBSCRIBER, &r) &&
@@ -190,6 +206,10 @@ static void on_open(void *arg, struct sc_conn *conn)
 		break;
 	case SC_VISIT_PUBLISHER:
 		sc_publish_open(v);
+		break;
+	case SC_VISIT_WAITING:
+		if (v->wait.over)
+			sc_conn_want_write(conn);
 		break;
 	default:
 		sc_app_say(v->app, SC_INFO, "%s was refused: %d %.*s", sc_conn_peer(conn),
@@ -273,6 +293,36 @@ static void write_messages(struct sc_visit *v)
 	sc_conn_want_write(v->conn);
 }
 
+/* Admits a visit whose replica has reached its offset, or has found that there is no such row. */
+static void end_wait(struct sc_visit *v)
+{
+	struct sc_bytes text = v->out;
+	bool admitted = false;
+	struct sc_reply reply;
+	struct route r;
+
+	sc_bytes_init(&v->out, text.max);
+	sc_visit_detach(v);
+	parse_route(v->app, sc_bytes_span(&text), &r);
+	r.target.has_offset = true;
+	r.target.offset = v->wait.offset; /* perhaps from Last-Event-ID */
+	if (v->wait.stale)
+		v->close = sc_close_with(SC_CLOSE_TRY_AGAIN, SC_APP_STALE);
+	else
+		admitted = admit(v, v->deferred ? SC_VISIT_EVENTS : SC_VISIT_SUBSCRIBER, &r);
+	sc_target_done(&r.target);
+	sc_bytes_done(&text);
+	if (admitted) {
+		sc_conn_want_write(v->conn);
+	} else if (v->deferred) {
+		reply = sc_events_refusal(v->app, &v->close);
+		v->deferred = false;
+		sc_conn_respond(v->conn, &reply);
+	} else {
+		on_open(v->app, v->conn);
+	}
+}
+
 static void on_writable(void *arg, struct sc_conn *conn)
 {
 	struct sc_visit *v = sc_conn_user(conn);
@@ -290,6 +340,10 @@ static void on_writable(void *arg, struct sc_conn *conn)
 		break;
 	case SC_VISIT_EVENTS:
 		sc_events_writable(v);
+		break;
+	case SC_VISIT_WAITING:
+		if (v->wait.over)
+			end_wait(v);
 		break;
 	case SC_VISIT_REFUSED:
 		break;
@@ -355,7 +409,7 @@ static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct 
 	else if (r.host && r.rc == 0 && !take_last_id(request, &r.target))
 		reply->body = SC_SPAN(
 			"Last-Event-ID must be the offset of the last row received\n");
-	else
+	else if (r.target.publish || !is_redirected(app, &r, reply))
 		v = sc_visit_new(app, conn, &r.target, reply);
 	if (v && admit(v, SC_VISIT_EVENTS, &r)) {
 		sc_events_accept(v, reply); /* a HEAD too: it is closed after the headers */
@@ -382,7 +436,12 @@ static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *re
 	struct sc_span path = sc_http_path(request->target);
 
 	if (is_health(app, path)) {
-		sc_service_health(&app->service, app->service.closing ? "ending" : NULL, reply);
+		bool need_lead = sc_span_ends(request->target, SC_SPAN("?leader"));
+
+		sc_service_health(&app->service,
+				  app->service.closing ? "ending"
+						       : sc_replica_problem(app, need_lead),
+				  reply);
 		return;
 	}
 	if (!(allow(app, request, reply) & SC_MAY_READ)) {

@@ -53,6 +53,16 @@ void sc_visit_detach(struct sc_visit *v)
 	v->kind = SC_VISIT_REFUSED;
 }
 
+void sc_visit_dismiss(struct sc_visit *v, int code, const char *reason)
+{
+	sc_visit_detach(v);
+	v->close = sc_close_with(code, reason);
+	if (v->deferred)
+		sc_conn_abort(v->conn);
+	else
+		sc_conn_close(v->conn, code, sc_span_str(reason));
+}
+
 void sc_visit_free(struct sc_visit *v)
 {
 	sc_visit_detach(v);

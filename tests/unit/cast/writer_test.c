@@ -37,7 +37,7 @@ static void open_writer(const char *schema)
 	event = eventfd(0, EFD_CLOEXEC);
 	CHECK(event >= 0);
 	CHECK_OK(sc_log_create(path, &settings, &err), &err);
-	CHECK_OK(sc_writer_open(path, wake, NULL, &writer, &err), &err);
+	CHECK_OK(sc_writer_open(path, NULL, wake, NULL, &writer, &err), &err);
 }
 
 static void close_writer(void)
@@ -290,7 +290,7 @@ TEST(what_was_accepted_is_committed_though_its_publisher_left)
 	sc_publisher_free(a);
 	sc_writer_close(writer);
 	CHECK_INT(rows_held(), 50);
-	CHECK_OK(sc_writer_open(path, wake, NULL, &writer, &err), &err);
+	CHECK_OK(sc_writer_open(path, NULL, wake, NULL, &writer, &err), &err);
 	close_writer();
 }
 
