@@ -176,7 +176,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct sc_ds_http http = { .o = { .path_max = 512 },
 					  .prefix = SC_SPAN("/v1/stream/") };
-	static struct sc_ds_shard shard = { .http = &http };
+	static struct sc_ds_worker worker = { .http = &http };
 	static struct sc_ds_conn conn;
 	struct sc_http_head head = { .count = 0 };
 	size_t len = sc_http_head_end((const char *)data, size, 0);
@@ -186,7 +186,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	body = sc_span((const char *)data + len, size - len);
 	memset(&conn, 0, sizeof(conn));
-	conn.shard = &shard;
+	conn.worker = &worker;
 	sc_ds_answer_init(&conn.call.answer);
 	sc_bytes_init(&conn.net.head, size);
 	sc_bytes_init(&conn.scratch, size + 1);

@@ -296,7 +296,7 @@ TEST(what_was_accepted_is_committed_though_its_publisher_left)
 
 TEST(no_log_no_writer)
 {
-	CHECK_INT(sc_writer_open("/nonexistent/log", wake, NULL, &writer, &err), SC_E_NOLOG);
+	CHECK_INT(sc_writer_open("/nonexistent/log", NULL, wake, NULL, &writer, &err), SC_E_NOLOG);
 }
 
 #define COLUMN_P "\"p\":{\"type\":\"integer\"}"
