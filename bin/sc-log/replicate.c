@@ -18,9 +18,8 @@ const struct sc_opt replicate_options[] = {
 	  .kind = SC_OPT_LIST,
 	  .arg = "DUR|SIZE",
 	  .into = offsetof(struct replicate_opts, keep_local),
-	  .help = "for a new replica, download only the newest archived segments, up to this age "
-		  "or "
-		  "total size" },
+	  .help = "for a new replica, copy only the newest archived segments, up to this age "
+		  "or total size" },
 	SC_FOLLOWER_OPTIONS(struct replicate_opts),
 	{ .name = NULL },
 };

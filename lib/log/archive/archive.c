@@ -500,41 +500,27 @@ static int open_at(const char *url, const char *name, const struct sc_store_sett
 	return 0;
 }
 
-int sc_archive_read_noted(struct sc_archive *archive, const struct sc_log *log, const char *url,
-			  const struct sc_store_settings *settings, struct sc_err *err)
-{
-	const char *name = strrchr(url, '/');
-	char *folder = sc_span_dup(sc_span(url, (size_t)(name - url)));
-	int rc = folder ? sc_archive_connect(archive, folder, name + 1, settings, err)
-			: sc_err_nomem(err, TRIED);
-
-	free(folder);
-	archive->can_list = true;
-	if (rc == 0)
-		rc = sc_archive_read_id(archive, err);
-	if (rc == 0 && strcmp(archive->stream_id, sc_log_stream_id(log)) != 0) {
-		rc = sc_err_set(err, SC_E_NOLOG, TRIED, "it holds another stream of that name");
-		sc_err_on(err, "archive", archive->url);
-	}
-	return rc < 0 ? rc : sc_archive_refresh(archive, err);
-}
-
 int sc_archive_open_noted(const struct sc_log *log, const char *url,
 			  const struct sc_store_settings *settings, struct sc_archive **ret_archive,
 			  struct sc_err *err)
 {
-	struct sc_archive *archive = sc_calloc(1, sizeof(*archive));
-	int rc;
+	const char *name = strrchr(url, '/');
+	char *folder = sc_span_dup(sc_span(url, (size_t)(name - url)));
+	struct sc_archive *archive = NULL;
+	int rc = folder ? open_at(folder, name + 1, settings, &archive, err)
+			: sc_err_nomem(err, TRIED);
 
+	free(folder);
 	if (!archive)
-		return sc_err_nomem(err, TRIED);
-	archive->tail_bytes = TAIL_MIN;
-	rc = sc_archive_read_noted(archive, log, url, settings, err);
-	if (rc < 0)
-		sc_archive_close(archive);
-	else
+		return rc;
+	if (strcmp(archive->stream_id, sc_log_stream_id(log)) == 0) {
 		*ret_archive = archive;
-	return rc;
+		return 0;
+	}
+	sc_err_set(err, SC_E_NOLOG, TRIED, "it holds another stream of that name");
+	sc_err_on(err, "archive", archive->url);
+	sc_archive_close(archive);
+	return SC_E_NOLOG;
 }
 
 int sc_archive_open(const char *url, const struct sc_store_settings *settings,

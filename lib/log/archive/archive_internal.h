@@ -170,9 +170,6 @@ void sc_archive_tell(const struct sc_archive_options *options, enum sc_archive_a
 /* Opens the store; URL is the archive's, or that of the folder where NAME is an archive. */
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
 		       const struct sc_store_settings *settings, struct sc_err *err);
-/* sc_archive_open_noted in the caller's zeroed memory, with a full listing. */
-int sc_archive_read_noted(struct sc_archive *archive, const struct sc_log *log, const char *url,
-			  const struct sc_store_settings *settings, struct sc_err *err);
 /* sc_err_on for the object KEY. */
 void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc_err *err);
 int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch,

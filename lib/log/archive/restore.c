@@ -276,11 +276,10 @@ static int take_over(struct sc_restore *r, struct sc_err *err)
 	return rc < 0 ? rc : sc_archive_wrest(archive, err);
 }
 
-/* How many segments, from the lowest, stay in the archive only. */
-static int count_left(struct sc_restore *r, size_t *ret_left, struct sc_err *err)
+int sc_restore_count_left(struct sc_archive *archive, const struct sc_restore_options *o,
+			  size_t *ret_left, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
-	int64_t now_us = r->o->now_us ? r->o->now_us : sc_wall_us();
+	int64_t now_us = o->now_us ? o->now_us : sc_wall_us();
 	uint64_t bytes = 0;
 	size_t at = archive->count;
 
@@ -289,13 +288,13 @@ static int count_left(struct sc_restore *r, size_t *ret_left, struct sc_err *err
 		int rc;
 
 		bytes += item->bytes;
-		if (at < archive->count && r->o->keep_bytes && bytes > r->o->keep_bytes)
+		if (at < archive->count && o->keep_bytes && bytes > o->keep_bytes)
 			break;
-		rc = r->o->keep_age_us ? sc_archive_know_times(archive, at - 1, err) : 0;
+		rc = o->keep_age_us ? sc_archive_know_times(archive, at - 1, err) : 0;
 		if (rc < 0)
 			return rc;
-		if (at < archive->count && r->o->keep_age_us &&
-		    item->last_us < now_us - r->o->keep_age_us)
+		if (at < archive->count && o->keep_age_us &&
+		    item->last_us < now_us - o->keep_age_us)
 			break;
 		at--;
 	}
@@ -471,7 +470,7 @@ static int run(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0) /* the refresh may have read the epoch and ETag of a later restore */
 		rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = count_left(r, &left, err);
+		rc = sc_restore_count_left(archive, r->o, &left, err);
 	r->report->left = left;
 	for (size_t i = left; rc == 0 && i < archive->count; i++)
 		r->total += archive->items[i].bytes;
@@ -587,41 +586,15 @@ void sc_restore_done(struct sc_restore *r)
 	sc_log_done(&r->log);
 }
 
-int sc_restore_begin_copy(struct sc_restore *r, const char *store, struct sc_err *err)
+int sc_restore_empty(struct sc_restore *r, const char *store, struct sc_err *err)
 {
+	int rc;
+
 	memcpy(r->archive.stream_id, r->log.settings.stream_id, sizeof(r->archive.stream_id));
-	return mark_folder(r, "store", store, err);
-}
-
-int sc_restore_plan_copy(struct sc_restore *r, const char *url, uint64_t rows, struct sc_err *err)
-{
-	struct sc_bytes checkpoint = { .max = SC_BLOCK_EXT_MAX };
-	size_t left = 0;
-	int rc = sc_archive_read_noted(&r->archive, &r->log, url, r->o->settings, err);
-
-	r->archive.ships.count = 0; /* the store has those rows */
+	rc = mark_folder(r, "store", store, err);
+	if (rc == 0) /* these two remove what an interrupted attempt left */
+		rc = sc_restore_journals(r, sc_bytes_span(&r->checkpoint), err);
 	if (rc == 0)
-		rc = begin_state(r, &checkpoint, err);
-	if (rc == 0)
-		rc = count_left(r, &left, err);
-	if (rc < 0 || r->state.rows < rows) {
-		sc_bytes_done(&checkpoint);
-		r->archive.count = 0;
-		return rc;
-	}
-	sc_bytes_done(&r->checkpoint);
-	r->checkpoint = checkpoint;
-	r->report->left = left;
-	return 1;
-}
-
-int sc_restore_finish_copy(struct sc_restore *r, struct sc_err *err)
-{
-	int rc = sc_restore_journals(r, sc_bytes_span(&r->checkpoint), err);
-
-	if (rc == 0)
-		rc = sc_restore_segments(r, r->report->left, err);
-	if (rc == 0 && r->stopped)
-		rc = stopped(r, err);
+		rc = sc_restore_segments(r, 0, err);
 	return rc < 0 ? rc : finish(r, err);
 }

@@ -29,15 +29,12 @@ struct sc_restore {
 	struct sc_bytes checkpoint; /* sources and producers as they stand at the end */
 };
 
-/*
- * A copy is a restore for a replica: it only reads the archive, and skips no offsets. Set the log's
- * stream ID, begin, optionally plan, complete the settings, and finish. Unless the plan returned 1,
- * the caller also sets the state, the floor and the checkpoint.
- */
-int sc_restore_begin_copy(struct sc_restore *r, const char *store, struct sc_err *err);
-/* 1 if the segments of the archive at URL end after at least ROWS rows of the log. */
-int sc_restore_plan_copy(struct sc_restore *r, const char *url, uint64_t rows, struct sc_err *err);
-int sc_restore_finish_copy(struct sc_restore *r, struct sc_err *err);
+/* Creates a replica of STORE without rows, from R's settings, state, floor and checkpoint. It uses no
+ * archive, but may be interrupted and repeated like a restore. */
+int sc_restore_empty(struct sc_restore *r, const char *store, struct sc_err *err);
+/* How many segments, from the lowest, the limits of O leave in the archive only. */
+int sc_restore_count_left(struct sc_archive *archive, const struct sc_restore_options *o, size_t *ret_left,
+			  struct sc_err *err);
 void sc_restore_done(struct sc_restore *r);
 
 /* false: stop here. */

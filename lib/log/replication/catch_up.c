@@ -2,10 +2,11 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#include "log/archive/archive.h"
+#include "log/archive/archive_internal.h"
 #include "log/replication/replication_internal.h"
 
 #define ATTEMPTS 3 /* a read-only database may advance between two reads */
+#define SEAL_BYTES (64U << 20)
 
 static int refuse_gap(const struct sc_applier *a, uint64_t next, const struct sc_base *base,
 		      const char *where, struct sc_err *err)
@@ -23,6 +24,37 @@ static int refuse_gap(const struct sc_applier *a, uint64_t next, const struct sc
 	return SC_E_REFUSED;
 }
 
+/* An archive can be far larger than the disk has space for uncompressed. */
+static int seal_journals(struct sc_applier *a, struct sc_err *err)
+{
+	struct sc_seal *seal = NULL;
+	int rc = sc_seal_open(a->log, false, &seal, err);
+
+	if (rc == 0)
+		rc = sc_seal_run(seal, &(struct sc_seal_options){ .target = 0 }, err);
+	sc_seal_close(seal);
+	return rc == SC_E_BUSY ? 0 : rc; /* sc-seal is at work */
+}
+
+/* An archive that begins above the replica's next offset may still begin with its next row. */
+static int open_reader(struct sc_archive *archive, const struct sc_state *state,
+		       struct sc_archive_reader **ret_reader, struct sc_err *err)
+{
+	const struct sc_archive_item *oldest = archive->items;
+	struct sc_archive_ends ends;
+	uint64_t from = state->next;
+
+	if (archive->count && from < oldest->first && oldest->first >= archive->epoch.floor) {
+		int rc = sc_archive_peek(archive, 0, &ends, err);
+
+		if (rc < 0)
+			return rc;
+		if (ends.rows_before == state->rows)
+			from = archive->items[0].first;
+	}
+	return sc_archive_reader_open(archive, from, ret_reader, err);
+}
+
 /* 1 if the rows from STATE on led exactly to BASE. */
 static int copy_rows(struct sc_site *site, struct sc_applier *a, struct sc_archive *archive,
 		     const struct sc_state *state, const struct sc_base *base, struct sc_err *err)
@@ -31,7 +63,7 @@ static int copy_rows(struct sc_site *site, struct sc_applier *a, struct sc_archi
 	struct sc_archive_reader *reader = NULL;
 	struct sc_span facts = base->facts;
 	struct sc_run run;
-	int rc = sc_archive_reader_open(archive, state->next, &reader, err);
+	int rc = open_reader(archive, state, &reader, err);
 
 	while (rc == 0 && at.rows < base->at.rows) {
 		rc = sc_site_stopped(site, err) ? SC_E_TIMEOUT
@@ -42,6 +74,8 @@ static int copy_rows(struct sc_site *site, struct sc_applier *a, struct sc_archi
 		if (!run.rows)
 			break;
 		rc = sc_applier_add_run(a, &run, at, facts, err);
+		if (rc == 0 && at.bytes % SEAL_BYTES + run.lines.len >= SEAL_BYTES)
+			rc = seal_journals(a, err);
 		facts.len = 0;
 		at.rows += run.rows;
 		at.bytes += run.lines.len;
@@ -91,6 +125,20 @@ static int add_entry(void *arg, const struct sc_entry *entry, struct sc_err *err
 	return sc_applier_add_entry(scan->applier, entry, err);
 }
 
+/* A scan that ran after the base had moved from NEXT may have missed the deleted commits. */
+static int check_base(struct sc_slate_txn *txn, uint64_t next, struct sc_err *err)
+{
+	struct sc_slate_row row = { 0 };
+	struct sc_base base;
+	int rc = sc_site_read_base(txn, &row, &base, err);
+
+	if (rc == 0 && base.next != next)
+		rc = sc_err_set(err, SC_E_STALE, "cannot read the store",
+				"its commits were deleted meanwhile");
+	sc_slate_row_done(&row);
+	return rc;
+}
+
 static int attempt(struct sc_site *site, struct scan *scan, struct sc_slate_txn *txn, uint64_t from,
 		   struct sc_err *err)
 {
@@ -110,7 +158,9 @@ static int attempt(struct sc_site *site, struct scan *scan, struct sc_slate_txn 
 	scan->rows = MAX(base.at.rows, a->revision.rows);
 	if (rc == 0)
 		rc = sc_site_each_entry(site, txn, MAX(from, base.next), add_entry, scan, err);
-	return rc < 0 ? rc : sc_applier_settle(a, err);
+	if (rc == 0)
+		rc = sc_applier_settle(a, err);
+	return rc < 0 ? rc : check_base(txn, base.next, err);
 }
 
 int sc_catch_up(struct sc_site *site, struct sc_applier *a, struct sc_slate_txn *txn,

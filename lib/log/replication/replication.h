@@ -43,7 +43,7 @@ struct sc_replication_options {
 	SC_REPLICATION_DURATION(type, "poll", poll_ms, "1s", 10, 60000, \
 				"check the store for new rows this often"), \
 	SC_REPLICATION_DURATION(type, "max-lag", lag_max_ms, "10s", 100, 0, \
-				"sc-serve returns 503 if the replica was last in sync longer ago")
+				"treat the replica as stale if it was last in sync longer ago")
 #define SC_LEADER_OPTIONS(type) \
 	SC_REPLICATION_DURATION(type, "lease-ttl", lease_ttl_ms, "15s", 500, 3600000, \
 				"how long the other nodes wait before they take over from this one"), \

@@ -57,7 +57,7 @@ int sc_archived_read(struct sc_site *site, struct sc_archived *ret_archived, str
 /* Records NOTE, unless the store knows of more. */
 int sc_archived_publish(struct sc_site *site, const struct sc_archive_note *note, struct sc_err *err);
 
-/* seed.c: creates the replica, from the archive if the store does not begin at the first row. */
+/* seed.c: creates the replica, without rows, unless it exists. */
 int sc_seed_replica(struct sc_site *site, struct sc_err *err);
 
 /* catch_up.c: brings A's replica to the end of TXN, which began after the replica's state was

@@ -1,15 +1,13 @@
 /*
- * log/replication/seed.c: creating a replica.
+ * log/replication/seed.c: creating an empty replica, which begins at the earliest row that it can get.
  *
- * It is a restore that only reads the archive and skips no offsets. Without a usable archive, the
- * replica begins where the store does.
+ * Catching up then reads the archive row by row. Downloading segments would stop at the last change
+ * of the archive's owner, because each replica divides the rows differently.
  */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
-#include <unistd.h>
 
-#include "base/file.h"
 #include "log/archive/restore_internal.h"
 #include "log/replication/replication_internal.h"
 
@@ -19,7 +17,8 @@ struct seed {
 	struct sc_site *site;
 	struct sc_restore restore;
 	struct sc_revision revision;
-	struct sc_base base; /* its facts are in the restore's checkpoint */
+	/* Where the replica begins. Its facts are in the restore's checkpoint. */
+	struct sc_base base;
 };
 
 static int read_store(struct seed *s, struct sc_err *err)
@@ -44,31 +43,75 @@ static int read_store(struct seed *s, struct sc_err *err)
 	return rc;
 }
 
-static bool keep_going(void *site, uint64_t done, uint64_t total)
+/* The oldest segment within the download limit from which the archive has every later row. */
+static int find_first_segment(const struct seed *s, struct sc_archive *archive, size_t *ret_first,
+			      struct sc_err *err)
 {
-	(void)done;
-	(void)total;
-	return !sc_site_stopped(site, NULL);
+	const struct sc_keep *keep = &s->site->o->download;
+	const struct sc_restore_options limits = { .keep_age_us = keep->age_us,
+						   .keep_bytes = keep->bytes };
+	size_t left = 0, at;
+	int rc = sc_archive_widen(archive, 0, err);
+
+	if (rc == 0)
+		rc = sc_restore_count_left(archive, &limits, &left, err);
+	for (at = archive->count; rc == 0 && at > left; at--) {
+		const struct sc_archive_item *item = &archive->items[at - 1];
+
+		if (item->unseen || item->first < archive->epoch.floor)
+			break;
+		if (at < archive->count && item[1].first > item->last + 1)
+			rc = sc_archive_has_rows_between(archive, at, err);
+		if (rc != 0)
+			break;
+	}
+	*ret_first = at;
+	return rc < 0 ? rc : 0;
 }
 
-/* 1 if the archive's segments reach the store's first commit, and are to be downloaded. */
-static int find_archive(struct seed *s, struct sc_err *err)
+static int begin_in_archive(struct seed *s, struct sc_archive *archive, struct sc_err *err)
 {
-	const struct sc_replication_options *o = s->site->o;
+	struct sc_archive_segment *segment = NULL;
+	const struct sc_segment_info *info;
+	size_t first;
+	int rc = find_first_segment(s, archive, &first, err);
+
+	if (rc < 0 || first == archive->count)
+		return rc;
+	rc = sc_archive_segment_open(archive, &archive->items[first], &segment, err);
+	if (rc < 0)
+		return rc;
+	info = sc_segment_info(sc_archive_segment_inner(segment));
+	if (info->tie.rows_before < s->base.at.rows) {
+		s->base.at = (struct sc_position){ info->tie.rows_before, info->tie.bytes_before };
+		s->base.next = s->base.at.rows ? info->first : 1;
+		s->base.last_us = 0;
+	}
+	sc_archive_segment_close(segment);
+	return 0;
+}
+
+/* Moves the base back into the archive, if that reaches it. */
+static int extend_base(struct seed *s, struct sc_err *err)
+{
+	const struct sc_store_settings settings = { .stop = s->site->slate.stop,
+						    .stop_arg = s->site->slate.stop_arg };
+	struct sc_archive *archive = NULL;
 	struct sc_archived archived;
 	int rc = sc_archived_read(s->site, &archived, err);
 
 	if (rc < 0 || !archived.url[0] || archived.next < s->base.next)
 		return rc;
-	rc = sc_restore_plan_copy(&s->restore, archived.url, s->base.at.rows, err);
-	if (rc == 1)
-		o->say(SC_NOTICE, NULL, "downloading earlier rows from archive '%s'", archived.url);
-	/* Only an archive that this machine will never be able to read is done without. */
-	if (rc != SC_E_NOAUTH && (rc != SC_E_NOLOG || s->restore.archive.listed_next))
-		return rc;
-	err->next[0] = 0;
-	sc_site_warn(o, err);
-	return 0;
+	rc = sc_archive_open_noted(&s->restore.log, archived.url, &settings, &archive, err);
+	if (rc == SC_E_NOLOG || rc == SC_E_NOAUTH) { /* no retry would help this machine */
+		err->next[0] = 0;
+		sc_site_warn(s->site->o, err);
+		return 0;
+	}
+	if (rc == 0)
+		rc = begin_in_archive(s, archive, err);
+	sc_archive_close(archive);
+	return rc;
 }
 
 /* The settings at the replica's end. Its applier adopts the rest. */
@@ -93,51 +136,41 @@ static int init_settings(struct seed *s, struct sc_err *err)
 
 static int build(struct seed *s, struct sc_err *err)
 {
+	const struct sc_replication_options *o = s->site->o;
 	struct sc_restore *r = &s->restore;
-	const char *stream_id = s->revision.settings.stream_id;
+	struct sc_settings *settings = &r->log.settings;
 	int rc;
 
-	memcpy(r->log.settings.stream_id, stream_id, sizeof(r->log.settings.stream_id));
-	r->log.settings.network_ok = s->site->o->force_network_fs;
-	rc = sc_restore_begin_copy(r, s->site->o->store, err);
-	if (rc == 0 && s->base.at.rows)
-		rc = find_archive(s, err);
-	if (rc == 0) {
-		r->state = (struct sc_state){ .next = s->base.next,
-					      .rows = s->base.at.rows,
-					      .bytes = s->base.at.bytes,
-					      .last_us = s->base.last_us,
-					      .hash = sc_block_genesis(stream_id) };
-		r->floor = (struct sc_floor){ s->base.next, s->base.at.rows, s->base.at.bytes };
-	}
-	if (rc >= 0)
+	memcpy(settings->stream_id, s->revision.settings.stream_id, sizeof(settings->stream_id));
+	settings->network_ok = o->force_network_fs;
+	rc = s->base.at.rows ? extend_base(s, err) : 0;
+	r->state = (struct sc_state){ .next = s->base.next,
+				      .rows = s->base.at.rows,
+				      .bytes = s->base.at.bytes,
+				      .last_us = s->base.last_us,
+				      .hash = sc_block_genesis(settings->stream_id) };
+	r->floor = (struct sc_floor){ s->base.next, s->base.at.rows, s->base.at.bytes };
+	if (rc == 0)
 		rc = init_settings(s, err);
 	if (rc == 0)
-		rc = sc_restore_finish_copy(r, err);
+		rc = sc_restore_empty(r, o->store, err);
+	if (rc == SC_E_CANTCREAT && !strcmp(err->tried, "cannot restore"))
+		snprintf(err->tried, sizeof(err->tried), "cannot create");
 	if (rc == 0 && r->floor.rows)
-		s->site->o->say(SC_NOTICE, NULL,
-				"the new replica '%s' begins at offset %" PRIu64
-				", without the %" PRIu64 " earlier rows",
-				r->log.path, r->floor.offset, r->floor.rows);
+		o->say(SC_NOTICE, NULL,
+		       "the new replica '%s' begins at offset %" PRIu64 ", without the %" PRIu64
+		       " earlier rows",
+		       o->path, r->floor.offset, r->floor.rows);
 	return rc;
 }
 
 static int seed_once(struct sc_site *site, struct sc_err *err)
 {
-	const struct sc_store_settings settings = { .stop = site->slate.stop,
-						    .stop_arg = site->slate.stop_arg };
-	const struct sc_restore_options options = {
-		.keep_age_us = site->o->download.age_us,
-		.keep_bytes = site->o->download.bytes,
-		.partial = true,
-		.settings = &settings,
-		.arg = site,
-		.progress = keep_going,
-	};
-	struct sc_restore_report report = { .rows = 0 };
 	struct seed s = {
 		.site = site,
-		.restore = { .o = &options, .report = &report, .checkpoint.max = SC_BLOCK_EXT_MAX },
+		.restore = { .o = &(struct sc_restore_options){ .jump = 0 },
+			     .report = &(struct sc_restore_report){ .rows = 0 },
+			     .checkpoint.max = SC_BLOCK_EXT_MAX },
 	};
 	int rc = sc_log_init(&s.restore.log, site->o->path, err);
 
@@ -147,8 +180,6 @@ static int seed_once(struct sc_site *site, struct sc_err *err)
 		rc = build(&s, err);
 	sc_settings_done(&s.revision.settings);
 	sc_restore_done(&s.restore);
-	if (rc == SC_E_CANTCREAT && err && !strcmp(err->tried, "cannot restore"))
-		snprintf(err->tried, sizeof(err->tried), "cannot create");
 	return rc;
 }
 
