@@ -270,6 +270,9 @@ void report_summary(const struct sc_round *r, bool ok)
 {
 	if (!r->o->dry_run)
 		warn_unarchived(r);
+	if (r->shared)
+		sc_say(SC_INFO, "log '%s': the replica on %s uploads to archive '%s'",
+		       r->target->path, r->view.host, r->view.url);
 	if (r->leftovers)
 		sc_say(SC_INFO, "log '%s': removed %llu file%s left by an interrupted run",
 		       r->target->path, (ull)r->leftovers, plural(r->leftovers));
