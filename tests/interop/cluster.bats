@@ -1,7 +1,10 @@
-# sc-streams --store on SeaweedFS. The cases are in cluster/; the long forms run without bats and its time limits:
+# Clusters and replicated logs on SeaweedFS. The cases are in cluster/; the long forms run without bats and its time limits:
 #
 #     SC_TAKEOVERS=100 python3 tests/interop/cluster/cases.py takeovers
+#     SC_TAKEOVERS=100 python3 tests/interop/cluster/shards.py shard_takeovers
+#     SC_TAKEOVERS=100 python3 tests/interop/cluster/logs.py takeovers
 #     SC_CLUSTER_SOAK_S=1800 python3 tests/interop/cluster/cases.py soak
+#     SC_CLUSTER_SOAK_S=1800 python3 tests/interop/cluster/logs.py soak
 #
 # Leases and the official suite have deadlines in real time, which other tests must not use up.
 # run: alone
@@ -71,6 +74,46 @@ cluster() { python3 -B "$SC_TESTS/interop/cluster/$1.py" "${@:2}" 3>&-; }
 
 @test "a lost lease ends live reads and moves webhooks; a cold read blocks no other" {
 	cluster forwarding lost_lease cold_read
+}
+
+@test "shards: the official suite passes through a node that owns none of 8, apart from subscriptions" {
+	cluster shards suite
+}
+
+@test "shards: takeovers under load lose and repeat nothing, and Porcupine accepts the history" {
+	cluster shards shard_takeovers
+}
+
+@test "shards: nodes join and leave under load, and a handover ends live reads normally" {
+	cluster shards membership handover
+}
+
+@test "shards: a lease whose requests hang is lost alone, and its shard is adopted" {
+	cluster shards stuck_lease
+}
+
+@test "shards: limits on bytes in flight and on forks, metrics, subcommands, and forks over TLS" {
+	cluster shards limits administration secure_forks
+}
+
+@test "shards: a fork is whole or absent after a kill at each step, or a late registration" {
+	cluster shards fork_kills late_registration
+}
+
+@test "logs: across takeovers and a migration, every node, client and the archive have each row once" {
+	cluster logs takeovers
+}
+
+@test "logs: a leader and a standby that were paused during a soak catch up from the archive" {
+	cluster logs soak
+}
+
+@test "logs: an unreachable bucket gives 503 and failing health checks, and append reports rows in doubt" {
+	cluster logs outage append_in_doubt
+}
+
+@test "logs: a wrong library or credentials, or ignored conditions: one error, nothing stored" {
+	cluster logs refusals
 }
 
 @test "the demo loses nothing" {

@@ -72,26 +72,33 @@ def refused(cluster, pattern, **settings):
     assert cluster.objects() == before, cluster.objects()
 
 
+def ignore_conditions(node):
+    def intercept(method, target, data):
+        """The conditions are signed, so the request is signed again without them."""
+        if method != "PUT":
+            return data
+        head, separator, body = data.partition(b"\r\n\r\n")
+        head = re.sub(rb"(?i)\r\n(if-|x-amz-|authorization)[^\r]*", b"", head)
+        return head.replace(target.encode(), presigned_put(node.s3.port, target).encode(), 1) + separator + body
+    return intercept
+
+
+def refuses_bad_setup(cluster):
+    node = cluster.nodes[0]
+    refused(cluster, "make slatedb", SC_SLATEDB=str(cluster.directory / "absent.so"))
+    refused(cluster, "SlateDB", SC_SLATEDB=ctypes.util.find_library("z"))
+    refused(cluster, "(?i)signature|credentials", AWS_SECRET_ACCESS_KEY="mistyped")
+    node.s3.intercept = expired_token
+    refused(cluster, "(?i)expired")
+    node.s3.intercept = ignore_conditions(node)
+    refused(cluster, "(?i)condition")
+    node.s3.intercept = None
+
+
 def refusals(s3):
     with Cluster(s3, size=1) as cluster:
         node = cluster.nodes[0]
-
-        def ignore_conditions(method, target, data):
-            """The conditions are signed, so the request is signed again without them."""
-            if method != "PUT":
-                return data
-            head, separator, body = data.partition(b"\r\n\r\n")
-            head = re.sub(rb"(?i)\r\n(if-|x-amz-|authorization)[^\r]*", b"", head)
-            return head.replace(target.encode(), presigned_put(node.s3.port, target).encode(), 1) + separator + body
-
-        refused(cluster, "make slatedb", SC_SLATEDB=str(cluster.directory / "absent.so"))
-        refused(cluster, "SlateDB", SC_SLATEDB=ctypes.util.find_library("z"))
-        refused(cluster, "(?i)signature|credentials", AWS_SECRET_ACCESS_KEY="mistyped")
-        node.s3.intercept = expired_token
-        refused(cluster, "(?i)expired")
-        node.s3.intercept = ignore_conditions
-        refused(cluster, "(?i)condition")
-        node.s3.intercept = None
+        refuses_bad_setup(cluster)
         cluster.start()
         node.stop(signal.SIGTERM)
         cluster.shards = 8

@@ -1,0 +1,190 @@
+# Sealing, archives, tables and retention of a replicated log, and the deletion of commits from its store.
+# shellcheck disable=SC2154 # bats and the helpers set variables
+
+load ../lib/common
+load replication
+
+setup() {
+	replication_setup
+	mkdir archive
+}
+
+teardown() { sc_teardown; }
+
+seal() { # NODE OPTION...
+	sc-seal --force --archive archive "${@:2}" "$1/t"
+}
+
+prune() { # NODE: as the leader, deletes what the store need not keep
+	lead "$1" --keep-store 0s </dev/null
+}
+
+first_in_store() {
+	mv archive archive.away
+	rm -rf probe
+	update probe 2>/dev/null
+	mv archive.away archive
+	field probe '.first // .next'
+}
+
+owner_is() { # NODE
+	[[ $(jq .owner archive/t/epoch.json) == "$(jq .owner "$1/t/archive.json")" ]]
+}
+
+@test "the store keeps rows until they are archived and --keep-store has passed, whatever the leader's retention" {
+	rows 1 10 | lead a --create
+	seal a
+	rows 11 20 | lead a
+	[[ $(first_in_store) == 1 ]]
+	update b
+	sc-log trim b/t --before 21
+	prune b
+	[[ $(first_in_store) == 11 ]]
+}
+
+@test "without an archive the leader's retention applies, and a replica below it is refused with the offsets" {
+	sc-log create --store "$store" b/t
+	printf '[%s,1]\n' 1 2 3 | lead a --source up
+	rows 4 5 | lead a
+	sc-log trim a/t --before 5
+	prune a
+	[[ $(first_in_store) == 4 ]] # whole commits go
+	[[ $(field probe .sources.up) == 3 ]]
+	refused 79 'lacks offsets 1 to 3' sc-log replicate --store "$store" b/t
+}
+
+@test "a lagging and a new replica get the archived rows, schemas, sources and producers" {
+	schema one.json
+	schema two.json extra
+	rows 1 5 | lead a --create --schema one.json
+	update lagging
+	node a
+	rows 6 10 | sc-pub -q --producer p --numbered "$url"
+	stop a
+	lead a --source up <<<'[7,{"n":11}]'
+	sc-log migrate -q --store "$store" --schema two.json a/t
+	rows 12 20 | lead a
+	seal a
+	prune a
+	rows 21 22 | lead a
+	[[ $(first_in_store) == 21 ]]
+	epoch=$(<archive/t/epoch.json)
+
+	for name in lagging new; do
+		update "$name"
+		sc-log reindex "$name/t"
+		agree a "$name"
+		sc-log verify "$name/t"
+	done
+	[[ $(<archive/t/epoch.json) == "$epoch" ]]
+	update recent --keep-local 1KiB
+	[[ $(field recent '[.first, .last]') == '[12,22]' ]]
+	for name in lagging new probe; do
+		node "$name"
+		[[ $(sc-pub --producer p --last "$url") == 5 ]]
+		stop "$name"
+	done
+}
+
+@test "a new replica gets the whole archive, across offset gaps and changes of its owner, and seals it on the way" {
+	printf '[%s,1]\n' 100 200 | lead a --create --mirror
+	seal a
+	printf '[%s,1]\n' 300 400 | lead b --mirror
+	seal b --take-over
+	yes "\"$(printf '%0999d' 0)\"" | head -n 70000 | lead b
+	seal b
+	prune b
+	[[ $(first_in_store) == 70401 ]]
+	update c
+	[[ $(sc-log verify c/t) == "$(sc-log verify b/t)" && $(field c '.segments > 0') == true ]]
+}
+
+@test "a new replica begins after rows that the archive has lost" {
+	for first in 1 11 21 31; do
+		rows "$first" $((first + 9)) | lead a --create
+		seal a
+	done
+	prune a
+	rm archive/t/sealed/*11-*
+	run -0 update b
+	[[ $output == *'begins at offset 21, without the 20 earlier rows'* && $(field b .last) == 40 ]]
+}
+
+@test "the leader takes the archive over without a gap, and the others apply retention by what it holds" {
+	rows 1 10 | lead a --create
+	seal a --ship
+	rows 11 20 | lead a
+	update b
+	run -0 seal b --keep-rows 1 -v
+	[[ $output == *"the replica on $HOSTNAME uploads"* ]]
+	owner_is a
+	rows 21 30 | lead a
+	update b
+	seal b --keep-rows 1
+	[[ $(field b .first) == 1 ]] # its first segment has rows that the archive lacks
+	run -79 sc-log trim b/t --before 21
+	[[ $output == *'rows 11 to 20 are not in its archive'* ]]
+	seal a --ship
+	sc-seal --keep-rows 1 b/t
+	[[ $(field b .first) == 21 ]]
+	sc-log check --max-unarchived 0s b/t
+
+	node b
+	wait_for has b.err 'leader: '
+	rows 31 40 | sc-pub -q "$url"
+	wait_for eval 'seal b --ship && owner_is b'
+	update a
+	seal a --ship
+	owner_is b
+	rows 41 45 | sc-pub -q "$url"
+	sc-seal --archive archive --ship b/t
+	update a
+	same <(sc-log read --times a/t) <(sc-catchup --times archive/t)
+	[[ $(field a '[.rows, .next]') == '[45,46]' ]]
+	sc-catchup --verify archive/t
+}
+
+@test "a follower takes the archive over on request, and only a lost store allows a restore" {
+	rows 1 10 | lead a --create
+	seal a
+	rows 11 12 | lead a
+	update b
+	run -78 seal b --take-over --jump 5
+	[[ $output == *'all replicas have the same offsets'* ]]
+	owner_is a
+	seal b --take-over
+	owner_is b
+	[[ $(field b .next) == 13 && $(jq .format archive/t/log.json) == 1 ]]
+
+	refused 78 "sc-log replicate --store $store" sc-log restore --archive archive c/t
+	owner_is b
+	sc-log restore --detach --archive archive c/t
+	[[ $(sc-log append c/t <<<1) == '[1048589,1]' ]]
+}
+
+@test "an attached log's archived rows are not copied, but reach new replicas" {
+	printf '[%s,1]\n' 1 2 | sc-log append -q --create --source old a/t
+	seal a
+	printf '[%s,1]\n' 1 2 | sc-log append -q --source new a/t
+	sc-log attach --store "$store" a/t
+	[[ $(first_in_store) == 3 ]]
+	update b
+	agree a b
+}
+
+@test "the archive's table continues across a takeover without a rebuild" {
+	[[ -f ${SC_DUCKDB:-} ]] || skip "DuckDB is missing; run make duckdb"
+	schema one.json
+	rows 1 10 | lead a --create --schema one.json
+	seal a --table
+	files=(archive/t/data/*.parquet)
+	build=$(jq .build archive/t/table.json)
+	rows 11 20 | lead b
+	seal b --table
+	seal b --table --take-over
+	[[ $(jq .build archive/t/table.json) == "$build" && -f ${files[0]} ]]
+	for place in b/t archive/t; do
+		run -0 --separate-stderr sc-sql -v "$place" 'SELECT count(*) AS c, sum(n) AS n FROM log'
+		[[ $output == '{"c":20,"n":210}' && $stderr == *'Parquet files, 0 offsets'* ]]
+	done
+}

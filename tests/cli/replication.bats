@@ -1,0 +1,216 @@
+# sc-log with --store: creating, appending, following, changing settings, attaching and detaching.
+# shellcheck disable=SC2154 # bats and the helpers set variables
+
+load ../lib/common
+load replication
+
+setup() { replication_setup; }
+teardown() { sc_teardown; }
+
+@test "a mistake gives one error and writes nothing" {
+	refused 64 '--store is missing' sc-log replicate a/t
+	refused 64 '--store is missing' sc-log attach a/t
+	refused 64 's3://BUCKET/PREFIX' sc-log create --store bucket a/t
+	refused 64 '--wait-space' sc-log append --store "$store" --wait-space a/t
+	refused 64 'its own --store' sc-serve --store "$store" a/t b/t
+	refused 64 'standard input' sc-serve --store "$store" t=-
+	refused 66 'sc-log create --store' sc-log replicate --store "$store" a/t
+	refused 66 'sc-log create --store' sc-serve --publish --store "$store" a/t
+	SC_SLATEDB=$PWD/missing.so refused 78 missing.so sc-log create --store "$store" a/t
+	[[ ! -e a && -z $(ls -A bucket) ]]
+
+	sc-log create local/t
+	refused 73 'sc-log attach' sc-log create --store "$store" local/t
+	refused 78 'not a replica' sc-log detach local/t
+	[[ -z $(ls -A bucket) ]]
+
+	sc-log create --store "$store" a/t
+	refused 73 'sc-log replicate' sc-log create --store "$store" b/t
+	refused 73 'already exists' sc-log attach --store "$store" local/t
+	refused 78 'a local log' sc-log replicate --store "$store" local/t
+	refused 78 "kind is 'log'" sc-streams ls "$store"
+	[[ ! -e b && $(field local .replica) == null ]]
+
+	mkdir other
+	sc-log create --store "file://$PWD/other" b/t
+	refused 78 'another store' sc-log append --store "$store" b/t
+	refused 78 'sc-log detach' sc-log attach --store "$store" b/t
+}
+
+@test "only the leader changes a replica" {
+	schema one.json
+	sc-log create --store "$store" a/t
+	refused 78 "add --store $store" sc-log append a/t
+	refused 78 "add --store $store" sc-log migrate --schema one.json a/t
+	refused 78 "add --store $store" sc-log retire a/t
+	refused 78 "add --store $store" sc-serve --publish --listen 127.0.0.1:0 a/t
+	[[ $(jq .format a/t/log.json) == 5 && $(field a .next) == 1 ]]
+}
+
+@test "replicas have the same offsets, times, bytes and sources, whichever node appended" {
+	printf '%s\n' '[5,1700000000000000,{"p":0.10}]' '[6,1700000000000000,1e2]' '[9,1600000000000000,"raised"]' \
+		'[20,1700000000000007,18446744073709551615]' | lead a --create --mirror
+	printf '%s\n' '[7,{"n":1}]' '[8,{"n":2}]' | lead b --create --source up
+	run -0 --separate-stderr sc-log append --store "$store" --source up a/t <<<$'[8,{"n":2}]\n[9,{"n":3}]'
+	[[ $output == '[23,{"n":3}]' ]]
+	rows 1 30000 | lead b
+	update a
+	update c
+	agree a b
+	agree a c
+	[[ $(sc-log read --times --count 3 c/t | tail -n 1) == '[9,1700000000000000,"raised"]' ]]
+	[[ $(field c '[.rows, .sources.up]') == '[30007,9]' ]]
+	sc-log reindex c/t
+	agree a c
+}
+
+@test "replicate follows rows and changes of settings, beside a leader on the same replica" {
+	schema one.json
+	schema two.json extra
+	sc-log create --store "$store" --schema one.json --max-message 100 a/t
+	update b
+	start a sc-log replicate --store "$store" --poll 10ms a/t
+	start b sc-log replicate --store "$store" --poll 10ms b/t
+	hold leader
+	start leader sc-log append --store "$store" --poll 50ms a/t
+	say leader '{"n":1}'
+	wait_for lines leader.out 1
+
+	run -0 --separate-stderr sc-log migrate --json --store "$store" --schema two.json --max-message 1K b/t
+	[[ $(jq -c '[.version, .from, .changed, .changes[0].column]' <<<"$output") == '[2,2,true,"extra"]' ]]
+	run -0 --separate-stderr sc-log migrate --json --store "$store" --schema two.json c/t
+	[[ $(jq .changed <<<"$output") == false ]]
+	say leader '{"n":2,"extra":3}'
+	wait_for has leader.out '[2,{"n":2,"extra":3}]'
+	wait_for agree a b
+
+	run -0 sc-log retire --store "$store" c/t
+	[[ $output == 'retired; the next offset is 3' ]]
+	say leader '{"n":3}'
+	await leader
+	[[ $ended == 79 ]]
+	wait_for agree b c
+	run -0 sc-log revive --store "$store" b/t # no leader runs
+	[[ $output == 'revived; the next offset is 3' ]]
+	rows 3 4 | lead c
+	update d
+	for name in a b d; do wait_for agree "$name" c; done
+	[[ $(field d '[.rows, .schema_from, .message_max]') == '[4,2,1024]' ]]
+	stop b
+	[[ $ended == 0 && ! -s b.err ]]
+}
+
+@test "a second append reads no input until the first has released the lease" {
+	hold first
+	start first sc-log append --create --store "$store" --lease-ttl 1h a/t
+	say first 1
+	wait_for lines first.out 1
+	echo 3 >second.in
+	start second sc-log append --quiet --store "$store" --lease-ttl 5s b/t
+	wait_for has second.err "standby: the leader is process ${sc_pids[first]}"
+	say first 2
+	close_input first
+	await second
+	[[ $ended == 0 && $(sc-log read b/t) == $'[1,1]\n[2,2]\n[3,3]' ]]
+}
+
+@test "a leader that was paused and replaced stores nothing and reports its unstored lines" {
+	hold old
+	start old sc-log append --create --store "$store" --lease-ttl 1s a/t
+	say old 1
+	wait_for lines old.out 1
+	stop old STOP
+	hold new
+	start new sc-log append --store "$store" --lease-ttl 1h b/t
+	say new 2
+	wait_for lines new.out 1
+	say old '"late"'
+	kill -CONT "${sc_pids[old]}"
+	await old
+	[[ $ended == 75 && $(<old.out) == '[1,1]' ]]
+	has old.err "its leader is now process ${sc_pids[new]}"
+	has old.err 'line 2 was read but not stored'
+	update a
+	[[ $(sc-log read a/t) == $'[1,1]\n[2,2]' ]]
+}
+
+@test "a commit that reaches the store but not the disk is reported as in doubt, and is stored once" {
+	local n=0 doubts=0
+
+	sc-log create --store "$store" a/t
+	for fault in pwrite:{1,2,3}+:ENOSPC fdatasync:{1,2}:EIO; do
+		n=$((n + 1))
+		run --separate-stderr env SC_FAULT="$fault" sc-log append --store "$store" --lease-ttl 1s --source up a/t <<<"[$n,$n]"
+		[[ $stderr != *'may or may not be stored'* || -n $output ]] || doubts=$((doubts + 1))
+		lead a --source up <<<"[$n,$n]"
+	done
+	((doubts >= 2))
+	update b
+	agree a b
+	[[ $(sc-log read --payload b/t) == "$(seq "$n")" ]]
+	sc-log verify a/t
+}
+
+@test "an attached log keeps its segments, gaps, schemas and sources, and its local writers are stopped" {
+	schema one.json
+	schema two.json extra
+	rows 1 100 | sc-log append -q --create --schema one.json a/t
+	sc-log trim a/t --before 11
+	sc-seal -q --force a/t
+	sc-log migrate -q --schema two.json a/t
+	sc-log append -q --mirror --source up a/t <<<'[500,{"n":500,"extra":1}]'
+	hold local
+	start local sc-log append a/t
+	say local '{"n":501}'
+	wait_for lines local.out 1
+
+	sc-log attach --store "$store" a/t
+	sc-log attach --store "$store" a/t
+	say local '{"n":502}'
+	await local
+	[[ $ended == 78 ]]
+	update b
+	agree a b
+	[[ $(field b '[.first, .rows, .sources.up, .schema_from]') == '[11,92,500,101]' ]]
+	rows 502 502 | lead b
+	update a
+	agree a b
+	sc-log verify b/t
+}
+
+@test "an attach that fails at any write can be repeated" {
+	for n in $(seq 30); do
+		rm -rf a b bucket/*
+		rows 1 3 | sc-log append -q --create a/t
+		if SC_FAULT=rename:$n:EIO,link:$n:EIO sc-log attach --store "$store" a/t; then break; fi
+		sc-log attach --store "$store" a/t
+		update b
+		agree a b
+	done
+	((n > 2 && n < 30))
+}
+
+@test "a detached replica skips offsets, and can be attached to a new store, retired or not" {
+	rows 1 2 | lead a --create
+	run -0 sc-log detach a/t
+	[[ $output == 'detached; the next offset is 1048579' && $(jq .format a/t/log.json) == 1 ]]
+	sc-log retire a/t
+	mkdir second
+	store=file://$PWD/second
+	sc-log attach --store "$store" a/t
+	update b
+	agree a b
+	sc-log revive --store "$store" b/t
+	rows 3 3 | lead b
+	[[ $(sc-log read --last 1 b/t) == '[1048579,{"n":3}]' ]]
+}
+
+@test "a replica refuses a store that has lost its rows" {
+	rows 1 2 | lead a --create
+	cp -a bucket backup
+	rows 3 4 | lead a
+	rm -r bucket
+	mv backup bucket
+	refused 78 'rows that the store does not have' sc-log append --store "$store" a/t
+	[[ $(field a .rows) == 4 ]]
+}
