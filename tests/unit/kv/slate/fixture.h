@@ -11,7 +11,7 @@ static inline int slate_open(const char *directory, uint32_t counted,
 			     struct sc_slate_settings settings, struct sc_kv **ret_kv,
 			     struct sc_err *err)
 {
-	char url[300];
+	char url[320];
 
 	(void)snprintf(url, sizeof(url), "file://%s/db", directory);
 	settings.timeout_ms = 100000;
