@@ -23,6 +23,8 @@ static const char *const tuning[][2] = {
 	{ "l0_max_ssts", "64" },
 	{ "l0_max_ssts_per_key", "64" },
 	{ "min_filter_keys", "1" },
+	{ "compactor_options.max_concurrent_compactions", "2" },
+	{ "compactor_options.worker.max_concurrent_compactions", "2" },
 	{ "compactor_options.worker.max_subcompactions", "1" },
 	/* The writer should not have to download what it has just uploaded. */
 	{ "object_store_cache_options.cache_on_flush", "true" },
@@ -35,11 +37,10 @@ static const struct {
 	const char *key;
 	uint64_t alone, least;
 } budgets[] = {
-	{ "l0_sst_size_bytes", 32 << 20, 1 << 20 },
-	{ "max_unflushed_bytes", 128 << 20, 4 << 20 },
-	{ "compactor_options.worker.max_sst_size", 64 << 20, 2 << 20 },
-	{ "compactor_options.max_concurrent_compactions", 2, 1 },
-	{ "compactor_options.worker.max_concurrent_compactions", 2, 1 },
+	{ "l0_sst_size_bytes", SC_SLATE_MEMTABLE_BYTES,
+	  SC_SLATE_MEMTABLE_BYTES }, /* see memtable.c */
+	{ "max_unflushed_bytes", 128 << 20, 2 * SC_SLATE_MEMTABLE_BYTES },
+	{ "compactor_options.worker.max_sst_size", 64 << 20, 4 << 20 },
 	{ "compactor_options.worker.max_fetch_tasks", 2, 1 },
 	{ "compactor_options.worker.bytes_to_fetch", 2 << 20, 256 << 10 },
 	{ "object_store_cache_options.max_open_file_handles", 64, 8 },

@@ -1,4 +1,4 @@
-/* slatedb/db.c: the life of a database: opening, poisoning, memtable flushes, closing. */
+/* slatedb/db.c: the life of a database: opening, poisoning, closing. */
 #include <stdlib.h>
 
 #include "base/file.h"
@@ -7,10 +7,6 @@
 
 #define TIMEOUT_MS 10000
 #define OPEN_TIMEOUT_MS 60000
-#define BACKGROUND_TIMEOUT_MS 900000
-#define WAL_COMMITS_MAX 256
-
-enum { FLUSH_MEMTABLE = 1 };
 
 static bool is_poisoned(void *arg)
 {
@@ -81,27 +77,6 @@ void sc_slate_abandon(struct sc_slate *db)
 	sc_slate_poison(db, &cause);
 }
 
-/* A failure loses nothing: the commits are in the WAL. */
-static void *flush_memtable(void *arg)
-{
-	struct sc_slate *db = arg;
-	struct sc_ffi_call call = sc_slate_call(db, "cannot flush", NULL);
-
-	call.timeout_ms = BACKGROUND_TIMEOUT_MS;
-	sc_ffi_await(&call, SC_FFI_CALL(db, flush_with_options, db->handle,
-					sc_ffi_int(4, FLUSH_MEMTABLE)));
-	return NULL;
-}
-
-void sc_slate_limit_wal(struct sc_slate *db)
-{
-	if (++db->wal_commits < WAL_COMMITS_MAX ||
-	    (db->has_flusher && pthread_tryjoin_np(db->flusher, NULL) != 0))
-		return;
-	db->has_flusher = sc_thread_start(&db->flusher, flush_memtable, db) == 0;
-	db->wal_commits = 0;
-}
-
 static void free_db(struct sc_slate *db)
 {
 	pthread_mutex_destroy(&db->poison_lock);
@@ -133,12 +108,12 @@ int sc_slate_open(const char *url, const struct sc_slate_settings *settings,
 	db->read_only = settings->read_only;
 	db->timeout_ms = settings->timeout_ms ? settings->timeout_ms : TIMEOUT_MS;
 	db->commit_interval_ms = settings->commit_interval_ms;
-	/* The first commit flushes what was replayed, so that crashes do not add up. */
-	db->wal_commits = WAL_COMMITS_MAX;
 	rc = sc_place_parse(url, &db->place, err);
 	call.url = db->place.shown;
 	if (rc == 0)
 		rc = sc_slate_build(&call, &db->place, settings, &db->handle);
+	if (rc == 0 && !db->read_only)
+		sc_slate_memtable_init(db);
 	if (rc < 0)
 		free_db(db);
 	else
@@ -170,13 +145,12 @@ void sc_slate_close(struct sc_slate *db)
 	call = sc_slate_call(db, "cannot close", NULL);
 	rc = sc_slate_check(db, NULL);
 	if (rc == 0 && !db->read_only)
-		rc = sc_ffi_await(&call, SC_FFI_CALL(db, flush_with_options, db->handle,
-						     sc_ffi_int(4, FLUSH_MEMTABLE)));
+		rc = sc_slate_flush(db, &call);
 	sc_slate_abandon(db);
-	if (db->has_flusher)
-		pthread_join(db->flusher, NULL);
+	if (!db->read_only)
+		sc_slate_memtable_done(db);
 	if (rc < 0) {
-		db->timeout_ms = BACKGROUND_TIMEOUT_MS;
+		db->timeout_ms = SC_SLATE_BACKGROUND_MS;
 		if (sc_thread_start(&thread, shut_down, db) == 0) {
 			pthread_detach(thread);
 			return;

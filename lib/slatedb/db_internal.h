@@ -4,10 +4,22 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "slatedb/call.h"
 #include "slatedb/db.h"
 #include "store/place.h"
+
+#define SC_SLATE_BACKGROUND_MS 900000 /* the deadline of a call that nothing waits for */
+#define SC_SLATE_MEMTABLE_BYTES (32U << 20)
+
+struct sc_slate_memtable {
+	LIST_ENTRY(sc_slate) link;
+	unsigned commits; /* these two since the last flush began */
+	uint64_t bytes;
+	pthread_t flusher;
+	bool has_flusher;
+};
 
 struct sc_slate {
 	struct sc_place place;
@@ -20,9 +32,7 @@ struct sc_slate {
 	atomic_bool poisoned;
 	struct sc_err failure; /* constant once poisoned */
 
-	unsigned wal_commits; /* since the last memtable flush began */
-	pthread_t flusher;
-	bool has_flusher;
+	struct sc_slate_memtable memtable; /* of a writer */
 };
 
 /* bucket.c: the ObjectStore that holds PLACE. */
@@ -36,7 +46,11 @@ struct sc_ffi_call sc_slate_call(struct sc_slate *db, const char *tried, struct 
 /* The first CAUSE is kept. */
 void sc_slate_poison(struct sc_slate *db, const struct sc_err *cause);
 int sc_slate_failure(struct sc_slate *db, struct sc_err *err);
-/* After each commit: keeps the WAL short, because the next open replays it. */
-void sc_slate_limit_wal(struct sc_slate *db);
+
+/* memtable.c, for writers. Add after each commit, and poison the database before done. */
+void sc_slate_memtable_init(struct sc_slate *db);
+void sc_slate_memtable_add(struct sc_slate *db, uint64_t bytes);
+void sc_slate_memtable_done(struct sc_slate *db);
+int sc_slate_flush(struct sc_slate *db, struct sc_ffi_call *call);
 
 #endif

@@ -132,7 +132,7 @@ int sc_slate_commit(struct sc_slate_txn *txn, struct sc_slate_txn *ret_snapshot,
 	if (rc == 0)
 		rc = sc_slate_read(db, ret_snapshot, &cause);
 	if (rc == 0)
-		sc_slate_limit_wal(db);
+		sc_slate_memtable_add(db, txn->bytes);
 	sc_ffi_free(&written);
 	return result(txn, rc, &cause, err);
 }

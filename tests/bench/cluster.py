@@ -16,6 +16,7 @@ ROW = b'{"pad":"' + b"x" * 100 + b'"}'
 BATCH = b"[" + b",".join([ROW] * 1000) + b"]"
 JSON = {"Content-Type": "application/json"}
 TTL_S = 3
+SHARDS, SHARDS_S = 64, 40
 
 
 def timed_ms(client, method, path, body=None):
@@ -109,6 +110,32 @@ def measure(b, record, s3, delay_ms):
         row("slowest failover, s", "s", [max(failovers)], [1.4 * TTL_S + 2], f"1.4 TTLs of {TTL_S} s plus 2 s", 1, "less")
 
 
+def load_shards(node, names, seconds):
+    """One client for each stream appends batches, which fill memtables and cause compactions. Returns the rows per second."""
+    def append(name):
+        client, rows = node.client(), 0
+        while time.perf_counter() < began + seconds:
+            timed_ms(client, "POST", name, BATCH)
+            rows += 1000
+        return rows
+
+    began = time.perf_counter()
+    with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+        return sum(pool.map(append, names)) / (time.perf_counter() - began)
+
+
+def many_shards(b, record, s3):
+    with Cluster(s3, size=1, shards=SHARDS, program=b.prog("sc-streams")) as cluster:
+        cluster.nodes[0].env["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{s3['weed']}"
+        (node,) = cluster.start()
+        names = [cluster.name_in(shard, "batched") for shard in range(SHARDS)]
+        for name in names:
+            timed_ms(node.client(), "PUT", name)
+        rate = load_shards(node, names, SHARDS_S)
+        record(f"cluster, {SHARDS} shards on one node at {rate:,.0f} rows/s: peak RSS, MiB", "MiB", [node.resident_mib("VmHWM")],
+               [1024], "1 GiB", 1, "less")
+
+
 def bench_cluster(b, record, missing):
     if why := why_missing("seaweedfs"):
         missing("sc-streams --store", "SeaweedFS", why)
@@ -116,3 +143,4 @@ def bench_cluster(b, record, missing):
     with seaweedfs(b.dir) as s3:
         for delay_ms in (0, 20):
             measure(b, record, s3, delay_ms)
+        many_shards(b, record, s3)
