@@ -63,3 +63,19 @@ groups:
         annotations:
           summary: "sc-seal has not finished a round on {{ $labels.log }} for 30 minutes"
           description: Check its service or cron job. Delete its metrics file if it was stopped permanently.
+
+      - alert: ScReplicaLagging
+        expr: sc_replica_lag_seconds > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of {{ $labels.stream }} has not been in sync for over a minute"
+          description: Check that the node reaches the bucket, and that sc-log replicate runs if the server has no --store.
+
+      - alert: ScShardUnowned
+        expr: sum by (job, shard) (sc_streams_shard_owned) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node serves shard {{ $labels.shard }}"
+          description: Read the nodes' error output. This rule assumes one job for each store.

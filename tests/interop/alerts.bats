@@ -30,7 +30,11 @@ exported() { scrape serve && grep -q "^$1[{ ]" ./*.prom; }
 	scrape broker
 	ready streams sc-streams --listen 127.0.0.1:0 data
 	scrape streams
-	serve server t
+	mkdir shards replicated
+	ready node sc-streams --listen 127.0.0.1:0 --store "file://$PWD/shards" --shards 2 --advertise http://127.0.0.1:1 cache
+	scrape node
+	sc-log create --store "file://$PWD/replicated" replica
+	serve server t replica
 	names=$(grep -o '\bsc_[a-z_]*' "$SC_ROOT/examples/alerts.yml")
 	for name in $names; do
 		wait_for exported "$name"

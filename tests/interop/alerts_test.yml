@@ -50,3 +50,18 @@ tests:
           - {labels: '{alertname="ScTableFailing"}', value: 1}
           - {labels: '{alertname="ScSealNotRunning"}', value: 1}
       - {expr: ALERTS, eval_time: 36m}
+
+  - name: a replica and a shard fail for five minutes, and a handover does not count
+    interval: 1m
+    input_series:
+      - {series: 'sc_replica_lag_seconds{stream="t"}', values: 0+60x5 0}
+      - {series: 'sc_streams_shard_owned{instance="a",shard="0"}', values: 0+0x5 1}
+      - {series: 'sc_streams_shard_owned{instance="a",shard="1"}', values: 1 1 0+0x4}
+      - {series: 'sc_streams_shard_owned{instance="b",shard="1"}', values: 0 0 0 1+0x3}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="ScReplicaLagging"}', value: 1}
+          - {labels: '{alertname="ScShardUnowned"}', value: 1}
+      - {expr: ALERTS, eval_time: 6m}
