@@ -122,7 +122,7 @@ duckdb: $(DUCKDB) ## download DuckDB's library, which sc-sql and sc-seal --table
 $(DUCKDB): .ci/duckdb
 	@.ci/duckdb $(@D)
 
-slatedb: $(SLATEDB) ## download SlateDB's library, which sc-streams --store needs
+slatedb: $(SLATEDB) ## download SlateDB's library, which --store needs
 $(SLATEDB): .ci/slatedb
 	@.ci/slatedb $(@D)
 
