@@ -220,7 +220,7 @@ offered() {
 		done
 	done
 	touch file.pem
-	[[ $(offered sc-log re) == 'read retire revive restore reindex' ]]
+	[[ $(offered sc-log re) == 'read retire revive restore replicate reindex' ]]
 	[[ $(offered sc-log -v read --fro) == '--from' ]]
 	[[ $(offered sc-log read --from '') == 'earliest' && $(offered sc-log read --from = '') == 'earliest' ]]
 	[[ $(offered sc-log read file) == 'file.pem' && -z $(offered sc-log read --count '') ]]

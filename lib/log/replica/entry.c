@@ -139,7 +139,7 @@ int sc_entry_parse(struct sc_span value, struct sc_entry *ret_entry, struct sc_e
 	struct sc_entry e;
 	struct sc_run run;
 
-	if (!take(&value, n, ENTRY_NUMBERS) || n[4] > value.len)
+	if (!take(&value, n, ENTRY_NUMBERS) || !n[2] || n[4] > value.len)
 		return malformed("a commit", err);
 	e = (struct sc_entry){ .before = { n[0], n[1] },
 			       .revision = n[2],

@@ -19,11 +19,23 @@ static void new_replica(void)
 	sc_settings_done(&settings);
 }
 
+static void open_applier(struct sc_applier *a)
+{
+	struct sc_bytes revision = { .max = SC_ENTRY_MAX };
+
+	CHECK_OK(sc_applier_open(a, log_path, STORE_ID, &err), &err);
+	CHECK_OK(sc_revision_put(&revision, &a->log->settings, &(struct sc_state){ .next = 1 },
+				 &err),
+		 &err);
+	CHECK_OK(sc_revision_update(&a->revision, sc_bytes_span(&revision), &err), &err);
+	sc_bytes_done(&revision);
+}
+
 /* Encodes into `value` the commit of the rows FIRST to LAST, which came from the source "up". */
 static struct sc_entry commit(uint64_t first, uint64_t last)
 {
 	struct sc_bytes lines = { .max = 1 << 20 }, facts = { .max = 256 };
-	struct sc_entry entry = { .before.rows = first - 1 };
+	struct sc_entry entry = { .before.rows = first - 1, .revision = 1 };
 
 	want_lines(1, first - 1, &lines);
 	entry.before.bytes = lines.len;
@@ -69,8 +81,8 @@ TEST(appliers_with_overlapping_batches_store_each_row_once)
 	struct sc_applier slow, fast;
 
 	new_replica();
-	CHECK_OK(sc_applier_open(&slow, log_path, STORE_ID, &err), &err);
-	CHECK_OK(sc_applier_open(&fast, log_path, STORE_ID, &err), &err);
+	open_applier(&slow);
+	open_applier(&fast);
 	add(&slow, 1, 3);
 	add(&slow, 4, 12);
 	add(&fast, 1, 3);
@@ -88,7 +100,7 @@ static void check_refused(struct sc_entry entry, int code)
 	struct sc_applier a;
 	int rc;
 
-	CHECK_OK(sc_applier_open(&a, log_path, STORE_ID, &err), &err);
+	open_applier(&a);
 	rc = sc_applier_add_entry(&a, &entry, &err);
 	CHECK_INT(rc < 0 ? rc : sc_applier_settle(&a, &err), code);
 	sc_applier_close(&a);
@@ -100,7 +112,7 @@ TEST(a_commit_that_does_not_continue_the_replica_changes_nothing)
 	struct sc_entry entry;
 
 	new_replica();
-	CHECK_OK(sc_applier_open(&a, log_path, STORE_ID, &err), &err);
+	open_applier(&a);
 	add(&a, 1, 3);
 	CHECK_OK(sc_applier_settle(&a, &err), &err);
 
@@ -131,7 +143,7 @@ TEST(only_a_replica_of_the_store_is_opened)
 	log_done();
 }
 
-TEST(a_truncated_or_extended_commit_is_malformed)
+TEST(a_malformed_commit_is_refused)
 {
 	struct sc_entry entry = commit(4, 6);
 
@@ -142,5 +154,8 @@ TEST(a_truncated_or_extended_commit_is_malformed)
 	for (size_t len = 0; len < value.len; len++)
 		CHECK_INT(sc_entry_parse(sc_span(value.data, len), &entry, &err), SC_E_DATA);
 	CHECK_INT(sc_bytes_puts(&value, "x"), 0);
+	CHECK_INT(sc_entry_parse(sc_bytes_span(&value), &entry, &err), SC_E_DATA);
+	(void)commit(4, 6);
+	value.data[16] = 0; /* no settings have revision 0 */
 	CHECK_INT(sc_entry_parse(sc_bytes_span(&value), &entry, &err), SC_E_DATA);
 }
