@@ -379,7 +379,7 @@ static bool batch_full(const struct sc_intake *in)
 {
 	const struct sc_batch *b = &in->batches[in->fill];
 
-	return b->text.len >= SC_BATCH_BYTES || b->raw.len >= SC_BATCH_RAW ||
+	return b->text.len >= in->batch_bytes || b->raw.len >= SC_BATCH_RAW ||
 	       b->count >= in->batch_rows;
 }
 

@@ -11,7 +11,7 @@
  *
  * A small batch is committed at once in the caller's thread. While a larger one is committed in the
  * other thread the next is read and checked, so under load batches grow by themselves, up to
- * SC_BATCH_BYTES.
+ * SC_BATCH_BYTES, or SC_BATCH_STORE_BYTES for a replicated log.
  */
 #ifndef SC_LOG_INTAKE_INTAKE_H
 #define SC_LOG_INTAKE_INTAKE_H
@@ -21,6 +21,7 @@
 #include "log/log.h"
 
 #define SC_BATCH_BYTES (1u << 20)
+#define SC_BATCH_STORE_BYTES (4u << 20) /* each commit waits for a request to the bucket */
 #define SC_BATCH_ROWS 65536
 
 enum sc_pairs {

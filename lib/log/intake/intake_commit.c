@@ -252,6 +252,7 @@ int sc_intake_init(struct sc_intake *in)
 	in->schema_version = sc_log_schema_version(*in->log);
 	sc_intake_take_limit(in);
 	in->batch_rows = in->o->batch_rows ? in->o->batch_rows : SC_BATCH_ROWS;
+	in->batch_bytes = sc_log_store(*in->log) ? SC_BATCH_STORE_BYTES : SC_BATCH_BYTES;
 	in->if_next = in->o->if_next;
 	in->from_file = fstat(in->o->in_fd, &st) == 0 && S_ISREG(st.st_mode);
 	sc_bytes_init(&in->raw, line_max + (1u << 20));

@@ -42,7 +42,7 @@ struct sc_intake {
 	struct sc_err *err;
 	const struct sc_schema *schema; /* that rows are checked by */
 	uint64_t schema_version;
-	uint64_t message_max, batch_rows;
+	uint64_t message_max, batch_rows, batch_bytes;
 	size_t line_max;           /* of input: a row may come with white space */
 	struct sc_bytes raw;       /* input; taken up to `at`, no LF up to at + searched */
 	size_t at, searched;

@@ -94,7 +94,8 @@ static int check_term(void *arg, bool draining, struct sc_err *err)
 		l->wake(l->arg);
 	}
 	l->reported_us = now_us;
-	sc_report_status(l->o, l->applier.log, now_us, now_us + 1000 * (l->o->poll_ms + LEADS_MS), 0);
+	sc_report_status(l->o, l->applier.log, now_us, now_us + 1000 * (l->o->poll_ms + LEADS_MS),
+			 0);
 	return 0;
 }
 
@@ -240,7 +241,8 @@ static int store_rows(void *arg, const struct sc_log *log, const struct sc_pendi
 
 	pthread_mutex_lock(&l->write_lock);
 	rc = check_position(l, log, commit->before, log->settings.replica.revision, err);
-	if (rc == 0 && sc_entry_put_pending(&l->value, commit, l->revision) < 0)
+	if (rc == 0 && (sc_entry_put_pending(&l->value, commit, l->revision) < 0 ||
+			sc_entry_compress(&l->value) < 0))
 		rc = sc_err_nomem(err, "cannot append");
 	if (rc == 0)
 		rc = store_value(l, sc_entry_key(commit->last, key), err);
