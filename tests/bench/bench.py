@@ -25,6 +25,7 @@ from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
 from release import release_benches
+from replication import bench_replication
 from streams import bench_streams
 from tables import bench_table
 
@@ -538,6 +539,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "append": bench_app
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
            "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing),
            "table": lambda b: bench_table(b, record, missing), "cluster": lambda b: bench_cluster(b, record, missing),
+           "replication": lambda b: bench_replication(b, record, missing),
            **pipeline_benches(record, missing),
            **release_benches(record, missing, fan_once)}
 

@@ -41,10 +41,14 @@ def rows_per_second(port):
         return sum(pool.map(append, range(8))) / (time.perf_counter() - began)
 
 
+def bare_put(cluster, node):
+    """The arguments of timed_ms for a PUT that reaches the bucket as the node's do."""
+    port = node.s3.port if cluster.delay_s else cluster.s3["weed"]
+    return Client(port), "PUT", presigned_put(port, f"/prod/{cluster.prefix}-bare")
+
+
 def acknowledgement(cluster, row, owner, standby):
-    port = owner.s3.port if cluster.delay_s else cluster.s3["weed"]
-    sides = [(Client(port), "PUT", presigned_put(port, f"/prod/{cluster.prefix}-bare")),
-             (owner.client(), "POST", "single"), (standby.client(), "POST", "single")]
+    sides = [bare_put(cluster, owner), (owner.client(), "POST", "single"), (standby.client(), "POST", "single")]
     bare, direct, forwarded = zip(*([timed_ms(*side, ROW) for side in sides] for _ in range(100)), strict=True)
     row("acknowledgement, p50 ms", "ms", direct, [ms + 5 for ms in bare], "one bare PUT plus 5 ms", 1, "less")
     row("the same through a standby", "ms", forwarded, direct, "at the owner", None, "less")
