@@ -18,13 +18,14 @@ struct sc_slate;
 
 struct sc_slate_txn {
 	struct sc_slate *db;
-	uint64_t handle, bytes; /* bytes: written so far */
+	uint64_t handle, bytes; /* bytes: written so far, as stored */
 	enum { SC_SLATE_READER, SC_SLATE_SNAPSHOT, SC_SLATE_WRITE } kind;
 };
 
 struct sc_slate_row {
 	struct sc_span key, value; /* the key is set by scans only */
 	sc_ffi_buffer memory;
+	char *decompressed;
 };
 
 struct sc_slate_range {

@@ -1,7 +1,10 @@
 /* slatedb/txn.c: transactions, reads and scans. */
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "base/endian.h"
 #include "slatedb/db_internal.h"
+#include "slatedb/value.h"
 
 #define READ "cannot read"
 #define WRITE "cannot write to"
@@ -153,7 +156,11 @@ static int await_row(struct sc_slate_txn *txn, uint64_t future, bool has_key,
 	rest = sc_span(row.memory.data + 1, row.memory.len - 1);
 	if (has_key)
 		row.key = sc_ffi_take_bytes(&rest);
-	row.value = sc_ffi_take_bytes(&rest);
+	rc = sc_slate_value_decode(sc_ffi_take_bytes(&rest), &row.value, &row.decompressed, &cause);
+	if (rc < 0) {
+		sc_slate_row_done(&row);
+		return result(txn, rc, &cause, err);
+	}
 	*ret_row = row;
 	return 1;
 }
@@ -168,6 +175,8 @@ int sc_slate_get(struct sc_slate_txn *txn, struct sc_span key, struct sc_slate_r
 void sc_slate_row_done(struct sc_slate_row *row)
 {
 	sc_ffi_free(&row->memory);
+	free(row->decompressed);
+	row->decompressed = NULL;
 }
 
 /* Without a VALUE, deletes KEY. */
@@ -193,7 +202,13 @@ static int change(struct sc_slate_txn *txn, struct sc_span key, const struct sc_
 int sc_slate_put(struct sc_slate_txn *txn, struct sc_span key, struct sc_span value,
 		 struct sc_err *err)
 {
-	return change(txn, key, &value, err);
+	struct sc_err cause;
+	char *memory = NULL;
+	int rc = sc_slate_value_encode(value, &value, &memory, &cause);
+
+	rc = rc < 0 ? result(txn, rc, &cause, err) : change(txn, key, &value, err);
+	free(memory);
+	return rc;
 }
 
 int sc_slate_delete(struct sc_slate_txn *txn, struct sc_span key, struct sc_err *err)

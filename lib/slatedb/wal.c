@@ -15,6 +15,7 @@
 #include "base/endian.h"
 #include "base/sys.h"
 #include "slatedb/db_internal.h"
+#include "slatedb/value.h"
 #include "store/store.h"
 
 #define PREFIX "wal/"
@@ -160,14 +161,19 @@ static int pass_rows(struct sc_ffi_call *call, struct sc_span file, uint64_t num
 	for (; rc == 0 && count > 0; count--) {
 		uint64_t kind = sc_ffi_take_int(&file, 4);
 		struct sc_span key = sc_ffi_take_bytes(&file), value = SC_SPAN("");
+		char *memory = NULL;
 
 		if (sc_ffi_take_int(&file, 1))
 			value = sc_ffi_take_bytes(&file);
 		sc_ffi_take_int(&file, 8); /* its sequence number */
 		skip_optional_time(&file);
 		skip_optional_time(&file);
-		if (kind == KIND_VALUE)
+		if (kind != KIND_VALUE)
+			continue;
+		rc = sc_slate_value_decode(value, &value, &memory, call->err);
+		if (rc == 0)
 			rc = each(arg, key, value, call->err);
+		free(memory);
 	}
 	return rc;
 }

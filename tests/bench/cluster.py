@@ -8,12 +8,13 @@ import time
 
 from peer_programs import ROOT, why_missing
 from streams import Server
+from tables import trades
 
 sys.path.append(os.path.join(ROOT, "tests", "interop", "cluster"))
 from nodes import Client, Cluster, presigned_put, seaweedfs, wait_until  # noqa: E402
 
 ROW = b'{"pad":"' + b"x" * 100 + b'"}'
-BATCH = b"[" + b",".join([ROW] * 1000) + b"]"
+BATCH = b"[" + b",".join(trades(0, 1000).split()) + b"]"  # with random digits, because stores are compressed
 JSON = {"Content-Type": "application/json"}
 TTL_S = 3
 SHARDS, SHARDS_S = 64, 40
@@ -57,8 +58,8 @@ def acknowledgement(cluster, row, owner, standby):
 def fill(client):
     """Returns the path of a read that a takeover does not cache: in the middle of a table, before the commits it replays."""
     timed_ms(client, "PUT", "cold")
-    offsets = [client.request("POST", "cold", BATCH, JSON).headers["Stream-Next-Offset"] for _ in range(100)]
-    return "cold?offset=" + offsets[50]
+    offsets = [client.request("POST", "cold", BATCH, JSON).headers["Stream-Next-Offset"] for _ in range(600)]
+    return "cold?offset=" + offsets[400]
 
 
 def cold_read(row, node, path):

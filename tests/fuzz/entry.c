@@ -27,7 +27,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			rc = sc_entry_put_run(&out, &run);
 		check(rc, &out, value);
 	}
-	(void)sc_entry_decompress(value, &out, &entry, NULL);
 	if (sc_base_parse(value, &base, NULL) == 0)
 		check(sc_base_put(&out, &base), &out, value);
 	(void)sc_revision_update(&revision, value, NULL);

@@ -2,13 +2,11 @@
 #include "log/replica/entry.h"
 
 #include <sys/param.h>
-#include <zstd.h>
 
 #include "base/endian.h"
 #include "json/line.h"
 
 #define ENTRY_TAG 'c'
-#define ZSTD_LEVEL 1
 
 enum { ENTRY_NUMBERS = 5, RUN_NUMBERS = 5, BASE_NUMBERS = 4, REVISION_NUMBERS = 3 };
 
@@ -163,37 +161,6 @@ int sc_entry_parse(struct sc_span value, struct sc_entry *ret_entry, struct sc_e
 		return malformed("a commit", err);
 	*ret_entry = e;
 	return 0;
-}
-
-int sc_entry_compress(struct sc_bytes *bytes)
-{
-	size_t bound = ZSTD_compressBound(bytes->len);
-	struct sc_bytes frame = { .max = bound };
-	int rc = sc_bytes_reserve(&frame, bound);
-
-	if (rc < 0)
-		return rc;
-	frame.len = ZSTD_compress(frame.data, bound, bytes->data, bytes->len, ZSTD_LEVEL);
-	sc_bytes_clear(bytes);
-	rc = ZSTD_isError(frame.len) ? SC_E_NOMEM : sc_bytes_put(bytes, frame.data, frame.len);
-	sc_bytes_done(&frame);
-	return rc;
-}
-
-int sc_entry_decompress(struct sc_span value, struct sc_bytes *bytes, struct sc_entry *ret_entry,
-			struct sc_err *err)
-{
-	unsigned long long size = ZSTD_getFrameContentSize(value.data, value.len);
-
-	if (!size || size > bytes->max) /* also its error values */
-		return malformed("a commit", err);
-	sc_bytes_clear(bytes);
-	if (sc_bytes_reserve(bytes, size) < 0)
-		return sc_err_nomem(err, "cannot read the store");
-	if (ZSTD_decompress(bytes->data, size, value.data, value.len) != size)
-		return malformed("a commit", err);
-	bytes->len = size;
-	return sc_entry_parse(sc_bytes_span(bytes), ret_entry, err);
 }
 
 int sc_base_put(struct sc_bytes *out, const struct sc_base *base)

@@ -43,10 +43,6 @@ int sc_entry_put_run(struct sc_bytes *out, const struct sc_run *run);
 /* The whole entry of a leader's commit. */
 int sc_entry_put_pending(struct sc_bytes *out, const struct sc_pending *commit, uint64_t revision);
 int sc_entry_parse(struct sc_span value, struct sc_entry *ret_entry, struct sc_err *err);
-/* The store holds an entry compressed. Both replace the contents of BYTES. */
-int sc_entry_compress(struct sc_bytes *bytes);
-int sc_entry_decompress(struct sc_span value, struct sc_bytes *bytes, struct sc_entry *ret_entry,
-			struct sc_err *err);
 /* Removes the first run from the front of *RUNS; false at the end. */
 bool sc_entry_next_run(struct sc_span *runs, struct sc_run *ret_run);
 

@@ -175,8 +175,7 @@ static int upload_entry(struct upload *u, struct sc_log *log, struct sc_reader *
 	if (state.rows == u->at.rows) /* the last commit stands in for the sources of them all */
 		entry.facts = sc_bytes_span(&u->facts);
 	if (sc_entry_begin(&u->value, &entry) < 0 ||
-	    sc_bytes_put(&u->value, u->runs.data, u->runs.len) < 0 ||
-	    sc_entry_compress(&u->value) < 0)
+	    sc_bytes_put(&u->value, u->runs.data, u->runs.len) < 0)
 		return sc_err_nomem(err, "cannot attach");
 	rc = sc_site_put(u->db, sc_entry_key(u->next - 1, key), sc_bytes_span(&u->value), err);
 	return rc < 0 ? rc : 1;

@@ -54,7 +54,6 @@ static int read_database(struct sc_follower *f, struct sc_err *err)
 static int apply_change(void *applier, struct sc_span key, struct sc_span value, struct sc_err *err)
 {
 	struct sc_applier *a = applier;
-	struct sc_bytes bytes = { .max = SC_ENTRY_MAX };
 	struct sc_entry entry;
 	int rc;
 
@@ -64,11 +63,8 @@ static int apply_change(void *applier, struct sc_span key, struct sc_span value,
 	}
 	if (!sc_entry_is_key(key))
 		return 0;
-	rc = sc_entry_decompress(value, &bytes, &entry, err);
-	if (rc == 0)
-		rc = sc_applier_add_entry(a, &entry, err);
-	sc_bytes_done(&bytes);
-	return rc;
+	rc = sc_entry_parse(value, &entry, err);
+	return rc < 0 ? rc : sc_applier_add_entry(a, &entry, err);
 }
 
 static int read_wal(struct sc_follower *f, uint64_t last, struct sc_err *err)

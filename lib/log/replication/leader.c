@@ -241,8 +241,7 @@ static int store_rows(void *arg, const struct sc_log *log, const struct sc_pendi
 
 	pthread_mutex_lock(&l->write_lock);
 	rc = check_position(l, log, commit->before, log->settings.replica.revision, err);
-	if (rc == 0 && (sc_entry_put_pending(&l->value, commit, l->revision) < 0 ||
-			sc_entry_compress(&l->value) < 0))
+	if (rc == 0 && sc_entry_put_pending(&l->value, commit, l->revision) < 0)
 		rc = sc_err_nomem(err, "cannot append");
 	if (rc == 0)
 		rc = store_value(l, sc_entry_key(commit->last, key), err);

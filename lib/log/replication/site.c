@@ -89,7 +89,6 @@ int sc_site_each_entry(const struct sc_site *site, struct sc_slate_txn *txn, uin
 					      .high = sc_entry_key(UINT64_MAX, high),
 					      .with_low = true,
 					      .read_ahead = true };
-	struct sc_bytes bytes = { .max = SC_ENTRY_MAX };
 	uint64_t scan = 0;
 	int rc = sc_slate_scan(txn, &range, &scan, err);
 
@@ -101,13 +100,12 @@ int sc_site_each_entry(const struct sc_site *site, struct sc_slate_txn *txn, uin
 						: sc_slate_next(txn, scan, &row, err);
 		if (rc != 1)
 			break;
-		rc = sc_entry_decompress(row.value, &bytes, &entry, err);
+		rc = sc_entry_parse(row.value, &entry, err);
 		if (rc == 0)
 			rc = each(arg, &entry, err);
 		sc_slate_row_done(&row);
 	}
 	sc_slate_scan_done(&scan);
-	sc_bytes_done(&bytes);
 	return rc;
 }
 

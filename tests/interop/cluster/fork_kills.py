@@ -10,7 +10,7 @@ import threading
 
 from nodes import Cluster, wait_until
 
-PAGE = "x" * (2 << 20)  # the source has two pages
+PAGE = "only-in-the-page".ljust(2 << 20, "x")  # the source has two pages; compression leaves the first words legible
 UNAVAILABLE = (0, 503)
 
 
@@ -68,7 +68,7 @@ def run_step(cluster, name, number):
     create, delete = ("PUT", fork, ",own", {"Stream-Forked-From": "/v1/stream/" + source}), ("DELETE", fork)
     # The shard that is killed, a text in its commit, the request, and whether the fork then exists (None: either).
     shard, marker, request, exists = {
-        "placeholder": (1, fork, create, False), "registration": (0, source, create, None), "page": (1, "xxxx", create, False),
+        "placeholder": (1, fork, create, False), "registration": (0, source, create, None), "page": (1, PAGE[:16], create, False),
         "last page": (1, ",own", create, True), "deletion": (1, fork, delete, False), "release": (0, source, delete, None)}[name]
     assert answered(cluster, "PUT", source, PAGE).status in (200, 201)
     assert answered(cluster, "POST", source, "end", {"Producer-Id": "p", "Producer-Epoch": 0, "Producer-Seq": 0}).status < 300

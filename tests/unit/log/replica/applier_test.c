@@ -143,25 +143,6 @@ TEST(only_a_replica_of_the_store_is_opened)
 	log_done();
 }
 
-TEST(a_compressed_commit_is_restored_only_whole_and_within_the_limit)
-{
-	struct sc_bytes bytes = { .max = SC_ENTRY_MAX }, small = { .max = 1000 };
-	struct sc_entry entry = commit(1, 1000);
-	size_t len = value.len;
-
-	CHECK_INT(sc_entry_compress(&value), 0);
-	CHECK(value.len < len / 2);
-	CHECK_OK(sc_entry_decompress(sc_bytes_span(&value), &bytes, &entry, &err), &err);
-	CHECK_INT(bytes.len, len);
-	CHECK_INT(entry.last, 1000);
-	CHECK_INT(sc_entry_decompress(sc_bytes_span(&value), &small, &entry, &err), SC_E_DATA);
-	while (value.len-- > 0)
-		CHECK_INT(sc_entry_decompress(sc_bytes_span(&value), &bytes, &entry, &err),
-			  SC_E_DATA);
-	sc_bytes_done(&value);
-	sc_bytes_done(&bytes);
-}
-
 TEST(a_malformed_commit_is_refused)
 {
 	struct sc_entry entry = commit(4, 6);
