@@ -3,7 +3,10 @@ import concurrent.futures
 import contextlib
 import time
 
+from log_nodes import ReplicatedLog
 from nodes import Cluster, seaweedfs
+
+DELAY_S = 0.02
 
 
 @contextlib.contextmanager
@@ -24,7 +27,7 @@ def append(node, end):
     return count
 
 
-def measure(cluster):
+def one_shard(cluster):
     owner, standby = cluster.start()
     assert owner.request("PUT", "a").status == 201
     with counting("idle", owner, standby):
@@ -42,6 +45,34 @@ def measure(cluster):
         print(" ", size, "bytes")
 
 
+def eight_shards(cluster):
+    cluster.start()
+    time.sleep(20)  # the nodes list more often while shards may move
+    with counting("idle, 4 of 8 shards", *cluster.nodes):
+        time.sleep(60)
+
+
+def replicated_log(log):
+    leader, standby, follower = log.nodes
+    follower.options = []
+    log.start()
+    with counting("idle log: leader, standby, follower", leader, standby, follower):
+        time.sleep(60)
+    with counting("busy log", leader, standby, follower):
+        publisher, end = log.spawn("pub", "sc-pub", "-q", leader.url), time.monotonic() + 60
+        while time.monotonic() < end:
+            publisher.stdin.write(b'"%s"\n' % (b"x" * 110))
+            time.sleep(0.005)
+    with counting("log takeover", standby):
+        leader.stop()
+        log.leader(leader)
+
+
 if __name__ == "__main__":
-    with seaweedfs() as s3, Cluster(s3, size=2, delay_s=0.02) as pair:
-        measure(pair)
+    with seaweedfs() as s3:
+        with Cluster(s3, size=2, delay_s=DELAY_S) as nodes:
+            one_shard(nodes)
+        with Cluster(s3, size=2, delay_s=DELAY_S, shards=8) as nodes:
+            eight_shards(nodes)
+        with ReplicatedLog(s3, size=3, delay_s=DELAY_S) as nodes:
+            replicated_log(nodes)
