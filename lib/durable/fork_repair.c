@@ -78,7 +78,7 @@ static int load_row(struct sc_ds *ds, int table, struct row *row, struct sc_err 
 	size_t key_len = table == SC_DS_UNSETTLED ? 8 : SC_DS_REMOTE_FORK_KEY;
 	struct sc_span value = SC_SPAN("");
 	struct sc_kv_txn *txn = NULL;
-	struct sc_ds_stream stream;
+	struct sc_ds_stream stream = { .sid = 0 };
 	int rc = sc_kv_read(ds->kv, &txn, err), found;
 
 	if (rc == 0)

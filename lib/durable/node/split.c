@@ -37,7 +37,7 @@ static int scan(struct split *s, int table, struct sc_span prefix, visitor *visi
 		struct sc_err *err)
 {
 	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
+	struct sc_span key = SC_SPAN(""), value = SC_SPAN("");
 	int rc = sc_kv_cursor_open(s->local, table, &cursor, err);
 
 	if (rc == 0)

@@ -14,8 +14,8 @@ struct sc_replica_status sc_replica_status_read(const struct sc_log *log)
 	uint64_t n[NUMBERS];
 
 	sc_log_read_hint(log, FILE_NAME, log->settings.replica.store_id, n, NUMBERS);
-	return (struct sc_replica_status){ (int64_t)n[SYNCED], (int64_t)n[LEADS], (int64_t)n[LAG_MAX],
-					   n[WAL_FILE] };
+	return (struct sc_replica_status){ (int64_t)n[SYNCED], (int64_t)n[LEADS],
+					   (int64_t)n[LAG_MAX], n[WAL_FILE] };
 }
 
 void sc_replica_status_write(const struct sc_log *log, const struct sc_replica_status *status)

@@ -53,7 +53,7 @@ static int slot_read(struct slot *slot, struct sc_err *err)
 			sc_json_get_text(&slot->top, "id", slot->id, sizeof(slot->id)) &&
 			sc_json_get(&slot->top, "change", &change);
 	if (rc == SC_E_NOLOG)
-		strcpy(slot->info.etag, SC_STORE_ABSENT);
+		memcpy(slot->info.etag, SC_STORE_ABSENT, sizeof(SC_STORE_ABSENT));
 	return rc == 0 ? 1 : rc == SC_E_NOLOG ? 0 : rc;
 }
 

@@ -7,7 +7,7 @@ import ssl
 import subprocess
 import sys
 
-from nodes import WAIT_S, Cluster, environment, presigned_put, seaweedfs, wait_until
+from nodes import WAIT_S, Cluster, presigned_put, seaweedfs, wait_until
 from official import official_suite
 from takeovers import check, soak, takeovers
 from workload import Workload

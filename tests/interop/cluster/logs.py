@@ -152,8 +152,8 @@ def takeovers(s3):
 
 def stored_bytes(log, directory=""):
     listing = json.loads(log.stored("GET", directory + "?limit=1000000").body)
-    return sum(stored_bytes(log, directory + entry["FullPath"].rsplit("/", 1)[1] + "/") if entry["Mode"] >> 31 else entry["FileSize"]
-               for entry in listing["Entries"] or [])
+    return sum(stored_bytes(log, directory + entry["FullPath"].rsplit("/", 1)[1] + "/") if entry["Mode"] >> 31
+               else entry["FileSize"] for entry in listing["Entries"] or [])
 
 
 def soak(s3):

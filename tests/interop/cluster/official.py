@@ -14,7 +14,8 @@ def official_suite(node, subscriptions):
                     "--testNamePattern", f"^(?!.*{OMITTED})"], cwd=packages,
                    env=environment(DS_URL=f"http://127.0.0.1:{node.port}", DS_SUBSCRIPTIONS="1" if subscriptions else ""))
     tests = json.loads(report.read_text())["testResults"][0]["assertionResults"]
-    due = [test for test in tests if test["title"] != OMITTED and (subscriptions or "ubscription" not in test["ancestorTitles"][0])]
+    due = [test for test in tests if test["title"] != OMITTED
+           and (subscriptions or "ubscription" not in test["ancestorTitles"][0])]
     failures = {test["fullName"]: "".join(test["failureMessages"])[:300] for test in due if test["status"] != "passed"}
     assert not failures, json.dumps(failures, indent=1)
     return len(due)

@@ -1,4 +1,4 @@
-"""Ways to lose the owner of shard 0 under load. Each function waits for a successor that accepts writes, then repairs the fault."""
+"""Ways to lose the owner of shard 0 under load. Each waits for a successor that accepts writes, then repairs the fault."""
 import itertools
 import os
 import signal
