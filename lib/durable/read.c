@@ -11,12 +11,41 @@ static int fail(struct sc_ds_answer *answer, int rc)
 	return rc;
 }
 
-static int look_up(struct sc_kv_txn *txn, const struct sc_ds_request *request,
-		   const struct sc_ds_reader *reader, struct sc_ds_stream *ret_stream,
-		   struct sc_err *err)
+struct lookup {
+	struct sc_span path;
+	uint64_t sid; /* 0: by path */
+	int64_t now_us;
+	/* The results. */
+	struct sc_kv_txn *txn;
+	struct sc_ds_stream stream, *there; /* NULL: it does not exist */
+	int64_t stored_us;                  /* its last access, as stored */
+};
+
+static int look_up_once(struct sc_ds *ds, struct lookup *l, struct sc_err *err)
 {
-	return reader->started ? sc_ds_load_sid(txn, reader->sid, ret_stream, err)
-			       : sc_ds_load_path(txn, request->path, ret_stream, err);
+	int rc = sc_kv_read(ds->kv, &l->txn, err);
+
+	if (rc == 0)
+		rc = l->sid ? sc_ds_load_sid(l->txn, l->sid, &l->stream, err)
+			    : sc_ds_load_path(l->txn, l->path, &l->stream, err);
+	l->there = rc == 1 ? &l->stream : NULL;
+	if (l->there) {
+		l->stored_us = l->stream.accessed_us;
+		sc_ds_access_see(ds, l->there, l->now_us);
+	}
+	return rc < 0 ? rc : 0;
+}
+
+/* An access leaves memory when it is stored, which can be just after the transaction began. A
+ * second transaction then has it. */
+static int look_up(struct sc_ds *ds, struct lookup *l, struct sc_err *err)
+{
+	int rc = look_up_once(ds, l, err);
+
+	if (!l->there || !l->there->life.has_ttl || !sc_ds_stream_expired(l->there, l->now_us))
+		return rc;
+	sc_kv_abort(&l->txn);
+	return look_up_once(ds, l, err);
 }
 
 /* The first read: path and offset are settled. true = go on. */
@@ -90,23 +119,16 @@ static int answer_it(const struct sc_ds_request *request, const struct sc_ds_str
 	return rc;
 }
 
-static int read_in(struct sc_ds *ds, struct sc_kv_txn *txn, const struct sc_ds_request *request,
+static int read_in(struct sc_ds *ds, const struct lookup *l, const struct sc_ds_request *request,
 		   struct sc_ds_reader *reader, bool last, struct sc_ds_answer *answer,
 		   struct sc_err *err)
 {
 	struct sc_ds_pages pages = { .body = &answer->body };
 	uint64_t end;
-	int64_t now_us = request->now_us ? request->now_us : sc_wall_us(), stored_us;
-	struct sc_ds_stream stream, *there = &stream;
-	int rc = look_up(txn, request, reader, &stream, err);
+	const struct sc_ds_stream *there = l->there;
+	int64_t now_us = l->now_us;
+	int rc;
 
-	if (rc < 0)
-		return rc;
-	if (rc == 0)
-		there = NULL;
-	stored_us = there ? stream.accessed_us : 0;
-	if (there)
-		sc_ds_access_see(ds, there, now_us);
 	if (reader->started ? !resume(there, now_us, reader, answer)
 			    : !begin(request, there, now_us, reader, answer))
 		return 0;
@@ -116,13 +138,13 @@ static int read_in(struct sc_ds *ds, struct sc_kv_txn *txn, const struct sc_ds_r
 	pages.limit = ds->set.read_bytes ? ds->set.read_bytes : READ_STANDARD;
 	if (reader->read_bytes && reader->read_bytes < pages.limit)
 		pages.limit = reader->read_bytes;
-	rc = sc_ds_runs_read(txn, there, reader->at, &pages, &end, err);
+	rc = sc_ds_runs_read(l->txn, there, reader->at, &pages, &end, err);
 	if (rc == 0) {
 		sc_ds_answer_error(answer, 400, "offset is inside a message");
 		return 0;
 	}
 	if (rc > 0)
-		rc = sc_ds_access_note(ds, there, stored_us, now_us, err);
+		rc = sc_ds_access_note(ds, there, l->stored_us, now_us, err);
 	if (rc < 0)
 		return rc;
 	reader->started = true;
@@ -151,34 +173,30 @@ static void settle_loan(struct sc_ds_reader *reader, bool sent, const struct sc_
 int sc_ds_read(struct sc_ds *ds, const struct sc_ds_request *request, struct sc_ds_reader *reader,
 	       bool last, struct sc_ds_answer *answer, struct sc_err *err)
 {
-	struct sc_kv_txn *txn = NULL;
+	struct lookup l = { .path = request->path,
+			    .sid = reader->started ? reader->sid : 0,
+			    .now_us = request->now_us ? request->now_us : sc_wall_us() };
 	int rc;
 
 	sc_ds_answer_clear(answer);
 	if (reader->loan)
 		reader->loan->bytes = reader->loan->count = 0;
-	rc = sc_kv_read(ds->kv, &txn, err);
+	rc = look_up(ds, &l, err);
 	if (rc == 0)
-		rc = read_in(ds, txn, request, reader, last, answer, err);
-	settle_loan(reader, rc == 0 && answer->status == 200, answer, &txn);
-	sc_kv_abort(&txn);
+		rc = read_in(ds, &l, request, reader, last, answer, err);
+	settle_loan(reader, rc == 0 && answer->status == 200, answer, &l.txn);
+	sc_kv_abort(&l.txn);
 	return rc < 0 ? fail(answer, rc) : 0;
 }
 
 int sc_ds_head(struct sc_ds *ds, struct sc_span path, struct sc_ds_answer *answer,
 	       struct sc_err *err)
 {
-	int64_t now_us = sc_wall_us();
-	struct sc_kv_txn *txn = NULL;
-	struct sc_ds_stream stream;
-	int rc = sc_kv_read(ds->kv, &txn, err);
+	struct lookup l = { .path = path, .now_us = sc_wall_us() };
+	int rc = look_up(ds, &l, err);
 
-	if (rc == 0)
-		rc = sc_ds_load_path(txn, path, &stream, err);
-	if (rc == 1)
-		sc_ds_access_see(ds, &stream, now_us);
-	if (rc >= 0 && sc_ds_head_answer(rc == 1 ? &stream : NULL, now_us, answer) < 0)
+	if (rc == 0 && sc_ds_head_answer(l.there, l.now_us, answer) < 0)
 		rc = sc_err_nomem(err, "cannot read a stream's metadata");
-	sc_kv_abort(&txn);
+	sc_kv_abort(&l.txn);
 	return rc < 0 ? fail(answer, rc) : 0;
 }
