@@ -144,7 +144,8 @@ ASAN_SUITES ?= fault unit seeds cli released/data streams
 # The tests of the code that starts threads.
 THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history/feed unit/log/upkeep unit/net/loop/loop \
 	unit/net/http/post unit/net/http/server unit/net/ws/ws unit/durable/engine unit/durable/subs/subs unit/sc/streams \
-	unit/durable/server/jobs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed
+	unit/durable/server/jobs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed \
+	unit/durable/fork_test cli/cluster-shards cli/replication-serve
 
 check: deps ## run the quick tier of the tests
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench

@@ -225,7 +225,7 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 		fi
 		export PATH=$SC_BUILD/bin:$PATH
 		# Reports go to files, so that a race in a background server fails the job too.
-		export TSAN_OPTIONS="die_after_fork=0:log_path=$work/$n.race:${TSAN_OPTIONS-}"
+		export TSAN_OPTIONS="die_after_fork=0:suppressions=$SC_ROOT/tests/tsan.supp:log_path=$work/$n.race:${TSAN_OPTIONS-}"
 		exec timeout -k 10 "$limit" "${command[@]}"
 	) </dev/null >"$work/$n.out" 2>&1 &
 	pid_job[$!]="$n|$suite|$name|$limit|$kind|$EPOCHREALTIME|$file"
