@@ -5,6 +5,7 @@
 #     SC_TAKEOVERS=100 python3 tests/interop/cluster/logs.py takeovers
 #     SC_CLUSTER_SOAK_S=1800 python3 tests/interop/cluster/cases.py soak
 #     SC_CLUSTER_SOAK_S=1800 python3 tests/interop/cluster/logs.py soak
+#     SC_SHARD_MIB=18 python3 tests/interop/cluster/shards.py memory
 #
 # Leases and the official suite have deadlines in real time, which other tests must not use up.
 # run: alone
@@ -94,6 +95,10 @@ cluster() { python3 -B "$SC_TESTS/interop/cluster/$1.py" "${@:2}" 3>&-; }
 
 @test "shards: limits on bytes in flight and on forks, metrics, subcommands, and forks over TLS" {
 	cluster shards limits administration secure_forks
+}
+
+@test "shards: a node that writes to 64 stays under 1 GiB" {
+	cluster shards memory
 }
 
 @test "shards: a fork is whole or absent after a kill at each step, or a late registration" {

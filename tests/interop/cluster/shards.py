@@ -1,5 +1,6 @@
 """Runs cases of cluster.bats that have several shards: shards.py NAME..."""
 import concurrent.futures
+import os
 import signal
 import ssl
 import sys
@@ -162,6 +163,19 @@ def limits(s3):
         refused(cluster, "2 shards, and subscriptions require one")
 
 
+def memory(s3):
+    """Each of 64 shards gets SC_SHARD_MIB of bytes that do not compress. From 17 on, that is more than the node may hold."""
+    body, rounds = os.urandom(1 << 20), int(os.environ.get("SC_SHARD_MIB", 3))
+    with Cluster(s3, size=1, ttl_s=600, shards=64) as cluster, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        cluster.nodes[0].env["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{s3['weed']}"
+        (node,) = cluster.start()
+        names = [cluster.name_in(shard, "s") for shard in range(64)]
+        assert set(pool.map(lambda name: node.request("PUT", name).status, names)) == {201}
+        assert set(pool.map(lambda name: node.request("POST", name, body).status, names * rounds)) == {204}
+        print("peak RSS:", peak := node.resident_mib("VmHWM"), "MiB")
+        assert peak < 1024
+
+
 def secure_forks(s3):
     """Nodes query each other with their certificates and without a token. Clients cannot, not even through a node."""
     trust, token = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), {"Authorization": "Bearer a-token-for-this-test"}
@@ -195,8 +209,8 @@ def administration(s3):
 
 
 if __name__ == "__main__":
-    cases = {case.__name__: case for case in (suite, shard_takeovers, membership, handover, stuck_lease, limits, secure_forks,
-                                              administration, fork_kills, late_registration)}
+    cases = {case.__name__: case for case in (suite, shard_takeovers, membership, handover, stuck_lease, limits, memory,
+                                              secure_forks, administration, fork_kills, late_registration)}
     if len(sys.argv) < 2 or not set(sys.argv[1:]) <= set(cases):
         sys.exit("usage: shards.py " + "|".join(cases) + "...")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
