@@ -146,6 +146,7 @@ THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/log/history
 	unit/net/http/post unit/net/http/server unit/net/ws/ws unit/durable/engine unit/durable/subs/subs unit/sc/streams \
 	unit/durable/server/jobs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed \
 	unit/durable/fork_test cli/cluster-shards cli/replication-serve
+threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter %.so,$(FAULTS))
 
 check: deps ## run the quick tier of the tests
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
@@ -161,7 +162,7 @@ check-asan: deps ## run the tests under AddressSanitizer and UndefinedBehaviorSa
 	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) $(ASAN_SUITES)
 
 check-tsan: deps ## run the tests of threaded code under ThreadSanitizer
-	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb slatedb all tests
+	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) duckdb slatedb all threaded-tests
 	@SC_BUILD=build/tsan tests/run.sh --tier $(TIER) $(THREADED)
 
 check-docs: all ## compare help, completions and man pages with the option tables
@@ -250,7 +251,7 @@ help: ## list the targets
 	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
-.PHONY: default all tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
+.PHONY: default all tests threaded-tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
 	lint format fuzz bench install deb uninstall clean help
 .SECONDARY:
 .DELETE_ON_ERROR:

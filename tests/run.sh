@@ -20,8 +20,9 @@
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
-# "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through; "# run: limit 1800"
-# gives it 1800 s instead of 900. A job that hangs, crashes, or ends without a count is one failure. The
+# "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through. Those that say
+# "# run: last" mostly wait, and share the machine only with each other. "# run: limit 1800" gives a file 1800 s
+# instead of 900. A job that hangs, crashes, or ends without a count is one failure. The
 # output of what failed is shown; the last line sums up.
 set -u
 shopt -s globstar
@@ -104,6 +105,7 @@ job() {
 		own=$(sed -n '1,30s/^[#/ *]*run: limit \([0-9]*\).*/\1/p' "$source" | head -1)
 		limit=$((own > limit ? own : limit))
 		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: alone' && alone=alone
+		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: last' && alone=last
 	fi
 	queue+=("$suite|$name|$limit|$kind|$alone|$file")
 }
@@ -339,18 +341,20 @@ main() {
 	done
 
 	# The set-up waits for the network more than for a core: begin with it.
-	local -a first=() rest=() last=()
+	local -a first=() rest=() single=() last=()
 	for entry in "${queue[@]+"${queue[@]}"}"; do
 		case $entry in
 		*'|setup|'*'|setup|'*) first=("$entry") ;;
-		*'|alone|'*) last+=("$entry") ;;
+		*'|alone|'*) single+=("$entry") ;;
+		*'|last|'*) last+=("$entry") ;;
 		*) rest+=("$entry") ;;
 		esac
 	done
 
-	for entry in "${first[@]+"${first[@]}"}" "${rest[@]+"${rest[@]}"}" "${last[@]+"${last[@]}"}"; do
+	for entry in "${first[@]+"${first[@]}"}" "${rest[@]+"${rest[@]}"}" "${single[@]+"${single[@]}"}" \
+		"${last[@]+"${last[@]}"}"; do
 		IFS='|' read -r suite name limit kind alone file <<<"$entry"
-		while [[ ${#pid_job[@]} -ge $jobs_max || ($alone == alone && ${#pid_job[@]} -gt 0) ||
+		while [[ ${#pid_job[@]} -ge $jobs_max || (($alone == alone || $entry == "${last[0]-}") && ${#pid_job[@]} -gt 0) ||
 			(-n $setup_runs && $suite == @(interop|toolchain)) ]]; do
 			reap
 		done

@@ -1,4 +1,4 @@
-"""Runs one case of cluster.bats: cases.py NAME."""
+"""Runs one case of cluster-*.bats: cases.py NAME."""
 import ctypes.util
 import re
 import signal

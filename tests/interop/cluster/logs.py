@@ -1,4 +1,4 @@
-"""Runs cases of replicated logs for cluster.bats: logs.py NAME..."""
+"""Runs the cases of cluster-logs.bats: logs.py NAME..."""
 import itertools
 import json
 import os

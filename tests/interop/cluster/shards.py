@@ -1,4 +1,4 @@
-"""Runs cases of cluster.bats that have several shards: shards.py NAME..."""
+"""Runs the cases of cluster-*.bats that have several shards: shards.py NAME..."""
 import concurrent.futures
 import os
 import signal
