@@ -41,7 +41,7 @@ int sc_slate_bucket(struct sc_ffi_call *call, const struct sc_place *place, uint
 int sc_slate_build(struct sc_ffi_call *call, const struct sc_place *place,
 		   const struct sc_slate_settings *settings, uint64_t *ret_handle);
 
-/* db.c. An operation with the standard deadline, which poisoning cancels. */
+/* poison.c. An operation with the standard deadline, which poisoning cancels. */
 struct sc_ffi_call sc_slate_call(struct sc_slate *db, const char *tried, struct sc_err *err);
 /* The first CAUSE is kept. */
 void sc_slate_poison(struct sc_slate *db, const struct sc_err *cause);
