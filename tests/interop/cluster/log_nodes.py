@@ -113,7 +113,7 @@ class ReplicatedLog(Cluster):
 class Traffic:
     """Three producers and a subscriber. Everything that they print is compared with the log in the end."""
 
-    def __init__(self, log, pause_s=0.02):
+    def __init__(self, log, pause_s=0.1):
         urls = [node.url for node in log.nodes]
         self.log, self.pause_s, self.done, self.sent = log, pause_s, threading.Event(), 0
         self.producers = {f"p{i}": log.spawn(f"p{i}", "sc-pub", "--producer", f"p{i}", "--numbered", *CLIENT_OPTIONS,

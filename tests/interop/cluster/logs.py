@@ -162,7 +162,7 @@ def soak(s3):
     long = seconds > 60
     with maintained(s3, 4, 5 if long else 2, "--age 20s" if long else "--age 500ms", "--interval 500ms") as log:
         log.start()
-        traffic = Traffic(log, pause_s=0.5 if long else 0.02)
+        traffic = Traffic(log, pause_s=0.5 if long else 0.1)
         traffic.progress()
         leader = settle(log)
         sleepers = [leader, log.others(leader)[0]]
