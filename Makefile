@@ -137,7 +137,7 @@ demo-cluster: deps ## run three sc-streams nodes on a local S3 server and kill o
 	@SC_BUILD=$(OUT) python3 -B tests/interop/cluster/demo.py
 
 # The sanitizers intercept C++ exceptions, which DuckDB throws, and need libstdc++ for that at start-up.
-sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g' EXTRA_CFLAGS='$(2)' \
+sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g1' EXTRA_CFLAGS='$(2)' \
 	EXTRA_LDFLAGS='$(2) -Wl,--no-as-needed -l:libstdc++.so.6'
 TIER ?= all
 ASAN_SUITES ?= fault unit seeds cli released/data streams
