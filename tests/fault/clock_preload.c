@@ -1,9 +1,10 @@
 /*
  * clock_preload.c: an LD_PRELOAD shim that lets a test set a program's clocks.
  *
- * SC_CLOCK_FILE names a file of two native 64-bit integers: CLOCK_REALTIME and CLOCK_MONOTONIC in
- * microseconds. Zero selects the real clock. Kernel timers still run in real time, so a program
- * notices a change when its next timer would have been due.
+ * SC_CLOCK_FILE names a file of two or three native 64-bit integers, in microseconds:
+ * CLOCK_REALTIME, CLOCK_MONOTONIC, and the uptime that sysinfo(2) reports. Zero, or no third
+ * integer, selects the real value. Kernel timers still run in real time, so a program notices a
+ * change when its next timer would have been due.
  */
 #include <fcntl.h>
 #include <stdbool.h>
@@ -11,9 +12,12 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/sysinfo.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
+
+enum { UPTIME = 2, CLOCKS };
 
 static const volatile int64_t *clocks_us;
 
@@ -25,7 +29,8 @@ __attribute__((constructor)) static void map_clock(void)
 
 	if (fd < 0)
 		abort();
-	map = mmap(NULL, 2 * sizeof(*clocks_us), PROT_READ, MAP_SHARED, fd, 0);
+	/* The rest of the page reads as zeros after the end of a shorter file. */
+	map = mmap(NULL, CLOCKS * sizeof(*clocks_us), PROT_READ, MAP_SHARED, fd, 0);
 	if (map == MAP_FAILED)
 		abort();
 	close(fd);
@@ -52,5 +57,15 @@ int gettimeofday(struct timeval *restrict tv, void *restrict tz)
 
 	(void)tz;
 	TIMESPEC_TO_TIMEVAL(tv, &now);
+	return rc;
+}
+
+int sysinfo(struct sysinfo *info)
+{
+	int rc = (int)syscall(SYS_sysinfo, info);
+	int64_t us = clocks_us ? clocks_us[UPTIME] : 0;
+
+	if (!rc && us)
+		info->uptime = us / 1000000;
 	return rc;
 }
