@@ -1,6 +1,13 @@
 /* meta.c: values in the JSON metadata of logs, segments and archives. */
 #include "log/format/meta.h"
 
+#include <inttypes.h>
+#include <xxhash.h>
+
+#include "text/encoding.h"
+
+#define CHECKSUM_SIZE sizeof("\"0123456789abcdef\"")
+
 bool sc_meta_string(const struct sc_json *value, char *ret_text, size_t size)
 {
 	size_t len = value->text.len - 2; /* without the quotes */
@@ -56,4 +63,40 @@ void sc_meta_put_tuple(struct sc_jsonw *w, const uint64_t *numbers, size_t count
 	sc_jsonw_array(w, NULL);
 	sc_meta_put_numbers(w, numbers, count);
 	sc_jsonw_end(w);
+}
+
+/* As a JSON string. Line ends do not count, because an editor may save them as CRLF. */
+static struct sc_span checksum_of(struct sc_span text, char ret_json[CHECKSUM_SIZE])
+{
+	uint64_t hash = 0;
+
+	while (text.len) {
+		struct sc_span line = sc_span_split(&text, '\n');
+
+		if (sc_span_ends(line, SC_SPAN("\r")))
+			line.len--;
+		hash = XXH3_64bits_withSeed(line.data, line.len, hash);
+	}
+	snprintf(ret_json, CHECKSUM_SIZE, "\"%016" PRIx64 "\"", hash);
+	return sc_span_str(ret_json);
+}
+
+void sc_meta_put_checksum(struct sc_jsonw *w, const struct sc_bytes *out)
+{
+	char json[CHECKSUM_SIZE];
+
+	sc_jsonw_key(sc_jsonw_newline(w), SC_SPAN("checksum"));
+	sc_jsonw_raw(w, NULL, checksum_of(sc_span_skip(sc_bytes_span(out), w->start), json));
+}
+
+bool sc_meta_is_intact(struct sc_span text, const struct sc_json *root)
+{
+	struct sc_span covered = sc_encoding_skip_bom(text);
+	char json[CHECKSUM_SIZE];
+	struct sc_json stored;
+
+	if (!sc_json_get(root, "checksum", &stored))
+		return true;
+	covered.len = (size_t)(stored.text.data - covered.data);
+	return sc_span_equal(stored.text, checksum_of(covered, json));
 }

@@ -44,3 +44,33 @@ TEST(numbers_stop_at_the_limit_or_another_value)
 	CHECK_INT(sc_meta_numbers(scan("[1,-2]"), numbers, 2), 1);
 	CHECK_INT(sc_meta_numbers(scan("{\"a\":1}"), numbers, 2), 0);
 }
+
+static bool is_intact(const char *text)
+{
+	return sc_json_scan(sc_span_str(text), &value, NULL) == 0 &&
+	       sc_meta_is_intact(sc_span_str(text), &value);
+}
+
+TEST(a_checksum_covers_every_bit_of_the_members_before_it)
+{
+	char text[128] = "prefix";
+	struct sc_bytes out = sc_bytes_fixed(text, sizeof(text) - 1);
+	char *document = text + (out.len = strlen(text));
+	struct sc_jsonw w = sc_meta_begin(&out, 2, "id");
+	size_t covered = out.len;
+
+	sc_meta_put_checksum(&w, &out);
+	sc_jsonw_u64(&w, "later", 1);
+	CHECK_INT(sc_jsonw_finish(&w), 0);
+	CHECK(is_intact(document));
+	for (char *at = document; at < text + covered; at++)
+		for (int bit = 0; bit < 7; bit++) {
+			*at = (char)(*at ^ 1 << bit);
+			CHECK(!is_intact(document));
+			*at = (char)(*at ^ 1 << bit);
+		}
+	text[out.len - 2] = '2';
+	CHECK(is_intact(document));
+	CHECK(is_intact("{\"format\":2}"));
+	CHECK(!is_intact("{\"checksum\":null}"));
+}
