@@ -1,6 +1,7 @@
 /* migrate.c: another schema from the next row on. */
 #include <stdio.h>
 
+#include "archive/record.h"
 #include "base/file.h"
 #include "sc-log.h"
 
@@ -171,19 +172,43 @@ static int keep_strings(struct sc_log *log, struct sc_schema **schema, struct sc
 	return rc;
 }
 
+/* A damaged record does not prevent a migration; sc-seal reports it. */
+static int64_t archive_retention_us(const struct sc_log *log)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	int64_t stamp_us = sc_archive_record_read(log, &record, NULL) == 0 ? record.retention_us
+									   : 0;
+
+	sc_archive_record_done(&record);
+	return stamp_us;
+}
+
 /* The replica has accepted M in a dry run, which listed the changes. */
 static int ask_leader(struct sc_replication *replication, struct sc_log *log,
 		      const struct sc_log_migration *m, struct sc_log_migrated *done,
 		      struct sc_err *err)
 {
-	const struct sc_change change = { done->retention_changed ? SC_CHANGE_RETAIN
-								  : SC_CHANGE_MIGRATE,
-					  m->schema, m->message_max, m->fix_times, m->retention };
+	const struct sc_change change = {
+		.kind = done->retention_changed ? SC_CHANGE_RETAIN : SC_CHANGE_MIGRATE,
+		.schema = m->schema,
+		.message_max = m->message_max,
+		.fix_times = m->fix_times,
+		.retention = m->retention,
+		.archive_retention_us = m->archive_retention_us,
+	};
+	int64_t stamp_us = sc_settings_of(log)->retention_us;
 	int rc = sc_replication_change(replication, &change, err);
 
+	/* A leader that knows no limits refuses a request that only repeats them. */
+	if (rc == SC_E_CONFIG && !is_changed(done))
+		rc = 0;
 	done->times_fixed &= rc == 1; /* the leader's clock decides */
 	if (rc >= 0)
 		rc = sc_log_reload(log, err);
+	if (rc >= 0 && !is_changed(done) && sc_settings_of(log)->retention_us == stamp_us)
+		sc_say(SC_WARNING,
+		       "the leader cannot mark unchanged limits as the newest; if sc-seal "
+		       "calls them outdated, upgrade the leader and run this again");
 	done->version = sc_log_schema_version(log);
 	done->from = sc_log_schema_from(log);
 	return rc < 0 ? rc : 0;
@@ -220,9 +245,12 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 		rc = keep_strings(log, &schema, err);
 	m.message_max = o->message_max;
 	m.schema = schema ? sc_schema_text(schema) : SC_SPAN("");
-	if (rc == 0)
+	if (rc == 0) {
+		m.archive_retention_us = archive_retention_us(log);
 		rc = sc_log_migrate(log, &m, &done, err);
-	if (rc == 0 && replication && !o->dry_run && is_changed(&done))
+	}
+	if (rc == 0 && replication && !o->dry_run &&
+	    (is_changed(&done) || !sc_retention_is_empty(&m.retention)))
 		rc = ask_leader(replication, log, &m, &done, err);
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);

@@ -51,6 +51,7 @@ int sc_archive_record_parse(const struct sc_log *log, struct sc_span text,
 	sc_json_get_u64(&root, "start", &record->start);
 	sc_json_get_u64(&root, "seen_epoch", &record->seen_epoch);
 	sc_json_get_u64(&root, "shared_url_hash", &record->shared_url_hash);
+	sc_json_get_i64(&root, "retention_us", &record->retention_us);
 	record->pending = sc_json_get_true(&root, "pending");
 	rc = sc_ranges_parse(&record->held, &root, "held", err);
 	if (rc == 0 && !sc_json_get_u64(&root, "end", &record->end) && record->held.count)
@@ -73,6 +74,8 @@ int sc_archive_record_text(const struct sc_log *log, const struct sc_archive_rec
 		sc_jsonw_u64(sc_jsonw_newline(&w), "seen_epoch", record->seen_epoch);
 	if (record->pending)
 		sc_jsonw_bool(sc_jsonw_newline(&w), "pending", true);
+	if (record->retention_us)
+		sc_jsonw_i64(sc_jsonw_newline(&w), "retention_us", record->retention_us);
 	if (record->shared_url_hash)
 		sc_jsonw_u64(sc_jsonw_newline(&w), "shared_url_hash", record->shared_url_hash);
 	if (sc_log_store(log)) { /* the one range that a leader of release 0.1 reads */

@@ -29,6 +29,7 @@ struct sc_archive_record {
 	bool pending;          /* that claim may not have reached the archive */
 	uint64_t start;        /* its first offset when that was last seen, for reports; 0: unknown */
 	uint64_t end;          /* after the last row that was seen in a segment there */
+	int64_t retention_us;  /* the stamp of the limits that were last seen there; 0: none */
 	struct sc_ranges held; /* shown to be there, expired there, or accepted as lost */
 	struct sc_ranges lost; /* missing there, whatever `held` says */
 	/* Of the store's record, or 0. */

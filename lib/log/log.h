@@ -162,6 +162,7 @@ struct sc_log_migration {
 	uint64_t message_max;     /* not 0: raise the limit to this in the same step; SC_E_CONFIG if lower */
 	bool fix_times;           /* if the log is ahead of the clock, correct it (log/times.h) */
 	struct sc_retention retention; /* a change; a retired log accepts it too */
+	int64_t archive_retention_us;  /* that change gets a stamp above this one, which the archive has */
 	uint64_t if_version;      /* not 0: SC_E_STALE unless this schema is in force */
 	bool dry;                 /* only say what would be */
 	void *arg;

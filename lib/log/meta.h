@@ -14,6 +14,9 @@
 #include "log/format/block.h"
 #include "log/log.h"
 
+#define SC_LOG_SETTINGS "log.json"
+#define SC_LOG_SETTINGS_COPY "log.copy.json"
+
 #define SC_LOG_FORMAT 1
 #define SC_LOG_FORMAT_SCHEMAS 2 /* the schema was changed; the rest is the same */
 #define SC_LOG_FORMAT_TYPES 3   /* some schema, current or earlier, has a nested or binary column */
@@ -62,6 +65,7 @@ struct sc_settings {
 	struct sc_retirement retired;
 	struct sc_replica_mark replica;
 	struct sc_retention retention;
+	int64_t retention_us; /* rises whenever limits are given, even the same or none; 0: no stamp */
 	bool widened; /* log.json needs SC_LOG_FORMAT_WIDENED */
 };
 void sc_settings_init(struct sc_settings *s);

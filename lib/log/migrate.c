@@ -8,6 +8,7 @@
  * know: it was checked by the old schema, and a rebuild of the index would take it.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "json/line.h"
@@ -171,6 +172,14 @@ static int check_limit(const struct sc_log *log, uint64_t limit, struct sc_err *
 	return SC_E_CONFIG;
 }
 
+static void change_limits(struct sc_settings *s, const struct sc_log_migration *m)
+{
+	int64_t latest_us = MAX(s->retention_us, m->archive_retention_us), now_us = sc_wall_us();
+
+	s->retention = sc_retention_changed(s->retention, &m->retention);
+	s->retention_us = MAX(now_us, sc_retention_stamp_after(latest_us));
+}
+
 /* MARK is NULL if the schema stays. */
 static int put_in_force(struct sc_log *log, struct sc_state *state,
 			const struct sc_schema_mark *mark, const struct sc_log_migration *m,
@@ -189,9 +198,8 @@ static int put_in_force(struct sc_log *log, struct sc_state *state,
 		rc = sc_settings_add(&log->settings, mark, err);
 	if (rc == 0 && m->message_max)
 		log->settings.message_max = m->message_max;
-	if (rc == 0)
-		log->settings.retention = sc_retention_changed(log->settings.retention,
-							       &m->retention);
+	if (rc == 0 && !sc_retention_is_empty(&m->retention))
+		change_limits(&log->settings, m);
 	return rc < 0 ? rc : sc_settings_share(log, state, err);
 }
 
@@ -249,7 +257,7 @@ int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *m,
 		mark.from = state.next > mark.from ? state.next : mark.from;
 		mark.text = sc_schema_text(next);
 	}
-	if (!m->dry && (new_schema || raised || fixed || retains))
+	if (!m->dry && (new_schema || raised || fixed || !sc_retention_is_empty(&m->retention)))
 		rc = put_in_force(log, &state, new_schema ? &mark : NULL, m, fixed, err);
 	if (rc == 0)
 		*ret_migrated = (struct sc_log_migrated){ mark.version, mark.from, d.changes,

@@ -49,6 +49,11 @@ struct sc_retention sc_retention_changed(struct sc_retention retention,
 	return retention;
 }
 
+int64_t sc_retention_stamp_after(int64_t stamp_us)
+{
+	return stamp_us < INT64_MAX ? stamp_us + 1 : stamp_us;
+}
+
 void sc_retention_put(const struct sc_retention *retention, struct sc_jsonw *w)
 {
 	if (sc_retention_is_empty(retention))

@@ -42,6 +42,8 @@ int sc_log_limits(struct sc_log *log, struct sc_keep *local, struct sc_keep *arc
 bool sc_retention_is_empty(const struct sc_retention *retention);
 bool sc_retention_same(const struct sc_retention *a, const struct sc_retention *b);
 struct sc_retention sc_retention_changed(struct sc_retention retention, const struct sc_retention *change);
+/* The stamp that follows STAMP_US, unless the clock is further. */
+int64_t sc_retention_stamp_after(int64_t stamp_us);
 /* Adds the member "retention", unless it is empty. A removed tier is null. */
 void sc_retention_put(const struct sc_retention *retention, struct sc_jsonw *w);
 /* Reads that member of ROOT, if it has one. False if any part of it is unknown or invalid. */

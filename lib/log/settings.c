@@ -68,6 +68,8 @@ int sc_settings_create(const struct sc_log_settings *given, struct sc_settings *
 	s->created_us = sc_wall_us();
 	s->network_ok = given->force_network_fs;
 	s->retention = sc_retention_changed(s->retention, &given->retention);
+	if (!sc_retention_is_empty(&given->retention))
+		s->retention_us = s->created_us;
 	if (given->message_max)
 		s->message_max = given->message_max;
 	if (given->journal_bytes)
@@ -222,7 +224,7 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 			struct sc_err *err)
 {
 	struct sc_json member;
-	uint64_t format = 0, created = 0;
+	uint64_t format = 0, created = 0, stamp = 0;
 	int rc;
 
 	if (!sc_json_get_u64(root, "format", &format))
@@ -242,8 +244,10 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 		return refuse(path, "created_us is not a time", err);
 	s->created_us = (int64_t)created;
 	s->widened = format == SC_LOG_FORMAT_WIDENED || sc_json_get_true(root, "widened");
-	if (!read_retention(root, format, &s->retention))
+	if (!read_retention(root, format, &s->retention) ||
+	    !read_u64(root, "retention_us", 0, INT64_MAX, &stamp))
 		return refuse(path, "its retention limits are missing or invalid", err);
+	s->retention_us = (int64_t)stamp;
 	rc = read_schemas(root, path, s, err);
 	if (rc == 0)
 		rc = sc_pair_list_read(root, "holes", path, &s->holes, err);
@@ -480,6 +484,8 @@ static int make_text(const struct sc_settings *s, bool portable, struct sc_bytes
 		if (s->widened) /* which the format no longer shows */
 			sc_jsonw_bool(sc_jsonw_newline(&w), "widened", true);
 	}
+	if (s->retention_us)
+		sc_jsonw_i64(sc_jsonw_newline(&w), "retention_us", s->retention_us);
 	if (s->retired.end_offset) {
 		sc_jsonw_object(sc_jsonw_newline(&w), "retired");
 		sc_jsonw_i64(&w, "at_us", s->retired.at_us);

@@ -77,10 +77,11 @@ void sc_replication_connect(struct sc_replication *r, struct sc_log *log);
 struct sc_change {
 	/* RETAIN is a migration with retention, which an older leader must refuse, not ignore. */
 	enum { SC_CHANGE_MIGRATE, SC_CHANGE_RETIRE, SC_CHANGE_REVIVE, SC_CHANGE_RETAIN } kind;
-	struct sc_span schema; /* these four as in struct sc_log_migration */
+	struct sc_span schema; /* these five as in struct sc_log_migration */
 	uint64_t message_max;
 	bool fix_times;
 	struct sc_retention retention;
+	int64_t archive_retention_us;
 };
 /* For a candidate, which makes the change itself if no other node leads. 1 if anything changed, or 0;
  * the replica then has the change. SC_E_TIMEOUT: it may have been made. */

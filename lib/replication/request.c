@@ -105,6 +105,7 @@ static int make_change(const struct sc_json *request, struct sc_log *log, struct
 	if (sc_json_get_kind(request, "schema", SC_JSON_OBJECT, &schema))
 		migration.schema = schema.text;
 	sc_json_get_u64(request, "message_max", &migration.message_max);
+	sc_json_get_i64(request, "archive_retention_us", &migration.archive_retention_us);
 	migration.fix_times = sc_json_get_true(request, "fix_times");
 	rc = sc_log_migrate(log, &migration, &migrated, err);
 	return rc < 0 ? rc
@@ -160,6 +161,7 @@ static int put_request(struct slot *slot, const char *id, const struct sc_change
 	sc_jsonw_u64(&w, "message_max", change->message_max);
 	sc_jsonw_bool(&w, "fix_times", change->fix_times);
 	sc_retention_put(&change->retention, &w);
+	sc_jsonw_i64(&w, "archive_retention_us", change->archive_retention_us);
 	rc = slot_replace(slot, &w, err);
 	return rc == SC_E_BUSY ? 0 : rc;
 }

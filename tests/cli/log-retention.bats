@@ -135,3 +135,43 @@ teardown() { sc_teardown; }
 	SC_LOG_OPTIONS='--keep-local 1h' sc-log migrate b/t --max-message 32M --options-file options
 	[[ $(field b .retention) == null ]]
 }
+
+stamp() { jq '.retention_us // 0' "$1/t/log.json"; }
+
+# Gives the archive record of node $1 a stamp that is far ahead of the clock.
+seen_ahead() {
+	sc-seal "$1/t" --archive ar
+	sed -i 's/^"epoch":/"retention_us":8000000000000000,&/' "$1/t/archive.json"
+}
+
+@test "every migration that names limits stamps them, above the archive's stamp" {
+	sc-log create b/t
+	[[ $(stamp b) == 0 && $(stamp a) == "$(jq .created_us a/t/log.json)" ]]
+	before=$(stamp a)
+	sc-log migrate a/t --max-message 32M
+	sc-log migrate a/t --keep-archive 1d --dry-run
+	(($(stamp a) == before))
+	sc-log migrate a/t --keep-archive forever
+	(($(stamp a) > before))
+
+	seen_ahead a
+	sc-log migrate a/t --keep-archive forever
+	(($(stamp a) == 8000000000000001))
+	sc-log migrate a/t --keep-local default --keep-archive default
+	(($(stamp a) == 8000000000000002))
+}
+
+@test "the stamp of unchanged limits reaches every replica" {
+	replication_setup
+	sc-log attach --store "$store" a/t
+	update b
+	(($(stamp b) == $(stamp a)))
+	seen_ahead b
+	node a
+	run -0 sc-log migrate --store "$store" b/t --keep-archive forever
+	[[ $output != *warning* ]]
+	update c
+	for node in a b c; do
+		(($(stamp $node) == 8000000000000001))
+	done
+}

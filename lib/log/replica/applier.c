@@ -187,6 +187,19 @@ static int flush(struct sc_applier *a, struct sc_err *err)
 	return rc < 0 ? rc : restart(a, err);
 }
 
+/* True if they changed. A leader of an older release stamps nothing. */
+static bool adopt_limits(struct sc_settings *s, const struct sc_settings *from)
+{
+	bool changed = !sc_retention_same(&s->retention, &from->retention);
+
+	s->retention = from->retention;
+	if (from->retention_us)
+		s->retention_us = from->retention_us;
+	else if (changed)
+		s->retention_us = sc_retention_stamp_after(s->retention_us);
+	return changed;
+}
+
 /* Under the log's lock. 1: the settings were changed. */
 static int change_settings(struct sc_applier *a, struct sc_state *state, uint64_t offset,
 			   struct sc_err *err)
@@ -215,8 +228,7 @@ static int change_settings(struct sc_applier *a, struct sc_state *state, uint64_
 		s->message_max = r->settings.message_max;
 		changed = true;
 	}
-	changed |= !sc_retention_same(&s->retention, &r->settings.retention);
-	s->retention = r->settings.retention;
+	changed |= adopt_limits(s, &r->settings);
 	for (size_t i = s->time_fixes.count; i < r->settings.time_fixes.count; i++) {
 		const uint64_t *fix = r->settings.time_fixes.items[i];
 
