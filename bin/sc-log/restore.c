@@ -204,7 +204,7 @@ static const char *archive_directory(const char *url, const char *path,
 	sc_path_base(path, name, sizeof(name));
 	sc_percent_decode(&decoded, sc_span_str(slash + 1), 0);
 	snprintf(inner, sizeof(inner), "%s%s", parent, slash);
-	if (strcmp(name, strncmp(url, "s3:", strlen("s3:")) ? last : slash + 1) != 0 ||
+	if (strcmp(name, sc_store_is_s3(url) ? slash + 1 : last) != 0 ||
 	    may_be_archive(inner, settings) || !may_be_archive(url, settings))
 		return url;
 	*slash = 0;

@@ -512,7 +512,7 @@ static int open_at(const char *url, const char *name, const struct sc_store_sett
 
 	if (!archive)
 		return sc_err_nomem(err, TRIED);
-	archive->can_list = strncasecmp(url, "http", 4) != 0;
+	archive->can_list = !sc_store_is_web(url);
 	archive->tail_bytes = TAIL_MIN;
 	rc = sc_archive_connect(archive, url, name, settings, err);
 	if (rc == 0)

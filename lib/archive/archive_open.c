@@ -1,7 +1,6 @@
 /* archive_open.c: opening an archive for its log, as its owner or as an observer. */
 #include <errno.h>
 #include <inttypes.h>
-#include <strings.h>
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
@@ -14,7 +13,7 @@ int sc_archive_begin(struct sc_archive *archive, struct sc_log *log, const char 
 		     const char *name, const struct sc_store_settings *settings, struct sc_err *err)
 {
 	archive->log = log;
-	archive->can_list = strncasecmp(url, "http", 4) != 0;
+	archive->can_list = !sc_store_is_web(url);
 	archive->listed_anew = true; /* it is compared once a run */
 	snprintf(archive->stream_id, sizeof(archive->stream_id), "%s", sc_log_stream_id(log));
 	return sc_archive_connect(archive, url, name, settings, err);
@@ -94,8 +93,7 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	struct sc_archive *archive;
 	int rc;
 
-	if (strncasecmp(url, "http", 4) == 0 &&
-	    !(how & SC_ARCHIVE_DRY && how & SC_ARCHIVE_OBSERVE)) {
+	if (sc_store_is_web(url) && !(how & SC_ARCHIVE_DRY && how & SC_ARCHIVE_OBSERVE)) {
 		sc_err_set(err, SC_E_USAGE, TRIED, "http and https are read-only");
 		sc_err_next(err, "specify a directory or s3://BUCKET/PREFIX");
 		return SC_E_USAGE;

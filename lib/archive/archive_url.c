@@ -113,14 +113,15 @@ bool sc_archive_is_directory(const char *path)
 /* The directory of the file:// URL that ends at END. */
 static bool stat_url(const char *url, const char *end, struct stat *ret_stat)
 {
-	const size_t scheme = strlen("file://");
-	char text[PATH_MAX];
-	struct sc_bytes path = sc_bytes_fixed(text, sizeof(text));
+	char parent[SC_STORE_URL_SIZE];
+	struct sc_place place = { 0 };
+	bool found;
 
-	return !strncmp(url, "file:///", scheme + 1) &&
-	       sc_percent_decode(&path, sc_span(url + scheme, (size_t)(end - url) - scheme), 0) ==
-		       0 &&
-	       sc_bytes_putc(&path, 0) == 0 && stat(text, ret_stat) == 0;
+	snprintf(parent, sizeof(parent), "%.*s", (int)(end - url), url);
+	found = sc_store_is_directory(parent) && sc_place_parse(parent, &place, NULL) == 0 &&
+		stat(place.path, ret_stat) == 0;
+	sc_place_done(&place);
+	return found;
 }
 
 /* The recorded directory may hang, and is not needed for a new archive. */

@@ -311,7 +311,7 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 		rc = sc_archive_record_read(log, &record, err);
 	/* A replica may only have heard of a directory on another machine. */
 	if (rc == 0 && (record.epoch || record.seen_epoch || record.held.count) &&
-	    !record.pending && !strncmp(record.url, "file:", strlen("file:")))
+	    !record.pending && sc_store_is_directory(record.url))
 		rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive,
 					   err);
 	if (archive)

@@ -6,6 +6,7 @@
  */
 #include "cast/stream_internal.h"
 #include "log/seal/table_record.h"
+#include "store/store.h"
 
 /* Clients of protocols 1 and 2 read only S3, and append a name to the URL themselves. */
 static int announce_parent(const char *location, const char *name, struct sc_greeting *g,
@@ -13,7 +14,7 @@ static int announce_parent(const char *location, const char *name, struct sc_gre
 {
 	const char *slash = strrchr(location, '/');
 
-	if (strncmp(location, "s3://", 5) != 0 || strcmp(slash + 1, name) != 0)
+	if (!sc_store_is_s3(location) || strcmp(slash + 1, name) != 0)
 		return 0;
 	if (g->wire == 1 && !sc_span_is(g->stream, name)) /* it appends the stream's name */
 		return 0;

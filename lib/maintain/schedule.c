@@ -182,9 +182,8 @@ static bool any_task_can_end(const struct sc_schedule *s)
 	const struct sc_schedule_entry *e;
 
 	TAILQ_FOREACH(e, &s->entries, link)
-		if (e->task->state != SC_TASK_IDLE &&
-		    (!sc_stall_exists(&e->task->watch) ||
-		     strncmp(e->task->watch.url, "file:", 5) != 0))
+		if (e->task->state != SC_TASK_IDLE && (!sc_stall_exists(&e->task->watch) ||
+						       !sc_store_is_directory(e->task->watch.url)))
 			break;
 	return e;
 }

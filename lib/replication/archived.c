@@ -108,7 +108,7 @@ int sc_archived_exchange(struct sc_site *site, const struct sc_log *log,
 
 void sc_archived_warn_local(const struct sc_site *site, const struct sc_archive_record *record)
 {
-	if (!sc_store_folder(site->bucket.store) && !strncmp(record->url, "file:", strlen("file:")))
+	if (!sc_store_folder(site->bucket.store) && sc_store_is_directory(record->url))
 		site->o->say(
 			SC_WARNING, NULL,
 			"the store does not keep the rows that are in archive '%s'; unless that "

@@ -116,7 +116,7 @@ static int fill_gap(struct sc_site *site, struct sc_applier *a, const struct sc_
 		     "reading offsets %" PRIu64 " to %" PRIu64 " from archive '%s'", state->offset,
 		     base->next - 1, url);
 	rc = sc_archive_open_noted(a->log, url, &settings, &archive, err);
-	if (rc == SC_E_NOLOG && strncmp(url, "file:", 5) == 0)
+	if (rc == SC_E_NOLOG && sc_store_is_directory(url))
 		return refuse_gap(a, state->offset, base, "its archive is not on this machine",
 				  err);
 	if (rc == SC_E_NOLOG)

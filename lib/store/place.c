@@ -224,39 +224,64 @@ bool sc_store_is_url(const char *text)
 	return len > 1 && text[len] == ':' && text[len + 1] == '/';
 }
 
+static const struct scheme {
+	const char *prefix;
+	enum sc_place_kind kind;
+	int (*parse)(const char *url, const char *rest, struct sc_place *p, struct sc_err *err);
+} known_schemes[] = {
+	{ "file:", SC_PLACE_FOLDER, parse_folder },
+	{ "s3:", SC_PLACE_S3, parse_s3 },
+	{ "https:", SC_PLACE_WEB, parse_web },
+	{ "http:", SC_PLACE_WEB, parse_web },
+};
+
+static const struct scheme *scheme_of(const char *url)
+{
+	for (size_t i = 0; i < SC_COUNT(known_schemes); i++)
+		if (sc_span_starts_nocase(sc_span_str(url), known_schemes[i].prefix))
+			return &known_schemes[i];
+	return NULL;
+}
+
+static bool is_kind(const char *url, enum sc_place_kind kind)
+{
+	const struct scheme *scheme = scheme_of(url);
+
+	return scheme && scheme->kind == kind;
+}
+
+bool sc_store_is_directory(const char *url)
+{
+	return is_kind(url, SC_PLACE_FOLDER);
+}
+
+bool sc_store_is_s3(const char *url)
+{
+	return is_kind(url, SC_PLACE_S3);
+}
+
+bool sc_store_is_web(const char *url)
+{
+	return is_kind(url, SC_PLACE_WEB);
+}
+
 int sc_place_parse(const char *url, struct sc_place *ret_place, struct sc_err *err)
 {
-	static const struct {
-		const char *scheme;
-		enum sc_place_kind kind;
-		int (*parse)(const char *url, const char *rest, struct sc_place *p,
-			     struct sc_err *err);
-	} known[] = {
-		{ "file:", SC_PLACE_FOLDER, parse_folder },
-		{ "s3:", SC_PLACE_S3, parse_s3 },
-		{ "https:", SC_PLACE_WEB, parse_web },
-		{ "http:", SC_PLACE_WEB, parse_web },
-	};
+	const struct scheme *scheme = scheme_of(url);
 	struct sc_place place = { 0 };
+	int rc;
 
 	if (strlen(url) >= URL_MAX)
 		return refused(err, NULL, "it is too long");
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-		size_t len = strlen(known[i].scheme);
-		int rc;
-
-		if (strncasecmp(url, known[i].scheme, len) != 0)
-			continue;
-		place.kind = known[i].kind;
-		rc = known[i].parse(url, url + len, &place, err);
-		if (rc < 0)
-			sc_place_done(&place);
-		else
-			*ret_place = place;
-		return rc;
-	}
-	/* not shown: it may hold a password */
-	return refused(err, NULL, "its scheme must be file, s3, https or http");
+	if (!scheme) /* not shown: it may hold a password */
+		return refused(err, NULL, "its scheme must be file, s3, https or http");
+	place.kind = scheme->kind;
+	rc = scheme->parse(url, url + strlen(scheme->prefix), &place, err);
+	if (rc < 0)
+		sc_place_done(&place);
+	else
+		*ret_place = place;
+	return rc;
 }
 
 void sc_place_done(struct sc_place *place)

@@ -75,6 +75,10 @@ struct sc_store_info {
 };
 
 bool sc_store_is_url(const char *text); /* SCHEME:..., so not the path of a log */
+/* The kind of a URL, by its scheme alone. All are false for a path. */
+bool sc_store_is_directory(const char *url);
+bool sc_store_is_s3(const char *url);
+bool sc_store_is_web(const char *url);
 /*
  * For command lines: if *LOCATION is a path, writes its absolute file:// URL to BUFFER and points
  * *LOCATION there. A URL or NULL is left as it is. Creates nothing. SC_E_USAGE for a mistyped URL.

@@ -17,7 +17,6 @@
 #include "archive/restore/restore.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
@@ -387,8 +386,7 @@ static int connect_archive(struct sc_restore *r, const char *url, struct sc_err 
 	name = strrchr(found->url, '/') + 1;
 	text = sc_bytes_fixed(record->url, sizeof(record->url) - 1);
 	sc_bytes_put(&text, found->url, (size_t)(name - found->url));
-	if (!strncmp(url, "s3:", strlen("s3:")) ||
-	    sc_percent_decode(&text, sc_span_str(name), 0) < 0)
+	if (sc_store_is_s3(url) || sc_percent_decode(&text, sc_span_str(name), 0) < 0)
 		sc_bytes_puts(&text, name);
 	sc_archive_close(found);
 	sc_archive_record_directory(record, directory);
@@ -403,7 +401,7 @@ int sc_log_restore(const char *path, const char *url, const struct sc_restore_op
 	int rc = sc_build_new(path, TRIED, &r.build, err);
 
 	memset(ret_report, 0, sizeof(*ret_report));
-	if (rc == 0 && !options->copy && strncasecmp(url, "http", 4) == 0) {
+	if (rc == 0 && !options->copy && sc_store_is_web(url)) {
 		rc = sc_err_set(err, SC_E_USAGE, TRIED,
 				"a restore must write to the archive, and https is read-only");
 		sc_err_next(err, "specify its directory or s3:// URL, or add --copy");

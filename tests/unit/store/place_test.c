@@ -27,6 +27,30 @@ static const char *parsed(const char *url)
 	return out;
 }
 
+TEST(kinds)
+{
+	static const struct {
+		const char *url;
+		bool directory, s3, web;
+	} cases[] = {
+		{ "file:///a", .directory = true },
+		{ "FILE://localhost/a", .directory = true },
+		{ "s3://bucket/a", .s3 = true },
+		{ "S3://bucket", .s3 = true },
+		{ "http://host/a", .web = true },
+		{ "HTTPS://host", .web = true },
+		{ .url = "httpd/logs" },
+		{ .url = "/file:" },
+		{ .url = "" },
+	};
+
+	for (size_t i = 0; i < SC_COUNT(cases); i++) {
+		CHECK_INT(sc_store_is_directory(cases[i].url), cases[i].directory);
+		CHECK_INT(sc_store_is_s3(cases[i].url), cases[i].s3);
+		CHECK_INT(sc_store_is_web(cases[i].url), cases[i].web);
+	}
+}
+
 TEST(folders)
 {
 	CHECK_STR(parsed("file:///a/b"), "file:///a/b|/a/b|-|-|-|-|-");
