@@ -429,10 +429,14 @@ static int replace_lost(struct sc_upkeep *u, struct sc_upkeep_side *side, struct
 		struct sc_iceberg_file file = sc_iceberg_view(side->table)->files[i];
 		struct sc_store_info info;
 		char key[SC_STORE_KEY_MAX];
+		bool thorough = u->job->check_archive ||
+				sc_upkeep_scrubs(side->scrub, side->summary.first, file.first);
 
+		if (side->archive && !thorough)
+			continue;
 		make_key(side, &file, key);
 		rc = sc_store_head(side->store, key, &info, err);
-		if (rc == 0 && u->job->check_archive)
+		if (rc == 0 && thorough)
 			rc = check_contents(side->store, key, &file, err);
 		if (rc == 0 ? info.size == file.size : rc != SC_E_NOLOG && rc != SC_E_DATA)
 			continue;
@@ -474,7 +478,7 @@ int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struc
 		rc = share_all(u, side, err);
 	if (rc == 0)
 		rc = add_missing(u, side, UINT64_MAX, err);
-	if (rc == 0 && (!side->archive || u->job->check_archive))
+	if (rc == 0)
 		rc = replace_lost(u, side, err);
 	return rc < 0 ? rc : merge_and_cut(u, side, err);
 }

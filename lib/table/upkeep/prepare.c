@@ -117,6 +117,49 @@ static bool has_file(const struct sc_log *log, const char *name)
 	return access(path, F_OK) == 0;
 }
 
+/* Whether SCRUB selects a part of the table at PREFIX in STORE, whose offsets are those of GOAL. */
+static bool has_scrub_work(struct sc_store *store, const char *prefix, struct sc_upkeep_range scrub,
+			   const struct sc_tables_summary *goal)
+{
+	const struct sc_iceberg_view *view;
+	struct sc_iceberg *table;
+	bool found = false;
+
+	if (sc_upkeep_scrubs(scrub, goal->first, 0))
+		return true;
+	if (scrub.first >= scrub.next || scrub.next <= goal->first || scrub.first >= goal->next)
+		return false;
+	if (sc_iceberg_open(store, &(struct sc_iceberg_options){ .prefix = prefix }, &table, NULL) <
+	    0)
+		return true;
+	view = sc_iceberg_view(table);
+	for (size_t i = 0; i < view->file_count; i++)
+		found |= sc_upkeep_scrubs(scrub, goal->first, view->files[i].first);
+	sc_iceberg_close(table);
+	return found;
+}
+
+static bool is_local_due(const struct sc_upkeep_job *job, const struct sc_tables_summary *have,
+			 const struct sc_tables_summary *goal)
+{
+	struct sc_store *store = NULL;
+	bool due = !is_current(have, goal) || sc_upkeep_open_store(job->path, &store, NULL) < 0 ||
+		   has_scrub_work(store, NULL, job->scrub[SC_UPKEEP_LOCAL], goal);
+
+	sc_store_close(store);
+	return due;
+}
+
+static bool is_archive_due(const struct sc_upkeep_job *job, const struct sc_archive *archive,
+			   const struct sc_tables_summary *have,
+			   const struct sc_tables_summary *goal)
+{
+	struct sc_archive_host host = sc_archive_host(archive);
+
+	return job->check_archive || !is_current(have, goal) ||
+	       has_scrub_work(host.store, host.prefix, job->scrub[SC_UPKEEP_ARCHIVE], goal);
+}
+
 static void predict(const struct sc_tables_summary *have, const struct sc_tables_summary *goal,
 		    bool deleted, struct sc_upkeep_step *steps)
 {
@@ -160,8 +203,8 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 	if (now->archive)
 		sc_upkeep_archive_goal(now->archive, &remote);
 	job->archive = now->archive &&
-		       (changed || job->check_archive || !is_current(&record.archive, &remote));
-	rc = changed || job->archive || !is_current(&record.local, &local);
+		       (changed || is_archive_due(job, now->archive, &record.archive, &remote));
+	rc = changed || job->archive || is_local_due(job, &record.local, &local);
 	if (!now->dry)
 		return rc;
 

@@ -66,6 +66,7 @@ static int open_local(struct sc_upkeep *u, struct sc_err *err)
 	int rc = sc_upkeep_open_store(u->job->path, &side->store, err);
 
 	side->steps = u->report->steps[SC_UPKEEP_LOCAL];
+	side->scrub = u->job->scrub[SC_UPKEEP_LOCAL];
 	side->options = (struct sc_iceberg_options){ .prefix = "",
 						     .stream_id = sc_log_stream_id(u->log),
 						     .write = true };
@@ -98,6 +99,7 @@ static int open_remote(struct sc_upkeep *u, struct sc_err *err)
 	host = sc_archive_host(side->archive);
 	side->store = host.store;
 	side->steps = u->report->steps[SC_UPKEEP_ARCHIVE];
+	side->scrub = u->job->scrub[SC_UPKEEP_ARCHIVE];
 	side->options = u->local.options;
 	side->options.prefix = host.prefix;
 	side->options.fence = fence;

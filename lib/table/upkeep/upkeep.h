@@ -31,6 +31,11 @@ struct sc_upkeep_job {
 	uint64_t floor;                /* retention is deleting the local rows below it */
 	bool archive;                  /* also update the table of the recorded archive */
 	bool check_archive;            /* and replace its lost data files */
+	/* Verifies the data files that begin at these offsets, and the metadata if they include the
+	 * table's first. What is damaged is recreated. */
+	struct sc_upkeep_range {
+		uint64_t first, next;
+	} scrub[SC_UPKEEP_TABLES];
 };
 
 /* Start with zeroes. Another process may watch the progress in shared memory. */
@@ -54,8 +59,8 @@ struct sc_upkeep_moment {
 	uint64_t archive_floor;           /* what a dry run would have raised it to, or 0 */
 };
 /*
- * Sets job->archive, and returns 1 if there is work, judged by local files alone. A dry run returns
- * 0 and puts the expected steps in REPORT.
+ * Sets job->archive, and returns 1 if there is work, judged by local files alone unless the archive
+ * is scrubbed. A dry run returns 0 and puts the expected steps in REPORT.
  */
 int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *job,
 		      struct sc_upkeep_report *report, struct sc_err *err);

@@ -24,6 +24,7 @@ struct sc_upkeep_side {
 	size_t count, cap;
 	struct sc_tables_summary summary; /* first and next are the offsets to cover */
 	struct sc_upkeep_step *steps;
+	struct sc_upkeep_range scrub;
 	struct sc_iceberg_file *staged; /* while set, new files wait here for one commit; owns the stats */
 	size_t staged_count;
 };
@@ -44,6 +45,14 @@ static inline void sc_upkeep_path(const struct sc_log *log, char ret_path[PATH_M
 {
 	if (snprintf(ret_path, PATH_MAX, "%s/%s", sc_log_path(log), name) >= PATH_MAX)
 		ret_path[0] = '\0';
+}
+
+/* Whether SCRUB selects what begins at OFFSET in a table whose first retained offset is FIRST. */
+static inline bool sc_upkeep_scrubs(struct sc_upkeep_range scrub, uint64_t first, uint64_t offset)
+{
+	uint64_t start = offset > first ? offset : first;
+
+	return scrub.first <= start && start < scrub.next;
 }
 
 /* As sc_owner_open, with the ownership of the log's files. */

@@ -190,6 +190,30 @@ TEST(a_replaced_owner_updates_only_its_local_table)
 	log_done();
 }
 
+TEST(a_scrub_is_work_only_if_a_file_begins_in_its_range)
+{
+	static const struct {
+		struct sc_upkeep_range range;
+		int due;
+	} cases[] = { { { 0, 0 }, 0 },  { { 1, 1 }, 0 },   { { 0, 2 }, 1 },
+		      { { 2, 11 }, 0 }, { { 11, 12 }, 1 }, { { 12, UINT64_MAX }, 0 } };
+
+	setup();
+	for (int i = 0; i < 2; i++) {
+		seal(10);
+		CHECK_OK(update(), &err);
+	}
+	for (int table = 0; table < SC_UPKEEP_TABLES; table++) {
+		for (size_t i = 0; i < SC_COUNT(cases); i++) {
+			job.scrub[table] = cases[i].range;
+			seal(0);
+			CHECK_INT(due, cases[i].due);
+			CHECK_INT(job.archive, due && table == SC_UPKEEP_ARCHIVE);
+		}
+	}
+	log_done();
+}
+
 static char saved[300];
 
 static void reset(void)
