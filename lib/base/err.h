@@ -63,6 +63,7 @@ enum sc_code {
 	X(NO_LOG, NULL)       /* nothing at the path is or was a log */ \
 	X(NO_STORE, NULL)     /* the prefix holds no store */ \
 	X(NO_BUCKET, NULL) \
+	X(OFFLINE, "offline") /* the object is in an offline storage class */ \
 	X(SYNTAX, NULL)       /* invalid JSON; `first` is the byte position */ \
 	X(STALE_CURSOR, NULL) /* the hint is to remove a cursor file */ \
 	X(GAP, "gap")         /* no rows from `first` to `last` */ \

@@ -3,10 +3,13 @@
  *
  * Each part goes up with its own checksums and is tried again by itself. The object appears when
  * the upload is completed, whole, and only then is a condition looked at; an upload that fails is
- * aborted, so that nobody pays for its parts.
+ * aborted, so that nobody pays for its parts. All parts are hashed first, because the request that
+ * begins an upload carries the object's metadata.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/file.h"
 #include "base/hex.h"
 #include "base/parse.h"
 #include "store/store_internal.h"
@@ -21,12 +24,14 @@
 struct upload {
 	struct sc_store *store;
 	const char *key;
+	const struct sc_source *source;
+	uint64_t part_bytes;
+	unsigned parts;
+	struct sc_sums whole, *part_sums;
+	char etag[48];          /* the MD5 of the parts' MD5s, and their number */
+	struct sc_s3_want want; /* refers to `whole` and `etag` */
 	char id[ID_TEXT];
 	struct sc_bytes done; /* the XML that completes it */
-	struct sc_digest *whole,
-		*parts_md5s; /* of the object; of its parts' MD5s, one after the other */
-	bool has_md5;
-	unsigned parts;
 };
 
 static bool encode_id(char ret_text[ID_TEXT], struct sc_span id)
@@ -52,15 +57,20 @@ static int read_id(void *arg, const struct sc_xml *xml, struct sc_err *err)
 static int begin(struct upload *u, struct sc_err *err)
 {
 	static const struct sc_source nothing = { .data = "", .fd = -1 };
+	char uploaded[SC_S3_UPLOADED_SIZE];
 	struct sc_s3_call call = { .method = "POST",
 				   .key = u->key,
 				   .query = "uploads=",
 				   .tried = TRIED,
 				   .body = &nothing,
-				   .headers = { "Content-Type: application/octet-stream" } };
+				   .headers = { "Content-Type: application/octet-stream",
+						uploaded } };
 	struct sc_answer a;
-	int rc = sc_s3_call(u->store, &call, &a, err);
+	int rc;
 
+	sc_s3_uploaded_header(&u->want, uploaded);
+	u->id[0] = 0;
+	rc = sc_s3_call(u->store, &call, &a, err);
 	if (rc == 0 && sc_xml_read(sc_bytes_span(&a.body), read_id, u, err) < 0)
 		rc = sc_store_on(u->store, u->key, err);
 	sc_request_answer_done(&a);
@@ -91,6 +101,48 @@ static int add_to_whole(void *whole, struct sc_span chunk, uint64_t at, struct s
 	return sc_digest_put(whole, chunk.data, chunk.len, err);
 }
 
+static struct sc_source part_of(const struct upload *u, unsigned index)
+{
+	struct sc_source part = *u->source;
+	uint64_t at = index * u->part_bytes;
+
+	part.len = part.len - at < u->part_bytes ? part.len - at : u->part_bytes;
+	part.at += at;
+	if (part.fd < 0)
+		part.data += at;
+	return part;
+}
+
+static int hash_parts(struct upload *u, struct sc_err *err)
+{
+	struct sc_digest *whole = NULL, *md5s = NULL;
+	struct sc_sums of_md5s = { .has_md5 = false };
+	int rc = sc_digest_new(&whole, err);
+
+	if (rc == 0)
+		rc = sc_digest_new(&md5s, err);
+	for (unsigned i = 0; rc == 0 && i < u->parts; i++) {
+		struct sc_source part = part_of(u, i);
+
+		rc = sc_digest_source(&part, add_to_whole, whole, &u->part_sums[i], err);
+		if (rc == 0)
+			rc = sc_digest_put(md5s, u->part_sums[i].md5, sizeof(of_md5s.md5), err);
+	}
+	if (rc == 0)
+		rc = sc_digest_end(whole, &u->whole, err);
+	if (rc == 0)
+		rc = sc_digest_end(md5s, &of_md5s, err);
+	u->want = (struct sc_s3_want){ .size = u->source->len, .sums = &u->whole };
+	if (of_md5s.has_md5) {
+		sc_hex_encode(u->etag, of_md5s.md5, sizeof(of_md5s.md5));
+		snprintf(u->etag + 32, sizeof(u->etag) - 32, "-%u", u->parts);
+		u->want.multipart_etag = u->etag;
+	}
+	sc_digest_free(md5s);
+	sc_digest_free(whole);
+	return rc < 0 ? sc_store_on(u->store, u->key, err) : 0;
+}
+
 static int put_escaped(struct sc_bytes *xml, const char *text)
 {
 	int rc = 0;
@@ -104,64 +156,36 @@ static int put_escaped(struct sc_bytes *xml, const char *text)
 	return rc;
 }
 
-static int put_part(struct upload *u, const struct sc_source *part, struct sc_err *err)
+static int put_part(struct upload *u, unsigned index, struct sc_err *err)
 {
-	struct sc_s3_call call = { .method = "PUT", .key = u->key, .tried = TRIED, .body = part };
+	struct sc_source part = part_of(u, index);
+	struct sc_s3_call call = { .method = "PUT", .key = u->key, .tried = TRIED, .body = &part };
 	struct sc_s3_sum_headers headers;
 	char query[QUERY_TEXT];
-	struct sc_sums sums;
 	struct sc_answer a;
-	int rc = sc_digest_source(part, add_to_whole, u->whole, &sums, err);
+	int rc;
 
-	if (rc == 0)
-		rc = sc_digest_put(u->parts_md5s, sums.md5, sizeof(sums.md5), err);
-	if (rc < 0)
-		return sc_store_on(u->store, u->key, err);
-	sc_s3_sum_headers(&sums, &headers);
-	u->has_md5 = sums.has_md5;
-	u->parts++;
-	snprintf(query, sizeof(query), "partNumber=%u&uploadId=%s", u->parts, u->id);
+	snprintf(query, sizeof(query), "partNumber=%u&uploadId=%s", index + 1, u->id);
 	call.query = query;
-	call.sums = &sums;
+	call.sums = &u->part_sums[index];
+	sc_s3_sum_headers(call.sums, &headers);
 	call.headers[0] = headers.md5[0] ? headers.md5 : NULL;
 	rc = sc_s3_call(u->store, &call, &a, err);
 	if (rc == 0 && !a.etag[0]) {
 		rc = sc_err_set(err, SC_E_PROTOCOL, TRIED,
-				"the server returned no ETag for part %u", u->parts);
+				"the server returned no ETag for part %u", index + 1);
 		sc_store_on(u->store, u->key, err);
 	}
 	if (rc == 0 &&
-	    (sc_bytes_putf(&u->done, "<Part><PartNumber>%u</PartNumber><ETag>", u->parts) < 0 ||
+	    (sc_bytes_putf(&u->done, "<Part><PartNumber>%u</PartNumber><ETag>", index + 1) < 0 ||
 	     put_escaped(&u->done, a.etag) < 0 || sc_bytes_puts(&u->done, "</ETag></Part>") < 0))
 		rc = sc_err_nomem(err, TRIED);
 	sc_request_answer_done(&a);
 	return rc;
 }
 
-/* Holds what went up, whatever the answer said. */
-static int verify(struct upload *u, uint64_t size, struct sc_store_info *ret_info,
-		  struct sc_err *err)
-{
-	struct sc_sums whole, parts;
-	struct sc_s3_want want = { .size = size, .sums = &whole };
-	char etag[64];
-	int rc = sc_digest_end(u->whole, &whole, err);
-
-	if (rc == 0)
-		rc = sc_digest_end(u->parts_md5s, &parts, err);
-	if (rc < 0)
-		return rc;
-	if (u->has_md5) {
-		etag[0] = '"';
-		sc_hex_encode(etag + 1, parts.md5, sizeof(parts.md5));
-		snprintf(etag + 33, sizeof(etag) - 33, "-%u\"", u->parts);
-		want.multipart_etag = etag;
-	}
-	return sc_s3_holds(u->store, u->key, &want, ret_info, err);
-}
-
 /* *RET_OVER: the upload is no more, so there is nothing to abort. */
-static int complete(struct upload *u, uint64_t size, const char *only_if, bool *ret_over,
+static int complete(struct upload *u, const char *only_if, bool *ret_over,
 		    struct sc_store_info *ret_info, struct sc_err *err)
 {
 	struct sc_source body = { .data = u->done.data, .fd = -1, .len = u->done.len };
@@ -184,12 +208,12 @@ static int complete(struct upload *u, uint64_t size, const char *only_if, bool *
 	rc = sc_s3_call_if(u->store, &call, only_if, &a, err);
 	*ret_over = rc == 0;
 	if (rc == 0) {
-		rc = verify(u, size, ret_info, err);
+		rc = sc_s3_holds(u->store, u->key, &u->want, ret_info, err);
 	} else if ((rc == SC_E_BUSY || rc == SC_E_NOLOG) && a.tries > 1) {
 		/* an earlier try, of which no answer came, may have completed it */
 		struct sc_err other;
 
-		if (verify(u, size, ret_info, &other) == 0) {
+		if (sc_s3_holds(u->store, u->key, &u->want, ret_info, &other) == 0) {
 			*ret_over = true;
 			rc = 0;
 		}
@@ -198,27 +222,18 @@ static int complete(struct upload *u, uint64_t size, const char *only_if, bool *
 	return rc;
 }
 
-static int put_parts(struct upload *u, const struct sc_source *source, struct sc_err *err)
+static int put_parts(struct upload *u, struct sc_err *err)
 {
-	uint64_t part_bytes = u->store->settings.part_bytes;
 	int rc = 0;
 
-	if (source->len / PARTS_MAX >= part_bytes)
-		part_bytes = source->len / PARTS_MAX + 1;
+	sc_bytes_clear(&u->done);
 	if (sc_bytes_puts(
 		    &u->done,
 		    "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">") <
 	    0)
 		return sc_err_nomem(err, TRIED);
-	for (uint64_t at = 0; rc == 0 && at < source->len; at += part_bytes) {
-		struct sc_source part = *source;
-
-		part.len = source->len - at < part_bytes ? source->len - at : part_bytes;
-		part.at += at;
-		if (part.fd < 0)
-			part.data += at;
-		rc = put_part(u, &part, err);
-	}
+	for (unsigned i = 0; rc == 0 && i < u->parts; i++)
+		rc = put_part(u, i, err);
 	if (rc == 0 && sc_bytes_puts(&u->done, "</CompleteMultipartUpload>") < 0)
 		rc = sc_err_nomem(err, TRIED);
 	return rc;
@@ -241,32 +256,41 @@ static int look_first(struct sc_store *store, const char *key, struct sc_err *er
 	return rc;
 }
 
+static int upload_once(struct upload *u, const char *only_if, struct sc_store_info *ret_info,
+		       struct sc_err *err)
+{
+	bool over = false;
+	int rc = begin(u, err);
+
+	if (rc < 0)
+		return rc;
+	rc = put_parts(u, err);
+	if (rc == 0)
+		rc = complete(u, only_if, &over, ret_info, err);
+	if (!over && abort_upload(u->store, u->key, u->id, true, NULL) < 0)
+		sc_err_field_str(err, "unfinished_upload", u->id);
+	return rc;
+}
+
 int sc_multipart_put(struct sc_store *store, const char *key, const struct sc_source *source,
 		     const char *only_if, struct sc_store_info *ret_info, struct sc_err *err)
 {
-	struct upload u = { .store = store, .key = key };
-	bool over = true;
-	int rc = 0;
+	struct upload u = { .store = store, .key = key, .source = source };
+	int rc = only_if && !strcmp(only_if, "*") ? look_first(store, key, err) : 0;
 
+	if (rc < 0)
+		return rc;
+	u.part_bytes = store->settings.part_bytes;
+	if (source->len / PARTS_MAX >= u.part_bytes)
+		u.part_bytes = source->len / PARTS_MAX + 1;
+	u.parts = (unsigned)((source->len + u.part_bytes - 1) / u.part_bytes);
+	u.part_sums = sc_calloc(u.parts, sizeof(*u.part_sums));
 	sc_bytes_init(&u.done, PARTS_MAX * (SC_STORE_ETAG_SIZE * 6 + 80));
-	rc = sc_digest_new(&u.whole, err);
+	rc = u.part_sums ? hash_parts(&u, err) : sc_err_nomem(err, TRIED);
 	if (rc == 0)
-		rc = sc_digest_new(&u.parts_md5s, err);
-	if (rc == 0 && only_if && !strcmp(only_if, "*"))
-		rc = look_first(store, key, err);
-	if (rc == 0)
-		rc = begin(&u, err);
-	if (rc == 0) {
-		over = false;
-		rc = put_parts(&u, source, err);
-	}
-	if (rc == 0)
-		rc = complete(&u, source->len, only_if, &over, ret_info, err);
-	if (!over && abort_upload(store, key, u.id, true, NULL) < 0)
-		sc_err_field_str(err, "unfinished_upload", u.id);
-	sc_digest_free(u.whole);
-	sc_digest_free(u.parts_md5s);
+		rc = upload_once(&u, only_if, ret_info, err);
 	sc_bytes_done(&u.done);
+	free(u.part_sums);
 	return rc;
 }
 

@@ -172,6 +172,8 @@ static void take_header(const struct turn *t, struct sc_span name, struct sc_spa
 			a->retry_after_ms = (date_us(lib, value) - sc_wall_us()) / 1000;
 	} else if (sc_span_is_nocase(name, "x-amz-checksum-sha256")) {
 		sc_span_copy(a->sha256, sizeof(a->sha256), value);
+	} else if (sc_span_is_nocase(name, SC_REQUEST_UPLOADED)) {
+		sc_span_copy(a->uploaded, sizeof(a->uploaded), value);
 	} else if (sc_span_is_nocase(name, "x-amz-bucket-region")) {
 		sc_span_copy(a->region, sizeof(a->region), value);
 	} else if (sc_span_is_nocase(name, "content-encoding")) {

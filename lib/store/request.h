@@ -26,6 +26,8 @@
 #include "store/store.h"
 
 #define SC_REQUEST_HEADERS_MAX 12
+/* User metadata, "SHA256,ETAG": the checksums that a server may report for the uploaded bytes. */
+#define SC_REQUEST_UPLOADED "x-amz-meta-sc-checksums"
 
 struct sc_link;
 
@@ -55,6 +57,7 @@ struct sc_answer {
 	int64_t retry_after_ms;  /* -1: not told */
 	char etag[SC_STORE_ETAG_SIZE];
 	char sha256[128];        /* x-amz-checksum-sha256 */
+	char uploaded[128];      /* SC_REQUEST_UPLOADED */
 	char region[68];         /* x-amz-bucket-region */
 	char code[64];           /* S3's, set by the judge */
 	bool encoded;            /* Content-Encoding: the bytes are not the object's */

@@ -3,7 +3,8 @@
  *
  * An upload carries only one checksum, MD5 or SHA-256, because Cloudflare R2 rejects two. The
  * server is then asked for the object's size and checksum. If it returns none that can be compared
- * (an encrypting server's ETag is not an MD5), the object is read back.
+ * (an encrypting server's ETag is not an MD5), the object is read back. Both checksums are also
+ * stored as user metadata, so that the same comparison is possible later, without the local file.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,22 +231,20 @@ int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_
 /* --- what is there
  * ------------------------------------------------------------------------------------------- */
 
-/* CHECKSUM: room for x-amz-checksum-sha256, or NULL. */
+/* RET_SUMS, unless NULL, gets the response's headers, with the stored checksums. */
 static int head(struct sc_store *store, const char *key, struct sc_store_info *ret_info,
-		char *ret_checksum, size_t checksum_size, struct sc_err *err)
+		struct sc_answer *ret_sums, struct sc_err *err)
 {
 	struct sc_s3_call call = { .method = "HEAD",
 				   .key = key,
 				   .tried = "cannot look up",
-				   .headers = { ret_checksum ? "x-amz-checksum-mode: ENABLED"
-							     : NULL } };
+				   .headers = { ret_sums ? "x-amz-checksum-mode: ENABLED"
+							 : NULL } };
 	struct sc_answer a;
 	int rc = sc_s3_call(store, &call, &a, err);
 
 	if (rc == 0) {
 		rc = sc_fetch_head_result(store, key, &a, ret_info, err);
-		if (ret_checksum)
-			snprintf(ret_checksum, checksum_size, "%s", a.sha256);
 	} else if (rc == SC_E_NOLOG) {
 		/* the answer to HEAD has no body to say which of them */
 		sc_err_set(err, rc, call.tried, "no such object, or no such bucket");
@@ -253,51 +252,76 @@ static int head(struct sc_store *store, const char *key, struct sc_store_info *r
 		sc_err_field_int(err, "http_status", 404);
 	}
 	sc_request_answer_done(&a);
+	if (ret_sums)
+		*ret_sums = a;
 	return rc;
 }
 
 int sc_s3_head(struct sc_store *store, const char *key, struct sc_store_info *ret_info,
 	       struct sc_err *err)
 {
-	return head(store, key, ret_info, NULL, 0, err);
+	return head(store, key, ret_info, NULL, err);
 }
 
 /* --- what goes up
  * -------------------------------------------------------------------------------------------- */
 
-/* The ETag is the MD5 of these bytes, or of their parts' MD5s. */
-static bool etag_proves(const char *etag, const struct sc_s3_want *want)
+void sc_s3_uploaded_header(const struct sc_s3_want *want, char ret_header[SC_S3_UPLOADED_SIZE])
 {
-	char md5[40];
+	char sha256[48] = "", md5[33] = "";
 
-	if (want->multipart_etag && !strcmp(etag, want->multipart_etag))
-		return true;
-	if (!want->sums->has_md5)
-		return false;
-	md5[0] = '"';
-	sc_hex_encode(md5 + 1, want->sums->md5, sizeof(want->sums->md5));
-	md5[33] = '"';
-	md5[34] = 0;
-	return !strcmp(etag, md5);
+	put_sum(sha256, sizeof(sha256), "", want->sums->sha256, sizeof(want->sums->sha256));
+	if (want->sums->has_md5)
+		sc_hex_encode(md5, want->sums->md5, sizeof(want->sums->md5));
+	snprintf(ret_header, SC_S3_UPLOADED_SIZE, SC_REQUEST_UPLOADED ": %s,%s", sha256,
+		 want->multipart_etag ? want->multipart_etag : md5);
+}
+
+/* Whether the server reports one of the checksums in UPLOADED, a value of SC_REQUEST_UPLOADED. */
+static bool reports_checksum(const struct sc_answer *a, const char *uploaded)
+{
+	struct sc_span etag = sc_span_str(uploaded), sha256 = sc_span_split(&etag, ',');
+	char quoted[SC_STORE_ETAG_SIZE];
+
+	snprintf(quoted, sizeof(quoted), "\"%.*s\"", (int)etag.len, etag.data);
+	return (sha256.len && sc_span_is(sha256, a->sha256)) ||
+	       (etag.len && !strcmp(quoted, a->etag));
+}
+
+/* A multipart object's checksum and ETag are digests of its parts' digests, and end in "-PARTS". */
+static bool reports_whole_sha256(const struct sc_answer *a)
+{
+	return a->sha256[0] && !strchr(a->sha256, '-') && !strchr(a->etag, '-');
+}
+
+int sc_s3_is_unchanged(struct sc_store *store, const char *key, uint64_t size, struct sc_err *err)
+{
+	struct sc_store_info info;
+	struct sc_answer a;
+	int rc = head(store, key, &info, &a, err);
+
+	if (rc == 0)
+		rc = sc_store_check_size(store, key, &info, size, err);
+	if (rc < 0 || !a.uploaded[0])
+		return rc;
+	if (reports_checksum(&a, a.uploaded))
+		return 1;
+	/* Another ETag proves nothing: encryption and copying in parts also change it. */
+	return reports_whole_sha256(&a) ? sc_store_differs(store, key, err) : 0;
 }
 
 int sc_s3_holds(struct sc_store *store, const char *key, const struct sc_s3_want *want,
 		struct sc_store_info *ret_info, struct sc_err *err)
 {
+	char header[SC_S3_UPLOADED_SIZE];
 	struct sc_store_info info;
-	struct sc_s3_sum_headers headers;
-	char checksum[128] = "";
-	int rc = head(store, key, &info, checksum, sizeof(checksum), err);
+	struct sc_answer a;
+	int rc = head(store, key, &info, &a, err);
 
-	if (rc < 0)
-		return rc;
-	if (info.size != want->size) {
-		sc_err_set(err, SC_E_DATA, "cannot verify", "it has %llu bytes, not %llu",
-			   (unsigned long long)info.size, (unsigned long long)want->size);
-		return sc_store_on(store, key, err);
-	}
-	sc_s3_sum_headers(want->sums, &headers);
-	if (strcmp(checksum, strchr(headers.sha256, ' ') + 1) != 0 && !etag_proves(info.etag, want))
+	if (rc == 0)
+		rc = sc_store_check_size(store, key, &info, want->size, err);
+	sc_s3_uploaded_header(want, header);
+	if (rc == 0 && !reports_checksum(&a, strchr(header, ' ') + 1))
 		rc = sc_store_verify_by_reading(store, key, want->size, want->sums->sha256, err);
 	if (rc == 0) {
 		memcpy(info.sha256, want->sums->sha256, sizeof(info.sha256));

@@ -182,6 +182,8 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 		sc_err_field_str(err, "s3_code", w->code);
 	if (!strcmp(w->code, "NoSuchBucket"))
 		sc_err_cause(err, SC_CAUSE_NO_BUCKET);
+	else if (!strcmp(w->code, "InvalidObjectState"))
+		sc_err_cause(err, SC_CAUSE_OFFLINE);
 	return rule->retry ? SC_VERDICT_RETRY : SC_VERDICT_FINAL;
 }
 

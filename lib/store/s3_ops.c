@@ -31,6 +31,7 @@ static int s3_put(struct sc_store *store, const char *key, const struct sc_sourc
 	struct sc_sums sums;
 	struct sc_s3_want want = { .size = source->len, .sums = &sums };
 	struct sc_s3_sum_headers sum;
+	char uploaded[SC_S3_UPLOADED_SIZE];
 	struct sc_s3_call call = {
 		.method = "PUT", .key = key, .tried = "cannot put", .body = source, .sums = &sums
 	};
@@ -42,8 +43,10 @@ static int s3_put(struct sc_store *store, const char *key, const struct sc_sourc
 	if (sc_digest_source(source, NULL, NULL, &sums, err) < 0)
 		return sc_store_on(store, key, err);
 	sc_s3_sum_headers(&sums, &sum);
+	sc_s3_uploaded_header(&want, uploaded);
 	call.headers[0] = "Content-Type: application/octet-stream";
 	call.headers[1] = store->aws.send_md5 && sums.has_md5 ? sum.md5 : sum.sha256;
+	call.headers[2] = uploaded;
 	rc = sc_s3_call_if(store, &call, only_if, &a, err);
 	if (rc == 0) {
 		rc = sc_s3_holds(store, key, &want, ret_info, err);
@@ -80,6 +83,7 @@ const struct sc_store_ops sc_s3_ops = {
 	.get = s3_get,
 	.head = sc_s3_head,
 	.verify = s3_verify,
+	.is_unchanged = sc_s3_is_unchanged,
 	.list = sc_listing_run,
 	.drop = s3_drop,
 	.sweep = sc_multipart_sweep,

@@ -257,12 +257,28 @@ static int take_to_digest(void *arg, const char *data, size_t len, struct sc_err
 	return sc_digest_put(arg, data, len, err);
 }
 
+int sc_store_check_size(const struct sc_store *store, const char *key,
+			const struct sc_store_info *info, uint64_t size, struct sc_err *err)
+{
+	if (info->size == size)
+		return 0;
+	sc_err_set(err, SC_E_DATA, "cannot verify", "it has %llu bytes, not %llu",
+		   (unsigned long long)info->size, (unsigned long long)size);
+	return sc_store_on(store, key, err);
+}
+
+int sc_store_differs(const struct sc_store *store, const char *key, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, "cannot verify", "its contents differ from the uploaded data");
+	return sc_store_on(store, key, err);
+}
+
 int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t size,
 			       const unsigned char *sha256, struct sc_err *err)
 {
 	struct sc_digest *digest = NULL;
 	struct sc_store_info info;
-	struct sc_sums sums;
+	struct sc_sums sums = { .has_md5 = false };
 	int rc = WATCHED(store->ops->head(store, key, &info, err));
 
 	/* a glance before the gigabytes */
@@ -272,14 +288,10 @@ int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t
 		rc = in_pieces(store, key, take_to_digest, digest, &info, err);
 	if (rc == 0 && digest)
 		rc = sc_digest_end(digest, &sums, err);
-	if (rc == 0 && info.size != size)
-		rc = sc_err_set(err, SC_E_DATA, "cannot verify", "it has %llu bytes, not %llu",
-				(unsigned long long)info.size, (unsigned long long)size);
-	else if (rc == 0 && memcmp(sums.sha256, sha256, sizeof(sums.sha256)) != 0)
-		rc = sc_err_set(err, SC_E_DATA, "cannot verify",
-				"its contents differ from the uploaded data");
-	if (rc == SC_E_DATA)
-		sc_store_on(store, key, err);
+	if (rc == 0)
+		rc = sc_store_check_size(store, key, &info, size, err);
+	if (rc == 0 && memcmp(sums.sha256, sha256, sizeof(sums.sha256)) != 0)
+		rc = sc_store_differs(store, key, err);
 	sc_digest_free(digest);
 	return rc;
 }
@@ -291,6 +303,17 @@ int sc_store_verify(struct sc_store *store, const char *key, uint64_t size,
 	int rc = sc_place_check_key(key, err);
 
 	return rc < 0 ? rc : WATCHED(store->ops->verify(store, key, size, sha256, err));
+}
+
+int sc_store_is_unchanged(struct sc_store *store, const char *key, uint64_t size,
+			  struct sc_err *err)
+{
+	NEED_ERR(err);
+	int rc = sc_place_check_key(key, err);
+
+	if (rc < 0 || !store->ops->is_unchanged)
+		return rc;
+	return WATCHED(store->ops->is_unchanged(store, key, size, err));
 }
 
 /* A prefix of keys: short enough, without what no key has. */

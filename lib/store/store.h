@@ -9,9 +9,10 @@
  *           code, and the next move: SC_E_NOLOG no such object, bucket or folder; SC_E_NOAUTH
  *           credentials or permissions; SC_E_BUSY a condition did not hold (and nothing else is
  *           SC_E_BUSY); SC_E_DATA bytes that differ or do not fit; SC_E_UNAVAILABLE the tries are
- *           spent; SC_E_TIMEOUT the same, by time-outs, or the caller's stop; SC_E_CONFIG settings;
- *           SC_E_PROTOCOL the server's answer makes no sense; SC_E_IO a local file. The fields for
- *           --json: http_status, s3_code, tries.
+ *           spent; SC_E_TIMEOUT the same, by time-outs, or the caller's stop; SC_E_CONFIG settings,
+ *           or with SC_CAUSE_OFFLINE an object in an offline storage class; SC_E_PROTOCOL the
+ *           server's answer makes no sense; SC_E_IO a local file. The fields for --json:
+ *           http_status, s3_code, tries.
  * Safety    a handle stays in its thread; any number of handles, processes and machines may use one
  *           place at once.
  * Source    S3's REST interface (2006-03-01), RFC 9110 (ranges, conditions), RFC 8089 (file URLs);
@@ -127,6 +128,13 @@ int sc_store_copy(struct sc_store *store, const char *key, int fd, const char *p
  * them; SC_E_DATA if not. */
 int sc_store_verify(struct sc_store *store, const char *key, uint64_t size, const unsigned char sha256[SC_STORE_SHA256],
 		    struct sc_err *err);
+/*
+ * One HEAD request, which also works in an offline storage class. 1: the object has SIZE bytes, and
+ * the server's stored checksum is that of the upload. 0: unknown, so read the object back; always so
+ * outside S3, and for objects without sc's metadata. SC_E_DATA: the size or the checksum differs.
+ * The server does not read the object for this, so decay on its own disks is not detected.
+ */
+int sc_store_is_unchanged(struct sc_store *store, const char *key, uint64_t size, struct sc_err *err);
 
 struct sc_store_item {
 	const char *key;      /* below the URL of the store; of a folder with its '/' */

@@ -37,6 +37,8 @@ struct sc_store_ops {
 	int (*head)(struct sc_store *store, const char *key, struct sc_store_info *ret_info, struct sc_err *err);
 	int (*verify)(struct sc_store *store, const char *key, uint64_t size, const unsigned char *sha256,
 		      struct sc_err *err);
+	/* NULL without stored checksums */
+	int (*is_unchanged)(struct sc_store *store, const char *key, uint64_t size, struct sc_err *err);
 	int (*list)(struct sc_store *store, const struct sc_store_listing *what, sc_store_each *each, void *arg,
 		    struct sc_err *err);
 	int (*drop)(struct sc_store *store, const char *key, struct sc_err *err);
@@ -62,6 +64,11 @@ extern const struct sc_store_ops sc_folder_ops, sc_s3_ops, sc_web_ops;
 
 /* Sets the object of an error that was set: the URL of KEY. Returns err->code. */
 int sc_store_on(const struct sc_store *store, const char *key, struct sc_err *err);
+/* SC_E_DATA unless the object that INFO describes has SIZE bytes. */
+int sc_store_check_size(const struct sc_store *store, const char *key, const struct sc_store_info *info, uint64_t size,
+			struct sc_err *err);
+/* Sets SC_E_DATA for an object with other bytes than were uploaded. */
+int sc_store_differs(const struct sc_store *store, const char *key, struct sc_err *err);
 /* SC_E_DATA unless reading the object gives these bytes. */
 int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t size, const unsigned char *sha256,
 			       struct sc_err *err);
@@ -105,8 +112,12 @@ int sc_s3_head(struct sc_store *store, const char *key, struct sc_store_info *re
 struct sc_s3_want {
 	uint64_t size;
 	const struct sc_sums *sums;
-	const char *multipart_etag; /* "...-N" in quotes, or NULL */
+	const char *multipart_etag; /* "...-N" without quotes, or NULL */
 };
+/* The header SC_REQUEST_UPLOADED for an upload of these bytes. */
+#define SC_S3_UPLOADED_SIZE 160
+void sc_s3_uploaded_header(const struct sc_s3_want *want, char ret_header[SC_S3_UPLOADED_SIZE]);
+int sc_s3_is_unchanged(struct sc_store *store, const char *key, uint64_t size, struct sc_err *err);
 int sc_s3_holds(struct sc_store *store, const char *key, const struct sc_s3_want *want, struct sc_store_info *ret_info,
 		struct sc_err *err);
 /* sc_s3_call under the condition ONLY_IF, which takes one more header; SC_E_BUSY if it is false. */

@@ -36,7 +36,16 @@ seal_restore_and_fence() {
 	[[ -z $(find s3 -name 'condition-check-*') ]]
 }
 
-store() { "$SC_BUILD/interop-bin/storeprobe" multipart=1 "$archive" "$@"; }
+# store [NAME=VALUE] VERB ARGUMENT...: one call; uploads are multipart.
+store() {
+	local -a settings=(multipart=1)
+
+	if [[ $1 == *=* ]]; then
+		settings+=("$1")
+		shift
+	fi
+	"$SC_BUILD/interop-bin/storeprobe" "${settings[@]}" "$archive" "$@"
+}
 
 # names LISTING...: the keys of a listing, on one line.
 names() { store "$@" | cut -d ' ' -f 1 | xargs; }
@@ -155,6 +164,52 @@ listings_are_exact() {
 	s3_rules '{"cold":"sealed/"}'
 	run -78 sc-catchup "$archive/t"
 	[[ $output == *sealed/*'storage class'*restore-object* && $output != *credentials* ]]
-	run -78 sc-log restore new/t --archive "$archive"
-	[[ $output == *'storage class'* ]]
+	run -78 sc-log restore new/t --archive "$archive" --json
+	[[ $output == *'"why":"offline"'* ]]
+}
+
+# upload_both: the file `data`, as the object `single`, and in two parts as `parts`.
+upload_both() {
+	head -c 6000000 /dev/zero >data
+	store multipart=6000000 put single data
+	store part=1 put parts data
+}
+
+flip() { printf x | dd of="s3/bucket/logs/$1" bs=1 seek=5999999 conv=notrunc status=none; }
+
+@test "a stored checksum confirms an object in one request, even an offline one" {
+	upload_both
+	for rules in '{"cold":"."}' '{"sha256":false}'; do
+		s3_rules "$rules"
+		: >s3.log
+		[[ $(store unchanged single 6000000) == unchanged ]]
+		[[ $(store unchanged parts 6000000) == unchanged ]]
+		[[ $(cut -d ' ' -f 1-4 s3.log | xargs) == 'GetObject 200 0 0 GetObject 200 0 0' ]]
+	done
+}
+
+@test "a changed, truncated or missing object is never confirmed" {
+	upload_both
+	flip single
+	flip parts
+	run -65 store unchanged single 6000000
+	[[ $(store unchanged parts 6000000) == unknown ]]
+	s3_rules '{"sha256":false}'
+	[[ $(store unchanged single 6000000) == unknown ]]
+	truncate -s 1000 s3/bucket/logs/parts
+	run -65 store unchanged parts 6000000
+	run -66 store unchanged missing 6000000
+}
+
+@test "without a comparable checksum, an intact object is neither confirmed nor called damaged" {
+	s3_rules '{"encrypted":true}'
+	upload_both
+	[[ $(store unchanged single 6000000) == unchanged ]]
+	[[ $(store unchanged parts 6000000) == unknown ]]
+	cp data s3/bucket/logs/foreign
+	[[ $(store unchanged foreign 6000000) == unknown ]]
+	s3_rules '{"encrypted":true,"sha256":false}'
+	[[ $(store unchanged single 6000000) == unknown ]]
+	archive=file://$PWD
+	[[ $(store unchanged data 6000000) == unknown ]]
 }

@@ -324,6 +324,20 @@ P
 	done
 }
 
+@test "stored checksums confirm single and multipart uploads" {
+	cat large large >larger
+	for server in "$weed" "$moto"; do
+		at "$server"
+		for checksum in md5 sha256; do
+			SC_S3_CHECKSUM=$checksum store put single hello
+			[ "$(store unchanged single 5)" = unchanged ]
+		done
+		fails 65 'it has 5 bytes, not 6' store unchanged single 6
+		store multipart=1000000 part=5242880 put parts larger
+		[ "$(store unchanged parts "$(stat -c %s larger)")" = unchanged ]
+	done
+}
+
 # --- who may, and where it is -------------------------------------------------------------------------------------------
 
 @test "wrong credentials are not tried again, and say what to look at" {

@@ -8,6 +8,9 @@ verified; the secret of access key ID is "secret/of+ID". Each request adds a lin
 
     ACTION STATUS BYTES_UP BYTES_DOWN KEY_ID TARGET
 
+ETags and checksums are computed from the file at each request, while user metadata stays as it was
+uploaded. A test that damages a file therefore sees a stored checksum that differs from the upload's.
+
 s3.rules, read at each request, is a JSON object with the members of the class Rules.
 """
 
@@ -27,8 +30,20 @@ from pathlib import Path
 from urllib.parse import parse_qsl, quote, unquote, urlsplit
 
 LOCK = threading.Lock()
-UPLOADS: dict[str, dict[int, bytes]] = {}
 CONFLICTS: set[str] = set()
+
+
+@dataclass
+class Upload:
+    """What the server knows about an object, besides its file."""
+
+    metadata: dict[str, str] = field(default_factory=dict)
+    parts: dict[int, bytes] = field(default_factory=dict)  # until it is completed
+    part_size: int = 0  # 0: a single PUT
+
+
+UPLOADS: dict[str, Upload] = {}  # unfinished, by id
+VERSIONS: dict[Path, dict[str, Upload]] = {}  # by checksum, the latest last
 
 
 @dataclass
@@ -36,6 +51,8 @@ class Rules:
     """How the server departs from a permissive Amazon S3."""
 
     one_checksum: bool = False  # reject Content-MD5 together with x-amz-checksum-*
+    sha256: bool = True  # report the SHA-256 of objects from a single PUT
+    encrypted: bool = False  # ETags are not MD5s
     if_match: str = "any"  # accepted ETags: any, quoted, unquoted, none; or "ignored"
     conditions: bool = True  # false: 501 for every conditional write
     deny: list[str] = field(default_factory=list)  # IAM actions, without "s3:"
@@ -73,8 +90,10 @@ def checksum(algorithm: str, data: bytes) -> str:
     return base64.b64encode(hashlib.new(algorithm, data).digest()).decode()
 
 
-def etag(file: Path) -> str:
-    return f'"{hashlib.md5(file.read_bytes()).hexdigest()}"'
+def upload_of(file: Path, data: bytes) -> Upload:
+    """An older version that a test has put back has its own metadata, as after a restore."""
+    versions = VERSIONS.get(file, {"": Upload()})
+    return versions.get(checksum("md5", data), [*versions.values()][-1])
 
 
 class Request:
@@ -89,6 +108,15 @@ class Request:
         self.file = Path("s3", bucket, self.key)
         self.rules = Rules(**json.loads(Path("s3.rules").read_bytes()))
         self.key_id = "-"
+
+    def etag(self, file: Path) -> str:
+        data = file.read_bytes()
+        size, suffix = upload_of(file, data).part_size, ""
+        if size:
+            digests = [hashlib.md5(data[at : at + size]).digest() for at in range(0, len(data), size)]
+            data, suffix = b"".join(digests), f"-{len(digests)}"
+        salt = b"key" if self.rules.encrypted else b""
+        return f'"{hashlib.md5(salt + data).hexdigest()}{suffix}"'
 
     def action(self) -> str:
         if not self.key:
@@ -143,19 +171,21 @@ class Request:
             return
         if not self.file.exists():
             raise S3Error(404, "NoSuchKey")
-        form = {etag(self.file): "quoted", etag(self.file)[1:-1]: "unquoted"}.get(wanted)
+        etag = self.etag(self.file)
+        form = {etag: "quoted", etag[1:-1]: "unquoted"}.get(wanted)
         if not form or self.rules.if_match not in ("any", form):
             raise S3Error(412, "PreconditionFailed")
 
     def put(self) -> Response:
         self.check_body()
+        upload = Upload({name: value for name, value in self.headers.items() if name.lower().startswith("x-amz-meta-")})
         if "uploads" in self.query:
             name = f"{self.rules.mark}{uuid.uuid4()}"
-            UPLOADS[name] = {}
+            UPLOADS[name] = upload
             result = element("InitiateMultipartUploadResult", element("UploadId", name))
             return Response(body=result.encode())
         if "partNumber" in self.query:
-            UPLOADS[self.query["uploadId"]][int(self.query["partNumber"])] = self.body
+            UPLOADS[self.query["uploadId"]].parts[int(self.query["partNumber"])] = self.body
             return Response(headers={"ETag": f'"{hashlib.md5(self.body).hexdigest()}"'})
         self.check_conditions()
         pattern = self.rules.conflict
@@ -164,11 +194,18 @@ class Request:
             if self.rules.store_conflict:
                 self.put()
             raise S3Error(409, "ConditionalRequestConflict")
-        parts = UPLOADS.pop(self.query["uploadId"]) if "uploadId" in self.query else {1: self.body}
+        data = self.body
+        if "uploadId" in self.query:
+            upload = UPLOADS.pop(self.query["uploadId"])
+            upload.part_size = len(upload.parts[1])
+            data = b"".join(upload.parts.pop(number) for number in sorted(upload.parts))
+        versions = VERSIONS.setdefault(self.file, {})
+        versions.pop(checksum("md5", data), None)
+        versions[checksum("md5", data)] = upload
         self.file.parent.mkdir(parents=True, exist_ok=True)
-        Path("s3.new").write_bytes(b"".join(parts[number] for number in sorted(parts)))
+        Path("s3.new").write_bytes(data)
         Path("s3.new").replace(self.file)
-        return Response(headers={"ETag": etag(self.file)})
+        return Response(headers={"ETag": self.etag(self.file)})
 
     def get(self) -> Response:
         if not self.file.is_file():
@@ -178,8 +215,9 @@ class Request:
             raise S3Error(403, "InvalidObjectState")
         data = self.file.read_bytes()
         modified = formatdate(self.file.stat().st_mtime, usegmt=True)
-        headers = {"ETag": etag(self.file), "Last-Modified": modified}
-        if "x-amz-checksum-mode" in self.headers:
+        upload = upload_of(self.file, data)
+        headers = {"ETag": self.etag(self.file), "Last-Modified": modified, **upload.metadata}
+        if "x-amz-checksum-mode" in self.headers and self.rules.sha256 and not upload.part_size:
             headers["x-amz-checksum-sha256"] = checksum("sha256", data)
         if "Range" not in self.headers:
             return Response(200, data, headers)
@@ -199,7 +237,7 @@ class Request:
             "Contents",
             element("Key", quote(key)),
             element("Size", stat.st_size),
-            element("ETag", etag(self.file / key)),
+            element("ETag", self.etag(self.file / key)),
             element("LastModified", time.strftime("%FT%TZ", time.gmtime(stat.st_mtime))),
         )
 

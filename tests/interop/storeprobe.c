@@ -4,7 +4,7 @@
  *     storeprobe [NAME=VALUE]... URL VERB [ARGUMENT]...
  *
  * put KEY FILE [absent|ETAG]   get KEY   range KEY AT LEN   tail KEY LEN   head KEY   copy KEY FILE
- * verify KEY FILE
+ * verify KEY FILE   unchanged KEY SIZE
  * list PREFIX [AFTER]   folders PREFIX [AFTER]   delete KEY   sweep PREFIX BEFORE_S   check
  *
  * Bytes go to stdout as they are, facts as "NAME VALUE" lines; an error as JSON to stderr, and its
@@ -135,6 +135,15 @@ static int head(struct sc_store *s, const char *key, struct sc_err *err)
 	return rc;
 }
 
+static int unchanged(struct sc_store *s, char **args, struct sc_err *err)
+{
+	int rc = sc_store_is_unchanged(s, args[0], strtoull(args[1], NULL, 10), err);
+
+	if (rc >= 0)
+		puts(rc ? "unchanged" : "unknown");
+	return rc;
+}
+
 static int sweep(struct sc_store *s, char **args, struct sc_err *err)
 {
 	uint64_t removed;
@@ -166,6 +175,8 @@ static int run(struct sc_store *s, const char *verb, char **args, int count, str
 		return copy(s, args, err);
 	if (!strcmp(verb, "verify") && count == 2)
 		return verify(s, args, err);
+	if (!strcmp(verb, "unchanged") && count == 2)
+		return unchanged(s, args, err);
 	if (!strcmp(verb, "list") || what.folders)
 		return sc_store_list(s, &what, each, NULL, err);
 	if (!strcmp(verb, "delete") && count == 1)
