@@ -254,7 +254,7 @@ static int read_list(struct sc_archive *archive, struct sc_archive_items *into, 
 
 static bool is_writer(const struct sc_archive *archive)
 {
-	return archive->log && !archive->observer;
+	return archive->log && !sc_archive_observes(archive);
 }
 
 /* What list.json names. PARTIAL allows the writer its cache, and a reader the end of the list. */
@@ -481,7 +481,7 @@ int sc_archive_refresh_cached(struct sc_archive *archive, struct sc_err *err)
 
 void sc_archive_observe(struct sc_archive *archive)
 {
-	archive->observer = true;
+	archive->role = sc_archive_is_dry(archive) ? SC_ROLE_DRY_OBSERVER : SC_ROLE_OBSERVER;
 	archive->tail_bytes = TAIL_MIN;
 }
 
@@ -618,8 +618,8 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 		.file_bytes = bytes,
 		.shipped = ships->count,
 		.late = archive->late.count,
-		.lost_ownership = archive->lost,
-		.observed = archive->observer,
+		.lost_ownership = archive->role == SC_ROLE_DEPOSED,
+		.observed = sc_archive_observes(archive),
 		.host = archive->epoch.host,
 	};
 	if (archive->count && archive->items[archive->count - 1].unseen)

@@ -122,7 +122,7 @@ enum {
 	SC_ARCHIVE_ACCEPT_LOSS = 2, /* it may be an older copy of the recorded archive */
 	SC_ARCHIVE_NEW = 4,         /* an empty location replaces the recorded archive */
 	SC_ARCHIVE_OBSERVE = 8,     /* a replica or a trial restore may read one that it does not own */
-	SC_ARCHIVE_UNCHECKED = 16,  /* its rows are not compared with the log's */
+	SC_ARCHIVE_UNCHECKED = 16,  /* for updating its table: its rows are not compared with the log's */
 };
 /*
  * To archive LOG in the folder of archives at URL (the log's name is added). Unless it is a dry run,

@@ -99,7 +99,7 @@ void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span lis
 	struct sc_bytes text;
 	struct sc_jsonw w;
 
-	if (archive->count <= LISTED || archive->unseen.count || archive->restoring ||
+	if (archive->count <= LISTED || archive->unseen.count || sc_archive_restores(archive) ||
 	    !archive->list_etag[0])
 		return;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
@@ -124,6 +124,6 @@ void sc_archive_cache_drop(struct sc_archive *archive)
 
 	archive->list_etag[0] = 0;
 	sc_log_file(archive->log, path, SC_ARCHIVE_CACHE);
-	if (!archive->dry && !archive->restoring && access(path, F_OK) == 0)
+	if (!sc_archive_is_dry(archive) && !sc_archive_restores(archive) && access(path, F_OK) == 0)
 		sc_sys_unlink(path);
 }

@@ -96,7 +96,7 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 	int64_t listed_us = archive->checked_us;
 	int rc;
 
-	if (archive->observer) { /* it has just been listed, as far back as its window */
+	if (sc_archive_observes(archive)) { /* it has just been listed, as far back as its window */
 		rc = from < end ? sc_archive_widen(archive, from, err) : 0;
 		return rc < 0 || from >= end ? rc : sc_holdings_confirm(archive, false, err);
 	}
@@ -104,7 +104,7 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 	if (rc == 0 && (archive->confirmed_us < begun_us || archive->checked_us != listed_us))
 		rc = sc_holdings_confirm(archive, false, err);
 	/* If it has vanished since it was opened, that explains any other error. */
-	if (!archive->dry && sc_holdings_check_present(archive, err) < 0)
+	if (!sc_archive_is_dry(archive) && sc_holdings_check_present(archive, err) < 0)
 		return err ? err->code : SC_E_NOLOG;
 	return rc;
 }
@@ -131,7 +131,7 @@ int sc_archive_report_losses(struct sc_archive *archive, bool accept,
 			     const struct sc_archive_options *options, struct sc_err *err)
 {
 	struct sc_archive_items *unseen = &archive->unseen;
-	int rc = archive->observer ? 0 : sc_archive_update_unseen(archive, err);
+	int rc = sc_archive_observes(archive) ? 0 : sc_archive_update_unseen(archive, err);
 
 	archive->accepts_loss = false; /* it applies once */
 	if (rc < 0 || !unseen->count)

@@ -14,6 +14,7 @@
 #include <xxhash.h>
 
 #include "base/clock.h"
+#include "base/sys.h"
 #include "archive/holdings.h"
 #include "log/blocks.h"
 #include "log/format/meta.h"
@@ -77,7 +78,21 @@ struct sc_archive_epoch {
 	char etag[SC_STORE_ETAG_SIZE];
 };
 
+/* What a handle is to the archive, and so what it may change. */
+enum sc_archive_role {
+	SC_ROLE_READER,       /* it has no log, and changes nothing */
+	SC_ROLE_OWNER,        /* of the log that owns the archive or is claiming it; changes both */
+	SC_ROLE_DEPOSED,      /* an owner that has found another log's claim */
+	SC_ROLE_OBSERVER,     /* of another copy of that log; changes only its own log's record */
+	SC_ROLE_DRY_OWNER,    /* these two look as an owner and an observer do, and change nothing */
+	SC_ROLE_DRY_OBSERVER,
+	SC_ROLE_TABLE_WRITER, /* a dry owner, except that it changes the archive's table */
+	SC_ROLE_RESTORER,     /* an owner whose log is still being built */
+	SC_ROLE_COPIER,       /* the same without a claim; changes only the new log */
+};
+
 struct sc_archive {
+	enum sc_archive_role role;
 	struct sc_store *store;
 	char *url;                /* of the archive, to show: the store's and the prefix */
 	char prefix[NAME_MAX + 2]; /* of every key: empty, or the log's name and a slash */
@@ -100,17 +115,13 @@ struct sc_archive {
 	struct sc_pair_list time_fixes; /* of its log.json, for a reader */
 	bool fixes_current;       /* they were read since the last listing */
 	/* to write */
-	struct sc_log *log;       /* NULL: it is only read */
-	bool dry;
-	bool restoring;           /* LOG is none yet */
-	bool lost;                /* another machine has it by now */
+	struct sc_log *log;       /* NULL for a reader */
 	bool listed_anew;         /* list.json is not what ITEMS is */
 	char list_etag[SC_STORE_ETAG_SIZE]; /* of list.json as this log wrote it; empty: unknown */
 	uint64_t list_hash;       /* of that text */
 	bool unswept;             /* unfinished uploads are removed before the next segment goes up */
 	bool expired;             /* objects below the floor are left to delete */
 	struct sc_archive_record record;
-	bool observer;            /* LOG does not own it, and lists it as a reader does */
 	bool relocated;           /* the record has another URL */
 	bool unsaved;             /* the record has changed since it was written */
 	bool accepts_loss, starts_anew;
@@ -124,6 +135,31 @@ struct sc_archive {
 	uint64_t chained;         /* the log's blocks were found to follow the segment that ends there */
 	struct sc_piece piece;    /* the last one that was cut */
 };
+
+static inline bool sc_archive_is_dry(const struct sc_archive *archive)
+{
+	return archive->role == SC_ROLE_DRY_OWNER || archive->role == SC_ROLE_DRY_OBSERVER ||
+	       archive->role == SC_ROLE_TABLE_WRITER;
+}
+
+/* An observer lists the archive as a reader does. */
+static inline bool sc_archive_observes(const struct sc_archive *archive)
+{
+	return archive->role == SC_ROLE_OBSERVER || archive->role == SC_ROLE_DRY_OBSERVER;
+}
+
+/* Its log cannot be read yet. */
+static inline bool sc_archive_restores(const struct sc_archive *archive)
+{
+	return archive->role == SC_ROLE_RESTORER || archive->role == SC_ROLE_COPIER;
+}
+
+/* The store, for every write and deletion outside the table. */
+static inline struct sc_store *sc_archive_writable(const struct sc_archive *archive)
+{
+	SC_EXPECT(archive->role == SC_ROLE_OWNER || archive->role == SC_ROLE_RESTORER);
+	return archive->store;
+}
 
 /* Rises with each schema and each correction of times. */
 static inline uint64_t sc_archive_log_version(const struct sc_log *log)

@@ -96,14 +96,14 @@ static int remove_below(struct sc_archive *archive, uint64_t floor,
 
 	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
 	rc = sc_store_list(archive->store, &what, each_below, &s, err);
-	if (rc == 0 && archive->dry)
+	if (rc == 0 && sc_archive_is_dry(archive))
 		rc = add_foreseen(&s, err);
 	for (size_t i = 0; rc == 0 && i < s.go.count; i++) {
 		sc_archive_key(archive, &s.go.items[i], key);
-		if (!archive->dry) {
+		if (!sc_archive_is_dry(archive)) {
 			rc = sc_archive_fence(archive, err);
 			if (rc == 0)
-				rc = sc_store_delete(archive->store, key, err);
+				rc = sc_store_delete(sc_archive_writable(archive), key, err);
 		}
 		if (rc == 0)
 			sc_archive_tell(o, SC_ARCHIVE_REMOVED, s.go.items[i].first,
@@ -147,7 +147,7 @@ int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 	if (drop && archive->items[drop].first > floor)
 		floor = archive->items[drop].first;
 	archive->expired |= floor > archive->epoch.floor;
-	if (!archive->dry && floor > archive->epoch.floor) {
+	if (!sc_archive_is_dry(archive) && floor > archive->epoch.floor) {
 		rc = raise_floor(archive, floor, err);
 		if (rc == 0) {
 			archive->count -= drop;

@@ -66,7 +66,7 @@ int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_a
 	uint64_t end;
 	int rc;
 
-	if (!record->held.count || archive->restoring)
+	if (!record->held.count || sc_archive_restores(archive))
 		return 0;
 	rc = sc_log_state(archive->log, &state, err);
 	if (rc < 0)

@@ -31,7 +31,7 @@ static int copy_object(const struct move *m, const char *name, bool replace, str
 	sc_archive_name(m->to, name, to);
 	rc = sc_store_copy(m->from->store, from, fd, "memory", &info, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(m->to->store, to, fd, 0, info.size,
+		rc = sc_store_put_fd(sc_archive_writable(m->to), to, fd, 0, info.size,
 				     replace ? SC_STORE_ALWAYS : SC_STORE_ABSENT, NULL, err);
 	if (rc == SC_E_BUSY)
 		rc = sc_archive_compare(m->to, fd, 0, info.size, from, to, err);
@@ -44,7 +44,7 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 	const struct sc_archive *from = m->from;
 	size_t skip = strlen(from->prefix);
 	char key[SC_ARCHIVE_KEY];
-	int rc = sc_store_check_conditions(m->to->store, m->to->prefix, err);
+	int rc = sc_store_check_conditions(sc_archive_writable(m->to), m->to->prefix, err);
 
 	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++) {
 		sc_archive_key(from, &from->items[i], key);

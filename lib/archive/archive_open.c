@@ -52,7 +52,8 @@ static int list(struct sc_archive *archive, unsigned how, struct sc_err *err)
 			err->errnum = ENOENT;
 		return err ? err->code : rc;
 	}
-	if (rc == SC_E_NOLOG && !archive->relocated && !archive->dry && archive->record.url[0])
+	if (rc == SC_E_NOLOG && !archive->relocated && !sc_archive_is_dry(archive) &&
+	    archive->record.url[0])
 		sc_archive_status_fail(archive, SC_CAUSE_ARCHIVE_MISSING);
 	return rc;
 }
@@ -104,7 +105,9 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	archive = sc_calloc(1, sizeof(*archive));
 	if (!archive)
 		return sc_err_nomem(err, TRIED);
-	archive->dry = how & SC_ARCHIVE_DRY;
+	archive->role = how & SC_ARCHIVE_DRY ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
+	if (how & SC_ARCHIVE_UNCHECKED)
+		archive->role = SC_ROLE_TABLE_WRITER;
 	archive->starts_anew = how & SC_ARCHIVE_NEW;
 	archive->accepts_loss = how & SC_ARCHIVE_ACCEPT_LOSS;
 	rc = sc_archive_begin(archive, log, url, name, settings, err);
@@ -146,13 +149,13 @@ static int claim_empty(struct sc_archive *archive, unsigned how, struct sc_err *
 			 ? start_over(archive, err)
 			 : sc_holdings_check_present(archive, err);
 
-	archive->observer = false;
+	archive->role = sc_archive_is_dry(archive) ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
 	archive->tail_bytes = 0;
 	if (rc == 0)
 		rc = sc_holdings_confirm(archive, true, err);
-	if (rc < 0 || archive->dry)
+	if (rc < 0 || sc_archive_is_dry(archive))
 		return rc;
-	rc = sc_store_check_conditions(archive->store, archive->prefix, err);
+	rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	if (rc == 0)
 		rc = sc_archive_take_over(archive, err);
 	return rc == SC_E_BUSY ? sc_archive_fence(archive, err) : rc; /* names the winner */
@@ -166,7 +169,7 @@ static int admit_observer(struct sc_archive *archive, struct sc_err *err)
 
 	if (archive->epoch.epoch < archive->least_epoch)
 		return sc_holdings_refuse_other(archive, &archive->epoch, err);
-	if (!archive->observer) {
+	if (!sc_archive_observes(archive)) {
 		sc_archive_observe(archive);
 		rc = sc_archive_refresh(archive, err);
 	}
@@ -189,15 +192,15 @@ static int admit(struct sc_archive *archive, unsigned how, struct sc_err *err)
 
 	if (!archive->epoch.epoch)
 		return claim_empty(archive, how, err);
-	if (may_observe(archive, how) && (!is_owner || archive->observer) &&
+	if (may_observe(archive, how) && (!is_owner || sc_archive_observes(archive)) &&
 	    !strcmp(archive->epoch.stream_id, archive->stream_id))
 		return admit_observer(archive, err);
 	rc = sc_archive_fence(archive, err);
-	if (rc == SC_E_NOAUTH && archive->lost)
+	if (rc == SC_E_NOAUTH && !is_owner)
 		sc_holdings_advise_loser(archive, err);
 	if (rc == 0 && !(how & SC_ARCHIVE_UNCHECKED))
 		rc = sc_holdings_confirm(archive, false, err);
-	if (rc < 0 || archive->dry || !(archive->relocated || record->pending))
+	if (rc < 0 || sc_archive_is_dry(archive) || !(archive->relocated || record->pending))
 		return rc;
 	record->pending = false;
 	return sc_holdings_write(archive, err);
@@ -212,7 +215,7 @@ int sc_archive_open_log(struct sc_log *log, const char *url,
 
 	if (archive)
 		rc = admit(archive, how, err);
-	if (archive && rc == 0 && !archive->dry && !archive->observer)
+	if (archive && rc == 0 && !sc_archive_is_dry(archive) && !sc_archive_observes(archive))
 		sc_archive_sweep(archive);
 	if (rc < 0 && rc != SC_E_USAGE && !(how & SC_ARCHIVE_DRY))
 		sc_archive_status_fail_first(log);
@@ -233,7 +236,7 @@ int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *se
 					  &archive, err);
 	}
 	/* A renamed log cannot be told from a copy of one that still writes there. */
-	if (archive && !archive->observer && record.epoch &&
+	if (archive && !sc_archive_observes(archive) && record.epoch &&
 	    strcmp(sc_archive_record_name(&record), sc_log_name(log)) != 0)
 		rc = sc_holdings_refuse_renamed(archive, err);
 	else if (archive)
@@ -259,7 +262,8 @@ int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings 
 
 	if (rc < 0)
 		explain_recorded(err);
-	else if (*ret_archive && !(*ret_archive)->dry && !(*ret_archive)->observer)
+	else if (*ret_archive && !sc_archive_is_dry(*ret_archive) &&
+		 !sc_archive_observes(*ret_archive))
 		sc_archive_sweep(*ret_archive);
 	return rc;
 }

@@ -41,7 +41,7 @@ int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_ep
 			   "'%s' is written by another copy of this log, or by this one before it "
 			   "changed archives: on %s since %s",
 			   archive->url, now->host, since);
-	if (archive->restoring)
+	if (sc_archive_restores(archive))
 		sc_err_next(err, "use the log there; if it is lost, remove '%s' and restore again",
 			    sc_log_path(archive->log));
 	else
@@ -72,7 +72,8 @@ int sc_archive_fence(struct sc_archive *archive, struct sc_err *err)
 		return sc_holdings_refuse_stream(archive, err);
 	}
 	if (now.epoch != archive->record.epoch || strcmp(now.owner, archive->record.owner) != 0) {
-		archive->lost = true;
+		if (archive->role == SC_ROLE_OWNER)
+			archive->role = SC_ROLE_DEPOSED;
 		return now.epoch <= archive->least_epoch
 			       ? sc_holdings_refuse_other(archive, &now, err)
 			       : sc_archive_taken_over(archive, &now, err);
@@ -85,7 +86,7 @@ int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err)
 {
 	struct sc_err now;
 
-	if (archive->dry || !archive->record.owner[0] ||
+	if (sc_archive_is_dry(archive) || !archive->record.owner[0] ||
 	    (rc != SC_E_NOLOG && rc != SC_E_BUSY && rc != SC_E_DATA))
 		return rc;
 	sc_err_clear(&now);
@@ -129,9 +130,10 @@ int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_e
 
 	sc_archive_name(archive, SC_ARCHIVE_EPOCH, key);
 	sc_bytes_init(&text, 64u << 10);
-	rc = epoch_text(archive, now, &text) ? sc_err_nomem(err, TRIED)
-					     : sc_store_put(archive->store, key, text.data,
-							    text.len, condition, &info, err);
+	rc = epoch_text(archive, now, &text)
+		     ? sc_err_nomem(err, TRIED)
+		     : sc_store_put(sc_archive_writable(archive), key, text.data, text.len,
+				    condition, &info, err);
 	sc_bytes_done(&text);
 	if (rc < 0)
 		return rc;
@@ -263,7 +265,7 @@ static int publish_once(struct sc_archive *archive, const struct sc_bytes *text,
 	if (rc == 0 && epoch > archive->epoch.epoch)
 		rc = SC_E_BUSY;
 	if (rc == 0 && hash != archive->list_hash) {
-		rc = sc_store_put(archive->store, key, text->data, text->len,
+		rc = sc_store_put(sc_archive_writable(archive), key, text->data, text->len,
 				  archive->list_etag[0] ? archive->list_etag : SC_STORE_ABSENT,
 				  &info, err);
 		if (rc == 0)
@@ -283,7 +285,7 @@ int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
 	struct sc_bytes text;
 	int rc = SC_E_BUSY;
 
-	if (archive->dry || !archive->listed_anew)
+	if (sc_archive_is_dry(archive) || !archive->listed_anew)
 		return 0;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	if (sc_archive_update_unseen(archive, err) < 0 || list_text(archive, &text))

@@ -57,7 +57,8 @@ static int replace_same(struct sc_archive *archive, int fd, const struct sc_arch
 		return SC_E_DATA; /* ERR still has the failed comparison */
 	rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(archive->store, key, fd, 0, item->bytes, info.etag, NULL, err);
+		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item->bytes,
+				     info.etag, NULL, err);
 	return rc < 0 ? rc : sc_archive_compare(archive, fd, 0, item->bytes, path, key, err);
 }
 
@@ -87,7 +88,7 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 		if (rc == 0 && archive->unswept)
 			sc_archive_sweep_store(archive);
 		if (rc == 0)
-			rc = sc_store_put_fd(archive->store, key, fd, 0, item.bytes,
+			rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item.bytes,
 					     SC_STORE_ABSENT, NULL, err);
 		there = rc == SC_E_BUSY; /* it came there just now */
 	}
@@ -170,7 +171,7 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 		}
 		if (i == 0)
 			tell_skipped(archive, &items[0], o);
-		if (!archive->dry)
+		if (!sc_archive_is_dry(archive))
 			rc = push_one(archive, &items[i], &act, err);
 		if (rc == 0)
 			sc_archive_tell(o, act, items[i].first, items[i].last, items[i].file_bytes);
@@ -185,7 +186,7 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
 	bool stopped = false;
-	int rc = sc_archive_put_log(archive, !archive->dry, err);
+	int rc = sc_archive_put_log(archive, !sc_archive_is_dry(archive), err);
 
 	if (rc == 0)
 		rc = sc_log_list_segments(archive->log, &items, &count, err);

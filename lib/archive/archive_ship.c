@@ -101,7 +101,7 @@ static int delete_piece(struct sc_archive *archive, const struct sc_archive_item
 	int rc;
 
 	sc_archive_ship_key(archive, item, key);
-	rc = sc_store_delete(archive->store, key, err);
+	rc = sc_store_delete(sc_archive_writable(archive), key, err);
 	if (rc != SC_E_NOAUTH)
 		return rc;
 	if (archive->warn && err)
@@ -140,8 +140,8 @@ static int put_piece(struct sc_archive *archive, const struct sc_piece *piece,
 	sc_archive_ship_key(archive, item, key);
 	rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(archive->store, key, fd, piece->from, item->bytes,
-				     SC_STORE_ABSENT, NULL, err);
+		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, piece->from,
+				     item->bytes, SC_STORE_ABSENT, NULL, err);
 	if (rc == SC_E_BUSY) /* a ship that died left it, or it is no work of ours */
 		rc = sc_archive_compare(archive, fd, piece->from, item->bytes, path, key, err);
 	sc_close(&fd);
@@ -162,7 +162,7 @@ static int ship_piece(struct sc_archive *archive, const struct sc_piece *piece,
 					.last = piece->last,
 					.epoch = sc_archive_tag(archive),
 					.bytes = piece->to - piece->from };
-	int rc = archive->dry ? 1 : put_piece(archive, piece, &item, err);
+	int rc = sc_archive_is_dry(archive) ? 1 : put_piece(archive, piece, &item, err);
 
 	if (rc != 1)
 		return rc;
@@ -210,13 +210,14 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 			return rc;
 		start = reach(archive, start);
 	}
-	if (!archive->dry && state.sealed_next && archive->sealed_seen != state.sealed_next) {
+	if (!sc_archive_is_dry(archive) && state.sealed_next &&
+	    archive->sealed_seen != state.sealed_next) {
 		rc = has_hole(archive, err);
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
 		archive->sealed_seen = state.sealed_next;
 	}
-	rc = archive->dry ? 0 : is_crossed(archive, err);
+	rc = sc_archive_is_dry(archive) ? 0 : is_crossed(archive, err);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	if (start < state.sealed_next)
@@ -224,7 +225,8 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 			&archive->epoch,
 			state.sealed_next); /* sealed, and pushed, before they could be shipped */
 	archive->shipped_next = start;
-	if (start < state.next_offset && !archive->dry) { /* a schema must arrive before its rows */
+	if (start < state.next_offset &&
+	    !sc_archive_is_dry(archive)) { /* a schema must arrive before its rows */
 		rc = sc_log_reload(archive->log, err);
 		if (rc >= 0 && archive->log_version != sc_archive_log_version(archive->log))
 			rc = sc_archive_put_log(archive, true, err);
@@ -325,7 +327,7 @@ int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
 	size_t gone = 0, kept = 0;
 	int rc = sc_log_state(archive->log, &state, err);
 
-	if (rc < 0 || archive->dry)
+	if (rc < 0 || sc_archive_is_dry(archive))
 		return rc;
 	rc = find_spare(archive, state.sealed_next, &gone, err);
 	if (rc < 0 || (!gone && !archive->strays))

@@ -82,6 +82,7 @@ int sc_archive_put_table_settings(struct sc_archive *archive,
 
 	if (rc < 0)
 		return rc;
+	SC_EXPECT(archive->role == SC_ROLE_OWNER || archive->role == SC_ROLE_TABLE_WRITER);
 	sc_archive_name(archive, SC_TABLES_RECORD, key);
 	if (!settings)
 		return sc_store_delete(archive->store, key, err);
@@ -90,8 +91,8 @@ int sc_archive_put_table_settings(struct sc_archive *archive,
 				    &(struct sc_tables_record){ .settings = *settings }, &text) < 0)
 		rc = sc_err_nomem(err, "cannot archive");
 	else
-		rc = sc_store_put(archive->store, key, text.data, text.len, SC_STORE_ALWAYS, NULL,
-				  err);
+		rc = sc_store_put(archive->store, key, text.data, text.len,
+				  SC_STORE_ALWAYS, NULL, err);
 	sc_bytes_done(&text);
 	return rc;
 }

@@ -202,7 +202,7 @@ static int find_jump(struct sc_archive *archive, const struct sc_archive_seizure
 
 int sc_archive_too_often(const struct sc_archive *archive, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_REFUSED, archive->restoring ? "cannot restore" : TRIED,
+	sc_err_set(err, SC_E_REFUSED, sc_archive_restores(archive) ? "cannot restore" : TRIED,
 		   "'%s' has had %u owners, and still has rows of each", archive->url,
 		   SC_ARCHIVE_BURNS_MAX);
 	sc_log_err(archive->log, err);
@@ -373,7 +373,7 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 	if (rc == 0)
 		rc = foresee(archive, s, err);
 	if (rc == 0 && !s->dry)
-		rc = sc_store_check_conditions(archive->store, archive->prefix, err);
+		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {
 		rc = sc_archive_wrest(archive, err); /* nobody ever wrote there */
 		s->epoch = archive->epoch.epoch;

@@ -75,7 +75,7 @@ static int put_log_once(struct sc_archive *archive, const struct sc_bytes *ours,
 	sc_archive_name(archive, SC_ARCHIVE_LOG, key);
 	rc = sc_archive_fence(archive, err);
 	return rc < 0 ? rc
-		      : sc_store_put(archive->store, key, ours->data, ours->len,
+		      : sc_store_put(sc_archive_writable(archive), key, ours->data, ours->len,
 				     etag[0] ? etag : SC_STORE_ABSENT, NULL, err);
 }
 
@@ -125,7 +125,7 @@ void sc_archive_sweep_store(struct sc_archive *archive)
 	uint64_t removed;
 
 	sc_archive_name(archive, "", prefix);
-	sc_store_sweep(archive->store, prefix, sc_wall_us(), &removed, NULL);
+	sc_store_sweep(sc_archive_writable(archive), prefix, sc_wall_us(), &removed, NULL);
 	archive->unswept = false;
 }
 

@@ -46,7 +46,8 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err)
 	struct sc_archive_record *record = &archive->record;
 	int rc;
 
-	if (!archive->restoring)
+	SC_EXPECT(archive->role != SC_ROLE_READER && !sc_archive_is_dry(archive));
+	if (!sc_archive_restores(archive))
 		join_ranges(archive->log, &record->held);
 	snprintf(record->url, sizeof(record->url), "%s", archive->url);
 	rc = sc_archive_record_write(archive->log, record, err);
@@ -65,7 +66,7 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	int rc;
 
 	/* A new owner may have started a new archive. */
-	if (archive->observer && record->seen_epoch != archive->epoch.epoch) {
+	if (sc_archive_observes(archive) && record->seen_epoch != archive->epoch.epoch) {
 		sc_ranges_clip(&record->held, archive->count ? archive->items[0].first : 0, end);
 		record->seen_epoch = archive->epoch.epoch;
 		archive->unsaved = true;
@@ -81,7 +82,9 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	record->lost = lost;
 	record->start = start;
 	record->end = end;
-	return rc < 0 || archive->dry || !archive->unsaved ? rc : sc_holdings_write(archive, err);
+	return rc < 0 || sc_archive_is_dry(archive) || !archive->unsaved
+		       ? rc
+		       : sc_holdings_write(archive, err);
 }
 
 static bool has_offset(const struct sc_archive *archive, uint64_t offset)
@@ -102,8 +105,9 @@ static bool is_verified(const struct sc_archive *archive, const struct sc_archiv
 	if (item->unseen || sc_ranges_reach(&archive->record.held, at) <= item->last)
 		return false;
 	sc_log_segment_path(archive->log, &own, path);
-	return archive->observer || stat(path, &st) < 0 ? !item->resized
-							: (uint64_t)st.st_size == item->bytes;
+	return sc_archive_observes(archive) || stat(path, &st) < 0
+		       ? !item->resized
+		       : (uint64_t)st.st_size == item->bytes;
 }
 
 /* The offset after the object that has offset AT; AT if there is none. */
@@ -124,7 +128,7 @@ static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, boo
 static uint64_t reach(const struct sc_archive *archive, uint64_t at, uint64_t end, bool shipped)
 {
 	/* What went there after a take-over may count for nothing. */
-	while (at < end && !archive->lost) {
+	while (at < end && archive->role != SC_ROLE_DEPOSED) {
 		uint64_t next = skip_archived(archive, at, shipped);
 
 		if (next == at)
@@ -152,7 +156,7 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 	size_t i = sc_archive_item_of(archive, first) + has_offset(archive, first);
 	struct sc_log_state log;
 
-	if (archive->observer && has_offset(archive, first) &&
+	if (sc_archive_observes(archive) && has_offset(archive, first) &&
 	    sc_log_state(archive->log, &log, NULL) == 0 &&
 	    archive->items[i - 1].last >= log.next_offset) {
 		sc_err_set(err, SC_E_REFUSED, "cannot trim",
@@ -169,7 +173,7 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 		   archive->url);
 	sc_log_err(archive->log, err);
 	sc_err_next(err, "archive them with sc-seal --force --archive%s, or add --drop-unarchived",
-		    archive->observer ? " on the leader" : "");
+		    sc_archive_observes(archive) ? " on the leader" : "");
 	sc_err_cause(err, SC_CAUSE_UNARCHIVED);
 	sc_err_range(err, first, end - 1);
 	return SC_E_REFUSED;
@@ -209,7 +213,7 @@ int sc_holdings_check_trim(struct sc_log *log, uint64_t before, struct sc_err *e
 	if (rc == 0 && before > state.floor)
 		rc = open_checked(log, state.floor, before, &archive, err);
 	if (rc == 0 && archive)
-		next = reach(archive, state.floor, before, !archive->observer);
+		next = reach(archive, state.floor, before, !sc_archive_observes(archive));
 	if (next < before)
 		rc = refuse_unarchived(archive, next, before, err);
 	sc_archive_close(archive);

@@ -243,7 +243,7 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 	int rc = sc_log_state(archive->log, &s.log, err);
 
 	*ret_fork = (struct sc_fork){ .offset = 0 };
-	s.may_lag = archive->observer && sc_log_store(archive->log);
+	s.may_lag = sc_archive_observes(archive) && sc_log_store(archive->log);
 	if (rc == 0 && !s.may_lag)
 		rc = search_pieces(&s, err);
 	if (rc >= 0)

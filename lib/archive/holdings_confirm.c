@@ -16,7 +16,7 @@ int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause
 {
 	sc_log_err(archive->log, err);
 	sc_err_cause(err, cause);
-	if (!archive->dry && !archive->relocated && archive->record.url[0])
+	if (!sc_archive_is_dry(archive) && !archive->relocated && archive->record.url[0])
 		sc_archive_status_fail(archive, cause);
 	return code;
 }
@@ -207,7 +207,7 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 		    "use the complete archive; if that is lost, run: sc-seal %s --archive %s "
 		    "--accept-loss%s",
 		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store),
-		    (archive->observer && !sc_log_store(archive->log)) ||
+		    (sc_archive_observes(archive) && !sc_log_store(archive->log)) ||
 				    !strcmp(archive->epoch.owner, archive->record.owner)
 			    ? ""
 			    : " --take-over");
@@ -247,7 +247,7 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	archive->confirmed_us = 0;
 	/* A trial restore falls behind the archive, and may get rows of its own. */
 	if (rc == 0 && fork.offset &&
-	    (!archive->observer || sc_log_store(archive->log) || fork.is_foreign))
+	    (!sc_archive_observes(archive) || sc_log_store(archive->log) || fork.is_foreign))
 		return sc_holdings_refuse_fork(archive, &fork, err);
 	if (rc == 0)
 		rc = check_complete(archive, err);
@@ -275,7 +275,7 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	int rc = 0;
 
 	archive->log = log;
-	archive->observer = archive->dry = true;
+	archive->role = SC_ROLE_DRY_OBSERVER;
 	/* --archive can stand in for a corrupt record. */
 	(void)sc_archive_record_read(log, &archive->record, NULL);
 	/* An object that cannot be read is an error only for those who read it. */
@@ -287,14 +287,15 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 			archive->warn(&warning);
 	}
 	/* With any row in the archive, the reader itself finds those that are missing. */
-	archive->observer = !archive->record.epoch;
+	if (archive->record.epoch)
+		archive->role = SC_ROLE_DRY_OWNER;
 	if (rc == 0 && !archive->count && !archive->ships.count)
 		rc = check_complete(archive, err);
 	else if (rc == 0 && was_started_over(archive))
 		rc = sc_holdings_refuse_other(archive, &archive->epoch, err);
 	/* A reader follows the archive's own settings. */
 	archive->log = NULL;
-	archive->observer = archive->dry = false;
+	archive->role = SC_ROLE_READER;
 	sc_archive_record_done(&archive->record);
 	return rc;
 }

@@ -28,7 +28,8 @@ void sc_archive_status_save(const struct sc_archive *archive)
 	uint64_t now[NUMBERS], saved[NUMBERS];
 	struct sc_archive_state state;
 
-	if (archive->dry || archive->lost || !archive->confirmed_us)
+	if (sc_archive_is_dry(archive) || archive->role == SC_ROLE_DEPOSED ||
+	    !archive->confirmed_us)
 		return;
 	sc_archive_state(archive, &state);
 	now[SHIPPED_NEXT] = ships->count ? ships->items[ships->count - 1].last + 1 : 0;
@@ -63,7 +64,7 @@ uint64_t sc_archive_status_shipped(const struct sc_archive *archive)
 	uint64_t saved[NUMBERS];
 
 	read_state(archive->log, &archive->record, saved);
-	return archive->observer ? 0 : saved[SHIPPED_NEXT];
+	return sc_archive_observes(archive) ? 0 : saved[SHIPPED_NEXT];
 }
 
 /* RECORD is the log's own; the owner's, from the store, may know more. */

@@ -179,3 +179,15 @@ int sc_array_grow(void *items_ptr, size_t *cap, size_t count, size_t item_size)
 	*cap = new_cap;
 	return 0;
 }
+
+void sc_sys_expect(bool holds, const char *condition, const char *file, int line)
+{
+#ifdef SC_TEST_HOOKS
+	if (holds)
+		return;
+	fprintf(stderr, "%s:%d: expected %s\n", file, line, condition);
+	__builtin_trap();
+#else
+	(void)holds, (void)condition, (void)file, (void)line;
+#endif
+}

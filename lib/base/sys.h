@@ -2,6 +2,7 @@
 #ifndef SC_BASE_SYS_H
 #define SC_BASE_SYS_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 /*
@@ -20,6 +21,10 @@ int sc_sys_unlink(const char *path);
 void *sc_malloc(size_t size);
 void *sc_calloc(size_t count, size_t size);
 void *sc_realloc(void *old, size_t size);
+
+/* Aborts unless CONDITION holds, except in installed builds. For rules that only our own code can break. */
+#define SC_EXPECT(condition) sc_sys_expect(condition, #condition, __FILE__, __LINE__)
+void sc_sys_expect(bool holds, const char *condition, const char *file, int line);
 
 /* Grows the heap array ITEMS, whose capacity is the size_t CAP, to hold COUNT items. Returns 0, or
  * SC_E_NOMEM with both unchanged. The arguments are evaluated more than once. */

@@ -106,7 +106,7 @@ static int take_over(struct sc_restore *r, struct sc_err *err)
 		return sc_archive_fence(archive, err); /* it was ours: is it still? */
 	snprintf(r->report->host, sizeof(r->report->host), "%s", archive->epoch.host);
 	r->report->since_us = archive->epoch.since_us;
-	rc = sc_store_check_conditions(archive->store, archive->prefix, err);
+	rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	return rc < 0 ? rc : sc_archive_wrest(archive, err);
 }
 
@@ -354,7 +354,7 @@ static int restore(struct sc_restore *r, struct sc_err *err)
 	if (rc < 0 || rc == SC_BUILD_COMMITTED)
 		return rc < 0 ? rc : report_finished(r, err);
 	r->report->resumed = rc == SC_BUILD_CLAIMED;
-	r->archive.restoring = true;
+	r->archive.role = r->o->copy ? SC_ROLE_COPIER : SC_ROLE_RESTORER;
 	r->settings = sc_build_settings(r->build);
 	rc = read_settings(r, err);
 	if (rc == 0)

@@ -300,7 +300,7 @@ TEST(late_writes_are_refused)
 	CHECK_INT(sc_archive_keep(archive, &keep, &o, &err), SC_E_NOAUTH);
 	/* as if it had asked just before */
 	old.floor = 400;
-	archive->epoch.etag[0] ^= 0;
+	archive->role = SC_ROLE_OWNER;
 	CHECK_INT(sc_archive_write_epoch(archive, &old, &err), SC_E_BUSY);
 	archive->listed_anew = true;
 	CHECK_INT(sc_archive_publish(archive, &err), SC_E_NOAUTH);

@@ -294,6 +294,7 @@ TEST(it_is_refused)
 	epoch.epoch = 400;
 	for (size_t i = 0; i < SC_ARCHIVE_BURNS_MAX; i++)
 		epoch.burns[epoch.burn_count++] = (struct sc_archive_burn){ i + 2, 499, 499, 499 };
+	archive->role = SC_ROLE_OWNER;
 	CHECK_OK(sc_archive_write_epoch(archive, &epoch, &err), &err);
 	sc_archive_close(archive);
 	CHECK_INT(work_on(other, &(struct work){ .seize = true }), SC_E_REFUSED);
