@@ -1,19 +1,34 @@
 /*
- * log/hole.h: distinguish rows whose files are gone from other read failures.
+ * log/hole.h: rows that were appended and not trimmed, but cannot be read.
+ *
+ * Every file records how many rows precede it, which tells lost rows from unassigned offsets. An
+ * error for such rows is SC_E_DATA with their offsets in `first` and `last`.
  *
  * Owns      nothing.
  * Units     offsets count rows from 1.
- * Errors    none: a failed check finds no hole.
+ * Errors    as log/log.h.
  * Safety    the thread of the log's handle.
- * Source    man/sc-log.5.
+ * Source    man/sc-log.5, "LOST ROWS".
  */
 #ifndef SC_LOG_HOLE_H
 #define SC_LOG_HOLE_H
 
 #include "log/log.h"
 
-/* After a read at OFFSET failed with SC_E_DATA: the first offset after the missing rows, or 0 if
- * the cause is another, such as a corrupt file. */
+/*
+ * After a read at OFFSET failed with SC_E_DATA: the first offset after the rows that cannot be read
+ * there (a missing or unreadable file, a damaged frame or block), or 0 if the cause is another.
+ */
 uint64_t sc_hole_end(struct sc_log *log, uint64_t offset);
+
+struct sc_hole {
+	uint64_t first, next;
+	bool accepted; /* by reindex */
+};
+/*
+ * Offsets with rows that no file of the right name and size has, ascending. It reads the anchors of
+ * journals, but no rows unless a journal is short or missing. The caller frees the array.
+ */
+int sc_hole_list(struct sc_log *log, struct sc_hole **ret_holes, size_t *ret_count, struct sc_err *err);
 
 #endif

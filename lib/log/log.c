@@ -315,6 +315,15 @@ int sc_log_reindex(const char *path, struct sc_err *err)
 	return rc;
 }
 
+int sc_log_rebuild_index(const char *path, struct sc_err *err)
+{
+	struct sc_log *log = NULL;
+	int rc = open_as(path, SC_LOG_APPEND, true, &log, err);
+
+	sc_log_close(log);
+	return rc;
+}
+
 void sc_log_close(struct sc_log *log)
 {
 	if (!log)

@@ -274,5 +274,10 @@ void sc_log_proof_write(FILE *out, const struct sc_log_proof *p, bool json, bool
  * but no offset is used twice. 1: there are such.
  */
 int sc_log_reindex(const char *path, struct sc_err *err);
+/*
+ * The same without giving up any row; it does not read the old index.mdb. SC_E_DATA: the active
+ * journal is damaged. The old index then stays, with which the log may still open and be repaired.
+ */
+int sc_log_rebuild_index(const char *path, struct sc_err *err);
 
 #endif
