@@ -40,6 +40,7 @@ struct sc_iceberg_file {
 	struct sc_span stats;        /* from sc_iceberg_stats_add */
 	uint64_t snapshot, sequence, schema; /* set by the commit that adds the file */
 	bool outdated;                       /* set by sc_iceberg_mark_outdated */
+	bool castable; /* likewise: a cast gives the values that converting the rows again would */
 };
 
 /* Sets a new name, "data/FIRST-LAST-RANDOM.parquet", from file->first and file->last. */

@@ -156,6 +156,8 @@ static int add_archive(struct sc_sql_view *view, uint64_t end, struct sc_err *er
 	if (rc < 0 || !archive)
 		return rc;
 	sc_archive_state(archive, &state);
+	if (origin.from < state.first_offset) /* the table may still have expired rows */
+		origin.from = state.first_offset;
 	origin.archive = archive;
 	origin.store = sc_archive_host(archive).store;
 	origin.table.prefix = sc_archive_host(archive).prefix;

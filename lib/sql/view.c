@@ -51,6 +51,18 @@ static int select_range(struct sc_sql_view *view, struct sc_err *err)
 	return rc;
 }
 
+/* Refuses expired and lost rows early. A segment that a file replaces may be offline. */
+static int check_range(struct sc_sql_view *view, struct sc_err *err)
+{
+	uint64_t from = view->from;
+
+	for (size_t i = 0; i < view->part_count && view->parts[i].from == from; i++)
+		from = view->parts[i].end;
+	if (view->part_count && from == view->end)
+		return 0;
+	return sc_history_begin(view->history, from, view->end, err);
+}
+
 static int open_rows(struct sc_sql *sql, size_t index, struct sc_err *err)
 {
 	struct sc_sql_view *view = &sql->views[index];
@@ -67,8 +79,7 @@ static int open_rows(struct sc_sql *sql, size_t index, struct sc_err *err)
 		rc = sc_sql_parts_find(view, err);
 	if (rc == 0)
 		rc = sc_sql_parts_hold(view, err);
-	/* This refuses expired and lost rows, even if the table still has them. */
-	return rc < 0 ? rc : sc_history_begin(view->history, view->from, view->end, err);
+	return rc < 0 ? rc : check_range(view, err);
 }
 
 int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)

@@ -21,7 +21,7 @@ void sc_parquet_close(struct sc_parquet *parquet);
 struct sc_parquet_job {
 	const char *path;          /* the file to create, in an existing directory */
 	uint64_t from, end;        /* write the rows with from <= offset < end */
-	const char *const *inputs; /* Parquet files in offset order, not outdated; none: read the source */
+	const char *const *inputs; /* Parquet files in offset order, castable; none: read the source */
 	size_t input_count;
 	struct sc_iceberg_sort sort;
 };

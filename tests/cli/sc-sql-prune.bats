@@ -162,6 +162,21 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 }
 
 # bats test_tags=long
+@test "the oldest segments may be offline, and expired rows are still refused" {
+	fill
+	sc-log trim t --before 201
+	s3_rules '{"cold":"0[01]01-.*zst"}'
+	for place in t "$archive"; do
+		[[ $(sc-sql "$place" 'SELECT count(*) c, sum(n) s FROM log') == '{"c":300,"s":45150}' ]]
+		[[ $(sc-sql "$place" --to 50 'SELECT sum(n) s FROM log') == '{"s":1275}' ]]
+	done
+	s3_rules '{}'
+	sc-seal t -A s3://bucket --keep-archive 1B --no-table
+	run -79 sc-sql "$archive" --from 1 'SELECT count(*) FROM log'
+	run -79 sc-sql t --from 1 --to 50 'SELECT count(*) FROM log'
+}
+
+# bats test_tags=long
 @test "files that share a placeholder are told apart, also after one is downloaded" {
 	fill
 	for first in 301 401 501 601; do

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # bats sets the variables
 
 load ../lib/common
+load ../interop/s3mock
 
 setup() {
 	sc_setup
@@ -108,13 +109,59 @@ returns() { # LOCATION EXPRESSION VALUES PARQUET_FILES
 	done
 	hint=$(<t/metadata/version-hint.text)
 	rm -f t/sealed/*2.ndjson.zst
-	schema migrate "\"n\":$DOUBLE"
+	schema migrate "\"n\":$(own json)"
 	run -65 sc-seal t --target 4K
 	[[ $output == *'sc-log reindex, then sc-seal --rebuild-table, which deletes their Parquet copy' ]]
 	[[ $(<t/metadata/version-hint.text) == "$hint" ]]
 	run -1 sc-log reindex t
 	sc-seal -q t --rebuild-table --target 4K
-	[[ $(metadata t '[.schemas[-1].fields[2].type, .snapshots[-1].summary["total-records"]]') == '["double","2"]' ]]
+	[[ $(metadata t '[.schemas[-1].fields[2].type, .snapshots[-1].summary["total-records"]]') == '["string","2"]' ]]
+}
+
+# NUMBER ITEM: the types of three fields at different depths, and of the items of a list.
+nested() {
+	echo "\"n\":$1,\"o\":{\"type\":[\"object\",\"null\"],\"properties\":{\"x\":$1,\"s\":$TEXT}},
+		\"m\":{\"type\":[\"object\",\"null\"],\"additionalProperties\":$1},
+		\"l\":{\"type\":[\"array\",\"null\"],\"items\":$2}"
+}
+
+# Two rows in S3, the first only there and in an offline segment.
+offline() { # PROPERTIES ROW
+	s3_mock
+	schema create "$1"
+	for _ in 1 2; do
+		append "$2"
+		sc-seal -q t --force --table -A s3://bucket --keep-rows 1
+	done
+	s3_rules '{"cold":"0001.ndjson"}'
+}
+
+# bats test_tags=long
+@test "numbers are widened from the old file if its segments are offline" {
+	offline "$(nested "$LONG" "$LONG")" '{"n":9007199254740993,"o":{"x":-1,"s":"a"},"m":{"k":2},"l":[3,null]}'
+	schema migrate "$(nested "$DOUBLE" "$(own 'decimal(21,2)')")"
+	append '{"n":4.5}'
+	sc-seal t --force -A s3://bucket
+	returns s3://bucket/t n '[9007199254740992.0,9007199254740992.0,4.5]' '[1-3]'
+	types='SELECT DISTINCT typeof(COLUMNS(*)) FROM'
+	for file in s3/bucket/t/data/*; do
+		grep -qF "${file##*/}" "s3/bucket/t/$(metadata s3/bucket/t '.properties["sc.file-list"]' | tr -d '"')" || continue
+		diff <(sc-sql "$file" "$types log") <(sc-sql t --from 3 "$types log")
+	done
+	sc-sql s3://bucket/t 'FROM log ORDER BY 1' >from-table
+	s3_rules '{}'
+	sc-sql s3://bucket/t --segments-only 'FROM log ORDER BY 1' | diff - from-table
+}
+
+# bats test_tags=long
+@test "other changes of type wait for offline segments, and the error names the cause" {
+	offline "\"n\":$LONG,\"s\":$TEXT" '{"n":1,"s":"12"}'
+	schema migrate "\"n\":$DOUBLE,\"s\":$(own json)"
+	run -78 sc-seal t -A s3://bucket
+	[[ $output == *"a column's type has changed"*restore-object* ]]
+	s3_rules '{}'
+	sc-seal t -A s3://bucket
+	returns s3://bucket/t s '["12","12"]' '[12]'
 }
 
 @test "timestamps and decimals have their SQL types, and can order a file" {

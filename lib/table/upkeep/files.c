@@ -18,6 +18,7 @@
 #include "table/upkeep/upkeep_internal.h"
 
 #define BATCH_BYTES (256u << 20) /* of lines in a new file */
+#define RETYPED "a column's type has changed, so the table needs these rows again"
 #define CUT_INTERVAL_US INT64_C(3600000000)
 
 static uint64_t max_of(uint64_t a, uint64_t b)
@@ -174,9 +175,12 @@ static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
+enum input { FROM_FILES, FROM_SEGMENTS };
+
 /* Replaces FILES with one that omits the expired rows. Only such a cut sets written_us. */
 static int rewrite(struct sc_upkeep *u, struct sc_upkeep_side *side,
-		   const struct sc_iceberg_file *files, size_t count, struct sc_err *err)
+		   const struct sc_iceberg_file *files, size_t count, enum input input,
+		   struct sc_err *err)
 {
 	uint64_t first = files[0].first;
 	struct sc_iceberg_file file = { .first = max_of(first, side->summary.first),
@@ -184,7 +188,7 @@ static int rewrite(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	int rc;
 
 	file.written_us = first < file.first ? sc_wall_us() : 0;
-	rc = write_file(u, side, &file, files, files->outdated ? 0 : count, err);
+	rc = write_file(u, side, &file, files, input == FROM_FILES ? count : 0, err);
 	if (rc == 0 && first < file.first)
 		sc_upkeep_note(&side->steps[SC_UPKEEP_REMOVE], first, file.first - 1);
 	if (rc == 0 && count > 1)
@@ -209,11 +213,19 @@ static int renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	if (file.first == old->first && file.last == old->last && file.rows == old->rows &&
 	    find_local(u, &file, path))
 		return publish(u, side, path, &file, err);
-	rc = rewrite(u, side, old, 1, err);
+	rc = rewrite(u, side, old, 1, FROM_SEGMENTS, err);
+	if (old->castable && (rc == SC_E_CONFIG || rc == SC_E_DATA)) /* offline, or lost */
+		rc = rewrite(u, side, old, 1, FROM_FILES, err);
+	if (rc == SC_E_CONFIG) {
+		char advice[sizeof(err->next)];
+
+		memcpy(advice, err->next, sizeof(advice));
+		sc_err_next(err, RETYPED "; %s", advice);
+	}
 	if (rc == SC_E_DATA) /* the old file may have the last copy of lost rows */
-		sc_err_next(err, "a column's type has changed, so the table needs these rows "
-				 "again; restore them, or continue without them: sc-log reindex, "
-				 "then sc-seal --rebuild-table, which deletes their Parquet copy");
+		sc_err_next(err, RETYPED
+			    "; restore them, or continue without them: sc-log reindex, "
+			    "then sc-seal --rebuild-table, which deletes their Parquet copy");
 	return rc;
 }
 
@@ -440,7 +452,7 @@ static int replace_lost(struct sc_upkeep *u, struct sc_upkeep_side *side, struct
 			rc = check_contents(side->store, key, &file, err);
 		if (rc == 0 ? info.size == file.size : rc != SC_E_NOLOG && rc != SC_E_DATA)
 			continue;
-		rc = rewrite(u, side, &file, 1, err);
+		rc = rewrite(u, side, &file, 1, FROM_FILES, err);
 		if (rc == 0)
 			sc_upkeep_note(&side->steps[SC_UPKEEP_ADD],
 				       max_of(file.first, side->summary.first), file.last);
@@ -455,7 +467,7 @@ static int merge_and_cut(struct sc_upkeep *u, struct sc_upkeep_side *side, struc
 
 	for (size_t i = 0; i < view->file_count; i++) {
 		size_t count = sc_upkeep_merge_count(view->files + i, view->file_count - i);
-		int rc = count ? rewrite(u, side, view->files + i, count, err) : 0;
+		int rc = count ? rewrite(u, side, view->files + i, count, FROM_FILES, err) : 0;
 
 		if (rc < 0)
 			return rc;
@@ -465,7 +477,7 @@ static int merge_and_cut(struct sc_upkeep *u, struct sc_upkeep_side *side, struc
 		return 0;
 	due_us = view->files[0].written_us + CUT_INTERVAL_US;
 	if (due_us <= sc_wall_us())
-		return rewrite(u, side, view->files, 1, err);
+		return rewrite(u, side, view->files, 1, FROM_FILES, err);
 	side->summary.due_us = (uint64_t)due_us;
 	return 0;
 }
