@@ -146,13 +146,13 @@ static bool profile_value(const struct files *f, const char *key, struct sc_span
 	       config_value(f, key, NULL, ret_value);
 }
 
-/* 1: taken, 0: there is none. With role_arn the command would supply another identity than the role. */
+/* 1: taken, 0: there is none. */
 static int take_process(struct sc_aws *aws, const struct files *f, struct sc_err *err)
 {
 	struct sc_span value;
 	int rc;
 
-	if (profile_value(f, "role_arn", &value) || !profile_value(f, "credential_process", &value))
+	if (!profile_value(f, "credential_process", &value))
 		return 0;
 	rc = keep(&aws->process, value, err);
 	if (rc == 0)
@@ -308,10 +308,12 @@ int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 
 	if (rc == 0 && !anonymous && !(anyone && !strcmp(anyone, "1"))) {
 		rc = keys_of_environment(&aws, err);
-		if (rc == 0)
+		/* A role's keys or command are only its source, and another identity than the role. */
+		if (rc == 0 && !profile_value(&f, "role_arn", &value)) {
 			rc = keys_of_files(&aws, &f, err);
-		if (rc == 0)
-			rc = take_process(&aws, &f, err);
+			if (rc == 0)
+				rc = take_process(&aws, &f, err);
+		}
 		rc = rc == 0 ? no_keys(&f, err) : rc < 0 ? rc : 0;
 	}
 	if (rc == 0)
@@ -353,6 +355,23 @@ static bool is_host_label(const char *bucket)
 	return len <= 63 && strspn(bucket, "abcdefghijklmnopqrstuvwxyz0123456789-") == len;
 }
 
+/* Each AWS partition has its own domain. */
+static const char *domain_of(const char *region)
+{
+	static const struct {
+		const char *prefix, *domain;
+	} partitions[] = {
+		{ "cn-", "amazonaws.com.cn" },    { "eusc-", "amazonaws.eu" },
+		{ "us-iso-", "c2s.ic.gov" },      { "us-isob-", "sc2s.sgov.gov" },
+		{ "us-isof-", "csp.hci.ic.gov" }, { "eu-isoe-", "cloud.adc-e.uk" },
+	};
+
+	for (size_t i = 0; i < SC_COUNT(partitions); i++)
+		if (sc_span_starts(sc_span_str(region), sc_span_str(partitions[i].prefix)))
+			return partitions[i].domain;
+	return "amazonaws.com";
+}
+
 int sc_aws_bucket_url(const struct sc_aws *aws, const char *bucket, struct sc_bytes *out,
 		      struct sc_err *err)
 {
@@ -364,8 +383,7 @@ int sc_aws_bucket_url(const struct sc_aws *aws, const char *bucket, struct sc_by
 
 	sc_bytes_init(&made, 4096);
 	if (!endpoint) {
-		rc = sc_bytes_putf(&made, "https://s3.%s.amazonaws.com%s", aws->region,
-				   strncmp(aws->region, "cn-", 3) ? "" : ".cn");
+		rc = sc_bytes_putf(&made, "https://s3.%s.%s", aws->region, domain_of(aws->region));
 		endpoint = rc == 0 ? sc_bytes_str(&made) : NULL;
 	}
 	if (endpoint && path) {

@@ -167,6 +167,25 @@ TEST(what_is_not_done_is_said)
 	CHECK_STR(loaded(), "configuration");
 }
 
+TEST(the_keys_beside_a_role_are_not_used)
+{
+	static const char keys[] = "[default]\naws_access_key_id=A\naws_secret_access_key=B\n";
+	static const char role[] = "[default]\nrole_arn=arn:x\nsource_profile=default\n";
+	char both[200];
+
+	snprintf(both, sizeof(both), "%s%s", role, strchr(keys, '\n'));
+	begin("", both);
+	CHECK_STR(loaded(), "configuration");
+	begin(both, "");
+	CHECK_STR(loaded(), "configuration");
+	begin(keys, role);
+	CHECK_STR(loaded(), "configuration");
+	CHECK(strstr(err.reason, "role_arn"));
+	setenv("AWS_ACCESS_KEY_ID", "C", 1);
+	setenv("AWS_SECRET_ACCESS_KEY", "D", 1);
+	CHECK_STR(loaded(), "C|D|-|us-east-1|-|0");
+}
+
 static bool sends_md5(void)
 {
 	struct sc_aws a;
@@ -194,12 +213,18 @@ TEST(bucket_urls)
 {
 	char region[] = "eu-west-1", cn[] = "cn-north-1", plain[] = "http://h:9000",
 	     path[] = "https://h/base";
+	char eu[] = "eusc-de-east-1", gov[] = "us-gov-west-1", isolated[] = "us-isob-east-1";
 	struct {
 		struct sc_aws aws;
 		const char *bucket, *want;
 	} cases[] = {
 		{ { .region = region }, "bucket", "https://bucket.s3.eu-west-1.amazonaws.com" },
 		{ { .region = cn }, "bucket", "https://bucket.s3.cn-north-1.amazonaws.com.cn" },
+		{ { .region = eu }, "bucket", "https://bucket.s3.eusc-de-east-1.amazonaws.eu" },
+		{ { .region = gov }, "bucket", "https://bucket.s3.us-gov-west-1.amazonaws.com" },
+		{ { .region = isolated },
+		  "bucket",
+		  "https://bucket.s3.us-isob-east-1.sc2s.sgov.gov" },
 		{ { .region = region },
 		  "my.bucket",
 		  "https://s3.eu-west-1.amazonaws.com/my.bucket" },
