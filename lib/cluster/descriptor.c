@@ -184,10 +184,22 @@ static int refuse_existing(struct sc_store *store, struct sc_err *err)
 	return advise(store, "import into an empty prefix, before starting any node on it", err);
 }
 
-static int check_conditions(struct sc_store *store, struct sc_err *err)
+/*
+ * SlateDB has its own S3 client, which always quotes ETags. Its garbage collector would repeat the
+ * refused replacement of a boundary file forever, and without those files a paused writer is unsafe.
+ */
+int sc_descriptor_check_server(struct sc_store *store, struct sc_err *err)
 {
 	int rc = sc_store_check_conditions(store, "", err);
 
+	if (rc == 0 && sc_store_needs_unquoted_etags(store)) {
+		sc_err_set(err, SC_E_CONFIG, "cannot write to",
+			   "the server rejects quoted ETags in If-Match, which SlateDB sends");
+		return advise(store,
+			      "use another server, and copy an existing store's objects to it; see "
+			      "sc-s3(7)",
+			      err);
+	}
 	if (rc < 0)
 		sc_err_on(err, "store", sc_store_url(store));
 	return rc;
@@ -224,12 +236,12 @@ int sc_descriptor_ensure(struct sc_store *store, struct sc_descriptor *d, struct
 	int rc = inspect(store, d, &s, err);
 
 	if (rc != 0)
-		return rc < 0 ? rc : check_conditions(store, err);
+		return rc < 0 ? rc : sc_descriptor_check_server(store, err);
 	if (s.foreign[0])
 		return refuse_foreign(store, &s, err);
 	if (s.importing)
 		return refuse_importing(store, err);
-	rc = check_conditions(store, err);
+	rc = sc_descriptor_check_server(store, err);
 	if (rc < 0)
 		return rc;
 	sc_uuid(d->id);
@@ -252,7 +264,7 @@ int sc_descriptor_begin_import(struct sc_store *store, struct sc_descriptor *d, 
 		return rc < 0 ? rc : refuse_existing(store, err);
 	if (s.foreign[0])
 		return refuse_foreign(store, &s, err);
-	rc = check_conditions(store, err);
+	rc = sc_descriptor_check_server(store, err);
 	if (rc < 0)
 		return rc;
 	sc_uuid(d->id);

@@ -31,7 +31,9 @@ struct sc_descriptor {
 int sc_descriptor_read(struct sc_store *store, struct sc_descriptor *d, struct sc_err *err);
 /* Fails if the store was deleted or replaced since D was read. */
 int sc_descriptor_check(struct sc_store *store, const struct sc_descriptor *d, struct sc_err *err);
-/* For writers: also checks conditional writes, and creates the store if the prefix is empty.
+/* For writers: fails unless the server has the conditional writes that leases and SlateDB need. */
+int sc_descriptor_check_server(struct sc_store *store, struct sc_err *err);
+/* For writers: also checks the server, and creates the store if the prefix is empty.
  * Returns 1 if it did, otherwise 0. */
 int sc_descriptor_ensure(struct sc_store *store, struct sc_descriptor *d, struct sc_err *err);
 /* For changing the name in D, which has been read from the store. ONLY_IF is as for sc_store_put. */

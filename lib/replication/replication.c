@@ -148,11 +148,8 @@ static int join_store(struct sc_replication *r, struct sc_err *err)
 	sc_site_mark(&r->site, 0, &mark);
 	if (rc == 0 && r->o.candidate)
 		rc = sc_replica_check_name(r->o.path, &mark, "cannot write to", err);
-	if (rc == 0 && r->o.candidate) {
-		rc = sc_store_check_conditions(b->store, "", err);
-		if (rc < 0)
-			sc_err_on(err, "store", r->o.store);
-	}
+	if (rc == 0 && r->o.candidate)
+		rc = sc_descriptor_check_server(b->store, err);
 	return rc;
 }
 

@@ -53,3 +53,8 @@ int sc_store_check_conditions(struct sc_store *store, const char *prefix, struct
 		store->settings.warn(&cleanup);
 	return rc;
 }
+
+bool sc_store_needs_unquoted_etags(const struct sc_store *store)
+{
+	return store->etag_form == SC_ETAG_UNQUOTED;
+}

@@ -106,6 +106,8 @@ int sc_store_put_fd(struct sc_store *store, const char *key, int fd, uint64_t at
 /* SC_E_CONFIG unless the store enforces both kinds of condition. Writes a small object whose key
  * begins with PREFIX; a failure to delete it is only a warning. */
 int sc_store_check_conditions(struct sc_store *store, const char *prefix, struct sc_err *err);
+/* After that check: the server accepts an ETag in If-Match only without its quotes. */
+bool sc_store_needs_unquoted_etags(const struct sc_store *store);
 
 /* Every ret_info may be NULL. */
 int sc_store_head(struct sc_store *store, const char *key, struct sc_store_info *ret_info,

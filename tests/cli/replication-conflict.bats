@@ -1,4 +1,5 @@
-# S3 may refuse a conditional write with 409 although there is no other writer.
+# S3 may refuse a conditional write with 409 although there is no other writer, and some servers
+# refuse the form of ETag that SlateDB sends.
 # shellcheck disable=SC2154 # bats and the helpers set variables
 
 load ../lib/common
@@ -26,8 +27,15 @@ append_rows() {
 	same rows <(sc-log read --payload b/t)
 }
 
-@test "append does not repeat a refused commit that is in the store" {
+@test "a refused commit that was stored is recognized by its metadata" {
 	s3_rules '{"conflict": "second", "store_conflict": true}'
+	append_rows
+	update b
+	same rows <(sc-log read --payload b/t)
+}
+
+@test "append does not repeat a refused commit that is in the store" {
+	s3_rules '{"conflict": "second", "store_conflict": true, "metadata": false}'
 	run -75 --separate-stderr append_rows
 	[[ $output == '[1,"first"]' && $stderr == *'may or may not be stored'* ]]
 	update b
@@ -56,4 +64,35 @@ append_rows() {
 	wait_for post -d second -H 'Producer-Id: p' -H 'Producer-Epoch: 0' -H 'Producer-Seq: 0'
 	[[ $(post -X GET) == firstsecond ]]
 	has a.err 'transient 409'
+}
+
+@test "no store is created on a server that requires unquoted ETags" {
+	s3_rules '{"if_match":"unquoted"}'
+	run -78 append_rows
+	[[ $output == *'rejects quoted ETags'* ]]
+	run -78 sc-streams --store s3://bucket/streams --listen 127.0.0.1:0 --advertise http://127.0.0.1:1 cache
+	[[ $output == *'rejects quoted ETags'* ]]
+	sc-log create local
+	run -78 sc-log attach --store "$store" local
+	[[ -z $(find s3 -type f) ]]
+}
+
+@test "a store on such a server can be followed, and written again after it is copied to another" {
+	append_rows
+	s3_rules '{"if_match":"unquoted"}'
+	run -78 append_rows
+	[[ $output == *"copy an existing store's objects"* ]]
+	update b
+	same rows <(sc-log read --payload b/t)
+
+	mkdir other
+	cp -r s3 other
+	cd other
+	s3_mock
+	cd ..
+	store=s3://elsewhere/t
+	mv other/s3/{bucket,elsewhere}
+	run -0 append_rows
+	update b
+	[[ $(sc-log read b/t | wc -l) -eq 6 ]]
 }

@@ -31,6 +31,8 @@ from urllib.parse import parse_qsl, quote, unquote, urlsplit
 
 LOCK = threading.Lock()
 CONFLICTS: set[str] = set()
+USED_ERRORS: set[str] = set()
+SPOILED_UPLOADS: set[str] = set()
 
 
 @dataclass
@@ -52,6 +54,7 @@ class Rules:
 
     one_checksum: bool = False  # reject Content-MD5 together with x-amz-checksum-*
     sha256: bool = True  # report the SHA-256 of objects from a single PUT
+    metadata: bool = True  # return user metadata
     encrypted: bool = False  # ETags are not MD5s
     if_match: str = "any"  # accepted ETags: any, quoted, unquoted, none; or "ignored"
     conditions: bool = True  # false: 501 for every conditional write
@@ -61,6 +64,9 @@ class Rules:
     token: str = ""  # the session token that requests must carry
     conflict: str = ""  # pattern of the body of a SlateDB WAL file: its first PUT gets 409
     store_conflict: bool = False  # but is stored
+    errors: list[str] = field(default_factory=list)  # "STATUS CODE" for the next writes; used once each
+    write_interval: float = 0  # seconds; an earlier write to the same key gets 429
+    spoiled_uploads: int = 0  # so many multipart uploads get 409 for every completion
     page: int = 1000  # keys per page of a listing
     mark: str = "="  # the first character of continuation tokens and upload ids
 
@@ -176,7 +182,23 @@ class Request:
         if not form or self.rules.if_match not in ("any", form):
             raise S3Error(412, "PreconditionFailed")
 
+    def inject_errors(self) -> None:
+        for error in self.rules.errors:
+            if error not in USED_ERRORS:
+                USED_ERRORS.add(error)
+                status, code = error.split()
+                raise S3Error(int(status), code)
+        interval = self.rules.write_interval
+        if interval and self.file.exists() and time.time() - self.file.stat().st_mtime < interval:
+            raise S3Error(429, "ServiceUnavailable")
+        if self.method == "POST" and "uploadId" in self.query:
+            if len(SPOILED_UPLOADS) < self.rules.spoiled_uploads:
+                SPOILED_UPLOADS.add(self.query["uploadId"])
+            if self.query["uploadId"] in SPOILED_UPLOADS:
+                raise S3Error(409, "ConditionalRequestConflict")
+
     def put(self) -> Response:
+        self.inject_errors()
         self.check_body()
         upload = Upload({name: value for name, value in self.headers.items() if name.lower().startswith("x-amz-meta-")})
         if "uploads" in self.query:
@@ -216,7 +238,9 @@ class Request:
         data = self.file.read_bytes()
         modified = formatdate(self.file.stat().st_mtime, usegmt=True)
         upload = upload_of(self.file, data)
-        headers = {"ETag": self.etag(self.file), "Last-Modified": modified, **upload.metadata}
+        headers = {"ETag": self.etag(self.file), "Last-Modified": modified}
+        if self.rules.metadata:
+            headers.update(upload.metadata)
         if "x-amz-checksum-mode" in self.headers and self.rules.sha256 and not upload.part_size:
             headers["x-amz-checksum-sha256"] = checksum("sha256", data)
         if "Range" not in self.headers:
