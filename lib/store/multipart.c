@@ -17,6 +17,7 @@
 
 #define TRIED "cannot put"
 #define PARTS_MAX 10000
+#define UPLOADS_MAX 3
 #define ID_MAX 2048
 #define ID_TEXT (3 * ID_MAX + 1) /* percent-encoded, with a NUL */
 #define QUERY_TEXT (ID_TEXT + 64)
@@ -32,6 +33,8 @@ struct upload {
 	struct sc_s3_want want; /* refers to `whole` and `etag` */
 	char id[ID_TEXT];
 	struct sc_bytes done; /* the XML that completes it */
+	unsigned completions; /* requests so far, of all uploads */
+	bool conflicted;      /* the last one got 409, after which S3 requires a new upload */
 };
 
 static bool encode_id(char ret_text[ID_TEXT], struct sc_span id)
@@ -194,6 +197,7 @@ static int complete(struct upload *u, const char *only_if, bool *ret_over,
 				   .tried = TRIED,
 				   .body = &body,
 				   .slow = true,
+				   .conflict_is_final = true,
 				   .headers = { "Content-Type: application/xml" } };
 	char query[QUERY_TEXT];
 	struct sc_sums sums;
@@ -207,9 +211,11 @@ static int complete(struct upload *u, const char *only_if, bool *ret_over,
 	call.sums = &sums;
 	rc = sc_s3_call_if(u->store, &call, only_if, &a, err);
 	*ret_over = rc == 0;
+	u->completions += a.tries;
+	u->conflicted = a.status == 409;
 	if (rc == 0) {
 		rc = sc_s3_holds(u->store, u->key, &u->want, ret_info, err);
-	} else if ((rc == SC_E_BUSY || rc == SC_E_NOLOG) && a.tries > 1) {
+	} else if ((rc == SC_E_BUSY || rc == SC_E_NOLOG) && u->completions > 1) {
 		/* an earlier try, of which no answer came, may have completed it */
 		struct sc_err other;
 
@@ -262,6 +268,7 @@ static int upload_once(struct upload *u, const char *only_if, struct sc_store_in
 	bool over = false;
 	int rc = begin(u, err);
 
+	u->conflicted = false;
 	if (rc < 0)
 		return rc;
 	rc = put_parts(u, err);
@@ -288,6 +295,8 @@ int sc_multipart_put(struct sc_store *store, const char *key, const struct sc_so
 	sc_bytes_init(&u.done, PARTS_MAX * (SC_STORE_ETAG_SIZE * 6 + 80));
 	rc = u.part_sums ? hash_parts(&u, err) : sc_err_nomem(err, TRIED);
 	if (rc == 0)
+		rc = upload_once(&u, only_if, ret_info, err);
+	for (int uploads = 1; u.conflicted && uploads < UPLOADS_MAX; uploads++)
 		rc = upload_once(&u, only_if, ret_info, err);
 	sc_bytes_done(&u.done);
 	free(u.part_sums);

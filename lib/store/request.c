@@ -16,6 +16,7 @@
 
 #define BODY_MAX (4u << 20) /* a listing of 1,000 keys of 1 KiB, escaped, has less */
 #define SLOW_MS 300000
+#define RATE_LIMIT_MS 1000 /* Cloudflare R2 allows one write to a key per second */
 #define UNSENT_MAX (64 << 10)
 
 struct sc_link {
@@ -484,10 +485,11 @@ static int64_t wait_of(const struct sc_store_settings *s, unsigned tries, const 
 	if (limit > s->backoff_max_ms)
 		limit = s->backoff_max_ms;
 	wait = (int64_t)sc_random_below((uint64_t)limit + 1);
+	if (a->status == 429)
+		wait += RATE_LIMIT_MS;
 	if (a->retry_after_ms > wait)
-		wait = a->retry_after_ms < s->backoff_max_ms ? a->retry_after_ms
-							     : s->backoff_max_ms;
-	return wait;
+		wait = a->retry_after_ms;
+	return wait < s->backoff_max_ms ? wait : s->backoff_max_ms;
 }
 
 int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_request_judge *judge,

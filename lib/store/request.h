@@ -44,6 +44,7 @@ struct sc_request {
 	bool slow;               /* the server may think for minutes before it answers */
 	bool follow;             /* redirects */
 	bool once;               /* one try, also when the caller wants to stop: for cleaning up */
+	bool conflict_is_final;  /* repeating this request cannot resolve a 409 */
 };
 
 struct sc_answer {

@@ -148,7 +148,8 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 				.into = call->into,
 				.into_size = call->into_size,
 				.slow = call->slow,
-				.once = call->once };
+				.once = call->once,
+				.conflict_is_final = call->conflict_is_final };
 	size_t n = 0;
 	int rc;
 

@@ -53,8 +53,6 @@ static const struct rule {
 	{ "PreconditionFailed", SC_E_BUSY, false, NULL },
 	{ "ConditionalRequestConflict", SC_E_UNAVAILABLE, true, NULL },
 	{ "OperationAborted", SC_E_UNAVAILABLE, true, NULL },
-	{ "SlowDown", SC_E_UNAVAILABLE, true,
-	  "reduce the request rate, or raise the limit of the service" },
 	{ "InternalError", SC_E_UNAVAILABLE, true, NULL },
 	{ "ServiceUnavailable", SC_E_UNAVAILABLE, true, NULL },
 	{ "RequestTimeout", SC_E_TIMEOUT, true, NULL },
@@ -70,6 +68,18 @@ static const struct rule {
 	  "set AWS_REGION to the bucket's region" },
 	{ "PermanentRedirect", SC_E_CONFIG, false, "set AWS_REGION to the bucket's region" },
 };
+
+static const struct rule throttled = {
+	NULL, SC_E_UNAVAILABLE, true, "reduce the request rate, or raise the limit of the service"
+};
+
+/* These may come with status 400. S3 relays the errors of KMS with or without the prefix "KMS.". */
+static bool is_throttling(const char *code)
+{
+	return !strcasecmp(code, "SlowDown") || strcasestr(code, "Throttl") ||
+	       !strcasecmp(code, "RequestLimitExceeded") ||
+	       !strcasecmp(code, "TooManyRequestsException");
+}
 
 static const struct rule *by_status(int status)
 {
@@ -88,9 +98,6 @@ static const struct rule *by_status(int status)
 		{ 413,
 		  { NULL, SC_E_DATA, false, "raise the server's limit on the size of a request" } },
 		{ 425, { NULL, SC_E_UNAVAILABLE, true, NULL } },
-		{ 429,
-		  { NULL, SC_E_UNAVAILABLE, true,
-		    "reduce the request rate, or raise the limit of the service" } },
 		{ 501, { NULL, SC_E_CONFIG, false, "this server lacks a required S3 feature" } },
 		{ 507, { NULL, SC_E_IO, false, "free space on the server" } },
 	};
@@ -114,6 +121,8 @@ static const struct rule *rule_of(const struct sc_request *request, const char *
 	if (status == 400 && !strcmp(request->method, "HEAD") && request->sign &&
 	    request->sign->keys.token)
 		return &expired;
+	if (status == 429 || is_throttling(code))
+		return &throttled;
 	for (size_t i = 0; *code && i < sizeof(rules) / sizeof(rules[0]); i++)
 		if (!strcasecmp(code, rules[i].s3))
 			return &rules[i];
@@ -168,6 +177,10 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 		err->reason[--n] = 0;
 	if (rule->code == SC_E_CONFIG && region[0] && a->status != 501 && a->status != 403)
 		sc_err_next(err, "the bucket is in region '%s': set AWS_REGION to that", region);
+	else if (sc_span_starts(sc_span_str(w->code), SC_SPAN("KMS.")) && !rule->retry)
+		sc_err_next(err,
+			    "check that the bucket's KMS key exists, is enabled, and may be used "
+			    "with these credentials; see sc-s3(7)");
 	else if (rule->next)
 		sc_err_next(err, "%s", rule->next);
 	else if (rule->code == SC_E_NOAUTH)
@@ -184,6 +197,8 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 		sc_err_cause(err, SC_CAUSE_NO_BUCKET);
 	else if (!strcmp(w->code, "InvalidObjectState"))
 		sc_err_cause(err, SC_CAUSE_OFFLINE);
+	if (a->status == 409 && request->conflict_is_final)
+		return SC_VERDICT_FINAL;
 	return rule->retry ? SC_VERDICT_RETRY : SC_VERDICT_FINAL;
 }
 

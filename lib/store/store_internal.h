@@ -90,7 +90,7 @@ struct sc_s3_call {
 	const struct sc_sums *sums; /* of the body; NULL: none */
 	char *into;
 	size_t into_size;
-	bool slow, once;
+	bool slow, once, conflict_is_final;
 };
 int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_answer *ret_answer,
 		struct sc_err *err);

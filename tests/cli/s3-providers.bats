@@ -151,6 +151,35 @@ listings_are_exact() {
 	[[ $(find s3 -name 'condition-check-*' | wc -l) -eq 1 ]]
 }
 
+@test "throttling is retried, even with status 400" {
+	s3_rules '{"errors":["400 ThrottlingException","400 KMS.ThrottlingException","400 RequestLimitExceeded"]}'
+	store backoff_ms=1 put key s3.rules
+	[[ $(grep -c '^PutObject 400' s3.log) -eq 3 ]]
+}
+
+@test "an unusable KMS key is named as the cause" {
+	s3_rules '{"errors":["400 KMS.DisabledException"]}'
+	run -76 seal
+	[[ $output == *"check that the bucket's KMS key"* ]]
+	seal
+}
+
+@test "after a 429, the next attempt waits for a second" {
+	echo 1 >data
+	s3_rules '{"write_interval":1}'
+	store put key data
+	store tries=2 put key data
+}
+
+@test "after a 409 at completion, a multipart upload starts again, up to twice" {
+	echo 1 >data
+	s3_rules '{"spoiled_uploads":5}'
+	run -69 store put key data absent
+	store put key data absent
+	same data s3/bucket/logs/key
+	[[ $(grep -c '^PutObject 409' s3.log) -eq 5 && $(grep -c ^AbortMultipartUpload s3.log) -eq 5 ]]
+}
+
 @test "a missing permission is named" {
 	for action in ListBucket GetObject PutObject; do
 		s3_rules "{\"deny\":[\"$action\"]}"
