@@ -9,11 +9,23 @@
 
 #include "base/file.h"
 
+bool sc_dl_program_directory(char ret_path[PATH_MAX])
+{
+	char program[PATH_MAX];
+	/* Not realpath: the link of a replaced file ends in " (deleted)", and names nothing. */
+	ssize_t len = readlink("/proc/self/exe", program, sizeof(program) - 1);
+
+	if (len < 0)
+		return false;
+	program[len] = 0;
+	return sc_path_parent(program, ret_path) >= 0;
+}
+
 static bool find_installed(const char *name, char ret_file[PATH_MAX])
 {
-	char program[PATH_MAX], bin[PATH_MAX];
+	char bin[PATH_MAX];
 
-	return realpath("/proc/self/exe", program) && sc_path_parent(program, bin) >= 0 &&
+	return sc_dl_program_directory(bin) &&
 	       snprintf(ret_file, PATH_MAX, "%s/../lib/sc/%s", bin, name) < PATH_MAX &&
 	       access(ret_file, F_OK) == 0;
 }

@@ -11,6 +11,8 @@ struct sc_dl_symbol {
 	void *pointer; /* the address of the function pointer to set */
 };
 
+/* The directory of the running program, even after an upgrade has replaced its file. */
+bool sc_dl_program_directory(char ret_path[PATH_MAX]);
 /*
  * Chooses the file of an optional library: the one that the environment VARIABLE names (returns
  * true), else NAME in ../lib/sc from the program's directory, else NAME on the system's search path.

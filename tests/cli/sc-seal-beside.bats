@@ -200,11 +200,13 @@ table_rows() { sc-log info --json data/a | jq -e ".table.local.rows == $1"; }
 # bats test_tags=long
 @test "a watcher updates tables after an upgrade has replaced its file" {
 	new_logs a
-	cp "$SC_BUILD/bin/sc-seal" .
-	SC_DUCKDB=$SC_BUILD/lib/sc/libduckdb.so start w ./sc-seal --watch data/a --table --interval 1h -v
+	mkdir bin
+	cp "$SC_BUILD/bin/sc-seal" bin
+	ln -s "$SC_BUILD/lib" lib
+	start w env -u SC_DUCKDB bin/sc-seal --watch data/a --table --interval 1h -v
 	wait_for has w.err watching
 	cp /bin/false new
-	mv new sc-seal
+	mv new bin/sc-seal
 	add a 4 4
 	kill -HUP "$pid"
 	wait_for table_rows 4

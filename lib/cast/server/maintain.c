@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "cast/server/app.h"
+#include "dl/dl.h"
 #include "net/http/metrics.h"
 #include "net/loop/child.h"
 
@@ -56,9 +57,9 @@ struct sc_maintain {
 /* The sc-seal beside this program has the same version, so it is preferred to PATH. */
 static void find_program(struct sc_maintain *m)
 {
-	char self[PATH_MAX], dir[PATH_MAX];
+	char dir[PATH_MAX];
 
-	if (realpath("/proc/self/exe", self) && sc_path_parent(self, dir) >= 0)
+	if (sc_dl_program_directory(dir))
 		snprintf(m->program, sizeof(m->program), "%s/sc-seal", dir);
 	if (access(m->program, X_OK) < 0)
 		snprintf(m->program, sizeof(m->program), "sc-seal");
