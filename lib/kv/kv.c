@@ -14,13 +14,10 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/owner.h"
 #include "kv/kv_internal.h"
 
 #define SIZE_STANDARD (16ull << 30)
 #define READERS_STANDARD 1024
-#define LOCK_READER_BYTES 64 /* of LMDB's lock file, a reader; see sizeof(MDB_reader) */
-#define LOCK_HEAD_BYTES 4096
 #define FETCH_LEAST_PAGES 4 /* fewer are not worth the call */
 
 /*
@@ -127,30 +124,6 @@ static int find_tables(struct sc_kv *kv, const struct sc_kv_options *options)
 	return !rc && kv->view ? open_view_tables(kv) : rc;
 }
 
-/*
- * LMDB makes its lock file as a hole and writes it through a mapping, which on a full disk is a
- * SIGBUS. Take the space before: behind the end, so that the size stays LMDB's own affair. Not
- * while this process has the environment open: the close would free its locks.
- */
-static int reserve_lock_file(const char *path, unsigned readers)
-{
-	const off_t need = (off_t)readers * LOCK_READER_BYTES + LOCK_HEAD_BYTES;
-	char lock[PATH_MAX];
-	struct stat st;
-	int fd, rc = 0;
-
-	if (snprintf(lock, sizeof(lock), "%s-lock", path) >= (int)sizeof(lock))
-		return ENAMETOOLONG;
-	fd = sc_owner_open(lock, O_RDWR, 0666, path);
-	if (fd < 0)
-		return errno == EROFS ? 0 : errno; /* LMDB reads a read-only mount without one */
-	if (fstat(fd, &st) == 0 && st.st_blocks * 512 < need &&
-	    fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, need) < 0 && (errno == ENOSPC || errno == EDQUOT))
-		rc = errno;
-	close(fd);
-	return rc;
-}
-
 static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struct sc_err *err)
 {
 	static const char tried[] = "cannot open";
@@ -166,7 +139,7 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	if (!rc && access(kv->path, R_OK) < 0)
 		rc = errno;
 	if (!rc)
-		rc = reserve_lock_file(kv->path, options->readers_max);
+		rc = sc_kv_prepare_lock_file(kv->path, options->readers_max);
 	if (!rc)
 		rc = map_file(kv, options, 0, &kv->env);
 	if (!rc) {

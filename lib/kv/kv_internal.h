@@ -58,6 +58,9 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 /* A data file at PATH, if there is none; with sync it is durable, whole or not there. An LMDB or
  * system code. */
 int sc_kv_make(const char *path, const struct sc_kv_options *options);
+/* Creates PATH-lock and secures its disk space. 0 or an errno value. Not while this process has the
+ * environment open: closing the file would release its locks. */
+int sc_kv_prepare_lock_file(const char *path, unsigned readers);
 /* A file that is shorter than what it says it holds, a copy that broke off, would be a SIGBUS for
  * whoever reads it. With zeros in place of what is missing LMDB says that it is damaged. */
 void sc_kv_lengthen(MDB_env *env, const char *path);
