@@ -119,6 +119,9 @@ bool sc_row_holds(const struct sc_json *row, const struct sc_column_path *path, 
  */
 int sc_schema_may_follow(const struct sc_schema *const *before, size_t count,
 		const struct sc_schema *next, sc_schema_held_fn *held, void *arg, struct sc_err *err);
+/* Whether a column of FROM, which may be NULL, has another type in NEXT or differs inside. A guess
+ * that becomes a string does not count. */
+bool sc_schema_changes_type(const struct sc_schema *from, const struct sc_schema *next);
 /* Turns each binary column, and each guess at any depth, of *SCHEMA that is a string in STORED,
  * a published schema or empty, into a string. Replaces *SCHEMA; after a failure it can only be
  * freed. */

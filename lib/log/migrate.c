@@ -96,18 +96,6 @@ static int held(void *arg, const struct sc_column_path *path, bool nulls)
 	return sc_log_held(d->log, same ? d->checked : 0, path, nulls, d->err);
 }
 
-static bool changes_type(const struct sc_schema *old, const struct sc_schema *next)
-{
-	for (size_t i = 0; old && i < sc_schema_count(old); i++) {
-		const struct sc_column *column = sc_schema_column(old, i);
-		int at = sc_schema_find(next, column->name);
-
-		if (at >= 0 && !sc_column_same_type(column, sc_schema_column(next, (size_t)at)))
-			return true;
-	}
-	return false;
-}
-
 /* 1: NEXT may follow, and is another one; 0: it is in force already. */
 static int decide(struct decision *d, const struct sc_schema *next,
 		  const struct sc_log_migration *m, struct sc_err *err)
@@ -131,7 +119,7 @@ static int decide(struct decision *d, const struct sc_schema *next,
 		goto out;
 	}
 	for (size_t i = 0; i < count; i++)
-		d->widens |= changes_type(schemas[i], next);
+		d->widens |= sc_schema_changes_type(schemas[i], next);
 	d->changes = sc_schema_changes(last, next, m->change, m->arg);
 	rc = 1;
 out:
