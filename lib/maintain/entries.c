@@ -118,7 +118,7 @@ int sc_schedule_scan(struct sc_schedule *s, struct sc_err *err)
 		next = TAILQ_NEXT(e, link);
 		if (e->listed || e->named)
 			continue;
-		if (e->task->state != SC_TASK_IDLE) {
+		if (sc_phase_is_busy(e->phase)) {
 			e->listed = true; /* its new name waits for the task */
 			continue;
 		}

@@ -57,7 +57,7 @@ static void on_ship_failed(const struct sc_round *r, const struct sc_err *err)
 	struct sc_schedule_entry *e = sc_schedule_entry_of(r);
 
 	if (hold_if_vanishing(e, err))
-		e->due = true;
+		sc_phase_request(e, SC_DUE_ROUND);
 	else
 		e->schedule->hooks.round.ship_failed(r, err);
 }
@@ -65,6 +65,7 @@ static void on_ship_failed(const struct sc_round *r, const struct sc_err *err)
 int sc_schedule_init(struct sc_schedule *s, struct sc_err *err)
 {
 	TAILQ_INIT(&s->entries);
+	s->ship_ms = s->round.ship_given ? 0 : INT64_MAX;
 	s->round_hooks = s->hooks.round;
 	s->round_hooks.progress = on_progress;
 	s->round_hooks.ship_failed = on_ship_failed;
@@ -101,16 +102,15 @@ static int report(struct sc_round *r, struct sc_err *err)
 /* If the watched log is gone, releases it and reports that once. */
 static bool is_missing(struct sc_schedule_entry *e)
 {
-	bool was_missing = e->missing;
+	bool was_missing = e->phase == SC_PHASE_MISSING;
 
-	e->missing = sc_log_presence(e->target.path) == SC_LOG_ABSENT;
-	if (!e->missing)
+	if (sc_log_presence(e->target.path) != SC_LOG_ABSENT)
 		return false;
+	sc_phase_enter(e, SC_PHASE_MISSING);
 	sc_table_queue_cancel(e, NULL);
 	sc_round_target_close(&e->target);
 	sc_close(&e->claim_fd);
 	sc_err_clear(&e->stall);
-	e->held_ms = 0;
 	if (!e->named)
 		return true; /* the next scan drops it */
 	sc_err_set(&e->err, SC_E_NOLOG, "cannot seal", "it was removed or renamed");
@@ -123,35 +123,48 @@ static bool is_missing(struct sc_schedule_entry *e)
 	return true;
 }
 
+static void record_result(struct sc_schedule_entry *e)
+{
+	e->err = e->task->err;
+	e->ended_us = sc_wall_us();
+	if (!e->task->yield_us && !is_stopping(e->schedule))
+		sc_stall_clear(e, SC_STALL_OF_TASK);
+	sc_schedule_updated(e);
+}
+
+static void report_watched_round(struct sc_schedule_entry *e)
+{
+	struct sc_err *err = &e->task->err;
+	bool held = hold_if_vanishing(e, err);
+
+	if (!is_missing(e)) {
+		record_result(e);
+		if (report(&e->round, err) < 0 && !held)
+			e->schedule->hooks.retrying(err);
+	}
+	sc_round_done(&e->round);
+}
+
 /* Processes the result of the entry's task, if it has ended. */
 static void collect(struct sc_schedule_entry *e)
 {
-	struct sc_schedule *s = e->schedule;
-	struct sc_task *task = e->task;
-	bool held;
+	bool was_round = e->phase == SC_PHASE_ROUND_ENDED;
 
-	if (!sc_task_join(task))
+	if (!sc_phase_has_ended(e->phase))
 		return;
-	e->due |= task->fell_behind; /* nothing is shipped until the new segments are uploaded */
-	task->fell_behind = false;
-	if (task->ships)
-		return;
-	held = hold_if_vanishing(e, &task->err);
-	if (!s->round.watch || !is_missing(e)) {
-		e->err = task->err;
-		e->ended_us = sc_wall_us();
-		if (!task->yield_us && !is_stopping(s))
-			sc_stall_clear(e, false);
-		sc_schedule_updated(e);
-	}
-	if (!s->round.watch) { /* the report waits for the table, and for the logs before this one */
+	sc_task_join(e->task);
+	if (!e->schedule->round.watch) {
+		sc_phase_enter(e, SC_PHASE_FINISHED);
+		record_result(e);
 		sc_round_target_unlock(&e->target);
 		sc_close(&e->claim_fd);
 		return;
 	}
-	if (!e->missing && report(&e->round, &task->err) < 0 && !held)
-		s->hooks.retrying(&task->err);
-	sc_round_done(&e->round);
+	sc_phase_enter(e, SC_PHASE_IDLE);
+	if (was_round)
+		report_watched_round(e);
+	if (e->phase == SC_PHASE_IDLE && e->held_ms)
+		sc_phase_enter(e, SC_PHASE_HELD);
 }
 
 static void collect_all(struct sc_schedule *s)
@@ -163,15 +176,19 @@ static void collect_all(struct sc_schedule *s)
 	sc_stall_inspect(s);
 }
 
-static void start(struct sc_schedule_entry *e, bool ships, int64_t wait_ms)
+static bool is_forced(const struct sc_schedule_entry *e)
+{
+	return e->due == SC_DUE_FORCED_ROUND || e->schedule->force;
+}
+
+static void start(struct sc_schedule_entry *e, enum sc_phase phase, int64_t wait_ms)
 {
 	e->round = sc_task_round(e->task);
-	e->ship_due = false;
-	if (!ships) {
-		e->round.force = e->force || e->schedule->force;
-		e->due = e->force = false;
-	}
-	sc_task_start(e->task, ships);
+	e->round.force = phase == SC_PHASE_ROUND && is_forced(e);
+	e->due = SC_DUE_NOTHING;
+	e->fell_behind = false;
+	e->held_ms = 0;
+	sc_task_start(e->task, phase);
 	sc_task_wait(wait_ms);
 	collect(e);
 }
@@ -182,8 +199,8 @@ static bool any_task_can_end(const struct sc_schedule *s)
 	const struct sc_schedule_entry *e;
 
 	TAILQ_FOREACH(e, &s->entries, link)
-		if (e->task->state != SC_TASK_IDLE && (!sc_stall_exists(&e->task->watch) ||
-						       !sc_store_is_directory(e->task->watch.url)))
+		if (sc_phase_is_busy(e->phase) && (!sc_stall_exists(&e->task->watch) ||
+						   !sc_store_is_directory(e->task->watch.url)))
 			break;
 	return e;
 }
@@ -202,7 +219,7 @@ static void stop_tasks(struct sc_schedule *s)
 	}
 	/* A thread that cannot be abandoned keeps its task, but never gets the turn again. */
 	TAILQ_FOREACH(e, &s->entries, link)
-		if (e->task->state == SC_TASK_RUNNING && !sc_task_abandon(e, &e->stall))
+		if (sc_phase_is_running(e->phase) && !sc_task_abandon(e, &e->stall))
 			e->task = NULL;
 }
 
@@ -218,7 +235,7 @@ static struct sc_schedule_entry *find_finished(struct sc_schedule_entry *e, bool
 					       bool stopped)
 {
 	for (; e; e = any_order ? TAILQ_NEXT(e, link) : NULL)
-		if (e->ended_us && !e->reported && (stopped || !sc_table_queue_has(e)))
+		if (e->phase == SC_PHASE_FINISHED && (stopped || !sc_table_queue_has(e)))
 			break;
 	return e;
 }
@@ -266,14 +283,14 @@ int sc_schedule_once(struct sc_schedule *s, struct sc_err *err)
 				s->hooks.failed(err);
 			sc_round_done(&e->round);
 			sc_round_target_close(&e->target);
-			e->reported = true;
+			sc_phase_enter(e, SC_PHASE_REPORTED);
 			open--;
-			while (first && first->reported)
+			while (first && first->phase == SC_PHASE_REPORTED)
 				first = TAILQ_NEXT(first, link);
 		} else if (stopped) {
 			break;
 		} else if (next && open < open_max) {
-			start(next, false, s->running ? STAGGER_MS : IN_TURN_MS);
+			start(next, SC_PHASE_ROUND, s->busy ? STAGGER_MS : IN_TURN_MS);
 			open++;
 			next = TAILQ_NEXT(next, link);
 		} else {
@@ -310,46 +327,49 @@ static void run_local_round(struct sc_schedule_entry *e)
 
 	r.o = &e->schedule->round; /* without the reasons for which only the task stops */
 	r.local = true;
-	r.force = e->force || e->schedule->force;
-	e->due = e->force = false;
+	r.force = is_forced(e);
+	e->due = r.o->ship_given ? SC_DUE_SHIPMENT : SC_DUE_NOTHING; /* it cannot ship */
 	if (sc_round_target_is_outdated(&e->target))
 		return;
 	if (sc_round_run(&r, &err) < 0)
 		e->schedule->hooks.retrying(&err);
 	else
 		sc_stall_describe(e, &e->task->watch, &err);
-	e->task->fell_behind |= r.count > 0;
+	e->fell_behind |= r.count > 0;
 	report(&r, &err);
 	sc_round_done(&r);
 	sc_schedule_updated(e);
 }
 
-static void advance(struct sc_schedule_entry *e)
+static void start_if_due(struct sc_schedule_entry *e)
 {
-	struct sc_task *task = e->task;
-
-	if (task->state != SC_TASK_IDLE) {
-		if (e->due && sc_stall_exists(&task->watch))
-			run_local_round(e);
+	if (e->fell_behind) /* nothing is shipped until the new segments are uploaded */
+		sc_phase_request(e, SC_DUE_ROUND);
+	if (e->due == SC_DUE_SHIPMENT && !sc_round_has_unshipped(&e->target))
+		e->due = SC_DUE_NOTHING;
+	if (e->due == SC_DUE_NOTHING || e->task->yield_us || sc_claim_is_wanted(e->claim_fd) ||
+	    is_missing(e))
 		return;
-	}
-	if (e->held_ms && now_ms() < e->held_ms)
-		return;
-	if (e->held_ms && !is_missing(e) && e->err.code)
-		e->schedule->hooks.retrying(&e->err);
-	e->held_ms = 0;
-	e->ship_due = e->ship_due && sc_round_has_unshipped(&e->target);
-	if ((!e->due && !e->ship_due) || task->yield_us || sc_claim_is_wanted(e->claim_fd))
-		return;
-	if (is_missing(e)) {
-		e->due = false;
-		return;
-	}
 	if (sc_claim_was_removed(&e->claim_fd)) {
 		e->held_ms = now_ms() + REMOVAL_MS;
+		sc_phase_enter(e, SC_PHASE_HELD);
 		return;
 	}
-	start(e, !e->due, STAGGER_MS);
+	start(e, e->due == SC_DUE_SHIPMENT ? SC_PHASE_SHIPMENT : SC_PHASE_ROUND, STAGGER_MS);
+}
+
+static void advance(struct sc_schedule_entry *e)
+{
+	if (e->phase == SC_PHASE_HELD && now_ms() >= e->held_ms) {
+		sc_phase_enter(e, SC_PHASE_IDLE);
+		if (!is_missing(e) && e->err.code)
+			e->schedule->hooks.retrying(&e->err);
+	}
+	if (e->phase == SC_PHASE_IDLE)
+		start_if_due(e);
+	else if (sc_phase_is_running(e->phase) && e->due >= SC_DUE_ROUND &&
+		 sc_stall_exists(&e->task->watch))
+		run_local_round(e);
 }
 
 static void begin_pass(struct sc_schedule *s, bool force)
@@ -360,11 +380,43 @@ static void begin_pass(struct sc_schedule *s, bool force)
 	if (sc_schedule_scan(s, &err) < 0)
 		s->hooks.retrying(&err);
 	TAILQ_FOREACH(e, &s->entries, link) {
-		/* A round in progress counts for this pass. */
-		e->due |= force || e->task->state == SC_TASK_IDLE || e->task->ships ||
-			  e->stall.code;
-		e->force |= force;
+		bool in_round = e->phase == SC_PHASE_ROUND || e->phase == SC_PHASE_ROUND_ENDED;
+
+		if (e->phase == SC_PHASE_MISSING && !is_missing(e))
+			sc_phase_enter(e, SC_PHASE_IDLE);
+		if (force)
+			sc_phase_request(e, SC_DUE_FORCED_ROUND);
+		else if (!in_round || e->stall.code) /* a round in progress counts for this pass */
+			sc_phase_request(e, SC_DUE_ROUND);
 	}
+}
+
+int64_t sc_schedule_step(struct sc_schedule *s, int64_t interval_ms, bool force)
+{
+	bool passes = force || now_ms() >= s->pass_ms, ships = now_ms() >= s->ship_ms;
+	struct sc_schedule_entry *e;
+	int64_t table_ms;
+
+	collect_all(s);
+	if (passes)
+		begin_pass(s, force);
+	if (ships)
+		s->ship_ms = now_ms() + s->round.ship_ms;
+	for (e = TAILQ_FIRST(&s->entries); e && !is_stopping(s); e = TAILQ_NEXT(e, link)) {
+		if (ships)
+			sc_phase_request(e, SC_DUE_SHIPMENT);
+		collect(e);
+		advance(e);
+		sc_stall_inspect(s);
+	}
+	if (passes)
+		s->pass_ms = now_ms() + interval_ms;
+	table_ms = sc_table_queue_poll(s);
+	if (s->updated_us && !s->busy) {
+		s->updated_us = 0;
+		s->hooks.publish(s);
+	}
+	return MIN(table_ms, MIN(s->pass_ms, s->ship_ms) - now_ms());
 }
 
 /* True if SIGHUP arrived. */
@@ -372,8 +424,8 @@ static bool pause_for(struct sc_schedule *s, int64_t wait_ms)
 {
 	if (sc_notify_interval_ms())
 		wait_ms = MIN(wait_ms, sc_notify_interval_ms());
-	wait_ms = MAX(0, MIN(wait_ms, s->running ? BUSY_POLL_MS : IDLE_POLL_MS));
-	if (!s->running)
+	wait_ms = MAX(0, MIN(wait_ms, s->busy ? BUSY_POLL_MS : IDLE_POLL_MS));
+	if (!s->busy)
 		return sc_stop_wait(wait_ms);
 	sc_task_wait(wait_ms);
 	return sc_stop_wait(0);
@@ -381,34 +433,10 @@ static bool pause_for(struct sc_schedule *s, int64_t wait_ms)
 
 int sc_schedule_watch(struct sc_schedule *s, int64_t interval_ms, struct sc_err *err)
 {
-	int64_t pass_ms = 0, ship_ms = s->round.ship_given ? 0 : INT64_MAX;
 	bool force = false;
 
-	while (!is_stopping(s)) {
-		bool passes = force || now_ms() >= pass_ms, ships = now_ms() >= ship_ms;
-		struct sc_schedule_entry *e;
-		int64_t table_ms;
-
-		collect_all(s);
-		if (passes)
-			begin_pass(s, force);
-		if (ships)
-			ship_ms = now_ms() + s->round.ship_ms;
-		for (e = TAILQ_FIRST(&s->entries); e && !is_stopping(s); e = TAILQ_NEXT(e, link)) {
-			e->ship_due |= ships;
-			collect(e);
-			advance(e);
-			sc_stall_inspect(s);
-		}
-		if (passes)
-			pass_ms = now_ms() + interval_ms;
-		table_ms = sc_table_queue_poll(s);
-		if (s->updated_us && !s->running) {
-			s->updated_us = 0;
-			s->hooks.publish(s);
-		}
-		force = pause_for(s, MIN(table_ms, MIN(pass_ms, ship_ms) - now_ms()));
-	}
+	while (!is_stopping(s))
+		force = pause_for(s, sc_schedule_step(s, interval_ms, force));
 	stop_tasks(s);
 	*err = s->fatal;
 	return err->code;

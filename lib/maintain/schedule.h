@@ -15,6 +15,7 @@
 #include <sys/queue.h>
 #include <sys/stat.h>
 
+#include "maintain/phase.h"
 #include "maintain/round.h"
 #include "table/upkeep/worker.h"
 
@@ -26,23 +27,24 @@ struct sc_schedule_entry {
 	struct sc_round_target target;
 	struct stat directory;  /* when it was added */
 	bool named, listed;     /* as an operand; in the last scan of a directory */
-	bool missing;           /* it was removed or renamed */
-	int64_t held_ms;        /* not 0: it may be being removed, so it is left alone until then */
 	int claim_fd;           /* see maintain/claim.h */
-	bool due, force, ship_due;
+	enum sc_phase phase;
+	enum sc_due due;
+	bool fell_behind;       /* a local round has changed the log since its last task began */
+	int64_t held_ms;        /* when SC_PHASE_HELD ends; a task sets it to ask for that phase */
 	struct sc_task *task;
 	struct sc_round round;  /* kept until it is reported */
 	struct sc_err err;      /* of the last round; code 0: none */
 	int64_t ended_us;       /* when that ended, since 1970; 0: none has */
-	bool reported;          /* by a single run */
-	int status;             /* of that report */
+	int status;             /* of its report, in SC_PHASE_REPORTED */
 	bool ahead;             /* of the clock, as of the last round */
 	struct sc_err stall;    /* code 0: the archive is not stalled */
 	int64_t stalled_us;     /* when that was noticed, on the monotonic clock */
-	bool table_stalled;     /* the stall is that of the table update */
+	enum sc_stall_of { SC_STALL_OF_TASK, SC_STALL_OF_TABLE } stall_of;
+	enum sc_table_phase table_phase;
+	bool table_due;         /* it waits for a worker, or for another after the present one */
 	struct sc_upkeep_job job;
 	struct sc_upkeep_worker *worker;
-	bool queued, converts;  /* the worker has begun to use DuckDB */
 	/* The results of table updates since the last report. */
 	bool table_changed;
 	struct sc_upkeep_step steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
@@ -74,10 +76,11 @@ struct sc_schedule {
 	char *const *operands;
 	/* The caller sets the members above and zeroes the rest. */
 	TAILQ_HEAD(, sc_schedule_entry) entries;
-	size_t count, running;
+	size_t count, busy; /* entries; those in a phase that sc_phase_is_busy */
 	bool scanned;
 	struct sc_round_hooks round_hooks;
 	struct sc_schedule_entry *turn; /* whose table update was started last */
+	int64_t pass_ms, ship_ms;       /* when a watcher next requests rounds, and shipments */
 	int64_t inspected_us;
 	int64_t updated_us;  /* of the oldest update that is not published; 0: none */
 	struct sc_err fatal; /* of `report` */

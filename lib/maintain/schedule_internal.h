@@ -9,20 +9,21 @@
 #define SC_STALL_S 7     /* without progress, an archive is stalled */
 #define SC_GIVE_UP_S 240 /* a single run fails the log; a silent server has timed out by then */
 
+/* schedule.c: one iteration of sc_schedule_watch. Returns the ms until the next. */
+int64_t sc_schedule_step(struct sc_schedule *s, int64_t interval_ms, bool force);
+
 /* entries.c: adds the new logs among the operands, and drops those that left their directory. */
 int sc_schedule_scan(struct sc_schedule *s, struct sc_err *err);
 void sc_schedule_drop(struct sc_schedule_entry *e);
 
 /* task.c: the thread of a log's round or shipment. */
 struct sc_task {
-	struct sc_schedule_entry *entry;
+	struct sc_schedule_entry *entry; /* NULL: the task is abandoned */
 	struct sc_round_options options;
 	struct sc_store_watch watch;
 	bool (*stop)(void *arg); /* the schedule's */
 	pthread_t thread;
-	enum { SC_TASK_IDLE, SC_TASK_RUNNING, SC_TASK_ENDED, SC_TASK_ABANDONED } state;
-	bool ships, has_thread;
-	bool fell_behind;         /* a local round has changed the log meanwhile */
+	bool has_thread;
 	_Atomic int64_t yield_us; /* since when it should release the log; 0: it need not */
 	atomic_bool overtaken;    /* rows were sealed under the shipment in progress */
 	struct sc_archive *archive; /* once it is abandoned */
@@ -32,9 +33,8 @@ void sc_task_begin(void); /* gives the main thread the turn */
 struct sc_task *sc_task_new(struct sc_schedule_entry *e);
 struct sc_round sc_task_round(struct sc_task *task);
 /* Without an archive, or if no thread can be started, the task has ended when this returns. */
-void sc_task_start(struct sc_task *task, bool ships);
-/* Makes an ended task idle. False if it has not ended. */
-bool sc_task_join(struct sc_task *task);
+void sc_task_start(struct sc_task *task, enum sc_phase phase);
+void sc_task_join(struct sc_task *task); /* once it has ended */
 /*
  * Replaces the entry's running task with an ended one that failed with WHY. The thread never touches
  * the log again. False if too many such threads are still blocked.
@@ -48,8 +48,7 @@ void sc_task_sleep(struct sc_task *task, int64_t ms);
 /* stall.c: notices stalls, recoveries and requests for a log, a few times a second. */
 void sc_stall_inspect(struct sc_schedule *s);
 bool sc_stall_exists(const struct sc_store_watch *watch); /* safe without the turn */
-/* Ends a stall of the table update or of the task, if there is one. */
-void sc_stall_clear(struct sc_schedule_entry *e, bool table);
+void sc_stall_clear(struct sc_schedule_entry *e, enum sc_stall_of of); /* if it has such a stall */
 void sc_stall_describe(const struct sc_schedule_entry *e, const struct sc_store_watch *watch, struct sc_err *err);
 void sc_schedule_updated(struct sc_schedule_entry *e);
 

@@ -41,24 +41,24 @@ void sc_stall_describe(const struct sc_schedule_entry *e, const struct sc_store_
 	sc_err_next(err, "check the archive's server, network or mount");
 }
 
-void sc_stall_clear(struct sc_schedule_entry *e, bool table)
+void sc_stall_clear(struct sc_schedule_entry *e, enum sc_stall_of of)
 {
-	if (e->table_stalled == table)
+	if (e->stall_of == of)
 		sc_err_clear(&e->stall);
 }
 
 static void inspect_watch(struct sc_schedule_entry *e, const struct sc_store_watch *watch,
-			  bool table)
+			  enum sc_stall_of of)
 {
 	if (!e->stall.code && sc_stall_exists(watch)) {
 		sc_stall_describe(e, watch, &e->stall);
 		e->stalled_us = sc_mono_us();
-		e->table_stalled = table;
-		e->due |= e->schedule->round.watch; /* the hang may have come before the sealing */
+		e->stall_of = of;
+		sc_phase_request(e, SC_DUE_ROUND); /* the hang may have come before the sealing */
 		e->schedule->round.store.warn(&e->stall);
 		sc_schedule_updated(e);
-	} else if (e->stall.code && e->table_stalled == table && watch->moved_us > e->stalled_us) {
-		sc_stall_clear(e, table);
+	} else if (e->stall.code && e->stall_of == of && watch->moved_us > e->stalled_us) {
+		sc_stall_clear(e, of);
 		sc_say(SC_NOTICE, "log '%s': the archive responds again", e->target.path);
 		sc_schedule_updated(e);
 	}
@@ -76,8 +76,8 @@ static void yield(struct sc_schedule_entry *e)
 	struct sc_task *task = e->task;
 
 	sc_table_queue_cancel(e, NULL);
-	if (task->state == SC_TASK_IDLE) {
-		e->due = true;
+	if (!sc_phase_is_busy(e->phase)) {
+		sc_phase_request(e, SC_DUE_ROUND);
 		sc_round_target_close(&e->target);
 		task->yield_us = 0;
 	} else if (!task->yield_us) {
@@ -98,13 +98,14 @@ void sc_stall_inspect(struct sc_schedule *s)
 		return;
 	s->inspected_us = now_us;
 	TAILQ_FOREACH(e, &s->entries, link) {
-		inspect_watch(e, &e->task->watch, false);
+		inspect_watch(e, &e->task->watch, SC_STALL_OF_TASK);
 		if (e->worker)
-			inspect_watch(e, &sc_upkeep_worker_shared(e->worker)->watch, true);
+			inspect_watch(e, &sc_upkeep_worker_shared(e->worker)->watch,
+				      SC_STALL_OF_TABLE);
 		if (s->round.watch && must_yield(e))
 			yield(e);
-		else if (s->round.watch && !e->target.seal)
-			e->due |= sc_claim_was_borrowed(e->claim_fd);
+		else if (s->round.watch && !e->target.seal && sc_claim_was_borrowed(e->claim_fd))
+			sc_phase_request(e, SC_DUE_ROUND);
 		/* A run that never ended would keep the log locked against all later ones. */
 		if (!s->round.watch &&
 		    sc_store_watch_silent_us(&e->task->watch) > SC_GIVE_UP_S * 1000000)

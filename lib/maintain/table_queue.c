@@ -49,18 +49,27 @@ static void show_progress(struct sc_schedule *s, const struct sc_upkeep_report *
 					done < total ? done : total, total);
 }
 
-void sc_table_queue_cancel(struct sc_schedule_entry *e, const struct sc_err *why)
+/* Frees the entry's worker, if it has one. WHY, if not NULL, is the result of the update. */
+static void end_update(struct sc_schedule_entry *e, const struct sc_err *why)
 {
-	sc_upkeep_worker_free(e->worker);
-	e->worker = NULL;
-	e->queued = e->converts = false;
+	if (e->worker) {
+		sc_upkeep_worker_free(e->worker);
+		e->worker = NULL;
+		sc_phase_enter_table(e, SC_TABLE_IDLE);
+	}
 	if (!why)
 		return;
 	e->table_err = e->table_failure = *why;
 	if (why->code && e->schedule->round.watch)
 		e->schedule->hooks.retrying(why);
-	sc_stall_clear(e, true);
+	sc_stall_clear(e, SC_STALL_OF_TABLE);
 	sc_schedule_updated(e);
+}
+
+void sc_table_queue_cancel(struct sc_schedule_entry *e, const struct sc_err *why)
+{
+	e->table_due = false;
+	end_update(e, why);
 }
 
 /* False if the entry's worker has ended. */
@@ -70,9 +79,10 @@ static bool poll_worker(struct sc_schedule_entry *e)
 	struct sc_upkeep_shared *shared = sc_upkeep_worker_shared(e->worker);
 	struct sc_err result = { .code = 0 };
 	int rc = sc_upkeep_worker_poll(e->worker, &result);
-	bool queued = e->queued, ignored;
+	bool ignored;
 
-	e->converts |= shared->report.total_bytes != 0;
+	if (e->table_phase == SC_TABLE_STARTED && shared->report.total_bytes)
+		sc_phase_enter_table(e, SC_TABLE_CONVERTING);
 	if (rc == 1 &&
 	    (s->round.watch || sc_store_watch_silent_us(&shared->watch) < SC_GIVE_UP_S * 1000000))
 		return true;
@@ -84,8 +94,7 @@ static bool poll_worker(struct sc_schedule_entry *e)
 	/* The child may have received the stop signal too, and a single run may be updating. */
 	ignored = sc_stop_signal() ||
 		  (s->round.watch && (rc == SC_E_BUSY || !sc_log_exists(e->target.path)));
-	sc_table_queue_cancel(e, ignored ? NULL : &result);
-	e->queued = queued;
+	end_update(e, ignored ? NULL : &result);
 	return false;
 }
 
@@ -96,11 +105,11 @@ static struct sc_schedule_entry *next_ready(struct sc_schedule *s, bool full)
 
 	for (size_t i = 0; i < s->count && !TAILQ_EMPTY(&s->entries); i++) {
 		e = e && TAILQ_NEXT(e, link) ? TAILQ_NEXT(e, link) : TAILQ_FIRST(&s->entries);
-		if (full && !e->converts)
+		if (full && e->table_phase != SC_TABLE_CONVERTING)
 			continue;
 		if (e->worker && !sc_upkeep_worker_shared(e->worker)->watch.calls)
 			return e;
-		if (!e->worker && e->queued && !queued)
+		if (!e->worker && e->table_due && !queued)
 			queued = e;
 	}
 	return queued;
@@ -116,10 +125,12 @@ static void give_turn(struct sc_schedule_entry *e)
 		return;
 	}
 	s->turn = e;
-	e->queued = false;
+	e->table_due = false;
 	show_phase(s, "table");
 	if (sc_upkeep_worker_new(&e->job, &e->worker, &err) < 0)
-		sc_table_queue_cancel(e, &err);
+		end_update(e, &err);
+	else
+		sc_phase_enter_table(e, SC_TABLE_STARTED);
 }
 
 int64_t sc_table_queue_poll(struct sc_schedule *s)
@@ -135,11 +146,13 @@ int64_t sc_table_queue_poll(struct sc_schedule *s)
 			continue;
 		shared = sc_upkeep_worker_shared(e->worker);
 		workers++;
-		converting += e->converts;
-		if (e->converts && e->stall.code && e->table_stalled)
-			stalled = e;
 		if (!shared->paused)
 			working = shared;
+		if (e->table_phase != SC_TABLE_CONVERTING)
+			continue;
+		converting++;
+		if (e->stall.code && e->stall_of == SC_STALL_OF_TABLE)
+			stalled = e;
 	}
 	if (working)
 		show_progress(s, &working->report);
@@ -160,7 +173,7 @@ int64_t sc_table_queue_poll(struct sc_schedule *s)
 
 bool sc_table_queue_has(const struct sc_schedule_entry *e)
 {
-	return e->queued || e->worker;
+	return e->table_due || e->worker;
 }
 
 void sc_table_queue_add(const struct sc_round *r)
@@ -178,11 +191,11 @@ void sc_table_queue_add(const struct sc_round *r)
 		e->table_err = err;
 	else
 		collect(e, &expected);
-	e->queued = rc == 1;
-	if (!e->queued)
+	e->table_due = rc == 1;
+	if (!e->table_due)
 		e->table_failure = e->table_err;
 	if (!sc_table_queue_has(e))
-		sc_stall_clear(e, true);
+		sc_stall_clear(e, SC_STALL_OF_TABLE);
 	/* Rows that retention deletes before they are converted have to be downloaded again. */
 	while (e->job.archive && r->floor && !r->o->watch && sc_table_queue_has(e) &&
 	       sc_mono_us() < end_us && !r->o->store.stop(r->o->store.stop_arg))

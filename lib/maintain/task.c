@@ -39,7 +39,7 @@ void sc_task_stop_all(void)
 /* Unwinding the round could overwrite what others have written since, so its buffers are leaked. */
 static void exit_if_abandoned(struct sc_task *task)
 {
-	if (task->state != SC_TASK_ABANDONED)
+	if (task->entry)
 		return;
 	abandoned--;
 	sc_archive_close(task->archive);
@@ -155,13 +155,19 @@ static void run_round(struct sc_task *task)
 		task->options.store.warn(&warning);
 }
 
+static void end(struct sc_schedule_entry *e)
+{
+	sc_phase_enter(e, e->phase == SC_PHASE_SHIPMENT ? SC_PHASE_SHIPMENT_ENDED
+							: SC_PHASE_ROUND_ENDED);
+}
+
 static void work(struct sc_task *task)
 {
-	if (task->ships)
+	if (task->entry->phase == SC_PHASE_SHIPMENT)
 		sc_round_ship(&task->entry->round);
 	else
 		run_round(task);
-	task->state = SC_TASK_ENDED;
+	end(task->entry);
 	any_ended = true;
 	pthread_cond_signal(&ended);
 }
@@ -184,7 +190,7 @@ static bool has_file(const struct sc_round_target *t, const char *name)
 	return access(path, F_OK) == 0;
 }
 
-void sc_task_start(struct sc_task *task, bool ships)
+void sc_task_start(struct sc_task *task, enum sc_phase phase)
 {
 	struct sc_schedule_entry *e = task->entry;
 	bool may_wait = task->options.archive || e->target.archive ||
@@ -192,23 +198,16 @@ void sc_task_start(struct sc_task *task, bool ships)
 			has_file(&e->target, SC_ARCHIVE_SHARED);
 
 	may_wait |= claim(task);
-	e->schedule->running++;
-	task->state = SC_TASK_RUNNING;
-	task->ships = ships;
+	sc_phase_enter(e, phase);
 	task->has_thread = may_wait && sc_thread_start(&task->thread, run_thread, task) == 0;
 	if (!task->has_thread)
 		work(task);
 }
 
-bool sc_task_join(struct sc_task *task)
+void sc_task_join(struct sc_task *task)
 {
-	if (task->state != SC_TASK_ENDED)
-		return false;
 	if (task->has_thread)
 		pthread_join(task->thread, NULL);
-	task->state = SC_TASK_IDLE;
-	task->entry->schedule->running--;
-	return true;
 }
 
 bool sc_task_abandon(struct sc_schedule_entry *e, const struct sc_err *why)
@@ -223,16 +222,15 @@ bool sc_task_abandon(struct sc_schedule_entry *e, const struct sc_err *why)
 		return false;
 	abandoned++;
 	pthread_detach(old->thread);
-	old->state = SC_TASK_ABANDONED;
+	old->entry = NULL;
 	old->archive = e->target.archive;
 	e->target.archive = NULL;
 	e->target.reopen = true;
 	e->target.shipping = false;
 	e->task = task;
 	e->round.o = &task->options;
-	task->state = SC_TASK_ENDED;
-	task->ships = old->ships;
 	task->yield_us = old->yield_us;
 	task->err = *why;
+	end(e);
 	return true;
 }
