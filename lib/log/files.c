@@ -230,8 +230,9 @@ static int tell_gone(const struct sc_log *log, const char *what, struct sc_err *
 {
 	sc_err_set(err, SC_E_NOLOG, "cannot continue with", "%s", what);
 	sc_log_err(log, err);
-	sc_err_next(err, "restart when it is back; if it is lost, sc-log restore rebuilds it from "
-			 "its archive");
+	if (!sc_settings_advise_recovery(log, err))
+		sc_err_next(err, "restart when it is back; if it is lost, sc-log restore rebuilds "
+				 "it from its archive");
 	return SC_E_NOLOG;
 }
 

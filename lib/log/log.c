@@ -40,12 +40,13 @@ static bool holds_more(int folder, const char *name)
 	return more;
 }
 
-static int journals_alone(const char *path, struct sc_err *err)
+static int journals_alone(const struct sc_log *log, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_CANTCREAT, "cannot create",
 		   "the directory contains the journals of a log without its log.json");
-	sc_err_on(err, "log", path);
-	sc_err_next(err, "restore its log.json, or choose another name");
+	sc_log_err(log, err);
+	if (!sc_settings_advise_recovery(log, err))
+		sc_err_next(err, "restore its log.json, or choose another name");
 	return SC_E_CANTCREAT;
 }
 
@@ -58,21 +59,22 @@ bool sc_log_is_vacant_entry(const char *name)
  * The folder of a new log: made, or empty, or what a create left that was killed (no log.json and
  * no rows).
  */
-static int check_folder(const char *path, struct sc_err *err)
+static int check_folder(const struct sc_log *log, struct sc_err *err)
 {
 	char inner[PATH_MAX];
-	const char *reason = NULL;
+	const char *path = log->path, *reason = NULL;
 	struct dirent *entry;
 	bool alone = false;
 	DIR *dir = opendir(path);
 
 	if (!dir)
 		return create_failed(err, path);
-	snprintf(inner, sizeof(inner), "%s/log.json", path);
-	if (access(inner, F_OK) == 0)
+	if (sc_log_exists(path))
 		reason = "it already exists";
 	else if (sc_log_check_restore(path, NULL) < 0)
 		reason = "it contains an unfinished restore";
+	else
+		alone = sc_settings_advise_recovery(log, NULL);
 	while (!reason && (entry = readdir(dir))) {
 		if (!sc_log_is_vacant_entry(entry->d_name) && strcmp(entry->d_name, "journal") &&
 		    !sc_settings_leftover(entry->d_name))
@@ -86,7 +88,7 @@ static int check_folder(const char *path, struct sc_err *err)
 	if (dir)
 		closedir(dir);
 	if (alone)
-		return journals_alone(path, err);
+		return journals_alone(log, err);
 	if (!reason)
 		return 0;
 	if (sc_log_explain_directory(path, SC_E_CANTCREAT, "cannot create", err)) {
@@ -101,14 +103,23 @@ static int check_folder(const char *path, struct sc_err *err)
 
 int sc_log_check_vacant(const char *path, struct sc_err *err)
 {
-	return access(path, F_OK) < 0 && errno == ENOENT ? 0 : check_folder(path, err);
+	struct sc_log log;
+	int rc;
+
+	if (access(path, F_OK) < 0 && errno == ENOENT)
+		return 0;
+	rc = sc_log_init(&log, path, err);
+	if (rc == 0)
+		rc = check_folder(&log, err);
+	sc_log_done(&log);
+	return rc;
 }
 
 bool sc_log_exists(const char *path)
 {
 	char file[PATH_MAX];
 
-	return snprintf(file, sizeof(file), "%s/log.json", path) < (int)sizeof(file) &&
+	return snprintf(file, sizeof(file), "%s/" SC_LOG_SETTINGS, path) < (int)sizeof(file) &&
 	       access(file, F_OK) == 0;
 }
 
@@ -224,13 +235,13 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 	if (rc == 0)
 		rc = lock_folder(&log, err);
 	if (rc == 0)
-		rc = check_folder(log.path, err);
+		rc = check_folder(&log, err);
 	if (rc == 0 && !log.settings.network_ok)
 		rc = sc_netfs_check(log.path, err);
 	if (rc == 0)
 		rc = make_files(&log, err);
 	if (rc == 0)
-		rc = sc_settings_write(log.path, &log.settings, err);
+		rc = sc_settings_write(&log, &log.settings, err);
 	if (rc == 0)
 		rc = sync_parent(log.path, err);
 	sc_log_done(&log);

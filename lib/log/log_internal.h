@@ -41,7 +41,8 @@ struct sc_log;
 struct sc_state;
 
 /* settings.c */
-int sc_settings_read(const char *log_path, struct sc_settings *s, struct sc_err *err);
+/* Initializes S, also on failure. Uses the copy if log.json is damaged. */
+int sc_settings_read(const struct sc_log *log, struct sc_settings *s, struct sc_err *err);
 /* log.json as it is now; SC_E_NOLOG when the folder holds another log by now. */
 int sc_settings_refresh(struct sc_log *log, struct sc_err *err);
 /*
@@ -49,13 +50,15 @@ int sc_settings_refresh(struct sc_log *log, struct sc_err *err);
  * to date by it: log.json is replaced under that lock only.
  */
 int sc_settings_check(struct sc_log *log, struct sc_err *err);
-int sc_settings_write(const char *log_path, const struct sc_settings *s, struct sc_err *err);
+int sc_settings_write(const struct sc_log *log, const struct sc_settings *s, struct sc_err *err);
 /* The same of LOG's own, which were changed; on failure they are what the file says. */
 int sc_settings_put(struct sc_log *log, struct sc_err *err);
 /* The same for a change that all replicas share: a leader stores it remotely first. */
 int sc_settings_share(struct sc_log *log, const struct sc_state *state, struct sc_err *err);
 /* Is NAME a log.json that was being written when its process died? The next write removes it. */
 bool sc_settings_leftover(const char *name);
+/* True, with the hint set, if log.json is missing and has a copy. */
+bool sc_settings_advise_recovery(const struct sc_log *log, struct sc_err *err);
 
 /*
  * The state after a commit: one record in the index, and published in index.state. Native byte

@@ -67,6 +67,7 @@ struct sc_settings {
 	struct sc_retention retention;
 	int64_t retention_us; /* rises whenever limits are given, even the same or none; 0: no stamp */
 	bool widened; /* log.json needs SC_LOG_FORMAT_WIDENED */
+	bool from_copy; /* they were read from log.copy.json, because log.json is damaged */
 };
 void sc_settings_init(struct sc_settings *s);
 void sc_settings_done(struct sc_settings *s);
@@ -76,7 +77,7 @@ int sc_settings_add(struct sc_settings *s, const struct sc_schema_mark *mark, st
 struct sc_schema_mark sc_settings_schema(const struct sc_settings *s);
 struct sc_schema_mark sc_settings_schema_at(const struct sc_settings *s, uint64_t offset);
 struct sc_schema_mark sc_settings_era(const struct sc_settings *s, size_t index);
-/* NAME is for messages. */
+/* NAME is for messages. SC_E_DATA also if the checksum does not match. */
 int sc_settings_parse(struct sc_span text, const char *name, struct sc_settings *s,
 		struct sc_err *err);
 /* The text of log.json. A PORTABLE one has the format that S would have if it were no replica. */
@@ -85,6 +86,17 @@ int sc_settings_text(const struct sc_settings *s, bool portable, struct sc_bytes
 int sc_settings_create(const struct sc_log_settings *given, struct sc_settings *s, struct sc_err *err);
 /* As the handle last read them; valid until its next call. */
 const struct sc_settings *sc_settings_of(const struct sc_log *log);
+/* Reads log.json and its copy. SC_E_DATA: one is damaged. Changes nothing. */
+int sc_settings_audit(const struct sc_log *log, struct sc_err *err);
+/*
+ * Rewrites log.json or its copy if one is damaged, missing, different or without a checksum. Two
+ * reads if all is well. 1: a damaged or missing one was replaced, as ERR describes; otherwise 0,
+ * also if the disk has no space for the copy.
+ */
+int sc_settings_repair(struct sc_log *log, struct sc_err *err);
+/* Recreates a missing log.json of the directory PATH from its copy. 1, as ERR describes; 0: it
+ * exists, or there is no current copy. */
+int sc_settings_recover(const char *path, struct sc_err *err);
 
 /* The path of the file NAME in the log's directory. */
 int sc_log_file(const struct sc_log *log, char ret_path[PATH_MAX], const char *name);

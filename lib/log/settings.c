@@ -1,7 +1,15 @@
-/* settings.c: log.json: what a log is; read whole, replaced whole. */
+/*
+ * settings.c: log.json: what a log is; read whole, replaced whole.
+ *
+ * log.copy.json stands in for a damaged log.json. An outdated copy would reuse offsets and apply old
+ * limits, so it counts only while the empty file COPY_MARK exists. Writers remove the mark before they
+ * change log.json. Releases that know no copy remove it too, because it has the name of a leftover.
+ */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -12,6 +20,7 @@
 
 #define FILE_MAX (4u << 20)
 #define TRIES 16
+#define COPY_MARK SC_LOG_SETTINGS ".0.tmp"
 
 void sc_settings_init(struct sc_settings *s)
 {
@@ -282,48 +291,172 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 	return 0;
 }
 
+/* The member "replica" follows the checksum, so that its URL can be edited. This covers the rest of it. */
+static uint32_t hash_replica(const struct sc_replica_mark *mark)
+{
+	uint64_t hash = XXH3_64bits_withSeed(mark->store_id, strlen(mark->store_id),
+					     mark->revision);
+
+	return (uint32_t)XXH3_64bits_withSeed(mark->name, strlen(mark->name), hash);
+}
+
+static bool has_checksum(const struct sc_json *root)
+{
+	struct sc_json member;
+
+	return sc_json_get(root, "checksum", &member);
+}
+
+static bool scan_object(struct sc_span text, struct sc_json *ret_root)
+{
+	return sc_json_scan(sc_encoding_skip_bom(text), ret_root, NULL) == 0 &&
+	       ret_root->kind == SC_JSON_OBJECT;
+}
+
+static int refuse_checksum(const char *path, struct sc_err *err)
+{
+	refuse(path, "its checksum does not match", err);
+	sc_err_next(err,
+		    "restore the file from a backup; after a deliberate edit, remove the member "
+		    "\"checksum\"");
+	return SC_E_DATA;
+}
+
 int sc_settings_parse(struct sc_span text, const char *name, struct sc_settings *s,
 		      struct sc_err *err)
 {
 	struct sc_json root;
-
-	if (sc_json_scan(sc_encoding_skip_bom(text), &root, NULL) < 0 ||
-	    root.kind != SC_JSON_OBJECT)
-		return refuse(name, "it is not a JSON object", err);
-	return read_members(&root, name, s, err);
-}
-
-static void no_settings(const char *log_path, struct sc_err *err)
-{
-	char path[PATH_MAX];
-
-	if (sc_log_explain_directory(log_path, SC_E_NOLOG, "cannot open", err))
-		return;
-	sc_err_set(err, SC_E_NOLOG, "cannot open", "there is no log.json in it");
-	sc_err_on(err, "log", log_path);
-	if (snprintf(path, sizeof(path), "%s/journal", log_path) < (int)sizeof(path) &&
-	    access(path, F_OK) == 0)
-		sc_err_next(err, "restore its log.json; its journals still exist");
-	else
-		sc_log_advise_create(log_path, err);
-}
-
-int sc_settings_read(const char *log_path, struct sc_settings *s, struct sc_err *err)
-{
-	char path[PATH_MAX];
-	struct sc_bytes text;
+	uint64_t hash;
 	int rc;
 
-	if (snprintf(path, sizeof(path), "%s/log.json", log_path) >= (int)sizeof(path))
-		return sc_err_set(err, SC_E_NOLOG, "cannot open log", "its path is too long");
-	sc_bytes_init(&text, FILE_MAX);
-	rc = sc_read_file(path, &text, err);
-	if (rc == SC_E_NOLOG && sc_log_check_restore(log_path, err) == 0)
-		no_settings(log_path, err);
-	if (rc == 0)
-		rc = sc_settings_parse(sc_span(text.data, text.len), path, s, err);
-	sc_bytes_done(&text);
+	if (!scan_object(text, &root))
+		return refuse(name, "it is not a JSON object", err);
+	if (!sc_meta_is_intact(text, &root))
+		return refuse_checksum(name, err);
+	rc = read_members(&root, name, s, err);
+	if (rc == 0 && has_checksum(&root) && sc_json_get_u64(&root, "replica_hash", &hash) &&
+	    hash != hash_replica(&s->replica))
+		return refuse_checksum(name, err);
 	return rc;
+}
+
+/* log.json or its copy, as it was read. */
+struct stored {
+	char path[PATH_MAX];
+	struct sc_bytes text;
+	struct sc_settings settings;
+	struct sc_err err;
+	int rc;
+};
+
+static void stored_read(struct stored *f, const struct sc_log *log, const char *name)
+{
+	sc_log_file(log, f->path, name);
+	sc_bytes_init(&f->text, FILE_MAX);
+	sc_settings_init(&f->settings);
+	f->rc = sc_read_file(f->path, &f->text, &f->err);
+	if (f->rc == 0)
+		f->rc = sc_settings_parse(sc_bytes_span(&f->text), f->path, &f->settings, &f->err);
+}
+
+static void stored_done(struct stored *f)
+{
+	sc_bytes_done(&f->text);
+	sc_settings_done(&f->settings);
+}
+
+static int stored_error(const struct stored *f, struct sc_err *err)
+{
+	if (f->rc < 0 && err)
+		*err = f->err;
+	return f->rc;
+}
+
+/* An older release wrote it, or someone edited it. */
+static bool lacks_checksum(const struct stored *f)
+{
+	struct sc_json root;
+
+	return scan_object(sc_bytes_span(&f->text), &root) && !has_checksum(&root);
+}
+
+/* A mistake in a deliberate edit is no damage: the copy has the settings that were not wanted. */
+static bool is_damaged(const struct stored *f)
+{
+	return f->rc == SC_E_DATA ? !lacks_checksum(f) : f->rc == SC_E_IO && f->err.errnum == EIO;
+}
+
+static bool has_file(const struct sc_log *log, const char *name)
+{
+	char path[PATH_MAX];
+
+	sc_log_file(log, path, name);
+	return access(path, F_OK) == 0;
+}
+
+static void advise_outdated_copy(const struct sc_log *log, struct sc_err *err)
+{
+	sc_err_next(err,
+		    "restore its log.json from a backup; its copy may lack the latest change, but "
+		    "can be used with: cp %s/" SC_LOG_SETTINGS_COPY " %s/" SC_LOG_SETTINGS,
+		    SC_WORD(log->path), SC_WORD(log->path));
+}
+
+bool sc_settings_advise_recovery(const struct sc_log *log, struct sc_err *err)
+{
+	if (has_file(log, SC_LOG_SETTINGS) || !has_file(log, SC_LOG_SETTINGS_COPY))
+		return false;
+	if (has_file(log, COPY_MARK))
+		sc_err_next(err, "recreate it from its copy with: sc-seal %s --scrub 0",
+			    SC_WORD(log->path));
+	else
+		advise_outdated_copy(log, err);
+	return true;
+}
+
+static int no_settings(const struct sc_log *log, struct sc_err *err)
+{
+	if (sc_log_check_restore(log->path, err) < 0 ||
+	    sc_log_explain_directory(log->path, SC_E_NOLOG, "cannot open", err))
+		return SC_E_NOLOG;
+	sc_err_set(err, SC_E_NOLOG, "cannot open", "there is no log.json in it");
+	sc_log_err(log, err);
+	if (sc_settings_advise_recovery(log, err))
+		return SC_E_NOLOG;
+	if (has_file(log, "journal"))
+		sc_err_next(err, "restore its log.json; its journals still exist");
+	else
+		sc_log_advise_create(log->path, err);
+	return SC_E_NOLOG;
+}
+
+/* Replaces FILE, a damaged log.json, with the copy if that is intact and current. */
+static void fall_back(const struct sc_log *log, struct stored *file)
+{
+	struct stored copy;
+
+	stored_read(&copy, log, SC_LOG_SETTINGS_COPY);
+	if (copy.rc == 0 && has_file(log, COPY_MARK)) {
+		stored_done(file);
+		*file = copy;
+		file->settings.from_copy = true;
+		return;
+	}
+	if (copy.rc == 0)
+		advise_outdated_copy(log, &file->err);
+	stored_done(&copy);
+}
+
+int sc_settings_read(const struct sc_log *log, struct sc_settings *s, struct sc_err *err)
+{
+	struct stored file;
+
+	stored_read(&file, log, SC_LOG_SETTINGS);
+	if (is_damaged(&file))
+		fall_back(log, &file);
+	sc_bytes_done(&file.text);
+	*s = file.settings;
+	return file.rc == SC_E_NOLOG ? no_settings(log, err) : stored_error(&file, err);
 }
 
 /* NOW from the file, which LOG holds open from now on. 1; 0: it was replaced meanwhile. */
@@ -333,11 +466,11 @@ static int read_held(struct sc_log *log, struct sc_settings *now, struct sc_err 
 	struct stat before, after;
 	int fd, rc;
 
-	sc_log_file(log, path, "log.json");
+	sc_log_file(log, path, SC_LOG_SETTINGS);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd >= 0 && fstat(fd, &before) < 0)
 		sc_close(&fd);
-	rc = sc_settings_read(log->path, now, err); /* which also says why there is no fd */
+	rc = sc_settings_read(log, now, err); /* which also says why there is no fd */
 	/* A replaced file may have been overwritten as a spare while it was read. */
 	if ((rc == 0 || (rc == SC_E_DATA && fd >= 0)) &&
 	    (fd < 0 || stat(path, &after) < 0 || !sc_stat_same(&before, &after))) {
@@ -360,7 +493,6 @@ int sc_settings_refresh(struct sc_log *log, struct sc_err *err)
 	int rc = 0;
 
 	for (int i = 0; rc == 0 && i < TRIES; i++) {
-		sc_settings_init(&now);
 		rc = read_held(log, &now, err);
 		if (rc != 1)
 			sc_settings_done(&now);
@@ -390,7 +522,7 @@ int sc_settings_check(struct sc_log *log, struct sc_err *err)
 	char path[PATH_MAX];
 	struct stat st;
 
-	sc_log_file(log, path, "log.json");
+	sc_log_file(log, path, SC_LOG_SETTINGS);
 	if (log->settings_fd >= 0 && stat(path, &st) == 0 && sc_stat_same(&st, &log->settings_stat))
 		return 0;
 	return sc_settings_refresh(log, err);
@@ -492,6 +624,9 @@ static int make_text(const struct sc_settings *s, bool portable, struct sc_bytes
 		sc_jsonw_u64(&w, "end_offset", s->retired.end_offset);
 		sc_jsonw_end(&w);
 	}
+	if (s->replica.store[0])
+		sc_jsonw_u64(sc_jsonw_newline(&w), "replica_hash", hash_replica(&s->replica));
+	sc_meta_put_checksum(&w, text);
 	if (s->replica.store[0]) {
 		sc_jsonw_object(sc_jsonw_newline(&w), "replica");
 		sc_jsonw_str(&w, "store", s->replica.store);
@@ -516,23 +651,72 @@ int sc_settings_text(const struct sc_settings *s, bool portable, struct sc_bytes
 	return rc < 0 ? sc_err_nomem(err, "cannot write log.json") : 0;
 }
 
+/* TEXT is that of log.json. After a failure there is no copy. */
+static int write_copy(const struct sc_log *log, struct sc_span text, struct sc_err *err)
+{
+	char path[PATH_MAX], mark[PATH_MAX], model[PATH_MAX];
+	int fd, rc;
+
+	sc_log_file(log, path, SC_LOG_SETTINGS_COPY);
+	sc_log_file(log, mark, COPY_MARK);
+	sc_log_model(log, model);
+	sc_replace_sweep(path);
+	rc = sc_replace_file_like(path, text, model, err);
+	fd = rc == 0 ? sc_log_open_file(log, mark, O_RDONLY) : -1;
+	if (rc == 0 && fd < 0)
+		rc = sc_log_sys_err(err, SC_E_IO, "cannot create", "file", mark);
+	sc_close(&fd);
+	if (rc < 0) {
+		unlink(mark);
+		unlink(path);
+	}
+	return rc;
+}
+
+static int remove_mark(const struct sc_log *log, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	sc_log_file(log, path, COPY_MARK);
+	if (sc_sys_unlink(path) == 0)
+		return sc_sync_dir(log->path, err);
+	return errno == ENOENT ? 0
+			       : sc_log_sys_err(err, sc_log_denied_or(SC_E_CANTCREAT),
+						"cannot remove", "file", path);
+}
+
+/* Makes the copy the log's log.json, which needs no disk space. */
+static int promote_copy(const struct sc_log *log, struct sc_err *err)
+{
+	char copy[PATH_MAX], path[PATH_MAX];
+
+	sc_log_file(log, copy, SC_LOG_SETTINGS_COPY);
+	sc_log_file(log, path, SC_LOG_SETTINGS);
+	if (sc_sys_rename(copy, path) < 0)
+		return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot replace", "file",
+				      path);
+	return sc_sync_dir(log->path, err);
+}
+
 /* Called under the log's lock, or before there is a log. */
-int sc_settings_write(const char *log_path, const struct sc_settings *s, struct sc_err *err)
+int sc_settings_write(const struct sc_log *log, const struct sc_settings *s, struct sc_err *err)
 {
 	char path[PATH_MAX];
 	struct sc_bytes text;
 	int rc;
 
-	if (snprintf(path, sizeof(path), "%s/log.json", log_path) >= (int)sizeof(path))
-		return sc_err_set(err, SC_E_CANTCREAT, "cannot write log.json",
-				  "its path is too long");
+	sc_log_file(log, path, SC_LOG_SETTINGS);
 	sc_bytes_init(&text, FILE_MAX);
 	rc = sc_settings_text(s, false, &text, err);
 	if (rc == 0)
-		rc = sc_reserve_replace(log_path, path, sc_bytes_span(&text), err);
-	sc_bytes_done(&text);
+		rc = remove_mark(log, err);
 	if (rc == 0)
+		rc = sc_reserve_replace(log->path, path, sc_bytes_span(&text), err);
+	if (rc == 0) {
 		sc_replace_sweep(path);
+		(void)write_copy(log, sc_bytes_span(&text), NULL); /* or sc_settings_repair will */
+	}
+	sc_bytes_done(&text);
 	return rc;
 }
 
@@ -545,8 +729,12 @@ static int discard_changes(struct sc_log *log, int rc)
 
 int sc_settings_put(struct sc_log *log, struct sc_err *err)
 {
-	int rc = sc_settings_write(log->path, &log->settings, err);
+	/* Otherwise a write that fails would leave a damaged log.json and an unmarked copy. */
+	int rc = log->settings.from_copy ? promote_copy(log, err) : 0;
 
+	log->settings.from_copy = false;
+	if (rc == 0)
+		rc = sc_settings_write(log, &log->settings, err);
 	if (rc < 0)
 		return discard_changes(log, rc);
 	sc_reserve_fill(log); /* the file may have grown */
@@ -563,4 +751,135 @@ int sc_settings_share(struct sc_log *log, const struct sc_state *state, struct s
 		rc = log->remote->store_settings(log->remote->arg, log, &end, err);
 	}
 	return rc < 0 ? discard_changes(log, rc) : sc_settings_put(log, err);
+}
+
+/* log.json and its copy. */
+struct pair {
+	struct stored file, copy;
+	bool marked;
+};
+
+static void pair_read(struct pair *p, const struct sc_log *log)
+{
+	stored_read(&p->file, log, SC_LOG_SETTINGS);
+	stored_read(&p->copy, log, SC_LOG_SETTINGS_COPY);
+	p->marked = has_file(log, COPY_MARK);
+}
+
+static void pair_done(struct pair *p)
+{
+	stored_done(&p->file);
+	stored_done(&p->copy);
+}
+
+static bool are_equal(const struct pair *p)
+{
+	return p->file.rc == 0 && p->copy.rc == 0 &&
+	       sc_span_equal(sc_bytes_span(&p->file.text), sc_bytes_span(&p->copy.text));
+}
+
+static int describe(const struct stored *f, const char *tried, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, tried, "%s",
+		   f->rc == SC_E_NOLOG ? "it was missing"
+		   : f->rc < 0         ? f->err.reason
+				       : "it differed from log.json");
+	sc_err_on(err, "file", f->path);
+	sc_err_field_str(err, "file", f->path);
+	return SC_E_DATA;
+}
+
+int sc_settings_audit(const struct sc_log *log, struct sc_err *err)
+{
+	struct pair p;
+	int rc = 0;
+
+	pair_read(&p, log);
+	if (is_damaged(&p.file) || is_damaged(&p.copy)) {
+		rc = describe(is_damaged(&p.file) ? &p.file : &p.copy, "found damage in", err);
+		sc_err_next(err, "run: sc-seal %s", SC_WORD(log->path));
+	}
+	pair_done(&p);
+	return rc;
+}
+
+/* Under the log's lock. As sc_settings_repair, and also for a missing log.json. */
+static int repair_pair(const struct sc_log *log, const struct pair *p, struct sc_err *err)
+{
+	bool lost = p->file.rc == SC_E_NOLOG || is_damaged(&p->file);
+	const struct stored *source = lost ? &p->copy : &p->file;
+	struct sc_err failure;
+	int rc;
+
+	if (source->rc < 0 || (lost && !p->marked)) {
+		stored_error(&p->file, err);
+		if (source->rc == 0)
+			advise_outdated_copy(log, err);
+		return p->file.rc;
+	}
+	rc = lost ? promote_copy(log, err) : 0;
+	if (rc < 0)
+		return rc;
+	rc = lacks_checksum(source) ? sc_settings_write(log, &source->settings, &failure)
+				    : write_copy(log, sc_bytes_span(&source->text), &failure);
+	/* Retention must go on when the disk is full. */
+	if (rc < 0 && !sc_log_no_space(&failure)) {
+		if (err)
+			*err = failure;
+		return rc;
+	}
+	/* Without the mark, no copy was expected. */
+	if (!lost && (rc < 0 || !p->marked || are_equal(p)))
+		return 0;
+	describe(lost ? &p->file : &p->copy, "repaired", err);
+	if (is_damaged(&p->file))
+		sc_err_next(err, "if that was a deliberate edit, repeat it and remove the member "
+				 "\"checksum\"");
+	return 1;
+}
+
+/* The directory's lock alone excludes all writers of log.json, and needs no index. */
+static int repair_locked(const struct sc_log *log, struct sc_err *err)
+{
+	int fd = open(log->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+	struct pair p;
+
+	do
+		rc = fd < 0 ? -1 : flock(fd, LOCK_EX);
+	while (rc < 0 && fd >= 0 && errno == EINTR);
+	if (rc < 0)
+		rc = sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot lock", "log",
+				    log->path);
+	if (rc == 0) {
+		pair_read(&p, log);
+		rc = repair_pair(log, &p, err);
+		pair_done(&p);
+	}
+	sc_close(&fd);
+	return rc;
+}
+
+int sc_settings_repair(struct sc_log *log, struct sc_err *err)
+{
+	struct pair p;
+	bool healthy;
+	int rc = sc_settings_check(log, err);
+
+	if (rc < 0)
+		return rc;
+	pair_read(&p, log);
+	healthy = are_equal(&p) && p.marked && !lacks_checksum(&p.file);
+	pair_done(&p);
+	return healthy ? 0 : repair_locked(log, err);
+}
+
+int sc_settings_recover(const char *path, struct sc_err *err)
+{
+	struct sc_log log;
+	int rc = sc_log_init(&log, path, err);
+
+	if (rc == 0 && !has_file(&log, SC_LOG_SETTINGS) && has_file(&log, COPY_MARK))
+		rc = repair_locked(&log, err);
+	sc_log_done(&log);
+	return rc;
 }

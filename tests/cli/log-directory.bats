@@ -31,11 +31,11 @@ only() { sc-log info --json data/b | jq -c .archive.only; }
 @test "a broken log is listed with its error, and hides no other" {
 	sc-log create data/c
 	rm data/c/log.json
-	echo junk >data/a/log.json
+	echo junk | tee data/a/log.json >data/a/log.copy.json
 	ln -s /nonexistent/disk data/d
 	run -65 --separate-stderr sc-log info data
 	[[ ${lines[0]} == 'data/a: error: '*JSON* && ${lines[1]} == 'data/b: 20 rows'* ]]
-	[[ ${lines[2]} == 'data/c: error: '*'journals still exist' && ${lines[3]} == 'data/d: error: '* ]]
+	[[ ${lines[2]} == 'data/c: error: '*'--scrub 0' && ${lines[3]} == 'data/d: error: '* ]]
 	run -65 --separate-stderr sc-log info --json data
 	[[ $(jq -sc 'map([.name, .error.status])' <<<"$output") == '[["a",65],["b",null],["c",66],["d",66]]' ]]
 
@@ -50,7 +50,7 @@ only() { sc-log info --json data/b | jq -c .archive.only; }
 	run -0 sc-log check -q data
 	[[ -z $output ]]
 
-	echo junk >data/a/log.json
+	echo junk | tee data/a/log.json >data/a/log.copy.json
 	run -3 sc-log check -q data
 	[[ ${lines[0]} == 'UNKNOWN: data: 1 of 2 logs healthy; the worst is a |'* && ${#lines[@]} == 2 ]]
 

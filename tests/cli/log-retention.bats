@@ -75,7 +75,7 @@ teardown() { sc_teardown; }
 	cp a/t/log.json intact.json
 	for damage in 'del(.retention)' '.retention = 1' '.retention.local = null' '.retention.lokal = {}' \
 		'.retention.local.age_us = -1' '.retention.local.bytes = "1G"' '.retention.archive.rows = 1'; do
-		jq "$damage" intact.json >a/t/log.json
+		jq "del(.checksum) | $damage" intact.json >a/t/log.json
 		refused 65 'retention limits' sc-seal a/t --keep-local 1B
 	done
 	cp intact.json a/t/log.json

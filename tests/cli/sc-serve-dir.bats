@@ -106,7 +106,7 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	new_log b
 	sc-seal --force --archive archive b
 	mv data/a/log.json saved
-	echo broken >data/a/log.json
+	echo broken | tee data/a/log.json >data/a/log.copy.json
 	serve server --dir data
 	stats '.unavailable == 1'
 	[[ $(get a -o /dev/null -w '%{http_code}') == 503 ]]

@@ -215,7 +215,8 @@ class Stream:
         segments = {n: s for n, s in files.items() if n.startswith("sealed/")}
         journals = {n: s for n, s in files.items() if n.startswith("journal/")}
         rest = set(files) - set(segments) - set(journals)
-        known = {"log.json", "archive.json", "archive-list.json", "archive.state",
+        known = {"log.json", "log.copy.json", "log.json.0.tmp",
+                 "archive.json", "archive-list.json", "archive.state",
                  "index.mdb", "index.mdb-lock", "index.state", "index.lock",
                  ".spare.log.json", ".spare.1", ".spare.2",
                  "seal.lock", "watch.lock", "identity"}

@@ -342,8 +342,7 @@ int sc_build_finish(struct sc_build *b, uint64_t next, struct sc_err *err)
 int sc_build_commit(struct sc_build *b, struct sc_err *err)
 {
 	char path[PATH_MAX];
-	int rc = sc_log_exists(b->log.path) ? 0
-					    : sc_settings_write(b->log.path, &b->log.settings, err);
+	int rc = sc_log_exists(b->log.path) ? 0 : sc_settings_write(&b->log, &b->log.settings, err);
 
 	sc_log_file(&b->log, path, SC_RESTORE_FILE);
 	if (rc == 0)

@@ -127,7 +127,8 @@ static int attempt(struct copy *c, struct sc_err *err)
 /* The other modules keep their records in JSON files. */
 static bool add_record(void *names, const char *name)
 {
-	return !sc_span_ends(sc_span_str(name), SC_SPAN(".json")) || !strcmp(name, "log.json") ||
+	return !sc_span_ends(sc_span_str(name), SC_SPAN(".json")) ||
+	       !strcmp(name, SC_LOG_SETTINGS) || !strcmp(name, SC_LOG_SETTINGS_COPY) ||
 	       !strcmp(name, SC_RESTORE_FILE) || sc_bytes_put(names, name, strlen(name) + 1) == 0;
 }
 
@@ -189,7 +190,7 @@ int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const ch
 	sc_build_like(c.build, from->path);
 	rc = stage = sc_build_stage(c.build, err);
 	if (rc >= 0 && stage != SC_BUILD_COMMITTED) {
-		rc = sc_settings_read(from->path, &c.build->log.settings, err);
+		rc = sc_settings_read(from, &c.build->log.settings, err);
 		if (rc == 0)
 			rc = sc_build_claim(c.build, "command", command, err);
 		if (rc >= 0)

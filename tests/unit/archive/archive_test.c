@@ -366,7 +366,8 @@ static void check_clean(void)
 
 		CHECK(dir);
 		while ((entry = readdir(dir)))
-			CHECK(!strstr(entry->d_name, ".tmp"));
+			CHECK(!strstr(entry->d_name, ".tmp") ||
+			      !strcmp(entry->d_name, "log.json.0.tmp"));
 		closedir(dir);
 	}
 }

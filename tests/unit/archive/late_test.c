@@ -164,7 +164,8 @@ static void make_seed(void)
 	snprintf(seed, sizeof(seed), "%s/seed", log_dir);
 	copy_tree(log_path, seed);
 	snprintf(command, sizeof(command),
-		 "sed -i 's/\"journal_bytes\":4096/\"journal_bytes\":1048576/' '%s/log.json'",
+		 "sed -i 's/\"journal_bytes\":4096/\"journal_bytes\":1048576/; s/checksum/edited/' "
+		 "'%s/log.json'",
 		 seed);
 	CHECK(system(command) == 0);
 	CHECK(mkdir(in_log("../dead"), 0777) == 0 && mkdir(in_log("../third"), 0777) == 0);

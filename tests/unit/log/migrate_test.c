@@ -399,7 +399,7 @@ static void change_under_way(size_t count, size_t first_old, size_t step, int ba
 	mark.from = state.next;
 	mark.text = sc_schema_text(next);
 	CHECK_OK(sc_settings_add(&holder->settings, &mark, &err), &err);
-	CHECK_OK(sc_settings_write(log_path, &holder->settings, &err), &err);
+	CHECK_OK(sc_settings_write(holder, &holder->settings, &err), &err);
 	sc_index_abort(holder, &txn);
 	sc_write_all(pair[1], "{\"n\":0,\"new\":1.5}\n", 18, "pipe", NULL);
 	close(pair[1]);

@@ -103,6 +103,7 @@ TEST(create_again_where_a_create_died)
 	struct sc_log *log;
 
 	log_new(0);
+	CHECK(unlink(in_log("log.copy.json")) == 0);
 	CHECK(rename(in_log("log.json"), in_log("log.json.4711.tmp")) == 0);
 	CHECK_OK(sc_log_create(log_path, &settings, &err), &err);
 	CHECK(access(in_log("log.json.4711.tmp"), F_OK) < 0);
@@ -130,6 +131,7 @@ TEST(create_over_journals_alone)
 	snprintf(settings_file, sizeof(settings_file), "%s/log.json", log_dir);
 	CHECK(rename(in_log("log.json"), settings_file) == 0);
 	drop_index();
+	unlink(in_log("log.copy.json"));
 	unlink(in_log(".spare.log.json"));
 	unlink(in_log(".spare.1"));
 	unlink(in_log(".spare.2"));

@@ -121,17 +121,10 @@ TEST(trim_killed_before_unlink)
 	sc_log_close(log);
 	log_done();
 	log = filled(4 << 10, 900);
+	/* the same floor in this log's own log.json */
+	log->settings.floor = (struct sc_floor){ 450, 449, 0 };
+	CHECK_OK(sc_settings_put(log, &err), &err);
 	sc_log_close(log);
-	{
-		/* the same floor in this log's own log.json */
-		struct sc_settings s;
-
-		sc_settings_init(&s);
-		CHECK_OK(sc_settings_read(log_path, &s, &err), &err);
-		s.floor = (struct sc_floor){ 450, 449, 0 };
-		CHECK_OK(sc_settings_write(log_path, &s, &err), &err);
-		sc_settings_done(&s);
-	}
 	drop_index();
 	CHECK_INT(count_journals(), before);
 	log = open_log(SC_LOG_APPEND);

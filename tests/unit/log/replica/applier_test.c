@@ -10,14 +10,13 @@ static struct sc_bytes value = { .max = SC_ENTRY_MAX };
 
 static void new_replica(void)
 {
-	struct sc_settings settings;
+	struct sc_log *log;
 
 	log_new(0);
-	sc_settings_init(&settings);
-	CHECK_OK(sc_settings_read(log_path, &settings, &err), &err);
-	settings.replica = (struct sc_replica_mark){ "file:///bucket", STORE_ID, 1, "" };
-	CHECK_OK(sc_settings_write(log_path, &settings, &err), &err);
-	sc_settings_done(&settings);
+	log = open_log(SC_LOG_APPEND);
+	log->settings.replica = (struct sc_replica_mark){ "file:///bucket", STORE_ID, 1, "" };
+	CHECK_OK(sc_settings_put(log, &err), &err);
+	sc_log_close(log);
 }
 
 static void open_applier(struct sc_applier *a)
