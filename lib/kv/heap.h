@@ -1,19 +1,16 @@
-/* kv/heap.h: allocator settings for a process that keeps many databases open. */
+/*
+ * kv/heap.h: allocator settings for a process that keeps many databases open.
+ *
+ * LMDB allocates 1 MiB and 2 MiB for each database, and uses little of either. As mappings of their
+ * own they cost no memory. In the heap they do, because calloc clears them or they were used before.
+ */
 #ifndef SC_KV_HEAP_H
 #define SC_KV_HEAP_H
 
-#include <malloc.h>
-
-/*
- * LMDB allocates 2 MiB with calloc for each database, and uses little of it. As a mapping of its
- * own that costs no memory, but glibc stops mapping blocks of a size once it has freed one.
- */
-static inline void sc_kv_tune_heap(void)
-{
-#ifdef M_MMAP_THRESHOLD
-	mallopt(M_MMAP_THRESHOLD, 2 << 20);
-	mallopt(M_TRIM_THRESHOLD, 4 << 20); /* twice that, as glibc would choose */
-#endif
-}
+/* Call it before threads open databases. Without it, the other two do nothing. */
+void sc_kv_tune_heap(void);
+/* Between these calls, glibc maps every block of 1 MiB or more that this thread allocates. */
+void *sc_kv_heap_begin_mapping(void);
+void sc_kv_heap_end_mapping(void *fillers);
 
 #endif

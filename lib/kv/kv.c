@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "kv/heap.h"
 #include "kv/kv_internal.h"
 
 #define SIZE_STANDARD (16ull << 30)
@@ -77,8 +78,12 @@ static int map_file(const struct sc_kv *kv, const struct sc_kv_options *options,
 		rc = mdb_env_set_maxreaders(*env, options->readers_max);
 	if (!rc)
 		rc = mdb_env_set_maxdbs(*env, SC_KV_TABLES_MAX);
-	if (!rc)
+	if (!rc) {
+		void *fillers = sc_kv_heap_begin_mapping();
+
 		rc = mdb_env_open(*env, kv->path, open_flags(options) | flags, 0666);
+		sc_kv_heap_end_mapping(fillers);
+	}
 	if (!rc)
 		rc = mdb_env_get_fd(*env, &fd);
 	/* a child program must not keep the locks of a killed parent */
