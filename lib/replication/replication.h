@@ -17,6 +17,7 @@
 #include "cli/opt.h"
 #include "cli/say.h"
 #include "log/seal/seal.h"
+#include "store/store.h"
 
 struct sc_replication;
 
@@ -87,6 +88,14 @@ struct sc_change {
  * the replica then has the change. SC_E_TIMEOUT: it may have been made. */
 int sc_replication_change(struct sc_replication *r, const struct sc_change *change,
 			  struct sc_err *err);
+
+/*
+ * Reads the store of the replica LOG, beside any leader. 1: the handle has the store's latest
+ * retention limits; 0: it lags. If the store cannot be read, a replica that is in sync counts as 1.
+ * Of SETTINGS it uses `stop` and `watch`.
+ */
+int sc_replication_has_latest_settings(struct sc_log *log, const struct sc_store_settings *settings,
+				       struct sc_err *err);
 
 /* Creates a store with an empty log, for a replica at the options' path. SC_E_CANTCREAT if either
  * exists. */
