@@ -51,7 +51,7 @@ static int write_record(struct sc_feed_writer *w, const char *path, struct sc_er
 	char model[PATH_MAX];
 	int fd, rc;
 
-	sc_log_file(w->appender.log, model, "log.json");
+	sc_log_file(w->appender.log, model, SC_LOG_SETTINGS);
 	fd = sc_owner_open(path, O_WRONLY | O_APPEND, 0666, model);
 	rc = fd < 0 ? sc_err_sys(err, SC_E_IO, errno, "cannot open")
 		    : sc_write_all(fd, w->record.data, w->record.len, path, err);

@@ -56,7 +56,7 @@ int sc_log_corrupt(struct sc_err *err, const char *kind, const char *path, uint6
 
 void sc_log_model(const struct sc_log *log, char ret_path[PATH_MAX])
 {
-	sc_log_file(log, ret_path, "log.json");
+	sc_log_file(log, ret_path, SC_LOG_SETTINGS);
 }
 
 int sc_log_open_file(const struct sc_log *log, const char *path, int flags)
@@ -222,7 +222,7 @@ bool sc_log_moved(struct sc_log *log)
 	if (log->looked_us && now_us - log->looked_us < LOOK_US)
 		return false;
 	log->looked_us = now_us;
-	sc_log_file(log, path, "log.json");
+	sc_log_file(log, path, SC_LOG_SETTINGS);
 	return is_another(log) && access(path, F_OK) == 0;
 }
 
@@ -249,7 +249,7 @@ int sc_log_gone(const struct sc_log *log, struct sc_err *err)
 		return 0;
 	if (is_missing(log->path) || is_another(log))
 		return tell_gone(log, "its directory no longer exists", err);
-	sc_log_file(log, settings, "log.json");
+	sc_log_file(log, settings, SC_LOG_SETTINGS);
 	sc_log_file(log, restore, SC_RESTORE_FILE);
 	if (is_missing(settings) && is_missing(restore)) /* rm -r is at work */
 		return tell_gone(log, "there is no log.json in it", err);

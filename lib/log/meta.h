@@ -9,6 +9,8 @@
 #ifndef SC_LOG_META_H
 #define SC_LOG_META_H
 
+#include <sys/stat.h>
+
 #include "base/clock.h"
 #include "json/scan.h"
 #include "log/format/block.h"
@@ -86,6 +88,9 @@ int sc_settings_text(const struct sc_settings *s, bool portable, struct sc_bytes
 int sc_settings_create(const struct sc_log_settings *given, struct sc_settings *s, struct sc_err *err);
 /* As the handle last read them; valid until its next call. */
 const struct sc_settings *sc_settings_of(const struct sc_log *log);
+/* Whether log.json was changed, replaced or removed since sc_settings_stat returned SEEN. Any thread. */
+struct stat sc_settings_stat(const char *log_path);
+bool sc_settings_changed(const char *log_path, const struct stat *seen);
 /* Reads log.json and its copy. SC_E_DATA: one is damaged. Changes nothing. */
 int sc_settings_audit(const struct sc_log *log, struct sc_err *err);
 /*

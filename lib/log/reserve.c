@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "log/log_internal.h"
 
-#define SETTINGS_SPARE ".spare.log.json"
+#define SETTINGS_SPARE ".spare." SC_LOG_SETTINGS
 #define GROWTH_BYTES 1024
 #define UNASSIGNED_BYTES (8U << 10)
 
@@ -45,7 +45,7 @@ void sc_reserve_fill(const struct sc_log *log)
 {
 	struct stat st;
 
-	if (fstatat(log->dir_fd, "log.json", &st, 0) < 0)
+	if (fstatat(log->dir_fd, SC_LOG_SETTINGS, &st, 0) < 0)
 		return;
 	allocate(log, SETTINGS_SPARE, (size_t)st.st_size + GROWTH_BYTES);
 	for (size_t i = 0; i < SC_COUNT(unassigned); i++)
@@ -89,7 +89,7 @@ int sc_reserve_replace(const char *log_path, const char *path, struct sc_span da
 	int rc;
 
 	err = err ? err : &own;
-	snprintf(model, sizeof(model), "%s/log.json", log_path);
+	snprintf(model, sizeof(model), "%s/" SC_LOG_SETTINGS, log_path);
 	snprintf(spare, sizeof(spare), "%s/.spare.%s", log_path, strrchr(path, '/') + 1);
 	rc = sc_replace_file_like(path, data, model, err);
 	if (rc == 0 || !sc_log_no_space(err) || !assign(log_path, spare, data.len))

@@ -463,7 +463,7 @@ int sc_settings_read(const struct sc_log *log, struct sc_settings *s, struct sc_
 static int read_held(struct sc_log *log, struct sc_settings *now, struct sc_err *err)
 {
 	char path[PATH_MAX];
-	struct stat before, after;
+	struct stat before;
 	int fd, rc;
 
 	sc_log_file(log, path, SC_LOG_SETTINGS);
@@ -473,7 +473,7 @@ static int read_held(struct sc_log *log, struct sc_settings *now, struct sc_err 
 	rc = sc_settings_read(log, now, err); /* which also says why there is no fd */
 	/* A replaced file may have been overwritten as a spare while it was read. */
 	if ((rc == 0 || (rc == SC_E_DATA && fd >= 0)) &&
-	    (fd < 0 || stat(path, &after) < 0 || !sc_stat_same(&before, &after))) {
+	    (fd < 0 || sc_settings_changed(log->path, &before))) {
 		sc_close(&fd);
 		return 0;
 	}
@@ -517,13 +517,25 @@ int sc_settings_refresh(struct sc_log *log, struct sc_err *err)
 	return 0;
 }
 
-int sc_settings_check(struct sc_log *log, struct sc_err *err)
+struct stat sc_settings_stat(const char *log_path)
 {
 	char path[PATH_MAX];
 	struct stat st;
 
-	sc_log_file(log, path, SC_LOG_SETTINGS);
-	if (log->settings_fd >= 0 && stat(path, &st) == 0 && sc_stat_same(&st, &log->settings_stat))
+	snprintf(path, sizeof(path), "%s/" SC_LOG_SETTINGS, log_path);
+	return stat(path, &st) == 0 ? st : (struct stat){ .st_ino = 0 };
+}
+
+bool sc_settings_changed(const char *log_path, const struct stat *seen)
+{
+	struct stat now = sc_settings_stat(log_path);
+
+	return !sc_stat_same(&now, seen);
+}
+
+int sc_settings_check(struct sc_log *log, struct sc_err *err)
+{
+	if (log->settings_fd >= 0 && !sc_settings_changed(log->path, &log->settings_stat))
 		return 0;
 	return sc_settings_refresh(log, err);
 }

@@ -37,7 +37,8 @@ int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err
 		.model = model,
 	};
 
-	snprintf(model, sizeof(model), "%.*s/log.json", (int)(strrchr(path, '/') - path), path);
+	snprintf(model, sizeof(model), "%.*s/" SC_LOG_SETTINGS, (int)(strrchr(path, '/') - path),
+		 path);
 	return sc_kv_open(path, &options, ret_kv, err);
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/owner.h"
+#include "log/meta.h"
 
 #define LOCK_FILE "%s/watch.lock"
 
@@ -38,7 +39,7 @@ void sc_claim_watch(const char *path, int *fd)
 	    held.st_ino == now.st_ino && held.st_dev == now.st_dev)
 		return;
 	sc_close(fd);
-	snprintf(model, sizeof(model), "%s/log.json", path);
+	snprintf(model, sizeof(model), "%s/" SC_LOG_SETTINGS, path);
 	*fd = sc_owner_open(file, O_RDWR, 0666, model);
 	lock(*fd, WATCHED, F_RDLCK);
 }

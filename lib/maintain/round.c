@@ -19,20 +19,9 @@ struct held {
 	size_t count, cap;
 };
 
-static struct stat stat_settings(const struct sc_round_target *t)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	snprintf(path, sizeof(path), "%s/log.json", t->path);
-	return stat(path, &st) == 0 ? st : (struct stat){ .st_ino = 0 };
-}
-
 bool sc_round_target_is_outdated(const struct sc_round_target *t)
 {
-	struct stat now = stat_settings(t);
-
-	return now.st_dev != t->settings.st_dev || now.st_ino != t->settings.st_ino;
+	return sc_settings_changed(t->path, &t->settings);
 }
 
 int sc_round_target_open(struct sc_round_target *t, bool dry, struct sc_err *err)
@@ -42,7 +31,7 @@ int sc_round_target_open(struct sc_round_target *t, bool dry, struct sc_err *err
 	if (t->reopen || sc_round_target_is_outdated(t))
 		sc_round_target_close(t);
 	if (!t->log)
-		t->settings = stat_settings(t);
+		t->settings = sc_settings_stat(t->path);
 	if (!t->log && sc_archive_is_directory(t->path)) {
 		sc_err_set(err, SC_E_NOLOG, "cannot seal", "it is an archive, not a log");
 		sc_err_on(err, "directory", t->path);

@@ -317,7 +317,7 @@ static int update_local(struct sc_upkeep *u, struct sc_err *err)
 	mode_t mask;
 	int rc;
 
-	sc_upkeep_path(u->log, model, "log.json");
+	sc_upkeep_path(u->log, model, SC_LOG_SETTINGS);
 	if (stat(model, &st) < 0)
 		return sc_upkeep_file_error(err, "cannot read", "file", model);
 	if (st.st_gid != getegid() && (st.st_mode & S_IRWXG))
@@ -363,7 +363,7 @@ static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
 	char temp[PATH_MAX], model[PATH_MAX];
 	int rc = open_local(&u, err);
 
-	sc_upkeep_path(u.log, model, "log.json");
+	sc_upkeep_path(u.log, model, SC_LOG_SETTINGS);
 	sc_upkeep_path(u.log, temp, SC_UPKEEP_TEMP);
 	remove_temp(temp);
 	if (rc == 0 && !job->request.drop && sc_owner_mkdir(temp, model) < 0 && errno != EEXIST)

@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "base/owner.h"
+#include "log/meta.h"
 #include "table/parquet.h"
 #include "table/upkeep/upkeep.h"
 
@@ -60,7 +61,7 @@ static inline int sc_upkeep_create(const struct sc_log *log, const char *path, i
 {
 	char model[PATH_MAX];
 
-	sc_upkeep_path(log, model, "log.json");
+	sc_upkeep_path(log, model, SC_LOG_SETTINGS);
 	return sc_owner_open(path, flags, 0666, model);
 }
 
