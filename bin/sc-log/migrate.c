@@ -254,6 +254,8 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 		rc = ask_leader(replication, log, &m, &done, err);
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);
+	if (rc == 0)
+		retention_confirm(&o->keep, &m.retention);
 	if (rc == 0 && changes.rc < 0)
 		rc = sc_err_nomem(err, "cannot list all changes");
 	sc_replication_close(replication);

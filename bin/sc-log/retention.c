@@ -1,4 +1,5 @@
 /* retention.c: the --keep options of create and migrate, and the limits that a log records as text. */
+#include "base/parse.h"
 #include "log/seal/seal.h"
 #include "sc-log.h"
 
@@ -25,8 +26,9 @@ static int parse_tier(const struct sc_opt_list *list, const char *rows, const ch
 		return sc_opt_clash(err, "cannot use --keep-rows", "it is not a number above 0",
 				    "specify a number of rows, forever or default");
 	if (sc_keep_parse(list, flag, &tier->keep, err) < 0)
-		return sc_err_next(err, "specify an age such as 7d, a size such as 10G, forever or "
-					"default; repeat the option for an age and a size");
+		return sc_err_next(
+			err, "specify an age such as 7d or 6mo, a size such as 10G, forever or "
+			     "default; repeat the option for an age and a size");
 	return 0;
 }
 
@@ -39,6 +41,30 @@ int retention_parse(const struct retention_opts *o, struct sc_retention *retenti
 	return rc < 0 ? rc
 		      : parse_tier(&o->archive, NULL, "--keep-archive",
 				   &retention->tiers[SC_RETAIN_ARCHIVE], err);
+}
+
+static void confirm_tier(const struct sc_keep *keep, const char *rows)
+{
+	char words[SC_WORDS_SIZE];
+
+	if (keep->age_us) {
+		sc_age_words(keep->age_us / 1000, words);
+		sc_say(SC_NOTICE, "%s rows expire after %s", rows, words);
+	}
+	if (keep->bytes) {
+		sc_size_words(keep->bytes, words);
+		sc_say(SC_NOTICE, "%s rows expire beyond a total size of %s", rows, words);
+	}
+}
+
+void retention_confirm(const struct retention_opts *o, const struct sc_retention *change)
+{
+	struct sc_err warning;
+
+	confirm_tier(&change->tiers[SC_RETAIN_LOCAL].keep, "local");
+	confirm_tier(&change->tiers[SC_RETAIN_ARCHIVE].keep, "archived");
+	if (sc_keep_doubt_archive(&o->archive, true, &warning))
+		sc_say_warning(&warning);
 }
 
 static void print_limit(const char *flag, enum sc_opt_kind kind, int64_t value)

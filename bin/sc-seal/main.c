@@ -329,6 +329,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 					.operands = operands } };
 	struct sc_schedule *s = &w.schedule;
 	char url[SC_STORE_URL_SIZE], sort_by[SC_TABLES_SORT_SIZE];
+	struct sc_err warning;
 	int rc = o->table_worker ? sc_upkeep_worker_main(operands[0], err) : check(o, err);
 
 	if (rc == 0)
@@ -346,6 +347,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = supervised_begin((pid_t)o->supervisor, &o->round, &o->table, err);
 	if (o->check_options)
 		return rc;
+	if (rc == 0 && sc_keep_doubt_archive(&o->keep_archive, false, &warning))
+		sc_say_warning(&warning);
 	if (rc == 0)
 		rc = stop_fd = sc_stop_begin(
 			STOP_GRACE_MS, SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0),

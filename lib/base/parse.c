@@ -2,7 +2,9 @@
 #include "base/parse.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,17 +121,21 @@ int sc_parse_size(const char *text, uint64_t *ret_bytes, struct sc_err *err)
 }
 
 struct time_unit {
-	const char *names[5];
+	const char *names[5]; /* the first is the singular */
 	uint64_t ms;
 };
 
+/* Only ages have the first two, at their greatest length. */
+#define CALENDAR_UNITS 2
 static const struct time_unit time_units[] = {
-	{ { "w", "week", "weeks" }, 604800000 },
-	{ { "d", "day", "days" }, 86400000 },
-	{ { "h", "hr", "hrs", "hour", "hours" }, 3600000 },
-	{ { "m", "min", "mins", "minute", "minutes" }, 60000 },
-	{ { "s", "sec", "secs", "second", "seconds" }, 1000 },
-	{ { "ms", "millisecond", "milliseconds" }, 1 },
+	{ { "year", "years", "y", "yr", "yrs" }, 366 * 86400000ULL },
+	{ { "month", "months", "mo" }, 31 * 86400000ULL },
+	{ { "week", "weeks", "w" }, 604800000 },
+	{ { "day", "days", "d" }, 86400000 },
+	{ { "hour", "hours", "h", "hr", "hrs" }, 3600000 },
+	{ { "minute", "minutes", "m", "min", "mins" }, 60000 },
+	{ { "second", "seconds", "s", "sec", "secs" }, 1000 },
+	{ { "millisecond", "milliseconds", "ms" }, 1 },
 };
 #define TIME_UNITS (sizeof(time_units) / sizeof(time_units[0]))
 
@@ -153,7 +159,7 @@ static const char *skip_blanks(const char *at)
  * "1h30m": numbers with units, each smaller than the one before.
  * NULL on success, else what to do.
  */
-static const char *take_duration(const char *text, int64_t *ret_ms)
+static const char *take_duration(const char *text, bool calendar, int64_t *ret_ms)
 {
 	const char *at = text;
 	uint64_t sum = 0, part;
@@ -169,7 +175,7 @@ static const char *take_duration(const char *text, int64_t *ret_ms)
 		while (isalpha((unsigned char)at[len]))
 			len++;
 		u = find_time_unit(at, len);
-		if (u == TIME_UNITS)
+		if (u == TIME_UNITS || (u < CALENDAR_UNITS && !calendar))
 			return "units are w, d, h, m, s and ms";
 		if (last != TIME_UNITS && u <= last)
 			return "write the larger unit first, and each unit once, as in 1h30m";
@@ -198,8 +204,43 @@ int sc_parse_duration(const char *text, int64_t *ret_ms, struct sc_err *err)
 		*ret_ms = (int64_t)ms;
 		return 0;
 	}
-	next = take_duration(text, ret_ms);
+	next = take_duration(text, false, ret_ms);
 	return next ? refuse(err, "a duration", text, next) : 0;
+}
+
+bool sc_parse_age(const char *text, int64_t *ret_ms)
+{
+	return take_duration(text, true, ret_ms) == NULL;
+}
+
+void sc_age_words(int64_t ms, char ret_text[SC_WORDS_SIZE])
+{
+	uint64_t count;
+	size_t u = 0;
+	int len;
+
+	/* "7 days" needs no translation into weeks. */
+	while ((uint64_t)ms % time_units[u].ms || u == CALENDAR_UNITS)
+		u++;
+	count = (uint64_t)ms / time_units[u].ms;
+	len = snprintf(ret_text, SC_WORDS_SIZE, "%" PRIu64 " %s%s", count, time_units[u].names[0],
+		       count == 1 ? "" : "s");
+	if (u < CALENDAR_UNITS)
+		snprintf(ret_text + len, SC_WORDS_SIZE - (size_t)len, " (%" PRId64 " days)",
+			 ms / 86400000);
+}
+
+void sc_size_words(uint64_t bytes, char ret_text[SC_WORDS_SIZE])
+{
+	static const char *const units[] = { "TiB", "TB", "GiB", "GB", "MiB", "MB", "KiB", "KB" };
+	uint64_t size;
+
+	for (size_t i = 0; i < SC_COUNT(units); i++)
+		if (size_unit(units[i], &size) && bytes % size == 0) {
+			snprintf(ret_text, SC_WORDS_SIZE, "%" PRIu64 " %s", bytes / size, units[i]);
+			return;
+		}
+	snprintf(ret_text, SC_WORDS_SIZE, "%" PRIu64 " byte%s", bytes, bytes == 1 ? "" : "s");
 }
 
 int sc_parse_factor(const char *text, double *ret_factor, struct sc_err *err)

@@ -20,6 +20,13 @@
 int sc_parse_size(const char *text, uint64_t *ret_bytes, struct sc_err *err);
 /* 250ms, 30s, 1.5h, 1h30m, 7d, 2w; a bare number is seconds. */
 int sc_parse_duration(const char *text, int64_t *ret_ms, struct sc_err *err);
+/* A duration with units, for a retention limit. It also has 12mo and 2y: a month is 31 days and a year
+ * 366, so that no row expires before the calendar says so. */
+bool sc_parse_age(const char *text, int64_t *ret_ms);
+/* For confirming a value above 0, in its largest whole unit: "12 minutes", "10 GiB". */
+#define SC_WORDS_SIZE 64
+void sc_age_words(int64_t ms, char ret_text[SC_WORDS_SIZE]);
+void sc_size_words(uint64_t bytes, char ret_text[SC_WORDS_SIZE]);
 /* A calendar time (UTC unless it has a zone), an epoch time, or a time relative to NOW_US.
  * Ambiguous text is refused. */
 int sc_parse_time(const char *text, int64_t now_us, int64_t *ret_us, struct sc_err *err);

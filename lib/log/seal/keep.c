@@ -1,4 +1,5 @@
 /* keep.c: retention limits, and the segments that exceed them. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -7,11 +8,14 @@
 #include "log/seal/seal.h"
 #include "log/times.h"
 
+#define DAY_US 86400000000LL
+#define MONTHS_MAX 120 /* a larger number before M surely means MiB */
+
 static int refuse(struct sc_err *err, const char *text, const char *reason)
 {
 	sc_err_set(err, SC_E_USAGE, "cannot use", "'%s' %s", text, reason);
-	return sc_err_next(
-		err, "specify an age such as 7d or a size such as 10G; repeat the option for both");
+	return sc_err_next(err, "specify an age such as 7d, 6mo or 2y, or a size such as 10G; "
+				"repeat the option for both");
 }
 
 static int keep_one(const char *text, struct sc_keep *keep, struct sc_err *err)
@@ -21,7 +25,7 @@ static int keep_one(const char *text, struct sc_keep *keep, struct sc_err *err)
 
 	if (*text == '\0' || text[strspn(text, "0123456789.")] == '\0')
 		return refuse(err, text, "has no unit");
-	if (sc_parse_duration(text, &ms, NULL) == 0) {
+	if (sc_parse_age(text, &ms)) {
 		if (ms <= 0)
 			return refuse(err, text, "would keep nothing");
 		if (keep->age_us)
@@ -53,6 +57,49 @@ int sc_keep_parse(const struct sc_opt_list *list, const char *flag, struct sc_ke
 			return rc;
 	}
 	return 0;
+}
+
+/* Some programs write months as m or M. */
+static bool has_unit_m(const char *text, uint64_t *ret_count)
+{
+	struct sc_span number = sc_span(text, strspn(text, "0123456789"));
+
+	return strcasecmp(text + number.len, "m") == 0 && sc_u64_parse(number, ret_count);
+}
+
+static bool doubt_one(const char *text, bool once, struct sc_err *warning)
+{
+	struct sc_keep keep = { 0 };
+	char words[SC_WORDS_SIZE];
+	uint64_t months = 12;
+	bool ambiguous = has_unit_m(text, &months), doubtful;
+
+	if (keep_one(text, &keep, NULL) < 0)
+		return false;
+	doubtful = keep.age_us ? keep.age_us < DAY_US && (ambiguous || once)
+			       : ambiguous && months <= MONTHS_MAX;
+	if (!doubtful)
+		return false;
+	if (keep.age_us)
+		sc_age_words(keep.age_us / 1000, words);
+	else
+		sc_size_words(keep.bytes, words);
+	sc_err_set(warning, SC_E_USAGE, "check --keep-archive",
+		   "'%s' deletes all but the last %s of the archive", text, words);
+	if (once)
+		sc_err_next(warning, "for months, write %" PRIu64 "mo", months);
+	else
+		sc_err_next(warning, "write %" PRIu64 "mo for months, or %s%s to confirm it",
+			    months, text, keep.age_us ? "in" : "iB");
+	return true;
+}
+
+bool sc_keep_doubt_archive(const struct sc_opt_list *list, bool once, struct sc_err *warning)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (doubt_one(list->items[i], once, warning))
+			return true;
+	return false;
 }
 
 void sc_keep_estimate_times(const struct sc_log *log, struct sc_sealed *segments, size_t count)
