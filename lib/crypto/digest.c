@@ -43,6 +43,17 @@ int sc_digest_new(struct sc_digest **ret_digest, struct sc_err *err)
 	return 0;
 }
 
+int sc_digest_new_sha256(struct sc_digest **ret_digest, struct sc_err *err)
+{
+	int rc = sc_digest_new(ret_digest, err);
+
+	if (rc == 0) {
+		EVP_MD_CTX_free((*ret_digest)->md5);
+		(*ret_digest)->md5 = NULL;
+	}
+	return rc;
+}
+
 int sc_digest_put(struct sc_digest *digest, const void *data, size_t len, struct sc_err *err)
 {
 	if (len == 0)

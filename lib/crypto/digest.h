@@ -26,6 +26,8 @@ struct sc_sums {
 };
 
 int sc_digest_new(struct sc_digest **ret_digest, struct sc_err *err);
+/* The same without MD5, which takes most of the time. */
+int sc_digest_new_sha256(struct sc_digest **ret_digest, struct sc_err *err);
 int sc_digest_put(struct sc_digest *digest, const void *data, size_t len, struct sc_err *err);
 int sc_digest_end(struct sc_digest *digest, struct sc_sums *ret_sums, struct sc_err *err);
 void sc_digest_free(struct sc_digest *digest);
