@@ -184,6 +184,7 @@ static const struct {
 	[SC_UPKEEP_REMOVE] = { "remove", "removed", "from" },
 	[SC_UPKEEP_ADD] = { "add", "added", "to" },
 	[SC_UPKEEP_MERGE] = { "merge", "merged", "in" },
+	[SC_UPKEEP_REPAIR] = { "repair", "repaired", "in" },
 };
 
 static void table_words(bool dry, int table, int action, const struct sc_upkeep_step *step,
@@ -191,7 +192,7 @@ static void table_words(bool dry, int table, int action, const struct sc_upkeep_
 {
 	char rows[80] = "";
 
-	if (action != SC_UPKEEP_DELETE)
+	if (step->last)
 		snprintf(rows, sizeof(rows), " rows %llu to %llu %s", (ull)step->first,
 			 (ull)step->last, table_actions[action].preposition);
 	snprintf(text, WORDS_MAX, "%s%s%s the %s table", dry ? "would " : "",

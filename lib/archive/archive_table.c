@@ -62,13 +62,6 @@ int sc_archive_get_table_settings(struct sc_archive *archive,
 	if (rc == 0)
 		rc = sc_tables_record_parse(sc_bytes_span(&text), archive->stream_id, &record);
 	sc_bytes_done(&text);
-	if (rc == SC_E_DATA && archive->warn) {
-		struct sc_err warning;
-
-		sc_err_set(&warning, rc, "ignoring", "it is not a valid table record");
-		sc_archive_err(archive, key, &warning);
-		archive->warn(&warning);
-	}
 	*ret_settings = record.settings;
 	return rc == SC_E_NOLOG || rc == SC_E_DATA ? 0 : rc;
 }
@@ -91,8 +84,8 @@ int sc_archive_put_table_settings(struct sc_archive *archive,
 				    &(struct sc_tables_record){ .settings = *settings }, &text) < 0)
 		rc = sc_err_nomem(err, "cannot archive");
 	else
-		rc = sc_store_put(archive->store, key, text.data, text.len,
-				  SC_STORE_ALWAYS, NULL, err);
+		rc = sc_store_put(archive->store, key, text.data, text.len, SC_STORE_ALWAYS, NULL,
+				  err);
 	sc_bytes_done(&text);
 	return rc;
 }

@@ -117,10 +117,37 @@ static int describe(const struct sc_iceberg *t, const struct sc_iceberg_stream *
 	return sc_jsonw_finish_line(&w);
 }
 
+/* 1 if the hint, CURRENT, is damaged: it names no file, and a description of ours is beside it. */
+static int is_hint_damaged(struct sc_iceberg *t, const char *directory, const char *current,
+			   struct sc_err *err)
+{
+	struct sc_iceberg_listing listing = { 0 };
+	bool ours = false, named = false;
+	int rc = sc_iceberg_list(t, directory, &listing, err);
+
+	for (size_t i = 0; i < listing.count; i++) {
+		const char *name = listing.entries[i].name + strlen(directory);
+
+		ours |= is_ours(name);
+		named |= !strcmp(name, current);
+	}
+	sc_iceberg_listing_done(&listing);
+	return rc < 0 ? rc : ours && !named;
+}
+
+static int refuse(struct sc_iceberg *t, const char *directory, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_CONFIG, "cannot announce", "%s belongs to another program", directory);
+	sc_err_on(err, "table", t->location);
+	sc_err_next(err, "move that directory away, or use another location");
+	return SC_E_CONFIG;
+}
+
 static int replace(struct sc_iceberg *t, const char *directory, const char *current,
-		   struct sc_span text, struct sc_err *err)
+		   struct sc_span text, bool verify, struct sc_err *err)
 {
 	char digest[2 * DIGEST_BYTES + 1], name[SC_ICEBERG_NAME_SIZE], path[PATH_SIZE];
+	struct sc_err damage = { 0 };
 	struct sc_sums sums;
 	int rc = sc_digest_data(text.data, text.len, &sums, err);
 
@@ -128,8 +155,23 @@ static int replace(struct sc_iceberg *t, const char *directory, const char *curr
 		return rc;
 	sc_hex_encode(digest, sums.sha256, DIGEST_BYTES);
 	snprintf(name, sizeof(name), OURS "%s" SUFFIX, digest);
-	if (!strcmp(name, current))
-		return 0;
+	if (!strcmp(name, current)) {
+		rc = verify ? sc_iceberg_verify_text(t, join(path, directory, name), text, &damage)
+			    : 0;
+		if (rc < 0 && err)
+			*err = damage;
+		if (rc != SC_E_DATA)
+			return rc;
+	} else if (verify || !is_ours(current)) {
+		rc = is_hint_damaged(t, directory, current, err);
+		if (rc < 0)
+			return rc;
+		if (rc == 1)
+			sc_iceberg_damaged(t, join(path, directory, HINT), "missing or damaged",
+					   &damage);
+	}
+	if (current[0] && !is_ours(current) && !damage.code)
+		return refuse(t, directory, err);
 	rc = sc_iceberg_fence(t, err);
 	if (rc < 0)
 		return rc;
@@ -138,10 +180,12 @@ static int replace(struct sc_iceberg *t, const char *directory, const char *curr
 		sc_iceberg_withdraw(t, directory, NULL); /* under a former name */
 	delete_descriptions(t, directory, current, NULL);
 	rc = sc_iceberg_put(t, join(path, directory, name), text, SC_STORE_ALWAYS, NULL, err);
-	if (rc < 0)
-		return rc;
-	return sc_iceberg_put(t, join(path, directory, HINT), sc_span_str(name), SC_STORE_ALWAYS,
-			      NULL, err);
+	if (rc == 0)
+		rc = sc_iceberg_put(t, join(path, directory, HINT), sc_span_str(name),
+				    SC_STORE_ALWAYS, NULL, err);
+	if (rc == 0 && damage.code)
+		t->damage = damage;
+	return rc;
 }
 
 int sc_iceberg_announce(struct sc_iceberg *t, const struct sc_iceberg_stream *stream,
@@ -163,17 +207,27 @@ int sc_iceberg_announce(struct sc_iceberg *t, const struct sc_iceberg_stream *st
 		rc = sc_iceberg_fence(t, err);
 		return rc < 0 ? rc : sc_iceberg_withdraw(t, "", err);
 	}
-	if (current[0] && !is_ours(current)) {
-		sc_err_set(err, SC_E_CONFIG, "cannot announce", "%s belongs to another program",
-			   directory);
-		sc_err_on(err, "table", t->location);
-		sc_err_next(err, "move that directory away, or use another location");
-		return SC_E_CONFIG;
-	}
 	if (describe(t, stream, &text) < 0)
 		rc = sc_err_nomem(err, "cannot announce the table");
 	else
-		rc = replace(t, directory, current, sc_bytes_span(&text), err);
+		rc = replace(t, directory, current, sc_bytes_span(&text), stream->verify, err);
 	sc_bytes_done(&text);
 	return rc;
+}
+
+bool sc_iceberg_is_announced(struct sc_iceberg *t, const char *name)
+{
+	char directory[DIRECTORY_SIZE], current[SC_ICEBERG_NAME_SIZE], path[PATH_SIZE];
+	struct sc_bytes text = { .max = SC_ICEBERG_OBJECT_MAX };
+	bool whole;
+
+	snprintf(directory, sizeof(directory), "%s.metadata/", name);
+	if (directory[0] == '.')
+		return true;
+	whole = read_hint(t, directory, current, NULL) == 0 && is_ours(current) &&
+		sc_store_get(t->store, sc_iceberg_key(t, join(path, directory, current)), &text,
+			     NULL, NULL) == 0 &&
+		sc_span_ends(sc_bytes_span(&text), SC_SPAN("}\n"));
+	sc_bytes_done(&text);
+	return whole;
 }

@@ -53,7 +53,7 @@ static int draft_init(struct draft *d, const struct sc_iceberg *t)
 
 	*d = (struct draft){ .fields.max = SC_ICEBERG_OBJECT_MAX };
 	s->format = SC_ICEBERG_FORMAT;
-	s->version = old->version + 1;
+	s->version = (old->version > t->newest ? old->version : t->newest) + 1;
 	s->id = 1 + sc_random_below((UINT64_C(1) << 53) - 1); /* exact in every JSON reader */
 	s->time_ms = now_ms > old->time_ms ? now_ms : old->time_ms + 1;
 	s->last_column_id = old->last_column_id;
@@ -245,11 +245,11 @@ static int write_snapshot(struct sc_iceberg *t, struct draft *d, struct sc_err *
 		.schema = s->schema_count - 1,
 		.summary = summarize(d, t),
 	};
+	/* The old manifests may be the damaged files, or name files at the old location. */
+	bool unusable = t->view.moved || (t->must_commit && t->damage.code);
 	int rc;
 
-	/* The old manifests of a moved table name files at the old location. */
-	while (s->snapshot_count &&
-	       (t->view.moved || too_old(s->snapshots[0].sequence, s->version)))
+	while (s->snapshot_count && (unusable || too_old(s->snapshots[0].sequence, s->version)))
 		drop_oldest(s, 1);
 	s->snapshots[s->snapshot_count++] = snapshot;
 	memcpy(s->location, t->location, sizeof(s->location));
@@ -313,7 +313,7 @@ static bool differs(const struct draft *d, const struct sc_iceberg *t)
 {
 	return d->delta.files[SC_ICEBERG_ADDED] || d->delta.files[SC_ICEBERG_DELETED] ||
 	       d->state.schema_count != t->state.schema_count ||
-	       d->state.sort_id != t->state.sort_id || t->view.moved ||
+	       d->state.sort_id != t->state.sort_id || t->view.moved || t->must_commit ||
 	       (t->state.version && t->state.format != d->state.format);
 }
 
@@ -333,8 +333,10 @@ int sc_iceberg_commit(struct sc_iceberg *t, const struct sc_iceberg_change *chan
 		rc = write_snapshot(t, &d, err);
 		if (rc == 0)
 			rc = publish(t, &d, err);
-		if (rc == 0)
+		if (rc == 0) {
+			t->must_commit = false;
 			delete_old_versions(t);
+		}
 	}
 	draft_done(&d);
 	return rc;

@@ -34,6 +34,7 @@ struct sc_iceberg_file {
 	uint64_t rows, size;
 	int64_t min_us, max_us; /* of the append times */
 	int64_t written_us;     /* stored for the caller */
+	bool complete;          /* it is known to lack no row of its range */
 	bool hashed;            /* sha256 is set */
 	unsigned char sha256[SC_STORE_SHA256];
 	struct sc_iceberg_sort sort;
@@ -54,12 +55,14 @@ struct sc_iceberg_view {
 	size_t file_count;
 	uint64_t rows, size; /* of all files */
 	uint64_t end;        /* the offset after the last file, or 0 */
+	struct sc_span fields; /* the current schema's, as Iceberg's JSON array */
+	struct sc_iceberg_sort sort;
 };
 
 struct sc_iceberg_options {
 	const char *prefix;    /* the table's directory in the store, "NAME/"; NULL for the root */
 	const char *stream_id; /* a writer must give it; a reader may */
-	bool write;            /* also completes an interrupted commit and repairs the hint */
+	bool write;            /* also completes an interrupted commit, and accepts damaged metadata */
 	/* Optional. Called before a commit takes effect and before files expire; an error stops it. */
 	int (*fence)(void *arg, struct sc_err *err);
 	void *arg;
@@ -67,7 +70,11 @@ struct sc_iceberg_options {
 
 struct sc_iceberg;
 
-/* Reads three objects; a writer also lists one directory. A missing table is not an error. */
+/*
+ * Reads three objects; a writer also lists one directory. A missing table is not an error. In place
+ * of a damaged version, a writer gets its copy, the previous version or an empty table, and its next
+ * commit replaces the metadata.
+ */
 int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *options,
 		    struct sc_iceberg **ret_table, struct sc_err *err);
 void sc_iceberg_close(struct sc_iceberg *table);
@@ -76,6 +83,9 @@ const struct sc_iceberg_view *sc_iceberg_view(const struct sc_iceberg *table);
 /* Marks the files of the view that have a field which FIELDS lacks, or has with another id or type. */
 int sc_iceberg_mark_outdated(struct sc_iceberg *table, const struct sc_iceberg_field *fields, size_t count,
 			     struct sc_err *err);
+
+/* The next commit records that file INDEX of the view is complete. */
+void sc_iceberg_mark_complete(struct sc_iceberg *table, size_t index);
 
 /* A change of the fields must drop or replace every file that is outdated by it. */
 struct sc_iceberg_change {
@@ -102,8 +112,16 @@ int sc_iceberg_commit(struct sc_iceberg *table, const struct sc_iceberg_change *
 int sc_iceberg_expire(struct sc_iceberg *table, int64_t grace_us, int64_t *ret_due_us,
 		      struct sc_err *err);
 
-/* Checks the current manifests, and the sizes of the data files and of the metadata's copies. */
-int sc_iceberg_verify(struct sc_iceberg *table, struct sc_err *err);
+/* SC_E_DATA if a current file is missing or has another size. CONTENTS: the metadata is read too. */
+int sc_iceberg_verify(struct sc_iceberg *table, bool contents, struct sc_err *err);
+/* The same for one data file, whose CONTENTS are compared with its checksum if it has one. */
+int sc_iceberg_verify_file(struct sc_iceberg *table, const struct sc_iceberg_file *file, bool contents,
+			   struct sc_err *err);
+/* Reads the current metadata. The next commit replaces it if it is damaged or has no checksum.
+ * ERR is required. */
+int sc_iceberg_scrub(struct sc_iceberg *table, struct sc_err *err);
+/* The damage that this handle has repaired, or NULL. */
+const struct sc_err *sc_iceberg_repaired(const struct sc_iceberg *table);
 
 /* Deletes at once all files that sc wrote for a table, even a damaged one. */
 int sc_iceberg_destroy(struct sc_store *store, const struct sc_iceberg_options *options,
@@ -116,10 +134,13 @@ struct sc_iceberg_stream {
 	const char *name;
 	struct sc_span schema; /* JSON Schema, as in the greeting; empty withdraws the announcement */
 	uint64_t start_offset;
+	bool verify; /* read the description too, and replace it if it is damaged */
 };
 
 /* Writes streamcast's description of a committed table. Reads one object if it is up to date. */
 int sc_iceberg_announce(struct sc_iceberg *table, const struct sc_iceberg_stream *stream,
 			struct sc_err *err);
+/* Whether the hint for the stream NAME leads to a whole description. It changes nothing. */
+bool sc_iceberg_is_announced(struct sc_iceberg *table, const char *name);
 
 #endif

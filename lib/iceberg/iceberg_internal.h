@@ -52,6 +52,7 @@ struct sc_iceberg_snapshot {
 
 struct sc_iceberg_state {
 	struct sc_bytes text; /* what the spans point into */
+	bool has_checksum;
 	uint64_t format, version, id, time_ms, last_column_id, sort_id;
 	char uuid[SC_UUID_TEXT], stream_id[SC_UUID_TEXT], location[SC_STORE_URL_SIZE];
 	struct sc_iceberg_digest {
@@ -101,6 +102,9 @@ struct sc_iceberg {
 	char prefix[SC_ICEBERG_KEY_SIZE], key[SC_ICEBERG_KEY_SIZE];
 	char stream_id[SC_UUID_TEXT], location[SC_STORE_URL_SIZE];
 	uint64_t hinted; /* the version in the hint, or 0 */
+	uint64_t newest; /* the highest version that a writer found, even if it is damaged */
+	bool must_commit;     /* even without a change */
+	struct sc_err damage; /* if it has a code */
 	struct sc_store_info hint; /* its etag is SC_STORE_ABSENT if there is none */
 	struct sc_iceberg_state state;
 	struct sc_iceberg_view view;
@@ -134,8 +138,15 @@ int sc_iceberg_load_newest(struct sc_iceberg *table, struct sc_err *err); /* ign
 int sc_iceberg_write_hint(struct sc_iceberg *table, struct sc_err *err);
 void sc_iceberg_update_view(struct sc_iceberg *table);
 bool sc_iceberg_in_use(const struct sc_iceberg *table, const struct sc_iceberg_name *name);
+
+/* verify.c */
+
 int sc_iceberg_damaged(struct sc_iceberg *table, const char *name, const char *how,
 		       struct sc_err *err);
+/* Turns RC, the result of reading NAME, into SC_E_DATA if that file is missing or damaged. */
+int sc_iceberg_judge(struct sc_iceberg *table, const char *name, int rc, struct sc_err *err);
+int sc_iceberg_verify_text(struct sc_iceberg *table, const char *name, struct sc_span expected,
+			   struct sc_err *err);
 
 /* commit.c: commits a version without the COUNT oldest snapshots. */
 int sc_iceberg_drop_snapshots(struct sc_iceberg *table, size_t count, struct sc_err *err);

@@ -8,14 +8,6 @@
 
 #define TRIED "cannot use"
 
-int sc_iceberg_damaged(struct sc_iceberg *t, const char *name, const char *how, struct sc_err *err)
-{
-	sc_err_set(err, SC_E_DATA, TRIED, "%s is %s", name, how);
-	sc_err_on(err, "table", t->location);
-	sc_err_next(err, "run sc-seal --rebuild-table on the log");
-	return SC_E_DATA;
-}
-
 static int not_ours(struct sc_iceberg *t, const char *name, const char *whose, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_CONFIG, TRIED, "%s belongs to another %s", name, whose);
@@ -121,16 +113,19 @@ static int read_required(struct sc_iceberg *t, const char *name, struct sc_err *
 {
 	int rc = sc_store_get(t->store, sc_iceberg_key(t, name), &t->state.text, NULL, err);
 
-	return rc == SC_E_NOLOG ? sc_iceberg_damaged(t, name, "missing", err) : rc;
+	return sc_iceberg_judge(t, name, rc, err);
 }
 
-static int load(struct sc_iceberg *t, uint64_t version, struct sc_err *err)
+/* KIND selects the version itself or a copy. */
+static int load(struct sc_iceberg *t, enum sc_iceberg_kind kind, uint64_t version,
+		struct sc_err *err)
 {
-	struct sc_iceberg_name name = sc_iceberg_name(SC_ICEBERG_VERSION, version, 0), list;
+	struct sc_iceberg_name name = sc_iceberg_name(kind, version, 0), list;
 	struct sc_iceberg_state *s = &t->state;
 	uint64_t format;
 	int rc;
 
+	sc_iceberg_state_done(s);
 	sc_bytes_init(&s->text, SC_ICEBERG_OBJECT_MAX);
 	rc = read_required(t, name.text, err);
 	if (rc < 0)
@@ -157,33 +152,62 @@ static int load(struct sc_iceberg *t, uint64_t version, struct sc_err *err)
 	return 0;
 }
 
+/*
+ * The newest version has failed with FAILURE. Only sc writes copies, so a usable one shows that the
+ * version is damaged, however foreign it looks. Data files that the result lacks are written again.
+ */
+static int salvage(struct sc_iceberg *t, int failure, struct sc_err *err)
+{
+	struct sc_iceberg_name name = sc_iceberg_name(SC_ICEBERG_VERSION, t->newest, 0);
+	int rc = load(t, SC_ICEBERG_PADDED_COPY, t->newest, &t->damage);
+
+	if (rc == 0) {
+		sc_iceberg_damaged(t, name.text, "missing or damaged", &t->damage);
+	} else if (rc != SC_E_DATA) {
+		if (err)
+			*err = t->damage;
+		return rc;
+	} else if (failure != SC_E_DATA) {
+		return failure;
+	} else {
+		rc = load(t, SC_ICEBERG_VERSION, t->newest - 1, err);
+	}
+	if (rc == SC_E_DATA)
+		sc_iceberg_state_done(&t->state);
+	t->must_commit = true;
+	return rc == SC_E_DATA ? 0 : rc;
+}
+
 int sc_iceberg_load_newest(struct sc_iceberg *t, struct sc_err *err)
 {
 	struct sc_iceberg_listing listing = { 0 };
 	const char *metadata = NULL;
-	uint64_t newest = 0;
 	bool ours = false, other = false;
 	int rc = sc_iceberg_list(t, "metadata/", &listing, err);
 
 	for (size_t i = 0; i < listing.count; i++) {
 		const char *text = listing.entries[i].name;
 		struct sc_iceberg_name name = sc_iceberg_name_parse(text);
+		bool committed = name.kind == SC_ICEBERG_VERSION ||
+				 (name.kind == SC_ICEBERG_PADDED_COPY && name.version == t->hinted);
 
 		ours |= name.kind >= SC_ICEBERG_FILE_LIST;
-		if (name.kind == SC_ICEBERG_VERSION && name.version > newest)
-			newest = name.version;
+		if (committed && name.version > t->newest)
+			t->newest = name.version;
 		if (name.kind <= SC_ICEBERG_VERSION &&
 		    sc_span_ends(sc_span_str(text), SC_SPAN(".metadata.json")))
 			metadata = text;
 	}
-	if (rc == 0 && newest) {
-		rc = load(t, newest, err);
-		other = rc == SC_E_DATA && !ours;
+	if (rc == 0 && t->newest) {
+		rc = load(t, SC_ICEBERG_VERSION, t->newest, err);
+		other = rc == SC_E_DATA && !ours && t->newest != t->hinted;
 	} else if (rc == 0) {
 		other = metadata != NULL;
 	}
 	if (other)
 		rc = not_ours(t, metadata, "program", err);
+	else if (t->newest && (rc == SC_E_DATA || rc == SC_E_CONFIG))
+		rc = salvage(t, rc, err);
 	sc_iceberg_listing_done(&listing);
 	return rc;
 }
@@ -193,12 +217,11 @@ static int load_hinted(struct sc_iceberg *t, struct sc_err *err)
 {
 	for (int attempt = 1; t->hinted; attempt++) {
 		uint64_t version = t->hinted;
-		int rc = load(t, version, err);
+		int rc = load(t, SC_ICEBERG_VERSION, version, err);
 
 		if (rc != SC_E_DATA || attempt == 3 || read_hint(t, NULL) < 0 ||
 		    t->hinted == version)
 			return rc;
-		sc_iceberg_state_done(&t->state);
 	}
 	if (!strcmp(t->hint.etag, SC_STORE_ABSENT))
 		return 0;
@@ -216,11 +239,23 @@ void sc_iceberg_update_view(struct sc_iceberg *t)
 		.files = s->files,
 		.file_count = s->file_count,
 	};
+	if (s->version) {
+		t->view.fields = s->schemas[s->schema_count - 1];
+		t->view.sort = s->sorts[s->sort_id];
+	}
 	for (size_t i = 0; i < s->file_count; i++) {
 		t->view.rows += s->files[i].rows;
 		t->view.size += s->files[i].size;
 		t->view.end = s->files[i].last + 1;
 	}
+}
+
+/* An interrupted commit leaves the previous version in the hint. Any other value is damage. */
+static int correct_hint(struct sc_iceberg *t, struct sc_err *err)
+{
+	if (t->hinted + 1 != t->state.version)
+		sc_iceberg_damaged(t, SC_ICEBERG_HINT, "missing or damaged", &t->damage);
+	return sc_iceberg_write_hint(t, err);
 }
 
 int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *options,
@@ -233,9 +268,10 @@ int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *opt
 		rc = read_hint(t, err);
 	if (rc == 0)
 		rc = options->write ? sc_iceberg_load_newest(t, err) : load_hinted(t, err);
-	/* An older format gets its hint from the commit that converts it. */
-	if (rc == 0 && t->state.format == SC_ICEBERG_FORMAT && t->state.version != t->hinted)
-		rc = sc_iceberg_write_hint(t, err);
+	/* An older format and a damaged version get their hint from the next commit. */
+	if (rc == 0 && t->state.format == SC_ICEBERG_FORMAT && !t->must_commit &&
+	    t->state.version != t->hinted)
+		rc = correct_hint(t, err);
 	if (rc != 0) {
 		sc_iceberg_close(t);
 		return rc;
@@ -255,6 +291,11 @@ void sc_iceberg_close(struct sc_iceberg *t)
 const struct sc_iceberg_view *sc_iceberg_view(const struct sc_iceberg *t)
 {
 	return &t->view;
+}
+
+void sc_iceberg_mark_complete(struct sc_iceberg *t, size_t index)
+{
+	t->state.files[index].complete = t->must_commit = true;
 }
 
 static int compare_name(const void *name, const void *file)
@@ -281,59 +322,4 @@ bool sc_iceberg_in_use(const struct sc_iceberg *t, const struct sc_iceberg_name 
 	default:
 		return s->version && name->id == s->snapshots[s->snapshot_count - 1].id;
 	}
-}
-
-static int verified(struct sc_iceberg *t, const char *name, int rc, struct sc_err *err)
-{
-	if (rc == SC_E_NOLOG || rc == SC_E_DATA)
-		return sc_iceberg_damaged(t, name, rc == SC_E_NOLOG ? "missing" : "damaged", err);
-	return rc;
-}
-
-static int verify_avro(struct sc_iceberg *t, enum sc_iceberg_kind kind,
-		       const struct sc_iceberg_digest *digest, struct sc_err *err)
-{
-	const struct sc_iceberg_snapshot *current =
-		&t->state.snapshots[t->state.snapshot_count - 1];
-	struct sc_iceberg_name name = sc_iceberg_name(kind, current->sequence, current->id);
-	int rc = sc_store_verify(t->store, sc_iceberg_key(t, name.text), digest->size,
-				 digest->sha256, err);
-
-	return verified(t, name.text, rc, err);
-}
-
-static int verify_size(struct sc_iceberg *t, const char *name, uint64_t size, struct sc_err *err)
-{
-	struct sc_store_info info;
-	int rc = sc_store_head(t->store, sc_iceberg_key(t, name), &info, err);
-
-	return verified(t, name, rc == 0 && info.size != size ? SC_E_DATA : rc, err);
-}
-
-static int verify_copies(struct sc_iceberg *t, struct sc_err *err)
-{
-	struct sc_iceberg_name name = sc_iceberg_name(SC_ICEBERG_VERSION, t->state.version, 0);
-	struct sc_store_info info;
-	int rc = sc_store_head(t->store, sc_iceberg_key(t, name.text), &info, err);
-
-	for (int kind = SC_ICEBERG_PADDED_COPY; rc == 0 && kind <= SC_ICEBERG_BARE_COPY; kind++)
-		rc = verify_size(t, sc_iceberg_name(kind, name.version, 0).text, info.size, err);
-	return rc;
-}
-
-int sc_iceberg_verify(struct sc_iceberg *t, struct sc_err *err)
-{
-	const struct sc_iceberg_state *s = &t->state;
-	int rc;
-
-	if (!s->version)
-		return 0;
-	rc = verify_avro(t, SC_ICEBERG_MANIFEST_LIST, &s->manifest_list, err);
-	if (rc == 0)
-		rc = verify_avro(t, SC_ICEBERG_MANIFEST, &s->manifest, err);
-	if (rc == 0 && s->format == SC_ICEBERG_FORMAT)
-		rc = verify_copies(t, err);
-	for (size_t i = 0; rc == 0 && i < s->file_count; i++)
-		rc = verify_size(t, s->files[i].name, s->files[i].size, err);
-	return rc;
 }

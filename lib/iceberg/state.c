@@ -1,10 +1,16 @@
 /* iceberg/state.c: the file list: a header line, then a line for each data file (man/sc-table.5). */
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <xxhash.h>
 
 #include "base/hex.h"
 #include "base/sys.h"
 #include "iceberg/iceberg_internal.h"
+
+#define CHECKSUM_START "{\"checksum\":\""
+#define CHECKSUM_DIGITS 16
+#define CHECKSUM_END (sizeof(CHECKSUM_START) - 1 + CHECKSUM_DIGITS)
 
 /* Reads the elements of an array in turn. A missing or wrong one sets *rc. */
 struct reader {
@@ -135,6 +141,11 @@ static void parse_snapshots(struct reader r, struct sc_iceberg_state *s)
 	}
 }
 
+static bool is_dense(const struct sc_iceberg_file *file)
+{
+	return file->rows == file->last - file->first + 1;
+}
+
 static int parse_file(struct sc_span line, struct sc_iceberg_state *s)
 {
 	struct sc_json value = { 0 };
@@ -163,6 +174,7 @@ static int parse_file(struct sc_span line, struct sc_iceberg_state *s)
 			sc_hex_decode(file.sha256, SC_STORE_SHA256, inside(&r, SC_JSON_STRING)));
 	file.schema = next(&(struct reader){ r.walk, r.rc }, &value) ? natural(&r)
 								     : s->schema_count - 1;
+	file.complete = is_dense(&file) || (next(&r, &value) && value.kind == SC_JSON_TRUE);
 	require(&rc, file.schema < s->schema_count);
 	require(&rc, name.kind == SC_ICEBERG_DATA && file.first <= file.last &&
 			     file.last <= INT64_MAX && file.rows <= file.last - file.first + 1);
@@ -177,13 +189,27 @@ static int parse_file(struct sc_span line, struct sc_iceberg_state *s)
 	return rc;
 }
 
+/* How TEXT must begin, up to the end of the checksum of all that follows. */
+static struct sc_span beginning(struct sc_span text, char buffer[CHECKSUM_END + 1])
+{
+	struct sc_span rest = sc_span_skip(text, text.len < CHECKSUM_END ? text.len : CHECKSUM_END);
+
+	snprintf(buffer, CHECKSUM_END + 1, CHECKSUM_START "%016" PRIx64,
+		 (uint64_t)XXH3_64bits(rest.data, rest.len));
+	return sc_span_str(buffer);
+}
+
 int sc_iceberg_state_parse(struct sc_iceberg_state *s)
 {
 	struct sc_span rest = sc_bytes_span(&s->text);
 	struct sc_json header;
+	char buffer[CHECKSUM_END + 1];
 	uint64_t files;
 	int rc = 0;
 
+	s->has_checksum = !sc_span_starts(rest, SC_SPAN("{\"sc_table\":"));
+	if (s->has_checksum && !sc_span_starts(rest, beginning(rest, buffer)))
+		return SC_E_DATA;
 	if (!rest.len || sc_json_scan(sc_span_split(&rest, '\n'), &header, NULL) < 0 ||
 	    !sc_json_get_u64(&header, "sc_table", &s->format) || !s->format ||
 	    s->format > SC_ICEBERG_FORMAT || !sc_json_get_u64(&header, "version", &s->version) ||
@@ -230,6 +256,7 @@ static void write_digest(struct sc_jsonw *w, const char *key,
 static int write_header(struct sc_jsonw *w, const struct sc_iceberg_state *s)
 {
 	sc_jsonw_object(w, NULL);
+	sc_jsonw_str(w, "checksum", "0000000000000000");
 	sc_jsonw_u64(w, "sc_table", s->format);
 	sc_jsonw_u64(w, "version", s->version);
 	sc_jsonw_u64(w, "time_ms", s->time_ms);
@@ -270,6 +297,7 @@ static int write_header(struct sc_jsonw *w, const struct sc_iceberg_state *s)
 int sc_iceberg_state_write(const struct sc_iceberg_state *s, struct sc_bytes *out)
 {
 	struct sc_jsonw w = sc_jsonw_bytes(out);
+	char buffer[CHECKSUM_END + 1];
 	int rc = write_header(&w, s);
 
 	for (size_t i = 0; rc == 0 && i < s->file_count; i++) {
@@ -294,9 +322,13 @@ int sc_iceberg_state_write(const struct sc_iceberg_state *s, struct sc_bytes *ou
 		if (file->hashed) {
 			sc_jsonw_str(&w, NULL, hex);
 			sc_jsonw_u64(&w, NULL, file->schema);
+			if (file->complete && !is_dense(file))
+				sc_jsonw_bool(&w, NULL, true);
 		}
 		rc = sc_jsonw_finish_line(&w);
 	}
+	if (rc == 0)
+		memcpy(out->data, beginning(sc_bytes_span(out), buffer).data, CHECKSUM_END);
 	return rc;
 }
 

@@ -26,6 +26,8 @@ static void collect(struct sc_schedule_entry *e, const struct sc_upkeep_report *
 			e->table_changed = true;
 			e->schedule->hooks.table_step(e, table, action, step);
 		}
+		if (report->repaired[table].reason[0])
+			e->schedule->round.store.warn(&report->repaired[table]);
 	}
 	if (report->warning.reason[0])
 		e->schedule->round.store.warn(&report->warning);

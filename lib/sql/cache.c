@@ -3,6 +3,9 @@
  *
  * A file in use has a shared flock. A download reserves its whole size as NAME.part.sc-cache while
  * it holds the directory's lock, and is renamed when it is complete and synced.
+ *
+ * Verified files are remembered in a hash table of fixed size. It needs no lock: a lost or torn entry
+ * only causes another verification.
  */
 #include "sql/cache.h"
 
@@ -15,6 +18,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 #include "base/file.h"
 #include "crypto/digest.h"
@@ -23,6 +27,11 @@
 #define SUFFIX ".sc-cache"
 #define PARTIAL_SUFFIX ".part" SUFFIX
 #define REQUEST_BYTES (8U << 20)
+#define READ_BYTES (256U << 10)
+#define VERIFIED "sc-verified"
+#define VERIFIED_BUCKETS 16384
+#define VERIFIED_WAYS 8
+#define REMEMBER_BYTES (32U << 10) /* a smaller file is cheaper to read */
 
 struct entry {
 	char name[NAME_MAX + 1];
@@ -167,16 +176,86 @@ static int reserve(const struct sc_sql_cache *cache, const char *path, uint64_t 
 	return rc;
 }
 
-static int check_sum(const struct sc_sql_cache_object *object, int fd, struct sc_err *err)
+static int check_sum(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
+		     int fd, struct sc_err *err)
 {
+	char *buffer = sc_malloc(READ_BYTES);
+	struct sc_digest *digest = NULL;
+	size_t len = READ_BYTES;
 	struct sc_sums sums;
-	int rc = sc_digest_fd(fd, 0, object->size, &sums, err);
+	int rc = buffer ? sc_digest_new_sha256(&digest, err) : sc_err_nomem(err, TRIED);
 
+	for (off_t at = 0; rc == 0 && len == READ_BYTES; at += READ_BYTES) {
+		if (cache->stop(cache->stop_arg))
+			rc = sc_err_set(err, SC_E_TIMEOUT, TRIED, "interrupted");
+		else
+			rc = sc_pread_all(fd, buffer, READ_BYTES, at, &len, object->key, err);
+		if (rc == 0)
+			rc = sc_digest_put(digest, buffer, len, err);
+	}
+	if (rc == 0)
+		rc = sc_digest_end(digest, &sums, err);
+	sc_digest_free(digest);
+	free(buffer);
 	if (rc < 0 || memcmp(sums.sha256, object->sha256, sizeof(sums.sha256)) == 0)
 		return rc;
 	sc_err_set(err, SC_E_DATA, TRIED, "its checksum is not the recorded one");
 	sc_err_on(err, "file", object->key);
 	return SC_E_DATA;
+}
+
+/* Identifies a state of a file. Using a download sets its change time, so that cannot count. */
+static uint64_t token_of(const struct sc_sql_cache_object *object, const struct stat *st)
+{
+	struct timespec changed = sc_store_folder(object->store) ? st->st_ctim : st->st_mtim;
+	uint64_t state[] = { st->st_dev, st->st_ino, (uint64_t)changed.tv_sec,
+			     (uint64_t)changed.tv_nsec };
+
+	return XXH3_64bits_withSeed(state, sizeof(state),
+				    XXH3_64bits(object->sha256, sizeof(object->sha256)));
+}
+
+/* A descriptor, or -1: every query then reads its files. */
+static int open_verified(const struct sc_sql_cache *cache)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	if (!cache->max_bytes || !locate(cache, VERIFIED, "", path))
+		return -1;
+	fd = open(path, O_RDWR | O_CLOEXEC);
+	if (fd < 0 && errno == ENOENT && sc_make_parents(path, false, NULL) == 0)
+		fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	return fd;
+}
+
+int sc_sql_cache_verify(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
+			int fd, struct sc_err *err)
+{
+	uint64_t token, bucket[VERIFIED_WAYS] = { 0 };
+	bool known = false;
+	struct stat st;
+	int rc, verified;
+	off_t at;
+
+	if (!object->hashed)
+		return 0;
+	if (object->size < REMEMBER_BYTES || fstat(fd, &st) < 0)
+		return check_sum(cache, object, fd, err);
+	token = token_of(object, &st);
+	at = (off_t)(token % VERIFIED_BUCKETS * sizeof(bucket));
+	verified = open_verified(cache);
+	if (verified >= 0 && pread(verified, bucket, sizeof(bucket), at) > 0)
+		for (size_t i = 0; i < VERIFIED_WAYS; i++)
+			known |= bucket[i] == token;
+	rc = known ? 0 : check_sum(cache, object, fd, err);
+	if (!known && rc == 0 && verified >= 0) {
+		memmove(bucket + 1, bucket, sizeof(bucket) - sizeof(*bucket));
+		bucket[0] = token;
+		(void)!pwrite(verified, bucket, sizeof(bucket), at);
+	}
+	sc_close(&verified);
+	return rc;
 }
 
 static int download(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
@@ -200,7 +279,7 @@ static int download(const struct sc_sql_cache *cache, const struct sc_sql_cache_
 			cache->progress(cache->arg, len);
 	}
 	free(buffer);
-	return rc == 0 && object->hashed ? check_sum(object, fd, err) : rc;
+	return rc < 0 ? rc : sc_sql_cache_verify(cache, object, fd, err);
 }
 
 int sc_sql_cache_fetch(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
@@ -209,6 +288,10 @@ int sc_sql_cache_fetch(const struct sc_sql_cache *cache, const struct sc_sql_cac
 	char path[PATH_MAX], partial[PATH_MAX];
 	int rc, fd = sc_sql_cache_find(cache, object);
 
+	if (fd >= 0 && sc_sql_cache_verify(cache, object, fd, NULL) < 0) {
+		sc_sql_cache_remove(cache, object);
+		sc_close(&fd);
+	}
 	if (fd >= 0 || object->size > cache->max_bytes) {
 		*ret_fd = fd;
 		return 0;

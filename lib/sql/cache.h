@@ -2,10 +2,11 @@
  * sql/cache.h: a directory of downloaded files, bounded in size and shared between processes.
  *
  * A file is not evicted while a descriptor from here is open. The least recently used go first.
- * Other files in the directory are left alone.
+ * Other files in the directory are left alone, except a record of the files that were verified.
  *
  * Owns      nothing; the caller closes the descriptors.
- * Errors    those of store/store.h; SC_E_IO for the directory; SC_E_DATA for an unexpected size.
+ * Errors    those of store/store.h; SC_E_IO for the directory; SC_E_DATA for an unexpected size
+ *           or checksum.
  */
 #ifndef SC_SQL_CACHE_H
 #define SC_SQL_CACHE_H
@@ -19,6 +20,8 @@ struct sc_sql_cache {
 	uint64_t max_bytes;
 	void (*progress)(void *arg, uint64_t more_bytes); /* may be NULL */
 	void *arg;
+	bool (*stop)(void *arg); /* true ends a verification */
+	void *stop_arg;
 };
 
 /* An object that never changes, and whose last path component is unique. */
@@ -26,7 +29,7 @@ struct sc_sql_cache_object {
 	struct sc_store *store;
 	const char *key;
 	uint64_t size;
-	bool hashed; /* a download must match sha256 */
+	bool hashed; /* its contents must match sha256 */
 	unsigned char sha256[SC_STORE_SHA256];
 };
 
@@ -37,6 +40,12 @@ int sc_sql_cache_find(const struct sc_sql_cache *cache, const struct sc_sql_cach
 /* Downloads OBJECT. *RET_FD is -1 if it does not fit, or if another process is downloading it. */
 int sc_sql_cache_fetch(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
 		       int *ret_fd, struct sc_err *err);
+/*
+ * Compares FD, which has the size of OBJECT, with its checksum. A large file is read only if it has
+ * changed since it last matched.
+ */
+int sc_sql_cache_verify(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object, int fd,
+			struct sc_err *err);
 void sc_sql_cache_remove(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object);
 
 #endif

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "log/hole.h"
+#include "log/seal/table_record.h"
 #include "sql/sql_internal.h"
 
 #define TRIED "cannot use"
@@ -21,8 +23,12 @@ struct download {
 
 static struct sc_sql_cache cache_of(const struct sc_sql_view *view)
 {
-	return (struct sc_sql_cache){ .dir = view->sql->options->cache_dir,
-				      .max_bytes = view->sql->options->cache_bytes };
+	const struct sc_sql_options *o = view->sql->options;
+
+	return (struct sc_sql_cache){ .dir = o->cache_dir,
+				      .max_bytes = o->cache_bytes,
+				      .stop = o->store.stop,
+				      .stop_arg = o->store.stop_arg };
 }
 
 /* Reports WHY and continues, unless the run is cancelled. */
@@ -53,6 +59,7 @@ static int reject(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_
 
 static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_err *err)
 {
+	struct sc_sql_cache cache = cache_of(view);
 	char path[PATH_MAX];
 	struct sc_err why;
 	struct stat st;
@@ -63,9 +70,29 @@ static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct
 		sc_err_sys(&why, SC_E_IO, errno, TRIED);
 	else if ((uint64_t)st.st_size != part->file.size)
 		sc_err_set(&why, SC_E_DATA, TRIED, "its size is not the recorded one");
-	else
+	else if (sc_sql_cache_verify(&cache, &part->file, part->fd, &why) == 0)
 		return 0;
+	sc_close(&part->fd);
 	return reject(view, part, &why, err);
+}
+
+/* A damaged copy is downloaded again when it is needed. */
+static void open_cached(struct sc_sql_view *view, struct sc_sql_part *part)
+{
+	struct sc_sql_cache cache = cache_of(view);
+	struct sc_err why;
+	int rc;
+
+	part->fd = sc_sql_cache_find(&cache, &part->file);
+	rc = part->fd < 0 ? 0 : sc_sql_cache_verify(&cache, &part->file, part->fd, &why);
+	if (rc < 0)
+		sc_close(&part->fd);
+	if (rc < 0 && rc != SC_E_TIMEOUT) {
+		sc_sql_cache_remove(&cache, &part->file);
+		sc_err_next(&why, "removed its copy from the cache");
+		sc_sql_warn(view->sql, &why);
+	}
+	part->wanted = part->fd < 0;
 }
 
 /* A table, and the offsets [from, end) to take from it. */
@@ -74,6 +101,8 @@ struct origin {
 	struct sc_iceberg_options table;
 	struct sc_archive *archive; /* NULL for the log's own table */
 	uint64_t from, end;
+	uint64_t first; /* the rows below it have expired there */
+	bool expected;  /* the log records that the table exists */
 };
 
 /* A writer that was replaced may have published rows that are not part of the log, and times may
@@ -85,10 +114,27 @@ static bool is_void(struct sc_archive *archive, const struct sc_iceberg_file *fi
 	       file->last >= sc_archive_host(archive).next;
 }
 
+/* Released programs could convert across lost rows. In doubt the segments are read, and report them. */
+static bool has_all_rows(struct sc_sql_view *view, const struct origin *origin,
+			 const struct sc_iceberg_file *file)
+{
+	struct sc_err why;
+	int rc;
+
+	if (file->complete || file->first < origin->first)
+		return file->complete;
+	rc = sc_rows_is_complete(view->history, file, &why);
+	if (rc == 0) {
+		sc_err_set(&why, SC_E_DATA, TRIED, "it lacks rows");
+		sc_err_on(&why, "table file", file->name);
+		fall_back(view, &why, NULL);
+	}
+	return rc == 1;
+}
+
 static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		    const struct sc_iceberg_file *file, struct sc_err *err)
 {
-	struct sc_sql_cache cache = cache_of(view);
 	uint64_t from = file->first > origin->from ? file->first : origin->from;
 	uint64_t end = file->last < origin->end ? file->last + 1 : origin->end;
 	char key[SC_STORE_KEY_MAX + 1];
@@ -96,7 +142,8 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 
 	/* A file without max_us lacks the column of append times. */
 	if (from >= end || !file->max_us || file->outdated ||
-	    (origin->archive && is_void(origin->archive, file)))
+	    (origin->archive && is_void(origin->archive, file)) ||
+	    !has_all_rows(view, origin, file))
 		return 0;
 	if (SC_ARRAY_RESERVE(view->parts, view->part_capacity, view->part_count + 1) < 0)
 		return sc_err_nomem(err, SC_SQL_TRIED);
@@ -121,8 +168,7 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		return sc_err_nomem(err, SC_SQL_TRIED);
 	if (sc_store_folder(origin->store))
 		return open_local(view, part, err);
-	part->fd = sc_sql_cache_find(&cache, &part->file);
-	part->wanted = part->fd < 0;
+	open_cached(view, part);
 	return part->wanted ? sc_sql_region_add(view, part, file, err) : 0;
 }
 
@@ -138,6 +184,11 @@ static int add_table(struct sc_sql_view *view, const struct origin *origin, stru
 		return fall_back(view, &why, err);
 	rc = sc_iceberg_mark_outdated(table, view->columns->fields, view->columns->count, err);
 	committed = sc_iceberg_view(table);
+	if (rc == 0 && origin->expected && !committed->version) {
+		sc_err_set(&why, SC_E_DATA, TRIED, "its version hint is missing");
+		sc_err_on(&why, "table", committed->location);
+		rc = fall_back(view, &why, err);
+	}
 	count = origin->archive ? committed->file_count
 				: sc_rows_current_files(sc_history_log(view->history), committed);
 	for (size_t i = 0; rc == 0 && i < count; i++)
@@ -146,9 +197,8 @@ static int add_table(struct sc_sql_view *view, const struct origin *origin, stru
 	return rc;
 }
 
-static int add_archive(struct sc_sql_view *view, uint64_t end, struct sc_err *err)
+static int add_archive(struct sc_sql_view *view, struct origin origin, struct sc_err *err)
 {
-	struct origin origin = { .from = view->from, .end = end };
 	struct sc_archive_state state;
 	struct sc_archive *archive;
 	int rc = sc_history_archive(view->history, &archive, err);
@@ -158,6 +208,7 @@ static int add_archive(struct sc_sql_view *view, uint64_t end, struct sc_err *er
 	sc_archive_state(archive, &state);
 	if (origin.from < state.first_offset) /* the table may still have expired rows */
 		origin.from = state.first_offset;
+	origin.first = state.first_offset;
 	origin.archive = archive;
 	origin.store = sc_archive_host(archive).store;
 	origin.table.prefix = sc_archive_host(archive).prefix;
@@ -165,11 +216,9 @@ static int add_archive(struct sc_sql_view *view, uint64_t end, struct sc_err *er
 	return add_table(view, &origin, err);
 }
 
-static int add_log(struct sc_sql_view *view, struct sc_log *log, uint64_t from, struct sc_err *err)
+static int add_log(struct sc_sql_view *view, struct sc_log *log, struct origin origin,
+		   struct sc_err *err)
 {
-	struct origin origin = { .table = { .prefix = "", .stream_id = sc_log_stream_id(log) },
-				 .from = from,
-				 .end = view->end };
 	const char *location = sc_log_path(log);
 	char url[SC_STORE_URL_SIZE];
 	struct sc_err why;
@@ -178,6 +227,8 @@ static int add_log(struct sc_sql_view *view, struct sc_log *log, uint64_t from, 
 	    sc_store_open(location, NULL, &view->log_store, &why) < 0)
 		return fall_back(view, &why, err);
 	origin.store = view->log_store;
+	origin.table.prefix = "";
+	origin.table.stream_id = sc_log_stream_id(log);
 	return add_table(view, &origin, err);
 }
 
@@ -187,11 +238,18 @@ int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
 	struct sc_log_state state = { .first_offset = UINT64_MAX };
 	int rc = log ? sc_log_state(log, &state, err) : 0;
 	uint64_t local = state.first_offset > view->from ? state.first_offset : view->from;
+	struct origin older = { .from = view->from, .end = local < view->end ? local : view->end };
+	struct origin newer = { .from = local, .end = view->end, .first = state.first_offset };
+	struct sc_tables_record record;
 
+	if (log && sc_tables_record_read(log, &record, NULL) == 1) {
+		older.expected = record.archive.files && !view->rows.archive;
+		newer.expected = record.local.files;
+	}
 	if (rc == 0 && view->from < local)
-		rc = add_archive(view, local < view->end ? local : view->end, err);
+		rc = add_archive(view, older, err);
 	if (rc == 0 && local < view->end)
-		rc = add_log(view, log, local, err);
+		rc = add_log(view, log, newer, err);
 	return rc;
 }
 
@@ -201,6 +259,7 @@ int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err)
 	struct sc_rows *rows = &view->rows;
 	struct sc_log_state state = { .first_offset = UINT64_MAX };
 	struct rlimit limit = { 0 };
+	uint64_t hole_end;
 	size_t part = 0;
 	int rc;
 
@@ -218,6 +277,12 @@ int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err)
 		if (SC_ARRAY_RESERVE(rows->held, view->held_capacity, rows->held_count + 1) < 0)
 			return sc_err_nomem(err, SC_SQL_TRIED);
 		rc = sc_reader_hold(rows->log, at, &rows->held[rows->held_count], err);
+		hole_end = rc == SC_E_DATA ? sc_hole_end(rows->log, at) : 0;
+		if (hole_end > at) { /* a scan takes these rows from the archive */
+			at = hole_end;
+			rc = 0;
+			continue;
+		}
 		if (rc != 1 || (rlim_t)rows->held[rows->held_count++].fd >= limit.rlim_cur / 2)
 			break;
 		at = rows->held[rows->held_count - 1].end;

@@ -6,6 +6,7 @@
 
 #include "base/sys.h"
 #include "json/line.h"
+#include "log/format/segment.h"
 #include "log/gaps.h"
 #include "table/vector_internal.h"
 
@@ -241,7 +242,10 @@ static int next_run(struct scan *s, struct sc_err *err)
 		if (rc == 0)
 			rc = sc_history_begin(s->history, s->next, s->end, err);
 	}
-	return rc < 0 ? rc : sc_history_next(s->history, 0, &s->run, err);
+	if (rc == 0)
+		rc = sc_history_next(s->history, 0, &s->run, err);
+	/* The range may end in unassigned offsets, with the damage after them. */
+	return rc == SC_E_DATA && err->first >= s->end ? 0 : rc;
 }
 
 /* 1 and a line, or 0 at the end of the range. */
@@ -375,4 +379,55 @@ size_t sc_rows_current_files(struct sc_log *log, const struct sc_iceberg_view *v
 	while (count && is_stale(log, &view->files[count - 1]))
 		count--;
 	return count;
+}
+
+/* The end of a frame: the offset after it, and how many rows were appended up to there. */
+struct frame_end {
+	uint64_t next, rows;
+};
+
+static int note_frame(void *arg, const struct sc_segment_info *info,
+		      const struct sc_segment_frame *frame, struct sc_err *err)
+{
+	(void)err;
+	*(struct frame_end *)arg = (struct frame_end){
+		frame->last + 1, info->tie.rows_before + frame->rows_before + frame->rows
+	};
+	return 1;
+}
+
+/* How many rows were appended below OFFSET. It reads from FROM on, which is OFFSET or one less. */
+static int count_below(struct sc_history *history, uint64_t from, uint64_t offset,
+		       uint64_t *ret_rows, struct sc_err *err)
+{
+	struct frame_end end = { 0 };
+	struct sc_segment_skip skip = { note_frame, &end };
+	uint64_t above = 0;
+	struct sc_run run;
+	int rc = sc_history_begin(history, from, from + 1, err);
+
+	sc_history_skip(history, &skip);
+	while (rc >= 0 && (rc = sc_history_next(history, 0, &run, err)) == 1 && end.next) {
+		above += run.rows - (run.first < offset);
+		if (run.last + 1 >= end.next)
+			break;
+	}
+	sc_history_skip(history, NULL);
+	if (rc < 0)
+		return rc;
+	if (rc == 0 || !end.next)
+		return sc_err_set(err, SC_E_DATA, TRIED, "no segment has offset %" PRIu64, from);
+	*ret_rows = end.rows - above;
+	return 0;
+}
+
+int sc_rows_is_complete(struct sc_history *history, const struct sc_iceberg_file *file,
+			struct sc_err *err)
+{
+	uint64_t before = 0, after = 0;
+	int rc = count_below(history, file->first, file->first, &before, err);
+
+	if (rc == 0)
+		rc = count_below(history, file->last, file->last + 1, &after, err);
+	return rc < 0 ? rc : after - before == file->rows;
 }

@@ -49,4 +49,10 @@ void sc_rows_bind(duckdb_bind_info info);
  * it lost when it was reset to a backup. */
 size_t sc_rows_current_files(struct sc_log *log, const struct sc_iceberg_view *view);
 
+/*
+ * 1 if FILE has as many rows as were appended in its range, whether or not they are still readable;
+ * 0 if not. It reads the segments at both ends, and moves HISTORY. An error if they do not tell.
+ */
+int sc_rows_is_complete(struct sc_history *history, const struct sc_iceberg_file *file, struct sc_err *err);
+
 #endif

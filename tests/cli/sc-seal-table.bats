@@ -176,7 +176,7 @@ segments() {
 	files=(t/data/*)
 	printf XXXXXXXX | dd of="${files[0]}" bs=1 seek=60 conv=notrunc status=none
 	run -65 sc-log verify t
-	[[ $output == *--rebuild-table* ]]
+	[[ $output == *'is damaged; run sc-seal --scrub 0 '* ]]
 	sc-seal t --rebuild-table
 	sc-log verify t
 	sc-seal t -A a

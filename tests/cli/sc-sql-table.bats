@@ -77,6 +77,10 @@ overwrite() { # FILE POSITION
 	returns 1 310 1 t
 	rm "${files[2]}"
 	returns 1 310 0 t
+	mv t/metadata/version-hint.text .
+	returns 1 310 0 t
+	grep -q 'hint is missing; reading segments instead' err
+	mv version-hint.text t/metadata
 	truncate -s 5 t/metadata/*.json
 	returns 1 310 0 t
 	grep -q 'reading segments instead' err
@@ -121,8 +125,8 @@ overwrite() { # FILE POSITION
 	cached=(cache/sc/sql/*)
 	[[ ${#cached[@]} -eq 1 ]]
 	overwrite "${cached[0]}" 4
-	returns 1 300 2 "$archive"
 	returns 1 300 3 "$archive"
+	grep -q 'checksum.*removed its copy from the cache' err
 	: >s3.log
 	returns 1 300 3 "$archive"
 	run -1 grep parquet s3.log
@@ -147,14 +151,17 @@ overwrite() { # FILE POSITION
 }
 
 # Changes the file in a way that Parquet readers accept.
-alter() { LC_ALL=C sed -i 's/DuckDB version/DuckDB Version/' "$1"; }
+alter() {
+	LC_ALL=C sed 's/DuckDB version/DuckDB Version/' "$1" >altered
+	cat altered >"$1"
+}
 
 # bats test_tags=long
 @test "a changed file that still decodes is reported, not uploaded, and replaced" {
 	fill
 	alter "${files[1]}"
 	run -65 sc-log verify t
-	[[ $output == *"${files[1]}"*--rebuild-table* ]]
+	[[ $output == *"${files[1]#t/} is damaged"* ]]
 	sc-log verify t --to 100
 	mkdir a
 	sc-seal t -A a
@@ -164,6 +171,25 @@ alter() { LC_ALL=C sed -i 's/DuckDB version/DuckDB Version/' "$1"; }
 	rm "a/${files[0]}"
 	sc-log verify t
 	returns 1 300 3 a/t
+}
+
+# bats test_tags=long
+@test "a changed file is not read, even if an earlier query has verified it" {
+	shuf -i 1-1000000000 -n 30000 | sed 's/.*/{"n":&}/' | sc-log append -q t
+	sc-seal t --force --table
+	query='SELECT sum(n) FROM log'
+	sc-sql t "$query" >expected
+	cp cache/sc/sql/sc-verified verified
+	sc-sql t "$query"
+	cmp cache/sc/sql/sc-verified verified
+	cp -p t/data/* intact
+	alter t/data/*
+	touch -r intact t/data/*
+	sc-sql t "$query" 2>err | diff - expected
+	grep -q 'checksum.*reading segments instead' err
+	cat intact >t/data/*
+	HOME=/dev/null XDG_CACHE_HOME='' sc-sql -v t "$query" 2>err | diff - expected
+	grep -q ': 1 Parquet' err
 }
 
 # bats test_tags=long
@@ -179,8 +205,9 @@ alter() { LC_ALL=C sed -i 's/DuckDB version/DuckDB Version/' "$1"; }
 	END
 	for first in 311 411 511 611 711; do
 		append "$first" $((first + 99))
-		sc-seal t --force
+		sc-seal t --force 2>>warnings
 	done
+	grep -q "${files[0]#t/} is damaged; repaired it" warnings
 	returns 1 810 1 t
 }
 

@@ -17,6 +17,8 @@ static const struct {
 } numbers[] = {
 	{ "first", AT(first) },
 	{ "next", AT(next) },
+	{ "offsets", AT(offsets) },
+	{ "unreadable", AT(unreadable) },
 	{ "schema_version", AT(schema_version) },
 	{ "files", AT(files) },
 	{ "rows", AT(rows) },
@@ -46,8 +48,9 @@ int sc_tables_record_parse(struct sc_span text, const char *stream_id,
 	uint64_t format;
 	char id[40];
 
-	if (sc_json_scan(text, &root, NULL) < 0 || !sc_json_get_u64(&root, "format", &format) ||
-	    format != FORMAT || !sc_meta_text(&root, "stream_id", id, sizeof(id)) ||
+	if (sc_json_scan(text, &root, NULL) < 0 || !sc_meta_is_intact(text, &root) ||
+	    !sc_json_get_u64(&root, "format", &format) || format != FORMAT ||
+	    !sc_meta_text(&root, "stream_id", id, sizeof(id)) ||
 	    !sc_meta_text(&root, "build", s.build, sizeof(s.build)) ||
 	    !sc_json_get_text(&root, "sort_by", s.sort_by, sizeof(s.sort_by)))
 		return SC_E_DATA;
@@ -79,7 +82,7 @@ int sc_tables_record_read(const struct sc_log *log, struct sc_tables_record *rec
 	if (rc == SC_E_DATA) {
 		sc_err_set(err, rc, "cannot read", "it is not a valid table record");
 		sc_err_on(err, "file", path);
-		sc_err_next(err, "remove it and run sc-seal --table");
+		sc_err_next(err, "run sc-seal");
 	}
 	return rc == SC_E_NOLOG ? 0 : rc;
 }
@@ -110,6 +113,7 @@ int sc_tables_record_format(const struct sc_log *log, const struct sc_tables_rec
 	sc_jsonw_bool(&w, "times", record->settings.times);
 	put_summary(&w, "local", &record->local);
 	put_summary(&w, "archive", &record->archive);
+	sc_meta_put_checksum(&w, out);
 	return sc_jsonw_finish_line(&w);
 }
 

@@ -30,6 +30,8 @@ struct sc_tables_settings {
 struct sc_tables_summary {
 	char location[SC_STORE_URL_SIZE]; /* a URI; empty: no update has finished */
 	uint64_t first, next;             /* the sealed offsets that it covers */
+	uint64_t offsets;                 /* how many of them its segments span, without holes */
+	uint64_t unreadable;              /* how many of those it omits, because no copy is intact */
 	char identity[PATH_MAX];          /* the log's real path, or the archive's owner id and URL */
 	uint64_t schema_version;
 	uint64_t files, rows, bytes;

@@ -35,8 +35,7 @@ static int commit(const struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return sc_iceberg_commit(side->table, &change, err);
 }
 
-/* The index of the first file that ends at or after OFFSET. */
-static size_t file_at(const struct sc_iceberg_view *view, uint64_t offset)
+size_t sc_upkeep_file_at(const struct sc_iceberg_view *view, uint64_t offset)
 {
 	return SC_SEARCH(i, view->file_count, view->files[i].last >= offset);
 }
@@ -107,7 +106,13 @@ static int fetch(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	make_key(side, file, key);
 	rc = sc_store_copy(side->store, key, fd, ret_path, NULL, err);
 	sc_close(&fd);
-	return rc < 0 ? rc : check_contents(u->local.store, name, file, err);
+	if (rc == 0)
+		rc = check_contents(u->local.store, name, file, err);
+	if (rc == SC_E_DATA) {
+		sc_err_set(err, rc, "cannot use", "%s is damaged", file->name);
+		sc_err_on(err, "table", sc_iceberg_view(side->table)->location);
+	}
+	return rc;
 }
 
 static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
@@ -121,8 +126,10 @@ static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
 
 	if (!buffer)
 		return sc_err_nomem(err, "cannot merge Parquet files");
+	file->complete = true;
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		rows += inputs[i].rows;
+		file->complete &= inputs[i].complete;
 		paths[i] = buffer + i * PATH_MAX;
 		rc = fetch(u, side, &inputs[i], i, buffer + i * PATH_MAX, err);
 	}
@@ -149,6 +156,7 @@ static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	struct sc_parquet_job job = {
 		.path = path, .from = file->first, .end = file->last + 1, .sort = u->sort
 	};
+	struct sc_err damage = { 0 };
 	int rc = 0;
 
 	sc_upkeep_path(u->log, path, SC_UPKEEP_TEMP);
@@ -159,8 +167,12 @@ static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	sc_upkeep_path(u->log, path, SC_UPKEEP_TEMP "/new.parquet");
 	if (count)
 		rc = write_from_files(u, side, job, inputs, count, file, err);
-	if (!count || rc == SC_E_DATA || rc == SC_E_NOLOG || rc == SC_E_IO)
+	if (rc == SC_E_DATA || rc == SC_E_NOLOG)
+		damage = *err;
+	if (!count || damage.code || rc == SC_E_IO) {
+		file->complete = true; /* a scan fails at lost rows */
 		rc = sc_parquet_write(u->parquet, &job, file, err);
+	}
 	if (rc == 0 && file->rows) {
 		if (u->sort.ids[0] && !file->sort.ids[0]) {
 			sc_err_set(&u->report->warning, SC_E_PARTIAL, "cannot sort the table of",
@@ -171,6 +183,8 @@ static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 		sc_iceberg_file_name(file);
 		rc = publish(u, side, path, file, err);
 	}
+	if (rc == 0 && damage.code)
+		sc_upkeep_repaired(side, &damage, file->first, file->last);
 	unlink(path);
 	return rc;
 }
@@ -196,33 +210,38 @@ static int rewrite(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
-/* Converts the rows of OLD again, unless the local table has just done that. */
-static int renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
-		 const struct sc_iceberg_file *old, struct sc_err *err)
+int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
+		    const struct sc_iceberg_file *old, struct sc_err *err)
 {
 	const struct sc_iceberg_view *local = side->archive && u->local.table
 						      ? sc_iceberg_view(u->local.table)
 						      : NULL;
-	size_t at = local ? file_at(local, old->first) : 0;
+	size_t at = local ? sc_upkeep_file_at(local, old->first) : 0;
 	struct sc_iceberg_file file = { 0 };
 	char path[PATH_MAX];
+	bool offline;
 	int rc;
 
 	if (local && at < local->file_count)
 		file = local->files[at];
-	if (file.first == old->first && file.last == old->last && file.rows == old->rows &&
-	    find_local(u, &file, path))
+	/* The local table may have the same rows. A new name keeps caches from using a bad copy. */
+	if (file.first == old->first && file.last == old->last && file.complete && file.hashed &&
+	    find_local(u, &file, path)) {
+		if (!strcmp(file.name, old->name))
+			sc_iceberg_file_name(&file);
 		return publish(u, side, path, &file, err);
+	}
 	rc = rewrite(u, side, old, 1, FROM_SEGMENTS, err);
-	if (old->castable && (rc == SC_E_CONFIG || rc == SC_E_DATA)) /* offline, or lost */
-		rc = rewrite(u, side, old, 1, FROM_FILES, err);
-	if (rc == SC_E_CONFIG) {
+	offline = rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE);
+	if (old->castable && (offline || rc == SC_E_DATA))
+		return rewrite(u, side, old, 1, FROM_FILES, err);
+	if (old->outdated && offline) {
 		char advice[sizeof(err->next)];
 
 		memcpy(advice, err->next, sizeof(advice));
 		sc_err_next(err, RETYPED "; %s", advice);
 	}
-	if (rc == SC_E_DATA) /* the old file may have the last copy of lost rows */
+	if (old->outdated && rc == SC_E_DATA) /* the old file may have the last copy of lost rows */
 		sc_err_next(err, RETYPED
 			    "; restore them, or continue without them: sc-log reindex, "
 			    "then sc-seal --rebuild-table, which deletes their Parquet copy");
@@ -267,7 +286,7 @@ static int clean_up(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_
 			sc_upkeep_note(&renewed, max_of(file->first, side->summary.first),
 				       file->last);
 			drop[change.drop_count++] = *file;
-			rc = renew(u, side, file, err);
+			rc = sc_upkeep_renew(u, side, file, err);
 		}
 		u->report->done_bytes += renewed.done ? file->size : 0;
 	}
@@ -285,28 +304,52 @@ static int clean_up(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_
 	return rc;
 }
 
-/* 1 if rows are missing between segment I and the one before it. */
+/* 1 if rows are missing between segment I and the one before it, or may be. */
 static int has_hole(struct sc_upkeep_side *side, size_t i, struct sc_err *err)
 {
 	const struct sc_sealed *previous = &side->segments[i - 1], *segment = &side->segments[i];
+	int rc;
 
 	if (segment->first <= previous->last + 1)
 		return 0;
-	if (side->archive)
-		return sc_archive_has_rows_between(side->archive, i, err);
-	return previous->rows_before + previous->rows != segment->rows_before;
+	if (!side->archive)
+		return previous->rows_before + previous->rows != segment->rows_before;
+	rc = sc_archive_has_rows_between(side->archive, i, err);
+	return rc == SC_E_DATA || (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)) ? 1 : rc;
 }
 
 /* The first offset from AT on that is in no file, and where the next file begins. */
 static uint64_t skip_files(const struct sc_upkeep_side *side, uint64_t at, uint64_t *ret_end)
 {
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
-	size_t i = file_at(view, at);
+	size_t i = sc_upkeep_file_at(view, at);
 
 	for (; i < view->file_count && view->files[i].first <= at; i++)
 		at = view->files[i].last + 1;
 	*ret_end = i < view->file_count ? view->files[i].first : side->summary.next;
 	return at;
+}
+
+/*
+ * Writes FILE, whose first row is at *AT or later, up to its first rows that have no intact copy.
+ * Advances *AT past those, or past the file.
+ */
+static int write_readable(struct sc_upkeep *u, struct sc_upkeep_side *side,
+			  struct sc_iceberg_file *file, uint64_t *at, struct sc_err *err)
+{
+	int rc = write_file(u, side, file, NULL, 0, err);
+	bool lost = rc == SC_E_DATA && err->first && err->first <= file->last && err->last >= *at;
+	uint64_t first_lost;
+
+	*at = (lost && err->last < file->last ? err->last : file->last) + 1;
+	if (!lost)
+		return rc;
+	if (!side->summary.unreadable)
+		side->loss = *err;
+	first_lost = max_of(err->first, file->first);
+	side->summary.unreadable += *at - first_lost;
+	*file = (struct sc_iceberg_file){ .first = file->first, .last = first_lost - 1 };
+	return file->first < first_lost ? write_file(u, side, file, NULL, 0, err) : 0;
 }
 
 /* Converts one batch of the rows in [*AT, END), which begin in segment I, and advances *AT. */
@@ -316,7 +359,7 @@ static int convert(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t i, u
 	const struct sc_sealed *segments = side->segments;
 	struct sc_upkeep_report *report = u->report;
 	struct sc_iceberg_file file = { .first = *at };
-	uint64_t bytes = segments[i].bytes;
+	uint64_t bytes = segments[i].bytes, first = *at;
 	int rc = i && *at == segments[i].first ? has_hole(side, i, err) : 1;
 
 	if (rc == 0 && segments[i - 1].last < *at)
@@ -334,12 +377,11 @@ static int convert(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t i, u
 	report->source.offsets_read = 0;
 	report->batch_offsets = file.last + 1 - file.first;
 	report->batch_bytes = bytes;
-	rc = write_file(u, side, &file, NULL, 0, err);
+	rc = write_readable(u, side, &file, at, err);
 	report->batch_bytes = 0;
 	report->done_bytes += bytes;
 	if (rc == 0 && file.rows)
-		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], *at, file.last);
-	*at = file.last + 1;
+		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], first, file.last);
 	return rc;
 }
 
@@ -379,7 +421,7 @@ static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_ice
 
 	if (file.first < side->summary.first || file.last >= side->summary.next)
 		return 0;
-	for (size_t i = file_at(view, file.first);
+	for (size_t i = sc_upkeep_file_at(view, file.first);
 	     i < view->file_count && view->files[i].first <= file.last; i++) {
 		if (view->files[i].first < file.first || view->files[i].last > file.last)
 			return 0;
@@ -433,33 +475,6 @@ size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count)
 	return best;
 }
 
-static int replace_lost(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < sc_iceberg_view(side->table)->file_count; i++) {
-		struct sc_iceberg_file file = sc_iceberg_view(side->table)->files[i];
-		struct sc_store_info info;
-		char key[SC_STORE_KEY_MAX];
-		bool thorough = u->job->check_archive ||
-				sc_upkeep_scrubs(side->scrub, side->summary.first, file.first);
-
-		if (side->archive && !thorough)
-			continue;
-		make_key(side, &file, key);
-		rc = sc_store_head(side->store, key, &info, err);
-		if (rc == 0 && thorough)
-			rc = check_contents(side->store, key, &file, err);
-		if (rc == 0 ? info.size == file.size : rc != SC_E_NOLOG && rc != SC_E_DATA)
-			continue;
-		rc = rewrite(u, side, &file, 1, FROM_FILES, err);
-		if (rc == 0)
-			sc_upkeep_note(&side->steps[SC_UPKEEP_ADD],
-				       max_of(file.first, side->summary.first), file.last);
-	}
-	return rc;
-}
-
 static int merge_and_cut(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
@@ -482,15 +497,24 @@ static int merge_and_cut(struct sc_upkeep *u, struct sc_upkeep_side *side, struc
 	return 0;
 }
 
+static int extend(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int rc = side->archive && u->local.table ? share_all(u, side, err) : 0;
+
+	side->summary.unreadable = 0;
+	return rc < 0 ? rc : add_missing(u, side, UINT64_MAX, err);
+}
+
 int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
 	int rc = clean_up(u, side, err);
 
-	if (rc == 0 && side->archive && u->local.table)
-		rc = share_all(u, side, err);
+	/* A file that cannot be repaired yet must not keep new rows out of the table. */
 	if (rc == 0)
-		rc = add_missing(u, side, UINT64_MAX, err);
+		rc = extend(u, side, err);
 	if (rc == 0)
-		rc = replace_lost(u, side, err);
+		rc = sc_upkeep_repair_files(u, side, err);
+	if (rc == 0 && side->steps[SC_UPKEEP_REPAIR].last)
+		rc = extend(u, side, err);
 	return rc < 0 ? rc : merge_and_cut(u, side, err);
 }

@@ -1,12 +1,11 @@
 /* prepare.c: deciding from the log's record whether its tables need an update. */
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "table/upkeep/upkeep_internal.h"
 
 void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last)
 {
-	if (!step->done || first < step->first)
+	if (!step->first || (first && first < step->first))
 		step->first = first;
 	if (last > step->last)
 		step->last = last;
@@ -76,6 +75,17 @@ int sc_upkeep_open_store(const char *path, struct sc_store **ret_store, struct s
 	return rc < 0 ? rc : sc_store_open(location, NULL, ret_store, err);
 }
 
+/* The count changes when a hole opens or is filled. */
+static int add_offsets(void *arg, const struct sc_sealed *segment)
+{
+	struct sc_tables_summary *goal = arg;
+	uint64_t first = segment->first > goal->first ? segment->first : goal->first;
+
+	if (first <= segment->last && segment->last < goal->next)
+		goal->offsets += segment->last + 1 - first;
+	return 0;
+}
+
 int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 			 struct sc_tables_summary *goal, struct sc_err *err)
 {
@@ -87,77 +97,88 @@ int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 	goal->first = floor > state.first_offset ? floor : state.first_offset;
 	goal->next = next > goal->first ? next : goal->first;
 	goal->schema_version = sc_log_schema_version(log);
-	return resolve(sc_log_path(log), goal->identity, err);
+	rc = sc_log_segments(log, add_offsets, goal, err);
+	return rc < 0 ? rc : resolve(sc_log_path(log), goal->identity, err);
 }
 
-void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal)
+int sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal,
+			   struct sc_err *err)
 {
 	struct sc_archive_host host = sc_archive_host(archive);
 	struct sc_archive_state state;
+	struct sc_sealed *segments;
+	size_t count;
+	int rc = sc_archive_segments(archive, &segments, &count, err);
 
+	if (rc < 0)
+		return rc;
 	sc_archive_state(archive, &state);
 	goal->first = host.first;
 	goal->next = host.next;
 	goal->schema_version = sc_log_schema_version(host.log);
 	snprintf(goal->identity, sizeof(goal->identity), "%s %s", host.owner, state.url);
+	for (size_t i = 0; i < count; i++)
+		add_offsets(goal, &segments[i]);
+	free(segments);
+	return 0;
 }
 
 static bool is_current(const struct sc_tables_summary *have, const struct sc_tables_summary *goal)
 {
 	return have->first == goal->first && have->next == goal->next &&
+	       have->offsets == goal->offsets && !have->unreadable &&
 	       have->schema_version == goal->schema_version &&
 	       !strcmp(have->identity, goal->identity) && (uint64_t)sc_wall_us() < have->due_us;
 }
 
-static bool has_file(const struct sc_log *log, const char *name)
+/* Whether the scrub selects the metadata of a table with the offsets of GOAL, or a file of VIEW. */
+static bool has_scrub_work(struct sc_upkeep_range scrub, const struct sc_tables_summary *goal,
+			   const struct sc_iceberg_view *view)
 {
-	char path[PATH_MAX];
+	bool found = sc_upkeep_scrubs(scrub, goal->first, 0);
 
-	sc_upkeep_path(log, path, name);
-	return access(path, F_OK) == 0;
-}
-
-/* Whether SCRUB selects a part of the table at PREFIX in STORE, whose offsets are those of GOAL. */
-static bool has_scrub_work(struct sc_store *store, const char *prefix, struct sc_upkeep_range scrub,
-			   const struct sc_tables_summary *goal)
-{
-	const struct sc_iceberg_view *view;
-	struct sc_iceberg *table;
-	bool found = false;
-
-	if (sc_upkeep_scrubs(scrub, goal->first, 0))
-		return true;
-	if (scrub.first >= scrub.next || scrub.next <= goal->first || scrub.first >= goal->next)
-		return false;
-	if (sc_iceberg_open(store, &(struct sc_iceberg_options){ .prefix = prefix }, &table, NULL) <
-	    0)
-		return true;
-	view = sc_iceberg_view(table);
 	for (size_t i = 0; i < view->file_count; i++)
 		found |= sc_upkeep_scrubs(scrub, goal->first, view->files[i].first);
-	sc_iceberg_close(table);
 	return found;
 }
 
-static bool is_local_due(const struct sc_upkeep_job *job, const struct sc_tables_summary *have,
-			 const struct sc_tables_summary *goal)
+/* Each round also looks for files that are missing or have another size. */
+static bool is_local_due(const struct sc_log *log, const struct sc_upkeep_job *job,
+			 const struct sc_tables_summary *have, const struct sc_tables_summary *goal)
 {
+	struct sc_iceberg_options options = { .stream_id = sc_log_stream_id(log) };
+	struct sc_iceberg *table = NULL;
 	struct sc_store *store = NULL;
 	bool due = !is_current(have, goal) || sc_upkeep_open_store(job->path, &store, NULL) < 0 ||
-		   has_scrub_work(store, NULL, job->scrub[SC_UPKEEP_LOCAL], goal);
+		   sc_iceberg_open(store, &options, &table, NULL) < 0 ||
+		   sc_iceberg_verify(table, false, NULL) < 0 ||
+		   (have->streamcast && !sc_iceberg_is_announced(table, sc_log_name(log))) ||
+		   has_scrub_work(job->scrub[SC_UPKEEP_LOCAL], goal, sc_iceberg_view(table));
 
+	sc_iceberg_close(table);
 	sc_store_close(store);
 	return due;
 }
 
-static bool is_archive_due(const struct sc_upkeep_job *job, const struct sc_archive *archive,
+static bool is_archive_due(const struct sc_archive *archive, const struct sc_upkeep_job *job,
 			   const struct sc_tables_summary *have,
 			   const struct sc_tables_summary *goal)
 {
+	struct sc_upkeep_range scrub = job->scrub[SC_UPKEEP_ARCHIVE];
 	struct sc_archive_host host = sc_archive_host(archive);
+	struct sc_iceberg_options options = { .prefix = host.prefix };
+	struct sc_iceberg *table = NULL;
+	bool due;
 
-	return job->check_archive || !is_current(have, goal) ||
-	       has_scrub_work(host.store, host.prefix, job->scrub[SC_UPKEEP_ARCHIVE], goal);
+	if (job->check_archive || !is_current(have, goal) ||
+	    sc_upkeep_scrubs(scrub, goal->first, 0))
+		return true;
+	if (scrub.first >= scrub.next || scrub.next <= goal->first || scrub.first >= goal->next)
+		return false;
+	due = sc_iceberg_open(host.store, &options, &table, NULL) < 0 ||
+	      has_scrub_work(scrub, goal, sc_iceberg_view(table));
+	sc_iceberg_close(table);
+	return due;
 }
 
 static void predict(const struct sc_tables_summary *have, const struct sc_tables_summary *goal,
@@ -180,7 +201,8 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 	struct sc_tables_summary local = { .first = 0 }, remote = { .first = 0 };
 	struct sc_log *log = now->log;
 	struct sc_tables_record record;
-	int changed, rc = sc_tables_record_read(log, &record, err);
+	struct sc_err damage;
+	int changed, rc = sc_upkeep_read_record(log, &record, &damage, err);
 	struct sc_tables_settings settings = record.settings;
 	bool rebuild;
 
@@ -195,16 +217,16 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 	if (changed < 0 || !settings.build[0])
 		return changed;
 	rc = sc_upkeep_local_goal(log, job->floor, now->sealed_next, &local, err);
+	if (rc == 0 && now->archive)
+		rc = sc_upkeep_archive_goal(now->archive, &remote, err);
 	if (rc < 0)
 		return rc;
-	if (!has_file(log, "metadata/version-hint.text") ||
-	    (record.local.files && !has_file(log, "data")))
+	if (!sc_upkeep_has_file(log, SC_UPKEEP_HINT) ||
+	    (record.local.files && !sc_upkeep_has_file(log, "data")))
 		memset(&record.local, 0, sizeof(record.local));
-	if (now->archive)
-		sc_upkeep_archive_goal(now->archive, &remote);
 	job->archive = now->archive &&
-		       (changed || is_archive_due(job, now->archive, &record.archive, &remote));
-	rc = changed || job->archive || is_local_due(job, &record.local, &local);
+		       (changed || is_archive_due(now->archive, job, &record.archive, &remote));
+	rc = changed || job->archive || is_local_due(log, job, &record.local, &local);
 	if (!now->dry)
 		return rc;
 

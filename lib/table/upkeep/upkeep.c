@@ -66,6 +66,7 @@ static int open_local(struct sc_upkeep *u, struct sc_err *err)
 	int rc = sc_upkeep_open_store(u->job->path, &side->store, err);
 
 	side->steps = u->report->steps[SC_UPKEEP_LOCAL];
+	side->repaired = &u->report->repaired[SC_UPKEEP_LOCAL];
 	side->scrub = u->job->scrub[SC_UPKEEP_LOCAL];
 	side->options = (struct sc_iceberg_options){ .prefix = "",
 						     .stream_id = sc_log_stream_id(u->log),
@@ -99,13 +100,14 @@ static int open_remote(struct sc_upkeep *u, struct sc_err *err)
 	host = sc_archive_host(side->archive);
 	side->store = host.store;
 	side->steps = u->report->steps[SC_UPKEEP_ARCHIVE];
+	side->repaired = &u->report->repaired[SC_UPKEEP_ARCHIVE];
 	side->scrub = u->job->scrub[SC_UPKEEP_ARCHIVE];
 	side->options = u->local.options;
 	side->options.prefix = host.prefix;
 	side->options.fence = fence;
 	side->options.arg = side->archive;
-	sc_upkeep_archive_goal(side->archive, &side->summary);
-	return sc_archive_segments(side->archive, &side->segments, &side->count, err);
+	rc = sc_upkeep_archive_goal(side->archive, &side->summary, err);
+	return rc < 0 ? rc : sc_archive_segments(side->archive, &side->segments, &side->count, err);
 }
 
 static void close_table(struct sc_upkeep_side *side)
@@ -132,7 +134,7 @@ static int forget_summaries(struct sc_upkeep *u, struct sc_err *err)
 	return u->record.settings.build[0] ? sc_tables_record_write(u->log, &u->record, err) : 0;
 }
 
-/* The record goes first: whatever fails later, no round maintains a half-deleted table. */
+/* The record goes first, then the hint: after that, no round maintains a half-deleted table. */
 static int drop(struct sc_upkeep *u, struct sc_err *err)
 {
 	char path[PATH_MAX];
@@ -173,19 +175,45 @@ static int configure(struct sc_upkeep *u, struct sc_err *err)
 	return rc < 0 ? rc : sc_tables_record_write(u->log, &u->record, err);
 }
 
+static struct sc_tables_summary *recorded(struct sc_upkeep *u, const struct sc_upkeep_side *side)
+{
+	return side->archive ? &u->record.archive : &u->record.local;
+}
+
+/* Whether an earlier update of the present build has finished at this location. */
+static bool was_updated(struct sc_upkeep *u, const struct sc_upkeep_side *side)
+{
+	const struct sc_tables_summary *have = recorded(u, side);
+
+	return have->location[0] && !strcmp(have->identity, side->summary.identity);
+}
+
 static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 {
-	const struct sc_tables_settings *ours = &u->record.settings;
-	struct sc_tables_settings theirs;
-	int rc = sc_archive_get_table_settings(u->remote.archive, &theirs, err);
+	struct sc_tables_settings *ours = &u->record.settings, theirs;
+	struct sc_upkeep_side *side = &u->remote;
+	struct sc_err damage = { 0 };
+	int rc = sc_archive_get_table_settings(side->archive, &theirs, err);
 
 	if (rc < 0)
 		return rc;
-	if (strcmp(ours->build, theirs.build) != 0)
-		rc = destroy(&u->remote, err);
-	else if (!strcmp(ours->sort_by, theirs.sort_by))
+	if (!strcmp(ours->build, SC_UPKEEP_UNKNOWN_BUILD) && rc == 1 && theirs.times == ours->times)
+		memcpy(ours->build, theirs.build, sizeof(ours->build));
+	if (rc == 0 && was_updated(u, side)) {
+		sc_err_set(&damage, SC_E_DATA, "cannot use",
+			   SC_TABLES_RECORD " is missing or damaged");
+		sc_err_on(&damage, "table", u->record.archive.location);
+	} else if (strcmp(ours->build, theirs.build) != 0) {
+		rc = destroy(side, err);
+		u->record.archive = (struct sc_tables_summary){ .first = 0 };
+	} else if (!strcmp(ours->sort_by, theirs.sort_by) && ours->times == theirs.times) {
 		return 0;
-	return rc < 0 ? rc : sc_archive_put_table_settings(u->remote.archive, ours, err);
+	}
+	if (rc >= 0)
+		rc = sc_archive_put_table_settings(side->archive, ours, err);
+	if (rc == 0 && damage.code)
+		sc_upkeep_repaired(side, &damage, 0, 0);
+	return rc;
 }
 
 /* Call it after listing the segments, so that none has a newer schema. */
@@ -216,7 +244,9 @@ static int announce(const struct sc_upkeep *u, struct sc_upkeep_side *side, stru
 {
 	const struct sc_schema *schema = sc_log_schema(u->log);
 	struct sc_iceberg_stream stream = { .name = sc_log_name(u->log),
-					    .start_offset = side->summary.first };
+					    .start_offset = side->summary.first,
+					    .verify = !side->archive ||
+						      sc_upkeep_verifies(u, side, NULL) };
 
 	if (sc_archive_check_name(stream.name, NULL) < 0)
 		return 0; /* it cannot be part of a key */
@@ -245,6 +275,42 @@ static void summarize(struct sc_upkeep_side *side)
 	s->size_percent = segments > 0 ? (uint64_t)(100 * live / segments) + 1 : 0;
 }
 
+/* Reports the rows that the table omits, unless an earlier update has. The round reports the loss. */
+static void warn_of_loss(struct sc_upkeep *u, struct sc_upkeep_side *side)
+{
+	const struct sc_tables_summary *have = recorded(u, side);
+
+	if (side->summary.unreadable <= have->unreadable)
+		return;
+	u->report->warning = side->loss;
+	sc_err_next(&u->report->warning, "the table omits these rows until they are restored");
+}
+
+static int sync_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	bool vanished = !sc_iceberg_view(side->table)->version && was_updated(u, side);
+	const struct sc_err *repaired;
+	struct sc_err damage;
+	int rc = 0;
+
+	if (!side->archive || sc_upkeep_verifies(u, side, NULL))
+		rc = sc_iceberg_scrub(side->table, err);
+	if (rc == 0)
+		rc = sc_upkeep_sync_files(u, side, err);
+	if (rc == 0)
+		rc = announce(u, side, err);
+	repaired = sc_iceberg_repaired(side->table);
+	if (rc == 0 && !repaired && vanished) {
+		sc_err_set(&damage, SC_E_DATA, "cannot use", "its metadata is missing");
+		sc_err_on(&damage, "table", sc_iceberg_view(side->table)->location);
+		repaired = &damage;
+	}
+	if (repaired)
+		sc_upkeep_repaired(side, repaired, 0, 0);
+	warn_of_loss(u, side);
+	return rc;
+}
+
 static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
 	int64_t due_us = 0;
@@ -254,9 +320,7 @@ static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct 
 	if (rc < 0)
 		return rc;
 	side->summary.due_us = (uint64_t)(sc_wall_us() + RECHECK_US);
-	rc = sc_upkeep_sync_files(u, side, err);
-	if (rc == 0)
-		rc = announce(u, side, err);
+	rc = sync_side(u, side, err);
 	if (rc < 0) { /* a lasting failure must not accumulate files */
 		close_table(side);
 		if (rc != SC_E_UNAVAILABLE && rc != SC_E_TIMEOUT &&
@@ -273,7 +337,7 @@ static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct 
 	}
 	if (due_us && (uint64_t)due_us < side->summary.due_us)
 		side->summary.due_us = (uint64_t)due_us;
-	*(side->archive ? &u->record.archive : &u->record.local) = side->summary;
+	*recorded(u, side) = side->summary;
 	if (sc_tables_record_write(u->log, &u->record, rc < 0 ? &ignored : err) < 0)
 		return err->code;
 	return rc;
@@ -331,9 +395,13 @@ static int update_local(struct sc_upkeep *u, struct sc_err *err)
 /* A failure of either table does not stop the other. */
 static int update(struct sc_upkeep *u, struct sc_err *err)
 {
-	struct sc_err remote_err;
-	int remote = 0, rc = sc_tables_record_read(u->log, &u->record, err);
+	struct sc_err remote_err, damage;
+	int remote = 0, rc = sc_upkeep_read_record(u->log, &u->record, &damage, err);
 
+	if (damage.code)
+		rc = sc_tables_record_write(u->log, &u->record, err);
+	if (damage.code && rc == 0)
+		sc_upkeep_repaired(&u->local, &damage, 0, 0);
 	if (rc >= 0 && !u->report->configured)
 		rc = configure(u, err);
 	if (rc < 0 || !u->record.settings.build[0])
@@ -371,6 +439,7 @@ static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
 	if (rc == 0)
 		rc = job->request.drop ? drop(&u, err) : update(&u, err);
 	sc_parquet_close(u.parquet);
+	sc_history_close(u.counter);
 	remove_temp(temp);
 	close_table(&u.remote);
 	close_table(&u.local);

@@ -16,7 +16,14 @@
 #include "table/rows.h"
 
 enum sc_upkeep_table { SC_UPKEEP_LOCAL, SC_UPKEEP_ARCHIVE, SC_UPKEEP_TABLES };
-enum sc_upkeep_action { SC_UPKEEP_DELETE, SC_UPKEEP_REMOVE, SC_UPKEEP_ADD, SC_UPKEEP_MERGE, SC_UPKEEP_ACTIONS };
+enum sc_upkeep_action {
+	SC_UPKEEP_DELETE,
+	SC_UPKEEP_REMOVE,
+	SC_UPKEEP_ADD,
+	SC_UPKEEP_MERGE,
+	SC_UPKEEP_REPAIR,
+	SC_UPKEEP_ACTIONS
+};
 
 /* Changes to the remembered settings. */
 struct sc_upkeep_request {
@@ -42,10 +49,11 @@ struct sc_upkeep_job {
 struct sc_upkeep_report {
 	struct sc_upkeep_step {
 		bool done;
-		uint64_t first, last; /* the span of all such changes */
+		uint64_t first, last; /* the span of all such changes; 0 if no rows are concerned */
 	} steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
 	bool configured;       /* the request has taken effect */
 	struct sc_err warning; /* if it has a reason */
+	struct sc_err repaired[SC_UPKEEP_TABLES]; /* likewise: the first damage that was repaired */
 	struct sc_rows source;
 	_Atomic uint64_t done_bytes, total_bytes, batch_bytes, batch_offsets;
 };

@@ -3,6 +3,7 @@
 #define SC_TABLE_UPKEEP_UPKEEP_INTERNAL_H
 
 #include <errno.h>
+#include <unistd.h>
 
 #include "base/owner.h"
 #include "log/meta.h"
@@ -10,7 +11,9 @@
 #include "table/upkeep/upkeep.h"
 
 #define SC_UPKEEP_TRIED "cannot update the table of"
+#define SC_UPKEEP_HINT "metadata/version-hint.text"
 #define SC_UPKEEP_TEMP "table.tmp"
+#define SC_UPKEEP_UNKNOWN_BUILD "unknown" /* of settings that were recovered from the table */
 #define SC_UPKEEP_MERGE_MIN 8
 #define SC_UPKEEP_MERGE_MAX 64
 #define SC_UPKEEP_FILE_BYTES (128u << 20)
@@ -25,6 +28,8 @@ struct sc_upkeep_side {
 	size_t count, cap;
 	struct sc_tables_summary summary; /* first and next are the offsets to cover */
 	struct sc_upkeep_step *steps;
+	struct sc_err *repaired;
+	struct sc_err loss; /* the first rows that could not be converted */
 	struct sc_upkeep_range scrub;
 	struct sc_iceberg_file *staged; /* while set, new files wait here for one commit; owns the stats */
 	size_t staged_count;
@@ -39,6 +44,7 @@ struct sc_upkeep {
 	struct sc_columns *columns;
 	struct sc_iceberg_sort sort;
 	struct sc_parquet *parquet; /* opened on first use */
+	struct sc_history *counter; /* likewise; unlike `history`, it includes the archive */
 	struct sc_upkeep_side local, remote;
 };
 
@@ -46,6 +52,14 @@ static inline void sc_upkeep_path(const struct sc_log *log, char ret_path[PATH_M
 {
 	if (snprintf(ret_path, PATH_MAX, "%s/%s", sc_log_path(log), name) >= PATH_MAX)
 		ret_path[0] = '\0';
+}
+
+static inline bool sc_upkeep_has_file(const struct sc_log *log, const char *name)
+{
+	char path[PATH_MAX];
+
+	sc_upkeep_path(log, path, name);
+	return access(path, F_OK) == 0;
 }
 
 /* Whether SCRUB selects what begins at OFFSET in a table whose first retained offset is FIRST. */
@@ -83,14 +97,35 @@ int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings,
 /* These set the members of GOAL that tell whether a table is current. */
 int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 			 struct sc_tables_summary *goal, struct sc_err *err);
-void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal);
+int sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal,
+			   struct sc_err *err);
 /* The log's directory as a store. */
 int sc_upkeep_open_store(const char *path, struct sc_store **ret_store, struct sc_err *err);
 
 /* files.c */
 /* Removes, adds and merges data files until they match the segments. */
 int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
+/* The index of the first file that ends at or after OFFSET. */
+size_t sc_upkeep_file_at(const struct sc_iceberg_view *view, uint64_t offset);
+/* Converts the rows of OLD again. If they are offline or lost, OLD itself is read if that is possible. */
+int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side, const struct sc_iceberg_file *old,
+		    struct sc_err *err);
 /* How many files to merge, starting with the first of FILES; 0: none. */
 size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count);
+
+/* repair.c */
+/*
+ * As sc_tables_record_read, but the local table's settings replace a missing or damaged record, which
+ * *DAMAGE then describes. Otherwise its code is 0.
+ */
+int sc_upkeep_read_record(const struct sc_log *log, struct sc_tables_record *record, struct sc_err *damage,
+			  struct sc_err *err);
+/* Whether the metadata is to be read, or with FILE, that data file. */
+bool sc_upkeep_verifies(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			const struct sc_iceberg_file *file);
+/* Recreates the data files that are damaged or lack rows, and those that have no checksum. */
+int sc_upkeep_repair_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
+/* Reports the repair of DAMAGE in the rows FIRST to LAST, which are 0 for metadata. */
+void sc_upkeep_repaired(struct sc_upkeep_side *side, const struct sc_err *damage, uint64_t first, uint64_t last);
 
 #endif

@@ -76,6 +76,18 @@ static int check_gaps(struct sc_log *log, const struct sc_iceberg_view *view, ui
 	return 0;
 }
 
+/* This needs no DuckDB, and also covers the statistics by which readers skip row groups. */
+static int check_sums(struct sc_iceberg *table, uint64_t from, uint64_t end, struct sc_err *err)
+{
+	const struct sc_iceberg_view *view = sc_iceberg_view(table);
+	int rc = sc_iceberg_verify(table, true, err);
+
+	for (size_t i = 0; rc == 0 && i < view->file_count; i++)
+		if (view->files[i].last >= from && view->files[i].first < end)
+			rc = sc_iceberg_verify_file(table, &view->files[i], true, err);
+	return rc;
+}
+
 static int check(struct sc_history *history, struct sc_iceberg *table,
 		 const struct sc_tables_record *record, uint64_t from, uint64_t end,
 		 void (*warn)(const struct sc_err *err), struct sc_err *err)
@@ -101,11 +113,7 @@ static int check(struct sc_history *history, struct sc_iceberg *table,
 		sc_err_next(&warning, "run sc-seal");
 		warn(&warning);
 	}
-	if (view->version)
-		rc = sc_iceberg_verify(table, err);
-	if (rc == 0)
-		rc = check_gaps(log, view, from > state.first_offset ? from : state.first_offset,
-				end, err);
+	rc = check_gaps(log, view, from > state.first_offset ? from : state.first_offset, end, err);
 	if (rc < 0 || !view->file_count)
 		return rc;
 	if (sc_duckdb_load(&warning) == 0)
@@ -115,21 +123,6 @@ static int check(struct sc_history *history, struct sc_iceberg *table,
 		 warning.object[0] ? "" : " DuckDB");
 	warn(&warning);
 	return 0;
-}
-
-/* This needs no DuckDB, and also covers the statistics by which readers skip row groups. */
-static int check_sums(struct sc_store *store, const struct sc_iceberg_view *view, uint64_t from,
-		      uint64_t end, struct sc_err *err)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < view->file_count; i++) {
-		const struct sc_iceberg_file *file = &view->files[i];
-
-		if (file->hashed && file->last >= from && file->first < end)
-			rc = sc_store_verify(store, file->name, file->size, file->sha256, err);
-	}
-	return rc;
 }
 
 int sc_upkeep_verify(const char *path, uint64_t from, uint64_t end,
@@ -157,10 +150,9 @@ int sc_upkeep_verify(const char *path, uint64_t from, uint64_t end,
 		if (rc == 0)
 			rc = sc_iceberg_open(store, &options, &table, err);
 		if (rc == 0)
-			rc = check(history, table, &record, from, end, warn, err);
-		if (rc == 0)
-			rc = check_sums(store, sc_iceberg_view(table), from, end, err);
-		if (rc == SC_E_DATA)
+			rc = check_sums(table, from, end, err);
+		if (rc == 0 &&
+		    (rc = check(history, table, &record, from, end, warn, err)) == SC_E_DATA)
 			sc_err_next(err, "the log itself is intact; run sc-seal --rebuild-table");
 	}
 	sc_iceberg_close(table);

@@ -130,7 +130,7 @@ static void commit(struct sc_iceberg_change change)
 
 static int announce(uint64_t start_offset, const char *schema)
 {
-	struct sc_iceberg_stream stream = { "trades", sc_span_str(schema), start_offset };
+	struct sc_iceberg_stream stream = { "trades", sc_span_str(schema), start_offset, false };
 
 	return sc_iceberg_announce(table, &stream, &err);
 }
@@ -158,7 +158,7 @@ static void expire_all(void)
 static void check_readable(void)
 {
 	CHECK_OK(reopen(false), &err);
-	CHECK_OK(sc_iceberg_verify(table, &err), &err);
+	CHECK_OK(sc_iceberg_verify(table, true, &err), &err);
 	for (size_t i = 0; i < table->state.snapshot_count; i++) {
 		const struct sc_iceberg_snapshot *s = &table->state.snapshots[i];
 
@@ -320,10 +320,64 @@ TEST(damage_is_reported_by_name)
 					       : sc_iceberg_name(kind, 1, table->state.id);
 		CHECK_INT(truncate(in_log(name.text), 3), 0);
 		rc = reopen(false);
-		CHECK_INT(rc < 0 ? rc : sc_iceberg_verify(table, &err), SC_E_DATA);
+		CHECK_INT(rc < 0 ? rc : sc_iceberg_verify(table, true, &err), SC_E_DATA);
 		CHECK(strstr(err.reason, name.text));
 		CHECK_OK(sc_iceberg_destroy(store, &options, &err), &err);
 		CHECK(!present("data") && !present("metadata"));
+		finish();
+	}
+}
+
+TEST(every_changed_bit_of_a_file_list_is_detected)
+{
+	struct sc_span text;
+
+	start();
+	add(1, 10);
+	text = sc_bytes_span(&table->state.text);
+	for (size_t bit = 0; bit < 8 * text.len; bit++) {
+		struct sc_iceberg_state state = { .text.max = text.len };
+
+		CHECK_INT(sc_bytes_put(&state.text, text.data, text.len), 0);
+		state.text.data[bit / 8] = (char)(text.data[bit / 8] ^ 1 << bit % 8);
+		CHECK_INT(sc_iceberg_state_parse(&state), SC_E_DATA);
+		sc_iceberg_state_done(&state);
+	}
+	finish();
+}
+
+/* These make the version look like that of a newer release or another program. */
+TEST(a_writer_replaces_a_version_that_differs_from_its_copy)
+{
+	static const char *const texts[] = { "{\"properties\":{\"sc.format\":\"7\"}}", "{}", "" };
+
+	for (size_t i = 0; i < SC_COUNT(texts); i++) {
+		start();
+		add(1, 10);
+		store_text("metadata/v1.metadata.json", texts[i]);
+		CHECK_OK(reopen(true), &err);
+		CHECK(!sc_iceberg_repaired(table));
+		commit((struct sc_iceberg_change){ 0 });
+		CHECK(sc_iceberg_repaired(table));
+		check_readable();
+		CHECK(table->view.version == 2 && table->view.rows == 10);
+		finish();
+	}
+}
+
+TEST(a_writer_without_the_file_list_continues_from_the_previous_version)
+{
+	for (uint64_t versions = 1; versions <= 2; versions++) {
+		start();
+		for (uint64_t i = 0; i < versions; i++)
+			add(10 * i + 1, 10 * i + 10);
+		store_text(sc_iceberg_name(SC_ICEBERG_FILE_LIST, versions, table->state.id).text,
+			   "");
+		CHECK_OK(reopen(true), &err);
+		CHECK_INT(table->view.rows, 10 * (versions - 1));
+		add(10 * versions - 9, 10 * versions);
+		check_readable();
+		CHECK(table->view.version == versions + 1 && table->view.rows == 10 * versions);
 		finish();
 	}
 }
@@ -422,7 +476,7 @@ static void recover(bool through)
 	if (present(STREAM_HINT))
 		CHECK(table->view.version && strstr(announced(), "live_log"));
 	CHECK_OK(reopen(true), &err);
-	CHECK_OK(sc_iceberg_verify(table, &err), &err);
+	CHECK_OK(sc_iceberg_verify(table, true, &err), &err);
 	add(1, 30);
 	expire_all();
 	check_readable();

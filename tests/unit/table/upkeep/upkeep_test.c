@@ -1,5 +1,6 @@
 /* upkeep_test: the merge policy, updates that die at each call, and 1,000 rounds. */
 // run: limit 400
+#include <glob.h>
 #include <sys/file.h>
 
 #include "maintain/round.h"
@@ -110,7 +111,7 @@ static uint64_t table_rows(const char *directory)
 		 &err);
 	rows = sc_iceberg_view(table)->rows;
 	if (sc_iceberg_view(table)->version)
-		CHECK_OK(sc_iceberg_verify(table, &err), &err);
+		CHECK_OK(sc_iceberg_verify(table, true, &err), &err);
 	sc_iceberg_close(table);
 	sc_store_close(store);
 	return rows;
@@ -215,6 +216,90 @@ TEST(a_scrub_is_work_only_if_a_file_begins_in_its_range)
 }
 
 static char saved[300];
+
+enum harm { FLIP, TRUNCATE, REMOVE, HARMS };
+
+static void harm(const char *path, enum harm kind)
+{
+	int fd = open(path, O_RDWR);
+	off_t middle = lseek(fd, 0, SEEK_END) / 2;
+	char byte;
+
+	CHECK(pread(fd, &byte, 1, middle) == 1);
+	byte ^= 0x40;
+	if (kind == FLIP)
+		CHECK(pwrite(fd, &byte, 1, middle) == 1);
+	else
+		CHECK_INT(kind == TRUNCATE ? ftruncate(fd, middle) : unlink(path), 0);
+	close(fd);
+}
+
+static void scrub_all(bool on)
+{
+	for (int table = 0; table < SC_UPKEEP_TABLES; table++)
+		job.scrub[table] = (struct sc_upkeep_range){ 0, on ? UINT64_MAX : 0 };
+}
+
+/* The update must repair that table alone, and leave nothing for a second one. */
+static void check_repair(int table, bool scrub)
+{
+	struct sc_tables_record record;
+	struct sc_log *log;
+
+	scrub_all(scrub);
+	seal(0);
+	CHECK_OK(update(), &err);
+	CHECK(report.steps[table][SC_UPKEEP_REPAIR].done && report.repaired[table].code);
+	CHECK(!report.steps[!table][SC_UPKEEP_REPAIR].done);
+	CHECK(!report.steps[SC_UPKEEP_ARCHIVE][SC_UPKEEP_DELETE].done);
+	CHECK(table_rows(log_path) == 20 && table_rows(shelved("")) == 20);
+	scrub_all(true);
+	seal(0);
+	CHECK_OK(update(), &err);
+	for (int i = 0; i < SC_UPKEEP_TABLES * SC_UPKEEP_ACTIONS; i++)
+		CHECK(!report.steps[i / SC_UPKEEP_ACTIONS][i % SC_UPKEEP_ACTIONS].done);
+	log = open_log(SC_LOG_READ);
+	CHECK_INT(sc_tables_record_read(log, &record, &err), 1);
+	CHECK(record.settings.times && !strcmp(record.settings.sort_by, "n,litelink_offset"));
+	sc_log_close(log);
+}
+
+LONG_TEST(each_damaged_file_of_either_table_is_recreated)
+{
+	static const char *const patterns[] = {
+		"data/*01-*",          "metadata/*3.metadata.json", "metadata/sc-3-*",
+		"metadata/*hint.text", "trades.metadata/*",         "table.json",
+	};
+
+	setup();
+	job.request.sort_by = "n,litelink_offset";
+	for (int i = 0; i < 2; i++) {
+		seal(10);
+		CHECK_OK(update(), &err);
+	}
+	job.request = (struct sc_upkeep_request){ .enable = false };
+	snprintf(saved, sizeof(saved), "%s.saved", log_dir);
+	copy_tree(log_dir, saved);
+	for (int table = 0; table < SC_UPKEEP_TABLES; table++) {
+		glob_t files = { 0 };
+
+		for (size_t i = 0; i < SC_COUNT(patterns); i++)
+			CHECK_INT(glob(table ? shelved(patterns[i]) : in_log(patterns[i]),
+				       i ? GLOB_APPEND : 0, NULL, &files),
+				  0);
+		for (size_t i = 0; i < HARMS * files.gl_pathc; i++) {
+			enum harm kind = i % HARMS;
+
+			printf("# %s, harm %d\n", files.gl_pathv[i / HARMS], kind);
+			harm(files.gl_pathv[i / HARMS], kind);
+			check_repair(table, table == SC_UPKEEP_ARCHIVE || kind == FLIP);
+			copy_tree(saved, log_dir);
+		}
+		globfree(&files);
+	}
+	remove_tree(saved);
+	log_done();
+}
 
 static void reset(void)
 {
