@@ -1,6 +1,8 @@
 /* log/blocks.c: see log/blocks.h. */
 #include "log/blocks.h"
 
+#include <sys/param.h>
+
 #include "base/file.h"
 #include "log/log_internal.h"
 
@@ -104,7 +106,7 @@ int sc_blocks_next(struct sc_log *log, uint64_t start, struct sc_piece *piece, s
 	}
 	if (rc == 1)
 		*piece = found;
-	return rc == SC_E_NOLOG ? sc_log_gone(log, err) : rc;
+	return rc == SC_E_NOLOG ? sc_log_gone(log, err) : sc_hole_explain(log, start, rc, err);
 }
 
 int sc_blocks_open(struct sc_log *log, const struct sc_piece *piece, int *ret_fd,
@@ -192,7 +194,9 @@ static int compare_once(struct sc_log *log, uint64_t last, const struct sc_hash 
 	int rc = sc_index_now(log, &state, err);
 
 	if (rc == 0)
-		rc = sc_find_row(log, &state, last, &found, err);
+		rc = sc_find_held(log, &state, last, true, &found, err);
+	if (rc == 1 && found.offset == last && found.lost.to.offset && !found.sealed)
+		return sc_hole_error(log, found.lost.from.offset, found.lost.to.offset, err);
 	if (rc != 1 || found.offset != last)
 		return rc < 0 ? rc : compare_start(log, &state, last, hash, err);
 	return found.sealed ? compare_segment(log, last, hash, err)
@@ -206,5 +210,8 @@ int sc_blocks_compare(struct sc_log *log, uint64_t last, const struct sc_hash *h
 
 	for (int i = 0; i < ATTEMPTS && rc == SC_E_NOLOG; i++)
 		rc = compare_once(log, last, hash, err);
+	if (rc == SC_E_NOLOG &&
+	    sc_hole_read(log, MAX(last, log->settings.floor.offset), 0, err) == SC_E_DATA)
+		return SC_E_DATA; /* the file is lost */
 	return rc;
 }

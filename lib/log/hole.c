@@ -1,36 +1,15 @@
 /* log/hole.c: see log/hole.h. */
 #include "log/hole.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/file.h"
 #include "log/log_internal.h"
 #include "log/reader.h"
 
-static int probe(struct sc_log *log, uint64_t offset)
-{
-	struct sc_reader *reader = NULL;
-	struct sc_err err;
-	int rc = sc_reader_open(log, offset, &reader, &err);
-
-	sc_reader_close(reader);
-	return rc;
-}
-
-uint64_t sc_hole_end(struct sc_log *log, uint64_t offset)
-{
-	struct sc_tier *tier = NULL;
-	struct sc_spot spot;
-	struct sc_err err;
-	int rc;
-
-	if (probe(log, offset) != SC_E_DATA || sc_find_spot(log, offset, &spot, &err) != 1)
-		return 0;
-	if (spot.begin > offset && probe(log, spot.begin) == 0)
-		return spot.begin; /* the index was rebuilt without the files */
-	if (!spot.sealed)
-		return 0;
-	rc = sc_tier_open(log, spot.segment.first, spot.segment.last, &tier, &err);
-	sc_tier_close(tier);
-	return rc == SC_E_NOLOG ? spot.segment.last + 1 : 0;
-}
+#define ATTEMPTS 16 /* a seal or a trim may remove a listed file */
 
 bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to)
 {
@@ -44,26 +23,251 @@ bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to)
 	return false;
 }
 
-int sc_hole_precedes(const struct sc_log *log, uint64_t journal, const struct sc_anchor *next,
-		     struct sc_state *ret_intact, struct sc_err *err)
+int sc_hole_advise(const struct sc_log *log, int rc, struct sc_err *err)
 {
-	int rc;
+	if (rc == SC_E_DATA)
+		sc_err_next(err,
+			    "repair it from the archive: sc-seal %s --scrub 0; or give those rows "
+			    "up: sc-log reindex %s",
+			    SC_WORD(log->path), SC_WORD(log->path));
+	return rc;
+}
 
-	if (!next->rows || !sc_hole_accepted(log, next->rows - 1, next->rows))
+int sc_hole_advise_repair(const struct sc_log *log, int rc, struct sc_err *err)
+{
+	if (rc == SC_E_DATA && err && err->last)
+		sc_err_next(err,
+			    "repair it from the archive: sc-seal %s --scrub 0; or continue after "
+			    "those rows with --from %" PRIu64,
+			    SC_WORD(log->path), err->last + 1);
+	return rc;
+}
+
+int sc_hole_error(const struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, "cannot read",
+		   "the rows from offset %" PRIu64 " to %" PRIu64
+		   " are missing or damaged; the last good offset is %" PRIu64,
+		   first, next - 1, first - 1);
+	sc_log_err(log, err);
+	sc_err_field_u64(err, "last_good", first - 1);
+	sc_err_range(err, first, next - 1);
+	return sc_log_or_gone(log, sc_hole_advise_repair(log, SC_E_DATA, err), err);
+}
+
+/* The position after SEGMENT, which may be NULL, or the floor if that is later. */
+static struct sc_log_point point_after(const struct sc_log *log, const struct sc_sealed *segment)
+{
+	const struct sc_floor *floor = &log->settings.floor;
+
+	if (!segment || segment->next <= floor->offset)
+		return (struct sc_log_point){ floor->offset, floor->rows, floor->bytes, 0 };
+	return (struct sc_log_point){ segment->next, segment->rows_before + segment->rows,
+				      segment->bytes_before + segment->bytes, 0 };
+}
+
+static bool has_rows(const struct sc_loss *loss)
+{
+	return loss->to.rows > loss->from.rows && loss->to.offset > loss->from.offset;
+}
+
+int sc_hole_before(struct sc_log *log, const struct sc_state *state, uint64_t offset,
+		   struct sc_spot *spot, struct sc_loss *ret_loss, struct sc_err *err)
+{
+	struct sc_loss loss = { .absent = true };
+	struct sc_sealed before;
+	int found = 0, rc;
+
+	while (spot->begin > offset &&
+	       (found = sc_find_before(log, spot->begin, &before, err)) == 1 &&
+	       before.last >= offset)
+		*spot = (struct sc_spot){ .sealed = true,
+					  .begin = before.first,
+					  .segment = before };
+	if (found < 0 || spot->begin <= offset)
+		return MIN(found, 0);
+	rc = sc_find_counts(log, state, spot, err);
+	if (rc == 0) /* a trim raises the floor before it removes a segment */
+		rc = sc_settings_check(log, err);
+	if (rc < 0)
+		return rc;
+	loss.from = point_after(log, found ? &before : NULL);
+	loss.to = spot->sealed
+			  ? sc_find_segment_loss(&spot->segment).from
+			  : (struct sc_log_point){ spot->begin, spot->place.rows, spot->place.bytes,
+						   spot->place.appended_us };
+	loss.from.time_us = loss.to.time_us;
+	if (has_rows(&loss))
+		*ret_loss = loss;
+	return has_rows(&loss);
+}
+
+int sc_hole_read(struct sc_log *log, uint64_t from, uint64_t end, struct sc_err *err)
+{
+	struct sc_reader *reader = NULL;
+	struct sc_run run;
+	int rc = sc_reader_open(log, from, &reader, err);
+
+	while (rc >= 0 && (rc = sc_reader_next(reader, 0, &run, err)) == 1 && run.last + 1 < end)
+		;
+	sc_reader_close(reader);
+	return MIN(rc, 0);
+}
+
+int sc_hole_explain(struct sc_log *log, uint64_t from, int rc, struct sc_err *err)
+{
+	struct sc_err why = { .first = 0 };
+
+	if (rc == SC_E_DATA && err && !err->first &&
+	    sc_hole_read(log, MAX(from, log->settings.floor.offset), UINT64_MAX, &why) ==
+		    SC_E_DATA &&
+	    why.first)
+		sc_err_range(err, why.first, why.last);
+	return rc;
+}
+
+bool sc_hole_spares_segment(struct sc_log *log, const struct sc_state *state, uint64_t first,
+			    uint64_t last)
+{
+	struct sc_err ignored;
+
+	if (last < state->floor)
+		return true;
+	return last < state->next &&
+	       sc_hole_read(log, MAX(first, state->floor), last + 1, &ignored) == 0;
+}
+
+bool sc_hole_spares_journal(struct sc_log *log, const struct sc_state *state, uint64_t name)
+{
+	struct sc_state found = { .next = name };
+
+	return sc_walk_end(log, name, state->journal, &found, NULL, NULL) == 0 &&
+	       sc_hole_spares_segment(log, state, name, MAX(found.next - 1, name));
+}
+
+uint64_t sc_hole_end(struct sc_log *log, uint64_t offset)
+{
+	struct sc_err err;
+
+	return sc_hole_read(log, offset, 0, &err) == SC_E_DATA && err.last ? err.last + 1 : 0;
+}
+
+struct holes {
+	struct sc_log *log;
+	struct sc_state state;
+	struct sc_hole *items;
+	size_t count, cap;
+};
+
+static int add_hole(struct holes *h, const struct sc_loss *loss, struct sc_err *err)
+{
+	struct sc_hole hole = { MAX(loss->from.offset, h->state.floor), loss->to.offset,
+				sc_hole_accepted(h->log, MAX(loss->from.rows, h->state.floor_rows),
+						 loss->to.rows) };
+
+	if (h->count)
+		hole.first = MAX(hole.first, h->items[h->count - 1].next);
+	if (!has_rows(loss) || hole.first >= hole.next)
 		return 0;
-	*ret_intact = (struct sc_state){ .last = journal - 1 };
-	rc = sc_walk_measure(log, journal, UINT64_MAX, ret_intact, err);
-	return rc < 0 ? rc : 1;
+	if (SC_ARRAY_RESERVE(h->items, h->cap, h->count + 1) < 0)
+		return sc_err_nomem(err, "cannot list the lost rows");
+	h->items[h->count++] = hole;
+	return 0;
 }
 
-bool sc_hole_skips(const struct sc_log *log, int rc)
+/* Adds the losses from FROM to below END, which a look-up confirms, since the files may change. */
+static int add_losses(struct holes *h, uint64_t from, uint64_t end, struct sc_err *err)
 {
-	return rc == SC_E_DATA && (log->tolerant || log->settings.holes.count);
+	struct sc_err why;
+	struct sc_found found;
+	int rc = 0;
+
+	for (from = MAX(from, h->state.floor); rc >= 0 && from < end; from = why.last + 1) {
+		rc = sc_hole_read(h->log, from, end, &why);
+		if (rc == 0 || rc == SC_E_REFUSED || (rc == SC_E_DATA && why.first >= end))
+			return 0;
+		if (rc != SC_E_DATA || why.last < from) {
+			if (err)
+				*err = why;
+			return rc;
+		}
+		rc = sc_find_row(h->log, &h->state, why.last, &found, err);
+		if (rc != 1 || found.offset > why.last)
+			continue;
+		if (!found.lost.to.offset) /* a segment of one row, which the index locates */
+			found.lost = (struct sc_loss){ .from = { why.last, found.rows },
+						       .to = { why.last + 1, found.rows + 1 } };
+		rc = add_hole(h, &found.lost, err);
+	}
+	return MIN(rc, 0);
 }
 
-int sc_hole_advise(const struct sc_log *log, struct sc_err *err)
+static int list_segments(struct holes *h, uint64_t *ret_next, struct sc_err *err)
 {
-	sc_err_next(err, "restore the lost data, or continue without it: sc-log reindex %s",
-		    log->path);
-	return SC_E_DATA;
+	struct sc_sealed *items = NULL;
+	char path[PATH_MAX];
+	struct stat st;
+	size_t count = 0;
+	int rc = sc_log_list_segments(h->log, &items, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct sc_log_point from = point_after(h->log, i ? &items[i - 1] : NULL);
+
+		sc_log_segment_path(h->log, &items[i], path);
+		if (items[i].rows_before > from.rows)
+			rc = add_losses(h, from.offset, items[i].first, err);
+		if (rc == 0 && (stat(path, &st) < 0 || (uint64_t)st.st_size != items[i].file_bytes))
+			rc = add_losses(h, items[i].first, items[i].last + 1, err);
+	}
+	*ret_next = point_after(h->log, count ? &items[count - 1] : NULL).offset;
+	free(items);
+	return rc;
+}
+
+/* From OFFSET, where the segments end. */
+static int list_journals(struct holes *h, uint64_t offset, struct sc_err *err)
+{
+	struct sc_bounds bounds = { .following = 0 };
+	struct sc_spot spot;
+	char path[PATH_MAX];
+	struct stat st;
+	int rc = sc_find_spot(h->log, offset, &spot, err);
+
+	if (rc != 1 || spot.sealed)
+		return rc == 1 ? SC_E_NOLOG : rc;
+	rc = add_losses(h, offset, spot.begin, err);
+	for (uint64_t name = spot.place.journal; rc == 0 && name; name = bounds.following) {
+		rc = sc_find_bounds(h->log, &h->state, name, &bounds, err);
+		sc_journal_path(h->log, name, path);
+		if (rc == 0 &&
+		    (!bounds.joined || stat(path, &st) < 0 || (uint64_t)st.st_size < bounds.end))
+			rc = add_losses(h, MAX(name, offset), bounds.next.offset, err);
+	}
+	return rc;
+}
+
+int sc_hole_list(struct sc_log *log, struct sc_hole **ret_holes, size_t *ret_count,
+		 struct sc_err *err)
+{
+	struct holes h = { .log = log };
+	uint64_t offset = 0;
+	int rc = SC_E_NOLOG;
+
+	for (int i = 0; i < ATTEMPTS && rc == SC_E_NOLOG; i++) {
+		h.count = 0;
+		rc = sc_settings_check(log, err);
+		if (rc == 0)
+			rc = sc_index_now(log, &h.state, err);
+		if (rc == 0)
+			rc = list_segments(&h, &offset, err);
+		if (rc == 0)
+			rc = list_journals(&h, offset, err);
+	}
+	if (rc < 0) {
+		free(h.items);
+		return rc;
+	}
+	*ret_holes = h.items;
+	*ret_count = h.count;
+	return 0;
 }

@@ -19,7 +19,6 @@
 
 #define NEW_INDEX "index.mdb.new"
 #define REAP_EVERY 1024
-#define STATE_KEY SC_SPAN("state")
 
 static int lock(const struct sc_log *log, int how, struct sc_err *err)
 {
@@ -34,19 +33,6 @@ static void unlock(const struct sc_log *log)
 	flock(log->dir_fd, LOCK_UN);
 }
 
-static int kv_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct sc_err *err)
-{
-	struct sc_span value;
-	int rc = sc_kv_get(txn, SC_T_STATE, STATE_KEY, &value, err);
-
-	if (rc < 0)
-		return rc;
-	if (rc == 0 || value.len != sizeof(*ret_state))
-		return sc_err_set(err, SC_E_DATA, "cannot read the index", "it contains no state");
-	memcpy(ret_state, value.data, sizeof(*ret_state));
-	return 0;
-}
-
 /* As of the last commit, whatever became of index.state. */
 static int committed_state(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err)
 {
@@ -54,7 +40,7 @@ static int committed_state(struct sc_log *log, struct sc_state *ret_state, struc
 	int rc = sc_kv_read(log->kv, &txn, err);
 
 	if (rc == 0)
-		rc = kv_state(txn, ret_state, err);
+		rc = sc_index_get_state(txn, ret_state, err);
 	sc_kv_abort(&txn);
 	return rc;
 }
@@ -68,27 +54,10 @@ void sc_index_close(struct sc_log *log)
 	log->scanned.next = 0;
 }
 
-/* The files hold less than was acknowledged. */
-static int journals_lost(struct sc_log *log, const struct sc_state *state, uint64_t next,
-			 struct sc_err *err)
-{
-	char path[PATH_MAX];
-
-	if (sc_log_forgives(log))
-		return 0;
-	sc_journal_path(log, state->journal, path);
-	sc_err_set(err, SC_E_DATA, "cannot open",
-		   "rows up to offset %llu were acknowledged, but the journals end at %llu",
-		   (unsigned long long)(state->next - 1), (unsigned long long)(next - 1));
-	sc_err_on(err, "journal", path);
-	sc_hole_advise(log, err);
-	sc_err_field_u64(err, "last_good", next - 1);
-	return sc_log_or_gone(log, SC_E_DATA, err);
-}
-
 /*
  * Does a whole commit that chains to the index's end stand behind it, or a journal that it does
- * not know? Then the index is older than the files (restored from a backup).
+ * not know? Then the index is older than the files (restored from a backup). If rows of the active
+ * journal are lost, the index is kept: a repair needs its counts, sources and producers.
  */
 static int index_is_behind(struct sc_log *log, const struct sc_state *state, struct sc_err *err)
 {
@@ -98,29 +67,27 @@ static int index_is_behind(struct sc_log *log, const struct sc_state *state, str
 	struct sc_hash prev = state->hash;
 	const char *data;
 	struct stat st;
+	bool has_newer, has_fewer;
 	int fd = -1, rc = sc_journal_list(log, &names, NULL, err);
 
 	if (rc < 0)
 		return rc;
 	sc_walk_init(&walk);
-	/* or fewer than it knows: they were sealed since */
-	rc = names.count &&
-	     (names.items[names.count - 1] > state->journal || names.count < state->journals);
+	has_newer = names.count && names.items[names.count - 1] > state->journal;
+	has_fewer = names.count < state->journals; /* they were sealed since, or lost */
 	sc_journal_list_done(&names);
-	if (rc)
+	if (has_newer)
 		return 1;
 	rc = sc_journal_open(log, state->journal, false, &fd, err);
-	if (rc == SC_E_NOLOG) {
-		rc = journals_lost(log, state, state->journal, err);
-		return rc < 0 ? rc : 1;
-	}
-	if (rc < 0)
+	if (rc < 0 && rc != SC_E_NOLOG)
 		return rc;
-	if (fstat(fd, &st) < 0 || (uint64_t)st.st_size < state->end) {
-		rc = 1; /* cut short: the rebuild says where */
+	if (rc < 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size < state->end) {
+		rc = state->last < state->journal; /* a rebuild replaces one without rows */
 		goto out;
 	}
-	rc = 0;
+	rc = has_fewer;
+	if (has_fewer)
+		goto out;
 	sc_walk_start(&walk, log, state->journal, fd, state->end, (uint64_t)st.st_size, 4096);
 	while (sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, NULL) == 1 &&
 	       sc_hash_same(&block.prev, &prev)) {
@@ -132,25 +99,42 @@ static int index_is_behind(struct sc_log *log, const struct sc_state *state, str
 	}
 out:
 	sc_walk_done(&walk);
-	close(fd);
+	sc_close(&fd);
 	return rc;
+}
+
+/*
+ * The record has a checksum, which the index's STATE lacks. They are equal, unless a process died
+ * between its commit and the record.
+ */
+static bool record_confirms(const struct sc_record *record, const struct sc_state *state)
+{
+	return state->change == record->state.change + 1 ||
+	       memcmp(state, &record->state, sizeof(*state)) == 0;
+}
+
+/* 1 and the state; 0: the index is corrupt. */
+static int check_entries(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	int rc = sc_kv_read(log->kv, &txn, err);
+
+	if (rc == 0)
+		rc = sc_index_get_state(txn, ret_state, err);
+	if (rc == 0)
+		rc = sc_index_check_entries(txn, ret_state, err);
+	sc_kv_abort(&txn);
+	return rc == SC_E_DATA || rc == SC_E_INTERNAL ? 0 : rc;
 }
 
 /* Under the lock: compare the index with the record and the files. 1 good, 0 to be rebuilt. */
 static int check_index(struct sc_log *log, const struct sc_record *record, struct sc_err *err)
 {
-	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
-	int rc = sc_kv_read(log->kv, &txn, err);
+	int rc = check_entries(log, &state, err);
 
-	if (rc < 0)
-		return rc;
-	rc = kv_state(txn, &state, err);
-	sc_kv_abort(&txn);
-	if (rc == SC_E_DATA || (rc == 0 && state.change < record->state.change))
-		return 0;
-	if (rc < 0)
-		return rc;
+	if (rc != 1 || !record_confirms(record, &state))
+		return rc < 0 ? rc : 0;
 	/* a trim, or what leaves offsets out, died between log.json and the index; or the index was
 	 * restored */
 	if (state.floor < log->settings.floor.offset || state.next < log->settings.next)
@@ -212,7 +196,7 @@ static int try_open(struct sc_log *log, bool required, struct sc_err *err)
 	if ((log->mode == SC_LOG_READ && (rc == SC_E_NOAUTH || rc == SC_E_BUSY)) ||
 	    (rc < 0 && !required && sc_log_no_space(&why)))
 		return 1; /* as above */
-	if (rc == SC_E_DATA)
+	if (rc == SC_E_DATA || rc == SC_E_INTERNAL)
 		return 0;
 	if (rc < 0)
 		return rc;
@@ -298,29 +282,12 @@ int sc_index_open(struct sc_log *log, struct sc_err *err)
 	return open_index(log, false, err);
 }
 
-/*
- * What the old record says was acknowledged must be in the files: a lower bound, whatever boot it
- * is from.
- */
-static int check_bound(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
+static int recover_into(struct sc_log *log, struct sc_kv *kv, struct sc_recovery *r,
+			struct sc_err *err)
 {
-	struct sc_record old;
-	char path[PATH_MAX];
-	int fd, rc = 0;
+	int rc = sc_kv_write(kv, &r->txn, err);
 
-	sc_log_file(log, path, SC_STATE_FILE);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	if (sc_record_read(fd, &old) &&
-	    !strncmp(old.stream_id, log->settings.stream_id, sizeof(old.stream_id)) &&
-	    old.state.next > r->state.next) {
-		rc = journals_lost(log, &old.state, r->state.next, err);
-		if (rc == 0)
-			sc_recover_give_up(log, r, old.state.next);
-	}
-	close(fd);
-	return rc;
+	return rc < 0 ? rc : sc_recover(log, r, err);
 }
 
 static int fill_index(struct sc_log *log, const char *path, struct sc_recovery *r,
@@ -331,14 +298,15 @@ static int fill_index(struct sc_log *log, const char *path, struct sc_recovery *
 
 	if (rc < 0)
 		return rc;
-	rc = sc_kv_write(kv, &r->txn, err);
+	rc = recover_into(log, kv, r, err);
+	if (rc == 0 && r->needs_journal) {
+		rc = sc_recover_journal(log, r, err);
+		sc_kv_abort(&r->txn);
+		if (rc == 0)
+			rc = recover_into(log, kv, r, err);
+	}
 	if (rc == 0)
-		rc = sc_recover(log, r, err);
-	if (rc == 0)
-		rc = check_bound(log, r, err);
-	if (rc == 0)
-		rc = sc_kv_put(r->txn, SC_T_STATE, STATE_KEY,
-			       sc_span((const char *)&r->state, sizeof(r->state)), err);
+		rc = sc_index_put_state(r->txn, &r->state, err);
 	if (rc == 0)
 		rc = sc_kv_commit(&r->txn, err);
 	else
@@ -412,8 +380,10 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 		return sc_log_sys_err(err, SC_E_IO, "cannot create", "file", path);
 	log->state_writable = true;
 	rc = sc_record_write(log, &r.state, err);
+	log->locked = true; /* the sweep reads rows */
 	if (rc == 0)
-		sc_recover_sweep(log, &r);
+		sc_recover_sweep(log, &r.state);
+	log->locked = false;
 	return rc;
 }
 
@@ -426,6 +396,14 @@ int sc_index_redo(struct sc_log *log, struct sc_err *err)
 	rc = sc_index_rebuild(log, err);
 	unlock(log);
 	return rc;
+}
+
+int sc_index_verify(struct sc_log *log, struct sc_err *err)
+{
+	struct sc_state state;
+	int rc = log->kv ? check_entries(log, &state, err) : 1;
+
+	return rc == 0 ? sc_index_redo(log, err) : rc < 0 ? rc : 0;
 }
 
 static int find_folder(struct sc_log *log, struct sc_err *err)
@@ -482,6 +460,7 @@ int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *
 		if (log->state_fd >= 0 && sc_file_is_named(log->state_fd) && !sc_log_moved(log) &&
 		    sc_record_read(log->state_fd, &r) && sc_record_ours(log, &r)) {
 			*ret_state = r.state;
+			log->active = r.state.journal;
 			apply_settings(log, ret_state);
 			return 0;
 		}
@@ -512,7 +491,7 @@ static bool still_ours(struct sc_log *log, const struct sc_state *state)
 	if (!sc_file_is_named(log->state_fd) || !sc_record_read(log->state_fd, &r))
 		return false;
 	sc_kv_identity(log->kv, &dev, &ino);
-	return r.dev == dev && r.ino == ino && state->change >= r.state.change;
+	return r.dev == dev && r.ino == ino && record_confirms(&r, state);
 }
 
 int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_state *ret_state,
@@ -537,7 +516,7 @@ int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_sta
 			sc_kv_abort(&txn);
 			return rc;
 		}
-		rc = kv_state(txn, &state, err);
+		rc = sc_index_get_state(txn, &state, err);
 		ours = rc == 0 && still_ours(log, &state);
 		rc = ours ? sc_settings_check(log, err) : 0;
 		if (rc == SC_E_NOLOG)
@@ -624,9 +603,7 @@ int sc_index_end(struct sc_log *log, struct sc_kv_txn **txn, const struct sc_sta
 
 	changed.change++;
 	log->locked = false;
-	rc = sc_kv_put(*txn, SC_T_STATE, STATE_KEY, sc_span((const char *)state, sizeof(*state)),
-		       err);
-
+	rc = sc_index_put_state(*txn, state, err);
 	if (rc == 0)
 		rc = sc_kv_commit(txn, err);
 	else

@@ -144,15 +144,24 @@ static int use_fd(struct sc_log *log, int fd, uint64_t name, struct sc_err *err)
 
 int sc_journal_use(struct sc_log *log, const struct sc_state *state, struct sc_err *err)
 {
+	char path[PATH_MAX];
 	int fd = -1, rc;
 
 	if (log->journal_fd >= 0 && log->journal == state->journal &&
 	    sc_file_is_named(log->journal_fd))
 		return 0;
 	rc = sc_journal_open(log, state->journal, true, &fd, err);
-	if (rc < 0)
+	if (rc == 0)
+		rc = use_fd(log, fd, state->journal, err);
+	if (rc != SC_E_NOLOG && (rc < 0 || log->journal_size >= state->end))
 		return rc;
-	return use_fd(log, fd, state->journal, err);
+	sc_journal_close(log);
+	sc_journal_path(log, state->journal, path);
+	sc_err_set(err, SC_E_DATA, "cannot append to",
+		   "rows up to offset %llu were acknowledged, but it is %s",
+		   (unsigned long long)state->last, rc < 0 ? "missing" : "truncated");
+	sc_err_on(err, "journal", path);
+	return sc_log_or_gone(log, sc_hole_advise(log, SC_E_DATA, err), err);
 }
 
 static int sync_file(struct sc_log *log, bool data_only, struct sc_err *err)
@@ -350,6 +359,24 @@ int sc_journal_clear_behind(struct sc_log *log, const struct sc_state *state, st
 	return rc < 0 ? rc : sc_journal_clear_ahead(log, state, err);
 }
 
+/*
+ * A commit that a killed appender left at the end has offsets that the next journal will assign.
+ * If that journal is lost, nothing else shows that the commit was not acknowledged.
+ */
+static int clear_unacknowledged(struct sc_log *log, const struct sc_state *state,
+				struct sc_err *err)
+{
+	char magic[SC_BLOCK_MAGIC_LEN];
+	int rc;
+
+	if (sc_journal_use(log, state, NULL) < 0 ||
+	    pread(log->journal_fd, magic, sizeof(magic), (off_t)state->end) != sizeof(magic) ||
+	    memcmp(magic, sc_block_magic, sizeof(magic)) != 0)
+		return 0;
+	rc = sc_journal_write(log, zeros, sizeof(magic), state->end, err);
+	return rc < 0 ? rc : sc_journal_sync(log, err);
+}
+
 int sc_journal_rotate(struct sc_log *log, struct sc_kv_txn *txn, struct sc_state *s,
 		      struct sc_err *err)
 {
@@ -368,7 +395,9 @@ int sc_journal_rotate(struct sc_log *log, struct sc_kv_txn *txn, struct sc_state
 		return rc;
 	done.end = s->end;
 	sc_bytes_clear(ext);
-	rc = sc_source_checkpoint(txn, ext, err);
+	rc = clear_unacknowledged(log, s, err);
+	if (rc == 0)
+		rc = sc_source_checkpoint(txn, ext, err);
 	if (rc == 0)
 		rc = sc_journal_begin(log, s, sc_span(ext->data, ext->len), err);
 	if (rc == 0)

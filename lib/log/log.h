@@ -97,7 +97,10 @@ struct sc_log_point {
 	uint64_t rows, bytes;     /* appended before it, deleted ones included */
 	int64_t time_us;          /* of the row after it; at the end, of the last row */
 };
-/* 1 and the point before the first row held at or above OFFSET; 0 and the end of the log. */
+/*
+ * 1 and the point before the first row held at or above OFFSET; 0 and the end of the log. A lost row
+ * counts as held until reindex accepts the loss: SC_E_DATA if the point is between two such rows.
+ */
 int sc_log_locate(struct sc_log *log, uint64_t offset, struct sc_log_point *ret_point, struct sc_err *err);
 
 struct sc_log_usage {

@@ -122,6 +122,7 @@ struct sc_log {
 	bool state_writable;
 	bool locked;              /* between sc_index_begin and its end: the index stays the one that is open */
 	struct sc_state scanned;  /* then this was found in the files */
+	uint64_t active;          /* the active journal at the last sc_index_now; its file may be missing */
 	/* appending */
 	int journal_fd;
 	uint64_t journal;         /* its name */
@@ -206,7 +207,7 @@ int sc_journal_open(const struct sc_log *log, uint64_t name, bool write, int *re
 /* A journal that is not there is no error. The removal is durable after sc_journal_sync_dir. */
 int sc_journal_remove(const struct sc_log *log, uint64_t name, struct sc_err *err);
 int sc_journal_sync_dir(const struct sc_log *log, struct sc_err *err);
-/* Make LOG->journal_fd the journal in use as STATE says. */
+/* Make LOG->journal_fd the journal in use as STATE says. SC_E_DATA: it is missing or truncated. */
 int sc_journal_use(struct sc_log *log, const struct sc_state *state, struct sc_err *err);
 /*
  * A new journal that begins at state->next, anchored to STATE and on disk, becomes the one in
@@ -275,12 +276,32 @@ int sc_walk_anchor(struct sc_walk *w, const struct sc_log *log, uint64_t journal
  */
 int sc_walk_next(struct sc_walk *w, enum sc_walk_how how, struct sc_block *ret_block, const char **ret_data,
 		 struct sc_err *err);
+/* After SC_E_DATA: moves w->pos to the next intact block with rows, which it returns. 1; 0: there is none. */
+int sc_walk_resync(struct sc_walk *w, struct sc_block *ret_block, struct sc_err *err);
 /*
- * Adds the intact blocks of JOURNAL below LIMIT to the rows and bytes of STATE, and sets its end and
- * last row. For a journal whose end no anchor records.
+ * Finds the end of a journal for which no anchor records it: that of its last whole commit from
+ * state->end on, with offsets below BELOW. It passes damage that a later commit shows to be no torn
+ * write. Moves the end and the next offset of STATE there, and raises *BEYOND, which may be NULL, above
+ * every offset that follows such damage.
  */
-int sc_walk_measure(const struct sc_log *log, uint64_t journal, uint64_t limit, struct sc_state *state,
-		    struct sc_err *err);
+int sc_walk_end(const struct sc_log *log, uint64_t journal, uint64_t below, struct sc_state *state,
+		uint64_t *beyond, struct sc_err *err);
+/* The committed part of a journal, and what follows it. */
+struct sc_bounds {
+	uint64_t end;             /* position */
+	uint64_t following;       /* the next journal; 0: it is the active one */
+	struct sc_log_point next; /* where that begins, or the end of the log */
+	bool joined;              /* no journal is missing before that */
+};
+struct sc_measure {
+	struct sc_state at;       /* its end, offsets, counts, commit, hash and time move with the walk */
+	uint64_t lost_from, lost_to; /* at.rows before the first lost row and after the last; 0 if none is */
+	uint64_t first, last;     /* offsets of the first consecutive lost rows */
+	struct sc_bytes *exts;    /* gets the extensions of intact blocks; may be NULL */
+};
+/* Adds the rows from m->at to BOUNDS, whose counts are not used. The numbers of lost ones are estimates. */
+int sc_walk_measure(const struct sc_log *log, uint64_t journal, const struct sc_bounds *bounds,
+		    struct sc_measure *m, struct sc_err *err);
 /* SC_E_DATA: the block at POS of that journal is damaged; LAST_GOOD is the last offset before
  * it. */
 int sc_walk_damage(const struct sc_log *log, uint64_t journal, uint64_t pos, uint64_t last_good,
@@ -292,18 +313,17 @@ struct sc_recovery {
 	struct sc_kv_txn *txn;    /* an empty index to fill, or NULL */
 	uint64_t tail;            /* where the last commit begins in the journal in use */
 	uint64_t torn;            /* a journal that was being made and holds nothing: to unlink; 0 = none */
-	uint64_t beyond;          /* by hand: the offset above all rows that stand behind damage */
+	bool needs_journal;       /* the active one is damaged or missing: TXN has only sources and producers */
 	bool settings_changed;    /* log->settings has a later schema, or other holes, than log.json */
-	uint64_t sealed_last;     /* last offset of the sealed tier: journals that begin at or below it are leftovers */
 };
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
-/* The rows below NEXT that the files lack are lost, but their offsets are not used again. */
-void sc_recover_give_up(struct sc_log *log, struct sc_recovery *r, uint64_t next);
+/* Creates the journal that R needs, after which the recovery must be repeated. */
+int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 /* After a recovery that may be built upon: what was found is made sure to be on disk. */
 int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc_err *err);
 /* Remove what a seal, a compaction or a trim left that died; when the new index is in place, so
  * that no reader looks there. */
-void sc_recover_sweep(struct sc_log *log, const struct sc_recovery *r);
+void sc_recover_sweep(struct sc_log *log, const struct sc_state *state);
 
 /* times.c */
 void sc_state_fix_times(const struct sc_log *log, struct sc_state *state);
@@ -311,15 +331,33 @@ void sc_state_fix_times(const struct sc_log *log, struct sc_state *state);
 int64_t sc_state_latest_us(const struct sc_log *log, const struct sc_state *state);
 
 /* hole.c */
+/* Consecutive rows that cannot be read, between two positions. */
+struct sc_loss {
+	struct sc_log_point from, to; /* to.offset is 0 if there are none */
+	bool absent;              /* the index has no file for them */
+};
+struct sc_spot;
 /* Does log.json accept the loss of the rows with FROM or more, but fewer than TO, rows before them? */
 bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to);
-/* 1: an accepted hole precedes the anchor NEXT, and JOURNAL, the last before it, was measured; 0. */
-int sc_hole_precedes(const struct sc_log *log, uint64_t journal, const struct sc_anchor *next,
-		     struct sc_state *ret_intact, struct sc_err *err);
-/* Does a segment that failed to open with RC count as absent? The row counts then show the hole. */
-bool sc_hole_skips(const struct sc_log *log, int rc);
-/* Sets the hint for a file that is lost. SC_E_DATA. */
-int sc_hole_advise(const struct sc_log *log, struct sc_err *err);
+/*
+ * Are rows lost between OFFSET and *SPOT, which was found for it? 1, 0. If a repair or a compaction
+ * has put a segment there since, *SPOT becomes that.
+ */
+int sc_hole_before(struct sc_log *log, const struct sc_state *state, uint64_t offset, struct sc_spot *spot,
+		   struct sc_loss *ret_loss, struct sc_err *err);
+/* Reads the rows from FROM to below END. SC_E_DATA names the first that cannot be read. */
+int sc_hole_read(struct sc_log *log, uint64_t from, uint64_t end, struct sc_err *err);
+/* Can a file that is not in the index be deleted, because all its rows are readable or trimmed? */
+bool sc_hole_spares_segment(struct sc_log *log, const struct sc_state *state, uint64_t first, uint64_t last);
+bool sc_hole_spares_journal(struct sc_log *log, const struct sc_state *state, uint64_t name);
+/* Sets the error for the lost rows from FIRST to below NEXT. SC_E_DATA, or as sc_log_gone. */
+int sc_hole_error(const struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err);
+/* Returns RC. If that is SC_E_DATA without offsets, ERR gets those of the first lost rows from FROM on. */
+int sc_hole_explain(struct sc_log *log, uint64_t from, int rc, struct sc_err *err);
+/* Sets the hint for rows that reindex can give up, if RC is SC_E_DATA. Returns RC. */
+int sc_hole_advise(const struct sc_log *log, int rc, struct sc_err *err);
+/* The same with a way past the rows instead, if ERR names them. Returns RC. */
+int sc_hole_advise_repair(const struct sc_log *log, int rc, struct sc_err *err);
 
 /* index.c */
 /* On a full disk the handle may be left without an index; sc_index_begin then tries again. */
@@ -348,13 +386,14 @@ int sc_index_redo(struct sc_log *log, struct sc_err *err);
 /* To be able to wait for the next commit: the file that each commit writes last. */
 #define SC_STATE_FILE "index.state"
 #define SC_INDEX_FILE "index.mdb"
+/* For a handle that stays open: rebuilds the index if its entries are corrupt. */
+int sc_index_verify(struct sc_log *log, struct sc_err *err);
 
 /* tier.c: the folder of segments */
 #define SC_SEALED_DIR "sealed"
 #define SC_SEAL_TEMPORARY SC_SEALED_DIR "/.seal.tmp"
 struct sc_tier_name {
 	uint64_t first, last;
-	bool covered;             /* another one holds all of its rows */
 };
 struct sc_tier_names {
 	struct sc_tier_name *items; /* by first offset; a longer one before those that it covers */
@@ -376,6 +415,10 @@ void sc_tier_close(struct sc_tier *tier);
 void sc_tier_note(const struct sc_segment_info *info, struct sc_sealed *ret_sealed);
 /* SC_E_DATA: the segment is not there. */
 int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err);
+/* Calls EACH for the segments in the directory that count: readable, not covered, not below the floor. */
+int sc_tier_each(const struct sc_log *log,
+		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err), void *arg,
+		 struct sc_err *err);
 /* Every segment of the index or, without one, of the folder, into an array to be freed. */
 int sc_tier_held(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
 		struct sc_err *err);
@@ -393,6 +436,7 @@ struct sc_spot {
 	uint64_t begin;           /* offset of its first row; above OFFSET: there is a gap, or what was there was given up */
 	struct sc_sealed segment; /* sealed */
 	struct sc_place place;    /* else */
+	bool uncounted;           /* the place is the start of a journal, and lacks its counts and time */
 };
 int sc_find_spot(struct sc_log *log, uint64_t offset, struct sc_spot *ret_spot, struct sc_err *err);
 /*
@@ -403,6 +447,16 @@ int sc_find_moved(struct sc_log *log, uint64_t offset, struct sc_spot *spot, str
 /* What the anchor of a journal says; stream_id is not set. */
 int sc_find_anchor(struct sc_log *log, uint64_t name, struct sc_place *ret_place, struct sc_anchor *ret_anchor,
 		   struct sc_err *err);
+/* The same even if the anchor is damaged or missing; the previous journal is then 0. */
+int sc_find_start(struct sc_log *log, const struct sc_state *state, uint64_t name, struct sc_place *ret_place,
+		  struct sc_anchor *ret_anchor, struct sc_err *err);
+/* Completes an uncounted SPOT. */
+int sc_find_counts(struct sc_log *log, const struct sc_state *state, struct sc_spot *spot, struct sc_err *err);
+/* From the files: where journal NAME ends, given the one that follows it. */
+int sc_find_end(struct sc_log *log, uint64_t name, uint64_t next, uint64_t *ret_end, struct sc_err *err);
+/* As sc_find_journal. */
+int sc_find_bounds(struct sc_log *log, const struct sc_state *state, uint64_t name, struct sc_bounds *ret_bounds,
+		   struct sc_err *err);
 /*
  * Where journal NAME ends (state->end for the one in use), and which follows it (0 = none). 0 or
  * SC_E_NOLOG: there is no such journal.
@@ -412,13 +466,23 @@ int sc_find_journal(struct sc_log *log, const struct sc_state *state, uint64_t n
 /*
  * The first row at or above OFFSET: its block's place, its own offset, how many rows and bytes
  * come before it. 1, or 0 if there is none below the frontier.
+ *
+ * The row may be lost. Its time is then an upper bound and, unless it is the first of the loss, its
+ * counts are estimates, which leave as many lost rows after it as possible.
  */
 struct sc_found {
 	struct sc_place block;
 	uint64_t offset;
 	uint64_t rows, bytes;
 	bool sealed;              /* then of block only the time is set */
+	struct sc_loss lost;
 };
+struct sc_found sc_find_lost(const struct sc_loss *loss, uint64_t offset);
+/* The rows of SEGMENT as a loss. */
+struct sc_loss sc_find_segment_loss(const struct sc_sealed *segment);
+/* The same of a journal, from PLACE, whose first offset is FIRST, to its end. */
+int sc_find_journal_loss(struct sc_log *log, const struct sc_state *state, const struct sc_place *place,
+			 uint64_t first, struct sc_loss *ret_loss, struct sc_err *err);
 /* From SPOT on. SC_E_NOLOG: the file that *SPOT names afterwards is not there. */
 int sc_find_row_in(struct sc_log *log, const struct sc_state *state, uint64_t offset, struct sc_spot *spot,
 		   struct sc_found *ret_found, struct sc_err *err);
@@ -426,8 +490,12 @@ int sc_find_row_in(struct sc_log *log, const struct sc_state *state, uint64_t of
 /* lookup.c: these may reopen or rebuild the index, so recovery cannot use them */
 /* As sc_find_moved and sc_find_row_in. */
 int sc_find_again(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err);
+/* Unlike sc_find_row_in, it also finds rows whose files are missing. */
 int sc_find_row(struct sc_log *log, const struct sc_state *state, uint64_t offset, struct sc_found *ret_found,
 		struct sc_err *err);
+/* The same, but it passes the rows that have no file: all of them, or only ACCEPTED losses. */
+int sc_find_held(struct sc_log *log, const struct sc_state *state, uint64_t offset, bool accepted,
+		 struct sc_found *ret_found, struct sc_err *err);
 /* The segment with the highest first offset below OFFSET. 1, 0. */
 int sc_find_before(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment,
 		struct sc_err *err);
@@ -436,6 +504,13 @@ int sc_find_before(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_se
 struct sc_span sc_u64_key(const uint64_t *key);
 int sc_index_put(struct sc_kv_txn *txn, int table, uint64_t key, const void *entry, size_t size,
 		 struct sc_err *err);
+int sc_index_delete(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_err *err);
+/* Stores STATE, whose `change` is 0 or one above the stored one. */
+int sc_index_put_state(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err);
+/* SC_E_DATA: there is none. */
+int sc_index_get_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct sc_err *err);
+/* Reads all entries. 1; 0: they do not match their checksum. */
+int sc_index_check_entries(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err);
 /* 1; 0: there is no entry of SIZE bytes. */
 int sc_index_get(struct sc_kv_txn *txn, int table, struct sc_span key, void *ret_entry, size_t size,
 		 struct sc_err *err);

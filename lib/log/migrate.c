@@ -71,13 +71,12 @@ int sc_log_held(struct sc_log *log, uint64_t from, const struct sc_column_path *
 		return rc;
 	if (state.floor > from || log->settings.holes.count)
 		return SC_HELD_UNKNOWN;
-	rc = sc_reader_open(log, from > state.first_offset ? from : state.first_offset, &reader,
-			    err);
+	rc = sc_reader_open(log, from, &reader, err);
 	while (rc == 0 && sc_reader_offset(reader) < state.next_offset &&
 	       (rc = sc_reader_next(reader, 0, &run, err)) == 1)
 		rc = run_holds(run.lines, path, nulls) ? SC_HELD_VALUE : SC_HELD_NOTHING;
 	sc_reader_close(reader);
-	return rc == SC_E_REFUSED ? SC_HELD_UNKNOWN : rc;
+	return rc == SC_E_REFUSED || rc == SC_E_DATA ? SC_HELD_UNKNOWN : rc;
 }
 
 struct decision {

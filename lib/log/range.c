@@ -37,6 +37,21 @@ int sc_range_resolve(const struct sc_range *range, struct sc_log *log, bool foll
 	return 0;
 }
 
+/* SC_E_DATA if OFFSET is among lost rows with gaps, so that the count from it is an estimate. */
+static int check_counted(struct sc_log *log, uint64_t offset, struct sc_err *err)
+{
+	struct sc_found found = { .offset = 0 };
+	const struct sc_log_point *from = &found.lost.from, *to = &found.lost.to;
+	struct sc_state state;
+	int rc = sc_index_now(log, &state, err);
+
+	if (rc == 0)
+		rc = sc_find_row(log, &state, offset, &found, err);
+	if (rc == 1 && to->offset - from->offset != to->rows - from->rows)
+		return sc_hole_error(log, from->offset, to->offset, err);
+	return rc < 0 ? rc : 0;
+}
+
 int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct sc_err *err)
 {
 	struct sc_log_state state;
@@ -52,6 +67,8 @@ int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct
 		return 0;
 	}
 	/* the highest offset that still has COUNT rows at or above it */
+	low = state.floor;
+	count = count < state.rows ? count : state.rows;
 	while (low < high) {
 		uint64_t mid = high - (high - low) / 2;
 
@@ -63,8 +80,10 @@ int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct
 		else
 			high = mid - 1;
 	}
-	*ret_from = low;
-	return 0;
+	rc = check_counted(log, low, err);
+	if (rc == 0)
+		*ret_from = low;
+	return rc;
 }
 
 int sc_range_check_earliest(struct sc_log *log, struct sc_err *err)
@@ -79,20 +98,13 @@ int sc_range_check_earliest(struct sc_log *log, struct sc_err *err)
 	first = state.first ? state.first : state.next;
 	if (state.floor >= first)
 		return 0;
-	rc = sc_find_row(log, &state, first, &found, err);
-	if (rc >= 0 && (rc == 1 ? found.rows : state.rows) <= state.floor_rows)
+	rc = sc_find_row(log, &state, state.floor, &found, err);
+	if (rc == 0 || (rc == 1 && found.offset >= first))
 		return 0;
-	if (sc_index_now(log, &after, NULL) == 0 && after.floor >= first)
-		return 0; /* trimmed during the search, which is no loss */
-	if (rc < 0)
-		return rc;
-	sc_err_set(err, SC_E_DATA, "cannot read", "the rows from offset %llu to %llu are missing",
-		   (unsigned long long)state.floor, (unsigned long long)first - 1);
-	sc_err_on(err, "log", sc_log_path(log));
-	sc_err_next(err, "restore their files and run sc-log reindex, or use --from %llu",
-		    (unsigned long long)first);
-	sc_err_field_u64(err, "last_good", state.floor - 1);
-	return SC_E_DATA;
+	if (sc_index_now(log, &after, NULL) == 0 &&
+	    (after.floor >= first || after.first != state.first))
+		return 0; /* trimmed or repaired during the search, which is no loss */
+	return rc < 0 ? rc : sc_hole_error(log, found.offset, first, err);
 }
 
 int sc_range_check(const struct sc_range *range, const char *tried, struct sc_err *err)

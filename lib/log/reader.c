@@ -9,6 +9,7 @@
  * again, wherever it is by then.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -22,7 +23,7 @@ struct sc_reader {
 	uint64_t offset;       /* of the next row, or lower when rows are missing there */
 	uint64_t journal;      /* 0 = none is open */
 	uint64_t folders;      /* of the log when it was opened */
-	uint64_t journal_next; /* the offset after that journal, when it was opened */
+	uint64_t journal_next; /* the offset after what may be read of that journal */
 	bool held;
 	int fd;
 	struct sc_tier *tier; /* or this is what is read */
@@ -124,46 +125,21 @@ static int check_floor(struct sc_reader *reader, struct sc_err *err)
 	return rc;
 }
 
-static int rows_missing(const struct sc_reader *reader, uint64_t last, uint64_t begin,
-			struct sc_err *err)
-{
-	sc_err_set(err, SC_E_DATA, "cannot read",
-		   "the rows between offsets %llu and %llu are missing; the last good offset is "
-		   "%llu",
-		   (unsigned long long)last, (unsigned long long)begin, (unsigned long long)last);
-	sc_log_err(reader->log, err);
-	sc_err_next(err, "restore their files and run sc-log reindex, or continue from %llu",
-		    (unsigned long long)begin);
-	sc_err_field_u64(err, "last_good", last);
-	return sc_log_or_gone(reader->log, SC_E_DATA, err);
-}
-
 /*
- * No file has the offsets before SPOT. Were they never given, or given up, or are their rows
- * missing? That is so behind a reindex by hand. It is told by how many rows came before.
+ * No file has the offsets before SPOT. Were they never given, or given up, or are their rows lost?
+ * SC_E_NOLOG: the file of SPOT is not there.
  */
-static int check_gap(struct sc_reader *reader, const struct sc_spot *spot, struct sc_err *err)
+static int check_gap(struct sc_reader *reader, const struct sc_state *state, struct sc_spot *spot,
+		     struct sc_err *err)
 {
-	uint64_t rows = spot->sealed ? spot->segment.rows_before : spot->place.rows, known, last;
-	struct sc_sealed before;
-	int rc = 0;
+	struct sc_loss loss;
+	int lost = sc_hole_before(reader->log, state, reader->offset, spot, &loss, err);
+	int rc = lost < 0 ? lost : check_floor(reader, err);
 
-	/* what comes before may be put together with SPOT's, or go, while we look */
-	for (int i = 0; i < 2; i++) {
-		rc = sc_find_before(reader->log, spot->begin, &before, err);
-		if (rc < 0 || (rc == 1 && before.last >= spot->begin))
-			return rc < 0 ? rc : 0;
-		known = rc == 1 ? before.rows_before + before.rows : 0;
-		if (known < reader->log->settings.floor.rows)
-			known = reader->log->settings.floor.rows;
-		if (rows <= known)
-			return 0;
-		last = rc == 1 ? before.last : reader->log->settings.floor.offset - 1;
-		rc = check_floor(reader, err);
-		if (rc < 0)
-			return rc;
-	}
-	return rows_missing(reader, last, spot->begin, err);
+	if (rc < 0 || !lost)
+		return rc;
+	return sc_hole_error(reader->log, MAX(reader->offset, loss.from.offset), loss.to.offset,
+			     err);
 }
 
 /* The journal NEXT begins behind the offset that comes next: rows are missing unless it names the
@@ -174,11 +150,13 @@ static int check_journal_gap(struct sc_reader *reader, uint64_t next, struct sc_
 	struct sc_anchor anchor;
 	int rc = sc_find_anchor(reader->log, next, &place, &anchor, err);
 
-	if (rc < 0 ||
-	    (anchor.prev_journal == reader->journal && anchor.prev_end == reader->walk.pos))
+	if (rc < 0 && rc != SC_E_DATA)
 		return rc;
+	if (rc == 0 && anchor.prev_journal == reader->journal &&
+	    anchor.prev_end == reader->walk.pos)
+		return 0;
 	rc = check_floor(reader, err);
-	return rc < 0 ? rc : rows_missing(reader, reader->offset - 1, next, err);
+	return rc < 0 ? rc : sc_hole_error(reader->log, reader->offset, next, err);
 }
 
 /* Find what to begin with. 1, or 0: there is no row yet at or above the offset. */
@@ -191,15 +169,11 @@ static int seek(struct sc_reader *reader, struct sc_state *state, struct sc_err 
 		return 0;
 	rc = sc_find_spot(reader->log, reader->offset, &spot, err);
 	while (rc == 1) {
-		if (spot.begin > reader->offset) {
-			rc = check_floor(reader, err);
-			if (rc == 0)
-				rc = check_gap(reader, &spot, err);
-			if (rc < 0)
-				return rc;
-		}
-		rc = spot.sealed ? enter_tier(reader, &spot.segment, err)
-				 : enter(reader, state, spot.place.journal, spot.place.at, err);
+		rc = spot.begin > reader->offset ? check_gap(reader, state, &spot, err) : 0;
+		if (rc == 0)
+			rc = spot.sealed
+				     ? enter_tier(reader, &spot.segment, err)
+				     : enter(reader, state, spot.place.journal, spot.place.at, err);
 		if (rc != SC_E_NOLOG)
 			return rc < 0 ? rc : 1;
 		/* sealed, compacted or trimmed just now, or lost? */
@@ -267,9 +241,12 @@ struct sc_reader *sc_reader_open_held(struct sc_log *log, const struct sc_held_f
 
 	if (!r)
 		return NULL;
-	*r = (struct sc_reader){
-		.log = log, .offset = from, .journal = held->journal, .held = true, .fd = -1
-	};
+	*r = (struct sc_reader){ .log = log,
+				 .offset = from,
+				 .journal = held->journal,
+				 .journal_next = held->end,
+				 .held = true,
+				 .fd = -1 };
 	sc_walk_start(&r->walk, log, held->journal, held->fd, held->pos, held->limit, CHUNK);
 	if (held->journal)
 		return r;
@@ -328,6 +305,7 @@ static int advance(struct sc_reader *reader, struct sc_err *err)
 		return rc;
 	if (end > reader->walk.limit) {
 		reader->walk.limit = end;
+		reader->journal_next = next ? next : state.next;
 		return 1;
 	}
 	if (!next)
@@ -350,6 +328,26 @@ static int advance(struct sc_reader *reader, struct sc_err *err)
 	return rc < 0 ? rc : seek(reader, &state, err);
 }
 
+/* The walk stands at damage. It moves on if no row that is wanted can have been there. */
+static int pass_damage(struct sc_reader *reader, struct sc_err *err)
+{
+	const uint64_t at = reader->walk.pos;
+	struct sc_block block;
+	int rc = sc_walk_resync(&reader->walk, &block, err);
+	uint64_t next = rc == 1 ? block.first : reader->journal_next;
+	uint64_t first = MAX(reader->offset, reader->journal);
+
+	if (rc >= 0 && next <= first)
+		return 0;
+	reader->walk.pos = at;
+	if (rc < 0)
+		return rc;
+	rc = sc_walk_damage(reader->log, reader->journal, at, reader->offset - 1, err);
+	if (rc == SC_E_DATA)
+		sc_err_range(err, first, next - 1);
+	return rc;
+}
+
 /* reader->rest becomes the next block's or frame's. 1, or 0: what is open is read to its end. */
 static int next_here(struct sc_reader *reader, struct sc_err *err)
 {
@@ -362,7 +360,7 @@ static int next_here(struct sc_reader *reader, struct sc_err *err)
 					     err);
 		if (rc == 0)
 			leave_tier(reader);
-		return rc;
+		return sc_hole_advise_repair(reader->log, rc, err);
 	}
 	while (reader->journal) {
 		rc = sc_walk_next(&reader->walk, SC_WALK_CHECK, &block, &data, err);
@@ -370,9 +368,8 @@ static int next_here(struct sc_reader *reader, struct sc_err *err)
 			reader->journal = 0; /* its rows are in another file by now */
 			return 0;
 		}
-		if (rc == SC_E_DATA)
-			return sc_walk_damage(reader->log, reader->journal, reader->walk.pos,
-					      reader->offset - 1, err);
+		if (rc == SC_E_DATA && (rc = pass_damage(reader, err)) == 0)
+			continue;
 		if (rc != 1)
 			return rc;
 		if (block.rows == 0 || block.last < reader->offset)

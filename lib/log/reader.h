@@ -4,7 +4,7 @@
  * Owns      a reader until sc_reader_close; a run is borrowed until the next call on the reader.
  * Units     offsets count rows from 1; times in us since 1970 UTC.
  * Errors    SC_E_REFUSED with fields why, offset, earliest or end_offset; SC_E_DATA for damage,
- *           with file and last good offset; SC_E_IO.
+ *           with file, last good offset, and the first and last unreadable row; SC_E_IO.
  * Safety    a reader stays in its thread; it holds no transaction between calls.
  * Source    man/sc-log.5.
  */
@@ -47,9 +47,12 @@ int sc_reader_hold(struct sc_log *log, uint64_t from, struct sc_held_file *ret_h
 /* A reader that ends with that file, or NULL. It does not change LOG, so threads may share that. */
 struct sc_reader *sc_reader_open_held(struct sc_log *log, const struct sc_held_file *held, uint64_t from);
 
-/* First offset whose append time is at or after WHEN; the frontier if there is none. */
+/*
+ * First offset whose append time is at or after WHEN; the frontier if there is none. SC_E_DATA if that
+ * may be a lost row.
+ */
 int sc_log_offset_at(struct sc_log *log, int64_t when_us, uint64_t *ret_offset, struct sc_err *err);
-/* How many rows are held at or above FROM (for max_replay). */
+/* How many rows, lost ones included, are at or above FROM; among lost rows with gaps, at most how many. */
 int sc_log_count_from(struct sc_log *log, uint64_t from, uint64_t *ret_rows, struct sc_err *err);
 /* The time of the last append, even if its rows are deleted; before any, of the log's creation.
  * If that is in the future, the journal's modification time is used where possible. */

@@ -5,28 +5,39 @@
  * use is read whole. Its tail is taken up to the last whole commit whose blocks chain; what follows
  * was never acknowledged. It is damage, and not a torn end, when a sound block of a later commit
  * than the next one stands behind: a commit is written only after the one before was synced.
+ *
+ * The last anchor has all that an append needs, so files that are lost before it only leave holes.
+ * Rows that are lost after it stop the recovery until reindex accepts that. A new journal is then
+ * started, whose anchor counts them, and they become such a hole too.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "log/log_internal.h"
+#include "log/record.h"
 
 #define CHUNK (256u << 10)
 
-/* What stands before the journal in hand. */
-struct prior {
-	uint64_t name, size; /* of a journal; 0 = nothing */
-	bool sealed;         /* it is not there any more: its rows are in the last segment */
+/* The first damage after the last intact anchor. */
+struct damage {
+	uint64_t journal, pos;
+	uint64_t rows, next;  /* of the intact part before it */
+	uint64_t first, last; /* the first lost rows; 0: none */
+	uint64_t beyond;      /* above every offset that follows it */
 };
 struct scan {
 	struct sc_log *log;
 	struct sc_recovery *r;
-	struct prior sealed;       /* the last segment's end */
+	struct sc_state known;  /* from index.state: a lower bound, whatever boot it is from */
+	struct sc_state sealed; /* after the last segment, or at the floor */
+	uint64_t sealed_first;  /* of that segment */
+	struct damage damage;
 	struct sc_bytes exts;      /* of the commit that is not whole yet */
 	struct sc_bytes places;    /* its look-up entries */
 	struct sc_state pending;   /* the state once it is whole */
@@ -34,32 +45,52 @@ struct scan {
 	struct sc_err *err;
 };
 
-/* 1: the log continues without the rows between the counts FROM and TO; 0: it must not. */
-static int accept_hole(struct scan *s, uint64_t from, uint64_t to)
+/* The rows between the counts FROM and TO are lost. Only reindex accepts more of them than before. */
+static int note_hole(struct scan *s, uint64_t from, uint64_t to)
 {
-	if (!sc_log_forgives(s->log) && !sc_hole_accepted(s->log, from, to))
+	const struct sc_pair_list *old = &s->log->settings.holes;
+	int rc = 0;
+
+	from = MAX(from, s->r->state.floor_rows);
+	if (from >= to)
 		return 0;
-	return sc_pair_list_add(&s->holes, from, to, s->err) < 0 ? SC_E_NOMEM : 1;
+	if (sc_log_forgives(s->log))
+		return sc_pair_list_add(&s->holes, from, to, s->err);
+	for (size_t i = 0; rc == 0 && i < old->count; i++)
+		if (MAX(from, old->items[i][0]) < MIN(to, old->items[i][1]))
+			rc = sc_pair_list_add(&s->holes, MAX(from, old->items[i][0]),
+					      MIN(to, old->items[i][1]), s->err);
+	return rc;
 }
 
-/* After sc_err_set. */
-static int refuse_hole(struct scan *s, const char *kind, const char *path)
+/* After sc_err_set. The log cannot be opened, so sc-seal cannot come first. */
+static int refuse(struct scan *s, const char *kind, const char *path)
 {
 	sc_err_on(s->err, kind, path);
-	sc_err_field_str(s->err, "file", path);
-	return sc_log_or_gone(s->log, sc_hole_advise(s->log, s->err), s->err);
+	sc_err_next(s->err,
+		    "restore the file, or continue without its lost rows, of which sc-seal then "
+		    "fetches the archived ones: sc-log reindex %s",
+		    SC_WORD(s->log->path));
+	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }
 
-static int missing(struct scan *s, uint64_t name, const char *reason, uint64_t from, uint64_t to)
+/* The file at PATH has ROWS rows before it, and the hash PREV if that is known. It follows s->sealed. */
+static int check_join(struct scan *s, uint64_t rows, const struct sc_hash *prev, const char *kind,
+		      const char *path)
 {
-	char path[PATH_MAX];
-	int rc = accept_hole(s, from, to);
+	const struct sc_state *before = &s->sealed;
 
-	if (rc != 0)
-		return rc < 0 ? rc : 0;
-	sc_journal_path(s->log, name, path);
-	sc_err_set(s->err, SC_E_DATA, "cannot open the log", "%s", reason);
-	return refuse_hole(s, "journal", path);
+	if (rows > before->rows || !before->segments)
+		return note_hole(s, before->rows, rows);
+	if (!prev || (rows == before->rows && sc_hash_same(prev, &before->hash)))
+		return 0;
+	/* No row is missing, so one of the two files is from another copy of the log. */
+	if (sc_log_forgives(s->log) || sc_hole_accepted(s->log, before->rows, rows))
+		return sc_pair_list_add(&s->holes, before->rows, rows, s->err);
+	sc_err_set(s->err, SC_E_DATA, "cannot open the log",
+		   "it does not follow the segment before it");
+	sc_err_field_str(s->err, "file", path);
+	return refuse(s, kind, path);
 }
 
 static int put_place(struct scan *s, uint64_t first, const struct sc_place *place)
@@ -148,97 +179,106 @@ static int take_block(struct scan *s, uint64_t at, const struct sc_block *block,
 	return block->more ? 0 : take_commit(s);
 }
 
-/* What stands at POS begins as a block: a sound one of a later commit than the next one? *RET_LEN
- * is how much of it there is to pass over. */
-static int check_one(struct scan *s, struct sc_walk *walk, int fd, uint64_t name, uint64_t pos,
-		     uint64_t size, size_t *ret_len)
-{
-	struct sc_block block;
-	const char *data;
-	int rc;
-
-	sc_walk_start(walk, s->log, name, fd, pos, size, SC_BLOCK_HEAD);
-	rc = sc_walk_next(walk, SC_WALK_CHECK, &block, &data, s->err);
-	*ret_len = rc == 1 ? sc_block_size(&block) : 1;
-	if (rc == 1 && block.commit >= s->r->state.commit + 2 && block.last >= s->r->beyond)
-		s->r->beyond = block.last + 1;
-	return rc < 0 && rc != SC_E_DATA ? rc : 0;
-}
-
-/*
- * Is a sound block of a later commit than the next one in journal NAME, at or behind POS? That is
- * an error unless the loss of all of them is accepted.
- */
-static int check_behind(struct scan *s, int fd, uint64_t name, uint64_t pos, uint64_t size)
-{
-	const uint64_t begin = pos, beyond = s->r->beyond, rows = s->r->state.rows;
-	char path[PATH_MAX];
-	struct sc_walk walk;
-	char *buf = sc_malloc(CHUNK);
-	int rc = 0;
-
-	if (!buf)
-		return sc_err_nomem(s->err, "cannot rebuild the index");
-	sc_journal_path(s->log, name, path);
-	sc_walk_init(&walk);
-	while (rc == 0 && pos + SC_BLOCK_HEAD <= size) {
-		size_t got = 0, at = 0, len;
-		const char *hit;
-
-		rc = sc_pread_all(fd, buf, CHUNK, (off_t)pos, &got, path, s->err);
-		if (rc < 0 || got < SC_BLOCK_HEAD)
-			break;
-		while (rc == 0 && at < got &&
-		       (hit = memmem(buf + at, got - at, sc_block_magic, SC_BLOCK_MAGIC_LEN))) {
-			at = (size_t)(hit - buf);
-			rc = check_one(s, &walk, fd, name, pos + at, size, &len);
-			at += len;
-		}
-		/* the end of what was read may be the front of a block */
-		pos += at > got - (SC_BLOCK_MAGIC_LEN - 1) ? at : got - (SC_BLOCK_MAGIC_LEN - 1);
-	}
-	sc_walk_done(&walk);
-	free(buf);
-	if (rc < 0 || s->r->beyond == beyond)
-		return rc;
-	if (s->log->tolerant || s->r->beyond <= s->log->settings.next)
-		rc = accept_hole(s, rows, rows);
-	if (rc != 0)
-		return rc < 0 ? rc : 0;
-	rc = sc_walk_damage(s->log, name, begin, s->r->state.next - 1, s->err);
-	return rc == SC_E_DATA ? sc_hole_advise(s->log, s->err) : rc;
-}
-
-/* The journal in use: every block checked. */
-static int scan_tail(struct scan *s, int fd)
+/* The active journal from the end of the state on: every block checked, up to the offset BELOW. */
+static int scan_commits(struct scan *s, uint64_t below)
 {
 	struct sc_state *state = &s->r->state;
 	struct sc_walk walk;
 	struct sc_block block;
 	const char *data;
-	struct stat st;
-	int rc;
+	int rc = sc_walk_open(&walk, s->log, state->journal, state->end, INT64_MAX, CHUNK, s->err);
 
-	if (fstat(fd, &st) < 0)
-		return sc_err_sys(s->err, SC_E_IO, errno, "cannot examine a journal");
 	s->pending = *state;
-	s->r->tail = 0;
-	sc_walk_init(&walk);
-	sc_walk_start(&walk, s->log, state->journal, fd, state->end, (uint64_t)st.st_size, CHUNK);
-	for (;;) {
+	while (rc >= 0) {
 		uint64_t at = walk.pos;
 
 		rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, s->err);
-		if (rc != 1 || !chains(&s->pending, state, &block))
+		if (rc != 1 || !chains(&s->pending, state, &block) || block.last >= below)
 			break;
 		rc = take_block(s, at, &block, data);
-		if (rc < 0)
-			break;
 	}
-	sc_walk_done(&walk);
-	if (rc < 0 && rc != SC_E_DATA)
-		return rc;
-	return check_behind(s, fd, state->journal, state->end, (uint64_t)st.st_size);
+	sc_walk_close(&walk);
+	sc_bytes_clear(&s->exts);
+	sc_bytes_clear(&s->places);
+	return rc < 0 && rc != SC_E_DATA ? rc : 0;
+}
+
+/* The state stands before damage in JOURNAL. If FIRST is not 0, the rows up to LAST are lost. */
+static void note_damage(struct scan *s, uint64_t journal, uint64_t first, uint64_t last)
+{
+	const struct sc_state *state = &s->r->state;
+	struct damage *d = &s->damage;
+
+	if (!d->journal) {
+		d->journal = journal;
+		d->pos = journal == state->journal ? state->end : 0;
+		d->rows = state->rows;
+		d->next = state->next;
+	}
+	if (!d->first) {
+		d->first = first;
+		d->last = last;
+	}
+}
+
+/* Moves the state through a damaged part of the active journal, to END and the offset NEXT. */
+static int pass_damage(struct scan *s, uint64_t end, uint64_t next)
+{
+	struct sc_state *state = &s->r->state;
+	const struct sc_bounds bounds = { .end = end, .next.offset = next, .joined = true };
+	struct sc_measure m = { .at = *state, .exts = &s->exts };
+	int rc = sc_walk_measure(s->log, state->journal, &bounds, &m, s->err);
+
+	note_damage(s, state->journal, m.first, m.last);
+	*state = m.at;
+	state->end = end;
+	if (rc == 0)
+		rc = apply_exts(s, sc_bytes_span(&s->exts));
+	sc_bytes_clear(&s->exts);
+	return rc;
+}
+
+/* Were more rows acknowledged than the files have shown so far? */
+static bool is_behind(const struct scan *s)
+{
+	return s->known.next > s->r->state.next && s->known.rows > s->r->state.rows;
+}
+
+/* The state becomes the known one, whose counts are exact. */
+static void adopt_known(struct scan *s)
+{
+	struct sc_state *state = &s->r->state;
+
+	if (state->rows != s->known.rows)
+		note_damage(s, s->known.journal, MIN(state->next, s->known.last), s->known.last);
+	state->next = s->known.last + 1;
+	state->last = s->known.last;
+	state->rows = s->known.rows;
+	state->bytes = s->known.bytes;
+	state->commit = s->known.commit;
+	state->journal = s->known.journal;
+	state->end = s->known.end;
+	state->hash = s->known.hash;
+	state->last_us = s->known.last_us;
+}
+
+/* The rest of the active journal. */
+static int scan_tail(struct scan *s)
+{
+	struct sc_state *state = &s->r->state, found;
+	const uint64_t below = s->known.journal > state->journal ? s->known.journal : UINT64_MAX;
+	int rc = scan_commits(s, below);
+
+	if (rc == 0 && s->known.journal == state->journal && is_behind(s)) {
+		rc = pass_damage(s, s->known.end, s->known.last + 1);
+		adopt_known(s);
+		if (rc == 0)
+			rc = scan_commits(s, below);
+	}
+	found = *state;
+	if (rc == 0)
+		rc = sc_walk_end(s->log, state->journal, below, &found, &s->damage.beyond, s->err);
+	return rc == 0 && found.end > state->end ? pass_damage(s, found.end, found.next) : rc;
 }
 
 /* As sc_walk_anchor; one that does not fit the journal's name is none. */
@@ -262,172 +302,21 @@ static int foreign(struct scan *s, uint64_t name)
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }
 
-/* The last row up to END of a journal, where no row is behind it: with gaps, as a restore leaves
- * one, that is not the offset before the next journal. */
-static int find_last(struct scan *s, uint64_t name, uint64_t end)
+/* One segment: what its index says, which fits what came before it. */
+static int take_segment(void *arg, const struct sc_segment_info *info, struct sc_err *err)
 {
-	struct sc_state intact = s->r->state;
-	int rc = sc_walk_measure(s->log, name, end, &intact, s->err);
-
-	if (intact.end == end)
-		s->r->state.last = intact.last;
-	return rc == SC_E_NOLOG ? 0 : rc;
-}
-
-/* Does the anchor of journal NAME fit what came before it? *RET_END is where that ends. */
-static int check_anchor(struct scan *s, uint64_t name, const struct sc_block *block,
-			const struct sc_anchor *a, const struct prior *prior, uint64_t *ret_end)
-{
-	const struct sc_state *state = &s->r->state;
-	struct sc_state intact = *state;
+	struct scan *s = arg;
+	struct sc_state *state = &s->sealed;
+	struct sc_sealed entry;
+	char path[PATH_MAX];
 	int rc;
 
-	*ret_end = a->prev_end;
-	if (!sc_span_is(a->stream_id, s->log->settings.stream_id))
-		return foreign(s, name);
-	if (!prior->name && a->rows > state->floor_rows)
-		return missing(s, a->prev_journal, "it is missing", state->floor_rows, a->rows);
-	if (prior->name && (a->prev_journal != prior->name || prior->size < a->prev_end)) {
-		rc = prior->sealed
-			     ? 0
-			     : sc_walk_measure(s->log, prior->name, prior->size, &intact, s->err);
-		*ret_end = intact.end;
-		return rc < 0 ? rc
-			      : missing(s, a->prev_journal,
-					a->prev_journal != prior->name
-						? "it is missing"
-						: "it is shorter than the next journal records",
-					intact.rows, a->rows);
-	}
-	if (prior->sealed && (!sc_hash_same(&block->prev, &state->hash) || a->rows != state->rows))
-		return missing(s, name, "it does not follow the last segment", state->rows,
-			       a->rows);
-	return 0;
-}
-
-/* Then the state moves to it. */
-static int take_anchor(struct scan *s, uint64_t name, const struct sc_block *block,
-		       const struct sc_anchor *a, const struct prior *prior)
-{
-	struct sc_state *state = &s->r->state;
-	struct sc_place place = { name, 0, a->rows, a->bytes, block->appended_us };
-	struct sc_journal_entry done = { .rows = state->rows, .bytes = state->bytes };
-	int rc = check_anchor(s, name, block, a, prior, &done.end);
-
-	if (rc < 0)
-		return rc;
-	if (prior->name && !prior->sealed)
-		rc = put_journal(s, prior->name, &done);
-	state->next = block->first;
-	if (!prior->sealed)
-		state->last = block->first - 1; /* or lower, where offsets have a gap */
-	state->rows = a->rows;
-	state->bytes = a->bytes;
-	state->journal = name;
-	state->end = sc_block_size(block);
-	state->hash = block->hash;
-	state->last_us = block->appended_us;
-	state->commit = block->commit;
-	state->sparse_at = 0;
-	state->journals++;
-	return rc < 0 ? rc : put_place(s, name, &place);
-}
-
-/* One journal: its anchor, and if it is the last one all of it. */
-static int scan_journal(struct scan *s, uint64_t name, bool last, struct prior *prior)
-{
-	struct sc_block block = { .first = 0 };
-	struct sc_anchor anchor = { .rows = 0 };
-	struct sc_walk walk;
-	struct sc_span exts = { NULL, 0 };
-	struct stat st;
-	int rc = read_anchor(s, name, &block, &anchor, &walk, &exts);
-
-	if (rc == 0)
-		rc = sc_walk_damage(s->log, name, 0, s->r->state.next ? s->r->state.next - 1 : 0,
-				    s->err);
-	if (rc == 1)
-		rc = take_anchor(s, name, &block, &anchor, prior);
-	if (rc == 0 && fstat(walk.fd, &st) < 0)
-		rc = sc_err_sys(s->err, SC_E_IO, errno, "cannot examine a journal");
-	if (rc == 0)
-		*prior = (struct prior){ name, (uint64_t)st.st_size, false };
-	if (rc == 0)
-		rc = last ? apply_exts(s, exts) : learn_schemas(s, exts);
-	if (rc == 0 && last)
-		rc = scan_tail(s, walk.fd);
-	if (rc == 0 && last && anchor.prev_journal && s->r->state.next == name &&
-	    s->r->state.last + 1 == name)
-		rc = find_last(s, anchor.prev_journal, anchor.prev_end);
-	if (rc == 0 && last) {
-		struct sc_journal_entry entry = { 0, anchor.rows, anchor.bytes };
-
-		rc = put_journal(s, name, &entry);
-	}
-	sc_walk_close(&walk);
-	return rc;
-}
-
-/* 1: journal NAME has no whole anchor, so it may be one that was being made; 0: it has. */
-static int anchor_is_torn(struct scan *s, uint64_t name)
-{
-	struct sc_block block;
-	struct sc_anchor anchor;
-	struct sc_walk walk;
-	struct sc_span exts;
-	int rc = read_anchor(s, name, &block, &anchor, &walk, &exts);
-
-	sc_walk_close(&walk);
-	return rc < 0 ? rc : !rc;
-}
-
-/* It was being made when the machine stopped: no row of it can have been acknowledged. */
-static int scan_torn(struct scan *s, uint64_t name)
-{
-	struct stat st;
-	int fd = -1, rc = sc_journal_open(s->log, name, false, &fd, s->err);
-
-	if (rc < 0)
-		return rc;
-	rc = fstat(fd, &st) == 0 ? check_behind(s, fd, name, 0, (uint64_t)st.st_size)
-				 : sc_err_sys(s->err, SC_E_IO, errno, "cannot examine a journal");
-	if (rc == 0)
-		s->r->torn = name;
-	close(fd);
-	return rc;
-}
-
-static int segment_lost(struct scan *s, const struct sc_sealed *next)
-{
-	const struct sc_state *state = &s->r->state;
-	char path[PATH_MAX];
-	int rc = accept_hole(s, state->segments ? state->rows : state->floor_rows,
-			     next->rows_before);
-
-	if (rc != 0)
-		return rc;
-	sc_log_segment_path(s->log, next, path);
-	sc_err_set(s->err, SC_E_DATA, "cannot open the log",
-		   "rows from offset %llu on are missing before it",
-		   (unsigned long long)(state->segments ? state->next : state->floor));
-	return refuse_hole(s, "segment", path);
-}
-
-/* One segment: what its index says, which fits what came before it. */
-static int take_segment(struct scan *s, const struct sc_segment_info *info)
-{
-	struct sc_state *state = &s->r->state;
-	struct sc_sealed entry;
-
 	sc_tier_note(info, &entry);
-	if (state->segments ? entry.rows_before != state->rows ||
-				      !sc_hash_same(&info->tie.before, &state->hash)
-			    : entry.rows_before > state->floor_rows) {
-		int rc = segment_lost(s, &entry);
-
-		if (rc < 0)
-			return rc;
-	}
+	sc_log_segment_path(s->log, &entry, path);
+	rc = check_join(s, entry.rows_before, &info->tie.before, "segment", path);
+	if (rc < 0)
+		return rc;
+	s->sealed_first = entry.first;
 	state->segments++;
 	state->sealed_next = state->next = entry.next;
 	state->sealed_rows += entry.rows;
@@ -439,73 +328,300 @@ static int take_segment(struct scan *s, const struct sc_segment_info *info)
 	state->last_us = entry.last_us;
 	state->hash = info->tie.after;
 	state->commit = info->tie.commit;
-	s->sealed = (struct prior){ info->tie.journal, info->tie.journal_end, true };
+	state->journal = info->tie.journal;
+	state->end = info->tie.journal_end;
 	if (!s->r->txn)
 		return 0;
-	return sc_index_put(s->r->txn, SC_T_SEGMENTS, entry.first, &entry, sizeof(entry), s->err);
+	return sc_index_put(s->r->txn, SC_T_SEGMENTS, entry.first, &entry, sizeof(entry), err);
 }
 
-/* The segments in order; those that another one covers, or that the floor has passed, are left
- * out. */
-static int scan_segments(struct scan *s)
+/* Without an intact anchor, the last segment has the sources and producers. */
+static int take_checkpoint(struct scan *s)
 {
-	struct sc_tier_names names = { .items = NULL };
-	int rc = sc_tier_list(s->log, &names, s->err);
+	struct sc_tier *tier = NULL;
+	int rc;
 
-	for (size_t i = 0; rc == 0 && i < names.count; i++) {
-		const struct sc_tier_name *n = &names.items[i];
-		struct sc_tier *tier = NULL;
-
-		if (n->covered || n->last < s->r->state.floor)
-			continue;
-		rc = sc_tier_open(s->log, n->first, n->last, &tier, s->err);
-		if (sc_hole_skips(s->log, rc)) {
-			rc = 0;
-			continue;
-		}
-		if (rc == SC_E_DATA)
-			sc_hole_advise(s->log, s->err);
-		if (rc == 0)
-			rc = take_segment(s, sc_segment_info(tier->segment));
-		sc_tier_close(tier);
-		s->r->sealed_last = n->last;
-	}
-	sc_tier_list_done(&names);
+	if (!s->sealed.segments)
+		return 0;
+	rc = sc_tier_open(s->log, s->sealed_first, s->sealed.last, &tier, s->err);
+	if (rc == 0)
+		rc = apply_exts(s, sc_segment_info(tier->segment)->tie.checkpoint);
+	sc_tier_close(tier);
 	return rc;
 }
 
-static int no_journal(struct scan *s, const char *reason)
+/* 1: journal NAME has an intact anchor; 0. If it is the ACTIVE one, the state moves there. */
+static int take_anchor(struct scan *s, uint64_t name, bool active)
 {
-	sc_err_set(s->err, SC_E_DATA, "cannot open", "%s", reason);
+	struct sc_state *state = &s->r->state;
+	struct sc_block block = { .first = 0 };
+	struct sc_anchor anchor = { .rows = 0 };
+	struct sc_span exts = { NULL, 0 };
+	struct sc_walk walk;
+	int intact = read_anchor(s, name, &block, &anchor, &walk, &exts), rc = intact;
+
+	if (intact == 1 && !sc_span_is(anchor.stream_id, s->log->settings.stream_id))
+		rc = foreign(s, name);
+	else if (intact == 1)
+		rc = active ? apply_exts(s, exts) : learn_schemas(s, exts);
+	sc_walk_close(&walk);
+	if (intact == 1 && active) {
+		state->next = state->journal = name;
+		state->last = name - 1; /* or lower, where offsets have a gap */
+		state->rows = anchor.rows;
+		state->bytes = anchor.bytes;
+		state->end = sc_block_size(&block);
+		state->hash = block.hash;
+		state->last_us = block.appended_us;
+		state->commit = block.commit;
+	}
+	return rc < 0 ? rc : intact;
+}
+
+/* A journal after the last intact anchor. Without rows, it was being made when the machine stopped. */
+static int scan_unanchored(struct scan *s, uint64_t name)
+{
+	struct sc_state *state = &s->r->state, found = { .next = name };
+	int rc = sc_walk_end(s->log, name, UINT64_MAX, &found, NULL, s->err);
+
+	if (s->known.journal < name && is_behind(s))
+		adopt_known(s);
+	if (rc < 0 || (found.next == name && !(s->known.journal == name && is_behind(s)))) {
+		s->r->torn = name;
+		return rc;
+	}
+	note_damage(s, name, state->next < name ? state->next : 0, name - 1);
+	if (state->next < name && s->known.journal < name)
+		state->rows += name - state->next; /* at most so many are lost before it */
+	state->journal = state->next = name;
+	state->end = 0;
+	return scan_tail(s);
+}
+
+static int refuse_damage(struct scan *s)
+{
+	const struct damage *d = &s->damage;
+	char path[PATH_MAX];
+
+	sc_journal_path(s->log, d->journal, path);
+	if (d->first && d->last == s->known.last) {
+		sc_err_set(s->err, SC_E_DATA, "cannot open",
+			   "rows up to offset %llu were acknowledged, but the journals end at %llu",
+			   (unsigned long long)d->last, (unsigned long long)d->first - 1);
+		sc_err_field_u64(s->err, "last_good", d->first - 1);
+	} else {
+		sc_walk_damage(s->log, d->journal, d->pos, d->next - 1, s->err);
+	}
+	if (d->first)
+		sc_err_range(s->err, d->first, d->last);
+	return refuse(s, "journal", path);
+}
+
+/* The rows below NEXT that the files lack are lost, but their offsets are not used again. */
+static void give_up(struct scan *s, uint64_t next)
+{
+	if (s->log->settings.next < next) {
+		s->log->settings.next = next;
+		s->r->settings_changed = true;
+	}
+}
+
+/* The end of the log is damaged. HAS_CHECKPOINT: a file before that had the sources and producers. */
+static int accept_damage(struct scan *s, bool has_checkpoint)
+{
+	const struct damage *d = &s->damage;
+	struct sc_settings *settings = &s->log->settings;
+	const uint64_t next = MAX(s->r->state.next, d->beyond);
+	/* An older reindex recorded the damage as an empty hole, and started no journal. */
+	const bool was_accepted = next <= settings->next &&
+				  sc_hole_accepted(s->log, d->rows, d->rows);
+
+	s->r->needs_journal = true;
+	if (!d->first && has_checkpoint)
+		return 0;
+	/* A copy on a read-only disk may have an index.state that is newer than its journal. */
+	if (!s->r->txn && s->log->mode == SC_LOG_READ && d->last == s->known.last && d->last)
+		return 0;
+	if (!s->log->tolerant && !was_accepted)
+		return refuse_damage(s);
+	give_up(s, next);
+	if (!was_accepted)
+		return 0;
+	s->r->settings_changed = true;
+	return sc_pair_list_add(&settings->holes, d->rows, s->r->state.rows, s->err);
+}
+
+/* No journal has an anchor or a row. A new one is safe only if the old one is known to be empty. */
+static int accept_no_journal(struct scan *s, bool has_checkpoint)
+{
+	struct sc_state *state = &s->r->state;
+	const bool was_empty = s->known.next && s->known.rows == state->rows;
+	bool looks_empty = false;
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_journal_path(s->log, s->r->torn, path);
+	if (s->r->torn && stat(path, &st) == 0) /* it still has its preallocated zeros */
+		looks_empty = st.st_size >= SC_JOURNAL_MIN && s->r->torn == state->next;
+	s->r->needs_journal = true;
+	if ((was_empty && has_checkpoint) || ((was_empty || looks_empty) && s->log->tolerant))
+		return 0;
+	sc_err_set(s->err, SC_E_DATA, "cannot open", "it has no %sjournal%s",
+		   s->r->torn ? "intact " : "", state->segments ? " after its segments" : "");
+	if (was_empty || looks_empty)
+		return refuse(s, "log", s->log->path);
 	sc_log_err(s->log, s->err);
 	sc_err_next(s->err, "restore the files in its journal/ directory");
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }
 
+/* Finds the end of the log in the COUNT journals that are not sealed. */
+static int scan_end(struct scan *s, const uint64_t *names, size_t count)
+{
+	size_t anchored = 0; /* the journals up to the last intact anchor */
+	bool has_checkpoint;
+	int rc = 0;
+
+	for (size_t i = 0; rc >= 0 && i < count; i++)
+		if ((rc = take_anchor(s, names[i], false)) == 1)
+			anchored = i + 1;
+	has_checkpoint = anchored || s->sealed.segments || !s->sealed.rows;
+	if (rc >= 0)
+		rc = anchored ? take_anchor(s, names[anchored - 1], true) : take_checkpoint(s);
+	if (rc >= 0 && anchored)
+		rc = scan_tail(s);
+	for (size_t i = anchored; rc >= 0 && i < count; i++)
+		rc = scan_unanchored(s, names[i]);
+	if (rc < 0)
+		return rc;
+	if (is_behind(s))
+		adopt_known(s);
+	if (s->damage.journal)
+		return accept_damage(s, has_checkpoint);
+	return anchored ? 0 : accept_no_journal(s, has_checkpoint);
+}
+
+/* Does log.json accept a loss among the rows between the counts FROM and TO? */
+static bool has_hole(const struct scan *s, uint64_t from, uint64_t to)
+{
+	const struct sc_pair_list *holes = &s->log->settings.holes;
+
+	for (size_t i = 0; i < holes->count; i++)
+		if (holes->items[i][0] < to && holes->items[i][1] > from)
+			return true;
+	return false;
+}
+
+/*
+ * Reads a finished journal, which begins at START, if its holes must be accepted or confirmed, or if
+ * it has the log's last row.
+ */
+static int inspect_journal(struct scan *s, const struct sc_place *start,
+			   const struct sc_bounds *bounds)
+{
+	struct sc_state *state = &s->r->state;
+	struct sc_measure m = { .at = { .next = start->journal, .rows = start->rows } };
+	const bool has_last = bounds->next.rows == state->rows && start->rows < state->rows;
+	int rc;
+
+	if (!s->log->tolerant && !has_last && !has_hole(s, start->rows, bounds->next.rows))
+		return 0;
+	rc = sc_walk_measure(s->log, start->journal, bounds, &m, s->err);
+	if (rc == 0 && has_last && m.at.last)
+		state->last = m.at.last;
+	if (rc < 0 || !m.lost_to)
+		return rc;
+	/* The rows after the last damage are counted, but those in it are estimates. */
+	return note_hole(s, m.lost_from,
+			 bounds->next.rows - MIN(m.at.rows - m.lost_to, bounds->next.rows));
+}
+
+/* The first journal follows the last segment, or is partly in it. */
+static int check_first(struct scan *s, struct sc_place *start)
+{
+	char path[PATH_MAX];
+	struct sc_block block;
+	struct sc_anchor anchor;
+	struct sc_walk walk;
+	struct sc_span exts;
+	int rc = read_anchor(s, start->journal, &block, &anchor, &walk, &exts);
+
+	sc_walk_close(&walk);
+	if (rc < 0 || start->journal < s->sealed.sealed_next)
+		return MIN(rc, 0);
+	if (rc == 0 && start->journal == s->sealed.next) { /* better than an estimate */
+		start->rows = s->sealed.rows;
+		start->bytes = s->sealed.bytes;
+	}
+	sc_journal_path(s->log, start->journal, path);
+	return check_join(s, start->rows, rc == 1 ? &block.prev : NULL, "journal", path);
+}
+
+/* The entries of the journals up to the active one, and the holes between them. */
+static int index_journals(struct scan *s, const uint64_t *names, size_t count)
+{
+	struct sc_state *state = &s->r->state;
+	struct sc_place start, next;
+	struct sc_anchor anchor;
+	int rc = sc_find_start(s->log, state, names[0], &start, NULL, s->err);
+
+	if (rc == 0)
+		rc = check_first(s, &start);
+	if (state->segments && state->rows == s->sealed.rows)
+		state->last = s->sealed.last;
+	for (size_t i = 0; rc == 0; i++, start = next) {
+		struct sc_journal_entry entry = { 0, start.rows, start.bytes };
+		const uint64_t name = names[i];
+		struct sc_bounds b = { .following = i + 1 < count ? names[i + 1] : 0 };
+
+		state->journals++;
+		rc = put_place(s, name, &start);
+		if (rc == 0 && name < state->journal && b.following)
+			rc = sc_find_end(s->log, name, b.following, &entry.end, s->err);
+		if (rc == 0)
+			rc = put_journal(s, name, &entry);
+		if (rc < 0 || name == state->journal || !b.following)
+			break;
+		rc = sc_find_start(s->log, state, b.following, &next, &anchor, s->err);
+		if (rc < 0)
+			break;
+		b.end = entry.end;
+		b.next = (struct sc_log_point){ b.following, next.rows, next.bytes, 0 };
+		b.joined = anchor.prev_journal == name;
+		rc = inspect_journal(s, &start, &b);
+	}
+	return rc;
+}
+
 /* The journals in order; those that were sealed, or that the floor has passed, are left out. */
 static int scan_journals(struct scan *s, const struct sc_names *names)
 {
-	struct prior prior = s->sealed;
-	size_t from = 0, to = names->count;
-	int rc = 0, torn = 0;
+	struct sc_state *state = &s->r->state;
+	const uint64_t *items = names->items;
+	size_t from = 0, count = names->count;
+	int rc;
 
-	while (from < to && names->items[from] <= s->r->sealed_last)
+	while (from < count && s->sealed.segments && items[from] <= s->sealed.last)
 		from++;
-	if (from == to)
-		return no_journal(s, "it has no journal after its segments");
-	if (from + 1 < to)
-		torn = anchor_is_torn(s, names->items[to - 1]);
-	if (torn < 0)
-		return torn;
-	to -= (size_t)
-		torn; /* then the one before is in use after all, also when its rows are trimmed */
-	while (from + 1 < to && names->items[from + 1] <= s->r->state.floor)
+	/* A damaged journal is sealed in several parts. */
+	if (from && from < count && items[from - 1] == s->sealed.journal &&
+	    s->sealed.next < items[from])
+		from--;
+	rc = scan_end(s, from < count ? items + from : NULL, count - from);
+	if (rc == 0 && s->known.next > state->next)
+		give_up(s, s->known.next);
+	if (rc < 0 || (s->r->needs_journal && s->r->txn))
+		return rc;
+	if (s->r->needs_journal && !s->damage.journal) {
+		state->journal = state->next;
+		state->end = 0;
+	}
+	s->log->active = state->journal;
+	while (from + 1 < count && items[from + 1] <= MIN(state->floor, state->journal))
 		from++;
-	for (size_t i = from; rc == 0 && i < to; i++)
-		rc = scan_journal(s, names->items[i], i + 1 == to, &prior);
-	if (rc == 0 && torn)
-		rc = scan_torn(s, names->items[to]);
-	return rc;
+	return from < count && items[from] <= state->journal
+		       ? index_journals(s, items + from, count - from)
+		       : 0;
 }
 
 /* Sets the offset and time of the first row that is held. */
@@ -513,16 +629,21 @@ static int find_first(struct sc_log *log, struct sc_state *state, struct sc_err 
 {
 	struct sc_found found = { .offset = 0 };
 	struct sc_spot spot;
-	int rc = sc_find_spot(log, state->floor, &spot, err);
+	int rc;
 
-	while (rc == 1 &&
-	       (rc = sc_find_row_in(log, state, state->floor, &spot, &found, err)) == SC_E_NOLOG)
-		rc = sc_find_moved(log, state->floor, &spot, err);
+	do {
+		const uint64_t offset = MAX(state->floor, found.lost.to.offset);
+
+		rc = sc_find_spot(log, offset, &spot, err);
+		while (rc == 1 &&
+		       (rc = sc_find_row_in(log, state, offset, &spot, &found, err)) == SC_E_NOLOG)
+			rc = sc_find_moved(log, offset, &spot, err);
+	} while (rc == 1 && found.lost.absent);
 	if (rc == 1 && found.offset < state->next) {
 		state->first = found.offset;
 		state->first_us = found.block.appended_us;
 	}
-	return rc < 0 ? rc : 0;
+	return rc < 0 && rc != SC_E_DATA ? rc : 0;
 }
 
 /* The holes that were found replace those of log.json, so a healed one is forgotten. */
@@ -537,39 +658,55 @@ static void note_holes(struct scan *s)
 	s->holes = old;
 }
 
+static void read_known(struct scan *s)
+{
+	struct sc_record record;
+	char path[PATH_MAX];
+	int fd;
+
+	sc_log_file(s->log, path, SC_STATE_FILE);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0 && sc_record_read(fd, &record) &&
+	    !strncmp(record.stream_id, s->log->settings.stream_id, sizeof(record.stream_id)))
+		s->known = record.state;
+	sc_close(&fd);
+}
+
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 {
+	const struct sc_floor floor = log->settings.floor;
 	struct scan s = { .log = log, .r = r, .err = err };
 	struct sc_names names = { NULL, 0 };
-	int rc = sc_journal_list(log, &names, NULL, err);
+	int rc;
 
+	read_known(&s);
+	rc = sc_journal_list(log, &names, NULL, err);
 	if (rc < 0)
 		return rc;
-	sc_bytes_init(&s.exts, 64u << 20);
+	sc_bytes_init(&s.exts, SC_JOURNAL_MAX);
 	sc_bytes_init(&s.places, 64u << 20);
-	memset(&r->state, 0, sizeof(r->state));
-	r->torn = r->beyond = r->sealed_last = 0;
-	r->settings_changed = false;
-	r->state.floor = log->settings.floor.offset;
-	r->state.floor_rows = log->settings.floor.rows;
-	r->state.floor_bytes = log->settings.floor.bytes;
-	rc = names.count ? scan_segments(&s) : no_journal(&s, "it has no journal");
+	log->active = r->tail = r->torn = 0;
+	r->needs_journal = false;
+	r->state = s.sealed = (struct sc_state){
+		.next = floor.offset,
+		.rows = floor.rows,
+		.bytes = floor.bytes,
+		.floor = floor.offset,
+		.floor_rows = floor.rows,
+		.floor_bytes = floor.bytes,
+		.hash = sc_block_genesis(log->settings.stream_id),
+	};
+	rc = sc_tier_each(log, take_segment, &s, err);
+	r->state = s.sealed;
 	if (rc == 0)
 		rc = scan_journals(&s, &names);
-	if (rc == 0 && r->beyond > r->state.next) {
-		/*
-		 * by hand: what stands behind the damage is left as it is, and its offsets are
-		 * not given again
-		 */
-		sc_recover_give_up(log, r, r->beyond);
-		r->state.suspect = 1;
-	}
-	if (rc == 0)
-		note_holes(&s);
 	if (rc == 0 && r->state.next < log->settings.next)
 		r->state.next = log->settings.next; /* what was left out and never given */
-	if (rc == 0 && r->state.rows > r->state.floor_rows && r->state.floor < r->state.next)
-		rc = find_first(log, &r->state, err);
+	if (rc == 0 && !(r->needs_journal && r->txn)) {
+		note_holes(&s);
+		if (r->state.rows > r->state.floor_rows && r->state.floor < r->state.next)
+			rc = find_first(log, &r->state, err);
+	}
 	free(s.holes.items);
 	sc_bytes_done(&s.exts);
 	sc_bytes_done(&s.places);
@@ -577,18 +714,26 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 	return rc;
 }
 
-void sc_recover_give_up(struct sc_log *log, struct sc_recovery *r, uint64_t next)
+int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 {
-	r->state.next = next;
-	if (log->settings.next < next) {
-		log->settings.next = next;
-		r->settings_changed = true;
-	}
+	/* The new anchor must not count a commit that is only in the page cache. */
+	int rc = sc_journal_use(log, &r->state, NULL) == 0 ? sc_journal_sync(log, err) : 0;
+
+	sc_journal_leave_out(log, &r->state);
+	sc_bytes_clear(&log->ext);
+	if (rc == 0 && r->torn && r->torn != r->state.next)
+		rc = sc_journal_remove(log, r->torn, err);
+	if (rc == 0)
+		rc = sc_source_checkpoint(r->txn, &log->ext, err);
+	if (rc == 0)
+		rc = sc_journal_begin(log, &r->state, sc_bytes_span(&log->ext), err);
+	sc_journal_close(log);
+	return rc;
 }
 
-/* Does one of the index's segments hold all of it, and is not it? Or is it below the floor? */
-static bool is_spare(const struct sc_tier_name *n, const struct sc_sealed *items, size_t count,
-		     uint64_t floor)
+/* Does one of the index's segments cover it, and is not it? Or is it below the floor? */
+static bool is_covered(const struct sc_tier_name *n, const struct sc_sealed *items, size_t count,
+		       uint64_t floor)
 {
 	for (size_t i = 0; i < count; i++)
 		if (items[i].first <= n->first && items[i].last >= n->last)
@@ -600,23 +745,31 @@ static bool is_spare(const struct sc_tier_name *n, const struct sc_sealed *items
  * Best effort, since it is in nobody's way. The index says what is held, not a new look at the
  * folder: a compaction may be giving its file a name just now.
  */
-void sc_recover_sweep(struct sc_log *log, const struct sc_recovery *r)
+void sc_recover_sweep(struct sc_log *log, const struct sc_state *state)
 {
 	struct sc_tier_names tiers = { .items = NULL };
 	struct sc_names names = { NULL, 0 };
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
 
-	if (log->tolerant || !r->state.segments || sc_tier_list(log, &tiers, NULL) < 0)
+	if (log->tolerant || !state->segments || sc_tier_list(log, &tiers, NULL) < 0)
 		return;
-	if (sc_tier_held(log, &items, &count, NULL) == 0 && tiers.count > count)
-		for (size_t i = 0; i < tiers.count; i++)
-			if (is_spare(&tiers.items[i], items, count, r->state.floor))
-				sc_tier_remove(log, tiers.items[i].first, tiers.items[i].last,
-					       NULL);
+	sc_tier_held(log, &items, &count, NULL);
+	for (size_t i = 0; count && tiers.count > count && i < tiers.count; i++) {
+		const struct sc_tier_name *n = &tiers.items[i];
+
+		if (is_covered(n, items, count, state->floor) &&
+		    sc_hole_spares_segment(log, state, n->first, n->last))
+			sc_tier_remove(log, n->first, n->last, NULL);
+	}
 	sc_journal_list(log, &names, NULL, NULL);
-	for (size_t i = 0; i < names.count && names.items[i] <= r->sealed_last; i++)
-		sc_journal_remove(log, names.items[i], NULL);
+	for (size_t i = 0; i < names.count && names.items[i] < state->sealed_next; i++) {
+		uint64_t end, next;
+
+		if (sc_find_journal(log, state, names.items[i], &end, &next, NULL) == SC_E_NOLOG &&
+		    sc_hole_spares_journal(log, state, names.items[i]))
+			sc_journal_remove(log, names.items[i], NULL);
+	}
 	free(items);
 	sc_journal_list_done(&names);
 	sc_tier_list_done(&tiers);

@@ -1,4 +1,8 @@
-/* table.c: the tables of the index and their entries, within the caller's transaction. */
+/*
+ * table.c: the tables of the index and their entries, within the caller's transaction.
+ *
+ * LMDB has no checksums, so the sum of a hash of each entry is stored beside the state.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -9,6 +13,13 @@
 #define INDEX_SIZE_MAX (8ull << 30)
 #define INDEX_SIZE_MIN (16ull << 20)
 #define LIMIT_SHARE 256
+#define STATE_KEY SC_SPAN("state")
+#define SUM_KEY SC_SPAN("sum")
+
+struct sum {
+	uint64_t change; /* of the state that it is valid for: older programs do not update it */
+	uint64_t value;
+};
 
 static const char *const tables[] = { "state",     "blocks",   "journals", "sources",
 				      "producers", "segments", NULL };
@@ -47,10 +58,96 @@ struct sc_span sc_u64_key(const uint64_t *key)
 	return sc_span((const char *)key, sizeof(*key));
 }
 
+static uint64_t entry_hash(int table, struct sc_span key, struct sc_span value)
+{
+	return XXH3_64bits_withSeed(value.data, value.len,
+				    XXH3_64bits_withSeed(key.data, key.len, (uint64_t)table));
+}
+
+static int put_sum(struct sc_kv_txn *txn, const struct sum *sum, struct sc_err *err)
+{
+	return sc_kv_put(txn, SC_T_STATE, SUM_KEY, sc_span((const char *)sum, sizeof(*sum)), err);
+}
+
+/* Replaces the entry KEY, if there is one, with HASH in the sum. */
+static int update_sum(struct sc_kv_txn *txn, int table, struct sc_span key, uint64_t hash,
+		      struct sc_err *err)
+{
+	struct sum sum = { 0, 0 };
+	struct sc_span old;
+	int rc = sc_index_get(txn, SC_T_STATE, SUM_KEY, &sum, sizeof(sum), err);
+
+	if (rc >= 0)
+		rc = sc_kv_get(txn, table, key, &old, err);
+	if (rc < 0)
+		return rc;
+	sum.value += hash - (rc == 1 ? entry_hash(table, key, old) : 0);
+	return put_sum(txn, &sum, err);
+}
+
+static int put_entry(struct sc_kv_txn *txn, int table, struct sc_span key, const void *entry,
+		     size_t size, struct sc_err *err)
+{
+	const struct sc_span value = sc_span(entry, size);
+	int rc = update_sum(txn, table, key, entry_hash(table, key, value), err);
+
+	return rc < 0 ? rc : sc_kv_put(txn, table, key, value, err);
+}
+
 int sc_index_put(struct sc_kv_txn *txn, int table, uint64_t key, const void *entry, size_t size,
 		 struct sc_err *err)
 {
-	return sc_kv_put(txn, table, sc_u64_key(&key), sc_span(entry, size), err);
+	return put_entry(txn, table, sc_u64_key(&key), entry, size, err);
+}
+
+int sc_index_delete(struct sc_kv_txn *txn, int table, struct sc_span key, struct sc_err *err)
+{
+	int rc = update_sum(txn, table, key, 0, err);
+
+	return rc < 0 ? rc : sc_kv_del(txn, table, key, err);
+}
+
+int sc_index_put_state(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err)
+{
+	struct sum sum;
+	int rc = sc_index_get(txn, SC_T_STATE, SUM_KEY, &sum, sizeof(sum), err);
+
+	if (rc == 1 && sum.change + 1 == state->change) {
+		sum.change = state->change;
+		rc = put_sum(txn, &sum, err);
+	}
+	if (rc < 0)
+		return rc;
+	return sc_kv_put(txn, SC_T_STATE, STATE_KEY, sc_span((const char *)state, sizeof(*state)),
+			 err);
+}
+
+int sc_index_get_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct sc_err *err)
+{
+	int rc = sc_index_get(txn, SC_T_STATE, STATE_KEY, ret_state, sizeof(*ret_state), err);
+
+	if (rc == 0)
+		return sc_err_set(err, SC_E_DATA, "cannot read the index", "it contains no state");
+	return rc < 0 ? rc : 0;
+}
+
+int sc_index_check_entries(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err)
+{
+	struct sum sum;
+	int rc = sc_index_get(txn, SC_T_STATE, SUM_KEY, &sum, sizeof(sum), err);
+
+	if (rc != 1 || sum.change != state->change)
+		return rc < 0 ? rc : 1;
+	for (int table = SC_T_BLOCKS; rc >= 0 && table <= SC_T_SEGMENTS; table++) {
+		struct sc_kv_scan scan = { .txn = txn, .table = table };
+
+		/* A corrupt size must not lead outside the file. */
+		while ((rc = sc_kv_scan_next(&scan, err)) == 1 && scan.key.len <= SC_NAME_MAX &&
+		       scan.value.len <= sizeof(struct sc_sealed))
+			sum.value -= entry_hash(table, scan.key, scan.value);
+		sc_kv_scan_done(&scan);
+	}
+	return rc < 0 ? rc : sum.value == 0;
 }
 
 int sc_index_get(struct sc_kv_txn *txn, int table, struct sc_span key, void *ret_entry, size_t size,
@@ -97,7 +194,7 @@ int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t 
 
 		if (rc != 1 || lowest >= offset)
 			return rc < 0 ? rc : 0;
-		rc = sc_kv_del(txn, table, sc_u64_key(&lowest), err);
+		rc = sc_index_delete(txn, table, sc_u64_key(&lowest), err);
 		if (rc < 0)
 			return rc;
 	}
@@ -106,13 +203,11 @@ int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t 
 int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err)
 {
 	if (ext->kind == SC_EXT_SOURCE && ext->name.len)
-		return sc_kv_put(txn, SC_T_SOURCES, ext->name,
-				 sc_span((const char *)&ext->source_offset,
-					 sizeof(ext->source_offset)),
-				 err);
+		return put_entry(txn, SC_T_SOURCES, ext->name, &ext->source_offset,
+				 sizeof(ext->source_offset), err);
 	if (ext->kind == SC_EXT_PRODUCER && ext->name.len)
-		return sc_kv_put(txn, SC_T_PRODUCERS, ext->name,
-				 sc_span((const char *)&ext->producer, sizeof(ext->producer)), err);
+		return put_entry(txn, SC_T_PRODUCERS, ext->name, &ext->producer,
+				 sizeof(ext->producer), err);
 	return 0;
 }
 
@@ -242,7 +337,7 @@ static int forget_producers(struct sc_kv_txn *txn, uint64_t count, struct sc_err
 		memcpy(&producer, value.data, sizeof(producer));
 		memcpy(name, key.data, copy.len); /* a delete may move the page under the key */
 		if (producer.last < oldest) {
-			rc = sc_kv_del(txn, SC_T_PRODUCERS, copy, err);
+			rc = sc_index_delete(txn, SC_T_PRODUCERS, copy, err);
 			if (rc >= 0)
 				rc = sc_kv_cursor_seek(cursor, copy, &key, &value, err);
 		} else {

@@ -3,7 +3,7 @@
  *
  * A segment has its final name only once it is whole and synced, so a name alone says which rows
  * are there. What a seal or a compaction left when it died overlaps: the longer one counts, it was
- * made of the others.
+ * made of the others. One that cannot be opened counts as missing, and covers nothing.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -43,7 +43,7 @@ static int compare(const void *a, const void *b)
 static bool add_name(void *arg, const char *text)
 {
 	struct sc_tier_names *names = arg;
-	struct sc_tier_name name = { .covered = false };
+	struct sc_tier_name name = { .first = 0 };
 
 	if (SC_ARRAY_RESERVE(names->items, names->cap, names->count + 1) < 0)
 		return false;
@@ -58,7 +58,6 @@ int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, stru
 {
 	struct sc_tier_names names = { .items = NULL };
 	char path[PATH_MAX];
-	uint64_t covered = 0;
 	DIR *dir;
 	int rc;
 
@@ -75,11 +74,6 @@ int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, stru
 	}
 	if (names.count)
 		qsort(names.items, names.count, sizeof(*names.items), compare);
-	for (size_t i = 0; i < names.count; i++) {
-		names.items[i].covered = names.items[i].last <= covered;
-		if (!names.items[i].covered)
-			covered = names.items[i].last;
-	}
 	*ret_names = names;
 	return 0;
 }
@@ -125,7 +119,7 @@ int sc_tier_open(const struct sc_log *log, uint64_t first, uint64_t last, struct
 		rc = check_info(log, sc_segment_info(tier->segment), first, last, err);
 	if (rc == SC_E_DATA) {
 		rc = sc_segment_unreadable(tier->path, first, last, err);
-		rc = sc_log_or_gone(log, rc, err);
+		rc = sc_log_or_gone(log, sc_hole_advise_repair(log, rc, err), err);
 	}
 	if (rc < 0) {
 		sc_tier_close(tier);
@@ -170,7 +164,8 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 		   "the segment is missing; the last good offset is %llu",
 		   (unsigned long long)(first - 1));
 	sc_err_on(err, "file", path);
-	sc_hole_advise(log, err);
+	sc_hole_advise(log, SC_E_DATA, err);
+	sc_err_range(err, first, last);
 	sc_err_field_str(err, "file", path);
 	sc_err_field_u64(err, "last_good", first - 1);
 	return sc_log_or_gone(log, SC_E_DATA, err);
@@ -209,38 +204,61 @@ static int all_from_index(struct sc_log *log, struct sc_sealed **ret_items, size
 	return 0;
 }
 
-static int all_from_files(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
-			  struct sc_err *err)
+int sc_tier_each(const struct sc_log *log,
+		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
+		 void *arg, struct sc_err *err)
 {
 	struct sc_tier_names names = { .items = NULL };
-	struct sc_sealed *items;
-	size_t count = 0;
+	uint64_t next = log->settings.floor.offset;
 	int rc = sc_tier_list(log, &names, err);
 
-	if (rc < 0)
-		return rc;
-	items = sc_malloc((names.count + 1) * sizeof(*items));
-	if (!items)
-		rc = sc_err_nomem(err, "cannot list the segments");
 	for (size_t i = 0; rc == 0 && i < names.count; i++) {
 		const struct sc_tier_name *n = &names.items[i];
 		struct sc_tier *tier = NULL;
 
-		if (n->covered || n->last < log->settings.floor.offset)
+		if (n->last < next)
 			continue;
 		rc = sc_tier_open(log, n->first, n->last, &tier, err);
-		if (rc == 0)
-			sc_tier_note(sc_segment_info(tier->segment), &items[count++]);
-		rc = sc_hole_skips(log, rc) ? 0 : rc;
+		if (rc == 0) {
+			next = n->last + 1;
+			rc = each(arg, sc_segment_info(tier->segment), err);
+		} else if (rc == SC_E_DATA) {
+			rc = 0; /* the row counts of its neighbours show the hole */
+		}
 		sc_tier_close(tier);
 	}
 	sc_tier_list_done(&names);
+	return rc;
+}
+
+struct sealed_list {
+	struct sc_sealed *items;
+	size_t count, cap;
+};
+
+static int add_sealed(void *arg, const struct sc_segment_info *info, struct sc_err *err)
+{
+	struct sealed_list *list = arg;
+
+	if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
+		return sc_err_nomem(err, "cannot list the segments");
+	sc_tier_note(info, &list->items[list->count++]);
+	return 0;
+}
+
+static int all_from_files(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
+			  struct sc_err *err)
+{
+	struct sealed_list list = { sc_malloc(sizeof(*list.items)), 0, 1 };
+	int rc = list.items ? sc_tier_each(log, add_sealed, &list, err)
+			    : sc_err_nomem(err, "cannot list the segments");
+
 	if (rc < 0) {
-		free(items);
+		free(list.items);
 		return rc;
 	}
-	*ret_items = items;
-	*ret_count = count;
+	*ret_items = list.items;
+	*ret_count = list.count;
 	return 0;
 }
 

@@ -33,7 +33,7 @@ static int forget(struct sc_kv_txn *txn, struct sc_state *state, uint64_t keep, 
 					  sizeof(entry), err);
 		if (rc != 1 || entry.last >= state->floor)
 			return rc < 0 ? rc : 0;
-		rc = sc_kv_del(txn, SC_T_SEGMENTS, sc_u64_key(&entry.first), err);
+		rc = sc_index_delete(txn, SC_T_SEGMENTS, sc_u64_key(&entry.first), err);
 		if (rc < 0)
 			return rc;
 		state->segments--;
@@ -77,9 +77,14 @@ static int raise_floor(struct sc_log *log, struct sc_state *state, uint64_t befo
 
 	if (rc < 0)
 		return rc;
-	state->floor = before;
+	/* That row may be a lost one: counting it as trimmed would turn a hole into an offset gap. */
 	state->floor_rows = rc == 1 ? found.rows : state->rows;
 	state->floor_bytes = rc == 1 ? found.bytes : state->bytes;
+	if (rc == 1 && found.lost.absent)
+		rc = sc_find_held(log, state, before, false, &found, err);
+	if (rc < 0)
+		return rc;
+	state->floor = before;
 	state->first = rc == 1 ? found.offset : 0;
 	state->first_us = rc == 1 ? found.block.appended_us : 0;
 	log->settings.floor = (struct sc_floor){ before, state->floor_rows, state->floor_bytes };

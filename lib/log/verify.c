@@ -41,7 +41,8 @@ static int damaged(struct verify *v, const char *what)
 	sc_err_set(v->err, SC_E_DATA, "cannot verify",
 		   "in the block at byte %llu %s; the last good offset is %llu",
 		   (unsigned long long)v->at, what, (unsigned long long)last_good);
-	return sc_log_corrupt(v->err, "journal", path, v->at, last_good);
+	return sc_hole_advise(v->log, sc_log_corrupt(v->err, "journal", path, v->at, last_good),
+			      v->err);
 }
 
 void sc_log_proof_add(struct sc_log_proof *proof, XXH3_state_t *all, const struct sc_run *run)
@@ -239,7 +240,7 @@ static int check_segment(struct verify *v, const struct sc_sealed *entry)
 	info = sc_segment_info(tier->segment);
 	rc = check_tie(v, tier);
 	if (rc == 0)
-		rc = check_lines_of(v, tier);
+		rc = sc_hole_advise_repair(v->log, check_lines_of(v, tier), v->err);
 	if (rc == 0) {
 		v->chain = (struct sc_proof_state){
 			.begun = true,
@@ -255,6 +256,19 @@ static int check_segment(struct verify *v, const struct sc_sealed *entry)
 	}
 	sc_tier_close(tier);
 	return rc;
+}
+
+/* No file has the offsets from AT to below NEXT: are rows of the range lost there? */
+static int check_gap(struct verify *v, uint64_t at, uint64_t next)
+{
+	struct sc_err why;
+
+	if (at >= next || at > v->to || sc_hole_read(v->log, at, 0, &why) != SC_E_DATA ||
+	    !why.first || why.first >= next || why.first > v->to)
+		return 0;
+	if (v->err)
+		*v->err = why;
+	return SC_E_DATA;
 }
 
 /* The file that SPOT names. 1: it is the journal in use, read to its end. */
@@ -273,23 +287,10 @@ static int check_file(struct verify *v, const struct sc_spot *spot)
 		return rc;
 	if (v->journal == v->state.journal)
 		return 1;
+	rc = check_gap(v, v->chain.next > v->from ? v->chain.next : v->from, next);
 	if (v->chain.next < next && v->chain.next <= v->to)
 		v->chain.next = next; /* there is a gap */
-	return 0;
-}
-
-static int front_missing(struct verify *v)
-{
-	sc_err_set(
-		v->err, SC_E_DATA, "cannot verify",
-		"%llu rows before its first row, %llu, are missing; the last good offset is %llu",
-		(unsigned long long)(v->state.rows - v->state.floor_rows - v->proof.rows),
-		(unsigned long long)v->proof.first, (unsigned long long)v->state.floor - 1);
-	sc_log_err(v->log, v->err);
-	sc_err_next(v->err, "restore their files, or verify the remaining rows with --from %llu",
-		    (unsigned long long)v->proof.first);
-	sc_err_field_u64(v->err, "last_good", v->state.floor - 1);
-	return SC_E_DATA;
+	return rc;
 }
 
 /* Was the journal in use, as it was when we began, read to its end? Then all must add up. */
@@ -299,7 +300,7 @@ static int check_end(struct verify *v, uint64_t from)
 	    v->chain.rows != v->state.rows || v->chain.bytes != v->state.bytes)
 		return damaged(v, "the end of the journals does not match the index");
 	if (from == 0 && v->proof.rows != v->state.rows - v->state.floor_rows)
-		return front_missing(v);
+		return damaged(v, "the number of rows does not match the index");
 	return 0;
 }
 
@@ -334,7 +335,9 @@ static int check_files(struct verify *v, uint64_t from)
 	if (to_end)
 		v->to = v->state.next - 1; /* what is appended meanwhile is not part of it */
 	while (rc == 1) {
-		rc = check_file(v, &spot);
+		rc = check_gap(v, at, spot.begin);
+		if (rc == 0)
+			rc = check_file(v, &spot);
 		if (rc == SC_E_NOLOG) {
 			/* sealed just now, or lost? */
 			rc = explain(v, sc_find_again(v->log, at, &spot, v->err), at);
@@ -343,7 +346,7 @@ static int check_files(struct verify *v, uint64_t from)
 		if (rc == 1)
 			return to_end ? explain(v, check_end(v, from), v->first) : 0;
 		if (rc < 0)
-			return explain(v, rc, at);
+			return explain(v, sc_hole_explain(v->log, at, rc, v->err), at);
 		at = v->chain.next;
 		if (at > v->from)
 			v->from =

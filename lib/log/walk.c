@@ -4,9 +4,12 @@
  */
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "log/log_internal.h"
+
+#define LINE_MIN 6 /* "[1,0]" and LF */
 
 void sc_walk_init(struct sc_walk *w)
 {
@@ -133,25 +136,151 @@ int sc_walk_anchor(struct sc_walk *w, const struct sc_log *log, uint64_t journal
 	return 1;
 }
 
-int sc_walk_measure(const struct sc_log *log, uint64_t journal, uint64_t limit,
-		    struct sc_state *state, struct sc_err *err)
+int sc_walk_resync(struct sc_walk *w, struct sc_block *ret_block, struct sc_err *err)
+{
+	const char *data, *hit;
+	int rc;
+
+	for (w->pos++;
+	     w->pos < w->limit && (rc = ensure(w, SC_BLOCK_HEAD, &data, err)) != SC_E_DATA;
+	     w->pos++) {
+		size_t len = w->len - (size_t)(w->pos - w->at);
+		uint64_t at;
+
+		if (rc < 0)
+			return rc;
+		hit = memmem(data, len, sc_block_magic, SC_BLOCK_MAGIC_LEN);
+		if (!hit) {
+			w->pos += len - SC_BLOCK_MAGIC_LEN; /* the rest may be the start of one */
+			continue;
+		}
+		at = w->pos += (uint64_t)(hit - data);
+		rc = sc_walk_next(w, SC_WALK_CHECK, ret_block, &data, err);
+		w->pos = at;
+		if (rc == 1 ? ret_block->rows > 0 : rc != SC_E_DATA)
+			return rc;
+	}
+	w->pos = w->limit;
+	return 0;
+}
+
+/* Moves W to the next intact block of the commit LEAST or a later one. 1, 0. */
+static int find_commit(struct sc_walk *w, uint64_t least, uint64_t from, uint64_t below,
+		       struct sc_block *ret_block, struct sc_err *err)
+{
+	int rc;
+
+	while ((rc = sc_walk_resync(w, ret_block, err)) == 1 &&
+	       (ret_block->commit < least || ret_block->first < from || ret_block->last >= below))
+		;
+	return rc;
+}
+
+int sc_walk_end(const struct sc_log *log, uint64_t journal, uint64_t below, struct sc_state *state,
+		uint64_t *beyond, struct sc_err *err)
+{
+	/* A commit is written only after the previous one, or the anchor, was synced. */
+	uint64_t proof = state->end ? state->commit + 2 : 0;
+	bool chained = state->end != 0, damaged = false;
+	struct sc_hash hash = state->hash;
+	struct sc_walk walk;
+	struct sc_block block;
+	const char *data;
+	int rc = sc_walk_open(&walk, log, journal, state->end, INT64_MAX, SC_BLOCK_BODY_MAX, err);
+
+	while (rc >= 0) {
+		rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err);
+		if (rc == 1 && damaged && beyond)
+			*beyond = MAX(*beyond, block.last + 1);
+		if (rc == 1 && (!chained || sc_hash_same(&block.prev, &hash)) &&
+		    block.last < below) {
+			chained = true;
+			hash = block.hash;
+			if (block.more)
+				continue;
+			state->end = walk.pos;
+			state->next = block.last + 1;
+			proof = block.commit + 2;
+			continue;
+		}
+		if (rc < 0 && rc != SC_E_DATA)
+			break;
+		if (rc == 1)
+			walk.pos -= sc_block_size(&block) + 1; /* it may itself be the proof */
+		rc = find_commit(&walk, proof, state->next, below, &block, err);
+		if (rc != 1)
+			break;
+		damaged = true;
+		chained = false;
+		state->end = walk.pos;
+		state->next = block.first;
+		proof = block.commit + 1;
+	}
+	sc_walk_close(&walk);
+	return rc < 0 ? rc : 0;
+}
+
+/*
+ * Adds the lost rows that end at POS, before the offset and commit of NEXT. The estimate is exact if
+ * their offsets have no gap, and their blocks have extensions of the same size as NEXT.
+ */
+static void add_lost(struct sc_measure *m, uint64_t pos, const struct sc_block *next)
+{
+	const uint64_t head = SC_BLOCK_HEAD + (uint64_t)next->ext_len, size = pos - m->at.end;
+	uint64_t rows = next->first - m->at.next, blocks = howmany(size, head + SC_BLOCK_BODY_MAX);
+
+	if (next->first <= m->at.next)
+		return;
+	if (m->at.end && next->commit > m->at.commit)
+		blocks = MAX(blocks, next->commit - m->at.commit - 1);
+	if (!m->lost_to) {
+		m->lost_from = m->at.rows;
+		m->first = m->at.next;
+		m->last = next->first - 1;
+	}
+	m->at.rows += size ? MIN(rows, howmany(size, LINE_MIN)) : rows;
+	m->at.bytes += size - MIN(size, blocks * head);
+	m->at.next = next->first;
+	m->at.last = next->first - 1;
+	m->lost_to = m->at.rows;
+}
+
+static int add_intact(struct sc_measure *m, uint64_t end, const struct sc_block *block,
+		      const char *data, struct sc_err *err)
+{
+	m->at.end = end;
+	m->at.next = block->last + 1;
+	m->at.last = block->rows ? block->last : m->at.last;
+	m->at.rows += block->rows;
+	m->at.bytes += block->body_len;
+	m->at.commit = block->commit;
+	m->at.hash = block->hash;
+	m->at.last_us = block->appended_us;
+	if (m->exts && sc_bytes_put(m->exts, data + SC_BLOCK_HEAD, block->ext_len) < 0)
+		return sc_err_nomem(err, "cannot read the log");
+	return 0;
+}
+
+int sc_walk_measure(const struct sc_log *log, uint64_t journal, const struct sc_bounds *bounds,
+		    struct sc_measure *m, struct sc_err *err)
 {
 	struct sc_walk walk;
 	struct sc_block block;
 	const char *data;
-	int rc = sc_walk_open(&walk, log, journal, 0, limit, SC_BLOCK_BODY_MAX, err);
+	int rc = sc_walk_open(&walk, log, journal, m->at.end, bounds->end, SC_BLOCK_BODY_MAX, err);
 
-	state->end = 0;
-	while (rc >= 0 && (rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err)) == 1 &&
-	       (!state->end || sc_hash_same(&block.prev, &state->hash))) {
-		state->end = walk.pos;
-		state->hash = block.hash;
-		state->rows += block.rows;
-		state->bytes += block.body_len;
-		state->last = block.rows ? block.last : state->last;
+	while (rc >= 0 && walk.pos < bounds->end) {
+		rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err);
+		if (rc == 1)
+			rc = add_intact(m, walk.pos, &block, data, err);
+		else if (rc == SC_E_DATA && (rc = sc_walk_resync(&walk, &block, err)) == 1)
+			add_lost(m, walk.pos, &block);
 	}
 	sc_walk_close(&walk);
-	return rc < 0 && rc != SC_E_DATA ? rc : 0; /* a reader names the damage */
+	if (rc >= 0 && (m->at.end < bounds->end || !bounds->joined))
+		add_lost(m, MAX(bounds->end, m->at.end),
+			 &(struct sc_block){ .first = bounds->next.offset });
+	return rc < 0 ? rc : 0;
 }
 
 int sc_walk_damage(const struct sc_log *log, uint64_t journal, uint64_t pos, uint64_t last_good,
@@ -163,6 +292,6 @@ int sc_walk_damage(const struct sc_log *log, uint64_t journal, uint64_t pos, uin
 	sc_err_set(err, SC_E_DATA, "cannot read",
 		   "the block at byte %llu is damaged or missing; the last good offset is %llu",
 		   (unsigned long long)pos, (unsigned long long)last_good);
-	sc_log_corrupt(err, "journal", path, pos, last_good);
+	sc_hole_advise(log, sc_log_corrupt(err, "journal", path, pos, last_good), err);
 	return sc_log_or_gone(log, SC_E_DATA, err);
 }

@@ -1,4 +1,4 @@
-# Lost and damaged files: reindex accepts a hole once, reads report it, and the file heals it.
+# Lost and damaged files: reads report a hole, reindex accepts it once, and the file heals it.
 # shellcheck disable=SC2154 # bats sets variables
 
 load ../lib/common
@@ -31,12 +31,28 @@ offsets() { # OPTION...: the first and last offset, and the count
 	sc-log read --quiet t "$@" | jq -sc 'map(.[0]) | [first, last, length]'
 }
 
-# The next rebuild is refused. Runs the command that the error advises.
+# A rebuild does not accept the loss, but reindex does.
 accept() {
+	local before
+	before=$(jq -c .holes t/log.json)
+	reboot
+	sc-log info t
+	[[ $(jq -c .holes t/log.json) == "$before" ]]
+	run -1 sc-log reindex t
+	[[ $(jq -c .holes t/log.json) != "$before" ]]
+}
+
+# The end of the log is lost, so the next rebuild is refused. Runs the command that the error advises.
+accept_end() {
 	reboot
 	run -65 --separate-stderr sc-log append t <<<0
 	[[ $stderr == *': sc-log reindex t' && $stderr != *trim* ]]
 	run -1 sc-log reindex t
+}
+
+lost() { # the first rows that a read finds to be lost
+	run -65 --separate-stderr sc-log read --json t
+	[[ $(jq -c '[.first, .last]' <<<"$stderr") == "[$1,$2]" ]]
 }
 
 # The log accepts rows after each kind of rebuild, and lacks only the rows from FIRST to LAST.
@@ -47,6 +63,7 @@ continues_without() { # FIRST LAST
 	add 411 420
 	run -65 --separate-stderr sc-log read t --from 1
 	[[ ${#lines[@]} == $(($1 - 1)) && $stderr == *missing* ]]
+	lost "$1" "$2"
 	[[ $(offsets --from $(($2 + 1))) == "[$(($2 + 1)),420,$((420 - $2))]" ]]
 }
 
@@ -81,11 +98,18 @@ healed() {
 	done
 }
 
-@test "a read that finds a segment missing advises reindex" {
+@test "a damaged segment does not stop appends after a reboot" {
+	segments
+	truncate -s -200 t/sealed/*101-*
+	continues_without 101 200
+	[[ $(jq .holes t/log.json) == null && $(find t/sealed -type f | wc -l) == 4 ]]
+}
+
+@test "a read that finds a segment missing advises a repair, and then reindex" {
 	segments
 	rm t/sealed/*101-*
 	run -65 --separate-stderr sc-log read t
-	[[ $stderr == *': sc-log reindex t' ]]
+	[[ $stderr == *': sc-seal t --scrub 0; '*': sc-log reindex t' ]]
 	run -1 sc-log reindex t
 	continues_without 101 200
 }
@@ -102,7 +126,7 @@ healed() {
 	[[ $(jq .holes t/log.json) == null ]]
 }
 
-@test "a further loss is refused, and so is a healed hole that returns" {
+@test "a further loss is not accepted, nor is a healed hole that returns" {
 	segments
 	mv t/sealed/*101-* .
 	accept
@@ -123,13 +147,14 @@ healed() {
 	healed
 }
 
-@test "a trim to the start of a missing journal leaves a log that opens" {
+@test "a trim to the start of a missing journal leaves its rows lost" {
 	journals
 	rm t/journal/*101.journal
 	accept
 	sc-log trim t --before 101
 	reboot
-	[[ $(offsets) == '[201,400,200]' ]]
+	lost 101 200
+	[[ $(offsets --from 201) == '[201,400,200]' ]]
 }
 
 @test "the journals on both sides of a hole are sealed" {
@@ -141,35 +166,45 @@ healed() {
 	continues_without 101 200
 }
 
-@test "an older journal is cut at its damaged block, as the manual says" {
+@test "after reindex, an older journal is sealed around its damaged block" {
 	for row in 101 151; do
 		rm -rf t
 		journals
 		sed -i "s/\"n\":$row,/\"N\":$row,/" t/journal/*101.journal
-		run -65 --separate-stderr sc-seal t --force
-		[[ $stderr =~ at\ byte\ ([0-9]+).*'Lost and damaged files' ]]
-		truncate -s "${BASH_REMATCH[1]}" t/journal/*101.journal
+		run -65 sc-seal t --force
 		run -1 sc-log reindex t
 		reboot
 		sc-seal t --force
-		continues_without "$row" 200
+		continues_without "$row" $((row + 49))
 	done
 }
 
-@test "damage in the active journal is accepted once, and its offsets are not reused" {
+@test "damage in the active journal is accepted once, and stays a loss in the archive" {
 	journals
 	sed -i 's/"n":301,/"N":301,/' t/journal/*301.journal
-	accept
-	rm t/index.*
-	[[ $(sc-log append t <<<0) == '[401,0]' && $(offsets) == '[1,401,301]' ]]
+	accept_end
+	continues_without 301 350
+	mkdir A
+	sc-seal t --force --archive A
+	lost 301 350
+	run -65 --separate-stderr sc-catchup --json A/t
+	[[ ${#lines[@]} == 300 && $(jq -c '[.first, .last]' <<<"$stderr") == '[301,350]' ]]
 }
 
 @test "a lost active journal is accepted once, and its offsets are not reused" {
 	journals
 	rm t/journal/*301.journal
-	accept
-	reboot
-	sc-log info t
-	rm t/index.*
-	[[ $(sc-log append t <<<0) == '[401,0]' && $(offsets) == '[1,401,301]' ]]
+	accept_end
+	continues_without 301 400
+}
+
+@test "a truncated active journal stops appends, but not reading" {
+	journals
+	add 401 410
+	truncate -s 300 t/journal/*401.journal
+	run -65 --separate-stderr sc-log append t <<<0
+	[[ $stderr == *': sc-seal t --scrub 0; '*': sc-log reindex t' ]]
+	lost 401 410
+	run -1 sc-log reindex t
+	[[ $(sc-log append t <<<0) == '[411,0]' ]]
 }

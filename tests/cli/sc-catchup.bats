@@ -472,7 +472,7 @@ without() {
 	make_log 500
 	rm -rf shelf/t t/archive.json "$(nth t/sealed 2)"
 	run -65 --separate-stderr sc-seal t --archive "$shelf"
-	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'last good offset'*'restore the lost data'* ]]
+	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'last good offset'*'--scrub 0'* ]]
 }
 
 @test "sc-seal: another object of that name is an error that names both" {

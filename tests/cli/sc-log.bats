@@ -427,7 +427,7 @@ hole() {
 		hole t/sealed/*"$first"-*
 		run -65 --separate-stderr sc-log read t
 		[[ ${#lines[@]} -eq $((first - 1)) ]]
-		[[ $stderr == *"between offsets $((first - 1)) and $((first + 400)) are missing"* ]]
+		[[ $stderr == *"from offset $first to $((first + 399)) are missing"* ]]
 		run -65 --separate-stderr sc-log read t --from "$((first + 7))"
 		[[ -z $output ]]
 		run -65 sc-catchup t
@@ -444,13 +444,13 @@ hole() {
 	rm -rf t && cp -a segments t
 	hole t/sealed/*0001-*
 	run -65 --separate-stderr sc-log verify t
-	[[ $stderr == *'400 rows before its first row, 401, are missing; the last good offset is 0;'*'--from 401'* ]]
+	[[ $stderr == *'from offset 1 to 400 are missing'*'the last good offset is 0;'*'--from 401'* ]]
 	run -0 sc-log verify t --from 401
 	# between journals
 	rm -rf t && cp -a journals t
 	hole t/journal/*401.journal
 	run -65 --separate-stderr sc-log read t
-	[[ ${#lines[@]} -eq 400 && $stderr == *'between offsets 400 and 801 are missing'* ]]
+	[[ ${#lines[@]} -eq 400 && $stderr == *'from offset 401 to 800 are missing'* ]]
 	run -0 sc-log read t --from 801
 	[[ ${#lines[@]} -eq 800 ]]
 	cp journals/journal/*401.journal t/journal/

@@ -301,7 +301,7 @@ int sc_build_prepend(struct sc_build *b, const struct sc_segment_info *info, str
 {
 	if (SC_ARRAY_RESERVE(b->kept.items, b->kept.cap, b->kept.count + 1) < 0)
 		return sc_err_nomem(err, b->tried);
-	b->kept.items[b->kept.count++] = (struct sc_tier_name){ info->first, info->last, false };
+	b->kept.items[b->kept.count++] = (struct sc_tier_name){ info->first, info->last };
 	b->floor = (struct sc_floor){ info->first, info->tie.rows_before, info->tie.bytes_before };
 	return 0;
 }

@@ -86,6 +86,7 @@ int sc_segment_unreadable(const char *name, uint64_t first, uint64_t last, struc
 		    (unsigned long long)last + 1);
 	sc_err_field_str(err, "file", name);
 	sc_err_field_u64(err, "last_good", first - 1);
+	sc_err_range(err, first, last);
 	return SC_E_DATA;
 }
 
@@ -190,6 +191,7 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 	size_t count = 0, len = 0, json;
 	const char *at, *what;
 	char words[80];
+	bool is_other;
 	int rc = find_index(s, &count, &len, err);
 
 	if (rc < 0)
@@ -199,17 +201,18 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 	if (sc_get_le32(at) != SC_MAGIC_INDEX || sc_get_le32(at + 4) != len - SC_SKIP_HEAD ||
 	    memcmp(at + SC_SKIP_HEAD, sc_segment_tag, SC_INDEX_TAG_LEN - 1) != 0)
 		return damaged_index(s, "there is no index", err);
-	if (at[SC_SKIP_HEAD + SC_INDEX_TAG_LEN - 1] != sc_segment_tag[SC_INDEX_TAG_LEN - 1])
-		return newer_format(s, err);
-	if (memcmp(at + SC_SKIP_HEAD + SC_INDEX_TAG_LEN, sc_hash_of(at + SC_INDEX_HEAD, json).bytes,
-		   SC_HASH_LEN) != 0)
+	is_other = at[SC_SKIP_HEAD + SC_INDEX_TAG_LEN - 1] != sc_segment_tag[SC_INDEX_TAG_LEN - 1];
+	if (!is_other && memcmp(at + SC_SKIP_HEAD + SC_INDEX_TAG_LEN,
+				sc_hash_of(at + SC_INDEX_HEAD, json).bytes, SC_HASH_LEN) != 0)
 		return damaged_index(s, "the index does not match its checksum", err);
 	rc = sc_segment_index_get(sc_span(at + SC_INDEX_HEAD, json), &s->info, &s->checkpoint,
 				  &s->frames, &what);
 	if (rc == SC_E_NOMEM)
 		return sc_err_nomem(err, TRIED);
-	if (rc == SC_E_CONFIG)
+	if (rc == SC_E_CONFIG || (rc < 0 && is_other))
 		return newer_format(s, err);
+	if (is_other) /* no checksum covers that byte, but the text repeats it */
+		return damaged_index(s, "the version does not match the index", err);
 	if (rc < 0) {
 		snprintf(words, sizeof(words), "the index is invalid: %s", what);
 		return damaged_index(s, words, err);

@@ -6,8 +6,9 @@
  *           borrowed until the next call on the handle.
  * Units     offsets count rows from 1; sizes and positions in bytes; times in us since 1970 UTC.
  * Errors    SC_E_DATA: the file is damaged or no segment, with fields file, position, last_good (0:
- *           not known). SC_E_CONFIG: a newer format. SC_E_IO, SC_E_NOMEM, and what the byte source
- *           says. After an error the segment can be used on: seek past it.
+ *           not known), and for a frame first and last. SC_E_CONFIG: a newer format. SC_E_IO,
+ *           SC_E_NOMEM, and what the byte source says. After an error the segment can be used on:
+ *           seek past it.
  * Safety    any bytes are safe input: what they make a reader allocate is at most
  *           SC_SEGMENT_MEMORY_MAX (and `ahead`), and a call takes time in proportion to the bytes
  *           it reads and unpacks. A handle stays in its thread.
@@ -144,6 +145,8 @@ int sc_segment_open_fd(int fd, const char *name, struct sc_segment **ret_segment
 void sc_segment_close(struct sc_segment *segment);
 const struct sc_segment_info *sc_segment_info(const struct sc_segment *segment);
 const struct sc_segment_frame *sc_segment_frame(const struct sc_segment *segment, size_t index);
+/* The frame with the first row at or above OFFSET, or NULL. */
+const struct sc_segment_frame *sc_segment_frame_of(const struct sc_segment *segment, uint64_t offset);
 
 /* The first row at or above OFFSET comes next. A new segment stands at its first. */
 void sc_segment_seek(struct sc_segment *segment, uint64_t offset);

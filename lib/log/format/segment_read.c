@@ -20,14 +20,22 @@ static int frame_damaged(const struct sc_segment *s, size_t index, const char *w
 {
 	const struct sc_segment_frame *f = &s->frames[index];
 
-	return sc_segment_damaged(s, f->at, index ? s->frames[index - 1].last : f->first - 1, what,
-				  err);
+	sc_segment_damaged(s, f->at, index ? s->frames[index - 1].last : f->first - 1, what, err);
+	sc_err_range(err, f->first, f->last);
+	return SC_E_DATA;
 }
 
 /* The first frame that holds a row at or above OFFSET; info.frames: none. */
 static size_t frame_of(const struct sc_segment *s, uint64_t offset)
 {
 	return SC_SEARCH(i, s->info.frames, s->frames[i].last >= offset);
+}
+
+const struct sc_segment_frame *sc_segment_frame_of(const struct sc_segment *s, uint64_t offset)
+{
+	size_t index = frame_of(s, offset);
+
+	return index < s->info.frames ? &s->frames[index] : NULL;
 }
 
 /* The frame and its table as they lie in the file. */
@@ -145,6 +153,8 @@ static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 		return 0;
 	s->frame = (size_t)s->info.frames;
 	rc = read_raw(s, f, &data, err);
+	if (rc == SC_E_DATA)
+		return frame_damaged(s, index, "it was truncated while it was read", err);
 	if (rc < 0)
 		return rc;
 	if (XXH3_64bits(data, (size_t)f->packed + f->table) != f->hash ||
@@ -335,9 +345,11 @@ int sc_segment_verify(struct sc_segment *s, struct sc_err *err)
 		if (rc == 0)
 			XXH3_128bits_update(state, s->lines.data, s->lines.len);
 	}
-	if (rc == 0 && !sc_hash_matches(state, &s->info.hash))
+	if (rc == 0 && !sc_hash_matches(state, &s->info.hash)) {
 		rc = sc_segment_damaged(s, 0, s->info.first - 1,
 					"the lines do not match their checksum", err);
+		sc_err_range(err, s->info.first, s->info.last);
+	}
 	XXH3_freeState(state);
 	return rc;
 }

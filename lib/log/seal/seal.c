@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/search.h"
 #include "log/seal/seal_internal.h"
 
 #define LOCK_FILE "seal.lock"
@@ -75,90 +74,91 @@ static int make_folder(const struct sc_log *log, struct sc_err *err)
 	return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot create", "directory", path);
 }
 
-/* What the index knows, under its lock. */
-struct held {
-	struct sc_sealed *items;
-	size_t count;
-	uint64_t floor;
-	uint64_t journals, journal; /* the first one and the one in use */
-};
-
-static bool is_held(const struct held *h, const struct sc_tier_name *n)
+/* A file that is not in the index, but has rows that cannot be read from the others. */
+static bool was_put_back(struct sc_log *log, const struct sc_state *state,
+			 const struct sc_tier_name *n)
 {
-	size_t at = SC_SEARCH(i, h->count, h->items[i].first >= n->first);
+	struct sc_tier *tier = NULL;
+	struct sc_spot spot;
+	bool is_readable;
 
-	return at < h->count && h->items[at].first == n->first && h->items[at].last == n->last;
+	if (n->last >= state->journal || sc_find_spot(log, n->first, &spot, NULL) != 1 ||
+	    (spot.sealed && spot.begin <= n->first && spot.segment.last >= n->last))
+		return false; /* a rebuild would prefer the damaged segment that covers it */
+	is_readable = sc_tier_open(log, n->first, n->last, &tier, NULL) == 0;
+	sc_tier_close(tier);
+	return is_readable;
 }
 
-/* It is not in the index, and others hold its rows. */
-static bool is_leftover(const struct held *h, const struct sc_tier_name *n)
+/* Under the index's lock, so that nobody rebuilds it from the files that go. 1: a file was put back. */
+static int sweep_segments(struct sc_seal *seal, const struct sc_tier_names *names,
+			  struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err)
 {
-	bool begins = false, ends = false;
+	bool put_back = false;
+	int rc = 0;
 
-	if (n->last < h->floor)
-		return true; /* trimmed */
-	for (size_t i = 0; i < h->count; i++) {
-		const struct sc_sealed *s = &h->items[i];
-
-		if (s->first <= n->first && s->last >= n->last)
-			return true; /* it was compacted */
-		begins = begins || s->first == n->first;
-		ends = ends || s->last == n->last;
-	}
-	if (begins && ends)
-		return true; /* a compaction that did not get to the index */
-	/* a seal that did not get to the index */
-	return h->journals && n->first >= h->journals && n->last < h->journal;
-}
-
-static int sweep_journals(struct sc_seal *seal, const struct held *h, struct sc_err *err)
-{
-	struct sc_names names = { NULL, 0 };
-	uint64_t sealed = h->count ? h->items[h->count - 1].last : 0;
-	char path[PATH_MAX];
-	int rc = sc_journal_list(seal->log, &names, NULL, err);
-
-	for (size_t i = 0; rc == 0 && i < names.count && names.items[i] < h->journals; i++) {
-		if (names.items[i] > sealed && names.items[i] >= h->floor)
-			break;
-		sc_journal_path(seal->log, names.items[i], path);
-		if (sc_sys_unlink(path) == 0)
-			seal->report.leftovers++;
-	}
-	sc_journal_list_done(&names);
-	return rc;
-}
-
-/* Under the index's lock, so that nobody rebuilds it from the files that go. */
-static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
-			struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err)
-{
-	struct held h = { .floor = state->floor, .journal = state->journal };
-	int rc = sc_log_list_segments(seal->log, &h.items, &h.count, err);
-
-	if (rc == 0)
-		rc = sc_index_near(txn, SC_T_JOURNALS, SC_AT_OR_ABOVE, &h.journals, NULL, 0, err);
-	rc = rc < 0 ? rc : 0;
-	for (size_t i = 0; rc == 0 && i < names->count; i++) {
+	for (size_t i = 0; rc >= 0 && i < names->count; i++) {
 		const struct sc_tier_name *n = &names->items[i];
 
-		if (is_held(&h, n) || !is_leftover(&h, n))
-			continue;
-		rc = sc_tier_remove(seal->log, n->first, n->last, err);
-		seal->report.leftovers += rc == 0;
+		rc = sc_seal_file_known(
+			txn, &(struct sc_sealed){ .first = n->first, .last = n->last }, err);
+		if (rc == 0 && sc_hole_spares_segment(seal->log, state, n->first, n->last)) {
+			rc = sc_tier_remove(seal->log, n->first, n->last, err);
+			seal->report.leftovers += rc == 0;
+		} else if (rc == 0) {
+			put_back |= was_put_back(seal->log, state, n);
+		}
 	}
-	if (rc == 0)
-		rc = sweep_journals(seal, &h, err);
-	free(h.items);
-	return rc;
+	return rc < 0 ? rc : put_back;
 }
 
-/* What a seal left that died; looked for without the lock first: most often there is nothing. */
-static int sweep(struct sc_seal *seal, struct sc_err *err)
+/* The same of journals. */
+static int sweep_journals(struct sc_seal *seal, const struct sc_names *names, struct sc_kv_txn *txn,
+			  const struct sc_state *state, struct sc_err *err)
+{
+	bool put_back = false;
+	char path[PATH_MAX];
+	int rc = 0;
+
+	for (size_t i = 0; rc >= 0 && i < names->count && names->items[i] < state->journal; i++) {
+		const uint64_t name = names->items[i];
+		const bool may_be_left = name < state->sealed_next || name < state->floor;
+		struct sc_span value;
+
+		rc = sc_kv_get(txn, SC_T_JOURNALS, sc_u64_key(&name), &value, err);
+		sc_journal_path(seal->log, name, path);
+		if (rc == 0 && may_be_left && sc_hole_spares_journal(seal->log, state, name))
+			seal->report.leftovers += sc_sys_unlink(path) == 0;
+		else if (rc == 0 && name >= state->sealed_next)
+			put_back = true;
+	}
+	return rc < 0 ? rc : put_back;
+}
+
+static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
+			const struct sc_names *journals, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	int segments, rc = sc_index_begin(seal->log, &txn, &state, err);
+
+	if (rc < 0)
+		return rc;
+	rc = segments = sweep_segments(seal, names, txn, &state, err);
+	if (rc >= 0)
+		rc = sweep_journals(seal, journals, txn, &state, err);
+	sc_index_abort(seal->log, &txn);
+	/* If the file does not fit, the old index stays, and a repair replaces the file. */
+	if (rc >= 0 && (rc || segments) && sc_index_redo(seal->log, NULL) < 0)
+		rc = sc_index_now(seal->log, &state, err);
+	return rc < 0 ? rc : 0;
+}
+
+/* It looks without the lock first: most often there is nothing. */
+int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err)
 {
 	struct sc_tier_names names = { .items = NULL };
 	struct sc_names journals = { NULL, 0 };
-	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
 	char path[PATH_MAX];
 	int rc;
@@ -173,13 +173,8 @@ static int sweep(struct sc_seal *seal, struct sc_err *err)
 		rc = sc_journal_list(seal->log, &journals, NULL, err);
 	/* Without an index the disk is full: retention must run, and the rebuild will sweep. */
 	if (rc == 0 && seal->log->kv &&
-	    (names.count != state.segments || journals.count != state.journals)) {
-		rc = sc_index_begin(seal->log, &txn, &state, err);
-		if (rc == 0) {
-			rc = sweep_locked(seal, &names, txn, &state, err);
-			sc_index_abort(seal->log, &txn);
-		}
-	}
+	    (names.count != state.segments || journals.count != state.journals))
+		rc = sweep_locked(seal, &names, &journals, err);
 	sc_tier_list_done(&names);
 	sc_journal_list_done(&journals);
 	return rc;
@@ -203,8 +198,10 @@ int sc_seal_open(struct sc_log *log, bool dry, struct sc_seal **ret_seal, struct
 		rc = take_lock(seal, err);
 	if (rc == 0 && !dry)
 		rc = make_folder(log, err);
+	if (rc == 0 && !dry) /* retention relies on the times and sizes in the index */
+		rc = sc_index_verify(log, err);
 	if (rc == 0 && !dry)
-		rc = sweep(seal, err);
+		rc = sc_seal_sweep(seal, err);
 	if (rc < 0) {
 		sc_seal_close(seal);
 		return sc_log_or_gone(log, rc, err);

@@ -62,9 +62,11 @@ struct sc_seal_report {
 void sc_seal_report(const struct sc_seal *seal, struct sc_seal_report *ret_report);
 
 /* Finished journals, whole ones, into segments of about the target; a rest of less than half of it
- * waits for age or force. */
+ * waits for age or force. SC_E_DATA: the rows before a damaged journal are sealed, and the others wait
+ * for sc_repair_file or reindex. */
 int sc_seal_run(struct sc_seal *seal, const struct sc_seal_options *options, struct sc_err *err);
-/* Runs of neighbours with less than half of the target each into segments of at most the target. */
+/* Runs of neighbours with less than half of the target each into segments of at most the target.
+ * SC_E_DATA names a damaged segment, after all others were compacted. */
 int sc_seal_compact(struct sc_seal *seal, const struct sc_seal_options *options,
 		struct sc_err *err);
 

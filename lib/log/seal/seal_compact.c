@@ -53,10 +53,10 @@ static bool choose(const struct sc_sealed *items, size_t *at, size_t *count, uin
 	return *count >= MANY;
 }
 
-/* 1 and the new one; 0: stopped. SC_E_NOLOG: one of them went. */
+/* 1 and the new one; 0: stopped. SC_E_NOLOG, SC_E_DATA: the one at *RET_AT went, or is damaged. */
 static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 			 const struct sc_sealed *items, size_t count, struct sc_sealed *sealed,
-			 struct sc_err *err)
+			 size_t *ret_at, struct sc_err *err)
 {
 	struct sc_segment_tie tie = { .next = 0 };
 	struct sc_seal_file file = { .fd = -1 };
@@ -69,6 +69,7 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 		const struct sc_segment_info *info;
 		struct sc_segment_tie first = tie;
 
+		*ret_at = i;
 		sc_tier_close(tier);
 		tier = NULL;
 		rc = sc_tier_open(seal->log, items[i].first, items[i].last, &tier, err);
@@ -88,6 +89,7 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 		while (rc == 0 && !file.stopped &&
 		       (rc = sc_segment_next(tier->segment, 0, &run, err)) == 1)
 			rc = sc_seal_file_add(&file, &run, err);
+		sc_hole_advise_repair(seal->log, rc, err);
 	}
 	if (rc == 0 && !file.stopped)
 		rc = sc_seal_file_finish(&file, &tie, sealed, err);
@@ -129,21 +131,14 @@ static int record(struct sc_seal *seal, const struct sc_sealed *items, size_t co
 		sc_index_abort(seal->log, &txn);
 		return rc;
 	}
-	for (size_t i = 0; rc >= 0 && i < count; i++) {
-		rc = sc_kv_del(txn, SC_T_SEGMENTS, sc_u64_key(&items[i].first), err);
-		state.sealed_file_bytes -= items[i].file_bytes;
-	}
-	if (rc >= 0)
-		rc = sc_index_put(txn, SC_T_SEGMENTS, sealed->first, sealed, sizeof(*sealed), err);
-	state.segments -= count - 1;
-	state.sealed_file_bytes += sealed->file_bytes;
+	rc = sc_seal_file_record(txn, &state, sealed, err);
 	rc = sc_seal_end(seal, &txn, &state, rc, err);
 	return rc < 0 ? rc : 1;
 }
 
-/* 1; 0: stop here. */
+/* 1; 0: stop here. Errors as write_segment. */
 static int compact(struct sc_seal *seal, const struct sc_seal_options *o,
-		   const struct sc_sealed *items, size_t count, struct sc_err *err)
+		   const struct sc_sealed *items, size_t count, size_t *ret_at, struct sc_err *err)
 {
 	struct sc_sealed sealed = items[0];
 	const struct sc_sealed *last = &items[count - 1];
@@ -159,9 +154,7 @@ static int compact(struct sc_seal *seal, const struct sc_seal_options *o,
 		sc_seal_step_done(o, SC_SEAL_COMPACTED, &sealed, count);
 		return 1;
 	}
-	rc = write_segment(seal, o, items, count, &sealed, err);
-	if (rc == SC_E_NOLOG)
-		return sc_log_gone(seal->log, err); /* or trimmed: the next run sees what is left */
+	rc = write_segment(seal, o, items, count, &sealed, ret_at, err);
 	if (rc == 1)
 		rc = record(seal, items, count, &sealed, err);
 	if (rc != 1)
@@ -177,20 +170,35 @@ static int compact(struct sc_seal *seal, const struct sc_seal_options *o,
 int sc_seal_compact(struct sc_seal *seal, const struct sc_seal_options *o, struct sc_err *err)
 {
 	uint64_t target = o->target ? o->target : SC_SEAL_TARGET;
+	struct sc_err damage = { .code = 0 };
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
 	int rc = sc_log_list_segments(seal->log, &items, &count, err);
 
 	for (size_t at = 0; rc >= 0 && at < count;) {
-		size_t n = window(items, count, at, target), from = at, many = n;
+		size_t n = window(items, count, at, target), from = at, many = n, failed = 0;
 
-		at += n ? n : 1;
-		if (!n || !choose(items, &from, &many, target, o->every))
+		if (!n || !choose(items, &from, &many, target, o->every)) {
+			at += n ? n : 1;
 			continue;
-		rc = compact(seal, o, items + from, many, err);
-		if (rc != 1)
+		}
+		rc = compact(seal, o, items + from, many, &failed, err);
+		if (rc == SC_E_DATA && !damage.code)
+			damage = err ? *err : (struct sc_err){ .code = rc };
+		if (rc == SC_E_DATA || rc == SC_E_NOLOG) {
+			items[from + failed].bytes = target; /* no window includes it any more */
+			rc = sc_log_gone(seal->log, err);
+		} else if (rc == 1) {
+			at += n;
+		} else {
 			break;
+		}
 	}
 	free(items);
+	if (rc >= 0 && damage.code) {
+		rc = SC_E_DATA;
+		if (err)
+			*err = damage;
+	}
 	return rc < 0 ? sc_log_or_gone(seal->log, rc, err) : 0;
 }

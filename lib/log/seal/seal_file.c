@@ -44,23 +44,39 @@ int sc_seal_file_add(struct sc_seal_file *file, const struct sc_run *run, struct
 	return rc;
 }
 
+int sc_seal_file_close(struct sc_seal_file *file, const struct sc_segment_tie *tie,
+		       struct sc_segment_info *ret_info, struct sc_err *err)
+{
+	int rc = sc_segment_write_finish(file->writer, tie, ret_info, err);
+
+	/* What was written is what will be read, before anything that it was made of goes. */
+	return rc < 0 ? rc : sc_segment_verify_fd(file->fd, file->path, err);
+}
+
+int sc_seal_file_rename(struct sc_seal_file *file, const struct sc_sealed *sealed,
+			struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	sc_log_segment_path(file->seal->log, sealed, path);
+	if (sc_sys_rename(file->path, path) < 0)
+		return sc_log_sys_err(err, SC_E_IO, "cannot rename", "file", file->path);
+	sc_close(&file->fd);
+	return 0;
+}
+
 int sc_seal_file_finish(struct sc_seal_file *file, const struct sc_segment_tie *tie,
 			struct sc_sealed *ret_sealed, struct sc_err *err)
 {
 	struct sc_segment_info info;
-	char path[PATH_MAX];
-	int rc = sc_segment_write_finish(file->writer, tie, &info, err);
+	int rc = sc_seal_file_close(file, tie, &info, err);
 
-	/* What was written is what will be read, before anything that it was made of goes. */
-	if (rc == 0)
-		rc = sc_segment_verify_fd(file->fd, file->path, err);
 	if (rc < 0)
 		return rc;
-	sc_tier_path(file->seal->log, info.first, info.last, path);
-	if (sc_sys_rename(file->path, path) < 0)
-		return sc_log_sys_err(err, SC_E_IO, "cannot rename", "file", file->path);
-	sc_close(&file->fd);
 	sc_tier_note(&info, ret_sealed);
+	rc = sc_seal_file_rename(file, ret_sealed, err);
+	if (rc < 0)
+		return rc;
 	rc = sc_tier_sync(file->seal->log, err);
 	if (rc < 0)
 		sc_seal_file_discard(file->seal, ret_sealed);
@@ -74,6 +90,50 @@ void sc_seal_file_free(struct sc_seal_file *file)
 	if (file->fd >= 0)
 		sc_sys_unlink(file->path);
 	sc_close(&file->fd);
+}
+
+int sc_seal_forget_journals(struct sc_kv_txn *txn, struct sc_state *state, uint64_t next,
+			    struct sc_err *err)
+{
+	uint64_t count = 0;
+	int rc = sc_index_near(txn, SC_T_JOURNALS, SC_AT_OR_BELOW, &next, NULL, 0, err);
+
+	if (rc != 1)
+		return rc;
+	rc = sc_index_forget(txn, SC_T_BLOCKS, next, &count, err);
+	if (rc == 0)
+		rc = sc_index_forget(txn, SC_T_JOURNALS, next, &count, err);
+	state->journals -= count;
+	return rc;
+}
+
+int sc_seal_file_record(struct sc_kv_txn *txn, struct sc_state *state,
+			const struct sc_sealed *sealed, struct sc_err *err)
+{
+	struct sc_sealed old;
+	uint64_t key = sealed->last;
+	int rc;
+
+	while ((rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &key, &old, sizeof(old),
+				   err)) == 1 &&
+	       old.last >= sealed->first) {
+		rc = sc_index_delete(txn, SC_T_SEGMENTS, sc_u64_key(&key), err);
+		if (rc < 0)
+			break;
+		state->segments--;
+		state->sealed_rows -= old.rows;
+		state->sealed_bytes -= old.bytes;
+		state->sealed_file_bytes -= old.file_bytes;
+	}
+	if (rc >= 0)
+		rc = sc_index_put(txn, SC_T_SEGMENTS, sealed->first, sealed, sizeof(*sealed), err);
+	state->segments++;
+	state->sealed_rows += sealed->rows;
+	state->sealed_bytes += sealed->bytes;
+	state->sealed_file_bytes += sealed->file_bytes;
+	if (state->sealed_next < sealed->next)
+		state->sealed_next = sealed->next;
+	return rc < 0 ? rc : sc_seal_forget_journals(txn, state, sealed->next, err);
 }
 
 int sc_seal_file_known(struct sc_kv_txn *txn, const struct sc_sealed *segment, struct sc_err *err)

@@ -11,7 +11,7 @@
 #define SC_LOG_SEAL_SEAL_INTERNAL_H
 
 #include "log/log_internal.h"
-#include "log/seal/seal.h"
+#include "log/seal/repair.h"
 
 struct sc_seal {
 	struct sc_log *log;
@@ -31,6 +31,32 @@ int sc_seal_begin(struct sc_seal *seal, struct sc_kv_txn **ret_txn, struct sc_st
 int sc_seal_end(struct sc_seal *seal, struct sc_kv_txn **txn, const struct sc_state *state, int rc,
 		struct sc_err *err);
 
+/* Deletes the files that are not in the index and not needed, and indexes those that were put back. */
+int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err);
+
+/* seal_run.c */
+/* sc_seal_run, which repairs damaged journals from SOURCE. With UNTIL: just the journals up to that one. */
+int sc_seal_journals(struct sc_seal *seal, uint64_t until, const struct sc_repair_source *source,
+		     const struct sc_seal_options *o, struct sc_err *err);
+/* Starts a new journal, if ACTIVE is still the active one. */
+int sc_seal_end_active(struct sc_seal *seal, uint64_t active, struct sc_err *err);
+
+/* rewrite.c: the rows of a range become new segments, which replace its files. */
+struct sc_rewrite {
+	enum { SC_REWRITE_SEGMENT, SC_REWRITE_HOLE, SC_REWRITE_JOURNALS } kind;
+	uint64_t first;           /* it may be below the floor */
+	struct sc_log_point end;
+	const struct sc_repair_source *source; /* for rows that cannot be read; may be NULL */
+};
+/* 1; 0: stopped, or trimmed meanwhile. */
+int sc_rewrite(struct sc_seal *seal, const struct sc_rewrite *range, const struct sc_seal_options *o,
+	       struct sc_err *err);
+
+/* repair.c */
+/* Seals the journals up to DAMAGED, and those after it up to an intact anchor. 1; 0: stop here. */
+int sc_repair_journals(struct sc_seal *seal, uint64_t damaged, const struct sc_repair_source *source,
+		       const struct sc_seal_options *o, struct sc_err *err);
+
 /* seal_file.c: a segment that is being made under another name */
 struct sc_seal_file {
 	struct sc_seal *seal;
@@ -47,11 +73,21 @@ int sc_seal_file_begin(struct sc_seal_file *file, struct sc_seal *seal, const st
 		       struct sc_span schema, struct sc_err *err);
 /* file->stopped afterwards: no more. */
 int sc_seal_file_add(struct sc_seal_file *file, const struct sc_run *run, struct sc_err *err);
-/* Whole, on disk, read back, and under its name, but not yet in the index. */
+/* Whole, on disk and read back. */
+int sc_seal_file_close(struct sc_seal_file *file, const struct sc_segment_tie *tie,
+		       struct sc_segment_info *ret_info, struct sc_err *err);
+/* Then renamed, which is durable after sc_tier_sync. */
+int sc_seal_file_rename(struct sc_seal_file *file, const struct sc_sealed *sealed, struct sc_err *err);
+/* All of that; it is not yet in the index. */
 int sc_seal_file_finish(struct sc_seal_file *file, const struct sc_segment_tie *tie, struct sc_sealed *ret_sealed,
 			struct sc_err *err);
 /* Away with what was not finished. */
 void sc_seal_file_free(struct sc_seal_file *file);
+/* Puts SEALED into the index, in place of the segments that it overlaps and the journals before its end. */
+int sc_seal_file_record(struct sc_kv_txn *txn, struct sc_state *state, const struct sc_sealed *sealed,
+			struct sc_err *err);
+/* Removes the journals that end at or below NEXT from the index. */
+int sc_seal_forget_journals(struct sc_kv_txn *txn, struct sc_state *state, uint64_t next, struct sc_err *err);
 /* Is SEGMENT in the index? 1, 0. */
 int sc_seal_file_known(struct sc_kv_txn *txn, const struct sc_sealed *segment, struct sc_err *err);
 /* The file is not to be, unless the index knows it by now. */

@@ -3,7 +3,7 @@
  *
  * What is to be sealed is read from the anchors, which are on disk before a journal is used: each
  * says what the journals before it held. A trim may take journals away meanwhile: then what was
- * made of them is thrown away, and that is all.
+ * made of them is thrown away, and that is all. A damaged journal ends a group; repair.c seals it.
  */
 #include <stdlib.h>
 
@@ -15,23 +15,23 @@
 
 struct journal {
 	uint64_t name, end, next; /* where it ends, and the name of the one that follows */
-	uint64_t hole;            /* the offset after its last row, if lost rows follow; or 0 */
 	uint64_t rows, bytes;     /* of lines, in it */
 	uint64_t rows_before, bytes_before;
 	int64_t last_us; /* of the last commit at its end */
 };
 struct plan {
 	struct journal *items;
-	size_t count;
+	size_t count, cap;
 	struct journal active; /* the one in use */
 	struct sc_state state;
+	uint64_t damaged; /* the journal that the plan stops at, or 0 */
 };
 
 static void plan_done(struct plan *p)
 {
 	free(p->items);
 	p->items = NULL;
-	p->count = 0;
+	p->count = p->cap = 0;
 }
 
 /* One more anchor: it says what the journal before it held. */
@@ -40,26 +40,29 @@ static int plan_add(struct sc_log *log, struct plan *p, uint64_t name, struct sc
 	struct journal *before = &p->active;
 	struct sc_anchor anchor;
 	struct sc_place place;
+	uint64_t end, next;
 	int rc = sc_find_anchor(log, name, &place, &anchor, err);
 
+	if (rc == SC_E_NOLOG && sc_find_journal(log, &p->state, name, &end, &next, NULL) == 0)
+		rc = sc_log_or_gone(log, SC_E_DATA,
+				    err); /* the index forgets a file before it goes */
+	if (rc == SC_E_DATA || (rc == 0 && before->name && anchor.prev_journal != before->name) ||
+	    (rc == 0 && name < p->state.sealed_next)) {
+		p->damaged = before->name ? before->name : name;
+		return 0;
+	}
 	if (rc < 0)
 		return rc;
+	if (SC_ARRAY_RESERVE(p->items, p->cap, p->count + 2) <
+	    0) /* a dry run adds the active one */
+		return sc_err_nomem(err, "cannot seal");
 	if (before->name) {
-		struct sc_state intact = { .end = 0 };
-
-		rc = sc_hole_precedes(log, before->name, &anchor, &intact, err);
-		if (rc == 0 && anchor.prev_journal != before->name)
-			rc = sc_walk_damage(log, anchor.prev_journal, 0, before->name - 1, err);
-		if (rc < 0)
-			return rc;
-		before->hole = rc == 1 ? intact.last + 1 : 0;
-		before->end = before->hole ? intact.end : anchor.prev_end;
+		before->end = anchor.prev_end;
 		before->next = name;
-		before->rows = before->hole ? intact.rows : anchor.rows - before->rows_before;
-		before->bytes = before->hole ? intact.bytes : anchor.bytes - before->bytes_before;
+		before->rows = anchor.rows - before->rows_before;
+		before->bytes = anchor.bytes - before->bytes_before;
 		before->last_us = place.appended_us;
-		if (before->rows || !before->hole)
-			p->items[p->count++] = *before;
+		p->items[p->count++] = *before;
 	}
 	*before = (struct journal){ .name = name,
 				    .rows_before = anchor.rows,
@@ -67,30 +70,40 @@ static int plan_add(struct sc_log *log, struct plan *p, uint64_t name, struct sc
 	return 0;
 }
 
-/* All journals up to the one in use. SC_E_NOLOG: one went while we looked. */
-static int plan_once(struct sc_log *log, struct plan *p, struct sc_err *err)
+/* The first journal that is not wholly sealed; 0 if the index has changed. */
+static int first_journal(struct sc_log *log, const struct plan *p, uint64_t *ret_name,
+			 struct sc_err *err)
 {
-	struct sc_names names = { NULL, 0 };
+	struct sc_spot spot;
+	int rc = sc_find_spot(log, p->state.sealed_next, &spot, err);
+
+	*ret_name = rc == 1 && !spot.sealed ? spot.place.journal : 0;
+	return rc < 0 ? rc : 0;
+}
+
+/* All journals up to the one in use, or up to DAMAGED. SC_E_NOLOG: one went while we looked. */
+static int plan_once(struct sc_log *log, struct plan *p, uint64_t damaged, struct sc_err *err)
+{
+	uint64_t name = 0, end;
 	int rc = sc_index_now(log, &p->state, err);
 
 	plan_done(p);
 	p->active = (struct journal){ .name = 0 };
+	p->damaged = 0;
 	/* after the state: a journal that it names is not newer than the schemas that we know */
 	if (rc == 0)
 		rc = sc_settings_check(log, err);
 	if (rc == 0)
-		rc = sc_journal_list(log, &names, NULL, err);
-	if (rc < 0)
-		return rc;
-	p->items = sc_malloc((names.count + 1) * sizeof(*p->items));
-	if (!p->items)
-		rc = sc_err_nomem(err, "cannot seal");
-	for (size_t i = 0; rc == 0 && i < names.count && names.items[i] <= p->state.journal; i++)
-		if (names.items[i] >= p->state.sealed_next)
-			rc = plan_add(log, p, names.items[i], err);
-	sc_journal_list_done(&names);
-	if (rc == 0 && p->active.name != p->state.journal)
-		rc = sc_walk_damage(log, p->state.journal, 0, p->state.journal - 1, err);
+		rc = first_journal(log, p, &name, err);
+	while (rc == 0 && name && name <= p->state.journal && !p->damaged) {
+		rc = plan_add(log, p, name, err);
+		if (rc == 0 && !p->damaged && name == damaged)
+			p->damaged = name;
+		if (rc == 0)
+			rc = sc_find_journal(log, &p->state, name, &end, &name, err);
+	}
+	if (rc == 0 && !p->damaged && p->active.name != p->state.journal)
+		rc = sc_err_set(err, SC_E_NOLOG, "cannot seal", "its journals keep changing");
 	if (rc < 0)
 		return rc;
 	p->active.end = p->state.end;
@@ -101,12 +114,12 @@ static int plan_once(struct sc_log *log, struct plan *p, struct sc_err *err)
 	return 0;
 }
 
-static int plan_make(struct sc_log *log, struct plan *p, struct sc_err *err)
+static int plan_make(struct sc_log *log, struct plan *p, uint64_t damaged, struct sc_err *err)
 {
 	int rc = SC_E_NOLOG;
 
 	for (int i = 0; i < 16 && rc == SC_E_NOLOG; i++)
-		rc = plan_once(log, p, err);
+		rc = plan_once(log, p, damaged, err);
 	return rc;
 }
 
@@ -119,7 +132,7 @@ static int all_is_due(struct sc_log *log, const struct plan *p, const struct sc_
 	struct sc_found found;
 	int rc;
 
-	if (o->force)
+	if (o->force || p->damaged)
 		return 1;
 	if (!o->age_us)
 		return 0;
@@ -131,9 +144,9 @@ static int all_is_due(struct sc_log *log, const struct plan *p, const struct sc_
 }
 
 /* Under the lock: is ACTIVE in use still, and worth ending? */
-static bool may_end(const struct sc_state *state, const struct journal *active)
+static bool may_end(const struct sc_state *state, uint64_t active)
 {
-	return state->journal == active->name && state->journal != state->next;
+	return state->journal == active && state->journal != state->next;
 }
 
 /*
@@ -141,7 +154,7 @@ static bool may_end(const struct sc_state *state, const struct journal *active)
  * row goes to a new journal: should we die when that was made and not yet known, nobody may go on
  * in the old one.
  */
-static int end_active(struct sc_seal *seal, const struct journal *active, struct sc_err *err)
+int sc_seal_end_active(struct sc_seal *seal, uint64_t active, struct sc_err *err)
 {
 	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
@@ -240,7 +253,6 @@ static int record(struct sc_seal *seal, const struct journal *items, size_t coun
 {
 	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
-	uint64_t dropped = 0, blocks;
 	int rc = sc_seal_begin(seal, &txn, &state, err), there;
 
 	if (rc < 0)
@@ -253,17 +265,7 @@ static int record(struct sc_seal *seal, const struct journal *items, size_t coun
 		sc_index_abort(seal->log, &txn);
 		return rc;
 	}
-	rc = sc_index_put(txn, SC_T_SEGMENTS, sealed->first, sealed, sizeof(*sealed), err);
-	if (rc == 0)
-		rc = sc_index_forget(txn, SC_T_BLOCKS, sealed->next, &blocks, err);
-	if (rc == 0)
-		rc = sc_index_forget(txn, SC_T_JOURNALS, sealed->next, &dropped, err);
-	state.journals -= dropped;
-	state.segments++;
-	state.sealed_next = sealed->next;
-	state.sealed_rows += sealed->rows;
-	state.sealed_bytes += sealed->bytes;
-	state.sealed_file_bytes += sealed->file_bytes;
+	rc = sc_seal_file_record(txn, &state, sealed, err);
 	rc = sc_seal_end(seal, &txn, &state, rc, err);
 	return rc < 0 ? rc : 1;
 }
@@ -279,16 +281,16 @@ static struct sc_schema_mark schema_of(const struct sc_log *log, const struct jo
 	return sc_settings_schema_at(&log->settings, items[i].name);
 }
 
-/* 1 and the segment, under its name; 0: stopped. SC_E_NOLOG: a journal went. */
+/* 1 and the segment, under its name; 0: stopped, or *RET_DAMAGED is set. SC_E_NOLOG: a journal went. */
 static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 			 const struct journal *items, size_t count, uint64_t done, uint64_t total,
-			 struct sc_sealed *sealed, struct sc_err *err)
+			 struct sc_sealed *sealed, uint64_t *ret_damaged, struct sc_err *err)
 {
 	const struct journal *last = &items[count - 1];
 	struct sc_segment_tie tie = {
 		.rows_before = items[0].rows_before,
 		.bytes_before = items[0].bytes_before,
-		.next = last->hole ? last->hole : last->next,
+		.next = last->next,
 		.journal = last->name,
 		.journal_end = last->end,
 	};
@@ -299,8 +301,14 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 	sc_bytes_init(&checkpoint, SC_BLOCK_EXT_MAX);
 	file.done = done;
 	file.total = total;
-	for (size_t i = 0; rc == 0 && i < count && !file.stopped; i++)
+	for (size_t i = 0; rc == 0 && i < count && !file.stopped; i++) {
 		rc = add_journal(&file, &items[i], &tie, i == 0, err);
+		if (rc == SC_E_DATA) {
+			*ret_damaged = items[i].name;
+			file.stopped = true;
+			rc = 0;
+		}
+	}
 	if (rc == 0 && !file.stopped)
 		rc = take_checkpoint(seal->log, last->next, &checkpoint, err);
 	tie.checkpoint = sc_span(checkpoint.data, checkpoint.len);
@@ -339,7 +347,8 @@ static int foresee(struct sc_seal *seal, const struct plan *p, const struct jour
 
 /* 1; 0: stop here. */
 static int seal_group(struct sc_seal *seal, const struct sc_seal_options *o, const struct plan *p,
-		      size_t at, size_t count, uint64_t done, uint64_t total, struct sc_err *err)
+		      size_t at, size_t count, uint64_t done, uint64_t total, uint64_t *ret_damaged,
+		      struct sc_err *err)
 {
 	const struct journal *items = p->items + at;
 	struct sc_sealed sealed;
@@ -351,7 +360,7 @@ static int seal_group(struct sc_seal *seal, const struct sc_seal_options *o, con
 			sc_seal_step_done(o, SC_SEAL_SEALED, &sealed, count);
 		return rc < 0 ? rc : 1;
 	}
-	rc = write_segment(seal, o, items, count, done, total, &sealed, err);
+	rc = write_segment(seal, o, items, count, done, total, &sealed, ret_damaged, err);
 	if (rc == SC_E_NOLOG)
 		return sc_log_gone(seal->log, err); /* or trimmed: the next run sees what is left */
 	if (rc == 1)
@@ -367,7 +376,7 @@ static int seal_group(struct sc_seal *seal, const struct sc_seal_options *o, con
 }
 
 /* How many journals from AT on make a segment; 0: they wait. Nothing will ever join what stands
- * before a hole or a change of the schema. */
+ * before a change of the schema. */
 static size_t group_size(const struct sc_log *log, const struct plan *p, size_t at, uint64_t target,
 			 bool all)
 {
@@ -379,8 +388,6 @@ static size_t group_size(const struct sc_log *log, const struct plan *p, size_t 
 
 		if (bytes >= target / 2 && bytes + j->bytes > target)
 			break;
-		if (i > at && j->rows_before != j[-1].rows_before + j[-1].rows)
-			return rows_end - at;
 		if (!j->rows)
 			continue; /* at the end it would not be covered by the name */
 		next = sc_settings_schema_at(&log->settings, j->name).version;
@@ -395,35 +402,67 @@ static size_t group_size(const struct sc_log *log, const struct plan *p, size_t 
 	return all || bytes >= target / 2 ? rows_end - at : 0;
 }
 
-int sc_seal_run(struct sc_seal *seal, const struct sc_seal_options *o, struct sc_err *err)
+/* Seals what is due before the journal *DAMAGED, and lowers that to any earlier damage. 1; 0: stopped. */
+static int seal_intact(struct sc_seal *seal, const struct sc_seal_options *o, uint64_t *damaged,
+		       struct sc_err *err)
 {
-	uint64_t target = o->target ? o->target : SC_SEAL_TARGET, done = 0, total = 0;
-	struct plan p = { NULL, 0, { 0 }, { 0 } };
-	int rc = plan_make(seal->log, &p, err), all = 0;
+	uint64_t target = o->target ? o->target : SC_SEAL_TARGET, done = 0, total = 0, found = 0;
+	struct plan p = { .items = NULL };
+	int rc = plan_make(seal->log, &p, *damaged, err), all = 0;
 
 	if (rc == 0)
 		all = rc = all_is_due(seal->log, &p, o, err);
-	if (rc >= 0 && p.active.rows && (all == 1 || p.active.bytes >= target)) {
+	if (rc >= 0 && !p.damaged && p.active.rows && (all == 1 || p.active.bytes >= target)) {
 		rc = 0;
 		if (seal->dry) {
 			p.items[p.count++] = p.active;
 		} else {
-			rc = end_active(seal, &p.active, err);
+			rc = sc_seal_end_active(seal, p.active.name, err);
 			if (rc == 0)
-				rc = plan_make(seal->log, &p, err);
+				rc = plan_make(seal->log, &p, *damaged, err);
 		}
 	}
 	for (size_t at = 0; rc >= 0 && at < p.count; at++)
 		total += p.items[at].bytes;
+	rc = rc < 0 ? rc : 1;
 	for (size_t at = 0, count;
-	     rc >= 0 && (count = group_size(seal->log, &p, at, target, all == 1)) > 0;
+	     rc == 1 && (count = group_size(seal->log, &p, at, target, all == 1)) > 0;
 	     at += count) {
-		rc = seal_group(seal, o, &p, at, count, done, total, err);
-		if (rc != 1)
-			break;
+		rc = seal_group(seal, o, &p, at, count, done, total, &found, err);
 		for (size_t i = 0; i < count; i++)
 			done += p.items[at + i].bytes;
 	}
 	plan_done(&p);
+	*damaged = found ? found : p.damaged;
+	return found ? seal_intact(seal, o, damaged, err) : rc;
+}
+
+int sc_seal_journals(struct sc_seal *seal, uint64_t until, const struct sc_repair_source *source,
+		     const struct sc_seal_options *o, struct sc_err *err)
+{
+	uint64_t damaged = 0;
+	int rc = 1;
+
+	while (rc == 1 && (!until || damaged < until)) {
+		struct sc_state state;
+		uint64_t end, next;
+
+		rc = sc_index_now(seal->log, &state, err);
+		if (rc == 0 && until &&
+		    sc_find_journal(seal->log, &state, until, &end, &next, NULL) < 0)
+			break; /* it was sealed together with an earlier one */
+		damaged = until;
+		if (rc == 0)
+			rc = seal_intact(seal, o, &damaged, err);
+		if (rc == 1)
+			rc = damaged && !seal->dry
+				     ? sc_repair_journals(seal, damaged, source, o, err)
+				     : 0;
+	}
 	return rc < 0 ? sc_log_or_gone(seal->log, rc, err) : 0;
+}
+
+int sc_seal_run(struct sc_seal *seal, const struct sc_seal_options *o, struct sc_err *err)
+{
+	return sc_seal_journals(seal, 0, NULL, o, err);
 }

@@ -310,6 +310,7 @@ TEST(recover_journal_cut)
 TEST(recover_missing_journal)
 {
 	struct sc_log *log;
+	struct sc_bytes got = { .max = 1 << 20 };
 	char first[300];
 	DIR *dir;
 	struct dirent *entry;
@@ -322,10 +323,10 @@ TEST(recover_missing_journal)
 	drop_index();
 	snprintf(first, sizeof(first), "%s", in_log("journal/00000000000000000001.journal"));
 	CHECK(unlink(first) == 0);
-	log = NULL;
-	CHECK_INT(sc_log_open(log_path, SC_LOG_READ, &log, &err), SC_E_DATA);
-	CHECK(strstr(err.object, "00000000000000000001.journal") != NULL);
-	CHECK(strstr(err.next, "sc-log reindex") != NULL);
+	log = open_log(SC_LOG_READ);
+	CHECK_INT(read_all(log, 1, 0, &got), SC_E_DATA);
+	CHECK_INT(err.first, 1);
+	sc_log_close(log);
 	/* a trim past it works too */
 	{
 		struct sc_log_state state;
@@ -353,8 +354,10 @@ TEST(recover_missing_journal)
 			unlink(in_log(first));
 		}
 	closedir(dir);
-	log = NULL;
-	CHECK_INT(sc_log_open(log_path, SC_LOG_READ, &log, &err), SC_E_DATA);
+	log = open_log(SC_LOG_READ);
+	CHECK_INT(read_all(log, 0, 0, &got), SC_E_DATA);
+	sc_log_close(log);
+	sc_bytes_done(&got);
 	log_done();
 }
 

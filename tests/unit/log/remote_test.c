@@ -118,17 +118,17 @@ TEST(a_crash_before_the_store_responds_leaves_no_row)
 	log_done();
 }
 
-/* If the next journal is lost, reindex keeps all intact blocks of this one. */
-TEST(a_crash_before_the_store_responds_leaves_no_intact_block)
+/* If the next journal is lost, no anchor records where this one ends. */
+TEST(a_crash_before_the_store_responds_does_not_move_the_end)
 {
-	struct sc_state intact = { .rows = 0 };
+	struct sc_state found = { .next = 1 };
 	struct sc_log *log;
 
 	CHECK_OK(append_large(0, false), &err);
 	copy_tree(crashed, log_path);
 	log = open_log(SC_LOG_READ);
-	CHECK_OK(sc_walk_measure(log, 1, UINT64_MAX, &intact, &err), &err);
-	CHECK_INT(intact.rows, SMALL);
+	CHECK_OK(sc_walk_end(log, 1, UINT64_MAX, &found, NULL, &err), &err);
+	CHECK_INT(found.next, SMALL + 1);
 	sc_log_close(log);
 	log_done();
 }

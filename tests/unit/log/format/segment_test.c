@@ -456,6 +456,10 @@ TEST(a_newer_format_is_told_from_damage)
 	tag[SC_INDEX_TAG_LEN - 1] = 2;
 	memory = (struct memory){ .data = file.data, .len = file.len };
 	source = memory_source(&memory);
+	CHECK_INT(sc_segment_open(&source, &s, &err), SC_E_DATA); /* its text has format 1 */
+	tag = memmem(file.data, file.len, "\"format\":1", 10);
+	CHECK(tag != NULL);
+	tag[9] = '2';
 	CHECK_INT(sc_segment_open(&source, &s, &err), SC_E_CONFIG);
 	sc_bytes_done(&file);
 	model_done(&m);
