@@ -159,7 +159,8 @@ ASAN_SUITES ?= fault unit seeds cli released/data streams
 THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/history/feed unit/log/upkeep unit/net/loop/loop \
 	unit/net/http/post unit/net/http/server unit/net/ws/ws unit/durable/engine unit/durable/subs/subs unit/sc/streams \
 	unit/durable/server/jobs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed \
-	unit/durable/fork_test unit/log/remote cli/cluster-shards cli/replication-serve cli/sc-seal-beside cli/sc-seal-stall
+	unit/durable/fork_test unit/log/remote cli/cluster-shards cli/replication-serve cli/sc-seal-beside cli/sc-seal-stall \
+	unit/maintain/schedule
 threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter %.so,$(FAULTS))
 
 check: deps ## run the quick tier of the tests
