@@ -8,7 +8,6 @@
 #include "cli/progress.h"
 #include "archive/restore/restore.h"
 #include "log/seal/seal.h"
-#include "log/build/build.h"
 #include "sc-log.h"
 
 #define INTO(member) offsetof(struct restore_opts, member)
@@ -132,6 +131,18 @@ static bool has_schema(const char *path)
 	return has;
 }
 
+static void report_limits(const struct sc_restore_report *r)
+{
+	char local[RETENTION_WORDS_SIZE], archive[RETENTION_WORDS_SIZE];
+
+	retention_words(&r->retention, SC_RETAIN_LOCAL, local);
+	retention_words(&r->retention, SC_RETAIN_ARCHIVE, archive);
+	sc_say(SC_WARNING,
+	       "the backup and the archive record different retention limits, and the log has "
+	       "those of the %s: %s, and %s; sc-log migrate changes them",
+	       r->limits == SC_LIMITS_OF_ARCHIVE ? "archive" : "backup", local, archive);
+}
+
 /* Returns the exit status. */
 static int report_leftovers(const struct sc_restore_report *r, const char *path)
 {
@@ -143,6 +154,8 @@ static int report_leftovers(const struct sc_restore_report *r, const char *path)
 	if (r->reverted)
 		sc_say(SC_WARNING, "the log was migrated or retired after the backup; to keep that "
 				   "change, repeat it");
+	if (r->limits != SC_LIMITS_AGREED)
+		report_limits(r);
 	if (!r->fork && !r->from_backup)
 		sc_say(SC_NOTICE, "the archive had later rows, so the backup '%s' was not used",
 		       r->backup);
@@ -163,15 +176,12 @@ static int report_leftovers(const struct sc_restore_report *r, const char *path)
 
 int run_backup(const void *given, char *const *operands, struct sc_err *err)
 {
-	char command[2 * PATH_MAX];
 	struct sc_log *log = NULL;
 	int rc = sc_log_open(operands[0], SC_LOG_READ, &log, err);
 
 	(void)given;
-	snprintf(command, sizeof(command), "sc-log backup %s %s", SC_WORD(operands[0]),
-		 SC_WORD(operands[1]));
 	if (rc == 0)
-		rc = sc_build_copy(log, operands[1], 0, command, err);
+		rc = sc_log_backup(log, operands[1], err);
 	sc_log_close(log);
 	return rc;
 }

@@ -1,4 +1,6 @@
 /* retention.c: the --keep options of create and migrate, and the limits that a log records as text. */
+#include <inttypes.h>
+
 #include "base/parse.h"
 #include "log/seal/seal.h"
 #include "sc-log.h"
@@ -43,26 +45,44 @@ int retention_parse(const struct retention_opts *o, struct sc_retention *retenti
 				   &retention->tiers[SC_RETAIN_ARCHIVE], err);
 }
 
-static void confirm_tier(const struct sc_keep *keep, const char *rows)
+void retention_words(const struct sc_retention *retention, size_t tier,
+		     char ret_text[RETENTION_WORDS_SIZE])
 {
+	const struct sc_keep *keep = &retention->tiers[tier].keep;
+	struct sc_bytes text = sc_bytes_fixed(ret_text, RETENTION_WORDS_SIZE);
+	const char *verb = "expire";
 	char words[SC_WORDS_SIZE];
 
+	sc_bytes_puts(&text, tier == SC_RETAIN_LOCAL ? "local rows" : "archived rows");
 	if (keep->age_us) {
 		sc_age_words(keep->age_us / 1000, words);
-		sc_say(SC_NOTICE, "%s rows expire after %s", rows, words);
+		sc_bytes_putf(&text, " %s after %s", verb, words);
+		verb = "or";
 	}
 	if (keep->bytes) {
 		sc_size_words(keep->bytes, words);
-		sc_say(SC_NOTICE, "%s rows expire beyond a total size of %s", rows, words);
+		sc_bytes_putf(&text, " %s beyond a total size of %s", verb, words);
+		verb = "or";
 	}
+	if (keep->rows)
+		sc_bytes_putf(&text, " %s beyond the last %" PRIu64, verb, keep->rows);
+	if (!retention->tiers[tier].recorded)
+		sc_bytes_puts(&text, " follow the options of sc-seal");
+	else if (!keep->age_us && !keep->bytes && !keep->rows)
+		sc_bytes_puts(&text, " are kept forever");
+	sc_bytes_putc(&text, 0);
 }
 
 void retention_confirm(const struct retention_opts *o, const struct sc_retention *change)
 {
+	char words[RETENTION_WORDS_SIZE];
 	struct sc_err warning;
 
-	confirm_tier(&change->tiers[SC_RETAIN_LOCAL].keep, "local");
-	confirm_tier(&change->tiers[SC_RETAIN_ARCHIVE].keep, "archived");
+	for (size_t i = 0; i < SC_RETAIN_TIERS; i++) {
+		retention_words(change, i, words);
+		if (change->tiers[i].keep.age_us || change->tiers[i].keep.bytes)
+			sc_say(SC_NOTICE, "%s", words);
+	}
 	if (sc_keep_doubt_archive(&o->archive, true, &warning))
 		sc_say_warning(&warning);
 }

@@ -54,6 +54,9 @@ struct retention_opts { struct sc_opt_list local, archive; const char *rows; };
 	  .explicit_only = true, .help = "the same, for archived segments" }
 /* RETENTION is zero, and becomes the change that the options ask for. */
 int retention_parse(const struct retention_opts *o, struct sc_retention *retention, struct sc_err *err);
+/* As in "archived rows expire after 12 minutes". */
+#define RETENTION_WORDS_SIZE 256
+void retention_words(const struct sc_retention *retention, size_t tier, char ret_text[RETENTION_WORDS_SIZE]);
 /* Repeats the ages and sizes of that CHANGE in words, on standard error. */
 void retention_confirm(const struct retention_opts *o, const struct sc_retention *change);
 /* As options, each after a space. */

@@ -49,6 +49,14 @@ struct sc_retention sc_retention_changed(struct sc_retention retention,
 	return retention;
 }
 
+bool sc_retention_supersedes(const struct sc_retention *theirs, int64_t theirs_us,
+			     const struct sc_retention *ours, int64_t ours_us)
+{
+	bool ever_recorded = theirs_us || !sc_retention_is_empty(theirs);
+
+	return ever_recorded && !sc_retention_same(theirs, ours) && theirs_us >= ours_us;
+}
+
 int64_t sc_retention_stamp_after(int64_t stamp_us)
 {
 	return stamp_us < INT64_MAX ? stamp_us + 1 : stamp_us;

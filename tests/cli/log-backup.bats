@@ -270,3 +270,53 @@ put_back() { # DIRECTORY
 	[[ $(stat -c %a copy) == 700 ]]
 	same <(sc-log read t --to 100; sc-log read t --from 201) <(sc-log read copy --to 100; sc-log read copy --from 201)
 }
+
+limits() { sc-log info --json t | jq -c .retention; }
+
+@test "a backup does not own the archive, until it is restored in place" {
+	rounds old 1
+	sc-log backup t bk/t
+	before=$(files ar)
+	run -77 sc-seal bk/t --archive ar --keep-archive 1B
+	[[ $(files ar) == "$before" ]]
+	sc-log check bk/t
+	put_back bk/t
+	sc-log restore -q t --backup t
+	rounds new 2
+	[[ $(count ar/t) == 200 ]]
+}
+
+@test "a return to a backup keeps the newer retention limits, and names them" {
+	sc-log migrate -q t --keep-archive 30d --keep-rows 1
+	rounds old 1
+	sc-log backup t older
+	sc-log migrate -q t --keep-archive forever --keep-rows default
+	job
+	sc-log migrate -q t --keep-archive 2y
+	sc-log backup t newer
+
+	# In place, from a copy that an older release made.
+	cp -a older unstamped
+	jq 'del(.checksum, .retention_us)' older/log.json >unstamped/log.json
+	put_back unstamped
+	run -0 sc-log restore t --backup t
+	[[ $output == *'those of the archive: local rows follow'*'archived rows are kept forever'* ]]
+	[[ $output != *'migrated or retired'* && $(limits) == '{"archive":{}}' ]]
+	rm -r t
+	run -0 sc-log restore t --backup older
+	[[ $output == *'those of the archive'* && $(limits) == '{"archive":{}}' ]]
+
+	rm -r t
+	run -0 sc-log restore t --backup newer
+	[[ $output == *'those of the backup'*'after 2 years'* && $(limits) == *age_us* ]]
+}
+
+@test "the backup's newer limits apply even if the rows come from the archive" {
+	sc-log migrate -q t --keep-archive 30d
+	sc-log backup t copy
+	rounds old 1
+	sc-log migrate -q copy --keep-archive forever
+	rm -r t
+	run -0 sc-log restore t --backup copy --archive ar
+	[[ $output == *'those of the backup'* && $(limits) == '{"archive":{}}' && $(count) == 100 ]]
+}

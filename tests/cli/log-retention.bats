@@ -63,7 +63,7 @@ teardown() { sc_teardown; }
 	sc-log migrate b/t --keep-local forever
 	sc-seal b/t --archive ar
 	run -0 sc-log restore older/t --backup backup/t
-	[[ $output == *'migrated or retired after the backup'* ]]
+	[[ $output == *'those of the archive: local rows are kept forever'* ]]
 
 	sc-log migrate a/t --keep-local default --keep-archive default
 	[[ $(jq .format a/t/log.json) == 7 ]]

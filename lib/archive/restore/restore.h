@@ -49,12 +49,17 @@ struct sc_restore_report {
 	/* of sc_log_restore_backup */
 	char backup[PATH_MAX];    /* where the backup is now */
 	bool from_backup;         /* the rows are the backup's, not the archive's */
-	bool reverted;            /* the archive had later settings than the backup */
+	bool reverted;            /* the archive had later settings than the backup, besides limits */
+	/* Whose retention limits the log has, if those of the backup and the archive differed. */
+	enum { SC_LIMITS_AGREED, SC_LIMITS_OF_ARCHIVE, SC_LIMITS_OF_BACKUP } limits;
+	struct sc_retention retention;
 	uint64_t fork;            /* the backup's rows from here on are not in the log; 0: none */
 	uint64_t older_next;      /* nor are those below this offset; 0: none */
 };
 int sc_log_restore(const char *path, const char *url, const struct sc_restore_options *options,
 		   struct sc_restore_report *ret_report, struct sc_err *err);
+/* Copies LOG, which may be in use, to the new directory PATH. The copy does not own the archive. */
+int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err);
 /*
  * Returns to BACKUP, a copy of the log's directory, and skips the offsets that the log may have
  * assigned since. The log takes over the archive at URL (NULL: the recorded one; "": none), and is

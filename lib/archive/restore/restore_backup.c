@@ -1,5 +1,5 @@
 /*
- * restore_backup.c: returning to a copy of a log's directory.
+ * restore_backup.c: making a copy of a log's directory, and returning to it.
  *
  * The original assigned more offsets after the copy was made, and may have archived those rows. If
  * the archive has them, it is the better source. No row of the backup is changed or deleted.
@@ -28,7 +28,34 @@ struct backup {
 	char command[3 * SC_WORD_SIZE + SC_ARCHIVE_URL_SIZE]; /* that resumes it */
 	char url[SC_ARCHIVE_URL_SIZE]; /* of the directory of archives; empty: there is none */
 	uint64_t archive_next, fork;
+	int64_t archive_retention_us;
 };
+
+/* A damaged record owns nothing either, and must not prevent a backup. */
+static int disown_archive(const struct sc_log *copy, struct sc_err *err)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	int rc = sc_archive_record_read(copy, &record, err);
+
+	if (rc == 0 && record.epoch) {
+		record.seen_epoch = MAX(record.seen_epoch, record.epoch - record.pending);
+		record.epoch = 0;
+		record.pending = false;
+		sc_uuid(record.owner); /* a name that owns nothing */
+		rc = sc_archive_record_write(copy, &record, err);
+	}
+	sc_archive_record_done(&record);
+	return rc == SC_E_DATA ? 0 : rc;
+}
+
+int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err)
+{
+	char command[3 * SC_WORD_SIZE];
+
+	snprintf(command, sizeof(command), "sc-log backup %s %s", SC_WORD(sc_log_path(log)),
+		 SC_WORD(path));
+	return sc_build_copy(log, path, 0, command, disown_archive, err);
+}
 
 static int choose_archive(struct backup *b, const char *url, struct sc_err *err)
 {
@@ -43,20 +70,50 @@ static int choose_archive(struct backup *b, const char *url, struct sc_err *err)
 	return rc;
 }
 
-static bool has_later_settings(struct sc_archive *archive)
+static void choose_limits(struct backup *b, const struct sc_settings *ours,
+			  const struct sc_settings *theirs)
 {
-	const struct sc_settings *ours = sc_settings_of(archive->log);
+	/* An archive with later rows has later settings, unless its stamp shows otherwise. */
+	bool adopt = (b->fork && !theirs->retention_us) ||
+		     sc_retention_supersedes(&theirs->retention, theirs->retention_us,
+					     &ours->retention, ours->retention_us);
+
+	if (sc_retention_same(&theirs->retention, &ours->retention))
+		return;
+	b->report->limits = adopt ? SC_LIMITS_OF_ARCHIVE : SC_LIMITS_OF_BACKUP;
+	b->report->retention = adopt ? theirs->retention : ours->retention;
+	b->archive_retention_us = theirs->retention_us;
+}
+
+static int compare_settings(struct backup *b, struct sc_archive *archive, struct sc_err *err)
+{
+	const struct sc_settings *ours = sc_settings_of(b->log);
 	struct sc_settings theirs;
-	bool later;
+	int rc;
 
 	sc_settings_init(&theirs);
-	later = sc_archive_settings(archive, &theirs, NULL) == 0 &&
-		(theirs.era_count > ours->era_count || theirs.message_max > ours->message_max ||
-		 theirs.time_fixes.count > ours->time_fixes.count ||
-		 !sc_retention_same(&theirs.retention, &ours->retention) ||
-		 theirs.retired.at_us > ours->retired.at_us);
+	rc = sc_archive_settings(archive, &theirs, err);
+	if (rc == 0) {
+		b->report->reverted = theirs.era_count > ours->era_count ||
+				      theirs.message_max > ours->message_max ||
+				      theirs.time_fixes.count > ours->time_fixes.count ||
+				      theirs.retired.at_us > ours->retired.at_us;
+		choose_limits(b, ours, &theirs);
+	}
 	sc_settings_done(&theirs);
-	return later;
+	return rc == SC_E_NOLOG ? 0 : rc;
+}
+
+/* Gives LOG, the restored one, the chosen limits. */
+static int record_limits(const struct backup *b, struct sc_log *log, struct sc_err *err)
+{
+	struct sc_log_migration m = { .retention = b->report->retention,
+				      .archive_retention_us = b->archive_retention_us };
+	struct sc_log_migrated done;
+
+	for (size_t i = 0; i < SC_RETAIN_TIERS; i++)
+		m.retention.tiers[i].removed = !m.retention.tiers[i].recorded;
+	return sc_log_migrate(log, &m, &done, err);
 }
 
 static int compare(struct backup *b, struct sc_err *err)
@@ -81,9 +138,10 @@ static int compare(struct backup *b, struct sc_err *err)
 		sc_archive_state(archive, &state);
 		b->archive_next = state.next_offset;
 		b->fork = fork.offset;
-		b->report->reverted = has_later_settings(archive);
 		rc = sc_archive_raise_to_skip(archive, &b->archive_next, err);
 	}
+	if (rc == 0)
+		rc = compare_settings(b, archive, err);
 	sc_archive_close(archive);
 	return rc;
 }
@@ -113,6 +171,7 @@ static int restore_archive(struct backup *b, struct sc_err *err)
 {
 	struct sc_restore_options options = *b->o;
 	struct sc_restore_report restored;
+	struct sc_log *log = NULL;
 	int rc = b->in_place ? set_aside(b, err) : 0;
 
 	/* Subscribers may have seen the backup's offsets too. */
@@ -139,8 +198,16 @@ static int restore_archive(struct backup *b, struct sc_err *err)
 		restored.fork = MAX(b->fork, b->state.first_offset);
 	if (b->state.rows && !restored.left && b->state.first_offset < MIN(restored.first, b->fork))
 		restored.older_next = MIN(restored.first, b->state.next_offset);
+	restored.limits = b->report->limits;
+	restored.retention = b->report->retention;
 	*b->report = restored;
-	return 0;
+	if (restored.limits != SC_LIMITS_OF_BACKUP)
+		return 0;
+	rc = sc_log_open(b->path, SC_LOG_APPEND, &log, err);
+	if (rc == 0)
+		rc = record_limits(b, log, err);
+	sc_log_close(log);
+	return rc;
 }
 
 static int open_locked(struct backup *b, struct sc_log **ret_log, struct sc_err *err)
@@ -180,11 +247,13 @@ static int restore_files(struct backup *b, struct sc_err *err)
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump)
 		return sc_log_refuse_skip(b->log, err);
 	if (!b->in_place)
-		rc = sc_build_copy(b->log, b->path, next + jump, command_of(b), err);
+		rc = sc_build_copy(b->log, b->path, next + jump, command_of(b), NULL, err);
 	if (rc == 0 && !b->in_place)
 		rc = open_locked(b, &log, err);
 	if (rc == 0)
 		rc = sc_log_skip(log, 0, next + jump, &first, &report->next, err);
+	if (rc == 0 && report->limits == SC_LIMITS_OF_ARCHIVE)
+		rc = record_limits(b, log, err);
 	if (rc == 0 && b->url[0])
 		rc = take_archive(b, log, err);
 	sc_seal_close(b->seal);

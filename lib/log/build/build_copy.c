@@ -180,7 +180,7 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 }
 
 int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const char *command,
-		  struct sc_err *err)
+		  int (*amend)(const struct sc_log *copy, struct sc_err *err), struct sc_err *err)
 {
 	struct copy c = { .from = from };
 	int stage, rc = sc_build_new(path, "cannot create", &c.build, err);
@@ -195,6 +195,8 @@ int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const ch
 			rc = sc_build_claim(c.build, "command", command, err);
 		if (rc >= 0)
 			rc = copy_records(&c, err);
+		if (rc == 0 && amend)
+			rc = amend(&c.build->log, err);
 		if (rc == 0)
 			rc = copy_rows(&c, next, err);
 	}
