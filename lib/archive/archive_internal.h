@@ -386,6 +386,8 @@ int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause
 int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fork *fork, struct sc_err *err);
 int sc_holdings_refuse_renamed(const struct sc_archive *archive, struct sc_err *err);
 int sc_holdings_refuse_stream(const struct sc_archive *archive, struct sc_err *err); /* adds the advice */
+/* The reason and the advice for a new log at the path of the lost one whose archive this is. */
+void sc_holdings_advise_stranger(const struct sc_archive *archive, struct sc_err *err);
 int sc_holdings_refuse_other(const struct sc_archive *archive, const struct sc_archive_epoch *now,
 			     struct sc_err *err);
 

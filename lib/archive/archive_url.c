@@ -139,6 +139,23 @@ bool sc_archive_is_recorded(const struct sc_archive *archive)
 	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
 }
 
+void sc_archive_advise_restore(const char *path, const char *restore, bool has_schema,
+			       struct sc_err *err)
+{
+	struct sc_span log = sc_span_str(path);
+	char aside[PATH_MAX];
+
+	while (log.len > 1 && log.data[log.len - 1] == '/')
+		log.len--;
+	snprintf(aside, sizeof(aside), "%.*s.new", (int)log.len, log.data);
+	sc_err_next(err,
+		    "to restore the former log and add the new rows to it, stop the writers and "
+		    "run: mv -T %1$s %2$s && %3$s && sc-log read %2$s | sc-log append -q "
+		    "--pairs%4$s %1$s; to keep them apart, rename the new log, or move the archive "
+		    "aside",
+		    SC_WORD(path), SC_WORD(aside), restore, has_schema ? " --evolve" : "");
+}
+
 /* Whether the file NAME differs from *SEEN, which is updated. */
 static bool has_changed(const struct sc_log *log, const char *name, struct stat *seen)
 {

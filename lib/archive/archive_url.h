@@ -26,6 +26,12 @@ int sc_archive_url(const char *folder, const char *name, struct sc_bytes *url, s
 /* Is PATH the directory of one log's archive? A log's own directory is not. */
 bool sc_archive_is_directory(const char *path);
 
+/*
+ * Sets the hint for a new log at PATH that was started in place of a lost one. RESTORE is the command
+ * that brings the lost one back. HAS_SCHEMA: that one has a schema, which the new rows may not fit.
+ */
+void sc_archive_advise_restore(const char *path, const char *restore, bool has_schema, struct sc_err *err);
+
 /* What sc-seal --archive noted in the log's archive.json. */
 struct sc_archive_note {
 	char *url;           /* of the archive; no secrets; NULL: none is noted */

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/archive_url.h"
 
 #define TRIED "cannot use the archive of"
 #define MOVE_ON "to continue this log elsewhere, run: sc-seal %s --archive NEW --move-archive"
@@ -65,6 +66,59 @@ int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *e
 	return sc_holdings_refuse(archive, SC_E_NOLOG, SC_CAUSE_ARCHIVE_MISSING, err);
 }
 
+/* Reads the archive as a reader would, because ARCHIVE expects its own log's stream. */
+static int survey_stranger(const struct sc_archive *archive, uint64_t *ret_rows,
+			   bool *ret_has_schema)
+{
+	struct sc_archive reader = { .role = SC_ROLE_READER,
+				     .store = archive->store,
+				     .url = archive->url,
+				     .watch = archive->watch,
+				     .can_list = archive->can_list };
+	struct sc_log_point start = { .rows = 0 };
+	struct sc_settings settings;
+	struct sc_err ignored;
+	uint64_t rows = 0;
+	int rc;
+
+	memcpy(reader.prefix, archive->prefix, sizeof(reader.prefix));
+	sc_settings_init(&settings);
+	rc = sc_archive_settings(&reader, &settings, &ignored);
+	*ret_has_schema = rc == 0 && sc_settings_schema(&settings).text.len;
+	memcpy(reader.stream_id, settings.stream_id, sizeof(reader.stream_id));
+	if (rc == 0)
+		rc = sc_archive_refresh(&reader, &ignored);
+	if (rc == 0)
+		rc = sc_archive_count_rows(&reader, &rows, &ignored);
+	if (rc == 0)
+		rc = sc_archive_start(&reader, &start, &ignored);
+	*ret_rows = rows - start.rows;
+	reader.store = NULL;
+	reader.url = NULL;
+	sc_archive_done(&reader);
+	sc_settings_done(&settings);
+	return rc;
+}
+
+void sc_holdings_advise_stranger(const struct sc_archive *archive, struct sc_err *err)
+{
+	char command[SC_WORD_SIZE + SC_ARCHIVE_URL_SIZE];
+	const char *path = sc_log_path(archive->log);
+	bool has_schema;
+	uint64_t rows;
+
+	if (!err)
+		return;
+	if (survey_stranger(archive, &rows, &has_schema) >= 0)
+		snprintf(err->reason, sizeof(err->reason),
+			 "it is a new log, and '%s' holds %" PRIu64
+			 " row%s of another stream of that name",
+			 archive->url, rows, rows == 1 ? "" : "s");
+	snprintf(command, sizeof(command), "sc-log restore %s --archive %s", SC_WORD(path),
+		 sc_store_url(archive->store));
+	sc_archive_advise_restore(path, command, has_schema, err);
+}
+
 int sc_holdings_refuse_stream(const struct sc_archive *archive, struct sc_err *err)
 {
 	if (archive->relocated)
@@ -73,11 +127,10 @@ int sc_holdings_refuse_stream(const struct sc_archive *archive, struct sc_err *e
 	else if (archive->record.url[0])
 		sc_err_next(err, "use the archive that this log wrote; " START_OVER,
 			    SC_WORD(sc_log_path(archive->log)));
+	else if (sc_log_store(archive->log) || sc_archive_restores(archive)) /* no restore helps */
+		sc_err_next(err, "use a different --archive, or move that archive");
 	else
-		sc_err_next(
-			err,
-			"if that is the archive of a former log of this name, move or delete it; "
-			"otherwise rename this log, or use a different --archive");
+		sc_holdings_advise_stranger(archive, err);
 	return sc_holdings_refuse(archive, SC_E_CONFIG, SC_CAUSE_ARCHIVE_OTHER, err);
 }
 
@@ -104,6 +157,7 @@ static void advise_fork(const struct sc_archive *archive, const struct sc_fork *
 {
 	const char *path = SC_WORD(sc_log_path(archive->log)), *store = sc_log_store(archive->log);
 	bool is_recorded = archive->record.url[0] && !archive->relocated;
+	bool has_hole = archive->unseen.count != 0;
 
 	if (fork->is_foreign)
 		sc_err_next(err, "use the archive that this log wrote; " START_OVER, path);
@@ -112,11 +166,14 @@ static void advise_fork(const struct sc_archive *archive, const struct sc_fork *
 	else if (store)
 		sc_err_next(err, MOVE_ON, path);
 	else
-		sc_err_next(err,
-			    "to continue the archive, stop the writers and run: sc-log restore %s "
-			    "--backup %s%s%s; " MOVE_ON,
-			    path, path, is_recorded ? "" : " --archive ",
-			    is_recorded ? "" : sc_store_url(archive->store), path);
+		sc_err_next(
+			err,
+			"to continue the archive%s, stop the writers and run: sc-log restore %s "
+			"--backup %s%s%s%s; " MOVE_ON,
+			has_hole ? " without the rows that are missing there" : "", path, path,
+			is_recorded ? "" : " --archive ",
+			is_recorded ? "" : sc_store_url(archive->store),
+			has_hole ? " --partial" : "", path);
 }
 
 int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fork *fork,

@@ -320,3 +320,55 @@ limits() { sc-log info --json t | jq -c .retention; }
 	run -0 sc-log restore t --backup copy --archive ar
 	[[ $output == *'those of the backup'* && $(limits) == '{"archive":{}}' && $(count) == 100 ]]
 }
+
+# The log t is lost, and its writer starts again before the restore.
+start_too_early() {
+	rm -r t
+	echo '{"new":0.10,"id":18446744073709551615}' | sc-log append -q --create t
+}
+
+has_new_row_after() { # ROWS
+	[[ $(count) == $(($1 + 1)) && $(tail -n 1 history) == *'"new":0.10,"id":18446744073709551615}]' ]]
+}
+
+@test "sc-seal tells a log that was started before the restore how to join its history" {
+	rounds old 1 2 3
+	job --keep-archive 1B
+	add 301 305
+	sc-seal t --archive ar --ship
+	start_too_early
+	refuses 78 archive_other job
+	[[ $stderr == *'holds 105 rows'* && $stderr != *delete* && $advice == 'to restore'* ]]
+	follow_advice
+	job
+	has_new_row_after 105
+}
+
+@test "restore gives the same advice, for an archive or a backup, and with a schema" {
+	rm -r t
+	echo '{"old":1}' | sc-log append -q --create --evolve t
+	job
+	sc-log backup t copy
+	for source in --archive=ar --backup=copy; do
+		start_too_early
+		run -73 sc-log restore t/ "$source"
+		advice=$output
+		follow_advice
+		has_new_row_after 1
+		rm -r t.new
+	done
+	run -73 sc-log restore t --archive ar
+	[[ $output == *'specify a path that does not exist' ]]
+}
+
+@test "the advice to a log that was put back allows for a hole in the archive" {
+	rounds old 1
+	cp -a t backup
+	rounds old 2 3 4
+	rm ar/t/sealed/*201-*
+	put_back backup
+	refuses 79 ahead job
+	[[ $advice == *'without the rows that are missing there'* ]]
+	follow_advice
+	[[ $(sc-log read -q t | wc -l) == 100 ]]
+}

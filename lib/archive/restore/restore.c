@@ -347,10 +347,32 @@ static int run_copy(struct sc_restore *r, const char *url, struct sc_err *err)
 	return rc;
 }
 
+bool sc_restore_finds_stranger(const char *path, const char *stream_id)
+{
+	struct sc_log *log = NULL;
+	bool found = sc_log_open(path, SC_LOG_READ, &log, NULL) == 0 && !sc_log_store(log) &&
+		     strcmp(sc_log_stream_id(log), stream_id) != 0;
+
+	sc_log_close(log);
+	return found;
+}
+
+/* A writer that starts before the restore creates a new log at the path. */
+static void explain_existing(struct sc_restore *r, struct sc_err *err)
+{
+	struct sc_err ignored;
+
+	if (sc_archive_read_id(&r->archive, &ignored) == 0 &&
+	    sc_restore_finds_stranger(sc_log_path(r->archive.log), r->archive.stream_id))
+		sc_holdings_advise_stranger(&r->archive, err);
+}
+
 static int restore(struct sc_restore *r, struct sc_err *err)
 {
 	int rc = sc_build_stage(r->build, err);
 
+	if (rc == SC_E_CANTCREAT && !r->o->copy)
+		explain_existing(r, err);
 	if (rc < 0 || rc == SC_BUILD_COMMITTED)
 		return rc < 0 ? rc : report_finished(r, err);
 	r->report->resumed = rc == SC_BUILD_CLAIMED;

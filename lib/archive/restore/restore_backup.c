@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/archive_url.h"
 #include "archive/restore/restore_internal.h"
 #include "base/file.h"
 
@@ -297,6 +298,16 @@ static int open_backup(struct backup *b, const char *backup, struct sc_err *err)
 	return sc_log_state(b->log, &b->state, err);
 }
 
+static int check_path(struct backup *b, struct sc_err *err)
+{
+	if (!sc_restore_finds_stranger(b->path, sc_log_stream_id(b->log)))
+		return 0;
+	sc_err_set(err, SC_E_CANTCREAT, "cannot restore", "it already exists, as another stream");
+	sc_err_on(err, "log", b->path);
+	sc_archive_advise_restore(b->path, command_of(b), sc_log_schema(b->log) != NULL, err);
+	return SC_E_CANTCREAT;
+}
+
 int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 			  const struct sc_restore_options *options,
 			  struct sc_restore_report *ret_report, struct sc_err *err)
@@ -308,6 +319,8 @@ int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 	rc = open_backup(&b, backup, err);
 	if (rc == 0)
 		rc = choose_archive(&b, url, err);
+	if (rc == 0)
+		rc = check_path(&b, err);
 	if (rc == 0 && b.url[0])
 		rc = compare(&b, err);
 	if (rc == 0)

@@ -26,6 +26,8 @@ struct sc_restore {
 	uint64_t pace_rows;       /* behind which so many come: how fast the log grew */
 };
 
+/* Whether PATH is a local log of another stream than STREAM_ID. */
+bool sc_restore_finds_stranger(const char *path, const char *stream_id);
 /* false: stop here. */
 bool sc_restore_goes_on(struct sc_restore *r, uint64_t bytes);
 /* SC_E_DATA: no object holds the rows from OFFSET up to NEXT. */
