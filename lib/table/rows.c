@@ -242,10 +242,7 @@ static int next_run(struct scan *s, struct sc_err *err)
 		if (rc == 0)
 			rc = sc_history_begin(s->history, s->next, s->end, err);
 	}
-	if (rc == 0)
-		rc = sc_history_next(s->history, 0, &s->run, err);
-	/* The range may end in unassigned offsets, with the damage after them. */
-	return rc == SC_E_DATA && err->first >= s->end ? 0 : rc;
+	return rc < 0 ? rc : sc_history_next(s->history, 0, &s->run, err);
 }
 
 /* 1 and a line, or 0 at the end of the range. */

@@ -23,7 +23,7 @@ fill() { # SEAL_OPTION...
 	done
 }
 
-rot() { printf XXXX | dd of="$1" bs=1 seek=40 conv=notrunc status=none; }
+rot() { printf XXXX | dd of="$1" bs=1 seek="${2:-40}" conv=notrunc status=none; }
 table() { sc-log info --json t | jq -e ".table | debug | $1"; }
 file_list() { echo "$1/$(jq -r '.properties["sc.file-list"]' "$1/metadata/$(<"$1/metadata/version-hint.text").metadata.json")"; }
 
@@ -114,4 +114,71 @@ make_hole() { # TABLE
 	sc-seal t --target 4K
 	table '.local.rows == 300'
 	whole t
+}
+
+# bats test_tags=long
+@test "a table omits rows with no intact copy, SQL refuses them, and they return with their segment" {
+	fill
+	cp t/sealed/*0101-* .
+	rot t/sealed/*0101-*
+	run sc-seal t --table --target 4K
+	[[ $output == *'the table omits these rows'* ]]
+	table '.local.rows == 200'
+	run -65 sc-sql t --json 'SELECT count(*) FROM log'
+	jq -e '.first == 101 and .last == 200' <<<"$output"
+	run sc-seal t --target 4K
+	[[ $output != *'the table omits'* ]]
+
+	cp ./*.zst t/sealed
+	sc-seal t --target 4K
+	table '.local.rows == 300'
+	whole t
+}
+
+# bats test_tags=long
+@test "the archive's table has the rows that a release's trim turned into an offset gap" {
+	fill -A a
+	rm t/sealed/*0001-* t/sealed/*0101-* t/index.* t/log.copy.json
+	jq -c --argjson bytes "$(sc-catchup a/t --to 200 | wc -c)" \
+		'del(.checksum) | .floor = {offset: 101, rows: 200, bytes: $bytes}' t/log.json >settings
+	mv settings t/log.json
+	sc-seal t --table -A a
+	table '.archive.rows == 300'
+	whole a/t
+}
+
+# bats test_tags=long
+@test "the rows of a damaged frame are omitted, and those around it are converted" {
+	seq 30000 | awk '{ printf "[%d,\"%0100d\"]\n", 2 * $1, $1 }' | sc-log append -q --mirror --sparse t
+	sc-seal t --force
+	cp t/sealed/* .
+	rot t/sealed/* $(($(stat -c %s ./*.zst) / 2))
+	run sc-seal t --table
+	table '.local.files == 2 and .local.rows < 30000'
+	run -65 sc-sql t 'SELECT count(*) FROM log'
+	cp ./*.zst t/sealed
+	sc-seal t
+	table '.local.files == 3 and .local.rows == 30000'
+	sc-log verify t
+}
+
+# bats test_tags=long
+@test "queries and conversions take damaged local rows from the archive" {
+	fill -A a
+	cp -a t intact
+	for harm in rot 'truncate -s 50' rm; do
+		for first in 0001 0201; do
+			rm -r t
+			cp -a intact t
+			$harm t/sealed/*"$first"-*
+			whole t
+			grep -q warning err
+			run -65 sc-sql t --archive none 'SELECT count(*) FROM log'
+		done
+	done
+	rm -r t
+	cp -a intact t
+	rot t/sealed/*0101-*
+	run sc-seal t --table -A a --target 4K
+	table '.local.rows == 300 and .archive.rows == 300'
 }

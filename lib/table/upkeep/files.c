@@ -147,6 +147,21 @@ static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
+const char *sc_upkeep_place(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			    const struct sc_iceberg_file *file)
+{
+	struct sc_archive_state archive;
+	struct sc_log_state log;
+	bool doubtful = side->archive && sc_log_state(u->log, &log, NULL) == 0 &&
+			log.floor < log.first_offset && file->first < log.first_offset &&
+			file->last >= log.floor;
+
+	if (!doubtful)
+		return u->job->path;
+	sc_archive_state(side->archive, &archive);
+	return archive.url;
+}
+
 /* Writes and commits the range of FILE: from INPUTS if they are readable, or from the segments. */
 static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 		      struct sc_iceberg_file *file, const struct sc_iceberg_file *inputs,
@@ -159,6 +174,7 @@ static int write_file(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	struct sc_err damage = { 0 };
 	int rc = 0;
 
+	u->report->source.place = sc_upkeep_place(u, side, file);
 	sc_upkeep_path(u->log, path, SC_UPKEEP_TEMP);
 	if (!u->parquet)
 		rc = sc_parquet_open(&u->report->source, path, &u->parquet, err);
@@ -337,19 +353,22 @@ static uint64_t skip_files(const struct sc_upkeep_side *side, uint64_t at, uint6
 static int write_readable(struct sc_upkeep *u, struct sc_upkeep_side *side,
 			  struct sc_iceberg_file *file, uint64_t *at, struct sc_err *err)
 {
-	int rc = write_file(u, side, file, NULL, 0, err);
-	bool lost = rc == SC_E_DATA && err->first && err->first <= file->last && err->last >= *at;
-	uint64_t first_lost;
+	uint64_t readable_end;
+	bool lost;
+	int rc;
 
+	u->report->source.offsets_read = 0;
+	rc = write_file(u, side, file, NULL, 0, err);
+	readable_end = file->first + u->report->source.offsets_read;
+	lost = rc == SC_E_DATA && err->last >= *at;
 	*at = (lost && err->last < file->last ? err->last : file->last) + 1;
-	if (!lost)
+	if (!lost || readable_end >= *at)
 		return rc;
 	if (!side->summary.unreadable)
 		side->loss = *err;
-	first_lost = max_of(err->first, file->first);
-	side->summary.unreadable += *at - first_lost;
-	*file = (struct sc_iceberg_file){ .first = file->first, .last = first_lost - 1 };
-	return file->first < first_lost ? write_file(u, side, file, NULL, 0, err) : 0;
+	side->summary.unreadable += *at - readable_end;
+	*file = (struct sc_iceberg_file){ .first = file->first, .last = readable_end - 1 };
+	return file->first < readable_end ? write_file(u, side, file, NULL, 0, err) : 0;
 }
 
 /* Converts one batch of the rows in [*AT, END), which begin in segment I, and advances *AT. */
@@ -374,7 +393,6 @@ static int convert(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t i, u
 	if (rc < 0)
 		return rc;
 	file.last = segments[i].last < end ? segments[i].last : end - 1;
-	report->source.offsets_read = 0;
 	report->batch_offsets = file.last + 1 - file.first;
 	report->batch_bytes = bytes;
 	rc = write_readable(u, side, &file, at, err);

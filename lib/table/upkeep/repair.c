@@ -104,14 +104,14 @@ static int count_rows(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t i
 {
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
 	const struct sc_iceberg_file *file = &view->files[index];
-	const struct sc_rows *source = &u->report->source;
+	struct sc_history *history = NULL;
 	struct sc_err why;
-	int rc = u->counter ? 0
-			    : sc_history_open(source->place, source->archive, source->settings,
-					      &u->counter, &why);
+	int rc = sc_history_open(sc_upkeep_place(u, side, file), SC_HISTORY_NOTED, u->job->store,
+				 &history, &why);
 
 	if (rc == 0)
-		rc = sc_rows_is_complete(u->counter, file, &why);
+		rc = sc_rows_is_complete(history, file, &why);
+	sc_history_close(history);
 	if (rc == 1)
 		sc_iceberg_mark_complete(side->table, index);
 	if (rc != 0)

@@ -224,7 +224,6 @@ static int read_columns(struct sc_upkeep *u, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
-	source->place = u->job->path;
 	source->archive = SC_HISTORY_NOTED;
 	source->settings = u->job->store;
 	source->columns = u->columns;
@@ -439,7 +438,6 @@ static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
 	if (rc == 0)
 		rc = job->request.drop ? drop(&u, err) : update(&u, err);
 	sc_parquet_close(u.parquet);
-	sc_history_close(u.counter);
 	remove_temp(temp);
 	close_table(&u.remote);
 	close_table(&u.local);

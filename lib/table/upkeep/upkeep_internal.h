@@ -44,7 +44,6 @@ struct sc_upkeep {
 	struct sc_columns *columns;
 	struct sc_iceberg_sort sort;
 	struct sc_parquet *parquet; /* opened on first use */
-	struct sc_history *counter; /* likewise; unlike `history`, it includes the archive */
 	struct sc_upkeep_side local, remote;
 };
 
@@ -107,6 +106,12 @@ int sc_upkeep_open_store(const char *path, struct sc_store **ret_store, struct s
 int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
 /* The index of the first file that ends at or after OFFSET. */
 size_t sc_upkeep_file_at(const struct sc_iceberg_view *view, uint64_t offset);
+/*
+ * Where to read the rows of FILE: the log with its archive, or the archive alone for offsets between
+ * the log's floor and its first row. Released programs could record rows lost there as unassigned.
+ */
+const char *sc_upkeep_place(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			    const struct sc_iceberg_file *file);
 /* Converts the rows of OLD again. If they are offline or lost, OLD itself is read if that is possible. */
 int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side, const struct sc_iceberg_file *old,
 		    struct sc_err *err);
