@@ -57,13 +57,13 @@ enum sc_code {
 #undef X
 };
 
-/* Why a call failed, for callers that act on it: name, and its "why" in JSON if it has one. */
+/* Why a call failed, for callers that act on it: name, and its "why" in JSON if it has one.
+ * Their numbers are released, so a new cause goes last. */
 #define SC_CAUSES(X) \
 	X(NONE, NULL) \
 	X(NO_LOG, NULL)       /* nothing at the path is or was a log */ \
 	X(NO_STORE, NULL)     /* the prefix holds no store */ \
 	X(NO_BUCKET, NULL) \
-	X(OFFLINE, "offline") /* the object is in an offline storage class */ \
 	X(SYNTAX, NULL)       /* invalid JSON; `first` is the byte position */ \
 	X(STALE_CURSOR, NULL) /* the hint is to remove a cursor file */ \
 	X(GAP, "gap")         /* no rows from `first` to `last` */ \
@@ -78,7 +78,8 @@ enum sc_code {
 	X(RENAMED, "renamed") \
 	X(ARCHIVE_MISSING, "archive_missing") \
 	X(ARCHIVE_OLDER, "archive_older") \
-	X(ARCHIVE_OTHER, "archive_other")
+	X(ARCHIVE_OTHER, "archive_other") \
+	X(OFFLINE, "offline") /* the object is in an offline storage class */
 
 enum sc_cause {
 #define X(name, word) SC_CAUSE_##name,
