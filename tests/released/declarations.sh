@@ -18,8 +18,8 @@ compile() {
 compile -fsyntax-only -aux-info "$prototypes"
 sed -nE 's|^/\*[^*]*\*/ ([^(]*\bsc_\w+ \([^;]*);.*|\1|p' "$prototypes"
 
-# Macros other than include guards.
-compile -E -dM | grep '^#define SC_' | grep -v '_H $' | LC_ALL=C sort
+# Macros other than include guards and the list of causes, which grows; its enumeration is below.
+compile -E -dM | grep '^#define SC_' | grep -v -e '_H $' -e '^#define SC_CAUSES(' | LC_ALL=C sort
 
 # Variables, typedefs, and the members of structures and enumerations with their positions.
 compile -E -P | python3 -c '

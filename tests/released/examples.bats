@@ -27,3 +27,8 @@ run_examples() {
 	unpack bb153f6
 	run_examples
 }
+
+@test "the examples of aee2f750 run" {
+	unpack aee2f750
+	run_examples
+}

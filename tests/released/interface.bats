@@ -61,6 +61,11 @@ describe_logs() {
 	report sc-log info new/t
 	report sc-log append new/t <<<'{"a":1}'
 	report sc-log revive new/t
+	report sc-log migrate new/t --keep-local 7d --keep-local 1G --keep-rows 9 --keep-archive forever
+	report sc-log backup new/t backup/t
+	report sc-log info backup/t
+	report sc-log restore returned/t --backup backup/t
+	report sc-log restore trial/t --archive archive --copy
 }
 
 describe_serve() {
