@@ -72,9 +72,13 @@ int sc_archive_fence(struct sc_archive *archive, struct sc_err *err)
 		return sc_holdings_refuse_stream(archive, err);
 	}
 	if (now.epoch != archive->record.epoch || strcmp(now.owner, archive->record.owner) != 0) {
+		/* A backup or trial copy has seen the epoch of the owner, and has none of its own. */
+		bool is_copy = !archive->record.epoch && !sc_log_store(archive->log);
+
 		if (archive->role == SC_ROLE_OWNER)
 			archive->role = SC_ROLE_DEPOSED;
-		return now.epoch <= archive->least_epoch
+		return now.epoch < archive->least_epoch ||
+				       (now.epoch == archive->least_epoch && !is_copy)
 			       ? sc_holdings_refuse_other(archive, &now, err)
 			       : sc_archive_taken_over(archive, &now, err);
 	}

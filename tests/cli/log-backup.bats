@@ -276,9 +276,7 @@ limits() { sc-log info --json t | jq -c .retention; }
 @test "a backup does not own the archive, until it is restored in place" {
 	rounds old 1
 	sc-log backup t bk/t
-	before=$(files ar)
-	run -77 sc-seal bk/t --archive ar --keep-archive 1B
-	[[ $(files ar) == "$before" ]]
+	log=bk/t refuses 77 taken_over sc-seal bk/t --archive ar --keep-archive 1B
 	sc-log check bk/t
 	put_back bk/t
 	sc-log restore -q t --backup t
