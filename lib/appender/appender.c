@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/owner.h"
 #include "cli/stop.h"
+#include "log/meta.h"
 
 int sc_appender_create(const struct sc_appender_options *o, const struct sc_schema *schema,
 		       const struct sc_replication_options *replication, struct sc_err *err)
@@ -180,8 +181,10 @@ int sc_appender_open(struct sc_appender *a, const struct sc_appender_options *o,
 		rc = sc_schema_file_load(o->schema, !sc_log_exists(a->store.path), &schema, err);
 	if (rc == 0)
 		rc = a->store.store ? lead(a, o, schema, err) : open_local(a, o, schema, in, err);
-	if (rc == 0)
+	if (rc == 0) {
+		sc_settings_warn(a->log, sc_say_warning);
 		rc = sc_log_check_replica(a->log, "cannot append to", err);
+	}
 	if (rc == 0)
 		rc = sc_log_check_retired(a->log, "cannot append to", err);
 	if (rc == 0 && o->create)

@@ -68,6 +68,8 @@ int sc_history_open(const char *place, const char *archive,
 		rc = sc_archive_open(place, settings, &h->archive, err);
 	} else {
 		rc = sc_log_open(place, SC_LOG_READ, &h->log, err);
+		if (rc == 0 && settings)
+			sc_settings_warn(h->log, settings->warn);
 		if (rc == 0 && !archive) {
 			rc = take_note(h, err);
 		} else if (rc == 0 && *archive) {

@@ -91,6 +91,8 @@ const struct sc_settings *sc_settings_of(const struct sc_log *log);
 /* Whether log.json was changed, replaced or removed since sc_settings_stat returned SEEN. Any thread. */
 struct stat sc_settings_stat(const char *log_path);
 bool sc_settings_changed(const char *log_path, const struct stat *seen);
+/* Calls WARN, unless it is NULL, if the handle has its settings from the copy. */
+void sc_settings_warn(const struct sc_log *log, void (*warn)(const struct sc_err *warning));
 /* Reads log.json and its copy. SC_E_DATA: one is damaged. Changes nothing. */
 int sc_settings_audit(const struct sc_log *log, struct sc_err *err);
 /*

@@ -801,6 +801,23 @@ static int describe(const struct stored *f, const char *tried, struct sc_err *er
 	return SC_E_DATA;
 }
 
+void sc_settings_warn(const struct sc_log *log, void (*warn)(const struct sc_err *warning))
+{
+	struct sc_err warning;
+
+	if (!warn || !log->settings.from_copy)
+		return;
+	sc_err_set(&warning, SC_E_DATA, "using " SC_LOG_SETTINGS_COPY " of",
+		   "its log.json is damaged");
+	sc_log_err(log, &warning);
+	sc_err_next(
+		&warning,
+		"sc-seal %s repairs it; after a deliberate edit, remove the member \"checksum\" "
+		"first",
+		SC_WORD(log->path));
+	warn(&warning);
+}
+
 int sc_settings_audit(const struct sc_log *log, struct sc_err *err)
 {
 	struct pair p;

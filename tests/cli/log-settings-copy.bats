@@ -17,8 +17,10 @@ limit() { sc-log info --json "$1" | jq .retention.local.age_us; }
 @test "programs continue from the copy, and a backup gets two intact files" {
 	cp t/log.json intact
 	sed -i 's/"age_us":6/"age_us":1/' t/log.json
-	rows 4 5 | sc-log append -q t
-	same <(rows 1 5) <(sc-log read --payload t)
+	run -0 sc-log append t < <(rows 4 5)
+	[[ $output == *'warning: '*'log.json is damaged'* ]]
+	run -0 --separate-stderr sc-log read --payload t
+	[[ $output == "$(rows 1 5)" && $stderr == *'warning: '*'log.json is damaged'* ]]
 	[[ $(limit t) == 604800000000 ]]
 	sc-log backup t bk/t
 	same intact bk/t/log.json
