@@ -12,7 +12,7 @@
 #ifndef SC_ARCHIVE_RECORD_H
 #define SC_ARCHIVE_RECORD_H
 
-#include "archive/ranges.h"
+#include "log/format/ranges.h"
 #include "log/meta.h"
 #include "store/store.h"
 

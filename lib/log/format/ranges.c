@@ -1,5 +1,5 @@
-/* archive/ranges.c: see archive/ranges.h. */
-#include "archive/ranges.h"
+/* log/format/ranges.c: see log/format/ranges.h. */
+#include "log/format/ranges.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -25,7 +25,7 @@ int sc_ranges_add(struct sc_ranges *set, uint64_t first, uint64_t next, struct s
 	if (first >= next)
 		return 0;
 	if (SC_ARRAY_RESERVE(set->items, set->cap, set->count + 1) < 0)
-		return sc_err_nomem(err, "cannot record the archive");
+		return sc_err_nomem(err, "cannot record offsets");
 	for (to = from; to < set->count && set->items[to].first <= next; to++) {
 		first = MIN(first, set->items[to].first);
 		next = MAX(next, set->items[to].next);
@@ -34,6 +34,15 @@ int sc_ranges_add(struct sc_ranges *set, uint64_t first, uint64_t next, struct s
 	set->items[from] = (struct sc_offsets){ first, next };
 	set->count = set->count - (to - from) + 1;
 	return 0;
+}
+
+int sc_ranges_add_all(struct sc_ranges *set, const struct sc_ranges *more, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < more->count; i++)
+		rc = sc_ranges_add(set, more->items[i].first, more->items[i].next, err);
+	return rc;
 }
 
 void sc_ranges_clip(struct sc_ranges *set, uint64_t first, uint64_t next)
@@ -53,6 +62,13 @@ const struct sc_offsets *sc_ranges_find(const struct sc_ranges *set, uint64_t of
 	size_t i = index_of(set, offset);
 
 	return i < set->count ? &set->items[i] : NULL;
+}
+
+bool sc_ranges_overlap(const struct sc_ranges *set, uint64_t first, uint64_t next)
+{
+	const struct sc_offsets *range = sc_ranges_find(set, first);
+
+	return range && range->first < next;
 }
 
 uint64_t sc_ranges_reach(const struct sc_ranges *set, uint64_t offset)
