@@ -1,0 +1,224 @@
+/* log/seal/damage.c: see log/seal/damage.h. */
+#include "log/seal/damage.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/file.h"
+#include "log/hole.h"
+#include "log/log_internal.h"
+
+#define RECORD "damage.json"
+#define HINTS "damage.state"
+#define FORMAT 1
+#define RECORD_MAX (64U << 20)
+#define HINT_NUMBERS ((size_t)2 * SC_RETAIN_TIERS)
+
+static const char *const found_names[SC_RETAIN_TIERS] = { "local", "archive" };
+
+void sc_damage_done(struct sc_damage *damage)
+{
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		sc_ranges_done(&damage->found[tier]);
+	sc_ranges_done(&damage->accepted);
+	damage->hash = 0;
+}
+
+bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint64_t next)
+{
+	return sc_ranges_reach(&damage->accepted, first) >= next;
+}
+
+static void read_hints(const struct sc_log *log, struct sc_offsets ret_hints[SC_RETAIN_TIERS])
+{
+	uint64_t numbers[HINT_NUMBERS];
+
+	sc_log_read_hint(log, HINTS, sc_log_stream_id(log), numbers, HINT_NUMBERS);
+	memcpy(ret_hints, numbers, sizeof(numbers));
+}
+
+static void write_hints(const struct sc_log *log, const struct sc_offsets hints[SC_RETAIN_TIERS])
+{
+	uint64_t numbers[HINT_NUMBERS];
+
+	memcpy(numbers, hints, sizeof(numbers));
+	sc_log_write_hint(log, HINTS, sc_log_stream_id(log), numbers, HINT_NUMBERS);
+}
+
+void sc_damage_hint(const struct sc_log *log, int tier, uint64_t first, uint64_t next)
+{
+	struct sc_offsets hints[SC_RETAIN_TIERS], *hint = &hints[tier];
+
+	if (!first || first >= next || sc_log_check_owner(log, NULL) < 0)
+		return;
+	read_hints(log, hints);
+	if (hint->first && hint->first <= first && next <= hint->next)
+		return;
+	hint->first = hint->first ? MIN(hint->first, first) : first;
+	hint->next = MAX(hint->next, next);
+	write_hints(log, hints);
+}
+
+static int parse(struct sc_span text, struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_json root;
+	int rc = 0;
+
+	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT ||
+	    !sc_meta_is_intact(text, &root))
+		return SC_E_DATA;
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
+		rc = sc_ranges_parse(&damage->found[tier], &root, found_names[tier], err);
+	return rc < 0 ? rc : sc_ranges_parse(&damage->accepted, &root, "accepted", err);
+}
+
+static int read_record(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = RECORD_MAX };
+	char path[PATH_MAX];
+	int rc;
+
+	sc_log_file(log, path, RECORD);
+	rc = sc_read_file(path, &text, err);
+	if (rc == 0)
+		rc = parse(sc_bytes_span(&text), damage, err);
+	if (rc == SC_E_DATA) {
+		sc_damage_done(damage);
+		rc = 0;
+		for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
+			rc = sc_ranges_add(&damage->found[tier], 1, UINT64_MAX - 1, err);
+	}
+	damage->hash = rc == SC_E_NOLOG ? 0 : XXH3_64bits(text.data, text.len);
+	sc_bytes_done(&text);
+	return rc == SC_E_NOLOG ? 0 : rc;
+}
+
+int sc_damage_read(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
+{
+	int rc;
+
+	sc_damage_done(damage);
+	read_hints(log, damage->hints);
+	rc = read_record(log, damage, err);
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++) {
+		const struct sc_offsets *hint = &damage->hints[tier];
+
+		/* A reader may have met damage that is accepted. */
+		if (!sc_damage_is_accepted(damage, hint->first, hint->next))
+			rc = sc_ranges_add(&damage->found[tier], hint->first, hint->next, err);
+	}
+	return rc;
+}
+
+/* Leaves TEXT empty if there is nothing to record. */
+static int format(const struct sc_log *log, const struct sc_damage *damage, struct sc_bytes *text)
+{
+	struct sc_jsonw w;
+	size_t count = damage->accepted.count;
+
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		count += damage->found[tier].count;
+	if (!count)
+		return 0;
+	w = sc_meta_begin(text, FORMAT, sc_log_stream_id(log));
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		sc_ranges_put(&damage->found[tier], &w, found_names[tier]);
+	sc_ranges_put(&damage->accepted, &w, "accepted");
+	sc_meta_put_checksum(&w, text);
+	return sc_jsonw_finish_line(&w);
+}
+
+/* Unless a reader has added to them since. */
+static void clear_hints(const struct sc_log *log, struct sc_damage *damage)
+{
+	const struct sc_offsets none[SC_RETAIN_TIERS] = { { 0, 0 } };
+	struct sc_offsets now[SC_RETAIN_TIERS];
+
+	if (memcmp(damage->hints, none, sizeof(none)) == 0)
+		return;
+	read_hints(log, now);
+	if (memcmp(now, damage->hints, sizeof(now)) == 0)
+		write_hints(log, none);
+	memcpy(damage->hints, none, sizeof(none));
+}
+
+int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = RECORD_MAX };
+	char path[PATH_MAX];
+	int rc = format(log, damage, &text) < 0 ? sc_err_nomem(err, "cannot record the damage") : 0;
+	uint64_t hash = text.len ? XXH3_64bits(text.data, text.len) : 0;
+
+	sc_log_file(log, path, RECORD);
+	if (rc == 0 && hash != damage->hash && text.len)
+		rc = sc_log_replace_file(log, path, sc_bytes_span(&text), err);
+	else if (rc == 0 && hash != damage->hash && sc_sys_unlink(path) < 0 && errno != ENOENT)
+		rc = sc_log_sys_err(err, SC_E_IO, "cannot remove", "file", path);
+	sc_bytes_done(&text);
+	if (rc < 0)
+		return rc;
+	damage->hash = hash;
+	clear_hints(log, damage);
+	return 0;
+}
+
+bool sc_damage_caused(const struct sc_err *err)
+{
+	/* The last two are the checksum errors of ext4 and XFS. */
+	return err->code == SC_E_DATA ||
+	       (err->code == SC_E_IO &&
+		(err->errnum == EIO || err->errnum == EBADMSG || err->errnum == EUCLEAN));
+}
+
+static int add_holes(struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	int rc = sc_hole_list(log, &holes, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (!holes[i].accepted &&
+		    !sc_damage_is_accepted(damage, holes[i].first, holes[i].next))
+			rc = sc_ranges_add(&damage->found[SC_RETAIN_LOCAL], holes[i].first,
+					   holes[i].next, err);
+	free(holes);
+	return rc;
+}
+
+static void describe(const struct sc_log *log, int tier, const struct sc_ranges *found,
+		     struct sc_err *problem)
+{
+	const struct sc_offsets *range = &found->items[0];
+
+	sc_err_set(problem, SC_E_DATA, "damage in",
+		   "%s with offsets %" PRIu64 " to %" PRIu64 "%s is damaged or missing",
+		   tier == SC_RETAIN_LOCAL ? "a local file" : "an archived object", range->first,
+		   range->next - 1, found->count > 1 ? ", among others," : "");
+	sc_log_err(log, problem);
+	sc_err_next(problem, "repair it with: sc-seal %s --scrub 0", SC_WORD(sc_log_path(log)));
+	sc_err_cause(problem, SC_CAUSE_DAMAGED);
+	sc_err_range(problem, range->first, range->next - 1);
+}
+
+int sc_damage_check(struct sc_log *log, bool look, struct sc_err *ret_problem, struct sc_err *err)
+{
+	struct sc_damage damage = { .hash = 0 };
+	struct sc_log_state state;
+	int rc = sc_log_state(log, &state, err);
+
+	if (rc == 0)
+		rc = sc_damage_read(log, &damage, err);
+	if (rc == 0 && look)
+		rc = add_holes(log, &damage, err);
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++) {
+		sc_ranges_clip(&damage.found[tier], tier == SC_RETAIN_LOCAL ? state.floor : 1,
+			       state.next_offset);
+		rc = damage.found[tier].count != 0;
+		if (rc == 1)
+			describe(log, tier, &damage.found[tier], ret_problem);
+	}
+	sc_damage_done(&damage);
+	return rc;
+}

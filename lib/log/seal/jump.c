@@ -1,0 +1,141 @@
+/* log/seal/jump.c: see log/seal/jump.h. */
+#include "log/seal/jump.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/sysinfo.h>
+#include <xxhash.h>
+
+#include "log/reader.h"
+#include "log/times.h"
+
+#define STATE_FILE "clock.state"
+#define NUMBERS (sizeof(struct sc_jump) / sizeof(uint64_t))
+#define SECOND_US INT64_C(1000000)
+#define HOUR_US (3600 * SECOND_US)
+#define DAY_US (24 * HOUR_US)
+#define SAVE_US (600 * SECOND_US) /* a watcher need not write in every round */
+
+_Static_assert(NUMBERS <= SC_HINT_NUMBERS_MAX, "the reading fits a hint file");
+
+static struct sc_jump load(const struct sc_log *log)
+{
+	uint64_t numbers[NUMBERS];
+	struct sc_jump jump;
+
+	sc_log_read_hint(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS);
+	memcpy(&jump, numbers, sizeof(jump));
+	return jump;
+}
+
+static void store(const struct sc_log *log, const struct sc_jump *jump)
+{
+	uint64_t numbers[NUMBERS];
+
+	memcpy(numbers, jump, sizeof(numbers));
+	sc_log_write_hint(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS);
+}
+
+struct sc_jump sc_jump_clocks(void)
+{
+	struct sysinfo system = { .uptime = 0 };
+	char boot[SC_UUID_TEXT];
+
+	sc_boot_id(boot);
+	(void)sysinfo(&system); /* its uptime includes suspension */
+	return (struct sc_jump){ .boot = XXH3_64bits(boot, strlen(boot)),
+				 .uptime_s = (uint64_t)system.uptime,
+				 .clock_us = sc_wall_us() };
+}
+
+struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now)
+{
+	/* Across a reboot the time that has passed is unknown, so a day of it is granted. */
+	bool same_boot = now.boot == previous->boot && now.uptime_s >= previous->uptime_s;
+	int64_t passed_us = same_boot ? (int64_t)(now.uptime_s - previous->uptime_s) * SECOND_US
+				      : 0;
+	int64_t slack_us = same_boot ? HOUR_US : DAY_US;
+	bool has_stood = previous->since_us && now.clock_us >= previous->since_us + DAY_US;
+	bool is_back = llabs(now.clock_us - (previous->trusted_us + passed_us)) <= slack_us;
+
+	now.trusted_us = previous->trusted_us + passed_us;
+	now.since_us = previous->since_us;
+	if (has_stood && !is_back) {
+		/* The clock of the previous run is believed, but may have jumped again since. */
+		now.trusted_us = MAX(previous->clock_us + passed_us, previous->since_us + DAY_US);
+		now.since_us = 0;
+		slack_us = DAY_US;
+	}
+	if (llabs(now.clock_us - now.trusted_us) <= slack_us) {
+		now.trusted_us = now.clock_us;
+		now.since_us = 0;
+	} else if (!now.since_us || now.clock_us < now.since_us) {
+		now.since_us = now.clock_us;
+	}
+	now.withholds = now.since_us && previous->withholds;
+	return now;
+}
+
+/* The last time at which the log is known to have been in use, as a reading of another boot. */
+static struct sc_jump estimate(struct sc_log *log, int64_t last_run_us, int64_t now_us)
+{
+	int64_t known_us = MAX(last_run_us, sc_settings_of(log)->created_us), append_us;
+
+	if (sc_log_idle_since(log, &append_us, NULL) == 0)
+		known_us = MAX(known_us, append_us);
+	known_us = MIN(known_us, now_us);
+	return (struct sc_jump){ .clock_us = known_us, .trusted_us = known_us };
+}
+
+struct sc_jump sc_jump_read(struct sc_log *log, int64_t last_run_us, bool dry)
+{
+	struct sc_jump now = sc_jump_clocks(), previous = load(log);
+	bool is_first = !previous.clock_us;
+
+	if (is_first)
+		previous = estimate(log, last_run_us, now.clock_us);
+	now = sc_jump_follow(&previous, now);
+	if (!dry && (now.boot != previous.boot || now.since_us != previous.since_us ||
+		     llabs(now.clock_us - previous.clock_us) > SAVE_US))
+		store(log, &now);
+	/* On a disk too full for the first reading, the wait could never end. */
+	if (!dry && is_first && !load(log).clock_us) {
+		now.trusted_us = now.clock_us;
+		now.since_us = 0;
+	}
+	return now;
+}
+
+void sc_jump_save(const struct sc_log *log, struct sc_jump *jump, bool withholds)
+{
+	if (jump->withholds == withholds)
+		return;
+	jump->withholds = withholds;
+	store(log, jump);
+}
+
+void sc_jump_describe(const struct sc_log *log, const struct sc_jump *jump,
+		      struct sc_err *ret_warning)
+{
+	char clock[SC_TIME_TEXT], trusted[SC_TIME_TEXT], until[SC_TIME_TEXT];
+
+	sc_time_text(jump->clock_us, clock);
+	sc_time_text(jump->trusted_us, trusted);
+	sc_time_text(jump->since_us + DAY_US, until);
+	sc_err_set(ret_warning, SC_E_PARTIAL, "delaying expiry in",
+		   "the clock has jumped: sc-seal read %.19sZ where it expected about %.19sZ, so "
+		   "rows without another copy are kept until %.19sZ",
+		   clock, trusted, until);
+	sc_log_err(log, ret_warning);
+	sc_err_next(ret_warning, "if the clock is wrong, set it before then, and run sc-seal");
+}
+
+bool sc_jump_withholds(const struct sc_log *log, struct sc_err *ret_warning)
+{
+	struct sc_jump jump = load(log);
+
+	if (!jump.withholds || sc_wall_us() >= jump.since_us + DAY_US)
+		return false;
+	sc_jump_describe(log, &jump, ret_warning);
+	return true;
+}
