@@ -164,6 +164,22 @@ groups:
           summary: "The archive of {{ $labels.stream }} is missing, was replaced or has lost rows"
           description: Run sc-log check on the log, and read the error output of sc-seal.
 
+      - alert: ScDamaged
+        expr: sc_stream_damaged == 1 or sc_seal_damaged == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ or $labels.stream $labels.log }} has a damaged file that is not repaired"
+          description: Run sc-seal on the log with --scrub 0, and read its error output.
+
+      - alert: ScClockJumped
+        expr: sc_stream_clock_jumped == 1 or sc_seal_clock_jumped == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The clock has jumped, and rows of {{ or $labels.stream $labels.log }} will expire within a day"
+          description: Set the clock if it is wrong. Otherwise the alert ends after that day.
+
       - alert: ScSealFailing
         expr: sc_seal_failed == 1
         for: 10m

@@ -3,6 +3,7 @@
 
 #include "archive/holdings.h"
 #include "log/reader.h"
+#include "log/seal/damage.h"
 #include "sc-log.h"
 #include "table/upkeep/upkeep.h"
 
@@ -62,6 +63,15 @@ static int check_range(const struct verify_opts *o, const char *path, struct sc_
 	return rc == SC_E_REFUSED ? rc : 0; /* the proof has better words for all else */
 }
 
+static void hint_damage(const char *path, const struct sc_err *err)
+{
+	struct sc_log *log = NULL;
+
+	if (sc_log_open(path, SC_LOG_READ, &log, NULL) == 0)
+		sc_damage_hint(log, SC_RETAIN_LOCAL, err->first, err->last + 1);
+	sc_log_close(log);
+}
+
 int run_verify(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct verify_opts *o = given;
@@ -70,6 +80,8 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_log_verify(operands[0], o->from, o->to, &p, err);
+	if (rc == SC_E_DATA)
+		hint_damage(operands[0], err);
 	if (rc < 0)
 		return rc;
 	if (p.orphans)
@@ -92,10 +104,8 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 	if (!o->before_given)
 		return sc_err_set(err, SC_E_USAGE, "cannot trim", "--before N is missing");
 	rc = sc_log_open(operands[0], SC_LOG_REPAIR, &log, err);
-	if (rc == 0 && !o->drop_unarchived)
-		rc = sc_holdings_check_trim(log, o->before, err);
 	if (rc == 0)
-		rc = sc_log_trim(log, o->before, err);
+		rc = sc_holdings_trim(log, o->before, o->drop_unarchived, err);
 	sc_log_close(log);
 	return rc;
 }

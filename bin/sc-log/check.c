@@ -1,12 +1,15 @@
 /* sc-log check: one line and an exit status, in the form of a Nagios plugin. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 
 #include "base/clock.h"
 #include "archive/holdings.h"
 #include "log/reader.h"
 #include "log/replica/status.h"
+#include "log/seal/damage.h"
+#include "log/seal/jump.h"
 #include "log/times.h"
 #include "sc-log.h"
 
@@ -46,9 +49,10 @@ struct health {
 	struct sc_err audit; /* code 0: no fault found */
 	int64_t age_ms, unarchived_ms;
 	bool retired, silent, stale, full;
-	bool ahead; /* of the clock, as CLOCK explains */
+	bool ahead; /* of the clock, or the clock has jumped, as CLOCK explains */
 	struct sc_err clock;
-	bool lags; /* it is a replica that is not in sync */
+	struct sc_err damage; /* code 0: none is known */
+	bool lags;            /* it is a replica that is not in sync */
 };
 
 static int64_t ms_since(int64_t us)
@@ -87,7 +91,12 @@ static int measure(const struct check_opts *o, const char *path, struct health *
 		rc = sc_log_idle_since(log, &idle_us, err);
 	if (rc == 0)
 		rc = sc_archive_status(log, &h->archive, err);
-	h->ahead = rc == 0 && sc_log_ahead_us(log, &h->clock);
+	h->ahead = rc == 0 &&
+		   (sc_log_ahead_us(log, &h->clock) || sc_jump_withholds(log, &h->clock));
+	if (rc == 0 && sc_settings_audit(log, &h->damage) == 0) {
+		sc_err_clear(&h->damage);
+		rc = MIN(sc_damage_check(log, true, &h->damage, err), 0);
+	}
 	if (rc == 0)
 		audit(log, h);
 	if (rc == 0)
@@ -114,11 +123,11 @@ static int measure(const struct check_opts *o, const char *path, struct health *
 	return 0;
 }
 
-/* In its two largest units, as in "5m2s". */
-static void put_duration(struct sc_bytes *out, const char *before, int64_t ms, const char *after)
+void put_duration(struct sc_bytes *out, const char *before, int64_t ms, const char *after)
 {
 	const struct sc_opt_unit *unit = sc_opt_time_units;
 
+	ms = MAX(ms, 0);
 	while (unit->size > 1 && ms < unit->size)
 		unit++;
 	sc_bytes_putf(out, "%s%" PRId64 "%s", before, ms / unit->size, unit->name);
@@ -149,6 +158,9 @@ static void describe(const struct check_opts *o, const char *path, const struct 
 		sc_bytes_puts(out, "the replica is not in sync with its store; ");
 	if (h->ahead)
 		sc_bytes_putf(out, "%s; %s; ", h->clock.reason, h->clock.next);
+	if (h->damage.code)
+		sc_bytes_putf(out, "%s: %s; %s; ", h->damage.object, h->damage.reason,
+			      sc_err_advice(&h->damage));
 	if (h->retired)
 		sc_bytes_puts(out, "retired; ");
 	if (h->state.rows || h->state.rows_before)
@@ -241,7 +253,10 @@ static void print_json(const char *path, int status, const char *message, const 
 			sc_jsonw_str(&w, NULL, "max-age");
 		if (h->stale)
 			sc_jsonw_str(&w, NULL, "max-unarchived");
-		if (h->archive.problem || h->archive.never_worked)
+		if (h->damage.code || h->archive.problem == SC_CAUSE_DAMAGED)
+			sc_jsonw_str(&w, NULL, "damage");
+		if ((h->archive.problem && h->archive.problem != SC_CAUSE_DAMAGED) ||
+		    h->archive.never_worked)
 			sc_jsonw_str(&w, NULL,
 				     h->archive.problem == SC_CAUSE_LOST ? "lost" : "archive");
 		if (h->lags)
@@ -258,7 +273,7 @@ static void print_json(const char *path, int status, const char *message, const 
 static int check_log(const struct check_opts *o, const char *path, FILE *details)
 {
 	struct health h = { .retired = false };
-	char message[1200] = "";
+	char message[2400] = "";
 	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
 	struct sc_err err;
 	int status = CHECK_UNKNOWN;
@@ -267,7 +282,7 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 		sc_err_line(&err, message, sizeof(message));
 	} else {
 		status = h.silent || h.stale || h.archive.problem || h.archive.never_worked ||
-					 h.lags || h.ahead || h.full
+					 h.lags || h.ahead || h.full || h.damage.code
 				 ? CHECK_CRITICAL
 				 : CHECK_OK;
 		describe(o, path, &h, &text);

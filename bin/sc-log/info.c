@@ -1,6 +1,8 @@
 /* info.c: describes a log, or lists the logs in a directory. */
 #include "archive/holdings.h"
 #include "log/replica/status.h"
+#include "log/seal/damage.h"
+#include "log/seal/scrub.h"
 #include "log/seal/table_record.h"
 #include "log/seal/unsealed.h"
 #include "sc-log.h"
@@ -166,6 +168,34 @@ static void print_archive(const struct archive_info *a, const char *separator)
 	putchar('\n');
 }
 
+static void put_integrity(struct sc_log *log, bool archived, struct sc_jsonw *w)
+{
+	struct sc_err damage;
+
+	sc_jsonw_object(w, "verified_us");
+	sc_jsonw_i64(w, "local", sc_scrub_verified_us(log, SC_RETAIN_LOCAL));
+	sc_jsonw_i64_or_null(w, "archive", archived, sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE));
+	sc_jsonw_end(w);
+	if (sc_damage_check(log, true, &damage, &damage) != 0)
+		sc_jsonw_str(w, "damage", damage.reason);
+}
+
+static void print_integrity(struct sc_log *log, bool archived)
+{
+	char text[100] = "";
+	struct sc_bytes ages = sc_bytes_fixed(text, sizeof(text) - 1);
+	int64_t now_us = sc_wall_us();
+	struct sc_err damage;
+
+	put_duration(&ages, "", (now_us - sc_scrub_verified_us(log, SC_RETAIN_LOCAL)) / 1000, "");
+	if (archived)
+		put_duration(&ages, ", every archived one within ",
+			     (now_us - sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE)) / 1000, "");
+	printf("verified     every local file within the last %s\n", text);
+	if (sc_damage_check(log, true, &damage, &damage) != 0)
+		printf("damage       %s; %s\n", damage.reason, sc_err_advice(&damage));
+}
+
 static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
 		    const struct archive_info *a, struct sc_bytes *out, struct sc_err *err)
 {
@@ -201,6 +231,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 		put_replica(log, &w);
 	sc_retention_put(&sc_settings_of(log)->retention, &w);
 	put_archive(a, &w);
+	put_integrity(log, a->url, &w);
 	put_table(log, &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
@@ -251,6 +282,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 		fputs("archive      ", stdout);
 		print_archive(a, "\n             ");
 	}
+	print_integrity(log, a->url);
 	print_table(log);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
 	if (sc_log_schema(log)) {

@@ -100,14 +100,6 @@ static const struct sc_opt options[] = {
 	  .min = 50,
 	  .max = 86400000,
 	  .help = "also upload unsealed rows; with --watch, at this interval, or every 2s" },
-	{ .name = "check-archive",
-	  .kind = SC_OPT_FLAG,
-	  .into = INTO(round.check_archive),
-	  .help = "check now that every archived segment exists, not only once a day" },
-	{ .name = "accept-loss",
-	  .kind = SC_OPT_FLAG,
-	  .into = INTO(round.accept_loss),
-	  .help = "stop reporting the rows that are now missing from the archive" },
 	{ .name = "move-archive",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.move_archive),
@@ -130,6 +122,25 @@ static const struct sc_opt options[] = {
 	  .standard = "1048576",
 	  .help = "with --take-over, skip at least N offsets, which the other copy may have "
 		  "assigned; 0 skips none" },
+	SC_OPT_GROUP("Damage"),
+	{ .name = "scrub",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .special = "none",
+	  .into = INTO(round.scrub_ms),
+	  .seen = INTO(round.scrub_given),
+	  .standard = "30d",
+	  .help = "verify and repair every file within this time, or with 0 now; on S3 only if "
+		  "given" },
+	{ .name = "check-archive",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(round.check_archive),
+	  .help = "check the existence and size of every archived segment now, not only once a "
+		  "day" },
+	{ .name = "accept-loss",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(round.accept_loss),
+	  .help = "stop reporting the rows that now have no intact copy" },
 	SC_OPT_GROUP("Table"),
 	{ .name = "table",
 	  .kind = SC_OPT_FLAG,
@@ -284,9 +295,13 @@ static int check(const struct opts *o, struct sc_err *err)
 	if ((o->round.ship_given || o->round.take_over) && !archives)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
 				  o->round.ship_given ? "ship" : "take-over");
-	if ((o->round.accept_loss || o->round.check_archive) && !archives)
-		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s needs --archive",
-				  o->round.accept_loss ? "accept-loss" : "check-archive");
+	if (o->round.check_archive && !archives)
+		return sc_err_set(err, SC_E_USAGE, "cannot archive",
+				  "--check-archive needs --archive");
+	if (o->round.watch && o->round.scrub_ms == 0) {
+		sc_err_set(err, SC_E_USAGE, "cannot watch", "every round would repeat --scrub 0");
+		return sc_err_next(err, "run sc-seal with it once, which works beside a watcher");
+	}
 	if ((o->round.move_archive || o->round.new_archive) && !o->round.archive)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive", "--%s-archive needs --archive",
 				  o->round.move_archive ? "move" : "new");
@@ -385,6 +400,8 @@ static const struct sc_example examples[] = {
 	  "sc-seal --watch --ship 2s data/trades --archive s3://bucket/prod --keep-local 7d" },
 	{ "As a service: a week, but never over 10 GiB",
 	  "sc-seal --watch --keep-local 7d --keep-local 10G data/trades" },
+	{ "Verify both copies now, and repair each from the other",
+	  "sc-seal data/trades --scrub 0" },
 	{ "Preview a run", "sc-seal data/trades --keep-local 7d --dry-run" },
 	{ "Publish an Iceberg table",
 	  "sc-seal data/trades --table --sort-by event_ts --archive s3://bucket/prod" },

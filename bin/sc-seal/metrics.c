@@ -1,6 +1,7 @@
 /* metrics.c: --metrics-file. It holds times, not ages, so it stays true if sc-seal stops. */
 #include "archive/holdings.h"
 #include "base/clock.h"
+#include "log/seal/scrub.h"
 #include "sc-seal.h"
 
 static const struct {
@@ -17,6 +18,13 @@ static const struct {
 	[METRIC_UNARCHIVED] = { "unarchived_rows", "Rows neither uploaded nor shipped.", false },
 	[METRIC_ARCHIVED_UNTIL] = { "archived_until_timestamp_seconds",
 				    "Rows appended before this time are archived.", true },
+	[METRIC_DAMAGED] = { "damaged", "1 if a file is damaged and not repaired.", false },
+	[METRIC_CLOCK_JUMPED] = { "clock_jumped",
+				  "1 while rows are kept because the clock has jumped.", false },
+	[METRIC_VERIFIED] = { "verified_timestamp_seconds",
+			      "Every local file was written or verified since this time.", true },
+	[METRIC_ARCHIVE_VERIFIED] = { "archive_verified_timestamp_seconds",
+				      "The same for every archived object.", true },
 };
 
 static void set(struct sample *samples, enum metric metric, uint64_t value)
@@ -39,6 +47,9 @@ static void measure_log(const struct sc_schedule_entry *e, struct sample *sample
 		set(samples, METRIC_UNSEALED, rows);
 	if (sc_log_usage(log, &usage, &ignored) == 0)
 		set(samples, METRIC_LOCAL_BYTES, usage.journal_bytes + usage.segment_bytes);
+	set(samples, METRIC_DAMAGED, sc_damage_check(log, false, &ignored, &ignored) != 0);
+	set(samples, METRIC_CLOCK_JUMPED, sc_jump_withholds(log, &ignored));
+	set(samples, METRIC_VERIFIED, (uint64_t)sc_scrub_verified_us(log, SC_RETAIN_LOCAL));
 	if (sc_archive_status(log, &archive, &ignored) < 0 ||
 	    (!archive.has_archive && !e->schedule->round.archive))
 		return;
@@ -46,6 +57,8 @@ static void measure_log(const struct sc_schedule_entry *e, struct sample *sample
 		archive.unarchived_rows = state.rows;
 		archive.unarchived_us = state.first_us;
 	}
+	set(samples, METRIC_ARCHIVE_VERIFIED,
+	    (uint64_t)sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE));
 	set(samples, METRIC_ARCHIVE_BYTES, archive.bytes);
 	set(samples, METRIC_UNARCHIVED, archive.unarchived_rows);
 	set(samples, METRIC_ARCHIVED_UNTIL,

@@ -41,6 +41,23 @@ static void seizure_words(const struct sc_round *r, char text[WORDS_MAX])
 		snprintf(text, WORDS_MAX, "%s the archive, which had no owner", tense);
 }
 
+static const char *const tier_names[SC_RETAIN_TIERS] = { "local", "archive" };
+
+static void repair_words(const struct sc_round *r, const struct sc_round_step *d,
+			 char text[WORDS_MAX])
+{
+	const char *verb = r->o->dry_run ? "would repair" : "repaired";
+	bool local = d->tier == SC_RETAIN_LOCAL;
+
+	if (d->file)
+		snprintf(text, WORDS_MAX, "%s %s%s, which was damaged or missing", verb,
+			 local ? "" : "the archive's ", d->file);
+	else
+		snprintf(text, WORDS_MAX,
+			 "%s the %s copy of rows %llu to %llu, which was damaged or missing", verb,
+			 local ? "local" : "archived", (ull)d->segment.first, (ull)d->segment.last);
+}
+
 static void words(const struct sc_round *r, const struct sc_round_step *d, char text[WORDS_MAX])
 {
 	const struct sc_sealed *s = &d->segment;
@@ -103,6 +120,9 @@ static void words(const struct sc_round *r, const struct sc_round_step *d, char 
 			 "continues after this gap",
 			 (ull)s->first, (ull)s->last);
 		break;
+	case SC_ROUND_REPAIRED:
+		repair_words(r, d, text);
+		break;
 	case SC_ROUND_TAKEN_OVER:
 		seizure_words(r, text);
 		break;
@@ -117,7 +137,7 @@ static void report_say(const struct sc_round *r, const struct sc_round_step *d)
 
 	if (d->act == SC_ROUND_LOST && (!r->o->accept_loss || r->target->loss_accepted))
 		return; /* it is the round's error */
-	if (d->act == SC_ROUND_LOST || d->act == SC_ROUND_SKIPPED)
+	if (d->act == SC_ROUND_LOST || d->act == SC_ROUND_SKIPPED || d->act == SC_ROUND_REPAIRED)
 		level = SC_WARNING;
 	if (r->o->dry_run || !sc_says(level))
 		return;
@@ -287,9 +307,10 @@ void report_summary(const struct sc_round *r, bool ok)
 {
 	if (!r->o->dry_run)
 		warn_unarchived(r);
-	if (r->shared)
-		sc_say(SC_INFO, "log '%s': the replica on %s uploads to archive '%s'",
-		       r->target->path, r->view.host, r->view.url);
+	if (r->shared && r->target->log)
+		sc_say(SC_INFO, "log '%s': the %s on %s uploads to archive '%s'", r->target->path,
+		       sc_log_store(r->target->log) ? "replica" : "original", r->view.host,
+		       r->view.url);
 	if (r->leftovers)
 		sc_say(SC_INFO, "log '%s': removed %llu file%s left by an interrupted run",
 		       r->target->path, (ull)r->leftovers, plural(r->leftovers));
@@ -337,6 +358,23 @@ static void put_acts(const struct sc_round *r, int act, const char *name, struct
 		begin_range(w, NULL, d->segment.first, d->segment.last);
 		if (act <= SC_SEAL_REMOVED) /* of an archived one only the offsets are known */
 			put_segment(r, d, w);
+		sc_jsonw_end(w);
+	}
+	sc_jsonw_end(w);
+}
+
+static void put_repairs(const struct sc_round *r, struct sc_jsonw *w)
+{
+	sc_jsonw_array(w, "repaired");
+	for (const struct sc_round_step *d = r->done; d < r->done + r->count; d++) {
+		if (d->act != SC_ROUND_REPAIRED)
+			continue;
+		sc_jsonw_object(w, NULL);
+		sc_jsonw_str(w, "copy", tier_names[d->tier]);
+		if (d->file)
+			sc_jsonw_str(w, "file", d->file);
+		sc_jsonw_u64_or_null(w, "first", !d->file, d->segment.first);
+		sc_jsonw_u64_or_null(w, "last", !d->file, d->segment.last);
 		sc_jsonw_end(w);
 	}
 	sc_jsonw_end(w);
@@ -464,6 +502,7 @@ static void put_json(const struct sc_round *r, const struct sc_err *err, struct 
 	put_acts(r, SC_SEAL_SEALED, "sealed", w);
 	put_acts(r, SC_SEAL_COMPACTED, "compacted", w);
 	put_acts(r, SC_SEAL_REMOVED, "removed", w);
+	put_repairs(r, w);
 	if (!r->local && (r->o->archive || r->target->archive))
 		put_archive(r, w);
 	if (r->target->log) {

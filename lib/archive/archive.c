@@ -11,7 +11,7 @@
 #include "archive/archive_url.h"
 
 #define TRIED "cannot read"
-#define TAIL_MIN 2048u /* bytes of list.json: the newest hundred segments or so */
+#define TAIL_MIN 2560u /* bytes of list.json: the newest hundred segments or so */
 #define TAIL_MAX (256u << 10)
 
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
@@ -49,16 +49,44 @@ void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc
 	sc_err_on(err, "object", name);
 }
 
-static int no_sense(const struct sc_archive *archive, const char *name, const char *what,
-		    struct sc_err *err)
+int sc_archive_invalid(const struct sc_archive *archive, const char *name, const char *what,
+		       struct sc_err *err)
 {
 	char key[SC_ARCHIVE_KEY];
 
 	sc_archive_name(archive, name, key);
 	sc_err_set(err, SC_E_DATA, TRIED, "%s", what);
 	sc_archive_err(archive, key, err);
-	sc_err_next(err, "replace it with an intact copy");
+	sc_err_next(err, "run sc-seal on its log, or replace it with an intact copy");
 	return SC_E_DATA;
+}
+
+const char *sc_archive_file_name(enum sc_archive_file file)
+{
+	static const char *const names[SC_FILES] = { SC_ARCHIVE_LOG, SC_LOG_SETTINGS_COPY,
+						     SC_ARCHIVE_EPOCH, SC_ARCHIVE_LIST };
+
+	return names[file];
+}
+
+void sc_archive_note_bad(struct sc_archive *archive, enum sc_archive_file file,
+			 const struct sc_err *why)
+{
+	bool is_news = archive->files[file] != SC_FILE_BAD;
+	struct sc_err warning = *why;
+
+	archive->files[file] = SC_FILE_BAD;
+	/* The owner reports it once it is repaired. */
+	if (!is_news || !archive->warn || archive->role == SC_ROLE_OWNER)
+		return;
+	sc_err_next(&warning, "continuing without it; the next sc-seal of its log repairs it");
+	archive->warn(&warning);
+}
+
+void sc_archive_note_written(struct sc_archive *archive, enum sc_archive_file file)
+{
+	if (archive->files[file] == SC_FILE_BAD)
+		archive->files[file] = SC_FILE_REWRITTEN;
 }
 
 int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc_bytes *text,
@@ -75,12 +103,14 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 		return rc;
 	if (sc_json_scan(sc_span(text->data, text->len), ret_root, NULL) < 0 ||
 	    ret_root->kind != SC_JSON_OBJECT)
-		return no_sense(archive, name, "it is not a JSON object", err);
+		return sc_archive_invalid(archive, name, "it is not a JSON object", err);
+	if (!sc_meta_is_intact(sc_bytes_span(text), ret_root))
+		return sc_archive_invalid(archive, name, "its checksum does not match", err);
 	if (!sc_json_get_u64(ret_root, "format", &format))
-		return no_sense(archive, name, "it has no format number", err);
+		return sc_archive_invalid(archive, name, "it has no format number", err);
 	if (format == SC_ARCHIVE_FORMAT ||
 	    (format >= SC_LOG_FORMAT && format <= SC_LOG_FORMAT_MAX &&
-	     !strcmp(name, SC_ARCHIVE_LOG)))
+	     (!strcmp(name, SC_ARCHIVE_LOG) || !strcmp(name, SC_LOG_SETTINGS_COPY))))
 		return 0;
 	sc_err_set(err, SC_E_CONFIG, TRIED, "it has format %llu; this program supports format %d",
 		   (unsigned long long)format, SC_ARCHIVE_FORMAT);
@@ -128,73 +158,61 @@ static bool read_number(const struct sc_json *root, const char *name, uint64_t *
 	return !sc_json_get(root, name, &member) || sc_json_u64(&member, ret_number);
 }
 
+static bool parse_epoch(const struct sc_json *root, struct sc_archive_epoch *now)
+{
+	if (!sc_meta_text(root, "host", now->host, sizeof(now->host)))
+		snprintf(now->host, sizeof(now->host), "another machine");
+	sc_json_get_i64(root, "since_us", &now->since_us);
+	return sc_meta_text(root, "stream_id", now->stream_id, sizeof(now->stream_id)) &&
+	       sc_meta_text(root, "owner", now->owner, sizeof(now->owner)) &&
+	       sc_json_get_u64(root, "epoch", &now->epoch) && now->epoch != 0 &&
+	       sc_json_get_u64(root, "floor", &now->floor) &&
+	       read_number(root, "named", &now->named) &&
+	       read_number(root, "lowest", &now->lowest) && read_burns(root, now);
+}
+
+/* list.json repeats epoch.json, and is rewritten too often for a lifecycle rule to delete it. */
+static bool read_claim(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch)
+{
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
+	struct sc_json root, claim;
+	struct sc_err ignored;
+	bool found;
+
+	*ret_epoch = (struct sc_archive_epoch){ .from_list = true };
+	found = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, NULL, &ignored) == 0 &&
+		sc_json_get_kind(&root, "claim", SC_JSON_OBJECT, &claim) &&
+		parse_epoch(&claim, ret_epoch);
+	sc_bytes_done(&text);
+	return found;
+}
+
 int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch,
 			  struct sc_err *err)
 {
 	struct sc_archive_epoch now = { .epoch = 0 };
-	struct sc_store_info info;
+	struct sc_bytes text = { .max = 64U << 10 };
+	struct sc_store_info info = { .size = 0 };
 	struct sc_json root;
-	struct sc_bytes text;
-	int rc;
+	struct sc_err why;
+	int rc = sc_archive_read_json(archive, SC_ARCHIVE_EPOCH, &text, &root, &info, &why);
 
-	sc_bytes_init(&text, 64u << 10);
-	rc = sc_archive_read_json(archive, SC_ARCHIVE_EPOCH, &text, &root, &info, err);
-	if (rc == 0) {
-		if (!sc_meta_text(&root, "stream_id", now.stream_id, sizeof(now.stream_id)) ||
-		    !sc_meta_text(&root, "owner", now.owner, sizeof(now.owner)) ||
-		    !sc_json_get_u64(&root, "epoch", &now.epoch) || now.epoch == 0 ||
-		    !sc_json_get_u64(&root, "floor", &now.floor) ||
-		    !read_number(&root, "named", &now.named) ||
-		    !read_number(&root, "lowest", &now.lowest) || !read_burns(&root, &now))
-			rc = no_sense(archive, SC_ARCHIVE_EPOCH, "it is not a valid epoch record",
-				      err);
-		if (!sc_meta_text(&root, "host", now.host, sizeof(now.host)))
-			snprintf(now.host, sizeof(now.host), "another machine");
-		sc_json_get_i64(&root, "since_us", &now.since_us);
-		memcpy(now.etag, info.etag, sizeof(now.etag));
-	}
+	if (rc == 0 && !parse_epoch(&root, &now))
+		rc = sc_archive_invalid(archive, SC_ARCHIVE_EPOCH, "it is not a valid epoch record",
+					&why);
 	sc_bytes_done(&text);
+	if ((rc == SC_E_DATA || rc == SC_E_NOLOG) && read_claim(archive, &now)) {
+		sc_archive_note_bad(archive, SC_FILE_EPOCH, &why);
+		rc = 0;
+	}
+	if (rc == SC_E_DATA)
+		sc_err_next(&why, "replace it with an intact copy, or remove it and run sc-seal "
+				  "with --take-over");
+	if (rc < 0 && err)
+		*err = why;
+	memcpy(now.etag, info.etag, sizeof(now.etag));
 	if (rc == 0)
 		*ret_epoch = now;
-	return rc;
-}
-
-int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
-{
-	struct sc_json root;
-	struct sc_bytes text;
-	int rc;
-
-	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	rc = sc_archive_read_json(archive, SC_ARCHIVE_LOG, &text, &root, NULL, err);
-	if (rc == SC_E_NOLOG && !sc_err_has_cause(err, SC_CAUSE_NO_BUCKET)) {
-		sc_err_next(err,
-			    "specify the --archive of sc-seal, with the log's name at its end");
-	} else if (rc == 0 && !archive->stream_id[0] &&
-		   !sc_meta_text(&root, "stream_id", archive->stream_id,
-				 sizeof(archive->stream_id))) {
-		rc = no_sense(archive, SC_ARCHIVE_LOG, "it has no stream_id", err);
-	} else if (rc == 0) {
-		archive->time_fixes.count = 0;
-		rc = sc_pair_list_read(&root, "time_fixes", archive->url, &archive->time_fixes,
-				       err);
-	}
-	sc_bytes_done(&text);
-	return rc;
-}
-
-int sc_archive_settings(struct sc_archive *archive, struct sc_settings *settings,
-			struct sc_err *err)
-{
-	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	char name[SC_STORE_URL_SIZE + SC_ARCHIVE_KEY];
-	struct sc_json root;
-	int rc = sc_archive_read_json(archive, SC_ARCHIVE_LOG, &text, &root, NULL, err);
-
-	snprintf(name, sizeof(name), "%s/" SC_ARCHIVE_LOG, archive->url);
-	if (rc == 0)
-		rc = sc_settings_parse(sc_bytes_span(&text), name, settings, err);
-	sc_bytes_done(&text);
 	return rc;
 }
 
@@ -246,8 +264,8 @@ static int read_list(struct sc_archive *archive, struct sc_archive_items *into, 
 	if (rc == 0)
 		rc = sc_archive_list_parse(&root, "segments", into, err);
 	if (rc == 0)
-		rc = no_sense(archive, SC_ARCHIVE_LIST,
-			      "its segments are not arrays of three numbers", err);
+		rc = sc_archive_invalid(archive, SC_ARCHIVE_LIST,
+					"its segments are not arrays of three numbers", err);
 	sc_bytes_done(&text);
 	return rc < 0 ? rc : 0;
 }
@@ -261,6 +279,7 @@ static bool is_writer(const struct sc_archive *archive)
 static int read_named(struct sc_archive *archive, bool partial, struct found *found,
 		      struct sc_err *err)
 {
+	struct sc_err why;
 	int rc = 0;
 
 	if (partial && is_writer(archive))
@@ -271,10 +290,15 @@ static int read_named(struct sc_archive *archive, bool partial, struct found *fo
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	found->named.count = found->segments.count = 0;
-	rc = read_list(archive, &found->named, err);
-	if (!archive->can_list || (rc != SC_E_NOLOG && rc != SC_E_DATA && rc != SC_E_CONFIG))
+	rc = read_list(archive, &found->named, &why);
+	if (!archive->can_list || (rc != SC_E_NOLOG && rc != SC_E_DATA && rc != SC_E_CONFIG)) {
+		if (rc < 0 && err)
+			*err = why;
 		return rc;
-	sc_err_clear(err); /* it is for those who cannot list */
+	}
+	/* It first appears after the first upload, so only the owner can miss it. */
+	if (rc == SC_E_DATA || (archive->role == SC_ROLE_OWNER && archive->record.end))
+		sc_archive_note_bad(archive, SC_FILE_LIST, &why);
 	found->named.count = 0;
 	found->no_list = true;
 	return 0;
@@ -368,15 +392,16 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 	return rc;
 }
 
-/* A partial listing is not enough if the epoch has overtaken the list, or the writer sees a loss. */
+/* A partial listing is not enough if the epoch has overtaken the list. Nor does it prove a loss: only
+ * the whole list has a checksum. */
 static bool needs_all(const struct found *found, const struct sc_archive_epoch *epoch, size_t lost)
 {
 	const struct sc_archive_item *named = found->named.items;
 
 	if (!found->unlisted)
 		return false;
-	if (is_writer(found->archive) &&
-	    (lost || strcmp(epoch->owner, found->archive->record.owner) != 0))
+	if (lost ||
+	    (is_writer(found->archive) && strcmp(epoch->owner, found->archive->record.owner) != 0))
 		return true;
 	return named[0].last < epoch->floor || sc_archive_is_late(epoch, &named[0]) ||
 	       sc_archive_is_late(epoch, &named[found->unlisted]);
@@ -417,6 +442,9 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		sc_err_clear(err);
 		rc = 0;
 	}
+	/* For the owner a damaged segment is lost, so that it uploads those rows again. */
+	if (is_writer(archive))
+		sc_archive_drop_items(&found.segments, &archive->damaged);
 	if (rc == 0)
 		rc = take(&epoch, &found.segments, archive->items, archive->count, &segments, &late,
 			  err);
@@ -426,6 +454,8 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 	if (rc == 0)
 		rc = sc_archive_find_unseen(&epoch, &found.named, &segments, &unseen, &named_next,
 					    err);
+	if (rc == 0 && is_writer(archive))
+		rc = sc_archive_lose_damaged(archive, &epoch, &segments, &unseen, err);
 	if (rc == 0 && found.no_list && is_writer(archive))
 		rc = sc_archive_recall_unseen(archive, &epoch, &segments, &unseen, err);
 	for (size_t i = 0; rc == 0 && !is_writer(archive) && i < unseen.count; i++)
@@ -446,7 +476,7 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		archive->late = late;
 		archive->strays = ships.count < found.ships.count;
 		archive->epoch = epoch;
-		archive->fixes_current = false;
+		archive->fixes_current = archive->outdated = false;
 		sc_archive_mark_resized(archive, &found.named);
 		set_extent(archive, &found);
 		archive->shipped_next = archive->sealed_seen = 0;
@@ -582,6 +612,9 @@ void sc_archive_done(struct sc_archive *archive)
 	free(archive->ships.items);
 	free(archive->unseen.items);
 	free(archive->late.items);
+	free(archive->damaged.items);
+	sc_ranges_done(&archive->suspects);
+	sc_ranges_done(&archive->verified);
 	sc_archive_record_done(&archive->record);
 }
 
@@ -621,6 +654,8 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 		.lost_ownership = archive->role == SC_ROLE_DEPOSED,
 		.observed = sc_archive_observes(archive),
 		.host = archive->epoch.host,
+		.floor = archive->epoch.floor,
+		.common_next = archive->fork ? archive->fork : UINT64_MAX,
 	};
 	if (archive->count && archive->items[archive->count - 1].unseen)
 		ret_state->lost_tail = archive->items[archive->count - 1].first;

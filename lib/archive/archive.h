@@ -16,11 +16,11 @@
  * Source    man/sc-log.5, "Archive".
  *
  * Below the archive's URL, which ends with the log's name:
- *     log.json          as the log's own
+ *     log.json          as the log's own; log.copy.json is its second copy
  *     epoch.json        who may write, and from which offset on rows are kept; changed only by
  *     compare-and-swap
- *     list.json         the segments, for readers who cannot list (https); written after them
- *     sealed/NAME       the segments; created once, never changed
+ *     list.json         the segments, for readers who cannot list (https), and a copy of epoch.json
+ *     sealed/NAME       the segments; created once, and replaced only if damaged
  *     journal/NAME      blocks of journals that are in no segment yet; created once, removed when
  *     segments hold their rows. They are not in list.json.
  */
@@ -70,6 +70,8 @@ struct sc_archive_state {
 	bool lost_ownership;      /* the writer has found that another log took it over */
 	bool observed;            /* the log does not own it: see SC_ARCHIVE_OBSERVE */
 	const char *host;         /* of the owner */
+	uint64_t floor;           /* the rows below it have expired */
+	uint64_t common_next;     /* from here on it was found to have other rows than the log */
 };
 /* As of the opening or the last refresh. */
 void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state *ret_state);
@@ -123,6 +125,7 @@ enum {
 	SC_ARCHIVE_NEW = 4,         /* an empty location replaces the recorded archive */
 	SC_ARCHIVE_OBSERVE = 8,     /* a replica or a trial restore may read one that it does not own */
 	SC_ARCHIVE_UNCHECKED = 16,  /* for updating its table: its rows are not compared with the log's */
+	SC_ARCHIVE_NO_RECORD = 32,  /* a corrupt archive.json counts as none */
 };
 /*
  * To archive LOG in the folder of archives at URL (the log's name is added). Unless it is a dry run,
@@ -175,21 +178,29 @@ enum sc_archive_act {
 	SC_ARCHIVE_SHIPPED,       /* rows of a journal were put there, and verified */
 	SC_ARCHIVE_LOST,          /* rows that were there are not, nor does the log have them: somebody removed their objects */
 	SC_ARCHIVE_SKIPPED,       /* the log dropped these rows unarchived; the archive continues after them */
+	SC_ARCHIVE_REPAIRED,      /* an object that was damaged or missing is replaced */
+	SC_ARCHIVE_UNREADABLE,    /* the log's segment is damaged, and was not uploaded */
+	SC_ARCHIVE_WITHHELD,      /* only a jump of the clock makes these rows due; they stay */
 };
 struct sc_archive_step {
 	enum sc_archive_act act;
 	uint64_t first, last, file_bytes;
+	const char *file;         /* in place of those, for repaired metadata; else NULL */
 };
+struct sc_damage;
+struct sc_limits;
 struct sc_archive_options {
 	void *arg;                /* of the callbacks; each may be NULL */
 	void (*step)(void *arg, const struct sc_archive_step *step); /* after it is done; in a dry run: would be */
 	bool (*progress)(void *arg, uint64_t done, uint64_t total); /* bytes of files; false: stop here, with 0 */
 	int64_t now_us;           /* 0 = the clock's */
+	int64_t trusted_us;       /* by which rows expire (log/seal/jump.h); 0: now_us */
+	struct sc_limits *limits; /* from which sc_archive_keep's are derived; NULL: they are final */
+	const struct sc_damage *damage; /* local files to skip, or to upload as they are; may be NULL */
 };
 /*
- * Call before the push that precedes deleting the local rows [FROM, END), which may be empty. It
- * checks that their objects still exist, so that the push replaces those that do not. Every object
- * is checked if ALL is set, and once a day. It also repeats the comparison made at the opening.
+ * Begins a round that is to delete the local rows [FROM, END), which may be empty. It lists every
+ * object if ALL is set, and once a day. It also repeats the comparison made at the opening.
  */
 int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
 		     const struct sc_archive_options *options, struct sc_err *err);

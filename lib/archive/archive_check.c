@@ -1,36 +1,10 @@
-/* archive_check.c: checking that the archive has rows before their local copy is deleted. */
+/* archive_check.c: checking that the objects of an archive still exist, and reporting lost rows. */
 #include <stdio.h>
 #include <string.h>
 
 #include "archive/archive_internal.h"
 
 #define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
-#define HEADS_MAX 256 /* above this, listing the whole archive takes fewer requests */
-
-/* 1: the objects that cover [FROM, END) are unchanged. 0: the archive has to be listed. */
-static int confirm_objects(struct sc_archive *archive, uint64_t from, uint64_t end,
-			   struct sc_err *err)
-{
-	size_t i = sc_archive_item_of(archive, from);
-
-	if (sc_archive_item_of(archive, end) - i > HEADS_MAX)
-		return 0;
-	for (; i < archive->count && archive->items[i].first < end; i++) {
-		struct sc_store_info info;
-		char key[SC_ARCHIVE_KEY];
-		int rc;
-
-		sc_archive_key(archive, &archive->items[i], key);
-		rc = sc_store_head(archive->store, key, &info, err);
-		if (rc < 0 && rc != SC_E_NOLOG)
-			return rc;
-		if (rc < 0 || info.size != archive->items[i].bytes) {
-			sc_err_clear(err);
-			return 0;
-		}
-	}
-	return 1;
-}
 
 struct census {
 	const struct sc_archive *archive;
@@ -68,8 +42,7 @@ static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
 	return rc < 0 ? rc : census.found == archive->ships.count;
 }
 
-static int check_objects(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
-			 int64_t begun_us, struct sc_err *err)
+static int check_objects(struct sc_archive *archive, bool all, int64_t begun_us, struct sc_err *err)
 {
 	int64_t now_us = sc_wall_us();
 	int rc = 0;
@@ -80,10 +53,8 @@ static int check_objects(struct sc_archive *archive, uint64_t from, uint64_t end
 		return 0; /* listed in this round */
 	if (!all)
 		rc = confirm_pieces(archive, err);
-	if (rc == 1 && from >= end)
-		return 0;
 	if (rc == 1)
-		rc = confirm_objects(archive, from, end, err);
+		return 0;
 	if (rc == 0)
 		rc = sc_archive_refresh(archive, err);
 	return rc < 0 ? rc : sc_archive_fence(archive, err);
@@ -96,11 +67,12 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 	int64_t listed_us = archive->checked_us;
 	int rc;
 
+	archive->verified.count = 0;
 	if (sc_archive_observes(archive)) { /* it has just been listed, as far back as its window */
 		rc = from < end ? sc_archive_widen(archive, from, err) : 0;
 		return rc < 0 || from >= end ? rc : sc_holdings_confirm(archive, false, err);
 	}
-	rc = check_objects(archive, from, end, all, begun_us, err);
+	rc = check_objects(archive, all, begun_us, err);
 	if (rc == 0 && (archive->confirmed_us < begun_us || archive->checked_us != listed_us))
 		rc = sc_holdings_confirm(archive, false, err);
 	/* If it has vanished since it was opened, that explains any other error. */

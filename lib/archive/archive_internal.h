@@ -15,13 +15,16 @@
 
 #include "base/clock.h"
 #include "base/sys.h"
+#include "archive/gate.h"
 #include "archive/holdings.h"
+#include "archive/verify.h"
 #include "log/blocks.h"
 #include "log/format/meta.h"
+#include "log/seal/damage.h"
 #include "log/times.h"
 
 #define SC_ARCHIVE_FORMAT 1
-#define SC_ARCHIVE_LOG "log.json"
+#define SC_ARCHIVE_LOG SC_LOG_SETTINGS
 #define SC_ARCHIVE_EPOCH "epoch.json"
 #define SC_ARCHIVE_LIST "list.json"
 #define SC_ARCHIVE_CACHE "archive-list.json" /* in the log */
@@ -46,6 +49,7 @@ struct sc_archive_item {
 	bool foreseen;            /* a dry run's: it is not there, but would be */
 	bool resized;             /* list.json has another size for it: it is not what was verified */
 	bool unseen;              /* no object: rows that list.json says to be there, and nothing has */
+	bool piece;               /* of a journal; set only where segments and pieces are mixed */
 };
 /* By first; none is covered by another. */
 struct sc_archive_items {
@@ -76,7 +80,11 @@ struct sc_archive_epoch {
 	struct sc_archive_burn burns[SC_ARCHIVE_BURNS_MAX]; /* ascending, apart */
 	size_t burn_count;
 	char etag[SC_STORE_ETAG_SIZE];
+	bool from_list;           /* epoch.json is damaged or missing, and list.json stood in */
 };
+
+/* The objects that describe an archive. */
+enum sc_archive_file { SC_FILE_LOG, SC_FILE_LOG_COPY, SC_FILE_EPOCH, SC_FILE_LIST, SC_FILES };
 
 /* What a handle is to the archive, and so what it may change. */
 enum sc_archive_role {
@@ -109,6 +117,13 @@ struct sc_archive {
 	int64_t checked_us;       /* when every object was last listed */
 	uint64_t listed_next;     /* above all rows that list.json names */
 	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
+	/* damage */
+	enum sc_file_state { SC_FILE_SOUND, SC_FILE_BAD, SC_FILE_REWRITTEN } files[SC_FILES];
+	struct sc_ranges suspects; /* offsets at which a read has failed, and that are not verified yet */
+	struct sc_archive_items damaged; /* verified to be; an owner lists these segments as lost */
+	bool outdated;            /* ITEMS has a damaged or missing object, and must be listed again */
+	struct sc_ranges verified; /* rows whose copy was read back since the last sc_archive_check */
+	uint64_t fork;            /* from here on its rows are not those of the log; 0: all are */
 	/* A reader lists old segments only when it needs them. */
 	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */
 	uint64_t window;          /* below this offset only items[0] is known; 0: all are */
@@ -125,6 +140,8 @@ struct sc_archive {
 	bool relocated;           /* the record has another URL */
 	bool unsaved;             /* the record has changed since it was written */
 	bool accepts_loss, starts_anew;
+	struct sc_retention retention; /* of its log.json, as last read or written */
+	int64_t retention_us;
 	uint64_t least_epoch;     /* that the recorded archive has reached */
 	int64_t confirmed_us;     /* when it was last compared with the log; 0: that failed */
 	/* shipping */
@@ -189,6 +206,10 @@ uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset);
 bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item);
 
 /* archive_items.c */
+/* The segment that has OFFSET; or else the segment or piece that comes next. False if there is none. */
+bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset, struct sc_archive_item *ret_item);
+bool sc_archive_has_item(const struct sc_archive_items *list, const struct sc_archive_item *item);
+void sc_archive_drop_items(struct sc_archive_items *list, const struct sc_archive_items *dropped);
 /* Appends ITEM, whatever its offsets. */
 int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
 /* The same without SC_ARCHIVE_OBJECTS_MAX: deletions are how an archive gets back under it. */
@@ -216,8 +237,13 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 		struct sc_err *err);
 /* Closes with the archive's memory kept. */
 void sc_archive_done(struct sc_archive *archive);
-/* The stream's id, from log.json. */
-int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err);
+/* Notes that FILE is damaged or missing, as WHY says, and that other objects stood in for it. */
+void sc_archive_note_bad(struct sc_archive *archive, enum sc_archive_file file, const struct sc_err *why);
+/* After FILE was written. */
+void sc_archive_note_written(struct sc_archive *archive, enum sc_archive_file file);
+const char *sc_archive_file_name(enum sc_archive_file file);
+/* SC_E_DATA: the object NAME is invalid, because of WHAT. */
+int sc_archive_invalid(const struct sc_archive *archive, const char *name, const char *what, struct sc_err *err);
 /* The object NAME, a JSON object of a format we know, into TEXT. SC_E_NOLOG: it is not there. */
 int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc_bytes *text,
 			 struct sc_json *ret_root, struct sc_store_info *ret_info, struct sc_err *err);
@@ -254,6 +280,10 @@ int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *li
 			    size_t *ret_count, struct sc_err *err);
 
 /* archive_loss.c */
+/* Opens any segment from which the row at OFFSET can be read. 1; 0: there is none. */
+struct sc_archive_segment;
+int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, struct sc_archive_item *ret_item,
+			     struct sc_archive_segment **ret_segment);
 /* Adds to UNSEEN the rows of NAMED that no object of SEGMENTS has and retention did not remove.
  * Raises *RET_NEXT above all that are named. */
 int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc_archive_items *named,
@@ -264,13 +294,16 @@ int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc
 int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
 			     const struct sc_archive_items *segments, struct sc_archive_items *unseen,
 			     struct sc_err *err);
+/* Adds to UNSEEN the rows of damaged segments that no object of SEGMENTS has. */
+int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
+			    const struct sc_archive_items *segments, struct sc_archive_items *unseen,
+			    struct sc_err *err);
 /* Marks the items whose size differs from their entry in NAMED. */
 void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive_items *named);
 /* Forgets lost rows that have since been uploaded again or have expired. */
 int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err);
 
 /* archive_segment.c: a segment in the archive, open */
-struct sc_archive_segment;
 /* SC_E_NOLOG: it is not there. Notes the times in ITEM. */
 int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *item,
 			    struct sc_archive_segment **ret_segment, struct sc_err *err);
@@ -304,15 +337,27 @@ int sc_archive_blocks_chain(struct sc_archive *archive, const struct sc_archive_
 int sc_archive_blocks_damaged(const struct sc_archive_blocks *blocks, const char *what, struct sc_err *err);
 const char *sc_archive_blocks_name(const struct sc_archive_blocks *blocks);
 
+/* archive_settings.c */
+/* The stream's id, from log.json. */
+int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err);
+/* Writes the log's settings there, unless they are the same; without WRITE it only compares. They
+ * come before any row. Limits that are newer than the log's stay. */
+int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *err);
+/* Whether the archive records other limits than the log, and the log's are not known to be newer. */
+bool sc_archive_has_newer_limits(const struct sc_archive *archive);
+
+/* verify.c */
+/* After a read of ITEM has failed with ERR: notes it as suspect if the cause is damage. */
+void sc_archive_suspect(struct sc_archive *archive, const struct sc_archive_item *item, const struct sc_err *err);
+/* Reads all of ITEM, and notes it if it is damaged (SC_E_DATA) or missing (SC_E_NOLOG). */
+int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item item, struct sc_err *err);
+
 /* archive_writer.c */
 /* The object with exactly the offsets of SEGMENT, or NULL. */
 const struct sc_archive_item *sc_archive_listed(const struct sc_archive *archive, const struct sc_sealed *segment);
 /* What is in the archive under KEY must be LEN bytes of FD from AT on. */
 int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len, const char *path,
 		       const char *key, struct sc_err *err);
-/* log.json as the log has it now; without WRITE it is only looked at. Without one an archive is
- * none: it comes before rows. */
-int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *err);
 /* Connects to the archive NAME in the directory of archives URL, for LOG. */
 int sc_archive_begin(struct sc_archive *archive, struct sc_log *log, const char *url, const char *name,
 		     const struct sc_store_settings *settings, struct sc_err *err);
@@ -353,6 +398,12 @@ int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t 
 			struct sc_err *err);
 
 /* archive_ship.c */
+/* The end of the pieces that follow one another without a hole from OFFSET on. */
+uint64_t sc_archive_shipped_reach(const struct sc_archive *archive, uint64_t offset);
+/* 1 if a row of ITEM is in no segment. */
+int sc_archive_is_alone(struct sc_archive *archive, const struct sc_archive_item *item, struct sc_err *err);
+/* Deletes an object whose rows others have. 1: deleting is not permitted, which only wastes space. */
+int sc_archive_delete_spare(struct sc_archive *archive, const char *key, struct sc_err *err);
 /* All that is sealed is in the archive: what was shipped of it goes, where segments have it. Rows
  * that were given up in the log before they were sealed stay as they are. */
 int sc_archive_unship(struct sc_archive *archive, struct sc_err *err);
@@ -360,6 +411,9 @@ int sc_archive_unship(struct sc_archive *archive, struct sc_err *err);
 /* holdings.c */
 /* Records [FIRST, NEXT) as held. */
 int sc_holdings_add(struct sc_archive *archive, uint64_t first, uint64_t next, struct sc_err *err);
+/* The first offset from FROM on, up to END, whose row neither has expired nor is in a segment that was
+ * compared at some time. With SHIPPED, pieces count too. */
+uint64_t sc_holdings_extent(const struct sc_archive *archive, uint64_t from, uint64_t end, bool shipped);
 /* Writes the record, with this archive's URL. */
 int sc_holdings_write(struct sc_archive *archive, struct sc_err *err);
 
@@ -371,6 +425,10 @@ struct sc_fork {
 };
 /* DISTRUST: the record is not about this archive. SC_E_NOLOG or SC_E_REFUSED: it must be listed again. */
 int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork, struct sc_err *err);
+/* Reads the rows of ITEM from both. 1: they are the same; 0: the log cannot tell, or they differ from
+ * fork->offset on. */
+int sc_holdings_compare_rows(struct sc_archive *archive, const struct sc_archive_item *item,
+			     struct sc_fork *ret_fork, struct sc_err *err);
 
 /* holdings_confirm.c */
 /* sc_holdings_compare, repeated if the archive changes meanwhile. */

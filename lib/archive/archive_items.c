@@ -74,10 +74,48 @@ size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset)
 	return sc_archive_at(archive->items, archive->count, offset);
 }
 
+bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset,
+			  struct sc_archive_item *ret_item)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	size_t i = sc_archive_item_of(archive, offset);
+	size_t j = sc_archive_at(ships->items, ships->count, offset);
+	uint64_t sealed = i < archive->count ? archive->items[i].first : UINT64_MAX;
+	bool piece = j < ships->count && sealed > offset && ships->items[j].first < sealed;
+
+	if (!piece && i == archive->count)
+		return false;
+	*ret_item = piece ? ships->items[j] : archive->items[i];
+	ret_item->piece = piece;
+	return true;
+}
+
+bool sc_archive_has_item(const struct sc_archive_items *list, const struct sc_archive_item *item)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct sc_archive_item *other = &list->items[i];
+
+		if (other->first == item->first && other->last == item->last &&
+		    other->epoch == item->epoch && other->piece == item->piece)
+			return true;
+	}
+	return false;
+}
+
+void sc_archive_drop_items(struct sc_archive_items *list, const struct sc_archive_items *dropped)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		if (!sc_archive_has_item(dropped, &list->items[i]))
+			list->items[kept++] = list->items[i];
+	list->count = kept;
+}
+
 void sc_archive_tell(const struct sc_archive_options *o, enum sc_archive_act act, uint64_t first,
 		     uint64_t last, uint64_t bytes)
 {
-	struct sc_archive_step step = { act, first, last, bytes };
+	struct sc_archive_step step = { act, first, last, bytes, NULL };
 
 	if (o->step)
 		o->step(o->arg, &step);

@@ -1,16 +1,16 @@
 /* archive_keep.c: what is not to be kept goes from the archive. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "archive/archive_internal.h"
 
-/* How many items go from the front. The newest stays: it says where the archive ends. */
-static int count_drop(struct sc_archive *archive, const struct sc_keep *keep, int64_t now_us,
-		      size_t *ret_drop, struct sc_err *err)
+/* How many items go from the front because of their size or number. */
+static size_t count_excess(const struct sc_archive *archive, const struct sc_keep *keep)
 {
 	uint64_t bytes = 0;
-	size_t kept = 0, drop = 0;
+	size_t kept = 0;
 
 	while (kept < archive->count) {
 		bytes += archive->items[archive->count - 1 - kept].bytes;
@@ -19,25 +19,68 @@ static int count_drop(struct sc_archive *archive, const struct sc_keep *keep, in
 			break;
 		kept++;
 	}
-	drop = archive->count - kept;
-	/* by age: those that go anyway need not be asked for theirs */
-	while (keep->age_us && drop + 1 < archive->count) {
-		const struct sc_archive_item *item = &archive->items[drop];
+	return archive->count - kept;
+}
+
+/* Raises *DROP above the items that end before BEFORE. The newest stays: it says where the archive ends. */
+static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_us, size_t *drop,
+		     struct sc_err *err)
+{
+	for (size_t i = *drop; i + 1 < archive->count; i++) {
+		const struct sc_archive_item *item = &archive->items[i];
 		struct sc_store_info info = { .modified_us = 0 };
 		char key[SC_ARCHIVE_KEY];
-		int rc = sc_archive_know_times(archive, drop, err);
+		int rc = sc_archive_know_times(archive, i, err);
 
 		/* Rows with a time in the future are at least as old as their upload. */
 		sc_archive_key(archive, item, key);
 		if (rc == 0 && !item->foreseen && sc_time_is_ahead(item->last_us, now_us))
 			rc = sc_store_head(archive->store, key, &info, err);
+		archive->outdated |= rc == SC_E_NOLOG;
+		if (rc == SC_E_NOLOG || (rc < 0 && sc_damage_caused(err)))
+			continue; /* it goes with the next one that is old */
 		if (rc < 0)
 			return rc;
-		if ((info.modified_us ? info.modified_us : item->last_us) >= now_us - keep->age_us)
+		if ((info.modified_us ? info.modified_us : item->last_us) >= before_us)
 			break;
-		drop++;
+		*drop = i + 1;
 	}
-	*ret_drop = drop;
+	return 0;
+}
+
+/* The floor if DROP items go. Lost and damaged rows after those are not known to be due. */
+static uint64_t floor_after(const struct sc_archive *archive, size_t drop)
+{
+	const struct sc_archive_items *lost = &archive->unseen;
+	uint64_t floor, next;
+	size_t i;
+
+	if (!drop)
+		return archive->epoch.floor;
+	floor = archive->items[drop].first;
+	next = archive->items[drop - 1].last + 1;
+	i = sc_archive_at(lost->items, lost->count, next);
+	if (i < lost->count)
+		floor = MIN(floor, MAX(next, lost->items[i].first));
+	return MAX(floor, archive->epoch.floor);
+}
+
+static int find_floor(struct sc_archive *archive, const struct sc_keep *keep,
+		      const struct sc_archive_options *o, uint64_t *ret_floor, struct sc_err *err)
+{
+	int64_t now_us = o->now_us ? o->now_us : sc_wall_us();
+	int64_t trusted_us = o->trusted_us ? MIN(o->trusted_us, now_us) : now_us;
+	size_t drop = count_excess(archive, keep);
+	int rc = keep->age_us ? count_old(archive, trusted_us - keep->age_us, now_us, &drop, err)
+			      : 0;
+
+	*ret_floor = MAX(floor_after(archive, drop), archive->record.expiring);
+	if (rc < 0 || !keep->age_us || trusted_us == now_us || drop + 1 >= archive->count)
+		return rc;
+	/* The time of the first one that stays is known, and tells enough. */
+	if (archive->items[drop].last_us && archive->items[drop].last_us < now_us - keep->age_us)
+		sc_archive_tell(o, SC_ARCHIVE_WITHHELD, archive->items[drop].first,
+				archive->items[drop].last, archive->items[drop].bytes);
 	return 0;
 }
 
@@ -113,56 +156,91 @@ static int remove_below(struct sc_archive *archive, uint64_t floor,
 	return rc;
 }
 
-/* Rows below it are given up, from now on and for all. */
-static int raise_floor(struct sc_archive *archive, uint64_t floor, struct sc_err *err)
+struct expiry {
+	struct sc_archive *archive;
+	const struct sc_archive_options *options;
+};
+
+/*
+ * On a full disk the objects have to go first. The log's record then stands in for the floor, so that
+ * an interruption is not taken for a loss.
+ */
+static int make_space(const struct expiry *e, uint64_t floor, struct sc_err *err)
 {
+	int rc;
+
+	e->archive->record.expiring = floor;
+	rc = sc_holdings_write(e->archive, err);
+	return rc < 0 ? rc : remove_below(e->archive, floor, e->options, err);
+}
+
+/* Rows below FLOOR are given up, from now on and for all. */
+static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
+{
+	const struct expiry *e = arg;
+	struct sc_archive *archive = e->archive;
+	struct sc_archive_epoch now = archive->epoch;
+	size_t drop = sc_archive_item_of(archive, floor);
+	int rc;
+
+	now.floor = floor;
+	SC_EXPECT(sc_limits_are_fresh(e->options->limits));
+	rc = sc_archive_write_epoch(archive, &now, err);
+	if (rc < 0 && sc_log_no_space(err) && (rc = make_space(e, floor, err)) == 0)
+		rc = sc_archive_write_epoch(archive, &now, err);
+	if (rc < 0)
+		return rc;
+	archive->count -= drop;
+	memmove(archive->items, archive->items + drop, archive->count * sizeof(*archive->items));
+	archive->listed_anew = archive->expired = true;
+	return 0;
+}
+
+static int expire(struct sc_archive *archive, uint64_t floor,
+		  const struct sc_archive_options *options, struct sc_err *err)
+{
+	struct expiry expiry = { archive, options };
+	const struct sc_removal removal = { .copy = SC_COPY_ARCHIVE,
+					    .log = archive->log,
+					    .archive = archive,
+					    .first = archive->epoch.floor,
+					    .next = floor,
+					    .last_copy_next = floor,
+					    .limits = options->limits,
+					    .remove = raise_floor,
+					    .arg = &expiry };
 	int rc = SC_E_BUSY;
 
-	/* who replaced it took the archive over, as a rule: then the question says so */
-	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++) {
-		struct sc_archive_epoch now;
-
-		rc = sc_archive_fence(archive, err);
-		now = archive->epoch;
-		now.floor = floor;
-		if (rc == 0)
-			rc = sc_archive_write_epoch(archive, &now, err);
-	}
+	/* Whoever replaced epoch.json has usually taken the archive over, which the gate reports. */
+	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
+		rc = sc_gate_remove(&removal, &floor, err);
 	return rc;
 }
 
 int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 		    const struct sc_archive_options *options, struct sc_err *err)
 {
+	struct sc_err own;
 	uint64_t floor;
-	size_t drop = 0;
-	int rc = count_drop(archive, keep, options->now_us ? options->now_us : sc_wall_us(), &drop,
-			    err);
+	int rc;
 
-	if (rc == SC_E_NOLOG)
-		sc_archive_cache_drop(archive); /* the next run reports it as lost, or uploads it */
-	if (rc < 0)
-		return rc;
-	floor = archive->epoch.floor;
-	if (drop && archive->items[drop].first > floor)
-		floor = archive->items[drop].first;
-	archive->expired |= floor > archive->epoch.floor;
-	if (!sc_archive_is_dry(archive) && floor > archive->epoch.floor) {
-		rc = raise_floor(archive, floor, err);
-		if (rc == 0) {
-			archive->count -= drop;
-			memmove(archive->items, archive->items + drop,
-				archive->count * sizeof(*archive->items));
-			archive->listed_anew = true;
-		}
-	}
+	err = err ? err : &own;
+	rc = find_floor(archive, keep, options, &floor, err);
+	if (rc == 0 && sc_archive_is_dry(archive))
+		return floor > archive->epoch.floor || archive->expired
+			       ? remove_below(archive, floor, options, err)
+			       : 0;
+	if (rc == 0 && floor > archive->epoch.floor)
+		rc = expire(archive, floor, options, err);
 	if (rc == 0)
 		rc = sc_archive_publish(archive, err);
-	if (rc == 0 && archive->expired) {
-		rc = remove_below(archive, floor, options, err);
+	if (archive->expired && (rc == 0 || sc_log_no_space(err))) {
+		rc = remove_below(archive, archive->epoch.floor, options, err);
 		archive->expired = rc < 0;
 		if (rc < 0)
 			sc_archive_cache_drop(archive); /* the next run has to see what is left */
+		else
+			rc = sc_archive_publish(archive, err); /* if there was no space for it */
 	}
 	return sc_archive_explain(archive, rc, err);
 }

@@ -67,16 +67,21 @@ static struct sc_span join(struct sc_span head, char *tail, size_t tail_len)
 }
 
 /* 1; 0: TEXT is not a list of this format in offset order. */
-static int parse_ordered(struct sc_span text, struct sc_archive_items *named, struct sc_err *err)
+static int parse_ordered(struct sc_span text, bool whole, struct sc_archive_items *named,
+			 struct sc_err *err)
 {
 	struct sc_json root;
-	uint64_t format;
+	uint64_t format, first;
 	int rc;
 
 	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT ||
-	    !sc_json_get_u64(&root, "format", &format) || format != SC_ARCHIVE_FORMAT)
+	    !sc_json_get_u64(&root, "format", &format) || format != SC_ARCHIVE_FORMAT ||
+	    (whole && !sc_meta_is_intact(text, &root)))
 		return 0;
 	rc = sc_archive_list_parse(&root, "segments", named, err);
+	/* No listing confirms the first entry, which decides where readers begin. */
+	if (rc == 1 && named->count && sc_json_get_u64(&root, "first", &first))
+		rc = first == named->items[0].first;
 	for (size_t i = 1; rc == 1 && i < named->count; i++)
 		rc = named->items[i - 1].first < named->items[i].first &&
 		     named->items[i - 1].last < named->items[i].last;
@@ -105,7 +110,7 @@ int sc_archive_list_tail(struct sc_archive *archive, struct sc_archive_items *na
 	if (rc == 0)
 		rc = parse_ordered(cut ? join(sc_span(head, head_len), tail, len)
 				       : sc_span(tail, len),
-				   named, err);
+				   !cut, named, err);
 	free(buffer);
 	if (rc == SC_E_NOLOG || rc == SC_E_BUSY || rc == SC_E_DATA || rc == SC_E_CONFIG ||
 	    (rc == 1 && cut && named->count < 2)) {

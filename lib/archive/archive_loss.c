@@ -89,15 +89,35 @@ int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_a
 	return rc;
 }
 
+int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
+			    const struct sc_archive_items *segments,
+			    struct sc_archive_items *unseen, struct sc_err *err)
+{
+	uint64_t next = 0;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++) {
+		const struct sc_archive_items one = { &archive->damaged.items[i], 1, 1 };
+
+		if (!one.items->piece)
+			rc = sc_archive_find_unseen(epoch, &one, segments, unseen, &next, err);
+	}
+	return rc;
+}
+
 void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive_items *named)
 {
 	for (size_t i = 0; i < named->count; i++) {
 		const struct sc_archive_item *entry = &named->items[i];
 		size_t k = find_near(archive->items, archive->count, i, entry->last);
 
-		if (k < archive->count && archive->items[k].first == entry->first &&
-		    archive->items[k].last == entry->last)
-			archive->items[k].resized = archive->items[k].bytes != entry->bytes;
+		if (k == archive->count || archive->items[k].first != entry->first ||
+		    archive->items[k].last != entry->last)
+			continue;
+		archive->items[k].resized = archive->items[k].bytes != entry->bytes;
+		if (archive->items[k].resized && archive->log)
+			(void)sc_ranges_add(&archive->suspects, entry->first, entry->last + 1,
+					    NULL);
 	}
 }
 
@@ -115,6 +135,65 @@ int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err)
 	free(archive->unseen.items);
 	archive->unseen = unseen;
 	return 0;
+}
+
+struct search {
+	const struct sc_archive *archive;
+	uint64_t offset;
+	struct sc_archive_items found;
+};
+
+static int each_with_offset(void *arg, const struct sc_store_item *object, struct sc_err *err)
+{
+	struct search *s = arg;
+	struct sc_archive_item item;
+
+	if (!sc_archive_key_parse(s->archive, object, &item))
+		return 0;
+	if (item.first > s->offset)
+		return 1; /* names are in the order of offsets */
+	if (item.last < s->offset || sc_archive_is_late(&s->archive->epoch, &item))
+		return 0;
+	return sc_archive_append(&s->found, &item, err);
+}
+
+static bool can_read(struct sc_archive_segment *segment, uint64_t offset)
+{
+	struct sc_segment_place place;
+	struct sc_err ignored;
+
+	return sc_segment_find(sc_archive_segment_inner(segment), offset, &place, &ignored) == 1;
+}
+
+/* Segments that overlap or cover others come from replicas and from repairs. */
+int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset,
+			     struct sc_archive_item *ret_item,
+			     struct sc_archive_segment **ret_segment)
+{
+	struct search s = { .archive = archive, .offset = offset };
+	char prefix[SC_ARCHIVE_KEY];
+	struct sc_store_listing what = { .prefix = prefix };
+	struct sc_err ignored;
+	int found = 0;
+
+	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
+	if (archive->can_list)
+		(void)sc_store_list(archive->store, &what, each_with_offset, &s, &ignored);
+	for (size_t i = 0; !found && i < s.found.count; i++) {
+		struct sc_archive_segment *segment = NULL;
+
+		found = sc_archive_segment_open(archive, &s.found.items[i], &segment, &ignored) ==
+				0 &&
+			can_read(segment, offset);
+		if (found) {
+			*ret_item = s.found.items[i];
+			*ret_segment = segment;
+		} else {
+			sc_archive_segment_close(segment);
+		}
+	}
+	free(s.found.items);
+	return found;
 }
 
 bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t *ret_next)

@@ -55,11 +55,13 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 		sc_archive_ship_key(from, &from->ships.items[i], key);
 		rc = copy_object(m, key + skip, false, err);
 	}
+	if (rc == 0)
+		rc = copy_object(m,
+				 from->files[SC_FILE_LOG] ? SC_LOG_SETTINGS_COPY : SC_ARCHIVE_LOG,
+				 true, err);
 	if (rc == 0 && m->end == UINT64_MAX &&
 	    from->listed_next) /* it is the record of lost rows */
 		rc = copy_object(m, SC_ARCHIVE_LIST, true, err);
-	if (rc == 0)
-		rc = copy_object(m, SC_ARCHIVE_LOG, true, err);
 	return rc < 0 ? rc : sc_archive_write_epoch(m->to, &from->epoch, err);
 }
 

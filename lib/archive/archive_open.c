@@ -32,7 +32,10 @@ int sc_archive_load_record(struct sc_archive *archive, const struct sc_log *log,
 
 static bool may_observe(const struct sc_archive *archive, unsigned how)
 {
-	return how & SC_ARCHIVE_OBSERVE && (sc_log_store(archive->log) || !archive->record.epoch);
+	bool is_copy = !archive->record.epoch &&
+		       !sc_archive_record_is_misused(&archive->record, archive->log);
+
+	return how & SC_ARCHIVE_OBSERVE && (sc_log_store(archive->log) || is_copy);
 }
 
 static int list(struct sc_archive *archive, unsigned how, struct sc_err *err)
@@ -115,6 +118,11 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 		rc = sc_archive_check_apart(archive, err);
 	if (rc == 0)
 		rc = sc_archive_load_record(archive, log, err);
+	if (rc == SC_E_DATA && how & SC_ARCHIVE_NO_RECORD && !sc_log_store(log)) {
+		sc_archive_record_done(&archive->record);
+		archive->relocated = false;
+		rc = 0;
+	}
 	if (rc == 0 && archive->relocated)
 		rc = relocate(archive, err);
 	if (rc == 0)
@@ -138,6 +146,7 @@ static int start_over(struct sc_archive *archive, struct sc_err *err)
 		archive->warn(&warning);
 	}
 	record->url[0] = record->owner[0] = 0;
+	record->expiring = 0;
 	record->end = record->held.count = record->lost.count = archive->unseen.count = 0;
 	archive->relocated = false;
 	return rc;

@@ -101,25 +101,33 @@ int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err)
 	return SC_E_NOAUTH;
 }
 
+static void put_epoch(struct sc_jsonw *w, const struct sc_archive_epoch *now)
+{
+	sc_jsonw_u64(sc_jsonw_newline(w), "epoch", now->epoch);
+	sc_jsonw_str(sc_jsonw_newline(w), "owner", now->owner);
+	sc_jsonw_str(sc_jsonw_newline(w), "host", now->host);
+	sc_jsonw_time(sc_jsonw_newline(w), "since", now->since_us);
+	sc_jsonw_i64(sc_jsonw_newline(w), "since_us", now->since_us);
+	sc_jsonw_u64(sc_jsonw_newline(w), "floor", now->floor);
+	if (now->named)
+		sc_jsonw_u64(sc_jsonw_newline(w), "named", now->named);
+	if (now->lowest)
+		sc_jsonw_u64(sc_jsonw_newline(w), "lowest", now->lowest);
+	if (!now->burn_count)
+		return;
+	sc_jsonw_array(sc_jsonw_newline(w), "burned");
+	for (const struct sc_archive_burn *b = now->burns; b < now->burns + now->burn_count; b++)
+		sc_meta_put_tuple(w, (uint64_t[]){ b->epoch, b->first, b->next, b->from }, 4);
+	sc_jsonw_end(w);
+}
+
 static int epoch_text(const struct sc_archive *archive, const struct sc_archive_epoch *now,
 		      struct sc_bytes *text)
 {
 	struct sc_jsonw w = sc_meta_begin(text, SC_ARCHIVE_FORMAT, archive->stream_id);
 
-	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", now->epoch);
-	sc_jsonw_str(sc_jsonw_newline(&w), "owner", now->owner);
-	sc_jsonw_str(sc_jsonw_newline(&w), "host", now->host);
-	sc_jsonw_time(sc_jsonw_newline(&w), "since", now->since_us);
-	sc_jsonw_i64(sc_jsonw_newline(&w), "since_us", now->since_us);
-	sc_jsonw_u64(sc_jsonw_newline(&w), "floor", now->floor);
-	if (now->named)
-		sc_jsonw_u64(sc_jsonw_newline(&w), "named", now->named);
-	if (now->lowest)
-		sc_jsonw_u64(sc_jsonw_newline(&w), "lowest", now->lowest);
-	if (now->burn_count)
-		sc_jsonw_array(sc_jsonw_newline(&w), "burned");
-	for (const struct sc_archive_burn *b = now->burns; b < now->burns + now->burn_count; b++)
-		sc_meta_put_tuple(&w, (uint64_t[]){ b->epoch, b->first, b->next, b->from }, 4);
+	put_epoch(&w, now);
+	sc_meta_put_checksum(&w, text);
 	return sc_jsonw_finish_line(&w);
 }
 
@@ -142,6 +150,8 @@ int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_e
 	if (rc < 0)
 		return rc;
 	archive->epoch = *now;
+	archive->epoch.from_list = false;
+	sc_archive_note_written(archive, SC_FILE_EPOCH);
 	memcpy(archive->epoch.etag, info.etag, sizeof(info.etag));
 	return 0;
 }
@@ -220,6 +230,10 @@ static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
 
 	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", archive->epoch.epoch);
 	sc_jsonw_u64(sc_jsonw_newline(&w), "floor", archive->epoch.floor);
+	if (archive->count || lost->count)
+		sc_jsonw_u64(sc_jsonw_newline(&w), "first",
+			     MIN(archive->count ? archive->items[0].first : UINT64_MAX,
+				 lost->count ? lost->items[0].first : UINT64_MAX));
 	sc_jsonw_array(sc_jsonw_newline(&w), "segments");
 	for (size_t i = 0, k = 0; i < archive->count || k < lost->count;) {
 		bool is_lost = k < lost->count && (i == archive->count ||
@@ -229,6 +243,12 @@ static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
 
 		sc_archive_list_put(sc_jsonw_newline(&w), item);
 	}
+	sc_jsonw_end(&w);
+	sc_jsonw_object(sc_jsonw_newline(&w), "claim");
+	sc_jsonw_str(&w, "stream_id", archive->stream_id);
+	put_epoch(&w, &archive->epoch);
+	sc_jsonw_end(&w);
+	sc_meta_put_checksum(&w, text);
 	return sc_jsonw_finish_line(&w);
 }
 
@@ -243,7 +263,8 @@ static int fetch_list(struct sc_archive *archive, const char *key, uint64_t *ret
 
 	sc_bytes_init(&there, SC_ARCHIVE_JSON_MAX);
 	rc = sc_store_get(archive->store, key, &there, &info, err);
-	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0)
+	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0 &&
+	    sc_meta_is_intact(sc_bytes_span(&there), &root))
 		sc_json_get_u64(&root, "epoch", ret_epoch);
 	memcpy(archive->list_etag, info.etag, sizeof(info.etag));
 	archive->list_hash = XXH3_64bits(there.data, there.len);
@@ -303,7 +324,9 @@ int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
 		rc = SC_E_DATA;
 	}
 	sc_bytes_done(&text);
-	if (rc == 0)
-		archive->listed_anew = false;
-	return rc;
+	if (rc < 0)
+		return rc;
+	archive->listed_anew = false;
+	sc_archive_note_written(archive, SC_FILE_LIST);
+	return 0;
 }

@@ -62,8 +62,64 @@ static int replace_same(struct sc_archive *archive, int fd, const struct sc_arch
 	return rc < 0 ? rc : sc_archive_compare(archive, fd, 0, item->bytes, path, key, err);
 }
 
+/* The object was read and is damaged, and the log's file is intact. */
+static int replace_damaged(struct sc_archive *archive, int fd, struct sc_archive_item *item,
+			   const char *key, struct sc_err *err)
+{
+	struct sc_store_info info;
+	int rc = sc_store_head(archive->store, key, &info, err);
+
+	if (rc == 0)
+		rc = sc_archive_fence(archive, err);
+	if (rc == 0)
+		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item->bytes,
+				     info.etag, NULL, err);
+	if (rc == 0)
+		sc_archive_drop_items(&archive->damaged, &(struct sc_archive_items){ item, 1, 1 });
+	return rc;
+}
+
+/* The file FD, whose rows ITEM describes. THERE: an object with its name is listed. */
+static int put_segment(struct sc_archive *archive, int fd, struct sc_archive_item *item,
+		       const char *path, bool *there, struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+	int rc = *there ? SC_E_BUSY : sc_archive_fence(archive, err);
+
+	sc_archive_key(archive, item, key);
+	if (rc == 0 && archive->unswept)
+		sc_archive_sweep_store(archive);
+	if (rc == 0)
+		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item->bytes,
+				     SC_STORE_ABSENT, NULL, err);
+	if (rc != SC_E_BUSY)
+		return rc;
+	if (sc_archive_has_item(&archive->damaged, item))
+		return replace_damaged(archive, fd, item, key, err);
+	*there = true;
+	rc = sc_archive_compare(archive, fd, 0, item->bytes, path, key, err);
+	return rc == SC_E_DATA ? replace_same(archive, fd, item, path, key, err) : rc;
+}
+
+/* 1 and the open file; 0: it is damaged. AS_IS accepts damaged frames, so that the others get a copy. */
+static int open_intact(struct sc_archive *archive, const struct sc_sealed *segment, bool as_is,
+		       const char *path, int *ret_fd, uint64_t *ret_size, struct sc_err *err)
+{
+	struct sc_segment *opened = NULL;
+	int rc = sc_log_open_segment(archive->log, segment, ret_fd, ret_size, err);
+
+	if (rc == 0)
+		rc = sc_segment_open_fd(*ret_fd, path, &opened, err);
+	if (rc == 0 && !as_is)
+		rc = sc_segment_verify(opened, err);
+	sc_segment_close(opened);
+	if (rc < 0)
+		return sc_damage_caused(err) ? 0 : rc;
+	return 1;
+}
+
 /* One segment into the archive, and into the record. */
-static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
+static int push_one(struct sc_archive *archive, const struct sc_sealed *segment, bool as_is,
 		    enum sc_archive_act *ret_act, struct sc_err *err)
 {
 	struct sc_archive_item item = { .first = segment->first,
@@ -73,42 +129,30 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 					.epoch = sc_archive_tag(archive) };
 	const struct sc_archive_item *same = sc_archive_listed(archive, segment);
 	bool there = same != NULL;
-	char path[PATH_MAX], key[SC_ARCHIVE_KEY];
+	char path[PATH_MAX];
 	int fd = -1, rc;
 
 	sc_log_segment_path(archive->log, segment, path);
 	if (same)
 		item.epoch = same->epoch;
-	sc_archive_key(archive, &item, key);
-	rc = sc_log_open_segment(archive->log, segment, &fd, &item.bytes, err);
-	if (rc == 0 && !there) {
-		rc = sc_segment_verify_fd(fd, path, err); /* the archive never gets a corrupt one */
-		if (rc == 0)
-			rc = sc_archive_fence(archive, err);
-		if (rc == 0 && archive->unswept)
-			sc_archive_sweep_store(archive);
-		if (rc == 0)
-			rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item.bytes,
-					     SC_STORE_ABSENT, NULL, err);
-		there = rc == SC_E_BUSY; /* it came there just now */
-	}
-	if ((rc == 0 || rc == SC_E_BUSY) && there) {
-		rc = sc_archive_compare(archive, fd, 0, item.bytes, path, key, err);
-		if (rc == SC_E_DATA)
-			rc = replace_same(archive, fd, &item, path, key, err);
+	*ret_act = SC_ARCHIVE_UNREADABLE;
+	rc = open_intact(archive, segment, as_is, path, &fd, &item.bytes, err);
+	if (rc == 1) {
+		rc = put_segment(archive, fd, &item, path, &there, err);
+		*ret_act = there ? SC_ARCHIVE_FOUND : SC_ARCHIVE_UPLOADED;
 	}
 	sc_close(&fd);
-	*ret_act = there ? SC_ARCHIVE_FOUND : SC_ARCHIVE_UPLOADED;
-	if (rc == 0)
-		rc = sc_archive_add(archive, &item, err);
+	archive->listed_anew = true;
+	if (rc < 0 || *ret_act == SC_ARCHIVE_UNREADABLE)
+		return rc;
+	rc = sc_archive_add(archive, &item, err);
+	if (rc == 0 && sc_archive_listed(archive, segment)) /* no larger object hides it */
+		rc = sc_ranges_add(&archive->verified, item.first, item.last + 1, err);
 	if (rc == 0)
 		rc = sc_holdings_add(archive, segment->first, segment->next, err);
 	if (rc == 0 && archive->record.end <= segment->last)
 		archive->record.end = segment->last + 1;
-	if (rc == 0)
-		rc = sc_holdings_write(archive, err);
-	archive->listed_anew = true;
-	return rc;
+	return rc < 0 ? rc : sc_holdings_write(archive, err);
 }
 
 /* A local log dropped these rows on request. The store of a replica still has them, and keeps all
@@ -148,34 +192,97 @@ static void tell_skipped(struct sc_archive *archive, const struct sc_sealed *old
 		note_hole(archive, kept.next_offset, oldest->first - 1, o);
 }
 
+static bool is_due(const struct sc_archive *archive, const struct sc_sealed *segment,
+		   const struct sc_archive_options *o)
+{
+	return !sc_archive_holds(archive, segment) &&
+	       !(o->damage && sc_ranges_overlap(&o->damage->found[SC_RETAIN_LOCAL], segment->first,
+						segment->last + 1));
+}
+
+/* Whether the archive has lost rows of SEGMENT that it once had. */
+static bool heals(const struct sc_archive *archive, const struct sc_sealed *segment)
+{
+	const struct sc_archive_items *lost = &archive->unseen;
+	size_t i = sc_archive_at(lost->items, lost->count, segment->first);
+
+	/* Without a record, an object that was read and is damaged shows as much. */
+	return i < lost->count && lost->items[i].first <= segment->last &&
+	       (archive->damaged.count ||
+		sc_ranges_overlap(&archive->record.held, segment->first, segment->last + 1));
+}
+
+/* A damaged file must not replace an object that may have other intact rows. */
+static bool has_any_row(const struct sc_archive *archive, const struct sc_sealed *segment)
+{
+	size_t i = sc_archive_item_of(archive, segment->first);
+	bool found = i < archive->count && archive->items[i].first <= segment->last;
+
+	for (i = 0; i < archive->damaged.count; i++)
+		found |= archive->damaged.items[i].first <= segment->last &&
+			 archive->damaged.items[i].last >= segment->first;
+	return found;
+}
+
 static int push_all(struct sc_archive *archive, const struct sc_archive_options *o,
 		    const struct sc_sealed *items, size_t count, bool *ret_stopped,
 		    struct sc_err *err)
 {
 	uint64_t done = 0, total = 0;
+	size_t first_due = count;
 	int rc = 0;
 
-	for (size_t i = 0; i < count; i++)
-		if (!sc_archive_holds(archive, &items[i]))
+	for (size_t i = count; i-- > 0;)
+		if (is_due(archive, &items[i], o)) {
 			total += items[i].file_bytes;
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		enum sc_archive_act act = sc_archive_listed(archive, &items[i])
-						  ? SC_ARCHIVE_FOUND
-						  : SC_ARCHIVE_UPLOADED;
+			first_due = i;
+		}
+	for (size_t i = first_due; rc == 0 && i < count; i++) {
+		const struct sc_sealed *s = &items[i];
+		enum sc_archive_act act = sc_archive_listed(archive, s) ? SC_ARCHIVE_FOUND
+									: SC_ARCHIVE_UPLOADED;
+		bool accepted = o->damage &&
+				sc_ranges_overlap(&o->damage->accepted, s->first, s->last + 1);
+		bool is_repair = heals(archive, s);
 
-		if (sc_archive_holds(archive, &items[i]))
+		if (!is_due(archive, s, o))
 			continue;
 		if (o->progress && !o->progress(o->arg, done, total)) {
 			*ret_stopped = true;
 			break;
 		}
 		if (i == 0)
-			tell_skipped(archive, &items[0], o);
+			tell_skipped(archive, s, o);
 		if (!sc_archive_is_dry(archive))
-			rc = push_one(archive, &items[i], &act, err);
-		if (rc == 0)
-			sc_archive_tell(o, act, items[i].first, items[i].last, items[i].file_bytes);
-		done += items[i].file_bytes;
+			rc = push_one(archive, s, accepted && !has_any_row(archive, s), &act, err);
+		if (rc == 0 && !(accepted && act == SC_ARCHIVE_UNREADABLE))
+			sc_archive_tell(o, act, s->first, s->last, s->file_bytes);
+		if (rc == 0 && is_repair && act == SC_ARCHIVE_UPLOADED)
+			sc_archive_tell(o, SC_ARCHIVE_REPAIRED, s->first, s->last, s->file_bytes);
+		done += s->file_bytes;
+	}
+	return rc;
+}
+
+/* Sealed rows that the log cannot upload are lost to the archive's readers, also at either end. */
+static int note_unreadable(struct sc_archive *archive, const struct sc_ranges *damaged,
+			   struct sc_err *err)
+{
+	struct sc_log_state state;
+	int rc = damaged->count ? sc_log_state(archive->log, &state, err) : 0;
+
+	for (size_t i = 0; rc == 0 && i < damaged->count; i++) {
+		const struct sc_archive_item hole = { .first = damaged->items[i].first,
+						      .last = damaged->items[i].next - 1,
+						      .epoch = sc_archive_tag(archive),
+						      .unseen = true };
+		struct sc_archive_item next;
+
+		if (hole.last >= state.sealed_next ||
+		    (sc_archive_object_at(archive, hole.first, &next) && next.first <= hole.last))
+			continue;
+		archive->listed_anew = true;
+		rc = sc_archive_shelve(&archive->unseen, &hole, err);
 	}
 	return rc;
 }
@@ -183,15 +290,25 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,
 		    struct sc_err *err)
 {
+	bool stopped = false, writes = !sc_archive_is_dry(archive);
 	struct sc_sealed *items = NULL;
+	struct sc_err own;
 	size_t count = 0;
-	bool stopped = false;
-	int rc = sc_archive_put_log(archive, !sc_archive_is_dry(archive), err);
+	int rc = 0;
 
+	err = err ? err : &own;
+	if (writes && archive->epoch.from_list)
+		rc = sc_archive_fence(archive, err);
+	if (rc == 0 && writes && archive->epoch.from_list)
+		rc = sc_archive_write_epoch(archive, &archive->epoch, err);
+	if (rc == 0)
+		rc = sc_archive_put_log(archive, writes, err);
 	if (rc == 0)
 		rc = sc_log_list_segments(archive->log, &items, &count, err);
 	if (rc == 0)
 		rc = push_all(archive, options, items, count, &stopped, err);
+	if (rc == 0 && options->damage)
+		rc = note_unreadable(archive, &options->damage->found[SC_RETAIN_LOCAL], err);
 	if (rc == 0)
 		rc = sc_archive_publish(archive, err);
 	if (rc == 0 && !stopped)

@@ -285,6 +285,20 @@ static int enter_ship(struct sc_archive_reader *r, struct sc_err *err)
 	return 1;
 }
 
+static void take_segment(struct sc_archive_reader *r, struct sc_archive_segment *segment,
+			 const struct sc_archive_item *item)
+{
+	leave(r);
+	r->segment = segment;
+	r->item = *item;
+	r->first = item->first;
+	r->last = item->last;
+	r->whole = r->offset <= item->first;
+	if (r->hash)
+		XXH3_128bits_reset(r->hash);
+	sc_segment_seek(sc_archive_segment_inner(segment), r->offset);
+}
+
 /* Open what has the next row. 1, or 0: nothing has. */
 static int enter(struct sc_archive_reader *r, struct sc_err *err)
 {
@@ -331,41 +345,66 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 		sc_archive_segment_close(segment);
 		return rc;
 	}
-	leave(r);
-	r->segment = segment;
-	r->item = *item;
-	r->first = item->first;
-	r->last = item->last;
-	r->whole = r->offset <= item->first;
-	if (r->hash)
-		XXH3_128bits_reset(r->hash);
-	sc_segment_seek(sc_archive_segment_inner(segment), r->offset);
+	take_segment(r, segment, item);
 	return 1;
 }
 
-int sc_archive_reader_open(struct sc_archive *archive, uint64_t from,
-			   struct sc_archive_reader **ret_reader, struct sc_err *err)
+/* Reading has failed with ERR. 1: another object has the row, and is now open. Otherwise the error. */
+static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
+{
+	struct sc_archive_segment *segment = NULL;
+	struct sc_archive_item item = { .first = r->first, .last = r->last };
+
+	if (r->segment || r->blocks)
+		sc_archive_suspect(r->archive, &item, err);
+	if (r->hash || !sc_damage_caused(err) ||
+	    !sc_archive_find_stand_in(r->archive, r->offset, &item, &segment))
+		return err->code;
+	if (r->archive->warn && r->archive->role == SC_ROLE_READER) {
+		struct sc_err warning = *err;
+
+		sc_err_next(&warning, "reading these rows from another object");
+		r->archive->warn(&warning);
+	}
+	take_segment(r, segment, &item);
+	return 1;
+}
+
+/* HASH is for verifying, and belongs to the reader in any case. */
+static int open_reader(struct sc_archive *archive, uint64_t from, XXH3_state_t *hash,
+		       struct sc_archive_reader **ret_reader, struct sc_err *err)
 {
 	struct sc_archive_reader *r = sc_calloc(1, sizeof(*r));
 	struct sc_archive_state state;
+	struct sc_err own;
 	int rc;
 
-	if (!r)
+	if (!r) {
+		XXH3_freeState(hash);
 		return sc_err_nomem(err, TRIED);
+	}
+	err = err ? err : &own;
+	r->hash = hash;
 	rc = sc_archive_widen(archive, from, err);
 	sc_archive_state(archive, &state);
 	r->archive = archive;
 	r->offset = from ? from : state.first_offset;
 	if (rc == 0)
 		rc = check_offset(r, err);
-	if (rc == 0)
-		rc = enter(r, err);
+	if (rc == 0 && enter(r, err) < 0)
+		rc = stand_in(r, err);
 	if (rc < 0) {
 		sc_archive_reader_close(r);
 		return rc;
 	}
 	*ret_reader = r;
 	return 0;
+}
+
+int sc_archive_reader_open(struct sc_archive *archive, uint64_t from,
+			   struct sc_archive_reader **ret_reader, struct sc_err *err)
+{
+	return open_reader(archive, from, NULL, ret_reader, err);
 }
 
 void sc_archive_reader_skip(struct sc_archive_reader *r, const struct sc_segment_skip *skip)
@@ -466,8 +505,8 @@ static int next_of_blocks(struct sc_archive_reader *r, size_t max_bytes, struct 
 	return 1;
 }
 
-int sc_archive_reader_next(struct sc_archive_reader *r, size_t max_bytes, struct sc_run *ret_run,
-			   struct sc_err *err)
+static int next_run(struct sc_archive_reader *r, size_t max_bytes, struct sc_run *ret_run,
+		    struct sc_err *err)
 {
 	int rc;
 
@@ -502,6 +541,19 @@ int sc_archive_reader_next(struct sc_archive_reader *r, size_t max_bytes, struct
 	return 1;
 }
 
+int sc_archive_reader_next(struct sc_archive_reader *r, size_t max_bytes, struct sc_run *ret_run,
+			   struct sc_err *err)
+{
+	struct sc_err own;
+	int rc;
+
+	err = err ? err : &own;
+	rc = next_run(r, max_bytes, ret_run, err);
+	if (rc < 0 && stand_in(r, err) == 1)
+		rc = next_run(r, max_bytes, ret_run, err);
+	return rc;
+}
+
 static int prove(struct sc_archive_reader *r, uint64_t end, XXH3_state_t *all,
 		 struct sc_log_proof *proof, struct sc_err *err)
 {
@@ -534,17 +586,11 @@ int sc_archive_prove(struct sc_archive *archive, uint64_t from, uint64_t end, XX
 		     struct sc_log_proof *proof, struct sc_err *err)
 {
 	struct sc_archive_reader *r = NULL;
-	int rc = sc_archive_reader_open(archive, from, &r, err);
+	XXH3_state_t *hash = XXH3_createState();
+	int rc = hash ? open_reader(archive, from, hash, &r, err) : sc_err_nomem(err, TRIED);
 
-	if (rc < 0)
-		return rc;
-	r->hash = XXH3_createState();
-	if (r->hash) {
-		XXH3_128bits_reset(r->hash);
+	if (r)
 		rc = prove(r, end, all, proof, err);
-	} else {
-		rc = sc_err_nomem(err, TRIED);
-	}
 	sc_archive_reader_close(r);
 	return rc;
 }

@@ -71,8 +71,10 @@ int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *
 		.read_at = read_at, .arg = s, .fd = -1, .ahead = AHEAD
 	};
 	struct sc_store_info info;
+	struct sc_err own;
 	int rc = 0;
 
+	err = err ? err : &own;
 	if (!s)
 		return sc_err_nomem(err, TRIED);
 	s->store = archive->store;
@@ -95,6 +97,9 @@ int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *
 			rc = sc_segment_unreadable(s->name, item->first, item->last, err);
 	}
 	if (rc < 0) {
+		sc_archive_suspect(archive, item, err);
+		/* A reader's searches pass over it, as they do over a missing one. */
+		item->unseen |= rc == SC_E_DATA && archive->role == SC_ROLE_READER;
 		sc_archive_segment_close(s);
 		return rc;
 	}

@@ -19,8 +19,7 @@
 #define SMALL (1u << 20) /* so many objects */
 #define SMALL_COUNT 256  /* that are smaller become larger ones */
 
-/* Where what is shipped ends that begins at or before OFFSET and has no hole. */
-static uint64_t reach(const struct sc_archive *archive, uint64_t offset)
+uint64_t sc_archive_shipped_reach(const struct sc_archive *archive, uint64_t offset)
 {
 	const struct sc_archive_items *ships = &archive->ships;
 
@@ -40,16 +39,25 @@ static bool is_listed(const struct sc_archive *archive, const struct sc_sealed *
 	return i < archive->count && archive->items[i].first <= segment->first;
 }
 
+/* A segment that cannot be uploaded must not leave all later rows without a copy. */
+static bool is_damaged(const struct sc_damage *damage, const struct sc_sealed *segment)
+{
+	return damage && (sc_ranges_overlap(&damage->found[SC_RETAIN_LOCAL], segment->first,
+					    segment->last + 1) ||
+			  sc_ranges_overlap(&damage->accepted, segment->first, segment->last + 1));
+}
+
 /* Is a segment of the log not in the archive, nor all of its rows? */
-static int has_hole(struct sc_archive *archive, struct sc_err *err)
+static int has_hole(struct sc_archive *archive, const struct sc_damage *damage, struct sc_err *err)
 {
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
 	int rc = sc_log_list_segments(archive->log, &items, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = !is_listed(archive, &items[i]) && !sc_archive_holds(archive, &items[i]) &&
-		     reach(archive, items[i].first) <= items[i].last;
+		rc = !is_listed(archive, &items[i]) && !is_damaged(damage, &items[i]) &&
+		     !sc_archive_holds(archive, &items[i]) &&
+		     sc_archive_shipped_reach(archive, items[i].first) <= items[i].last;
 	free(items);
 	return rc;
 }
@@ -92,22 +100,25 @@ static uint64_t merge_from(const struct sc_archive *archive, const struct sc_log
 	return small >= SMALL_COUNT ? first : 0;
 }
 
-/* Deletes a piece whose rows other objects have. 1: deleting is not permitted, which only wastes
- * space. */
-static int delete_piece(struct sc_archive *archive, const struct sc_archive_item *item,
-			struct sc_err *err)
+int sc_archive_delete_spare(struct sc_archive *archive, const char *key, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-	int rc;
+	int rc = sc_store_delete(sc_archive_writable(archive), key, err);
 
-	sc_archive_ship_key(archive, item, key);
-	rc = sc_store_delete(sc_archive_writable(archive), key, err);
 	if (rc != SC_E_NOAUTH)
 		return rc;
 	if (archive->warn && err)
 		archive->warn(err);
 	sc_err_clear(err);
 	return 1;
+}
+
+static int delete_piece(struct sc_archive *archive, const struct sc_archive_item *item,
+			struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+
+	sc_archive_ship_key(archive, item, key);
+	return sc_archive_delete_spare(archive, key, err);
 }
 
 /* Those that the new one holds go, now that it is there and the archive is still ours. */
@@ -208,11 +219,11 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 		rc = start ? 0 : sc_blocks_start(archive->log, &start, err);
 		if (rc < 0 || !start)
 			return rc;
-		start = reach(archive, start);
+		start = sc_archive_shipped_reach(archive, start);
 	}
 	if (!sc_archive_is_dry(archive) && state.sealed_next &&
 	    archive->sealed_seen != state.sealed_next) {
-		rc = has_hole(archive, err);
+		rc = has_hole(archive, options->damage, err);
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
 		archive->sealed_seen = state.sealed_next;
@@ -246,9 +257,8 @@ int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_
 	return rc < 0 ? rc : ends.rows_before != previous.rows_after;
 }
 
-/* Is a row of ITEM in no segment? */
-static int is_alone(struct sc_archive *archive, const struct sc_archive_item *item,
-		    struct sc_err *err)
+int sc_archive_is_alone(struct sc_archive *archive, const struct sc_archive_item *item,
+			struct sc_err *err)
 {
 	uint64_t floor = archive->epoch.floor, at = item->first > floor ? item->first : floor;
 	int rc;
@@ -268,31 +278,35 @@ static int is_alone(struct sc_archive *archive, const struct sc_archive_item *it
 	return 0;
 }
 
-/* Mark those below BELOW that segments have: how many. */
-static int find_spare(struct sc_archive *archive, uint64_t below, size_t *ret_count,
+/* Marks those below BELOW that segments have, and sets the offsets of REMOVAL to theirs. */
+static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_removal *removal,
 		      struct sc_err *err)
 {
 	struct sc_archive_items *ships = &archive->ships;
 	int rc = 0;
 
-	*ret_count = 0;
 	for (size_t i = 0; rc >= 0 && i < ships->count; i++) {
 		struct sc_archive_item *item = &ships->items[i];
 
 		item->spare = false;
 		if (item->alone || item->last >= below)
 			continue;
-		rc = is_alone(archive, item, err);
+		rc = sc_archive_is_alone(archive, item, err);
 		item->alone = rc == 1;
 		item->spare = rc == 0;
-		*ret_count += item->spare;
+		if (item->spare && !removal->first)
+			removal->first = item->first;
+		if (item->spare)
+			removal->next = item->last + 1;
+		if (rc == SC_E_DATA)
+			rc = 0; /* a segment beside it is damaged, and is now suspect */
 	}
 	return rc < 0 ? rc : 0;
 }
 
 /* Objects that are to go. */
 struct sweep {
-	const struct sc_archive *archive;
+	struct sc_archive *archive;
 	struct sc_archive_items go;
 };
 
@@ -317,24 +331,22 @@ static int each_spare(void *arg, const struct sc_store_item *object, struct sc_e
 	return sc_archive_collect(&s->go, &item, err);
 }
 
-int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
+/* Deletes the spare pieces below NEXT, and those that count for nothing. */
+static int remove_spare(void *arg, uint64_t next, struct sc_err *err)
 {
+	struct sc_archive *archive = arg;
 	struct sweep s = { .archive = archive };
 	char prefix[SC_ARCHIVE_KEY];
 	struct sc_store_listing what = { .prefix = prefix };
 	struct sc_archive_items *ships = &archive->ships;
-	struct sc_log_state state;
-	size_t gone = 0, kept = 0;
-	int rc = sc_log_state(archive->log, &state, err);
+	size_t kept = 0;
+	int rc;
 
-	if (rc < 0 || sc_archive_is_dry(archive))
-		return rc;
-	rc = find_spare(archive, state.sealed_next, &gone, err);
-	if (rc < 0 || (!gone && !archive->strays))
-		return rc;
+	for (size_t i = 0; i < ships->count; i++)
+		ships->items[i].spare &= ships->items[i].last < next;
 	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
 	rc = sc_store_list(archive->store, &what, each_spare, &s, err);
-	if (rc == 0 && s.go.count)
+	if (rc == 0 && s.go.count) /* after the listing, which may show a new owner's pieces */
 		rc = sc_archive_fence(archive, err);
 	for (size_t i = 0; rc == 0 && i < s.go.count; i++)
 		rc = delete_piece(archive, &s.go.items[i], err);
@@ -347,4 +359,23 @@ int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
 			ships->items[kept++] = ships->items[i];
 	ships->count = kept;
 	return 0;
+}
+
+int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_removal removal = { .copy = SC_COPY_SPARE,
+				      .log = archive->log,
+				      .archive = archive,
+				      .remove = remove_spare,
+				      .arg = archive };
+	struct sc_log_state state;
+	uint64_t next;
+	int rc = sc_log_state(archive->log, &state, err);
+
+	if (rc < 0 || sc_archive_is_dry(archive))
+		return rc;
+	rc = find_spare(archive, state.sealed_next, &removal, err);
+	if (rc == 0 && removal.first)
+		rc = sc_gate_remove(&removal, &next, err);
+	return rc == 0 && archive->strays ? remove_spare(archive, 0, err) : rc;
 }

@@ -79,7 +79,7 @@ static int widen_to_time(struct sc_archive *archive, int64_t when_us, struct sc_
 
 		if (!oldest->unseen) {
 			rc = sc_archive_know_times(archive, 1, err);
-			if (rc < 0 || oldest->last_us < when_us)
+			if (!oldest->unseen && (rc < 0 || oldest->last_us < when_us))
 				break;
 		}
 		rc = sc_archive_widen(archive, archive->window - 1, err);
@@ -107,6 +107,8 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 			continue;
 		}
 		rc = sc_archive_know_times(archive, at, err);
+		if (archive->items[at].unseen)
+			continue; /* it has turned out to be unreadable */
 		if (rc < 0)
 			return rc;
 		if (archive->items[at].last_us < when_us)
@@ -250,7 +252,9 @@ static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offs
 
 		if (at < high)
 			rc = sc_archive_peek(archive, at, &ends, err);
-		if (at < high && ends.rows_before <= n)
+		if (at < high && archive->items[at].unseen)
+			rc = 0; /* it has turned out to be unreadable */
+		else if (at < high && ends.rows_before <= n)
 			low = at;
 		else
 			high = mid;
@@ -296,7 +300,7 @@ static int widen_to_row(struct sc_archive *archive, uint64_t n, struct sc_err *e
 	while (rc == 0 && archive->window) {
 		if (!archive->items[1].unseen) {
 			rc = sc_archive_peek(archive, 1, &ends, err);
-			if (rc < 0 || ends.rows_before <= n)
+			if (!archive->items[1].unseen && (rc < 0 || ends.rows_before <= n))
 				break;
 		}
 		rc = sc_archive_widen(archive, archive->window - 1, err);

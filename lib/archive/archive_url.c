@@ -107,7 +107,9 @@ static bool has_file(const char *directory, const char *name)
 
 bool sc_archive_is_directory(const char *path)
 {
-	return has_file(path, SC_ARCHIVE_LOG) && has_file(path, SC_ARCHIVE_EPOCH);
+	/* Each of the two has another file that stands in for it. */
+	return (has_file(path, SC_ARCHIVE_LOG) || has_file(path, SC_LOG_SETTINGS_COPY)) &&
+	       (has_file(path, SC_ARCHIVE_EPOCH) || has_file(path, SC_ARCHIVE_LIST));
 }
 
 /* The directory of the file:// URL that ends at END. */

@@ -80,6 +80,10 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 						  lost.count * sizeof(*lost.items)) != 0);
 	sc_ranges_done(&record->lost);
 	record->lost = lost;
+	if (record->expiring && record->expiring <= archive->epoch.floor) {
+		record->expiring = 0;
+		archive->unsaved = true;
+	}
 	record->start = start;
 	record->end = end;
 	return rc < 0 || sc_archive_is_dry(archive) || !archive->unsaved
@@ -125,7 +129,8 @@ static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, boo
 									  : at;
 }
 
-static uint64_t reach(const struct sc_archive *archive, uint64_t at, uint64_t end, bool shipped)
+uint64_t sc_holdings_extent(const struct sc_archive *archive, uint64_t at, uint64_t end,
+			    bool shipped)
 {
 	/* What went there after a take-over may count for nothing. */
 	while (at < end && archive->role != SC_ROLE_DEPOSED) {
@@ -140,14 +145,10 @@ static uint64_t reach(const struct sc_archive *archive, uint64_t at, uint64_t en
 	return MIN(at, end);
 }
 
-uint64_t sc_holdings_reach(const struct sc_archive *archive, uint64_t from, uint64_t end)
-{
-	return reach(archive, from, end, false);
-}
-
 bool sc_archive_holds(const struct sc_archive *archive, const struct sc_sealed *segment)
 {
-	return reach(archive, segment->first, segment->last + 1, false) > segment->last;
+	return sc_holdings_extent(archive, segment->first, segment->last + 1, false) >
+	       segment->last;
 }
 
 static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, uint64_t end,
@@ -179,15 +180,24 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 	return SC_E_REFUSED;
 }
 
-/* Checks the offsets [FROM, END). *RET_ARCHIVE stays NULL for a log without an archive. */
-static int open_checked(struct sc_log *log, uint64_t from, uint64_t end,
-			struct sc_archive **ret_archive, struct sc_err *err)
+/* *RET_NEXT is how far the recorded archive has the rows from FROM on. Without one, *RET_ARCHIVE stays NULL. */
+static int open_verified(struct sc_log *log, enum sc_copy copy, uint64_t from, uint64_t end,
+			 struct sc_archive **ret_archive, uint64_t *ret_next, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
-	unsigned how = SC_ARCHIVE_DRY | (sc_log_store(log) ? SC_ARCHIVE_OBSERVE : 0);
-	int rc = sc_archive_open_recorded(log, NULL, how, ret_archive, err);
+	int rc = sc_archive_open_recorded(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
+					  ret_archive, err);
+	struct sc_archive *archive = *ret_archive;
 
-	return *ret_archive ? sc_archive_check(*ret_archive, from, end, false, &options, err) : rc;
+	*ret_next = from;
+	if (!archive)
+		return rc;
+	rc = sc_archive_check(archive, from, end, false, &options, err);
+	/* Pieces count only for the log that has shipped them. */
+	if (rc == 0)
+		rc = sc_gate_verify(archive, sc_archive_observes(archive) ? SC_COPY_LOCAL : copy,
+				    from, end, ret_next, err);
+	return rc;
 }
 
 uint64_t sc_holdings_verified_reach(struct sc_log *log, uint64_t from, uint64_t end)
@@ -195,28 +205,50 @@ uint64_t sc_holdings_verified_reach(struct sc_log *log, uint64_t from, uint64_t 
 	struct sc_archive *archive = NULL;
 	struct sc_err ignored;
 
-	if (open_checked(log, from, end, &archive, &ignored) == 0 && archive)
-		from = reach(archive, from, end, false);
+	(void)open_verified(log, SC_COPY_LOCAL, from, end, &archive, &from, &ignored);
 	sc_archive_close(archive);
 	return from;
 }
 
-int sc_holdings_check_trim(struct sc_log *log, uint64_t before, struct sc_err *err)
+static int trim(void *log, uint64_t next, struct sc_err *err)
 {
-	struct sc_archive *archive = NULL;
+	return sc_log_trim(log, next, err);
+}
+
+/* The next sc-seal has to know why the rows are not archived. */
+static void hint_damage(const struct sc_archive *archive, uint64_t offset)
+{
+	if (archive->damaged.count || archive->outdated)
+		sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, offset, offset + 1);
+}
+
+int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived, struct sc_err *err)
+{
+	struct sc_removal removal = { .copy = SC_COPY_TRIMMED,
+				      .log = log,
+				      .next = before,
+				      .last_copy_next = before,
+				      .remove = trim,
+				      .arg = log };
 	struct sc_log_state state;
 	uint64_t next = before;
 	int rc = sc_log_check_trim(log, before, err); /* now, because the log may grow */
 
 	if (rc == 0)
 		rc = sc_log_state(log, &state, err);
-	if (rc == 0 && before > state.floor)
-		rc = open_checked(log, state.floor, before, &archive, err);
-	if (rc == 0 && archive)
-		next = reach(archive, state.floor, before, !sc_archive_observes(archive));
-	if (next < before)
-		rc = refuse_unarchived(archive, next, before, err);
-	sc_archive_close(archive);
+	if (rc == 0 && !drop_unarchived && before > state.floor)
+		rc = open_verified(log, removal.copy, state.floor, before, &removal.archive, &next,
+				   err);
+	if (rc == 0 && removal.archive && next < before) {
+		hint_damage(removal.archive, next);
+		rc = refuse_unarchived(removal.archive, next, before, err);
+	}
+	if (rc == 0 && removal.archive)
+		removal.last_copy_next = MAX(state.floor, removal.archive->epoch.floor);
+	/* From offset 0, so that it also finishes a trim that was interrupted. */
+	if (rc == 0)
+		rc = sc_gate_remove(&removal, &next, err);
+	sc_archive_close(removal.archive);
 	return rc;
 }
 
@@ -237,6 +269,17 @@ bool sc_holdings_recorded(const struct sc_log *log, uint64_t first, uint64_t nex
 
 	sc_archive_record_done(&record);
 	return held;
+}
+
+bool sc_holdings_is_copy(struct sc_log *log)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	bool is_copy = !sc_log_store(log) && sc_archive_record_read(log, &record, NULL) == 0 &&
+		       record.url[0] && !record.epoch &&
+		       !sc_archive_record_is_misused(&record, log);
+
+	sc_archive_record_done(&record);
+	return is_copy;
 }
 
 bool sc_holdings_released(const struct sc_archive_record *shared, uint64_t floor, uint64_t first,

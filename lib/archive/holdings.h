@@ -1,5 +1,5 @@
 /*
- * archive/holdings.h: who holds a log's rows. Every decision to delete a copy is made here.
+ * archive/holdings.h: who holds a log's rows. archive/gate.h verifies that before a copy is deleted.
  *
  * An archive is identified by its stream id, its owner and its rows, not by its URL. A copy counts
  * only if it was shown to hold the same rows: by the hash chain, by a hash of the lines, or byte by
@@ -22,15 +22,13 @@
 
 /* These read the archive. */
 
-/* The first offset from FROM on, up to END, whose row has no verified copy in the archive's segments.
- * Before a deletion, call sc_archive_check for these offsets first. */
-uint64_t sc_holdings_reach(const struct sc_archive *archive, uint64_t from, uint64_t end);
-/* The same for the recorded archive, which it opens and checks. FROM if there is none, or it fails. */
+/* The first offset from FROM on, up to END, whose row has no verified copy in the segments of the
+ * recorded archive. FROM if there is none, or it fails. */
 uint64_t sc_holdings_verified_reach(struct sc_log *log, uint64_t from, uint64_t end);
 /* After a complete push, or an observer's check: records what the archive holds and has lost. */
 int sc_holdings_save(struct sc_archive *archive, struct sc_err *err);
-/* Call before sc_log_trim. SC_E_REFUSED, UNARCHIVED: the log's archive lacks rows below BEFORE. */
-int sc_holdings_check_trim(struct sc_log *log, uint64_t before, struct sc_err *err);
+/* sc_log_trim through the gate. SC_E_REFUSED, UNARCHIVED: the log's archive lacks rows below BEFORE. */
+int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived, struct sc_err *err);
 /* For a reader of both. SC_E_DATA, DIVERGED: the archive's older rows are not this log's history. A
  * difference among rows that the log holds is only passed to the archive's `warn`. */
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err);
@@ -39,6 +37,8 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 
 /* False if the log has an archive that, by its record, lacks rows in [FIRST, NEXT). Only for warnings. */
 bool sc_holdings_recorded(const struct sc_log *log, uint64_t first, uint64_t next);
+/* Whether the log is a backup or a trial restore: it reads an archive that another log owns. */
+bool sc_holdings_is_copy(struct sc_log *log);
 /* Whether a store may delete its rows [FIRST, NEXT). SHARED is the store's record, and FLOOR that of
  * the leader's replica. */
 bool sc_holdings_released(const struct sc_archive_record *shared, uint64_t floor, uint64_t first, uint64_t next);

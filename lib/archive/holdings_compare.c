@@ -81,6 +81,20 @@ static int compare_rows(struct search *s, const struct sc_archive_item *item, st
 	return rc < 0 ? rc : likeness;
 }
 
+int sc_holdings_compare_rows(struct sc_archive *archive, const struct sc_archive_item *item,
+			     struct sc_fork *ret_fork, struct sc_err *err)
+{
+	struct search s = { .archive = archive,
+			    .fork = ret_fork,
+			    .may_lag = sc_archive_observes(archive) };
+	int rc = sc_log_state(archive->log, &s.log, err);
+
+	*ret_fork = (struct sc_fork){ .log = s.log };
+	if (rc == 0 && item->last >= s.log.floor)
+		rc = compare_rows(&s, item, err);
+	return rc < 0 ? rc : rc == SAME;
+}
+
 /* Whether ITEM must have the log's chain. A mirror that stood by has the same rows in other commits. */
 static bool is_own(const struct search *s, const struct sc_archive_item *item)
 {
@@ -167,8 +181,10 @@ static int search_pieces(struct search *s, struct sc_err *err)
 		int rc = item.first >= s->log.next_offset ? (int)differs(s, item.first)
 							  : compare_piece(s, item, err);
 
-		if (rc == SC_E_DATA && !s->distrust)
-			return 0; /* the segment that replaces a damaged piece repairs it */
+		if (rc == SC_E_DATA && !s->distrust) {
+			(void)sc_ranges_add(&archive->suspects, item.first, item.last + 1, NULL);
+			return 0;
+		}
 		s->has_common |= rc == SAME || rc == CHAINED;
 		if (rc < 0 || rc == CHAINED || item.last < s->log.floor)
 			return rc < 0 ? rc : rc != UNKNOWN;

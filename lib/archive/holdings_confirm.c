@@ -283,6 +283,8 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 		if (rc == 0)
 			rc = sc_holdings_compare(archive, distrust, ret_fork, err);
 	}
+	if (rc == 0)
+		archive->fork = ret_fork->offset;
 	return rc;
 }
 
@@ -357,6 +359,36 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	return rc;
 }
 
+/* Only what opening the archive has shown, such as a wrong size. */
+static int audit_objects(struct sc_archive *archive, const struct sc_archive_options *options,
+			 struct sc_err *err)
+{
+	struct sc_damage damage = { .hash = 0 };
+	char key[SC_ARCHIVE_KEY] = "";
+	int rc = sc_damage_read(archive->log, &damage, err);
+
+	if (rc == 0)
+		rc = sc_archive_verify_suspects(archive, options, err);
+	for (size_t i = 0; i < archive->damaged.count; i++) {
+		const struct sc_archive_item *item = &archive->damaged.items[i];
+
+		if (!sc_damage_is_accepted(&damage, item->first, item->last + 1))
+			(item->piece ? sc_archive_ship_key : sc_archive_key)(archive, item, key);
+	}
+	for (enum sc_archive_file file = 0; file < SC_FILES; file++)
+		if (archive->files[file] == SC_FILE_BAD)
+			sc_archive_name(archive, sc_archive_file_name(file), key);
+	sc_damage_done(&damage);
+	if (rc < 0 || !key[0])
+		return rc;
+	sc_err_set(err, SC_E_DATA, TRIED, "it is damaged or missing");
+	sc_archive_err(archive, key, err);
+	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
+		    SC_WORD(sc_log_path(archive->log)));
+	sc_err_cause(err, SC_CAUSE_DAMAGED);
+	return SC_E_DATA;
+}
+
 int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
@@ -373,6 +405,8 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 		rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive,
 					   err);
 	if (archive)
+		rc = audit_objects(archive, &options, err);
+	if (archive && rc == 0)
 		rc = sc_archive_report_losses(archive, false, &options, err);
 	sc_archive_close(archive);
 	sc_archive_record_done(&record);

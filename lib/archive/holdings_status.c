@@ -77,9 +77,8 @@ static int add_shared(struct sc_log *log, struct sc_archive_record *record, stru
 
 	if (shared.epoch > record->seen_epoch) /* a later owner may have started a new archive */
 		record->held.count = 0;
-	for (size_t i = 0; rc == 0 && i < shared.held.count; i++)
-		rc = sc_ranges_add(&record->held, shared.held.items[i].first,
-				   shared.held.items[i].next, err);
+	if (rc == 0)
+		rc = sc_ranges_add_all(&record->held, &shared.held, err);
 	if (shared.url[0]) {
 		record->start = shared.start;
 		sc_ranges_done(&record->lost);
@@ -107,6 +106,8 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 	status->problem = saved[PROBLEM] >> CAUSE_SHIFT;
 	if (!status->problem && (saved[PROBLEM] || record->lost.count))
 		status->problem = SC_CAUSE_LOST;
+	if (!status->problem && sc_archive_record_is_misused(record, log))
+		status->problem = SC_CAUSE_TAKEN_OVER;
 	if (record->epoch && strcmp(sc_archive_record_name(record), sc_log_name(log)) != 0)
 		status->problem = SC_CAUSE_RENAMED;
 	if (rc == 0)
@@ -162,6 +163,8 @@ const char *sc_archive_problem(const struct sc_archive_status *status)
 		return NULL;
 	case SC_CAUSE_LOST:
 		return "the archive has lost rows";
+	case SC_CAUSE_DAMAGED:
+		return "the archive has a damaged object";
 	case SC_CAUSE_RENAMED:
 		return "the archive has the log's former name";
 	case SC_CAUSE_ARCHIVE_MISSING:

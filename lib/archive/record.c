@@ -15,6 +15,14 @@ void sc_archive_record_done(struct sc_archive_record *record)
 	*record = (struct sc_archive_record){ .epoch = 0 };
 }
 
+bool sc_archive_record_is_misused(const struct sc_archive_record *record, struct sc_log *log)
+{
+	struct sc_log_state state;
+
+	return record->backup_next && !record->epoch && sc_log_state(log, &state, NULL) == 0 &&
+	       state.last_offset >= record->backup_next;
+}
+
 const char *sc_archive_record_name(const struct sc_archive_record *record)
 {
 	return strrchr(record->url, '/') + 1;
@@ -49,6 +57,8 @@ int sc_archive_record_parse(const struct sc_log *log, struct sc_span text,
 	sc_meta_text(&root, "owner", record->owner, sizeof(record->owner));
 	sc_json_get_u64(&root, "epoch", &record->epoch);
 	sc_json_get_u64(&root, "start", &record->start);
+	sc_json_get_u64(&root, "backup_next", &record->backup_next);
+	sc_json_get_u64(&root, "expiring", &record->expiring);
 	sc_json_get_u64(&root, "seen_epoch", &record->seen_epoch);
 	sc_json_get_u64(&root, "shared_url_hash", &record->shared_url_hash);
 	sc_json_get_i64(&root, "retention_us", &record->retention_us);
@@ -72,6 +82,8 @@ int sc_archive_record_text(const struct sc_log *log, const struct sc_archive_rec
 	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", record->epoch);
 	if (record->seen_epoch > record->epoch)
 		sc_jsonw_u64(sc_jsonw_newline(&w), "seen_epoch", record->seen_epoch);
+	if (record->backup_next && !record->epoch)
+		sc_jsonw_u64(sc_jsonw_newline(&w), "backup_next", record->backup_next);
 	if (record->pending)
 		sc_jsonw_bool(sc_jsonw_newline(&w), "pending", true);
 	if (record->retention_us)
@@ -84,6 +96,8 @@ int sc_archive_record_text(const struct sc_log *log, const struct sc_archive_rec
 	}
 	sc_jsonw_u64(sc_jsonw_newline(&w), "start", record->start);
 	sc_jsonw_u64(sc_jsonw_newline(&w), "end", record->end);
+	if (record->expiring)
+		sc_jsonw_u64(sc_jsonw_newline(&w), "expiring", record->expiring);
 	if (record->lost.count)
 		sc_ranges_put(&record->lost, &w, "lost");
 	sc_ranges_put(&record->held, &w, "held");

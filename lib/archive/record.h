@@ -26,10 +26,12 @@ struct sc_archive_record {
 	char owner[SC_UUID_TEXT];
 	uint64_t epoch;        /* of this log's claim; 0: it has never owned the archive */
 	uint64_t seen_epoch;   /* the archive's, when this log last checked it as an observer */
+	uint64_t backup_next;  /* in a backup: its next offset when it was made; otherwise 0 */
 	bool pending;          /* that claim may not have reached the archive */
 	uint64_t start;        /* its first offset when that was last seen, for reports; 0: unknown */
 	uint64_t end;          /* after the last row that was seen in a segment there */
 	int64_t retention_us;  /* the stamp of the limits that were last seen there; 0: none */
+	uint64_t expiring;     /* rows below it were deleted there, perhaps before its floor was raised */
 	struct sc_ranges held; /* shown to be there, expired there, or accepted as lost */
 	struct sc_ranges lost; /* missing there, whatever `held` says */
 	/* Of the store's record, or 0. */
@@ -50,6 +52,8 @@ int sc_archive_record_parse(const struct sc_log *log, struct sc_span text, struc
 /* Replaces the contents of OUT. */
 int sc_archive_record_text(const struct sc_log *log, const struct sc_archive_record *record,
 			   struct sc_bytes *out, struct sc_err *err);
+/* Whether LOG is a backup that was appended to. It then stands in for the owner, without being it. */
+bool sc_archive_record_is_misused(const struct sc_archive_record *record, struct sc_log *log);
 /* The last component of the URL. */
 const char *sc_archive_record_name(const struct sc_archive_record *record);
 /* The rest: the value for --archive. */

@@ -79,7 +79,9 @@ enum sc_code {
 	X(ARCHIVE_MISSING, "archive_missing") \
 	X(ARCHIVE_OLDER, "archive_older") \
 	X(ARCHIVE_OTHER, "archive_other") \
-	X(OFFLINE, "offline") /* the object is in an offline storage class */
+	X(OFFLINE, "offline") /* the object is in an offline storage class */ \
+	X(DAMAGED, "damaged") /* a file with the rows from `first` to `last` is corrupt */ \
+	X(OUTDATED_LIMITS, "outdated_limits")
 
 enum sc_cause {
 #define X(name, word) SC_CAUSE_##name,

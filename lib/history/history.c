@@ -3,12 +3,15 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "base/file.h"
 #include "log/hole.h"
+#include "log/seal/damage.h"
 #include "archive/archive_url.h"
 #include "archive/holdings.h"
+#include "archive/verify.h"
 
 #define TRIED "cannot read"
 
@@ -363,36 +366,69 @@ static int enter(struct sc_history *h, struct sc_err *err)
 	return rc;
 }
 
+/* The next sc-seal repairs what a reader has found, and sc-log check fails until then. */
+static void hint_archive(struct sc_history *h)
+{
+	if (h->log && h->archive)
+		sc_archive_leave_hints(h->archive, h->log);
+}
+
+static void warn_bypassed(const struct sc_history *h, struct sc_err *why)
+{
+	if (!h->settings || !h->settings->warn)
+		return;
+	sc_err_next(why, "reading these rows from the archive; sc-seal repairs the log");
+	h->settings->warn(why);
+}
+
 /*
- * Reading at h->next has failed with WHY. If files of the log are missing there, and the archive has
- * their rows, it takes over. Otherwise the error gets the offsets of those rows.
+ * Reading at h->next has failed with WHY. If files of the log are missing or damaged there, and the
+ * archive has their rows, it takes over. Otherwise the error gets the offsets of those rows.
  */
 static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *err)
 {
-	uint64_t end = h->log && why->code == SC_E_DATA ? sc_hole_end(h->log, h->next) : 0;
+	uint64_t end = h->log && sc_damage_caused(why) ? sc_hole_end(h->log, h->next) : 0;
 	struct sc_boundary here = { .place = SC_BOUNDARY_LOST };
 	int rc = 0;
 
+	if (end)
+		sc_damage_hint(h->log, SC_RETAIN_LOCAL, why->first ? why->first : h->next, end);
 	if (end && h->url)
 		rc = locate(h, &SC_BOUNDARY_LOG_FROM(end), h->next, &here, err);
-	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE) {
+	/* Where the two have forked, the archive has other rows at these offsets. */
+	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE &&
+	    h->next < archive_state(h).common_next) {
 		leave(h);
-		h->seam = end;
+		h->seam = MIN(end, archive_state(h).common_next);
 		rc = sc_archive_reader_open(h->archive, h->next, &h->archive_reader, err);
-		if (rc == 0 && h->settings && h->settings->warn)
-			h->settings->warn(why);
-		if (rc == 0)
+		if (rc == 0) {
+			warn_bypassed(h, why);
 			return 0;
+		}
 	}
+	hint_archive(h);
 	if (rc < 0 && rc != SC_E_DATA)
 		return rc;
-	if (end) {
+	if (end && !why->cause)
 		sc_err_cause(why, SC_CAUSE_GAP);
+	if (end && !why->first)
 		sc_err_range(why, h->next, end - 1);
-	}
 	if (err)
 		*err = *why;
 	return why->code;
+}
+
+/* Whether the log can read its next row. A shared history only has to know that. */
+static int probe_log(struct sc_history *h, struct sc_err *err)
+{
+	struct sc_reader *reader = NULL;
+	struct sc_run run;
+	int rc = sc_reader_open(h->log, h->next, &reader, err);
+
+	if (rc == 0)
+		rc = sc_reader_next(reader, 0, &run, err);
+	sc_reader_close(reader);
+	return rc < 0 && sc_damage_caused(err) ? rc : 0;
 }
 
 /* As enter, but for reading. A proof must not pass over a hole. */
@@ -463,7 +499,7 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 		if (h->log_reader) {
 			h->next = sc_reader_offset(h->log_reader);
 			sc_reader_skip(h->log_reader, h->skip);
-			rc = h->shared ? 0
+			rc = h->shared ? probe_log(h, &why)
 				       : sc_reader_next(h->log_reader, max_bytes, ret_run, &why);
 			if (rc >= 0)
 				break;
@@ -474,6 +510,13 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 				     ? 0
 				     : sc_archive_reader_next(h->archive_reader, max_bytes, ret_run,
 							      err);
+			hint_archive(h);
+			if (rc == 1 && h->log && ret_run->first >= h->seam) {
+				h->next = h->seam; /* the offsets up to there have no rows */
+				rc = 0;
+			} else if (rc == 1 && h->log) {
+				sc_run_truncate(ret_run, h->seam);
+			}
 			if (rc != 0 || !h->log)
 				break;
 			pass_end(h);
@@ -543,6 +586,43 @@ static bool below_log(const struct sc_log_state *state, int64_t when_us)
 	return state->rows_before && (!state->rows || when_us <= state->first_us);
 }
 
+/* The search in the log has met damage, as ERR says. The archive has the same rows and times. */
+static int search_archive(struct sc_history *h, int64_t when_us, uint64_t *ret_offset,
+			  struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	struct sc_err ignored;
+	bool found = h->url && look(h, &kept, &ignored) == 0 &&
+		     sc_archive_offset_at(h->archive, when_us, ret_offset, &ignored) == 0 &&
+		     *ret_offset < MIN(kept.next_offset, kept.common_next);
+
+	return found ? 0 : err->code;
+}
+
+/* As sc_range_resolve, but the archive answers for a time that lies in damaged rows. */
+static int resolve_local(struct sc_history *h, struct sc_range range, bool follow,
+			 uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
+{
+	uint64_t since = 0, until = UINT64_MAX, at;
+	struct sc_err why;
+	int rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
+
+	if (rc < 0 && sc_damage_caused(&why)) {
+		if (range.since_given && sc_log_offset_at(h->log, range.since_us, &at, &why) < 0)
+			range.since_given = search_archive(h, range.since_us, &since, &why) < 0;
+		if (range.until_given && sc_log_offset_at(h->log, range.until_us, &at, &why) < 0)
+			range.until_given = search_archive(h, range.until_us, &until, &why) < 0;
+		rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
+	}
+	if (rc < 0 && err)
+		*err = why;
+	if (rc < 0)
+		return rc;
+	*ret_from = MAX(*ret_from, since);
+	*ret_end = MIN(*ret_end, until);
+	return 0;
+}
+
 int sc_history_range(struct sc_history *h, const struct sc_range *range, bool follow,
 		     uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
 {
@@ -554,7 +634,7 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 		return sc_archive_range(h->archive, range, ret_from, ret_end, err);
 	rc = sc_log_state(h->log, &state, err);
 	if (rc == 0)
-		rc = sc_range_resolve(range, h->log, follow, &from, &end, err);
+		rc = resolve_local(h, *range, follow, &from, &end, err);
 	if (rc < 0)
 		return rc;
 	if (h->url && range->from < state.first_offset &&
@@ -606,15 +686,18 @@ int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, st
 		rc = archived_rows(h, &all, err);
 		return rc < 0 ? rc : archived_row(h, count < all ? all - count : 0, ret_from, err);
 	}
-	if (h->url) {
-		rc = sc_log_state(h->log, &state, err);
-		if (rc < 0)
+	if (!h->url)
+		return sc_range_last(h->log, count, ret_from, err);
+	rc = sc_log_state(h->log, &state, err);
+	if (rc < 0)
+		return rc;
+	all = state.rows_before + state.rows;
+	if (count <= state.rows || !state.rows_before) {
+		rc = sc_range_last(h->log, count, ret_from, err);
+		if (rc != SC_E_DATA)
 			return rc;
-		all = state.rows_before + state.rows;
-		if (count > state.rows && state.rows_before)
-			return archived_row(h, count < all ? all - count : 0, ret_from, err);
 	}
-	return sc_range_last(h->log, count, ret_from, err);
+	return archived_row(h, count < all ? all - count : 0, ret_from, err);
 }
 
 int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
@@ -659,6 +742,8 @@ static int prove(struct sc_history *h, uint64_t *at, XXH3_state_t *all, struct s
 	if (rc < 0)
 		return rc;
 	rc = sc_log_prove(sc_log_path(h->log), *at, end, all, proof, err);
+	if (rc == SC_E_DATA && err)
+		sc_damage_hint(h->log, SC_RETAIN_LOCAL, err->first, err->last + 1);
 	if (sc_log_state(h->log, &now, &other) == 0 &&
 	    (rc == SC_E_REFUSED || now.rows_before > before.rows_before))
 		return 1;
@@ -701,6 +786,7 @@ int sc_history_verify(struct sc_history *h, uint64_t from, uint64_t end,
 		}
 	}
 	leave(h);
+	hint_archive(h);
 	if (rc == 0) {
 		sc_log_proof_hash(all, &proof);
 		*ret_proof = proof;

@@ -8,7 +8,8 @@
  * Safety    a handle stays in its thread, and waits for the archive.
  * Source    man/sc-catchup.1.
  *
- * A row is taken from the log where the log holds it, and from the archive where it does not. The
+ * A row is taken from the log where the log holds it, and from the archive where it does not or
+ * where its file is damaged. That gives a warning, and a hint for sc-seal (log/seal/damage.h). The
  * archive is opened when it is needed for the first time: rows that the log holds are there also
  * when the archive cannot be reached. Retention may move rows from the one to the other meanwhile.
  */

@@ -53,6 +53,7 @@ void sc_log_close(struct sc_log *log);
 
 /* sc_err_on for this log, after sc_err_set. */
 int sc_log_err(const struct sc_log *log, struct sc_err *err);
+bool sc_log_no_space(const struct sc_err *err); /* a disk or a quota is full */
 
 const char *sc_log_path(const struct sc_log *log);
 const char *sc_log_name(const struct sc_log *log);       /* the folder's name: the stream's */

@@ -167,7 +167,6 @@ int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err);
 /* sc_err_sys with errno, then sc_err_on. Returns the code even if ERR is NULL. */
 int sc_log_sys_err(struct sc_err *err, int code, const char *tried, const char *kind, const char *path);
 int sc_log_denied_or(int code); /* SC_E_NOAUTH if errno says so */
-bool sc_log_no_space(const struct sc_err *err);
 /* After sc_err_set: names the corrupt file, the position in it and the remedy. SC_E_DATA. */
 int sc_log_corrupt(struct sc_err *err, const char *kind, const char *path, uint64_t pos, uint64_t last_good);
 /* Opens an existing journal or segment. SC_E_NOLOG: it is not there. */

@@ -1,12 +1,11 @@
 /*
- * maintain/round.h: one round of maintenance on a log: compact, seal, archive, apply retention.
+ * maintain/round.h: one round of maintenance on a log: repair, compact, seal, archive, apply retention.
  *
  * Owns      a target owns its log, seal lock and archive across rounds, until it is closed; a round
  *           owns its lists until sc_round_done. The options outlive both.
  * Units     sizes in bytes; times in us since 1970 UTC.
  * Errors    those of log/seal/seal.h and archive/archive.h.
- * Safety    one thread at a time per target. A segment of an archived log is removed only after its copy is
- *           confirmed in the same round, unless drop_unarchived is set.
+ * Safety    one thread at a time per target. Rows are removed only through archive/gate.h.
  * Source    man/sc-seal.1, which describes the options.
  */
 #ifndef SC_MAINTAIN_ROUND_H
@@ -15,7 +14,10 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
+#include "archive/gate.h"
 #include "archive/holdings.h"
+#include "log/seal/damage.h"
+#include "log/seal/jump.h"
 #include "table/upkeep/upkeep.h"
 
 struct sc_round_options {
@@ -24,6 +26,8 @@ struct sc_round_options {
 	bool sync_recorded; /* use the recorded archive in every round, not only before retention */
 	uint64_t target, jump;
 	int64_t age_ms, level, ship_ms;
+	int64_t scrub_ms; /* -1: none; 0: everything, now */
+	bool scrub_given; /* it applies to S3 too */
 	struct sc_keep keep, keep_archive;
 	const char *archive;            /* NULL: the one that the log records, if any */
 	struct sc_store_settings store; /* its stop callback also ends the round */
@@ -47,6 +51,9 @@ struct sc_round_target {
 	bool seized;              /* taken over, moved or started as it was asked: once */
 	bool loss_accepted;       /* --accept-loss applies once */
 	bool reopen;              /* a round failed; it stays open for shipping until the next one */
+	bool repairing;           /* a segment is being written from the archive, so no local round may seal */
+	struct sc_damage damage;  /* as of the last round */
+	int64_t doubted_us;       /* when its files were last verified, on the monotonic clock; 0: not yet */
 	struct sc_archive_seizure seizure;
 	struct stat settings;     /* of its log.json when it was opened */
 };
@@ -60,7 +67,8 @@ void sc_round_target_close(struct sc_round_target *t);
 
 /* One step of a round: an sc_seal_act, or one of these on the archive. */
 enum { SC_ROUND_UPLOADED = SC_SEAL_REMOVED + 1, SC_ROUND_FOUND, SC_ROUND_EXPIRED,
-       SC_ROUND_SHIPPED, SC_ROUND_TAKEN_OVER, SC_ROUND_LOST, SC_ROUND_SKIPPED };
+       SC_ROUND_SHIPPED, SC_ROUND_TAKEN_OVER, SC_ROUND_LOST, SC_ROUND_SKIPPED,
+       SC_ROUND_REPAIRED };
 struct sc_round_step {
 	int act;
 	struct sc_sealed segment;
@@ -68,6 +76,8 @@ struct sc_round_step {
 	const char *why;
 	bool foreseen;            /* in a dry run, before it is made: its size is an estimate */
 	bool unarchived;          /* removed although the archive does not have it */
+	int tier;                 /* of a repair: SC_RETAIN_LOCAL or SC_RETAIN_ARCHIVE */
+	const char *file;         /* the metadata that it has replaced; NULL: it was of rows */
 };
 
 struct sc_round;
@@ -97,16 +107,26 @@ struct sc_round {
 	bool short_of_memory;     /* a step could not be noted */
 	bool unsealed;            /* of this round nothing is sealed yet: what it seals is shipped before */
 	uint64_t due_first, due_next; /* offsets of the segments that retention is to remove */
+	struct sc_limits limits;
+	struct sc_jump clock;
+	bool withheld;            /* rows are kept because the clock has jumped */
 	struct sc_keep keep, keep_archive; /* the limits, less the tables' share of the size */
 	uint64_t floor;           /* retention removes the rows below it; 0: none */
 	uint64_t sealed_next;     /* after the last row in a local segment; 0: there is none */
 	bool uploaded;            /* the archive has every local segment */
 	bool no_archive;          /* none is given, and the log records none */
-	bool shared;              /* another replica owns the archive, as `view` describes */
+	bool shared;              /* another copy of the log owns the archive, as `view` describes */
+	struct sc_archive *observed; /* that archive, while the round runs */
+	struct sc_err archive_err; /* why the archive could not be opened; code 0: it has not failed */
 	struct { char url[1024], host[80]; } view;
-	uint64_t archived_next;   /* the due rows below it have a confirmed copy */
+	uint64_t archived_next;   /* the due rows below it have a verified copy, or have expired there */
+	uint64_t archive_floor;   /* the rows below it have expired there */
+	bool doubts;              /* the files with recorded damage are verified again */
+	struct sc_ranges suspects; /* offsets of local files that are to be verified */
+	struct sc_err unrepaired;  /* names the first local file that no copy could repair; code 0: none */
+	struct sc_offsets scrubbed[SC_RETAIN_TIERS];
 	bool shipped;             /* shipping was asked for and succeeded */
-	bool loss_only;           /* the round's only error is a loss on record */
+	bool loss_only;           /* the round's only error is a loss or damage on record */
 	struct sc_err loss;       /* that error; code 0: none */
 	struct sc_sealed *held;   /* the segments that there are then: in a dry run as they would be */
 	size_t held_count;
@@ -116,7 +136,7 @@ struct sc_round {
 	uint64_t leftovers;
 };
 /*
- * Compacts, seals, archives and removes, in this order. One that fails does not keep the others
+ * Repairs, compacts, seals, archives and removes, in this order. One that fails does not keep the others
  * from being done: the first error is returned. A stop request ends it between two steps, with 0.
  */
 int sc_round_run(struct sc_round *r, struct sc_err *err);

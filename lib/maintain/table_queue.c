@@ -129,10 +129,12 @@ static void give_turn(struct sc_schedule_entry *e)
 	s->turn = e;
 	e->table_due = false;
 	show_phase(s, "table");
-	if (sc_upkeep_worker_new(&e->job, &e->worker, &err) < 0)
+	if (sc_upkeep_worker_new(&e->job, &e->worker, &err) < 0) {
 		end_update(e, &err);
-	else
-		sc_phase_enter_table(e, SC_TABLE_STARTED);
+		return;
+	}
+	sc_phase_enter_table(e, SC_TABLE_STARTED);
+	memset(e->job.scrub, 0, sizeof(e->job.scrub)); /* the worker has a copy */
 }
 
 int64_t sc_table_queue_poll(struct sc_schedule *s)

@@ -2,10 +2,11 @@
  * replication/prune.c: deleting the commits that the store need not keep.
  *
  * A commit may go once the archive has its rows. Rows that no archive is going to get may go once
- * the leader's own retention has deleted them.
+ * the leader's own retention has deleted them. In both cases the leader's own copy must be readable.
  */
 #include <stdlib.h>
 
+#include "archive/gate.h"
 #include "base/sys.h"
 #include "log/times.h"
 #include "replication/replication_internal.h"
@@ -14,6 +15,9 @@
 #define BYTES_MAX (256u << 20)
 
 struct plan {
+	struct sc_leader *leader;
+	struct sc_log *log;
+	uint64_t first; /* of the oldest commit */
 	const struct sc_archive_record *shared;
 	uint64_t floor; /* of the leader's replica */
 	int64_t now_us, stored_before_us;
@@ -72,6 +76,8 @@ static int make_plan(struct sc_site *site, struct sc_leader *l, struct plan *p, 
 
 	if (rc == 0)
 		rc = sc_site_read_base(&txn, &row, &base, err);
+	if (rc == 0)
+		p->first = base.next;
 	if (rc == 0 && base.next < (p->floor > p->shared->end ? p->floor : p->shared->end))
 		rc = sc_site_each_entry(site, &txn, base.next, consider, p, err);
 	sc_slate_row_done(&row);
@@ -97,20 +103,40 @@ static int delete_commits(struct sc_leader *l, const struct plan *p, struct sc_s
 	return rc;
 }
 
-static int carry_out(struct sc_leader *l, struct sc_log *log, struct plan *p, struct sc_err *err)
+static int carry_out(void *arg, uint64_t next, struct sc_err *err)
 {
 	struct sc_bytes facts = { .max = SC_BLOCK_EXT_MAX }, value = { .max = SC_ENTRY_MAX };
+	struct plan *p = arg;
 	struct sc_log_point state;
-	int rc = sc_log_facts(log, &facts, &state, err);
+	int rc;
 
+	if (next < p->base.next) /* they wait until the log is repaired */
+		return 0;
+	rc = sc_log_facts(p->log, &facts, &state, err);
 	p->base.facts = sc_bytes_span(&facts);
 	if (rc == 0 && sc_base_put(&value, &p->base) < 0)
 		rc = sc_err_nomem(err, "cannot delete commits");
 	/* The facts must include those of the deleted commits. */
 	if (rc == 0 && state.rows >= p->base.at.rows)
-		rc = delete_commits(l, p, sc_bytes_span(&value), err);
+		rc = delete_commits(p->leader, p, sc_bytes_span(&value), err);
 	sc_bytes_done(&facts);
 	sc_bytes_done(&value);
+	return rc;
+}
+
+static int remove_commits(struct plan *p, struct sc_err *err)
+{
+	const struct sc_removal removal = { .copy = SC_COPY_STORE,
+					    .log = p->log,
+					    .first = p->first,
+					    .next = p->base.next,
+					    .remove = carry_out,
+					    .arg = p };
+	uint64_t next;
+	int rc = sc_gate_remove(&removal, &next, err);
+
+	if (next < removal.next)
+		p->count = 0;
 	return rc;
 }
 
@@ -127,12 +153,14 @@ int sc_prune_store(struct sc_site *site, struct sc_leader *l, struct sc_log *log
 	p->stored_before_us = p->now_us - site->o->keep_store_ms * 1000;
 	rc = sc_log_state(log, &state, err);
 	if (rc == 0) {
+		p->leader = l;
+		p->log = log;
 		p->floor = state.floor;
 		p->shared = shared;
 		rc = make_plan(site, l, p, err);
 	}
 	if (rc == 0 && p->count)
-		rc = carry_out(l, log, p, err);
+		rc = remove_commits(p, err);
 	if (rc == 0 && p->count)
 		site->o->say(SC_INFO, NULL, "deleted the commits below offset %llu from the store",
 			     (unsigned long long)p->base.next);

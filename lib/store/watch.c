@@ -7,6 +7,13 @@
 #include "base/clock.h"
 #include "base/err.h"
 
+static _Thread_local uint64_t completed;
+
+uint64_t sc_store_calls(void)
+{
+	return completed;
+}
+
 int64_t sc_store_watch_waited_us(const struct sc_store_watch *watch)
 {
 	return watch->calls ? sc_mono_us() - watch->begun_us : 0;
@@ -31,6 +38,7 @@ void sc_store_watch_begin(struct sc_store_watch *watch, const char *url)
 
 int sc_store_watch_end(struct sc_store_watch *watch, int rc)
 {
+	completed++;
 	if (rc != SC_E_TIMEOUT && rc != SC_E_UNAVAILABLE)
 		sc_store_watch_moved(watch);
 	if (watch && --watch->calls == 0 && watch->resume)

@@ -26,6 +26,9 @@ struct sc_store_watch {
 int64_t sc_store_watch_waited_us(const struct sc_store_watch *watch);
 int64_t sc_store_watch_silent_us(const struct sc_store_watch *watch);
 
+/* How many calls to any store this thread has completed, watched or not. */
+uint64_t sc_store_calls(void);
+
 /* Around code that may block on the store at URL. These accept NULL. */
 void sc_store_watch_begin(struct sc_store_watch *watch, const char *url);
 int sc_store_watch_end(struct sc_store_watch *watch, int rc); /* returns RC */

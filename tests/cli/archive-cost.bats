@@ -26,9 +26,10 @@ object() { printf 's3/bucket/%s/sealed/%020d-%020d.ndjson.zst' "$1" "$2" "$2"; }
 make_archive() {
 	sc-log create "$1"
 	seal "$1" 100000
+	seal "$1" 200000
 	seq $((200002 - $2)) 199999 | sed "s|.*|s3/bucket/$1/sealed/00000000000000&-00000000000000&.ndjson.zst|" | xargs touch
 	s3_rules '{"page":100000}' # the mock reads the whole directory for each page
-	seal "$1" 200000
+	sc-seal "$1" -A "$archive"
 	s3_rules '{}'
 }
 

@@ -55,9 +55,9 @@ teardown() { sc_teardown; }
 	[[ $(count) == 200 ]]
 }
 
-@test "an archive that has lost its epoch.json is taken over with its rows" {
+@test "an archive that has lost its epoch.json and list.json is taken over with its rows" {
 	rounds old 1 2
-	rm ar/t/epoch.json
+	rm ar/t/epoch.json ar/t/list.json
 	refuses 66 archive_missing job
 	follow_advice
 	rounds old 3
@@ -254,7 +254,7 @@ teardown() { sc_teardown; }
 	[[ $output == *"use --archive file://$PWD/ar" && ! -e ar/t/t ]]
 }
 
-@test "a corrupt object in a copy of the archive does not release the local segment" {
+@test "a corrupt object in a copy of the archive is replaced before the local segment goes" {
 	local object size
 
 	add 1 100
@@ -265,8 +265,8 @@ teardown() { sc_teardown; }
 	object=$(echo other/t/sealed/*01-*100.*) size=$(stat -c %s "$object")
 	: >"$object"
 	truncate -s "$size" "$object"
-	run -65 sc-seal t --archive other --keep-rows 1
-	[[ $(sc-log read t | wc -l) == 200 ]]
+	sc-seal t --archive other --keep-rows 1
+	[[ $(sc-catchup other/t | wc -l) == 200 ]]
 }
 
 @test "a move back to a former archive reports that its source is missing" {

@@ -362,7 +362,7 @@ make_both() {
 	[[ $(id -u) -eq 0 ]] || run -77 sc-seal t --archive "$shelf" --keep-local 1ms
 	chmod u+w shelf/t/sealed
 	run -0 --separate-stderr sc-seal t --archive "$shelf" --keep-local 1B
-	[[ -z $output && -z $stderr && -z $(find t/sealed -name '*.zst') ]]
+	[[ -z $output && $stderr == *'repaired the archived copy'* && -z $(find t/sealed -name '*.zst') ]]
 	sc-catchup "$shelf/t" >again
 	same all again
 	run -79 --separate-stderr sc-catchup t --archive none --from 1
@@ -472,16 +472,16 @@ without() {
 	make_log 500
 	rm -rf shelf/t t/archive.json "$(nth t/sealed 2)"
 	run -65 --separate-stderr sc-seal t --archive "$shelf"
-	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'last good offset'*'--scrub 0'* ]]
+	[[ ${#stderr_lines[@]} -eq 1 && $stderr == *'last good offset'*'--accept-loss' ]]
 }
 
-@test "sc-seal: another object of that name is an error that names both" {
+@test "sc-seal: a damaged object of that name is replaced, also without a record of it" {
 	make_log 500
-	rm t/archive.json shelf/t/epoch.json
+	rm t/archive.json shelf/t/epoch.json shelf/t/list.json
 	flip "$(nth shelf 1)" 40
-	run -65 --separate-stderr sc-seal t --archive "$shelf" --keep-local 1ms
-	[[ $stderr == *"$(basename "$(nth shelf 1)")"*t/sealed/* ]]
-	[[ -n $(find t/sealed -name '*.zst') ]]
+	run -0 --separate-stderr sc-seal t --archive "$shelf" --keep-local 1B
+	[[ $stderr == *'repaired the archived copy of rows 1 to'* ]]
+	[[ $(sc-catchup "$shelf/t" --verify) == *' 1-500 500 rows '* ]]
 }
 
 @test "sc-seal: of two copies of a log, one archives; the other is told why not" {

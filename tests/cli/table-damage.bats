@@ -179,6 +179,6 @@ make_hole() { # TABLE
 	rm -r t
 	cp -a intact t
 	rot t/sealed/*0101-*
-	run sc-seal t --table -A a --target 4K
+	sc-seal t --table -A a --target 4K
 	table '.local.rows == 300 and .archive.rows == 300'
 }

@@ -111,7 +111,7 @@ returns() { # LOCATION EXPRESSION VALUES PARQUET_FILES
 	rm -f t/sealed/*2.ndjson.zst
 	schema migrate "\"n\":$(own json)"
 	run -65 sc-seal t --target 4K
-	[[ $output == *'sc-log reindex, then sc-seal --rebuild-table, which deletes their Parquet copy' ]]
+	[[ $output == *'sc-log reindex, then sc-seal --rebuild-table, which deletes their Parquet copy'* ]]
 	[[ $(<t/metadata/version-hint.text) == "$hint" ]]
 	run -1 sc-log reindex t
 	sc-seal -q t --rebuild-table --target 4K

@@ -101,6 +101,27 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	fires ScFeedGap ScRowsRefused
 }
 
+@test "a damaged segment without another copy" {
+	sc-seal data/t --force
+	maintained
+	keep healthy 'sc_stream_damaged.* 0$'
+	printf XXXX | dd of="$(echo data/t/sealed/*.zst)" bs=1 seek=12 conv=notrunc status=none
+	run -65 sc-log verify data/t
+	keep failing 'sc_stream_damaged.* 1$'
+	sed -i '/^sc_maintenance\|^sc_stream_maintenance/d' {healthy,failing}/*.prom
+	fires ScDamaged
+}
+
+@test "a jump of the clock that would expire rows" {
+	sc-log migrate data/t --keep-local 7d
+	sc-seal data/t --force
+	maintained
+	keep healthy 'sc_stream_clock_jumped.* 0$'
+	later $((365 * 86400))
+	keep failing 'sc_stream_clock_jumped.* 1$'
+	fires ScClockJumped ScStreamSilent
+}
+
 @test "a slow script" {
 	maintained
 	start script sc-sub "$url/t" --name job --exec 'until [ -e go ]; do sleep 0.1; done'

@@ -33,7 +33,7 @@ struct backup {
 };
 
 /* A damaged record owns nothing either, and must not prevent a backup. */
-static int disown_archive(const struct sc_log *copy, struct sc_err *err)
+static int disown_archive(const struct sc_log *copy, uint64_t next, struct sc_err *err)
 {
 	struct sc_archive_record record = { .epoch = 0 };
 	int rc = sc_archive_record_read(copy, &record, err);
@@ -41,6 +41,7 @@ static int disown_archive(const struct sc_log *copy, struct sc_err *err)
 	if (rc == 0 && record.epoch) {
 		record.seen_epoch = MAX(record.seen_epoch, record.epoch - record.pending);
 		record.epoch = 0;
+		record.backup_next = sc_log_store(copy) ? 0 : next;
 		record.pending = false;
 		sc_uuid(record.owner); /* a name that owns nothing */
 		rc = sc_archive_record_write(copy, &record, err);

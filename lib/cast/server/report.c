@@ -16,7 +16,7 @@ struct reading {
 	struct sc_stream_stats stream;
 	struct sc_writer_stats writer;
 	struct sc_storage storage;
-	uint64_t lag_rows, age_us, unreadable, archive_failing;
+	uint64_t lag_rows, age_us, unreadable, archive_failing, damaged, clock_jumped;
 	bool always, has_stats, has_writer, has_age, has_disk, has_archive_size;
 };
 
@@ -79,6 +79,15 @@ static const struct stream_metric stream_metrics[] = {
 	{ "stream_unarchived_age_seconds",
 	  "Age of the oldest row that the log's archive lacks, or 0.",
 	  IF(storage.archive.has_archive, storage.unarchived_age_us) },
+	{ "stream_verified_age_seconds",
+	  "Every file was written or verified within this time, by copy.",
+	  IF(storage.known, storage.verified_age_us[SC_RETAIN_LOCAL]), "copy", "local" },
+	{ IF(storage.archive.has_archive, storage.verified_age_us[SC_RETAIN_ARCHIVE]), "copy",
+	  "archive" },
+	{ "stream_damaged", "1 if a file of the log or its archive is damaged and not repaired.",
+	  IF(storage.known, damaged) },
+	{ "stream_clock_jumped", "1 while rows are kept because the clock has jumped.",
+	  IF(storage.known, clock_jumped) },
 	{ "stream_unreadable", "1 if the state of the log cannot be read.",
 	  IF(always, unreadable) },
 	{ "stream_disk_size_bytes", "Size of the log's file system.",
@@ -136,6 +145,8 @@ static void read_stream(const struct sc_host *host, struct reading *r)
 		.age_us = (uint64_t)MAX(age_us, 0),
 		.unreadable = host->storage.error[0] != 0,
 		.archive_failing = host->storage.archive.problem != SC_CAUSE_NONE,
+		.damaged = host->storage.damage[0] != 0,
+		.clock_jumped = host->storage.jump[0] != 0,
 		.always = true,
 		.has_writer = host->writer != NULL,
 		.has_age = !host->storage.retired, /* its silence must raise no alert */

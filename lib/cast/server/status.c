@@ -108,6 +108,7 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 	if (storage->known) {
 		sc_jsonw_u64(w, "journal_bytes", storage->journal_bytes);
 		sc_jsonw_u64(w, "segment_bytes", storage->segment_bytes);
+		sc_jsonw_i64(w, "verified_ms", storage->verified_age_us[SC_RETAIN_LOCAL] / 1000);
 	}
 	if (storage->archive.has_archive) {
 		if (storage->archive.problem == SC_CAUSE_LOST)
@@ -118,6 +119,8 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 			sc_jsonw_u64(w, "archive_bytes", storage->archive.bytes);
 		sc_jsonw_u64(w, "unarchived_rows", storage->archive.unarchived_rows);
 		sc_jsonw_i64(w, "unarchived_ms", storage->unarchived_age_us / 1000);
+		sc_jsonw_i64(w, "archive_verified_ms",
+			     storage->verified_age_us[SC_RETAIN_ARCHIVE] / 1000);
 	}
 }
 

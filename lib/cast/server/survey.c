@@ -6,6 +6,9 @@
 #include "base/jsonw.h"
 #include "cast/server/app.h"
 #include "log/reader.h"
+#include "log/seal/damage.h"
+#include "log/seal/jump.h"
+#include "log/seal/scrub.h"
 #include "log/times.h"
 
 #define STEP_LOGS 5U
@@ -29,6 +32,22 @@ static int read_archive(struct sc_host *host, struct sc_err *err)
 	rc = sc_log_locate(host->log, 0, &first, err);
 	status->unarchived_us = first.time_us;
 	return rc == 1 ? sc_log_count_from(host->log, 0, &status->unarchived_rows, err) : rc;
+}
+
+static int read_integrity(struct sc_host *host, struct sc_err *err)
+{
+	struct sc_storage *storage = &host->storage;
+	struct sc_err problem;
+	int rc = sc_damage_check(host->log, false, &problem, err);
+
+	if (rc == 1)
+		sc_err_line(&problem, storage->damage, sizeof(storage->damage));
+	if (sc_jump_withholds(host->log, &problem))
+		sc_err_line(&problem, storage->jump, sizeof(storage->jump));
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		storage->verified_age_us[tier] = MAX(
+			sc_wall_us() - sc_scrub_verified_us(host->log, tier), 0);
+	return rc;
 }
 
 static void read_storage(struct sc_host *host)
@@ -59,7 +78,7 @@ static void read_storage(struct sc_host *host)
 		storage->journal_bytes = usage.journal_bytes;
 		storage->segment_bytes = usage.segment_bytes;
 	}
-	if (!storage->known || read_archive(host, &err) < 0)
+	if (!storage->known || read_archive(host, &err) < 0 || read_integrity(host, &err) < 0)
 		sc_err_line(&err, storage->error, sizeof(storage->error));
 	else if (storage->archive.unarchived_rows)
 		storage->unarchived_age_us = MAX(sc_wall_us() - storage->archive.unarchived_us, 0);
@@ -121,6 +140,8 @@ void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w)
 		put_problem(w, "clock",
 			    "rows are dated in the future; set the clock if it is wrong, otherwise "
 			    "run sc-log migrate LOG --fix-times");
+	put_problem(w, "clock", s->jump);
+	put_problem(w, "damage", s->damage);
 	put_problem(w, "archive", sc_archive_problem(&s->archive));
 	put_problem(w, "maintenance", sc_maintain_failure(host));
 	sc_jsonw_end(w);

@@ -28,6 +28,9 @@ struct sc_storage {
 	uint64_t disk_bytes, disk_free_bytes; /* of its file system; both 0 if unknown */
 	struct sc_archive_status archive;     /* with --archive, every log has one */
 	int64_t unarchived_age_us; /* of the oldest unarchived row; 0 if there is none */
+	int64_t verified_age_us[SC_RETAIN_TIERS]; /* of the oldest verification, at most */
+	char damage[400];          /* empty if none is known */
+	char jump[400];            /* empty unless a jump of the clock delays expiry */
 	char error[400];           /* empty if the last reading succeeded */
 };
 

@@ -69,9 +69,10 @@ int sc_build_empty(struct sc_build *b, const struct sc_log_point *start, struct 
 /*
  * A whole build at PATH from FROM, which others may append to, seal and trim meanwhile. The copy has
  * at least the rows that FROM had at the call, and assigns no offset below NEXT. COMMAND repeats it.
- * AMEND, unless it is NULL, may change the copy's records before any program can open it.
+ * AMEND, unless it is NULL, may change the copy's records before any program can open it. It
+ * gets the copy's next offset.
  */
 int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const char *command,
-		  int (*amend)(const struct sc_log *copy, struct sc_err *err), struct sc_err *err);
+		  int (*amend)(const struct sc_log *copy, uint64_t next, struct sc_err *err), struct sc_err *err);
 
 #endif

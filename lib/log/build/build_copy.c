@@ -180,7 +180,8 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 }
 
 int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const char *command,
-		  int (*amend)(const struct sc_log *copy, struct sc_err *err), struct sc_err *err)
+		  int (*amend)(const struct sc_log *copy, uint64_t next, struct sc_err *err),
+		  struct sc_err *err)
 {
 	struct copy c = { .from = from };
 	int stage, rc = sc_build_new(path, "cannot create", &c.build, err);
@@ -195,10 +196,10 @@ int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const ch
 			rc = sc_build_claim(c.build, "command", command, err);
 		if (rc >= 0)
 			rc = copy_records(&c, err);
-		if (rc == 0 && amend)
-			rc = amend(&c.build->log, err);
 		if (rc == 0)
 			rc = copy_rows(&c, next, err);
+		if (rc == 0 && amend)
+			rc = amend(&c.build->log, c.build->state.next, err);
 	}
 	if (rc >= 0)
 		rc = sc_build_commit(c.build, err);

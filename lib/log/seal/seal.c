@@ -42,6 +42,7 @@ static int busy(int fd, const char *path, struct sc_err *err)
 static int take_lock(struct sc_seal *seal, struct sc_err *err)
 {
 	char path[PATH_MAX], text[32];
+	struct stat st;
 	int n;
 
 	sc_log_file(seal->log, path, LOCK_FILE);
@@ -55,6 +56,8 @@ static int take_lock(struct sc_seal *seal, struct sc_err *err)
 			return busy(seal->lock_fd, seal->log->path, err);
 		return sc_log_sys_err(err, SC_E_IO, "cannot lock", "file", path);
 	}
+	if (fstat(seal->lock_fd, &st) == 0 && st.st_size)
+		seal->report.previous_us = (int64_t)st.st_mtime * 1000000;
 	/* Only for the message of a refused seal. Truncating first would free the block: a slow call. */
 	n = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
 	if (pwrite(seal->lock_fd, text, (size_t)n, 0) != n || ftruncate(seal->lock_fd, n) < 0)

@@ -56,6 +56,7 @@ struct sc_seal_options {
 
 struct sc_seal_report {
 	uint64_t leftovers;       /* files that a seal left when it died, removed */
+	int64_t previous_us;      /* when the lock was last taken before this; 0: never */
 	int64_t held_us;          /* the longest time that appends had to wait for a transaction */
 };
 /* What this handle did so far. */

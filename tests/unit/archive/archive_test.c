@@ -174,12 +174,14 @@ TEST(another_object_of_that_name)
 	CHECK_OK(push_at(log_path, NULL, false, &count), &err);
 	unlink(in_log("archive.json"));
 	unlink(shelved("epoch.json"));
+	unlink(shelved("list.json"));
 	CHECK_OK(push_at(log_path, NULL, false, &count),
 		 &err); /* all are there: found, compared, noted */
 	CHECK_INT(count.uploaded, 0);
 	CHECK(count.found > 1);
 	unlink(in_log("archive.json"));
 	unlink(shelved("epoch.json"));
+	unlink(shelved("list.json"));
 	flip(object("sealed", 1), 20);
 	CHECK_INT(push_at(log_path, NULL, false, &count), SC_E_DATA);
 	CHECK_INT(count.found, 1);
@@ -191,8 +193,9 @@ TEST(a_damaged_segment_is_not_archived)
 {
 	begin_sealed(300);
 	flip(file_of(in_log("sealed"), 0), 20);
-	CHECK_INT(push_at(log_path, NULL, false, NULL), SC_E_DATA);
-	CHECK(access(shelved("sealed"), F_OK) < 0);
+	CHECK_OK(push_at(log_path, NULL, false, NULL), &err);
+	CHECK_INT(objects("sealed"), state_of(log_path).segments - 1);
+	CHECK(archive_now().first_offset > 1);
 	log_done();
 }
 
@@ -215,6 +218,7 @@ TEST(one_log_writes)
 	CHECK_OK(sc_log_open(path, SC_LOG_APPEND, &log, &err), &err);
 	CHECK_INT(sc_archive_open_log(log, archive_url, NULL, false, &archive, &err), SC_E_NOAUTH);
 	unlink(shelved("epoch.json"));
+	unlink(shelved("list.json"));
 	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archive, &err), &err);
 	CHECK_OK(sc_archive_take_over(archive, &err), &err);
 	sc_archive_close(archive);

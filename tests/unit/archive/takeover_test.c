@@ -541,6 +541,7 @@ static void overtake(void)
 		return;
 	before_call = NULL;
 	number[8] = '9';
+	*(char *)memmem(rival_epoch.data, rival_epoch.len, "checksum", 8) = '_';
 	CHECK_OK(sc_replace_file(shelved("epoch.json"), rival_epoch.data, rival_epoch.len, 0666,
 				 false, &err),
 		 &err);

@@ -137,7 +137,7 @@ static inline void prepare(size_t count)
 	sc_clock_set(NULL, read_clock_us);
 	sc_say_set_level(SC_ERROR);
 	schedule = (struct sc_schedule){
-		.round = { .archive = archive, .store = { .stop = never_stop, .warn = on_warning } },
+		.round = { .archive = archive, .scrub_ms = -1, .store = { .stop = never_stop, .warn = on_warning } },
 		.hooks = { .round = { .phase = on_phase,
 				      .progress = ignore_progress,
 				      .step = ignore_step,

@@ -1,0 +1,223 @@
+/* archive/gate.c: see archive/gate.h. */
+#include "archive/gate.h"
+
+#include <sys/param.h>
+
+#include "archive/archive_internal.h"
+#include "base/file.h"
+
+#define TRIED "cannot expire rows of"
+
+int sc_limits_read(struct sc_limits *limits, struct sc_log *log, struct sc_err *err)
+{
+	memcpy(limits->keep, limits->given, sizeof(limits->keep));
+	limits->store_calls = sc_store_calls();
+	return sc_log_limits(log, &limits->keep[SC_RETAIN_LOCAL], &limits->keep[SC_RETAIN_ARCHIVE],
+			     err);
+}
+
+bool sc_limits_are_fresh(const struct sc_limits *limits)
+{
+	return !limits || limits->store_calls == sc_store_calls();
+}
+
+/* 1: the store shows that ITEM has the bytes of the log's own file, or of its upload. 0: it does not. */
+static int matches_checksum(struct sc_archive *archive, const struct sc_archive_item *item,
+			    struct sc_err *err)
+{
+	const struct sc_sealed own = { .first = item->first, .last = item->last };
+	char key[SC_ARCHIVE_KEY];
+	uint64_t size = 0;
+	int fd = -1, rc;
+
+	sc_archive_key(archive, item, key);
+	if (sc_log_open_segment(archive->log, &own, &fd, &size, NULL) == 0 && size == item->bytes) {
+		rc = sc_archive_compare(archive, fd, 0, size, "", key, err);
+		rc = rc == 0 ? 1 : rc;
+	} else {
+		rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
+	}
+	sc_close(&fd);
+	return rc < 0 && sc_damage_caused(err) ? 0 : rc;
+}
+
+/* 1: ITEM has the log's rows. 0: that is not known, because one of the two cannot be read. */
+static int matches_rows(struct sc_archive *archive, const struct sc_archive_item *item,
+			struct sc_err *err)
+{
+	struct sc_fork fork;
+	int rc = sc_holdings_compare_rows(archive, item, &fork, err);
+
+	if (rc == 0 && fork.offset)
+		return sc_holdings_refuse_fork(archive, &fork, err);
+	/* The reader may have taken the rows from another object. */
+	if (sc_ranges_overlap(&archive->suspects, item->first, item->last + 1))
+		return 0;
+	return rc < 0 && (rc == SC_E_NOLOG || rc == SC_E_REFUSED || sc_damage_caused(err)) ? 0 : rc;
+}
+
+/* Nothing can read an offline object, or change it in place. Its upload was verified. */
+static int matches_offline(struct sc_archive *archive, const struct sc_archive_item *item,
+			   struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+	int rc;
+
+	sc_archive_key(archive, item, key);
+	rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
+	return rc < 0 ? rc : 1;
+}
+
+/* 1: ITEM is intact. 0: it is damaged or missing. */
+static int verify_copy(struct sc_archive *archive, const struct sc_archive_item *item,
+		       struct sc_err *err)
+{
+	int rc = item->piece ? 0 : matches_checksum(archive, item, err);
+
+	if (rc == 0)
+		rc = matches_rows(archive, item, err);
+	if (rc == 0 || rc == SC_E_NOLOG) {
+		rc = sc_archive_verify_item(archive, *item, err);
+		if (rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG)
+			return rc == 0;
+	}
+	if (rc < 0 && !item->piece && sc_err_has_cause(err, SC_CAUSE_OFFLINE))
+		return matches_offline(archive, item, err);
+	return rc;
+}
+
+int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,
+		   uint64_t *ret_next, struct sc_err *err)
+{
+	uint64_t at = MAX(from, archive->epoch.floor), calls = sc_store_calls();
+	struct sc_archive_item item;
+	int rc = 1;
+
+	if (copy != SC_COPY_SPARE)
+		end = sc_holdings_extent(archive, from, end, copy == SC_COPY_TRIMMED);
+	*ret_next = from;
+	while (at < end && sc_archive_object_at(archive, at, &item) && item.first < end) {
+		at = MAX(at, item.first);
+		if (copy != SC_COPY_TRIMMED && item.piece) { /* it is not the copy that counts */
+			size_t i = sc_archive_item_of(archive, at);
+
+			at = i < archive->count ? archive->items[i].first : end;
+			continue;
+		}
+		if (sc_ranges_reach(&archive->verified, at) <= item.last)
+			rc = verify_copy(archive, &item, err);
+		if (rc == 1 && sc_ranges_add(&archive->verified, at, item.last + 1, err) < 0)
+			rc = SC_E_NOMEM;
+		if (rc != 1) {
+			end = at;
+			break;
+		}
+		at = item.last + 1;
+	}
+	/* What was read after a take-over may count for nothing. */
+	if (rc >= 0 && calls != sc_store_calls() && !sc_archive_observes(archive))
+		rc = sc_archive_fence(archive, err);
+	if (rc >= 0)
+		*ret_next = end;
+	return MIN(rc, 0);
+}
+
+/* The first offset from FROM on, up to END, whose row the log has and cannot read. */
+static uint64_t read_log(struct sc_log *log, uint64_t from, uint64_t end)
+{
+	struct sc_reader *reader = NULL;
+	struct sc_log_state state;
+	struct sc_err why = { .code = 0 };
+	struct sc_run run;
+
+	if (sc_log_state(log, &state, NULL) < 0)
+		return from;
+	from = MAX(from, state.floor);
+	if (from < end && sc_reader_open(log, from, &reader, &why) == 0)
+		while (from < end && sc_reader_next(reader, 0, &run, &why) == 1)
+			from = run.last + 1;
+	sc_reader_close(reader);
+	if (from < end && sc_damage_caused(&why))
+		sc_damage_hint(log, SC_RETAIN_LOCAL, from, from + 1);
+	return MIN(from, end);
+}
+
+static int verify_remaining(const struct sc_removal *r, uint64_t from, uint64_t *ret_next,
+			    struct sc_err *err)
+{
+	*ret_next = from;
+	if (from == r->next || r->copy == SC_COPY_ARCHIVE)
+		return 0;
+	if (r->copy == SC_COPY_STORE)
+		*ret_next = read_log(r->log, from, r->next);
+	else if (r->archive && (r->copy == SC_COPY_SPARE || from >= r->archive->epoch.floor))
+		return sc_gate_verify(r->archive, r->copy, from, r->next, ret_next, err);
+	return 0;
+}
+
+static int refuse_limits(const struct sc_removal *r, bool lags, struct sc_err *err)
+{
+	const char *path = SC_WORD(sc_log_path(r->log));
+
+	if (lags) {
+		sc_err_set(err, SC_E_CONFIG, TRIED,
+			   "its store has later settings, which may have other limits");
+		sc_err_next(err, "run: sc-log replicate --once --store %s %s", sc_log_store(r->log),
+			    path);
+	} else {
+		sc_err_set(err, SC_E_CONFIG, TRIED,
+			   "its limits may be out of date: '%s/" SC_ARCHIVE_LOG
+			   "' records others, which are not older",
+			   r->archive->url);
+		sc_err_next(err,
+			    "record the right ones with: sc-log migrate %s%s%s --keep-local LIMIT "
+			    "--keep-archive LIMIT",
+			    path, sc_log_store(r->log) ? " --store " : "",
+			    sc_log_store(r->log) ? sc_log_store(r->log) : "");
+	}
+	sc_log_err(r->log, err);
+	sc_err_cause(err, SC_CAUSE_OUTDATED_LIMITS);
+	return SC_E_CONFIG;
+}
+
+/* Another copy of the log, or another node, may have been given later limits. */
+static int check_newest(const struct sc_removal *r, struct sc_err *err)
+{
+	int rc = sc_log_store(r->log) ? r->limits->is_latest(r->limits->arg, err) : 1;
+
+	if (rc == 0 || (rc == 1 && r->archive && sc_archive_has_newer_limits(r->archive)))
+		return refuse_limits(r, rc == 0, err);
+	return MIN(rc, 0);
+}
+
+/* 1: they are still those by which the removal was planned. */
+static int reread_limits(const struct sc_removal *r, struct sc_err *err)
+{
+	const struct sc_limits planned = *r->limits;
+	int rc = sc_limits_read(r->limits, r->log, err);
+
+	return rc < 0 ? rc : memcmp(planned.keep, r->limits->keep, sizeof(planned.keep)) == 0;
+}
+
+int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
+{
+	uint64_t last_copy_next = MAX(r->first, MIN(r->last_copy_next, r->next)), next;
+	int rc = verify_remaining(r, last_copy_next, &next, err);
+
+	*ret_next = r->first;
+	if (rc < 0 || next == r->first)
+		return rc;
+	if (r->limits && last_copy_next > r->first)
+		rc = check_newest(r, err);
+	if (rc == 0 && r->copy == SC_COPY_ARCHIVE) /* the last call to the store */
+		rc = sc_archive_fence(r->archive, err);
+	if (rc == 0)
+		rc = r->limits ? reread_limits(r, err) : 1;
+	if (rc != 1)
+		return rc;
+	SC_EXPECT(sc_limits_are_fresh(r->limits));
+	rc = r->remove(r->arg, next, err);
+	if (rc == 0)
+		*ret_next = next;
+	return rc;
+}

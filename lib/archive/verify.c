@@ -1,0 +1,296 @@
+/* archive/verify.c: see archive/verify.h. */
+#include "archive/verify.h"
+
+#include <sys/param.h>
+
+#include "archive/archive_internal.h"
+
+void sc_archive_suspect(struct sc_archive *archive, const struct sc_archive_item *item,
+			const struct sc_err *err)
+{
+	if (sc_damage_caused(err) && !sc_err_has_cause(err, SC_CAUSE_GAP))
+		(void)sc_ranges_add(&archive->suspects, item->first, item->last + 1, NULL);
+}
+
+void sc_archive_leave_hints(struct sc_archive *archive, const struct sc_log *log)
+{
+	for (size_t i = 0; i < archive->suspects.count; i++)
+		sc_damage_hint(log, SC_RETAIN_ARCHIVE, archive->suspects.items[i].first,
+			       archive->suspects.items[i].next);
+	archive->suspects.count = 0;
+}
+
+static int read_segment(struct sc_archive *archive, struct sc_archive_item *item,
+			struct sc_err *err)
+{
+	struct sc_archive_segment *segment = NULL;
+	int rc = sc_archive_segment_open(archive, item, &segment, err);
+
+	if (rc == 0)
+		rc = sc_segment_verify(sc_archive_segment_inner(segment), err);
+	sc_archive_segment_close(segment);
+	return rc;
+}
+
+int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item item,
+			   struct sc_err *err)
+{
+	struct sc_hash chain;
+	int rc;
+
+	if (sc_archive_has_item(&archive->damaged, &item))
+		return SC_E_DATA;
+	rc = item.piece ? sc_archive_blocks_chain(archive, &item, &chain, err)
+			: read_segment(archive, &item, err);
+	/* An observer lists a lost segment among the others. */
+	archive->outdated |= rc == SC_E_NOLOG && !item.unseen;
+	if (rc == 0 || !sc_damage_caused(err))
+		return rc;
+	archive->outdated |= !item.piece && !sc_archive_observes(archive);
+	rc = sc_archive_append(&archive->damaged, &item, err);
+	return rc < 0 ? rc : SC_E_DATA;
+}
+
+/* As sc_archive_verify_at, but only if the object begins below END. */
+static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t end,
+			uint64_t *ret_next, uint64_t *ret_bytes, struct sc_err *err)
+{
+	struct sc_archive_item item;
+	int rc = sc_archive_widen(archive, offset, err);
+
+	*ret_next = UINT64_MAX;
+	*ret_bytes = 0;
+	if (rc < 0 || !sc_archive_object_at(archive, offset, &item) || item.first >= end)
+		return rc;
+	*ret_next = item.last + 1;
+	*ret_bytes = item.bytes;
+	rc = sc_archive_verify_item(archive, item, err);
+	if (rc == SC_E_DATA || rc == SC_E_NOLOG ||
+	    (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
+		rc = 0;
+	return rc;
+}
+
+int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t *ret_next,
+			 uint64_t *ret_bytes, struct sc_err *err)
+{
+	return verify_below(archive, offset, UINT64_MAX, ret_next, ret_bytes, err);
+}
+
+int sc_archive_relist(struct sc_archive *archive, struct sc_err *err)
+{
+	int rc;
+
+	if (!archive->outdated)
+		return 0;
+	rc = sc_archive_refresh(archive, err);
+	if (rc == 0)
+		rc = sc_holdings_check_present(archive, err);
+	if (rc == 0 && !sc_archive_observes(archive))
+		rc = sc_archive_fence(archive, err);
+	if (rc == 0)
+		rc = sc_holdings_confirm(archive, false, err);
+	return rc < 0 ? rc : 1;
+}
+
+static int forget_damage(struct sc_archive *archive, size_t kept, struct sc_err *err)
+{
+	archive->outdated |= kept < archive->damaged.count;
+	archive->damaged.count = kept;
+	return MIN(sc_archive_relist(archive, err), 0);
+}
+
+int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets,
+		     struct sc_err *err)
+{
+	int rc = forget_damage(archive, 0, err);
+
+	return rc < 0 ? rc : sc_ranges_add_all(&archive->suspects, offsets, err);
+}
+
+int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archive_options *options,
+			       struct sc_err *err)
+{
+	struct sc_ranges suspects = archive->suspects;
+	uint64_t at = 0, bytes;
+	int rc = 0;
+
+	archive->suspects = (struct sc_ranges){ .items = NULL };
+	for (const struct sc_offsets *range; rc == 0 && (range = sc_ranges_find(&suspects, at));) {
+		rc = verify_below(archive, MAX(at, range->first), range->next, &at, &bytes, err);
+		at = MIN(at, range->next);
+		if (rc == 0 && options->progress && !options->progress(options->arg, 0, 0))
+			rc = sc_err_set(err, SC_E_TIMEOUT, "cannot verify", "stopped on request");
+	}
+	sc_ranges_done(&archive->suspects); /* what these reads have added is verified */
+	if (rc < 0)
+		archive->suspects = suspects;
+	else
+		sc_ranges_done(&suspects);
+	return rc;
+}
+
+static bool is_listed_piece(const struct sc_archive *archive, const struct sc_archive_item *item)
+{
+	struct sc_archive_item plain = *item;
+
+	plain.piece = false;
+	return item->piece && sc_archive_has_item(&archive->ships, &plain);
+}
+
+bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
+{
+	struct sc_log_state state;
+	uint64_t from;
+
+	if (sc_log_state(archive->log, &state, NULL) < 0)
+		return false;
+	from = MAX(state.sealed_next, state.first_offset);
+	for (size_t i = 0; i < archive->damaged.count; i++)
+		if (is_listed_piece(archive, &archive->damaged.items[i]) &&
+		    archive->damaged.items[i].last >= from)
+			return true;
+	/* Shipping replaces a missing piece by itself. */
+	return !ships && sc_archive_shipped_reach(archive, from) <
+				 MIN(sc_archive_status_shipped(archive), state.next_offset);
+}
+
+struct spare {
+	struct sc_archive *archive;
+	const struct sc_archive_item *item;
+};
+
+static int remove_segment(void *arg, uint64_t next, struct sc_err *err)
+{
+	const struct spare *spare = arg;
+	char key[SC_ARCHIVE_KEY];
+	int rc;
+
+	if (next <= spare->item->last)
+		return 0;
+	sc_archive_key(spare->archive, spare->item, key);
+	rc = sc_archive_fence(spare->archive, err);
+	return rc < 0 ? rc : MIN(sc_archive_delete_spare(spare->archive, key, err), 0);
+}
+
+/* 1: other objects have all rows of the damaged ITEM, which is gone; 0: it is still needed. */
+static int retire(struct sc_archive *archive, const struct sc_archive_item *item,
+		  struct sc_err *err)
+{
+	struct spare spare = { archive, item };
+	const struct sc_removal removal = { .copy = SC_COPY_SPARE,
+					    .log = archive->log,
+					    .archive = archive,
+					    .first = item->first,
+					    .next = item->last + 1,
+					    .remove = remove_segment,
+					    .arg = &spare };
+	uint64_t next = 0;
+	int rc;
+
+	if (item->piece)
+		return !is_listed_piece(archive, item); /* a push deletes those that are spare */
+	if (item->last < archive->epoch.floor)
+		return 1;
+	if (archive->role != SC_ROLE_OWNER || archive->outdated)
+		return 0;
+	rc = sc_archive_is_alone(archive, item, err);
+	if (rc == 0)
+		rc = sc_gate_remove(&removal, &next, err);
+	return rc < 0 && rc != SC_E_DATA ? rc : next == removal.next;
+}
+
+static void tell_files(struct sc_archive *archive, const struct sc_archive_options *options)
+{
+	for (enum sc_archive_file file = 0; file < SC_FILES; file++) {
+		const struct sc_archive_step step = { .act = SC_ARCHIVE_REPAIRED,
+						      .file = sc_archive_file_name(file) };
+
+		if (archive->files[file] != SC_FILE_REWRITTEN)
+			continue;
+		archive->files[file] = SC_FILE_SOUND;
+		if (options->step)
+			options->step(options->arg, &step);
+	}
+}
+
+int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
+			     struct sc_ranges *remaining, struct sc_err *err)
+{
+	struct sc_archive_items *damaged = &archive->damaged;
+	size_t kept = 0;
+	int rc = 0;
+
+	tell_files(archive, options);
+	for (size_t i = 0; i < damaged->count; i++) {
+		const struct sc_archive_item item = damaged->items[i];
+		int gone = rc < 0 ? 0 : retire(archive, &item, err);
+
+		if (gone == 1 && item.piece)
+			sc_archive_tell(options, SC_ARCHIVE_REPAIRED, item.first, item.last, 0);
+		if (gone == 1 || sc_damage_is_accepted(options->damage, item.first, item.last + 1))
+			continue;
+		damaged->items[kept++] = item;
+		rc = MIN(rc, gone);
+		if (sc_ranges_add(remaining, item.first, item.last + 1, NULL) < 0)
+			rc = sc_err_nomem(err, "cannot verify");
+	}
+	if (rc == 0)
+		return forget_damage(archive, kept, err);
+	damaged->count = kept;
+	return rc;
+}
+
+static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc_err *err)
+{
+	struct sc_archive_source *s = arg;
+	struct sc_archive_state state;
+	int rc = 0;
+
+	sc_archive_state(s->archive, &state);
+	if (from < state.first_offset || from >= MIN(state.next_offset, state.common_next))
+		return 0;
+	if (s->reader && s->next != from) {
+		sc_archive_reader_close(s->reader);
+		s->reader = NULL;
+	}
+	if (!s->reader)
+		rc = sc_archive_reader_open(s->archive, from, &s->reader, err);
+	if (rc == 0)
+		rc = sc_archive_reader_next(s->reader, 0, ret_run, err);
+	s->next = rc == 1 ? ret_run->last + 1 : 0;
+	if (rc != 1)
+		return rc;
+	sc_run_truncate(ret_run, state.common_next);
+	return ret_run->rows != 0;
+}
+
+static int segment_ending(void *arg, uint64_t last, const struct sc_segment_info **ret_info,
+			  struct sc_err *err)
+{
+	struct sc_archive_source *s = arg;
+	int rc = sc_archive_widen(s->archive, last, err);
+	size_t i = sc_archive_item_of(s->archive, last);
+
+	sc_archive_segment_close(s->segment);
+	s->segment = NULL;
+	if (rc < 0 || i == s->archive->count || s->archive->items[i].last != last)
+		return rc;
+	rc = sc_archive_segment_open(s->archive, &s->archive->items[i], &s->segment, err);
+	if (rc < 0)
+		return rc == SC_E_DATA || rc == SC_E_NOLOG ? 0 : rc;
+	*ret_info = sc_segment_info(sc_archive_segment_inner(s->segment));
+	return 1;
+}
+
+void sc_archive_source_init(struct sc_archive_source *s, struct sc_archive *archive)
+{
+	*s = (struct sc_archive_source){ .source = { s, read_rows, segment_ending },
+					 .archive = archive };
+}
+
+void sc_archive_source_done(struct sc_archive_source *s)
+{
+	sc_archive_reader_close(s->reader);
+	sc_archive_segment_close(s->segment);
+}

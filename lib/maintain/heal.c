@@ -1,0 +1,410 @@
+/*
+ * heal.c: the steps of a round that find damaged files, and repair local ones from the archive.
+ *
+ * A push repairs the archive: see archive/verify.h. Damage that remains is recorded, and its files are
+ * verified again by later rounds, so that they notice one that was put back.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "archive/archive_url.h"
+#include "archive/verify.h"
+#include "base/clock.h"
+#include "log/hole.h"
+#include "log/seal/scrub.h"
+#include "maintain/round_internal.h"
+
+#define SECOND_US INT64_C(1000000)
+#define DOUBT_US (300 * SECOND_US) /* how often a watcher reads files that it knows to be damaged */
+#define WATCH_BUDGET_US (2 * SECOND_US)
+#define RUN_BUDGET_US (60 * SECOND_US)
+#define BUDGET_SHARE \
+	100 /* a run that comes rarely may scrub for this share of the time since the last */
+
+static bool heals(const struct sc_round *r)
+{
+	return !r->local && !r->o->dry_run;
+}
+
+static void note_repair(struct sc_round *r, const char *file, uint64_t first, uint64_t last)
+{
+	sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_REPAIRED,
+						 .segment = { .first = first, .last = last },
+						 .tier = SC_RETAIN_LOCAL,
+						 .file = file });
+}
+
+void sc_heal_prepare(struct sc_round *r)
+{
+	struct sc_err ignored; /* opening the log reports what remains */
+
+	if (!heals(r) || r->o->scrub_ms != 0 || r->o->watch)
+		return;
+	if (sc_settings_recover(r->target->path, &ignored) == 1)
+		note_repair(r, SC_LOG_SETTINGS, 0, 0);
+	if (sc_log_exists(r->target->path) && !sc_archive_is_directory(r->target->path))
+		(void)sc_log_rebuild_index(r->target->path, &ignored);
+}
+
+/* Unlike sc_round_progress it does not ship, which would use the archive that is being read. */
+static bool on_repair_progress(void *arg, uint64_t done, uint64_t total)
+{
+	const struct sc_round *r = arg;
+
+	r->hooks->progress(r, done, total);
+	return !sc_round_stopped(r);
+}
+
+static int repair_file(struct sc_round *r, struct sc_archive *archive, uint64_t offset,
+		       struct sc_err *err)
+{
+	const struct sc_seal_options options = { .target = r->o->target,
+						 .level = (int)r->o->level,
+						 .arg = r,
+						 .progress = on_repair_progress };
+	struct sc_archive_source other;
+	int rc;
+
+	sc_archive_source_init(&other, archive);
+	r->target->repairing = true;
+	rc = sc_repair_file(r->target->seal, offset, archive ? &other.source : NULL, &options, err);
+	r->target->repairing = false;
+	sc_archive_source_done(&other);
+	return rc;
+}
+
+static bool was_given_up(struct sc_log *log, uint64_t offset)
+{
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	bool found = false;
+
+	(void)sc_hole_list(log, &holes, &count, NULL);
+	for (const struct sc_hole *h = holes; h < holes + count; h++)
+		found |= h->accepted && h->first <= offset && offset < h->next;
+	free(holes);
+	return found;
+}
+
+/* The file at OFFSET, which ends before NEXT, is damaged as WHY says. 1 if it was repaired. */
+static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const struct sc_err *why,
+		  struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	uint64_t first = why->first ? why->first : offset;
+	struct sc_archive *archive = NULL;
+	struct sc_err failure;
+	int rc;
+
+	/* The archive step reports a failure to open it. */
+	(void)sc_round_open_archive(r, &archive, &failure);
+	rc = repair_file(r, archive, offset, &failure);
+	if (rc == 0 && !sc_round_stopped(r)) {
+		note_repair(r, NULL, first, why->first ? why->last : next - 1);
+		return 1;
+	}
+	if (sc_damage_is_accepted(damage, first, next))
+		return 0;
+	if (was_given_up(r->target->log,
+			 first)) /* if the archive lacks them too, only scrubbing retries */
+		return rc == SC_E_DATA && !r->archive_err.code
+			       ? sc_ranges_add(&damage->accepted, first, next, err)
+			       : 0;
+	if (sc_ranges_add(&damage->found[SC_RETAIN_LOCAL], first, next, err) < 0)
+		return SC_E_NOMEM;
+	/* The archive may have had the first of the unreadable rows. */
+	if (rc == SC_E_DATA && !r->unrepaired.code)
+		r->unrepaired = failure.first == why->first && failure.last == why->last ? *why
+											 : failure;
+	if (rc == 0 || rc == SC_E_DATA)
+		return 0;
+	*err = failure;
+	return rc;
+}
+
+/* Verifies the local file at OFFSET, and repairs it. 1 if it was repaired. */
+static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, uint64_t *ret_bytes,
+		     struct sc_err *err)
+{
+	const struct sc_ranges *known = &r->target->damage.found[SC_RETAIN_LOCAL];
+	struct sc_err why;
+	int rc;
+
+	*ret_next = UINT64_MAX;
+	*ret_bytes = 0;
+	rc = sc_repair_verify(r->target->log, offset, ret_next, ret_bytes, &why);
+	if (rc == SC_E_DATA)
+		return sc_ranges_overlap(known, *ret_next - 1, *ret_next)
+			       ? 0
+			       : repair(r, offset, *ret_next, &why, err);
+	if (rc < 0)
+		*err = why;
+	return MIN(rc, 0);
+}
+
+bool sc_heal_suspect(struct sc_round *r, const struct sc_err *err)
+{
+	return heals(r) && sc_damage_caused(err) && err->first &&
+	       sc_ranges_add(&r->suspects, err->first, err->last + 1, NULL) == 0;
+}
+
+int sc_heal_suspects(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_ranges *suspects = &r->suspects;
+	bool repaired = false;
+	uint64_t next, bytes;
+	int rc = 0;
+
+	while (rc >= 0 && suspects->count && !sc_round_stopped(r)) {
+		rc = heal_file(r, suspects->items[0].first, &next, &bytes, err);
+		repaired |= rc == 1;
+		if (rc >= 0)
+			sc_ranges_clip(suspects, next, UINT64_MAX);
+	}
+	return rc < 0 ? rc : repaired;
+}
+
+/* The archive may have the rows that reindex has given up, but is not opened for those alone. */
+static int suspect_holes(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	int rc = sc_hole_list(r->target->log, &holes, &count, err);
+
+	for (const struct sc_hole *h = holes; rc == 0 && h < holes + count; h++)
+		if (!sc_damage_is_accepted(&r->target->damage, h->first, h->next) &&
+		    (!h->accepted || sc_round_wants_archive(r)))
+			rc = sc_ranges_add(&r->suspects, h->first, h->next, err);
+	free(holes);
+	return rc;
+}
+
+/* Long enough for a job that runs rarely, but short enough not to hold up the next one. */
+static int64_t budget_us(const struct sc_round *r, const struct sc_scrub *scrub)
+{
+	if (r->o->watch)
+		return WATCH_BUDGET_US;
+	return MAX(RUN_BUDGET_US, MIN(scrub->elapsed_us, scrub->period_us) / BUDGET_SHARE);
+}
+
+/* The share of a tier that is due. ARCHIVE is NULL for the local one. */
+static int scrub_tier(struct sc_round *r, struct sc_archive *archive, uint64_t next, uint64_t bytes,
+		      struct sc_err *err)
+{
+	struct sc_scrub scrub = { .log = r->target->log,
+				  .tier = archive ? SC_RETAIN_ARCHIVE : SC_RETAIN_LOCAL,
+				  .period_us = MIN(r->o->scrub_ms, INT64_MAX / 1000) * 1000,
+				  .now_us = r->now_us,
+				  .next = next,
+				  .bytes = bytes };
+	struct sc_offsets *scrubbed = &r->scrubbed[scrub.tier];
+	int64_t begun_us = sc_mono_us();
+	uint64_t at, done = 0;
+	int rc = 0;
+
+	sc_scrub_begin(&scrub);
+	while (rc >= 0 && (!scrub.period_us || sc_mono_us() - begun_us < budget_us(r, &scrub)) &&
+	       sc_round_progress(r, done, scrub.bytes) && (at = sc_scrub_due(&scrub))) {
+		rc = archive ? sc_archive_verify_at(archive, at, &next, &bytes, err)
+			     : heal_file(r, at, &next, &bytes, err);
+		if (rc < 0)
+			break;
+		sc_scrub_advance(&scrub, next, bytes);
+		*scrubbed = (struct sc_offsets){ scrubbed->first ? scrubbed->first : at,
+						 scrub.passed ? UINT64_MAX : next };
+		done += bytes;
+	}
+	sc_scrub_end(&scrub);
+	return MIN(rc, 0);
+}
+
+static int scrub_log(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_log_state state;
+	struct sc_log_usage usage;
+	int rc = sc_log_state(r->target->log, &state, err);
+
+	if (rc == 0)
+		rc = sc_log_usage(r->target->log, &usage, err);
+	return rc < 0 ? rc
+		      : scrub_tier(r, NULL, state.next_offset,
+				   usage.journal_bytes + usage.segment_bytes, err);
+}
+
+/* The recorded damage of the log becomes suspect again. */
+static int read_record(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_round_target *t = r->target;
+	struct sc_damage *damage = &t->damage;
+	int rc = sc_damage_read(t->log, damage, err);
+	bool has_hint = damage->hints[SC_RETAIN_LOCAL].first ||
+			damage->hints[SC_RETAIN_ARCHIVE].first;
+
+	r->doubts = has_hint || !t->doubted_us || sc_mono_us() - t->doubted_us > DOUBT_US;
+	if (rc < 0 || !r->doubts)
+		return rc;
+	t->doubted_us = sc_mono_us();
+	r->suspects = damage->found[SC_RETAIN_LOCAL];
+	damage->found[SC_RETAIN_LOCAL] = (struct sc_ranges){ .items = NULL };
+	return suspect_holes(r, err);
+}
+
+/* Moves what is found in TIER to the accepted damage. */
+static int accept(struct sc_round *r, int tier, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	struct sc_ranges *found = &damage->found[tier];
+	int rc = sc_ranges_add_all(&damage->accepted, found, err);
+
+	for (size_t i = 0; rc == 0 && i < found->count; i++)
+		sc_round_note(r, (struct sc_round_step){
+					 .act = SC_ROUND_LOST,
+					 .segment = { .first = found->items[i].first,
+						      .last = found->items[i].next - 1 } });
+	if (rc == 0)
+		found->count = 0;
+	return rc;
+}
+
+/* Rows are given up only if the archive was asked for them. */
+static int accept_local(struct sc_round *r, struct sc_err *err)
+{
+	int rc;
+
+	if (!r->target->damage.found[SC_RETAIN_LOCAL].count || r->archive_err.code)
+		return 0;
+	rc = sc_log_reindex(r->target->path, err); /* so that sealing and retention pass them */
+	return rc < 0 ? rc : accept(r, SC_RETAIN_LOCAL, err);
+}
+
+int sc_heal_log(struct sc_round *r, struct sc_err *err)
+{
+	int rc;
+
+	if (!heals(r))
+		return 0;
+	rc = read_record(r, err);
+	if (rc == 0)
+		rc = sc_settings_repair(r->target->log, err);
+	if (rc == 1)
+		note_repair(r, SC_LOG_SETTINGS " or its copy", 0, 0);
+	if (rc >= 0)
+		rc = sc_heal_suspects(r, err);
+	if (rc >= 0 && r->o->scrub_ms >= 0)
+		rc = scrub_log(r, err);
+	if (rc >= 0 && sc_round_accepts_loss(r) && !sc_round_stopped(r))
+		rc = accept_local(r, err);
+	return MIN(rc, 0);
+}
+
+/* Whether reading it costs no money. */
+static bool is_free(const struct sc_archive *archive)
+{
+	struct sc_archive_state state;
+
+	sc_archive_state(archive, &state);
+	return sc_store_is_directory(state.url);
+}
+
+int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
+			  const struct sc_archive_options *options, struct sc_err *err)
+{
+	struct sc_archive_state state;
+	bool scrubs;
+	int rc = 0;
+
+	if (!heals(r))
+		return 0;
+	sc_archive_state(archive, &state);
+	/* The owner scrubs for all copies of the log. */
+	scrubs = r->o->scrub_ms == 0 ||
+		 (r->o->scrub_ms > 0 && !r->shared && (is_free(archive) || r->o->scrub_given));
+	if (r->doubts || r->shared)
+		rc = sc_archive_doubt(archive, &r->target->damage.found[SC_RETAIN_ARCHIVE], err);
+	if (rc == 0 && r->o->scrub_ms != 0)
+		rc = sc_archive_verify_suspects(archive, options, err);
+	if (rc == 0 && scrubs)
+		rc = scrub_tier(r, archive, state.next_offset,
+				state.file_bytes + state.shipped_bytes, err);
+	return rc < 0 ? rc : MIN(sc_archive_relist(archive, err), 0);
+}
+
+int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
+			   const struct sc_archive_options *options, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	struct sc_ranges *found = &damage->found[SC_RETAIN_ARCHIVE];
+	bool begins_pass = r->scrubbed[SC_RETAIN_ARCHIVE].first == 1;
+	int rc = 0;
+
+	if (!heals(r) || sc_round_stopped(r))
+		return 0;
+	if (!r->shared && (is_free(archive) || r->o->check_archive || begins_pass))
+		rc = sc_archive_verify_settings(archive, err);
+	if (rc < 0)
+		return rc;
+	found->count = 0;
+	rc = sc_archive_settle_damage(archive, options, found, err);
+	if (rc < 0 || !found->count || !sc_round_accepts_loss(r))
+		return rc;
+	rc = accept(r, SC_RETAIN_ARCHIVE, err);
+	return rc < 0 ? rc : sc_archive_settle_damage(archive, options, found, err);
+}
+
+static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
+{
+	struct sc_err *err = &r->loss;
+
+	if (tier == SC_RETAIN_LOCAL && r->unrepaired.code && r->unrepaired.last >= rows.first) {
+		*err = r->unrepaired;
+	} else {
+		sc_err_set(err, SC_E_DATA, "cannot repair",
+			   "%s with offsets %" PRIu64 " to %" PRIu64 " is damaged",
+			   tier == SC_RETAIN_LOCAL ? "the local file" : "the archived object",
+			   rows.first, rows.next - 1);
+		sc_log_err(r->target->log, err);
+		sc_err_range(err, rows.first, rows.next - 1);
+	}
+	if (tier == SC_RETAIN_ARCHIVE && r->shared)
+		sc_err_next(err,
+			    "run sc-seal --scrub 0 on the archive's owner, on %s; if only this "
+			    "copy has "
+			    "the rows, run sc-seal here with --archive and --take-over",
+			    r->view.host);
+	else
+		sc_err_next(
+			err,
+			"no other copy was found; put back an intact file, or give its unreadable "
+			"rows up with: sc-seal %s --accept-loss",
+			SC_WORD(r->target->path));
+	if (!err->cause)
+		sc_err_cause(err, SC_CAUSE_DAMAGED);
+}
+
+int sc_heal_finish(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	struct sc_ranges *local = &damage->found[SC_RETAIN_LOCAL];
+	struct sc_ranges *archived = &damage->found[SC_RETAIN_ARCHIVE];
+	struct sc_log_state state;
+	int rc;
+
+	if (!heals(r))
+		return 0;
+	rc = sc_log_state(r->target->log, &state, err);
+	if (rc == 0)
+		rc = sc_ranges_add_all(local, &r->suspects,
+				       err); /* the round did not get to them */
+	if (rc < 0)
+		return rc;
+	sc_ranges_clip(local, state.floor, state.next_offset);
+	if (r->no_archive)
+		archived->count = 0;
+	r->target->loss_accepted |= r->uploaded || r->no_archive || r->shared;
+	if (local->count && !r->suspects.count)
+		describe(r, SC_RETAIN_LOCAL, local->items[0]);
+	else if (archived->count && (r->uploaded || r->shared) && !sc_round_stopped(r))
+		describe(r, SC_RETAIN_ARCHIVE, archived->items[0]);
+	return sc_damage_write(r->target->log, damage, err);
+}

@@ -1,0 +1,261 @@
+/* retain.c: the limits of a round, and the local segments that they remove. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "log/seal/table_record.h"
+#include "maintain/round_internal.h"
+#include "replication/replication.h"
+
+/* A dry run's: COUNT segments that would be one. Its size is not known: theirs is the most it will
+ * have. */
+static void foresee_compacted(struct sc_round_segments *l, const struct sc_sealed *segment)
+{
+	struct sc_sealed one = *segment;
+	size_t at = 0, n;
+
+	while (at < l->count && l->items[at].first < one.first)
+		at++;
+	one.file_bytes = 0;
+	for (n = 0; at + n < l->count && l->items[at + n].last <= one.last; n++)
+		one.file_bytes += l->items[at + n].file_bytes;
+	if (n == 0)
+		return;
+	l->items[at] = one;
+	memmove(&l->items[at + 1], &l->items[at + n], (l->count - at - n) * sizeof(*l->items));
+	l->count -= n - 1;
+}
+
+/* A dry run's: how small the lines will be, as those were that are sealed; a fifth when none is. */
+static uint64_t foresee_size(const struct sc_round_segments *l, uint64_t bytes)
+{
+	double files = 0, lines = 0;
+
+	for (size_t i = 0; i < l->count; i++) {
+		files += (double)l->items[i].file_bytes;
+		lines += (double)l->items[i].bytes;
+	}
+	return (uint64_t)((double)bytes * (lines > 0 && files > 0 ? files / lines : 0.2));
+}
+
+int sc_round_segments(struct sc_round *r, struct sc_round_segments *l, struct sc_err *err)
+{
+	int rc = sc_log_list_segments(r->target->log, &l->items, &l->count, err);
+
+	l->cap = l->count;
+	if (l->count && r->keep.age_us)
+		sc_keep_estimate_times(r->target->log, l->items, l->count);
+	for (size_t i = 0; rc == 0 && r->o->dry_run && i < r->count; i++) {
+		struct sc_round_step *d = &r->done[i];
+
+		if (d->act == SC_SEAL_COMPACTED) {
+			foresee_compacted(l, &d->segment);
+		} else if (d->act == SC_SEAL_SEALED) {
+			d->segment.file_bytes = foresee_size(l, d->segment.bytes);
+			if (SC_ARRAY_RESERVE(l->items, l->cap, l->count + 1) < 0)
+				return sc_err_nomem(err, "cannot seal");
+			l->items[l->count++] = d->segment;
+		}
+	}
+	return rc;
+}
+
+/* A dry run made it up. */
+static bool is_foreseen(const struct sc_round *r, size_t count, const struct sc_sealed *segment)
+{
+	for (size_t i = 0; r->o->dry_run && i < count; i++)
+		if (r->done[i].act <= SC_SEAL_COMPACTED &&
+		    r->done[i].segment.first == segment->first &&
+		    r->done[i].segment.last == segment->last)
+			return true;
+	return false;
+}
+
+static struct sc_keep less_table(struct sc_keep keep, const struct sc_tables_summary *table)
+{
+	if (keep.bytes && table->size_percent)
+		keep.bytes = (uint64_t)((double)keep.bytes /
+					(1 + (double)table->size_percent / 100)) +
+			     1;
+	return keep;
+}
+
+static int is_latest(void *arg, struct sc_err *err)
+{
+	const struct sc_round *r = arg;
+
+	return sc_replication_has_latest_settings(r->target->log, &r->o->store, err);
+}
+
+int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_tables_record record;
+	int rc;
+
+	r->limits = (struct sc_limits){ .given = { r->o->keep, r->o->keep_archive },
+					.is_latest = is_latest,
+					.arg = r };
+	rc = sc_limits_read(&r->limits, r->target->log, err);
+	sc_tables_record_read(r->target->log, &record, NULL); /* the table hook reports errors */
+	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
+	r->keep_archive = less_table(r->limits.keep[SC_RETAIN_ARCHIVE], &record.archive);
+	return rc;
+}
+
+int sc_round_find_due(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_round_segments l = { NULL, 0, 0 };
+	int rc = sc_round_segments(r, &l, err);
+	size_t due = rc == 0 ? sc_keep_drop(&r->keep, l.items, l.count, r->now_us) : 0;
+
+	if (due) {
+		r->due_first = l.items[0].first;
+		r->due_next = l.items[due - 1].last + 1;
+	}
+	free(l.items);
+	return rc;
+}
+
+/* Whether removing SEGMENT would delete rows that the log's archive should have and does not. */
+static bool archive_lacks(const struct sc_round *r, const struct sc_sealed *segment)
+{
+	if (r->no_archive)
+		return false;
+	if (r->o->drop_unarchived && !r->archived_next && !r->o->archive && !r->shared)
+		return !sc_holdings_recorded(r->target->log, segment->first, segment->last + 1);
+	return segment->last >= r->archived_next;
+}
+
+struct plan {
+	struct sc_round *round;
+	struct sc_round_segments list;
+	size_t due, count; /* of segments from the front: beyond the limits, and to be removed */
+	uint64_t last_copy_next; /* up to here, some have no other copy */
+};
+
+static void make_plan(struct sc_round *r, struct plan *p)
+{
+	const struct sc_round_segments *l = &p->list;
+	int64_t trusted_us = r->clock.trusted_us < r->now_us ? r->clock.trusted_us : r->now_us;
+	size_t surely_due = sc_keep_drop(&r->keep, l->items, l->count, trusted_us);
+	/* A round that runs beside a stalled one must not wait for a replica's store. */
+	bool may_drop = r->o->drop_unarchived && !(r->local && sc_log_store(r->target->log));
+
+	p->due = sc_keep_drop(&r->keep, l->items, l->count, r->now_us);
+	for (; p->count < p->due; p->count++) {
+		const struct sc_sealed *s = &l->items[p->count];
+
+		if (s->first >= r->archive_floor && s->last < r->archived_next)
+			continue;
+		if (!may_drop && !r->no_archive && s->last >= r->archived_next)
+			return;
+		if (p->count >= surely_due) {
+			r->withheld = true;
+			return;
+		}
+		p->last_copy_next = s->last + 1;
+	}
+}
+
+static int remove_segments(void *arg, uint64_t next, struct sc_err *err)
+{
+	struct plan *p = arg;
+	const struct sc_seal_options options = { .arg = NULL };
+
+	while (p->count && p->list.items[p->count - 1].last >= next)
+		p->count--;
+	return p->count ? sc_seal_remove(p->round->target->seal, p->list.items[p->count - 1].next,
+					 &options, err)
+			: 0;
+}
+
+static int carry_out(struct sc_round *r, struct plan *p, struct sc_err *err)
+{
+	struct sc_archive *archive = r->target->archive ? r->target->archive : r->observed;
+	const struct sc_removal removal = { .copy = SC_COPY_LOCAL,
+					    .log = r->target->log,
+					    .archive = r->local ? NULL : archive,
+					    .first = p->list.items[0].first,
+					    .next = p->list.items[p->count - 1].last + 1,
+					    .last_copy_next = p->last_copy_next,
+					    .limits = &r->limits,
+					    .remove = remove_segments,
+					    .arg = p };
+	uint64_t next = removal.first;
+	int rc = sc_round_stopped(r) ? 0 : sc_gate_remove(&removal, &next, err);
+
+	if (next == removal.first)
+		p->count = 0;
+	return rc;
+}
+
+/* After --accept-loss, nothing else would show why retention has stopped. */
+static int check_blocked(const struct sc_round *r, const struct plan *p, struct sc_err *err)
+{
+	const struct sc_sealed *s = &p->list.items[p->count];
+
+	if (p->count == p->due || !r->uploaded || s->last < r->archived_next ||
+	    s->last >= r->due_next ||
+	    !sc_ranges_overlap(&r->target->damage.accepted, s->first, s->last + 1))
+		return 0;
+	sc_err_set(err, SC_E_REFUSED, "cannot apply retention to",
+		   "the damaged segment with offsets %" PRIu64 " to %" PRIu64
+		   " may have rows that the archive lacks",
+		   s->first, s->last);
+	sc_log_err(r->target->log, err);
+	sc_err_next(err,
+		    "save a copy of its file, and run: sc-log trim %s --before %" PRIu64
+		    " --drop-unarchived",
+		    SC_WORD(r->target->path), s->last + 1);
+	sc_err_cause(err, SC_CAUSE_UNARCHIVED);
+	sc_err_range(err, s->first, s->last);
+	return SC_E_REFUSED;
+}
+
+static void note_removed(struct sc_round *r, const struct plan *p)
+{
+	const struct sc_round_segments *l = &p->list;
+	size_t before = r->count;
+
+	for (size_t i = 0; i < p->count; i++)
+		sc_round_note(
+			r, (struct sc_round_step){
+				   .act = SC_SEAL_REMOVED,
+				   .segment = l->items[i],
+				   .why = sc_keep_why(&r->keep, l->items, l->count, i, r->now_us),
+				   .foreseen = is_foreseen(r, before, &l->items[i]),
+				   .unarchived = archive_lacks(r, &l->items[i]) });
+	for (size_t i = p->count; i < l->count && !r->held_foreseen; i++)
+		r->held_foreseen = is_foreseen(r, before, &l->items[i]);
+}
+
+int sc_round_retain(struct sc_round *r, struct sc_err *err)
+{
+	struct plan p = { .round = r };
+	struct sc_round_segments *l = &p.list;
+	int rc = sc_round_read_limits(
+		r, err); /* they may have changed while the archive was stalled */
+
+	if (rc == 0)
+		rc = sc_round_segments(r, l, err);
+	if (rc < 0) {
+		free(l->items);
+		return rc;
+	}
+	make_plan(r, &p);
+	if (r->hooks->table && !sc_round_stopped(r)) {
+		r->floor = p.count ? l->items[p.count - 1].next : 0;
+		r->sealed_next = l->count ? l->items[l->count - 1].last + 1 : 0;
+		r->hooks->table(r);
+	}
+	if (p.count && !r->o->dry_run)
+		rc = carry_out(r, &p, err);
+	if (rc == 0)
+		rc = check_blocked(r, &p, err);
+	note_removed(r, &p);
+	if (p.count)
+		memmove(l->items, l->items + p.count, (l->count - p.count) * sizeof(*l->items));
+	r->held = l->items;
+	r->held_count = l->count - p.count;
+	return rc;
+}

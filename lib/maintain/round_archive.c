@@ -1,0 +1,455 @@
+/* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
+#include <stdlib.h>
+
+#include "archive/verify.h"
+#include "base/clock.h"
+#include "log/replica/status.h"
+#include "maintain/round_internal.h"
+
+#define ATTEMPTS 4 /* each repair may expose an object or a file that needs another */
+
+static void on_ship(void *arg, const struct sc_archive_step *step)
+{
+	struct sc_round *r = arg;
+	struct sc_round_ships *ships = &r->target->ships;
+	struct sc_round_step d = { .act = SC_ROUND_SHIPPED,
+				   .segment = { .first = step->first,
+						.last = step->last,
+						.file_bytes = step->file_bytes } };
+
+	if (r->o->dry_run)
+		sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_SHIPPED,
+							 .segment = d.segment });
+	ships->first = ships->objects ? ships->first : d.segment.first;
+	ships->last = step->last;
+	ships->bytes += step->file_bytes;
+	ships->objects++;
+	sc_archive_status_save(r->target->archive);
+	r->hooks->step(r, &d);
+}
+
+static bool is_overtaken(const struct sc_round_target *t)
+{
+	return t->overtaken && *t->overtaken;
+}
+
+static bool on_ship_progress(void *arg, uint64_t done, uint64_t total)
+{
+	const struct sc_round *r = arg;
+
+	(void)done;
+	(void)total;
+	return !sc_round_stopped(r) && !is_overtaken(r->target);
+}
+
+/* For a replica it is no error that the leader has taken the archive over. */
+static bool was_handed_over(struct sc_round *r)
+{
+	struct sc_round_target *t = r->target;
+	struct sc_archive_state state;
+
+	if (!sc_log_store(t->log) || !t->archive)
+		return false;
+	sc_archive_state(t->archive, &state);
+	return state.lost_ownership;
+}
+
+/* What is in journals, when it is asked for and due, or NOW. */
+static int ship_run(struct sc_round *r, bool now, struct sc_err *err)
+{
+	struct sc_archive_options options = { .arg = r,
+					      .step = on_ship,
+					      .progress = on_ship_progress,
+					      .damage = &r->target->damage };
+	struct sc_round_target *t = r->target;
+	int64_t now_us = sc_mono_us();
+	struct sc_log_state state;
+	int rc;
+
+	if (!r->o->ship_given || !t->archive || was_handed_over(r))
+		return 0;
+	if (!now && now_us - t->shipped_us < r->o->ship_ms * 1000)
+		return 0;
+	t->shipped_us = now_us;
+	rc = sc_log_state(t->log, &state, err);
+	t->shipping = true;
+	if (rc == 0)
+		rc = sc_archive_ship(t->archive, &options, err);
+	t->shipping = false;
+	t->shipped_next = rc == 0 ? state.next_offset : 0;
+	/* It could have left a hole. The next round uploads the new segment instead. */
+	return t->overtaken && atomic_exchange(t->overtaken, false) && rc == SC_E_TIMEOUT ? 0 : rc;
+}
+
+void sc_round_ship_meanwhile(struct sc_round *r, bool now)
+{
+	struct sc_err err;
+
+	if (!r->o->watch || r->local || sc_round_stopped(r))
+		return;
+	r->unsealed = false;
+	sc_err_clear(&err);
+	if (ship_run(r, now, &err) < 0 && !sc_round_stopped(r) && !was_handed_over(r))
+		r->hooks->ship_failed(r, &err);
+}
+
+void sc_round_ship(struct sc_round *r)
+{
+	sc_round_ship_meanwhile(r, true);
+}
+
+bool sc_round_has_unshipped(const struct sc_round_target *t)
+{
+	struct sc_log_state state;
+
+	return t->archive &&
+	       (sc_log_state(t->log, &state, NULL) < 0 || state.next_offset != t->shipped_next);
+}
+
+static void on_archive_step(void *arg, const struct sc_archive_step *step)
+{
+	static const int acts[] = {
+		[SC_ARCHIVE_UPLOADED] = SC_ROUND_UPLOADED, [SC_ARCHIVE_FOUND] = SC_ROUND_FOUND,
+		[SC_ARCHIVE_REMOVED] = SC_ROUND_EXPIRED,   [SC_ARCHIVE_SHIPPED] = SC_ROUND_SHIPPED,
+		[SC_ARCHIVE_LOST] = SC_ROUND_LOST,         [SC_ARCHIVE_SKIPPED] = SC_ROUND_SKIPPED,
+		[SC_ARCHIVE_REPAIRED] = SC_ROUND_REPAIRED,
+	};
+	const struct sc_sealed segment = { .first = step->first,
+					   .last = step->last,
+					   .file_bytes = step->file_bytes };
+	struct sc_round *r = arg;
+
+	if (step->act == SC_ARCHIVE_WITHHELD) {
+		r->withheld = true;
+		return;
+	}
+	if (step->act == SC_ARCHIVE_UNREADABLE) {
+		r->short_of_memory |= sc_ranges_add(&r->suspects, step->first, step->last + 1,
+						    NULL) < 0;
+		return;
+	}
+	/* it would have become a part of another one before */
+	for (size_t i = 0; r->o->dry_run && step->act != SC_ARCHIVE_REMOVED && i < r->count; i++)
+		if (r->done[i].act == SC_SEAL_COMPACTED &&
+		    r->done[i].segment.first <= step->first &&
+		    step->last <= r->done[i].segment.last)
+			return;
+	sc_round_note(r, (struct sc_round_step){ .act = acts[step->act],
+						 .segment = segment,
+						 .tier = SC_RETAIN_ARCHIVE,
+						 .file = step->file });
+}
+
+/* What a dry run would have sealed, it would upload; and that would be there when it is looked for
+ * what is to go, and what is to be shipped. */
+static int foresee(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_round_segments l = { NULL, 0, 0 };
+	size_t count = r->count;
+	int rc = sc_round_segments(r, &l, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct sc_sealed segment = r->done[i].segment;
+
+		if (r->done[i].act == SC_SEAL_SEALED ||
+		    (r->done[i].act == SC_SEAL_COMPACTED &&
+		     !sc_archive_holds(r->target->archive, &segment)))
+			sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_UPLOADED,
+								 .segment = segment });
+	}
+	for (size_t i = 0; rc == 0 && i < l.count; i++)
+		rc = sc_archive_foresee(r->target->archive, &l.items[i], err);
+	free(l.items);
+	return rc;
+}
+
+/* The replicas of a log have assigned the same offsets, so they skip none. */
+static int seize(struct sc_round *r, bool move, struct sc_err *err)
+{
+	struct sc_round_target *t = r->target;
+	int rc;
+
+	t->seizure = (struct sc_archive_seizure){
+		.dry = r->o->dry_run,
+		.accept_loss = sc_round_accepts_loss(r),
+		.no_jump = r->o->jump_given ? !r->o->jump : sc_log_store(t->log) != NULL,
+		.jump = r->o->jump,
+		.jump_given = r->o->jump_given,
+	};
+	rc = (move ? sc_archive_move : sc_archive_seize)(t->log, r->o->archive, &r->o->store,
+							 &t->seizure, &t->archive, err);
+	if (rc == 0 && (!move || t->seizure.moved_from[0]))
+		sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_TAKEN_OVER });
+	return rc;
+}
+
+/* Another copy of the log owns the open archive, and keeps it unless this is the leader. */
+static int share_archive(struct sc_round *r, const struct sc_archive_state *state,
+			 struct sc_err *err)
+{
+	struct sc_round_target *t = r->target;
+	struct sc_replica_status status = sc_replica_status_read(t->log);
+	struct sc_archive *archive = t->archive;
+	int rc = sc_holdings_save(archive, err);
+
+	t->archive = NULL;
+	if (rc < 0 || (r->o->archive && sc_replica_seems_leader(&status))) {
+		sc_archive_close(archive);
+		return rc < 0 ? rc : seize(r, false, err);
+	}
+	r->observed = archive;
+	r->shared = true;
+	snprintf(r->view.url, sizeof(r->view.url), "%s", state->url);
+	snprintf(r->view.host, sizeof(r->view.host), "%s", state->host);
+	return 0;
+}
+
+static int open_plainly(struct sc_round *r, struct sc_err *err)
+{
+	const struct sc_round_options *o = r->o;
+	struct sc_round_target *t = r->target;
+	struct sc_archive_state state;
+	/* A backup or a trial restore asks for the archive only by naming it. */
+	bool may_observe = sc_log_store(t->log) || !o->archive;
+	unsigned how = (o->dry_run ? SC_ARCHIVE_DRY : 0) |
+		       (sc_round_accepts_loss(r) ? SC_ARCHIVE_ACCEPT_LOSS : 0) |
+		       (o->new_archive && !t->seized ? SC_ARCHIVE_NEW : 0) |
+		       (may_observe ? SC_ARCHIVE_OBSERVE : 0);
+	int rc = o->archive
+			 ? sc_archive_open_log(t->log, o->archive, &o->store, how, &t->archive, err)
+			 : sc_archive_open_recorded(t->log, &o->store, how, &t->archive, err);
+
+	if (rc < 0 || !t->archive)
+		return rc;
+	sc_archive_state(t->archive, &state);
+	return state.observed ? share_archive(r, &state, err) : 0;
+}
+
+int sc_round_open_archive(struct sc_round *r, struct sc_archive **ret_archive, struct sc_err *err)
+{
+	const struct sc_round_options *o = r->o;
+	struct sc_round_target *t = r->target;
+	int rc = r->archive_err.code;
+
+	if (was_handed_over(r)) {
+		sc_archive_close(t->archive);
+		t->archive = NULL;
+	}
+	if (rc == 0 && !t->archive && !r->observed) {
+		rc = o->archive && !t->seized && (o->take_over || o->move_archive)
+			     ? seize(r, o->move_archive, &r->archive_err)
+			     : open_plainly(r, &r->archive_err);
+		r->archive_err.code = rc;
+		t->seized |= rc == 0;
+		r->no_archive = rc == 0 && !t->archive && !r->observed;
+		if (rc == 0 && o->archive && t->archive)
+			r->hooks->archive_opened(r);
+	}
+	if (rc < 0)
+		*err = r->archive_err;
+	*ret_archive = t->archive ? t->archive : r->observed;
+	return rc;
+}
+
+static int expire(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
+{
+	const struct sc_keep *keep = &r->keep_archive;
+	int rc = sc_round_read_limits(r, err);
+
+	if (rc == 0 && (keep->age_us || keep->bytes))
+		rc = sc_archive_keep(r->target->archive, keep, options, err);
+	return rc;
+}
+
+static size_t count_steps(const struct sc_round *r, int act)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < r->count; i++)
+		count += r->done[i].act == act;
+	return count;
+}
+
+/* On a full disk, expiry may free the space for the uploads. */
+static int push(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
+{
+	size_t expired = count_steps(r, SC_ROUND_EXPIRED);
+	int rc = sc_archive_push(r->target->archive, options, err);
+	struct sc_err later;
+
+	if (rc == 0 && r->o->dry_run)
+		return foresee(r, err);
+	if (rc == 0 || !sc_log_no_space(err))
+		return rc;
+	if (expire(r, options, &later) < 0)
+		r->hooks->later_error(&later);
+	return count_steps(r, SC_ROUND_EXPIRED) > expired
+		       ? sc_archive_push(r->target->archive, options, err)
+		       : rc;
+}
+
+/* Sets archived_next. A dry run would have uploaded the due rows. */
+static int verify_due(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_archive_state state;
+
+	sc_archive_state(archive, &state);
+	r->archive_floor = state.floor;
+	r->archived_next = r->due_next;
+	if (!r->due_next || (r->o->dry_run && !r->shared))
+		return 0;
+	return sc_gate_verify(archive, SC_COPY_LOCAL, r->due_first, r->due_next, &r->archived_next,
+			      err);
+}
+
+/* 1 if a repair was made or has become possible, so that the uploads have to be repeated. */
+static int follow_up(struct sc_round *r, const struct sc_archive_options *options,
+		     struct sc_err *err)
+{
+	struct sc_archive *archive = r->target->archive;
+	bool again = r->suspects.count;
+	int rc = sc_heal_suspects(r, err);
+
+	if (rc >= 0)
+		rc = sc_archive_verify_suspects(archive, options, err);
+	/* The segment replaces the pieces. */
+	if (rc >= 0 && !r->force && !r->o->dry_run &&
+	    sc_archive_needs_seal(archive, r->o->ship_given)) {
+		again = r->force = true;
+		rc = sc_round_seal(r, err);
+	}
+	if (rc >= 0)
+		rc = sc_archive_relist(archive, err);
+	return rc < 0 ? rc : rc || again;
+}
+
+/* Uploads and expires, until that meets no new damage. *RET_PUSHED: the last push was complete. */
+static int exchange(struct sc_round *r, const struct sc_archive_options *options, bool *ret_pushed,
+		    struct sc_err *err)
+{
+	struct sc_archive *archive = r->target->archive;
+	struct sc_err now;
+	int rc = 0, again = 1;
+
+	for (int i = 0; i < ATTEMPTS && again == 1; i++) {
+		rc = push(r, options, err);
+		*ret_pushed = rc == 0 && !sc_round_stopped(r);
+		if (*ret_pushed)
+			rc = expire(r, options, err);
+		/* Trouble with one segment need not keep the older ones here. */
+		if (rc == SC_E_TIMEOUT || rc == SC_E_UNAVAILABLE || sc_round_stopped(r))
+			return rc;
+		rc = sc_round_keep_first(r, rc, verify_due(r, archive, &now), err, &now);
+		again = rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG || *ret_pushed
+				? follow_up(r, options, &now)
+				: 0;
+		rc = sc_round_keep_first(r, rc, again, err, &now);
+	}
+	return rc;
+}
+
+/* A loss goes to r->loss, so that it holds up nothing. */
+static int sync_owned(struct sc_round *r, const struct sc_archive_options *options,
+		      struct sc_err *err)
+{
+	struct sc_archive *archive = r->target->archive;
+	bool accept = sc_round_accepts_loss(r);
+	bool all = r->o->check_archive || accept || r->o->scrub_ms == 0;
+	struct sc_err now;
+	int rc = sc_archive_check(archive, r->due_first, r->due_next, all, options, err), later;
+
+	if (rc == 0)
+		rc = sc_heal_scrub_archive(r, archive, options, err);
+	if (rc == 0)
+		rc = exchange(r, options, &r->uploaded, err);
+	if (!r->uploaded)
+		return rc;
+	later = sc_heal_settle_archive(r, archive, options, &now);
+	if (later == 0 && accept)
+		later = sc_archive_report_losses(archive, true, options, &now);
+	else if (later == 0)
+		sc_archive_report_losses(archive, false, options, &r->loss);
+	if (later == 0)
+		later = sc_holdings_save(archive, &now);
+	return sc_round_keep_first(r, rc, later, err, &now);
+}
+
+static int sync_observed(struct sc_round *r, const struct sc_archive_options *options,
+			 struct sc_err *err)
+{
+	struct sc_archive *archive = r->observed;
+	int rc = sc_archive_check(archive, r->due_first, r->due_next, false, options, err);
+
+	if (rc == 0)
+		rc = sc_holdings_save(archive, err);
+	if (rc == 0)
+		rc = sc_heal_scrub_archive(r, archive, options, err);
+	if (rc == 0)
+		rc = verify_due(r, archive, err);
+	if (rc == 0)
+		rc = sc_heal_settle_archive(r, archive, options, err);
+	if (rc == 0)
+		sc_archive_status_save(archive);
+	return rc;
+}
+
+bool sc_round_wants_archive(const struct sc_round *r)
+{
+	const struct sc_round_options *o = r->o;
+	const struct sc_damage *damage = &r->target->damage;
+	bool expires = r->keep_archive.age_us || r->keep_archive.bytes;
+	bool is_damaged = damage->found[SC_RETAIN_LOCAL].count ||
+			  damage->found[SC_RETAIN_ARCHIVE].count;
+
+	return o->archive || o->sync_recorded || (o->scrub_given && o->scrub_ms >= 0) ||
+	       is_damaged || sc_round_accepts_loss(r) ||
+	       (expires && !sc_holdings_is_copy(r->target->log));
+}
+
+int sc_round_archive(struct sc_round *r, struct sc_err *err)
+{
+	const struct sc_archive_options options = { .arg = r,
+						    .step = on_archive_step,
+						    .progress = sc_round_progress,
+						    .now_us = r->now_us,
+						    .trusted_us = r->clock.trusted_us,
+						    .limits = &r->limits,
+						    .damage = &r->target->damage };
+	const struct sc_round_options *o = r->o;
+	struct sc_archive *archive;
+	struct sc_err now;
+	int rc;
+
+	if (r->local || (!sc_round_wants_archive(r) && (!r->due_next || o->drop_unarchived)))
+		return 0;
+	r->hooks->phase(r, "archive");
+	rc = sc_round_open_archive(r, &archive, err);
+	if (r->no_archive && o->ship_given) { /* only sc-serve may omit --archive */
+		sc_err_set(err, SC_E_CONFIG, "cannot ship", "it has no archive");
+		sc_err_on(err, "log", r->target->path);
+		return sc_err_next(
+			err, "start sc-serve with --archive, or run sc-seal once with --archive");
+	}
+	if (r->target->archive)
+		rc = sync_owned(r, &options, err);
+	if (rc == SC_E_NOAUTH && sc_log_store(r->target->log)) { /* another replica was faster */
+		r->uploaded = false;
+		r->archived_next = 0;
+		sc_err_clear(&r->archive_err);
+		(void)sc_round_open_archive(r, &archive, &now);
+	}
+	if (r->observed)
+		rc = sync_observed(r, &options, err);
+	/* Trouble with an old segment must not leave the newest rows without a copy. */
+	if (o->ship_given && r->target->archive && !sc_round_stopped(r)) {
+		int shipped = ship_run(r, true, &now);
+
+		if (was_handed_over(r))
+			shipped = 0;
+		r->shipped = shipped == 0;
+		rc = sc_round_keep_first(r, rc, shipped, err, &now);
+	}
+	if (r->target->archive)
+		sc_archive_status_save(r->target->archive);
+	return rc == SC_E_TIMEOUT && sc_round_stopped(r) ? 0 : rc;
+}

@@ -1,0 +1,316 @@
+#!/usr/bin/env bats
+# A row with one intact copy is read and repaired. One without is reported with its offsets.
+# shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
+
+load ../lib/common
+load ../interop/s3mock
+load ../interop/clock
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+keeps_good_copy() {
+	three
+	flip "$(segment "$objects" 1)"
+	run -0 --separate-stderr sc-seal t --archive "$archive" --keep-rows 1 --json
+	jq -e '.repaired == [{copy: "archive", first: 1, last: 1000}] and (.removed | length) == 2' <<<"$output"
+	[[ $stderr == *'repaired the archived copy of rows 1 to 1000'* ]]
+	whole 3000
+}
+
+@test "retention repairs a damaged object before it deletes the local copy" { keeps_good_copy; }
+
+@test "retention repairs a damaged S3 object before it deletes the local copy" {
+	use_s3
+	keeps_good_copy
+}
+
+@test "retention verifies the objects of a compacted segment, and replaces a damaged one" {
+	three
+	sc-seal t --compact
+	add 3001 4000
+	flip "$(segment A/t 1001)"
+	run -0 sc-seal t --keep-rows 1
+	[[ $output == *'repaired the archived copy of rows 1 to 3000'* ]]
+	[[ ! -e $(segment A/t 1001) && ! -e $(segment t 1) ]]
+	whole 4000
+
+	# The smaller objects that remain still serve if the one that covers them fails.
+	flip "$(echo A/t/sealed/*01-*3000.* | cut -d' ' -f1)" -60
+	run -0 --separate-stderr sc-catchup A/t --to 1000
+	[[ ${#lines[@]} == 1000 && $stderr == *'from another object'* ]]
+}
+
+@test "retention on S3 downloads nothing that has a stored checksum" {
+	use_s3
+	three
+	sc-seal t --compact
+	add 3001 4000
+	: >s3.log
+	sc-seal t --keep-rows 1
+	[[ ! -e $(segment t 1) ]]
+	awk '/-0*[123]000\.ndjson/ { requests++; bytes += $4 } END { exit !(requests == 3 && !bytes) }' s3.log
+}
+
+@test "trim keeps the only intact copy, and its advice repairs the other" {
+	three
+	flip "$(segment A/t 1)"
+	run -79 --separate-stderr sc-log trim t --before 1500 --json
+	reported '.why == "unarchived" and .first == 1'
+	sc-seal t --force --archive A
+	sc-log trim t --before 1500
+	whole 3000
+}
+
+@test "a truncated object is replaced, and delays no upload" {
+	three
+	truncate -s 0 "$(segment A/t 1)"
+	fails_check damage
+	add 3001 4000
+	whole 4000
+}
+
+@test "a damaged object without another copy is reported until it is put back or accepted" {
+	three
+	sc-seal t --keep-rows 1
+	file=$(segment A/t 1001)
+	cp "$file" saved
+	truncate -s 0 "$file"
+	seq 3001 4000 | sc-log append -q t
+	run -65 --separate-stderr sc-seal t --force --archive A --check-archive --json
+	reported '.why == "damaged" and .first == 1001 and .last == 2000'
+	[[ -e $(segment A/t 3001) ]]
+	fails_check damage
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 1001 and .last == 2000'
+
+	cp saved "$file"
+	sc-seal t
+	whole 4000
+
+	truncate -s 0 "$file"
+	run -65 --separate-stderr sc-seal t --archive A --json
+	follow 'sc-seal t --accept-loss'
+	sc-seal t --archive A --scrub 0
+	sc-log check t
+	run -65 sc-catchup t
+	sc-seal t --archive A --keep-archive 1ms
+	[[ ! -e $file ]]
+}
+
+@test "an age limit neither stops at a damaged object nor deletes it early" {
+	add 1 1000
+	shift_clock 1800
+	seq 1001 2000 | "${with_clock[@]}" sc-log append -q t
+	"${with_clock[@]}" sc-seal t --force --archive A
+	seq 2001 3000 | "${with_clock[@]}" sc-log append -q t
+	"${with_clock[@]}" sc-seal t --force --archive A --keep-rows 1
+	flip "$(segment A/t 1001)"
+	run -65 "${with_clock[@]}" sc-seal t --archive A --scrub 0 --keep-archive 1000s
+	[[ ! -e $(segment A/t 1) && -e $(segment A/t 1001) ]]
+}
+
+@test "readers take a damaged local frame from the archive, and the next run repairs it" {
+	three
+	file=$(segment t 1001)
+	cp "$file" saved
+	flip "$file"
+	run -0 --separate-stderr sc-catchup t --payload
+	equal "$output" "$(seq 3000)"
+	[[ $stderr == *'reading these rows from the archive'* ]]
+	equal "$(sc-catchup t --last 1500 | head -n 1)" '[1501,1501]'
+	when=$(sc-catchup A/t --times --from 1001 -n 1 | jq '.[1]')
+	equal "$(sc-catchup t --since "@${when:0:10}.${when:10}" | head -n 1)" '[1001,1001]'
+	fails_check damage
+	[[ $(sc-log info t) == *'damage       a local file with offsets 1001 to 2000'* ]]
+	run -0 sc-seal t --scrub none
+	[[ $output == *'repaired the local copy of rows 1001 to 2000'* ]]
+	cmp saved "$file"
+	whole 3000
+}
+
+@test "sc-serve replays damaged rows from the archive, and shows the damage until it is repaired" {
+	three
+	flip "$(segment t 1001)"
+	serve server t --replay-archive
+	sc-sub "ws://127.0.0.1:$port/t" --start earliest --until-end --payload >rows
+	seq 3000 | cmp - rows
+	metric() { curl -fsS "http://127.0.0.1:$port/metrics" | grep -E "^sc_stream_$1"; }
+	wait_for metric 'damaged.* 1$'
+	curl -fsS "http://127.0.0.1:$port/stats" | jq -e '.streams[0].problems[0].kind == "damage"'
+	sc-seal t
+	wait_for metric 'damaged.* 0$'
+	metric 'verified_age_seconds.*copy="archive"'
+}
+
+@test "a segment with a damaged index blocks no append after a reboot, and is repaired" {
+	three
+	flip "$(segment t 1001)" -200
+	rm t/index.mdb
+	echo 3001 | sc-log append -q t
+	has_rows t 3001
+	sc-seal t --force --archive A
+	whole 3001
+}
+
+@test "rows that reindex gave up come back from the archive, and retention hides none" {
+	three
+	rm t/sealed/*1001-*
+	sc-log reindex t || :
+	sc-seal t --archive A --keep-rows 1
+	whole 3000
+}
+
+@test "each copy supplies the frames that the other lacks" {
+	seq 200000 | sc-log append -q --create t
+	sc-seal t --force --archive A
+	file=$(segment t 1)
+	flip "$file" 100
+	flip "$(segment A/t 1)" $(($(stat -c %s "$file") / 2))
+	has_rows t 200000
+	sc-seal t --scrub 0
+	whole 200000
+}
+
+@test "damage to both copies is reported with its offsets, and blocks no later upload" {
+	three
+	flip "$(segment t 1001)"
+	flip "$(segment A/t 1001)" 50
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 1001 and .last == 2000'
+	seq 3001 4000 | sc-log append -q t
+	run -65 --separate-stderr sc-seal t --force --archive A --ship --scrub 0 --keep-rows 1 --json
+	reported '.why == "damaged" and .first == 1001 and .last == 2000'
+	[[ -e $(segment A/t 3001) && -e $(segment t 1001) && ! -e $(segment t 1) ]]
+	fails_check damage
+
+	follow 'sc-seal t --accept-loss'
+	sc-log check t
+	run -79 --separate-stderr sc-seal t --keep-rows 1 --json
+	follow 'sc-log trim'
+	sc-seal t --keep-rows 1
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 1001 and .last == 2000'
+	equal "$(sc-catchup t --from 2001 | wc -l)" 2000
+}
+
+@test "a segment that is damaged before its upload blocks neither later uploads nor shipping" {
+	add 1 1000
+	seq 1001 2000 | sc-log append -q t
+	sc-seal t --force
+	flip "$(segment t 1001)"
+	seq 2001 3000 | sc-log append -q t
+	run -65 sc-seal t --archive A --ship
+	equal "$(sc-catchup A/t --from 2001 | wc -l)" 1000
+	run -65 --separate-stderr sc-catchup A/t --json
+	reported '.first == 1001 and .last == 2000'
+}
+
+@test "a log without an archive reports damage until that is accepted" {
+	seq 1000 | sc-log append -q --create t
+	sc-seal t --force
+	flip "$(segment t 1)"
+	run -65 --separate-stderr sc-seal t --scrub 0 --json
+	fails_check damage
+	follow 'sc-seal t --accept-loss'
+	sc-seal t --scrub 0
+	sc-log check t
+	run -65 sc-log read t
+}
+
+@test "a damaged journal is repaired from shipped rows, and a damaged piece from the journal" {
+	add 1 1000
+	seq 1001 2000 | sc-log append -q t
+	sc-seal t --archive A --ship
+	flip t/journal/*1001* 2000
+	has_rows t 2000
+	sc-seal t
+	whole 2000
+
+	seq 2001 3000 | sc-log append -q t
+	sc-seal t --archive A --ship
+	flip A/t/journal/*3000* 2000
+	run -0 sc-seal t --scrub 0
+	[[ $output == *'repaired the archived copy of rows 2001 to 3000'* ]]
+	whole 3000
+}
+
+@test "the archive's metadata is read from its second copy, and rewritten" {
+	three
+	sc-seal t --archive A
+	for file in log.json log.copy.json epoch.json list.json; do
+		for harm in rm 'truncate -s 0' 'sed -i 0,/1/s//7/'; do
+			cp "A/t/$file" saved
+			$harm "A/t/$file"
+			has_rows A/t 3000
+			run -0 sc-seal t --archive A
+			[[ $output == *"repaired the archive's $file"* ]]
+			cmp saved "A/t/$file"
+		done
+	done
+	whole 3000
+}
+
+@test "a former owner does not get the archive back by a lost epoch.json" {
+	three
+	sc-log restore new/t --archive A
+	rm A/t/epoch.json
+	run -77 sc-seal t --archive A
+	sc-seal new/t --archive A
+	jq -e '.epoch == 2 and .burned' A/t/epoch.json
+}
+
+@test "a replica keeps its copy of a damaged object, and its advice repairs it" {
+	mkdir store
+	sc-log create t --store "file://$PWD/store"
+	for first in 1 1001; do
+		seq "$first" $((first + 999)) | sc-log append -q t --store "file://$PWD/store"
+		sc-seal t --force --archive A --keep-rows 1
+		sc-log replicate --once --store "file://$PWD/store" b/t
+		sc-seal b/t --force
+	done
+	flip "$(segment A/t 1)"
+	run -65 --separate-stderr sc-seal b/t --archive A --keep-rows 1 --json
+	reported '.why == "damaged" and (.next | contains("--take-over"))'
+	[[ -e $(segment b/t 1) ]]
+	sc-seal b/t --archive A --take-over
+	has_rows A/t 2000
+	sc-log check b/t || [[ $(sc-log check b/t --json | jq -c .failed) == '["max-lag"]' ]]
+}
+
+@test "scrubbing reads a share in each round, and every file within its period" {
+	for first in $(seq 1 1000 8000); do add "$first" $((first + 999)) --target 4K; done
+	for file in A/t/sealed/* ; do flip "$file"; done
+	repaired=0
+	for day in $(seq 3 3 30); do
+		shift_clock $((day * 86400))
+		count=$("${with_clock[@]}" sc-seal t --archive A --target 4K --json 2>/dev/null | jq '.repaired | length')
+		((count <= 3))
+		repaired=$((repaired + count))
+	done
+	equal "$repaired" 8
+	"${with_clock[@]}" sc-log info t --json |
+		jq -e --argjson now "$(date +%s)" '.verified_us | .local / 1e6 > $now and .archive / 1e6 > $now'
+}
+
+@test "S3 is scrubbed only on request" {
+	use_s3
+	three
+	flip "$(segment "$objects" 1)"
+	shift_clock $((60 * 86400))
+	run -0 "${with_clock[@]}" sc-seal t --archive "$archive"
+	equal "$output" ''
+	run -0 "${with_clock[@]}" sc-seal t --scrub 30d
+	[[ $output == *'repaired the archived copy of rows 1 to 1000'* ]]
+}
+
+@test "a watcher repairs a segment that a reader has found damaged" {
+	three
+	run -64 sc-seal t --watch --scrub 0
+	start watcher sc-seal t --watch --interval 20ms --archive A --scrub none
+	flip "$(segment t 1)"
+	has_rows t 3000
+	wait_for sc-log verify t
+	wait_for sc-log check t
+}

@@ -1,0 +1,175 @@
+#!/usr/bin/env bats
+# A last copy expires only under the newest limits and a steady clock, but also on a full disk.
+# shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
+
+load ../lib/common
+load ../interop/clock
+load damage
+
+DAY=86400
+
+setup() { damage_setup; }
+
+teardown() {
+	sc_teardown
+	! mountpoint -q A || umount A
+}
+
+# after CLOCK UPTIME COMMAND...: run it when the wall clock and the uptime have advanced by these seconds.
+after() {
+	python3 -c 'import struct, sys, time
+clock, uptime = (now + int(more) for now, more in zip((time.time(), time.clock_gettime(time.CLOCK_BOOTTIME)), sys.argv[1:]))
+sys.stdout.buffer.write(struct.pack("qqq", int(clock * 1e6), 0, int(uptime * 1e6)))' "$1" "$2" >clock
+	preload_clock
+	"${with_clock[@]}" "${@:3}"
+}
+
+in_days() { after $(($1 * DAY)) $(($1 * DAY)) "${@:2}"; } # DAYS COMMAND...
+
+# A copy of the log has a limit of 30 days, which the log has since lifted.
+outdate() { # COMMAND that copies t to old/t
+	sc-log create t --keep-archive 30d
+	three
+	sc-seal t --keep-rows 1
+	mkdir old
+	"$@"
+	sc-log migrate t --keep-archive forever
+	sc-seal t --archive A
+}
+
+@test "a backup applies no limit to the archive" {
+	outdate sc-log backup t old/t
+	in_days 40 sc-seal old/t
+	run -77 in_days 40 sc-seal old/t --archive A
+	has_rows t 3000
+	jq -e '.retention.archive == {}' A/t/log.json
+}
+
+@test "a backup that is put in place and appended to fails until it is restored" {
+	three
+	sc-log backup t old/t
+	add 3001 4000
+	rm -r t
+	mv old/t t
+	sc-log check t
+	echo 1 | sc-log append -q t
+	fails_check archive
+	run -77 --separate-stderr sc-seal t --force --keep-rows 1 --json
+	run -1 follow 'sc-log restore' 's/;.*//'
+	has_rows t 4000
+}
+
+@test "a copy with older limits expires nothing, until they are confirmed" {
+	outdate cp -a t old/t
+	run -78 --separate-stderr in_days 40 sc-seal old/t --json
+	reported '.why == "outdated_limits"'
+	has_rows t 3000
+	jq -e '.retention.archive == {}' A/t/log.json
+	follow 'sc-log migrate' 's/LIMIT/forever/; s/LIMIT/30d/'
+	in_days 40 sc-seal old/t
+	equal "$(sc-catchup A/t | wc -l)" 1000
+}
+
+@test "a restored backup has the archive's newer limits" {
+	outdate sc-log backup t old/t
+	rm -r t
+	sc-log restore t --backup old/t
+	in_days 40 sc-seal t --archive A
+	has_rows t 3000
+}
+
+@test "a lagging replica expires nothing, until it has caught up" {
+	store=file://$PWD/store
+	mkdir store
+	sc-log create t --store "$store" --keep-archive 30d
+	for first in 1 1001; do
+		seq "$first" $((first + 999)) | sc-log append -q t --store "$store"
+		sc-seal t --force --archive A
+	done
+	sc-log replicate --once --store "$store" b/t
+	sc-log migrate b/t --store "$store" --keep-archive forever
+	run -78 --separate-stderr in_days 40 sc-seal t --archive A --json
+	follow 'sc-log replicate'
+	in_days 40 sc-seal t --archive A
+	has_rows A/t 2000
+}
+
+@test "a trial copy ignores the archive's limits, and applies its own" {
+	sc-log create t --keep-archive 365d
+	three
+	sc-log restore c/t --archive A --copy
+	before=$(find A -type f -exec cksum {} +)
+	in_days 400 sc-seal c/t --force --keep-rows 1
+	equal "$(find A -type f -exec cksum {} +)" "$before"
+	[[ ! -e $(segment c/t 1) ]]
+	has_rows c/t 3000
+}
+
+@test "after a jump of the clock, last copies stay for a day" {
+	job=(sc-seal t --archive A --keep-local 7d --keep-archive 90d)
+	three
+	run -0 after $((365 * DAY)) 0 "${job[@]}"
+	[[ $output == *'the clock has jumped'* ]]
+	[[ ! -e $(segment t 1) ]] # that copy was not the last
+	has_rows t 3000
+	fails_check clock
+
+	after $((365 * DAY + 80000)) 80000 "${job[@]}"
+	has_rows t 3000
+	run -0 after $((366 * DAY + 60)) $((DAY + 60)) "${job[@]}"
+	equal "$output" ''
+	equal "$(sc-catchup A/t | wc -l)" 1000
+	sc-log check t
+}
+
+@test "correcting the clock ends the wait, and nothing is lost" {
+	seq 1000 | sc-log append -q --create t
+	run -0 after $((365 * DAY)) 0 sc-seal t --force --keep-local 7d
+	[[ $output == *'the clock has jumped'* ]]
+	fails_check clock
+	run -0 sc-seal t --keep-local 7d
+	equal "$output" ''
+	sc-log check t
+	has_rows t 1000
+}
+
+@test "a job that runs rarely expires rows, also across reboots" {
+	three
+	run -0 in_days 100 sc-seal t --archive A --keep-archive 90d
+	equal "$output" ''
+	equal "$(sc-catchup A/t | wc -l)" 1000
+
+	SC_BOOT_ID=second in_days 200 sc-seal t --keep-local 150d
+	has_rows t 3000
+	SC_BOOT_ID=third in_days 300 sc-seal t --keep-local 150d
+	equal "$(sc-catchup t | wc -l)" 1000
+}
+
+@test "a size limit does not wait for the clock" {
+	three
+	after $((365 * DAY)) 0 sc-seal t --archive A --keep-archive 1K
+	equal "$(sc-catchup A/t | wc -l)" 1000
+}
+
+@test "expiry frees a full archive disk, and the uploads resume" {
+	mount -t tmpfs -o size=96k tmpfs A 2>/dev/null || skip 'cannot mount'
+	for first in $(seq 1 1000 6000); do add "$first" $((first + 999)) --target 4K; done
+	cat /dev/zero >A/ballast || :
+	seq 6001 7000 | sc-log append -q t
+	run -74 sc-seal t --force --archive A --target 4K
+	sc-seal t --archive A --target 4K --keep-archive 1ms
+	sc-catchup A/t --payload | cmp - <(seq 6001 7000)
+	sc-log check t
+}
+
+@test "expiry that cannot finish on a full archive disk is not taken for a loss" {
+	mount -t tmpfs -o size=64k tmpfs A 2>/dev/null || skip 'cannot mount'
+	three
+	sc-seal t --keep-rows 1
+	ln A/t/sealed/*1000.* A/t/sealed/*2000.* A # deleting them frees nothing
+	cat /dev/zero >A/ballast || :
+	run -74 sc-seal t --archive A --keep-archive 1ms
+	rm A/ballast
+	sc-seal t --archive A --keep-archive 1ms
+	sc-log check t
+}
