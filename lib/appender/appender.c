@@ -119,9 +119,7 @@ static int open_bad_file(struct sc_intake_options *in, struct sc_err *err)
 {
 	struct stat bad, input;
 
-	in->bad_fd = sc_owner_open(in->bad_name, O_WRONLY | O_APPEND, 0666, NULL);
-	if (in->bad_fd < 0 && errno == ELOOP) /* a link, such as /dev/stderr */
-		in->bad_fd = open(in->bad_name, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+	in->bad_fd = sc_owner_append(in->bad_name, O_WRONLY);
 	if (in->bad_fd < 0) {
 		sc_err_sys(err, SC_E_CANTCREAT, errno, "cannot open");
 		return sc_err_on(err, "file", in->bad_name);

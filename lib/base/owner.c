@@ -275,6 +275,15 @@ int sc_owner_open(const char *path, int flags, mode_t mode, const char *model)
 	}
 }
 
+int sc_owner_append(const char *path, int flags)
+{
+	int fd = sc_owner_open(path, flags | O_APPEND, 0666, NULL);
+
+	if (fd < 0 && errno == ELOOP)
+		fd = open(path, flags | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+	return fd;
+}
+
 int sc_owner_mkdir(const char *path, const char *model)
 {
 	struct stat st;

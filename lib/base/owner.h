@@ -24,6 +24,8 @@
  * is a file. O_TRUNC replaces an existing file with a new one.
  */
 int sc_owner_open(const char *path, int flags, mode_t mode, const char *model);
+/* With O_APPEND, for a file that the user names: a link, such as /dev/stderr, is followed. */
+int sc_owner_append(const char *path, int flags);
 int sc_owner_mkdir(const char *path, const char *model);
 /* Could the owner of the file MODEL write to files that this process creates from it? */
 bool sc_owner_keeps_access(const char *model);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/owner.h"
 #include "cli/say.h"
 
 static off_t file_size(int fd)
@@ -86,7 +87,7 @@ int sc_append_file(const char *path, const char *kind, struct sc_span lines, str
 	int fd = -1, rc = sc_make_parents(path, true, err);
 
 	if (rc == 0) /* O_RDWR: a FIFO must not block, and the last line must be readable */
-		fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC, 0666);
+		fd = sc_owner_append(path, O_RDWR | O_NOCTTY);
 	if (rc == 0 && (fd < 0 || fstat(fd, &st) < 0))
 		rc = sc_err_sys(err, SC_E_CANTCREAT, errno, "cannot write");
 	else if (rc == 0 && !S_ISREG(st.st_mode))

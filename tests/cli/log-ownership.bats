@@ -116,3 +116,13 @@ entries_are() {
 	run -74 sc-log append t <<<2
 	same other <(echo kept)
 }
+
+@test "root's skip files belong to the owner of their directory" {
+	create_log_as_alice
+	install -d -o 4201 -g 4201 job
+	run sc-log read home/t -n 1 --cursor job/cursor --exec false --exec-skip job/failed
+	echo '{' | run sc-log append home/t --skip-bad job/bad
+	entries_are job %U 4201
+	run "${alice[@]}" ./sc-log read home/t --cursor job/cursor --exec false --exec-skip job/failed
+	[[ $(wc -l <job/failed) == 3 ]]
+}
