@@ -96,8 +96,10 @@ int sc_append_file(const char *path, const char *kind, struct sc_span lines, str
 		rc = sc_append_begin(fd, path, err);
 	if (rc == 0)
 		rc = sc_append_lines(fd, lines, path, err);
-	if (rc == 0 && lines.len && (sc_sys_fdatasync(fd) < 0 || !realpath(path, real)))
+	if (rc == 0 && lines.len && sc_sys_fdatasync(fd) < 0)
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot write");
+	if (!realpath(path, real)) /* it must search every directory up to the root */
+		snprintf(real, sizeof(real), "%s", path);
 	if (rc == 0 && lines.len)
 		rc = sc_sync_dir(dirname(real), err);
 	sc_close(&fd);
