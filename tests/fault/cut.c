@@ -343,6 +343,7 @@ static void work(struct work *w)
 		bool at_stake = rec->kind == REC_SYNC || rec->kind == REC_DIRSYNC ||
 				w->cut + 1 == w->trace.count;
 
+		at_stake &= w->moment.created || !w->cut_of->after_created;
 		if (at_stake && cuts++ % WORKERS == (size_t)w->number)
 			cut_here(w);
 		disk_apply(&w->disk, rec);

@@ -23,6 +23,7 @@ struct cut {
 	bool archived;          /* into "archive" in run_folder */
 	/* what to check of the log at PATH instead of proof_check (proof.h) */
 	void (*check)(const char *path, const struct moment *m, char *ret_wrong, size_t size);
+	bool after_created;     /* no cuts before that mark */
 };
 bool cut_power(const struct cut *cut);
 

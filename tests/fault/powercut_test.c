@@ -10,6 +10,7 @@
  *         ones (a fixed seed; SC_STATES more of them). Open each without the index, and with one
  *         that is old, torn, or of this boot.
  */
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@
 #include "base/bytes.h"
 #include "log/log.h"
 #include "log/reader.h"
+#include "log/remote.h"
 #include "archive/restore/restore.h"
 #include "cut.h"
 #include "disk.h"
@@ -41,7 +43,7 @@ static void record_start(const char *name)
 /* Every power cut of the recorded run. */
 static void cut(const char *name, size_t splits, bool archived)
 {
-	struct cut all = { name, top, run_folder, trace_path, splits, archived, NULL };
+	struct cut all = { name, top, run_folder, trace_path, splits, archived, NULL, false };
 
 	CHECK(cut_power(&all));
 }
@@ -430,6 +432,109 @@ TEST(rows_that_are_shipped)
 	cut("ship", 0, true);
 }
 
+/* --- a leader, which is this program --- */
+
+#define LARGE_ROWS 90 /* of 6000 bytes: three blocks, of which two are written early */
+
+static int begin_remote(void *arg, struct sc_err *err)
+{
+	(void)arg;
+	(void)err;
+	return 0;
+}
+
+static bool end_remote(void *arg, bool failed)
+{
+	(void)arg;
+	(void)failed;
+	return false;
+}
+
+static nlink_t count_threads(void)
+{
+	struct stat st;
+
+	return stat("/proc/self/task", &st) == 0 ? st.st_nlink : 0;
+}
+
+/* The slowest store: it responds after the early write has ended. */
+static int store_rows(void *refuses, const struct sc_log *log, const struct sc_pending *commit,
+		      struct sc_err *err)
+{
+	const nlink_t threads = count_threads();
+	char word[64];
+
+	(void)log;
+	snprintf(word, sizeof(word), "stored %llu", (unsigned long long)commit->last);
+	commit->release_lines(commit->arg);
+	while (count_threads() > threads)
+		sched_yield();
+	if (*(const bool *)refuses)
+		return sc_err_set(err, SC_E_BUSY, "cannot store", "the test refuses it");
+	run_mark(word);
+	return 0;
+}
+
+/* Appends COUNT rows of 6000 times LETTER, and acknowledges them. */
+static int lead_commit(struct sc_log *log, size_t count, char letter)
+{
+	static char text[LARGE_ROWS][6000];
+	uint32_t lens[LARGE_ROWS];
+	struct sc_log_rows rows = { .text = { text[0], count * sizeof(text[0]) },
+				    .lens = lens,
+				    .count = count };
+	struct sc_log_commit done;
+	int rc;
+
+	memset(text, letter, sizeof(text));
+	for (size_t i = 0; i < count; i++) {
+		lens[i] = sizeof(text[i]);
+		text[i][0] = text[i][lens[i] - 1] = '"';
+	}
+	rc = sc_log_append(log, &rows, &done, NULL);
+	if (rc == 0 && write(STDOUT_FILENO, done.lines.data, done.lines.len) < 0)
+		rc = SC_E_IO;
+	return rc;
+}
+
+/* The remains of a refused commit are overwritten by a small one, and then by a large one. */
+static bool lead(char **paths)
+{
+	static const struct {
+		size_t rows;
+		bool refused;
+	} steps[] = { { 1, false }, { LARGE_ROWS, true }, { 1, false }, { LARGE_ROWS, false } };
+	bool refuses = false, good;
+	const struct sc_log_remote remote = { begin_remote, end_remote, store_rows, NULL,
+					      &refuses };
+	struct sc_log *log = NULL;
+
+	run_record(paths[0], paths[1]);
+	good = sc_log_open(paths[2], SC_LOG_APPEND, &log, NULL) == 0;
+	if (good)
+		sc_log_set_remote(log, &remote);
+	for (size_t i = 0; good && i < SC_COUNT(steps); i++) {
+		refuses = steps[i].refused;
+		good = lead_commit(log, steps[i].rows, (char)('a' + i)) ==
+		       (refuses ? SC_E_BUSY : 0);
+	}
+	sc_log_close(log);
+	return good;
+}
+
+TEST(a_leader_writes_large_commits_early)
+{
+	const char *argv[] = { "../fault/powercut_test", run_folder, trace_path, log_path, NULL };
+	struct run a;
+
+	record_start("leader");
+	create("8M");
+	run_start(&a, argv);
+	run_wait_lines(&a, 2 + LARGE_ROWS);
+	CHECK_INT(run_end(&a), 0);
+	cut("leader", 2, false);
+}
+
 /* --- a log made anew --- */
 
 static char shelf[600], lost_path[700];
@@ -551,7 +656,9 @@ TEST(a_log_made_anew)
 {
 	char url[700];
 	const char *argv[] = { "sc-log", "restore", log_path, "--archive", url, NULL };
-	struct cut all = { "restore", top, run_folder, trace_path, 0, false, check_restored };
+	struct cut all = {
+		"restore", top, run_folder, trace_path, 0, false, check_restored, false
+	};
 
 	make_lost();
 	snprintf(url, sizeof(url), "file://%s", shelf);
@@ -571,7 +678,8 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
 {
 	const char *given = getenv("SC_POWERCUT_DIR");
 
-	(void)argc;
+	if (argc == 4)
+		exit(!lead(argv + 1));
 	/* in memory: what a disk would keep is this test's own business */
 	snprintf(top, sizeof(top), "%s/sc-powercut.XXXXXX",
 		 given                           ? given

@@ -178,6 +178,8 @@ void moment_pass(struct moment *m, const struct expect *e, const struct trace *t
 		m->schema_done = n;
 	if (sscanf(word, "shipped %llu", &n) == 1)
 		m->shipped = n;
+	if (sscanf(word, "stored %llu", &n) == 1)
+		m->stored = n;
 	if (!strcmp(word, "created"))
 		m->created = true;
 }
@@ -261,6 +263,9 @@ static bool check_rows(const struct sc_log_state *st, const struct expect *e,
 		return proof_wrong(text, size,
 				   "rows up to %llu were acknowledged, the log ends at %llu",
 				   (unsigned long long)m->acked, (unsigned long long)last);
+	if (m->stored && last > m->stored)
+		return proof_wrong(text, size, "the store ends at %llu, the log at %llu",
+				   (unsigned long long)m->stored, (unsigned long long)last);
 	if (last && !e->rows[last].ends)
 		return proof_wrong(text, size, "it ends at %llu, inside a commit",
 				   (unsigned long long)last);

@@ -38,6 +38,7 @@ struct moment {
 	bool created;         /* the making of the log was */
 	uint64_t schema_done; /* a migration to this version was; 0 = none */
 	uint64_t schema_begun; /* a migration to this version may have happened */
+	uint64_t stored;      /* a leader's store has the rows up to here; 0: there is no store */
 	uint64_t shipped;     /* rows up to here were put into the archive: a ship ended */
 };
 void moment_pass(struct moment *m, const struct expect *e, const struct trace *trace, size_t when);

@@ -64,12 +64,11 @@ static inline void make_twin(void)
 	copy_tree(log_path, twin_path);
 }
 
-static inline void make_log(void)
+/* Into a new log with journals of 4 KiB. */
+static inline void fill_log(void)
 {
-	struct sc_log *log;
+	struct sc_log *log = open_log(SC_LOG_APPEND);
 
-	log_new(4096);
-	log = open_log(SC_LOG_APPEND);
 	for (uint64_t first = 1; first < SEALED; first += FILE_ROWS) {
 		add_rows(log, first, first + FILE_ROWS - 1, COMMIT_ROWS);
 		CHECK_OK(seal_with(log, &forced), &err);
@@ -78,6 +77,12 @@ static inline void make_log(void)
 	sc_log_close(log);
 	CHECK(strstr(last_journal(), "01001.journal"));
 	make_twin();
+}
+
+static inline void make_log(void)
+{
+	log_new(4096);
+	fill_log();
 }
 
 /* The log is like its twin again, with an index of its own. */
@@ -116,7 +121,7 @@ static inline void flip(const char *path, off_t at)
 	at = at < 0 ? lseek(fd, at, SEEK_END) : at;
 	CHECK(pread(fd, &byte, 1, at) == 1);
 	byte = (char)(byte ^ 0x10);
-	CHECK(pwrite(fd, &byte, 1, at) == 1);
+	CHECK(pwrite(fd, &byte, 1, at) == 1 && fsync(fd) == 0);
 	close(fd);
 }
 
@@ -183,7 +188,7 @@ static inline int scrub(void)
 		rc = sc_log_open(twin_path, SC_LOG_READ, &twin.log, &err);
 	if (rc == 0)
 		rc = sc_seal_open(log, false, &seal, &err);
-	for (uint64_t at = 1, next = 0, bytes; rc == 0; at = next) {
+	for (uint64_t at = 1, next = 0, bytes; rc == 0 && at < UINT64_MAX; at = next) {
 		rc = sc_repair_verify(log, at, &next, &bytes, &err);
 		if (rc == 0)
 			break;
@@ -272,6 +277,59 @@ static inline void check_whole(uint64_t from, uint64_t last)
 		CHECK_INT(proof.orphans, 0);
 		drop_index();
 	}
+}
+
+/* Durably: a frame, a whole segment, and two blocks each of a finished and the active journal. */
+static inline void damage_each_kind(void)
+{
+	flip(file_of(201), 40);
+	CHECK(unlink(file_of(401)) == 0);
+	CHECK_OK(sc_sync_dir(in_log("sealed"), &err), &err);
+	flip(file_of(801), line_at(file_of(801), 826));
+	flip(file_of(801), line_at(file_of(801), 876));
+	flip(file_of(1001), line_at(file_of(1001), 1001));
+	flip(file_of(1001), line_at(file_of(1001), 1051));
+}
+
+/* The worst way back: the rows are given up and sealed around, and only then fetched. */
+static inline int give_up_and_scrub(void)
+{
+	struct sc_log *log = NULL;
+	int rc = sc_log_reindex(log_path, &err);
+
+	if (rc >= 0)
+		rc = sc_log_open(log_path, SC_LOG_APPEND, &log, &err);
+	if (rc == 0)
+		rc = seal_with(log, &forced);
+	sc_log_close(log);
+	return rc < 0 ? rc : scrub();
+}
+
+/* After damage_each_kind and an interrupted repair, no other row is lost, and the repair can finish. */
+static inline void check_repairable(void)
+{
+	static const uint64_t intact[][2] = { { 1, 200 },    { 601, 825 },   { 851, 875 },
+					      { 901, 1000 }, { 1026, 1050 }, { 1076, LAST } };
+	struct sc_log *log = NULL;
+	const char *lost;
+
+	if (sc_log_open(log_path, SC_LOG_APPEND, &log, &err) < 0) { /* the active journal is as it was */
+		CHECK_INT(err.first, 1001);
+		CHECK_INT(sc_log_reindex(log_path, &err), 1);
+		log = open_log(SC_LOG_READ);
+	}
+	lost = lost_rows(log, 1, LAST);
+	for (char *end; *lost; lost = end) {
+		const uint64_t first = strtoull(lost, &end, 10), last = strtoull(end + 1, &end, 10);
+
+		for (size_t i = 0; i < SC_COUNT(intact); i++)
+			CHECK(last < intact[i][0] || first > intact[i][1]);
+	}
+	sc_log_close(log);
+	CHECK_OK(scrub(), &err);
+	CHECK_OK(scrub(), &err); /* its sweep removes the journals that only the first made spare */
+	CHECK_OK(sc_log_rebuild_index(log_path, &err), &err);
+	check_whole(1, LAST);
 }
 
 #endif
