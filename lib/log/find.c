@@ -40,6 +40,32 @@ static int start_from_index(struct sc_log *log, uint64_t name, struct sc_place *
 	return rc == 0 ? SC_E_NOLOG : MIN(rc, 0);
 }
 
+static int note_segment_end(void *end, const struct sc_segment_info *info, struct sc_err *err)
+{
+	(void)err;
+	*(struct sc_log_point *)end = (struct sc_log_point){ info->tie.next,
+							     info->tie.rows_before + info->rows,
+							     info->tie.bytes_before + info->bytes,
+							     0 };
+	return 0;
+}
+
+/* The estimated counts of START must not hide a hole between the segments and that journal. */
+static int correct_estimate(const struct sc_log *log, struct sc_place *start, struct sc_err *err)
+{
+	const struct sc_floor *floor = &log->settings.floor;
+	struct sc_log_point sealed = { floor->offset, floor->rows, floor->bytes, 0 };
+	int rc = sc_tier_each(log, note_segment_end, &sealed, err);
+
+	if (start->journal == sealed.offset) {
+		start->rows = sealed.rows;
+		start->bytes = sealed.bytes;
+	} else if (start->journal > sealed.offset) {
+		start->rows = MAX(start->rows, sealed.rows + 1);
+	}
+	return rc;
+}
+
 /* Counts backwards from what follows: a missing file before the journal then still shows. */
 static int start_from_end(struct sc_log *log, const struct sc_state *state, uint64_t name,
 			  struct sc_place *ret_place, struct sc_err *err)
@@ -51,17 +77,18 @@ static int start_from_end(struct sc_log *log, const struct sc_state *state, uint
 	if (rc == 0)
 		rc = sc_walk_measure(log, name, &bounds, &m, err);
 	if (rc == SC_E_NOLOG && name == state->journal) {
-		m.at.rows = state->last < name ? 0 : state->last + 1 - name;
+		m.lost_to = m.at.rows = state->last < name ? 0 : state->last + 1 - name;
 		rc = 0;
 	}
-	if (rc == 0)
-		*ret_place = (struct sc_place){
-			.journal = name,
-			.rows = bounds.next.rows - MIN(m.at.rows, bounds.next.rows),
-			.bytes = bounds.next.bytes - MIN(m.at.bytes, bounds.next.bytes),
-			.appended_us = bounds.next.time_us,
-		};
-	return rc;
+	if (rc < 0)
+		return rc;
+	*ret_place = (struct sc_place){
+		.journal = name,
+		.rows = bounds.next.rows - MIN(m.at.rows, bounds.next.rows),
+		.bytes = bounds.next.bytes - MIN(m.at.bytes, bounds.next.bytes),
+		.appended_us = bounds.next.time_us,
+	};
+	return m.lost_to ? correct_estimate(log, ret_place, err) : 0;
 }
 
 int sc_find_start(struct sc_log *log, const struct sc_state *state, uint64_t name,

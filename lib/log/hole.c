@@ -23,6 +23,16 @@ bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to)
 	return false;
 }
 
+bool sc_hole_overlaps(const struct sc_log *log, uint64_t from, uint64_t to)
+{
+	const struct sc_pair_list *holes = &log->settings.holes;
+
+	for (size_t i = 0; i < holes->count; i++)
+		if (holes->items[i][0] < to && holes->items[i][1] > from)
+			return true;
+	return false;
+}
+
 int sc_hole_advise(const struct sc_log *log, int rc, struct sc_err *err)
 {
 	if (rc == SC_E_DATA)

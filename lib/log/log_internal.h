@@ -338,6 +338,8 @@ struct sc_loss {
 struct sc_spot;
 /* Does log.json accept the loss of the rows with FROM or more, but fewer than TO, rows before them? */
 bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to);
+/* The same for any of them. */
+bool sc_hole_overlaps(const struct sc_log *log, uint64_t from, uint64_t to);
 /*
  * Are rows lost between OFFSET and *SPOT, which was found for it? 1, 0. If a repair or a compaction
  * has put a segment there since, *SPOT becomes that.

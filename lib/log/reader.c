@@ -150,6 +150,8 @@ static int check_journal_gap(struct sc_reader *reader, uint64_t next, struct sc_
 	struct sc_anchor anchor;
 	int rc = sc_find_anchor(reader->log, next, &place, &anchor, err);
 
+	if (rc == SC_E_NOLOG && sc_file_is_named(reader->fd))
+		rc = SC_E_DATA; /* a seal or a trim would have removed ours first */
 	if (rc < 0 && rc != SC_E_DATA)
 		return rc;
 	if (rc == 0 && anchor.prev_journal == reader->journal &&

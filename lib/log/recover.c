@@ -241,7 +241,11 @@ static int pass_damage(struct scan *s, uint64_t end, uint64_t next)
 /* Were more rows acknowledged than the files have shown so far? */
 static bool is_behind(const struct scan *s)
 {
-	return s->known.next > s->r->state.next && s->known.rows > s->r->state.rows;
+	const struct sc_state *state = &s->r->state;
+
+	if (s->damage.first && s->known.last >= state->next)
+		return true; /* whatever the count of the rows is, which may be an estimate */
+	return s->known.next >= state->next && s->known.rows > state->rows;
 }
 
 /* The state becomes the known one, whose counts are exact. */
@@ -501,17 +505,6 @@ static int scan_end(struct scan *s, const uint64_t *names, size_t count)
 	return anchored ? 0 : accept_no_journal(s, has_checkpoint);
 }
 
-/* Does log.json accept a loss among the rows between the counts FROM and TO? */
-static bool has_hole(const struct scan *s, uint64_t from, uint64_t to)
-{
-	const struct sc_pair_list *holes = &s->log->settings.holes;
-
-	for (size_t i = 0; i < holes->count; i++)
-		if (holes->items[i][0] < to && holes->items[i][1] > from)
-			return true;
-	return false;
-}
-
 /*
  * Reads a finished journal, which begins at START, if its holes must be accepted or confirmed, or if
  * it has the log's last row.
@@ -522,9 +515,11 @@ static int inspect_journal(struct scan *s, const struct sc_place *start,
 	struct sc_state *state = &s->r->state;
 	struct sc_measure m = { .at = { .next = start->journal, .rows = start->rows } };
 	const bool has_last = bounds->next.rows == state->rows && start->rows < state->rows;
+	uint64_t to;
 	int rc;
 
-	if (!s->log->tolerant && !has_last && !has_hole(s, start->rows, bounds->next.rows))
+	if (!s->log->tolerant && !has_last &&
+	    !sc_hole_overlaps(s->log, start->rows, bounds->next.rows))
 		return 0;
 	rc = sc_walk_measure(s->log, start->journal, bounds, &m, s->err);
 	if (rc == 0 && has_last && m.at.last)
@@ -532,12 +527,13 @@ static int inspect_journal(struct scan *s, const struct sc_place *start,
 	if (rc < 0 || !m.lost_to)
 		return rc;
 	/* The rows after the last damage are counted, but those in it are estimates. */
-	return note_hole(s, m.lost_from,
-			 bounds->next.rows - MIN(m.at.rows - m.lost_to, bounds->next.rows));
+	to = bounds->next.rows - MIN(m.at.rows - m.lost_to, bounds->next.rows);
+	/* So is the count at the end, if the next anchor is damaged too. */
+	return note_hole(s, m.lost_from, bounds->joined ? to : MAX(to, m.lost_from + 1));
 }
 
 /* The first journal follows the last segment, or is partly in it. */
-static int check_first(struct scan *s, struct sc_place *start)
+static int check_first(struct scan *s, const struct sc_place *start)
 {
 	char path[PATH_MAX];
 	struct sc_block block;
@@ -549,10 +545,6 @@ static int check_first(struct scan *s, struct sc_place *start)
 	sc_walk_close(&walk);
 	if (rc < 0 || start->journal < s->sealed.sealed_next)
 		return MIN(rc, 0);
-	if (rc == 0 && start->journal == s->sealed.next) { /* better than an estimate */
-		start->rows = s->sealed.rows;
-		start->bytes = s->sealed.bytes;
-	}
 	sc_journal_path(s->log, start->journal, path);
 	return check_join(s, start->rows, rc == 1 ? &block.prev : NULL, "journal", path);
 }

@@ -191,7 +191,7 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 	size_t count = 0, len = 0, json;
 	const char *at, *what;
 	char words[80];
-	bool is_other;
+	bool is_other, is_intact;
 	int rc = find_index(s, &count, &len, err);
 
 	if (rc < 0)
@@ -202,14 +202,15 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 	    memcmp(at + SC_SKIP_HEAD, sc_segment_tag, SC_INDEX_TAG_LEN - 1) != 0)
 		return damaged_index(s, "there is no index", err);
 	is_other = at[SC_SKIP_HEAD + SC_INDEX_TAG_LEN - 1] != sc_segment_tag[SC_INDEX_TAG_LEN - 1];
-	if (!is_other && memcmp(at + SC_SKIP_HEAD + SC_INDEX_TAG_LEN,
-				sc_hash_of(at + SC_INDEX_HEAD, json).bytes, SC_HASH_LEN) != 0)
+	is_intact = memcmp(at + SC_SKIP_HEAD + SC_INDEX_TAG_LEN,
+			   sc_hash_of(at + SC_INDEX_HEAD, json).bytes, SC_HASH_LEN) == 0;
+	if (!is_other && !is_intact)
 		return damaged_index(s, "the index does not match its checksum", err);
 	rc = sc_segment_index_get(sc_span(at + SC_INDEX_HEAD, json), &s->info, &s->checkpoint,
 				  &s->frames, &what);
 	if (rc == SC_E_NOMEM)
 		return sc_err_nomem(err, TRIED);
-	if (rc == SC_E_CONFIG || (rc < 0 && is_other))
+	if (rc == SC_E_CONFIG || (rc < 0 && is_other && is_intact))
 		return newer_format(s, err);
 	if (is_other) /* no checksum covers that byte, but the text repeats it */
 		return damaged_index(s, "the version does not match the index", err);

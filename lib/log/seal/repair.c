@@ -21,8 +21,9 @@ static int verify_segment(struct sc_log *log, const struct sc_sealed *segment, s
 	struct sc_tier *tier = NULL;
 	int rc = sc_tier_open(log, segment->first, segment->last, &tier, err);
 
-	t->range = (struct sc_rewrite){ SC_REWRITE_SEGMENT, segment->first,
-					sc_find_segment_loss(segment).to, NULL };
+	t->range = (struct sc_rewrite){ .kind = SC_REWRITE_SEGMENT,
+					.first = segment->first,
+					.end = sc_find_segment_loss(segment).to };
 	t->range.end.offset = segment->next;
 	t->bytes = segment->file_bytes;
 	if (rc == 0)
@@ -63,7 +64,9 @@ static int verify_journal(struct sc_log *log, const struct sc_state *state, uint
 
 	if (rc < 0)
 		return rc;
-	t->range = (struct sc_rewrite){ SC_REWRITE_JOURNALS, name, bounds.next, NULL };
+	t->range = (struct sc_rewrite){ .kind = SC_REWRITE_JOURNALS,
+					.first = name,
+					.end = bounds.next };
 	t->journal = name;
 	t->bytes = bounds.end;
 	rc = verify_blocks(log, name, bounds.end, err);
@@ -84,7 +87,9 @@ static int verify_spot(struct sc_log *log, const struct sc_state *state, uint64_
 	int rc = sc_hole_before(log, state, offset, spot, &loss, err);
 
 	if (rc == 1) {
-		t->range = (struct sc_rewrite){ SC_REWRITE_HOLE, loss.from.offset, loss.to, NULL };
+		t->range = (struct sc_rewrite){ .kind = SC_REWRITE_HOLE,
+						.first = loss.from.offset,
+						.end = loss.to };
 		return sc_hole_error(log, loss.from.offset, loss.to.offset, err);
 	}
 	if (rc == 0)
@@ -126,7 +131,7 @@ int sc_repair_verify(struct sc_log *log, uint64_t offset, uint64_t *ret_next, ui
 	int rc = verify(log, offset, &t, err);
 
 	if (rc == 1 || rc == SC_E_DATA) {
-		*ret_next = MAX(t.range.end.offset, offset + 1);
+		*ret_next = t.range.first ? MAX(t.range.end.offset, offset + 1) : UINT64_MAX;
 		*ret_bytes = t.bytes;
 	}
 	return rc;
@@ -234,6 +239,7 @@ int sc_repair_journals(struct sc_seal *seal, uint64_t damaged,
 		return replace_empty(seal->log, err);
 	if (rc == 1) {
 		range.first = MAX(start.journal, state.sealed_next);
+		range.resumes = start.journal < state.sealed_next;
 		rc = sc_rewrite(seal, &range, o, err);
 	}
 	if (rc == 1 && (rc = remove_journals(seal, start.journal, range.end.offset, err)) == 0)

@@ -34,7 +34,7 @@ struct sc_repair_source {
  * SC_E_DATA: it is damaged or missing. err->first and err->last are its first unreadable rows, or 0
  * if the damage affects no row, as in a journal's anchor; such a file needs a repair too.
  * With 1 and SC_E_DATA, *RET_NEXT is the offset after that file, always above OFFSET, and *RET_BYTES
- * its size.
+ * its size. *RET_NEXT is UINT64_MAX if the log itself can no longer be opened.
  */
 int sc_repair_verify(struct sc_log *log, uint64_t offset, uint64_t *ret_next, uint64_t *ret_bytes,
 		     struct sc_err *err);

@@ -33,6 +33,9 @@ struct rewrite {
 	/* Before the next row. After lost rows in a hole, the counts are lower bounds. */
 	struct sc_log_point at;
 	bool has_rows, has_bytes;
+	bool gives_up; /* reindex has accepted a loss in these journals */
+	uint64_t
+		cut_rows; /* the count before the last such loss, plus 1; 0 if there was none yet */
 	bool stopped;
 	uint64_t filled_first, filled_last; /* the rows that the source was asked for */
 	uint64_t lost_first, lost_last;     /* the first that it lacks */
@@ -443,14 +446,15 @@ static int pass_lost(struct rewrite *w, uint64_t resume, uint64_t stop)
 	struct sc_found next;
 	int rc = locate(w, stop, &next);
 
-	if (rc < 0 || (w->has_rows && w->at.rows >= next.rows)) {
-		w->at.offset = stop; /* they were never assigned */
+	/* Counts beside a loss are estimates, which cannot show that offsets were never assigned. */
+	if (rc == 0 && w->gives_up && w->at.rows < w->range->end.rows) {
+		rc = end_part(w);
+		w->cut_rows = w->at.rows + 1;
+		w->at = (struct sc_log_point){ stop, MAX(next.rows, w->cut_rows), next.bytes, 0 };
 		return rc;
 	}
-	if (w->range->kind == SC_REWRITE_JOURNALS &&
-	    sc_hole_accepted(w->log, w->at.rows, next.rows)) {
-		rc = end_part(w);
-		w->at = (struct sc_log_point){ stop, next.rows, next.bytes, 0 };
+	if (rc < 0 || (w->has_rows && w->at.rows >= next.rows)) {
+		w->at.offset = stop; /* they were never assigned */
 		return rc;
 	}
 	if (!w->lost_first || w->lost_last + 1 == w->at.offset) {
@@ -548,6 +552,7 @@ static int list_names(struct rewrite *w)
 static int begin(struct rewrite *w)
 {
 	const struct sc_floor *floor = &w->log->settings.floor;
+	struct sc_sealed previous;
 	struct sc_found found = { .offset = 0 };
 	int rc = sc_settings_check(w->log, w->err);
 
@@ -558,6 +563,14 @@ static int begin(struct rewrite *w)
 		return rc;
 	w->at.rows = found.rows;
 	w->at.bytes = found.bytes;
+	if (w->range->resumes && sc_find_before(w->log, w->at.offset, &previous, NULL) == 1 &&
+	    previous.next == w->at.offset) {
+		w->at.rows = previous.rows_before + previous.rows;
+		w->at.bytes = previous.bytes_before + previous.bytes;
+	}
+	w->gives_up = w->range->kind == SC_REWRITE_JOURNALS &&
+		      (w->range->resumes ||
+		       sc_hole_overlaps(w->log, w->at.rows, w->range->end.rows));
 	w->has_rows = true;
 	/* A trim into lost rows has estimated the floor's bytes. */
 	w->has_bytes = w->at.offset > floor->offset || !floor->rows || !found.lost.to.offset;
@@ -579,7 +592,11 @@ int sc_rewrite(struct sc_seal *seal, const struct sc_rewrite *range,
 	while (rc == 0 && !w.stopped && w.at.offset < range->end.offset)
 		rc = copy_rows(&w);
 	if (rc == 0 && !w.stopped && (w.part.rows || !w.lost_first)) {
-		w.has_bytes &= w.part.rows != 0;
+		w.has_bytes &= w.part.rows != 0 && !w.cut_rows;
+		if (w.cut_rows) { /* the rows after a loss are counted from the end */
+			w.at.rows = w.cut_rows - 1 + w.part.rows;
+			w.has_rows = false;
+		}
 		rc = adopt_counts(&w, range->end.rows, range->end.bytes) ? end_part(&w)
 									 : refuse_different(&w);
 	}

@@ -47,6 +47,7 @@ struct sc_rewrite {
 	uint64_t first;           /* it may be below the floor */
 	struct sc_log_point end;
 	const struct sc_repair_source *source; /* for rows that cannot be read; may be NULL */
+	bool resumes;             /* its first journal is partly sealed */
 };
 /* 1; 0: stopped, or trimmed meanwhile. */
 int sc_rewrite(struct sc_seal *seal, const struct sc_rewrite *range, const struct sc_seal_options *o,

@@ -470,6 +470,30 @@ TEST(without_any_index_file_the_lost_rows_of_the_active_journal_are_counted)
 	log_done();
 }
 
+TEST(a_read_ends_where_the_last_two_journals_are_missing)
+{
+	make_log();
+	CHECK(unlink(file_of(801)) == 0 && unlink(file_of(1001)) == 0);
+	check_lost(1, LAST, range(801, LAST));
+	log_done();
+}
+
+TEST(the_rows_stay_lost_if_only_index_state_counts_them)
+{
+	struct sc_log *log;
+
+	log_new(0);
+	log = open_log(SC_LOG_APPEND);
+	add_rows(log, 1, FILE_ROWS, COMMIT_ROWS);
+	CHECK_OK(seal_with(log, &forced), &err);
+	sc_log_close(log);
+	CHECK(unlink(file_of(1)) == 0);
+	flip(last_journal(), 100);
+	change_index(REINDEXED);
+	check_lost(1, FILE_ROWS, "1-200");
+	log_done();
+}
+
 TEST(an_active_journal_without_rows_is_recreated)
 {
 	make_log();
