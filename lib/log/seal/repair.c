@@ -137,6 +137,28 @@ int sc_repair_verify(struct sc_log *log, uint64_t offset, uint64_t *ret_next, ui
 	return rc;
 }
 
+/* Sealing passes the lost rows that reindex has accepted, but that is no repair. */
+static int repair_journal(struct sc_seal *seal, const struct target *t,
+			  const struct sc_repair_source *source, const struct sc_seal_options *o,
+			  struct sc_err *err)
+{
+	struct sc_err why = { .first = 0 };
+	struct sc_state state;
+	uint64_t end, next;
+	int rc = sc_seal_journals(seal, t->journal, source, o, err);
+
+	if (rc == 0)
+		rc = sc_index_now(seal->log, &state, err);
+	if (rc < 0 || sc_find_journal(seal->log, &state, t->journal, &end, &next, NULL) == 0)
+		return rc; /* or it was stopped */
+	rc = sc_hole_read(seal->log, MAX(t->journal, state.floor), t->range.end.offset, &why);
+	if (rc != SC_E_DATA || why.first >= t->range.end.offset)
+		return 0;
+	if (err)
+		*err = why;
+	return rc;
+}
+
 int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair_source *source,
 		   const struct sc_seal_options *options, struct sc_err *err)
 {
@@ -146,7 +168,7 @@ int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair
 	if (rc != SC_E_DATA || seal->dry || !t.range.first)
 		return MIN(rc, 0);
 	if (t.journal)
-		return sc_seal_journals(seal, t.journal, source, options, err);
+		return repair_journal(seal, &t, source, options, err);
 	t.range.source = source;
 	rc = sc_rewrite(seal, &t.range, options, err);
 	return rc == 1 ? sc_seal_sweep(seal, err) : sc_log_or_gone(seal->log, rc, err);

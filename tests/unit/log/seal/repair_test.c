@@ -452,6 +452,18 @@ TEST(after_reindex_the_intact_rows_of_a_journal_are_sealed_and_the_others_stay_l
 	log_done();
 }
 
+TEST(sealing_around_accepted_losses_is_not_reported_as_a_repair)
+{
+	make_log();
+	harm_journal(801, LINE);
+	flip(file_in(twin_path, 801), line_at(file_in(twin_path, 801), 826));
+	change_index(REINDEXED);
+	CHECK_INT(scrub(), SC_E_DATA);
+	CHECK(err.first == 826 && err.last == 850 && access(file_of(801), F_OK) < 0);
+	check_holes("826-850!");
+	log_done();
+}
+
 TEST(without_any_index_file_the_lost_rows_of_the_active_journal_are_counted)
 {
 	make_log();
