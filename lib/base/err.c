@@ -286,6 +286,13 @@ int sc_err_range(struct sc_err *err, uint64_t first, uint64_t last)
 	return sc_err_field_u64(err, "last", last);
 }
 
+bool sc_err_is_bad_sector(const struct sc_err *err)
+{
+	/* The last two are the checksum errors of ext4 and XFS. */
+	return err && err->code == SC_E_IO &&
+	       (err->errnum == EIO || err->errnum == EBADMSG || err->errnum == EUCLEAN);
+}
+
 bool sc_err_has_cause(const struct sc_err *err, enum sc_cause cause)
 {
 	return err && err->cause == cause;

@@ -134,6 +134,8 @@ int sc_err_range(struct sc_err *err, uint64_t first, uint64_t last);
 bool sc_err_has_cause(const struct sc_err *err, enum sc_cause cause);
 /* Whether its field "why" is WHY. For programs written against a release; use the cause instead. */
 bool sc_err_is(const struct sc_err *err, const char *why);
+/* An SC_E_IO that means that the disk or its file system cannot return stored bytes. */
+bool sc_err_is_bad_sector(const struct sc_err *err);
 /* Adds "(KIND 'NAME')" to the reason, unless the error already contains NAME. */
 void sc_err_mention(struct sc_err *err, const char *kind, const char *name);
 

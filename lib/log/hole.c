@@ -159,7 +159,7 @@ uint64_t sc_hole_end(struct sc_log *log, uint64_t offset)
 {
 	struct sc_err err;
 
-	return sc_hole_read(log, offset, 0, &err) == SC_E_DATA && err.last ? err.last + 1 : 0;
+	return sc_hole_read(log, offset, 0, &err) < 0 && err.last ? err.last + 1 : 0;
 }
 
 struct holes {

@@ -383,7 +383,7 @@ static bool lacks_checksum(const struct stored *f)
 /* A mistake in a deliberate edit is no damage: the copy has the settings that were not wanted. */
 static bool is_damaged(const struct stored *f)
 {
-	return f->rc == SC_E_DATA ? !lacks_checksum(f) : f->rc == SC_E_IO && f->err.errnum == EIO;
+	return f->rc == SC_E_DATA ? !lacks_checksum(f) : f->rc < 0 && sc_err_is_bad_sector(&f->err);
 }
 
 static bool has_file(const struct sc_log *log, const char *name)

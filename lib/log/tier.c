@@ -117,6 +117,11 @@ int sc_tier_open(const struct sc_log *log, uint64_t first, uint64_t last, struct
 	rc = sc_segment_open_fd(fd, tier->path, &tier->segment, err);
 	if (rc == 0)
 		rc = check_info(log, sc_segment_info(tier->segment), first, last, err);
+	/* A handle that writes must get past a bad sector; for readers it is an I/O error. */
+	if (rc == 0 && log->mode == SC_LOG_APPEND)
+		sc_segment_tolerate(tier->segment);
+	if (rc < 0 && sc_err_is_bad_sector(err))
+		rc = log->mode == SC_LOG_APPEND ? SC_E_DATA : sc_err_range(err, first, last);
 	if (rc == SC_E_DATA) {
 		rc = sc_segment_unreadable(tier->path, first, last, err);
 		rc = sc_log_or_gone(log, sc_hole_advise_repair(log, rc, err), err);

@@ -314,3 +314,27 @@ keeps_good_copy() {
 	wait_for sc-log verify t
 	wait_for sc-log check t
 }
+
+# with_bad_sector FILE BYTE COMMAND...: reading that byte fails with EIO.
+with_bad_sector() {
+	SC_FAIL=sector:$2+:5:$PWD/$1:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 "${@:3}"
+}
+
+@test "a bad sector is read from the other copy, and repaired" {
+	seq 300000 | sc-log append -q --create t
+	add 300001 300010
+	add 300011 300020
+	for copy in t A/t; do
+		file=$(segment "$copy" 1)
+		for byte in 40 $(($(stat -c %s "$file") - 20)); do
+			with_bad_sector "$file" "$byte" sc-catchup t --payload | cmp - <(seq 300020)
+			SC_BOOT_ID=$byte with_bad_sector "$file" "$byte" sc-log append t </dev/null
+			run -0 with_bad_sector "$file" "$byte" sc-seal t --scrub 0
+			[[ $output == *repaired* ]]
+			whole 300020
+			file=$(segment "$copy" 1)
+		done
+	done
+	run -74 with_bad_sector "$(segment t 1)" 40 sc-log read t
+}

@@ -8,6 +8,7 @@
  * rename, unlink, mmap or malloc; ERRNO a number; with a plus all later calls fail too. Only
  * files below FOLDER count; allocations count from the first of them that is opened. When it
  * fails a call, the file FIRED is made. With ERRNO 0 the process is killed before the call.
+ * With the CALL sector, FOLDER is a file, and a pread fails if it includes byte N of that file.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -27,6 +28,8 @@
 
 static char call[16], folder[PATH_MAX], fired[PATH_MAX];
 static int errnum;
+static struct stat first_file;
+static long sector;
 static bool for_ever, ready;
 static atomic_long left;
 static atomic_bool counting;
@@ -77,6 +80,10 @@ __attribute__((constructor)) static void begin(void)
 		   fired) != 6 &&
 	    sscanf(what, "%15[a-z]:%ld:%d:%4000[^:]:%4000s", call, &n, &errnum, folder, fired) != 5)
 		abort();
+	if (!strcmp(call, "sector") && stat(folder, &first_file) == 0) {
+		sector = n;
+		n = 1;
+	}
 	for_ever = plus[0] == '+';
 	atomic_store(&left, n);
 	ready = true;
@@ -165,6 +172,28 @@ WRITE(writev, (int fd, const struct iovec *iov, int count), 0, real(fd, iov, cou
 WRITE(pwritev, (int fd, const struct iovec *iov, int count, off_t at), 0, real(fd, iov, count, at))
 WRITE(pwritev64, (int fd, const struct iovec *iov, int count, off64_t at), 0,
       real(fd, iov, count, at))
+
+/* Whether FD is the file that had the name FOLDER at the start, even if it was replaced since. */
+static bool is_first_file(int fd)
+{
+	struct stat st;
+
+	return ready && fstat(fd, &st) == 0 && st.st_dev == first_file.st_dev &&
+	       st.st_ino == first_file.st_ino && st.st_mtim.tv_nsec == first_file.st_mtim.tv_nsec;
+}
+
+#define PREAD(NAME, OFFSET) \
+	ssize_t NAME(int fd, void *data, size_t len, OFFSET at) \
+	{ \
+		ssize_t (*real)(int, void *, size_t, OFFSET); \
+		if (at <= sector && sector < at + (OFFSET)len && is_first_file(fd) && \
+		    fails("sector")) \
+			return -1; \
+		*(void **)&real = find(#NAME); \
+		return real(fd, data, len, at); \
+	}
+PREAD(pread, off_t)
+PREAD(pread64, off64_t)
 
 #define SYNC(NAME) \
 	int NAME(int fd) \

@@ -266,6 +266,11 @@ int sc_segment_open_fd(int fd, const char *name, struct sc_segment **ret_segment
 	return sc_segment_open(&source, ret_segment, err);
 }
 
+void sc_segment_tolerate(struct sc_segment *s)
+{
+	s->tolerant = true;
+}
+
 void sc_segment_close(struct sc_segment *s)
 {
 	if (!s)

@@ -142,6 +142,8 @@ int sc_segment_open(const struct sc_segment_source *source, struct sc_segment **
 		struct sc_err *err);
 /* The same for a file that is open for reading and stays so. NAME is lent. */
 int sc_segment_open_fd(int fd, const char *name, struct sc_segment **ret_segment, struct sc_err *err);
+/* From now on a bad sector is SC_E_DATA, like other damage, for a caller that repairs or skips it. */
+void sc_segment_tolerate(struct sc_segment *segment);
 void sc_segment_close(struct sc_segment *segment);
 const struct sc_segment_info *sc_segment_info(const struct sc_segment *segment);
 const struct sc_segment_frame *sc_segment_frame(const struct sc_segment *segment, size_t index);

@@ -85,6 +85,7 @@ struct sc_segment {
 	struct sc_bytes checkpoint;
 	struct sc_segment_frame *frames;
 	uint64_t lines_end;       /* where the index begins: no frame reaches beyond */
+	bool tolerant;            /* see sc_segment_tolerate */
 	sc_zstd_dctx *dctx;
 	/* bytes of the file as read: [raw_at, raw_at + raw.len) */
 	struct sc_bytes raw;

@@ -155,6 +155,9 @@ static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 	rc = read_raw(s, f, &data, err);
 	if (rc == SC_E_DATA)
 		return frame_damaged(s, index, "it was truncated while it was read", err);
+	if (rc < 0 && sc_err_is_bad_sector(err))
+		return s->tolerant ? frame_damaged(s, index, "a sector cannot be read", err)
+				   : sc_err_range(err, f->first, f->last);
 	if (rc < 0)
 		return rc;
 	if (XXH3_64bits(data, (size_t)f->packed + f->table) != f->hash ||

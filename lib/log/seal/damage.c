@@ -166,10 +166,7 @@ int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct s
 
 bool sc_damage_caused(const struct sc_err *err)
 {
-	/* The last two are the checksum errors of ext4 and XFS. */
-	return err->code == SC_E_DATA ||
-	       (err->code == SC_E_IO &&
-		(err->errnum == EIO || err->errnum == EBADMSG || err->errnum == EUCLEAN));
+	return err->code == SC_E_DATA || sc_err_is_bad_sector(err);
 }
 
 static int add_holes(struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
