@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/file.h"
@@ -31,6 +32,41 @@ bool sc_hole_overlaps(const struct sc_log *log, uint64_t from, uint64_t to)
 		if (holes->items[i][0] < to && holes->items[i][1] > from)
 			return true;
 	return false;
+}
+
+void sc_hole_forget_trimmed(struct sc_log *log)
+{
+	struct sc_pair_list *holes = &log->settings.holes;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < holes->count; i++) {
+		const uint64_t *hole = holes->items[i];
+
+		if (hole[0] >= log->settings.floor.rows || hole[1] > log->settings.floor.rows)
+			memmove(holes->items[kept++], hole, sizeof(holes->items[i]));
+	}
+	holes->count = kept;
+}
+
+int sc_hole_correct_floor(struct sc_log *log, uint64_t journal, struct sc_err *err)
+{
+	struct sc_floor *floor = &log->settings.floor;
+	struct sc_tier_names names = { .items = NULL };
+	uint64_t begin = journal, rows = 0;
+	int rc;
+
+	for (size_t i = 0; i < log->settings.holes.count; i++)
+		if (log->settings.holes.items[i][1] == floor->rows)
+			rows = floor->rows - log->settings.holes.items[i][0];
+	rc = rows ? sc_tier_list(log, &names, err) : 0;
+	for (size_t i = 0; i < names.count; i++)
+		if (names.items[i].last >= floor->offset)
+			begin = MIN(begin, names.items[i].first);
+	sc_tier_list_done(&names);
+	if (rc < 0 || !rows || begin <= floor->offset)
+		return rc;
+	floor->rows -= MIN(rows, begin - floor->offset);
+	return 1;
 }
 
 int sc_hole_advise(const struct sc_log *log, int rc, struct sc_err *err)

@@ -340,6 +340,13 @@ struct sc_spot;
 bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to);
 /* The same for any of them. */
 bool sc_hole_overlaps(const struct sc_log *log, uint64_t from, uint64_t to);
+/* Removes the holes below the floor from log->settings. */
+void sc_hole_forget_trimmed(struct sc_log *log);
+/*
+ * A release's trim that stopped at a hole counted its rows as trimmed, which made it an offset gap.
+ * Corrects that in log->settings; 1 if it did. JOURNAL is the name of the first one, or 0.
+ */
+int sc_hole_correct_floor(struct sc_log *log, uint64_t journal, struct sc_err *err);
 /*
  * Are rows lost between OFFSET and *SPOT, which was found for it? 1, 0. If a repair or a compaction
  * has put a segment there since, *SPOT becomes that.

@@ -666,15 +666,21 @@ static void read_known(struct scan *s)
 
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 {
-	const struct sc_floor floor = log->settings.floor;
+	struct sc_floor floor;
 	struct scan s = { .log = log, .r = r, .err = err };
 	struct sc_names names = { NULL, 0 };
 	int rc;
 
 	read_known(&s);
 	rc = sc_journal_list(log, &names, NULL, err);
-	if (rc < 0)
+	if (rc == 0)
+		rc = sc_hole_correct_floor(log, names.count ? names.items[0] : 0, err);
+	if (rc < 0) {
+		sc_journal_list_done(&names);
 		return rc;
+	}
+	r->settings_changed |= rc == 1;
+	floor = log->settings.floor;
 	sc_bytes_init(&s.exts, SC_JOURNAL_MAX);
 	sc_bytes_init(&s.places, 64u << 20);
 	log->active = r->tail = r->torn = 0;
