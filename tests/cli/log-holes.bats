@@ -212,11 +212,11 @@ healed() {
 @test "reindex finds a hole that a release's trim has counted as trimmed" {
 	segments
 	rm t/sealed/*101-*
-	sc-log reindex t
+	run -1 sc-log reindex t
 	sc-log trim t --before 101
 	jq -c '.floor.rows = 200 | del(.checksum)' t/log.json >log.json
 	mv log.json t/log.json
-	sc-log reindex t
+	run -1 sc-log reindex t
 	run -65 --separate-stderr sc-log read t --from 101 --json
 	jq -e '[.first, .last] == [101, 200]' <<<"$stderr"
 }
