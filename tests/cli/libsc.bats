@@ -114,7 +114,7 @@ prototypes() { tr -d ' \t\n' | grep -oE '(int|void)sc_\w+\([^)]*\);' | sort; }
 	SC_FAULT=malloc:1+:ENOMEM "$prefix/bin/sc-log" create installed
 	SC_FAULT=malloc:1+:ENOMEM ./log trades '{"price":1}'
 	for hook in SC_FAULT SC_BOOT_ID sc_clock_set; do
-		LC_ALL=C grep -qwF "$hook" "$SC_BUILD/bin/sc-log"
-		LC_ALL=C run -1 grep -lwF "$hook" "$prefix"/bin/* "$prefix"/lib/libsc.*
+		LC_ALL=C grep -qaP "$hook\x00" "$SC_BUILD/bin/sc-log"
+		LC_ALL=C run -1 grep -laP "$hook\x00" "$prefix"/bin/* "$prefix"/lib/libsc.*
 	done
 }

@@ -72,7 +72,8 @@ static void setup(void)
 				  "\"integer\"}},\"required\":[\"n\"]}"),
 		.journal_bytes = 4096 });
 	shelf_new();
-	options = (struct sc_round_options){ .archive = archive_url, .target = 256 };
+	options =
+		(struct sc_round_options){ .archive = archive_url, .target = 256, .scrub_ms = -1 };
 	job = (struct sc_upkeep_job){ .request.enable = true };
 }
 
