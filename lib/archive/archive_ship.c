@@ -62,9 +62,23 @@ static int has_hole(struct sc_archive *archive, const struct sc_damage *damage, 
 	return rc;
 }
 
+/* Whether the rows after LAST are, or will be, in the journal that has that row. 1, 0. */
+static int is_within_journal(struct sc_log *log, const struct sc_log_state *state, uint64_t last,
+			     struct sc_err *err)
+{
+	struct sc_piece piece = { .journal = 0 };
+	int rc;
+
+	if (last < state->sealed_next)
+		return 0;
+	rc = sc_blocks_next(log, last + 1, &piece, err);
+	return rc < 0 ? rc : (rc ? piece.journal : state->journal_first) <= last;
+}
+
 /* Does the archive end with a segment of another copy of the log, which got the same rows in other
- * commits? What follows it here does not follow it there: until our own is there. 1, 0. */
-static int is_crossed(struct sc_archive *archive, struct sc_err *err)
+ * commits or journals? What follows it here does not follow it there: until our own is there. 1, 0. */
+static int is_crossed(struct sc_archive *archive, const struct sc_log_state *state,
+		      struct sc_err *err)
 {
 	struct sc_archive_item *item;
 	struct sc_archive_ends ends;
@@ -78,9 +92,12 @@ static int is_crossed(struct sc_archive *archive, struct sc_err *err)
 	rc = sc_archive_peek(archive, archive->count - 1, &ends, err);
 	if (rc == 0)
 		rc = sc_blocks_compare(archive->log, item->last, &ends.chain, err);
-	if (rc >= 0 && rc != SC_CHAIN_OTHER)
+	if (rc >= 0)
+		rc = rc == SC_CHAIN_OTHER ? 1
+					  : is_within_journal(archive->log, state, item->last, err);
+	if (rc == 0)
 		archive->chained = item->last;
-	return rc < 0 ? rc : rc == SC_CHAIN_OTHER;
+	return rc;
 }
 
 /* Many small objects of the journal in use: from the first of them on they become one. */
@@ -228,7 +245,7 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 			return rc < 0 ? rc : 0;
 		archive->sealed_seen = state.sealed_next;
 	}
-	rc = sc_archive_is_dry(archive) ? 0 : is_crossed(archive, err);
+	rc = sc_archive_is_dry(archive) ? 0 : is_crossed(archive, &state, err);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	if (start < state.sealed_next)

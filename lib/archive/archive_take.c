@@ -22,6 +22,7 @@
 
 #include "base/file.h"
 #include "archive/archive_internal.h"
+#include "log/hole.h"
 
 #define TRIED "cannot take over"
 #define TRIES 8
@@ -87,6 +88,9 @@ static int check_gaps(struct sc_archive *archive, struct sc_err *err)
 		struct sc_log_point row;
 
 		rc = sc_log_locate(archive->log, now->burns[i].first, &row, err);
+		/* Where rows are lost, their offsets are not known. */
+		if (rc == SC_E_DATA || (rc == 1 && sc_hole_end(archive->log, row.offset)))
+			rc = 0;
 		if (rc == 1 && row.offset < now->burns[i].next) {
 			fork.offset = row.offset;
 			return sc_holdings_refuse_fork(archive, &fork, err);
@@ -193,7 +197,7 @@ static int find_jump(struct sc_archive *archive, const struct sc_archive_seizure
 	if (kept.next_offset < SC_NEXT_MAX - *ret_jump)
 		*ret_least = kept.next_offset + *ret_jump;
 	if (rc != 1)
-		return rc;
+		return rc == SC_E_DATA ? 0 : rc; /* damaged rows show no pace, like deleted ones */
 	pace = sc_archive_jump(now_us, last.time_us, first.time_us, last.rows - first.rows,
 			       *ret_jump);
 	*ret_least = pace < SC_NEXT_MAX - kept.next_offset ? kept.next_offset + pace : SC_NEXT_MAX;

@@ -209,7 +209,9 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 	uint64_t end = MIN(MAX(archive->record.end, sc_archive_status_shipped(archive)),
 			   log->floor);
 	struct sc_archive_state state;
+	const struct sc_offsets *held;
 	uint64_t first, rows = 0;
+	bool is_earlier;
 	int rc;
 
 	sc_archive_state(archive, &state);
@@ -221,7 +223,11 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 	*ret_item = (struct sc_archive_item){
 		.first = first, .last = end - 1, .epoch = sc_archive_tag(archive), .unseen = true
 	};
-	return rc < 0 ? rc : rows < log->rows_before;
+	/* The count can be right by chance, if the archive has rows of an earlier timeline instead. */
+	held = sc_ranges_find(&archive->record.held, first);
+	is_earlier = archive->epoch.epoch < archive->record.epoch && held && first < held->first &&
+		     held->first < end;
+	return rc < 0 ? rc : rows < log->rows_before || is_earlier;
 }
 
 /* A copy that is still being made lacks objects that its list.json names. */
@@ -345,12 +351,13 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 			 sc_holdings_refuse_fork(archive, &fork, &warning) < 0)
 			archive->warn(&warning);
 	}
-	/* With any row in the archive, the reader itself finds those that are missing. */
 	if (archive->record.epoch)
 		archive->role = SC_ROLE_DRY_OWNER;
-	if (rc == 0 && !archive->count && !archive->ships.count)
+	/* Its counts show a reader the missing rows, unless it is empty or of an earlier timeline. */
+	if (rc == 0 && ((!archive->count && !archive->ships.count) ||
+			archive->epoch.epoch < archive->record.epoch))
 		rc = check_complete(archive, err);
-	else if (rc == 0 && was_started_over(archive))
+	if (rc == 0 && was_started_over(archive))
 		rc = sc_holdings_refuse_other(archive, &archive->epoch, err);
 	/* A reader follows the archive's own settings. */
 	archive->log = NULL;

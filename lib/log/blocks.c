@@ -158,6 +158,7 @@ static int compare_segment(struct sc_log *log, uint64_t last, const struct sc_ha
 static int compare_start(struct sc_log *log, const struct sc_state *state, uint64_t last,
 			 const struct sc_hash *hash, struct sc_err *err)
 {
+	const struct sc_hash genesis = sc_block_genesis(log->settings.stream_id);
 	struct sc_tier *tier = NULL;
 	struct sc_anchor anchor;
 	struct sc_block block = { .first = 0 };
@@ -183,6 +184,9 @@ static int compare_start(struct sc_log *log, const struct sc_state *state, uint6
 		return rc < 0 ? rc : SC_CHAIN_NO_ROW;
 	if (sc_hash_same(&block.prev, hash))
 		return SC_CHAIN_SAME;
+	/* After the loss of its only file, a log starts the chain again. */
+	if (state->floor_rows && sc_hash_same(&block.prev, &genesis))
+		return SC_CHAIN_NO_ROW;
 	return block.first == last + 1 ? SC_CHAIN_BROKEN : SC_CHAIN_NO_ROW;
 }
 

@@ -338,3 +338,61 @@ with_bad_sector() {
 	done
 	run -74 with_bad_sector "$(segment t 1)" 40 sc-log read t
 }
+
+@test "a log that has lost its only file continues its archive" {
+	add 1 1000
+	sc-log trim t --before 1001
+	rm t/journal/*
+	sc-log reindex t
+	add 1001 2000
+	whole 2000
+}
+
+@test "a log that has lost its record and a segment takes its archive over, and is repaired" {
+	add 1 1000
+	rm -r t
+	sc-log restore t --archive A
+	add 1001 2000
+	rm t/archive.json t/sealed/*1049577-*
+	sc-seal t --archive A --take-over
+	sc-log verify t
+	has_rows t 2000
+}
+
+@test "a replica leads although its last segment is damaged" {
+	mkdir store
+	seq 1000 | sc-log append -q --create t --store "file://$PWD/store"
+	sc-seal t --force --archive A
+	flip "$(segment t 1)"
+	echo 1001 | sc-log append t --store "file://$PWD/store"
+	has_rows t 1001
+}
+
+@test "nothing is shipped that a restore cannot join to another copy's segment" {
+	seq 3 | sc-log append -q --create t
+	sc-log backup t old/t
+	seq 4 6 | sc-log append -q t
+	sc-seal old/t --force --archive A
+	sc-seal t --archive A --take-over --ship
+	sc-log restore trial/t --archive A --copy
+	has_rows trial/t 3
+	sc-seal t --archive A --force
+	has_rows A/t 6
+}
+
+@test "a reader refuses an archive of an earlier timeline with as many rows" {
+	sc-log create t
+	sc-seal t --archive A
+	cp -a A empty
+	add 1 1000
+	mv A first
+	mv empty A
+	rm -r t
+	sc-log restore t --archive A
+	add 1001 2000
+	add 2001 3000 --keep-rows 1
+	rm -r A
+	mv first A
+	run -65 --separate-stderr sc-catchup t
+	[[ -z $output ]]
+}

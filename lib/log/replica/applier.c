@@ -83,8 +83,10 @@ int sc_applier_compare_run(struct sc_applier *a, struct sc_run run, uint64_t end
 	       !sc_applier_times_differ(a, own.last, own.appended_us, run.appended_us))
 		sc_run_drop(&run, own.last + 1);
 	sc_reader_close(reader);
+	if (rc == SC_E_REFUSED || rc == SC_E_DATA)
+		return 0; /* retention has just deleted them, or their file is damaged */
 	if (rc < 0)
-		return rc == SC_E_REFUSED ? 0 : rc; /* retention has just deleted them */
+		return rc;
 	return run.rows ? sc_applier_diverged(a, SC_ROWS_DIFFER, err) : 0;
 }
 
