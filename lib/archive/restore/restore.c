@@ -17,6 +17,7 @@
 #include "archive/restore/restore.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
@@ -110,17 +111,55 @@ static int take_over(struct sc_restore *r, struct sc_err *err)
 	return rc < 0 ? rc : sc_archive_wrest(archive, err);
 }
 
+static int find_top(struct sc_restore *r, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (r->top = r->archive.count; r->o->partial && r->top; r->top--) {
+		rc = sc_archive_verify_item(&r->archive, r->archive.items[r->top - 1], err);
+		if (rc != SC_E_DATA)
+			return rc;
+	}
+	return 0;
+}
+
+/*
+ * With --partial, what the archive has or lists after the restored rows becomes a hole of the log. Its
+ * objects stay valid, so readers still get the intact ones, and an error for the others.
+ */
+static int note_lost_end(struct sc_restore *r, struct sc_err *err)
+{
+	const struct sc_archive *archive = &r->archive;
+	const struct sc_archive_items all[] = { archive->unseen,
+						archive->ships,
+						{ archive->items, archive->count, 0 } };
+	uint64_t first = MAX(sc_build_end(r->build, &r->last).offset, archive->epoch.floor);
+	uint64_t next = first;
+
+	for (size_t i = 0; r->o->partial && i < SC_COUNT(all); i++)
+		if (all[i].count)
+			next = MAX(next, all[i].items[all[i].count - 1].last + 1);
+	r->lost_rows = next - first;
+	for (size_t i = 0; i < archive->epoch.burn_count; i++) {
+		const struct sc_archive_burn *b = &archive->epoch.burns[i];
+
+		if (b->first >= first && b->next <= next)
+			r->lost_rows -= b->next - b->first;
+	}
+	return r->lost_rows ? sc_build_lose(r->build, r->lost_rows, next - 1, err) : 0;
+}
+
 /* The end of the last segment is where the rest continues. */
 static int begin_build(struct sc_restore *r, struct sc_err *err)
 {
 	struct sc_archive *archive = &r->archive;
 	struct sc_archive_segment *segment = NULL;
 	const struct sc_segment_info *info;
-	int rc;
+	int rc = find_top(r, err);
 
-	if (!archive->count)
-		return sc_build_begin(r->build, NULL, err);
-	rc = sc_archive_segment_open(archive, &archive->items[archive->count - 1], &segment, err);
+	if (rc < 0 || !r->top)
+		return rc < 0 ? rc : sc_build_begin(r->build, NULL, err);
+	rc = sc_archive_segment_open(archive, &archive->items[r->top - 1], &segment, err);
 	if (rc < 0)
 		return rc;
 	info = sc_segment_info(sc_archive_segment_inner(segment));
@@ -235,9 +274,9 @@ static void fill_report(struct sc_restore *r)
 	uint64_t last;
 	const struct sc_log_point end = sc_build_end(r->build, &last);
 
-	report->rows = end.rows - r->settings->floor.rows;
+	report->rows = end.rows - r->lost_rows - r->settings->floor.rows;
 	report->first = report->rows ? r->settings->floor.offset : 0;
-	report->last = report->rows ? last : 0;
+	report->last = report->rows ? r->last : 0;
 	report->last_us = report->rows ? end.time_us : 0;
 	report->epoch = r->archive.epoch.epoch;
 	name_archive(r);
@@ -268,11 +307,13 @@ static int run(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_restore_journals(r, err);
 	if (rc == 0 && !r->stopped)
+		rc = note_lost_end(r, err);
+	if (rc == 0 && !r->stopped)
 		rc = burn(r, err);
 	if (rc == 0 && !r->stopped && !r->o->copy)
 		rc = sc_archive_publish(archive, err);
 	if (rc == 0 && !r->stopped)
-		rc = sc_restore_segments(r, left, err);
+		rc = sc_restore_segments(r, r->top ? MIN(left, r->top - 1) : 0, err);
 	if (rc < 0 && !r->o->copy)
 		rc = sc_archive_explain(archive, rc, err);
 	if (rc == SC_E_DATA && !r->o->partial)

@@ -21,6 +21,9 @@ struct sc_restore {
 	struct sc_archive archive;
 	struct sc_restore_report *report;
 	bool stopped;
+	size_t top;               /* the segments from this one on are damaged */
+	uint64_t lost_rows;       /* after the last row that is restored, which is: */
+	uint64_t last;
 	uint64_t done, total;     /* bytes, for progress */
 	int64_t pace_us;          /* time of the row */
 	uint64_t pace_rows;       /* behind which so many come: how fast the log grew */

@@ -89,7 +89,7 @@ int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err)
 	int rc = 1;
 
 	/* from the newest: what is left of a restore that stops can be used soonest */
-	for (size_t i = archive->count; i-- > left;) {
+	for (size_t i = r->top; i-- > left;) {
 		struct sc_archive_item *item = &archive->items[i];
 
 		if (!sc_restore_goes_on(r, item->bytes))

@@ -96,6 +96,8 @@ static int check_directory(struct sc_build *b, struct sc_err *err)
 			     ? cannot_create(b, "the directory is not empty",
 					     "specify a path that does not exist", err)
 			     : 0;
+		if (rc < 0)
+			sc_settings_advise_recovery(&b->log, err);
 	} else if (rc == 0) {
 		rc = 1;
 		if (sc_json_scan(sc_span(text.data, text.len), &root, NULL) < 0 ||
@@ -289,6 +291,15 @@ int sc_build_begin(struct sc_build *b, const struct sc_segment_info *last, struc
 		.hash = last->tie.after,
 	};
 	return sc_build_begin_journals(b, last->tie.checkpoint, err);
+}
+
+int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, struct sc_err *err)
+{
+	b->state.rows += rows;
+	b->state.last = last;
+	b->state.next = last + 1;
+	b->lost_end = true;
+	return sc_pair_list_add(&b->log.settings.holes, b->state.rows - rows, b->state.rows, err);
 }
 
 struct sc_log_point sc_build_end(const struct sc_build *b, uint64_t *ret_last)

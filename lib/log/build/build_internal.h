@@ -14,6 +14,7 @@ struct sc_build {
 
 	struct sc_state state; /* the end so far */
 	bool chained;          /* state.hash is known */
+	bool lost_end; /* rows after the last block are lost */
 	int journal_fd;
 	struct sc_kv *kv; /* a scratch index, for the sources and producers */
 	struct sc_kv_txn *txn;

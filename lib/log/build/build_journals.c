@@ -170,6 +170,8 @@ int sc_build_end_journals(struct sc_build *b, uint64_t next, struct sc_err *err)
 		rc = sc_source_checkpoint(b->txn, &facts, err);
 	sc_build_close_journals(b);
 	b->state.next = next;
+	if (b->lost_end) /* an anchor that names the last journal would hide the loss between them */
+		b->state.journal = b->state.end = 0;
 	if (rc == 0 && next != b->state.journal)
 		rc = sc_journal_begin(&b->log, &b->state, sc_bytes_span(&facts), err);
 	sc_journal_close(&b->log);

@@ -109,6 +109,26 @@ static void check_log(const char *path, uint64_t from, uint64_t to, uint64_t nex
 	sc_bytes_done(&want);
 }
 
+/* The log at PATH holds the rows up to LAST, and reports those up to LOST as lost. */
+static void check_lost_end(const char *path, uint64_t last, uint64_t lost)
+{
+	struct sc_bytes got, want;
+	struct sc_log_state state;
+	struct sc_log *log = NULL;
+
+	sc_bytes_init(&got, 1u << 26);
+	sc_bytes_init(&want, 1u << 26);
+	CHECK_OK(sc_log_open(path, SC_LOG_READ, &log, &err), &err);
+	CHECK_OK(sc_log_state(log, &state, &err), &err);
+	CHECK_INT(state.next_offset, lost + 1 + JUMP);
+	want_lines(1, last, &want);
+	CHECK_INT(read_all(log, 1, 0, &got), SC_E_DATA);
+	same_bytes(&got, &want);
+	sc_log_close(log);
+	sc_bytes_done(&got);
+	sc_bytes_done(&want);
+}
+
 static void check_marks(const char *path, uint64_t rows)
 {
 	struct sc_log *log = NULL;
@@ -329,17 +349,17 @@ TEST(holes_and_damage)
 	CHECK(strstr(err.fields, "blocks") && strstr(err.fields, "last_good"));
 	CHECK_OK(restore_with(fresh, &partial, &report), &err);
 	CHECK(report.resumed && report.last >= 300 && report.last < 500);
-	check_log(fresh, 1, report.last, report.last + 1 + JUMP);
+	check_lost_end(fresh, report.last, 500);
 	CHECK_OK(grow(fresh, 1, 10, 10), &err);
 	CHECK_OK(work_on(fresh, &push_ship), &err);
-	same_rows(fresh, 1);
+	same_rows(fresh, 501 + JUMP);
 	log_done();
 	make(300, 500);
 	CHECK(unlink(object("journal", 0)) == 0);
 	CHECK_INT(restore(fresh, &report), SC_E_DATA);
 	CHECK(strstr(err.reason, "hole"));
 	CHECK_OK(restore_with(fresh, &partial, &report), &err);
-	check_log(fresh, 1, 300, 301 + JUMP);
+	check_lost_end(fresh, 300, 500);
 	log_done();
 	/* in the segments */
 	make(1000, 1100);
@@ -504,10 +524,10 @@ TEST(what_the_one_before_left)
 	CHECK_INT(restore(fresh, &report), SC_E_DATA);
 	CHECK_OK(restore_with(fresh, &partial, &report), &err);
 	CHECK(report.last < 1200);
-	check_log(fresh, 1, report.last, 1201 + JUMP);
+	check_lost_end(fresh, report.last, 1200);
 	CHECK_OK(grow(fresh, 1, 10, 10), &err);
 	CHECK_OK(work_on(fresh, &push_ship), &err);
-	same_rows(fresh, 1);
+	same_rows(fresh, 1201 + JUMP);
 	log_done();
 }
 
