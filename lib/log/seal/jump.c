@@ -7,6 +7,7 @@
 #include <xxhash.h>
 
 #include "log/reader.h"
+#include "log/seal/seal.h"
 #include "log/times.h"
 
 #define STATE_FILE "clock.state"
@@ -76,13 +77,22 @@ struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now
 	return now;
 }
 
-/* The last time at which the log is known to have been in use, as a reading of another boot. */
+/*
+ * The last time at which the log is known to have been in use, as a reading of another boot. Unsealed
+ * rows count only if there are no others, because they may have the same wrong clock as this run.
+ */
 static struct sc_jump estimate(struct sc_log *log, int64_t last_run_us, int64_t now_us)
 {
-	int64_t known_us = MAX(last_run_us, sc_settings_of(log)->created_us), append_us;
+	int64_t known_us = MAX(last_run_us, sc_settings_of(log)->created_us), append_us = 0;
+	struct sc_sealed *segments = NULL;
+	size_t count = 0;
 
-	if (sc_log_idle_since(log, &append_us, NULL) == 0)
-		known_us = MAX(known_us, append_us);
+	if (sc_log_list_segments(log, &segments, &count, NULL) == 0 && count)
+		append_us = segments[count - 1].last_us;
+	else
+		(void)sc_log_idle_since(log, &append_us, NULL);
+	free(segments);
+	known_us = MAX(known_us, append_us);
 	known_us = MIN(known_us, now_us);
 	return (struct sc_jump){ .clock_us = known_us, .trusted_us = known_us };
 }
