@@ -219,7 +219,8 @@ class Stream:
                  "archive.json", "archive-list.json", "archive.state",
                  "index.mdb", "index.mdb-lock", "index.state", "index.lock",
                  ".spare.log.json", ".spare.1", ".spare.2",
-                 "seal.lock", "watch.lock", "identity"}
+                 "seal.lock", "watch.lock", "identity",
+                 "clock.state", "scrub-local.state", "scrub-archive.state"}
         check(rest <= known, self.name, "has files left over:", sorted(rest - known))
         check(len(segments) == info["segments"] and sum(segments.values()) == info["segment_bytes"], self.name, "has", segments,
               "and says", info)

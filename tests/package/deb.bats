@@ -171,6 +171,7 @@ start_mocks() {
 	follow 'TEST THE BACKUP'
 	[[ $(grep -c '^\[[0-9]*,{"event_ts"' block.out) == 2 ]]
 	follow 'TEST THE BACKUP'
+	follow 'Repair a damaged file'
 
 	follow MONITOR
 	has block.out OK
