@@ -139,9 +139,13 @@ int run_source(const void *given, char *const *operands, struct sc_err *err)
 
 int run_reindex(const void *given, char *const *operands, struct sc_err *err)
 {
+	struct sc_log *log = NULL;
 	int rc = sc_log_reindex(operands[0], err);
 
 	(void)given;
+	if (rc == 1 && sc_log_open(operands[0], SC_LOG_READ, &log, NULL) == 0)
+		sc_damage_hint_unsealed(log);
+	sc_log_close(log);
 	if (rc == 1)
 		sc_say(SC_WARNING,
 		       "log '%s': rows are missing because files are absent or damaged; the log "

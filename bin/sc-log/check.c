@@ -71,6 +71,7 @@ static void audit(struct sc_log *log, struct health *h)
 		sc_err_clear(&h->audit);
 	/* Only a leader's sc-seal can tell another log's rows from those that its replica has yet to get. */
 	if (rc == 1 && h->archive.problem != SC_CAUSE_LOST &&
+	    h->archive.problem != SC_CAUSE_OUTDATED_LIMITS &&
 	    !(sc_log_store(log) && h->archive.problem == SC_CAUSE_AHEAD))
 		h->archive.problem = SC_CAUSE_NONE;
 	if (rc < 0)

@@ -108,8 +108,8 @@ static void words(const struct sc_round *r, const struct sc_round_step *d, char 
 		break;
 	case SC_ROUND_LOST:
 		snprintf(text, WORDS_MAX,
-			 "rows %llu to %llu are lost from both the archive and the log%s",
-			 (ull)s->first, (ull)s->last,
+			 "%srows %llu to %llu are lost from both the archive and the log%s",
+			 d->partly ? "the unreadable ones of " : "", (ull)s->first, (ull)s->last,
 			 !r->o->accept_loss ? ""
 			 : r->o->dry_run    ? "; would accept the loss"
 					    : "; accepting the loss");

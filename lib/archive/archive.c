@@ -179,7 +179,7 @@ static bool read_claim(struct sc_archive *archive, struct sc_archive_epoch *ret_
 	struct sc_err ignored;
 	bool found;
 
-	*ret_epoch = (struct sc_archive_epoch){ .from_list = true };
+	*ret_epoch = (struct sc_archive_epoch){ .needs_rewrite = true };
 	found = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, NULL, &ignored) == 0 &&
 		sc_json_get_kind(&root, "claim", SC_JSON_OBJECT, &claim) &&
 		parse_epoch(&claim, ret_epoch);
@@ -200,6 +200,7 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	if (rc == 0 && !parse_epoch(&root, &now))
 		rc = sc_archive_invalid(archive, SC_ARCHIVE_EPOCH, "it is not a valid epoch record",
 					&why);
+	now.needs_rewrite = rc == 0 && !sc_meta_has_checksum(&root);
 	sc_bytes_done(&text);
 	if ((rc == SC_E_DATA || rc == SC_E_NOLOG) && read_claim(archive, &now)) {
 		sc_archive_note_bad(archive, SC_FILE_EPOCH, &why);
@@ -297,7 +298,8 @@ static int read_named(struct sc_archive *archive, bool partial, struct found *fo
 		return rc;
 	}
 	/* It first appears after the first upload, so only the owner can miss it. */
-	if (rc == SC_E_DATA || (archive->role == SC_ROLE_OWNER && archive->record.end))
+	if (rc == SC_E_DATA ||
+	    (archive->role == SC_ROLE_OWNER && archive->record.end && !archive->starts_anew))
 		sc_archive_note_bad(archive, SC_FILE_LIST, &why);
 	found->named.count = 0;
 	found->no_list = true;

@@ -114,6 +114,8 @@ int sc_archive_blocks_damaged(const struct sc_archive_blocks *b, const char *wha
 	sc_err_field_str(err, "file", b->name);
 	sc_err_field_u64(err, "position", b->pos);
 	sc_err_field_u64(err, "last_good", b->last_good);
+	if (b->last_good < b->item.last)
+		sc_err_range(err, b->last_good + 1, b->item.last);
 	return SC_E_DATA;
 }
 

@@ -80,7 +80,7 @@ struct sc_archive_epoch {
 	struct sc_archive_burn burns[SC_ARCHIVE_BURNS_MAX]; /* ascending, apart */
 	size_t burn_count;
 	char etag[SC_STORE_ETAG_SIZE];
-	bool from_list;           /* epoch.json is damaged or missing, and list.json stood in */
+	bool needs_rewrite;       /* epoch.json has no checksum, or list.json stood in for it */
 };
 
 /* The objects that describe an archive. */
@@ -351,6 +351,7 @@ bool sc_archive_has_newer_limits(const struct sc_archive *archive);
 void sc_archive_suspect(struct sc_archive *archive, const struct sc_archive_item *item, const struct sc_err *err);
 /* Reads all of ITEM, and notes it if it is damaged (SC_E_DATA) or missing (SC_E_NOLOG). */
 int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item item, struct sc_err *err);
+int sc_archive_note_damaged(struct sc_archive *archive, const struct sc_archive_item *item, struct sc_err *err);
 
 /* archive_writer.c */
 /* The object with exactly the offsets of SEGMENT, or NULL. */

@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 
 #include "archive/archive_internal.h"
 #include "base/file.h"
@@ -42,6 +43,7 @@ static int copy_object(const struct move *m, const char *name, bool replace, str
 static int copy_objects(const struct move *m, struct sc_err *err)
 {
 	const struct sc_archive *from = m->from;
+	struct sc_archive_epoch epoch = from->epoch;
 	size_t skip = strlen(from->prefix);
 	char key[SC_ARCHIVE_KEY];
 	int rc = sc_store_check_conditions(sc_archive_writable(m->to), m->to->prefix, err);
@@ -62,7 +64,10 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 	if (rc == 0 && m->end == UINT64_MAX &&
 	    from->listed_next) /* it is the record of lost rows */
 		rc = copy_object(m, SC_ARCHIVE_LIST, true, err);
-	return rc < 0 ? rc : sc_archive_write_epoch(m->to, &from->epoch, err);
+	/* What has expired there after the fork was never this log's. */
+	if (epoch.floor >= m->end)
+		epoch.floor = MIN(epoch.floor, sc_settings_of(from->log)->floor.offset);
+	return rc < 0 ? rc : sc_archive_write_epoch(m->to, &epoch, err);
 }
 
 /* Opens the recorded archive, whoever owns it now. */

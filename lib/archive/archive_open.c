@@ -118,7 +118,7 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 		rc = sc_archive_check_apart(archive, err);
 	if (rc == 0)
 		rc = sc_archive_load_record(archive, log, err);
-	if (rc == SC_E_DATA && how & SC_ARCHIVE_NO_RECORD && !sc_log_store(log)) {
+	if (rc == SC_E_DATA && how & SC_ARCHIVE_NO_RECORD) {
 		sc_archive_record_done(&archive->record);
 		archive->relocated = false;
 		rc = 0;

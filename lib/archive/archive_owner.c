@@ -150,7 +150,7 @@ int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_e
 	if (rc < 0)
 		return rc;
 	archive->epoch = *now;
-	archive->epoch.from_list = false;
+	archive->epoch.needs_rewrite = false;
 	sc_archive_note_written(archive, SC_FILE_EPOCH);
 	memcpy(archive->epoch.etag, info.etag, sizeof(info.etag));
 	return 0;

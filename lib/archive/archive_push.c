@@ -297,9 +297,9 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	int rc = 0;
 
 	err = err ? err : &own;
-	if (writes && archive->epoch.from_list)
+	if (writes && archive->epoch.needs_rewrite)
 		rc = sc_archive_fence(archive, err);
-	if (rc == 0 && writes && archive->epoch.from_list)
+	if (rc == 0 && writes && archive->epoch.needs_rewrite)
 		rc = sc_archive_write_epoch(archive, &archive->epoch, err);
 	if (rc == 0)
 		rc = sc_archive_put_log(archive, writes, err);

@@ -11,6 +11,7 @@
  * object may begin with rows that were read already; one that is gone is in a segment by now. There
  * are such blocks between two segments, too, where the log gave up rows before they were sealed.
  */
+#include <sys/param.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -141,6 +142,14 @@ int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t 
 			sc_run_truncate(&run, end);
 			rows += run.rows;
 			from = run.rows ? run.last + 1 : from;
+		}
+		/* Its offsets stand in. If they have a gap, the count is too high, and matches nothing. */
+		if (rc == SC_E_DATA) {
+			uint64_t next = MIN(ships->items[j].last + 1, end);
+
+			rows += next - MIN(MAX(from, ships->items[j].first), next);
+			from = MAX(from, next);
+			rc = 0;
 		}
 		sc_archive_blocks_close(blocks);
 	}

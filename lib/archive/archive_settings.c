@@ -196,6 +196,27 @@ static int put_both(struct sc_archive *archive, const struct stored *s, struct s
 	return rc;
 }
 
+/* A change of one tier on a copy makes its limits for the other tier the newest too. */
+static void warn_of_stricter(const struct sc_archive *archive, const struct stored *s)
+{
+	const struct sc_settings *ours = sc_settings_of(archive->log);
+	struct sc_err warning;
+	uint64_t epoch = 1;
+
+	if (!s->text.len || !archive->warn || sc_log_store(archive->log))
+		return;
+	sc_json_get_u64(&s->root, "epoch", &epoch);
+	if (epoch == archive->record.epoch || sc_archive_has_newer_limits(archive) ||
+	    sc_retention_keeps_all_of(&ours->retention, &archive->retention))
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "replacing the retention limits of",
+		   "those of this log are later, and may keep fewer rows than its former owner's");
+	sc_err_on(&warning, "archive", archive->url);
+	sc_err_next(&warning, "check them with: sc-log info %s",
+		    SC_WORD(sc_log_path(archive->log)));
+	archive->warn(&warning);
+}
+
 /* SC_E_BUSY: somebody replaced it between the comparison and the write. */
 static int put_once(struct sc_archive *archive, bool write, struct sc_err *err)
 {
@@ -205,8 +226,10 @@ static int put_once(struct sc_archive *archive, bool write, struct sc_err *err)
 
 	if (rc == 0 && write)
 		rc = sc_log_reload(archive->log, err);
-	if (rc >= 0 && write)
+	if (rc >= 0 && write) {
+		warn_of_stricter(archive, &s);
 		rc = make_text(archive, &ours, err);
+	}
 	if (rc == 0 && write &&
 	    (s.is_copy || !sc_span_equal(sc_bytes_span(&s.text), sc_bytes_span(&ours))))
 		rc = put_both(archive, &s, sc_bytes_span(&ours), err);

@@ -65,6 +65,8 @@ static int matches_offline(struct sc_archive *archive, const struct sc_archive_i
 
 	sc_archive_key(archive, item, key);
 	rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
+	if (rc == SC_E_DATA)
+		return sc_archive_note_damaged(archive, item, err);
 	return rc < 0 ? rc : 1;
 }
 
@@ -142,11 +144,31 @@ static uint64_t read_log(struct sc_log *log, uint64_t from, uint64_t end)
 	return MIN(from, end);
 }
 
+/* A log may keep rows for longer than its archive. Damage that the operator has accepted is passed. */
+static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
+{
+	struct sc_damage damage = { .hash = 0 };
+	int rc = sc_damage_read(r->log, &damage, err);
+	uint64_t at = r->first, from;
+
+	do {
+		from = sc_ranges_reach(&damage.accepted, at);
+		at = read_log(r->log, from, r->next);
+	} while (at < r->next && sc_damage_is_accepted(&damage, at, at + 1));
+	sc_damage_done(&damage);
+	if (at < r->next) /* objects go whole */
+		at = MIN(at, r->archive->items[sc_archive_item_of(r->archive, at)].first);
+	*ret_next = rc < 0 ? r->first : MAX(at, r->first);
+	return rc;
+}
+
 static int verify_remaining(const struct sc_removal *r, uint64_t from, uint64_t *ret_next,
 			    struct sc_err *err)
 {
 	*ret_next = from;
-	if (from == r->next || r->copy == SC_COPY_ARCHIVE)
+	if (r->copy == SC_COPY_ARCHIVE)
+		return verify_kept(r, ret_next, err);
+	if (from == r->next)
 		return 0;
 	if (r->copy == SC_COPY_STORE)
 		*ret_next = read_log(r->log, from, r->next);

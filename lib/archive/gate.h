@@ -35,7 +35,7 @@ bool sc_limits_are_fresh(const struct sc_limits *limits);
 enum sc_copy {
 	SC_COPY_LOCAL,   /* the log's; the archive's segments remain */
 	SC_COPY_TRIMMED, /* the same, but shipped pieces count too */
-	SC_COPY_ARCHIVE, /* the archive's; no other counts, because the log then counts them as expired */
+	SC_COPY_ARCHIVE, /* the archive's; a last copy, since the log then counts them as expired, but its own is read */
 	SC_COPY_SPARE,   /* objects whose rows the caller has found in the archive's segments */
 	SC_COPY_STORE,   /* a store's commits; the log remains, and has passed this gate for older rows */
 };

@@ -52,7 +52,7 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err)
 	snprintf(record->url, sizeof(record->url), "%s", archive->url);
 	rc = sc_archive_record_write(archive->log, record, err);
 	if (rc == 0)
-		archive->unsaved = archive->relocated = false;
+		archive->unsaved = archive->relocated = archive->record.unchecked = false;
 	return rc;
 }
 
@@ -74,8 +74,8 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	rc = sc_holdings_add(archive, 1, archive->epoch.floor, err);
 	for (size_t i = 0; rc == 0 && i < unseen->count; i++)
 		rc = sc_ranges_add(&lost, unseen->items[i].first, unseen->items[i].last + 1, err);
-	archive->unsaved |= archive->relocated || start != record->start || end != record->end ||
-			    lost.count != record->lost.count ||
+	archive->unsaved |= archive->relocated || record->unchecked || start != record->start ||
+			    end != record->end || lost.count != record->lost.count ||
 			    (lost.count && memcmp(lost.items, record->lost.items,
 						  lost.count * sizeof(*lost.items)) != 0);
 	sc_ranges_done(&record->lost);

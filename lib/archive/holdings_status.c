@@ -35,6 +35,9 @@ void sc_archive_status_save(const struct sc_archive *archive)
 	now[SHIPPED_NEXT] = ships->count ? ships->items[ships->count - 1].last + 1 : 0;
 	now[BYTES] = archive->window ? 0 : state.file_bytes + state.shipped_bytes;
 	now[PROBLEM] = archive->unseen.count;
+	if (!now[PROBLEM] && archive->role == SC_ROLE_OWNER && !sc_log_store(archive->log) &&
+	    sc_archive_has_newer_limits(archive))
+		now[PROBLEM] = (uint64_t)SC_CAUSE_OUTDATED_LIMITS << CAUSE_SHIFT;
 	read_state(archive->log, &archive->record, saved);
 	if (memcmp(now, saved, sizeof(now)) != 0)
 		sc_log_write_hint(archive->log, STATE_FILE, archive->record.owner, now, NUMBERS);
@@ -165,6 +168,9 @@ const char *sc_archive_problem(const struct sc_archive_status *status)
 		return "the archive has lost rows";
 	case SC_CAUSE_DAMAGED:
 		return "the archive has a damaged object";
+	case SC_CAUSE_OUTDATED_LIMITS:
+		return "the archive records other retention limits, until sc-log migrate confirms "
+		       "some";
 	case SC_CAUSE_RENAMED:
 		return "the archive has the log's former name";
 	case SC_CAUSE_ARCHIVE_MISSING:

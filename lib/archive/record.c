@@ -46,11 +46,13 @@ int sc_archive_record_parse(const struct sc_log *log, struct sc_span text,
 	int rc;
 
 	sc_archive_record_done(record);
-	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT)
+	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT ||
+	    !sc_meta_is_intact(text, &root))
 		return SC_E_DATA;
 	if (sc_meta_text(&root, "stream_id", id, sizeof(id)) &&
 	    strcmp(id, sc_log_stream_id(log)) != 0)
 		return 0;
+	record->unchecked = !sc_meta_has_checksum(&root);
 	if (!sc_json_get_text(&root, "archive", record->url, sizeof(record->url)) ||
 	    !strchr(record->url, '/'))
 		return SC_E_DATA;
@@ -101,6 +103,7 @@ int sc_archive_record_text(const struct sc_log *log, const struct sc_archive_rec
 	if (record->lost.count)
 		sc_ranges_put(&record->lost, &w, "lost");
 	sc_ranges_put(&record->held, &w, "held");
+	sc_meta_put_checksum(&w, out);
 	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot record the archive") : 0;
 }
 
@@ -116,12 +119,14 @@ static int read_file(const struct sc_log *log, const char *name, const char *rem
 	rc = sc_read_file(path, &text, err);
 	if (rc == 0)
 		rc = sc_archive_record_parse(log, sc_bytes_span(&text), record, err);
+	/* A record that names another stream is damaged: the log must not pass for an unarchived one. */
+	if (rc == 0 && !record->url[0])
+		rc = SC_E_DATA;
 	sc_bytes_done(&text);
 	if (rc == SC_E_DATA) {
 		sc_err_set(err, rc, "cannot read", "it is not a valid archive record");
 		sc_err_on(err, "file", path);
-		sc_err_next(err, "replace the file with an intact copy, or remove it and run %s",
-			    remedy);
+		sc_err_next(err, "replace the file with an intact copy, or %s", remedy);
 	}
 	if (rc == SC_E_NOLOG)
 		sc_err_clear(err);
@@ -131,7 +136,8 @@ static int read_file(const struct sc_log *log, const char *name, const char *rem
 int sc_archive_shared_read(const struct sc_log *log, struct sc_archive_record *record,
 			   struct sc_err *err)
 {
-	return read_file(log, SC_ARCHIVE_SHARED, "sc-log replicate --once", record, err);
+	return read_file(log, SC_ARCHIVE_SHARED, "remove it and run sc-log replicate --once",
+			 record, err);
 }
 
 /* Machines may mount one archive at different paths, so only a change of the store's URL counts. */
@@ -155,7 +161,7 @@ int sc_archive_record_read(const struct sc_log *log, struct sc_archive_record *r
 			   struct sc_err *err)
 {
 	struct sc_archive_record shared = { .epoch = 0 };
-	int rc = read_file(log, SC_ARCHIVE_RECORD, "sc-seal --archive with --take-over once",
+	int rc = read_file(log, SC_ARCHIVE_RECORD, "run sc-seal --archive with --take-over once",
 			   record, err);
 
 	if (rc == 0)

@@ -27,6 +27,7 @@ struct sc_archive_record {
 	uint64_t epoch;        /* of this log's claim; 0: it has never owned the archive */
 	uint64_t seen_epoch;   /* the archive's, when this log last checked it as an observer */
 	uint64_t backup_next;  /* in a backup: its next offset when it was made; otherwise 0 */
+	bool unchecked;        /* a release wrote it, without a checksum */
 	bool pending;          /* that claim may not have reached the archive */
 	uint64_t start;        /* its first offset when that was last seen, for reports; 0: unknown */
 	uint64_t end;          /* after the last row that was seen in a segment there */

@@ -32,6 +32,13 @@ static int read_segment(struct sc_archive *archive, struct sc_archive_item *item
 	return rc;
 }
 
+int sc_archive_note_damaged(struct sc_archive *archive, const struct sc_archive_item *item,
+			    struct sc_err *err)
+{
+	archive->outdated |= !item->piece && !sc_archive_observes(archive);
+	return sc_archive_append(&archive->damaged, item, err);
+}
+
 int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item item,
 			   struct sc_err *err)
 {
@@ -46,14 +53,14 @@ int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item it
 	archive->outdated |= rc == SC_E_NOLOG && !item.unseen;
 	if (rc == 0 || !sc_damage_caused(err))
 		return rc;
-	archive->outdated |= !item.piece && !sc_archive_observes(archive);
-	rc = sc_archive_append(&archive->damaged, &item, err);
+	rc = sc_archive_note_damaged(archive, &item, err);
 	return rc < 0 ? rc : SC_E_DATA;
 }
 
 /* As sc_archive_verify_at, but only if the object begins below END. */
 static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t end,
-			uint64_t *ret_next, uint64_t *ret_bytes, struct sc_err *err)
+			struct sc_damage *damage, uint64_t *ret_next, uint64_t *ret_bytes,
+			struct sc_err *err)
 {
 	struct sc_archive_item item;
 	int rc = sc_archive_widen(archive, offset, err);
@@ -65,16 +72,18 @@ static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t en
 	*ret_next = item.last + 1;
 	*ret_bytes = item.bytes;
 	rc = sc_archive_verify_item(archive, item, err);
+	if (rc == 0 && damage)
+		return sc_ranges_remove(&damage->accepted, item.first, item.last + 1, err);
 	if (rc == SC_E_DATA || rc == SC_E_NOLOG ||
 	    (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
 		rc = 0;
 	return rc;
 }
 
-int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t *ret_next,
-			 uint64_t *ret_bytes, struct sc_err *err)
+int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, struct sc_damage *damage,
+			 uint64_t *ret_next, uint64_t *ret_bytes, struct sc_err *err)
 {
-	return verify_below(archive, offset, UINT64_MAX, ret_next, ret_bytes, err);
+	return verify_below(archive, offset, UINT64_MAX, damage, ret_next, ret_bytes, err);
 }
 
 int sc_archive_relist(struct sc_archive *archive, struct sc_err *err)
@@ -117,7 +126,8 @@ int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archi
 
 	archive->suspects = (struct sc_ranges){ .items = NULL };
 	for (const struct sc_offsets *range; rc == 0 && (range = sc_ranges_find(&suspects, at));) {
-		rc = verify_below(archive, MAX(at, range->first), range->next, &at, &bytes, err);
+		rc = verify_below(archive, MAX(at, range->first), range->next, NULL, &at, &bytes,
+				  err);
 		at = MIN(at, range->next);
 		if (rc == 0 && options->progress && !options->progress(options->arg, 0, 0))
 			rc = sc_err_set(err, SC_E_TIMEOUT, "cannot verify", "stopped on request");

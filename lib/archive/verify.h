@@ -12,13 +12,13 @@
 #define SC_ARCHIVE_VERIFY_H
 
 #include "archive/archive.h"
-#include "log/format/ranges.h"
+#include "log/seal/damage.h"
 #include "log/seal/repair.h"
 
 /* Reads the object with the first row at or above OFFSET, unless it is offline. *RET_NEXT is the
- * offset after it, or UINT64_MAX if there is none. */
-int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t *ret_next, uint64_t *ret_bytes,
-			 struct sc_err *err);
+ * offset after it, or UINT64_MAX if there is none. If it is intact, DAMAGE no longer accepts its loss. */
+int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, struct sc_damage *damage, uint64_t *ret_next,
+			 uint64_t *ret_bytes, struct sc_err *err);
 /* Forgets the damage that the handle has found, and makes the objects at these offsets suspect. */
 int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets, struct sc_err *err);
 /* Reads the suspect objects, which include those that have failed a read or have the wrong size. */

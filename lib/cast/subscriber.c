@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "cast/stream_internal.h"
 #include "log/hole.h"
+#include "log/seal/damage.h"
 #include "json/line.h"
 #include "net/ws/frame.h"
 
@@ -152,6 +153,8 @@ static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 	struct sc_log_state state;
 	uint64_t next = rc == SC_E_DATA ? sc_hole_end(sub->stream->log, sub->want) : 0;
 
+	if (next)
+		sc_damage_hint(sub->stream->log, SC_RETAIN_LOCAL, sub->want, next);
 	if ((rc == SC_E_REFUSED || next) && sc_stream_replays_archive(sub->stream)) {
 		/* Retention passed the replay, or a file is missing: the archive may have the rows. */
 		sc_err_clear(err);

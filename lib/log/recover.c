@@ -68,8 +68,8 @@ static int refuse(struct scan *s, const char *kind, const char *path)
 {
 	sc_err_on(s->err, kind, path);
 	sc_err_next(s->err,
-		    "restore the file, or continue without its lost rows, of which sc-seal then "
-		    "fetches the archived ones: sc-log reindex %s",
+		    "restore the file; or give its lost rows up, except those that maintenance "
+		    "finds in the archive, and run: sc-log reindex %s",
 		    SC_WORD(s->log->path));
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }

@@ -49,11 +49,34 @@ struct sc_retention sc_retention_changed(struct sc_retention retention,
 	return retention;
 }
 
+static bool is_looser(uint64_t limit, uint64_t other)
+{
+	return !limit || (other && limit >= other);
+}
+
+bool sc_retention_keeps_all_of(const struct sc_retention *a, const struct sc_retention *b)
+{
+	for (size_t i = 0; i < SC_RETAIN_TIERS; i++) {
+		const struct sc_retention_tier *x = &a->tiers[i], *y = &b->tiers[i];
+
+		/* Unrecorded limits are those of some command line, which may have none or any. */
+		if ((y->recorded && !x->recorded) ||
+		    !is_looser((uint64_t)x->keep.age_us, (uint64_t)y->keep.age_us) ||
+		    !is_looser(x->keep.bytes, y->keep.bytes) ||
+		    !is_looser(x->keep.rows, y->keep.rows))
+			return false;
+	}
+	return true;
+}
+
 bool sc_retention_supersedes(const struct sc_retention *theirs, int64_t theirs_us,
 			     const struct sc_retention *ours, int64_t ours_us)
 {
 	bool ever_recorded = theirs_us || !sc_retention_is_empty(theirs);
+	bool is_unordered = !ours_us || ours_us == theirs_us; /* releases write no stamp */
 
+	if (is_unordered && sc_retention_keeps_all_of(ours, theirs))
+		return false;
 	return ever_recorded && !sc_retention_same(theirs, ours) && theirs_us >= ours_us;
 }
 

@@ -42,7 +42,9 @@ int sc_log_limits(struct sc_log *log, struct sc_keep *local, struct sc_keep *arc
 bool sc_retention_is_empty(const struct sc_retention *retention);
 bool sc_retention_same(const struct sc_retention *a, const struct sc_retention *b);
 struct sc_retention sc_retention_changed(struct sc_retention retention, const struct sc_retention *change);
-/* Whether THEIRS differ from OURS, and their stamps do not show OURS to be the newer ones. */
+/* Whether A certainly keeps every row that B does. */
+bool sc_retention_keeps_all_of(const struct sc_retention *a, const struct sc_retention *b);
+/* Whether THEIRS differ from OURS and have the later stamp. If the stamps cannot tell, OURS must keep more. */
 bool sc_retention_supersedes(const struct sc_retention *theirs, int64_t theirs_us,
 			     const struct sc_retention *ours, int64_t ours_us);
 /* The stamp that follows STAMP_US, unless the clock is further. */

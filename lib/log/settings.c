@@ -300,13 +300,6 @@ static uint32_t hash_replica(const struct sc_replica_mark *mark)
 	return (uint32_t)XXH3_64bits_withSeed(mark->name, strlen(mark->name), hash);
 }
 
-static bool has_checksum(const struct sc_json *root)
-{
-	struct sc_json member;
-
-	return sc_json_get(root, "checksum", &member);
-}
-
 static bool scan_object(struct sc_span text, struct sc_json *ret_root)
 {
 	return sc_json_scan(sc_encoding_skip_bom(text), ret_root, NULL) == 0 &&
@@ -334,8 +327,8 @@ int sc_settings_parse(struct sc_span text, const char *name, struct sc_settings 
 	if (!sc_meta_is_intact(text, &root))
 		return refuse_checksum(name, err);
 	rc = read_members(&root, name, s, err);
-	if (rc == 0 && has_checksum(&root) && sc_json_get_u64(&root, "replica_hash", &hash) &&
-	    hash != hash_replica(&s->replica))
+	if (rc == 0 && sc_meta_has_checksum(&root) &&
+	    sc_json_get_u64(&root, "replica_hash", &hash) && hash != hash_replica(&s->replica))
 		return refuse_checksum(name, err);
 	return rc;
 }
@@ -377,7 +370,7 @@ static bool lacks_checksum(const struct stored *f)
 {
 	struct sc_json root;
 
-	return scan_object(sc_bytes_span(&f->text), &root) && !has_checksum(&root);
+	return scan_object(sc_bytes_span(&f->text), &root) && !sc_meta_has_checksum(&root);
 }
 
 /* A mistake in a deliberate edit is no damage: the copy has the settings that were not wanted. */

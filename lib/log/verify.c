@@ -197,8 +197,8 @@ static int check_tie(struct verify *v, const struct sc_tier *tier)
 
 	if (!v->chain.begun)
 		return 0;
-	if (tie->rows_before > v->chain.rows ||
-	    (tie->rows_before == v->chain.rows && tie->bytes_before != v->chain.bytes))
+	/* The bytes before it are an estimate if it was repaired after its rows had been given up. */
+	if (tie->rows_before > v->chain.rows)
 		return segment_damaged(v, tier, "its counters do not match the preceding data");
 	/* or it was made of files that were read before it was, and of more */
 	if (tie->rows_before == v->chain.rows && !sc_hash_same(&tie->before, &v->chain.hash))

@@ -140,7 +140,11 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 			       : repair(r, offset, *ret_next, &why, err);
 	if (rc < 0)
 		*err = why;
-	return MIN(rc, 0);
+	/* A file was put back, so later damage to it is news. */
+	return rc == 1 ? sc_ranges_remove(&r->target->damage.accepted,
+					  MAX(offset, sc_settings_of(r->target->log)->floor.offset),
+					  *ret_next, err)
+		       : MIN(rc, 0);
 }
 
 bool sc_heal_suspect(struct sc_round *r, const struct sc_err *err)
@@ -206,7 +210,8 @@ static int scrub_tier(struct sc_round *r, struct sc_archive *archive, uint64_t n
 	sc_scrub_begin(&scrub);
 	while (rc >= 0 && (!scrub.period_us || sc_mono_us() - begun_us < budget_us(r, &scrub)) &&
 	       sc_round_progress(r, done, scrub.bytes) && (at = sc_scrub_due(&scrub))) {
-		rc = archive ? sc_archive_verify_at(archive, at, &next, &bytes, err)
+		rc = archive ? sc_archive_verify_at(archive, at, &r->target->damage, &next, &bytes,
+						    err)
 			     : heal_file(r, at, &next, &bytes, err);
 		if (rc < 0)
 			break;
@@ -227,8 +232,9 @@ static int scrub_log(struct sc_round *r, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_log_usage(r->target->log, &usage, err);
+	/* An active journal without rows is at the next offset. */
 	return rc < 0 ? rc
-		      : scrub_tier(r, NULL, state.next_offset,
+		      : scrub_tier(r, NULL, state.next_offset + 1,
 				   usage.journal_bytes + usage.segment_bytes, err);
 }
 
@@ -260,6 +266,7 @@ static int accept(struct sc_round *r, int tier, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < found->count; i++)
 		sc_round_note(r, (struct sc_round_step){
 					 .act = SC_ROUND_LOST,
+					 .partly = true,
 					 .segment = { .first = found->items[i].first,
 						      .last = found->items[i].next - 1 } });
 	if (rc == 0)
@@ -373,11 +380,14 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 			    "the rows, run sc-seal here with --archive and --take-over",
 			    r->view.host);
 	else
-		sc_err_next(
-			err,
-			"no other copy was found; put back an intact file, or give its unreadable "
-			"rows up with: sc-seal %s --accept-loss",
-			SC_WORD(r->target->path));
+		sc_err_next(err,
+			    "%sput back an intact file, or give its unreadable "
+			    "rows up with: sc-seal %s --accept-loss",
+			    sc_log_store(r->target->log)
+				    ? "if the store or another replica has them, move this replica "
+				      "away and replicate again; otherwise "
+				    : "no other copy was found; ",
+			    SC_WORD(r->target->path));
 	if (!err->cause)
 		sc_err_cause(err, SC_CAUSE_DAMAGED);
 }

@@ -396,3 +396,143 @@ with_bad_sector() {
 	run -65 --separate-stderr sc-catchup t
 	[[ -z $output ]]
 }
+
+@test "a damaged archive record stops retention, until a takeover replaces it" {
+	add 1 1000
+	for first in 1001 2001; do
+		seq "$first" $((first + 999)) | sc-log append -q t
+		sc-seal t --force
+	done
+	cp t/archive.json intact
+	for change in 's/"stream_id":"./"stream_id":"x/' 's/1001]/7001]/' 's/"stream_id":"./"stream_id":"x/; s/"checksum"/"other"/'; do
+		sed "$change" intact >t/archive.json
+		run -65 sc-seal t --keep-rows 1
+		run ! sc-log check t
+	done
+	sc-seal t --archive A --take-over --jump 0
+	whole 3000
+}
+
+@test "the owner adds checksums to what a release has written" {
+	three
+	for file in t/archive.json A/t/epoch.json; do
+		jq 'del(.checksum)' "$file" >plain
+		mv plain "$file"
+	done
+	sc-seal t --archive A
+	jq -se 'all(.checksum)' t/archive.json A/t/epoch.json
+}
+
+@test "an object expires only after the local copy that outlives it was read" {
+	add 1 1000
+	flip "$(segment t 1)"
+	add 1001 2000 --keep-archive 1K --scrub none
+	[[ -e $(segment A/t 1) ]]
+	fails_check damage
+	sc-seal t --archive A --keep-archive 1K
+	[[ ! -e $(segment A/t 1) ]]
+	has_rows t 2000
+}
+
+@test "a partial restore keeps the objects after a damaged one, and the loss stays a loss" {
+	add 1 1000
+	for first in 1001 1031 1061; do
+		seq "$first" $((first + 29)) | sc-log append -q t
+		sc-seal t --archive A --ship
+	done
+	flip A/t/journal/*1001-* 300
+	rm -r t
+	sc-log restore t --archive A --partial
+	seq 1091 1100 | sc-log append -q t
+	sc-seal t --archive A --force
+	for place in t A/t; do
+		run -65 --separate-stderr sc-catchup "$place" --json
+		reported '.first == 1001'
+		sc-catchup "$place" --from 1031 --payload | cmp - <(seq 1031 1100)
+	done
+}
+
+@test "a partial restore gets past a damaged or missing newest segment" {
+	three
+	rm -r t
+	mv A intact
+	for harm in flip rm 'truncate -s 100'; do
+		rm -rf t A
+		cp -a intact A
+		$harm "$(segment A/t 2001)"
+		run -65 sc-log restore t --archive A
+		sc-log restore t --archive A --partial
+		echo 3001 | sc-log append -q t
+		run -65 --separate-stderr sc-catchup t --json
+		[[ ${#lines[@]} == 2000 ]]
+		reported '.first == 2001'
+		cp "$(segment intact/t 2001)" A/t/sealed
+		sc-seal t --archive A --force --scrub 0
+		sc-log verify t
+		has_rows A/t 3001
+		sc-log check t
+	done
+}
+
+@test "damage counts again once an accepted file was put back" {
+	three
+	sc-seal t --keep-rows 1
+	file=$(segment A/t 1001)
+	cp "$file" intact
+	flip "$file"
+	run -65 sc-seal t --scrub 0
+	sc-seal t --accept-loss
+	cp intact "$file"
+	sc-seal t --scrub 0
+	flip "$file"
+	run -65 sc-seal t --scrub 0
+	fails_check damage
+}
+
+@test "the next run fetches shipped rows that reindex has given up" {
+	add 1 1000
+	seq 1001 1030 | sc-log append -q t
+	seq 1031 1060 | sc-log append -q t
+	sc-seal t --archive A --ship
+	journal=$(echo t/journal/*)
+	flip "$journal" "$(grep -abo '\[1015,' "$journal" | cut -d: -f1)"
+	rm t/index.mdb
+	run -1 sc-log reindex t
+	sc-seal t --archive A
+	sc-log read t --payload | cmp - <(seq 1060)
+}
+
+@test "damage that a subscriber meets is repaired by the next run" {
+	three
+	flip "$(segment t 1001)"
+	serve server --listen :0 t
+	run -79 sc-sub "ws://127.0.0.1:$port/t" --start earliest --until-end
+	fails_check damage
+	sc-seal t --scrub none
+	sc-sub "ws://127.0.0.1:$port/t" --start earliest --until-end --payload | cmp - <(seq 3000)
+}
+
+@test "a backup of a damaged log, and a log without its journals, name their remedies" {
+	three
+	rm "$(segment t 1001)"
+	run -65 --separate-stderr sc-log backup t old/t --json
+	follow 'sc-seal' 's/;.*//'
+	sc-log backup t old/t
+	rm -r t/journal
+	run -65 --separate-stderr sc-log reindex t --json
+	follow 'mkdir'
+	add 3001 4000
+	whole 4000
+}
+
+@test "a forked log moves away from an archive in which all its rows have expired" {
+	add 1 1000
+	cp -a t old
+	add 1001 2000
+	add 2001 3000 --keep-archive 1K
+	rm -r t
+	mv old t
+	mkdir B
+	sc-seal t --archive B --move-archive
+	has_rows B/t 1000
+}

@@ -173,3 +173,44 @@ outdate() { # COMMAND that copies t to old/t
 	sc-seal t --archive A --keep-archive 1ms
 	sc-log check t
 }
+
+# as_release JQ: change log.json as a release does, which writes neither a stamp nor a checksum.
+as_release() {
+	jq "del(.checksum, .retention_us) | $1" t/log.json >log.json
+	mv log.json t/log.json
+	rm t/log.json.0.tmp
+}
+
+@test "a limit that a release has raised reaches the archive, and a lowered one fails the check" {
+	sc-log create t --keep-archive 30d
+	three
+	as_release '.retention.archive = {}'
+	sc-seal t --archive A
+	jq -e '.retention.archive == {}' A/t/log.json
+	as_release '.retention.archive.age_us = 1e12'
+	sc-seal t --archive A
+	fails_check archive
+	sc-log migrate t --keep-archive 30d
+	sc-seal t --archive A
+	sc-log check t
+}
+
+@test "a row with the same wrong clock does not vouch for a first run" {
+	three
+	rm -r t
+	sc-log restore t --archive A
+	echo 3001 | in_days 365 sc-log append -q t
+	in_days 365 sc-seal t --archive A --keep-local 7d --keep-archive 90d
+	has_rows t 3001
+}
+
+@test "a takeover that tightens the archive's limits warns" {
+	sc-log create t --keep-archive 30d
+	three
+	sc-log restore c/t --archive A --copy
+	sc-log migrate t --keep-archive forever
+	sc-seal t --archive A
+	sc-log migrate c/t --keep-local 1d
+	run -0 sc-seal c/t --archive A --take-over
+	[[ $output == *'may keep fewer rows'* ]]
+}

@@ -141,7 +141,8 @@ stamp() { jq '.retention_us // 0' "$1/t/log.json"; }
 # Gives the archive record of node $1 a stamp that is far ahead of the clock.
 seen_ahead() {
 	sc-seal "$1/t" --archive ar
-	sed -i 's/^"epoch":/"retention_us":8000000000000000,&/' "$1/t/archive.json"
+	jq 'del(.checksum) | .retention_us = 8000000000000000' "$1/t/archive.json" >edited
+	mv edited "$1/t/archive.json"
 }
 
 @test "every migration that names limits stamps them, above the archive's stamp" {

@@ -24,9 +24,12 @@ static void field(struct sc_err *err, const struct sc_refusal *r, unsigned bit, 
 static void explain_lost(const struct sc_refusal *r, const char *tried, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, tried,
-		   "offsets %llu to %llu are lost: the server has no copy of them (evicted)",
+		   "offsets %llu to %llu are lost: the server cannot read them (evicted)",
 		   (unsigned long long)r->offset, (unsigned long long)r->earliest - 1);
-	sc_err_next(err, "accept the loss with --from %llu", (unsigned long long)r->earliest);
+	sc_err_next(err,
+		    "if its log has an archive, retry after its next maintenance; otherwise accept "
+		    "the loss with --from %llu",
+		    (unsigned long long)r->earliest);
 	sc_err_range(err, r->offset, r->earliest - 1);
 }
 

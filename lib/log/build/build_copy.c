@@ -163,12 +163,18 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 
 	for (int i = 0; i < ATTEMPTS && rc == SC_E_NOLOG; i++)
 		rc = attempt(c, err);
+	if (rc == SC_E_NOLOG && sc_hole_read(c->from, s->floor, UINT64_MAX, err) == SC_E_DATA)
+		rc = SC_E_DATA;
+	if (rc == SC_E_DATA)
+		sc_err_next(err,
+			    "repair it first, and run: sc-seal %s --scrub 0; if its rows were "
+			    "given up, "
+			    "copy the directory while no program uses it",
+			    SC_WORD(c->from->path));
 	if (rc == SC_E_NOLOG) {
-		sc_err_set(err, SC_E_BUSY, "cannot copy",
-			   "one of its files is missing, or they keep being replaced");
+		sc_err_set(err, SC_E_BUSY, "cannot copy", "its files keep being replaced");
 		sc_log_err(c->from, err);
-		return sc_err_next(
-			err, "check it with sc-log verify, or try again while sc-seal is idle");
+		return sc_err_next(err, "try again while sc-seal is idle");
 	}
 	if (rc < 0)
 		return rc;

@@ -89,6 +89,13 @@ void sc_meta_put_checksum(struct sc_jsonw *w, const struct sc_bytes *out)
 	sc_jsonw_raw(w, NULL, checksum_of(sc_span_skip(sc_bytes_span(out), w->start), json));
 }
 
+bool sc_meta_has_checksum(const struct sc_json *root)
+{
+	struct sc_json stored;
+
+	return sc_json_get(root, "checksum", &stored);
+}
+
 bool sc_meta_is_intact(struct sc_span text, const struct sc_json *root)
 {
 	struct sc_span covered = sc_encoding_skip_bom(text);

@@ -45,6 +45,23 @@ int sc_ranges_add_all(struct sc_ranges *set, const struct sc_ranges *more, struc
 	return rc;
 }
 
+int sc_ranges_remove(struct sc_ranges *set, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	struct sc_ranges above = { .items = NULL };
+	int rc;
+
+	if (!sc_ranges_overlap(set, first, next))
+		return 0;
+	rc = sc_ranges_add_all(&above, set, err);
+	sc_ranges_clip(&above, next, UINT64_MAX);
+	if (rc == 0) {
+		sc_ranges_clip(set, 0, first);
+		rc = sc_ranges_add_all(set, &above, err);
+	}
+	sc_ranges_done(&above);
+	return rc;
+}
+
 void sc_ranges_clip(struct sc_ranges *set, uint64_t first, uint64_t next)
 {
 	size_t kept = 0;

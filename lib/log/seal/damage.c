@@ -164,6 +164,17 @@ int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct s
 	return 0;
 }
 
+void sc_damage_hint_unsealed(struct sc_log *log)
+{
+	struct sc_err why = { .first = 0 };
+	struct sc_state state;
+
+	if (sc_index_now(log, &state, NULL) == 0 &&
+	    sc_hole_read(log, MAX(state.sealed_next, state.floor), UINT64_MAX, &why) == SC_E_DATA &&
+	    why.first)
+		sc_damage_hint(log, SC_RETAIN_LOCAL, why.first, why.last + 1);
+}
+
 bool sc_damage_caused(const struct sc_err *err)
 {
 	return err->code == SC_E_DATA || sc_err_is_bad_sector(err);

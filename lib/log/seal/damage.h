@@ -30,6 +30,8 @@ void sc_damage_done(struct sc_damage *damage);
 bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint64_t next);
 /* Asks sc-seal to verify these offsets. Does nothing without write permission. */
 void sc_damage_hint(const struct sc_log *log, int tier, uint64_t first, uint64_t next);
+/* The same for the first rows of the journals that cannot be read, if any. */
+void sc_damage_hint_unsealed(struct sc_log *log);
 /* Whether a read failed because of the stored bytes: a checksum, or a bad sector. */
 bool sc_damage_caused(const struct sc_err *err);
 /*

@@ -574,6 +574,8 @@ static int begin(struct rewrite *w)
 	w->has_rows = true;
 	/* A trim into lost rows has estimated the floor's bytes. */
 	w->has_bytes = w->at.offset > floor->offset || !floor->rows || !found.lost.to.offset;
+	/* A partial restore has counted the lost rows, but not their bytes. */
+	w->has_bytes &= w->range->end.bytes > w->at.bytes;
 	rc = w->range->kind == SC_REWRITE_HOLE ? list_names(w)
 					       : read_links(w, w->range->first, true, &w->start);
 	if (rc == 0 && !w->end_tie.next)

@@ -80,10 +80,10 @@ TEST(notes)
 	write_note(id, "file:///srv/former name");
 	CHECK_INT(sc_archive_note_read(log, &note, &err), 1);
 	CHECK_STR(note.url, "file:///srv/former%20name");
-	/* of the log that was here before */
+	/* a record of another stream does not show that this one has no archive */
 	write_note("00000000-0000-4000-8000-000000000000", "s3://bkt/trades");
-	CHECK_INT(sc_archive_note_read(log, &note, &err), 1);
-	CHECK(!note.url);
+	CHECK_INT(sc_archive_note_read(log, &note, &err), SC_E_DATA);
+	CHECK_STR(note.url, "file:///srv/former%20name");
 	sc_archive_note_done(&note);
 	sc_log_close(log);
 	log_done();
