@@ -108,11 +108,12 @@ def restore_store(r: Refusal):
 
 def wait_for_clock(r: Refusal):
     def act() -> str:
-        r.world.true_time = r.world.latest_clock + 1
-        r.world.set_clock(r.world.true_time)
+        r.world.set_clock(0)
+        shell.pass_time(shell.latest_clock + 1 - shell.now)
         return ""
 
-    return r.world.latest_clock > r.world.shell.now and act
+    shell = r.world.shell
+    return shell.latest_clock > shell.now and act
 
 
 def retry(r: Refusal):
@@ -285,6 +286,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True
+    if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):
+        return True  # a hole in the archive
     return second.kind != first.kind and (second.result.status in (1, 74) or why in LACKING)
 
 

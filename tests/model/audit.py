@@ -121,7 +121,7 @@ def audit_check(world: World, log: Log) -> None:
     archive = world.archive(log.archive)
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
-    doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.latest_clock > world.shell.now
+    doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now
     if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
         return
     if failed:

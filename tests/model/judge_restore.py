@@ -54,7 +54,7 @@ class Restore(Judge, commands=("sc-log restore",)):
             self.expect_backup()
 
     def expect_backup(self) -> None:
-        backup, held = self.backup, self.world.local(self.backup)
+        command, backup, held = self.command, self.backup, self.world.local(self.backup)
         self.evidence.append(held)
         self.contents = contents(backup.path)
         found = causes.of_archive(self.world, backup, self.archive).all if self.path else set()
@@ -68,6 +68,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         # Rows below the archive's first cannot be compared. They get the warning that only the backup has them.
         strangers, first = held.rows - set(timeline(self.tip)), min((row.offset for row in self.archive.rows), default=0)
         self.causes.add("diverged", strangers, binding=any(row.offset >= first for row in strangers))
+        self.causes.add("diverged", later and command.has("--partial") and held.rows - self.archive.rows)  # they are in a hole
 
     def deleted_locally(self, rows: set[Row]) -> None:
         """A backup that is in place may be moved aside."""
@@ -117,7 +118,8 @@ class Restore(Judge, commands=("sc-log restore",)):
     def inherit(self, log: Log, backup: Log, result: Result) -> None:
         owed = backup.owed & set(log.history)
         left = self.backed_up - self.archive.rows - self.world.local(log).rows
-        if left & owed and not any("only in the backup" in str(message) for message in result.messages):
+        warned = result.status == 1 or any("only in the backup" in str(message) for message in result.messages)
+        if left & owed and not warned:
             self.fault("silent", f"did not warn that only the backup has the rows {spans(left & owed)}")
         log.owed |= owed - left
         if not self.later:

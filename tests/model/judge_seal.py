@@ -115,7 +115,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         """A size is satisfied by any number of segments."""
         now, born = self.world.shell.now, row.earliest
         if any(self.log.stamp(other) > now for other in self.log.history):
-            born = min(born, self.world.started)  # ages then come from the times of files
+            born = min(born, self.world.shell.started)  # ages then come from the times of files
         return self.command.has(option) and (not self.age(option) or now - born >= self.age(option))
 
     def within_limit(self, row: Row) -> bool:
@@ -187,7 +187,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         world, now, unsealed = self.world, self.world.shell.now, local.rows - local.sealed
         future = [row for row in unsealed if causes.is_future(world, self.log, row)]
         due = any(self.log.stamp(row) < now - SEAL_AGE for row in unsealed)
-        due = due or any(max(row.earliest, world.started) < now - HOUR for row in future)
+        due = due or any(max(row.earliest, world.shell.started) < now - HOUR for row in future)
         if unsealed and (due or self.command.has("--force")):
             self.fault("not-sealed", f"did not seal the rows {spans(unsealed)}")
         if self.command.has("--archive") and (not self.log.store or archive.owner == local.owner):

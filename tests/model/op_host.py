@@ -27,16 +27,14 @@ def fill_disk(world: World, log: Log) -> None:
 
 @operation(2)
 def wait(world: World, log: Log) -> None:
-    seconds = world.pick([2 * HOUR, 2 * DAY])
-    world.true_time += seconds
-    world.set_clock(world.shell.now + seconds)
+    world.shell.pass_time(world.pick([2 * HOUR, 2 * DAY]))
 
 
 @operation(2)
 def move_clock(world: World, log: Log) -> None:
     """A second call corrects it."""
-    wrong = world.shell.now == world.true_time
-    world.set_clock(world.true_time + wrong * world.pick([365 * DAY, 365 * DAY, -30 * DAY]))
+    wrong = not world.shell.skew
+    world.set_clock(wrong * world.pick([365 * DAY, 365 * DAY, -30 * DAY]))
     if not wrong and world.chance(0.6):
         correct_times(world, log)
 

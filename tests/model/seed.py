@@ -80,8 +80,7 @@ def run_step(world: World, plan: Plan, number: int) -> None:
     name = plan.steps[number - 1] if number <= len(plan.steps) else "recover"
     world.random.seed(f"{plan.seed} {number}")
     world.shell.note(f"\n# {number}: {name}")
-    world.true_time += STEP_S
-    world.set_clock(world.shell.now + STEP_S)
+    world.shell.pass_time(STEP_S)
     lines = len(world.shell.script)
     if name in OPERATIONS:
         apply(world, name)

@@ -22,7 +22,7 @@ VALUED = set(
     "--lease-ttl --lines --listen --log --poll --schema --source --store --to".split()
 )
 
-SET_CLOCK = """clock() { python3 -c "import struct; open('clock', 'wb').write(struct.pack('qq', $1 * 10**6, 0))"; }"""
+SET_CLOCK = """clock() { python3 -c "import struct; open('clock', 'wb').write(struct.pack('qqq', $1*10**6, 0, $2*10**6))"; }"""
 
 
 class Fault(Exception):
@@ -115,12 +115,14 @@ class Shell:
     def __init__(self, programs: Path) -> None:
         self.programs = programs
         self.script: list[str] = []
-        self.children: list[subprocess.Popen] = []
+        self.children: dict[subprocess.Popen, float] = {}  # and when each was started
         self.kill_at: str | None = None  # CALL:N, for the next command that run() starts
         self.env = {"LC_ALL": "C", "ASAN_OPTIONS": f"{os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"}
         self.env |= {name: os.environ[name] for name in ("SC_DUCKDB", "SC_SLATEDB", "UBSAN_OPTIONS") if name in os.environ}
         self.note(SET_CLOCK)
-        self.set_clock(int(time.time()))
+        self.started = self.true_time = self.latest_clock = int(time.time())  # files keep the real time, near the first
+        self.skew = 0  # how far the clock is ahead of the true time
+        self.pass_time(0)
         self.export(PATH=f"{programs}:/usr/sbin:/usr/bin:/sbin:/bin", SC_CLOCK_FILE="clock", LD_PRELOAD=f"{BUILD}/fault/clock.so")
         self.export(**{f"SC_{name}_OPTIONS": "--json" for name in ("LOG", "SEAL", "CATCHUP", "SUB")})
 
@@ -136,11 +138,18 @@ class Shell:
         self.env |= variables
         self.note("export " + " ".join(f"{name}={value}" for name, value in variables.items()))
 
-    def set_clock(self, seconds: int) -> None:
-        with open(os.open("clock", os.O_WRONLY | os.O_CREAT), "wb") as file:  # not truncated: programs have it mapped
-            file.write(struct.pack("qq", seconds * 10**6, 0))
-        self.now = seconds
-        self.note(f"LD_PRELOAD= clock {seconds}")
+    @property
+    def now(self) -> int:
+        return self.true_time + self.skew
+
+    def pass_time(self, seconds: int) -> None:
+        """The uptime follows the true time, so a program can tell a wrong clock from a long wait."""
+        self.true_time += seconds
+        self.latest_clock = max(self.latest_clock, self.now)
+        uptime = self.true_time - self.started + 1
+        with open(os.open("clock", os.O_WRONLY | os.O_CREAT, 0o644), "wb") as file:  # not truncated: programs have it mapped
+            file.write(struct.pack("qqq", self.now * 10**6, 0, uptime * 10**6))
+        self.note(f"LD_PRELOAD= clock {self.now} {uptime}")
 
     def supports(self, name: str, option: str = "--help") -> bool:
         """Earlier releases lack some subcommands and options."""
@@ -154,7 +163,7 @@ class Shell:
     def start(self, words: list[str], env: dict[str, str] | None = None) -> subprocess.Popen:
         pipe = subprocess.PIPE
         child = subprocess.Popen(words, env=self.env | (env or {}), stdin=pipe, stdout=pipe, stderr=pipe, bufsize=0)
-        self.children.append(child)
+        self.children[child] = time.monotonic()
         return child
 
     def finish(self, child: subprocess.Popen, stdin: str = "") -> Result:
@@ -162,7 +171,9 @@ class Shell:
             out, err = child.communicate(stdin.encode(), timeout=HANG_S)
         except subprocess.TimeoutExpired:
             raise Fault("hang", f"{shlex.join(child.args)} did not end") from None
-        self.children.remove(child)
+        elapsed = int(time.monotonic() - self.children.pop(child))
+        if elapsed and "--store" in child.args:
+            self.pass_time(elapsed)  # SlateDB dates commits by a running clock, for which the next leader would wait
         return Result(child.returncode, out.decode().splitlines(), err.decode())
 
     def run(self, command: Command) -> Result:

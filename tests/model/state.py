@@ -154,7 +154,6 @@ class World:
         self.leader = None  # the Appender of store.leader
         self.appenders = 0  # running in the background
         self.s3 = self.small_disk = self.full = False
-        self.started = self.latest_clock = self.true_time = shell.now  # files keep the real time, near the first
 
     def fault(self, rule: str, text: str) -> None:
         """The step continues, so that the consequences show too."""
@@ -200,11 +199,12 @@ class World:
         """The path for a log on another host."""
         return f"disk/{self.fresh('host')}/{name}"
 
-    def set_clock(self, seconds: int) -> None:
-        self.shell.set_clock(seconds)
-        self.latest_clock = max(self.latest_clock, seconds)
+    def set_clock(self, skew: int) -> None:
+        """Make the clock wrong by SKEW seconds."""
+        self.shell.skew = skew
+        self.shell.pass_time(0)
         for row in self.rows.values():
-            row.earliest = min(row.earliest, seconds)
+            row.earliest = min(row.earliest, self.shell.now)
 
     def local(self, log: Log) -> LogFiles:
         local = LogFiles(log.path, self.rows)
@@ -240,7 +240,7 @@ class World:
         may_reuse = log.may_reuse or bool(log.store and log.store.replaced)
         stamp = max(now, log.stamp(log.tip) if log.tip else now)
         row = self.rows[line] = Row(line, offset, log.tip, may_reuse, source, stamp, earliest=now)
-        if any(row_id(earlier.line) == row_id(line) for earlier in log.history):
+        if any(row_id(earlier.line) == row_id(line) and not earlier.abandoned for earlier in log.history):
             self.fault("repeated", f"{log.path} stored {line}, and has that message already")
         rivals = self.assigned.setdefault((log.stream, offset), [])
         if not row.may_reuse and not all(rival.may_reuse for rival in rivals):
