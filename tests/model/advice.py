@@ -16,11 +16,13 @@ import os
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
+import damage
 import files
 from appender import Appender
 from audit import audit
-from causes import LACKING
+from causes import LACKING, owns_archive
 from judges import perform
 from shell import VALUED, Command, Result
 from state import Log, World
@@ -66,7 +68,39 @@ def mount(r: Refusal):
 
 
 def free_space(r: Refusal):
-    return r.world.full and (lambda: r.world.free_disk() or "")
+    def act() -> str:
+        for disk in sorted(r.world.full_disks):
+            r.world.free_disk(disk)
+        return ""
+
+    return r.world.full_disks and act
+
+
+def put_back_files(r: Refusal):
+    """The operator has copies of the damaged files that are still there, and of any that went missing in this step."""
+
+    def act() -> str:
+        for path in paths:
+            damage.put_back(world, path, files.ORIGINALS[files.identity(path)])
+        return ""
+
+    world = r.world
+    paths = [*world.local(r.log).damaged, *world.archive(r.log.archive).damaged] if r.log else []
+    paths += [world.incident.damage.path] if world.incident else []
+    paths = [path for path in paths if files.identity(path) in files.ORIGINALS and damage.is_writable(world, path)]
+    return paths and act
+
+
+def cut_journal(r: Refusal):
+    """sc-log(1) describes how to give up the rest of a damaged journal."""
+
+    def act() -> str:
+        intact = len(b"".join(files.blocks(Path(path).read_bytes())))
+        r.world.shell.sh(f"truncate -s {intact} {path}" if intact else f"rm {path}")
+        return f"sc-log reindex {r.log.path}"
+
+    path = r.world.incident and r.world.incident.damage.path
+    return r.log and path in r.world.local(r.log).journals and act
 
 
 def use_other_copy(r: Refusal):
@@ -123,6 +157,8 @@ def retry(r: Refusal):
 # Words, and a function that returns the act if the state allows it.
 BY_HAND = {
     r"\bmount|\bput\b.*\bback|restore the objects|replace the missing": mount,
+    r"\bput\b.*\bback|(restore|replace) (it|the file)": put_back_files,
+    r"Lost and damaged files": cut_journal,
     r"\bfree\b": free_space,
     r"restore the store": restore_store,
     r"(use|continue with) (the log (on that host|there)|that copy|the other)": use_other_copy,
@@ -148,12 +184,18 @@ def options_in(text: str) -> str:
     return " ".join(f"{name} {value}" if name in VALUED else name for name, value in found if value or name not in VALUED)
 
 
-def complete(r: Refusal, name: str, text: str) -> str:
+def complete(r: Refusal, name: str, text: str) -> str | None:
     if "on a new replica" in text:
         path = r.world.new_path(r.log.name)
         there = complete(r, name, options_in(text)).replace(r.command.path, path)
         return f"sc-log replicate {path} --once --store {r.log.store.url} && {there}"
-    command = Command(f"{name} {r.command.path} {options_in(text)}")
+    path = r.command.path
+    if "archive's owner" in text:
+        owners = [log.path for log in r.world.logs.values() if log.archive == r.log.archive and owns_archive(r.world, log)]
+        if not owners:
+            return None
+        path = owners[0]
+    command = Command(f"{name} {path} {options_in(text)}")
     if name in ("sc-seal", "sc-log restore") and r.places and not command.has("--archive"):
         command.options["--archive"] = files.url(r.places[0])
     if name == "sc-log replicate":
@@ -177,6 +219,7 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
         acts = (offer(r) for words, offer in BY_HAND.items() if re.search(words, text))
         return next((Way(text, act, certain=False) for act in acts if act), None)
     commands = re.sub(r"\bLOG\b", r.command.path, commands)
+    commands = re.sub(r"\bLIMIT\b", "forever", commands)
     if re.search(r"sc-log attach .*--store [A-Z]", commands):
         return Way(text, lambda: re.sub(r"(?<=--store )[A-Z][A-Z_]+\b", r.world.new_store(), commands), certain)
     blank = re.compile(r"(?<=--archive )[A-Z][A-Z_|]+\b")
@@ -191,7 +234,7 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
 def ways_out(r: Refusal) -> list[Way]:
     ways = []
     for sentence in r.result.error.get("next", "").split("; "):
-        certain = not re.search(r"\b(if|unless)\b|on a new replica", sentence)
+        certain = not re.search(r"\b(if|unless)\b|on a new replica|archive's owner", sentence)
         ways += [way_of(r, text, certain) for text in re.split(r", or |, (?=run sc-.*, or )", sentence)]
     return [way for way in ways if way]
 
@@ -236,10 +279,12 @@ def again(r: Refusal, advised: str = "") -> Command:
 @contextlib.contextmanager
 def leading(log: Log | None, world: World) -> Iterator[None]:
     """Make LOG the leader meanwhile."""
-    leader = log and log.store and Appender(world, f"sc-log append {log.path} --store {log.store.url}")
-    if leader:
-        send(leader, world.messages(1))
-        leader.wait_for_lead()
+    leader = None
+    for _ in range(2):  # the first may be refused, and its advice may give the log another store
+        if log and log.store and world.logs.get(log.path) is log and not (leader and leader.running):
+            leader = Appender(world, f"sc-log append {log.path} --store {log.store.url}")
+            send(leader, world.messages(1))
+            leader.wait_for_lead()
     yield
     if leader:
         leader.stop()
@@ -288,7 +333,7 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True
     if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):
         return True  # a hole in the archive
-    return second.kind != first.kind and (second.result.status in (1, 74) or why in LACKING)
+    return second.kind != first.kind and (second.result.status in (1, 74) or why in LACKING | {"damaged", "evicted"})
 
 
 def resolve(r: Refusal | None, tried: set[str]) -> None:
@@ -325,9 +370,7 @@ def run(world: World, text: str, stdin: list[str] | None = None, insist: bool = 
         return result
     audit(world)
     refusal = Refusal(world, command, result)
-    # The advised commands could wait for the lease of a running leader.
-    may_act = not (world.store and world.store.leader)
-    if may_act and (insist or result.status == 1 or not ways_out(refusal) or world.chance(2 / 3)):
+    if not world.is_busy and (insist or result.status == 1 or not ways_out(refusal) or world.chance(2 / 3)):
         resolve(refusal, set())
     return result
 

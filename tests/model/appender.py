@@ -1,10 +1,9 @@
 """An `sc-log append` that keeps running while other commands do."""
 
 import signal
-import time
 from collections.abc import Callable
 
-from shell import HANG_S, Command, Fault, Result, printf, read_until
+from shell import Command, Result, printf, read_until
 from state import World, row_id
 
 
@@ -36,11 +35,7 @@ class Appender:
         return result
 
     def wait_until(self, condition: Callable[[], bool], what: str) -> None:
-        end = time.monotonic() + HANG_S
-        while self.child.poll() is None and not condition():
-            if time.monotonic() > end:
-                raise Fault("hang", f"{self.text} does not {what}")
-            time.sleep(0.02)
+        self.shell.wait_until(self.child, condition, what)
 
     def wait_for_lead(self) -> None:
         """Other programs learn that the replica leads a moment after its first commit."""

@@ -4,20 +4,37 @@ import itertools
 import json
 import os
 import re
+from dataclasses import dataclass
 
 import causes
 import files
 from causes import FOREIGN
-from shell import Result
+from shell import SECOND_USER, Result
 from state import Log, Row, World, leads_to, spans, timeline
 
 
+@dataclass
+class View:
+    """What a reader of a log or an archive must deliver."""
+
+    history: list[Row]
+    owed: set[Row]  # it may not skip these in silence
+    at_hand: set[Row]  # it can reach an intact copy of these
+    lost: set[Row]  # damage has left these without a copy
+    excused: bool  # it may fail for another reason
+    damaged: bool  # it needs the other copy of some rows
+
+
 def audit(world: World) -> None:
+    if world.incident and world.incident.hides_archive:
+        return
     for log in list(world.logs.values()):
         audit_rows(world, log)
         audit_check(world, log)
+        audit_owner(world, log)
     for archive in world.archives():
-        if archive.rows and archive.fingerprint not in world.audited:
+        unlisted = archive.absent and world.incident and world.incident.kind == "listing"  # no trace is left of them
+        if archive.tip and archive.fingerprint not in world.audited and not unlisted:
             world.audited.add(archive.fingerprint)
             audit_archive(world, archive)
 
@@ -37,25 +54,41 @@ def read(world: World, command: str, log: Log | None = None):
     return result, rows
 
 
-def audit_reader(world: World, command: str, history: list[Row], owed: set[Row], at_hand: set[Row], excused: bool, log=None):
-    """A reader prints one timeline in order. It skips none of OWED in silence, and can print those AT_HAND."""
-    result, rows = read(world, command, log)
-    history = log.history if log else history
-    printed = set(rows)
+def audit_output(world: World, command: str, result: Result, rows: list[Row | None], view: View) -> bool:
+    """A reader prints one timeline in order, and skips nothing in silence. True if it has failed for a good reason."""
+    history, printed = view.history, set(rows)
     if rows != [row for row in history if row in printed]:
         strangers = [line for line, row in zip(result.lines, rows, strict=True) if row not in history]
         world.fault("foreign", f"{command} printed {strangers[0] if strangers else 'rows twice or out of order'}")
     elif result.status == 0:
         between = history[history.index(rows[0]) : history.index(rows[-1])] if rows else []
-        if skipped := (owed | {row for row in between if not row.abandoned}) - printed:
+        if skipped := (view.owed | {row for row in between if row.is_due}) - printed:
             world.fault("hidden", f"{command} skipped the rows {spans(skipped)} with status 0")
-    elif not excused:
-        world.fault("no-cause", f"{command} failed, and the model finds nothing wrong; {result}")
+    elif world.incident and world.incident.stops_readers:
+        pass
+    elif view.excused or view.lost:
+        return True
+    elif view.damaged or world.incident:
+        world.fault("unreadable", f"{command} failed, although every row has an intact copy; {result}")
     else:
-        audit_advice(world, command, result, at_hand)
-        for wanted, run in itertools.groupby(history, lambda row: row in owed and row in at_hand and row not in printed):
-            if wanted:
-                audit_range(world, command, list(run), log)
+        world.fault("no-cause", f"{command} failed, and the model finds nothing wrong; {result}")
+    return False
+
+
+def audit_reader(world: World, command: str, view: View, log: Log | None = None) -> None:
+    """If it fails, it names the rows that are lost, and can print the others."""
+    result, rows = read(world, command, log)
+    view.history = log.history if log else view.history
+    if not audit_output(world, command, result, rows, view):
+        return
+    first, last = result.error.get("first", 0), result.error.get("last", 0)
+    if world.repairs and not view.excused and not any(first <= row.offset <= last for row in view.lost):
+        world.fault("silent", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
+    audit_advice(world, command, result, view.at_hand)
+    unread = view.owed & view.at_hand - set(rows)
+    for wanted, run in itertools.groupby(view.history, unread.__contains__):
+        if wanted:
+            audit_range(world, command, list(run), log)
 
 
 def audit_advice(world: World, command: str, result: Result, at_hand: set[Row]) -> None:
@@ -70,30 +103,50 @@ def audit_range(world: World, command: str, rows: list[Row], log: Log | None) ->
     command += f" --from {rows[0].offset} --to {rows[-1].offset}"
     result, printed = read(world, command, log)
     if printed != rows:
-        world.fault("hidden", f"{command} did not print these rows, which are intact; {result}")
+        world.fault("unreadable", f"{command} did not print these rows, which are intact; {result}")
 
 
-def audit_rows(world: World, log: Log) -> None:
+def view_of_log(world: World, log: Log) -> View:
     local, archive = world.local(log), world.archive(log.archive)
     found = causes.of_own_archive(world, log)
     if archive.stream == log.stream:
         log.owed -= {row for row in log.owed - local.rows if row.offset < archive.floor}  # --keep-archive
     foreign = found.binding & FOREIGN or log.store and found.all & (causes.ELSEWHERE | {"diverged"})
-    at_hand = (local.rows | (set() if foreign else archive.rows)) - log.damaged
-    absent = set(log.history) - at_hand
-    excused = absent & (log.owed | log.archiving.dropped | log.damaged) or causes.has_hole(log.history, at_hand)
-    excused = excused or found.all - {"taken_over"} and local.floor > 1 or foreign and local.floor > 1
+    foreign = foreign or "archive_older" in found.all and archive.epoch < local.epoch  # it may be of another timeline
+    at_hand = local.rows | (set() if foreign else archive.rows)
+    absent, damaged = set(log.history) - at_hand, causes.damaged_rows(world, log)
+    lost = absent & (damaged | archive.unreadable)
+    excused = absent & (log.owed | log.archiving.dropped) - lost or causes.has_hole(log.history, at_hand | lost)
+    needs_archive = local.floor > 1 or damaged
+    explained = causes.LACKING if lost and all(map(archive.covers, absent - lost)) else set()
+    excused = excused or needs_archive and (foreign or found.all - explained - {"taken_over"})
+    excused = excused or world.incident and world.incident.kind == "journal"  # it cannot know which offsets had rows
     owed = log.owed | local.rows & set(log.history)
-    audit_reader(world, f"sc-catchup {log.path}", log.history, owed, at_hand, bool(excused), log)
+    return View(log.history, owed, at_hand, lost, bool(excused), bool(damaged or archive.damaged or archive.absent))
+
+
+def view_of_archive(archive: files.ArchiveFiles) -> View:
+    history, present = timeline(archive.tip), archive.rows | archive.unreadable
+    given_up = any(row.abandoned and row not in present and row.offset >= archive.floor for row in history)
+    return View(history, present, archive.rows, archive.unreadable, given_up or causes.has_hole(history, present), False)
+
+
+def audit_rows(world: World, log: Log) -> None:
+    audit_reader(world, f"sc-catchup {log.path}", view_of_log(world, log), log)
 
 
 def audit_archive(world: World, archive: files.ArchiveFiles) -> None:
-    history = timeline(archive.tip)
     if strangers := {row for row in archive.rows if not leads_to(row, archive.tip)}:
         world.fault("mixed", f"{archive.path} holds rows of two timelines: {spans(strangers)} do not lead to its last row")
-        return
-    command = f"sc-catchup {files.url(archive.path)}"
-    audit_reader(world, command, history, archive.rows, archive.rows, causes.is_incomplete(archive))
+    else:
+        audit_reader(world, f"sc-catchup {files.url(archive.path)}", view_of_archive(archive))
+
+
+def audit_owner(world: World, log: Log) -> None:
+    """Whatever root creates in the log of a service belongs to the service."""
+    if os.stat(log.path).st_uid == SECOND_USER:
+        if names := [name for name in files.below(log.path) if os.stat(name).st_uid != SECOND_USER]:
+            world.fault("owner", f"{names[0]} does not belong to the owner of its log")
 
 
 def audit_check(world: World, log: Log) -> None:
@@ -105,7 +158,7 @@ def audit_check(world: World, log: Log) -> None:
     said = f"sc-log check {log.path} says '{report.get('message', result)}'"
 
     disk = os.statvfs(log.path)
-    if "failed" in report and "disk" not in report["failed"] and not disk.f_bavail:
+    if "failed" in report and "disk" not in report["failed"] and not disk.f_bavail and not local.retired and not world.read_only:
         world.fault("check-disk", f"{said}, although the disk is full")
     if "disk" in report.get("failed", []) and not world.full:
         world.fault("check-alarm", f"{said}, but the disk has space")
@@ -113,15 +166,22 @@ def audit_check(world: World, log: Log) -> None:
     evident = found.binding if local.archive and not local.follows_store else set()
     if log.archive and files.on_s3(log.archive):
         evident = evident if evident & log.noticed else evident & {"renamed"}
-    if evident and not failed:
+    if evident and not failed and not world.incident:
         world.fault("check-archive", f"{said} in spite of: {', '.join(sorted(evident))}")
     if log.tip in local.rows and causes.is_future(world, log, log.tip) and not failed:
         world.fault("check-clock", f"{said}, although the last row is in the future")
+    if log.clock.withheld and "clock" not in report.get("failed", ["clock"]):
+        world.fault("check-clock", f"{said}, although sc-seal keeps rows because the clock has jumped")
+    if log.reported and not failed and (known := log.reported & causes.lost_rows(world, log)):
+        world.fault("check-damage", f"{said}, although sc-seal has found that the rows {spans(known)} have no intact copy")
 
     archive = world.archive(log.archive)
+    failed = failed and failed - ({"clock"} if log.clock.in_doubt else set())
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now
+    doubts = doubts or world.incident or archive.stream == log.stream and archive.limits.tiers != local.limits.tiers
+    doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again
     if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
         return
     if failed:

@@ -22,6 +22,8 @@ JUSTIFIED_BY = {
     "ahead": APART | {"forked"},
     "diverged": APART | {"forked", "schema"},
     "unarchived": {"unarchived"},
+    "damaged": {"damaged", "lost"},
+    "outdated_limits": {"outdated"},
 }
 
 # With one of these, the archive is not the log's to write to or to rely on.
@@ -66,18 +68,28 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     if archive.owner != local.owner:
         # An earlier epoch is an older copy, and no owner is an interrupted take-over.
         causes.add("taken_over", binding=not log.store and archive.owner and archive.epoch >= local.epoch)
+    causes.add("diverged", log.store and local.floor > 1 and has_clone(world, log))
     causes.add("archive_other", log.store and (log.archive not in (None, archive.path) or archive.epoch < local.known_epoch))
 
     lacking = {row for row in log.history if not archive.covers(row)}
     gone = lacking - local.rows
-    causes.add("lost", gone & log.owed, binding=True)
+    causes.add("lost", gone & log.owed)
+    evident = (gone & log.owed) - archive.broken - log.damaged  # damage may not have been found yet
+    evident -= archive.absent if log.store and archive.owner != local.owner else set()  # the owner reports those
+    causes.add("lost", any(not local.starts_at <= row.offset < local.floor for row in evident), binding=True)
     first = min((row.offset for row in archive.rows), default=None)
     holes = {row for row in gone if first and row.offset > first or row in log.archiving.dropped}
     causes.add("lost", holes - log.archiving.accepted)
-    causes.add("archive_older", (lacking & log.archiving.confirmed) - log.archiving.accepted)
+    causes.add("archive_older", (lacking & log.archiving.confirmed) - log.archiving.accepted - archive.broken)
     # A replica may not have heard yet that another one has started a new archive, without these rows.
     causes.add("archive_older", log.store and archive.owner != local.owner and gone & log.archiving.accepted)
     return causes
+
+
+def has_clone(world: World, log: Log) -> bool:
+    """A plain copy of a replica archives under the same owner's name, but with hashes of its own."""
+    others = [other for other in [*world.logs.values(), *world.backups.values()] if other is not log and other.verified]
+    return any(world.local(other).owner == world.local(log).owner for other in others)
 
 
 def of_own_archive(world: World, log: Log) -> Causes:
@@ -91,11 +103,32 @@ def has_hole(history: list[Row], present: set[Row]) -> bool:
 def is_incomplete(archive: ArchiveFiles) -> bool:
     """Rows are missing between those of the archive, or were given up before them."""
     history = timeline(archive.tip)
-    return has_hole(history, archive.rows) or any(row.abandoned and not archive.covers(row) for row in history)
+    given_up = any(row.abandoned and not archive.covers(row) for row in history)
+    return has_hole(history, archive.rows) or given_up or bool(archive.unreadable)
+
+
+def owns_archive(world: World, log: Log) -> bool:
+    archive = world.archive(log.archive)
+    return archive.stream == log.stream and archive.owner == world.local(log).owner
+
+
+def damaged_rows(world: World, log: Log) -> set[Row]:
+    """Rows that the log should have, and whose file is still damaged or missing."""
+    local = world.local(log) if log.damaged else None
+    return {row for row in log.damaged if row.offset >= local.floor and row not in local.rows}
+
+
+def lost_rows(world: World, log: Log) -> set[Row]:
+    """Rows that damage has left without an intact copy, unless a limit has released them or the operator has given them up."""
+    archive = world.archive(log.archive)
+    rows = (damaged_rows(world, log) - log.reindexed | archive.unreadable) & log.owed - log.archiving.accepted
+    return rows and {row for row in rows - world.local(log).rows if not archive.covers(row)}
 
 
 def is_damaged(world: World, log: Log) -> bool:
-    return any(row.offset >= world.local(log).floor for row in log.damaged)
+    """A file of the log or its archive is, even if the rows have another copy."""
+    archive = world.archive(log.archive)
+    return bool(damaged_rows(world, log) or archive.damaged or archive.absent)
 
 
 def is_forked(log: Log) -> bool:
@@ -111,6 +144,8 @@ def explain(world: World, command: Command, result: Result, causes: Causes) -> N
     """A refusal needs a cause, and a binding cause needs a refusal."""
     if result.killed:
         return
+    if world.incident and world.incident.stops_writers and (result.status >= 0 or world.incident.kind == "index"):
+        return  # damage can look like anything else, and LMDB does not survive all of it
     if result.status == 0:
         if causes.binding:
             world.fault("accepted", f"{command} succeeded in spite of: {', '.join(sorted(causes.binding))}")

@@ -1,14 +1,32 @@
-"""Finds rows in the files of logs and archives (sc-log(5)), without the programs under test."""
+"""Finds rows in the files of logs and archives (sc-log(5)), without the programs under test.
+
+A file is damaged only if the model has damaged it. The tables below recognize it by its content, wherever it is copied.
+"""
 
 import json
 import os
 import re
+import struct
 import subprocess
+from collections.abc import Iterator
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
 LINE = re.compile(rb'\[\d+,\{"id":"r\d+"[^\n\0]*\}\](?=\n)')
 TIERS = {"local": ("--keep-local", "--keep-rows"), "archive": ("--keep-archive",)}
+AGES = {"1h": 3600, "1d": 86400, "7d": 7 * 86400}
+SIZES = {"1K": 1024, "2K": 2048}
+BLOCK_MAGIC, BLOCK_HEADER = b"\xffSCJBLK\x01", 88
+
+ORIGINALS: dict[object, str] = {}  # for the identity of a damaged file, the path of an intact copy
+DAMAGED_BLOCKS: set[bytes] = set()  # a journal grows, so its identity does not last
+DELETED: dict[tuple[str, int, int], set] = {}  # the rows of deleted archive objects, by stream, first and last offset
+
+
+def forget_damage() -> None:
+    for table in (ORIGINALS, DAMAGED_BLOCKS, DELETED):
+        table.clear()
 
 
 def directory(url: str) -> str:
@@ -24,51 +42,124 @@ def on_s3(path: str) -> bool:
     return path.startswith("s3/")
 
 
+def identity(path: str) -> object:
+    """A file's content; if it is empty, its name and time; if it is missing, its path."""
+    try:
+        with open(path, "rb") as file:
+            return file.read() or (os.path.basename(path), os.stat(path).st_mtime_ns)
+    except FileNotFoundError:
+        return path
+
+
+def read(path: str) -> tuple[bytes, bool]:
+    """What a file held before any damage, and whether it still does."""
+    found = identity(path)
+    if found in ORIGINALS:
+        return Path(ORIGINALS[found]).read_bytes(), False
+    return found if isinstance(found, bytes) else b"", True
+
+
 def load(path: str) -> dict:
-    return json.loads(Path(path).read_bytes()) if os.path.exists(path) else {}
+    return json.loads(read(path)[0] or "{}")
+
+
+def numbered(path: str, suffix: str) -> list[str]:
+    """The files in the directory PATH that are named after an offset, in order."""
+    names = os.listdir(path) if os.path.isdir(path) else []
+    return [f"{path}/{name}" for name in sorted(names) if name[0].isdigit() and name.endswith(suffix)]
+
+
+def below(path: str) -> list[str]:
+    return sorted(f"{parent}/{name}" for parent, _, names in os.walk(path) for name in names)
 
 
 def fingerprint(path: str) -> frozenset:
     """Changes when a file below PATH is created, written or deleted."""
-    names = (os.path.join(parent, name) for parent, _, names in os.walk(path) for name in names)
-    return frozenset((name, stat.st_size, stat.st_mtime_ns) for name in names for stat in [os.stat(name)])
+    return frozenset((name, stat.st_size, stat.st_mtime_ns) for name in below(path) for stat in [os.stat(name)])
 
 
 @cache
 def decompress(segment: bytes) -> bytes:
-    return subprocess.run(["zstd", "-dc"], input=segment, capture_output=True, check=True).stdout
+    return segment and subprocess.run(["zstd", "-dc"], input=segment, capture_output=True, check=True).stdout
 
 
-def rows_in(data: bytes, known: dict, floor: int) -> set:
-    rows = (known.get(line.decode()) for line in LINE.findall(data))
-    return {row for row in rows if row and row.offset >= floor}
+def blocks(journal: bytes) -> Iterator[bytes]:
+    """The blocks before the first damaged or incomplete one, which breaks the chain of hashes."""
+    start = 0
+    while journal.startswith(BLOCK_MAGIC, start) and start + BLOCK_HEADER <= len(journal):
+        end = start + BLOCK_HEADER + sum(struct.unpack_from("<II", journal, start + 76))
+        if end > len(journal) or journal[start:end] in DAMAGED_BLOCKS:
+            return
+        yield journal[start:end]
+        start = end
 
 
-def limits(settings: dict) -> dict[str, dict[str, str]]:
-    """The retention in a log.json, for each tier as the options that the model uses."""
-    words = {("age_us", 3600 * 10**6): "1h", ("age_us", 86400 * 10**6): "1d"}
-    tiers = {}
-    for tier, values in settings.get("retention", {}).items():
-        tiers[tier] = {
-            "--keep-rows" if kind == "rows" else f"--keep-{tier}": words.get((kind, value), str(value))
-            for kind, value in values.items()
-        }
-    return tiers
+@dataclass(frozen=True)
+class Limits:
+    """The retention in a log.json. The stamp only tells equal limits apart: World.newest knows their true order."""
+
+    stream: str | None
+    stamp: int
+    tiers: tuple[tuple[str, tuple[tuple[str, str], ...]], ...]
+
+    @staticmethod
+    def of(settings: dict) -> "Limits":
+        words = {("age_us", seconds * 10**6): word for word, seconds in AGES.items()}
+        words |= {("bytes", size): word for word, size in SIZES.items()}
+
+        def option(tier: str, kind: str, value: int) -> tuple[str, str]:
+            return "--keep-rows" if kind == "rows" else f"--keep-{tier}", words.get((kind, value), str(value))
+
+        tiers = sorted(settings.get("retention", {}).items())
+        tiers = tuple((tier, tuple(option(tier, *limit) for limit in values.items())) for tier, values in tiers)
+        return Limits(settings.get("stream_id"), settings.get("retention_us", 0), tiers)
+
+    @property
+    def options(self) -> dict[str, dict[str, str]]:
+        return {tier: dict(options) for tier, options in self.tiers}
+
+    def over(self, given: dict) -> dict:
+        """The options that apply to a command with the options GIVEN."""
+        replaced = [name for tier in self.options for name in TIERS[tier]]
+        kept = {name: value for name, value in given.items() if name not in replaced}
+        return kept | {name: value for _, options in self.tiers for name, value in options}
 
 
 class Files:
     """What a log and an archive have in common. KNOWN maps lines to the model's rows."""
 
     def __init__(self, path: str, known: dict, floor: int, skipped: tuple[range, ...] = ()) -> None:
+        def rows_in(data: bytes, ignored: tuple[range, ...] = ()) -> set:
+            rows = filter(None, (known.get(line.decode()) for line in LINE.findall(data)))
+            return {row for row in rows if row.offset >= floor and not any(row.offset in offsets for offsets in ignored)}
+
         self.path, self.floor = path, floor
-        found = {str(file): rows_in(decompress(file.read_bytes()), known, floor) for file in Path(path).glob("sealed/[0-9]*.zst")}
-        self.segments = {name: rows for name, rows in sorted(found.items()) if rows}
+        # The rows of each file. A segment of the model has one frame, so any damage affects all its rows.
+        self.segments, self.pieces, self.damaged = {}, {}, {}
+        self.starts_at = floor  # or lower, if a segment still has rows that were trimmed
+        for name in numbered(f"{path}/sealed", ".zst"):
+            data, intact = read(name)
+            if rows := rows_in(decompress(data)):
+                (self.segments if intact else self.damaged)[name] = rows
+                self.starts_at = min(self.starts_at, int(os.path.basename(name)[:20]))
+        for name in numbered(f"{path}/journal", ".blocks"):
+            data, intact = read(name)
+            if rows := rows_in(data, skipped):
+                (self.pieces if intact else self.damaged)[name] = rows
+        self.journals = numbered(f"{path}/journal", ".journal")
+        journaled = (rows_in(block) for name in self.journals for block in blocks(Path(name).read_bytes()))
         self.sealed = set().union(*self.segments.values())
-        journals = [file for pattern in ("*.journal", "*.blocks") for file in Path(path).glob(f"journal/[0-9]{pattern}")]
-        self.journaled = set().union(*(rows_in(file.read_bytes(), known, floor) for file in journals))
-        self.journaled = {row for row in self.journaled if not any(row.offset in offsets for offsets in skipped)}
-        self.rows = self.sealed | self.journaled
-        self.tip = max(self.rows, key=lambda row: (row.offset, row.line), default=None)
+        self.journaled = set().union(*self.pieces.values(), *journaled)
+        self.rows = self.sealed | self.journaled  # the intact ones
+        self.broken = set().union(*self.damaged.values()) - self.rows
+        self.tip = last(self.rows | self.broken)
+
+    def is_truncated(self, name: str) -> bool:
+        return os.path.getsize(name) != len(read(name)[0])
+
+
+def last(rows: set):
+    return max(rows, key=lambda row: (row.offset, row.line), default=None)
 
 
 class LogFiles(Files):
@@ -77,9 +168,9 @@ class LogFiles(Files):
     def __init__(self, path: str, known: dict) -> None:
         settings, record = load(f"{path}/log.json"), load(f"{path}/archive.json")
         super().__init__(path, known, settings.get("floor", {}).get("offset", 1))
-        self.stream, self.limits = settings.get("stream_id"), limits(settings)
+        self.stream, self.limits, self.retired = settings.get("stream_id"), Limits.of(settings), "retired" in settings
         self.skipped_to = settings.get("next", 0)
-        self.reached = max([self.skipped_to, *(int(file.stem) for file in Path(path).glob("journal/[0-9]*.journal"))])
+        self.reached = max([self.skipped_to, *(int(Path(name).stem) for name in self.journals)])
         self.archive = directory(record["archive"]) if record else None
         self.owner, self.epoch = record.get("owner"), record.get("epoch", 0)
         shared = load(f"{path}/archive-shared.json")
@@ -97,12 +188,17 @@ class ArchiveFiles(Files):
         super().__init__(path, known, epoch.get("floor", 1), tuple(range(*burned[1:3]) for burned in epoch.get("burned", [])))
         self.stream, self.owner, self.epoch = epoch.get("stream_id"), epoch.get("owner"), epoch.get("epoch", 0)
         settings = load(f"{path}/log.json")
-        self.replicated, self.limits = "replica" in settings, limits(settings)
+        self.replicated, self.limits = "replica" in settings, Limits.of(settings)
         self.reached = max([settings.get("next", 0), *(burned[2] for burned in epoch.get("burned", []))])
         self.fingerprint = fingerprint(path)
+        listed = load(f"{path}/list.json").get("segments", []) if DELETED else []
+        deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
+        self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
+        self.unreadable = self.broken | self.absent
+        self.tip = last(self.rows | self.unreadable)
 
     def covers(self, row) -> bool:
-        """The archive has the row, or --keep-archive has expired it."""
+        """The archive has the row intact, or --keep-archive has expired it."""
         return row in self.rows or row.offset < self.floor
 
 

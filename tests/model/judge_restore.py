@@ -25,12 +25,13 @@ class Backup(Judge, commands=("sc-log backup",)):
         if result.status == 0:
             path = os.path.relpath(self.command.operands[1])
             self.world.backups[path] = self.log.copied_to(path)
+            self.world.backups[path].forget_state()
             if left := self.local.rows - self.world.local(self.world.backups[path]).rows:
                 self.fault("not-done", f"did not copy the rows {spans(left)}")
 
 
 class Restore(Judge, commands=("sc-log restore",)):
-    changes_limits = True
+    changes_limits = writes_archive = True
 
     def before(self) -> None:
         world, command = self.world, self.command
@@ -47,6 +48,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         self.evidence: list[files.Files] = [archive]
         self.tip = archive.tip
         self.causes.add("lost", causes.is_incomplete(archive) and not command.has("--partial"))
+        self.causes.add("damaged", archive.damaged or archive.absent)
         self.causes.add("archive_missing", self.path and not archive.stream, binding=not self.backup)
         self.causes.add("replicated", archive.replicated and not command.has("--detach"))
         self.causes.add("exists", self.log and not self.in_place, binding=True)
@@ -79,8 +81,7 @@ class Restore(Judge, commands=("sc-log restore",)):
     def changed_archive(self, before: ArchiveFiles, now: ArchiveFiles) -> None:
         if self.command.has("--copy") or now.path != self.path:
             super().changed_archive(before, now)
-        given_up = before.journaled if self.command.has("--partial") else set()  # shipped rows after a hole
-        if lost := before.rows - now.rows - given_up:
+        if lost := before.rows - now.rows:
             self.fault("deleted", f"deleted the rows {spans(lost)} from {now.path}")
 
     def after(self, result: Result) -> None:
@@ -95,17 +96,26 @@ class Restore(Judge, commands=("sc-log restore",)):
         if backup:
             world.retire(backup)
         place = os.path.dirname(self.path) if self.path else backup.archiving.place
-        log = Log(path, local.stream, Archiving(place, set(self.archive.rows)), tip=self.tip, archive=local.archive)
-        if self.command.has("--partial"):
+        archived = self.archive.rows | self.archive.unreadable
+        log = Log(path, local.stream, Archiving(place, archived), tip=self.tip, archive=local.archive)
+        if self.command.has("--partial") and not world.repairs:
             log.tip = local.tip
-        log.owed = (self.archive.rows | local.rows) & set(log.history)
+        elif self.command.has("--partial"):  # the rows after the restored ones are a hole
+            log.damaged = set(log.history) - set(timeline(local.tip))
+            log.reindexed = frozenset(log.damaged)
+        log.owed = (archived | local.rows) & set(log.history)
         log.archiving.dropped = {row for row in log.history if row.abandoned and not self.archive.covers(row)}
         if backup and backup.stream == log.stream:
             self.inherit(log, backup, result)
         if local.tip and not leads_to(local.tip, log.tip):
             self.fault("foreign", f"built a log that ends with {local.tip.line}, not with {log.tip and log.tip.line}")
-        if local.limits not in [source.limits for source in self.evidence]:
-            self.fault("limits", f"built a log with the retention {local.limits}, which none of its sources has")
+        newest = world.newest(source.limits for source in reversed(self.evidence) if source.stream == local.stream)
+        if local.limits.tiers != newest.tiers and local.limits != world.newest([local.limits, newest]):
+            self.fault("limits", f"built a log with the retention {local.limits.options}, not with {newest.options}")
+        if local.limits.tiers not in [source.limits.tiers for source in self.evidence]:
+            self.fault("limits", f"built a log with the retention {local.limits.options}, which none of its sources has")
+        if local.limits.stamp and local.limits not in world.limit_changes:  # it has recorded the backup's limits again
+            world.limit_changes.append(local.limits)
         world.backups.pop(path, None)
         world.logs[path] = log
         if self.command.has("--copy"):
@@ -125,6 +135,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         if not self.later:
             log.archiving.confirmed = set()
         if log.tip is backup.tip:
-            log.damaged = set(backup.damaged)
+            log.damaged, log.flipped, log.reindexed = set(backup.damaged), backup.flipped, backup.reindexed
+        log.failed = backup.failed and self.in_place
         log.archiving.accepted = set(backup.archiving.accepted)
         log.archiving.confirmed |= backup.archiving.confirmed

@@ -1,14 +1,17 @@
 """The commands that archive and delete rows: sc-seal and sc-log trim."""
 
+import os
+
 import causes
 import files
+import limits
 from causes import FOREIGN, LACKING
-from files import ArchiveFiles
+from files import AGES, SIZES, ArchiveFiles
 from judges import Judge
+from repairs import Repairs
 from shell import Result
-from state import DAY, HOUR, Row, spans
+from state import HOUR, Row, spans
 
-AGES = {"1h": HOUR, "1d": DAY}  # the other values of --keep-local and --keep-archive are sizes
 SEAL_AGE = 300  # the default of --age
 
 
@@ -21,7 +24,8 @@ class Deleting(Judge):
         self.archive = self.world.archive(self.path)
         self.found = causes.of_archive(self.world, self.log, self.archive) if self.path else causes.Causes()
         self.causes.possible |= self.found.all
-        self.causes.add("damaged", causes.is_damaged(self.world, self.log))
+        self.damaged = causes.damaged_rows(self.world, self.log)
+        self.causes.add("damaged", self.damaged or self.archive.damaged or self.archive.absent)
 
     def unverified(self, rows: set[Row]) -> set[Row]:
         """Those of ROWS that the command may count as unarchived."""
@@ -30,22 +34,37 @@ class Deleting(Judge):
         copies = self.archive.rows & (self.log.verified if self.log.store else self.log.archiving.confirmed)
         return {row for row in rows if row not in copies and row.offset >= self.archive.floor}
 
-    def within_limit(self, row: Row) -> bool:
+    def within_limit(self, row: Row, last_copy: bool = False) -> bool:
         raise NotImplementedError
+
+    def conclude(self, result: Result) -> None:
+        """Damaged rows without another copy are released like intact ones, once the log has moved past them."""
+        super().conclude(result)
+        log, archive = self.log, self.world.archive(self.log.archive)
+        passed = {row for row in self.damaged if row.offset < self.world.local(log).floor and not archive.covers(row)}
+        if not log.archive or self.command.has("--drop-unarchived"):
+            log.owed -= passed
+            log.archiving.drop(passed if log.archive else set())
+
+    def doubt(self) -> str:
+        """Why a limit did not count, for a message."""
+        return ""
 
     def deleted_locally(self, rows: set[Row]) -> None:
         log = self.log
-        if beyond := {row for row in rows if not self.within_limit(row)}:
-            self.fault("deleted", f"deleted the rows {spans(beyond)}, which its limits keep")
         archive = self.world.archive(log.archive)
         sound = archive.stream == log.stream
+        if beyond := {row for row in rows if not self.within_limit(row)}:
+            self.fault("deleted", f"deleted the rows {spans(beyond)}, which its limits keep")
+        elif early := {row for row in rows if not (sound and row in archive.rows or self.within_limit(row, last_copy=True))}:
+            self.fault("expired", f"deleted the last copy of the rows {spans(early)}{self.doubt()}")
         last_copies = {row for row in rows if not (sound and archive.covers(row))}
         if self.command.has("--drop-unarchived"):
             log.archiving.drop(last_copies if log.archive else set())
-        elif self.found.binding & FOREIGN:
+        elif self.found.binding & FOREIGN - ({"taken_over"} if not self.local.epoch else set()):
             self.fault("deleted", f"deleted the rows {spans(rows)} in spite of: {', '.join(sorted(self.found.binding))}")
         elif log.archive and last_copies:
-            self.fault("deleted", f"deleted the rows {spans(last_copies)}, which {log.archive} does not have")
+            self.fault("deleted", f"deleted the rows {spans(last_copies)}, which {log.archive} does not have intact")
             return
         log.owed -= last_copies
 
@@ -54,10 +73,10 @@ class Trim(Deleting, commands=("sc-log trim",)):
     def before(self) -> None:
         super().before()
         self.causes.discard({"full"})
-        self.rows = {row for row in self.local.rows | self.log.damaged if self.within_limit(row)}
-        self.causes.add("unarchived", self.unverified(self.rows))
+        self.rows = {row for row in self.local.rows | self.damaged if self.within_limit(row)}
+        self.causes.add("unarchived", self.unverified(self.rows) or self.path and self.rows & self.damaged)
 
-    def within_limit(self, row: Row) -> bool:
+    def within_limit(self, row: Row, last_copy: bool = False) -> bool:
         return row.offset < int(self.command.options["--before"])
 
     def after(self, result: Result) -> None:
@@ -68,19 +87,28 @@ class Trim(Deleting, commands=("sc-log trim",)):
 
 
 class Seal(Deleting, commands=("sc-seal",)):
+    writes_archive = True
+
     def before(self) -> None:
         super().before()
         self.apply_recorded_limits()
+        limits.read_clock(self.world, self.log)
         command, found = self.command, self.found
+        self.repairs = Repairs(self.world, command, self.log, self.archive, found)
+        if self.world.repairs and self.repairs.curable and not self.world.full_disks:
+            self.causes.discard({"damaged"})
         self.causes.discard(found.all)
         if command.has("--new-archive", "--move-archive"):
             self.expect_empty_location()
-        if command.has("--take-over") or self.log.store:
+        # A backup or trial restore may use an archive that agrees with it.
+        is_copy = self.world.repairs and not self.local.epoch and not command.has("--archive") and found.all == {"taken_over"}
+        if command.has("--take-over") or self.log.store or is_copy:
             found.discard({"taken_over"})
         if command.has("--accept-loss"):
             found.discard(LACKING)
         self.causes.possible |= found.all
-        if command.has("--archive"):
+        self.may_idle = command.has("--watch") and command.has("--force")  # a later round with nothing new makes no request
+        if command.has("--archive") and not self.may_idle:
             self.causes.binding |= found.binding
         self.limited = command.has("--keep-rows", "--keep-local")
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
@@ -88,12 +116,15 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.causes.add("forked", causes.is_forked(self.log))
 
     def apply_recorded_limits(self) -> None:
-        """The command is judged as if it had the log's limits in place of its own."""
+        """The command is judged as if it had the log's limits in place of its own, and for last copies also the newest."""
+        world, log, given = self.world, self.log, self.command.options
+        contacts = self.command.has("--archive") or not self.command.has("--drop-unarchived")
+        self.newest = limits.newest(world, log, self.archive if contacts else None)
+        self.newest_options = self.newest.over(given)
         self.command = self.command.copy()
-        for tier, options in self.local.limits.items():
-            for name in files.TIERS[tier]:
-                self.command.options.pop(name, None)
-            self.command.options |= options
+        self.command.options = self.local.limits.over(given)
+        may_lag = log.store and (world.counters["schema"] or log.store.limits != self.local.limits or log.store.replaced)
+        self.causes.add("outdated", may_lag or limits.newest(world, log, self.archive).tiers != self.local.limits.tiers)
 
     def owners(self) -> set[str | None]:
         return {self.world.local(peer).owner for peer in self.world.peers(self.log)}
@@ -111,41 +142,66 @@ class Seal(Deleting, commands=("sc-seal",)):
     def age(self, option: str) -> int | None:
         return AGES.get(self.command.options.get(option))
 
-    def beyond(self, option: str, row: Row) -> bool:
+    def beyond(self, options: dict, option: str, row: Row, now: int) -> bool:
         """A size is satisfied by any number of segments."""
-        now, born = self.world.shell.now, row.earliest
+        born = row.earliest
         if any(self.log.stamp(other) > now for other in self.log.history):
             born = min(born, self.world.shell.started)  # ages then come from the times of files
-        return self.command.has(option) and (not self.age(option) or now - born >= self.age(option))
+        return option in options and now - born >= AGES.get(options[option], -float("inf"))
 
-    def within_limit(self, row: Row) -> bool:
+    def standard(self, last_copy: bool) -> tuple[dict, int]:
+        """The limits and the time by which a row may expire."""
+        if last_copy:
+            return self.newest_options, limits.believed_time(self.world, self.log)
+        return self.command.options, self.world.shell.now
+
+    def doubt(self) -> str:
+        if self.newest.tiers != self.local.limits.tiers:
+            return f", although the newest limits are {self.newest.options}"
+        return f", by a clock that is {self.world.shell.skew} s ahead"
+
+    def within_limit(self, row: Row, last_copy: bool = False) -> bool:
         if row not in self.local.sealed and row.offset >= self.sealed_until:
             return False
-        count = self.command.options.get("--keep-rows")
+        options, now = self.standard(last_copy)
+        count = options.get("--keep-rows")
         newer = [other for other in self.log.history if row.offset < other.offset < self.sealed_until]
-        return self.beyond("--keep-local", row) or bool(count) and len(newer) >= int(count)
+        return self.beyond(options, "--keep-local", row, now) or bool(count) and len(newer) >= int(count)
+
+    def within_archive_limit(self, row: Row, last_copy: bool = False) -> bool:
+        options, now = self.standard(last_copy)
+        return self.beyond(options, "--keep-archive", row, now)
 
     def changed_archive(self, before: ArchiveFiles, now: ArchiveFiles) -> None:
         if now.path != self.path or self.found.binding & FOREIGN or self.why == "archive_older":
             super().changed_archive(before, now)
-        gone = before.rows - now.rows
+        gone, intact = before.rows - now.rows, self.world.local(self.log).rows
         if now.owner != before.owner:
-            gone -= self.world.local(self.log).rows - before.sealed  # a new owner ships its own blocks
-        if lost := {row for row in gone if not self.beyond("--keep-archive", row) or not now.rows}:
+            gone -= intact - before.sealed  # a new owner ships its own blocks
+        gone -= intact & now.broken  # shipped rows whose segment is damaged
+        if lost := {row for row in gone if not self.within_archive_limit(row) or not now.rows | now.unreadable}:
             self.fault("deleted", f"deleted the rows {spans(lost)} from {now.path}")
+        elif early := {row for row in gone if not self.within_archive_limit(row, last_copy=True)}:
+            self.fault("expired", f"deleted the rows {spans(early)} from {now.path}{self.doubt()}")
+        elif kept := {row for row in gone & causes.damaged_rows(self.world, self.log) if not self.within_limit(row)}:
+            self.fault("deleted", f"deleted the rows {spans(kept)} from {now.path}, although their local copy is damaged")
 
     def after(self, result: Result) -> None:
         world, log = self.world, self.log
         local, archive = world.local(log), world.archive(self.path)
         self.why = result.error.get("why") if result.refused else None
-        self.sealed_until = max((row.offset + 1 for row in local.sealed), default=local.floor)
+        self.sealed_until = max([local.floor, *(row.offset + 1 for row in local.sealed | self.damaged)])
         if self.found.binding & FOREIGN and archive.fingerprint and not self.archive.fingerprint:
             self.fault("archive-written", f"wrote to {self.path}")
         self.record(result, local, archive)
         if result.status == 0:
             self.check_sealed(local, archive)
-        if not result.killed and not self.causes.all - {"full"}:
-            self.check_retention(local, archive)
+        excused = world.incident and world.incident.stops_writers
+        self.repairs.check(result, hindered=excused and result.refused or self.causes.all - LACKING - {"damaged", "outdated"})
+        log.clock.withheld = False
+        if not result.killed and not self.causes.all - {"full"} and not excused and not causes.is_damaged(world, log):
+            self.check_retention(result, local, archive)
+            self.check_expiry(result, local, archive)
 
     def record(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         world, log, archiving = self.world, self.log, self.log.archiving
@@ -154,17 +210,20 @@ class Seal(Deleting, commands=("sc-seal",)):
         log.archive = local.archive or log.archive
         used = self.command.has("--archive") and log.archive == self.path
         ours = archive.stream == log.stream and not self.found.binding & FOREIGN
-        if moved and self.command.has("--new-archive") or used and ours and self.command.has("--accept-loss"):
+        accepts = self.command.has("--accept-loss") and (used or world.repairs and log.archive == self.path)
+        if moved and self.command.has("--new-archive") or accepts and (ours or not self.path):
             self.give_up({row for row in log.history if row not in local.rows and row not in archive.rows}, result)
         if moved:
             archiving.confirmed = set()
         if ours and log.archive == self.path and not result.killed:
             archiving.confirmed |= set(filter(archive.covers, log.history)) | archive.rows
             log.verified = frozenset().union(*filter(set(log.history).issuperset, archive.segments.values()))
+        if result.status == 0 and not world.full:
+            log.clock.read = world.shell.true_time
         if used and not result.killed:
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
-            log.failed = result.refused
+            log.failed = result.refused or causes.is_damaged(world, log)  # a replica that only observes still reports it
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
@@ -180,6 +239,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             peer.owed -= rows - self.world.local(peer).rows
         if result.status == 0 or self.command.has("--new-archive"):
             self.log.archiving.drop(rows)
+            self.log.archiving.drop(rows & (self.damaged | self.archive.unreadable), destroyed=True)
             self.log.archiving.accepted |= rows
             self.log.archiving.dropped -= rows
 
@@ -188,19 +248,47 @@ class Seal(Deleting, commands=("sc-seal",)):
         future = [row for row in unsealed if causes.is_future(world, self.log, row)]
         due = any(self.log.stamp(row) < now - SEAL_AGE for row in unsealed)
         due = due or any(max(row.earliest, world.shell.started) < now - HOUR for row in future)
-        if unsealed and (due or self.command.has("--force")):
+        if unsealed and (due or self.command.has("--force") or local.retired):
             self.fault("not-sealed", f"did not seal the rows {spans(unsealed)}")
         if self.command.has("--archive") and (not self.log.store or archive.owner == local.owner):
             # Shipping leaves no hole, and needs the previous owner's commit boundaries.
             ships = self.command.has("--ship") and not self.log.store and not self.log.archiving.dropped
-            if left := {row for row in (local.rows if ships else local.sealed) if not archive.covers(row)}:
+            ships = ships and not causes.is_damaged(world, self.log) and not archive.sealed & local.journaled
+            trusted = archive.broken | (self.log.archiving.confirmed if self.may_idle else set())
+            if left := {row for row in (local.rows if ships else local.sealed) - trusted if not archive.covers(row)}:
                 self.fault("not-done", f"did not archive the rows {spans(left)}")
 
-    def check_retention(self, local: files.LogFiles, archive: ArchiveFiles) -> None:
+    def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
         oldest = next(iter(local.segments.values()), set())
-        count, age = self.command.options.get("--keep-rows"), self.age("--keep-local")
+        if not oldest or self.path and (self.unverified(oldest) or not archive.stream or "vault" in self.world.full_disks):
+            return
+        count = self.command.options.get("--keep-rows")
         surplus = count and len(local.sealed - local.journaled - oldest) >= int(count)  # a full disk can leave rows in both
-        expired = age and all(self.log.stamp(row) < self.world.shell.now - age for row in oldest)
-        if oldest and (surplus or expired) and not (self.path and self.unverified(oldest) or self.path and not archive.stream):
+        if surplus or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
             self.fault("not-freed", f"kept the rows {spans(oldest)}")
+
+    def check_expiry(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
+        """Likewise for the archive of its owner, which always keeps the newest segment."""
+        stored = archive.segments
+        segments = {name: rows for name, rows in stored.items() if not any(rows < longer for longer in stored.values())}
+        segments = {name: rows for rows, name in {frozenset(rows): name for name, rows in segments.items()}.items()}
+        if len(segments) < 2 or not self.command.has("--archive") or archive.owner != local.owner or self.world.full:
+            return
+        oldest, size = next(iter(segments.values())), SIZES.get(self.command.options.get("--keep-archive"))
+        surplus = size and sum(map(os.path.getsize, segments)) > size
+        if surplus or self.is_overdue(result, "--keep-archive", oldest, last_copy=True):
+            self.fault("not-freed", f"kept the rows {spans(oldest)} in {archive.path}")
+
+    def is_overdue(self, result: Result, option: str, rows: set[Row], last_copy: bool) -> bool:
+        """ROWS are beyond an age limit. After a jump of the clock, a last copy may stay, with a warning."""
+        world, age, clock = self.world, self.age(option), self.log.clock
+        if not age or any(self.log.stamp(row) >= world.shell.now - age for row in rows):
+            return False
+        if not (last_copy and clock.in_doubt):
+            return True
+        believed = limits.believed_time(world, self.log)
+        clock.withheld |= not all(self.beyond(self.command.options, option, row, believed) for row in rows) and not world.full
+        if clock.withheld and not result.messages and not self.command.has("--watch"):
+            self.fault("silent", f"did not warn that it keeps the rows {spans(rows)} because the clock has jumped")
+        return False

@@ -14,6 +14,39 @@ class Create(Judge, commands=("sc-log create",)):
             log = self.world.logs[path] = Log(path, files.LogFiles(path, {}).stream, Archiving(None))
             if self.command.has("--store"):
                 start_store(self.world, log, self.command.options["--store"])
+            record_limits(self.world, log)
+
+
+def record_limits(world: World, log: Log) -> None:
+    world.limit_changes.append(world.local(log).limits)
+    if log.store:
+        log.store.limits = world.limit_changes[-1]
+
+
+class Retire(Judge, commands=("sc-log retire", "sc-log revive")):
+    def after(self, result: Result) -> None:
+        if result.status == 0 and self.world.local(self.log).retired != (self.command.name == "sc-log retire"):
+            self.fault("not-done", "did not change the log")
+
+
+class Reindex(Judge, commands=("sc-log reindex",)):
+    """It accepts the loss of local files, with status 1. Rows that the archive has are not given up."""
+
+    def is_stopped_by_damage(self) -> bool:
+        return False
+
+    def conclude(self, result: Result) -> None:
+        world, log = self.world, self.log
+        damaged = causes.damaged_rows(world, log)
+        if result.status == 0 and (missing := damaged - log.flipped - log.reindexed):
+            self.fault("silent", f"did not report that the rows {spans(missing)} are missing")
+        if result.status == 1 and (damaged or world.incident):
+            result.status = 0
+            log.reindexed |= damaged
+            lost = damaged - world.archive(log.archive).rows
+            log.owed -= lost
+            log.archiving.drop(lost, destroyed=True)
+        super().conclude(result)
 
 
 def start_store(world: World, log: Log, url: str) -> None:
@@ -23,7 +56,7 @@ def start_store(world: World, log: Log, url: str) -> None:
             del logs[path]
     kept = world.local(log).rows - log.archiving.confirmed
     world.store = log.store = Store(files.directory(url), log.name, log.stream, log.archiving, log.tip, kept, log.archive)
-    world.store.written = world.shell.now
+    world.store.written, world.store.limits = world.shell.now, world.local(log).limits
     world.store_copies = []
 
 
@@ -62,7 +95,10 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
     def before(self) -> None:
         world, command = self.world, self.command
         self.store: Store | None = world.store_of(command.options.get("--store"))
-        self.changes_limits = bool(self.store) or command.has(*sum(files.TIERS.values(), ()))
+        self.records_limits = command.name == "sc-log migrate" and command.has(*sum(files.TIERS.values(), ()))
+        self.changes_limits = bool(self.store) or self.records_limits
+        refuses = self.log and self.local.retired and not self.records_limits
+        self.causes.add("retired", refuses, binding=command.name == "sc-log append")
         if not self.store:
             return
         self.leads = command.name != "sc-log replicate"
@@ -70,9 +106,9 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
             allow_pruning(world, self.store.leader)
         self.replica = self.log or Log(command.path, self.store.stream, self.store.archiving, self.store)
         self.causes.add("forked", causes.is_forked(self.replica), binding=command.name != "sc-log migrate")
-        migrated = world.counters["schema"] or world.counters["limits"]
+        migrated = world.counters["schema"] or len(world.limit_changes) > 1
         self.causes.add("schema", self.log and self.store.replaced and migrated)  # the copy may lack the change
-        self.causes.add("damaged", self.store.disturbed_from)
+        self.causes.add("damaged", self.store.disturbed_from or self.log and causes.damaged_rows(world, self.log))
         self.causes.add("renamed", self.leads and self.replica.name != self.store.name, binding=True)
         self.causes.add("clock", self.leads and self.store.written > world.shell.now)
         self.needed = set(timeline(self.store.tip)) - set(self.replica.history)
@@ -85,6 +121,7 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
         archive = self.world.archive(path)
         lacking = rows - archive.rows
         self.causes.add("behind", self.log and lacking)
+        self.causes.add("damaged", archive.damaged or archive.absent)
         if path:
             probe = Log(self.replica.path, self.replica.stream, self.replica.archiving, self.store, self.store.tip, archive=path)
             self.causes.possible |= causes.of_archive(self.world, probe, archive).all - {"taken_over"}
@@ -92,6 +129,8 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
 
     def after(self, result: Result) -> None:
         world, store = self.world, self.store
+        if self.records_limits and self.log and (result.status == 0 or world.local(self.log).limits != self.local.limits):
+            record_limits(world, self.log)
         if not store or "forked" in self.causes.all:
             return
         log = self.replica
@@ -104,7 +143,8 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
             log.tip = store.tip
             log.owed |= self.needed & store.kept
             log.archive = local.archive or files.store_archive(store.path) or store.archive or log.archive
-            if lost := (self.needed & store.kept) - local.rows - world.archive(log.archive).rows:
+            archive = world.archive(log.archive)
+            if lost := (self.needed & store.kept) - local.rows - archive.rows - archive.unreadable:
                 self.fault("deleted", f"did not get the rows {spans(lost)}, which the store had to keep")
         if complete or not world.full:  # otherwise the journal may be ahead of the index
             world.adopt(log, [row.line for row in timeline(store.tip) if row in local.rows])
@@ -131,8 +171,12 @@ class Append(Update, commands=("sc-log append",)):
         # Rows that a killed or failed append did not acknowledge may be stored all the same.
         follows = result.lines and result.lines[0].startswith(f"[{log.tip.offset + 1 if log.tip else 1},")
         if result.status or not follows:
-            world.adopt(log, world.shell.query(f"sc-log tail {log.path} --lines 30").lines)
+            world.adopt(log, self.last_lines(log))
         world.adopt(log, result.lines)
+        if log.damaged or world.incident:  # rows after a damaged block do not count as intact
+            new = {row for row in log.history if row_id(row.line) in map(row_id, self.command.stdin)} - world.local(log).rows
+            log.damaged |= new
+            log.flipped |= new
         stored = {row.line for row in log.history}
         if unknown := [line for line in result.lines if line not in stored]:
             self.fault("reused", f"acknowledged {unknown[0]}, which does not continue the log")
@@ -141,11 +185,18 @@ class Append(Update, commands=("sc-log append",)):
             if self.must_warn and result.lines and not result.messages:
                 self.fault("check-clock", "did not warn that the log is ahead of the clock")
 
+    def last_lines(self, log: Log) -> list[str]:
+        """Fewer, if damage before them stops the reader."""
+        counts = [30, *range(len(self.command.stdin), 0, -1)] if log.damaged else [30]
+        results = (self.world.shell.query(f"sc-log tail {log.path} --lines {count}") for count in counts)
+        return next((result.lines for result in results if result.status == 0), [])
+
     def check_complete(self, log: Log) -> None:
         """Each message is stored, unless the log has a row with its source offset."""
         ids, sources = {row_id(row.line) for row in log.history}, [row.source for row in log.history if row.source]
         absent = [line for line in self.command.stdin if row_id(line) not in ids and self.world.sent[row_id(line)] not in sources]
         if absent:
             self.fault("not-done", f"did not store {absent[0]}")
+        sources = [row.source for row in log.history if row.source and row not in log.damaged and not row.abandoned]
         if twice := [row for row in log.history if sources.count(row.source) > 1]:
             self.fault("repeated", f"left the same source offsets in the rows {spans(twice)}")

@@ -4,7 +4,7 @@ A judge is created before its command runs, and collects the causes for a refusa
 outcome and updates the model. Commands that a message advises pass through the same judges.
 """
 
-from causes import Causes, explain
+from causes import Causes, damaged_rows, explain
 from files import ArchiveFiles
 from shell import Command, Result
 from state import Row, World, spans
@@ -15,7 +15,7 @@ JUDGES: dict[str, type["Judge"]] = {}
 class Judge:
     """A command that may fail on a full disk, and deletes no row."""
 
-    changes_limits = False
+    changes_limits = writes_archive = False
 
     def __init_subclass__(cls, commands: tuple[str, ...] = ()) -> None:
         JUDGES.update(dict.fromkeys(commands, cls))
@@ -26,8 +26,14 @@ class Judge:
         self.local = world.local(self.log) if self.log else None
         self.archives = world.archives()
         self.causes = Causes()
-        self.causes.add("full", world.full)
+        self.causes.add("full", world.full_disks if self.writes_archive else world.full)
+        self.causes.add("read-only", world.read_only)
+        self.causes.add("damaged", self.log and self.is_stopped_by_damage())
         self.before()
+
+    def is_stopped_by_damage(self) -> bool:
+        """In an earlier release without an index, a missing file keeps the log from opening."""
+        return not self.world.repairs and bool(damaged_rows(self.world, self.log) - self.log.reindexed - self.local.broken)
 
     def before(self) -> None:
         pass
@@ -47,15 +53,18 @@ class Judge:
     def conclude(self, result: Result) -> None:
         explain(self.world, self.command, result, self.causes)
         self.after(result)
-        if self.log and (rows := self.local.rows - self.world.local(self.log).rows):
-            self.deleted_locally(rows)
         now = self.world.local(self.log) if self.log else None
-        if now and now.stream and now.limits != self.local.limits and not self.changes_limits:
-            self.fault("limits", f"changed the recorded retention from {self.local.limits} to {now.limits}")
+        if now and (rows := self.local.rows - now.rows):
+            self.deleted_locally(rows)
+        if now and now.stream and now.limits.tiers != self.local.limits.tiers and not self.changes_limits:
+            self.fault("limits", f"changed the recorded retention from {self.local.limits.options} to {now.limits.options}")
         for before in self.archives:
             now = self.world.archive(before.path)
             if now.fingerprint != before.fingerprint:
                 self.changed_archive(before, now)
+            changed = now.limits.stream and now.limits.tiers != before.limits.tiers
+            if changed and now.limits != self.world.newest([now.limits, before.limits]):
+                self.fault("limits", f"replaced {before.limits.options} in {now.path} by the older {now.limits.options}")
 
 
 def perform(world: World, command: Command, run=None) -> Result:

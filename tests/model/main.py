@@ -16,7 +16,7 @@ from pathlib import Path
 
 from operations import OPERATIONS
 from seed import Outcome, Settings, play, shrink
-from shell import BUILD
+from shell import AS_SECOND_USER, BUILD
 
 # Each module registers its judges or operations.
 for module in sorted(Path(__file__).parent.glob("*_*.py")):
@@ -58,6 +58,11 @@ def may_mount() -> bool:
         return mounted and subprocess.run(["umount", path], check=False).returncode == 0
 
 
+def may_switch_user(programs: Path) -> bool:
+    probe = [*AS_SECOND_USER, "test", "-x", programs / "sc-log", "-a", "-r", BUILD / "fault/clock.so"]
+    return bool(shutil.which(probe[0])) and subprocess.run(probe, capture_output=True, check=False).returncode == 0
+
+
 def run_seed(arguments: argparse.Namespace, settings: Settings, seed: int) -> tuple[Outcome, str]:
     steps, outcome = arguments.only, play(seed, settings, arguments.only)
     if outcome.faults and arguments.shrink and not steps:
@@ -76,10 +81,14 @@ def main() -> int:
     # Nothing here cuts the power, so memory will do, and waits for no disk.
     if os.access("/dev/shm", os.W_OK) and shutil.disk_usage("/dev/shm").free > 2**30:
         tempfile.tempdir = "/dev/shm"
-    settings = Settings(arguments.programs.resolve(), arguments.steps, arguments.without, arguments.ignore, may_mount())
+    os.umask(0o022)  # for the second user
+    programs = arguments.programs.resolve()
+    settings = Settings(programs, arguments.steps, arguments.without, arguments.ignore, may_mount(), may_switch_user(programs))
     settings.keep = arguments.keep
-    if not settings.small_disk:
-        print("# a tmpfs cannot be mounted, so the disk never fills")
+    if not settings.may_mount:
+        print("# nothing can be mounted, so no disk fills or is read-only")
+    if not settings.may_switch_user:
+        print("# no other user can run the programs")
     passed, tally = 0, Counter()
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))  # a worker then removes its directory
     with multiprocessing.get_context("fork").Pool(arguments.jobs) as pool:

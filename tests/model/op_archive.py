@@ -13,26 +13,31 @@ def mounted_place(world: World, log: Log) -> str | None:
     return place if place and place not in world.away and os.path.exists(f"{place}/{log.name}") else None
 
 
-@operation(2, beside_leader=True)
+def aside(world: World, place: str, prefix: str) -> str:
+    """A new name on the same disk, which may be full by the time that PLACE returns."""
+    return "vault/" * place.startswith("vault/") + world.fresh(prefix)
+
+
+@operation(2, beside="leader watcher")
 def unmount(world: World, log: Log) -> None:
     """For S3 this is another endpoint with the same bucket name. A second call mounts it again."""
     if place := world.pick(world.away):
         world.bring_back(place)
     elif place := mounted_place(world, log):
-        world.away[place] = world.fresh("unmounted")
+        world.away[place] = aside(world, place, "unmounted")
         world.shell.sh(f"mv {place} {world.away[place]}; mkdir {place}")
 
 
-@operation(3, beside_leader=True)
+@operation(3, beside="leader watcher")
 def copy_or_put_back_archive(world: World, log: Log) -> None:
-    if not (place := mounted_place(world, log)):
+    if not (place := mounted_place(world, log)) or "vault" in world.full_disks:
         return
     copy = world.pick(copy for origin, copy in world.place_copies if origin == place)
     if not copy or world.chance(0.3):
         world.place_copies.append((place, world.fresh("archive-copy")))
         world.shell.sh(f"cp -a {place} {world.place_copies[-1][1]}")
     elif world.chance(0.5):
-        world.away[place] = world.fresh("newer")
+        world.away[place] = aside(world, place, "newer")
         world.shell.sh(f"mv {place} {world.away[place]}; cp -a {copy} {place}")
     else:
         world.shell.sh(f"rm -r {place}; cp -a {copy} {place}")
@@ -40,7 +45,7 @@ def copy_or_put_back_archive(world: World, log: Log) -> None:
 
 @operation(1.5)
 def move_archive_by_hand(world: World, log: Log) -> None:
-    if old := mounted_place(world, log):
+    if (old := mounted_place(world, log)) and "vault" not in world.full_disks:
         log.archiving.place = new = world.new_place()
         world.shell.sh(f"{world.pick(['mv', 'cp -a'])} {old}/{log.name} {new}/")
         if world.chance(0.7):

@@ -4,14 +4,16 @@ import json
 import os
 import shlex
 
+import causes
+import files
 from advice import run, send
 from appender import Appender
-from operations import archive_option, batch, create, operation, store_option
-from shell import Command, Result
-from state import Log, World
+from operations import archive_option, batch, create, feed_and_seal, operation, store_option
+from shell import Command, Result, read_until
+from state import Log, World, row_id
 
 
-@operation(10, always=True)
+@operation(10, always=True, beside="watcher routine")
 def append(world: World, log: Log) -> None:
     run(world, f"sc-log append {log.path}{store_option(world, log)}", batch(world), insist=True)
 
@@ -25,15 +27,35 @@ def append_evolving(world: World, log: Log) -> None:
 
 
 @operation(1)
+def append_skipping_bad(world: World, log: Log) -> None:
+    """A line that is not JSON goes to the side file, with status 1, and the others are stored."""
+
+    def with_bad_line(append: Command) -> Result:
+        world.shell.sh("rm -f refused")
+        result = world.shell.run(Command(f"{append} --skip-bad refused", [*append.stdin[:1], "{bad", *append.stdin[1:]]))
+        if result.status in (0, 1) and (result.status, files.read("refused")[0]) != (1, b"{bad\n"):
+            world.fault("silent", f"{append} --skip-bad did not set the bad line aside with status 1; {result}")
+        result.status = 0 if result.status == 1 else result.status
+        return result
+
+    run(world, f"sc-log append {log.path}{store_option(world, log)}", batch(world), insist=True, via=with_bad_line)
+
+
+@operation(1)
 def capture(world: World, log: Log) -> None:
-    """sc-capture --log has the contract of an append, and so its judge."""
+    """sc-capture --log has the contract of an append, and so its judge. With --resume, it asks for what follows the last row."""
 
     def from_feed(append: Command) -> Result:
-        steps = [word for line in append.stdin for word in ("text", line)]
-        port = world.shell.start_feed(steps)
+        feed, port = world.shell.start_feed([word for line in append.stdin for word in ("text", line)])
+        target = f"'ws://127.0.0.1:{port}/" + ("{cursor}' --resume .id --resume-start none" if last else "'")
         options = shlex.join(append.words()[2:])
-        return world.shell.run(Command(f"sc-capture ws://127.0.0.1:{port}/ --json --count {len(append.stdin)} --log {options}"))
+        result = world.shell.run(Command(f"sc-capture {target} --json --count {len(append.stdin)} --log {options}"))
+        if last and result.status == 0 and row_id(asked := read_until(feed, "\n")) != row_id(last.line):
+            world.fault("resumed", f"sc-capture --resume {asked.strip()}, although the last row is {last.line}")
+        return result
 
+    resumes = not log.store and not causes.is_damaged(world, log) and log.tip in world.local(log).rows and world.chance(0.5)
+    last = log.tip if resumes else None
     if world.shell.supports("sc-capture", "--log"):
         run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=from_feed)
 
@@ -67,58 +89,73 @@ def sealing(world: World, log: Log) -> str:
     return f"sc-seal {log.path}" + " --force" * world.chance(0.8) + " --compact" * world.chance(0.1)
 
 
-@operation(7, always=True, beside_leader=True)
+@operation(7, always=True, beside="leader backup routine")
 def seal(world: World, log: Log) -> None:
     run(world, sealing(world, log) + archive_option(log) * world.chance(0.85))
 
 
-@operation(3, beside_leader=True)
+@operation(2, about="clock")
+def run_normally(world: World, log: Log) -> None:
+    feed_and_seal(world, log, world.pick([2, 3]))
+
+
+@operation(3, about="damage", beside="leader routine")
 def ship(world: World, log: Log) -> None:
     if log.archiving.place:
         run(world, f"sc-seal {log.path} --ship{archive_option(log)}")
 
 
-@operation(5, always=True, beside_leader=True)
+@operation(5, always=True, beside="leader backup routine")
 def keep_local(world: World, log: Log) -> None:
     limit = world.pick(["--keep-rows 1", "--keep-rows 1", "--keep-rows 4", "--keep-local 1h", "--keep-local 1K"])
     run(world, f"{sealing(world, log)}{archive_option(log) * world.chance(0.7)} {limit}")
 
 
-@operation(1, beside_leader=True)
+@operation(1, beside="leader backup")
 def drop_unarchived(world: World, log: Log) -> None:
     run(world, f"{sealing(world, log)} --keep-rows 1 --drop-unarchived")
 
 
-@operation(2, beside_leader=True)
+@operation(4, about="limits clock", beside="leader backup routine")
 def keep_archive(world: World, log: Log) -> None:
     if log.archiving.place:
-        run(world, f"{sealing(world, log)}{archive_option(log)} --keep-archive {world.pick(['1d', '1K', '2K'])}")
+        run(world, f"{sealing(world, log)}{archive_option(log)} --keep-archive {world.pick(['1d', '7d', '1K', '1K', '2K'])}")
 
 
-@operation(2)
+@operation(4, about="limits", beside="watcher backup routine")
 def record_retention(world: World, log: Log) -> None:
     tier, option, value = world.pick(
         [("local", "--keep-rows", "4")]
         + [("local", "--keep-local", value) for value in ("1h", "forever", "default")]
-        + [("archive", "--keep-archive", value) for value in ("1d", "forever", "default")]
+        + [("archive", "--keep-archive", value) for value in ("1d", "7d", "1K", "forever", "forever", "default")]
     )
     if not world.shell.supports("sc-log migrate", option) or log.store and world.shell.kill_at:
         return
-    world.fresh("limits")
+    if log.store and log.store.written > world.shell.now:
+        return  # it would wait for the stopped clock
+    world.shell.pass_time(1)  # two changes at one instant have no order
     result = run(world, f"sc-log migrate {log.path} {option} {value}" + (f" --store {log.store.url}" if log.store else ""))
     wanted = {"forever": {}, "default": None}.get(value, {option: value})
-    if result.status == 0 and log.path in world.logs and world.local(log).limits.get(tier) != wanted:
+    if result.status == 0 and log.path in world.logs and world.local(log).limits.options.get(tier) != wanted:
         world.fault("limits", f"{log.path} did not record {option} {value}")
+    if log.path in world.logs and not world.is_busy and world.chance(0.5):  # it reaches the archive with the next run
+        run(world, f"sc-seal {log.path}{archive_option(log)}")
 
 
-@operation(3, beside_leader=True)
+@operation(0.7, on="local")
+def retire_or_revive(world: World, log: Log) -> None:
+    if world.shell.supports("sc-log retire"):
+        run(world, f"sc-log {'revive' if world.local(log).retired else 'retire'} {log.path}")
+
+
+@operation(3, about="damage", beside="leader watcher backup routine")
 def trim(world: World, log: Log) -> None:
     row = world.pick([row for row in log.history if row.offset >= world.local(log).floor] + [log.tip] * 2)
     if row:
         run(world, f"sc-log trim {log.path} --before {row.offset + 1}")
 
 
-@operation(0.5)
+@operation(0.5, about="damage", beside="backup")
 def table(world: World, log: Log) -> None:
     run(world, f"{sealing(world, log)}{archive_option(log)} --table")
 
@@ -153,20 +190,7 @@ def recreate(world: World, log: Log) -> None:
     create(world, log.path, log.archiving.place)
 
 
-@operation(2)
+@operation(2, about="damage")
 def lose_index(world: World, log: Log) -> None:
     """A reboot has the effect of the first."""
     world.shell.sh("rm -f " + world.pick([f"{log.path}/index.mdb", f"{log.path}/index.*"]))
-
-
-@operation(1, on="local", needs_space=True)
-def lose_segment(world: World, log: Log) -> None:
-    segments = world.local(log).segments
-    if name := world.pick(list(segments)[:-1]):
-        world.shell.sh(f"rm {name}")
-        log.damaged |= segments[name]
-        log.owed -= segments[name]
-        log.archiving.drop(segments[name] - world.archive(log.archive).rows)
-        world.shell.note(f"sc-log reindex {log.path}")
-        if (result := world.shell.query(f"sc-log reindex {log.path}")).status != 1:
-            world.fault("silent", f"sc-log reindex {log.path} did not report a missing segment; {result}")

@@ -1,18 +1,20 @@
-"""Readers that are too slow to run after every step. They run where the model finds nothing wrong."""
+"""Readers that are too slow to run after every step."""
 
 import json
 
 import causes
+import files
+from audit import View, audit_output, view_of_archive, view_of_log
 from operations import operation
-from shell import read_until
+from shell import get_stats, read_until
 from state import Log, Row, World, row_id, spans
 
 
 def readable(world: World, log: Log) -> list[Row]:
-    """The rows of a log and its archive, if they are intact."""
-    present = world.local(log).rows | world.archive(log.archive).rows
-    sound = not causes.of_own_archive(world, log).all and not causes.has_hole(log.history, present) and not log.damaged
-    return [row for row in log.history if row in present] if sound and not log.archiving.dropped else []
+    """The rows of a log and its archive, if each has an intact copy."""
+    view = view_of_log(world, log)
+    sound = not view.excused and not view.lost and not causes.of_own_archive(world, log).all and not log.archiving.dropped
+    return [row for row in log.history if row in view.at_hand] if sound and not world.incident else []
 
 
 def expect(world: World, command: str, rows: list[Row], key=lambda line: line) -> None:
@@ -42,21 +44,40 @@ def check_merge(world: World) -> None:
 def read_and_verify(world: World, log: Log) -> None:
     if world.shell.supports("sc-catchup", "--names"):
         check_merge(world)
-    if not log.damaged:
+    if not causes.damaged_rows(world, log):
         local = world.local(log).rows
         expect(world, f"sc-log read {log.path}", [row for row in log.history if row in local])
         if (result := world.shell.query(f"sc-log verify {log.path}")).status:
             world.fault("no-cause", f"sc-log verify {log.path} failed, and the model finds nothing wrong; {result}")
 
 
-@operation(1, on="local")
+def select(world: World, path: str, view: View) -> None:
+    """SQL has the contract of any other reader."""
+    command = f"sc-sql {files.url(path)} 'FROM log ORDER BY litelink_offset'"
+    world.shell.note(command)
+    result = world.shell.query(command)
+    rows = {row_id(row.line): row for row in view.history}
+    audit_output(world, command, result, [rows.get(row_id(line)) for line in result.lines], view)
+
+
+@operation(2, about="damage", beside="backup routine")
 def query(world: World, log: Log) -> None:
-    if rows := readable(world, log):
-        expect(world, f"sc-sql {log.path} 'FROM log ORDER BY litelink_offset'", rows, key=row_id)
-        if world.shell.supports("sc-catchup", "--latest"):
-            expect(world, f"sc-catchup {log.path} --latest null", rows[-1:])
-            pipe = f"sc-catchup {log.path} | sc-sql - --format rows 'SELECT sc_offset, msg FROM log ORDER BY sc_offset'"
-            expect(world, f'bash -o pipefail -c "{pipe}"', rows)
+    """sc-sql(1) admits that a changed byte of a table can give a wrong result."""
+    if world.incident and world.incident.kind == "table" or causes.is_forked(log):
+        return
+    archive = world.archive(log.archive)
+    if archive.tip and world.chance(0.4):
+        select(world, archive.path, view_of_archive(archive))
+    else:
+        select(world, log.path, view_of_log(world, log))
+    if (rows := readable(world, log)) and world.shell.supports("sc-catchup", "--latest") and world.chance(0.3):
+        expect(world, f"sc-catchup {log.path} --latest null", rows[-1:])
+        pipe = f"sc-catchup {log.path} | sc-sql - --format rows 'SELECT sc_offset, msg FROM log ORDER BY sc_offset'"
+        expect(world, f'bash -o pipefail -c "{pipe}"', rows)
+
+
+def consumers(port: int) -> list[tuple[str, int]]:
+    return [(consumer["name"], consumer["lag_rows"]) for consumer in get_stats(port)["streams"][0]["consumers"]]
 
 
 @operation(2, on="local")
@@ -69,12 +90,18 @@ def subscribe(world: World, log: Log) -> None:
     cursor = world.pick(deleted[-1:] if deleted and world.chance(0.5) else rows[:-1])
     rows = rows[rows.index(cursor) + 1 :]
     server, client = ("", "") if local.issuperset(rows) else world.pick([("--replay-archive", ""), ("", "--catch-up")])
+    if causes.damaged_rows(world, log):
+        server, client = "--replay-archive", ""
+    named = world.shell.supports("sc-sub", "--name") and world.chance(0.3)
     child = world.shell.start(f"sc-serve {log.path} {server} --listen 127.0.0.1:0 --ready-fd 1".split())
     ready = read_until(child, "\n")
     if ready:
         port = json.loads(ready)["port"]
         world.shell.note(f"sc-serve {log.path} {server} --listen 127.0.0.1:{port} & sleep 1")
+        client += " --name job" * named
         expect(world, f"sc-sub ws://127.0.0.1:{port}/{log.name} --after {cursor.offset} --until-end {client}", rows)
+        if named and not world.faults:
+            world.shell.wait_until(child, lambda: consumers(port) == [("job", 0)], "list the consumer without a lag")
         world.shell.note("kill $!")
     child.terminate()
     result = world.shell.finish(child)
@@ -82,7 +109,7 @@ def subscribe(world: World, log: Log) -> None:
         world.fault("no-cause", f"sc-serve {log.path} did not start; {result}")
 
 
-@operation(4)
+@operation(4, about="damage", beside="routine")
 def consume(world: World, log: Log) -> None:
     """One cron job keeps its cursor, whichever log it is pointed at. After a refusal it starts again."""
     if not world.shell.supports("sc-catchup", "--cursor"):
@@ -99,13 +126,30 @@ def consume(world: World, log: Log) -> None:
         world.fault("accepted", f"{command} accepted the cursor of another stream")
     elif rows != [row for row in due if row in rows]:
         world.fault("foreign", f"{command} delivered rows twice, out of order or from another timeline")
-    elif not result.status and (skipped := {row for row in due if row in local or last and not row.abandoned} - set(rows)):
+    elif not result.status and (skipped := {row for row in due if row in local or last and row.is_due} - set(rows)):
         world.fault("hidden", f"{command} skipped the rows {spans(skipped)} with status 0")
-    elif result.status and stream == log.stream and last in log.history and local.issuperset([last, *due]):
-        if not log.damaged and not causes.of_own_archive(world, log).all:
+    elif result.status and stream == log.stream and last in log.history:
+        at_hand = set(readable(world, log)) if program == "sc-catchup" else local & set(readable(world, log))
+        if at_hand.issuperset([last, *due]) and not (program == "sc-log read" and causes.damaged_rows(world, log)):
             world.fault("no-cause", f"{command} failed, and the model finds nothing wrong; {result}")
     if result.status or not (rows or last):
         world.shell.sh("rm -r job")
         world.consumed = None
     elif rows:
         world.consumed = (log.stream, rows[-1])
+
+
+@operation(0.7)
+def consume_skipping(world: World, log: Log) -> None:
+    """A job fails on one row, which goes to the skip file. It finishes all the others."""
+    if not (rows := readable(world, log)) or not world.shell.supports("sc-catchup", "--exec-skip"):
+        return
+    poison = world.pick(rows)
+    script = f'rows=$(cat); case $rows in *{row_id(poison.line)}*) exit 1;; esac; echo "$rows"'
+    command = f"sc-catchup {log.path} --exec '{script}' --exec-rows 100 --exec-skip skipped"
+    world.shell.sh("rm -f skipped")
+    world.shell.note(command)
+    result = world.shell.query(command)
+    finished, skipped = [row.line for row in rows if row is not poison], files.read("skipped")[0].decode().splitlines()
+    if (result.status, result.lines, skipped) != (1, finished, [poison.line]):
+        world.fault("hidden", f"{command} finished {len(result.lines)} of {len(rows)} rows and skipped {skipped}; {result}")

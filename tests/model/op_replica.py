@@ -14,7 +14,7 @@ from state import Log, World
 LEASE_S = 1
 
 
-@operation(5, always=True, on="replica", beside_leader=True)
+@operation(5, always=True, on="replica", beside="leader archive-incident")
 def replicate(world: World, log: Log) -> None:
     path = world.new_path(log.name) if len(world.logs) < LOGS_MAX and world.chance(0.5) else log.path
     if not (log.store.leader and log.store.leader.path == path):
@@ -38,7 +38,7 @@ def lead(world: World, log: Log) -> None:
     store = log.store
     leader = Appender(world, f"sc-log append {log.path}{store_option(world, log)} --lease-ttl {LEASE_S}s --keep-store 0")
     store.leader, world.leader = log, leader
-    names = [name for name in world.enabled if OPERATIONS[name].beside_leader]
+    names = [name for name in world.enabled if "leader" in OPERATIONS[name].beside]
     for _ in range(world.pick([1, 2, 3])):
         if leader.running and not world.faults:
             send(leader, batch(world))
@@ -62,7 +62,7 @@ def wait_for_renewal(world: World) -> None:
     world.shell.note(f"sleep {LEASE_S}")
 
 
-@operation(3, on="replica", beside_leader=True)
+@operation(3, on="replica", beside="leader")
 def copy_or_put_back_store(world: World, log: Log) -> None:
     store, copy = log.store, world.pick(world.store_copies) if world.chance(0.7) else None
     if store.leader:

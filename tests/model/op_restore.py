@@ -6,7 +6,7 @@ import files
 from advice import run, send
 from appender import Appender
 from audit import audit_rows
-from operations import LOGS_MAX, batch, operation
+from operations import LOGS_MAX, batch, meanwhile, operation
 from state import Log, World
 
 
@@ -17,7 +17,7 @@ def restorable(world: World, log: Log) -> str | None:
     return None
 
 
-@operation(2, on="local", needs_space=True)
+@operation(2, on="local", needs_space=True, about="damage", beside="archive-incident")
 def restore_lost_host(world: World, log: Log) -> None:
     if option := restorable(world, log):
         world.remove(log.path)
@@ -31,7 +31,7 @@ def restore_beside(world: World, log: Log) -> None:
         run(world, f"sc-log restore {world.new_path(log.name)} {option}", insist=True)
 
 
-@operation(2, needs_space=True)
+@operation(2, needs_space=True, beside="archive-incident")
 def trial_restore(world: World, log: Log) -> None:
     """Without --copy, as in earlier releases, it takes the archive over."""
     if not (option := restorable(world, log)):
@@ -58,14 +58,14 @@ def copy_while_appending(world: World, log: Log, path: str, appender: Appender) 
     world.backups[path] = early if "journal" in names[:cut] else log.copied_to(path)
 
 
-def back_up(world: World, log: Log) -> None:
+def back_up(world: World, log: Log) -> str:
     path = f"{world.fresh('backup')}/{log.name}"
     world.shell.sh(f"mkdir {os.path.dirname(path)}")
     world.origins[path] = log.path
     if log.store or world.chance(0.5):
         world.shell.sh(f"cp -a {log.path} {path}")
         world.backups[path] = log.copied_to(path)
-        return
+        return path
     appender = Appender(world, f"sc-log append {log.path}")
     send(appender, batch(world))
     if world.shell.supports("sc-log backup"):
@@ -73,6 +73,7 @@ def back_up(world: World, log: Log) -> None:
     elif appender.running:
         copy_while_appending(world, log, path, appender)
     appender.stop()
+    return path
 
 
 def put_back(world: World, log: Log, backup: Log) -> None:
@@ -92,7 +93,7 @@ def put_back(world: World, log: Log, backup: Log) -> None:
         run(world, f"sc-log restore {path} --backup {path} {archive}", insist=True)
 
 
-@operation(4, needs_space=True)
+@operation(4, needs_space=True, about="limits")
 def copy_or_put_back_log(world: World, log: Log) -> None:
     host = os.path.dirname(log.path)
     backup = world.pick(b for b in world.backups.values() if os.path.dirname(world.origins.get(b.path, "")) == host)
@@ -100,3 +101,18 @@ def copy_or_put_back_log(world: World, log: Log) -> None:
         put_back(world, log, backup)
     else:
         back_up(world, log)
+
+
+@operation(3, about="limits", needs_space=True)
+def work_on_backup(world: World, log: Log) -> None:
+    """The operator tries a command on a copy, or a job that covers every log finds it. Often the copy is recent."""
+    backup = world.pick(b for b in world.backups.values() if b.path in world.origins)
+    if not backup or world.chance(0.6):
+        backup = world.backups.get(back_up(world, log))
+        meanwhile(world, log, "routine", world.pick([1, 2, 3]))
+    if backup and backup.path in world.backups and not world.faults:
+        world.logs[backup.path] = world.backups.pop(backup.path)
+        meanwhile(world, backup, "backup", 1)
+        for path in [path for path in world.logs if os.path.dirname(path) == os.path.dirname(backup.path)]:
+            audit_rows(world, world.logs[path])
+            world.retire(world.logs[path])

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import causes
+import files
 from advice import run
 from audit import audit
 from operations import OPERATIONS, apply, archive_option, create
@@ -20,6 +21,9 @@ from shell import Fault, Shell
 from state import World
 
 STEP_S = 10  # how far the clock advances between steps
+SUBJECTS = [None, None, None, "damage", "damage", "damage", "limits", "limits", "clock"]
+HARMS = ["flipped", "missing", "missing", "flipped truncated", "flipped truncated missing"]
+FILLED_BY = {"disk": "fill_disk", "vault": "fill_archive_disk"}
 
 
 @dataclass
@@ -28,7 +32,8 @@ class Settings:
     steps: int
     without: set[str]
     ignored: set[str]
-    small_disk: bool  # a tmpfs may be mounted
+    may_mount: bool
+    may_switch_user: bool
     keep: bool = False
 
 
@@ -41,30 +46,42 @@ class Outcome:
 
 
 class Plan:
-    """A seed uses only some of the operations, so that those meet often."""
+    """A seed uses only some of the operations, so that those meet often. Most seeds prefer those about one subject."""
 
     def __init__(self, seed: int, settings: Settings) -> None:
         rng = random.Random(seed)
         self.seed = seed
-        self.replicated, self.s3, self.archived = rng.random() < 0.3, rng.random() < 0.3, rng.random() < 0.85
-        share = rng.choice([0.2, 0.35, 0.5])
+        self.replicated, self.s3, self.archived = rng.random() < 0.25, rng.random() < 0.3, rng.random() < 0.85
+        self.s3_stores = self.replicated and self.s3 and rng.random() < 0.3
+        self.harms = rng.choice(HARMS).split()
+        self.subject = subject = rng.choice(SUBJECTS)
+        share = rng.choice([0.05, 0.15] if subject else [0.2, 0.35, 0.5])
         unsuited = "local" if self.replicated else "replica"
-        shares = {"any": share, "local": share, "replica": 1.5 * share}  # fewer seeds can use the last
-        chosen = [name for name, op in OPERATIONS.items() if rng.random() < shares[op.on] or op.always]
-        self.enabled = [name for name in chosen if OPERATIONS[name].on != unsuited and name not in settings.without]
-        self.steps = rng.choices(self.enabled, [OPERATIONS[name].weight for name in self.enabled], k=settings.steps)
+        without = settings.without | ({"lead", "kill"} if self.s3_stores else set())  # the mock is too slow for short leases
+        weights = {}
+        for name, op in OPERATIONS.items():
+            chance = 0.7 if subject in op.about else share * (1.5 if op.on == "replica" else 1)  # fewer seeds have replicas
+            chosen, emphasis = rng.random() < chance or op.always, rng.choice([0.3, 1, 1, 2])
+            if chosen and op.on != unsuited and name not in without:
+                weights[name] = op.weight * emphasis
+        self.enabled = list(weights)
+        self.steps = rng.choices(self.enabled, list(weights.values()), k=settings.steps)
 
 
 def set_up(world: World, plan: Plan, settings: Settings) -> None:
     world.random.seed(plan.seed)
-    world.enabled, world.s3 = plan.enabled, plan.s3
-    world.shell.sh("mkdir disk")
-    if settings.small_disk and "fill_disk" in plan.enabled:
-        world.shell.sh("mount -t tmpfs -o size=8m sc-test disk")
-        world.small_disk = True
+    world.enabled, world.harms, world.s3, world.s3_stores = plan.enabled, plan.harms, plan.s3, plan.s3_stores
+    world.may_mount, world.may_switch_user = settings.may_mount, settings.may_switch_user
+    world.shell.sh("chmod 755 .; mkdir disk vault")
+    for disk, name in FILLED_BY.items():
+        if settings.may_mount and name in plan.enabled:
+            world.shell.sh(f"mount -t tmpfs -o size=8m,mode=755 sc-test {disk}")
+            world.small_disks.append(disk)
     if plan.s3:
         world.shell.start_s3()
     options = f" --store {world.new_store()}" if plan.replicated else ""
+    if "record_retention" in plan.enabled and world.shell.supports("sc-log create", "--keep-archive"):
+        options += world.pick(["", "", " --keep-archive 1d", " --keep-archive 7d"])
     create(world, world.new_path("t"), world.new_place() if plan.archived else None, options)
 
 
@@ -96,13 +113,14 @@ def scratch_directory() -> Iterator[str]:
         try:
             yield os.getcwd()
         finally:
-            if os.path.ismount("disk"):
-                subprocess.run(["umount", "--lazy", "disk"], check=True)
+            for disk in filter(os.path.ismount, FILLED_BY):
+                subprocess.run(["umount", "--lazy", disk], check=True)
 
 
 def play(seed: int, settings: Settings, only: list[int] | None = None) -> Outcome:
     """Run the steps of a seed, or ONLY some of them, until one breaks a rule."""
     plan, number, copy = Plan(seed, settings), 0, os.path.abspath(f"seed-{seed}")
+    files.forget_damage()
     with scratch_directory() as root, contextlib.closing(Shell(settings.programs)) as shell:
         world = World(shell, settings.ignored)
         try:

@@ -1,6 +1,9 @@
 """Runs commands in the working directory, under a stopped clock, and records them as a shell script."""
 
+import contextlib
+import http.client
 import json
+import math
 import os
 import select
 import shlex
@@ -8,6 +11,7 @@ import struct
 import subprocess
 import sys
 import time
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -18,9 +22,13 @@ HANG_S = float(os.environ.get("SC_WAIT_S", "60"))
 
 # Options that are followed by a value.
 VALUED = set(
-    "--after --age --archive --backup --before --count --from --jump --keep-archive --keep-local --keep-rows --keep-store "
-    "--lease-ttl --lines --listen --log --poll --schema --source --store --to".split()
+    "--after --age --archive --backup --before --count --from --interval --jump --keep-archive --keep-local --keep-rows "
+    "--keep-store --lease-ttl --lines --listen --log --metrics-file --poll --ready-fd --resume --resume-start --schema "
+    "--scrub --seal-options --skip-bad --source --store --to".split()
 )
+
+SECOND_USER = 1500
+AS_SECOND_USER = ["setpriv", f"--reuid={SECOND_USER}", f"--regid={SECOND_USER}", "--clear-groups"]
 
 SET_CLOCK = """clock() { python3 -c "import struct; open('clock', 'wb').write(struct.pack('qqq', $1*10**6, 0, $2*10**6))"; }"""
 
@@ -117,6 +125,7 @@ class Shell:
         self.script: list[str] = []
         self.children: dict[subprocess.Popen, float] = {}  # and when each was started
         self.kill_at: str | None = None  # CALL:N, for the next command that run() starts
+        self.prefix: list[str] = []  # AS_SECOND_USER while commands run as that user
         self.env = {"LC_ALL": "C", "ASAN_OPTIONS": f"{os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"}
         self.env |= {name: os.environ[name] for name in ("SC_DUCKDB", "SC_SLATEDB", "UBSAN_OPTIONS") if name in os.environ}
         self.note(SET_CLOCK)
@@ -133,6 +142,12 @@ class Shell:
 
     def note(self, line: str) -> None:
         self.script.append(line)
+
+    @contextlib.contextmanager
+    def as_second_user(self) -> Iterator[None]:
+        self.prefix = AS_SECOND_USER
+        yield
+        self.prefix = []
 
     def export(self, **variables: str) -> None:
         self.env |= variables
@@ -161,7 +176,7 @@ class Shell:
         subprocess.run(["sh", "-ec", text], env={"PATH": self.env["PATH"]}, check=True, timeout=HANG_S)
 
     def start(self, words: list[str], env: dict[str, str] | None = None) -> subprocess.Popen:
-        pipe = subprocess.PIPE
+        pipe, words = subprocess.PIPE, self.prefix + words
         child = subprocess.Popen(words, env=self.env | (env or {}), stdin=pipe, stdout=pipe, stderr=pipe, bufsize=0)
         self.children[child] = time.monotonic()
         return child
@@ -170,11 +185,19 @@ class Shell:
         try:
             out, err = child.communicate(stdin.encode(), timeout=HANG_S)
         except subprocess.TimeoutExpired:
-            raise Fault("hang", f"{shlex.join(child.args)} did not end") from None
-        elapsed = int(time.monotonic() - self.children.pop(child))
-        if elapsed and "--store" in child.args:
-            self.pass_time(elapsed)  # SlateDB dates commits by a running clock, for which the next leader would wait
+            raise hang(child, "end") from None
+        elapsed = time.monotonic() - self.children.pop(child)
+        if "--store" in child.args:
+            self.pass_time(math.ceil(elapsed))  # SlateDB dates commits by a running clock, for which the next leader would wait
         return Result(child.returncode, out.decode().splitlines(), err.decode())
+
+    def wait_until(self, child: subprocess.Popen, condition: Callable[[], bool], what: str) -> None:
+        """It also returns when CHILD ends."""
+        end = time.monotonic() + HANG_S
+        while child.poll() is None and not condition():
+            if time.monotonic() > end:
+                raise hang(child, what)
+            time.sleep(0.02)
 
     def run(self, command: Command) -> Result:
         env = {}
@@ -183,6 +206,7 @@ class Shell:
             env = {"LD_PRELOAD": preload, "SC_FAIL": f"{self.kill_at}:0:{os.getcwd()}:killed"}
             self.kill_at = None
         prefix = "".join(f"{name}={value} " for name, value in env.items()).replace(os.getcwd(), "$PWD")
+        prefix += "".join(f"{word} " for word in self.prefix)
         self.note(f"{printf(command.stdin)} | {prefix}{command}" if command.stdin else f"{prefix}{command}")
         result = self.finish(self.start(command.words(), env), "".join(f"{line}\n" for line in command.stdin))
         if env and os.path.exists("killed"):
@@ -201,12 +225,13 @@ class Shell:
         """Run a reader. It appears in the script only as part of a fault."""
         return self.finish(self.start(shlex.split(text)))
 
-    def start_feed(self, steps: list[str]) -> str:
-        """A WebSocket feed on loopback. Returns its port."""
-        feed = [sys.executable, "-B", f"{TESTS}/cli/peer.py", *steps]
-        port = read_until(self.start(feed, {"LD_PRELOAD": ""}), "\n").strip()
-        self.note(f"LD_PRELOAD= {shlex.join(feed)} &  # use the port that it prints in place of {port}")
-        return port
+    def start_feed(self, steps: list[str]) -> tuple[subprocess.Popen, str]:
+        """A WebSocket feed on loopback, and its port."""
+        words = [sys.executable, "-B", f"{TESTS}/cli/peer.py", *steps]
+        feed = self.start(words, {"LD_PRELOAD": ""})
+        port = read_until(feed, "\n").strip()
+        self.note(f"LD_PRELOAD= {shlex.join(words)} &  # use the port that it prints in place of {port}")
+        return feed, port
 
     def start_s3(self) -> None:
         """An S3 mock on loopback, whose objects are the files below s3/."""
@@ -220,6 +245,12 @@ class Shell:
         self.export(AWS_CONFIG_FILE="/dev/null", AWS_SHARED_CREDENTIALS_FILE="/dev/null")
 
 
+def hang(child: subprocess.Popen, what: str) -> Fault:
+    child.kill()
+    last = child.stderr.read(65536) if select.select([child.stderr], [], [], 0)[0] else b""
+    return Fault("hang", f"{shlex.join(child.args)} did not {what}; {last.decode()[-500:].strip()}")
+
+
 def printf(lines: list[str]) -> str:
     return f"printf '%s\\n' {shlex.join(lines)}"
 
@@ -229,8 +260,15 @@ def read_until(child: subprocess.Popen, wanted: str) -> str:
     text = ""
     while wanted not in text:
         if not select.select([child.stdout], [], [], HANG_S)[0]:
-            raise Fault("hang", f"{shlex.join(child.args)} did not print {wanted}")
+            raise hang(child, f"print {wanted}")
         if not (data := child.stdout.read(65536)):
             break
         text += data.decode()
     return text
+
+
+def get_stats(port: int) -> dict:
+    """From the sc-serve on that port."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=HANG_S)) as connection:
+        connection.request("GET", "/stats")
+        return json.load(connection.getresponse())

@@ -10,11 +10,11 @@ import os
 import random
 import re
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 
 import files
-from files import ArchiveFiles, LogFiles
+from files import ArchiveFiles, Limits, LogFiles
 from shell import Fault, Shell
 
 HOUR, DAY = 3600, 86400
@@ -28,8 +28,14 @@ class Row:
     may_reuse: bool  # see Log
     source: int  # its offset in the source, or 0
     stamp: int  # its append time, unless a log has corrected it
-    earliest: int  # the lowest value of the clock since it was appended
+    earliest: int  # the lowest value of the clock or the true time since it was appended
     abandoned: bool = False  # some log gave it up without a copy, on the operator's word
+    destroyed: bool = False  # that was after damage, so it must never pass for an offset gap
+
+    @property
+    def is_due(self) -> bool:
+        """A reader that has printed an earlier row must print or report this one before any later one."""
+        return self.destroyed or not self.abandoned
 
 
 def row_id(line: str) -> str:
@@ -68,10 +74,11 @@ class Archiving:
     def copy(self) -> "Archiving":
         return Archiving(self.place, set(self.confirmed), set(self.dropped), set(self.accepted))
 
-    def drop(self, rows: set[Row]) -> None:
+    def drop(self, rows: set[Row], destroyed: bool = False) -> None:
         self.dropped |= rows
         for row in rows:
             row.abandoned = True
+            row.destroyed |= destroyed
 
 
 @dataclass
@@ -83,6 +90,7 @@ class Store:
     tip: Row | None = None
     kept: set[Row] = field(default_factory=set)  # rows that no leader was entitled to delete from it
     archive: str | None = None  # what a leader had recorded
+    limits: Limits | None = None  # the latest that were recorded through it
     written: int = 0  # the highest clock of any leader
     leader: "Log | None" = None  # while one is running
     replaced: bool = False  # an older copy was put back
@@ -90,7 +98,37 @@ class Store:
 
     @property
     def url(self) -> str:
-        return f"file://{os.path.abspath(self.path)}"
+        return store_url(self.path)
+
+
+def store_url(path: str) -> str:
+    return files.url(path) if files.on_s3(path) else f"file://{os.path.abspath(path)}"
+
+
+@dataclass
+class Clock:
+    """What the runs of sc-seal on a log have seen of the clock. The times are true ones."""
+
+    read: int | None = None  # the last run that has certainly recorded it
+    jumped: int | None = None  # the last run that may have seen a jump
+    believed: int = 0  # an error of the clock that they are entitled to believe
+    in_doubt: bool = False  # the last run may have kept last copies
+    withheld: bool = False  # it has certainly done so
+
+
+@dataclass
+class Incident:
+    """A file that is damaged during one step, and what may fail meanwhile."""
+
+    kind: str
+    damage: object  # a damage.Damage
+    stops_readers: bool
+    stops_writers: bool
+
+    @property
+    def hides_archive(self) -> bool:
+        """Deleting archive.json is the documented way to stop using an archive."""
+        return self.kind == "record" and self.damage.how == "missing"
 
 
 @dataclass(eq=False)
@@ -104,7 +142,11 @@ class Log:
     archive: str | None = None  # the directory of the archive that it has recorded, or has learnt from its store
     noticed: set[str] = field(default_factory=set)  # what was wrong with that archive at the last sc-seal
     verified: frozenset[Row] = frozenset()  # for a replica, the archived segments that its last sc-seal could compare
-    damaged: set[Row] = field(default_factory=set)  # rows of segments that the operator deleted
+    damaged: set[Row] = field(default_factory=set)  # rows whose local file was damaged or deleted; see causes.damaged_rows
+    flipped: frozenset[Row] = frozenset()  # those whose file kept its size
+    reindexed: frozenset[Row] = frozenset()  # those that sc-log reindex has accepted
+    reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
+    clock: Clock = field(default_factory=Clock)
     stamps: dict[Row, int] = field(default_factory=dict)  # the append times that its reader last printed
     may_reuse: bool = False  # it comes from a copy that could not know which offsets were assigned
     displaced_by: str | None = None  # the owner's name of the restored log that took its archive
@@ -123,8 +165,13 @@ class Log:
 
     def copied_to(self, path: str) -> "Log":
         archiving = self.archiving if self.store else self.archiving.copy()
-        own = {"owed": set(self.owed), "damaged": set(self.damaged), "stamps": dict(self.stamps)}
+        own = {"owed": set(self.owed), "damaged": set(self.damaged), "stamps": dict(self.stamps), "clock": replace(self.clock)}
         return replace(self, path=path, archiving=archiving, displaced_by=None, **own)
+
+    def forget_state(self) -> None:
+        """The files in which sc-seal remembers its findings may be gone."""
+        self.noticed, self.reported = set(), frozenset()
+        self.clock.read, self.clock.withheld = None, False
 
 
 class World:
@@ -151,9 +198,28 @@ class World:
         self.audited: set[frozenset] = set()  # fingerprints of the archives that were read
         self.consumed: tuple[str, Row] | None = None  # the stream and the last row of the job with a cursor
         self.enabled: list[str] = []  # the operations of this seed
+        self.harms: list[str] = []  # and its kinds of damage
         self.leader = None  # the Appender of store.leader
         self.appenders = 0  # running in the background
-        self.s3 = self.small_disk = self.full = False
+        self.watcher = None  # a running Watcher
+        self.incident: Incident | None = None
+        self.limit_changes: list[Limits] = []  # in their true order
+        self.clock_moved = 0  # the true time of the last jump
+        self.small_disks: list[str] = []  # "disk" for the logs and "vault" for archives, if they are mounted and so can fill
+        self.full_disks: set[str] = set()
+        self.read_only: str | None = None  # a log or archive that is mounted so
+        self.s3 = self.s3_stores = self.may_mount = self.may_switch_user = False
+        self.repairs = shell.supports("sc-seal", "--scrub")  # earlier releases promise no repair
+
+    @property
+    def full(self) -> bool:
+        """The disk of the logs is."""
+        return "disk" in self.full_disks
+
+    @property
+    def is_busy(self) -> bool:
+        """A leader or a watcher is running. Other commands could wait for the lease of one, or start a round of the other."""
+        return bool(self.store and self.store.leader or self.watcher)
 
     def fault(self, rule: str, text: str) -> None:
         """The step continues, so that the consequences show too."""
@@ -186,14 +252,15 @@ class World:
         return lines
 
     def new_place(self) -> str:
-        self.places.append(("s3/bucket/" if self.s3 and self.chance(0.8) else "") + self.fresh("archive"))
+        parent = "s3/bucket/" if self.s3 and self.chance(0.8) else "vault/" * ("vault" in self.small_disks)
+        self.places.append(parent + self.fresh("archive"))
         self.shell.sh(f"mkdir {self.places[-1]}")
         return self.places[-1]
 
     def new_store(self) -> str:
-        path = self.fresh("store")
+        path = "s3/bucket/" * self.s3_stores + self.fresh("store")
         self.shell.sh(f"mkdir {path}")
-        return f"file://{os.path.abspath(path)}"
+        return store_url(path)
 
     def new_path(self, name: str) -> str:
         """The path for a log on another host."""
@@ -201,16 +268,23 @@ class World:
 
     def set_clock(self, skew: int) -> None:
         """Make the clock wrong by SKEW seconds."""
-        self.shell.skew = skew
+        if skew != self.shell.skew:
+            self.shell.skew, self.clock_moved = skew, self.shell.true_time
         self.shell.pass_time(0)
         for row in self.rows.values():
             row.earliest = min(row.earliest, self.shell.now)
+
+    def newest(self, candidates: Iterable[Limits]) -> Limits:
+        """The limits that were recorded last, or the first of those that never were."""
+        order = {limits: number for number, limits in enumerate(self.limit_changes, 1)}
+        return max(candidates, key=lambda limits: order.get(limits, 0))
 
     def local(self, log: Log) -> LogFiles:
         local = LogFiles(log.path, self.rows)
         if local.archive and local.shared_archive not in (None, local.archive):  # only a hash shows which is the later
             info = self.shell.query(f"sc-log info {log.path}").lines
-            local.archive = files.directory(json.loads(info[0])["archive"]["url"]) if info else local.archive
+            url = info and json.loads(info[0]).get("archive", {}).get("url")
+            local.archive = files.directory(url) if url else local.archive
             local.follows_store = local.archive == local.shared_archive
         return local
 
@@ -218,7 +292,8 @@ class World:
         return ArchiveFiles(path or "nowhere", self.rows)
 
     def archives(self) -> list[ArchiveFiles]:
-        return [self.archive(str(file.parent)) for place in self.places for file in sorted(Path(place).glob("*/epoch.json"))]
+        paths = (f"{place}/{name}" for place in self.places for name in sorted(os.listdir(place)))
+        return [archive for archive in map(self.archive, filter(os.path.isdir, paths)) if archive.stream]
 
     def peers(self, log: Log) -> list[Log]:
         """The log and its other replicas."""
@@ -239,8 +314,9 @@ class World:
         now, source = self.shell.now, self.sent[row_id(line)]
         may_reuse = log.may_reuse or bool(log.store and log.store.replaced)
         stamp = max(now, log.stamp(log.tip) if log.tip else now)
-        row = self.rows[line] = Row(line, offset, log.tip, may_reuse, source, stamp, earliest=now)
-        if any(row_id(earlier.line) == row_id(line) and not earlier.abandoned for earlier in log.history):
+        row = self.rows[line] = Row(line, offset, log.tip, may_reuse, source, stamp, earliest=min(now, self.shell.true_time))
+        added_again = sum(row_id(other) == row_id(line) for other in self.rows) > 2  # on advice, from a second backup
+        if any(row_id(earlier.line) == row_id(line) and not earlier.abandoned for earlier in log.history) and not added_again:
             self.fault("repeated", f"{log.path} stored {line}, and has that message already")
         rivals = self.assigned.setdefault((log.stream, offset), [])
         if not row.may_reuse and not all(rival.may_reuse for rival in rivals):
@@ -260,6 +336,8 @@ class World:
 
     def move(self, old: str, new: str) -> None:
         """Rename a log or a backup."""
+        if os.path.exists(new):  # an earlier remedy has left it
+            self.remove(new)
         self.shell.sh(f"mv {old} {new}")
         for logs in (self.logs, self.backups):
             if old in logs:
@@ -283,8 +361,9 @@ class World:
         store = self.store
         self.shell.sh(f"rm -r {store.path}; cp -a {copy.path} {store.path}")
         store.tip, store.kept, store.archive, store.replaced = copy.tip, set(copy.kept), copy.archive, True
+        store.limits = copy.limits
         store.disturbed_from = copy if store.leader else copy.disturbed_from
 
-    def free_disk(self) -> None:
-        self.shell.sh("rm disk/ballast")
-        self.full = False
+    def free_disk(self, disk: str) -> None:
+        self.shell.sh(f"rm {disk}/ballast")
+        self.full_disks.remove(disk)

@@ -1,0 +1,28 @@
+"""When a retention limit applies to the last copy of a row: it is the newest one, and the row is that old by the true time."""
+
+from files import ArchiveFiles, Limits, last
+from state import DAY, HOUR, Log, World
+
+
+def newest(world: World, log: Log, archive: ArchiveFiles | None) -> Limits:
+    """The latest limits that the log can know of: its own, or those that have left a trace in its archive or store."""
+    traces = [world.local(log).limits, archive and archive.limits, log.store and log.store.limits]
+    return world.newest(limits for limits in traces if limits and limits.stream == log.stream)
+
+
+def read_clock(world: World, log: Log) -> None:
+    """A run of sc-seal starts. A first one can only compare the clock with the last sealed row, or else the last append."""
+    shell, clock = world.shell, log.clock
+    newest_row = last(world.local(log).sealed) or log.tip
+    idle = shell.now - (log.stamp(newest_row) if newest_row else shell.started)
+    if clock.read is None and idle <= DAY or shell.true_time - world.clock_moved >= DAY:
+        clock.believed = shell.skew
+    if abs(idle) > DAY - HOUR if clock.read is None else clock.read <= world.clock_moved:
+        clock.jumped = shell.true_time
+    clock.in_doubt = clock.jumped is not None and shell.true_time - clock.jumped <= DAY
+
+
+def believed_time(world: World, log: Log) -> int:
+    """The latest time by which a last copy may expire."""
+    shell = world.shell
+    return max(shell.true_time, shell.now if log.clock.believed == shell.skew else 0)

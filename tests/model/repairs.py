@@ -1,0 +1,63 @@
+"""What a run of sc-seal must do about damaged and missing files of rows: repair those that it finds, or report them."""
+
+import itertools
+
+import causes
+from files import ArchiveFiles
+from shell import Command, Result
+from state import Log, Row, World, spans
+
+
+class Repairs:
+    """Created before the run. FOUND is what causes.of_archive finds wrong with its ARCHIVE."""
+
+    def __init__(self, world: World, command: Command, log: Log, archive: ArchiveFiles, found: causes.Causes) -> None:
+        self.world, self.command, self.log, self.path = world, command, log, archive.path
+        local = world.local(log)
+        self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
+        self.owner = self.usable and archive.owner == local.owner
+        self.in_log, self.in_archive = causes.damaged_rows(world, log), archive.unreadable & set(log.history)
+        sources = archive.rows if self.usable else set()
+        self.curable = self.in_log <= sources and self.in_archive <= (local.sealed | local.journaled if self.owner else set())
+
+        # A flipped byte is found for certain only by a full scrub. A watcher need not look again in each round.
+        scrubs, looks = command.options.get("--scrub") == "0", not command.has("--watch")
+        evident = archive.absent.union(*(rows for name, rows in archive.damaged.items() if archive.is_truncated(name)))
+        self.seen_in_log = self.in_log if scrubs else self.in_log - log.flipped if looks else set()
+        self.seen_in_archive = self.in_archive if scrubs else self.in_archive & evident if looks else set()
+        if not self.owner or not (scrubs or command.has("--archive")):
+            self.seen_in_archive = set()
+        self.due_in_log = self.whole_runs(self.in_log, sources) & self.seen_in_log
+        self.due_in_archive = self.whole_runs(self.in_archive, local.sealed) & self.seen_in_archive
+
+    def whole_runs(self, damaged: set[Row], copies: set[Row]) -> set[Row]:
+        """A file is repaired whole or not at all, so rows count only if their damaged neighbours have COPIES too."""
+        runs = (set(run) for is_damaged, run in itertools.groupby(self.log.history, damaged.__contains__) if is_damaged)
+        return set().union(*filter(copies.issuperset, runs))
+
+    def check(self, result: Result, hindered: bool) -> None:
+        world, log = self.world, self.log
+        if result.killed or not world.repairs:
+            return
+        archive = world.archive(self.path)
+        in_log = causes.damaged_rows(world, log)
+        left = {"the log": self.due_in_log & in_log, self.path: {row for row in self.due_in_archive if not archive.covers(row)}}
+        for where, rows in left.items():
+            if rows and not hindered:
+                self.fault("not-repaired", f"left the rows {spans(rows)} damaged in {where}, although the other copy is intact")
+        repaired = self.in_log & world.local(log).rows
+        in_journal = world.incident and world.incident.kind == "journal"  # sealing passes a damaged anchor unnoticed
+        if repaired and not result.messages and not self.command.has("--watch") and not in_journal:
+            self.fault("silent", f"did not report that it repaired the rows {spans(repaired)}")
+
+        lost = causes.lost_rows(world, log)
+        if result.status == 0 and (found := lost & (self.seen_in_log | self.seen_in_archive | log.reported)):
+            self.fault("accepted", f"succeeded, although the rows {spans(found)} have no intact copy")
+        if result.refused and result.error.get("why") in ("damaged", "lost") and lost:
+            if "first" not in result.error:
+                self.fault("silent", f"did not give the offsets of the damage; {result}")
+            else:
+                log.reported |= {row for row in lost if result.error["first"] <= row.offset <= result.error["last"]}
+
+    def fault(self, rule: str, text: str) -> None:
+        self.world.fault(rule, f"{self.command} {text}")
