@@ -138,6 +138,9 @@ class Seal(Deleting, commands=("sc-seal",)):
             old = causes.of_own_archive(self.world, self.log).all
             ahead = {"ahead"} if self.log.store else set()
             self.causes.possible |= old & (LACKING | {"archive_missing", "archive_other"} | ahead)
+            # A segment is copied whole, so not if it also has the rows of the log that took the archive over.
+            own, segments = set(self.log.history), self.world.archive(self.log.archive).segments.values()
+            self.causes.add("archive_older", any(rows - own and rows & own - self.local.rows for rows in segments))
 
     def age(self, option: str) -> int | None:
         return AGES.get(self.command.options.get(option))
@@ -227,7 +230,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
-            if log.displaced_by and log.displaced_by == self.archive.owner and not moved:
+            if log.displaced_by and log.displaced_by == self.archive.owner and not moved and not world.incident:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
             world.skipped(log, self.local, self.archive)
 

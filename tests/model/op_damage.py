@@ -185,6 +185,7 @@ def cure_other_file(world: World, log: Log, done: Damage) -> bool:
     root = log.path if done.path.startswith(f"{log.path}/") else log.archive if causes.owns_archive(world, log) else None
     kind = world.incident.kind
     in_use = root and done.path.startswith(f"{root}/") and kind in ("settings", "listing", "record", "table")
+    in_use = in_use and not (done.path.endswith("-shared.json") and done.how == "missing")  # replication fetches it again
     if in_use and done.remains and not (kind == "table" and is_unused_table_file(root, done.path)):
         world.fault("not-repaired", f"sc-seal {log.path} --scrub 0 left {done.path} {done.how}")
     return bool(root)

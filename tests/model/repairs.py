@@ -17,6 +17,7 @@ class Repairs:
         self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
         self.owner = self.usable and archive.owner == local.owner
         self.in_log, self.in_archive = causes.damaged_rows(world, log), archive.unreadable & set(log.history)
+        self.has_other_copy = bool(self.in_log & archive.rows)
         sources = archive.rows if self.usable else set()
         self.curable = self.in_log <= sources and self.in_archive <= (local.sealed | local.journaled if self.owner else set())
 
@@ -46,12 +47,13 @@ class Repairs:
             if rows and not hindered:
                 self.fault("not-repaired", f"left the rows {spans(rows)} damaged in {where}, although the other copy is intact")
         repaired = self.in_log & world.local(log).rows
-        in_journal = world.incident and world.incident.kind == "journal"  # sealing passes a damaged anchor unnoticed
+        # Sealing passes a damaged anchor unnoticed. Nothing else brings back rows that have no other copy.
+        in_journal = world.incident and world.incident.kind == "journal" or not self.has_other_copy
         if repaired and not result.messages and not self.command.has("--watch") and not in_journal:
             self.fault("silent", f"did not report that it repaired the rows {spans(repaired)}")
 
         lost = causes.lost_rows(world, log)
-        if result.status == 0 and (found := lost & (self.seen_in_log | self.seen_in_archive | log.reported)):
+        if result.status == 0 and (found := lost & (self.seen_in_log - log.reindexed | self.seen_in_archive | log.reported)):
             self.fault("accepted", f"succeeded, although the rows {spans(found)} have no intact copy")
         if result.refused and result.error.get("why") in ("damaged", "lost") and lost:
             if "first" not in result.error:
