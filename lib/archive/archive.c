@@ -460,6 +460,9 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		rc = sc_archive_lose_damaged(archive, &epoch, &segments, &unseen, err);
 	if (rc == 0 && found.no_list && is_writer(archive))
 		rc = sc_archive_recall_unseen(archive, &epoch, &segments, &unseen, err);
+	if (rc == 0 && found.no_list && archive->recalled.unseen &&
+	    archive->recalled.first >= epoch.floor)
+		rc = sc_archive_shelve(&unseen, &archive->recalled, err);
 	for (size_t i = 0; rc == 0 && !is_writer(archive) && i < unseen.count; i++)
 		rc = sc_archive_shelve(&segments, &unseen.items[i], err);
 	if (rc == 0)

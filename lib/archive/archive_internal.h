@@ -114,6 +114,7 @@ struct sc_archive {
 	struct sc_archive_items ships; /* what came of the journals */
 	bool strays;              /* objects among these were seen that count for nothing */
 	struct sc_archive_items unseen; /* lost rows; a reader also has them among its items */
+	struct sc_archive_item recalled; /* for a reader: lost rows of which only its log knows */
 	int64_t checked_us;       /* when every object was last listed */
 	uint64_t listed_next;     /* above all rows that list.json names */
 	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */

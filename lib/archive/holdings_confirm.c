@@ -321,16 +321,30 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	return rc;
 }
 
-/* Another copy of a local log has started a new archive here, without rows that this one put there. */
-static bool was_started_over(const struct sc_archive *archive)
+/* The log has seen rows before the archive's first, which have not expired. */
+static int check_start(struct sc_archive *archive, struct sc_err *err)
 {
-	const struct sc_offsets *oldest = sc_ranges_find(&archive->record.held, 0);
+	const struct sc_archive_record *record = &archive->record;
+	const struct sc_offsets *oldest = sc_ranges_find(&record->held, 0);
+	struct sc_archive_item gone = { .epoch = sc_archive_tag(archive), .unseen = true };
 	struct sc_archive_state state;
 
+	if (!oldest)
+		return 0;
 	sc_archive_state(archive, &state);
-	return oldest && !sc_log_store(archive->log) &&
-	       archive->epoch.epoch != archive->record.epoch &&
-	       archive->epoch.floor <= oldest->first && oldest->first < state.first_offset;
+	gone.first = record->start ? MIN(record->start, oldest->first) : oldest->first;
+	gone.last = state.first_offset - 1;
+	if (gone.first < archive->epoch.floor || gone.first >= state.first_offset)
+		return 0;
+	/* Another copy has started a new archive here. A replica may not have heard of that yet. */
+	if (archive->epoch.epoch != record->epoch)
+		return sc_log_store(archive->log)
+			       ? 0
+			       : sc_holdings_refuse_other(archive, &archive->epoch, err);
+	if (archive->listed_next) /* list.json names what is lost */
+		return 0;
+	archive->recalled = gone;
+	return 0;
 }
 
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err)
@@ -357,13 +371,13 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	if (rc == 0 && ((!archive->count && !archive->ships.count) ||
 			archive->epoch.epoch < archive->record.epoch))
 		rc = check_complete(archive, err);
-	if (rc == 0 && was_started_over(archive))
-		rc = sc_holdings_refuse_other(archive, &archive->epoch, err);
+	if (rc == 0)
+		rc = check_start(archive, err);
 	/* A reader follows the archive's own settings. */
 	archive->log = NULL;
 	archive->role = SC_ROLE_READER;
 	sc_archive_record_done(&archive->record);
-	return rc;
+	return rc == 0 && archive->recalled.unseen ? sc_archive_refresh(archive, err) : rc;
 }
 
 /* Only what opening the archive has shown, such as a wrong size. */

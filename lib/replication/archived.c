@@ -97,6 +97,8 @@ int sc_archived_exchange(struct sc_site *site, const struct sc_log *log,
 		rc = fetch(site, log, shared, etag, err);
 		if (rc == 0)
 			rc = sc_archive_record_text(log, shared, &text, err);
+		if (rc == 0 && shared->url[0]) /* first, because publish fails on a damaged copy */
+			rc = keep_copy(log, sc_bytes_span(&text), err);
 		if (rc == 0)
 			rc = publish(site, log, shared, etag, &text, err);
 	} while (rc == SC_E_BUSY);

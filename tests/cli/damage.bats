@@ -536,3 +536,22 @@ with_bad_sector() {
 	sc-seal t --archive B --move-archive
 	has_rows B/t 1000
 }
+
+@test "a reader misses the first object even if the list is gone too" {
+	three
+	sc-seal t --keep-rows 1
+	rm "$(segment A/t 1)" A/t/list.json
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 1'
+	sc-catchup t --from 1001 --payload | cmp - <(seq 1001 3000)
+}
+
+@test "rows after a damaged anchor stay on the archive's timeline" {
+	add 1 1000
+	sc-log trim t --before 1001
+	seq 1001 2000 | sc-log append -q t
+	flip "$(echo t/journal/*1001.journal)" 22
+	sc-seal t --archive A --force
+	sc-seal t --archive A --check-archive
+	has_rows A/t 2000
+}

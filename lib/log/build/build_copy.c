@@ -167,8 +167,7 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 		rc = SC_E_DATA;
 	if (rc == SC_E_DATA)
 		sc_err_next(err,
-			    "repair it first, and run: sc-seal %s --scrub 0; if its rows were "
-			    "given up, "
+			    "unless its rows were given up, run: sc-seal %s --scrub 0; otherwise "
 			    "copy the directory while no program uses it",
 			    SC_WORD(c->from->path));
 	if (rc == SC_E_NOLOG) {

@@ -154,9 +154,14 @@ static int previous_end(struct rewrite *w, struct sc_segment_tie *tie)
 	return rc;
 }
 
-/* The hash before the part. The log's own chain comes first: a replica's differs from the source's. */
+/*
+ * The hash before the part. The log's own chain comes first: a replica's differs from the source's.
+ * A journal's first rows chain to its anchor, not to the rows before them. If the hash is lost, the
+ * chain starts again, which no comparison mistakes for a fork.
+ */
 static int tie_start(struct rewrite *w, struct sc_segment_tie *tie)
 {
+	const struct sc_hash genesis = sc_block_genesis(w->log->settings.stream_id);
 	const struct sc_segment_info *info;
 	struct sc_block block = { .first = 0 };
 	struct sc_place place = { .at = 0 };
@@ -167,15 +172,17 @@ static int tie_start(struct rewrite *w, struct sc_segment_tie *tie)
 	if (w->start.known && w->start.rows == tie->rows_before)
 		tie->before = w->start.hash;
 	else if (!tie->rows_before)
-		tie->before = sc_block_genesis(w->log->settings.stream_id);
+		tie->before = genesis;
 	else if ((rc = own_block(w, w->part.first, &block, &place)) == 1 &&
-		 block.first == w->part.first)
+		 block.first == w->part.first && block.first != place.journal)
 		tie->before = block.prev;
 	else if (rc >= 0 && (rc = source_ending(w, w->part.first - 1, &info)) == 1)
 		tie->before = info->tie.after;
 	else if (rc >= 0 && (rc = source_ending(w, w->part.last, &info)) == 1 &&
 		 info->first == w->part.first)
 		tie->before = info->tie.before;
+	else
+		tie->before = genesis;
 	return rc;
 }
 

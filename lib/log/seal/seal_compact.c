@@ -12,6 +12,13 @@
 
 #define MANY 8
 
+/* Times can fall after rows that were repaired only once the log had continued without them. */
+static bool continues(const struct sc_sealed *before, const struct sc_sealed *s)
+{
+	return s->rows_before == before->rows_before + before->rows &&
+	       s->first_us >= before->last_us;
+}
+
 /* From AT on: small neighbours of one schema that together stay within the target. */
 static size_t window(const struct sc_sealed *items, size_t count, size_t at, uint64_t target)
 {
@@ -22,8 +29,7 @@ static size_t window(const struct sc_sealed *items, size_t count, size_t at, uin
 		const struct sc_sealed *s = &items[i];
 
 		if (s->bytes >= target / 2 || bytes + s->bytes > target ||
-		    s->schema != items[at].schema ||
-		    (i > at && s->rows_before != items[i - 1].rows_before + items[i - 1].rows))
+		    s->schema != items[at].schema || (i > at && !continues(&items[i - 1], s)))
 			break;
 		bytes += s->bytes;
 	}
