@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -184,6 +185,22 @@ int sc_err_nomem(struct sc_err *err, const char *tried)
 	return sc_err_sys(err, SC_E_NOMEM, ENOMEM, tried);
 }
 
+/* The hardening of a systemd unit causes errors that the files themselves do not explain. */
+static void mention_unit(struct sc_err *err, const char *path)
+{
+	bool is_home = !strncmp(path, "/home/", strlen("/home/")) ||
+		       !strncmp(path, "/root/", strlen("/root/"));
+	const char *cause = err->errnum == EROFS
+				    ? " (a systemd unit may write only to its ReadWritePaths)"
+			    : err->errnum == EACCES && is_home
+				    ? " (a systemd unit may hide home directories)"
+				    : NULL;
+	size_t len = strlen(err->reason);
+
+	if (cause && getenv("INVOCATION_ID") && !strstr(err->reason, cause))
+		snprintf(err->reason + len, sizeof(err->reason) - len, "%s", cause);
+}
+
 int sc_err_on(struct sc_err *err, const char *kind, const char *name)
 {
 	struct text t;
@@ -196,6 +213,7 @@ int sc_err_on(struct sc_err *err, const char *kind, const char *name)
 	text_put(&t, " '", 2);
 	text_put_shown(&t, name, strlen(name));
 	text_put(&t, "'", 1);
+	mention_unit(err, name);
 	return err->code;
 }
 

@@ -143,6 +143,14 @@ int sc_sync_dir(const char *path, struct sc_err *err)
 	return rc;
 }
 
+const char *sc_path_follow(const char *path, char *buffer)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISLNK(st.st_mode) && realpath(path, buffer) ? buffer
+										      : path;
+}
+
 int sc_path_parent(const char *path, char *ret_parent)
 {
 	const char *slash = strrchr(path, '/');

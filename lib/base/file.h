@@ -64,6 +64,9 @@ int sc_close(int *fd); /* accepts -1, sets -1; the result of close */
 int sc_set_nonblock(int fd, bool on);
 /* "a/b" -> "a", "b" -> ".", "/b" -> "/", into PATH_MAX bytes; -1 if it does not fit. */
 int sc_path_parent(const char *path, char *ret_parent);
+/* PATH, or in BUFFER of PATH_MAX bytes the file that it leads to if it is a symbolic link. For a file that is replaced or
+ * has a lock beside it. A dangling link is returned as it is. */
+const char *sc_path_follow(const char *path, char *buffer);
 /* "a/b/" and "a/b" -> "b"; "." is resolved. Empty for "/". Writes at most size-1 bytes. */
 int sc_path_base(const char *path, char *ret_name, size_t size);
 

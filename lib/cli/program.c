@@ -328,6 +328,16 @@ static int fill(struct frame *f, struct sc_err *err)
 	return rc;
 }
 
+/* NAME ends in "OPTIONS". */
+static void warn_of_misspelling(const char *name)
+{
+	char singular[80];
+
+	snprintf(singular, sizeof(singular), "%.*s", (int)strlen(name) - 1, name);
+	if (getenv(singular))
+		sc_say(SC_WARNING, "%s is ignored; did you mean %s?", singular, name);
+}
+
 static int read_environment(struct frame *f, struct sc_err *err)
 {
 	const char *text;
@@ -339,6 +349,8 @@ static int read_environment(struct frame *f, struct sc_err *err)
 		f->environment[n++] = *c == '-' ? '_' : (char)toupper((unsigned char)*c);
 	memcpy(f->environment + n, "_OPTIONS", sizeof("_OPTIONS"));
 	text = getenv(f->environment);
+	if (!text)
+		warn_of_misspelling(f->environment);
 	if (!text || !*text)
 		return 0;
 	rc = sc_words_split(sc_span_str(text), &f->environment_words, &f->environment_count, err);

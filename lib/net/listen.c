@@ -58,7 +58,12 @@ static int fail_sys(struct sc_err *err, const char *address, int errnum)
 
 	sc_err_sys(err, code, errnum, tried);
 	sc_err_on(err, "address", address);
-	if (errnum == EADDRINUSE)
+	if (errnum == EADDRINUSE && getenv("INVOCATION_ID"))
+		sc_err_next(
+			err,
+			"if a socket unit such as sc-serve.socket has the port, set the address "
+			"there instead; otherwise stop the other program, or choose another port");
+	else if (errnum == EADDRINUSE)
 		sc_err_next(err, "stop the other program, or choose another port (port 0 selects a "
 				 "free one)");
 	return err ? err->code : code;
