@@ -261,6 +261,32 @@ static int check_state(struct commit *c, struct sc_producer *dup, struct sc_err 
 	return 0;
 }
 
+static int put_notes(struct commit *c, struct sc_err *err)
+{
+	struct sc_span rest = c->rows->notes;
+	struct sc_note late = { .name = SC_SPAN(SC_NOTE_LATE) };
+	uint64_t first = c->first;
+	struct sc_ext ext;
+	char digits[20];
+	int rc;
+
+	while (sc_ext_next(&rest, &ext)) {
+		ext.note.last = c->last;
+		if (sc_ext_put_note(&c->log->ext, &ext.note) < 0)
+			return sc_err_nomem(err, "cannot append");
+	}
+	if (!c->rows->late)
+		return 0;
+	rc = sc_index_get_note(c->txn, late.name, &late, err);
+	if (rc < 0)
+		return rc;
+	if (rc == 1 && late.last + 1 == c->first)
+		sc_u64_parse(late.value, &first);
+	late.value = sc_span(digits, sc_u64_digits(digits, first));
+	late.last = c->last;
+	return sc_ext_put_note(&c->log->ext, &late) < 0 ? sc_err_nomem(err, "cannot append") : 0;
+}
+
 static int make_exts(struct commit *c, struct sc_err *err)
 {
 	const struct sc_log_rows *rows = c->rows;
@@ -291,7 +317,7 @@ static int make_exts(struct commit *c, struct sc_err *err)
 		if (sc_ext_put_producer(ext, rows->producer, &p) < 0)
 			return sc_err_nomem(err, "cannot append");
 	}
-	return 0;
+	return put_notes(c, err);
 }
 
 /* "[offset,", formatted once for the ten offsets that differ only in the last digit. */

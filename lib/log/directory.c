@@ -25,7 +25,7 @@ enum sc_log_presence sc_log_presence(const char *path)
 	if (may_have(path, SC_LOG_SETTINGS))
 		return SC_LOG_PRESENT;
 	/* A directory of logs can have a log that is called journal. */
-	if (may_have(path, SC_RESTORE_FILE) ||
+	if (may_have(path, SC_RESTORE_FILE) || may_have(path, SC_SERVICE_MARK) ||
 	    (may_have(path, "journal") && !may_have(path, "journal/" SC_LOG_SETTINGS)) ||
 	    (stat(path, &st) < 0 && lstat(path, &st) == 0))
 		return SC_LOG_INCOMPLETE;

@@ -13,7 +13,7 @@
 
 enum sc_log_presence {
 	SC_LOG_ABSENT,
-	SC_LOG_INCOMPLETE, /* no log.json, but journals, an unfinished restore or a dangling link */
+	SC_LOG_INCOMPLETE, /* no log.json, but journals, an unfinished restore, a capture's mark or a dangling link */
 	SC_LOG_PRESENT,    /* it has a log.json, or may have one that this process cannot see */
 };
 enum sc_log_presence sc_log_presence(const char *path);

@@ -172,13 +172,38 @@ int sc_log_check_restore(const char *path, struct sc_err *err)
 	return SC_E_NOLOG;
 }
 
+static bool is_empty_directory(const char *path)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *entry;
+
+	if (!dir)
+		return false;
+	while ((entry = readdir(dir)) && sc_log_is_vacant_entry(entry->d_name))
+		;
+	closedir(dir);
+	return !entry;
+}
+
 void sc_log_advise_create(const char *path, struct sc_err *err)
 {
+	char mark[PATH_MAX + sizeof(SC_SERVICE_MARK)];
 	struct stat st;
 
+	snprintf(mark, sizeof(mark), "%s/" SC_SERVICE_MARK, path);
 	sc_err_cause(err, SC_CAUSE_NO_LOG);
 	if (stat(path, &st) < 0 && lstat(path, &st) == 0)
 		sc_err_next(err, "it is a dangling link; mount its disk, or remove the link");
+	else if (stat(mark, &st) == 0)
+		sc_err_next(err,
+			    "its capture has never started: read the errors of its service, or "
+			    "remove the directory if you no longer want that feed");
+	else if (is_empty_directory(path))
+		sc_err_next(
+			err,
+			"the directory has no logs yet; create one with: sc-log create %s/NAME; if "
+			"it is meant for archives, it belongs after --archive",
+			SC_WORD(path));
 	else
 		sc_err_next(err, "create it with: sc-log create %s", path);
 }

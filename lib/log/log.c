@@ -52,7 +52,8 @@ static int journals_alone(const struct sc_log *log, struct sc_err *err)
 
 bool sc_log_is_vacant_entry(const char *name)
 {
-	return !strcmp(name, ".") || !strcmp(name, "..") || !strcmp(name, "lost+found");
+	return !strcmp(name, ".") || !strcmp(name, "..") || !strcmp(name, "lost+found") ||
+	       !strcmp(name, SC_STATUS_DIR);
 }
 
 /*

@@ -137,6 +137,8 @@ struct sc_log_rows {
 	 * the last row, where numbers are left out; 0 = one number a row */
 	struct sc_span producer;
 	uint64_t producer_epoch, producer_seq, producer_last;
+	struct sc_span notes;     /* from sc_ext_put_note; the commit sets their `last` */
+	bool late;                /* the rows are older than those before them; see SC_NOTE_LATE */
 };
 struct sc_log_commit {
 	uint64_t first, last;     /* offsets given */
@@ -210,6 +212,15 @@ int sc_log_source(struct sc_log *log, struct sc_span name, uint64_t *ret_offset,
 /* Each source in turn. */
 int sc_log_sources(struct sc_log *log, int (*each)(void *arg, struct sc_span name, uint64_t offset),
 		   void *arg, struct sc_err *err);
+
+/*
+ * The newest note of each name (log/format/block.h). Released programs ignore notes and may drop them,
+ * so a writer must cope with one that is missing, or older than the last rows.
+ */
+struct sc_note;
+typedef int sc_note_fn(void *arg, const struct sc_note *note, struct sc_err *err);
+int sc_log_notes(struct sc_log *log, sc_note_fn *each, void *arg, struct sc_err *err);
+#define SC_NOTE_LATE "late" /* the first offset of the newest run of late rows */
 
 /* 1 and what a producer's last commit was; 0 if the log knows none of that name. */
 struct sc_log_produced {

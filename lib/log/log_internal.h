@@ -35,6 +35,7 @@
 #define SC_JOURNAL_MAX (1u << 30)
 #define SC_SPARSE_BYTES (64u << 10)  /* a look-up entry about every so many bytes of journal */
 #define SC_SOURCES_MAX 32768         /* an anchor has room for them all, whatever their names */
+#define SC_NOTES_MAX 4096            /* remembered, like producers */
 #define SC_PRODUCERS_MAX 4096        /* remembered; the longest idle ones are forgotten first */
 
 struct sc_log;
@@ -542,8 +543,10 @@ int sc_index_put_commit(struct sc_kv_txn *txn, const struct sc_bytes *places, co
 			struct sc_err *err);
 /* Put an extension's fact into the index. */
 int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err);
-/* All sources and producers as extensions, appended to OUT; forgets producers beyond
- * SC_PRODUCERS_MAX. */
+/* 1 and the note, which lives until the transaction changes; 0. */
+int sc_index_get_note(struct sc_kv_txn *txn, struct sc_span name, struct sc_note *ret_note, struct sc_err *err);
+int sc_index_each_note(struct sc_kv_txn *txn, sc_note_fn *each, void *arg, struct sc_err *err);
+/* All sources, producers and notes as extensions, appended to OUT; forgets those beyond their limits. */
 int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_err *err);
 
 /* trim.c */

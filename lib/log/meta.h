@@ -18,6 +18,9 @@
 
 #define SC_LOG_SETTINGS "log.json"
 #define SC_LOG_SETTINGS_COPY "log.copy.json"
+#define SC_STATUS_DIR ".status" /* see log/report/status.h */
+/* The unit of a capture creates it before each start, and removes it after a normal stop. */
+#define SC_SERVICE_MARK SC_STATUS_DIR "/service"
 
 #define SC_LOG_FORMAT 1
 #define SC_LOG_FORMAT_SCHEMAS 2 /* the schema was changed; the rest is the same */

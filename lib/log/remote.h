@@ -15,7 +15,7 @@ struct sc_pending {
 	struct sc_log_point before; /* the end of the log */
 	const struct sc_log_rows *rows;
 	struct sc_span lines;
-	struct sc_span facts;     /* its source and producer, as extensions */
+	struct sc_span facts;     /* its source, producer and notes, as extensions */
 	uint64_t last;
 	int64_t now_us;
 	/* `store_rows` may call this once, and must not use `lines` or the log afterwards: another
@@ -39,7 +39,7 @@ struct sc_log_remote {
 
 /* REMOTE is borrowed; NULL ends it. */
 void sc_log_set_remote(struct sc_log *log, const struct sc_log_remote *remote);
-/* Appends all sources and producers to OUT as extensions, as they stand at *RET_END. */
+/* Appends all sources, producers and notes to OUT as extensions, as they stand at *RET_END. */
 int sc_log_facts(struct sc_log *log, struct sc_bytes *out, struct sc_log_point *ret_end, struct sc_err *err);
 
 #endif

@@ -167,6 +167,21 @@ int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produ
 	return rc;
 }
 
+int sc_log_notes(struct sc_log *log, sc_note_fn *each, void *arg, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	int rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
+
+	if (rc < 0 || !log->kv)
+		return rc < 0 ? rc : 0;
+	rc = sc_kv_read(log->kv, &txn, err);
+	if (rc == 0)
+		rc = sc_index_each_note(txn, each, arg, err);
+	sc_kv_abort(&txn);
+	return rc;
+}
+
 int sc_log_facts(struct sc_log *log, struct sc_bytes *out, struct sc_log_point *ret_end,
 		 struct sc_err *err)
 {

@@ -15,6 +15,11 @@
 #define LIMIT_SHARE 256
 #define STATE_KEY SC_SPAN("state")
 #define SUM_KEY SC_SPAN("sum")
+/*
+ * A note is kept among the sources, where released programs skip it for its size. Its key is a NUL
+ * and its name, and its entry is `last` and its value.
+ */
+#define NOTE_ENTRY_MAX (sizeof(uint64_t) + SC_NOTE_MAX)
 
 struct sum {
 	uint64_t change; /* of the state that it is valid for: older programs do not update it */
@@ -143,7 +148,7 @@ int sc_index_check_entries(struct sc_kv_txn *txn, const struct sc_state *state, 
 
 		/* A corrupt size must not lead outside the file. */
 		while ((rc = sc_kv_scan_next(&scan, err)) == 1 && scan.key.len <= SC_NAME_MAX &&
-		       scan.value.len <= sizeof(struct sc_sealed))
+		       scan.value.len <= NOTE_ENTRY_MAX)
 			sum.value -= entry_hash(table, scan.key, scan.value);
 		sc_kv_scan_done(&scan);
 	}
@@ -200,8 +205,64 @@ int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t 
 	}
 }
 
+static struct sc_span note_key(struct sc_span name, char key[SC_NAME_MAX])
+{
+	key[0] = '\0';
+	memcpy(key + 1, name.data, name.len);
+	return sc_span(key, name.len + 1);
+}
+
+static bool parse_note(struct sc_span key, struct sc_span entry, struct sc_note *ret_note)
+{
+	if (key.len < 2 || key.data[0] || entry.len <= sizeof(ret_note->last))
+		return false;
+	memcpy(&ret_note->last, entry.data, sizeof(ret_note->last));
+	ret_note->name = sc_span_skip(key, 1);
+	ret_note->value = sc_span_skip(entry, sizeof(ret_note->last));
+	return true;
+}
+
+static int store_note(struct sc_kv_txn *txn, const struct sc_note *note, struct sc_err *err)
+{
+	char key[SC_NAME_MAX], entry[NOTE_ENTRY_MAX];
+
+	memcpy(entry, &note->last, sizeof(note->last));
+	memcpy(entry + sizeof(note->last), note->value.data, note->value.len);
+	return put_entry(txn, SC_T_SOURCES, note_key(note->name, key), entry,
+			 sizeof(note->last) + note->value.len, err);
+}
+
+int sc_index_get_note(struct sc_kv_txn *txn, struct sc_span name, struct sc_note *ret_note,
+		      struct sc_err *err)
+{
+	char buffer[SC_NAME_MAX];
+	struct sc_span key = note_key(name, buffer), entry;
+	int rc = sc_kv_get(txn, SC_T_SOURCES, key, &entry, err);
+
+	if (rc != 1 || !parse_note(key, entry, ret_note))
+		return rc < 0 ? rc : 0;
+	ret_note->name = name;
+	return 1;
+}
+
+int sc_index_each_note(struct sc_kv_txn *txn, sc_note_fn *each, void *arg, struct sc_err *err)
+{
+	struct sc_kv_scan scan = { .txn = txn, .table = SC_T_SOURCES };
+	struct sc_note note;
+	int rc = 0;
+
+	/* Their keys sort first. */
+	while (rc >= 0 && (rc = sc_kv_scan_next(&scan, err)) == 1 && !scan.key.data[0])
+		if (parse_note(scan.key, scan.value, &note))
+			rc = each(arg, &note, err);
+	sc_kv_scan_done(&scan);
+	return rc < 0 ? rc : 0;
+}
+
 int sc_source_apply(struct sc_kv_txn *txn, const struct sc_ext *ext, struct sc_err *err)
 {
+	if (ext->kind == SC_EXT_NOTE)
+		return store_note(txn, &ext->note, err);
 	if (ext->kind == SC_EXT_SOURCE && ext->name.len)
 		return put_entry(txn, SC_T_SOURCES, ext->name, &ext->source_offset,
 				 sizeof(ext->source_offset), err);
@@ -281,82 +342,79 @@ static int put_producer(void *arg, struct sc_span name, const void *value, struc
 		       : 0;
 }
 
-struct ages {
-	uint64_t *items;
-	size_t count;
-};
-
-static int note_age(void *arg, struct sc_span name, const void *value, struct sc_err *err)
+static int put_note(void *arg, const struct sc_note *note, struct sc_err *err)
 {
-	struct ages *ages = arg;
-	struct sc_producer producer;
-
-	(void)name;
-	(void)err;
-	memcpy(&producer, value, sizeof(producer));
-	ages->items[ages->count++] = producer.last; /* unlike a commit number, equal on replicas */
-	return 0;
+	return sc_ext_put_note(arg, note) < 0 ? sc_err_nomem(err, "cannot record the notes") : 0;
 }
+
+/* The last offset of a producer or note, which unlike a commit number is equal on replicas; or 0. */
+static uint64_t age_of(int table, struct sc_span key, struct sc_span entry)
+{
+	struct sc_producer producer = { .last = 0 };
+	struct sc_note note;
+
+	if (table == SC_T_SOURCES)
+		return parse_note(key, entry, &note) ? note.last : 0;
+	if (entry.len == sizeof(producer))
+		memcpy(&producer, entry.data, sizeof(producer));
+	return producer.last;
+}
+
+struct aged {
+	uint64_t age;
+	size_t len;
+	char key[SC_NAME_MAX];
+};
 
 static int newest_first(const void *a, const void *b)
 {
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+	const struct aged *x = a, *y = b;
 
-	return (x < y) - (x > y);
+	return (x->age < y->age) - (x->age > y->age);
 }
 
-/* Forget the producers that were idle the longest, down to the limit. */
-static int forget_producers(struct sc_kv_txn *txn, uint64_t count, struct sc_err *err)
+/* Forgets the producers or notes that were idle the longest, down to LIMIT and those equally old. */
+static int forget_idle(struct sc_kv_txn *txn, int table, size_t limit, struct sc_err *err)
 {
-	struct ages ages = { sc_malloc(count * sizeof(uint64_t)), 0 };
-	struct sc_kv_cursor *cursor = NULL;
-	struct sc_span key, value;
-	uint64_t oldest = 0;
+	struct sc_kv_scan scan = { .txn = txn, .table = table };
+	struct aged *items = NULL;
+	size_t count = 0, cap = 0;
 	int rc;
 
-	if (!ages.items)
-		return sc_err_nomem(err, "cannot record the producers");
-	rc = sc_index_each(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), note_age, &ages, err);
-	if (rc == 0 && ages.count > SC_PRODUCERS_MAX) {
-		qsort(ages.items, ages.count, sizeof(*ages.items), newest_first);
-		oldest = ages.items[SC_PRODUCERS_MAX - 1];
-	}
-	free(ages.items);
-	if (rc < 0 || oldest == 0)
-		return rc;
-	rc = sc_kv_cursor_open(txn, SC_T_PRODUCERS, &cursor, err);
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_cursor_move(cursor, SC_KV_FIRST, &key, &value, err);
-	while (rc == 1) {
-		struct sc_producer producer;
-		char name[SC_NAME_MAX];
-		struct sc_span copy = sc_span(name,
-					      key.len < sizeof(name) ? key.len : sizeof(name));
+	if (sc_kv_count(txn, table) <= limit)
+		return 0;
+	while ((rc = sc_kv_scan_next(&scan, err)) == 1) {
+		uint64_t age = age_of(table, scan.key, scan.value);
 
-		memcpy(&producer, value.data, sizeof(producer));
-		memcpy(name, key.data, copy.len); /* a delete may move the page under the key */
-		if (producer.last < oldest) {
-			rc = sc_index_delete(txn, SC_T_PRODUCERS, copy, err);
-			if (rc >= 0)
-				rc = sc_kv_cursor_seek(cursor, copy, &key, &value, err);
-		} else {
-			rc = sc_kv_cursor_move(cursor, SC_KV_NEXT, &key, &value, err);
+		if (!age || scan.key.len > SC_NAME_MAX)
+			continue;
+		if (SC_ARRAY_RESERVE(items, cap, count + 1) < 0) {
+			rc = sc_err_nomem(err, "cannot record the producers");
+			break;
 		}
+		items[count] = (struct aged){ .age = age, .len = scan.key.len };
+		memcpy(items[count++].key, scan.key.data, scan.key.len);
 	}
-	sc_kv_cursor_close(cursor);
+	sc_kv_scan_done(&scan);
+	if (count)
+		qsort(items, count, sizeof(*items), newest_first);
+	for (size_t i = limit; rc >= 0 && i < count; i++)
+		if (items[i].age < items[limit - 1].age)
+			rc = sc_index_delete(txn, table, sc_span(items[i].key, items[i].len), err);
+	free(items);
 	return rc < 0 ? rc : 0;
 }
 
 int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_err *err)
 {
-	uint64_t count = sc_kv_count(txn, SC_T_PRODUCERS);
-	int rc = count > SC_PRODUCERS_MAX ? forget_producers(txn, count, err) : 0;
+	int rc = forget_idle(txn, SC_T_PRODUCERS, SC_PRODUCERS_MAX, err);
 
+	if (rc == 0)
+		rc = forget_idle(txn, SC_T_SOURCES, SC_NOTES_MAX, err);
 	if (rc == 0)
 		rc = sc_index_each(txn, SC_T_SOURCES, sizeof(uint64_t), put_source, out, err);
 	if (rc == 0)
 		rc = sc_index_each(txn, SC_T_PRODUCERS, sizeof(struct sc_producer), put_producer,
 				   out, err);
-	return rc;
+	return rc < 0 ? rc : sc_index_each_note(txn, put_note, out, err);
 }

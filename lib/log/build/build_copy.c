@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "log/build/build_internal.h"
+#include "log/report/outages.h"
 #include "log/hole.h"
 
 #define ATTEMPTS 100
@@ -127,9 +128,12 @@ static int attempt(struct copy *c, struct sc_err *err)
 /* The other modules keep their records in JSON files. */
 static bool add_record(void *names, const char *name)
 {
-	return !sc_span_ends(sc_span_str(name), SC_SPAN(".json")) ||
-	       !strcmp(name, SC_LOG_SETTINGS) || !strcmp(name, SC_LOG_SETTINGS_COPY) ||
-	       !strcmp(name, SC_RESTORE_FILE) || sc_bytes_put(names, name, strlen(name) + 1) == 0;
+	bool is_record = sc_span_ends(sc_span_str(name), SC_SPAN(".json")) ||
+			 !strcmp(name, SC_OUTAGES_FILE);
+
+	return !is_record || !strcmp(name, SC_LOG_SETTINGS) ||
+	       !strcmp(name, SC_LOG_SETTINGS_COPY) || !strcmp(name, SC_RESTORE_FILE) ||
+	       sc_bytes_put(names, name, strlen(name) + 1) == 0;
 }
 
 /* Before the rows, so that no record is ahead of them. */

@@ -164,6 +164,34 @@ int sc_ext_put_schema(struct sc_bytes *out, const struct sc_schema_mark *mark)
 	return put_ext(out, SC_EXT_SCHEMA, numbers, 2, mark->text);
 }
 
+int sc_ext_put_note(struct sc_bytes *out, const struct sc_note *note)
+{
+	uint64_t numbers[] = { note->last, note->name.len };
+	char both[SC_NOTE_NAME_MAX + SC_NOTE_MAX];
+	struct sc_bytes text = sc_bytes_fixed(both, sizeof(both));
+
+	if (SC_BYTES_JOIN(&text, note->name, note->value) < 0)
+		return SC_E_NOMEM;
+	return put_ext(out, SC_EXT_NOTE, numbers, 2, sc_bytes_span(&text));
+}
+
+static bool read_note(const char *data, size_t len, struct sc_ext *ret_ext)
+{
+	const size_t head = 2 * sizeof(uint64_t);
+	uint64_t name_len = len < head ? 0 : sc_get_le64(data + 8);
+
+	if (!name_len || name_len > SC_NOTE_NAME_MAX || name_len >= len - head ||
+	    len - head - name_len > SC_NOTE_MAX)
+		return false;
+	*ret_ext = (struct sc_ext){
+		.kind = SC_EXT_NOTE,
+		.note = { sc_span(data + head, name_len),
+			  sc_span(data + head + name_len, len - head - name_len),
+			  sc_get_le64(data) },
+	};
+	return true;
+}
+
 static bool read_ext(uint32_t kind, const char *data, size_t len, struct sc_ext *ret_ext)
 {
 	static const size_t counts[] = {
@@ -175,6 +203,8 @@ static bool read_ext(uint32_t kind, const char *data, size_t len, struct sc_ext 
 	uint64_t n[6] = { 0 };
 	size_t count;
 
+	if (kind == SC_EXT_NOTE)
+		return read_note(data, len, ret_ext);
 	if (kind < SC_EXT_ANCHOR || kind > SC_EXT_SCHEMA)
 		return false;
 	count = counts[kind];

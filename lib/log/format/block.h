@@ -22,6 +22,8 @@
 #define SC_HASH_LEN 16
 #define SC_BLOCK_EXT_MAX (16u << 20)
 #define SC_NAME_MAX 255 /* of a source or producer */
+#define SC_NOTE_NAME_MAX (SC_NAME_MAX - 1)
+#define SC_NOTE_MAX 1024
 extern const char sc_block_magic[SC_BLOCK_MAGIC_LEN];
 
 struct sc_hash {
@@ -84,7 +86,7 @@ bool sc_hash_matches(const XXH3_state_t *state, const struct sc_hash *hash);
 bool sc_hash_same(const struct sc_hash *a, const struct sc_hash *b);
 void sc_hash_text(const struct sc_hash *hash, char ret_text[2 * SC_HASH_LEN + 1]);
 
-enum sc_ext_kind { SC_EXT_ANCHOR = 1, SC_EXT_SOURCE = 2, SC_EXT_PRODUCER = 3, SC_EXT_SCHEMA = 4 };
+enum sc_ext_kind { SC_EXT_ANCHOR = 1, SC_EXT_SOURCE, SC_EXT_PRODUCER, SC_EXT_SCHEMA, SC_EXT_NOTE };
 
 /* The first block of each journal: what came before it. */
 struct sc_anchor {
@@ -105,9 +107,15 @@ struct sc_schema_mark {
 	uint64_t version, from;  /* counted from 1; the first offset that is checked by it */
 	struct sc_span text;     /* published form; empty = none */
 };
+/* A writer's state, committed with its rows. Both texts are UTF-8 and not empty. */
+struct sc_note {
+	struct sc_span name, value;
+	uint64_t last; /* the last offset of that commit */
+};
 struct sc_ext {
 	int kind;
 	struct sc_span name;      /* source or producer */
+	struct sc_note note;
 	struct sc_schema_mark schema;
 	uint64_t source_offset;
 	struct sc_producer producer;
@@ -118,6 +126,7 @@ int sc_ext_put_source(struct sc_bytes *out, struct sc_span name, uint64_t offset
 int sc_ext_put_producer(struct sc_bytes *out, struct sc_span name,
 		const struct sc_producer *producer);
 int sc_ext_put_schema(struct sc_bytes *out, const struct sc_schema_mark *mark);
+int sc_ext_put_note(struct sc_bytes *out, const struct sc_note *note);
 /* Take the next extension off *REST; false at the end. Kinds that are not known are skipped. */
 bool sc_ext_next(struct sc_span *rest, struct sc_ext *ret_ext);
 

@@ -56,6 +56,27 @@ static void put_checkpoint(struct sc_jsonw *w, const char *key, struct sc_span r
 	sc_jsonw_end(w);
 }
 
+/* The member is optional. */
+static void put_notes(struct sc_jsonw *w, struct sc_span rest)
+{
+	struct sc_ext ext;
+	size_t count = 0;
+
+	while (sc_ext_next(&rest, &ext)) {
+		if (ext.kind != SC_EXT_NOTE)
+			continue;
+		if (!count++)
+			sc_jsonw_array(sc_jsonw_newline(w), "notes");
+		sc_jsonw_array(sc_jsonw_newline(w), NULL);
+		sc_jsonw_span(w, NULL, ext.note.name);
+		sc_jsonw_span(w, NULL, ext.note.value);
+		sc_jsonw_u64(w, NULL, ext.note.last);
+		sc_jsonw_end(w);
+	}
+	if (count)
+		sc_jsonw_end(w);
+}
+
 static void put_frame(struct sc_jsonw *w, const struct sc_segment_frame *f)
 {
 	uint64_t numbers[] = { f->at,    f->packed, f->table, f->size,
@@ -108,6 +129,7 @@ int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_seg
 	sc_segment_stats_put(sc_jsonw_newline(&w), stats, info->bytes);
 	put_checkpoint(&w, "sources", tie->checkpoint, SC_EXT_SOURCE);
 	put_checkpoint(&w, "producers", tie->checkpoint, SC_EXT_PRODUCER);
+	put_notes(&w, tie->checkpoint);
 	sc_jsonw_array(sc_jsonw_newline(&w), "frames");
 	for (size_t i = 0; i < info->frames; i++)
 		put_frame(&w, &frames[i]);
@@ -289,6 +311,40 @@ static bool read_checkpoint(struct parse *p, const struct sc_json *value, int ki
 	return true;
 }
 
+static bool read_note(const struct sc_json *item, struct sc_bytes *name, struct sc_bytes *value,
+		      uint64_t *ret_last)
+{
+	struct sc_json parts[3];
+
+	sc_bytes_clear(name);
+	sc_bytes_clear(value);
+	return item->kind == SC_JSON_ARRAY && sc_json_items(item, parts, 3) == 3 &&
+	       parts[0].kind == SC_JSON_STRING && sc_json_unescape(parts[0].text, name) == 0 &&
+	       parts[1].kind == SC_JSON_STRING && sc_json_unescape(parts[1].text, value) == 0 &&
+	       sc_json_u64(&parts[2], ret_last);
+}
+
+/* A note that cannot be used is skipped, as it is in a block. */
+static int read_notes(struct parse *p, const struct sc_json *array)
+{
+	struct sc_bytes name = { .max = SC_BLOCK_EXT_MAX }, value = name;
+	struct sc_json_walk walk;
+	struct sc_json item;
+	uint64_t last;
+	int rc = 0;
+
+	sc_json_walk_init(&walk, array);
+	while (rc == 0 && sc_json_walk_next(&walk, NULL, &item))
+		if (read_note(&item, &name, &value, &last) && name.len <= SC_NOTE_NAME_MAX &&
+		    value.len <= SC_NOTE_MAX)
+			rc = sc_ext_put_note(p->checkpoint,
+					     &(struct sc_note){ sc_bytes_span(&name),
+								sc_bytes_span(&value), last });
+	sc_bytes_done(&name);
+	sc_bytes_done(&value);
+	return rc;
+}
+
 static bool read_before(struct sc_segment_tie *tie, const struct sc_json *value)
 {
 	struct sc_json hash;
@@ -397,6 +453,9 @@ static int read_members(struct parse *p, const struct sc_json *root, const char 
 			i++;
 		if (sc_span_is(key, "groups") && value.kind == SC_JSON_ARRAY)
 			p->info.groups = value.text; /* optional */
+		if (sc_span_is(key, "notes") && value.kind == SC_JSON_ARRAY &&
+		    read_notes(p, &value) < 0)
+			return SC_E_NOMEM;
 		if (i == MEMBERS)
 			continue;
 		if (seen & 1u << i || !read_member(p, i, &value)) {

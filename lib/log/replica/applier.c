@@ -4,6 +4,7 @@
 #include "json/line.h"
 #include "log/reader.h"
 #include "log/record.h"
+#include "log/report/outages.h"
 
 #define TRIED "cannot replicate"
 #define BATCH_BYTES (4u << 20)
@@ -333,8 +334,29 @@ static int put_run(struct sc_applier *a, const struct sc_run *run, struct sc_pos
 	return put_lines(a, run, err);
 }
 
+/* Before their rows, as on the leader. */
+static int copy_outages(struct sc_applier *a, struct sc_span facts, struct sc_err *err)
+{
+	struct sc_bytes lines = SC_OUTAGES_TEXT;
+	struct sc_ext ext;
+	int rc = 0;
+
+	while (rc == 0 && sc_ext_next(&facts, &ext))
+		if (ext.kind == SC_EXT_NOTE && sc_span_is(ext.note.name, SC_NOTE_OUTAGE) &&
+		    SC_BYTES_JOIN(&lines, ext.note.value, SC_SPAN("\n")) < 0)
+			rc = sc_err_nomem(err, TRIED);
+	if (rc == 0 && lines.len)
+		rc = sc_outages_add(a->log, sc_bytes_span(&lines), err);
+	sc_bytes_done(&lines);
+	return rc;
+}
+
 static int put_facts(struct sc_applier *a, struct sc_span facts, struct sc_err *err)
 {
+	int rc = copy_outages(a, facts, err);
+
+	if (rc < 0)
+		return rc;
 	if (sc_bytes_put(&a->facts, facts.data, facts.len) < 0)
 		return sc_err_nomem(err, TRIED);
 	return a->text.len < BATCH_BYTES && a->facts.len < BATCH_FACTS_BYTES ? 0 : flush(a, err);

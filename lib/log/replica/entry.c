@@ -41,7 +41,7 @@ static bool are_facts(struct sc_span facts)
 	struct sc_ext ext;
 
 	while (sc_ext_next(&facts, &ext))
-		if (ext.kind != SC_EXT_SOURCE && ext.kind != SC_EXT_PRODUCER)
+		if (ext.kind == SC_EXT_ANCHOR || ext.kind == SC_EXT_SCHEMA)
 			return false;
 	return true;
 }

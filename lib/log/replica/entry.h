@@ -27,7 +27,7 @@ struct sc_entry {
 	struct sc_position before;
 	uint64_t revision; /* of the settings that it was written under */
 	int64_t stored_us;
-	struct sc_span facts; /* source and producer extensions */
+	struct sc_span facts; /* source, producer and note extensions */
 	struct sc_span runs;  /* for sc_entry_next_run */
 	/* Set by parsing. */
 	struct sc_position after;

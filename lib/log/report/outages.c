@@ -1,0 +1,324 @@
+/* log/report/outages.c: see log/report/outages.h. */
+#include "log/report/outages.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <xxhash.h>
+
+#include "base/file.h"
+#include "base/jsonw.h"
+#include "base/parse.h"
+#include "cli/append.h"
+#include "log/meta.h"
+#include "log/reader.h"
+#include "log/report/side.h"
+#include "log/report/status.h"
+
+#define TRIED "cannot list the outages"
+#define CHECK_FORMAT ",\"check\":\"%08" PRIx32 "\"}"
+#define CHECK_LEN (sizeof(",\"check\":\"12345678\"}") - 1)
+
+struct entry {
+	int64_t began_us, ended_us;
+	uint64_t next_offset, last_offset;
+	bool merged;
+	struct sc_span line; /* empty if it has to be formatted again */
+};
+
+struct entries {
+	struct entry *items;
+	size_t count, cap;
+};
+
+static const char *check_of(struct sc_span start, char text[CHECK_LEN + 1])
+{
+	snprintf(text, CHECK_LEN + 1, CHECK_FORMAT, (uint32_t)XXH3_64bits(start.data, start.len));
+	return text;
+}
+
+int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	const size_t start = out->len;
+	char check[CHECK_LEN + 1];
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_str(&w, "kind", o->kind);
+	sc_jsonw_time(&w, "began", o->began_us);
+	if (o->ended_us)
+		sc_jsonw_time(&w, "ended", o->ended_us);
+	sc_jsonw_u64(&w, "next_offset", o->next_offset);
+	if (o->last_offset)
+		sc_jsonw_u64(&w, "last_offset", o->last_offset);
+	if (o->key.len)
+		sc_jsonw_raw(&w, "key", o->key);
+	if (o->reason[0])
+		sc_jsonw_str(&w, "reason", o->reason);
+	if (w.error)
+		return w.error;
+	return sc_bytes_putf(out, "%s\n", check_of(sc_span_skip(sc_bytes_span(out), start), check));
+}
+
+static bool get_time(const struct sc_json *root, const char *name, int64_t *ret_us)
+{
+	char text[SC_TIME_TEXT + 8];
+
+	return sc_json_get_text(root, name, text, sizeof(text)) &&
+	       sc_parse_rfc3339(sc_span_str(text), ret_us);
+}
+
+bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
+{
+	struct sc_outage o = { .began_us = 0 };
+	char check[CHECK_LEN + 1];
+	struct sc_json root, key;
+
+	if (line.len < CHECK_LEN ||
+	    !sc_span_ends(line,
+			  sc_span_str(check_of(sc_span(line.data, line.len - CHECK_LEN), check))) ||
+	    sc_json_scan(line, &root, NULL) < 0 || !get_time(&root, "began", &o.began_us))
+		return false;
+	get_time(&root, "ended", &o.ended_us);
+	sc_json_get_text(&root, "kind", o.kind, sizeof(o.kind));
+	sc_json_get_text(&root, "reason", o.reason, sizeof(o.reason));
+	sc_json_get_u64(&root, "next_offset", &o.next_offset);
+	sc_json_get_u64(&root, "last_offset", &o.last_offset);
+	if (sc_json_get(&root, "key", &key))
+		o.key = key.text;
+	*ret_outage = o;
+	return true;
+}
+
+/* Returns the number of damaged lines. */
+static int read_entries(struct sc_span text, struct entries *list)
+{
+	int damaged = 0;
+
+	while (text.len) {
+		struct sc_span line = sc_span_split(&text, '\n');
+		struct sc_outage o;
+
+		if (!sc_outage_parse(line, &o))
+			damaged += line.len > 0;
+		else if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
+			return SC_E_NOMEM;
+		else
+			list->items[list->count++] = (struct entry){
+				.began_us = o.began_us,
+				.ended_us = o.ended_us ? o.ended_us : INT64_MAX,
+				.next_offset = o.next_offset,
+				.last_offset = MAX(o.last_offset, o.next_offset),
+				.merged = o.last_offset != 0,
+				.line = line,
+			};
+	}
+	return damaged;
+}
+
+/* A merged outage comes before those that it covers. */
+static int by_time(const void *a, const void *b)
+{
+	const struct entry *x = a, *y = b;
+
+	if (x->began_us != y->began_us)
+		return x->began_us < y->began_us ? -1 : 1;
+	if (x->merged != y->merged)
+		return x->merged ? -1 : 1;
+	if (x->ended_us != y->ended_us)
+		return (x->ended_us < y->ended_us) != x->merged ? -1 : 1;
+	return sc_span_compare(&x->line, &y->line);
+}
+
+static bool covers(const struct entry *earlier, const struct entry *e)
+{
+	return sc_span_equal(earlier->line, e->line) ||
+	       (earlier->merged && e->ended_us <= earlier->ended_us &&
+		e->next_offset >= earlier->next_offset && e->last_offset <= earlier->last_offset);
+}
+
+static void drop_covered(struct entries *list)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		if (!kept || !covers(&list->items[kept - 1], &list->items[i]))
+			list->items[kept++] = list->items[i];
+	list->count = kept;
+}
+
+/* Merges the oldest neighbours that are at most DISTANCE_US apart, until TARGET are left. */
+static void merge_near(struct entries *list, int64_t distance_us, size_t target)
+{
+	size_t kept = 1;
+
+	for (size_t i = 1; i < list->count; i++) {
+		struct entry *last = &list->items[kept - 1];
+		const struct entry *e = &list->items[i];
+
+		if (kept + list->count - i <= target || e->ended_us == INT64_MAX ||
+		    e->began_us - distance_us > last->ended_us) {
+			list->items[kept++] = *e;
+			continue;
+		}
+		*last = (struct entry){ .began_us = last->began_us,
+					.ended_us = MAX(last->ended_us, e->ended_us),
+					.next_offset = MIN(last->next_offset, e->next_offset),
+					.last_offset = MAX(last->last_offset, e->last_offset),
+					.merged = true };
+	}
+	list->count = kept;
+}
+
+/* A burst of gaps is merged first, so that it does not blur the years before it. */
+static void bound(struct entries *list)
+{
+	size_t bytes = 0, target = list->count / 2;
+
+	for (size_t i = 0; i < list->count; i++)
+		bytes += list->items[i].line.len + 1;
+	if (bytes <= SC_OUTAGES_BYTES)
+		return;
+	for (int64_t us = 1000; list->count > target && us < INT64_MAX / 4; us *= 2)
+		merge_near(list, us, target);
+}
+
+static int put_entry(const struct entry *e, struct sc_bytes *out)
+{
+	const struct sc_outage merged = { .kind = "merged",
+					  .began_us = e->began_us,
+					  .ended_us = e->ended_us,
+					  .next_offset = e->next_offset,
+					  .last_offset = e->last_offset };
+
+	return e->line.len ? SC_BYTES_JOIN(out, e->line, SC_SPAN("\n"))
+			   : sc_outage_put(&merged, out);
+}
+
+int sc_outages_normalize(struct sc_bytes *text, struct sc_err *err)
+{
+	struct sc_bytes out = SC_OUTAGES_TEXT;
+	struct entries list = { .count = 0 };
+	int damaged = read_entries(sc_bytes_span(text), &list), rc = damaged;
+
+	if (list.count)
+		qsort(list.items, list.count, sizeof(*list.items), by_time);
+	drop_covered(&list);
+	bound(&list);
+	for (size_t i = 0; rc >= 0 && i < list.count; i++)
+		rc = put_entry(&list.items[i], &out);
+	free(list.items);
+	if (rc < 0) {
+		sc_bytes_done(&out);
+		return sc_err_nomem(err, TRIED);
+	}
+	sc_bytes_done(text);
+	*text = out;
+	return damaged;
+}
+
+/* Adds OWN to TEXT, whose last line may be incomplete, and normalizes that. */
+static int unite(struct sc_bytes *text, const struct sc_bytes *own, struct sc_err *err)
+{
+	if (SC_BYTES_JOIN(text, SC_SPAN("\n"), sc_bytes_span(own)) < 0)
+		return sc_err_nomem(err, TRIED);
+	return sc_outages_normalize(text, err);
+}
+
+int sc_outages_merge(const struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
+{
+	struct sc_bytes own = SC_OUTAGES_TEXT;
+	char path[PATH_MAX];
+	int fd = -1, rc = sc_side_open(log, SC_OUTAGES_FILE, path, &fd, err);
+
+	if (rc == 0)
+		rc = sc_read_file(path, &own, err);
+	if (rc == 0)
+		rc = unite(text, &own, err);
+	if (rc >= 0 && !sc_span_equal(sc_bytes_span(text), sc_bytes_span(&own)))
+		rc = sc_log_replace_file(log, path, sc_bytes_span(text), err);
+	sc_close(&fd);
+	sc_bytes_done(&own);
+	return MIN(rc, 0);
+}
+
+int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err *err)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct stat before = { .st_size = 0 };
+	char path[PATH_MAX];
+	int fd = -1, rc = sc_side_open(log, SC_OUTAGES_FILE, path, &fd, err);
+
+	if (rc == 0 && fstat(fd, &before) == 0)
+		rc = sc_append_lines(fd, lines, path, err);
+	if (rc == 0 && sc_sys_fdatasync(fd) < 0) {
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot sync");
+		sc_err_on(err, "file", path);
+	}
+	sc_close(&fd);
+	if (rc == 0 && !before.st_size)
+		rc = sc_sync_dir(sc_log_path(log), err);
+	if (rc == 0 && (size_t)before.st_size + lines.len > SC_OUTAGES_BYTES)
+		rc = sc_outages_merge(log, &text, err);
+	sc_bytes_done(&text);
+	return rc;
+}
+
+/* What a capture had received but not stored is lost too, unless it stopped normally. */
+int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *capture)
+{
+	int64_t last_row_us = sc_settings_of(log)->created_us;
+
+	(void)sc_log_idle_since(log, &last_row_us, NULL);
+	if (capture->end == SC_CAPTURE_STOPPED)
+		last_row_us = MAX(last_row_us, (int64_t)capture->deaf_us);
+	return MIN(last_row_us, sc_wall_us());
+}
+
+/* The capture of a replicated log may be on another node. */
+static int put_open(struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
+{
+	const struct sc_status capture = sc_status_read(sc_log_path(log), SC_STATUS_CAPTURE);
+	bool runs = sc_status_is_held(sc_log_path(log), SC_STATUS_CAPTURE);
+	struct sc_outage open = { .kind = "open", .began_us = (int64_t)capture.deaf_us };
+	struct sc_log_state state;
+	int rc;
+
+	if (!capture.updated_us || (runs ? !capture.deaf_us : sc_log_store(log) != NULL))
+		return 0;
+	if (!runs)
+		open.began_us = sc_outages_deaf_since(log, &capture);
+	rc = sc_log_state(log, &state, err);
+	if (rc < 0)
+		return rc;
+	open.next_offset = state.next_offset;
+	return sc_bytes_putc(text, '\n') < 0 || sc_outage_put(&open, text) < 0
+		       ? sc_err_nomem(err, TRIED)
+		       : 0;
+}
+
+int sc_outages_read(struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
+{
+	struct sc_bytes own = SC_OUTAGES_TEXT;
+	char path[PATH_MAX];
+	/* First: a capture adds a line before it reports that it is listening. */
+	int rc = put_open(log, text, err);
+
+	sc_log_file(log, path, SC_OUTAGES_FILE);
+	if (rc == 0)
+		rc = sc_read_file(path, &own, err);
+	if (rc == 0 || rc == SC_E_NOLOG)
+		rc = unite(text, &own, err);
+	sc_bytes_done(&own);
+	return rc;
+}
+
+int sc_outages_describe_damage(const char *place, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, TRIED " of", SC_OUTAGES_FILE " has damaged lines");
+	sc_err_on(err, "log", place);
+	sc_err_next(err, "run sc-seal on the log with --scrub 0, which repairs it from the other "
+			 "copy; without an archive, delete those lines");
+	return SC_E_DATA;
+}

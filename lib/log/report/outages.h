@@ -1,0 +1,52 @@
+/*
+ * log/report/outages.h: the times at which a log's capture was not listening, or missed messages.
+ *
+ * They are the lines of one file. Copies of it are combined by their union, so a line may be added twice.
+ * The file is bounded by merging neighbours into one outage that covers both: it may then overstate an
+ * outage, but never hides one.
+ *
+ * Units     times in us since 1970 UTC.
+ * Errors    as base/file.h.
+ * Safety    the thread of the log's handle, in any number of processes.
+ * Source    man/sc-capture.1, "OUTAGES".
+ */
+#ifndef SC_LOG_REPORT_OUTAGES_H
+#define SC_LOG_REPORT_OUTAGES_H
+
+#include "log/log.h"
+
+#define SC_OUTAGES_FILE "outages.jsonl"
+#define SC_OUTAGES_BYTES (4U << 20) /* above this, it is merged down to half as many lines */
+#define SC_OUTAGES_TEXT ((struct sc_bytes){ .max = 64U << 20 })
+#define SC_NOTE_OUTAGE "outage" /* a line, on its way to the replicas */
+
+struct sc_outage {
+	char kind[16];        /* start, disconnect, gap, reset, merged, or open */
+	int64_t began_us;
+	int64_t ended_us;     /* 0 while it is open */
+	uint64_t next_offset; /* of the first row after it */
+	uint64_t last_offset; /* if it is merged: the same for the last of its parts; otherwise 0 */
+	struct sc_span key;   /* of a gap, as JSON; may be empty */
+	char reason[200];
+};
+
+/* Appends a line with its LF. */
+int sc_outage_put(const struct sc_outage *outage, struct sc_bytes *out);
+/* False if LINE is damaged. The key borrows from it. */
+bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage);
+/* Orders the lines of TEXT by time, without duplicates. Returns how many damaged ones it removed. */
+int sc_outages_normalize(struct sc_bytes *text, struct sc_err *err);
+
+/* Appends LINES durably. */
+int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err *err);
+/* The log's file and TEXT both become their union. */
+int sc_outages_merge(const struct sc_log *log, struct sc_bytes *text, struct sc_err *err);
+/* Adds the log's lines to TEXT, with an open outage if nobody is listening now, and normalizes it. */
+int sc_outages_read(struct sc_log *log, struct sc_bytes *text, struct sc_err *err);
+/* The error for damaged lines in the file of the log or archive at PLACE. */
+int sc_outages_describe_damage(const char *place, struct sc_err *err);
+/* When the present outage began, if no capture is listening. */
+struct sc_status;
+int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *capture);
+
+#endif

@@ -1,0 +1,203 @@
+/* log/report/status.c: see log/report/status.h. */
+#include "log/report/status.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "base/file.h"
+#include "base/hex.h"
+#include "base/owner.h"
+#include "log/format/meta.h"
+#include "log/meta.h"
+
+#define FILE_BYTES 4096
+#define READ_ATTEMPTS 3 /* a read can overlap a write */
+#define CONSUMER_PREFIX "consumer."
+#define PATH_SIZE (PATH_MAX + SC_STATUS_NAME_SIZE)
+
+#define NUMBER(member) \
+	{ \
+#member, offsetof(struct sc_status, member) \
+	}
+static const struct {
+	const char *key;
+	size_t at;
+} numbers[] = {
+	NUMBER(updated_us),   NUMBER(started_us), NUMBER(end),      NUMBER(deaf_us),
+	NUMBER(waiting_us),   NUMBER(restarts),   NUMBER(refused),  NUMBER(unmapped),
+	NUMBER(gaps),         NUMBER(gap_us),     NUMBER(finished), NUMBER(set_aside),
+	NUMBER(unchecked_us), NUMBER(retired),
+};
+
+static uint64_t *number(struct sc_status *status, size_t index)
+{
+	return (uint64_t *)((char *)status + numbers[index].at);
+}
+
+static const char *path_of(const char *log, const char *name, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, "%s/" SC_STATUS_DIR "/%s", log, name);
+	return path;
+}
+
+static bool parse(struct sc_span text, struct sc_status *status)
+{
+	struct sc_json root;
+
+	if (sc_json_scan(text, &root, NULL) < 0 || !sc_meta_has_checksum(&root) ||
+	    !sc_meta_is_intact(text, &root))
+		return false;
+	for (size_t i = 0; i < SC_COUNT(numbers); i++)
+		sc_json_get_u64(&root, numbers[i].key, number(status, i));
+	sc_json_get_text(&root, "text", status->text, sizeof(status->text));
+	return true;
+}
+
+struct sc_status sc_status_read(const char *log, const char *name)
+{
+	struct sc_status status = { .updated_us = 0 };
+	char path[PATH_SIZE], text[FILE_BYTES];
+	int fd = open(path_of(log, name, path), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	for (int i = 0; fd >= 0 && i < READ_ATTEMPTS; i++) {
+		ssize_t len = pread(fd, text, sizeof(text), 0);
+
+		if (len <= 0 || parse(sc_span(text, (size_t)len), &status))
+			break;
+	}
+	sc_close(&fd);
+	return status;
+}
+
+static int create(const char *log, const char *path)
+{
+	char directory[PATH_SIZE], model[PATH_SIZE];
+
+	snprintf(directory, sizeof(directory), "%s/" SC_STATUS_DIR, log);
+	snprintf(model, sizeof(model), "%s/" SC_LOG_SETTINGS, log);
+	if (sc_owner_mkdir(directory, log) < 0 && errno != EEXIST)
+		return -1;
+	return sc_owner_open(path, O_WRONLY, 0666, model);
+}
+
+int sc_status_write(const char *log, const char *name, struct sc_status *status, struct sc_err *err)
+{
+	char path[PATH_SIZE], text[FILE_BYTES];
+	struct sc_bytes out = sc_bytes_fixed(text, sizeof(text));
+	struct sc_jsonw w = sc_jsonw_bytes(&out);
+	int fd = open(path_of(log, name, path), O_WRONLY | O_CLOEXEC | O_NOFOLLOW), rc;
+
+	status->updated_us = (uint64_t)sc_wall_us();
+	memset(text, ' ', sizeof(text));
+	sc_jsonw_object(&w, NULL);
+	for (size_t i = 0; i < SC_COUNT(numbers); i++)
+		if (*number(status, i))
+			sc_jsonw_u64(&w, numbers[i].key, *number(status, i));
+	sc_jsonw_str(&w, "text", status->text);
+	sc_meta_put_checksum(&w, &out);
+	if (fd < 0)
+		fd = create(log, path);
+	if (fd < 0)
+		rc = sc_err_sys(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, errno,
+				"cannot write");
+	else if (sc_jsonw_finish_line(&w) < 0)
+		rc = sc_err_nomem(err, "cannot write");
+	else
+		rc = sc_pwrite_all(fd, text, sizeof(text), 0, path, err);
+	sc_close(&fd);
+	if (rc < 0)
+		sc_err_on(err, "file", path);
+	return rc;
+}
+
+void sc_status_remove(const char *log, const char *name)
+{
+	char path[PATH_SIZE];
+
+	(void)unlink(path_of(log, name, path));
+}
+
+/* Each name has a byte of the directory. Read locks never wait, and a test takes none. */
+static int lock(const char *log, const char *name, int command, struct flock *range)
+{
+	char path[PATH_SIZE];
+	int fd = open(path_of(log, "", path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	range->l_start = (off_t)(XXH3_64bits(name, strlen(name)) >> 2);
+	range->l_len = 1;
+	if (fd >= 0 && fcntl(fd, command, range) < 0)
+		sc_close(&fd);
+	return fd;
+}
+
+int sc_status_hold(const char *log, const char *name)
+{
+	return lock(log, name, F_OFD_SETLK, &(struct flock){ .l_type = F_RDLCK });
+}
+
+bool sc_status_is_held(const char *log, const char *name)
+{
+	struct flock range = { .l_type = F_WRLCK };
+	int fd = lock(log, name, F_OFD_GETLK, &range);
+	bool held = fd >= 0 && range.l_type != F_UNLCK;
+
+	sc_close(&fd);
+	return held;
+}
+
+bool sc_consumer_name_valid(struct sc_span name)
+{
+	for (size_t i = 0; i < name.len; i++)
+		if ((unsigned char)name.data[i] < ' ' || name.data[i] == 0x7f)
+			return false;
+	return name.len && name.len <= SC_CONSUMER_NAME_MAX && sc_utf8_valid(name);
+}
+
+const char *sc_status_of_consumer(const char *consumer, char ret_name[SC_STATUS_NAME_SIZE])
+{
+	struct sc_bytes name = sc_bytes_fixed(ret_name, SC_STATUS_NAME_SIZE - 1);
+
+	sc_bytes_puts(&name, CONSUMER_PREFIX);
+	sc_percent_encode(&name, sc_span_str(consumer), SC_PERCENT_UNRESERVED);
+	ret_name[name.len] = '\0';
+	return ret_name;
+}
+
+void sc_status_each_consumer(const char *log, void (*each)(void *arg, const char *consumer),
+			     void *arg)
+{
+	char path[PATH_SIZE], text[SC_STATUS_NAME_SIZE];
+	DIR *dir = opendir(path_of(log, "", path));
+	const struct dirent *entry;
+
+	if (!dir)
+		return;
+	while ((entry = readdir(dir))) {
+		struct sc_span file = sc_span_str(entry->d_name);
+		struct sc_bytes name = sc_bytes_fixed(text, sizeof(text) - 1);
+
+		if (!sc_span_starts(file, SC_SPAN(CONSUMER_PREFIX)) ||
+		    sc_percent_decode(&name, sc_span_skip(file, strlen(CONSUMER_PREFIX)), 0) < 0)
+			continue;
+		text[name.len] = '\0';
+		each(arg, text);
+	}
+	closedir(dir);
+}
+
+int sc_status_write_consumer(const char *log, const char *consumer, struct sc_status *status,
+			     bool newly_set_aside, struct sc_err *err)
+{
+	struct sc_status latest = { .set_aside = status->set_aside };
+	char name[SC_STATUS_NAME_SIZE];
+	int rc = 0;
+
+	snprintf(latest.text, sizeof(latest.text), "%s", consumer);
+	if (newly_set_aside)
+		rc = sc_status_write(log, SC_STATUS_SET_ASIDE, &latest, err);
+	return rc < 0 ? rc
+		      : sc_status_write(log, sc_status_of_consumer(consumer, name), status, err);
+}

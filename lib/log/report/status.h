@@ -1,0 +1,59 @@
+/*
+ * log/report/status.h: what the programs that work on a log report about themselves, in its directory.
+ *
+ * Each report is a small file in SC_STATUS_DIR, for monitoring only. It is overwritten in place, which
+ * needs no space, and is never synced. One that is missing or invalid reads as zeros.
+ *
+ * Units     times in us since 1970 UTC.
+ * Errors    as base/file.h.
+ * Safety    any thread and process. LOG is the path of a log.
+ * Source    man/sc-log.5, "FILES".
+ */
+#ifndef SC_LOG_REPORT_STATUS_H
+#define SC_LOG_REPORT_STATUS_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+#define SC_STATUS_CAPTURE "capture"
+#define SC_STATUS_MAINTENANCE "maintenance" /* exists while it fails; the text says why */
+#define SC_STATUS_SET_ASIDE "set-aside"     /* of the consumer that did so last; the text is its name */
+#define SC_STATUS_NAME_SIZE 256
+
+enum sc_capture_end { SC_CAPTURE_UNFINISHED, SC_CAPTURE_STOPPED, SC_CAPTURE_FAILED };
+
+/* Each kind of report uses its own members. */
+struct sc_status {
+	uint64_t updated_us; /* set by sc_status_write; 0: there is no report */
+	char text[1200];
+	/* A capture. The text is its last error. */
+	uint64_t started_us;
+	uint64_t end;        /* an enum sc_capture_end */
+	uint64_t deaf_us;    /* since when nobody is listening; 0 while it is connected */
+	uint64_t waiting_us; /* since when this run is trying to connect, or 0 */
+	uint64_t restarts;   /* consecutive ones, each soon after a start that ended badly */
+	uint64_t refused, unmapped, gaps; /* since the log was created */
+	uint64_t gap_us, unchecked_us;    /* the last gap; the last failure of a useless --sequence */
+	/* A consumer. */
+	uint64_t finished, set_aside, retired;
+};
+
+struct sc_status sc_status_read(const char *log, const char *name);
+int sc_status_write(const char *log, const char *name, struct sc_status *status, struct sc_err *err);
+void sc_status_remove(const char *log, const char *name);
+
+/* Shows that the reporter is running, until the returned descriptor is closed; or -1. */
+int sc_status_hold(const char *log, const char *name);
+bool sc_status_is_held(const char *log, const char *name);
+
+#define SC_CONSUMER_NAME_MAX 64
+#define SC_CONSUMER_NAME_RULE "1 to 64 bytes of UTF-8 without control characters"
+bool sc_consumer_name_valid(struct sc_span name);
+/* The name of the report of CONSUMER. */
+const char *sc_status_of_consumer(const char *consumer, char ret_name[SC_STATUS_NAME_SIZE]);
+void sc_status_each_consumer(const char *log, void (*each)(void *arg, const char *consumer), void *arg);
+/* Writes the report of CONSUMER, and with NEWLY_SET_ASIDE also SC_STATUS_SET_ASIDE. */
+int sc_status_write_consumer(const char *log, const char *consumer, struct sc_status *status,
+			     bool newly_set_aside, struct sc_err *err);
+
+#endif
