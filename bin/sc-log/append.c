@@ -153,6 +153,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		.pairs = o->pairs || o->mirror || o->source ? SC_PAIRS_ALWAYS
 			 : o->no_pairs                      ? SC_PAIRS_NEVER
 							    : SC_PAIRS_AUTO,
+		.bare_records = o->no_pairs,
 		.wrap = o->wrap,
 		.mirror = o->mirror,
 		.source = o->source,

@@ -10,6 +10,7 @@
 #include "appender/schema_file.h"
 #include "base/file.h"
 #include "base/owner.h"
+#include "cli/append.h"
 #include "cli/stop.h"
 #include "log/meta.h"
 
@@ -126,7 +127,7 @@ static int open_bad_file(struct sc_intake_options *in, struct sc_err *err)
 	}
 	if (fstat(in->bad_fd, &bad) < 0 || fstat(in->in_fd, &input) < 0 || !S_ISREG(bad.st_mode) ||
 	    bad.st_dev != input.st_dev || bad.st_ino != input.st_ino)
-		return 0;
+		return sc_append_begin(in->bad_fd, in->bad_name, err);
 	sc_err_set(err, SC_E_USAGE, "cannot write refused lines to", "it is also the input");
 	sc_err_on(err, "file", in->bad_name);
 	return sc_err_next(err, "pass a different file to --skip-bad");

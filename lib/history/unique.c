@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "base/sys.h"
+#include "json/scan.h"
 
 struct sc_unique_key {
 	struct sc_table_entry entry; /* first, so that an entry is its key */
@@ -14,6 +15,7 @@ struct sc_unique_key {
 };
 
 struct first_result {
+	bool ignores_nulls;
 	bool found, keyed;
 	XXH128_hash_t hash;
 };
@@ -42,22 +44,51 @@ void sc_unique_done(struct sc_unique *u)
 	sc_table_done(&u->table);
 }
 
+static XXH128_hash_t mix(XXH128_hash_t seed, struct sc_span text)
+{
+	const XXH128_hash_t both[] = { seed, XXH3_128bits(text.data, text.len) };
+
+	return XXH3_128bits(both, sizeof(both));
+}
+
+/* A row that is stored after a migration has a null for each new column. */
+static XXH128_hash_t hash_without_nulls(const struct sc_json *value, XXH128_hash_t seed)
+{
+	struct sc_json_walk walk;
+	struct sc_json child;
+	struct sc_span key;
+
+	if (value->kind < SC_JSON_ARRAY)
+		return mix(seed, value->text);
+	seed = mix(seed, sc_span(value->text.data, 1));
+	sc_json_walk_init(&walk, value);
+	while (sc_json_walk_next(&walk, &key, &child))
+		if (value->kind == SC_JSON_ARRAY || child.kind != SC_JSON_NULL)
+			seed = hash_without_nulls(&child, mix(seed, key));
+	return mix(seed, SC_SPAN("]"));
+}
+
 static int hash_first(void *arg, struct sc_span result, struct sc_err *err)
 {
 	struct first_result *first = arg;
+	struct sc_json value;
 
 	(void)err;
 	if (first->found)
 		return 0;
 	first->found = true;
 	first->keyed = !sc_span_equal(result, SC_SPAN("null"));
-	first->hash = XXH3_128bits(result.data, result.len);
+	if (first->ignores_nulls && sc_json_scan(result, &value, NULL) == 0 &&
+	    value.kind >= SC_JSON_ARRAY)
+		first->hash = hash_without_nulls(&value, (XXH128_hash_t){ 0, 0 });
+	else
+		first->hash = XXH3_128bits(result.data, result.len);
 	return 0;
 }
 
 int sc_unique_pass(struct sc_unique *u, struct sc_span msg, int64_t time_us, struct sc_err *err)
 {
-	struct first_result first = { .found = false };
+	struct first_result first = { .ignores_nulls = u->ignores_nulls };
 	int rc = sc_jq_map(u->jq, msg, hash_first, &first, err);
 	struct sc_span hash = sc_span((const char *)&first.hash, sizeof(first.hash));
 	struct sc_unique_key *key;

@@ -18,6 +18,7 @@
 #include "json/jq/jq.h"
 
 struct sc_unique {
+	bool ignores_nulls; /* members that are null count as absent; the caller may set it */
 	struct sc_jq *jq;
 	struct sc_table table;
 	TAILQ_HEAD(, sc_unique_key) keys; /* oldest first */

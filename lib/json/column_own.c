@@ -101,13 +101,32 @@ static struct sc_span characters(const struct sc_json *value, char buffer[VALUE_
 	return sc_bytes_span(&text);
 }
 
+struct sc_span sc_time_respell(struct sc_span time, char buffer[SC_TIME_SPELLING_MAX])
+{
+	const size_t date_len = strlen("2026-03-04"), clock_end = strlen("2026-03-04T10:20:30");
+	size_t len = time.len;
+
+	if (len <= clock_end || len + strlen(":00") > SC_TIME_SPELLING_MAX)
+		return time;
+	memcpy(buffer, time.data, len);
+	if (buffer[date_len] == ' ')
+		buffer[date_len] = 'T';
+	if (buffer[len - 3] == '+' || buffer[len - 3] == '-') {
+		buffer[len++] = ':';
+		buffer[len++] = '0';
+		buffer[len++] = '0';
+	}
+	return sc_span(buffer, len);
+}
+
 bool sc_column_time_us(const struct sc_column *column, const struct sc_json *value, int64_t *ret_us)
 {
-	char buffer[VALUE_TEXT_MAX];
+	char buffer[VALUE_TEXT_MAX], strict[SC_TIME_SPELLING_MAX];
 	int64_t us;
 
-	if (column->unit_ns ? !sc_json_i64(value, &us)
-			    : !sc_parse_rfc3339(characters(value, buffer), &us))
+	if (column->unit_ns
+		    ? !sc_json_i64(value, &us)
+		    : !sc_parse_rfc3339(sc_time_respell(characters(value, buffer), strict), &us))
 		return false;
 	if (column->unit_ns == 1)
 		us = us / 1000 - (us % 1000 < 0);

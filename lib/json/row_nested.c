@@ -229,6 +229,21 @@ static int put_overflow(struct projection *p, const struct sc_schema *schema,
 	return rc < 0 ? rc : sc_bytes_putc(p->out, '}');
 }
 
+/* Released programs read only the strict spelling. */
+static int put_time(struct projection *p, struct sc_span text)
+{
+	char plain[SC_TIME_SPELLING_MAX], buffer[SC_TIME_SPELLING_MAX];
+	struct sc_bytes time = sc_bytes_fixed(plain, sizeof(plain));
+	struct sc_span strict;
+
+	if (sc_json_unescape(text, &time) < 0)
+		return put(p, text);
+	strict = sc_time_respell(sc_bytes_span(&time), buffer);
+	return sc_span_equal(strict, sc_bytes_span(&time))
+		       ? put(p, text)
+		       : SC_BYTES_JOIN(p->out, SC_SPAN("\""), strict, SC_SPAN("\""));
+}
+
 static int put_value(struct projection *p, const struct sc_column *column,
 		     const struct sc_column_path *path, const struct sc_json *value)
 {
@@ -243,6 +258,8 @@ static int put_value(struct projection *p, const struct sc_column *column,
 	switch (column->type) {
 	case SC_COL_BINARY:
 		return put_binary(p, column, path, value->text);
+	case SC_COL_TIMESTAMP:
+		return column->unit_ns ? put(p, value->text) : put_time(p, value->text);
 	case SC_COL_LIST:
 		return put_list(p, column->children->columns, path, value);
 	case SC_COL_STRUCT:

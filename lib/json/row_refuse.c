@@ -133,9 +133,12 @@ int sc_row_refuse_value(const struct sc_column *c, const struct sc_column_path *
 
 	if (c->type == SC_COL_TIMESTAMP || c->type == SC_COL_DECIMAL || c->guess == SC_GUESS_NONE)
 		return sc_err_set(err, SC_E_DATA, TRIED,
-				  "column '%.*s': %.*s%s does not fit its type, %s", (int)name.len,
-				  name.data, shown(value), value.data, value.len > 60 ? "..." : "",
-				  sc_column_describe(c).text);
+				  "column '%.*s': %.*s%s does not fit its type, %s%s",
+				  (int)name.len, name.data, shown(value), value.data,
+				  value.len > 60 ? "..." : "", sc_column_describe(c).text,
+				  c->type == SC_COL_TIMESTAMP && !c->unit_ns
+					  ? ", which needs a date, a time with seconds and a zone"
+					  : "");
 	if (floats && kind == SC_JSON_INTEGER) {
 		sc_err_set(err, SC_E_DATA, TRIED,
 			   "column '%.*s' is a number (%s), and the integer %.*s is beyond %s",

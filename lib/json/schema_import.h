@@ -30,16 +30,20 @@ int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row
 int sc_schema_infer_finish(struct sc_schema_infer *infer, sc_schema_note_fn *note,
 			   struct sc_schema **ret_schema, struct sc_err *err);
 
+#define SC_MESSAGE_COLUMN "sc_message" /* of an evolving log, for a row that is not an object */
+
 struct sc_schema_growth {
 	bool closed;             /* add no column or field, and make every one nullable */
+	bool as_json;            /* a new column or field gets that type */
 	sc_schema_held_fn *held; /* NULL: no guess holds a value */
 	void *arg;
 };
 /*
- * Widens FROM, or no schema, for the object ROW by the rules of a sample. But a type of FROM that
- * conflicts with ROW stays, so the result may refuse ROW. Errors are also those of the callback.
+ * Widens FROM, or no schema, by the rules of a sample, until it accepts the objects that NEXT_ROW returns.
+ * Each is valid until the next call, and there is at least one. Errors are also those of `held`.
  */
-int sc_schema_evolve(const struct sc_schema *from, const struct sc_json *row,
-		     const struct sc_schema_growth *growth, struct sc_schema **ret_schema, struct sc_err *err);
+int sc_schema_evolve(const struct sc_schema *from, bool (*next_row)(void *arg, struct sc_json *ret_row),
+		     void *arg, const struct sc_schema_growth *growth, struct sc_schema **ret_schema,
+		     struct sc_err *err);
 
 #endif

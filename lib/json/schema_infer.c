@@ -1,4 +1,5 @@
 /* json/schema_infer.c: widens a tree of types until it accepts a sample, or one more row. */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -22,7 +23,7 @@ struct field {
 	struct sc_table_entry entry;
 	struct sc_column_path path;
 	struct sc_column column; /* its type, without children */
-	bool stored;             /* the type is a log's, so a conflict does not make it json */
+	bool stored;             /* the type is a log's, whose rows may hold values of it */
 	bool large;              /* it had an integer that a double cannot hold */
 	unsigned depth;          /* 1 for a column */
 	struct field *first, *last, *next; /* children and the next sibling */
@@ -134,6 +135,8 @@ static int set_value(struct sc_schema_infer *infer, struct field *parent, struct
 	}
 	if (!entry && add_field(infer, parent, name) < 0)
 		return SC_E_NOMEM;
+	if (!entry && infer->growth && infer->growth->as_json)
+		set_type(infer, parent->last, SC_COL_JSON);
 	(entry ? SC_CONTAINER_OF(entry, struct field, entry) : parent->last)->value = *value;
 	return 0;
 }
@@ -203,6 +206,14 @@ static int held(const struct sc_schema_infer *infer, const struct field *field, 
 	return field->stored && g->held ? g->held(g->arg, &field->path, nulls) : SC_HELD_NOTHING;
 }
 
+static bool is_huge(const struct sc_json *value)
+{
+	char text[64];
+
+	return value->kind == SC_JSON_NUMBER && sc_span_copy(text, sizeof(text), value->text) &&
+	       fabs(strtod(text, NULL)) >= 0x1p53;
+}
+
 /* Gives FIELD the first type that it may widen to and that accepts its value. */
 static int widen(struct sc_schema_infer *infer, struct field *field)
 {
@@ -217,6 +228,9 @@ static int widen(struct sc_schema_infer *infer, struct field *field)
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	field->stored &= !field->column.guess;
+	/* The stored integers may be as large as this number, and then a double would round them. */
+	field->large |= field->stored && field->column.type == SC_COL_INT64 &&
+			is_huge(&field->value);
 	for (size_t i = 0; !field->first && !field->large && i < SC_COUNT(types); i++) {
 		if (fits(types[i], &field->value) &&
 		    sc_column_may_widen(&field->column, &(struct sc_column){ .type = types[i] })) {
@@ -224,8 +238,7 @@ static int widen(struct sc_schema_infer *infer, struct field *field)
 			return 0;
 		}
 	}
-	if (!field->stored)
-		set_type(infer, field, SC_COL_JSON);
+	set_type(infer, field, SC_COL_JSON);
 	return 0;
 }
 
@@ -247,7 +260,7 @@ static int choose_struct(struct sc_schema_infer *infer, struct field *field)
 	return 0;
 }
 
-/* Widens FIELD for its current value. A stored type that cannot widen stays. */
+/* Widens FIELD for its current value. */
 static int merge(struct sc_schema_infer *infer, struct field *field)
 {
 	const struct sc_column *column = &field->column;
@@ -378,7 +391,8 @@ static int seed(struct sc_schema_infer *infer, struct field *parent, const struc
 	return 0;
 }
 
-int sc_schema_evolve(const struct sc_schema *from, const struct sc_json *row,
+int sc_schema_evolve(const struct sc_schema *from,
+		     bool (*next_row)(void *arg, struct sc_json *ret_row), void *arg,
 		     const struct sc_schema_growth *growth, struct sc_schema **ret_schema,
 		     struct sc_err *err)
 {
@@ -388,9 +402,8 @@ int sc_schema_evolve(const struct sc_schema *from, const struct sc_json *row,
 	if (!infer)
 		return sc_err_nomem(err, TRIED);
 	infer->growth = growth;
-	infer->row->value = *row;
 	rc = from ? seed(infer, infer->row, from) : 0;
-	if (rc == 0)
+	while (rc == 0 && next_row(arg, &infer->row->value))
 		rc = add_members(infer, infer->row);
 	if (rc == 0)
 		rc = sc_schema_infer_finish(infer, NULL, ret_schema, err);

@@ -139,5 +139,8 @@ struct sc_column_text sc_column_own_type(const struct sc_column *column);
 int sc_schema_from_columns(const struct sc_column *columns, size_t count, struct sc_schema **ret_schema);
 /* Names that the storage assigns itself. */
 bool sc_name_is_reserved(struct sc_span name);
+/* TIME in RFC 3339's spelling, if it has a space for the T or a zone of only hours, as databases write. */
+#define SC_TIME_SPELLING_MAX 64
+struct sc_span sc_time_respell(struct sc_span time, char buffer[SC_TIME_SPELLING_MAX]);
 
 #endif

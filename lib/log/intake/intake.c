@@ -8,9 +8,11 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "cli/append.h"
 #include "json/line.h"
 #include "json/tail.h"
 #include "log/intake/intake_internal.h"
+#include "log/report/side.h"
 
 #define READ_CHUNK (256u << 10)
 #define PORTABLE_BYTES ((1u << 20) - 24) /* a message whose line fits in 1 MiB */
@@ -34,6 +36,16 @@ static void warn_line(const struct sc_intake *in, uint64_t number, const char *t
 	in->o->warn(&warning);
 }
 
+/* In one write, which is undone if it fails: the next refused line must not continue a part of this one. */
+static int write_bad(struct sc_intake *in, struct sc_span text, bool ends)
+{
+	sc_bytes_clear(&in->wrapped);
+	if (SC_BYTES_JOIN(&in->wrapped, text, ends ? SC_SPAN("\n") : SC_SPAN("")) < 0)
+		return sc_err_nomem(in->err, "cannot keep a refused line");
+	return sc_append_lines(in->o->bad_fd, sc_bytes_span(&in->wrapped), in->o->bad_name,
+			       in->err);
+}
+
 /* Writes TEXT to the files of refused lines. REFUSAL: it starts a line. ENDS: it completes one. */
 static int set_aside(struct sc_intake *in, const struct sc_err *refusal, struct sc_span text,
 		     bool ends)
@@ -42,9 +54,7 @@ static int set_aside(struct sc_intake *in, const struct sc_err *refusal, struct 
 	int rc = o->keep ? o->keep(o->arg, refusal, text, ends, in->err) : 0;
 
 	if (rc == 0 && o->bad_fd >= 0)
-		rc = sc_write_all(o->bad_fd, text.data, text.len, o->bad_name, in->err);
-	if (rc == 0 && o->bad_fd >= 0 && ends)
-		rc = sc_write_all(o->bad_fd, "\n", 1, o->bad_name, in->err);
+		rc = write_bad(in, text, ends);
 	in->result->set_aside += rc == 0 && ends;
 	in->bad_unsynced = true;
 	return rc;
@@ -109,8 +119,9 @@ static int split_time(struct sc_span *msg, int64_t *ret_us, struct sc_err *err)
  * Is the line a pair, and which message is in it? 1 yes; 0 it is a bare row; SC_E_DATA it had to
  * be one. *MSG is the scanned message of a pair, and *TIME_US is set if a mirrored line has a time.
  */
-static int take_pair(struct sc_intake *in, const struct sc_batch *b, struct sc_span text,
-		     struct sc_line *pair, struct sc_json *msg, int64_t *time_us)
+static int take_pair(const struct sc_intake *in, const struct sc_batch *b, struct sc_span text,
+		     struct sc_line *pair, struct sc_json *msg, int64_t *time_us,
+		     struct sc_err *err)
 {
 	enum sc_pairs how = in->o->pairs;
 	bool parsed;
@@ -119,21 +130,37 @@ static int take_pair(struct sc_intake *in, const struct sc_batch *b, struct sc_s
 	    (how == SC_PAIRS_AUTO && (!(b->schema || in->o->evolve) || text.data[0] != '[')))
 		return 0;
 	parsed = sc_line_parse(text, true, pair);
-	if (parsed && in->o->mirror && split_time(&pair->msg, time_us, in->err) < 0)
+	if (parsed && in->o->mirror && split_time(&pair->msg, time_us, err) < 0)
 		return SC_E_DATA;
 	if (!parsed || sc_json_scan(pair->msg, msg, NULL) < 0) {
 		if (how == SC_PAIRS_AUTO)
 			return 0;
-		return sc_err_set(in->err, SC_E_DATA, "cannot append",
+		return sc_err_set(err, SC_E_DATA, "cannot append",
 				  "the line is not a pair [offset,msg], which --source, --mirror "
 				  "and --pairs require");
 	}
 	if (pair->null_offset && (in->o->source || in->o->mirror)) {
-		sc_err_set(in->err, SC_E_DATA, "cannot append",
+		sc_err_set(err, SC_E_DATA, "cannot append",
 			   "the offset is null because the source stream is not durable");
-		return sc_err_next(in->err, "use --pairs instead of --source or --mirror");
+		return sc_err_next(err, "use --pairs instead of --source or --mirror");
 	}
-	return 1;
+	/* In doubt nothing is dropped: [42,1.5] may be a row, which now gets a column. */
+	return how != SC_PAIRS_AUTO || !in->o->evolve || !b->schema || msg->kind == SC_JSON_OBJECT;
+}
+
+bool sc_intake_message(const struct sc_intake *in, const struct sc_batch *b, struct sc_span line,
+		       struct sc_span *ret_message)
+{
+	struct sc_line pair;
+	struct sc_json msg;
+	struct sc_err ignored;
+	int64_t time_us;
+	int rc;
+
+	line = sc_json_trim(line);
+	rc = line.len ? take_pair(in, b, line, &pair, &msg, &time_us, &ignored) : SC_E_DATA;
+	*ret_message = rc == 1 ? pair.msg : line;
+	return rc >= 0;
 }
 
 /* Adds a line that is not JSON. */
@@ -243,6 +270,30 @@ static int check_offset(struct sc_intake *in, uint64_t offset, uint64_t number)
 	return 1;
 }
 
+/* Only a log without a schema that no capture writes may be a collection of such records. */
+static int check_record(struct sc_intake *in, const struct sc_batch *b, struct sc_span row,
+			uint64_t number)
+{
+	struct sc_refused record;
+
+	if (in->o->bare_records || row.data[0] != '{' || !sc_refused_parse(row, &record) ||
+	    (b->schema && sc_schema_find(b->schema, SC_SPAN("reason")) >= 0))
+		return 0;
+	if (b->schema || in->is_captured) {
+		sc_err_set(in->err, SC_E_DATA, "cannot append",
+			   "the line is a record of " SC_REFUSED_FILE ", not a row");
+		sc_err_next(in->err, "recover that file with sc-capture --log LOG FILE, or add "
+				     "--bare to store its records");
+		return SC_E_DATA;
+	}
+	if (!in->warned_record)
+		warn_line(in, number,
+			  "a record of " SC_REFUSED_FILE " is stored whole; sc-capture --log LOG "
+			  "FILE stores only its row");
+	in->warned_record = true;
+	return 0;
+}
+
 /* SC_E_DATA: LINE is refused; *REFUSED is its row, if it has one. AGAIN: its offset has been checked. */
 static int try_line(struct sc_intake *in, struct sc_batch *b, const struct sc_batch_group *line,
 		    bool again, struct sc_span *refused)
@@ -255,7 +306,7 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, const struct sc_ba
 	*refused = SC_SPAN("");
 	if (row.json.len == 0)
 		return 0; /* a blank line holds no message */
-	rc = take_pair(in, b, row.json, &pair, &msg, &row.time_us);
+	rc = take_pair(in, b, row.json, &pair, &msg, &row.time_us, in->err);
 	if (rc < 0)
 		return SC_E_DATA;
 	if (rc == 1)
@@ -265,6 +316,11 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, const struct sc_ba
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
 	}
+	rc = check_record(in, b, row.json, line->number);
+	if (rc < 0)
+		return rc;
+	if (sc_intake_box(in, b->schema, &row.json, &in->boxed) < 0)
+		return sc_err_nomem(in->err, "cannot append");
 	*refused = row.json;
 	rc = add_row(in, b, line, &row);
 	if (rc == 0 && !again)
@@ -318,6 +374,24 @@ static int readd_line(void *arg, struct sc_batch *b, const struct sc_batch_group
 	return rc == SC_E_DATA ? evolve_or_refuse(arg, b, line, true, row, line->raw) : rc;
 }
 
+static int report_handled(struct sc_intake *in)
+{
+	const struct sc_intake_options *o = in->o;
+
+	return o->handled ? o->handled(o->arg, o->progress->handled, in->committed, in->err) : 0;
+}
+
+/* No job may be unsettled. */
+static int annotate(struct sc_intake *in, const struct sc_batch *b)
+{
+	int rc = report_handled(in);
+
+	if (rc == 0 && in->o->annotate)
+		rc = in->o->annotate(in->o->arg, b, &in->notes, in->err);
+	in->append_failed = in->append_failed || rc < 0;
+	return rc;
+}
+
 /*
  * Commits B in this thread, and again if the schema has changed. A line that a new schema refuses is
  * reported once the rows before it are stored.
@@ -327,7 +401,8 @@ static int commit_here(struct sc_intake *in, struct sc_batch *b)
 	struct sc_err refusal = { .code = 0 };
 	int rc = 0;
 
-	while (b->count && (rc = sc_intake_commit(in, b, in->err)) == SC_E_STALE) {
+	while (b->count && (rc = annotate(in, b)) == 0 &&
+	       (rc = sc_intake_commit(in, b, in->err)) == SC_E_STALE) {
 		rc = sc_batch_reload(b, *in->log, in->err);
 		if (rc == SC_E_DATA)
 			refusal = *in->err; /* of an earlier line each time */
@@ -431,14 +506,21 @@ static int take_lines(struct sc_intake *in)
 					 ? memchr(from + in->searched, '\n', left - in->searched)
 					 : NULL;
 		size_t len = lf ? (size_t)(lf - from) : left;
+		bool is_mark = in->o->mark && *from == SC_INTAKE_MARK;
 
 		if (in->discard) {
 			rc = discard_some(in, sc_span(from, len), lf || in->ended);
+		} else if (is_mark && (lf || in->ended)) {
+			rc = lf ? in->o->mark(in->o->arg, sc_span(from + 1, len - 1),
+					      in->result->lines, in->err)
+				: 0;
 		} else if (lf || in->ended) {
+			in->ahead = sc_span(from + len, left - len);
 			rc = take_line(in, sc_span(from, len));
+			in->ahead.len = 0;
 			if (rc == 0 && !lf && sc_tail_may_be_truncated(sc_span(from, len)))
 				warn_line(in, in->result->lines, SC_TAIL_WARNING);
-		} else if (len > SC_INTAKE_LINE_MAX(filling(in)->message_max)) {
+		} else if (!is_mark && len > SC_INTAKE_LINE_MAX(filling(in)->message_max)) {
 			rc = begin_discard(in, sc_span(from, len));
 			if (rc == 1) {
 				rc = 0;
@@ -525,15 +607,20 @@ static int hand_over(struct sc_intake *in)
 		return rc;
 	if (filling(in)->text.len < INLINE_BYTES)
 		return commit_here(in, filling(in));
-	sc_intake_submit(in);
-	return 0;
+	rc = annotate(in, filling(in));
+	if (rc == 0)
+		sc_intake_submit(in);
+	return rc;
 }
 
 /* With no row waiting for its commit, every complete line has been dealt with. */
-static void note_handled(struct sc_intake *in)
+static int note_handled(struct sc_intake *in)
 {
-	if (!in->job && !filling(in)->count)
+	if (in->job)
+		return 0;
+	if (!filling(in)->count)
 		in->o->progress->handled = in->result->lines - in->discard;
+	return report_handled(in);
 }
 
 static int step(struct sc_intake *in)
@@ -547,7 +634,9 @@ static int step(struct sc_intake *in)
 		if (rc < 0)
 			return rc;
 	}
-	note_handled(in);
+	rc = note_handled(in);
+	if (rc < 0)
+		return rc;
 	if (batch_full(in))
 		return hand_over(in);
 	/* no whole line is left in the buffer: commit now unless more can be had without waiting */
@@ -613,7 +702,7 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		rc = step(&in);
 	rc = finish(&in, rc);
 	if (rc == 0)
-		note_handled(&in);
+		rc = note_handled(&in);
 	if (rc == 0 && in.discard) /* the next run's refused lines must start on a new line */
 		rc = set_aside(&in, NULL, SC_SPAN("\n"), false);
 	options->progress->read = ret_result->lines + lines_left(&in);

@@ -23,6 +23,7 @@
 #define SC_BATCH_BYTES (1u << 20)
 #define SC_BATCH_STORE_BYTES (4u << 20) /* each commit waits for a request to the bucket */
 #define SC_BATCH_ROWS 65536
+#define SC_INTAKE_MARK '\x1e' /* see the option `mark` */
 
 enum sc_pairs {
 	SC_PAIRS_AUTO,   /* a log with a schema takes the msg out of [offset,msg]; one without takes any line as it is */
@@ -36,6 +37,7 @@ struct sc_intake_progress {
 	_Atomic uint64_t handled; /* all lines up to this one are stored, set aside, skipped or blank */
 };
 
+struct sc_batch;
 struct sc_intake_options {
 	int in_fd;
 	int out_fd;                /* for the lines of each commit; -1 = none */
@@ -58,6 +60,18 @@ struct sc_intake_options {
 	/* Or NULL. Gets each refused line, whether or not there is a bad_fd, and the intake continues. A
 	 * long line comes in pieces: REFUSAL is NULL after the first, and ENDS marks the last. */
 	int (*keep)(void *arg, const struct sc_err *refusal, struct sc_span text, bool ends, struct sc_err *err);
+	bool late;                 /* as in struct sc_log_rows */
+	bool bare_records;         /* take lines of a capture's side file as ordinary rows */
+	/*
+	 * These three are all NULL or all set. They run in the caller's thread; the last two may use the log.
+	 * `mark` gets each line that begins with SC_INTAKE_MARK, without that byte. It is no row and has no
+	 * number: LINE is that of the line before it.
+	 */
+	int (*mark)(void *arg, struct sc_span text, uint64_t line, struct sc_err *err);
+	/* Before each attempt to commit BATCH. The notes must last until the next call. */
+	int (*annotate)(void *arg, const struct sc_batch *batch, struct sc_span *ret_notes, struct sc_err *err);
+	/* Between commits: progress.handled, and the line of the last stored row. */
+	int (*handled)(void *arg, uint64_t handled, uint64_t committed, struct sc_err *err);
 	void *arg;
 	struct sc_intake_progress *progress;           /* zeroed by the caller */
 };

@@ -10,6 +10,7 @@
 #include "cli/append.h"
 #include "log/intake/intake_internal.h"
 #include "log/log_internal.h"
+#include "log/report/status.h"
 
 #define SPACE_RETRY_MS 500
 #define BATCH_MAX (448u << 20) /* rows may grow when they are checked by another schema */
@@ -44,7 +45,10 @@ static int append(struct sc_intake *in, const struct sc_batch *b, struct sc_log_
 		  struct sc_err *err)
 {
 	const struct sc_log_rows terms = {
-		.if_next = in->if_next, .source = sc_span_str(in->o->source ? in->o->source : "")
+		.if_next = in->if_next,
+		.source = sc_span_str(in->o->source ? in->o->source : ""),
+		.notes = in->notes,
+		.late = in->o->late,
 	};
 	bool waited = false;
 	int rc;
@@ -109,7 +113,7 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *er
 	}
 	in->result->rows += b->count - commit.skipped;
 	in->skipped_late += commit.skipped;
-	in->o->progress->handled = b->groups[b->count - 1].number;
+	in->o->progress->handled = in->committed = b->groups[b->count - 1].number;
 	sc_batch_clear(b);
 	if (in->o->out_fd >= 0 && !in->out_failed &&
 	    sc_append_lines(in->o->out_fd, commit.lines, "standard output", &in->out_err) < 0)
@@ -174,9 +178,11 @@ int sc_intake_init(struct sc_intake *in, sc_batch_readd *readd)
 	in->batch_rows = in->o->batch_rows ? in->o->batch_rows : SC_BATCH_ROWS;
 	in->batch_bytes = sc_log_store(*in->log) ? SC_BATCH_STORE_BYTES : SC_BATCH_BYTES;
 	in->if_next = in->o->if_next;
+	in->is_captured = sc_status_read(sc_log_path(*in->log), SC_STATUS_CAPTURE).updated_us != 0;
 	in->from_file = fstat(in->o->in_fd, &st) == 0 && S_ISREG(st.st_mode);
 	sc_bytes_init(&in->raw, line_max + (1u << 20));
 	sc_bytes_init(&in->wrapped, BATCH_MAX);
+	sc_bytes_init(&in->boxed, BATCH_MAX);
 	sem_init(&in->start, 0, 0);
 	sem_init(&in->done, 0, 0);
 	in->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -200,6 +206,7 @@ void sc_intake_done(struct sc_intake *in)
 	sc_close(&in->done_fd);
 	sc_bytes_done(&in->raw);
 	sc_bytes_done(&in->wrapped);
+	sc_bytes_done(&in->boxed);
 	for (int i = 0; i < 2; i++)
 		sc_batch_done(&in->batches[i]);
 }

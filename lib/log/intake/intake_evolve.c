@@ -16,18 +16,71 @@ static int held(void *arg, const struct sc_column_path *path, bool nulls)
 	return sc_log_held(*in->log, 0, path, nulls, in->err);
 }
 
-/* 1 and the next schema; 0: there is none. Only with CHECK are guesses compared with stored rows. */
-static int plan(struct sc_intake *in, const struct sc_batch *b, struct sc_span text, bool check,
-		struct sc_schema **ret_next)
+int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *row,
+		  struct sc_bytes *buffer)
+{
+	struct sc_json value;
+
+	if (!in->o->evolve || !has_schema || row->data[0] == '{' ||
+	    sc_json_scan(*row, &value, NULL) < 0)
+		return 0;
+	sc_bytes_clear(buffer);
+	if (SC_BYTES_JOIN(buffer, SC_SPAN("{\"" SC_MESSAGE_COLUMN "\":"), *row, SC_SPAN("}")) < 0)
+		return SC_E_NOMEM;
+	*row = sc_bytes_span(buffer);
+	return 0;
+}
+
+/* The refused row, and then the rows of the complete lines after it. */
+struct sample {
+	struct sc_intake *in;
+	const struct sc_batch *batch;
+	struct sc_span row, rest;
+	struct sc_bytes boxed;
+};
+
+static bool next_row(void *arg, struct sc_json *ret_row)
+{
+	struct sample *s = arg;
+	struct sc_span text = s->row;
+
+	s->row.len = 0;
+	if (text.len)
+		return sc_json_scan(text, ret_row, NULL) == 0;
+	while (s->rest.len && memchr(s->rest.data, '\n', s->rest.len))
+		if (sc_intake_message(s->in, s->batch, sc_span_split(&s->rest, '\n'), &text) &&
+		    text.len <= s->batch->message_max &&
+		    sc_intake_box(s->in, true, &text, &s->boxed) == 0 &&
+		    sc_json_scan(text, ret_row, NULL) == 0)
+			return true;
+	return false;
+}
+
+enum reach {
+	ROW_UNCHECKED, /* the row alone, as if no stored row contradicted a guess */
+	ROWS_AHEAD,
+	ROW_AS_JSON, /* the row alone, with json for what it adds */
+};
+
+/* 1 and the next schema; 0: there is none. */
+static int plan(struct sc_intake *in, const struct sc_batch *b, struct sc_span text,
+		enum reach reach, struct sc_schema **ret_next)
 {
 	size_t used = (*in->log)->settings.schemas.len;
-	struct sc_schema_growth growth = { used > CLOSE_BYTES, check ? held : NULL, in };
+	const struct sc_schema_growth growth = { .closed = used > CLOSE_BYTES,
+						 .as_json = reach == ROW_AS_JSON,
+						 .held = reach == ROW_UNCHECKED ? NULL : held,
+						 .arg = in };
+	struct sample sample = { in, b, text, .boxed.max = SIZE_MAX / 4 };
 	struct sc_json row;
 	int rc;
 
 	if (!text.len || sc_json_scan(text, &row, NULL) < 0 || row.kind != SC_JSON_OBJECT)
 		return 0;
-	rc = sc_schema_evolve(b->schema, &row, &growth, ret_next, in->err);
+	if (reach == ROWS_AHEAD)
+		sample.rest = in->ahead;
+	rc = sc_schema_evolve(b->schema, next_row, &sample, &growth, ret_next, in->err);
+	sc_bytes_done(&sample.boxed);
 	if (rc < 0)
 		return rc;
 	return used + sc_schema_text(*ret_next).len <= STOP_BYTES &&
@@ -38,7 +91,7 @@ int sc_intake_can_evolve(struct sc_intake *in, const struct sc_batch *b, struct 
 {
 	struct sc_schema *next = NULL;
 	struct sc_bytes stored;
-	int rc = plan(in, b, row, false, &next);
+	int rc = plan(in, b, row, ROW_UNCHECKED, &next);
 
 	sc_bytes_init(&stored, b->message_max);
 	if (rc == 1)
@@ -75,13 +128,14 @@ static void report(const struct sc_intake *in, const struct sc_schema *from,
 	in->o->warn(&notice);
 }
 
-int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *b, struct sc_span row)
+static int migrate(struct sc_intake *in, const struct sc_batch *b, struct sc_span row,
+		   enum reach reach)
 {
 	struct sc_log_migration m = { .if_version = b->schema_version };
 	struct sc_schema *next = NULL;
 	struct sc_log_migrated done;
 	bool waited = false;
-	int rc = plan(in, b, row, true, &next);
+	int rc = plan(in, b, row, reach, &next);
 
 	if (rc == 1) {
 		m.schema = sc_schema_text(next);
@@ -90,11 +144,18 @@ int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *b, struct sc_s
 		while (rc < 0 && sc_intake_wait_space(in->o, in->err, &waited));
 		if (rc == 0)
 			report(in, b->schema, next, &done);
-		/* SC_E_CONFIG: the row brings back a removed column with another type */
 		rc = rc == 0 || rc == SC_E_STALE ? 1 : rc == SC_E_CONFIG ? 0 : rc;
 	}
 	sc_schema_free(next);
 	return rc;
+}
+
+/* The first attempt fails if a row brings back a removed column with another type. */
+int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *b, struct sc_span row)
+{
+	int rc = migrate(in, b, row, ROWS_AHEAD);
+
+	return rc == 0 ? migrate(in, b, row, ROW_AS_JSON) : rc;
 }
 
 void sc_intake_advise(struct sc_intake *in, const struct sc_batch *b, struct sc_span row)

@@ -32,11 +32,14 @@ struct sc_intake {
 	struct sc_bytes raw;       /* input; taken up to `at`, no LF up to at + searched */
 	size_t at, searched;
 	struct sc_bytes wrapped;   /* the current line as a row, if it is not JSON */
+	struct sc_bytes boxed;     /* a row that is not an object, in its column */
+	struct sc_span ahead;      /* the input after the current line, while that is taken */
 	bool ended, ended_early;
 	bool discard;              /* inside a line that is too long */
+	bool is_captured;          /* a capture has reported in the log */
 	bool from_file;            /* the input is a regular file */
 	bool advised;              /* the current refusal has a remedy from sc_intake_advise */
-	bool warned_size, warned_surrogate, warned_order;
+	bool warned_size, warned_surrogate, warned_order, warned_record;
 	bool started;              /* the stored offset of the source or mirror has been read */
 	struct sc_gaps gaps;
 	struct sc_form form;
@@ -50,6 +53,8 @@ struct sc_intake {
 	bool running;
 	sem_t start, done;
 	struct sc_batch *job;      /* submitted and not yet settled, or NULL */
+	struct sc_span notes;      /* for the next commit */
+	uint64_t committed;        /* the line of the last stored row */
 	bool warned_time, warned_clock;
 	uint64_t skipped_late;     /* rows that another process stored after they were read here */
 	int job_rc;
@@ -70,10 +75,19 @@ void sc_intake_submit(struct sc_intake *in);
 /* Waits for the submitted commit, if any, and returns its result. */
 int sc_intake_settle(struct sc_intake *in);
 
+/* intake.c: the message of LINE, whether that is a pair or not. False if it has none. */
+bool sc_intake_message(const struct sc_intake *in, const struct sc_batch *batch, struct sc_span line,
+		       struct sc_span *ret_message);
+/* With `evolve`, puts *ROW into its column if the log has a schema and it is JSON but no object. */
+int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *row, struct sc_bytes *buffer);
+
 /* These three need the log, so no job may be unsettled. ROW is the message that BATCH has refused. */
 /* 1 if a schema that may follow the batch's would accept ROW, else 0. */
 int sc_intake_can_evolve(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
-/* Migrates towards ROW. 1: the log has another schema now, perhaps from another process; 0: it cannot. */
+/*
+ * Migrates towards ROW and the rows of in->ahead. 1: the log has another schema now, perhaps from another
+ * process; 0: it cannot.
+ */
 int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
 /* Adds the remedy to the refusal in in->err. */
 void sc_intake_advise(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
