@@ -1,6 +1,7 @@
 /* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
 #include <stdlib.h>
 
+#include "archive/outages/outages.h"
 #include "archive/verify.h"
 #include "base/clock.h"
 #include "log/replica/status.h"
@@ -371,6 +372,8 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 		sc_archive_report_losses(archive, false, options, &r->loss);
 	if (later == 0)
 		later = sc_holdings_save(archive, &now);
+	if (later == 0)
+		later = sc_archive_outages_sync(archive, all, &now);
 	return sc_round_keep_first(r, rc, later, err, &now);
 }
 

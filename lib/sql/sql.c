@@ -244,6 +244,9 @@ static int open_views(struct sc_sql *sql, const char *query, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		if (!sql->options->inputs[i].is_file)
 			rc = sc_sql_view_define(&sql->views[i], err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (!sql->options->inputs[i].is_file)
+			rc = sc_sql_outages_define(&sql->views[i], query, err);
 	return rc < 0 ? rc : sc_sql_pipes_hide(err);
 }
 

@@ -168,6 +168,9 @@ int sc_sql_pipes_copy(struct sc_sql *sql, const char *query, struct sc_err *err)
 /* Makes the other inherited pipes, such as standard input, unreadable for the whole process. */
 int sc_sql_pipes_hide(struct sc_err *err);
 
+/* outages.c: defines the view NAME_outages, if QUERY may use it. */
+int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc_err *err);
+
 /* regions.c */
 int sc_sql_region_add(struct sc_sql_view *view, const struct sc_sql_part *part,
 		    const struct sc_iceberg_file *file, struct sc_err *err);

@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "archive/outages/outages.h"
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
 
@@ -247,6 +248,8 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 		rc = sc_holdings_save(archive, err);
 	if (rc == 0)
 		rc = sc_archive_inherit_table(archive, err);
+	if (rc == 0)
+		rc = sc_archive_outages_fetch(archive, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	return rc < 0 ? rc : sc_build_commit(r->build, err);

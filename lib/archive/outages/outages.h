@@ -1,0 +1,19 @@
+/*
+ * archive/outages/outages.h: the archive's copy of a log's outages (log/report/outages.h).
+ *
+ * Errors    as archive/archive.h.
+ * Safety    the thread of the archive's handle.
+ */
+#ifndef SC_ARCHIVE_OUTAGES_OUTAGES_H
+#define SC_ARCHIVE_OUTAGES_OUTAGES_H
+
+#include "archive/archive.h"
+
+/* Into TEXT, which is empty if the archive has none. The lines are not checked. */
+int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err);
+/* Adds them to the file of the archive's log. */
+int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
+/* The owner makes both copies their union. Without FORCE, an unchanged file causes no request. */
+int sc_archive_outages_sync(struct sc_archive *archive, bool force, struct sc_err *err);
+
+#endif
