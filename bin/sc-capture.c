@@ -6,6 +6,7 @@
 #include "cli/say.h"
 #include "capture/capture.h"
 #include "capture/template.h"
+#include "log/report/side.h"
 #include "net/ws/opts.h"
 
 struct opts {
@@ -86,6 +87,11 @@ static const struct sc_opt options[] = {
 	  .arg = "JQ",
 	  .into = offsetof(struct opts, capture.replies),
 	  .help = "run JQ on each message and send its results; a string is sent as plain text" },
+	{ .name = "reply-stored",
+	  .kind = SC_OPT_LIST,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.stored_replies),
+	  .help = "like --reply, but send them once the message is durable in --log" },
 	{ .name = "heartbeat",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "TEXT",
@@ -160,7 +166,7 @@ static const struct sc_opt options[] = {
 	{ .name = "evolve",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, capture.log.evolve),
-	  .help = "extend the schema to fit new, missing and widened keys" },
+	  .help = "derive a schema that accepts every row; this adds nulls and reorders keys" },
 	{ .name = "skip-bad",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
@@ -313,11 +319,10 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 		{ "--schema", "--log", c->log.schema && !c->store.path },
 		{ "--evolve", "--log", c->log.evolve && !c->store.path },
 		{ "--skip-bad", "--log", c->log.skip_bad && !c->store.path },
+		{ "--reply-stored", "--log", c->stored_replies.count && !c->store.path },
 		{ "--store", "--log", c->store.store && !c->store.path },
 		{ "--idle-rows", "--idle or --until-idle",
 		  c->idle_rows && o->net.idle_ms < 0 && c->quiet_ms < 0 },
-		{ "--exit-status", "--exit-on or --exit-on-close",
-		  o->has_exit_status && !c->exit_on.count && !o->close_codes.count },
 		{ "sending", "a WebSocket, not --sse or --envelope",
 		  (c->sse || c->envelope) && sc_capture_sends(c) },
 	};
@@ -360,7 +365,8 @@ static int parse_close_codes(const char *option, const char *text, bool *codes, 
 	return 0;
 }
 
-static void describe_skipped(const struct sc_capture_result *r, struct sc_err *loss)
+static void describe_skipped(const struct sc_capture_result *r, const char *log,
+			     struct sc_err *loss)
 {
 	uint64_t skipped = r->skipped + r->rejected;
 
@@ -376,6 +382,11 @@ static void describe_skipped(const struct sc_capture_result *r, struct sc_err *l
 			    "%llu could not be decompressed: check --decode, --dictionary and "
 			    "--max-message",
 			    (unsigned long long)r->undecoded);
+	else if (log)
+		sc_err_next(loss,
+			    "correct --map, and run it with %s/" SC_REFUSED_FILE
+			    " in place of the URL",
+			    SC_WORD(log));
 	else
 		sc_err_next(loss,
 			    "filter them out with select() in --map, or keep them with --raw");
@@ -433,7 +444,7 @@ static int report_losses(const struct sc_capture_result *r, const char *log, int
 			rc = add_loss(&loss, rc, err);
 	}
 	if (r->skipped || r->rejected) {
-		describe_skipped(r, &loss);
+		describe_skipped(r, log, &loss);
 		rc = add_loss(&loss, rc, err);
 	}
 	if (r->refused) {
@@ -442,6 +453,13 @@ static int report_losses(const struct sc_capture_result *r, const char *log, int
 			   (unsigned long long)r->lines);
 		sc_err_field_u64(&loss, "refused", r->refused);
 		sc_err_next(&loss, "they are in '%s/" SC_REFUSED_FILE "', with the reasons", log);
+		rc = add_loss(&loss, rc, err);
+	}
+	if (r->unchecked) {
+		sc_err_set(&loss, SC_E_PARTIAL, "cannot check the sequence",
+			   "--sequence failed on %llu messages and found no number",
+			   (unsigned long long)r->unchecked);
+		sc_err_next(&loss, "correct its program");
 		rc = add_loss(&loss, rc, err);
 	}
 	if (r->gaps || r->resets) {
@@ -453,6 +471,18 @@ static int report_losses(const struct sc_capture_result *r, const char *log, int
 		rc = add_loss(&loss, rc, err);
 	}
 	return rc;
+}
+
+static int recover(const struct sc_capture_options *c, const char *path, struct sc_err *err)
+{
+	struct sc_capture_result r = { 0 };
+	int rc = sc_capture_recover(c, path, &r, err);
+
+	if (rc == 0)
+		sc_say(SC_NOTICE, "recovered %llu rows from %llu records",
+		       (unsigned long long)(r.lines - r.refused - r.replayed),
+		       (unsigned long long)r.messages);
+	return report_losses(&r, c->store.path, rc, err);
 }
 
 static int run(const void *given, char *const *operands, struct sc_err *err)
@@ -483,6 +513,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 				       c.reset_on_close, err);
 	if (rc < 0)
 		return rc;
+	if (operands[0] && sc_capture_is_side_file(operands[0]))
+		return recover(&c, operands[0], err);
 	rc = sc_capture_run(&c, &result, err);
 	sc_say(SC_INFO, "%llu messages, %llu lines, %llu skipped",
 	       (unsigned long long)result.messages, (unsigned long long)result.lines,
@@ -503,16 +535,11 @@ static const struct sc_example examples[] = {
 	{ "Print the first ten messages", "sc-capture wss://ws.example/feed --count 10" },
 	{ "Fill a log with the trades of a feed",
 	  "sc-capture wss://ws.example/feed --send '{\"op\":\"subscribe\"}' --map "
-	  "'select(.event==\"trade\") | .data' | "
-	  "sc-log append --quiet data/trades" },
-	{ "Also keep the messages that --map fails on",
-	  "sc-capture wss://ws.example/feed --map '.data | {price,amount}' --raw raw" },
+	  "'select(.event==\"trade\") | .data' --log data/trades" },
+	{ "Append the messages on which an earlier --map failed",
+	  "sc-capture --map .data --log data/trades data/trades/refused.jsonl" },
 	{ "Resume after a disconnect or a restart",
-	  "sc-capture 'wss://ws.example/feed?from={cursor}' --resume .seq --log data/feed "
-	  "--evolve" },
-	{ "Record disconnects and reconnects",
-	  "sc-capture wss://ws.example/feed --events 3 3>>events.ndjson | sc-log append --quiet "
-	  "data/feed" },
+	  "sc-capture 'wss://ws.example/feed?from={cursor}' --resume .seq --log data/feed" },
 	{ NULL, NULL },
 };
 

@@ -6,14 +6,17 @@
 #include <signal.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/jsonw.h"
 #include "capture/capture_internal.h"
+#include "cli/notify.h"
 #include "json/line.h"
 #include "pipe/output.h"
 
 /* While closing, the feed is read without backpressure. This much more than the read-ahead may
  * wait for a slow reader: enough for the socket buffers at both ends. */
 #define CLOSING_BYTES_MAX (64u << 20)
+#define RECEIPTS_MS 5000 /* that an ending capture waits to send --reply-stored */
 #define REFUSED_RETRY_MS 600000
 #define FIRST_ROW_MS 10000 /* from the first connection to the notice that no row has come */
 
@@ -92,20 +95,31 @@ static void on_room(void *arg)
 	restart_idle_timers(c);
 }
 
-static void on_skipped(void *arg, struct sc_span message, const struct sc_err *err)
+static void report_skipped(struct sc_capture *c, struct sc_span message, const struct sc_err *err)
 {
-	struct sc_capture *c = arg;
-
 	sc_events_skipped(c->pipe.events, message, err,
 			  sc_mapper_skipped(c->mapper) + c->result.undecoded + c->result.rejected);
 }
 
-static void on_ending(void *arg)
+/* SHOWN is for the report; the current message is kept. */
+static void on_skipped(void *arg, struct sc_span shown, const struct sc_err *err)
 {
 	struct sc_capture *c = arg;
+	const struct sc_client_message *m = &c->message;
+	bool is_text = !m->binary || (c->o->rows.binary == SC_BINARY_TEXT && !c->decoder);
+
+	report_skipped(c, shown, err);
+	if (c->writer)
+		sc_feed_mark(c, sc_mark_unmapped(&c->marks, m->received_us, err->reason, m->payload,
+						 !is_text));
+}
+
+static void close_connection(struct sc_capture *c)
+{
 	/* Some feeds discard a resumable session after a normal close. */
 	uint16_t code = resume_log(c) ? 4000 : 1000;
 
+	c->receipts.awaited = false;
 	c->excess_bytes = 0;
 	if (count_reached(c))
 		sc_client_close(c->pipe.client, code, "");
@@ -114,9 +128,35 @@ static void on_ending(void *arg)
 	sc_pipe_close(&c->pipe);
 }
 
+static void on_ending(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	c->receipts.awaited = c->receipts.waiting.len && !c->pipe.err.code &&
+			      sc_client_is_open(c->pipe.client);
+	if (c->receipts.awaited)
+		sc_timer_start(c->stop_timer, RECEIPTS_MS);
+	else
+		close_connection(c);
+}
+
 static void on_stop(void *arg)
 {
-	sc_pipe_end(arg);
+	struct sc_capture *c = arg;
+
+	if (c->receipts.awaited)
+		close_connection(c);
+	else
+		sc_pipe_end(&c->pipe);
+}
+
+static void on_stored(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	sc_feed_receipts_send(c);
+	if (c->receipts.awaited && !c->receipts.waiting.len)
+		close_connection(c);
 }
 
 /* An event stream's retry field, limited by --retry-wait. */
@@ -135,6 +175,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 
 	sc_pipe_opened(&c->pipe, opened, NULL);
 	c->opened_us = sc_mono_us();
+	sc_feed_listening_opened(c);
 	if (!c->monitor.connections++)
 		sc_timer_start(c->first_row_timer, FIRST_ROW_MS);
 	c->events = 0;
@@ -157,38 +198,45 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 		restart_idle_timers(c);
 }
 
+/* The marks of a message come before its rows, so that no commit has the rows without them. */
 static int queue_lines(struct sc_capture *c, const struct sc_client_message *message,
-		       struct sc_err *err)
+		       bool has_rules, struct sc_err *err)
 {
-	uint64_t mapped, lines, tracked = c->resume.rows;
+	uint64_t mapped, tracked = c->resume.rows;
 	int rc = sc_mapper_lines(c->mapper, message->payload, message->binary, message->received_us,
 				 &c->lines, &mapped, err);
 
-	lines = mapped;
+	c->line_count = mapped;
 	if (rc == 0)
-		rc = sc_resume_filter(&c->resume, &c->lines, &lines, err);
-	if (rc == 0)
-		rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
+		rc = sc_resume_filter(&c->resume, &c->lines, &c->line_count, err);
+	if (rc < 0)
+		return rc;
+	c->replayed = mapped && !c->line_count;
+	if (has_rules)
+		sc_feed_rules_run(c, message->payload, true);
+	if (c->writer && c->line_count)
+		sc_feed_mark(c, sc_resume_mark(&c->resume, c->line_count, &c->marks));
+	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
 		return rc;
 	if (c->resume.rows > tracked)
 		sc_client_proved(c->pipe.client);
-	c->replayed = mapped && !lines;
 	c->result.messages += !c->replayed;
-	c->result.lines += lines;
-	c->active |= lines > 0;
-	if (lines)
+	c->result.lines += c->line_count;
+	c->active |= c->line_count > 0;
+	if (c->line_count)
 		c->monitor.row_us = message->received_us;
 	return 0;
 }
 
-static int process(struct sc_capture *c, struct sc_client_message message, struct sc_err *err)
+static int process(struct sc_capture *c, struct sc_client_message *message, struct sc_err *err)
 {
+	bool has_rules;
 	int rc;
 
 	sc_bytes_clear(&c->lines);
-	if (c->decoder && message.binary) {
-		rc = sc_decoder_run(c->decoder, message.payload, &message.payload, err);
+	if (c->decoder && message->binary) {
+		rc = sc_decoder_run(c->decoder, message->payload, &message->payload, err);
 		if (rc == SC_E_DATA && !c->o->rows.raw) {
 			c->result.messages++;
 			c->result.undecoded++;
@@ -197,11 +245,14 @@ static int process(struct sc_capture *c, struct sc_client_message message, struc
 		}
 		if (rc < 0 && rc != SC_E_DATA)
 			return rc;
-		message.binary = rc < 0;
+		message->binary = rc < 0;
 	}
-	rc = queue_lines(c, &message, err);
-	if (rc == 0 && c->rules.count && (!message.binary || c->o->rows.binary == SC_BINARY_TEXT))
-		sc_feed_rules_run(c, message.payload);
+	has_rules = c->rules.count && (!message->binary || c->o->rows.binary == SC_BINARY_TEXT);
+	rc = queue_lines(c, message, has_rules, err);
+	if (c->sequence.stop.code && !c->pipe.ending)
+		sc_pipe_give_up(&c->pipe, &c->sequence.stop);
+	if (rc == 0 && has_rules)
+		sc_feed_rules_run(c, message->payload, false);
 	return rc;
 }
 
@@ -229,9 +280,10 @@ static void take_message(struct sc_capture *c, const struct sc_client_message *m
 
 	if (count_reached(c))
 		return;
+	c->message = *message;
 	c->monitor.message_us = message->received_us;
 	c->active |= !c->o->idle_rows;
-	if (!c->broken && process(c, *message, &err) < 0) {
+	if (!c->broken && process(c, &c->message, &err) < 0) {
 		c->broken = true;
 		sc_pipe_give_up(&c->pipe, &err);
 	}
@@ -270,7 +322,8 @@ static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct s
 static void reject(struct sc_capture *c, const struct sc_err *err)
 {
 	c->result.rejected++;
-	on_skipped(c, SC_SPAN(""), err);
+	report_skipped(c, SC_SPAN(""), err);
+	sc_feed_outage(c, "gap", sc_wall_us(), SC_SPAN(""), err->reason);
 }
 
 static void take_events(struct sc_capture *c, const struct sc_client_message *piece)
@@ -357,8 +410,10 @@ static void check_session(struct sc_capture *c, unsigned close_code)
 
 	if (rc < 0)
 		sc_pipe_give_up(&c->pipe, &err);
-	if (rc > 0)
-		sc_bytes_clear(&c->sse.id);
+	if (rc <= 0)
+		return;
+	sc_bytes_clear(&c->sse.id);
+	sc_feed_outage(c, "reset", c->listening.deaf_us, SC_SPAN(""), "the cursor was reset");
 }
 
 static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
@@ -383,6 +438,9 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		check_final(c, ended);
 	if (!c->pipe.ending && ended->wait_ms >= 0)
 		check_session(c, ended->close_code);
+	sc_feed_listening_ended(c, &report);
+	if (c->receipts.awaited)
+		close_connection(c);
 	/* A feed that resumes would replay an oversized message forever. */
 	if (c->resume.cursor.len || c->sse.id.len)
 		sc_pipe_check_stuck(&c->pipe, ended,
@@ -402,8 +460,12 @@ static void on_log_ready(void *arg)
 	struct sc_err err;
 
 	c->standby = false;
-	if (resume_log(c) && sc_resume_read_log(&c->resume, resume_log(c), true, &err) < 0)
+	c->started = true;
+	if ((resume_log(c) && sc_resume_read_log(&c->resume, resume_log(c), true, &err) < 0) ||
+	    sc_feed_sequence_load(c, &err) < 0)
 		sc_pipe_give_up(&c->pipe, &err);
+	else
+		sc_notify_ready();
 	sc_client_reconnect(c->pipe.client);
 }
 
@@ -414,6 +476,7 @@ static int open_output(struct sc_capture *c, struct sc_err *err)
 		.store = c->o->store,
 		.exclusive = c->o->store.store && c->o->resume.program,
 		.ready = on_log_ready,
+		.stored = on_stored,
 		.arg = c,
 	};
 	int rc = c->standby ? sc_feed_writer_start(c->pipe.loop, &writer, &c->writer, err) : 0;
@@ -525,6 +588,7 @@ static int run(struct sc_capture *c, struct sc_err *err)
 	r->skipped = sc_mapper_skipped(c->mapper) + r->undecoded;
 	r->replayed = c->resume.dropped;
 	r->resets = c->resume.resets;
+	r->unchecked = sc_feed_rules_unchecked(c);
 	if (!count_reached(c))
 		r->unprocessed += sc_client_undelivered(c->pipe.client);
 	r->signo = c->pipe.signo;
@@ -544,19 +608,28 @@ static int run(struct sc_capture *c, struct sc_err *err)
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err)
 {
+	const char *log = options->store.path;
 	struct sc_capture c = { .o = options };
+	int hold_fd = log ? sc_status_hold(log, SC_STATUS_CAPTURE) : -1; /* also as a standby */
 	int rc;
 
+	sc_notify_init();
 	sc_bytes_init(&c.lines, SIZE_MAX / 4);
+	sc_bytes_init(&c.marks, SIZE_MAX / 4);
 	sc_bytes_init(&c.envelope, SIZE_MAX / 4);
 	sc_sse_init(&c.sse, options->connection.message_max);
 	rc = set_up(&c, err);
 	if (rc == 0 && options->for_ms >= 0)
 		sc_timer_start(c.stop_timer, options->for_ms);
+	if (rc == 0 && (!log || options->store.store))
+		sc_notify_ready();
 	if (rc == 0)
 		rc = run(&c, err);
 	if (c.writer)
 		(void)finish_log(&c, NULL);
+	sc_close(&hold_fd);
+	if (log)
+		sc_ledger_report_end(log, c.started, rc < 0 && !c.result.exit_matched ? err : NULL);
 	sc_feed_monitor_done(&c, rc < 0);
 	sc_feed_source_done(&c);
 	sc_pipe_done(&c.pipe);
@@ -568,6 +641,8 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_sse_done(&c.sse);
 	sc_mapper_free(c.mapper);
 	sc_bytes_done(&c.lines);
+	sc_bytes_done(&c.marks);
+	sc_bytes_wipe(&c.receipts.waiting);
 	sc_bytes_done(&c.envelope);
 	*ret_result = c.result;
 	return rc;

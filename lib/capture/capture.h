@@ -35,7 +35,7 @@ struct sc_capture_options {
 	int send_encoding;
 	const char *heartbeat;
 	int64_t heartbeat_ms;
-	struct sc_opt_list heartbeat_from, replies, reconnect_on, exit_on, sequences; /* jq programs */
+	struct sc_opt_list heartbeat_from, replies, stored_replies, reconnect_on, exit_on, sequences; /* jq programs */
 	int on_gap;
 	bool exit_on_close[SC_CAPTURE_CLOSE_CODES], reset_on_close[SC_CAPTURE_CLOSE_CODES];
 	struct sc_resume_options resume;
@@ -64,6 +64,7 @@ struct sc_capture_result {
 	uint64_t unwritten;               /* lines */
 	uint64_t refused;                 /* rows that the log did not accept */
 	uint64_t gaps, resets;            /* found by --sequence; of the cursor */
+	uint64_t unchecked;               /* failures of a --sequence that never found a number */
 	bool reader_left;                 /* the output was closed by its reader; not an error */
 	bool backlogged;                  /* the reader was behind at the end */
 	bool exit_matched;                /* the return value comes from exit_on or exit_on_close */
@@ -73,10 +74,15 @@ struct sc_capture_result {
 static inline bool sc_capture_sends(const struct sc_capture_options *o)
 {
 	return o->sends.count || o->send_files.count || o->send_command || o->replies.count ||
-	       o->heartbeat;
+	       o->stored_replies.count || o->heartbeat;
 }
 
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err);
+/* Whether the operand is a file for sc_capture_recover, and no URL. */
+bool sc_capture_is_side_file(const char *operand);
+/* Turns the records of a side file (log/report/side.h) into rows. RET_RESULT is zero; ERR is not NULL. */
+int sc_capture_recover(const struct sc_capture_options *options, const char *path,
+		       struct sc_capture_result *ret_result, struct sc_err *err);
 
 #endif

@@ -1,13 +1,15 @@
 /*
  * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
  * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
- * writes to the feed; sequence.c finds its gaps; monitor.c writes the metrics. Each `done` accepts a
- * part that is zeroed or half initialized.
+ * writes to the feed; sequence.c finds its gaps; monitor.c writes the metrics; listening.c and receipts.c
+ * talk to the ledger of --log. Each `done` accepts a part that is zeroed or half initialized.
  */
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
 #define SC_CAPTURE_CAPTURE_INTERNAL_H
 
+#include "base/clock.h"
 #include "capture/capture.h"
+#include "capture/ledger.h"
 #include "net/http/metrics_file.h"
 #include "net/http/sse.h"
 #include "net/loop/child.h"
@@ -49,6 +51,20 @@ struct sc_feed_sequence {
 	struct sc_table keys;
 	int64_t warning_due_us;
 	bool warned_full;
+	bool found;         /* a number, since rules.c last cleared this */
+	struct sc_err stop; /* for --on-gap exit, once the message is printed; code 0: none */
+};
+
+struct sc_feed_listening {
+	int64_t heard_us; /* when the last connection opened */
+	int64_t deaf_us;  /* when it was lost; 0 until the first one is */
+	char reason[320];
+};
+
+struct sc_feed_receipts {
+	struct sc_bytes waiting; /* replies */
+	uint64_t done;
+	bool awaited; /* the connection stays open for them */
 };
 
 struct sc_feed_monitor {
@@ -67,13 +83,18 @@ struct sc_capture {
 	struct sc_feed_rules rules;
 	struct sc_feed_monitor monitor;
 	struct sc_feed_sequence sequence;
+	struct sc_feed_listening listening;
+	struct sc_feed_receipts receipts;
 	struct sc_feed_writer *writer; /* with --log */
+	bool started;                  /* it has opened the log */
 	struct sc_resume resume;
 	struct sc_decoder *decoder;
 	struct sc_mapper *mapper;
 	struct sc_sse sse;
 	struct sc_timer *stop_timer, *row_timer, *first_row_timer;
-	struct sc_bytes lines, envelope;
+	struct sc_bytes lines, marks, envelope;
+	uint64_t line_count;    /* of the current message, in `lines` */
+	struct sc_client_message message; /* the current one, decoded */
 	int64_t opened_us;
 	uint64_t events;        /* received on this connection */
 	uint64_t excess_bytes;  /* of lines added since the output became full */
@@ -112,13 +133,27 @@ int sc_feed_source_ended(struct sc_capture *c, const struct sc_client_ended *end
 
 int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rules_done(struct sc_capture *c);
-void sc_feed_rules_run(struct sc_capture *c, struct sc_span message);
+/* --sequence runs before the rows of MESSAGE are printed, and the others afterwards. */
+void sc_feed_rules_run(struct sc_capture *c, struct sc_span message, bool sequences);
+uint64_t sc_feed_rules_unchecked(const struct sc_capture *c);
 /* After the current batch of messages. DETAIL may be empty. */
 void sc_feed_rules_reconnect(struct sc_capture *c, const char *reason, struct sc_span detail);
 bool sc_feed_rules_send_cursor(const struct sc_capture *c);
 
 int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *err);
+int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err); /* the numbers of --log */
 void sc_feed_sequence_done(struct sc_capture *c);
+
+/* Passes `marks` to the writer, if there is one, and empties it. RC is that of filling it. */
+void sc_feed_mark(struct sc_capture *c, int rc);
+/* It ends now. See sc_mark_outage. */
+void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, struct sc_span key,
+		    const char *reason);
+void sc_feed_listening_opened(struct sc_capture *c);
+void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended *ended);
+
+int sc_feed_receipts_add(struct sc_capture *c, struct sc_span text, struct sc_err *err);
+void sc_feed_receipts_send(struct sc_capture *c); /* those that are due */
 
 int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_sender_done(struct sc_capture *c);

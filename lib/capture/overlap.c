@@ -79,10 +79,12 @@ static uint64_t fingerprint(const struct sc_overlap *o, const struct sc_json *va
 
 static uint64_t row_fingerprint(const struct sc_overlap *o, struct sc_span row)
 {
-	/* A schema changes only objects, so any other row is compared by its bytes. */
+	/* A schema changes only objects and arrays, so any other row is compared by its bytes. */
 	struct sc_json value = { .kind = row.data[0] == '{' ? SC_JSON_OBJECT : SC_JSON_NUMBER,
 				 .text = row };
 
+	if (row.data[0] == '[')
+		value.kind = SC_JSON_ARRAY;
 	return fingerprint(o, &value, o->stamp);
 }
 
@@ -137,6 +139,17 @@ static struct sc_table_entry *take_expected(struct sc_table *expected, uint64_t 
 	return e;
 }
 
+uint64_t sc_overlap_hash(const struct sc_overlap *o, uint64_t age)
+{
+	return o->hashes[(o->rows - 1 - age) % SC_OVERLAP_WINDOW];
+}
+
+void sc_overlap_add_hash(struct sc_overlap *o, uint64_t hash, long double position)
+{
+	o->positions[o->rows % SC_OVERLAP_WINDOW] = position;
+	o->hashes[o->rows++ % SC_OVERLAP_WINDOW] = hash;
+}
+
 unsigned sc_overlap_add(struct sc_overlap *o, struct sc_span row, long double position)
 {
 	const struct sc_table_entry *known;
@@ -153,8 +166,7 @@ unsigned sc_overlap_add(struct sc_overlap *o, struct sc_span row, long double po
 	o->may_rewind &= !rewound;
 	if (!known) {
 		o->added = true;
-		o->positions[o->rows % SC_OVERLAP_WINDOW] = position;
-		o->hashes[o->rows++ % SC_OVERLAP_WINDOW] = hash;
+		sc_overlap_add_hash(o, hash, position);
 	}
 	return (known ? SC_OVERLAP_KNOWN : 0) | (rewound ? SC_OVERLAP_REWIND : 0);
 }

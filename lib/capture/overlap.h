@@ -18,6 +18,7 @@ struct sc_overlap {
 	const char *stamp; /* a member that comparisons ignore, or NULL */
 	bool binary;       /* a stored row may spell a binary value differently */
 	char overflow[128]; /* or have keys in this member; may be empty */
+	bool boxes;        /* or be the value of SC_MESSAGE_COLUMN */
 	bool partial;      /* there were rows before the first one that was added */
 	uint64_t rows;     /* added */
 	/* Private. */
@@ -42,5 +43,8 @@ long double sc_overlap_position(struct sc_span cursor);
 void sc_overlap_begin(struct sc_overlap *overlap, long double floor);
 /* Adds ROW unless it is known. */
 unsigned sc_overlap_add(struct sc_overlap *overlap, struct sc_span row, long double position);
+/* The hash of the AGE-th newest row, from 0, which was added; and a row by such a hash. */
+uint64_t sc_overlap_hash(const struct sc_overlap *overlap, uint64_t age);
+void sc_overlap_add_hash(struct sc_overlap *overlap, uint64_t hash, long double position);
 
 #endif

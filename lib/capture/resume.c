@@ -4,19 +4,39 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <xxhash.h>
 
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "capture/ledger.h"
 #include "json/line.h"
+#include "json/schema_import.h"
+#include "log/format/block.h"
 #include "history/history.h"
 
 #define TRIED "cannot track the cursor"
 #define REWOUND \
 	"the feed has replayed rows that are too old to be recognized, so they may be repeated"
 
+#define NOTED_ROWS 16
+
+/* What a row may do to the cursor. */
+enum effect { MOVES, RAISES, KEEPS };
+
+/* The log's notes. */
+struct saved {
+	const struct sc_resume *resume;
+	char value[SC_NOTE_MAX + 1]; /* [CURSOR, HASH...], for the last rows with that cursor */
+	uint64_t last;               /* the cursor covers the rows up to here; 0: there is none */
+	uint64_t late_first, late_last;
+	bool has_rows; /* the log still has such rows */
+};
+
 void sc_resume_expect_replay(struct sc_resume *r)
 {
 	r->live = true;
+	r->frozen = false;
 	if (r->overlap)
 		sc_overlap_begin(r->overlap, r->o->ordered ? r->position : NAN);
 }
@@ -42,11 +62,12 @@ static int take_value(void *arg, struct sc_span result, struct sc_err *err)
 
 /* Returns 1 to keep the row and 0 to drop it. INPUT is the row as the program sees it. */
 static int take_row(struct sc_resume *r, struct sc_span row, struct sc_span input,
-		    struct sc_err *err)
+		    enum effect effect, struct sc_err *err)
 {
 	struct sc_bytes old = r->cursor;
 	long double position;
 	unsigned found;
+	bool moves;
 	int rc;
 
 	sc_bytes_clear(&r->value);
@@ -76,8 +97,12 @@ static int take_row(struct sc_resume *r, struct sc_span row, struct sc_span inpu
 		r->attempts = -1; /* this one does not count */
 	}
 	/* After a rewind, the last new row is an old one. */
-	if (found & SC_OVERLAP_KNOWN ? position > r->position
-				     : !(r->o->ordered && !r->live && position < r->position)) {
+	moves = found & SC_OVERLAP_KNOWN ? position > r->position
+					 : effect == MOVES || !(position < r->position);
+	if (moves && effect != KEEPS) {
+		if (!sc_span_equal(sc_bytes_span(&r->value), sc_bytes_span(&r->cursor)))
+			r->sharing = 0;
+		r->sharing += !(found & SC_OVERLAP_KNOWN);
 		r->moved = true;
 		r->position = position;
 		r->cursor = r->value;
@@ -95,7 +120,7 @@ int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *coun
 		return 0;
 	for (lines->len = 0; rest.len;) {
 		struct sc_span row = sc_span_split(&rest, '\n');
-		int rc = take_row(r, row, row, err);
+		int rc = take_row(r, row, row, r->frozen ? KEEPS : MOVES, err);
 
 		if (rc < 0)
 			return rc;
@@ -110,20 +135,67 @@ int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *coun
 	return 0;
 }
 
-/* The program expects the keys of an overflow column beside the others, as the feed sent them. */
-static int take_stored(struct sc_resume *r, struct sc_span row, struct sc_err *err)
+int sc_resume_mark(struct sc_resume *r, uint64_t rows, struct sc_bytes *out)
 {
-	struct sc_json object = { .kind = SC_JSON_OBJECT, .text = row }, overflow;
+	struct sc_jsonw w;
 
+	if (!r->overlap || !r->moved)
+		return 0;
+	sc_bytes_clear(&r->stored);
+	w = sc_jsonw_bytes(&r->stored);
+	sc_jsonw_array(&w, NULL);
+	sc_jsonw_raw(&w, NULL, sc_bytes_span(&r->cursor));
+	for (uint64_t age = MIN(MIN(r->sharing, r->overlap->rows), NOTED_ROWS); age-- > 0;)
+		sc_jsonw_u64(&w, NULL, sc_overlap_hash(r->overlap, age));
+	if (sc_jsonw_finish(&w) < 0)
+		return SC_E_NOMEM;
+	return sc_mark_note(out, rows, sc_span_str(r->note_name), sc_bytes_span(&r->stored));
+}
+
+int sc_resume_save(const struct sc_resume *r, struct sc_resume_point *point)
+{
+	if (r->frozen)
+		return 0;
+	point->cursor.max = SIZE_MAX / 4;
+	point->rows = r->rows;
+	sc_bytes_clear(&point->cursor);
+	return r->moved ? SC_BYTES_JOIN(&point->cursor, sc_bytes_span(&r->cursor)) : 0;
+}
+
+static int set_cursor(struct sc_resume *r, struct sc_span cursor)
+{
+	sc_bytes_clear(&r->cursor);
+	r->position = sc_overlap_position(cursor);
+	r->sharing = 0;
+	r->moved = true;
+	return SC_BYTES_JOIN(&r->cursor, cursor);
+}
+
+void sc_resume_return(struct sc_resume *r, const struct sc_resume_point *point)
+{
+	if (!r->frozen && point->cursor.len && r->rows - point->rows < SC_OVERLAP_WINDOW / 2 &&
+	    sc_bytes_reserve(&r->cursor, point->cursor.len) == 0)
+		r->frozen = set_cursor(r, sc_bytes_span(&point->cursor)) == 0;
+}
+
+/* The program expects a row as the feed sent it, without the columns that a schema adds around it. */
+static int take_stored(struct sc_resume *r, struct sc_span row, enum effect effect,
+		       struct sc_err *err)
+{
+	struct sc_json object = { .kind = SC_JSON_OBJECT, .text = row }, overflow, boxed;
+
+	if (r->overlap->boxes && row.data[0] == '{' &&
+	    sc_json_get(&object, SC_MESSAGE_COLUMN, &boxed) && boxed.kind != SC_JSON_NULL)
+		return take_row(r, boxed.text, boxed.text, effect, err);
 	if (!r->overlap->overflow[0] || row.data[0] != '{' ||
 	    !sc_json_get_kind(&object, r->overlap->overflow, SC_JSON_OBJECT, &overflow) ||
 	    sc_json_trim(sc_span_skip(overflow.text, 1)).len == 1)
-		return take_row(r, row, row, err);
+		return take_row(r, row, row, effect, err);
 	sc_bytes_clear(&r->stored);
 	if (SC_BYTES_JOIN(&r->stored, sc_span(row.data, row.len - 1), SC_SPAN(","),
 			  sc_span_skip(overflow.text, 1)) < 0)
 		return sc_err_nomem(err, TRIED);
-	return take_row(r, row, sc_bytes_span(&r->stored), err);
+	return take_row(r, row, sc_bytes_span(&r->stored), effect, err);
 }
 
 /* Notes how the log's copy of a row may differ from the feed's. SCHEMA may be NULL. */
@@ -135,15 +207,57 @@ static void note_schema(struct sc_overlap *o, const struct sc_schema *schema)
 		return;
 	o->binary = memmem(sc_schema_text(schema).data, sc_schema_text(schema).len, binary,
 			   strlen(binary));
+	o->boxes = sc_schema_find(schema, SC_SPAN(SC_MESSAGE_COLUMN)) >= 0;
 	for (size_t i = 0; i < sc_schema_count(schema); i++)
 		if (sc_schema_column(schema, i)->overflow)
 			sc_span_copy(o->overflow, sizeof(o->overflow),
 				     sc_schema_column(schema, i)->name);
 }
 
+static int read_note(void *arg, const struct sc_note *note, struct sc_err *err)
+{
+	struct saved *saved = arg;
+
+	(void)err;
+	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &saved->late_first))
+		saved->late_last = note->last;
+	if (sc_span_is(note->name, saved->resume->note_name) &&
+	    sc_span_copy(saved->value, sizeof(saved->value), note->value))
+		saved->last = note->last;
+	return 0;
+}
+
+/* The cursor, and with HASHES the rows that the feed will send again. */
+static int apply_saved(struct sc_resume *r, const struct saved *saved, bool hashes,
+		       struct sc_err *err)
+{
+	struct sc_json array, items[1 + NOTED_ROWS];
+	size_t count = sc_json_scan(sc_span_str(saved->value), &array, NULL) == 0
+			       ? sc_json_items(&array, items, SC_COUNT(items))
+			       : 0;
+	uint64_t hash;
+
+	if (!hashes)
+		return count && set_cursor(r, items[0].text) < 0 ? sc_err_nomem(err, TRIED) : 0;
+	for (size_t i = 1; i < MIN(count, SC_COUNT(items)); i++)
+		if (sc_json_u64(&items[i], &hash))
+			sc_overlap_add_hash(r->overlap, hash, sc_overlap_position(items[0].text));
+	return 0;
+}
+
+/* Rows after the saved cursor are another writer's, such as an older release, or were appended by hand. */
+static enum effect effect_of(const struct sc_resume *r, const struct saved *saved, uint64_t offset)
+{
+	if (offset >= saved->late_first && offset <= saved->late_last)
+		return KEEPS;
+	if (offset <= saved->last)
+		return r->o->ordered && !isnan(r->position) ? RAISES : KEEPS;
+	return r->o->ordered || saved->last ? RAISES : MOVES;
+}
+
 /* Takes the last COUNT rows, which may be in the archive. */
 static int read_tail(struct sc_resume *r, struct sc_history *history, uint64_t count, uint64_t end,
-		     struct sc_err *err)
+		     struct saved *saved, struct sc_err *err)
 {
 	struct sc_line line;
 	struct sc_run run;
@@ -152,15 +266,22 @@ static int read_tail(struct sc_resume *r, struct sc_history *history, uint64_t c
 
 	if (rc == 0)
 		rc = sc_history_begin(history, from, end, err);
-	while (rc >= 0 && (rc = sc_history_next(history, 0, &run, err)) > 0)
-		while (rc >= 0 && run.lines.len)
-			if (sc_line_parse(sc_span_split(&run.lines, '\n'), true, &line))
-				rc = take_stored(r, line.msg, err);
+	while (rc >= 0 && (rc = sc_history_next(history, 0, &run, err)) > 0) {
+		while (rc >= 0 && run.lines.len) {
+			uint64_t rows = r->rows;
+
+			if (!sc_line_parse(sc_span_split(&run.lines, '\n'), true, &line))
+				continue;
+			rc = take_stored(r, line.msg, effect_of(r, saved, line.offset), err);
+			saved->has_rows |= r->rows > rows && line.offset <= saved->last;
+		}
+	}
 	return rc;
 }
 
 static int read_history(struct sc_resume *r, struct sc_history *history, struct sc_err *err)
 {
+	struct saved saved = { .resume = r };
 	struct sc_log_state state;
 	uint64_t count;
 	int rc;
@@ -173,12 +294,18 @@ static int read_history(struct sc_resume *r, struct sc_history *history, struct 
 	rc = sc_log_state(sc_history_log(history), &state, err);
 	if (rc < 0 || state.rows + state.rows_before == 0)
 		return rc;
-	/* Stay out of the archive while the log itself has rows. */
-	count = state.rows && state.rows < SC_OVERLAP_WINDOW ? state.rows : SC_OVERLAP_WINDOW;
+	rc = sc_log_notes(sc_history_log(history), read_note, &saved, err);
+	if (rc == 0)
+		rc = apply_saved(r, &saved, false, err);
+	/* Stay out of the archive while the log itself has rows or a cursor. */
+	count = state.rows || saved.last ? MIN(state.rows, SC_OVERLAP_WINDOW) : SC_OVERLAP_WINDOW;
 	r->overlap->partial = state.rows + state.rows_before > count;
-	rc = read_tail(r, history, count, state.next_offset, err);
+	if (rc == 0 && count)
+		rc = read_tail(r, history, count, state.next_offset, &saved, err);
+	if (rc == 0 && !saved.has_rows)
+		rc = apply_saved(r, &saved, true, err);
 	r->attempts = 0;
-	if (rc == 0 && !r->rows)
+	if (rc == 0 && !r->rows && !saved.last)
 		sc_events_warning(r->events,
 				  "--resume finds no cursor in the last rows of the log, so there "
 				  "may be a gap; check that --map keeps the value");
@@ -282,6 +409,9 @@ int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *o, const
 	if (!r->overlap)
 		return sc_err_nomem(err, TRIED);
 	r->overlap->stamp = stamp;
+	/* The cursor of another program would mean something else. */
+	snprintf(r->note_name, sizeof(r->note_name), "cursor %08x",
+		 (unsigned)XXH3_64bits(o->program, strlen(o->program)));
 	sc_overlap_begin(r->overlap, NAN);
 	return 0;
 }

@@ -18,6 +18,12 @@ struct sc_resume_options {
 	int64_t reset_after; /* attempts without a new row; 0 = never */
 };
 
+/* A cursor to return to. Zeroed, it is none. */
+struct sc_resume_point {
+	struct sc_bytes cursor;
+	uint64_t rows;
+};
+
 struct sc_resume {
 	struct sc_bytes cursor; /* JSON; empty before there is a value */
 	uint64_t rows;          /* kept, with a cursor */
@@ -31,6 +37,9 @@ struct sc_resume {
 	bool warned_order;
 	struct sc_overlap *overlap;
 	bool live;       /* the rows come from the feed, not from the log */
+	bool frozen;     /* the cursor stays until the next connection */
+	uint64_t sharing; /* the last rows that have this cursor */
+	char note_name[24];
 	bool moved;      /* the cursor comes from a row */
 	int64_t attempts; /* since the last new row */
 };
@@ -47,6 +56,11 @@ void sc_resume_expect_replay(struct sc_resume *r);
 /* Removes replayed rows from LINES and from *COUNT, and takes the cursor from the others. */
 int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *count,
 		     struct sc_err *err);
+/* Appends the mark (capture/ledger.h) that stores the cursor with the next ROWS rows. */
+int sc_resume_mark(struct sc_resume *r, uint64_t rows, struct sc_bytes *out);
+int sc_resume_save(const struct sc_resume *r, struct sc_resume_point *point);
+/* The next connection resumes at POINT, unless the rows since then could not be recognized. */
+void sc_resume_return(struct sc_resume *r, const struct sc_resume_point *point);
 /* An attempt has ended; DEAD_CODE is a close code that ends the session, or 0. 1: the cursor was reset. */
 int sc_resume_ended(struct sc_resume *r, unsigned dead_code, struct sc_err *err);
 

@@ -7,12 +7,15 @@
 #include "capture/template.h"
 
 #define DAY_MS 86400000
+#define UNCHECKED_FAILURES 10 /* fewer may be those of a feed's greeting */
 
 struct sc_feed_rule {
 	const char *option;
 	struct sc_feed_program program;
 	sc_jq_emit act;
 	bool warned_text;
+	bool numbered;     /* a --sequence has found a number */
+	uint64_t failures; /* of it, until then */
 };
 
 static bool truthy(struct sc_span result)
@@ -20,9 +23,9 @@ static bool truthy(struct sc_span result)
 	return !sc_span_is(result, "null") && !sc_span_is(result, "false");
 }
 
-static int reply(void *arg, struct sc_span result, struct sc_err *err)
+/* 1 and the reply in the scratch buffer; 0: there is none. */
+static int make_reply(struct sc_capture *c, struct sc_span result, struct sc_err *err)
 {
-	struct sc_capture *c = arg;
 	struct sc_bytes *text = &c->rules.scratch;
 
 	if (sc_span_is(result, "null"))
@@ -32,8 +35,25 @@ static int reply(void *arg, struct sc_span result, struct sc_err *err)
 		return sc_err_nomem(err, "cannot send a reply");
 	if (text->len > c->o->connection.send_max)
 		return sc_err_set(err, SC_E_DATA, "cannot send a reply", "the reply is too large");
-	sc_feed_sender_send(c, sc_bytes_span(text), false);
-	return 0;
+	return 1;
+}
+
+static int reply(void *arg, struct sc_span result, struct sc_err *err)
+{
+	struct sc_capture *c = arg;
+	int rc = make_reply(c, result, err);
+
+	if (rc == 1)
+		sc_feed_sender_send(c, sc_bytes_span(&c->rules.scratch), false);
+	return rc < 0 ? rc : 0;
+}
+
+static int reply_stored(void *arg, struct sc_span result, struct sc_err *err)
+{
+	struct sc_capture *c = arg;
+	int rc = make_reply(c, result, err);
+
+	return rc == 1 ? sc_feed_receipts_add(c, sc_bytes_span(&c->rules.scratch), err) : rc;
 }
 
 static int set_interval(void *arg, struct sc_span result, struct sc_err *err)
@@ -103,7 +123,7 @@ static void warn(struct sc_capture *c, struct sc_feed_rule *rule, struct sc_span
 	char text[400];
 
 	if (c->o->rows.text || sc_json_scan(message, &value, NULL) == 0) {
-		if (rule->act == reply)
+		if (rule->act == reply || rule->act == reply_stored)
 			hide_values(err->reason);
 		snprintf(text, sizeof(text), "%s failed on a message: %s", rule->option,
 			 err->reason);
@@ -118,17 +138,41 @@ static void warn(struct sc_capture *c, struct sc_feed_rule *rule, struct sc_span
 	}
 }
 
-void sc_feed_rules_run(struct sc_capture *c, struct sc_span message)
+/* A --sequence that only ever fails checks nothing. */
+static void count_outcome(struct sc_capture *c, struct sc_feed_rule *rule, bool failed)
+{
+	bool was_reported = rule->failures >= UNCHECKED_FAILURES;
+
+	rule->numbered |= c->sequence.found;
+	c->sequence.found = false;
+	rule->failures = rule->numbered ? 0 : rule->failures + failed;
+	if (rule->numbered ? was_reported : failed && rule->failures % UNCHECKED_FAILURES == 0)
+		sc_feed_mark(c, sc_mark_unchecked(&c->marks, !rule->numbered));
+}
+
+uint64_t sc_feed_rules_unchecked(const struct sc_capture *c)
+{
+	uint64_t failures = 0;
+
+	for (size_t i = 0; i < c->rules.count; i++)
+		failures += c->rules.items[i].failures;
+	return failures;
+}
+
+void sc_feed_rules_run(struct sc_capture *c, struct sc_span message, bool sequences)
 {
 	for (size_t i = 0; i < c->rules.count; i++) {
 		struct sc_feed_rule *rule = &c->rules.items[i];
 		struct sc_err err;
 		int rc;
 
-		if (c->pipe.ending && rule->act != sc_feed_sequence_check)
+		if (sequences != (rule->act == sc_feed_sequence_check) ||
+		    (c->pipe.ending && !sequences))
 			continue;
 		c->rules.running = i;
 		rc = sc_feed_program_run(&rule->program, message, rule->act, c, &err);
+		if (sequences)
+			count_outcome(c, rule, rc == SC_E_DATA);
 		if (rc == SC_E_DATA)
 			warn(c, rule, message, &err);
 		else if (rc < 0)
@@ -151,9 +195,10 @@ int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err)
 		struct sc_opt_list sources;
 		sc_jq_emit act;
 	} kinds[] = {
-		{ "--sequence", c->o->sequences, sc_feed_sequence_check },
+		{ "--sequence", c->o->sequences, sc_feed_sequence_check }, /* first: see `running` */
 		{ "--heartbeat-from", c->o->heartbeat_from, set_interval },
 		{ "--reply", c->o->replies, reply },
+		{ "--reply-stored", c->o->stored_replies, reply_stored },
 		{ "--exit-on", c->o->exit_on, stop },
 		{ "--reconnect-on", c->o->reconnect_on, reconnect },
 	};

@@ -2,16 +2,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <xxhash.h>
 
 #include "base/clock.h"
 #include "base/jsonw.h"
 #include "base/sys.h"
 #include "capture/capture_internal.h"
+#include "log/format/block.h"
 
 #define TRIED "cannot check the sequence"
 #define KEYS_MAX 100000
 #define KEY_BYTES_MAX 256
 #define WARNING_INTERVAL_US 10000000
+#define PREFIX_SIZE sizeof("sequence 12345678 ")
 
 typedef __int128 number; /* any signed or unsigned 64-bit integer */
 #define ABSENT ((number)INT64_MIN - 1)
@@ -19,8 +22,11 @@ typedef __int128 number; /* any signed or unsigned 64-bit integer */
 struct baseline {
 	struct sc_table_entry entry; /* first */
 	number last;
-	uint64_t connection;
-	size_t rule; /* each --sequence has its own keys */
+	number highest;      /* above `last` after a number that did not increase */
+	uint64_t connection; /* 0: it comes from the log */
+	int64_t seen_us;
+	struct sc_resume_point point; /* for --on-gap reconnect */
+	size_t rule;                  /* each --sequence has its own keys */
 	char key[];
 };
 
@@ -81,7 +87,6 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 	bool keyed = !sc_span_is(old->entry.key, "null"), due = sc_mono_us() >= s->warning_due_us;
 	char fields[KEY_BYTES_MAX + 128], text[KEY_BYTES_MAX + 128], after[24], following[24];
 	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
-	struct sc_err err;
 
 	sc_jsonw_raw(&w, "key", old->entry.key);
 	sc_jsonw_raw(&w, "after", sc_span_str(number_text(old->last, after)));
@@ -89,19 +94,65 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 	sc_jsonw_bool(&w, "reconnected", reconnected);
 	snprintf(text, sizeof(text), "the feed has a gap%s%.*s: %s follows %s%s",
 		 keyed ? " in " : "", keyed ? (int)old->entry.key.len : 0, old->key, following,
-		 after, reconnected ? ", across a reconnect" : "");
+		 after,
+		 !old->connection ? ", across a restart"
+		 : reconnected    ? ", across a reconnect"
+				  : "");
+	sc_feed_outage(c, "gap", old->seen_us, keyed ? old->entry.key : SC_SPAN(""), text);
 	sc_events_loss(c->pipe.events, "feed_gap", fields, due ? text : NULL);
 	if (due)
 		s->warning_due_us = sc_mono_us() + WARNING_INTERVAL_US;
 	c->result.gaps++;
 	if (reconnected) /* a reconnect is itself a gap, so acting on it would never end */
 		return;
-	if (c->o->on_gap == SC_ON_GAP_RECONNECT)
+	if (c->o->on_gap == SC_ON_GAP_RECONNECT) {
 		sc_feed_rules_reconnect(c, "its sequence has a gap", SC_SPAN(""));
-	if (c->o->on_gap == SC_ON_GAP_EXIT && !c->pipe.ending) {
-		sc_err_set(&err, SC_E_PROTOCOL, "stopped capturing", "%s", text);
-		sc_pipe_give_up(&c->pipe, &err);
+		sc_resume_return(&c->resume, &old->point);
 	}
+	if (c->o->on_gap == SC_ON_GAP_EXIT && !c->pipe.ending && !s->stop.code)
+		sc_err_set(&s->stop, SC_E_PROTOCOL, "stopped capturing", "%s", text);
+}
+
+/* The names of its notes begin with it. The numbers of another program would mean something else. */
+static struct sc_span prefix_of(const struct sc_capture *c, size_t rule, char text[PREFIX_SIZE])
+{
+	const char *program = c->o->sequences.items[rule];
+
+	snprintf(text, PREFIX_SIZE, "sequence %08x ",
+		 (unsigned)XXH3_64bits(program, strlen(program)));
+	return sc_span(text, PREFIX_SIZE - 1);
+}
+
+static int remember(struct sc_capture *c, struct baseline *b, struct sc_err *err)
+{
+	char name[PREFIX_SIZE + KEY_BYTES_MAX], value[48], last[24], highest[24];
+
+	b->seen_us = c->monitor.message_us;
+	if (c->o->on_gap == SC_ON_GAP_RECONNECT && sc_resume_save(&c->resume, &b->point) < 0)
+		return sc_err_nomem(err, TRIED);
+	if (!c->writer)
+		return 0;
+	prefix_of(c, b->rule, name);
+	memcpy(name + PREFIX_SIZE - 1, b->key, b->entry.key.len);
+	snprintf(value, sizeof(value), "%s %s", number_text(b->last, last),
+		 number_text(b->highest, highest));
+	sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count,
+				     sc_span(name, PREFIX_SIZE - 1 + b->entry.key.len),
+				     sc_span_str(value)));
+	return 0;
+}
+
+/* NULL without memory. */
+static struct baseline *new_baseline(struct sc_capture *c, size_t rule, struct sc_span key)
+{
+	struct baseline *b = sc_calloc(1, sizeof(*b) + key.len);
+
+	if (!b)
+		return NULL;
+	b->rule = rule;
+	memcpy(b->key, key.data, key.len);
+	sc_table_insert(&c->sequence.keys, &b->entry, sc_span(b->key, key.len));
+	return b;
 }
 
 static int add_baseline(struct sc_capture *c, const struct position *p, struct sc_err *err)
@@ -117,15 +168,32 @@ static int add_baseline(struct sc_capture *c, const struct position *p, struct s
 		s->warned_full = true;
 		return 0;
 	}
-	b = sc_malloc(sizeof(*b) + p->key.len);
+	b = new_baseline(c, c->rules.running, p->key);
 	if (!b)
 		return sc_err_nomem(err, TRIED);
-	b->rule = c->rules.running;
-	b->last = p->last;
+	b->last = b->highest = p->last;
 	b->connection = c->monitor.connections;
-	memcpy(b->key, p->key.data, p->key.len);
-	sc_table_insert(&s->keys, &b->entry, sc_span(b->key, p->key.len));
-	return 0;
+	return remember(c, b, err);
+}
+
+static bool skips(const struct position *p, number last)
+{
+	return p->prev == ABSENT ? p->first > last + 1 : p->prev != last;
+}
+
+/* After a lower number, the feed may have repeated a message or begun to count again. */
+static void advance(struct sc_capture *c, struct baseline *b, const struct position *p)
+{
+	bool resumes = p->last > b->highest && !skips(p, b->highest);
+	bool catches_up = p->last > b->last && !skips(p, b->last);
+
+	if (p->last > b->last && !resumes && !catches_up) {
+		report_gap(c, b, p->first);
+		b->highest = p->last;
+	}
+	b->last = p->last;
+	b->highest = MAX(b->highest, p->last);
+	b->connection = c->monitor.connections;
 }
 
 int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *err)
@@ -143,22 +211,56 @@ int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *
 				  KEY_BYTES_MAX);
 	if (p.last == ABSENT)
 		return 0;
+	c->sequence.found = true;
 	b = (struct baseline *)sc_table_find(&c->sequence.keys, p.key);
 	while (b && b->rule != c->rules.running)
 		b = (struct baseline *)sc_table_find_next(&b->entry);
 	if (!b)
 		return add_baseline(c, &p, err);
-	if (c->replayed) {
-		b->last = MAX(b->last, p.last);
-		return 0;
-	}
 	if (p.first == ABSENT)
 		p.first = p.last;
-	if (p.last > b->last && (p.prev == ABSENT ? p.first > b->last + 1 : p.prev != b->last))
-		report_gap(c, b, p.first);
-	b->last = p.last;
-	b->connection = c->monitor.connections;
+	if (c->replayed) {
+		b->last = MAX(b->last, p.last);
+		b->highest = MAX(b->highest, p.last);
+	} else {
+		advance(c, b, &p);
+	}
+	return remember(c, b, err);
+}
+
+static int load_note(void *capture, const struct sc_note *note, struct sc_err *err)
+{
+	struct sc_capture *c = capture;
+	char prefix[PREFIX_SIZE];
+
+	for (size_t rule = 0; rule < c->o->sequences.count; rule++) {
+		struct sc_json highest = { .kind = SC_JSON_INTEGER, .text = note->value };
+		struct sc_json last = { .kind = SC_JSON_INTEGER,
+					.text = sc_span_split(&highest.text, ' ') };
+		number numbers[2];
+		struct baseline *b;
+
+		if (!sc_span_starts(note->name, prefix_of(c, rule, prefix)) ||
+		    !parse_number(&last, &numbers[0]) || !parse_number(&highest, &numbers[1]))
+			continue;
+		b = new_baseline(c, rule, sc_span_skip(note->name, PREFIX_SIZE - 1));
+		if (!b)
+			return sc_err_nomem(err, TRIED);
+		b->last = numbers[0];
+		b->highest = numbers[1];
+	}
 	return 0;
+}
+
+int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err)
+{
+	struct sc_log *log = NULL;
+	int rc = c->o->sequences.count ? sc_log_open(c->o->store.path, SC_LOG_READ, &log, err) : 0;
+
+	if (log)
+		rc = sc_log_notes(log, load_note, c, err);
+	sc_log_close(log);
+	return rc;
 }
 
 void sc_feed_sequence_done(struct sc_capture *c)
@@ -167,6 +269,7 @@ void sc_feed_sequence_done(struct sc_capture *c)
 
 	for (struct sc_table_entry *e = sc_table_next(keys, NULL), *next; e; e = next) {
 		next = sc_table_next(keys, e);
+		sc_bytes_done(&((struct baseline *)e)->point.cursor);
 		free(e);
 	}
 	sc_table_done(keys);

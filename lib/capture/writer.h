@@ -13,23 +13,25 @@
 #include "appender/appender.h"
 #include "net/loop/loop.h"
 
-#define SC_REFUSED_FILE "refused.jsonl" /* in the log's directory */
-
 struct sc_feed_writer;
 
 struct sc_feed_writer_options {
 	struct sc_appender_options log;
 	struct sc_replication_options store; /* its path is the log's */
 	bool exclusive;           /* fail if another node appends after `ready` */
+	const char *source;       /* or NULL; the lines are then pairs, of late rows */
 	void (*ready)(void *arg); /* the log is open, and this node leads */
+	void (*stored)(void *arg); /* there are new receipts (capture/ledger.h) */
 	void *arg;
 };
 
+/* With a source, LOOP is NULL and no hook is called. */
 int sc_feed_writer_start(struct sc_loop *loop, const struct sc_feed_writer_options *options,
 			 struct sc_feed_writer **ret_writer, struct sc_err *err);
-/* For the lines. After a failure, the pipe has no reader. */
+/* For the lines and marks. After a failure, the pipe has no reader. */
 int sc_feed_writer_fd(const struct sc_feed_writer *writer);
 uint64_t sc_feed_writer_refused(const struct sc_feed_writer *writer); /* rows so far */
+uint64_t sc_feed_writer_receipts(const struct sc_feed_writer *writer);
 /*
  * Waits until the lines in the pipe are stored, and frees the writer. No other descriptor for the pipe may
  * be open. 1: it was still waiting to lead. RET_RESULT is filled after a failure too.

@@ -1,0 +1,489 @@
+/* capture/ledger.c: see capture/ledger.h. */
+#include "capture/ledger.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/param.h>
+
+#include "base/file.h"
+#include "base/jsonw.h"
+#include "base/table.h"
+#include "cli/append.h"
+#include "cli/say.h"
+#include "health/health.h"
+#include "json/line.h"
+#include "log/batch.h"
+#include "log/directory.h"
+#include "log/report/side.h"
+
+#define TRIED "cannot record the state of the capture"
+#define SEPARATOR '\x1f' /* JSON cannot contain it */
+#define WARNING_INTERVAL_US 60000000
+#define BUFFER_BYTES (1U << 20)
+#define COMMIT_NOTES_MAX 4096
+#define REPLICATED_BYTES_MAX (4U << 20)
+
+enum mark {
+	NOTE = 'N',
+	OUTAGE = 'O',
+	UNMAPPED = 'M',
+	CONNECTION = 'C',
+	UNCHECKED = 'U',
+	RECEIPT = 'R'
+};
+
+static int begin_mark(struct sc_bytes *out, enum mark mark)
+{
+	const char head[] = { SC_INTAKE_MARK, (char)mark };
+
+	return sc_bytes_put(out, head, sizeof(head));
+}
+
+static int put_note(struct sc_bytes *out, uint64_t number, struct sc_span name,
+		    struct sc_span value)
+{
+	const char separator = SEPARATOR;
+	char digits[20];
+
+	return SC_BYTES_JOIN(out, sc_span(digits, sc_u64_digits(digits, number)),
+			     sc_span(&separator, 1), name, sc_span(&separator, 1), value,
+			     SC_SPAN("\n"));
+}
+
+int sc_mark_note(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value)
+{
+	if (name.len > SC_NOTE_NAME_MAX || value.len > SC_NOTE_MAX)
+		return 0;
+	return begin_mark(out, NOTE) < 0 ? SC_E_NOMEM : put_note(out, rows, name, value);
+}
+
+int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage)
+{
+	return begin_mark(out, OUTAGE) < 0 ? SC_E_NOMEM : sc_outage_put(outage, out);
+}
+
+static struct sc_jsonw begin_record(struct sc_bytes *out, int64_t time_us, const char *reason)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_time(&w, "time", time_us);
+	sc_jsonw_str(&w, "reason", reason);
+	return w;
+}
+
+int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
+		     struct sc_span message, bool binary)
+{
+	int rc = begin_mark(out, UNMAPPED);
+	struct sc_jsonw w = begin_record(out, time_us, reason);
+	/* Escapes could make a large text longer than a line may be. */
+	bool is_large = message.len > SC_MESSAGE_MAX / 4;
+
+	sc_jsonw_check(&w, rc);
+	sc_jsonw_check(&w,
+		       sc_wrap_message(message, binary || is_large, sc_jsonw_value(&w, "message")));
+	return sc_jsonw_finish_line(&w);
+}
+
+int sc_mark_connection(struct sc_bytes *out, int64_t deaf_us, const char *reason)
+{
+	if (begin_mark(out, CONNECTION) < 0)
+		return SC_E_NOMEM;
+	return sc_bytes_putf(out, "%" PRId64 "%c%.*s\n", deaf_us, SEPARATOR,
+			     (int)strcspn(reason, "\n"), reason);
+}
+
+int sc_mark_unchecked(struct sc_bytes *out, bool unchecked)
+{
+	return begin_mark(out, UNCHECKED) < 0 ? SC_E_NOMEM
+					      : sc_bytes_puts(out, unchecked ? "1\n" : "\n");
+}
+
+int sc_mark_receipt(struct sc_bytes *out)
+{
+	return begin_mark(out, RECEIPT) < 0 ? SC_E_NOMEM : sc_bytes_putc(out, '\n');
+}
+
+static uint64_t split_number(struct sc_span *text)
+{
+	uint64_t number = 0;
+
+	sc_u64_parse(sc_span_split(text, SEPARATOR), &number);
+	return number;
+}
+
+/* Takes the next entry of a queue, if its line is at most LAST. */
+static bool next_due(struct sc_span *queue, uint64_t last, uint64_t *ret_line,
+		     struct sc_span *ret_text)
+{
+	struct sc_span rest = *queue, text = sc_span_split(&rest, '\n');
+	uint64_t line = split_number(&text);
+
+	if (!queue->len || line > last)
+		return false;
+	*queue = rest;
+	*ret_line = line;
+	*ret_text = text;
+	return true;
+}
+
+static size_t drop_due(struct sc_bytes *queue, uint64_t last)
+{
+	struct sc_span rest = sc_bytes_span(queue), text;
+	size_t count = 0;
+	uint64_t line;
+
+	while (next_due(&rest, last, &line, &text))
+		count++;
+	sc_bytes_drop(queue, queue->len - rest.len);
+	return count;
+}
+
+static int enqueue(struct sc_bytes *queue, uint64_t line, struct sc_span text)
+{
+	char head[24];
+	size_t len = sc_u64_digits(head, line);
+
+	head[len++] = SEPARATOR;
+	return SC_BYTES_JOIN(queue, sc_span(head, len), text, SC_SPAN("\n"));
+}
+
+struct newest {
+	struct sc_table_entry entry; /* first; the key is the name */
+	struct sc_span value;
+};
+
+/*
+ * The newest waiting note of each name up to line LAST: as extensions, or else as entries of the queue
+ * for that line. Returns the length of the entries that they replace.
+ */
+static ssize_t collect_notes(const struct sc_ledger *l, uint64_t last, bool as_extensions,
+			     struct sc_bytes *out)
+{
+	struct sc_span rest = sc_bytes_span(&l->waiting_notes), text;
+	struct newest *notes = rest.len ? sc_malloc(COMMIT_NOTES_MAX * sizeof(*notes)) : NULL;
+	struct sc_table names = { .count = 0 };
+	int rc = notes || !rest.len ? 0 : SC_E_NOMEM;
+	size_t count = 0;
+	uint64_t line;
+
+	while (notes && next_due(&rest, last, &line, &text)) {
+		struct sc_span name = sc_span_split(&text, SEPARATOR);
+		struct newest *note = (struct newest *)sc_table_find(&names, name);
+
+		if (!note && count < COMMIT_NOTES_MAX) {
+			note = &notes[count++];
+			sc_table_insert(&names, &note->entry, name);
+		}
+		if (note)
+			note->value = text;
+	}
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = as_extensions ? sc_ext_put_note(out, &(struct sc_note){ notes[i].entry.key,
+									     notes[i].value, 0 })
+				   : put_note(out, last, notes[i].entry.key, notes[i].value);
+	sc_table_done(&names);
+	free(notes);
+	return rc < 0 ? rc : (ssize_t)(l->waiting_notes.len - rest.len);
+}
+
+/* Messages that give no row also move the numbers, and may do so for hours between two commits. */
+static int shorten_notes(struct sc_ledger *l, uint64_t handled)
+{
+	struct sc_bytes shorter = { .max = l->waiting_notes.max };
+	ssize_t used = collect_notes(l, handled, false, &shorter);
+
+	if (used < 0 || SC_BYTES_JOIN(&shorter, sc_span_skip(sc_bytes_span(&l->waiting_notes),
+							     (size_t)used)) < 0) {
+		sc_bytes_done(&shorter);
+		return SC_E_NOMEM;
+	}
+	sc_bytes_done(&l->waiting_notes);
+	l->waiting_notes = shorter;
+	return 0;
+}
+
+static int write_records(struct sc_ledger *l, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	struct stat before = { .st_size = 0 };
+	int fd = -1, rc;
+
+	if (!l->records.len || l->records.data[l->records.len - 1] != '\n')
+		return 0; /* the rest of a long row follows */
+	rc = sc_side_open(*l->log, SC_REFUSED_FILE, path, &fd, err);
+	if (rc == 0 && fstat(fd, &before) == 0)
+		rc = sc_append_lines(fd, sc_bytes_span(&l->records), path, err);
+	if (rc == 0 && sc_sys_fdatasync(fd) < 0) {
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot sync");
+		sc_err_on(err, "file", path);
+	}
+	sc_close(&fd);
+	sc_bytes_clear(&l->records);
+	return rc == 0 && !before.st_size ? sc_sync_dir(sc_log_path(*l->log), err) : rc;
+}
+
+static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_bytes *lines)
+{
+	const size_t start = lines->len;
+	struct sc_note note = { .name = SC_SPAN(SC_NOTE_OUTAGE) };
+
+	if (!outage->began_us)
+		outage->began_us = MIN(l->deaf_us, outage->ended_us);
+	if (!strcmp(outage->kind, "gap") || !strcmp(outage->kind, "reset")) {
+		l->status.gaps++;
+		l->status.gap_us = (uint64_t)outage->ended_us;
+		l->status_changed = true;
+	}
+	if (sc_outage_put(outage, lines) < 0)
+		return SC_E_NOMEM;
+	note.value = sc_span(lines->data + start, lines->len - start - 1);
+	if (!sc_log_store(*l->log) || note.value.len > SC_NOTE_MAX ||
+	    l->replicated.len > REPLICATED_BYTES_MAX)
+		return 0;
+	return sc_ext_put_note(&l->replicated, &note);
+}
+
+/* Those up to line LAST. BATCH, which may be NULL, has the rows that are about to be committed. */
+static int write_outages(struct sc_ledger *l, uint64_t last, const struct sc_batch *batch,
+			 struct sc_err *err)
+{
+	struct sc_span rest = sc_bytes_span(&l->waiting_outages), text;
+	struct sc_bytes lines = SC_OUTAGES_TEXT;
+	struct sc_log_state state;
+	struct sc_outage outage;
+	size_t rows_before = 0;
+	uint64_t line;
+	int rc = rest.len ? sc_log_state(*l->log, &state, err) : 0;
+
+	while (rc == 0 && next_due(&rest, last, &line, &text) && sc_outage_parse(text, &outage)) {
+		while (batch && rows_before < batch->count &&
+		       batch->groups[rows_before].number <= line)
+			rows_before++;
+		outage.next_offset = state.next_offset + rows_before;
+		if (add_outage(l, &outage, &lines) < 0)
+			rc = sc_err_nomem(err, TRIED);
+	}
+	if (rc == 0 && lines.len)
+		rc = sc_outages_add(*l->log, sc_bytes_span(&lines), err);
+	drop_due(&l->waiting_outages, last);
+	sc_bytes_done(&lines);
+	return rc;
+}
+
+/* Everything but rows and notes, up to line LAST. */
+static int write_sides(struct sc_ledger *l, uint64_t last, const struct sc_batch *batch,
+		       struct sc_err *err)
+{
+	int rc = write_records(l, err);
+
+	if (rc == 0)
+		rc = write_outages(l, last, batch, err);
+	if (l->status_changed && l->live)
+		(void)sc_status_write(sc_log_path(*l->log), SC_STATUS_CAPTURE, &l->status, NULL);
+	l->status_changed = false;
+	return rc;
+}
+
+/* A stored cursor or number moves past what was set aside or missed, so that is recorded first. */
+static int annotate(void *arg, const struct sc_batch *batch, struct sc_span *ret_notes,
+		    struct sc_err *err)
+{
+	struct sc_ledger *l = arg;
+	int rc;
+
+	l->annotated = batch->groups[batch->count - 1].number;
+	rc = write_sides(l, l->annotated, batch, err);
+	l->replicated_sent = l->replicated.len;
+	sc_bytes_clear(&l->notes);
+	if (rc == 0 && (collect_notes(l, l->annotated, true, &l->notes) < 0 ||
+			SC_BYTES_JOIN(&l->notes, sc_bytes_span(&l->replicated)) < 0))
+		rc = sc_err_nomem(err, TRIED);
+	*ret_notes = sc_bytes_span(&l->notes);
+	return rc;
+}
+
+static int on_handled(void *arg, uint64_t handled, uint64_t committed, struct sc_err *err)
+{
+	struct sc_ledger *l = arg;
+	size_t receipts;
+	int rc;
+
+	if (l->annotated && committed >= l->annotated) {
+		drop_due(&l->waiting_notes, l->annotated);
+		sc_bytes_drop(&l->replicated, l->replicated_sent);
+		l->annotated = l->replicated_sent = 0;
+	}
+	if (l->waiting_notes.len > 8 * BUFFER_BYTES && shorten_notes(l, handled) < 0)
+		return sc_err_nomem(err, TRIED);
+	rc = write_sides(l, handled, NULL, err);
+	receipts = rc == 0 ? drop_due(&l->waiting_receipts, handled) : 0;
+	l->receipts += receipts;
+	if (receipts)
+		(void)eventfd_write(l->receipt_fd, 1);
+	return rc;
+}
+
+static void note_connection(struct sc_ledger *l, struct sc_span text)
+{
+	uint64_t deaf_us = split_number(&text);
+
+	snprintf(l->status.text, sizeof(l->status.text), "%.*s", (int)text.len, text.data);
+	if (!deaf_us) {
+		l->status.deaf_us = l->status.waiting_us = 0;
+	} else if (!l->status.deaf_us) {
+		l->status.deaf_us = deaf_us;
+		l->status.waiting_us = (uint64_t)sc_wall_us();
+	}
+}
+
+static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err *err)
+{
+	struct sc_ledger *l = arg;
+	struct sc_span text = sc_span_skip(mark, 1);
+	int rc = 0;
+
+	l->status_changed |= mark.data[0] == UNMAPPED || mark.data[0] == CONNECTION ||
+			     mark.data[0] == UNCHECKED;
+	switch (mark.data[0]) {
+	case NOTE:
+		line += split_number(&text);
+		rc = enqueue(&l->waiting_notes, line, text);
+		break;
+	case OUTAGE:
+		rc = enqueue(&l->waiting_outages, line, text);
+		break;
+	case RECEIPT:
+		rc = enqueue(&l->waiting_receipts, line, text);
+		break;
+	case UNMAPPED:
+		l->status.unmapped++;
+		rc = SC_BYTES_JOIN(&l->records, text, SC_SPAN("\n"));
+		break;
+	case CONNECTION:
+		note_connection(l, text);
+		break;
+	default:
+		l->status.unchecked_us = text.len ? (uint64_t)sc_wall_us() : 0;
+	}
+	if (rc < 0)
+		return sc_err_nomem(err, TRIED);
+	return l->records.len > BUFFER_BYTES ? write_records(l, err) : 0;
+}
+
+static void warn_refused(struct sc_ledger *l, const struct sc_err *refusal)
+{
+	if (sc_mono_us() < l->warning_due_us)
+		return;
+	l->warning_due_us = sc_mono_us() + WARNING_INTERVAL_US;
+	sc_say(SC_LOSS, "the log refused a row, which is in '%s/" SC_REFUSED_FILE "': %s%s%s",
+	       sc_log_path(*l->log), refusal->reason, refusal->next[0] ? "; " : "", refusal->next);
+}
+
+/* A row from the mapper is JSON, so it is a member of the record as it is. */
+static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bool ends,
+		struct sc_err *err)
+{
+	struct sc_ledger *l = arg;
+	int rc = 0;
+
+	if (refusal) {
+		struct sc_jsonw w = begin_record(&l->records, sc_wall_us(), refusal->reason);
+
+		sc_jsonw_value(&w, "row");
+		rc = w.error;
+		if (l->paired)
+			sc_span_split(&text, ',');
+		warn_refused(l, refusal);
+	}
+	if (rc == 0)
+		rc = SC_BYTES_JOIN(&l->records, text);
+	if (rc == 0 && ends) {
+		l->records.len -= l->paired; /* its bracket */
+		rc = sc_bytes_puts(&l->records, "}\n");
+		l->refused++;
+		l->status.refused++;
+		l->status_changed = true;
+	}
+	if (rc < 0)
+		return sc_err_nomem(err, "cannot keep a refused row");
+	return l->records.len > BUFFER_BYTES ? write_records(l, err) : 0;
+}
+
+void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, bool live,
+		    struct sc_intake_options *in)
+{
+	const struct sc_bytes empty = { .max = SIZE_MAX / 4 };
+
+	l->log = log;
+	l->live = live;
+	l->paired = !live;
+	l->hold_fd = -1;
+	l->waiting_notes = l->waiting_outages = l->waiting_receipts = empty;
+	l->notes = l->replicated = l->records = empty;
+	in->keep = keep;
+	in->mark = on_mark;
+	in->annotate = annotate;
+	in->handled = on_handled;
+	in->arg = l;
+}
+
+/* The totals carry over. */
+static void begin_run(struct sc_status *status)
+{
+	status->restarts = sc_health_count_restart(status);
+	status->started_us = status->waiting_us = (uint64_t)sc_wall_us();
+	status->end = SC_CAPTURE_UNFINISHED;
+	status->unchecked_us = 0;
+}
+
+void sc_ledger_start(struct sc_ledger *l)
+{
+	const char *path = sc_log_path(*l->log);
+
+	if (!l->live)
+		return;
+	l->status = sc_status_read(path, SC_STATUS_CAPTURE);
+	l->deaf_us = sc_outages_deaf_since(*l->log, &l->status);
+	l->status.deaf_us = (uint64_t)l->deaf_us;
+	begin_run(&l->status);
+	(void)sc_status_write(path, SC_STATUS_CAPTURE, &l->status, NULL);
+	l->hold_fd = sc_status_hold(path, SC_STATUS_CAPTURE);
+}
+
+int sc_ledger_flush(struct sc_ledger *l, struct sc_err *err)
+{
+	return write_sides(l, UINT64_MAX, NULL, err);
+}
+
+void sc_ledger_done(struct sc_ledger *l)
+{
+	sc_close(&l->hold_fd);
+	sc_bytes_done(&l->waiting_notes);
+	sc_bytes_done(&l->waiting_outages);
+	sc_bytes_done(&l->waiting_receipts);
+	sc_bytes_done(&l->notes);
+	sc_bytes_done(&l->replicated);
+	sc_bytes_done(&l->records);
+}
+
+void sc_ledger_report_end(const char *log, bool started, const struct sc_err *failure)
+{
+	struct sc_status status = sc_status_read(log, SC_STATUS_CAPTURE);
+
+	if ((!started && !failure) || sc_log_presence(log) != SC_LOG_PRESENT ||
+	    sc_status_is_held(log, SC_STATUS_CAPTURE))
+		return;
+	if (!started)
+		begin_run(&status);
+	if (!status.deaf_us)
+		status.deaf_us = (uint64_t)sc_wall_us();
+	status.end = failure ? SC_CAPTURE_FAILED : SC_CAPTURE_STOPPED;
+	status.text[0] = '\0';
+	if (failure)
+		sc_err_line(failure, status.text, sizeof(status.text));
+	(void)sc_status_write(log, SC_STATUS_CAPTURE, &status, NULL);
+}

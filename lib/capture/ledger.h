@@ -1,0 +1,58 @@
+/*
+ * capture/ledger.h: what a capture with --log records beside its rows: its state, which is committed with
+ * them, its outages, the data that it sets aside, and its status.
+ *
+ * The loop sends these through the writer's pipe as marks (log/intake/intake.h), so they keep their place
+ * among the rows, and the loop never waits for the disk.
+ *
+ * Errors    those of log/report, which end the intake.
+ * Safety    sc_mark_* in any thread; the ledger in the writer's, except where noted.
+ */
+#ifndef SC_CAPTURE_LEDGER_H
+#define SC_CAPTURE_LEDGER_H
+
+#include "log/intake/intake.h"
+#include "log/report/outages.h"
+#include "log/report/status.h"
+
+/* Each appends one mark to OUT, and returns 0 or SC_E_NOMEM. */
+/* A note that holds once the next ROWS rows are stored. One that is too long is dropped. */
+int sc_mark_note(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value);
+/* The ledger sets its offset. A start of 0 is the end of the previous run. */
+int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage);
+int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason, struct sc_span message,
+		     bool binary);
+/* The connection has opened (DEAF_US is 0), or an attempt has ended for REASON. */
+int sc_mark_connection(struct sc_bytes *out, int64_t deaf_us, const char *reason);
+int sc_mark_unchecked(struct sc_bytes *out, bool unchecked);
+/* Counts as a receipt once everything before it is durable. */
+int sc_mark_receipt(struct sc_bytes *out);
+
+struct sc_ledger {
+	/* Any thread. */
+	_Atomic uint64_t refused, receipts;
+	int receipt_fd; /* an eventfd that the caller owns, for new receipts */
+	/* Private. */
+	struct sc_log **log;
+	bool live, paired;
+	struct sc_status status;
+	bool status_changed;
+	int hold_fd;
+	int64_t deaf_us, warning_due_us;
+	struct sc_bytes waiting_notes, waiting_outages, waiting_receipts; /* each entry has its line */
+	struct sc_bytes notes;       /* of the current commit */
+	struct sc_bytes replicated;  /* outages, as notes for the next commit */
+	size_t replicated_sent;      /* bytes of those that the current commit has */
+	uint64_t annotated;          /* its last line */
+	struct sc_bytes records;     /* for the side file */
+};
+
+/* LEDGER is zero. Completes IN. Unless it is LIVE, the lines are pairs and no capture is reported. */
+void sc_ledger_init(struct sc_ledger *ledger, struct sc_log **log, bool live, struct sc_intake_options *in);
+void sc_ledger_start(struct sc_ledger *ledger);                   /* once the log is open */
+int sc_ledger_flush(struct sc_ledger *ledger, struct sc_err *err); /* after the intake, whatever its result */
+void sc_ledger_done(struct sc_ledger *ledger);
+/* After that. STARTED: the ledger was. FAILURE is NULL after a normal stop. */
+void sc_ledger_report_end(const char *log, bool started, const struct sc_err *failure);
+
+#endif

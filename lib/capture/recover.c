@@ -1,0 +1,265 @@
+/*
+ * capture/recover.c: appends what a capture has set aside, once the cause is corrected.
+ *
+ * The file is a source of the log, so a second run over it stores no row twice.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "base/file.h"
+#include "capture/capture.h"
+#include "capture/ledger.h"
+#include "json/line.h"
+#include "log/report/side.h"
+
+#define TRIED "cannot recover"
+#define ROW_BITS 24 /* of a source offset, for the rows of one message */
+#define WRITE_BYTES (256U << 10)
+
+struct recovery {
+	const struct sc_capture_options *o;
+	struct sc_capture_result *result;
+	struct sc_mapper *mapper;
+	struct sc_decoder *decoder;
+	struct sc_feed_writer *writer;
+	char source[40];
+	struct sc_bytes cursor, message, rows, out;
+	struct sc_err failure; /* of the current message; code 0: none */
+};
+
+static void on_skipped(void *arg, struct sc_span message, const struct sc_err *err)
+{
+	struct recovery *r = arg;
+
+	(void)message;
+	r->failure = *err;
+}
+
+/* Fills r->rows, or sets the message aside again. */
+static int map(struct recovery *r, const struct sc_refused *record, struct sc_err *err)
+{
+	struct sc_json wrapper = { .kind = SC_JSON_OBJECT, .text = record->message }, member;
+	int wrapped = sc_unwrap_message(record->message, &r->message), rc = 0;
+	const bool binary = wrapped == 1 && sc_json_get(&wrapper, "$base64", &member);
+	const struct sc_span original = wrapped == 1 ? sc_bytes_span(&r->message) : record->message;
+	struct sc_span message = original;
+	uint64_t rows;
+
+	sc_err_clear(&r->failure);
+	if (wrapped < 0)
+		return sc_err_nomem(err, TRIED);
+	if (!binary || !r->decoder ||
+	    sc_decoder_run(r->decoder, original, &message, &r->failure) == 0)
+		rc = sc_mapper_lines(r->mapper, message, binary && !r->decoder, record->time_us,
+				     &r->rows, &rows, err);
+	if (rc < 0 || !r->failure.code)
+		return rc;
+	if (!r->result->skipped++)
+		sc_say(SC_LOSS, "a message was skipped again: %s", r->failure.reason);
+	if (r->writer &&
+	    sc_mark_unmapped(&r->out, record->time_us, r->failure.reason, original, binary) < 0)
+		return sc_err_nomem(err, TRIED);
+	return 0;
+}
+
+static int put_rows(struct recovery *r, uint64_t number)
+{
+	uint64_t offset = number << ROW_BITS;
+	int rc = 0;
+
+	for (struct sc_span rest = sc_bytes_span(&r->rows); rc == 0 && rest.len;
+	     r->result->lines++) {
+		struct sc_span row = sc_span_split(&rest, '\n');
+		char head[SC_LINE_HEAD_MAX];
+
+		rc = r->writer ? SC_BYTES_JOIN(&r->out, sc_span(head, sc_line_head(head, offset++)),
+					       row, SC_SPAN("]\n"))
+			       : SC_BYTES_JOIN(&r->out, row, SC_SPAN("\n"));
+	}
+	return rc;
+}
+
+static int write_out(struct recovery *r, struct sc_err *err)
+{
+	int rc = sc_write_all(r->writer ? sc_feed_writer_fd(r->writer) : r->o->fd, r->out.data,
+			      r->out.len, "the output", err);
+
+	sc_bytes_clear(&r->out);
+	return rc;
+}
+
+static int start_writer(struct recovery *r, struct sc_span first_line, struct sc_err *err)
+{
+	struct sc_feed_writer_options options = { .log = r->o->log,
+						  .store = r->o->store,
+						  .source = r->source };
+
+	options.log.skip_bad = NULL;
+	options.log.create = false;
+	snprintf(r->source, sizeof(r->source), "refused-%016" PRIx64,
+		 XXH3_64bits(first_line.data, first_line.len));
+	return sc_feed_writer_start(NULL, &options, &r->writer, err);
+}
+
+static int take_line(struct recovery *r, struct sc_span line, uint64_t number, struct sc_err *err)
+{
+	struct sc_refused record;
+	int rc;
+
+	if (!sc_refused_parse(line, &record)) {
+		sc_err_set(err, SC_E_DATA, TRIED,
+			   "line %" PRIu64 " is not a record of " SC_REFUSED_FILE, number);
+		return sc_err_next(err, "specify that file of a log, or delete the line if it is "
+					"incomplete; sc-log append stores plain rows");
+	}
+	rc = r->o->store.path && !r->writer ? start_writer(r, line, err) : 0;
+	r->result->messages++;
+	sc_bytes_clear(&r->rows);
+	sc_bytes_clear(&r->message);
+	if (rc == 0 && record.message.len)
+		rc = map(r, &record, err);
+	else if (rc == 0 && SC_BYTES_JOIN(&r->rows, record.row, SC_SPAN("\n")) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	if (rc == 0 && put_rows(r, number) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	return rc == 0 && r->out.len > WRITE_BYTES ? write_out(r, err) : rc;
+}
+
+/* A failure of the writer explains one of its pipe. */
+static int finish_writer(struct recovery *r, int rc, struct sc_err *err)
+{
+	struct sc_intake_result stored;
+	struct sc_err why;
+
+	if (sc_feed_writer_finish(r->writer, &stored, &why) < 0) {
+		*err = why;
+		rc = why.code;
+	}
+	r->writer = NULL;
+	r->result->refused += stored.set_aside;
+	r->result->replayed += stored.skipped;
+	return rc;
+}
+
+static int recover_file(struct recovery *r, const char *path, struct sc_err *err)
+{
+	FILE *file = fopen(path, "re");
+	char *line = NULL;
+	size_t cap = 0;
+	ssize_t len;
+	int rc = 0;
+
+	if (!file) {
+		sc_err_sys(err, errno == ENOENT ? SC_E_NOLOG : SC_E_IO, errno, "cannot open");
+		return sc_err_on(err, "file", path);
+	}
+	for (uint64_t number = 1; rc == 0 && (len = getline(&line, &cap, file)) > 0; number++) {
+		struct sc_span text = sc_json_trim(sc_span(line, (size_t)len));
+
+		rc = text.len ? take_line(r, text, number, err) : 0;
+	}
+	if (rc == 0 && ferror(file))
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot read");
+	if (rc < 0 && !err->object[0])
+		sc_err_on(err, "file", path);
+	if (rc == 0)
+		rc = write_out(r, err);
+	free(line);
+	fclose(file);
+	return r->writer ? finish_writer(r, rc, err) : rc;
+}
+
+/* Once it has its new name, a running capture starts another file. 1: there was one. */
+static int move_aside(const char *path, const char *aside, struct sc_err *err)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 1;
+
+	if (fd < 0 && errno == ENOENT)
+		return 0;
+	if (fd < 0 || flock(fd, LOCK_EX) < 0 ||
+	    renameat2(AT_FDCWD, path, AT_FDCWD, aside, RENAME_NOREPLACE) < 0) {
+		rc = sc_err_sys(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, errno,
+				"cannot rename");
+		sc_err_on(err, "file", path);
+	}
+	sc_close(&fd);
+	return rc;
+}
+
+/* Each record is then in the log or in the new side file, so the old one can go. */
+static int consume(struct recovery *r, const char *path, struct sc_err *err)
+{
+	int rc = recover_file(r, path, err);
+
+	if (rc == 0 && sc_sys_unlink(path) < 0 && errno != ENOENT) {
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot remove");
+		sc_err_on(err, "file", path);
+	}
+	return rc;
+}
+
+/* The rest of an interrupted run comes first. */
+static int recover_own(struct recovery *r, const char *path, struct sc_err *err)
+{
+	char aside[PATH_MAX + sizeof(SC_RECOVERING_FILE)];
+	int rc;
+
+	snprintf(aside, sizeof(aside), "%s/" SC_RECOVERING_FILE, r->o->store.path);
+	rc = access(aside, F_OK) == 0 ? consume(r, aside, err) : 0;
+	if (rc == 0)
+		rc = move_aside(path, aside, err);
+	return rc == 1 ? consume(r, aside, err) : rc;
+}
+
+static bool is_own_file(const char *log, const char *path)
+{
+	char parent[PATH_MAX];
+	struct stat a, b;
+
+	return log && !strcmp(basename(path), SC_REFUSED_FILE) &&
+	       sc_path_parent(path, parent) == 0 && stat(parent, &a) == 0 && stat(log, &b) == 0 &&
+	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+bool sc_capture_is_side_file(const char *operand)
+{
+	struct stat st;
+
+	if (strstr(operand, "://") || sc_span_starts(sc_span_str(operand), SC_SPAN("ws+unix:")))
+		return false;
+	return !strcmp(basename(operand), SC_REFUSED_FILE) ||
+	       (stat(operand, &st) == 0 && S_ISREG(st.st_mode));
+}
+
+int sc_capture_recover(const struct sc_capture_options *o, const char *path,
+		       struct sc_capture_result *ret_result, struct sc_err *err)
+{
+	struct recovery r = { .o = o, .result = ret_result };
+	struct sc_mapper_options rows = o->rows;
+	int rc;
+
+	r.cursor = r.message = r.rows = r.out = (struct sc_bytes){ .max = SIZE_MAX / 4 };
+	rows.skipped = on_skipped;
+	rows.cursor = &r.cursor;
+	rows.arg = &r;
+	rc = sc_mapper_new(&rows, &r.mapper, err);
+	if (rc == 0 && o->codec != SC_CODEC_NONE)
+		rc = sc_decoder_new(o->codec, o->dictionary, o->connection.message_max, &r.decoder,
+				    err);
+	if (rc == 0)
+		rc = is_own_file(o->store.path, path) ? recover_own(&r, path, err)
+						      : recover_file(&r, path, err);
+	sc_decoder_free(r.decoder);
+	sc_mapper_free(r.mapper);
+	sc_bytes_done(&r.message);
+	sc_bytes_done(&r.rows);
+	sc_bytes_done(&r.out);
+	return rc;
+}
