@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "cli/program.h"
 #include "cli/say.h"
 #include "msg/server/daemon.h"
@@ -211,7 +212,7 @@ static int choose_state(const struct opts *o, struct sc_daemon_options *d, char 
 		return 0;
 	d->state_asked = o->state != NULL;
 	if (o->state)
-		d->state = o->state;
+		d->state = sc_path_follow(o->state, path);
 	else if (default_state(&d->service.server, path))
 		d->state = path;
 	if (!d->state && port_of(&d->service.server)) {

@@ -80,7 +80,7 @@ static bool is_archive(const char *place)
 	return sc_store_is_url(place) || sc_archive_is_directory(place);
 }
 
-static int open_history(const struct opts *o, const char *operand,
+static int open_history(const struct opts *o, const char *operand, bool is_first,
 			const struct sc_store_settings *settings, struct sc_source *source,
 			struct sc_err *err)
 {
@@ -99,7 +99,10 @@ static int open_history(const struct opts *o, const char *operand,
 		return rc;
 	rc = sc_history_open(place, archive, settings, &source->history, err);
 	/* Creating a log would not help; other hints, such as finishing a restore, do. */
-	if (rc == SC_E_NOLOG && sc_err_has_cause(err, SC_CAUSE_NO_LOG))
+	if (rc == SC_E_NOLOG && o->consumer.exec.command && !is_first)
+		sc_err_next(err,
+			    "if that is a part of the --exec command, quote the whole command");
+	else if (rc == SC_E_NOLOG && sc_err_has_cause(err, SC_CAUSE_NO_LOG))
 		sc_err_next(err, "specify a log's directory, or its archive as DIR/NAME or "
 				 "s3://BUCKET/PREFIX/NAME");
 	return rc;
@@ -131,6 +134,8 @@ static const char *printing_option(const struct opts *o)
 	       : o->rows.speed > 0        ? "speed"
 	       : o->consumer.cursor       ? "cursor"
 	       : o->consumer.exec.command ? "exec"
+	       : o->consumer.name         ? "name"
+	       : o->consumer.ack_given    ? "ack-fd"
 					  : NULL;
 }
 
@@ -142,6 +147,8 @@ static const char *single_option(const struct opts *o)
 	       : o->rows.last           ? "last"
 	       : o->consumer.cursor     ? "cursor"
 	       : o->consumer.start      ? "start"
+	       : o->consumer.name       ? "name"
+	       : o->consumer.ack_given  ? "ack-fd"
 	       : o->archive             ? "archive"
 	       : o->verify              ? "verify"
 					: NULL;
@@ -209,7 +216,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0 && o->time_from)
 		rc = sc_jq_compile(o->time_from, &local.replay.time_from, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = open_history(o, operands[i], &settings, &local.replay.sources[i], err);
+		rc = open_history(o, operands[i], i == 0, &settings, &local.replay.sources[i], err);
 	if (rc == 0)
 		rc = sc_local_position(&local, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)

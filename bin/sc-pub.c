@@ -1,4 +1,5 @@
 /* sc-pub: publish rows to a stream of a server, and print what was acknowledged. */
+#include <limits.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -262,7 +263,7 @@ static int run_ds(const struct opts *o, const struct sc_publication_options *p,
 		.common = p,
 		.create = o->create,
 		.close = o->close,
-		.state = o->state,
+		.state = o->state ? sc_path_follow(o->state, (char[PATH_MAX]){ 0 }) : NULL,
 		.seq = (enum sc_dspub_seq)o->seq,
 	};
 

@@ -21,11 +21,11 @@ struct opts {
 	struct sc_consumer_options consumer;
 	uint64_t offset, after;
 	bool has_offset, has_after, has_rounds, has_upload;
-	const char *cursor_uri, *filter, *name;
+	const char *cursor_uri, *filter;
 	const char *archive, *archive_ca;
 	bool until_end, contiguous, catch_up;
 	int64_t idle_ms, upload_ms, rounds;
-	int ack_fd, events;
+	int events;
 	int live, protocol;
 	const char *at;
 };
@@ -110,16 +110,6 @@ static const struct sc_opt options[] = {
 	  .help = "exit with status 76 at an offset gap instead of warning" },
 	SC_EVENTS_OPTION(offsetof(struct opts, events), "connection and gap events"),
 	SC_CONSUMER_OPTIONS(struct opts, consumer, "latest"),
-	{ .name = "ack-fd",
-	  .kind = SC_OPT_FD,
-	  .arg = "FD",
-	  .into = offsetof(struct opts, ack_fd),
-	  .help = "read the offsets of finished rows from this descriptor, one per line" },
-	{ .name = "name",
-	  .kind = SC_OPT_TEXT,
-	  .arg = "NAME",
-	  .into = offsetof(struct opts, name),
-	  .help = "report progress to sc-serve under this name, which it keeps showing" },
 	{ .name = "cursor-uri",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URI",
@@ -209,10 +199,6 @@ static int check(const struct opts *o, struct sc_err *err)
 	if (o->cursor_uri && !o->consumer.cursor)
 		return sc_opt_clash(err, "cannot use --cursor-uri",
 				    "it is the backup of a local cursor file", "add --cursor FILE");
-	if (o->consumer.exec.command && o->ack_fd >= 0)
-		return sc_opt_clash(err, "cannot use --ack-fd",
-				    "with --exec the command's success finishes a row",
-				    "remove one of them");
 	if (!o->catch_up && (o->archive || o->archive_ca))
 		return sc_opt_clash(err,
 				    o->archive ? "cannot use --archive" : "cannot use --archive-ca",
@@ -226,6 +212,8 @@ static void warn_unused(const struct opts *o, bool durable)
 		sc_say(SC_WARNING, "--upload-every has no effect without --cursor-uri");
 	if (o->has_rounds && !o->catch_up)
 		sc_say(SC_WARNING, "--catch-up-rounds has no effect without --catch-up");
+	if (o->net.tries > 0 && o->consumer.exec.command && !o->consumer.exec.retries)
+		sc_say(SC_NOTICE, "--retry is for connections; --exec-retries retries the command");
 	if (o->live != SC_DS_LONG_POLL && !durable)
 		sc_say(SC_WARNING, "--live has no effect without a Durable Streams server");
 }
@@ -249,13 +237,13 @@ static void fill(const struct opts *o, const struct sc_urls *urls,
 			.rounds = o->catch_up ? (unsigned)o->rounds : 0,
 		},
 		.selection = o->rows,
-		.has_start = o->consumer.start != NULL, .name = o->name,
+		.has_start = o->consumer.start != NULL, .name = o->consumer.name,
 		.archive = o->archive, .store = store,
 		.delivery = {
 			.cursor = o->consumer.cursor, .cursor_uri = o->cursor_uri, .upload_ms = o->upload_ms,
 			.rows = { .where = o->rows.where, .filter = o->filter, .compiled = report_jq,
 				  .payload = o->rows.payload, .times = o->rows.times },
-			.exec = o->consumer.exec, .ack_fd = o->ack_fd,
+			.exec = o->consumer.exec, .ack_fd = sc_consumer_ack_fd(&o->consumer),
 			.fd = STDOUT_FILENO, .idle_ms = o->idle_ms,
 			.latest = o->rows.latest, .speed = o->rows.speed, .count = (uint64_t)o->rows.count,
 		},
@@ -280,7 +268,7 @@ static int check_ds(const struct opts *o, struct sc_err *err)
 		return sc_opt_clash(err,
 				    o->rows.times ? "cannot use --times" : "cannot use --speed",
 				    no_times, next);
-	if (o->name)
+	if (o->consumer.name)
 		return sc_opt_clash(err, "cannot use --name",
 				    "a Durable Streams server accepts no progress reports", next);
 	if (o->rows.last)

@@ -56,7 +56,7 @@ _sc_log() {
 		esac
 		;;
 	read)
-		options='--from --to -S --since -U --until -N --last -n --count -w --where --unique --unique-within --latest -f --follow --contiguous -A --archive -p --payload -t --times -c --cursor --start -e --exec --exec-rows --exec-retries --exec-skip -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--from --to -S --since -U --until -N --last -n --count -w --where --unique --unique-within --latest -f --follow --contiguous -A --archive -p --payload -t --times -c --cursor --start -e --exec --exec-rows --exec-retries --exec-skip --exec-timeout --ack-fd --name -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--from) kind=words words='earliest' ;;
@@ -76,6 +76,9 @@ _sc_log() {
 		--exec-rows) kind=none ;;
 		--exec-retries) kind=none ;;
 		--exec-skip) kind=files ;;
+		--exec-timeout) kind=words words='none' ;;
+		--ack-fd) kind=none ;;
+		--name) kind=none ;;
 		--options-file) kind=files ;;
 		esac
 		;;

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "archive/archive_url.h"
+#include "archive/holdings.h"
 #include "pipe/local.h"
 #include "sc-log.h"
 
@@ -52,6 +53,25 @@ const struct sc_opt tail_options[] = {
 	{ .name = NULL },
 };
 
+/* "earliest" is the log's own first row. */
+static void mention_archive(struct sc_log *log, uint64_t floor)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_ranges only = { .count = 0 };
+
+	if (sc_archive_record_read(log, &record, NULL) == 0 &&
+	    sc_holdings_only_archived(log, &record, floor, &only, NULL) == 0 && only.count)
+		sc_say(SC_NOTICE,
+		       "offsets %llu to %llu are only in the archive, and are omitted; read them "
+		       "too "
+		       "with --archive %s, or with sc-catchup",
+		       (unsigned long long)only.items[0].first,
+		       (unsigned long long)only.items[only.count - 1].next - 1,
+		       SC_WORD(record.url));
+	sc_ranges_done(&only);
+	sc_archive_record_done(&record);
+}
+
 /* A read that starts at the log's first row may have missed trimmed rows that match --since. */
 static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t from,
 		       struct sc_err *err)
@@ -67,6 +87,8 @@ static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t f
 		       "rows before offset %llu were removed and may match --since; use --archive "
 		       "to include archived rows",
 		       (unsigned long long)from);
+	else if (!range->since_given && !o->lines && state.rows_before)
+		mention_archive(log, state.floor);
 	return 0;
 }
 
@@ -120,7 +142,9 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 		rc = sc_store_locate(&o.archive, url, err);
 	if (rc == 0 && sc_store_is_url(path))
 		rc = sc_opt_clash(err, "cannot read", "LOG is a directory, not a URL",
-				  "print an archive with sc-catchup");
+				  sc_span_starts_nocase(sc_span_str(path), "ws")
+					  ? "subscribe to a server with sc-sub"
+					  : "print an archive with sc-catchup");
 	if (rc == 0)
 		rc = sc_local_open(&local, 1, &o.rows, &o.consumer, err);
 	local.replay.contiguous = o.contiguous;

@@ -284,6 +284,16 @@ static void report_totals(const struct printer *p)
 	p->o->info(text);
 }
 
+static int note_schema(void *arg, uint64_t version, uint64_t from, struct sc_span schema)
+{
+	struct sc_unique *unique = arg;
+
+	(void)version;
+	(void)from;
+	unique->ignores_nulls |= schema.len > 0;
+	return 0;
+}
+
 int sc_replay_run(const struct sc_replay *o, struct sc_err *err)
 {
 	struct printer p = {
@@ -302,6 +312,8 @@ int sc_replay_run(const struct sc_replay *o, struct sc_err *err)
 	sc_bytes_init(&p.out, BUFFER_MAX);
 	sc_bytes_init(&p.line, BUFFER_MAX);
 	sc_unique_init(&p.unique, o->unique, o->rows->within_ms * 1000);
+	for (size_t i = 0; o->unique && i < o->count; i++)
+		(void)sc_history_schemas(o->sources[i].history, note_schema, &p.unique, NULL);
 	sc_latest_init(&p.latest, o->latest);
 	for (size_t i = 0; rc == 0 && i < o->count; i++)
 		rc = sc_source_init(&o->sources[i], err);

@@ -8,6 +8,7 @@
 
 #include "cli/opt.h"
 #include "cli/say.h"
+#include "log/report/status.h"
 
 /* Whether two paths name one file, which need not exist yet. */
 static bool same_file(const char *path_a, const char *path_b)
@@ -27,6 +28,21 @@ static bool same_file(const char *path_a, const char *path_b)
 	return true;
 }
 
+static void warn_of_surprises(const struct sc_consumer_options *o)
+{
+	const char *command = o->exec.command;
+
+	if (!command && (o->rows_given || o->exec.timeout_ms > 0))
+		sc_say(SC_WARNING, "--exec-%s has no effect without --exec",
+		       o->rows_given ? "rows" : "timeout");
+	if (command &&
+	    (strstr(command, " {} ") || sc_span_ends(sc_span_str(command), SC_SPAN(" {}"))))
+		sc_say(SC_WARNING, "{} is not replaced in --exec; the row is the command's input");
+	if (o->name && !o->cursor)
+		sc_say(SC_WARNING, "--name does not make the next run resume, and its lag will not "
+				   "count the rows that it skips; add --cursor FILE");
+}
+
 int sc_consumer_check(const struct sc_consumer_options *o, struct sc_err *err)
 {
 	const char *skip = o->exec.skip;
@@ -44,8 +60,14 @@ int sc_consumer_check(const struct sc_consumer_options *o, struct sc_err *err)
 		return sc_opt_clash(err, "cannot use --exec-skip",
 				    "the cursor or the output would overwrite its rows",
 				    "specify a file of its own");
-	if (o->rows_given && !o->exec.command)
-		sc_say(SC_WARNING, "--exec-rows has no effect without --exec");
+	if (o->exec.command && o->ack_given)
+		return sc_opt_clash(err, "cannot use --ack-fd",
+				    "with --exec the command's success finishes a row",
+				    "remove one of them");
+	if (o->name && !sc_consumer_name_valid(sc_span_str(o->name)))
+		return sc_opt_clash(err, "cannot use --name", "the name is invalid",
+				    "use " SC_CONSUMER_NAME_RULE);
+	warn_of_surprises(o);
 	return 0;
 }
 

@@ -12,9 +12,10 @@
 #include "pipe/exec.h"
 
 struct sc_consumer_options {
-	const char *cursor, *start; /* may be NULL */
+	const char *cursor, *start, *name; /* may be NULL */
+	int ack_fd;                        /* counts only with `ack_given` */
 	struct sc_exec_options exec;
-	bool rows_given;
+	bool rows_given, ack_given;
 };
 
 #define SC_CONSUMER_AT(opts, member, field) \
@@ -43,7 +44,20 @@ struct sc_consumer_options {
 	  .help = "retry a row on which --exec fails up to N times, with backoff" }, \
 	{ .name = "exec-skip", .kind = SC_OPT_FILE, .arg = "FILE", \
 	  .into = SC_CONSUMER_AT(opts, member, exec.skip), \
-	  .help = "append a row on which --exec still fails to FILE, and continue" }
+	  .help = "append a row on which --exec still fails to FILE, and continue" }, \
+	{ .name = "exec-timeout", .kind = SC_OPT_DURATION, .arg = "DUR", .standard = "none", \
+	  .special = "none", .min = 1, .into = SC_CONSUMER_AT(opts, member, exec.timeout_ms), \
+	  .help = "kill a run of --exec after this long, and count it as failed" }, \
+	{ .name = "ack-fd", .kind = SC_OPT_FD, .arg = "FD", .into = SC_CONSUMER_AT(opts, member, ack_fd), \
+	  .seen = SC_CONSUMER_AT(opts, member, ack_given), \
+	  .help = "read the offsets of finished rows from this descriptor, one per line" }, \
+	{ .name = "name", .kind = SC_OPT_TEXT, .arg = "NAME", .into = SC_CONSUMER_AT(opts, member, name), \
+	  .help = "report progress and set-aside rows under this name, for monitoring" }
+
+static inline int sc_consumer_ack_fd(const struct sc_consumer_options *options)
+{
+	return options->ack_given ? options->ack_fd : -1;
+}
 
 int sc_consumer_check(const struct sc_consumer_options *options, struct sc_err *err);
 /* Parses --start: 1 for latest, or 0 with an offset, which is 0 for earliest. */

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +15,16 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/owner.h"
 #include "text/textfile.h"
 
 #define FILE_MAX 4096
 #define ID_MAX SC_CURSOR_ID_MAX
+#define PROCESS_SIZE 96
+#define COMMAND_WAIT_MS 5000 /* for the command of a consumer that was stopped */
+#define COMMAND_POLL_MS 10
 
 struct sc_cursor {
 	char *path, *lock_path, *id_path;
@@ -113,6 +118,65 @@ static int named(struct sc_err *err, int code, int errnum, const char *tried, co
 	return sc_err_on(err, "cursor file", path);
 }
 
+/* A line that no other process ever has: the id, the start time and the boot. False if PID has ended. */
+static bool identify(pid_t pid, char text[PROCESS_SIZE])
+{
+	char path[40], stat[1024], boot[SC_UUID_TEXT], state = 'Z';
+	unsigned long long start = 0;
+	struct sc_span fields;
+	ssize_t len;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	len = fd < 0 ? 0 : read(fd, stat, sizeof(stat));
+	sc_close(&fd);
+	fields.data = len > 0 ? memrchr(stat, ')', (size_t)len) : NULL;
+	fields.len = fields.data ? (size_t)(stat + len - fields.data) : 0;
+	for (int field = 2; fields.len && field <= 22; field++) { /* see proc(5) */
+		struct sc_span value = sc_span_split(&fields, ' ');
+		uint64_t number;
+
+		if (field == 3 && value.len)
+			state = value.data[0];
+		if (field == 22 && sc_u64_parse(value, &number))
+			start = number;
+	}
+	sc_boot_id(boot);
+	snprintf(text, PROCESS_SIZE, "%-10d %20llu %s\n", (int)pid, start, boot);
+	return state != 'Z';
+}
+
+/* An inherited lock would also be held by every daemon that the command starts. */
+void sc_cursor_lend(struct sc_cursor *c, pid_t command)
+{
+	char text[PROCESS_SIZE];
+
+	if (identify(command, text))
+		(void)!pwrite(c->lock_fd, text, strlen(text), 0);
+}
+
+static int await_command(const struct sc_cursor *c, struct sc_err *err)
+{
+	char lent[PROCESS_SIZE] = "", now[PROCESS_SIZE];
+	pid_t pid = pread(c->lock_fd, lent, sizeof(lent) - 1, 0) > 0 ? (pid_t)strtol(lent, NULL, 10)
+								     : 0;
+
+	for (int ms = 0; pid > 0 && identify(pid, now) && !strcmp(now, lent);
+	     ms += COMMAND_POLL_MS) {
+		if (ms >= COMMAND_WAIT_MS) {
+			sc_err_set(err, SC_E_BUSY, "cannot use",
+				   "the command of an earlier run is still running, as process %d",
+				   (int)pid);
+			sc_err_on(err, "cursor file", c->path);
+			sc_err_next(err, "try again when it has ended, or stop it");
+			return SC_E_BUSY;
+		}
+		poll(NULL, 0, COMMAND_POLL_MS);
+	}
+	return 0;
+}
+
 /* The lock is a file of its own: the cursor file itself is replaced at each save. */
 static int lock(struct sc_cursor *c, struct sc_err *err)
 {
@@ -126,13 +190,14 @@ static int lock(struct sc_cursor *c, struct sc_err *err)
 		return named(err, errno == EACCES ? SC_E_NOAUTH : SC_E_CANTCREAT, errno,
 			     "cannot open", c->lock_path);
 	if (flock(c->lock_fd, LOCK_EX | LOCK_NB) == 0)
-		return 0;
+		return await_command(c, err);
 	if (errno != EWOULDBLOCK)
 		return named(err, SC_E_IO, errno, "cannot lock", c->lock_path);
 	sc_err_set(err, SC_E_BUSY, "cannot use", "another process is using it");
 	sc_err_on(err, "cursor file", c->path);
-	return sc_err_next(
-		err, "use a separate cursor file for each consumer, or stop the other process");
+	return sc_err_next(err,
+			   "if that is an earlier run of this job, try again when it has ended; "
+			   "another job needs a separate cursor file");
 }
 
 /* It will be replaced by a rename: what is there must be a file, or nothing. */
@@ -165,6 +230,7 @@ static char *with_suffix(const char *path, const char *suffix)
 int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_err *err)
 {
 	struct sc_cursor *c = sc_calloc(1, sizeof(*c));
+	char target[PATH_MAX];
 	int rc;
 
 	if (!c)
@@ -175,6 +241,7 @@ int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_er
 		sc_cursor_close(c);
 		return rc;
 	}
+	path = sc_path_follow(path, target);
 	c->path = with_suffix(path, "");
 	c->lock_path = with_suffix(path, ".lock");
 	c->id_path = with_suffix(path, ".stream-id");

@@ -19,6 +19,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -29,6 +30,8 @@ struct sc_cursor;
  * caller checks the content: sc_cursor_value or sc_cursor_text. 0 is a value: nothing is finished. */
 int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_err *err);
 void sc_cursor_close(struct sc_cursor *cursor); /* saves nothing */
+/* The cursor stays in use until COMMAND has ended, even if this process ends first. */
+void sc_cursor_lend(struct sc_cursor *cursor, pid_t command);
 bool sc_cursor_value(const struct sc_cursor *cursor, uint64_t *ret_offset);
 bool sc_cursor_exists(const struct sc_cursor *cursor);
 /* The error for a file that exists and holds no usable offset: always SC_E_DATA. */

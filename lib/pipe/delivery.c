@@ -212,6 +212,7 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 		rc = sc_cursor_open(o->cursor, &d->cursor, err);
 	if (rc == 0 && d->backup && !sc_cursor_exists(d->cursor))
 		rc = sc_cursor_backup_restore(d->backup, d->cursor, !d->hooks.keep, err);
+	sink.exec.cursor = d->cursor;
 	if (rc == 0)
 		rc = sc_sink_new(d->pipe->loop, &sink, &d->pipe->sink, err);
 	if (rc == 0)

@@ -2,6 +2,7 @@
 #include "pipe/exec.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,11 +15,13 @@
 #include "cli/stop.h"
 #include "cli/watchdog.h"
 #include "net/loop/child.h"
+#include "pipe/cursor.h"
 #include "pipe/events.h"
 
 #define BACKOFF_FIRST_MS 100
 #define BACKOFF_MAX_MS 30000
 #define NAME_SIZE 160
+#define KILL_MS 5000 /* from SIGTERM to SIGKILL, after the time limit */
 
 /* A line that waits for its run. */
 struct item {
@@ -37,6 +40,8 @@ struct sc_exec {
 	size_t count, cap;
 	/* the run */
 	struct sc_child *child; /* NULL = none */
+	struct sc_timer *limit;
+	bool timed_out, warned_unread;
 	size_t run_items, run_bytes;
 	uint64_t run_first, run_last;
 	uint64_t trailing; /* of rows without a line, after the lines that wait */
@@ -63,6 +68,16 @@ static void on_backoff(void *arg)
 	e->ended(e->arg, sc_exec_interrupted() ? &e->failure : NULL);
 }
 
+/* A command with a time limit has a process group of its own. */
+static void on_limit(void *arg)
+{
+	struct sc_exec *e = arg;
+
+	kill(-sc_child_pid(e->child), e->timed_out ? SIGKILL : SIGTERM);
+	e->timed_out = true;
+	sc_timer_start(e->limit, KILL_MS);
+}
+
 int sc_exec_new(struct sc_loop *loop, const struct sc_exec_options *options,
 		struct sc_events *events, void (*ended)(void *arg, const struct sc_err *failure),
 		void *arg, struct sc_exec **ret_exec, struct sc_err *err)
@@ -79,6 +94,8 @@ int sc_exec_new(struct sc_loop *loop, const struct sc_exec_options *options,
 	e->arg = arg;
 	sc_bytes_init(&e->lines, SIZE_MAX / 2);
 	rc = sc_timer_new(loop, on_backoff, e, &e->backoff, err);
+	if (rc == 0)
+		rc = sc_timer_new(loop, on_limit, e, &e->limit, err);
 	if (rc == 0 && options->skip) /* a mistake is reported now, not at the first failure */
 		rc = sc_append_file(options->skip, "skip file", SC_SPAN(""), err);
 	if (rc < 0)
@@ -92,7 +109,10 @@ void sc_exec_free(struct sc_exec *e)
 {
 	if (!e)
 		return;
+	if (e->child && e->o.timeout_ms > 0) /* nobody would enforce the limit any more */
+		kill(-sc_child_pid(e->child), SIGTERM);
 	sc_child_free(e->child);
+	sc_timer_free(e->limit);
 	sc_bytes_done(&e->lines);
 	free(e->items);
 	sc_timer_free(e->backoff);
@@ -117,6 +137,11 @@ uint64_t sc_exec_pending(const struct sc_exec *e)
 uint64_t sc_exec_done(const struct sc_exec *e)
 {
 	return e->done;
+}
+
+uint64_t sc_exec_set_aside(const struct sc_exec *e)
+{
+	return e ? e->set_aside : 0;
 }
 
 int sc_exec_result(const struct sc_exec *e, struct sc_err *err)
@@ -179,10 +204,10 @@ static void name_unfinished(const struct sc_exec *e, struct sc_err *err)
 	if (e->run_last) {
 		sc_err_field_u64(err, "first_offset", e->run_first);
 		sc_err_field_u64(err, "offset", e->run_last);
-		sc_err_next(
-			err,
-			"offsets %llu to %llu are not finished and are retried at the next start",
-			(unsigned long long)e->run_first, (unsigned long long)e->run_last);
+		sc_err_next(err, "offsets %llu to %llu are not finished%s",
+			    (unsigned long long)e->run_first, (unsigned long long)e->run_last,
+			    e->o.cursor ? " and are retried at the next start"
+					: "; with --cursor, the next start would retry them");
 	} else {
 		sc_err_next(err, "%s is not finished", name_run(e, rows));
 	}
@@ -253,10 +278,30 @@ static bool blames_row(int status)
 	return WIFEXITED(status) && code != 126 && code != 127 && (code <= 128 || code > 128 + 64);
 }
 
+static int judge_run(struct sc_exec *e, const struct sc_child_end *end)
+{
+	int rc = sc_child_result(end, "cannot finish", &e->failure);
+
+	sc_timer_stop(e->limit);
+	if (e->timed_out) {
+		kill(-sc_child_pid(e->child), SIGKILL); /* what it has left running */
+		return sc_err_set(&e->failure, SC_E_PARTIAL, "cannot finish",
+				  "it exceeded --exec-timeout");
+	}
+	if (rc == 0 && end->input_left && !e->warned_unread) {
+		e->warned_unread = true;
+		sc_events_loss(
+			e->events, "unread_input", NULL,
+			"the command succeeded without reading all rows of its batch, and they "
+			"count as finished; read to the end of input, or omit --exec-rows");
+	}
+	return rc;
+}
+
 static void on_end(void *arg, const struct sc_child_end *end)
 {
 	struct sc_exec *e = arg;
-	int rc = sc_child_result(end, "cannot finish", &e->failure);
+	int rc = judge_run(e, end);
 	bool recovers = rc == SC_E_PARTIAL && (e->o.retries || e->o.skip) && !sc_exec_interrupted();
 
 	sc_child_free(e->child);
@@ -274,7 +319,7 @@ static void on_end(void *arg, const struct sc_child_end *end)
 		e->ended(e->arg, NULL);
 	} else if (recovers && e->retries < e->o.retries) {
 		retry(e);
-	} else if (recovers && e->o.skip && blames_row(end->status)) {
+	} else if (recovers && e->o.skip && (e->timed_out || blames_row(end->status))) {
 		set_aside(e);
 	} else {
 		if (recovers && e->o.skip)
@@ -304,7 +349,9 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 	char *argv[] = { "sh", "-c", (char *)(uintptr_t)e->o.command, NULL };
 	char first[48] = "SC_FIRST_OFFSET", last[48] = "SC_OFFSET"; /* a run without any has none */
 	const char *env[] = { first, last, NULL };
-	struct sc_child_options options = { .argv = argv, .env = env };
+	struct sc_child_options options = { .argv = argv,
+					    .env = env,
+					    .detached = e->o.timeout_ms > 0 };
 	int rc;
 
 	if (e->child || e->count == 0 || sc_timer_runs(e->backoff))
@@ -316,8 +363,16 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 		snprintf(last, sizeof(last), "SC_OFFSET=%llu", (unsigned long long)e->run_last);
 	}
 	options.input = sc_span(e->lines.data, e->run_bytes);
+	options.watches_input = e->run_items > 1;
 	rc = sc_child_start(e->loop, &options, on_end, e, &e->child, err);
-	if (rc < 0)
+	if (rc < 0) {
 		sc_err_on(err, "command", e->o.command);
-	return rc;
+		return rc;
+	}
+	e->timed_out = false;
+	if (e->o.timeout_ms > 0)
+		sc_timer_start(e->limit, e->o.timeout_ms);
+	if (e->o.cursor)
+		sc_cursor_lend(e->o.cursor, sc_child_pid(e->child));
+	return 0;
 }

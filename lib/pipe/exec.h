@@ -26,6 +26,7 @@
 #define SC_EXEC_BUFFER (1u << 20) /* lines held while a run is busy */
 #define SC_EXEC_ROWS_MAX 100000
 
+struct sc_cursor;
 struct sc_events;
 struct sc_exec;
 
@@ -35,6 +36,8 @@ struct sc_exec_options {
 	int64_t rows;     /* the most for one run; 0 = 1 */
 	int64_t retries;  /* for each row */
 	const char *skip; /* the file for rows that are set aside, or NULL */
+	int64_t timeout_ms; /* of one run; 0 or less: none */
+	struct sc_cursor *cursor; /* that records the progress, or NULL */
 };
 
 /* ENDED is called with a final failure, or with NULL when sc_exec_flush can start the next run.
@@ -50,6 +53,7 @@ bool sc_exec_full(const struct sc_exec *exec);
 bool sc_exec_idle(const struct sc_exec *exec);
 uint64_t sc_exec_pending(const struct sc_exec *exec); /* rows that no run has finished */
 uint64_t sc_exec_done(const struct sc_exec *exec);
+uint64_t sc_exec_set_aside(const struct sc_exec *exec); /* rows; EXEC may be NULL */
 /* SC_E_PARTIAL if rows were set aside. */
 int sc_exec_result(const struct sc_exec *exec, struct sc_err *err);
 /* The signal that is stopping this program, or 0. Ctrl-C reaches the command as well, whose end may

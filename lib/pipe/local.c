@@ -1,8 +1,10 @@
 /* pipe/local.c: see pipe/local.h. */
 #include "pipe/local.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -11,7 +13,8 @@
 #include "cli/stop.h"
 
 #define STOP_GRACE_MS 1700 /* less than the two seconds that are promised */
-#define TURN_US 50000      /* the longest that reading keeps the loop from running */
+#define REPORT_MS 1000
+#define TURN_US 50000 /* the longest that reading keeps the loop from running */
 
 static struct sc_cursor *cursor_of(struct sc_local *l)
 {
@@ -92,7 +95,7 @@ static int open_delivery(struct sc_local *l, struct sc_err *err)
 	const struct sc_delivery_options o = { .cursor = l->options->cursor,
 					       .exec = l->options->exec,
 					       .fd = STDOUT_FILENO,
-					       .ack_fd = -1,
+					       .ack_fd = sc_consumer_ack_fd(l->options),
 					       .idle_ms = -1 };
 	int rc = sc_pipe_open(&l->pipe, &events, wake, err);
 
@@ -146,6 +149,7 @@ int sc_local_open(struct sc_local *l, size_t sources, struct sc_selection *rows,
 		  const struct sc_consumer_options *o, struct sc_err *err)
 {
 	const struct sc_range *range = &rows->range;
+	const bool is_consumer = o->cursor || o->exec.command || o->name || o->ack_given;
 	int rc = sc_consumer_check(o, err);
 
 	l->rows = rows;
@@ -177,7 +181,7 @@ int sc_local_open(struct sc_local *l, size_t sources, struct sc_selection *rows,
 		rc = sc_jq_compile(rows->latest, &l->replay.latest, err);
 	if (rc == 0)
 		rc = l->replay.stop_fd = sc_stop_begin(STOP_GRACE_MS, 0, err);
-	return rc < 0 ? rc : o->cursor || o->exec.command ? open_delivery(l, err) : 0;
+	return rc < 0 ? rc : is_consumer ? open_delivery(l, err) : 0;
 }
 
 int sc_local_position(struct sc_local *l, struct sc_err *err)
@@ -203,22 +207,80 @@ int sc_local_position(struct sc_local *l, struct sc_err *err)
 	return rc;
 }
 
+static const char *log_path(const struct sc_local *l)
+{
+	return sc_log_path(sc_history_log(l->replay.sources->history));
+}
+
+static int report(struct sc_local *l, struct sc_err *err)
+{
+	const uint64_t finished = MAX(sc_delivery_finished(l->delivery), l->report.finished);
+	const uint64_t set_aside = sc_exec_set_aside(sc_sink_exec(l->pipe.sink));
+	const bool newly_set_aside = set_aside > l->report.set_aside;
+
+	if (l->report.updated_us && finished == l->report.finished && !newly_set_aside)
+		return 0;
+	l->report.finished = finished;
+	l->report.set_aside = set_aside;
+	return sc_status_write_consumer(log_path(l), l->options->name, &l->report, newly_set_aside,
+					err);
+}
+
+/* A failure ends no job. It shows as growing lag. */
+static void on_report(void *arg)
+{
+	struct sc_local *l = arg;
+
+	(void)report(l, NULL);
+	sc_timer_start(l->report_timer, REPORT_MS);
+}
+
+static int start_reports(struct sc_local *l, struct sc_err *err)
+{
+	char name[SC_STATUS_NAME_SIZE];
+	int rc;
+
+	if (!sc_history_log(l->replay.sources->history))
+		return sc_opt_clash(err, "cannot use --name", "an archive accepts no reports",
+				    "read its log, or omit the option");
+	l->hold_fd = -1;
+	l->report.finished = l->replay.sources->from - 1;
+	rc = report(l, err);
+	if (rc == SC_E_NOAUTH || (rc < 0 && err->errnum == EROFS)) {
+		sc_err_next(
+			err,
+			"--name needs write access to the log; run as its owner, or use sc-sub");
+		return rc;
+	}
+	l->hold_fd = sc_status_hold(log_path(l), sc_status_of_consumer(l->options->name, name));
+	rc = sc_timer_new(l->pipe.loop, on_report, l, &l->report_timer, err);
+	if (rc == 0)
+		sc_timer_start(l->report_timer, REPORT_MS);
+	return rc;
+}
+
 int sc_local_run(struct sc_local *l, struct sc_err *err)
 {
 	const struct sc_replay_consumer consumer = { .put = put, .wait = turn, .arg = l };
 	struct sc_replay o = l->replay;
+	int rc;
 
 	if (!l->delivery)
 		return sc_replay_run(&o, err);
 	if (cursor_of(l) && l->save_start &&
 	    sc_cursor_create(cursor_of(l), o.sources->from - 1, err) < 0)
 		return err->code;
+	if (l->options->name && start_reports(l, err) < 0)
+		return err->code;
 	o.consumer = &consumer;
 	if (sc_replay_run(&o, &l->outcome) == 0)
 		sc_err_clear(&l->outcome);
 	l->over = true;
 	sc_timer_start(l->timer, 0);
-	return sc_delivery_run(l->delivery, err);
+	rc = sc_delivery_run(l->delivery, err);
+	if (l->options->name)
+		(void)report(l, NULL);
+	return rc;
 }
 
 int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
@@ -233,6 +295,8 @@ int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 			    "read offsets %" PRIu64 " to %" PRIu64 " from an archive, or skip them "
 			    "by writing %" PRIu64 " to cursor file '%s'",
 			    saved + 1, first - 1, first - 1, l->options->cursor);
+	if (l->report.updated_us)
+		sc_close(&l->hold_fd);
 	sc_pipe_done(&l->pipe);
 	sc_delivery_free(l->delivery);
 	sc_jq_free(l->replay.time_from);

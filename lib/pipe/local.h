@@ -12,6 +12,7 @@
 #define SC_PIPE_LOCAL_H
 
 #include "history/source.h"
+#include "log/report/status.h"
 #include "pipe/consumer.h"
 #include "pipe/delivery.h"
 
@@ -22,7 +23,9 @@ struct sc_local {
 	struct sc_selection *rows;
 	const struct sc_consumer_options *options;
 	struct sc_delivery *delivery;
-	struct sc_timer *timer;
+	struct sc_timer *timer, *report_timer;
+	struct sc_status report; /* with --name */
+	int hold_fd;             /* valid once that was written */
 	struct sc_watch *stop_watch;
 	int64_t turned_us;     /* when the loop last ran */
 	bool save_start, over; /* over: the replay has ended, with `outcome` */

@@ -13,6 +13,7 @@ static bool has_report(struct sc_reporter *r)
 
 	if (!next)
 		return false;
+	r->report.set_aside = r->pipe->sink ? sc_exec_set_aside(sc_sink_exec(r->pipe->sink)) : 0;
 	r->due |= r->report.finished != next - 1;
 	r->report.finished = next - 1;
 	return true;
@@ -107,10 +108,6 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe,
 	*r = (struct sc_reporter){ .pipe = pipe,
 				   .connection = connection,
 				   .unfinished = unfinished };
-	if (name && !sc_consumer_name_valid(sc_span_str(name))) {
-		sc_err_set(err, SC_E_USAGE, "cannot use --name", "the name is invalid");
-		return sc_err_next(err, "use " SC_CONSUMER_NAME_RULE);
-	}
 	sc_span_copy(r->report.name, sizeof(r->report.name), sc_span_str(name ? name : ""));
 	return sc_timer_new(pipe->loop, on_timer, r, &r->timer, err);
 }

@@ -234,6 +234,32 @@ static int check_cursor(struct subscription *s, const struct sc_greeting *g, str
 	return rc;
 }
 
+/* The default start, and "earliest" without --catch-up, omit rows. */
+static void explain_start(struct subscription *s, const struct sc_greeting *g)
+{
+	const struct sc_session_options *o = &s->o->session;
+	const struct sc_selection *rows = &s->o->selection;
+	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	bool is_earliest = o->has_offset ? !o->offset : o->has_fallback && !o->fallback;
+	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
+
+	if (s->served || !g->durable || !s->o->events.say || rows->last ||
+	    rows->range.since_given || (cursor && sc_cursor_exists(cursor) && !o->has_offset))
+		return;
+	if (!has_start && cursor && o->until_end && g->end_offset > 1)
+		s->o->events.say(
+			SC_NOTICE, NULL,
+			"a new cursor starts after the existing rows; to read them, remove "
+			"it and add --start earliest");
+	if (is_earliest && !o->rounds && g->has_replay && g->replay_first > 1 &&
+	    g->sc_archive.len && !g->sc_last)
+		s->o->events.say(
+			SC_NOTICE, NULL,
+			"the server's rows begin at offset %llu; to read earlier ones from "
+			"the archive, add --catch-up",
+			(unsigned long long)g->replay_first);
+}
+
 static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err *err)
 {
 	struct subscription *s = arg;
@@ -243,6 +269,7 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 		rc = check_cursor(s, g, err);
 	if (rc < 0)
 		return rc;
+	explain_start(s, g);
 	sc_reporter_greeted(&s->reporter, g);
 	sc_delivery_set_end(s->delivery, g->has_end ? g->end_offset : 0, g->sc_now_us);
 	return 0;

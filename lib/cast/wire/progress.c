@@ -2,16 +2,7 @@
 #include "cast/wire/progress.h"
 
 #include "base/jsonw.h"
-#include "base/utf8.h"
 #include "json/scan.h"
-
-bool sc_consumer_name_valid(struct sc_span name)
-{
-	for (size_t i = 0; i < name.len; i++)
-		if ((unsigned char)name.data[i] < ' ' || name.data[i] == 0x7f)
-			return false;
-	return name.len && name.len <= SC_CONSUMER_NAME_MAX && sc_utf8_valid(name);
-}
 
 int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *out)
 {
@@ -22,6 +13,8 @@ int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *
 	sc_jsonw_u64(&w, "finished", report->finished);
 	if (report->name[0])
 		sc_jsonw_str(&w, "name", report->name);
+	if (report->set_aside)
+		sc_jsonw_u64(&w, "set_aside", report->set_aside);
 	return sc_jsonw_finish(&w);
 }
 
@@ -38,6 +31,7 @@ bool sc_progress_parse(struct sc_span text, struct sc_progress_report *ret_repor
 	    !(sc_json_get_text(&value, "name", r.name, sizeof(r.name)) &&
 	      sc_consumer_name_valid(sc_span_str(r.name))))
 		return false;
+	sc_json_get_u64(&value, "set_aside", &r.set_aside);
 	*ret_report = r;
 	return true;
 }

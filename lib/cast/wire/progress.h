@@ -7,21 +7,19 @@
 #ifndef SC_CAST_WIRE_PROGRESS_H
 #define SC_CAST_WIRE_PROGRESS_H
 
-#include "base/bytes.h"
+#include "log/report/status.h"
 
 #define SC_PROGRESS_HEADER "Sc-Progress" /* in a 101 response: the server accepts reports */
 #define SC_PROGRESS_KEY "sc_progress"    /* in a query: the connection is only for reports */
 #define SC_PROGRESS_MS 1000              /* between two reports */
-#define SC_CONSUMER_NAME_MAX 64
-#define SC_CONSUMER_NAME_RULE "1 to 64 bytes of UTF-8 without control characters"
 
 struct sc_progress_report {
 	char name[SC_CONSUMER_NAME_MAX + 1]; /* empty: unnamed */
 	char stream_id[128];
 	uint64_t finished; /* every row up to this offset */
+	uint64_t set_aside; /* rows, in this run */
 };
 
-bool sc_consumer_name_valid(struct sc_span name);
 int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *out);
 bool sc_progress_parse(struct sc_span text, struct sc_progress_report *ret_report);
 

@@ -34,6 +34,7 @@ struct sc_child {
 	void *arg;
 	pid_t pid;
 	int pid_fd, in_fd;
+	int unread_fd; /* the other end of in_fd, or -1 */
 	struct sc_watch *end_watch, *in_watch;
 	struct sc_bytes input;
 	size_t written;
@@ -63,6 +64,7 @@ void sc_child_free(struct sc_child *c)
 	close_gather(&c->errors);
 	sc_watch_free(c->end_watch);
 	sc_close(&c->pid_fd);
+	sc_close(&c->unread_fd);
 	sc_bytes_done(&c->input);
 	sc_bytes_done(&c->output.bytes);
 	sc_bytes_done(&c->errors.bytes);
@@ -152,6 +154,7 @@ static void on_end(void *arg, int events)
 {
 	struct sc_child *c = arg;
 	struct sc_child_end end = { 0 };
+	int unread = 0;
 	pid_t got;
 
 	(void)events;
@@ -160,6 +163,8 @@ static void on_end(void *arg, int events)
 		return;
 	if (got < 0)
 		end.errnum = errno;
+	if (c->unread_fd >= 0 && ioctl(c->unread_fd, FIONREAD, &unread) == 0)
+		end.input_left = unread > 0 || c->written < c->input.len;
 	read_rest(&c->output);
 	read_rest(&c->errors);
 	close_input(c);
@@ -289,7 +294,10 @@ static int start(struct sc_child *c, const struct sc_child_options *o)
 		rc = make_pipe(&c->errors.fd, &ends.err, true);
 	if (rc == 0)
 		rc = sc_child_spawn(o, &ends, &c->pid);
-	sc_close(&ends.in);
+	if (o->watches_input)
+		c->unread_fd = ends.in;
+	else
+		sc_close(&ends.in);
 	sc_close(&ends.out);
 	sc_close(&ends.err);
 	return rc ? rc : open_pid(c);
@@ -329,7 +337,7 @@ int sc_child_start(struct sc_loop *loop, const struct sc_child_options *options,
 	c->loop = loop;
 	c->ended = ended;
 	c->arg = arg;
-	c->pid_fd = c->in_fd = -1;
+	c->pid_fd = c->in_fd = c->unread_fd = -1;
 	gather_init(&c->output, options->output_max);
 	gather_init(&c->errors, options->errors_max);
 	sc_bytes_init(&c->input, SIZE_MAX / 2);

@@ -28,6 +28,7 @@ struct sc_child_options {
 	const char *const *env;  /* "NAME=VALUE" over what we have, "NAME" takes it away; NULL-terminated, or NULL */
 	bool detached;           /* in its own session, with no signal ignored */
 	struct sc_span input;
+	bool watches_input;      /* find out whether it reads all of that */
 	size_t output_max;       /* gather its standard output up to this; 0: it is ours */
 	size_t errors_max;       /* the same of its standard error */
 };
@@ -36,6 +37,7 @@ struct sc_child_end {
 	int status;                    /* as of waitpid(2) */
 	int errnum;                    /* not 0: how it ended cannot be learned (SIGCHLD is ignored) */
 	struct sc_span output, errors; /* what was gathered */
+	bool input_left;               /* with watches_input */
 	bool output_cut, errors_cut;   /* there was more */
 };
 
