@@ -235,6 +235,9 @@ static int check_maintenance(const struct opts *o, struct sc_err *err)
 			   : o->seal_options       ? "seal-options"
 						   : NULL;
 
+	if (!name && o->archive && !o->maintain && !o->replay_archive && !o->stores.count)
+		sc_say(SC_NOTICE, "--archive is only advertised; add --maintain or run sc-seal to "
+				  "write to it");
 	if (!name || o->maintain)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot start", "--%s needs --maintain", name);

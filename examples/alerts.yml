@@ -1,8 +1,9 @@
 # Prometheus alert rules for sc. Add this file to rule_files, and adjust the limits to your feeds.
 #
-# Scraping /metrics of `sc-serve --maintain` covers feeds, consumers, archives, disks and clocks. The
-# rules on sc_capture_* and sc_seal_* are optional: point --metrics-file of those programs into the
-# directory of node_exporter's textfile collector, and also alert on `up == 0` for that job.
+# Scraping /metrics of `sc-serve --maintain` covers feeds, captures, consumers, archives, disks and
+# clocks: each problem that fails `sc-log check` is a sample of sc_stream_problem, and has a rule. The
+# rules on sc_capture_* and sc_seal_* are for hosts without a server: point --metrics-file of those
+# programs into the directory of node_exporter's textfile collector, and alert on `up == 0` for that job.
 groups:
   - name: sc
     rules:
@@ -23,7 +24,7 @@ groups:
           description: The status page and /stats give its name and the reason.
 
       - alert: ScDiskFull
-        expr: sc_stream_disk_free_bytes < sc_stream_disk_size_bytes / 20 and sc_stream_disk_free_bytes < 2 ^ 30
+        expr: sc_stream_disk_free_bytes and ignoring (kind) sc_stream_problem{kind="disk"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -39,18 +40,37 @@ groups:
           description: Check that sc-capture is running and connected, and that its output is being read.
 
       - alert: ScRowsRefused
-        expr: increase(sc_capture_refused_rows_total[5m]) > 0
+        expr: >-
+          sc_stream_problem{kind="refused"}
+          or increase(sc_capture_refused_rows_total[5m]) > 0 or increase(sc_capture_skipped_messages_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The log of capture {{ $labels.name }} refuses rows"
-          description: See refused.jsonl in the log's directory, then migrate the schema or add --evolve.
+          summary: "Capture {{ or $labels.stream $labels.name }} has set rows or messages aside"
+          description: Correct the reasons in the log's refused.jsonl, then give that file to sc-capture in place of the URL.
+
+      - alert: ScCaptureFailing
+        expr: sc_stream_problem{kind="capture"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The capture of {{ $labels.stream }} is not running, cannot connect or keeps restarting"
+          description: The status page and sc-log check give the reason.
+
+      - alert: ScRowsSetAside
+        expr: sc_stream_problem{kind="set-aside"}
+        labels: {severity: warning}
+        annotations:
+          summary: "A consumer of {{ $labels.stream }} has set rows aside"
+          description: The status page names it. Correct its command, and pass it the lines of its --exec-skip file.
 
       - alert: ScFeedGap
-        expr: increase(sc_capture_feed_gaps_total[5m]) + increase(sc_capture_resets_total[5m]) > 0
+        expr: >-
+          sc_stream_problem{kind="gap"}
+          or increase(sc_capture_feed_gaps_total[5m]) + increase(sc_capture_resets_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Capture {{ $labels.name }} has missed messages"
-          description: Its events give the sequence numbers, or the reason why the cursor was reset.
+          summary: "Capture {{ or $labels.stream $labels.name }} has missed messages"
+          description: sc-log info lists the outages. Without --log, see the capture's events.
 
       - alert: ScStreamSilent
         expr: sc_stream_last_row_age_seconds > 60
@@ -116,7 +136,7 @@ groups:
             Start it again. If it is a cron job, end its name in "hourly" or "daily". To retire the name, run
             curl -X DELETE SERVER/{{ $labels.stream }}/consumers/{{ $labels.consumer }}
 
-      # A server forgets its consumers when it restarts. A removed stream needs none.
+      # A server that cannot write to the log forgets its consumers when it restarts. A removed stream needs none.
       - alert: ScConsumerMissing
         expr: >-
           max without (instance) (last_over_time(sc_consumer_retired[7d])) == 0
@@ -130,7 +150,7 @@ groups:
           description: *restart-or-retire
 
       - alert: ScMaintenanceFailing
-        expr: sc_stream_maintenance_failing == 1
+        expr: sc_stream_maintenance_failing == 1 or ignoring (kind) sc_stream_problem{kind="maintenance"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -157,7 +177,7 @@ groups:
           description: Check that sc-seal --archive runs, and read its error output.
 
       - alert: ScArchiveFailing
-        expr: sc_stream_archive_failing == 1
+        expr: sc_stream_archive_failing == 1 or ignoring (kind) sc_stream_problem{kind=~"archive|lost"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -204,7 +224,7 @@ groups:
           description: Check its service or cron job. Delete its metrics file if it was stopped permanently.
 
       - alert: ScReplicaLagging
-        expr: sc_replica_lag_seconds > 60
+        expr: sc_replica_lag_seconds > 60 or ignoring (kind) sc_stream_problem{kind="max-lag"}
         for: 1m
         labels: {severity: warning}
         annotations:

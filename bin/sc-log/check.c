@@ -1,19 +1,9 @@
 /* sc-log check: one line and an exit status, in the form of a Nagios plugin. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/param.h>
-#include <sys/statvfs.h>
 
-#include "base/clock.h"
-#include "archive/holdings.h"
-#include "log/reader.h"
-#include "log/replica/status.h"
-#include "log/seal/damage.h"
-#include "log/seal/jump.h"
-#include "log/times.h"
+#include "health/health.h"
 #include "sc-log.h"
-
-#define FULL_BYTES (256 << 10) /* some file systems refuse writes before their last block */
 
 enum { CHECK_OK = 0, CHECK_CRITICAL = 2, CHECK_UNKNOWN = 3 };
 
@@ -43,154 +33,63 @@ const struct sc_opt check_options[] = {
 	{ .name = NULL },
 };
 
-struct health {
-	struct sc_log_state state;
-	struct sc_archive_status archive;
-	struct sc_err audit; /* code 0: no fault found */
-	int64_t age_ms, unarchived_ms;
-	bool retired, silent, stale, full;
-	bool ahead; /* of the clock, or the clock has jumped, as CLOCK explains */
-	struct sc_err clock;
-	struct sc_err damage; /* code 0: none is known */
-	bool lags;            /* it is a replica that is not in sync */
-};
-
-static int64_t ms_since(int64_t us)
-{
-	int64_t now_us = sc_wall_us();
-
-	return now_us > us ? (now_us - us) / 1000 : 0;
-}
-
-/* What the archive is like now overrides what sc-seal last found. */
-static void audit(struct sc_log *log, struct health *h)
-{
-	int rc = sc_holdings_audit(log, &h->audit);
-
-	if (rc >= 0)
-		sc_err_clear(&h->audit);
-	/* Only a leader's sc-seal can tell another log's rows from those that its replica has yet to get. */
-	if (rc == 1 && h->archive.problem != SC_CAUSE_LOST &&
-	    h->archive.problem != SC_CAUSE_OUTDATED_LIMITS &&
-	    !(sc_log_store(log) && h->archive.problem == SC_CAUSE_AHEAD))
-		h->archive.problem = SC_CAUSE_NONE;
-	if (rc < 0)
-		h->archive.problem = h->audit.cause ? h->audit.cause : SC_CAUSE_ARCHIVE_OTHER;
-}
-
-static int measure(const struct check_opts *o, const char *path, struct health *h,
+static int measure(const struct check_opts *o, const char *path, struct sc_health *h,
 		   struct sc_err *err)
 {
+	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms,
+						  .look = true };
 	struct sc_log *log = NULL;
-	struct statvfs disk;
-	int64_t idle_us = 0;
 	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
 
 	if (rc == 0)
-		rc = sc_log_state(log, &h->state, err);
-	if (rc == 0)
-		rc = sc_log_idle_since(log, &idle_us, err);
-	if (rc == 0)
-		rc = sc_archive_status(log, &h->archive, err);
-	h->ahead = rc == 0 &&
-		   (sc_log_ahead_us(log, &h->clock) || sc_jump_withholds(log, &h->clock));
-	if (rc == 0 && sc_settings_audit(log, &h->damage) == 0) {
-		sc_err_clear(&h->damage);
-		rc = MIN(sc_damage_check(log, true, &h->damage, err), 0);
-	}
-	if (rc == 0)
-		audit(log, h);
-	if (rc == 0)
-		h->retired = sc_log_retirement(log).end_offset != 0;
-	if (rc == 0 && sc_log_store(log)) {
-		struct sc_replica_status status = sc_replica_status_read(log);
-
-		h->lags = sc_replica_is_stale(&status);
-	}
+		rc = sc_health_read(log, &limits, h, err);
 	sc_log_close(log);
-	if (rc < 0)
-		return rc;
-	if (!h->archive.has_archive) {
-		h->archive.unarchived_rows = h->state.rows;
-		h->archive.unarchived_us = h->state.first_us;
-	}
-	h->full = !h->retired && statvfs(path, &disk) == 0 && disk.f_blocks &&
-		  !(disk.f_flag & ST_RDONLY) &&
-		  (uint64_t)disk.f_bavail * disk.f_frsize < FULL_BYTES;
-	h->age_ms = ms_since(idle_us);
-	h->unarchived_ms = h->archive.unarchived_rows ? ms_since(h->archive.unarchived_us) : 0;
-	h->silent = o->max_age_ms >= 0 && !h->retired && h->age_ms > o->max_age_ms;
-	h->stale = o->max_unarchived_ms >= 0 && h->unarchived_ms > o->max_unarchived_ms;
-	return 0;
+	return rc;
 }
 
-void put_duration(struct sc_bytes *out, const char *before, int64_t ms, const char *after)
+static void describe_archive(const struct check_opts *o, const struct sc_health *h,
+			     struct sc_bytes *out)
 {
-	const struct sc_opt_unit *unit = sc_opt_time_units;
-
-	ms = MAX(ms, 0);
-	while (unit->size > 1 && ms < unit->size)
-		unit++;
-	sc_bytes_putf(out, "%s%" PRId64 "%s", before, ms / unit->size, unit->name);
-	ms %= unit->size;
-	if (unit->size > 1000 && ms >= unit[1].size)
-		sc_bytes_putf(out, "%" PRId64 "%s", ms / unit[1].size, unit[1].name);
-	sc_bytes_puts(out, after);
-}
-
-static void describe_problem(const struct health *h, struct sc_bytes *out)
-{
-	if (h->audit.code && h->archive.problem != SC_CAUSE_LOST)
-		sc_bytes_putf(out, "; %s: %s; %s", h->audit.object, h->audit.reason,
-			      sc_err_advice(&h->audit));
-	else
-		sc_bytes_putf(out, "; %s, see the errors of sc-seal",
-			      sc_archive_problem(&h->archive));
-}
-
-static void describe(const struct check_opts *o, const char *path, const struct health *h,
-		     struct sc_bytes *out)
-{
+	const char *problem = h->problems[SC_PROBLEM_ARCHIVE] ? h->problems[SC_PROBLEM_ARCHIVE]
+							      : h->problems[SC_PROBLEM_LOST];
 	uint64_t rows = h->archive.unarchived_rows;
 
-	if (h->full)
-		sc_bytes_puts(out, "the disk is full, free some space; ");
-	if (h->lags)
-		sc_bytes_puts(out, "the replica is not in sync with its store; ");
-	if (h->ahead)
-		sc_bytes_putf(out, "%s; %s; ", h->clock.reason, h->clock.next);
-	if (h->damage.code)
-		sc_bytes_putf(out, "%s: %s; %s; ", h->damage.object, h->damage.reason,
-			      sc_err_advice(&h->damage));
-	if (h->retired)
-		sc_bytes_puts(out, "retired; ");
-	if (h->state.rows || h->state.rows_before)
-		put_duration(out, "last row is ", h->age_ms, " old");
-	else
-		put_duration(out, "no rows since its creation ", h->age_ms, " ago");
-	if (h->silent)
-		put_duration(out, " (limit ", o->max_age_ms, ")");
-	if (!h->archive.has_archive && !h->archive.never_worked && o->max_unarchived_ms < 0)
-		return;
-	if (rows) {
-		sc_bytes_putf(out, "; %" PRIu64 " row%s", rows, rows == 1 ? "" : "s");
-		put_duration(out, " unarchived for up to ", h->unarchived_ms, "");
-	}
-	if (h->stale)
-		put_duration(out, " (limit ", o->max_unarchived_ms, ")");
-	if (h->archive.never_worked)
-		sc_bytes_putf(out,
-			      "; " NEVER_ARCHIVED
-			      ", see the errors of sc-seal; if the log needs no "
-			      "archive, remove %s/archive.state",
-			      SC_WORD(path));
+	if (rows)
+		sc_bytes_putf(out, "; %" PRIu64 " row%s unarchived for up to %s", rows,
+			      rows == 1 ? "" : "s", SC_DURATION(h->unarchived_ms));
+	if (h->problems[SC_PROBLEM_UNARCHIVED])
+		sc_bytes_putf(out, " (limit %s)", SC_DURATION(o->max_unarchived_ms));
+	if (problem)
+		sc_bytes_putf(out, "; %s", problem);
 	else if (!h->archive.has_archive)
 		sc_bytes_puts(out,
 			      "; no archive yet, add --archive to sc-seal or sc-serve --maintain");
-	else if (h->archive.problem)
-		describe_problem(h, out);
-	else if (!rows)
+	else if (!rows && !h->archive.problem)
 		sc_bytes_puts(out, "; all rows are archived");
+}
+
+/* These are told with the figures, which come last. */
+static bool is_about_figures(enum sc_problem problem)
+{
+	return problem == SC_PROBLEM_SILENT || problem == SC_PROBLEM_UNARCHIVED ||
+	       problem == SC_PROBLEM_LOST || problem == SC_PROBLEM_ARCHIVE;
+}
+
+static void describe(const struct check_opts *o, const struct sc_health *h, struct sc_bytes *out)
+{
+	for (int i = SC_PROBLEM_COUNT - 1; i >= 0; i--)
+		if (h->problems[i] && !is_about_figures(i))
+			sc_bytes_putf(out, "%s; ", h->problems[i]);
+	if (h->retired)
+		sc_bytes_puts(out, "retired; ");
+	if (h->state.rows || h->state.rows_before)
+		sc_bytes_putf(out, "last row is %s old", SC_DURATION(h->age_ms));
+	else
+		sc_bytes_putf(out, "no rows since its creation %s ago", SC_DURATION(h->age_ms));
+	if (h->problems[SC_PROBLEM_SILENT])
+		sc_bytes_putf(out, " (limit %s)", SC_DURATION(o->max_age_ms));
+	if (h->archive.has_archive || h->problems[SC_PROBLEM_ARCHIVE] || o->max_unarchived_ms >= 0)
+		describe_archive(o, h, out);
 }
 
 void print_inline(FILE *out, const char *text, char special)
@@ -219,7 +118,7 @@ static void print_performance(const char *label, int64_t ms, int64_t limit_ms)
 }
 
 static void print_line(const struct check_opts *o, const char *path, int status,
-		       const char *message, const struct health *h)
+		       const char *message, const struct sc_health *h)
 {
 	print_status(stdout, status, path, message);
 	if (status != CHECK_UNKNOWN) {
@@ -231,7 +130,7 @@ static void print_line(const struct check_opts *o, const char *path, int status,
 	putchar('\n');
 }
 
-static void print_json(const char *path, int status, const char *message, const struct health *h)
+static void print_json(const char *path, int status, const char *message, const struct sc_health *h)
 {
 	struct sc_jsonw w = sc_jsonw_file(stdout);
 
@@ -250,31 +149,33 @@ static void print_json(const char *path, int status, const char *message, const 
 		sc_jsonw_u64(&w, "unarchived_rows", h->archive.unarchived_rows);
 		sc_jsonw_i64(&w, "unarchived_ms", h->unarchived_ms);
 		sc_jsonw_array(&w, "failed");
-		if (h->silent)
-			sc_jsonw_str(&w, NULL, "max-age");
-		if (h->stale)
-			sc_jsonw_str(&w, NULL, "max-unarchived");
-		if (h->damage.code || h->archive.problem == SC_CAUSE_DAMAGED)
-			sc_jsonw_str(&w, NULL, "damage");
-		if ((h->archive.problem && h->archive.problem != SC_CAUSE_DAMAGED) ||
-		    h->archive.never_worked)
-			sc_jsonw_str(&w, NULL,
-				     h->archive.problem == SC_CAUSE_LOST ? "lost" : "archive");
-		if (h->lags)
-			sc_jsonw_str(&w, NULL, "max-lag");
-		if (h->ahead)
-			sc_jsonw_str(&w, NULL, "clock");
-		if (h->full)
-			sc_jsonw_str(&w, NULL, "disk");
+		for (int i = 0; i < SC_PROBLEM_COUNT; i++)
+			if (h->problems[i])
+				sc_jsonw_str(&w, NULL, sc_problem_word(i));
+		sc_jsonw_end(&w);
+		sc_health_put(h, &w);
 	}
 	sc_jsonw_finish_line(&w);
 }
 
 /* The line of a log in a directory goes to DETAILS, without performance data. Else that is NULL. */
+static void print_result(const struct check_opts *o, const char *path, int status,
+			 const char *message, const struct sc_health *h, FILE *details)
+{
+	if (o->common.json) {
+		print_json(path, status, message, h);
+	} else if (details) {
+		print_status(details, status, path, message);
+		putc('\n', details);
+	} else {
+		print_line(o, path, status, message, h);
+	}
+}
+
 static int check_log(const struct check_opts *o, const char *path, FILE *details)
 {
-	struct health h = { .retired = false };
-	char message[2400] = "";
+	struct sc_health h = { .retired = false };
+	char message[8000] = "";
 	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
 	struct sc_err err;
 	int status = CHECK_UNKNOWN;
@@ -282,22 +183,12 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	if (measure(o, path, &h, &err) < 0) {
 		sc_err_line(&err, message, sizeof(message));
 	} else {
-		status = h.silent || h.stale || h.archive.problem || h.archive.never_worked ||
-					 h.lags || h.ahead || h.full || h.damage.code
-				 ? CHECK_CRITICAL
-				 : CHECK_OK;
-		describe(o, path, &h, &text);
+		status = sc_health_is_good(&h) ? CHECK_OK : CHECK_CRITICAL;
+		describe(o, &h, &text);
 	}
-	if (status == CHECK_OK && o->common.quiet)
-		return status;
-	if (o->common.json) {
-		print_json(path, status, message, &h);
-	} else if (details) {
-		print_status(details, status, path, message);
-		putc('\n', details);
-	} else {
-		print_line(o, path, status, message, &h);
-	}
+	if (status != CHECK_OK || !o->common.quiet)
+		print_result(o, path, status, message, &h, details);
+	sc_health_done(&h);
 	return status;
 }
 

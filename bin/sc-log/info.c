@@ -1,12 +1,16 @@
 /* info.c: describes a log, or lists the logs in a directory. */
 #include "archive/holdings.h"
+#include "health/health.h"
 #include "log/replica/status.h"
+#include "log/report/outages.h"
 #include "log/seal/damage.h"
 #include "log/seal/scrub.h"
 #include "log/seal/table_record.h"
 #include "log/seal/unsealed.h"
 #include "sc-log.h"
 #include "table/upkeep/upkeep.h"
+
+#define OUTAGES_SHOWN 10
 
 static int put_schema(void *w, uint64_t version, uint64_t from, struct sc_span schema)
 {
@@ -124,7 +128,7 @@ static void read_archive(struct sc_log *log, uint64_t floor, struct archive_info
 		a->url = a->record.url;
 		a->problem = sc_archive_problem(&a->status);
 	} else if (a->status.never_worked) {
-		a->problem = NEVER_ARCHIVED;
+		a->problem = SC_NEVER_ARCHIVED;
 	}
 }
 
@@ -182,18 +186,75 @@ static void put_integrity(struct sc_log *log, bool archived, struct sc_jsonw *w)
 
 static void print_integrity(struct sc_log *log, bool archived)
 {
-	char text[100] = "";
-	struct sc_bytes ages = sc_bytes_fixed(text, sizeof(text) - 1);
 	int64_t now_us = sc_wall_us();
 	struct sc_err damage;
 
-	put_duration(&ages, "", (now_us - sc_scrub_verified_us(log, SC_RETAIN_LOCAL)) / 1000, "");
+	printf("verified     every local file within the last %s",
+	       SC_DURATION((now_us - sc_scrub_verified_us(log, SC_RETAIN_LOCAL)) / 1000));
 	if (archived)
-		put_duration(&ages, ", every archived one within ",
-			     (now_us - sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE)) / 1000, "");
-	printf("verified     every local file within the last %s\n", text);
+		printf(", every archived one within %s",
+		       SC_DURATION((now_us - sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE)) / 1000));
+	putchar('\n');
 	if (sc_damage_check(log, true, &damage, &damage) != 0)
 		printf("damage       %s; %s\n", damage.reason, sc_err_advice(&damage));
+}
+
+/* A failure is only a warning, so that the rest of the report is printed. */
+static struct sc_bytes read_outages(struct sc_log *log)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct sc_err err;
+	int rc = sc_outages_read(log, &text, &err);
+
+	if (rc > 0)
+		sc_outages_describe_damage(sc_log_path(log), &err);
+	if (rc != 0)
+		sc_say_warning(&err);
+	return text;
+}
+
+static void put_outages(struct sc_log *log, struct sc_jsonw *w)
+{
+	struct sc_bytes text = read_outages(log);
+
+	sc_jsonw_array(w, "outages");
+	for (struct sc_span rest = sc_bytes_span(&text); rest.len;)
+		sc_jsonw_raw(w, NULL, sc_span_split(&rest, '\n'));
+	sc_jsonw_end(w);
+	sc_bytes_done(&text);
+}
+
+static void print_outage(const struct sc_outage *o)
+{
+	char began[SC_TIME_TEXT];
+
+	sc_time_text(o->began_us, began);
+	printf("             %s at %s for %s, before offset %llu%s", o->kind, began,
+	       SC_DURATION(((o->ended_us ? o->ended_us : sc_wall_us()) - o->began_us) / 1000),
+	       (unsigned long long)o->next_offset, o->reason[0] ? ": " : "");
+	print_inline(stdout, o->reason, 0);
+	putchar('\n');
+}
+
+static void print_outages(struct sc_log *log)
+{
+	struct sc_bytes text = read_outages(log);
+	struct sc_span rest = sc_bytes_span(&text);
+	size_t count = 0;
+
+	for (size_t i = 0; i < text.len; i++)
+		count += text.data[i] == '\n';
+	if (count)
+		printf("outages      %zu%s\n", count,
+		       count > OUTAGES_SHOWN ? "; --json lists all, and these are the last" : "");
+	for (; count; count--) {
+		struct sc_span line = sc_span_split(&rest, '\n');
+		struct sc_outage outage;
+
+		if (count <= OUTAGES_SHOWN && sc_outage_parse(line, &outage))
+			print_outage(&outage);
+	}
+	sc_bytes_done(&text);
 }
 
 static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
@@ -233,6 +294,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	put_archive(a, &w);
 	put_integrity(log, a->url, &w);
 	put_table(log, &w);
+	put_outages(log, &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
 	sc_jsonw_end(&w);
@@ -284,6 +346,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	}
 	print_integrity(log, a->url);
 	print_table(log);
+	print_outages(log);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
 	if (sc_log_schema(log)) {
 		struct sc_span text = sc_schema_text(sc_log_schema(log));

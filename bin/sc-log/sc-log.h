@@ -103,11 +103,8 @@ struct plain_opts { struct sc_common common; };
 /* check.c */
 extern const struct sc_opt check_options[];
 struct check_opts { struct sc_common common; int64_t max_age_ms, max_unarchived_ms; };
-#define NEVER_ARCHIVED "sc-seal could not use the archive that it was given"
 /* Prints TEXT within one line: control characters and SPECIAL become question marks. */
 void print_inline(FILE *out, const char *text, char special);
-/* In its two largest units, as in "5m2s". */
-void put_duration(struct sc_bytes *out, const char *before, int64_t ms, const char *after);
 int run_check(const void *given, char *const *operands, struct sc_err *err);
 
 /* restore.c */

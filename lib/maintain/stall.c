@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "cli/notify.h"
 #include "cli/say.h"
+#include "log/report/status.h"
 #include "maintain/claim.h"
 #include "maintain/schedule_internal.h"
 
@@ -18,10 +19,29 @@ const struct sc_err *sc_schedule_failure(const struct sc_schedule_entry *e)
 	return e->table_failure.code ? &e->table_failure : NULL;
 }
 
+/* For sc-log check. A run that was refused or interrupted says nothing about the log's maintenance. */
+static void report_in_log(const struct sc_schedule_entry *e)
+{
+	const struct sc_err *failure = sc_schedule_failure(e);
+	const struct sc_round_options *o = &e->schedule->round;
+	bool was_refused = failure && (failure->code == SC_E_BUSY || failure->code == SC_E_USAGE);
+	struct sc_status status = { .updated_us = 0 };
+
+	if (o->dry_run || was_refused || o->store.stop(NULL) || !sc_log_exists(e->target.path))
+		return;
+	if (!failure) {
+		sc_status_remove(e->target.path, SC_STATUS_MAINTENANCE);
+		return;
+	}
+	sc_err_line(failure, status.text, sizeof(status.text));
+	(void)sc_status_write(e->target.path, SC_STATUS_MAINTENANCE, &status, NULL);
+}
+
 void sc_schedule_updated(struct sc_schedule_entry *e)
 {
 	struct sc_schedule *s = e->schedule;
 
+	report_in_log(e);
 	s->hooks.updated(e);
 	if (!s->updated_us && (s->round.watch || e->stalled_us))
 		s->updated_us = sc_mono_us();

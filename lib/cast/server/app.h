@@ -223,6 +223,7 @@ void sc_consumers_leave(struct sc_visit *visit); /* before its subscriber is fre
 struct sc_reply sc_consumers_delete(struct sc_app *app, struct sc_span path); /* retires a name */
 void sc_consumers_stats(const struct sc_host *host, struct sc_jsonw *w);
 void sc_consumers_metrics(const struct sc_app *app, struct sc_metrics *out);
+void sc_consumers_exchange(struct sc_host *host); /* with the reports in the log's directory */
 void sc_consumers_free(struct sc_host *host);
 
 /* replica.c. STORE and PATH are borrowed until the host is closed. */

@@ -1,7 +1,8 @@
 /*
  * cast/server/consumers.c: progress reports, and the named consumers of each stream.
  *
- * They are kept in memory and only for monitoring: no report affects which rows a client gets.
+ * They are only for monitoring: no report affects which rows a client gets. They are shared through the
+ * log's directory with local readers and the next server, unless that is read-only.
  */
 #include <stdlib.h>
 #include <sys/param.h>
@@ -25,13 +26,32 @@ struct sc_consumer {
 	bool retired; /* stays in the metrics, so that it does not count as missing */
 	uint64_t connections, finished, lag_rows; /* these and lag_us are set by measure */
 	int64_t lag_us;
+	uint64_t set_aside;     /* rows, in its latest run */
+	bool is_local;          /* a reader of the log runs under this name */
+	struct sc_status saved; /* as last read or written */
 	LIST_ENTRY(sc_consumer) link;
 };
+
+static void measure(const struct sc_host *host, struct sc_consumer *c);
+
+static void save(const struct sc_host *host, struct sc_consumer *c, bool newly_set_aside)
+{
+	measure(host, c);
+	if (c->saved.updated_us && c->saved.finished == c->finished && !newly_set_aside &&
+	    c->saved.set_aside == c->set_aside && c->saved.retired == c->retired)
+		return;
+	c->saved = (struct sc_status){ .finished = c->finished,
+				       .set_aside = c->set_aside,
+				       .retired = c->retired };
+	(void)sc_status_write_consumer(sc_log_path(host->log), c->name, &c->saved, newly_set_aside,
+				       NULL);
+}
 
 /* Retired consumers go first, then the one that was heard from longest ago. */
 static bool evict(struct sc_host *host)
 {
 	struct sc_consumer *oldest = NULL;
+	char name[SC_STATUS_NAME_SIZE];
 
 	for (struct sc_consumer *c = LIST_FIRST(&host->consumers); c; c = LIST_NEXT(c, link))
 		if (LIST_EMPTY(&c->visits) &&
@@ -46,6 +66,7 @@ static bool evict(struct sc_host *host)
 	}
 	if (!oldest)
 		return false;
+	sc_status_remove(sc_log_path(host->log), sc_status_of_consumer(oldest->name, name));
 	LIST_REMOVE(oldest, link);
 	free(oldest);
 	return true;
@@ -68,23 +89,64 @@ static struct sc_consumer *find_or_add(struct sc_host *host, const char *name)
 	return c;
 }
 
+/* Adopts what another process has reported. */
+static void load(void *arg, const char *consumer)
+{
+	struct sc_host *host = arg;
+	const char *log = sc_log_path(host->log);
+	char name[SC_STATUS_NAME_SIZE];
+	struct sc_status status;
+	struct sc_consumer *c;
+
+	if (!sc_consumer_name_valid(sc_span_str(consumer)))
+		return;
+	status = sc_status_read(log, sc_status_of_consumer(consumer, name));
+	c = status.updated_us ? find_or_add(host, consumer) : NULL;
+	if (!c)
+		return;
+	c->is_local = sc_status_is_held(log, name);
+	/* After a failed write, the server knows more than the file. */
+	if (status.updated_us <= c->saved.updated_us || !LIST_EMPTY(&c->visits))
+		return;
+	c->saved = status;
+	c->retired = status.retired;
+	c->set_aside = status.set_aside;
+	c->left = (struct sc_position){ 0 };
+	if (!c->retired)
+		sc_position_report(&c->left, host->stream, status.finished);
+}
+
+void sc_consumers_exchange(struct sc_host *host)
+{
+	for (struct sc_consumer *c = LIST_FIRST(&host->consumers); c; c = LIST_NEXT(c, link)) {
+		c->is_local = false;
+		if (!LIST_EMPTY(&c->visits))
+			save(host, c, false);
+	}
+	sc_status_each_consumer(sc_log_path(host->log), load, host);
+}
+
 /* A name that the server has forgotten is recorded too, because an alert may still wait for it. */
 static struct sc_reply retire(struct sc_host *host, const char *name)
 {
-	struct sc_consumer *c = find_or_add(host, name);
-	bool known = c && (c->retired || c->left.reported_us);
+	struct sc_consumer *c;
+	bool known;
 
+	sc_consumers_exchange(host);
+	c = find_or_add(host, name);
+	known = c && (c->retired || c->left.reported_us);
 	if (!c)
 		return (struct sc_reply){
 			.status = 409,
 			.body = SC_SPAN("too many consumers are connected; stop one first\n")
 		};
-	if (!LIST_EMPTY(&c->visits))
+	if (!LIST_EMPTY(&c->visits) || c->is_local)
 		return (struct sc_reply){
 			.status = 409, .body = SC_SPAN("the consumer is connected; stop it first\n")
 		};
 	c->retired = true;
 	c->left = (struct sc_position){ 0 };
+	save(host, c, false);
 	sc_app_say(host->app, SC_NOTICE, "consumer '%s' of stream '%s' was retired", name,
 		   host->name);
 	return (struct sc_reply){
@@ -131,22 +193,34 @@ static struct sc_position *position_of(struct sc_visit *v)
 	return &v->position;
 }
 
+static void join(struct sc_visit *v, const char *name)
+{
+	v->consumer = find_or_add(v->host, name);
+	if (!v->consumer)
+		return;
+	v->consumer->retired = false;
+	LIST_INSERT_HEAD(&v->consumer->visits, v, consumer_link);
+}
+
 void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 {
 	struct sc_progress_report report;
+	bool newly_set_aside;
 
 	/* After the log was recreated, the offset of another stream id means another row. */
 	if (!sc_progress_parse(text, &report) ||
 	    strcmp(report.stream_id, sc_log_stream_id(v->host->log)) != 0)
 		return;
 	sc_position_report(position_of(v), v->host->stream, report.finished);
-	if (v->consumer || !report.name[0])
-		return;
-	v->consumer = find_or_add(v->host, report.name);
+	if (!v->consumer && report.name[0])
+		join(v, report.name);
 	if (!v->consumer)
 		return;
-	v->consumer->retired = false;
-	LIST_INSERT_HEAD(&v->consumer->visits, v, consumer_link);
+	/* A run repeats its count after a reconnect, and the next run begins with 0. */
+	newly_set_aside = report.set_aside && report.set_aside != v->consumer->set_aside;
+	v->consumer->set_aside = report.set_aside;
+	if (newly_set_aside || !v->consumer->saved.updated_us)
+		save(v->host, v->consumer, newly_set_aside);
 }
 
 void sc_consumers_leave(struct sc_visit *v)
@@ -164,6 +238,7 @@ void sc_consumers_leave(struct sc_visit *v)
 	c->left = position;
 	LIST_REMOVE(v, consumer_link);
 	v->consumer = NULL;
+	save(v->host, c, false);
 }
 
 /* Of several connections, the slowest counts. */
@@ -179,6 +254,7 @@ static void measure(const struct sc_host *host, struct sc_consumer *c)
 		if (!c->connections++ || sc_position_finished(p) < sc_position_finished(slowest))
 			slowest = p;
 	}
+	c->connections += c->is_local;
 	c->finished = sc_position_finished(slowest);
 	c->lag_rows = c->retired ? 0 : sc_position_lag(slowest, host->stream, c->connections > 0);
 	if (c->lag_rows && c->waiting.offset != c->finished + 1 &&
@@ -203,12 +279,14 @@ void sc_consumers_stats(const struct sc_host *host, struct sc_jsonw *w)
 		sc_jsonw_u64(w, "finished_offset", c->finished);
 		sc_jsonw_u64(w, "lag_rows", c->lag_rows);
 		sc_jsonw_seconds(w, "lag_s", c->lag_us);
+		if (c->set_aside)
+			sc_jsonw_u64(w, "set_aside_rows", c->set_aside);
 		sc_jsonw_end(w);
 	}
 	sc_jsonw_end(w);
 }
 
-enum family { RETIRED, CONNECTIONS, LAG_ROWS, LAG_SECONDS };
+enum family { RETIRED, CONNECTIONS, LAG_ROWS, SET_ASIDE, LAG_SECONDS };
 
 static void put_samples(const struct sc_host *host, enum family family, struct sc_metrics *m)
 {
@@ -223,6 +301,8 @@ static void put_samples(const struct sc_host *host, enum family family, struct s
 			sc_metrics_sample_seconds(m, c->lag_us);
 		else if (family == RETIRED)
 			sc_metrics_sample(m, c->retired);
+		else if (family == SET_ASIDE)
+			sc_metrics_sample(m, c->set_aside);
 		else
 			sc_metrics_sample(m, family == LAG_ROWS ? c->lag_rows : c->connections);
 	}
@@ -234,6 +314,7 @@ void sc_consumers_metrics(const struct sc_app *app, struct sc_metrics *m)
 		[RETIRED] = { "consumer_retired", "1 if the named consumer was retired." },
 		[CONNECTIONS] = { "consumer_connections", "Clients connected under this name." },
 		[LAG_ROWS] = { "consumer_lag_rows", "Rows that the consumer has not finished." },
+		[SET_ASIDE] = { "consumer_set_aside_rows", "Rows that its latest run set aside." },
 		[LAG_SECONDS] = { "consumer_lag_seconds",
 				  "Age of its oldest unfinished row, or 0." },
 	};

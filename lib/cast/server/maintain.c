@@ -160,6 +160,18 @@ static int start(struct sc_maintain *m, struct sc_err *err)
 	return rc;
 }
 
+/* For sc-log check. The next round that succeeds removes it. */
+static void report_down(const struct sc_maintain *m)
+{
+	struct sc_status status = { .updated_us = 0 };
+
+	snprintf(status.text, sizeof(status.text), "%s", m->down);
+	for (size_t i = 0; i < m->app->host_count; i++)
+		if (m->app->hosts[i]->log)
+			(void)sc_status_write(sc_log_path(m->app->hosts[i]->log),
+					      SC_STATUS_MAINTENANCE, &status, NULL);
+}
+
 static void back_off(struct sc_maintain *m, const char *reason)
 {
 	int64_t now_us = sc_mono_us();
@@ -170,6 +182,7 @@ static void back_off(struct sc_maintain *m, const char *reason)
 		m->backoff_s = m->backoff_s < BACKOFF_MAX_S / 2 ? m->backoff_s * 2 : BACKOFF_MAX_S;
 	m->retry_us = now_us + m->backoff_s * INT64_C(1000000);
 	snprintf(m->down, sizeof(m->down), "%s", reason);
+	report_down(m);
 	sc_app_say(m->app, SC_WARNING, "%s; restarting it in %d s", reason, m->backoff_s);
 }
 

@@ -17,7 +17,7 @@ struct reading {
 	struct sc_writer_stats writer;
 	struct sc_storage storage;
 	uint64_t lag_rows, age_us, unreadable, archive_failing, damaged, clock_jumped;
-	bool always, has_stats, has_writer, has_age, has_disk, has_archive_size;
+	bool always, has_stats, has_writer, has_age, has_disk, has_archive_size, has_capture;
 };
 
 /* A name that ends in "_seconds" has a value in microseconds. */
@@ -88,12 +88,18 @@ static const struct stream_metric stream_metrics[] = {
 	  IF(storage.known, damaged) },
 	{ "stream_clock_jumped", "1 while rows are kept because the clock has jumped.",
 	  IF(storage.known, clock_jumped) },
+	{ "stream_refused_rows_total", "Rows of its capture that the log refused.",
+	  IF(has_capture, storage.health.capture.refused) },
+	{ "stream_unmapped_messages_total", "Messages that its capture could not map or decode.",
+	  IF(has_capture, storage.health.capture.unmapped) },
+	{ "stream_feed_gaps_total", "Times that its capture missed messages.",
+	  IF(has_capture, storage.health.capture.gaps) },
 	{ "stream_unreadable", "1 if the state of the log cannot be read.",
 	  IF(always, unreadable) },
 	{ "stream_disk_size_bytes", "Size of the log's file system.",
-	  IF(has_disk, storage.disk_bytes) },
+	  IF(has_disk, storage.health.disk_bytes) },
 	{ "stream_disk_free_bytes", "Space available on the log's file system.",
-	  IF(has_disk, storage.disk_free_bytes) },
+	  IF(has_disk, storage.health.disk_free_bytes) },
 };
 #undef OF
 
@@ -145,17 +151,33 @@ static void read_stream(const struct sc_host *host, struct reading *r)
 		.age_us = (uint64_t)MAX(age_us, 0),
 		.unreadable = host->storage.error[0] != 0,
 		.archive_failing = host->storage.archive.problem != SC_CAUSE_NONE,
-		.damaged = host->storage.damage[0] != 0,
-		.clock_jumped = host->storage.jump[0] != 0,
+		.damaged = host->storage.health.problems[SC_PROBLEM_DAMAGE] != NULL,
+		.clock_jumped = host->storage.health.clock_jumped,
 		.always = true,
 		.has_writer = host->writer != NULL,
-		.has_age = !host->storage.retired, /* its silence must raise no alert */
-		.has_disk = host->storage.disk_bytes != 0,
+		.has_age = !host->storage.health.retired, /* its silence must raise no alert */
+		.has_disk = host->storage.health.disk_bytes != 0,
+		.has_capture = host->storage.health.capture.updated_us != 0,
 		.has_archive_size = host->storage.archive.bytes != 0,
 	};
 	r->has_stats = sc_stream_stats(host->stream, &r->stream, NULL) == 0;
 	if (host->writer)
 		sc_writer_stats(host->writer, &r->writer);
+}
+
+/* The two limits of sc-log check are left to the alert rules. */
+static void put_problems(const struct sc_app *app, struct sc_metrics *m)
+{
+	sc_metrics_family(m, "stream_problem",
+			  "1 for each kind of problem that fails sc-log check now.");
+	for (size_t i = 0; i < app->host_count; i++) {
+		for (int kind = 0; kind < SC_PROBLEM_COUNT; kind++) {
+			if (!app->hosts[i]->storage.health.problems[kind])
+				continue;
+			sc_metrics_label(m, "stream", sc_span_str(app->hosts[i]->name));
+			sc_metrics_sample_by(m, "kind", sc_problem_word(kind), 1);
+		}
+	}
 }
 
 static void put_streams(const struct sc_app *app, struct sc_metrics *m)
@@ -214,6 +236,7 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 	sc_metrics_put(&m, "bytes_in_total", "Bytes received.", s.bytes_in);
 	sc_metrics_put(&m, "bytes_out_total", "Bytes sent.", s.bytes_out);
 	put_streams(app, &m);
+	put_problems(app, &m);
 	sc_consumers_metrics(app, &m);
 	sc_replica_metrics(app, &m);
 	if (app->directory)

@@ -103,7 +103,7 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 	sc_jsonw_u64(w, "lag_rows", activity.lag_rows);
 	sc_consumers_stats(host, w);
 	sc_survey_problems(host, w);
-	if (storage->retired)
+	if (storage->health.retired)
 		sc_jsonw_bool(w, "retired", true);
 	if (storage->known) {
 		sc_jsonw_u64(w, "journal_bytes", storage->journal_bytes);

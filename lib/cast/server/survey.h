@@ -12,7 +12,7 @@
 #ifndef SC_CAST_SERVER_SURVEY_H
 #define SC_CAST_SERVER_SURVEY_H
 
-#include "archive/holdings.h"
+#include "health/health.h"
 #include "net/loop/loop.h"
 
 struct sc_app;
@@ -21,16 +21,14 @@ struct sc_jsonw;
 
 /* All zero for a stream without a log, and until the first reading. */
 struct sc_storage {
-	bool known, retired;
+	bool known;
+	struct sc_health health;
 	uint64_t journal_bytes, segment_bytes;
 	int64_t last_row_us; /* append time; 0 if the log holds no row, or if it is unknown */
 	int64_t ahead_us;    /* see sc_log_ahead_us */
-	uint64_t disk_bytes, disk_free_bytes; /* of its file system; both 0 if unknown */
 	struct sc_archive_status archive;     /* with --archive, every log has one */
 	int64_t unarchived_age_us; /* of the oldest unarchived row; 0 if there is none */
 	int64_t verified_age_us[SC_RETAIN_TIERS]; /* of the oldest verification, at most */
-	char damage[400];          /* empty if none is known */
-	char jump[400];            /* empty unless a jump of the clock delays expiry */
 	char error[400];           /* empty if the last reading succeeded */
 };
 
@@ -42,7 +40,7 @@ struct sc_survey {
 
 int sc_survey_start(struct sc_app *app, struct sc_err *err);
 void sc_survey_stop(struct sc_app *app);
-/* Writes the array "problems": why the log, its disk, clock, archive or maintenance fails. */
+/* Writes the array "problems" of health/health.h. */
 void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w);
 
 #endif

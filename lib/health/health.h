@@ -1,0 +1,76 @@
+/*
+ * health/health.h: the one list of a log's problems, for `sc-log check`, the status page and the metrics.
+ *
+ * Units     times in us since 1970 UTC; durations in ms.
+ * Errors    those of reading the log. Nothing is changed, and no request is made.
+ * Safety    the thread of the log's handle.
+ * Source    man/sc-log.1, "check".
+ */
+#ifndef SC_HEALTH_HEALTH_H
+#define SC_HEALTH_HEALTH_H
+
+#include "archive/holdings.h"
+#include "log/report/status.h"
+
+#define SC_HEALTH_RECENT_MS 3600000 /* how long lost or set-aside work remains a problem */
+#define SC_NEVER_ARCHIVED "sc-seal could not use the archive that it was given"
+
+/* Name, and the word of JSON and of the metrics. Released output has them in this order. */
+#define SC_PROBLEMS(X) \
+	X(SILENT, "max-age") \
+	X(UNARCHIVED, "max-unarchived") \
+	X(DAMAGE, "damage") \
+	X(LOST, "lost") \
+	X(ARCHIVE, "archive") \
+	X(LAG, "max-lag") \
+	X(CLOCK, "clock") \
+	X(DISK, "disk") \
+	X(MAINTENANCE, "maintenance") \
+	X(CAPTURE, "capture") \
+	X(REFUSED, "refused") \
+	X(GAP, "gap") \
+	X(SET_ASIDE, "set-aside")
+
+enum sc_problem {
+#define X(name, word) SC_PROBLEM_##name,
+	SC_PROBLEMS(X)
+#undef X
+	SC_PROBLEM_COUNT
+};
+const char *sc_problem_word(enum sc_problem problem);
+
+struct sc_health_options {
+	int64_t max_age_ms, max_unarchived_ms; /* -1: no limit */
+	bool look; /* also examine the files, and an archive in a directory, which may take long */
+	const char *maintenance; /* why the caller's own maintenance fails, or NULL */
+};
+
+struct sc_health {
+	struct sc_log_state state;
+	struct sc_archive_status archive; /* without one, every row is unarchived */
+	struct sc_status capture;
+	bool retired, clock_jumped;
+	int64_t age_ms, unarchived_ms;
+	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
+	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
+};
+
+/* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */
+int sc_health_read(struct sc_log *log, const struct sc_health_options *options, struct sc_health *health,
+		   struct sc_err *err);
+void sc_health_done(struct sc_health *health);
+bool sc_health_is_good(const struct sc_health *health);
+/* The array "problems", of objects with a kind and a reason. Leaves it open. */
+struct sc_jsonw;
+void sc_health_put(const struct sc_health *health, struct sc_jsonw *w);
+void sc_health_put_problem(struct sc_jsonw *w, const char *kind, const char *reason);
+
+/* In its two largest units, as in "5m2s". */
+#define SC_DURATION_SIZE 32
+const char *sc_health_duration(int64_t ms, char ret_text[SC_DURATION_SIZE]);
+#define SC_DURATION(ms) sc_health_duration(ms, (char[SC_DURATION_SIZE]){ 0 })
+
+/* The rule for a capture that keeps restarting, for its next report. */
+uint64_t sc_health_count_restart(const struct sc_status *previous);
+
+#endif
