@@ -13,7 +13,7 @@
  * Safety    a handle stays in its thread. One machine writes; any number read meanwhile, without a
  *           lock. A reader's memory does not grow with the range: one segment's index, a frame,
  *           what is read ahead, and 40 bytes for each segment.
- * Source    man/sc-log.5, "Archive".
+ * Source    man/sc-format.5, "Archive".
  *
  * Below the archive's URL, which ends with the log's name:
  *     log.json          as the log's own; log.copy.json is its second copy

@@ -5,7 +5,7 @@
  * Units     as archive/archive.h.
  * Errors    as archive/archive.h.
  * Safety    inside lib/archive only.
- * Source    man/sc-log.5, "Archive".
+ * Source    man/sc-format.5, "Archive".
  */
 #ifndef SC_ARCHIVE_ARCHIVE_INTERNAL_H
 #define SC_ARCHIVE_ARCHIVE_INTERNAL_H

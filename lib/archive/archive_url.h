@@ -6,7 +6,7 @@
  * Errors    SC_E_USAGE: what is not such a URL; SC_E_DATA: a note that is none; SC_E_IO,
  *           SC_E_NOAUTH.
  * Safety    one thread a note; asks nothing of the network.
- * Source    man/sc-log.5, "Archive"; store/store.h, URLs.
+ * Source    man/sc-format.5, "Archive"; store/store.h, URLs.
  */
 #ifndef SC_ARCHIVE_ARCHIVE_URL_H
 #define SC_ARCHIVE_ARCHIVE_URL_H

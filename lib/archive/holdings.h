@@ -12,7 +12,7 @@
  *             ARCHIVE_OLDER              it lacks rows that the log has deleted
  *             AHEAD, DIVERGED            from err->first on, it has rows that are not the log's
  * Safety    the thread of the log's handle.
- * Source    man/sc-log.5, "Archive".
+ * Source    man/sc-format.5, "Archive".
  */
 #ifndef SC_ARCHIVE_HOLDINGS_H
 #define SC_ARCHIVE_HOLDINGS_H

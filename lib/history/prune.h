@@ -4,7 +4,7 @@
  * Owns      its arrays until sc_prune_done; the selection's range and the program are borrowed.
  * Errors    SC_E_NOMEM, through the reader. Missing or unusable statistics skip nothing.
  * Safety    the reader's thread; the structure must not move after sc_prune_init.
- * Source    man/sc-log.5, "Segments".
+ * Source    man/sc-format.5, "Segments".
  */
 #ifndef SC_HISTORY_PRUNE_H
 #define SC_HISTORY_PRUNE_H

@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1.
  * Errors    SC_E_DATA.
  * Safety    pure.
- * Source    man/sc-log.5, "Lines" and "Messages that are not JSON".
+ * Source    man/sc-format.5, "Lines"; sc-log(5) for messages that are not JSON.
  *
  * A message that is not one JSON text is carried as {"$text":"..."} (valid UTF-8) or
  * {"$base64":"..."} (any other bytes). A JSON message that is an object whose first key is $text or

@@ -4,7 +4,7 @@
  * Owns      nothing; the caller closes a descriptor that it gets.
  * Errors    as log/log.h; SC_E_DATA names a damaged journal.
  * Safety    the thread of the log's handle. Others may append, seal and trim meanwhile.
- * Source    man/sc-log.5, "Blocks".
+ * Source    man/sc-format.5, "Blocks".
  */
 #ifndef SC_LOG_BLOCKS_H
 #define SC_LOG_BLOCKS_H

@@ -8,7 +8,7 @@
  * Units     offsets count rows from 1.
  * Errors    as log/log.h.
  * Safety    the thread of the log's handle.
- * Source    man/sc-log.5, "LOST ROWS".
+ * Source    man/sc-format.5, "LOST ROWS".
  */
 #ifndef SC_LOG_HOLE_H
 #define SC_LOG_HOLE_H

@@ -9,7 +9,7 @@
  *           log's path named.
  * Safety    a handle stays in its thread, or is handed from one to another; any number of handles,
  *           threads and processes may append, read, follow and seal one log at once.
- * Source    man/sc-log.5.
+ * Source    man/sc-format.5.
  */
 #ifndef SC_LOG_LOG_H
 #define SC_LOG_LOG_H

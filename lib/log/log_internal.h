@@ -5,7 +5,7 @@
  * Units     as in log/log.h; positions are bytes in a journal.
  * Errors    as in log/log.h.
  * Safety    inside lib/log only.
- * Source    man/sc-log.5.
+ * Source    man/sc-format.5.
  *
  * Locks, in this order: seal.lock (who changes segments), the index's write transaction (appenders
  * and trims wait for one another), then flock(2) on the folder (exclusive: whoever changes journals

@@ -4,7 +4,7 @@
  * Owns      settings own their schemas until sc_settings_done; schema marks borrow from them.
  * Errors    as log/log.h.
  * Safety    the thread of the log's handle. Only the engine writes a log's own log.json.
- * Source    man/sc-log.5.
+ * Source    man/sc-format.5.
  */
 #ifndef SC_LOG_META_H
 #define SC_LOG_META_H

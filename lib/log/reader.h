@@ -6,7 +6,7 @@
  * Errors    SC_E_REFUSED with fields why, offset, earliest or end_offset; SC_E_DATA for damage,
  *           with file, last good offset, and the first and last unreadable row; SC_E_IO.
  * Safety    a reader stays in its thread; it holds no transaction between calls.
- * Source    man/sc-log.5.
+ * Source    man/sc-format.5.
  */
 #ifndef SC_LOG_READER_H
 #define SC_LOG_READER_H

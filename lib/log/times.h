@@ -8,7 +8,7 @@
  *
  * Units     times in us since 1970 UTC.
  * Safety    the thread of the log's handle.
- * Source    man/sc-log.5, "CORRECTED TIMES".
+ * Source    man/sc-format.5, "CORRECTED TIMES".
  */
 #ifndef SC_LOG_TIMES_H
 #define SC_LOG_TIMES_H

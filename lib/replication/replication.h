@@ -9,7 +9,7 @@
  * Errors    those of cluster/bucket.h, slatedb/db.h and log/log.h. SC_E_CONFIG: the log is not a
  *           replica of this store. SC_E_REFUSED: it lacks rows that nothing else has any more.
  * Safety    open and close belong to one thread; the rest may be called from any.
- * Source    man/sc-log.5, "STORE"; sc-cluster(7).
+ * Source    man/sc-format.5, "STORE"; sc-cluster(7).
  */
 #ifndef SC_REPLICATION_REPLICATION_H
 #define SC_REPLICATION_REPLICATION_H

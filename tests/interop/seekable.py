@@ -1,6 +1,6 @@
 """Check a segment against the descriptions of its formats, with nothing of ours: seekable.py [--index] FILE LINES.
 
-Without --index: zstd's frames and contrib/seekable_format. With it: man/sc-log.5, "Segments".
+Without --index: zstd's frames and contrib/seekable_format. With it: man/sc-format.5, "Segments".
 """
 import json
 import struct

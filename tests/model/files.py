@@ -1,4 +1,4 @@
-"""Finds rows in the files of logs and archives (sc-log(5)), without the programs under test.
+"""Finds rows in the files of logs and archives (sc-format(5)), without the programs under test.
 
 A file is damaged only if the model has damaged it. The tables below recognize it by its content, wherever it is copied.
 """

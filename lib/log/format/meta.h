@@ -5,7 +5,7 @@
  * Units     sizes in bytes.
  * Errors    false, or a short count, for a value of another form.
  * Safety    any thread; any bytes are safe input.
- * Source    man/sc-log.5.
+ * Source    man/sc-format.5.
  */
 #ifndef SC_LOG_FORMAT_META_H
 #define SC_LOG_FORMAT_META_H

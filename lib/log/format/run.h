@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1; times in us since 1970 UTC.
  * Errors    none.
  * Safety    any thread.
- * Source    man/sc-log.5.
+ * Source    man/sc-format.5.
  */
 #ifndef SC_LOG_FORMAT_RUN_H
 #define SC_LOG_FORMAT_RUN_H

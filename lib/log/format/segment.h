@@ -12,7 +12,7 @@
  * Safety    any bytes are safe input: what they make a reader allocate is at most
  *           SC_SEGMENT_MEMORY_MAX (and `ahead`), and a call takes time in proportion to the bytes
  *           it reads and unpacks. A handle stays in its thread.
- * Source    the zstd seekable format (zstd, contrib/seekable_format); man/sc-log.5, "Segments".
+ * Source    the zstd seekable format (zstd, contrib/seekable_format); man/sc-format.5, "Segments".
  */
 #ifndef SC_LOG_FORMAT_SEGMENT_H
 #define SC_LOG_FORMAT_SEGMENT_H

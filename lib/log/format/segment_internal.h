@@ -5,7 +5,7 @@
  * Units     sizes and positions in bytes; all numbers little endian.
  * Errors    as log/format/segment.h.
  * Safety    inside lib/log only.
- * Source    man/sc-log.5, "Segments"; zstd's doc/zstd_compression_format.md and
+ * Source    man/sc-format.5, "Segments"; zstd's doc/zstd_compression_format.md and
  *           contrib/seekable_format.
  *
  *     [lines, a zstd frame] [its commits, a skippable frame]   for each frame

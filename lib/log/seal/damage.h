@@ -7,7 +7,7 @@
  * Owns      its ranges, until sc_damage_done. Zero it before the first use.
  * Errors    SC_E_IO, SC_E_NOAUTH, SC_E_NOMEM.
  * Safety    the thread of the log's handle. Only the holder of the seal lock writes the record.
- * Source    man/sc-log.5, "Damage".
+ * Source    man/sc-format.5, "Damage".
  */
 #ifndef SC_LOG_SEAL_DAMAGE_H
 #define SC_LOG_SEAL_DAMAGE_H

@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1; sizes in bytes.
  * Errors    as log/seal/seal.h, and those of the source.
  * Safety    as log/seal/seal.h.
- * Source    man/sc-log.5, "LOST ROWS".
+ * Source    man/sc-format.5, "LOST ROWS".
  */
 #ifndef SC_LOG_SEAL_REPAIR_H
 #define SC_LOG_SEAL_REPAIR_H
