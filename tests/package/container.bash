@@ -13,7 +13,7 @@ prepare_container() {
 	echo 'APT::Install-Recommends false; APT::Get::Assume-Yes true; Dpkg::Use-Pty false; quiet 2;' >root/etc/apt/apt.conf.d/test
 	quietly in_root apt-get -o Acquire::Languages=none update
 	quietly in_root apt-get install systemd-sysv curl
-	quietly in_root apt-get install --download-only /root/build/sc_1.deb nginx prometheus prometheus-node-exporter
+	quietly in_root apt-get install --download-only /root/build/sc_1.deb nginx prometheus
 	echo '127.0.0.1 localhost sc.example.com' >root/etc/hosts
 }
 

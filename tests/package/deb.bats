@@ -156,6 +156,9 @@ start_mocks() {
 	wait_for is_after $log "$offset"
 	follow 'RECORD A FEED'
 	has block.out file:///var/backups/sc/trades
+	follow 'Change the port, or stop the server'
+	rm root/etc/systemd/system/sc-serve.socket
+	inside systemctl daemon-reload
 	follow 'Give a log its own retention'
 	inside sc-log info $log | grep 30d
 
@@ -169,15 +172,15 @@ start_mocks() {
 	inside systemctl start sc-serve
 
 	follow 'TEST THE BACKUP'
-	[[ $(grep -c '^\[[0-9]*,{"event_ts"' block.out) == 2 ]]
+	[[ $(grep -oE '[0-9a-f]{16,}' block.out | tail -n 2 | uniq -c) == *' 2 '* ]]
 	follow 'TEST THE BACKUP'
 	follow 'Repair a damaged file'
 
 	follow MONITOR
 	has block.out OK
 	follow MONITOR
-	follow 'Watch a script'
-	[[ -s root/root/billing.jsonl ]]
+	follow 'Run a script as a service'
+	wait_for test -s root/var/lib/sc-sub/billing.jsonl
 	wait_for metrics_have billing
 
 	follow 'BEHIND A PROXY'
@@ -198,8 +201,9 @@ start_mocks() {
 	stop subscriber
 
 	wait_for prometheus_has 'sc_stream_last_row_age_seconds{stream="trades"}'
-	wait_for prometheus_has 'sc_capture_last_row_timestamp_seconds{name="trades"}'
 	get http://127.0.0.1:9090/classic/alerts | grep -c ScStreamSilent
+
+	check_quiet_failures
 
 	follow 'Move the archive to S3'
 	wait_for inside sc-log check $log --max-unarchived 5s

@@ -84,3 +84,31 @@ check_other_failures() {
 	no_alerts quiet
 	page_shows trades '.problems == []'
 }
+
+# reported ALERT STREAM KIND: the problem is on the page, fails the check and fires the alert.
+reported() {
+	noticed "$1" stream "$2" "$2" ".problems[] | select(.kind == \"$3\")"
+	run ! inside sc-log check "/var/lib/sc/$2"
+}
+
+# Failures that leave a recent row in every log and no lag: a capture that cannot start, a program
+# that fails on half of a feed, and a script that fails on every row.
+check_quiet_failures() {
+	echo 'SC_CAPTURE_OPTIONS=--optoins-file /etc/sc/trades.options' >root/etc/sc/capture-typo
+	run ! inside systemctl start sc-capture@typo
+
+	sed 's/| .data |/& if .type == 1 then error("new shape") else . end |/' root/etc/sc/trades.options >root/etc/sc/half.options
+	add_capture half 'SC_CAPTURE_OPTIONS=--options-file /etc/sc/half.options'
+
+	add_capture job
+	printf '%s\n' URL=ws://127.0.0.1:8765/job 'SC_SUB_OPTIONS=--exec false --exec-skip job.skipped' >root/etc/sc/sub-job
+	inside systemctl start sc-sub@job
+
+	reported ScRowsRefused half refused
+	reported ScRowsSetAside job set-aside
+	reported ScCaptureFailing typo capture
+
+	inside systemctl stop sc-capture@half sc-capture@job sc-sub@job
+	inside systemctl reset-failed
+	inside sh -c 'cd /var/lib/sc && mkdir .removed && mv typo* half* job* .removed && rm -r .removed'
+}
