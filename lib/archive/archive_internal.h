@@ -6,6 +6,19 @@
  * Errors    as archive/archive.h.
  * Safety    inside lib/archive only.
  * Source    man/sc-format.5, "Archive".
+ *
+ * archive-list.json is one line of JSON and then the text of list.json. The line has owner,
+ * checked_us (the last full listing), etag_hash and list_hash (64-bit XXH3 of the ETag and the text),
+ * and late (the segments that replaced hosts left). It is ignored unless the owner and both hashes
+ * match. A writer deletes a killed predecessor's temporary files and unfinished uploads at start-up
+ * or, if it uses this cache, when it uploads a segment.
+ *
+ * A location is the log's archive if it has the log's owner, epoch and rows. Rows are compared from
+ * the newest object back, by hash chain, hash of the lines or line by line, until the chain or `held`
+ * covers the rest. An object that ends just before the log's first row must join its chain. A segment
+ * outside `held` must equal the local one. archive.json is written before the archive is claimed, and
+ * after each verified upload. A move copies the segments, the blocks, list.json, log.json and last
+ * epoch.json.
  */
 #ifndef SC_ARCHIVE_ARCHIVE_INTERNAL_H
 #define SC_ARCHIVE_ARCHIVE_INTERNAL_H

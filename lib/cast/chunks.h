@@ -9,6 +9,8 @@
  *
  * A committed row never changes and an offset is never reused, so no chunk needs invalidation.
  * Subscribers hold no references: a stalled one cannot pin a chunk.
+ *
+ * sc-serve frees a chunk after two seconds without use.
  */
 #ifndef SC_CAST_CHUNKS_H
 #define SC_CAST_CHUNKS_H

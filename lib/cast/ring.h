@@ -11,6 +11,9 @@
  *
  * A place is always between two frames. What is older than the ring holds is gone: test with
  * sc_ring_holds before reading.
+ *
+ * sc-serve starts a ring large enough for four messages of the permitted size, counting at most 1 MiB
+ * each, and grows it for longer ones.
  */
 #ifndef SC_CAST_RING_H
 #define SC_CAST_RING_H

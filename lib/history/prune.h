@@ -5,6 +5,10 @@
  * Errors    SC_E_NOMEM, through the reader. Missing or unusable statistics skip nothing.
  * Safety    the reader's thread; the structure must not move after sc_prune_init.
  * Source    man/sc-format.5, "Segments".
+ *
+ * With a schema, a segment records the minimum, maximum and null count of every column, normally also
+ * for each MiB of rows. Rows are skipped only if that proves that the program drops them without an
+ * error.
  */
 #ifndef SC_HISTORY_PRUNE_H
 #define SC_HISTORY_PRUNE_H

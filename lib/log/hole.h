@@ -9,6 +9,10 @@
  * Errors    as log/log.h.
  * Safety    the thread of the log's handle.
  * Source    man/sc-format.5, "LOST ROWS".
+ *
+ * A trim counts only the lost rows below the floor as discarded. After a loss beyond the last valid
+ * anchor, reindex starts a journal whose anchor counts those rows, from index.state or else by their
+ * offsets. Only reindex adds to `holes` in log.json; other rebuilds only remove from it.
  */
 #ifndef SC_LOG_HOLE_H
 #define SC_LOG_HOLE_H

@@ -11,6 +11,30 @@
  * and trims wait for one another), then flock(2) on the folder (exclusive: whoever changes journals
  * or index; shared: whoever opens the index). The second one stands also when the index was deleted
  * or replaced under a running process.
+ *
+ * index.mdb is one LMDB file in the host's byte order, with these tables:
+ *     state      struct sc_state; and the sum of a hash of each entry of the other tables, which is
+ *                ignored after an older program has written
+ *     blocks     by first offset, for each anchor and about every 64 KiB of the active journal:
+ *                struct sc_place
+ *     journals   by name: struct sc_journal_entry
+ *     segments   by first offset: last and next offsets, rows and bytes in and before it, size, times
+ *     sources, producers   by name: the numbers of the extension
+ *
+ * Each commit ends by overwriting index.state with the boot ID, the stream ID, the device and inode
+ * of index.mdb, struct sc_state and a checksum. Followers watch it with inotify. The index is rebuilt
+ * if that record has another boot, stream or file, if the index contradicts it or its own sum, or if
+ * a valid commit follows its end. A rebuild rewrites and syncs the last commit. It also repairs a
+ * backup that overlapped a migration: it adds a journal's newer schema to log.json, and skips missing
+ * offsets below schema_from. A user who may not write reads without the index, and takes the end
+ * from the last journal if nothing was written since boot.
+ *
+ * In log.json, floor is synced before a journal is deleted, and next before its offset is assigned.
+ * An unacknowledged commit is invalidated before the next journal is started.
+ *
+ * The reserve for a full disk is .spare.log.json, 1 KiB larger than log.json, and .spare.1 and
+ * .spare.2 of 8 KiB each. Writers allocate them when they open the log and after a trim. A trim
+ * without space for the index deletes it, and programs read the files until it can be rebuilt.
  */
 #ifndef SC_LOG_LOG_INTERNAL_H
 #define SC_LOG_LOG_INTERNAL_H

@@ -10,6 +10,14 @@
  *           replica of this store. SC_E_REFUSED: it lacks rows that nothing else has any more.
  * Safety    open and close belong to one thread; the rest may be called from any.
  * Source    man/sc-format.5, "STORE"; sc-cluster(7).
+ *
+ * Replicas have different journals and hashes, so one is compared with the store by the lines and
+ * times of its last commit or, if that is the last one deleted, by the position and time of the
+ * record `b`, which is replaced in the transaction that deletes commits.
+ *
+ * SlateDB cannot tell a 409 from being fenced, so the node reopens the store. A node that was paused
+ * while opening it can fence its successor. SlateDB accepts no commit dated before the previous one,
+ * and reads the clock when a node takes over.
  */
 #ifndef SC_REPLICATION_REPLICATION_H
 #define SC_REPLICATION_REPLICATION_H

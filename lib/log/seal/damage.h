@@ -8,6 +8,9 @@
  * Errors    SC_E_IO, SC_E_NOAUTH, SC_E_NOMEM.
  * Safety    the thread of the log's handle. Only the holder of the seal lock writes the record.
  * Source    man/sc-format.5, "Damage".
+ *
+ * The hints are in damage.state: for each tier, two 8-byte numbers that bound the offsets in which
+ * readers met damage, and then a hash.
  */
 #ifndef SC_LOG_SEAL_DAMAGE_H
 #define SC_LOG_SEAL_DAMAGE_H

@@ -8,6 +8,8 @@
  * Units     us since 1970 UTC.
  * Safety    the thread of the log's handle, under the seal lock except for sc_jump_withholds.
  * Source    man/sc-seal.1, "Clock jumps".
+ *
+ * clock.state holds struct sc_jump as 8-byte numbers, and a hash.
  */
 #ifndef SC_LOG_SEAL_JUMP_H
 #define SC_LOG_SEAL_JUMP_H

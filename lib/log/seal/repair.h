@@ -6,6 +6,9 @@
  * Errors    as log/seal/seal.h, and those of the source.
  * Safety    as log/seal/seal.h.
  * Source    man/sc-format.5, "LOST ROWS".
+ *
+ * A repair writes segments from the intact local rows and those of the other copy, linked to the
+ * hashes of the local neighbours.
  */
 #ifndef SC_LOG_SEAL_REPAIR_H
 #define SC_LOG_SEAL_REPAIR_H

@@ -8,6 +8,8 @@
  * Units     sizes in bytes; times in us since 1970 UTC.
  * Safety    the thread of the log's handle, under the seal lock except for sc_scrub_verified_us.
  * Source    man/sc-seal.1, "Scrubbing".
+ *
+ * scrub-local.state and scrub-archive.state hold struct sc_scrub_state as 8-byte numbers, and a hash.
  */
 #ifndef SC_LOG_SEAL_SCRUB_H
 #define SC_LOG_SEAL_SCRUB_H
