@@ -565,6 +565,8 @@ static int finish_log(struct sc_capture *c, struct sc_err *err)
 	c->writer = NULL;
 	c->result.refused = stored.set_aside;
 	c->result.unwritten = c->result.lines - stored.rows - stored.set_aside;
+	if (rc == 0 && !c->result.unwritten)
+		sc_feed_sequence_save(c);
 	return rc;
 }
 

@@ -142,6 +142,7 @@ bool sc_feed_rules_send_cursor(const struct sc_capture *c);
 
 int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *err);
 int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err); /* the numbers of --log */
+void sc_feed_sequence_save(const struct sc_capture *c); /* once every row is stored */
 void sc_feed_sequence_done(struct sc_capture *c);
 
 /* Passes `marks` to the writer, if there is one, and empties it. RC is that of filling it. */

@@ -85,6 +85,8 @@ int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
 	sc_jsonw_check(&w, rc);
 	sc_jsonw_check(&w,
 		       sc_wrap_message(message, binary || is_large, sc_jsonw_value(&w, "message")));
+	if (is_large && !binary)
+		sc_jsonw_bool(&w, "text", true);
 	return sc_jsonw_finish_line(&w);
 }
 
@@ -388,6 +390,7 @@ static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bo
 		struct sc_err *err)
 {
 	struct sc_ledger *l = arg;
+	struct sc_line pair;
 	int rc = 0;
 
 	if (refusal) {
@@ -397,6 +400,9 @@ static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bo
 		rc = w.error;
 		if (l->paired)
 			sc_span_split(&text, ',');
+		else if (l->unwraps && ends && sc_line_parse(text, false, &pair) &&
+			 pair.msg.data[0] == '{')
+			text = pair.msg;
 		warn_refused(l, refusal);
 	}
 	if (rc == 0)
@@ -421,6 +427,7 @@ void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, bool live,
 	l->log = log;
 	l->live = live;
 	l->paired = !live;
+	l->unwraps = in->pairs == SC_PAIRS_AUTO;
 	l->hold_fd = -1;
 	l->waiting_notes = l->waiting_outages = l->waiting_receipts = empty;
 	l->notes = l->replicated = l->records = empty;

@@ -35,6 +35,7 @@ struct sc_ledger {
 	/* Private. */
 	struct sc_log **log;
 	bool live, paired;
+	bool unwraps; /* the row of a pair that the feed sent is its message */
 	struct sc_status status;
 	bool status_changed;
 	int hold_fd;

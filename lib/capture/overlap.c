@@ -9,6 +9,7 @@
 
 #include "base/parse.h"
 #include "json/scan.h"
+#include "json/schema_import.h"
 
 #define OLDEST (SC_OVERLAP_WINDOW / 16) /* where a replay from before the window enters it */
 #define FOLDED_MAX 256
@@ -77,7 +78,7 @@ static uint64_t fingerprint(const struct sc_overlap *o, const struct sc_json *va
 	return hash;
 }
 
-static uint64_t row_fingerprint(const struct sc_overlap *o, struct sc_span row)
+uint64_t sc_overlap_fingerprint(const struct sc_overlap *o, struct sc_span row)
 {
 	/* A schema changes only objects and arrays, so any other row is compared by its bytes. */
 	struct sc_json value = { .kind = row.data[0] == '{' ? SC_JSON_OBJECT : SC_JSON_NUMBER,
@@ -86,6 +87,31 @@ static uint64_t row_fingerprint(const struct sc_overlap *o, struct sc_span row)
 	if (row.data[0] == '[')
 		value.kind = SC_JSON_ARRAY;
 	return fingerprint(o, &value, o->stamp);
+}
+
+void sc_overlap_set_schema(struct sc_overlap *o, const struct sc_schema *schema)
+{
+	static const char binary[] = "\"contentEncoding\":";
+
+	if (!schema)
+		return;
+	o->binary = memmem(sc_schema_text(schema).data, sc_schema_text(schema).len, binary,
+			   strlen(binary));
+	o->boxes = sc_schema_find(schema, SC_SPAN(SC_MESSAGE_COLUMN)) >= 0;
+	for (size_t i = 0; i < sc_schema_count(schema); i++)
+		if (sc_schema_column(schema, i)->overflow)
+			sc_span_copy(o->overflow, sizeof(o->overflow),
+				     sc_schema_column(schema, i)->name);
+}
+
+struct sc_span sc_overlap_unbox(const struct sc_overlap *o, struct sc_span stored)
+{
+	struct sc_json object = { .kind = SC_JSON_OBJECT, .text = stored }, boxed;
+	bool is_boxed = o->boxes && stored.data[0] == '{' &&
+			sc_json_get(&object, SC_MESSAGE_COLUMN, &boxed) &&
+			boxed.kind != SC_JSON_NULL;
+
+	return is_boxed ? boxed.text : stored;
 }
 
 long double sc_overlap_position(struct sc_span cursor)
@@ -159,7 +185,7 @@ unsigned sc_overlap_add(struct sc_overlap *o, struct sc_span row, long double po
 	if (position < o->floor)
 		return SC_OVERLAP_KNOWN;
 	o->floor = NAN;
-	hash = row_fingerprint(o, row);
+	hash = sc_overlap_fingerprint(o, row);
 	known = take_expected(&o->expected, hash);
 	rewound = o->may_rewind && (known ? o->added && known - o->entries < OLDEST
 					  : !o->added && position < o->lowest);

@@ -11,6 +11,8 @@
 
 #include "base/table.h"
 
+struct sc_schema;
+
 #define SC_OVERLAP_WINDOW 16384 /* recent rows that are recognized */
 
 /* Zeroed, and after sc_overlap_begin, it has no rows. */
@@ -37,6 +39,11 @@ enum {
 };
 
 void sc_overlap_done(struct sc_overlap *overlap);
+/* Notes how the log's copy of a row may differ from the feed's. SCHEMA may be NULL. */
+void sc_overlap_set_schema(struct sc_overlap *overlap, const struct sc_schema *schema);
+/* The value of SC_MESSAGE_COLUMN, if STORED has one; otherwise STORED. */
+struct sc_span sc_overlap_unbox(const struct sc_overlap *overlap, struct sc_span stored);
+uint64_t sc_overlap_fingerprint(const struct sc_overlap *overlap, struct sc_span row);
 /* The order of CURSOR, which is JSON: a number or an RFC 3339 time, also in a string; otherwise NAN. */
 long double sc_overlap_position(struct sc_span cursor);
 /* A new connection: recent rows may come again. Its first rows are known if they are below FLOOR, or NAN. */

@@ -1,7 +1,8 @@
 /*
  * capture/recover.c: appends what a capture has set aside, once the cause is corrected.
  *
- * The file is a source of the log, so a second run over it stores no row twice.
+ * The file is a source of the log, named after its first line, so a second run over it stores no row
+ * twice. A first pass checks every line, so that none is set aside again by a run that then stops.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,9 +14,11 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "capture/capture.h"
 #include "capture/ledger.h"
+#include "capture/repeats.h"
 #include "json/line.h"
 #include "log/report/side.h"
 
@@ -29,6 +32,7 @@ struct recovery {
 	struct sc_mapper *mapper;
 	struct sc_decoder *decoder;
 	struct sc_feed_writer *writer;
+	struct sc_repeats *repeats; /* or NULL */
 	char source[40];
 	struct sc_bytes cursor, message, rows, out;
 	struct sc_err failure; /* of the current message; code 0: none */
@@ -42,31 +46,64 @@ static void on_skipped(void *arg, struct sc_span message, const struct sc_err *e
 	r->failure = *err;
 }
 
-/* Fills r->rows, or sets the message aside again. */
-static int map(struct recovery *r, const struct sc_refused *record, struct sc_err *err)
+/* Fills r->rows, or else r->failure. *RET_BINARY tells the kind of the message. */
+static int map(struct recovery *r, const struct sc_refused *record, struct sc_span *ret_original,
+	       bool *ret_binary, struct sc_err *err)
 {
 	struct sc_json wrapper = { .kind = SC_JSON_OBJECT, .text = record->message }, member;
 	int wrapped = sc_unwrap_message(record->message, &r->message), rc = 0;
-	const bool binary = wrapped == 1 && sc_json_get(&wrapper, "$base64", &member);
-	const struct sc_span original = wrapped == 1 ? sc_bytes_span(&r->message) : record->message;
-	struct sc_span message = original;
+	const bool binary = wrapped == 1 && !record->is_text &&
+			    sc_json_get(&wrapper, "$base64", &member);
+	struct sc_span message = wrapped == 1 ? sc_bytes_span(&r->message) : record->message;
 	uint64_t rows;
 
-	sc_err_clear(&r->failure);
 	if (wrapped < 0)
 		return sc_err_nomem(err, TRIED);
+	*ret_original = message;
+	*ret_binary = binary;
 	if (!binary || !r->decoder ||
-	    sc_decoder_run(r->decoder, original, &message, &r->failure) == 0)
+	    sc_decoder_run(r->decoder, *ret_original, &message, &r->failure) == 0)
 		rc = sc_mapper_lines(r->mapper, message, binary && !r->decoder, record->time_us,
 				     &r->rows, &rows, err);
-	if (rc < 0 || !r->failure.code)
-		return rc;
+	/* A mistake in --map must not discard the only copy. */
+	if (rc == 0 && !r->failure.code && !r->rows.len && r->o->store.path)
+		sc_err_set(&r->failure, SC_E_DATA, TRIED,
+			   "--map gives no row for it; if that is intended, delete the record");
+	return rc;
+}
+
+/* The time of this attempt makes the record new, and so the file that it may begin. */
+static int set_aside_again(struct recovery *r, int64_t time_us, struct sc_span message, bool binary)
+{
+	char reason[sizeof(r->failure.reason) + 60], now[SC_TIME_TEXT];
+
 	if (!r->result->skipped++)
 		sc_say(SC_LOSS, "a message was skipped again: %s", r->failure.reason);
-	if (r->writer &&
-	    sc_mark_unmapped(&r->out, record->time_us, r->failure.reason, original, binary) < 0)
-		return sc_err_nomem(err, TRIED);
-	return 0;
+	sc_time_text(sc_wall_us(), now);
+	snprintf(reason, sizeof(reason), "%s (tried again at %s)", r->failure.reason, now);
+	return r->writer ? sc_mark_unmapped(&r->out, time_us, reason, message, binary) : 0;
+}
+
+/* Fills r->rows. With KEEP, a message that gives none is set aside again. */
+static int find_rows(struct recovery *r, const struct sc_refused *record, bool keep,
+		     struct sc_err *err)
+{
+	struct sc_span message = { .len = 0 };
+	bool binary = false;
+	int rc;
+
+	sc_bytes_clear(&r->rows);
+	sc_bytes_clear(&r->message);
+	sc_err_clear(&r->failure);
+	if (record->row.len)
+		return SC_BYTES_JOIN(&r->rows, record->row, SC_SPAN("\n")) < 0
+			       ? sc_err_nomem(err, TRIED)
+			       : 0;
+	rc = map(r, record, &message, &binary, err);
+	if (rc == 0 && keep && r->failure.code &&
+	    set_aside_again(r, record->time_us, message, binary) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	return rc;
 }
 
 static int put_rows(struct recovery *r, uint64_t number)
@@ -74,14 +111,18 @@ static int put_rows(struct recovery *r, uint64_t number)
 	uint64_t offset = number << ROW_BITS;
 	int rc = 0;
 
-	for (struct sc_span rest = sc_bytes_span(&r->rows); rc == 0 && rest.len;
-	     r->result->lines++) {
+	for (struct sc_span rest = sc_bytes_span(&r->rows); rc == 0 && rest.len; offset++) {
 		struct sc_span row = sc_span_split(&rest, '\n');
 		char head[SC_LINE_HEAD_MAX];
 
-		rc = r->writer ? SC_BYTES_JOIN(&r->out, sc_span(head, sc_line_head(head, offset++)),
-					       row, SC_SPAN("]\n"))
-			       : SC_BYTES_JOIN(&r->out, row, SC_SPAN("\n"));
+		r->result->lines++;
+		if (r->repeats && sc_repeats_has(r->repeats, row))
+			r->result->replayed++;
+		else if (r->writer)
+			rc = SC_BYTES_JOIN(&r->out, sc_span(head, sc_line_head(head, offset)), row,
+					   SC_SPAN("]\n"));
+		else
+			rc = SC_BYTES_JOIN(&r->out, row, SC_SPAN("\n"));
 	}
 	return rc;
 }
@@ -108,28 +149,69 @@ static int start_writer(struct recovery *r, struct sc_span first_line, struct sc
 	return sc_feed_writer_start(NULL, &options, &r->writer, err);
 }
 
-static int take_line(struct recovery *r, struct sc_span line, uint64_t number, struct sc_err *err)
-{
+/* A line of the file. */
+struct entry {
 	struct sc_refused record;
+	struct sc_span line;
+	uint64_t number;
+};
+
+static int preview(struct recovery *r, const struct entry *e, struct sc_err *err)
+{
 	int rc;
 
-	if (!sc_refused_parse(line, &record)) {
-		sc_err_set(err, SC_E_DATA, TRIED,
-			   "line %" PRIu64 " is not a record of " SC_REFUSED_FILE, number);
-		return sc_err_next(err, "specify that file of a log, or delete the line if it is "
-					"incomplete; sc-log append stores plain rows");
-	}
-	rc = r->o->store.path && !r->writer ? start_writer(r, line, err) : 0;
+	if (!r->repeats)
+		return 0;
+	rc = find_rows(r, &e->record, false, err);
+	for (struct sc_span rest = sc_bytes_span(&r->rows); rc == 0 && rest.len;)
+		rc = sc_repeats_expect(r->repeats, sc_span_split(&rest, '\n'), e->record.time_us,
+				       err);
+	return rc;
+}
+
+static int take(struct recovery *r, const struct entry *e, struct sc_err *err)
+{
+	int rc = r->o->store.path && !r->writer ? start_writer(r, e->line, err) : 0;
+
 	r->result->messages++;
-	sc_bytes_clear(&r->rows);
-	sc_bytes_clear(&r->message);
-	if (rc == 0 && record.message.len)
-		rc = map(r, &record, err);
-	else if (rc == 0 && SC_BYTES_JOIN(&r->rows, record.row, SC_SPAN("\n")) < 0)
-		rc = sc_err_nomem(err, TRIED);
-	if (rc == 0 && put_rows(r, number) < 0)
+	if (rc == 0)
+		rc = find_rows(r, &e->record, true, err);
+	if (rc == 0 && put_rows(r, e->number) < 0)
 		rc = sc_err_nomem(err, TRIED);
 	return rc == 0 && r->out.len > WRITE_BYTES ? write_out(r, err) : rc;
+}
+
+static int not_a_record(uint64_t number, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, TRIED, "line %" PRIu64 " is not a record of " SC_REFUSED_FILE,
+		   number);
+	return sc_err_next(err, "specify that file of a log, or delete the line if it is "
+				"incomplete; sc-log append stores plain rows");
+}
+
+static int each_entry(struct recovery *r, FILE *file,
+		      int (*visit)(struct recovery *, const struct entry *, struct sc_err *),
+		      struct sc_err *err)
+{
+	struct entry e = { .number = 0 };
+	char *line = NULL;
+	size_t cap = 0;
+	ssize_t len;
+	int rc = 0;
+
+	if (fseeko(file, 0, SEEK_SET) < 0)
+		return sc_err_sys(err, SC_E_IO, errno, "cannot rewind");
+	while (rc == 0 && (len = getline(&line, &cap, file)) > 0) {
+		e.line = sc_json_trim(sc_span(line, (size_t)len));
+		e.number++;
+		if (e.line.len)
+			rc = sc_refused_parse(e.line, &e.record) ? visit(r, &e, err)
+								 : not_a_record(e.number, err);
+	}
+	if (rc == 0 && ferror(file))
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot read");
+	free(line);
+	return rc;
 }
 
 /* A failure of the writer explains one of its pipe. */
@@ -151,27 +233,26 @@ static int finish_writer(struct recovery *r, int rc, struct sc_err *err)
 static int recover_file(struct recovery *r, const char *path, struct sc_err *err)
 {
 	FILE *file = fopen(path, "re");
-	char *line = NULL;
-	size_t cap = 0;
-	ssize_t len;
 	int rc = 0;
 
 	if (!file) {
 		sc_err_sys(err, errno == ENOENT ? SC_E_NOLOG : SC_E_IO, errno, "cannot open");
 		return sc_err_on(err, "file", path);
 	}
-	for (uint64_t number = 1; rc == 0 && (len = getline(&line, &cap, file)) > 0; number++) {
-		struct sc_span text = sc_json_trim(sc_span(line, (size_t)len));
-
-		rc = text.len ? take_line(r, text, number, err) : 0;
-	}
-	if (rc == 0 && ferror(file))
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot read");
+	if (r->o->store.path && r->o->resume.program)
+		rc = sc_repeats_new(r->o, &r->repeats, err);
+	if (rc == 0)
+		rc = each_entry(r, file, preview, err);
+	if (rc == 0 && r->repeats)
+		rc = sc_repeats_read_log(r->repeats, err);
+	if (rc == 0)
+		rc = each_entry(r, file, take, err);
+	sc_repeats_free(r->repeats);
+	r->repeats = NULL;
 	if (rc < 0 && !err->object[0])
 		sc_err_on(err, "file", path);
 	if (rc == 0)
 		rc = write_out(r, err);
-	free(line);
 	fclose(file);
 	return r->writer ? finish_writer(r, rc, err) : rc;
 }
@@ -238,6 +319,17 @@ bool sc_capture_is_side_file(const char *operand)
 	       (stat(operand, &st) == 0 && S_ISREG(st.st_mode));
 }
 
+/* A replicated log has one writer at a time, so the recovery would wait for as long as the capture runs. */
+static int check_not_leading(const struct sc_capture_options *o, struct sc_err *err)
+{
+	if (!o->store.store || !sc_status_is_held(o->store.path, SC_STATUS_CAPTURE))
+		return 0;
+	sc_err_set(err, SC_E_BUSY, TRIED, "it is replicated, and its capture is running");
+	sc_err_on(err, "log", o->store.path);
+	return sc_err_next(
+		err, "stop the capture, run this command again, and then restart the capture");
+}
+
 int sc_capture_recover(const struct sc_capture_options *o, const char *path,
 		       struct sc_capture_result *ret_result, struct sc_err *err)
 {
@@ -249,7 +341,9 @@ int sc_capture_recover(const struct sc_capture_options *o, const char *path,
 	rows.skipped = on_skipped;
 	rows.cursor = &r.cursor;
 	rows.arg = &r;
-	rc = sc_mapper_new(&rows, &r.mapper, err);
+	rc = check_not_leading(o, err);
+	if (rc == 0)
+		rc = sc_mapper_new(&rows, &r.mapper, err);
 	if (rc == 0 && o->codec != SC_CODEC_NONE)
 		rc = sc_decoder_new(o->codec, o->dictionary, o->connection.message_max, &r.decoder,
 				    err);

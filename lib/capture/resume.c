@@ -11,7 +11,6 @@
 #include "base/jsonw.h"
 #include "capture/ledger.h"
 #include "json/line.h"
-#include "json/schema_import.h"
 #include "log/format/block.h"
 #include "history/history.h"
 
@@ -182,11 +181,9 @@ void sc_resume_return(struct sc_resume *r, const struct sc_resume_point *point)
 static int take_stored(struct sc_resume *r, struct sc_span row, enum effect effect,
 		       struct sc_err *err)
 {
-	struct sc_json object = { .kind = SC_JSON_OBJECT, .text = row }, overflow, boxed;
+	struct sc_json object = { .kind = SC_JSON_OBJECT, .text = row }, overflow;
 
-	if (r->overlap->boxes && row.data[0] == '{' &&
-	    sc_json_get(&object, SC_MESSAGE_COLUMN, &boxed) && boxed.kind != SC_JSON_NULL)
-		return take_row(r, boxed.text, boxed.text, effect, err);
+	row = sc_overlap_unbox(r->overlap, row);
 	if (!r->overlap->overflow[0] || row.data[0] != '{' ||
 	    !sc_json_get_kind(&object, r->overlap->overflow, SC_JSON_OBJECT, &overflow) ||
 	    sc_json_trim(sc_span_skip(overflow.text, 1)).len == 1)
@@ -196,22 +193,6 @@ static int take_stored(struct sc_resume *r, struct sc_span row, enum effect effe
 			  sc_span_skip(overflow.text, 1)) < 0)
 		return sc_err_nomem(err, TRIED);
 	return take_row(r, row, sc_bytes_span(&r->stored), effect, err);
-}
-
-/* Notes how the log's copy of a row may differ from the feed's. SCHEMA may be NULL. */
-static void note_schema(struct sc_overlap *o, const struct sc_schema *schema)
-{
-	static const char binary[] = "\"contentEncoding\":";
-
-	if (!schema)
-		return;
-	o->binary = memmem(sc_schema_text(schema).data, sc_schema_text(schema).len, binary,
-			   strlen(binary));
-	o->boxes = sc_schema_find(schema, SC_SPAN(SC_MESSAGE_COLUMN)) >= 0;
-	for (size_t i = 0; i < sc_schema_count(schema); i++)
-		if (sc_schema_column(schema, i)->overflow)
-			sc_span_copy(o->overflow, sizeof(o->overflow),
-				     sc_schema_column(schema, i)->name);
 }
 
 static int read_note(void *arg, const struct sc_note *note, struct sc_err *err)
@@ -290,7 +271,7 @@ static int read_history(struct sc_resume *r, struct sc_history *history, struct 
 		sc_err_set(err, SC_E_USAGE, "cannot use --resume-from", "it names an archive");
 		return sc_err_next(err, "specify the log that the rows are appended to");
 	}
-	note_schema(r->overlap, sc_log_schema(sc_history_log(history)));
+	sc_overlap_set_schema(r->overlap, sc_log_schema(sc_history_log(history)));
 	rc = sc_log_state(sc_history_log(history), &state, err);
 	if (rc < 0 || state.rows + state.rows_before == 0)
 		return rc;

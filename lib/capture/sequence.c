@@ -1,19 +1,24 @@
 /* capture/sequence.c: --sequence, which finds the gaps in a feed's own numbering. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <xxhash.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/jsonw.h"
 #include "base/sys.h"
 #include "capture/capture_internal.h"
 #include "log/format/block.h"
+#include "log/meta.h"
 
 #define TRIED "cannot check the sequence"
 #define KEYS_MAX 100000
 #define KEY_BYTES_MAX 256
 #define WARNING_INTERVAL_US 10000000
+#define STOP_FILE SC_STATUS_DIR "/sequence"
+#define STOP_FILE_END "end\n"
 #define PREFIX_SIZE sizeof("sequence 12345678 ")
 
 typedef __int128 number; /* any signed or unsigned 64-bit integer */
@@ -123,22 +128,35 @@ static struct sc_span prefix_of(const struct sc_capture *c, size_t rule, char te
 	return sc_span(text, PREFIX_SIZE - 1);
 }
 
+struct note_text {
+	char name[PREFIX_SIZE + KEY_BYTES_MAX], value[48];
+};
+
+static struct sc_note note_of(const struct sc_capture *c, const struct baseline *b,
+			      struct note_text *text)
+{
+	char last[24], highest[24];
+
+	prefix_of(c, b->rule, text->name);
+	memcpy(text->name + PREFIX_SIZE - 1, b->key, b->entry.key.len);
+	snprintf(text->value, sizeof(text->value), "%s %s", number_text(b->last, last),
+		 number_text(b->highest, highest));
+	return (struct sc_note){ .name = sc_span(text->name, PREFIX_SIZE - 1 + b->entry.key.len),
+				 .value = sc_span_str(text->value) };
+}
+
 static int remember(struct sc_capture *c, struct baseline *b, struct sc_err *err)
 {
-	char name[PREFIX_SIZE + KEY_BYTES_MAX], value[48], last[24], highest[24];
+	struct note_text text;
+	struct sc_note note;
 
 	b->seen_us = c->monitor.message_us;
 	if (c->o->on_gap == SC_ON_GAP_RECONNECT && sc_resume_save(&c->resume, &b->point) < 0)
 		return sc_err_nomem(err, TRIED);
 	if (!c->writer)
 		return 0;
-	prefix_of(c, b->rule, name);
-	memcpy(name + PREFIX_SIZE - 1, b->key, b->entry.key.len);
-	snprintf(value, sizeof(value), "%s %s", number_text(b->last, last),
-		 number_text(b->highest, highest));
-	sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count,
-				     sc_span(name, PREFIX_SIZE - 1 + b->entry.key.len),
-				     sc_span_str(value)));
+	note = note_of(c, b, &text);
+	sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count, note.name, note.value));
 	return 0;
 }
 
@@ -252,15 +270,84 @@ static int load_note(void *capture, const struct sc_note *note, struct sc_err *e
 	return 0;
 }
 
+/*
+ * Messages after the last row have moved the numbers too, but no commit carries their notes. So a stop
+ * leaves all numbers in a file, which holds for as long as the log does not change. Its lines are the
+ * log's identity and next offset, a name and a value for each note, and "end".
+ */
+static int begin_stop_file(struct sc_log *log, struct sc_bytes *text, char path[PATH_MAX],
+			   struct sc_err *err)
+{
+	struct sc_log_state state;
+	int rc = sc_log_state(log, &state, err);
+
+	sc_log_file(log, path, STOP_FILE);
+	if (rc == 0 &&
+	    sc_bytes_putf(text, "%s %" PRIu64 "\n", sc_log_stream_id(log), state.next_offset) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	return rc;
+}
+
+void sc_feed_sequence_save(const struct sc_capture *c)
+{
+	const struct sc_table *keys = &c->sequence.keys;
+	struct sc_bytes text = { .max = SIZE_MAX / 4 };
+	struct sc_log *log = NULL;
+	char path[PATH_MAX];
+	struct sc_err ignored; /* without the file, a restart at worst reports a gap */
+	int rc;
+
+	if (!keys->count || sc_log_open(c->o->store.path, SC_LOG_READ, &log, &ignored) < 0)
+		return;
+	rc = begin_stop_file(log, &text, path, &ignored);
+	for (struct sc_table_entry *e = sc_table_next(keys, NULL); rc == 0 && e;
+	     e = sc_table_next(keys, e)) {
+		struct note_text buffer;
+		const struct sc_note note = note_of(c, (struct baseline *)e, &buffer);
+
+		rc = SC_BYTES_JOIN(&text, note.name, SC_SPAN("\n"), note.value, SC_SPAN("\n"));
+	}
+	if (rc == 0 && sc_bytes_puts(&text, STOP_FILE_END) == 0)
+		(void)sc_log_replace_file(log, path, sc_bytes_span(&text), &ignored);
+	sc_bytes_done(&text);
+	sc_log_close(log);
+}
+
+/* 1: the file holds. */
+static int load_stop_file(struct sc_capture *c, struct sc_log *log, struct sc_err *err)
+{
+	struct sc_bytes head = { .max = SIZE_MAX / 4 }, text = head;
+	struct sc_span rest = { .len = 0 };
+	char path[PATH_MAX];
+	int rc = begin_stop_file(log, &head, path, err);
+	bool holds = rc == 0 && sc_read_file(path, &text, NULL) == 0 &&
+		     sc_span_starts(sc_bytes_span(&text), sc_bytes_span(&head)) &&
+		     sc_span_ends(sc_bytes_span(&text), SC_SPAN(STOP_FILE_END));
+
+	if (holds)
+		rest = sc_span_skip(sc_bytes_span(&text), head.len);
+	while (rc == 0 && rest.len) {
+		struct sc_note note = { .name = sc_span_split(&rest, '\n') };
+
+		note.value = sc_span_split(&rest, '\n');
+		rc = load_note(c, &note, err);
+	}
+	sc_bytes_done(&head);
+	sc_bytes_done(&text);
+	return rc < 0 ? rc : holds;
+}
+
 int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
 	int rc = c->o->sequences.count ? sc_log_open(c->o->store.path, SC_LOG_READ, &log, err) : 0;
 
 	if (log)
+		rc = load_stop_file(c, log, err);
+	if (log && rc == 0)
 		rc = sc_log_notes(log, load_note, c, err);
 	sc_log_close(log);
-	return rc;
+	return MIN(rc, 0);
 }
 
 void sc_feed_sequence_done(struct sc_capture *c)

@@ -29,12 +29,14 @@ numbered() { # FIRST LAST [FORMAT]
 }
 
 @test "the cursor and a replay are recognized in the overflow column" {
-	feed text '{"litelink_offset":1}' text '{"n":1}' next text '{"n":1}' text '{"n":2}'
-	for count in 2 1; do
-		capture -q "$url/?c={cursor}" -n $count --resume .n --log log --evolve
+	sc-log append --create --evolve log <<<'{"litelink_offset":1}'
+	feed text '{"n":1}' next text '{"n":1}' text '{"n":2}'
+	sc-log append log <<<'{"n":0}'
+	for _ in 1 2; do
+		capture -q "$url/?c={cursor}" -n 1 --resume .n --log log --evolve
 	done
-	[[ $(sc-log read --payload log | jq -cs 'map(.sc_overflow.n)') == '[null,1,2]' ]]
-	saw asked / '/?c=1'
+	[[ $(sc-log read --payload log | jq -cs 'map(.sc_overflow.n)') == '[null,0,1,2]' ]]
+	saw asked '/?c=0' '/?c=1'
 }
 
 @test "an overflow column may have any name, which the feed may use too" {

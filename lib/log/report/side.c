@@ -73,7 +73,8 @@ bool sc_refused_parse(struct sc_span line, struct sc_refused *ret_record)
 		record.row = value.text;
 	else if (sc_span_is(key, "message"))
 		record.message = value.text;
-	if (!(record.row.len || record.message.len) || sc_json_walk_next(&walk, &key, &value))
+	record.is_text = sc_json_walk_next(&walk, &key, &value);
+	if (!(record.row.len || record.message.len) || (record.is_text && !sc_span_is(key, "text")))
 		return false;
 	*ret_record = record;
 	return true;

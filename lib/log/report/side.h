@@ -22,6 +22,7 @@ struct sc_refused {
 	int64_t time_us;
 	struct sc_span row;     /* that the log refused */
 	struct sc_span message; /* that gave no row, as sc_wrap_message wrote it */
+	bool is_text;           /* a large text message, although it is wrapped as binary */
 };
 bool sc_refused_parse(struct sc_span line, struct sc_refused *ret_record);
 
