@@ -19,15 +19,28 @@ const struct sc_err *sc_schedule_failure(const struct sc_schedule_entry *e)
 	return e->table_failure.code ? &e->table_failure : NULL;
 }
 
-/* For sc-log check. A run that was refused or interrupted says nothing about the log's maintenance. */
+/*
+ * A single run that names the wrong archive is a mistake in that command. If the log's own archive is
+ * at fault, archive.state records it.
+ */
+static bool is_mistake(const struct sc_schedule_entry *e)
+{
+	const struct sc_err *err = &e->err;
+	bool names_wrong_archive = err->code == SC_E_NOLOG || err->code == SC_E_CONFIG ||
+				   err->cause != SC_CAUSE_NONE;
+
+	return err->code == SC_E_BUSY || err->code == SC_E_USAGE ||
+	       (err->code && names_wrong_archive && !e->schedule->round.watch);
+}
+
+/* For sc-log check. A mistaken or interrupted run says nothing about the log's maintenance. */
 static void report_in_log(const struct sc_schedule_entry *e)
 {
 	const struct sc_err *failure = sc_schedule_failure(e);
 	const struct sc_round_options *o = &e->schedule->round;
-	bool was_refused = failure && (failure->code == SC_E_BUSY || failure->code == SC_E_USAGE);
 	struct sc_status status = { .updated_us = 0 };
 
-	if (o->dry_run || was_refused || o->store.stop(NULL) || !sc_log_exists(e->target.path))
+	if (o->dry_run || is_mistake(e) || o->store.stop(NULL) || !sc_log_exists(e->target.path))
 		return;
 	if (!failure) {
 		sc_status_remove(e->target.path, SC_STATUS_MAINTENANCE);

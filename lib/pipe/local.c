@@ -218,6 +218,8 @@ static int report(struct sc_local *l, struct sc_err *err)
 	const uint64_t set_aside = sc_exec_set_aside(sc_sink_exec(l->pipe.sink));
 	const bool newly_set_aside = set_aside > l->report.set_aside;
 
+	if (!l->options->name && !newly_set_aside)
+		return 0;
 	if (l->report.updated_us && finished == l->report.finished && !newly_set_aside)
 		return 0;
 	l->report.finished = finished;
@@ -235,7 +237,7 @@ static void on_report(void *arg)
 	sc_timer_start(l->report_timer, REPORT_MS);
 }
 
-static int start_reports(struct sc_local *l, struct sc_err *err)
+static int announce(struct sc_local *l, struct sc_err *err)
 {
 	char name[SC_STATUS_NAME_SIZE];
 	int rc;
@@ -253,8 +255,19 @@ static int start_reports(struct sc_local *l, struct sc_err *err)
 		return rc;
 	}
 	l->hold_fd = sc_status_hold(log_path(l), sc_status_of_consumer(l->options->name, name));
-	rc = sc_timer_new(l->pipe.loop, on_report, l, &l->report_timer, err);
-	if (rc == 0)
+	return 0;
+}
+
+/* Without a name, a consumer reports only that it has set rows aside. */
+static int start_reports(struct sc_local *l, struct sc_err *err)
+{
+	int rc = l->options->name ? announce(l, err) : 0;
+	bool may_report = l->options->name || (sc_sink_exec(l->pipe.sink) && l->replay.count == 1 &&
+					       sc_history_log(l->replay.sources->history));
+
+	if (rc == 0 && may_report)
+		rc = sc_timer_new(l->pipe.loop, on_report, l, &l->report_timer, err);
+	if (l->report_timer)
 		sc_timer_start(l->report_timer, REPORT_MS);
 	return rc;
 }
@@ -270,7 +283,7 @@ int sc_local_run(struct sc_local *l, struct sc_err *err)
 	if (cursor_of(l) && l->save_start &&
 	    sc_cursor_create(cursor_of(l), o.sources->from - 1, err) < 0)
 		return err->code;
-	if (l->options->name && start_reports(l, err) < 0)
+	if (start_reports(l, err) < 0)
 		return err->code;
 	o.consumer = &consumer;
 	if (sc_replay_run(&o, &l->outcome) == 0)
@@ -278,7 +291,7 @@ int sc_local_run(struct sc_local *l, struct sc_err *err)
 	l->over = true;
 	sc_timer_start(l->timer, 0);
 	rc = sc_delivery_run(l->delivery, err);
-	if (l->options->name)
+	if (l->report_timer)
 		(void)report(l, NULL);
 	return rc;
 }

@@ -220,7 +220,9 @@ class Stream:
                  "index.mdb", "index.mdb-lock", "index.state", "index.lock",
                  ".spare.log.json", ".spare.1", ".spare.2",
                  "seal.lock", "watch.lock", "identity",
-                 "clock.state", "scrub-local.state", "scrub-archive.state"}
+                 "clock.state", "scrub-local.state", "scrub-archive.state",
+                 "outages.jsonl", "outages.state"}
+        rest = {name for name in rest if not name.startswith(".status/")}
         check(rest <= known, self.name, "has files left over:", sorted(rest - known))
         check(len(segments) == info["segments"] and sum(segments.values()) == info["segment_bytes"], self.name, "has", segments,
               "and says", info)

@@ -101,6 +101,16 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	fires ScFeedGap ScRowsRefused
 }
 
+@test "a capture that cannot start, and a script that fails on every row" {
+	maintained
+	keep healthy sc_stream_end_offset
+	run -78 sc-capture ws://127.0.0.1:1/ --log data/t --map '('
+	run -1 sc-log read data/t --cursor c --name job --exec false --exec-skip skipped
+	wait_for problem capture
+	keep failing 'sc_stream_problem.*set-aside'
+	fires ScCaptureFailing ScRowsSetAside
+}
+
 @test "a damaged segment without another copy" {
 	sc-seal data/t --force
 	maintained

@@ -190,14 +190,19 @@ static void parse_result(struct sc_maintain *m, struct sc_span line)
 {
 	uint64_t index, status;
 	struct result *result;
+	bool has_changed;
 
 	if (!sc_u64_parse(sc_span_split(&line, ' '), &index) || index >= m->log_count ||
 	    !sc_u64_parse(sc_span_split(&line, ' '), &status))
 		return;
 	result = &m->results[index];
 	m->reported += !result->reported;
+	has_changed = result->status != status;
 	*result = (struct result){ .status = (unsigned char)status, .reported = true };
 	snprintf(result->reason, sizeof(result->reason), "%.*s", (int)line.len, line.data);
+	for (size_t i = 0; has_changed && i < m->app->host_count; i++)
+		if (m->app->hosts[i]->seal_status == &result->status)
+			sc_survey_read(m->app->hosts[i]);
 }
 
 static void read_results(struct sc_maintain *m)

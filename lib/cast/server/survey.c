@@ -42,7 +42,7 @@ static void read_times(struct sc_host *host)
 			sc_wall_us() - sc_scrub_verified_us(host->log, tier), 0);
 }
 
-static void read_storage(struct sc_host *host)
+void sc_survey_read(struct sc_host *host)
 {
 	const struct sc_health_options options = { -1, -1,
 						   .maintenance = sc_maintain_failure(host) };
@@ -80,7 +80,7 @@ static void step(void *arg)
 	size_t count = 0, pause_ms = PASS_MS;
 
 	while (survey->next < app->host_count) {
-		read_storage(app->hosts[survey->next++]);
+		sc_survey_read(app->hosts[survey->next++]);
 		pause_ms = ++count * MAX(PASS_MS / app->host_count, LOG_MS);
 		if (count == STEP_LOGS || sc_mono_us() >= deadline_us)
 			break;

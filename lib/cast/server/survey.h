@@ -40,6 +40,8 @@ struct sc_survey {
 
 int sc_survey_start(struct sc_app *app, struct sc_err *err);
 void sc_survey_stop(struct sc_app *app);
+/* Reads the host's log ahead of its turn. */
+void sc_survey_read(struct sc_host *host);
 /* Writes the array "problems" of health/health.h. */
 void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w);
 

@@ -78,6 +78,10 @@ static int create(const char *log, const char *path)
 
 	snprintf(directory, sizeof(directory), "%s/" SC_STATUS_DIR, log);
 	snprintf(model, sizeof(model), "%s/" SC_LOG_SETTINGS, log);
+	if (!sc_owner_keeps_access(model)) {
+		errno = EACCES;
+		return -1;
+	}
 	if (sc_owner_mkdir(directory, log) < 0 && errno != EEXIST)
 		return -1;
 	return sc_owner_open(path, O_WRONLY, 0666, model);
@@ -195,9 +199,10 @@ int sc_status_write_consumer(const char *log, const char *consumer, struct sc_st
 	char name[SC_STATUS_NAME_SIZE];
 	int rc = 0;
 
-	snprintf(latest.text, sizeof(latest.text), "%s", consumer);
+	snprintf(latest.text, sizeof(latest.text), "%s", consumer ? consumer : "(unnamed)");
 	if (newly_set_aside)
 		rc = sc_status_write(log, SC_STATUS_SET_ASIDE, &latest, err);
-	return rc < 0 ? rc
-		      : sc_status_write(log, sc_status_of_consumer(consumer, name), status, err);
+	if (rc < 0 || !consumer)
+		return rc;
+	return sc_status_write(log, sc_status_of_consumer(consumer, name), status, err);
 }

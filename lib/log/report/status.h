@@ -52,7 +52,7 @@ bool sc_consumer_name_valid(struct sc_span name);
 /* The name of the report of CONSUMER. */
 const char *sc_status_of_consumer(const char *consumer, char ret_name[SC_STATUS_NAME_SIZE]);
 void sc_status_each_consumer(const char *log, void (*each)(void *arg, const char *consumer), void *arg);
-/* Writes the report of CONSUMER, and with NEWLY_SET_ASIDE also SC_STATUS_SET_ASIDE. */
+/* Writes the report of CONSUMER, unless that is NULL, and with NEWLY_SET_ASIDE also SC_STATUS_SET_ASIDE. */
 int sc_status_write_consumer(const char *log, const char *consumer, struct sc_status *status,
 			     bool newly_set_aside, struct sc_err *err);
 
