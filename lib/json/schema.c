@@ -455,7 +455,8 @@ int sc_schema_from_columns(const struct sc_column *columns, size_t count,
 		s->columns[i].name.data = memcpy(s->names.data + s->names.len, name.data, name.len);
 		s->names.len += name.len;
 		s->extended |= columns[i].children || columns[i].type == SC_COL_BINARY ||
-			       columns[i].type == SC_COL_JSON;
+			       columns[i].type == SC_COL_JSON ||
+			       (columns[i].type == SC_COL_TIMESTAMP && !columns[i].unit_ns);
 		if (columns[i].overflow)
 			s->overflow = &s->columns[i];
 		sc_table_insert(&s->by_name, &s->entries[i], s->columns[i].name);

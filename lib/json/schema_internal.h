@@ -25,7 +25,7 @@ struct sc_schema {
 	struct sc_bytes text;   /* the published form; every column's key is a part of it, with more than 16 bytes after */
 	struct sc_bytes names;  /* the unescaped names, back to back */
 	size_t frame_size;      /* of a row without its values: braces, keys, commas */
-	bool extended;          /* some column is nested, binary or json */
+	bool extended;          /* some column is nested, binary, json or a time as text */
 	const struct sc_column *overflow; /* or NULL */
 	struct sc_table by_name;
 	struct sc_table_entry *entries; /* one per column */

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# With --evolve, no drifting feed ends its writer, and every value is in SQL or the side file; see tests/drift.
+# With --evolve, no drifting feed ends its writer, and every value is in SQL; see tests/drift.
 
 load ../lib/common
 

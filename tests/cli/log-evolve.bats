@@ -51,17 +51,18 @@ drifts() {
 
 @test "--evolve creates the first schema, keeps the order of pending rows, and can be run again" {
 	put 1 '{}' '{"a":1,"n":null,"o":{}}' '{"a":2,"o":{}}' '{"a":3,"n":true,"o":{"k":1}}' | sc-log append --create --evolve t >out
-	same out <(put '[1,1]' '[2,{}]' '[3,{"a":1,"n":null,"o":{}}]' '[4,{"a":2,"n":null,"o":{}}]' '[5,{"a":3,"n":true,"o":{"k":1}}]')
-	[[ $(version) == 3 ]]
+	same out <(put '[1,1]' '[2,{}]' '[3,{"a":1,"n":null,"o":{"k":null}}]' '[4,{"a":2,"n":null,"o":{"k":null}}]' \
+		'[5,{"a":3,"n":true,"o":{"k":1}}]')
+	[[ $(version) == 2 ]]
 	sampled '{"a":1}'
 	for n in 1 2; do sc-log append --create --schema s.json --evolve t <<<"{\"b\":$n}"; done
 	[[ $(version) == 2 && $(jq .format t/log.json) == 2 ]]
 }
 
-@test "a value of another type is refused, and the advised migration stores it" {
+@test "a value of another type is refused without --evolve, and a migration stores it" {
 	sampled '{"a":1}'
-	run -65 sc-log append --evolve t <<<'{"a":"x","b":1}'
-	[[ $output == *'sc-log migrate'*'{"x-sc-type":"json"}'* && $(version) == 1 ]]
+	run -65 sc-log append t <<<'{"a":"x"}'
+	[[ $output == *--evolve* && $(version) == 1 ]]
 	run -0 sc-log migrate --json t --schema <(jq '.properties.a = {"x-sc-type":"json"}' s.json)
 	[[ $(jq -c '.changes[-1] | [.change, .column, .type]' <<<"$output") == '["widened","a","json"]' ]]
 	[[ $(sc-log append t <<<'{"a": [1, "x"]}') == '[2,{"a":[1, "x"]}]' && $(jq .format t/log.json) == 7 ]]
@@ -84,12 +85,13 @@ drifts() {
 	sc-seal t --force
 	run -78 sc-log migrate t --schema <(put '{"u":[{"fee":null},{"fee":1}]}' | sc-log schema)
 	[[ $output == *"'u[].fee'"*'stored rows have a value'* ]]
-	run -65 sc-log append --evolve t <<<'{"u":[{"fee":1}]}'
-	[[ $(type_of .u.items.properties.fee) == string,null ]]
-	sc-log append --create --schema s.json t </dev/null
+	sc-log append --evolve t <<<'{"u":[{"fee":1}]}'
+	[[ $(type_of .u.items.properties.fee) == json ]]
+	sc-log append --create --schema s.json --evolve t </dev/null
 
 	sampled '{"fee":null}'
-	run -65 sc-log append --evolve t < <(put '{"fee":"pending"}' '{"fee":1}')
+	sc-log append --evolve t < <(put '{"fee":"pending"}' '{"fee":1}')
+	[[ $(type_of .fee) == json ]]
 	sampled '{"fee":null}' '{"fee":null}'
 	sc-log trim t --before 2
 	sc-log append --evolve t <<<'{"fee":1}'
@@ -110,15 +112,16 @@ drifts() {
 	[[ $output == *'column removed "u.b"'* ]]
 	run -78 sc-log migrate t --schema s.json
 	[[ $output == *"'u.b' is added and cannot be required"* ]]
-	run -65 sc-log append --evolve t <<<'{"u":{"a":1,"b":2}}'
+	sc-log append --evolve t <<<'{"u":{"a":1,"b":2}}'
+	[[ $(type_of .u.properties.b) == json ]]
 	sc-log append --evolve t <<<'{"u":{"a":1,"b":"y"}}'
 }
 
 @test "keys that are data stop growing the schema, and every row is stored" {
 	jq -nc 'range(20) as $i | {px: ([{"s\($i)_\(range(10))": 1}] | add)}' | sc-log append -q --create --evolve t
-	[[ $(type_of .px) == json && $(version) == 14 ]]
+	[[ $(type_of .px) == json && $(version) == 2 ]]
 	jq -nc 'range(20) as $i | [{"s\($i)_\(range(50))": 1}] | add' | sc-log append -q --evolve t
-	[[ $(jq '.schema.properties | length' t/log.json) == 257 && $(version) == 20 ]]
+	[[ $(jq '.schema.properties | length' t/log.json) == 257 && $(version) == 3 ]]
 	[[ $(sc-log read t --payload | jq -s '[.. | numbers] | add') == 1200 ]]
 }
 

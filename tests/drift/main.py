@@ -1,9 +1,6 @@
-"""Write drifting feeds with --evolve, and check that every value is in SQL or in the side file.
+"""Write drifting feeds with --evolve, and check that no row is refused and every value is in SQL.
 
     tests/drift/run 1-1000 --writer capture
-
-A row may be refused only if it is no object, or if a value has another kind than its column. Between two runs of the writer,
-such columns are often migrated to any JSON, as the refusal advises.
 
 A failed seed prints its reason and the directory that it leaves, with the feed in feed.jsonl.
 """
@@ -12,7 +9,6 @@ import argparse
 import base64
 import hashlib
 import json
-import math
 import re
 import shutil
 import socket
@@ -21,7 +17,6 @@ import subprocess
 import sys
 import tempfile
 from collections import Counter
-from collections.abc import Iterator
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -29,16 +24,12 @@ from typing import Any
 from feed import Feed
 
 LIMIT_S = 120
-OFFSET, TIME, OVERFLOW = "litelink_offset", "streamcast_ts", "sc_overflow"
+OFFSET, TIME, OVERFLOW, MESSAGE = "litelink_offset", "streamcast_ts", "sc_overflow", "sc_message"
 GUID = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
 
 def parse(text: str) -> Any:
     return json.loads(text, parse_float=Decimal)
-
-
-def lines_of(path: Path) -> list[str]:
-    return path.read_text().split("\n")[:-1] if path.exists() else []
 
 
 def run(*command: str | Path, stdin: str = "") -> list[str]:
@@ -48,15 +39,14 @@ def run(*command: str | Path, stdin: str = "") -> list[str]:
     return done.stdout.split("\n")[:-1]
 
 
-def append(log: Path, rows: list[str]) -> tuple[int, str, list[Any]]:
-    """A writer returns its status, its messages and all rows of its side file."""
-    side = log.with_name("refused.jsonl")
-    command = ["sc-log", "append", "-q", "--bare", "--create", "--evolve", "--skip-bad", str(side), str(log)]
+def append(log: Path, rows: list[str]) -> tuple[int, str]:
+    """A writer returns its status and its messages."""
+    command = ["sc-log", "append", "-q", "--bare", "--create", "--evolve", str(log)]
     done = subprocess.run(command, input="\n".join(rows) + "\n", stderr=subprocess.PIPE, text=True, timeout=LIMIT_S, check=False)
-    return done.returncode, done.stderr, [parse(line) for line in lines_of(side)]
+    return done.returncode, done.stderr
 
 
-def capture(log: Path, rows: list[str]) -> tuple[int, str, list[Any]]:
+def capture(log: Path, rows: list[str]) -> tuple[int, str]:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         listener.settimeout(LIMIT_S)
         url = f"ws://127.0.0.1:{listener.getsockname()[1]}/"
@@ -67,7 +57,7 @@ def capture(log: Path, rows: list[str]) -> tuple[int, str, list[Any]]:
                 messages = writer.communicate(timeout=LIMIT_S)[1]
             finally:
                 writer.kill()
-    return writer.returncode, messages, [parse(line)["row"] for line in lines_of(log / "refused.jsonl")]
+    return writer.returncode, messages
 
 
 def serve(client: socket.socket, rows: list[str]) -> None:
@@ -115,41 +105,11 @@ def check_sql(location: Path, stored: list[Any]) -> None:
     query = f"SELECT * EXCLUDE ({OFFSET}, {TIME}) FROM log ORDER BY {OFFSET}"
     got = [parse(line) for line in run("sc-sql", location, query)]
     assert len(got) == len(stored), f"{location.name} has {len(got)} rows in SQL, expected {len(stored)}"
-    for want, row in zip(stored, got, strict=True):
+    for number, (sent, row) in enumerate(zip(stored, got, strict=True), 1):
+        want = sent if isinstance(sent, dict) else {MESSAGE: sent}
         overflow = row.pop(OVERFLOW, None) or {}
-        assert all(row.get(key) is None for key in overflow), f"row {want['seq']} has a key twice"
-        compare(want, row | overflow, f"row {want['seq']}: ")
-
-
-def conflicts(spec: dict[str, Any], value: Any) -> Iterator[dict[str, Any]]:
-    """The parts of a schema that --evolve cannot fit to VALUE, or not together with its neighbours in a list."""
-    if value is None or "x-sc-type" in spec:
-        return
-    kind = spec["type"][0] if isinstance(spec["type"], list) else spec["type"]
-    if kind == "array" and isinstance(value, list):
-        for item in value:
-            yield from conflicts(spec["items"], item)
-    elif kind == "object" and isinstance(value, dict):
-        for key, member in value.items():
-            if inner := spec.get("properties", {}).get(key, spec.get("additionalProperties")):
-                yield from conflicts(inner, member)
-    elif kind in ("integer", "number") and type(value) in (int, Decimal):
-        if abs(value) > 2**53 if isinstance(value, int) else math.isinf(value):
-            yield spec
-    elif (kind, type(value)) not in (("string", str), ("boolean", bool)):
-        yield spec
-
-
-def review(log: Path, rows: list[Any], migrate: bool) -> None:
-    """Checks that the refusal of ROWS was necessary."""
-    schema = json.loads(run("sc-log", "info", "--json", log)[0])["schema"]
-    found = [list(conflicts(schema, row)) for row in rows]
-    assert all(found), f"an ordinary row was refused: {rows[found.index([])]}"
-    if migrate:
-        for spec in (spec for specs in found for spec in specs):
-            spec.clear()
-            spec.update({"type": ["string", "null"], "x-sc-type": "json"})
-        run("sc-log", "migrate", "-q", log, "--schema", "-", stdin=json.dumps(schema))
+        assert all(row.get(key) is None for key in overflow), f"row {number} has a key twice"
+        compare(want, row | overflow, f"row {number}: ")
 
 
 def run_seed(seed: int, writer: str, directory: Path) -> Counter[str]:
@@ -157,7 +117,6 @@ def run_seed(seed: int, writer: str, directory: Path) -> Counter[str]:
     log, archive = directory / "log", directory / "archive"
     seal = ["--archive", str(archive)] if feed.random.random() < 0.25 else []
     sent: list[Any] = []
-    refused: list[Any] = []
     archived = seals = 0
     archive.mkdir()
     for _ in range(feed.random.randint(2, 4)):
@@ -165,21 +124,16 @@ def run_seed(seed: int, writer: str, directory: Path) -> Counter[str]:
         with (directory / "feed.jsonl").open("a") as record:
             record.write("\n".join(rows) + "\n")
         sent += map(parse, rows)
-        earlier = len(refused)
-        status, messages, refused = WRITERS[writer](log, rows)
-        assert status == (len(refused) > earlier), f"the writer exits with {status}: {messages}"
-        if objects := [row for row in refused[earlier:] if isinstance(row, dict)]:
-            review(log, objects, feed.random.random() < 0.8)
+        status, messages = WRITERS[writer](log, rows)
+        assert status == 0, f"the writer exits with {status}: {messages}"
         if feed.random.random() < 0.25:
             run("sc-seal", log, "--force", "--table", *seal)
-            archived = len(sent) - len(refused) if seal else 0
+            archived = len(sent) if seal else 0
             seals += 1
-    assert refused == [row for row in sent if row in refused], "the side file does not have the rows as they were sent"
-    stored = [row for row in sent if row not in refused]
-    check_sql(log, stored)
+    check_sql(log, sent)
     if archived:
-        check_sql(archive / "log", stored[:archived])
-    return Counter(rows=len(sent), refused=len(refused), seals=seals)
+        check_sql(archive / "log", sent[:archived])
+    return Counter(rows=len(sent), seals=seals)
 
 
 WRITERS = {"append": append, "capture": capture}
@@ -200,7 +154,7 @@ def main() -> int:
         except (AssertionError, OSError, subprocess.TimeoutExpired) as error:
             print(f"seed {seed}: {str(error).strip():.1000} (in {directory})", flush=True)
             totals["failed"] += 1
-    print("{rows} rows, {refused} refused, {seals} seals: {passed} passed, {failed} failed".format_map(totals))
+    print("{rows} rows, {seals} seals: {passed} passed, {failed} failed".format_map(totals))
     return 1 if totals["failed"] else 0
 
 
