@@ -235,9 +235,6 @@ static int check_maintenance(const struct opts *o, struct sc_err *err)
 			   : o->seal_options       ? "seal-options"
 						   : NULL;
 
-	if (!name && o->archive && !o->maintain && !o->replay_archive && !o->stores.count)
-		sc_say(SC_NOTICE, "--archive is only advertised; add --maintain or run sc-seal to "
-				  "write to it");
 	if (!name || o->maintain)
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot start", "--%s needs --maintain", name);
@@ -320,6 +317,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	rc = sc_store_locate(&s.archive, url, err);
 	if (rc < 0)
 		return rc;
+	if (o->archive && !o->maintain && !o->replay_archive && !o->stores.count)
+		sc_say(SC_NOTICE, "--archive is only advertised; add --maintain or run sc-seal to "
+				  "write to it");
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;

@@ -142,9 +142,7 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 		rc = sc_store_locate(&o.archive, url, err);
 	if (rc == 0 && sc_store_is_url(path))
 		rc = sc_opt_clash(err, "cannot read", "LOG is a directory, not a URL",
-				  sc_span_starts_nocase(sc_span_str(path), "ws")
-					  ? "subscribe to a server with sc-sub"
-					  : "print an archive with sc-catchup");
+				  "print an archive with sc-catchup");
 	if (rc == 0)
 		rc = sc_local_open(&local, 1, &o.rows, &o.consumer, err);
 	local.replay.contiguous = o.contiguous;

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -185,6 +184,8 @@ int sc_err_nomem(struct sc_err *err, const char *tried)
 	return sc_err_sys(err, SC_E_NOMEM, ENOMEM, tried);
 }
 
+bool sc_err_in_unit;
+
 /* The hardening of a systemd unit causes errors that the files themselves do not explain. */
 static void mention_unit(struct sc_err *err, const char *path)
 {
@@ -197,7 +198,7 @@ static void mention_unit(struct sc_err *err, const char *path)
 				    : NULL;
 	size_t len = strlen(err->reason);
 
-	if (cause && getenv("INVOCATION_ID") && !strstr(err->reason, cause))
+	if (cause && sc_err_in_unit && !strstr(err->reason, cause))
 		snprintf(err->reason + len, sizeof(err->reason) - len, "%s", cause);
 }
 

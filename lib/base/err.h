@@ -122,6 +122,9 @@ int sc_err_set(struct sc_err *err, int code, const char *tried, const char *reas
  * SC_E_IO. */
 int sc_err_sys(struct sc_err *err, int code, int errnum, const char *tried);
 
+/* Set before any thread starts, if systemd runs the program: some errors then name the unit. */
+extern bool sc_err_in_unit;
+
 /* Add to an error that was set. Each returns err->code (SC_E_INTERNAL when err is NULL). */
 int sc_err_on(struct sc_err *err, const char *kind, const char *name); /* object: KIND 'NAME' */
 int sc_err_next(struct sc_err *err, const char *next, ...) __attribute__((format(printf, 2, 3)));

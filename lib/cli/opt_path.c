@@ -37,8 +37,9 @@ int sc_opt_check_path(const char *what, const char *placeholder, const char *val
 	sc_err_set(err, SC_E_USAGE, "cannot start", "%s takes a local path, not the URL '%.*s%s'",
 		   what, (int)shown, value, value[shown] ? "..." : "");
 	if (log)
-		sc_err_next(err,
-			    "specify the log's directory, or print an archive with: sc-catchup %s",
+		sc_err_next(err, "specify the log's directory, or %s %s",
+			    strncasecmp(value, "ws", 2) ? "print an archive with: sc-catchup"
+							: "subscribe with: sc-sub",
 			    value[shown] ? "URL" : value);
 	else
 		sc_err_next(err, "specify a path on this machine");

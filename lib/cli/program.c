@@ -619,6 +619,7 @@ int sc_program_main(const struct sc_program *program, int argc, char **argv)
 	int rc;
 
 	sc_err_clear(&err);
+	sc_err_in_unit = getenv("INVOCATION_ID") != NULL;
 	open_standard();
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ,

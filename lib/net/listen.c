@@ -58,7 +58,7 @@ static int fail_sys(struct sc_err *err, const char *address, int errnum)
 
 	sc_err_sys(err, code, errnum, tried);
 	sc_err_on(err, "address", address);
-	if (errnum == EADDRINUSE && getenv("INVOCATION_ID"))
+	if (errnum == EADDRINUSE && sc_err_in_unit)
 		sc_err_next(
 			err,
 			"if a socket unit such as sc-serve.socket has the port, set the address "

@@ -162,7 +162,7 @@ usage() {
 	start first sc-sub "$url" --cursor c
 	wait_for subscribers 1
 	run -75 --separate-stderr sc-sub "$url" --cursor c
-	[[ $stderr == "sc-sub: cannot use cursor file 'c': another process is using it; use a separate cursor file for each consumer, or stop the other process" ]]
+	[[ $stderr == "sc-sub: cannot use cursor file 'c': another process is using it; if that is an earlier run of this job, try again when it has ended; another job needs a separate cursor file" ]]
 }
 
 @test "a cursor that is there and cannot be read is not taken for none" {
