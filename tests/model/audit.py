@@ -176,7 +176,7 @@ def audit_check(world: World, log: Log) -> None:
         world.fault("check-damage", f"{said}, although sc-seal has found that the rows {spans(known)} have no intact copy")
 
     archive = world.archive(log.archive)
-    failed = failed and failed - ({"clock"} if log.clock.in_doubt else set())
+    failed = failed and failed - ({"clock"} if log.clock.in_doubt else set()) - ({"capture"} if world.capture_failed else set())
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now

@@ -50,14 +50,38 @@ def capture(world: World, log: Log) -> None:
         target = f"'ws://127.0.0.1:{port}/" + ("{cursor}' --resume .id --resume-start none" if last else "'")
         options = shlex.join(append.words()[2:])
         result = world.shell.run(Command(f"sc-capture {target} --json --count {len(append.stdin)} --log {options}"))
+        world.capture_failed |= result.status != 0
         if last and result.status == 0 and row_id(asked := read_until(feed, "\n")) != row_id(last.line):
             world.fault("resumed", f"sc-capture --resume {asked.strip()}, although the last row is {last.line}")
         return result
 
     resumes = not log.store and not causes.is_damaged(world, log) and log.tip in world.local(log).rows and world.chance(0.5)
-    last = log.tip if resumes else None
+    last = log.tip if resumes and row_id(log.tip.line) not in world.recovered else None
     if world.shell.supports("sc-capture", "--log"):
         run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=from_feed)
+
+
+@operation(1)
+def capture_and_recover(world: World, log: Log) -> None:
+    """A --map fails on every message. The capture and the recovery of its side file are together one append."""
+    side = f"{log.path}/refused.jsonl"
+
+    def through_side_file(append: Command) -> Result:
+        _, port = world.shell.start_feed([word for line in append.stdin for word in ("text", line)])
+        options = f"--json --log {shlex.join(append.words()[2:])}"
+        result = world.shell.run(Command(f"sc-capture ws://127.0.0.1:{port}/ --map error --count {len(append.stdin)} {options}"))
+        world.capture_failed |= result.status != 1
+        world.recovered |= {row_id(line) for line in append.stdin}
+        if result.status == 1:
+            if '"refused"' not in "".join(world.shell.query(f"sc-log check {log.path}").lines):
+                world.fault("silent", f"sc-log check {log.path} does not mention the messages in {side}")
+            result = world.shell.run(Command(f"sc-capture {side} {options}"))
+        if result.status:
+            world.shell.sh(f"rm -f {log.path}/refused*.jsonl")
+        return result
+
+    if world.shell.supports("sc-capture", "--reply-stored"):
+        run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=through_side_file)
 
 
 def next_source(log: Log) -> int:

@@ -208,6 +208,8 @@ class World:
         self.small_disks: list[str] = []  # "disk" for the logs and "vault" for archives, if they are mounted and so can fill
         self.full_disks: set[str] = set()
         self.read_only: str | None = None  # a log or archive that is mounted so
+        self.capture_failed = False  # on any log, whose copies then report it too
+        self.recovered: set[str] = set()  # the ids of messages from a side file, which do not move a resume cursor
         self.s3 = self.s3_stores = self.may_mount = self.may_switch_user = False
         self.repairs = shell.supports("sc-seal", "--scrub")  # earlier releases promise no repair
 
