@@ -439,9 +439,12 @@ static int accept_damage(struct scan *s, bool has_checkpoint)
 	/* An older reindex recorded the damage as an empty hole, and started no journal. */
 	const bool was_accepted = next <= settings->next &&
 				  sc_hole_accepted(s->log, d->rows, d->rows);
+	/* Only the anchor that counted these rows is damaged now. */
+	const bool is_known_loss = d->rows < s->r->state.rows && d->beyond <= s->r->state.next &&
+				   sc_hole_accepted(s->log, d->rows, s->r->state.rows);
 
 	s->r->needs_journal = true;
-	if (!d->first && has_checkpoint)
+	if (has_checkpoint && (!d->first || is_known_loss))
 		return 0;
 	/* A copy on a read-only disk may have an index.state that is newer than its journal. */
 	if (!s->r->txn && s->log->mode == SC_LOG_READ && d->last == s->known.last && d->last)
@@ -727,50 +730,6 @@ int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err 
 		rc = sc_journal_begin(log, &r->state, sc_bytes_span(&log->ext), err);
 	sc_journal_close(log);
 	return rc;
-}
-
-/* Does one of the index's segments cover it, and is not it? Or is it below the floor? */
-static bool is_covered(const struct sc_tier_name *n, const struct sc_sealed *items, size_t count,
-		       uint64_t floor)
-{
-	for (size_t i = 0; i < count; i++)
-		if (items[i].first <= n->first && items[i].last >= n->last)
-			return items[i].first != n->first || items[i].last != n->last;
-	return n->last < floor;
-}
-
-/*
- * Best effort, since it is in nobody's way. The index says what is held, not a new look at the
- * folder: a compaction may be giving its file a name just now.
- */
-void sc_recover_sweep(struct sc_log *log, const struct sc_state *state)
-{
-	struct sc_tier_names tiers = { .items = NULL };
-	struct sc_names names = { NULL, 0 };
-	struct sc_sealed *items = NULL;
-	size_t count = 0;
-
-	if (log->tolerant || !state->segments || sc_tier_list(log, &tiers, NULL) < 0)
-		return;
-	sc_tier_held(log, &items, &count, NULL);
-	for (size_t i = 0; count && tiers.count > count && i < tiers.count; i++) {
-		const struct sc_tier_name *n = &tiers.items[i];
-
-		if (is_covered(n, items, count, state->floor) &&
-		    sc_hole_spares_segment(log, state, n->first, n->last))
-			sc_tier_remove(log, n->first, n->last, NULL);
-	}
-	sc_journal_list(log, &names, NULL, NULL);
-	for (size_t i = 0; i < names.count && names.items[i] < state->sealed_next; i++) {
-		uint64_t end, next;
-
-		if (sc_find_journal(log, state, names.items[i], &end, &next, NULL) == SC_E_NOLOG &&
-		    sc_hole_spares_journal(log, state, names.items[i]))
-			sc_journal_remove(log, names.items[i], NULL);
-	}
-	free(items);
-	sc_journal_list_done(&names);
-	sc_tier_list_done(&tiers);
 }
 
 /*

@@ -165,3 +165,47 @@ int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, stru
 	rc = trim(log, before, true, ret_held_us, err);
 	return rc < 0 && sc_log_no_space(err) ? trim(log, before, false, ret_held_us, err) : rc;
 }
+
+/* Does one of the index's segments cover it, and is not it? Or is it below the floor? */
+static bool is_covered(const struct sc_tier_name *n, const struct sc_sealed *items, size_t count,
+		       uint64_t floor)
+{
+	for (size_t i = 0; i < count; i++)
+		if (items[i].first <= n->first && items[i].last >= n->last)
+			return items[i].first != n->first || items[i].last != n->last;
+	return n->last < floor;
+}
+
+/*
+ * Best effort, since it is in nobody's way. The index says what is held, not a new look at the
+ * folder: a compaction may be giving its file a name just now.
+ */
+void sc_recover_sweep(struct sc_log *log, const struct sc_state *state)
+{
+	struct sc_tier_names tiers = { .items = NULL };
+	struct sc_names names = { NULL, 0 };
+	struct sc_sealed *items = NULL;
+	size_t count = 0;
+
+	if (log->tolerant || !state->segments || sc_tier_list(log, &tiers, NULL) < 0)
+		return;
+	sc_tier_held(log, &items, &count, NULL);
+	for (size_t i = 0; count && tiers.count > count && i < tiers.count; i++) {
+		const struct sc_tier_name *n = &tiers.items[i];
+
+		if (is_covered(n, items, count, state->floor) &&
+		    sc_hole_spares_segment(log, state, n->first, n->last))
+			sc_tier_remove(log, n->first, n->last, NULL);
+	}
+	sc_journal_list(log, &names, NULL, NULL);
+	for (size_t i = 0; i < names.count && names.items[i] < state->sealed_next; i++) {
+		uint64_t end, next;
+
+		if (sc_find_journal(log, state, names.items[i], &end, &next, NULL) == SC_E_NOLOG &&
+		    sc_hole_spares_journal(log, state, names.items[i]))
+			sc_journal_remove(log, names.items[i], NULL);
+	}
+	free(items);
+	sc_journal_list_done(&names);
+	sc_tier_list_done(&tiers);
+}

@@ -555,3 +555,15 @@ with_bad_sector() {
 	sc-seal t --archive A --check-archive
 	has_rows A/t 2000
 }
+
+@test "scrubbing replaces a damaged anchor that counts rows which were given up" {
+	mkdir lone
+	seq 3 | sc-log append -q --create u
+	printf Z | dd of=u/journal/00000000000000000001.journal bs=1 seek=212 conv=notrunc status=none
+	run -65 sc-seal u --force --archive lone
+	sc-seal u --accept-loss --archive lone
+	printf Z | dd of=u/journal/00000000000000000004.journal bs=1 seek=150 conv=notrunc status=none
+	sc-seal u --scrub 0
+	rm u/index.*
+	[[ $(sc-log append u <<<4) == '[4,4]' ]]
+}
