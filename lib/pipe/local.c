@@ -258,12 +258,13 @@ static int announce(struct sc_local *l, struct sc_err *err)
 	return 0;
 }
 
-/* Without a name, a consumer reports only that it has set rows aside. */
+/* Without a name, a job reports only that it has set rows aside. A replay without a cursor is no job. */
 static int start_reports(struct sc_local *l, struct sc_err *err)
 {
 	int rc = l->options->name ? announce(l, err) : 0;
-	bool may_report = l->options->name || (sc_sink_exec(l->pipe.sink) && l->replay.count == 1 &&
-					       sc_history_log(l->replay.sources->history));
+	bool is_job = cursor_of(l) && sc_sink_exec(l->pipe.sink);
+	bool may_report = l->options->name ||
+			  (is_job && sc_history_log(l->replay.sources->history));
 
 	if (rc == 0 && may_report)
 		rc = sc_timer_new(l->pipe.loop, on_report, l, &l->report_timer, err);

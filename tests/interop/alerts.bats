@@ -103,7 +103,9 @@ capture() { # OPTION...: of the feed that was started as "feed"
 
 @test "a capture that cannot start, and a script that fails on every row" {
 	maintained
-	keep healthy sc_stream_end_offset
+	sc-log read data/t --name job --cursor c
+	add 1
+	keep healthy 'sc_consumer_connections.* 0$'
 	run -78 sc-capture ws://127.0.0.1:1/ --log data/t --map '('
 	run -1 sc-log read data/t --cursor c --name job --exec false --exec-skip skipped
 	wait_for problem capture
@@ -118,7 +120,7 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	printf XXXX | dd of="$(echo data/t/sealed/*.zst)" bs=1 seek=12 conv=notrunc status=none
 	run -65 sc-log verify data/t
 	keep failing 'sc_stream_damaged.* 1$'
-	sed -i '/^sc_maintenance\|^sc_stream_maintenance/d' {healthy,failing}/*.prom
+	sed -i '/^sc_maintenance\|^sc_stream_maintenance\|kind="maintenance"/d' {healthy,failing}/*.prom
 	fires ScDamaged
 }
 
@@ -154,6 +156,11 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	keep failing 'sc_consumer_lag_rows.* 2$'
 	fires ScConsumerStopped
 	maintained
+	keep failing 'sc_consumer_lag_rows.* 2$'
+	fires ScConsumerStopped
+	stop server
+	rm data/t/.status/consumer.job
+	maintained
 	keep failing sc_stream_end_offset
 	fires ScConsumerMissing
 	curl -fsS -X DELETE "127.0.0.1:$port/t/consumers/job"
@@ -181,7 +188,8 @@ unreachable_archive() {
 	mkdir other
 	start s3 "$SC_TESTS/cli/peer.py" http $'HTTP/1.1 403 Forbidden\r\nConnection: close\r\nContent-Length: 0\r\n\r\n'
 	unreachable_archive
-	fires ScArchiveStale ScMaintenanceFailing
+	keep failing 'sc_stream_problem.*"archive"'
+	fires ScArchiveFailing ScArchiveStale ScMaintenanceFailing
 }
 
 @test "a hung archive" {
