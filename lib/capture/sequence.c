@@ -255,7 +255,7 @@ static int load_note(void *capture, const struct sc_note *note, struct sc_err *e
 		struct sc_json highest = { .kind = SC_JSON_INTEGER, .text = note->value };
 		struct sc_json last = { .kind = SC_JSON_INTEGER,
 					.text = sc_span_split(&highest.text, ' ') };
-		number numbers[2];
+		number numbers[2] = { 0 };
 		struct baseline *b;
 
 		if (!sc_span_starts(note->name, prefix_of(c, rule, prefix)) ||

@@ -345,9 +345,6 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 /* After a recovery that may be built upon: what was found is made sure to be on disk. */
 int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc_err *err);
-/* Remove what a seal, a compaction or a trim left that died; when the new index is in place, so
- * that no reader looks there. */
-void sc_recover_sweep(struct sc_log *log, const struct sc_state *state);
 
 /* times.c */
 void sc_state_fix_times(const struct sc_log *log, struct sc_state *state);
@@ -576,8 +573,11 @@ int sc_source_checkpoint(struct sc_kv_txn *txn, struct sc_bytes *out, struct sc_
 /* trim.c */
 /* sc_log_trim, and how long its transaction made appends wait, where it came to that. */
 int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, struct sc_err *err);
+/* Remove what a seal, a compaction or a trim left that died; when the new index is in place, so
+ * that no reader looks there. */
+void sc_recover_sweep(struct sc_log *log, const struct sc_state *state);
 
-/* netfs.c */
+/* directory.c: file systems whose locks, mappings and notices do not reach other machines. */
 /* "NFS" for a file system that other machines write too (statfs f_type), or NULL. */
 const char *sc_netfs_name(uint64_t type);
 int sc_netfs_check(const char *path, struct sc_err *err);

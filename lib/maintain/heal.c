@@ -227,7 +227,7 @@ static int scrub_tier(struct sc_round *r, struct sc_archive *archive, uint64_t n
 static int scrub_log(struct sc_round *r, struct sc_err *err)
 {
 	struct sc_log_state state;
-	struct sc_log_usage usage;
+	struct sc_log_usage usage = { .journal_bytes = 0 };
 	int rc = sc_log_state(r->target->log, &state, err);
 
 	if (rc == 0)

@@ -142,7 +142,7 @@ static void make_plan(struct sc_round *r, struct plan *p)
 	bool may_drop = r->o->drop_unarchived && !(r->local && sc_log_store(r->target->log));
 
 	p->due = sc_keep_drop(&r->keep, l->items, l->count, r->now_us);
-	for (; p->count < p->due; p->count++) {
+	for (; l->items && p->count < p->due; p->count++) {
 		const struct sc_sealed *s = &l->items[p->count];
 
 		if (s->first >= r->archive_floor && s->last < r->archived_next)

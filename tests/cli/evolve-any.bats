@@ -11,7 +11,7 @@ teardown() {
 	! mountpoint -q small || umount small
 }
 
-put() { printf '%s\n' "$@" >batch && sc-log append -q --create --evolve t <batch; }
+put() { printf '%s\n' "$@" >batch.jsonl && sc-log append -q --create --evolve t <batch.jsonl; }
 type_of() { sc-log info --json t | jq -r ".schema.properties.$1 | .\"x-sc-type\" // .type"; }
 
 @test "any value may follow any other, at every depth" {

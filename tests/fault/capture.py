@@ -56,7 +56,8 @@ class Run:
             request = b"".join(iter(lines.readline, b"\r\n")).decode()
         key = re.findall(r"(?i)sec-websocket-key: (\S+)", request)[0] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
         digest = base64.b64encode(hashlib.sha1(key.encode()).digest())
-        connection.sendall(b"HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n\r\n" % digest)
+        head = b"HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+        connection.sendall(head + b"Sec-WebSocket-Accept: %s\r\n\r\n" % digest)
         cursor = re.search(r"from=(\d+)", request)
         return connection, int(cursor[1]) - 1 if cursor else len(self.messages)
 
@@ -124,7 +125,8 @@ class Run:
             assert min(offset for m, offset in offsets.items() if m > n) in ends, f"message {n} is missing outside any outage"
         assert not self.replays or missing <= self.dropped, f"the replay lost {sorted(missing - self.dropped)}"
         check = subprocess.run(["sc-log", "check", self.log], capture_output=True, text=True, check=False)
-        assert check.returncode == (2 if aside or missing else 0), f"{len(aside)} set aside, {len(missing)} missing: {check.stdout}"
+        expected = 2 if aside or missing else 0
+        assert check.returncode == expected, f"{len(aside)} set aside, {len(missing)} missing: {check.stdout}"
         return f"{len(rows)} stored, {len(aside)} set aside, {len(missing)} missing"
 
 

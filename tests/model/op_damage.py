@@ -166,7 +166,8 @@ def damage_other_file(world: World, log: Log) -> None:
         log.forget_state()
     if not world.incident.hides_archive:
         audit(world)
-        meanwhile(world, log, "routine" if root == log.path else "routine archive-incident", world.pick([0, 1, 2]) * world.repairs)
+        situations = "routine" if root == log.path else "routine archive-incident"
+        meanwhile(world, log, situations, world.pick([0, 1, 2]) * world.repairs)
     cured = world.repairs and not world.faults and world.logs.get(log.path) is log and cure_other_file(world, log, done)
     if world.faults:
         return

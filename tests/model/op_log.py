@@ -69,7 +69,7 @@ def capture_and_recover(world: World, log: Log) -> None:
     def through_side_file(append: Command) -> Result:
         _, port = world.shell.start_feed([word for line in append.stdin for word in ("text", line)])
         options = f"--json --log {shlex.join(append.words()[2:])}"
-        result = world.shell.run(Command(f"sc-capture ws://127.0.0.1:{port}/ --map error --count {len(append.stdin)} {options}"))
+        result = world.shell.run(Command(f"sc-capture ws://127.0.0.1:{port}/ --map=error --count {len(append.stdin)} {options}"))
         world.capture_failed |= result.status != 1
         world.recovered |= {row_id(line) for line in append.stdin}
         if result.status == 1:

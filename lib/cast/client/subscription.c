@@ -7,6 +7,7 @@
 #include "cast/client/catchup.h"
 #include "cast/client/quiet.h"
 #include "cast/client/reporter.h"
+#include "cast/client/start.h"
 #include "pipe/protocol.h"
 #include "net/url.h"
 
@@ -212,64 +213,19 @@ static int advise_new_cursor(const struct subscription *s, struct sc_err *err)
 		s->o->delivery.cursor);
 }
 
-/* Does the cursor belong to the stream that greets us? */
-static int check_cursor(struct subscription *s, const struct sc_greeting *g, struct sc_err *err)
-{
-	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
-	int rc;
-
-	if (!cursor)
-		return 0;
-	if (!g->durable) {
-		sc_events_warning(s->pipe.events,
-				  "the stream has no log, so --cursor cannot resume it");
-	} else if (g->has_end && sc_cursor_check_end(cursor, g->end_offset, err) < 0) {
-		return SC_E_REFUSED;
-	}
-	rc = sc_cursor_bind(cursor, g->stream_id, err);
-	if (rc == SC_E_REFUSED && sc_session_explicit(s->session))
-		sc_err_next(err,
-			    "check the URL; if the stream was recreated, remove the cursor and do "
-			    "not reuse the given offset (give sc-log append a new --source name)");
-	return rc;
-}
-
-/* The default start, and "earliest" without --catch-up, omit rows. */
-static void explain_start(struct subscription *s, const struct sc_greeting *g)
-{
-	const struct sc_session_options *o = &s->o->session;
-	const struct sc_selection *rows = &s->o->selection;
-	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
-	bool is_earliest = o->has_offset ? !o->offset : o->has_fallback && !o->fallback;
-	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
-
-	if (s->served || !g->durable || !s->o->events.say || rows->last ||
-	    rows->range.since_given || (cursor && sc_cursor_exists(cursor) && !o->has_offset))
-		return;
-	if (!has_start && cursor && o->until_end && g->end_offset > 1)
-		s->o->events.say(
-			SC_NOTICE, NULL,
-			"a new cursor starts after the existing rows; to read them, remove "
-			"it and add --start earliest");
-	if (is_earliest && !o->rounds && g->has_replay && g->replay_first > 1 &&
-	    g->sc_archive.len && !g->sc_last)
-		s->o->events.say(
-			SC_NOTICE, NULL,
-			"the server's rows begin at offset %llu; to read earlier ones from "
-			"the archive, add --catch-up",
-			(unsigned long long)g->replay_first);
-}
-
 static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err *err)
 {
 	struct subscription *s = arg;
+	const struct sc_start start = { s->o, s->session, sc_delivery_cursor(s->delivery),
+					s->pipe.events };
 	int rc = sc_query_greeting(&s->query, g, err);
 
 	if (rc == 0)
-		rc = check_cursor(s, g, err);
+		rc = sc_start_check_cursor(&start, g, err);
 	if (rc < 0)
 		return rc;
-	explain_start(s, g);
+	if (!s->served)
+		sc_start_explain(&start, g);
 	sc_reporter_greeted(&s->reporter, g);
 	sc_delivery_set_end(s->delivery, g->has_end ? g->end_offset : 0, g->sc_now_us);
 	return 0;

@@ -44,7 +44,8 @@ struct sc_segment_tie {
 	uint64_t next;            /* the lowest offset that may follow; above the last row */
 	uint64_t commit;          /* number of its last commit */
 	uint64_t journal, journal_end; /* the journal that held its last block, and where that ended */
-	struct sc_span checkpoint; /* sources, producers and notes as they stood, as extensions (log/format/block.h); nothing else */
+	/* Sources, producers and notes as they stood, as extensions (log/format/block.h); nothing else. */
+	struct sc_span checkpoint;
 };
 
 struct sc_segment_info {

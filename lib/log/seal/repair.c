@@ -143,7 +143,7 @@ static int repair_journal(struct sc_seal *seal, const struct target *t,
 			  struct sc_err *err)
 {
 	struct sc_err why = { .first = 0 };
-	struct sc_state state;
+	struct sc_state state = { .floor = 0 };
 	uint64_t end, next;
 	int rc = sc_seal_journals(seal, t->journal, source, o, err);
 

@@ -169,20 +169,21 @@ static int tie_start(struct rewrite *w, struct sc_segment_tie *tie)
 
 	if (rc != 0)
 		return rc;
-	if (w->start.known && w->start.rows == tie->rows_before)
+	tie->before = genesis;
+	if (w->start.known && w->start.rows == tie->rows_before) {
 		tie->before = w->start.hash;
-	else if (!tie->rows_before)
-		tie->before = genesis;
-	else if ((rc = own_block(w, w->part.first, &block, &place)) == 1 &&
-		 block.first == w->part.first && block.first != place.journal)
+		return 0;
+	}
+	if (!tie->rows_before)
+		return 0;
+	if ((rc = own_block(w, w->part.first, &block, &place)) == 1 &&
+	    block.first == w->part.first && block.first != place.journal)
 		tie->before = block.prev;
 	else if (rc >= 0 && (rc = source_ending(w, w->part.first - 1, &info)) == 1)
 		tie->before = info->tie.after;
 	else if (rc >= 0 && (rc = source_ending(w, w->part.last, &info)) == 1 &&
 		 info->first == w->part.first)
 		tie->before = info->tie.before;
-	else
-		tie->before = genesis;
 	return rc;
 }
 

@@ -20,7 +20,7 @@ static void derive_settings(const struct sc_iceberg_view *view, struct sc_tables
 	struct sc_json field;
 	size_t used = 0;
 
-	strcpy(settings->build, SC_UPKEEP_UNKNOWN_BUILD);
+	snprintf(settings->build, sizeof(settings->build), "%s", SC_UPKEEP_UNKNOWN_BUILD);
 	settings->times = find_field(view, SC_COLUMNS_TIME_ID, &field);
 	for (size_t i = 0; i < SC_ICEBERG_SORT_MAX && used + 2 < SC_TABLES_SORT_SIZE &&
 			   find_field(view, view->sort.ids[i], &field);

@@ -1,0 +1,47 @@
+/* cast/client/start.c: see cast/client/start.h. */
+#include "cast/client/start.h"
+
+int sc_start_check_cursor(const struct sc_start *s, const struct sc_greeting *g, struct sc_err *err)
+{
+	struct sc_cursor *cursor = s->cursor;
+	int rc;
+
+	if (!cursor)
+		return 0;
+	if (!g->durable) {
+		sc_events_warning(s->events, "the stream has no log, so --cursor cannot resume it");
+	} else if (g->has_end && sc_cursor_check_end(cursor, g->end_offset, err) < 0) {
+		return SC_E_REFUSED;
+	}
+	rc = sc_cursor_bind(cursor, g->stream_id, err);
+	if (rc == SC_E_REFUSED && sc_session_explicit(s->session))
+		sc_err_next(err,
+			    "check the URL; if the stream was recreated, remove the cursor and do "
+			    "not reuse the given offset (give sc-log append a new --source name)");
+	return rc;
+}
+
+void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
+{
+	const struct sc_session_options *o = &s->o->session;
+	const struct sc_selection *rows = &s->o->selection;
+	struct sc_cursor *cursor = s->cursor;
+	bool is_earliest = o->has_offset ? !o->offset : o->has_fallback && !o->fallback;
+	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
+
+	if (!g->durable || !s->o->events.say || rows->last || rows->range.since_given ||
+	    (cursor && sc_cursor_exists(cursor) && !o->has_offset))
+		return;
+	if (!has_start && cursor && o->until_end && g->end_offset > 1)
+		s->o->events.say(
+			SC_NOTICE, NULL,
+			"a new cursor starts after the existing rows; to read them, remove "
+			"it and add --start earliest");
+	if (is_earliest && !o->rounds && g->has_replay && g->replay_first > 1 &&
+	    g->sc_archive.len && !g->sc_last)
+		s->o->events.say(
+			SC_NOTICE, NULL,
+			"the server's rows begin at offset %llu; to read earlier ones from "
+			"the archive, add --catch-up",
+			(unsigned long long)g->replay_first);
+}

@@ -1,0 +1,19 @@
+/* cast/client/start.h: compares a server's greeting with where a subscription was told to start. */
+#ifndef SC_CAST_CLIENT_START_H
+#define SC_CAST_CLIENT_START_H
+
+#include "cast/client/subscription.h"
+
+struct sc_start {
+	const struct sc_subscription_options *o;
+	struct sc_session *session;
+	struct sc_cursor *cursor; /* or NULL */
+	struct sc_events *events;
+};
+
+/* Does the cursor belong to the stream that greets us? */
+int sc_start_check_cursor(const struct sc_start *start, const struct sc_greeting *g, struct sc_err *err);
+/* After the first greeting: the default start, and "earliest" without --catch-up, omit rows. */
+void sc_start_explain(const struct sc_start *start, const struct sc_greeting *g);
+
+#endif
