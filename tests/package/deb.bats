@@ -182,6 +182,7 @@ start_mocks() {
 	follow 'Run a script as a service'
 	wait_for test -s root/var/lib/sc-sub/billing.jsonl
 	wait_for metrics_have billing
+	cause_quiet_failures # their alerts take minutes, during which the next steps run
 
 	follow 'BEHIND A PROXY'
 	wait_for get http://sc.example.com/healthz

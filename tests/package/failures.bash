@@ -93,7 +93,7 @@ reported() {
 
 # Failures that leave a recent row in every log and no lag: a capture that cannot start, a program
 # that fails on half of a feed, and a script that fails on every row.
-check_quiet_failures() {
+cause_quiet_failures() {
 	echo 'SC_CAPTURE_OPTIONS=--optoins-file /etc/sc/trades.options' >root/etc/sc/capture-typo
 	run ! inside systemctl start sc-capture@typo
 
@@ -103,10 +103,14 @@ check_quiet_failures() {
 	add_capture job
 	printf '%s\n' URL=ws://127.0.0.1:8765/job 'SC_SUB_OPTIONS=--exec false --exec-skip job.skipped' >root/etc/sc/sub-job
 	inside systemctl start sc-sub@job
+}
 
+check_quiet_failures() {
 	reported ScRowsRefused half refused
 	reported ScRowsSetAside job set-aside
-	reported ScCaptureFailing typo capture
+	wait_for -t 300 alert_fires ScLogUnavailable job sc
+	get 'http://127.0.0.1:8765/stats?overview' | jq -e '.unavailable_logs[] | .name == "typo" and (.reason | test("never started"))'
+	run ! inside sc-log check /var/lib/sc/typo
 
 	inside systemctl stop sc-capture@half sc-capture@job sc-sub@job
 	inside systemctl reset-failed
