@@ -1,7 +1,7 @@
 /*
  * capture/recover.c: appends what a capture has set aside, once the cause is corrected.
  *
- * The file is a source of the log, named after its first line, so a second run over it stores no row
+ * The file is a source of the log, named after its content, so a second run over it stores no row
  * twice. A first pass checks every line, so that none is set aside again by a run that then stops.
  */
 #include <errno.h>
@@ -33,6 +33,7 @@ struct recovery {
 	struct sc_decoder *decoder;
 	struct sc_feed_writer *writer;
 	struct sc_repeats *repeats; /* or NULL */
+	uint64_t content_hash;      /* of the current file */
 	char source[40];
 	struct sc_bytes cursor, message, rows, out;
 	struct sc_err failure; /* of the current message; code 0: none */
@@ -72,7 +73,7 @@ static int map(struct recovery *r, const struct sc_refused *record, struct sc_sp
 	return rc;
 }
 
-/* The time of this attempt makes the record new, and so the file that it may begin. */
+/* The time of this attempt makes the new side file differ from the old one, so it is a new source. */
 static int set_aside_again(struct recovery *r, int64_t time_us, struct sc_span message, bool binary)
 {
 	char reason[sizeof(r->failure.reason) + 60], now[SC_TIME_TEXT];
@@ -136,7 +137,7 @@ static int write_out(struct recovery *r, struct sc_err *err)
 	return rc;
 }
 
-static int start_writer(struct recovery *r, struct sc_span first_line, struct sc_err *err)
+static int start_writer(struct recovery *r, struct sc_err *err)
 {
 	struct sc_feed_writer_options options = { .log = r->o->log,
 						  .store = r->o->store,
@@ -144,8 +145,7 @@ static int start_writer(struct recovery *r, struct sc_span first_line, struct sc
 
 	options.log.skip_bad = NULL;
 	options.log.create = false;
-	snprintf(r->source, sizeof(r->source), "refused-%016" PRIx64,
-		 XXH3_64bits(first_line.data, first_line.len));
+	snprintf(r->source, sizeof(r->source), "refused-%016" PRIx64, r->content_hash);
 	return sc_feed_writer_start(NULL, &options, &r->writer, err);
 }
 
@@ -160,6 +160,8 @@ static int preview(struct recovery *r, const struct entry *e, struct sc_err *err
 {
 	int rc;
 
+	r->content_hash = XXH3_64bits_withSeed(e->line.data, e->line.len,
+					       r->content_hash + e->number);
 	if (!r->repeats)
 		return 0;
 	rc = find_rows(r, &e->record, false, err);
@@ -171,7 +173,7 @@ static int preview(struct recovery *r, const struct entry *e, struct sc_err *err
 
 static int take(struct recovery *r, const struct entry *e, struct sc_err *err)
 {
-	int rc = r->o->store.path && !r->writer ? start_writer(r, e->line, err) : 0;
+	int rc = r->o->store.path && !r->writer ? start_writer(r, err) : 0;
 
 	r->result->messages++;
 	if (rc == 0)
@@ -239,6 +241,7 @@ static int recover_file(struct recovery *r, const char *path, struct sc_err *err
 		sc_err_sys(err, errno == ENOENT ? SC_E_NOLOG : SC_E_IO, errno, "cannot open");
 		return sc_err_on(err, "file", path);
 	}
+	r->content_hash = 0;
 	if (r->o->store.path && r->o->resume.program)
 		rc = sc_repeats_new(r->o, &r->repeats, err);
 	if (rc == 0)

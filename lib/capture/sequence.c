@@ -19,7 +19,8 @@
 #define WARNING_INTERVAL_US 10000000
 #define STOP_FILE SC_STATUS_DIR "/sequence"
 #define STOP_FILE_END "end\n"
-#define PREFIX_SIZE sizeof("sequence 12345678 ")
+#define PREFIX "sequence "
+#define PREFIX_SIZE sizeof(PREFIX "12345678 ")
 
 typedef __int128 number; /* any signed or unsigned 64-bit integer */
 #define ABSENT ((number)INT64_MIN - 1)
@@ -123,7 +124,7 @@ static struct sc_span prefix_of(const struct sc_capture *c, size_t rule, char te
 {
 	const char *program = c->o->sequences.items[rule];
 
-	snprintf(text, PREFIX_SIZE, "sequence %08x ",
+	snprintf(text, PREFIX_SIZE, PREFIX "%08x ",
 		 (unsigned)XXH3_64bits(program, strlen(program)));
 	return sc_span(text, PREFIX_SIZE - 1);
 }
@@ -270,20 +271,29 @@ static int load_note(void *capture, const struct sc_note *note, struct sc_err *e
 	return 0;
 }
 
+static int find_newest(void *arg, const struct sc_note *note, struct sc_err *err)
+{
+	uint64_t *newest = arg;
+
+	(void)err;
+	if (sc_span_starts(note->name, SC_SPAN(PREFIX)))
+		*newest = MAX(*newest, note->last);
+	return 0;
+}
+
 /*
  * Messages after the last row have moved the numbers too, but no commit carries their notes. So a stop
- * leaves all numbers in a file, which holds for as long as the log does not change. Its lines are the
- * log's identity and next offset, a name and a value for each note, and "end".
+ * leaves all numbers in a file, which holds until the log gets newer ones. Its lines are the log's
+ * identity with the offset of its newest numbers, a name and a value for each note, and "end".
  */
 static int begin_stop_file(struct sc_log *log, struct sc_bytes *text, char path[PATH_MAX],
 			   struct sc_err *err)
 {
-	struct sc_log_state state;
-	int rc = sc_log_state(log, &state, err);
+	uint64_t newest = 0;
+	int rc = sc_log_notes(log, find_newest, &newest, err);
 
 	sc_log_file(log, path, STOP_FILE);
-	if (rc == 0 &&
-	    sc_bytes_putf(text, "%s %" PRIu64 "\n", sc_log_stream_id(log), state.next_offset) < 0)
+	if (rc == 0 && sc_bytes_putf(text, "%s %" PRIu64 "\n", sc_log_stream_id(log), newest) < 0)
 		rc = sc_err_nomem(err, TRIED);
 	return rc;
 }

@@ -284,3 +284,36 @@ expire() {
 	sc-capture "$@" --map '.s | length' t/refused.jsonl
 	stored t <(echo 17000000)
 }
+
+@test "a recovery keeps equal messages, drops a replayed one, and causes no gap" {
+	printf '{"n":%s}\n' 2 3 3 3 4 >second
+	feed text '{"n":1}' text '{"n":2}' next file second next text '{"n":5}'
+	set -- --url "$url/?c={cursor}" --resume .n --sequence .n --log t
+	sc-capture "$@" -n 2
+	run -1 sc-capture "$@" --map 'error' -n 5
+	sc-capture "$@" t/refused.jsonl
+	sc-capture "$@" -n 1
+	stored t <(printf '{"n":%s}\n' 1 2 3 3 3 4 5)
+}
+
+@test "an edited side file is no source that the log knows" {
+	feed text 1 text 2 next text 3
+	run -1 capture --log t --map 'error' -n 2
+	cp t/refused.jsonl saved
+	sc-capture --log t saved
+	sed -i 2d t/refused.jsonl
+	run -1 capture --log t --map 'error' -n 1
+	sc-capture --log t t/refused.jsonl
+	sc-log read t --payload | grep -x 3
+}
+
+@test "a recovery with --resume says what to do without the archive" {
+	feed text 1 text 2
+	set -- --url "$url/?c={cursor}" --log t
+	run -1 sc-capture "$@" --resume . --map 'select(. == 2) // error' -n 2
+	expire
+	run -66 sc-capture "$@" --resume . t/refused.jsonl
+	[[ $output == *'omit --resume'* ]]
+	sc-capture "$@" t/refused.jsonl
+	prints <(echo 1) sc-log read -q t --payload
+}
