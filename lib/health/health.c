@@ -21,6 +21,7 @@
 #define START_MS 10000          /* that a service may take to report */
 #define RESTART_MS 600000
 #define RESTARTS_MAX 3
+#define SLIP_US 600000000 /* wrong arguments that recur for longer are those of a cron job */
 
 struct exam {
 	struct sc_log *log;
@@ -224,10 +225,11 @@ static void examine_maintenance(struct exam *e)
 {
 	const struct sc_status failure = sc_status_read(e->path, SC_STATUS_MAINTENANCE);
 	char *const *known = e->h->problems;
+	const bool counts = failure.updated_us > failure.started_us + SLIP_US;
 
 	if (e->o->maintenance)
 		add(e, SC_PROBLEM_MAINTENANCE, "%s", e->o->maintenance);
-	else if (failure.updated_us && !known[SC_PROBLEM_DAMAGE] && !known[SC_PROBLEM_LOST] &&
+	else if (counts && !known[SC_PROBLEM_DAMAGE] && !known[SC_PROBLEM_LOST] &&
 		 !known[SC_PROBLEM_ARCHIVE] && !known[SC_PROBLEM_DISK])
 		add(e, SC_PROBLEM_MAINTENANCE, "%s; this lasts until sc-seal succeeds",
 		    failure.text);

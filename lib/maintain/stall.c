@@ -20,32 +20,37 @@ const struct sc_err *sc_schedule_failure(const struct sc_schedule_entry *e)
 }
 
 /*
- * A single run that names the wrong archive is a mistake in that command. If the log's own archive is
- * at fault, archive.state records it.
+ * A run with wrong arguments, such as another archive, may be a slip of the operator's. If the log's own
+ * archive is at fault, archive.state records it.
  */
-static bool is_mistake(const struct sc_schedule_entry *e)
+static bool may_be_slip(const struct sc_schedule_entry *e)
 {
 	const struct sc_err *err = &e->err;
-	bool names_wrong_archive = err->code == SC_E_NOLOG || err->code == SC_E_CONFIG ||
-				   err->cause != SC_CAUSE_NONE;
+	bool has_wrong_arguments = err->code == SC_E_USAGE || err->code == SC_E_NOLOG ||
+				   err->code == SC_E_CONFIG || err->cause != SC_CAUSE_NONE;
 
-	return err->code == SC_E_BUSY || err->code == SC_E_USAGE ||
-	       (err->code && names_wrong_archive && !e->schedule->round.watch);
+	return err->code && has_wrong_arguments && !e->schedule->round.watch;
 }
 
-/* For sc-log check. A mistaken or interrupted run says nothing about the log's maintenance. */
+/* For sc-log check. A run that met another, or was interrupted, says nothing about the log. */
 static void report_in_log(const struct sc_schedule_entry *e)
 {
 	const struct sc_err *failure = sc_schedule_failure(e);
 	const struct sc_round_options *o = &e->schedule->round;
-	struct sc_status status = { .updated_us = 0 };
+	struct sc_status status;
 
-	if (o->dry_run || is_mistake(e) || o->store.stop(NULL) || !sc_log_exists(e->target.path))
+	if (o->dry_run || e->err.code == SC_E_BUSY || o->store.stop(NULL) ||
+	    !sc_log_exists(e->target.path))
 		return;
 	if (!failure) {
 		sc_status_remove(e->target.path, SC_STATUS_MAINTENANCE);
 		return;
 	}
+	status = sc_status_read(e->target.path, SC_STATUS_MAINTENANCE);
+	if (!may_be_slip(e))
+		status.started_us = 0;
+	else if (!status.updated_us)
+		status.started_us = (uint64_t)sc_wall_us();
 	sc_err_line(failure, status.text, sizeof(status.text));
 	(void)sc_status_write(e->target.path, SC_STATUS_MAINTENANCE, &status, NULL);
 }

@@ -83,6 +83,18 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	wait_for agree ''
 }
 
+@test "a wrong --archive is a problem once it recurs, as from cron" {
+	mkdir A B
+	sc-seal data/t --archive A --force
+	run -66 sc-seal data/t --archive B
+	later 700 sc-log check data/t
+	run -66 later 700 sc-seal data/t --archive B
+	run -2 later 700 sc-log check data/t
+	[[ $output == *--move-archive* ]]
+	later 700 sc-seal data/t --archive A
+	later 700 sc-log check data/t
+}
+
 @test "a capture that never starts is a problem, with or without a log" {
 	feed text 1
 	run -64 service --mistyped new

@@ -398,7 +398,7 @@ make_both() {
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --keep-rows 1 --take-over
 		run -78 sc-seal data/t --archive "file://$PWD/$at" --force --dry-run
 	done
-	rm data/t/archive.state # the failure, for sc-log check
+	rm -r data/t/archive.state data/t/.status # the failure, for sc-log check
 	find data copy -type f ! -name '*mdb-lock' ! -name seal.lock -exec cksum {} + | sort >after
 	same before after
 	# nor is it read as one: the rows of its journals would be left out

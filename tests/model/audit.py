@@ -177,6 +177,7 @@ def audit_check(world: World, log: Log) -> None:
 
     archive = world.archive(log.archive)
     failed = failed and failed - ({"clock"} if log.clock.in_doubt else set()) - ({"capture"} if world.capture_failed else set())
+    failed = failed and failed - ({"maintenance"} if world.tally["refusals"] else set())  # if they recur, also on a copy
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now

@@ -27,7 +27,7 @@ struct sc_status {
 	uint64_t updated_us; /* set by sc_status_write; 0: there is no report */
 	char text[1200];
 	/* A capture. The text is its last error. */
-	uint64_t started_us;
+	uint64_t started_us; /* for maintenance: the first of failures that may all be slips, or 0 */
 	uint64_t end;        /* an enum sc_capture_end */
 	uint64_t deaf_us;    /* since when nobody is listening; 0 while it is connected */
 	uint64_t waiting_us; /* since when this run is trying to connect, or 0 */
