@@ -317,9 +317,6 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	rc = sc_store_locate(&s.archive, url, err);
 	if (rc < 0)
 		return rc;
-	if (o->archive && !o->maintain && !o->replay_archive && !o->stores.count)
-		sc_say(SC_NOTICE, "--archive is only advertised; add --maintain or run sc-seal to "
-				  "write to it");
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;

@@ -122,6 +122,11 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 	sc_raise_descriptors();
 	if (rc == 0 && app->o->archive)
 		rc = check_archive(app->o->archive, err);
+	if (rc == 0 && app->o->archive && !app->o->maintain && !app->o->replay_archive &&
+	    !app->o->stores)
+		sc_app_say(app, SC_NOTICE,
+			   "--archive is only advertised; add --maintain or run sc-seal to write "
+			   "to it");
 	if (rc == 0 && app->o->replay_archive)
 		rc = open_feeds(app, err);
 	if (rc == 0)
