@@ -17,7 +17,7 @@ redirect() { printf -v moved 'HTTP/1.1 307 Moved\r\nLocation: %s\r\n\r\n' "$1"; 
 @test "an option without its companion is a usage error" {
 	local words
 	for words in '--heartbeat-every 1' '--heartbeat x --heartbeat-every 0' '--dictionary d' \
-		'--resume-from log' --idle-rows '--exit-status 0' '--sse --send x' '--heartbeat-from .' \
+		'--resume-from log' --idle-rows '--reply-stored .' '--sse --send x' '--heartbeat-from .' \
 		--resume-ordered '--resume-reset-on 4007' '--resume-reset-after 3' '--on-gap exit' --evolve '--schema s' \
 		'--skip-bad f' '--store s3://b/p'; do
 		# shellcheck disable=SC2086 # several arguments
