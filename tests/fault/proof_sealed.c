@@ -5,10 +5,25 @@
 
 #include "base/file.h"
 #include "archive/archive.h"
+#include "log/format/meta.h"
 #include "log/log.h"
 #include "archive/restore/restore.h"
 #include "log/seal/seal.h"
 #include "proof_internal.h"
+
+/* An edit must remove the checksum, which is the last member. False if it does not match. */
+static bool drop_checksum(struct sc_bytes *text)
+{
+	static const char member[] = ",\n\"checksum\"";
+	const char *at = memmem(text->data, text->len, member, strlen(member));
+	struct sc_json root;
+
+	if (!at || sc_json_scan(sc_bytes_span(text), &root, NULL) < 0 ||
+	    !sc_meta_is_intact(sc_bytes_span(text), &root))
+		return false;
+	text->len = (size_t)(at - text->data);
+	return sc_bytes_puts(text, "}\n") == 0;
+}
 
 /* archive.json names the folder in which the run was recorded: let it name this one. */
 static bool moves(const char *path, const struct expect *e, char *text, size_t size)
@@ -24,7 +39,9 @@ static bool moves(const char *path, const struct expect *e, char *text, size_t s
 	sc_bytes_init(&new, 1u << 20);
 	if (sc_read_file(file, &old, &err) == 0) {
 		at = memmem(old.data, old.len, e->archived, strlen(e->archived));
-		if (!at) {
+		if (!drop_checksum(&old)) {
+			good = proof_wrong(text, size, "archive.json is damaged");
+		} else if (!at) {
 			good = proof_wrong(text, size, "archive.json names another archive: %.*s",
 					   (int)old.len, old.data);
 		} else {
