@@ -1,0 +1,20 @@
+#!/usr/bin/env bats
+# Random queries on logs with clashing keys give the rows that plain DuckDB gives with distinct names; see tests/queries.
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	export TMPDIR=$PWD
+}
+
+teardown() { sc_teardown; }
+
+@test "150 random queries agree with plain DuckDB" {
+	"$SC_TESTS/queries/differ" 1 --queries 150
+}
+
+# bats test_tags=long
+@test "1,000 more random queries agree with plain DuckDB" {
+	"$SC_TESTS/queries/differ" 2-3 --queries 500
+}
