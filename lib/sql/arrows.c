@@ -2,6 +2,8 @@
  * arrows.c: DuckDB 2 parses msg->'a'->>'b' = 'x' as msg->('a'->>'b' = 'x'), unlike DuckDB 1. In
  * such a chain, each -> becomes |>, an operator of ours that binds as tightly as ->>.
  */
+#include <stdlib.h>
+
 #include "sql/sql_internal.h"
 #include "sql/token.h"
 
@@ -39,26 +41,39 @@ static bool begins_chain(struct sc_sql_token t, bool may_be_lambda)
 	return sc_sql_token_is(t, "->>");
 }
 
-int sc_sql_arrows_rewrite(struct sc_sql *sql, char *text, struct sc_err *err)
+int sc_sql_arrows_rewrite(struct sc_sql *sql, char **script, struct sc_err *err)
 {
+	struct sc_db_text out = SC_DB_TEXT;
+	const char *copied = *script; /* the text before it is in OUT */
 	struct sc_sql_token before = { 0 };
-	uint64_t calls = 0; /* a bit for each open parenthesis: its function takes a lambda */
-	bool found = false, parameters = false; /* the argument so far could be a lambda's */
+	uint64_t calls = 0;      /* a bit for each open parenthesis: its function takes a lambda */
+	bool parameters = false; /* the argument so far could be a lambda's */
 
-	for (struct sc_sql_token t = sc_sql_token(text); t.kind;
+	for (struct sc_sql_token t = sc_sql_token(*script); t.kind;
 	     before = t, t = sc_sql_token(t.end)) {
 		if (*t.start == '(')
 			calls = calls << 1 | sc_sql_token_is(before, TAKE_LAMBDAS);
 		else if (*t.start == ')')
 			calls >>= 1;
 		if (*t.start == '-' && sc_sql_token_is(t, "->") && begins_chain(t, parameters)) {
-			text[t.start - text] = '|';
-			found = true;
+			/* Unlike ->, our operator would absorb a sign that follows it. */
+			sc_db_putf(&out, "%.*s|>%s", (int)(t.start - copied), copied,
+				   strspn(t.end, "+-") ? " " : "");
+			copied = t.end;
 		}
 		if (sc_sql_token_is(t, "( ,"))
 			parameters |= calls & 1;
 		else if (t.kind == SC_SQL_NAME ? before.kind == SC_SQL_NAME : *t.start != ')')
 			parameters = false;
 	}
-	return found ? sc_db_run(sql->db, MACRO, SC_SQL_TRIED, NULL, err) : 0;
+	if (copied == *script)
+		return 0;
+	sc_db_putf(&out, "%s", copied);
+	if (out.failed || !sc_bytes_str(&out.bytes)) {
+		sc_bytes_done(&out.bytes);
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	}
+	free(*script);
+	sql->script = *script = out.bytes.data;
+	return sc_db_run(sql->db, MACRO, SC_SQL_TRIED, NULL, err);
 }

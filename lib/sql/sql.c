@@ -274,7 +274,7 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 	sc_progress_init(&sql.progress, options->progress_fd, true);
 	rc = sc_db_open(&db, &sql.db, err);
 	if (rc == 0)
-		rc = sc_sql_arrows_rewrite(&sql, query, err);
+		rc = sc_sql_arrows_rewrite(&sql, &query, err);
 	if (rc == 0)
 		rc = sc_sql_monitor_start(&sql, err);
 	if (rc == 0)

@@ -125,8 +125,8 @@ enum sc_print_kind sc_sql_render(struct sc_db_text *text, const char *value,
 int sc_sql_arrow_print(struct sc_sql *sql, const struct sc_print_column *columns, size_t count,
 		       struct sc_err *err);
 
-/* arrows.c: changes TEXT in place. */
-int sc_sql_arrows_rewrite(struct sc_sql *sql, char *text, struct sc_err *err);
+/* arrows.c: may free *SCRIPT, and replace it and sql->script. */
+int sc_sql_arrows_rewrite(struct sc_sql *sql, char **script, struct sc_err *err);
 
 /* zone.c: true if the statement QUERY is to run in UTC, which lasts until sc_sql_zone_leave. */
 bool sc_sql_zone_enter(struct sc_sql *sql, const char *query);

@@ -105,3 +105,9 @@ typed() {
 		{"->1->>":"a->0->>b","d":"->'a'->>","e":"'->0->>"}
 	JSON
 }
+
+@test "an index in a chain of -> may have a sign" {
+	echo '{"a":[[1,2],[3,4]]}' | sc-log append -q --create t
+	run -0 sc-sql t "SELECT msg->'a'->-1->>0, msg->'a'->+1->>-1 = '4' AS plus, msg->'a'->-2+1->>0 AS sum FROM log"
+	[[ $output == '{"(((msg -> '\'a\'') -> -1) ->> 0)":"3","plus":true,"sum":"3"}' ]]
+}
