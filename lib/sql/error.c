@@ -23,7 +23,6 @@ static const struct error_class {
 	  "allow its directory with --allow-dir DIR" },
 	{ "Permission Error", SC_E_NOAUTH, "extensions are not available" },
 	{ "Out of Memory Error", SC_E_NOMEM, "raise --memory, or lower --threads" },
-	{ "IO Error: No files found that match the pattern \"/dev/", SC_E_IO, SC_SQL_PIPE_HINT },
 	{ "IO Error", SC_E_IO, NULL },
 };
 

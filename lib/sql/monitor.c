@@ -105,7 +105,7 @@ int sc_sql_write(void *arg, struct sc_span data, struct sc_err *err)
 	struct sc_sql *sql = arg;
 	int fd = sql->options->out_fd;
 	bool text = !SC_PRINT_IS_BINARY(sql->options->print.format);
-	int rc = sc_sql_cancelled(sql, err);
+	int rc = sc_sql_pipes_check(sql, sc_sql_cancelled(sql, err), err);
 
 	if (rc == 0 && !sql->printed) {
 		pthread_mutex_lock(&sql->terminal);

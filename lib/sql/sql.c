@@ -130,7 +130,7 @@ static int run_statement(struct sc_sql *sql, duckdb_extracted_statements stateme
 	if (rc == 0)
 		rc = execute(sql, statement, err);
 	sc_duckdb.destroy_prepare(&statement);
-	return rc;
+	return sc_sql_pipes_check(sql, rc, err);
 }
 
 /*
@@ -247,7 +247,7 @@ static int open_views(struct sc_sql *sql, const char *query, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		if (!sql->options->inputs[i].is_file)
 			rc = sc_sql_outages_define(&sql->views[i], query, err);
-	return rc < 0 ? rc : sc_sql_pipes_hide(err);
+	return rc < 0 ? rc : sc_sql_pipes_hide(sql, err);
 }
 
 int sc_sql_run(const struct sc_sql_options *options, const char *script, struct sc_bytes *detail,

@@ -12,7 +12,6 @@
 #include "table/rows.h"
 
 #define SC_SQL_TRIED "cannot run the query"
-#define SC_SQL_PIPE_HINT "give a pipe as an operand, NAME=- or NAME=PIPE, and select FROM NAME"
 /* DuckDB opens Parquet files through our descriptors, so deleting them cannot fail a query. */
 #define SC_SQL_FD_DIR "/proc/self/fd/"
 /* DuckDB counts 16 bytes for a string of any length, so its default can hold gigabytes. */
@@ -85,6 +84,10 @@ struct sc_sql {
 	duckdb_result *result;
 	duckdb_data_chunk chunk;
 	atomic_bool printed, printed_earlier; /* by the current statement, and by those before it */
+
+	/* pipes.c */
+	bool has_decoy;
+	int decoy_fd;
 
 	/* monitor.c */
 	pthread_t monitor;
@@ -166,7 +169,9 @@ int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct
 /* pipes.c: turns each pipe that QUERY reads by a literal path into a file; a FIFO is an error. */
 int sc_sql_pipes_copy(struct sc_sql *sql, const char *query, struct sc_err *err);
 /* Makes the other inherited pipes, such as standard input, unreadable for the whole process. */
-int sc_sql_pipes_hide(struct sc_err *err);
+int sc_sql_pipes_hide(struct sc_sql *sql, struct sc_err *err);
+/* An error if DuckDB has tried to read one of those; otherwise RC. */
+int sc_sql_pipes_check(struct sc_sql *sql, int rc, struct sc_err *err);
 
 /* outages.c: defines the view NAME_outages, if QUERY may use it. */
 int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc_err *err);

@@ -189,10 +189,14 @@ piped() {
 	[[ $output == '{"n":3}' ]]
 	run -0 sc-sql t "CREATE TABLE x (n INT); COPY x FROM '"<(seq 9)"'; SELECT count(*) n FROM x"
 	[[ $output == '{"n":9}' ]]
-	run -74 sc-sql t --allow-dir /dev "SELECT count(*) FROM read_json('/dev/' || 'stdin')" < <(cat rows)
-	[[ $output == *'NAME=-'* ]]
+	run -0 sc-sql t "SELECT sum(size) n FROM read_text([\$\$"<(seq 2)"\$\$, /* ] */ '"<(seq 3)"'])"
+	[[ $output == '{"n":10}' ]]
+	for query in 'SELECT count(*) FROM read_json' 'FROM read_text' 'CREATE TABLE x AS FROM read_blob'; do
+		run -74 --separate-stderr sc-sql t --allow-dir /dev "$query('/dev/' || 'stdin'); SELECT 1" < <(cat rows)
+		[[ -z $output && $stderr == *'by a computed path'*'NAME=-'* ]]
+	done
 	mkfifo fifo
-	run -64 timeout 60 sc-sql t --allow-dir . "FROM read_json(['rows', 'fifo'])"
+	run -64 timeout 60 sc-sql t --allow-dir . "FROM read_json(['fifo', 'rows'])"
 	[[ $output == *'NAME=PIPE'* ]]
 }
 
