@@ -12,6 +12,7 @@
 
 #define TRIED "cannot print the result as Arrow"
 #define MARKER UINT32_MAX /* begins every message */
+#define HELD 8            /* the bytes of a body that are written with the next message */
 
 #define ABSENT (-1) /* omits a field */
 #define LATER 0     /* a reference, which is set when its object is appended */
@@ -176,6 +177,9 @@ static size_t begin_header(struct arrow *a, int kind)
 static void end_header(struct arrow *a)
 {
 	put(a, &a->header, &(uint64_t){ 0 }, -a->header.len % 8);
+	if ((a->out.len + 8 + a->header.len) % PIPE_BUF == HELD)
+		put(a, &a->header, &(uint64_t){ 0 }, 8); /* a full pipe must not accept only HELD */
+	put_u32(a, &a->out, MARKER);
 	put_u32(a, &a->out, a->header.len);
 	put(a, &a->out, a->header.data, a->header.len);
 }
@@ -197,9 +201,7 @@ static int put_schema(struct arrow *a, size_t count, struct sc_err *err)
 		if (!put_field(a, fields + 4 * i, a->columns[i].name,
 			       sc_duckdb.column_logical_type(a->sql->result, i), ANY))
 			return refuse(a, "the type", i, err);
-	put_u32(a, &a->out, MARKER);
 	end_header(a);
-	put_u32(a, &a->out, MARKER);
 	return a->failed ? sc_err_nomem(err, TRIED) : 0;
 }
 
@@ -272,18 +274,21 @@ static int write_batch(struct arrow *a, duckdb_arrow_options options, duckdb_dat
 		batch.release(&batch);
 		return refuse(a, "a value", (size_t)i, err);
 	}
-	if (a->body.len % PIPE_BUF == 0) /* a full pipe must not cut off only the marker */
-		put(a, &a->body, &(uint64_t){ 0 }, 8);
+	if (!a->body.len)
+		put(a, &a->body, &(uint64_t){ 0 }, HELD);
 	table = TABLE(a, begin_header(a, RECORD_BATCH), batch.length, LATER, LATER);
 	batch.release(&batch);
 	put_vector(a, SLOT(table, 1), a->nodes.len / 16, a->nodes.data, a->nodes.len);
 	put_vector(a, SLOT(table, 2), a->buffers.len / 16, a->buffers.data, a->buffers.len);
 	end_header(a);
-	/* Readers accept a stream that stops between messages. With the next marker already
-	 * written, they fail after any error or signal, even SIGKILL. */
-	put_u32(a, &a->body, MARKER);
 	rc = flush(a, &a->out, err);
-	return rc < 0 ? rc : flush(a, &a->body, err);
+	if (rc < 0)
+		return rc;
+	/* Readers accept a stream that stops between messages, and some even after the next marker.
+	 * One that stops inside a body makes them fail after any error or signal, even SIGKILL. */
+	a->body.len -= HELD;
+	put(a, &a->out, a->body.data + a->body.len, HELD);
+	return flush(a, &a->body, err);
 }
 
 int sc_sql_arrow_print(struct sc_sql *sql, const struct sc_print_column *columns, size_t count,
@@ -302,6 +307,7 @@ int sc_sql_arrow_print(struct sc_sql *sql, const struct sc_print_column *columns
 		rc = write_batch(&a, options, chunk, err);
 	if (rc == 0 && sc_duckdb.result_error(sql->result))
 		rc = sc_sql_fail(sql, sc_duckdb.result_error(sql->result), err);
+	put_u32(&a, &a.out, MARKER);
 	put_u32(&a, &a.out, 0); /* an empty header ends the stream */
 	if (rc == 0)
 		rc = flush(&a, &a.out, err);

@@ -27,10 +27,14 @@ while True:
     size = read(4)
     header = read(int.from_bytes(size, "little"))
     if not header:
-        print("end" if size and not read() else "cut")
+        assert size and not read()
+        print("end")
         break
     message = follow(0)
     body = read(number("q", field(message, 3)))
+    if len(body) < number("q", field(message, 3)):
+        print("cut")
+        break
     assert number("h", field(message, 0)) == 4 and len(header) % 8 == len(body) % 8 == 0
     if number("B", field(message, 1)) == 1:
         print("schema")
@@ -48,9 +52,11 @@ batch 2 ['', '01000201', '', '000000000200000003000000', '616263']
 end" ]]
 	arrow 'FROM log' >out
 	[[ $(messages <out) == $'schema\nend' ]]
+	arrow 'SELECT {} AS no_bytes' >out
+	[[ $(messages <out) == $'schema\nbatch 1 [\'\']\nend' ]]
 }
 
-@test "an Arrow stream stops inside a message after a failure" {
+@test "an Arrow stream stops inside the body of a batch after a failure" {
 	start query sc-sql t --threads 1 --format arrow "SELECT if(range < 300000, range, error('late')) FROM range(400000)"
 	await query
 	[[ $ended == 65 && $(<query.err) == *late* ]]
