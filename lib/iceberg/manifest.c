@@ -29,6 +29,7 @@ static const char entry_schema[] = RECORD("manifest_entry",
 		FIELD(102, partition, RECORD("r102", "")) ","
 		FIELD(103, record_count, LONG) ","
 		FIELD(104, file_size_in_bytes, LONG) ","
+		FIELD(108, column_sizes, MAP(117, 118, LONG)) ","
 		FIELD(109, value_counts, MAP(119, 120, LONG)) ","
 		FIELD(110, null_value_counts, MAP(121, 122, LONG)) ","
 		FIELD(137, nan_value_counts, MAP(138, 139, LONG)) ","
@@ -187,6 +188,8 @@ static void put_entry(struct avro *a, const struct sc_iceberg_state *s,
 	put_bytes(a, SC_SPAN("PARQUET"));
 	put_number(a, file->rows);
 	put_number(a, file->size);
+	put_optional(a,
+		     0); /* column_sizes: empty, because PyIceberg's inspect.entries needs a map */
 	put_statistics(a, file);
 	put_optional(a, sc_iceberg_sort_id(s, &file->sort));
 }

@@ -36,3 +36,11 @@ scenario() { PYTHONPATH=$SC_TESTS/fault "${python_new[@]}" -B "$SC_TESTS/interop
 print(chdb.query(\"SELECT count() FROM icebergLocal('$PWD/t/', SETTINGS iceberg_use_version_hint = 1)\"))"
 	[[ $output == 3 ]]
 }
+
+@test "pyiceberg lists the entries of a manifest" {
+	seq 3 | sc-log append -q --create t
+	sc-seal t --force --table
+	run -0 "${python_new[@]}" -B -c "from pyiceberg.table import StaticTable
+print([file['record_count'] for file in StaticTable.from_metadata('$PWD/t').inspect.entries()['data_file'].to_pylist()])"
+	[[ $output == '[3]' ]]
+}
