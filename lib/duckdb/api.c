@@ -16,17 +16,22 @@ static void load(void)
 {
 #define SYMBOL(result, name, ...) { "duckdb_" #name, &sc_duckdb.name },
 	static const struct sc_dl_symbol symbols[] = { SC_DUCKDB_EACH(SYMBOL) };
+	static const struct sc_dl_symbol deprecated = { "duckdb_pending_prepared_streaming",
+							&sc_duckdb.pending_prepared_streaming };
 	char file[PATH_MAX];
 	bool given = sc_dl_find("SC_DUCKDB", LIBRARY, file);
 	const char *why = sc_dl_load(file, symbols, SC_COUNT(symbols));
 
-	if (!why)
+	if (!why) {
+		if (sc_dl_load(file, &deprecated, 1))
+			sc_duckdb.pending_prepared_streaming = sc_duckdb.pending_prepared;
 		return;
+	}
 	sc_err_set(&failure, SC_E_CONFIG, "cannot load DuckDB", "%s", why);
 	sc_err_next(&failure,
 		    "%srun `make duckdb` in sc's source directory (then `make install`, if you "
 		    "installed sc), or set SC_DUCKDB to the file " LIBRARY
-		    " of DuckDB 1.5 or later",
+		    " of DuckDB " SC_DUCKDB_VERSIONS,
 		    given ? "unset SC_DUCKDB and " : "");
 }
 

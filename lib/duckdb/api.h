@@ -147,6 +147,8 @@ struct ArrowArray {
 	X(const char *, library_version, void) \
 	X(void, free, void *) \
 	X(duckdb_state, create_config, duckdb_config *) \
+	X(size_t, config_count, void) \
+	X(duckdb_state, get_config_flag, size_t, const char **, const char **) \
 	X(duckdb_state, set_config, duckdb_config, const char *, const char *) \
 	X(void, destroy_config, duckdb_config *) \
 	X(duckdb_state, open_ext, const char *, duckdb_database *, duckdb_config, char **) \
@@ -177,7 +179,7 @@ struct ArrowArray {
 	X(const char *, prepare_error, duckdb_prepared_statement) \
 	X(duckdb_statement_type, prepared_statement_type, duckdb_prepared_statement) \
 	X(void, destroy_prepare, duckdb_prepared_statement *) \
-	X(duckdb_state, pending_prepared_streaming, duckdb_prepared_statement, duckdb_pending_result *) \
+	X(duckdb_state, pending_prepared, duckdb_prepared_statement, duckdb_pending_result *) \
 	X(duckdb_pending_state, pending_execute_task, duckdb_pending_result) \
 	X(const char *, pending_error, duckdb_pending_result) \
 	X(duckdb_state, execute_pending, duckdb_pending_result, duckdb_result *) \
@@ -248,10 +250,14 @@ struct ArrowArray {
 SC_DUCKDB_EACH(SC_DUCKDB_REDECLARE)
 #endif
 
+#define SC_DUCKDB_VERSIONS "1.5.1 to 2.0"
+
 extern struct sc_duckdb {
 #define SC_DUCKDB_MEMBER(result, name, ...) __typeof__(result(__VA_ARGS__)) *(name);
 	SC_DUCKDB_EACH(SC_DUCKDB_MEMBER)
 #undef SC_DUCKDB_MEMBER
+	/* Deprecated. If it is gone, this is pending_prepared, which holds the whole result. */
+	duckdb_state (*pending_prepared_streaming)(duckdb_prepared_statement, duckdb_pending_result *);
 } sc_duckdb;
 
 /*

@@ -12,6 +12,7 @@
 #include "duckdb/spill_internal.h"
 
 #define TRIED "cannot start DuckDB"
+#define REGEX_SETTING "regex_match_operator_semantics"
 #define THREAD_BYTES \
 	(64u << 20) /* with less for each thread, large queries fail instead of spilling */
 
@@ -33,6 +34,31 @@ static unsigned default_threads(uint64_t memory_bytes)
 	return cpus <= most ? cpus : most ? (unsigned)most : 1;
 }
 
+/* set_config accepts any name, and an unknown one fails only when the database is opened. */
+static bool has_setting(const char *wanted)
+{
+	const char *name;
+
+	for (size_t i = 0, count = sc_duckdb.config_count(); i < count; i++)
+		if (sc_duckdb.get_config_flag(i, &name, NULL) == DuckDBSuccess &&
+		    strcmp(name, wanted) == 0)
+			return true;
+	return false;
+}
+
+/* Without these, users' queries could not be confined, or ~ would silently match other rows. */
+static int require_settings(struct sc_err *err)
+{
+	const char *name = sc_duckdb_is_version_1() ? "allowed_configs" : REGEX_SETTING;
+
+	if (has_setting(name))
+		return 0;
+	sc_err_set(err, SC_E_CONFIG, TRIED, "DuckDB %s lacks the setting %s",
+		   sc_duckdb.library_version(), name);
+	return sc_err_next(err, "set SC_DUCKDB to the library of DuckDB " SC_DUCKDB_VERSIONS
+				", or unset it and run `make duckdb`");
+}
+
 static int configure(const struct sc_db *db, const struct sc_db_options *o, duckdb_config config,
 		     struct sc_err *err)
 {
@@ -40,7 +66,7 @@ static int configure(const struct sc_db *db, const struct sc_db_options *o, duck
 	char memory[24], threads[12];
 	const struct {
 		const char *name, *value;
-		bool since_2; /* restores the behaviour of DuckDB 1, so that queries keep their results */
+		bool optional; /* restores the behaviour of DuckDB 1, in the versions that have it */
 	} settings[] = {
 		{ "autoinstall_known_extensions", "false", false },
 		{ "autoload_known_extensions", "false", false },
@@ -52,7 +78,7 @@ static int configure(const struct sc_db *db, const struct sc_db_options *o, duck
 		{ "error_on_division_by_zero", "false", true },
 		{ "lambda_syntax", "ENABLE_SINGLE_ARROW", true },
 		{ "legacy_disable_null_type", "true", true },
-		{ "regex_match_operator_semantics", "full", true },
+		{ REGEX_SETTING, "full", true },
 		{ "show_behavior", "table", true },
 	};
 
@@ -60,7 +86,7 @@ static int configure(const struct sc_db *db, const struct sc_db_options *o, duck
 	snprintf(threads, sizeof(threads), "%u",
 		 o->threads ? o->threads : default_threads(memory_bytes));
 	for (size_t i = 0; i < SC_COUNT(settings); i++)
-		if (!(settings[i].since_2 && sc_duckdb_is_version_1()) &&
+		if ((!settings[i].optional || has_setting(settings[i].name)) &&
 		    sc_duckdb.set_config(config, settings[i].name, settings[i].value) !=
 			    DuckDBSuccess)
 			return sc_err_set(err, SC_E_CONFIG, TRIED, "DuckDB %s rejects %s='%s'",
@@ -92,6 +118,8 @@ int sc_db_open(const struct sc_db_options *options, struct sc_db **ret_db, struc
 	struct sc_db *db;
 	int rc = sc_duckdb_load(err);
 
+	if (rc == 0 && options->for_users)
+		rc = require_settings(err);
 	if (rc < 0)
 		return rc;
 	db = sc_calloc(1, sizeof(*db));

@@ -22,6 +22,7 @@ struct sc_db_options {
 	unsigned threads;      /* 0: one for each processor, as far as the memory allows */
 	uint64_t memory_bytes; /* larger work spills to disk; 0: SC_DB_MEMORY_BYTES */
 	const char *temp_dir;  /* the parent of the spill directory; NULL: $TMPDIR or /var/tmp */
+	bool for_users;        /* it runs their SQL, which needs more of DuckDB's settings */
 };
 
 /* Loads the library. Extensions are never installed or loaded automatically. */

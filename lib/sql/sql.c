@@ -255,7 +255,8 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 {
 	char *query = sc_span_dup(sc_span_str(script));
 	struct sc_db_options db = { .threads = (unsigned)options->threads,
-				    .memory_bytes = options->memory_bytes };
+				    .memory_bytes = options->memory_bytes,
+				    .for_users = true };
 	struct sc_sql sql = { .options = options,
 			      .message.max = MESSAGE_MAX,
 			      .renames.max = MESSAGE_MAX,
