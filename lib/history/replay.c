@@ -12,6 +12,7 @@
 #include "history/pace.h"
 #include "history/source.h"
 #include "history/unique.h"
+#include "log/intake/intake.h"
 
 #define BUFFER (256u << 10)
 #define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))
@@ -257,6 +258,39 @@ static void report_path(const struct sc_replay *o, const char *option, const str
 	o->info(text);
 }
 
+static bool is_in_microseconds(int64_t time)
+{
+	return time >= SC_TIME_MIN_US && time < SC_TIME_MIN_US * 1000;
+}
+
+/* Only warnings, because a time since any origin, and for a merge in any one unit, is valid. */
+static void warn_of_times(const struct sc_replay *o)
+{
+	bool unit_matters = o->rows->speed > 0 || o->unique;
+	const struct sc_source *end = o->sources + o->count;
+	struct sc_err warning;
+
+	for (const struct sc_source *s = o->sources; s < end; s++)
+		unit_matters |= is_in_microseconds(s->first_us);
+	for (const struct sc_source *s = o->sources; s < end; s++) {
+		if (s->lacks_times) {
+			sc_err_set(&warning, SC_E_DATA, "--time-from finds no time",
+				   "its result is null for every row, so the append times apply");
+		} else if (unit_matters && s->first_us != SC_SOURCE_NO_TIME &&
+			   !is_in_microseconds(s->first_us)) {
+			sc_err_set(&warning, SC_E_DATA, "--time-from may have the wrong unit",
+				   "%" PRId64 " microseconds since 1970 is %s", s->first_us,
+				   s->first_us < SC_TIME_MIN_US ? "before March 1973"
+								: "after the year 5000");
+			sc_err_next(&warning, "convert it, as in '.milliseconds | values * 1000'");
+		} else {
+			continue;
+		}
+		sc_err_on(&warning, "in log", s->name);
+		o->warn(&warning);
+	}
+}
+
 static void report_totals(const struct printer *p)
 {
 	struct sc_jq_counts counts;
@@ -317,6 +351,8 @@ int sc_replay_run(const struct sc_replay *o, struct sc_err *err)
 	sc_latest_init(&p.latest, o->latest);
 	for (size_t i = 0; rc == 0 && i < o->count; i++)
 		rc = sc_source_init(&o->sources[i], err);
+	if (rc == 0 && o->time_from)
+		warn_of_times(o);
 	report_path(o, "--where", o->where);
 	report_path(o, "--time-from", o->time_from);
 	report_path(o, "--unique", o->unique);

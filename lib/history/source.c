@@ -28,10 +28,31 @@ int sc_source_explain(const struct sc_source *s, bool on_row, int rc, struct sc_
 	return rc;
 }
 
+/* Reads ahead to the first row to which --time-from gives a time, and returns to the start. */
+static int find_first_time(struct sc_source *s, struct sc_err *err)
+{
+	struct sc_source ahead = *s;
+	struct sc_err ignored; /* the replay reports it, after the rows before it */
+	int rc = 0;
+
+	ahead.gaps = (struct sc_gaps){ 0 };
+	while (rc >= 0 && !ahead.timed && !ahead.done && !s->o->stop(s->o->arg)) {
+		rc = ahead.rest.len ? sc_source_next(&ahead, &ignored)
+				    : sc_source_read(&ahead, &ignored);
+		s->lacks_times |= rc == 1;
+	}
+	s->lacks_times &= ahead.done;
+	if (ahead.timed)
+		s->first_us = ahead.time_us;
+	s->prune.segments = s->prune.excluded = s->prune.unknown = 0;
+	return sc_source_explain(s, false, sc_history_begin(s->history, s->from, s->end, err), err);
+}
+
 int sc_source_init(struct sc_source *s, struct sc_err *err)
 {
 	const struct sc_replay *o = s->o;
 
+	s->first_us = SC_SOURCE_NO_TIME;
 	s->limit = s->end;
 	s->unread = o->rows->last && !o->follow ? (uint64_t)o->rows->last : UINT64_MAX;
 	s->gaps = (struct sc_gaps){ .warn = o->warn, .refuse = o->contiguous };
@@ -42,7 +63,7 @@ int sc_source_init(struct sc_source *s, struct sc_err *err)
 	sc_bytes_init(&s->label, SIZE_MAX / 2);
 	if (o->names && sc_bytes_put_json(&s->label, sc_span_str(s->name)) < 0)
 		return sc_err_nomem(err, "cannot print");
-	return 0;
+	return o->time_from && s->from < s->end ? find_first_time(s, err) : 0;
 }
 
 void sc_source_done(struct sc_source *s)
@@ -134,10 +155,11 @@ int sc_source_read(struct sc_source *s, struct sc_err *err)
 static int set_time(void *arg, struct sc_span result, struct sc_err *err)
 {
 	struct sc_source *s = arg;
-	int64_t us = s->time_us;
+	int64_t us;
 
-	if (!sc_span_is(result, "null") &&
-	    (!sc_i64_parse(result, &us) || us > TIME_MAX || us < -TIME_MAX)) {
+	if (sc_span_is(result, "null"))
+		return SC_E_PARTIAL;
+	if (!sc_i64_parse(result, &us) || us > TIME_MAX || us < -TIME_MAX) {
 		sc_err_set(err, SC_E_DATA, "cannot apply --time-from",
 			   "%.*s is not a time in integer microseconds",
 			   (int)(result.len < 60 ? result.len : 60), result.data);
@@ -145,6 +167,7 @@ static int set_time(void *arg, struct sc_span result, struct sc_err *err)
 				   "convert it in the program, as in '.seconds * 1e6 | round'");
 	}
 	s->time_us = us;
+	s->timed = true;
 	return SC_E_PARTIAL;
 }
 
@@ -155,9 +178,9 @@ static int matches(struct sc_source *s, struct sc_err *err)
 	int rc = s->o->where ? sc_jq_filter(s->o->where, s->row.msg, &keep, err) : 0;
 
 	if (rc >= 0 && keep) {
-		if (!s->o->time_from || !s->timed)
-			s->time_us = s->run.appended_us;
-		s->timed = true;
+		/* In imported history, the append time would hold back the rows that follow. */
+		if (!s->timed)
+			s->time_us = MIN(s->run.appended_us, s->first_us);
 		if (s->o->time_from)
 			rc = sc_jq_map(s->o->time_from, s->row.msg, set_time, s, err);
 	}

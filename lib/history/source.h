@@ -16,6 +16,8 @@
 #include "history/prune.h"
 #include "history/replay.h"
 
+#define SC_SOURCE_NO_TIME INT64_MAX
+
 struct sc_source {
 	const char *name;           /* the operand */
 	struct sc_history *history;
@@ -27,10 +29,12 @@ struct sc_source {
 	struct sc_line row;
 	struct sc_span line;        /* of `row`, with its newline */
 	int64_t time_us;            /* of `row` */
+	int64_t first_us;           /* the first result of --time-from, or SC_SOURCE_NO_TIME */
+	bool lacks_times;           /* it has rows, and --time-from gives null for all */
 	uint64_t unread;            /* rows that --last allows, from `run` on */
 	uint64_t limit;             /* `end`, or in the window `from` */
 	uint64_t skipped;           /* rows that the statistics excluded */
-	bool done, timed, window;   /* timed: `time_us` is set */
+	bool done, timed, window;   /* timed: `time_us` came from --time-from */
 	struct sc_gaps gaps;
 	struct sc_prune prune;
 	struct sc_bytes label;      /* `name` as a JSON string */

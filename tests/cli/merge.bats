@@ -75,9 +75,39 @@ rows() {
 	done
 	run -0 sc-catchup a --time-from .at --times --from 2 --to 3
 	[[ $output == $'[2,-5,{"at":-5}]\n[3,-5,{}]' ]]
-	run -0 sc-catchup b --time-from .at --times --from 2 --to 2
+	run -0 --separate-stderr sc-catchup b --time-from .at --times --from 2 --to 2
 	[[ $output == '[2,1700000000009000,{"at":null}]' ]]
 	[[ $(rows sc-catchup -q a b --time-from .at --since 2023-11-14T22:13:20.005Z) == 'b1 b2 b3' ]]
+}
+
+@test "rows before a log's first time do not hold it back, and a log without times gets a warning" {
+	put a <<<$'1 0 {"id":1}\n2 1 {"id":2}'
+	sc-seal a --force
+	put a <<<$'3 2 {"T":1000}\n4 2 {"T":3000}'
+	put b <<<$'1 3 {"T":2000}\n2 3 {"T":4000}'
+	[[ $(rows sc-catchup a b --time-from .T 2>err) == 'a1 a2 a3 b1 a4 b2' && ! -s err ]]
+	run -0 sc-catchup a --time-from .T --times --last 3 --count 1
+	[[ $output == '[2,1000,{"id":2}]' ]]
+
+	put stamped <<<$'1 0 {}\n2 4 {}\n3 9 {"at":1700000000008000}'
+	[[ $(rows sc-catchup stamped b --time-from .at 2>err) == 'stamped1 b1 b2 stamped2 stamped3' ]]
+	[[ $(<err) == *"warning: --time-from finds no time in log 'b': "*'append times apply' ]]
+}
+
+@test "times in another unit get a warning where the unit matters, and its advice works" {
+	put ms <<<$'1 0 {}\n2 0 {"milliseconds":1700000000002}'
+	put us <<<'1 0 {"us":1700000000001000}'
+	for options in '--speed 1x' '--unique .'; do
+		# shellcheck disable=SC2086 # a list
+		run -0 --separate-stderr sc-catchup ms --time-from .milliseconds $options
+		[[ ${#lines[@]} -eq 2 && $stderr == *"wrong unit in log 'ms': 1700000000002 micro"*1973* ]]
+	done
+	[[ $stderr =~ as\ in\ \'(.*)\' ]]
+	[[ $(rows sc-catchup ms us --speed 1x --time-from ".us // (${BASH_REMATCH[1]})" 2>err) == 'ms1 us1 ms2' && ! -s err ]]
+	run -0 sc-catchup ms us --time-from '.us // .milliseconds'
+	[[ $output == *"wrong unit in log 'ms'"* && $output != *"in log 'us'"* ]]
+	run -0 sc-catchup us --speed 1x --time-from 1700000000000000000
+	[[ $output == *'after the year 5000'* ]]
 }
 
 @test "a time that is not an integer gives status 65 with the log and the row" {

@@ -17,7 +17,6 @@
 #define READ_CHUNK (256u << 10)
 #define PORTABLE_BYTES ((1u << 20) - 24) /* a message whose line fits in 1 MiB */
 #define INLINE_BYTES (64u << 10)
-#define TIME_MIN_US 100000000000000  /* 1973: a lower time is in seconds or milliseconds */
 #define TIME_AHEAD_MAX_US 3600000000 /* later rows could not get a time below a future one */
 
 static struct sc_batch *filling(struct sc_intake *in)
@@ -102,10 +101,10 @@ static int split_time(struct sc_span *msg, int64_t *ret_us, struct sc_err *err)
 
 	if (!sc_i64_parse(sc_json_trim(sc_span_split(&rest, ',')), &us) || !rest.len)
 		return 0;
-	if (us < TIME_MIN_US || us > sc_wall_us() + TIME_AHEAD_MAX_US) {
+	if (us < SC_TIME_MIN_US || us > sc_wall_us() + TIME_AHEAD_MAX_US) {
 		sc_err_set(err, SC_E_DATA, "cannot append", "the time %lld is %s", (long long)us,
-			   us < TIME_MIN_US ? "before March 1973"
-					    : "more than an hour in the future");
+			   us < SC_TIME_MIN_US ? "before March 1973"
+					       : "more than an hour in the future");
 		sc_err_next(err, "[offset,time,msg] needs microseconds since 1970; a pair "
 				 "[offset,msg] gets the current time");
 		return SC_E_DATA;

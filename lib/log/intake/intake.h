@@ -23,6 +23,7 @@
 #define SC_BATCH_BYTES (1u << 20)
 #define SC_BATCH_STORE_BYTES (4u << 20) /* each commit waits for a request to the bucket */
 #define SC_BATCH_ROWS 65536
+#define SC_TIME_MIN_US 100000000000000 /* 1973: a lower time is in seconds or milliseconds */
 #define SC_INTAKE_MARK '\x1e' /* see the option `mark` */
 
 enum sc_pairs {
