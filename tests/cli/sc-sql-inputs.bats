@@ -131,6 +131,37 @@ piped() {
 	[[ $output == '{"s":3.5}' ]]
 }
 
+@test "CSV numbers that a DOUBLE rounds get a warning, whose advice works" {
+	printf '%s\n' p,q 123456789012.12345678,0.30000000000000004 1,12.500000000000000000e-3 >f.csv
+	run -0 --separate-stderr sc-sql f.csv 'FROM log LIMIT 1'
+	[[ $output == '{"p":123456789012.12346,"q":0.30000000000000004}' ]]
+	[[ $stderr != *"'q'"* && $stderr =~ column\ \'p\'\ has\ more\ digits.*(read_csv.*) ]]
+	q=${BASH_REMATCH[1]/FILE/f.csv}
+	run -0 sc-sql -q f.csv --allow-dir . "SELECT max(p) p FROM ${q/COLUMN/p}"
+	[[ $output == '{"p":123456789012.123456780000000000}' ]]
+}
+
+@test "a CSV header may follow sep=, omit names or have years" {
+	while IFS='|' read -r input row warning; do
+		printf %b "$input" >in.csv
+		run -0 --separate-stderr sc-sql in.csv 'FROM log'
+		[[ $output == "$row" && $stderr == *"$warning"* && ($warning || -z $stderr) ]]
+	done <<-'CASES'
+		sep=;\na;b\n1;2\n|{"a":1,"b":2}|
+		\xef\xbb\xbf"SEP=;"\r\na,b,c;d\r\nx,y;2\r\n|{"a,b,c":"x,y","d":2}|
+		sep=,\na;b\nx;y\n|{"a;b":"x;y"}|
+		a,\nx,\n|{"a":"x","_2":null}|
+		,a\nx,y\n|{"_1":"x","a":"y"}|
+		a,,c\nx,y,z\n|{"a":"x","_2":"y","c":"z"}|field 2 of the first CSV line is empty
+		country,2020,2021\nFR,1,2\n|{"country":"FR","2020":1,"2021":2}|years as column names
+		k,2010,2005,2000\nFR,1,2,3\n|{"k":"FR","2010":1,"2005":2,"2000":3}|years as column names
+	CASES
+	printf 'Trades 2026,\nsym,side\nA,buy\n' >titled
+	run -65 sc-sql titled 'FROM log'
+	[[ $output == *'looks like a title'*'tail -n +2 FILE | sc-sql - QUERY'* ]]
+	[[ $(tail -n +2 titled | sc-sql - 'FROM log') == '{"sym":"A","side":"buy"}' ]]
+}
+
 @test "bad lines are errors with their place" {
 	while IFS='|' read -r input message; do
 		run -65 --separate-stderr piped "$input" 'SELECT count(*) FROM log'
@@ -147,6 +178,11 @@ piped() {
 		\177ELF\0\n|line 1 is not UTF-8 text
 		17,2.5\n|add a header
 		BTC,2.5\nETH,3\n|add a header
+		Smith,1950,2010\n|add a header
+		Trades,,\na,b,c\n1,2,3\n|looks like a title
+		sep=;\na;b\n1\n|line 3 has 1 fields
+		sep=;\n|no CSV header
+		sep='\na'b\n|is not supported
 		\3757zXZ\0|decompress it with `xz -dc`
 	CASES
 	run -0 sc-sql <(echo time,price && printf '17,\xe9\r\n' | iconv -f CP1252 -t UTF-8) 'FROM log'
