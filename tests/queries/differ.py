@@ -9,6 +9,7 @@ counted. Each report has a command that reproduces it, in a directory that is le
 
 import argparse
 import json
+import math
 import os
 import random
 import shlex
@@ -24,8 +25,8 @@ from reference import DuckDB, Rejected
 from statements import ZONES, Script, Statements
 from template import for_reference, for_user
 
-BATCH = 25  # queries with the same operands and time zone
-ALONE = 3  # of those get a process each, since a statement's rewriting may depend on the rest of its script
+BATCH = 50  # queries with the same operands and time zone
+ALONE = 2  # of those get a process each, since a statement's rewriting may depend on the rest of its script
 EMPTY_KEPT = 0.4  # an empty result shows little
 MARKER, MARKER_ROW = "SELECT 1 AS end_of_result", '{"end_of_result":1}\n'
 REFUSED_SHARE, REJECTED_SHARE = 0.02, 0.05
@@ -62,7 +63,7 @@ class Session:
     def run(self, statements: list[str]) -> tuple[subprocess.CompletedProcess[str], str]:
         """Also returns the command, for a shell."""
         operands = [f"{operand.name}={operand.path}" for operand in self.operands]
-        command = ["sc-sql", "-q", "--cache-size=0", *operands, "; ".join(statements)]
+        command = ["sc-sql", "-q", "--cache-size=0", "--threads=1", *operands, "; ".join(statements)]
         done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"TZ": self.zone}, timeout=600)
         query = '"' + command[-1].replace('"', '\\"') + '"'  # more legible than single quotes; a $ occurs only before a dot
         return done, f"cd {shlex.quote(str(Path.cwd()))} && TZ={self.zone} {shlex.join(command[:-1])} {query}"
@@ -158,8 +159,9 @@ def check(number: int, count: int) -> list[Outcome]:
     duckdb = DuckDB()
     seed = Seed(number, duckdb)
     outcomes = []
-    for i, start in enumerate(range(0, count, BATCH)):
-        outcomes += seed.batch(min(BATCH, count - start), ZONES[i % len(ZONES)])
+    size = min(BATCH, math.ceil(count / (2 * len(ZONES))))  # a short run also visits each zone twice
+    for i, start in enumerate(range(0, count, size)):
+        outcomes += seed.batch(min(size, count - start), ZONES[i % len(ZONES)])
     duckdb.close()
     if all(outcome.verdict in ("equal", "rejected") for outcome in outcomes):
         shutil.rmtree(directory)
