@@ -295,10 +295,12 @@ static int check_rows(const struct columns *columns, bool last_is_json, struct s
 	sc_err_set(err, SC_E_DATA, "cannot print the result as rows",
 		   "it must be one JSON, text or STRUCT column, after an optional offset column");
 	return sc_err_next(
-		err, "write 'SELECT struct_pack(*COLUMNS(*)) FROM (QUERY)'; for a log, 'SELECT "
-		     "litelink_offset, msg FROM log', or with a schema "
-		     "'SELECT litelink_offset, struct_pack(*COLUMNS(* EXCLUDE "
-		     "(litelink_offset, streamcast_ts))) FROM log'");
+		err,
+		"write 'SELECT struct_pack(*COLUMNS(*)) FROM (QUERY)'; for a log, 'SELECT "
+		"litelink_offset, msg FROM log', or with a schema "
+		"'SELECT litelink_offset, struct_pack(*COLUMNS(* EXCLUDE "
+		"(litelink_offset, streamcast_ts))) FROM log'; for a timestamp with a unit, or "
+		"keys that differ only in case, use json_object('T', T, 'ts', epoch_ms(ts))");
 }
 
 static int print_text(struct sc_sql *sql, struct columns *columns, struct sc_err *err)

@@ -25,6 +25,13 @@ typed() {
 	[[ $output == $'{"l":[2],"d":null,"m":null,"r":false}\n{"t":"INTEGER"}' ]]
 }
 
+@test "the manual's casts compare dates in a file and multiply decimals" {
+	printf '%s\n' day,price,size 2020-01-02,91.71,2.66 >f.csv
+	run -0 sc-sql f.csv 'SELECT price::DECIMAL(38,8) * size AS value
+		FROM (SELECT day, COLUMNS(* EXCLUDE day)::DECIMAL(18,8) FROM log) WHERE day::DATE < current_date - 90'
+	[[ $output == '{"value":243.9486000000000000}' ]]
+}
+
 @test "->> needs no parentheses in a condition" {
 	printf '{"side":"%s","sym":"A"}\n' buy sell | sc-log append -q --create t
 	run -0 sc-sql t "SELECT count(*) n FROM log WHERE msg->>'side' = 'buy' AND msg->>'sym' = 'A';

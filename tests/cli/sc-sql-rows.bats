@@ -62,6 +62,15 @@ refused() { # QUERY WORDS
 	[[ $output == '[3,{"at":"2026-01-02T02:04:05.25Z",'* ]]
 }
 
+@test "the advice also copies a timestamp with a unit, and a key that differs only in case" {
+	echo '{"properties":{"t":{"type":"integer"},"T":{"type":"integer"},"ts":{"x-sc-type":"timestamp(ms)"}}}' >schema
+	sc-log append -q --create --schema schema typed <<<'{"t":1,"T":2,"ts":1700000000123}'
+	run -65 sc-sql typed --format rows 'FROM log'
+	[[ $output =~ json_object.* ]]
+	sc-sql typed --format rows "SELECT ${BASH_REMATCH[0]} FROM log" | sc-log append --create --schema schema copy >got
+	[[ $(<got) == '[1,{"t":null,"T":2,"ts":1700000000123}]' ]]
+}
+
 @test "other shapes are refused, with the query to write" {
 	refused 'FROM log' "'SELECT litelink_offset, msg FROM log'"
 	refused 'SELECT litelink_offset FROM log' 'one JSON, text or STRUCT column'
