@@ -71,7 +71,7 @@ static int declare_delimiter(struct csv *csv, struct sc_span record, struct sc_e
 		SC_FILE_ERROR(err, "the delimiter of '%.5s' is not supported", record.data);
 		return sc_err_next(err, "save the file with commas");
 	}
-	csv->delimiter = record.data[4];
+	csv->delimiter = (unsigned char)record.data[4];
 	csv->declared = true;
 	return 1;
 }
