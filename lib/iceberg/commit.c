@@ -43,6 +43,13 @@ static int add_sort(struct sc_iceberg_state *s, const struct sc_iceberg_sort *so
 	return rc;
 }
 
+/* A release that does not know inferred columns would take them for a missing "msg". */
+static void set_inferred(struct sc_iceberg_state *s, struct sc_span inferred)
+{
+	s->inferred = inferred;
+	s->format = inferred.len ? SC_ICEBERG_FORMAT_INFERRED : SC_ICEBERG_FORMAT;
+}
+
 /* Copies the current version, without its files. */
 static int draft_init(struct draft *d, const struct sc_iceberg *t)
 {
@@ -52,7 +59,7 @@ static int draft_init(struct draft *d, const struct sc_iceberg *t)
 	int rc;
 
 	*d = (struct draft){ .fields.max = SC_ICEBERG_OBJECT_MAX };
-	s->format = SC_ICEBERG_FORMAT;
+	set_inferred(s, old->inferred);
 	s->version = (old->version > t->newest ? old->version : t->newest) + 1;
 	s->id = 1 + sc_random_below((UINT64_C(1) << 53) - 1); /* exact in every JSON reader */
 	s->time_ms = now_ms > old->time_ms ? now_ms : old->time_ms + 1;
@@ -90,6 +97,7 @@ static int apply_columns(struct draft *d, const struct sc_iceberg_change *change
 	int rc = sc_jsonw_finish(&w);
 	struct sc_span fields = sc_bytes_span(&d->fields);
 
+	set_inferred(s, change->inferred);
 	if ((uint64_t)last_id > s->last_column_id)
 		s->last_column_id = (uint64_t)last_id;
 	if (rc == 0 && !(s->schema_count && sc_span_equal(fields, s->schemas[s->schema_count - 1])))
@@ -314,6 +322,7 @@ static bool differs(const struct draft *d, const struct sc_iceberg *t)
 	return d->delta.files[SC_ICEBERG_ADDED] || d->delta.files[SC_ICEBERG_DELETED] ||
 	       d->state.schema_count != t->state.schema_count ||
 	       d->state.sort_id != t->state.sort_id || t->view.moved || t->must_commit ||
+	       !sc_span_equal(d->state.inferred, t->state.inferred) ||
 	       (t->state.version && t->state.format != d->state.format);
 }
 

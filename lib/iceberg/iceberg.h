@@ -18,6 +18,7 @@
 #include "store/store.h"
 
 #define SC_ICEBERG_FORMAT 3
+#define SC_ICEBERG_FORMAT_INFERRED 4 /* only of a table with inferred columns */
 #define SC_ICEBERG_NAME_SIZE 80
 #define SC_ICEBERG_SORT_MAX 8
 #define SC_ICEBERG_VERSIONS_MAX 32 /* older versions and snapshots are deleted at any age */
@@ -56,6 +57,7 @@ struct sc_iceberg_view {
 	uint64_t rows, size; /* of all files */
 	uint64_t end;        /* the offset after the last file, or 0 */
 	struct sc_span fields; /* the current schema's, as Iceberg's JSON array */
+	struct sc_span inferred; /* as in struct sc_iceberg_change */
 	struct sc_iceberg_sort sort;
 };
 
@@ -89,8 +91,9 @@ void sc_iceberg_mark_complete(struct sc_iceberg *table, size_t index);
 
 /* A change of the fields must drop or replace every file that is outdated by it. */
 struct sc_iceberg_change {
-	const struct sc_iceberg_field *fields; /* all columns; NULL keeps them and the sort order */
+	const struct sc_iceberg_field *fields; /* all columns; NULL keeps them and the next three */
 	size_t field_count;
+	struct sc_span inferred; /* a JSON array that is stored for the caller, or empty */
 	struct sc_iceberg_sort sort;
 	/* Already durable in the store. Each replaces every file whose range overlaps its own. */
 	const struct sc_iceberg_file *add;

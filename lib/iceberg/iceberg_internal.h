@@ -59,6 +59,7 @@ struct sc_iceberg_state {
 		uint64_t size;
 		unsigned char sha256[SC_STORE_SHA256];
 	} manifest, manifest_list; /* of the current snapshot */
+	struct sc_span inferred;
 	/* The index is the id. The last schema is current; sort order 0 is unsorted. */
 	struct sc_span *schemas;
 	struct sc_iceberg_sort *sorts;

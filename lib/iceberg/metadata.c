@@ -114,7 +114,7 @@ int sc_iceberg_metadata_parse(struct sc_span text, uint64_t *ret_format,
 	if (!sc_json_get(&root, "properties", &properties) ||
 	    !sc_json_get_text(&properties, "sc.format", value, sizeof(value)) ||
 	    !sc_u64_parse(sc_span_str(value), ret_format) || !*ret_format ||
-	    *ret_format > SC_ICEBERG_FORMAT)
+	    *ret_format > SC_ICEBERG_FORMAT_INFERRED)
 		return SC_E_CONFIG;
 	sc_json_get_text(&properties, "sc.file-list", value, sizeof(value));
 	*ret_list = sc_iceberg_name_parse(value);

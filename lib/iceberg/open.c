@@ -22,7 +22,7 @@ static int too_new(struct sc_iceberg *t, uint64_t format, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_CONFIG, TRIED,
 		   "it has table format %" PRIu64 ", and this release supports format %d", format,
-		   SC_ICEBERG_FORMAT);
+		   SC_ICEBERG_FORMAT_INFERRED);
 	sc_err_on(err, "table", t->location);
 	sc_err_next(err, "use a newer release");
 	return SC_E_CONFIG;
@@ -133,7 +133,7 @@ static int load(struct sc_iceberg *t, enum sc_iceberg_kind kind, uint64_t versio
 	rc = sc_iceberg_metadata_parse(sc_bytes_span(&s->text), &format, &list);
 	if (rc == SC_E_DATA)
 		return sc_iceberg_damaged(t, name.text, "damaged", err);
-	if (format > SC_ICEBERG_FORMAT)
+	if (format > SC_ICEBERG_FORMAT_INFERRED)
 		return too_new(t, format, err);
 	/* Another engine's commit copies our properties from the version before it. */
 	if (rc < 0 || list.version != version)
@@ -236,6 +236,7 @@ void sc_iceberg_update_view(struct sc_iceberg *t)
 		.version = s->version,
 		.location = t->location,
 		.moved = s->version && strcmp(s->location, t->location),
+		.inferred = s->inferred,
 		.files = s->files,
 		.file_count = s->file_count,
 	};
@@ -269,7 +270,7 @@ int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *opt
 	if (rc == 0)
 		rc = options->write ? sc_iceberg_load_newest(t, err) : load_hinted(t, err);
 	/* An older format and a damaged version get their hint from the next commit. */
-	if (rc == 0 && t->state.format == SC_ICEBERG_FORMAT && !t->must_commit &&
+	if (rc == 0 && t->state.format >= SC_ICEBERG_FORMAT && !t->must_commit &&
 	    t->state.version != t->hinted)
 		rc = correct_hint(t, err);
 	if (rc != 0) {

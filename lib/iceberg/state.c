@@ -202,7 +202,7 @@ static struct sc_span beginning(struct sc_span text, char buffer[CHECKSUM_END + 
 int sc_iceberg_state_parse(struct sc_iceberg_state *s)
 {
 	struct sc_span rest = sc_bytes_span(&s->text);
-	struct sc_json header;
+	struct sc_json header, inferred = { 0 };
 	char buffer[CHECKSUM_END + 1];
 	uint64_t files;
 	int rc = 0;
@@ -212,8 +212,9 @@ int sc_iceberg_state_parse(struct sc_iceberg_state *s)
 		return SC_E_DATA;
 	if (!rest.len || sc_json_scan(sc_span_split(&rest, '\n'), &header, NULL) < 0 ||
 	    !sc_json_get_u64(&header, "sc_table", &s->format) || !s->format ||
-	    s->format > SC_ICEBERG_FORMAT || !sc_json_get_u64(&header, "version", &s->version) ||
-	    s->version >= INT64_MAX || !sc_json_get_u64(&header, "time_ms", &s->time_ms) ||
+	    s->format > SC_ICEBERG_FORMAT_INFERRED ||
+	    !sc_json_get_u64(&header, "version", &s->version) || s->version >= INT64_MAX ||
+	    !sc_json_get_u64(&header, "time_ms", &s->time_ms) ||
 	    !sc_json_get_u64(&header, "last_column_id", &s->last_column_id) ||
 	    !sc_json_get_u64(&header, "sort_order", &s->sort_id) ||
 	    !sc_json_get_u64(&header, "files", &files) ||
@@ -221,6 +222,9 @@ int sc_iceberg_state_parse(struct sc_iceberg_state *s)
 	    !sc_json_get_text(&header, "stream_id", s->stream_id, sizeof(s->stream_id)) ||
 	    !sc_json_get_text(&header, "location", s->location, sizeof(s->location)))
 		return SC_E_DATA;
+	if (s->format == SC_ICEBERG_FORMAT_INFERRED)
+		require(&rc, sc_json_get_kind(&header, "inferred", SC_JSON_ARRAY, &inferred));
+	s->inferred = inferred.text;
 	parse_digest(member(&header, "manifest", &rc), &s->manifest);
 	parse_digest(member(&header, "manifest_list", &rc), &s->manifest_list);
 	parse_schemas(member(&header, "schemas", &rc), s);
@@ -268,6 +272,8 @@ static int write_header(struct sc_jsonw *w, const struct sc_iceberg_state *s)
 	sc_jsonw_str(w, "location", s->location);
 	write_digest(w, "manifest", &s->manifest);
 	write_digest(w, "manifest_list", &s->manifest_list);
+	if (s->inferred.len)
+		sc_jsonw_raw(w, "inferred", s->inferred);
 	sc_jsonw_array(w, "schemas");
 	for (size_t i = 0; i < s->schema_count; i++)
 		sc_jsonw_raw(w, NULL, s->schemas[i]);

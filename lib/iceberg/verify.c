@@ -89,7 +89,7 @@ static int verify_metadata(struct sc_iceberg *t, bool contents, struct sc_err *e
 	rc = verify_avro(t, SC_ICEBERG_MANIFEST_LIST, &s->manifest_list, contents, err);
 	if (rc == 0)
 		rc = verify_avro(t, SC_ICEBERG_MANIFEST, &s->manifest, contents, err);
-	if (rc == 0 && s->format == SC_ICEBERG_FORMAT)
+	if (rc == 0 && s->format >= SC_ICEBERG_FORMAT)
 		rc = verify_version(t, contents, err);
 	return rc;
 }

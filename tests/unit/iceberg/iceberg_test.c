@@ -290,8 +290,8 @@ static void check_refused(const char *reason)
 TEST(newer_and_foreign_tables_are_refused)
 {
 	start();
-	store_text("metadata/v1.metadata.json", "{\"properties\":{\"sc.format\":\"4\"}}");
-	check_refused("table format 4");
+	store_text("metadata/v1.metadata.json", "{\"properties\":{\"sc.format\":\"5\"}}");
+	check_refused("table format 5");
 	start();
 	store_text("metadata/00001-abc.metadata.json", "{}");
 	check_refused("another program");
