@@ -36,6 +36,10 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, file),
 	  .help = "read the query from FILE instead of the last operand" },
+	{ .name = "infer",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, sql.infer),
+	  .help = "give rows without a schema a column for each key, instead of msg" },
 	{ .name = "allow-dir",
 	  .kind = SC_OPT_FILES,
 	  .arg = "DIR",
@@ -110,7 +114,7 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, sql.store.ca_file),
 	  .help = "trust only the certificate authorities in this PEM file" },
-	SC_OPT_SHORT_HELP("format file since until from last memory"),
+	SC_OPT_SHORT_HELP("infer format file since until from last memory"),
 	{ .name = NULL },
 };
 
@@ -338,7 +342,8 @@ static const int statuses[] = { 65, 66, 69, 70, 74, 75, 76, 77, 78, 79, 80, 0 };
 SC_PROGRAM("sc-sql", "query logs, archives, files and pipes with SQL",
 	   "Runs QUERY with DuckDB. Each log or archive is a view called NAME, or 'log', with all "
 	   "its rows, sealed or not. The columns are litelink_offset, streamcast_ts (the append "
-	   "time in microseconds) and those of the schema; without a schema, msg holds the JSON. "
+	   "time in microseconds) and those of the schema; without a schema, msg holds the JSON, "
+	   "or --infer derives columns from it. "
 	   "sc_offset and sc_time (a TIMESTAMPTZ) are short names for the first two. "
 	   "A FILE, or '-', holds JSON Lines, CSV or Parquet. "
 	   "If QUERY is omitted or '-', it is read from standard input.",

@@ -9,7 +9,7 @@ _sc_seal() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--force --target --age --compact --level --keep-local --keep-rows --drop-unarchived -A --archive --keep-archive --ship --move-archive --new-archive --take-over --jump --scrub --check-archive --accept-loss --table --sort-by --table-times --rebuild-table --drop-table --watch --interval --metrics-file -d --dry-run -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--force --target --age --compact --level --keep-local --keep-rows --drop-unarchived -A --archive --keep-archive --ship --move-archive --new-archive --take-over --jump --scrub --check-archive --accept-loss --table --infer --sort-by --table-times --rebuild-table --drop-table --watch --interval --metrics-file -d --dry-run -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--target) kind=none ;;

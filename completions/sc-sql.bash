@@ -9,7 +9,7 @@ _sc_sql() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--file --allow-dir --memory --threads --from --to -S --since -U --until -N --last --segments-only --format --keep-formulas -A --archive --cache-dir --cache-size --retry --retry-for --ca -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--file --infer --allow-dir --memory --threads --from --to -S --since -U --until -N --last --segments-only --format --keep-formulas -A --archive --cache-dir --cache-size --retry --retry-for --ca -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--file) kind=files ;;

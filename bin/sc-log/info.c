@@ -55,6 +55,8 @@ static void put_table(const struct sc_log *log, struct sc_jsonw *w)
 	sc_tables_record_describe(&record, w);
 	sc_jsonw_span_or_null(w, "sort_by", sc_span_str(record.settings.sort_by));
 	sc_jsonw_bool(w, "times", record.settings.times);
+	if (record.settings.infer)
+		sc_jsonw_bool(w, "infer", true);
 	sc_jsonw_end(w);
 }
 
@@ -76,6 +78,8 @@ static void print_table(const struct sc_log *log)
 			       (unsigned long long)tables[i]->bytes);
 	if (record.settings.sort_by[0])
 		printf("             sorted by %s\n", record.settings.sort_by);
+	if (record.settings.infer)
+		printf("             with inferred columns\n");
 	if (!record.settings.times)
 		printf("             without " SC_COLUMNS_TIME "\n");
 }

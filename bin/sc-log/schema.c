@@ -117,7 +117,7 @@ int run_schema(const void *given, char *const *operands, struct sc_err *err)
 	if (isatty(fd))
 		sc_say(SC_NOTICE, "reading sample rows from the terminal; end with Ctrl-D");
 	sc_bytes_init(&s.line, SC_MESSAGE_MAX + SC_LINE_HEAD_MAX + sizeof("]\r"));
-	s.infer = sc_schema_infer_new();
+	s.infer = sc_schema_infer_new(SC_USE_STORE);
 	rc = s.infer ? read_sample(&s, fd, path, err) : sc_err_nomem(err, TRIED);
 	if (rc == 0)
 		rc = sc_schema_infer_finish(s.infer, sc_schema_file_note, &schema, err);

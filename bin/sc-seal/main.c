@@ -148,6 +148,12 @@ static const struct sc_opt options[] = {
 	  .seen = INTO(table_given),
 	  .help = "maintain an Iceberg table of the sealed rows from now on; --no-table skips it "
 		  "in this run" },
+	{ .name = "infer",
+	  .kind = SC_OPT_FLAG,
+	  .into = INTO(table.infer),
+	  .seen = INTO(table.infer_given),
+	  .help = "give the table a column for each key of rows without a schema, from now on; "
+		  "--no-infer returns to msg" },
 	{ .name = "sort-by",
 	  .kind = SC_OPT_LIST,
 	  .arg = "COLUMN",
@@ -282,7 +288,8 @@ static int maintain(struct work *w, struct sc_err *err)
 static int check(const struct opts *o, struct sc_err *err)
 {
 	bool archives = o->round.archive || o->supervisor;
-	bool configures = o->table.rebuild || o->sort_given || o->table.times_given;
+	bool configures = o->table.rebuild || o->sort_given || o->table.times_given ||
+			  o->table.infer_given;
 
 	if (o->table.drop ? configures || o->table_given
 			  : configures && o->table_given && !o->table.enable)

@@ -99,7 +99,7 @@ int sc_archive_inherit_table(struct sc_archive *archive, struct sc_err *err)
 	if (has_own < 0 || (has_own && !sc_log_store(archive->log)))
 		return 0;
 	rc = sc_archive_get_table_settings(archive, &theirs, err);
-	if (rc != 1 || (has_own && theirs.times != record.settings.times))
+	if (rc != 1 || (has_own && !sc_tables_same_columns(&theirs, &record.settings)))
 		return rc < 0 ? rc : 0;
 	/* Each replica configures its own table, but another build would rewrite the archive's. */
 	if (has_own)

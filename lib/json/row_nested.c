@@ -268,6 +268,8 @@ static int put_value(struct projection *p, const struct sc_column *column,
 		return put_map(p, column->children->columns, path, value);
 	case SC_COL_JSON:
 		return p->quote_json ? sc_bytes_put_json(p->out, value->text) : put_json(p, *value);
+	case SC_COL_DECIMAL:
+		return p->quote_json ? sc_bytes_put_json(p->out, value->text) : put(p, value->text);
 	default:
 		return put(p, value->text);
 	}

@@ -48,6 +48,7 @@ struct sc_column {
 	uint8_t precision, scale;   /* decimal: all digits, and those after the point */
 	enum sc_column_guess guess; /* string; 0 if the type is known */
 	bool overflow;         /* json: holds an object of the row's keys that are not columns */
+	bool numbers;          /* json: an inference found numbers in it; not part of the type */
 	/* A struct's fields; a list's one "item"; a map's one "value" (keys are strings); else NULL. */
 	struct sc_schema *children;
 };
@@ -77,7 +78,7 @@ struct sc_column_text {
 };
 struct sc_column_text sc_column_describe(const struct sc_column *column);
 /* Checks a scanned VALUE and appends its stored form. Errors as sc_row_project. With QUOTE_JSON, a
- * value of type json becomes a string that holds its text. */
+ * value of type json or decimal becomes a string that holds its text. */
 int sc_column_project(const struct sc_column *column, const struct sc_json *value, bool quote_json,
 		      struct sc_bytes *out, struct sc_err *err);
 

@@ -21,7 +21,14 @@ int sc_schema_import(struct sc_span text, sc_schema_note_fn *note, struct sc_sch
 
 struct sc_schema_infer;
 
-struct sc_schema_infer *sc_schema_infer_new(void); /* NULL without memory */
+/* What the schema is for. */
+enum sc_schema_use {
+	SC_USE_STORE,  /* rows to come, of which these are a sample */
+	SC_USE_QUERY,  /* only these rows: integers beyond 64 bits give a decimal, if nothing else is there */
+	SC_USE_DERIVE, /* likewise, for rows of any type; all is nullable, and the inference can resume */
+};
+
+struct sc_schema_infer *sc_schema_infer_new(enum sc_schema_use use); /* NULL without memory */
 void sc_schema_infer_free(struct sc_schema_infer *infer);
 /* ROW comes from sc_json_scan. After a failure, only free INFER. */
 int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row, struct sc_err *err);
@@ -30,7 +37,17 @@ int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row
 int sc_schema_infer_finish(struct sc_schema_infer *infer, sc_schema_note_fn *note,
 			   struct sc_schema **ret_schema, struct sc_err *err);
 
-#define SC_MESSAGE_COLUMN "sc_message" /* of an evolving log, for a row that is not an object */
+#define SC_MESSAGE_COLUMN "sc_message" /* for a row that is not an object */
+
+/* SC_USE_DERIVE: appends a hexadecimal digit for each column and field, with what the schema does not
+ * say about the values so far. Appends nothing while there is no column. 0 or SC_E_NOMEM. */
+int sc_schema_infer_marks(const struct sc_schema_infer *infer, struct sc_bytes *out);
+/*
+ * Before the first row: resumes from the SCHEMA and MARKS of an earlier inference. Without MARKS, it
+ * accepts all that a log can store with SCHEMA; call it for each of the log's schemas, oldest first.
+ */
+int sc_schema_infer_adopt(struct sc_schema_infer *infer, const struct sc_schema *schema, struct sc_span marks,
+			  struct sc_err *err);
 
 struct sc_schema_growth {
 	bool closed;             /* add no column or field, and make every one nullable */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/hex.h"
 #include "json/schema_import.h"
 #include "json/schema_internal.h"
 
@@ -17,6 +18,15 @@
 #define EVOLVE_FIELDS_MAX 128
 #define EVOLVE_NODES_MAX 1024
 #define EVOLVE_NAME_MAX 256
+#define FIXED_COLUMNS 2 /* SC_USE_DERIVE keeps space for OVERFLOW_NAME and SC_MESSAGE_COLUMN */
+
+/* What the values of a field have shown. Tables store these bits. */
+enum {
+	LARGE = 1,  /* an integer that a double cannot hold */
+	NUMBER = 2, /* any number */
+	OTHER = 4,  /* anything but an integer that a decimal can hold */
+	SETTLED = 8 /* a map cannot become a struct any more; the row gets no more columns */
+};
 
 /* The row, a member of an object, or all elements of a list or map. */
 struct field {
@@ -24,9 +34,10 @@ struct field {
 	struct sc_column_path path;
 	struct sc_column column; /* its type, without children */
 	bool stored;             /* the type is a log's, whose rows may hold values of it */
-	bool large;              /* it had an integer that a double cannot hold */
-	unsigned depth;          /* 1 for a column */
+	unsigned marks;
+	unsigned depth;                    /* 1 for a column */
 	struct field *first, *last, *next; /* children and the next sibling */
+	struct field *expected;            /* the child that the next key probably names */
 	struct sc_table by_name;           /* the children */
 	struct sc_json value;              /* in the current object; null between objects */
 	uint64_t values;                   /* how often it is not null */
@@ -35,6 +46,7 @@ struct field {
 };
 
 struct sc_schema_infer {
+	enum sc_schema_use use;
 	struct field *row;
 	size_t count;  /* of the fields below the row */
 	bool overflow; /* some key of a row cannot be a column */
@@ -42,12 +54,13 @@ struct sc_schema_infer {
 	const struct sc_schema_growth *growth; /* NULL for a sample */
 };
 
-struct sc_schema_infer *sc_schema_infer_new(void)
+struct sc_schema_infer *sc_schema_infer_new(enum sc_schema_use use)
 {
 	struct sc_schema_infer *infer = sc_calloc(1, sizeof(*infer));
 
 	if (!infer)
 		return NULL;
+	infer->use = use;
 	sc_bytes_init(&infer->key, KEY_BYTES_MAX);
 	infer->row = sc_calloc(1, sizeof(*infer->row));
 	if (infer->row)
@@ -67,7 +80,7 @@ static void set_type(struct sc_schema_infer *infer, struct field *field, enum sc
 	}
 	sc_table_done(&field->by_name);
 	field->by_name = (struct sc_table){ 0 };
-	field->first = field->last = NULL;
+	field->first = field->last = field->expected = NULL;
 	field->column = (struct sc_column){ .type = type };
 	field->slots = 0;
 }
@@ -103,6 +116,19 @@ static int add_field(struct sc_schema_infer *infer, struct field *parent, struct
 	return 0;
 }
 
+static struct field *find_field(const struct field *parent, struct sc_span name)
+{
+	struct sc_table_entry *entry = sc_table_find(&parent->by_name, name);
+
+	return entry ? SC_CONTAINER_OF(entry, struct field, entry) : NULL;
+}
+
+static bool is_full(const struct sc_schema_infer *infer, const struct field *parent, size_t spare)
+{
+	return parent->by_name.count + spare >= SC_SCHEMA_COLUMNS_MAX ||
+	       infer->count + spare >= SC_SCHEMA_NODES_MAX;
+}
+
 static bool has_space(const struct sc_schema_infer *infer, const struct field *parent,
 		      struct sc_span name)
 {
@@ -111,33 +137,76 @@ static bool has_space(const struct sc_schema_infer *infer, const struct field *p
 	if (parent->depth > SC_SCHEMA_DEPTH_MAX ||
 	    (!parent->depth && (sc_name_is_reserved(name) || sc_span_is(name, OVERFLOW_NAME))))
 		return false;
+	if (infer->use == SC_USE_DERIVE)
+		return !is_full(infer, parent, FIXED_COLUMNS) && name.len <= EVOLVE_NAME_MAX &&
+		       (parent->depth || !(parent->marks & SETTLED));
 	if (!infer->growth)
-		return width < SC_SCHEMA_COLUMNS_MAX && infer->count < SC_SCHEMA_NODES_MAX;
+		return !is_full(infer, parent, 0);
 	return !infer->growth->closed && (parent->depth || !parent->column.overflow) &&
 	       name.len <= EVOLVE_NAME_MAX && infer->count < EVOLVE_NODES_MAX &&
 	       width < (parent->depth ? EVOLVE_FIELDS_MAX : EVOLVE_COLUMNS_MAX);
 }
 
+/* Gives the row one of the FIXED_COLUMNS. Only a log's own schemas can have taken the space. */
+static int add_fixed(struct sc_schema_infer *infer, struct sc_span name)
+{
+	struct field *row = infer->row, *field = find_field(row, name);
+
+	if (!field && is_full(infer, row, 0))
+		return 0;
+	if (!field && add_field(infer, row, name) < 0)
+		return SC_E_NOMEM;
+	field = field ? field : row->last;
+	set_type(infer, field, SC_COL_JSON);
+	field->column.overflow = sc_span_is(name, OVERFLOW_NAME);
+	field->marks |= OTHER;
+	row->column.overflow |= field->column.overflow;
+	return 0;
+}
+
+/* For a key of the row that cannot be a column. */
+static int add_overflow(struct sc_schema_infer *infer)
+{
+	if (infer->use != SC_USE_DERIVE) {
+		infer->overflow = true;
+		return 0;
+	}
+	/* Space can become free again, but this key's value has not been examined. */
+	if (is_full(infer, infer->row, FIXED_COLUMNS))
+		infer->row->marks |= SETTLED;
+	return infer->row->column.overflow ? 0 : add_fixed(infer, SC_SPAN(OVERFLOW_NAME));
+}
+
+static int set_new_value(struct sc_schema_infer *infer, struct field *parent, struct sc_span name,
+			 const struct sc_json *value)
+{
+	if (infer->use == SC_USE_DERIVE && !parent->depth && sc_span_is(name, SC_MESSAGE_COLUMN))
+		return add_fixed(infer, name);
+	if (!has_space(infer, parent, name))
+		return parent->depth ? FULL : add_overflow(infer);
+	if (add_field(infer, parent, name) < 0)
+		return SC_E_NOMEM;
+	if (infer->growth && infer->growth->as_json)
+		set_type(infer, parent->last, SC_COL_JSON);
+	parent->last->value = *value;
+	return 0;
+}
+
 static int set_value(struct sc_schema_infer *infer, struct field *parent, struct sc_span key,
 		     const struct sc_json *value)
 {
-	struct sc_table_entry *entry;
-	struct sc_span name;
+	struct field *field = parent->expected;
 
-	sc_bytes_clear(&infer->key);
-	if (sc_bytes_reserve(&infer->key, 1) < 0 || sc_json_unescape(key, &infer->key) < 0)
-		return SC_E_NOMEM;
-	name = sc_bytes_span(&infer->key);
-	entry = sc_table_find(&parent->by_name, name);
-	if (!entry && !has_space(infer, parent, name)) {
-		infer->overflow |= !parent->depth;
-		return parent->depth ? FULL : 0;
+	if (!field || !sc_json_key_is(key, field->path.name)) {
+		sc_bytes_clear(&infer->key);
+		if (sc_bytes_reserve(&infer->key, 1) < 0 || sc_json_unescape(key, &infer->key) < 0)
+			return SC_E_NOMEM;
+		field = find_field(parent, sc_bytes_span(&infer->key));
 	}
-	if (!entry && add_field(infer, parent, name) < 0)
-		return SC_E_NOMEM;
-	if (!entry && infer->growth && infer->growth->as_json)
-		set_type(infer, parent->last, SC_COL_JSON);
-	(entry ? SC_CONTAINER_OF(entry, struct field, entry) : parent->last)->value = *value;
+	if (!field)
+		return set_new_value(infer, parent, sc_bytes_span(&infer->key), value);
+	field->value = *value;
+	parent->expected = field->next;
 	return 0;
 }
 
@@ -150,6 +219,7 @@ static int add_members(struct sc_schema_infer *infer, struct field *parent)
 	struct sc_span key;
 	int rc = 0;
 
+	parent->expected = parent->first;
 	/* Two passes, because only the last value of a repeated key counts. */
 	sc_json_walk_init(&walk, &parent->value);
 	while (rc == 0 && sc_json_walk_next(&walk, &key, &value))
@@ -173,6 +243,8 @@ static int add_elements(struct sc_schema_infer *infer, struct field *parent)
 	while (rc == 0 && sc_json_walk_next(&walk, NULL, &value)) {
 		parent->last->value = value;
 		parent->slots++;
+		if (parent->column.type == SC_COL_MAP)
+			parent->marks |= SETTLED;
 		rc = merge(infer, parent->last);
 	}
 	return rc;
@@ -229,9 +301,9 @@ static int widen(struct sc_schema_infer *infer, struct field *field)
 		return rc < 0 ? rc : 0;
 	field->stored &= !field->column.guess;
 	/* The stored integers may be as large as this number, and then a double would round them. */
-	field->large |= field->stored && field->column.type == SC_COL_INT64 &&
-			is_huge(&field->value);
-	for (size_t i = 0; !field->first && !field->large && i < SC_COUNT(types); i++) {
+	if (field->stored && field->column.type == SC_COL_INT64 && is_huge(&field->value))
+		field->marks |= LARGE;
+	for (size_t i = 0; !field->first && !(field->marks & LARGE) && i < SC_COUNT(types); i++) {
 		if (fits(types[i], &field->value) &&
 		    sc_column_may_widen(&field->column, &(struct sc_column){ .type = types[i] })) {
 			set_type(infer, field, types[i]);
@@ -248,8 +320,7 @@ static int choose_struct(struct sc_schema_infer *infer, struct field *field)
 	const struct field *each = field->first;
 	int rc = SC_HELD_NOTHING;
 
-	if ((each && (!each->column.guess || field->slots > each->stored)) ||
-	    !has_names(&field->value))
+	if ((each && !each->column.guess) || field->marks & SETTLED || !has_names(&field->value))
 		return 0;
 	if (each && (each->column.nullable || each->column.guess == SC_GUESS_STRING))
 		rc = held(infer, each, true);
@@ -258,6 +329,27 @@ static int choose_struct(struct sc_schema_infer *infer, struct field *field)
 	set_type(infer, field, SC_COL_STRUCT);
 	field->slots = each != NULL; /* the empty objects lack every field */
 	return 0;
+}
+
+static unsigned marks_of(const struct sc_json *value)
+{
+	if (value->kind != SC_JSON_INTEGER)
+		return value->kind == SC_JSON_NUMBER ? NUMBER | OTHER : OTHER;
+	if (fits(SC_COL_DOUBLE, value))
+		return NUMBER;
+	return value->text.len - (*value->text.data == '-') > SC_DECIMAL_DIGITS_MAX
+		       ? NUMBER | LARGE | OTHER
+		       : NUMBER | LARGE;
+}
+
+/* A writer must correct a string that its binary column cannot decode, but a stored row cannot. */
+static bool accepts(struct sc_schema_infer *infer, const struct field *field)
+{
+	if (infer->use != SC_USE_DERIVE || field->column.type != SC_COL_BINARY)
+		return sc_row_value_fits(&field->column, field->value.kind, field->value.text);
+	sc_bytes_clear(&infer->key);
+	return sc_column_decode(&field->column, field->value.text, &infer->key) == 0 &&
+	       (!field->column.fixed_bytes || field->column.fixed_bytes == infer->key.len);
 }
 
 /* Widens FIELD for its current value. */
@@ -269,9 +361,9 @@ static int merge(struct sc_schema_infer *infer, struct field *field)
 
 	if (value->kind == SC_JSON_NULL)
 		return 0;
-	if (column->guess || !sc_row_value_fits(column, value->kind, value->text))
+	if (column->guess || !accepts(infer, field))
 		rc = widen(infer, field);
-	field->large |= value->kind == SC_JSON_INTEGER && !fits(SC_COL_DOUBLE, value);
+	field->marks |= marks_of(value);
 	if (rc == 0 && column->type == SC_COL_MAP && value->kind == SC_JSON_OBJECT)
 		rc = choose_struct(infer, field);
 	if (rc == 0 && value->kind >= SC_JSON_ARRAY && column->type != SC_COL_JSON &&
@@ -288,6 +380,17 @@ static int merge(struct sc_schema_infer *infer, struct field *field)
 int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row,
 			struct sc_err *err)
 {
+	if (row->kind != SC_JSON_OBJECT && infer->use == SC_USE_DERIVE) {
+		struct field *field;
+
+		if (add_fixed(infer, SC_SPAN(SC_MESSAGE_COLUMN)) < 0)
+			return sc_err_nomem(err, TRIED);
+		field = find_field(infer->row, SC_SPAN(SC_MESSAGE_COLUMN));
+		if (field)
+			field->marks |= marks_of(row);
+		infer->row->slots++;
+		return 0;
+	}
 	if (row->kind != SC_JSON_OBJECT) {
 		sc_err_set(err, SC_E_DATA, TRIED, "expected an object, found %s",
 			   sc_json_kind_name(row->kind));
@@ -301,23 +404,35 @@ int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row
 	return add_members(infer, infer->row) < 0 ? sc_err_nomem(err, TRIED) : 0;
 }
 
+static struct sc_column column_of(const struct sc_schema_infer *infer, const struct field *field)
+{
+	struct sc_column column = field->column;
+	bool json = column.type == SC_COL_JSON;
+
+	if (json && infer->use != SC_USE_STORE && !(field->marks & OTHER))
+		column = (struct sc_column){ .type = SC_COL_DECIMAL,
+					     .precision = SC_DECIMAL_DIGITS_MAX };
+	else
+		column.numbers = json && field->marks & NUMBER;
+	column.name = field->path.name;
+	return column;
+}
+
 static int build(const struct sc_schema_infer *infer, const struct field *parent,
 		 struct sc_schema **ret_schema)
 {
 	struct sc_column *columns = sc_calloc(parent->by_name.count + 1, sizeof(*columns));
 	bool overflow = !parent->depth && infer->overflow && !parent->column.overflow &&
 			!sc_table_find(&parent->by_name, SC_SPAN(OVERFLOW_NAME));
-	bool full = parent->by_name.count == SC_SCHEMA_COLUMNS_MAX ||
-		    infer->count == SC_SCHEMA_NODES_MAX;
+	bool full = is_full(infer, parent, 0);
 	size_t count = 0;
 	int rc = columns ? 0 : SC_E_NOMEM;
 
 	for (const struct field *field = parent->first; rc == 0 && field; field = field->next) {
 		struct sc_column *column = &columns[count++];
 
-		*column = field->column;
-		column->name = field->path.name;
-		column->nullable = field->values < parent->slots ||
+		*column = column_of(infer, field);
+		column->nullable = infer->use == SC_USE_DERIVE || field->values < parent->slots ||
 				   (infer->growth ? infer->growth->closed : !field->values);
 		if (field->first)
 			rc = build(infer, field, &column->children);
@@ -372,6 +487,96 @@ int sc_schema_infer_finish(struct sc_schema_infer *infer, sc_schema_note_fn *not
 	return 0;
 }
 
+static int put_marks(const struct field *field, struct sc_bytes *out)
+{
+	int rc = sc_bytes_putf(out, "%x", field->marks);
+
+	for (const struct field *child = field->first; rc == 0 && child; child = child->next)
+		rc = put_marks(child, out);
+	return rc;
+}
+
+int sc_schema_infer_marks(const struct sc_schema_infer *infer, struct sc_bytes *out)
+{
+	return infer->count ? put_marks(infer->row, out) : 0;
+}
+
+/* What the rows that a log has stored in COLUMN may have shown. */
+static unsigned possible_marks(const struct sc_column *column)
+{
+	switch (column->type) {
+	case SC_COL_INT32:
+		return NUMBER;
+	case SC_COL_INT64:
+		return NUMBER | LARGE;
+	case SC_COL_FLOAT:
+	case SC_COL_DOUBLE:
+	case SC_COL_DECIMAL:
+		return NUMBER | OTHER;
+	case SC_COL_MAP:
+		return OTHER | SETTLED;
+	default:
+		return column->guess == SC_GUESS_NONE ? 0 : OTHER;
+	}
+}
+
+static unsigned take_mark(struct sc_span *marks)
+{
+	int digit = marks->len ? sc_hex_digit(*marks->data) : -1;
+
+	*marks = sc_span_skip(*marks, marks->len > 0);
+	return digit < 0 ? LARGE | OTHER : (unsigned)digit;
+}
+
+/* MARKS is NULL for a log's schema. */
+static int adopt(struct sc_schema_infer *infer, struct field *parent,
+		 const struct sc_schema *schema, struct sc_span *marks)
+{
+	int rc = 0;
+
+	parent->slots = 1;
+	parent->column.overflow |= schema->overflow != NULL;
+	for (size_t i = 0; rc == 0 && i < schema->count; i++) {
+		const struct sc_column *c = &schema->columns[i];
+		struct field *field = find_field(parent, c->name);
+
+		if (!field && is_full(infer, parent, 0))
+			return FULL;
+		if (!field && add_field(infer, parent, c->name) < 0)
+			return SC_E_NOMEM;
+		field = field ? field : parent->last;
+		if (field->column.type != c->type)
+			set_type(infer, field, c->type);
+		field->column = *c;
+		field->column.children = NULL;
+		field->marks |= marks ? take_mark(marks) : possible_marks(c);
+		if (!marks) /* the log may have stored strings in a guess that accepts them */
+			field->column.guess = c->guess == SC_GUESS_NONE ? SC_GUESS_STRING : 0;
+		if (c->type == SC_COL_DECIMAL && !(field->marks & OTHER))
+			set_type(infer, field, SC_COL_JSON); /* see column_of */
+		if (c->children)
+			rc = adopt(infer, field, c->children, marks);
+	}
+	return rc;
+}
+
+int sc_schema_infer_adopt(struct sc_schema_infer *infer, const struct sc_schema *schema,
+			  struct sc_span marks, struct sc_err *err)
+{
+	bool resumes = marks.len;
+	int rc;
+
+	if (resumes)
+		infer->row->marks = take_mark(&marks);
+	rc = adopt(infer, infer->row, schema, resumes ? &marks : NULL);
+	if (rc != FULL)
+		return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
+	sc_err_set(err, SC_E_CONFIG, TRIED,
+		   "the log's schemas together have over %d columns or %d fields",
+		   SC_SCHEMA_COLUMNS_MAX, SC_SCHEMA_NODES_MAX);
+	return sc_err_next(err, "use --no-infer");
+}
+
 /* Adds SCHEMA below PARENT, as if one row had shown it. */
 static int seed(struct sc_schema_infer *infer, struct field *parent, const struct sc_schema *schema)
 {
@@ -396,7 +601,7 @@ int sc_schema_evolve(const struct sc_schema *from,
 		     const struct sc_schema_growth *growth, struct sc_schema **ret_schema,
 		     struct sc_err *err)
 {
-	struct sc_schema_infer *infer = sc_schema_infer_new();
+	struct sc_schema_infer *infer = sc_schema_infer_new(SC_USE_STORE);
 	int rc;
 
 	if (!infer)

@@ -6,6 +6,8 @@
 #include "json/schema_import.h"
 #include "log/format/run.h"
 #include "sql/file.h"
+#include "sql/pitfalls.h"
+#include "sql/token.h"
 
 #define SEPARATOR '\x01' /* of the stored fields; JSON text cannot contain it */
 
@@ -24,7 +26,10 @@ struct reader {
 	struct sc_bytes wrapped;
 	size_t line, rows, longest;
 	int shape, next_id;
-	bool msg; /* the view has that column */
+	bool msg;           /* the view has that column */
+	bool derived;       /* --infer: the rows get the columns that they would in a log */
+	bool counts_msg;    /* the query may name it */
+	size_t without_msg; /* how many rows lack that key */
 };
 
 /* Puts the log's name, the offset, the time and the message in PARTS. Returns the line's shape. */
@@ -48,30 +53,67 @@ static int split(const struct sc_json *line, struct sc_json parts[4])
 	return numbers == 2 ? shape | TIME : shape;
 }
 
-/* As a member, a row may have any type and any keys. */
-static int infer_row(struct reader *r, struct sc_span row, struct sc_err *err)
+/* Replaces *ROW by an object that has it as the member NAME. */
+static int wrap(struct reader *r, const char *name, struct sc_json *row, struct sc_err *err)
 {
 	sc_bytes_clear(&r->wrapped);
-	if (SC_BYTES_JOIN(&r->wrapped, SC_SPAN("{\"row\":"), row, SC_SPAN("}")) < 0)
+	if (SC_BYTES_JOIN(&r->wrapped, SC_SPAN("{\""), sc_span_str(name), SC_SPAN("\":"), row->text,
+			  SC_SPAN("}")) < 0)
 		return sc_err_nomem(err, "cannot read");
-	return sc_schema_infer_add(r->infer,
-				   &(struct sc_json){ .kind = SC_JSON_OBJECT,
-						      .text = sc_bytes_span(&r->wrapped) },
-				   err);
+	*row = (struct sc_json){ .kind = SC_JSON_OBJECT, .text = sc_bytes_span(&r->wrapped) };
+	return 0;
+}
+
+static bool has_msg_key(const struct sc_json *row)
+{
+	struct sc_json_walk walk;
+	struct sc_json value;
+	struct sc_span key;
+
+	for (sc_json_walk_init(&walk, row); sc_json_walk_next(&walk, &key, &value);)
+		if (sc_span_is_nocase(key, "msg"))
+			return true;
+	return false;
+}
+
+static int infer_row(struct reader *r, struct sc_json row, struct sc_err *err)
+{
+	int rc = 0;
+
+	r->without_msg += r->counts_msg && !has_msg_key(&row);
+	if (!r->derived) /* as a member, a row may have any type and any keys */
+		rc = wrap(r, "row", &row, err);
+	return rc < 0 ? rc : sc_schema_infer_add(r->infer, &row, err);
+}
+
+/* Replaces *ROW by an object that has only the keys of the derived columns. */
+static int project(struct reader *r, struct sc_json *row, struct sc_err *err)
+{
+	int rc;
+
+	if (row->kind != SC_JSON_OBJECT)
+		return wrap(r, SC_MESSAGE_COLUMN, row, err);
+	sc_bytes_clear(&r->wrapped);
+	rc = sc_row_project(r->row->children, row->text, &r->wrapped, err);
+	row->text = sc_bytes_span(&r->wrapped);
+	return rc;
 }
 
 static int store_row(struct reader *r, const struct sc_json parts[4], struct sc_bytes *out,
 		     struct sc_err *err)
 {
+	struct sc_json row = parts[3];
 	size_t start = out->len;
-	int rc = 0;
+	int rc = r->derived && r->row ? project(r, &row, err) : 0;
 
+	if (rc < 0)
+		return rc;
 	for (int i = 0; rc == 0 && i < 4; i++) {
 		if (i < 3 ? r->shape >> i & 1 && parts[i].kind != SC_JSON_NULL : r->msg)
 			rc = sc_json_put_line(&parts[i], out);
 		rc = rc ? rc : sc_bytes_putc(out, SEPARATOR);
 	}
-	if (rc == 0 && r->row && (rc = sc_column_project(r->row, &parts[3], true, out, err)) < 0)
+	if (rc == 0 && r->row && (rc = sc_column_project(r->row, &row, true, out, err)) < 0)
 		return rc;
 	r->longest = out->len - start > r->longest ? out->len - start : r->longest;
 	return rc < 0 || sc_bytes_putc(out, '\n') < 0 ? sc_err_nomem(err, "cannot read") : 0;
@@ -104,7 +146,7 @@ static int read_line(struct reader *r, struct sc_span text, bool ended, struct s
 	}
 	r->shape = shape;
 	r->file->foreign_offsets |= shape & LOG || (shape && parts[1].kind == SC_JSON_NULL);
-	return r->infer ? infer_row(r, parts[3].text, err) : store_row(r, parts, out, err);
+	return r->infer ? infer_row(r, parts[3], err) : store_row(r, parts, out, err);
 }
 
 static int read_lines(void *arg, struct sc_span *in, struct sc_bytes *out, struct sc_err *err)
@@ -169,6 +211,8 @@ static void put_value(struct reader *r, const struct sc_column *column, const ch
 			   value);
 		put_value(r, sc_schema_column(column->children, 0), "nullif(x, 'null')");
 		sc_db_putf(sql, "))");
+	} else if (type == SC_COL_DECIMAL) {
+		sc_db_putf(sql, "(%s->>'$')::DECIMAL(%d, 0)", value, column->precision);
 	} else { /* json is stored as a string, since extracting it would round its numbers */
 		sc_db_putf(sql,
 			   type == SC_COL_STRING || type == SC_COL_JSON ? "(%s->>'$')::%s"
@@ -245,8 +289,19 @@ static bool uses_msg(struct sc_sql_file *f, const char *query, bool skip_members
 	return false;
 }
 
+static bool names_other_key(const char *query, const struct sc_schema *schema)
+{
+	for (struct sc_sql_token t = sc_sql_token(query); t.kind != SC_SQL_END;
+	     t = sc_sql_token(t.end))
+		if (t.kind == SC_SQL_NAME && !sc_span_is_nocase(t.inner, "msg") &&
+		    sc_schema_find(schema, t.inner) >= 0)
+			return true;
+	return false;
+}
+
 /* Gives the view the keys of ROW, or msg as for a log without a schema. ROW is NULL without rows. */
-static void choose_columns(struct reader *r, const struct sc_column *row, const char *query)
+static int choose_columns(struct reader *r, const struct sc_column *row, const char *query,
+			  struct sc_err *err)
 {
 	struct sc_sql_file *f = r->file;
 	struct sc_err warning;
@@ -259,12 +314,21 @@ static void choose_columns(struct reader *r, const struct sc_column *row, const 
 		f->no_keys = row ? "has rows that are not objects with fixed keys"
 				 : "is empty and has no keys";
 		r->msg = true;
-		return;
+		return 0;
 	}
 	r->row = row;
-	if (!uses_msg(f, query, has_msg(row->children, true)))
-		return;
+	if (r->derived || !uses_msg(f, query, has_msg(row->children, true)))
+		return 0;
 	r->msg = !has_msg(row->children, false);
+	/* The query may have been written for these rows before the first one had that key. */
+	if (!r->msg && r->without_msg && !names_other_key(query, row->children)) {
+		SC_FILE_ERROR(err,
+			      "msg can mean the whole row, or the key that %zu of %zu rows have",
+			      r->rows - r->without_msg, r->rows);
+		return sc_err_next(err,
+				   "for the key, add --infer; for the whole row, query the log "
+				   "itself, or pipe the rows through jq -c '{msg: tojson}'");
+	}
 	if (r->msg && f->sql->options->input_count == 1) { /* otherwise it may be another view's */
 		f->no_keys = "is read without a schema because the query uses msg";
 		r->row = NULL;
@@ -273,23 +337,34 @@ static void choose_columns(struct reader *r, const struct sc_column *row, const 
 			   "msg is the key of that name, not the whole row");
 		sc_sql_file_warn(f, &warning, "--quiet hides this warning");
 	}
+	return 0;
 }
 
 int sc_sql_json_load(struct sc_sql_file *f, const char *query, struct sc_err *err)
 {
+	bool derived = f->sql->options->infer;
 	struct reader r = { .file = f,
-			    .infer = sc_schema_infer_new(),
+			    .infer = sc_schema_infer_new(derived ? SC_USE_DERIVE : SC_USE_QUERY),
+			    .derived = derived,
+			    .counts_msg = !derived && strcasestr(query, "msg"),
 			    .wrapped.max = SIZE_MAX / 2,
 			    .shape = OFFSET | TIME,
 			    .next_id = SC_COLUMNS_TIME_ID + 1 };
+	struct sc_column whole = { .type = SC_COL_STRUCT };
+	const struct sc_column *row = NULL;
 	struct sc_schema *schema = NULL;
 	int rc = r.infer ? sc_sql_source_filter(f, read_lines, &r, false, err)
 			 : sc_err_nomem(err, "cannot read");
 
 	if (rc == 0 && r.rows)
 		rc = sc_schema_infer_finish(r.infer, NULL, &schema, err);
+	whole.children = schema;
+	if (schema)
+		row = derived ? &whole : sc_schema_column(schema, 0);
 	if (rc == 0)
-		choose_columns(&r, schema ? sc_schema_column(schema, 0) : NULL, query);
+		rc = choose_columns(&r, row, query, err);
+	if (rc == 0 && r.row)
+		sc_sql_pitfalls_of_schema(f->sql, r.row->children, "input", f->location);
 	sc_schema_infer_free(r.infer);
 	r.infer = NULL;
 	r.line = 0;

@@ -10,7 +10,8 @@
 #include "base/file.h"
 #include "log/hole.h"
 #include "log/seal/table_record.h"
-#include "sql/sql_internal.h"
+#include "sql/pitfalls.h"
+#include "table/infer.h"
 
 #define TRIED "cannot use"
 #define LARGE_ROW_BYTES 2048 /* compressed */
@@ -99,6 +100,8 @@ static void open_cached(struct sc_sql_view *view, struct sc_sql_part *part)
 struct origin {
 	struct sc_store *store;
 	struct sc_iceberg_options table;
+	struct sc_iceberg *opened;  /* NULL if it is not needed or cannot be used */
+	size_t file_count;          /* without those that a reset to a backup has voided */
 	struct sc_archive *archive; /* NULL for the log's own table */
 	uint64_t from, end;
 	uint64_t first; /* the rows below it have expired there */
@@ -174,30 +177,37 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 
 static int add_table(struct sc_sql_view *view, const struct origin *origin, struct sc_err *err)
 {
-	const struct sc_iceberg_view *committed;
-	struct sc_iceberg *table;
-	size_t count;
-	struct sc_err why;
+	const struct sc_columns *columns = view->columns;
 	int rc;
 
-	if (sc_iceberg_open(origin->store, &origin->table, &table, &why) < 0)
-		return fall_back(view, &why, err);
-	rc = sc_iceberg_mark_outdated(table, view->columns->fields, view->columns->count, err);
-	committed = sc_iceberg_view(table);
-	if (rc == 0 && origin->expected && !committed->version) {
-		sc_err_set(&why, SC_E_DATA, TRIED, "its version hint is missing");
-		sc_err_on(&why, "table", committed->location);
-		rc = fall_back(view, &why, err);
-	}
-	count = origin->archive ? committed->file_count
-				: sc_rows_current_files(sc_history_log(view->history), committed);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = add_file(view, origin, &committed->files[i], err);
-	sc_iceberg_close(table);
+	if (!origin->opened || !sc_columns_match(columns, sc_iceberg_view(origin->opened)))
+		return 0;
+	rc = sc_iceberg_mark_outdated(origin->opened, columns->fields, columns->count, err);
+	for (size_t i = 0; rc == 0 && i < origin->file_count; i++)
+		rc = add_file(view, origin, &sc_iceberg_view(origin->opened)->files[i], err);
 	return rc;
 }
 
-static int add_archive(struct sc_sql_view *view, struct origin origin, struct sc_err *err)
+static int open_table(struct sc_sql_view *view, struct origin *origin, struct sc_err *err)
+{
+	const struct sc_iceberg_view *committed;
+	struct sc_err why;
+
+	if (sc_iceberg_open(origin->store, &origin->table, &origin->opened, &why) < 0)
+		return fall_back(view, &why, err);
+	committed = sc_iceberg_view(origin->opened);
+	if (origin->expected && !committed->version) {
+		sc_err_set(&why, SC_E_DATA, TRIED, "its version hint is missing");
+		sc_err_on(&why, "table", committed->location);
+		return fall_back(view, &why, err);
+	}
+	origin->file_count = origin->archive ? committed->file_count
+					     : sc_rows_current_files(sc_history_log(view->history),
+								     committed);
+	return 0;
+}
+
+static int open_archive(struct sc_sql_view *view, struct origin *origin, struct sc_err *err)
 {
 	struct sc_archive_state state;
 	struct sc_archive *archive;
@@ -206,18 +216,18 @@ static int add_archive(struct sc_sql_view *view, struct origin origin, struct sc
 	if (rc < 0 || !archive)
 		return rc;
 	sc_archive_state(archive, &state);
-	if (origin.from < state.first_offset) /* the table may still have expired rows */
-		origin.from = state.first_offset;
-	origin.first = state.first_offset;
-	origin.archive = archive;
-	origin.store = sc_archive_host(archive).store;
-	origin.table.prefix = sc_archive_host(archive).prefix;
-	origin.table.stream_id = state.stream_id;
-	return add_table(view, &origin, err);
+	if (origin->from < state.first_offset) /* the table may still have expired rows */
+		origin->from = state.first_offset;
+	origin->first = state.first_offset;
+	origin->archive = archive;
+	origin->store = sc_archive_host(archive).store;
+	origin->table.prefix = sc_archive_host(archive).prefix;
+	origin->table.stream_id = sc_history_stream_id(view->history);
+	return open_table(view, origin, err);
 }
 
-static int add_log(struct sc_sql_view *view, struct sc_log *log, struct origin origin,
-		   struct sc_err *err)
+static int open_log(struct sc_sql_view *view, struct sc_log *log, struct origin *origin,
+		    struct sc_err *err)
 {
 	const char *location = sc_log_path(log);
 	char url[SC_STORE_URL_SIZE];
@@ -226,10 +236,55 @@ static int add_log(struct sc_sql_view *view, struct sc_log *log, struct origin o
 	if (sc_store_locate(&location, url, &why) < 0 ||
 	    sc_store_open(location, NULL, &view->log_store, &why) < 0)
 		return fall_back(view, &why, err);
-	origin.store = view->log_store;
-	origin.table.prefix = "";
-	origin.table.stream_id = sc_log_stream_id(log);
-	return add_table(view, &origin, err);
+	origin->store = view->log_store;
+	origin->table.prefix = "";
+	origin->table.stream_id = sc_log_stream_id(log);
+	return open_table(view, origin, err);
+}
+
+static struct sc_span inference_of(const struct origin *origin)
+{
+	return origin->opened ? sc_iceberg_view(origin->opened)->inferred : SC_SPAN("");
+}
+
+/* Spares INFERENCE the rows that the table has. */
+static int skip_files(struct sc_inference *inference, const struct origin *origin,
+		      struct sc_err *err)
+{
+	int rc = 0;
+
+	if (!sc_inference_includes(inference, inference_of(origin)))
+		return 0;
+	for (size_t i = 0; rc == 0 && i < origin->file_count; i++) {
+		const struct sc_iceberg_file *file = &sc_iceberg_view(origin->opened)->files[i];
+
+		if (file->complete && file->max_us &&
+		    !(origin->archive && is_void(origin->archive, file)))
+			rc = sc_inference_skip(inference, file->first, file->last + 1, err);
+	}
+	return rc;
+}
+
+static int infer(struct sc_sql_view *view, const struct origin *older, const struct origin *newer,
+		 struct sc_err *err)
+{
+	struct sc_inference *inference = NULL;
+	int rc = sc_inference_new(view->columns, inference_of(older), inference_of(newer),
+				  &view->sql->options->store, &inference, err);
+
+	if (rc == 0)
+		rc = skip_files(inference, older, err);
+	if (rc == 0)
+		rc = skip_files(inference, newer, err);
+	if (rc == 0)
+		rc = sc_inference_read(inference, view->history, view->from, view->end, err);
+	if (rc == 0)
+		rc = sc_inference_finish(inference, sc_history_name(view->history), err);
+	if (rc == 0)
+		sc_sql_pitfalls_of_schema(view->sql, sc_inference_schema(inference), "log",
+					  sc_history_name(view->history));
+	sc_inference_free(inference);
+	return rc;
 }
 
 int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
@@ -240,16 +295,27 @@ int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
 	uint64_t local = state.first_offset > view->from ? state.first_offset : view->from;
 	struct origin older = { .from = view->from, .end = local < view->end ? local : view->end };
 	struct origin newer = { .from = local, .end = view->end, .first = state.first_offset };
+	bool uses_tables = !view->sql->options->segments_only && view->from < view->end;
 	struct sc_tables_record record;
 
 	if (log && sc_tables_record_read(log, &record, NULL) == 1) {
 		older.expected = record.archive.files && !view->rows.archive;
 		newer.expected = record.local.files;
 	}
-	if (rc == 0 && view->from < local)
-		rc = add_archive(view, older, err);
-	if (rc == 0 && local < view->end)
-		rc = add_log(view, log, newer, err);
+	if (rc == 0 && uses_tables && view->from < local)
+		rc = open_archive(view, &older, err);
+	if (rc == 0 && uses_tables && local < view->end)
+		rc = open_log(view, log, &newer, err);
+	if (rc == 0 && view->sql->options->infer && view->columns->msg)
+		rc = infer(view, &older, &newer, err);
+	else if (rc == 0)
+		sc_sql_pitfalls_of_log(view);
+	if (rc == 0)
+		rc = add_table(view, &older, err);
+	if (rc == 0)
+		rc = add_table(view, &newer, err);
+	sc_iceberg_close(older.opened);
+	sc_iceberg_close(newer.opened);
 	return rc;
 }
 

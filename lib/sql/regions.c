@@ -208,6 +208,8 @@ static void bound_piece(struct sc_sql_view *view, struct sc_sql_region *region,
 			region->end = last + 1;
 			list = item[2];
 		}
+	if (view->columns->inference.len)
+		return; /* the statistics omit rows without a schema */
 	sc_json_walk_init(&walk, &list);
 	while (sc_json_walk_next(&walk, NULL, &entry) && sc_json_items(&entry, item, 4) == 4 &&
 	       item[0].kind == SC_JSON_STRING)

@@ -30,7 +30,7 @@ struct sc_sql_options {
 	struct sc_store_settings store; /* `stop` and `warn` are required, and apply to all work */
 	void (*info)(const char *text);
 
-	bool segments_only;
+	bool infer, segments_only;
 	const char *cache_dir; /* NULL: the user's cache directory */
 	uint64_t cache_bytes;
 	uint64_t memory_bytes;

@@ -151,7 +151,8 @@ void sc_sql_relay(duckdb_result *result, duckdb_data_chunk chunk, duckdb_data_ch
 int sc_sql_result_print(struct sc_sql *sql, duckdb_result *result, bool is_plan,
 			struct sc_err *err);
 
-/* parts.c: a table that cannot be used is only a warning. Finding downloads no data file. */
+/* parts.c: a table that cannot be used is only a warning. Finding downloads no data file.
+ * With --infer, it first completes the view's columns. */
 int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err);
 /* Opens the segments and journals that have the other rows, so that retention cannot end a query. */
 int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err);

@@ -75,7 +75,7 @@ static int open_rows(struct sc_sql *sql, size_t index, struct sc_err *err)
 		rc = select_range(view, err);
 	if (rc == 0)
 		rc = sc_columns_read(view->history, true, &view->columns, err);
-	if (rc == 0 && !sql->options->segments_only && view->from < view->end)
+	if (rc == 0)
 		rc = sc_sql_parts_find(view, err);
 	if (rc == 0)
 		rc = sc_sql_parts_hold(view, err);
@@ -180,7 +180,7 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 	       parts[i].from == parts[i - 1].end);
 	/* Matching names opens every file at each bind, and only a migration makes them differ. */
 	sc_db_putf(text, "], union_by_name = %s, hive_partitioning = false)",
-		   view->columns->era_count > 1 ? "true" : "false");
+		   view->columns->evolved ? "true" : "false");
 	if (!parts[first].whole)
 		sc_db_putf(text, " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
 			   parts[first].from, parts[first].end - 1);

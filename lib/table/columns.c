@@ -193,7 +193,8 @@ static int merge_field(struct builder *b, const struct sc_iceberg_field *parent,
 		inner = &inner->children[inner->child_count - 1];
 		next = sc_schema_column(next->children, 0);
 	}
-	if (!sc_column_may_widen(inner->source, next))
+	/* An inference starts again after a migration, and can then arrive at any type. */
+	if (!b->columns->inference.len && !sc_column_may_widen(inner->source, next))
 		return sc_err_set(b->err, SC_E_DATA, TRIED, "log.json gives column '%s' two types",
 				  field->name);
 	if (inner->type == types[next->type] && inner->precision == next->precision &&
@@ -238,7 +239,7 @@ static int add_msg(struct builder *b, const struct sc_columns_era *era)
 	return add_leaf(b, &b->row, "msg", SC_ICEBERG_STRING, false);
 }
 
-static int add_fields(struct builder *b)
+static int add_fields(struct builder *b, const char *log_name)
 {
 	struct sc_columns *c = b->columns;
 	int rc;
@@ -248,11 +249,20 @@ static int add_fields(struct builder *b)
 	if (rc == 0 && c->times)
 		rc = add_leaf(b, &b->row, SC_COLUMNS_TIME, SC_ICEBERG_LONG, true);
 	b->next_id = SC_COLUMNS_TIME_ID + 1;
-	for (size_t i = 0; rc == 0 && i < c->era_count; i++)
+	for (size_t i = 0; rc == 0 && i < c->version_count; i++)
+		rc = merge_members(b, &b->row, c->versions[i]);
+	for (size_t i = 0; rc == 0 && !c->inference.len && i < c->era_count; i++)
 		rc = c->eras[i].schema ? merge_members(b, &b->row, c->eras[i].schema)
 				       : add_msg(b, &c->eras[i]);
 	c->fields = b->row.children;
 	c->count = b->row.child_count;
+	c->evolved = c->era_count > 1 || c->version_count > 1;
+	if (c->renamed) {
+		sc_err_set(&c->warning, SC_E_CONFIG, "renamed columns of",
+			   "SQL ignores case and needs unambiguous names, so %s%s", b->renames,
+			   strlen(b->renames) + 1 == sizeof(b->renames) ? "..." : "");
+		sc_err_on(&c->warning, "log", log_name);
+	}
 	return rc;
 }
 
@@ -284,19 +294,49 @@ int sc_columns_read(struct sc_history *history, bool times, struct sc_columns **
 	c->renames.max = SIZE_MAX / 2;
 	rc = sc_history_schemas(history, read_era, &b, err);
 	if (rc == 0)
-		rc = add_fields(&b);
+		rc = add_fields(&b, sc_history_name(history));
 	if (rc < 0) {
 		sc_columns_free(c);
 		return rc;
 	}
-	if (c->renamed) {
-		sc_err_set(&c->warning, SC_E_CONFIG, "renamed columns of",
-			   "SQL ignores case and needs unambiguous names, so %s%s", b.renames,
-			   strlen(b.renames) + 1 == sizeof(b.renames) ? "..." : "");
-		sc_err_on(&c->warning, "log", sc_history_name(history));
-	}
 	*ret_columns = c;
 	return 0;
+}
+
+static int read_versions(struct sc_columns *c, struct sc_span inference, struct sc_err *err)
+{
+	struct sc_json list = { .kind = SC_JSON_ARRAY, .text = inference }, version;
+	struct sc_json_walk walk;
+	int rc = 0;
+
+	c->versions = sc_calloc(sc_json_items(&list, NULL, 0) + 1, sizeof(struct sc_schema *));
+	c->inference.max = SIZE_MAX / 2;
+	if (!c->versions || SC_BYTES_JOIN(&c->inference, inference) < 0)
+		return sc_err_nomem(err, TRIED);
+	for (sc_json_walk_init(&walk, &list);
+	     rc == 0 && sc_json_walk_next(&walk, NULL, &version);) {
+		struct sc_json schema = { .text = SC_SPAN("") };
+
+		sc_json_get(&version, "schema", &schema);
+		rc = sc_schema_parse(schema.text, &c->versions[c->version_count], err);
+		c->inferred = c->versions[c->version_count++];
+	}
+	return rc;
+}
+
+int sc_columns_infer(struct sc_columns *c, struct sc_span inference, const char *log_name,
+		     struct sc_err *err)
+{
+	struct builder b = { .columns = c, .err = err };
+	int rc = read_versions(c, inference, err);
+
+	if (rc < 0)
+		return rc;
+	free_fields(c->fields, c->count);
+	sc_bytes_clear(&c->renames);
+	c->msg = c->renamed = 0;
+	c->own_types = c->msg_clash = false;
+	return add_fields(&b, log_name);
 }
 
 void sc_columns_free(struct sc_columns *c)
@@ -306,6 +346,10 @@ void sc_columns_free(struct sc_columns *c)
 	for (size_t i = 0; i < c->era_count; i++)
 		sc_schema_free(c->eras[i].schema);
 	free(c->eras);
+	for (size_t i = 0; i < c->version_count; i++)
+		sc_schema_free(c->versions[i]);
+	free(c->versions);
+	sc_bytes_done(&c->inference);
 	sc_bytes_done(&c->renames);
 	free_fields(c->fields, c->count);
 	free(c);

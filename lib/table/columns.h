@@ -37,12 +37,27 @@ struct sc_columns {
 		struct sc_schema *schema; /* NULL: any JSON value */
 	} *eras;
 	size_t era_count;
+	bool evolved; /* the table's files may have different fields */
+
+	/* Set by sc_columns_infer. */
+	struct sc_bytes inference;        /* its text; empty without inferred columns */
+	struct sc_schema **versions;      /* its schemas */
+	size_t version_count;
+	const struct sc_schema *inferred; /* the last, which accepts the rows without a schema; may be NULL */
 };
 
 /* Call it after fixing the last offset to read, so that no row is newer than the columns. */
 int sc_columns_read(struct sc_history *history, bool times, struct sc_columns **ret_columns,
 		    struct sc_err *err);
+/* Replaces the fields by those of INFERENCE (table/infer.h), which has no "msg". Call it once. */
+int sc_columns_infer(struct sc_columns *columns, struct sc_span inference, const char *log_name,
+		     struct sc_err *err);
 void sc_columns_free(struct sc_columns *columns);
+/* Whether both have inferred columns, or neither. */
+static inline bool sc_columns_match(const struct sc_columns *columns, const struct sc_iceberg_view *view)
+{
+	return !columns->inference.len == !view->inferred.len;
+}
 /* Appends an entry to a list such as `renames`. */
 int sc_columns_note_rename(struct sc_bytes *renames, struct sc_span key, const char *name);
 

@@ -6,6 +6,7 @@
 
 #include "base/sys.h"
 #include "json/line.h"
+#include "json/schema_import.h"
 #include "log/format/segment.h"
 #include "log/gaps.h"
 #include "table/vector_internal.h"
@@ -30,6 +31,8 @@ struct scan {
 	struct sc_run run;
 	struct sc_gaps gaps;
 	const struct sc_columns_era *era;
+	const struct sc_schema *schema; /* the era's, or the inferred one */
+	struct sc_bytes projected;      /* a row as a log with the inferred schema would store it */
 	uint64_t era_end;
 	size_t members; /* of each row that must be parsed */
 	bool any_absent;
@@ -94,6 +97,7 @@ static void stop_reading(struct scan *s)
 	sc_history_close(s->history);
 	sc_reader_close(s->reader);
 	sc_bytes_done(&s->shared.scratch);
+	sc_bytes_done(&s->projected);
 	s->history = NULL;
 	s->reader = NULL;
 	s->next = s->end;
@@ -123,6 +127,7 @@ static void init_scan(duckdb_init_info info)
 		s->end = call->end;
 		s->gaps = (struct sc_gaps){ .warn = call->rows->warn, .next = call->from };
 		sc_bytes_init(&s->shared.scratch, 2 * SC_MESSAGE_MAX);
+		sc_bytes_init(&s->projected, SIZE_MAX / 2);
 		sc_duckdb.init_set_init_data(info, s, free_scan);
 	}
 	for (idx_t i = 0; rc == 0 && i < sc_duckdb.init_get_column_count(info); i++) {
@@ -151,20 +156,21 @@ static void enter_era(struct scan *s, uint64_t offset)
 	for (s->era_end = UINT64_MAX; era > c->eras && era->from > offset; era--)
 		s->era_end = era->from;
 	s->era = era;
+	s->schema = era->schema ? era->schema : c->inferred;
 	s->members = 0;
 	s->any_absent = false;
 	for (size_t i = 1 + c->times; i < c->count; i++) {
 		const struct sc_column *source = c->fields[i].source;
-		int at = era->schema && source ? sc_schema_find(era->schema, source->name) : -1;
+		int at = s->schema && source ? sc_schema_find(s->schema, source->name) : -1;
 		struct sc_vector *v = vector_of(s, i);
 
-		s->outputs[i].absent = v && at < 0 && (era->schema || i != c->msg);
+		s->outputs[i].absent = v && at < 0 && (s->schema || i != c->msg);
 		s->any_absent |= s->outputs[i].absent;
 		if (at < 0)
 			continue;
 		s->outputs[at].member = v;
 		if (v)
-			sc_vector_bind(v, sc_schema_column(era->schema, (size_t)at));
+			sc_vector_bind(v, sc_schema_column(s->schema, (size_t)at));
 		if (v && (size_t)at >= s->members)
 			s->members = (size_t)at + 1;
 	}
@@ -173,7 +179,7 @@ static void enter_era(struct scan *s, uint64_t offset)
 /* A stored row has exactly the columns of its schema, in order. */
 static int put_members(struct scan *s, idx_t row, struct sc_span msg)
 {
-	const struct sc_schema *schema = s->era->schema;
+	const struct sc_schema *schema = s->schema;
 	struct sc_json_walk walk;
 	int rc = 0;
 
@@ -183,6 +189,39 @@ static int put_members(struct scan *s, idx_t row, struct sc_span msg)
 					  &walk);
 	return rc == 0 && s->members == sc_schema_count(schema) && walk.at != walk.end ? SC_E_DATA
 										       : rc;
+}
+
+/* For a row that is not an object. */
+static int put_message(struct scan *s, idx_t row, struct sc_span msg)
+{
+	const struct sc_columns *c = s->columns;
+	bool null = sc_span_is(msg, "null");
+	int rc = SC_E_DATA;
+
+	for (size_t i = 1 + c->times; i < c->count; i++) {
+		bool its = sc_span_is(c->fields[i].source->name, SC_MESSAGE_COLUMN);
+		struct sc_vector *v = vector_of(s, i);
+
+		if (its)
+			rc = v && !null ? sc_vector_set_json(v, row, msg) : 0;
+		if (v && (!its || null))
+			sc_vector_set_null(v, row);
+	}
+	return rc;
+}
+
+static int put_inferred(struct scan *s, idx_t row, struct sc_span msg)
+{
+	struct sc_err why;
+	int rc;
+
+	if (!sc_span_starts(msg, SC_SPAN("{")))
+		return put_message(s, row, msg);
+	if (!s->members)
+		return 0;
+	sc_bytes_clear(&s->projected);
+	rc = sc_row_project(s->schema, msg, &s->projected, &why);
+	return rc < 0 ? rc : put_members(s, row, sc_bytes_span(&s->projected));
 }
 
 static int put_row(struct scan *s, idx_t row, const struct sc_line *line)
@@ -200,6 +239,8 @@ static int put_row(struct scan *s, idx_t row, const struct sc_line *line)
 			sc_vector_set_null(&s->outputs[i].vector, row);
 	if (s->era->schema)
 		return put_members(s, row, line->msg);
+	if (c->inference.len)
+		return put_inferred(s, row, line->msg);
 	if (!c->msg)
 		return SC_E_DATA;
 	return vector_of(s, c->msg) ? sc_vector_set_json(vector_of(s, c->msg), row, line->msg) : 0;
@@ -210,8 +251,9 @@ static int refuse_row(const struct scan *s, uint64_t offset, struct sc_err *err)
 	bool too_high = offset > INT64_MAX;
 
 	sc_err_set(err, SC_E_DATA, TRIED, "the row at offset %" PRIu64 " %s", offset,
-		   too_high ? "is above 2^63-1, the highest offset of a table"
-			    : "does not match its schema in log.json");
+		   too_high                    ? "is above 2^63-1, the highest offset of a table"
+		   : s->columns->inference.len ? "does not fit the inferred columns"
+					       : "does not match its schema in log.json");
 	sc_err_on(err, "log", s->history ? sc_history_name(s->history) : sc_log_path(s->rows->log));
 	sc_err_next(err, "read it with sc-catchup --from %" PRIu64, offset);
 	sc_err_field_u64(err, "offset", offset);

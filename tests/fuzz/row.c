@@ -41,7 +41,7 @@ static void check_inference(struct sc_span text)
 
 	if (sc_json_scan(text, &row, NULL) < 0)
 		return;
-	infer = sc_schema_infer_new();
+	infer = sc_schema_infer_new(SC_USE_STORE);
 	sc_bytes_init(&out, SIZE_MAX);
 	if (sc_schema_infer_add(infer, &row, NULL) == 0 &&
 	    sc_schema_infer_finish(infer, NULL, &schema, NULL) == 0)

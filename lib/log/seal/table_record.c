@@ -57,6 +57,7 @@ int sc_tables_record_parse(struct sc_span text, const char *stream_id,
 	if (strcmp(id, stream_id) != 0)
 		return 0; /* left by an earlier log in this directory */
 	s.times = sc_json_get_true(&root, "times");
+	s.infer = sc_json_get_true(&root, "infer");
 	record->settings = s;
 	parse_summary(&root, "local", &record->local);
 	parse_summary(&root, "archive", &record->archive);
@@ -111,6 +112,8 @@ int sc_tables_record_format(const struct sc_log *log, const struct sc_tables_rec
 	sc_jsonw_str(sc_jsonw_newline(&w), "build", record->settings.build);
 	sc_jsonw_str(&w, "sort_by", record->settings.sort_by);
 	sc_jsonw_bool(&w, "times", record->settings.times);
+	if (record->settings.infer)
+		sc_jsonw_bool(&w, "infer", true);
 	put_summary(&w, "local", &record->local);
 	put_summary(&w, "archive", &record->archive);
 	sc_meta_put_checksum(&w, out);

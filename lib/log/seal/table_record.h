@@ -25,7 +25,14 @@ struct sc_tables_settings {
 	char build[SC_UUID_TEXT]; /* changes when every file must be rewritten */
 	char sort_by[SC_TABLES_SORT_SIZE]; /* column names, separated by commas */
 	bool times;               /* the table has streamcast_ts */
+	bool infer;               /* rows without a schema get columns */
 };
+
+/* Whether tables with these settings can share files. */
+static inline bool sc_tables_same_columns(const struct sc_tables_settings *a, const struct sc_tables_settings *b)
+{
+	return a->times == b->times && a->infer == b->infer;
+}
 
 struct sc_tables_summary {
 	char location[SC_STORE_URL_SIZE]; /* a URI; empty: no update has finished */

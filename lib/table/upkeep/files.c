@@ -31,6 +31,7 @@ static int commit(const struct sc_upkeep *u, struct sc_upkeep_side *side,
 {
 	change.fields = u->columns->fields;
 	change.field_count = u->columns->count;
+	change.inferred = sc_bytes_span(&u->columns->inference);
 	change.sort = u->sort;
 	return sc_iceberg_commit(side->table, &change, err);
 }
@@ -264,11 +265,19 @@ int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
-/* Whether FILE has expired, has rows that a restore gave up, or has times that were corrected. */
-static bool is_obsolete(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
-			const struct sc_iceberg_file *file)
+size_t sc_upkeep_current_files(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			       const struct sc_iceberg_view *view)
 {
-	return file->last < side->summary.first || file->last >= side->summary.next ||
+	return side->archive ? view->file_count : sc_rows_current_files(u->log, view);
+}
+
+bool sc_upkeep_is_obsolete(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			   const struct sc_iceberg_view *view, size_t index, size_t current)
+{
+	const struct sc_iceberg_file *file = &view->files[index];
+
+	return index >= current || file->last < side->summary.first ||
+	       file->last >= side->summary.next ||
 	       sc_log_time(u->log, file->last, file->max_us) != file->max_us ||
 	       (side->archive && sc_archive_skipped(side->archive, file->last));
 }
@@ -281,7 +290,7 @@ static int clean_up(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_
 {
 	const struct sc_iceberg_view *view = sc_iceberg_view(side->table);
 	struct sc_iceberg_file *drop = sc_calloc(2 * view->file_count + 1, sizeof(*drop));
-	size_t current = side->archive ? view->file_count : sc_rows_current_files(u->log, view);
+	size_t current = sc_upkeep_current_files(u, side, view);
 	struct sc_iceberg_change change = { .drop = drop };
 	struct sc_upkeep_step removed = { 0 }, renewed = { 0 };
 	int rc;
@@ -294,7 +303,7 @@ static int clean_up(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_
 	for (size_t i = 0; rc == 0 && i < view->file_count; i++) {
 		const struct sc_iceberg_file *file = &view->files[i];
 
-		if (i >= current || is_obsolete(u, side, file)) {
+		if (sc_upkeep_is_obsolete(u, side, view, i, current)) {
 			sc_upkeep_note(&removed, file->first, file->last);
 			drop[change.drop_count++] = *file;
 		} else if (file->outdated) {

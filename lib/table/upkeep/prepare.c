@@ -19,7 +19,7 @@ int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
 
 	if (!settings->build[0]) {
 		if (!request->enable && !rebuild) {
-			if (!request->sort_by && !request->times_given)
+			if (!request->sort_by && !request->times_given && !request->infer)
 				return 0;
 			sc_err_set(err, SC_E_USAGE, SC_UPKEEP_TRIED, "the log has no table");
 			sc_err_on(err, "log", path);
@@ -29,6 +29,10 @@ int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
 	}
 	if (request->times_given && request->times != settings->times) {
 		settings->times = request->times;
+		rebuild = true;
+	}
+	if (request->infer_given && request->infer != settings->infer) {
+		settings->infer = request->infer;
 		rebuild = true;
 	}
 	if (rebuild)
@@ -48,7 +52,7 @@ int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings,
 
 	if (rc == 0)
 		rc = sc_columns_read(history, settings->times, &columns, err);
-	if (rc == 0)
+	if (rc == 0 && !(settings->infer && columns->msg)) /* any key may still arrive */
 		rc = sc_columns_sort(columns, settings->sort_by, &sort, err);
 	if (rc == SC_E_USAGE && err) {
 		snprintf(err->tried, sizeof(err->tried), "cannot sort the table of");

@@ -22,6 +22,7 @@ static void derive_settings(const struct sc_iceberg_view *view, struct sc_tables
 
 	snprintf(settings->build, sizeof(settings->build), "%s", SC_UPKEEP_UNKNOWN_BUILD);
 	settings->times = find_field(view, SC_COLUMNS_TIME_ID, &field);
+	settings->infer = view->inferred.len;
 	for (size_t i = 0; i < SC_ICEBERG_SORT_MAX && used + 2 < SC_TABLES_SORT_SIZE &&
 			   find_field(view, view->sort.ids[i], &field);
 	     i++) {

@@ -197,7 +197,8 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
-	if (!strcmp(ours->build, SC_UPKEEP_UNKNOWN_BUILD) && rc == 1 && theirs.times == ours->times)
+	if (!strcmp(ours->build, SC_UPKEEP_UNKNOWN_BUILD) && rc == 1 &&
+	    sc_tables_same_columns(ours, &theirs))
 		memcpy(ours->build, theirs.build, sizeof(ours->build));
 	if (rc == 0 && was_updated(u, side)) {
 		sc_err_set(&damage, SC_E_DATA, "cannot use",
@@ -206,7 +207,8 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 	} else if (strcmp(ours->build, theirs.build) != 0) {
 		rc = destroy(side, err);
 		u->record.archive = (struct sc_tables_summary){ .first = 0 };
-	} else if (!strcmp(ours->sort_by, theirs.sort_by) && ours->times == theirs.times) {
+	} else if (!strcmp(ours->sort_by, theirs.sort_by) &&
+		   sc_tables_same_columns(ours, &theirs)) {
 		return 0;
 	}
 	if (rc >= 0)
@@ -217,11 +219,14 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 }
 
 /* Call it after listing the segments, so that none has a newer schema. */
-static int read_columns(struct sc_upkeep *u, struct sc_err *err)
+static int read_columns(struct sc_upkeep *u, int *remote, struct sc_err *remote_err,
+			struct sc_err *err)
 {
 	struct sc_rows *source = &u->report->source;
 	int rc = sc_columns_read(u->history, u->record.settings.times, &u->columns, err);
 
+	if (rc == 0 && u->record.settings.infer && u->columns->msg)
+		rc = sc_upkeep_infer(u, remote, remote_err, err);
 	if (rc < 0)
 		return rc;
 	source->archive = SC_HISTORY_NOTED;
@@ -230,13 +235,21 @@ static int read_columns(struct sc_upkeep *u, struct sc_err *err)
 	if (u->columns->renamed &&
 	    u->record.local.schema_version != u->local.summary.schema_version)
 		u->report->warning = u->columns->warning;
-	return sc_columns_sort(u->columns, u->record.settings.sort_by, &u->sort, err);
+	rc = sc_columns_sort(u->columns, u->record.settings.sort_by, &u->sort, err);
+	if (rc == 0 || !u->columns->inference.len)
+		return rc;
+	/* The rows decide which columns there are, and must not be able to stop the table. */
+	u->report->warning = *err;
+	sc_err_next(&u->report->warning, "new files are unsorted; check --sort-by against "
+					 "sc-sql --infer LOG 'DESCRIBE log'");
+	return 0;
 }
 
 static bool can_announce(const struct sc_upkeep *u)
 {
-	return sc_log_schema(u->log) && !u->columns->msg && !u->columns->renamed &&
-	       !u->columns->own_types && sc_archive_check_name(sc_log_name(u->log), NULL) == 0;
+	return sc_log_schema(u->log) && !u->columns->msg && !u->columns->inference.len &&
+	       !u->columns->renamed && !u->columns->own_types &&
+	       sc_archive_check_name(sc_log_name(u->log), NULL) == 0;
 }
 
 static int announce(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
@@ -310,11 +323,24 @@ static int sync_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc
 	return rc;
 }
 
+/* Files with "msg" and files with inferred columns never mix, even if their fields look alike. */
+static int open_table(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int rc = sc_iceberg_open(side->store, &side->options, &side->table, err);
+
+	if (rc < 0 || !sc_iceberg_view(side->table)->file_count ||
+	    sc_columns_match(u->columns, sc_iceberg_view(side->table)))
+		return rc;
+	close_table(side);
+	rc = destroy(side, err);
+	return rc < 0 ? rc : sc_iceberg_open(side->store, &side->options, &side->table, err);
+}
+
 static int update_side(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
 	int64_t due_us = 0;
 	struct sc_err ignored;
-	int rc = sc_iceberg_open(side->store, &side->options, &side->table, err);
+	int rc = open_table(u, side, err);
 
 	if (rc < 0)
 		return rc;
@@ -401,6 +427,8 @@ static int update(struct sc_upkeep *u, struct sc_err *err)
 		rc = sc_tables_record_write(u->log, &u->record, err);
 	if (damage.code && rc == 0)
 		sc_upkeep_repaired(&u->local, &damage, 0, 0);
+	if (u->record.settings.build[0] && !u->record.settings.infer)
+		u->record.settings.infer = sc_upkeep_was_inferred(u);
 	if (rc >= 0 && !u->report->configured)
 		rc = configure(u, err);
 	if (rc < 0 || !u->record.settings.build[0])
@@ -410,7 +438,7 @@ static int update(struct sc_upkeep *u, struct sc_err *err)
 		remote = open_remote(u, &remote_err);
 	if (remote == 0 && u->remote.archive)
 		remote = configure_remote(u, &remote_err);
-	rc = read_columns(u, err);
+	rc = read_columns(u, &remote, &remote_err, err);
 	if (rc < 0)
 		return rc;
 	rc = update_local(u, err);

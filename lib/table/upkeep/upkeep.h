@@ -27,7 +27,7 @@ enum sc_upkeep_action {
 
 /* Changes to the remembered settings. */
 struct sc_upkeep_request {
-	bool enable, rebuild, drop, times_given, times;
+	bool enable, rebuild, drop, times_given, times, infer_given, infer;
 	const char *sort_by; /* NULL: unchanged */
 };
 

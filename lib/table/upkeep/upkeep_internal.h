@@ -7,6 +7,7 @@
 
 #include "base/owner.h"
 #include "log/meta.h"
+#include "table/infer.h"
 #include "table/parquet.h"
 #include "table/upkeep/upkeep.h"
 
@@ -115,8 +116,23 @@ const char *sc_upkeep_place(const struct sc_upkeep *u, const struct sc_upkeep_si
 /* Converts the rows of OLD again. If they are offline or lost, OLD itself is read if that is possible. */
 int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side, const struct sc_iceberg_file *old,
 		    struct sc_err *err);
+/* Whether file INDEX of VIEW has expired, has rows that a restore gave up, or has times that were
+ * corrected. CURRENT is the result of sc_upkeep_current_files. */
+bool sc_upkeep_is_obsolete(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			   const struct sc_iceberg_view *view, size_t index, size_t current);
+size_t sc_upkeep_current_files(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			       const struct sc_iceberg_view *view);
 /* How many files to merge, starting with the first of FILES; 0: none. */
 size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count);
+
+/* inferred.c */
+/*
+ * Replaces u->columns by inferred ones that suit all rows of both tables. Unless *REMOTE is an error, the
+ * archive's table is included; its failure is left in *REMOTE and REMOTE_ERR.
+ */
+int sc_upkeep_infer(struct sc_upkeep *u, int *remote, struct sc_err *remote_err, struct sc_err *err);
+/* Whether the local table has inferred columns. A release that lacks them drops the setting. */
+bool sc_upkeep_was_inferred(const struct sc_upkeep *u);
 
 /* repair.c */
 /*

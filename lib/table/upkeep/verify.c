@@ -15,6 +15,8 @@ static int compare_values(struct sc_history *history, struct sc_iceberg *table, 
 	struct sc_err skipped = { 0 };
 	int rc = sc_columns_read(history, times, &columns, err);
 
+	if (rc == 0 && view->inferred.len)
+		rc = sc_columns_infer(columns, view->inferred, sc_log_path(log), err);
 	source.columns = columns;
 	if (rc == 0)
 		rc = sc_iceberg_mark_outdated(table, columns->fields, columns->count, err);

@@ -76,7 +76,7 @@ TEST(errors_name_the_column_and_a_remedy)
 static bool infer_and_check(const char *first, const char *second)
 {
 	struct sc_span rows[] = { sc_span_str(first), sc_span_str(second) };
-	struct sc_schema_infer *infer = sc_schema_infer_new();
+	struct sc_schema_infer *infer = sc_schema_infer_new(SC_USE_STORE);
 	struct sc_schema *schema = NULL;
 	struct sc_err err = { 0 };
 	struct sc_bytes out;

@@ -1,0 +1,267 @@
+/* table/infer.c: extend a table's inferred schema to the rows that the table lacks. */
+#include "table/infer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <xxhash.h>
+
+#include "base/sys.h"
+#include "json/line.h"
+
+#define TRIED "cannot infer columns"
+
+struct sc_inference {
+	struct sc_columns *columns;
+	const struct sc_store_settings *settings;
+	struct sc_span base;  /* the text that it continues */
+	char log_schemas[17]; /* a hash of them, in hexadecimal */
+	struct sc_schema_infer *infer;
+	struct sc_schema *schema;
+	struct range {
+		uint64_t from, end;
+	} * done; /* in any order */
+	size_t done_count, done_cap;
+};
+
+/* TEXT without its closing bracket. */
+static struct sc_span unclosed(struct sc_span text)
+{
+	return text.len ? sc_span(text.data, text.len - 1) : SC_SPAN("[");
+}
+
+static bool continues(struct sc_span later, struct sc_span earlier)
+{
+	return sc_span_starts(unclosed(later), unclosed(earlier));
+}
+
+static struct sc_json last_version(struct sc_span text)
+{
+	struct sc_json version, last = { .text = SC_SPAN("") };
+	struct sc_json_walk walk;
+
+	sc_json_walk_init(&walk, &(struct sc_json){ .kind = SC_JSON_ARRAY,
+						    .text = text.len ? text : SC_SPAN("[]") });
+	while (sc_json_walk_next(&walk, NULL, &version))
+		last = version;
+	return last;
+}
+
+bool sc_inference_includes(const struct sc_inference *in, struct sc_span text)
+{
+	struct sc_json version = last_version(text);
+	char hash[sizeof(in->log_schemas)];
+
+	return continues(in->base, text) &&
+	       sc_json_get_text(&version, "log_schemas", hash, sizeof(hash)) &&
+	       !strcmp(hash, in->log_schemas);
+}
+
+int sc_inference_skip(struct sc_inference *in, uint64_t from, uint64_t end, struct sc_err *err)
+{
+	if (in->done_count && in->done[in->done_count - 1].end == from) {
+		in->done[in->done_count - 1].end = end;
+		return 0;
+	}
+	if (SC_ARRAY_RESERVE(in->done, in->done_cap, in->done_count + 1) < 0)
+		return sc_err_nomem(err, TRIED);
+	in->done[in->done_count++] = (struct range){ from, end };
+	return 0;
+}
+
+/* Rows with a schema are never read: the inference starts from their schemas. */
+static int skip_typed_rows(struct sc_inference *in, struct sc_err *err)
+{
+	const struct sc_columns *c = in->columns;
+	uint64_t hash = 0;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < c->era_count; i++) {
+		struct sc_span text;
+
+		if (!c->eras[i].schema)
+			continue;
+		text = sc_schema_text(c->eras[i].schema);
+		hash = XXH3_64bits_withSeed(text.data, text.len, hash);
+		rc = sc_inference_skip(in, c->eras[i].from,
+				       i + 1 < c->era_count ? c->eras[i + 1].from : UINT64_MAX,
+				       err);
+	}
+	snprintf(in->log_schemas, sizeof(in->log_schemas), "%016" PRIx64, hash);
+	return rc;
+}
+
+static int start(struct sc_inference *in, struct sc_err *err)
+{
+	const struct sc_columns *c = in->columns;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < c->era_count; i++)
+		if (c->eras[i].schema)
+			rc = sc_schema_infer_adopt(in->infer, c->eras[i].schema, SC_SPAN(""), err);
+	return rc;
+}
+
+static int resume(struct sc_inference *in, struct sc_err *err)
+{
+	struct sc_json version = last_version(in->base), text = { .text = SC_SPAN("") };
+	char marks[SC_SCHEMA_NODES_MAX + 2];
+	struct sc_schema *schema = NULL;
+	int rc;
+
+	sc_json_get(&version, "schema", &text);
+	sc_json_get_text(&version, "marks", marks, sizeof(marks));
+	rc = sc_schema_parse(text.text, &schema, err);
+	if (rc == 0)
+		rc = sc_schema_infer_adopt(in->infer, schema, sc_span_str(marks), err);
+	sc_schema_free(schema);
+	return rc;
+}
+
+int sc_inference_new(struct sc_columns *columns, struct sc_span archived, struct sc_span local,
+		     const struct sc_store_settings *settings, struct sc_inference **ret_inference,
+		     struct sc_err *err)
+{
+	struct sc_inference *in = sc_calloc(1, sizeof(*in));
+	int rc;
+
+	if (!in)
+		return sc_err_nomem(err, TRIED);
+	in->columns = columns;
+	in->settings = settings;
+	in->base = continues(local, archived) ? local : archived;
+	in->infer = sc_schema_infer_new(SC_USE_DERIVE);
+	rc = in->infer ? skip_typed_rows(in, err) : sc_err_nomem(err, TRIED);
+	if (rc == 0)
+		rc = sc_inference_includes(in, in->base) ? resume(in, err) : start(in, err);
+	if (rc < 0)
+		sc_inference_free(in);
+	else
+		*ret_inference = in;
+	return rc;
+}
+
+void sc_inference_free(struct sc_inference *in)
+{
+	if (!in)
+		return;
+	sc_schema_infer_free(in->infer);
+	sc_schema_free(in->schema);
+	free(in->done);
+	free(in);
+}
+
+int sc_inference_add_run(struct sc_schema_infer *infer, struct sc_run run, struct sc_err *err)
+{
+	int rc = 0;
+
+	while (rc == 0 && run.lines.len) {
+		struct sc_json row = { .kind = SC_JSON_OBJECT };
+		struct sc_line line;
+
+		if (!sc_line_parse(sc_span_split(&run.lines, '\n'), true, &line))
+			continue; /* a scan reports what is not a row */
+		row.text = line.msg;
+		if (sc_span_starts(line.msg, SC_SPAN("{")) ||
+		    sc_json_scan(line.msg, &row, NULL) == 0)
+			rc = sc_schema_infer_add(infer, &row, err);
+	}
+	return rc;
+}
+
+static int read_range(struct sc_inference *in, struct sc_history *history, struct range range,
+		      struct sc_err *err)
+{
+	const struct sc_store_settings *settings = in->settings;
+	int rc = sc_history_begin(history, range.from, range.end, err);
+
+	for (uint64_t next = range.from; rc == 0 && next < range.end;) {
+		struct sc_run run;
+
+		if (settings && settings->stop && settings->stop(settings->stop_arg))
+			return sc_err_set(err, SC_E_TIMEOUT, TRIED, "it was stopped");
+		rc = sc_history_next(history, 0, &run, err);
+		if (rc <= 0)
+			return rc; /* the end may come early, and more rows later */
+		next = run.last + 1;
+		sc_run_truncate(&run, range.end);
+		rc = run.rows ? sc_inference_add_run(in->infer, run, err) : 0;
+	}
+	return rc < 0 ? rc : sc_inference_skip(in, range.from, range.end, err);
+}
+
+/* The first part of RANGE that is not done. It may be empty. */
+static struct range first_unread(const struct sc_inference *in, struct range range)
+{
+	for (bool moved = true; moved;) {
+		moved = false;
+		for (const struct range *d = in->done; d && d < in->done + in->done_count; d++)
+			if (d->from <= range.from && range.from < d->end) {
+				range.from = d->end;
+				moved = true;
+			}
+	}
+	for (const struct range *d = in->done; d && d < in->done + in->done_count; d++)
+		if (range.from < d->from && d->from < range.end)
+			range.end = d->from;
+	return range;
+}
+
+int sc_inference_read(struct sc_inference *in, struct sc_history *history, uint64_t from,
+		      uint64_t end, struct sc_err *err)
+{
+	for (;;) {
+		struct range range = first_unread(in, (struct range){ from, end });
+		int rc;
+
+		if (range.from >= range.end)
+			return 0;
+		rc = read_range(in, history, range, err);
+		if (rc < 0)
+			return rc;
+		from = range.end;
+	}
+}
+
+/* Leaves OUT empty if there is no column. */
+static int write_version(struct sc_inference *in, struct sc_bytes *out, struct sc_err *err)
+{
+	struct sc_bytes marks = { .max = SIZE_MAX / 2 };
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+	int rc = sc_schema_infer_marks(in->infer, &marks) < 0 ? sc_err_nomem(err, TRIED) : 0;
+
+	if (rc == 0 && marks.len)
+		rc = sc_schema_infer_finish(in->infer, NULL, &in->schema, err);
+	if (rc == 0 && marks.len) {
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_str(&w, "log_schemas", in->log_schemas);
+		sc_jsonw_span(&w, "marks", sc_bytes_span(&marks));
+		sc_jsonw_raw(&w, "schema", sc_schema_text(in->schema));
+		rc = sc_jsonw_finish(&w) < 0 ? sc_err_nomem(err, TRIED) : 0;
+	}
+	sc_bytes_done(&marks);
+	return rc;
+}
+
+int sc_inference_finish(struct sc_inference *in, const char *log_name, struct sc_err *err)
+{
+	struct sc_bytes version = { .max = SIZE_MAX / 2 }, text = version;
+	struct sc_span last = last_version(in->base).text;
+	int rc = write_version(in, &version, err);
+	bool is_new = version.len && !sc_span_equal(sc_bytes_span(&version), last);
+
+	if (rc == 0 &&
+	    SC_BYTES_JOIN(&text, unclosed(in->base), sc_span(",", is_new && last.len),
+			  is_new ? sc_bytes_span(&version) : SC_SPAN(""), SC_SPAN("]")) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	if (rc == 0)
+		rc = sc_columns_infer(in->columns, sc_bytes_span(&text), log_name, err);
+	sc_bytes_done(&version);
+	sc_bytes_done(&text);
+	return rc;
+}
+
+const struct sc_schema *sc_inference_schema(const struct sc_inference *in)
+{
+	return in->schema;
+}
