@@ -178,6 +178,9 @@ struct ArrowArray {
 	X(duckdb_state, prepare, duckdb_connection, const char *, duckdb_prepared_statement *) \
 	X(const char *, prepare_error, duckdb_prepared_statement) \
 	X(duckdb_statement_type, prepared_statement_type, duckdb_prepared_statement) \
+	X(idx_t, prepared_statement_column_count, duckdb_prepared_statement) \
+	X(char *, prepared_statement_column_name, duckdb_prepared_statement, idx_t) \
+	X(duckdb_logical_type, prepared_statement_column_logical_type, duckdb_prepared_statement, idx_t) \
 	X(void, destroy_prepare, duckdb_prepared_statement *) \
 	X(duckdb_state, pending_prepared, duckdb_prepared_statement, duckdb_pending_result *) \
 	X(duckdb_pending_state, pending_execute_task, duckdb_pending_result) \

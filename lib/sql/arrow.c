@@ -146,11 +146,14 @@ static bool put_field(struct arrow *a, size_t from, const char *name, duckdb_log
 		ok = put_field(a, children, "entries", sc_duckdb.list_type_child_type(type), ENTRY);
 	for (size_t i = 0; ok && t.id == STRUCT && i < count; i++) {
 		char *member = sc_duckdb.struct_type_child_name(type, i), unnamed[32];
+		struct sc_bytes shown = SC_DB_TEXT.bytes;
 
+		a->failed |= sc_sql_restore_names(a->sql, sc_span_str(member), false, &shown) < 0;
 		snprintf(unnamed, sizeof(unnamed), "element%zu", i + 1); /* as in Parquet */
-		ok = put_field(a, children + 4 * i, *member ? member : unnamed,
+		ok = put_field(a, children + 4 * i, shown.len && !a->failed ? shown.data : unnamed,
 			       sc_duckdb.struct_type_child_type(type, i),
 			       role == ENTRY && i == 0 ? KEY : ANY);
+		sc_bytes_done(&shown);
 		sc_duckdb.free(member);
 	}
 	sc_duckdb.destroy_logical_type(&type);

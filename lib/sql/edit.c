@@ -1,113 +1,144 @@
-/* edit.c: replaces tokens of a statement, and asks DuckDB about the result. */
+/* edit.c: writes a changed statement, and asks DuckDB whether it is valid. */
 #include "sql/edit.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-struct sc_sql_token sc_edit_token(const struct sc_edit *e, size_t at)
+#include "base/sys.h"
+
+#define TRIALS_MAX 300
+
+void sc_edit_nomem(struct sc_edit *e)
 {
-	return sc_sql_token(e->text + at);
+	if (e->rc == 0)
+		e->rc = sc_err_nomem(e->err, SC_SQL_TRIED);
 }
 
-bool sc_edit_next(struct sc_edit *e)
+void sc_edit_refuse(struct sc_edit *e, const char *reason, const char *advice)
 {
-	struct sc_sql_token t = sc_edit_token(e, e->at + e->len);
-
-	if (sc_sql_token_is(t, "SELECT FROM WHERE GROUP HAVING QUALIFY ORDER") || !t.kind)
-		e->in_result = sc_sql_token_is(t, "SELECT");
-	e->before = e->at;
-	e->at = t.kind ? (size_t)(t.start - e->text) : 0;
-	e->len = (size_t)(t.end - t.start);
-	return t.kind;
+	if (e->rc < 0)
+		return;
+	sc_err_set(e->err, SC_E_DATA, SC_SQL_TRIED, "%s", reason);
+	e->rc = sc_err_next(e->err, "%s", advice);
 }
 
-static char *edited(struct sc_edit *e, const char *form, const char *name)
+static const char *keep(struct sc_edit *e, char *string)
 {
-	const char *hole = strstr(form, "%s");
-	struct sc_db_text text = SC_DB_TEXT;
-
-	sc_db_putf(&text, "%.*s%.*s", (int)e->at, e->text, (int)(hole - form), form);
-	for (const char *p = name; *p; p++)
-		sc_db_putf(&text,
-			   hole > form && *p == hole[-1] && strchr("'\"", *p) ? "%1$c%1$c" : "%c",
-			   *p);
-	sc_db_putf(&text, "%s%s", hole + 2, e->text + e->at + e->len);
-	e->failed |= text.failed || !sc_bytes_str(&text.bytes);
-	if (e->failed)
-		sc_bytes_done(&text.bytes);
-	return text.bytes.data;
-}
-
-bool sc_edit_replace(struct sc_edit *e, const char *form, const char *name)
-{
-	char *text = edited(e, form, name);
-
-	if (!text)
-		return false;
-	e->len += strlen(text) - strlen(e->text);
-	free(e->text);
-	e->text = text;
-	return true;
-}
-
-char *sc_edit_unmark(char *text, bool hide)
-{
-	for (char *in = text, *out = text; in == text || in[-1]; in++)
-		if (*in != *SC_EDIT_DONE && (hide || *in != *SC_EDIT_HIDE))
-			*out++ = (char)(*in == *SC_EDIT_HIDE ? '_' : *in);
-	return text;
-}
-
-bool sc_edit_says(const struct sc_edit *e, const char *phrase)
-{
-	const char *at = e->error ? strstr(e->error, phrase) : NULL;
-
-	return at && at < e->error + strcspn(e->error, "\n");
-}
-
-bool sc_edit_fails(struct sc_edit *e, const char *form, const char *name, const char *phrase)
-{
-	duckdb_connection connection = sc_db_connection(e->sql->db);
-	duckdb_prepared_statement statement = NULL;
-	struct sc_db_text explain = SC_DB_TEXT;
-	duckdb_result result = { 0 };
-	char *text = sc_sql_cancelled(e->sql, NULL) ? NULL : edited(e, form, name);
-	const char *why = NULL;
-
-	if (text && sc_duckdb.prepare(connection, sc_edit_unmark(text, true), &statement)) {
-		why = sc_duckdb.prepare_error(statement);
-	} else if (sc_duckdb.prepared_statement_type(statement) == DUCKDB_STATEMENT_TYPE_MULTI) {
-		sc_db_putf(&explain, "EXPLAIN %s", text); /* PIVOT is bound only when it runs */
-		e->failed |= explain.failed || !sc_bytes_str(&explain.bytes);
-		if (!e->failed && sc_duckdb.query(connection, explain.bytes.data, &result))
-			why = sc_duckdb.result_error(&result);
+	if (!string || SC_ARRAY_RESERVE(e->strings, e->string_capacity, e->string_count + 1) < 0) {
+		free(string);
+		sc_edit_nomem(e);
+		return "";
 	}
-	free(e->error);
-	e->error = why ? sc_span_dup(sc_span_str(why)) : NULL;
-	e->failed |= why && !e->error;
-	sc_duckdb.destroy_result(&result);
+	e->strings[e->string_count++] = string;
+	return string;
+}
+
+const char *sc_edit_keep(struct sc_edit *e, struct sc_db_text *text)
+{
+	char *string = text->failed ? NULL : sc_span_dup(sc_bytes_span(&text->bytes));
+
+	sc_bytes_done(&text->bytes);
+	return keep(e, string);
+}
+
+const char *sc_edit_format(struct sc_edit *e, const char *format, ...)
+{
+	va_list arguments;
+	char *string;
+
+	va_start(arguments, format);
+	if (vasprintf(&string, format, arguments) < 0)
+		string = NULL;
+	va_end(arguments);
+	return keep(e, string);
+}
+
+static struct sc_span optional(const char *text)
+{
+	return sc_span_str(text ? text : "");
+}
+
+void sc_edit_put(const struct sc_edit *e, size_t first, size_t end, struct sc_db_text *text)
+{
+	for (size_t at = first; at < end; at++) {
+		const struct sc_edit_token *t = &e->tokens[at];
+		const char *space = at > first ? t[-1].text.end : t->text.start;
+		struct sc_span word = t->replacement ? sc_span_str(t->replacement)
+						     : sc_edit_span(e, at, at);
+
+		if (SC_BYTES_JOIN(&text->bytes, sc_span(space, (size_t)(t->text.start - space)),
+				  optional(t->prefix), word, optional(t->suffix)) < 0)
+			text->failed = true;
+	}
+}
+
+duckdb_prepared_statement sc_edit_prepare(struct sc_edit *e, struct sc_db_text *text)
+{
+	duckdb_prepared_statement statement = NULL;
+
+	if (text->failed || !sc_bytes_str(&text->bytes))
+		sc_edit_nomem(e);
+	if (e->rc == 0)
+		e->rc = sc_sql_cancelled(e->sql, e->err);
+	if (e->rc == 0 &&
+	    sc_duckdb.prepare(sc_db_connection(e->sql->db), text->bytes.data, &statement))
+		sc_duckdb.destroy_prepare(&statement);
+	sc_bytes_done(&text->bytes);
+	return statement;
+}
+
+bool sc_edit_binds(struct sc_edit *e)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	duckdb_prepared_statement statement;
+	bool valid;
+
+	if (++e->trials > TRIALS_MAX)
+		sc_edit_refuse(e, "a statement has too many names whose meaning depends on a type",
+			       "divide it into several statements");
+	if (e->rc < 0)
+		return false;
+	sc_edit_put(e, e->first, e->end, &text);
+	statement = sc_edit_prepare(e, &text);
+	valid = statement != NULL;
+	/* PIVOT is bound only when it runs. */
+	if (valid && sc_duckdb.prepared_statement_type(statement) == DUCKDB_STATEMENT_TYPE_MULTI) {
+		sc_db_putf(&text, "EXPLAIN ");
+		sc_edit_put(e, e->first, e->end, &text);
+		valid = sc_db_run_text(e->sql->db, &text, SC_SQL_TRIED, NULL, NULL) == 0;
+	}
 	sc_duckdb.destroy_prepare(&statement);
-	sc_bytes_done(&explain.bytes);
-	free(text);
-	return sc_edit_says(e, phrase);
+	return valid;
 }
 
-/* The other errors are about a column that is in scope. DuckDB 1 prints a key in lower case. */
-bool sc_edit_lacks(struct sc_edit *e, const char *form, const char *name)
+struct sc_edit_token *sc_edit_save(struct sc_edit *e)
 {
-	return (sc_edit_fails(e, form, name, name) ||
-		(sc_edit_says(e, "in struct") && strcasestr(e->error, name))) &&
-	       sc_edit_says(e, "Binder Error") && !sc_edit_says(e, "Ambiguous") &&
-	       !sc_edit_says(e, "must be part of") && !sc_edit_says(e, "right side of join");
+	size_t size = (e->end - e->first) * sizeof(*e->tokens);
+	struct sc_edit_token *saved = sc_malloc(size);
+
+	if (saved)
+		memcpy(saved, e->tokens + e->first, size);
+	else
+		sc_edit_nomem(e);
+	return saved;
 }
 
-bool sc_edit_is_outside(struct sc_edit *e, const char *name)
+void sc_edit_restore(struct sc_edit *e, struct sc_edit_token *saved)
 {
-	return sc_edit_fails(e, "COLUMNS(['%s'])", name, "was selected but");
+	if (saved)
+		memcpy(e->tokens + e->first, saved, (e->end - e->first) * sizeof(*saved));
+	free(saved);
 }
 
-void sc_edit_label(struct sc_edit *e, const char *written, const char *name)
+void sc_edit_label(struct sc_edit *e, const char *written, const char *rewritten)
 {
-	if (e->in_result && !sc_sql_find_word(sc_span_str(e->sql->script), name))
-		e->failed |= sc_columns_note_rename(&e->sql->labels, sc_span_str(written), name) <
-			     0;
+	SC_SQL_EACH_RENAME(e->sql->labels, known_written, known)
+	{
+		if (strcmp(known, rewritten) == 0)
+			return;
+	}
+	if (!sc_sql_find_word(sc_span_str(e->sql->script), rewritten) &&
+	    sc_columns_note_rename(&e->sql->labels, sc_span_str(written), rewritten) < 0)
+		sc_edit_nomem(e);
 }

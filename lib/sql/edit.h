@@ -1,8 +1,7 @@
 /*
- * sql/edit.h: rewrites one statement. Instead of parsing SQL, it prepares the statement with one
- * token replaced: DuckDB's error shows what is in scope there.
+ * sql/edit.h: a script as tokens, which the rewriting changes one statement at a time.
  *
- * A FORM is text with one "%s", for a NAME. Quotes around the "%s" are doubled in the name.
+ * A trial asks DuckDB only whether the changed statement is valid, never why it is not.
  */
 #ifndef SC_SQL_EDIT_H
 #define SC_SQL_EDIT_H
@@ -10,46 +9,113 @@
 #include "sql/sql_internal.h"
 #include "sql/token.h"
 
-/* Bytes that UTF-8 lacks mark a word as done. In trials, HIDE also makes it a different name. */
-#define SC_EDIT_DONE "\xfe"
-#define SC_EDIT_HIDE "\xff"
 #define SC_EDIT_UNKNOWN "sc_no_such_name"
+#define SC_EDIT_COMPARISONS "< <= = == >= > <> !="
+#define SC_EDIT_SET_OPERATORS "UNION INTERSECT EXCEPT"
 
-/* Declares key and name, for each pair in the bytes LIST. */
-#define SC_EDIT_EACH_RENAME(list) \
-	for (const char *key = (list).data, *name; \
-	     (size_t)(key - (list).data) < (list).len && (name = strchr(key, 0) + 1); \
-	     key = strchr(name, 0) + 1)
+enum sc_clause {
+	SC_CLAUSE_NONE, /* before the first one of a query, or outside any query */
+	SC_CLAUSE_WITH,
+	SC_CLAUSE_SELECT,
+	SC_CLAUSE_FROM,
+	SC_CLAUSE_WHERE,
+	SC_CLAUSE_GROUP,
+	SC_CLAUSE_HAVING,
+	SC_CLAUSE_ORDER,
+	SC_CLAUSE_OTHER,
+};
+
+/* Positions are indexes of tokens. 0 is none: that token, like the last, has the kind SC_SQL_END. */
+struct sc_edit_token {
+	struct sc_sql_token text;
+	size_t pair;   /* the matching bracket */
+	size_t parent; /* the opening bracket around it */
+	size_t query;  /* the nearest such bracket that holds a query */
+	enum sc_clause clause; /* of that query */
+	bool opens_query, opens_clause;
+	const char *prefix, *replacement, *suffix; /* NULL if unchanged */
+
+	/* For the passes. */
+	struct sc_sql_key *key; /* that it names */
+	size_t variant;         /* which of its names it is */
+	bool visited;
+	size_t time_path; /* where the name begins, if this is sc_time and has been converted */
+};
 
 struct sc_edit {
 	struct sc_sql *sql;
-	char *text, *error;   /* both owned; the error is that of the last trial */
-	size_t at, len;       /* the current token, or its replacement */
-	size_t before;        /* the position of the one before it */
-	bool in_result;       /* it is in the list after a SELECT */
-	bool failed;          /* out of memory */
-	const char *key, *name; /* a rename that makes the statement unsafe */
+	struct sc_edit_token *tokens;
+	size_t count;
+	size_t first, end; /* the current statement, without its semicolon */
+	unsigned trials;   /* of that statement */
+	char **strings;    /* of sc_edit_keep */
+	size_t string_count, string_capacity;
+	bool made_json;    /* some statement has converted a nested value to JSON */
+	struct sc_bytes zoneless; /* zone.c: names of tables and views, separated by spaces */
+	int rc; /* the first failure */
+	struct sc_err *err;
 };
 
-/* The token at position AT. It is valid until a replacement. */
-struct sc_sql_token sc_edit_token(const struct sc_edit *e, size_t at);
-/* Moves to the next token. After the last, it returns false and starts again. */
-bool sc_edit_next(struct sc_edit *e);
-bool sc_edit_replace(struct sc_edit *e, const char *form, const char *name);
-/* Whether the statement, so edited, has an error whose first line contains PHRASE. */
-bool sc_edit_fails(struct sc_edit *e, const char *form, const char *name, const char *phrase);
-bool sc_edit_says(const struct sc_edit *e, const char *phrase); /* the same, for the last trial */
-/* Whether nothing in scope is called NAME. */
-bool sc_edit_lacks(struct sc_edit *e, const char *form, const char *name);
-/* Whether the nearest FROM lacks the column NAME; an enclosing query may have it. */
-bool sc_edit_is_outside(struct sc_edit *e, const char *name);
-char *sc_edit_unmark(char *text, bool hide);
-/* In the result's labels, NAME becomes WRITTEN, unless the user has also written NAME. */
-void sc_edit_label(struct sc_edit *e, const char *written, const char *name);
+#define SC_EDIT_EACH(e, at) for (size_t at = (e)->first; (at) < (e)->end; (at)++)
+#define SC_EDIT_EACH_IN_SCRIPT(e, at) for (size_t at = 1; (at) + 1 < (e)->count; (at)++)
 
-/* keys.c: returns whether it has changed the statement. */
-bool sc_edit_keys(struct sc_edit *e);
-/* After the last change: refuses a key that may select another key's value. */
-int sc_edit_check_keys(struct sc_edit *e, struct sc_err *err);
+/* edit_parse.c */
+int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, struct sc_err *err);
+void sc_edit_close(struct sc_edit *e);
+bool sc_edit_next_statement(struct sc_edit *e);
+/* Whether the token is one of the keywords or symbols in WORDS, which spaces separate. AT may be
+ * beyond either end. */
+bool sc_edit_is(const struct sc_edit *e, size_t at, const char *words);
+/* Whether it is one of the NAMES, with or without quotes, in any case. */
+bool sc_edit_is_name(const struct sc_edit *e, size_t at, const char *names);
+/* Whether an expression can end with it, so that a name after it is an alias or a keyword. */
+bool sc_edit_ends_operand(const struct sc_edit *e, size_t at);
+/* Whether the name is an alias, a member of a new struct or a named argument. */
+bool sc_edit_is_new_name(const struct sc_edit *e, size_t at);
+/* The first name of the path a.b.c that ends at AT. */
+size_t sc_edit_path(const struct sc_edit *e, size_t at);
+/* The next token with the same parent. */
+size_t sc_edit_skip(const struct sc_edit *e, size_t at);
+/* Whether the tokens FIRST to LAST are a whole item of a list, such as the one after SELECT. */
+bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last);
+/* The user's text of the tokens FIRST to LAST. */
+struct sc_span sc_edit_span(const struct sc_edit *e, size_t first, size_t last);
+
+/* edit.c: takes TEXT, and returns it as a string that lasts until sc_edit_close. */
+const char *sc_edit_keep(struct sc_edit *e, struct sc_db_text *text);
+const char *sc_edit_format(struct sc_edit *e, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Appends the tokens [FIRST, END) with their changes. */
+void sc_edit_put(const struct sc_edit *e, size_t first, size_t end, struct sc_db_text *text);
+/* A trial of the current statement. Too many are a failure, which keeps the work linear. */
+bool sc_edit_binds(struct sc_edit *e);
+/* Binds TEXT, and releases it. NULL if it is not valid; otherwise the caller destroys the result. */
+duckdb_prepared_statement sc_edit_prepare(struct sc_edit *e, struct sc_db_text *text);
+/* Changes that a trial may take back. Every sc_edit_save needs an sc_edit_restore or a free. */
+struct sc_edit_token *sc_edit_save(struct sc_edit *e);
+void sc_edit_restore(struct sc_edit *e, struct sc_edit_token *saved);
+void sc_edit_nomem(struct sc_edit *e);
+void sc_edit_refuse(struct sc_edit *e, const char *reason, const char *advice);
+/* In the result's labels, REWRITTEN becomes WRITTEN. */
+void sc_edit_label(struct sc_edit *e, const char *written, const char *rewritten);
+
+/* scope.c: replaces each sc_time and sc_offset that is not a column or alias of the user's. */
+void sc_edit_short_names(struct sc_edit *e);
+
+/* short.c */
+enum sc_short { SC_SHORT_TIME, SC_SHORT_OFFSET, SC_SHORT_COUNT };
+extern const struct sc_short_name {
+	const char *name, *source;
+} sc_short_names[SC_SHORT_COUNT];
+/* The short name that the token is, or SC_SHORT_COUNT. */
+enum sc_short sc_short_at(const struct sc_edit *e, size_t at);
+/* Replaces the short name by its value. */
+void sc_short_expand(struct sc_edit *e, size_t at);
+/* Makes it a column of the FROM item in the tokens FIRST to LAST, whose name is token ALIAS or 0. */
+void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, size_t last, size_t alias);
+/* The last change: lets comparisons of sc_time skip Parquet data. */
+void sc_short_expose_filters(struct sc_edit *e);
+
+/* zone.c */
+void sc_edit_zone(struct sc_edit *e);
 
 #endif

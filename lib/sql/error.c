@@ -78,6 +78,19 @@ static void record(struct sc_sql *sql, const char *message)
 	sc_bytes_puts(&sql->message, message);
 }
 
+/* Restoring the names would move the place that a caret marks, so the excerpt ends before that. */
+static void restore_names(struct sc_sql *sql)
+{
+	struct sc_bytes given = sql->message;
+	const char *excerpt = sc_bytes_str(&given) ? strstr(given.data, "\nLINE ") : NULL;
+
+	if (excerpt && sc_sql_has_internal_names(sql, sc_span_str(excerpt)))
+		given.len = (size_t)(strchrnul(excerpt + 1, '\n') - given.data);
+	sc_bytes_init(&sql->message, given.max);
+	sc_sql_restore_names(sql, sc_bytes_span(&given), false, &sql->message);
+	sc_bytes_done(&given);
+}
+
 int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 {
 	struct sc_span rest = sc_span_str(message ? message : "DuckDB gave no reason");
@@ -92,6 +105,8 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	record(sql, rest.data);
+	restore_names(sql);
+	rest = sc_bytes_span(&sql->message);
 	line = sc_span_split(&rest, '\n');
 	if (sc_span_ends(line, SC_SPAN("!")) || sc_span_ends(line, SC_SPAN(".")))
 		line.len--; /* a hint may follow */

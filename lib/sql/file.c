@@ -26,7 +26,7 @@ void sc_sql_file_put_name(struct sc_sql_file *f, struct sc_db_text *taken, struc
 	}
 	if (!name || sc_bytes_put(&taken->bytes, name, strlen(name) + 1) < 0 ||
 	    (!repeated && !sc_span_is(key, name) &&
-	     sc_columns_note_rename(&f->sql->renames, key, name) < 0))
+	     sc_columns_note_rename(&f->renames, key, name) < 0))
 		f->select.failed = true;
 	else
 		sc_db_put_name(&f->select, name);
@@ -47,44 +47,20 @@ void sc_sql_file_warn(struct sc_sql_file *f, struct sc_err *warning, const char 
 	sc_sql_warn(f->sql, warning);
 }
 
-/* DuckDB calls a column or member "T_1" if "t" precedes it. This adds such pairs to the renames. */
-static int load_parquet(struct sc_sql_file *f, struct sc_err *err)
-{
-	struct sc_db_text sql = SC_DB_TEXT;
-	duckdb_data_chunk chunk;
-	duckdb_result result;
-	int rc;
-
-	f->parquet = true;
-	sc_db_putf(&f->select, "FROM read_parquet('" SC_SQL_FD_DIR "%d')", f->fd);
-	sc_db_putf(&sql,
-		   "WITH keys AS (FROM parquet_schema('" SC_SQL_FD_DIR "%1$d')) "
-		   "SELECT coalesce(string_agg(DISTINCT name || chr(0) || new || chr(0), ''), '') "
-		   "FROM (FROM keys QUALIFY count(DISTINCT name) OVER (PARTITION BY lower(name)) > "
-		   "1), (DESCRIBE FROM read_parquet('" SC_SQL_FD_DIR
-		   "%1$d')), unnest(regexp_extract_all("
-		   "column_name || ' ' || column_type, '\\Q' || name || '\\E_\\d+')) t(new) "
-		   "WHERE new NOT IN (SELECT name FROM keys)",
-		   f->fd);
-	rc = sc_db_run_text(f->sql->db, &sql, "cannot read", &result, err);
-	if (rc < 0)
-		return rc;
-	chunk = sc_duckdb.fetch_chunk(result);
-	f->select.failed |= !chunk ||
-			    SC_BYTES_JOIN(&f->sql->renames, sc_sql_file_field(chunk, 0)) < 0;
-	sc_duckdb.destroy_data_chunk(&chunk);
-	sc_duckdb.destroy_result(&result);
-	return 0;
-}
-
 static int load(struct sc_sql_file *f, const char *query, struct sc_err *err)
 {
 	struct sc_span start = sc_json_trim(sc_encoding_skip_bom(sc_bytes_span(&f->unread)));
 	const char *name = basename(f->location);
 	struct sc_json value;
 
-	if (sc_span_starts(start, SC_SPAN("PAR1\x15")))
-		return load_parquet(f, err);
+	if (sc_span_starts(start, SC_SPAN("PAR1\x15"))) {
+		struct sc_db_text check = SC_DB_TEXT;
+
+		f->parquet = true;
+		sc_db_putf(&f->select, "FROM read_parquet('" SC_SQL_FD_DIR "%d')", f->fd);
+		sc_db_putf(&check, "FROM parquet_schema('" SC_SQL_FD_DIR "%d')", f->fd);
+		return sc_db_run_text(f->sql->db, &check, "cannot read", NULL, err);
+	}
 	if (!start.len || strcasestr(name, ".jsonl") ||
 	    (!strcasestr(name, ".csv") &&
 	     (strchr("{[\x1e", *start.data) ||
@@ -127,6 +103,7 @@ int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct
 	struct sc_sql_file f = { .sql = sql,
 				 .location = input->location,
 				 .unread.max = SIZE_MAX / 2,
+				 .renames.max = SIZE_MAX / 2,
 				 .select = SC_DB_TEXT };
 	int rc = sc_sql_source_open(&f, err);
 
@@ -145,6 +122,7 @@ int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct
 	}
 	sql->views[index] = (struct sc_sql_view){ .sql = sql,
 						  .name = input->name,
+						  .renames = f.renames,
 						  .file_fd = f.fd,
 						  .parquet_file = f.parquet ? f.location : NULL,
 						  .no_keys = f.no_keys };

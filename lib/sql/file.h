@@ -19,6 +19,7 @@ struct sc_sql_file {
 	bool foreign_offsets;   /* they are null or from several logs, so they select no range */
 	const char *no_keys;    /* as in struct sc_sql_view */
 	struct sc_bytes unread; /* by the current filter; between filters, the start of the content */
+	struct sc_bytes renames; /* passed on to the view */
 	struct sc_db_text select;
 };
 

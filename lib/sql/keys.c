@@ -1,265 +1,291 @@
-/*
- * keys.c: DuckDB ignores case, so a view calls the key "T" beside "t" something like T_4. This gives
- * each "T" the name that is in scope, and refuses it where DuckDB does not check names.
- */
+/* keys.c: finds the keys that clash, chooses their names, and translates those back. */
+#include "sql/keys.h"
+
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "sql/edit.h"
+#include "base/sys.h"
 
-#define UNKNOWN SC_EDIT_UNKNOWN
+#define PREFIX "sc_key_"
+#define TAIL "internalname" /* the case of its letters is the variant, in binary */
+#define VARIANTS_MAX (1U << (sizeof(TAIL) - 1))
 
-static const char *form_of(const struct sc_edit *e)
+const char *sc_sql_keys_name(const struct sc_sql_keys *keys, const struct sc_sql_key *key,
+			     size_t variant, char buffer[SC_SQL_INTERNAL_SIZE])
 {
-	return sc_edit_token(e, e->at).kind == SC_SQL_STRING ? "'%s" SC_EDIT_DONE "'"
-							     : "\"%s" SC_EDIT_DONE "\"";
+	char *tail = buffer;
+
+	if (key->renaming != SC_KEY_INTERNAL)
+		return key->names[key->renaming == SC_KEY_GENERATED ? 1 : variant];
+	tail += snprintf(buffer, SC_SQL_INTERNAL_SIZE, PREFIX "%td_" TAIL, key - keys->items) -
+		strlen(TAIL);
+	for (; variant; variant >>= 1, tail++)
+		*tail = (char)(variant & 1 ? toupper(*tail) : *tail);
+	return buffer;
 }
 
-static bool is_bare(const struct sc_edit *e)
+/* If TEXT begins with an internal name, consumes it and returns the name that it stands for. */
+static const char *read_internal(const struct sc_sql_keys *keys, struct sc_span *text,
+				 bool is_label)
 {
-	return *form_of(e) != '\'' && e->text[e->before] != '.';
+	struct sc_span rest = sc_span_skip(*text, strlen(PREFIX));
+	const struct sc_sql_key *key;
+	size_t variant = 0;
+	uint64_t index;
+
+	if (!sc_u64_parse(sc_span_split(&rest, '_'), &index) || index >= keys->count ||
+	    !sc_span_starts_nocase(rest, TAIL))
+		return NULL;
+	key = &keys->items[index];
+	for (size_t i = 0; i < strlen(TAIL); i++)
+		variant |= (size_t)(rest.data[i] != TAIL[i]) << i;
+	if (key->renaming != SC_KEY_INTERNAL || variant >= key->count)
+		return NULL;
+	*text = sc_span_skip(rest, strlen(TAIL));
+	return key->names[is_label && key->in_labels ? 0 : variant];
 }
 
-/* Whether DuckDB misses a name if each token of KIND that spells KEY changes, up to position LAST. */
-static bool needs_key(struct sc_edit *e, const char *key, unsigned kind, size_t last)
+bool sc_sql_has_internal_names(const struct sc_sql *sql, struct sc_span text)
 {
-	struct sc_edit all = { .sql = e->sql, .text = sc_span_dup(sc_span_str(e->text)) };
-	size_t after = strlen(e->text + last);
-	bool changed = false, needed;
-
-	while (all.text && sc_edit_next(&all))
-		if (sc_edit_token(&all, all.at).kind == kind &&
-		    sc_sql_token_spells(sc_edit_token(&all, all.at), key) &&
-		    strlen(all.text + all.at) >= after)
-			changed |= sc_edit_replace(&all, form_of(&all), UNKNOWN);
-	needed = changed && sc_edit_fails(&all, "%s", "", UNKNOWN);
-	e->failed |= all.failed || !all.text;
-	free(all.text);
-	free(all.error);
-	return needed;
+	return sql->keys->internal && text.len &&
+	       memmem(text.data, text.len, PREFIX, strlen(PREFIX));
 }
 
-/* Whether it is an alias in ORDER BY or HAVING, or a lambda's parameter. These hide a column. */
-static bool is_alias(struct sc_edit *e, const char *key, bool in_having)
+int sc_sql_restore_names(const struct sc_sql *sql, struct sc_span text, bool is_label,
+			 struct sc_bytes *out)
 {
-	return is_bare(e) &&
-	       (in_having || sc_edit_fails(e, "%s", "0", "ORDER term") ||
-		sc_edit_fails(e, "%s", "(SELECT 1)", "in lambda")) &&
-	       !needs_key(e, key, SC_SQL_NAME, e->at);
+	while (sc_sql_has_internal_names(sql, text)) {
+		const char *at = memmem(text.data, text.len, PREFIX, strlen(PREFIX)), *name;
+		struct sc_span before = sc_span(text.data, (size_t)(at - text.data));
+
+		text = sc_span_skip(text, before.len);
+		name = read_internal(sql->keys, &text, is_label);
+		if (!name) {
+			name = PREFIX;
+			text = sc_span_skip(text, strlen(PREFIX));
+		}
+		if (SC_BYTES_JOIN(out, before, sc_span_str(name)) < 0)
+			return SC_E_NOMEM;
+	}
+	return SC_BYTES_JOIN(out, text) < 0 || !sc_bytes_str(out) ? SC_E_NOMEM : 0;
 }
 
-/* Whether the column or member has kept this name, so that a T_4 beside it is another key. */
-static bool is_exact(struct sc_edit *e, const char *key)
+struct sc_sql_key *sc_sql_keys_find(const struct sc_sql_keys *keys, struct sc_sql_token token)
 {
-	const char *form = *form_of(e) == '\'' ? "'%s '" : "struct_extract('%s ')", *list;
-	size_t len = strlen(key);
+	for (size_t i = 0; i < keys->count; i++)
+		if (sc_sql_token_spells(token, keys->items[i].names[0]))
+			return &keys->items[i];
+	return NULL;
+}
 
-	if (is_bare(e))
-		return !sc_edit_fails(e, "COLUMNS(lambda c: c = '%s')", key, "Error");
-	list = sc_edit_fails(e, form, key, "in struct") ? strstr(e->error, "Entries: \"") : NULL;
-	for (const char *p = list; p && (p = strstr(p + 1, key)) && p < list + strcspn(list, "\n");)
-		if (p[-1] == '"' && p[len] == '"')
+static bool is_real_key(const struct sc_sql_keys *keys, const char *name)
+{
+	for (size_t i = 0; i < keys->column_count; i++)
+		if (strcasecmp(keys->columns[i].key, name) == 0)
 			return true;
 	return false;
 }
 
-/* Whether DuckDB's description of a value's type, which the form must append to, has WORD. */
-static bool type_has(struct sc_edit *e, const char *form, const char *name, const char *word)
+struct sc_sql_key *sc_sql_keys_find_generated(const struct sc_sql_keys *keys,
+					      struct sc_sql_token token, size_t *ret_variant)
 {
-	const char *quote = strrchr(word, '"');
+	struct sc_sql_key *found = NULL;
 
-	return sc_edit_fails(e, form, name, "'pi(") &&
-	       sc_sql_find_word(sc_span(e->error, strcspn(e->error, "\n")),
-				quote ? quote + 1 : word);
+	for (struct sc_sql_key *key = keys->items; key < keys->items + keys->count; key++)
+		for (size_t i = 1; i < key->count; i++) {
+			bool is_exact = sc_sql_token_spells(token, key->names[i]);
+			bool is_similar = token.kind == SC_SQL_NAME &&
+					  sc_span_is_nocase(token.inner, key->names[i]);
+
+			if ((is_exact || (is_similar && !found)) &&
+			    !is_real_key(keys, key->names[i])) {
+				found = key;
+				*ret_variant = i;
+			}
+		}
+	return found;
 }
 
-/* Whether msg certainly means the text of rows without a schema, and not the key called NAME. */
-static bool means_text(struct sc_edit *e, const char *name)
+bool sc_sql_keys_is_name_string(const struct sc_edit *e, size_t at)
 {
-	return sc_sql_find_word(sc_span_str(e->sql->script), name) ||
-	       (sc_sql_token_is(sc_edit_token(e, e->at + e->len), "-> ->> |") &&
-		!type_has(e, "%s.pi()", name, "STRUCT") && !sc_edit_says(e, "'pi(JSON") &&
-		!sc_edit_says(e, "'pi(MAP") && !sc_edit_says(e, "[])'"));
+	size_t open = e->tokens[at].parent;
+
+	if (e->tokens[at].text.kind != SC_SQL_STRING || !open || !sc_edit_is(e, at - 1, "( [ ,"))
+		return false;
+	if (sc_edit_is(e, open, "("))
+		return sc_edit_is_name(e, open - 1, "struct_extract") && sc_edit_is(e, at + 1, ")");
+	if (sc_edit_ends_operand(e, open - 1))
+		return at == open + 1 && sc_edit_is(e, at + 1, "]");
+	return open > 2 && sc_edit_is(e, open - 1, "(") && sc_edit_is(e, open - 2, "COLUMNS") &&
+	       sc_edit_is(e, at + 1, ", ]");
 }
 
-static bool refuse(struct sc_edit *e, const char *key, const char *name)
+static void add_name(struct sc_edit *e, struct sc_sql_key *key, const char *name)
 {
-	e->key = key;
-	e->name = name;
+	for (size_t i = 0; i < key->count; i++)
+		if (strcmp(key->names[i], name) == 0)
+			return;
+	if (key->count == VARIANTS_MAX)
+		key->ambiguous = true;
+	else if (SC_ARRAY_RESERVE(key->names, key->capacity, key->count + 1) < 0)
+		sc_edit_nomem(e);
+	else
+		key->names[key->count++] = name;
+}
+
+static void add_column(struct sc_edit *e, const struct sc_sql_column *column)
+{
+	struct sc_sql_keys *keys = e->sql->keys;
+	struct sc_sql_key added = { 0 }, *key = &added;
+
+	for (size_t i = 0; i < keys->count; i++)
+		if (strcmp(keys->items[i].names[0], column->key) == 0)
+			key = &keys->items[i];
+	add_name(e, key, column->key);
+	add_name(e, key, column->name);
+	key->plain |= strcmp(column->key, column->name) == 0;
+	key->ambiguous |= column->ambiguous;
+	if (key != &added)
+		return;
+	if (e->rc == 0 && SC_ARRAY_RESERVE(keys->items, keys->capacity, keys->count + 1) == 0) {
+		keys->items[keys->count++] = added;
+	} else {
+		free(added.names);
+		sc_edit_nomem(e);
+	}
+}
+
+/* A key clashes if some view has renamed it, or another spelling of it. */
+static void find_clashes(struct sc_edit *e)
+{
+	struct sc_sql_keys *keys = e->sql->keys;
+	const struct sc_sql_column *end = keys->columns + keys->column_count;
+	size_t renamed;
+
+	for (const struct sc_sql_column *c = keys->columns; c < end; c++)
+		if (strcmp(c->key, c->name) != 0)
+			add_column(e, c);
+	renamed = keys->count;
+	for (const struct sc_sql_column *c = keys->columns; c < end; c++)
+		for (size_t i = 0; i < renamed && strcmp(c->key, c->name) == 0; i++)
+			if (strcasecmp(keys->items[i].names[0], c->key) == 0)
+				add_column(e, c);
+}
+
+/* Of the spellings that no view has renamed, the first keeps its name. */
+static bool keeps_name(const struct sc_sql_keys *keys, const struct sc_sql_key *key)
+{
+	for (const struct sc_sql_key *other = keys->items; other < key; other++)
+		if (other->count == 1 && strcasecmp(other->names[0], key->names[0]) == 0)
+			return false;
+	return key->count == 1;
+}
+
+/* Whether it is in a list such as those of x(a, b), CREATE TABLE c (a INT) or STRUCT(a INT). */
+static bool is_declared(const struct sc_edit *e, size_t at)
+{
+	size_t open = e->tokens[at].parent;
+
+	if (!open || e->tokens[open].opens_query || !sc_edit_is(e, open, "("))
+		return false;
+	return e->tokens[at].clause <= SC_CLAUSE_WITH ||
+	       sc_edit_is(e, open - 1, "STRUCT UNION ROW") ||
+	       (e->tokens[open - 1].text.kind == SC_SQL_NAME &&
+		!sc_edit_is(e, open - 1, "USING ON EXCLUDE") && sc_edit_ends_operand(e, open - 1) &&
+		sc_edit_ends_operand(e, open - 2));
+}
+
+/* Whether the generated name can stand for the key everywhere, and for nothing else. */
+static bool has_one_name(const struct sc_edit *e, const struct sc_sql_key *key)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+
+	if (key->count != 2 || key->plain)
+		return false;
+	for (size_t i = 0; i < keys->column_count; i++)
+		if (strcasecmp(keys->columns[i].name, key->names[1]) == 0 &&
+		    strcmp(keys->columns[i].key, key->names[0]) != 0)
+			return false;
+	for (size_t i = 0; i < e->sql->options->input_count; i++)
+		if (strcmp(e->sql->views[i].name, key->names[0]) == 0)
+			return false;
+	SC_EDIT_EACH_IN_SCRIPT(e, at)
+	{
+		if (e->tokens[at].text.kind == SC_SQL_NAME &&
+		    sc_sql_token_spells(e->tokens[at].text, key->names[0]) &&
+		    (sc_edit_is_new_name(e, at) || is_declared(e, at)))
+			return false;
+	}
+	return true;
+}
+
+/* Whether the script may mean the key, or may get it in place of another spelling. */
+static bool is_needed(const struct sc_edit *e, const struct sc_sql_key *key)
+{
+	SC_EDIT_EACH_IN_SCRIPT(e, at)
+	{
+		struct sc_sql_token token = e->tokens[at].text;
+		bool is_word = token.kind == SC_SQL_NAME || sc_sql_keys_is_name_string(e, at);
+		bool is_table = sc_edit_is(e, at - 1, "JOIN") ||
+				(e->tokens[at - 1].opens_clause && sc_edit_is(e, at - 1, "FROM"));
+		bool matches_names = sc_edit_is(e, at, "NATURAL") ||
+				     (sc_edit_is(e, at, "NAME") && sc_edit_is(e, at - 1, "BY"));
+
+		if (is_word && sc_sql_token_spells(token, key->names[0]))
+			return true;
+		if (is_word && key->plain && !is_table &&
+		    sc_span_is_nocase(token.inner, key->names[0]))
+			return true;
+		if (matches_names && (key->plain || key->count > 2))
+			return true;
+	}
 	return false;
 }
 
-/* Each struct and view has its own name for WORD, so this looks for the one that is in scope. */
-static bool rewrite(struct sc_edit *e, const char *word)
+void sc_sql_keys_plan(struct sc_edit *e)
 {
-	const char *form = form_of(e), *test = form, *found = NULL;
-	bool in_having = false, several = false;
-	char both_sides[512];
+	struct sc_sql_keys *keys = e->sql->keys;
 
-	snprintf(both_sides, sizeof(both_sides), "%.*s) JOIN (SELECT 1) ON (\"%%s\"",
-		 e->len < 400 ? (int)e->len : 0, e->text + e->at);
-	if (!sc_edit_lacks(e, form, UNKNOWN)) /* RENAME ignores unknown columns, unlike EXCLUDE */
-		test = "x AS x), * EXCLUDE (\"%s\"), * RENAME (x";
-	else if (sc_edit_says(e, "side of join")) /* USING stops at the left side */
-		test = both_sides;
-	else if ((in_having = sc_edit_says(e, "must appear in"))) /* only aggregates see columns */
-		test = "\"%s\".first()";
-	if ((test != form && !sc_edit_lacks(e, test, UNKNOWN)) ||
-	    sc_edit_fails(e, test, word, "Ambiguous"))
-		return false;
-	SC_EDIT_EACH_RENAME(e->sql->renames)
-	{
-		if (strcmp(key, word) != 0 || sc_edit_lacks(e, test, name) ||
-		    (is_bare(e) && sc_edit_is_outside(e, name) && !sc_edit_is_outside(e, word)))
+	sc_sql_keys_read_views(e);
+	if (e->rc == 0)
+		find_clashes(e);
+	for (size_t i = 0; e->rc == 0 && i < keys->count; i++) {
+		struct sc_sql_key *key = &keys->items[i];
+		struct sc_span spelling = sc_span_str(key->names[0]);
+
+		if (keeps_name(keys, key) || !is_needed(e, key))
 			continue;
-		several |= found && strcmp(found, name) != 0;
-		found = name;
+		if (key->ambiguous)
+			sc_sql_keys_refuse(e, key);
+		key->renaming = has_one_name(e, key) ? SC_KEY_GENERATED : SC_KEY_INTERNAL;
+		key->keyword = spelling.len > 1 &&
+			       sc_sql_is_listed(e->sql, SC_SQL_KEYWORDS, spelling);
+		key->reserved = key->keyword && sc_sql_is_listed(e->sql, SC_SQL_RESERVED, spelling);
+		keys->internal |= key->renaming == SC_KEY_INTERNAL;
 	}
-	if (!found || is_alias(e, word, in_having))
-		return false;
-	if (strcmp(word, "msg") == 0)
-		return !means_text(e, found) && refuse(e, word, found);
-	if (is_exact(e, word))
-		return false;
-	if (several)
-		return refuse(e, word, found);
-	sc_edit_label(e, word, found);
-	return sc_edit_replace(e, form, found);
-}
-
-bool sc_edit_keys(struct sc_edit *e)
-{
-	bool changed = false;
-
-	e->key = NULL;
-	SC_EDIT_EACH_RENAME(e->sql->renames)
+	SC_EDIT_EACH_IN_SCRIPT(e, at)
 	{
-		/* One trial saves those for every string of a long list of values. */
-		bool strings = needs_key(e, key, SC_SQL_STRING, strlen(e->text));
+		struct sc_span word = e->tokens[at].text.inner;
 
-		while (sc_edit_next(e))
-			if (sc_sql_token_spells(sc_edit_token(e, e->at), key) &&
-			    (strings || *form_of(e) != '\''))
-				changed |= rewrite(e, key);
+		keys->any_keys |= e->tokens[at].text.kind == SC_SQL_NAME
+					  ? sc_sql_contains(word,
+							    "json map variant histogram read_")
+					  : sc_edit_is(e, at, "-> |");
 	}
-	return changed;
+	keys->any_keys |= e->sql->options->allowed.count > 0;
+	if (e->rc == 0 && keys->internal)
+		sc_sql_keys_rename_views(e);
 }
 
-/* Whether KEY is in a macro's body, a struct's type, struct_update or query. */
-static bool is_unchecked(struct sc_edit *e, const char *key)
+void sc_sql_keys_done(struct sc_sql_keys *keys)
 {
-	bool macro = false, body = false, parameter = false, found = false;
-	size_t depth = 0; /* of the parentheses of a type or call */
-
-	while (sc_edit_next(e)) {
-		struct sc_sql_token t = sc_edit_token(e, e->at),
-				    before = sc_edit_token(e, e->before);
-		bool is_key = sc_sql_token_spells(t, key);
-
-		macro |= sc_sql_token_is(t, "MACRO FUNCTION") &&
-			 sc_sql_token_is(before, "CREATE REPLACE TEMP TEMPORARY");
-		body |= macro && sc_sql_token_is(t, "AS");
-		parameter |= macro && !body && is_key;
-		if (*t.start == '(' &&
-		    (depth || sc_sql_token_is(before, "STRUCT struct_update query")))
-			depth++;
-		depth -= depth && *t.start == ')';
-		if (t.kind == SC_SQL_NAME)
-			found |= is_key &&
-				 (depth || (body && (!parameter || *before.start == '.')));
-		else if (t.kind == SC_SQL_STRING && sc_sql_find_word(t.inner, key))
-			found |= (depth == 1 && *before.start == '(') ||
-				 (body &&
-				  (sc_sql_token_is(before, "[ -> ->> >") ||
-				   (*before.start == ',' && strcasestr(e->text, "_extract"))));
+	for (size_t i = 0; i < keys->column_count; i++) {
+		free(keys->columns[i].name);
+		free(keys->columns[i].key);
 	}
-	return found;
-}
-
-/*
- * Whether KEY is in a JSON path into a struct that has NAME. That is the operand before the path or,
- * unless the operand is msg, the last value that was converted to JSON.
- */
-static bool is_in_path(struct sc_edit *e, const char *key, const char *name)
-{
-	struct sc_edit operand = { .sql = e->sql, .text = e->text }, converted = operand;
-	bool found = false, has_function = strcasestr(e->text, "json"), converts = false;
-
-	while (sc_edit_next(e)) {
-		struct sc_sql_token t = sc_edit_token(e, e->at),
-				    before = sc_edit_token(e, e->before);
-
-		converts |= sc_sql_token_is(t, "to_json row_to_json");
-		if (sc_sql_token_is(t, "JSON") || (converts && *t.start == ')')) {
-			converted.at = operand.at;
-			converts = false;
-		} else if (t.kind == SC_SQL_NAME && !sc_sql_token_is(t, "AS") &&
-			   *before.start != '[' && *sc_sql_token(t.end).start != '(') {
-			operand.at = e->at + e->len;
-			operand.before = e->at;
-		} else if (t.kind == SC_SQL_STRING && operand.at &&
-			   sc_sql_find_word(t.inner, key) &&
-			   (sc_sql_token_is(before, "-> ->> >") ||
-			    (has_function && sc_sql_token_is(before, ", [ (")))) {
-			found |= type_has(&operand, "%s.pi()", "", name) ||
-				 (converted.at &&
-				  !sc_sql_token_is(sc_edit_token(e, operand.before), "msg") &&
-				  type_has(&converted, "%s.pi()", "", name));
-			operand.at = 0;
-		}
-	}
-	e->failed |= operand.failed || converted.failed;
-	free(operand.error);
-	free(converted.error);
-	return found;
-}
-
-/*
- * Whether an alias KEY clashes with its other spelling: a subquery then calls the later one T_1, and
- * ORDER BY t means the alias T.
- */
-static bool is_clashing_alias(struct sc_edit *e, const char *key)
-{
-	bool remains = false, other_alias = false, found = false;
-	char word[256], second[sizeof(word) + 2];
-
-	while (sc_edit_next(e)) {
-		struct sc_sql_token t = sc_edit_token(e, e->at);
-
-		remains |= is_bare(e) && sc_sql_token_spells(t, key);
-		other_alias |= sc_span_is_nocase(t.inner, key) && !sc_sql_token_spells(t, key) &&
-			       sc_sql_token_is(sc_edit_token(e, e->before), "AS");
-	}
-	while (remains && sc_edit_next(e)) {
-		struct sc_sql_token t = sc_edit_token(e, e->at);
-
-		if (t.kind != SC_SQL_NAME || !sc_span_is_nocase(t.inner, key) ||
-		    !sc_span_copy(word, sizeof(word), t.inner))
-			continue;
-		snprintf(second, sizeof(second), "%s_1", word);
-		found |= (is_exact(e, second) && !is_exact(e, word)) ||
-			 (strstr(e->text, SC_EDIT_DONE "\"") &&
-			  (strcmp(word, key) ? is_exact(e, word) : other_alias) &&
-			  sc_edit_fails(e, "%s", "0", "ORDER term"));
-	}
-	return found;
-}
-
-int sc_edit_check_keys(struct sc_edit *e, struct sc_err *err)
-{
-	SC_EDIT_EACH_RENAME(e->sql->renames)
-	{
-		if (!e->key &&
-		    (is_unchecked(e, key) || is_in_path(e, key, name) || is_clashing_alias(e, key)))
-			refuse(e, key, name);
-	}
-	if (!e->key)
-		return 0;
-	sc_err_set(err, SC_E_DATA, SC_SQL_TRIED, "'%s' is ambiguous here", e->key);
-	return sc_err_next(err,
-			   "for the key, write its generated name, such as '%s' (see DESCRIBE); %s",
-			   e->name,
-			   strcmp(e->key, "msg")
-				   ? "since SQL ignores case, an alias needs another name"
-				   : "for the text of rows without a schema, write MSG");
+	for (size_t i = 0; i < keys->count; i++)
+		free(keys->items[i].names);
+	free(keys->columns);
+	free(keys->items);
 }

@@ -133,12 +133,16 @@ static void put_number(struct sc_db_text *text, const struct sc_iceberg_field *f
 	sc_db_putf(text, ", ");
 }
 
-/* Bounds cost planning time, so only columns whose name occurs in the query get them. */
+/* Bounds cost planning time, so only columns whose name or key occurs in the query get them. */
 static bool is_bounded(const struct sc_sql_view *view, const struct sc_iceberg_field *field)
 {
+	const char *script = view->sql->script;
+	bool has_key = field->source && memmem(script, strlen(script), field->source->name.data,
+					       field->source->name.len);
+
 	return field->type >= SC_ICEBERG_INT && field->type <= SC_ICEBERG_STRING &&
 	       (field->type != SC_ICEBERG_DECIMAL || field->precision <= DECIMAL_DIGITS) &&
-	       strcasestr(view->sql->script, field->name);
+	       (has_key || strcasestr(script, field->name));
 }
 
 static struct sc_sql_region *append(struct sc_sql_region *last, uint64_t from, uint64_t end)

@@ -227,19 +227,33 @@ static int name_columns(struct sc_sql *sql, struct columns *columns, duckdb_resu
 	if (!columns->items)
 		return sc_err_nomem(err, SC_SQL_TRIED);
 	while (columns->count < count) {
-		const char *given = sc_duckdb.column_name(result, columns->count);
-		size_t size = strlen(given) + COLUMN_ID_SIZE, len;
-		char *name = sc_malloc(size);
+		struct sc_bytes label = SC_DB_TEXT.bytes;
+		char *name;
 
-		if (!name)
+		if (sc_sql_label(sql, sc_duckdb.column_name(result, columns->count), &label) < 0 ||
+		    sc_bytes_reserve(&label, COLUMN_ID_SIZE) < 0) {
+			sc_bytes_done(&label);
 			return sc_err_nomem(err, SC_SQL_TRIED);
-		snprintf(name, size, "%s", given);
-		sc_sql_names_label(sql, name);
-		len = strlen(name);
+		}
+		name = label.data;
 		for (unsigned n = 1; is_taken(columns, result, name, n > 1); n++)
-			snprintf(name + len, size - len, "_%u", n);
+			snprintf(name + label.len, COLUMN_ID_SIZE, "_%u", n);
 		columns->items[columns->count++].name = name;
 	}
+	return 0;
+}
+
+/* Members of structs, and text that was made from them, have internal names. COPY holds the result. */
+static int restore_names(const struct sc_sql *sql, struct sc_span *value, struct sc_bytes *copy,
+			 struct sc_err *err)
+{
+	if (!sc_sql_has_internal_names(sql, *value))
+		return 0;
+	copy->max = SIZE_MAX / 2;
+	sc_bytes_clear(copy);
+	if (sc_sql_restore_names(sql, *value, false, copy) < 0)
+		return sc_err_nomem(err, SC_SQL_TRIED);
+	*value = sc_bytes_span(copy);
 	return 0;
 }
 
@@ -249,10 +263,11 @@ static int print_rows(struct sc_sql *sql, const struct columns *columns, duckdb_
 	struct sc_printer *printer = sc_printer_new(&sql->options->print, columns->items,
 						    columns->count, sc_sql_write, sql);
 	struct sc_span *values = sc_calloc(columns->count, sizeof(*values));
+	struct sc_bytes *copies = sc_calloc(columns->count, sizeof(*copies));
 	duckdb_data_chunk chunk;
 	int rc = 0;
 
-	if (!printer || !values) {
+	if (!printer || !values || !copies) {
 		rc = sc_err_nomem(err, SC_SQL_TRIED);
 		goto out;
 	}
@@ -260,9 +275,12 @@ static int print_rows(struct sc_sql *sql, const struct columns *columns, duckdb_
 		idx_t rows = sc_duckdb.data_chunk_get_size(chunk);
 
 		for (idx_t row = 0; rc == 0 && row < rows; row++) {
-			for (size_t i = 0; i < columns->count; i++)
+			for (size_t i = 0; rc == 0 && i < columns->count; i++) {
 				values[i] = text_at(chunk, i, row);
-			rc = sc_printer_row(printer, values, err);
+				rc = restore_names(sql, &values[i], &copies[i], err);
+			}
+			if (rc == 0)
+				rc = sc_printer_row(printer, values, err);
 		}
 		sc_duckdb.destroy_data_chunk(&chunk);
 	}
@@ -271,6 +289,9 @@ static int print_rows(struct sc_sql *sql, const struct columns *columns, duckdb_
 	else if (rc == 0)
 		rc = sc_printer_flush(printer, err);
 out:
+	for (size_t i = 0; copies && i < columns->count; i++)
+		sc_bytes_done(&copies[i]);
+	free(copies);
 	free(values);
 	sc_printer_free(printer);
 	return rc;
@@ -396,9 +417,12 @@ static int write_parquet(struct sc_sql *sql, const struct columns *columns, int 
 		duckdb_type id = sc_duckdb.get_type_id(type);
 		/* The sum of a BIGINT has this type, which DuckDB would round to a DOUBLE. */
 		bool huge = id == DUCKDB_TYPE_HUGEINT || id == DUCKDB_TYPE_UHUGEINT;
+		char value[COLUMN_ID_SIZE];
 
-		sc_db_putf(&text, "%s c%zu%s AS ", i ? "," : "COPY (SELECT", i,
-			   huge ? "::DECIMAL(38, 0)" : "");
+		column_id(i, value);
+		sc_db_putf(&text, "%s ", i ? "," : "COPY (SELECT");
+		sc_sql_put_restored(sql, value, type, &text);
+		sc_db_putf(&text, "%s AS ", huge ? "::DECIMAL(38, 0)" : "");
 		sc_db_put_name(&text, columns->items[i].name);
 		sc_duckdb.destroy_logical_type(&type);
 	}

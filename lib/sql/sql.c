@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/sys.h"
-#include "sql/sql_internal.h"
+#include "sql/keys.h"
 
 #define MESSAGE_MAX (16U << 20)
 
@@ -182,7 +182,6 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 	duckdb_extracted_statements statements = NULL;
 	int count = parse(sql, query, &statements, err), rc = count;
 	const char *text = count == 1 ? query : NULL;
-	bool in_utc = count > 0 && sc_sql_zone_enter(sql, query);
 
 	for (int i = 0; rc >= 0 && i < count;) {
 		rc = run_statement(sql, statements, i, text, err);
@@ -201,13 +200,11 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 		if (rc == 0) /* preparing has consumed the statement */
 			rc = parse(sql, query, &statements, err);
 	}
-	if (in_utc)
-		sc_sql_zone_leave(sql);
 	sc_duckdb.destroy_extracted(&statements);
 	return rc;
 }
 
-static int run_script(struct sc_sql *sql, const char *script, struct sc_err *err)
+static int check_syntax(struct sc_sql *sql, const char *script, struct sc_err *err)
 {
 	duckdb_extracted_statements statements = NULL;
 	int rc = parse(sql, script, &statements, err);
@@ -216,15 +213,7 @@ static int run_script(struct sc_sql *sql, const char *script, struct sc_err *err
 	if (rc == 0)
 		return sc_opt_clash(err, SC_SQL_TRIED, "it is empty",
 				    "add one after the log, such as 'SELECT * FROM log LIMIT 10'");
-	while (rc >= 0 && *script) {
-		char *text = NULL;
-
-		rc = sc_sql_names_next(sql, &script, &text, err);
-		if (rc == 0)
-			rc = run_statements(sql, text, err);
-		free(text);
-	}
-	return rc;
+	return rc < 0 ? rc : 0;
 }
 
 static int open_views(struct sc_sql *sql, const char *query, struct sc_err *err)
@@ -257,9 +246,10 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 	struct sc_db_options db = { .threads = (unsigned)options->threads,
 				    .memory_bytes = options->memory_bytes,
 				    .for_users = true };
+	struct sc_sql_keys keys = { 0 };
 	struct sc_sql sql = { .options = options,
 			      .message.max = MESSAGE_MAX,
-			      .renames.max = MESSAGE_MAX,
+			      .keys = &keys,
 			      .labels.max = MESSAGE_MAX,
 			      .script = query,
 			      .download = PTHREAD_MUTEX_INITIALIZER,
@@ -285,7 +275,7 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 	if (rc == 0)
 		rc = confine(&sql, err);
 	if (rc == 0)
-		rc = run_script(&sql, query, err);
+		rc = sc_sql_rewrite_each(&sql, check_syntax, run_statements, err);
 	if (rc < 0)
 		sc_sql_error_detail(&sql, detail);
 	sc_sql_monitor_stop(&sql);
@@ -299,7 +289,7 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 	free(sql.views);
 	free(query);
 	sc_bytes_done(&sql.message);
-	sc_bytes_done(&sql.renames);
+	sc_sql_keys_done(&keys);
 	sc_bytes_done(&sql.labels);
 	return rc;
 }

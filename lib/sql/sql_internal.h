@@ -20,6 +20,12 @@
 #define SC_SQL_NO_COLUMN "sc_no_column" /* its additional first column */
 #define SC_SQL_MARK_SIZE 64
 
+/* Declares KEY and NAME for each pair in the bytes LIST; see sc_columns_note_rename. */
+#define SC_SQL_EACH_RENAME(list, key, name) \
+	for (const char *(key) = (list).data, *(name); \
+	     (size_t)((key) - (list).data) < (list).len && ((name) = strchr(key, 0) + 1); \
+	     (key) = strchr(name, 0) + 1)
+
 /* The rows [from, end) of a Parquet file. They come from segments while `fd` is -1. */
 struct sc_sql_part {
 	uint64_t from, end;
@@ -46,10 +52,12 @@ struct sc_sql_region {
 struct sc_sql_view {
 	struct sc_sql *sql;
 	const char *name;
+	char moved_to[32]; /* the name of the view, if another over it has taken that one */
 	char function[32]; /* the table function of `rows` */
 	char url[SC_STORE_URL_SIZE];
 	const char *parquet_file; /* the operand, if it is one */
 	const char *no_keys;      /* why a file has only msg, to follow its name in a hint */
+	struct sc_bytes renames;  /* of a file, as in struct sc_columns */
 	int file_fd; /* above 0 for a file or pipe, whose view has none of the following */
 	struct sc_history *history;
 	struct sc_columns *columns;
@@ -72,9 +80,9 @@ struct sc_sql {
 	bool remote;  /* some view has regions */
 	struct sc_sql_view *views;  /* one per input */
 	struct sc_bytes message;    /* DuckDB's, if the current statement failed there */
-	struct sc_bytes renames;    /* of all views, as in struct sc_columns */
-	bool warned;                /* about those */
-	struct sc_bytes labels;     /* likewise, the rewritten words of the current statement */
+	struct sc_sql_keys *keys;
+	bool warned;                /* about a generated name */
+	struct sc_bytes labels;     /* pairs: the user's words, and ours in the current statement */
 	const char *statement;      /* where the current one begins in the script */
 	bool large_rows;            /* in some Parquet file */
 	bool spilling;              /* DuckDB has been told to spill from the start */
@@ -115,10 +123,25 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err);
 bool sc_sql_suspects_files(const struct sc_sql *sql);
 void sc_sql_error_detail(const struct sc_sql *sql, struct sc_bytes *detail);
 
-/* names.c: consumes a statement of *SCRIPT, and returns it rewritten. The caller frees it. */
-int sc_sql_names_next(struct sc_sql *sql, const char **script, char **ret_text, struct sc_err *err);
-/* Restores the user's words in a result column's LABEL, which can only shorten it. */
-void sc_sql_names_label(struct sc_sql *sql, char *label);
+/* rewrite.c: passes the whole script to CHECK, and then each rewritten statement to RUN. */
+typedef int sc_sql_runner(struct sc_sql *sql, const char *statement, struct sc_err *err);
+int sc_sql_rewrite_each(struct sc_sql *sql, sc_sql_runner *check, sc_sql_runner *run, struct sc_err *err);
+/* Puts the name of a result's column in the empty LABEL, with the user's words restored. */
+int sc_sql_label(struct sc_sql *sql, const char *given, struct sc_bytes *label);
+/* Whether the result of LIST, one of these queries, has WORD in any case. */
+#define SC_SQL_ZONE "SELECT current_setting('TimeZone')"
+#define SC_SQL_KEYWORDS "SELECT keyword_name FROM duckdb_keywords()"
+#define SC_SQL_RESERVED SC_SQL_KEYWORDS " WHERE keyword_category = 'reserved'"
+#define SC_SQL_AGGREGATES \
+	"SELECT function_name FROM duckdb_functions() WHERE function_type IN ('aggregate', 'macro')"
+bool sc_sql_is_listed(struct sc_sql *sql, const char *list, struct sc_span word);
+
+/* keys.c: appends TEXT, with the names that the user knows in place of internal ones, and a NUL. */
+int sc_sql_restore_names(const struct sc_sql *sql, struct sc_span text, bool is_label, struct sc_bytes *out);
+bool sc_sql_has_internal_names(const struct sc_sql *sql, struct sc_span text);
+/* keys_view.c: appends VALUE, of TYPE, with those names for its members. */
+void sc_sql_put_restored(const struct sc_sql *sql, const char *value, duckdb_logical_type type,
+			 struct sc_db_text *text);
 
 /* render.c: appends the expression that turns VALUE, of TYPE, into the text to print. */
 enum sc_print_kind sc_sql_render(struct sc_db_text *text, const char *value,
@@ -130,10 +153,6 @@ int sc_sql_arrow_print(struct sc_sql *sql, const struct sc_print_column *columns
 
 /* arrows.c: may free *SCRIPT, and replace it and sql->script. */
 int sc_sql_arrows_rewrite(struct sc_sql *sql, char **script, struct sc_err *err);
-
-/* zone.c: true if the statement QUERY is to run in UTC, which lasts until sc_sql_zone_leave. */
-bool sc_sql_zone_enter(struct sc_sql *sql, const char *query);
-void sc_sql_zone_leave(struct sc_sql *sql);
 
 /* result.c */
 int sc_sql_result_init(struct sc_sql *sql, struct sc_err *err);

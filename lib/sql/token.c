@@ -91,6 +91,18 @@ bool sc_sql_token_spells(struct sc_sql_token token, const char *value)
 	return token.kind >= SC_SQL_STRING && p == end && !*value;
 }
 
+bool sc_sql_contains(struct sc_span text, const char *parts)
+{
+	for (struct sc_span rest = sc_span_str(parts); rest.len;) {
+		struct sc_span part = sc_span_split(&rest, ' ');
+
+		for (size_t at = 0; at + part.len <= text.len; at++)
+			if (strncasecmp(text.data + at, part.data, part.len) == 0)
+				return true;
+	}
+	return false;
+}
+
 char *sc_sql_find_word(struct sc_span text, const char *word)
 {
 	const char *end = text.data + text.len;

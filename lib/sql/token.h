@@ -16,6 +16,8 @@ struct sc_sql_token sc_sql_token(const char *text);
 bool sc_sql_token_is(struct sc_sql_token token, const char *words);
 /* Whether it is a name or string with exactly this VALUE. */
 bool sc_sql_token_spells(struct sc_sql_token token, const char *value);
+/* Whether TEXT contains one of the PARTS, which spaces separate. Ignores case. */
+bool sc_sql_contains(struct sc_span text, const char *parts);
 /* The first WORD in TEXT that is not part of a longer word, or NULL. */
 char *sc_sql_find_word(struct sc_span text, const char *word);
 

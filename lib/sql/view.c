@@ -96,8 +96,6 @@ int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)
 		return rc;
 	if (view->columns->msg_clash)
 		sc_sql_warn(sql, &view->columns->warning);
-	if (SC_BYTES_JOIN(&sql->renames, sc_bytes_span(&view->columns->renames)) < 0)
-		return sc_err_nomem(err, SC_SQL_TRIED);
 	view->rows.columns = view->columns;
 	view->rows.json_type = true;
 	rc = sc_rows_register(sql->db, view->function, &view->rows, err);
@@ -123,6 +121,7 @@ void sc_sql_view_close(struct sc_sql_view *view)
 		report(view, view->rows.offsets_read);
 	if (view->file_fd > 0)
 		close(view->file_fd);
+	sc_bytes_done(&view->renames);
 	sc_sql_parts_done(view);
 	sc_columns_free(view->columns);
 	sc_history_close(view->history);
@@ -230,7 +229,7 @@ static int create_view(struct sc_sql_view *view, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	sc_db_putf(&text, "CREATE OR REPLACE VIEW ");
-	sc_db_put_name(&text, view->name);
+	sc_db_put_name(&text, *view->moved_to ? view->moved_to : view->name);
 	sc_db_putf(&text, " AS ");
 	if (view->remote)
 		sc_db_putf(&text, "SELECT * EXCLUDE (" SC_SQL_NO_COLUMN ") FROM %s_all()",

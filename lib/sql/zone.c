@@ -1,72 +1,212 @@
 /*
  * zone.c: make_timestamp(streamcast_ts) is in UTC but has no zone, so DuckDB reads it as local time
- * when it meets now(). A statement in which that happens runs in UTC; all others keep their zone.
+ * when it meets a TIMESTAMPTZ such as now(). Where it meets one directly, it becomes
+ * make_timestamptz. Where it may meet one in another way, the statement is refused.
  */
-#include "sql/sql_internal.h"
+#include "sql/edit.h"
 
-#define CONVERSION "make_timestamp(" SC_COLUMNS_TIME ") AS TIMESTAMP WITH TIME ZONE"
+#define CALL "make_timestamp"
+#define ZONED "make_timestamptz"
+#define TRACER "make_timestamp_ns" /* DuckDB never converts its result to TIMESTAMPTZ unasked */
+#define MEETINGS SC_EDIT_COMPARISONS " BETWEEN IN IS -"
 
-static bool run(struct sc_sql *sql, const char *text)
+/* Whether the token is the name in a call of the append time that has not been changed. */
+static bool is_call(const struct sc_edit *e, size_t at)
 {
-	return sc_db_run(sql->db, text, SC_SQL_TRIED, NULL, NULL) == 0;
-}
+	bool found;
 
-/* Whether it is valid without any conversion that depends on the zone. EXPLAIN binds a PIVOT. */
-static bool binds(struct sc_sql *sql, const char *query)
-{
-	duckdb_prepared_statement statement = NULL;
-	struct sc_db_text text = SC_DB_TEXT;
-	bool valid = run(sql, "SET disable_timestamptz_casts = true") &&
-		     !sc_duckdb.prepare(sc_db_connection(sql->db), query, &statement);
-
-	if (valid && sc_duckdb.prepared_statement_type(statement) == DUCKDB_STATEMENT_TYPE_MULTI) {
-		sc_db_putf(&text, "EXPLAIN %s", query);
-		valid = sc_db_run_text(sql->db, &text, SC_SQL_TRIED, NULL, NULL) == 0;
+	if (!sc_edit_is_name(e, at, CALL) || e->tokens[at].replacement ||
+	    !sc_edit_is(e, at + 1, "("))
+		return false;
+	found = sc_edit_is(e, at - 1, ".") && sc_edit_is_name(e, at - 2, SC_COLUMNS_TIME);
+	for (size_t i = at + 2; i < e->tokens[at + 1].pair; i++) {
+		if (e->tokens[i].parent == at + 1 && sc_edit_is(e, i, ","))
+			return false; /* of a year, a month and so on */
+		found |= sc_edit_is_name(e, i, SC_COLUMNS_TIME);
 	}
-	sc_duckdb.destroy_prepare(&statement);
-	run(sql, "RESET disable_timestamptz_casts");
-	return valid;
-}
-
-/* Finds the direct conversion of the append time in a statement that also has others. */
-static bool plan_converts(struct sc_sql *sql, const char *query)
-{
-	struct sc_db_text text = SC_DB_TEXT;
-	duckdb_result result = { 0 };
-	duckdb_data_chunk chunk = NULL;
-	bool found = false;
-
-	run(sql, "SET explain_output = 'all'"); /* the optimizer can remove the comparison */
-	sc_db_putf(&text, "EXPLAIN (FORMAT json) %s", query);
-	if (sc_db_run_text(sql->db, &text, SC_SQL_TRIED, &result, NULL) == 0)
-		chunk = sc_duckdb.fetch_chunk(result);
-	for (idx_t i = 0; chunk && i < sc_duckdb.data_chunk_get_size(chunk); i++) {
-		struct sc_span plan = sc_db_string(
-			sc_duckdb.vector_get_data(sc_duckdb.data_chunk_get_vector(chunk, 1)), i);
-
-		found |= memmem(plan.data, plan.len, CONVERSION, strlen(CONVERSION)) != NULL;
-	}
-	sc_duckdb.destroy_data_chunk(&chunk);
-	sc_duckdb.destroy_result(&result);
-	run(sql, "RESET explain_output");
 	return found;
 }
 
-bool sc_sql_zone_enter(struct sc_sql *sql, const char *query)
+/* Whether it names a table, view or macro that an earlier statement made from such a call. */
+static bool is_derived(struct sc_edit *e, size_t at)
 {
-	bool is_cause;
-
-	if (!strcasestr(sql->script, "make_timestamp") || binds(sql, query) ||
-	    !run(sql, "CREATE TEMP MACRO make_timestamp(us) AS make_timestamptz(us)"))
-		return false;
-	is_cause = binds(sql, query);
-	run(sql, "DROP MACRO temp.make_timestamp");
-	return (is_cause || plan_converts(sql, query)) &&
-	       run(sql, "SET VARIABLE sc_zone = current_setting('TimeZone'); SET TimeZone = 'UTC'");
+	return e->zoneless.len && sc_edit_is_name(e, at, sc_bytes_str(&e->zoneless));
 }
 
-void sc_sql_zone_leave(struct sc_sql *sql)
+static bool binds_with(struct sc_edit *e, size_t at, const char *function)
 {
-	run(sql, "SET TimeZone = getvariable('sc_zone')");
-	sc_sql_result_sync_zone(sql, NULL);
+	bool valid;
+
+	e->tokens[at].replacement = function;
+	valid = sc_edit_binds(e);
+	e->tokens[at].replacement = NULL;
+	return valid;
+}
+
+/* Whether the call meets no TIMESTAMPTZ. For a test of equality, DuckDB would convert any type. */
+static bool stays_zoneless(struct sc_edit *e, size_t at)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	size_t beside[] = { sc_edit_path(e, at) - 1, sc_edit_skip(e, at + 1) };
+	bool valid;
+
+	for (size_t i = 0; i < SC_COUNT(beside); i++)
+		if (sc_edit_is(e, beside[i], "= == <> !="))
+			e->tokens[beside[i]].replacement = "<";
+	valid = binds_with(e, at, TRACER);
+	sc_edit_restore(e, saved);
+	return valid;
+}
+
+/* Whether the statement is valid without any conversion that depends on the zone. */
+static bool binds_in_any_zone(struct sc_edit *e)
+{
+	struct sc_db *db = e->sql->db;
+	bool valid = !sc_db_run(db, "SET disable_timestamptz_casts = true", "", NULL, NULL) &&
+		     sc_edit_binds(e);
+
+	sc_db_run(db, "RESET disable_timestamptz_casts", "", NULL, NULL);
+	return valid;
+}
+
+/* Whether the call's value is used on the spot, and so needs no other meaning elsewhere. */
+static bool is_operand(const struct sc_edit *e, size_t at)
+{
+	size_t parent = e->tokens[at].parent;
+	bool is_argument = parent != e->tokens[at].query && sc_edit_is(e, at - 1, "( ,") &&
+			   sc_edit_is(e, sc_edit_skip(e, at + 1), ") ,");
+
+	return is_argument || sc_edit_is(e, sc_edit_path(e, at) - 1, MEETINGS " AND") ||
+	       sc_edit_is(e, sc_edit_skip(e, at + 1), MEETINGS " AND NOT");
+}
+
+static bool is_cast_to_zoned(const struct sc_edit *e, size_t at)
+{
+	size_t next = sc_edit_skip(e, at + 1);
+	size_t type = sc_edit_is(e, next, ":")    ? next + 2
+		      : sc_edit_is(e, next, "AS") ? next + 1
+						  : 0;
+
+	return type && (sc_edit_is(e, type, "TIMESTAMPTZ") ||
+			(sc_edit_is(e, type, "TIMESTAMP") && sc_edit_is(e, type + 1, "WITH")));
+}
+
+static void correct(struct sc_edit *e, size_t at)
+{
+	if (is_cast_to_zoned(e, at) ||
+	    (is_operand(e, at) && !stays_zoneless(e, at) && binds_with(e, at, ZONED))) {
+		e->tokens[at].replacement = ZONED;
+		sc_edit_label(e, CALL, ZONED);
+	}
+}
+
+static bool is_compared(const struct sc_edit *e, size_t alias)
+{
+	const char *name = e->tokens[alias].text.inner.data;
+	size_t len = e->tokens[alias].text.inner.len;
+
+	SC_EDIT_EACH(e, at)
+	{
+		struct sc_span word = e->tokens[at].text.inner;
+		bool is_same = word.len == len && strncasecmp(word.data, name, len) == 0;
+
+		if (is_same && at != alias && !sc_edit_is_item(e, at, at))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the call is in a column, group or sort key of the result that compares nothing. */
+static bool is_only_shown(const struct sc_edit *e, size_t at)
+{
+	enum sc_clause clause = e->tokens[at].clause;
+	size_t first = at, end;
+
+	if (e->tokens[at].query ||
+	    (clause != SC_CLAUSE_SELECT && clause != SC_CLAUSE_GROUP && clause != SC_CLAUSE_ORDER))
+		return false;
+	while (!e->tokens[first].opens_clause &&
+	       (e->tokens[first].parent || !sc_edit_is(e, first, ",")))
+		first--;
+	for (end = first + 1; end < e->end && !e->tokens[end].opens_clause &&
+			      (e->tokens[end].parent || !sc_edit_is(e, end, ","));
+	     end++)
+		if (sc_edit_is(e, end,
+			       MEETINGS " TIMESTAMPTZ now current_timestamp to_timestamp") ||
+		    e->tokens[end].time_path)
+			return false;
+	SC_EDIT_EACH(e, i)
+	{
+		if (!e->tokens[i].parent && sc_edit_is(e, i, SC_EDIT_SET_OPERATORS " INSERT"))
+			return false;
+	}
+	return !sc_edit_is_new_name(e, end - 1) || !is_compared(e, end - 1);
+}
+
+/* Whether a call that `correct` has left is certain to meet no TIMESTAMPTZ. */
+static bool is_harmless(struct sc_edit *e, size_t at)
+{
+	size_t next = sc_edit_skip(e, at + 1);
+	bool is_whole_operand = (sc_edit_is(e, next, SC_EDIT_COMPARISONS " BETWEEN") &&
+				 !sc_edit_is(e, at - 1, "+ -")) ||
+				(sc_edit_is(e, at - 1, SC_EDIT_COMPARISONS) &&
+				 !sc_edit_is(e, next, "+ - : ."));
+
+	if (sc_edit_is(e, next, "AT") ||
+	    (sc_edit_is(e, next, "IS") && !sc_edit_is(e, next + 1, "DISTINCT") &&
+	     !sc_edit_is(e, next + 2, "DISTINCT")))
+		return true;
+	return is_whole_operand ? stays_zoneless(e, at) : is_only_shown(e, at);
+}
+
+static void note_derived(struct sc_edit *e)
+{
+	size_t at = e->first;
+
+	if (!sc_edit_is(e, at, "CREATE INSERT"))
+		return;
+	while (at < e->end && !sc_edit_is(e, at, "TABLE VIEW MACRO FUNCTION INTO"))
+		at++;
+	if (at == e->end)
+		return;
+	at += sc_edit_is(e, at + 1, "IF") ? 4 : 1;
+	while (sc_edit_is(e, at + 1, "."))
+		at += 2;
+	if (SC_BYTES_JOIN(&e->zoneless, e->tokens[at].text.inner, SC_SPAN(" ")) < 0 ||
+	    !sc_bytes_str(&e->zoneless))
+		sc_edit_nomem(e);
+}
+
+void sc_edit_zone(struct sc_edit *e)
+{
+	bool found = false, converts, in_doubt = false, remains = false;
+
+	SC_EDIT_EACH(e, at)
+	{
+		found |= is_call(e, at) || is_derived(e, at);
+	}
+	if (!found)
+		return;
+	converts = !binds_in_any_zone(e);
+	SC_EDIT_EACH(e, at)
+	{
+		if (converts && is_call(e, at))
+			correct(e, at);
+	}
+	converts = converts && !sc_sql_is_listed(e->sql, SC_SQL_ZONE, SC_SPAN("UTC")) &&
+		   !sc_sql_is_listed(e->sql, SC_SQL_ZONE, SC_SPAN("Etc/UTC")) &&
+		   !binds_in_any_zone(e);
+	SC_EDIT_EACH(e, at)
+	{
+		remains |= is_call(e, at) || is_derived(e, at);
+		in_doubt |= converts &&
+			    (is_derived(e, at) || (is_call(e, at) && !is_harmless(e, at)));
+	}
+	if (in_doubt && sc_edit_binds(e))
+		sc_edit_refuse(e,
+			       "make_timestamp(" SC_COLUMNS_TIME ") has no time zone, and this "
+			       "statement may read it as local time",
+			       "write sc_time in its place");
+	if (remains)
+		note_derived(e);
 }

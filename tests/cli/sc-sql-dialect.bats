@@ -44,14 +44,30 @@ typed() {
 
 	printf '{"n":%d}\n' 1 2 3 | typed t
 	for zone in UTC Asia/Tokyo America/New_York; do
-		run -0 env TZ=$zone sc-sql t "BEGIN; CREATE VIEW v AS SELECT make_timestamp(streamcast_ts) t FROM log;
+		run -0 env TZ=$zone sc-sql t "BEGIN;
 			SELECT count(*) n FROM log WHERE make_timestamp(streamcast_ts) BETWEEN now() - INTERVAL 1 HOUR AND now();
-			SELECT count(*) n FROM v WHERE now() - date_trunc('second', t) BETWEEN INTERVAL 0 HOUR AND INTERVAL 1 HOUR;
-			SELECT count(*) n FROM log WHERE now()::DATE > '2020-01-01' AND make_timestamp(streamcast_ts) BETWEEN now() - INTERVAL 1 HOUR AND now();
-			PIVOT (SELECT 'n' k FROM v WHERE t BETWEEN now() - INTERVAL 1 HOUR AND now()) ON k USING count(*);
+			SELECT count(*) n FROM log WHERE abs(date_diff('hour', make_timestamp(streamcast_ts), now())) < 2;
+			SELECT count(*) n FROM log WHERE now()::DATE > '2020-01-01' AND now() - make_timestamp(streamcast_ts) BETWEEN INTERVAL 0 HOUR AND INTERVAL 1 HOUR;
+			PIVOT (SELECT 'n' k FROM log WHERE make_timestamp(streamcast_ts) = sc_time) ON k USING count(*);
 			SELECT count(*) n FROM log WHERE make_timestamptz(streamcast_ts) BETWEEN now() - INTERVAL 1 HOUR AND now()"
 		[[ $output == $'{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}' ]]
 	done
+}
+
+@test "the append time is refused where it may meet now() indirectly, except in UTC" {
+	local query
+
+	echo '{"n":1}' | typed t
+	while read -r query; do
+		run -65 env TZ=Asia/Tokyo sc-sql t "$query"
+		[[ $output == *'write sc_time in its place'* ]]
+		[[ $(TZ=UTC sc-sql t "$query") == '{"n":1}' ]]
+		[[ $(TZ=Asia/Tokyo sc-sql t "${query/make_timestamp(streamcast_ts)/sc_time}") == '{"n":1}' ]]
+	done <<-'SQL'
+		CREATE VIEW v AS SELECT make_timestamp(streamcast_ts) t FROM log; SELECT count(*) n FROM v WHERE t > now() - INTERVAL 1 HOUR AND now()::DATE > '2020-01-01'
+		SELECT n FROM (SELECT n, make_timestamp(streamcast_ts) t FROM log) WHERE t > now() - INTERVAL 1 HOUR
+		SELECT n FROM log WHERE date_trunc('second', make_timestamp(streamcast_ts)) > now() - INTERVAL 1 HOUR
+	SQL
 }
 
 @test "every other use of a time keeps the local zone" {
@@ -60,12 +76,16 @@ typed() {
 		SELECT to_timestamp(n) shown FROM log WHERE make_timestamp(streamcast_ts) <= now();
 		SELECT make_timestamp(n) utc, date_trunc('day', make_timestamp(n) AT TIME ZONE 'UTC') AS day FROM log;
 		SELECT make_timestamp(n) utc, to_timestamp(n) = TIMESTAMP '1970-01-01 09:00' same FROM log;
+		SELECT hour(to_timestamp(n)) h FROM log WHERE make_timestamp(n) < now() AND to_timestamp(n) >= '1970-01-01 09:00' AND make_timestamp(streamcast_ts) <= now();
+		SELECT year(make_timestamp(streamcast_ts)) // 1000 y, to_timestamp(n)::DATE d FROM log WHERE make_timestamp(streamcast_ts) > '2020-01-01';
 		SELECT make_timestamp(1970, 1, 1, 9, 0, 0) = to_timestamp(0) same;
 	SQL
 	diff - got <<-'JSON'
 		{"shown":"1970-01-01 09:00:00+09"}
 		{"utc":"1970-01-01 00:00:00","day":"1970-01-01 00:00:00+09"}
 		{"utc":"1970-01-01 00:00:00","same":true}
+		{"h":9}
+		{"y":2,"d":"1970-01-01"}
 		{"same":true}
 	JSON
 }

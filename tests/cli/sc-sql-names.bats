@@ -58,8 +58,8 @@ SELECT list_transform([1], T -> T + 1) FROM log WHERE t = 1 => [[2]]
 SELECT "T" FROM (SELECT -T_4 AS "T" FROM log WHERE t = 1) => [-30]
 SELECT c."T", log."T", (SELECT max("T") FROM c) FROM c, log WHERE log.t = 1 => [9,30,9]
 SELECT count(*) FROM c JOIN (SELECT T_4 - 1 AS "T" FROM log) USING ("T") => [1]
+SELECT count(*) FROM c JOIN log USING ("T") => [0]
 END
-	refused '"T_4" does not exist on left side' b c=c 'FROM c JOIN log USING ("T")'
 	refused Ambiguous b c=c 'SELECT "T" FROM log, c'
 }
 
@@ -68,9 +68,8 @@ END
 	echo '{"t":1,"T":2,"T_4":3,"A":9}' | sc-log append -q --evolve c
 	answers c <<'END'
 SELECT T, T_4, "T_4", Litelink_Offset, STREAMCAST_TS, sc_offset, streamcast_ts FROM log WHERE sc_offset = 1 => [2,3,3,4,5,1,1000000001000000]
-SELECT max(a.x), max("a.x"), max(A), max(m.T_4) FROM log => [6,8,9,2]
+SELECT max(a.x), max("a.x"), max(A), max(m.T_4), max(m.T) FROM log => [6,8,9,2,1]
 END
-	refused ambiguous c 'SELECT m.T FROM log'
 	echo '{"a":1}' | sc-log append -q --create raw
 	echo '{"MSG":2,"m":{"x":{"b":3,"B":4}}}' >row
 	sc-log schema row | jq '.properties.m = {type: "object", additionalProperties: .properties.m.properties.x}' |
@@ -103,12 +102,19 @@ END
 	refused '"sc_time" not found' b 'SELECT sc_time FROM (SELECT t FROM log)'
 }
 
-@test "a user's column or alias hides a short name" {
+@test "short names bind as columns do, after a user's own column" {
 	typed c '[1,1000000001000000,{"sc_time":"mine","SC_OFFSET":9}]'
 	answers b c=c <<'END'
 SELECT sc_time, sc_offset, log.sc_offset, epoch(log.sc_time) % 10 FROM c, log WHERE t = 2 => ["mine",9,2,2]
-SELECT -t AS sc_offset FROM log WHERE sc_offset < -1 ORDER BY sc_offset => [-3] [-2]
-SELECT (SELECT count(*) FROM log WHERE t < sc_offset) FROM c => [3]
+SELECT -t AS sc_offset FROM log WHERE sc_offset > 1 ORDER BY sc_offset => [-3] [-2]
+SELECT (SELECT count(*) FROM log WHERE t < sc_offset), (SELECT count(*) FROM log WHERE t < c.sc_offset) FROM c => [1,3]
+SELECT date_trunc('hour', sc_time) AS sc_time, arg_min(T, sc_time), arg_max(T, sc_time) FROM log GROUP BY 1 => ["2001-09-09 01:00:00+00",30,10]
+SELECT t > 1, max(sc_offset) AS sc_offset FROM log WHERE sc_offset < 4 GROUP BY 1 HAVING sc_offset + min(sc_offset) = 4 => [true,2]
+SELECT t FROM log x WHERE x.sc_time = (SELECT max(y.sc_time) FROM log y) => [3]
+SELECT t, n FROM log ASOF JOIN (SELECT sc_time, T AS n FROM log WHERE t < 3) USING (sc_time) WHERE t = 3 => [3,20]
+SELECT t FROM log WHERE sc_time BETWEEN (SELECT min(sc_time) FROM log WHERE t > 1 AND t < 3) AND '2001-09-09 01:46:42Z' => [2]
+WITH RECURSIVE r AS (FROM log WHERE t = 1 UNION SELECT log.* FROM r, log WHERE log.sc_offset = r.sc_offset + 1) SELECT count(*) FROM r => [2]
+CREATE TABLE x AS FROM log; DELETE FROM x WHERE sc_offset = 2; UPDATE x SET t = sc_offset; SELECT sum(t) FROM x => [5]
 END
 }
 
@@ -131,25 +137,82 @@ END
 	while read -r query; do
 		refused "'T' is ambiguous here; for the key, write its generated name" -q b "$query"
 	done <<'END'
-SELECT struct_update(data, "T" := 9) FROM log
 SELECT data->>'T' FROM log
 SELECT json_extract(l, '$[0].T') FROM log
 WITH j AS (SELECT to_json(data) AS j FROM log) SELECT j->>'T' FROM j
-CREATE MACRO f(d) AS d."T"
-CREATE MACRO f(d) AS d['T']
+CREATE MACRO f(j) AS (j::JSON)."T"
+CREATE MACRO f(d, k) AS d[k]; SELECT f(data, 'T') FROM log
+SELECT (data::JSON)->>'T' FROM log
+SELECT (to_json(data)).T FROM log
 FROM query('SELECT T FROM log')
-SELECT x.T FROM (SELECT t, T AS T FROM log) x
-SELECT t FROM (SELECT max(T) AS T, t FROM log GROUP BY t)
-SELECT t, max(T) AS T FROM log GROUP BY t ORDER BY t
-SELECT T AS T, t AS t FROM log ORDER BY T
 END
-	refused '"T_4" must appear in the GROUP BY' b 'SELECT t FROM log GROUP BY t HAVING "T" > 1'
+	refused '"T" must appear in the GROUP BY' b 'SELECT t FROM log GROUP BY t HAVING "T" > 1'
 	answers b <<'END'
-CREATE MACRO f(d) AS d.T_7; SELECT f(data), data->>'T_7', struct_update(data, T_7 := 9).T FROM log WHERE t = 1 => [5,"5",9]
+SELECT struct_update(data, "T" := 9), (data).T FROM log WHERE t = 1 => [{"t":4,"T":9},5]
+SELECT x.T, t FROM (SELECT t, T AS T FROM log) x WHERE t = 1 => [30,1]
+SELECT t, max(T) AS T FROM log GROUP BY t ORDER BY t LIMIT 1 => [1,30]
+SELECT T AS T, t AS t FROM log ORDER BY T LIMIT 1 => [10,3]
 CREATE MACRO g(T) AS T IN ('S', 'T'); SELECT g('T'), j->>'T' FROM (SELECT '{"T":1}' AS j) => [true,"1"]
 SELECT t, max(T) AS latest FROM log GROUP BY t, T HAVING T > 15 ORDER BY t => [1,30] [2,20]
 SELECT t, max(T) AS T FROM log GROUP BY t ORDER BY T LIMIT 1 => [3,10]
 END
+	answers b <<'END'
+CREATE MACRO f(d) AS d.T_7; SELECT f(data), data->>'T_7', to_json(l)->>'$[0].T_11' FROM log WHERE t = 1 => [5,"5","7"]
+END
+	answers b <<<"CREATE MACRO f(d) AS d.T + d['T']; SELECT f(data) FROM log WHERE t = 1 => [10]"
+}
+
+@test "a key has one meaning in joins, subqueries and matches by name" {
+	typed q '[1,1000000001000000,{"T":9,"b":99,"B":5}]' '[2,1000000002000000,{"T":19,"b":98,"B":6}]'
+	answers t=b q=q <<'END'
+SELECT t.t, q.b FROM t ASOF JOIN q ON t.T >= q.T ORDER BY 1 => [1,98] [2,98] [3,99]
+SELECT t, B FROM t ASOF JOIN q USING (T) WHERE t = 3 => [3,5]
+SELECT b."B" FROM q a JOIN q b USING (T) ORDER BY 1 => [5] [6]
+SELECT t FROM t x WHERE x.T = (SELECT max(y."T") FROM t y) => [1]
+SELECT max(T), count(t) FROM (FROM q UNION ALL BY NAME FROM t) => [30,3]
+CREATE TABLE c (t INT, T INT); INSERT INTO c BY NAME SELECT T FROM t; SELECT max(T), max(t) FROM c => [30,null]
+CREATE TABLE x AS FROM t; ALTER TABLE x DROP COLUMN "T"; SELECT max(t) FROM x => [3]
+SELECT avg(b) AS b, avg(B) AS B FROM q GROUP BY T ORDER BY b LIMIT 1 => [98,6]
+SELECT COLUMNS(['t', 'T']) FROM t WHERE T BETWEEN 0 AND 10 OR T BETWEEN 1 AND 2 => [3,10]
+SELECT data.T, (j::JSON).data.T, m.T, m['T'] FROM t, (SELECT '{"data":{"t":1,"T":2}}' j, MAP {'t': 3, 'T': 4} m) WHERE t = 1 => [5,2,4,4]
+SELECT t.T_4 FROM t ASOF JOIN q ON t.T_4 >= q.T WHERE t = 1 => [30]
+END
+	refused "'T_4' is another name for 'T'" t=b q=q 'SELECT T_4 FROM (SELECT q.T, t.T_4 FROM q, t)'
+	refused "'T_4' is another name for 'T'" t=b q=q 'FROM t WHERE EXISTS (FROM q WHERE q.T < T_4)'
+	answers t=b q=q <<'END'
+SELECT max(late) FROM (SELECT q.T, t.T_4 AS late FROM q, t) => [30]
+SELECT count(*) FROM t WHERE EXISTS (FROM q WHERE q.T + 1 < t.T_4) => [2]
+END
+}
+
+@test "an export has the keys of its log" {
+	for format in parquet csv json; do
+		sc-sql -q b --format $format 'SELECT * EXCLUDE (data, l) FROM log WHERE T > 10' >day
+		answers day <<<'SELECT max(t), max("T"), max(T_4) FROM log => [2,30,30]'
+	done
+}
+
+@test "no internal name reaches a result, a file or a message" {
+	local query='SELECT T AS T, data FROM log WHERE t = 1' want='{"T":30,"data":{"t":4,"T_7":5}}'
+
+	sc-sql b --format parquet "$query" >out.parquet
+	sc-sql b --allow-dir . "COPY ($query) TO 'copy.parquet'; COPY ($query) TO 'copy.json'"
+	[[ $(sc-sql b "$query") == "$want" && $(<copy.json) == "$want" ]]
+	[[ $(sc-sql out.parquet 'FROM log') == "$want" && $(sc-sql copy.parquet 'FROM log') == "$want" ]]
+	sc-sql b --format arrow "$query" >out.arrow
+	grep -q T_7 out.arrow
+	run -1 grep -i sc_key out.arrow
+	[[ $(sc-sql b "DESCRIBE $query" | jq -r .column_type) == *'STRUCT(t BIGINT, T_7 BIGINT)' ]]
+	refused 'Could not find key "T" in struct' b 'SELECT {a: T}.T FROM log'
+	refused 'COLUMNS reads the names of columns' b "SELECT COLUMNS('^T') FROM log WHERE T > 20"
+	refused 'UNPIVOT reads the names of columns' b 'UNPIVOT (SELECT t, T FROM log) ON t, T'
+	answers b <<<"SELECT COLUMNS('^T') FROM log WHERE T_4 > 20 => [30]"
+}
+
+@test "a key that is also a keyword or a function is renamed only as a name" {
+	typed c '[1,1000000001000000,{"desc":1,"DESC":2,"day":3,"DAY":4,"max":5,"MAX":6}]'
+	answers c <<<'SELECT "DESC", DAY, MAX(MAX), hour(INTERVAL 1 day) FROM log GROUP BY ALL ORDER BY 1 DESC => [2,4,6,0]'
+	refused "'DAY' is both a key and a keyword" c 'SELECT INTERVAL 1 DAY FROM log'
 }
 
 @test "a key msg beside rows without a schema needs its generated name" {

@@ -299,12 +299,12 @@ class Statements(Expressions):
         return f"DELETE FROM {target} WHERE {self.condition(scope, 0)}"
 
     def create(self, form: str, name: str) -> list[str]:
-        """What a statement stores is its final *, so the table or view has no hidden columns."""
+        """A copy of a log has the columns that sc_time and sc_offset come from, so it has them too."""
         query = self.plain(0) if form == "INSERT" else self.query(0, final=True) if self.chance(0.5) else None
-        if not query or len({column.name for column in query.columns}) < len(query.columns):
+        if not query or len({column.name for column in query.columns if not column.hidden}) < len(query.columns):
             log = self.one(*self.tables)
-            query = Query(self.whole_log(log, final=True), self.tables[log])
-        columns = [Column(column.name) for column in query.columns if not column.hidden]
+            query = Query(self.whole_log(log, final=form == "INSERT"), self.tables[log])
+        columns = [Column(column.name, column.hidden) for column in query.columns if form != "INSERT" or not column.hidden]
         if form == "INSERT":
             self.rng.shuffle(columns)
             definition = ", ".join(f"{self.name(column.name)} {TYPES[KINDS[column.name]]}" for column in columns)

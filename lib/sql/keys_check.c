@@ -1,0 +1,356 @@
+/* keys_check.c: refuses the uses of a key that a renaming cannot reach, such as in text. */
+#include "sql/keys.h"
+
+#define TO_JSON "to_json row_to_json array_to_json json_quote json_group_array"
+/* These turn the names of columns into values, or keep them beyond the script. */
+#define USE_NAMES "UNPIVOT struct_keys information_schema duckdb_columns EXPORT ATTACH"
+#define SHOW_NAMES "DESCRIBE SUMMARIZE SHOW typeof alias"
+
+void sc_sql_keys_refuse(struct sc_edit *e, const struct sc_sql_key *key)
+{
+	sc_edit_refuse(
+		e, sc_edit_format(e, "'%s' is ambiguous here", key->names[0]),
+		sc_edit_format(e,
+			       "for the key, write its generated name, such as '%s' (see "
+			       "DESCRIBE); since SQL ignores case, an alias needs another name",
+			       key->names[key->count > 1]));
+}
+
+/* The key whose column does not have the name that the string contains, or NULL. */
+static const struct sc_sql_key *key_in_string(const struct sc_edit *e, size_t at)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+	const struct sc_edit_token *t = &e->tokens[at];
+
+	if (t->text.kind != SC_SQL_STRING || t->replacement)
+		return NULL;
+	for (const struct sc_sql_key *key = keys->items; key < keys->items + keys->count; key++) {
+		size_t names = key->renaming == SC_KEY_INTERNAL ? key->count : key->count > 1;
+
+		for (size_t i = 0; i < names; i++)
+			if (sc_sql_find_word(t->text.inner, key->names[i]))
+				return key;
+	}
+	return NULL;
+}
+
+static bool is_argument_of(const struct sc_edit *e, size_t at, const char *functions)
+{
+	size_t open = e->tokens[at].parent;
+
+	return open && sc_edit_is_name(e, open - 1, functions);
+}
+
+/* A string that a macro or another function passes on as a member's name would get the wrong one. */
+static void check_strings(struct sc_edit *e)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	const struct sc_sql_key *found = NULL;
+	bool valid;
+
+	SC_EDIT_EACH(e, at)
+	{
+		const struct sc_sql_key *key = key_in_string(e, at);
+		size_t open = e->tokens[at].parent;
+		bool is_argument = open && sc_edit_ends_operand(e, open - 1) && !e->tokens[at].key;
+
+		if (key && is_argument_of(e, at, "query"))
+			sc_sql_keys_refuse(e, key);
+		if (key && is_argument && sc_sql_token_spells(e->tokens[at].text, key->names[0])) {
+			found = key;
+			e->tokens[at].replacement = "'" SC_EDIT_UNKNOWN "'";
+		}
+	}
+	valid = !found || sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	if (!valid && sc_edit_binds(e))
+		sc_sql_keys_refuse(e, found);
+}
+
+/* The last token of the value that AT is an arrow of, or 0. */
+static size_t before_arrow(const struct sc_edit *e, size_t at)
+{
+	if (sc_edit_is(e, at, ">") && sc_edit_is(e, at - 1, "|")) /* see arrows.c */
+		return at - 2;
+	return sc_edit_is(e, at, "-> ->>") ? at - 1 : 0;
+}
+
+/* The last token of the value in which the string AT is a JSON path, or 0 if it is no path. */
+static size_t path_operand(const struct sc_edit *e, size_t at)
+{
+	size_t operand = before_arrow(e, at - 1), open = e->tokens[at].parent;
+
+	if (open && sc_edit_is(e, open, "[") && !sc_edit_ends_operand(e, open - 1))
+		return path_operand(e, open); /* a list of paths */
+	if (!operand && open && sc_sql_contains(e->tokens[open - 1].text.inner, "json")) {
+		if (open > 2 && sc_edit_is(e, open - 2, "."))
+			return open - 3;
+		for (operand = open + 1; operand < at && !sc_edit_is(e, operand, ",");)
+			operand = sc_edit_skip(e, operand);
+		return operand < at && !sc_edit_is_name(e, open - 1, "json_object json_array")
+			       ? operand - 1
+			       : 0;
+	}
+	while (operand && before_arrow(e, operand - 1))
+		operand = before_arrow(e, operand - 1);
+	return operand;
+}
+
+/* The last token of the value that AT converts to JSON, or 0. */
+static size_t converted_operand(const struct sc_edit *e, size_t at)
+{
+	if (sc_edit_is(e, at, "JSON VARIANT") && sc_edit_is(e, at - 1, ":"))
+		return at - 3;
+	if (sc_edit_is(e, at, "JSON VARIANT") && sc_edit_is(e, at - 1, "AS") &&
+	    is_argument_of(e, at, "CAST TRY_CAST"))
+		return at - 2;
+	if (sc_edit_is(e, at, ")") && e->tokens[at].pair &&
+	    sc_edit_is_name(e, e->tokens[at].pair - 1, TO_JSON))
+		return e->tokens[at].pair + 1 < at ? at - 1 : at - 4;
+	return 0;
+}
+
+/* Makes the statement invalid unless the value that ends with LAST is text or JSON. */
+static bool require_text(struct sc_edit *e, size_t last)
+{
+	bool is_type = last > 2 && sc_edit_is(e, last - 1, ":") && sc_edit_is(e, last - 2, ":");
+
+	if (!last || is_type || sc_edit_is(e, last, "NULL") ||
+	    (e->tokens[last].text.kind != SC_SQL_NAME && !sc_edit_is(e, last, ") ] }")))
+		return false;
+	e->tokens[last].suffix = ".lower()";
+	return true;
+}
+
+/* The key that the token looks up in a JSON value other than msg, or NULL. */
+static const struct sc_sql_key *key_in_path(const struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+	const struct sc_sql_key *key = key_in_string(e, at);
+	size_t operand = key ? path_operand(e, at) : 0;
+
+	if (t->key && !t->replacement)
+		return t->key; /* see sc_sql_keys_spare_json */
+	return operand && !sc_edit_is_name(e, operand, "msg") ? key : NULL;
+}
+
+/* JSON that is made from a struct has the names of its members, not their keys. */
+static void check_paths(struct sc_edit *e)
+{
+	const struct sc_sql_key *found = NULL;
+	struct sc_edit_token *saved = sc_edit_save(e);
+	bool changed = false, valid;
+
+	SC_EDIT_EACH(e, at)
+	{
+		const struct sc_sql_key *key = key_in_path(e, at);
+
+		found = key ? key : found;
+		changed |= require_text(e, converted_operand(e, at));
+		if (key && !e->tokens[at].key)
+			changed |= require_text(e, path_operand(e, at));
+	}
+	changed = changed && (found || sc_edit_is(e, e->first, "CREATE INSERT UPDATE SET"));
+	valid = !changed || sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	e->made_json |= !valid && sc_edit_binds(e);
+	if (found && e->made_json)
+		sc_sql_keys_refuse(e, found);
+}
+
+/* Whether the token's result would depend on the internal names, or would show them. */
+static bool exposes_names(const struct sc_edit *e, size_t at)
+{
+	enum sc_print_format format = e->sql->options->print.format;
+	bool restores_values = format != SC_PRINT_PARQUET && format != SC_PRINT_ARROW &&
+			       !sc_edit_is(e, e->first, "COPY");
+	bool is_star = sc_edit_is(e, at, "*") && !sc_edit_ends_operand(e, at - 1);
+
+	if (sc_edit_is(e, at, "COLUMNS") && sc_edit_is(e, at + 1, "("))
+		return !sc_edit_is(e, at + 2, "* [") && !sc_edit_is(e, at + 4, "*");
+	if (sc_edit_is(e, at, SHOW_NAMES) && !sc_edit_is_new_name(e, at))
+		return !restores_values ||
+		       (at != e->first && sc_edit_is(e, at, "DESCRIBE SUMMARIZE"));
+	return sc_edit_is(e, at, USE_NAMES) ||
+	       (is_star && sc_edit_is(e, at + 1, "LIKE ILIKE GLOB SIMILAR NOT")) ||
+	       (!restores_values && sc_edit_is(e, at, TO_JSON));
+}
+
+/* The outermost subquery around the token that can refer to the columns of an enclosing query, or 0. */
+static size_t correlated_query(const struct sc_edit *e, size_t at)
+{
+	size_t found = 0;
+
+	for (size_t open = e->tokens[at].query; open; open = e->tokens[open].query) {
+		bool is_first_table = e->tokens[open - 1].opens_clause &&
+				      sc_edit_is(e, open - 1, "FROM");
+
+		if (e->tokens[open].clause > SC_CLAUSE_WITH && !is_first_table)
+			found = open;
+	}
+	return found;
+}
+
+/* Whether the query at OPEN may read the view, by its name or through a table of the script's. */
+static bool may_read(const struct sc_edit *e, size_t open, const char *view)
+{
+	SC_EDIT_EACH_IN_SCRIPT(e, at)
+	{
+		const struct sc_edit_token *t = &e->tokens[at];
+		bool is_inside = at > open && at < e->tokens[open].pair;
+
+		if (is_inside
+			    ? sc_span_is_nocase(t->text.inner, view) && t->clause == SC_CLAUSE_FROM
+			    : sc_edit_is(e, at, "CREATE") || t->clause == SC_CLAUSE_WITH)
+			return true;
+	}
+	return false;
+}
+
+/* Whether a nearer table than the intended one may have the key under another name. */
+static bool has_rival(const struct sc_edit *e, size_t at)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+	const struct sc_edit_token *t = &e->tokens[at];
+	size_t open = correlated_query(e, at);
+
+	for (const struct sc_sql_column *c = keys->columns;
+	     open && c < keys->columns + keys->column_count; c++)
+		if (!c->is_member && strcmp(c->key, t->key->names[0]) == 0 &&
+		    strcmp(c->name, t->key->names[t->variant]) != 0 &&
+		    may_read(e, open, e->sql->views[c->view].name))
+			return true;
+	return false;
+}
+
+static bool is_result_alias(const struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+
+	SC_EDIT_EACH(e, i)
+	{
+		const struct sc_edit_token *other = &e->tokens[i];
+
+		if (other->key == t->key && !other->variant && other->query == t->query &&
+		    other->clause == SC_CLAUSE_SELECT && sc_edit_is_new_name(e, i))
+			return true;
+	}
+	return false;
+}
+
+/* DuckDB appends _1 to the second of two equal names in a subquery or a table. */
+static bool has_duplicate(struct sc_edit *e, size_t at)
+{
+	struct sc_edit_token *saved = sc_edit_save(e), *t = &e->tokens[at];
+	const char *second = sc_edit_format(e, "%.*s_1%c", (int)strlen(t->replacement) - 1,
+					    t->replacement, *t->replacement);
+	bool valid;
+
+	t->replacement = second;
+	valid = sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	return valid;
+}
+
+/* The generated names of a key now mean the same as the key, so one may get another's column. */
+static void check_generated_name(struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+	bool is_bare = t->text.kind == SC_SQL_NAME && !sc_edit_is(e, at - 1, ".");
+	bool prefers_alias = t->clause == SC_CLAUSE_HAVING ||
+			     (t->clause == SC_CLAUSE_ORDER && sc_edit_is_item(e, at, at));
+
+	if (sc_edit_is_new_name(e, at) || sc_edit_is(e, e->first, "ALTER"))
+		return;
+	if ((is_bare && prefers_alias && is_result_alias(e, at)) || (is_bare && has_rival(e, at)) ||
+	    has_duplicate(e, at))
+		sc_edit_refuse(
+			e,
+			sc_edit_format(e, "'%s' is another name for '%s', which is ambiguous here",
+				       t->key->names[t->variant], t->key->names[0]),
+			"put its table before it, and give each column of a subquery its own name");
+}
+
+static void check_internal_names(struct sc_edit *e)
+{
+	const struct sc_sql_key *key = e->sql->keys->items;
+
+	while (key->renaming != SC_KEY_INTERNAL)
+		key++;
+	SC_EDIT_EACH(e, at)
+	{
+		struct sc_span word = sc_edit_span(e, at, at);
+
+		if (e->tokens[at].variant && e->tokens[at].replacement &&
+		    e->tokens[at].key->renaming == SC_KEY_INTERNAL)
+			check_generated_name(e, at);
+		if (exposes_names(e, at))
+			sc_edit_refuse(
+				e,
+				sc_edit_format(
+					e, "%.*s reads the names of columns, and '%s' has several",
+					(int)word.len, word.data, key->names[0]),
+				"list the columns instead, or write only the names that DESCRIBE "
+				"shows");
+	}
+}
+
+/* Whether the statement is valid with NAME for the word msg at ONLY, or for all if that is 0. */
+static bool binds_as_key(struct sc_edit *e, size_t only, const char *name)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	bool changed = false, valid;
+
+	SC_EDIT_EACH(e, at)
+	{
+		bool is_json_text = !e->sql->keys->msg_has_keys &&
+				    sc_edit_is(e, at + 1, "-> ->> |");
+
+		if ((!only || at == only) && e->tokens[at].text.kind == SC_SQL_NAME &&
+		    sc_sql_token_spells(e->tokens[at].text, "msg") && !is_json_text &&
+		    !sc_edit_is_new_name(e, at)) {
+			e->tokens[at].replacement = name;
+			changed = true;
+		}
+	}
+	valid = changed && sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	return valid;
+}
+
+/* msg is the text of the rows without a schema, but the user may mean the key. */
+static void check_msg(struct sc_edit *e, const char *name)
+{
+	bool ambiguous;
+
+	if (sc_sql_find_word(sc_span_str(e->sql->script), name))
+		return;
+	ambiguous = binds_as_key(e, 0, name);
+	SC_EDIT_EACH(e, at)
+	{
+		ambiguous = ambiguous ||
+			    (sc_edit_is_name(e, at, "msg") && binds_as_key(e, at, name));
+	}
+	if (ambiguous)
+		sc_edit_refuse(
+			e, "'msg' is ambiguous here",
+			sc_edit_format(
+				e,
+				"for the key, write its generated name, such as '%s' (see "
+				"DESCRIBE); for the text of rows without a schema, write MSG",
+				name));
+}
+
+void sc_sql_keys_check(struct sc_edit *e)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+
+	if (keys->msg_name)
+		check_msg(e, keys->msg_name);
+	if (keys->internal)
+		check_internal_names(e);
+	if (keys->count) {
+		check_strings(e);
+		check_paths(e);
+	}
+}

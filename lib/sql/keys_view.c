@@ -1,0 +1,385 @@
+/* keys_view.c: reads the keys of the views, and renames columns and the members within them. */
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "sql/keys.h"
+
+/* The columns of a query, or the members of a struct. */
+struct row {
+	struct member {
+		char *name;
+		duckdb_logical_type type;
+	} * members;
+	size_t count;
+};
+
+/* Gives the columns of a view their internal names, or else restores the names of a result. */
+struct renamer {
+	const struct sc_sql *sql;
+	const struct sc_sql_column *next; /* NULL for a result */
+};
+
+/* Reads STATEMENT, or else the struct TYPE. The row is empty without memory. */
+static struct row read_row(duckdb_prepared_statement statement, duckdb_logical_type type)
+{
+	size_t count = statement ? sc_duckdb.prepared_statement_column_count(statement)
+				 : sc_duckdb.struct_type_child_count(type);
+	struct row row = { .members = sc_calloc(count + 1, sizeof(*row.members)) };
+
+	for (; row.members && row.count < count; row.count++) {
+		struct member *m = &row.members[row.count];
+
+		m->name = statement ? sc_duckdb.prepared_statement_column_name(statement, row.count)
+				    : sc_duckdb.struct_type_child_name(type, row.count);
+		m->type = statement ? sc_duckdb.prepared_statement_column_logical_type(statement,
+										       row.count)
+				    : sc_duckdb.struct_type_child_type(type, row.count);
+	}
+	return row;
+}
+
+static void free_row(struct row row)
+{
+	for (size_t i = 0; i < row.count; i++) {
+		sc_duckdb.free(row.members[i].name);
+		sc_duckdb.destroy_logical_type(&row.members[i].type);
+	}
+	free(row.members);
+}
+
+/* Releases QUERY. The row is empty if it is not valid. */
+static struct row read_query(struct sc_edit *e, struct sc_db_text *query)
+{
+	duckdb_prepared_statement statement = sc_edit_prepare(e, query);
+	struct row row = statement ? read_row(statement, NULL) : (struct row){ 0 };
+
+	if (statement && !row.members)
+		sc_edit_nomem(e);
+	sc_duckdb.destroy_prepare(&statement);
+	return row;
+}
+
+static struct row read_view(struct sc_edit *e, const struct sc_sql_view *view)
+{
+	struct sc_db_text query = SC_DB_TEXT;
+
+	sc_db_putf(&query, "FROM ");
+	sc_db_put_name(&query, view->name);
+	return read_query(e, &query);
+}
+
+/* The type of the elements of a list or the values of a map, or NULL. The caller destroys it. */
+static duckdb_logical_type element_of(duckdb_logical_type type)
+{
+	duckdb_type id = sc_duckdb.get_type_id(type);
+
+	if (id == DUCKDB_TYPE_MAP)
+		return sc_duckdb.map_type_value_type(type);
+	if (id == DUCKDB_TYPE_ARRAY)
+		return sc_duckdb.array_type_child_type(type);
+	return id == DUCKDB_TYPE_LIST ? sc_duckdb.list_type_child_type(type) : NULL;
+}
+
+/* In a file, T_4 is the key T if t is beside it and T is not, as in an export of a log. */
+static struct sc_span key_in_file(const struct sc_sql_view *view, struct row row, const char *name)
+{
+	struct sc_span key = sc_span_str(name);
+	bool clashes = false;
+
+	SC_SQL_EACH_RENAME(view->renames, renamed_key, generated)
+	{
+		if (strcmp(generated, name) == 0)
+			key = sc_span_str(renamed_key);
+	}
+	if (key.data == name) {
+		const char *suffix = strrchr(name, '_');
+
+		if (!suffix || !suffix[1] || suffix[1 + strspn(suffix + 1, "0123456789")])
+			return key;
+		key.len = (size_t)(suffix - name);
+	}
+	for (size_t i = 0; i < row.count; i++) {
+		bool is_renamed_clash = key.data != name &&
+					isdigit((unsigned char)key.data[key.len - 1]);
+
+		if (sc_span_is(key, row.members[i].name) && !is_renamed_clash)
+			return sc_span_str(name);
+		clashes |= sc_span_is_nocase(key, row.members[i].name);
+	}
+	return clashes ? key : sc_span_str(name);
+}
+
+static struct sc_span key_in_log(struct sc_sql_keys *keys, const struct sc_iceberg_field *fields,
+				 struct row row, size_t index)
+{
+	const struct sc_iceberg_field *field = &fields[index];
+	struct sc_span key = field->source ? field->source->name : sc_span(NULL, 0);
+
+	if (!key.len || memchr(key.data, 0, key.len))
+		return sc_span_str(field->name); /* SQL cannot spell it */
+	for (size_t i = 0; i < row.count; i++) {
+		if (fields[i].source || !sc_span_is(key, fields[i].name))
+			continue;
+		if (sc_span_is(key, "msg")) {
+			keys->msg_name = field->name;
+			keys->msg_has_keys = field->children || field->type == SC_ICEBERG_JSON;
+		}
+		return sc_span_str(field->name); /* the spelling means our own column */
+	}
+	return key;
+}
+
+static void add_row(struct sc_edit *e, size_t view, struct row row,
+		    const struct sc_iceberg_field *fields, bool is_member);
+
+/* FIELD has the same shape as TYPE, or is NULL for a file. */
+static void add_members(struct sc_edit *e, size_t view, duckdb_logical_type type,
+			const struct sc_iceberg_field *field)
+{
+	duckdb_logical_type element = element_of(type);
+	duckdb_type id = sc_duckdb.get_type_id(type);
+	char *alias = sc_duckdb.logical_type_get_alias(type);
+
+	e->sql->keys->any_keys |= alias || id == DUCKDB_TYPE_MAP || id == DUCKDB_TYPE_VARIANT;
+	if (element) {
+		add_members(e, view, element,
+			    field ? &field->children[field->child_count - 1] : NULL);
+	} else if (id == DUCKDB_TYPE_STRUCT) {
+		struct row row = read_row(NULL, type);
+
+		if (!row.members)
+			sc_edit_nomem(e);
+		add_row(e, view, row, field ? field->children : NULL, true);
+		free_row(row);
+	}
+	sc_duckdb.destroy_logical_type(&element);
+	sc_duckdb.free(alias);
+}
+
+static bool has_twin(const struct sc_sql_view *view, struct row row, size_t index,
+		     struct sc_span key)
+{
+	for (size_t i = 0; i < index; i++)
+		if (sc_span_equal(key, key_in_file(view, row, row.members[i].name)))
+			return true;
+	return false;
+}
+
+static void add_row(struct sc_edit *e, size_t view, struct row row,
+		    const struct sc_iceberg_field *fields, bool is_member)
+{
+	struct sc_sql_keys *keys = e->sql->keys;
+	const struct sc_sql_view *v = &e->sql->views[view];
+
+	for (size_t i = 0; e->rc == 0 && i < row.count; i++) {
+		const char *name = row.members[i].name;
+		struct sc_span key = fields ? key_in_log(keys, fields, row, i)
+					    : key_in_file(v, row, name);
+		struct sc_sql_column *column;
+
+		if (SC_ARRAY_RESERVE(keys->columns, keys->column_capacity, keys->column_count + 1) <
+		    0) {
+			sc_edit_nomem(e);
+			return;
+		}
+		column = &keys->columns[keys->column_count++];
+		*column = (struct sc_sql_column){
+			.name = sc_span_dup(sc_span_str(name)),
+			.key = sc_span_dup(key),
+			.view = view,
+			.is_member = is_member,
+			.ambiguous = !fields && !sc_span_is(key, name) && has_twin(v, row, i, key),
+		};
+		if (!column->name || !column->key)
+			sc_edit_nomem(e);
+		add_members(e, view, row.members[i].type, fields ? &fields[i] : NULL);
+	}
+}
+
+void sc_sql_keys_read_views(struct sc_edit *e)
+{
+	size_t count = e->sql->options->input_count;
+	bool may_clash = false;
+
+	for (const struct sc_sql_view *v = e->sql->views; v < e->sql->views + count; v++)
+		may_clash |= !v->columns || v->columns->renamed;
+	for (size_t i = 0; may_clash && e->rc == 0 && i < count; i++) {
+		const struct sc_columns *columns = e->sql->views[i].columns;
+		struct row row = read_view(e, &e->sql->views[i]);
+
+		if (!row.count || (columns && row.count != columns->count))
+			sc_edit_refuse(e, "a file of the table has other columns than the log",
+				       "use --segments-only");
+		add_row(e, i, row, columns ? columns->fields : NULL, false);
+		free_row(row);
+	}
+}
+
+/* Appends the new name of the next column or member. Returns whether it differs from NAME. */
+static bool put_name(struct renamer *r, const char *name, struct sc_db_text *text)
+{
+	const struct sc_sql_keys *keys = r->sql->keys;
+	const struct sc_sql_column *column = r->next ? r->next++ : NULL;
+	struct sc_bytes restored = SC_DB_TEXT.bytes;
+	char buffer[SC_SQL_INTERNAL_SIZE];
+	const char *chosen = name;
+	bool differs;
+
+	if (!column && sc_sql_restore_names(r->sql, sc_span_str(name), false, &restored) < 0)
+		text->failed = true;
+	else if (!column)
+		chosen = restored.data;
+	for (const struct sc_sql_key *k = keys->items; column && k < keys->items + keys->count; k++)
+		for (size_t i = 0; k->renaming == SC_KEY_INTERNAL && i < k->count; i++)
+			if (strcmp(k->names[0], column->key) == 0 && strcmp(k->names[i], name) == 0)
+				chosen = sc_sql_keys_name(keys, k, i, buffer);
+	sc_db_put_name(text, chosen);
+	differs = strcmp(chosen, name) != 0;
+	sc_bytes_done(&restored);
+	return differs;
+}
+
+static bool put_value(struct renamer *r, const char *value, duckdb_logical_type type,
+		      struct sc_db_text *text);
+
+/* Appends "name: value," for each member of ROW, whose values are in the struct OUTER, or else in the
+ * columns c0, c1 and so on. Returns whether any name has changed. */
+static bool put_members(struct renamer *r, const char *outer, struct row row,
+			struct sc_db_text *text)
+{
+	bool changed = false;
+
+	text->failed |= !row.members;
+	for (size_t i = 0; i < row.count && !text->failed; i++) {
+		struct sc_db_text value = SC_DB_TEXT;
+
+		if (outer)
+			sc_db_putf(&value, "struct_extract_at(%s, %zu)", outer, i + 1);
+		else
+			sc_db_putf(&value, "sc_columns.c%zu", i);
+		text->failed |= value.failed || !sc_bytes_str(&value.bytes);
+		changed |= put_name(r, row.members[i].name, text);
+		sc_db_putf(text, ": ");
+		if (!text->failed)
+			changed |= put_value(r, value.bytes.data, row.members[i].type, text);
+		sc_db_putf(text, ", ");
+		sc_bytes_done(&value.bytes);
+	}
+	return changed;
+}
+
+/* Appends VALUE, rebuilt if it has a member to rename. Returns whether it has. */
+static bool put_value(struct renamer *r, const char *value, duckdb_logical_type type,
+		      struct sc_db_text *text)
+{
+	duckdb_logical_type element = element_of(type);
+	duckdb_type id = sc_duckdb.get_type_id(type);
+	size_t start = text->bytes.len;
+	bool changed = false;
+
+	if (element) {
+		if (id == DUCKDB_TYPE_MAP)
+			sc_db_putf(text, "map(map_keys(%1$s), list_transform(map_values(%1$s)",
+				   value);
+		else
+			sc_db_putf(text, "(list_transform(%s", value);
+		sc_db_putf(text, ", lambda sc_element: ");
+		changed = put_value(r, "sc_element", element, text);
+		sc_db_putf(text, "))");
+	} else if (id == DUCKDB_TYPE_STRUCT) {
+		struct row row = read_row(NULL, type);
+
+		sc_db_putf(text, "CASE WHEN %s IS NOT NULL THEN {", value);
+		changed = put_members(r, value, row, text);
+		sc_db_putf(text, "} END");
+		free_row(row);
+	}
+	if (!changed) {
+		text->bytes.len = start;
+		sc_db_putf(text, "%s", value);
+	}
+	sc_duckdb.destroy_logical_type(&element);
+	return changed;
+}
+
+void sc_sql_put_restored(const struct sc_sql *sql, const char *value, duckdb_logical_type type,
+			 struct sc_db_text *text)
+{
+	put_value(&(struct renamer){ .sql = sql }, value, type, text);
+}
+
+static void put_column_list(struct row row, struct sc_db_text *text)
+{
+	for (size_t i = 0; i < row.count; i++)
+		sc_db_putf(text, "%sc%zu", i ? ", " : " AS sc_columns(", i);
+	sc_db_putf(text, ")");
+}
+
+/* The view moves to another name, and a new one over it has its place. */
+static void rename_view(struct sc_edit *e, struct sc_sql_view *view, struct renamer *r)
+{
+	struct sc_sql_token name = { .kind = SC_SQL_NAME,
+				     .end = strchr(view->name, 0),
+				     .inner = sc_span_str(view->name) };
+	const struct sc_sql_key *key = sc_sql_keys_find(e->sql->keys, name);
+	struct sc_db_text text = SC_DB_TEXT;
+	struct row row = read_view(e, view);
+	char buffer[SC_SQL_INTERNAL_SIZE];
+
+	snprintf(view->moved_to, sizeof(view->moved_to), "sc_view_%td", view - e->sql->views + 1);
+	sc_db_putf(&text, "ALTER VIEW ");
+	sc_db_put_name(&text, view->name);
+	sc_db_putf(&text, " RENAME TO %s; CREATE VIEW ", view->moved_to);
+	sc_db_put_name(&text, key ? sc_sql_keys_name(e->sql->keys, key, 0, buffer) : view->name);
+	sc_db_putf(&text, " AS SELECT ");
+	put_members(r, NULL, row, &text);
+	sc_db_putf(&text, "FROM %s", view->moved_to);
+	put_column_list(row, &text);
+	if (e->rc == 0)
+		e->rc = sc_db_run_text(e->sql->db, &text, SC_SQL_TRIED, NULL, e->err);
+	sc_bytes_done(&text.bytes);
+	free_row(row);
+}
+
+void sc_sql_keys_rename_views(struct sc_edit *e)
+{
+	struct renamer r = { .sql = e->sql, .next = e->sql->keys->columns };
+
+	for (size_t i = 0; e->rc == 0 && i < e->sql->options->input_count; i++)
+		rename_view(e, &e->sql->views[i], &r);
+}
+
+void sc_sql_keys_restore_in_copy(struct sc_edit *e)
+{
+	struct sc_db_text prefix = SC_DB_TEXT, suffix = SC_DB_TEXT, query = SC_DB_TEXT;
+	size_t first = e->first + 1, end = first;
+	struct sc_edit_token *last;
+	struct row row;
+
+	if (!e->sql->keys->internal || !sc_edit_is(e, e->first, "COPY"))
+		return;
+	while (end < e->end && !sc_edit_is(e, end, "TO FROM"))
+		end = sc_edit_skip(e, end);
+	if (!sc_edit_is(e, end, "TO"))
+		return;
+	sc_db_putf(&query, "%s", e->tokens[first].opens_query ? "" : "FROM ");
+	sc_edit_put(e, first, end, &query);
+	row = read_query(e, &query);
+	if (!row.count && sc_edit_binds(e))
+		sc_edit_refuse(
+			e, "COPY cannot name these columns, since some keys differ only in case",
+			"put the rows in a table first, and write COPY (SELECT ...) TO");
+	if (row.count) {
+		last = &e->tokens[end - 1];
+		sc_db_putf(&prefix, " (SELECT ");
+		put_members(&(struct renamer){ .sql = e->sql }, NULL, row, &prefix);
+		sc_db_putf(&prefix, "FROM ");
+		put_column_list(row, &suffix);
+		sc_db_putf(&suffix, ")");
+		e->tokens[first].prefix = sc_edit_keep(e, &prefix);
+		last->suffix = sc_edit_keep(e, &suffix);
+	}
+	free_row(row);
+}

@@ -1,0 +1,131 @@
+/* rewrite.c: the order of the changes to a statement, and the user's words in its result. */
+#include <stdlib.h>
+
+#include "sql/keys.h"
+
+bool sc_sql_is_listed(struct sc_sql *sql, const char *list, struct sc_span word)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	char *copy = sc_span_dup(word);
+	duckdb_data_chunk chunk = NULL;
+	duckdb_result result;
+	bool found;
+
+	sc_db_putf(&text, "FROM (%s) list(word) WHERE lower(word) = lower(", list);
+	sc_db_put_string(&text, copy ? copy : "");
+	sc_db_putf(&text, ") LIMIT 1");
+	free(copy);
+	if (sc_db_run_text(sql->db, &text, SC_SQL_TRIED, &result, NULL) < 0)
+		return false;
+	chunk = sc_duckdb.fetch_chunk(result);
+	found = chunk != NULL;
+	sc_duckdb.destroy_data_chunk(&chunk);
+	sc_duckdb.destroy_result(&result);
+	return found;
+}
+
+/* The first two changes make the statement valid, which the trials of the others need. */
+static void rewrite(struct sc_edit *e)
+{
+	e->sql->statement = e->tokens[e->first].text.start;
+	sc_bytes_clear(&e->sql->labels);
+	sc_sql_keys_rename(e);
+	sc_edit_short_names(e);
+	sc_sql_keys_spare_json(e);
+	sc_sql_keys_check(e);
+	sc_edit_zone(e);
+	sc_short_expose_filters(e);
+	sc_sql_keys_restore_in_copy(e);
+}
+
+/* The parser itself refuses the columns t and T in one table, so it gets the new names. */
+static void check_syntax(struct sc_edit *e, sc_sql_runner *check)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	bool valid = false;
+
+	if (e->sql->keys->internal) {
+		while (sc_edit_next_statement(e))
+			sc_sql_keys_rename(e);
+		e->end = 0;
+		sc_edit_put(e, 1, e->count - 1, &text);
+		valid = !text.failed && sc_bytes_str(&text.bytes) &&
+			check(e->sql, text.bytes.data, &(struct sc_err){ 0 }) == 0;
+		sc_bytes_clear(&e->sql->message);
+		sc_bytes_done(&text.bytes);
+	}
+	if (!valid && e->rc == 0)
+		e->rc = check(e->sql, e->sql->script, e->err);
+}
+
+int sc_sql_rewrite_each(struct sc_sql *sql, sc_sql_runner *check, sc_sql_runner *run,
+			struct sc_err *err)
+{
+	struct sc_edit e;
+
+	if (sc_edit_open(&e, sql, err) == 0)
+		sc_sql_keys_plan(&e);
+	if (e.rc == 0)
+		check_syntax(&e, check);
+	while (e.rc == 0 && sc_edit_next_statement(&e)) {
+		struct sc_db_text text = SC_DB_TEXT;
+
+		rewrite(&e);
+		sc_edit_put(&e, e.first, e.end, &text);
+		if (text.failed || !sc_bytes_str(&text.bytes))
+			sc_edit_nomem(&e);
+		if (e.rc == 0)
+			e.rc = run(sql, text.bytes.data, err);
+		sc_bytes_done(&text.bytes);
+	}
+	sc_edit_close(&e);
+	return e.rc;
+}
+
+/* WRITTEN is never longer than NAME. */
+static void restore(char *label, const char *name, const char *written)
+{
+	for (char *p = label; (p = sc_sql_find_word(sc_span_str(p), name));) {
+		const char *rest = p + strlen(name);
+
+		p = mempcpy(p, written, strlen(written));
+		memmove(p, rest, strlen(rest) + 1);
+	}
+}
+
+static void warn_about_name(struct sc_sql *sql, const char *label)
+{
+	bool in_rows = sql->options->print.format == SC_PRINT_ROWS &&
+		       !strcasestr(sql->script, "msg");
+	struct sc_err warning;
+
+	for (const struct sc_sql_view *v = sql->views; v < sql->views + sql->options->input_count;
+	     v++)
+		SC_SQL_EACH_RENAME(v->columns ? v->columns->renames : v->renames, key, name)
+		{
+			if ((!in_rows && strcmp(label, name) != 0) || sql->warned ||
+			    strstr(sql->script, name))
+				continue;
+			sql->warned = true;
+			sc_err_set(&warning, SC_E_CONFIG, "renamed columns",
+				   "the result has '%s' for the key '%s'", name, key);
+			sc_err_next(&warning, "DESCRIBE shows all names");
+			sc_sql_warn(sql, &warning);
+		}
+}
+
+int sc_sql_label(struct sc_sql *sql, const char *given, struct sc_bytes *label)
+{
+	if (sc_sql_restore_names(sql, sc_span_str(given), true, label) < 0)
+		return SC_E_NOMEM;
+	if (strstr(label->data, " ->> "))
+		restore(label->data, "|>", "->"); /* see arrows.c */
+	SC_SQL_EACH_RENAME(sql->labels, written, rewritten)
+	{
+		if (strcmp(label->data, SC_COLUMNS_OFFSET) != 0) /* that one is from a * */
+			restore(label->data, rewritten, written);
+	}
+	label->len = strlen(label->data);
+	warn_about_name(sql, label->data);
+	return 0;
+}

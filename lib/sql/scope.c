@@ -1,0 +1,549 @@
+/*
+ * scope.c: binds sc_time and sc_offset as DuckDB binds a column. The nearest FROM that has the name,
+ * or the column that it is computed from, decides; an alias comes first only where DuckDB prefers
+ * aliases. Of the columns of a table or query, only those four names matter here.
+ */
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "sql/edit.h"
+
+/* A set of columns. */
+#define REAL(which) (1U << (which))
+#define SOURCE(which) (1U << (SC_SHORT_COUNT + (which)))
+
+struct table {
+	size_t first, last, name; /* tokens; the name may be 0 */
+	unsigned columns;
+	bool filters_only; /* the right side of a SEMI or ANTI join */
+};
+
+struct tables {
+	struct table *items;
+	size_t count, capacity;
+};
+
+struct scope {
+	const struct scope *outer;
+	struct tables ctes, from;
+	struct table recursive; /* the CTE that is being read, if it may refer to itself */
+	unsigned outputs;
+	unsigned aliases;   /* the outputs that are not plain columns */
+	unsigned grouped;   /* the short names that are whole items of SELECT or GROUP BY */
+	bool wants_columns; /* its GROUP BY and ORDER BY accept no expressions */
+};
+
+struct binder {
+	struct sc_edit *e;
+	struct tables catalog; /* tables and views that DuckDB has described */
+};
+
+static unsigned bind_query(struct binder *b, size_t first, size_t end, const struct scope *outer);
+
+static unsigned column_named(struct sc_span name)
+{
+	for (enum sc_short which = 0; which < SC_SHORT_COUNT; which++) {
+		if (sc_span_is_nocase(name, sc_short_names[which].name))
+			return REAL(which);
+		if (sc_span_is_nocase(name, sc_short_names[which].source))
+			return SOURCE(which);
+	}
+	return 0;
+}
+
+static unsigned column_at(const struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+
+	return t->text.kind == SC_SQL_NAME && !t->key ? column_named(t->text.inner) : 0;
+}
+
+static bool is_same_name(const struct sc_edit *e, size_t one, size_t other)
+{
+	const struct sc_edit_token *a = &e->tokens[one], *b = &e->tokens[other];
+
+	return one && a->key == b->key && a->text.inner.len == b->text.inner.len &&
+	       strncasecmp(a->text.inner.data, b->text.inner.data, a->text.inner.len) == 0;
+}
+
+static const struct table *find_table(const struct sc_edit *e, const struct tables *tables,
+				      size_t name)
+{
+	for (size_t i = 0; i < tables->count; i++)
+		if (is_same_name(e, tables->items[i].name, name))
+			return &tables->items[i];
+	return NULL;
+}
+
+static void add_table(struct sc_edit *e, struct tables *tables, struct table table)
+{
+	if (SC_ARRAY_RESERVE(tables->items, tables->capacity, tables->count + 1) < 0)
+		sc_edit_nomem(e);
+	else
+		tables->items[tables->count++] = table;
+}
+
+/* The columns of a table, view or table function, or none if it is not valid by itself. */
+static unsigned describe(struct sc_edit *e, size_t first, size_t end)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+	duckdb_prepared_statement statement;
+	unsigned columns = 0;
+
+	sc_db_putf(&text, "FROM ");
+	sc_edit_put(e, first, end, &text);
+	statement = sc_edit_prepare(e, &text);
+	for (idx_t i = 0; statement && i < sc_duckdb.prepared_statement_column_count(statement);
+	     i++) {
+		char *name = sc_duckdb.prepared_statement_column_name(statement, i);
+
+		columns |= name ? column_named(sc_span_str(name)) : 0;
+		sc_duckdb.free(name);
+	}
+	sc_duckdb.destroy_prepare(&statement);
+	return columns;
+}
+
+static unsigned look_up(struct binder *b, size_t name, const struct scope *scope)
+{
+	const struct table *table = NULL;
+	unsigned columns;
+
+	for (; scope && !table; scope = scope->outer)
+		table = find_table(b->e, &scope->ctes, name);
+	if (table || (table = find_table(b->e, &b->catalog, name)))
+		return table->columns;
+	columns = describe(b->e, name, name + 1);
+	add_table(b->e, &b->catalog, (struct table){ .name = name, .columns = columns });
+	return columns;
+}
+
+static unsigned bind_subquery(struct binder *b, size_t open, const struct scope *outer)
+{
+	b->e->tokens[open].visited = true;
+	return bind_query(b, open + 1, b->e->tokens[open].pair, outer);
+}
+
+/* The names in the parentheses at OPEN, which are new columns. */
+static unsigned read_column_list(struct sc_edit *e, size_t open)
+{
+	unsigned columns = 0;
+
+	e->tokens[open].visited = true;
+	for (size_t at = open + 1; at < e->tokens[open].pair; at++)
+		columns |= column_at(e, at);
+	return columns;
+}
+
+static bool is_alias(const struct sc_edit *e, size_t at)
+{
+	return e->tokens[at].text.kind == SC_SQL_NAME && !e->tokens[at].opens_clause &&
+	       !sc_edit_is(e, at,
+			   "JOIN INNER LEFT RIGHT FULL CROSS NATURAL POSITIONAL ASOF SEMI ANTI ON "
+			   "USING TABLESAMPLE PIVOT UNPIVOT SET AT WITH");
+}
+
+static void read_from(struct binder *b, size_t first, size_t end, struct scope *scope);
+
+/* Adds the FROM item at AT to the scope. Returns the token after it. */
+static size_t read_table(struct binder *b, size_t at, struct scope *scope)
+{
+	struct sc_edit *e = b->e;
+	struct table table = { .filters_only = sc_edit_is(e, at - 1, "JOIN") &&
+					       sc_edit_is(e, at - 2, "SEMI ANTI") };
+	size_t end, alias = 0;
+
+	table.first = at += sc_edit_is(e, at, "LATERAL");
+	if (sc_edit_is(e, at + 1, ":")) {
+		alias = at;
+		at += 2;
+	}
+	end = sc_edit_skip(e, at);
+	if (e->tokens[at].opens_query) {
+		table.columns = bind_subquery(b, at, scope);
+	} else if (sc_edit_is(e, at, "(")) {
+		read_from(b, at + 1, end - 1, scope);
+		return end;
+	} else {
+		while (sc_edit_is(e, end, "."))
+			end += 2;
+		table.name = end - 1;
+		e->tokens[table.name].visited = true;
+		end = sc_edit_is(e, end, "(") ? sc_edit_skip(e, end) : end;
+		table.columns = end == at + 1 ? look_up(b, at, scope) : describe(e, at, end);
+	}
+	end += sc_edit_is(e, end, "AS");
+	if (is_alias(e, end))
+		alias = end++;
+	if (alias && sc_edit_is(e, end, "(")) {
+		table.columns |= read_column_list(e, end);
+		end = sc_edit_skip(e, end);
+	}
+	table.name = alias ? alias : table.name;
+	table.last = end - 1;
+	add_table(e, &scope->from, table);
+	return end;
+}
+
+static unsigned columns_of(const struct tables *tables, size_t first, size_t end, bool in_from)
+{
+	unsigned columns = 0;
+
+	for (size_t i = first; i < end; i++)
+		if (in_from || !tables->items[i].filters_only)
+			columns |= tables->items[i].columns;
+	return columns;
+}
+
+static void add_column(struct sc_edit *e, struct tables *from, size_t first, size_t end,
+		       enum sc_short which)
+{
+	if (columns_of(from, first, end, true) & REAL(which))
+		return;
+	for (struct table *t = from->items + first; t < from->items + end; t++)
+		if (t->columns & SOURCE(which)) {
+			sc_short_add_column(e, which, t->first, t->last, t->name);
+			t->columns |= REAL(which);
+		}
+}
+
+/*
+ * A join by name needs the same column on both sides, whose tables begin at the indexes LEFT and
+ * RIGHT. Returns whether either has one; if not, both can use the source.
+ */
+static bool match_sides(struct sc_edit *e, struct tables *from, size_t left, size_t right,
+			enum sc_short which)
+{
+	if (!(columns_of(from, left, from->count, true) & REAL(which)))
+		return false;
+	add_column(e, from, left, right, which);
+	add_column(e, from, right, from->count, which);
+	return true;
+}
+
+static void bind_using(struct sc_edit *e, size_t open, struct tables *from, size_t left,
+		       size_t right)
+{
+	unsigned columns = columns_of(from, left, from->count, true);
+
+	e->tokens[open].visited = true;
+	for (size_t at = open + 1; at < e->tokens[open].pair; at++) {
+		enum sc_short which = sc_short_at(e, at);
+
+		if (which != SC_SHORT_COUNT && !match_sides(e, from, left, right, which) &&
+		    columns & SOURCE(which))
+			e->tokens[at].replacement = sc_short_names[which].source;
+	}
+}
+
+static void read_from(struct binder *b, size_t first, size_t end, struct scope *scope)
+{
+	struct sc_edit *e = b->e;
+	size_t left = scope->from.count, right = left;
+	bool natural = false;
+
+	for (size_t at = first; at < end;) {
+		if (at == first || sc_edit_is(e, at - 1, ", JOIN")) {
+			right = scope->from.count;
+			left = sc_edit_is(e, at - 1, ",") ? right : left;
+			at = read_table(b, at, scope);
+			for (enum sc_short which = 0; natural && which < SC_SHORT_COUNT; which++)
+				match_sides(e, &scope->from, left, right, which);
+			natural = false;
+			continue;
+		}
+		natural |= sc_edit_is(e, at, "NATURAL");
+		if (sc_edit_is(e, at, "USING") && sc_edit_is(e, at + 1, "("))
+			bind_using(e, at + 1, &scope->from, left, right);
+		at = sc_edit_skip(e, at);
+	}
+}
+
+/* The columns of *, x.* or COLUMNS at AT, after the EXCLUDE and RENAME that precede END. */
+static unsigned read_star(struct sc_edit *e, size_t at, size_t end, const struct scope *scope)
+{
+	unsigned columns = columns_of(&scope->from, 0, scope->from.count, false), added = 0;
+
+	if (sc_edit_is(e, at - 1, ".")) {
+		const struct table *table = find_table(e, &scope->from, at - 2);
+
+		columns = table ? table->columns : 0;
+	}
+	for (; at < end; at++) {
+		size_t parent = e->tokens[at].parent;
+		bool in_list = parent && sc_edit_is(e, parent - 1, "EXCLUDE RENAME");
+
+		if (!column_at(e, at) || !(in_list || sc_edit_is(e, at - 1, "EXCLUDE RENAME")))
+			continue;
+		e->tokens[at].visited = true;
+		if (sc_edit_is(e, at - 1, "AS"))
+			added |= column_at(e, at);
+		else
+			columns &= ~column_at(e, at);
+	}
+	return columns | added;
+}
+
+/* One item [FIRST, END) of SELECT or GROUP BY. */
+static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope *scope)
+{
+	size_t head = first, last = end - 1;
+	size_t alias = sc_edit_is_new_name(e, first) ? first : 0;
+
+	while (sc_edit_is(e, head + 1, "."))
+		head += 2;
+	if (last > head && e->tokens[last].text.kind >= SC_SQL_STRING &&
+	    sc_edit_is_new_name(e, last))
+		alias = last;
+	if (head == last || (alias == last && last - head == 1U + sc_edit_is(e, last - 1, "AS")))
+		scope->grouped |= column_at(e, head);
+	if (e->tokens[first].clause != SC_CLAUSE_SELECT)
+		return;
+	if (sc_edit_is(e, head, "* COLUMNS") && !alias)
+		scope->outputs |= read_star(e, head, end, scope);
+	else if (head == last)
+		scope->outputs |= column_at(e, head);
+	scope->aliases |= column_at(e, alias);
+	scope->outputs |= scope->aliases;
+}
+
+static void read_list(struct sc_edit *e, size_t first, size_t end, struct scope *scope)
+{
+	first += sc_edit_is(e, first, "DISTINCT ALL BY");
+	if (sc_edit_is(e, first, "ON"))
+		first = sc_edit_skip(e, first + 1);
+	for (size_t at = first; first < end; at = sc_edit_skip(e, at))
+		if (at >= end || sc_edit_is(e, at, ",")) {
+			read_item(e, first, at, scope);
+			first = at + 1;
+		}
+}
+
+static bool is_in_aggregate(struct sc_edit *e, size_t at)
+{
+	for (size_t open = e->tokens[at].parent; open != e->tokens[at].query;
+	     open = e->tokens[open].parent) {
+		const struct sc_sql_token *name = &e->tokens[open - 1].text;
+
+		if (sc_edit_is(e, open - 1, "FILTER GROUP"))
+			return true;
+		if (name->kind == SC_SQL_NAME &&
+		    sc_sql_is_listed(e->sql, SC_SQL_AGGREGATES, name->inner))
+			return true;
+	}
+	return false;
+}
+
+static bool is_sort_key(const struct sc_edit *e, size_t at)
+{
+	size_t first = at, last = at, open = e->tokens[at].parent;
+
+	if (open > 2 && sc_edit_is(e, open - 1, "ON") && sc_edit_is(e, open - 2, "DISTINCT"))
+		return sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,");
+	while (sc_edit_is(e, first - 1, "(") && e->tokens[first - 1].pair == last + 1) {
+		first--;
+		last++;
+	}
+	return e->tokens[at].clause == SC_CLAUSE_ORDER && sc_edit_is_item(e, first, last);
+}
+
+static bool means_output(struct sc_edit *e, size_t at, const struct scope *scope, unsigned column)
+{
+	bool is_ungrouped_alias = scope->aliases & ~scope->grouped & column;
+
+	if (e->tokens[at].clause == SC_CLAUSE_HAVING)
+		return is_ungrouped_alias && !is_in_aggregate(e, at);
+	return scope->outputs & column && is_sort_key(e, at);
+}
+
+/* The columns of the nearest scope that has one of WANTED, or the table that qualifies AT. */
+static unsigned find_columns(struct sc_edit *e, size_t at, const struct scope *scope,
+			     unsigned wanted)
+{
+	bool qualified = sc_edit_is(e, at - 1, ".");
+
+	for (size_t within = at; scope; scope = scope->outer) {
+		const struct table *table = qualified ? find_table(e, &scope->from, at - 2) : NULL;
+		bool in_from = e->tokens[within].clause == SC_CLAUSE_FROM;
+		unsigned columns = columns_of(&scope->from, 0, scope->from.count, in_from);
+
+		if (table && table->columns & wanted)
+			return table->columns;
+		if (!qualified && columns & wanted)
+			return columns;
+		if (!qualified && scope->aliases & wanted)
+			return scope->aliases;
+		if (scope->from.count)
+			within = e->tokens[within].query;
+	}
+	return 0;
+}
+
+static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
+{
+	enum sc_short which = sc_short_at(e, at);
+	struct sc_edit_token *t = &e->tokens[at];
+	unsigned columns;
+
+	if (which == SC_SHORT_COUNT || sc_edit_is(e, at + 1, "("))
+		return;
+	if (sc_edit_is(e, at - 1, "LAMBDA") || sc_edit_is(e, at + 1, "->")) {
+		if (!(find_columns(e, at, scope, REAL(which)) & REAL(which)))
+			sc_edit_refuse(e, "a lambda's parameter cannot be sc_time or sc_offset",
+				       "give it another name");
+		return;
+	}
+	if (sc_edit_is_new_name(e, at) ||
+	    (!sc_edit_is(e, at - 1, ".") && means_output(e, at, scope, REAL(which))))
+		return;
+	columns = find_columns(e, at, scope, REAL(which) | SOURCE(which));
+	if (columns & REAL(which) || !(columns & SOURCE(which)))
+		return;
+	if (scope->wants_columns && sc_edit_is_item(e, at, at))
+		t->replacement = sc_short_names[which].source;
+	else
+		sc_short_expand(e, at);
+}
+
+static void bind_expressions(struct binder *b, size_t first, size_t end, const struct scope *scope)
+{
+	for (size_t at = first; at < end && b->e->rc == 0;) {
+		const struct sc_edit_token *t = &b->e->tokens[at];
+
+		if (t->opens_query && !t->visited)
+			bind_subquery(b, at, scope);
+		else if (!t->visited)
+			bind_name(b->e, at, scope);
+		at = t->visited ? sc_edit_skip(b->e, at) : at + 1;
+	}
+}
+
+static size_t clause_end(const struct sc_edit *e, size_t at, size_t end)
+{
+	do
+		at = sc_edit_skip(e, at);
+	while (at < end && !e->tokens[at].opens_clause);
+	return at;
+}
+
+/* One SELECT, or a query in parentheses. Returns its columns. */
+static unsigned bind_select(struct binder *b, size_t first, size_t end, const struct scope *outer)
+{
+	struct sc_edit *e = b->e;
+	struct scope scope = { .outer = outer };
+	bool has_list = false;
+
+	for (size_t at = first; at < end; at = sc_edit_skip(e, at)) {
+		const struct sc_edit_token *t = &e->tokens[at];
+
+		if (t->opens_clause && t->clause == SC_CLAUSE_FROM)
+			read_from(b, at + 1, clause_end(e, at, end), &scope);
+		else if (t->opens_query && t->clause <= SC_CLAUSE_WITH && !t->visited)
+			add_table(e, &scope.from,
+				  (struct table){ .columns = bind_subquery(b, at, outer) });
+		if (t->opens_clause && sc_edit_is(e, at, "PIVOT"))
+			scope.wants_columns = true;
+	}
+	for (size_t at = first; at < end; at = sc_edit_skip(e, at)) {
+		const struct sc_edit_token *t = &e->tokens[at];
+
+		if (t->opens_clause &&
+		    (t->clause == SC_CLAUSE_SELECT || t->clause == SC_CLAUSE_GROUP))
+			read_list(e, at + 1, clause_end(e, at, end), &scope);
+		has_list |= t->clause == SC_CLAUSE_SELECT;
+	}
+	if (!has_list)
+		scope.outputs = columns_of(&scope.from, 0, scope.from.count, false);
+	bind_expressions(b, first, end, &scope);
+	free(scope.from.items);
+	return scope.outputs;
+}
+
+/* Each is NAME [(COLUMNS)] ... AS [MATERIALIZED] (QUERY). Returns the token after the last. */
+static size_t read_ctes(struct binder *b, size_t at, size_t end, struct scope *scope)
+{
+	struct sc_edit *e = b->e;
+	bool recursive = sc_edit_is(e, at + 1, "RECURSIVE");
+
+	at += recursive;
+	do {
+		struct table cte = { .name = ++at };
+
+		if (sc_edit_is(e, at + 1, "("))
+			cte.columns = read_column_list(e, at + 1);
+		while (at < end && !e->tokens[at].opens_query)
+			at = sc_edit_skip(e, at);
+		if (at >= end)
+			return end;
+		cte.first = at + 1;
+		if (recursive)
+			scope->recursive = cte;
+		cte.columns |= bind_subquery(b, at, scope);
+		add_table(e, &scope->ctes, cte);
+		at = sc_edit_skip(e, at);
+	} while (sc_edit_is(e, at, ","));
+	return at;
+}
+
+/* The first clause in [AT, END) that begins with one of WORDS, or END. */
+static size_t find_clause(const struct sc_edit *e, size_t at, size_t end, const char *words)
+{
+	while (at < end && !(e->tokens[at].opens_clause && sc_edit_is(e, at, words)))
+		at = sc_edit_skip(e, at);
+	return at < end ? at : end;
+}
+
+/* The ORDER BY of a set operation sees only the columns of its result. */
+static void bind_set_order(struct binder *b, size_t first, size_t end, unsigned columns)
+{
+	struct table result = { .columns = columns };
+	struct scope scope = { .from = { &result, 1, 1 },
+			       .outputs = columns,
+			       .wants_columns = true };
+
+	bind_expressions(b, first, end, &scope);
+}
+
+static unsigned bind_query(struct binder *b, size_t first, size_t end, const struct scope *outer)
+{
+	struct sc_edit *e = b->e;
+	struct scope with = { .outer = outer };
+	size_t at = find_clause(e, first, end, "WITH"), next, order = end;
+	unsigned columns;
+
+	at = at < end ? read_ctes(b, at, end, &with) : first;
+	next = find_clause(e, at, end, SC_EDIT_SET_OPERATORS);
+	if (next < end)
+		order = find_clause(e, next, end, "ORDER");
+	columns = bind_select(b, at, next, &with);
+	if (outer && outer->recursive.name && outer->recursive.first == first)
+		add_table(e, &with.ctes,
+			  (struct table){ .name = outer->recursive.name,
+					  .columns = outer->recursive.columns | columns });
+	while (next < order) {
+		bool by_name = sc_edit_is(e, next + 1, "BY") || sc_edit_is(e, next + 2, "BY");
+		unsigned more;
+
+		at = next + 1;
+		next = find_clause(e, at, order, SC_EDIT_SET_OPERATORS);
+		more = bind_select(b, at, next, &with);
+		columns |= by_name ? more : 0;
+	}
+	bind_set_order(b, order, end, columns);
+	free(with.ctes.items);
+	return columns;
+}
+
+void sc_edit_short_names(struct sc_edit *e)
+{
+	struct binder b = { .e = e };
+	bool found = false;
+
+	SC_EDIT_EACH(e, at)
+	{
+		found |= sc_short_at(e, at) != SC_SHORT_COUNT;
+	}
+	if (found)
+		bind_query(&b, e->first, e->end, NULL);
+	free(b.catalog.items);
+}
