@@ -1,6 +1,7 @@
 /* json/number.c: decimal numbers of any length, compared exactly. */
 #include "json/number_internal.h"
 
+#include <float.h>
 #include <locale.h>
 #include <math.h>
 #include <stdio.h>
@@ -145,8 +146,18 @@ static bool below(struct sc_span number, const char *limit)
 	return sc_decimal_cmp_size(&a, &b) < 0;
 }
 
+static bool has_exponent(struct sc_span number)
+{
+	for (size_t i = 0; i < number.len; i++)
+		if ((number.data[i] | 0x20) == 'e')
+			return true;
+	return false;
+}
+
 bool sc_number_fits_double(struct sc_span number)
 {
+	if (number.len <= DBL_MAX_10_EXP && !has_exponent(number))
+		return true;
 	/* 2^1024 - 2^970, half way from the largest double to the next power: from here on it
 	 * rounds up */
 	return below(

@@ -67,8 +67,9 @@ static inline bool sc_row_value_fits(const struct sc_column *column, enum sc_jso
 		       (value.len <= 9 || (sc_json_i64(&json, &integer) && integer >= INT32_MIN &&
 					   integer <= INT32_MAX));
 	case SC_COL_DOUBLE:
-		if (kind == SC_JSON_INTEGER)
-			return value.len <= 15 || sc_number_within(value, SC_NUMBER_2_53);
+		if (kind == SC_JSON_INTEGER) /* a time in microseconds has 16 digits */
+			return value.len <= 15 || (value.len == 16 && *value.data < '9') ||
+			       sc_number_within(value, SC_NUMBER_2_53);
 		return kind == SC_JSON_NUMBER && sc_number_fits_double(value);
 	case SC_COL_FLOAT:
 		if (kind == SC_JSON_INTEGER)

@@ -36,6 +36,7 @@ struct scan {
 	uint64_t era_end;
 	size_t members; /* of each row that must be parsed */
 	bool any_absent;
+	bool flat; /* all members are parsed, and none has children */
 	struct sc_vector_shared shared;
 	struct output outputs[]; /* one for each column of the table */
 };
@@ -174,6 +175,9 @@ static void enter_era(struct scan *s, uint64_t offset)
 		if (v && (size_t)at >= s->members)
 			s->members = (size_t)at + 1;
 	}
+	s->flat = s->schema && s->members == sc_schema_count(s->schema);
+	for (size_t i = 0; s->flat && i < s->members; i++)
+		s->flat = !sc_schema_column(s->schema, i)->children;
 }
 
 /* A stored row has exactly the columns of its schema, in order. */
@@ -219,6 +223,12 @@ static int put_inferred(struct scan *s, idx_t row, struct sc_span msg)
 		return put_message(s, row, msg);
 	if (!s->members)
 		return 0;
+	/* Most rows already have every key, once and in order. Nested values could not be undone. */
+	if (s->flat && put_members(s, row, msg) == 0)
+		return 0;
+	for (size_t i = 0; s->flat && i < s->members; i++)
+		if (s->outputs[i].member)
+			sc_vector_clear_null(s->outputs[i].member, row);
 	sc_bytes_clear(&s->projected);
 	rc = sc_row_project(s->schema, msg, &s->projected, &why);
 	return rc < 0 ? rc : put_members(s, row, sc_bytes_span(&s->projected));

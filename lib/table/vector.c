@@ -139,6 +139,12 @@ void sc_vector_set_null(struct sc_vector *v, idx_t row)
 	}
 }
 
+void sc_vector_clear_null(struct sc_vector *v, idx_t row)
+{
+	if (v->validity)
+		v->validity[row / 64] |= UINT64_C(1) << row % 64;
+}
+
 static int set_bytes(struct sc_vector *v, idx_t row, struct sc_span bytes)
 {
 	sc_duckdb.unsafe_vector_assign_string_element_len(v->handle, row,

@@ -13,7 +13,7 @@ setup() {
 teardown() { sc_teardown; }
 
 append() { printf '%s\n' "$@" | tee -a rows | sc-log append -q --create t; }
-seal() { sc-seal -q t --force --table --infer --archive archive "$@"; }
+seal() { sc-seal -q t --force --table --infer --archive archive; }
 metadata() { jq -c "$2" "$1/metadata/$(<"$1/metadata/version-hint.text").metadata.json"; }
 fields() { metadata "$1" '.schemas[-1].fields[2:] | map([.id, .name, .type])'; }
 
@@ -37,6 +37,12 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(sc-sql t --infer 'SELECT max("T") a, max(t) b, max(n) = 18446744073709551615 c FROM log') == '{"a":3,"b":4,"c":true}' ]]
 }
 
+@test "flat rows may omit, reorder and repeat keys" {
+	append '{"a":1,"b":"x"}' '{"b":"y","a":2}' '{"a":null,"b":null,"a":3}' '{"a":"z","a":4}' '{"a":5}' '{"a" : 6 , "b":"w" }'
+	has_rows t 0
+	[[ $(sc-sql t --infer 'SELECT sum(a) a FROM log') == '{"a":21}' ]]
+}
+
 @test "a new key keeps the old files, and a wider type replaces them" {
 	append '{"n":1,"big":9007199254740993,"o":{"a":1}}'
 	seal
@@ -51,6 +57,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(fields t) == '[[9,"n","double"],[10,"big","string"],'* && $(fields t) == "$(fields archive/t)" ]]
 }
 
+# bats test_tags=long
 @test "keys beyond the limit stay in sc_overflow when space becomes free" {
 	wide() { jq -nc --arg p "$1" --argjson n "$2" '[range($n) | {"\($p)\(.)": .}] | add'; }
 	append "{\"a\":$(wide a 1000),\"b\":$(wide b 1000),\"c\":$(wide c 1000),\"d\":$(wide d 1000)}" "$(wide k 100)" \
