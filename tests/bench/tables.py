@@ -86,9 +86,9 @@ def trades(first: int, count: int) -> bytes:
     return b"".join([line % (at + bits(15), 80000 + bits(12), bits(24), bits(1)) for at in times])
 
 
-def make_log(b: Any, rows: int) -> Path:
-    log = Path(b.path("table"))
-    subprocess.run([b.prog("sc-log"), "-q", "create", log, "--schema", SCHEMA], check=True)
+def make_log(b: Any, rows: int, typed: bool = True) -> Path:
+    log = Path(b.path("table" if typed else "untyped"))
+    subprocess.run([b.prog("sc-log"), "-q", "create", log, *(["--schema", SCHEMA] if typed else [])], check=True)
     with subprocess.Popen([b.prog("sc-log"), "append", "--quiet", log], stdin=subprocess.PIPE, pipesize=1 << 20) as child:
         assert child.stdin
         child.stdin.writelines(trades(at, min(10_000, rows - at)) for at in range(0, rows, 10_000))
@@ -197,6 +197,37 @@ def bench_rounds(b: Any, record: Report, rounds: int) -> None:
     record_memory(record, f"sc-seal --table, {rounds} rounds", list(costs.values()))
     for copy in copies.values():
         shutil.rmtree(copy)
+
+
+def bench_infer(b: Any, record: Report) -> None:
+    """The same rows with a schema and without one, and a tenth of them without one."""
+    rows, seal, sql = min(b.table_rows), b.prog("sc-seal"), b.prog("sc-sql")
+    size, against = f"{rows / 1e6:g} M", "a typed log"
+
+    def sealed(count: int, typed: bool) -> Path:
+        log = make_log(b, count, typed)
+        subprocess.run([seal, "--force", log], check=True)
+        return log
+
+    def convert(log: Path, *options: str) -> Cost:
+        return measure(seal, "--rebuild-table", *options, log)
+
+    def peaks(log: Path) -> dict[str, float]:
+        scan = measure(sql, "--infer", "--segments-only", log, AGGREGATE)
+        return {"conversion": convert(log, "--infer").rss, "aggregate of segments": scan.rss}
+
+    tenth = sealed(rows // 10, False)
+    small = peaks(tenth)
+    shutil.rmtree(tenth)
+    typed, untyped = sealed(rows, True), sealed(rows, False)
+    for what, peak in peaks(untyped).items():
+        record(f"--infer, {what}, {size} rows, peak RSS MiB", "MiB", [peak], [small[what]], "a tenth of the rows", 1.25, "less")
+    pairs = [(convert(untyped, "--infer"), convert(typed)) for _ in range(b.rounds)]
+    compare(record, f"--infer, conversion of {size} rows", pairs, against, 2)
+    pairs = [(measure(sql, "--infer", untyped, AGGREGATE), measure(sql, typed, AGGREGATE)) for _ in range(4 * b.rounds + 1)]
+    compare(record, f"--infer, aggregate of {size}", pairs, against, 1.1)
+    shutil.rmtree(typed)
+    shutil.rmtree(untyped)
 
 
 def bench_table(b: Any, record: Report, missing: Report) -> None:
