@@ -181,7 +181,8 @@ def trim(world: World, log: Log) -> None:
 
 @operation(0.5, about="damage", beside="backup")
 def table(world: World, log: Log) -> None:
-    run(world, f"{sealing(world, log)}{archive_option(log)} --table")
+    infer = world.pick(["", " --infer", " --infer", " --no-infer"]) if world.shell.supports("sc-sql", "--infer") else ""
+    run(world, f"{sealing(world, log)}{archive_option(log)} --table{infer}")
 
 
 @operation(1)

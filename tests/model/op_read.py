@@ -53,7 +53,8 @@ def read_and_verify(world: World, log: Log) -> None:
 
 def select(world: World, path: str, view: View) -> None:
     """SQL has the contract of any other reader."""
-    command = f"sc-sql {files.url(path)} 'FROM log ORDER BY litelink_offset'"
+    infer = " --infer" * (world.shell.supports("sc-sql", "--infer") and world.chance(0.5))
+    command = f"sc-sql {files.url(path)}{infer} 'FROM log ORDER BY litelink_offset'"
     world.shell.note(command)
     result = world.shell.query(command)
     rows = {row_id(row.line): row for row in view.history}
