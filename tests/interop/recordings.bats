@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Real feeds are captured whole, without a schema and with --evolve. SC_FEEDS names a directory with recorded.tar.zst,
-# whose recordings join the small ones of tests/data.
+# Real feeds are captured whole, without a schema and with --evolve, and --infer gives their values.
+# SC_FEEDS names a directory with recorded.tar.zst, whose recordings join the small ones of tests/data.
 # bats file_tags=long
 
 load ../lib/common
@@ -22,7 +22,8 @@ for line in sys.stdin:
     print(json.dumps(row, sort_keys=True))'
 }
 
-@test "every message of every recording is stored" {
+# Writes each recording's messages into a file in messages/.
+unpack() {
 	mkdir messages
 	grep '^{.*}$' "$SC_TESTS/data/bitstamp-live-trades.jsonl" >messages/bitstamp
 	if [[ -n ${SC_FEEDS:-} ]]; then
@@ -31,6 +32,10 @@ for line in sys.stdin:
 			sed -n 's/^[0-9.]*: //p' "$file" >"messages/${file##*/}"
 		done < <(find . -name '*.ws.*' ! -path './messages/*')
 	fi
+}
+
+@test "every message of every recording is stored" {
+	unpack
 	for file in messages/*; do
 		[[ -s $file ]] || continue
 		start feed "$SC_TESTS/cli/peer.py" file "$file"
@@ -45,5 +50,32 @@ for line in sys.stdin:
 		sc-log check evolved
 		sc-log verify evolved
 		echo "# $file: $(wc -l <"$file") messages, $(sc-log info --json evolved | jq .schema_version) schemas"
+	done
+}
+
+@test "--infer gives every value of every recording, from each tier and in PyIceberg" {
+	export XDG_CACHE_HOME=$PWD/cache
+	unpack
+	while read -r file; do
+		sed -n 's/^[^ ]* -> [0-9.]*: //p' "$file" >"messages/${file##*/}"
+	done < <(find . -name '*.http.*' ! -path './messages/*')
+	mkdir archive logs
+	for file in messages/*; do
+		[[ -s $file ]] || continue
+		name=${file##*/}
+		rows() { sc-sql -v "$1/$name" --infer 'FROM log ORDER BY litelink_offset' 2>err; }
+		sc-log append -q --create "logs/$name" <"$file"
+		rows logs >journals
+		python3 -B "$SC_TESTS/cli/inferred.py" "$file" <journals
+		sc-seal -q "logs/$name" --force
+		rows logs | cmp - journals
+		sc-seal -q "logs/$name" --table --infer --archive archive
+		for place in logs archive; do
+			rows $place | cmp - journals
+			grep -q ': 1 Parquet files, 0 offsets' err
+		done
+		"${python_new[@]}" -B "$SC_TESTS/cli/inferred.py" "$file" "$PWD/archive/$name"
+		sc-catchup "archive/$name" --payload | cmp - "$file"
+		sc-log verify "logs/$name"
 	done
 }
