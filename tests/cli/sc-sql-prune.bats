@@ -187,3 +187,13 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 2 'FROM log WHERE n = 50; FROM log WHERE n = 150'
 	fetches 7 'FROM log WHERE n = 250; SELECT sum(n) FROM log'
 }
+
+@test "inferred columns skip files too, and their rows are not read to find the types" {
+	for first in 1 101 201; do
+		jq -nc "range($first; $first + 100) | {n: ., \"k$first\": {a: .}}" | sc-log append -q --create t
+		sc-seal t --force --table --infer -A s3://bucket
+	done
+	fetches 1 'SELECT sum(k101.a), sum(k1.a) FROM log WHERE n BETWEEN 101 AND 200' --infer
+	fetches 0 'SELECT max(n) FROM log WHERE n > 300' --infer
+	run -1 grep ndjson s3.log
+}
