@@ -43,6 +43,7 @@ struct sc_iceberg_file {
 	uint64_t snapshot, sequence, schema; /* set by the commit that adds the file */
 	bool outdated;                       /* set by sc_iceberg_mark_outdated */
 	bool castable; /* likewise: a cast gives the values that converting the rows again would */
+	bool differs;  /* likewise: it is outdated, or lacks some of the fields */
 };
 
 /* Sets a new name, "data/FIRST-LAST-RANDOM.parquet", from file->first and file->last. */

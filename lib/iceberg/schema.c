@@ -126,6 +126,7 @@ int sc_iceberg_mark_outdated(struct sc_iceberg *t, const struct sc_iceberg_field
 			change = compare(&then, &now);
 		file->outdated = change != SAME;
 		file->castable = change != OTHER;
+		file->differs = !sc_span_equal(then.text, now.text);
 	}
 	sc_bytes_done(&text);
 	return rc < 0 ? sc_err_nomem(err, "cannot compare the table's columns") : 0;

@@ -33,6 +33,7 @@ struct sc_sql_part {
 	bool wanted; /* a scan may download it */
 	bool listed; /* see sc_sql_parts_exists */
 	bool dense;  /* every offset has a row */
+	bool narrow; /* the file lacks some of the view's columns or members */
 	uint64_t file_rows;
 	int fd;
 	struct sc_sql_cache_object file; /* the key is owned */

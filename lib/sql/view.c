@@ -170,16 +170,18 @@ static void put_regions(struct sc_sql_view *view, struct sc_db_text *text, uint6
 static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
 {
 	const struct sc_sql_part *parts = view->parts;
+	bool narrow = false;
 	size_t i = first;
 
 	sc_db_putf(text, " UNION ALL BY NAME FROM read_parquet([");
-	do
+	do {
+		narrow |= parts[i].narrow;
 		sc_db_putf(text, "'" SC_SQL_FD_DIR "%d',", parts[i++].fd);
-	while (parts[first].whole && i < view->part_count && parts[i].whole && parts[i].fd >= 0 &&
-	       parts[i].from == parts[i - 1].end);
-	/* Matching names opens every file at each bind, and only a migration makes them differ. */
+	} while (parts[first].whole && i < view->part_count && parts[i].whole && parts[i].fd >= 0 &&
+		 parts[i].from == parts[i - 1].end);
+	/* Matching names opens every file at each bind; otherwise the first gives the columns. */
 	sc_db_putf(text, "], union_by_name = %s, hive_partitioning = false)",
-		   view->columns->evolved ? "true" : "false");
+		   narrow ? "true" : "false");
 	if (!parts[first].whole)
 		sc_db_putf(text, " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
 			   parts[first].from, parts[first].end - 1);

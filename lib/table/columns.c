@@ -256,7 +256,6 @@ static int add_fields(struct builder *b, const char *log_name)
 				       : add_msg(b, &c->eras[i]);
 	c->fields = b->row.children;
 	c->count = b->row.child_count;
-	c->evolved = c->era_count > 1 || c->version_count > 1;
 	if (c->renamed) {
 		sc_err_set(&c->warning, SC_E_CONFIG, "renamed columns of",
 			   "SQL ignores case and needs unambiguous names, so %s%s", b->renames,

@@ -37,7 +37,6 @@ struct sc_columns {
 		struct sc_schema *schema; /* NULL: any JSON value */
 	} *eras;
 	size_t era_count;
-	bool evolved; /* the table's files may have different fields */
 
 	/* Set by sc_columns_infer. */
 	struct sc_bytes inference;        /* its text; empty without inferred columns */

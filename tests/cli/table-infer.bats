@@ -57,6 +57,16 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(fields t) == '[[9,"n","double"],[10,"big","string"],'* && $(fields t) == "$(fields archive/t)" ]]
 }
 
+@test "a first file without columns does not hide those of later files" {
+	append '{}'
+	seal
+	append '{"a":1}'
+	seal
+	has_rows t 2
+	has_rows archive/t 2
+	[[ $(fields t) == '[[3,"a","long"]]' && $(fields archive/t) == '[[3,"a","long"]]' ]]
+}
+
 # bats test_tags=long
 @test "keys beyond the limit stay in sc_overflow when space becomes free" {
 	wide() { jq -nc --arg p "$1" --argjson n "$2" '[range($n) | {"\($p)\(.)": .}] | add'; }
