@@ -44,15 +44,36 @@ static void suggest_views(const struct sc_sql_options *o, struct sc_err *err)
 	sc_err_next(err, "the rows are in: %.*s", (int)list.len, names);
 }
 
-static void suggest_msg(const struct sc_sql *sql, struct sc_err *err)
+static void explain_inferred(const struct sc_sql_view *v, struct sc_err *err)
+{
+	if (v->no_keys)
+		sc_err_next(err, "'%s' %s", v->name, v->no_keys);
+	else if (!v->columns || !v->columns->inference.len)
+		return;
+	else if (v->from >= v->end && !v->columns->inferred)
+		sc_err_next(err,
+			    "no row of '%s' is selected, so --infer knows no keys; select more "
+			    "rows, or store the columns with sc-seal --table --infer",
+			    v->name);
+	else
+		sc_err_next(
+			err,
+			"with --infer, '%s' has the keys of the selected rows and of an inferred "
+			"table, which DESCRIBE lists; for whole rows as msg, omit --infer",
+			v->name);
+}
+
+static void explain_columns(const struct sc_sql *sql, struct sc_err *err)
 {
 	for (const struct sc_sql_view *v = sql->views; v < sql->views + sql->options->input_count;
 	     v++)
-		if (v->no_keys ||
-		    (v->columns && !v->columns->eras[v->columns->era_count - 1].schema))
+		if (sql->options->infer)
+			explain_inferred(v, err);
+		else if (v->no_keys ||
+			 (v->columns && !v->columns->eras[v->columns->era_count - 1].schema))
 			sc_err_next(err,
-				    "'%s' %s, so its JSON is in the column msg; "
-				    "read a field as (msg->>'$.price')::DOUBLE",
+				    "'%s' %s, so its JSON is in the column msg; add --infer for a "
+				    "column per key, or read a field as (msg->>'$.price')::DOUBLE",
 				    v->name, v->no_keys ? v->no_keys : "has no schema");
 }
 
@@ -117,7 +138,7 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	else if (sc_span_starts(line, SC_SPAN("Catalog Error: Table with name")))
 		suggest_views(sql->options, err);
 	else if (sc_span_starts(line, SC_SPAN("Binder Error: Referenced ")))
-		suggest_msg(sql, err);
+		explain_columns(sql, err);
 	return rc;
 }
 

@@ -296,18 +296,21 @@ int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
 	uint64_t local = state.first_offset > view->from ? state.first_offset : view->from;
 	struct origin older = { .from = view->from, .end = local < view->end ? local : view->end };
 	struct origin newer = { .from = local, .end = view->end, .first = state.first_offset };
-	bool uses_tables = !view->sql->options->segments_only && view->from < view->end;
+	bool infers = view->sql->options->infer && view->columns->msg;
+	bool selects_older = older.from < older.end, selects_newer = newer.from < newer.end;
+	bool uses_tables = !view->sql->options->segments_only;
 	struct sc_tables_record record;
 
 	if (log && sc_tables_record_read(log, &record, NULL) == 1) {
 		older.expected = record.archive.files && !view->rows.archive;
 		newer.expected = record.local.files;
 	}
-	if (rc == 0 && uses_tables && view->from < local)
+	/* The nearest table knows the keys of all its rows, even if none of them is selected. */
+	if (rc == 0 && uses_tables && (selects_older || (infers && !log)))
 		rc = open_archive(view, &older, err);
-	if (rc == 0 && uses_tables && local < view->end)
+	if (rc == 0 && uses_tables && (selects_newer || (infers && log)))
 		rc = open_log(view, log, &newer, err);
-	if (rc == 0 && view->sql->options->infer && view->columns->msg)
+	if (rc == 0 && infers)
 		rc = infer(view, &older, &newer, err);
 	else if (rc == 0)
 		sc_sql_pitfalls_of_log(view);

@@ -67,6 +67,27 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(fields t) == '[[3,"a","long"]]' && $(fields archive/t) == '[[3,"a","long"]]' ]]
 }
 
+@test "the table supplies the keys that a selection lacks, and an error advises it" {
+	append '{"t":1}' '{"T":2,"p":3}'
+	run -65 sc-sql t --infer --since 0s 'SELECT count(p) FROM log'
+	[[ $output == *'no row'*'sc-seal --table --infer'* ]]
+	seal
+	for place in t archive/t; do
+		[[ $(sc-sql "$place" --infer --since 0s 'SELECT count(p) n FROM log') == '{"n":0}' ]]
+		[[ $(sc-sql "$place" --infer --to 1 'SELECT T FROM log') == '{"T":null}' ]]
+	done
+}
+
+@test "the advice for an unknown column depends on --infer" {
+	append '{"p":1}'
+	run -65 sc-sql t 'SELECT p FROM log'
+	[[ $output == *'add --infer'* ]]
+	[[ $(sc-sql t --infer 'SELECT p FROM log') == '{"p":1}' ]]
+	run -65 sc-sql t --infer 'SELECT msg FROM log'
+	[[ $output == *'omit --infer'* && $output != *'msg->>'* ]]
+	sc-sql t 'SELECT msg FROM log'
+}
+
 # bats test_tags=long
 @test "keys beyond the limit stay in sc_overflow when space becomes free" {
 	wide() { jq -nc --arg p "$1" --argjson n "$2" '[range($n) | {"\($p)\(.)": .}] | add'; }
