@@ -369,7 +369,9 @@ static int refuse_sort(const struct sc_columns *c, struct sc_span name, const ch
 	sc_err_set(err, SC_E_USAGE, "cannot sort the table", "column '%.*s' %s", (int)name.len,
 		   name.data, why);
 	sc_err_next(err, "%sfor --sort-by, choose up to %d of: %s",
-		    c->eras[c->era_count - 1].schema ? "" : "add a schema with sc-log migrate, or ",
+		    c->eras[c->era_count - 1].schema
+			    ? ""
+			    : "give the keys columns with --infer or sc-log migrate, or ",
 		    SC_ICEBERG_SORT_MAX, names);
 	return SC_E_USAGE;
 }

@@ -88,6 +88,20 @@ has_rows() { # LOCATION PARQUET_FILES
 	sc-sql t 'SELECT msg FROM log'
 }
 
+@test "sc-seal advises how to sort with and without --infer, and names a table that it leaves" {
+	append '{"p":1}'
+	run -64 sc-seal t --table --sort-by p
+	[[ $output == *'with --infer'* ]]
+	sc-seal t --force --table --sort-by p --infer --archive archive
+	run -64 sc-seal t --no-infer
+	[[ $output == *'add --no-sort-by'* ]]
+	run -0 sc-seal t --no-infer --no-sort-by
+	[[ $output == *'not rebuilding'*archive/t*'with --archive'* ]]
+	sc-seal t --archive archive
+	[[ $(metadata archive/t '.properties["sc.format"]') == '"3"' ]]
+	[[ $(sc-log info t | grep -c '^table') == 2 ]]
+}
+
 # bats test_tags=long
 @test "keys beyond the limit stay in sc_overflow when space becomes free" {
 	wide() { jq -nc --arg p "$1" --argjson n "$2" '[range($n) | {"\($p)\(.)": .}] | add'; }

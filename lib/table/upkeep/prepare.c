@@ -43,12 +43,13 @@ int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
 	return 1;
 }
 
-int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings, struct sc_err *err)
+int sc_upkeep_check(const struct sc_upkeep_job *job, const struct sc_tables_settings *settings,
+		    struct sc_err *err)
 {
 	struct sc_history *history = NULL;
 	struct sc_columns *columns = NULL;
 	struct sc_iceberg_sort sort;
-	int rc = sc_history_open(path, SC_HISTORY_NONE, NULL, &history, err);
+	int rc = sc_history_open(job->path, SC_HISTORY_NONE, NULL, &history, err);
 
 	if (rc == 0)
 		rc = sc_columns_read(history, settings->times, &columns, err);
@@ -56,7 +57,10 @@ int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings,
 		rc = sc_columns_sort(columns, settings->sort_by, &sort, err);
 	if (rc == SC_E_USAGE && err) {
 		snprintf(err->tried, sizeof(err->tried), "cannot sort the table of");
-		sc_err_on(err, "log", path);
+		sc_err_on(err, "log", job->path);
+		if (!job->request.sort_by)
+			sc_err_next(err, "an earlier --sort-by named it; add --no-sort-by, or "
+					 "another --sort-by");
 	}
 	sc_columns_free(columns);
 	sc_history_close(history);
@@ -240,5 +244,5 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 	predict(&record.local, &local, rebuild, report->steps[SC_UPKEEP_LOCAL]);
 	if (now->archive)
 		predict(&record.archive, &remote, rebuild, report->steps[SC_UPKEEP_ARCHIVE]);
-	return rc ? sc_upkeep_check(job->path, &settings, err) : 0;
+	return rc ? sc_upkeep_check(job, &settings, err) : 0;
 }

@@ -156,6 +156,17 @@ static int drop(struct sc_upkeep *u, struct sc_err *err)
 	return rc;
 }
 
+static void warn_of_old_build(struct sc_upkeep *u)
+{
+	struct sc_err *warning = &u->report->warning;
+
+	sc_err_set(warning, SC_E_CONFIG, "not rebuilding",
+		   "this run does not use the archive, so it stays as it is, and sc-log info omits "
+		   "it");
+	sc_err_on(warning, "table", u->record.archive.location);
+	sc_err_next(warning, "the next sc-seal with --archive rebuilds it");
+}
+
 /* Settings that cannot work are not recorded, so that they do not fail later runs. */
 static int configure(struct sc_upkeep *u, struct sc_err *err)
 {
@@ -164,8 +175,10 @@ static int configure(struct sc_upkeep *u, struct sc_err *err)
 
 	if (rc <= 0)
 		return rc;
-	rc = sc_upkeep_check(u->job->path, &settings, err);
+	rc = sc_upkeep_check(u->job, &settings, err);
 	if (rc == 0 && strcmp(settings.build, u->record.settings.build) != 0) {
+		if (u->record.archive.location[0] && !u->job->archive)
+			warn_of_old_build(u);
 		rc = forget_summaries(u, err);
 		if (rc == 0)
 			rc = destroy(&u->local, err);
@@ -223,6 +236,7 @@ static int read_columns(struct sc_upkeep *u, int *remote, struct sc_err *remote_
 			struct sc_err *err)
 {
 	struct sc_rows *source = &u->report->source;
+	bool may_warn = !u->report->warning.code; /* the report holds only one */
 	int rc = sc_columns_read(u->history, u->record.settings.times, &u->columns, err);
 
 	if (rc == 0 && u->record.settings.infer && u->columns->msg)
@@ -232,16 +246,17 @@ static int read_columns(struct sc_upkeep *u, int *remote, struct sc_err *remote_
 	source->archive = SC_HISTORY_NOTED;
 	source->settings = u->job->store;
 	source->columns = u->columns;
-	if (u->columns->renamed &&
+	if (may_warn && u->columns->renamed &&
 	    u->record.local.schema_version != u->local.summary.schema_version)
 		u->report->warning = u->columns->warning;
 	rc = sc_columns_sort(u->columns, u->record.settings.sort_by, &u->sort, err);
 	if (rc == 0 || !u->columns->inference.len)
 		return rc;
 	/* The rows decide which columns there are, and must not be able to stop the table. */
-	u->report->warning = *err;
-	sc_err_next(&u->report->warning, "new files are unsorted; check --sort-by against "
-					 "sc-sql --infer LOG 'DESCRIBE log'");
+	sc_err_next(err, "new files are unsorted; check --sort-by against "
+			 "sc-sql --infer LOG 'DESCRIBE log'");
+	if (may_warn)
+		u->report->warning = *err;
 	return 0;
 }
 

@@ -93,7 +93,7 @@ static inline int sc_upkeep_file_error(struct sc_err *err, const char *tried, co
 int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
 		    struct sc_tables_settings *settings, struct sc_err *err);
 /* SC_E_USAGE for an invalid sort order, SC_E_CONFIG without DuckDB. */
-int sc_upkeep_check(const char *path, const struct sc_tables_settings *settings, struct sc_err *err);
+int sc_upkeep_check(const struct sc_upkeep_job *job, const struct sc_tables_settings *settings, struct sc_err *err);
 /* These set the members of GOAL that tell whether a table is current. */
 int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 			 struct sc_tables_summary *goal, struct sc_err *err);
