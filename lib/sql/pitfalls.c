@@ -1,4 +1,4 @@
-/* pitfalls.c: json columns that hold numbers, and columns that older rows lack. */
+/* pitfalls.c: json columns that hold numbers or strings, and columns that older rows lack. */
 #include "sql/pitfalls.h"
 
 #include "sql/token.h"
@@ -6,12 +6,14 @@
 
 #define SAMPLE_ROWS 1000
 
-/* Looks for a json column that the script names, and that holds numbers according to a witness. */
+/* Looks for a json column that the script names, and in which a witness saw numbers or strings. */
 struct search {
 	const char *script;
-	bool any;            /* no witness is needed */
-	struct sc_span name; /* the result: the column or struct field */
-	bool inside;         /* it is a list or map of json */
+	bool mixed;             /* json in the witness means mixed values, which may be strings */
+	struct sc_span name;    /* the result: the column or struct field */
+	struct sc_db_text path; /* its json value in SQL */
+	bool inside;            /* it is a list or map of json */
+	bool numbers;
 };
 
 /* The token after TOKEN and its subscripts. */
@@ -38,7 +40,14 @@ static bool means(struct sc_sql_token token, const struct sc_schema *schema, str
 		sc_schema_find(schema, token.inner) < 0);
 }
 
-/* Whether SCRIPT uses NAME other than in a cast or before a JSON operator. */
+/* Whether a call of FUNCTION does not take its json arguments as text. */
+static bool understands_json(struct sc_sql_token function)
+{
+	return sc_sql_token_is(function, "cast try_cast") ||
+	       sc_span_starts_nocase(function.inner, "json_");
+}
+
+/* Whether SCRIPT uses NAME other than in a cast, a JSON function or operator, or a test for null. */
 static bool is_used_as_is(const char *script, const struct sc_schema *schema, struct sc_span name)
 {
 	unsigned casts = 0; /* a bit for each open parenthesis, the innermost lowest */
@@ -46,17 +55,19 @@ static bool is_used_as_is(const char *script, const struct sc_schema *schema, st
 
 	for (struct sc_sql_token t = sc_sql_token(script); t.kind != SC_SQL_END;
 	     before = t, t = sc_sql_token(t.end)) {
-		const char *next;
+		struct sc_sql_token next;
 
 		if (*t.start == '(')
-			casts = casts << 1 | sc_sql_token_is(before, "cast try_cast");
+			casts = casts << 1 | understands_json(before);
 		else if (*t.start == ')')
 			casts >>= 1;
 		if (casts || !means(t, schema, name) || sc_sql_token_is(before, "as"))
 			continue;
-		next = after_subscripts(t).start;
-		if (strncmp(next, "::", 2) != 0 && strncmp(next, "->", 2) != 0 && *next != '.' &&
-		    *next != '(')
+		next = after_subscripts(t);
+		if (sc_sql_token_is(next, "is") && sc_sql_token_is(sc_sql_token(next.end), "null"))
+			continue;
+		if (strncmp(next.start, "::", 2) != 0 && strncmp(next.start, "->", 2) != 0 &&
+		    *next.start != '.' && *next.start != '(')
 			return true;
 	}
 	return false;
@@ -68,6 +79,12 @@ static bool holds_numbers(const struct sc_column *c)
 	       c->type == SC_COL_FLOAT || c->type == SC_COL_DOUBLE || c->type == SC_COL_DECIMAL;
 }
 
+static bool may_hold_strings(const struct search *s, const struct sc_column *c)
+{
+	return c->type == SC_COL_JSON ? s->mixed && !c->overflow
+				      : c->type == SC_COL_STRING && !c->guess;
+}
+
 static bool has_elements(const struct sc_column *c)
 {
 	return c->type == SC_COL_LIST || c->type == SC_COL_MAP;
@@ -75,6 +92,8 @@ static bool has_elements(const struct sc_column *c)
 
 static bool find(struct search *s, const struct sc_schema *schema, const struct sc_schema *witness)
 {
+	size_t parent_len = s->path.bytes.len;
+
 	for (size_t i = 0; i < sc_schema_count(schema); i++) {
 		const struct sc_column *outer = sc_schema_column(schema, i), *c = outer, *seen;
 		int at = sc_schema_find(witness, c->name);
@@ -82,16 +101,23 @@ static bool find(struct search *s, const struct sc_schema *schema, const struct 
 		if (at < 0)
 			continue;
 		seen = sc_schema_column(witness, (size_t)at);
+		s->path.bytes.len = parent_len;
+		sc_db_putf(&s->path, "%s\"", parent_len ? "." : "");
+		for (const char *p = c->name.data; p < c->name.data + c->name.len; p++)
+			sc_db_putf(&s->path, *p == '"' ? "\"%c" : "%c", *p);
+		sc_db_putf(&s->path, "\"");
 		while (has_elements(c) && c->type == seen->type) {
+			sc_db_putf(&s->path, c->type == SC_COL_LIST ? "[1]" : "['KEY']");
 			c = sc_schema_column(c->children, 0);
 			seen = sc_schema_column(seen->children, 0);
 		}
 		if (c->children && c->type == seen->type && find(s, c->children, seen->children))
 			return true;
-		if (c->type == SC_COL_JSON && (s->any || holds_numbers(seen)) &&
+		if (c->type == SC_COL_JSON && (holds_numbers(seen) || may_hold_strings(s, seen)) &&
 		    is_used_as_is(s->script, schema, outer->name)) {
 			s->name = outer->name;
 			s->inside = c != outer;
+			s->numbers = holds_numbers(seen);
 			return true;
 		}
 	}
@@ -99,27 +125,35 @@ static bool find(struct search *s, const struct sc_schema *schema, const struct 
 }
 
 static bool warn(struct sc_sql *sql, const struct sc_schema *schema,
-		 const struct sc_schema *witness, const char *kind, const char *name)
+		 const struct sc_schema *witness, bool mixed, const char *kind, const char *name)
 {
-	struct search s = { .script = sql->script };
+	struct search s = { .script = sql->script, .mixed = mixed, .path = SC_DB_TEXT };
+	const char *path = witness && find(&s, schema, witness) ? sc_bytes_str(&s.path.bytes)
+								: NULL;
 	struct sc_err warning;
 
-	if (!witness || !find(&s, schema, witness))
-		return false;
-	sc_err_set(&warning, SC_E_DATA, "numbers compare as text in",
-		   "column '%.*s' has %s of type json", (int)s.name.len, s.name.data,
-		   s.inside ? "elements" : "values");
-	sc_err_on(&warning, kind, name);
-	sc_err_next(&warning, "to compare or add them, use TRY_CAST(\"%.*s\"%s AS DOUBLE)",
-		    (int)s.name.len, s.name.data, s.inside ? "[...]" : "");
-	sc_sql_warn(sql, &warning);
-	return true;
+	if (path) {
+		sc_err_set(&warning, SC_E_DATA, "values compare as JSON text in",
+			   "column '%.*s' has %s of type json", (int)s.name.len, s.name.data,
+			   s.inside ? "elements" : "values");
+		sc_err_on(&warning, kind, name);
+		if (s.numbers)
+			sc_err_next(&warning,
+				    "use TRY_CAST(%s AS DOUBLE) for numbers, and (%s->>'$') for "
+				    "strings",
+				    path, path);
+		else
+			sc_err_next(&warning, "use (%s->>'$') for strings", path);
+		sc_sql_warn(sql, &warning);
+	}
+	sc_bytes_done(&s.path.bytes);
+	return path != NULL;
 }
 
 void sc_sql_pitfalls_of_schema(struct sc_sql *sql, const struct sc_schema *schema, const char *kind,
 			       const char *name)
 {
-	warn(sql, schema, schema, kind, name);
+	warn(sql, schema, schema, true, kind, name);
 }
 
 /* The types in the view's last rows, or NULL. It costs no request to an archive. */
@@ -144,22 +178,30 @@ static struct sc_schema *sample(const struct sc_sql_view *view)
 	return schema;
 }
 
+static bool uses_json(const struct sc_sql *sql, const struct sc_schema *schema)
+{
+	struct search s = { .script = sql->script, .mixed = true, .path = SC_DB_TEXT };
+	bool found = find(&s, schema, schema);
+
+	sc_bytes_done(&s.path.bytes);
+	return found;
+}
+
 /* The log's earlier schemas and a sample of its rows tell what a json column holds. */
-static void warn_of_numbers(struct sc_sql_view *view)
+static void warn_of_json(struct sc_sql_view *view)
 {
 	const struct sc_columns *c = view->columns;
 	const struct sc_schema *last = c->eras[c->era_count - 1].schema;
 	const char *name = sc_history_name(view->history);
 	struct sc_schema *sampled;
 
-	if (!last ||
-	    !find(&(struct search){ .script = view->sql->script, .any = true }, last, last))
+	if (!last || !uses_json(view->sql, last))
 		return;
 	for (size_t i = 0; i + 1 < c->era_count; i++)
-		if (warn(view->sql, last, c->eras[i].schema, "log", name))
+		if (warn(view->sql, last, c->eras[i].schema, false, "log", name))
 			return;
 	sampled = sample(view);
-	warn(view->sql, last, sampled, "log", name);
+	warn(view->sql, last, sampled, true, "log", name);
 	sc_schema_free(sampled);
 }
 
@@ -205,6 +247,6 @@ static void warn_of_untyped_rows(struct sc_sql_view *view)
 
 void sc_sql_pitfalls_of_log(struct sc_sql_view *view)
 {
-	warn_of_numbers(view);
+	warn_of_json(view);
 	warn_of_untyped_rows(view);
 }

@@ -5,7 +5,7 @@
 #include "json/schema.h"
 #include "sql/sql_internal.h"
 
-/* A json column of an inferred SCHEMA, which may be NULL, compares its numbers as text.
+/* A json column of an inferred SCHEMA, which may be NULL, compares as JSON text.
  * KIND and NAME describe the operand. */
 void sc_sql_pitfalls_of_schema(struct sc_sql *sql, const struct sc_schema *schema, const char *kind,
 			 const char *name);

@@ -186,11 +186,27 @@ has_rows() { # LOCATION PARQUET_FILES
 	sc-log append -q typed <rows
 	for operand in t rows typed; do
 		run -0 --separate-stderr sc-sql "$operand" --infer 'SELECT max(alt) FROM log; SELECT min(alt) FROM log'
-		[[ ${#stderr_lines[@]} == 1 && $stderr =~ TRY_CAST.*\) ]]
-		run -0 sc-sql "$operand" --infer "SELECT max(${BASH_REMATCH[0]}) AS alt, count(s) s FROM log"
+		[[ ${#stderr_lines[@]} == 1 && $stderr =~ TRY_CAST[^\)]*\) ]]
+		run -0 sc-sql "$operand" --infer "SELECT max(${BASH_REMATCH[0]}) AS alt, count(s->>'$') AS s FROM log"
 		[[ $output == '{"alt":38000.0,"s":2}' ]]
 	done
 	[[ $(printf '{"id":%s}\n' 9 18446744073709551615 | sc-sql - 'SELECT max(id) id FROM log') == '{"id":18446744073709551615}' ]]
+}
+
+@test "the warning converts strings, and gives the path of a member" {
+	append '{"b":"7.5","data":{"a":9,"l":["x"]}}' '{"b":[1],"data":{"a":"x","l":[true]}}'
+	sc-log schema <rows 2>/dev/null | sc-log create -q typed --schema -
+	sc-log append -q typed <rows
+	follow() { # OPERAND EXPRESSION VALUE PATTERN
+		run -0 --separate-stderr sc-sql "$1" --infer "SELECT count(*) FROM log WHERE $2 = '1'"
+		[[ $stderr =~ $4 ]]
+		run -0 sc-sql "$1" --infer "SELECT count(*) n FROM log WHERE ${BASH_REMATCH[0]} = $3"
+		[[ $output == '{"n":1}' ]]
+	}
+	follow t b "'7.5'" '\(.*\)'
+	follow typed b "'7.5'" '\(.*\)'
+	follow t data.a 9 'TRY_CAST[^)]*\)'
+	follow rows 'data.l[1]' "'x'" '\(.*\)'
 }
 
 @test "a key msg in only some rows of a pipe is refused, and the advice gives each meaning" {
