@@ -33,6 +33,7 @@ struct sc_edit_token {
 	size_t query;  /* the nearest such bracket that holds a query */
 	enum sc_clause clause; /* of that query */
 	bool opens_query, opens_clause;
+	bool in_result; /* only such a word is restored in labels, which released scripts rely on */
 	const char *prefix, *replacement, *suffix; /* NULL if unchanged */
 
 	/* For the passes. */
@@ -52,6 +53,7 @@ struct sc_edit {
 	size_t string_count, string_capacity;
 	bool made_json;    /* some statement has converted a nested value to JSON */
 	struct sc_bytes zoneless; /* zone.c: names of tables and views, separated by spaces */
+	const char *append_times; /* likewise, streamcast_ts and its aliases */
 	int rc; /* the first failure */
 	struct sc_err *err;
 };
@@ -78,6 +80,8 @@ size_t sc_edit_path(const struct sc_edit *e, size_t at);
 size_t sc_edit_skip(const struct sc_edit *e, size_t at);
 /* Whether the tokens FIRST to LAST are a whole item of a list, such as the one after SELECT. */
 bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last);
+/* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */
+size_t sc_edit_find_and(const struct sc_edit *e, size_t at);
 /* The user's text of the tokens FIRST to LAST. */
 struct sc_span sc_edit_span(const struct sc_edit *e, size_t first, size_t last);
 

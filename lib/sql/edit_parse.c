@@ -76,6 +76,13 @@ bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last)
 	return e->tokens[first].parent == e->tokens[first].query && starts && ends;
 }
 
+size_t sc_edit_find_and(const struct sc_edit *e, size_t at)
+{
+	while (at < e->end && !sc_edit_is(e, at, "AND CASE"))
+		at = sc_edit_skip(e, at);
+	return sc_edit_is(e, at, "AND") ? at : 0;
+}
+
 struct sc_span sc_edit_span(const struct sc_edit *e, size_t first, size_t last)
 {
 	const char *start = e->tokens[first].text.start;
@@ -168,13 +175,19 @@ static void find_clauses(struct sc_edit *e)
 		t->query = parent->opens_query ? t->parent : parent->query;
 		t->clause = before == parent && parent->opens_query ? SC_CLAUSE_NONE
 								    : before->clause;
+		t->in_result = sc_edit_is(e, at, "SELECT FROM WHERE GROUP HAVING QUALIFY ORDER ;")
+				       ? sc_edit_is(e, at, "SELECT")
+				       : t[-1].in_result;
 		t->opens_clause = t->parent == t->query && begins_clause(e, at, &t->clause);
 	}
 }
 
 int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, struct sc_err *err)
 {
-	*e = (struct sc_edit){ .sql = sql, .zoneless.max = SIZE_MAX / 2, .err = err };
+	*e = (struct sc_edit){ .sql = sql,
+			       .zoneless.max = SIZE_MAX / 2,
+			       .append_times = SC_COLUMNS_TIME,
+			       .err = err };
 	e->rc = read_tokens(e);
 	if (e->rc == 0) {
 		find_queries(e);

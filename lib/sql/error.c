@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "sql/sql_internal.h"
+#include "sql/keys.h"
 
 #define REASON_MAX 300
 
@@ -133,6 +133,12 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 		line.len--; /* a hint may follow */
 	rc = sc_err_set(err, class ? class->code : SC_E_DATA, SC_SQL_TRIED, "%.*s", (int)line.len,
 			line.data);
+	if (class && class->code == SC_E_DATA && !class->hint && sql->keys->renamed &&
+	    sc_span_starts(line, SC_SPAN("Binder")))
+		sc_err_next(err,
+			    "some keys differ only in case, so a column or alias '%s' must be "
+			    "written in exactly its own case",
+			    sql->keys->renamed->names[0]);
 	if (class && class->hint)
 		sc_err_next(err, "%s", class->hint);
 	else if (sc_span_starts(line, SC_SPAN("Catalog Error: Table with name")))

@@ -121,6 +121,16 @@ bool sc_sql_keys_is_name_string(const struct sc_edit *e, size_t at)
 	       sc_edit_is(e, at + 1, ", ]");
 }
 
+bool sc_sql_keys_is_new_string(const struct sc_edit *e, size_t at)
+{
+	size_t open = e->tokens[at].parent;
+	bool in_struct = sc_edit_is(e, open, "{") && !sc_edit_is(e, open - 1, "MAP");
+
+	return e->tokens[at].text.kind == SC_SQL_STRING &&
+	       ((sc_edit_is(e, at - 1, "AS") && e->tokens[at].clause == SC_CLAUSE_SELECT) ||
+		(in_struct && sc_edit_is(e, at - 1, "{ ,") && sc_edit_is(e, at + 1, ":")));
+}
+
 static void add_name(struct sc_edit *e, struct sc_sql_key *key, const char *name)
 {
 	for (size_t i = 0; i < key->count; i++)
@@ -212,9 +222,12 @@ static bool has_one_name(const struct sc_edit *e, const struct sc_sql_key *key)
 			return false;
 	SC_EDIT_EACH_IN_SCRIPT(e, at)
 	{
-		if (e->tokens[at].text.kind == SC_SQL_NAME &&
-		    sc_sql_token_spells(e->tokens[at].text, key->names[0]) &&
-		    (sc_edit_is_new_name(e, at) || is_declared(e, at)))
+		bool is_defined = e->tokens[at].text.kind == SC_SQL_NAME
+					  ? sc_edit_is_new_name(e, at) || is_declared(e, at)
+					  : sc_sql_keys_is_new_string(e, at);
+
+		if (sc_edit_is(e, at, "ATTACH") ||
+		    (is_defined && sc_sql_token_spells(e->tokens[at].text, key->names[0])))
 			return false;
 	}
 	return true;
@@ -257,11 +270,19 @@ void sc_sql_keys_plan(struct sc_edit *e)
 		if (keeps_name(keys, key) || !is_needed(e, key))
 			continue;
 		if (key->ambiguous)
-			sc_sql_keys_refuse(e, key);
+			sc_edit_refuse(
+				e,
+				sc_edit_format(e, "'%s' may mean more than one column of a file",
+					       key->names[0]),
+				sc_edit_format(
+					e,
+					"write the name exactly as DESCRIBE shows it, such as '%s'",
+					key->names[1]));
 		key->renaming = has_one_name(e, key) ? SC_KEY_GENERATED : SC_KEY_INTERNAL;
 		key->keyword = spelling.len > 1 &&
 			       sc_sql_is_listed(e->sql, SC_SQL_KEYWORDS, spelling);
 		key->reserved = key->keyword && sc_sql_is_listed(e->sql, SC_SQL_RESERVED, spelling);
+		keys->renamed = key;
 		keys->internal |= key->renaming == SC_KEY_INTERNAL;
 	}
 	SC_EDIT_EACH_IN_SCRIPT(e, at)

@@ -14,7 +14,7 @@ struct sc_sql_key {
 	const char **names; /* its spelling, and then the generated names that views have for it */
 	size_t count, capacity;
 	bool plain;     /* some view has it under its own spelling */
-	bool ambiguous; /* some row or struct has two columns for it */
+	bool ambiguous; /* a file has two columns for it, or one that may only look like it */
 	bool keyword, reserved;
 	enum {
 		SC_KEY_UNCHANGED,
@@ -37,6 +37,7 @@ struct sc_sql_keys {
 	size_t column_count, column_capacity;
 	struct sc_sql_key *items;
 	size_t count, capacity;
+	const struct sc_sql_key *renamed; /* one that is not SC_KEY_UNCHANGED, or NULL */
 	bool internal;  /* some key is SC_KEY_INTERNAL */
 	bool any_keys;  /* some value may accept any key, as JSON and maps do */
 	const char *msg_name; /* of a key msg beside rows without a schema, or NULL */
@@ -58,10 +59,14 @@ struct sc_sql_key *sc_sql_keys_find_generated(const struct sc_sql_keys *keys, st
 					  size_t *ret_variant);
 /* Whether the string is in a place where it can name a column or member. */
 bool sc_sql_keys_is_name_string(const struct sc_edit *e, size_t at);
+/* Whether it is an alias or the member of a new struct. */
+bool sc_sql_keys_is_new_string(const struct sc_edit *e, size_t at);
 
 /* keys_view.c */
 void sc_sql_keys_read_views(struct sc_edit *e);
 void sc_sql_keys_rename_views(struct sc_edit *e);
+/* Renames the columns of the files that the statement itself reads. */
+void sc_sql_keys_rename_files(struct sc_edit *e);
 /* Gives the file of a COPY statement the names that the user knows. */
 void sc_sql_keys_restore_in_copy(struct sc_edit *e);
 

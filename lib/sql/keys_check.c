@@ -2,6 +2,7 @@
 #include "sql/keys.h"
 
 #define TO_JSON "to_json row_to_json array_to_json json_quote json_group_array"
+#define FROM_JSON "from_json from_json_strict json_transform json_transform_strict"
 /* These turn the names of columns into values, or keep them beyond the script. */
 #define USE_NAMES "UNPIVOT struct_keys information_schema duckdb_columns EXPORT ATTACH"
 #define SHOW_NAMES "DESCRIBE SUMMARIZE SHOW typeof alias"
@@ -54,7 +55,7 @@ static void check_strings(struct sc_edit *e)
 		size_t open = e->tokens[at].parent;
 		bool is_argument = open && sc_edit_ends_operand(e, open - 1) && !e->tokens[at].key;
 
-		if (key && is_argument_of(e, at, "query"))
+		if (key && is_argument_of(e, at, key->renaming ? "query " FROM_JSON : "query"))
 			sc_sql_keys_refuse(e, key);
 		if (key && is_argument && sc_sql_token_spells(e->tokens[at].text, key->names[0])) {
 			found = key;
@@ -96,12 +97,12 @@ static size_t path_operand(const struct sc_edit *e, size_t at)
 	return operand;
 }
 
-/* The last token of the value that AT converts to JSON, or 0. */
-static size_t converted_operand(const struct sc_edit *e, size_t at)
+/* The last token of the value that AT converts to JSON, or to one of TYPES; or 0. */
+static size_t converted_operand(const struct sc_edit *e, size_t at, const char *types)
 {
-	if (sc_edit_is(e, at, "JSON VARIANT") && sc_edit_is(e, at - 1, ":"))
+	if (sc_edit_is(e, at, types) && sc_edit_is(e, at - 1, ":") && sc_edit_is(e, at - 2, ":"))
 		return at - 3;
-	if (sc_edit_is(e, at, "JSON VARIANT") && sc_edit_is(e, at - 1, "AS") &&
+	if (sc_edit_is(e, at, types) && sc_edit_is(e, at - 1, "AS") &&
 	    is_argument_of(e, at, "CAST TRY_CAST"))
 		return at - 2;
 	if (sc_edit_is(e, at, ")") && e->tokens[at].pair &&
@@ -110,16 +111,36 @@ static size_t converted_operand(const struct sc_edit *e, size_t at)
 	return 0;
 }
 
-/* Makes the statement invalid unless the value that ends with LAST is text or JSON. */
-static bool require_text(struct sc_edit *e, size_t last)
+/* Calls a function on the value that ends with LAST, unless that is a constant or a type. */
+static bool append_call(struct sc_edit *e, size_t last, const char *call)
 {
-	bool is_type = last > 2 && sc_edit_is(e, last - 1, ":") && sc_edit_is(e, last - 2, ":");
+	bool is_type = sc_edit_is(e, last - 1, ":") && sc_edit_is(e, last - 2, ":");
 
 	if (!last || is_type || sc_edit_is(e, last, "NULL") ||
 	    (e->tokens[last].text.kind != SC_SQL_NAME && !sc_edit_is(e, last, ") ] }")))
 		return false;
-	e->tokens[last].suffix = ".lower()";
+	e->tokens[last].suffix = call;
 	return true;
+}
+
+/* Makes the statement invalid unless that value is text or JSON. */
+static bool require_text(struct sc_edit *e, size_t last)
+{
+	return append_call(e, last, ".lower()");
+}
+
+/* Whether it is a struct or a list of them. */
+static bool has_members(struct sc_edit *e, size_t last)
+{
+	static const char *const calls[] = { ".struct_extract_at(1)",
+					     ".list_first().struct_extract_at(1)" };
+	const char *suffix = e->tokens[last].suffix;
+	bool found = false;
+
+	for (size_t i = 0; i < SC_COUNT(calls) && !found; i++)
+		found = append_call(e, last, calls[i]) && sc_edit_binds(e);
+	e->tokens[last].suffix = suffix;
+	return found;
 }
 
 /* The key that the token looks up in a JSON value other than msg, or NULL. */
@@ -146,7 +167,7 @@ static void check_paths(struct sc_edit *e)
 		const struct sc_sql_key *key = key_in_path(e, at);
 
 		found = key ? key : found;
-		changed |= require_text(e, converted_operand(e, at));
+		changed |= require_text(e, converted_operand(e, at, "JSON VARIANT"));
 		if (key && !e->tokens[at].key)
 			changed |= require_text(e, path_operand(e, at));
 	}
@@ -158,22 +179,37 @@ static void check_paths(struct sc_edit *e)
 		sc_sql_keys_refuse(e, found);
 }
 
+/* Whether the conversion that ends with AT is the last step of a column of the result. */
+static bool is_only_printed(const struct sc_edit *e, size_t at)
+{
+	size_t last = at + sc_edit_is(e, at - 1, "AS");
+	const struct sc_edit_token *t = &e->tokens[last];
+	bool ends = last + 1 == e->end || t[1].text.kind == SC_SQL_NAME ||
+		    sc_edit_is(e, last + 1, ",");
+
+	return !t->parent && t->clause == SC_CLAUSE_SELECT &&
+	       sc_edit_is(e, e->first, "SELECT WITH FROM") && ends &&
+	       !sc_edit_is(e, last + 1, "LIKE ILIKE GLOB SIMILAR NOT IN BETWEEN");
+}
+
 /* Whether the token's result would depend on the internal names, or would show them. */
-static bool exposes_names(const struct sc_edit *e, size_t at)
+static bool exposes_names(struct sc_edit *e, size_t at)
 {
 	enum sc_print_format format = e->sql->options->print.format;
 	bool restores_values = format != SC_PRINT_PARQUET && format != SC_PRINT_ARROW &&
 			       !sc_edit_is(e, e->first, "COPY");
 	bool is_star = sc_edit_is(e, at, "*") && !sc_edit_ends_operand(e, at - 1);
+	size_t converted = converted_operand(e, at, "JSON VARIANT VARCHAR TEXT STRING");
 
+	if (converted)
+		return !(restores_values && is_only_printed(e, at)) && has_members(e, converted);
 	if (sc_edit_is(e, at, "COLUMNS") && sc_edit_is(e, at + 1, "("))
 		return !sc_edit_is(e, at + 2, "* [") && !sc_edit_is(e, at + 4, "*");
 	if (sc_edit_is(e, at, SHOW_NAMES) && !sc_edit_is_new_name(e, at))
 		return !restores_values ||
 		       (at != e->first && sc_edit_is(e, at, "DESCRIBE SUMMARIZE"));
 	return sc_edit_is(e, at, USE_NAMES) ||
-	       (is_star && sc_edit_is(e, at + 1, "LIKE ILIKE GLOB SIMILAR NOT")) ||
-	       (!restores_values && sc_edit_is(e, at, TO_JSON));
+	       (is_star && sc_edit_is(e, at + 1, "LIKE ILIKE GLOB SIMILAR NOT"));
 }
 
 /* The outermost subquery around the token that can refer to the columns of an enclosing query, or 0. */
@@ -221,6 +257,57 @@ static bool has_rival(const struct sc_edit *e, size_t at)
 		    may_read(e, open, e->sql->views[c->view].name))
 			return true;
 	return false;
+}
+
+/* Whether the view has a column that DuckDB alone would give for the token, but not its key. */
+static bool has_only_other_case(const struct sc_sql_keys *keys, size_t view,
+				struct sc_sql_token token)
+{
+	bool found = false;
+
+	for (const struct sc_sql_column *c = keys->columns; c < keys->columns + keys->column_count;
+	     c++) {
+		if (c->view != view || c->is_member)
+			continue;
+		if (sc_sql_token_spells(token, c->key))
+			return false;
+		found |= sc_span_is_nocase(token.inner, c->name);
+	}
+	return found;
+}
+
+static bool has_join(const struct sc_edit *e, size_t at)
+{
+	for (; at < e->tokens[e->tokens[at].query].pair && !e->tokens[at].opens_clause;
+	     at = sc_edit_skip(e, at))
+		if (sc_edit_is(e, at, ", JOIN"))
+			return true;
+	return false;
+}
+
+/* In a subquery over a table that has only T, a bare t would now be the enclosing query's column. */
+static void check_other_case(struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+	bool is_bare = t->text.kind == SC_SQL_NAME && !sc_edit_is(e, at - 1, ". JOIN") &&
+		       !sc_edit_is(e, at + 1, ". (") &&
+		       !(t[-1].opens_clause && sc_edit_is(e, at - 1, "FROM")) &&
+		       !sc_edit_is_new_name(e, at);
+
+	if (!is_bare || !correlated_query(e, at) || !sc_sql_keys_find(e->sql->keys, t->text))
+		return;
+	for (size_t i = t->query + 1; i < e->tokens[t->query].pair; i = sc_edit_skip(e, i))
+		for (size_t view = 0;
+		     sc_edit_is(e, i - 1, "FROM") && view < e->sql->options->input_count; view++)
+			if (sc_span_is_nocase(e->tokens[i].text.inner, e->sql->views[view].name) &&
+			    has_only_other_case(e->sql->keys, view, t->text) && !has_join(e, i))
+				sc_edit_refuse(
+					e,
+					sc_edit_format(e, "'%s' has '%.*s' only in another case",
+						       e->sql->views[view].name,
+						       (int)t->text.inner.len, t->text.inner.data),
+					"write it in that case, or put the enclosing query's table "
+					"before it");
 }
 
 static bool is_result_alias(const struct sc_edit *e, size_t at)
@@ -279,11 +366,14 @@ static void check_internal_names(struct sc_edit *e)
 		key++;
 	SC_EDIT_EACH(e, at)
 	{
-		struct sc_span word = sc_edit_span(e, at, at);
+		size_t named = sc_edit_is(e, at, ")") && e->tokens[at].pair ? e->tokens[at].pair - 1
+									    : at;
+		struct sc_span word = sc_edit_span(e, named, named);
 
 		if (e->tokens[at].variant && e->tokens[at].replacement &&
 		    e->tokens[at].key->renaming == SC_KEY_INTERNAL)
 			check_generated_name(e, at);
+		check_other_case(e, at);
 		if (exposes_names(e, at))
 			sc_edit_refuse(
 				e,

@@ -27,6 +27,8 @@ static bool is_syntax(struct sc_edit *e, size_t at, const struct sc_sql_key *key
 
 	if (t->text.kind != SC_SQL_NAME)
 		return false;
+	if (sc_edit_is(e, at - 1, "VARIABLE") && sc_edit_is(e, at - 2, "SET RESET"))
+		return true; /* strings refer to it */
 	if (sc_edit_is(e, at + 1, "(") && !sc_edit_is(e, at - 1, BEFORE_DEFINITIONS) &&
 	    !(t->clause == SC_CLAUSE_FROM && sc_edit_ends_operand(e, at - 1)) &&
 	    t->clause != SC_CLAUSE_WITH)
@@ -69,9 +71,10 @@ static void choose_labels(struct sc_edit *e, struct sc_sql_key *key)
 
 	SC_EDIT_EACH(e, at)
 	{
-		for (size_t i = at; e->tokens[at].key == key && i && !selected;
-		     i = e->tokens[i].query)
-			selected = e->tokens[i].clause == SC_CLAUSE_SELECT;
+		bool is_table = sc_edit_is(e, at + 1, ".") && sc_edit_is(e, at + 2, "*");
+
+		selected |= e->tokens[at].key == key && e->tokens[at].in_result && !is_table &&
+			    !sc_edit_is_new_name(e, at);
 	}
 	key->in_labels = selected && !has_generated_name(e, key) && !(key->plain && has_star(e));
 	if (key->in_labels && key->renaming == SC_KEY_GENERATED)
@@ -89,7 +92,8 @@ void sc_sql_keys_rename(struct sc_edit *e)
 		struct sc_sql_key *key;
 		size_t variant = 0;
 
-		if (t->text.kind != SC_SQL_NAME && !sc_sql_keys_is_name_string(e, at))
+		if (t->text.kind != SC_SQL_NAME && !sc_sql_keys_is_name_string(e, at) &&
+		    !sc_sql_keys_is_new_string(e, at))
 			continue;
 		key = sc_sql_keys_find(keys, t->text);
 		if (!key)

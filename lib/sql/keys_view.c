@@ -15,10 +15,14 @@ struct row {
 	size_t count;
 };
 
-/* Gives the columns of a view their internal names, or else restores the names of a result. */
 struct renamer {
 	const struct sc_sql *sql;
-	const struct sc_sql_column *next; /* NULL for a result */
+	enum {
+		RESULT,
+		VIEW,
+		OTHER_TABLE
+	} of;                             /* a result gets back the names that the user knows */
+	const struct sc_sql_column *next; /* of a view */
 };
 
 /* Reads STATEMENT, or else the struct TYPE. The row is empty without memory. */
@@ -167,6 +171,25 @@ static bool has_twin(const struct sc_sql_view *view, struct row row, size_t inde
 	return false;
 }
 
+/* Whether we or DuckDB have generated NAME. An ordinary file may have Address and address_2. */
+static bool is_generated(const struct sc_edit *e, size_t view, const char *name)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+	const struct sc_sql_view *v = &e->sql->views[view];
+
+	SC_SQL_EACH_RENAME(v->renames, key, generated)
+	{
+		if (strcmp(generated, name) == 0)
+			return true;
+	}
+	for (const struct sc_sql_column *c = keys->columns; c < keys->columns + keys->column_count;
+	     c++)
+		if (c->view == view && c->name &&
+		    (!strcmp(c->name, SC_COLUMNS_OFFSET) || !strcmp(c->name, SC_COLUMNS_TIME)))
+			return true;
+	return v->parquet_file && sc_span_ends(sc_span_str(name), SC_SPAN("_1"));
+}
+
 static void add_row(struct sc_edit *e, size_t view, struct row row,
 		    const struct sc_iceberg_field *fields, bool is_member)
 {
@@ -177,6 +200,8 @@ static void add_row(struct sc_edit *e, size_t view, struct row row,
 		const char *name = row.members[i].name;
 		struct sc_span key = fields ? key_in_log(keys, fields, row, i)
 					    : key_in_file(v, row, name);
+		bool is_guess = !fields && !sc_span_is(key, name) &&
+				(has_twin(v, row, i, key) || !is_generated(e, view, name));
 		struct sc_sql_column *column;
 
 		if (SC_ARRAY_RESERVE(keys->columns, keys->column_capacity, keys->column_count + 1) <
@@ -190,7 +215,7 @@ static void add_row(struct sc_edit *e, size_t view, struct row row,
 			.key = sc_span_dup(key),
 			.view = view,
 			.is_member = is_member,
-			.ambiguous = !fields && !sc_span_is(key, name) && has_twin(v, row, i, key),
+			.ambiguous = is_guess,
 		};
 		if (!column->name || !column->key)
 			sc_edit_nomem(e);
@@ -217,24 +242,33 @@ void sc_sql_keys_read_views(struct sc_edit *e)
 	}
 }
 
+/* The name in rewritten statements of a column that has the key SPELLING and is called NAME. */
+static const char *new_name(const struct renamer *r, const char *spelling, const char *name,
+			    char buffer[SC_SQL_INTERNAL_SIZE])
+{
+	const struct sc_sql_keys *keys = r->sql->keys;
+
+	for (const struct sc_sql_key *k = keys->items; k < keys->items + keys->count; k++)
+		for (size_t i = 0; i < k->count && strcmp(k->names[0], spelling) == 0; i++)
+			if (strcmp(k->names[i], name) == 0)
+				return sc_sql_keys_name(keys, k, i, buffer);
+	return name;
+}
+
 /* Appends the new name of the next column or member. Returns whether it differs from NAME. */
 static bool put_name(struct renamer *r, const char *name, struct sc_db_text *text)
 {
-	const struct sc_sql_keys *keys = r->sql->keys;
-	const struct sc_sql_column *column = r->next ? r->next++ : NULL;
 	struct sc_bytes restored = SC_DB_TEXT.bytes;
 	char buffer[SC_SQL_INTERNAL_SIZE];
 	const char *chosen = name;
 	bool differs;
 
-	if (!column && sc_sql_restore_names(r->sql, sc_span_str(name), false, &restored) < 0)
-		text->failed = true;
-	else if (!column)
+	if (r->of != RESULT)
+		chosen = new_name(r, r->of == VIEW ? r->next++->key : name, name, buffer);
+	else if (sc_sql_restore_names(r->sql, sc_span_str(name), false, &restored) == 0)
 		chosen = restored.data;
-	for (const struct sc_sql_key *k = keys->items; column && k < keys->items + keys->count; k++)
-		for (size_t i = 0; k->renaming == SC_KEY_INTERNAL && i < k->count; i++)
-			if (strcmp(k->names[0], column->key) == 0 && strcmp(k->names[i], name) == 0)
-				chosen = sc_sql_keys_name(keys, k, i, buffer);
+	else
+		text->failed = true;
 	sc_db_put_name(text, chosen);
 	differs = strcmp(chosen, name) != 0;
 	sc_bytes_done(&restored);
@@ -345,41 +379,94 @@ static void rename_view(struct sc_edit *e, struct sc_sql_view *view, struct rena
 
 void sc_sql_keys_rename_views(struct sc_edit *e)
 {
-	struct renamer r = { .sql = e->sql, .next = e->sql->keys->columns };
+	struct renamer r = { .sql = e->sql, .of = VIEW, .next = e->sql->keys->columns };
 
 	for (size_t i = 0; e->rc == 0 && i < e->sql->options->input_count; i++)
 		rename_view(e, &e->sql->views[i], &r);
 }
 
-void sc_sql_keys_restore_in_copy(struct sc_edit *e)
+/* Makes the table in the tokens FIRST to LAST, with the columns ROW, a subquery with new names. */
+static void wrap_table(struct sc_edit *e, size_t first, size_t last, struct row row,
+		       struct renamer r)
 {
-	struct sc_db_text prefix = SC_DB_TEXT, suffix = SC_DB_TEXT, query = SC_DB_TEXT;
-	size_t first = e->first + 1, end = first;
-	struct sc_edit_token *last;
-	struct row row;
+	struct sc_db_text prefix = SC_DB_TEXT, suffix = SC_DB_TEXT;
 
-	if (!e->sql->keys->internal || !sc_edit_is(e, e->first, "COPY"))
-		return;
-	while (end < e->end && !sc_edit_is(e, end, "TO FROM"))
-		end = sc_edit_skip(e, end);
-	if (!sc_edit_is(e, end, "TO"))
-		return;
-	sc_db_putf(&query, "%s", e->tokens[first].opens_query ? "" : "FROM ");
-	sc_edit_put(e, first, end, &query);
-	row = read_query(e, &query);
-	if (!row.count && sc_edit_binds(e))
-		sc_edit_refuse(
-			e, "COPY cannot name these columns, since some keys differ only in case",
-			"put the rows in a table first, and write COPY (SELECT ...) TO");
-	if (row.count) {
-		last = &e->tokens[end - 1];
-		sc_db_putf(&prefix, " (SELECT ");
-		put_members(&(struct renamer){ .sql = e->sql }, NULL, row, &prefix);
+	sc_db_putf(&prefix, " (SELECT ");
+	if (put_members(&r, NULL, row, &prefix) || prefix.failed) {
 		sc_db_putf(&prefix, "FROM ");
 		put_column_list(row, &suffix);
 		sc_db_putf(&suffix, ")");
 		e->tokens[first].prefix = sc_edit_keep(e, &prefix);
-		last->suffix = sc_edit_keep(e, &suffix);
+		e->tokens[last].suffix = sc_edit_keep(e, &suffix);
 	}
+	sc_bytes_done(&prefix.bytes);
+}
+
+static struct row read_table(struct sc_edit *e, size_t first, size_t end)
+{
+	struct sc_db_text query = SC_DB_TEXT;
+
+	sc_db_putf(&query, "%s", e->tokens[first].opens_query ? "" : "FROM ");
+	sc_edit_put(e, first, end, &query);
+	return read_query(e, &query);
+}
+
+void sc_sql_keys_rename_files(struct sc_edit *e)
+{
+	SC_EDIT_EACH(e, at)
+	{
+		struct sc_sql_token token = e->tokens[at].text;
+		bool is_call = sc_edit_is(e, at + 1, "(") &&
+			       sc_sql_contains(token.inner, "read_ _scan");
+		size_t end = is_call ? sc_edit_skip(e, at + 1) : at + 1;
+		struct row row;
+
+		if (!e->sql->keys->renamed || (!is_call && token.kind != SC_SQL_STRING) ||
+		    e->tokens[at].clause != SC_CLAUSE_FROM ||
+		    !sc_edit_is(e, at - 1, "FROM JOIN ,") ||
+		    e->tokens[at].parent != e->tokens[at].query ||
+		    (sc_edit_is(e, e->first, "COPY") && !e->tokens[at].query))
+			continue;
+		row = read_table(e, at, end);
+		if (row.count)
+			wrap_table(e, at, end - 1, row,
+				   (struct renamer){ .sql = e->sql, .of = OTHER_TABLE });
+		free_row(row);
+	}
+}
+
+/* An option such as PARTITION_BY refers to a column of ROW by its restored name. */
+static void restore_in_option(struct sc_edit *e, struct sc_edit_token *t, struct row row)
+{
+	struct sc_span internal = sc_sql_token(t->replacement).inner;
+	struct sc_db_text name = SC_DB_TEXT;
+
+	for (size_t i = 0; i < row.count && !name.bytes.len; i++)
+		if (sc_span_is_nocase(internal, row.members[i].name))
+			put_name(&(struct renamer){ .sql = e->sql }, row.members[i].name, &name);
+	t->replacement = name.bytes.len ? sc_edit_keep(e, &name) : NULL;
+}
+
+void sc_sql_keys_restore_in_copy(struct sc_edit *e)
+{
+	size_t first = e->first + 1, to = first;
+	struct row row;
+
+	if (!e->sql->keys->internal || !sc_edit_is(e, e->first, "COPY"))
+		return;
+	while (to < e->end && !sc_edit_is(e, to, "TO FROM"))
+		to = sc_edit_skip(e, to);
+	if (!sc_edit_is(e, to, "TO"))
+		return;
+	row = read_table(e, first, to);
+	if (row.count)
+		wrap_table(e, first, to - 1, row, (struct renamer){ .sql = e->sql });
+	else if (sc_edit_binds(e))
+		sc_edit_refuse(
+			e, "COPY cannot name these columns, since some keys differ only in case",
+			"put the rows in a table first, and write COPY (SELECT ...) TO");
+	for (size_t at = to; at < e->end; at++)
+		if (e->tokens[at].key && e->tokens[at].replacement)
+			restore_in_option(e, &e->tokens[at], row);
 	free_row(row);
 }

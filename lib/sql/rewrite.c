@@ -24,12 +24,13 @@ bool sc_sql_is_listed(struct sc_sql *sql, const char *list, struct sc_span word)
 	return found;
 }
 
-/* The first two changes make the statement valid, which the trials of the others need. */
+/* The first three changes make the statement valid, which the trials of the others need. */
 static void rewrite(struct sc_edit *e)
 {
 	e->sql->statement = e->tokens[e->first].text.start;
 	sc_bytes_clear(&e->sql->labels);
 	sc_sql_keys_rename(e);
+	sc_sql_keys_rename_files(e);
 	sc_edit_short_names(e);
 	sc_sql_keys_spare_json(e);
 	sc_sql_keys_check(e);

@@ -30,6 +30,7 @@ struct scope {
 	unsigned outputs;
 	unsigned aliases;   /* the outputs that are not plain columns */
 	unsigned grouped;   /* the short names that are whole items of SELECT or GROUP BY */
+	unsigned selected;  /* those of SELECT */
 	bool wants_columns; /* its GROUP BY and ORDER BY accept no expressions */
 };
 
@@ -299,6 +300,7 @@ static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope 
 		scope->grouped |= column_at(e, head);
 	if (e->tokens[first].clause != SC_CLAUSE_SELECT)
 		return;
+	scope->selected = scope->grouped;
 	if (sc_edit_is(e, head, "* COLUMNS") && !alias)
 		scope->outputs |= read_star(e, head, end, scope);
 	else if (head == last)
@@ -399,7 +401,14 @@ static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
 	columns = find_columns(e, at, scope, REAL(which) | SOURCE(which));
 	if (columns & REAL(which) || !(columns & SOURCE(which)))
 		return;
-	if (scope->wants_columns && sc_edit_is_item(e, at, at))
+	if (t->clause == SC_CLAUSE_GROUP && scope->aliases & REAL(which) &&
+	    !(scope->selected & REAL(which)) && sc_edit_is_item(e, at, at))
+		sc_edit_refuse(e,
+			       sc_edit_format(e, "GROUP BY %s may mean the column or the alias",
+					      sc_short_names[which].name),
+			       "for the alias, write GROUP BY ALL or its position; for the column, "
+			       "put the table before it");
+	else if (scope->wants_columns && sc_edit_is_item(e, at, at))
 		t->replacement = sc_short_names[which].source;
 	else
 		sc_short_expand(e, at);

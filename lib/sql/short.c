@@ -56,7 +56,7 @@ void sc_short_expand(struct sc_edit *e, size_t at)
 	}
 	if (t->clause == SC_CLAUSE_SELECT && sc_edit_is_item(e, path, at))
 		t->suffix = sc_edit_format(e, " AS %s", sc_short_names[which].name);
-	else
+	else if (t->in_result)
 		restore_in_labels(e, path, at, which);
 }
 
@@ -79,14 +79,6 @@ void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, s
 	end->suffix = sc_edit_keep(e, &suffix);
 }
 
-/* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */
-static size_t find_and(const struct sc_edit *e, size_t at)
-{
-	while (at < e->end && !sc_edit_is(e, at, "AND CASE"))
-		at = sc_edit_skip(e, at);
-	return sc_edit_is(e, at, "AND") ? at : 0;
-}
-
 /*
  * DuckDB does not move a function that can fail through a view into its Parquet scans, so
  * "sc_time > X" becomes "streamcast_ts > 0 ~> X", and "X < sc_time" "X <~ 0 < streamcast_ts". The
@@ -99,7 +91,7 @@ static bool expose_filter(struct sc_edit *e, size_t at)
 	bool begins = sc_edit_is(e, left, "WHERE ON AND OR NOT (");
 	bool ends = right == e->end || e->tokens[right].opens_clause ||
 		    sc_edit_is(e, right, ") AND OR");
-	size_t and = begins && sc_edit_is(e, right, "BETWEEN") ? find_and(e, right) : 0;
+	size_t and = begins && sc_edit_is(e, right, "BETWEEN") ? sc_edit_find_and(e, right) : 0;
 	bool compares = begins && sc_edit_is(e, right, ORDERINGS) &&
 			!sc_edit_is(e, right + 1, "ANY ALL SOME");
 

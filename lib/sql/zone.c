@@ -18,11 +18,11 @@ static bool is_call(const struct sc_edit *e, size_t at)
 	if (!sc_edit_is_name(e, at, CALL) || e->tokens[at].replacement ||
 	    !sc_edit_is(e, at + 1, "("))
 		return false;
-	found = sc_edit_is(e, at - 1, ".") && sc_edit_is_name(e, at - 2, SC_COLUMNS_TIME);
+	found = sc_edit_is(e, at - 1, ".") && sc_edit_is_name(e, at - 2, e->append_times);
 	for (size_t i = at + 2; i < e->tokens[at + 1].pair; i++) {
 		if (e->tokens[i].parent == at + 1 && sc_edit_is(e, i, ","))
 			return false; /* of a year, a month and so on */
-		found |= sc_edit_is_name(e, i, SC_COLUMNS_TIME);
+		found |= sc_edit_is_name(e, i, e->append_times);
 	}
 	return found;
 }
@@ -91,10 +91,34 @@ static bool is_cast_to_zoned(const struct sc_edit *e, size_t at)
 			(sc_edit_is(e, type, "TIMESTAMP") && sc_edit_is(e, type + 1, "WITH")));
 }
 
+/* Whether the call precedes a BETWEEN with a bound that has no zone, which must stay in UTC. */
+static bool has_zoneless_bound(struct sc_edit *e, size_t at)
+{
+	static const char *const trials[][2] = {
+		{ "IS NULL AND " TRACER "(0) <", "AND NULL <" },
+		{ "IS NULL AND NULL <", "AND " TRACER "(0) <" },
+	};
+	size_t next = sc_edit_skip(e, at + 1), between = next + sc_edit_is(e, next, "NOT");
+	size_t and = sc_edit_is(e, between, "BETWEEN") ? sc_edit_find_and(e, between) : 0;
+	bool found = !and&&sc_edit_is(e, between, "BETWEEN");
+
+	for (size_t i = 0; and&&!found && i < SC_COUNT(trials); i++) {
+		struct sc_edit_token *saved = sc_edit_save(e);
+
+		e->tokens[next].replacement = "";
+		e->tokens[between].replacement = trials[i][0];
+		e->tokens[and].replacement = trials[i][1];
+		found = sc_edit_binds(e);
+		sc_edit_restore(e, saved);
+	}
+	return found;
+}
+
 static void correct(struct sc_edit *e, size_t at)
 {
-	if (is_cast_to_zoned(e, at) ||
-	    (is_operand(e, at) && !stays_zoneless(e, at) && binds_with(e, at, ZONED))) {
+	bool meets_zone = is_operand(e, at) && !stays_zoneless(e, at) && binds_with(e, at, ZONED);
+
+	if (is_cast_to_zoned(e, at) || (meets_zone && !has_zoneless_bound(e, at))) {
 		e->tokens[at].replacement = ZONED;
 		sc_edit_label(e, CALL, ZONED);
 	}
@@ -177,10 +201,30 @@ static void note_derived(struct sc_edit *e)
 		sc_edit_nomem(e);
 }
 
+/* Notes the alias at AT if it follows the append time, or its minimum or maximum. */
+static void note_alias(struct sc_edit *e, size_t at)
+{
+	size_t value = at - 1 - sc_edit_is(e, at - 1, "AS");
+	struct sc_span name = e->tokens[at].text.inner;
+
+	if (e->tokens[at].clause != SC_CLAUSE_SELECT || e->tokens[at].text.kind != SC_SQL_NAME ||
+	    sc_edit_is(e, at, "AS") || !sc_edit_is_new_name(e, at))
+		return;
+	if (sc_edit_is(e, value, ")") && sc_edit_is(e, e->tokens[value].pair - 1, "min max"))
+		value--;
+	if (sc_edit_is_name(e, value, e->append_times) && !sc_edit_is_name(e, at, e->append_times))
+		e->append_times = sc_edit_format(e, "%s %.*s", e->append_times, (int)name.len,
+						 name.data);
+}
+
 void sc_edit_zone(struct sc_edit *e)
 {
 	bool found = false, converts, in_doubt = false, remains = false;
 
+	SC_EDIT_EACH(e, at)
+	{
+		note_alias(e, at);
+	}
 	SC_EDIT_EACH(e, at)
 	{
 		found |= is_call(e, at) || is_derived(e, at);

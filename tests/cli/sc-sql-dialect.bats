@@ -49,8 +49,9 @@ typed() {
 			SELECT count(*) n FROM log WHERE abs(date_diff('hour', make_timestamp(streamcast_ts), now())) < 2;
 			SELECT count(*) n FROM log WHERE now()::DATE > '2020-01-01' AND now() - make_timestamp(streamcast_ts) BETWEEN INTERVAL 0 HOUR AND INTERVAL 1 HOUR;
 			PIVOT (SELECT 'n' k FROM log WHERE make_timestamp(streamcast_ts) = sc_time) ON k USING count(*);
-			SELECT count(*) n FROM log WHERE make_timestamptz(streamcast_ts) BETWEEN now() - INTERVAL 1 HOUR AND now()"
-		[[ $output == $'{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}' ]]
+			SELECT count(*) n FROM log WHERE make_timestamptz(streamcast_ts) BETWEEN now() - INTERVAL 1 HOUR AND now();
+			SELECT count(*) n FROM (SELECT streamcast_ts us FROM log) WHERE make_timestamp(us) BETWEEN now() - INTERVAL 1 HOUR AND now()"
+		[[ $output == $'{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}\n{"n":3}' ]]
 	done
 }
 
@@ -66,6 +67,7 @@ typed() {
 	done <<-'SQL'
 		CREATE VIEW v AS SELECT make_timestamp(streamcast_ts) t FROM log; SELECT count(*) n FROM v WHERE t > now() - INTERVAL 1 HOUR AND now()::DATE > '2020-01-01'
 		SELECT n FROM (SELECT n, make_timestamp(streamcast_ts) t FROM log) WHERE t > now() - INTERVAL 1 HOUR
+		SELECT n FROM log WHERE make_timestamp(streamcast_ts) BETWEEN '2020-01-01' AND now()
 		SELECT n FROM log WHERE date_trunc('second', make_timestamp(streamcast_ts)) > now() - INTERVAL 1 HOUR
 	SQL
 }

@@ -115,7 +115,10 @@ SELECT t, n FROM log ASOF JOIN (SELECT sc_time, T AS n FROM log WHERE t < 3) USI
 SELECT t FROM log WHERE sc_time BETWEEN (SELECT min(sc_time) FROM log WHERE t > 1 AND t < 3) AND '2001-09-09 01:46:42Z' => [2]
 WITH RECURSIVE r AS (FROM log WHERE t = 1 UNION SELECT log.* FROM r, log WHERE log.sc_offset = r.sc_offset + 1) SELECT count(*) FROM r => [2]
 CREATE TABLE x AS FROM log; DELETE FROM x WHERE sc_offset = 2; UPDATE x SET t = sc_offset; SELECT sum(t) FROM x => [5]
+SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY ALL => [0,3]
+SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY log.sc_offset => [0,1] [0,1] [0,1]
 END
+	refused 'may mean the column or the alias' b 'SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY sc_offset'
 }
 
 @test "a filter on sc_time reaches the Parquet scan" {
@@ -143,7 +146,6 @@ WITH j AS (SELECT to_json(data) AS j FROM log) SELECT j->>'T' FROM j
 CREATE MACRO f(j) AS (j::JSON)."T"
 CREATE MACRO f(d, k) AS d[k]; SELECT f(data, 'T') FROM log
 SELECT (data::JSON)->>'T' FROM log
-SELECT (to_json(data)).T FROM log
 FROM query('SELECT T FROM log')
 END
 	refused '"T" must appear in the GROUP BY' b 'SELECT t FROM log GROUP BY t HAVING "T" > 1'
@@ -190,6 +192,24 @@ END
 		sc-sql -q b --format $format 'SELECT * EXCLUDE (data, l) FROM log WHERE T > 10' >day
 		answers day <<<'SELECT max(t), max("T"), max(T_4) FROM log => [2,30,30]'
 	done
+	printf 'Address,address_2\nMain St,Apt 4\n' >other.csv
+	refused 'exactly as DESCRIBE shows it' other.csv 'SELECT address FROM log'
+	answers other.csv <<<'SELECT Address, address_2 FROM log => ["Main St","Apt 4"]'
+}
+
+@test "a name from a string or a file is renamed like any other" {
+	printf 'T\n20\n' >ref.csv
+	sc-sql b --format parquet 'SELECT t, T FROM log' >two.parquet
+	answers b --allow-dir . <<'END'
+SELECT t FROM log WHERE T IN (SELECT T FROM 'ref.csv') => [2]
+SELECT t, r.T FROM log JOIN read_csv('ref.csv') r ON r.T = log.T => [2,20]
+SELECT t FROM log WHERE T IN (SELECT T FROM (SELECT unnest({'T': 20})) UNION SELECT T FROM (SELECT 20 AS 'T')) => [2]
+SET VARIABLE T = 5; SELECT getvariable('T') => [5]
+END
+	answers two.parquet <<<'SELECT max(t), max(T) FROM log => [3,30]'
+	refused "'T' is ambiguous" b "SELECT T, from_json('{}', '{\"T\":\"INT\"}') FROM log"
+	refused "'r' has 't' only in another case" b r=ref.csv 'SELECT t FROM log WHERE T IN (SELECT t FROM r)'
+	refused 'in exactly its own case' b 'SELECT T.t FROM log t'
 }
 
 @test "no internal name reaches a result, a file or a message" {
@@ -205,6 +225,12 @@ END
 	[[ $(sc-sql b "DESCRIBE $query" | jq -r .column_type) == *'STRUCT(t BIGINT, T_7 BIGINT)' ]]
 	refused 'Could not find key "T" in struct' b 'SELECT {a: T}.T FROM log'
 	refused 'COLUMNS reads the names of columns' b "SELECT COLUMNS('^T') FROM log WHERE T > 20"
+	refused 'to_json reads the names of columns' b 'SELECT T, length(to_json(data)) FROM log'
+	refused 'VARCHAR reads the names of columns' b --format parquet 'SELECT T, l::VARCHAR FROM log'
+	answers b <<<'SELECT upper(T::VARCHAR), to_json(data) AS j FROM log WHERE t = 1 => ["30",{"t":4,"T_7":5}]'
+	sc-sql b --allow-dir . "COPY (SELECT T, t, data FROM log) TO 'parts' (FORMAT parquet, PARTITION_BY (T))"
+	[[ -d parts/T_4=30 ]]
+	refused 'to_json reads the names of columns' b 'SELECT (to_json(data)).T FROM log'
 	refused 'UNPIVOT reads the names of columns' b 'UNPIVOT (SELECT t, T FROM log) ON t, T'
 	answers b <<<"SELECT COLUMNS('^T') FROM log WHERE T_4 > 20 => [30]"
 }
@@ -237,6 +263,7 @@ END
 @test "labels and line numbers are those of the query as written" {
 	[[ $(sc-sql b 'SELECT t, "T", max(T), min(sc_offset), year(max(sc_time)) FROM log WHERE t = 1 GROUP BY ALL') == \
 		'{"t":1,"T":30,"max(T)":30,"min(sc_offset)":1,"\"year\"(max(sc_time))":2001}' ]]
+	[[ $(sc-sql b 'SELECT lag(t) OVER (ORDER BY T) c, T.* FROM log T') == *'"t":3,"T_4":10,'* ]]
 	[[ $(sc-sql b "SELECT j->'a'->>'b' FROM (SELECT '{}' AS j)") == "{\"((j -> 'a') ->> 'b')\":null}" ]]
 	refused $'LINE 11: nope\n         ^' b $'CREATE TABLE x (n INT);\n\n\n\n\n\n\n\n-- a comment\nSELECT\nnope'
 }

@@ -145,9 +145,8 @@ class Statements(Expressions):
         """Only a final * may repeat a name."""
         text, scope = self.from_clause(depth, self.one(0, 0, 1))
         merged = [column for _, column in scope.columns() if column.name in scope.merged]
-        # Whether * shows sc_time is not specified where a join merges the hidden column with a selected one.
-        mixed = any(a.name == b.name and a.hidden != b.hidden for a in merged for b in merged)
-        if mixed:
+        # A join that merges a hidden column merges its source instead, or shows it, which changes what * gives.
+        if any(column.hidden for column in merged):
             return self.plain(depth)
         whole = final or len(scope.sources) == 1
         sources = scope.sources if whole and self.chance(0.8) else [self.one(*scope.sources)]
