@@ -206,7 +206,7 @@ segments() {
 }
 
 # bats test_tags=long
-@test "a take-over inherits the table, and a partial restore removes the rows it gave up" {
+@test "a take-over inherits the table, and after a partial restore only its own copy has the lost rows" {
 	local files
 	segments 1 1
 	mkdir copy
@@ -220,8 +220,10 @@ segments() {
 	rm "${files[-1]}"
 	sc-log restore new/t -A a --partial
 	fill 1 7 new/t
-	sc-seal new/t -A a --force
-	table '.local.rows == 207 and .archive.rows == 207' new/t
+	run -65 sc-seal new/t -A a --force
+	[[ $output == *'offsets 1048777 to 1048781 are missing'*--accept-loss* ]]
+	sc-seal new/t -A a --force --accept-loss
+	table '.local.rows == 207 and .archive.rows == 212' new/t
 }
 
 # bats test_tags=long
