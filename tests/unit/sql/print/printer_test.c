@@ -1,5 +1,5 @@
 /* Goal: each format quotes, escapes and aligns. Method: one row of text and a number. */
-#include "sql/printer.h"
+#include "sql/print/printer.h"
 
 #include "../check.h"
 

@@ -1,5 +1,5 @@
 /*
- * sql/printer.h: rows of text values, printed as JSON lines, CSV, a table or a log's lines.
+ * sql/print/printer.h: rows of text values, printed as JSON lines, CSV, a table or a log's lines.
  *
  * Owns      its buffers. The options and columns are borrowed until sc_printer_free.
  * Errors    SC_E_NOMEM; SC_E_DATA for a row that a log would misread; the write callback's error.
