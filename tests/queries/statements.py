@@ -210,9 +210,9 @@ class Statements(Expressions):
         self.add(items, columns, kind, expression, column.name if self.chance(0.6) else None)
         name = columns[0].name
         groups = ["1", "ALL", f"{self.name(source.alias)}.{self.name(column.name)}"]
-        # In GROUP BY, an input column wins over an alias.
+        # In GROUP BY, an input column wins over an alias. For sc_time and sc_offset, sc-sql refuses that conflict by design.
         if scope.allows(name) and (name == column.name or not scope.count(name)):
-            groups += [self.name(name)] * 3
+            groups += [self.name(name)] * (1 if column.hidden and name == column.name and expression != key else 3)
         group = self.one(*groups[: 2 if column.name in scope.merged else None])
         for _ in range(self.rng.randint(1, 3)):
             found = self.pick(scope.sources, "integer", "time")

@@ -5,8 +5,8 @@
  * Errors    SC_E_NOMEM; SC_E_DATA for a row that a log would misread; the write callback's error.
  * Source    RFC 4180; man/sc-sql.1, "OUTPUT".
  */
-#ifndef SC_SQL_PRINTER_H
-#define SC_SQL_PRINTER_H
+#ifndef SC_SQL_PRINT_PRINTER_H
+#define SC_SQL_PRINT_PRINTER_H
 
 #include "base/bytes.h"
 #include "base/err.h"
