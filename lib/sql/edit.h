@@ -31,6 +31,7 @@ struct sc_edit_token {
 	size_t pair;   /* the matching bracket */
 	size_t parent; /* the opening bracket around it */
 	size_t query;  /* the nearest such bracket that holds a query */
+	size_t place;  /* where the SELECT or lambda begins that gives its names their meaning */
 	enum sc_clause clause; /* of that query */
 	bool opens_query, opens_clause;
 	bool in_result; /* only such a word is restored in labels, which released scripts rely on */

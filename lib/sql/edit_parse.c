@@ -175,6 +175,9 @@ static void find_clauses(struct sc_edit *e)
 		t->query = parent->opens_query ? t->parent : parent->query;
 		t->clause = before == parent && parent->opens_query ? SC_CLAUSE_NONE
 								    : before->clause;
+		t->place = t->pair && t->pair < at ? before[-1].place : before->place;
+		if (t->opens_query || sc_edit_is(e, at, "LAMBDA -> " SC_EDIT_SET_OPERATORS))
+			t->place = at;
 		t->in_result = sc_edit_is(e, at, "SELECT FROM WHERE GROUP HAVING QUALIFY ORDER ;")
 				       ? sc_edit_is(e, at, "SELECT")
 				       : t[-1].in_result;

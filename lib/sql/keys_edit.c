@@ -120,16 +120,6 @@ static bool is_member(const struct sc_edit *e, size_t at)
 	       (sc_edit_is(e, at - 1, "[") && sc_edit_ends_operand(e, at - 2));
 }
 
-/* The SELECT or lambda that gives the names at AT their meaning. */
-static size_t place_of(const struct sc_edit *e, size_t at)
-{
-	while (at > e->first && !e->tokens[at].opens_query &&
-	       !sc_edit_is(e, at, "LAMBDA -> " SC_EDIT_SET_OPERATORS))
-		at = e->tokens[at].pair && e->tokens[at].pair < at ? e->tokens[at].pair - 1
-								   : at - 1;
-	return at;
-}
-
 /* The text before the member, from the start of its path. */
 static struct sc_span path_of(const struct sc_edit *e, size_t at)
 {
@@ -216,7 +206,7 @@ void sc_sql_keys_spare_json(struct sc_edit *e)
 			sc_edit_nomem(e);
 		else
 			members[count++] = (struct member){ .at = at,
-							    .place = place_of(e, at),
+							    .place = e->tokens[at].place,
 							    .path = path_of(e, at) };
 	}
 	for (enum likeness likeness = 0; likeness < LIKENESS_COUNT; likeness++) {

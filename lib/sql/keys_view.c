@@ -138,6 +138,12 @@ static struct sc_span key_in_log(struct sc_sql_keys *keys, const struct sc_icebe
 static void add_row(struct sc_edit *e, size_t view, struct row row,
 		    const struct sc_iceberg_field *fields, bool is_member);
 
+static void refuse_shape(struct sc_edit *e)
+{
+	sc_edit_refuse(e, "a file of the table has other columns than the log",
+		       "use --segments-only");
+}
+
 /* FIELD has the same shape as TYPE, or is NULL for a file. */
 static void add_members(struct sc_edit *e, size_t view, duckdb_logical_type type,
 			const struct sc_iceberg_field *field)
@@ -147,7 +153,9 @@ static void add_members(struct sc_edit *e, size_t view, duckdb_logical_type type
 	char *alias = sc_duckdb.logical_type_get_alias(type);
 
 	e->sql->keys->any_keys |= alias || id == DUCKDB_TYPE_MAP || id == DUCKDB_TYPE_VARIANT;
-	if (element) {
+	if (element && field && !field->child_count) {
+		refuse_shape(e);
+	} else if (element) {
 		add_members(e, view, element,
 			    field ? &field->children[field->child_count - 1] : NULL);
 	} else if (id == DUCKDB_TYPE_STRUCT) {
@@ -155,6 +163,8 @@ static void add_members(struct sc_edit *e, size_t view, duckdb_logical_type type
 
 		if (!row.members)
 			sc_edit_nomem(e);
+		else if (field && row.count != field->child_count)
+			refuse_shape(e);
 		add_row(e, view, row, field ? field->children : NULL, true);
 		free_row(row);
 	}
@@ -196,7 +206,7 @@ static void add_row(struct sc_edit *e, size_t view, struct row row,
 	struct sc_sql_keys *keys = e->sql->keys;
 	const struct sc_sql_view *v = &e->sql->views[view];
 
-	for (size_t i = 0; e->rc == 0 && i < row.count; i++) {
+	for (size_t i = 0; e->rc == 0 && row.members && i < row.count; i++) {
 		const char *name = row.members[i].name;
 		struct sc_span key = fields ? key_in_log(keys, fields, row, i)
 					    : key_in_file(v, row, name);
@@ -235,8 +245,7 @@ void sc_sql_keys_read_views(struct sc_edit *e)
 		struct row row = read_view(e, &e->sql->views[i]);
 
 		if (!row.count || (columns && row.count != columns->count))
-			sc_edit_refuse(e, "a file of the table has other columns than the log",
-				       "use --segments-only");
+			refuse_shape(e);
 		add_row(e, i, row, columns ? columns->fields : NULL, false);
 		free_row(row);
 	}

@@ -230,6 +230,22 @@ def bench_infer(b: Any, record: Report) -> None:
     shutil.rmtree(untyped)
 
 
+def bench_rewrite(b: Any, record: Report) -> None:
+    """Rewriting is linear if its cost beside plain names stays the same for a longer query."""
+    log, script = Path(b.path("clashing")), Path(b.path("query.sql"))
+    rows = b'{"t":1,"T":2,"d":{"t":3,"T":4},"j":0}\n{"t":1,"T":2,"d":{"t":3,"T":4},"j":{"T":5}}\n'
+    subprocess.run([b.prog("sc-log"), "append", "-q", "--create", "--evolve", log], input=rows, stderr=subprocess.DEVNULL, check=True)
+
+    def run(names: str, count: int) -> Cost:
+        script.write_text(f"SELECT max(len([{', '.join([names] * count)}])) FROM log")
+        return measure(b.prog("sc-sql"), log, "--file", script)
+
+    for count in 100, 1000:
+        pairs = [(run("T, d.T, sc_offset", count), run("t, d.t, litelink_offset", count)) for _ in range(b.rounds)]
+        compare(record, f"a query with {3 * count:,} names to rewrite", pairs, "plain names", None)
+    shutil.rmtree(log)
+
+
 def bench_table(b: Any, record: Report, missing: Report) -> None:
     for rows in b.table_rows:
         bench_size(b, record, missing, rows)
