@@ -246,7 +246,7 @@ kill_sealer() {
 	if child=$(curl -fsS "http://127.0.0.1:$port/stats" | jq -e .maintenance.pid); then
 		kill -KILL "$child"
 	fi
-	shows 'sc_maintenance_up 0'
+	shows 'sc_maintenance_up 0' && grep -q '^sc_stream_problem.*kind="maintenance"' now/server.prom
 }
 
 @test "the supervised sc-seal dies" {
@@ -254,7 +254,7 @@ kill_sealer() {
 	keep healthy 'sc_maintenance_up 1'
 	wait_for kill_sealer
 	keep failing
-	fires ScMaintenanceDown
+	fires ScMaintenanceDown ScMaintenanceFailing
 }
 
 @test "a cron job's sc-seal loses its archive, cannot load DuckDB, or no longer runs" {
