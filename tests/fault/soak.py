@@ -236,7 +236,8 @@ class Stream:
         if not self.archive.startswith("file://"):
             return
         files = tree(self.archive[len("file://"):])
-        strange = [n for n in files if not (n.startswith("sealed/0") or n in ("log.json", "epoch.json", "list.json"))]
+        known = ("log.json", "log.copy.json", "epoch.json", "list.json")
+        strange = [n for n in files if not (n.startswith("sealed/0") or n in known)]
         check(not strange, "the archive has files left over:", strange)
         size = sum(s for n, s in files.items() if n.startswith("sealed/"))
         check(not self.retains or size <= KEEP_ARCHIVE + TARGET_MAX, "the archive keeps", size, "bytes")

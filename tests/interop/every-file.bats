@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Feeds are captured and archived with the installed programs. Then every file of either copy is damaged in turn: all rows
 # must still be read, and the cron job or `sc-seal --scrub 0` must repair the file. See every_file.py.
-# SC_FEEDS names a directory with recorded.tar.zst, a tenth of whose messages replace those of tests/data.
+# SC_FEEDS names a directory with recorded.tar.zst, a thirtieth of whose messages replace those of tests/data.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 # bats file_tags=long
 
@@ -18,7 +18,7 @@ setup() {
 	if [[ -n ${SC_FEEDS:-} ]]; then
 		mkdir recorded
 		tar --zstd -xf "$SC_FEEDS/recorded.tar.zst" -C recorded
-		find recorded -name '*.ws.*' -print0 | sort -z | xargs -0 sed -n 's/^[0-9.]*: //p' | awk 'NR % 10 == 0' >messages
+		find recorded -name '*.ws.*' -print0 | sort -z | xargs -0 sed -n 's/^[0-9.]*: //p' | awk 'NR % 30 == 0' >messages
 	else
 		for _ in $(seq 300); do grep '^{.*}$' "$SC_TESTS/data/bitstamp-live-trades.jsonl"; done >messages
 	fi

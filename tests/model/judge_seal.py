@@ -268,7 +268,9 @@ class Seal(Deleting, commands=("sc-seal",)):
             return
         count = self.command.options.get("--keep-rows")
         surplus = count and len(local.sealed - local.journaled - oldest) >= int(count)  # a full disk can leave rows in both
-        if surplus or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
+        # Another copy of the log may have expired them from the archive, and this one's archive limit then protects them.
+        protected = self.command.has("--archive") and self.command.has("--keep-archive") and not oldest <= archive.rows
+        if surplus and not protected or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
             self.fault("not-freed", f"kept the rows {spans(oldest)}")
 
     def check_expiry(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:

@@ -73,6 +73,7 @@ def capture_and_recover(world: World, log: Log) -> None:
         world.capture_failed |= result.status != 1
         world.recovered |= {row_id(line) for line in append.stdin}
         if result.status == 1:
+            os.utime(side, (world.shell.now, world.shell.now))  # the kernel does not follow the model's clock
             if '"refused"' not in "".join(world.shell.query(f"sc-log check {log.path}").lines):
                 world.fault("silent", f"sc-log check {log.path} does not mention the messages in {side}")
             result = world.shell.run(Command(f"sc-capture {side} {options}"))
