@@ -268,9 +268,9 @@ class Seal(Deleting, commands=("sc-seal",)):
             return
         count = self.command.options.get("--keep-rows")
         surplus = count and len(local.sealed - local.journaled - oldest) >= int(count)  # a full disk can leave rows in both
-        # Another copy of the log may have expired them from the archive, and this one's archive limit then protects them.
-        protected = self.command.has("--archive") and self.command.has("--keep-archive") and not oldest <= archive.rows
-        if surplus and not protected or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
+        # A backup's record of the archive is out of date, so its first run may remove only some of the surplus.
+        catches_up = self.log.path.startswith("backup") and any('"why":"rows"' in line for line in result.lines)
+        if surplus and not catches_up or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
             self.fault("not-freed", f"kept the rows {spans(oldest)}")
 
     def check_expiry(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
