@@ -11,6 +11,8 @@
 /* A set of columns. */
 #define REAL(which) (1U << (which))
 #define SOURCE(which) (1U << (SC_SHORT_COUNT + (which)))
+/* What a list of new names leaves of a table's columns. If one of these is gone, DuckDB says so. */
+#define SOURCES (SOURCE(SC_SHORT_TIME) | SOURCE(SC_SHORT_OFFSET))
 
 struct table {
 	size_t first, last, name; /* tokens; the name may be 0 */
@@ -177,7 +179,7 @@ static size_t read_table(struct binder *b, size_t at, struct scope *scope)
 	if (is_alias(e, end))
 		alias = end++;
 	if (alias && sc_edit_is(e, end, "(")) {
-		table.columns |= read_column_list(e, end);
+		table.columns = read_column_list(e, end) | (table.columns & SOURCES);
 		end = sc_edit_skip(e, end);
 	}
 	table.name = alias ? alias : table.name;
@@ -298,6 +300,8 @@ static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope 
 		alias = last;
 	if (head == last || (alias == last && last - head == 1U + sc_edit_is(e, last - 1, "AS")))
 		scope->grouped |= column_at(e, head);
+	if (e->tokens[first].clause == SC_CLAUSE_GROUP && sc_edit_is(e, first, "ALL"))
+		scope->grouped = 0; /* DuckDB finds those groups only after it has bound HAVING */
 	if (e->tokens[first].clause != SC_CLAUSE_SELECT)
 		return;
 	scope->selected = scope->grouped;
@@ -477,8 +481,9 @@ static size_t read_ctes(struct binder *b, size_t at, size_t end, struct scope *s
 	at += recursive;
 	do {
 		struct table cte = { .name = ++at };
+		bool has_list = sc_edit_is(e, at + 1, "(");
 
-		if (sc_edit_is(e, at + 1, "("))
+		if (has_list)
 			cte.columns = read_column_list(e, at + 1);
 		while (at < end && !e->tokens[at].opens_query)
 			at = sc_edit_skip(e, at);
@@ -487,7 +492,7 @@ static size_t read_ctes(struct binder *b, size_t at, size_t end, struct scope *s
 		cte.first = at + 1;
 		if (recursive)
 			scope->recursive = cte;
-		cte.columns |= bind_subquery(b, at, scope);
+		cte.columns |= bind_subquery(b, at, scope) & (has_list ? SOURCES : ~0U);
 		add_table(e, &scope->ctes, cte);
 		at = sc_edit_skip(e, at);
 	} while (sc_edit_is(e, at, ","));

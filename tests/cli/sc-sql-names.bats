@@ -115,6 +115,8 @@ SELECT t, n FROM log ASOF JOIN (SELECT sc_time, T AS n FROM log WHERE t < 3) USI
 SELECT t FROM log WHERE sc_time BETWEEN (SELECT min(sc_time) FROM log WHERE t > 1 AND t < 3) AND '2001-09-09 01:46:42Z' => [2]
 WITH RECURSIVE r AS (FROM log WHERE t = 1 UNION SELECT log.* FROM r, log WHERE log.sc_offset = r.sc_offset + 1) SELECT count(*) FROM r => [2]
 CREATE TABLE x AS FROM log; DELETE FROM x WHERE sc_offset = 2; UPDATE x SET t = sc_offset; SELECT sum(t) FROM x => [5]
+WITH a (n) AS (SELECT 9 AS sc_offset) SELECT t AS sc_offset FROM a, log WHERE sc_offset = 4 => [3]
+SELECT log.sc_offset AS n, max(T) AS sc_offset FROM log GROUP BY ALL HAVING sc_offset = 20 => [2,20]
 SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY ALL => [0,3]
 SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY log.sc_offset => [0,1] [0,1] [0,1]
 END
