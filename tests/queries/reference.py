@@ -19,6 +19,8 @@ class DuckDB:
         if self.library.duckdb_connect(self.database, ctypes.byref(self.connection)):
             raise OSError("cannot connect to DuckDB")
         self.run("SET threads = 1; SET autoinstall_known_extensions = false")
+        # It moves a comparison into date_trunc wrongly in the hour that a change of the clocks repeats.
+        self.run("SET disabled_optimizers = 'expression_rewriter'")
 
     def close(self) -> None:
         self.library.duckdb_disconnect(ctypes.byref(self.connection))
