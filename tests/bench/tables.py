@@ -234,7 +234,8 @@ def bench_rewrite(b: Any, record: Report) -> None:
     """Rewriting is linear if its cost beside plain names stays the same for a longer query."""
     log, script = Path(b.path("clashing")), Path(b.path("query.sql"))
     rows = b'{"t":1,"T":2,"d":{"t":3,"T":4},"j":0}\n{"t":1,"T":2,"d":{"t":3,"T":4},"j":{"T":5}}\n'
-    subprocess.run([b.prog("sc-log"), "append", "-q", "--create", "--evolve", log], input=rows, stderr=subprocess.DEVNULL, check=True)
+    append = [b.prog("sc-log"), "append", "-q", "--create", "--evolve", log]
+    subprocess.run(append, input=rows, stderr=subprocess.DEVNULL, check=True)
 
     def run(names: str, count: int) -> Cost:
         script.write_text(f"SELECT max(len([{', '.join([names] * count)}])) FROM log")
