@@ -241,8 +241,10 @@ static int add_losses(struct holes *h, uint64_t from, uint64_t end, struct sc_er
 		if (rc != 1 || found.offset > why.last)
 			continue;
 		if (!found.lost.to.offset) /* a segment of one row, which the index locates */
-			found.lost = (struct sc_loss){ .from = { why.last, found.rows, 0 },
-						       .to = { why.last + 1, found.rows + 1, 0 } };
+			found.lost = (struct sc_loss){
+				.from = { .offset = why.last, .rows = found.rows },
+				.to = { .offset = why.last + 1, .rows = found.rows + 1 },
+			};
 		rc = add_hole(h, &found.lost, err);
 	}
 	return MIN(rc, 0);

@@ -127,7 +127,7 @@ const scenarios = {
 	async problems(page) {
 		await page.goto(`${home}#stream=a`);
 		await shows(page, '#notice', /corrupt cannot be served: .*log\.json/);
-		await shows(page, '#notice', /a: (archive|maintenance): /);
+		await shows(page, '#notice', /a: (maintenance: |sc-seal could not use the archive)/);
 		await shows(page, '#problem', 'maintenance: ');
 		await shows(page, '#archive', '5 rows not archived');
 		await shows(page, '#streams tr:has(a.bad)', 'failing');
