@@ -107,10 +107,13 @@ static void on_skipped(void *arg, struct sc_span shown, const struct sc_err *err
 	struct sc_capture *c = arg;
 	const struct sc_client_message *m = &c->message;
 	bool is_text = !m->binary || (c->o->rows.binary == SC_BINARY_TEXT && !c->decoder);
+	/* A recovery finds the connection by this time, but a message can arrive with the handshake. */
+	int64_t time_us = m->received_us > c->listening.heard_us ? m->received_us
+								 : c->listening.heard_us;
 
 	report_skipped(c, shown, err);
 	if (c->writer)
-		sc_feed_mark(c, sc_mark_unmapped(&c->marks, m->received_us, err->reason, m->payload,
+		sc_feed_mark(c, sc_mark_unmapped(&c->marks, time_us, err->reason, m->payload,
 						 !is_text));
 }
 
