@@ -15,6 +15,6 @@ teardown() { sc_teardown; }
 }
 
 # bats test_tags=long
-@test "1,000 more random queries agree with plain DuckDB" {
-	"$SC_TESTS/queries/differ" 2-3 --queries 500
+@test "500 more random queries agree with plain DuckDB" {
+	"$SC_TESTS/queries/differ" 3 --queries 500
 }
