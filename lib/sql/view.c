@@ -170,7 +170,8 @@ static void put_regions(struct sc_sql_view *view, struct sc_db_text *text, uint6
 static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
 {
 	const struct sc_sql_part *parts = view->parts;
-	bool narrow = false;
+	/* Older tables record one schema for all files, so any migration counts. */
+	bool narrow = view->columns->era_count > 1;
 	size_t i = first;
 
 	sc_db_putf(text, " UNION ALL BY NAME FROM read_parquet([");
