@@ -42,6 +42,8 @@ struct sc_edit_token {
 	size_t variant;         /* which of its names it is */
 	bool visited;
 	size_t time_path; /* where the name begins, if this is sc_time and has been converted */
+	size_t created_before;    /* scope.c, if it names a new table or view: the previous such name */
+	unsigned created_columns; /* likewise, the columns of its query */
 };
 
 struct sc_edit {
@@ -55,6 +57,8 @@ struct sc_edit {
 	bool made_json;    /* some statement has converted a nested value to JSON */
 	struct sc_bytes zoneless; /* zone.c: names of tables and views, separated by spaces */
 	const char *append_times; /* likewise, streamcast_ts and its aliases */
+	bool compares_truncated;  /* likewise, some statement has compared a date_trunc */
+	size_t last_created;      /* scope.c: the name of the latest new table or view */
 	int rc; /* the first failure */
 	struct sc_err *err;
 };
@@ -83,6 +87,8 @@ size_t sc_edit_skip(const struct sc_edit *e, size_t at);
 bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last);
 /* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */
 size_t sc_edit_find_and(const struct sc_edit *e, size_t at);
+/* The name of the table, view or macro in a CREATE or INSERT statement, or 0. */
+size_t sc_edit_target(const struct sc_edit *e);
 /* The user's text of the tokens FIRST to LAST. */
 struct sc_span sc_edit_span(const struct sc_edit *e, size_t first, size_t last);
 

@@ -83,6 +83,20 @@ size_t sc_edit_find_and(const struct sc_edit *e, size_t at)
 	return sc_edit_is(e, at, "AND") ? at : 0;
 }
 
+size_t sc_edit_target(const struct sc_edit *e)
+{
+	size_t at = e->first;
+
+	if (!sc_edit_is(e, at, "CREATE INSERT"))
+		return 0;
+	while (at < e->end && !sc_edit_is(e, at, "TABLE VIEW MACRO FUNCTION INTO"))
+		at++;
+	at += sc_edit_is(e, at + 1, "IF") ? 4 : 1;
+	while (sc_edit_is(e, at + 1, "."))
+		at += 2;
+	return at < e->end ? at : 0;
+}
+
 struct sc_span sc_edit_span(const struct sc_edit *e, size_t first, size_t last)
 {
 	const char *start = e->tokens[first].text.start;

@@ -217,6 +217,17 @@ static bool is_taken(const struct columns *columns, duckdb_result *result, const
 	return false;
 }
 
+/* Where the search for a free suffix can begin: earlier columns with that label have the lower ones. */
+static unsigned count_equal_labels(duckdb_result *result, idx_t column)
+{
+	const char *label = sc_duckdb.column_name(result, column);
+	unsigned count = 0;
+
+	for (idx_t i = 0; i < column; i++)
+		count += strcmp(sc_duckdb.column_name(result, i), label) == 0;
+	return count;
+}
+
 /* A join repeats names, and a JSON reader would keep only one of the values. */
 static int name_columns(struct sc_sql *sql, struct columns *columns, duckdb_result *result,
 			struct sc_err *err)
@@ -229,6 +240,7 @@ static int name_columns(struct sc_sql *sql, struct columns *columns, duckdb_resu
 	while (columns->count < count) {
 		struct sc_bytes label = SC_DB_TEXT.bytes;
 		char *name;
+		unsigned n;
 
 		if (sc_sql_label(sql, sc_duckdb.column_name(result, columns->count), &label) < 0 ||
 		    sc_bytes_reserve(&label, COLUMN_ID_SIZE) < 0) {
@@ -236,7 +248,8 @@ static int name_columns(struct sc_sql *sql, struct columns *columns, duckdb_resu
 			return sc_err_nomem(err, SC_SQL_TRIED);
 		}
 		name = label.data;
-		for (unsigned n = 1; is_taken(columns, result, name, n > 1); n++)
+		n = count_equal_labels(result, columns->count);
+		for (n += n == 0; is_taken(columns, result, name, name[label.len] != 0); n++)
 			snprintf(name + label.len, COLUMN_ID_SIZE, "_%u", n);
 		columns->items[columns->count++].name = name;
 	}

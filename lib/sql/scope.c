@@ -11,13 +11,18 @@
 /* A set of columns. */
 #define REAL(which) (1U << (which))
 #define SOURCE(which) (1U << (SC_SHORT_COUNT + (which)))
+/* The source, selected by its name. Plain SQL has no short name there, so any real one comes first. */
+#define COPIED(which) (1U << (2 * SC_SHORT_COUNT + (which)))
+#define ANY_SOURCE(which) (SOURCE(which) | COPIED(which))
 /* What a list of new names leaves of a table's columns. If one of these is gone, DuckDB says so. */
-#define SOURCES (SOURCE(SC_SHORT_TIME) | SOURCE(SC_SHORT_OFFSET))
+#define SOURCES (ANY_SOURCE(SC_SHORT_TIME) | ANY_SOURCE(SC_SHORT_OFFSET))
 
 struct table {
 	size_t first, last, name; /* tokens; the name may be 0 */
 	unsigned columns;
 	bool filters_only; /* the right side of a SEMI or ANTI join */
+	bool extended;     /* a join by name has given it a column that * must not show */
+	bool merged; /* that column is one with the other side's, which an unqualified * shows */
 };
 
 struct tables {
@@ -39,6 +44,7 @@ struct scope {
 struct binder {
 	struct sc_edit *e;
 	struct tables catalog; /* tables and views that DuckDB has described */
+	bool has_word;         /* the statement has a short name */
 };
 
 static unsigned bind_query(struct binder *b, size_t first, size_t end, const struct scope *outer);
@@ -49,9 +55,18 @@ static unsigned column_named(struct sc_span name)
 		if (sc_span_is_nocase(name, sc_short_names[which].name))
 			return REAL(which);
 		if (sc_span_is_nocase(name, sc_short_names[which].source))
-			return SOURCE(which);
+			return COPIED(which);
 	}
 	return 0;
+}
+
+/* Of a table that has the short names in HIDDEN, as a log does. */
+static unsigned with_hidden(unsigned columns, unsigned hidden)
+{
+	for (enum sc_short which = 0; which < SC_SHORT_COUNT; which++)
+		if (columns & COPIED(which) && hidden & SOURCE(which))
+			columns ^= ANY_SOURCE(which);
+	return columns;
 }
 
 static unsigned column_at(const struct sc_edit *e, size_t at)
@@ -107,6 +122,15 @@ static unsigned describe(struct sc_edit *e, size_t first, size_t end)
 	return columns;
 }
 
+/* A table that the script has created has the short names only if its query had them. */
+static unsigned hidden_columns(const struct sc_edit *e, size_t name)
+{
+	for (size_t at = e->last_created; at; at = e->tokens[at].created_before)
+		if (is_same_name(e, at, name))
+			return e->tokens[at].created_columns;
+	return SOURCES;
+}
+
 static unsigned look_up(struct binder *b, size_t name, const struct scope *scope)
 {
 	const struct table *table = NULL;
@@ -116,7 +140,7 @@ static unsigned look_up(struct binder *b, size_t name, const struct scope *scope
 		table = find_table(b->e, &scope->ctes, name);
 	if (table || (table = find_table(b->e, &b->catalog, name)))
 		return table->columns;
-	columns = describe(b->e, name, name + 1);
+	columns = with_hidden(describe(b->e, name, name + 1), hidden_columns(b->e, name));
 	add_table(b->e, &b->catalog, (struct table){ .name = name, .columns = columns });
 	return columns;
 }
@@ -173,7 +197,9 @@ static size_t read_table(struct binder *b, size_t at, struct scope *scope)
 		table.name = end - 1;
 		e->tokens[table.name].visited = true;
 		end = sc_edit_is(e, end, "(") ? sc_edit_skip(e, end) : end;
-		table.columns = end == at + 1 ? look_up(b, at, scope) : describe(e, at, end);
+		table.columns = end == at + 1 ? look_up(b, at, scope)
+					      : with_hidden(describe(e, at, end),
+							    hidden_columns(e, table.name));
 	}
 	end += sc_edit_is(e, end, "AS");
 	if (is_alias(e, end))
@@ -199,14 +225,16 @@ static unsigned columns_of(const struct tables *tables, size_t first, size_t end
 }
 
 static void add_column(struct sc_edit *e, struct tables *from, size_t first, size_t end,
-		       enum sc_short which)
+		       enum sc_short which, unsigned sources)
 {
 	if (columns_of(from, first, end, true) & REAL(which))
 		return;
 	for (struct table *t = from->items + first; t < from->items + end; t++)
-		if (t->columns & SOURCE(which)) {
+		if (t->columns & sources) {
 			sc_short_add_column(e, which, t->first, t->last, t->name);
 			t->columns |= REAL(which);
+			t->extended = true;
+			t->merged = !from->items[from->count - 1].filters_only;
 		}
 }
 
@@ -215,12 +243,12 @@ static void add_column(struct sc_edit *e, struct tables *from, size_t first, siz
  * RIGHT. Returns whether either has one; if not, both can use the source.
  */
 static bool match_sides(struct sc_edit *e, struct tables *from, size_t left, size_t right,
-			enum sc_short which)
+			enum sc_short which, unsigned sources)
 {
 	if (!(columns_of(from, left, from->count, true) & REAL(which)))
 		return false;
-	add_column(e, from, left, right, which);
-	add_column(e, from, right, from->count, which);
+	add_column(e, from, left, right, which, sources);
+	add_column(e, from, right, from->count, which, sources);
 	return true;
 }
 
@@ -233,9 +261,29 @@ static void bind_using(struct sc_edit *e, size_t open, struct tables *from, size
 	for (size_t at = open + 1; at < e->tokens[open].pair; at++) {
 		enum sc_short which = sc_short_at(e, at);
 
-		if (which != SC_SHORT_COUNT && !match_sides(e, from, left, right, which) &&
-		    columns & SOURCE(which))
+		if (which != SC_SHORT_COUNT &&
+		    !match_sides(e, from, left, right, which, ANY_SOURCE(which)) &&
+		    columns & ANY_SOURCE(which))
 			e->tokens[at].replacement = sc_short_names[which].source;
+	}
+}
+
+/* A statement without the word may not expect a match on a column that DESCRIBE does not show. */
+static void bind_natural(struct binder *b, struct tables *from, size_t left, size_t right)
+{
+	unsigned ours = columns_of(from, left, right, true);
+	unsigned theirs = columns_of(from, right, from->count, true);
+
+	for (enum sc_short which = 0; which < SC_SHORT_COUNT; which++) {
+		unsigned without = ours & REAL(which) ? theirs : ours;
+		bool matches_hidden = (ours ^ theirs) & REAL(which) && without & SOURCE(which);
+
+		if (matches_hidden && !b->has_word)
+			sc_edit_refuse(b->e,
+				       sc_edit_format(b->e, "NATURAL JOIN may or may not match %s",
+						      sc_short_names[which].name),
+				       "list the columns with USING");
+		match_sides(b->e, from, left, right, which, SOURCE(which));
 	}
 }
 
@@ -250,8 +298,8 @@ static void read_from(struct binder *b, size_t first, size_t end, struct scope *
 			right = scope->from.count;
 			left = sc_edit_is(e, at - 1, ",") ? right : left;
 			at = read_table(b, at, scope);
-			for (enum sc_short which = 0; natural && which < SC_SHORT_COUNT; which++)
-				match_sides(e, &scope->from, left, right, which);
+			if (natural)
+				bind_natural(b, &scope->from, left, right);
 			natural = false;
 			continue;
 		}
@@ -262,16 +310,28 @@ static void read_from(struct binder *b, size_t first, size_t end, struct scope *
 	}
 }
 
+/* The columns of ONLY.*, or of * if that is NULL. */
+static unsigned star_columns(struct sc_edit *e, const struct tables *from, const struct table *only)
+{
+	for (const struct table *t = from->items; t < from->items + from->count; t++) {
+		bool shows_added = only ? t == only : !t->filters_only && !t->merged;
+
+		if (t->extended && shows_added)
+			sc_edit_refuse(e,
+				       "* would show the sc_time or sc_offset that a join matches",
+				       "list the columns, or join with ON");
+	}
+	return only ? only->columns : columns_of(from, 0, from->count, false);
+}
+
 /* The columns of *, x.* or COLUMNS at AT, after the EXCLUDE and RENAME that precede END. */
 static unsigned read_star(struct sc_edit *e, size_t at, size_t end, const struct scope *scope)
 {
-	unsigned columns = columns_of(&scope->from, 0, scope->from.count, false), added = 0;
+	bool qualified = sc_edit_is(e, at - 1, ".");
+	const struct table *table = qualified ? find_table(e, &scope->from, at - 2) : NULL;
+	unsigned columns = qualified && !table ? 0 : star_columns(e, &scope->from, table);
+	unsigned added = 0;
 
-	if (sc_edit_is(e, at - 1, ".")) {
-		const struct table *table = find_table(e, &scope->from, at - 2);
-
-		columns = table ? table->columns : 0;
-	}
 	for (; at < end; at++) {
 		size_t parent = e->tokens[at].parent;
 		bool in_list = parent && sc_edit_is(e, parent - 1, "EXCLUDE RENAME");
@@ -282,7 +342,7 @@ static unsigned read_star(struct sc_edit *e, size_t at, size_t end, const struct
 		if (sc_edit_is(e, at - 1, "AS"))
 			added |= column_at(e, at);
 		else
-			columns &= ~column_at(e, at);
+			columns &= ~(column_at(e, at) | with_hidden(column_at(e, at), SOURCES));
 	}
 	return columns | added;
 }
@@ -402,8 +462,10 @@ static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
 	if (sc_edit_is_new_name(e, at) ||
 	    (!sc_edit_is(e, at - 1, ".") && means_output(e, at, scope, REAL(which))))
 		return;
-	columns = find_columns(e, at, scope, REAL(which) | SOURCE(which));
-	if (columns & REAL(which) || !(columns & SOURCE(which)))
+	columns = find_columns(e, at, scope, REAL(which) | ANY_SOURCE(which));
+	if (columns & REAL(which) || !(columns & ANY_SOURCE(which)))
+		return;
+	if (!(columns & SOURCE(which)) && find_columns(e, at, scope, REAL(which)))
 		return;
 	if (t->clause == SC_CLAUSE_GROUP && scope->aliases & REAL(which) &&
 	    !(scope->selected & REAL(which)) && sc_edit_is_item(e, at, at))
@@ -466,7 +528,7 @@ static unsigned bind_select(struct binder *b, size_t first, size_t end, const st
 		has_list |= t->clause == SC_CLAUSE_SELECT;
 	}
 	if (!has_list)
-		scope.outputs = columns_of(&scope.from, 0, scope.from.count, false);
+		scope.outputs = star_columns(e, &scope.from, NULL);
 	bind_expressions(b, first, end, &scope);
 	free(scope.from.items);
 	return scope.outputs;
@@ -551,13 +613,24 @@ static unsigned bind_query(struct binder *b, size_t first, size_t end, const str
 void sc_edit_short_names(struct sc_edit *e)
 {
 	struct binder b = { .e = e };
-	bool found = false;
+	bool matters_later = sc_edit_is(e, e->first, "CREATE") &&
+			     sc_sql_contains(sc_span_str(e->tokens[e->end].text.start),
+					     "sc_time sc_offset natural");
+	size_t created = matters_later ? sc_edit_target(e) : 0;
+	bool is_natural = false;
+	unsigned columns = 0;
 
 	SC_EDIT_EACH(e, at)
 	{
-		found |= sc_short_at(e, at) != SC_SHORT_COUNT;
+		b.has_word |= sc_short_at(e, at) != SC_SHORT_COUNT;
+		is_natural |= sc_edit_is(e, at, "NATURAL");
 	}
-	if (found)
-		bind_query(&b, e->first, e->end, NULL);
+	if (b.has_word || is_natural || created)
+		columns = bind_query(&b, e->first, e->end, NULL);
+	if (created) {
+		e->tokens[created].created_columns = columns;
+		e->tokens[created].created_before = e->last_created;
+		e->last_created = created;
+	}
 	free(b.catalog.items);
 }

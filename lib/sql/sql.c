@@ -53,7 +53,7 @@ static int confine(struct sc_sql *sql, struct sc_err *err)
 	}
 	sc_db_putf(&text, "]; SET allowed_configs = ['TimeZone', 'preserve_insertion_order',"
 			  "'debug_force_external', 'disable_timestamptz_casts',"
-			  "'explain_output', 'streaming_buffer_size'];"
+			  "'explain_output', 'streaming_buffer_size', 'disabled_optimizers'];"
 			  "SET enable_external_access = false; SET lock_configuration = true");
 	if (rc == 0)
 		return sc_db_run_text(sql->db, &text, SC_SQL_TRIED, NULL, err);

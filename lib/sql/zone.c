@@ -185,17 +185,10 @@ static bool is_harmless(struct sc_edit *e, size_t at)
 
 static void note_derived(struct sc_edit *e)
 {
-	size_t at = e->first;
+	size_t at = sc_edit_target(e);
 
-	if (!sc_edit_is(e, at, "CREATE INSERT"))
+	if (!at)
 		return;
-	while (at < e->end && !sc_edit_is(e, at, "TABLE VIEW MACRO FUNCTION INTO"))
-		at++;
-	if (at == e->end)
-		return;
-	at += sc_edit_is(e, at + 1, "IF") ? 4 : 1;
-	while (sc_edit_is(e, at + 1, "."))
-		at += 2;
 	if (SC_BYTES_JOIN(&e->zoneless, e->tokens[at].text.inner, SC_SPAN(" ")) < 0 ||
 	    !sc_bytes_str(&e->zoneless))
 		sc_edit_nomem(e);
@@ -217,10 +210,49 @@ static void note_alias(struct sc_edit *e, size_t at)
 						 name.data);
 }
 
+static bool is_in_utc(struct sc_edit *e)
+{
+	return sc_sql_is_listed(e->sql, SC_SQL_ZONE, SC_SPAN("UTC")) ||
+	       sc_sql_is_listed(e->sql, SC_SQL_ZONE, SC_SPAN("Etc/UTC"));
+}
+
+/* Whether the token begins date_trunc(PART, COLUMN), as one side of a comparison. */
+static bool is_compared_truncation(const struct sc_edit *e, size_t at)
+{
+	size_t close;
+
+	if (!sc_edit_is_name(e, at, "date_trunc datetrunc") || !sc_edit_is(e, at + 1, "("))
+		return false;
+	close = e->tokens[at + 1].pair;
+	if (!close || e->tokens[close - 1].text.kind != SC_SQL_NAME ||
+	    e->tokens[close - 1].time_path ||
+	    sc_edit_is(e, close - 1, "current_timestamp current_date"))
+		return false;
+	return sc_edit_is(e, at - 1, SC_EDIT_COMPARISONS " FROM") ||
+	       sc_edit_is(e, close + 1, SC_EDIT_COMPARISONS " BETWEEN IN IS NOT");
+}
+
+/*
+ * DuckDB 2.0 turns a comparison of date_trunc(PART, COLUMN) into one of the column, and then loses
+ * rows of the hour that a change of the clocks repeats. A view can hold such a comparison, so the
+ * optimization stays off for the rest of the script.
+ */
+static void protect_truncation(struct sc_edit *e)
+{
+	SC_EDIT_EACH(e, at)
+	{
+		e->compares_truncated |= is_compared_truncation(e, at);
+	}
+	if (e->rc == 0 && e->compares_truncated && !is_in_utc(e))
+		e->rc = sc_db_run(e->sql->db, "SET disabled_optimizers = 'expression_rewriter'",
+				  SC_SQL_TRIED, NULL, e->err);
+}
+
 void sc_edit_zone(struct sc_edit *e)
 {
 	bool found = false, converts, in_doubt = false, remains = false;
 
+	protect_truncation(e);
 	SC_EDIT_EACH(e, at)
 	{
 		note_alias(e, at);
@@ -237,9 +269,7 @@ void sc_edit_zone(struct sc_edit *e)
 		if (converts && is_call(e, at))
 			correct(e, at);
 	}
-	converts = converts && !sc_sql_is_listed(e->sql, SC_SQL_ZONE, SC_SPAN("UTC")) &&
-		   !sc_sql_is_listed(e->sql, SC_SQL_ZONE, SC_SPAN("Etc/UTC")) &&
-		   !binds_in_any_zone(e);
+	converts = converts && !is_in_utc(e) && !binds_in_any_zone(e);
 	SC_EDIT_EACH(e, at)
 	{
 		remains |= is_call(e, at) || is_derived(e, at);

@@ -16,5 +16,5 @@ teardown() { sc_teardown; }
 
 # bats test_tags=long
 @test "500 more random queries agree with plain DuckDB" {
-	"$SC_TESTS/queries/differ" 3 --queries 500
+	"$SC_TESTS/queries/differ" 2 --queries 500
 }

@@ -269,3 +269,38 @@ END
 	[[ $(sc-sql b "SELECT j->'a'->>'b' FROM (SELECT '{}' AS j)") == "{\"((j -> 'a') ->> 'b')\":null}" ]]
 	refused $'LINE 11: nope\n         ^' b $'CREATE TABLE x (n INT);\n\n\n\n\n\n\n\n-- a comment\nSELECT\nnope'
 }
+
+@test "a selected offset gives sc_offset only where no alias or column has that name" {
+	answers b <<'END'
+SELECT t * 9 AS sc_offset FROM (SELECT t, litelink_offset FROM log) WHERE sc_offset > 20 => [27]
+CREATE TABLE x AS SELECT t, litelink_offset FROM log; SELECT t * 9 AS sc_offset FROM x WHERE sc_offset > 20 => [27]
+SELECT max(sc_offset) FROM x => [4]
+CREATE TABLE y AS FROM log; SELECT t * 9 AS sc_offset FROM y WHERE sc_offset > 1 ORDER BY t => [18] [27]
+SELECT count(*) FROM x NATURAL JOIN (SELECT t, 0 AS sc_offset FROM log) => [3]
+END
+}
+
+@test "a join by name neither ignores nor shows a hidden column in silence" {
+	local own='CREATE TABLE x AS SELECT t, 2 AS sc_offset FROM log'
+
+	refused 'with USING' b "$own; SELECT count(*) FROM log NATURAL JOIN x"
+	refused 'join with ON' b "$own; FROM log ANTI JOIN x USING (sc_offset)"
+	refused 'join with ON' b "$own; SELECT log.* FROM log JOIN x USING (sc_offset)"
+	answers b <<END
+$own; SELECT count(*) FROM log JOIN x USING (t, sc_offset) => [1]
+SELECT t FROM log ANTI JOIN x USING (sc_offset) ORDER BY t => [1] [3]
+SELECT count(*) FROM (FROM log ANTI JOIN x ON log.sc_offset = x.sc_offset) => [2]
+END
+}
+
+@test "a comparison of date_trunc keeps the rows of the hour that a clock change repeats" {
+	TZ=America/New_York answers b <<'END'
+CREATE TABLE x AS SELECT to_timestamp(1762056000 + 1200 * range) AS z FROM range(12); SELECT count(*) FROM x => [12]
+SELECT count(*) FROM x WHERE date_trunc('hour', z) BETWEEN TIMESTAMPTZ '2025-11-02 05:00Z' AND TIMESTAMPTZ '2025-11-02 06:00Z' => [6]
+SELECT count(*) FROM x WHERE date_trunc('hour', z) <= TIMESTAMPTZ '2025-11-02 05:00Z' => [3]
+END
+}
+
+@test "equal labels get consecutive suffixes, which leave later labels free" {
+	[[ $(sc-sql b 'SELECT t, t, t, 5 AS t_2, t FROM log WHERE t = 1') == '{"t":1,"t_1":1,"t_3":1,"t_2":5,"t_4":1}' ]]
+}

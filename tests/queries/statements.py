@@ -26,9 +26,6 @@ class Script:
     after: list[str] = field(default_factory=list)  # undoes `before`
 
 
-SHORT_NAMES = {"sc_offset": "litelink_offset", "sc_time": "streamcast_ts"}
-
-
 def log_columns(operand: clashing.Operand) -> list[Column]:
     names = ["litelink_offset", "streamcast_ts", *clashing.LOGS[operand.log], "sc_offset", "sc_time"]
     return [Column(name, name.startswith("sc_"), name in clashing.UNIQUE, operand.generated) for name in names]
@@ -333,9 +330,4 @@ class Statements(Expressions):
             return Script(replace(query, sql=f"WITH {self.name(name)}{names} AS ({inner.sql}) {query.sql}"))
         before = self.create(form, name)
         drop = f"DROP {'VIEW' if form == 'VIEW' else 'TABLE'} IF EXISTS {self.name(name)}"
-        stored = {column.name for column in self.own_tables[name]}
-        if any(source in stored and short not in stored for short, source in SHORT_NAMES.items()):
-            # sc-sql gives such a table the short name, for which the reference has no column.
-            del self.own_tables[name]
-            return self.script()
         return Script(self.query(0, final=True), before, [drop])
