@@ -56,7 +56,6 @@ struct sc_edit {
 	size_t string_count, string_capacity;
 	bool made_json;    /* some statement has converted a nested value to JSON */
 	struct sc_bytes zoneless; /* zone.c: names of tables and views, separated by spaces */
-	const char *append_times; /* likewise, streamcast_ts and its aliases */
 	bool compares_truncated;  /* likewise, some statement has compared a date_trunc */
 	size_t last_created;      /* scope.c: the name of the latest new table or view */
 	int rc; /* the first failure */

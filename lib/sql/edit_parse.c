@@ -201,10 +201,7 @@ static void find_clauses(struct sc_edit *e)
 
 int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, struct sc_err *err)
 {
-	*e = (struct sc_edit){ .sql = sql,
-			       .zoneless.max = SIZE_MAX / 2,
-			       .append_times = SC_COLUMNS_TIME,
-			       .err = err };
+	*e = (struct sc_edit){ .sql = sql, .zoneless.max = SIZE_MAX / 2, .err = err };
 	e->rc = read_tokens(e);
 	if (e->rc == 0) {
 		find_queries(e);

@@ -2,6 +2,9 @@
 #include "sql/keys.h"
 
 #define TO_JSON "to_json row_to_json array_to_json json_quote json_group_array"
+/* These convert each of several arguments to JSON or text. */
+#define CONVERT_ALL \
+	"json_object json_array json_merge_patch json_group_object concat concat_ws format printf"
 #define FROM_JSON "from_json from_json_strict json_transform json_transform_strict"
 /* These turn the names of columns into values, or keep them beyond the script. */
 #define USE_NAMES "UNPIVOT struct_keys information_schema duckdb_columns EXPORT ATTACH"
@@ -143,6 +146,31 @@ static bool has_members(struct sc_edit *e, size_t last)
 	return found;
 }
 
+/* The end of a call that converts a struct whose last token precedes AT, or 0. */
+static size_t converting_call(struct sc_edit *e, size_t at)
+{
+	size_t open = sc_edit_is(e, at, ")") ? e->tokens[at].pair : e->tokens[at].parent;
+	bool converts = open && sc_edit_is(e, at, ", )") &&
+			sc_edit_is_name(e, open - 1, CONVERT_ALL);
+
+	return converts && has_members(e, at - 1) ? e->tokens[open].pair : 0;
+}
+
+/* Whether a renamed word is compared with values: a member of a cast from JSON, or a value of PIVOT. */
+static bool is_matched_with_text(const struct sc_edit *e, size_t at)
+{
+	size_t open = e->tokens[at].parent, around = e->tokens[open].parent;
+	bool is_pivot = e->tokens[at].clause == SC_CLAUSE_FROM &&
+			(sc_edit_is(e, around ? around + 1 : e->first, "PIVOT") ||
+			 sc_edit_is(e, around - 1, "PIVOT"));
+
+	if (!e->tokens[at].key || !open || !sc_edit_is(e, at - 1, "( ,"))
+		return false;
+	if (sc_edit_is(e, open - 1, "STRUCT"))
+		return e->sql->keys->any_keys && sc_edit_is(e, open - 2, ": AS");
+	return is_pivot && sc_edit_is(e, open - 1, "IN") && sc_edit_is(e, at + 1, ", )");
+}
+
 /* The key that the token looks up in a JSON value other than msg, or NULL. */
 static const struct sc_sql_key *key_in_path(const struct sc_edit *e, size_t at)
 {
@@ -160,7 +188,7 @@ static void check_paths(struct sc_edit *e)
 {
 	const struct sc_sql_key *found = NULL;
 	struct sc_edit_token *saved = sc_edit_save(e);
-	bool changed = false, valid;
+	bool changed = false, matters, valid;
 
 	SC_EDIT_EACH(e, at)
 	{
@@ -171,10 +199,16 @@ static void check_paths(struct sc_edit *e)
 		if (key && !e->tokens[at].key)
 			changed |= require_text(e, path_operand(e, at));
 	}
-	changed = changed && (found || sc_edit_is(e, e->first, "CREATE INSERT UPDATE SET"));
-	valid = !changed || sc_edit_binds(e);
+	matters = found || sc_edit_is(e, e->first, "CREATE INSERT UPDATE SET");
+	valid = !changed || !matters || sc_edit_binds(e);
 	sc_edit_restore(e, saved);
 	e->made_json |= !valid && sc_edit_binds(e);
+	SC_EDIT_EACH(e, at)
+	{
+		e->made_json = e->made_json || (matters && converting_call(e, at));
+		if (is_matched_with_text(e, at))
+			sc_sql_keys_refuse(e, e->tokens[at].key);
+	}
 	if (found && e->made_json)
 		sc_sql_keys_refuse(e, found);
 }
@@ -200,7 +234,10 @@ static bool exposes_names(struct sc_edit *e, size_t at)
 			       !sc_edit_is(e, e->first, "COPY");
 	bool is_star = sc_edit_is(e, at, "*") && !sc_edit_ends_operand(e, at - 1);
 	size_t converted = converted_operand(e, at, "JSON VARIANT VARCHAR TEXT STRING");
+	size_t call_end = converting_call(e, at);
 
+	if (call_end)
+		return !(restores_values && is_only_printed(e, call_end));
 	if (converted)
 		return !(restores_values && is_only_printed(e, at)) && has_members(e, converted);
 	if (sc_edit_is(e, at, "COLUMNS") && sc_edit_is(e, at + 1, "("))
@@ -366,8 +403,8 @@ static void check_internal_names(struct sc_edit *e)
 		key++;
 	SC_EDIT_EACH(e, at)
 	{
-		size_t named = sc_edit_is(e, at, ")") && e->tokens[at].pair ? e->tokens[at].pair - 1
-									    : at;
+		size_t open = sc_edit_is(e, at, ",") ? e->tokens[at].parent : e->tokens[at].pair;
+		size_t named = open && sc_edit_is(e, at, ", )") ? open - 1 : at;
 		struct sc_span word = sc_edit_span(e, named, named);
 
 		if (e->tokens[at].variant && e->tokens[at].replacement &&

@@ -61,7 +61,7 @@ static bool is_used_as_is(const char *script, const struct sc_schema *schema, st
 			casts = casts << 1 | understands_json(before);
 		else if (*t.start == ')')
 			casts >>= 1;
-		if (casts || !means(t, schema, name) || sc_sql_token_is(before, "as"))
+		if (casts & 1 || !means(t, schema, name) || sc_sql_token_is(before, "as"))
 			continue;
 		next = after_subscripts(t);
 		if (sc_sql_token_is(next, "is") && sc_sql_token_is(sc_sql_token(next.end), "null"))
@@ -233,8 +233,9 @@ static void warn_of_untyped_rows(struct sc_sql_view *view)
 	     t = sc_sql_token(t.end)) {
 		if (sc_sql_token_is(t, "msg"))
 			return;
-		if (t.kind == SC_SQL_NAME && sc_schema_find(last, t.inner) >= 0)
-			name = t.inner;
+		for (size_t i = 0; i < sc_schema_count(last); i++)
+			if (means(t, last, sc_schema_column(last, i)->name))
+				name = t.inner;
 	}
 	if (!name.len)
 		return;

@@ -14,7 +14,6 @@
 /* The source, selected by its name. Plain SQL has no short name there, so any real one comes first. */
 #define COPIED(which) (1U << (2 * SC_SHORT_COUNT + (which)))
 #define ANY_SOURCE(which) (SOURCE(which) | COPIED(which))
-/* What a list of new names leaves of a table's columns. If one of these is gone, DuckDB says so. */
 #define SOURCES (ANY_SOURCE(SC_SHORT_TIME) | ANY_SOURCE(SC_SHORT_OFFSET))
 
 struct table {
@@ -162,6 +161,30 @@ static unsigned read_column_list(struct sc_edit *e, size_t open)
 	return columns;
 }
 
+/* Whether the list at NAMES renames every column of the query at QUERY, which may be 0. */
+static bool renames_all(const struct sc_edit *e, size_t names, size_t query)
+{
+	size_t left = (e->tokens[names].pair - names) / 2, at = query + 1;
+
+	if (!query || !sc_edit_is(e, at, "SELECT"))
+		return false;
+	for (at++; at < e->tokens[query].pair && !e->tokens[at].opens_clause;
+	     at = sc_edit_skip(e, at)) {
+		bool is_star = sc_edit_is(e, at, "* COLUMNS") &&
+			       sc_edit_is(e, at - 1, "SELECT DISTINCT , .");
+
+		if (is_star || (sc_edit_is(e, at, ",") && --left == 0))
+			return false;
+	}
+	return true;
+}
+
+/* What remains of COLUMNS after the list of new names at NAMES. If one is gone, DuckDB says so. */
+static unsigned not_renamed(const struct sc_edit *e, unsigned columns, size_t names, size_t query)
+{
+	return renames_all(e, names, query) ? 0 : columns;
+}
+
 static bool is_alias(const struct sc_edit *e, size_t at)
 {
 	return e->tokens[at].text.kind == SC_SQL_NAME && !e->tokens[at].opens_clause &&
@@ -205,7 +228,9 @@ static size_t read_table(struct binder *b, size_t at, struct scope *scope)
 	if (is_alias(e, end))
 		alias = end++;
 	if (alias && sc_edit_is(e, end, "(")) {
-		table.columns = read_column_list(e, end) | (table.columns & SOURCES);
+		table.columns = read_column_list(e, end) |
+				not_renamed(e, table.columns, end,
+					    e->tokens[at].opens_query ? at : 0);
 		end = sc_edit_skip(e, end);
 	}
 	table.name = alias ? alias : table.name;
@@ -445,15 +470,50 @@ static unsigned find_columns(struct sc_edit *e, size_t at, const struct scope *s
 	return 0;
 }
 
+/* Whether the name is a whole key of GROUP BY, also in parentheses or a set of keys. */
+static bool is_group_key(const struct sc_edit *e, size_t at)
+{
+	for (size_t open = e->tokens[at].parent; open != e->tokens[at].query;
+	     open = e->tokens[open].parent)
+		if (!sc_edit_is(e, open - 1, "BY ROLLUP CUBE SETS ( ,"))
+			return false;
+	return e->tokens[at].clause == SC_CLAUSE_GROUP &&
+	       (sc_edit_is_item(e, at, at) ||
+		(sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,")));
+}
+
+static bool is_lambda_parameter(const struct sc_edit *e, size_t at)
+{
+	size_t first = at, open = e->tokens[at].parent;
+
+	while (sc_edit_is(e, first - 1, ",") && e->tokens[first - 2].text.kind == SC_SQL_NAME)
+		first -= 2;
+	return sc_edit_is(e, first - 1, "LAMBDA") || sc_edit_is(e, at + 1, "->") ||
+	       (open && first == open + 1 && !sc_edit_ends_operand(e, open - 1) &&
+		sc_edit_is(e, e->tokens[open].pair + 1, "->"));
+}
+
+static bool is_macro_parameter(const struct sc_edit *e, size_t at)
+{
+	size_t macro = sc_edit_is(e, at - 1, ".") ? 0 : sc_edit_target(e);
+
+	if (!macro || !sc_edit_is(e, macro - 1, "MACRO FUNCTION"))
+		return false;
+	for (size_t i = macro + 2; i < e->tokens[macro + 1].pair; i++)
+		if (is_same_name(e, i, at))
+			return true;
+	return false;
+}
+
 static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
 {
 	enum sc_short which = sc_short_at(e, at);
 	struct sc_edit_token *t = &e->tokens[at];
 	unsigned columns;
 
-	if (which == SC_SHORT_COUNT || sc_edit_is(e, at + 1, "("))
+	if (which == SC_SHORT_COUNT || sc_edit_is(e, at + 1, "(") || is_macro_parameter(e, at))
 		return;
-	if (sc_edit_is(e, at - 1, "LAMBDA") || sc_edit_is(e, at + 1, "->")) {
+	if (is_lambda_parameter(e, at)) {
 		if (!(find_columns(e, at, scope, REAL(which)) & REAL(which)))
 			sc_edit_refuse(e, "a lambda's parameter cannot be sc_time or sc_offset",
 				       "give it another name");
@@ -467,8 +527,7 @@ static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
 		return;
 	if (!(columns & SOURCE(which)) && find_columns(e, at, scope, REAL(which)))
 		return;
-	if (t->clause == SC_CLAUSE_GROUP && scope->aliases & REAL(which) &&
-	    !(scope->selected & REAL(which)) && sc_edit_is_item(e, at, at))
+	if (is_group_key(e, at) && scope->aliases & ~scope->selected & REAL(which))
 		sc_edit_refuse(e,
 			       sc_edit_format(e, "GROUP BY %s may mean the column or the alias",
 					      sc_short_names[which].name),
@@ -544,6 +603,7 @@ static size_t read_ctes(struct binder *b, size_t at, size_t end, struct scope *s
 	do {
 		struct table cte = { .name = ++at };
 		bool has_list = sc_edit_is(e, at + 1, "(");
+		unsigned columns;
 
 		if (has_list)
 			cte.columns = read_column_list(e, at + 1);
@@ -554,7 +614,8 @@ static size_t read_ctes(struct binder *b, size_t at, size_t end, struct scope *s
 		cte.first = at + 1;
 		if (recursive)
 			scope->recursive = cte;
-		cte.columns |= bind_subquery(b, at, scope) & (has_list ? SOURCES : ~0U);
+		columns = bind_subquery(b, at, scope);
+		cte.columns |= has_list ? not_renamed(e, columns, cte.name + 1, at) : columns;
 		add_table(e, &scope->ctes, cte);
 		at = sc_edit_skip(e, at);
 	} while (sc_edit_is(e, at, ","));

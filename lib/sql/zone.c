@@ -1,5 +1,5 @@
 /*
- * zone.c: make_timestamp(streamcast_ts) is in UTC but has no zone, so DuckDB reads it as local time
+ * zone.c: make_timestamp(MICROSECONDS) is in UTC but has no zone, so DuckDB reads it as local time
  * when it meets a TIMESTAMPTZ such as now(). Where it meets one directly, it becomes
  * make_timestamptz. Where it may meet one in another way, the statement is refused.
  */
@@ -10,21 +10,19 @@
 #define TRACER "make_timestamp_ns" /* DuckDB never converts its result to TIMESTAMPTZ unasked */
 #define MEETINGS SC_EDIT_COMPARISONS " BETWEEN IN IS -"
 
-/* Whether the token is the name in a call of the append time that has not been changed. */
+static bool has_several_arguments(const struct sc_edit *e, size_t open)
+{
+	for (size_t at = open + 1; at < e->tokens[open].pair; at = sc_edit_skip(e, at))
+		if (sc_edit_is(e, at, ","))
+			return true;
+	return false;
+}
+
+/* Whether the token is the name in an unchanged call, not of a year, a month and so on. */
 static bool is_call(const struct sc_edit *e, size_t at)
 {
-	bool found;
-
-	if (!sc_edit_is_name(e, at, CALL) || e->tokens[at].replacement ||
-	    !sc_edit_is(e, at + 1, "("))
-		return false;
-	found = sc_edit_is(e, at - 1, ".") && sc_edit_is_name(e, at - 2, e->append_times);
-	for (size_t i = at + 2; i < e->tokens[at + 1].pair; i++) {
-		if (e->tokens[i].parent == at + 1 && sc_edit_is(e, i, ","))
-			return false; /* of a year, a month and so on */
-		found |= sc_edit_is_name(e, i, e->append_times);
-	}
-	return found;
+	return sc_edit_is_name(e, at, CALL) && !e->tokens[at].replacement &&
+	       sc_edit_is(e, at + 1, "(") && !has_several_arguments(e, at + 1);
 }
 
 /* Whether it names a table, view or macro that an earlier statement made from such a call. */
@@ -43,11 +41,24 @@ static bool binds_with(struct sc_edit *e, size_t at, const char *function)
 	return valid;
 }
 
+/* The outermost call around the one at AT that has no other argument, such as max; or AT. */
+static size_t outer_call(const struct sc_edit *e, size_t at)
+{
+	size_t open = e->tokens[at].parent;
+	bool is_only_argument = open == at - 1 && open != e->tokens[at].query &&
+				e->tokens[open].pair == sc_edit_skip(e, at + 1) &&
+				e->tokens[open - 1].text.kind == SC_SQL_NAME &&
+				sc_edit_ends_operand(e, open - 1);
+
+	return is_only_argument ? outer_call(e, open - 1) : at;
+}
+
 /* Whether the call meets no TIMESTAMPTZ. For a test of equality, DuckDB would convert any type. */
 static bool stays_zoneless(struct sc_edit *e, size_t at)
 {
 	struct sc_edit_token *saved = sc_edit_save(e);
-	size_t beside[] = { sc_edit_path(e, at) - 1, sc_edit_skip(e, at + 1) };
+	size_t outer = outer_call(e, at);
+	size_t beside[] = { sc_edit_path(e, outer) - 1, sc_edit_skip(e, outer + 1) };
 	bool valid;
 
 	for (size_t i = 0; i < SC_COUNT(beside); i++)
@@ -116,7 +127,8 @@ static bool has_zoneless_bound(struct sc_edit *e, size_t at)
 
 static void correct(struct sc_edit *e, size_t at)
 {
-	bool meets_zone = is_operand(e, at) && !stays_zoneless(e, at) && binds_with(e, at, ZONED);
+	bool meets_zone = is_operand(e, outer_call(e, at)) && !stays_zoneless(e, at) &&
+			  binds_with(e, at, ZONED);
 
 	if (is_cast_to_zoned(e, at) || (meets_zone && !has_zoneless_bound(e, at))) {
 		e->tokens[at].replacement = ZONED;
@@ -140,6 +152,19 @@ static bool is_compared(const struct sc_edit *e, size_t alias)
 	return false;
 }
 
+/* Whether the token may be a column that meets the result of the CALL, and may be a TIMESTAMPTZ. */
+static bool is_other_column(const struct sc_edit *e, size_t at, size_t call)
+{
+	bool is_in_call = at >= sc_edit_path(e, call) && at < e->tokens[call + 1].pair;
+
+	for (size_t open = e->tokens[at].parent; open; open = e->tokens[open].parent)
+		if (sc_edit_is(e, open - 1, "OVER FILTER arg_min arg_max min_by max_by first last"))
+			return false;
+	return e->tokens[at].text.kind == SC_SQL_NAME && !is_in_call &&
+	       !sc_edit_is(e, at + 1, "(") && !sc_edit_is(e, at, "INTERVAL BY DISTINCT") &&
+	       !sc_edit_is(e, at - 1, ": AS") && !sc_edit_is_new_name(e, at);
+}
+
 /* Whether the call is in a column, group or sort key of the result that compares nothing. */
 static bool is_only_shown(const struct sc_edit *e, size_t at)
 {
@@ -157,14 +182,15 @@ static bool is_only_shown(const struct sc_edit *e, size_t at)
 	     end++)
 		if (sc_edit_is(e, end,
 			       MEETINGS " TIMESTAMPTZ now current_timestamp to_timestamp") ||
-		    e->tokens[end].time_path)
+		    is_other_column(e, end, at))
 			return false;
 	SC_EDIT_EACH(e, i)
 	{
 		if (!e->tokens[i].parent && sc_edit_is(e, i, SC_EDIT_SET_OPERATORS " INSERT"))
 			return false;
 	}
-	return !sc_edit_is_new_name(e, end - 1) || !is_compared(e, end - 1);
+	return e->tokens[end - 1].text.kind != SC_SQL_NAME || !sc_edit_is_new_name(e, end - 1) ||
+	       !is_compared(e, end - 1);
 }
 
 /* Whether a call that `correct` has left is certain to meet no TIMESTAMPTZ. */
@@ -192,22 +218,6 @@ static void note_derived(struct sc_edit *e)
 	if (SC_BYTES_JOIN(&e->zoneless, e->tokens[at].text.inner, SC_SPAN(" ")) < 0 ||
 	    !sc_bytes_str(&e->zoneless))
 		sc_edit_nomem(e);
-}
-
-/* Notes the alias at AT if it follows the append time, or its minimum or maximum. */
-static void note_alias(struct sc_edit *e, size_t at)
-{
-	size_t value = at - 1 - sc_edit_is(e, at - 1, "AS");
-	struct sc_span name = e->tokens[at].text.inner;
-
-	if (e->tokens[at].clause != SC_CLAUSE_SELECT || e->tokens[at].text.kind != SC_SQL_NAME ||
-	    sc_edit_is(e, at, "AS") || !sc_edit_is_new_name(e, at))
-		return;
-	if (sc_edit_is(e, value, ")") && sc_edit_is(e, e->tokens[value].pair - 1, "min max"))
-		value--;
-	if (sc_edit_is_name(e, value, e->append_times) && !sc_edit_is_name(e, at, e->append_times))
-		e->append_times = sc_edit_format(e, "%s %.*s", e->append_times, (int)name.len,
-						 name.data);
 }
 
 static bool is_in_utc(struct sc_edit *e)
@@ -255,10 +265,6 @@ void sc_edit_zone(struct sc_edit *e)
 	protect_truncation(e);
 	SC_EDIT_EACH(e, at)
 	{
-		note_alias(e, at);
-	}
-	SC_EDIT_EACH(e, at)
-	{
 		found |= is_call(e, at) || is_derived(e, at);
 	}
 	if (!found)
@@ -278,9 +284,10 @@ void sc_edit_zone(struct sc_edit *e)
 	}
 	if (in_doubt && sc_edit_binds(e))
 		sc_edit_refuse(e,
-			       "make_timestamp(" SC_COLUMNS_TIME ") has no time zone, and this "
-			       "statement may read it as local time",
-			       "write sc_time in its place");
+			       "make_timestamp gives no time zone, and this statement may read its "
+			       "result as local time",
+			       "write sc_time for the append time, and make_timestamptz for other "
+			       "microseconds");
 	if (remains)
 		note_derived(e);
 }

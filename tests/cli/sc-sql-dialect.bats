@@ -61,7 +61,7 @@ typed() {
 	echo '{"n":1}' | typed t
 	while read -r query; do
 		run -65 env TZ=Asia/Tokyo sc-sql t "$query"
-		[[ $output == *'write sc_time in its place'* ]]
+		[[ $output == *'write sc_time for the append time'* ]]
 		[[ $(TZ=UTC sc-sql t "$query") == '{"n":1}' ]]
 		[[ $(TZ=Asia/Tokyo sc-sql t "${query/make_timestamp(streamcast_ts)/sc_time}") == '{"n":1}' ]]
 	done <<-'SQL'

@@ -304,3 +304,56 @@ END
 @test "equal labels get consecutive suffixes, which leave later labels free" {
 	[[ $(sc-sql b 'SELECT t, t, t, 5 AS t_2, t FROM log WHERE t = 1') == '{"t":1,"t_1":1,"t_3":1,"t_2":5,"t_4":1}' ]]
 }
+
+@test "a struct with a renamed member is not converted to text or from JSON" {
+	refused 'is ambiguous' b "SELECT json_array(data)->0->>'T' FROM log"
+	refused json_object b "SELECT length(json_object('d', {'T': T})) FROM log"
+	refused json_object b --format parquet "SELECT json_object('d', {'T': T}) AS j FROM log"
+	refused concat b "SELECT length(concat({'T': T}, '')) FROM log"
+	refused 'is ambiguous' b "SELECT TRY_CAST('{\"T\":5}'::JSON AS STRUCT(T INT)) FROM log"
+	refused 'is ambiguous' b "PIVOT (SELECT 'T' AS k, T AS v FROM log) ON k IN (T) USING max(v)"
+	refused 'is ambiguous' b "FROM (SELECT 'T' AS k, T AS v FROM log) PIVOT (max(v) FOR k IN (T))"
+	answers b <<'END'
+SELECT json_object('d', {'T': T}), concat(t, T) FROM log WHERE t = 1 => [{"d":{"T":30}},"130"]
+SELECT json_object('T', T)->>'T' FROM log WHERE t = 1 => ["30"]
+PIVOT (SELECT 'T' AS k, T AS v FROM log WHERE 30 IN (T)) ON k IN ('T') USING max(v) => [30]
+END
+}
+
+@test "parameters and columns beyond a list of new names keep a short name" {
+	answers b <<'END'
+WITH v(y) AS (SELECT t, 7 AS sc_offset, litelink_offset FROM log) SELECT max(sc_offset) FROM v => [7]
+SELECT (SELECT sc_offset FROM (SELECT 1, 7 AS sc_offset) v(y)) FROM log WHERE t = 1 => [7]
+SELECT (SELECT sc_offset FROM (SELECT 1, 7 AS sc_offset) v(y, z)) FROM log WHERE t = 3 => [4]
+CREATE MACRO f(sc_offset) AS (SELECT max(t) FROM log WHERE litelink_offset <= sc_offset); SELECT f(1) => [1]
+END
+	refused parameter b 'SELECT list_reduce([7, 8], lambda a, sc_offset: a + sc_offset) FROM log'
+	refused parameter b 'SELECT list_reduce([7, 8], (a, sc_offset) -> a + sc_offset) FROM log'
+	for keys in '(sc_time)' 'ROLLUP (sc_time)' 'GROUPING SETS ((sc_time), ())'; do
+		refused 'column or the alias' b "SELECT count(*), date_trunc('day', sc_time) AS sc_time FROM log GROUP BY $keys"
+	done
+}
+
+@test "microseconds are never read as local time" {
+	export TZ=America/New_York
+	answers b <<'END'
+SELECT count(*) FROM (SELECT streamcast_ts + 0 AS u FROM log) WHERE make_timestamp(u) <= to_timestamp(1000000001) => [1]
+SELECT max(make_timestamp(streamcast_ts)) = to_timestamp(1000000003) FROM log WHERE now() > make_timestamp(t) => [true]
+SELECT arg_max(t, make_timestamp(streamcast_ts)), time_bucket(INTERVAL 1 DAY, make_timestamp(streamcast_ts)) AS d FROM log WHERE sc_time::DATE > '2000-01-01' GROUP BY d => [3,"2001-09-09 00:00:00"]
+END
+	refused 'local time' b "SELECT date_diff('hour', date_trunc('second', make_timestamp(streamcast_ts)), z) FROM log, (SELECT now() AS z)"
+	refused 'local time' b 'SELECT max(make_timestamp(streamcast_ts)) AS a, now() - a FROM log'
+	refused 'local time' b 'CREATE MACRO f(x) AS make_timestamp(x); FROM log WHERE f(streamcast_ts) < now()'
+}
+
+@test "warnings about a column do not depend on an outer cast or on case" {
+	printf '{"price":%s}\n' 99 101 '""' >mixed.json
+	run -0 --separate-stderr sc-sql mixed.json 'SELECT CAST(max(price) AS DOUBLE) FROM log'
+	[[ $stderr == *'compare as JSON text'* ]]
+	sc-log create old
+	echo '{"price":9}' | sc-log append -q old
+	echo '{"price":5}' | sc-log schema | sc-log migrate -q old --schema -
+	echo '{"price":5}' | sc-log append -q old
+	run -0 --separate-stderr sc-sql old 'SELECT max(PRICE) FROM log'
+	[[ $stderr == *'add --infer'* ]]
+}

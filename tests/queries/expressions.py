@@ -161,10 +161,9 @@ class Expressions(ABC):
         return f"{self.one('min', 'max', 'max', 'sum')}({self.integer(scope)})"
 
     def naive_comparison(self, scope: Scope, source: Source, column: Column) -> str:
-        """The append time without a zone is a UTC instant. The user's own microseconds get DuckDB's meaning."""
+        """Microseconds without a zone are a UTC instant, as in the releases."""
         naive = f"make_timestamp({self.spell(scope, source, column)})"
-        if column.name == "streamcast_ts":
-            naive = either(naive, f"({naive} AT TIME ZONE 'UTC')")
+        naive = either(naive, f"({naive} AT TIME ZONE 'UTC')")
         instant, operator = f"TIMESTAMPTZ {self.instant()}", self.one(*COMPARISONS)
         return self.one(
             f"{naive} {operator} {instant}",
