@@ -194,7 +194,10 @@ static int put_agent_and_origin(const struct sc_client_options *o, const struct 
 {
 	int rc = 0;
 
-	if (!g->user_agent)
+	if (!g->user_agent && !o->user_agent && o->product)
+		rc = sc_bytes_putf(out, "User-Agent: %s %s\r\n", sc_version_user_agent(),
+				   o->product);
+	else if (!g->user_agent)
 		rc = sc_bytes_putf(out, "User-Agent: %s\r\n",
 				   o->user_agent ? o->user_agent : sc_version_user_agent());
 	if (rc == 0 && o->origin && !g->origin)
