@@ -20,7 +20,7 @@
 # "all" (no argument) is all of them; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
-# --skip omits the files that SUITE/NAME would select.
+# --skip omits the files that SUITE/NAME would select, or one file given by its path.
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
 # "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through. Those that say
@@ -54,9 +54,11 @@ if [[ $(stat -f -c %T /dev/shm 2>/dev/null) == tmpfs && $(df --output=avail -k /
 	quick=$(mktemp -d /dev/shm/sc-tests.XXXXXX) || quick=$work
 	chmod 711 "$quick"
 fi
-# Where python3 is a script that looks for the right one, that costs more than most of our helpers do.
-if python=$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null) && [[ ! $(command -v python3) -ef $python ]]; then
-	PATH=$(dirname "$python"):$PATH
+# The system's Python, as in tests/interop/setup.sh. One from a version manager can take longer to start than a helper runs.
+if [[ -x /usr/bin/python3 ]]; then
+	mkdir -m 755 "$work/bin"
+	ln -s /usr/bin/python3 "$work/bin/python3"
+	PATH=$work/bin:$PATH
 fi
 declare -A pid_job=()
 passed=0 failed=0 skipped=0
@@ -64,7 +66,10 @@ jobs_max=${SC_TEST_JOBS:-$(($(nproc) < 8 ? $(nproc) + 1 : 8))}
 declare -a failures=()
 tier=all
 case_text=
-declare -a skips=() known=()
+declare -a skips=()
+declare -A queued=()
+pattern= # the NAME of the current SUITE/NAME
+matched=
 
 finish() {
 	local pid
@@ -105,9 +110,15 @@ declare -a queue=()
 job() {
 	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own skip
 
-	known+=("$suite/$name")
+	if [[ $name == *"$pattern"* ]]; then
+		matched=1
+	elif [[ $kind != setup ]]; then
+		return 0
+	fi
+	[[ -z ${queued[$suite/$name]-} ]] || return 0
+	queued[$suite/$name]=1
 	for skip in "${skips[@]}"; do
-		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* ]] || return 0
+		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* && $source != "$skip" ]] || return 0
 	done
 	[[ -z $case_text || $kind != status ]] || return 0
 	[[ $kind == setup ]] || in_tier "$suite/$name" "$source" || return 0
@@ -141,11 +152,12 @@ suite_seeds() {
 }
 
 suite_bats() { # SUITE LIMIT
-	local file
+	local file name
 
 	for file in tests/"$1"/*.bats; do
 		[[ -f $file ]] || continue
-		job "$1" "$(basename "$file" .bats)" "$2" tap "$file" "$file"
+		name=${file##*/}
+		job "$1" "${name%.bats}" "$2" tap "$file" "$file"
 	done
 }
 
@@ -339,27 +351,21 @@ main() {
 		shift 2
 	done
 	local -a wanted=("$@")
-	local word suite entry name limit kind alone file n=0 pattern
+	local word suite entry name limit kind alone file n=0
 	local setup_runs=
 
 	[[ ${#wanted[@]} -gt 0 ]] || wanted=(all)
 	for word in "${wanted[@]}"; do
+		pattern='' matched=''
 		case $word in
-		all) for suite in fault unit seeds cli released examples package toolchain interop streams model; do add_suite $suite; done ;;
+		all) for suite in fault model unit seeds cli released examples package toolchain interop streams; do add_suite $suite; done ;;
 		*/*)
-			local -a before=("${queue[@]+"${queue[@]}"}")
-			queue=() known=()
-			add_suite "${word%%/*}"
 			pattern=${word#*/}
-			if [[ $(printf '%s\n' "${known[@]#*/}") != *"$pattern"* ]]; then
+			add_suite "${word%%/*}"
+			if [[ -z $matched ]]; then
 				echo "tests/run.sh: no test file matches '$word'; name a file of that suite, without its extension" >&2
 				exit 64
 			fi
-			for entry in "${queue[@]+"${queue[@]}"}"; do
-				IFS='|' read -r suite name limit kind alone file <<<"$entry"
-				[[ $name == *"$pattern"* || $kind == setup ]] && before+=("$entry")
-			done
-			queue=("${before[@]+"${before[@]}"}")
 			;;
 		*) add_suite "$word" ;;
 		esac
