@@ -155,17 +155,17 @@ sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g1' EXTRA_CFLAGS='$(2)' \
 share_downloads = mkdir -p build/$(1)/lib && rm -rf build/$(1)/lib/sc && ln -s "$(abspath $(OUT))/lib/sc" build/$(1)/lib/sc
 TIER ?= all
 ASAN_SUITES ?= fault unit seeds cli released/data streams
-# The tests of the code that starts threads.
-THREADED := unit/base/thread unit/cast/writer unit/cast/archive unit/history/feed unit/log/upkeep unit/net/loop/loop \
-	unit/net/http/post unit/net/http/server unit/net/ws/ws unit/durable/engine unit/durable/subs/subs unit/sc/streams \
-	unit/durable/server/jobs cli/pipes cli/sc-serve cli/sc-pub cli/sc-streams streams/protocol streams/mixed \
-	unit/durable/fork_test unit/log/remote cli/cluster-shards cli/replication-serve cli/sc-seal-beside cli/sc-seal-stall \
-	unit/maintain/schedule
+# The tests of the code that starts threads, longest first.
+THREADED := cli/sc-seal-stall cli/replication-serve streams/protocol cli/sc-streams cli/sc-serve cli/sc-pub \
+	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes unit/history/feed \
+	unit/cast/writer unit/base/thread unit/log/upkeep unit/net/loop/loop unit/net/http/server unit/net/ws/ws \
+	unit/durable/engine unit/durable/subs/subs unit/sc/streams unit/durable/server/jobs unit/durable/fork_test \
+	unit/log/remote unit/maintain/schedule
 threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter %.so,$(FAULTS))
 
 check: deps ## run the quick tier of the tests
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
-	@SC_BUILD=$(OUT) tests/run.sh --tier quick
+	@SC_BUILD=$(OUT) tests/run.sh --tier quick $(SKIP:%=--skip %)
 
 check-all: ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
 	@$(PACKAGING)/deps long
