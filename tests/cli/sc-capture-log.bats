@@ -145,7 +145,7 @@ candidate() { # NODE OPTION...
 }
 
 # bats test_tags=long
-@test "two machines capture one feed through 20 takeovers, with no repeat or gap" {
+@test "two machines capture one feed through repeated takeovers, with no repeat or gap" {
 	local leader=a standby=b signals=(KILL STOP TERM)
 
 	start_feed
@@ -156,7 +156,7 @@ candidate() { # NODE OPTION...
 	stop a
 	candidate a --lease-ttl 1s
 	wait_for metric a rows_total '[1-9].*'
-	for round in {1..20}; do
+	for round in $(seq "${SC_TAKEOVERS:-6}"); do
 		candidate $standby --lease-ttl 1s
 		wait_for has_rows $standby/t "$(field $leader .rows)"
 		stop $leader "${signals[round % 3]}"

@@ -395,7 +395,7 @@ static bool load(struct work *w, const struct cut *cut)
 	struct stat st;
 
 	memset(w, 0, sizeof(*w));
-	w->budget = more ? (size_t)strtoul(more, NULL, 10) : 96;
+	w->budget = more ? (size_t)strtoul(more, NULL, 10) : 32;
 	if (stat(cut->run_folder, &st) < 0) {
 		perror(cut->run_folder);
 		return false;

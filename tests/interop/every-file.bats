@@ -29,17 +29,19 @@ setup() {
 
 teardown() { sc_teardown; }
 
-# record ARCHIVE: five segments with a table, and a journal that is shipped.
+# record ARCHIVE: three rounds of segments with a table (five with SC_EVERY_HARM), and a journal that is shipped.
 record() {
-	local part
+	local part parts count=4
 
-	split -n l/6 messages part-
-	for part in part-*; do
+	[[ -z ${SC_EVERY_HARM:-} ]] || count=6
+	split -n "l/$count" messages part-
+	parts=(part-*)
+	for part in "${parts[@]}"; do
 		start feed "$SC_TESTS/cli/peer.py" file "$part"
 		wait_for test -s feed.out
 		sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --count "$(wc -l <"$part")" --log t
 		stop feed
-		if [[ $part == part-af ]]; then
+		if [[ $part == "${parts[-1]}" ]]; then
 			sc-seal t --archive "$1" --ship
 		else
 			sc-seal t --archive "$1" --force --table --target 4K

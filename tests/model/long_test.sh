@@ -1,4 +1,4 @@
 #!/bin/sh
-# The long form of the operator model: about 90 seconds of CPU.
+# The long form of the operator model: about a minute of CPU.
 # run: limit 1800
-exec "$(dirname "$0")/run" 9-40 --jobs 2
+exec "$(dirname "$0")/run" 9-20

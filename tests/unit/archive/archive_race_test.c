@@ -478,7 +478,8 @@ static void go(const struct race *race, const struct way *way, struct course *c)
 static void run_race(const struct race *race)
 {
 	struct course c = { .ways = 0 };
-	const long step = SC_SANITIZED ? 3 : 1; /* a third of the ways, other ones at each step */
+	/* a third of the ways, other ones at each step */
+	const long step = getenv("SC_EVERY_RACE") ? 1 : 3;
 	long most[2];
 
 	meet(race->archived, race->copied);

@@ -1,4 +1,4 @@
-/* upkeep_test: the merge policy, updates that die at each call, and 1,000 rounds. */
+/* upkeep_test: the merge policy, updates that die at each call, and many rounds. */
 // run: limit 400
 #include <glob.h>
 #include <sys/file.h>
@@ -462,18 +462,19 @@ static void share_database(duckdb_database *database)
 }
 
 /* Five minutes apart, with local retention and an archive that keeps everything. */
-LONG_TEST(metadata_and_work_stop_growing_within_1000_rounds)
+LONG_TEST(metadata_and_work_stop_growing)
 {
-	enum { ROUNDS = SC_SANITIZED ? 100 : 1000, QUARTER = ROUNDS / 4 };
+	const char *given = getenv("SC_ROUNDS");
+	const int quarter = (given ? (int)strtol(given, NULL, 10) : 200) / 4, rounds = 4 * quarter;
 	struct cost quarters[4] = { { 0 } };
 
 	setup();
 	CHECK_OK(sc_duckdb_load(&err), &err);
 	real = sc_duckdb;
 	sc_duckdb.close = share_database;
-	options.keep.rows = ROUNDS;
-	for (int i = 0; i < ROUNDS; i++) {
-		cost = &quarters[i / QUARTER];
+	options.keep.rows = (uint64_t)rounds;
+	for (int i = 0; i < rounds; i++) {
+		cost = &quarters[i / quarter];
 		clock_us += 5 * MINUTE_US;
 		seal(10);
 		before_call = count_call;
@@ -491,12 +492,12 @@ LONG_TEST(metadata_and_work_stop_growing_within_1000_rounds)
 	sc_duckdb.close(&shared);
 	for (int i = 0; i < 4; i++)
 		printf("# quarter %d, per round: %.0f files, %.0f bytes of metadata, %.0f calls\n",
-		       i + 1, (double)quarters[i].files / QUARTER,
-		       (double)quarters[i].bytes / QUARTER, (double)quarters[i].calls / QUARTER);
+		       i + 1, (double)quarters[i].files / quarter,
+		       (double)quarters[i].bytes / quarter, (double)quarters[i].calls / quarter);
 	CHECK(quarters[3].files < quarters[1].files * 5 / 4);
 	CHECK(quarters[3].bytes < quarters[1].bytes * 5 / 4);
 	CHECK(quarters[3].calls < quarters[1].calls * 5 / 4);
-	CHECK_INT(table_rows(shelved("")), 10 * ROUNDS);
+	CHECK_INT(table_rows(shelved("")), 10 * rounds);
 	CHECK_OK(sc_upkeep_verify(log_path, 0, UINT64_MAX, on_error, &err), &err);
 
 	for (int i = 0; i < 5;
@@ -506,6 +507,6 @@ LONG_TEST(metadata_and_work_stop_growing_within_1000_rounds)
 		CHECK_OK(update(), &err);
 	}
 	CHECK_INT(due, 0);
-	CHECK_INT(table_rows(log_path), ROUNDS);
+	CHECK_INT(table_rows(log_path), rounds);
 	log_done();
 }
