@@ -10,6 +10,9 @@
 load ../lib/common
 load cluster
 
+# SeaweedFS must leave the nodes and the other cluster tests a core.
+export GOMAXPROCS=1
+
 @test "takeovers under load lose and repeat nothing, and Porcupine accepts the history" {
 	cluster shards shard_takeovers
 }

@@ -24,7 +24,8 @@ class Workload:
     and a writer that never retries, so that a repeated message is the cluster's fault."""
 
     def __init__(self, cluster, pause_s=0.03):
-        self.cluster, self.pause_s = cluster, pause_s
+        # More shards have more producers, which pause longer, so that the total rate stays the same.
+        self.cluster, self.pause_s = cluster, pause_s * max(1, cluster.shards / 2)
         # At least two, and one in each shard.
         self.streams = [cluster.name_in(i % cluster.shards, chr(ord("a") + i)) for i in range(max(2, cluster.shards))]
         self.history, self.workers = [], []
