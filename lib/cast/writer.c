@@ -193,6 +193,12 @@ int sc_publisher_new_numbered(struct sc_writer *writer, struct sc_span id, void 
 	return rc;
 }
 
+void sc_publisher_accept_blocks(struct sc_publisher *p, const struct sc_log *log)
+{
+	p->block_schema = sc_log_schema_version(log);
+	p->has_schema = sc_log_schema(log) != NULL;
+}
+
 void sc_publisher_free(struct sc_publisher *p)
 {
 	if (!p)
@@ -218,8 +224,9 @@ static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span
 		  struct sc_err *err)
 {
 	struct sc_writer *w = p->writer;
-	struct request *r = sc_calloc(1, sizeof(*r) + frame.len / FRAME_BYTES_PER_SLOT *
-							      sizeof(r->slots[0]));
+	size_t slots = kind == FRAME ? frame.len / FRAME_BYTES_PER_SLOT : 0;
+	struct request *r = sc_calloc(1, sizeof(*r) + slots * sizeof(r->slots[0]));
+	bool has_rows = kind == FRAME || kind == BLOCK;
 
 	if (!r)
 		return sc_err_nomem(err, "cannot publish");
@@ -232,13 +239,13 @@ static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span
 	r->kind = kind;
 	r->publisher = p;
 	/* This overlaps the running commit. The thread reports an invalid frame, in its turn. */
-	if (kind == FRAME && frame.len <= LOOP_PARSE_MAX)
+	if (has_rows && frame.len <= LOOP_PARSE_MAX)
 		(void)sc_writer_parse(r, NULL);
 	p->outstanding++;
 	w->queued_bytes += frame.len;
 	w->waiting++;
 	pthread_mutex_lock(&w->lock);
-	w->stats.frames += kind == FRAME;
+	w->stats.frames += has_rows;
 	STAILQ_INSERT_TAIL(&w->queue, r, link);
 	pthread_mutex_unlock(&w->lock);
 	pthread_cond_signal(&w->changed);
@@ -264,7 +271,7 @@ int sc_publisher_dismiss(struct sc_publisher *p)
 
 int sc_publisher_frame(struct sc_publisher *p, struct sc_span frame, struct sc_err *err)
 {
-	int rc = submit(p, FRAME, frame, err);
+	int rc = submit(p, p->block_schema && sc_envelope_is(frame) ? BLOCK : FRAME, frame, err);
 
 	if (rc < 0)
 		return rc;

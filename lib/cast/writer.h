@@ -27,6 +27,7 @@
 
 #define SC_WRITER_NOT_LEADER "this node is not the leader"
 
+struct sc_log;
 struct sc_replication;
 struct sc_writer;
 struct sc_publisher;
@@ -44,6 +45,8 @@ int sc_publisher_new(struct sc_writer *writer, struct sc_span producer, uint64_t
 /* An exactly-once publisher of streamcast. Call sc_publisher_claim before its first frame. */
 int sc_publisher_new_numbered(struct sc_writer *writer, struct sc_span id, void *arg,
 			      struct sc_publisher **ret_publisher, struct sc_err *err);
+/* Accepts its blocks, while LOG keeps the schema that it has now and until one of them fails. */
+void sc_publisher_accept_blocks(struct sc_publisher *publisher, const struct sc_log *log);
 /* Closes earlier publishers with its id. Once their frames are committed, a reply sets `greet`. */
 int sc_publisher_claim(struct sc_publisher *publisher, struct sc_err *err);
 /* After the replies to its frames, one closes it because this node is not the leader. */

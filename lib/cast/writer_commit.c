@@ -14,8 +14,9 @@ static void reply_error(struct sc_writer *w, struct request *r, const char *word
 {
 	if (!strcmp(word, SC_PUBLISH_FAILED))
 		w->moved.failed++;
-	else
-		w->moved.refused++;
+	else if (r->kind != BLOCK || strcmp(word, SC_PUBLISH_REJECTED) != 0)
+		w->moved.refused++; /* a rejected block counts if its rows return as frames */
+	r->publisher->block_failed |= r->kind == BLOCK;
 	sc_bytes_clear(&r->reply);
 	sc_publish_error(&r->reply, word, detail);
 }
@@ -35,6 +36,13 @@ static void reply_not_leader(struct request *r)
 	(void)sc_bytes_puts(&r->reply, SC_WRITER_NOT_LEADER);
 }
 
+static void reply_malformed(struct sc_writer *w, struct request *r, const struct sc_err *err)
+{
+	w->moved.refused++;
+	r->close_code = r->publisher->close_code = SC_CLOSE_MALFORMED;
+	(void)sc_bytes_putf(&r->reply, "%s: %s", err->tried, err->reason);
+}
+
 /* After a close nothing more is stored, even if the log was revived meanwhile. */
 static bool is_dropped(struct request *r)
 {
@@ -48,7 +56,9 @@ static void reply_stored(struct request *r, uint64_t first, bool duplicate)
 	struct sc_publish_repeat all = { r->repeat.count + r->count, first ? r->count : 0,
 					 first + r->count - 1 };
 
-	if (!r->publisher->numbered)
+	if (r->kind == BLOCK)
+		sc_publish_ok_block(&r->reply, first, r->count, duplicate);
+	else if (!r->publisher->numbered)
 		sc_publish_ok(&r->reply, first, r->count, duplicate);
 	else if (duplicate) /* another server stored them after check_sequence */
 		sc_publish_ok_numbered(&r->reply, &all, 0, 0);
@@ -178,7 +188,7 @@ static int add_rows(struct sc_writer *w, struct request *r, struct sc_publish *p
 		    struct sc_err *err)
 {
 	const struct sc_batch_group group = { .object = r };
-	struct sc_batch_row row = { .scanned = &publish->row };
+	struct sc_batch_row row = { .scanned = publish->unscanned ? NULL : &publish->row };
 	int rc = 0;
 
 	for (r->count = 0; rc == 0 && sc_publish_next(publish, &row.json); r->count++)
@@ -206,8 +216,8 @@ static bool reply_if_stored(struct sc_writer *w, struct request *r, size_t count
 	uint64_t first;
 
 	rows.count = count;
-	if (!rows.producer.len || r->publisher->numbered || w->batch.schema_version == 1 ||
-	    sc_log_has_rows(w->log, &rows, &first, NULL) != 1)
+	if (!rows.producer.len || r->publisher->numbered || r->kind == BLOCK ||
+	    w->batch.schema_version == 1 || sc_log_has_rows(w->log, &rows, &first, NULL) != 1)
 		return false;
 	w->moved.duplicates++;
 	sc_publish_ok(&r->reply, first, count, true);
@@ -250,11 +260,32 @@ static bool check_sequence(struct sc_writer *w, struct request *r, struct sc_pub
 	return true;
 }
 
+/*
+ * The sender has not validated a block's rows. So none may be stored after a block that failed, or
+ * under another schema than the one it would have used. False: R has its reply.
+ */
+static bool check_block(struct sc_writer *w, struct request *r)
+{
+	const struct sc_publisher *p = r->publisher;
+
+	if (!p->block_failed && w->batch.schema_version < p->block_schema)
+		(void)sc_batch_reload(&w->batch, w->log, NULL);
+	if (p->block_failed)
+		reply_error(w, r, SC_PUBLISH_REJECTED, "an earlier block failed");
+	else if (w->batch.schema_version != p->block_schema)
+		reply_error(w, r, SC_PUBLISH_REJECTED, "the schema has changed since the greeting");
+	return !p->block_failed;
+}
+
 int sc_writer_parse(struct request *r, struct sc_err *err)
 {
 	struct sc_json_index index = { r->slots, r->frame.len / FRAME_BYTES_PER_SLOT };
 	enum sc_publish_form form = r->publisher->id.len ? SC_PUBLISH_PRODUCER : SC_PUBLISH_PLAIN;
 
+	/* A schema's check scans the rows anyway. */
+	if (r->kind == BLOCK)
+		return sc_publish_parse_block(sc_bytes_span(&r->frame), form == SC_PUBLISH_PRODUCER,
+					      !r->publisher->has_schema, &r->publish, err);
 	if (r->publisher->numbered)
 		form = SC_PUBLISH_NUMBERED;
 	return sc_publish_parse_as(sc_bytes_span(&r->frame), form, index, &r->publish, err);
@@ -268,7 +299,12 @@ static void take(struct sc_writer *w, struct request *r)
 
 	sc_err_clear(&err);
 	if (!r->publish.count && sc_writer_parse(r, &err) < 0) {
-		reply_error(w, r, SC_PUBLISH_BAD_FRAME, err.reason);
+		if (r->kind == BLOCK) {
+			flush(w);
+			reply_malformed(w, r, &err);
+		} else {
+			reply_error(w, r, SC_PUBLISH_BAD_FRAME, err.reason);
+		}
 		return;
 	}
 	publish = r->publish;
@@ -284,6 +320,8 @@ static void take(struct sc_writer *w, struct request *r)
 		return;
 	}
 	if (r->publisher->numbered && !w->batch.count && !check_sequence(w, r, &publish))
+		return;
+	if (r->kind == BLOCK && !check_block(w, r))
 		return;
 	rc = add_rows(w, r, &publish, &err);
 	if (rc == SC_E_DATA && sc_batch_reload(&w->batch, w->log, NULL) == 1)
@@ -313,7 +351,7 @@ void sc_writer_commit(struct sc_writer *w, struct list *requests)
 		if (!leads || r->kind == DISMISS) {
 			flush(w);
 			reply_not_leader(r);
-		} else if (r->kind == FRAME) {
+		} else if (r->kind == FRAME || r->kind == BLOCK) {
 			take(w, r);
 		} else if (r->kind == SUPERSEDE) {
 			flush(w);

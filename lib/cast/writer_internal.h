@@ -18,12 +18,15 @@ struct sc_publisher {
 	size_t outstanding;
 	bool numbered; /* an exactly-once publisher */
 	bool paused, gone;
-	int close_code; /* the thread's; not 0: its frames are dropped */
+	uint64_t block_schema; /* the schema version that its blocks need; 0: it has no blocks */
+	bool has_schema;       /* in that version */
+	int close_code;        /* the thread's; not 0: its frames are dropped */
+	bool block_failed;     /* the thread's */
 };
 
 #define FRAME_BYTES_PER_SLOT 32 /* limits the index of a frame to a quarter of its size */
 
-enum request_kind { FRAME, GREET, SUPERSEDE, DISMISS };
+enum request_kind { FRAME, BLOCK, GREET, SUPERSEDE, DISMISS };
 
 struct request {
 	STAILQ_ENTRY(request) link;

@@ -1,5 +1,6 @@
 #include "cast/wire/publish.h"
 
+#include "base/endian.h"
 #include "base/jsonw.h"
 #include "cast/wire/refusal.h"
 
@@ -56,6 +57,11 @@ static bool skip_tag(struct sc_json_walk *walk)
 	return true;
 }
 
+static bool has_numbers(const struct sc_publish *p)
+{
+	return p->last >= p->seq && p->last - p->seq >= p->count - 1;
+}
+
 static int parse_rows(struct sc_json value, bool producer, struct sc_json_index index,
 		      struct sc_publish *ret_publish, struct sc_err *err)
 {
@@ -96,7 +102,7 @@ static int parse_rows(struct sc_json value, bool producer, struct sc_json_index 
 		return sc_err_set(err, SC_E_DATA, tried, "the array is empty");
 	if (producer && !p.last)
 		p.last = p.seq + p.count - 1;
-	if (producer && (p.last < p.seq || p.last - p.seq < p.count - 1))
+	if (producer && !has_numbers(&p))
 		return sc_err_set(err, SC_E_DATA, tried,
 				  "there are more rows than numbers from seq to last");
 	*ret_publish = p;
@@ -157,10 +163,69 @@ int sc_publish_parse(struct sc_span frame, bool producer, struct sc_publish *ret
 				   (struct sc_json_index){ 0 }, ret_publish, err);
 }
 
+/* Whether LINE is JSON, and has no white space that a log would drop. */
+static bool is_stored_form(struct sc_span line)
+{
+	struct sc_json value;
+
+	return sc_json_scan(line, &value, NULL) == 0 && value.text.len == line.len &&
+	       !value.newlines;
+}
+
+static int malformed(const char *reason, struct sc_err *err)
+{
+	return sc_err_set(err, SC_E_PROTOCOL, "cannot read a block", "%s", reason);
+}
+
+int sc_publish_parse_block(struct sc_span message, bool producer, bool scan,
+			   struct sc_publish *ret_publish, struct sc_err *err)
+{
+	struct sc_publish p = { .unscanned = !scan };
+	struct sc_span body;
+	int kind = sc_envelope_open(message, &body, err);
+
+	if (kind < 0)
+		return kind;
+	if (kind != SC_ENVELOPE_PUBLISH)
+		return malformed("it is not a publisher's block", err);
+	if (message.len > SC_PUBLISH_BLOCK_MAX)
+		return malformed("it is larger than 1 MiB", err);
+	if (message.len <= SC_PUBLISH_BLOCK_HEAD || message.data[message.len - 1] != '\n')
+		return malformed("it does not end with a whole line", err);
+	p.seq = sc_get_le64(body.data);
+	p.last = sc_get_le64(body.data + 8);
+	p.lines = sc_span_skip(message, SC_PUBLISH_BLOCK_HEAD);
+	for (struct sc_span rest = p.lines; rest.len; p.count++) {
+		struct sc_span line = sc_span_split(&rest, '\n');
+
+		p.unscanned = p.unscanned || !is_stored_form(line);
+	}
+	if (producer ? p.last > INT64_MAX || !has_numbers(&p) : p.seq || p.last)
+		return malformed("its sequence numbers do not fit its rows", err);
+	*ret_publish = p;
+	return 0;
+}
+
+int sc_publish_block(struct sc_bytes *out, uint64_t seq, uint64_t last, struct sc_span lines)
+{
+	char head[SC_PUBLISH_BLOCK_HEAD] = "";
+
+	sc_put_le64(head + SC_ENVELOPE_BYTES, seq);
+	sc_put_le64(head + SC_ENVELOPE_BYTES + 8, last);
+	sc_bytes_clear(out);
+	if (sc_bytes_put(out, head, sizeof(head)) < 0 ||
+	    sc_bytes_put(out, lines.data, lines.len) < 0)
+		return SC_E_NOMEM;
+	sc_envelope_finish(out->data, out->len, SC_ENVELOPE_PUBLISH);
+	return 0;
+}
+
 bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row)
 {
-	if (!publish->single &&
-	    !sc_json_walk_indexed(&publish->walk, &publish->index, &publish->row))
+	if (publish->lines.len)
+		publish->row.text = sc_span_split(&publish->lines, '\n');
+	else if (!publish->single &&
+		 !sc_json_walk_indexed(&publish->walk, &publish->index, &publish->row))
 		return false;
 	publish->single = false;
 	*ret_row = publish->row.text;
@@ -194,6 +259,18 @@ int sc_publish_ok(struct sc_bytes *out, uint64_t first, size_t count, bool dupli
 		sc_jsonw_null(&w, NULL);
 	put_offsets(&w, first, first ? count : 0);
 	sc_jsonw_end(&w);
+	if (duplicate)
+		sc_jsonw_bool(&w, "duplicate", true);
+	return sc_jsonw_finish(&w);
+}
+
+int sc_publish_ok_block(struct sc_bytes *out, uint64_t first, size_t count, bool duplicate)
+{
+	struct sc_jsonw w = sc_jsonw_bytes(out);
+
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_u64(&w, "stored", count);
+	sc_jsonw_u64_or_null(&w, "first", first != 0, first);
 	if (duplicate)
 		sc_jsonw_bool(&w, "duplicate", true);
 	return sc_jsonw_finish(&w);
@@ -260,11 +337,27 @@ static bool get_offsets(const struct sc_json *list, struct sc_publish_reply *r)
 	return true;
 }
 
+/* The offsets in either form of reply. */
+static bool get_stored(const struct sc_json *reply, struct sc_publish_reply *r)
+{
+	struct sc_json list;
+	uint64_t count;
+
+	if (sc_json_get(reply, "ok", &list))
+		return list.kind == SC_JSON_ARRAY && get_offsets(&list, r);
+	if (!sc_json_get_u64(reply, "stored", &count) || count > SC_PUBLISH_BLOCK_MAX)
+		return false;
+	r->count = (size_t)count;
+	r->has_offsets = sc_json_get_u64(reply, "first", &r->first);
+	r->last = r->has_offsets ? r->first + count - 1 : 0;
+	return r->last >= r->first;
+}
+
 int sc_publish_reply_parse(struct sc_span text, struct sc_publish_reply *ret_reply,
 			   struct sc_err *err)
 {
 	struct sc_publish_reply r = { 0 };
-	struct sc_json value, member;
+	struct sc_json value;
 	int shown = text.len < 120 ? (int)text.len : 120;
 
 	if (sc_json_scan(text, &value, NULL) < 0 || value.kind != SC_JSON_OBJECT)
@@ -274,8 +367,7 @@ int sc_publish_reply_parse(struct sc_span text, struct sc_publish_reply *ret_rep
 	if (r.word[0]) {
 		sc_refusal_get_text(&value, "detail", r.detail, sizeof(r.detail));
 	} else {
-		if (!sc_json_get(&value, "ok", &member) || member.kind != SC_JSON_ARRAY ||
-		    !get_offsets(&member, &r))
+		if (!get_stored(&value, &r))
 			return sc_err_set(err, SC_E_PROTOCOL, "cannot publish",
 					  "the reply has no list of offsets: %.*s", shown,
 					  text.data);

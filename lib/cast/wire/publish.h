@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "cast/wire/envelope.h"
 #include "json/index.h"
 
 #define SC_PUBLISH_BAD_FRAME "bad_frame"
@@ -27,6 +28,9 @@
  * Without it, an array that was meant as one row would be stored as several. */
 #define SC_PUBLISH_ROWS_TAG "\"$rows\""
 
+#define SC_PUBLISH_BLOCK_MAX (1u << 20)                /* of a whole message */
+#define SC_PUBLISH_BLOCK_HEAD (SC_ENVELOPE_BYTES + 16) /* before its lines */
+
 struct sc_publish {
 	uint64_t seq, last;      /* of the first and the last row; producers only */
 	size_t count;
@@ -34,6 +38,8 @@ struct sc_publish {
 	struct sc_json row;      /* that object, or what sc_publish_next returned last */
 	struct sc_json_walk walk;
 	struct sc_json_index index;
+	struct sc_span lines;    /* of a block: those not returned yet */
+	bool unscanned;          /* the rows may not be JSON, and only the text of `row` is set */
 };
 
 /*
@@ -48,11 +54,18 @@ enum sc_publish_form { SC_PUBLISH_PLAIN, SC_PUBLISH_PRODUCER, SC_PUBLISH_NUMBERE
 /* The same for any form. The result borrows the slots of INDEX, which may have none. */
 int sc_publish_parse_as(struct sc_span frame, enum sc_publish_form form, struct sc_json_index index,
 			struct sc_publish *ret_publish, struct sc_err *err);
+/* A block; SC_E_PROTOCOL if it is malformed. With SCAN, its rows are scanned if all are JSON. */
+int sc_publish_parse_block(struct sc_span message, bool producer, bool scan,
+			   struct sc_publish *ret_publish, struct sc_err *err);
+/* Replaces OUT with a block of LINES, each with its LF. SEQ and LAST are 0 without a producer. */
+int sc_publish_block(struct sc_bytes *out, uint64_t seq, uint64_t last, struct sc_span lines);
 bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row);
 
 /* {"ok":[first,first+1,...]}: COUNT offsets; nulls when FIRST is 0. DUPLICATE adds
  * "duplicate":true. */
 int sc_publish_ok(struct sc_bytes *out, uint64_t first, size_t count, bool duplicate);
+/* The same for a block: {"stored":COUNT,"first":FIRST}. */
+int sc_publish_ok_block(struct sc_bytes *out, uint64_t first, size_t count, bool duplicate);
 /* The leading rows of an exactly-once frame that were already stored. */
 struct sc_publish_repeat {
 	size_t count, known;  /* the last `known` of them have consecutive offsets; the others get null */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "../check.h"
+#include "cast/wire/publish.h"
 #include "cast/writer.h"
 #include "log/log.h"
 #include "log/reader.h"
@@ -555,5 +556,102 @@ TEST(a_publisher_refused_by_retirement_stays_closed_after_revival)
 	CHECK_INT(rows_held(), 0);
 	sc_publisher_free(p);
 	sc_log_close(log);
+	close_writer();
+}
+
+static struct sc_publisher *block_publisher(const char *producer)
+{
+	struct sc_publisher *p;
+	struct sc_log *log;
+
+	CHECK_OK(sc_publisher_new(writer, sc_span_str(producer), 0, NULL, &p, &err), &err);
+	CHECK_OK(sc_log_open(path, SC_LOG_READ, &log, &err), &err);
+	sc_publisher_accept_blocks(p, log);
+	sc_log_close(log);
+	return p;
+}
+
+static void send_block(struct sc_publisher *p, uint64_t seq, uint64_t last, const char *lines,
+		       bool damaged)
+{
+	struct sc_bytes block;
+
+	sc_bytes_init(&block, SIZE_MAX);
+	CHECK_INT(sc_publish_block(&block, seq, last, sc_span_str(lines)), 0);
+	block.data[block.len - 2] ^= (char)damaged;
+	CHECK_INT(sc_publisher_frame(p, sc_bytes_span(&block), &err), 0);
+	sc_bytes_done(&block);
+}
+
+TEST(no_block_is_stored_after_one_that_fails)
+{
+	struct sc_publisher *p;
+
+	open_writer("");
+	p = block_publisher("");
+	send_block(p, 0, 0, "1\n{\"a\":2}\n", false);
+	send_block(p, 0, 0, "3\n4,5\n", false);
+	send_block(p, 0, 0, "6\n", false);
+	SENDS(p, "{\"a\":3}");
+	REPLY(NULL, "{\"stored\":2,\"first\":1}");
+	BEGINS(p, "{\"error\":\"rejected\"");
+	BEGINS(p, "{\"error\":\"rejected\",\"detail\":\"an earlier block failed");
+	REPLY(NULL, "{\"ok\":[3]}");
+	sc_publisher_free(p);
+	close_writer();
+}
+
+TEST(a_resent_block_is_stored_once)
+{
+	struct sc_publisher *p;
+
+	open_writer("");
+	p = block_publisher("p");
+	send_block(p, 4, 5, "1\n2\n", false);
+	send_block(p, 4, 5, "1\n2\n", false);
+	REPLY(NULL, "{\"stored\":2,\"first\":1}");
+	REPLY(NULL, "{\"stored\":2,\"first\":1,\"duplicate\":true}");
+	CHECK_INT(rows_held(), 2);
+	sc_publisher_free(p);
+	close_writer();
+}
+
+TEST(a_malformed_block_closes_its_publisher_after_earlier_replies)
+{
+	static const struct {
+		const char *producer, *lines;
+		uint64_t seq, last;
+		bool damaged;
+	} cases[] = {
+		{ "", "2\n", 0, 0, true },      { "", "2\n3", 0, 0, false },
+		{ "", "", 0, 0, false },        { "", "2\n", 1, 1, false },
+		{ "p", "2\n3\n", 1, 1, false }, { "q", "2\n", 1, UINT64_MAX, false },
+	};
+
+	open_writer("");
+	for (size_t i = 0; i < SC_COUNT(cases); i++) {
+		struct sc_publisher *p = block_publisher(cases[i].producer);
+
+		send_block(p, 0, 0, "1\n", false);
+		send_block(p, cases[i].seq, cases[i].last, cases[i].lines, cases[i].damaged);
+		send_block(p, 0, 0, "4\n", false);
+		BEGINS(p, "{\"stored\":1,");
+		CHECK_INT(reply().close_code, 1002);
+		CHECK_INT(reply().close_code, 1002);
+		CHECK_INT(rows_held(), i + 1);
+		sc_publisher_free(p);
+	}
+	close_writer();
+}
+
+TEST(a_block_without_negotiation_is_a_bad_frame)
+{
+	struct sc_publisher *p;
+
+	open_writer("");
+	CHECK_OK(sc_publisher_new(writer, sc_span("", 0), 0, NULL, &p, &err), &err);
+	send_block(p, 0, 0, "1\n", false);
+	BEGINS(p, "{\"error\":\"bad_frame\"");
+	sc_publisher_free(p);
 	close_writer();
 }
