@@ -188,6 +188,7 @@ struct sc_visit {
 	struct sc_position position;   /* of a reporter; a subscriber has its own */
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
+	bool sends_blocks;             /* a publisher that was told it may */
 	bool queue_full; /* a publisher's frames are not read until the writer says resume */
 	struct {
 		uint64_t offset;

@@ -52,6 +52,8 @@ static void greet(struct sc_visit *v)
 		break_off(v);
 	else
 		reply(v, sc_span(greeting.data, greeting.len));
+	if (v->sends_blocks) /* its log still has the schema of the greeting */
+		sc_publisher_accept_blocks(v->publisher, v->host->log);
 	sc_bytes_done(&greeting);
 }
 

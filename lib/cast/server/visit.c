@@ -5,6 +5,7 @@
 #include "net/http/http.h"
 #include "cast/server/app.h"
 #include "cast/wire/progress.h"
+#include "cast/wire/publish.h"
 #include "cast/wire/refusal.h"
 #include "cast/wire/where.h"
 #include "net/http/metrics.h"
@@ -301,6 +302,15 @@ static bool may_report(const struct sc_request *request, const struct route *r)
 	return r->host && r->host->log && !request->untrusted && (knows || r->target.progress);
 }
 
+/* Under tight limits, a publisher's largest blocks would fail where its frames pass. */
+static bool may_send_blocks(const struct sc_visit *v, const struct sc_request *request)
+{
+	return v->publisher && !sc_publisher_id(v->publisher).len &&
+	       sc_envelope_offered(request->user_agent) &&
+	       v->app->o->service.server.message_max_bytes >= SC_PUBLISH_BLOCK_MAX &&
+	       sc_conn_has_room(v->conn, SC_WRITER_BYTES_MAX);
+}
+
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		       struct sc_reply *reply)
 {
@@ -326,6 +336,9 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	}
 	if (v && admit(v, kind_of(&r.target), &r) && r.target.publish) {
 		reply->message_max_bytes = publisher_limit(v->host);
+		v->sends_blocks = may_send_blocks(v, request);
+		if (v->sends_blocks)
+			reply->fields = SC_ENVELOPE_HEADER ": 1\r\n";
 	} else if (v && !r.target.publish && may_report(request, &r)) {
 		reply->fields = SC_PROGRESS_HEADER ": 1\r\n";
 		sc_conn_accept_reports(conn);
