@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "json/line.h"
@@ -20,7 +21,9 @@ struct sc_publines {
 	struct sc_bytes text; /* lines that go out next */
 	struct sc_events_options events;
 	uint64_t pending; /* rows taken and not acknowledged */
-	size_t message_max;
+	uint64_t dropped; /* rows taken after an unchecked one that proved invalid */
+	size_t message_max, unchecked_max;
+	bool invalid;   /* an unchecked row was */
 	bool oversized; /* a line was refused for its length */
 	bool refused, warned_ambiguous;
 	struct sc_publication_result result;
@@ -33,10 +36,18 @@ static void on_input(void *arg)
 	l->hooks.ready(l->pipe);
 }
 
+/* An invalid row must be reported instead of whatever follows it. */
+static void check_earlier(struct sc_publines *l)
+{
+	if (l->hooks.check)
+		l->hooks.check(l->pipe);
+}
+
 static void on_input_failed(void *arg, const struct sc_err *err)
 {
 	struct sc_publines *l = arg;
 
+	check_earlier(l);
 	sc_publines_refuse(l, err);
 	l->hooks.ready(l->pipe);
 }
@@ -174,6 +185,26 @@ static int check_length(struct sc_publines *l, const struct sc_input_line *line,
 	return sc_err_next(err, "allow longer ones with --max-message");
 }
 
+void sc_publines_defer(struct sc_publines *l, size_t max_bytes)
+{
+	l->unchecked_max = MIN(max_bytes, l->message_max);
+}
+
+bool sc_publines_check(struct sc_publines *l, struct sc_span row, uint64_t line)
+{
+	struct sc_err err;
+
+	if (l->invalid) {
+		l->dropped++;
+	} else if (sc_pubrow_check(l->rows, row, line, &err) < 0) {
+		l->invalid = true;
+		l->result.lines = line;
+		sc_publines_refuse(l, &err);
+	}
+	l->pending -= l->invalid;
+	return !l->invalid;
+}
+
 bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 {
 	struct sc_input_line line;
@@ -182,6 +213,19 @@ bool sc_publines_take(struct sc_publines *l, struct sc_publines_row *ret_row)
 
 	while (!l->refused && sc_input_next(l->pipe->input, &line)) {
 		ret_row->line = line.number;
+		ret_row->unchecked = line.text.len <= l->unchecked_max &&
+				     sc_pubrow_take_unchecked(l->rows, line.text, line.number,
+							      &ret_row->text, &ret_row->number);
+		if (ret_row->unchecked) {
+			l->result.lines++;
+			l->pending++;
+			return true;
+		}
+		check_earlier(l);
+		if (l->refused) {
+			l->dropped += line.too_long || sc_json_trim(line.text).len;
+			break;
+		}
 		rc = check_length(l, &line, &err);
 		if (rc == 0) {
 			l->result.lines++;
@@ -252,7 +296,7 @@ int sc_publines_finish(const struct sc_publines *l, int rc, uint64_t oldest_line
 	const struct sc_pipe *p = l->pipe;
 
 	*r = l->result;
-	r->unpublished = l->pending + l->oversized + sc_input_pending(p->input);
+	r->unpublished = l->pending + l->dropped + l->oversized + sc_input_pending(p->input);
 	/* A row that was taken and is in no queue is the last one: it could not be queued. */
 	r->unpublished_line = oldest_line ? oldest_line : r->lines + !l->pending;
 	r->unprinted = p->sink ? sc_sink_undelivered(p->sink) : 0;

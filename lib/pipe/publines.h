@@ -45,6 +45,7 @@ struct sc_publines_hooks {
 	void (*ready)(void *arg);  /* lines came, or their end, or no more for an error */
 	void (*room)(void *arg);   /* it was full and is not any more */
 	void (*left)(void *arg);   /* nobody reads the lines any more; the end has begun; or NULL */
+	void (*check)(void *arg);  /* pass the unchecked rows to sc_publines_check now; or NULL */
 };
 
 int sc_publines_new(struct sc_pipe *pipe, const struct sc_publication_options *options,
@@ -58,7 +59,13 @@ struct sc_publication_result *sc_publines_result(struct sc_publines *publines);
 struct sc_publines_row {
 	struct sc_span text;   /* good until the next call */
 	uint64_t line, number;
+	bool unchecked;        /* it may be invalid */
 };
+/* Lines of up to MAX_BYTES may be taken unchecked, for a server that validates them. 0: none. */
+void sc_publines_defer(struct sc_publines *publines, size_t max_bytes);
+/* Validates the unchecked rows, one a call and in order. False: this one or an earlier one is
+ * invalid, which ends the input as if nothing had been taken since. */
+bool sc_publines_check(struct sc_publines *publines, struct sc_span row, uint64_t line);
 /* The next row that is to be published, without those that are stored already: false: none now,
  * none any more, or none for an error. */
 bool sc_publines_take(struct sc_publines *publines, struct sc_publines_row *ret_row);

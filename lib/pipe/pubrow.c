@@ -144,6 +144,16 @@ static int check(struct sc_pubrow *p, struct sc_span *row, struct sc_err *err)
 	return sc_row_project(p->schema, *row, &p->check, err);
 }
 
+static int check_line(struct sc_pubrow *p, struct sc_span line, struct sc_span *row,
+		      struct sc_err *err)
+{
+	int rc = check(p, row, err);
+
+	if (rc == SC_E_DATA)
+		sc_form_explain(&p->form, line, err);
+	return rc;
+}
+
 /* Its number; false: the server has it, or a later one. */
 static bool number_it(struct sc_pubrow *p, const struct sc_line *pair, uint64_t line,
 		      uint64_t *ret_number)
@@ -207,11 +217,8 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 			return 2;
 		rc = not_above(p, pair.offset, err);
 	}
-	if (rc >= 0) {
-		rc = check(p, &text, err);
-		if (rc == SC_E_DATA)
-			sc_form_explain(&p->form, line, err);
-	}
+	if (rc >= 0)
+		rc = check_line(p, line, &text, err);
 	if (rc < 0) {
 		on_line(err, line_number);
 		return rc;
@@ -219,6 +226,51 @@ int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_numbe
 	advance(p, *ret_number);
 	*ret_row = text;
 	return 1;
+}
+
+static bool needs_pairs(const struct sc_pubrow *p)
+{
+	return p->o.form == SC_PUBROW_PAIRS || p->o.form == SC_PUBROW_MSGS;
+}
+
+bool sc_pubrow_take_unchecked(struct sc_pubrow *p, struct sc_span line, uint64_t line_number,
+			      struct sc_span *ret_row, uint64_t *ret_number)
+{
+	struct sc_line pair = { .msg = line };
+
+	/* The first line shows the encoding. */
+	if (p->o.wrap || !p->form.started)
+		return false;
+	if (needs_pairs(p) && (!sc_line_parse(line, true, &pair) || pair.null_offset))
+		return false;
+	if (!pair.msg.len || pair.msg.data[0] != '{' || pair.msg.data[pair.msg.len - 1] != '}')
+		return false;
+	if (!number_it(p, &pair, line_number, ret_number))
+		return false;
+	advance(p, *ret_number);
+	*ret_row = pair.msg;
+	return true;
+}
+
+int sc_pubrow_check(struct sc_pubrow *p, struct sc_span row, uint64_t line_number,
+		    struct sc_err *err)
+{
+	struct sc_span line = row;
+	struct sc_line pair;
+	int rc = 0;
+
+	if (needs_pairs(p)) { /* no error depends on the offset */
+		sc_bytes_clear(&p->row);
+		if (sc_rows_put_line(&p->row, true, 1, row) < 0)
+			return sc_err_nomem(err, tried);
+		line = sc_json_trim(sc_bytes_span(&p->row));
+		rc = unpair(p, line, &pair, err);
+	}
+	if (rc >= 0)
+		rc = check_line(p, line, &row, err);
+	if (rc < 0)
+		on_line(err, line_number);
+	return rc;
 }
 
 const char *sc_pubrow_warning(const struct sc_pubrow *p)

@@ -44,6 +44,15 @@ void sc_pubrow_stored(struct sc_pubrow *pubrow, uint64_t number);
 /* 1 and the row (good until the next call), 0: a blank line, 2: the server has it already. */
 int sc_pubrow_take(struct sc_pubrow *pubrow, struct sc_span line, uint64_t line_number, struct sc_span *ret_row,
 		   uint64_t *ret_number, struct sc_err *err);
+/*
+ * Takes LINE without validating it, if it can only be an object to publish or an error. False: use
+ * sc_pubrow_take.
+ */
+bool sc_pubrow_take_unchecked(struct sc_pubrow *pubrow, struct sc_span line, uint64_t line_number,
+			      struct sc_span *ret_row, uint64_t *ret_number);
+/* Validates such a row, with the error that sc_pubrow_take has for its line. */
+int sc_pubrow_check(struct sc_pubrow *pubrow, struct sc_span row, uint64_t line_number,
+		    struct sc_err *err);
 /* A warning about the row just taken, or NULL. */
 const char *sc_pubrow_warning(const struct sc_pubrow *pubrow);
 /* SC_PUBROW_AUTO has met a line that would be valid both as a pair and as a bare row. */

@@ -7,6 +7,9 @@
 #include "base/jsonw.h"
 #include "cast/wire/publish.h"
 
+/* As SC_OUTBOX_FRAME_BYTES, this excludes the last LF. */
+#define BLOCK_BYTES (SC_PUBLISH_BLOCK_MAX - SC_PUBLISH_BLOCK_HEAD - 1)
+
 static const char tried[] = "cannot publish";
 
 struct note {
@@ -16,10 +19,11 @@ struct note {
 
 struct frame {
 	struct frame *next;
-	struct sc_bytes text; /* rows, each followed by a comma */
+	struct sc_bytes text; /* rows, each followed by a LF */
 	struct note *notes;
 	size_t count, cap;
 	bool sent;
+	bool block;    /* the form in which it was sent last */
 	bool doubtful; /* an earlier attempt may have stored it */
 	bool failed;   /* its reply refused it */
 	uint64_t prev; /* producers: the number before its first row's, or 0 */
@@ -45,6 +49,9 @@ struct sc_outbox {
 	bool trouble, later_stored;
 	char word[33], detail[SC_PUBLISH_DETAIL_MAX];
 	size_t narrow; /* rows of a refused group that are left: sent in parts, one at a time */
+	bool blocks, sent_block; /* are in use; was the last message */
+	uint64_t unchecked;      /* the rows from this line on; 0: none */
+	uint64_t invalid;        /* the rows from this line on must not be stored; 0: none */
 	bool has_fenced;
 	uint64_t fenced_at, fenced_known;
 };
@@ -94,10 +101,14 @@ static struct frame *frame_new(void)
 	return f;
 }
 
+static size_t bytes_max(const struct sc_outbox *b)
+{
+	return b->blocks ? BLOCK_BYTES : SC_OUTBOX_FRAME_BYTES;
+}
+
 static bool open_for_more(const struct sc_outbox *b, const struct frame *f)
 {
-	return f && !f->sent && !f->failed && f->count < b->o.batch &&
-	       f->text.len < SC_OUTBOX_FRAME_BYTES;
+	return f && !f->sent && !f->failed && f->count < b->o.batch && f->text.len < bytes_max(b);
 }
 
 bool sc_outbox_full(const struct sc_outbox *b)
@@ -128,7 +139,7 @@ int sc_outbox_put(struct sc_outbox *b, struct sc_span row, uint64_t line, uint64
 
 	if (row.len > UINT32_MAX)
 		return sc_err_set(err, SC_E_DATA, tried, "the row is longer than 4 GiB");
-	if (!open_for_more(b, f) || (f->count && f->text.len + row.len > SC_OUTBOX_FRAME_BYTES)) {
+	if (!open_for_more(b, f) || (f->count && f->text.len + row.len > bytes_max(b))) {
 		f = frame_new();
 		if (!f)
 			return sc_err_nomem(err, tried);
@@ -143,7 +154,7 @@ int sc_outbox_put(struct sc_outbox *b, struct sc_span row, uint64_t line, uint64
 	if (sc_bytes_reserve(&f->text, row.len + 1) < 0 || add_note(f, &note) < 0)
 		return sc_err_nomem(err, tried);
 	(void)sc_bytes_put(&f->text, row.data, row.len);
-	f->text.data[f->text.len++] = ',';
+	f->text.data[f->text.len++] = '\n';
 	b->held += row.len + 1;
 	b->last_number = number;
 	return 0;
@@ -178,8 +189,104 @@ static int cut(struct sc_outbox *b, struct frame *f, size_t keep, struct sc_err 
 	return 0;
 }
 
+/* Frames that were built as blocks may be too long for a server without them. */
+static int cut_to_fit(struct sc_outbox *b, struct frame *f, struct sc_err *err)
+{
+	size_t keep = f->count;
+
+	for (size_t len = f->text.len - 1; keep > 1 && len > bytes_max(b);)
+		len -= f->notes[--keep].len + 1;
+	return keep < f->count ? cut(b, f, keep, err) : 0;
+}
+
+/* The number of F's rows before LINE, and their bytes. */
+static size_t rows_before(const struct frame *f, uint64_t line, size_t *ret_bytes)
+{
+	size_t count = f->count;
+
+	*ret_bytes = f->text.len;
+	while (count && f->notes[count - 1].line >= line)
+		*ret_bytes -= f->notes[--count].len + 1;
+	return count;
+}
+
+/* Removes the invalid row and all later ones, except from frames whose replies are AWAITED. */
+static void drop_invalid(struct sc_outbox *b, bool awaited)
+{
+	struct frame **link = &b->first;
+
+	if (!b->invalid)
+		return;
+	b->last = NULL;
+	for (struct frame *f = *link; f; f = *link) {
+		if (!awaited || (!f->sent && !f->failed)) {
+			size_t bytes;
+
+			f->count = rows_before(f, b->invalid, &bytes);
+			b->held -= f->text.len - bytes;
+			f->text.len = bytes;
+		}
+		if (f->count) {
+			b->last = f;
+			link = &f->next;
+		} else {
+			*link = f->next;
+			b->frames--;
+			b->sent -= f->sent;
+			frame_free(f);
+		}
+	}
+}
+
+void sc_outbox_unchecked(struct sc_outbox *b)
+{
+	if (!b->unchecked)
+		b->unchecked = b->last->notes[b->last->count - 1].line;
+}
+
+void sc_outbox_check(struct sc_outbox *b)
+{
+	if (!b->unchecked)
+		return;
+	for (const struct frame *f = b->first; f; f = f->next) {
+		size_t at, i = rows_before(f, b->unchecked, &at);
+
+		for (; f != b->stored && i < f->count; at += f->notes[i++].len + 1) {
+			struct sc_span row = sc_span(f->text.data + at, f->notes[i].len);
+
+			if (!b->o.check(b->o.arg, row, f->notes[i].line) && !b->invalid)
+				b->invalid = f->notes[i].line;
+		}
+	}
+	b->unchecked = 0;
+	drop_invalid(b, true);
+}
+
+void sc_outbox_use_blocks(struct sc_outbox *b)
+{
+	b->blocks = true;
+}
+
+bool sc_outbox_has_blocks(const struct sc_outbox *b)
+{
+	return b->blocks;
+}
+
+static void leave_blocks(struct sc_outbox *b)
+{
+	b->blocks = false;
+	sc_outbox_check(b);
+}
+
+void sc_outbox_disconnected(struct sc_outbox *b)
+{
+	leave_blocks(b);
+	drop_invalid(b, false);
+}
+
 void sc_outbox_resend(struct sc_outbox *b)
 {
+	drop_invalid(b, false);
 	for (struct frame *f = b->first; f; f = f->next) {
 		f->doubtful |= f->sent;
 		f->sent = f->failed = false;
@@ -262,8 +369,17 @@ static int spell(struct sc_outbox *b, struct frame *f)
 	}
 	if (tagged)
 		sc_jsonw_raw(&w, NULL, SC_SPAN(SC_PUBLISH_ROWS_TAG));
-	sc_jsonw_raw(&w, NULL, sc_span(f->text.data, f->text.len - 1));
+	for (size_t i = 0, at = 0; i < f->count; at += f->notes[i++].len + 1)
+		sc_jsonw_raw(&w, NULL, sc_span(f->text.data + at, f->notes[i].len));
 	return sc_jsonw_finish(&w);
+}
+
+static int spell_block(struct sc_outbox *b, struct frame *f)
+{
+	if (!b->o.producer)
+		return sc_publish_block(&b->out, 0, 0, sc_bytes_span(&f->text));
+	return sc_publish_block(&b->out, begins_with(b, f), f->notes[f->count - 1].number,
+				sc_bytes_span(&f->text));
 }
 
 static struct frame *first_unsent(const struct sc_outbox *b)
@@ -275,6 +391,12 @@ static struct frame *first_unsent(const struct sc_outbox *b)
 	return f;
 }
 
+bool sc_outbox_filling(const struct sc_outbox *b)
+{
+	return b->blocks && open_for_more(b, b->last) && !sc_outbox_full(b) &&
+	       first_unsent(b) == b->last;
+}
+
 int sc_outbox_next(struct sc_outbox *b, struct sc_span *ret_frame, struct sc_err *err)
 {
 	struct frame *f = first_unsent(b);
@@ -283,7 +405,13 @@ int sc_outbox_next(struct sc_outbox *b, struct sc_span *ret_frame, struct sc_err
 
 	if (!f || b->trouble || b->sent >= (singly ? 1 : b->o.window))
 		return 0;
-	if (spell(b, f) < 0)
+	if (cut_to_fit(b, f, err) < 0)
+		return SC_E_NOMEM;
+	f->block = b->blocks && f->text.len - 1 <= BLOCK_BYTES;
+	/* Unlike a block, a frame would be stored even if a block before it is refused. */
+	if (!f->block && b->sent && b->sent_block)
+		return 0;
+	if ((f->block ? spell_block(b, f) : spell(b, f)) < 0)
 		return sc_err_nomem(err, tried);
 	*ret_frame = sc_span(b->out.data, b->out.len);
 	return 1;
@@ -296,6 +424,7 @@ void sc_outbox_sent(struct sc_outbox *b)
 	if (!f)
 		return;
 	f->sent = true;
+	b->sent_block = f->block;
 	b->sent++;
 }
 
@@ -398,6 +527,10 @@ static int decide(struct sc_outbox *b, enum sc_outbox_step *ret_step, struct sc_
 		put_lines(err, f->notes[0].line, f->notes[f->count - 1].line);
 		return err ? err->code : SC_E_PROTOCOL;
 	}
+	if (f->block && !b->later_stored) {
+		sc_outbox_resend(b);
+		return 0;
+	}
 	if (f->count == 1 || b->later_stored)
 		return refused(b, f, err);
 	/* Which of its rows is it? Sent again in halves, the row is found in a few steps, and those
@@ -473,6 +606,8 @@ int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_ste
 	}
 	if (r.duplicate && b->o.fresh && !f->doubtful)
 		return collided(f, err);
+	if (r.ok && b->invalid && f->notes[f->count - 1].line >= b->invalid)
+		return sc_err_set(err, SC_E_PROTOCOL, tried, "the server stored an invalid row");
 	if (r.ok)
 		rc = check_offsets(b, f, &r, err);
 	if (rc < 0)
@@ -493,6 +628,7 @@ int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_ste
 		memcpy(b->word, r.word, sizeof(b->word));
 		memcpy(b->detail, r.detail, sizeof(b->detail));
 	}
+	leave_blocks(b);
 	*ret_step = SC_OUTBOX_WAIT;
 	return sc_outbox_settle(b, ret_step, err);
 }

@@ -12,6 +12,9 @@
  *
  * Frames are sent in order and each gets one reply. After a reply that refuses one no other is sent
  * until all replies are in; then it is known what became of the frames behind it.
+ *
+ * A server that accepts blocks validates their rows, and stores no block after one that it refuses.
+ * The outbox then has its unchecked rows validated, and sends the valid ones again as frames.
  */
 #ifndef SC_CAST_CLIENT_OUTBOX_H
 #define SC_CAST_CLIENT_OUTBOX_H
@@ -32,6 +35,9 @@ struct sc_outbox_options {
 	bool producer;  /* rows have numbers: sent again they are not stored twice */
 	bool fresh;     /* with a producer: no other run has these rows, so none can be a duplicate */
 	bool again;     /* without a producer: send again what is in doubt */
+	/* Gets each unchecked row in order. False: it is dropped, as all later ones must be. */
+	bool (*check)(void *arg, struct sc_span row, uint64_t line);
+	void *arg;
 };
 
 struct sc_outbox;
@@ -45,11 +51,23 @@ bool sc_outbox_empty(const struct sc_outbox *outbox); /* all that was put is sto
 /* ROW is one JSON text on one line. Numbers rise. */
 int sc_outbox_put(struct sc_outbox *outbox, struct sc_span row, uint64_t line, uint64_t number,
 		  struct sc_err *err);
+/* The row put last may be invalid. Only while sc_outbox_has_blocks, and if it is no longer than
+ * SC_OUTBOX_FRAME_BYTES. Call sc_outbox_check before putting a valid row after it. */
+void sc_outbox_unchecked(struct sc_outbox *outbox);
+void sc_outbox_check(struct sc_outbox *outbox);
+
+/* The server of this connection accepts blocks; they are used until it refuses something. */
+void sc_outbox_use_blocks(struct sc_outbox *outbox);
+bool sc_outbox_has_blocks(const struct sc_outbox *outbox);
+/* The connection has ended, for any reason: checks the rows, and returns to frames. */
+void sc_outbox_disconnected(struct sc_outbox *outbox);
 
 /* A connection stands: frames without a reply are sent again. Of a producer the server has stored
  * the rows up to number STORED (0: it knows none). */
 int sc_outbox_connected(struct sc_outbox *outbox, uint64_t stored, struct sc_err *err);
-/* 1: the text of the next frame; 0: there is none, or its time has not come; negative: no
+/* Whether the next message is a block that can still take rows. */
+bool sc_outbox_filling(const struct sc_outbox *outbox);
+/* 1: the next frame or block; 0: there is none, or its time has not come; negative: no
  * memory. */
 int sc_outbox_next(struct sc_outbox *outbox, struct sc_span *ret_frame, struct sc_err *err);
 void sc_outbox_sent(struct sc_outbox *outbox); /* that frame, a first byte of it at least */

@@ -8,6 +8,7 @@
 #include "cast/wire/greeting.h"
 #include "cast/wire/publish.h"
 #include "cast/wire/refusal.h"
+#include "net/http/client/httphead.h"
 #include "pipe/protocol.h"
 
 #define LATER_MS 1000 /* before what a server could not store is sent again */
@@ -29,13 +30,20 @@ struct publication {
 	int64_t later_ms;
 };
 
-static void on_ending(void *arg)
+static bool check_row(void *arg, struct sc_span row, uint64_t line)
 {
-	struct publication *p = arg;
+	return sc_publines_check(((struct publication *)arg)->lines, row, line);
+}
 
-	sc_timer_stop(p->later_timer);
-	if (sc_outbox_empty(p->box) || !p->greeted)
-		sc_pipe_close(&p->pipe);
+static void on_check(void *arg)
+{
+	sc_outbox_check(((struct publication *)arg)->box);
+}
+
+/* A block waits for the rows that can be read at once. */
+static bool awaits_input(const struct publication *p)
+{
+	return !p->pipe.ending && sc_outbox_filling(p->box) && sc_input_unread(p->pipe.input);
 }
 
 /* Frames that may go now, go. */
@@ -46,10 +54,10 @@ static void send_frames(struct publication *p)
 	int rc;
 
 	while (p->greeted && !p->pipe.closing && !sc_timer_runs(p->later_timer) &&
-	       sc_client_is_open(p->pipe.client)) {
+	       sc_client_is_open(p->pipe.client) && !awaits_input(p)) {
 		rc = sc_outbox_next(p->box, &frame, &err);
 		if (rc == 1) {
-			rc = sc_client_send(p->pipe.client, frame, false, &err);
+			rc = sc_client_send(p->pipe.client, frame, sc_envelope_is(frame), &err);
 			if (rc == SC_E_BUSY || rc == SC_E_UNAVAILABLE)
 				return; /* on_drained, or the next connection */
 			if (rc == 0) {
@@ -63,11 +71,24 @@ static void send_frames(struct publication *p)
 	}
 }
 
+static void on_ending(void *arg)
+{
+	struct publication *p = arg;
+
+	sc_outbox_check(p->box);
+	sc_timer_stop(p->later_timer);
+	if (sc_outbox_empty(p->box) || !p->greeted)
+		sc_pipe_close(&p->pipe);
+	else
+		send_frames(p);
+}
+
 static void check_done(struct publication *p)
 {
 	if (p->pipe.closing || !sc_outbox_empty(p->box))
 		return;
-	if (p->pipe.ending || (p->greeted && sc_input_ended(p->pipe.input)))
+	if (p->pipe.ending || sc_publines_refused(p->lines) ||
+	    (p->greeted && sc_input_ended(p->pipe.input)))
 		sc_pipe_close(&p->pipe);
 }
 
@@ -79,9 +100,13 @@ static void take_lines(struct publication *p)
 
 	if (!p->greeted || p->pipe.ending)
 		return;
-	while (!sc_outbox_full(p->box) && sc_publines_take(p->lines, &row))
+	sc_publines_defer(p->lines, sc_outbox_has_blocks(p->box) ? SC_OUTBOX_FRAME_BYTES : 0);
+	while (!sc_outbox_full(p->box) && sc_publines_take(p->lines, &row)) {
 		if (sc_outbox_put(p->box, row.text, row.line, row.number, &err) < 0)
 			sc_publines_refuse(p->lines, &err);
+		else if (row.unchecked)
+			sc_outbox_unchecked(p->box);
+	}
 	sc_publines_want(p->lines, !sc_outbox_full(p->box));
 	send_frames(p);
 	if (sc_publines_refused(p->lines))
@@ -314,8 +339,11 @@ static void on_drained(void *arg)
 
 static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
+	const struct sc_httphead head = { .fields = opened->headers };
 	struct publication *p = arg;
 
+	if (sc_httphead_has(&head, SC_ENVELOPE_HEADER, "1"))
+		sc_outbox_use_blocks(p->box);
 	p->greeted = false;
 	sc_pipe_opened(&p->pipe, opened, "to stream");
 }
@@ -369,6 +397,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 
 	p->greeted = false;
 	sc_timer_stop(p->later_timer);
+	sc_outbox_disconnected(p->box);
+	check_done(p);
 	sc_err_clear(&err);
 	p->pipe.silent &= ended->was_open;
 	if (!p->pipe.closing && !p->pipe.silent && !sc_client_failing_over(p->pipe.client) &&
@@ -407,6 +437,7 @@ static int set_up_connection(struct publication *p, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	connection.url = p->url.data;
+	connection.product = SC_ENVELOPE_AGENT;
 	/* One frame is as long as a row may be, or as many rows are. */
 	connection.send_max = p->o->connection.message_max + 2 * SC_OUTBOX_FRAME_BYTES;
 	if (connection.send_max < SC_OUTBOX_HELD_BYTES)
@@ -420,6 +451,7 @@ static int set_up(struct publication *p, struct sc_err *err)
 		.ready = on_ready,
 		.room = on_room,
 		.left = on_room,
+		.check = on_check,
 	};
 	struct sc_outbox_options box = {
 		.window = p->o->window,
@@ -427,6 +459,8 @@ static int set_up(struct publication *p, struct sc_err *err)
 		.producer = p->o->producer != NULL,
 		.fresh = p->o->producer && p->o->rows.form == SC_PUBROW_BARE,
 		.again = p->o->again,
+		.check = check_row,
+		.arg = p,
 	};
 	int rc = sc_pipe_open(&p->pipe, &p->o->events, on_ending, err);
 

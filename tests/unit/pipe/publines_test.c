@@ -53,7 +53,7 @@ static void on_room(void *arg)
 
 static void open_all(bool lines_wanted)
 {
-	static const struct sc_publines_hooks hooks = { on_ready, on_room, on_left };
+	static const struct sc_publines_hooks hooks = { on_ready, on_room, on_left, NULL };
 	struct sc_publication_options o = { .rows = { .form = SC_PUBROW_LINES },
 					    .connection = SC_CLIENT_OPTIONS_STANDARD };
 

@@ -406,3 +406,56 @@ TEST(every_row_once)
 	sc_outbox_free(box);
 	box = NULL;
 }
+
+static bool is_before_line_3(void *arg, struct sc_span text, uint64_t line)
+{
+	(void)arg;
+	(void)text;
+	return line < 3;
+}
+
+/* Lines 1 to 4 and 5 to 6 are in flight as unchecked blocks. */
+static void send_blocks(void)
+{
+	struct sc_outbox_options o = { .window = 9, .batch = 4, .check = is_before_line_3 };
+
+	sc_outbox_free(box);
+	CHECK_OK(sc_outbox_new(&o, &box, &err), &err);
+	sc_outbox_use_blocks(box);
+	for (uint64_t line = 1; line <= 6; line++) {
+		PUTS("{}", line, line);
+		sc_outbox_unchecked(box);
+	}
+	while (sc_outbox_next(box, &frame, &err) == 1) {
+		CHECK(sc_envelope_is(frame));
+		sc_outbox_sent(box);
+	}
+}
+
+TEST(the_rows_before_an_invalid_one_return_as_a_frame)
+{
+	send_blocks();
+	REPLY("{\"error\":\"rejected\"}", SC_OUTBOX_WAIT);
+	SENDS_NOTHING();
+	REPLY("{\"error\":\"rejected\"}", SC_OUTBOX_WAIT);
+	SENDS("[{},{}]");
+	SENDS_NOTHING();
+}
+
+TEST(only_the_rows_before_an_invalid_one_are_in_doubt)
+{
+	uint64_t first, last;
+
+	send_blocks();
+	sc_outbox_disconnected(box);
+	CHECK(sc_outbox_in_doubt(box, &first, &last));
+	CHECK_INT(first, 1);
+	CHECK_INT(last, 2);
+}
+
+TEST(a_server_must_not_store_an_invalid_row)
+{
+	send_blocks();
+	sc_outbox_check(box);
+	FAILS("{\"stored\":4,\"first\":1}", SC_E_PROTOCOL, "invalid row");
+}
