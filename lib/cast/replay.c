@@ -20,6 +20,8 @@ static int open_reader(struct sc_subscriber *sub, uint64_t from, struct sc_err *
 	if (rc == 0) {
 		sub->stream->readers++;
 		sub->read_bytes = 0;
+		if (sub->gets_blocks)
+			sc_reader_allow_compressed(sub->reader);
 	}
 	return rc;
 }
@@ -32,6 +34,7 @@ void sc_subscriber_let_go(struct sc_subscriber *sub)
 	sc_reader_close(sub->reader);
 	sub->reader = NULL;
 	sub->lines.len = 0;
+	sub->ahead.rows = 0;
 }
 
 bool sc_stream_spare(struct sc_stream *s, const struct sc_subscriber *keep, struct sc_err *err)
@@ -98,6 +101,19 @@ int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_framing *batc
 	return 1;
 }
 
+int sc_subscriber_read(struct sc_subscriber *sub, uint64_t from, size_t max, struct sc_run *ret_run,
+		       struct sc_err *err)
+{
+	int rc;
+
+	do {
+		rc = sub->reader ? 0 : open_reader(sub, from, err);
+		if (rc == 0)
+			rc = sc_reader_next(sub->reader, max, ret_run, err);
+	} while (rc < 0 && sc_stream_spare(sub->stream, sub, err));
+	return rc;
+}
+
 /* Fills sub->lines. 1, 0 at the end of the log, or a negative code. */
 static int fetch(struct sc_subscriber *sub, uint64_t from, struct sc_err *err)
 {
@@ -106,11 +122,7 @@ static int fetch(struct sc_subscriber *sub, uint64_t from, struct sc_err *err)
 
 	if (sub->lines.len)
 		return 1;
-	do {
-		rc = sub->reader ? 0 : open_reader(sub, from, err);
-		if (rc == 0)
-			rc = sc_reader_next(sub->reader, 0, &run, err);
-	} while (rc < 0 && sc_stream_spare(sub->stream, sub, err));
+	rc = sc_subscriber_read(sub, from, 0, &run, err);
 	if (rc > 0) {
 		sub->lines = run.lines;
 		sub->lines_us = run.appended_us;

@@ -63,6 +63,9 @@ struct sc_subscriber {
 	struct sc_chunk_hint hint;
 	struct sc_span lines;     /* of the reader's or the feed's last run, not framed yet */
 	int64_t lines_us;         /* their append time */
+	bool may_get_blocks, gets_blocks;
+	bool stays_in_ring;       /* gets no blocks of rows that the ring holds */
+	struct sc_run ahead;      /* what the reader has returned beyond the last block */
 
 	bool asking;         /* there is no greeting yet: the archive was asked what it holds */
 	struct sc_feed *feed; /* open only while it reads the archive, and takes what it gets */
@@ -105,6 +108,7 @@ struct sc_stream {
 	struct sc_bytes scratch; /* frames selected or rewritten for one subscriber */
 	LIST_HEAD(, sc_subscriber) all, idle;
 	size_t readers; /* that they have open */
+	unsigned block_senders; /* those with gets_blocks */
 	uint64_t paced_pos,
 		paced_number; /* the ring's head when the subscribers were last looked at */
 	int64_t held_us;      /* the pump waits since; 0 = it does not */
@@ -164,6 +168,10 @@ void sc_subscriber_let_go(
 bool sc_stream_spare(struct sc_stream *stream, const struct sc_subscriber *keep,
 		     struct sc_err *err);
 
+/* As sc_reader_next, after opening the reader at FROM if it is closed. */
+int sc_subscriber_read(struct sc_subscriber *sub, uint64_t from, size_t max, struct sc_run *ret_run,
+		       struct sc_err *err);
+
 /* The frames of one step of a replay. */
 struct sc_framing {
 	struct sc_bytes *out;
@@ -180,6 +188,13 @@ bool sc_subscriber_scanned(struct sc_subscriber *sub, struct sc_framing *batch, 
 int sc_subscriber_frame_lines(struct sc_subscriber *sub, struct sc_framing *batch, struct sc_err *err);
 /* 1: frames from `want` on are pending, unless the filter matched none yet; 0: the end of the log. */
 int sc_subscriber_from_log(struct sc_subscriber *sub, size_t max, struct sc_err *err);
+
+/* blocks.c */
+/* Whether the rows from `want` on are sent in blocks. Takes or releases one of the stream's slots. */
+bool sc_subscriber_begin_blocks(struct sc_subscriber *sub);
+void sc_subscriber_end_blocks(struct sc_subscriber *sub);
+/* As sc_subscriber_from_log, but one frame is pending, of any size. */
+int sc_subscriber_block_from_log(struct sc_subscriber *sub, struct sc_err *err);
 
 /* archive.c */
 /* Is what the log does not hold read from an archive? */

@@ -45,6 +45,7 @@ void sc_subscriber_end(struct sc_subscriber *sub, struct sc_close close)
 		return;
 	sub->closing = true;
 	sub->close = close;
+	sc_subscriber_end_blocks(sub);
 	sc_subscriber_let_go(sub);
 	sc_subscriber_leave_archive(sub);
 }
@@ -158,6 +159,7 @@ static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 	if ((rc == SC_E_REFUSED || next) && sc_stream_replays_archive(sub->stream)) {
 		/* Retention passed the replay, or a file is missing: the archive may have the rows. */
 		sc_err_clear(err);
+		sc_subscriber_end_blocks(sub);
 		sc_subscriber_let_go(sub);
 		rc = sc_subscriber_enter_archive(sub, err);
 		if (rc == 0)
@@ -195,7 +197,7 @@ static enum where locate(struct sc_subscriber *sub)
 		sub->want = sub->at.last + 1;
 		sub->place = SC_PLACE_LOG;
 	}
-	if (sub->want <= sc_ring_tail(sub->ring)->last)
+	if (sc_subscriber_begin_blocks(sub) || sub->want <= sc_ring_tail(sub->ring)->last)
 		return sc_subscriber_check(sub) ? CLOSED : IN_LOG;
 	/* Rows that this one must not see again, or that were before its time, are still to come
 	 * into the ring. */
@@ -212,9 +214,16 @@ static enum where locate(struct sc_subscriber *sub)
 static enum sc_next next_from_log(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
 				  struct sc_err *err)
 {
-	int rc = sc_subscriber_from_log(sub, max, err);
+	int rc = sub->gets_blocks ? sc_subscriber_block_from_log(sub, err)
+				  : sc_subscriber_from_log(sub, max, err);
 	uint64_t end = sc_ring_tail(sub->ring)->last + 1;
 
+	/* The ring may hold rows that the log has lost or removed, and then they are sent from there. */
+	if (rc <= 0 && sub->gets_blocks && sub->want >= end) {
+		sc_err_clear(err);
+		sub->stays_in_ring = true;
+		return SC_NEXT_AGAIN;
+	}
 	if (rc < 0)
 		return fail(sub, rc, err);
 	/* Nothing is left below the ring: rows were trimmed away, or offsets skipped. */
@@ -452,6 +461,7 @@ void sc_subscriber_free(struct sc_subscriber *sub)
 	LIST_REMOVE(sub, all);
 	if (--sub->stream->stats.subscribers == 0)
 		sc_chunks_clear(&sub->stream->chunks);
+	sc_subscriber_end_blocks(sub);
 	sc_subscriber_let_go(sub);
 	sc_subscriber_leave_archive(sub);
 	sc_bytes_done(&sub->kept);

@@ -33,6 +33,8 @@ enum sc_next {
 	SC_NEXT_CLOSE  /* close with sc_subscriber_close */
 };
 
+/* Whether sc_subscriber_next may return blocks (cast/wire/lines.h), which ignore its MAX. */
+void sc_subscriber_allow_blocks(struct sc_subscriber *sub, bool allowed);
 /* Whole frames, at most MAX bytes or one longer frame. Until sc_subscriber_sent the same is handed
  * out again. */
 enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,

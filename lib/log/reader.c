@@ -25,6 +25,7 @@ struct sc_reader {
 	uint64_t folders;      /* of the log when it was opened */
 	uint64_t journal_next; /* the offset after what may be read of that journal */
 	bool held;
+	bool compressed; /* see sc_reader_allow_compressed */
 	int fd;
 	struct sc_tier *tier; /* or this is what is read */
 	const struct sc_segment_skip *skip;
@@ -278,6 +279,11 @@ void sc_reader_skip(struct sc_reader *reader, const struct sc_segment_skip *skip
 	reader->skip = skip;
 }
 
+void sc_reader_allow_compressed(struct sc_reader *reader)
+{
+	reader->compressed = true;
+}
+
 uint64_t sc_reader_offset(const struct sc_reader *reader)
 {
 	return reader->rest.rows ? reader->rest.first : reader->offset;
@@ -358,8 +364,11 @@ static int next_here(struct sc_reader *reader, struct sc_err *err)
 	int rc;
 
 	if (reader->tier) {
-		rc = sc_segment_next_or_skip(reader->tier->segment, reader->skip, 0, &reader->rest,
-					     err);
+		struct sc_segment *segment = reader->tier->segment;
+
+		rc = reader->compressed ? sc_segment_next_compressed(segment, &reader->rest, err)
+					: sc_segment_next_or_skip(segment, reader->skip, 0,
+								  &reader->rest, err);
 		if (rc == 0)
 			leave_tier(reader);
 		return sc_hole_advise_repair(reader->log, rc, err);
@@ -407,7 +416,7 @@ int sc_reader_next(struct sc_reader *reader, size_t max_bytes, struct sc_run *re
 		if (rc != 1)
 			return rc;
 	}
-	sc_run_take(&reader->rest, max_bytes, ret_run);
+	sc_run_take(&reader->rest, reader->rest.compressed ? 0 : max_bytes, ret_run);
 	ret_run->appended_us = sc_log_time(reader->log, ret_run->last, ret_run->appended_us);
 	reader->offset = ret_run->last + 1;
 	return 1;

@@ -32,6 +32,8 @@ int sc_reader_next(struct sc_reader *reader, size_t max_bytes, struct sc_run *re
 		struct sc_err *err);
 /* Read segments with sc_segment_next_or_skip from now on. SKIP is borrowed, and may be NULL. */
 void sc_reader_skip(struct sc_reader *reader, const struct sc_segment_skip *skip);
+/* Read segments with sc_segment_next_compressed from now on. `max_bytes` does not limit such runs. */
+void sc_reader_allow_compressed(struct sc_reader *reader);
 /* of the row that comes next, as far as known */
 uint64_t sc_reader_offset(const struct sc_reader *reader);
 void sc_reader_close(struct sc_reader *reader);

@@ -137,12 +137,11 @@ int sc_output_fd(const struct sc_output *o)
 	return o->own_fd >= 0 ? o->own_fd : o->fd;
 }
 
-void sc_output_mark(struct sc_output *o, uint64_t offset)
+/* The line of OFFSET ends FOLLOWING bytes before the buffer does. */
+static void add_mark(struct sc_output *o, uint64_t offset, size_t following)
 {
-	uint64_t end = o->position + (o->buf.len - o->written);
+	uint64_t end = o->position + (o->buf.len - o->written) - following;
 
-	if (!offset)
-		return;
 	if (o->count == MARKS) { /* shared: the earlier line waits for the later one */
 		struct mark *last = &o->marks[(o->first + o->count - 1) % MARKS];
 
@@ -152,6 +151,12 @@ void sc_output_mark(struct sc_output *o, uint64_t offset)
 	}
 	o->marks[(o->first + o->count) % MARKS] = (struct mark){ end, offset };
 	o->count++;
+}
+
+void sc_output_mark(struct sc_output *o, uint64_t offset)
+{
+	if (offset)
+		add_mark(o, offset, 0);
 }
 
 struct sc_bytes *sc_output_buffer(struct sc_output *o)
@@ -170,6 +175,20 @@ int sc_output_put(struct sc_output *o, struct sc_span line, uint64_t offset, str
 		return sc_err_on(err, "output", o->name);
 	}
 	sc_output_mark(o, offset);
+	return 0;
+}
+
+int sc_output_put_run(struct sc_output *o, const struct sc_run *run, struct sc_err *err)
+{
+	struct sc_span rest = run->lines;
+	int rc = sc_output_put(o, rest, 0, err);
+
+	if (rc < 0)
+		return rc;
+	for (uint64_t offset = run->first; offset < run->last && o->count < MARKS; offset++) {
+		sc_span_split(&rest, '\n');
+		add_mark(o, offset, rest.len);
+	}
 	return 0;
 }
 

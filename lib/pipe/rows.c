@@ -63,6 +63,11 @@ void sc_rows_free(struct sc_rows *r)
 	free(r);
 }
 
+bool sc_rows_unchanged(const struct sc_rows *r)
+{
+	return !r->where && !r->jq && !r->payload && !r->times;
+}
+
 int sc_rows_put_line(struct sc_bytes *out, bool has_offset, uint64_t offset, struct sc_span msg)
 {
 	char *at;

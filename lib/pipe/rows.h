@@ -37,6 +37,8 @@ struct sc_rows_options {
 int sc_rows_new(const struct sc_rows_options *options, struct sc_rows **ret_rows,
 		struct sc_err *err);
 void sc_rows_free(struct sc_rows *rows);
+/* Whether every row becomes its own [offset,msg] line. */
+bool sc_rows_unchanged(const struct sc_rows *rows);
 /* Append the row's lines, each with its LF: one, none if the filter drops it, or as many as a
  * program that transforms gives. */
 int sc_rows_lines(struct sc_rows *rows, const struct sc_data *row, struct sc_bytes *out, uint64_t *ret_lines,

@@ -224,6 +224,15 @@ int sc_sink_put(struct sc_sink *s, struct sc_span line, uint64_t offset, struct 
 	return rc;
 }
 
+int sc_sink_put_run(struct sc_sink *s, const struct sc_run *run, struct sc_err *err)
+{
+	int rc = sc_output_put_run(s->output, run, err);
+
+	if (rc == 0)
+		sc_sink_commit(s, true, run->last);
+	return rc;
+}
+
 int sc_sink_flush(struct sc_sink *s, struct sc_err *err)
 {
 	int rc;

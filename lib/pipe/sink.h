@@ -22,6 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "log/format/run.h"
 #include "pipe/exec.h"
 
 struct sc_output;
@@ -50,6 +51,8 @@ int sc_sink_put(struct sc_sink *sink, struct sc_span line, uint64_t offset, stru
 /* The same without a copy: append to the buffer, then commit. If it is NULL, use sc_sink_put. */
 struct sc_bytes *sc_sink_buffer(struct sc_sink *sink);
 void sc_sink_commit(struct sc_sink *sink, bool has_lines, uint64_t offset);
+/* A line for each of consecutive offsets. Only while sc_sink_buffer is not NULL. */
+int sc_sink_put_run(struct sc_sink *sink, const struct sc_run *run, struct sc_err *err);
 /* No more lines for the moment: let what is buffered out. */
 int sc_sink_flush(struct sc_sink *sink, struct sc_err *err);
 /* The same, but an error goes to `failed` and the result is false. SINK may be NULL. */

@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "json/line.h"
+#include "cast/wire/lines.h"
 #include "cast/wire/target.h"
 #include "cast/wire/where.h"
 
@@ -336,6 +338,23 @@ int sc_session_message(struct sc_session *s, struct sc_span message, bool binary
 	if (rc == 0 && *ret_step == SC_STEP_ROW)
 		s->rows++;
 	return rc;
+}
+
+struct sc_run sc_session_run(struct sc_session *s, struct sc_span lines, uint64_t max_rows)
+{
+	bool continues = s->order.has_last && s->next == s->order.last + 1 && !s->order.triples;
+	uint64_t end = s->has_end ? s->end : UINT64_MAX;
+	struct sc_run run;
+
+	if (s->o.to && s->o.to < end)
+		end = s->o.to + 1;
+	if (!continues || s->next >= end)
+		return (struct sc_run){ .rows = 0 };
+	run = sc_lines_consecutive(lines, s->next, MIN(max_rows, end - s->next));
+	s->order.last = run.last;
+	s->next += run.rows;
+	s->rows += run.rows;
+	return run;
 }
 
 bool sc_session_gap(struct sc_session *s, struct sc_gap *ret_gap)

@@ -26,6 +26,7 @@
 #include "cast/wire/greeting.h"
 #include "cast/wire/refusal.h"
 #include "history/boundary.h"
+#include "log/format/run.h"
 
 #define SC_SLOW_LIMIT 5 /* times in a row that a server may drop us as too slow without our getting further */
 
@@ -85,6 +86,11 @@ void sc_session_connected(struct sc_session *session);
 /* A message came. BINARY: its frame's type. */
 int sc_session_message(struct sc_session *session, struct sc_span message, bool binary,
 		       enum sc_session_step *ret_step, struct sc_data *ret_row, struct sc_err *err);
+/*
+ * Takes those leading LINES of a block, at most MAX_ROWS, that are wanted and follow the last row without
+ * a gap. Their JSON is not checked. If there are none, the first line goes to sc_session_message.
+ */
+struct sc_run sc_session_run(struct sc_session *session, struct sc_span lines, uint64_t max_rows);
 /* The gap that came to light with the last greeting or row, once. */
 bool sc_session_gap(struct sc_session *session, struct sc_gap *ret_gap);
 /* The connection is gone; code 1006 without a Close. */

@@ -8,6 +8,7 @@
 #include "cast/client/quiet.h"
 #include "cast/client/reporter.h"
 #include "cast/client/start.h"
+#include "cast/wire/lines.h"
 #include "pipe/protocol.h"
 #include "net/url.h"
 
@@ -44,9 +45,12 @@ struct subscription {
 	struct sc_timer *until_timer;
 	struct sc_span origin; /* the URL up to the target */
 	struct sc_bytes target, full;
-	bool answered;    /* a connection was greeted or has ended */
-	bool served;      /* a greeting, or another valid reply, has come */
-	bool exhausted;   /* the server has no more rows below the end */
+	struct sc_lines_decoder blocks;
+	uint64_t
+		frames_saved; /* by the blocks of this connection; events count a message for each row */
+	bool answered;        /* a connection was greeted or has ended */
+	bool served;          /* a greeting, or another valid reply, has come */
+	bool exhausted;       /* the server has no more rows below the end */
 	uint64_t outages; /* reconnections to a stream without a log */
 };
 
@@ -346,22 +350,16 @@ static void peek(struct subscription *s, const struct sc_client_message *message
 	sc_client_reconnect(s->pipe.client); /* on_ended knows what comes next */
 }
 
-static void on_message(void *arg, const struct sc_client_message *message)
+/* A greeting or one row. */
+static void take_frame(struct subscription *s, struct sc_span frame, bool binary)
 {
-	struct subscription *s = arg;
 	bool greeting = !sc_session_greeted(s->session);
 	enum sc_session_step step;
 	struct sc_data row;
 	struct sc_err err;
 	int rc;
 
-	if (s->pipe.ending || s->pipe.err.code || inquired(s))
-		return;
-	if (inquiring(s)) {
-		peek(s, message);
-		return;
-	}
-	rc = sc_session_message(s->session, message->payload, message->binary, &step, &row, &err);
+	rc = sc_session_message(s->session, frame, binary, &step, &row, &err);
 	if (greeting && (!accept_greeting(s, rc, &err) || start_earlier(s)))
 		return;
 	if (greeting) {
@@ -378,6 +376,49 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		return;
 	}
 	look_on(s);
+}
+
+/* Lines that need no change are delivered together. Any other line is taken as its frame would be. */
+static void take_block(struct subscription *s, struct sc_span message)
+{
+	struct sc_span lines = { 0 };
+	struct sc_err err;
+	int rc = sc_lines_decode(&s->blocks, message, &lines, &err);
+
+	s->frames_saved -= rc == 0;
+	while (rc == 0 && lines.len && !s->pipe.ending && !s->pipe.err.code) {
+		uint64_t limit = s->unfinished ? sc_delivery_run_limit(s->delivery) : 0;
+		struct sc_run run = limit ? sc_session_run(s->session, lines, limit)
+					  : (struct sc_run){ .rows = 0 };
+
+		s->frames_saved += MAX(run.rows, 1);
+		if (!run.rows) {
+			take_frame(s, sc_span_split(&lines, '\n'), false);
+			continue;
+		}
+		lines = sc_span_skip(lines, run.lines.len);
+		sc_client_proved(s->pipe.client);
+		rc = sc_delivery_put_run(s->delivery, &run, &err);
+		if (rc == 0)
+			look_on(s);
+	}
+	if (rc < 0)
+		sc_pipe_give_up(&s->pipe, &err);
+}
+
+static void on_message(void *arg, const struct sc_client_message *message)
+{
+	struct subscription *s = arg;
+
+	if (s->pipe.ending || s->pipe.err.code || inquired(s))
+		return;
+	if (inquiring(s))
+		peek(s, message);
+	else if (message->binary && sc_session_greeted(s->session) &&
+		 sc_envelope_is(message->payload))
+		take_block(s, message->payload);
+	else
+		take_frame(s, message->payload, message->binary);
 }
 
 static void on_batch(void *arg)
@@ -523,7 +564,10 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct subscription *s = arg;
 	enum sc_client_next next = SC_CLIENT_STANDARD;
 	struct sc_err err = *ended->err;
+	struct sc_client_ended counted = *ended;
 
+	counted.messages += s->frames_saved;
+	s->frames_saved = 0;
 	s->pipe.silent = s->phase == VERIFIED;
 	if (!ended->was_open)
 		end_replacement(s);
@@ -539,7 +583,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		sc_pipe_give_up(&s->pipe, &err);
 	if (!s->pipe.ending)
 		next = judge(s, ended);
-	return sc_pipe_ended(&s->pipe, ended, next, restart_offset(s));
+	return sc_pipe_ended(&s->pipe, &counted, next, restart_offset(s));
 }
 
 static int on_archived(void *arg, enum sc_session_step step, const struct sc_data *row,
@@ -702,6 +746,8 @@ static int set_up(struct subscription *s, struct sc_err *err)
 	if (rc == 0)
 		rc = set_up_catchup(s, err);
 	connection.url = s->full.data;
+	if (connection.message_max >= SC_LINES_MESSAGE_MAX)
+		connection.product = SC_ENVELOPE_AGENT;
 	if (rc == 0)
 		rc = sc_pipe_connect(&s->pipe, &connection, &hooks, err);
 	return rc;
@@ -713,6 +759,7 @@ static void tear_down(struct subscription *s)
 	sc_pipe_done(&s->pipe);
 	sc_session_free(s->session);
 	sc_delivery_free(s->delivery);
+	sc_lines_done(&s->blocks);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
 }

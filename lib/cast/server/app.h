@@ -186,6 +186,7 @@ struct sc_visit {
 	LIST_ENTRY(sc_visit) host_link, consumer_link;
 	struct sc_consumer *consumer;  /* NULL: it has reported no name */
 	struct sc_position position;   /* of a reporter; a subscriber has its own */
+	bool knows_blocks;             /* the client has offered them */
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
 	bool sends_blocks;             /* a publisher that was told it may */

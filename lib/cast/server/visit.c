@@ -4,6 +4,7 @@
 #include "base/sys.h"
 #include "net/http/http.h"
 #include "cast/server/app.h"
+#include "cast/wire/lines.h"
 #include "cast/wire/progress.h"
 #include "cast/wire/publish.h"
 #include "cast/wire/refusal.h"
@@ -334,6 +335,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	} else if (!is_redirected(app, &r, reply)) {
 		v = visit_new(app, conn, &r.target, reply);
 	}
+	if (v)
+		v->knows_blocks = sc_envelope_offered(request->user_agent);
 	if (v && admit(v, kind_of(&r.target), &r) && r.target.publish) {
 		reply->message_max_bytes = publisher_limit(v->host);
 		v->sends_blocks = may_send_blocks(v, request);
@@ -404,6 +407,10 @@ static void write_frames(struct sc_visit *v)
 	struct sc_err err;
 
 	sc_err_clear(&err);
+	/* The connection must be able to buffer a block that the socket accepts only in part. */
+	if (v->knows_blocks)
+		sc_subscriber_allow_blocks(v->subscriber,
+					   sc_conn_has_room(v->conn, SC_LINES_MESSAGE_MAX));
 	for (int run = 0; run < RUNS_MAX; run++) {
 		struct sc_span frames;
 		enum sc_next next = sc_subscriber_next(v->subscriber, SC_SUBSCRIBER_WRITE, &frames,

@@ -8,6 +8,9 @@
 #define MARKER 0xff
 #define TRIED "cannot read a block"
 
+/* The same function with AVX2, twice as fast. Only some builds of the library have it. */
+extern __typeof__(XXH3_64bits_withSeed) XXH3_64bits_withSeed_dispatch __attribute__((weak));
+
 bool sc_envelope_offered(struct sc_span user_agent)
 {
 	return sc_span_starts(user_agent, SC_SPAN("sc/")) &&
@@ -21,9 +24,12 @@ bool sc_envelope_is(struct sc_span message)
 
 static uint64_t checksum(struct sc_span message)
 {
-	return XXH3_64bits_withSeed(message.data + SC_ENVELOPE_BYTES,
-				    message.len - SC_ENVELOPE_BYTES,
-				    (unsigned char)message.data[1]);
+	struct sc_span body = sc_span_skip(message, SC_ENVELOPE_BYTES);
+	XXH64_hash_t kind = (unsigned char)message.data[1];
+
+	if (XXH3_64bits_withSeed_dispatch)
+		return XXH3_64bits_withSeed_dispatch(body.data, body.len, kind);
+	return XXH3_64bits_withSeed(body.data, body.len, kind);
 }
 
 void sc_envelope_finish(char *message, size_t len, enum sc_envelope_kind kind)

@@ -20,6 +20,7 @@ struct sc_run {
 	uint64_t first, last;    /* offsets of the first and last line */
 	uint64_t rows;
 	int64_t appended_us;     /* of all of them */
+	bool compressed;         /* only on request: `lines` is a zstd frame of them, from any commits */
 };
 
 /* Drop the rows below OFFSET; those from END on. If none is left, only rows = 0 is meaningful. */

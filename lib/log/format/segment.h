@@ -157,6 +157,11 @@ void sc_segment_seek(struct sc_segment *segment, uint64_t offset);
  * one commit and one frame. */
 int sc_segment_next(struct sc_segment *segment, size_t max_bytes, struct sc_run *ret_run,
 		struct sc_err *err);
+/*
+ * As sc_segment_next without a limit, but a frame of at most SC_SEGMENT_FRAME that is wanted whole is
+ * one compressed run, with the time of its last row. Only its checksum in the file is verified.
+ */
+int sc_segment_next_compressed(struct sc_segment *segment, struct sc_run *ret_run, struct sc_err *err);
 /* TEST returns 1 if the lines of FRAME are not needed, 0 if they are, or an error. */
 struct sc_segment_skip {
 	int (*test)(void *arg, const struct sc_segment_info *info, const struct sc_segment_frame *frame,

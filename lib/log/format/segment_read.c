@@ -142,17 +142,14 @@ static bool check_lines(struct sc_segment *s, const struct sc_segment_frame *f)
 	return at == end && s->commits[0].first == f->first && last == f->last;
 }
 
-/* Make frame INDEX the one in hand. */
-static int load(struct sc_segment *s, size_t index, struct sc_err *err)
+/* Frame INDEX and its table as they lie in the file, if they match their checksum. */
+static int read_checked(struct sc_segment *s, size_t index, const char **ret_data,
+			struct sc_err *err)
 {
 	const struct sc_segment_frame *f = &s->frames[index];
 	const char *data = NULL;
-	int rc;
+	int rc = read_raw(s, f, &data, err);
 
-	if (s->frame == index)
-		return 0;
-	s->frame = (size_t)s->info.frames;
-	rc = read_raw(s, f, &data, err);
 	if (rc == SC_E_DATA)
 		return frame_damaged(s, index, "it was truncated while it was read", err);
 	if (rc < 0 && sc_err_is_bad_sector(err))
@@ -163,6 +160,23 @@ static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 	if (XXH3_64bits(data, (size_t)f->packed + f->table) != f->hash ||
 	    sc_get_le32(data + f->packed - 4) != f->check)
 		return frame_damaged(s, index, "a frame does not match its checksum", err);
+	*ret_data = data;
+	return 0;
+}
+
+/* Make frame INDEX the one in hand. */
+static int load(struct sc_segment *s, size_t index, struct sc_err *err)
+{
+	const struct sc_segment_frame *f = &s->frames[index];
+	const char *data = NULL;
+	int rc;
+
+	if (s->frame == index)
+		return 0;
+	s->frame = (size_t)s->info.frames;
+	rc = read_checked(s, index, &data, err);
+	if (rc < 0)
+		return rc;
 	rc = unpack(s, sc_span(data, f->packed), f->size, &s->lines);
 	if (rc == 0)
 		return frame_damaged(s, index, "a frame does not decompress to its indexed size",
@@ -243,6 +257,28 @@ int sc_segment_next(struct sc_segment *s, size_t max_bytes, struct sc_run *ret_r
 	s->offset = ret_run->last + 1;
 	if (s->rest.rows == 0)
 		s->commit++;
+	return 1;
+}
+
+int sc_segment_next_compressed(struct sc_segment *s, struct sc_run *ret_run, struct sc_err *err)
+{
+	size_t index = frame_of(s, s->offset);
+	const struct sc_segment_frame *f = s->frames + index;
+	const char *data = NULL;
+	int rc;
+
+	if (index == s->info.frames || s->offset > f->first || f->size > SC_SEGMENT_FRAME)
+		return sc_segment_next(s, 0, ret_run, err);
+	rc = read_checked(s, index, &data, err);
+	if (rc < 0)
+		return rc;
+	*ret_run = (struct sc_run){ .lines = sc_span(data, f->packed),
+				    .first = f->first,
+				    .last = f->last,
+				    .rows = f->rows,
+				    .appended_us = f->last_us,
+				    .compressed = true };
+	sc_segment_seek(s, f->last + 1);
 	return 1;
 }
 

@@ -55,14 +55,17 @@ static void finish_partial(struct sc_ws *w)
 	struct sc_bytes queue = w->queue;
 
 	memcpy(w->partial.data + offsetof(struct record, len), &len, sizeof(len));
-	if (queue.len == 0 && queue.cap < w->partial.len) { /* saves copying a large message */
+	if (queue.len == 0 &&
+	    (w->client || queue.cap < w->partial.len)) { /* saves copying a large message */
 		w->queue = w->partial;
 		w->queue.max = queue.max;
 		w->partial = queue;
 	} else if (reserve(w, &w->queue, w->partial.len)) {
 		(void)sc_bytes_put(&w->queue, w->partial.data, w->partial.len);
 	}
-	sc_bytes_done(&w->partial);
+	sc_bytes_clear(&w->partial);
+	if (!w->client || w->partial.cap > CLIENT_KEEP_BYTES)
+		sc_bytes_done(&w->partial);
 }
 
 void sc_ws_queue_piece(struct sc_ws *w, enum sc_frame_kind kind, bool compressed, bool last,

@@ -1,0 +1,131 @@
+/*
+ * cast/blocks.c: a replay in blocks of stored bytes, for a subscriber that has offered to read them.
+ *
+ * A socket may accept only part of a block, and the connection then buffers the rest. To bound that
+ * memory, only a few subscribers of a stream get blocks at a time; the others share the frames of
+ * replay.c.
+ */
+#include "cast/stream_internal.h"
+#include "cast/wire/lines.h"
+#include "json/line.h"
+#include "net/ws/frame.h"
+
+#define SENDERS_MAX 8u
+#define HEADERS (SC_FRAME_HEADER_MAX + SC_ENVELOPE_BYTES)
+#define RING_ROWS_MAX 256u /* a replay that is nearer to the end continues in the ring */
+
+void sc_subscriber_allow_blocks(struct sc_subscriber *sub, bool allowed)
+{
+	sub->may_get_blocks = allowed && !sub->where && !sub->triples;
+}
+
+void sc_subscriber_end_blocks(struct sc_subscriber *sub)
+{
+	if (!sub->gets_blocks)
+		return;
+	sub->gets_blocks = false;
+	sub->stream->block_senders--;
+	sc_subscriber_let_go(sub);
+}
+
+bool sc_subscriber_begin_blocks(struct sc_subscriber *sub)
+{
+	const struct sc_ring_at *head = sc_ring_head(sub->ring);
+	bool is_behind_ring = sub->want <= sc_ring_tail(sub->ring)->last;
+	bool is_far_behind = !sub->was_live && !sub->stays_in_ring &&
+			     sub->want + RING_ROWS_MAX <= head->last;
+
+	if (!sub->may_get_blocks || !sub->stream->log || !(is_behind_ring || is_far_behind)) {
+		sc_subscriber_end_blocks(sub);
+	} else if (!sub->gets_blocks && sub->stream->block_senders < SENDERS_MAX) {
+		sc_subscriber_let_go(sub);
+		sub->gets_blocks = true;
+		sub->stream->block_senders++;
+	}
+	return sub->gets_blocks;
+}
+
+/* Adds RUN to the block in OUT, and returns whether more may follow. */
+static int add_run(struct sc_subscriber *sub, struct sc_run run, struct sc_bytes *out,
+		   struct sc_err *err)
+{
+	if (sc_bytes_put(out, run.lines.data, run.lines.len) < 0)
+		return sc_err_nomem(err, "cannot replay");
+	sub->pending_count += run.rows;
+	sub->pending_want = run.last + 1;
+	sub->ahead.rows = 0;
+	return !run.compressed && out->len < HEADERS + SC_LINES_MAX / 2;
+}
+
+/* Appends the next rows to OUT, and describes the first run of them in *RET_FIRST. 0 or an error. */
+static int read_body(struct sc_subscriber *sub, struct sc_bytes *out, struct sc_run *ret_first,
+		     struct sc_err *err)
+{
+	int rc = 1;
+
+	while (rc > 0) {
+		const struct sc_run *run = &sub->ahead;
+
+		if (!run->rows)
+			rc = sc_subscriber_read(sub, sub->pending_want, SC_LINES_MAX, &sub->ahead,
+						err);
+		if (rc <= 0)
+			break;
+		if (!sub->pending_count)
+			*ret_first = *run;
+		else if (run->compressed || out->len + run->lines.len > HEADERS + SC_LINES_MAX)
+			break;
+		rc = add_run(sub, *run, out, err);
+	}
+	if (rc < 0 && sub->pending_count) { /* these rows are good; the next read fails again */
+		sc_err_clear(err);
+		sc_subscriber_let_go(sub);
+		return 0;
+	}
+	return rc < 0 ? rc : 0;
+}
+
+/* Puts a frame header before PAYLOAD, which has space for it there. */
+static struct sc_span frame(char *payload, size_t len, enum sc_frame_kind kind)
+{
+	size_t header = sc_frame_header_len(len);
+
+	sc_frame_put_header((unsigned char *)payload - header, SC_FRAME_FIN | kind, len);
+	return sc_span(payload - header, header + len);
+}
+
+int sc_subscriber_block_from_log(struct sc_subscriber *sub, struct sc_err *err)
+{
+	struct sc_bytes *out = &sub->stream->scratch;
+	struct sc_run first = { .rows = 0 };
+	char *body;
+	size_t len;
+	int rc;
+
+	if (sub->read_next != sub->want) /* the previous block was not sent */
+		sc_subscriber_let_go(sub);
+	sc_bytes_clear(out);
+	if (sc_bytes_reserve(out, HEADERS) < 0)
+		return sc_err_nomem(err, "cannot replay");
+	out->len = HEADERS;
+	sub->pending_count = 0;
+	sub->pending_want = sub->want;
+	rc = read_body(sub, out, &first, err);
+	sub->read_next = sub->pending_want;
+	if (!sub->pending_count)
+		return rc;
+	body = out->data + HEADERS;
+	len = out->len - HEADERS;
+	if (!first.compressed && len > SC_LINES_MAX) { /* one line that is too long for a block */
+		sc_json_replace_surrogates(body, len - 1);
+		sub->pending_frames = frame(body, len - 1, SC_FRAME_TEXT);
+	} else {
+		body -= SC_ENVELOPE_BYTES;
+		len += SC_ENVELOPE_BYTES;
+		sc_envelope_finish(body, len,
+				   first.compressed ? SC_ENVELOPE_ZSTD : SC_ENVELOPE_LINES);
+		sub->pending_frames = frame(body, len, SC_FRAME_BINARY);
+	}
+	sub->pending = SC_PENDING_LOG;
+	return 1;
+}

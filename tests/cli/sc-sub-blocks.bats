@@ -1,0 +1,160 @@
+#!/usr/bin/env bats
+# A replay in blocks gives the bytes of a replay in frames, which a client with another User-Agent gets.
+# shellcheck disable=SC2154,SC2016 # common.bash sets port and url; commands are for another shell
+
+load ../lib/common
+
+setup() { sc_setup; }
+teardown() { sc_teardown; }
+
+# rows SEED FIRST LAST: lines with offset gaps, escapes, unpaired surrogates and a few that exceed a block.
+rows() {
+	python3 - "$@" <<'END'
+import random, sys
+seed, offset, last = map(int, sys.argv[1:])
+rng = random.Random(seed)
+texts = ["plain", "é", r"\ud800", r"\\ud800", r"\ud83d\ude00", r"a\nb"]
+while offset <= last:
+    pad = "x" * (300_000 if rng.random() < 0.0002 else rng.randrange(150))
+    print(f'[{offset},{{"n":{rng.randrange(10)}, "s":"{rng.choice(texts)}","pad":"{pad}"}}]')
+    offset += 1 if rng.random() < 0.999 else rng.randrange(2, 20)
+END
+}
+
+add() { rows "$@" | sc-log append -q --mirror --sparse t; }
+
+# The log t: segments, journals and, once the server runs, rows in its ring.
+fill() { # SEED
+	sc-log create t
+	add "$1" 1 8000
+	sc-seal -q --force t
+	add "$1" 8001 12000
+	serve server t
+	add "$1" 12001 15000
+	wait_for stream ".end_offset == $(sc-log info t --json | jq .next)"
+}
+
+stream() { curl -fsS "http://127.0.0.1:$port/stats" | jq -e ".streams[0] | $1"; }
+
+cursor_is() { [[ $(head -n 1 cursor) == "$1" ]]; }
+
+replay() { # NAME ARGUMENT...: saves the output, the status, the gaps and the cursor
+	local status=0
+
+	rm -f cursor
+	sc-sub "$url/t" --json --until-end "${@:2}" >"$1" 2>events || status=$?
+	{
+		echo "status $status"
+		jq -c 'select(.event == "gap") | [.first, .last]' events
+		[[ ! -e cursor ]] || cat cursor
+	} >>"$1"
+}
+
+agree() { # ARGUMENT...
+	replay blocks "$@"
+	replay frames --user-agent other "$@"
+	cmp blocks frames
+	[[ $(wc -l <blocks) -gt 1 ]]
+}
+
+@test "every selection and consumer gets the same bytes" {
+	fill 1
+	agree --from 1 -c cursor
+	grep -q ufffd blocks
+	agree --from 2500 --to 9000
+	agree --from 7999 -n 3000 -c cursor
+	agree --from 1 --contiguous -c cursor
+	agree --from 12500 --payload
+	agree --from 1 --where '.n == 3' -c cursor
+	agree --from 1 --latest .n
+	agree --from 6000 --exec-rows 2000 --exec '! grep -q "^.110..,"' -c cursor
+	agree --from 1 --max-message 100k
+}
+
+@test "sealed rows cross the wire compressed, and only to sc-sub" {
+	local sent
+
+	sc-log create t
+	seq 30000 | sed 's/.*/{"symbol":"BTCUSD","side":"buy","n":&}/' | sc-log append -q t
+	sc-seal -q --force t
+	sc-log read t >want
+	serve server t
+	sc-sub "$url/t" --from 1 --until-end | cmp - want
+	sent=$(stream .bytes_out)
+	((sent * 4 < $(wc -c <want)))
+	stream '.messages_out == 30000'
+	sc-capture -q "$url/t?offset=1" --count 30001 | sed 1d | cmp - want
+	(($(stream .bytes_out) - sent > $(wc -c <want)))
+}
+
+@test "more subscribers than get blocks all get every row" {
+	fill 2
+	sc-sub -q "$url/t" --from 1 --until-end --user-agent other >want
+	for i in {1..12}; do
+		start "sub$i" bash -c 'sc-sub -q "$1" --from 1 --until-end | { until [[ -e go ]]; do sleep 0.1; done; cat >"$2"; }' \
+			- "$url/t" "got$i"
+	done
+	touch go
+	for i in {1..12}; do
+		await "sub$i"
+		cmp "got$i" want
+	done
+}
+
+@test "a replay stops at a damaged frame with the same rows" {
+	local segment
+
+	fill 3
+	segment=$(find t -name '*.zst' | head -n 1)
+	printf 'damage' | dd of="$segment" bs=1 seek=$(($(wc -c <"$segment") * 2 / 3)) conv=notrunc status=none
+	replay blocks --from 1 --retry 0
+	replay frames --from 1 --retry 0 --user-agent other
+	cmp blocks frames
+	run -1 grep 'status 0' blocks
+}
+
+# bats test_tags=long
+@test "a replay is exact although the server is killed, and the log sealed, in the middle of it" {
+	local output
+
+	sc-log create t
+	add 4 1 300000
+	serve server t --max-replay 1000000
+	sc-sub -q "$url/t" --from 1 --until-end --user-agent other >want
+	mkfifo rows
+	exec {output}<>rows
+	start sub bash -c 'exec sc-sub "$1" --from 1 --until-end --retry-wait 100ms >rows' - "$url/t"
+	RANDOM=4
+	for round in {1..4}; do
+		head -c $((RANDOM * 100 + 1)) <&"$output" >>got
+		stop server KILL
+		((round != 2)) || sc-seal -q --force t
+		ready server sc-serve t --max-replay 1000000 --listen "127.0.0.1:$port"
+	done
+	timeout 60 head -c $(($(wc -c <want) - $(wc -c <got))) <&"$output" >>got
+	await sub
+	cmp got want
+	grep -q 'lost the connection' sub.err
+}
+
+# bats test_tags=long
+@test "a killed subscriber resumes from its cursor, with or without blocks, and skips no row" {
+	local agents output
+
+	fill 5
+	sc-sub -q "$url/t" --from 1 --until-end --user-agent other >want
+	RANDOM=5
+	for round in 1 2; do
+		agents=()
+		((round % 2)) || agents=(--user-agent other)
+		mkfifo "rows$round"
+		exec {output}<>"rows$round"
+		start sub bash -c 'exec sc-sub "${@:2}" >"$1"' - "rows$round" "$url/t" --start earliest -c cursor "${agents[@]}"
+		head -c $((RANDOM * 4 + 400000)) <&"$output" | sed '$d' >part
+		wait_for cursor_is "$(tail -n 1 part | jq '.[0]')"
+		stop sub KILL
+		cat part >>got
+	done
+	sc-sub -q "$url/t" -c cursor --until-end >>got
+	cmp got want
+}

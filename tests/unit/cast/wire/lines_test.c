@@ -1,0 +1,85 @@
+/* The blocks of a replay as a client checks them. */
+#include <zstd.h>
+
+#include "../../check.h"
+#include "cast/wire/lines.h"
+
+static char message[2 * SC_LINES_MAX], text[SC_LINES_MAX + 1];
+static struct sc_lines_decoder decoder;
+static struct sc_span lines;
+static struct sc_err err;
+
+static struct sc_span block(enum sc_envelope_kind kind, struct sc_span body)
+{
+	char *at = message + SC_ENVELOPE_BYTES;
+	size_t len = body.len;
+
+	if (kind == SC_ENVELOPE_ZSTD)
+		len = ZSTD_compress(at, sizeof(message) - SC_ENVELOPE_BYTES, body.data, len, 1);
+	else
+		memcpy(at, body.data, len);
+	sc_envelope_finish(message, SC_ENVELOPE_BYTES + len, kind);
+	return sc_span(message, SC_ENVELOPE_BYTES + len);
+}
+
+static int decode(struct sc_span data)
+{
+	return sc_lines_decode(&decoder, data, &lines, &err);
+}
+
+static uint64_t consecutive(const char *given, uint64_t first)
+{
+	return sc_lines_consecutive(sc_span_str(given), first, 1000).rows;
+}
+
+TEST(lines_have_the_bytes_of_frames)
+{
+	for (int kind = SC_ENVELOPE_LINES; kind <= SC_ENVELOPE_ZSTD; kind++) {
+		CHECK_OK(decode(block(kind, SC_SPAN("[1,\"\\ud800\"]\n[2,\"\\\\ud800\"]\n"))),
+			 &err);
+		CHECK_SPAN(lines, "[1,\"\\ufffd\"]\n[2,\"\\\\ud800\"]\n");
+	}
+	sc_lines_done(&decoder);
+}
+
+TEST(any_changed_bit_or_missing_byte_is_an_error)
+{
+	struct sc_span data = block(SC_ENVELOPE_LINES, SC_SPAN("[1,true]\n[2,false]\n"));
+
+	for (size_t bit = 0; bit < 8 * data.len; bit++) {
+		char saved = message[bit / 8];
+
+		message[bit / 8] = (char)(saved ^ 1 << bit % 8);
+		CHECK_INT(decode(data), SC_E_PROTOCOL);
+		message[bit / 8] = saved;
+		CHECK_INT(decode(sc_span(message, bit / 8)), SC_E_PROTOCOL);
+	}
+	CHECK_OK(decode(data), &err);
+	sc_lines_done(&decoder);
+}
+
+TEST(a_block_is_whole_lines_within_the_limit)
+{
+	memset(text, '\n', sizeof(text));
+	for (int kind = SC_ENVELOPE_LINES; kind <= SC_ENVELOPE_ZSTD; kind++) {
+		CHECK_OK(decode(block(kind, sc_span(text, SC_LINES_MAX))), &err);
+		CHECK_INT(decode(block(kind, sc_span(text, SC_LINES_MAX + 1))), SC_E_PROTOCOL);
+		CHECK_INT(decode(block(kind, SC_SPAN(""))), SC_E_PROTOCOL);
+		CHECK_INT(decode(block(kind, SC_SPAN("[1,1]\n[2,2]"))), SC_E_PROTOCOL);
+	}
+	CHECK_INT(decode(block(SC_ENVELOPE_PUBLISH, SC_SPAN("[1,1]\n"))), SC_E_PROTOCOL);
+	sc_lines_done(&decoder);
+}
+
+TEST(a_run_ends_at_any_other_offset_or_shape)
+{
+	CHECK_INT(consecutive("[9,1]\n[10,1]\n[11,1]\n[13,1]\n", 9), 3);
+	CHECK_INT(consecutive("[99,1]\n[100,1]\n[201,1]\n", 99), 2);
+	CHECK_INT(consecutive("[1,1]\n[21,1]\n", 1), 1);
+	CHECK_INT(consecutive("[1,1]\n[1,1]\n", 1), 1);
+	CHECK_INT(consecutive("[1,1]\n[2,]\n", 1), 1);
+	CHECK_INT(consecutive("[1,1]\n[2,11\n", 1), 1);
+	CHECK_INT(consecutive("[1,1]\n[2,1]", 1), 1);
+	CHECK_INT(consecutive("[2,1]\n", 1), 0);
+	CHECK_SPAN(sc_lines_consecutive(SC_SPAN("[1,1]\n[2,1]\n"), 1, 1).lines, "[1,1]\n");
+}
