@@ -40,9 +40,9 @@ static int has_same_rows(struct sc_archive *archive, const struct sc_archive_ite
 }
 
 /*
- * It has our segment's name, and is not its bytes. With the same rows it is one that the machine
- * which we replaced had on its way: it knew nothing of the rows that come behind, and maybe
- * compressed otherwise. Then ours takes its place.
+ * It has our segment's name, and is not its bytes. With the same rows it was compressed at another
+ * level, or is one that the machine which we replaced had on its way, and which knew nothing of the
+ * rows that come behind. Then ours takes its place.
  */
 static int replace_same(struct sc_archive *archive, int fd, const struct sc_archive_item *item,
 			const char *path, const char *key, struct sc_err *err)
@@ -53,6 +53,10 @@ static int replace_same(struct sc_archive *archive, int fd, const struct sc_arch
 
 	sc_err_clear(&other);
 	rc = has_same_rows(archive, item, key, &info, &other);
+	if (rc < 0 && sc_err_has_cause(&other, SC_CAUSE_OFFLINE)) {
+		*err = other;
+		return rc;
+	}
 	if (rc <= 0)
 		return SC_E_DATA; /* ERR still has the failed comparison */
 	rc = sc_archive_fence(archive, err);
@@ -118,6 +122,21 @@ static int open_intact(struct sc_archive *archive, const struct sc_sealed *segme
 	return 1;
 }
 
+/* ITEM has the log's bytes now, so an entry with its name may have the size of a replaced object. */
+static int list_verified(struct sc_archive *archive, const struct sc_sealed *segment,
+			 const struct sc_archive_item *item, struct sc_err *err)
+{
+	struct sc_archive_item *listed;
+	int rc = sc_archive_add(archive, item, err);
+
+	if (rc < 0 || !sc_archive_listed(archive, segment)) /* a larger object hides it */
+		return rc;
+	listed = &archive->items[sc_archive_item_of(archive, item->last)];
+	listed->bytes = item->bytes;
+	listed->resized = false;
+	return sc_ranges_add(&archive->verified, item->first, item->last + 1, err);
+}
+
 /* One segment into the archive, and into the record. */
 static int push_one(struct sc_archive *archive, const struct sc_sealed *segment, bool as_is,
 		    enum sc_archive_act *ret_act, struct sc_err *err)
@@ -145,9 +164,7 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 	archive->listed_anew = true;
 	if (rc < 0 || *ret_act == SC_ARCHIVE_UNREADABLE)
 		return rc;
-	rc = sc_archive_add(archive, &item, err);
-	if (rc == 0 && sc_archive_listed(archive, segment)) /* no larger object hides it */
-		rc = sc_ranges_add(&archive->verified, item.first, item.last + 1, err);
+	rc = list_verified(archive, segment, &item, err);
 	if (rc == 0)
 		rc = sc_holdings_add(archive, segment->first, segment->next, err);
 	if (rc == 0 && archive->record.end <= segment->last)
@@ -224,9 +241,10 @@ static bool has_any_row(const struct sc_archive *archive, const struct sc_sealed
 	return found;
 }
 
+/* OFFLINE gets the error of an object that cannot be compared, which delays no other upload. */
 static int push_all(struct sc_archive *archive, const struct sc_archive_options *o,
 		    const struct sc_sealed *items, size_t count, bool *ret_stopped,
-		    struct sc_err *err)
+		    struct sc_err *offline, struct sc_err *err)
 {
 	uint64_t done = 0, total = 0;
 	size_t first_due = count;
@@ -255,6 +273,12 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 			tell_skipped(archive, s, o);
 		if (!sc_archive_is_dry(archive))
 			rc = push_one(archive, s, accepted && !has_any_row(archive, s), &act, err);
+		if (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)) {
+			*offline = *err;
+			sc_err_clear(err);
+			rc = 0;
+			continue;
+		}
 		if (rc == 0 && !(accepted && act == SC_ARCHIVE_UNREADABLE))
 			sc_archive_tell(o, act, s->first, s->last, s->file_bytes);
 		if (rc == 0 && is_repair && act == SC_ARCHIVE_UPLOADED)
@@ -292,7 +316,7 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 {
 	bool stopped = false, writes = !sc_archive_is_dry(archive);
 	struct sc_sealed *items = NULL;
-	struct sc_err own;
+	struct sc_err own, offline = { .code = 0 };
 	size_t count = 0;
 	int rc = 0;
 
@@ -306,13 +330,17 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	if (rc == 0)
 		rc = sc_log_list_segments(archive->log, &items, &count, err);
 	if (rc == 0)
-		rc = push_all(archive, options, items, count, &stopped, err);
+		rc = push_all(archive, options, items, count, &stopped, &offline, err);
 	if (rc == 0 && options->damage)
 		rc = note_unreadable(archive, &options->damage->found[SC_RETAIN_LOCAL], err);
 	if (rc == 0)
 		rc = sc_archive_publish(archive, err);
 	if (rc == 0 && !stopped)
 		rc = sc_archive_unship(archive, err);
+	if (rc == 0 && offline.code) {
+		*err = offline;
+		rc = offline.code;
+	}
 	free(items);
 	return sc_archive_explain(archive, rc, err);
 }
