@@ -57,10 +57,10 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = INTO(round.level),
-	  .standard = "3",
 	  .min = 1,
 	  .max = 19,
-	  .help = "zstd compression level" },
+	  .help = "always use this zstd level, instead of a tuned 9, or 1 while sealing is "
+		  "behind" },
 	SC_OPT_GROUP("Retention"),
 	{ .name = "keep-local",
 	  .kind = SC_OPT_LIST,

@@ -27,11 +27,14 @@ static int refuse_gap(const struct sc_applier *a, uint64_t next, const struct sc
 /* An archive can be far larger than the disk has space for uncompressed. */
 static int seal_journals(struct sc_applier *a, struct sc_err *err)
 {
+	const struct sc_seal_options options = {
+		.level = SC_SEGMENT_LEVEL_FAST
+	}; /* it is behind */
 	struct sc_seal *seal = NULL;
 	int rc = sc_seal_open(a->log, false, &seal, err);
 
 	if (rc == 0)
-		rc = sc_seal_run(seal, &(struct sc_seal_options){ .target = 0 }, err);
+		rc = sc_seal_run(seal, &options, err);
 	sc_seal_close(seal);
 	return rc == SC_E_BUSY ? 0 : rc; /* sc-seal is at work */
 }

@@ -23,7 +23,7 @@
 #include "log/format/run.h"
 
 #define SC_SEGMENT_FORMAT 1
-#define SC_SEGMENT_LEVEL 3             /* of zstd */
+#define SC_SEGMENT_LEVEL_FAST 1        /* of zstd; on JSON rows, often also denser than 3 */
 #define SC_SEGMENT_FRAME (256u << 10)  /* lines of a frame; one longer line is a frame */
 #define SC_SEGMENT_FRAMES_MAX 65536
 #define SC_SEGMENT_INDEX_MAX (64u << 20)
@@ -105,7 +105,7 @@ struct sc_segment_begin {
 	const char *name;         /* for messages */
 	const char *stream_id;
 	const struct sc_schema *schema; /* or NULL; lent until sc_segment_write_free */
-	int level;                /* of zstd; 0 = SC_SEGMENT_LEVEL */
+	int level;                /* of zstd; 0 = the dense default */
 };
 int sc_segment_write_begin(const struct sc_segment_begin *begin,
 		struct sc_segment_writer **ret_writer, struct sc_err *err);

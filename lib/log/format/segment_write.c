@@ -1,7 +1,7 @@
 /*
  * segment_write.c: lines into a sealed segment.
  *
- * The same rows with the same times make the same bytes, however they are handed in: frames are cut
+ * The same rows, times and level make the same bytes, however they are handed in: frames are cut
  * by the lines alone, commits are told apart by their time alone, and zstd is used in one thread.
  * Each frame is written at once; what is kept in memory is one frame and some numbers of each.
  */
@@ -53,6 +53,31 @@ static int zstd_failed(const struct sc_segment_writer *w, size_t code, struct sc
 	return sc_err_on(err, "file", w->o.name);
 }
 
+/*
+ * The default is level 9, tuned for rows. Short or distant matches among their digits cost more
+ * than the literals that they replace, so matches are long, and a small table keeps them recent.
+ * The optimal parsers of level 14 and above save another tenth, but are ten times slower.
+ */
+static const struct {
+	ZSTD_cParameter name;
+	int value;
+} dense[] = {
+	{ ZSTD_c_compressionLevel, 9 }, { ZSTD_c_strategy, ZSTD_lazy2 }, { ZSTD_c_minMatch, 6 },
+	{ ZSTD_c_searchLog, 5 },        { ZSTD_c_hashLog, 15 },
+};
+
+/* Returns zstd's code. */
+static size_t set_level(ZSTD_CCtx *cctx, int level)
+{
+	size_t code = 0;
+
+	if (level)
+		return ZSTD_CCtx_setParameter(cctx, ZSTD_c_compressionLevel, level);
+	for (size_t i = 0; i < SC_COUNT(dense) && !ZSTD_isError(code); i++)
+		code = ZSTD_CCtx_setParameter(cctx, dense[i].name, dense[i].value);
+	return code;
+}
+
 static int set_up(struct sc_segment_writer *w, struct sc_err *err)
 {
 	size_t code;
@@ -63,8 +88,7 @@ static int set_up(struct sc_segment_writer *w, struct sc_err *err)
 	if (!w->cctx || !w->hash || !w->stats)
 		return sc_err_nomem(err, TRIED);
 	XXH3_128bits_reset(w->hash);
-	code = ZSTD_CCtx_setParameter(w->cctx, ZSTD_c_compressionLevel,
-				      w->o.level ? w->o.level : SC_SEGMENT_LEVEL);
+	code = set_level(w->cctx, w->o.level);
 	if (!ZSTD_isError(code))
 		code = ZSTD_CCtx_setParameter(w->cctx, ZSTD_c_checksumFlag, 1);
 	if (ZSTD_isError(code))

@@ -48,7 +48,7 @@ struct sc_seal_options {
 	int64_t now_us;           /* 0 = the clock's */
 	bool force;               /* seal all, whatever size and age */
 	bool every;               /* compact: every run of undersized segments, also where little is won */
-	int level;                /* of zstd; 0 = SC_SEGMENT_LEVEL */
+	int level;                /* of zstd; 0 = dense, or fast while sealing is behind */
 	void *arg;                /* of the callbacks; each may be NULL */
 	void (*step)(void *arg, const struct sc_seal_step *step); /* after it is done; in a dry run: would be */
 	bool (*progress)(void *arg, uint64_t done, uint64_t total); /* bytes of lines; false: stop here, with 0 */

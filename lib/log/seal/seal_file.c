@@ -2,10 +2,31 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "log/seal/seal_internal.h"
+#include "log/seal/unsealed.h"
+
+#define BACKLOG_MAX (UINT64_C(128) << 20) /* about three seconds of dense compression */
+
+/*
+ * Whether too many lines wait behind one segment's worth. The limit shrinks with the free space, so
+ * that a backlog which fast compression would clear does not fill the disk.
+ */
+static bool is_behind(const struct sc_seal_file *file)
+{
+	uint64_t target = file->o->target ? file->o->target : SC_SEAL_TARGET, limit = BACKLOG_MAX;
+	struct sc_log_state state;
+	struct statvfs disk;
+
+	if (fstatvfs(file->fd, &disk) == 0 && disk.f_blocks)
+		limit = MIN(limit, (uint64_t)disk.f_bavail * disk.f_frsize);
+	return sc_log_state(file->seal->log, &state, NULL) == 0 &&
+	       sc_unsealed_bytes(&state) > target + limit;
+}
 
 int sc_seal_file_begin(struct sc_seal_file *file, struct sc_seal *seal,
 		       const struct sc_seal_options *o, struct sc_span schema, struct sc_err *err)
@@ -27,6 +48,8 @@ int sc_seal_file_begin(struct sc_seal_file *file, struct sc_seal *seal,
 	begin.fd = file->fd;
 	begin.name = file->path;
 	begin.schema = file->schema;
+	if (!begin.level && is_behind(file))
+		begin.level = SC_SEGMENT_LEVEL_FAST;
 	return sc_segment_write_begin(&begin, &file->writer, err);
 }
 
