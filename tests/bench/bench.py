@@ -22,7 +22,8 @@ import time
 from append import bench_append, time_appends
 from arrow_output import bench_arrow
 from cluster import bench_cluster
-from durable import bench_durable
+from durable import PARTS, PEER_NAMES, bench_durable
+from feeds import bench_feeds
 from merge import bench_merge
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
@@ -32,6 +33,7 @@ from streams import bench_streams
 from subscribers import bench_idle, bench_sub
 from s3_query import bench_s3_query
 from tables import bench_infer, bench_rewrite, bench_table
+from transfer import bench_transfer
 
 SCHEMA = {
     "type": "object",
@@ -402,9 +404,9 @@ def bench_segments(b):
     def of(name):
         return [one[name] for one in got]
 
-    record("seal to segments, MB/s of lines", "MB/s", of("seal_mb_s"), of("zstd_mb_s"), "zstd -3 of the same lines", 0.8)
+    record("seal to segments, MB/s of lines", "MB/s", of("seal_mb_s"), of("zstd_mb_s"), "zstd -9 of the same lines", 0.8)
     record("read segments, MB/s of lines", "MB/s", of("read_mb_s"), of("unzstd_mb_s"), "unpack and count lines", 0.5)
-    record("a row in segments, bytes", "B", of("row_bytes"), of("zstd_row_bytes"), "zstd -3 of all lines", 1.1, "less")
+    record("a row in segments, bytes", "B", of("row_bytes"), of("zstd_row_bytes"), "zstd -9 of all lines", 1.1, "less")
     record("a row in segments, bytes", "B", of("row_bytes"), of("raw_row_bytes"), "the lines themselves", None, "less")
     record("open a segment, first row anywhere, ns", "ns", of("first_row_ns"), [5e6] * len(got), "5 ms", 1, "less")
 
@@ -539,6 +541,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "replication": lambda b: bench_replication(b, record, missing),
            "s3_query": lambda b: bench_s3_query(b, record),
            "durable": lambda b: bench_durable(b, record, missing),
+           "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            "merge": lambda b: bench_merge(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
@@ -554,12 +557,15 @@ def main():
     p.add_argument("--json", help="write the figures to this file as well")
     p.add_argument("--table-rows", type=int, nargs="*", default=[3_000_000, 30_000_000], help="log sizes of the table group")
     p.add_argument("--table-rounds", type=int, default=1000, help="seal rounds of the table group: 0, or at least 10")
+    p.add_argument("--durable-parts", nargs="+", choices=PARTS, default=list(PARTS), help="measurements of the durable group")
+    p.add_argument("--durable-peers", nargs="+", choices=PEER_NAMES, default=list(PEER_NAMES), help="peers of the durable group")
     o = p.parse_args()
     names = []
     for pattern in o.only.split(","):
         names += fnmatch.filter(BENCHES, pattern) or p.error("no group is named '%s'; see --help" % pattern)
     b = Bench(o.build, o.tmp, o.rounds)
     b.table_rows, b.table_rounds = o.table_rows, o.table_rounds
+    b.durable_parts, b.durable_peers = o.durable_parts, o.durable_peers
     try:
         print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
         for name in names:

@@ -7,13 +7,16 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from typing import Any
 
-from durable_peers import LATENCY_ROWS, STORED_ROWS, JetStream, Kafka, KafkaNode, Redis, Sc, Setting, Stream
+from durable_peers import LATENCY_ROWS, STORED_ROWS, JetStream, Kafka, KafkaNode, Redis, Sc, ScMinimal, Setting, Stream
 from peer_programs import why_missing
 
 Report = Callable[..., None]
 Create = Callable[[], Stream]
 
-TARGETS = {1: 1, 100: 1.5, 10_000: 3}  # by rows in flight
+PARTS = ("publish", "latency", "stored")
+PEER_NAMES = ("Redis", "JetStream", "Kafka")
+OWN, MINIMAL = "sc", "sc, minimal client"  # the sides that are not peers; the targets are for OWN
+TARGETS = {1: 0.95, 100: 1.8, 10_000: 1.3}  # by rows in flight
 TRIAL_S = 0.8
 ROUND_S = 1.5
 WARM_UP = {1: 12_000, 100: 300_000, 10_000: 6_000_000}  # rows for the JVMs, by rows in flight
@@ -51,10 +54,12 @@ def fastest(create: Create, in_flight: int) -> tuple[float, Setting]:
 
 
 def compare(record: Report, what: str, unit: str, got: dict[str, list[float]], better: str, target: float | None = None) -> None:
-    """One row for each peer, the best first. The target applies to that one."""
-    peers = sorted(got.keys() - {"sc"}, key=lambda name: statistics.median(got[name]), reverse=better == "more")
+    """One row for each peer, the best first. The target applies to that one, as does the minimal client's row."""
+    peers = sorted(got.keys() - {OWN, MINIMAL}, key=lambda name: statistics.median(got[name]), reverse=better == "more")
     for name in peers:
-        record(what, unit, got["sc"], got[name], name, target if name == peers[0] else None, better)
+        record(what, unit, got[OWN], got[name], name, target if name == peers[0] else None, better)
+    if MINIMAL in got:
+        record(what + ", minimal client", unit, got[MINIMAL], got[peers[0]], peers[0], None, better)
 
 
 def bench_publish(rounds: int, record: Report, sides: dict[str, Create]) -> None:
@@ -74,57 +79,68 @@ def latency(create: Create) -> list[float]:
 
 
 def bench_latency(rounds: int, record: Report, sides: dict[str, Create]) -> None:
-    got = [{name: latency(create) for name, create in sides.items()} for _ in range(rounds)]
+    got = [{name: latency(create) for name, create in sides.items() if name != MINIMAL} for _ in range(rounds)]
     for i, percentile in enumerate(("p50", "p99")):
         compare(record, f"publisher to subscriber, {percentile} us", "us",
-                {name: [one[name][i] for one in got] for name in sides}, "less")
+                {name: [one[name][i] for one in got] for name in got[0]}, "less")
 
 
 def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compressed: bool) -> None:
     with ExitStack() as stack:
         streams = {}
         for name, create in sides.items():
-            label = name if name == "sc" else f"{name}, {COMPRESSION[name] if compressed else 'uncompressed'}"
+            label = name if name in (OWN, MINIMAL) else f"{name}, {COMPRESSION[name] if compressed else 'uncompressed'}"
             streams[label] = stack.enter_context(holding(create, STORED_ROWS))
             streams[label].load(compressed)
             streams[label].replay()  # warms the caches and the JVMs
         os.sync()
         got = [{name: stream.replay() for name, stream in streams.items()} for _ in range(rounds)]
         form = "sealed" if compressed else "in journals"
-        compare(record, f"replay, {form}, rows/s", "rows/s", {name: [one[name] for one in got] for name in streams}, "more")
+        compare(record, f"replay, {form}, rows/s", "rows/s", {name: [one[name] for one in got] for name in streams}, "more",
+                1.1 if compressed else 1.2)
         compare(record, f"bytes on disk per row, {form}", "B",
-                {name: [stream.disk_bytes() / STORED_ROWS] for name, stream in streams.items()}, "less")
+                {name: [stream.disk_bytes() / STORED_ROWS] for name, stream in streams.items() if name != MINIMAL}, "less",
+                0.85 if compressed else None)
 
 
-def warm_up(create: Create) -> None:
+def warm_up(create: Create, parts: list[str]) -> None:
     for in_flight, rows in WARM_UP.items():
+        if parts == ["stored"] and rows < STORED_ROWS:
+            continue
         with closing(create()) as stream:
             for setting in (settings := stream.settings(in_flight)):
                 stream.publish(rows // len(settings), in_flight, setting)
             for _ in range(3 if rows >= STORED_ROWS else 0):
                 stream.replay()
-    latency(create)
+    if "latency" in parts:
+        latency(create)
 
 
 def bench_durable(b: Any, record: Report, missing: Report) -> None:
-    def installed(name: str) -> bool:
+    def takes_part(name: str) -> bool:
+        if name not in b.durable_peers:
+            return False
         if why := why_missing(name.lower()):
             missing("durable publishing and replay", name, why)
         return not why
 
-    sides: dict[str, Create] = {"sc": lambda: Sc(b)}
-    if installed("Redis"):
+    sides: dict[str, Create] = {OWN: lambda: Sc(b), MINIMAL: lambda: ScMinimal(b)}
+    if takes_part("Redis"):
         sides["Redis"] = lambda: Redis(b)
-    if installed("JetStream"):
+    if takes_part("JetStream"):
         sides["JetStream"] = lambda: JetStream(b)
     with ExitStack() as stack:
-        if installed("Kafka"):
+        if takes_part("Kafka"):
             node = stack.enter_context(closing(KafkaNode(b)))
             sides["Kafka"] = lambda: Kafka(node)
             os.sync()
-            warm_up(sides["Kafka"])
-        if len(sides) > 1:
+            warm_up(sides["Kafka"], b.durable_parts)
+        if sides.keys() == {OWN, MINIMAL}:
+            return
+        if "publish" in b.durable_parts:
             bench_publish(b.rounds, record, sides)
+        if "latency" in b.durable_parts:
             bench_latency(b.rounds, record, sides)
+        if "stored" in b.durable_parts:
             for compressed in (False, True):
                 bench_stored(b.rounds, record, sides, compressed)

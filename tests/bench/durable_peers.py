@@ -27,6 +27,23 @@ def ticks(b: Any, rows: int, seed: int = 1) -> list[str]:
     return [b.tool("pubbench"), "--format", "tick", "--first", "1000000", "--seed", str(seed), "--msgs", str(rows)]
 
 
+def sub_command(b: Any, url: str, rows: int) -> list[str]:
+    """It exits with status 0 only after printing the first ROWS rows."""
+    return [b.prog("sc-sub"), "-q", "--from", "1", "--count", str(rows), "--idle", "20s", "--retry", "0", url]
+
+
+def count_lines(command: list[str]) -> int:
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as child:
+        return int(subprocess.check_output(["wc", "-l"], stdin=child.stdout))
+
+
+def wall_seconds(command: list[str]) -> float:
+    """Discards the output. A timeout would make Python poll, which rounds the time up by as much as 50 ms."""
+    began = time.perf_counter()
+    subprocess.run(command, stdout=subprocess.DEVNULL, check=True)
+    return time.perf_counter() - began
+
+
 def windows(in_flight: int, counts: tuple[int, ...] = (1, 2, 5)) -> list[Setting]:
     """Ways to divide the rows in flight into batches."""
     return [(f"window={window}", f"batch={in_flight // window}") for window in counts if window <= in_flight]
@@ -108,8 +125,12 @@ class Served(Stream):
 
     def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
         count = int(setting[0].removeprefix("connections="))
-        seconds, outputs = run_all(self.b, [self.publisher(ticks(self.b, (rows + i) // count, i + 1), in_flight // count)
-                                            for i in range(count)])
+        return self.acknowledge(rows, [self.publisher(ticks(self.b, (rows + i) // count, i + 1), in_flight // count)
+                                       for i in range(count)])
+
+    def acknowledge(self, rows: int, publishers: list[list[str]]) -> float:
+        """The seconds that these pubbench commands take to have ROWS rows acknowledged."""
+        seconds, outputs = run_all(self.b, publishers)
         if (acknowledged := sum(json.loads(output)["acked"] for output in outputs)) != rows:
             sys.exit(f"bench: {acknowledged} of {rows} rows were acknowledged")
         return seconds
@@ -136,8 +157,11 @@ class Served(Stream):
         shutil.rmtree(self.dir)
 
 
-class Sc(Served):
+class ScMinimal(Served):
+    """sc-serve with the same minimal clients as the peers."""
+
     path = "/bench?offset=1"
+    pub_options = ("--proto", "ws", "--path", "/bench?publish")
     fan_options = ("--greeting",)
 
     def __init__(self, b: Any) -> None:
@@ -145,6 +169,28 @@ class Sc(Served):
         self.log = os.path.join(self.dir, "bench")
         subprocess.run([b.prog("sc-log"), "-q", "create", self.log], check=True)
         self.server, self.port = b.serve("--publish", self.log)
+
+    def settings(self, in_flight: int) -> list[Setting]:
+        return windows(in_flight, (1, 2, 5, 10))
+
+    def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
+        batch = setting[1].removeprefix("batch=")
+        return self.acknowledge(rows, [[*self.publisher(ticks(self.b, rows), in_flight), "--frame-rows", batch]])
+
+    def load(self, compressed: bool) -> None:
+        self.publish(STORED_ROWS, 10_000, ("window=5", "batch=2000"))
+        self.b.stop(self.server)
+        if compressed:
+            subprocess.run([self.b.prog("sc-seal"), "-q", "--force", self.log], check=True)
+        # The smallest ring makes a replay read the files.
+        self.server, self.port = self.b.serve("--ring", "64K", self.log)
+
+    def stored(self) -> int:
+        return count_lines([self.b.prog("sc-log"), "read", self.log])
+
+
+class Sc(ScMinimal):
+    """sc-serve with sc-pub and sc-sub. Latency is measured by fanbench."""
 
     def pipeline(self, source: list[str], *options: str) -> list[str]:
         """sc-pub exits with status 0 only if every row was acknowledged."""
@@ -154,24 +200,19 @@ class Sc(Served):
     def publisher(self, source: list[str], in_flight: int) -> list[str]:
         return self.pipeline(source)
 
-    def settings(self, in_flight: int) -> list[Setting]:
-        """sc-pub ends a batch at 128 KiB, so it needs ten to keep 10,000 rows in flight."""
-        return windows(in_flight, (1, 2, 5, 10))
-
     def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
         return run_all(self.b, [self.pipeline(ticks(self.b, rows), *("--" + option for option in setting))])[0]
 
-    def load(self, compressed: bool) -> None:
-        self.publish(STORED_ROWS, 10_000, ())
-        self.b.stop(self.server)
-        if compressed:
-            subprocess.run([self.b.prog("sc-seal"), "-q", "--force", self.log], check=True)
-        # The smallest ring makes a replay read the files.
-        self.server, self.port = self.b.serve("--ring", "64K", self.log)
+    def subscriber(self) -> list[str]:
+        return sub_command(self.b, f"ws://127.0.0.1:{self.port}/bench", STORED_ROWS)
 
-    def stored(self) -> int:
-        with subprocess.Popen([self.b.prog("sc-log"), "read", self.log], stdout=subprocess.PIPE) as reader:
-            return int(subprocess.check_output(["wc", "-l"], stdin=reader.stdout))
+    def load(self, compressed: bool) -> None:
+        super().load(compressed)
+        if (printed := count_lines(self.subscriber())) != STORED_ROWS:
+            sys.exit(f"bench: sc-sub printed {printed} of {STORED_ROWS} rows")
+
+    def replay(self) -> float:
+        return STORED_ROWS / wall_seconds(self.subscriber())
 
 
 class Redis(Served):

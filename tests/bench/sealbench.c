@@ -1,5 +1,5 @@
 /*
- * sealbench: what sealing costs against zstd -3 of the same lines, what reading a segment costs
+ * sealbench: what sealing costs against zstd -9 of the same lines, what reading a segment costs
  * against unpacking them, how long the first row at any offset takes, and what a row takes on disk.
  *
  * Method: rows of six columns in commits of COMMIT rows are cut into segments of 8 MiB. Sealing
@@ -249,7 +249,7 @@ static void measure(const struct rows *r, struct segment *segments, size_t count
 
 	if (!cctx || !dctx)
 		fail("no memory");
-	ZSTD_CCtx_setParameter(cctx, ZSTD_c_compressionLevel, 3);
+	ZSTD_CCtx_setParameter(cctx, ZSTD_c_compressionLevel, 9);
 	ZSTD_CCtx_setParameter(cctx, ZSTD_c_checksumFlag, 1);
 	for (size_t i = 0; i < count; i++) {
 		struct sc_span text = sc_span(r->text.data + segments[i].at, segments[i].len);

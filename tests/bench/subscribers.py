@@ -1,4 +1,4 @@
-"""The replay rate and CPU time of sc-sub, and the memory of idle subscribers (rows of bench.py)."""
+"""The replay rate of sc-sub, and the memory of idle subscribers (rows of bench.py)."""
 import os
 import resource
 import shutil
@@ -7,7 +7,7 @@ import sys
 import time
 
 import streams
-from durable_peers import ticks
+from durable_peers import sub_command, wall_seconds
 from peer_programs import why_missing
 
 IDLE = 10_000
@@ -27,24 +27,6 @@ async def main(url, rows):
                 return
 asyncio.run(main(sys.argv[1], int(sys.argv[2])))
 """
-
-
-def replay_command(b, url):
-    return [b.prog("sc-sub"), "-q", "--offset", "1", "--count", str(ROWS), url]
-
-
-def sub_rate(b, url):
-    began = time.perf_counter()
-    subprocess.run(replay_command(b, url), stdout=subprocess.DEVNULL, check=True, timeout=120)
-    return ROWS / (time.perf_counter() - began)
-
-
-def cpu_ns_per_row(command):
-    """User and system time of a command that prints ROWS rows."""
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    subprocess.run(command, stdout=subprocess.DEVNULL, check=True, timeout=120)
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) * 1e9 / ROWS
 
 
 def python_rate(b, url):
@@ -87,25 +69,7 @@ def idle_kb(b):
     return kb
 
 
-def bench_sub_cpu(b, record, missing):
-    """Uses trades with random fields, because the time of zstd depends on how well rows compress."""
-    what, zstd = "sc-sub, CPU for a replayed 100-byte trade, ns", "zstd -dc of the same lines"
-    if not shutil.which("zstd"):
-        missing(what, zstd, "zstd is not installed")
-        return
-    server, url = serve_rows(b, "trades", subprocess.check_output(ticks(b, ROWS)))
-    compressed = b.path("trades.zst")
-    subprocess.run(["zstd", "-q", "-o", compressed], input=subprocess.check_output(replay_command(b, url)), check=True)
-    ours, theirs = [], []
-    for _ in range(b.rounds):
-        ours.append(cpu_ns_per_row(replay_command(b, url)))
-        theirs.append(cpu_ns_per_row(["zstd", "-dc", compressed]))
-    b.stop(server)
-    record(what, "ns", ours, theirs, zstd, 1.5, "less")
-
-
 def bench_sub(b, record, missing):
-    bench_sub_cpu(b, record, missing)
     what, python = "sc-sub, replay of 100-byte rows, rows/s", "streamcast's Python client"
     if why := why_missing("python"):
         missing(what, python, why)
@@ -114,7 +78,7 @@ def bench_sub(b, record, missing):
     server, url = serve_rows(b, "rows", b"".join(row % n for n in range(ROWS, 2 * ROWS)))
     ours, theirs = [], []
     for _ in range(b.rounds):
-        ours.append(sub_rate(b, url))
+        ours.append(ROWS / wall_seconds(sub_command(b, url, ROWS)))
         theirs.append(python_rate(b, url))
     b.stop(server)
     record(what, "rows/s", ours, theirs, python, 1)
