@@ -67,7 +67,8 @@ agree() { # ARGUMENT...
 	agree --from 12500 --payload
 	agree --from 1 --where '.n == 3' -c cursor
 	agree --from 1 --latest .n
-	agree --from 6000 --exec-rows 2000 --exec '! grep -q "^.110..,"' -c cursor
+	agree --from 6000 --exec-rows 2000 --exec cat -c cursor
+	agree --from 1085 --exec '! grep "^.11..,"' -c cursor
 	agree --from 1 --max-message 100k
 }
 
