@@ -165,7 +165,7 @@ threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter 
 
 check: deps ## run the quick tier of the tests
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
-	@SC_BUILD=$(OUT) tests/run.sh --tier quick $(SKIP:%=--skip %)
+	@SC_BUILD=$(OUT) tests/run.sh --tier quick
 
 check-all: ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
 	@$(PACKAGING)/deps long

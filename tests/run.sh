@@ -20,7 +20,7 @@
 # "all" (no argument) is all of them; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
-# --skip omits the files that SUITE/NAME would select, or one file given by its path.
+# --skip omits the files that SUITE/NAME would select.
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
 # "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through. Those that say
@@ -118,7 +118,7 @@ job() {
 	[[ -z ${queued[$suite/$name]-} ]] || return 0
 	queued[$suite/$name]=1
 	for skip in "${skips[@]}"; do
-		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* && $source != "$skip" ]] || return 0
+		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* ]] || return 0
 	done
 	[[ -z $case_text || $kind != status ]] || return 0
 	[[ $kind == setup ]] || in_tier "$suite/$name" "$source" || return 0
