@@ -3,6 +3,7 @@
 import os
 import statistics
 import sys
+import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from typing import Any
@@ -19,6 +20,7 @@ OWN, MINIMAL = "sc", "sc, minimal client"  # the sides that are not peers; the t
 TARGETS = {1: 0.95, 100: 1.8, 10_000: 1.3}  # by rows in flight
 TRIAL_S = 0.8
 ROUND_S = 1.5
+WARM_REPLAY_S = 2
 WARM_UP = {1: 12_000, 100: 300_000, 10_000: 6_000_000}  # rows for the JVMs, by rows in flight
 COMPRESSION = {"Redis": "rewritten with LZF", "JetStream": "S2", "Kafka": "zstd"}
 
@@ -92,7 +94,9 @@ def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compress
             label = name if name in (OWN, MINIMAL) else f"{name}, {COMPRESSION[name] if compressed else 'uncompressed'}"
             streams[label] = stack.enter_context(holding(create, STORED_ROWS))
             streams[label].load(compressed)
-            streams[label].replay()  # warms the caches and the JVMs
+            warm_until = time.monotonic() + WARM_REPLAY_S
+            while time.monotonic() < warm_until:  # for the caches and the JVMs
+                streams[label].replay()
         os.sync()
         got = [{name: stream.replay() for name, stream in streams.items()} for _ in range(rounds)]
         form = "sealed" if compressed else "in journals"
