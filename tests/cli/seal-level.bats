@@ -12,7 +12,11 @@ teardown() {
 	sc_teardown
 }
 
-trades() { "$SC_BUILD/bench/pubbench" --format tick --first 1000000 --msgs "$1" --json /dev/null; } # COUNT
+trades() { # COUNT
+	seq "$1" | awk '{ printf "{\"time\":1790038%09d,\"price\":%.2f,\"amount\":%.5f,\"side\":%d,\"id\":\"%06x\",\"symbol\":\"btcusd\"}\n",
+		$1 * 900 + rand() * 900, 64000 + rand(), rand(), rand() * 2, rand() * 16777216 }'
+}
+
 sealed_bytes() { cat "$1"/sealed/* | wc -c; }
 
 # levels LOG: seals it, and prints 1 for each segment that equals that of level 1, or else d.
