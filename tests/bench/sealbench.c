@@ -98,8 +98,11 @@ static void seal(const struct rows *r, const struct segment *s, const struct sc_
 		fail("cannot seal");
 	for (size_t i = s->begin; i < s->end; i++) {
 		const struct commit *c = &r->commits[i];
-		struct sc_run run = { sc_span(r->text.data + c->at, c->len), c->first,
-				      c->first + c->rows - 1, c->rows, c->us };
+		struct sc_run run = { .lines = sc_span(r->text.data + c->at, c->len),
+				      .first = c->first,
+				      .last = c->first + c->rows - 1,
+				      .rows = c->rows,
+				      .appended_us = c->us };
 
 		if (sc_segment_write_add(w, &run, &err) < 0)
 			fail("cannot seal");

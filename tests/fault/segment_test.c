@@ -33,7 +33,11 @@ static int write_rows(struct sc_segment_writer *w)
 				   "[%llu,{\"n\":%llu,\"s\":\"\\u0041%060llu\"}]\n",
 				   (unsigned long long)i, (unsigned long long)i,
 				   (unsigned long long)i * 7919);
-		struct sc_run run = { { text, (size_t)len }, i, i, 1, (int64_t)(i / 3) };
+		struct sc_run run = { .lines = { text, (size_t)len },
+				      .first = i,
+				      .last = i,
+				      .rows = 1,
+				      .appended_us = (int64_t)(i / 3) };
 		int rc = sc_segment_write_add(w, &run, &err);
 
 		if (rc < 0)

@@ -3,8 +3,8 @@
 
 #include "../../check.h"
 
-#define DENSE ((struct sc_run){ SC_SPAN("[9,0]\n[10,1]\n[11,2]\n"), 9, 11, 3, 0 })
-#define SPARSE ((struct sc_run){ SC_SPAN("[2,0]\n[10,1]\n[30,2]\n"), 2, 30, 3, 0 })
+#define DENSE ((struct sc_run){ SC_SPAN("[9,0]\n[10,1]\n[11,2]\n"), 9, 11, .rows = 3 })
+#define SPARSE ((struct sc_run){ SC_SPAN("[2,0]\n[10,1]\n[30,2]\n"), 2, 30, .rows = 3 })
 
 static bool is(struct sc_run run, const char *lines, uint64_t first, uint64_t last, uint64_t rows)
 {

@@ -391,13 +391,13 @@ static int add_after_one(const char *lines, uint64_t first, uint64_t last, uint6
 	struct sc_segment_begin begin = { .fd = memfd_create("segment", MFD_CLOEXEC),
 					  .name = "a segment",
 					  .stream_id = "x" };
-	struct sc_run run = { SC_SPAN("[5,1]\n"), 5, 5, 1, 1000 };
+	struct sc_run run = { SC_SPAN("[5,1]\n"), 5, 5, 1, .appended_us = 1000 };
 	struct sc_segment_writer *w = NULL;
 	int rc;
 
 	CHECK_OK(sc_segment_write_begin(&begin, &w, &err), &err);
 	CHECK_OK(sc_segment_write_add(w, &run, &err), &err);
-	run = (struct sc_run){ sc_span_str(lines), first, last, rows, us };
+	run = (struct sc_run){ sc_span_str(lines), first, last, rows, .appended_us = us };
 	rc = sc_segment_write_add(w, &run, &err);
 	sc_segment_write_free(w);
 	close(begin.fd);
