@@ -5,23 +5,23 @@
 #include "base/err.h"
 #include "base/utf8.h"
 
-static void apply_mask(char *data, size_t len, const unsigned char mask[4])
+static void copy_masked(char *to, const char *data, size_t len, const unsigned char mask[4])
 {
 	unsigned char key[8];
-	uint64_t wide, word;
+	uint64_t wide, words[2];
 	size_t i = 0;
 
 	for (size_t k = 0; k < 8; k++)
 		key[k] = mask[k & 3];
 	memcpy(&wide, key, 8);
-	for (; i + 32 <= len; i += 32)
-		for (size_t k = 0; k < 32; k += 8) {
-			memcpy(&word, data + i + k, 8);
-			word ^= wide;
-			memcpy(data + i + k, &word, 8);
-		}
+	for (; i + sizeof(words) <= len; i += sizeof(words)) {
+		memcpy(words, data + i, sizeof(words));
+		words[0] ^= wide;
+		words[1] ^= wide;
+		memcpy(to + i, words, sizeof(words));
+	}
 	for (; i < len; i++)
-		data[i] ^= (char)key[i & 7];
+		to[i] = (char)(data[i] ^ key[i & 7]);
 }
 
 /* A system call for each frame would cost more than the frame. */
@@ -53,9 +53,10 @@ int sc_frame_put(struct sc_bytes *out, enum sc_frame_kind kind, bool final, bool
 	if (payload.len > SIZE_MAX - n || sc_bytes_reserve(out, n + payload.len) < 0)
 		return SC_E_NOMEM;
 	(void)sc_bytes_put(out, head, n);
-	(void)sc_bytes_put(out, payload.data, payload.len);
-	if (masked)
-		apply_mask(out->data + out->len - payload.len, payload.len, head + n - 4);
+	if (!masked)
+		return sc_bytes_put(out, payload.data, payload.len);
+	copy_masked(out->data + out->len, payload.data, payload.len, head + n - 4);
+	out->len += payload.len;
 	return 0;
 }
 
