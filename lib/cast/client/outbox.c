@@ -10,6 +10,8 @@
 /* As SC_OUTBOX_FRAME_BYTES, this excludes the last LF. */
 #define BLOCK_BYTES (SC_PUBLISH_BLOCK_MAX - SC_PUBLISH_BLOCK_HEAD - 1)
 
+#define SPARE_BYTES (2u << 20)
+
 static const char tried[] = "cannot publish";
 
 struct note {
@@ -19,7 +21,8 @@ struct note {
 
 struct frame {
 	struct frame *next;
-	struct sc_bytes text; /* rows, each followed by a LF */
+	struct sc_bytes buffer; /* space for the head of a block, then the text; len stays 0 */
+	struct sc_span text;    /* rows, each followed by a LF */
 	struct note *notes;
 	size_t count, cap;
 	bool sent;
@@ -36,6 +39,8 @@ struct sc_outbox {
 	size_t frames, sent; /* in the list; of them without a reply */
 	size_t held;         /* bytes of rows */
 	struct sc_bytes out;
+	struct frame *spare; /* a list of acknowledged ones, whose memory is reused */
+	size_t spare_bytes;
 	/* the frame that was stored: in the list until it is dropped */
 	struct frame *stored;
 	uint64_t stored_first;
@@ -73,32 +78,57 @@ static void frame_free(struct frame *f)
 {
 	if (!f)
 		return;
-	sc_bytes_done(&f->text);
+	sc_bytes_done(&f->buffer);
 	free(f->notes);
 	free(f);
+}
+
+static void frames_free(struct frame *f)
+{
+	while (f) {
+		struct frame *next = f->next;
+
+		frame_free(f);
+		f = next;
+	}
 }
 
 void sc_outbox_free(struct sc_outbox *b)
 {
 	if (!b)
 		return;
-	while (b->first) {
-		struct frame *f = b->first;
-
-		b->first = f->next;
-		frame_free(f);
-	}
+	frames_free(b->first);
+	frames_free(b->spare);
 	sc_bytes_done(&b->out);
 	free(b);
 }
 
-static struct frame *frame_new(void)
+static struct frame *frame_new(struct sc_outbox *b)
 {
-	struct frame *f = sc_calloc(1, sizeof(*f));
+	struct frame *f = b->spare;
 
+	if (f) {
+		b->spare = f->next;
+		b->spare_bytes -= f->buffer.cap;
+		*f = (struct frame){ .buffer = f->buffer, .notes = f->notes, .cap = f->cap };
+		return f;
+	}
+	f = sc_calloc(1, sizeof(*f));
 	if (f)
-		sc_bytes_init(&f->text, SIZE_MAX / 2);
+		sc_bytes_init(&f->buffer, SIZE_MAX / 2);
 	return f;
+}
+
+/* Keeps F for reuse, unless it and the other spare ones would hold too much. */
+static void frame_release(struct sc_outbox *b, struct frame *f)
+{
+	if (b->spare_bytes + f->buffer.cap > SPARE_BYTES) {
+		frame_free(f);
+		return;
+	}
+	b->spare_bytes += f->buffer.cap;
+	f->next = b->spare;
+	b->spare = f;
 }
 
 static size_t bytes_max(const struct sc_outbox *b)
@@ -123,10 +153,16 @@ bool sc_outbox_empty(const struct sc_outbox *b)
 	return !b->first;
 }
 
-static int add_note(struct frame *f, const struct note *note)
+static int add_row(struct frame *f, const char *row, const struct note *note)
 {
-	if (SC_ARRAY_RESERVE(f->notes, f->cap, f->count + 1) < 0)
+	size_t at = SC_PUBLISH_BLOCK_HEAD + f->text.len, end = at + note->len + 1;
+
+	if ((f->count == f->cap && SC_ARRAY_RESERVE(f->notes, f->cap, f->count + 1) < 0) ||
+	    (end > f->buffer.cap && sc_bytes_reserve(&f->buffer, end) < 0))
 		return SC_E_NOMEM;
+	memcpy(f->buffer.data + at, row, note->len);
+	f->buffer.data[end - 1] = '\n';
+	f->text = sc_span(f->buffer.data + SC_PUBLISH_BLOCK_HEAD, end - SC_PUBLISH_BLOCK_HEAD);
 	f->notes[f->count++] = *note;
 	return 0;
 }
@@ -140,7 +176,7 @@ int sc_outbox_put(struct sc_outbox *b, struct sc_span row, uint64_t line, uint64
 	if (row.len > UINT32_MAX)
 		return sc_err_set(err, SC_E_DATA, tried, "the row is longer than 4 GiB");
 	if (!open_for_more(b, f) || (f->count && f->text.len + row.len > bytes_max(b))) {
-		f = frame_new();
+		f = frame_new(b);
 		if (!f)
 			return sc_err_nomem(err, tried);
 		f->prev = b->last_number;
@@ -151,10 +187,8 @@ int sc_outbox_put(struct sc_outbox *b, struct sc_span row, uint64_t line, uint64
 		b->last = f;
 		b->frames++;
 	}
-	if (sc_bytes_reserve(&f->text, row.len + 1) < 0 || add_note(f, &note) < 0)
+	if (add_row(f, row.data, &note) < 0)
 		return sc_err_nomem(err, tried);
-	(void)sc_bytes_put(&f->text, row.data, row.len);
-	f->text.data[f->text.len++] = '\n';
 	b->held += row.len + 1;
 	b->last_number = number;
 	return 0;
@@ -163,17 +197,13 @@ int sc_outbox_put(struct sc_outbox *b, struct sc_span row, uint64_t line, uint64
 /* The rows of F from KEEP on become a frame of their own behind it. */
 static int cut(struct sc_outbox *b, struct frame *f, size_t keep, struct sc_err *err)
 {
-	struct frame *rest = frame_new();
+	struct frame *rest = frame_new(b);
 	size_t bytes = 0;
 
 	for (size_t i = 0; i < keep; i++)
 		bytes += f->notes[i].len + 1;
-	if (!rest || sc_bytes_put(&rest->text, f->text.data + bytes, f->text.len - bytes) < 0) {
-		frame_free(rest);
-		return sc_err_nomem(err, tried);
-	}
-	for (size_t i = keep; i < f->count; i++)
-		if (add_note(rest, &f->notes[i]) < 0) {
+	for (size_t i = keep, at = bytes; i < f->count; at += f->notes[i++].len + 1)
+		if (!rest || add_row(rest, f->text.data + at, &f->notes[i]) < 0) {
 			frame_free(rest);
 			return sc_err_nomem(err, tried);
 		}
@@ -374,12 +404,16 @@ static int spell(struct sc_outbox *b, struct frame *f)
 	return sc_jsonw_finish(&w);
 }
 
-static int spell_block(struct sc_outbox *b, struct frame *f)
+static struct sc_span spell_block(const struct sc_outbox *b, struct frame *f)
 {
-	if (!b->o.producer)
-		return sc_publish_block(&b->out, 0, 0, sc_bytes_span(&f->text));
-	return sc_publish_block(&b->out, begins_with(b, f), f->notes[f->count - 1].number,
-				sc_bytes_span(&f->text));
+	size_t len = SC_PUBLISH_BLOCK_HEAD + f->text.len;
+
+	if (b->o.producer)
+		sc_publish_block(f->buffer.data, len, begins_with(b, f),
+				 f->notes[f->count - 1].number);
+	else
+		sc_publish_block(f->buffer.data, len, 0, 0);
+	return sc_span(f->buffer.data, len);
 }
 
 static struct frame *first_unsent(const struct sc_outbox *b)
@@ -411,9 +445,9 @@ int sc_outbox_next(struct sc_outbox *b, struct sc_span *ret_frame, struct sc_err
 	/* Unlike a block, a frame would be stored even if a block before it is refused. */
 	if (!f->block && b->sent && b->sent_block)
 		return 0;
-	if ((f->block ? spell_block(b, f) : spell(b, f)) < 0)
+	if (!f->block && spell(b, f) < 0)
 		return sc_err_nomem(err, tried);
-	*ret_frame = sc_span(b->out.data, b->out.len);
+	*ret_frame = f->block ? spell_block(b, f) : sc_bytes_span(&b->out);
 	return 1;
 }
 
@@ -675,7 +709,7 @@ void sc_outbox_drop(struct sc_outbox *b)
 	b->moved++;
 	b->narrow -= f->count < b->narrow ? f->count : b->narrow;
 	b->has_fenced = false;
-	frame_free(f);
+	frame_release(b, f);
 }
 
 bool sc_outbox_in_doubt(const struct sc_outbox *b, uint64_t *ret_first, uint64_t *ret_last)

@@ -206,18 +206,11 @@ int sc_publish_parse_block(struct sc_span message, bool producer, bool scan,
 	return 0;
 }
 
-int sc_publish_block(struct sc_bytes *out, uint64_t seq, uint64_t last, struct sc_span lines)
+void sc_publish_block(char *block, size_t len, uint64_t seq, uint64_t last)
 {
-	char head[SC_PUBLISH_BLOCK_HEAD] = "";
-
-	sc_put_le64(head + SC_ENVELOPE_BYTES, seq);
-	sc_put_le64(head + SC_ENVELOPE_BYTES + 8, last);
-	sc_bytes_clear(out);
-	if (sc_bytes_put(out, head, sizeof(head)) < 0 ||
-	    sc_bytes_put(out, lines.data, lines.len) < 0)
-		return SC_E_NOMEM;
-	sc_envelope_finish(out->data, out->len, SC_ENVELOPE_PUBLISH);
-	return 0;
+	sc_put_le64(block + SC_ENVELOPE_BYTES, seq);
+	sc_put_le64(block + SC_ENVELOPE_BYTES + 8, last);
+	sc_envelope_finish(block, len, SC_ENVELOPE_PUBLISH);
 }
 
 bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row)

@@ -57,8 +57,8 @@ int sc_publish_parse_as(struct sc_span frame, enum sc_publish_form form, struct 
 /* A block; SC_E_PROTOCOL if it is malformed. With SCAN, its rows are scanned if all are JSON. */
 int sc_publish_parse_block(struct sc_span message, bool producer, bool scan,
 			   struct sc_publish *ret_publish, struct sc_err *err);
-/* Replaces OUT with a block of LINES, each with its LF. SEQ and LAST are 0 without a producer. */
-int sc_publish_block(struct sc_bytes *out, uint64_t seq, uint64_t last, struct sc_span lines);
+/* Fills the head of BLOCK, whose LEN bytes include it. SEQ and LAST are 0 without a producer. */
+void sc_publish_block(char *block, size_t len, uint64_t seq, uint64_t last);
 bool sc_publish_next(struct sc_publish *publish, struct sc_span *ret_row);
 
 /* {"ok":[first,first+1,...]}: COUNT offsets; nulls when FIRST is 0. DUPLICATE adds

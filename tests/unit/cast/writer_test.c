@@ -574,13 +574,13 @@ static struct sc_publisher *block_publisher(const char *producer)
 static void send_block(struct sc_publisher *p, uint64_t seq, uint64_t last, const char *lines,
 		       bool damaged)
 {
-	struct sc_bytes block;
+	size_t len = SC_PUBLISH_BLOCK_HEAD + strlen(lines);
+	char block[100];
 
-	sc_bytes_init(&block, SIZE_MAX);
-	CHECK_INT(sc_publish_block(&block, seq, last, sc_span_str(lines)), 0);
-	block.data[block.len - 2] ^= (char)damaged;
-	CHECK_INT(sc_publisher_frame(p, sc_bytes_span(&block), &err), 0);
-	sc_bytes_done(&block);
+	strcpy(block + SC_PUBLISH_BLOCK_HEAD, lines);
+	sc_publish_block(block, len, seq, last);
+	block[len - 2] ^= (char)damaged;
+	CHECK_INT(sc_publisher_frame(p, sc_span(block, len), &err), 0);
 }
 
 TEST(no_block_is_stored_after_one_that_fails)
