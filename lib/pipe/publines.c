@@ -21,9 +21,9 @@ struct sc_publines {
 	struct sc_bytes text; /* lines that go out next */
 	struct sc_events_options events;
 	uint64_t pending; /* rows taken and not acknowledged */
-	uint64_t dropped; /* rows taken after an unchecked one that proved invalid */
+	uint64_t dropped; /* rows taken after an invalid one */
 	size_t message_max, unchecked_max;
-	bool invalid;   /* an unchecked row was */
+	bool invalid;   /* an unchecked row proved invalid */
 	bool oversized; /* a line was refused for its length */
 	bool refused, warned_ambiguous;
 	struct sc_publication_result result;

@@ -48,12 +48,13 @@ static void greet(struct sc_visit *v)
 	struct sc_err err;
 
 	sc_bytes_init(&greeting, SIZE_MAX / 4);
-	if (sc_stream_greet(v->host->stream, v->wire, v->publisher, &greeting, &err) < 0)
+	if (sc_stream_greet(v->host->stream, v->wire, v->publisher, &greeting, &err) < 0) {
 		break_off(v);
-	else
+	} else {
+		if (v->sends_blocks) /* its log still has the schema of the greeting */
+			sc_publisher_accept_blocks(v->publisher, v->host->log);
 		reply(v, sc_span(greeting.data, greeting.len));
-	if (v->sends_blocks) /* its log still has the schema of the greeting */
-		sc_publisher_accept_blocks(v->publisher, v->host->log);
+	}
 	sc_bytes_done(&greeting);
 }
 
