@@ -53,11 +53,11 @@ struct sc_outbox {
 	/* a frame was refused: nothing is sent until all replies are in */
 	bool trouble, later_stored;
 	char word[33], detail[SC_PUBLISH_DETAIL_MAX];
-	size_t narrow; /* rows of a refused group that are left: sent in parts, one at a time */
-	bool blocks;             /* they are in use */
-	bool sent_block;         /* the last message was one */
-	uint64_t unchecked;      /* the rows from this line on; 0: none */
-	uint64_t invalid;        /* the rows from this line on must not be stored; 0: none */
+	size_t narrow;   /* rows of a refused group that are left: sent in parts, one at a time */
+	bool blocks;     /* they are in use */
+	bool sent_block; /* the last message was one */
+	uint64_t unchecked; /* the rows from this line on; 0: none */
+	uint64_t invalid;   /* the rows from this line on must not be stored; 0: none */
 	bool has_fenced;
 	uint64_t fenced_at, fenced_known;
 };
