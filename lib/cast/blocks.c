@@ -32,8 +32,7 @@ bool sc_subscriber_begin_blocks(struct sc_subscriber *sub)
 {
 	const struct sc_ring_at *head = sc_ring_head(sub->ring);
 	bool is_behind_ring = sub->want <= sc_ring_tail(sub->ring)->last;
-	bool is_far_behind = !sub->was_live && !sub->stays_in_ring &&
-			     sub->want + RING_ROWS_MAX <= head->last;
+	bool is_far_behind = !sub->stays_in_ring && sub->want + RING_ROWS_MAX <= head->last;
 
 	if (!sub->may_get_blocks || !sub->stream->log || !(is_behind_ring || is_far_behind)) {
 		sc_subscriber_end_blocks(sub);

@@ -16,12 +16,17 @@
 
 /* A replay may come into a ring that holds more than the limit: it is not slow before it was within
  * it. */
-static void caught_up(struct sc_subscriber *sub)
+static void note_distance(struct sc_subscriber *sub, uint64_t behind)
 {
 	uint64_t limit = sub->stream->settings.max_backlog;
 
-	if (!limit || sc_ring_head(sub->ring)->number - sub->at.number <= limit)
+	if (!limit || behind <= limit)
 		sub->was_live = true;
+}
+
+static void caught_up(struct sc_subscriber *sub)
+{
+	note_distance(sub, sc_ring_head(sub->ring)->number - sub->at.number);
 }
 
 bool sc_subscriber_replays(const struct sc_subscriber *sub)
@@ -196,8 +201,11 @@ static enum where locate(struct sc_subscriber *sub)
 			return CLOSED;
 		sub->want = sub->at.last + 1;
 		sub->place = SC_PLACE_LOG;
+		sub->stays_in_ring = true;
 	}
-	if (sc_subscriber_begin_blocks(sub) || sub->want <= sc_ring_tail(sub->ring)->last)
+	if (sc_subscriber_begin_blocks(sub) && sub->want > sc_ring_tail(sub->ring)->last)
+		note_distance(sub, sc_ring_head(sub->ring)->last + 1 - sub->want);
+	if (sub->gets_blocks || sub->want <= sc_ring_tail(sub->ring)->last)
 		return sc_subscriber_check(sub) ? CLOSED : IN_LOG;
 	/* Rows that this one must not see again, or that were before its time, are still to come
 	 * into the ring. */

@@ -308,3 +308,14 @@ void sc_url_where(const struct sc_url *url, char *ret_text, size_t size)
 		snprintf(ret_text, size, strchr(url->host, ':') ? "[%s]:%u" : "%s:%u", url->host,
 			 url->port);
 }
+
+struct sc_span sc_url_before_target(const char *url, struct sc_span target)
+{
+	struct sc_span origin = sc_span(url, strcspn(url, "#"));
+
+	if (sc_span_ends(origin, target))
+		origin.len -= target.len;
+	else if (sc_span_ends(origin, sc_span_skip(target, 1))) /* "ws://host?query" has no slash */
+		origin.len -= target.len - 1;
+	return origin;
+}

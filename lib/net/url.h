@@ -40,5 +40,7 @@ void sc_url_where(const struct sc_url *url, char *ret_text, size_t size);
 
 /* Percent-decoding; refuses a broken escape and %00. *ret_text is new. */
 int sc_url_decode(struct sc_span text, char **ret_text);
+/* The text of URL in front of its parsed TARGET, however it was written. */
+struct sc_span sc_url_before_target(const char *url, struct sc_span target);
 
 #endif

@@ -323,7 +323,8 @@ uint64_t sc_delivery_run_limit(struct sc_delivery *d)
 {
 	bool holds_rows = d->scanning || d->pipe->backlog || d->pace.speed > 0;
 
-	if (holds_rows || !sc_rows_unchanged(d->rows) || !sc_sink_buffer(d->pipe->sink))
+	if (!d->first_key || holds_rows || !sc_rows_unchanged(d->rows) ||
+	    !sc_sink_buffer(d->pipe->sink))
 		return 0;
 	return d->count ? d->count - d->lines : UINT64_MAX;
 }
@@ -332,8 +333,6 @@ int sc_delivery_put_run(struct sc_delivery *d, const struct sc_run *run, struct 
 {
 	int rc = sc_sink_put_run(d->pipe->sink, run, err);
 
-	if (!d->first_key)
-		d->first_key = run->first;
 	if (rc < 0) {
 		d->rejected += run->rows;
 		return rc;

@@ -245,7 +245,7 @@ bool sc_pubrow_take_unchecked(struct sc_pubrow *p, struct sc_span line, uint64_t
 		return false;
 	if (!pair.msg.len || pair.msg.data[0] != '{' || pair.msg.data[pair.msg.len - 1] != '}')
 		return false;
-	if (!number_it(p, &pair, line_number, ret_number))
+	if (!number_it(p, &pair, line_number, ret_number) || *ret_number > INT64_MAX)
 		return false;
 	advance(p, *ret_number);
 	*ret_row = pair.msg;

@@ -192,16 +192,20 @@ class ScMinimal(Served):
 class Sc(ScMinimal):
     """sc-serve with sc-pub and sc-sub. Latency is measured by fanbench."""
 
-    def pipeline(self, source: list[str], *options: str) -> list[str]:
+    def pub_command(self, *options: str) -> str:
         """sc-pub exits with status 0 only if every row was acknowledged."""
-        pub = [self.b.prog("sc-pub"), "-q", "--bare", *options, f"ws://127.0.0.1:{self.port}/bench"]
-        return ["sh", "-c", f"{shlex.join(source)} --json /dev/null | {shlex.join(pub)}"]
+        return shlex.join([self.b.prog("sc-pub"), "-q", "--bare", *options, f"ws://127.0.0.1:{self.port}/bench"])
 
     def publisher(self, source: list[str], in_flight: int) -> list[str]:
-        return self.pipeline(source)
+        return ["sh", "-c", f"{shlex.join(source)} --json /dev/null | {self.pub_command()}"]
 
     def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
-        return run_all(self.b, [self.pipeline(ticks(self.b, rows), *("--" + option for option in setting))])[0]
+        """The rows are generated beforehand, as they are for Kafka."""
+        with tempfile.NamedTemporaryFile(dir=self.b.dir) as file:
+            subprocess.run([*ticks(self.b, rows), "--json", "/dev/null"], stdout=file, check=True)
+            os.fsync(file.fileno())
+            command = self.pub_command(*("--" + option for option in setting))
+            return run_all(self.b, [["sh", "-c", f"exec {command} <{shlex.quote(file.name)}"]])[0]
 
     def subscriber(self) -> list[str]:
         return sub_command(self.b, f"ws://127.0.0.1:{self.port}/bench", STORED_ROWS)

@@ -67,19 +67,19 @@ compare() {
 	has blocks.result 'status 65'
 }
 
-@test "a batch of 900 kB is one commit, unless either end has no blocks" {
+@test "batches grow beyond 128 KiB, unless either end has no blocks" {
 	sc-log create blocks
 	sc-log create frames
-	input 1 9000 0 >rows
+	input 1 30000 0 >rows
 	serve server --publish blocks frames
 	publish blocks --window 1 --batch 10000
 	publish frames --window 1 --batch 10000 --user-agent frames
 	same frames.result blocks.result
 	same_logs
-	[[ $(commits blocks) -eq 1 && $(commits frames) -gt 6 ]]
+	[[ $(commits blocks) -lt 20 && $(commits frames) -gt 20 ]]
 	serve server --publish --max-message 200K blocks
 	publish blocks --window 1 --batch 10000
-	[[ $(tail -1 blocks.result) == 'status 0' && $(commits blocks) -gt 6 ]]
+	[[ $(tail -1 blocks.result) == 'status 0' && $(commits blocks) -gt 20 ]]
 }
 
 @test "invalid and unusual lines have the same results without a schema" {
@@ -179,4 +179,31 @@ stored() { [[ $(sc-log read "$1" | wc -l) -ge $2 ]]; }
 	same_logs
 	sed '/{"n":}/,$d' rows >want
 	sc-log read blocks | sed 's/^\[[0-9]*,//; s/]$//' | same want -
+}
+
+@test "a number beyond a producer's range is reported with its line" {
+	sc-log create t
+	serve server --publish t
+	run -65 --separate-stderr sc-pub -P p --retry 0 "$url/t" <<<$'[1,{}]\n[2,{}]\n[9223372036854775808,{}]'
+	[[ $stderr == *"line '3'"* || $stderr == *'line 3'* ]]
+	[[ $(sc-log read t | wc -l) == 2 ]]
+}
+
+# bats test_tags=long
+@test "blocks need no faster link, and no more of the server's memory, than frames" {
+	local i
+
+	sc-log create t
+	printf '{"pad":"%01000d"}\n' {1..1500} >rows
+	serve server --publish --max-memory 9M t
+	peer link python3 "$SC_TESTS/cli/slow_link.py" "$port" 300000
+	for i in {1..12}; do
+		cp rows "pub$i.in"
+		start "pub$i" sc-pub -q --idle 3s --retry 0 "$url/t"
+	done
+	for i in {1..12}; do
+		await "pub$i"
+		[[ $ended == 0 ]]
+	done
+	[[ $(sc-log read t | wc -l) == 18000 ]]
 }

@@ -159,3 +159,29 @@ agree() { # ARGUMENT...
 	sc-sub -q "$url/t" -c cursor --until-end >>got
 	cmp got want
 }
+
+# bats test_tags=long
+@test "a block that takes long to arrive is no silence" {
+	sc-log create t
+	seq 4000 | sed 's/.*/{"symbol":"BTCUSD","side":"buy","venue":"example","n":&}/' | sc-log append -q t
+	serve server t
+	peer link python3 "$SC_TESTS/cli/slow_link.py" "$port" 60000
+	sc-sub "$url/t" --from 1 --until-end --until-idle 2s --idle 2s --retry 0 | cmp - <(sc-log read t)
+}
+
+@test "a subscriber that stalls in blocks within --max-backlog is dropped beyond it" {
+	local pad output
+
+	printf -v pad '%1000s' ''
+	sc-log create t
+	serve server t --max-backlog 25000 --ring 64M
+	yes "\"$pad\"" | head -n 20000 | sc-log append -q t
+	wait_for stream '.end_offset == 20001'
+	mkfifo rows
+	exec {output}<>rows
+	start sub bash -c 'exec sc-sub "$1" --from 1 --read-ahead 0 >rows' - "$url/t"
+	head -n 1 <&"$output" >first
+	seq 30000 | sc-log append -q t
+	wait_for stream '.dropped_slow == 1'
+	stop sub KILL
+}

@@ -2,7 +2,9 @@
 #include "cast/client/outbox.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "cast/wire/publish.h"
@@ -10,6 +12,7 @@
 /* As SC_OUTBOX_FRAME_BYTES, this excludes the last LF. */
 #define BLOCK_BYTES (SC_PUBLISH_BLOCK_MAX - SC_PUBLISH_BLOCK_HEAD - 1)
 
+#define QUICK_US 200000 /* from sending a block to its reply */
 #define SPARE_BYTES (2u << 20)
 
 static const char tried[] = "cannot publish";
@@ -31,6 +34,7 @@ struct frame {
 	bool failed;   /* its reply refused it */
 	uint64_t prev; /* producers: the number before its first row's, or 0 */
 	uint64_t seq;  /* as it was told; 0 = not yet */
+	int64_t sent_us;
 };
 
 struct sc_outbox {
@@ -53,9 +57,10 @@ struct sc_outbox {
 	/* a frame was refused: nothing is sent until all replies are in */
 	bool trouble, later_stored;
 	char word[33], detail[SC_PUBLISH_DETAIL_MAX];
-	size_t narrow;   /* rows of a refused group that are left: sent in parts, one at a time */
-	bool blocks;     /* they are in use */
-	bool sent_block; /* the last message was one */
+	size_t narrow; /* rows of a refused group that are left: sent in parts, one at a time */
+	bool blocks;   /* they are in use */
+	size_t block_bytes; /* their current limit */
+	bool sent_block;    /* the last message was one */
 	uint64_t unchecked; /* the rows from this line on; 0: none */
 	uint64_t invalid;   /* the rows from this line on must not be stored; 0: none */
 	bool has_fenced;
@@ -134,7 +139,7 @@ static void frame_release(struct sc_outbox *b, struct frame *f)
 
 static size_t bytes_max(const struct sc_outbox *b)
 {
-	return b->blocks ? BLOCK_BYTES : SC_OUTBOX_FRAME_BYTES;
+	return b->blocks ? b->block_bytes : SC_OUTBOX_FRAME_BYTES;
 }
 
 static bool open_for_more(const struct sc_outbox *b, const struct frame *f)
@@ -296,6 +301,7 @@ void sc_outbox_check(struct sc_outbox *b)
 void sc_outbox_use_blocks(struct sc_outbox *b)
 {
 	b->blocks = true;
+	b->block_bytes = SC_OUTBOX_FRAME_BYTES;
 }
 
 bool sc_outbox_has_blocks(const struct sc_outbox *b)
@@ -432,6 +438,13 @@ bool sc_outbox_filling(const struct sc_outbox *b)
 	       first_unsent(b) == b->last;
 }
 
+static bool fits_block(const struct sc_outbox *b, const struct frame *f)
+{
+	bool has_valid_numbers = !b->o.producer || f->notes[f->count - 1].number <= INT64_MAX;
+
+	return has_valid_numbers && f->text.len - 1 <= BLOCK_BYTES;
+}
+
 int sc_outbox_next(struct sc_outbox *b, struct sc_span *ret_frame, struct sc_err *err)
 {
 	struct frame *f = first_unsent(b);
@@ -442,7 +455,7 @@ int sc_outbox_next(struct sc_outbox *b, struct sc_span *ret_frame, struct sc_err
 		return 0;
 	if (cut_to_fit(b, f, err) < 0)
 		return SC_E_NOMEM;
-	f->block = b->blocks && f->text.len - 1 <= BLOCK_BYTES;
+	f->block = b->blocks && fits_block(b, f);
 	/* Unlike a block, a frame would be stored even if a block before it is refused. */
 	if (!f->block && b->sent && b->sent_block)
 		return 0;
@@ -459,6 +472,7 @@ void sc_outbox_sent(struct sc_outbox *b)
 	if (!f)
 		return;
 	f->sent = true;
+	f->sent_us = sc_mono_us();
 	b->sent_block = f->block;
 	b->sent++;
 }
@@ -626,6 +640,15 @@ static int collided(const struct frame *f, struct sc_err *err)
 	return sc_err_next(err, "give each process its own --producer");
 }
 
+/* A ping waits behind the blocks in flight, so they grow beyond a frame only while replies are quick. */
+static void adapt_block_size(struct sc_outbox *b, const struct frame *f)
+{
+	if (sc_mono_us() - f->sent_us > QUICK_US)
+		b->block_bytes = SC_OUTBOX_FRAME_BYTES;
+	else
+		b->block_bytes = MAX(b->block_bytes, MIN(2 * f->text.len, BLOCK_BYTES));
+}
+
 int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_step *ret_step,
 		    struct sc_err *err)
 {
@@ -650,6 +673,7 @@ int sc_outbox_reply(struct sc_outbox *b, struct sc_span text, enum sc_outbox_ste
 	f->sent = false;
 	b->sent--;
 	if (r.ok) {
+		adapt_block_size(b, f);
 		b->later_stored |= b->trouble;
 		b->stored = f;
 		b->stored_first = r.has_offsets ? r.first : 0;

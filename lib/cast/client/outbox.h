@@ -7,7 +7,7 @@
  * Errors    SC_E_DATA (a refused row), SC_E_BUSY (the server cannot store now), SC_E_UNAVAILABLE
  *           (in doubt), SC_E_REFUSED (another process took over, the server lost rows),
  *           SC_E_PROTOCOL.
- * Safety    one thread; no clock, no descriptors.
+ * Safety    one thread; no descriptors. The clock affects only the size of blocks.
  * Source    streamcast-wire 10; man/sc-wire.7, "PUBLISHING".
  *
  * Frames are sent in order and each gets one reply. After a reply that refuses one no other is sent

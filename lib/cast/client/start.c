@@ -45,3 +45,11 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 			"the archive, add --catch-up",
 			(unsigned long long)g->replay_first);
 }
+
+int sc_start_advise_new_cursor(const char *cursor, struct sc_err *err)
+{
+	sc_err_cause(err, SC_CAUSE_STALE_CURSOR);
+	return sc_err_next(
+		err, "if the log was recreated, remove cursor file '%s' and use --start earliest",
+		cursor);
+}

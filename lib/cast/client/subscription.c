@@ -4,11 +4,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "cast/client/blocks.h"
 #include "cast/client/catchup.h"
 #include "cast/client/quiet.h"
 #include "cast/client/reporter.h"
 #include "cast/client/start.h"
-#include "cast/wire/lines.h"
 #include "pipe/protocol.h"
 #include "net/url.h"
 
@@ -45,12 +45,10 @@ struct subscription {
 	struct sc_timer *until_timer;
 	struct sc_span origin; /* the URL up to the target */
 	struct sc_bytes target, full;
-	struct sc_lines_decoder blocks;
-	uint64_t
-		frames_saved; /* by the blocks of this connection; events count a message for each row */
-	bool answered;        /* a connection was greeted or has ended */
-	bool served;          /* a greeting, or another valid reply, has come */
-	bool exhausted;       /* the server has no more rows below the end */
+	struct sc_client_blocks blocks;
+	bool answered;    /* a connection was greeted or has ended */
+	bool served;      /* a greeting, or another valid reply, has come */
+	bool exhausted;   /* the server has no more rows below the end */
 	uint64_t outages; /* reconnections to a stream without a log */
 };
 
@@ -207,14 +205,6 @@ static void look_on(struct subscription *s)
 		sc_pipe_end(&s->pipe);
 	else if (sc_pipe_full(&s->pipe) && !s->pipe.ending)
 		pause_rows(s);
-}
-
-static int advise_new_cursor(const struct subscription *s, struct sc_err *err)
-{
-	sc_err_cause(err, SC_CAUSE_STALE_CURSOR);
-	return sc_err_next(
-		err, "if the log was recreated, remove cursor file '%s' and use --start earliest",
-		s->o->delivery.cursor);
 }
 
 static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err *err)
@@ -378,29 +368,20 @@ static void take_frame(struct subscription *s, struct sc_span frame, bool binary
 	look_on(s);
 }
 
-/* Lines that need no change are delivered together. Any other line is taken as its frame would be. */
 static void take_block(struct subscription *s, struct sc_span message)
 {
-	struct sc_span lines = { 0 };
+	struct sc_span line;
 	struct sc_err err;
-	int rc = sc_lines_decode(&s->blocks, message, &lines, &err);
+	int rc = sc_client_blocks_begin(&s->blocks, message, &err);
 
-	s->frames_saved -= rc == 0;
-	while (rc == 0 && lines.len && !s->pipe.ending && !s->pipe.err.code) {
-		uint64_t limit = s->unfinished ? sc_delivery_run_limit(s->delivery) : 0;
-		struct sc_run run = limit ? sc_session_run(s->session, lines, limit)
-					  : (struct sc_run){ .rows = 0 };
-
-		s->frames_saved += MAX(run.rows, 1);
-		if (!run.rows) {
-			take_frame(s, sc_span_split(&lines, '\n'), false);
-			continue;
-		}
-		lines = sc_span_skip(lines, run.lines.len);
-		sc_client_proved(s->pipe.client);
-		rc = sc_delivery_put_run(s->delivery, &run, &err);
-		if (rc == 0)
+	while (rc >= 0 && s->blocks.rest.len && !s->pipe.ending && !s->pipe.err.code) {
+		rc = sc_client_blocks_take(&s->blocks, s->session, s->delivery, &line, &err);
+		if (rc == 0) {
+			take_frame(s, line, false);
+		} else if (rc == 1) {
+			sc_client_proved(s->pipe.client);
 			look_on(s);
+		}
 	}
 	if (rc < 0)
 		sc_pipe_give_up(&s->pipe, &err);
@@ -504,7 +485,8 @@ static bool cursor_ahead(struct subscription *s, const struct sc_client_ended *e
 /* The server refused the subscription, as ERR says. Another may have the stream or the rows. */
 static int refused(struct subscription *s, const struct sc_client_ended *ended, struct sc_err *err)
 {
-	int rc = cursor_ahead(s, ended) ? advise_new_cursor(s, err) : err->code;
+	int rc = cursor_ahead(s, ended) ? sc_start_advise_new_cursor(s->o->delivery.cursor, err)
+					: err->code;
 
 	if (rc == SC_E_REFUSED || rc == SC_E_NOLOG || rc == SC_E_USAGE)
 		rc = sc_pipe_refused(&s->pipe, err);
@@ -566,8 +548,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_err err = *ended->err;
 	struct sc_client_ended counted = *ended;
 
-	counted.messages += s->frames_saved;
-	s->frames_saved = 0;
+	counted.messages += s->blocks.frames_saved; /* events count a message for each row */
+	s->blocks.frames_saved = 0;
 	s->pipe.silent = s->phase == VERIFIED;
 	if (!ended->was_open)
 		end_replacement(s);
@@ -639,18 +621,6 @@ static void on_room(void *arg)
 	look_on(arg);
 }
 
-/* The URL in front of its target, however it was written. */
-static struct sc_span origin_of(const char *url, struct sc_span target)
-{
-	struct sc_span origin = sc_span(url, strcspn(url, "#"));
-
-	if (sc_span_ends(origin, target))
-		origin.len -= target.len;
-	else if (sc_span_ends(origin, sc_span_skip(target, 1))) /* "ws://host?query" has no slash */
-		origin.len -= target.len - 1;
-	return origin;
-}
-
 static int set_up_query(struct subscription *s, bool has_cursor, struct sc_err *err)
 {
 	bool has_offset = sc_session_explicit(s->session);
@@ -684,7 +654,7 @@ static int set_up_session(struct subscription *s, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	session.target = url.target;
-	s->origin = origin_of(s->o->connection.url, sc_span_str(url.target));
+	s->origin = sc_url_before_target(s->o->connection.url, sc_span_str(url.target));
 	rc = sc_session_new(&session, &s->session, err);
 	if (rc == 0 && sc_session_explicit(s->session)) {
 		if (s->o->has_start || s->o->selection.last)
@@ -759,7 +729,7 @@ static void tear_down(struct subscription *s)
 	sc_pipe_done(&s->pipe);
 	sc_session_free(s->session);
 	sc_delivery_free(s->delivery);
-	sc_lines_done(&s->blocks);
+	sc_client_blocks_done(&s->blocks);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
 }

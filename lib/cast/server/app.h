@@ -86,6 +86,7 @@ struct sc_app {
 	struct sc_service service;
 	struct sc_host **hosts; /* may change between two turns of the loop */
 	size_t host_count, hosts_cap, names_cap;
+	size_t block_publishers; /* visits with sends_blocks */
 	uint64_t generation;   /* counts changes of hosts */
 	size_t unavailable;    /* logs in --dir that cannot be served */
 	struct sc_directory *directory; /* NULL: no --dir */

@@ -79,6 +79,7 @@ void sc_visit_dismiss(struct sc_visit *v, int code, const char *reason)
 static void visit_free(struct sc_visit *v)
 {
 	detach(v);
+	v->app->block_publishers -= v->sends_blocks;
 	sc_timer_free(v->slow);
 	sc_bytes_done(&v->out);
 	sc_conn_set_user(v->conn, NULL);
@@ -303,13 +304,17 @@ static bool may_report(const struct sc_request *request, const struct route *r)
 	return r->host && r->host->log && !request->untrusted && (knows || r->target.progress);
 }
 
-/* Under tight limits, a publisher's largest blocks would fail where its frames pass. */
-static bool may_send_blocks(const struct sc_visit *v, const struct sc_request *request)
+/*
+ * Under tight limits, a publisher's largest blocks would fail where its frames pass. So each such
+ * publisher needs a share of the free memory that is several times what it can hold.
+ */
+static bool may_send_blocks(const struct sc_visit *v)
 {
-	return v->publisher && !sc_publisher_id(v->publisher).len &&
-	       sc_envelope_offered(request->user_agent) &&
+	size_t shares = v->app->block_publishers + 1;
+
+	return v->knows_blocks && v->publisher && !sc_publisher_id(v->publisher).len &&
 	       v->app->o->service.server.message_max_bytes >= SC_PUBLISH_BLOCK_MAX &&
-	       sc_conn_has_room(v->conn, SC_WRITER_BYTES_MAX);
+	       sc_conn_has_room(v->conn, shares * SC_WRITER_BYTES_MAX);
 }
 
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
@@ -339,7 +344,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 		v->knows_blocks = sc_envelope_offered(request->user_agent);
 	if (v && admit(v, kind_of(&r.target), &r) && r.target.publish) {
 		reply->message_max_bytes = publisher_limit(v->host);
-		v->sends_blocks = may_send_blocks(v, request);
+		v->sends_blocks = may_send_blocks(v);
+		v->app->block_publishers += v->sends_blocks;
 		if (v->sends_blocks)
 			reply->fields = SC_ENVELOPE_HEADER ": 1\r\n";
 	} else if (v && !r.target.publish && may_report(request, &r)) {

@@ -54,7 +54,7 @@ struct sc_client_options {
 	const char *const *header_files; /* files of such lines, read again for each connection */
 	size_t header_file_count;
 	const char *origin, *subprotocol, *user_agent; /* NULL: none, none, "sc/VERSION" */
-	const char *product;             /* static text that follows the default User-Agent, or NULL */
+	const char *product;             /* offers blocks: static text after the default User-Agent; or NULL */
 	const char *token_file;          /* a bearer token, read again for each connection */
 	const char *user_file;           /* "USER:PASSWORD", the same; before what the URL says */
 	const char *ca, *cert, *key;     /* PEM; NULL: the system's authorities, no certificate */

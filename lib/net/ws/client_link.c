@@ -239,6 +239,11 @@ static void got_bytes(struct sc_link *l, struct sc_span bytes)
 	if (l->ws) {
 		if (l->state <= SC_LINK_CLOSING)
 			sc_ws_feed(l->ws, bytes);
+		/* On a slow link, a block takes as long as all its rows would, and that is no silence. */
+		if (l->client->o.product && sc_ws_in_binary_frame(l->ws)) {
+			l->last_message_us = l->last_read_us;
+			l->client->batch_due |= !l->client->paused;
+		}
 	} else if (l->target.events) {
 		got_body(l, bytes);
 	} else if (sc_scheme_check(&l->net, bytes, &err) < 0) {

@@ -64,6 +64,8 @@ void sc_ws_feed(struct sc_ws *ws, struct sc_span input);
 /* 1 with the next event, or 0. A fault is returned after the events that preceded it, and from then on. */
 int sc_ws_next(struct sc_ws *ws, struct sc_ws_event *ret_event, struct sc_err *err);
 bool sc_ws_pending(const struct sc_ws *ws);    /* sc_ws_next would not return 0 */
+/* The input so far ends inside the first frame of a BINARY message. */
+bool sc_ws_in_binary_frame(const struct sc_ws *ws);
 bool sc_ws_close_seen(const struct sc_ws *ws); /* even if its event is still queued */
 
 /* The caller ignores messages: lowers their limit to MAX_BYTES and stops decompressing them. */

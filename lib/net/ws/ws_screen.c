@@ -123,6 +123,11 @@ void sc_ws_screen(struct sc_ws *w, struct sc_span input, struct sc_ws_plan *plan
 	}
 }
 
+bool sc_ws_in_binary_frame(const struct sc_ws *w)
+{
+	return w->frame_at && kind_of(w) == SC_FRAME_BINARY;
+}
+
 uint16_t sc_ws_screen_close_code(const struct sc_ws *w)
 {
 	/* In a client's frame the first two bytes of the mask come where a server's has the code. */

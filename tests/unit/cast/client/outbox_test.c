@@ -463,24 +463,31 @@ TEST(a_server_must_not_store_an_invalid_row)
 TEST(a_block_is_divided_for_a_server_without_blocks)
 {
 	static char text[100000];
+	const size_t len = SC_OUTBOX_FRAME_BYTES / 2 + 1;
 	size_t frames = 0;
 
 	memset(text, '1', sizeof(text));
 	open_box(32, 1000, true);
 	sc_outbox_use_blocks(box);
-	for (uint64_t line = 1; line <= 3; line++)
-		CHECK_OK(sc_outbox_put(box, sc_span(text, sizeof(text)), line, line, &err), &err);
+	/* A quick reply lets the next block be twice as large. */
+	CHECK_OK(sc_outbox_put(box, sc_span(text, sizeof(text)), 1, 1, &err), &err);
 	CHECK_INT(sc_outbox_next(box, &frame, &err), 1);
-	CHECK_INT(frame.len, SC_PUBLISH_BLOCK_HEAD + 3 * (sizeof(text) + 1));
+	sc_outbox_sent(box);
+	REPLY("{\"stored\":1,\"first\":1}", SC_OUTBOX_STORED);
+	sc_outbox_drop(box);
+	for (uint64_t line = 2; line <= 4; line++)
+		CHECK_OK(sc_outbox_put(box, sc_span(text, len), line, line, &err), &err);
+	CHECK_INT(sc_outbox_next(box, &frame, &err), 1);
+	CHECK_INT(frame.len, SC_PUBLISH_BLOCK_HEAD + 3 * (len + 1));
 	sc_outbox_sent(box);
 	sc_outbox_disconnected(box);
-	CHECK_OK(sc_outbox_connected(box, 0, &err), &err);
+	CHECK_OK(sc_outbox_connected(box, 1, &err), &err);
 	while (sc_outbox_next(box, &frame, &err) == 1) {
 		struct sc_publish p;
 
 		CHECK_OK(sc_publish_parse(frame, true, &p, &err), &err);
 		CHECK_INT(p.count, 1);
-		CHECK_INT(p.seq, ++frames);
+		CHECK_INT(p.seq, ++frames + 1);
 		sc_outbox_sent(box);
 		REPLY("{\"ok\":[null]}", SC_OUTBOX_STORED);
 		sc_outbox_drop(box);
