@@ -70,16 +70,16 @@ compare() {
 @test "batches grow beyond 128 KiB, unless either end has no blocks" {
 	sc-log create blocks
 	sc-log create frames
-	input 1 30000 0 >rows
+	printf '{"pad":"%01000d"}\n' {1..14000} >rows # the first 8 MiB may be read before any reply
 	serve server --publish blocks frames
 	publish blocks --window 1 --batch 10000
 	publish frames --window 1 --batch 10000 --user-agent frames
 	same frames.result blocks.result
 	same_logs
-	[[ $(commits blocks) -lt 20 && $(commits frames) -gt 20 ]]
+	[[ $(commits blocks) -lt 100 && $(commits frames) -gt 100 ]]
 	serve server --publish --max-message 200K blocks
 	publish blocks --window 1 --batch 10000
-	[[ $(tail -1 blocks.result) == 'status 0' && $(commits blocks) -gt 20 ]]
+	[[ $(tail -1 blocks.result) == 'status 0' && $(commits blocks) -gt 100 ]]
 }
 
 @test "invalid and unusual lines have the same results without a schema" {
