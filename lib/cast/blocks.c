@@ -7,7 +7,6 @@
  */
 #include "cast/stream_internal.h"
 #include "cast/wire/lines.h"
-#include "json/line.h"
 #include "net/ws/frame.h"
 
 #define SENDERS_MAX 8u
@@ -16,7 +15,7 @@
 
 void sc_subscriber_allow_blocks(struct sc_subscriber *sub, bool allowed)
 {
-	sub->may_get_blocks = allowed && !sub->where && !sub->triples;
+	sub->may_get_blocks = allowed && !sub->where && !sub->requested_us;
 }
 
 void sc_subscriber_end_blocks(struct sc_subscriber *sub)
@@ -44,12 +43,28 @@ bool sc_subscriber_begin_blocks(struct sc_subscriber *sub)
 	return sub->gets_blocks;
 }
 
-/* Adds RUN to the block in OUT, and returns whether more may follow. */
+/* One line that is too long for a block, and is sent as a data message. */
+static bool is_overlong(const struct sc_run *run)
+{
+	return !run->compressed && run->lines.len > SC_LINES_MAX;
+}
+
+/* Adds RUN to the body in OUT, and returns whether more may follow. */
 static int add_run(struct sc_subscriber *sub, struct sc_run run, struct sc_bytes *out,
 		   struct sc_err *err)
 {
-	if (sc_bytes_put(out, run.lines.data, run.lines.len) < 0)
+	struct sc_span line = sc_span(run.lines.data, run.lines.len - 1);
+	size_t size = is_overlong(&run)
+			      ? sc_stream_payload_size(sub->triples, line, run.appended_us)
+			      : run.lines.len;
+
+	if (sc_bytes_reserve(out, size) < 0)
 		return sc_err_nomem(err, "cannot replay");
+	if (is_overlong(&run))
+		sc_stream_payload(sub->triples, line, run.appended_us, out->data + out->len);
+	else
+		memcpy(out->data + out->len, run.lines.data, size);
+	out->len += size;
 	sub->pending_count += run.rows;
 	sub->pending_want = run.last + 1;
 	sub->ahead.rows = 0;
@@ -115,9 +130,8 @@ int sc_subscriber_block_from_log(struct sc_subscriber *sub, struct sc_err *err)
 		return rc;
 	body = out->data + HEADERS;
 	len = out->len - HEADERS;
-	if (!first.compressed && len > SC_LINES_MAX) { /* one line that is too long for a block */
-		sc_json_replace_surrogates(body, len - 1);
-		sub->pending_frames = frame(body, len - 1, SC_FRAME_TEXT);
+	if (is_overlong(&first)) {
+		sub->pending_frames = frame(body, len, SC_FRAME_TEXT);
 	} else {
 		body -= SC_ENVELOPE_BYTES;
 		len += SC_ENVELOPE_BYTES;

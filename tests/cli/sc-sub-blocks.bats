@@ -24,12 +24,12 @@ END
 add() { rows "$@" | sc-log append -q --mirror --sparse t; }
 
 # The log t: segments, journals and, once the server runs, rows in its ring.
-fill() { # SEED
+fill() { # SEED [SERVER_OPTION...]
 	sc-log create t
 	add "$1" 1 8000
 	sc-seal -q --force t
 	add "$1" 8001 12000
-	serve server t
+	serve server t "${@:2}"
 	add "$1" 12001 15000
 	wait_for stream ".end_offset == $(sc-log info t --json | jq .next)"
 }
@@ -72,6 +72,15 @@ agree() { # ARGUMENT...
 	agree --from 1 --max-message 100k
 }
 
+@test "a protocol with times has blocks too, unless the subscriber needs the times" {
+	fill 1 --wire 5
+	agree --from 1 --payload
+	[[ $(wc -L <blocks) -gt 300000 ]]
+	agree --from 1 -c cursor
+	agree --from 1 --times
+	agree --since '1 hour ago'
+}
+
 @test "sealed rows cross the wire compressed, and only to sc-sub" {
 	local sent
 
@@ -79,12 +88,12 @@ agree() { # ARGUMENT...
 	seq 30000 | sed 's/.*/{"symbol":"BTCUSD","side":"buy","n":&}/' | sc-log append -q t
 	sc-seal -q --force t
 	sc-log read t >want
-	serve server t
+	serve server t --wire 5
 	sc-sub "$url/t" --from 1 --until-end | cmp - want
 	sent=$(stream .bytes_out)
 	((sent * 4 < $(wc -c <want)))
 	stream '.messages_out == 30000'
-	sc-capture -q "$url/t?offset=1" --count 30001 | sed 1d | cmp - want
+	sc-capture -q "$url/t?offset=1&wire=1" --count 30001 | sed 1d | cmp - want
 	(($(stream .bytes_out) - sent > $(wc -c <want)))
 }
 

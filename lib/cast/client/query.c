@@ -19,6 +19,11 @@ static const char *time_option(const struct sc_query *q)
 	return q->early ? "--since" : NULL;
 }
 
+bool sc_query_needs_times(const struct sc_query *q)
+{
+	return time_option(q) != NULL;
+}
+
 void sc_query_init(struct sc_query *q, const struct sc_selection *options,
 		   struct sc_session *session, struct sc_events *events, bool resumes)
 {

@@ -46,5 +46,7 @@ int sc_query_closed(struct sc_query *query, int code, struct sc_span reason,
 void sc_query_resolve(struct sc_query *query, const struct sc_feed_info *archive);
 /* 1: deliver the row; 0: it precedes --since. */
 int sc_query_row(struct sc_query *query, const struct sc_data *row, struct sc_err *err);
+/* Whether an option needs the time of each row. A future --since does only after its lookup. */
+bool sc_query_needs_times(const struct sc_query *query);
 
 #endif

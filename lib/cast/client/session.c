@@ -241,7 +241,6 @@ static int take_greeting(struct sc_session *s, struct sc_span message, bool bina
 		return rc;
 	s->round = 0;
 	s->may_rewind = s->has_next && next == 0 && (!s->explicit_start || s->o.whole_history);
-	s->order.triples = sc_greeting_triples(&s->greeting);
 	if (!s->greeting.durable && s->ever_greeted) { /* what was sent meanwhile is gone */
 		s->has_gap = true;
 		s->gap = (struct sc_gap){ false, 0, 0 };
@@ -319,6 +318,22 @@ static int take_row(struct sc_session *s, const struct sc_data *row, enum sc_ses
 	return 0;
 }
 
+static int take_data(struct sc_session *s, struct sc_span message, bool triples,
+		     enum sc_session_step *ret_step, struct sc_data *ret_row, struct sc_err *err)
+{
+	int rc;
+
+	s->order.triples = triples;
+	rc = sc_data_parse(&s->order, message, ret_row, err);
+	if (rc < 0)
+		return rc;
+	*ret_step = SC_STEP_ROW;
+	rc = ret_row->has_offset ? take_row(s, ret_row, ret_step, err) : 0;
+	if (rc == 0 && *ret_step == SC_STEP_ROW)
+		s->rows++;
+	return rc;
+}
+
 int sc_session_message(struct sc_session *s, struct sc_span message, bool binary,
 		       enum sc_session_step *ret_step, struct sc_data *ret_row, struct sc_err *err)
 {
@@ -330,19 +345,18 @@ int sc_session_message(struct sc_session *s, struct sc_span message, bool binary
 			*ret_step = SC_STEP_GREETED;
 		return rc;
 	}
-	rc = sc_data_parse(&s->order, message, ret_row, err);
-	if (rc < 0)
-		return rc;
-	*ret_step = SC_STEP_ROW;
-	rc = ret_row->has_offset ? take_row(s, ret_row, ret_step, err) : 0;
-	if (rc == 0 && *ret_step == SC_STEP_ROW)
-		s->rows++;
-	return rc;
+	return take_data(s, message, sc_greeting_triples(&s->greeting), ret_step, ret_row, err);
+}
+
+int sc_session_line(struct sc_session *s, struct sc_span line, enum sc_session_step *ret_step,
+		    struct sc_data *ret_row, struct sc_err *err)
+{
+	return take_data(s, line, false, ret_step, ret_row, err);
 }
 
 struct sc_run sc_session_run(struct sc_session *s, struct sc_span lines, uint64_t max_rows)
 {
-	bool continues = s->order.has_last && s->next == s->order.last + 1 && !s->order.triples;
+	bool continues = s->order.has_last && s->next == s->order.last + 1;
 	uint64_t end = s->has_end ? s->end : UINT64_MAX;
 	struct sc_run run;
 

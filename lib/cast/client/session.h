@@ -88,9 +88,12 @@ int sc_session_message(struct sc_session *session, struct sc_span message, bool 
 		       enum sc_session_step *ret_step, struct sc_data *ret_row, struct sc_err *err);
 /*
  * Takes those leading LINES of a block, at most MAX_ROWS, that are wanted and follow the last row without
- * a gap. Their JSON is not checked. If there are none, the first line goes to sc_session_message.
+ * a gap. Their JSON is not checked. If there are none, the first line goes to sc_session_line.
  */
 struct sc_run sc_session_run(struct sc_session *session, struct sc_span lines, uint64_t max_rows);
+/* As sc_session_message, for a line of a block, which has no time in any protocol. */
+int sc_session_line(struct sc_session *session, struct sc_span line, enum sc_session_step *ret_step,
+		    struct sc_data *ret_row, struct sc_err *err);
 /* The gap that came to light with the last greeting or row, once. */
 bool sc_session_gap(struct sc_session *session, struct sc_gap *ret_gap);
 /* The connection is gone; code 1006 without a Close. */

@@ -46,10 +46,17 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 			(unsigned long long)g->replay_first);
 }
 
-int sc_start_advise_new_cursor(const char *cursor, struct sc_err *err)
+int sc_start_advise(const struct sc_start *s, const struct sc_client_ended *ended,
+		    struct sc_err *err)
 {
+	struct sc_refusal refusal;
+
+	sc_refusal_parse(ended->close_code, ended->close_reason, &refusal);
+	if (refusal.why != SC_WHY_AHEAD || !s->cursor || !sc_cursor_exists(s->cursor) ||
+	    sc_session_explicit(s->session))
+		return err->code;
 	sc_err_cause(err, SC_CAUSE_STALE_CURSOR);
 	return sc_err_next(
 		err, "if the log was recreated, remove cursor file '%s' and use --start earliest",
-		cursor);
+		s->o->delivery.cursor);
 }

@@ -15,7 +15,7 @@ struct sc_start {
 int sc_start_check_cursor(const struct sc_start *start, const struct sc_greeting *g, struct sc_err *err);
 /* After the first greeting: the default start, and "earliest" without --catch-up, omit rows. */
 void sc_start_explain(const struct sc_start *start, const struct sc_greeting *g);
-/* Adds the remedy to ERR, a refusal of the offset in the file CURSOR, and returns its code. */
-int sc_start_advise_new_cursor(const char *cursor, struct sc_err *err);
+/* Adds the remedy to the refusal ERR if the cursor is beyond the server's end. Returns its code. */
+int sc_start_advise(const struct sc_start *start, const struct sc_client_ended *ended, struct sc_err *err);
 
 #endif

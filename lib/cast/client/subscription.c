@@ -340,8 +340,9 @@ static void peek(struct subscription *s, const struct sc_client_message *message
 	sc_client_reconnect(s->pipe.client); /* on_ended knows what comes next */
 }
 
-/* A greeting or one row. */
-static void take_frame(struct subscription *s, struct sc_span frame, bool binary)
+/* A greeting or one row: MESSAGE, or if that is NULL, the LINE of a block. */
+static void take_frame(struct subscription *s, const struct sc_client_message *message,
+		       struct sc_span line)
 {
 	bool greeting = !sc_session_greeted(s->session);
 	enum sc_session_step step;
@@ -349,7 +350,9 @@ static void take_frame(struct subscription *s, struct sc_span frame, bool binary
 	struct sc_err err;
 	int rc;
 
-	rc = sc_session_message(s->session, frame, binary, &step, &row, &err);
+	rc = message ? sc_session_message(s->session, message->payload, message->binary, &step,
+					  &row, &err)
+		     : sc_session_line(s->session, line, &step, &row, &err);
 	if (greeting && (!accept_greeting(s, rc, &err) || start_earlier(s)))
 		return;
 	if (greeting) {
@@ -377,7 +380,7 @@ static void take_block(struct subscription *s, struct sc_span message)
 	while (rc >= 0 && s->blocks.rest.len && !s->pipe.ending && !s->pipe.err.code) {
 		rc = sc_client_blocks_take(&s->blocks, s->session, s->delivery, &line, &err);
 		if (rc == 0) {
-			take_frame(s, line, false);
+			take_frame(s, NULL, line);
 		} else if (rc == 1) {
 			sc_client_proved(s->pipe.client);
 			look_on(s);
@@ -399,7 +402,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		 sc_envelope_is(message->payload))
 		take_block(s, message->payload);
 	else
-		take_frame(s, message->payload, message->binary);
+		take_frame(s, message, SC_SPAN(""));
 }
 
 static void on_batch(void *arg)
@@ -471,22 +474,12 @@ static void on_found(void *arg, const struct sc_feed_info *archive)
 	sc_query_resolve(&s->query, archive);
 }
 
-/* The server refused the cursor's offset as beyond its end. */
-static bool cursor_ahead(struct subscription *s, const struct sc_client_ended *ended)
-{
-	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
-	struct sc_refusal refusal;
-
-	sc_refusal_parse(ended->close_code, ended->close_reason, &refusal);
-	return refusal.why == SC_WHY_AHEAD && cursor && sc_cursor_exists(cursor) &&
-	       !sc_session_explicit(s->session);
-}
-
 /* The server refused the subscription, as ERR says. Another may have the stream or the rows. */
 static int refused(struct subscription *s, const struct sc_client_ended *ended, struct sc_err *err)
 {
-	int rc = cursor_ahead(s, ended) ? sc_start_advise_new_cursor(s->o->delivery.cursor, err)
-					: err->code;
+	const struct sc_start start = { s->o, s->session, sc_delivery_cursor(s->delivery),
+					s->pipe.events };
+	int rc = sc_start_advise(&start, ended, err);
 
 	if (rc == SC_E_REFUSED || rc == SC_E_NOLOG || rc == SC_E_USAGE)
 		rc = sc_pipe_refused(&s->pipe, err);
@@ -716,7 +709,7 @@ static int set_up(struct subscription *s, struct sc_err *err)
 	if (rc == 0)
 		rc = set_up_catchup(s, err);
 	connection.url = s->full.data;
-	if (connection.message_max >= SC_LINES_MESSAGE_MAX)
+	if (connection.message_max >= SC_LINES_MESSAGE_MAX && !sc_query_needs_times(&s->query))
 		connection.product = SC_ENVELOPE_AGENT;
 	if (rc == 0)
 		rc = sc_pipe_connect(&s->pipe, &connection, &hooks, err);
