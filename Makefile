@@ -157,7 +157,7 @@ TIER ?= all
 ASAN_SUITES ?= fault unit seeds cli released/data streams
 # The tests of the code that starts threads, longest first.
 THREADED := cli/sc-seal-stall cli/replication-serve streams/protocol cli/sc-streams cli/sc-serve cli/sc-pub \
-	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes unit/history/feed \
+	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes cli/sc-sub-blocks unit/history/feed \
 	unit/cast/writer unit/base/thread unit/log/upkeep unit/net/loop/loop unit/net/http/server unit/net/ws/ws \
 	unit/durable/engine unit/durable/subs/subs unit/sc/streams unit/durable/server/jobs unit/durable/fork_test \
 	unit/log/remote unit/maintain/schedule
