@@ -140,7 +140,7 @@ def selective_pairs(b: Any, log: Path, rows: int) -> list[tuple[Cost, Cost]]:
 def bench_size(b: Any, record: Report, missing: Report, rows: int) -> None:
     """Sealing and conversion are measured once."""
     log, size = make_log(b, rows), f"{rows / 1e6:g} M"
-    sealing = measure(b.prog("sc-seal"), "--force", log)
+    sealing = measure(b.prog("sc-seal"), "--force", "--level", "3", log)
     conversion = measure(b.prog("sc-seal"), "--force", "--table", "--sort-by", "event_ts", log)
     compare(record, f"conversion of {size} rows", [(conversion, sealing)], "sealing them", 1.5)
     record_memory(record, f"conversion of {size} rows", [conversion])
