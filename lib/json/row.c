@@ -13,11 +13,10 @@ static inline bool key_matches(const char *p, const char *end, struct sc_span ke
 {
 	if ((size_t)(end - p) < key.len)
 		return false;
-#ifdef SC_SCAN_SSE2
+#ifdef SC_SCAN_VECTOR
 	if (key.len <= 16 && end - p >= 16) {
-		__m128i x = _mm_loadu_si128((const __m128i *)(const void *)p);
-		__m128i y = _mm_loadu_si128((const __m128i *)(const void *)key.data);
-		unsigned differ = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(x, y)) ^ 0xffff;
+		unsigned differ = sc_vector_bits(sc_vector_load(p) == sc_vector_load(key.data)) ^
+				  0xffff;
 
 		return (differ & ((1u << key.len) - 1)) == 0;
 	}

@@ -212,7 +212,7 @@ const char *sc_scan_literal(struct sc_scan *s, const char *p, enum sc_json_kind 
  */
 static inline const char *scan_name(struct sc_scan *s, const char *p)
 {
-#ifdef SC_SCAN_SSE2
+#ifdef SC_SCAN_VECTOR
 	unsigned stops = s->end - p >= 16 ? sc_scan_stops(p) : 0;
 
 #pragma GCC unroll 16

@@ -16,11 +16,7 @@
 #include "base/hex.h"
 #include "json/index.h"
 #include "json/scan.h"
-
-#if defined(__SSE2__) && !defined(SC_JSON_SWAR) /* SC_JSON_SWAR: to test the portable way on a PC */
-#define SC_SCAN_SSE2
-#include <emmintrin.h>
-#endif
+#include "json/vector.h"
 
 enum sc_scan_fault {
 	SC_FAULT_NONE,
@@ -112,26 +108,20 @@ static inline const char *sc_scan_blanks(struct sc_scan *s, const char *p)
 	return p;
 }
 
-#ifdef SC_SCAN_SSE2
+#ifdef SC_SCAN_VECTOR
 /* A bit for each byte that ends a run of plain string bytes: '"', '\\', below 0x20, above 0x7f. */
 static inline unsigned sc_scan_stops(const char *p)
 {
-	__m128i x = _mm_loadu_si128((const __m128i *)(const void *)p);
-	/* signed: bytes above 0x7f are negative, so they are below 0x20 too */
-	__m128i low = _mm_cmplt_epi8(x, _mm_set1_epi8(0x20));
-	__m128i quote = _mm_cmpeq_epi8(x, _mm_set1_epi8('"'));
-	__m128i slash = _mm_cmpeq_epi8(x, _mm_set1_epi8('\\'));
+	sc_vector x = sc_vector_load(p);
 
-	return (unsigned)_mm_movemask_epi8(_mm_or_si128(low, _mm_or_si128(quote, slash)));
+	return sc_vector_bits((x < 0x20) | (x == '"') | (x == '\\'));
 }
 
 static inline unsigned sc_scan_no_digits(const char *p)
 {
-	__m128i x = _mm_loadu_si128((const __m128i *)(const void *)p);
-	__m128i d = _mm_sub_epi8(x, _mm_set1_epi8('0'));
-	__m128i is = _mm_cmpeq_epi8(_mm_min_epu8(d, _mm_set1_epi8(9)), d);
+	sc_unsigned_vector digit = (sc_unsigned_vector)sc_vector_load(p) - '0';
 
-	return (unsigned)_mm_movemask_epi8(is) ^ 0xffff;
+	return sc_vector_bits(digit <= 9) ^ 0xffff;
 }
 
 /* The first byte from P on that MASK_OF marks, or the end. */

@@ -46,12 +46,7 @@ static enum sc_json_kind kind_at(const char *p)
 	}
 }
 
-#ifdef SC_SCAN_SSE2
-static inline unsigned bytes_equal(__m128i block, char c)
-{
-	return (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(block, _mm_set1_epi8(c)));
-}
-
+#ifdef SC_SCAN_VECTOR
 /* Advances 16 bytes at a time, at most to the next bracket or control character outside strings.
  * Neither P nor the result is inside a string. */
 static const char *skip_flat(const char *p, const char *end)
@@ -59,9 +54,9 @@ static const char *skip_flat(const char *p, const char *end)
 	unsigned inside = 0; /* all ones if the block starts inside a string */
 
 	for (; end - p >= 16; p += 16) {
-		__m128i block = _mm_loadu_si128((const __m128i *)(const void *)p);
-		__m128i folded = _mm_or_si128(block, _mm_set1_epi8(0x20)); /* [] become {} */
-		unsigned quoted = bytes_equal(block, '"'), stops;
+		sc_vector block = sc_vector_load(p);
+		sc_vector folded = block | 0x20; /* [] become {} */
+		unsigned quoted = sc_vector_bits(block == '"'), stops;
 
 		/* Each bit becomes the parity of the quotes up to its byte. */
 		quoted ^= quoted << 1;
@@ -69,9 +64,8 @@ static const char *skip_flat(const char *p, const char *end)
 		quoted ^= quoted << 4;
 		quoted ^= quoted << 8;
 		quoted ^= inside;
-		stops = bytes_equal(folded, '{') | bytes_equal(folded, '}') |
-			(unsigned)_mm_movemask_epi8(_mm_cmplt_epi8(block, _mm_set1_epi8(0x20)));
-		stops = (stops & ~quoted) | bytes_equal(block, '\\');
+		stops = sc_vector_bits((folded == '{') | (folded == '}') | (block < 0x20));
+		stops = (stops & ~quoted) | sc_vector_bits(block == '\\');
 		if (stops) {
 			p += __builtin_ctz(stops);
 			inside = quoted >> __builtin_ctz(stops) & 1;

@@ -1,4 +1,4 @@
-/* The scanner as it is built for machines without SSE2. It replaces the library's in one test. */
+/* The scanner as it is built for machines without SSE2 or NEON. It replaces the library's in one test. */
 #define SC_JSON_SWAR
 
 /* NOLINTBEGIN(bugprone-suspicious-include) */
