@@ -1,7 +1,8 @@
 # What is installed, built below OUT/install: libsc, and the programs without their test hooks.
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
-OBJCOPY ?= objcopy
+# A cross compiler knows the one for its target.
+OBJCOPY ?= $(shell $(CC) -print-prog-name=objcopy)
 
 SONAME := libsc.so.0
 # Named after the release, so that installing a later commit replaces the file.

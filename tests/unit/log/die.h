@@ -12,6 +12,7 @@
 #define SC_TESTS_LOG_DIE_H
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
@@ -94,17 +95,17 @@ int fdatasync(int fd)
 
 int rename(const char *from, const char *to)
 {
-	return call(false) < 0 ? -1 : (int)syscall(SYS_rename, from, to);
+	return call(false) < 0 ? -1 : (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
 }
 
 int link(const char *from, const char *to)
 {
-	return call(false) < 0 ? -1 : (int)syscall(SYS_link, from, to);
+	return call(false) < 0 ? -1 : (int)syscall(SYS_linkat, AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
 int unlink(const char *path)
 {
-	return call(false) < 0 ? -1 : (int)syscall(SYS_unlink, path);
+	return call(false) < 0 ? -1 : (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
 }
 
 int ftruncate(int fd, off_t size)

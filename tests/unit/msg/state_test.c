@@ -410,6 +410,11 @@ TEST(a_write_without_memory_leaves_no_file)
 }
 
 #define CALLS_MAX 400
+#ifdef SYS_rename
+#define RENAME_CALL SYS_rename
+#else
+#define RENAME_CALL SYS_renameat /* as on arm64 */
+#endif
 static long calls[CALLS_MAX]; /* of the last child, as far as it came */
 static int call_count;
 
@@ -474,7 +479,7 @@ TEST(killed_at_each_system_call)
 	for (int i = 0; i < call_count; i++) { /* on disk before it has its name, then the name */
 		if (calls[i] == SYS_fsync)
 			fsyncs++;
-		if (calls[i] == SYS_rename)
+		if (calls[i] == RENAME_CALL)
 			synced_before = fsyncs;
 	}
 	CHECK_INT(synced_before, 1);
