@@ -51,6 +51,23 @@ download() {
 	done
 }
 
+# bats test_tags=long
+@test "without a configured registry, its client names the default" {
+	! grep -qsE '^(registry|index.url)' /etc/npmrc /etc/pip.conf /etc/xdg/pip/pip.conf || skip 'this system configures one'
+	ln -s /bin/false tools/pip3
+	run -78 download duckdb
+	[[ $output == *'no registry is known; install npm, set NPM_CONFIG_REGISTRY, or copy '* ]]
+	run -78 download slatedb PIP_CONFIG_FILE=/dev/null
+	rm tools/npm tools/pip3
+	download duckdb NPM_CONFIG_REGISTRY="$mirror/npm"
+	# The real pip shows this value as its default, but the script does not read that variable.
+	printf '#!/bin/sh\nPIP_INDEX_URL=%s exec %s "$@"\n' "$mirror/simple" "$PWD/venv/bin/pip3" >tools/pip3
+	chmod +x tools/pip3
+	python3 -m venv venv
+	download slatedb
+	[[ $(cat lib/libduckdb.so lib/libslatedb_uniffi.so) == $'duck\nslate' ]]
+}
+
 @test "a file with another hash is refused" {
 	echo x | tee -a "$tarball" >>"$wheel"
 	run -65 download duckdb NPM_CONFIG_REGISTRY="$mirror/npm"
@@ -68,7 +85,7 @@ download() {
 	[[ $(<lib/libslatedb_uniffi.so) == slate ]]
 }
 
-@test "the downloads and the package need neither npm nor pip" {
+@test "the downloads and the package install neither npm nor pip in advance" {
 	printf '#!/bin/sh\necho 0\n' >tools/id
 	ln -s /bin/true tools/apt-get
 	ln -s /bin/false tools/dpkg-query
