@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -12,6 +13,7 @@
 
 #define ZERO_STEP_MIN (64u << 10)
 #define ZERO_STEP_MAX (1u << 20)
+#define INDEX_ROOM_BYTES (256U << 10) /* what a commit may add to an index with large pages */
 static const char zeros[ZERO_STEP_MIN];
 
 void sc_journal_path(const struct sc_log *log, uint64_t name, char ret_path[PATH_MAX])
@@ -198,9 +200,19 @@ int sc_journal_write(struct sc_log *log, const void *data, size_t len, uint64_t 
 	return rc;
 }
 
+/* Zeros only save time, so they must not take the blocks that the same commit needs for the index. */
+static bool has_room_for_zeros(const struct sc_log *log, uint64_t bytes)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(log->journal_fd, &disk) < 0 || disk.f_blocks == 0)
+		return true; /* the file system reports no size */
+	return (uint64_t)disk.f_bavail * disk.f_frsize >= bytes + INDEX_ROOM_BYTES;
+}
+
 void sc_journal_ahead(struct sc_log *log, uint64_t at, size_t len)
 {
-	uint64_t step = log->journal_size, to;
+	uint64_t step = log->journal_size, from, to;
 	struct stat st;
 
 	/* a large commit brings its own new size to disk: zeros would only be written twice */
@@ -219,9 +231,11 @@ void sc_journal_ahead(struct sc_log *log, uint64_t at, size_t len)
 	if (to > log->settings.journal_bytes) /* then the next journal begins */
 		to = log->settings.journal_bytes > at + len ? log->settings.journal_bytes
 							    : at + len;
-	/* a full disk may still take the commit itself: what fails here shows there */
-	for (uint64_t pos = log->journal_size > at + len ? log->journal_size : at + len;
-	     pos < to;) {
+	/* The commit's own range comes first: if space runs out all the same, it has its blocks. */
+	from = log->journal_size > at ? log->journal_size : at;
+	if (!has_room_for_zeros(log, to - from))
+		return;
+	for (uint64_t pos = from; pos < to;) {
 		size_t n = to - pos < sizeof(zeros) ? (size_t)(to - pos) : sizeof(zeros);
 		ssize_t wrote = sc_sys_pwrite(log->journal_fd, zeros, n, (off_t)pos);
 

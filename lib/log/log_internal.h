@@ -239,7 +239,7 @@ int sc_journal_use(struct sc_log *log, const struct sc_state *state, struct sc_e
  */
 int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span checkpoint,
 		struct sc_err *err);
-/* Written with zeros up to AT + LEN and some more, so that a commit changes no size. */
+/* Writes zeros up to AT + LEN and some more, so that a commit changes no size; not on a full disk. */
 void sc_journal_ahead(struct sc_log *log, uint64_t at, size_t len);
 int sc_journal_write(struct sc_log *log, const void *data, size_t len, uint64_t at,
 		struct sc_err *err);

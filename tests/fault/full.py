@@ -13,8 +13,8 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(__file__))
-from lab import (BIN, Lab, Program, Skip, Wrong, check, check_acknowledged, check_contiguous, fill, good, has, read_all,  # noqa: E402
-                 read_ready, run, small_disk, until, verify, whole_lines)
+from lab import (BIN, Lab, Program, Skip, Wrong, check, check_acknowledged, check_contiguous, fill, free, good, has,  # noqa: E402
+                 read_all, read_ready, run, small_disk, until, verify, whole_lines)
 
 lab = Lab()
 NO_SPACE = "No space left on device"
@@ -56,6 +56,20 @@ def appending_until_it_is_full(folder):
     acked += whole_lines(out)
     check(len(whole_lines(out)) == 100, "with space again", len(out), "bytes of lines")
     check(check_log(log, acked)[:len(held)] == held, "rows changed")
+
+
+@lab.test
+def the_last_free_blocks_go_to_rows(folder):
+    """The journal is extended with zeros, which must leave room for the commit and for the index."""
+    disk = small_disk(folder)
+    log = os.path.join(disk, "log")
+    acked = whole_lines(good("sc-log", "append", "--create", log, input=b'"%s"\n' % (b"x" * 500000)).out)
+    fill(disk, 400 << 10)
+    for n in range(5):  # each new source also adds to the index
+        row = b'[1,"%s"]\n' % (b"y" * 20000)
+        acked += whole_lines(good("sc-log", "append", log, "--source", f"source-{n}", input=row).out)
+    check(len(acked) == 6 and check_log(log, acked) == acked, "the log holds other rows")
+    check(free(disk) > 0, "zeros took the rest of the disk")
 
 
 @lab.test
