@@ -95,6 +95,10 @@ endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/bin/$(p),bin/$(p))))
 $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))))
 
+# Optimizing a unit test takes much longer than running it. The library that it tests keeps its flags.
+UNIT_CFLAGS ?= -O0 -U_FORTIFY_SOURCE
+$(OUT)/obj/tests/unit/%_test.o: ALL_CFLAGS += $(UNIT_CFLAGS)
+
 $(OUT)/%_test: $(OUT)/obj/tests/%_test.o $(LIBRARY)
 	$(link)
 
@@ -172,9 +176,11 @@ check-all: ## also run soaks, crash enumerations, browser and heavy interop test
 	+@$(BUILD) duckdb slatedb all tests bench-tools installable
 	@SC_BUILD=$(OUT) tests/run.sh --tier $(TIER) $(SKIP:%=--skip %)
 
+# gold links the static runtime into the hundreds of test programs in less than half the time.
+FAST_LINKER = $(if $(shell command -v ld.gold),-fuse-ld=gold)
 build-asan: deps duckdb slatedb
 	@$(call share_downloads,asan)
-	+@$(BUILD) $(call sanitized,asan,$(SANITIZE),-static-libasan -static-libubsan) all tests
+	+@$(BUILD) $(call sanitized,asan,$(SANITIZE),-static-libasan -static-libubsan $(FAST_LINKER)) all tests
 
 build-tsan: deps duckdb slatedb
 	@$(call share_downloads,tsan)

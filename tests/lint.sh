@@ -95,7 +95,7 @@ compilers() {
 	for compiler in ${SC_LINT_COMPILERS:-gcc clang}; do
 		need "$compiler" || continue
 		if ! make --no-print-directory -s -k -j2 OUT="build/lint-$compiler" CC="$compiler" WERROR=1 objects \
-			CFLAGS="${level[$compiler]}" >"build/lint-$compiler.log" 2>&1; then
+			CFLAGS="${level[$compiler]}" UNIT_CFLAGS= >"build/lint-$compiler.log" 2>&1; then
 			fail "$compiler is not content:"
 			grep -E 'error|warning' "build/lint-$compiler.log" | head -n 20 | sed 's/^/     /' >&2
 		fi
