@@ -22,6 +22,14 @@ unset http_proxy https_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 sc_setup() {
 	cd "$BATS_TEST_TMPDIR" || return 1
 	declare -gA sc_pids=()
+	sc_trace_tests_only
+}
+
+# bats calls a slow function before every command, to know the line of a failure. Most commands are its own or those of
+# this file, and for them the line of the calling test says enough.
+sc_trace_tests_only() {
+	declare -F bats_debug_trap >/dev/null || return 0
+	trap '[[ $BASH_SOURCE == "$BATS_ROOT"/lib* || $BASH_SOURCE == */lib/common.bash ]] || bats_debug_trap "$BASH_SOURCE"' DEBUG
 }
 
 sc_teardown() {
@@ -32,7 +40,8 @@ sc_teardown() {
 	done
 }
 
-# wait_for [-t SECONDS] COMMAND...: run COMMAND every 20 ms until it succeeds; fails, naming it, after the limit.
+# wait_for [-t SECONDS] COMMAND...: run COMMAND until it succeeds; fails, naming it, after the limit.
+# The pauses are a tenth of the time waited so far, from 10 to 200 ms, so that a long wait does not occupy a core.
 wait_for() {
 	local -
 
@@ -41,20 +50,22 @@ wait_for() {
 }
 
 sc_poll() {
-	local limit=$SC_WAIT_S end
+	local limit=$SC_WAIT_S began=${EPOCHREALTIME/./} waited_ms pause_ms pause
 
 	if [[ $1 == -t ]]; then
 		limit=$2
 		shift 2
 	fi
-	end=$((${EPOCHREALTIME/./} + limit * 1000000))
 	until "$@" >/dev/null 2>&1; do
-		if [[ ${EPOCHREALTIME/./} -gt $end ]]; then
+		waited_ms=$(((${EPOCHREALTIME/./} - began) / 1000))
+		if ((waited_ms > limit * 1000)); then
 			echo "not so within $limit s: $*" >&2
 			return 1
 		fi
 		[[ -p $BATS_RUN_TMPDIR/silent ]] || mkfifo "$BATS_RUN_TMPDIR/silent" 2>/dev/null || :
-		read -r -t 0.02 _ <>"$BATS_RUN_TMPDIR/silent" || : # sleep, without a process
+		pause_ms=$((waited_ms < 100 ? 10 : waited_ms > 2000 ? 200 : waited_ms / 10))
+		printf -v pause 0.%03d "$pause_ms"
+		read -r -t "$pause" _ <>"$BATS_RUN_TMPDIR/silent" || : # sleep, without a process
 	done
 }
 
