@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Run the tests and count them.
 #
-#     tests/run.sh [--tier quick|long|all] [--case TEXT] [--skip SUITE/NAME]... [SUITE|SUITE/NAME]...
+#     tests/run.sh [--tier quick|medium|long|all] [--case TEXT] [--skip SUITE/NAME]... [SUITE|SUITE/NAME]...
 #
 # The long tier is the files of tests/long.txt and the tests marked long in other files; the quick tier is the rest.
+# "medium" is the quick tier and, of the cli files in tests/long.txt, the tests that are not marked long.
 #
 # Suites (those with the longest files start first, so that no core idles at the end):
 #     unit      $SC_BUILD/unit/MODULE/*_test    C tests; last line "...: N passed, N failed"
@@ -21,6 +22,7 @@
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # --skip omits the files that SUITE/NAME would select.
+# SC_CLI_PATH precedes PATH in the cli suite: a directory with a jq that starts faster than version 1.6, for example.
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
 # "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through. Those that say
@@ -251,6 +253,7 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 			TMPDIR=$quick/$n
 			mkdir -p "$TMPDIR"
 		fi
+		[[ $suite != cli || -z ${SC_CLI_PATH-} ]] || PATH=$SC_CLI_PATH:$PATH
 		export PATH=$SC_BUILD/bin:$PATH
 		# Reports go to files, so that a race in a background server fails the job too.
 		export TSAN_OPTIONS="die_after_fork=0:suppressions=$SC_ROOT/tests/tsan.supp:log_path=$work/$n.race:${TSAN_OPTIONS-}"
@@ -341,10 +344,14 @@ main() {
 	while [[ ${1-} == -* ]]; do
 		case $1:${2-} in
 		--tier:quick | --tier:long | --tier:all) tier=$2 ;;
+		--tier:medium)
+			tier=quick
+			mapfile -t long_files < <(printf '%s\n' "${long_files[@]}" | grep -v '^cli/')
+			;;
 		--case:?*) case_text=$2 ;;
 		--skip:?*/?*) skips+=("$2") ;;
 		*)
-			echo "tests/run.sh: invalid option '$1${2+ $2}'; use --tier quick|long|all, --case TEXT or --skip SUITE/NAME" >&2
+			echo "tests/run.sh: invalid option '$1${2+ $2}'; use --tier quick|medium|long|all, --case TEXT or --skip SUITE/NAME" >&2
 			exit 64
 			;;
 		esac

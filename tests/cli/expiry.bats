@@ -187,7 +187,7 @@ as_release() {
 	as_release '.retention.archive = {}'
 	sc-seal t --archive A
 	jq -e '.retention.archive == {}' A/t/log.json
-	as_release '.retention.archive.age_us = 1e12'
+	as_release '.retention.archive.age_us = 1000000000000'
 	sc-seal t --archive A
 	fails_check archive
 	sc-log migrate t --keep-archive 30d

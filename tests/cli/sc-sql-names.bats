@@ -24,7 +24,8 @@ answers() {
 	cat >cases
 	sed 's/ => .*/; SELECT 1 AS end_of_result;/' cases >script
 	sc-sql -q "$@" --file script >results
-	jq -j 'if .end_of_result then "\n" else " " + ([.[]] | tojson) end' results >values
+	# Adding 0 makes every version of jq print 3.0 as 3.
+	jq -j 'if .end_of_result then "\n" else " " + ([.[] | (numbers + 0) // .] | tojson) end' results >values
 	diff cases <(sed 's/ => .*/ =>/' cases | paste -d '' - values)
 }
 

@@ -4,6 +4,7 @@
 #     tests/interop/setup.sh [quick|SET]...
 #
 #     SET        DIRECTORY                     SOURCE
+#     venv       venv/                         PyPI: websockets and msgpack of requirements.txt
 #     python     venv/, streamcast-VERSION/    PyPI: requirements*.txt
 #     wsmsg      wsmsg/                        PyPI: wsmsg.txt
 #     socketio   socketio/                     PyPI: socketio.txt
@@ -16,9 +17,10 @@
 #     autobahn   autobahn/                     PyPI: autobahn.txt; Python 2.7 from conda-forge
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
+#     jq         jq/                           conda-forge
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
-# "quick" is python, wsmsg and node, which need no micromamba. Without an argument, every set but java is installed.
+# "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and java are installed.
 # A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
@@ -47,18 +49,33 @@ set_of() {
 	printf '%s\n' "$want" >"$out/$name.stamp"
 }
 
-pip() { "$out/venv/bin/python" -m pip --disable-pip-version-check --quiet "$@"; }
+# Most modules are never imported. Python compiles the others on first use.
+pip_install() { "$out/venv/bin/python" -m pip --disable-pip-version-check --quiet install --no-compile "$@"; }
+
+lay_venv() {
+	local packages
+
+	rm -rf "$out/venv" "$out/python.stamp"
+	"$python" -m venv "$out/venv"
+	pip_install -c "$here/requirements.txt" websockets msgpack
+	packages=("$out"/venv/lib/python*/site-packages)
+	cat >"${packages[0]}/fast-start.pth" <<-'END'
+		# Keep what is compiled on first use, whatever the environment says.
+		import sys; sys.dont_write_bytecode = False
+		# Collecting garbage during the imports and at exit is a quarter of the time of a short streamcast client.
+		import atexit, gc; gc.set_threshold(50000); atexit.register(gc.freeze)
+	END
+}
 
 lay_python() {
 	local list version
 
-	rm -rf "$out/venv" "$out"/streamcast-*
-	"$python" -m venv "$out/venv"
-	pip install -r "$here/requirements.txt"
+	rm -rf "$out"/streamcast-*
+	pip_install -r "$here/requirements.txt"
 	# Older releases of streamcast are laid over it.
 	for list in "$here"/requirements-*.txt; do
 		version=${list##*-}
-		pip install --no-deps --target "$out/streamcast-${version%.txt}" -r "$list"
+		pip_install --no-deps --target "$out/streamcast-${version%.txt}" -r "$list"
 	done
 }
 
@@ -82,13 +99,10 @@ conda_set() { set_of "$1" "$out $*" conda_env "$@"; }
 # overlay NAME: the packages of NAME.txt, in a directory that their users add to the venv through PYTHONPATH.
 overlay() {
 	rm -rf "${out:?}/$1"
-	pip install --no-deps --target "$out/$1" -r "$here/$1.txt"
+	pip_install --no-deps --target "$out/$1" -r "$here/$1.txt"
 }
 
-overlay_set() {
-	install_set python
-	set_of "$1" "$(cat "$here/$1.txt" <("$python" --version))" overlay "$1"
-}
+overlay_set() { set_of "$1" "$(cat "$here/$1.txt" <("$python" --version))" overlay "$1"; }
 
 # lay_node FOLDER PACKAGES
 lay_node() {
@@ -156,8 +170,19 @@ install_set() {
 		install_set wsmsg
 		install_set node
 		;;
-	python) set_of python "$(cat "$here"/requirements*.txt <("$python" --version))" lay_python ;;
-	wsmsg | socketio | clickhouse) overlay_set "$1" ;;
+	venv) set_of venv "$(cat "$here/requirements.txt" <("$python" --version))" lay_venv ;;
+	python)
+		install_set venv
+		set_of python "$(cat "$here"/requirements*.txt <("$python" --version))" lay_python
+		;;
+	wsmsg)
+		install_set venv
+		overlay_set wsmsg
+		;;
+	socketio | clickhouse)
+		install_set python
+		overlay_set "$1"
+		;;
 	node) set_of node "$(cat "$here/package.json" <(node --version))" lay_node node "$here/package.json" ;;
 	durable)
 		set_of durable "$(cat "$here/durable/package.json" <(node --version))" lay_durable
@@ -175,6 +200,7 @@ install_set() {
 		;;
 	autobahn) set_of autobahn "$out $(<"$here/autobahn.txt")" lay_autobahn ;;
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
+	jq) conda_set jq jq=1.8.2 ;;
 	java) set_of java "$(<"$here/java/jars.txt")" "$here/fetch-jars.sh" "$here/java/jars.txt" "$out/java" ;;
 	toolchain)
 		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
@@ -182,14 +208,14 @@ install_set() {
 		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
 		;;
 	*)
-		echo "$0: no set is named '$1'; use quick, python, wsmsg, socketio, clickhouse, node, durable, s3," \
-			"seaweedfs, porcupine, autobahn, promtool, toolchain or java" >&2
+		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, s3," \
+			"seaweedfs, porcupine, autobahn, promtool, toolchain, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick socketio clickhouse durable s3 porcupine autobahn promtool toolchain
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine autobahn promtool toolchain
 for name in "$@"; do
 	install_set "$name"
 done

@@ -1,3 +1,3 @@
 #!/bin/sh
-# The short form of the operator model: about 20 s of CPU.
-exec "$(dirname "$0")/run" 1-8
+# The short form of the operator model: about 10 s of CPU.
+exec "$(dirname "$0")/run" 1-2
