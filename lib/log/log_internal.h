@@ -551,6 +551,11 @@ int sc_index_near(struct sc_kv_txn *txn, int table, enum sc_near near, uint64_t 
 /* Take the entries of a table of offsets below OFFSET out of it; how many there were. */
 int sc_index_forget(struct sc_kv_txn *txn, int table, uint64_t offset, uint64_t *ret_count,
 		struct sc_err *err);
+/*
+ * The size of an index's map. It leaves room for other logs and for the heap where a process has few
+ * ADDRESSES (2^39 on some arm64 kernels) or a limit on them (ulimit -v).
+ */
+uint64_t sc_index_map_bytes(uint64_t addresses, uint64_t limit_bytes, uint64_t file_bytes);
 /* LMDB at PATH, which is in a log's directory, with the tables of an index. */
 int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err);
 /* Call EACH for every entry of a table; its values are SIZE bytes. */

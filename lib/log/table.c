@@ -5,6 +5,8 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/auxv.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "base/file.h"
@@ -13,6 +15,7 @@
 #define INDEX_SIZE_MAX (8ull << 30)
 #define INDEX_SIZE_MIN (16ull << 20)
 #define LIMIT_SHARE 256
+#define ADDRESSES_SHARE 4096
 #define STATE_KEY SC_SPAN("state")
 #define SUM_KEY SC_SPAN("sum")
 /*
@@ -29,17 +32,26 @@ struct sum {
 static const char *const tables[] = { "state",     "blocks",   "journals", "sources",
 				      "producers", "segments", NULL };
 
-/* Under an address space limit (ulimit -v), leave room for other logs and for the heap. */
+uint64_t sc_index_map_bytes(uint64_t addresses, uint64_t limit_bytes, uint64_t file_bytes)
+{
+	uint64_t share = MIN(addresses / ADDRESSES_SHARE, limit_bytes / LIMIT_SHARE);
+
+	if (share >= INDEX_SIZE_MAX)
+		return INDEX_SIZE_MAX;
+	return ((share + file_bytes) / INDEX_SIZE_MIN + 1) * INDEX_SIZE_MIN;
+}
+
 static uint64_t map_bytes(const char *path)
 {
+	/* These bytes are on the first stack, which is at the end of the address space. */
+	uint64_t addresses = getauxval(AT_RANDOM);
 	struct rlimit limit;
 	struct stat st;
-	uint64_t bytes;
 
-	if (getrlimit(RLIMIT_AS, &limit) < 0 || limit.rlim_cur / LIMIT_SHARE >= INDEX_SIZE_MAX)
-		return INDEX_SIZE_MAX;
-	bytes = limit.rlim_cur / LIMIT_SHARE + (stat(path, &st) == 0 ? (uint64_t)st.st_size : 0);
-	return (bytes / INDEX_SIZE_MIN + 1) * INDEX_SIZE_MIN;
+	if (getrlimit(RLIMIT_AS, &limit) < 0)
+		limit.rlim_cur = RLIM_INFINITY;
+	return sc_index_map_bytes(addresses, limit.rlim_cur,
+				  stat(path, &st) == 0 ? (uint64_t)st.st_size : 0);
 }
 
 int sc_index_open_kv(const char *path, struct sc_kv **ret_kv, struct sc_err *err)
