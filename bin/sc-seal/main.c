@@ -1,7 +1,6 @@
 /* sc-seal: finished journals into compressed segments, small segments into larger ones, old ones
  * away. */
 #include <malloc.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -222,15 +221,6 @@ static const struct sc_opt options[] = {
 	{ .name = NULL },
 };
 
-static int stop_fd = -1;
-
-/* Unlike sc_stop_requested, it may be called from any thread. */
-static bool poll_stop(void *unused)
-{
-	(void)unused;
-	return poll(&(struct pollfd){ .fd = stop_fd, .events = POLLIN }, 1, 0) == 1;
-}
-
 static int report_round(const struct sc_round *r, const struct sc_err *failure, struct sc_err *err)
 {
 	const struct work *w = SC_CONTAINER_OF(r->arg, struct work, progress);
@@ -358,7 +348,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = join_columns(&o->sort_by, sort_by, err);
 	if (rc == 0)
 		rc = sc_store_locate(&s->round.archive, url, err);
-	s->round.store = (struct sc_store_settings){ .stop = poll_stop, .warn = sc_say_warning };
+	s->round.store = (struct sc_store_settings){ .stop = sc_stop_requested,
+						     .warn = sc_say_warning };
 	s->round.keep.rows = (uint64_t)o->keep_rows;
 	if (rc == 0)
 		rc = sc_keep_parse(&o->keep_local, "--keep-local", &s->round.keep, err);
@@ -372,9 +363,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0 && sc_keep_doubt_archive(&o->keep_archive, false, &warning))
 		sc_say_warning(&warning);
 	if (rc == 0)
-		rc = stop_fd = sc_stop_begin(
-			STOP_GRACE_MS, SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0),
-			err);
+		rc = sc_stop_begin(STOP_GRACE_MS,
+				   SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0), err);
 	if (rc < 0)
 		return rc;
 	s->table.sort_by = o->sort_given ? sort_by : NULL;

@@ -4,20 +4,24 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <sys/eventfd.h>
 #include <sys/time.h>
 #include <unistd.h>
 
-static volatile sig_atomic_t first_signal, woken;
+/* Atomic, because any thread may read them, and those of a library may run the handlers. */
+static atomic_int first_signal, woken;
+static void (*_Atomic last_report)(void);
 static struct itimerval grace;
 static int stop_fd = -1;
-static void (*volatile last_report)(void);
 
 static void force_exit(int signum)
 {
+	void (*report)(void) = last_report;
+
 	(void)signum;
-	if (last_report)
-		last_report();
+	if (report)
+		report();
 	_exit(128 + (first_signal ? first_signal : SIGTERM));
 }
 
@@ -25,9 +29,8 @@ static void on_stop(int signum)
 {
 	int saved = errno;
 
-	if (first_signal)
+	if (!atomic_compare_exchange_strong(&first_signal, &(int){ 0 }, signum))
 		force_exit(signum);
-	first_signal = signum;
 	if (eventfd_write(stop_fd, 1) < 0)
 		force_exit(signum);
 	setitimer(ITIMER_REAL, &grace, NULL); /* a blocked reader or disk must not delay the exit */
@@ -94,8 +97,7 @@ bool sc_stop_wait(int64_t ms)
 	sigprocmask(SIG_BLOCK, &all, &old);
 	if (!first_signal && !woken)
 		ppoll(NULL, 0, &left, &old);
-	was_woken = woken;
-	woken = 0;
+	was_woken = atomic_exchange(&woken, 0);
 	sigprocmask(SIG_SETMASK, &old, NULL);
 	return was_woken;
 }

@@ -5,6 +5,7 @@
  * with 128 plus the first signal's number. SIGINT and SIGHUP stay ignored if they were (nohup).
  *
  * Owns      those signals, SIGALRM, ITIMER_REAL and one descriptor, until the process exits.
+ * Safety    sc_stop_signal and sc_stop_requested: any thread.
  * Source    man/sc.7, "SIGNALS".
  */
 #ifndef SC_CLI_STOP_H

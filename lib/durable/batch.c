@@ -83,7 +83,12 @@ static int upkeep(struct sc_ds_work *work, struct sc_ds_chores *chores, bool bus
 
 static void wake_all(struct sc_ds *ds)
 {
-	if (!atomic_load(&ds->waiters))
+	/*
+	 * A reader counts itself and then looks at the store, which LMDB publishes with a plain write.
+	 * A load could be done before that write. With a change on both sides, either the reader sees
+	 * the commit or it is counted here.
+	 */
+	if (atomic_fetch_add(&ds->waiters, 0) == 0)
 		return;
 	for (size_t i = 0; i < ds->events_count; i++) {
 		const struct sc_ds_event *event = &ds->events[i];

@@ -178,7 +178,7 @@ bool sc_number_fits_float(struct sc_span number)
 static double to_double(struct sc_span number)
 {
 	char text[64], *long_text = NULL, *copy = text;
-	static locale_t plain;
+	static _Atomic(locale_t) plain;
 	double value;
 
 	/* strtod would take the locale's decimal point; made once, and losing a race only costs a

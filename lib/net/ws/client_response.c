@@ -23,7 +23,7 @@ static size_t body_words(struct sc_span body, char *ret_text, size_t size)
 		body = sc_span(body.data + 1, body.len - 1);
 	if (body.len && body.data[0] != '<')
 		while (n < body.len && n < size - 1 && (unsigned char)body.data[n] >= ' ' &&
-		       body.data[n] < 0x7f)
+		       body.data[n] != 0x7f)
 			n++;
 	if (n)
 		memcpy(ret_text, body.data, n);

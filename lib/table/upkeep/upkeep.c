@@ -299,6 +299,8 @@ static void summarize(struct sc_upkeep_side *side)
 	for (size_t i = 0; i < side->count; i++)
 		if (side->segments[i].last >= s->first)
 			segments += (double)side->segments[i].file_bytes;
+	if (live < 0) /* more than the first file has expired */
+		live = 0;
 	s->size_percent = segments > 0 ? (uint64_t)(100 * live / segments) + 1 : 0;
 }
 

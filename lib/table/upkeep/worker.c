@@ -23,7 +23,7 @@ struct sc_upkeep_worker {
 	struct sc_upkeep_job job; /* its pointers are the parent's */
 	char sort_by[SC_TABLES_SORT_SIZE];
 	pid_t parent, pid;
-	bool finished;
+	atomic_bool finished; /* set after the result, which a kill could otherwise cut short */
 	int rc;
 	struct sc_err err;
 };

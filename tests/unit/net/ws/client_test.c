@@ -281,6 +281,8 @@ TEST(refused_upgrades)
 	refused("HTTP/1.1 401 Unauthorized\r\n\r\n", "fail:401 end:not_authorised", -1, -1);
 	refused("HTTP/1.1 403 No\r\n\r\nyour token is old", "fail:403 end:not_authorised", -1, -1);
 	CHECK(strstr(w.reason, "403 No") && strstr(w.reason, "your token is old"));
+	refused("HTTP/1.1 403 No\r\n\r\nclé expirée", "fail:403 end:not_authorised", -1, -1);
+	CHECK(strstr(w.reason, "'clé expirée'"));
 	refused("HTTP/1.1 404 Not Found\r\n\r\n", "fail:404 end:not_found", -1, -1);
 	refused("HTTP/1.1 302 Found\r\nLocation: wss://x/y\r\n\r\n", "fail:302 end:unavailable", -1,
 		-1);
