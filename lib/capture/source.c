@@ -52,11 +52,18 @@ static int begin(struct sc_capture *c, struct sc_err *err)
 	return 0;
 }
 
+/* Appends an entry for sc_child_options.env, with its NUL. Without a VALUE, it unsets NAME. */
+static int put_variable(struct sc_bytes *out, const char *name, const char *value)
+{
+	return SC_BYTES_JOIN(out, sc_span_str(name), sc_span_str(value ? "=" : ""),
+			     sc_span_str(value ? value : ""), SC_SPAN("\0"));
+}
+
 /* The cursor comes from the feed, so it goes into the environment and never into the command. */
 static int start_command(struct sc_capture *c, bool gives_url, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
-	const char *url = c->o->connection.url, *env[3] = { NULL };
+	const char *env[4] = { NULL };
 	char shell[] = "/bin/sh", flag[] = "-c";
 	char *argv[] = { shell, flag, (char *)(gives_url ? c->o->url_command : c->o->send_command),
 			 NULL };
@@ -67,14 +74,16 @@ static int start_command(struct sc_capture *c, bool gives_url, struct sc_err *er
 	int rc;
 
 	sc_bytes_init(&text, SIZE_MAX / 4);
-	if (SC_BYTES_JOIN(&text, SC_SPAN("SC_URL="), sc_span_str(url ? url : ""),
-			  SC_SPAN("\0SC_CURSOR=")) < 0 ||
+	if (put_variable(&text, "SC_URL", c->o->connection.url) < 0 ||
+	    put_variable(&text, "SC_LOG", c->o->store.path) < 0 ||
+	    sc_bytes_puts(&text, c->resume.cursor.len ? "SC_CURSOR=" : "SC_CURSOR") < 0 ||
 	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &text) < 0 ||
 	    !sc_bytes_str(&text)) {
 		rc = sc_err_nomem(err, TRIED);
 	} else {
-		env[0] = url ? text.data : "SC_URL";
-		env[1] = c->resume.cursor.len ? text.data + strlen(text.data) + 1 : "SC_CURSOR";
+		env[0] = text.data;
+		env[1] = strchr(env[0], '\0') + 1;
+		env[2] = strchr(env[1], '\0') + 1;
 		rc = sc_child_start(c->pipe.loop, &options, on_command_ended, c, &s->child, err);
 	}
 	sc_bytes_wipe(&text);

@@ -104,6 +104,32 @@ redirect() { printf -v moved 'HTTP/1.1 307 Moved\r\nLocation: %s\r\n\r\n' "$1"; 
 	[[ ! -e x && $output != *hunter2* ]]
 }
 
+@test "commands get the log's path, and none without --log" {
+	feed want 1 text 1 next want 1 text 2
+	SC_LOG=inherited run -0 capture -n 1 --send-cmd 'echo "${SC_LOG-unset}"'
+	run -0 capture -n 1 --log 'a log' --url-cmd 'echo "$SC_URL/${#SC_LOG}"' --send-cmd 'echo "$SC_LOG"'
+	saw got unset 'a log'
+	saw asked / /5
+}
+
+@test "a command's daemon outlives a timeout and the capture, and holds nothing of the log" {
+	cat >daemon <<-'END'
+		echo $$ >pid
+		ls -l /proc/$$/fd >descriptors
+		timeout 60 sh -c 'until [ -e go ]; do sleep 0.02; done'
+		echo '"snapshot"' | sc-log append "$SC_LOG" >appended
+	END
+	feed want 1 text 1
+	run -0 capture -n 1 --log trades --cmd-timeout 1s \
+		--send-cmd '[ -e pid ] || { setsid sh daemon >&- 2>&- 3>&- & sleep 600; }; echo hello'
+	[[ $output == *'within 1000 ms'* ]]
+	kill -0 "$(<pid)"
+	run ! grep -E '/trades|socket:' descriptors
+	touch go
+	wait_for lines appended 1
+	same <(printf '%s\n' 1 '"snapshot"') <(sc-log read trades --payload)
+}
+
 @test "a failed or hung command is reported and retried" {
 	feed text 1
 	run -0 capture -n 1 --url-cmd 'mkdir once 2>/dev/null && exit 3; echo "$SC_URL"'
