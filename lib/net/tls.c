@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
@@ -18,6 +19,7 @@
 
 #include "base/file.h"
 #include "crypto/reason.h"
+#include "crypto/trust.h"
 #include "net/tls_internal.h"
 #include "text/encoding.h"
 
@@ -255,6 +257,21 @@ int sc_tls_server_context_new(const struct sc_tls_files *files, struct sc_tls_co
 	return 0;
 }
 
+/* Failures are ignored: without any authority, each certificate is refused. */
+static void trust_system(SSL_CTX *ssl)
+{
+	bool chosen = secure_getenv(X509_get_default_cert_file_env()) ||
+		      secure_getenv(X509_get_default_cert_dir_env());
+	bool defaults_exist = access(X509_get_default_cert_file(), F_OK) == 0 ||
+			      access(X509_get_default_cert_dir(), F_OK) == 0;
+	const char *file = chosen || defaults_exist ? NULL : sc_trust_system_file();
+
+	if (file)
+		SSL_CTX_load_verify_locations(ssl, file, NULL);
+	else
+		SSL_CTX_set_default_verify_paths(ssl);
+}
+
 int sc_tls_context_new(const struct sc_tls_files *files, struct sc_tls_context **ret_context,
 		       struct sc_err *err)
 {
@@ -270,8 +287,7 @@ int sc_tls_context_new(const struct sc_tls_files *files, struct sc_tls_context *
 	SSL_CTX_set_read_ahead(c->ssl, 1); /* many records in one read(2) */
 	SSL_CTX_set_default_read_buffer_len(c->ssl, 65536);
 	if (!files->ca)
-		SSL_CTX_set_default_verify_paths(
-			c->ssl); /* without any, each certificate is refused */
+		trust_system(c->ssl);
 	ERR_clear_error();
 	rc = load_files(c->ssl, files, err);
 	if (rc < 0) {

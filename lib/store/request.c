@@ -82,6 +82,8 @@ int sc_request_link_new(const struct sc_store_settings *settings, const char *ca
 	link->settings = settings;
 	if (settings->ca_file)
 		ca_file = settings->ca_file;
+	if (!ca_file)
+		ca_file = lib->ca_file;
 	link->lib = lib;
 	link->curl = lib->easy_init();
 	if (ca_file)

@@ -104,6 +104,8 @@ static CURLcode perform(struct sc_ds_peer *peer, const char *url, struct sc_span
 	if (peer->o.tls.ca) {
 		SC_CURL_SET(CURLOPT_CAINFO, peer->o.tls.ca);
 		SC_CURL_SET(CURLOPT_CAPATH, NULL);
+	} else if (lib->ca_file) {
+		SC_CURL_SET(CURLOPT_CAINFO, lib->ca_file);
 	}
 	return rc == CURLE_OK ? lib->easy_perform(curl) : rc;
 }

@@ -3,8 +3,10 @@
 
 #include <pthread.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/bytes.h"
+#include "crypto/trust.h"
 #include "dl/dl.h"
 
 static struct sc_libcurl lib;
@@ -16,6 +18,12 @@ static void keep(int code, const char *words)
 {
 	failed = code;
 	snprintf(why, sizeof(why), "%s", words ? words : "unknown error");
+}
+
+static bool lacks_default_ca(const curl_version_info_data *built)
+{
+	return built->age >= CURLVERSION_SEVENTH && built->cainfo &&
+	       access(built->cainfo, F_OK) < 0;
 }
 
 static void load(void)
@@ -32,6 +40,8 @@ static void load(void)
 	begun = lib.global_init(CURL_GLOBAL_DEFAULT);
 	if (begun != CURLE_OK)
 		keep(SC_E_INTERNAL, lib.easy_strerror(begun));
+	if (lacks_default_ca(lib.version_info(CURLVERSION_NOW)))
+		lib.ca_file = sc_trust_system_file();
 }
 
 int sc_libcurl_load(const struct sc_libcurl **ret_libcurl, struct sc_err *err)

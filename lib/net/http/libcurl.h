@@ -49,6 +49,7 @@ struct sc_libcurl {
 #define SC_LIBCURL_MEMBER(name) __typeof__(&curl_##name) name;
 	SC_LIBCURL_EACH(SC_LIBCURL_MEMBER)
 #undef SC_LIBCURL_MEMBER
+	const char *ca_file; /* the system's authorities, if libcurl's own default is missing */
 };
 
 int sc_libcurl_load(const struct sc_libcurl **ret_libcurl, struct sc_err *err);
