@@ -18,6 +18,7 @@
 #include "base/parse.h"
 #include "base/version.h"
 #include "cli/opt_internal.h"
+#include "cli/time_zone.h"
 #include "cli/usage.h"
 #include "cli/watchdog.h"
 #include "cli/words.h"
@@ -625,6 +626,7 @@ int sc_program_main(const struct sc_program *program, int argc, char **argv)
 	signal(SIGXFSZ,
 	       SIG_IGN); /* a limit on file sizes is an error with words, EFBIG, like a full disk */
 	set_buffering();
+	sc_time_zone_setup();
 	/* Also what is wrong with the arguments is told as JSON. */
 	sc_say_setup(program->name, SC_NOTICE, has_flag(argc, argv, "--json"));
 	rc = prepare(&f, argc, argv, &runs, &err);
