@@ -136,11 +136,11 @@ deps: ## install the Debian packages that are missing (root or sudo)
 
 duckdb: $(DUCKDB) ## download DuckDB's library, which sc-sql and sc-seal --table need
 $(DUCKDB): $(PACKAGING)/download
-	@$< duckdb $(@D)
+	@$< duckdb $(@D) $(DOWNLOAD_MACHINE)
 
 slatedb: $(SLATEDB) ## download SlateDB's library, which --store needs
 $(SLATEDB): $(PACKAGING)/download
-	@$< slatedb $(@D)
+	@$< slatedb $(@D) $(DOWNLOAD_MACHINE)
 
 demo: ## show it at work
 	@$(PACKAGING)/deps demo
@@ -255,6 +255,8 @@ deb: ## build the Debian packages sc and sc-dev into build/
 	+@$(BUILD) install DESTDIR="$(OUT)/deb/debian/tmp" PREFIX=/usr LIBDIR=/usr/lib/$$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 	@$(PACKAGING)/debian/build "$(OUT)" $(VERSION)
 
+include $(PACKAGING)/dist/dist.mk
+
 uninstall: uninstall-lib ## remove what install installed
 	@for file in $(DATA_FILES:%=share/sc/%) $(C_EXAMPLES:%=share/doc/sc/examples/%) share/doc/sc/README.md \
 		$(SYSTEMD_UNITS:%=lib/systemd/system/%) lib/sysusers.d/sc.conf lib/sc/capture-into lib/sc/capture-service; do \
@@ -273,9 +275,9 @@ clean: ## remove OUT
 	rm -rf "$(OUT)"
 
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1	\2/p' Makefile | expand -t 16
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1	\2/p' Makefile $(PACKAGING)/dist/dist.mk | expand -t 16
 	@echo "Variables: CC (gcc, clang), PREFIX, LIBDIR, DESTDIR, OUT, CPPFLAGS, CFLAGS, LDFLAGS, EXTRA_CFLAGS, EXTRA_LDFLAGS, HARDEN,"
-	@echo "JOBS, FUZZ_SECONDS. WERROR=1 makes warnings errors; V=1 shows commands."
+	@echo "JOBS, FUZZ_SECONDS, ARCH (amd64, arm64). WERROR=1 makes warnings errors; V=1 shows commands."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
 .PHONY: default all tests threaded-tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \

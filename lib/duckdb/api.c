@@ -30,8 +30,8 @@ static void load(void)
 	sc_err_set(&failure, SC_E_CONFIG, "cannot load DuckDB", "%s", why);
 	sc_err_next(&failure,
 		    "%srun `make duckdb` in sc's source directory (then `make install`, if you "
-		    "installed sc), or set SC_DUCKDB to the file " LIBRARY
-		    " of DuckDB " SC_DUCKDB_VERSIONS,
+		    "installed sc), use the full archive instead of the core one, or set SC_DUCKDB "
+		    "to the file " LIBRARY " of DuckDB " SC_DUCKDB_VERSIONS,
 		    given ? "unset SC_DUCKDB and " : "");
 }
 

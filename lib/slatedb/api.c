@@ -105,7 +105,8 @@ static void load(void)
 		return;
 	sc_err_next(&failure,
 		    "%srun `make slatedb` in sc's source directory (then `make install`, if you "
-		    "installed sc), or set SC_SLATEDB to the file " LIBRARY " of SlateDB " VERSION,
+		    "installed sc), use the full archive instead of the core one, or set "
+		    "SC_SLATEDB to the file " LIBRARY " of SlateDB " VERSION,
 		    given ? "unset SC_SLATEDB and " : "");
 }
 

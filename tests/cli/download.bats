@@ -15,6 +15,7 @@ setup() {
 	mkdir -p "${tarball%/*}" mirror/{files,simple/slatedb} package slatedb/uniffi/_slatedb_uniffi tools
 	echo duck | tee package/LICENSE >package/libduckdb.so
 	echo slate >slatedb/uniffi/_slatedb_uniffi/libslatedb_uniffi.so
+	echo '{}' >slatedb/slatedb-uniffi.cyclonedx.json
 	tar -czf "$tarball" package
 	python3 -m zipfile -c "$wheel" slatedb
 	link_to ../..
@@ -44,7 +45,7 @@ download() {
 	download duckdb
 	download slatedb
 	[[ $(cat lib/libduckdb.so lib/libslatedb_uniffi.so) == $'duck\nslate' ]]
-	[[ $(echo lib/*) == 'lib/libduckdb.LICENSE lib/libduckdb.so lib/libslatedb_uniffi.so' ]]
+	[[ $(echo lib/*) == 'lib/libduckdb.LICENSE lib/libduckdb.so lib/libslatedb_uniffi.so lib/slatedb-uniffi.cyclonedx.json' ]]
 	for prefix in '' "$mirror"; do
 		link_to "$prefix"
 		download slatedb

@@ -18,6 +18,8 @@
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #     jq         jq/                           conda-forge
+#     glibc      glibc-amd64/, glibc-arm64/    conda-forge: the oldest C library that `make dist` supports
+#     compose    compose/                      conda-forge
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and java are installed.
@@ -202,6 +204,11 @@ install_set() {
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
 	jq) conda_set jq jq=1.8.2 ;;
 	java) set_of java "$(<"$here/java/jars.txt")" "$here/fetch-jars.sh" "$here/java/jars.txt" "$out/java" ;;
+	glibc)
+		conda_set glibc-amd64 --no-deps sysroot_linux-64=2.34
+		conda_set glibc-arm64 --no-deps sysroot_linux-aarch64=2.34
+		;;
+	compose) conda_set compose --no-deps docker-compose=5.1.4 ;;
 	toolchain)
 		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
 			xxhash=0.8.3 zlib=1.3.2 zstd=1.5.7 libwebsockets=4.3.3 expat=2.8.5
@@ -209,7 +216,7 @@ install_set() {
 		;;
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, s3," \
-			"seaweedfs, porcupine, autobahn, promtool, toolchain, jq or java" >&2
+			"seaweedfs, porcupine, autobahn, promtool, toolchain, glibc, compose, jq or java" >&2
 		exit 64
 		;;
 	esac

@@ -221,7 +221,7 @@ start_mocks() {
 	wait_for eval '! metrics_have trades'
 	find root/var/lib/sc -mindepth 1 -name .trades.old -prune -o -print | diff /dev/null -
 	inside sh -ac '. /etc/sc/serve && sc-catchup s3://bucket/logs/trades' | cmp - rows
-	[[ -z $(block $((blocks_done + 1))) ]]
+	[[ $(block $((blocks_done + 1))) == 'RUN IN A CONTAINER'* ]] # for dist.bats
 	[[ -z $(inside systemctl list-units --failed --no-legend) ]]
 }
 

@@ -1,0 +1,133 @@
+# `make dist`: the archives in a root with only glibc 2.34 and BusyBox, and the image under bubblewrap.
+# shellcheck disable=SC2154,SC2034 # shared with dist.bash
+# run: limit 1800
+
+arch=$(dpkg --print-architecture || :)
+load dist
+
+@test "the archive records, maintains, queries and replicates on glibc 2.34" {
+	job_in_bare_root
+}
+
+@test "the archive also runs on this system's newer glibc, whatever LD_LIBRARY_PATH has" {
+	tar -xzf "$full"
+	mkdir other
+	echo 'not a library' | tee other/lib{jq.so.1,onig.so.5,stdc++.so.6} >/dev/null
+	export LD_LIBRARY_PATH=$PWD/other
+	unset SC_DUCKDB
+	echo '{"a":3}' | sc-*/bin/sc-log append --create log
+	[[ $(sc-*/bin/sc-catchup log --latest 'hypot(.a; 4)') == '[1,{"a":3}]' ]]
+	run -65 sc-*/bin/sc-sql log 'SELECT missing FROM log'
+}
+
+@test "an archive has one directory, with the manual, completions, recipes and a notice for each library" {
+	for archive in "$core" "$full"; do
+		tar -xzf "$archive"
+		top=$(basename "$archive" .tar.gz)
+		[[ $(tar -tzf "$archive" | cut -d / -f 1 | sort -u) == "$top" ]]
+		[[ $(ls "$top/bin") == "$(ls "$SC_BUILD/install/bin")" ]]
+		ls "$top"/share/{man/man7/sc.7,bash-completion/completions/sc-log,zsh/site-functions/_sc-log,sc/feeds/okx.options}
+		[[ -z $(find "$top" -xtype l) ]]
+		for library in "$top"/lib/sc/*.so*; do
+			[[ $library != */libsc-glibc.so ]] || continue
+			read -r _ package version _ < <(grep -E "^$(basename "${library%.so*}" | sed 's/+/\\+/g')[-.]" "$top/share/doc/sc/bundled.txt")
+			[[ $version == [0-9]* && -s $top/share/doc/sc/licenses/$package ]]
+		done
+	done
+}
+
+@test "the core archive is under 15 MB, records, and names the full one for SQL and stores" {
+	[[ $(stat -c %s "$core") -lt 15000000 ]]
+	start_mocks
+	create_bare_root
+	unpack "$core"
+	in_bare_root sc-capture --options-file "/$top/share/sc/feeds/mock.options" "$FEED" --log trades --count 5
+	[[ $(sc-log tail -n 1 home/trades) == '[4,{"event_ts":'* ]] # the first message is no trade
+	run -78 in_bare_root sc-sql trades 'SELECT 1'
+	[[ $output == *'use the full archive'* ]]
+	run -78 in_bare_root sc-log create --store s3://bucket/store replicated
+	[[ $output == *'use the full archive'* ]]
+}
+
+@test "TLS trusts the file of each common distribution, and nobody without one" {
+	start_mocks
+	create_bare_root
+	unpack "$full"
+	in_bare_root sc-log append --create log <<<1
+	capture=(sc-capture "$FEED_TLS" --send '{"event":"bts:subscribe"}' --count 1)
+	run -69 in_bare_root "${capture[@]}"
+	[[ $output == *'cannot trust'*--ca* ]]
+	run -69 in_bare_root sc-seal log --archive s3://bucket/logs --force
+	[[ $output == *AWS_CA_BUNDLE* ]]
+	cp ca.pem home/
+	in_bare_root "${capture[@]}" --ca ca.pem
+	in_bare_root --setenv SSL_CERT_FILE ca.pem "${capture[@]}"
+	in_bare_root --setenv AWS_CA_BUNDLE ca.pem sc-seal log --archive s3://bucket/logs --force
+	in_bare_root --setenv AWS_CA_BUNDLE ca.pem sc-log create --store s3://bucket/store replicated
+
+	for file in ssl/certs/ca-certificates.crt pki/tls/certs/ca-bundle.crt ssl/ca-bundle.pem ssl/cert.pem; do
+		trust_at "root/etc/$file"
+		in_bare_root "${capture[@]}"
+		run -69 in_bare_root --setenv SSL_CERT_FILE /dev/null "${capture[@]}"
+		[[ $(in_bare_root sc-catchup s3://bucket/logs/log) == '[1,1]' ]]
+		in_bare_root sc-log append --store s3://bucket/store replicated <<<1
+		rm "root/etc/$file"
+	done
+}
+
+@test "the image records, maintains, queries and replicates" {
+	job_in_image
+}
+
+@test "the image has one volume, which its user owns, and both formats of the file agree" {
+	unpack_image
+	jq -e '.User == "10001:10001" and .Volumes == {"/data": {}}' config.json
+	tar -tvzf "layout/$(jq -r '.[0].Layers[0]' layout/manifest.json)" --numeric-owner | grep -E '^drwx.* 10001/10001 .*/data/$'
+	skopeo inspect --config --raw "docker-archive:$image" | jq .config | cmp - config.json
+	[[ $(grep -c 'BEGIN CERTIFICATE' bundle/rootfs/etc/ssl/certs/ca-certificates.crt) -gt 100 ]]
+	tar -xzf "$full"
+	diff -r --no-dereference sc-* bundle/rootfs/usr/local
+}
+
+compose_file() { sed -n '/^services:/,/^\.Ed/p' "$SC_ROOT/man/sc-operate.7" | sed '$d'; }
+is_healthy() { "${sandbox[@]}" sh -c "$(jq -er '.Healthcheck.Test | select(.[0] == "CMD-SHELL")[1]' config.json)" 3>&-; }
+init_of() { pgrep --parent "${sc_pids[$1]}"; }
+only_child_is() { [[ $(ps --ppid "$(init_of "$1")" -o comm=) == "$2" ]]; }
+
+@test "the Compose file's services record and serve, are healthy, leave no zombie and stop cleanly" {
+	compose_file >compose.yml
+	"$(find "$SC_INTEROP/compose" -type f -name docker-compose)" -f compose.yml config --format json >compose.json
+	start_mocks
+	unpack_image
+	jq -e '.services.server.command == null and all(.services[]; .volumes[0].target == "/data")' compose.json
+	run -1 is_healthy
+
+	mapfile -t command < <(jq -r '.services.trades.command[]' compose.json)
+	recipe=$(jq -r '.services.trades.volumes[1].target' compose.json)
+	touch "bundle/rootfs$recipe"
+	start capture "${sandbox[@]}" --ro-bind "$SC_ROOT/examples/feeds/mock.options" "$recipe" "${as_init[@]}" "${command[@]}" \
+		"$FEED" --send-cmd '(true &); touch /data/.orphaned; echo {}'
+	# Its port is fixed.
+	mapfile -t command < <(jq -r '.Cmd[]' config.json)
+	start server "${sandbox[@]}" --unshare-net "${as_init[@]}" "${command[@]}"
+	wait_for test -e home/.orphaned
+	wait_for init_of server
+	wait_for nsenter --target "$(init_of server)" --user --net --preserve-credentials \
+		timeout 5 sc-sub ws://127.0.0.1:8765/trades --count 3 || { tail ./*.err && false; }
+	wait_for is_healthy
+	wait_for only_child_is capture sc-capture
+
+	kill -TERM "$(init_of capture)" "$(init_of server)"
+	await capture
+	[[ $ended -eq 143 ]]
+	await server
+	[[ $ended -eq 0 ]]
+	sc-log verify home/trades
+	rm home/trades/log.json*
+	run -1 is_healthy
+}
+
+@test "an unknown architecture is refused" {
+	arch=riscv64 run -2 make_for_arch dist
+	[[ $output == *'use ARCH=amd64 or ARCH=arm64'* ]]
+}
