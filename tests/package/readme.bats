@@ -4,7 +4,7 @@ load ../lib/common
 
 setup() { sc_setup; }
 
-blocks() { awk -v fence="\`\`\`$1" '/^```/ { on = $0 == fence; next } on' "$SC_ROOT/README.md"; }
+blocks() { awk '/^```/ { on = $0 == "```sh"; next } on' "$SC_ROOT/README.md"; }
 
 @test "the README's commands run" {
 	# The ports are fixed, and background jobs must end with the test.
@@ -15,18 +15,16 @@ blocks() { awk -v fence="\`\`\`$1" '/^```/ { on = $0 == fence; next } on' "$SC_R
 	mkdir home
 	ln -s "$SC_ROOT/examples" "$SC_ROOT/lib" .
 	ln -s "$SC_BUILD" build
-	blocks c >app.c
 	{
 		echo 'make() { command make -s -C "$SC_ROOT" OUT="$SC_BUILD" -o all -o installable "$@"; }'
 		echo 'ip link set lo up'
 		# .ci/run and deb.bats cover the omitted commands.
-		blocks sh | grep -vE '^(sudo |git clone |cd sc$|make (check|demo|deb)\b)'
+		blocks | grep -vE '^(sudo |git clone |cd sc$|make (check|demo|deb)\b)'
 	} >readme.sh
 	HOME=$PWD/home PATH=${PATH//"$SC_BUILD/bin:"/} env -u SC_DUCKDB \
 		timeout -s KILL 200 "${isolated[@]}" bash -ex -o pipefail readme.sh </dev/null 3>&-
 
 	[[ $(sc-log read data/trades | wc -l) -ge 10 ]]
 	sc-log verify data/trades
-	LD_LIBRARY_PATH=home/.local/lib data/app
-	[[ $(sc-log read data/events) == '[1,{"n":1}]'$'\n''[2,{"n":1}]' ]]
+	[[ $(sc-log read data/prices) == '[1,{"price":101.5}]' ]]
 }
