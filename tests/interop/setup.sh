@@ -222,7 +222,7 @@ install_set() {
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine autobahn promtool toolchain
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine autobahn promtool toolchain glibc compose
 for name in "$@"; do
 	install_set "$name"
 done

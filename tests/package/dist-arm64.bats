@@ -59,13 +59,18 @@ x86() {
 
 @test "the tests compile, and those of the scanner and of recovery pass" {
 	out=$SC_BUILD/dist/arm64/build
+	# qemu prefers a path below this prefix, so it must have only the libraries.
+	export QEMU_LD_PREFIX=$PWD/prefix
+	mkdir -p prefix/usr
+	ln -s "$debian/lib" prefix/
+	ln -s "$debian/usr/lib" prefix/usr/
 	cd "$SC_ROOT"
 	units=(tests/unit/json/{scan,scan_portable,line,row}_test.c tests/unit/log/{recover,upkeep}_test.c)
 	units=("${units[@]%.c}")
 	units=("${units[@]/#tests/$out}")
 	make_for_arch cross TARGETS="${units[*]}"
 	for unit in "${units[@]}"; do
-		QEMU_LD_PREFIX=$debian "${emulator[@]}" "$unit" 3>&-
+		"${emulator[@]}" "$unit" 3>&-
 	done
 	make_for_arch cross TARGETS="OUT=$BATS_TEST_TMPDIR/syntax CFLAGS=-fsyntax-only objects"
 }

@@ -41,7 +41,8 @@ find_emulator() {
 	machine=${machine/arm64/aarch64}
 	emulator=()
 	[[ $machine != "$(uname -m)" ]] || return 0
-	emulator=(prlimit --data=$((4 << 30)))
+	# qemu never frees its record of a mapped page, and ignores SIGTERM once it is out of memory. Under a limit, sc maps less.
+	emulator=(timeout -s KILL 300 prlimit --as=$((8 << 30)))
 	[[ ! -e /proc/sys/fs/binfmt_misc/qemu-$machine ]] || return 0
 	# shellcheck disable=SC2016 # for the inner shell
 	emulator+=(unshare --map-root-user --mount sh -ec 'mount -t binfmt_misc none /proc/sys/fs/binfmt_misc

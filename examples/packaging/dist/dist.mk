@@ -30,7 +30,7 @@ dist-sysroot:
 	@$(PACKAGING)/deps dist $(DIST_ARCH)
 	@$(DIST_TOOLS)/sysroot $(DIST_ARCH) $(DIST_WORK)/debian
 
-# After `make dist`, builds other targets for ARCH; paths begin with DIST_OUT.
+# For tests: after `make dist`, build TARGETS for ARCH. Their paths begin with DIST_OUT.
 cross:
 	+@$(BUILD) $(DIST_VARIABLES) $(TARGETS)
 
