@@ -15,9 +15,10 @@ load dist
 	echo 'not a library' | tee other/lib{jq.so.1,onig.so.5,stdc++.so.6} >/dev/null
 	export LD_LIBRARY_PATH=$PWD/other
 	unset SC_DUCKDB
-	echo '{"a":3}' | sc-*/bin/sc-log append --create log
-	[[ $(sc-*/bin/sc-catchup log --latest 'hypot(.a; 4)') == '[1,{"a":3}]' ]]
-	run -65 sc-*/bin/sc-sql log 'SELECT missing FROM log'
+	bin=$(echo sc-*/bin)
+	echo '{"a":3}' | "$bin/sc-log" append --create log
+	[[ $("$bin/sc-catchup" log --latest 'hypot(.a; 4)') == '[1,{"a":3}]' ]]
+	run -65 "$bin/sc-sql" log 'SELECT missing FROM log'
 }
 
 @test "an archive has one directory, with the manual, completions, recipes and a notice for each library" {

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # For archives and image.
 
 # pack OPTION... FILE...: tar, with the same bytes for the same files, whoever builds them and when.
