@@ -320,7 +320,7 @@ int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span 
 	if (rc == 0)
 		rc = sc_journal_write(log, zeros, SC_BLOCK_HEAD, log->out.len, err);
 	if (rc == 0)
-		sc_journal_ahead(log, log->journal_size, 1);
+		sc_journal_ahead(log, log->out.len + SC_BLOCK_HEAD, 1);
 	if (rc == 0)
 		rc = sync_file(log, false, err);
 	if (rc == 0)
