@@ -223,7 +223,10 @@ bench: deps ## install the peers and measure against them
 # Every folder is quoted: DESTDIR and PREFIX may hold blanks.
 TO = $(DESTDIR)$(PREFIX)
 # Files of examples/, installed under the same names in share/sc.
-DATA_FILES := feed.py dashboard.html $(patsubst examples/%,%,$(wildcard examples/*.json examples/*.yml examples/feeds/*))
+in_examples = $(patsubst examples/%,%,$(wildcard $(1:%=examples/%)))
+SCRIPTS := $(call in_examples,books/book-* books/binance-snapshots)
+DATA_FILES := feed.py dashboard.html $(SCRIPTS) \
+	$(call in_examples,*.json *.yml feeds/* books/*.options books/*.sql books/orderbook/*.py)
 C_EXAMPLES := $(notdir $(wildcard examples/c/*.c))
 SYSTEMD_UNITS := $(notdir $(wildcard examples/systemd/sc-*))
 install: installable install-lib ## install programs, libsc, manual, recipes, units and downloaded libraries below DESTDIR PREFIX
@@ -240,6 +243,7 @@ install: installable install-lib ## install programs, libsc, manual, recipes, un
 		install -m 644 completions/_$$program "$(TO)/share/zsh/site-functions/" || exit 1; \
 	done
 	@for file in $(DATA_FILES); do install -D -m 644 examples/$$file "$(TO)/share/sc/$$file" || exit 1; done
+	@cd "$(TO)/share/sc" && chmod 755 $(SCRIPTS)
 	@install -D -m 644 -t "$(TO)/share/doc/sc/examples" $(C_EXAMPLES:%=examples/c/%)
 	@install -D -m 644 -t "$(TO)/share/doc/sc" README.md
 	@install -D -m 755 -t "$(TO)/lib/sc" examples/systemd/capture-into examples/systemd/capture-service

@@ -46,6 +46,7 @@ for file in "${files[@]}"; do
 	*.[ch]) c+=("$file") ;;
 	tests/*.py) python+=("$file") ;;
 	*.py) python+=("$file") typed+=("$file") ;;
+	examples/*) if head -n 1 "$file" | grep -q '^#!.*python'; then python+=("$file") typed+=("$file"); fi ;;
 	esac
 done
 
@@ -61,6 +62,7 @@ if [[ ${#python[@]} -gt 0 ]]; then
 	"$tools/bin/ruff" check --quiet "${python[@]}" || status=1
 fi
 if [[ ${#typed[@]} -gt 0 ]]; then
-	mypy --strict --no-error-summary --cache-dir build/mypy-cache "${typed[@]}" || status=1
+	MYPYPATH=examples/books mypy --strict --scripts-are-modules --no-error-summary --cache-dir build/mypy-cache \
+		"${typed[@]}" || status=1
 fi
 exit "$status"

@@ -1,0 +1,127 @@
+"""One symbol's book, and whether it can be trusted."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import Any
+
+from . import checksums
+from .recording import Break, Event, Message
+from .side import ALL, NONE, Level, Side
+
+
+class Book:
+    def __init__(self) -> None:
+        self.resets = 0
+        self.offset = self.time = 0  # of the last message
+        self.venue_time: int | None = None
+        self.depth: int | None = None
+        self.doubt_time: int | None = None  # of the first message since which it has been in doubt
+        self.reset("the start of the recording")
+
+    def reset(self, cause: str, bound: Decimal = NONE) -> None:
+        self.resets += 1
+        self.cause = cause
+        self.sides = {"bid": Side(bound), "ask": Side(bound)}
+        self.first_sequence: int | None = None  # the updates are complete from this number
+        self.sequence: int | None = None  # up to this one
+        self.waiting: Message | None = None  # a REST snapshot that is ahead of the updates
+        self.checksum_levels = 0
+
+    def doubt(self) -> str | None:
+        for side in self.sides.values():
+            if side.bound == NONE:
+                return f"there is no snapshot after {self.cause}"
+            if not side.ranks and side.bound != ALL:
+                return "the price has moved beyond the levels of the snapshots"
+        return None
+
+    def levels(self) -> list[Level]:
+        return self.sides["bid"].top() + self.sides["ask"].top()
+
+    def apply(self, event: Event) -> list[Level]:
+        """Returns the changes to the known levels."""
+        if isinstance(event, Break):
+            self.reset(event.reason)
+            self.depth = self.doubt_time = None
+            return []
+        self.depth = event.depth or self.depth
+        if event.subscribed:
+            return []
+        changes = []
+        try:
+            if event.rest_limit:
+                self.waiting = event
+            else:
+                changes = self.update(event)
+            if self.waiting:
+                changes += self.merge(self.waiting)
+            fault = self.verify(event)
+        except (ArithmeticError, LookupError, TypeError, ValueError):
+            fault = "a malformed message"
+        if fault:
+            self.reset(f"{fault} at offset {event.offset}")
+        if changes or not event.rest_limit:  # a REST snapshot does not show that the updates are current
+            self.offset, self.time = event.offset, event.time
+        self.doubt_time = (self.doubt_time or event.time) if self.doubt() else None
+        return changes
+
+    def update(self, message: Message) -> list[Level]:
+        if message.snapshot:
+            self.reset(f"a restart of the feed at offset {message.offset}", ALL)
+        elif self.sequence is not None and message.previous != self.sequence:
+            self.reset(f"a gap in the sequence before offset {message.offset}")
+        if self.sequence is None:
+            self.first_sequence = message.previous
+        self.sequence, self.venue_time = message.sequence, message.venue_time
+        changes = [level for level in message.levels if self.sides[level[0]].put(level)]
+        if self.depth:
+            changes += self.sides["bid"].truncate(self.depth) + self.sides["ask"].truncate(self.depth)
+        return changes
+
+    def merge(self, snapshot: Message) -> list[Level]:
+        """Uses a REST snapshot once the updates have reached it, unless it is older than they are."""
+        if snapshot.sequence is None or snapshot.rest_limit is None:
+            raise ValueError(snapshot)
+        if self.sequence is None or self.first_sequence is None or snapshot.sequence > self.sequence:
+            return []
+        self.waiting = None
+        changes = []
+        if snapshot.sequence >= self.first_sequence:
+            for name, side in self.sides.items():
+                changes += side.extend([level for level in snapshot.levels if level[0] == name], snapshot.rest_limit)
+        return changes
+
+    def verify(self, message: Message) -> str | None:
+        bids, asks = self.sides.values()
+        if bids.bound == NONE:
+            return None
+        if message.kraken_checksum is not None:
+            if not self.depth and not message.snapshot:
+                return "an update without a stored acknowledgement of its subscription"
+            self.checksum_levels = checksums.KRAKEN_LEVELS
+            return None if checksums.kraken(bids, asks) == message.kraken_checksum else "a wrong checksum"
+        if message.okx_checksum is not None:
+            self.checksum_levels = checksums.OKX_LEVELS
+            return None if checksums.okx(bids, asks) == message.okx_checksum % 2**32 else "a wrong checksum"
+        # Books cross in auctions too, so this counts as a loss only where no number shows otherwise.
+        if self.sequence is None and bids.ranks and asks.ranks and bids.ranks[0].copy_negate() > asks.ranks[0]:
+            return "a bid above the best ask"
+        return None
+
+    def save(self) -> dict[str, Any]:
+        sides = {
+            name: {"bound": str(side.bound), "levels": [level[1:] for level in (*side.top(), *side.beyond.values())]}
+            for name, side in self.sides.items()
+        }
+        return vars(self) | {"sides": sides, "waiting": self.waiting._asdict() if self.waiting else None}
+
+    @staticmethod
+    def load(state: dict[str, Any]) -> Book:
+        book = Book()
+        vars(book).update(state, sides={}, waiting=Message(**state["waiting"]) if state["waiting"] else None)
+        for name, saved in state["sides"].items():
+            book.sides[name] = Side(Decimal(saved["bound"]))
+            for price, size in saved["levels"]:
+                book.sides[name].put([name, price, size])
+        return book
