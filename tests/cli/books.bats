@@ -1,0 +1,260 @@
+# The scripts of examples/books on prepared logs. tests/interop/books.bats covers the recipes.
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	books=$SC_ROOT/examples/books
+	PATH=$PATH:$books
+	export TZ=UTC XDG_CACHE_HOME=$PWD/cache
+}
+
+teardown() { sc_teardown; }
+
+generate() { python3 -B "$SC_TESTS/books/exchange.py" "$@"; }
+
+feed() {
+	start feed "$SC_TESTS/cli/peer.py" "$@"
+	wait_for lines feed.out 1
+	url=ws://127.0.0.1:$(head -n 1 feed.out)/
+}
+
+# store LOG: row N gets the time 08:00 plus N minutes on 2024-01-01. An empty line leaves an offset gap.
+store() {
+	awk 'NF { printf "[%d,%d000000,%s]\n", NR, 1704096000 + 60 * NR, $0 }' | sc-log append -q --create --mirror --sparse "$1"
+}
+
+# okx PREVIOUS NUMBER BIDS ASKS
+okx() {
+	printf '{"arg":{"channel":"books","instId":"A-B"},"action":"%s",' "$([[ $1 == -1 ]] && echo snapshot || echo update)"
+	printf '"data":[{"prevSeqId":%s,"seqId":%s,"bids":[%s],"asks":[%s],"ts":"7"}]}\n' "$@"
+}
+
+with_gap() {
+	okx -1 1 '["9.50","1"]' '["10.0","2"]'
+	okx 1 2 '["9.5","3"],["9","4"]' ''
+	okx 2 3 '["9","0"]' ''
+	okx 4 5 '["8","1"]' ''
+	okx -1 6 '["7","1"]' ''
+}
+
+# depth FIRST LAST BIDS; rest NUMBER BIDS
+depth() { printf '{"stream":"a@depth","data":{"s":"A","U":%s,"u":%s,"b":[%s],"a":[]}}\n' "$@"; }
+rest() { printf '{"snapshot":"A","limit":2,"data":{"lastUpdateId":%s,"bids":[%s],"asks":[]}}\n' "$@"; }
+
+bids() { book-top "$@" | jq -r '.bids | map(join("x")) | join(" ")'; }
+
+# A log with two checkpoints, most of whose rows are no book messages.
+long_log() {
+	generate "$1" 2500 | awk '{ print; for (i = 0; i < 9; i++) print "{}" }' | sc-log append -q --create --bare --batch-rows 5000 "$2"
+}
+
+@test "the book at a time needs a snapshot before it and an unbroken update after it" {
+	with_gap | store log
+	run -0 book-top okx log A-B --until '2024-01-01 08:02:30'
+	[[ $output == '{"time":1704096120000000,"offset":2,"symbol":"A-B","verified":10,"bids":[["9.5","3"],["9","4"]],"asks":[["10.0","2"]]}' ]]
+	[[ $(bids okx log/ A-B --until '2024-01-01 08:02') == 9.50x1 ]]
+	run -79 --separate-stderr book-top okx log A-B --until '2024-01-01 08:03:30'
+	[[ -z $output && $stderr == *'a gap in the sequence before offset 4; use --to 3 '* ]]
+	[[ $(bids okx log A-B --to 3) == 9.5x3 ]]
+	run -79 book-top okx log A-B --to 4
+	[[ $output == *'no snapshot after a gap in the sequence'* ]]
+	run -79 book-top okx log A-B --until 2023-01-01
+	run -79 book-top okx log A-B --until 2025-01-01
+	[[ $output == *'the end of the recording; use --to 5 '* ]]
+	[[ $(bids okx log A-B) == 7x1 ]]
+}
+
+@test "best prices and the CSV show a gap, and resume at the next snapshot" {
+	with_gap | store log
+	run -1 --separate-stderr book-bbo okx log A-B
+	[[ $stderr == *'is unknown after offset 3: a gap in the sequence before offset 4' ]]
+	[[ $(jq -c '[.offset, .bid_size, .ask, .gap != null]' <<<"$output" | xargs) == \
+		'[1,1,10.0,false] [2,3,10.0,false] [3,null,null,true] [5,1,null,false]' ]]
+	run -1 --separate-stderr book-tardis okx log A-B --since '2024-01-01 08:03'
+	diff - <(echo "$output") <<-END
+		exchange,symbol,timestamp,local_timestamp,is_snapshot,side,price,amount
+		okex,A-B,7000,1704096120000000,true,bid,9.5,3
+		okex,A-B,7000,1704096120000000,true,bid,9,4
+		okex,A-B,7000,1704096120000000,true,ask,10.0,2
+		okex,A-B,7000,1704096180000000,false,bid,9,0
+		okex,A-B,7000,1704096180000000,false,bid,9.5,0
+		okex,A-B,7000,1704096180000000,false,ask,10.0,0
+		okex,A-B,7000,1704096300000000,true,bid,7,1
+	END
+	run -0 book-bbo okx log A-B --until '2024-01-01 08:03'
+	run -1 book-bbo okx log A-B --until '2024-01-01 08:04'
+	run -1 book-bbo okx log A-B --since '2024-01-01 08:05'
+	[[ $output == *'is unknown before offset 5'* ]]
+}
+
+@test "without numbers, an outage, missing rows, a crossed book and a malformed level still end a book" {
+	snapshot='{"type":"snapshot","product_id":"A","bids":[["1","1"]],"asks":[["3","1"]]}'
+	update() { printf '{"type":"l2update","product_id":"A","changes":[["buy",%s,"1"]]}\n' "$1"; }
+	feed text "$snapshot" close 1001 '' next text "$(update 2)"
+	sc-capture -q "$url" -n 2 --retry-wait 10ms --log outage
+	mkdir archive
+	sc-seal -q outage --force --archive archive
+	run -79 book-top coinbase archive/outage A
+	[[ $output == *'no snapshot after an outage (disconnect) from 2'* ]]
+	printf '%s\n' "$snapshot" '' "$(update 2)" "$snapshot" "$(update 4)" "$snapshot" "$(update null)" "$snapshot" "$snapshot" | store log
+	run -1 --separate-stderr book-replay coinbase log A
+	diff - <(jq -r '.gap | values' <<<"$output") <<-END
+		missing rows 2 to 2
+		a bid above the best ask at offset 5
+		a malformed message at offset 7
+		a restart of the feed at offset 9
+	END
+	[[ $(book-top coinbase log A | jq .verified) == 0 ]]
+}
+
+@test "a REST snapshot may be stale, late or early, and says nothing of deeper levels" {
+	{
+		depth 11 12 '["9","2"],["5","1"]'
+		rest 9 '["9","7"],["8","7"]'
+		depth 13 14 '["6","0"]'
+		rest 11 '["9","1"],["8","1"]'
+		rest 16 '["7","1"],["5","1"]'
+		depth 15 15 '["9","0"],["8","0"]'
+		depth 16 17 '["7","3"]'
+	} | store log
+	run -79 book-top binance log A --to 3 -n 1
+	run -79 book-top binance log A --to 4
+	[[ $output == *'only 2 bids are known; lower --count' ]]
+	[[ $(bids binance log A --to 5 -n 2) == '9x2 8x1' ]]
+	run -79 book-top binance log A --to 6 -n 1
+	[[ $output == *'the price has moved beyond'* ]]
+	[[ $(bids binance log A -n 2) == '7x3 5x1' ]]
+}
+
+@test "every SQL file prints the same levels, with their digits" {
+	for dialect in okx coinbase deribit binance binance-futures kraken kraken-1; do
+		generate $dialect 1 | store $dialect
+		sc-sql $dialect --file "$books/${dialect%-1}.sql" --format csv | cut -d , -f 2- >all
+		[[ $(grep -c ',true$' all) == 2 ]]
+		head -n 6 all >$dialect.csv
+		same okx.csv $dialect.csv
+	done
+	[[ $(head -n 1 okx.csv) == symbol,side,price,size,starts_snapshot ]]
+	grep -E '^AAA,bid,[0-9]+\.[0-9]{2},[0-9]\.[0-9]{19}0,true$' okx.csv
+}
+
+@test "checkpoints are stored once, wherever a run stopped, and change no result" {
+	long_log binance log
+	book-replay binance log AAA >replay || [[ $? == 1 ]]
+	mapfile -t offsets < <(jq -s '(9000, 15000, 24000) as $n | map(select(.offset > $n and .gap == null))[0].offset' replay)
+	tops() { for n in "${offsets[@]}"; do book-top binance log AAA -n 1 --to "$n" 2>&1; done; }
+	tops >want
+	book-checkpoint binance log
+	sc-log read -q log-books >all
+	[[ $(wc -l <all) == 4 ]]
+	for rows in 1 3 4; do
+		rm -r log-books
+		head -n $rows all | sc-log append -q --create --mirror --sparse log-books
+		prints want tops
+		book-checkpoint binance log
+		prints all sc-log read -q log-books
+	done
+	rm -r log-books
+	book-checkpoint binance log 3>&- &
+	book-checkpoint binance log || [[ $? == 75 ]]
+	wait $! || [[ $? == 75 ]]
+	prints all sc-log read -q log-books
+}
+
+@test "checkpoints serve an archive and a restored log, and outlive the snapshot" {
+	sc-log create data/log --journal-size 64K
+	long_log kraken data/log
+	book-top kraken data/log AAA >want
+	book-checkpoint kraken data/log
+	sc-log trim data/log --before 15000
+	mkdir archive
+	sc-seal -q data --force --archive archive
+	prints want book-top kraken archive/log AAA
+	rm -r data
+	sc-log restore -q data/log --archive archive
+	run -79 book-top kraken data/log AAA
+	sc-log restore -q data/log-books --archive archive
+	prints want book-top kraken data/log AAA
+	long_log kraken data/log
+	book-checkpoint kraken data/log
+	sc-log read data/log --last 12000 --times | sc-log append -q --create --mirror recent
+	mv data/log-books recent-books
+	[[ $(book-top kraken recent AAA | jq -c .bids) == "$(jq -c .bids want)" ]]
+}
+
+@test "lost rows end a book, but not the checkpoints after them" {
+	for _ in 1 2; do
+		generate okx 20 | sc-log append -q --create log
+		sc-seal -q log --force
+	done
+	long_log okx log
+	sc-seal -q log --force
+	rm log/sealed/*021-*
+	run -79 book-top okx log AAA --to 30
+	[[ $output == *'missing rows 21 to 40'*'sc-seal log --scrub 0'* ]]
+	book-checkpoint okx log
+	[[ $(sc-log info --json log-books | jq .rows) == 4 ]]
+}
+
+@test "checkpoints of another log are not used" {
+	long_log okx log
+	book-checkpoint okx log
+	rm -r log
+	long_log okx log
+	run -0 book-top okx log AAA
+	[[ $output == *'warning: checkpoints are not used'* ]]
+	run -78 book-checkpoint okx log
+	[[ $output == *'move that log away and run book-checkpoint' ]]
+	mv log-books old
+	run -1 book-checkpoint kraken log
+	[[ $output == *'has no book messages of kraken'* ]]
+	book-checkpoint okx log
+	run -0 book-top okx log AAA
+	[[ $output != *warning* ]]
+}
+
+@test "the cron job fails while a book is unusable, until a new connection" {
+	generate kraken 40 | sed '2s/"checksum":/&1/' | store log
+	run -1 book-checkpoint kraken log
+	[[ $output == *"'AAA'"*'a wrong checksum at offset 2; restart the capture' ]]
+	generate kraken 5 | sc-log append -q log
+	book-checkpoint kraken log
+	run -79 book-top kraken log AAA -n 11
+	generate kraken 40 | grep -v subscribe | store unacknowledged
+	run -79 book-top kraken unacknowledged AAA
+}
+
+@test "mistakes are explained" {
+	with_gap | store log
+	run -64 book-top okex log A-B
+	[[ $output == *'use binance, binance-futures, coinbase, deribit, kraken, okx, or '* ]]
+	run -66 book-top okx missing A-B
+	run -66 book-checkpoint okx missing
+	run -64 book-top okx log A-B --until noonish
+	run -64 book-top okx log A-B -n 0
+	run -64 book-replay okx log A-B kraken
+	run -79 book-bbo okx log "a'b"
+	[[ $output == *'check the venue, the symbol and the time' ]]
+	run -79 book-bbo okx log A-B --since 2025-01-01
+	run -74 bash -c 'book-top okx log A-B >/dev/full'
+	sc-log create empty
+	run -79 book-top okx empty A-B
+	book-checkpoint okx empty
+	feed
+	BINANCE_REST_URL=${url/ws/http} run -69 sc-capture --options-file "$books/binance.options" "$url" --retry 0
+	[[ $output == *'run sc-capture with --log'* ]]
+}
+
+@test "the manual's queries work from an installation, with cron's PATH" {
+	make -s --no-print-directory -C "$SC_ROOT" OUT="$SC_BUILD" -o all install PREFIX="$PWD/usr" >/dev/null
+	generate okx 200 | sed s/AAA/BTC-USDT/ | store data/okx
+	generate kraken 200 | sed s,AAA,BTC/USD, | store data/kraken
+	mkdir backup
+	sc-seal -q data/okx --force --archive backup
+	sed -n '/^\.Bd/,/^\.Ed/p' "$SC_ROOT/man/sc-books.7" |
+		sed "/^\./d; /^sc-capture/d; s/\\\\e/\\\\/; s/2026-12/2024-01/; s,/usr/,$PWD/usr/,; s,^sc-sql,usr/bin/&," >commands
+	PATH=/usr/bin:/bin bash -e -o pipefail commands >out
+	jq -es 'map(select(.venue)) | (map(.venue) | unique) == ["kraken", "okx"] and map(.time) == (map(.time) | sort)' out
+	[[ $(zcat book.csv.gz | wc -l) -gt 100 ]]
+}
