@@ -1,4 +1,4 @@
-/* sc-capture: print the messages of a WebSocket or server-sent events feed, one per line. */
+/* sc-capture: print the messages of a WebSocket or HTTP feed, one per line. */
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -48,11 +48,16 @@ static const struct sc_opt options[] = {
 	{ .name = "sse",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, capture.sse),
-	  .help = "request server-sent events without trying a WebSocket first" },
+	  .help = "request server-sent events or JSON Lines without trying a WebSocket first" },
 	{ .name = "envelope",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, capture.envelope),
 	  .help = "wrap each event in an object with id, event and data; implies --sse" },
+	{ .name = "data",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "TEXT",
+	  .into = offsetof(struct opts, capture.data),
+	  .help = "open an HTTP feed with a POST of TEXT" },
 	SC_OPT_GROUP("Sending"),
 	{ .name = "send",
 	  .kind = SC_OPT_LIST,
@@ -297,6 +302,19 @@ static bool has_placeholder(const char *text)
 	return text && sc_template_has_cursor(sc_span_str(text));
 }
 
+static int check_data(const struct sc_capture_options *c, struct sc_err *err)
+{
+	struct sc_span url = sc_span_str(c->connection.url ? c->connection.url : "");
+
+	if (sc_span_starts_nocase(url, "ws://") || sc_span_starts_nocase(url, "wss://"))
+		return sc_opt_clash(err, "cannot start", "--data requires an HTTP URL",
+				    "for a WebSocket, use --send");
+	if (c->data[0] == '@') /* as for curl */
+		return sc_opt_clash(err, "cannot start", "--data does not read @FILE",
+				    "use --data \"$(cat FILE)\", or --options-file for a secret");
+	return 0;
+}
+
 static int check(const struct opts *o, const struct sc_capture_options *c, struct sc_err *err)
 {
 	const struct {
@@ -323,8 +341,8 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 		{ "--store", "--log", c->store.store && !c->store.path },
 		{ "--idle-rows", "--idle or --until-idle",
 		  c->idle_rows && o->net.idle_ms < 0 && c->quiet_ms < 0 },
-		{ "sending", "a WebSocket, not --sse or --envelope",
-		  (c->sse || c->envelope) && sc_capture_sends(c) },
+		{ "sending", "a WebSocket, not --sse, --envelope or --data",
+		  (c->sse || c->envelope || c->data) && sc_capture_sends(c) },
 	};
 
 	if (!c->connection.url && !c->url_command)
@@ -337,9 +355,10 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 			return sc_err_next(err, "see 'sc-capture --help'");
 		}
 	if (!c->resume.program && !c->resume.start &&
-	    (has_placeholder(c->connection.url) || has_placeholder(c->heartbeat)))
+	    (has_placeholder(c->connection.url) || has_placeholder(c->heartbeat) ||
+	     has_placeholder(c->data)))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
-	return 0;
+	return c->data ? check_data(c, err) : 0;
 }
 
 static int parse_close_codes(const char *option, const char *text, bool *codes, struct sc_err *err)
@@ -545,7 +564,7 @@ static const struct sc_example examples[] = {
 
 static const int statuses[] = { 1, 65, 66, 69, 70, 73, 74, 75, 76, 77, 78, 79, 80, 0 };
 
-SC_PROGRAM("sc-capture", "print the messages of a WebSocket or server-sent events feed",
+SC_PROGRAM("sc-capture", "print the messages of a WebSocket, server-sent events or JSON Lines feed",
 	   "Connects to URL (ws://, wss://, http://, https://, ws+unix:) and prints each message "
 	   "as one line: JSON byte for byte, anything else in a reversible wrapper. Reconnects "
 	   "with backoff, and can log in, send heartbeats and resume from a cursor. URL may be "

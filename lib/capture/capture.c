@@ -83,7 +83,8 @@ static void notice_no_rows(void *arg)
 	else
 		c->o->events.say(SC_NOTICE, "\"event\":\"no_messages\"",
 				 "connected, but no message has arrived; if the feed needs a "
-				 "subscription request, check --send");
+				 "subscription request, check %s",
+				 c->source.events ? "the URL and --data" : "--send");
 }
 
 static void on_room(void *arg)
@@ -184,6 +185,8 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	c->events = 0;
 	c->bad_stream = false;
 	c->rules.reconnect[0] = '\0';
+	c->source.jsonl = opened->format == SC_CLIENT_JSONL;
+	sc_jsonl_begin(&c->jsonl);
 	sc_sse_begin(&c->sse);
 	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
 	sc_resume_expect_replay(&c->resume);
@@ -193,7 +196,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	if (c->o->resume.program && opened->number == 1 && !sc_feed_source_sends_cursor(c))
 		sc_pipe_warning(
 			c, "--resume cannot send its cursor, so each reconnect may leave a gap; "
-			   "put {cursor} in the URL or in a message");
+			   "put {cursor} in the URL, a message or --data");
 	sc_feed_sender_opened(c);
 	if (c->o->idle_rows && opened->number > 1)
 		restart_row_timer(c);
@@ -329,29 +332,55 @@ static void reject(struct sc_capture *c, const struct sc_err *err)
 	sc_feed_outage(c, "gap", sc_wall_us(), SC_SPAN(""), err->reason);
 }
 
+static void reject_stream(struct sc_capture *c, const struct sc_err *err)
+{
+	c->bad_stream = true;
+	reject(c, err);
+	sc_client_abort(c->pipe.client, err);
+}
+
+static void take_event(struct sc_capture *c, struct sc_sse_event *event)
+{
+	struct sc_err err;
+
+	if (c->o->envelope && wrap_event(c, event, &err) < 0) {
+		reject_stream(c, &err);
+		return;
+	}
+	c->events++;
+	take_message(c, &(struct sc_client_message){ event->data, false, c->piece_us });
+}
+
+/* Consumes some of *INPUT, and returns 1 with an event. A JSON line is an event without a name. */
+static int read_event(struct sc_capture *c, struct sc_span *input, struct sc_sse_event *ret_event,
+		      struct sc_err *err)
+{
+	size_t used = 0;
+	int rc;
+
+	if (c->source.jsonl) {
+		ret_event->name = "";
+		return sc_jsonl_read(&c->jsonl, input, &ret_event->data, err);
+	}
+	rc = sc_sse_read(&c->sse, input->data, input->len, &used, ret_event, err);
+	*input = sc_span_skip(*input, used);
+	return rc;
+}
+
 static void take_events(struct sc_capture *c, const struct sc_client_message *piece)
 {
-	for (struct sc_span rest = piece->payload;
-	     rest.len && !c->bad_stream && !count_reached(c);) {
+	struct sc_span rest = piece->payload;
+
+	c->piece_us = piece->received_us;
+	while (rest.len && !c->bad_stream && !count_reached(c)) {
 		struct sc_sse_event event;
 		struct sc_err err;
-		size_t used = 0;
-		int rc = sc_sse_read(&c->sse, rest.data, rest.len, &used, &event, &err);
+		int rc = read_event(c, &rest, &event, &err);
 
-		rest = sc_span_skip(rest, used);
-		if (rc > 0 && c->o->envelope)
-			rc = wrap_event(c, &event, &err);
-		if (rc > 0) {
-			struct sc_client_message message = { event.data, false,
-							     piece->received_us };
-
-			c->events++;
-			take_message(c, &message);
-		} else if (rc < 0) {
-			c->bad_stream = true;
-			reject(c, &err);
-			sc_client_abort(c->pipe.client, &err);
-		}
+		if (rc > 0)
+			take_event(c, &event);
+		else if (rc < 0)
+			reject_stream(c, &err);
 	}
 	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
 }
@@ -378,6 +407,19 @@ static void on_batch(void *arg)
 		on_room(c);
 	if (c->rules.reconnect[0]) /* only now, so that the rest of the batch is printed */
 		drop_connection(c, c->rules.reconnect);
+}
+
+static void take_last_line(struct sc_capture *c)
+{
+	struct sc_sse_event event = { .name = "" };
+	enum sc_jsonl_end end = sc_jsonl_finish(&c->jsonl, &event.data);
+
+	if (end == SC_JSONL_WHOLE) {
+		take_event(c, &event);
+		on_batch(c);
+	} else if (end == SC_JSONL_CUT && !c->pipe.ending) {
+		sc_pipe_warning(c, "the response ended inside a line, which was dropped");
+	}
 }
 
 /* Ends the capture if the feed has asked not to be reconnected to. */
@@ -432,6 +474,8 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		report.err = &err;
 	if (rc < 0 && ended->wait_ms < 0)
 		sc_pipe_give_up(&c->pipe, &err);
+	if (ended->was_open && c->source.jsonl && !c->bad_stream)
+		take_last_line(c);
 	if (c->source.events)
 		report.messages = c->events;
 	if (ended->was_open && !count_reached(c) && !c->bad_stream &&
@@ -623,6 +667,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_bytes_init(&c.marks, SIZE_MAX / 4);
 	sc_bytes_init(&c.envelope, SIZE_MAX / 4);
 	sc_sse_init(&c.sse, options->connection.message_max);
+	sc_jsonl_init(&c.jsonl, options->connection.message_max);
 	rc = set_up(&c, err);
 	if (rc == 0 && options->for_ms >= 0)
 		sc_timer_start(c.stop_timer, options->for_ms);
@@ -644,6 +689,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_resume_done(&c.resume);
 	sc_decoder_free(c.decoder);
 	sc_sse_done(&c.sse);
+	sc_jsonl_done(&c.jsonl);
 	sc_mapper_free(c.mapper);
 	sc_bytes_done(&c.lines);
 	sc_bytes_done(&c.marks);

@@ -42,6 +42,7 @@ struct sc_capture_options {
 	enum sc_codec codec;
 	const char *dictionary;
 	bool sse, envelope;
+	const char *data;                 /* the body of a POST that opens the feed */
 	bool idle_rows;                   /* only printed rows count as activity */
 	uint64_t count;                   /* stop after so many messages; 0 = no bound */
 	int64_t for_ms;                   /* stop after so long; -1 = no bound */

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "capture/capture.h"
 #include "capture/ledger.h"
+#include "net/http/jsonl.h"
 #include "net/http/metrics_file.h"
 #include "net/http/sse.h"
 #include "net/loop/child.h"
@@ -29,12 +30,14 @@ struct sc_feed_sender {
 };
 
 struct sc_feed_source {
-	struct sc_bytes url, last_event_id;
+	struct sc_bytes url, last_event_id, body;
 	struct sc_child *child;
 	struct sc_timer *child_timer;
 	bool child_gives_url, child_late;
-	bool cursor_in_url;
-	bool events;    /* the feed is an event stream */
+	bool cursor_in_url, cursor_in_body;
+	bool events;    /* the feed is an event stream: server-sent events or JSON Lines */
+	bool jsonl;     /* the latter */
+	bool post;      /* this request has --data */
 	bool reuse;     /* the next attempt continues this one, at `url` */
 	bool anonymous; /* a redirect has left the origin */
 	unsigned redirects;
@@ -91,11 +94,13 @@ struct sc_capture {
 	struct sc_decoder *decoder;
 	struct sc_mapper *mapper;
 	struct sc_sse sse;
+	struct sc_jsonl jsonl;
 	struct sc_timer *stop_timer, *row_timer, *first_row_timer;
 	struct sc_bytes lines, marks, envelope;
 	uint64_t line_count;    /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
 	int64_t opened_us;
+	int64_t piece_us;       /* when the latest piece of an event stream arrived */
 	uint64_t events;        /* received on this connection */
 	uint64_t excess_bytes;  /* of lines added since the output became full */
 	bool active;            /* this batch restarts the idle timers */

@@ -1,6 +1,7 @@
 /* capture/source.c: prepares each connection: runs the commands, builds the URL, follows redirects. */
 #include <signal.h>
 
+#include "capture/body.h"
 #include "capture/capture_internal.h"
 #include "capture/redirect.h"
 #include "capture/template.h"
@@ -31,22 +32,49 @@ static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err
 	return rc;
 }
 
+static const char *accepted_types(const struct sc_capture *c)
+{
+	if (c->o->sse || c->o->envelope)
+		return "text/event-stream";
+	if (c->o->data)
+		return "text/event-stream, application/x-ndjson, */*;q=0.1";
+	return c->source.jsonl ? "*/*" : "text/event-stream";
+}
+
+static int set_body(struct sc_capture *c, struct sc_client_target *target)
+{
+	struct sc_feed_source *s = &c->source;
+	int rc;
+
+	target->content_type = sc_body_content_type(c->o->data);
+	target->body = sc_span_str(c->o->data);
+	if (!s->cursor_in_body)
+		return 0;
+	sc_bytes_wipe(&s->body);
+	rc = sc_body_expand(c->o->data, sc_bytes_span(&c->resume.cursor), &s->body);
+	target->body = sc_bytes_span(&s->body);
+	return rc;
+}
+
 static int begin(struct sc_capture *c, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	struct sc_client_target target = {
 		.url = sc_bytes_str(&s->url),
 		.events = s->events,
+		/* From a feed that has been something else, JSON is an error page. */
+		.jsonl = s->jsonl || !c->monitor.connections,
+		.accept = accepted_types(c),
 		.last_event_id = sc_bytes_span(&c->sse.id),
 		.anonymous = s->anonymous,
 		.secret = c->o->url_command != NULL,
 	};
 
 	sc_bytes_clear(&s->last_event_id);
-	if (!target.url ||
+	if (!target.url || (s->post && set_body(c, &target) < 0) ||
 	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &s->last_event_id) < 0)
 		return sc_err_nomem(err, TRIED);
-	if (!target.last_event_id.len && !s->cursor_in_url)
+	if (!target.last_event_id.len && !s->cursor_in_url && !s->cursor_in_body && !s->jsonl)
 		target.last_event_id = sc_bytes_span(&s->last_event_id);
 	sc_client_begin(c->pipe.client, &target);
 	return 0;
@@ -179,6 +207,7 @@ void sc_feed_source_prepare(void *capture)
 	} else {
 		s->redirects = 0;
 		s->anonymous = false;
+		s->post = c->o->data != NULL;
 		if (c->o->url_command)
 			rc = start_command(c, true, &err);
 		else if ((rc = set_url(c, sc_span_str(c->o->connection.url), &err)) == 0)
@@ -190,8 +219,11 @@ void sc_feed_source_prepare(void *capture)
 
 bool sc_feed_source_sends_cursor(const struct sc_capture *c)
 {
-	return c->source.events || c->source.cursor_in_url || c->o->url_command ||
-	       c->o->send_command || sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
+	const struct sc_feed_source *s = &c->source;
+
+	return (s->events && !s->jsonl) || s->cursor_in_url || s->cursor_in_body ||
+	       c->o->url_command || c->o->send_command ||
+	       sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
 	       sc_feed_rules_send_cursor(c) ||
 	       (c->o->heartbeat && sc_template_has_cursor(sc_span_str(c->o->heartbeat)));
 }
@@ -209,8 +241,8 @@ static int redirect(struct sc_capture *c, struct sc_span location, struct sc_err
 	rc = sc_redirect_follow(&s->url, location, err);
 	if (rc < 0)
 		return rc;
-	/* Messages may hold a login, so the redirect is then reported like any other refusal. */
-	if (rc > 0 && sc_capture_sends(c->o))
+	/* Messages and --data may hold a login, so the redirect is reported like any other refusal. */
+	if (rc > 0 && (sc_capture_sends(c->o) || s->post))
 		return 0;
 	if (rc > 0 && c->o->events.say)
 		c->o->events.say(
@@ -230,10 +262,11 @@ int sc_feed_source_ended(struct sc_capture *c, const struct sc_client_ended *end
 
 	if (((status >= 301 && status <= 303) || status == 307 || status == 308) &&
 	    sc_httphead_find(&head, "Location", 0, &value)) {
+		if (status == 303) /* RFC 9110, 15.4.4 */
+			s->post = false;
 		rc = redirect(c, value, err);
-	} else if (status == 200 && !s->events &&
-		   sc_httphead_find(&head, "Content-Type", 0, &value) &&
-		   sc_span_starts_nocase(value, "text/event-stream")) {
+	} else if (!s->events && ended->format != SC_CLIENT_NO_STREAM) {
+		s->jsonl = ended->format == SC_CLIENT_JSONL;
 		s->events = !sc_capture_sends(c->o);
 		rc = s->events ? 1
 			       : sc_opt_clash(err, "cannot send to the feed",
@@ -251,7 +284,10 @@ int sc_feed_source_init(struct sc_capture *c, struct sc_err *err)
 
 	sc_bytes_init(&s->url, SC_CAPTURE_TEXT_MAX);
 	sc_bytes_init(&s->last_event_id, SIZE_MAX / 4);
-	s->events = c->o->sse || c->o->envelope;
+	sc_bytes_init(&s->body, SC_CAPTURE_TEXT_MAX);
+	s->events = c->o->sse || c->o->envelope || c->o->data;
+	s->cursor_in_body = c->o->data && sc_capture_has_cursor(c) &&
+			    sc_template_has_cursor(sc_span_str(c->o->data));
 	if (!c->o->url_command)
 		rc = set_url(c, sc_span_str(c->o->connection.url), err);
 	if (rc < 0 && c->standby && s->cursor_in_url) /* the log may supply the cursor */
@@ -264,5 +300,6 @@ void sc_feed_source_done(struct sc_capture *c)
 	kill_command(&c->source);
 	sc_child_free(c->source.child);
 	sc_bytes_wipe(&c->source.url);
+	sc_bytes_wipe(&c->source.body);
 	sc_bytes_done(&c->source.last_event_id);
 }

@@ -120,25 +120,35 @@ static int put_url_part(struct sc_span text, struct sc_span cursor, struct sc_by
 	return rc;
 }
 
+int sc_template_query(struct sc_span query, struct sc_span cursor, const char *prefix,
+		      struct sc_bytes *out)
+{
+	size_t start = out->len;
+	int rc = 0;
+
+	while (rc >= 0 && query.len) {
+		size_t before = out->len;
+
+		rc = sc_bytes_puts(out, before == start ? prefix : "&");
+		if (rc == 0)
+			rc = put_url_part(sc_span_split(&query, '&'), cursor, out);
+		if (rc > 0)
+			out->len = before;
+	}
+	return rc < 0 ? rc : 0;
+}
+
 int sc_template_url(struct sc_span url, struct sc_span cursor, struct sc_bytes *out,
 		    struct sc_err *err)
 {
 	int rc = put_url_part(sc_span_split(&url, '?'), cursor, out);
-	size_t query = out->len;
 
 	if (rc > 0) {
 		sc_err_set(err, SC_E_USAGE, "cannot use the URL",
 			   "{cursor} in its path has no value yet");
 		return sc_err_next(err, "set the first value with --resume-start");
 	}
-	while (rc >= 0 && url.len) {
-		size_t before = out->len;
-
-		rc = sc_bytes_putc(out, before == query ? '?' : '&');
-		if (rc == 0)
-			rc = put_url_part(sc_span_split(&url, '&'), cursor, out);
-		if (rc > 0)
-			out->len = before;
-	}
+	if (rc == 0)
+		rc = sc_template_query(url, cursor, "?", out);
 	return rc < 0 ? sc_err_nomem(err, "cannot use the URL") : 0;
 }

@@ -8,7 +8,8 @@ people's programs (tests/interop/feedserver.py can do much more). Prints its por
     file PATH        each line of the file as a text message
     text TEXT        hex BYTES (binary)     close CODE REASON     cut (end without a close frame)
     want N           wait for N messages             run COMMAND (by the shell)
-    http TEXT        (first step) send TEXT in place of the handshake response; prints `request LINE` for each request line
+    http TEXT        (first step) send TEXT in place of the handshake response; prints `request LINE` for each request line,
+                     and `body TEXT`
     next             the steps behind it are for the next connection; the last ones for all that follow
 After the steps it holds the connection until the client leaves. Pings are answered.
 """
@@ -100,8 +101,11 @@ class Peer:
         if TURNS[0] and TURNS[0][0][0] == "http":
             for line in head.strip().split("\r\n"):
                 print("request", line, flush=True)
+                if line.startswith("Content-Length:"):
+                    body = await self.reader.readexactly(int(line.split(":")[1]))
+                    print("body", body.decode(), flush=True)
             turn = TURNS.pop(0) if len(TURNS) > 1 else TURNS[0]
-            self.writer.write(turn[0][1][0].encode())
+            self.writer.write(turn[0][1][0].encode(errors="surrogateescape"))
             await self.writer.drain()
             return
         key = next(line.split(":", 1)[1].strip() for line in head.split("\r\n")

@@ -1,10 +1,12 @@
 """capture.py FIRST-LAST: every message of a numbered feed is accounted for, whatever happens to its capture.
 
 Each is in the log once, in the side file, or inside a recorded outage. sc-log check fails exactly when something was set aside or
-a number is missing. A seed chooses whether the feed can replay, and which harms occur.
+a number is missing. A seed chooses whether the feed is a WebSocket or JSON Lines, whether it can replay,
+and which harms occur.
 """
 
 import base64
+import contextlib
 import hashlib
 import json
 import random
@@ -25,6 +27,7 @@ class Run:
     def __init__(self, seed: int, directory: Path) -> None:
         self.random, self.directory, self.log = random.Random(seed), directory, directory / "t"
         self.replays = seed % 2 == 0
+        self.jsonl = seed % 3 == 0
         self.harms = [harm for harm in ("unmappable", "refused", "dropped") if self.random.random() < 0.25]
         self.messages: list[dict] = []
         self.dropped: set[int] = set()
@@ -38,8 +41,10 @@ class Run:
         return subprocess.run(list(map(str, words)), cwd=self.directory, check=True, capture_output=True, text=True).stdout
 
     def start(self) -> None:
-        url = f"ws://127.0.0.1:{self.listener.getsockname()[1]}/"
+        url = f"http://127.0.0.1:{self.listener.getsockname()[1]}/"
         source = [url + "?from={cursor}", "--resume", ".n"] if self.replays else [url]
+        if self.jsonl:
+            source += ["--data", ""]
         options = ["--log", "t", "--schema", "schema", "--map", MAP, "--sequence", ".n", "--retry-wait", "1ms"]
         self.capture = subprocess.Popen(["sc-capture", *source, *options], cwd=self.directory, stderr=subprocess.DEVNULL)
 
@@ -54,12 +59,16 @@ class Run:
         connection, _ = self.listener.accept()
         with connection.makefile("rb") as lines:
             request = b"".join(iter(lines.readline, b"\r\n")).decode()
+        cursor = re.search(r"from=(\d+)", request)
+        first = int(cursor[1]) - 1 if cursor else len(self.messages)
+        if self.jsonl:
+            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n\r\n")
+            return connection, first
         key = re.findall(r"(?i)sec-websocket-key: (\S+)", request)[0] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
         digest = base64.b64encode(hashlib.sha1(key.encode()).digest())
         head = b"HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
         connection.sendall(head + b"Sec-WebSocket-Accept: %s\r\n\r\n" % digest)
-        cursor = re.search(r"from=(\d+)", request)
-        return connection, int(cursor[1]) - 1 if cursor else len(self.messages)
+        return connection, first
 
     def produce(self, count: int, harmful: bool = True) -> None:
         for _ in range(count):
@@ -71,7 +80,11 @@ class Run:
 
     def send(self, connection: socket.socket, first: int) -> None:
         texts = (json.dumps(message).encode() for message in self.messages[first:] if message["n"] not in self.dropped)
-        connection.sendall(b"".join(bytes([0x81, len(text)]) + text for text in texts))
+        if self.jsonl:
+            cut_line = b'{"n":0,"v":0}'[: self.random.randrange(13)]
+            connection.sendall(b"".join(text + b"\n" for text in texts) + cut_line)
+        else:
+            connection.sendall(b"".join(bytes([0x81, len(text)]) + text for text in texts))
 
     def await_last(self) -> None:
         end = time.monotonic() + LIMIT_S
@@ -95,7 +108,8 @@ class Run:
                 self.stop(kill=True)
             elif ending == "stop":
                 self.capture.terminate()
-                connection.recv(100)  # the close frame
+                with contextlib.suppress(ConnectionResetError):
+                    connection.recv(100)  # the close frame, or the end
         if ending == "stop":
             self.capture.wait(LIMIT_S)
             self.capture = None

@@ -169,6 +169,7 @@ static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64
 		.err = &l->cause,
 		.status = l->status,
 		.headers = l->refusal_fields,
+		.format = l->format,
 		.close_code = l->opened_us == 0 ? 0
 			      : l->close_got    ? l->close_code
 						: 1006,

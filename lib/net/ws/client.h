@@ -87,6 +87,9 @@ struct sc_client_message {
 	int64_t received_us;  /* wall time of the read that brought its end */
 };
 
+/* What the body of a 200 response holds. */
+enum sc_client_format { SC_CLIENT_NO_STREAM, SC_CLIENT_SSE, SC_CLIENT_JSONL };
+
 struct sc_client_opened {
 	const char *where;       /* "host:port" or "unix:/path", with " through proxy host:port" */
 	const char *place;       /* with the path, for messages: "host:port/trades"; no query, which may be secret */
@@ -94,6 +97,7 @@ struct sc_client_opened {
 	const char *subprotocol; /* "" when none was chosen */
 	bool compressed;
 	struct sc_span headers;  /* the answer's header lines, as they came */
+	enum sc_client_format format;
 	int64_t took_ms;         /* from the start of this try */
 	int64_t down_ms;         /* since the last connection was lost, -1 for the first one */
 	uint64_t number;         /* of this connection, from 1 */
@@ -105,6 +109,7 @@ struct sc_client_ended {
 	const struct sc_err *err;    /* why: one line, with the place; code 0 when we closed and the peer agreed */
 	int status;                  /* HTTP status of a refusal, or 0 */
 	struct sc_span headers;      /* the refusal's header lines, as they came */
+	enum sc_client_format format;
 	uint16_t close_code;         /* the peer's: 1005 no code, 1006 no close frame; 0 when it was not open */
 	struct sc_span close_reason; /* the peer's */
 	bool clean;                  /* both sent a close frame */
@@ -153,6 +158,10 @@ struct sc_client_target {
 	/* Request an event stream instead of an upgrade. Messages are then pieces of the response
 	 * body; there are no pings, and the caller must not send. */
 	bool events;
+	bool jsonl;                   /* a response of JSON Lines is an event stream too */
+	const char *accept;           /* with `events`, the default of that header */
+	const char *content_type;     /* the same; if it is not NULL, `body` is sent with POST */
+	struct sc_span body;          /* must stay valid until `opened` or `ended` */
 	struct sc_span last_event_id; /* or empty; must stay valid until `opened` or `ended` */
 	bool anonymous; /* another origin: no custom headers, credentials, certificate or server name */
 	bool secret;    /* errors do not quote the response, which may repeat the URL */

@@ -143,6 +143,7 @@ void sc_client_link_opened(struct sc_client *c, struct sc_span headers)
 		.subprotocol = l->subprotocol,
 		.compressed = l->compressed,
 		.headers = headers,
+		.format = l->format,
 		.took_ms = (now - l->begun_us) / 1000,
 		.down_ms = c->down_since_us < 0 ? -1 : (now - c->down_since_us) / 1000,
 		.number = ++c->number,

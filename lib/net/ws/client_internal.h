@@ -20,6 +20,7 @@
 #include "net/ws/ws.h"
 
 #define SC_CLIENT_READ_SIZE (256u << 10)
+#define SC_CLIENT_TYPE_SIZE 100 /* for a media type */
 
 enum sc_link_state {
 	SC_LINK_CONNECT,
@@ -37,6 +38,7 @@ struct sc_link {
 	struct sc_ws *ws;              /* NULL with `raw` and for an event stream */
 	struct sc_client_target target; /* without the URL */
 	struct sc_httpanswer response; /* of an event stream */
+	enum sc_client_format format;
 	char address[160];
 	struct sc_watch *watch;
 	struct sc_timer *timer;
@@ -79,6 +81,7 @@ struct sc_client {
 	uint64_t undelivered;
 	bool paused, closing, reconnect, over, freed, batch_due, ever_open, checked_overrides;
 	bool warned_duplicate;
+	char accept[SC_CLIENT_TYPE_SIZE]; /* the user's Accept header, or empty */
 	bool tls_anonymous;            /* `tls` lacks the client certificate */
 	bool finishing;                /* closing, but messages are still delivered */
 	bool start;                    /* connect in the next task */

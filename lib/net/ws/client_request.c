@@ -33,7 +33,8 @@ static bool reserved(struct sc_span name)
 
 /* Which of the standard headers the user's own ones replace. */
 struct given {
-	bool host, user_agent, authorization, origin, subprotocol, accept;
+	bool host, user_agent, authorization, origin, subprotocol, accept, content_type;
+	char accept_value[SC_CLIENT_TYPE_SIZE];
 };
 
 static int put_line(struct sc_bytes *out, struct sc_span line, const struct sc_textfile *from,
@@ -51,7 +52,11 @@ static int put_line(struct sc_bytes *out, struct sc_span line, const struct sc_t
 	g->host |= sc_span_is_nocase(field.name, "Host");
 	g->user_agent |= sc_span_is_nocase(field.name, "User-Agent");
 	g->authorization |= sc_span_is_nocase(field.name, "Authorization");
-	g->accept |= sc_span_is_nocase(field.name, "Accept");
+	if (sc_span_is_nocase(field.name, "Accept")) {
+		g->accept = true;
+		(void)sc_span_copy(g->accept_value, sizeof(g->accept_value), field.value);
+	}
+	g->content_type |= sc_span_is_nocase(field.name, "Content-Type");
 	g->origin |= sc_span_is_nocase(field.name, "Origin");
 	g->subprotocol |= sc_span_is_nocase(field.name, "Sec-WebSocket-Protocol");
 	if (sc_bytes_put(out, line.data, line.len) < 0 || sc_bytes_puts(out, "\r\n") < 0)
@@ -119,6 +124,7 @@ static int put_own(struct sc_client *c, struct sc_bytes *own, struct given *g, s
 		rc = put_line(own, sc_span_str(c->o.headers[i]), &option, g, err);
 	for (size_t i = 0; i < c->o.header_file_count && rc == 0; i++)
 		rc = put_file(own, c->o.header_files[i], g, err);
+	memcpy(c->accept, g->accept_value, sizeof(c->accept));
 	return rc;
 }
 
@@ -205,6 +211,21 @@ static int put_agent_and_origin(const struct sc_client_options *o, const struct 
 	return rc;
 }
 
+/* Ends the headers, and appends the body of a POST. */
+static int put_body(const struct sc_client_target *target, const struct given *g,
+		    struct sc_bytes *out)
+{
+	int rc = 0;
+
+	if (!target->content_type)
+		return sc_bytes_puts(out, "\r\n");
+	if (!g->content_type)
+		rc = sc_bytes_putf(out, "Content-Type: %s\r\n", target->content_type);
+	if (rc == 0)
+		rc = sc_bytes_putf(out, "Content-Length: %zu\r\n\r\n", target->body.len);
+	return rc < 0 ? rc : sc_bytes_put(out, target->body.data, target->body.len);
+}
+
 static int put_event_request(struct sc_link *l, const struct given *g, struct sc_err *err)
 {
 	struct sc_span id = l->target.last_event_id;
@@ -215,9 +236,10 @@ static int put_event_request(struct sc_link *l, const struct given *g, struct sc
 			return sc_err_set(
 				err, SC_E_CONFIG, sc_link_tried(l),
 				"the value for Last-Event-ID contains a line break or NUL");
-	if ((!g->accept && sc_bytes_puts(out, "Accept: text/event-stream\r\n") < 0) ||
+	if ((!g->accept && sc_bytes_putf(out, "Accept: %s\r\n", l->target.accept) < 0) ||
 	    (id.len && SC_BYTES_JOIN(out, SC_SPAN("Last-Event-ID: "), id, SC_SPAN("\r\n")) < 0) ||
-	    sc_bytes_puts(out, "Accept-Encoding: identity\r\nCache-Control: no-cache\r\n\r\n") < 0)
+	    sc_bytes_puts(out, "Accept-Encoding: identity\r\nCache-Control: no-cache\r\n") < 0 ||
+	    put_body(&l->target, g, out) < 0)
 		return sc_err_nomem(err, "cannot write the request");
 	return 0;
 }
@@ -227,7 +249,8 @@ int sc_link_put_upgrade(struct sc_link *l, struct sc_err *err)
 	const struct sc_client_options *o = &l->client->o;
 	struct sc_bytes *out = &l->net.out;
 	struct given g = { 0 };
-	int rc = put_head(l, "GET", sc_span_str(l->net.url.target), out, &g, err);
+	const char *method = l->target.content_type ? "POST" : "GET";
+	int rc = put_head(l, method, sc_span_str(l->net.url.target), out, &g, err);
 
 	if (rc < 0)
 		return rc;

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "net/http/client/httphead.h"
+#include "net/http/jsonl.h"
 #include "net/ws/client_internal.h"
 
 enum { READS_A_TURN = 16, HEAD_MAX = 16384 };
@@ -85,22 +86,87 @@ static bool offered(const char *list, struct sc_span one)
 	return false;
 }
 
+static struct sc_span media_type(const struct sc_httphead *head)
+{
+	struct sc_span value = SC_SPAN("");
+
+	(void)sc_httphead_find(head, "Content-Type", 0, &value);
+	return sc_span_trim(sc_span_split(&value, ';'));
+}
+
+/* Many feeds are application/json, but so is an error page or a REST resource, which must not be
+ * requested forever. Such a type therefore counts only if the user asked for exactly it. */
+static enum sc_client_format stream_format(const struct sc_link *l, const struct sc_httphead *head)
+{
+	struct sc_span type = media_type(head);
+	bool requested = type.len && sc_span_is_nocase(type, l->client->accept);
+
+	if (sc_span_starts_nocase(type, "text/event-stream"))
+		return SC_CLIENT_SSE;
+	if (l->target.jsonl && (requested || sc_jsonl_is_type(type)))
+		return SC_CLIENT_JSONL;
+	return SC_CLIENT_NO_STREAM;
+}
+
+/* Any bytes split into lines, so compressed ones would become rows. */
+static int check_encoding(struct sc_link *l, const struct sc_httphead *head, struct sc_err *err)
+{
+	struct sc_span encoding;
+
+	if (l->format != SC_CLIENT_JSONL ||
+	    !sc_httphead_find(head, "Content-Encoding", 0, &encoding) ||
+	    sc_span_is_nocase(encoding, "identity"))
+		return 0;
+	l->status = head->status;
+	sc_err_set(err, SC_E_PROTOCOL, sc_link_tried(l), "the response is compressed");
+	return sc_err_next(err,
+			   "remove any Accept-Encoding header, or read it with curl --compressed");
+}
+
+/* Replaces the advice of a refusal where the caller could have read an event stream. */
+static void advise_on_stream(const struct sc_link *l, const struct sc_httphead *head,
+			     struct sc_err *err)
+{
+	static const char *const vague_types[] = { "application/json", "application/octet-stream",
+						   "text/plain" };
+
+	if (head->status == 405 && l->target.content_type)
+		sc_err_next(err, "check the URL, or remove --data to use GET");
+	else if (head->status == 405 && l->target.jsonl)
+		sc_err_next(err, "check the URL, or add --data to use POST");
+	else if (head->status == 415 && l->target.content_type)
+		sc_err_next(err, "set the type of --data with --header 'Content-Type: TYPE'");
+	if (head->status != 200)
+		return;
+	if (l->target.events)
+		sc_err_next(err, "the Content-Type is not text/event-stream%s: check the URL",
+			    l->target.jsonl ? " or JSON Lines" : "");
+	for (size_t i = 0; l->target.jsonl && i < SC_COUNT(vague_types); i++)
+		if (sc_span_is_nocase(media_type(head), vague_types[i]))
+			sc_err_next(err,
+				    "check the URL%s; if the feed is JSON Lines, add --header "
+				    "'Accept: %s'",
+				    l->target.events
+					    ? ""
+					    : ", and that any proxy forwards the Upgrade header",
+				    vague_types[i]);
+}
+
 static int judge(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
 		 struct sc_err *err)
 {
 	struct sc_span value, accept = SC_SPAN(""), extension = SC_SPAN("");
 
-	if (l->target.events) {
-		if (head->status != 200)
-			return refused(l, head, body, err);
-		if (sc_httphead_find(head, "Content-Type", 0, &value) &&
-		    sc_span_starts_nocase(value, "text/event-stream"))
-			return 0;
-		refused(l, head, body, err);
-		return sc_err_next(err, "the Content-Type is not text/event-stream: check the URL");
+	if (head->status == 200)
+		l->format = stream_format(l, head);
+	if (l->target.events && l->format != SC_CLIENT_NO_STREAM)
+		return check_encoding(l, head, err);
+	if (l->target.events || head->status != 101) {
+		int rc = refused(l, head, body, err);
+
+		advise_on_stream(l, head, err);
+		return rc;
 	}
-	if (head->status != 101)
-		return refused(l, head, body, err);
 	if (!sc_httphead_has(head, "Upgrade", "websocket") ||
 	    !sc_httphead_has(head, "Connection", "upgrade"))
 		return refuse(err, "the server's 101 response is not for a WebSocket");

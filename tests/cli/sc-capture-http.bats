@@ -1,0 +1,119 @@
+#!/usr/bin/env bats
+# sc-capture reads JSON Lines over HTTP, and opens feeds with POST. peer.py sends scripted responses.
+# shellcheck disable=SC2154,SC2016 # bats sets stderr; rows contain $
+
+load ../lib/common
+load capture
+
+setup() { sc_setup; }
+teardown() { sc_teardown; }
+
+ok=$'HTTP/1.1 200 OK\r\nContent-Type: '
+end=$'\r\n\r\n'
+jsonl=${ok}application/x-ndjson$end
+json=${ok}application/json$end
+sse=${ok}text/event-stream$end
+moved=$'Moved\r\nLocation:'
+
+@test "JSON Lines are detected, with a BOM, CRLF, keep-alives, other bytes and no last newline" {
+	feed http "${ok}Application/JSONL; charset=utf-8$end"$'\xef\xbb\xbf{"p":0.10}\r\n\r\n \nhi\r\n\xff\n[2]'
+	run -0 --separate-stderr capture -n 4
+	[[ ${lines[*]} == '{"p":0.10} {"$text":"hi"} {"$base64":"/w=="} [2]' && -z $stderr ]]
+	saw 'request Accept:' '*/*'
+	run -0 capture -n 1 --envelope
+	[[ $output == '{"id":null,"event":"message","data":{"p":0.10}}' ]]
+	run -64 capture --send hello
+	[[ $output == *one-way* ]]
+}
+
+@test "a cut line is no row, even in a response that ends properly, and the feed resumes before it" {
+	local chunked=$ok$'application/x-ndjson\r\nTransfer-Encoding: chunked'$end
+
+	feed http "$jsonl"$'10\n2' next http "$chunked"$'4\r\n10\n2\r\n5\r\n0\n{"a\r\n0\r\n\r\n' next http "$jsonl"$'20\n30\n'
+	run -0 --separate-stderr capture "$url/?from={cursor}" --sse --resume . -n 3
+	[[ ${lines[*]} == '10 20 30' && $stderr == *'ended inside a line'* ]]
+	saw 'request GET' '/ HTTP/1.1' '/?from=10 HTTP/1.1' '/?from=20 HTTP/1.1'
+	run -0 capture --resume . -n 1
+	[[ $output == *'--resume cannot send its cursor'* ]]
+}
+
+@test "a whole last line is stored, and is the next cursor; 204 ends the capture" {
+	feed http "$jsonl"'{"n":1}' next http "HTTP/1.1 204 No Content$end"
+	capture --data '{"after":{cursor}}' --resume .n --log t
+	saw body '{"after":null}' '{"after":1}'
+	prints <(echo '[1,{"n":1}]') sc-log read t
+}
+
+@test "a line over --max-message is reported, and the advice works" {
+	feed http "$jsonl"$'[1]\n'"[2,\"$(printf '%02000d' 0)\"]"$'\n'
+	run -76 --separate-stderr capture "$url/?from={cursor}" --resume '.[0]' --max-message 1024
+	[[ $output == '[1]' && $stderr == *'longer than 1024 bytes; allow longer ones with --max-message'* ]]
+	capture --max-message 4096 -n 2
+}
+
+@test "application/json is a feed only on request, and never in place of server-sent events" {
+	feed http "$json"$'[1]\n'
+	run -76 capture
+	[[ $output == *"add --header 'Accept: application/json'"* ]]
+	run -76 capture --sse --header 'Accept: application/json, text/event-stream'
+	prints <(echo '[1]') capture --header 'Accept: application/json' -n 1
+	server events http "$sse"$'data: 1\n\n' next http "$json"$'"maintenance"\n' next http "$sse"$'data: 2\n\n'
+	prints <(seq 2) capture --sse --header 'Accept: application/json' -n 2
+}
+
+@test "a compressed response is refused" {
+	feed http "$ok"$'application/x-ndjson\r\nContent-Encoding: gzip'"$end"$'\x1f\x8b\n' next http "$jsonl"$'1\n'
+	run -76 --separate-stderr capture --sse --header 'Accept-Encoding: gzip'
+	[[ -z $output && $stderr == *'is compressed; remove any Accept-Encoding header'* ]]
+	capture --sse -n 1
+}
+
+@test "--data gets a Content-Type, and a cursor that is escaped for it" {
+	feed http "$sse"$'data: 1\n\n'
+	for data in '{"q":"é={cursor}"}' 'x={cursor.none}&q={cursor}' 'from n={cursor}'; do
+		capture --data "$data" --resume-start 'a&"b' -n 1
+	done
+	capture --data '{cursor}' --header 'Content-Type: application/graphql' -n 1
+	saw body '{"q":"é=a&\"b"}' 'q=a%26%22b' 'from n=a&"b' '{cursor}'
+	saw 'request Content-Type:' application/json application/x-www-form-urlencoded \
+		'text/plain; charset=utf-8' application/graphql
+	run ! grep -E 'GET|Upgrade|Last-Event-ID' feed.out
+}
+
+@test "only 303 turns a POST into a GET, and a reconnect posts again" {
+	feed http "HTTP/1.1 301 $moved /a$end" next http "HTTP/1.1 307 $moved /b$end" \
+		next http "HTTP/1.1 303 $moved /c$end" next http "$sse"$'id: 7\ndata: 1\n\n'
+	capture --data q=1 -n 2
+	saw 'request POST' {/,/a,/b,/}' HTTP/1.1'
+	saw 'request GET' '/c HTTP/1.1'
+	saw body q=1 q=1 q=1 q=1
+	saw 'request Last-Event-ID:' 7
+}
+
+@test "--data is not logged, and reaches another origin only if the user names it" {
+	server other http "$jsonl"$'1\n'
+	local other=$url
+
+	feed http "HTTP/1.1 307 $moved $other/$end"
+	echo '--data key=hunter2' >options
+	run -69 capture --options-file options -vv --events 1
+	[[ $output == *"it redirects to $other/: use that"* && $output != *hunter2* ]]
+	run ! has other.out request
+	capture "$other/" --options-file options -n 1
+	has other.out 'body key=hunter2'
+}
+
+@test "mistakes with --data name their remedy" {
+	feed http "HTTP/1.1 415 Unsupported$end" next http "HTTP/1.1 405 Not Allowed$end"
+	run -69 capture --data x
+	[[ $output == *"--header 'Content-Type: TYPE'"* ]]
+	run -69 capture --data x
+	[[ $output == *'remove --data'* ]]
+	run -69 capture
+	[[ $output == *'add --data'* ]]
+	run -64 capture --data @query.json
+	[[ $output == *'use --data "$(cat FILE)"'* ]]
+	run -64 capture "${url/http/ws}" --data x
+	[[ $output == *'use --send'* ]]
+	run -64 capture --data x --send y
+}
