@@ -578,6 +578,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	if (rc == 0 && c->o->codec != SC_CODEC_NONE)
 		rc = sc_decoder_new(c->o->codec, c->o->dictionary, connection.message_max,
 				    &c->decoder, err);
+	if (rc == 0 && c->o->send_follow) /* before the sender waits for a pipe */
+		rc = sc_feed_follow_init(c, err);
 	if (rc == 0)
 		rc = sc_feed_sender_init(c, err);
 	if (rc == 0)

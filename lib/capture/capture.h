@@ -29,6 +29,7 @@ struct sc_capture_options {
 	struct sc_mapper_options rows;    /* without its hooks and cursor */
 	struct sc_opt_list sends;         /* texts, sent on each connection in this order */
 	struct sc_opt_list send_files;    /* then the messages in these; "-" is standard input */
+	bool send_follow;                 /* and those that the files gain later */
 	const char *url_command, *send_command; /* for sh, before each connection */
 	int64_t command_ms;               /* their time limit; -1 = none */
 	int64_t send_delay_ms;

@@ -1,11 +1,14 @@
 /*
  * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
  * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
- * writes to the feed; sequence.c finds its gaps; monitor.c writes the metrics; listening.c and receipts.c
- * talk to the ledger of --log. Each `done` accepts a part that is zeroed or half initialized.
+ * writes to the feed, and follow.c watches its files; sequence.c finds gaps; monitor.c writes the
+ * metrics; listening.c and receipts.c talk to the ledger of --log.
+ * Each `done` accepts a part that is zeroed or half initialized.
  */
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
 #define SC_CAPTURE_CAPTURE_INTERNAL_H
+
+#include <sys/stat.h>
 
 #include "base/clock.h"
 #include "capture/capture.h"
@@ -20,8 +23,14 @@
 #define SC_CAPTURE_TEXT_MAX (16u << 20) /* of a message file or a command's output */
 
 /* A message list is a buffer of messages, each followed by a NUL. */
+struct sc_feed_file {
+	const char *path;
+	struct sc_bytes messages; /* such a list */
+	struct stat version;      /* before the last attempt to read it; zero if it was missing */
+};
+
 struct sc_feed_sender {
-	struct sc_bytes *files;  /* a message list for each --send-file */
+	struct sc_feed_file *files; /* one for each --send-file */
 	struct sc_bytes opening; /* the list for this connection */
 	size_t sent;             /* bytes of it */
 	struct sc_bytes scratch, decoded;
@@ -95,7 +104,7 @@ struct sc_capture {
 	struct sc_mapper *mapper;
 	struct sc_sse sse;
 	struct sc_jsonl jsonl;
-	struct sc_timer *stop_timer, *row_timer, *first_row_timer;
+	struct sc_timer *stop_timer, *row_timer, *first_row_timer, *follow_timer;
 	struct sc_bytes lines, marks, envelope;
 	uint64_t line_count;    /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
@@ -166,10 +175,16 @@ void sc_feed_sender_done(struct sc_capture *c);
 /* Rebuilds the opening messages from --send and --send-file; `add` appends those in FILE. */
 int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err);
 int sc_feed_sender_add(struct sc_capture *c, struct sc_textfile *file, struct sc_err *err);
+bool sc_feed_file_is_pipe(const char *path); /* or anything else that can be read only once */
+/* On failure it warns, and the previous messages remain. */
+void sc_feed_sender_reread(struct sc_capture *c, struct sc_feed_file *file);
 void sc_feed_sender_opened(struct sc_capture *c);
+void sc_feed_sender_continue(struct sc_capture *c); /* after `opening` has grown */
 void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms);
 /* Does nothing without a connection; a failure ends the connection or the capture. */
 void sc_feed_sender_send(struct sc_capture *c, struct sc_span message, bool binary);
+
+int sc_feed_follow_init(struct sc_capture *c, struct sc_err *err);
 
 int sc_feed_monitor_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_monitor_done(struct sc_capture *c, bool failed); /* writes the final values */

@@ -12,6 +12,8 @@
 #define TRIED "cannot prepare the messages to send"
 #define BUSY_WAIT_MS 10
 
+static int decode(struct sc_capture *c, struct sc_span *text, struct sc_err *err);
+
 /* The length of TEXT through the line on which its brackets balance. */
 static size_t balanced_len(struct sc_span text)
 {
@@ -63,53 +65,122 @@ static int take_message(struct sc_textfile *file, struct sc_span line, struct sc
 	return rc;
 }
 
-static int split(struct sc_capture *c, struct sc_textfile *file, struct sc_bytes *list,
-		 struct sc_err *err)
+static void warn(struct sc_capture *c, const struct sc_err *err)
+{
+	char text[1200];
+
+	sc_err_line(err, text, sizeof(text));
+	sc_pipe_warning(c, text);
+}
+
+/* Whether the message that starts with LINE may still be being written. */
+static bool is_incomplete(const struct sc_textfile *file, struct sc_span line,
+			  struct sc_bytes *scratch)
+{
+	struct sc_span rest = sc_span_skip(sc_bytes_span(&file->text),
+					   (size_t)(line.data - file->text.data));
+	char first = sc_json_trim(line).data[0];
+	struct sc_json value;
+
+	if (first != '{' && first != '[')
+		return line.len == rest.len;
+	if (balanced_len(rest) < rest.len)
+		return false;
+	sc_bytes_clear(scratch);
+	return sc_template_message(rest, SC_SPAN(""), scratch) < 0 ||
+	       sc_json_scan(sc_bytes_span(scratch), &value, NULL) < 0;
+}
+
+static void warn_incomplete(struct sc_capture *c, const struct sc_textfile *file)
+{
+	struct sc_err err;
+
+	sc_textfile_error(file, &err, SC_E_CONFIG,
+			  "the message is incomplete, so sending waits there");
+	sc_err_next(&err, "close any brackets and end the line");
+	warn(c, &err);
+}
+
+/* A mistake in a followed file is found here, because sending it would end the capture. */
+static int check_sendable(struct sc_capture *c, const struct sc_textfile *file,
+			  struct sc_span message, struct sc_err *err)
+{
+	struct sc_err why;
+
+	if (decode(c, &message, &why) < 0) {
+		sc_textfile_error(file, err, why.code, "%s", why.reason);
+		return sc_err_next(err, "%s", why.next);
+	}
+	if (message.len > c->o->connection.send_max) {
+		sc_textfile_error(file, err, SC_E_CONFIG, "the message is larger than %zu bytes",
+				  (size_t)c->o->connection.send_max);
+		return sc_err_next(err, "split it");
+	}
+	return 0;
+}
+
+static int split(struct sc_capture *c, struct sc_textfile *file, bool followed,
+		 struct sc_bytes *list, struct sc_err *err)
 {
 	struct sc_span line;
 	int rc = 0;
 
 	while (rc == 0 && sc_textfile_line(file, &line)) {
+		size_t start = list->len;
+
+		if (followed && is_incomplete(file, line, &c->sender.scratch)) {
+			warn_incomplete(c, file);
+			break;
+		}
 		rc = take_message(file, line, &c->sender.scratch, list, err);
+		if (rc == 0 && followed)
+			rc = check_sendable(c, file, sc_span_skip(sc_bytes_span(list), start), err);
 		if (rc == 0)
 			rc = sc_bytes_putc(list, '\0');
 	}
 	return rc == SC_E_NOMEM ? sc_err_nomem(err, TRIED) : rc;
 }
 
-/* On failure the file's previous messages remain. */
-static int read_file(struct sc_capture *c, size_t index, struct sc_err *err)
+bool sc_feed_file_is_pipe(const char *path)
 {
-	const char *path = c->o->send_files.items[index];
-	struct sc_textfile file;
-	struct sc_bytes list;
-	int rc = sc_textfile_read(&file, strcmp(path, "-") ? path : "/dev/stdin", "message file",
-				  SC_CAPTURE_TEXT_MAX, err);
+	struct stat st;
 
+	return strcmp(path, "-") == 0 || (stat(path, &st) == 0 && !S_ISREG(st.st_mode));
+}
+
+/* On failure the file's previous messages remain. */
+static int read_file(struct sc_capture *c, struct sc_feed_file *file, struct sc_err *err)
+{
+	const char *path = strcmp(file->path, "-") ? file->path : "/dev/stdin";
+	bool followed = c->o->send_follow && !sc_feed_file_is_pipe(file->path);
+	struct sc_textfile text;
+	struct sc_bytes list;
+	int rc;
+
+	if (stat(path, &file->version) < 0)
+		file->version = (struct stat){ 0 };
 	sc_bytes_init(&list, SIZE_MAX / 4);
+	rc = sc_textfile_read(&text, path, "message file", SC_CAPTURE_TEXT_MAX, err);
 	if (rc == 0)
-		rc = split(c, &file, &list, err);
-	sc_textfile_done(&file);
-	sc_bytes_wipe(rc < 0 ? &list : &c->sender.files[index]);
+		rc = split(c, &text, followed, &list, err);
+	sc_textfile_done(&text);
+	sc_bytes_wipe(rc < 0 ? &list : &file->messages);
 	if (rc == 0)
-		c->sender.files[index] = list;
+		file->messages = list;
 	return rc;
 }
 
-static void reread_file(struct sc_capture *c, size_t index)
+void sc_feed_sender_reread(struct sc_capture *c, struct sc_feed_file *file)
 {
-	const char *path = c->o->send_files.items[index];
 	struct sc_err err;
-	struct stat st;
-	char text[1200];
 
-	if (strcmp(path, "-") == 0 || (stat(path, &st) == 0 && !S_ISREG(st.st_mode)))
-		return; /* a pipe can be read only once */
-	if (read_file(c, index, &err) == 0)
+	if (sc_feed_file_is_pipe(file->path) || read_file(c, file, &err) == 0)
 		return;
-	sc_err_next(&err, "sending its previous content");
-	sc_err_line(&err, text, sizeof(text));
-	sc_pipe_warning(c, text);
+	if (!sc_client_is_open(c->pipe.client))
+		sc_err_next(&err, "sending its previous content");
+	else if (!err.next[0])
+		sc_err_next(&err, "its previous content applies until it can be read");
+	warn(c, &err);
 }
 
 int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
@@ -121,15 +192,15 @@ int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < c->o->sends.count; i++)
 		rc = SC_BYTES_JOIN(&s->opening, sc_span_str(c->o->sends.items[i]), SC_SPAN("\0"));
 	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
-		reread_file(c, i);
-		rc = sc_bytes_put(&s->opening, s->files[i].data, s->files[i].len);
+		sc_feed_sender_reread(c, &s->files[i]);
+		rc = sc_bytes_put(&s->opening, s->files[i].messages.data, s->files[i].messages.len);
 	}
 	return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
 }
 
 int sc_feed_sender_add(struct sc_capture *c, struct sc_textfile *file, struct sc_err *err)
 {
-	return split(c, file, &c->sender.opening, err);
+	return split(c, file, false, &c->sender.opening, err);
 }
 
 void sc_feed_sender_send(struct sc_capture *c, struct sc_span message, bool binary)
@@ -234,6 +305,16 @@ static void send_opening(void *arg)
 	}
 }
 
+void sc_feed_sender_continue(struct sc_capture *c)
+{
+	struct sc_feed_sender *s = &c->sender;
+
+	sc_bytes_drop(&s->opening, s->sent);
+	s->sent = 0;
+	if (!sc_timer_runs(s->pace))
+		send_opening(c);
+}
+
 static void send_heartbeat(void *arg)
 {
 	struct sc_capture *c = arg;
@@ -275,8 +356,10 @@ int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err)
 	rc = sc_timer_new(c->pipe.loop, send_opening, c, &s->pace, err);
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, send_heartbeat, c, &s->heartbeat, err);
-	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++)
-		rc = read_file(c, i, err);
+	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
+		s->files[i].path = c->o->send_files.items[i];
+		rc = read_file(c, &s->files[i], err);
+	}
 	if (rc == 0 && c->o->heartbeat) /* now, not one interval into the capture */
 		rc = decode(c, &(struct sc_span){ c->o->heartbeat, strlen(c->o->heartbeat) }, err);
 	return rc;
@@ -287,7 +370,7 @@ void sc_feed_sender_done(struct sc_capture *c)
 	struct sc_feed_sender *s = &c->sender;
 
 	for (size_t i = 0; s->files && i < c->o->send_files.count; i++)
-		sc_bytes_wipe(&s->files[i]);
+		sc_bytes_wipe(&s->files[i].messages);
 	free(s->files);
 	sc_bytes_wipe(&s->opening);
 	sc_bytes_wipe(&s->scratch);
