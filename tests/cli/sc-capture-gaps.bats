@@ -197,3 +197,23 @@ interleaved() { # three keys, with numbers above 2^53
 	sc-capture -q "$url" -n 2 --events 3 3>events
 	[[ $(events lost '.retry_ms // empty | . > 0') == $'false\ntrue' ]]
 }
+
+@test "a handover is an outage, which a second capture covers" {
+	local options=(--reconnect-on .reconnect --map 'select(.n)' -n 3)
+
+	feed text '{"n":1}' text '{"reconnect":true}' next text '{"n":3}' \
+		next text '{"n":1}' text '{"n":2}' text '{"n":3}'
+	capture "${options[@]}" --log t
+	has t/outages.jsonl disconnect
+	capture "${options[@]}" | sc-log append t
+	same <(numbered 1 3) <(sc-log read t --unique .n --payload | sort)
+}
+
+@test "a cursor skips the rest of a newest-first backlog, and a fixed start does not" {
+	feed want 1 text 3 cut next want 1 text 4 text 3 \
+		next want 1 text 3 cut next want 1 text 4 text 3 text 2 text 1
+	capture --send 'since {cursor}' --resume . --resume-start 1 -n 2
+	capture --send 'since 1' --log t -n 5
+	saw 'got since' 1 3 1 1
+	same <(seq 4) <(sc-log read t --unique . --unique-within 365d --payload | sort)
+}
