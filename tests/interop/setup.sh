@@ -20,6 +20,8 @@
 #     jq         jq/                           conda-forge
 #     glibc      glibc-amd64/, glibc-arm64/    conda-forge: the oldest C library that `make dist` supports
 #     compose    compose/                      conda-forge
+#     rclone     rclone/                       conda-forge
+#     etcd       etcd/                         conda-forge
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and java are installed.
@@ -209,6 +211,8 @@ install_set() {
 		conda_set glibc-arm64 --no-deps sysroot_linux-aarch64=2.34
 		;;
 	compose) conda_set compose --no-deps docker-compose=5.1.4 ;;
+	rclone) conda_set rclone --no-deps rclone=1.73.3 ;;
+	etcd) conda_set etcd --no-deps etcd=3.4.16 ;;
 	toolchain)
 		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
 			xxhash=0.8.3 zlib=1.3.2 zstd=1.5.7 libwebsockets=4.3.3 expat=2.8.5
@@ -216,13 +220,13 @@ install_set() {
 		;;
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, s3," \
-			"seaweedfs, porcupine, autobahn, promtool, toolchain, glibc, compose, jq or java" >&2
+			"seaweedfs, porcupine, autobahn, promtool, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine autobahn promtool toolchain glibc compose
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine autobahn promtool toolchain glibc compose rclone etcd
 for name in "$@"; do
 	install_set "$name"
 done
