@@ -88,7 +88,7 @@ prose() {
 @test "every flag that the README names exists" {
 	for program in "${programs[@]}"; do flags "$program"; done | sort -u >all.flags
 	grep -oE '(^|[ `(])--[a-z][a-z-]+' "$SC_ROOT/README.md" | tr -d ' `(' | sort -u | while read -r flag; do
-		[[ $flag == @(--cflags|--libs) ]] && continue # flags of pkg-config
+		[[ $flag == @(--cflags|--libs|--strip-components) ]] && continue # flags of pkg-config and tar
 		grep -qx -- "$flag" all.flags || { echo "README.md: $flag"; exit 1; }
 	done
 }
