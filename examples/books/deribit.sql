@@ -1,20 +1,22 @@
 -- Deribit: the channels book.INSTRUMENT.INTERVAL. See sc-books(7).
 CREATE VIEW messages AS
-WITH books AS (
-	-- The numbers are quoted first, because parsing them would change their digits.
+WITH parsed AS (
+	-- The numbers are quoted first, because parsing them would change their digits. A deletion has the size 0.
 	SELECT sc_offset, streamcast_ts,
-		regexp_replace(msg, '("(?:new|change|delete)"),\s*([-+.\deE]+),\s*([-+.\deE]+)', '\1,"\2","\3"', 'g')
-			->'$.params.data' AS data
-	FROM log WHERE regexp_matches(msg->>'$.params.channel', '^book\.[^.]+\.[^.]+$'))
+		from_json(regexp_replace(msg, '"(?:new|change|delete)",\s*([-+.\deE]+),\s*([-+.\deE]+)', '"\1","\2"', 'g'),
+			'{"params": {"channel": "VARCHAR", "data": {"type": "VARCHAR", "timestamp": "BIGINT", "instrument_name": "VARCHAR",
+			"bids": "JSON", "asks": "JSON", "change_id": "BIGINT", "prev_change_id": "BIGINT"}}}').params AS m
+	FROM log)
 SELECT sc_offset AS "offset", streamcast_ts AS time,
-	(data->>'timestamp')::BIGINT * 1000 AS venue_time,
-	data->>'instrument_name' AS symbol,
-	(data->>'type') = 'snapshot' AS snapshot,
-	[['bid', l[2], if(l[1] = 'delete', '0', l[3])] FOR l IN (data->'bids')::VARCHAR[][]] ||
-	[['ask', l[2], if(l[1] = 'delete', '0', l[3])] FOR l IN (data->'asks')::VARCHAR[][]] AS levels,
-	(data->>'change_id')::BIGINT AS sequence,
-	(data->>'prev_change_id')::BIGINT AS previous
-FROM books;
+	m.data.timestamp * 1000 AS venue_time,
+	m.data.instrument_name AS symbol,
+	m.data.type = 'snapshot' AS snapshot,
+	m.data.bids, m.data.asks,
+	m.data.change_id AS sequence,
+	m.data.prev_change_id AS previous
+FROM parsed WHERE regexp_matches(m.channel, '^book\.[^.]+\.[^.]+$');
 
-SELECT time, symbol, level[1] AS side, level[2] AS price, level[3] AS size, snapshot AND n = 1 AS starts_snapshot
-FROM messages, unnest(levels) WITH ORDINALITY AS _(level, n) ORDER BY "offset", symbol, n
+SELECT time, symbol, if(n <= bid_count, 'bid', 'ask') AS side, level[1] AS price, level[2] AS size, snapshot AND n = 1 AS starts_snapshot
+FROM (SELECT *, unnest(levels) AS level, generate_subscripts(levels, 1) AS n
+	FROM (SELECT *, len(bids::VARCHAR[][]) AS bid_count, bids::VARCHAR[][] || asks::VARCHAR[][] AS levels FROM messages))
+ORDER BY "offset", symbol, n

@@ -1,18 +1,23 @@
 -- OKX: the channel "books". See sc-books(7).
 -- Older recordings have checksums but no numbers. Newer ones have numbers, and the checksum 0.
 CREATE VIEW messages AS
+WITH parsed AS (
+	SELECT sc_offset, streamcast_ts,
+		from_json(msg, '{"arg": {"channel": "VARCHAR", "instId": "VARCHAR"}, "action": "VARCHAR", "data": [{"ts": "BIGINT",
+			"bids": "JSON", "asks": "JSON", "seqId": "BIGINT", "prevSeqId": "BIGINT", "checksum": "BIGINT"}]}') AS m
+	FROM log)
 SELECT sc_offset AS "offset", streamcast_ts AS time,
-	(data->>'ts')::BIGINT * 1000 AS venue_time,
-	msg->>'$.arg.instId' AS symbol,
-	(msg->>'action') = 'snapshot' AS snapshot,
-	[['bid', l[1], l[2]] FOR l IN (data->'bids')::VARCHAR[][]] ||
-	[['ask', l[1], l[2]] FOR l IN (data->'asks')::VARCHAR[][]] AS levels,
-	(data->>'seqId')::BIGINT AS sequence,
-	(data->>'prevSeqId')::BIGINT AS previous,
-	nullif((data->>'checksum')::BIGINT, 0) AS okx_checksum,
+	book.ts * 1000 AS venue_time,
+	m.arg.instId AS symbol,
+	m.action = 'snapshot' AS snapshot,
+	book.bids, book.asks,
+	book.seqId AS sequence,
+	book.prevSeqId AS previous,
+	nullif(book.checksum, 0) AS okx_checksum,
 	400 AS depth
-FROM (SELECT sc_offset, streamcast_ts, msg, unnest(msg->'$.data[*]') AS data
-	FROM log WHERE (msg->>'$.arg.channel') = 'books');
+FROM (SELECT *, unnest(m.data) AS book FROM parsed WHERE m.arg.channel = 'books');
 
-SELECT time, symbol, level[1] AS side, level[2] AS price, level[3] AS size, snapshot AND n = 1 AS starts_snapshot
-FROM messages, unnest(levels) WITH ORDINALITY AS _(level, n) ORDER BY "offset", symbol, n
+SELECT time, symbol, if(n <= bid_count, 'bid', 'ask') AS side, level[1] AS price, level[2] AS size, snapshot AND n = 1 AS starts_snapshot
+FROM (SELECT *, unnest(levels) AS level, generate_subscripts(levels, 1) AS n
+	FROM (SELECT *, len(bids::VARCHAR[][]) AS bid_count, bids::VARCHAR[][] || asks::VARCHAR[][] AS levels FROM messages))
+ORDER BY "offset", symbol, n

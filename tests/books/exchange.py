@@ -8,15 +8,21 @@ import random
 import re
 import sys
 import zlib
+from datetime import UTC, datetime
 from decimal import Decimal
 
 DIALECTS = ["binance", "binance-futures", "okx", "kraken", "kraken-1", "coinbase", "deribit"]
 SYMBOLS = ["AAA", "BBB"]
 KRAKEN_DEPTH = 10
+FIRST_MS = 1_767_225_600_000
 
 
 def text(value):
     return json.dumps(value, separators=(",", ":"))
+
+
+def iso(ms):
+    return f"{datetime.fromtimestamp(ms / 1000, UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
 
 
 def with_numbers(value):
@@ -72,7 +78,7 @@ class Market:
         self.sent = now
         if snapshot and "binance" in self.dialect:
             changed = {}
-        return getattr(self, self.dialect.replace("-", "_"))(ms, snapshot, *best(changed))
+        return getattr(self, self.dialect.replace("-", "_"))(FIRST_MS + ms, snapshot, *best(changed))
 
     def binance(self, ms, _, bids, asks, **more):
         data = {"e": "depthUpdate", "E": ms, "s": self.symbol, "U": self.previous + 1, "u": self.number, "b": bids, "a": asks}
@@ -93,11 +99,11 @@ class Market:
 
     def kraken(self, ms, snapshot, bids, asks):
         data = {name: [{"price": p, "qty": q} for p, q in side] for name, side in (("bids", bids), ("asks", asks))}
-        data |= {"symbol": self.symbol, "checksum": kraken_checksum(*self.book()), "timestamp": f"2026-01-01T00:00:00.{ms:06}Z"}
+        data |= {"symbol": self.symbol, "checksum": kraken_checksum(*self.book()), "timestamp": iso(ms)}
         return with_numbers({"channel": "book", "type": "snapshot" if snapshot else "update", "data": [data]})
 
     def kraken_1(self, ms, snapshot, bids, asks):
-        bids, asks = ([[*level, f"{ms}.000001"] for level in side] for side in (bids, asks))
+        bids, asks = ([[*level, f"{ms / 1000:.6f}"] for level in side] for side in (bids, asks))
         parts = [{"as": asks, "bs": bids}] if snapshot else [{"a": asks}, {"b": bids, "c": str(kraken_checksum(*self.book()))}]
         return text([ms, *parts, f"book-{KRAKEN_DEPTH}", self.symbol])
 
@@ -105,7 +111,7 @@ class Market:
         if snapshot:
             return text({"type": "snapshot", "product_id": self.symbol, "bids": bids, "asks": asks})
         changes = [["buy", *level] for level in bids] + [["sell", *level] for level in asks]
-        return text({"type": "l2update", "product_id": self.symbol, "changes": changes, "time": f"2026-01-01T00:00:00.{ms:06}Z"})
+        return text({"type": "l2update", "product_id": self.symbol, "changes": changes, "time": iso(ms)})
 
     def deribit(self, ms, snapshot, bids, asks):
         bids, asks = ([["new" if float(q) else "delete", p, q] for p, q in side] for side in (bids, asks))

@@ -45,6 +45,7 @@ def replay(feed, log, symbols, indexes):
         if change["gap"]:
             del books[symbol]
             continue
+        assert 1.6e15 < (change["venue_time"] or change["time"]) < 1e16, change
         if change["snapshot"]:
             books[symbol] = {"bid": {}, "ask": {}}
         for side, price, size in change["levels"]:

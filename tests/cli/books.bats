@@ -14,6 +14,7 @@ teardown() { sc_teardown; }
 generate() { python3 -B "$SC_TESTS/books/exchange.py" "$@"; }
 
 feed() {
+	rm -f feed.out
 	start feed "$SC_TESTS/cli/peer.py" "$@"
 	wait_for lines feed.out 1
 	url=ws://127.0.0.1:$(head -n 1 feed.out)/
@@ -127,6 +128,24 @@ long_log() {
 	[[ $(bids binance log A -n 2) == '7x3 5x1' ]]
 }
 
+@test "snapshots are refreshed, obey Retry-After, and continue after a refused symbol" {
+	response() { printf 'HTTP/1.1 %s X\r\nRetry-After: %s\r\nContent-Length: 18\r\n\r\n{"lastUpdateId":9}' "$@"; }
+	update() { depth "$2" "$2" '' | sed "s/\"s\":\"A/\"e\":\"depthUpdate\",\"s\":\"$1/" | sc-log append -q log; }
+	stored() { [[ $(sc-log read log --where '.snapshot == "A"' | wc -l) -ge $1 ]]; }
+	refreshed() { update A $((++n)) && stored 2; }
+	feed http "$(response 429 2)" next http "$(response 400 0)" next http "$(response 200 0)"
+	sed 's/^REFRESH_S = .*/REFRESH_S = 0/' "$books/binance-snapshots" >snapshots
+	sc-log create log
+	start capture sleep 600
+	SC_LOG=log PYTHONPATH=$books python3 -B snapshots "$pid" "${url/ws/http}" 2 0 2>errors 3>&-
+	began=$EPOCHSECONDS n=1
+	update B 1
+	wait_for lines errors 2
+	[[ $((EPOCHSECONDS - began)) -ge 2 ]]
+	wait_for refreshed
+	[[ $(grep -c '^asked.*symbol=B' feed.out) == 2 ]]
+}
+
 @test "every SQL file prints the same levels, with their digits" {
 	for dialect in okx coinbase deribit binance binance-futures kraken kraken-1; do
 		generate $dialect 1 | store $dialect
@@ -183,6 +202,84 @@ long_log() {
 	[[ $(book-top kraken recent AAA | jq -c .bids) == "$(jq -c .bids want)" ]]
 }
 
+@test "a checkpoint keeps a waiting snapshot and the levels beyond the last one, and large books are stored less often" {
+	{
+		depth 1 1 '["5","2"],["6","0"]'
+		rest 1 '["9","1"],["8","1"]'
+		for n in {2..12}; do depth "$n" "$n" '["9","1"]'; done
+		rest 13 '["6","1"],["4","1"]'
+		seq 10000
+		depth 13 13 ''
+		seq 10000
+		depth 14 14 ''
+	} | store log
+	book-checkpoint binance log
+	[[ $(sc-log info --json log-books | jq .rows) == 1 ]]
+	[[ $(bids binance log A -n 4) == '9x1 8x1 5x2 4x1' ]]
+}
+
+@test "after retention, a replay starts at the first checkpoint, and expired checkpoints stop no later ones" {
+	long_log okx log
+	book-checkpoint okx log
+	book-bbo okx log AAA | tail -n 100 >want
+	sc-log trim log --before 6000
+	run -1 --separate-stderr book-bbo okx log AAA
+	[[ $stderr == *'unknown before offset 100'??': there is no snapshot after the removal of the rows before offset 6000' ]]
+	same want <(tail -n 100 <<<"$output")
+	last=$(sc-log info --json log-books | jq .last)
+	for before in "$last" $((last + 1)); do
+		sc-log trim log-books --before "$before"
+		book-checkpoint okx log
+	done
+	long_log okx log
+	book-checkpoint okx log
+	[[ $(sc-log info --json log-books | jq .rows) -ge 4 ]]
+}
+
+@test "messages that exceed the memory of one query are read in several" {
+	for n in {1..50}; do okx -1 "$n" "[\"$n\",\"1\",\"$(printf %0200000d 0)\"]" ''; done | sc-log append -q --create log
+	export SC_SQL_OPTIONS='--memory 32M'
+	run -70 sc-sql log --file "$books/okx.sql"
+	run -1 --separate-stderr book-bbo okx log A-B
+	same <(seq 50) <(jq -r '.bid | values' <<<"$output")
+}
+
+@test "a wrong checksum or an unreadable number ends a book, also before the first good one" {
+	{
+		okx -1 1 '["1","1"]' '' | sed 's/"ts"/"checksum":1,&/'
+		okx -1 2 '["2","1"]' '' | sed 's/"7"/""/'
+		okx 2 '"x"' '' ''
+	} | store log
+	run -1 book-bbo okx log A-B
+	[[ $output == *'before offset 2: '*'a wrong checksum at offset 1'*'after offset 2: a malformed message at offset 3'* ]]
+	{
+		okx -1 1 "$(seq -s , -f '["%g","1"]' 400)" ''
+		echo '{}'
+	} | store quiet
+	run -79 book-top okx quiet A-B -n 401
+	run -1 book-bbo okx quiet A-B --since '2024-01-01 08:02'
+	[[ $output == *'the end of the recording'* ]]
+}
+
+@test "a missing trade ends Coinbase's book and connection; a second subscription ends none" {
+	snapshot='{"type":"snapshot","product_id":"A","bids":[["1","1"]],"asks":[]}'
+	trade() { echo "{\"type\":\"match\",\"product_id\":\"A\",\"trade_id\":$1}"; }
+	feed want 1 text "$snapshot" run 'sc-log read log --follow -n 1 >/dev/null' text "$(trade 1)" text "$(trade 3)" \
+		next text "$snapshot" text "$(trade 9)"
+	run -1 sc-capture --options-file "$books/coinbase.options" "$url" -n 5 --retry-wait 10ms --log log
+	run -79 book-top coinbase log A --to 3
+	[[ $output == *'an outage (gap)'* ]]
+	[[ $(bids coinbase log A) == 1x1 ]]
+
+	echo '{"method":"subscribe","success":false,"error":"Already subscribed"}' >kraken
+	echo '{"method":"heartbeat","params":{"type":"test_request"}}' >deribit
+	for venue in okx kraken deribit; do
+		generate $venue 1 | sed -n 'p; s/_id":9/&9/; s/"seqId":9/&9/; p' >>$venue
+		feed file $venue want "$([[ $venue == deribit ]] && echo 3 || echo 1)" close 1000 ''
+		run -0 sc-capture --options-file "$books/$venue.options" "$url" --exit-on-close 1000 --retry 0
+	done
+}
+
 @test "lost rows end a book, but not the checkpoints after them" {
 	for _ in 1 2; do
 		generate okx 20 | sc-log append -q --create log
@@ -197,27 +294,33 @@ long_log() {
 	[[ $(sc-log info --json log-books | jq .rows) == 4 ]]
 }
 
-@test "checkpoints of another log are not used" {
+@test "checkpoints of another log or other SQL are not used" {
 	long_log okx log
 	book-checkpoint okx log
+	mkdir archive
+	sc-seal -q log-books --force --archive archive
+	sed s/400/5/ "$books/okx.sql" >okx.sql
+	run -78 book-checkpoint okx.sql log
 	rm -r log
 	long_log okx log
 	run -0 book-top okx log AAA
 	[[ $output == *'warning: checkpoints are not used'* ]]
 	run -78 book-checkpoint okx log
-	[[ $output == *'move that log away and run book-checkpoint' ]]
+	[[ $output == *'move that log and its archive away and run book-checkpoint' ]]
 	mv log-books old
+	mv archive/log-books old-archive
 	run -1 book-checkpoint kraken log
 	[[ $output == *'has no book messages of kraken'* ]]
 	book-checkpoint okx log
 	run -0 book-top okx log AAA
 	[[ $output != *warning* ]]
+	sc-seal -q log-books --force --archive archive
 }
 
 @test "the cron job fails while a book is unusable, until a new connection" {
 	generate kraken 40 | sed '2s/"checksum":/&1/' | store log
 	run -1 book-checkpoint kraken log
-	[[ $output == *"'AAA'"*'a wrong checksum at offset 2; restart the capture' ]]
+	[[ $output == *"'AAA'"*'a wrong checksum at offset 2; check'*'or restart it' ]]
 	generate kraken 5 | sc-log append -q log
 	book-checkpoint kraken log
 	run -79 book-top kraken log AAA -n 11
@@ -238,6 +341,10 @@ long_log() {
 	[[ $output == *'check the venue, the symbol and the time' ]]
 	run -79 book-bbo okx log A-B --since 2025-01-01
 	run -74 bash -c 'book-top okx log A-B >/dev/full'
+	cat "$books/okx.sql" - <<<'; -- mine; done' >own.sql
+	[[ $(bids own.sql log A-B) == 7x1 ]]
+	sed -i 's/AS depth/AS deep/' own.sql
+	run -65 book-top own.sql log A-B
 	sc-log create empty
 	run -79 book-top okx empty A-B
 	book-checkpoint okx empty

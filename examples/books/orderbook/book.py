@@ -9,6 +9,8 @@ from . import checksums
 from .recording import Break, Event, Message
 from .side import ALL, NONE, Level, Side
 
+DOUBT_MAX_US = 300_000_000  # how long updates may normally wait for a REST snapshot
+
 
 class Book:
     def __init__(self) -> None:
@@ -17,6 +19,7 @@ class Book:
         self.venue_time: int | None = None
         self.depth: int | None = None
         self.doubt_time: int | None = None  # of the first message since which it has been in doubt
+        self.waiting: Message | None = None  # a REST snapshot that is ahead of the updates
         self.reset("the start of the recording")
 
     def reset(self, cause: str, bound: Decimal = NONE) -> None:
@@ -25,7 +28,6 @@ class Book:
         self.sides = {"bid": Side(bound), "ask": Side(bound)}
         self.first_sequence: int | None = None  # the updates are complete from this number
         self.sequence: int | None = None  # up to this one
-        self.waiting: Message | None = None  # a REST snapshot that is ahead of the updates
         self.checksum_levels = 0
 
     def doubt(self) -> str | None:
@@ -43,7 +45,7 @@ class Book:
         """Returns the changes to the known levels."""
         if isinstance(event, Break):
             self.reset(event.reason)
-            self.depth = self.doubt_time = None
+            self.depth = self.doubt_time = self.waiting = None
             return []
         self.depth = event.depth or self.depth
         if event.subscribed:
@@ -58,7 +60,7 @@ class Book:
                 changes += self.merge(self.waiting)
             fault = self.verify(event)
         except (ArithmeticError, LookupError, TypeError, ValueError):
-            fault = "a malformed message"
+            self.waiting, fault = None, "a malformed message"
         if fault:
             self.reset(f"{fault} at offset {event.offset}")
         if changes or not event.rest_limit:  # a REST snapshot does not show that the updates are current
@@ -67,6 +69,8 @@ class Book:
         return changes
 
     def update(self, message: Message) -> list[Level]:
+        if message.sequence is None and message.previous is not None:
+            raise ValueError(message)
         if message.snapshot:
             self.reset(f"a restart of the feed at offset {message.offset}", ALL)
         elif self.sequence is not None and message.previous != self.sequence:
@@ -74,7 +78,7 @@ class Book:
         if self.sequence is None:
             self.first_sequence = message.previous
         self.sequence, self.venue_time = message.sequence, message.venue_time
-        changes = [level for level in message.levels if self.sides[level[0]].put(level)]
+        changes = [level for name, side in self.sides.items() for level in message.levels(name) if side.put(level)]
         if self.depth:
             changes += self.sides["bid"].truncate(self.depth) + self.sides["ask"].truncate(self.depth)
         return changes
@@ -89,13 +93,14 @@ class Book:
         changes = []
         if snapshot.sequence >= self.first_sequence:
             for name, side in self.sides.items():
-                changes += side.extend([level for level in snapshot.levels if level[0] == name], snapshot.rest_limit)
+                changes += side.extend(snapshot.levels(name), snapshot.rest_limit)
         return changes
 
     def verify(self, message: Message) -> str | None:
         bids, asks = self.sides.values()
         if bids.bound == NONE:
             return None
+        self.checksum_levels = 0
         if message.kraken_checksum is not None:
             if not self.depth and not message.snapshot:
                 return "an update without a stored acknowledgement of its subscription"
@@ -116,12 +121,9 @@ class Book:
         }
         return vars(self) | {"sides": sides, "waiting": self.waiting._asdict() if self.waiting else None}
 
-    @staticmethod
-    def load(state: dict[str, Any]) -> Book:
-        book = Book()
-        vars(book).update(state, sides={}, waiting=Message(**state["waiting"]) if state["waiting"] else None)
+    def restore(self, state: dict[str, Any]) -> None:
+        vars(self).update(state, sides={}, waiting=Message(**state["waiting"]) if state["waiting"] else None)
         for name, saved in state["sides"].items():
-            book.sides[name] = Side(Decimal(saved["bound"]))
+            self.sides[name] = Side(Decimal(saved["bound"]))
             for price, size in saved["levels"]:
-                book.sides[name].put([name, price, size])
-        return book
+                self.sides[name].put([name, price, size])

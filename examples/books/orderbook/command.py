@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
 
-PARTIAL, USAGE, BAD_DATA, NOT_FOUND, IO_ERROR, BUSY, CONFIGURATION, REFUSED = 1, 64, 65, 66, 74, 75, 78, 79
+PARTIAL, USAGE, BAD_DATA, NOT_FOUND, NO_MEMORY, IO_ERROR, BUSY, CONFIGURATION, REFUSED = 1, 64, 65, 66, 70, 74, 75, 78, 79
 DIRECTORY = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 
 

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from .book import Book
-from .checkpoints import Checkpoints
+from .book import DOUBT_MAX_US, Book
+from .checkpoints import Checkpoint, Checkpoints
 from .command import PARTIAL, REFUSED, Failure, warn
-from .recording import Event, Message, Recording
+from .recording import Break, Event, Message, Recording
 from .side import Level
 
 
@@ -30,27 +31,50 @@ class History:
     def __init__(self, recording: Recording, symbol: str, start: int, stop: int) -> None:
         """`book` is the book before offset START. The caller will read up to STOP."""
         self.recording, self.symbol = recording, symbol
-        offset, self.book = self.starting_point(start)
+        self.book = Book()
+        self.checkpoints: Checkpoints | None = None
+        self.due: Checkpoint | None = None
+        offset = max((outage.offset for outage in recording.outages if outage.offset < start and not outage.symbol), default=1)
+        with self.optional_checkpoints():
+            self.checkpoints = Checkpoints(recording)
+            checkpoint = self.checkpoints.up_to(min(start, recording.end - 1))
+            if checkpoint and checkpoint.before > offset and self.restore(checkpoint):
+                offset = checkpoint.before
         self.events = recording.events(offset, stop, symbol)
         for event in self.events_before(start):
             self.book.apply(event)
 
-    def starting_point(self, start: int) -> tuple[int, Book]:
-        connected = max((outage.offset for outage in self.recording.outages if outage.offset < start), default=1)
+    @contextlib.contextmanager
+    def optional_checkpoints(self) -> Iterator[None]:
         try:
-            checkpoints = Checkpoints(self.recording)
-            checkpoint = checkpoints.find(min(start, self.recording.end - 1))
-            if checkpoint and checkpoint.before > connected:
-                return checkpoint.before, checkpoints.load(checkpoint, self.symbol).get(self.symbol, Book())
+            yield
         except Failure as failure:
             warn(f"warning: checkpoints are not used: {failure}")
-        return connected, Book()
+            self.checkpoints = None
+
+    def restore(self, checkpoint: Checkpoint) -> bool:
+        saved = self.checkpoints.load(checkpoint, self.symbol) if self.checkpoints else None
+        if saved:
+            self.book.restore(saved[self.symbol] | {"resets": self.book.resets + 1})
+        return saved is not None
+
+    def bridge(self, event: Event) -> None:
+        """After rows that have expired or are lost, the next checkpoint serves as a snapshot."""
+        if self.due and event.offset >= self.due.before:
+            if self.book.doubt():
+                with self.optional_checkpoints():
+                    self.restore(self.due)
+            self.due = None
+        if isinstance(event, Break) and event.resumes and self.checkpoints:
+            with self.optional_checkpoints():
+                self.due = self.checkpoints.after(event.resumes)
 
     def events_before(self, stop: int) -> Iterator[Event]:
         for event in self.events:
             if event.offset >= stop:
                 self.events = itertools.chain([event], self.events)
                 return
+            self.bridge(event)
             yield event
 
     def unconfirmed(self) -> str | None:
@@ -96,28 +120,41 @@ class Replay(History):
         book = self.book
         return Change(book.time, book.offset, book.venue_time, book.levels() if levels is None else levels, levels is None)
 
+    def first_snapshot(self) -> Change:
+        """Reads up to the first known book, and reports what precedes it, except the usual wait at a recording's start."""
+        book = self.book
+        doubt = book.doubt()
+        if not doubt:
+            return self.current()
+        skipped_time, resets = None, 0  # at the first unusable update
+        for event in self.events_before(self.stop):
+            book.apply(event)
+            if not book.doubt():
+                has_skipped = skipped_time is not None and (book.resets != resets or book.time - skipped_time > DOUBT_MAX_US)
+                if has_skipped or self.since is not None:
+                    self.report(f"before offset {event.offset}: {doubt}")
+                return self.current()
+            doubt = book.doubt()
+            if skipped_time is None and is_update(event):
+                skipped_time, resets = book.time, book.resets
+        raise self.doubtful()
+
     def changes(self) -> Iterator[Change]:
         """A snapshot and its updates, and the same after each gap. `book` is current at each one, except at a gap."""
         book = self.book
-        doubt_at_start = book.doubt()
-        last = None if doubt_at_start else self.current()
-        if last:
-            yield last
+        yield (last := self.first_snapshot())
         for event in self.events_before(self.stop):
             resets = book.resets
             levels = book.apply(event)
             fault = book.cause if book.resets != resets else book.doubt()
-            if last and not last.gap and fault:
+            if fault and not last.gap:
                 yield (last := self.gap(last, fault))
             if book.doubt():
                 continue
-            if not last and self.since is not None:
-                self.report(f"before offset {event.offset}: {doubt_at_start}")
-            if not last or last.gap:
+            if last.gap:
                 yield (last := self.current())
             elif levels or is_update(event):
                 yield (last := self.current(levels))
-        if not last:
-            raise self.doubtful()
-        if self.until is not None and not last.gap and (reason := self.unconfirmed()):
+        is_after_last_message = self.until is not None or last.offset < self.start
+        if is_after_last_message and not last.gap and (reason := self.unconfirmed()):
             yield self.gap(last, reason)

@@ -4,12 +4,19 @@ from __future__ import annotations
 
 import heapq
 import os
+import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple, Union
 
-from .command import DIRECTORY, REFUSED, USAGE, Failure, run
+from .command import BAD_DATA, DIRECTORY, NO_MEMORY, REFUSED, USAGE, Failure, run
 
-QUERY_ROWS_MIN, QUERY_ROWS_MAX = 2_000, 200_000
+QUERY_ROWS_MIN, QUERY_ROWS_MAX = 2_000, 100_000
+# A gap in a sequence ends the book of its key, unless it spans an outage, which has done so already.
+# Merged outages are skipped: within them, a new snapshot or a gap in the numbers shows each connection.
+OUTAGES = """FROM log_outages
+QUALIFY kind NOT IN ('open', 'merged')
+    AND (key IS NULL OR began > max(if(kind = 'merged', ended, began)) FILTER (key IS NULL) OVER (ORDER BY next_offset))
+ORDER BY next_offset"""
 
 
 class Row(NamedTuple):
@@ -25,7 +32,8 @@ class Message(NamedTuple):
     time: int
     symbol: str
     snapshot: bool
-    levels: list[list[str]]  # "bid" or "ask", price, size
+    bids: list[list[str]]  # price, size, and anything else
+    asks: list[list[str]]
     venue_time: int | None = None
     sequence: int | None = None
     previous: int | None = None  # the sequence number of the symbol's previous message
@@ -35,12 +43,17 @@ class Message(NamedTuple):
     okx_checksum: int | None = None
     kraken_checksum: int | None = None
 
+    def levels(self, side: str) -> list[list[str]]:
+        return [[side, str(level[0]), str(level[1])] for level in (self.bids if side == "bid" else self.asks)]
+
 
 class Break(NamedTuple):
-    """Messages of any symbol may be missing before this offset."""
+    """Messages may be missing before this offset."""
 
     offset: int
     reason: str
+    symbol: str | None = None  # or all
+    resumes: int | None = None  # the offset after missing rows
 
 
 Event = Union[Message, Break]
@@ -52,10 +65,11 @@ def first_row(log: str, *selection: object) -> Row | None:
 
 
 def read_views(venue: str) -> str:
-    """A venue's SQL file without its last statement, which prints the levels."""
+    """A venue's SQL file without comments and its last statement, which prints the levels."""
     try:
         with open(venue if venue.endswith(".sql") else f"{DIRECTORY}/{venue}.sql", encoding="utf-8-sig") as file:
-            return file.read().rstrip("; \t\n").rpartition(";")[0]
+            sql = re.sub(r"('[^']*')|--[^\n]*|/\*.*?\*/", r"\1", file.read(), flags=re.S)
+        return sql.rstrip("; \t\n").rpartition(";")[0]
     except (OSError, UnicodeError):
         known = sorted(name.removesuffix(".sql") for name in os.listdir(DIRECTORY) if name.endswith(".sql"))
         raise Failure(USAGE, f"cannot read venue '{venue}'; use {', '.join(known)}, or a UTF-8 file NAME.sql") from None
@@ -65,15 +79,16 @@ class Recording:
     def __init__(self, venue: str, log: str) -> None:
         self.views = read_views(venue)
         self.venue = os.path.basename(venue).removesuffix(".sql")
-        self.log = log.rstrip("/")
+        # What checkpoints depend on. If the results of a supplied file change, checkpoints.VERSION must too.
+        self.dialect = self.views.split() if venue.endswith(".sql") else venue
+        self.log = os.path.abspath(log) if log.rstrip("/").endswith(".") else log.rstrip("/")
+        self.query_rows = QUERY_ROWS_MAX
         last = first_row(log, "--last", 1)
         self.end = last.offset + 1 if last else 1
         # An outage is stored before the row after it, so this has all of them up to the end.
-        # The messages themselves locate a gap in a sequence, and each connection within merged outages.
-        query = "FROM log_outages WHERE key IS NULL AND kind NOT IN ('open', 'merged') ORDER BY next_offset"
         self.outages = [
-            Break(outage["next_offset"], "an outage ({kind}) from {began} to {ended}".format(**outage))
-            for outage in self.query(query, "--last", 1)
+            Break(outage["next_offset"], "an outage ({kind}) from {began} to {ended}".format(**outage), outage["key"])
+            for outage in self.query(OUTAGES, "--last", 1)
         ]
 
     def query(self, sql: str, *selection: object) -> Iterator[Any]:
@@ -98,20 +113,41 @@ class Recording:
             return range(max(start, error["first"]), error["last"] + 1), "missing rows {first} to {last}".format(**error) + detail
         return range(stop, stop), ""
 
-    def stored(self, start: int, needed: int, symbol: str | None) -> Iterator[Event]:
+    def messages(self, start: int, stop: int, symbol: str | None) -> Iterator[Message]:
+        """Large messages can exceed sc-sql's memory, so the query is then repeated on fewer rows."""
         condition = "symbol IS NOT NULL" if symbol is None else "symbol = '" + symbol.replace("'", "''") + "'"
         sql = f'{self.views};\nFROM messages WHERE {condition} ORDER BY "offset", symbol'
+        delivered = 0, ""
+        while start < stop:
+            rows, repeated = min(stop - start, self.query_rows), delivered
+            try:
+                for row in self.query(sql, "--from", start, "--to", start + rows - 1):
+                    message = Message(**row)
+                    if (message.offset, message.symbol) > repeated:
+                        delivered = message.offset, message.symbol
+                        yield message
+                start += rows
+                self.query_rows = min(self.query_rows * 5 // 4 + 1, QUERY_ROWS_MAX)
+            except TypeError as error:
+                raise Failure(BAD_DATA, f"the view 'messages' has wrong columns: {error}; see {__file__}") from None
+            except Failure as failure:
+                if failure.status != NO_MEMORY or rows == 1:
+                    advice = " in SC_SQL_OPTIONS" if failure.status == NO_MEMORY else ""
+                    raise Failure(failure.status, f"rows {start} to {start + rows - 1}: {failure}{advice}") from None
+                self.query_rows = max(rows // 4, 1)
+
+    def stored(self, start: int, needed: int, symbol: str | None) -> Iterator[Event]:
         while start < self.end:
             # Up to NEEDED and a little further, then in steps that double.
             stop = min(start + abs(needed - start) + QUERY_ROWS_MIN, start + QUERY_ROWS_MAX, self.end)
             missing, reason = self.missing(start, stop)
-            if start < missing.start:
-                yield from (Message(**row) for row in self.query(sql, "--from", start, "--to", missing.start - 1))
+            yield from self.messages(start, missing.start, symbol)
             if missing:
-                yield Break(missing.start, reason)
+                yield Break(missing.start, reason, resumes=missing.stop)
             start = missing.stop
 
     def events(self, start: int, needed: int, symbol: str | None = None) -> Iterator[Event]:
         """Everything from offset START on. The caller expects to stop near offset NEEDED."""
-        outages: list[Event] = [outage for outage in self.outages if start <= outage.offset < self.end]
+        relevant = (outage for outage in self.outages if symbol is None or outage.symbol in (None, symbol))
+        outages: list[Event] = [outage for outage in relevant if start <= outage.offset < self.end]
         return iter(heapq.merge(outages, self.stored(start, needed, symbol), key=lambda event: event.offset))
