@@ -296,55 +296,168 @@ static bool has_rival(const struct sc_edit *e, size_t at)
 	return false;
 }
 
-/* Whether the view has a column that DuckDB alone would give for the token, but not its key. */
-static bool has_only_other_case(const struct sc_sql_keys *keys, size_t view,
-				struct sc_sql_token token)
+/* One SELECT, and how it uses one key's spelling. */
+struct select {
+	size_t from, where, end; /* `where` is the place of that clause, even if there is none */
+	bool reads;              /* as a bare column, also in a subquery that lacks it */
+	bool sorts;              /* in ORDER BY, which after a set operator does not see the FROM */
+	bool defines;            /* as an alias, which comes before an enclosing query */
+	bool has_operand;        /* its FROM names an operand with that key, which saves a trial */
+};
+
+struct search {
+	const struct sc_sql_key *key;
+	bool at_once;  /* it prepares one trial of every FROM, instead of trying each */
+	bool prepared; /* some FROM needs that trial */
+};
+
+static bool is_operand_with(const struct sc_edit *e, size_t at, const struct sc_sql_key *key)
 {
-	bool found = false;
+	const struct sc_sql_keys *keys = e->sql->keys;
 
 	for (const struct sc_sql_column *c = keys->columns; c < keys->columns + keys->column_count;
-	     c++) {
-		if (c->view != view || c->is_member)
-			continue;
-		if (sc_sql_token_spells(token, c->key))
-			return false;
-		found |= sc_span_is_nocase(token.inner, c->name);
-	}
-	return found;
-}
-
-static bool has_join(const struct sc_edit *e, size_t at)
-{
-	for (; at < e->tokens[e->tokens[at].query].pair && !e->tokens[at].opens_clause;
-	     at = sc_edit_skip(e, at))
-		if (sc_edit_is(e, at, ", JOIN"))
+	     c++)
+		if (!c->is_member && strcmp(c->key, key->names[0]) == 0 &&
+		    sc_sql_token_spells(e->tokens[at].text, e->sql->views[c->view].name))
 			return true;
 	return false;
 }
 
-/* In a subquery over a table that has only T, a bare t would now be the enclosing query's column. */
-static void check_other_case(struct sc_edit *e, size_t at)
+static void note_use(const struct sc_edit *e, size_t at, const struct sc_sql_key *key,
+		     struct select *s)
 {
 	const struct sc_edit_token *t = &e->tokens[at];
-	bool is_bare = t->text.kind == SC_SQL_NAME && !sc_edit_is(e, at - 1, ". JOIN") &&
-		       !sc_edit_is(e, at + 1, ". (") &&
-		       !(t[-1].opens_clause && sc_edit_is(e, at - 1, "FROM")) &&
-		       !sc_edit_is_new_name(e, at);
+	bool is_top = t->parent == t->query;
+	bool is_table = is_top && t->clause == SC_CLAUSE_FROM &&
+			(t[-1].opens_clause || sc_edit_is(e, at - 1, ", JOIN"));
 
-	if (!is_bare || !correlated_query(e, at) || !sc_sql_keys_find(e->sql->keys, t->text))
+	if (t->text.kind != SC_SQL_NAME || t->clause <= SC_CLAUSE_WITH)
 		return;
-	for (size_t i = t->query + 1; i < e->tokens[t->query].pair; i = sc_edit_skip(e, i))
-		for (size_t view = 0;
-		     sc_edit_is(e, i - 1, "FROM") && view < e->sql->options->input_count; view++)
-			if (sc_span_is_nocase(e->tokens[i].text.inner, e->sql->views[view].name) &&
-			    has_only_other_case(e->sql->keys, view, t->text) && !has_join(e, i))
-				sc_edit_refuse(
+	s->has_operand |= is_table && is_operand_with(e, at, key);
+	if (!sc_sql_token_spells(t->text, key->names[0]) || sc_edit_is(e, at - 1, ".") ||
+	    sc_edit_is(e, at + 1, ". ("))
+		return;
+	if (is_table || sc_edit_is_new_name(e, at))
+		s->defines |= is_top && t->clause == SC_CLAUSE_SELECT;
+	else if (t->clause == SC_CLAUSE_ORDER)
+		s->sorts = true;
+	else
+		s->reads = true;
+}
+
+/* Makes the statement invalid unless the FROM has the key. COLUMNS finds no alias or outer column. */
+static void require_column(struct sc_edit *e, const struct select *s, const struct sc_sql_key *key)
+{
+	bool has_where = sc_edit_is(e, s->where, "WHERE");
+	struct sc_edit_token *before = &e->tokens[has_where ? s->where : s->where - 1];
+	struct sc_db_text text = SC_DB_TEXT;
+	char buffer[SC_SQL_INTERNAL_SIZE];
+
+	sc_db_putf(&text, "%s %s COLUMNS([", before->suffix ? before->suffix : "",
+		   has_where ? "" : "WHERE");
+	sc_db_put_string(&text, sc_sql_keys_name(e->sql->keys, key, 0, buffer));
+	sc_db_putf(&text, "]) IS NULL %s ", has_where ? "AND" : "");
+	before->suffix = sc_edit_keep(e, &text);
+}
+
+static bool has_column(struct sc_edit *e, const struct select *s, const struct sc_sql_key *key)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	bool found;
+
+	require_column(e, s, key);
+	found = sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	return found;
+}
+
+/* Returns whether the FROM lacks the key. If it has another spelling, plain SQL would select that. */
+static bool check_from(struct sc_edit *e, const struct select *s, struct search *search)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+	const struct sc_sql_key *key = search->key;
+
+	if (search->at_once) {
+		require_column(e, s, key);
+		search->prepared = true;
+		return false;
+	}
+	if (has_column(e, s, key))
+		return false;
+	for (const struct sc_sql_key *other = keys->items; other < keys->items + keys->count;
+	     other++)
+		if (other != key && other->renaming != SC_KEY_GENERATED &&
+		    strcasecmp(other->names[0], key->names[0]) == 0 && has_column(e, s, other))
+			sc_edit_refuse(
+				e,
+				sc_edit_format(e, "the nearest FROM has '%s' only in another case",
+					       key->names[0]),
+				sc_edit_format(
 					e,
-					sc_edit_format(e, "'%s' has '%.*s' only in another case",
-						       e->sql->views[view].name,
-						       (int)t->text.inner.len, t->text.inner.data),
-					"write it in that case, or put the enclosing query's table "
-					"before it");
+					"for its column, write '%s'; otherwise put the enclosing "
+					"query's table before it",
+					other->names[0]));
+	return true;
+}
+
+static bool check_query(struct sc_edit *e, size_t first, size_t end, struct search *search);
+
+/* From AT to the next set operator, or to END. Checks the subqueries on the way. */
+static struct select read_select(struct sc_edit *e, size_t at, size_t end, struct search *search)
+{
+	struct select s = { .from = 0 };
+
+	for (; at < end; at++) {
+		const struct sc_edit_token *t = &e->tokens[at];
+
+		if (t->opens_query) {
+			s.reads |= check_query(e, at + 1, t->pair, search);
+			at = t->pair;
+		} else if (sc_edit_is(e, at, "USING") && sc_edit_is(e, at + 1, "SAMPLE")) {
+			s.where = s.where ? s.where : at;
+		} else if (!t->opens_clause) {
+			note_use(e, at, search->key, &s);
+		} else if (t->clause == SC_CLAUSE_NONE) {
+			break;
+		} else if (t->clause == SC_CLAUSE_FROM) {
+			s.from = at;
+		} else if (t->clause > SC_CLAUSE_FROM && !s.where) {
+			s.where = at;
+		}
+	}
+	s.where = s.where ? s.where : at;
+	s.end = at;
+	return s;
+}
+
+/* Returns whether the query [FIRST, END) leaves the key to an enclosing one. */
+static bool check_query(struct sc_edit *e, size_t first, size_t end, struct search *search)
+{
+	bool is_correlated = correlated_query(e, first), leaves = false;
+
+	for (size_t at = first; at < end;) {
+		struct select s = read_select(e, at, end, search);
+		bool reads = s.reads || (s.sorts && at == first);
+
+		if (is_correlated && reads && !s.defines && !s.has_operand)
+			leaves |= !s.from || check_from(e, &s, search);
+		at = s.end + 1;
+	}
+	return leaves;
+}
+
+/* In a subquery whose FROM has only T, a bare t would select an enclosing query's column. */
+static void check_other_case(struct sc_edit *e, const struct sc_sql_key *key)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	struct search all = { .key = key, .at_once = true };
+	bool valid;
+
+	check_query(e, e->first, e->end, &all);
+	valid = !all.prepared || sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	if (!valid && sc_edit_binds(e))
+		check_query(e, e->first, e->end, &(struct search){ .key = key });
 }
 
 static bool is_result_alias(const struct sc_edit *e, size_t at)
@@ -410,7 +523,6 @@ static void check_internal_names(struct sc_edit *e)
 		if (e->tokens[at].variant && e->tokens[at].replacement &&
 		    e->tokens[at].key->renaming == SC_KEY_INTERNAL)
 			check_generated_name(e, at);
-		check_other_case(e, at);
 		if (exposes_names(e, at))
 			sc_edit_refuse(
 				e,
@@ -476,6 +588,8 @@ void sc_sql_keys_check(struct sc_edit *e)
 		check_msg(e, keys->msg_name);
 	if (keys->internal)
 		check_internal_names(e);
+	for (size_t i = 0; keys->renamed && i < keys->count; i++)
+		check_other_case(e, &keys->items[i]);
 	if (keys->count) {
 		check_strings(e);
 		check_paths(e);

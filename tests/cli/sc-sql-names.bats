@@ -211,7 +211,7 @@ SET VARIABLE T = 5; SELECT getvariable('T') => [5]
 END
 	answers two.parquet <<<'SELECT max(t), max(T) FROM log => [3,30]'
 	refused "'T' is ambiguous" b "SELECT T, from_json('{}', '{\"T\":\"INT\"}') FROM log"
-	refused "'r' has 't' only in another case" b r=ref.csv 'SELECT t FROM log WHERE T IN (SELECT t FROM r)'
+	refused "has 't' only in another case" b r=ref.csv 'SELECT t FROM log WHERE T IN (SELECT t FROM r)'
 	refused 'in exactly its own case' b 'SELECT T.t FROM log t'
 }
 
@@ -357,4 +357,29 @@ END
 	echo '{"price":5}' | sc-log append -q old
 	run -0 --separate-stderr sc-sql old 'SELECT max(PRICE) FROM log'
 	[[ $stderr == *'add --infer'* ]]
+}
+
+@test "a name does not pass a column in another case for an enclosing query's" {
+	local from many
+
+	printf 'T,k\n2,1\n' >upper.csv
+	printf 't,k\n20,1\n' >lower.csv
+	for from in 'range(1), r' '(FROM r)' c; do
+		refused "write 'T'" b r=upper.csv "WITH c AS (FROM r) FROM log WHERE EXISTS (FROM $from WHERE t = 2)"
+	done
+	refused "write 'T'" b r=upper.csv 'FROM log WHERE t IN (SELECT 0 UNION FROM r SELECT (SELECT t) USING SAMPLE 5)'
+	refused 'its own case' b r=upper.csv 'SELECT (SELECT max(t) AS t FROM r) FROM log'
+	refused "write 't'" b r=lower.csv 'SELECT (SELECT k FROM r ORDER BY T LIMIT 1) FROM log'
+	answers b r=upper.csv <<'END'
+SELECT count(*) FROM log WHERE EXISTS (FROM (FROM r) WHERE T = 2) => [3]
+SELECT count(*) FROM log WHERE EXISTS (FROM (FROM r) WHERE log.t = 2) => [1]
+SELECT count(*) FROM log WHERE EXISTS (FROM range(3) WHERE range = t) => [2]
+SELECT (SELECT max(t) FROM r, (FROM log)) FROM r => [3]
+SELECT (SELECT k AS t FROM r WHERE t = 1) FROM log => [1] [1] [1]
+SELECT (SELECT max(T) AS t FROM r HAVING t = 2 ORDER BY t) => [2]
+END
+	typed flat '[1,1000000001000000,{"t":2,"T":20}]'
+	answers flat <<<'SELECT T FROM log WHERE EXISTS (FROM (SELECT T FROM log) WHERE t = 2) => [20]'
+	printf -v many 'SELECT T FROM c UNION ALL %.0s' {1..301} # more than a statement has trials
+	answers b <<<"WITH c AS (FROM log) SELECT 20 IN ($many SELECT 0) AS x => [true]"
 }
