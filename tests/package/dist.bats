@@ -85,6 +85,7 @@ load dist
 	jq -e '.User == "10001:10001" and .Volumes == {"/data": {}}' config.json
 	tar -tvzf "layout/$(jq -r '.[0].Layers[0]' layout/manifest.json)" --numeric-owner | grep -E '^drwx.* 10001/10001 .*/data/$'
 	skopeo inspect --config --raw "docker-archive:$image" | jq .config | cmp - config.json
+	skopeo inspect --config --raw oci:layout | jq -e '(.history | length) == (.rootfs.diff_ids | length)'
 	[[ $(grep -c 'BEGIN CERTIFICATE' bundle/rootfs/etc/ssl/certs/ca-certificates.crt) -gt 100 ]]
 	tar -xzf "$full"
 	diff -r --no-dereference sc-* bundle/rootfs/usr/local
@@ -101,6 +102,11 @@ only_child_is() { [[ $(ps --ppid "$(init_of "$1")" -o comm=) == "$2" ]]; }
 	start_mocks
 	unpack_image
 	jq -e '.services.server.command == null and all(.services[]; .volumes[0].target == "/data")' compose.json
+	# Docker reads one of these two files, depending on its image store.
+	name=$(jq -r '[.services[].image] | unique[]' compose.json):latest
+	[[ $name == localhost/* ]]
+	[[ $(jq -r '.manifests[].annotations["org.opencontainers.image.ref.name"]' layout/index.json) == "$name" ]]
+	[[ $(jq -r '.[].RepoTags[]' layout/manifest.json) == "$name" ]]
 	run -1 is_healthy
 
 	mapfile -t command < <(jq -r '.services.trades.command[]' compose.json)
