@@ -42,11 +42,13 @@ find_emulator() {
 	emulator=()
 	[[ $machine != "$(uname -m)" ]] || return 0
 	# qemu never frees its record of a mapped page, and ignores SIGTERM once it is out of memory. Under a limit, sc maps less.
-	emulator=(timeout -s KILL 300 prlimit --as=$((8 << 30)))
+	emulator=(timeout -s KILL 550 prlimit --as=$((8 << 30)))
 	[[ ! -e /proc/sys/fs/binfmt_misc/qemu-$machine ]] || return 0
 	# shellcheck disable=SC2016 # for the inner shell
 	emulator+=(unshare --map-root-user --mount sh -ec 'mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
 		cat "$0" >/proc/sys/fs/binfmt_misc/register; exec "$@"' "/usr/lib/binfmt.d/qemu-$machine.conf")
+	# That namespace has one user, and a test that runs as root expects to switch to another.
+	emulator+=(unshare --map-user 1000 --map-group 1000)
 	"${emulator[@]}" true || skip "cannot register qemu; install binfmt-support"
 }
 
@@ -105,9 +107,9 @@ unpack_image() {
 
 # behind_tls NAME PORT: sets port.
 behind_tls() {
-	port=$(free_port)
-	start "$1" socat -d -d "OPENSSL-LISTEN:$port,bind=127.0.0.1,fork,cert=mock.pem,key=mock.key,verify=0" "TCP:127.0.0.1:$2"
+	start "$1" socat -d -d "OPENSSL-LISTEN:0,bind=127.0.0.1,fork,cert=mock.pem,key=mock.key,verify=0" "TCP:127.0.0.1:$2"
 	wait_for has "$1.err" listening
+	port=$(sed -n 's/.*listening on .*://p' "$1.err")
 }
 
 # The feed and S3, with certificates from ca.pem.
