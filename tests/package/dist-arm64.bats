@@ -41,9 +41,16 @@ x86() {
 	[[ $(stat -c %s "$core") -lt 15000000 ]]
 }
 
-@test "the image records, maintains, queries and replicates" {
-	job_in_image
-	[[ $(skopeo inspect "oci-archive:$image" | jq -r .Architecture) == arm64 ]]
+@test "the image has the archive's files, and records over TLS" {
+	start_mocks
+	unpack_image
+	tar -xzf "$full"
+	diff -r --no-dereference sc-* bundle/rootfs/usr/local
+	trust_at bundle/rootfs/etc/ssl/certs/ca-certificates.crt
+	"${sandbox[@]}" "${as_init[@]}" sc-capture --options-file /usr/local/share/sc/feeds/mock.options "$FEED_TLS" \
+		--log trades --count 5 3>&-
+	[[ $("${sandbox[@]}" sh -c 'sc-sql trades "SELECT count(*) > 0 AS found FROM log"' 3>&-) == '{"found":true}' ]]
+	[[ $(skopeo inspect oci:layout | jq -r .Architecture) == arm64 ]]
 }
 
 @test "each architecture reads and continues the other's log, archive and table" {
@@ -72,5 +79,8 @@ x86() {
 	for unit in "${units[@]}"; do
 		"${emulator[@]}" "$unit" 3>&-
 	done
+	# Only the files that have no object yet.
+	mkdir "$BATS_TEST_TMPDIR/syntax"
+	cp -a "$out/obj" "$BATS_TEST_TMPDIR/syntax/"
 	make_for_arch cross TARGETS="OUT=$BATS_TEST_TMPDIR/syntax CFLAGS=-fsyntax-only objects"
 }

@@ -85,7 +85,7 @@ in_bare_root() {
 # unpack ARCHIVE: as its user would, into a path with spaces, and with links to the programs in PATH.
 unpack() {
 	# shellcheck disable=SC2016 # for the inner shell
-	in_bare_root sh -ec 'mkdir bin "my programs"; tar -xz -C "my programs"; ln -s "$PWD/my programs"/*/bin/* bin/' <"$1"
+	in_bare_root sh -ec 'mkdir bin "my programs"; tar -x -C "my programs"; ln -s "$PWD/my programs"/*/bin/* bin/' < <(pigz -dc "$1")
 	top=$(echo "home/my programs"/*)
 }
 
@@ -93,10 +93,10 @@ unpack() {
 unpack_image() {
 	local process entrypoint
 
-	mkdir layout
+	mkdir layout bundle
 	tar -xf "$image" -C layout
-	umoci unpack --rootless --image "layout:$(umoci list --layout layout)" bundle
-	skopeo inspect --config --raw "oci-archive:$image" | jq .config >config.json
+	umoci raw unpack --rootless --image "layout:$(umoci list --layout layout)" bundle/rootfs
+	skopeo inspect --config --raw oci:layout | jq .config >config.json
 	sandbox_of bundle/rootfs "$(jq -r .WorkingDir config.json)"
 	process=$(jq -r '["--uid", "--gid", (.User | split(":"))[]] | .[0, 2, 1, 3]' config.json &&
 		jq -r '.Env[] | "--setenv", split("=")[]' config.json)
@@ -136,11 +136,4 @@ job_in_bare_root() {
 	trust_at root/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem
 	unpack "$full"
 	in_bare_root sh -s "/$top/share/sc" <"$SC_TESTS/package/dist-job.sh"
-}
-
-job_in_image() {
-	start_mocks
-	unpack_image
-	cat ca.pem >>bundle/rootfs/etc/ssl/certs/ca-certificates.crt
-	"${sandbox[@]}" "${as_init[@]}" sh -s /usr/local/share/sc <"$SC_TESTS/package/dist-job.sh" 3>&-
 }

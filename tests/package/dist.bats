@@ -23,9 +23,9 @@ load dist
 
 @test "an archive has one directory, with the manual, completions, recipes and a notice for each library" {
 	for archive in "$core" "$full"; do
-		tar -xzf "$archive"
+		tar -xvzf "$archive" >names
 		top=$(basename "$archive" .tar.gz)
-		[[ $(tar -tzf "$archive" | cut -d / -f 1 | sort -u) == "$top" ]]
+		[[ $(cut -d / -f 1 names | sort -u) == "$top" ]]
 		[[ $(ls "$top/bin") == "$(ls "$SC_BUILD/install/bin")" ]]
 		ls "$top"/share/{man/man7/sc.7,bash-completion/completions/sc-log,zsh/site-functions/_sc-log,sc/feeds/okx.options}
 		[[ -z $(find "$top" -xtype l) ]]
@@ -77,7 +77,10 @@ load dist
 }
 
 @test "the image records, maintains, queries and replicates" {
-	job_in_image
+	start_mocks
+	unpack_image
+	cat ca.pem >>bundle/rootfs/etc/ssl/certs/ca-certificates.crt
+	"${sandbox[@]}" "${as_init[@]}" sh -s /usr/local/share/sc <"$SC_TESTS/package/dist-job.sh" 3>&-
 }
 
 @test "the image has one volume, which its user owns, and both formats of the file agree" {
