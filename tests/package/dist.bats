@@ -29,6 +29,11 @@ load dist
 		[[ $(ls "$top/bin") == "$(ls "$SC_BUILD/install/bin")" ]]
 		ls "$top"/share/{man/man7/sc.7,bash-completion/completions/sc-log,zsh/site-functions/_sc-log,sc/feeds/okx.options}
 		[[ -z $(find "$top" -xtype l) ]]
+		# sc-operate(7) copies the directory into /usr/local.
+		for unit in "$top"/lib/systemd/system/*.service; do
+			program=$(grep -oP '^ExecStart="/usr/local/\K[^"]+' "$unit")
+			[[ -x $top/$program && -s $top/lib/sysusers.d/sc.conf ]]
+		done
 		for library in "$top"/lib/sc/*.so*; do
 			[[ $library != */libsc-glibc.so ]] || continue
 			read -r _ package version _ < <(grep -E "^$(basename "${library%.so*}" | sed 's/+/\\+/g')[-.]" "$top/share/doc/sc/bundled.txt")
