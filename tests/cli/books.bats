@@ -143,7 +143,7 @@ long_log() {
 	wait_for lines errors 2
 	[[ $((EPOCHSECONDS - began)) -ge 2 ]]
 	wait_for refreshed
-	[[ $(grep -c '^asked.*symbol=B' feed.out) == 2 ]]
+	[[ $(grep -c '^request GET.*symbol=B' feed.out) == 2 ]]
 }
 
 @test "every SQL file prints the same levels, with their digits" {
