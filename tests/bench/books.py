@@ -11,10 +11,6 @@ BOOKS = Path(__file__).resolve().parents[2] / "examples/books"
 ROWS = 10_000_000
 FIRST_US = 1_700_000_000_000_000
 SYMBOLS, LEVELS = 2, 400
-# This interpreter's own memory would count toward the peak of a direct child.
-PRINT_PEAK = """import resource, subprocess, sys
-subprocess.check_call(sys.argv[1:])
-print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)"""
 
 
 def build_log(b):
@@ -43,7 +39,7 @@ def timed(b, *command):
 
 def bench_books(b, record):
     log, best = build_log(b)
-    seconds, peak_kb = timed(b, "python3", "-c", PRINT_PEAK, "book-checkpoint", "okx", log)
+    seconds, peak_kb = timed(b, "/usr/bin/time", "-f%M", "-o/dev/stdout", "book-checkpoint", "okx", log)
     assert timed(b, "book-top", "okx", log, "S0")[1]["bids"][0] == best
     first, last = [], []
     for _ in range(b.rounds):

@@ -10,6 +10,7 @@ import statistics
 import struct
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Callable
@@ -52,17 +53,20 @@ def measure(*command: str | Path, env: dict[str, str] | None = None) -> Cost:
         while not ended.wait(0.05):
             samples.append(tree_rss_kb(child.pid))
 
+    # A direct child would inherit this interpreter's peak.
+    peak = tempfile.NamedTemporaryFile()
     began = time.perf_counter()
-    with subprocess.Popen(command, stdout=subprocess.PIPE, env=env) as child:
+    with peak, subprocess.Popen(["/usr/bin/time", "-qf%M", "-o", peak.name, *command], stdout=subprocess.PIPE, env=env) as child:
         threading.Thread(target=sample, daemon=True).start()
         _, status, usage = os.wait4(child.pid, 0)
         wall = time.perf_counter() - began
         ended.set()
         output = child.communicate()[0]
+        samples.append(int(peak.read()))
     if status:
         sys.exit(f"bench: {command[0]} failed")
     row = tuple(json.loads(output or "{}").values())
-    return Cost(wall, usage.ru_utime + usage.ru_stime, max(usage.ru_maxrss, *samples) / 1024, row)
+    return Cost(wall, usage.ru_utime + usage.ru_stime, max(samples) / 1024, row)
 
 
 def compare(record: Report, what: str, pairs: list[tuple[Cost, Cost]], against: str, target: float | None) -> None:
