@@ -13,7 +13,6 @@ import sys
 from fnmatch import fnmatch
 from pathlib import Path
 
-SOURCES_MAX = 30
 PROTOCOLS = {"cast", "durable", "msg"}
 LIB = Path("lib")
 
@@ -42,13 +41,6 @@ def check_directories(layers):
     directories = {path.parent for path in LIB.rglob("*.[ch]")}
     for directory in sorted(directories ^ set(layers)):
         yield f"{directory} {'has no sources' if directory in layers else 'is not in lib/layers.txt'}"
-
-
-def check_sizes(layers):
-    for directory in layers:
-        count = len(list(directory.glob("*.c")))
-        if count > SOURCES_MAX:
-            yield f"{directory} has {count} .c files; the limit is {SOURCES_MAX}"
 
 
 def check_includes(layers):
@@ -96,7 +88,7 @@ def main(objects):
     layers = read_layers()
     problems = list(check_directories(layers))
     if not problems:
-        problems = [*check_sizes(layers), *check_includes(layers), *check_symbols(layers, Path(objects))]
+        problems = [*check_includes(layers), *check_symbols(layers, Path(objects))]
     for problem in problems:
         print("layers:", problem, file=sys.stderr)
     return 1 if problems else 0

@@ -1,7 +1,7 @@
 /* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
 #include <stdlib.h>
 
-#include "archive/outages/outages.h"
+#include "archive/outages.h"
 #include "archive/verify.h"
 #include "base/clock.h"
 #include "log/replica/status.h"

@@ -1,5 +1,5 @@
 /* outages.c: the outages of a log or an archive, as a view. */
-#include "archive/outages/outages.h"
+#include "archive/outages.h"
 #include "log/report/outages.h"
 #include "sql/sql_internal.h"
 

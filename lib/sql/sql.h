@@ -11,7 +11,7 @@
 #define SC_SQL_SQL_H
 
 #include "history/selection.h"
-#include "sql/print/printer.h"
+#include "sql/printer.h"
 #include "store/store.h"
 
 #define SC_SQL_NAME_SIZE 256

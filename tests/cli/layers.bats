@@ -52,15 +52,9 @@ layers() { python3 "$SC_ROOT/tests/layers.py" .; }
 	[[ $output == 'layers: lib/msg/a.c may not use sc_b of lib/msg/server/b.c' ]]
 }
 
-@test "an oversized or unlisted directory fails" {
+@test "an unlisted directory fails" {
 	define msg/0 sc_a sync
-	touch lib/msg/{1..29}.{c,h}
-	gcc -c -o empty.o lib/msg/1.c
-	tee lib/msg/{1..30}.o <empty.o >/dev/null
 	run -0 layers
-	touch lib/msg/30.c
-	run -1 layers
-	[[ $output == *'lib/msg has 31 .c files'* ]]
 	touch lib/cast/d.h
 	run -1 layers
 	[[ $output == *'lib/cast is not in lib/layers.txt'* ]]

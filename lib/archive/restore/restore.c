@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "archive/outages/outages.h"
+#include "archive/outages.h"
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
 

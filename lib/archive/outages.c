@@ -1,5 +1,5 @@
-/* archive/outages/outages.c: see archive/outages/outages.h. */
-#include "archive/outages/outages.h"
+/* archive/outages.c: see archive/outages.h. */
+#include "archive/outages.h"
 
 #include <xxhash.h>
 

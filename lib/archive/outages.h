@@ -1,11 +1,11 @@
 /*
- * archive/outages/outages.h: the archive's copy of a log's outages (log/report/outages.h).
+ * archive/outages.h: the archive's copy of a log's outages (log/report/outages.h).
  *
  * Errors    as archive/archive.h.
  * Safety    the thread of the archive's handle.
  */
-#ifndef SC_ARCHIVE_OUTAGES_OUTAGES_H
-#define SC_ARCHIVE_OUTAGES_OUTAGES_H
+#ifndef SC_ARCHIVE_OUTAGES_H
+#define SC_ARCHIVE_OUTAGES_H
 
 #include "archive/archive.h"
 

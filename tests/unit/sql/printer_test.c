@@ -1,7 +1,7 @@
 /* Goal: each format quotes, escapes and aligns. Method: one row of text and a number. */
-#include "sql/print/printer.h"
+#include "sql/printer.h"
 
-#include "../../check.h"
+#include "../check.h"
 
 static char printed[512];
 

@@ -1,5 +1,5 @@
 /* printer.c: JSON lines, CSV, aligned tables and a log's lines. */
-#include "sql/print/printer.h"
+#include "sql/printer.h"
 
 #include <locale.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /*
- * sql/print/printer.h: rows of text values, printed as JSON lines, CSV, a table or a log's lines.
+ * sql/printer.h: rows of text values, printed as JSON lines, CSV, a table or a log's lines.
  *
  * Owns      its buffers. The options and columns are borrowed until sc_printer_free.
  * Errors    SC_E_NOMEM; SC_E_DATA for a row that a log would misread; the write callback's error.
  * Source    RFC 4180; man/sc-sql.1, "OUTPUT".
  */
-#ifndef SC_SQL_PRINT_PRINTER_H
-#define SC_SQL_PRINT_PRINTER_H
+#ifndef SC_SQL_PRINTER_H
+#define SC_SQL_PRINTER_H
 
 #include "base/bytes.h"
 #include "base/err.h"
