@@ -157,8 +157,6 @@ demo-cluster: deps ## run three sc-streams nodes on a local S3 server and kill o
 sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g1' EXTRA_CFLAGS='$(2)' \
 	EXTRA_LDFLAGS='$(2) $(3) -Wl,--no-as-needed -l:libstdc++.so.6'
 share_downloads = mkdir -p build/$(1)/lib && rm -rf build/$(1)/lib/sc && ln -s "$(abspath $(OUT))/lib/sc" build/$(1)/lib/sc
-TIER ?= all
-ASAN_SUITES ?= fault unit seeds cli released/data streams
 # The tests of the code that starts threads, longest first.
 THREADED := cli/sc-seal-stall cli/replication-serve streams/protocol cli/sc-streams cli/sc-serve cli/sc-pub \
 	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes cli/sc-sub-blocks unit/history/feed \
@@ -171,10 +169,19 @@ check: deps ## run the quick tier of the tests
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
 	@SC_BUILD=$(OUT) tests/run.sh --tier quick
 
-check-all: ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
+build-long:
 	@$(PACKAGING)/deps long
 	+@$(BUILD) duckdb slatedb all tests bench-tools installable
-	@SC_BUILD=$(OUT) tests/run.sh --tier $(TIER) $(SKIP:%=--skip %)
+
+check-all: build-long ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
+	@SC_BUILD=$(OUT) tests/run.sh --tier $(if $(TIER),$(TIER),quick,long) $(SKIP:%=--skip %)
+
+check-previous: deps ## run the last release's command-line tests and examples with these programs
+	+@$(BUILD) duckdb slatedb all tests installable
+	@SC_BUILD=$(OUT) tests/run.sh $(TIER:%=--tier %) previous
+
+check-release: build-long ## run the checks that take too long for .ci/run (PARTS='arm64 model': only those)
+	@SC_BUILD=$(OUT) tests/release.sh $(PARTS)
 
 # gold links the static runtime into the hundreds of test programs in less than half the time.
 FAST_LINKER = $(if $(shell command -v ld.gold),-fuse-ld=gold)
@@ -187,10 +194,10 @@ build-tsan: deps duckdb slatedb
 	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) all threaded-tests
 
 check-asan: build-asan ## run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
-	@SC_BUILD=build/asan tests/run.sh --tier $(TIER) $(SKIP:%=--skip %) $(ASAN_SUITES)
+	@SC_BUILD=build/asan tests/run.sh --asan $(TIER:%=--tier %) $(SKIP:%=--skip %) $(ASAN_SUITES)
 
 check-tsan: build-tsan ## run the tests of threaded code under ThreadSanitizer
-	@SC_BUILD=build/tsan tests/run.sh --tier $(TIER) $(THREADED)
+	@SC_BUILD=build/tsan tests/run.sh $(TIER:%=--tier %) $(THREADED)
 
 check-docs: all ## compare help, completions and man pages with the option tables
 	@SC_BUILD=$(OUT) tests/docs.sh check
@@ -198,13 +205,16 @@ check-docs: all ## compare help, completions and man pages with the option table
 docs: all ## write completions and the generated parts of man pages
 	@SC_BUILD=$(OUT) tests/docs.sh update
 
-check-layers: $(LIBRARY) ## check lib/ against lib/layers.txt: includes, symbols, directory sizes
+check-layers: $(LIBRARY) ## check lib/ against lib/layers.txt: includes and symbols
 	@CC="$(CC)" OUT="$(OUT)" tests/layers.sh
 check-rooms: check-layers
 
-lint: ## check formatting, banned calls, scripts, both compilers, stray files
+check-format: ## check formatting, banned calls and the sizes of files and functions
 	@$(PACKAGING)/deps lint
-	@tests/lint.sh
+	@tests/lint.sh format
+
+lint: check-format ## also run the linters and both compilers, and look for stray files
+	@tests/lint.sh code
 
 format: ## lay out sources as .clang-format says
 	@clang-format -i $(if $(FILES),$(FILES),$(call below,lib bin tests,*.c))
@@ -285,6 +295,6 @@ help: ## list the targets
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
 .PHONY: default all tests threaded-tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
-	build-asan build-tsan lint format fuzz bench install deb uninstall clean help FORCE
+	check-previous check-release check-format build-long build-asan build-tsan lint format fuzz bench install deb uninstall clean help FORCE
 .SECONDARY:
 .DELETE_ON_ERROR:

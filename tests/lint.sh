@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Check the sources: layout, banned calls, sizes, scripts, both compilers without a warning, no stray file from a build.
+# `tests/lint.sh format` checks only the first three, and `tests/lint.sh code` only the others.
 set -u
 cd "$(dirname "$0")/.." || exit 70
 failed=0
@@ -104,15 +105,19 @@ compilers() {
 
 mkdir -p build
 before=$(git status --porcelain --untracked-files=all)
-layout
-words
-too_long=$(sizes)
-[[ -z $too_long ]] || fail "too large:"$'\n'"$too_long"
-if need shellcheck; then
-	shellcheck -S warning -x "${scripts[@]}" || fail 'shellcheck is not content'
+if [[ ${1-} != code ]]; then
+	layout
+	words
+	too_long=$(sizes)
+	[[ -z $too_long ]] || fail "too large:"$'\n'"$too_long"
 fi
-tests/lint-new.sh || fail 'new files have clang-tidy, ruff or mypy findings'
-compilers
+if [[ ${1-} != format ]]; then
+	if need shellcheck; then
+		shellcheck -S warning -x "${scripts[@]}" || fail 'shellcheck is not content'
+	fi
+	tests/lint-new.sh || fail 'new files have clang-tidy, ruff or mypy findings'
+	compilers
+fi
 after=$(git status --porcelain --untracked-files=all)
 if [[ -n ${CI-} && $before != "$after" ]]; then
 	fail 'a build leaves files behind:'

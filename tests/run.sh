@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # Run the tests and count them.
 #
-#     tests/run.sh [--tier quick|medium|long|all] [--case TEXT] [--skip SUITE/NAME]... [SUITE|SUITE/NAME]...
+#     tests/run.sh [--tier TIER[,TIER]] [--asan] [--case TEXT] [--skip SUITE/NAME]... [SUITE|SUITE/NAME]...
 #
-# The long tier is the files of tests/long.txt and the tests marked long in other files; the quick tier is the rest.
-# "medium" is the quick tier and, of the cli files in tests/long.txt, the tests that are not marked long.
+# A TIER is quick, long or release, as tests/tiers.txt assigns them; the default is all three. --asan reads its ASan column.
 #
 # Suites (those with the longest files start first, so that no core idles at the end):
 #     unit      $SC_BUILD/unit/MODULE/*_test    C tests; last line "...: N passed, N failed"
@@ -18,19 +17,21 @@
 #     streams   tests/streams/*_test.sh         sc-streams over HTTP
 #     model     tests/model/*_test.sh           random sequences of an operator's commands
 #     toolchain tests/toolchain.sh              current gcc, libcurl, libjq and libwebsockets
-# "all" (no argument) is all of them; SUITE/NAME runs the files of a suite whose
+#     previous  the cli and examples suites of the last release (or of SC_PREVIOUS), from git history
+# "all" (no argument) is all but "previous"; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
+# SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # --skip omits the files that SUITE/NAME would select.
 # SC_CLI_PATH precedes PATH in the cli suite: a directory with a jq that starts faster than version 1.6, for example.
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
 # "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through. Those that say
 # "# run: last" mostly wait, and share the machine only with each other. "# run: limit 1800" gives a file 1800 s
-# instead of 900. A job that hangs, crashes, or ends without a count is one failure. The
+# instead of 900. A job that hangs, crashes, runs no test, or ends without a count is one failure. The
 # output of what failed is shown; the last line sums up. A file's CPU time covers the processes that it waited for.
 set -u
-shopt -s globstar
+shopt -s globstar extglob
 
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root" || exit 70
@@ -41,7 +42,8 @@ export SC_SLATEDB=${SC_SLATEDB:-$SC_BUILD/lib/sc/libslatedb_uniffi.so}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-abort_on_error=0:detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1:halt_on_error=1}
 # One test that hangs ends with its name, before its file's time is up.
-export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-240}
+export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-${BATS_TEST_TIMEOUT:-240}}
+export -n SC_FAILED_LIST # not for the runs that a test starts
 # The users' own settings are not the tests'.
 for name in $(compgen -e | grep '^SC_.*_OPTIONS$'); do
 	unset "$name"
@@ -66,10 +68,13 @@ declare -A pid_job=()
 passed=0 failed=0 skipped=0
 jobs_max=${SC_TEST_JOBS:-$(($(nproc) < 8 ? $(nproc) + 1 : 8))}
 declare -a failures=()
-tier=all
+all_tiers=quick,long,release
+tiers=$all_tiers
+column=plain
+previous=${SC_PREVIOUS:-a99564df}
 case_text=
 declare -a skips=()
-declare -A queued=()
+declare -A queued=() omitted_of=()
 pattern= # the NAME of the current SUITE/NAME
 matched=
 
@@ -88,29 +93,13 @@ trap 'exit 143' TERM
 
 # --- what there is to run ---------------------------------------------------------------------------------------
 
-mapfile -t long_files < <(grep '^[a-z]' tests/long.txt)
-
-is_long() { # SUITE/NAME
-	local pattern
-
-	for pattern in "${long_files[@]}"; do
-		# shellcheck disable=SC2053 # a glob
-		[[ $1 == $pattern ]] && return 0
-	done
-	return 1
-}
-
-in_tier() { # SUITE/NAME SOURCE: the file has tests of the chosen tier
-	case $tier in
-	quick) ! is_long "$1" ;;
-	long) is_long "$1" || grep -qE '^(LONG_TEST\(|# bats (test|file)_tags=.*long)' "$2" ;;
-	esac
-}
+source tests/lib/tiers.bash
+tiers_load
 
 # job SUITE NAME LIMIT KIND FILE SOURCE: KIND is count ("N passed, N failed"), tap, status, or setup (no test itself).
 declare -a queue=()
 job() {
-	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own skip
+	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own skip omitted=
 
 	if [[ $name == *"$pattern"* ]]; then
 		matched=1
@@ -119,18 +108,23 @@ job() {
 	fi
 	[[ -z ${queued[$suite/$name]-} ]] || return 0
 	queued[$suite/$name]=1
+	if [[ $suite == previous ]]; then
+		tiers_select "$tiers" previous "$name" "$source" || return 0
+	elif [[ $kind != setup ]]; then
+		tiers_select "$tiers" "$column" "$suite/$name" "$source" || return 0
+	fi
+	omitted_of[$suite/$name]=$omitted
 	for skip in "${skips[@]}"; do
 		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* ]] || return 0
 	done
 	[[ -z $case_text || $kind != status ]] || return 0
-	[[ $kind == setup ]] || in_tier "$suite/$name" "$source" || return 0
 	if [[ -f $source ]]; then
 		own=$(sed -n '1,30s/^[#/ *]*run: limit \([0-9]*\).*/\1/p' "$source" | head -1)
 		limit=$((own > limit ? own : limit))
 		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: alone' && alone=alone
 		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: last' && alone=last
 	fi
-	queue+=("$suite|$name|$limit|$kind|$alone|$file")
+	queue+=("$suite|$name|${SC_TEST_LIMIT_S:-$limit}|$kind|$alone|$file")
 }
 
 suite_unit() {
@@ -159,7 +153,7 @@ suite_bats() { # SUITE LIMIT
 	for file in tests/"$1"/*.bats; do
 		[[ -f $file ]] || continue
 		name=${file##*/}
-		job "$1" "${name%.bats}" "$2" tap "$file" "$file"
+		job "$1" "${name%.bats}" "$2" tap "$root/$file" "$file"
 	done
 }
 
@@ -169,6 +163,18 @@ suite_examples() {
 	for file in examples/*.sh; do
 		[[ -f $file ]] || continue
 		job examples "$(basename "$file" .sh)" 900 status "$root/$file" "$file"
+	done
+}
+
+suite_previous() {
+	local file
+
+	[[ -d $work/previous ]] || tests/released/checkout.sh "$previous" "$work/previous" || exit
+	for file in "$work"/previous/tests/cli/*.bats; do
+		job previous "cli/$(basename "$file" .bats)" 900 tap "$file" "$file"
+	done
+	for file in "$work"/previous/examples/*.sh; do
+		job previous "examples/$(basename "$file" .sh)" 900 status "$file" "$file"
 	done
 }
 
@@ -202,14 +208,15 @@ add_suite() {
 	cli | released | package) suite_bats "$1" 900 ;;
 	toolchain) job toolchain current 1800 count "$root/tests/toolchain.sh" tests/toolchain.sh ;;
 	examples) suite_examples ;;
+	previous) suite_previous ;;
 	interop)
-		job interop setup 1800 setup tests/interop/setup.sh tests/interop/setup.sh
 		suite_bats interop 900
+		[[ ${queue[*]} != *'interop|'* ]] || job interop setup 1800 setup tests/interop/setup.sh tests/interop/setup.sh
 		;;
 	fault) suite_fault ;;
 	streams | model) suite_scripts "$1" ;;
 	*)
-		echo "tests/run.sh: '$1' is no suite; give all, unit, seeds, cli, released, examples, package, interop, fault, streams, model or toolchain" >&2
+		echo "tests/run.sh: '$1' is no suite; give all, unit, seeds, cli, released, examples, package, interop, fault, streams, model, toolchain or previous" >&2
 		exit 64
 		;;
 	esac
@@ -217,23 +224,27 @@ add_suite() {
 
 # --- running ----------------------------------------------------------------------------------------------------
 
+# A regular expression for the cases that contain --case and are not in SC_TEST_OMIT. bats has no negative filter.
+bats_filter() { # FILE
+	cases_of "$1" | grep -vxF -e "$SC_TEST_OMIT" | grep -F -e "$case_text" | sed 's/[][\\.*^$+?(){}|]/\\&/g' | paste -sd '|'
+}
+
 # The command of a job, in its own folder under $work; output goes to $work/N.out.
 launch() { # N SUITE NAME LIMIT KIND FILE
 	local n=$1 suite=$2 name=$3 limit=$4 kind=$5 file=$6
-	local -a command tags=()
-	local -x SC_TEST_TIER=
+	local -a command
+	local -x SC_TEST_OMIT=${omitted_of[$suite/$name]} SC_ROOT=$root
 
-	[[ $tier == all ]] || is_long "$suite/$name" || SC_TEST_TIER=$tier
-	[[ -z $SC_TEST_TIER ]] || tags=(--filter-tags "${tier/quick/!long}")
+	[[ $suite != previous ]] || SC_ROOT=$work/previous
 	case $kind in
 	tap)
-		command=(bats --tap --print-output-on-failure "${tags[@]}")
-		[[ -z $case_text ]] || command+=(--filter "$(sed 's/[][\\.*^$+?(){}|]/\\&/g' <<<"$case_text")")
-		command+=("$root/${file#"$root"/}")
+		command=(bats --tap --print-output-on-failure)
+		[[ -z $case_text$SC_TEST_OMIT ]] || command+=(--filter "^($(bats_filter "$file"))\$")
+		command+=("$file")
 		;;
 	setup)
 		command=("$root/$file")
-		[[ $tier != quick ]] || command+=(quick)
+		[[ $tiers != quick ]] || command+=(quick)
 		;;
 	*)
 		command=("$file" ${case_text:+"$case_text"})
@@ -253,7 +264,7 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 			TMPDIR=$quick/$n
 			mkdir -p "$TMPDIR"
 		fi
-		[[ $suite != cli || -z ${SC_CLI_PATH-} ]] || PATH=$SC_CLI_PATH:$PATH
+		[[ $suite != @(cli|previous) || -z ${SC_CLI_PATH-} ]] || PATH=$SC_CLI_PATH:$PATH
 		export PATH=$SC_BUILD/bin:$PATH
 		# Reports go to files, so that a race in a background server fails the job too.
 		export TSAN_OPTIONS="die_after_fork=0:suppressions=$SC_ROOT/tests/tsan.supp:log_path=$work/$n.race:${TSAN_OPTIONS-}"
@@ -295,6 +306,8 @@ judge() { # STATUS KIND OUT
 		[[ $f -gt 0 ]] || f=1
 	elif [[ $status -ne 0 && $f -eq 0 ]]; then
 		f=1 why="exit status $status"
+	elif [[ $((p + f + s)) -eq 0 && $kind != setup && -z $case_text ]]; then
+		f=1 why='ran no test'
 	fi
 }
 
@@ -309,6 +322,11 @@ reap() { # one job
 	[[ $kind == setup ]] && setup_runs=
 	took=$(awk -v a="$since" -v b="$EPOCHREALTIME" 'BEGIN { printf "%.1f s", b - a }')
 	[[ ! -s $work/$n.cpu ]] || took+=$(awk -F '[ms ]+' 'END { printf " (CPU %.1f s)", 60 * ($1 + $3) + $2 + $4 }' "$work/$n.cpu")
+	if [[ $suite == previous && $kind == tap && $status -le 1 ]]; then
+		mv "$work/$n.out" "$work/$n.tap"
+		python3 -B tests/released/accept.py "$previous" "$file" <"$work/$n.tap" >"$work/$n.out" 2>&1
+		status=$?
+	fi
 	judge "$status" "$kind" "$work/$n.out" "$limit"
 	if [[ $kind == tap && $why == hung* ]]; then
 		why+=", after \"$(grep -E '^(not )?ok ' "$work/$n.out" | tail -n 1)\""
@@ -324,8 +342,10 @@ reap() { # one job
 		show "$kind" "$work/$n.out"
 	elif [[ $kind == setup ]]; then
 		echo "ok   $suite/$name: ready, $took"
-	else
+	elif [[ $p -gt 0 ]]; then
 		echo "ok   $suite/$name: $p passed$( ((s)) && echo ", $s skipped"), $took"
+	elif [[ $s -gt 0 ]]; then
+		echo "skip $suite/$name: $s skipped, $took"
 	fi
 	[[ $s -gt 0 ]] && grep '^ok .*# skip' "$work/$n.out" | sed 's/^ok [0-9]* /     skipped: /'
 	rm -rf "${work:?}/$n" "$work/$n.out"
@@ -343,15 +363,17 @@ show() {
 main() {
 	while [[ ${1-} == -* ]]; do
 		case $1:${2-} in
-		--tier:quick | --tier:long | --tier:all) tier=$2 ;;
-		--tier:medium)
-			tier=quick
-			mapfile -t long_files < <(printf '%s\n' "${long_files[@]}" | grep -v '^cli/')
+		--tier:@(quick|long|release)*(,@(quick|long|release))) tiers=$2 ;;
+		--tier:all) tiers=$all_tiers ;;
+		--asan:*)
+			column=asan
+			shift
+			continue
 			;;
 		--case:?*) case_text=$2 ;;
 		--skip:?*/?*) skips+=("$2") ;;
 		*)
-			echo "tests/run.sh: invalid option '$1${2+ $2}'; use --tier quick|medium|long|all, --case TEXT or --skip SUITE/NAME" >&2
+			echo "tests/run.sh: invalid option '$1${2+ $2}'; use --tier quick|long|release|all, --asan, --case TEXT or --skip SUITE/NAME" >&2
 			exit 64
 			;;
 		esac
@@ -365,7 +387,12 @@ main() {
 	for word in "${wanted[@]}"; do
 		pattern='' matched=''
 		case $word in
-		all) for suite in fault model unit seeds cli released examples package toolchain interop streams; do add_suite $suite; done ;;
+		all)
+			for suite in fault model unit seeds cli released examples package toolchain interop streams; do
+				add_suite $suite
+			done
+			tiers_check_used
+			;;
 		*/*)
 			pattern=${word#*/}
 			add_suite "${word%%/*}"
@@ -409,7 +436,7 @@ main() {
 
 	if [[ ${#failures[@]} -gt 0 ]]; then
 		echo "failed:"
-		printf '     %s\n' "${failures[@]}"
+		printf '     %s\n' "${failures[@]}" | tee -a "${SC_FAILED_LIST:-/dev/null}"
 	fi
 	if [[ $skipped -gt 0 ]]; then
 		echo "$passed passed, $failed failed, $skipped skipped"

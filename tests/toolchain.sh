@@ -75,7 +75,7 @@ if step build; then
 		step "$unit"
 	done
 	step run_bats tests/cli/s3-*.bats tests/cli/*jq*.bats
-	step run_bats --filter-tags '!long' tests/cli/sc-{capture,serve,sub,pub,broker}.bats
+	step run_bats tests/cli/sc-{capture,serve,sub,pub,broker}.bats
 	step run_bats --filter 'SeaweedFS|signed|boto3 reads|credentials|TLS|lost|swept|web server' tests/interop/s3.bats
 
 	export LD_LIBRARY_PATH=$SC_INTEROP/libcurl-8.14.1/lib

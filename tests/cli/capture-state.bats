@@ -136,7 +136,6 @@ expire() {
 	done
 }
 
-# bats test_tags=long
 @test "a flood of gaps is merged within the bound, and hides none" {
 	seq 1 2 80000 >messages
 	feed file messages
@@ -275,7 +274,6 @@ expire() {
 	stored t <(echo 1)
 }
 
-# bats test_tags=long
 @test "a very large text message is recovered as text" {
 	jq -nc '{s: ("x" * 17000000)}' >large
 	feed file large

@@ -31,7 +31,6 @@ certificate() { # NAME OPENSSL-ARGUMENT...
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -keyout "$1.key" -out "$1.pem" "${@:2}"
 }
 
-# bats test_tags=long
 @test "temporary credentials are renewed while the database stays open" {
 	cat >credentials <<-'END'
 		id=OLD life='6 seconds'
@@ -51,7 +50,6 @@ certificate() { # NAME OPENSSL-ARGUMENT...
 	[[ $(grep -c 'owner: serving' node.err) == 1 ]]
 }
 
-# bats test_tags=long
 @test "every certificate of AWS_CA_BUNDLE is trusted" {
 	certificate other
 	certificate ca

@@ -74,7 +74,6 @@ refused() { # STATUS TEXT ARGUMENT...
 	refused 78 "add --store $store" ls a
 }
 
-# bats test_tags=long
 @test "subcommands leave the owner in place, and work without one" {
 	needs_slatedb
 	refused 66 'no store.json' ls "$store"
@@ -100,7 +99,6 @@ refused() { # STATUS TEXT ARGUMENT...
 	run -22 request h/.1 -X PUT
 }
 
-# bats test_tags=long
 @test "import copies a stopped local store, once" {
 	needs_slatedb
 	ready local sc-streams --listen 127.0.0.1:0 --subscriptions data
@@ -118,7 +116,6 @@ refused() { # STATUS TEXT ARGUMENT...
 	[[ $(request __ds/jwks.json) == "$keys" ]]
 }
 
-# bats test_tags=long
 @test "a paused owner becomes a standby and then the owner again, and trim outwaits a dead one" {
 	needs_slatedb
 	node a --lease-ttl 2s
@@ -138,7 +135,6 @@ refused() { # STATUS TEXT ARGUMENT...
 	[[ $(sc-streams ls "$store") == *trimmed ]]
 }
 
-# bats test_tags=long
 @test "a node whose store was deleted stops serving and reports it" {
 	needs_slatedb
 	node a --lease-ttl 2s
@@ -219,7 +215,6 @@ lease_after() { # SEQUENCE: every lease in the bucket was written more often
 	jq -es --argjson n "$1" 'all(.sequence > $n)' bucket/leases/[0-9]*
 }
 
-# bats test_tags=long
 @test "an owner whose store is restored from a backup stops serving until it is restarted" {
 	local shards
 

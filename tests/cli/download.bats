@@ -52,7 +52,6 @@ download() {
 	done
 }
 
-# bats test_tags=long
 @test "without a configured registry, its client names the default" {
 	! grep -qsE '^(registry|index.url)' /etc/npmrc /etc/pip.conf /etc/xdg/pip/pip.conf || skip 'this system configures one'
 	ln -s /bin/false tools/pip3

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # sc-sql and sc-seal with copies of DuckDB that lack what later versions may remove.
-# bats file_tags=long
 
 load ../lib/common
 

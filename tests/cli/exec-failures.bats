@@ -147,13 +147,11 @@ survives() {
 	[[ $(sort -u failed | grep -c '37]') == 4 ]]
 }
 
-# bats test_tags=long
 @test "sc-sub, killed 50 times, finishes or sets aside every row of a script that fails at random" {
 	serve server t
 	survives sc-sub "$url/t"
 }
 
-# bats test_tags=long
 @test "sc-log read, killed 50 times, finishes or sets aside every row of a script that fails at random" {
 	survives sc-log read t --follow
 }

@@ -23,7 +23,6 @@ teardown() {
 	while read -r id; do wait_for sc_gone "$id"; done <pids
 }
 
-# bats test_tags=long
 @test "a cursor stays in use until its command has ended, even after a kill" {
 	job='echo start >>runs; until [ -e go ]; do sleep 0.02; done; echo end >>runs'
 	start first sc-log read t -c c -n 1 --exec "$job"

@@ -57,7 +57,6 @@ capture() {
 	has client.err 'buffered messages were not printed'
 }
 
-# bats test_tags=long
 @test "a signal ends a program that is stuck inside one builtin" {
 	capture '"a" * 1000000 | explode - ("b" * 1000000 | explode)'
 	stop client TERM

@@ -76,7 +76,6 @@ cursor_is() { [[ $(head -n 1 c) == "$1" ]]; }
 	cursor_is 1
 }
 
-# bats test_tags=long
 @test "a command that is killed and resumed beside a writer ends with the log's state" {
 	fold() { awk -F '[:}]' '{ last[$2] = $0 } END { for (k in last) print last[k] }' | sort; }
 	keys() { seq "$1" | awk '{ print "{\"k\":" int(rand() * 100) "}" }' | sc-log append -q big; }

@@ -75,7 +75,6 @@ reads_true_times() { # LAST COMMAND...
 	[[ ${#stderr_lines[@]} == 1 && $stderr == *'is in the future'*'sc-log migrate t --fix-times' ]]
 }
 
-# bats test_tags=long
 @test "corrected times survive rebuilds, sealing, compaction and a second correction" {
 	for sealed_before in false true; do
 		rm -r t
@@ -146,7 +145,6 @@ reads_true_times() { # LAST COMMAND...
 	[[ $(sc-sub "$url/t" --since "$start_us" --until-end | span) == '[21,30]' ]]
 }
 
-# bats test_tags=long
 @test "tables get the corrected times" {
 	future() { sc-sql "$1" "SELECT count(*) n, sum((streamcast_ts > ${EPOCHREALTIME/./})::int)::int f FROM log"; }
 
@@ -260,7 +258,6 @@ spoil_store() {
 	await a
 }
 
-# bats test_tags=long
 @test "the correction reaches current, lagging and new replicas" {
 	replication_setup
 	sc-log create --store "$store" lagging/t
@@ -279,7 +276,6 @@ spoil_store() {
 	done
 }
 
-# bats test_tags=long
 @test "a commit dated in the future leaves the store with a later one that is old enough" {
 	first_in_store() {
 		rm -rf probe
@@ -296,7 +292,6 @@ spoil_store() {
 	[[ $(first_in_store) == 4 ]]
 }
 
-# bats test_tags=long
 @test "a log whose store is dated in the future moves to a new one, as sc-cluster(7) says" {
 	replication_setup
 	echo 1 | shifted "$YEAR" sc-log append --quiet --create --store "$store" a/t

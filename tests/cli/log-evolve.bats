@@ -98,7 +98,6 @@ drifts() {
 	[[ $(type_of .fee) == json ]]
 }
 
-# bats test_tags=long
 @test "SQL shows old and new rows under the same names" {
 	sampled '{"w":1,"fee":null,"u":{"id":1},"o":{}}'
 	sc-log append --evolve t <<<'{"w":0.5,"fee":2.5,"u":{"id":2,"n":"x"},"o":{"k":3}}'
@@ -125,7 +124,6 @@ drifts() {
 	[[ $(sc-log read t --payload | jq -s '[.. | numbers] | add') == 1200 ]]
 }
 
-# bats test_tags=long
 @test "log.json stays bounded when every row has a new key" {
 	jq -nc 'range(2000) | {"k\(.)": 1, ("o\(. % 5)"): {"k\(.)": 1}}' | sc-log append -q --create --evolve t 2>notes
 	(($(stat -c %s t/log.json) < 2000000))

@@ -24,7 +24,6 @@ start_feed() {
 	feed=ws://127.0.0.1:$(<feed.out)/
 }
 
-# bats test_tags=long
 @test "the longest message that sc-capture accepts passes every program with its defaults" {
 	{ message $((16 << 20)) && message 10; } >want
 	start_feed want

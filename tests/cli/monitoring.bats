@@ -43,7 +43,6 @@ old_log() { echo "[1,$((EPOCHSECONDS - 7200))000000,{}]" | sc-log append -q --cr
 metric() { grep -qs "^$2{.*} $3\$" "$1"; }
 differs() { ! cmp -s "$1" "$2"; }
 
-# bats test_tags=long
 @test "notify: every service reports ready, alive and stopping" {
 	sc-log create t
 	life_cycle "$PWD/a" sc-serve --listen 127.0.0.1:0 t
@@ -147,7 +146,6 @@ differs() { ! cmp -s "$1" "$2"; }
 	"${reader[@]}" sc-log check t --max-unarchived 1h --json | jq -e '.status == "ok" and .unarchived_rows == 1'
 }
 
-# bats test_tags=long
 @test "info warns about unsealed data until it is sealed" {
 	yes "\"$(printf '%01000d' 0)\"" | head -n 70000 | sc-log append -q --create t
 	run -0 --separate-stderr sc-log info t

@@ -163,14 +163,12 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a mirror's gap before the boundary" {
 	build mirror
 	expire 3
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a mirror's gap at the boundary" {
 	build mirror
 	expire 2
@@ -184,7 +182,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a mirror's gap after the boundary" {
 	build mirror
 	expire 1
@@ -197,7 +194,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a restore's gap before the boundary" {
 	build restore
 	expire 3
@@ -210,7 +206,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a restore's gap at the boundary and at the archive's end" {
 	archived=2
 	build restore
@@ -218,14 +213,12 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a restore's gap after the boundary" {
 	build restore
 	expire 1
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a trim into a gap" {
 	build mirror
 	trim 50
@@ -239,7 +232,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a trim to the end of a gap at the archive's end" {
 	archived=2
 	build mirror
@@ -247,7 +239,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a trim into a restore's gap at the archive's end" {
 	archived=2
 	build restore
@@ -255,7 +246,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a trim into a gap between pieces" {
 	build mirror --ship
 	trim 50
@@ -271,7 +261,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a trim of unarchived rows after a gap" {
 	archived=2
 	build mirror
@@ -280,7 +269,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "rows that have expired from the archive" {
 	build none
 	expire 2
@@ -289,7 +277,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "an archived segment deleted before the boundary" {
 	build none
 	expire 3
@@ -298,7 +285,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "an archived segment deleted at the boundary" {
 	build none
 	expire 2
@@ -307,7 +293,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "an archived segment deleted at the boundary, before a gap" {
 	build mirror
 	expire 2
@@ -323,7 +308,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a local segment deleted at the boundary" {
 	build none
 	expire 1
@@ -340,7 +324,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a local segment deleted before a reindex" {
 	build none
 	delete t/sealed 1
@@ -349,7 +332,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a local segment without a copy deleted after a gap" {
 	archived=2
 	build mirror
@@ -360,7 +342,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "every local segment deleted before a reindex" {
 	build none
 	expire 2
@@ -370,7 +351,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "both copies of a segment deleted" {
 	build none
 	expire 1
@@ -380,7 +360,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a piece deleted before the boundary" {
 	build none --ship
 	trim 10
@@ -398,7 +377,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a piece deleted at the boundary and at the archive's end" {
 	build none --ship
 	trim 13
@@ -407,7 +385,6 @@ readers_agree() {
 	readers_agree
 }
 
-# bats test_tags=long
 @test "a piece deleted after the boundary" {
 	build none --ship
 	trim 4
@@ -463,7 +440,6 @@ readers_agree() {
 	done
 }
 
-# bats test_tags=long
 @test "replays of many logs leave a bounded number of descriptors open" {
 	for name in {1..40}; do
 		echo 1 | sc-log append -q --create "logs/$name"

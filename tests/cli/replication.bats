@@ -65,7 +65,6 @@ teardown() { sc_teardown; }
 	agree a c
 }
 
-# bats test_tags=long
 @test "a leader that was replaced for a while skips the source offsets stored meanwhile" {
 	hold first
 	start first sc-log append -v --create --store "$store" --lease-ttl 2s --poll 50ms --source up a/t
@@ -262,7 +261,6 @@ lease_after() { # SEQUENCE
 	refused 78 'sc-log detach' sc-log append --store "$store" a/t
 }
 
-# bats test_tags=long
 @test "append waits for a clock that is slightly behind the last commit" {
 	shift_clock 4
 	"${with_clock[@]}" sc-log append --create --store "$store" a/t <<<1

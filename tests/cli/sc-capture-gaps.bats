@@ -191,7 +191,6 @@ interleaved() { # three keys, with numbers above 2^53
 	[[ $(<errors) == *'100000 keys'* && $(wc -l <errors) == 1 ]]
 }
 
-# bats test_tags=long
 @test "the first reconnect after a connection of 5 seconds is immediate, and the next is not" {
 	feed text 1 run 'sleep 5.1' cut next cut next text 2
 	sc-capture -q "$url" -n 2 --events 3 3>events

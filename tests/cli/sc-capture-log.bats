@@ -144,7 +144,6 @@ candidate() { # NODE OPTION...
 	[[ $output == *'use --log with --store'* ]]
 }
 
-# bats test_tags=long
 @test "two machines capture one feed through repeated takeovers, with no repeat or gap" {
 	local leader=a standby=b signals=(KILL STOP TERM)
 

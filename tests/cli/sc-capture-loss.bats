@@ -25,7 +25,6 @@ reported_lost() {
 	jq -s 'map(.unwritten + .unprocessed) | add' capture.err
 }
 
-# bats test_tags=long
 @test "--for prints the read-ahead and the messages that precede the feed's close frame" {
 	feed burstfeed.py 1500 '{"n":1501}'
 	capture_blocked --for 3
@@ -36,7 +35,6 @@ reported_lost() {
 	same <(seq 1501) got
 }
 
-# bats test_tags=long
 @test "--for prints the messages that wait in the socket" {
 	feed burstfeed.py 1500
 	capture_blocked --for 3 --read-ahead 0

@@ -152,7 +152,6 @@ F
 	[[ ${lines[2]} =~ ^\{\"at\":[0-9]+,\"message\":5\}$ ]]
 }
 
-# bats test_tags=long
 @test "stops after a time, and after silence" {
 	feed text 1
 	run -0 sc-capture "$url" --for 3

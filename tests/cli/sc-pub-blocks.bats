@@ -88,7 +88,6 @@ compare() {
 	compare {0..17}
 }
 
-# bats test_tags=long
 @test "invalid and unusual lines have the same results with a schema" {
 	echo "$schema" >schema.json
 	sc-log create --schema schema.json blocks
@@ -135,7 +134,6 @@ compare() {
 
 stored() { [[ $(sc-log read "$1" | wc -l) -ge $2 ]]; }
 
-# bats test_tags=long
 @test "a producer stores each row before an invalid one once, across kills and servers without blocks" {
 	local log limit at first second agent=()
 
@@ -189,7 +187,6 @@ stored() { [[ $(sc-log read "$1" | wc -l) -ge $2 ]]; }
 	[[ $(sc-log read t | wc -l) == 2 ]]
 }
 
-# bats test_tags=long
 @test "blocks need no faster link, and no more of the server's memory, than frames" {
 	local i
 

@@ -290,7 +290,6 @@ usage() {
 
 holds() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
 
-# bats test_tags=long
 @test "a pipeline of sc-sub and sc-pub --producer, killed again and again, loses and repeats nothing" {
 	sc-log create a
 	sc-log create b
@@ -314,7 +313,6 @@ holds() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
 	[[ $(sc-log info --json b | jq .rows) -eq 4000 ]]
 }
 
-# bats test_tags=long
 @test "the server killed again and again under a producer" {
 	sc-log create b
 	serve server --publish b

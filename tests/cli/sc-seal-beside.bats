@@ -22,7 +22,6 @@ table_rows() { sc-log info --json data/a | jq -e ".table.local.rows == $1"; }
 	wait_for failing '[]'
 }
 
-# bats test_tags=long
 @test "--maintain follows one log's archive as it is set, moved, replaced and taken over" {
 	new_logs a
 	mkdir moved new
@@ -45,7 +44,6 @@ table_rows() { sc-log info --json data/a | jq -e ".table.local.rows == $1"; }
 	archived a 4
 }
 
-# bats test_tags=long
 @test "a watcher maintains a table that is added and rebuilt beside it" {
 	new_logs a
 	start w sc-seal --watch --interval 50ms --age 1ms data/a
@@ -197,7 +195,6 @@ table_rows() { sc-log info --json data/a | jq -e ".table.local.rows == $1"; }
 	has data/a/archive.json /old/a
 }
 
-# bats test_tags=long
 @test "a watcher updates tables after an upgrade has replaced its file" {
 	new_logs a
 	mkdir bin

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # An archive that hangs is reported, and delays neither other logs nor its own log's sealing.
 # shellcheck disable=SC2154
-# bats file_tags=long
 
 load ../lib/common
 load ../interop/s3mock

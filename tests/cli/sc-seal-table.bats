@@ -131,7 +131,6 @@ segments() {
 	wait_for sc_gone "$child"
 }
 
-# bats test_tags=long
 @test "--watch rebuilds once and reports each update" {
 	segments 1 1 --table
 	start watch sc-seal t --watch --interval 20ms --age 1ms --rebuild-table --json
@@ -142,7 +141,6 @@ segments() {
 	[[ $ended -eq 0 && $(grep -c '"delete"' watch.out) -eq 1 && ! -s watch.err ]]
 }
 
-# bats test_tags=long
 @test "the archive merges files that the log no longer has, and cuts a file at most hourly" {
 	segments 1 8 --table -A a --keep-rows 600
 	table '.local.files == 3 and .archive.files == 1 and .archive.rows == 1600'
@@ -156,7 +154,6 @@ segments() {
 	sc-log verify t
 }
 
-# bats test_tags=long
 @test "size limits count the Parquet files, and apply although the table fails" {
 	local bytes
 	segments 1 4 --table
@@ -169,7 +166,6 @@ segments() {
 	no_duckdb sc-seal t --no-table
 }
 
-# bats test_tags=long
 @test "verify finds a wrong file; a damaged, deleted or moved table is repaired" {
 	local files
 	segments 1 2 --table -A a
@@ -192,7 +188,6 @@ segments() {
 	[[ -z $stderr ]]
 }
 
-# bats test_tags=long
 @test "backfill skips a hole in the archive, and fills it when the object is back" {
 	local files
 	segments 1 4 -A a --keep-rows 1
@@ -205,7 +200,6 @@ segments() {
 	table '.archive.rows == 800'
 }
 
-# bats test_tags=long
 @test "a take-over inherits the table, and after a partial restore only its own copy has the lost rows" {
 	local files
 	segments 1 1
@@ -226,7 +220,6 @@ segments() {
 	table '.local.rows == 207 and .archive.rows == 212' new/t
 }
 
-# bats test_tags=long
 @test "--watch publishes to S3, and an idle run requests nothing of the table" {
 	s3_mock
 	start watch sc-seal t --watch --interval 200ms --age 1ms --table --ship 50ms -A s3://bucket

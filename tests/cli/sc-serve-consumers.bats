@@ -164,7 +164,6 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	stream '.consumers == []'
 }
 
-# bats test_tags=long
 @test "rows that a filter drops are not lag" {
 	local where='?wire=5&where=%7B%22n%22%3A5%7D'
 
@@ -184,7 +183,6 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	wait_for consumer stuck '[0,2000,0]'
 }
 
-# bats test_tags=long
 @test "a script that works after --until-end has closed its connection still reports" {
 	add 1 9
 	serve server t
@@ -195,7 +193,6 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	wait_for consumer job '[0,9,0]'
 }
 
-# bats test_tags=long
 @test "a client that has stopped reading is kept, and reports to a restarted server" {
 	seq -f '"%01000g"' 20000 | sc-log append -q t
 	serve server t --ping 1s --pong-timeout 5s
@@ -208,7 +205,6 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	wait_for consumer slow '[1,2,19998]'
 }
 
-# bats test_tags=long
 @test "reports follow a failover" {
 	local first
 

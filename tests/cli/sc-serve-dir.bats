@@ -100,7 +100,6 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	[[ $ended == 0 ]]
 }
 
-# bats test_tags=long
 @test "the scan finds repaired, broken, restored and deleted logs" {
 	new_log data/a
 	new_log b
@@ -120,7 +119,6 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	wait_for grep "stream 'b' was removed" server.err
 }
 
-# bats test_tags=long
 @test "too many logs leave descriptors for clients" {
 	for i in {1..20}; do sc-log create "data/$i"; done
 	ready server prlimit --nofile=128 sc-serve -l :0 --dir data
@@ -146,7 +144,6 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	run -1 grep ^sc-seal: server.err
 }
 
-# bats test_tags=long
 @test "--maintain passes on archive and retention options" {
 	new_log data/a
 	serve server --maintain --archive archive --keep-local 1ms --keep-archive 1d data/a
@@ -154,7 +151,6 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	archived archive/a 3
 }
 
-# bats test_tags=long
 @test "a locked or failing log does not stop shipping of the others" {
 	for name in a b c d; do new_log "data/$name"; done
 	unset SC_SEAL_OPTIONS
@@ -183,7 +179,6 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	wait_for sc_gone "$child"
 }
 
-# bats test_tags=long
 @test "sc-seal is restarted with backoff" {
 	new_log data/a
 	serve server --maintain data/a
@@ -196,7 +191,6 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	get metrics | grep -x 'sc_maintenance_restarts_total 2'
 }
 
-# bats test_tags=long
 @test "unsealed data causes a warning unless the log was sealed recently" {
 	new_log data/a
 	new_log data/b

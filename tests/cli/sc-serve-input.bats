@@ -116,7 +116,6 @@ with_stalled_subscriber() {
 	has server.err '1 subscriber closed before the end'
 }
 
-# bats test_tags=long
 @test "a subscriber that misses the end of the input is closed as too slow" {
 	with_stalled_subscriber --grace 1h
 	close_input server

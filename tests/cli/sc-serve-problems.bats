@@ -53,7 +53,6 @@ feed() {
 	wait_for stats '.unavailable == 0 and .unavailable_logs == [] and (.streams | length) == 1'
 }
 
-# bats test_tags=long
 @test "a log without its log.json, or behind a dangling link, is unavailable until it is back" {
 	sc-log create volume/b
 	ln -s ../volume/b data/b
@@ -96,7 +95,6 @@ feed() {
 	[ "$output" = '{"a":1}' ]
 }
 
-# bats test_tags=long
 @test "sc-capture reports a silent feed while it runs, once" {
 	feed want 1
 	start capture sc-capture "$url"

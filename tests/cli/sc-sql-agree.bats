@@ -11,7 +11,6 @@ setup() {
 
 teardown() { sc_teardown; }
 
-# bats test_tags=long
 @test "journals, segments, tables, archives and a pipe agree with Python in three time zones" {
 	s3_mock
 	"$SC_TESTS/queries/run" "${SC_QUERY_SEEDS:-1}" --s3 s3://bucket

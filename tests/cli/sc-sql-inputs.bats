@@ -72,7 +72,6 @@ piped() {
 	[[ $output == '{"n":2}' ]]
 }
 
-# bats test_tags=long
 @test "types come from all rows, and large inputs and rows arrive whole" {
 	{
 		seq -f '{"n":1,"m":1,"big":1,"day":"2024-01-02","pad":"%0100.0f"}' 50000

@@ -46,7 +46,6 @@ fetches() {
 
 where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 
-# bats test_tags=long
 @test "a filter fetches only the files whose bounds it overlaps" {
 	fill
 	where 1 'n = 150'
@@ -60,7 +59,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	where 1 'price = 150'
 }
 
-# bats test_tags=long
 @test "count(*) and LIMIT fetch at most one file" {
 	fill
 	add 1001
@@ -71,7 +69,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 1 'FROM log LIMIT 50'
 }
 
-# bats test_tags=long
 @test "each statement is planned alone, also through joins, macros, views and transactions" {
 	fill
 	fetches 2 'SELECT a.n, b.n FROM log a, log b WHERE a.n = 1 AND b.n = 300'
@@ -85,7 +82,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 3 'SELECT sum(x) FROM log' --cache-dir link/new
 }
 
-# bats test_tags=long
 @test "bounds are right for long strings, signed zeros and migrated columns" {
 	schema ',"k":{"type":"integer"},"o":{"type":"object","properties":{"a":{"type":"integer"}}}' |
 		sc-log -q create t --schema -
@@ -105,7 +101,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	where 4 'late = 350'
 }
 
-# bats test_tags=long
 @test "a short range of a large file is read from its segments" {
 	local total query
 
@@ -123,7 +118,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 1 'SELECT count(x) FROM log WHERE n > 300000'
 }
 
-# bats test_tags=long
 @test "segments replace a file that disappears before it is needed" {
 	fill
 	sc-sql "$archive" 'FROM range(100000); SELECT sum(n) n FROM log' 2>err | {
@@ -135,7 +129,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	grep -q 'reading segments instead' err
 }
 
-# bats test_tags=long
 @test "nulls are found beside a single value, and numbers with nulls prune" {
 	schema ',"f":{"type":["number","null"],"format":"float"},"k":{"type":["integer","null"]}' | sc-log -q create t --schema -
 	add 1 'if .n == 7 then {n} else .k = 5 | .at = 1000 | .x = 0 | .price = -1.25 | .f = 0.1 end'
@@ -147,7 +140,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	where 1 'x = 200.1'
 }
 
-# bats test_tags=long
 @test "count(*) reports a loss, and a file replaces its lost or offline segments" {
 	fill
 	s3_rules '{"cold":"0101-.*zst"}'
@@ -161,7 +153,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	run -65 sc-sql "$archive" 'SELECT count(*) FROM log'
 }
 
-# bats test_tags=long
 @test "the oldest segments may be offline, and expired rows are still refused" {
 	fill
 	sc-log trim t --before 201
@@ -176,7 +167,6 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	run -79 sc-sql t --from 1 --to 50 'SELECT count(*) FROM log'
 }
 
-# bats test_tags=long
 @test "files that share a placeholder are told apart, also after one is downloaded" {
 	fill
 	for first in 301 401 501 601; do

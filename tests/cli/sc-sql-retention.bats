@@ -43,7 +43,6 @@ expire() { # SEAL_OPTION...
 	run -79 sc-sql t --from 3000 'FROM log'
 }
 
-# bats test_tags=long
 @test "so do the rows after a table, through a seal and a trim" {
 	fill 2
 	sc-seal t --force --table
@@ -61,7 +60,6 @@ expire() { # SEAL_OPTION...
 	sc-sql a/t 'SELECT count(*) FROM log'
 }
 
-# bats test_tags=long
 @test "a log with more files than descriptors can be queried" {
 	fill 70
 	ulimit -n 64

@@ -50,7 +50,6 @@ overwrite() { # FILE POSITION
 	returns 120 310 2 "it's [a]=*"
 }
 
-# bats test_tags=long
 @test "a column that no file has yet is null there" {
 	fill
 	echo '{"type":"object","properties":{"n":{"type":"integer"},"s":{"type":["string","null"]}},"required":["n"]}' |
@@ -61,13 +60,11 @@ overwrite() { # FILE POSITION
 	diff <(sc-sql t 'FROM log ORDER BY 1') <(sc-sql t --segments-only 'FROM log')
 }
 
-# bats test_tags=long
 @test "append times do not depend on the table having them" {
 	fill --no-table-times
 	[[ $(sc-sql t 'SELECT count(streamcast_ts) n FROM log') == '{"n":310}' ]]
 }
 
-# bats test_tags=long
 @test "segments replace corrupt and missing parts of the table, with a warning" {
 	fill
 	overwrite "${files[1]}" 4
@@ -86,7 +83,6 @@ overwrite() { # FILE POSITION
 	grep -q 'reading segments instead' err
 }
 
-# bats test_tags=long
 @test "deleting files and appending rows does not change a running query" {
 	fill
 	sc-sql t 'FROM range(100000); SELECT max(n), min(n) FROM log' 2>err | {
@@ -98,7 +94,6 @@ overwrite() { # FILE POSITION
 	[[ $(<got) == '{"max(n)":310,"min(n)":1}' && ! -s err ]]
 }
 
-# bats test_tags=long
 @test "rows that the log has dropped come from the archive's table" {
 	mkdir archive
 	fill --archive archive
@@ -110,7 +105,6 @@ overwrite() { # FILE POSITION
 	[[ ! -e cache ]]
 }
 
-# bats test_tags=long
 @test "files from S3 are cached, evicted and replaced when corrupt" {
 	local archive=s3://bucket/logs/t one cached
 
@@ -134,7 +128,6 @@ overwrite() { # FILE POSITION
 	grep -q 'reading segments instead' err
 }
 
-# bats test_tags=long
 @test "a table that is newer than its log's backup is neither read nor kept" {
 	append 1 10
 	sc-seal t --force --table
@@ -156,7 +149,6 @@ alter() {
 	cat altered >"$1"
 }
 
-# bats test_tags=long
 @test "a changed file that still decodes is reported, not uploaded, and replaced" {
 	fill
 	alter "${files[1]}"
@@ -173,7 +165,6 @@ alter() {
 	returns 1 300 3 a/t
 }
 
-# bats test_tags=long
 @test "a changed file is not read, even if an earlier query has verified it" {
 	shuf -i 1-1000000000 -n 30000 | sed 's/.*/{"n":&}/' | sc-log append -q t
 	sc-seal t --force --table
@@ -192,7 +183,6 @@ alter() {
 	grep -q ': 1 Parquet' err
 }
 
-# bats test_tags=long
 @test "a merge does not copy changed values" {
 	fill
 	sc-sql t --allow-dir . "COPY (SELECT * REPLACE (0::BIGINT AS n) FROM log WHERE n <= 100) TO 'other'"' (FORMAT parquet, COMPRESSION zstd)'
@@ -211,7 +201,6 @@ alter() {
 	returns 1 810 1 t
 }
 
-# bats test_tags=long
 @test "a download with the wrong checksum is not used" {
 	mkdir a
 	fill -A a
@@ -222,7 +211,6 @@ alter() {
 	grep -q 'checksum.*reading segments instead' err
 }
 
-# bats test_tags=long
 @test "large rows are read by one thread unless the user chooses" {
 	head -c 1500000 /dev/urandom | base64 -w 100000 | sed 's/.*/"&"/' | sc-log append -q --create large
 	sc-seal large --force --table

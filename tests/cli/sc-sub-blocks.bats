@@ -123,7 +123,6 @@ agree() { # ARGUMENT...
 	run -1 grep 'status 0' blocks
 }
 
-# bats test_tags=long
 @test "a replay is exact although the server is killed, and the log sealed, in the middle of it" {
 	local output
 
@@ -147,7 +146,6 @@ agree() { # ARGUMENT...
 	grep -q 'lost the connection' sub.err
 }
 
-# bats test_tags=long
 @test "a killed subscriber resumes from its cursor, with or without blocks, and skips no row" {
 	local agents output
 
@@ -169,7 +167,6 @@ agree() { # ARGUMENT...
 	cmp got want
 }
 
-# bats test_tags=long
 @test "a block that takes long to arrive is no silence" {
 	sc-log create t
 	seq 4000 | sed 's/.*/{"symbol":"BTCUSD","side":"buy","venue":"example","n":&}/' | sc-log append -q t

@@ -79,7 +79,6 @@ holds() { [[ -f $1 && $(<"$1") == "$2" ]]; }
 	[[ $output == 3 ]]
 }
 
-# bats test_tags=long
 @test "an outage and its end are reported" {
 	s3_rules '{"deny":["PutObject"]}'
 	start sub "${sub[@]}" --upload-every 1s
@@ -90,7 +89,6 @@ holds() { [[ -f $1 && $(<"$1") == "$2" ]]; }
 	[[ $(grep -c 'not backed up' sub.err) -eq 1 ]]
 }
 
-# bats test_tags=long
 @test "a stalled store delays no row and does not prevent the exit" {
 	echo 0 >c
 	stop s3 STOP

@@ -109,14 +109,12 @@ sub() { timeout "$SC_WAIT_S" sc-sub "$stream" --retry-wait 10ms "$@"; }
 }
 
 # The sleep is the stall: it outlasts the 5 seconds after which missing offsets count as a gap.
-# bats test_tags=long
 @test "--until-end waits for a stalled server, and reports a gap of a responsive one" {
 	scripted text "$replay" text '[1,1]' run 'sleep 6' text '[2,2]'
 	run -76 --separate-stderr sub --offset 1 --until-end --contiguous
 	[[ $output == $'[1,1]\n[2,2]' && $stderr == *'offsets 3 to 9 '* ]]
 }
 
-# bats test_tags=long
 @test "--until-end waits for a row that the server has promised" {
 	scripted text "${replay%?},\"sc_last\":9}" text '[1,1]'
 	run -69 sub --offset 1 --until-end --idle 6s --retry 0

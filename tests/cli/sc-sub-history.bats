@@ -47,7 +47,6 @@ from_earliest() { timeout "$SC_WAIT_S" sc-sub "$url/t" --start earliest --catch-
 	same <(seq 4 6) got
 }
 
-# bats test_tags=long
 @test "--until-end with a filter in the URL waits for a stalled archive" {
 	segment 1 3 --archive "$archive"
 	segment 4 6 --archive "$archive"

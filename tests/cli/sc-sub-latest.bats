@@ -128,7 +128,6 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	[[ $(snapshot) == 2 ]]
 }
 
-# bats test_tags=long
 @test "a filter in the URL may hide the last row" {
 	add 1 1 2
 	serve server t --wire 5
@@ -210,7 +209,6 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	run -78 sub "$url/t" --latest '.['
 }
 
-# bats test_tags=long
 @test "a snapshot larger than the buffers waits for its consumer" {
 	rows 1 80000 60000 | append_whole -q t
 	sc-log read t --from 20001 >want
@@ -230,7 +228,6 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	wait_for finished 80002
 }
 
-# bats test_tags=long
 @test "beside a writer, the output folds to the log's state, also across ten kills" {
 	count=${SC_LATEST_ROWS:-20000}
 	rm -r t

@@ -108,7 +108,6 @@ outlasts_pause() { # MS
 	outlasts_pause 200 || outlasts_pause 2000 || outlasts_pause 15000 # a busy machine can be idle too
 }
 
-# bats test_tags=long
 @test "a connection that is lost during a pause causes no gap, and memory stays bounded" {
 	pad=$(printf '%01000d' 0)
 	seq 20000 | awk -v past="$past" -v pad="$pad" \

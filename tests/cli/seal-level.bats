@@ -45,7 +45,6 @@ levels() {
 	zstdcat t/sealed/* | cmp - <(sc-log read three)
 }
 
-# bats test_tags=long
 @test "a large backlog is sealed at level 1 until sealing has caught up" {
 	yes "\"$(printf %01000d 0)\"" | head -n 160000 | sc-log append -q --create t
 	cp -r t explicit
@@ -55,7 +54,6 @@ levels() {
 	run -1 cmp -s "$(segment t 1)" "$(segment explicit 1)"
 }
 
-# bats test_tags=long
 @test "a backlog that exceeds the free space is sealed at level 1" {
 	mkdir small
 	mount -t tmpfs -o size=32m tmpfs small 2>/dev/null || skip "cannot mount"

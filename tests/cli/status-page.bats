@@ -49,7 +49,6 @@ has_metric() { get /metrics >metrics && grep -qx "sc_stream_$1" metrics; }
 	has_metric 'size_bytes{stream="t",tier="archive"} [1-9][0-9]*'
 }
 
-# bats test_tags=long
 @test "a stalled replay is listed with its lag" {
 	printf '"%032000d"\n' {1..1000} | sc-log append -q t
 	serve server t

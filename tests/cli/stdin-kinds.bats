@@ -28,19 +28,16 @@ check_kinds() {
 	done
 }
 
-# bats test_tags=long
 @test "sc-pub" {
 	sc-log create t
 	serve server --publish t
 	check_kinds '2 rows of 2 lines stored' sc-pub -v "$url/t"
 }
 
-# bats test_tags=long
 @test "sc-serve" {
 	check_kinds '2 messages' sc-serve --listen 127.0.0.1:0 t=-
 }
 
-# bats test_tags=long
 @test "sc-node" {
 	ready server sc-broker --listen 127.0.0.1:0 --no-state
 	check_kinds '2 messages, 2 acknowledged' sc-node pub -v --url "ws://127.0.0.1:$port"

@@ -160,7 +160,6 @@ chain() {
 }
 
 # The rows arrive in one response, so the server's speed plays no part. The sleeps are the slow consumer.
-# bats test_tags=long
 @test "--until-idle: it is the stream that has to be silent, not the consumer" {
 	seq 4000 | pub -q --create application/json "$url/s"
 	sub --offset earliest --until-idle 500ms --filter '"x" * 1000' "$url/s" |
@@ -263,7 +262,6 @@ metric() {
 	curl -s "http://127.0.0.1:$port/metrics" | grep -qxF -- "$1"
 }
 
-# bats test_tags=long
 @test "a pipeline of sc-sub and sc-pub --state, killed again and again, loses and repeats nothing" {
 	seq 1 3000 | sed 's/.*/{"n":&}/' >in
 	pub -q --create application/json "$url/a" <in

@@ -56,7 +56,6 @@ make_hole() { # TABLE
 	sc-log verify t
 }
 
-# bats test_tags=long
 @test "a file that lacks rows of its range is not read, and is corrected" {
 	fill --table -A a
 	make_hole t
@@ -77,7 +76,6 @@ make_hole() { # TABLE
 	[[ ! -s err ]]
 }
 
-# bats test_tags=long
 @test "a released file with unassigned offsets is counted once, and kept" {
 	seq 1 3 300 | sed 's/.*/[&,&]/' | sc-log append -q --mirror --sparse t
 	sc-seal t --force --table
@@ -89,7 +87,6 @@ make_hole() { # TABLE
 	grep -q ',true]$' "$(file_list t)"
 }
 
-# bats test_tags=long
 @test "a file without a checksum is converted again when it is verified" {
 	fill --table -A a
 	as_released t '1!s/,"[0-9a-f]{64}",[0-9]+]$/]/'
@@ -100,7 +97,6 @@ make_hole() { # TABLE
 	[[ ! -s err ]]
 }
 
-# bats test_tags=long
 @test "an accepted hole stays one in the table, and is filled by an idle run" {
 	fill
 	mv t/sealed/*0101-* .
@@ -116,7 +112,6 @@ make_hole() { # TABLE
 	whole t
 }
 
-# bats test_tags=long
 @test "a table omits rows with no intact copy, SQL refuses them, and they return with their segment" {
 	fill
 	cp t/sealed/*0101-* .
@@ -135,7 +130,6 @@ make_hole() { # TABLE
 	whole t
 }
 
-# bats test_tags=long
 @test "the archive's table has the rows that a release's trim turned into an offset gap" {
 	fill -A a
 	rm t/sealed/*0001-* t/sealed/*0101-* t/index.* t/log.copy.json
@@ -147,7 +141,6 @@ make_hole() { # TABLE
 	whole a/t
 }
 
-# bats test_tags=long
 @test "the rows of a damaged frame are omitted, and those around it are converted" {
 	seq 30000 | awk '{ printf "[%d,\"%0100d\"]\n", 2 * $1, $1 }' | sc-log append -q --mirror --sparse t
 	sc-seal t --force
@@ -162,7 +155,6 @@ make_hole() { # TABLE
 	sc-log verify t
 }
 
-# bats test_tags=long
 @test "queries and conversions take damaged local rows from the archive" {
 	fill -A a
 	cp -a t intact

@@ -136,7 +136,6 @@ offline() { # PROPERTIES ROW
 	s3_rules '{"cold":"0001.ndjson"}'
 }
 
-# bats test_tags=long
 @test "numbers are widened from the old file if its segments are offline" {
 	offline "$(nested "$LONG" "$LONG")" '{"n":9007199254740993,"o":{"x":-1,"s":"a"},"m":{"k":2},"l":[3,null]}'
 	schema migrate "$(nested "$DOUBLE" "$(own 'decimal(21,2)')")"
@@ -153,7 +152,6 @@ offline() { # PROPERTIES ROW
 	sc-sql s3://bucket/t --segments-only 'FROM log ORDER BY 1' | diff - from-table
 }
 
-# bats test_tags=long
 @test "other changes of type wait for offline segments, and the error names the cause" {
 	offline "\"n\":$LONG,\"s\":$TEXT" '{"n":1,"s":"12"}'
 	schema migrate "\"n\":$DOUBLE,\"s\":$(own json)"

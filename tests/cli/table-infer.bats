@@ -102,7 +102,6 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(sc-log info t | grep -c '^table') == 2 ]]
 }
 
-# bats test_tags=long
 @test "keys beyond the limit stay in sc_overflow when space becomes free" {
 	wide() { jq -nc --arg p "$1" --argjson n "$2" '[range($n) | {"\($p)\(.)": .}] | add'; }
 	append "{\"a\":$(wide a 1000),\"b\":$(wide b 1000),\"c\":$(wide c 1000),\"d\":$(wide d 1000)}" "$(wide k 100)" \

@@ -51,7 +51,6 @@ offsets() { "$@" | cut -d, -f1 | tr -d '[' | paste -sd' '; }
 	[[ $(offsets sc-log read t --unique '.[0]' --since 2023-11-14T22:13:20.002Z --to 4) == 4 ]]
 }
 
-# bats test_tags=long
 @test "any start gives the rows of the full read, from the archive, segments and journals" {
 	awk 'BEGIN { for (n = 1; n <= 45; n++) print n, (t += int(rand() * 3)) * 1000, int(rand() * 5) }' >rows
 	awk '!($3 in seen) || $2 - seen[$3] > 4000 { print "[" $1 "," $3 "]" } { seen[$3] = $2 }' rows >full
@@ -130,7 +129,6 @@ offsets() { "$@" | cut -d, -f1 | tr -d '[' | paste -sd' '; }
 
 holds() { [[ $(sc-log read "$1" | wc -l) -ge $2 ]]; }
 
-# bats test_tags=long
 @test "two connections to a feed that cannot replay, each cut repeatedly, give every message once" {
 	start feed python3 "$SC_TESTS/cli/lossyfeed.py" 10000
 	wait_for lines feed.out 1

@@ -72,7 +72,6 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 	compare
 }
 
-# bats test_tags=long
 @test "--catch-up with evicted rows" {
 	evict
 	serve server t
@@ -81,7 +80,6 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 	[[ $output == '[5,'* ]]
 }
 
-# bats test_tags=long
 @test "servers that replay the archive, limit replays or use protocol 4; --exec" {
 	serve server t --wire 4
 	compare --exec cat --exec-rows 5
@@ -134,7 +132,6 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 	[[ ${#lines[@]} -eq 6 && $stderr == *'resuming at offset 7; --last applies only'* ]]
 }
 
-# bats test_tags=long
 @test "a time range in the future starts on time and ends without a later row" {
 	serve server t
 	since=$(later 1) until=$(later 2)

@@ -81,7 +81,6 @@ skips() {
 	skips 0 '.b == null'
 }
 
-# bats test_tags=long
 @test "gaps and missing segments are reported among skipped rows" {
 	numbered 1 100 | segment --mirror
 	numbered 201 300 | segment --mirror

@@ -3,7 +3,6 @@
 # from before it. alerts.py turns the two scrapes into a test for promtool. The programs' wall clock stands still until
 # `later` moves it. alerts_test.yml checks the rules' delays and failovers on written series.
 # shellcheck disable=SC2154 # bats, common.bash and clock.bash set the variables
-# bats file_tags=long
 
 load ../lib/common
 load clock

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # pyarrow reads sc-sql --format arrow; see arrow_cases.py.
 # shellcheck disable=SC2154 # common.bash sets python_new
-# bats file_tags=long
 
 load ../lib/common
 

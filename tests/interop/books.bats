@@ -1,5 +1,4 @@
 # The recipes and scripts of examples/books against mock venues (tests/books).
-# bats file_tags=long
 
 load ../lib/common
 

@@ -14,7 +14,6 @@ teardown() { sc_teardown; }
 
 browser=(node "$SC_TESTS/interop/browser-access.js")
 
-# bats test_tags=long
 @test "a page presents a token to sc-serve and sc-broker, by subprotocol and by fetch" {
 	echo 'a/b+c=' >tokens
 	serve server --publish --token-file tokens t
@@ -22,7 +21,6 @@ browser=(node "$SC_TESTS/interop/browser-access.js")
 	"${browser[@]}" tokens "${url#ws://}" "127.0.0.1:$port"
 }
 
-# bats test_tags=long
 @test "a page can subscribe but not write, and stored HTML runs no script" {
 	serve server --publish t
 	ready streams sc-streams d -l :0 --cors none --verbose
@@ -34,7 +32,6 @@ browser=(node "$SC_TESTS/interop/browser-access.js")
 	[[ $(curl -fsS "$base/text") == kept ]]
 }
 
-# bats test_tags=long
 @test "an EventSource that reconnects before its first row misses none" {
 	serve server --origin '*' t
 	start page "${browser[@]}" reconnect "127.0.0.1:$port"
@@ -46,7 +43,6 @@ browser=(node "$SC_TESTS/interop/browser-access.js")
 	[[ $ended -eq 0 && $(tail -n 1 page.out) == '[4,4]' ]]
 }
 
-# bats test_tags=long
 @test "the example dashboard shows that it has caught up" {
 	echo 'a/b+c=' >tokens
 	hold server

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What sc-cookbook(7) and sc-s3(7) say about protobuf and rclone, with the real programs.
-# bats file_tags=long
 
 load ../lib/common
 load ../cli/cookbook

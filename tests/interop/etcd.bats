@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # sc-capture against a real feed of JSON Lines that is opened with POST: a watch of etcd.
-# bats file_tags=long
 
 load ../lib/common
 

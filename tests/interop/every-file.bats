@@ -3,7 +3,6 @@
 # must still be read, and the cron job or `sc-seal --scrub 0` must repair the file. See every_file.py.
 # SC_FEEDS names a directory with recorded.tar.zst, a thirtieth of whose messages replace those of tests/data.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
-# bats file_tags=long
 
 load ../lib/common
 load s3mock

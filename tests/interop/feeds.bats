@@ -1,5 +1,4 @@
 # The option files of examples/feeds against strict mocks (feeds/), with only the address and the timers overridden.
-# bats file_tags=long
 
 load ../lib/common
 

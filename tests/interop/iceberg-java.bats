@@ -1,14 +1,12 @@
 #!/usr/bin/env bats
 # Iceberg's Java library, the reference reader, returns a table's rows and logs no warning.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
-# bats file_tags=long
 # run: limit 900
 
 load ../lib/common
 
 setup() {
 	sc_setup
-	[[ -n ${SC_TEST_JAVA-} ]] || skip 'set SC_TEST_JAVA=1'
 	"$SC_TESTS/../examples/packaging/deps" java
 	"$SC_TESTS/interop/setup.sh" java
 }

@@ -9,7 +9,6 @@ teardown() { sc_teardown; }
 nested() { "${python_new[@]}" "$SC_TESTS/interop/nested.py" "$@"; }
 import() { "${python_new[@]}" "$SC_ROOT/examples/import_streamcast.py" "$@"; }
 
-# bats test_tags=long
 @test "schemas, rows and filters match streamcast, and old clients read binary as text" {
 	nested validate
 	serve new --wire 5 --publish t
@@ -20,7 +19,6 @@ import() { "${python_new[@]}" "$SC_ROOT/examples/import_streamcast.py" "$@"; }
 	sc-log read t --count 15 | cmp - <(tail -n +2 got)
 }
 
-# bats test_tags=long
 @test "an interrupted import of a migrated stream resumes and keeps offsets, times and values" {
 	nested migrated >frames
 	mkdir cut

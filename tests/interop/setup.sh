@@ -24,7 +24,8 @@
 #     etcd       etcd/                         conda-forge
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
-# "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and java are installed.
+# "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and those of the
+# release tier (autobahn, toolchain, java) are installed.
 # A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
@@ -226,7 +227,7 @@ install_set() {
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine autobahn promtool toolchain glibc compose rclone etcd
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine promtool glibc compose rclone etcd
 for name in "$@"; do
 	install_set "$name"
 done

@@ -13,7 +13,6 @@ teardown() { sc_teardown; }
 
 browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 
-# bats test_tags=long
 @test "the page shows exact rows as text, pauses, samples a burst and copies a working command" {
 	echo '[9007199254740993,1]' | sc-log append -q --mirror t
 	mkdir archive
@@ -25,14 +24,12 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	browse stream
 }
 
-# bats test_tags=long
 @test "behind a proxy prefix, the page asks for a token and recovers from an outage" {
 	printf '%s\n' 'read a/b+c=' 'publish writer' >tokens
 	serve server --token-file tokens --origin https://app.example t
 	browse tokens
 }
 
-# bats test_tags=long
 @test "on a phone, many streams can be sorted, filtered and opened by keyboard" {
 	sc-log create wide
 	printf '"%05000d"\n' 0 | sc-log append -q wide
@@ -40,7 +37,6 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	browse many
 }
 
-# bats test_tags=long
 @test "the page follows a directory from empty to a retired log" {
 	mkdir data
 	serve server --dir data
@@ -49,7 +45,6 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	[[ $output != *'sc_stream_last_row_age_seconds{'* ]]
 }
 
-# bats test_tags=long
 @test "the page marks failing logs and stopped consumers, and gives the reasons" {
 	mkdir -p data/corrupt backup
 	echo '{' >data/corrupt/log.json
@@ -62,7 +57,6 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	browse problems
 }
 
-# bats test_tags=long
 @test "the example dashboard receives only the last 50 rows, by WebSocket and by events" {
 	printf '[%s,0]\n' 9007199254741{000..998} | sc-log append -q --mirror t
 	serve server t

@@ -14,7 +14,6 @@ teardown() { sc_teardown; }
 
 scenario() { "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" "$@"; }
 
-# bats test_tags=long
 @test "one server serves 0.1.0 and the current client at once" {
 	rows 1 3 | sc-log append --quiet data/trades
 	serve server data/trades
@@ -37,7 +36,6 @@ scenario() { "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" "$@"; 
 	scenario exactly_once "$url/trades"
 }
 
-# bats test_tags=long
 @test "publisher= stores each row once across a killed server and a rebuilt index" {
 	serve server --publish data/trades
 	start flood "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" flood "$url/trades"
@@ -53,7 +51,6 @@ scenario() { "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" "$@"; 
 	same want got
 }
 
-# bats test_tags=long
 @test "a retired stream refuses publishers and serves subscribers until it is revived" {
 	serve server --publish data/trades
 	scenario retire "$url/trades?wire=5"
@@ -78,14 +75,12 @@ build_history() {
 	sc-log read --times data/trades >want
 }
 
-# bats test_tags=long
 @test "catch_up and snapshots read a local table that appears while the server runs" {
 	serve server --max-replay 20 renamed=data/trades
 	build_history --sort-by price
 	[ "$(scenario history "$url/renamed?wire=4")" = "file://$(pwd -P)/data/trades/trades.metadata/version-hint.text" ]
 }
 
-# bats test_tags=long
 @test "catch_up and snapshots read evicted rows from S3, with default server flags" {
 	use_s3
 	serve server data/trades
@@ -106,8 +101,6 @@ old_catch_up() {
 	same want got
 }
 
-# bats test_tags=long
 @test "0.1.0 catches up from S3" { old_catch_up 1 --no-table-times "${python_old[@]}"; }
 
-# bats test_tags=long
 @test "0.8.0 catches up from S3" { old_catch_up 2 --quiet "${python_mid[@]}"; }

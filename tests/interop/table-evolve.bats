@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # pyiceberg and ClickHouse read old and new rows under the same names; see table_evolve.py.
 # shellcheck disable=SC2154 # common.bash sets the variables
-# bats file_tags=long
 
 load ../lib/common
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # pyiceberg, ClickHouse and sc-sql return exactly a log's values from its tables; see table_cases.py.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
-# bats file_tags=long
 # run: limit 600
 
 load ../lib/common

@@ -251,7 +251,6 @@ check_proxy() {
 }
 
 @test "under systemd, each of seven failures fires an alert and shows on the status page" {
-	[[ -n ${SC_TEST_FAILURES-} ]] || skip "waits 7 minutes for the rules; set SC_TEST_FAILURES=1"
 	start_recording
 	skip_to MONITOR
 	follow MONITOR

@@ -1,7 +1,6 @@
 # Each release's own example scripts run with these programs.
 #
 # RELEASE-examples.tar.zst holds the scripts and the files that they read, from `git archive RELEASE examples`.
-# bats file_tags=long
 
 load ../lib/common
 

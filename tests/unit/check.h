@@ -3,7 +3,7 @@
  *
  * A failed check prints file, line and what was compared, and ends that test; the others go on. The
  * last line is "N passed, N failed". A name as argument runs only the tests that contain it.
- * LONG_TEST(name) is a test of the long tier. SC_TEST_TIER=quick or long runs one tier; the default is both.
+ * SC_TEST_OMIT names the tests to omit, one per line; tests/run.sh sets it from tests/tiers.txt.
  */
 #ifndef SC_TESTS_CHECK_H
 #define SC_TESTS_CHECK_H
@@ -32,19 +32,16 @@
 struct sc_test {
 	const char *name;
 	void (*run)(void);
-	const char *tier;
 	struct sc_test *next;
 };
 static struct sc_test *sc_tests, **sc_tests_end = &sc_tests;
 static jmp_buf sc_test_out;
 
-#define TEST(NAME) TEST_IN("quick", NAME)
-#define LONG_TEST(NAME) TEST_IN("long", NAME)
-#define TEST_IN(TIER, NAME) \
+#define TEST(NAME) \
 	static void NAME(void); \
 	__attribute__((constructor)) static void sc_add_##NAME(void) \
 	{ \
-		static struct sc_test t = { #NAME, NAME, TIER, NULL }; \
+		static struct sc_test t = { #NAME, NAME, NULL }; \
 		*sc_tests_end = &t; \
 		sc_tests_end = &t.next; \
 	} \
@@ -84,6 +81,20 @@ static jmp_buf sc_test_out;
 		} \
 	} while (0)
 
+static bool sc_test_is_omitted(const char *name)
+{
+	const char *line = getenv("SC_TEST_OMIT");
+
+	while (line && *line) {
+		size_t len = strcspn(line, "\n");
+
+		if (len == strlen(name) && !memcmp(line, name, len))
+			return true;
+		line += len + (line[len] == '\n');
+	}
+	return false;
+}
+
 int main(int argc, char **argv)
 {
 	static int passed, failed, skipped; /* static: longjmp leaves them alone */
@@ -94,9 +105,7 @@ int main(int argc, char **argv)
 	 * there, and copied by each fork; fresh from the kernel they cost nothing. */
 	mallopt(M_MMAP_THRESHOLD, 1 << 20);
 	for (t = sc_tests; t; t = t->next) {
-		const char *tier = getenv("SC_TEST_TIER");
-
-		if (tier && *tier && strcmp(tier, t->tier))
+		if (sc_test_is_omitted(t->name))
 			continue;
 		if (argc > 1 && !strstr(t->name, argv[1]))
 			continue;

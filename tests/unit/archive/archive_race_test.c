@@ -532,14 +532,14 @@ static void one_has_it(struct side *first, struct side *second)
 	check_holder(ours ? first_path : other, loser);
 }
 
-LONG_TEST(a_restore_and_the_machine_that_was_lost)
+TEST(a_restore_and_the_machine_that_was_lost)
 {
 	run_race(&(struct race){ first_archives, second_restores, .archived = true,
 				 .check = the_second_has_it, .first_points = 25,
 				 .second_points = 20 });
 }
 
-LONG_TEST(two_copies_that_come_first)
+TEST(two_copies_that_come_first)
 {
 	run_race(&(struct race){ first_archives, second_archives, .copied = true,
 				 .check = one_has_it, .first_points = 20, .second_points = 20 });
@@ -547,7 +547,7 @@ LONG_TEST(two_copies_that_come_first)
 
 /* A copy that has all that is there takes it, and what the one before has on its way is the
  * same. */
-LONG_TEST(a_copy_that_takes_over)
+TEST(a_copy_that_takes_over)
 {
 	run_race(&(struct race){ first_archives_what_it_has, second_seizes, .archived = true,
 				 .copied = true, .check = the_second_has_it, .first_points = 25,
@@ -570,7 +570,7 @@ static void who_has_more_keeps_it(struct side *first, struct side *second)
 	check_holder(log_path, NULL);
 }
 
-LONG_TEST(a_copy_that_has_less)
+TEST(a_copy_that_has_less)
 {
 	static const struct race race = {
 		.first = first_archives,
@@ -585,7 +585,7 @@ LONG_TEST(a_copy_that_has_less)
 	run_race(&race);
 }
 
-LONG_TEST(two_restores)
+TEST(two_restores)
 {
 	run_race(&(struct race){ first_restores, second_restores, .archived = true,
 				 .check = one_has_it, .first_points = 20, .second_points = 20 });

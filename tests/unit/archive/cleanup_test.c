@@ -26,7 +26,7 @@ static int delete_and_stop(struct sc_store *store, const char *key, struct sc_er
 	return sc_err_set(error, SC_E_TIMEOUT, "cannot delete", "stopped");
 }
 
-LONG_TEST(deletion_starts_above_the_object_limit)
+TEST(deletion_starts_above_the_object_limit)
 {
 	struct sc_archive_options options = { .arg = NULL };
 	struct sc_archive_item oldest;

@@ -365,12 +365,12 @@ static void every_way(size_t sealed)
 	log_done();
 }
 
-LONG_TEST(a_machine_that_had_sealed_some)
+TEST(a_machine_that_had_sealed_some)
 {
 	every_way(3);
 }
 
-LONG_TEST(a_machine_that_had_only_shipped)
+TEST(a_machine_that_had_only_shipped)
 {
 	every_way(0);
 }

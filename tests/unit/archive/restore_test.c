@@ -731,18 +731,18 @@ static void every_call(enum how h, uint64_t sealed, uint64_t rows)
 	log_done();
 }
 
-LONG_TEST(dies_at_every_call)
+TEST(dies_at_every_call)
 {
 	every_call(DIE, 300, 400);
 	every_call(DIE, 0, 200);
 }
 
-LONG_TEST(dies_in_every_write)
+TEST(dies_in_every_write)
 {
 	every_call(TEAR, 300, 400);
 }
 
-LONG_TEST(fails_at_every_call)
+TEST(fails_at_every_call)
 {
 	every_call(FAIL_ONCE, 300, 400);
 }

@@ -370,7 +370,7 @@ static int ship_one_more(void)
 }
 
 /* Many small objects become one: the one is there before they go. */
-LONG_TEST(dies_while_objects_are_merged)
+TEST(dies_while_objects_are_merged)
 {
 	static char log_kept[300], shelf_kept[300];
 	static long nth; /* static: longjmp leaves them alone */
@@ -400,17 +400,17 @@ LONG_TEST(dies_while_objects_are_merged)
 	log_done();
 }
 
-LONG_TEST(dies_at_every_call)
+TEST(dies_at_every_call)
 {
 	every_call(DIE);
 }
 
-LONG_TEST(dies_in_every_write)
+TEST(dies_in_every_write)
 {
 	every_call(TEAR);
 }
 
-LONG_TEST(fails_at_every_call)
+TEST(fails_at_every_call)
 {
 	every_call(FAIL_ONCE);
 }

@@ -57,7 +57,7 @@ static void run_durable(uint64_t ring, int wire, uint64_t backlog, uint64_t step
 	close_model();
 }
 
-LONG_TEST(exactly_once)
+TEST(exactly_once)
 {
 	seed = 88172645463325252u;
 	run_durable(SC_RING_MIN, 1, 0, 50000, false);

@@ -172,7 +172,7 @@ TEST(the_stored_form_is_read_and_a_corrupt_one_is_kept)
 	CHECK_INT(sc_lease_step(&b, true, &err), SC_E_DATA);
 }
 
-LONG_TEST(random_faults_never_give_two_holders)
+TEST(random_faults_never_give_two_holders)
 {
 	unsigned seed = 1;
 

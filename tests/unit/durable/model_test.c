@@ -616,7 +616,7 @@ TEST(the_engine_does_what_the_oracle_does)
 	}
 }
 
-LONG_TEST(random_sequences)
+TEST(random_sequences)
 {
 	uint64_t seed;
 
@@ -630,7 +630,7 @@ LONG_TEST(random_sequences)
 	}
 }
 
-LONG_TEST(the_engine_on_slatedb_does_what_the_oracle_does)
+TEST(the_engine_on_slatedb_does_what_the_oracle_does)
 {
 	const char *more = getenv("SC_DS_SEEDS");
 	uint64_t count = 4 + (more ? strtoull(more, NULL, 10) : 0);

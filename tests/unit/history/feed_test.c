@@ -202,7 +202,7 @@ TEST(stalled)
 }
 
 /* An archive that cannot be opened is asked once for all who wait for it. */
-LONG_TEST(unreachable)
+TEST(unreachable)
 {
 	static struct eater e[40];
 

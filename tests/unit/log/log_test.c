@@ -44,7 +44,7 @@ TEST(log_first_rows)
 	log_done();
 }
 
-LONG_TEST(log_many_sizes_and_journals)
+TEST(log_many_sizes_and_journals)
 {
 	/*
 	 * rows per commit, among them ones of several blocks; small journals, so that many are

@@ -269,7 +269,7 @@ TEST(a_wall_clock_of_long_ago)
 	GOT(p, "M1 c/s 1");
 }
 
-LONG_TEST(what_is_damaged_is_refused)
+TEST(what_is_damaged_is_refused)
 {
 	struct sc_err err;
 	size_t len;

@@ -342,7 +342,7 @@ TEST(a_dotted_name_never_equals_the_path_of_a_nested_field)
 	finish();
 }
 
-LONG_TEST(large_rows_are_sorted_beyond_the_memory_limit)
+TEST(large_rows_are_sorted_beyond_the_memory_limit)
 {
 	struct sc_bytes row = { .max = 1 << 20 };
 
@@ -361,7 +361,7 @@ LONG_TEST(large_rows_are_sorted_beyond_the_memory_limit)
 	finish();
 }
 
-LONG_TEST(the_widest_schema_fits)
+TEST(the_widest_schema_fits)
 {
 	struct sc_bytes schema = { .max = 1 << 20 }, row = { .max = 1 << 20 };
 	char query[700];

@@ -133,7 +133,7 @@ TEST(random_programs_agree)
 	compare_programs(1, 24);
 }
 
-LONG_TEST(many_random_programs_agree)
+TEST(many_random_programs_agree)
 {
 	const char *count = getenv("SC_JQ_PROGRAMS");
 

@@ -229,7 +229,7 @@ static const char *const programs[] = {
 
 /* With guards (which an inexact number in the program brings in) a program does what it does
  * without. */
-LONG_TEST(guards_change_nothing_else)
+TEST(guards_change_nothing_else)
 {
 	static const char input[] =
 		"{\"a\":1,\"c\":[1,2,3],\"f\":2.25,\"s\":\"h\\u00e9llo\",\"n\":null,\"t\":true}";

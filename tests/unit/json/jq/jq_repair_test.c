@@ -143,7 +143,7 @@ static void compare_with_libjq(const char *expression)
 }
 
 /* The selections keep unmodified libjq away from the inputs on which it leaks. */
-LONG_TEST(replacements_agree_with_libjq)
+TEST(replacements_agree_with_libjq)
 {
 	static const char *const expressions[] = {
 		"numbers|todate,strftime(\"%j\",\"%S\"),(gmtime|mktime,todate)",

@@ -122,7 +122,7 @@ TEST(copies_keep_their_bytes)
 	maps("[.[]|tonumber]", "[\"1.50\",\" 7 \",\"1e2\",\"007\"]", "[1.5,7,100,7]");
 }
 
-LONG_TEST(inexact_numbers_are_refused_where_they_would_be_rounded)
+TEST(inexact_numbers_are_refused_where_they_would_be_rounded)
 {
 	static const char *const programs[] = {
 		".a + 1",

@@ -147,7 +147,7 @@ static void run_seed(uint64_t damages)
 	log_done();
 }
 
-LONG_TEST(no_row_is_skipped_in_silence)
+TEST(no_row_is_skipped_in_silence)
 {
 	const char *text = getenv("SC_SEEDS");
 

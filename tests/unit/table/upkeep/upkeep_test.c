@@ -265,7 +265,7 @@ static void check_repair(int table, bool scrub)
 	sc_log_close(log);
 }
 
-LONG_TEST(each_damaged_file_of_either_table_is_recreated)
+TEST(each_damaged_file_of_either_table_is_recreated)
 {
 	static const char *const patterns[] = {
 		"data/*01-*",          "metadata/*3.metadata.json", "metadata/sc-3-*",
@@ -325,7 +325,7 @@ static void check_recovery(bool through)
 }
 
 /* The interrupted update adds a file, rewrites one, uploads and expires. */
-LONG_TEST(a_kill_at_any_call_leaves_readable_tables)
+TEST(a_kill_at_any_call_leaves_readable_tables)
 {
 	setup();
 	for (int i = 0; i < 8; i++) {
@@ -380,7 +380,7 @@ static void check_widening(bool through)
 	CHECK(is_widened(log_path) && is_widened(shelved("")));
 }
 
-LONG_TEST(a_kill_at_any_call_retypes_all_files_or_none)
+TEST(a_kill_at_any_call_retypes_all_files_or_none)
 {
 	struct sc_log_migration migration = {
 		.schema = SC_SPAN("{\"type\":\"object\",\"properties\":{\"n\":{\"type\":\"number\"}"
@@ -462,7 +462,7 @@ static void share_database(duckdb_database *database)
 }
 
 /* Five minutes apart, with local retention and an archive that keeps everything. */
-LONG_TEST(metadata_and_work_stop_growing)
+TEST(metadata_and_work_stop_growing)
 {
 	const char *given = getenv("SC_ROUNDS");
 	const int quarter = (given ? (int)strtol(given, NULL, 10) : 200) / 4, rounds = 4 * quarter;

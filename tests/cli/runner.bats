@@ -1,0 +1,69 @@
+# The test runner and the steps of .ci/run, in a small repository of their own: they must be able to fail.
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	mkdir -p tests/{cli,lib,released} examples/{systemd,books} completions lib/sc build/bin
+	touch lib/sc/libsc.map
+	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/tiers.bash tests/released/{checkout.sh,accept.py})
+	printf '%s\n' 'quick long long cli/*' 'long release release cli/a: slow (very*' 'release - - toolchain/*' >tests/tiers.txt
+	: >tests/released/differences.txt
+	product 1
+}
+
+# product VALUE: the program prints VALUE, and its test expects that.
+product() {
+	printf '#!/bin/sh\necho %s\n' "$1" >build/bin/program
+	chmod +x build/bin/program
+	printf '%s\n' '@test "value" {' "[ \$(program) = $1 ]" '}' '@test "slow (very) case" { :; }' >tests/cli/a.bats
+}
+
+runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh "$@" 3>&-; }
+
+@test "each case runs in one tier, and a file without a case in the tier is not listed" {
+	run -0 runner --tier quick
+	[[ ${lines[-1]} == '1 passed, 0 failed' ]]
+	run -0 runner --tier long --case slow
+	[[ ${lines[-1]} == '1 passed, 0 failed' ]]
+	run -1 runner --asan --tier quick
+	[[ $output == '0 passed, 0 failed' ]]
+}
+
+@test "an empty file and an outdated line of the table are failures" {
+	: >tests/cli/b.bats
+	run -1 runner cli/b
+	[[ $output == *'cli/b (ran no test)'* ]]
+	sed -i s/slow/lazy/ tests/cli/a.bats
+	run -65 runner --tier quick
+	[[ $output == "tests/tiers.txt:2: no test matches 'cli/a: slow (very*'"* ]]
+}
+
+@test "a test that was edited with its program fails as released, unless that line is listed" {
+	printf '#!/bin/sh\nprogram\n' >examples/a.sh
+	chmod +x examples/a.sh
+	echo 'quick - long examples/*' >>tests/tiers.txt
+	git init -q .
+	git add tests examples lib
+	git -c user.name=test -c user.email=test@localhost commit -qm release
+	git tag v1
+	product 2
+	echo 'v1 a:1 corrected: another line' >tests/released/differences.txt
+	run -1 runner --tier long previous
+	[[ ${lines[-1]} == '1 passed, 1 failed' ]]
+	echo 'v1 a:2 corrected: 1 was wrong' >tests/released/differences.txt
+	run -0 runner --tier long previous
+	[[ $output == *'corrected: 1 was wrong'* ]]
+	product 1
+	run -1 runner --tier long previous
+	[[ $output == *'it passes; delete its line'* ]]
+}
+
+@test "steps continue after a failure, and all failures are listed at the end" {
+	run -1 bash -euc 'source "$0"; start third false; step first sh -c "echo cli/a >>\$SC_FAILED_LIST; exit 3"
+		step second touch ran; collect third' "$SC_TESTS/lib/steps.bash"
+	[[ -e ran ]]
+	[[ ${output##*== failed} == *$'first: status 3\ncli/a'* ]]
+	[[ ${output##*== failed} == *'third (in the background): status 1'* ]]
+	run -0 bash -euc 'source "$0"; step only true' "$SC_TESTS/lib/steps.bash"
+}

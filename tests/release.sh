@@ -1,0 +1,77 @@
+#!/usr/bin/env bash
+# What a release must pass in addition to .ci/run. `make check-release` builds the programs and calls this.
+#
+#     tests/release.sh [PART]...
+#
+# tests/README.md describes the parts. The default is all of them.
+set -eu
+cd "$(dirname "$0")/.."
+parts=(arm64 toolchain systemd autobahn other previous asan large model guards)
+
+# Files of the release tier that are a part of their own.
+declare -A files=([arm64]=package/dist-arm64 [toolchain]=toolchain/current [systemd]=package/deb [autobahn]=interop/autobahn)
+
+# The random and repetitive tests, and the setting that gives each its large size.
+large_sizes='fault/powercut SC_STATES=96
+fault/rounds SC_ROUNDS=200
+fault/soak SC_SOAK_S=600
+fault/capture SC_CAPTURE_SEEDS=1-100
+unit/archive/archive_race SC_EVERY_RACE=1
+unit/table/upkeep/upkeep SC_ROUNDS=1000
+cli/sc-capture-log SC_TAKEOVERS=20
+cli/sc-sub-latest SC_LATEST_ROWS=1000000
+cli/sc-sql-agree SC_QUERY_SEEDS=1-50
+interop/every-file SC_EVERY_HARM=1
+interop/books SC_BOOK_SEEDS=20'
+
+part_other() {
+	local file skips=()
+
+	for file in "${files[@]}"; do
+		skips+=(--skip "$file")
+	done
+	step other tests/run.sh --tier release "${skips[@]}"
+}
+
+part_previous() { step previous tests/run.sh --tier release previous; }
+
+part_asan() { step asan make check-asan TIER=release; }
+
+part_large() {
+	local file size
+
+	while read -r file size; do
+		step "large $file" env "$size" SC_TEST_LIMIT_S=7200 tests/run.sh "$file" </dev/null
+	done <<<"$large_sizes"
+	step 'large drift' tests/drift/run 1-1000
+	step 'large differ' tests/queries/differ 1-10 --queries 500
+}
+
+# Each commit has 100 seeds of its own, so nobody can choose them, and a failure can be repeated.
+part_model() {
+	local commit first
+
+	commit=$(git rev-parse HEAD)
+	first=$((16#${commit:0:6} * 100))
+	step model tests/model/run "$first-$((first + 99))" --jobs "$(nproc)"
+}
+
+part_guards() { step guards tests/model/guards; }
+
+[[ $# -gt 0 ]] || set -- "${parts[@]}"
+for part in "$@"; do
+	if [[ " ${parts[*]} " != *" $part "* ]]; then
+		echo "$0: no part is named '$part'; use ${parts[*]}" >&2
+		exit 64
+	fi
+done
+
+source tests/lib/steps.bash
+source tests/lib/outside.bash
+for part in "$@"; do
+	if [[ -n ${files[$part]-} ]]; then
+		step "$part" tests/run.sh --tier release "${files[$part]}"
+	else
+		"part_$part"
+	fi
+done

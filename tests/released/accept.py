@@ -1,0 +1,57 @@
+"""Apply differences.txt to the TAP output of one of a release's test files.
+
+    accept.py RELEASE FILE.bats <TAP >TAP
+
+A case that fails at a listed line becomes a skipped one, with the reason. A listed case that passes becomes a failure,
+because its entry would hide the next break. The status is 1 if a failure remains.
+"""
+
+import re
+import sys
+from pathlib import Path
+
+DIFFERENCES = Path(__file__).with_name("differences.txt")
+ENTRY = re.compile(r"(\w+) +([\w-]+):(\d+) +((?:wording|corrected|superseded): \S.*)")
+
+
+def read_reasons(release, source):
+    """The reason for each line of SOURCE that may fail."""
+    reasons = {}
+    for number, line in enumerate(DIFFERENCES.read_text().splitlines(), 1):
+        if not line or line.startswith("#"):
+            continue
+        entry = ENTRY.fullmatch(line)
+        if not entry:
+            sys.exit(f"{DIFFERENCES}:{number}: expected RELEASE FILE:LINE KIND: REASON")
+        if (entry[1], entry[2]) == (release, source.stem):
+            reasons[int(entry[3])] = entry[4]
+    return reasons
+
+
+def case_at(source, line):
+    before = "\n".join(source.read_text().split("\n")[:line])
+    return re.findall(r'^@test "(.*?)" \{', before, re.MULTILINE)[-1]
+
+
+def main():
+    release, source = sys.argv[1], Path(sys.argv[2])
+    reasons = read_reasons(release, source)
+    listed = {case_at(source, line) for line in reasons}
+    failed = False
+    tap = sys.stdin.buffer.read().decode(errors="replace")
+    for result in re.split(r"^(?=(?:not )?ok \d)", tap, flags=re.MULTILINE):
+        title = result.partition("\n")[0]
+        place = re.search(r"in test file .*, line (\d+)\)", result)
+        if title.startswith("not ok ") and place and int(place[1]) in reasons:
+            print(f"{title.removeprefix('not ')} # skip {reasons[int(place[1])]}")
+        elif title.startswith("ok ") and title.split(" ", 2)[-1] in listed:
+            print(f"not {title}\n# it passes; delete its line in tests/released/differences.txt")
+            failed = True
+        else:
+            print(result, end="")
+            failed |= title.startswith("not ok ")
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
