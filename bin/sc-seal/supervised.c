@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/peer.h"
 #include "kv/heap.h"
 #include "sc-seal.h"
 
@@ -47,7 +48,7 @@ void supervised_publish(const struct sc_schedule *s, bool lines)
 		char text[sizeof(data->reported)] = "";
 
 		if (failure)
-			sc_err_line(failure, text, sizeof(text));
+			sc_peer_strip_line(failure, text, sizeof(text));
 		if (!lines) {
 			putchar(status);
 		} else if ((failure || e->ended_us) &&

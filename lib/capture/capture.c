@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "capture/capture_internal.h"
 #include "cli/notify.h"
 #include "json/line.h"
@@ -45,24 +46,24 @@ static void restart_idle_timers(struct sc_capture *c)
 }
 
 /* Without a close frame, which some feeds take as the end of a resumable session. */
-static void drop_connection(struct sc_capture *c, const char *reason)
+static void drop_connection(struct sc_capture *c, const struct sc_err *cause)
 {
-	struct sc_err err;
-
 	if (!sc_client_is_open(c->pipe.client))
 		return;
 	if (sc_mono_us() - c->opened_us >= c->o->connection.retry.stable_ms * 1000)
 		sc_client_proved(c->pipe.client);
-	sc_err_set(&err, SC_E_UNAVAILABLE, "dropped the connection to", "%s", reason);
-	sc_client_abort(c->pipe.client, &err);
+	sc_client_abort(c->pipe.client, cause);
 }
 
 static void on_no_rows(void *arg)
 {
 	struct sc_capture *c = arg;
+	struct sc_err cause;
 
-	if (!sc_client_paused(c->pipe.client))
-		drop_connection(c, "no row was printed within --idle");
+	if (sc_client_paused(c->pipe.client))
+		return;
+	sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "no row was printed within --idle");
+	drop_connection(c, &cause);
 }
 
 /* Explains, once, why a connected capture has no output. Skipped messages have their own report. */
@@ -184,7 +185,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 		sc_timer_start(c->first_row_timer, FIRST_ROW_MS);
 	c->events = 0;
 	c->bad_stream = false;
-	c->rules.reconnect[0] = '\0';
+	sc_err_clear(&c->rules.reconnect);
 	c->source.jsonl = opened->format == SC_CLIENT_JSONL;
 	sc_jsonl_begin(&c->jsonl);
 	sc_sse_begin(&c->sse);
@@ -329,7 +330,7 @@ static void reject(struct sc_capture *c, const struct sc_err *err)
 {
 	c->result.rejected++;
 	report_skipped(c, SC_SPAN(""), err);
-	sc_feed_outage(c, "gap", sc_wall_us(), SC_SPAN(""), err->reason);
+	sc_feed_outage(c, "gap", sc_wall_us(), SC_SPAN(""), sc_peer_strip(err).reason);
 }
 
 static void reject_stream(struct sc_capture *c, const struct sc_err *err)
@@ -405,8 +406,8 @@ static void on_batch(void *arg)
 	if (sc_sink_push(c->pipe.sink) && sc_client_paused(c->pipe.client) &&
 	    !sc_sink_full(c->pipe.sink))
 		on_room(c);
-	if (c->rules.reconnect[0]) /* only now, so that the rest of the batch is printed */
-		drop_connection(c, c->rules.reconnect);
+	if (c->rules.reconnect.code) /* only now, so that the rest of the batch is printed */
+		drop_connection(c, &c->rules.reconnect);
 }
 
 static void take_last_line(struct sc_capture *c)

@@ -21,6 +21,7 @@
 #include "text/textfile.h"
 
 #define SC_CAPTURE_TEXT_MAX (16u << 20) /* of a message file or a command's output */
+#define SC_CAPTURE_DROPPED "dropped the connection to"
 
 /* A message list is a buffer of messages, each followed by a NUL. */
 struct sc_feed_file {
@@ -56,7 +57,7 @@ struct sc_feed_rules {
 	struct sc_feed_rule *items;
 	size_t count, running; /* the latter is an index */
 	struct sc_bytes scratch;
-	char reconnect[400]; /* why this connection is to be dropped, or empty */
+	struct sc_err reconnect; /* why this connection is to be dropped; code 0: it is not */
 };
 
 struct sc_feed_sequence {

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "base/table.h"
 #include "cli/append.h"
 #include "cli/say.h"
@@ -491,6 +492,6 @@ void sc_ledger_report_end(const char *log, bool started, const struct sc_err *fa
 	status.end = failure ? SC_CAPTURE_FAILED : SC_CAPTURE_STOPPED;
 	status.text[0] = '\0';
 	if (failure)
-		sc_err_line(failure, status.text, sizeof(status.text));
+		sc_peer_strip_line(failure, status.text, sizeof(status.text));
 	(void)sc_status_write(log, SC_STATUS_CAPTURE, &status, NULL);
 }

@@ -1,6 +1,7 @@
 /* capture/listening.c: tells the ledger when the capture was listening, and what it has missed. */
 #include <sys/param.h>
 
+#include "base/peer.h"
 #include "capture/capture_internal.h"
 
 #define NO_CLOSE_FRAME 1006
@@ -46,12 +47,13 @@ void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended 
 {
 	struct sc_feed_listening *l = &c->listening;
 	bool was_alive = c->pipe.ending || ended->close_code != NO_CLOSE_FRAME;
+	const struct sc_err own = sc_peer_strip(ended->err);
 
 	if (ended->was_open) {
 		l->deaf_us = was_alive ? sc_wall_us() : MAX(l->heard_us, c->monitor.message_us);
-		snprintf(l->reason, sizeof(l->reason), "%s", ended->err->reason);
+		snprintf(l->reason, sizeof(l->reason), "%s", own.reason);
 	}
 	sc_feed_mark(c, sc_mark_connection(&c->marks, l->deaf_us ? l->deaf_us : sc_wall_us(),
-					   ended->err->reason));
+					   own.reason));
 	sc_sink_push(c->pipe.sink);
 }

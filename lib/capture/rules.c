@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/peer.h"
 #include "capture/capture_internal.h"
 #include "capture/template.h"
 
@@ -79,8 +80,9 @@ static int stop(void *arg, struct sc_span result, struct sc_err *err)
 
 	if (!truthy(result) || c->pipe.err.code)
 		return 0;
-	sc_err_set(err, SC_E_PROTOCOL, "stopped capturing", "a message matched --exit-on%s%.*s",
-		   shown ? ": " : "", shown ? (int)result.len : 0, result.data);
+	sc_err_set(err, SC_E_PROTOCOL, "stopped capturing", "a message matched --exit-on");
+	if (shown)
+		sc_peer_quote(err, ": %.*s", (int)result.len, result.data);
 	c->result.exit_matched = true;
 	sc_pipe_give_up(&c->pipe, err);
 	return 0;
@@ -88,9 +90,11 @@ static int stop(void *arg, struct sc_span result, struct sc_err *err)
 
 void sc_feed_rules_reconnect(struct sc_capture *c, const char *reason, struct sc_span detail)
 {
-	if (!c->rules.reconnect[0])
-		snprintf(c->rules.reconnect, sizeof(c->rules.reconnect), "%s%s%.*s", reason,
-			 detail.len ? ": " : "", (int)detail.len, detail.data);
+	if (c->rules.reconnect.code)
+		return;
+	sc_err_set(&c->rules.reconnect, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "%s", reason);
+	if (detail.len)
+		sc_peer_quote(&c->rules.reconnect, ": %.*s", (int)detail.len, detail.data);
 }
 
 static int reconnect(void *arg, struct sc_span result, struct sc_err *err)

@@ -1,6 +1,7 @@
 /* cast/writer_commit.c: the writer's thread checks frames, commits them in batches and replies. */
 #include <sys/param.h>
 
+#include "base/peer.h"
 #include "cast/wire/refusal.h"
 #include "cast/writer_internal.h"
 #include "replication/replication.h"
@@ -95,7 +96,7 @@ static void reply_failure(struct sc_writer *w, struct request *r, int rc, const 
 		word = SC_PUBLISH_REJECTED;
 	else if (rc == SC_E_REFUSED && !r->publisher->numbered)
 		word = SC_PUBLISH_FENCED;
-	reply_error(w, r, word, err->reason);
+	reply_error(w, r, word, sc_peer_strip(err).reason);
 }
 
 /* After a failed sync the handle is of no more use: only a log opened anew knows what is on
@@ -236,7 +237,7 @@ static bool check_sequence(struct sc_writer *w, struct request *r, struct sc_pub
 	uint64_t last;
 
 	if (sc_log_producer(w->log, sc_bytes_span(&r->publisher->id), &stored, &err) < 0) {
-		reply_error(w, r, SC_PUBLISH_FAILED, err.reason);
+		reply_error(w, r, SC_PUBLISH_FAILED, sc_peer_strip(&err).reason);
 		return false;
 	}
 	if (r->seq > stored.seq_last + 1) {
@@ -316,7 +317,7 @@ static void take(struct sc_writer *w, struct request *r)
 		return;
 	rc = sc_writer_open_log(w, &err);
 	if (rc < 0) {
-		reply_error(w, r, SC_PUBLISH_FAILED, err.reason);
+		reply_error(w, r, SC_PUBLISH_FAILED, sc_peer_strip(&err).reason);
 		return;
 	}
 	if (r->publisher->numbered && !w->batch.count && !check_sequence(w, r, &publish))

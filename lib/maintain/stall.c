@@ -1,5 +1,6 @@
 /* stall.c: archives that make no progress, and logs that another process asks for. */
 #include "base/clock.h"
+#include "base/peer.h"
 #include "cli/notify.h"
 #include "cli/say.h"
 #include "log/report/status.h"
@@ -51,7 +52,7 @@ static void report_in_log(const struct sc_schedule_entry *e)
 		status.started_us = 0;
 	else if (!status.updated_us)
 		status.started_us = (uint64_t)sc_wall_us();
-	sc_err_line(failure, status.text, sizeof(status.text));
+	sc_peer_strip_line(failure, status.text, sizeof(status.text));
 	(void)sc_status_write(e->target.path, SC_STATUS_MAINTENANCE, &status, NULL);
 }
 

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "pipe/output.h"
 
 #define EVENT_MAX 8192
@@ -64,7 +65,7 @@ static void put_err(struct sc_events *e, const struct sc_err *err)
 
 	if (!err || !err->code)
 		return;
-	sc_err_line(err, reason, sizeof(reason));
+	sc_peer_strip_line(err, reason, sizeof(reason));
 	sc_jsonw_str(&e->w, "reason", reason);
 }
 

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "json/scan.h"
 #include "replication/replication_internal.h"
 
@@ -121,7 +122,7 @@ static int respond(struct slot *slot, int result, const struct sc_err *refusal, 
 	sc_jsonw_bool(&w, "changed", result == 1);
 	if (result < 0) {
 		sc_jsonw_str(&w, "error", sc_code_word(result));
-		sc_jsonw_utf8(&w, "reason", sc_span_str(refusal->reason));
+		sc_jsonw_utf8(&w, "reason", sc_span_str(sc_peer_strip(refusal).reason));
 	}
 	rc = slot_replace(slot, &w, err);
 	return rc == SC_E_BUSY ? 0 : rc; /* it was withdrawn */

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/endian.h"
+#include "base/peer.h"
 
 #define STOP_POLL_NS 50000000
 #define NO_MANIFEST "failed to find latest transactional object" /* has no code of its own */
@@ -93,7 +94,9 @@ struct sc_span sc_ffi_take_bytes(struct sc_span *rest)
 
 static int fail(struct sc_ffi_call *call, int code, struct sc_span reason)
 {
-	sc_err_set(call->err, code, call->tried, "%.*s", (int)reason.len,
+	sc_err_set(call->err, code, call->tried, "%s", "");
+	/* SlateDB includes the response of the object store. */
+	sc_peer_quote(call->err, "%.*s", (int)reason.len,
 		   reason.len ? reason.data : "");
 	sc_err_on(call->err, "database", call->url);
 	if (code == SC_E_DATA)

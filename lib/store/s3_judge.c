@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/peer.h"
 #include "store/store_internal.h"
 #include "store/xml.h"
 
@@ -167,15 +168,20 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 {
 	const struct rule *rule = rule_of(request, w->code, a->status);
 	const char *region = w->region[0] ? w->region : a->region;
+	bool is_wrong_region = rule->code == SC_E_CONFIG && region[0] && a->status != 501 && a->status != 403;
 
 	memcpy(a->code, w->code, sizeof(a->code));
-	sc_err_set(err, rule->code, request->tried, "HTTP status %d%s%s%s%s", a->status,
-		   w->code[0] ? " " : "", w->code, w->message[0] ? ": " : "", w->message);
+	sc_err_set(err, rule->code, request->tried, "HTTP status %d%s%s", a->status,
+		   rule->s3 ? " " : "", rule->s3 ? w->code : "");
+	if (w->code[0] && !rule->s3) /* a code that is not in the table can be any text */
+		sc_peer_quote(err, " %s", w->code);
+	if (w->message[0])
+		sc_peer_quote(err, ": %s", w->message);
 	/* messages of servers end in a full stop, ours do not */
 	for (size_t n = strlen(err->reason);
 	     n > 0 && (err->reason[n - 1] == '.' || err->reason[n - 1] == ' ');)
 		err->reason[--n] = 0;
-	if (rule->code == SC_E_CONFIG && region[0] && a->status != 501 && a->status != 403)
+	if (is_wrong_region)
 		sc_err_next(err, "the bucket is in region '%s': set AWS_REGION to that", region);
 	else if (sc_span_starts(sc_span_str(w->code), SC_SPAN("KMS.")) && !rule->retry)
 		sc_err_next(err,
@@ -190,6 +196,8 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 		sc_err_next(err, "the server failed: check its logs, or try again later");
 	else if (rule->code == SC_E_PROTOCOL)
 		sc_err_next(err, "check that the endpoint is an S3 server");
+	if (is_wrong_region)
+		sc_peer_mark_advice(err);
 	sc_err_field_int(err, "http_status", a->status);
 	if (w->code[0])
 		sc_err_field_str(err, "s3_code", w->code);

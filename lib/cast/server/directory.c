@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "cast/server/app.h"
 #include "kv/heap.h"
 #include "log/directory.h"
@@ -68,7 +69,7 @@ static void fail(struct sc_directory *d, struct subdir *e, const struct sc_err *
 	if (e->error != err->code)
 		sc_service_say_err(&d->app->service, SC_WARNING, err, "skipping this log for now");
 	set_error(d, e, err->code);
-	sc_err_line(err, e->reason, sizeof(e->reason));
+	sc_peer_strip_line(err, e->reason, sizeof(e->reason));
 	e->retry_us = sc_mono_us() + e->backoff_us;
 	e->backoff_us = e->backoff_us < RETRY_MAX_US / 2 ? e->backoff_us * 2 : RETRY_MAX_US;
 }

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/hex.h"
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "base/utf8.h"
 #include "base/version.h"
 #include "cast/sample.h"
@@ -81,7 +82,7 @@ static void put_error(struct sc_jsonw *w, const char *key, const struct sc_err *
 {
 	char line[1200];
 
-	sc_err_line(err, line, sizeof(line));
+	sc_peer_strip_line(err, line, sizeof(line));
 	sc_jsonw_str(w, key, line);
 }
 

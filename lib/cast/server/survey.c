@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/jsonw.h"
+#include "base/peer.h"
 #include "cast/server/app.h"
 #include "log/reader.h"
 #include "log/seal/scrub.h"
@@ -67,7 +68,7 @@ void sc_survey_read(struct sc_host *host)
 		read_times(host);
 	}
 	if (rc < 0)
-		sc_err_line(&err, storage->error, sizeof(storage->error));
+		sc_peer_strip_line(&err, storage->error, sizeof(storage->error));
 	else
 		read_archive(host);
 }

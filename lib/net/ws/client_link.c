@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/peer.h"
 #include "net/ws/client_internal.h"
 
 enum { READS_A_TURN = 4, LAST_TURNS = 16, CONTROL_ROOM = 1 << 20 };
@@ -139,13 +140,11 @@ static void got_close(struct sc_link *l, const struct sc_ws_event *f)
 	if (f->code == 1005)
 		sc_err_set(&err, SC_E_UNAVAILABLE, "lost the connection to",
 			   "the server closed it without a code");
-	else if (f->data.len)
-		sc_err_set(&err, SC_E_UNAVAILABLE, "lost the connection to",
-			   "the server closed it with %u '%.*s'", f->code, (int)f->data.len,
-			   f->data.data);
 	else
 		sc_err_set(&err, SC_E_UNAVAILABLE, "lost the connection to",
 			   "the server closed it with %u", f->code);
+	if (f->data.len)
+		sc_peer_quote(&err, " '%.*s'", (int)f->data.len, f->data.data);
 	sc_err_field_int(&err, "close_code", f->code);
 	set_cause(l, &err);
 	if (l->state == SC_LINK_CLOSING)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/peer.h"
 #include "net/http/client/httphead.h"
 #include "net/http/jsonl.h"
 #include "net/ws/client_internal.h"
@@ -47,8 +48,8 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 	l->status = head->status;
 	l->refusal_fields = head->fields;
 	l->retry_after_ms = sc_httphead_retry_ms(head, sc_wall_us());
-	sc_err_set(err, code, sc_link_tried(l), "the server responded with %d%s%.*s%s%s%s",
-		   head->status, head->reason.len ? " " : "",
+	sc_err_set(err, code, sc_link_tried(l), "the server responded with %d", head->status);
+	sc_peer_quote(err, "%s%.*s%s%s%s", head->reason.len ? " " : "",
 		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
 		   said ? " ('" : "", words, said ? "')" : "");
 	sc_err_field_int(err, "http_status", head->status);
@@ -68,6 +69,7 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 		location = sc_span_split(&location, '?'); /* the query may be secret */
 		sc_err_next(err, "it redirects to %.*s: use that",
 			    (int)(location.len < 180 ? location.len : 180), location.data);
+		sc_peer_mark_advice(err);
 	}
 	return code;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/peer.h"
 #include "net/http/client/basic.h"
 #include "net/http/client/httphead.h"
 
@@ -295,6 +296,7 @@ static int feed_http(struct sc_proxy_talk *t, size_t *ret_head, struct sc_err *e
 	struct sc_httphead head;
 	char reason[200];
 	int64_t n = sc_httphead_parse(t->in.data, t->in.len, HEAD_MAX, &head, err);
+	int code;
 
 	if (n < 0)
 		return fail(t, (int)n, err, "its response is not HTTP");
@@ -303,14 +305,15 @@ static int feed_http(struct sc_proxy_talk *t, size_t *ret_head, struct sc_err *e
 	*ret_head = (size_t)n;
 	if (head.status >= 200 && head.status < 300)
 		return 1;
-	snprintf(reason, sizeof(reason), "it responded with %d %.*s", head.status,
+	snprintf(reason, sizeof(reason), "it responded with %d", head.status);
+	code = head.status == 407 ? SC_E_NOAUTH : SC_E_UNAVAILABLE;
+	fail(t, code, err, reason);
+	sc_peer_quote(err, " %.*s",
 		 (int)(head.reason.len < 100 ? head.reason.len : 100), head.reason.data);
-	if (head.status == 407) {
-		fail(t, SC_E_NOAUTH, err, reason);
-		return sc_err_next(
+	if (head.status == 407)
+		sc_err_next(
 			err, "specify its user and password as http://USER:PASSWORD@HOST:PORT");
-	}
-	return fail(t, SC_E_UNAVAILABLE, err, reason);
+	return code;
 }
 
 static int socks_request(struct sc_proxy_talk *t)
