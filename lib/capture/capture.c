@@ -221,6 +221,7 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	c->replayed = mapped && !c->line_count;
 	if (has_rules)
 		sc_feed_rules_run(c, message->payload, true);
+	sc_feed_sequence_cover(c);
 	if (c->writer && c->line_count)
 		sc_feed_mark(c, sc_resume_mark(&c->resume, c->line_count, &c->marks));
 	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
@@ -510,7 +511,7 @@ static void on_log_ready(void *arg)
 	c->standby = false;
 	c->started = true;
 	if ((resume_log(c) && sc_resume_read_log(&c->resume, resume_log(c), true, &err) < 0) ||
-	    sc_feed_sequence_load(c, &err) < 0)
+	    sc_feed_sequence_load(c, &err) < 0 || sc_feed_foreign_read(c, &err) < 0)
 		sc_pipe_give_up(&c->pipe, &err);
 	else
 		sc_notify_ready();

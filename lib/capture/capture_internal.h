@@ -1,8 +1,9 @@
 /*
  * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
  * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
- * writes to the feed, and follow.c watches its files; sequence.c finds gaps; monitor.c writes the
- * metrics; listening.c and receipts.c talk to the ledger of --log.
+ * writes to the feed, and follow.c watches its files; sequence.c finds gaps, and foreign.c shows it
+ * the rows of other writers; monitor.c writes the metrics;
+ * listening.c and receipts.c talk to the ledger of --log.
  * Each `done` accepts a part that is zeroed or half initialized.
  */
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
@@ -64,6 +65,7 @@ struct sc_feed_sequence {
 	struct sc_table keys;
 	int64_t warning_due_us;
 	bool warned_full;
+	bool noted;         /* the current message has left a note */
 	bool found;         /* a number, since rules.c last cleared this */
 	struct sc_err stop; /* for --on-gap exit, once the message is printed; code 0: none */
 };
@@ -156,6 +158,14 @@ void sc_feed_rules_reconnect(struct sc_capture *c, const char *reason, struct sc
 bool sc_feed_rules_send_cursor(const struct sc_capture *c);
 
 int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *err);
+/* After the checks of each message: notes that the numbers hold for its rows too. */
+void sc_feed_sequence_cover(struct sc_capture *c);
+/* For rows that bypassed the checks: the next number of each key is no gap. */
+void sc_feed_sequence_forget(struct sc_capture *c);
+/* The last offset for which the log's numbers hold, or 0. */
+int sc_feed_sequence_covered(struct sc_log *log, uint64_t *ret_offset, struct sc_err *err);
+/* Once the numbers are loaded: moves them past the rows that another writer has appended since. */
+int sc_feed_foreign_read(struct sc_capture *c, struct sc_err *err);
 int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err); /* the numbers of --log */
 void sc_feed_sequence_save(const struct sc_capture *c); /* once every row is stored */
 void sc_feed_sequence_done(struct sc_capture *c);

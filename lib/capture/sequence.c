@@ -20,6 +20,7 @@
 #define STOP_FILE SC_STATUS_DIR "/sequence"
 #define STOP_FILE_END "end\n"
 #define PREFIX "sequence "
+#define NO_NUMBER "-" /* the value of a note that is not loaded */
 #define PREFIX_SIZE sizeof(PREFIX "12345678 ")
 
 typedef __int128 number; /* any signed or unsigned 64-bit integer */
@@ -158,7 +159,29 @@ static int remember(struct sc_capture *c, struct baseline *b, struct sc_err *err
 		return 0;
 	note = note_of(c, b, &text);
 	sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count, note.name, note.value));
+	c->sequence.noted = true;
 	return 0;
+}
+
+void sc_feed_sequence_cover(struct sc_capture *c)
+{
+	if (c->writer && c->line_count && c->sequence.keys.count && !c->sequence.noted)
+		sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count, SC_SPAN(PREFIX "unchanged"), SC_SPAN(NO_NUMBER)));
+	c->sequence.noted = false;
+}
+
+void sc_feed_sequence_forget(struct sc_capture *c)
+{
+	struct sc_table *keys = &c->sequence.keys;
+
+	for (struct sc_table_entry *e = sc_table_next(keys, NULL); e; e = sc_table_next(keys, e)) {
+		struct note_text text;
+		const struct sc_note note = note_of(c, (struct baseline *)e, &text);
+
+		sc_feed_mark(c, sc_mark_note(&c->marks, 0, note.name, SC_SPAN(NO_NUMBER)));
+	}
+	sc_feed_sequence_done(c);
+	*keys = (struct sc_table){ .count = 0 };
 }
 
 /* NULL without memory. */
@@ -281,6 +304,12 @@ static int find_newest(void *arg, const struct sc_note *note, struct sc_err *err
 	return 0;
 }
 
+int sc_feed_sequence_covered(struct sc_log *log, uint64_t *ret_offset, struct sc_err *err)
+{
+	*ret_offset = 0;
+	return sc_log_notes(log, find_newest, ret_offset, err);
+}
+
 /*
  * Messages after the last row have moved the numbers too, but no commit carries their notes. So a stop
  * leaves all numbers in a file, which holds until the log gets newer ones. Its lines are the log's
@@ -290,7 +319,7 @@ static int begin_stop_file(struct sc_log *log, struct sc_bytes *text, char path[
 			   struct sc_err *err)
 {
 	uint64_t newest = 0;
-	int rc = sc_log_notes(log, find_newest, &newest, err);
+	int rc = sc_feed_sequence_covered(log, &newest, err);
 
 	sc_log_file(log, path, STOP_FILE);
 	if (rc == 0 && sc_bytes_putf(text, "%s %" PRIu64 "\n", sc_log_stream_id(log), newest) < 0)

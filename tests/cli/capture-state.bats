@@ -77,6 +77,40 @@ expire() {
 	fails t gap
 }
 
+@test "the rows of another writer are no gap, and a gap after them is found" {
+	feed text '{"n":1}' next text '{"n":4}' next text '{"n":7}'
+	set -- --sequence .n --log t -n 1
+	capture "$@"
+	numbers 2 3 | sc-log append -q t
+	run -0 capture "$@"
+	[[ -z $output ]]
+	sc-log check t
+	numbers 5 5 | sc-log append -q t
+	run -1 capture "$@"
+	[[ $output == *'7 follows 5'* ]]
+}
+
+@test "mapped rows of another writer reset the numbers of every key" {
+	feed text '["a",1]' text '["b",1]' next text '["a",3]' next text '["b",3]' text '["a",5]'
+	set -- --sequence '{key: .[0], last: .[1]}' --map '"x"' --log t
+	capture "$@" -n 2
+	printf '"x"\n"x"\n' | sc-log append -q t
+	run -0 capture "$@" -n 1
+	[[ $output == *'not checked for a gap'* ]]
+	rm t/.status/sequence # as after a kill
+	run -1 capture "$@" -n 2
+	[[ $(outages t 'select(.kind == "gap") | .key') == '["a"]' ]]
+}
+
+@test "a last row without a number hides no gap" {
+	feed text '{"n":1}' next text '{}' next text '{"n":3}'
+	set -- --sequence .n --map '"x"' --log t -n 1
+	capture "$@"
+	capture "$@"
+	run -1 capture "$@"
+	[[ $output == *'3 follows 1'* ]]
+}
+
 @test "a repeated message is no gap, and a count that starts again is still checked" {
 	printf '%s\n' 1 2 3 4 2 5 1 2 4 >messages
 	feed file messages
