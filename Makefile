@@ -257,6 +257,7 @@ install: installable install-lib ## install programs, libsc, manual, recipes, un
 	@install -D -m 644 -t "$(TO)/share/doc/sc/examples" $(C_EXAMPLES:%=examples/c/%)
 	@install -D -m 644 -t "$(TO)/share/doc/sc" README.md
 	@install -D -m 755 -t "$(TO)/lib/sc" examples/systemd/capture-into examples/systemd/capture-service
+	@install -D -m 644 -t "$(TO)/lib/sc" examples/systemd/lasting-errors
 	@install -D -m 644 examples/systemd/sysusers.conf "$(TO)/lib/sysusers.d/sc.conf"
 	@install -D -m 644 -t "$(TO)/lib/systemd/system" $(SYSTEMD_UNITS:%=examples/systemd/%)
 	@cd "$(TO)/lib/systemd/system" && sed -i "s|/usr/local/|$(PREFIX)/|" $(SYSTEMD_UNITS)
@@ -273,7 +274,8 @@ include $(PACKAGING)/dist/dist.mk
 
 uninstall: uninstall-lib ## remove what install installed
 	@for file in $(DATA_FILES:%=share/sc/%) $(C_EXAMPLES:%=share/doc/sc/examples/%) share/doc/sc/README.md \
-		$(SYSTEMD_UNITS:%=lib/systemd/system/%) lib/sysusers.d/sc.conf lib/sc/capture-into lib/sc/capture-service; do \
+		$(SYSTEMD_UNITS:%=lib/systemd/system/%) lib/sysusers.d/sc.conf lib/sc/capture-into lib/sc/capture-service \
+		lib/sc/lasting-errors; do \
 		rm -f "$(TO)/$$file" || exit 1; \
 	done
 	@rm -f "$(TO)/lib/sc/libduckdb.so" "$(TO)/lib/sc/libduckdb.LICENSE" "$(TO)/lib/sc/$(notdir $(SLATEDB))"

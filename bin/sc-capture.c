@@ -1,13 +1,18 @@
 /* sc-capture: print the messages of a WebSocket or HTTP feed, one per line. */
+#include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/program.h"
 #include "cli/say.h"
+#include "cli/words.h"
 #include "capture/capture.h"
 #include "capture/template.h"
 #include "log/report/side.h"
 #include "net/ws/opts.h"
+#include "text/textfile.h"
+
+#define LASTING_BYTES_MAX (1U << 20)
 
 struct opts {
 	struct sc_common common;
@@ -388,6 +393,41 @@ static int parse_close_codes(const char *option, const char *text, bool *codes, 
 	return 0;
 }
 
+/* Whether the capture has a rule with exactly this TEXT, and it ended the run. */
+static bool has_ended_by(const struct opts *o, const struct sc_capture_result *r, const char *text)
+{
+	bool codes[SC_CAPTURE_CLOSE_CODES] = { false };
+
+	if (r->exit_rule)
+		return !strcmp(r->exit_rule, text);
+	for (size_t i = 0; i < o->close_codes.count; i++)
+		if (!strcmp(o->close_codes.items[i], text))
+			(void)parse_close_codes("--exit-on-close", text, codes, NULL);
+	return codes[r->exit_close_code];
+}
+
+/* The unit lists the rules of the shipped recipes, since a user's copy has nothing else to mark them. */
+static bool is_lasting_error(const struct opts *o, const struct sc_capture_result *r)
+{
+	const char *path = getenv("SC_LASTING_ERRORS");
+	struct sc_textfile file;
+	struct sc_err err;
+	char **words = NULL;
+	size_t count = 0;
+	bool listed = false;
+
+	if (!path || !path[0])
+		return false;
+	if (sc_textfile_read(&file, path, "list of lasting errors", LASTING_BYTES_MAX, &err) < 0 ||
+	    sc_words_split(sc_bytes_span(&file.text), &words, &count, &err) < 0)
+		sc_say_err(SC_WARNING, &err);
+	for (size_t i = 0; i < count && !listed; i++)
+		listed = has_ended_by(o, r, words[i]);
+	sc_words_free(words);
+	sc_textfile_done(&file);
+	return listed;
+}
+
 static void describe_skipped(const struct sc_capture_result *r, const char *log,
 			     struct sc_err *loss)
 {
@@ -549,6 +589,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		if (rc < 0)
 			sc_say_err(o->exit_status ? SC_ERROR : SC_INFO, err);
 		rc = (int)o->exit_status;
+	} else if (result.exit_matched && rc == SC_E_PROTOCOL && is_lasting_error(o, &result)) {
+		sc_say_err(SC_ERROR, err);
+		rc = sc_code_status(SC_E_CONFIG);
 	}
 	return report_losses(&result, c.store.path,
 			     rc == 0 && result.signo ? 128 + result.signo : rc, err);

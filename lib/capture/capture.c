@@ -435,6 +435,7 @@ static void check_final(struct sc_capture *c, const struct sc_client_ended *ende
 	} else if (ended->close_code < SC_CAPTURE_CLOSE_CODES &&
 		   c->o->exit_on_close[ended->close_code]) {
 		c->result.exit_matched = true;
+		c->result.exit_close_code = ended->close_code;
 		err.code = SC_E_PROTOCOL;
 		sc_err_next(&err, "not reconnecting because of --exit-on-close");
 		if (ended->close_code != 1000)

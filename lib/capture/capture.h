@@ -70,6 +70,8 @@ struct sc_capture_result {
 	bool reader_left;                 /* the output was closed by its reader; not an error */
 	bool backlogged;                  /* the reader was behind at the end */
 	bool exit_matched;                /* the return value comes from exit_on or exit_on_close */
+	const char *exit_rule;            /* the program of the former, or NULL */
+	unsigned exit_close_code;         /* the code of the latter, or 0 */
 	int signo;                        /* ended by this signal; 0 = not */
 };
 

@@ -11,7 +11,7 @@
 #define UNCHECKED_FAILURES 10 /* fewer may be those of a feed's greeting */
 
 struct sc_feed_rule {
-	const char *option;
+	const char *option, *source;
 	struct sc_feed_program program;
 	sc_jq_emit act;
 	bool warned_text;
@@ -84,6 +84,7 @@ static int stop(void *arg, struct sc_span result, struct sc_err *err)
 	if (shown)
 		sc_peer_quote(err, ": %.*s", (int)result.len, result.data);
 	c->result.exit_matched = true;
+	c->result.exit_rule = c->rules.items[c->rules.running].source;
 	sc_pipe_give_up(&c->pipe, err);
 	return 0;
 }
@@ -219,6 +220,7 @@ int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err)
 			struct sc_feed_rule *rule = &c->rules.items[c->rules.count++];
 
 			rule->option = kinds[k].option;
+			rule->source = kinds[k].sources.items[i];
 			rule->act = kinds[k].act;
 			if (sc_feed_program_init(&rule->program, kinds[k].sources.items[i],
 						 &c->resume.cursor, c->o->rows.text, err) < 0)

@@ -136,9 +136,9 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	sc-log check data/t
 }
 
-@test "the unit's command ends for good on --exit-on, and obeys SC_LOG_OPTIONS" {
+@test "the unit's command can be restarted after --exit-on, and obeys SC_LOG_OPTIONS" {
 	feed text '{"n":1}'
-	run -78 service '--exit-on .n'
+	run -76 service '--exit-on .n'
 	run -3 service '--exit-on .n --exit-status 3'
 	mkdir store
 	sc-log create data/replica --store "file://$PWD/store"

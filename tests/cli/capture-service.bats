@@ -1,0 +1,71 @@
+#!/usr/bin/env bats
+# The command of sc-capture@.service, with the environment files and recipes of earlier releases.
+# shellcheck disable=SC2154 # bats and the library set the variables
+
+load ../lib/common
+load capture
+
+setup() { sc_setup; }
+teardown() { sc_teardown; }
+
+service() { env URL="$url" SC_CAPTURE_OPTIONS="--for 30s $1" "$SC_ROOT/examples/systemd/capture-service" "$PWD/t"; }
+
+@test "in a copied recipe, only the shipped rule prevents a restart" {
+	cp "$SC_ROOT/examples/feeds/kraken.options" copy
+	echo "--exit-on '.op == \"reconnect\"'" >>copy
+	feed text '{"op":"reconnect"}' next text '{"success":false,"error":"invalid symbol"}'
+	run -76 service '--options-file copy'
+	run -78 service '--options-file copy'
+	[[ $output == *'invalid symbol'* ]]
+	run -3 service '--options-file copy --exit-status 3'
+	run -76 capture --options-file copy
+	run -78 service '--exit-on .error --exit-status 78'
+}
+
+@test "only a shipped list of close codes prevents a restart" {
+	grep -e ^--exit-on-close "$SC_ROOT/examples/feeds/discord.options" >copy
+	echo '--exit-on-close 1000,4001' >>copy
+	feed close 1000 '' next close 4001 '' next close 4004 ''
+	run -0 service '--options-file copy'
+	run -76 service '--options-file copy'
+	run -78 service '--options-file copy'
+	run -76 service '--exit-on-close 4004'
+}
+
+@test "every rule of a shipped recipe is listed as a lasting error" {
+	python3 - "$SC_ROOT"/examples/{systemd/lasting-errors,{feeds,books}/*.options} <<'END'
+import shlex, sys
+
+def rules(path):
+    words = shlex.split(open(path).read(), comments=True)
+    return {pair for pair in zip(words, words[1:]) if pair[0].startswith("--exit-on")}
+
+shipped = set().union(*map(rules, sys.argv[2:]))
+missing = shipped - rules(sys.argv[1])
+assert shipped and not missing, missing
+END
+}
+
+@test "with SC_LOG_OPTIONS, the log is created and the capture resumes" {
+	seq -f '{"n":%g}' 8 >all
+	feed file all
+	url+='/?from={cursor}'
+	SC_LOG_OPTIONS='--batch-rows 5' run -0 service '--resume .n -n 5'
+	[[ $output == *'--batch-rows in SC_LOG_OPTIONS is ignored'* ]]
+	SC_LOG_OPTIONS=--create service '--resume .n -n 3'
+	prints all sc-log read --payload t
+	saw asked / '/?from=5'
+}
+
+@test "SC_LOG_OPTIONS still gives the schema and the settings of a new log" {
+	echo '{"n":1}' | sc-log schema >'my schema'
+	printf '%s\n' "# the feed's columns" --evolve >options
+	feed text '{"n":"x"}'
+	SC_LOG_OPTIONS="--create --schema 'my schema' --max-message=20M" run -1 service '-n 1'
+	grep $((20 << 20)) t/log.json
+	SC_LOG_OPTIONS='--options-file options' service '-n 1'
+	rm -r t
+	SC_LOG_OPTIONS='--create --evolve --max-message 20M' service '-n 1'
+	grep $((20 << 20)) t/log.json
+	prints <(echo '{"n":"x"}') sc-log read --payload t
+}
