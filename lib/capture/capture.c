@@ -62,7 +62,8 @@ static void on_no_rows(void *arg)
 
 	if (sc_client_paused(c->pipe.client))
 		return;
-	sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "no row was printed within --idle");
+	sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED,
+		   "no row was printed within --idle");
 	drop_connection(c, &cause);
 }
 

@@ -20,12 +20,14 @@ static int skip_recovered(void *arg, const struct sc_note *note, struct sc_err *
 	uint64_t first;
 
 	(void)err;
-	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &first) && note->last + 1 == rows->end)
+	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &first) &&
+	    note->last + 1 == rows->end)
 		rows->end = first;
 	return 0;
 }
 
-static int find_rows(struct sc_log *log, const struct sc_log_state *state, struct offsets *rows, struct sc_err *err)
+static int find_rows(struct sc_log *log, const struct sc_log_state *state, struct offsets *rows,
+		     struct sc_err *err)
 {
 	uint64_t covered;
 	int rc = sc_feed_sequence_covered(log, &covered, err);
@@ -38,7 +40,8 @@ static int find_rows(struct sc_log *log, const struct sc_log_state *state, struc
 }
 
 /* As a replay, which raises the numbers and reports no gap. */
-static int replay(struct sc_capture *c, struct sc_history *history, struct offsets rows, struct sc_err *err)
+static int replay(struct sc_capture *c, struct sc_history *history, struct offsets rows,
+		  struct sc_err *err)
 {
 	struct sc_line line;
 	struct sc_run run;

@@ -166,7 +166,8 @@ static int remember(struct sc_capture *c, struct baseline *b, struct sc_err *err
 void sc_feed_sequence_cover(struct sc_capture *c)
 {
 	if (c->writer && c->line_count && c->sequence.keys.count && !c->sequence.noted)
-		sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count, SC_SPAN(PREFIX "unchanged"), SC_SPAN(NO_NUMBER)));
+		sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count, SC_SPAN(PREFIX "unchanged"),
+					     SC_SPAN(NO_NUMBER)));
 	c->sequence.noted = false;
 }
 

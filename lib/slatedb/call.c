@@ -96,8 +96,7 @@ static int fail(struct sc_ffi_call *call, int code, struct sc_span reason)
 {
 	sc_err_set(call->err, code, call->tried, "%s", "");
 	/* SlateDB includes the response of the object store. */
-	sc_peer_quote(call->err, "%.*s", (int)reason.len,
-		   reason.len ? reason.data : "");
+	sc_peer_quote(call->err, "%.*s", (int)reason.len, reason.len ? reason.data : "");
 	sc_err_on(call->err, "database", call->url);
 	if (code == SC_E_DATA)
 		sc_err_next(call->err, "stop all nodes and restore the store from a backup; for a "

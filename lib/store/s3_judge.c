@@ -168,7 +168,8 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 {
 	const struct rule *rule = rule_of(request, w->code, a->status);
 	const char *region = w->region[0] ? w->region : a->region;
-	bool is_wrong_region = rule->code == SC_E_CONFIG && region[0] && a->status != 501 && a->status != 403;
+	bool is_wrong_region = rule->code == SC_E_CONFIG && region[0] && a->status != 501 &&
+			       a->status != 403;
 
 	memcpy(a->code, w->code, sizeof(a->code));
 	sc_err_set(err, rule->code, request->tried, "HTTP status %d%s%s", a->status,

@@ -50,8 +50,8 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 	l->retry_after_ms = sc_httphead_retry_ms(head, sc_wall_us());
 	sc_err_set(err, code, sc_link_tried(l), "the server responded with %d", head->status);
 	sc_peer_quote(err, "%s%.*s%s%s%s", head->reason.len ? " " : "",
-		   (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
-		   said ? " ('" : "", words, said ? "')" : "");
+		      (int)(head->reason.len < 80 ? head->reason.len : 80), head->reason.data,
+		      said ? " ('" : "", words, said ? "')" : "");
 	sc_err_field_int(err, "http_status", head->status);
 	if (l->retry_after_ms >= 0)
 		sc_err_field_int(err, "retry_after_ms", l->retry_after_ms);

@@ -308,11 +308,10 @@ static int feed_http(struct sc_proxy_talk *t, size_t *ret_head, struct sc_err *e
 	snprintf(reason, sizeof(reason), "it responded with %d", head.status);
 	code = head.status == 407 ? SC_E_NOAUTH : SC_E_UNAVAILABLE;
 	fail(t, code, err, reason);
-	sc_peer_quote(err, " %.*s",
-		 (int)(head.reason.len < 100 ? head.reason.len : 100), head.reason.data);
+	sc_peer_quote(err, " %.*s", (int)(head.reason.len < 100 ? head.reason.len : 100),
+		      head.reason.data);
 	if (head.status == 407)
-		sc_err_next(
-			err, "specify its user and password as http://USER:PASSWORD@HOST:PORT");
+		sc_err_next(err, "specify its user and password as http://USER:PASSWORD@HOST:PORT");
 	return code;
 }
 
