@@ -209,24 +209,36 @@ static int shorten_notes(struct sc_ledger *l, uint64_t handled)
 	return 0;
 }
 
+/* At least once a run: the run that created a side file may have been killed before its own sync. */
+static int sync_directory(struct sc_ledger *l, struct sc_err *err)
+{
+	int rc = l->directory_synced ? 0 : sc_sync_dir(sc_log_path(*l->log), err);
+
+	l->directory_synced = rc == 0;
+	return rc;
+}
+
 static int write_records(struct sc_ledger *l, struct sc_err *err)
 {
 	char path[PATH_MAX];
 	struct stat before = { .st_size = 0 };
 	int fd = -1, rc;
 
-	if (!l->records.len || l->records.data[l->records.len - 1] != '\n')
-		return 0; /* the rest of a long row follows */
+	if (!l->complete_bytes)
+		return 0;
 	rc = sc_side_open(*l->log, SC_REFUSED_FILE, path, &fd, err);
 	if (rc == 0 && fstat(fd, &before) == 0)
-		rc = sc_append_lines(fd, sc_bytes_span(&l->records), path, err);
+		rc = sc_append_lines(fd, sc_span(l->records.data, l->complete_bytes), path, err);
 	if (rc == 0 && sc_sys_fdatasync(fd) < 0) {
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot sync");
 		sc_err_on(err, "file", path);
 	}
 	sc_close(&fd);
-	sc_bytes_clear(&l->records);
-	return rc == 0 && !before.st_size ? sc_sync_dir(sc_log_path(*l->log), err) : rc;
+	sc_bytes_drop(&l->records, l->complete_bytes);
+	l->complete_bytes = 0;
+	if (!before.st_size)
+		l->directory_synced = false;
+	return rc < 0 ? rc : sync_directory(l, err);
 }
 
 static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_bytes *lines)
@@ -272,6 +284,8 @@ static int write_outages(struct sc_ledger *l, uint64_t last, const struct sc_bat
 	}
 	if (rc == 0 && lines.len)
 		rc = sc_outages_add(*l->log, sc_bytes_span(&lines), err);
+	if (rc == 0 && lines.len)
+		rc = sync_directory(l, err);
 	drop_due(&l->waiting_outages, last);
 	sc_bytes_done(&lines);
 	return rc;
@@ -365,6 +379,7 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 	case UNMAPPED:
 		l->status.unmapped++;
 		rc = SC_BYTES_JOIN(&l->records, text, SC_SPAN("\n"));
+		l->complete_bytes = l->records.len;
 		break;
 	case CONNECTION:
 		note_connection(l, text);
@@ -411,6 +426,8 @@ static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bo
 	if (rc == 0 && ends) {
 		l->records.len -= l->paired; /* its bracket */
 		rc = sc_bytes_puts(&l->records, "}\n");
+		if (rc == 0)
+			l->complete_bytes = l->records.len;
 		l->refused++;
 		l->status.refused++;
 		l->status_changed = true;

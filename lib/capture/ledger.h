@@ -38,6 +38,7 @@ struct sc_ledger {
 	bool unwraps; /* the row of a pair that the feed sent is its message */
 	struct sc_status status;
 	bool status_changed;
+	bool directory_synced;
 	int hold_fd;
 	int64_t deaf_us, warning_due_us;
 	struct sc_bytes waiting_notes, waiting_outages, waiting_receipts; /* each entry has its line */
@@ -46,6 +47,7 @@ struct sc_ledger {
 	size_t replicated_sent;      /* bytes of those that the current commit has */
 	uint64_t annotated;          /* its last line */
 	struct sc_bytes records;     /* for the side file */
+	size_t complete_bytes;       /* of those; the rest is the start of a long row */
 };
 
 /* LEDGER is zero. Completes IN. Unless it is LIVE, the lines are pairs and no capture is reported. */

@@ -180,6 +180,8 @@ void moment_pass(struct moment *m, const struct expect *e, const struct trace *t
 		m->shipped = n;
 	if (sscanf(word, "stored %llu", &n) == 1)
 		m->stored = n;
+	if (sscanf(word, "replied %llu", &n) == 1)
+		m->replied = n;
 	if (!strcmp(word, "created"))
 		m->created = true;
 }

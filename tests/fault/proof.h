@@ -40,6 +40,7 @@ struct moment {
 	uint64_t schema_begun; /* a migration to this version may have happened */
 	uint64_t stored;      /* a leader's store has the rows up to here; 0: there is no store */
 	uint64_t shipped;     /* rows up to here were put into the archive: a ship ended */
+	uint64_t replied;     /* a capture confirmed the messages up to this number to its feed */
 };
 void moment_pass(struct moment *m, const struct expect *e, const struct trace *trace, size_t when);
 

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -203,6 +204,15 @@ int run_end(struct run *run)
 	if (waitpid(run->pid, &status, 0) < 0)
 		give_up("cannot wait");
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+void run_kill(struct run *run)
+{
+	if (flock(trace_fd, LOCK_EX) < 0 || kill(run->pid, SIGKILL) < 0)
+		give_up("cannot kill a program");
+	if (run_end(run) != 128 + SIGKILL)
+		give_up("a program ended before it was killed");
+	flock(trace_fd, LOCK_UN);
 }
 
 int run_once(const char *const *argv)

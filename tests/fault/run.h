@@ -31,6 +31,7 @@ void run_feed(struct run *run, const char *data, size_t len);
 void run_feed_at_once(struct run *run, const char *data, size_t len);
 void run_wait_lines(struct run *run, size_t lines); /* until so many came out in all */
 int run_end(struct run *run);                       /* close its input; its exit status */
+void run_kill(struct run *run);                     /* never between a change and its record */
 /* All of it at once, empty input: the exit status. */
 int run_once(const char *const *argv);
 
