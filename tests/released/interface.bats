@@ -138,7 +138,7 @@ embed() {
 	"$BATS_TEST_DIRNAME/declarations.sh" "$SC_ROOT/lib" >now
 	run -1 grep -vxFf now released
 
-	sed -nE 's/^extern [^(]*\b(sc_\w+)( \(|\[).*/-Wl,--require-defined=\1/p' released >symbols
+	sed -nE 's/^extern [^(]*\b(sc_\w+)( \(|\[|$).*/-Wl,--require-defined=\1/p' released >symbols
 	[[ $(wc -l <symbols) -eq $(grep -c '^extern ' released) ]]
 	cat >user.c <<-'END'
 		#include <stdio.h>
