@@ -2,7 +2,7 @@
  * Goal: the scanner decides every JSONTestSuite file as RFC 8259 demands. Method: scan each file,
  * as it is and again from memory that ends exactly behind it (so that a read past the end is seen
  * by a sanitizer). SC_JSONTESTSUITE names a checkout of the suite, which has the directory
- * test_parsing. Without it no test is registered, so none counts as passed.
+ * test_parsing. Without it the test is skipped.
  */
 #include <dirent.h>
 #include <limits.h>
@@ -11,8 +11,6 @@
 #include "base/file.h"
 #include "json/scan.h"
 #include "../check.h"
-
-static const char *suite;
 
 /* The files that may go either way, and which way they go here. */
 static const struct {
@@ -83,8 +81,9 @@ static bool accepted(struct sc_span text, struct sc_err *err)
 	return rc == 0;
 }
 
-static void every_file_is_decided(void)
+TEST(every_file_is_decided)
 {
+	const char *suite = getenv("SC_JSONTESTSUITE");
 	char folder[PATH_MAX];
 	struct sc_bytes text;
 	struct sc_err err = { 0 };
@@ -92,6 +91,7 @@ static void every_file_is_decided(void)
 	int seen = 0, wrong = 0;
 	DIR *dir;
 
+	SKIP_UNLESS(suite && *suite);
 	snprintf(folder, sizeof(folder), "%s/test_parsing", suite);
 	dir = opendir(folder);
 	CHECK(dir);
@@ -113,19 +113,4 @@ static void every_file_is_decided(void)
 	sc_bytes_done(&text);
 	CHECK_INT(seen, 318);
 	CHECK_INT(wrong, 0);
-}
-
-__attribute__((constructor)) static void register_if_present(void)
-{
-	static struct sc_test test = { .name = "every_file_is_decided",
-				       .run = every_file_is_decided,
-				       .tier = "quick" };
-
-	suite = getenv("SC_JSONTESTSUITE");
-	if (!suite || !*suite) {
-		puts("skipped every_file_is_decided: SC_JSONTESTSUITE is not set");
-		return;
-	}
-	*sc_tests_end = &test;
-	sc_tests_end = &test.next;
 }
