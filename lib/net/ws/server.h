@@ -104,7 +104,7 @@ struct sc_server_options {
 	uint64_t memory_max_bytes;
 	int64_t handshake_ms;        /* from accept to a whole request head; TLS included */
 	int64_t idle_ms;             /* an HTTP answer or stream whose peer takes nothing for so long is cut */
-	int64_t ping_ms, pong_ms;    /* a ping each ping_ms; no pong within pong_ms: 1011. ping_ms -1 = never */
+	int64_t ping_ms, pong_ms;    /* a ping each ping_ms; silence for both: 1011. ping_ms -1 = never */
 	int64_t close_ms;            /* wait for the peer's Close */
 	bool deflate;                /* accept permessage-deflate */
 	int sndbuf_bytes;            /* SO_SNDBUF; 0 = the kernel's own */

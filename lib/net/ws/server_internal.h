@@ -44,6 +44,9 @@ struct sc_conn {
 	bool counted;                             /* in stats.clients */
 	bool by_peer;
 	bool ping_due, ping_sent;                 /* a ping waits for its turn; its pong is awaited */
+	int64_t heard_us;                         /* when bytes last arrived */
+	int64_t upload_us;                        /* since when they keep arriving while nothing is sent */
+	uint64_t upload_bytes_out;                /* http.bytes_out at that time */
 	bool busy;                                /* when the last ping arrived */
 	struct sc_bytes pongs;                    /* frames that wait for `out` to drain */
 	int code;                                 /* for `closed` */

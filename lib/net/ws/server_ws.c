@@ -1,5 +1,8 @@
 /* net/ws/server_ws.c: what each frame of a client does. */
+#include "base/clock.h"
 #include "net/ws/server_internal.h"
+
+#define HEARTBEATS_PER_TIMEOUT 4
 
 static void fail(struct sc_conn *c, int code, const struct sc_err *err)
 {
@@ -121,8 +124,29 @@ static void look_at_room(struct sc_conn *c)
 	sc_conn_weigh(c);
 }
 
+/* On a slow link the peer's pings wait behind its upload, so it would take our silence for death.
+ * An unsolicited Pong is a heartbeat (RFC 6455, 5.5.3). */
+static void note_arrival(struct sc_conn *c)
+{
+	int64_t now = sc_mono_us();
+	int64_t heartbeat_ms = c->server->options.pong_ms / HEARTBEATS_PER_TIMEOUT;
+	bool keeps_sending = !c->discard && (now - c->heard_us) / 1000 < heartbeat_ms;
+	bool gets_nothing = c->http.bytes_out == c->upload_bytes_out && !c->pongs.len;
+
+	c->heard_us = now;
+	if (!keeps_sending || !gets_nothing) {
+		c->upload_us = now;
+		c->upload_bytes_out = c->http.bytes_out;
+	} else if ((now - c->upload_us) / 1000 >= heartbeat_ms) {
+		if (sc_frame_put(&c->pongs, SC_FRAME_PONG, true, false, false, SC_SPAN("")) < 0)
+			sc_conn_kill(c, 1011);
+		sc_http_conn_schedule(&c->http);
+	}
+}
+
 void sc_conn_input(struct sc_conn *c)
 {
+	uint64_t bytes_before = c->http.bytes_in; /* this counts part of a TLS record too */
 	char *data;
 	size_t len;
 
@@ -136,12 +160,15 @@ void sc_conn_input(struct sc_conn *c)
 		take_input(c, sc_span(data, len));
 		look_at_room(c);
 	}
+	if (c->http.bytes_in != bytes_before && sc_conn_state(c) == SC_CONN_OPEN)
+		note_arrival(c);
 }
 
 void sc_conn_keepalive(struct sc_conn *c)
 {
 	const struct sc_server_options *o = &c->server->options;
 	enum sc_http_flow flow = sc_http_conn_flow(&c->http);
+	int64_t left_ms;
 
 	if (!c->ping_sent) {
 		c->ping_sent = c->ping_due = true;
@@ -154,6 +181,13 @@ void sc_conn_keepalive(struct sc_conn *c)
 	 * sent. */
 	if (flow == SC_HTTP_FLOW_MOVING || (c->paused && flow == SC_HTTP_FLOW_IDLE)) {
 		sc_timer_start(c->http.timer, o->pong_ms);
+		return;
+	}
+	/* The ping or its pong may be queued in a relay, so whatever arrives earns as much time as a
+	 * pong. That does not keep a peer that sends but has stopped reading. */
+	left_ms = o->ping_ms + o->pong_ms - (sc_mono_us() - c->heard_us) / 1000;
+	if (c->heard_us && left_ms > 0 && flow != SC_HTTP_FLOW_STALLED) {
+		sc_timer_start(c->http.timer, left_ms);
 		return;
 	}
 	c->server->stats.keepalive_drops++;

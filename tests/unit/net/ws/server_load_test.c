@@ -248,6 +248,109 @@ TEST(dead_peers_are_dropped_and_live_ones_kept)
 	app_end();
 }
 
+/* TCP would delay this, and the server would take the peer for a slow reader meanwhile. */
+static void acknowledge(void)
+{
+	CHECK_INT(setsockopt(peer.fd, IPPROTO_TCP, TCP_QUICKACK, &(int){ 1 }, sizeof(int)), 0);
+}
+
+/* Returns once the server has read it. */
+static void deliver(const void *data, size_t len)
+{
+	uint64_t before = app_stats().bytes_in;
+
+	peer_put(&peer, data, len);
+	while (app_stats().bytes_in < before + len)
+		CHECK_INT(app.closed, 0);
+}
+
+/* One message to /echo, which takes a second to arrive. */
+static void upload_slowly(const char text[44])
+{
+	unsigned char frame[64];
+	size_t len = frame_make(frame, 0x81, text, 44, 44);
+
+	for (size_t i = 0; i < len; i++) {
+		test_clock_step(20);
+		deliver(frame + i, 1);
+	}
+}
+
+/* Skips the control frames before the next message, and counts the pongs among them. */
+static int count_pongs(void)
+{
+	struct sc_span payload;
+	unsigned first;
+	size_t whole;
+	int pongs = 0;
+
+	while (peer_look(&peer, &first, &payload, &whole) && (first == 0x89 || first == 0x8a)) {
+		pongs += first == 0x8a;
+		peer_drop(&peer, whole);
+	}
+	return pongs;
+}
+
+TEST(a_slow_upload_counts_as_a_pong_and_gets_heartbeats)
+{
+	static const char text[44] = "slow";
+
+	app_options();
+	app.options.ping_ms = 50;
+	app.options.pong_ms = 200;
+	app_start();
+	peer_open(&peer, "/echo");
+	upload_slowly(text);
+	CHECK(count_pongs() >= 10);
+	peer_expect(&peer, 0x81, text, sizeof(text));
+	acknowledge();
+	test_clock_step(251); /* silence is noticed as soon as after a pong */
+	peer_expect_close(&peer, 1011);
+	peer_close(&peer);
+	app_end();
+}
+
+/* Our ping waits in a relay behind a download. The peer's come a little further apart than pong_ms. */
+TEST(the_pings_of_a_peer_count_as_pongs)
+{
+	unsigned char ping[16];
+	size_t len = frame_make(ping, 0x89, "", 0, 0);
+
+	app_options();
+	app.options.ping_ms = app.options.pong_ms = 200;
+	app_start();
+	peer_open(&peer, "/echo");
+	for (int i = 0; i < 10; i++) {
+		deliver(ping, len);
+		CHECK(recv(peer.fd, (char[16]){ 0 }, 16, 0) > 0);
+		acknowledge();
+		test_clock_step(210);
+		CHECK_INT(app_stats().keepalive_drops, 0);
+	}
+	peer_close(&peer);
+	app_end();
+}
+
+TEST(a_peer_that_sends_but_has_stopped_reading_is_dropped)
+{
+	unsigned char ping[16];
+	size_t len = frame_make(ping, 0x89, "", 0, 0);
+
+	app_options();
+	app.options.ping_ms = 50;
+	app.options.pong_ms = 200;
+	app.options.sndbuf_bytes = 65536;
+	app_start();
+	peer_open(&peer, "/frames?100000000");
+	for (int i = 0; !app_stats().keepalive_drops; i++) {
+		CHECK(i < 1000);
+		(void)send(peer.fd, ping, len, MSG_NOSIGNAL); /* fails once it is dropped */
+		test_clock_step(50);
+	}
+	peer_close(&peer);
+	app_end();
+}
+
 TEST(a_slow_reader_that_reads_is_alive_and_a_stalled_one_is_not)
 {
 	app_options();
