@@ -37,8 +37,25 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	serve server --dir data
 	agree 'refused gap'
 	get metrics | grep -c '^sc_stream_\(unmapped_messages\|feed_gaps\)_total{stream="t"} 1$' | grep -x 2
-	run -2 later 3500 sc-log check data/t
+	run -2 later 3500 sc-log check --json data/t
+	jq -e '.failed == ["refused", "gap"]' <<<"$output"
 	later 3700 sc-log check data/t
+}
+
+@test "a disk is a problem while less than a twentieth of it is free" {
+	local mounts=$SC_TESTS/lib/own-mounts.sh
+
+	[[ $("$mounts" readlink /proc/self/ns/mnt) != "$(readlink /proc/self/ns/mnt)" ]] ||
+		skip "cannot create a mount namespace"
+	# shellcheck disable=SC2016 # for the shell in the namespace
+	run -0 "$mounts" sh -ec 'mount -t tmpfs -o size=20m sc-test data
+		sc-log create data/t
+		for free_kib in 900 1100; do
+			fallocate -l $(($(df -k --output=avail data | tail -n 1) - free_kib))K data/ballast
+			sc-log check data/t || echo "status $?"
+			rm data/ballast
+		done'
+	[[ ${lines[0]} == *'the disk is nearly full'* && ${lines[1]} == 'status 2' && ${lines[2]} == *OK* ]]
 }
 
 @test "a script that fails on every row is a problem, through the server or without it" {

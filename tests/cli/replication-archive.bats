@@ -43,6 +43,18 @@ owner_is() { # NODE
 	[[ $(first_in_store) == 11 ]]
 }
 
+@test "the store keeps archived rows while the leader's copy of them is damaged" {
+	rows 1 1000 | lead a --create
+	seal a
+	rows 1001 1010 | lead a
+	printf XXXX | dd of="$(echo a/t/sealed/*.zst)" bs=1 seek=40 conv=notrunc status=none
+	prune a
+	[[ $(first_in_store) == 1 ]]
+	sc-seal a/t
+	prune a
+	[[ $(first_in_store) == 1001 ]]
+}
+
 @test "without an archive the leader's retention applies, and a replica below it is refused with the offsets" {
 	sc-log create --store "$store" b/t
 	printf '[%s,1]\n' 1 2 3 | lead a --source up

@@ -97,6 +97,21 @@ agree() { # ARGUMENT...
 	(($(stream .bytes_out) - sent > $(wc -c <want)))
 }
 
+@test "a finished replay leaves its turn for blocks to later ones" {
+	local sent
+
+	seq 3000 | sc-log append -q --create t
+	sc-seal -q --force t
+	serve server t
+	sc-sub "$url/t" --from 1 --until-end >want
+	sent=$(stream .bytes_out)
+	((sent < $(wc -c <want)))
+	for _ in {2..10}; do # eight get blocks at a time
+		prints want sc-sub "$url/t" --from 1 --until-end
+	done
+	stream ".bytes_out == 10 * $sent"
+}
+
 @test "more subscribers than get blocks all get every row" {
 	fill 2
 	sc-sub -q "$url/t" --from 1 --until-end --user-agent other >want
