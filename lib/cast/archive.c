@@ -1,5 +1,5 @@
 /*
- * archive.c: a subscriber's third place: rows that the log gave up, read from the log's archive.
+ * archive.c: a subscriber's third place: rows that the log gave up or cannot read, from its archive.
  *
  * Its rows come from threads (history/feed.h), so there may be none for a while. What they are framed
  * into is the subscriber's own and stays until it was sent: they are dear to read twice. The feed
@@ -11,6 +11,8 @@
 
 #include "cast/lookup.h"
 #include "cast/stream_internal.h"
+#include "log/hole.h"
+#include "log/seal/damage.h"
 
 /* A listing of the archive may be so old, if it has the rows. */
 #define AGE_MS 2000
@@ -51,9 +53,14 @@ void sc_stream_fed(struct sc_feed_pool *feeds)
 	}
 }
 
-bool sc_stream_replays_archive(const struct sc_stream *stream)
+bool sc_stream_has_archive(const struct sc_stream *stream)
 {
 	return stream->settings.feeds && stream->archive;
+}
+
+bool sc_stream_replays_archive(const struct sc_stream *stream)
+{
+	return stream->settings.replay_archive && sc_stream_has_archive(stream);
 }
 
 void sc_subscriber_leave_archive(struct sc_subscriber *sub)
@@ -100,6 +107,21 @@ static enum sc_next fail(struct sc_subscriber *sub, struct sc_err *err)
 	return SC_NEXT_CLOSE;
 }
 
+/* The log cannot read the rows from `want` up to END, and the feed has failed there too. They are
+ * lost only if the archive was opened: one that is unreachable or refused may still have them. */
+static enum sc_next stop_in_hole(struct sc_subscriber *sub, uint64_t end, struct sc_err *err)
+{
+	struct sc_feed_info info;
+	struct sc_err same;
+	bool opened = sc_feed_info(sub->feed, &info, &same) == 1;
+	bool has_no_copy = sc_damage_caused(err) || err->code == SC_E_REFUSED;
+
+	if (!opened || !has_no_copy)
+		return fail(sub, err);
+	sc_subscriber_evicted(sub, err->last >= sub->want ? MIN(err->last + 1, end) : end, true);
+	return SC_NEXT_CLOSE;
+}
+
 /* The feed has failed at `want`. Where the rows are gone, no retry can help, so that is a refusal. */
 static enum sc_next stop(struct sc_subscriber *sub, struct sc_err *err)
 {
@@ -107,7 +129,12 @@ static enum sc_next stop(struct sc_subscriber *sub, struct sc_err *err)
 	struct sc_log_state state;
 	uint64_t next;
 
-	if ((!lost && err->code != SC_E_REFUSED) || sc_log_state(sub->stream->log, &state, err) < 0)
+	if (sc_log_state(sub->stream->log, &state, err) < 0)
+		return fail(sub, err);
+	next = sub->want >= state.floor ? sc_hole_end(sub->stream->log, sub->want) : 0;
+	if (next)
+		return stop_in_hole(sub, next, err);
+	if (!lost && err->code != SC_E_REFUSED)
 		return fail(sub, err);
 	next = err->last ? err->last + 1 : state.first_offset;
 	if (sub->want < state.floor) { /* else the log has lost files, which the server reports */

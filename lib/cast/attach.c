@@ -118,6 +118,14 @@ static int refuse(const struct sc_subscriber *sub, const struct sc_log_state *st
 	return 1;
 }
 
+/* The greeting waits for the archive: see sc_subscriber_begin. */
+static int ask_archive(struct sc_subscriber *sub, uint64_t offset, struct sc_err *err)
+{
+	sub->asking = true;
+	sub->want = offset;
+	return sc_subscriber_enter_archive(sub, err);
+}
+
 /* 1: refused. */
 static int resume(struct sc_stream *s, const struct sc_target *target,
 		  const struct sc_log_state *state, struct sc_greeting *g,
@@ -131,10 +139,10 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 		/* Unless it is too old for any archive, that one is asked what it has. */
 		if (offset && decide(sub, offset, state, &start, r))
 			return 1;
-		sub->asking = true;
-		sub->want = offset;
-		return sc_subscriber_enter_archive(sub, err);
+		return ask_archive(sub, offset, err);
 	}
+	if (lost && sc_stream_has_archive(s))
+		return ask_archive(sub, state->floor, err);
 	if (lost)
 		return refuse(sub, state, state->floor, true, r);
 	if (decide(sub, offset, state, &start, r)) {
@@ -212,10 +220,21 @@ static int look_up(struct sc_subscriber *sub, const struct sc_target *target,
 	rc = sc_lookup_log(s->log, target, sub->lookup, err);
 	if (rc < 0 || !sub->lookup->older)
 		return rc;
-	if (!sc_stream_replays_archive(s))
-		return first_rows_lost(s) ? refuse(sub, state, state->floor, true, r) : 0;
-	sub->asking = true;
-	return sc_subscriber_enter_archive(sub, err);
+	if (!sc_stream_replays_archive(s) && !first_rows_lost(s))
+		return 0;
+	if (!sc_stream_has_archive(s))
+		return refuse(sub, state, state->floor, true, r);
+	return ask_archive(sub, sub->want, err);
+}
+
+/* The archive was asked only because the log has lost its first files. A range that may begin before
+ * them begins at FLOOR, as in an intact log; the replay then finds out whether they have a copy. */
+static void limit_lookup(struct sc_lookup *lookup, uint64_t floor)
+{
+	if (!lookup->older && lookup->start >= floor)
+		return;
+	lookup->start = floor;
+	lookup->older = floor > 1;
 }
 
 /* The clock was read before the log's end, so later rows have later times. */
@@ -238,6 +257,8 @@ int sc_subscriber_begin(struct sc_subscriber *sub, const struct sc_feed_info *ar
 		return rc;
 	if (sub->lookup) {
 		sub->lookup->older = !sc_feed_seek_result(archive, &sub->lookup->start);
+		if (!sc_stream_replays_archive(sub->stream))
+			limit_lookup(sub->lookup, state.floor);
 		return finish_lookup(sub, &g, err);
 	}
 	sub->asking = false;
@@ -249,7 +270,9 @@ int sc_subscriber_begin(struct sc_subscriber *sub, const struct sc_feed_info *ar
 		g.where = sc_where_text(sub->where);
 	tell_replay(&g, &state, start);
 	confirm_times(sub, &g);
-	g.sc_last = last_row(&state, archive, start);
+	/* A client that sees this key does not look for older rows in the archive itself. */
+	if (sc_stream_replays_archive(sub->stream))
+		g.sc_last = last_row(&state, archive, start);
 	return build(sub, &g, err);
 }
 

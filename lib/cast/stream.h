@@ -46,7 +46,8 @@ struct sc_stream_settings {
 	uint64_t max_backlog; /* 0 = none: back to the log, or dropped when the ring has passed */
 	bool bounded_replay;
 	uint64_t max_replay;
-	struct sc_feed_pool *feeds; /* what the log does not hold is read from its archive; NULL: it is not */
+	struct sc_feed_pool *feeds; /* reads the archive where the log has a hole; NULL: it is never read */
+	bool replay_archive;        /* and also below the log's floor */
 	bool publish;            /* publishers are welcome (for the greeting's group_commit) */
 	void (*wake)(void *arg); /* both: of the subscriber; may be NULL */
 	void (*dropped)(void *arg);

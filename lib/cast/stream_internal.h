@@ -197,7 +197,9 @@ void sc_subscriber_end_blocks(struct sc_subscriber *sub);
 int sc_subscriber_block_from_log(struct sc_subscriber *sub, struct sc_err *err);
 
 /* archive.c */
-/* Is what the log does not hold read from an archive? */
+/* Whether an archive is asked for the rows of the log's missing or damaged files. */
+bool sc_stream_has_archive(const struct sc_stream *stream);
+/* Whether it is also asked for the rows that retention has removed. */
 bool sc_stream_replays_archive(const struct sc_stream *stream);
 /* Continue in the archive at `want` (0: the earliest), or ask it for the subscriber's lookup. */
 int sc_subscriber_enter_archive(struct sc_subscriber *sub, struct sc_err *err);

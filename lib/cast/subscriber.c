@@ -158,11 +158,13 @@ static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 {
 	struct sc_log_state state;
 	uint64_t next = rc == SC_E_DATA ? sc_hole_end(sub->stream->log, sub->want) : 0;
+	bool was_removed = rc == SC_E_REFUSED; /* retention has passed the replay */
+	bool asks_archive = (next && sc_stream_has_archive(sub->stream)) ||
+			    (was_removed && sc_stream_replays_archive(sub->stream));
 
 	if (next)
 		sc_damage_hint(sub->stream->log, SC_RETAIN_LOCAL, sub->want, next);
-	if ((rc == SC_E_REFUSED || next) && sc_stream_replays_archive(sub->stream)) {
-		/* Retention passed the replay, or a file is missing: the archive may have the rows. */
+	if (asks_archive) {
 		sc_err_clear(err);
 		sc_subscriber_end_blocks(sub);
 		sc_subscriber_let_go(sub);
@@ -177,7 +179,7 @@ static enum sc_next fail(struct sc_subscriber *sub, int rc, struct sc_err *err)
 		return SC_NEXT_CLOSE;
 	}
 	if (rc == SC_E_DATA && next) {
-		/* The rows it wants next are missing from the log: a retry would fail again. */
+		/* The log had the only copy of these rows: a retry would fail again. */
 		sc_subscriber_evicted(sub, next, true);
 		return SC_NEXT_CLOSE;
 	}

@@ -506,10 +506,21 @@ with_bad_sector() {
 	three
 	flip "$(segment t 1001)"
 	serve server --listen :0 t
-	run -79 sc-sub "ws://127.0.0.1:$port/t" --start earliest --until-end
+	sc-sub "ws://127.0.0.1:$port/t" --start earliest --until-end --payload | cmp - <(seq 3000)
 	fails_check damage
 	sc-seal t --scrub none
-	sc-sub "ws://127.0.0.1:$port/t" --start earliest --until-end --payload | cmp - <(seq 3000)
+	whole 3000
+}
+
+@test "--accept-loss gives up no rows while the archive is unmounted" {
+	three
+	flip "$(segment t 1001)"
+	mv A/t unmounted
+	run ! --separate-stderr sc-seal t --scrub 0 --accept-loss
+	mv unmounted A/t
+	fails_check damage
+	sc-seal t --scrub none
+	whole 3000
 }
 
 @test "a backup of a damaged log, and a log without its journals, name their remedies" {

@@ -145,9 +145,10 @@ readers_agree() {
 	durable=http://127.0.0.1:$port
 	: >failures
 	for from in "${starts[@]}"; do
-		for reader in log_read sub streams; do
+		for reader in log_read streams; do
 			expect "$reader" "$from" "$floor" "${log_lost[@]}"
 		done
+		expect sub "$from" "$floor" "${history_lost[@]}" # the archive fills the log's holes
 		for reader in "${history_readers[@]}"; do
 			expect "$reader" "$from" "$history_floor" "${history_lost[@]}"
 		done

@@ -92,7 +92,8 @@ def subscribe(world: World, log: Log) -> None:
     rows = rows[rows.index(cursor) + 1 :]
     server, client = ("", "") if local.issuperset(rows) else world.pick([("--replay-archive", ""), ("", "--catch-up")])
     if causes.damaged_rows(world, log):
-        server, client = "--replay-archive", ""
+        needs_deleted_rows = cursor.offset + 1 < world.local(log).floor
+        server, client = "--replay-archive" * needs_deleted_rows, ""
     named = world.shell.supports("sc-sub", "--name") and world.chance(0.3)
     child = world.shell.start(f"sc-serve {log.path} {server} --listen 127.0.0.1:0 --ready-fd 1".split())
     ready = read_until(child, "\n")

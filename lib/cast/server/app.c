@@ -127,7 +127,7 @@ static int set_up(struct sc_app *app, struct sc_err *err)
 		sc_app_say(app, SC_NOTICE,
 			   "--archive is only advertised; add --maintain or run sc-seal to write "
 			   "to it");
-	if (rc == 0 && app->o->replay_archive)
+	if (rc == 0)
 		rc = open_feeds(app, err);
 	if (rc == 0)
 		rc = open_follows(app, err);

@@ -95,7 +95,7 @@ struct sc_app {
 	struct sc_follow_group *follows; /* of all logs */
 	struct sc_watch *follows_watch;
 	bool warned_polling;
-	struct sc_feed_pool *feeds; /* reads archives; NULL: they are not served */
+	struct sc_feed_pool *feeds; /* reads archives */
 	struct sc_wake *fed;
 	struct sc_timer *tick;
 	unsigned ticks;

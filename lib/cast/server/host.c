@@ -263,6 +263,7 @@ int sc_host_open(struct sc_app *app, const char *spec, const char *path, struct 
 	settings.wake = sc_visit_wake;
 	settings.dropped = sc_visit_dropped;
 	settings.feeds = app->feeds;
+	settings.replay_archive = app->o->replay_archive;
 	if (rc == 0)
 		rc = sc_stream_open(&settings, host->log, &host->stream, err);
 	if (rc == 0)

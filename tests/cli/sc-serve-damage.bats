@@ -1,0 +1,105 @@
+#!/usr/bin/env bats
+# Without --replay-archive, sc-serve fills the holes of a log from its archive. It calls rows lost only if they have no copy.
+# shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
+
+load ../lib/common
+load damage
+
+setup() {
+	damage_setup
+	three
+}
+
+teardown() { sc_teardown; }
+
+replay() { sc-sub "$url/t${query:-}" --until-end --payload --retry 0 "$@"; }
+
+replays_from() { # FIRST OPTION...
+	replay "${@:2}" >rows
+	seq "$1" 3000 | cmp - rows
+}
+
+loses() { # FIRST LAST OPTION...
+	run -79 --separate-stderr replay --json "${@:3}"
+	reported ".first == $1 and .last == $2"
+}
+
+@test "damaged and missing segments are replayed from the archive, in every protocol, as blocks and as frames" {
+	rm "$(segment t 1)"
+	flip "$(segment t 2001)"
+	serve server t
+	for query in '?wire='{1,2,4,5}; do
+		replays_from 1 --from 1
+		replays_from 1 --from earliest --user-agent other
+	done
+	start events curl -sN -H 'Accept: text/event-stream' "http://127.0.0.1:$port/t?offset=1"
+	wait_for has events.out ',3000]'
+	equal "$(grep -c '^data: \[' events.out)" 3000
+}
+
+@test "a log that has lost its first segment is served from where retention left it" {
+	sc-seal t --keep-rows 2000
+	rm "$(segment t 1001)"
+	run -1 sc-log reindex t
+	serve server t
+	replays_from 1001 --from earliest
+	replays_from 1001 --last 2000
+	replays_from 1501 --last 1500
+	replays_from 1 --from earliest --catch-up
+	replays_from 501 --last 2500 --catch-up
+	run -79 replay --from 1
+}
+
+@test "a subscriber retries while the archive is unmounted, and then gets every row" {
+	flip "$(segment t 1001)"
+	mv A/t unmounted
+	serve server t
+	start sub sc-sub "$url/t" --from 1 --until-end --payload --retry-wait 50ms
+	wait_for has sub.err 'the archive cannot be read'
+	mv unmounted A/t
+	await sub
+	equal "$ended" 0
+	seq 3000 | cmp - sub.out
+
+	mv A/t unmounted # now the server has it open
+	run -69 replay --from 1
+}
+
+@test "a search by time that meets damage is retried, and succeeds after the next maintenance" {
+	local time
+
+	seq 3001 3100 | sc-log append -q t
+	add 3101 3200
+	time=$(sc-log read t --times --from 3101 --count 1 | jq '.[1]')
+	flip "$(segment t 3001)" -100
+	serve server t
+	run -69 replay --since "$time"
+	sc-seal t --scrub none
+	prints <(seq 3101 3200) replay --since "$time"
+}
+
+@test "rows are lost if the archived copy is damaged or missing too" {
+	flip "$(segment t 1001)"
+	flip "$(segment A/t 1001)"
+	serve server t
+	loses 1001 2000 --from 1
+	equal "${#lines[@]}" 1000
+	rm "$(segment A/t 1001)"
+	loses 1001 2000 --from 1
+	reported '.next | endswith("--from 2001")'
+	replays_from 2001 --from 2001
+
+	rm "$(segment t 1)" "$(segment A/t 1)"
+	run -1 sc-log reindex t
+	serve server t
+	loses 1 1000 --from earliest
+	loses 1 1000 --last 3000
+}
+
+@test "damaged rows are lost if they were never archived" {
+	seq 3001 4000 | sc-log append -q t
+	sc-seal t --force
+	flip "$(segment t 3001)"
+	serve server t
+	loses 3001 4000 --from 1
+}
