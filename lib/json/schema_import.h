@@ -56,11 +56,11 @@ struct sc_schema_growth {
 	void *arg;
 };
 /*
- * Widens FROM, or no schema, by the rules of a sample, until it accepts the objects that NEXT_ROW returns.
- * Each is valid until the next call, and there is at least one. Errors are also those of `held`.
+ * Widens FROM, or no schema, by the rules of a sample, until it accepts the object ROW.
+ * Errors are also those of `held`.
  */
-int sc_schema_evolve(const struct sc_schema *from, bool (*next_row)(void *arg, struct sc_json *ret_row),
-		     void *arg, const struct sc_schema_growth *growth, struct sc_schema **ret_schema,
+int sc_schema_evolve(const struct sc_schema *from, const struct sc_json *row,
+		     const struct sc_schema_growth *growth, struct sc_schema **ret_schema,
 		     struct sc_err *err);
 
 #endif

@@ -596,8 +596,7 @@ static int seed(struct sc_schema_infer *infer, struct field *parent, const struc
 	return 0;
 }
 
-int sc_schema_evolve(const struct sc_schema *from,
-		     bool (*next_row)(void *arg, struct sc_json *ret_row), void *arg,
+int sc_schema_evolve(const struct sc_schema *from, const struct sc_json *row,
 		     const struct sc_schema_growth *growth, struct sc_schema **ret_schema,
 		     struct sc_err *err)
 {
@@ -608,7 +607,8 @@ int sc_schema_evolve(const struct sc_schema *from,
 		return sc_err_nomem(err, TRIED);
 	infer->growth = growth;
 	rc = from ? seed(infer, infer->row, from) : 0;
-	while (rc == 0 && next_row(arg, &infer->row->value))
+	infer->row->value = *row;
+	if (rc == 0)
 		rc = add_members(infer, infer->row);
 	if (rc == 0)
 		rc = sc_schema_infer_finish(infer, NULL, ret_schema, err);

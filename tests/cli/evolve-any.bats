@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# --evolve accepts every JSON value, with one migration for each batch.
+# --evolve accepts every JSON value.
 # shellcheck disable=SC2154 # bats sets output
 
 load ../lib/common
@@ -41,10 +41,20 @@ type_of() { sc-log info --json t | jq -r ".schema.properties.$1 | .\"x-sc-type\"
 	[[ $(type_of b) == json ]]
 }
 
-@test "a batch with a new key in every row makes one migration" {
+@test "a stored row does not depend on the rows that arrive with it" {
+	rows=('{"a":1}' '{"a":2,"b":3}' '{"a":2.5,"o":{}}' '{"b":"x","o":{"k":null}}' '[1]' '{"o":{"k":[1]}}')
+	put "${rows[@]}"
+	mv t together
+	for row in "${rows[@]}"; do put "$row"; done
+	[[ $(sc-log read together --to 1) == '[1,{"a":1}]' ]]
+	diff <(sc-log read together) <(sc-log read t)
+	diff <(sc-log info --json together | jq .schema) <(sc-log info --json t | jq .schema)
+}
+
+@test "every row of a batch may have a new key" {
 	mapfile -t rows < <(seq -f '{"k%g":1}' 160)
 	put "${rows[@]}"
-	[[ $(sc-log info --json t | jq .schema_version) == 2 ]]
+	[[ $(sc-log read -p t | jq -s '[.. | numbers] | add') == 160 ]]
 }
 
 @test "a pair is recognized only if its message is an object" {

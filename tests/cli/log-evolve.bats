@@ -51,9 +51,8 @@ drifts() {
 
 @test "--evolve creates the first schema, keeps the order of pending rows, and can be run again" {
 	put 1 '{}' '{"a":1,"n":null,"o":{}}' '{"a":2,"o":{}}' '{"a":3,"n":true,"o":{"k":1}}' | sc-log append --create --evolve t >out
-	same out <(put '[1,1]' '[2,{}]' '[3,{"a":1,"n":null,"o":{"k":null}}]' '[4,{"a":2,"n":null,"o":{"k":null}}]' \
-		'[5,{"a":3,"n":true,"o":{"k":1}}]')
-	[[ $(version) == 2 ]]
+	same out <(put '[1,1]' '[2,{}]' '[3,{"a":1,"n":null,"o":{}}]' '[4,{"a":2,"n":null,"o":{}}]' '[5,{"a":3,"n":true,"o":{"k":1}}]')
+	[[ $(version) == 3 ]]
 	sampled '{"a":1}'
 	for n in 1 2; do sc-log append --create --schema s.json --evolve t <<<"{\"b\":$n}"; done
 	[[ $(version) == 2 && $(jq .format t/log.json) == 2 ]]
@@ -118,9 +117,9 @@ drifts() {
 
 @test "keys that are data stop growing the schema, and every row is stored" {
 	jq -nc 'range(20) as $i | {px: ([{"s\($i)_\(range(10))": 1}] | add)}' | sc-log append -q --create --evolve t
-	[[ $(type_of .px) == json && $(version) == 2 ]]
+	[[ $(type_of .px) == json && $(version) == 14 ]]
 	jq -nc 'range(20) as $i | [{"s\($i)_\(range(50))": 1}] | add' | sc-log append -q --evolve t
-	[[ $(jq '.schema.properties | length' t/log.json) == 257 && $(version) == 3 ]]
+	[[ $(jq '.schema.properties | length' t/log.json) == 257 && $(version) == 20 ]]
 	[[ $(sc-log read t --payload | jq -s '[.. | numbers] | add') == 1200 ]]
 }
 

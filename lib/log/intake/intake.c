@@ -147,21 +147,6 @@ static int take_pair(const struct sc_intake *in, const struct sc_batch *b, struc
 	return how != SC_PAIRS_AUTO || !in->o->evolve || !b->schema || msg->kind == SC_JSON_OBJECT;
 }
 
-bool sc_intake_message(const struct sc_intake *in, const struct sc_batch *b, struct sc_span line,
-		       struct sc_span *ret_message)
-{
-	struct sc_line pair;
-	struct sc_json msg;
-	struct sc_err ignored;
-	int64_t time_us;
-	int rc;
-
-	line = sc_json_trim(line);
-	rc = line.len ? take_pair(in, b, line, &pair, &msg, &time_us, &ignored) : SC_E_DATA;
-	*ret_message = rc == 1 ? pair.msg : line;
-	return rc >= 0;
-}
-
 /* Adds a line that is not JSON. */
 static int add_wrapped(struct sc_intake *in, struct sc_batch *b, const struct sc_batch_group *line,
 		       struct sc_span text)
@@ -514,9 +499,7 @@ static int take_lines(struct sc_intake *in)
 					      in->result->lines, in->err)
 				: 0;
 		} else if (lf || in->ended) {
-			in->ahead = sc_span(from + len, left - len);
 			rc = take_line(in, sc_span(from, len));
-			in->ahead.len = 0;
 			if (rc == 0 && !lf && sc_tail_may_be_truncated(sc_span(from, len)))
 				warn_line(in, in->result->lines, SC_TAIL_WARNING);
 		} else if (!is_mark && len > SC_INTAKE_LINE_MAX(filling(in)->message_max)) {

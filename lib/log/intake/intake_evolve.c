@@ -31,56 +31,27 @@ int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *r
 	return 0;
 }
 
-/* The refused row, and then the rows of the complete lines after it. */
-struct sample {
-	struct sc_intake *in;
-	const struct sc_batch *batch;
-	struct sc_span row, rest;
-	struct sc_bytes boxed;
-};
-
-static bool next_row(void *arg, struct sc_json *ret_row)
-{
-	struct sample *s = arg;
-	struct sc_span text = s->row;
-
-	s->row.len = 0;
-	if (text.len)
-		return sc_json_scan(text, ret_row, NULL) == 0;
-	while (s->rest.len && memchr(s->rest.data, '\n', s->rest.len))
-		if (sc_intake_message(s->in, s->batch, sc_span_split(&s->rest, '\n'), &text) &&
-		    text.len <= s->batch->message_max &&
-		    sc_intake_box(s->in, true, &text, &s->boxed) == 0 &&
-		    sc_json_scan(text, ret_row, NULL) == 0)
-			return true;
-	return false;
-}
-
-enum reach {
-	ROW_UNCHECKED, /* the row alone, as if no stored row contradicted a guess */
-	ROWS_AHEAD,
-	ROW_AS_JSON, /* the row alone, with json for what it adds */
+enum attempt {
+	ROW_UNCHECKED, /* as if no stored row contradicted a guess */
+	ROW_CHECKED,
+	ROW_AS_JSON, /* with json for what the row adds */
 };
 
 /* 1 and the next schema; 0: there is none. */
 static int plan(struct sc_intake *in, const struct sc_batch *b, struct sc_span text,
-		enum reach reach, struct sc_schema **ret_next)
+		enum attempt attempt, struct sc_schema **ret_next)
 {
 	size_t used = (*in->log)->settings.schemas.len;
 	const struct sc_schema_growth growth = { .closed = used > CLOSE_BYTES,
-						 .as_json = reach == ROW_AS_JSON,
-						 .held = reach == ROW_UNCHECKED ? NULL : held,
+						 .as_json = attempt == ROW_AS_JSON,
+						 .held = attempt == ROW_UNCHECKED ? NULL : held,
 						 .arg = in };
-	struct sample sample = { in, b, text, .boxed.max = SIZE_MAX / 4 };
 	struct sc_json row;
 	int rc;
 
 	if (!text.len || sc_json_scan(text, &row, NULL) < 0 || row.kind != SC_JSON_OBJECT)
 		return 0;
-	if (reach == ROWS_AHEAD)
-		sample.rest = in->ahead;
-	rc = sc_schema_evolve(b->schema, next_row, &sample, &growth, ret_next, in->err);
-	sc_bytes_done(&sample.boxed);
+	rc = sc_schema_evolve(b->schema, &row, &growth, ret_next, in->err);
 	if (rc < 0)
 		return rc;
 	return used + sc_schema_text(*ret_next).len <= STOP_BYTES &&
@@ -129,13 +100,13 @@ static void report(const struct sc_intake *in, const struct sc_schema *from,
 }
 
 static int migrate(struct sc_intake *in, const struct sc_batch *b, struct sc_span row,
-		   enum reach reach)
+		   enum attempt attempt)
 {
 	struct sc_log_migration m = { .if_version = b->schema_version };
 	struct sc_schema *next = NULL;
 	struct sc_log_migrated done;
 	bool waited = false;
-	int rc = plan(in, b, row, reach, &next);
+	int rc = plan(in, b, row, attempt, &next);
 
 	if (rc == 1) {
 		m.schema = sc_schema_text(next);
@@ -153,7 +124,7 @@ static int migrate(struct sc_intake *in, const struct sc_batch *b, struct sc_spa
 /* The first attempt fails if a row brings back a removed column with another type. */
 int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *b, struct sc_span row)
 {
-	int rc = migrate(in, b, row, ROWS_AHEAD);
+	int rc = migrate(in, b, row, ROW_CHECKED);
 
 	return rc == 0 ? migrate(in, b, row, ROW_AS_JSON) : rc;
 }

@@ -33,7 +33,6 @@ struct sc_intake {
 	size_t at, searched;
 	struct sc_bytes wrapped;   /* the current line as a row, if it is not JSON */
 	struct sc_bytes boxed;     /* a row that is not an object, in its column */
-	struct sc_span ahead;      /* the input after the current line, while that is taken */
 	bool ended, ended_early;
 	bool discard;              /* inside a line that is too long */
 	bool is_captured;          /* a capture has reported in the log */
@@ -75,9 +74,6 @@ void sc_intake_submit(struct sc_intake *in);
 /* Waits for the submitted commit, if any, and returns its result. */
 int sc_intake_settle(struct sc_intake *in);
 
-/* intake.c: the message of LINE, whether that is a pair or not. False if it has none. */
-bool sc_intake_message(const struct sc_intake *in, const struct sc_batch *batch, struct sc_span line,
-		       struct sc_span *ret_message);
 /* With `evolve`, puts *ROW into its column if the log has a schema and it is JSON but no object. */
 int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *row, struct sc_bytes *buffer);
 
@@ -85,8 +81,8 @@ int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *r
 /* 1 if a schema that may follow the batch's would accept ROW, else 0. */
 int sc_intake_can_evolve(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
 /*
- * Migrates towards ROW and the rows of in->ahead. 1: the log has another schema now, perhaps from another
- * process; 0: it cannot.
+ * Migrates towards ROW alone: how many later rows have arrived must not decide what is stored.
+ * 1: the log has another schema now, perhaps from another process; 0: it cannot.
  */
 int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
 /* Adds the remedy to the refusal in in->err. */
