@@ -246,6 +246,7 @@ static int configure(const struct opts *o, struct sc_sql_options *sql, struct sc
 	sql->store.tries = (unsigned)o->retries + 1;
 	sql->store.stop = sc_stop_requested;
 	sql->store.warn = sc_say_warning;
+	sql->alert = sc_say_loss;
 	sql->info = print_info;
 	if (sql->archive && strcmp(sql->archive, "none") == 0)
 		sql->archive = SC_HISTORY_NONE;

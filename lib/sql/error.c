@@ -112,6 +112,11 @@ static void restore_names(struct sc_sql *sql)
 	sc_bytes_done(&given);
 }
 
+static bool may_concern_json(struct sc_span line)
+{
+	return sc_span_starts(line, SC_SPAN("Conversion Error")) || sc_sql_contains(line, "json");
+}
+
 int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 {
 	struct sc_span rest = sc_span_str(message ? message : "DuckDB gave no reason");
@@ -145,6 +150,9 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 		suggest_views(sql->options, err);
 	else if (sc_span_starts(line, SC_SPAN("Binder Error: Referenced ")))
 		explain_columns(sql, err);
+	else if (sql->json_warning.code && may_concern_json(line))
+		sc_err_next(err, "%s; %s", sql->json_warning.reason,
+			    sc_err_advice(&sql->json_warning));
 	return rc;
 }
 

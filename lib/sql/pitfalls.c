@@ -1,19 +1,24 @@
 /* pitfalls.c: json columns that hold numbers or strings, and columns that older rows lack. */
 #include "sql/pitfalls.h"
 
+#include <stdio.h>
+
 #include "sql/token.h"
 #include "table/infer.h"
 
 #define SAMPLE_ROWS 1000
+#define TYPE_SIZE 32
 
-/* Looks for a json column that the script names, and in which a witness saw numbers or strings. */
+/*
+ * Looks for the json columns that the script names, and in which a witness saw other types. The witness
+ * is an earlier schema of the log, or one that was inferred from rows.
+ */
 struct search {
-	const char *script;
-	bool mixed;             /* json in the witness means mixed values, which may be strings */
-	struct sc_span name;    /* the result: the column or struct field */
-	struct sc_db_text path; /* its json value in SQL */
-	bool inside;            /* it is a list or map of json */
-	bool numbers;
+	struct sc_sql *sql;
+	const char *kind, *name; /* of the operand; NULL if no warning is wanted */
+	bool mixed;              /* the witness is inferred, so its json may hold strings */
+	struct sc_db_text path;  /* the current value in SQL */
+	struct sc_db_text found; /* the paths so far, each between two newlines */
 };
 
 /* The token after TOKEN and its subscripts. */
@@ -38,6 +43,15 @@ static bool means(struct sc_sql_token token, const struct sc_schema *schema, str
 	return sc_span_equal(token.inner, name) ||
 	       (!strncasecmp(token.inner.data, name.data, name.len) &&
 		sc_schema_find(schema, token.inner) < 0);
+}
+
+static bool is_named(const char *script, const struct sc_schema *schema, struct sc_span name)
+{
+	for (struct sc_sql_token t = sc_sql_token(script); t.kind != SC_SQL_END;
+	     t = sc_sql_token(t.end))
+		if (means(t, schema, name))
+			return true;
+	return false;
 }
 
 /* Whether a call of FUNCTION does not take its json arguments as text. */
@@ -90,13 +104,77 @@ static bool has_elements(const struct sc_column *c)
 	return c->type == SC_COL_LIST || c->type == SC_COL_MAP;
 }
 
-static bool find(struct search *s, const struct sc_schema *schema, const struct sc_schema *witness)
+/* The SQL type of a former column, or NULL if the advice for numbers and strings covers it. */
+static const char *former_type(const struct sc_column *c, char buffer[TYPE_SIZE])
+{
+	const struct sc_column *item = c->type == SC_COL_LIST ? sc_schema_column(c->children, 0)
+							      : c;
+	const char *list = item == c ? "" : "[]";
+
+	if (item->type == SC_COL_DECIMAL)
+		snprintf(buffer, TYPE_SIZE, "DECIMAL(%d,%d)%s", item->precision, item->scale, list);
+	else if (item->type == SC_COL_TIMESTAMP && !item->unit_ns)
+		snprintf(buffer, TYPE_SIZE, "TIMESTAMPTZ%s", list);
+	else if (c->type == SC_COL_DOUBLE || c->type == SC_COL_STRING || c->type == SC_COL_JSON)
+		return NULL;
+	else if (holds_numbers(item) || item->type == SC_COL_BOOL || item->type == SC_COL_STRING)
+		snprintf(buffer, TYPE_SIZE, "%s%s", sc_column_word(item->type), list);
+	else
+		return *list ? "JSON[]" : NULL;
+	return buffer;
+}
+
+/* Returns whether PATH is new. */
+static bool note_path(struct search *s, const char *path)
+{
+	struct sc_bytes *found = &s->found.bytes;
+	size_t known = found->len;
+
+	sc_db_putf(&s->found, "\n%s\n", path);
+	return !known || !memmem(found->data, known, found->data + known, found->len - known);
+}
+
+/* A column that had another type changes the results of existing queries, so that is never hidden. */
+static void warn(struct search *s, const struct sc_column *outer, const struct sc_column *seen,
+		 const char *former)
+{
+	const char *path = sc_bytes_str(&s->path.bytes);
+	struct sc_db_text advice = SC_DB_TEXT;
+	struct sc_err warning;
+
+	if (!path || (s->mixed && s->found.bytes.len) || !note_path(s, path) || !s->kind)
+		return;
+	sc_err_set(&warning, SC_E_DATA, "values compare as JSON text in",
+		   "column '%.*s' has %s of type json", (int)outer->name.len, outer->name.data,
+		   has_elements(outer) ? "elements" : "values");
+	sc_err_on(&warning, s->kind, s->name);
+	if (holds_numbers(seen))
+		sc_db_putf(&advice, "TRY_CAST(%s AS DOUBLE) for numbers, ", path);
+	if (former)
+		sc_db_putf(&advice, "TRY_CAST(%s AS %s) for its former type, ", path, former);
+	sc_db_putf(&advice, "%s(%s->>'$') for strings", advice.bytes.len ? "and " : "", path);
+	if (sc_bytes_str(&advice.bytes))
+		sc_err_next(&warning, "use %s", advice.bytes.data);
+	sc_bytes_done(&advice.bytes);
+	if (!s->sql->json_warning.code)
+		s->sql->json_warning = warning;
+	if (s->mixed)
+		sc_sql_warn(s->sql, &warning);
+	else
+		sc_sql_alert(s->sql, &warning);
+}
+
+/* IN_JSON: SCHEMA has the fields of a struct that has become json, so each is json now. */
+static void find(struct search *s, const struct sc_schema *schema, const struct sc_schema *witness,
+		 bool in_json)
 {
 	size_t parent_len = s->path.bytes.len;
 
 	for (size_t i = 0; i < sc_schema_count(schema); i++) {
 		const struct sc_column *outer = sc_schema_column(schema, i), *c = outer, *seen;
 		int at = sc_schema_find(witness, c->name);
+		char buffer[TYPE_SIZE];
+		const char *former;
 
 		if (at < 0)
 			continue;
@@ -106,54 +184,51 @@ static bool find(struct search *s, const struct sc_schema *schema, const struct 
 		for (const char *p = c->name.data; p < c->name.data + c->name.len; p++)
 			sc_db_putf(&s->path, *p == '"' ? "\"%c" : "%c", *p);
 		sc_db_putf(&s->path, "\"");
-		while (has_elements(c) && c->type == seen->type) {
+		while (!in_json && has_elements(c) && c->type == seen->type) {
 			sc_db_putf(&s->path, c->type == SC_COL_LIST ? "[1]" : "['KEY']");
 			c = sc_schema_column(c->children, 0);
 			seen = sc_schema_column(seen->children, 0);
 		}
-		if (c->children && c->type == seen->type && find(s, c->children, seen->children))
-			return true;
-		if (c->type == SC_COL_JSON && (holds_numbers(seen) || may_hold_strings(s, seen)) &&
-		    is_used_as_is(s->script, schema, outer->name)) {
-			s->name = outer->name;
-			s->inside = c != outer;
-			s->numbers = holds_numbers(seen);
-			return true;
+		if (!in_json && c->type != SC_COL_JSON) {
+			if (c->children && c->type == seen->type)
+				find(s, c->children, seen->children, false);
+			continue;
 		}
+		former = s->mixed ? NULL : former_type(seen, buffer);
+		if (!s->mixed && seen->type == SC_COL_STRUCT &&
+		    is_named(s->sql->script, schema, outer->name))
+			find(s, seen->children, seen->children, true);
+		else if ((former || holds_numbers(seen) || may_hold_strings(s, seen)) &&
+			 is_used_as_is(s->sql->script, schema, outer->name))
+			warn(s, outer, seen, former);
 	}
-	return false;
+	s->path.bytes.len = parent_len;
 }
 
-static bool warn(struct sc_sql *sql, const struct sc_schema *schema,
-		 const struct sc_schema *witness, bool mixed, const char *kind, const char *name)
+static struct search begin_search(struct sc_sql *sql, bool mixed, const char *kind,
+				  const char *name)
 {
-	struct search s = { .script = sql->script, .mixed = mixed, .path = SC_DB_TEXT };
-	const char *path = witness && find(&s, schema, witness) ? sc_bytes_str(&s.path.bytes)
-								: NULL;
-	struct sc_err warning;
+	return (struct search){ sql, kind, name, mixed, SC_DB_TEXT, SC_DB_TEXT };
+}
 
-	if (path) {
-		sc_err_set(&warning, SC_E_DATA, "values compare as JSON text in",
-			   "column '%.*s' has %s of type json", (int)s.name.len, s.name.data,
-			   s.inside ? "elements" : "values");
-		sc_err_on(&warning, kind, name);
-		if (s.numbers)
-			sc_err_next(&warning,
-				    "use TRY_CAST(%s AS DOUBLE) for numbers, and (%s->>'$') for "
-				    "strings",
-				    path, path);
-		else
-			sc_err_next(&warning, "use (%s->>'$') for strings", path);
-		sc_sql_warn(sql, &warning);
-	}
-	sc_bytes_done(&s.path.bytes);
-	return path != NULL;
+/* Returns whether it found a column. */
+static bool end_search(struct search *s)
+{
+	bool found = s->found.bytes.len > 0;
+
+	sc_bytes_done(&s->path.bytes);
+	sc_bytes_done(&s->found.bytes);
+	return found;
 }
 
 void sc_sql_pitfalls_of_schema(struct sc_sql *sql, const struct sc_schema *schema, const char *kind,
 			       const char *name)
 {
-	warn(sql, schema, schema, true, kind, name);
+	struct search s = begin_search(sql, true, kind, name);
+
+	if (schema)
+		find(&s, schema, schema, false);
+	end_search(&s);
 }
 
 /* The types in the view's last rows, or NULL. It costs no request to an archive. */
@@ -178,13 +253,12 @@ static struct sc_schema *sample(const struct sc_sql_view *view)
 	return schema;
 }
 
-static bool uses_json(const struct sc_sql *sql, const struct sc_schema *schema)
+static bool uses_json(struct sc_sql *sql, const struct sc_schema *schema)
 {
-	struct search s = { .script = sql->script, .mixed = true, .path = SC_DB_TEXT };
-	bool found = find(&s, schema, schema);
+	struct search s = begin_search(sql, true, NULL, NULL);
 
-	sc_bytes_done(&s.path.bytes);
-	return found;
+	find(&s, schema, schema, false);
+	return end_search(&s);
 }
 
 /* The log's earlier schemas and a sample of its rows tell what a json column holds. */
@@ -192,16 +266,20 @@ static void warn_of_json(struct sc_sql_view *view)
 {
 	const struct sc_columns *c = view->columns;
 	const struct sc_schema *last = c->eras[c->era_count - 1].schema;
-	const char *name = sc_history_name(view->history);
-	struct sc_schema *sampled;
+	struct search s = begin_search(view->sql, false, "log", sc_history_name(view->history));
+	struct sc_schema *sampled = NULL;
 
-	if (!last || !uses_json(view->sql, last))
+	if (!last)
 		return;
-	for (size_t i = 0; i + 1 < c->era_count; i++)
-		if (warn(view->sql, last, c->eras[i].schema, false, "log", name))
-			return;
-	sampled = sample(view);
-	warn(view->sql, last, sampled, true, "log", name);
+	for (size_t i = c->era_count - 1; i-- > 0;) /* the latest former type is the widest */
+		if (c->eras[i].schema)
+			find(&s, last, c->eras[i].schema, false);
+	if (!s.found.bytes.len && uses_json(view->sql, last))
+		sampled = sample(view);
+	s.mixed = true;
+	if (sampled)
+		find(&s, last, sampled, false);
+	end_search(&s);
 	sc_schema_free(sampled);
 }
 

@@ -83,6 +83,7 @@ struct sc_sql {
 	struct sc_bytes message;    /* DuckDB's, if the current statement failed there */
 	struct sc_sql_keys *keys;
 	bool warned;                /* about a generated name */
+	struct sc_err json_warning; /* the first about a json column; its code is 0 if none */
 	struct sc_bytes labels;     /* pairs: the user's words, and ours in the current statement */
 	const char *statement;      /* where the current one begins in the script */
 	bool large_rows;            /* in some Parquet file */
@@ -116,6 +117,7 @@ int sc_sql_cancelled(const struct sc_sql *sql, struct sc_err *err);
 /* A TOTAL of 0 ends the download. */
 void sc_sql_show_download(struct sc_sql *sql, uint64_t done, uint64_t total);
 void sc_sql_warn(struct sc_sql *sql, const struct sc_err *warning);
+void sc_sql_alert(struct sc_sql *sql, const struct sc_err *warning); /* also with --quiet */
 sc_printer_write sc_sql_write;
 
 /* error.c: records DuckDB's MESSAGE and returns its code, or the failure that caused it. */
