@@ -305,6 +305,7 @@ static int choose_columns(struct reader *r, const struct sc_column *row, const c
 {
 	struct sc_sql_file *f = r->file;
 	struct sc_err warning;
+	bool may_mean_row;
 
 	if (!row || row->type != SC_COL_STRUCT) {
 		if (r->rows == 1 && !r->shape && row && row->type == SC_COL_LIST) {
@@ -321,18 +322,20 @@ static int choose_columns(struct reader *r, const struct sc_column *row, const c
 		return 0;
 	r->msg = !has_msg(row->children, false);
 	/* The query may have been written for these rows before the first one had that key. */
-	if (!r->msg && r->without_msg && !names_other_key(query, row->children)) {
+	may_mean_row = !r->msg && r->without_msg && !names_other_key(query, row->children) &&
+		       sc_sql_contains(sc_span_str(query), "-> json");
+	if (may_mean_row && r->shape) {
 		SC_FILE_ERROR(err,
 			      "msg can mean the whole row, or the key that %zu of %zu rows have",
 			      r->rows - r->without_msg, r->rows);
-		return sc_err_next(err,
-				   "for the key, add --infer; for the whole row, query the log "
-				   "itself, or pipe the rows through jq -c '{msg: tojson}'");
+		return sc_err_next(
+			err, "for the key, add --infer; for the whole row, query the log "
+			     "itself, or pipe the rows through jq -c '{msg: (last | tojson)}'");
 	}
 	if (r->msg && f->sql->options->input_count == 1) { /* otherwise it may be another view's */
 		f->no_keys = "is read without a schema because the query uses msg";
 		r->row = NULL;
-	} else if (!r->msg && r->shape) {
+	} else if (may_mean_row || (!r->msg && r->shape)) {
 		sc_err_set(&warning, SC_E_DATA, "ambiguous name in",
 			   "msg is the key of that name, not the whole row");
 		sc_sql_file_warn(f, &warning, "--quiet hides this warning");

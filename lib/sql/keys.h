@@ -76,6 +76,8 @@ void sc_sql_keys_spare_json(struct sc_edit *e);
 
 /* keys_check.c: refuses a statement in which a key may give another value. */
 void sc_sql_keys_check(struct sc_edit *e);
+/* Before that: renames a generated name at the end of a JSON path into a struct, as in data->>'T_7'. */
+void sc_sql_keys_rename_paths(struct sc_edit *e);
 void sc_sql_keys_refuse(struct sc_edit *e, const struct sc_sql_key *key);
 
 #endif

@@ -20,22 +20,26 @@ void sc_sql_keys_refuse(struct sc_edit *e, const struct sc_sql_key *key)
 			       key->names[key->count > 1]));
 }
 
-/* The key whose column does not have the name that the string contains, or NULL. */
-static const struct sc_sql_key *key_in_string(const struct sc_edit *e, size_t at)
+/* The key whose column does not have the name that TEXT contains, or NULL. */
+static const struct sc_sql_key *key_in_text(const struct sc_sql_keys *keys, struct sc_span text)
 {
-	const struct sc_sql_keys *keys = e->sql->keys;
-	const struct sc_edit_token *t = &e->tokens[at];
-
-	if (t->text.kind != SC_SQL_STRING || t->replacement)
-		return NULL;
 	for (const struct sc_sql_key *key = keys->items; key < keys->items + keys->count; key++) {
 		size_t names = key->renaming == SC_KEY_INTERNAL ? key->count : key->count > 1;
 
 		for (size_t i = 0; i < names; i++)
-			if (sc_sql_find_word(t->text.inner, key->names[i]))
+			if (sc_sql_find_word(text, key->names[i]))
 				return key;
 	}
 	return NULL;
+}
+
+static const struct sc_sql_key *key_in_string(const struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+
+	if (t->text.kind != SC_SQL_STRING || t->replacement)
+		return NULL;
+	return key_in_text(e->sql->keys, t->text.inner);
 }
 
 static bool is_argument_of(const struct sc_edit *e, size_t at, const char *functions)
@@ -181,6 +185,31 @@ static const struct sc_sql_key *key_in_path(const struct sc_edit *e, size_t at)
 	if (t->key && !t->replacement)
 		return t->key; /* see sc_sql_keys_spare_json */
 	return operand && !sc_edit_is_name(e, operand, "msg") ? key : NULL;
+}
+
+void sc_sql_keys_rename_paths(struct sc_edit *e)
+{
+	const struct sc_sql_keys *keys = e->sql->keys;
+	char buffer[SC_SQL_INTERNAL_SIZE];
+
+	SC_EDIT_EACH(e, at)
+	{
+		struct sc_sql_token name = e->tokens[at].text;
+		struct sc_span parents = name.inner;
+		const struct sc_sql_key *key;
+		size_t variant;
+
+		if (!keys->internal || !key_in_string(e, at))
+			continue;
+		while (parents.len && parents.data[parents.len - 1] != '.')
+			parents.len--;
+		name.inner = sc_span_skip(name.inner, parents.len);
+		key = sc_sql_keys_find_generated(keys, name, &variant);
+		if (key && !key_in_text(keys, parents) && has_members(e, path_operand(e, at)))
+			e->tokens[at].replacement = sc_edit_format(
+				e, "'%.*s%s'", (int)parents.len, parents.data,
+				sc_sql_keys_name(keys, key, variant, buffer));
+	}
 }
 
 /* JSON that is made from a struct has the names of its members, not their keys. */
@@ -496,8 +525,11 @@ static void check_generated_name(struct sc_edit *e, size_t at)
 	bool is_bare = t->text.kind == SC_SQL_NAME && !sc_edit_is(e, at - 1, ".");
 	bool prefers_alias = t->clause == SC_CLAUSE_HAVING ||
 			     (t->clause == SC_CLAUSE_ORDER && sc_edit_is_item(e, at, at));
+	/* Outside its subqueries, a macro sees no table that could have the name twice. */
+	bool is_of_parameter = !t->query && t->clause == SC_CLAUSE_NONE &&
+			       sc_edit_is(e, sc_edit_target(e) - 1, "MACRO FUNCTION");
 
-	if (sc_edit_is_new_name(e, at) || sc_edit_is(e, e->first, "ALTER"))
+	if (sc_edit_is_new_name(e, at) || sc_edit_is(e, e->first, "ALTER") || is_of_parameter)
 		return;
 	if ((is_bare && prefers_alias && is_result_alias(e, at)) || (is_bare && has_rival(e, at)) ||
 	    has_duplicate(e, at))

@@ -33,6 +33,7 @@ static void rewrite(struct sc_edit *e)
 	sc_sql_keys_rename_files(e);
 	sc_edit_short_names(e);
 	sc_sql_keys_spare_json(e);
+	sc_sql_keys_rename_paths(e);
 	sc_sql_keys_check(e);
 	sc_edit_zone(e);
 	sc_short_expose_filters(e);
@@ -121,6 +122,7 @@ int sc_sql_label(struct sc_sql *sql, const char *given, struct sc_bytes *label)
 		return SC_E_NOMEM;
 	if (strstr(label->data, " ->> "))
 		restore(label->data, "|>", "->"); /* see arrows.c */
+	sc_zone_restore_label(label->data);
 	SC_SQL_EACH_RENAME(sql->labels, written, rewritten)
 	{
 		if (strcmp(label->data, SC_COLUMNS_OFFSET) != 0) /* that one is from a * */

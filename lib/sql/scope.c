@@ -1,7 +1,8 @@
 /*
  * scope.c: binds sc_time and sc_offset as DuckDB binds a column. The nearest FROM that has the name,
  * or the column that it is computed from, decides; an alias comes first only where DuckDB prefers
- * aliases. Of the columns of a table or query, only those four names matter here.
+ * aliases, as a key of GROUP BY, and where the column would be an error.
+ * Of the columns of a table or query, only those four names matter here.
  */
 #include <stdlib.h>
 
@@ -34,16 +35,23 @@ struct scope {
 	struct tables ctes, from;
 	struct table recursive; /* the CTE that is being read, if it may refer to itself */
 	unsigned outputs;
-	unsigned aliases;   /* the outputs that are not plain columns */
-	unsigned grouped;   /* the short names that are whole items of SELECT or GROUP BY */
-	unsigned selected;  /* those of SELECT */
-	bool wants_columns; /* its GROUP BY and ORDER BY accept no expressions */
+	unsigned aliases;  /* the outputs that are not plain columns */
+	unsigned grouped;  /* the short names that are whole items of SELECT or GROUP BY */
+	unsigned selected; /* those of SELECT */
+	size_t alias_end
+		[SC_SHORT_COUNT]; /* after the item that gives the name another value, or 0 */
+	bool wants_columns;       /* its GROUP BY and ORDER BY accept no expressions */
 };
+
+/* Where an alias comes before the column, in the order of the attempts. Never within an aggregate. */
+enum preference { ALIAS_AS_USUAL, ALIAS_AFTER_GROUPING, ALIAS_IN_ALL_CLAUSES };
 
 struct binder {
 	struct sc_edit *e;
 	struct tables catalog; /* tables and views that DuckDB has described */
 	bool has_word;         /* the statement has a short name */
+	enum preference preference;
+	size_t contested; /* a name that became the column, although the user has defined it too */
 };
 
 static unsigned bind_query(struct binder *b, size_t first, size_t end, const struct scope *outer);
@@ -372,11 +380,18 @@ static unsigned read_star(struct sc_edit *e, size_t at, size_t end, const struct
 	return columns | added;
 }
 
+/* The names that mean an alias as keys of GROUP BY. A column that is selected too must be the key. */
+static unsigned group_aliases(const struct scope *scope)
+{
+	return scope->aliases & ~scope->selected;
+}
+
 /* One item [FIRST, END) of SELECT or GROUP BY. */
 static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope *scope)
 {
 	size_t head = first, last = end - 1;
 	size_t alias = sc_edit_is_new_name(e, first) ? first : 0;
+	unsigned whole = 0; /* the column that is all of its value */
 
 	while (sc_edit_is(e, head + 1, "."))
 		head += 2;
@@ -384,7 +399,10 @@ static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope 
 	    sc_edit_is_new_name(e, last))
 		alias = last;
 	if (head == last || (alias == last && last - head == 1U + sc_edit_is(e, last - 1, "AS")))
-		scope->grouped |= column_at(e, head);
+		whole = column_at(e, head);
+	if (e->tokens[first].clause == SC_CLAUSE_GROUP && head == first)
+		whole &= ~group_aliases(scope);
+	scope->grouped |= whole;
 	if (e->tokens[first].clause == SC_CLAUSE_GROUP && sc_edit_is(e, first, "ALL"))
 		scope->grouped = 0; /* DuckDB finds those groups only after it has bound HAVING */
 	if (e->tokens[first].clause != SC_CLAUSE_SELECT)
@@ -394,6 +412,8 @@ static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope 
 		scope->outputs |= read_star(e, head, end, scope);
 	else if (head == last)
 		scope->outputs |= column_at(e, head);
+	if (sc_short_at(e, alias) != SC_SHORT_COUNT && column_at(e, alias) != whole)
+		scope->alias_end[sc_short_at(e, alias)] = end;
 	scope->aliases |= column_at(e, alias);
 	scope->outputs |= scope->aliases;
 }
@@ -416,6 +436,8 @@ static bool is_in_aggregate(struct sc_edit *e, size_t at)
 	     open = e->tokens[open].parent) {
 		const struct sc_sql_token *name = &e->tokens[open - 1].text;
 
+		if (sc_edit_is(e, e->tokens[open].pair + 1, "OVER"))
+			continue; /* a window's arguments are computed after grouping */
 		if (sc_edit_is(e, open - 1, "FILTER GROUP"))
 			return true;
 		if (name->kind == SC_SQL_NAME &&
@@ -505,8 +527,35 @@ static bool is_macro_parameter(const struct sc_edit *e, size_t at)
 	return false;
 }
 
-static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
+/* Whether the name could also be an earlier alias, or a real column of an enclosing query. */
+static bool is_contested(const struct sc_edit *e, size_t at, const struct scope *scope)
 {
+	enum sc_short which = sc_short_at(e, at);
+
+	if (sc_edit_is(e, at - 1, "."))
+		return false;
+	for (; scope; scope = scope->outer) {
+		bool follows_alias = scope->alias_end[which] && at >= scope->alias_end[which];
+
+		if (follows_alias ||
+		    columns_of(&scope->from, 0, scope->from.count, false) & REAL(which))
+			return true;
+	}
+	return false;
+}
+
+static bool prefers_alias(const struct binder *b, size_t at)
+{
+	enum sc_clause clause = b->e->tokens[at].clause;
+	bool precedes_grouping = clause == SC_CLAUSE_FROM || clause == SC_CLAUSE_WHERE;
+
+	return b->preference >= (precedes_grouping ? ALIAS_IN_ALL_CLAUSES : ALIAS_AFTER_GROUPING) &&
+	       !is_in_aggregate(b->e, at);
+}
+
+static void bind_name(struct binder *b, size_t at, const struct scope *scope)
+{
+	struct sc_edit *e = b->e;
 	enum sc_short which = sc_short_at(e, at);
 	struct sc_edit_token *t = &e->tokens[at];
 	unsigned columns;
@@ -527,13 +576,14 @@ static void bind_name(struct sc_edit *e, size_t at, const struct scope *scope)
 		return;
 	if (!(columns & SOURCE(which)) && find_columns(e, at, scope, REAL(which)))
 		return;
-	if (is_group_key(e, at) && scope->aliases & ~scope->selected & REAL(which))
-		sc_edit_refuse(e,
-			       sc_edit_format(e, "GROUP BY %s may mean the column or the alias",
-					      sc_short_names[which].name),
-			       "for the alias, write GROUP BY ALL or its position; for the column, "
-			       "put the table before it");
-	else if (scope->wants_columns && sc_edit_is_item(e, at, at))
+	if (is_group_key(e, at) && group_aliases(scope) & REAL(which))
+		return;
+	if (is_contested(e, at, scope)) {
+		if (prefers_alias(b, at))
+			return;
+		b->contested = at;
+	}
+	if (scope->wants_columns && sc_edit_is_item(e, at, at))
 		t->replacement = sc_short_names[which].source;
 	else
 		sc_short_expand(e, at);
@@ -547,7 +597,7 @@ static void bind_expressions(struct binder *b, size_t first, size_t end, const s
 		if (t->opens_query && !t->visited)
 			bind_subquery(b, at, scope);
 		else if (!t->visited)
-			bind_name(b->e, at, scope);
+			bind_name(b, at, scope);
 		at = t->visited ? sc_edit_skip(b->e, at) : at + 1;
 	}
 }
@@ -671,6 +721,28 @@ static unsigned bind_query(struct binder *b, size_t first, size_t end, const str
 	return columns;
 }
 
+/* Returns the statement's columns. If no preference makes it valid, the usual one gives the error. */
+static unsigned bind_statement(struct binder *b)
+{
+	struct sc_edit *e = b->e;
+
+	for (b->preference = ALIAS_AS_USUAL; b->preference <= ALIAS_IN_ALL_CLAUSES;
+	     b->preference++) {
+		struct sc_edit_token *saved = sc_edit_save(e);
+		unsigned columns = bind_query(b, e->first, e->end, NULL);
+		bool has_one_meaning = b->preference == ALIAS_AS_USUAL && !b->contested;
+
+		if (has_one_meaning || sc_edit_binds(e)) {
+			free(saved);
+			return columns;
+		}
+		sc_edit_restore(e, saved);
+		b->contested = 0;
+	}
+	b->preference = ALIAS_AS_USUAL;
+	return bind_query(b, e->first, e->end, NULL);
+}
+
 void sc_edit_short_names(struct sc_edit *e)
 {
 	struct binder b = { .e = e };
@@ -687,7 +759,9 @@ void sc_edit_short_names(struct sc_edit *e)
 		is_natural |= sc_edit_is(e, at, "NATURAL");
 	}
 	if (b.has_word || is_natural || created)
-		columns = bind_query(&b, e->first, e->end, NULL);
+		columns = bind_statement(&b);
+	if (b.contested && e->rc == 0)
+		sc_short_warn_contested(e, b.contested);
 	if (created) {
 		e->tokens[created].created_columns = columns;
 		e->tokens[created].created_before = e->last_created;

@@ -60,6 +60,22 @@ void sc_short_expand(struct sc_edit *e, size_t at)
 		restore_in_labels(e, path, at, which);
 }
 
+void sc_short_warn_contested(struct sc_edit *e, size_t at)
+{
+	struct sc_span word = e->tokens[at].text.inner;
+	const char *name = sc_edit_format(e, "%.*s", (int)word.len, word.data);
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_DATA, "ambiguous name",
+		   "%s means the log's column, not your alias or outer column of that name", name);
+	sc_err_next(
+		&warning,
+		"for a column, put its table first, as in log.%s; for the alias, write alias.%s "
+		"or rename it",
+		name, name);
+	sc_sql_warn(e->sql, &warning);
+}
+
 void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, size_t last,
 			 size_t alias)
 {

@@ -1,7 +1,8 @@
 /*
  * zone.c: make_timestamp(MICROSECONDS) is in UTC but has no zone, so DuckDB reads it as local time
  * when it meets a TIMESTAMPTZ such as now(). Where it meets one directly, it becomes
- * make_timestamptz. Where it may meet one in another way, the statement is refused.
+ * make_timestamptz. zone_operands.c handles indirect meetings; if doubt remains after that, the
+ * statement is refused.
  */
 #include "sql/edit.h"
 
@@ -53,17 +54,23 @@ static size_t outer_call(const struct sc_edit *e, size_t at)
 	return is_only_argument ? outer_call(e, open - 1) : at;
 }
 
-/* Whether the call meets no TIMESTAMPTZ. For a test of equality, DuckDB would convert any type. */
-static bool stays_zoneless(struct sc_edit *e, size_t at)
+void sc_zone_require_order(struct sc_edit *e, size_t first, size_t last)
 {
-	struct sc_edit_token *saved = sc_edit_save(e);
-	size_t outer = outer_call(e, at);
-	size_t beside[] = { sc_edit_path(e, outer) - 1, sc_edit_skip(e, outer + 1) };
-	bool valid;
+	size_t beside[] = { first - 1, last + 1 };
 
 	for (size_t i = 0; i < SC_COUNT(beside); i++)
 		if (sc_edit_is(e, beside[i], "= == <> !="))
 			e->tokens[beside[i]].replacement = "<";
+}
+
+/* Whether the call meets no TIMESTAMPTZ. */
+static bool stays_zoneless(struct sc_edit *e, size_t at)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	size_t outer = outer_call(e, at);
+	bool valid;
+
+	sc_zone_require_order(e, sc_edit_path(e, outer), e->tokens[outer + 1].pair);
 	valid = binds_with(e, at, TRACER);
 	sc_edit_restore(e, saved);
 	return valid;
@@ -258,11 +265,10 @@ static void protect_truncation(struct sc_edit *e)
 				  SC_SQL_TRIED, NULL, e->err);
 }
 
-void sc_edit_zone(struct sc_edit *e)
+static void correct_statement(struct sc_edit *e)
 {
 	bool found = false, converts, in_doubt = false, remains = false;
 
-	protect_truncation(e);
 	SC_EDIT_EACH(e, at)
 	{
 		found |= is_call(e, at) || is_derived(e, at);
@@ -282,7 +288,10 @@ void sc_edit_zone(struct sc_edit *e)
 		in_doubt |= converts &&
 			    (is_derived(e, at) || (is_call(e, at) && !is_harmless(e, at)));
 	}
-	if (in_doubt && sc_edit_binds(e))
+	in_doubt = in_doubt && sc_edit_binds(e);
+	if (in_doubt)
+		sc_zone_convert_operands(e);
+	if (in_doubt && !binds_in_any_zone(e))
 		sc_edit_refuse(e,
 			       "make_timestamp gives no time zone, and this statement may read its "
 			       "result as local time",
@@ -290,4 +299,27 @@ void sc_edit_zone(struct sc_edit *e)
 			       "microseconds");
 	if (remains)
 		note_derived(e);
+}
+
+/* A PIVOT of no rows is not valid, so its trials would depend on the times that they compare. */
+static void correct_pivot_source(struct sc_edit *e, size_t open)
+{
+	size_t first = e->first, end = e->end;
+
+	e->first = open + 1;
+	e->end = e->tokens[open].pair;
+	correct_statement(e);
+	e->first = first;
+	e->end = end;
+}
+
+void sc_edit_zone(struct sc_edit *e)
+{
+	protect_truncation(e);
+	SC_EDIT_EACH(e, at)
+	{
+		if (e->tokens[at].opens_query && sc_edit_is(e, at - 1, "PIVOT"))
+			correct_pivot_source(e, at);
+	}
+	correct_statement(e);
 }

@@ -55,21 +55,29 @@ typed() {
 	done
 }
 
-@test "the append time is refused where it may meet now() indirectly, except in UTC" {
-	local query
+@test "the append time may meet now() indirectly" {
+	echo '{"n":1}' | typed t
+	TZ=Asia/Tokyo sc-sql t >got <<-'SQL'
+		BEGIN; CREATE VIEW v AS SELECT make_timestamp(streamcast_ts) t FROM log;
+		SELECT count(*) n FROM v WHERE now() - date_trunc('second', t) BETWEEN INTERVAL 0 HOUR AND INTERVAL 1 HOUR;
+		PIVOT (SELECT 'n' k FROM v WHERE t BETWEEN now() - INTERVAL 1 HOUR AND now()) ON k USING count(*);
+		SELECT n FROM (SELECT n, make_timestamp(streamcast_ts) w FROM log WHERE w > now() - INTERVAL 1 HOUR);
+		SELECT n FROM (SELECT n, make_timestamp(streamcast_ts) t FROM log) WHERE t > now() - INTERVAL 1 HOUR;
+		SELECT n FROM log WHERE make_timestamp(streamcast_ts) BETWEEN '2020-01-01' AND now();
+		SELECT n FROM log WHERE date_trunc('second', make_timestamp(streamcast_ts)) > now() - INTERVAL 1 HOUR;
+	SQL
+	diff got <(printf '{"n":%d}\n' 1 1 1 1 1 1)
+}
+
+@test "an indirect use of the append time beside a local conversion is refused, except in UTC" {
+	local query="CREATE VIEW v AS SELECT make_timestamp(streamcast_ts) t FROM log;
+		SELECT count(*) n FROM v WHERE t > now() - INTERVAL 1 HOUR AND now()::DATE > '2020-01-01'"
 
 	echo '{"n":1}' | typed t
-	while read -r query; do
-		run -65 env TZ=Asia/Tokyo sc-sql t "$query"
-		[[ $output == *'write sc_time for the append time'* ]]
-		[[ $(TZ=UTC sc-sql t "$query") == '{"n":1}' ]]
-		[[ $(TZ=Asia/Tokyo sc-sql t "${query/make_timestamp(streamcast_ts)/sc_time}") == '{"n":1}' ]]
-	done <<-'SQL'
-		CREATE VIEW v AS SELECT make_timestamp(streamcast_ts) t FROM log; SELECT count(*) n FROM v WHERE t > now() - INTERVAL 1 HOUR AND now()::DATE > '2020-01-01'
-		SELECT n FROM (SELECT n, make_timestamp(streamcast_ts) t FROM log) WHERE t > now() - INTERVAL 1 HOUR
-		SELECT n FROM log WHERE make_timestamp(streamcast_ts) BETWEEN '2020-01-01' AND now()
-		SELECT n FROM log WHERE date_trunc('second', make_timestamp(streamcast_ts)) > now() - INTERVAL 1 HOUR
-	SQL
+	run -65 env TZ=Asia/Tokyo sc-sql t "$query"
+	[[ $output == *'write sc_time for the append time'* ]]
+	[[ $(TZ=UTC sc-sql t "$query") == '{"n":1}' ]]
+	[[ $(TZ=Asia/Tokyo sc-sql t "${query/make_timestamp(streamcast_ts)/sc_time}") == '{"n":1}' ]]
 }
 
 @test "every other use of a time keeps the local zone" {

@@ -121,7 +121,6 @@ SELECT log.sc_offset AS n, max(T) AS sc_offset FROM log GROUP BY ALL HAVING sc_o
 SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY ALL => [0,3]
 SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY log.sc_offset => [0,1] [0,1] [0,1]
 END
-	refused 'may mean the column or the alias' b 'SELECT sc_offset // 9 AS sc_offset, count(*) FROM log GROUP BY sc_offset'
 }
 
 @test "a filter on sc_time reaches the Parquet scan" {
@@ -157,6 +156,8 @@ SELECT struct_update(data, "T" := 9), (data).T FROM log WHERE t = 1 => [{"t":4,"
 SELECT x.T, t FROM (SELECT t, T AS T FROM log) x WHERE t = 1 => [30,1]
 SELECT t, max(T) AS T FROM log GROUP BY t ORDER BY t LIMIT 1 => [1,30]
 SELECT T AS T, t AS t FROM log ORDER BY T LIMIT 1 => [10,3]
+CREATE MACRO f(d) AS d.T_7; SELECT f(data), data->>'T_7', struct_update(data, T_7 := 9).T FROM log WHERE t = 1 => [5,"5",9]
+SELECT l->>'$[0].T_11' FROM log WHERE t = 1 => ["7"]
 CREATE MACRO g(T) AS T IN ('S', 'T'); SELECT g('T'), j->>'T' FROM (SELECT '{"T":1}' AS j) => [true,"1"]
 SELECT t, max(T) AS latest FROM log GROUP BY t, T HAVING T > 15 ORDER BY t => [1,30] [2,20]
 SELECT t, max(T) AS T FROM log GROUP BY t ORDER BY T LIMIT 1 => [3,10]
@@ -331,7 +332,7 @@ END
 	refused parameter b 'SELECT list_reduce([7, 8], lambda a, sc_offset: a + sc_offset) FROM log'
 	refused parameter b 'SELECT list_reduce([7, 8], (a, sc_offset) -> a + sc_offset) FROM log'
 	for keys in '(sc_time)' 'ROLLUP (sc_time)' 'GROUPING SETS ((sc_time), ())'; do
-		refused 'column or the alias' b "SELECT count(*), date_trunc('day', sc_time) AS sc_time FROM log GROUP BY $keys"
+		answers b <<<"SELECT min(n) FROM (SELECT count(*) n, date_trunc('day', sc_time) AS sc_time FROM log GROUP BY $keys) => [3]"
 	done
 }
 
@@ -341,10 +342,18 @@ END
 SELECT count(*) FROM (SELECT streamcast_ts + 0 AS u FROM log) WHERE make_timestamp(u) <= to_timestamp(1000000001) => [1]
 SELECT max(make_timestamp(streamcast_ts)) = to_timestamp(1000000003) FROM log WHERE now() > make_timestamp(t) => [true]
 SELECT arg_max(t, make_timestamp(streamcast_ts)), time_bucket(INTERVAL 1 DAY, make_timestamp(streamcast_ts)) AS d FROM log WHERE sc_time::DATE > '2000-01-01' GROUP BY d => [3,"2001-09-09 00:00:00"]
+SELECT max(date_diff('hour', date_trunc('second', make_timestamp(streamcast_ts)), z)) FROM log, (SELECT to_timestamp(1000003600) AS z) => [1]
+SELECT max(make_timestamp(streamcast_ts)) AS a, epoch(to_timestamp(1000000005) - a) FROM log => ["2001-09-09 01:46:43",2]
+CREATE MACRO f(x) AS make_timestamp(x); SELECT t FROM log WHERE f(streamcast_ts) < to_timestamp(1000000002) => [1]
+SELECT make_timestamp(streamcast_ts) w, hour(w), hour(sc_time) FROM log WHERE w = to_timestamp(1000000001) => ["2001-09-09 01:46:41",1,21]
+CREATE VIEW v AS SELECT t, make_timestamp(streamcast_ts) w FROM log; SELECT t FROM v WHERE w BETWEEN '2001-09-09 01:46:43' AND now() => [3]
+SELECT t FROM v WHERE w NOT BETWEEN '2001-09-09 03:46:42+02' AND now() => [1]
+SELECT t FROM v WHERE to_timestamp(1000000003) > w + INTERVAL 1 SECOND AND w::DATE = '2001-09-09' => [1]
+SELECT epoch(least(w, now())) FROM v WHERE t = 1 => [1000000001]
+SELECT count(*) FROM v JOIN log ON sc_time = v.w => [3]
 END
-	refused 'local time' b "SELECT date_diff('hour', date_trunc('second', make_timestamp(streamcast_ts)), z) FROM log, (SELECT now() AS z)"
-	refused 'local time' b 'SELECT max(make_timestamp(streamcast_ts)) AS a, now() - a FROM log'
-	refused 'local time' b 'CREATE MACRO f(x) AS make_timestamp(x); FROM log WHERE f(streamcast_ts) < now()'
+	[[ $(sc-sql b 'SELECT max(w) < now() FROM (SELECT make_timestamp(t) w FROM log)') == '{"(max(w) < now())":true}' ]]
+	refused 'local time' b "SELECT make_timestamp(t) w, TIMESTAMP '2001-01-01' own FROM log WHERE w < now() AND own < now()"
 }
 
 @test "warnings about a column do not depend on an outer cast or on case" {
@@ -382,4 +391,37 @@ END
 	answers flat <<<'SELECT T FROM log WHERE EXISTS (FROM (SELECT T FROM log) WHERE t = 2) => [20]'
 	printf -v many 'SELECT T FROM c UNION ALL %.0s' {1..301} # more than a statement has trials
 	answers b <<<"WITH c AS (FROM log) SELECT 20 IN ($many SELECT 0) AS x => [true]"
+}
+
+@test "an alias is a key of GROUP BY, and is used where the column would be an error" {
+	answers b <<'END'
+SELECT date_trunc('hour', sc_time) sc_time, count(*) FROM log GROUP BY sc_time => ["2001-09-09 01:00:00+00",3]
+SELECT sc_offset // 3 AS sc_offset, count(*) FROM log GROUP BY sc_offset HAVING sc_offset = 0 => [0,2]
+SELECT sc_offset // 3 AS sc_offset, max(sc_offset) FROM log WHERE sc_offset > 1 GROUP BY 1 ORDER BY -sc_offset => [1,4] [0,2]
+SELECT sc_offset // 3 AS sc_offset, lag(sc_offset) OVER (ORDER BY sc_offset) FROM log GROUP BY 1 ORDER BY 1 => [0,null] [1,0]
+SELECT epoch(sc_time) AS sc_time FROM log WHERE sc_time > 1000000002 => [1000000003]
+END
+}
+
+@test "a column that wins over an alias gets a warning, with a spelling for each" {
+	local query='SELECT t AS sc_offset FROM log WHERE 4 =' column alias
+
+	run -0 --separate-stderr sc-sql b "$query sc_offset"
+	[[ $output == '{"sc_offset":3}' && $stderr =~ as\ in\ ([a-z_.]*).*write\ ([a-z_.]*) ]]
+	column=${BASH_REMATCH[1]} alias=${BASH_REMATCH[2]}
+	run -0 sc-sql b "$query $column; $query 2 * $alias;
+		SELECT max(sc_offset) AS sc_offset FROM log ORDER BY sc_offset;
+		SELECT sc_offset AS sc_offset FROM log WHERE sc_offset = 1"
+	[[ $output == "$(printf '{"sc_offset":%d}\n' 3 2 4 1)" ]]
+	run -0 sc-sql b 'SELECT (SELECT max(sc_offset) FROM log) FROM (SELECT 9 AS sc_offset)'
+	[[ $output == *'ambiguous name'* ]]
+}
+
+@test "msg is the key in a file where some lines lack it" {
+	printf '%s\n' '{"msg":"hi"}' '{"n":2}' >app.jsonl
+	run -0 sc-sql app.jsonl 'SELECT msg FROM log'
+	[[ $output == $'{"msg":"hi"}\n{"msg":null}' ]]
+	printf '%s\n' '{"msg":{"n":1}}' '{"n":2}' >app.jsonl
+	run -0 --separate-stderr sc-sql app.jsonl "SELECT max(msg->>'n') m FROM log"
+	[[ $output == '{"m":"1"}' && $stderr == *'not the whole row'* ]]
 }

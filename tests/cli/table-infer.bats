@@ -209,11 +209,11 @@ has_rows() { # LOCATION PARQUET_FILES
 }
 
 @test "a key msg in only some rows of a pipe is refused, and the advice gives each meaning" {
-	printf '%s\n' '{"sym":"A"}' '{"code":1,"msg":"busy"}' >rows
-	query="SELECT count(*) n FROM log WHERE msg LIKE '%sym%'"
+	printf '%s\n' '[1,{"sym":"A"}]' '[2,{"code":1,"msg":"busy"}]' >rows
+	query="SELECT count(*) n FROM log WHERE try(msg->>'sym') = 'A'"
 	run -65 sc-sql rows "$query"
-	[[ $output == *'--infer'*"jq -c '{msg: tojson}'"* ]]
+	[[ $output == *'--infer'*"jq -c '{msg: (last | tojson)}'"* ]]
 	[[ $(sc-sql rows --infer "$query") == '{"n":0}' ]]
-	[[ $(jq -c '{msg: tojson}' rows | sc-sql - "$query") == '{"n":1}' ]]
-	[[ $(sc-sql rows 'SELECT msg FROM log WHERE code = 1') == '{"msg":"busy"}' ]]
+	[[ $(jq -c '{msg: (last | tojson)}' rows | sc-sql - "$query") == '{"n":1}' ]]
+	[[ $(sc-sql -q rows 'SELECT msg FROM log WHERE code = 1') == '{"msg":"busy"}' ]]
 }
