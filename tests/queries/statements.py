@@ -9,6 +9,7 @@ from template import either
 
 ZONES = ["UTC", "America/New_York", "Asia/Kathmandu"]
 SCALARS = ["integer", "time", "text"]
+ORIGINS = {"sc_time": "streamcast_ts", "sc_offset": "litelink_offset"}
 TYPES = {"integer": "BIGINT", "time": "TIMESTAMPTZ", "text": "VARCHAR"}
 
 
@@ -145,8 +146,9 @@ class Statements(Expressions):
         """Only a final * may repeat a name."""
         text, scope = self.from_clause(depth, self.one(0, 0, 1))
         merged = [column for _, column in scope.columns() if column.name in scope.merged]
-        # A join that merges a hidden column merges its source instead, or shows it, which changes what * gives.
-        if any(column.hidden for column in merged):
+        # Whether * shows sc_time is not specified where a join merges the hidden column with a selected one.
+        mixed = any(a.name == b.name and a.hidden != b.hidden for a in merged for b in merged)
+        if mixed:
             return self.plain(depth)
         whole = final or len(scope.sources) == 1
         sources = scope.sources if whole and self.chance(0.8) else [self.one(*scope.sources)]
@@ -159,6 +161,11 @@ class Statements(Expressions):
             if column.hidden and final
         ]
         once, excluded, change = list(dict.fromkeys(hidden)), [], ""
+        # USING (sc_time) between two logs merges streamcast_ts, so * has that once.
+        for origin in {ORIGINS[column.name] for column in merged if column.hidden and not prefix} - set(scope.merged):
+            left, right = (f"{self.name(source.alias)}.{origin}" for source in sources)
+            once.append(right)
+            change = either("", f" REPLACE (coalesce({left}, {right}) AS {origin})")
         keys = [column for column in columns if column.name in self.clashes]
         if len(scope.sources) == 1 and keys and len(columns) > 1 and self.chance(0.4):
             key = self.one(*keys)
@@ -210,9 +217,10 @@ class Statements(Expressions):
         self.add(items, columns, kind, expression, column.name if self.chance(0.6) else None)
         name = columns[0].name
         groups = ["1", "ALL", f"{self.name(source.alias)}.{self.name(column.name)}"]
-        # In GROUP BY, an input column wins over an alias. For sc_time and sc_offset, sc-sql refuses that conflict by design.
+        # In GROUP BY, an input column wins over an alias, except a hidden one: the reference then needs the position.
         if scope.allows(name) and (name == column.name or not scope.count(name)):
-            groups += [self.name(name)] * (1 if column.hidden and name == column.name and expression != key else 3)
+            is_hidden = all(other.hidden for _, other in scope.columns() if other.name == name)
+            groups += [either(self.name(name), "1") if column.hidden and is_hidden else self.name(name)] * 3
         group = self.one(*groups[: 2 if column.name in scope.merged else None])
         for _ in range(self.rng.randint(1, 3)):
             found = self.pick(scope.sources, "integer", "time")
@@ -256,12 +264,13 @@ class Statements(Expressions):
         positions = ", ".join(str(i + 1) for i in range(len(query.columns)))
         return Query(f"{query.sql} ORDER BY {key}, {positions}{self.one('', ' LIMIT 1', ' LIMIT 5')}", query.columns, True)
 
-    def query(self, depth: int, final: bool = False) -> Query:
+    def query(self, depth: int, final: bool = False, stored: bool = False) -> Query:
+        """A stored result keeps its hidden columns, which a printed one omits."""
         form = self.rng.choices(["plain", "grouped", "star", "set"], [9, 4, 3, 3])[0]
         if form == "star":
-            return self.star(depth, final)
+            return self.star(depth, final and not stored)
         if form == "set":
-            query = self.set_operation(max(depth - 1, 0), final)
+            query = self.set_operation(max(depth - 1, 0), final and not stored)
         else:
             query = self.plain(depth) if form == "plain" else self.grouped(depth)
         sortable = not any(column.hidden for column in query.columns)
@@ -299,8 +308,8 @@ class Statements(Expressions):
 
     def create(self, form: str, name: str) -> list[str]:
         """A copy of a log has the columns that sc_time and sc_offset come from, so it has them too."""
-        query = self.plain(0) if form == "INSERT" else self.query(0, final=True) if self.chance(0.5) else None
-        if not query or len({column.name for column in query.columns if not column.hidden}) < len(query.columns):
+        query = self.plain(0) if form == "INSERT" else self.query(0, final=True, stored=True) if self.chance(0.5) else None
+        if not query or len({column.name for column in query.columns}) < len(query.columns):
             log = self.one(*self.tables)
             query = Query(self.whole_log(log, final=form == "INSERT"), self.tables[log])
         columns = [Column(column.name, column.hidden) for column in query.columns if form != "INSERT" or not column.hidden]
