@@ -405,7 +405,7 @@ fork_history() { # ROW OPTION...
 	sc-log append --evolve --store "$store" b/t <<<'{"u":{"b":2}}'
 	sc-log append --store "$store" a/t <<<'{"u":{"b":3}}'
 	same <(sc-log read a/t --to 3) <(sc-log read b/t)
-	[[ $(jq -c '[.format, .schema_version]' a/t/log.json) == '[7,3]' ]]
+	[[ $(jq -c '[.format, .schema_version]' a/t/log.json) == '[7,4]' ]]
 	refused 78 replica sc-log append --evolve b/t <<<'{"c":1}'
 }
 
