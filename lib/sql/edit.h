@@ -120,8 +120,8 @@ extern const struct sc_short_name {
 enum sc_short sc_short_at(const struct sc_edit *e, size_t at);
 /* Replaces the short name by its value. */
 void sc_short_expand(struct sc_edit *e, size_t at);
-/* Warns that the name at AT has become the column, and not what the user has defined. */
-void sc_short_warn_contested(struct sc_edit *e, size_t at);
+/* Warns that the name at AT has become the column and not what the user has defined, or the reverse. */
+void sc_short_warn_contested(struct sc_edit *e, size_t at, bool is_alias);
 /* Makes it a column of the FROM item in the tokens FIRST to LAST, whose name is token ALIAS or 0. */
 void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, size_t last, size_t alias);
 /* The last change: lets comparisons of sc_time skip Parquet data. */

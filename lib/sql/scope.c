@@ -52,6 +52,8 @@ struct binder {
 	bool has_word;         /* the statement has a short name */
 	enum preference preference;
 	size_t contested; /* a name that became the column, although the user has defined it too */
+	size_t aliased;   /* the last such name that `preference` left to the user's definition */
+	bool spreads; /* it did so in several queries, and some may have been valid without it */
 };
 
 static unsigned bind_query(struct binder *b, size_t first, size_t end, const struct scope *outer);
@@ -579,8 +581,11 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 	if (is_group_key(e, at) && group_aliases(scope) & REAL(which))
 		return;
 	if (is_contested(e, at, scope)) {
-		if (prefers_alias(b, at))
+		if (prefers_alias(b, at)) {
+			b->spreads |= b->aliased && e->tokens[b->aliased].query != t->query;
+			b->aliased = at;
 			return;
+		}
 		b->contested = at;
 	}
 	if (scope->wants_columns && sc_edit_is_item(e, at, at))
@@ -737,7 +742,8 @@ static unsigned bind_statement(struct binder *b)
 			return columns;
 		}
 		sc_edit_restore(e, saved);
-		b->contested = 0;
+		b->contested = b->aliased = 0;
+		b->spreads = false;
 	}
 	b->preference = ALIAS_AS_USUAL;
 	return bind_query(b, e->first, e->end, NULL);
@@ -761,7 +767,9 @@ void sc_edit_short_names(struct sc_edit *e)
 	if (b.has_word || is_natural || created)
 		columns = bind_statement(&b);
 	if (b.contested && e->rc == 0)
-		sc_short_warn_contested(e, b.contested);
+		sc_short_warn_contested(e, b.contested, false);
+	if (b.spreads && e->rc == 0)
+		sc_short_warn_contested(e, b.aliased, true);
 	if (created) {
 		e->tokens[created].created_columns = columns;
 		e->tokens[created].created_before = e->last_created;

@@ -60,14 +60,15 @@ void sc_short_expand(struct sc_edit *e, size_t at)
 		restore_in_labels(e, path, at, which);
 }
 
-void sc_short_warn_contested(struct sc_edit *e, size_t at)
+void sc_short_warn_contested(struct sc_edit *e, size_t at, bool is_alias)
 {
 	struct sc_span word = e->tokens[at].text.inner;
 	const char *name = sc_edit_format(e, "%.*s", (int)word.len, word.data);
 	struct sc_err warning;
 
-	sc_err_set(&warning, SC_E_DATA, "ambiguous name",
-		   "%s means the log's column, not your alias or outer column of that name", name);
+	sc_err_set(&warning, SC_E_DATA, "ambiguous name", "%s means %s", name,
+		   is_alias ? "your alias, as do such names in the statement's other queries"
+			    : "the log's column, not your alias or outer column of that name");
 	sc_err_next(
 		&warning,
 		"for a column, put its table first, as in log.%s; for the alias, write alias.%s "

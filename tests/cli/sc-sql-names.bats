@@ -425,3 +425,9 @@ END
 	run -0 --separate-stderr sc-sql app.jsonl "SELECT max(msg->>'n') m FROM log"
 	[[ $output == '{"m":"1"}' && $stderr == *'not the whole row'* ]]
 }
+
+@test "an alias that one query needs does not change another query in silence" {
+	run -0 --separate-stderr sc-sql b 'WITH a AS (SELECT sc_offset * 10 AS sc_offset FROM log WHERE sc_offset > 1),
+		e AS (SELECT epoch(sc_time) AS sc_time FROM log WHERE sc_time > 1000000002) SELECT count(*) n FROM a, e'
+	[[ $output == '{"n":3}' && $stderr == *'means your alias'* ]]
+}
