@@ -80,3 +80,13 @@ only_printed() {
 	wait_for eval "curl -fsS http://127.0.0.1:$port/stats >stats && grep 'S3 server\"' stats"
 	run -1 grep "$key" stats
 }
+
+@test "the refusal of the last of several servers" {
+	server busy http $'HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n'
+	first=${url/http:/ws:}
+	responds "401 $key"
+	run -69 sc-sub -v "$first/t" "${url/http:/ws:}/t" --retry 0 --events 7 7>events
+	[[ $output == *$key* ]]
+	grep '"warning".*responded with 401' events
+	run -1 grep "$key" events
+}

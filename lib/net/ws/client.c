@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/peer.h"
 #include "net/ws/client_internal.h"
 
 /* The policy. */
@@ -146,7 +147,7 @@ static const struct sc_err *final_cause(struct sc_client *c, const struct sc_lin
 
 	if (!l->refused || !c->outage.code)
 		return &l->cause;
-	sc_err_line(&l->cause, text, sizeof(text));
+	sc_peer_strip_line(&l->cause, text, sizeof(text)); /* a warning is also an event */
 	sc_client_warn(c, text);
 	return &c->outage;
 }
