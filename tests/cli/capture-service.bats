@@ -69,3 +69,36 @@ END
 	grep $((20 << 20)) t/log.json
 	prints <(echo '{"n":"x"}') sc-log read --payload t
 }
+
+@test "a schema in SC_LOG_OPTIONS does not stop the capture into a log with another one" {
+	echo '{"old":1}' | sc-log schema >schema
+	echo '{"n":1}' | sc-log append -q --create --evolve t
+	feed text '{"n":2}'
+	SC_LOG_OPTIONS='--schema schema' service '-n 1'
+	prints <(echo '[2,{"n":2}]') sc-log read t --from 2
+}
+
+@test "options that only sc-log has still apply, unless the capture relies on --log" {
+	feed text '[7,{"n":1}]'
+	SC_LOG_OPTIONS=--pairs service '-n 1'
+	prints <(echo '[1,{"n":1}]') sc-log read t
+	SC_LOG_OPTIONS=--wait-space run -0 service '-n 1'
+	[[ $output == *'piping into sc-log append because of --wait-space'* ]]
+	for option in "--resume '.[0]?'" --evolve; do
+		rm -r t
+		echo "$option" >recipe
+		SC_LOG_OPTIONS=--wait-space run -0 service '-n 1 --options-file recipe'
+		[[ $output != *piping* && -e t/.status/capture ]]
+	done
+}
+
+@test "the unit's events file has no close reason" {
+	feed close 4000 'invalid "key" k3y0123456789'
+	for options in '' --wait-space; do
+		rm -f t.events
+		SC_LOG_OPTIONS=$options run -76 service '--exit-on-close 4000'
+		[[ $output == *k3y0123456789* ]]
+		wait_for jq -es '.[1] | .code == 4000 and .close_reason == ""' t.events
+		run -1 grep -r k3y0123456789 t t.events
+	done
+}
