@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cli/program.h"
+#include "cli/unused.h"
 #include "cli/say.h"
 #include "cli/words.h"
 #include "capture/capture.h"
@@ -324,6 +325,18 @@ static int check_data(const struct sc_capture_options *c, struct sc_err *err)
 	return 0;
 }
 
+static void warn_of_unused(const struct opts *o, const struct sc_capture_options *c)
+{
+	if (!c->store.store)
+		sc_unused_warn(options, o, SC_STORE_ONLY_OPTIONS, "--store");
+	if (!c->store.path)
+		sc_unused_warn(options, o, "commit-interval", "--log");
+	if (!c->url_command && !c->send_command)
+		sc_unused_warn(options, o, "cmd-timeout", "--url-cmd or --send-cmd");
+	if (!sc_capture_sends(c))
+		sc_unused_warn(options, o, "send-delay", "messages to send");
+}
+
 static int check(const struct opts *o, const struct sc_capture_options *c, struct sc_err *err)
 {
 	const struct {
@@ -367,6 +380,7 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 	    (has_placeholder(c->connection.url) || has_placeholder(c->heartbeat) ||
 	     has_placeholder(c->data)))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
+	warn_of_unused(o, c);
 	return c->data ? check_data(c, err) : 0;
 }
 

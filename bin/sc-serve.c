@@ -3,6 +3,7 @@
 
 #include "base/sys.h"
 #include "cli/program.h"
+#include "cli/unused.h"
 #include "net/ws/port.h"
 #include "cast/server/serve.h"
 #include "store/store.h"
@@ -254,6 +255,23 @@ static int check_stores(const struct opts *o, const struct sc_serve_options *s, 
 	return 0;
 }
 
+static void warn_of_unused(const struct opts *o, const struct sc_serve_options *s)
+{
+	size_t inputs = 0;
+
+	for (size_t i = 0; i < s->stream_count; i++)
+		inputs += !strcmp(s->streams[i], "-") ||
+			  sc_span_ends(sc_span_str(s->streams[i]), SC_SPAN("=-"));
+	if (!o->stores.count)
+		sc_unused_warn(options, o, SC_STORE_ONLY_OPTIONS, "--store");
+	if (!o->publish)
+		sc_unused_warn(options, o, "commit-interval", "--publish");
+	else if (inputs == s->stream_count && !o->dir)
+		sc_unused_warn(options, o, "commit-interval", "a log");
+	if (!inputs)
+		sc_unused_warn(options, o, "pairs bare", "a stream NAME=-");
+}
+
 static const char **put_option(const char **at, const char *name, const char *value)
 {
 	if (value) {
@@ -320,6 +338,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	s.streams = (const char *const *)operands;
 	while (operands[s.stream_count])
 		s.stream_count++;
+	warn_of_unused(o, &s);
 	rc = check_stores(o, &s, err);
 	if (rc == 0 && s.stores)
 		rc = sc_keep_parse(&o->keep_local, "--keep-local", &s.replication.download, err);

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "cli/append.h"
+#include "cli/unused.h"
 #include "sc-log.h"
 
 #define INTO(member) offsetof(struct append_opts, member)
@@ -135,6 +136,8 @@ static int check(const struct append_opts *o, struct sc_err *err)
 		       o->log.schema              ? "schema"
 		       : o->log.message_max_given ? "max-message"
 						  : "journal-size");
+	if (!o->replication.store)
+		sc_unused_warn(append_options, o, SC_STORE_ONLY_OPTIONS, "--store");
 	return 0;
 }
 
@@ -159,6 +162,8 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		.source = o->source,
 		.if_next = o->if_next,
 		.batch_rows = (uint64_t)o->batch_rows,
+		/* A store keeps the interval itself. */
+		.interval_ms = o->replication.store ? 0 : o->replication.commit_interval_ms,
 		.wait_space = o->wait_space ? say_waiting : NULL,
 	};
 	int rc = check(o, err);

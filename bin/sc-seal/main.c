@@ -10,6 +10,7 @@
 #include "cli/notify.h"
 #include "cli/program.h"
 #include "cli/stop.h"
+#include "cli/unused.h"
 #include "sc-seal.h"
 
 #define STOP_GRACE_MS 2000
@@ -311,6 +312,8 @@ static int check(const struct opts *o, struct sc_err *err)
 	if (o->keep_archive.count && !archives)
 		return sc_err_set(err, SC_E_USAGE, "cannot archive",
 				  "--keep-archive needs --archive");
+	if (!o->round.watch)
+		sc_unused_warn(options, o, "interval", "--watch");
 	return 0;
 }
 

@@ -9,6 +9,8 @@
 
 #include "base/owner.h"
 #include "cli/say.h"
+#include "cli/unused.h"
+#include "durable/backend.h"
 #include "durable/node/bucket.h"
 #include "durable/node/node.h"
 #include "durable/server/http.h"
@@ -146,7 +148,7 @@ const struct sc_opt serve_options[] = {
 	  .arg = "DUR",
 	  .into = offsetof(struct serve_opts, commit_interval_ms),
 	  .max = 5000,
-	  .help = "commit to the bucket at most this often, which trades latency for fewer "
+	  .help = "commit at most this often, which trades latency for fewer disk writes or "
 		  "requests" },
 	{ .name = "forward-timeout",
 	  .kind = SC_OPT_DURATION,
@@ -334,6 +336,12 @@ static int check(const struct serve_opts *o, struct sc_err *err)
 			   "no webhooks are delivered without --subscriptions");
 		return sc_err_next(err, "add --subscriptions");
 	}
+	if (!o->store)
+		sc_unused_warn(serve_options, o,
+			       "lease-ttl cache-size forward-timeout max-fork-copy", "--store");
+	if (!o->subscriptions)
+		sc_unused_warn(serve_options, o, "webhook-timeout max-subscriptions max-links",
+			       "--subscriptions");
 	return sc_port_opts_check(&o->port, "", err);
 }
 
@@ -491,6 +499,7 @@ int run_serve(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_ds_open(operands[0], &settings, &ds, err);
 	if (rc == 0) {
+		sc_ds_set_commit_interval(ds, o->commit_interval_ms);
 		lock_fd = lock_folder(operands[0], "cannot serve", err);
 		rc = lock_fd < 0 ? lock_fd : 0;
 	}

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -30,6 +31,18 @@ static bool count_reached(const struct sc_capture *c)
 static const char *resume_log(const struct sc_capture *c)
 {
 	return c->o->resume.log || !c->o->resume.program ? c->o->resume.log : c->o->store.path;
+}
+
+/* Of a local log. A store keeps the interval itself. */
+static int64_t commit_interval_ms(const struct sc_capture *c)
+{
+	return c->o->store.path && !c->o->store.store ? c->o->store.commit_interval_ms : 0;
+}
+
+/* Of the current message. One that came with the handshake must not fall into the preceding outage. */
+static int64_t arrival_us(const struct sc_capture *c)
+{
+	return MAX(c->message.received_us, c->listening.heard_us);
 }
 
 /* The idle timers measure the feed's silence, so they do not run while our reader holds us up. */
@@ -98,6 +111,20 @@ static void on_room(void *arg)
 	restart_idle_timers(c);
 }
 
+/* The commit interval is kept here, so that the writer's thread wakes once for each commit. */
+static void push_lines(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	if (!c->pipe.sink)
+		return;
+	if (commit_interval_ms(c) && !sc_output_empty(sc_sink_output(c->pipe.sink)))
+		sc_timer_start(c->commit_timer, commit_interval_ms(c));
+	if (sc_sink_push(c->pipe.sink) && sc_client_paused(c->pipe.client) &&
+	    !sc_sink_full(c->pipe.sink))
+		on_room(c);
+}
+
 static void report_skipped(struct sc_capture *c, struct sc_span message, const struct sc_err *err)
 {
 	sc_events_skipped(c->pipe.events, message, err,
@@ -110,13 +137,10 @@ static void on_skipped(void *arg, struct sc_span shown, const struct sc_err *err
 	struct sc_capture *c = arg;
 	const struct sc_client_message *m = &c->message;
 	bool is_text = !m->binary || (c->o->rows.binary == SC_BINARY_TEXT && !c->decoder);
-	/* A recovery finds the connection by this time, but a message can arrive with the handshake. */
-	int64_t time_us = m->received_us > c->listening.heard_us ? m->received_us
-								 : c->listening.heard_us;
 
 	report_skipped(c, shown, err);
 	if (c->writer)
-		sc_feed_mark(c, sc_mark_unmapped(&c->marks, time_us, err->reason, m->payload,
+		sc_feed_mark(c, sc_mark_unmapped(&c->marks, arrival_us(c), err->reason, m->payload,
 						 !is_text));
 }
 
@@ -138,6 +162,8 @@ static void on_ending(void *arg)
 {
 	struct sc_capture *c = arg;
 
+	if (sc_timer_runs(c->commit_timer))
+		sc_timer_start(c->commit_timer, 0);
 	c->receipts.awaited = c->receipts.waiting.len && !c->pipe.err.code &&
 			      sc_client_is_open(c->pipe.client);
 	if (c->receipts.awaited)
@@ -225,6 +251,8 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	sc_feed_sequence_cover(c);
 	if (c->writer && c->line_count)
 		sc_feed_mark(c, sc_resume_mark(&c->resume, c->line_count, &c->marks));
+	if (commit_interval_ms(c) && c->line_count)
+		sc_feed_mark(c, sc_mark_arrival(&c->marks, arrival_us(c)));
 	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
 		return rc;
@@ -405,9 +433,8 @@ static void on_batch(void *arg)
 	if (c->active)
 		restart_idle_timers(c);
 	c->active = false;
-	if (sc_sink_push(c->pipe.sink) && sc_client_paused(c->pipe.client) &&
-	    !sc_sink_full(c->pipe.sink))
-		on_room(c);
+	if (!sc_timer_runs(c->commit_timer) || c->pipe.ending || sc_sink_full(c->pipe.sink))
+		push_lines(c);
 	if (c->rules.reconnect.code) /* only now, so that the rest of the batch is printed */
 		drop_connection(c, &c->rules.reconnect);
 }
@@ -526,6 +553,7 @@ static int open_output(struct sc_capture *c, struct sc_err *err)
 		.log = c->o->log,
 		.store = c->o->store,
 		.exclusive = c->o->store.store && c->o->resume.program,
+		.has_arrivals = commit_interval_ms(c) > 0,
 		.ready = on_log_ready,
 		.stored = on_stored,
 		.arg = c,
@@ -594,6 +622,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 		rc = sc_timer_new(c->pipe.loop, notice_no_rows, c, &c->first_row_timer, err);
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, on_stop, c, &c->stop_timer, err);
+	if (rc == 0)
+		rc = sc_timer_new(c->pipe.loop, push_lines, c, &c->commit_timer, err);
 	if (rc == 0)
 		rc = sc_pipe_connect(&c->pipe, &connection, &hooks, err);
 	return rc < 0 ? rc : open_output(c, err); /* last, so that a usage error creates no log */

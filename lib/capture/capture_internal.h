@@ -33,8 +33,8 @@ struct sc_feed_file {
 
 struct sc_feed_sender {
 	struct sc_feed_file *files; /* one for each --send-file */
-	struct sc_bytes opening; /* the list for this connection */
-	size_t sent;             /* bytes of it */
+	struct sc_bytes opening;    /* the list for this connection */
+	size_t sent;                /* bytes of it */
 	struct sc_bytes scratch, decoded;
 	struct sc_timer *pace, *heartbeat;
 	int64_t heartbeat_ms;
@@ -108,19 +108,20 @@ struct sc_capture {
 	struct sc_sse sse;
 	struct sc_jsonl jsonl;
 	struct sc_timer *stop_timer, *row_timer, *first_row_timer, *follow_timer;
+	struct sc_timer *commit_timer; /* while it runs, lines are held back from the writer */
 	struct sc_bytes lines, marks, envelope;
-	uint64_t line_count;    /* of the current message, in `lines` */
+	uint64_t line_count;              /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
 	int64_t opened_us;
-	int64_t piece_us;       /* when the latest piece of an event stream arrived */
-	uint64_t events;        /* received on this connection */
-	uint64_t excess_bytes;  /* of lines added since the output became full */
-	bool active;            /* this batch restarts the idle timers */
-	bool standby;           /* the log is not ready for rows */
-	bool replayed;          /* all rows of this message were dropped as a replay */
-	bool bad_stream;        /* the rest of this event stream is unusable */
-	bool no_content;        /* the server ended the event stream with 204 */
-	bool broken;            /* no more messages can be turned into lines */
+	int64_t piece_us;      /* when the latest piece of an event stream arrived */
+	uint64_t events;       /* received on this connection */
+	uint64_t excess_bytes; /* of lines added since the output became full */
+	bool active;           /* this batch restarts the idle timers */
+	bool standby;          /* the log is not ready for rows */
+	bool replayed;         /* all rows of this message were dropped as a replay */
+	bool bad_stream;       /* the rest of this event stream is unusable */
+	bool no_content;       /* the server ended the event stream with 204 */
+	bool broken;           /* no more messages can be turned into lines */
 	bool noticed_no_rows;
 	struct sc_capture_result result;
 };
@@ -167,7 +168,7 @@ int sc_feed_sequence_covered(struct sc_log *log, uint64_t *ret_offset, struct sc
 /* Once the numbers are loaded: moves them past the rows that another writer has appended since. */
 int sc_feed_foreign_read(struct sc_capture *c, struct sc_err *err);
 int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err); /* the numbers of --log */
-void sc_feed_sequence_save(const struct sc_capture *c); /* once every row is stored */
+void sc_feed_sequence_save(const struct sc_capture *c);              /* once every row is stored */
 void sc_feed_sequence_done(struct sc_capture *c);
 
 /* Passes `marks` to the writer, if there is one, and empties it. RC is that of filling it. */

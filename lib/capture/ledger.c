@@ -28,6 +28,8 @@
 
 enum mark {
 	NOTE = 'N',
+	INTERIM = 'I',
+	ARRIVAL = 'A',
 	OUTAGE = 'O',
 	UNMAPPED = 'M',
 	CONNECTION = 'C',
@@ -53,11 +55,32 @@ static int put_note(struct sc_bytes *out, uint64_t number, struct sc_span name,
 			     SC_SPAN("\n"));
 }
 
-int sc_mark_note(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value)
+static int mark_note(struct sc_bytes *out, enum mark mark, uint64_t rows, struct sc_span name,
+		     struct sc_span value)
 {
 	if (name.len > SC_NOTE_NAME_MAX || value.len > SC_NOTE_MAX)
 		return 0;
-	return begin_mark(out, NOTE) < 0 ? SC_E_NOMEM : put_note(out, rows, name, value);
+	return begin_mark(out, mark) < 0 ? SC_E_NOMEM : put_note(out, rows, name, value);
+}
+
+int sc_mark_note(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value)
+{
+	return mark_note(out, NOTE, rows, name, value);
+}
+
+int sc_mark_interim(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value)
+{
+	return rows > 1 ? mark_note(out, INTERIM, rows, name, value) : 0;
+}
+
+int sc_mark_arrival(struct sc_bytes *out, int64_t time_us)
+{
+	char digits[20];
+
+	if (begin_mark(out, ARRIVAL) < 0)
+		return SC_E_NOMEM;
+	return SC_BYTES_JOIN(out, sc_span(digits, sc_u64_digits(digits, (uint64_t)time_us)),
+			     SC_SPAN("\n"));
 }
 
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage)
@@ -193,6 +216,23 @@ static ssize_t collect_notes(const struct sc_ledger *l, uint64_t last, bool as_e
 	return rc < 0 ? rc : (ssize_t)(l->waiting_notes.len - rest.len);
 }
 
+/* Those of the message, if any, of which a commit up to line LAST has only a part. */
+static int collect_interim_notes(const struct sc_ledger *l, uint64_t last, struct sc_bytes *out)
+{
+	struct sc_span rest = sc_bytes_span(&l->interim_notes), text;
+	uint64_t message_last;
+	int rc = 0;
+
+	while (rc == 0 && next_due(&rest, UINT64_MAX, &message_last, &text)) {
+		const uint64_t message_first = message_last - split_number(&text) + 1;
+		const struct sc_span name = sc_span_split(&text, SEPARATOR);
+
+		if (message_first <= last && last < message_last)
+			rc = sc_ext_put_note(out, &(struct sc_note){ name, text, 0 });
+	}
+	return rc;
+}
+
 /* Messages that give no row also move the numbers, and may do so for hours between two commits. */
 static int shorten_notes(struct sc_ledger *l, uint64_t handled)
 {
@@ -317,6 +357,7 @@ static int annotate(void *arg, const struct sc_batch *batch, struct sc_span *ret
 	l->replicated_sent = l->replicated.len;
 	sc_bytes_clear(&l->notes);
 	if (rc == 0 && (collect_notes(l, l->annotated, true, &l->notes) < 0 ||
+			collect_interim_notes(l, l->annotated, &l->notes) < 0 ||
 			SC_BYTES_JOIN(&l->notes, sc_bytes_span(&l->replicated)) < 0))
 		rc = sc_err_nomem(err, TRIED);
 	*ret_notes = sc_bytes_span(&l->notes);
@@ -334,6 +375,7 @@ static int on_handled(void *arg, uint64_t handled, uint64_t committed, struct sc
 		sc_bytes_drop(&l->replicated, l->replicated_sent);
 		l->annotated = l->replicated_sent = 0;
 	}
+	drop_due(&l->interim_notes, handled);
 	if (l->waiting_notes.len > 8 * BUFFER_BYTES && shorten_notes(l, handled) < 0)
 		return sc_err_nomem(err, TRIED);
 	rc = write_sides(l, handled, NULL, err);
@@ -369,6 +411,13 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 	case NOTE:
 		line += split_number(&text);
 		rc = enqueue(&l->waiting_notes, line, text);
+		break;
+	case INTERIM:
+		line += split_number(&text);
+		rc = enqueue(&l->interim_notes, line, sc_span_skip(mark, 1));
+		break;
+	case ARRIVAL:
+		l->arrived_us = (int64_t)split_number(&text);
 		break;
 	case OUTAGE:
 		rc = enqueue(&l->waiting_outages, line, text);
@@ -448,7 +497,7 @@ void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, bool live,
 	l->unwraps = in->pairs == SC_PAIRS_AUTO;
 	l->hold_fd = -1;
 	l->waiting_notes = l->waiting_outages = l->waiting_receipts = empty;
-	l->notes = l->replicated = l->records = empty;
+	l->interim_notes = l->notes = l->replicated = l->records = empty;
 	in->keep = keep;
 	in->mark = on_mark;
 	in->annotate = annotate;
@@ -490,6 +539,7 @@ void sc_ledger_done(struct sc_ledger *l)
 	sc_bytes_done(&l->waiting_notes);
 	sc_bytes_done(&l->waiting_outages);
 	sc_bytes_done(&l->waiting_receipts);
+	sc_bytes_done(&l->interim_notes);
 	sc_bytes_done(&l->notes);
 	sc_bytes_done(&l->replicated);
 	sc_bytes_done(&l->records);

@@ -18,10 +18,13 @@
 /* Each appends one mark to OUT, and returns 0 or SC_E_NOMEM. */
 /* A note that holds once the next ROWS rows are stored. One that is too long is dropped. */
 int sc_mark_note(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value);
+/* A note for each commit that ends among the next ROWS rows, before the last of them. */
+int sc_mark_interim(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value);
+int sc_mark_arrival(struct sc_bytes *out, int64_t time_us); /* of the next rows */
 /* The ledger sets its offset. A start of 0 is the end of the previous run. */
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage);
-int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason, struct sc_span message,
-		     bool binary);
+int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
+		     struct sc_span message, bool binary);
 /* The connection has opened (DEAF_US is 0), or an attempt has ended for REASON. */
 int sc_mark_connection(struct sc_bytes *out, int64_t deaf_us, const char *reason);
 int sc_mark_unchecked(struct sc_bytes *out, bool unchecked);
@@ -31,7 +34,8 @@ int sc_mark_receipt(struct sc_bytes *out);
 struct sc_ledger {
 	/* Any thread. */
 	_Atomic uint64_t refused, receipts;
-	int receipt_fd; /* an eventfd that the caller owns, for new receipts */
+	int receipt_fd;     /* an eventfd that the caller owns, for new receipts */
+	int64_t arrived_us; /* for the intake, in the writer's thread */
 	/* Private. */
 	struct sc_log **log;
 	bool live, paired;
@@ -41,19 +45,23 @@ struct sc_ledger {
 	bool directory_synced;
 	int hold_fd;
 	int64_t deaf_us, warning_due_us;
-	struct sc_bytes waiting_notes, waiting_outages, waiting_receipts; /* each entry has its line */
-	struct sc_bytes notes;       /* of the current commit */
-	struct sc_bytes replicated;  /* outages, as notes for the next commit */
-	size_t replicated_sent;      /* bytes of those that the current commit has */
-	uint64_t annotated;          /* its last line */
-	struct sc_bytes records;     /* for the side file */
-	size_t complete_bytes;       /* of those; the rest is the start of a long row */
+	struct sc_bytes waiting_notes, waiting_outages,
+		waiting_receipts;      /* each entry has its line */
+	struct sc_bytes interim_notes; /* likewise: the last line of its message */
+	struct sc_bytes notes;         /* of the current commit */
+	struct sc_bytes replicated;    /* outages, as notes for the next commit */
+	size_t replicated_sent;        /* bytes of those that the current commit has */
+	uint64_t annotated;            /* its last line */
+	struct sc_bytes records;       /* for the side file */
+	size_t complete_bytes;         /* of those; the rest is the start of a long row */
 };
 
 /* LEDGER is zero. Completes IN. Unless it is LIVE, the lines are pairs and no capture is reported. */
-void sc_ledger_init(struct sc_ledger *ledger, struct sc_log **log, bool live, struct sc_intake_options *in);
-void sc_ledger_start(struct sc_ledger *ledger);                   /* once the log is open */
-int sc_ledger_flush(struct sc_ledger *ledger, struct sc_err *err); /* after the intake, whatever its result */
+void sc_ledger_init(struct sc_ledger *ledger, struct sc_log **log, bool live,
+		    struct sc_intake_options *in);
+void sc_ledger_start(struct sc_ledger *ledger); /* once the log is open */
+int sc_ledger_flush(struct sc_ledger *ledger,
+		    struct sc_err *err); /* after the intake, whatever its result */
 void sc_ledger_done(struct sc_ledger *ledger);
 /* After that. STARTED: the ledger was. FAILURE is NULL after a normal stop. */
 void sc_ledger_report_end(const char *log, bool started, const struct sc_err *failure);

@@ -29,6 +29,7 @@ struct saved {
 	char value[SC_NOTE_MAX + 1]; /* [CURSOR, HASH...], for the last rows with that cursor */
 	uint64_t last;               /* the cursor covers the rows up to here; 0: there is none */
 	uint64_t late_first, late_last;
+	bool partial;  /* the rows up to `last` end inside a message, and the cursor precedes it */
 	bool has_rows; /* the log still has such rows */
 };
 
@@ -110,6 +111,13 @@ static int take_row(struct sc_resume *r, struct sc_span row, struct sc_span inpu
 	return !(found & SC_OVERLAP_KNOWN);
 }
 
+static int remember_cursor(struct sc_resume *r)
+{
+	sc_bytes_clear(&r->before);
+	return SC_BYTES_JOIN(&r->before, SC_SPAN("["),
+			     r->moved ? sc_bytes_span(&r->cursor) : SC_SPAN(""), SC_SPAN("]"));
+}
+
 int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *count,
 		     struct sc_err *err)
 {
@@ -117,6 +125,8 @@ int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *coun
 
 	if (!r->overlap)
 		return 0;
+	if (*count > 1 && remember_cursor(r) < 0)
+		return sc_err_nomem(err, TRIED);
 	for (lines->len = 0; rest.len;) {
 		struct sc_span row = sc_span_split(&rest, '\n');
 		int rc = take_row(r, row, row, r->frozen ? KEEPS : MOVES, err);
@@ -140,6 +150,10 @@ int sc_resume_mark(struct sc_resume *r, uint64_t rows, struct sc_bytes *out)
 
 	if (!r->overlap || !r->moved)
 		return 0;
+	if (r->frozen && remember_cursor(r) < 0) /* a gap may have moved it further back */
+		return SC_E_NOMEM;
+	if (sc_mark_interim(out, rows, sc_span_str(r->partial_name), sc_bytes_span(&r->before)) < 0)
+		return SC_E_NOMEM;
 	sc_bytes_clear(&r->stored);
 	w = sc_jsonw_bytes(&r->stored);
 	sc_jsonw_array(&w, NULL);
@@ -198,13 +212,19 @@ static int take_stored(struct sc_resume *r, struct sc_span row, enum effect effe
 static int read_note(void *arg, const struct sc_note *note, struct sc_err *err)
 {
 	struct saved *saved = arg;
+	const bool is_partial = sc_span_is(note->name, saved->resume->partial_name);
+	const bool is_cursor = is_partial || sc_span_is(note->name, saved->resume->note_name);
+	/* Within one commit, the incomplete message is the last. */
+	const bool is_newer = note->last > saved->last || (is_partial && note->last == saved->last);
 
 	(void)err;
 	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &saved->late_first))
 		saved->late_last = note->last;
-	if (sc_span_is(note->name, saved->resume->note_name) &&
-	    sc_span_copy(saved->value, sizeof(saved->value), note->value))
+	if (is_cursor && is_newer &&
+	    sc_span_copy(saved->value, sizeof(saved->value), note->value)) {
 		saved->last = note->last;
+		saved->partial = is_partial;
+	}
 	return 0;
 }
 
@@ -232,7 +252,7 @@ static enum effect effect_of(const struct sc_resume *r, const struct saved *save
 	if (offset >= saved->late_first && offset <= saved->late_last)
 		return KEEPS;
 	if (offset <= saved->last)
-		return r->o->ordered && !isnan(r->position) ? RAISES : KEEPS;
+		return r->o->ordered && !isnan(r->position) && !saved->partial ? RAISES : KEEPS;
 	return r->o->ordered || saved->last ? RAISES : MOVES;
 }
 
@@ -375,11 +395,13 @@ int sc_resume_ended(struct sc_resume *r, unsigned dead_code, struct sc_err *err)
 int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *o, const char *stamp,
 		   struct sc_events *events, struct sc_err *err)
 {
+	unsigned program_hash;
 	int rc;
 
 	*r = (struct sc_resume){ .o = o, .events = events };
 	sc_bytes_init(&r->cursor, SIZE_MAX / 4);
 	sc_bytes_init(&r->value, SIZE_MAX / 4);
+	sc_bytes_init(&r->before, SIZE_MAX / 4);
 	sc_bytes_init(&r->stored, SIZE_MAX / 4);
 	rc = set_start(r, err);
 	if (rc < 0 || !o->program)
@@ -391,8 +413,9 @@ int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *o, const
 		return sc_err_nomem(err, TRIED);
 	r->overlap->stamp = stamp;
 	/* The cursor of another program would mean something else. */
-	snprintf(r->note_name, sizeof(r->note_name), "cursor %08x",
-		 (unsigned)XXH3_64bits(o->program, strlen(o->program)));
+	program_hash = (unsigned)XXH3_64bits(o->program, strlen(o->program));
+	snprintf(r->note_name, sizeof(r->note_name), "cursor %08x", program_hash);
+	snprintf(r->partial_name, sizeof(r->partial_name), "partial %08x", program_hash);
 	sc_overlap_begin(r->overlap, NAN);
 	return 0;
 }
@@ -405,5 +428,6 @@ void sc_resume_done(struct sc_resume *r)
 	sc_feed_program_done(&r->program);
 	sc_bytes_done(&r->cursor);
 	sc_bytes_done(&r->value);
+	sc_bytes_done(&r->before);
 	sc_bytes_done(&r->stored);
 }

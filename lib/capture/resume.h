@@ -36,11 +36,13 @@ struct sc_resume {
 	long double position; /* of the cursor */
 	bool warned_order;
 	struct sc_overlap *overlap;
-	bool live;       /* the rows come from the feed, not from the log */
-	bool frozen;     /* the cursor stays until the next connection */
+	bool live;        /* the rows come from the feed, not from the log */
+	bool frozen;      /* the cursor stays until the next connection */
 	uint64_t sharing; /* the last rows that have this cursor */
-	char note_name[24];
-	bool moved;      /* the cursor comes from a row */
+	struct sc_bytes
+		before; /* [CURSOR], or [], before the current message if that has several rows */
+	char note_name[24], partial_name[24];
+	bool moved;       /* the cursor comes from a row */
 	int64_t attempts; /* since the last new row */
 };
 
@@ -56,7 +58,8 @@ void sc_resume_expect_replay(struct sc_resume *r);
 /* Removes replayed rows from LINES and from *COUNT, and takes the cursor from the others. */
 int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *count,
 		     struct sc_err *err);
-/* Appends the mark (capture/ledger.h) that stores the cursor with the next ROWS rows. */
+/* Appends the marks (capture/ledger.h) that store the cursor with the next ROWS rows, and the previous
+ * cursor with a part of them. */
 int sc_resume_mark(struct sc_resume *r, uint64_t rows, struct sc_bytes *out);
 int sc_resume_save(const struct sc_resume *r, struct sc_resume_point *point);
 /* The next connection resumes at POINT, unless the rows since then could not be recognized. */

@@ -168,6 +168,9 @@ void sc_feed_sequence_cover(struct sc_capture *c)
 	if (c->writer && c->line_count && c->sequence.keys.count && !c->sequence.noted)
 		sc_feed_mark(c, sc_mark_note(&c->marks, c->line_count, SC_SPAN(PREFIX "unchanged"),
 					     SC_SPAN(NO_NUMBER)));
+	if (c->writer && c->sequence.keys.count)
+		sc_feed_mark(c, sc_mark_interim(&c->marks, c->line_count,
+						SC_SPAN(PREFIX "unchanged"), SC_SPAN(NO_NUMBER)));
 	c->sequence.noted = false;
 }
 

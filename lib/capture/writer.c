@@ -75,6 +75,7 @@ static void *work(void *arg)
 		.pairs = w->o.log.evolve ? SC_PAIRS_NEVER : SC_PAIRS_AUTO,
 		.source = w->o.source,
 		.late = w->o.source != NULL,
+		.arrived_us = w->o.has_arrivals ? &w->ledger.arrived_us : NULL,
 		.sparse = true,
 		.bare_records = true,
 		.warn_size = true,

@@ -18,10 +18,11 @@ struct sc_feed_writer;
 struct sc_feed_writer_options {
 	struct sc_appender_options log;
 	struct sc_replication_options store; /* its path is the log's */
-	bool exclusive;           /* fail if another node appends after `ready` */
-	const char *source;       /* or NULL; the lines are then pairs, of late rows */
-	void (*ready)(void *arg); /* the log is open, and this node leads */
-	void (*stored)(void *arg); /* there are new receipts (capture/ledger.h) */
+	bool exclusive;                      /* fail if another node appends after `ready` */
+	bool has_arrivals;                   /* each row follows a mark with its time */
+	const char *source;                  /* or NULL; the lines are then pairs, of late rows */
+	void (*ready)(void *arg);            /* the log is open, and this node leads */
+	void (*stored)(void *arg);           /* there are new receipts (capture/ledger.h) */
 	void *arg;
 };
 
@@ -36,6 +37,7 @@ uint64_t sc_feed_writer_receipts(const struct sc_feed_writer *writer);
  * Waits until the lines in the pipe are stored, and frees the writer. No other descriptor for the pipe may
  * be open. 1: it was still waiting to lead. RET_RESULT is filled after a failure too.
  */
-int sc_feed_writer_finish(struct sc_feed_writer *writer, struct sc_intake_result *ret_result, struct sc_err *err);
+int sc_feed_writer_finish(struct sc_feed_writer *writer, struct sc_intake_result *ret_result,
+			  struct sc_err *err);
 
 #endif

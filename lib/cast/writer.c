@@ -12,6 +12,7 @@
 
 #define TEXT_KEEP (256u << 10) /* an idle writer frees a larger batch */
 #define IDLE_MS 100
+#define FULL_BYTES (1u << 20)       /* of frames, which then do not wait for the interval */
 #define LOOP_PARSE_MAX (256u << 10) /* parsing a longer frame would delay other clients */
 /* Keeps exactly-once publishers apart from producers, which number their rows differently. */
 #define NUMBERED_PREFIX "streamcast:"
@@ -31,6 +32,8 @@ static void give(struct sc_writer *w, struct list *taken)
 
 	pthread_mutex_lock(&w->lock);
 	STAILQ_CONCAT(&w->done, taken);
+	w->busy = !STAILQ_EMPTY(&w->queue);
+	pthread_cond_signal(&w->changed); /* for sc_writer_flush */
 	s->rows += m->rows;
 	s->commits += m->commits;
 	s->duplicates += m->duplicates;
@@ -39,6 +42,19 @@ static void give(struct sc_writer *w, struct list *taken)
 	pthread_mutex_unlock(&w->lock);
 	memset(m, 0, sizeof(*m));
 	w->wake(w->arg);
+}
+
+/* With the lock. */
+static void await_interval(struct sc_writer *w)
+{
+	int left_ms;
+
+	while (!w->stop && !w->urgent && (left_ms = sc_interval_left_ms(&w->interval)) > 0)
+		sc_cond_wait_ms(&w->changed, &w->lock, left_ms);
+	/* A greeting must not delay the first row. */
+	if (!STAILQ_EMPTY(&w->queue) && STAILQ_FIRST(&w->queue)->frame.len)
+		sc_interval_start(&w->interval);
+	w->urgent = false;
 }
 
 static void *work(void *given)
@@ -58,6 +74,7 @@ static void *work(void *given)
 				sc_batch_done(&w->batch);
 			pthread_cond_wait(&w->changed, &w->lock);
 		}
+		await_interval(w);
 		stop = w->stop && STAILQ_EMPTY(&w->queue);
 		STAILQ_CONCAT(&taken, &w->queue);
 		pthread_mutex_unlock(&w->lock);
@@ -105,6 +122,25 @@ int sc_writer_open(const char *log_path, struct sc_replication *replication,
 	}
 	*ret_writer = w;
 	return 0;
+}
+
+void sc_writer_set_interval(struct sc_writer *w, int64_t interval_ms)
+{
+	pthread_mutex_lock(&w->lock);
+	w->interval.length_ms = interval_ms;
+	pthread_mutex_unlock(&w->lock);
+}
+
+void sc_writer_flush(struct sc_writer *w, const struct sc_interval *limit)
+{
+	if (!w->interval.length_ms)
+		return;
+	pthread_mutex_lock(&w->lock);
+	w->interval.length_ms = 0;
+	pthread_cond_signal(&w->changed);
+	while (w->busy && sc_interval_left_ms(limit) > 0)
+		sc_cond_wait_ms(&w->changed, &w->lock, sc_interval_left_ms(limit));
+	pthread_mutex_unlock(&w->lock);
 }
 
 static void release(struct sc_publisher *p)
@@ -220,13 +256,19 @@ struct sc_span sc_publisher_id(const struct sc_publisher *p)
 				: SC_SPAN("");
 }
 
+static bool must_pause(const struct sc_publisher *p)
+{
+	return p->outstanding >= SC_WRITER_FRAMES_MAX ||
+	       p->writer->queued_bytes >= SC_WRITER_BYTES_MAX;
+}
+
 static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span frame,
 		  struct sc_err *err)
 {
 	struct sc_writer *w = p->writer;
 	size_t slots = kind == FRAME ? frame.len / FRAME_BYTES_PER_SLOT : 0;
 	struct request *r = sc_calloc(1, sizeof(*r) + slots * sizeof(r->slots[0]));
-	bool has_rows = kind == FRAME || kind == BLOCK;
+	bool has_rows = kind == FRAME || kind == BLOCK, wakes;
 
 	if (!r)
 		return sc_err_nomem(err, "cannot publish");
@@ -238,6 +280,7 @@ static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span
 	}
 	r->kind = kind;
 	r->publisher = p;
+	r->arrived_us = w->interval.length_ms ? sc_wall_us() : 0;
 	/* This overlaps the running commit. The thread reports an invalid frame, in its turn. */
 	if (has_rows && frame.len <= LOOP_PARSE_MAX)
 		(void)sc_writer_parse(r, NULL);
@@ -246,9 +289,13 @@ static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span
 	w->waiting++;
 	pthread_mutex_lock(&w->lock);
 	w->stats.frames += has_rows;
+	w->busy = true;
+	w->urgent |= !has_rows || must_pause(p) || w->queued_bytes >= FULL_BYTES;
+	wakes = w->urgent || STAILQ_EMPTY(&w->queue);
 	STAILQ_INSERT_TAIL(&w->queue, r, link);
 	pthread_mutex_unlock(&w->lock);
-	pthread_cond_signal(&w->changed);
+	if (wakes)
+		pthread_cond_signal(&w->changed);
 	return 0;
 }
 
@@ -275,8 +322,7 @@ int sc_publisher_frame(struct sc_publisher *p, struct sc_span frame, struct sc_e
 
 	if (rc < 0)
 		return rc;
-	if (p->outstanding >= SC_WRITER_FRAMES_MAX ||
-	    p->writer->queued_bytes >= SC_WRITER_BYTES_MAX)
+	if (must_pause(p))
 		p->paused = true;
 	return p->paused;
 }

@@ -20,6 +20,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/interval.h"
 
 #define SC_WRITER_BYTES_MAX (8u << 20) /* queued frames of a stream: then publishers wait */
 #define SC_WRITER_ROWS_MAX 65536u      /* in one commit, unless one frame has more */
@@ -34,8 +35,13 @@ struct sc_publisher;
 
 /* WAKE(arg), from the writer's thread, when sc_writer_next has something. With a
  * REPLICATION, which outlives the writer, publishers are closed with 1013 unless it leads. */
-int sc_writer_open(const char *log_path, struct sc_replication *replication, void (*wake)(void *arg), void *arg,
-		   struct sc_writer **ret_writer, struct sc_err *err);
+int sc_writer_open(const char *log_path, struct sc_replication *replication,
+		   void (*wake)(void *arg), void *arg, struct sc_writer **ret_writer,
+		   struct sc_err *err);
+/* Commit at most this often, unless the queue is full. Rows get their frame's arrival time. */
+void sc_writer_set_interval(struct sc_writer *writer, int64_t interval_ms);
+/* Ends the interval, if there is one, and waits until every frame has its reply or LIMIT is over. */
+void sc_writer_flush(struct sc_writer *writer, const struct sc_interval *limit);
 /* Commits what was accepted, ends the thread. All publishers must be freed before. */
 void sc_writer_close(struct sc_writer *writer);
 
@@ -54,7 +60,7 @@ int sc_publisher_dismiss(struct sc_publisher *publisher);
 /* Its frames are still committed; replies to them are dropped. */
 void sc_publisher_free(struct sc_publisher *publisher);
 struct sc_span sc_publisher_name(const struct sc_publisher *publisher); /* empty: no producer */
-struct sc_span sc_publisher_id(const struct sc_publisher *publisher);   /* empty: not exactly-once */
+struct sc_span sc_publisher_id(const struct sc_publisher *publisher); /* empty: not exactly-once */
 /* 0: taken. 1: taken, and stop reading from it until a reply says resume. */
 int sc_publisher_frame(struct sc_publisher *publisher, struct sc_span frame, struct sc_err *err);
 
@@ -63,7 +69,7 @@ struct sc_writer_reply {
 	struct sc_span text; /* the frame to send; empty when there is only a resume */
 	bool resume;         /* read from it again */
 	bool greet;          /* send the greeting now; there is no text */
-	int close_code;      /* not 0: close with the text as the reason; later frames are not stored */
+	int close_code; /* not 0: close with the text as the reason; later frames are not stored */
 };
 bool sc_writer_next(struct sc_writer *writer, struct sc_writer_reply *ret_reply);
 

@@ -188,7 +188,7 @@ static void flush(struct sc_writer *w)
 static int add_rows(struct sc_writer *w, struct request *r, struct sc_publish *publish,
 		    struct sc_err *err)
 {
-	const struct sc_batch_group group = { .object = r };
+	const struct sc_batch_group group = { .object = r, .arrived_us = r->arrived_us };
 	struct sc_batch_row row = { .scanned = publish->unscanned ? NULL : &publish->row };
 	int rc = 0;
 

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <sys/queue.h>
 
+#include "base/interval.h"
 #include "cast/wire/publish.h"
 #include "cast/writer.h"
 #include "log/batch.h"
@@ -37,8 +38,9 @@ struct request {
 	struct sc_bytes frame;
 	struct sc_publish publish; /* of the frame; its count is 0 until that is parsed */
 	struct sc_bytes reply;
+	int64_t arrived_us; /* 0 without an interval */
 	uint64_t seq, seq_last;
-	size_t count; /* of its rows in the batch */
+	size_t count;        /* of its rows in the batch */
 	const char *slots[]; /* for the index of its rows */
 };
 
@@ -56,6 +58,9 @@ struct sc_writer {
 	pthread_cond_t changed;
 	struct list queue, done;
 	bool stop;
+	struct sc_interval interval; /* only the loop sets its length */
+	bool busy;                   /* a request is not yet in `done` */
+	bool urgent;                 /* the queue does not wait for it */
 	struct sc_writer_stats stats;
 
 	/* the loop's */

@@ -14,6 +14,8 @@ extern const uint32_t sc_ds_counted_tables;
  */
 int sc_ds_open_on(struct sc_kv *kv, const char *directory, const struct sc_ds_settings *settings,
 		  struct sc_ds **ret_ds, struct sc_err *err);
+/* For the local store: commit calls at most this often, unless they fill a batch. */
+void sc_ds_set_commit_interval(struct sc_ds *ds, int64_t interval_ms);
 /* Whether sc_ds_stop has been called. */
 bool sc_ds_stopping(const struct sc_ds *ds);
 /* sc_ds_list over several engines, in one order. It skips those that are NULL. */

@@ -138,6 +138,26 @@ static void upkeep_now(struct sc_ds *ds)
 	pthread_mutex_unlock(&ds->lock);
 }
 
+/* With the lock. Waiting calls must not reach a limit at which further ones are refused. */
+static int64_t commit_delay_ms(struct sc_ds *ds)
+{
+	const uint64_t refused_bytes = MIN(ds->set.stream_inflight_max, ds->set.inflight_max);
+	const bool is_full = ds->stats.inflight_calls >= ds->set.batch_calls_max ||
+			     ds->stats.inflight_bytes >=
+				     MIN(ds->set.batch_bytes_max, refused_bytes / 2);
+
+	if (sc_kv_is_remote(ds->kv))
+		return sc_kv_commit_delay_ms(ds->kv);
+	return is_full ? 0 : sc_interval_left_ms(&ds->interval);
+}
+
+void sc_ds_set_commit_interval(struct sc_ds *ds, int64_t interval_ms)
+{
+	pthread_mutex_lock(&ds->lock);
+	ds->interval.length_ms = interval_ms;
+	pthread_mutex_unlock(&ds->lock);
+}
+
 static void *write_on(void *arg)
 {
 	struct sc_ds *ds = arg;
@@ -147,13 +167,15 @@ static void *write_on(void *arg)
 	for (;;) {
 		uint64_t wanted = ds->upkeep_wanted;
 		struct sc_ds_call *calls;
-		int64_t in_ms = sc_kv_commit_delay_ms(ds->kv);
+		int64_t in_ms = commit_delay_ms(ds);
 
 		if (in_ms > 0 && !atomic_load(&ds->stopping)) {
 			sc_cond_wait_ms(&ds->more, &ds->lock, MIN(in_ms, SWEEP_MS));
 			continue;
 		}
 		calls = take_calls(ds);
+		if (calls)
+			sc_interval_start(&ds->interval);
 		chores = chores_now(ds, &in_ms);
 		if (!calls && atomic_load(&ds->closing))
 			break;

@@ -21,6 +21,7 @@
 #include "base/bytes.h"
 #include "base/endian.h"
 #include "base/err.h"
+#include "base/interval.h"
 #include "base/table.h"
 #include "durable/backend.h"
 
@@ -39,25 +40,26 @@ enum sc_ds_table {
 	SC_DS_SEALS,     /* group -> nothing */
 	SC_DS_SUBS,      /* number -> a subscription (sub_record.c) */
 	SC_DS_SUB_IDS,   /* a subscription's id -> its number */
-	SC_DS_PATTERNS,  /* what matching paths begin with, 0, number -> the pattern, with its prefix */
-	SC_DS_LINKS,     /* number, as a producer the path -> a link (sub_record.c) */
-	SC_DS_LINKED,    /* the path, 0, number -> nothing: who has a link to it */
-	SC_DS_PENDING,   /* as links, of those with more than was acknowledged -> nothing */
-	SC_DS_DUE,       /* 'L' a lease or 'A' a delivery, time, number -> nothing */
+	SC_DS_PATTERNS, /* what matching paths begin with, 0, number -> the pattern, with its prefix */
+	SC_DS_LINKS,    /* number, as a producer the path -> a link (sub_record.c) */
+	SC_DS_LINKED,  /* the path, 0, number -> nothing: who has a link to it */
+	SC_DS_PENDING, /* as links, of those with more than was acknowledged -> nothing */
+	SC_DS_DUE,     /* 'L' a lease or 'A' a delivery, time, number -> nothing */
 	SC_DS_TABLES
 };
 
 /* The tables for forks across shards, which a local store does not have. */
 enum {
-	SC_DS_REMOTE_FORKS = SC_KV_TABLES_MAX - 2, /* source sid, fork's shard, fork sid -> nothing */
-	SC_DS_UNSETTLED /* sid of a placeholder or a removed fork -> its source's path */
+	SC_DS_REMOTE_FORKS = SC_KV_TABLES_MAX -
+			     2, /* source sid, fork's shard, fork sid -> nothing */
+	SC_DS_UNSETTLED         /* sid of a placeholder or a removed fork -> its source's path */
 };
 _Static_assert((int)SC_DS_TABLES <= (int)SC_DS_REMOTE_FORKS && SC_DS_REMOTE_FORKS == 22,
 	       "table numbers are stored");
 #define SC_DS_REMOTE_FORK_KEY 24
 
 #define SC_DS_FORMAT 1
-#define SC_DS_RUN_MAX 65520u   /* 16 whole pages of LMDB; a longer message is a run alone */
+#define SC_DS_RUN_MAX 65520u /* 16 whole pages of LMDB; a longer message is a run alone */
 #define SC_DS_KEY_MAX 511
 #define SC_DS_SHELVES 64u
 
@@ -91,7 +93,8 @@ static inline struct sc_span sc_ds_key_span(const struct sc_ds_key *key)
 #define SC_DS_KEY1(a) sc_span((const char *)(uint64_t[]){ htobe64(a) }, 8)
 #define SC_DS_KEY2(a, b) sc_span((const char *)(uint64_t[]){ htobe64(a), htobe64(b) }, 16)
 void sc_ds_key1(struct sc_ds_key *ret_key, uint64_t a);
-void sc_ds_key_remote_fork(struct sc_ds_key *ret_key, uint64_t source, unsigned shard, uint64_t sid);
+void sc_ds_key_remote_fork(struct sc_ds_key *ret_key, uint64_t source, unsigned shard,
+			   uint64_t sid);
 int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span id,
 		       struct sc_err *err);
 int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
@@ -174,15 +177,15 @@ struct sc_ds_entry;
  * forks and theirs, in the order of their sids. A fork that is made meanwhile shows nothing that its
  * source did not show when it was looked at, and none shows more than it did. */
 struct sc_ds_walk {
-	uint64_t sid;   /* 0: none */
-	bool known;     /* to the end: the first level's least is what counts */
-	bool again;     /* it was marked meanwhile: perhaps less is shown now */
-	uint64_t txn;   /* the last one that saw it */
+	uint64_t sid; /* 0: none */
+	bool known;   /* to the end: the first level's least is what counts */
+	bool again;   /* it was marked meanwhile: perhaps less is shown now */
+	uint64_t txn; /* the last one that saw it */
 	struct sc_ds_level {
 		uint64_t sid, next; /* its fork to look at, or one after that */
 		uint64_t least;     /* that it and its forks so far show */
 		uint64_t fork_at;
-	} *levels;
+	} * levels;
 	size_t depth, cap;
 };
 
@@ -217,6 +220,7 @@ struct sc_ds {
 	pthread_mutex_t lock;
 	pthread_cond_t more;
 	struct sc_ds_call *head, **end;
+	struct sc_interval interval; /* of a local store */
 	struct sc_table loads;
 	struct sc_ds_stats stats;
 	uint64_t upkeep_wanted, upkeep_done; /* sc_ds_upkeep: how often */
@@ -240,27 +244,27 @@ struct sc_ds {
 	/* the writer's own */
 	struct sc_ds_entry *pool;
 	unsigned pooled;
-	struct sc_table entries;    /* of the current transaction */
+	struct sc_table entries; /* of the current transaction */
 	struct sc_bytes scratch, prefix, numbers;
 	struct sc_ds_event *events;
 	size_t events_count, events_cap;
-	int64_t due_us;             /* the first row of the expiry index, or earlier */
+	int64_t due_us; /* the first row of the expiry index, or earlier */
 	int64_t swept_ms, repaired_ms;
-	bool backlog;               /* deletes has rows */
-	unsigned turns;             /* commits until what was deleted is free to be used */
-	bool turned;                /* it is: all that is free can be used */
-	unsigned delete_most;       /* runs in one page, while the disk is full; 0: as many as ever */
-	char repair_at[16];         /* the last row of forks that repair looked at */
+	bool backlog;         /* deletes has rows */
+	unsigned turns;       /* commits until what was deleted is free to be used */
+	bool turned;          /* it is: all that is free can be used */
+	unsigned delete_most; /* runs in one page, while the disk is full; 0: as many as ever */
+	char repair_at[16];   /* the last row of forks that repair looked at */
 	struct sc_ds_walk walk;
 	/* Rows of chores that cannot be done, what they are about being damaged; 0: none is being done */
 	uint64_t aside[SC_DS_ASIDE_MAX], doing;
 	unsigned aside_count;
-	struct sc_err aside_err;    /* of the last */
-	int64_t lease_us;           /* the first lease to end, or earlier */
+	struct sc_err aside_err; /* of the last */
+	int64_t lease_us;        /* the first lease to end, or earlier */
 
 	/* subscriptions: durable/subs/subs.h */
 	const struct sc_ds_subs_hooks *subs;
-	struct sc_ds_keys *keys;    /* NULL: not enabled */
+	struct sc_ds_keys *keys;      /* NULL: not enabled */
 	void (*hooks_due)(void *arg); /* both with `lock` */
 	void *hooks_arg;
 };
@@ -272,7 +276,7 @@ static inline void sc_ds_trouble(struct sc_ds *ds, const struct sc_err *err)
 }
 
 /* -- work.c: one transaction of the writer -- */
-struct sc_ds_entry {         /* what the transaction knows of one path */
+struct sc_ds_entry { /* what the transaction knows of one path */
 	struct sc_table_entry by_path;
 	struct sc_ds_entry *next_all;
 	struct sc_bytes path, record;
@@ -283,7 +287,7 @@ struct sc_ds_entry {         /* what the transaction knows of one path */
 	struct sc_bytes run;        /* frames at the tail that are not in the store yet */
 	uint64_t run_at;
 	struct sc_ds_entry *next_news;
-	bool news;                  /* for subscriptions: see subs_news.c */
+	bool news; /* for subscriptions: see subs_news.c */
 };
 
 struct sc_ds_work {
@@ -291,15 +295,15 @@ struct sc_ds_work {
 	struct sc_kv_txn *txn;
 	struct sc_ds_entry *entries;
 	uint64_t claimed_bytes, claimed_calls, room; /* of the disk */
-	uint64_t next_sid;       /* 0: not read yet */
+	uint64_t next_sid;                           /* 0: not read yet */
 	bool sid_moved;
 	uint64_t appended, closed, append_bytes, expired, trimmed, deleted_bytes;
-	bool has_subs;           /* there are subscriptions */
-	bool hooks_due;          /* a delivery became due */
-	struct sc_ds_entry *news;/* streams that subscriptions have not heard of yet */
+	bool has_subs;            /* there are subscriptions */
+	bool hooks_due;           /* a delivery became due */
+	struct sc_ds_entry *news; /* streams that subscriptions have not heard of yet */
 	uint64_t wakes, leases_over, fenced, links_refused, wakes_unheard;
-	uint64_t hooks[3];       /* enum sc_ds_outcome */
-	uint64_t unsettled;      /* the last copied fork that was removed; 0: none */
+	uint64_t hooks[3];  /* enum sc_ds_outcome */
+	uint64_t unsettled; /* the last copied fork that was removed; 0: none */
 };
 
 int sc_ds_work_path(struct sc_ds_work *work, struct sc_span path, struct sc_ds_entry **ret_entry,

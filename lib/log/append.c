@@ -3,7 +3,8 @@
  *
  * The lines of a commit stand together in log->out behind room for one block's header and
  * extensions, so that the usual commit is one pwrite. A commit of more blocks lends each header
- * the bytes just before its body, which were written already, and gives them back.
+ * the bytes just before its body, which were written already, and gives them back. Rows with
+ * times of their own have many small blocks, which are gathered for one pwrite.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,6 +18,8 @@
 #define TAIL_LEN 2 /* "]\n" */
 
 #define REMOTE_ATTEMPTS 3
+#define GATHERED_BLOCK_MAX (64u << 10) /* copying a larger block costs more than a write */
+#define METADATA_BYTES (16u << 10) /* about what a file system writes to sync a file's new size */
 #define EARLY_WRITE_BYTES (2 * SC_BLOCK_BODY_MAX)
 
 struct commit {
@@ -31,6 +34,7 @@ struct commit {
 	uint64_t begin; /* where the commit starts in the journal */
 	size_t rows_written, bytes_written;
 	char head[SC_BLOCK_HEAD]; /* of the first block, if that was written early */
+	struct sc_bytes gathered; /* unwritten blocks, which end at state.end */
 	int64_t now_us;
 	uint64_t raised;
 	bool wrote;
@@ -405,6 +409,29 @@ static size_t fill_block(struct commit *c, size_t *row)
 	return len;
 }
 
+static int write_gathered(struct commit *c, struct sc_err *err)
+{
+	const size_t len = c->gathered.len;
+
+	c->gathered.len = 0;
+	return len ? sc_journal_write(c->log, c->gathered.data, len, c->state.end - len, err) : 0;
+}
+
+/* Writes or gathers the bytes of a block, without the first HELD ones. */
+static int put_block(struct commit *c, struct sc_span block, size_t held, struct sc_err *err)
+{
+	int rc;
+
+	if (c->rows->times_us && !held && block.len <= GATHERED_BLOCK_MAX)
+		return SC_BYTES_JOIN(&c->gathered, block) < 0 ? sc_err_nomem(err, "cannot append")
+							      : 0;
+	rc = write_gathered(c, err);
+	if (rc < 0)
+		return rc;
+	return sc_journal_write(c->log, block.data + held, block.len - held, c->state.end + held,
+				err);
+}
+
 /* One block, whose body is out[BODY, BODY + block->body_len): written behind the one before. */
 static int write_block(struct commit *c, struct sc_block *block, size_t body, bool early,
 		       struct sc_err *err)
@@ -422,8 +449,7 @@ static int write_block(struct commit *c, struct sc_block *block, size_t body, bo
 	sc_block_seal(front, block);
 	c->wrote = true;
 	memcpy(c->head, front, held);
-	rc = sc_journal_write(c->log, front + held, sc_block_size(block) - held, s->end + held,
-			      err);
+	rc = put_block(c, sc_span(front, sc_block_size(block)), held, err);
 	memcpy(front, lent, sizeof(lent));
 	if (rc < 0)
 		return rc;
@@ -441,6 +467,7 @@ static int write_blocks(struct commit *c, bool early, struct sc_err *err)
 	size_t at = c->lead + c->bytes_written, row = c->rows_written, end = c->log->out.len;
 	int rc = row ? sc_journal_write(c->log, c->head, SC_BLOCK_HEAD, c->begin, err) : 0;
 
+	sc_bytes_init(&c->gathered, SIZE_MAX / 4);
 	while (rc == 0 && at < end) {
 		size_t from = row, len;
 		struct sc_block block = { .commit = c->state.commit + 1 };
@@ -467,6 +494,9 @@ static int write_blocks(struct commit *c, bool early, struct sc_err *err)
 		c->rows_written = row;
 		c->bytes_written += len;
 	}
+	if (rc == 0)
+		rc = write_gathered(c, err);
+	sc_bytes_done(&c->gathered);
 	return rc;
 }
 
@@ -562,6 +592,14 @@ static int store_remotely(struct commit *c, struct sc_err *err)
 	return rc < 0 ? rc : early.rc;
 }
 
+/* Zeros make a sync faster, but double the bytes. Rows that waited for their commit are in no hurry. */
+static bool wants_zeros_ahead(const struct commit *c)
+{
+	const bool has_waited = c->rows->times_us && !c->rows->offsets;
+
+	return !has_waited || c->log->out.len < METADATA_BYTES;
+}
+
 /* Write, sync, index; on failure nothing of it stays. */
 static int commit_rows(struct commit *c, struct sc_err *err)
 {
@@ -579,7 +617,8 @@ static int commit_rows(struct commit *c, struct sc_err *err)
 		rc = store_remotely(c, err);
 	if (rc < 0)
 		return rc;
-	sc_journal_ahead(c->log, c->begin, c->log->out.len);
+	if (wants_zeros_ahead(c))
+		sc_journal_ahead(c->log, c->begin, c->log->out.len);
 	rc = write_blocks(c, false, err);
 	if (rc < 0)
 		return rc;

@@ -2,10 +2,13 @@
 #include "log/batch.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/sys.h"
 
 #define TRIED "cannot append"
+#define SHARED_TIME_US 2000
 
 void sc_batch_init(struct sc_batch *b, size_t max_bytes, sc_batch_readd *readd, void *arg)
 {
@@ -97,7 +100,8 @@ int sc_batch_add(struct sc_batch *b, const struct sc_batch_group *group,
 	}
 	b->lens[b->count] = (uint32_t)len;
 	b->offsets[b->count] = row->offset;
-	b->times_us[b->count++] = row->time_us;
+	b->times_us[b->count++] = row->time_us ? row->time_us
+					       : b->groups[b->group_count - 1].arrived_us;
 	return 0;
 }
 
@@ -145,15 +149,31 @@ int sc_batch_reload(struct sc_batch *b, struct sc_log *log, struct sc_err *err)
 	return rc < 0 ? rc : 1;
 }
 
-int sc_batch_commit(const struct sc_batch *b, struct sc_log *log, struct sc_log_rows terms,
-		    bool mirror, struct sc_log_commit *ret_commit, struct sc_err *err)
+/* Each time costs a block header. None may be in the future, although the clock was set back. */
+static void share_arrival_times(struct sc_batch *b)
 {
+	int64_t shared_us = MIN(b->times_us[b->count - 1], sc_wall_us());
+
+	for (size_t i = b->count; i-- > 0;) {
+		if (shared_us - b->times_us[i] >= SHARED_TIME_US)
+			shared_us = b->times_us[i];
+		b->times_us[i] = shared_us;
+	}
+}
+
+int sc_batch_commit(struct sc_batch *b, struct sc_log *log, struct sc_log_rows terms, bool mirror,
+		    struct sc_log_commit *ret_commit, struct sc_err *err)
+{
+	const bool has_arrivals = b->count && b->groups[0].arrived_us;
+
+	if (has_arrivals && !mirror)
+		share_arrival_times(b);
 	terms.text = sc_bytes_span(&b->text);
 	terms.lens = b->lens;
 	terms.count = b->count;
 	terms.schema_version = b->schema_version;
 	terms.source_offsets = b->offsets;
 	terms.offsets = mirror ? b->offsets : NULL;
-	terms.times_us = mirror ? b->times_us : NULL;
+	terms.times_us = mirror || has_arrivals ? b->times_us : NULL;
 	return sc_log_append(log, &terms, ret_commit, err);
 }

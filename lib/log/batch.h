@@ -24,13 +24,14 @@ struct sc_batch_group {
 		void *object;
 	};
 	struct sc_span raw; /* the group's input, which is copied; may be empty */
+	int64_t arrived_us; /* the time of its rows; 0, in all groups alike: that of the commit */
 };
 
 struct sc_batch_row {
 	struct sc_span json;
 	const struct sc_json *scanned; /* json, if the caller has scanned it; otherwise NULL */
 	uint64_t offset;               /* for a source or a mirror */
-	int64_t time_us;               /* for a mirror; 0 is the time of the commit */
+	int64_t time_us;               /* for a mirror; 0 is the group's */
 };
 
 struct sc_batch;
@@ -45,13 +46,13 @@ struct sc_batch {
 	struct sc_schema *schema; /* NULL accepts any JSON value */
 	uint64_t schema_version;  /* 0 until sc_batch_reload */
 	uint64_t message_max;
-	size_t oversize;          /* the size of the last refused row, if that was the reason; else 0 */
-	struct sc_bytes text;     /* the rows in their stored form */
+	size_t oversize;      /* the size of the last refused row, if that was the reason; else 0 */
+	struct sc_bytes text; /* the rows in their stored form */
 	struct sc_bytes raw;
 	struct sc_batch_group *groups; /* their raw.data is not valid */
 	size_t group_count, group_cap;
-	size_t group_first;       /* the first row of the last group */
-	size_t count, cap;        /* of rows */
+	size_t group_first; /* the first row of the last group */
+	size_t count, cap;  /* of rows */
 	uint32_t *lens;
 	uint64_t *offsets;
 	int64_t *times_us;
@@ -70,9 +71,10 @@ int sc_batch_rebuild(struct sc_batch *batch, struct sc_err *err);
 int sc_batch_reload(struct sc_batch *batch, struct sc_log *log, struct sc_err *err);
 /*
  * Appends the rows, which stay in the batch. TERMS gives if_next, the source and the producer. With
- * MIRROR the rows keep their offsets and times.
+ * MIRROR the rows keep their offsets and times. Otherwise, rows that arrived within 2 ms
+ * share the time of the last of them.
  */
-int sc_batch_commit(const struct sc_batch *batch, struct sc_log *log, struct sc_log_rows terms,
+int sc_batch_commit(struct sc_batch *batch, struct sc_log *log, struct sc_log_rows terms,
 		    bool mirror, struct sc_log_commit *ret_commit, struct sc_err *err);
 
 #endif

@@ -45,23 +45,30 @@ struct sc_replication_options {
 
 /* Groups of options for the member `replication` of TYPE, which is such a struct. */
 #define SC_REPLICATION_DURATION(type, name_, member, standard_, min_, max_, help_) \
-	{ .name = (name_), .kind = SC_OPT_DURATION, .arg = "DUR", \
-	  .into = offsetof(type, replication.member), .standard = (standard_), .min = (min_), \
-	  .max = (max_), .help = (help_) }
+	{ \
+		.name = (name_), .kind = SC_OPT_DURATION, .arg = "DUR", \
+		.into = offsetof(type, replication.member), .standard = (standard_), \
+		.min = (min_), .max = (max_), .help = (help_) \
+	}
 #define SC_FOLLOWER_OPTIONS(type) \
 	SC_REPLICATION_DURATION(type, "poll", poll_ms, "1s", 10, 60000, \
 				"check the store for new rows this often"), \
-	SC_REPLICATION_DURATION(type, "max-lag", lag_max_ms, "10s", 100, 0, \
-				"treat the replica as stale if it was last in sync longer ago")
+		SC_REPLICATION_DURATION( \
+			type, "max-lag", lag_max_ms, "10s", 100, 0, \
+			"treat the replica as stale if it was last in sync longer ago")
 #define SC_LEADER_OPTIONS(type) \
-	SC_REPLICATION_DURATION(type, "lease-ttl", lease_ttl_ms, "15s", 500, 3600000, \
-				"how long the other nodes wait before they take over from this one"), \
-	SC_REPLICATION_DURATION(type, "commit-interval", commit_interval_ms, NULL, 0, 5000, \
-				"commit to the store at most this often, which trades latency for " \
-				"fewer requests"), \
-	SC_REPLICATION_DURATION(type, "keep-store", keep_store_ms, "1h", 0, 0, \
-				"keep rows in the store for this long even if they are archived or " \
-				"trimmed, for replicas that lag")
+	SC_REPLICATION_DURATION( \
+		type, "lease-ttl", lease_ttl_ms, "15s", 500, 3600000, \
+		"how long the other nodes wait before they take over from this one"), \
+		SC_REPLICATION_DURATION( \
+			type, "commit-interval", commit_interval_ms, NULL, 0, 5000, \
+			"commit at most this often, which trades latency for fewer disk " \
+			"writes or requests"), \
+		SC_REPLICATION_DURATION( \
+			type, "keep-store", keep_store_ms, "1h", 0, 0, \
+			"keep rows in the store for this long even if they are archived or " \
+			"trimmed, for replicas that lag")
+#define SC_STORE_ONLY_OPTIONS "lease-ttl keep-store poll max-lag" /* for cli/unused.h */
 
 /* Creates the replica if there is none, and returns when it is up to date. */
 int sc_replication_open(const struct sc_replication_options *options,

@@ -407,6 +407,11 @@ TEST(replies_set_aside_messages_and_outages)
 	cut_capture(&troubled_feed, NULL);
 }
 
+TEST(a_commit_interval)
+{
+	cut_capture(&troubled_feed, (const char *[]){ "--commit-interval=100ms", NULL });
+}
+
 TEST(a_message_that_spans_commits)
 {
 	cut_capture(&split_message, NULL);

@@ -149,6 +149,31 @@ TEST(one_appender_with_small_and_large_commits)
 	cut("sizes", 2, false);
 }
 
+/* Each row has its own time, and so its own block. The last commit grows the file without zeros. */
+TEST(commits_after_an_interval)
+{
+	const char *argv[] = { "sc-log",         "append", log_path, "--commit-interval=5s",
+			       "--batch-rows=4", NULL };
+	static const int pads[] = { 10, 10, 300, 10, 900, 20000, 20000, 20000, 20000 };
+	static char row[20100];
+	struct run a;
+
+	record_start("interval");
+	create("8M");
+	run_start(&a, argv);
+	for (size_t i = 0; i < SC_COUNT(pads); i++) {
+		int len = snprintf(row, sizeof(row), "{\"w\":1,\"n\":%zu,\"pad\":\"%0*d\"}\n",
+				   i + 1, pads[i], 0);
+
+		run_feed(&a, row, (size_t)len);
+		run_wait_lines(&a, 1);
+		usleep(10000);
+	}
+	run_wait_lines(&a, SC_COUNT(pads));
+	CHECK_INT(run_end(&a), 0);
+	cut("interval", 0, false);
+}
+
 TEST(new_journals)
 {
 	struct run a;

@@ -12,10 +12,25 @@
 #define KEEP_ALIVE_TICKS 15u
 #define FEED_THREADS 4u /* half of them for one archive that does not answer */
 
+/* Rows that wait for the commit interval get their replies before the connections close. */
+static void flush_writers(struct sc_app *app)
+{
+	struct sc_interval limit = { .length_ms = app->o->service.grace_ms };
+
+	sc_interval_start(&limit);
+	for (size_t i = 0; i < app->host_count; i++) {
+		if (!app->hosts[i]->writer)
+			continue;
+		sc_writer_flush(app->hosts[i]->writer, &limit);
+		sc_publish_replies(app->hosts[i]);
+	}
+}
+
 static void on_stop(void *arg)
 {
 	struct sc_app *app = arg;
 
+	flush_writers(app);
 	if (!sc_stdin_interrupt(&app->input))
 		sc_service_shutdown(&app->service, SC_CLOSE_SHUTDOWN, SC_APP_STOPPING);
 }

@@ -91,6 +91,8 @@ int sc_host_open_writer(struct sc_host *host, struct sc_err *err)
 	if (rc == 0 && !host->writer)
 		rc = sc_writer_open(sc_log_path(host->log), host->replication, on_writer, host,
 				    &host->writer, err);
+	if (rc == 0 && !host->replication) /* a store keeps the interval itself */
+		sc_writer_set_interval(host->writer, host->app->o->replication.commit_interval_ms);
 	return rc;
 }
 

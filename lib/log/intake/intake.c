@@ -428,7 +428,11 @@ static int renew_schema(struct sc_intake *in)
 
 static int take_line(struct sc_intake *in, struct sc_span raw)
 {
-	struct sc_batch_group line = { .number = ++in->result->lines, .raw = raw };
+	struct sc_batch_group line = {
+		.number = ++in->result->lines,
+		.raw = raw,
+		.arrived_us = in->o->arrived_us ? *in->o->arrived_us : in->read_us,
+	};
 	struct sc_span row;
 	int rc, renewed;
 
@@ -537,6 +541,8 @@ static int read_some(struct sc_intake *in)
 		return sc_err_sys(in->err, SC_E_IO, errno, "cannot read standard input");
 	in->raw.len += (size_t)n;
 	in->ended = n == 0;
+	if (in->o->interval_ms)
+		in->read_us = sc_wall_us();
 	if (n > 0 && !in->discard)
 		in->o->progress->read = in->result->lines + 1;
 	return in->ended && in->discard ? discard_some(in, sc_span(NULL, 0), true) : 0;
@@ -587,7 +593,9 @@ static int hand_over(struct sc_intake *in)
 
 	if (rc < 0)
 		return rc;
-	if (filling(in)->text.len < INLINE_BYTES)
+	sc_interval_start(&in->interval);
+	/* Rows that arrive during a sync in this thread would get a late time. */
+	if (filling(in)->text.len < INLINE_BYTES && !in->o->interval_ms)
 		return commit_here(in, filling(in));
 	rc = annotate(in, filling(in));
 	if (rc == 0)
@@ -603,6 +611,24 @@ static int note_handled(struct sc_intake *in)
 	if (!filling(in)->count)
 		in->o->progress->handled = in->result->lines - in->discard;
 	return report_handled(in);
+}
+
+/* How long to wait for input before the batch is due; -1: without limit. */
+static int patience_ms(struct sc_intake *in)
+{
+	if (in->ended)
+		return 0;
+	return filling(in)->count ? sc_interval_left_ms(&in->interval) : -1;
+}
+
+/* Should the batch be committed although more input is readable? */
+static bool commits_before_reading(struct sc_intake *in)
+{
+	if (in->job || in->o->arrived_us) /* the latter comes in bursts, each meant as one commit */
+		return false;
+	if (in->o->interval_ms)
+		return patience_ms(in) == 0;
+	return filling(in)->text.len >= INLINE_BYTES;
 }
 
 static int step(struct sc_intake *in)
@@ -621,15 +647,15 @@ static int step(struct sc_intake *in)
 		return rc;
 	if (batch_full(in))
 		return hand_over(in);
-	/* no whole line is left in the buffer: commit now unless more can be had without waiting */
-	rc = wait_some(in, !in->ended, filling(in)->count || in->ended ? 0 : -1, fds);
+	/* no whole line is left in the buffer: commit unless more comes before the batch is due */
+	rc = wait_some(in, !in->ended, patience_ms(in), fds);
 	if (rc < 0 || in->ended_early)
 		return rc;
-	if (fds[AT_IN].revents && !(filling(in)->text.len >= INLINE_BYTES && !in->job))
+	if (fds[AT_IN].revents && !commits_before_reading(in))
 		return read_some(in);
 	if (fds[AT_DONE].revents)
 		return settle(in);
-	if (!filling(in)->count)
+	if (!filling(in)->count || patience_ms(in) > 0)
 		return 0;
 	if (!in->job)
 		return hand_over(in);

@@ -24,45 +24,53 @@
 #define SC_BATCH_STORE_BYTES (4u << 20) /* each commit waits for a request to the bucket */
 #define SC_BATCH_ROWS 65536
 #define SC_TIME_MIN_US 100000000000000 /* 1973: a lower time is in seconds or milliseconds */
-#define SC_INTAKE_MARK '\x1e' /* see the option `mark` */
+#define SC_INTAKE_MARK '\x1e'          /* see the option `mark` */
 
 enum sc_pairs {
-	SC_PAIRS_AUTO,   /* a log with a schema takes the msg out of [offset,msg]; one without takes any line as it is */
+	SC_PAIRS_AUTO, /* a log with a schema takes the msg out of [offset,msg]; one without takes any line as it is */
 	SC_PAIRS_ALWAYS, /* every line must be [offset,msg] */
 	SC_PAIRS_NEVER
 };
 
 /* Line numbers that a signal handler may read. */
 struct sc_intake_progress {
-	_Atomic uint64_t read;    /* the last line read, whole or in part; a lower bound until the end */
-	_Atomic uint64_t handled; /* all lines up to this one are stored, set aside, skipped or blank */
+	_Atomic uint64_t
+		read; /* the last line read, whole or in part; a lower bound until the end */
+	_Atomic uint64_t
+		handled; /* all lines up to this one are stored, set aside, skipped or blank */
 };
 
 struct sc_batch;
 struct sc_intake_options {
 	int in_fd;
-	int out_fd;                /* for the lines of each commit; -1 = none */
-	int bad_fd;                /* refused lines go there unchanged; -1 = the first one ends it */
+	int out_fd; /* for the lines of each commit; -1 = none */
+	int bad_fd; /* refused lines go there unchanged; -1 = the first one ends it */
 	const char *bad_name;
-	int stop_fd;               /* readable: take no more; -1 = none */
+	int stop_fd; /* readable: take no more; -1 = none */
 	enum sc_pairs pairs;
-	bool wrap;                 /* a line that is not JSON is taken wrapped */
-	bool mirror;               /* keep the offsets, and the times of [offset,time,msg] lines */
-	const char *source;        /* or NULL */
+	bool wrap;          /* a line that is not JSON is taken wrapped */
+	bool mirror;        /* keep the offsets, and the times of [offset,time,msg] lines */
+	const char *source; /* or NULL */
 	uint64_t if_next;
-	uint64_t batch_rows;       /* 0 = SC_BATCH_ROWS */
-	void (*wait_space)(const struct sc_err *err); /* not NULL: a full disk is reported here, and waited for */
-	bool contiguous;           /* with mirror or source: an offset gap is an error (log/gaps.h) */
-	bool sparse;               /* or it is not reported */
-	bool evolve;               /* change the schema to fit a row that it refuses */
-	bool warn_size;            /* also warn of the first row that other programs may not read as it is */
+	uint64_t batch_rows; /* 0 = SC_BATCH_ROWS */
+	int64_t interval_ms; /* the least time between commits that are not full; rows then get the time of their read */
+	const int64_t *
+		arrived_us; /* or NULL; the time for the next rows, which `mark` keeps up to date */
+	void (*wait_space)(
+		const struct sc_err
+			*err); /* not NULL: a full disk is reported here, and waited for */
+	bool contiguous;       /* with mirror or source: an offset gap is an error (log/gaps.h) */
+	bool sparse;           /* or it is not reported */
+	bool evolve;           /* change the schema to fit a row that it refuses */
+	bool warn_size; /* also warn of the first row that other programs may not read as it is */
 	void (*warn)(const struct sc_err *warning);
 	void (*refused)(const struct sc_err *refusal); /* for each line that goes to bad_fd */
 	/* Or NULL. Gets each refused line, whether or not there is a bad_fd, and the intake continues. A
 	 * long line comes in pieces: REFUSAL is NULL after the first, and ENDS marks the last. */
-	int (*keep)(void *arg, const struct sc_err *refusal, struct sc_span text, bool ends, struct sc_err *err);
-	bool late;                 /* as in struct sc_log_rows */
-	bool bare_records;         /* take lines of a capture's side file as ordinary rows */
+	int (*keep)(void *arg, const struct sc_err *refusal, struct sc_span text, bool ends,
+		    struct sc_err *err);
+	bool late;         /* as in struct sc_log_rows */
+	bool bare_records; /* take lines of a capture's side file as ordinary rows */
 	/*
 	 * These three are all NULL or all set. They run in the caller's thread; the last two may use the log.
 	 * `mark` gets each line that begins with SC_INTAKE_MARK, without that byte. It is no row and has no
@@ -70,34 +78,36 @@ struct sc_intake_options {
 	 */
 	int (*mark)(void *arg, struct sc_span text, uint64_t line, struct sc_err *err);
 	/* Before each attempt to commit BATCH. The notes must last until the next call. */
-	int (*annotate)(void *arg, const struct sc_batch *batch, struct sc_span *ret_notes, struct sc_err *err);
+	int (*annotate)(void *arg, const struct sc_batch *batch, struct sc_span *ret_notes,
+			struct sc_err *err);
 	/* Between commits: progress.handled, and the line of the last stored row. */
 	int (*handled)(void *arg, uint64_t handled, uint64_t committed, struct sc_err *err);
 	void *arg;
-	struct sc_intake_progress *progress;           /* zeroed by the caller */
+	struct sc_intake_progress *progress; /* zeroed by the caller */
 };
 
 struct sc_intake_result {
-	uint64_t lines;            /* read */
-	uint64_t rows;             /* appended */
-	uint64_t skipped;          /* at or below the source's offset: already there */
-	uint64_t set_aside;        /* to bad_fd */
+	uint64_t lines;     /* read */
+	uint64_t rows;      /* appended */
+	uint64_t skipped;   /* at or below the source's offset: already there */
+	uint64_t set_aside; /* to bad_fd */
 	uint64_t commits;
-	uint64_t last;             /* offset of the last row appended; 0 = none */
-	bool stopped;              /* by stop_fd */
-	bool output_closed;        /* out_fd lost its reader, which stops it unless in_fd is a file */
+	uint64_t last;      /* offset of the last row appended; 0 = none */
+	bool stopped;       /* by stop_fd */
+	bool output_closed; /* out_fd lost its reader, which stops it unless in_fd is a file */
 };
 
 /*
  * Until the end of input, a refused line, an error or a stop. *LOG may be replaced. RESULT is
  * filled also on failure. ERR must not be NULL.
  */
-int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options, struct sc_intake_result *ret_result,
-		  struct sc_err *err);
+int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
+		  struct sc_intake_result *ret_result, struct sc_err *err);
 /*
  * True after a pause if the operation that failed with ERR is to be retried: the disk is full, the
  * options ask to wait, and no stop is requested. *WAITED is false for an operation's first failure.
  */
-bool sc_intake_wait_space(const struct sc_intake_options *options, const struct sc_err *err, bool *waited);
+bool sc_intake_wait_space(const struct sc_intake_options *options, const struct sc_err *err,
+			  bool *waited);
 
 #endif

@@ -41,7 +41,7 @@ static int open_anew(struct sc_intake *in, struct sc_err *err)
 }
 
 /* Append; with wait_space a full disk is waited for. */
-static int append(struct sc_intake *in, const struct sc_batch *b, struct sc_log_commit *commit,
+static int append(struct sc_intake *in, struct sc_batch *b, struct sc_log_commit *commit,
 		  struct sc_err *err)
 {
 	const struct sc_log_rows terms = {
@@ -98,7 +98,7 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *er
 		in->append_failed = in->append_failed || rc != SC_E_STALE;
 		return rc;
 	}
-	if (commit.raised)
+	if (commit.raised && in->o->mirror)
 		warn_raised(in, commit.raised);
 	if (!sc_time_is_ahead(commit.appended_us, sc_wall_us())) {
 		in->warned_clock = false;
@@ -178,6 +178,7 @@ int sc_intake_init(struct sc_intake *in, sc_batch_readd *readd)
 	in->batch_rows = in->o->batch_rows ? in->o->batch_rows : SC_BATCH_ROWS;
 	in->batch_bytes = sc_log_store(*in->log) ? SC_BATCH_STORE_BYTES : SC_BATCH_BYTES;
 	in->if_next = in->o->if_next;
+	in->interval.length_ms = in->o->interval_ms;
 	in->is_captured = sc_status_read(sc_log_path(*in->log), SC_STATUS_CAPTURE).updated_us != 0;
 	in->from_file = fstat(in->o->in_fd, &st) == 0 && S_ISREG(st.st_mode);
 	sc_bytes_init(&in->raw, line_max + (1u << 20));

@@ -14,6 +14,7 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 
+#include "base/interval.h"
 #include "json/form.h"
 #include "log/batch.h"
 #include "log/gaps.h"
@@ -29,33 +30,35 @@ struct sc_intake {
 	struct sc_intake_result *result;
 	struct sc_err *err;
 	uint64_t batch_rows, batch_bytes;
-	struct sc_bytes raw;       /* input; taken up to `at`, no LF up to at + searched */
+	struct sc_bytes raw; /* input; taken up to `at`, no LF up to at + searched */
 	size_t at, searched;
-	struct sc_bytes wrapped;   /* the current line as a row, if it is not JSON */
-	struct sc_bytes boxed;     /* a row that is not an object, in its column */
+	struct sc_interval interval;
+	int64_t read_us;         /* with an interval: when input was last read */
+	struct sc_bytes wrapped; /* the current line as a row, if it is not JSON */
+	struct sc_bytes boxed;   /* a row that is not an object, in its column */
 	bool ended, ended_early;
-	bool discard;              /* inside a line that is too long */
-	bool is_captured;          /* a capture has reported in the log */
-	bool from_file;            /* the input is a regular file */
-	bool advised;              /* the current refusal has a remedy from sc_intake_advise */
+	bool discard;     /* inside a line that is too long */
+	bool is_captured; /* a capture has reported in the log */
+	bool from_file;   /* the input is a regular file */
+	bool advised;     /* the current refusal has a remedy from sc_intake_advise */
 	bool warned_size, warned_surrogate, warned_order, warned_record;
-	bool started;              /* the stored offset of the source or mirror has been read */
+	bool started; /* the stored offset of the source or mirror has been read */
 	struct sc_gaps gaps;
 	struct sc_form form;
 	uint64_t source_at, source_start;
 	uint64_t if_next;
 	struct sc_batch batches[2]; /* a group is a line, with its number */
-	int fill;                  /* the one that is filled; the other is free or being committed */
+	int fill; /* the one that is filled; the other is free or being committed */
 
 	/* the other thread */
 	pthread_t thread;
 	bool running;
 	sem_t start, done;
-	struct sc_batch *job;      /* submitted and not yet settled, or NULL */
-	struct sc_span notes;      /* for the next commit */
-	uint64_t committed;        /* the line of the last stored row */
+	struct sc_batch *job; /* submitted and not yet settled, or NULL */
+	struct sc_span notes; /* for the next commit */
+	uint64_t committed;   /* the line of the last stored row */
 	bool warned_time, warned_clock;
-	uint64_t skipped_late;     /* rows that another process stored after they were read here */
+	uint64_t skipped_late; /* rows that another process stored after they were read here */
 	int job_rc;
 	struct sc_err job_err;
 	struct sc_err out_err;     /* once out_failed */
@@ -75,7 +78,8 @@ void sc_intake_submit(struct sc_intake *in);
 int sc_intake_settle(struct sc_intake *in);
 
 /* With `evolve`, puts *ROW into its column if the log has a schema and it is JSON but no object. */
-int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *row, struct sc_bytes *buffer);
+int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *row,
+		  struct sc_bytes *buffer);
 
 /* These three need the log, so no job may be unsettled. ROW is the message that BATCH has refused. */
 /* 1 if a schema that may follow the batch's would accept ROW, else 0. */
