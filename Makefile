@@ -126,7 +126,7 @@ $(OUT)/interop-bin/%: $(OUT)/obj/tests/interop/%.o $(LIBRARY)
 
 tests: $(UNITS) $(FUZZ:%=$(OUT)/fuzz/%) $(FAULTS) $(INTEROP) ## build what the tests run
 objects: $(call objects_of,$(filter-out tests/bench/peers/% tests/released/% %_preload.c,$(call below,lib bin tests,*.c)))
-bench-tools: $(BENCH) $(OUT)/fault/clock.so
+bench-tools: $(BENCH) $(OUT)/interop-bin/aged $(OUT)/fault/clock.so
 
 unit: $(UNITS)
 	@for t in $(UNITS); do $$t || exit 1; done

@@ -1,6 +1,7 @@
 /* info.c: describes a log, or lists the logs in a directory. */
 #include "archive/holdings.h"
 #include "health/health.h"
+#include "health/limits.h"
 #include "log/replica/status.h"
 #include "log/report/outages.h"
 #include "log/seal/damage.h"
@@ -415,6 +416,8 @@ static int describe(const char *path, bool json, bool listed, struct sc_err *err
 		fwrite(text.data, 1, text.len, stdout);
 	if (rc == 0 && sc_unsealed_warning(log, &state, sc_wall_us(), &warning))
 		sc_say_warning(&warning);
+	if (rc == 0)
+		sc_health_warn_of_limits(log, NULL, sc_say_warning);
 	sc_ranges_done(&archive.only);
 	sc_archive_record_done(&archive.record);
 	sc_bytes_done(&text);

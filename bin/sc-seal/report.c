@@ -383,22 +383,15 @@ static void put_repairs(const struct sc_round *r, struct sc_jsonw *w)
 /* Segments that stay, as they are in the end, and the rows that are in none. */
 static void put_kept(const struct sc_round *r, struct sc_jsonw *w)
 {
-	uint64_t rows = 0, bytes = 0, file_bytes = 0;
 	bool limited = r->keep.age_us || r->keep.bytes || r->keep.rows;
 
-	for (size_t i = 0; i < r->held_count; i++) {
-		rows += r->held[i].rows;
-		bytes += r->held[i].bytes;
-		file_bytes += r->held[i].file_bytes;
-	}
 	sc_jsonw_object(w, "kept");
 	sc_jsonw_u64(w, "segments", r->held_count);
-	sc_jsonw_u64(w, "rows", rows);
-	sc_jsonw_u64(w, "bytes", bytes);
-	sc_jsonw_u64_or_null(w, "file_bytes", !r->held_foreseen, file_bytes);
-	sc_jsonw_u64_or_null(w, "first", r->held_count, r->held_count ? r->held[0].first : 0);
-	sc_jsonw_u64_or_null(w, "last", r->held_count,
-			     r->held_count ? r->held[r->held_count - 1].last : 0);
+	sc_jsonw_u64(w, "rows", r->held.rows);
+	sc_jsonw_u64(w, "bytes", r->held.bytes);
+	sc_jsonw_u64_or_null(w, "file_bytes", !r->held_foreseen, r->held.file_bytes);
+	sc_jsonw_u64_or_null(w, "first", r->held_count, r->held.first);
+	sc_jsonw_u64_or_null(w, "last", r->held_count, r->held.last);
 	sc_jsonw_str(w, "why", limited ? "within the limits" : "no limit");
 	sc_jsonw_end(w);
 }

@@ -56,6 +56,7 @@ struct sc_iceberg_view {
 	const struct sc_iceberg_file *files; /* ordered by offset, without overlap */
 	size_t file_count;
 	uint64_t rows, size; /* of all files */
+	uint64_t list_percent; /* the size of the file list or manifest, relative to the limit */
 	uint64_t end;        /* the offset after the last file, or 0 */
 	struct sc_span fields; /* the current schema's, as Iceberg's JSON array */
 	struct sc_span inferred; /* as in struct sc_iceberg_change */

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/sys.h"
 #include "iceberg/iceberg_internal.h"
@@ -239,6 +240,7 @@ void sc_iceberg_update_view(struct sc_iceberg *t)
 		.inferred = s->inferred,
 		.files = s->files,
 		.file_count = s->file_count,
+		.list_percent = 100 * MAX(s->text.len, s->manifest.size) / SC_ICEBERG_OBJECT_MAX,
 	};
 	if (s->version) {
 		t->view.fields = s->schemas[s->schema_count - 1];

@@ -250,21 +250,51 @@ static int add_losses(struct holes *h, uint64_t from, uint64_t end, struct sc_er
 	return MIN(rc, 0);
 }
 
+/*
+ * The segments from *RET_FROM on must be compared with their neighbours, and those from *RET_FILES_FROM on
+ * with their files. A tidy log lacks no file, and scrubbing finds an old one of the wrong size.
+ */
+static int choose_segments(struct sc_log *log, uint64_t *ret_from, uint64_t *ret_files_from,
+			   struct sc_err *err)
+{
+	struct sc_segments_total total;
+	int rc = sc_segments_are_tidy(log) ? sc_segments_total(log, &total, err) : 0;
+
+	*ret_from = *ret_files_from = 0;
+	if (rc != 1)
+		return rc;
+	rc = sc_segments_recent(log, ret_files_from, err);
+	if (!total.has_holes)
+		*ret_from = *ret_files_from;
+	return rc;
+}
+
+static bool has_file(const struct sc_log *log, const struct sc_sealed *segment)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_log_segment_path(log, segment, path);
+	return stat(path, &st) == 0 && (uint64_t)st.st_size == segment->file_bytes;
+}
+
 static int list_segments(struct holes *h, uint64_t *ret_next, struct sc_err *err)
 {
 	struct sc_sealed *items = NULL;
-	char path[PATH_MAX];
-	struct stat st;
+	uint64_t begin, files_from;
 	size_t count = 0;
-	int rc = sc_log_list_segments(h->log, &items, &count, err);
+	int rc = choose_segments(h->log, &begin, &files_from, err);
 
+	if (rc == 0)
+		rc = sc_segments_list(h->log, SC_SEGMENTS_FROM(begin, SIZE_MAX), &items, &count,
+				      err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		struct sc_log_point from = point_after(h->log, i ? &items[i - 1] : NULL);
+		const bool follows_unlisted = begin && !i;
 
-		sc_log_segment_path(h->log, &items[i], path);
-		if (items[i].rows_before > from.rows)
+		if (!follows_unlisted && items[i].rows_before > from.rows)
 			rc = add_losses(h, from.offset, items[i].first, err);
-		if (rc == 0 && (stat(path, &st) < 0 || (uint64_t)st.st_size != items[i].file_bytes))
+		if (rc == 0 && items[i].last >= files_from && !has_file(h->log, &items[i]))
 			rc = add_losses(h, items[i].first, items[i].last + 1, err);
 	}
 	*ret_next = point_after(h->log, count ? &items[count - 1] : NULL).offset;

@@ -14,7 +14,8 @@
  *
  * index.mdb is one LMDB file in the host's byte order, with these tables:
  *     state      struct sc_state; and the sum of a hash of each entry of the other tables, which is
- *                ignored after an older program has written
+ *                ignored after an older program has written; the same sum for the segments alone, and
+ *                the hash of each; the mark of sc_segments_mark_tidy
  *     blocks     by first offset, for each anchor and about every 64 KiB of the active journal:
  *                struct sc_place
  *     journals   by name: struct sc_journal_entry
@@ -52,13 +53,13 @@
 #include "log/reader.h"
 #include "log/remote.h"
 #include "log/format/segment.h"
+#include "log/segments.h"
 #include "log/times.h"
 
 #define SC_JOURNAL_STANDARD (8u << 20)
 #define SC_JOURNAL_MIN (4u << 10)
 #define SC_JOURNAL_MAX (1u << 30)
 #define SC_SPARSE_BYTES (64u << 10)  /* a look-up entry about every so many bytes of journal */
-#define SC_SOURCES_MAX 32768         /* an anchor has room for them all, whatever their names */
 #define SC_NOTES_MAX 4096            /* remembered, like producers */
 #define SC_PRODUCERS_MAX 4096        /* remembered; the longest idle ones are forgotten first */
 
@@ -449,9 +450,9 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 int sc_tier_each(const struct sc_log *log,
 		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err), void *arg,
 		 struct sc_err *err);
-/* Every segment of the index or, without one, of the folder, into an array to be freed. */
-int sc_tier_held(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
-		struct sc_err *err);
+/* The segments in RANGE of the index or, without one, of the folder, into an array to be freed. */
+int sc_tier_held(struct sc_log *log, struct sc_segments_range range, struct sc_sealed **ret_items,
+		size_t *ret_count, struct sc_err *err);
 int sc_tier_remove(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err);
 int sc_tier_sync(const struct sc_log *log, struct sc_err *err);
 
@@ -539,7 +540,9 @@ int sc_index_delete(struct sc_kv_txn *txn, int table, struct sc_span key, struct
 int sc_index_put_state(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err);
 /* SC_E_DATA: there is none. */
 int sc_index_get_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct sc_err *err);
-/* Reads all entries. 1; 0: they do not match their checksum. */
+/* SC_E_IO: this entry of a large log's segments is corrupt. */
+int sc_index_check_segment(struct sc_kv_txn *txn, struct sc_span key, struct sc_span entry, struct sc_err *err);
+/* Reads all other entries. 1; 0: they do not match their checksum. */
 int sc_index_check_entries(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err);
 /* 1; 0: there is no entry of SIZE bytes. */
 int sc_index_get(struct sc_kv_txn *txn, int table, struct sc_span key, void *ret_entry, size_t size,

@@ -10,21 +10,7 @@
 int sc_log_list_segments(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
 			 struct sc_err *err)
 {
-	struct sc_state state;
-	int rc = SC_E_NOLOG;
-
-	for (int i = 0; i < TRIES && rc == SC_E_NOLOG; i++) {
-		rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
-		if (rc == 0)
-			rc = sc_tier_held(log, ret_items, ret_count, err);
-	}
-	for (size_t i = 0; rc == 0 && i < *ret_count; i++) {
-		struct sc_sealed *s = &(*ret_items)[i];
-
-		s->first_us = sc_log_time(log, s->first, s->first_us);
-		s->last_us = sc_log_time(log, s->last, s->last_us);
-	}
-	return rc; /* SC_E_NOLOG: one that was listed is gone, again and again */
+	return sc_segments_list(log, SC_SEGMENTS_FROM(0, SIZE_MAX), ret_items, ret_count, err);
 }
 
 int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment),
@@ -216,8 +202,11 @@ static int time_in_segments(struct sc_log *log, const struct sc_state *state, in
 	struct sc_sealed *items = NULL;
 	struct sc_found found = { .offset = 0 };
 	size_t count = 0, from;
-	int rc = sc_log_list_segments(log, &items, &count, err);
+	struct sc_segments_range range;
+	int rc = sc_segments_around(log, when_us, *low, &range, err);
 
+	if (rc == 0)
+		rc = sc_segments_list(log, range, &items, &count, err);
 	if (rc < 0)
 		return rc;
 	from = SC_SEARCH(i, count, items[i].last_us >= when_us && items[i].last >= *low);

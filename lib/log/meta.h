@@ -82,6 +82,7 @@ int sc_settings_add(struct sc_settings *s, const struct sc_schema_mark *mark, st
 struct sc_schema_mark sc_settings_schema(const struct sc_settings *s);
 struct sc_schema_mark sc_settings_schema_at(const struct sc_settings *s, uint64_t offset);
 struct sc_schema_mark sc_settings_era(const struct sc_settings *s, size_t index);
+#define SC_SOURCES_MAX 32768         /* an anchor has room for them all, whatever their names */
 #define SC_SETTINGS_MAX (4U << 20) /* bytes of log.json */
 bool sc_settings_lack_checksum(struct sc_span text); /* although TEXT is an object */
 /* NAME is for messages. SC_E_DATA also if the checksum does not match. */

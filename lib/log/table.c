@@ -1,8 +1,10 @@
 /*
  * table.c: the tables of the index and their entries, within the caller's transaction.
  *
- * LMDB has no checksums, so the sum of a hash of each entry is stored beside the state.
+ * LMDB has no checksums, so the sum of a hash of each entry is stored beside the state. A large
+ * log has too many segments to add up at each opening, so each is checked when it is used.
  */
+#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/auxv.h>
@@ -18,6 +20,8 @@
 #define ADDRESSES_SHARE 4096
 #define STATE_KEY SC_SPAN("state")
 #define SUM_KEY SC_SPAN("sum")
+#define SEGMENTS_SUM_KEY SC_SPAN("segments sum")
+#define HASH_KEY_SIZE (1 + sizeof(uint64_t))
 /*
  * A note is kept among the sources, where released programs skip it for its size. Its key is a NUL
  * and its name, and its entry is `last` and its value.
@@ -36,8 +40,8 @@ uint64_t sc_index_map_bytes(uint64_t addresses, uint64_t limit_bytes, uint64_t f
 {
 	uint64_t share = MIN(addresses / ADDRESSES_SHARE, limit_bytes / LIMIT_SHARE);
 
-	if (share >= INDEX_SIZE_MAX)
-		return INDEX_SIZE_MAX;
+	if (share >= INDEX_SIZE_MAX) /* at least half of that stays free */
+		return (2 * file_bytes / INDEX_SIZE_MAX + 1) * INDEX_SIZE_MAX;
 	return ((share + file_bytes) / INDEX_SIZE_MIN + 1) * INDEX_SIZE_MIN;
 }
 
@@ -81,25 +85,82 @@ static uint64_t entry_hash(int table, struct sc_span key, struct sc_span value)
 				    XXH3_64bits_withSeed(key.data, key.len, (uint64_t)table));
 }
 
-static int put_sum(struct sc_kv_txn *txn, const struct sum *sum, struct sc_err *err)
+static int put_sum(struct sc_kv_txn *txn, struct sc_span name, const struct sum *sum,
+		   struct sc_err *err)
 {
-	return sc_kv_put(txn, SC_T_STATE, SUM_KEY, sc_span((const char *)sum, sizeof(*sum)), err);
+	return sc_kv_put(txn, SC_T_STATE, name, sc_span((const char *)sum, sizeof(*sum)), err);
+}
+
+/* 1; 0: there is none that is valid for the state with that CHANGE. */
+static int get_sum(struct sc_kv_txn *txn, struct sc_span name, uint64_t change, struct sum *sum,
+		   struct sc_err *err)
+{
+	int rc = sc_index_get(txn, SC_T_STATE, name, sum, sizeof(*sum), err);
+
+	return rc == 1 ? sum->change == change : rc;
+}
+
+static int add_to_sum(struct sc_kv_txn *txn, struct sc_span name, uint64_t more, struct sc_err *err)
+{
+	struct sum sum = { 0, 0 };
+	int rc = sc_index_get(txn, SC_T_STATE, name, &sum, sizeof(sum), err);
+
+	sum.value += more;
+	return rc < 0 ? rc : put_sum(txn, name, &sum, err);
+}
+
+/* A sum that was valid for the previous state becomes valid for STATE. */
+static int advance_sum(struct sc_kv_txn *txn, struct sc_span name, const struct sc_state *state,
+		       struct sc_err *err)
+{
+	struct sum sum;
+	int rc = get_sum(txn, name, state->change - 1, &sum, err);
+
+	sum.change = state->change;
+	return rc == 1 ? put_sum(txn, name, &sum, err) : rc;
+}
+
+/* The hashes sort by offset, and after the other keys of their table, so that they fill its pages. */
+static struct sc_span hash_key(struct sc_span segment_key, char key[HASH_KEY_SIZE])
+{
+	uint64_t first;
+
+	memcpy(&first, segment_key.data, sizeof(first));
+	first = htobe64(first);
+	key[0] = '~';
+	memcpy(key + 1, &first, sizeof(first));
+	return sc_span(key, HASH_KEY_SIZE);
+}
+
+static int update_segment_hash(struct sc_kv_txn *txn, struct sc_span segment_key, uint64_t hash,
+			       uint64_t old_hash, struct sc_err *err)
+{
+	char buffer[HASH_KEY_SIZE];
+	const struct sc_span key = hash_key(segment_key, buffer);
+	struct sc_span value;
+	/* Only a rebuild, whose index has no state yet, can begin the sum. */
+	const bool is_kept = sc_kv_get(txn, SC_T_STATE, SEGMENTS_SUM_KEY, &value, NULL) == 1 ||
+			     sc_kv_get(txn, SC_T_STATE, STATE_KEY, &value, NULL) == 0;
+	int rc;
+
+	if (!is_kept)
+		return 0;
+	rc = hash ? sc_kv_put(txn, SC_T_STATE, key, sc_span((char *)&hash, sizeof(hash)), err)
+		  : sc_kv_del(txn, SC_T_STATE, key, err);
+	return rc < 0 ? rc : add_to_sum(txn, SEGMENTS_SUM_KEY, hash - old_hash, err);
 }
 
 /* Replaces the entry KEY, if there is one, with HASH in the sum. */
 static int update_sum(struct sc_kv_txn *txn, int table, struct sc_span key, uint64_t hash,
 		      struct sc_err *err)
 {
-	struct sum sum = { 0, 0 };
 	struct sc_span old;
-	int rc = sc_index_get(txn, SC_T_STATE, SUM_KEY, &sum, sizeof(sum), err);
+	int rc = sc_kv_get(txn, table, key, &old, err);
+	const uint64_t old_hash = rc == 1 ? entry_hash(table, key, old) : 0;
 
-	if (rc >= 0)
-		rc = sc_kv_get(txn, table, key, &old, err);
-	if (rc < 0)
-		return rc;
-	sum.value += hash - (rc == 1 ? entry_hash(table, key, old) : 0);
-	return put_sum(txn, &sum, err);
+	if (rc >= 0 && table == SC_T_SEGMENTS)
+		rc = update_segment_hash(txn, key, hash, old_hash, err);
+	return rc < 0 ? rc : add_to_sum(txn, SUM_KEY, hash - old_hash, err);
 }
 
 static int put_entry(struct sc_kv_txn *txn, int table, struct sc_span key, const void *entry,
@@ -126,13 +187,11 @@ int sc_index_delete(struct sc_kv_txn *txn, int table, struct sc_span key, struct
 
 int sc_index_put_state(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err)
 {
-	struct sum sum;
-	int rc = sc_index_get(txn, SC_T_STATE, SUM_KEY, &sum, sizeof(sum), err);
+	int rc = advance_sum(txn, SUM_KEY, state, err);
 
-	if (rc == 1 && sum.change + 1 == state->change) {
-		sum.change = state->change;
-		rc = put_sum(txn, &sum, err);
-	}
+	if (rc == 0) /* a new index may have no segment yet */
+		rc = state->change ? advance_sum(txn, SEGMENTS_SUM_KEY, state, err)
+				   : add_to_sum(txn, SEGMENTS_SUM_KEY, 0, err);
 	if (rc < 0)
 		return rc;
 	return sc_kv_put(txn, SC_T_STATE, STATE_KEY, sc_span((const char *)state, sizeof(*state)),
@@ -148,14 +207,46 @@ int sc_index_get_state(struct sc_kv_txn *txn, struct sc_state *ret_state, struct
 	return rc < 0 ? rc : 0;
 }
 
+int sc_index_check_segment(struct sc_kv_txn *txn, struct sc_span key, struct sc_span entry,
+			   struct sc_err *err)
+{
+	char buffer[HASH_KEY_SIZE];
+	struct sc_state state;
+	struct sum sum;
+	uint64_t hash = 0;
+	int rc;
+
+	if (sc_kv_count(txn, SC_T_SEGMENTS) <= SC_SEGMENTS_SHARE)
+		return 0;
+	rc = sc_index_get(txn, SC_T_STATE, hash_key(key, buffer), &hash, sizeof(hash), err);
+	if (rc < 0 ||
+	    (key.len == sizeof(uint64_t) && hash == entry_hash(SC_T_SEGMENTS, key, entry)))
+		return MIN(rc, 0);
+	rc = sc_index_get_state(txn, &state, err);
+	if (rc == 0) /* the hashes are as current as their sum */
+		rc = get_sum(txn, SEGMENTS_SUM_KEY, state.change, &sum, err);
+	if (rc != 1)
+		return rc;
+	/* SC_E_DATA would mean that rows are lost. */
+	sc_err_set(err, SC_E_IO, "cannot read the index", "the entry of a segment is corrupt");
+	sc_err_next(err, "delete the log's " SC_INDEX_FILE ", which is then rebuilt");
+	return SC_E_IO;
+}
+
 int sc_index_check_entries(struct sc_kv_txn *txn, const struct sc_state *state, struct sc_err *err)
 {
-	struct sum sum;
-	int rc = sc_index_get(txn, SC_T_STATE, SUM_KEY, &sum, sizeof(sum), err);
+	struct sum sum, segments;
+	int last_table = SC_T_SEGMENTS;
+	int rc = get_sum(txn, SUM_KEY, state->change, &sum, err);
 
-	if (rc != 1 || sum.change != state->change)
+	if (rc != 1)
 		return rc < 0 ? rc : 1;
-	for (int table = SC_T_BLOCKS; rc >= 0 && table <= SC_T_SEGMENTS; table++) {
+	if (sc_kv_count(txn, SC_T_SEGMENTS) > SC_SEGMENTS_SHARE &&
+	    (rc = get_sum(txn, SEGMENTS_SUM_KEY, state->change, &segments, err)) == 1) {
+		sum.value -= segments.value;
+		last_table = SC_T_PRODUCERS;
+	}
+	for (int table = SC_T_BLOCKS; rc >= 0 && table <= last_table; table++) {
 		struct sc_kv_scan scan = { .txn = txn, .table = table };
 
 		/* A corrupt size must not lead outside the file. */
@@ -194,6 +285,9 @@ int sc_index_near(struct sc_kv_txn *txn, int table, enum sc_near near, uint64_t 
 	if (rc == 1 && ret_entry && value.len != size)
 		rc = sc_err_set(err, SC_E_DATA, "cannot read the index",
 				"an entry has the wrong size");
+	if (rc == 1 && ret_entry && table == SC_T_SEGMENTS &&
+	    sc_index_check_segment(txn, found, value, err) < 0)
+		rc = SC_E_IO;
 	if (rc == 1)
 		memmove(key, found.data, sizeof(*key));
 	if (rc == 1 && ret_entry)

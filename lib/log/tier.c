@@ -176,42 +176,9 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 	return sc_log_or_gone(log, SC_E_DATA, err);
 }
 
-static int all_from_index(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
-			  struct sc_err *err)
-{
-	struct sc_kv_scan scan = { .table = SC_T_SEGMENTS };
-	struct sc_sealed *items = NULL;
-	size_t count = 0, room = 0;
-	int rc = sc_kv_read(log->kv, &scan.txn, err);
-
-	if (rc < 0)
-		return rc;
-	room = (size_t)sc_kv_count(scan.txn, SC_T_SEGMENTS);
-	items = sc_malloc((room + 1) * sizeof(*items));
-	if (!items)
-		rc = sc_err_nomem(err, "cannot list the segments");
-	while (items && (rc = sc_kv_scan_next(&scan, err)) == 1 && count < room) {
-		if (scan.value.len != sizeof(*items)) {
-			rc = sc_err_set(err, SC_E_DATA, "cannot read the index",
-					"an entry has the wrong size");
-			break;
-		}
-		memcpy(&items[count++], scan.value.data, sizeof(*items));
-	}
-	sc_kv_scan_done(&scan);
-	sc_kv_abort(&scan.txn);
-	if (rc < 0) {
-		free(items);
-		return rc;
-	}
-	*ret_items = items;
-	*ret_count = count;
-	return 0;
-}
-
-int sc_tier_each(const struct sc_log *log,
-		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
-		 void *arg, struct sc_err *err)
+static int each_from(const struct sc_log *log, uint64_t from,
+		     int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
+		     void *arg, struct sc_err *err)
 {
 	struct sc_tier_names names = { .items = NULL };
 	uint64_t next = log->settings.floor.offset;
@@ -221,7 +188,7 @@ int sc_tier_each(const struct sc_log *log,
 		const struct sc_tier_name *n = &names.items[i];
 		struct sc_tier *tier = NULL;
 
-		if (n->last < next)
+		if (n->last < next || n->last < from)
 			continue;
 		rc = sc_tier_open(log, n->first, n->last, &tier, err);
 		if (rc == 0) {
@@ -236,28 +203,79 @@ int sc_tier_each(const struct sc_log *log,
 	return rc;
 }
 
+int sc_tier_each(const struct sc_log *log,
+		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
+		 void *arg, struct sc_err *err)
+{
+	return each_from(log, 0, each, arg, err);
+}
+
 struct sealed_list {
+	struct sc_segments_range range;
 	struct sc_sealed *items;
 	size_t count, cap;
 };
 
-static int add_sealed(void *arg, const struct sc_segment_info *info, struct sc_err *err)
+/* 1: the list is complete. */
+static int add_sealed(struct sealed_list *list, const struct sc_sealed *segment, struct sc_err *err)
 {
-	struct sealed_list *list = arg;
-
+	if (segment->first >= list->range.end)
+		return 1;
+	if (segment->last < list->range.from)
+		return 0;
 	if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
 		return sc_err_nomem(err, "cannot list the segments");
-	sc_tier_note(info, &list->items[list->count++]);
-	return 0;
+	list->items[list->count++] = *segment;
+	return list->count >= list->range.limit;
 }
 
-static int all_from_files(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
-			  struct sc_err *err)
+static int add_file(void *list, const struct sc_segment_info *info, struct sc_err *err)
 {
-	struct sealed_list list = { sc_malloc(sizeof(*list.items)), 0, 1 };
-	int rc = list.items ? sc_tier_each(log, add_sealed, &list, err)
-			    : sc_err_nomem(err, "cannot list the segments");
+	struct sc_sealed segment;
 
+	sc_tier_note(info, &segment);
+	return add_sealed(list, &segment, err);
+}
+
+static int add_entry(struct sealed_list *list, const struct sc_kv_scan *scan, struct sc_err *err)
+{
+	struct sc_sealed segment;
+	int rc;
+
+	if (scan->value.len != sizeof(segment))
+		return sc_err_set(err, SC_E_DATA, "cannot read the index",
+				  "an entry has the wrong size");
+	memcpy(&segment, scan->value.data, sizeof(segment));
+	rc = sc_index_check_segment(scan->txn, scan->key, scan->value, err);
+	return rc < 0 ? rc : add_sealed(list, &segment, err);
+}
+
+static int add_entries(struct sc_log *log, struct sealed_list *list, struct sc_err *err)
+{
+	uint64_t first = list->range.from;
+	struct sc_kv_scan scan = { .table = SC_T_SEGMENTS, .from = sc_u64_key(&first) };
+	int rc = sc_kv_read(log->kv, &scan.txn, err);
+
+	if (rc == 0)
+		rc = sc_index_near(scan.txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &first, NULL, 0, err);
+	rc = rc < 0 ? rc : 0;
+	while (rc == 0 && (rc = sc_kv_scan_next(&scan, err)) == 1)
+		rc = add_entry(list, &scan, err);
+	sc_kv_scan_done(&scan);
+	sc_kv_abort(&scan.txn);
+	return rc;
+}
+
+int sc_tier_held(struct sc_log *log, struct sc_segments_range range, struct sc_sealed **ret_items,
+		 size_t *ret_count, struct sc_err *err)
+{
+	struct sealed_list list = { range, sc_malloc(sizeof(*list.items)), 0, 1 };
+	int rc;
+
+	if (!list.items)
+		return sc_err_nomem(err, "cannot list the segments");
+	rc = log->kv ? add_entries(log, &list, err)
+		     : each_from(log, range.from, add_file, &list, err);
 	if (rc < 0) {
 		free(list.items);
 		return rc;
@@ -265,13 +283,6 @@ static int all_from_files(struct sc_log *log, struct sc_sealed **ret_items, size
 	*ret_items = list.items;
 	*ret_count = list.count;
 	return 0;
-}
-
-int sc_tier_held(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
-		 struct sc_err *err)
-{
-	return log->kv ? all_from_index(log, ret_items, ret_count, err)
-		       : all_from_files(log, ret_items, ret_count, err);
 }
 
 int sc_tier_remove(const struct sc_log *log, uint64_t first, uint64_t last, struct sc_err *err)

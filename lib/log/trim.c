@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/search.h"
 #include "log/log_internal.h"
 
 /* Removes the journals below KEEP, and the segments below the floor, from the index. */
@@ -43,15 +44,38 @@ static int forget(struct sc_kv_txn *txn, struct sc_state *state, uint64_t keep, 
 	}
 }
 
-static int unlink_segments(struct sc_log *log, uint64_t floor, struct sc_err *err)
+/* The files that a trim will remove, if the index can tell that; otherwise an empty list. */
+static struct sc_tier_names names_from_index(struct sc_log *log, uint64_t before)
 {
 	struct sc_tier_names names = { .items = NULL };
-	int rc = sc_tier_list(log, &names, err);
+	struct sc_segments_total total;
+	struct sc_sealed *items = NULL;
+	size_t count = 0;
 
-	for (size_t i = 0; rc == 0 && i < names.count; i++)
-		if (names.items[i].last < floor)
-			rc = sc_tier_remove(log, names.items[i].first, names.items[i].last, err);
-	sc_tier_list_done(&names);
+	/* A hole may have an unreadable file, which is not in the index. */
+	if (!sc_segments_are_tidy(log) || sc_segments_total(log, &total, NULL) != 1 ||
+	    total.has_holes)
+		return names;
+	if (sc_segments_list(log, SC_SEGMENTS_BELOW(before), &items, &count, NULL) == 0 &&
+	    SC_ARRAY_RESERVE(names.items, names.cap, count) == 0)
+		for (size_t i = 0; i < count; i++)
+			names.items[names.count++] = (struct sc_tier_name){ items[i].first,
+									    items[i].last };
+	free(items);
+	return names;
+}
+
+static int unlink_segments(struct sc_log *log, const struct sc_tier_names *known, uint64_t floor,
+			   struct sc_err *err)
+{
+	struct sc_tier_names listed = { .items = NULL };
+	const struct sc_tier_names *names = known->count ? known : &listed;
+	int rc = known->count ? 0 : sc_tier_list(log, &listed, err);
+
+	for (size_t i = 0; rc == 0 && i < names->count; i++)
+		if (names->items[i].last < floor)
+			rc = sc_tier_remove(log, names->items[i].first, names->items[i].last, err);
+	sc_tier_list_done(&listed);
 	return rc < 0 ? rc : sc_tier_sync(log, err);
 }
 
@@ -108,8 +132,8 @@ int sc_log_trim(struct sc_log *log, uint64_t before, struct sc_err *err)
 }
 
 /* Unless INDEXED, it needs no space but that for log.json, which the reserve has. */
-static int trim(struct sc_log *log, uint64_t before, bool indexed, int64_t *ret_held_us,
-		struct sc_err *err)
+static int trim(struct sc_log *log, uint64_t before, const struct sc_tier_names *known,
+		bool indexed, int64_t *ret_held_us, struct sc_err *err)
 {
 	struct sc_names names = { NULL, 0 };
 	struct sc_kv_txn *txn = NULL;
@@ -147,7 +171,7 @@ static int trim(struct sc_log *log, uint64_t before, bool indexed, int64_t *ret_
 	if (rc == 0)
 		rc = sc_journal_sync_dir(log, err);
 	if (rc == 0)
-		rc = unlink_segments(log, state.floor, err);
+		rc = unlink_segments(log, known, state.floor, err);
 	sc_reserve_fill(log);
 	sc_journal_list_done(&names);
 	return rc;
@@ -155,6 +179,7 @@ static int trim(struct sc_log *log, uint64_t before, bool indexed, int64_t *ret_
 
 int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, struct sc_err *err)
 {
+	struct sc_tier_names known;
 	struct sc_err own;
 	int rc;
 
@@ -162,17 +187,22 @@ int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, stru
 		return sc_err_set(err, SC_E_INTERNAL, "cannot trim",
 				  "the handle was opened for reading");
 	err = err ? err : &own;
-	rc = trim(log, before, true, ret_held_us, err);
-	return rc < 0 && sc_log_no_space(err) ? trim(log, before, false, ret_held_us, err) : rc;
+	known = names_from_index(log, before);
+	rc = trim(log, before, &known, true, ret_held_us, err);
+	if (rc < 0 && sc_log_no_space(err))
+		rc = trim(log, before, &known, false, ret_held_us, err);
+	sc_tier_list_done(&known);
+	return rc;
 }
 
 /* Does one of the index's segments cover it, and is not it? Or is it below the floor? */
 static bool is_covered(const struct sc_tier_name *n, const struct sc_sealed *items, size_t count,
 		       uint64_t floor)
 {
-	for (size_t i = 0; i < count; i++)
-		if (items[i].first <= n->first && items[i].last >= n->last)
-			return items[i].first != n->first || items[i].last != n->last;
+	size_t i = SC_SEARCH(at, count, items[at].last >= n->last);
+
+	if (i < count && items[i].first <= n->first)
+		return items[i].first != n->first || items[i].last != n->last;
 	return n->last < floor;
 }
 
@@ -189,7 +219,8 @@ void sc_recover_sweep(struct sc_log *log, const struct sc_state *state)
 
 	if (log->tolerant || !state->segments || sc_tier_list(log, &tiers, NULL) < 0)
 		return;
-	sc_tier_held(log, &items, &count, NULL);
+	if (tiers.count > state->segments)
+		sc_tier_held(log, SC_SEGMENTS_FROM(0, SIZE_MAX), &items, &count, NULL);
 	for (size_t i = 0; count && tiers.count > count && i < tiers.count; i++) {
 		const struct sc_tier_name *n = &tiers.items[i];
 

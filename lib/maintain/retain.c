@@ -4,8 +4,12 @@
 
 #include "base/sys.h"
 #include "log/seal/table_record.h"
+#include "log/segments.h"
+#include "log/times.h"
 #include "maintain/round_internal.h"
 #include "replication/replication.h"
+
+#define OLDEST_MIN 64
 
 /* A dry run's: COUNT segments that would be one. Its size is not known: theirs is the most it will
  * have. */
@@ -60,6 +64,55 @@ int sc_round_segments(struct sc_round *r, struct sc_round_segments *l, struct sc
 	return rc;
 }
 
+/*
+ * The OLDEST segments, and one entry that stands for all the others. 1; 0: the limits may reach into
+ * those, or a trim has changed the log since TOTAL was read.
+ */
+static int list_folded(struct sc_round *r, const struct sc_sealed *total, size_t oldest,
+		       struct sc_round_segments *l, struct sc_err *err)
+{
+	struct sc_sealed rest = *total;
+	int rc = sc_segments_list(r->target->log, SC_SEGMENTS_FROM(0, oldest + 1), &l->items,
+				  &l->count, err);
+
+	if (rc < 0 || l->count <= oldest || l->items[0].first != total->first)
+		return rc;
+	for (size_t i = 0; i < oldest; i++) {
+		rest.rows -= l->items[i].rows;
+		rest.bytes -= l->items[i].bytes;
+		rest.file_bytes -= l->items[i].file_bytes;
+	}
+	rest.first = l->items[oldest].first;
+	l->items[oldest] = rest;
+	if (r->keep.age_us) {
+		sc_keep_estimate_times(r->target->log, l->items, l->count);
+		if (sc_time_is_ahead(l->items[oldest - 1].last_us, r->now_us))
+			return 0; /* it says nothing about the age of the others */
+	}
+	return sc_keep_drop(&r->keep, l->items, l->count, r->now_us) < oldest;
+}
+
+/* As sc_round_segments, but the last entry may stand for many that stay. *RET_COUNT counts them all. */
+static int list_for_retention(struct sc_round *r, struct sc_round_segments *l, size_t *ret_count,
+			      struct sc_err *err)
+{
+	struct sc_segments_total total = { .count = 0 };
+	int rc = r->o->dry_run ? 0 : sc_segments_total(r->target->log, &total, err);
+
+	*ret_count = (size_t)total.count;
+	for (size_t oldest = OLDEST_MIN; oldest < total.count; oldest *= 2) {
+		rc = list_folded(r, &total.sum, oldest, l, err);
+		if (rc != 0)
+			return rc < 0 ? rc : 0;
+		free(l->items);
+		l->items = NULL;
+	}
+	if (rc >= 0)
+		rc = sc_round_segments(r, l, err);
+	*ret_count = l->count;
+	return rc;
+}
+
 /* A dry run made it up. */
 static bool is_foreseen(const struct sc_round *r, size_t count, const struct sc_sealed *segment)
 {
@@ -105,7 +158,8 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 int sc_round_find_due(struct sc_round *r, struct sc_err *err)
 {
 	struct sc_round_segments l = { NULL, 0, 0 };
-	int rc = sc_round_segments(r, &l, err);
+	size_t count;
+	int rc = list_for_retention(r, &l, &count, err);
 	size_t due = rc == 0 ? sc_keep_drop(&r->keep, l.items, l.count, r->now_us) : 0;
 
 	if (due) {
@@ -215,29 +269,47 @@ static int check_blocked(const struct sc_round *r, const struct plan *p, struct 
 static void note_removed(struct sc_round *r, const struct plan *p)
 {
 	const struct sc_round_segments *l = &p->list;
+	const struct sc_keep age = { .age_us = r->keep.age_us }, size = { .bytes = r->keep.bytes };
+	const size_t by_age = sc_keep_drop(&age, l->items, l->count, r->now_us);
+	const size_t by_size = sc_keep_drop(&size, l->items, l->count, r->now_us);
 	size_t before = r->count;
 
 	for (size_t i = 0; i < p->count; i++)
 		sc_round_note(
-			r, (struct sc_round_step){
-				   .act = SC_SEAL_REMOVED,
-				   .segment = l->items[i],
-				   .why = sc_keep_why(&r->keep, l->items, l->count, i, r->now_us),
-				   .foreseen = is_foreseen(r, before, &l->items[i]),
-				   .unarchived = archive_lacks(r, &l->items[i]) });
+			r, (struct sc_round_step){ .act = SC_SEAL_REMOVED,
+						   .segment = l->items[i],
+						   .why = i < by_age    ? "age"
+							  : i < by_size ? "size"
+									: "rows",
+						   .foreseen = is_foreseen(r, before, &l->items[i]),
+						   .unarchived = archive_lacks(r, &l->items[i]) });
 	for (size_t i = p->count; i < l->count && !r->held_foreseen; i++)
 		r->held_foreseen = is_foreseen(r, before, &l->items[i]);
+}
+
+static struct sc_sealed sum_from(const struct sc_round_segments *l, size_t from)
+{
+	struct sc_sealed sum = { .first = from < l->count ? l->items[from].first : 0 };
+
+	for (size_t i = from; i < l->count; i++) {
+		sum.last = l->items[i].last;
+		sum.rows += l->items[i].rows;
+		sum.bytes += l->items[i].bytes;
+		sum.file_bytes += l->items[i].file_bytes;
+	}
+	return sum;
 }
 
 int sc_round_retain(struct sc_round *r, struct sc_err *err)
 {
 	struct plan p = { .round = r };
 	struct sc_round_segments *l = &p.list;
+	size_t count = 0;
 	int rc = sc_round_read_limits(
 		r, err); /* they may have changed while the archive was stalled */
 
 	if (rc == 0)
-		rc = sc_round_segments(r, l, err);
+		rc = list_for_retention(r, l, &count, err);
 	if (rc < 0) {
 		free(l->items);
 		return rc;
@@ -253,9 +325,8 @@ int sc_round_retain(struct sc_round *r, struct sc_err *err)
 	if (rc == 0)
 		rc = check_blocked(r, &p, err);
 	note_removed(r, &p);
-	if (p.count)
-		memmove(l->items, l->items + p.count, (l->count - p.count) * sizeof(*l->items));
-	r->held = l->items;
-	r->held_count = l->count - p.count;
+	r->held = sum_from(l, p.count);
+	r->held_count = count - p.count;
+	free(l->items);
 	return rc;
 }

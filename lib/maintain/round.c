@@ -9,8 +9,12 @@
 
 #include "archive/archive_url.h"
 #include "base/sys.h"
+#include "health/limits.h"
+#include "log/segments.h"
 #include "maintain/claim.h"
 #include "maintain/round_internal.h"
+
+#define WARN_US INT64_C(3600000000) /* how often a watcher warns of fixed limits */
 
 bool sc_round_target_is_outdated(const struct sc_round_target *t)
 {
@@ -209,30 +213,71 @@ static void report_clock(struct sc_round *r)
 		sc_jump_save(r->target->log, &r->clock, r->withheld);
 }
 
+static void warn_of_limits(const struct sc_round *r)
+{
+	struct sc_round_target *t = r->target;
+
+	if (r->local || !r->o->store.warn ||
+	    (t->warned_us && sc_mono_us() - t->warned_us < WARN_US))
+		return;
+	t->warned_us = sc_mono_us();
+	sc_health_warn_of_limits(t->log, t->archive, r->o->store.warn);
+}
+
+/* Steps that succeed leave no stray file, so a log that WAS_TIDY before them still is. */
+static void keep_tidy(struct sc_round *r, bool was_tidy, int rc)
+{
+	if (was_tidy && rc == 0 && !r->o->dry_run)
+		sc_segments_mark_tidy(r->target->log);
+}
+
+static int retain(struct sc_round *r, struct sc_err *err)
+{
+	const bool was_tidy = sc_segments_are_tidy(r->target->log);
+	int rc = sc_round_retain(r, err);
+
+	keep_tidy(r, was_tidy, rc);
+	return rc;
+}
+
+/* A watcher sweeps a large log again when something else has changed its directory. */
+static bool needs_sweep(const struct sc_round *r)
+{
+	struct sc_segments_total total;
+
+	return !r->local && !r->target->damage.found[SC_RETAIN_LOCAL].count &&
+	       sc_segments_total(r->target->log, &total, NULL) == 1 &&
+	       !sc_segments_are_tidy(r->target->log);
+}
+
 static int run_steps(struct sc_round *r, struct sc_err *err)
 {
 	struct sc_archive *archive;
 	struct sc_err now = { .code = 0 };
 	int rc = sc_round_read_limits(r, err);
+	bool was_tidy;
 
 	read_clock(r);
 	if (r->o->ship_given && r->o->watch && !r->local)
 		(void)sc_round_open_archive(r, &archive, &now); /* reported when its turn comes */
 	r->hooks->phase(r, "verify");
 	rc = sc_round_keep_first(r, rc, sc_heal_log(r, &now), err, &now);
+	was_tidy = sc_segments_are_tidy(r->target->log);
 	r->hooks->phase(r, "compact");
 	if (!r->local) /* the waiting round has a list of the segments */
 		rc = sc_round_keep_first(r, rc, run_healing(r, sc_seal_compact, &now), err, &now);
 	r->hooks->phase(r, "seal");
 	rc = sc_round_keep_first(r, rc, sc_round_seal(r, &now), err, &now);
+	keep_tidy(r, was_tidy, rc);
 	r->hooks->phase(r, NULL);
 	rc = sc_round_keep_first(r, rc, sc_round_find_due(r, &now), err, &now);
 	if (!sc_round_stopped(r))
 		rc = sc_round_keep_first(r, rc, sc_round_archive(r, &now), err, &now);
 	r->hooks->phase(r, NULL);
-	rc = sc_round_keep_first(r, rc, sc_round_retain(r, &now), err, &now);
+	rc = sc_round_keep_first(r, rc, retain(r, &now), err, &now);
 	rc = sc_round_keep_first(r, rc, sc_heal_finish(r, &now), err, &now);
 	report_clock(r);
+	warn_of_limits(r);
 	sc_archive_close(r->observed);
 	r->observed = NULL;
 	sc_ranges_done(&r->suspects);
@@ -260,6 +305,7 @@ int sc_round_run(struct sc_round *r, struct sc_err *err)
 		r->force |= sc_log_retirement(t->log).end_offset != 0;
 		rc = r->local && t->repairing ? 0 : run_steps(r, err);
 		rc = sc_round_keep_first(r, rc, sc_log_state(t->log, &r->state, &now), err, &now);
+		t->reopen |= r->o->watch && needs_sweep(r);
 	}
 	r->ms = (sc_mono_us() - begun_us) / 1000;
 	t->reopen |= rc < 0 && !r->loss_only;
@@ -276,9 +322,7 @@ void sc_round_done(struct sc_round *r)
 	if (r->target->reopen && !r->shipped && !r->local)
 		sc_round_target_close(r->target);
 	free(r->done);
-	free(r->held);
 	r->done = NULL;
-	r->held = NULL;
 }
 
 /* The range of an earlier round stays until an update has begun with it. */

@@ -54,6 +54,7 @@ struct sc_round_target {
 	bool repairing;           /* a segment is being written from the archive, so no local round may seal */
 	struct sc_damage damage;  /* as of the last round */
 	int64_t doubted_us;       /* when its files were last verified, on the monotonic clock; 0: not yet */
+	int64_t warned_us;        /* the same for the last look at its fixed limits */
 	struct sc_archive_seizure seizure;
 	struct stat settings;     /* of its log.json when it was opened */
 };
@@ -129,7 +130,7 @@ struct sc_round {
 	bool shipped;             /* shipping was asked for and succeeded */
 	bool loss_only;           /* the round's only error is a loss or damage on record */
 	struct sc_err loss;       /* that error; code 0: none */
-	struct sc_sealed *held;   /* the segments that there are then: in a dry run as they would be */
+	struct sc_sealed held;    /* the sum of the segments that there are then: in a dry run as they would be */
 	size_t held_count;
 	bool held_foreseen;       /* some of them are not made yet */
 	struct sc_log_state state; /* afterwards */

@@ -9,6 +9,7 @@
 #include "json/schema_import.h"
 #include "log/format/segment.h"
 #include "log/gaps.h"
+#include "log/segments.h"
 #include "table/vector_internal.h"
 
 #define TRIED "cannot read"
@@ -395,11 +396,16 @@ int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, s
 	return sc_rows_define(rows, name, sc_rows_bind, init_scan, next_chunk, err);
 }
 
-static int ends_alike(void *arg, const struct sc_sealed *segment)
+static bool ends_like_a_segment(struct sc_log *log, const struct sc_iceberg_file *file)
 {
-	const struct sc_iceberg_file *file = arg;
+	struct sc_sealed *segment = NULL;
+	size_t count = 0;
+	bool alike;
 
-	return segment->last == file->last && segment->last_us == file->max_us;
+	(void)sc_segments_list(log, SC_SEGMENTS_FROM(file->last, 1), &segment, &count, NULL);
+	alike = count && segment->last == file->last && segment->last_us == file->max_us;
+	free(segment);
+	return alike;
 }
 
 /* A row that reuses an offset has another append time. An unreadable row proves nothing. */
@@ -413,7 +419,7 @@ static bool is_stale(struct sc_log *log, const struct sc_iceberg_file *file)
 
 	if (sc_log_state(log, &state, &ignored) == 0 && file->last >= state.next_offset)
 		return true;
-	if (sc_log_segments(log, ends_alike, (void *)file, &ignored) == 1)
+	if (ends_like_a_segment(log, file))
 		return false; /* the usual case needs only the index */
 	stale = file->max_us && sc_reader_open(log, file->last, &reader, &ignored) == 0 &&
 		sc_reader_next(reader, 1, &run, &ignored) == 1 && run.appended_us != file->max_us;

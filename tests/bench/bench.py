@@ -25,6 +25,7 @@ from cluster import bench_cluster
 from durable import PARTS, PEER_NAMES, bench_durable
 from feeds import bench_feeds
 from books import bench_books
+from local_segments import bench_local_segments
 from merge import bench_merge
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
@@ -544,6 +545,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "durable": lambda b: bench_durable(b, record, missing),
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            "books": lambda b: bench_books(b, record),
+           "local_segments": lambda b: bench_local_segments(b, record),
            "merge": lambda b: bench_merge(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),

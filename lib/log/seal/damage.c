@@ -10,10 +10,8 @@
 #include "log/hole.h"
 #include "log/log_internal.h"
 
-#define RECORD "damage.json"
 #define HINTS "damage.state"
 #define FORMAT 1
-#define RECORD_MAX (64U << 20)
 #define HINT_NUMBERS ((size_t)2 * SC_RETAIN_TIERS)
 
 static const char *const found_names[SC_RETAIN_TIERS] = { "local", "archive" };
@@ -76,11 +74,11 @@ static int parse(struct sc_span text, struct sc_damage *damage, struct sc_err *e
 
 static int read_record(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
 {
-	struct sc_bytes text = { .max = RECORD_MAX };
+	struct sc_bytes text = { .max = SC_DAMAGE_RECORD_MAX };
 	char path[PATH_MAX];
 	int rc;
 
-	sc_log_file(log, path, RECORD);
+	sc_log_file(log, path, SC_DAMAGE_RECORD);
 	rc = sc_read_file(path, &text, err);
 	if (rc == 0)
 		rc = parse(sc_bytes_span(&text), damage, err);
@@ -146,12 +144,12 @@ static void clear_hints(const struct sc_log *log, struct sc_damage *damage)
 
 int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
 {
-	struct sc_bytes text = { .max = RECORD_MAX };
+	struct sc_bytes text = { .max = SC_DAMAGE_RECORD_MAX };
 	char path[PATH_MAX];
 	int rc = format(log, damage, &text) < 0 ? sc_err_nomem(err, "cannot record the damage") : 0;
 	uint64_t hash = text.len ? XXH3_64bits(text.data, text.len) : 0;
 
-	sc_log_file(log, path, RECORD);
+	sc_log_file(log, path, SC_DAMAGE_RECORD);
 	if (rc == 0 && hash != damage->hash && text.len)
 		rc = sc_log_replace_file(log, path, sc_bytes_span(&text), err);
 	else if (rc == 0 && hash != damage->hash && sc_sys_unlink(path) < 0 && errno != ENOENT)

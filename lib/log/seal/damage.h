@@ -18,6 +18,9 @@
 #include "log/format/ranges.h"
 #include "log/log.h"
 
+#define SC_DAMAGE_RECORD "damage.json"
+#define SC_DAMAGE_RECORD_MAX (64U << 20)
+
 struct sc_damage {
 	struct sc_ranges found[SC_RETAIN_TIERS];  /* offsets of files to verify, hints included */
 	struct sc_ranges accepted;                /* by --accept-loss, in both tiers */

@@ -135,13 +135,3 @@ size_t sc_keep_drop(const struct sc_keep *keep, const struct sc_sealed *segments
 	}
 	return count - kept;
 }
-
-const char *sc_keep_why(const struct sc_keep *keep, const struct sc_sealed *items, size_t count,
-			size_t at, int64_t now_us)
-{
-	struct sc_keep age = { .age_us = keep->age_us }, size = { .bytes = keep->bytes };
-
-	if (at < sc_keep_drop(&age, items, count, now_us))
-		return "age";
-	return at < sc_keep_drop(&size, items, count, now_us) ? "size" : "rows";
-}

@@ -157,6 +157,26 @@ static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
 	return rc < 0 ? rc : 0;
 }
 
+/* Marks a large log as tidy if NAMES, which were swept, include all its segments. */
+static void mark_if_complete(struct sc_log *log, const struct sc_tier_names *names)
+{
+	struct sc_kv_txn *txn = NULL;
+	uint64_t missing;
+
+	if (names->count <= SC_SEGMENTS_SHARE || !log->kv || sc_kv_read(log->kv, &txn, NULL) < 0)
+		return;
+	missing = sc_kv_count(txn, SC_T_SEGMENTS);
+	for (size_t i = 0; i < names->count; i++) {
+		const struct sc_sealed segment = { .first = names->items[i].first,
+						   .last = names->items[i].last };
+
+		missing -= sc_seal_file_known(txn, &segment, NULL) == 1;
+	}
+	sc_kv_abort(&txn);
+	if (!missing)
+		sc_segments_mark_tidy(log);
+}
+
 /* It looks without the lock first: most often there is nothing. */
 int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err)
 {
@@ -164,20 +184,24 @@ int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err)
 	struct sc_names journals = { NULL, 0 };
 	struct sc_state state;
 	char path[PATH_MAX];
+	bool lists;
 	int rc;
 
 	sc_log_file(seal->log, path, SC_SEAL_TEMPORARY);
 	if (sc_sys_unlink(path) == 0)
 		seal->report.leftovers++;
 	rc = sc_index_now(seal->log, &state, err);
-	if (rc == 0)
+	lists = rc == 0 && !sc_segments_are_tidy(seal->log);
+	if (lists)
 		rc = sc_tier_list(seal->log, &names, err);
 	if (rc == 0)
 		rc = sc_journal_list(seal->log, &journals, NULL, err);
 	/* Without an index the disk is full: retention must run, and the rebuild will sweep. */
 	if (rc == 0 && seal->log->kv &&
-	    (names.count != state.segments || journals.count != state.journals))
+	    ((lists && names.count != state.segments) || journals.count != state.journals))
 		rc = sweep_locked(seal, &names, &journals, err);
+	if (rc == 0)
+		mark_if_complete(seal->log, &names);
 	sc_tier_list_done(&names);
 	sc_journal_list_done(&journals);
 	return rc;
@@ -262,7 +286,7 @@ int sc_seal_remove(struct sc_seal *seal, uint64_t before, const struct sc_seal_o
 {
 	struct sc_sealed *items = NULL;
 	size_t count = 0, go = 0;
-	int rc = sc_log_list_segments(seal->log, &items, &count, err);
+	int rc = sc_segments_list(seal->log, SC_SEGMENTS_BELOW(before), &items, &count, err);
 
 	if (rc < 0)
 		return rc;

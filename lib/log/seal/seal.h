@@ -91,8 +91,5 @@ void sc_keep_estimate_times(const struct sc_log *log, struct sc_sealed *segments
 /* How many of COUNT segments, in order, go from the front. */
 size_t sc_keep_drop(const struct sc_keep *keep, const struct sc_sealed *segments, size_t count,
 		int64_t now_us);
-/* The limit that removes the one at index AT: "age", "size" or "rows". */
-const char *sc_keep_why(const struct sc_keep *keep, const struct sc_sealed *items, size_t count, size_t at,
-			int64_t now_us);
 
 #endif

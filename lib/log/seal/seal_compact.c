@@ -179,8 +179,12 @@ int sc_seal_compact(struct sc_seal *seal, const struct sc_seal_options *o, struc
 	struct sc_err damage = { .code = 0 };
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
-	int rc = sc_log_list_segments(seal->log, &items, &count, err);
+	uint64_t recent = 0; /* earlier runs have compacted what is older */
+	int rc = o->every ? 0 : sc_segments_recent(seal->log, &recent, err);
 
+	if (rc == 0)
+		rc = sc_segments_list(seal->log, SC_SEGMENTS_FROM(recent, SIZE_MAX), &items, &count,
+				      err);
 	for (size_t at = 0; rc >= 0 && at < count;) {
 		size_t n = window(items, count, at, target), from = at, many = n, failed = 0;
 

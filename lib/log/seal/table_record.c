@@ -24,6 +24,7 @@ static const struct {
 	{ "rows", AT(rows) },
 	{ "bytes", AT(bytes) },
 	{ "size_percent", AT(size_percent) },
+	{ "list_percent", AT(list_percent) },
 	{ "due_us", AT(due_us) },
 };
 

@@ -43,6 +43,7 @@ struct sc_tables_summary {
 	uint64_t schema_version;
 	uint64_t files, rows, bytes;
 	uint64_t size_percent; /* its size relative to the segments with the same rows */
+	uint64_t list_percent; /* the size of its list of files, relative to the limit */
 	uint64_t due_us;       /* when it needs maintenance even without new rows */
 	bool streamcast;       /* LOCATION/NAME.metadata exists, and the columns suit that client */
 };

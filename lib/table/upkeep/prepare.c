@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "table/upkeep/upkeep_internal.h"
+#include "log/segments.h"
 
 void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last)
 {
@@ -94,6 +95,18 @@ static int add_offsets(void *arg, const struct sc_sealed *segment)
 	return 0;
 }
 
+static int add_local_offsets(struct sc_log *log, struct sc_tables_summary *goal, struct sc_err *err)
+{
+	struct sc_segments_total total;
+	const struct sc_sealed *sum = &total.sum;
+	int rc = sc_segments_total(log, &total, err);
+	const bool has_every_offset = rc == 1 && sum->rows == sum->last + 1 - sum->first;
+
+	if (has_every_offset && sum->last < goal->next)
+		return add_offsets(goal, sum);
+	return rc < 0 ? rc : sc_log_segments(log, add_offsets, goal, err);
+}
+
 int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 			 struct sc_tables_summary *goal, struct sc_err *err)
 {
@@ -105,7 +118,7 @@ int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 	goal->first = floor > state.first_offset ? floor : state.first_offset;
 	goal->next = next > goal->first ? next : goal->first;
 	goal->schema_version = sc_log_schema_version(log);
-	rc = sc_log_segments(log, add_offsets, goal, err);
+	rc = add_local_offsets(log, goal, err);
 	return rc < 0 ? rc : resolve(sc_log_path(log), goal->identity, err);
 }
 

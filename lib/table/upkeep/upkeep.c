@@ -301,6 +301,7 @@ static void summarize(struct sc_upkeep_side *side)
 			segments += (double)side->segments[i].file_bytes;
 	if (live < 0) /* more than the first file has expired */
 		live = 0;
+	s->list_percent = view->list_percent;
 	s->size_percent = segments > 0 ? (uint64_t)(100 * live / segments) + 1 : 0;
 }
 

@@ -35,5 +35,6 @@ TEST(a_limit_counts_if_it_is_tighter)
 
 TEST(a_large_index_can_still_grow)
 {
+	CHECK(sc_index_map_bytes(UINT64_C(1) << 47, UNLIMITED, 8 * GIB) >= 12 * GIB);
 	CHECK(sc_index_map_bytes(UINT64_C(1) << 39, UNLIMITED, GIB) >= GIB + 128 * MIB);
 }

@@ -1,0 +1,179 @@
+/* log/segments.c: see log/segments.h. */
+#include "log/segments.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "log/log_internal.h"
+
+#define ATTEMPTS 16 /* a seal or a trim may remove a listed file */
+#define TIDY_KEY SC_SPAN("tidy")
+
+static void fix_times(const struct sc_log *log, struct sc_sealed *s)
+{
+	s->first_us = sc_log_time(log, s->first, s->first_us);
+	s->last_us = sc_log_time(log, s->last, s->last_us);
+}
+
+int sc_segments_list(struct sc_log *log, struct sc_segments_range range,
+		     struct sc_sealed **ret_items, size_t *ret_count, struct sc_err *err)
+{
+	struct sc_state state;
+	int rc = SC_E_NOLOG;
+
+	for (int i = 0; i < ATTEMPTS && rc == SC_E_NOLOG; i++) {
+		rc = sc_index_now(log, &state, err); /* opens a new index if ours was replaced */
+		if (rc == 0)
+			rc = sc_tier_held(log, range, ret_items, ret_count, err);
+	}
+	for (size_t i = 0; rc == 0 && i < *ret_count; i++)
+		fix_times(log, &(*ret_items)[i]);
+	return rc;
+}
+
+/* 1 and a read transaction if the log is large; 0. */
+static int read_large(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_err *err)
+{
+	struct sc_state state;
+	int rc = sc_index_now(log, &state, err);
+
+	if (rc < 0 || !log->kv || state.segments <= SC_SEGMENTS_SHARE)
+		return rc;
+	rc = sc_kv_read(log->kv, ret_txn, err);
+	return rc < 0 ? rc : 1;
+}
+
+static int nearest(struct sc_kv_txn *txn, enum sc_near side, uint64_t offset,
+		   struct sc_sealed *ret_segment, struct sc_err *err)
+{
+	return sc_index_near(txn, SC_T_SEGMENTS, side, &offset, ret_segment, sizeof(*ret_segment),
+			     err);
+}
+
+int sc_segments_recent(struct sc_log *log, uint64_t *ret_from, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	uint64_t from = UINT64_MAX;
+	int rc = read_large(log, &txn, err);
+
+	for (int i = 0; rc == 1 && i < SC_SEGMENTS_SHARE; i++) {
+		from--;
+		rc = sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &from, NULL, 0, err);
+	}
+	sc_kv_abort(&txn);
+	if (rc < 0)
+		return rc;
+	*ret_from = rc == 1 ? from : 0;
+	return 0;
+}
+
+int sc_segments_around(struct sc_log *log, int64_t when_us, uint64_t low,
+		       struct sc_segments_range *ret_range, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	/* The segments that begin up to EARLY are too early, and those from LATE on are not. */
+	uint64_t early = 0, late = UINT64_MAX;
+	int rc = read_large(log, &txn, err);
+	const bool is_large = rc == 1;
+
+	while (is_large && rc >= 0 && early + 1 < late) {
+		const uint64_t middle = early + (late - early) / 2;
+		struct sc_sealed s;
+
+		rc = nearest(txn, SC_AT_OR_ABOVE, middle, &s, err);
+		if (rc == 1 && (s.last < low || sc_log_time(log, s.last, s.last_us) < when_us))
+			early = MAX(s.first, middle);
+		else
+			late = middle;
+	}
+	sc_kv_abort(&txn);
+	if (rc < 0)
+		return rc;
+	*ret_range = SC_SEGMENTS_FROM(early, is_large ? 2 : SIZE_MAX);
+	return 0;
+}
+
+int sc_segments_total(struct sc_log *log, struct sc_segments_total *ret_total, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_sealed sum, newest;
+	struct sc_state state;
+	int rc = read_large(log, &txn, err);
+
+	if (rc != 1)
+		return rc;
+	rc = sc_index_get_state(txn, &state, err);
+	if (rc == 0)
+		rc = nearest(txn, SC_AT_OR_ABOVE, 0, &sum, err);
+	if (rc == 1)
+		rc = nearest(txn, SC_AT_OR_BELOW, UINT64_MAX, &newest, err);
+	sc_kv_abort(&txn);
+	if (rc != 1)
+		return rc;
+	sum.last = newest.last;
+	sum.next = newest.next;
+	sum.last_us = newest.last_us;
+	sum.rows = state.sealed_rows;
+	sum.bytes = state.sealed_bytes;
+	sum.file_bytes = state.sealed_file_bytes;
+	fix_times(log, &sum);
+	*ret_total = (struct sc_segments_total){
+		.sum = sum,
+		.count = state.segments,
+		.has_holes = MIN(sum.rows_before, state.floor_rows) + sum.rows !=
+			     newest.rows_before + newest.rows,
+	};
+	return 1;
+}
+
+struct stamp {
+	uint64_t inode, segments, floor;
+	int64_t changed_s, changed_ns;
+};
+
+static bool read_stamp(const struct sc_log *log, const struct sc_state *state,
+		       struct stamp *ret_stamp)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_log_file(log, path, SC_SEALED_DIR);
+	if (stat(path, &st) < 0)
+		return false;
+	*ret_stamp = (struct stamp){ st.st_ino, state->segments, state->floor, st.st_ctim.tv_sec,
+				     st.st_ctim.tv_nsec };
+	return true;
+}
+
+bool sc_segments_are_tidy(struct sc_log *log)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct stamp marked, now;
+	struct sc_state state;
+	bool is_marked;
+
+	if (read_large(log, &txn, NULL) != 1)
+		return false;
+	is_marked = sc_index_get_state(txn, &state, NULL) == 0 &&
+		    sc_index_get(txn, SC_T_STATE, TIDY_KEY, &marked, sizeof(marked), NULL) == 1;
+	sc_kv_abort(&txn);
+	return is_marked && read_stamp(log, &state, &now) &&
+	       memcmp(&marked, &now, sizeof(now)) == 0;
+}
+
+void sc_segments_mark_tidy(struct sc_log *log)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	struct stamp now;
+	const bool is_large = read_large(log, &txn, NULL) == 1;
+
+	sc_kv_abort(&txn);
+	if (!is_large || sc_segments_are_tidy(log) || sc_index_begin(log, &txn, &state, NULL) < 0)
+		return;
+	if (read_stamp(log, &state, &now) &&
+	    sc_kv_put(txn, SC_T_STATE, TIDY_KEY, sc_span((char *)&now, sizeof(now)), NULL) == 0)
+		(void)sc_index_end(log, &txn, &state, 0, NULL);
+	else
+		sc_index_abort(log, &txn);
+}
