@@ -105,6 +105,9 @@ int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, u
 struct sc_archive_reader;
 int sc_archive_reader_open(struct sc_archive *archive, uint64_t from, struct sc_archive_reader **ret_reader,
 			   struct sc_err *err);
+/* The same for a caller that expects to read up to END: those rows are downloaded ahead of it. */
+int sc_archive_reader_open_ahead(struct sc_archive *archive, uint64_t from, uint64_t end,
+				 struct sc_archive_reader **ret_reader, struct sc_err *err);
 int sc_archive_reader_next(struct sc_archive_reader *reader, size_t max_bytes, struct sc_run *ret_run,
 			   struct sc_err *err);
 void sc_archive_reader_skip(struct sc_archive_reader *reader, const struct sc_segment_skip *skip);

@@ -9,13 +9,15 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "archive/forecast.h"
 #include "archive/archive_internal.h"
 
 #define TRIED "cannot read"
-#define WINDOW (1u << 20)
+#define WINDOW SC_FORECAST_CHUNK
 
 struct sc_archive_blocks {
 	struct sc_store *store;
+	struct sc_forecast *ahead;
 	struct sc_archive_item item;
 	char key[SC_ARCHIVE_KEY];
 	char etag[SC_STORE_ETAG_SIZE];
@@ -29,6 +31,19 @@ struct sc_archive_blocks {
 	uint64_t last_good;
 	bool begun;
 };
+
+/* As sc_store_range, from the next block into the buffer. */
+static int read_window(struct sc_archive_blocks *b, size_t want, size_t *ret_len,
+		       struct sc_store_info *ret_info, struct sc_err *err)
+{
+	memcpy(ret_info->etag, b->etag, sizeof(b->etag));
+	ret_info->size = b->item.bytes;
+	*ret_len = sc_forecast_read(b->ahead, b->pos, want, ret_info->etag, b->buf);
+	if (*ret_len == want || (*ret_len && b->pos + *ret_len == b->item.bytes))
+		return 0;
+	return sc_store_range(b->store, b->key, b->etag, b->pos, want, b->buf, ret_len, ret_info,
+			      err);
+}
 
 /* NEED bytes at the next block, or as many as there are: the first call tells the size. */
 static int fill(struct sc_archive_blocks *b, size_t need, struct sc_err *err)
@@ -54,8 +69,7 @@ static int fill(struct sc_archive_blocks *b, size_t need, struct sc_err *err)
 	b->at = b->pos;
 	if (want == 0)
 		return 0;
-	rc = sc_store_range(b->store, b->key, b->etag[0] ? b->etag : NULL, b->pos, want, b->buf,
-			    &got, &info, err);
+	rc = read_window(b, want, &got, &info, err);
 	if (rc < 0)
 		return rc;
 	if (!b->begun) {
@@ -70,6 +84,13 @@ static int fill(struct sc_archive_blocks *b, size_t need, struct sc_err *err)
 int sc_archive_blocks_open(struct sc_archive *archive, const struct sc_archive_item *item,
 			   struct sc_archive_blocks **ret_blocks, struct sc_err *err)
 {
+	return sc_archive_blocks_open_ahead(archive, item, NULL, ret_blocks, err);
+}
+
+int sc_archive_blocks_open_ahead(struct sc_archive *archive, const struct sc_archive_item *item,
+				 struct sc_forecast *ahead, struct sc_archive_blocks **ret_blocks,
+				 struct sc_err *err)
+{
 	struct sc_archive_blocks *b = sc_calloc(1, sizeof(*b));
 	int rc;
 
@@ -77,6 +98,8 @@ int sc_archive_blocks_open(struct sc_archive *archive, const struct sc_archive_i
 		return sc_err_nomem(err, TRIED);
 	b->store = archive->store;
 	b->item = *item;
+	b->ahead = ahead;
+	sc_forecast_enter(ahead, SC_FORECAST_SHIPPED, item);
 	b->last_good = item->first - 1;
 	sc_archive_ship_key(archive, item, b->key);
 	snprintf(b->name, sizeof(b->name), "%s/%s", sc_store_url(archive->store), b->key);

@@ -18,6 +18,7 @@
 #include <xxhash.h>
 
 #include "base/file.h"
+#include "archive/forecast.h"
 #include "archive/archive_internal.h"
 
 #define TRIED "cannot read"
@@ -42,6 +43,7 @@ struct sc_archive_reader {
 	XXH3_state_t *hash; /* verifying: of the segment's lines */
 	bool whole;         /* verifying: from its first row */
 	const struct sc_segment_skip *skip;
+	struct sc_forecast *ahead;
 };
 
 static int refuse(const struct sc_archive_reader *r, bool ahead, uint64_t bound, struct sc_err *err)
@@ -231,6 +233,7 @@ static int look_again(struct sc_archive_reader *r, const struct sc_archive_item 
 	if (*gone == item->first)
 		return missing(r, r->offset - 1, skip_lost(r->archive, last + 1), err);
 	*gone = item->first;
+	sc_forecast_reset(r->ahead);
 	r->archive->tail_bytes = 0; /* what replaced it may start anywhere before it */
 	rc = sc_archive_refresh(r->archive, err);
 	return rc < 0 ? rc : check_offset(r, err);
@@ -280,7 +283,8 @@ static int enter_ship(struct sc_archive_reader *r, struct sc_err *err)
 	if (!r->chained && ships->items[j].first > r->offset)
 		rc = chain_before(r, j, err);
 	if (rc == 0)
-		rc = sc_archive_blocks_open(r->archive, &ships->items[j], &blocks, err);
+		rc = sc_archive_blocks_open_ahead(r->archive, &ships->items[j], r->ahead, &blocks,
+						  err);
 	if (rc < 0) {
 		sc_archive_blocks_close(blocks);
 		return rc;
@@ -339,7 +343,7 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 			continue;
 		}
 		item = &archive->items[i];
-		rc = sc_archive_segment_open(archive, item, &segment, err);
+		rc = sc_archive_segment_open_ahead(archive, item, r->ahead, &segment, err);
 		if (rc == 0)
 			rc = check_join(r, i, segment, err);
 		if (rc != SC_E_NOLOG)
@@ -379,8 +383,8 @@ static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 	return 1;
 }
 
-/* HASH is for verifying, and belongs to the reader in any case. */
-static int open_reader(struct sc_archive *archive, uint64_t from, XXH3_state_t *hash,
+/* HASH is for verifying, and belongs to the reader in any case. Rows below END are read ahead. */
+static int open_reader(struct sc_archive *archive, uint64_t from, uint64_t end, XXH3_state_t *hash,
 		       struct sc_archive_reader **ret_reader, struct sc_err *err)
 {
 	struct sc_archive_reader *r = sc_calloc(1, sizeof(*r));
@@ -398,6 +402,8 @@ static int open_reader(struct sc_archive *archive, uint64_t from, XXH3_state_t *
 	sc_archive_state(archive, &state);
 	r->archive = archive;
 	r->offset = from ? from : state.first_offset;
+	if (r->offset < end)
+		r->ahead = sc_forecast_new(archive, r->offset, end);
 	if (rc == 0)
 		rc = check_offset(r, err);
 	if (rc == 0 && enter(r, err) < 0)
@@ -413,7 +419,13 @@ static int open_reader(struct sc_archive *archive, uint64_t from, XXH3_state_t *
 int sc_archive_reader_open(struct sc_archive *archive, uint64_t from,
 			   struct sc_archive_reader **ret_reader, struct sc_err *err)
 {
-	return open_reader(archive, from, NULL, ret_reader, err);
+	return open_reader(archive, from, 0, NULL, ret_reader, err);
+}
+
+int sc_archive_reader_open_ahead(struct sc_archive *archive, uint64_t from, uint64_t end,
+				 struct sc_archive_reader **ret_reader, struct sc_err *err)
+{
+	return open_reader(archive, from, end, NULL, ret_reader, err);
 }
 
 void sc_archive_reader_skip(struct sc_archive_reader *r, const struct sc_segment_skip *skip)
@@ -426,6 +438,7 @@ void sc_archive_reader_close(struct sc_archive_reader *r)
 	if (!r)
 		return;
 	leave(r);
+	sc_forecast_free(r->ahead);
 	XXH3_freeState(r->hash);
 	free(r);
 }
@@ -514,6 +527,22 @@ static int next_of_blocks(struct sc_archive_reader *r, size_t max_bytes, struct 
 	return 1;
 }
 
+/* Whether RC means that the open object was deleted, or replaced after it was read ahead. */
+static bool must_reopen(const struct sc_archive_reader *r, int rc)
+{
+	if (rc == SC_E_BUSY)
+		return sc_forecast_chose_version(r->ahead);
+	return rc == SC_E_NOLOG && (r->blocks ? r->gone_ship : r->gone) != r->first;
+}
+
+static void note_filter(const struct sc_archive_reader *r, const struct sc_run *run)
+{
+	bool skipped = run->lines.len == 0;
+
+	if (skipped || sc_segment_info(sc_archive_segment_inner(r->segment))->columns.len)
+		sc_forecast_filter(r->ahead, skipped);
+}
+
 static int next_run(struct sc_archive_reader *r, size_t max_bytes, struct sc_run *ret_run,
 		    struct sc_err *err)
 {
@@ -528,8 +557,9 @@ static int next_run(struct sc_archive_reader *r, size_t max_bytes, struct sc_run
 		rc = r->blocks ? next_of_blocks(r, max_bytes, ret_run, err)
 			       : sc_segment_next_or_skip(sc_archive_segment_inner(r->segment),
 							 r->skip, max_bytes, ret_run, err);
-		if (rc == SC_E_NOLOG && (r->blocks ? r->gone_ship : r->gone) != r->first) {
-			leave(r); /* it went while we read it */
+		if (must_reopen(r, rc)) {
+			leave(r);
+			sc_forecast_reset(r->ahead);
 			continue;
 		}
 		if (rc < 0)
@@ -543,6 +573,8 @@ static int next_run(struct sc_archive_reader *r, size_t max_bytes, struct sc_run
 		if (rc < 0)
 			return rc;
 	}
+	if (r->skip && r->skip->test && r->segment)
+		note_filter(r, ret_run);
 	if (r->hash && !r->blocks)
 		XXH3_128bits_update(r->hash, ret_run->lines.data, ret_run->lines.len);
 	ret_run->appended_us = sc_archive_time(r->archive, ret_run->last, ret_run->appended_us);
@@ -596,7 +628,7 @@ int sc_archive_prove(struct sc_archive *archive, uint64_t from, uint64_t end, XX
 {
 	struct sc_archive_reader *r = NULL;
 	XXH3_state_t *hash = XXH3_createState();
-	int rc = hash ? open_reader(archive, from, hash, &r, err) : sc_err_nomem(err, TRIED);
+	int rc = hash ? open_reader(archive, from, 0, hash, &r, err) : sc_err_nomem(err, TRIED);
 
 	if (r)
 		rc = prove(r, end, all, proof, err);

@@ -9,14 +9,15 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "archive/forecast.h"
 #include "archive/archive_internal.h"
 
 #define TRIED "cannot read segment"
-#define AHEAD (1u << 20)
 
 struct sc_archive_segment {
 	struct sc_store *store;
 	struct sc_segment *inner;
+	struct sc_forecast *ahead;
 	char *tail;
 	size_t tail_len;
 	uint64_t size;
@@ -28,20 +29,21 @@ struct sc_archive_segment {
 static int read_at(const struct sc_segment_source *source, uint64_t at, size_t len, void *ret_data,
 		   struct sc_err *err)
 {
-	const struct sc_archive_segment *s = source->arg;
+	struct sc_archive_segment *s = source->arg;
 	uint64_t tail_at = s->size - s->tail_len;
-	size_t front = len, got = 0;
+	size_t front = len, got = 0, early;
 	int rc;
 
 	if (at + len > tail_at) {
 		front = at < tail_at ? (size_t)(tail_at - at) : 0;
 		memcpy((char *)ret_data + front, s->tail + (at + front - tail_at), len - front);
 	}
-	if (front == 0)
+	early = front ? sc_forecast_read(s->ahead, at, front, s->etag, ret_data) : 0;
+	if (early == front)
 		return 0;
-	rc = sc_store_range(s->store, s->key, s->etag[0] ? s->etag : NULL, at, front, ret_data,
-			    &got, NULL, err);
-	if (rc < 0 || got == front)
+	rc = sc_store_range(s->store, s->key, s->etag[0] ? s->etag : NULL, at + early,
+			    front - early, (char *)ret_data + early, &got, NULL, err);
+	if (rc < 0 || early + got == front)
 		return rc;
 	sc_err_set(err, SC_E_DATA, TRIED, "it was truncated while it was read");
 	sc_err_on(err, "file", s->name);
@@ -63,12 +65,31 @@ static int check(const struct sc_archive *archive, const struct sc_archive_segme
 	return sc_err_set(err, SC_E_DATA, TRIED, "%s", what);
 }
 
+static int read_tail(struct sc_archive_segment *s, const struct sc_archive_item *item,
+		     struct sc_forecast *ahead, struct sc_store_info *ret_info, struct sc_err *err)
+{
+	sc_forecast_enter(ahead, SC_FORECAST_SEGMENTS, item);
+	ret_info->size = item->bytes;
+	s->tail_len = sc_forecast_tail(ahead, ret_info->etag, s->tail);
+	if (s->tail_len)
+		return 0;
+	return sc_store_tail(s->store, s->key, SC_SEGMENT_TAIL, s->tail, &s->tail_len, ret_info,
+			     err);
+}
+
 int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *item,
 			    struct sc_archive_segment **ret_segment, struct sc_err *err)
 {
+	return sc_archive_segment_open_ahead(archive, item, NULL, ret_segment, err);
+}
+
+int sc_archive_segment_open_ahead(struct sc_archive *archive, struct sc_archive_item *item,
+				  struct sc_forecast *ahead,
+				  struct sc_archive_segment **ret_segment, struct sc_err *err)
+{
 	struct sc_archive_segment *s = sc_calloc(1, sizeof(*s));
 	struct sc_segment_source source = {
-		.read_at = read_at, .arg = s, .fd = -1, .ahead = AHEAD
+		.read_at = read_at, .arg = s, .fd = -1, .ahead = SC_FORECAST_CHUNK
 	};
 	struct sc_store_info info;
 	struct sc_err own;
@@ -84,8 +105,7 @@ int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *
 	if (!s->tail)
 		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0)
-		rc = sc_store_tail(archive->store, s->key, SC_SEGMENT_TAIL, s->tail, &s->tail_len,
-				   &info, err);
+		rc = read_tail(s, item, ahead, &info, err);
 	if (rc == 0) {
 		memcpy(s->etag, info.etag, sizeof(s->etag));
 		s->size = source.size = info.size;
@@ -105,6 +125,8 @@ int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *
 	}
 	item->first_us = sc_segment_info(s->inner)->first_us;
 	item->last_us = sc_segment_info(s->inner)->last_us;
+	s->ahead = ahead; /* only now: a long index is not read in order */
+	sc_forecast_opened(ahead, s->inner);
 	*ret_segment = s;
 	return 0;
 }

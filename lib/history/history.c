@@ -299,6 +299,13 @@ static int refuse_lost(const struct sc_history *h, uint64_t next, struct sc_err 
 	return SC_E_REFUSED;
 }
 
+static int open_archive_reader(struct sc_history *h, struct sc_err *err)
+{
+	uint64_t end = h->log ? MIN(h->end, h->seam) : h->end;
+
+	return sc_archive_reader_open_ahead(h->archive, h->next, end, &h->archive_reader, err);
+}
+
 /* The log in STATE has refused h->next. 1: the archive has it; 0: try again from h->next. */
 static int enter_archive(struct sc_history *h, const struct sc_log_state *state, struct sc_err *err)
 {
@@ -319,7 +326,7 @@ static int enter_archive(struct sc_history *h, const struct sc_log_state *state,
 	}
 	h->seam = state->floor;
 	/* This also words the refusal of an expired offset. */
-	rc = sc_archive_reader_open(h->archive, h->next, &h->archive_reader, err);
+	rc = open_archive_reader(h, err);
 	return rc < 0 ? rc : 1;
 }
 
@@ -333,7 +340,7 @@ static int enter_alone(struct sc_history *h, struct sc_err *err)
 		rc = locate(h, &SC_BOUNDARY_LOG_FROM(UINT64_MAX), h->next, &here, err);
 	if (here.place == SC_BOUNDARY_GAP)
 		h->next = here.next;
-	return rc < 0 ? rc : sc_archive_reader_open(h->archive, h->next, &h->archive_reader, err);
+	return rc < 0 ? rc : open_archive_reader(h, err);
 }
 
 /* Go to where h->next is. */
@@ -400,7 +407,7 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 	    h->next < archive_state(h).common_next) {
 		leave(h);
 		h->seam = MIN(end, archive_state(h).common_next);
-		rc = sc_archive_reader_open(h->archive, h->next, &h->archive_reader, err);
+		rc = open_archive_reader(h, err);
 		if (rc == 0) {
 			warn_bypassed(h, why);
 			return 0;

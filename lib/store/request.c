@@ -2,6 +2,7 @@
 #include "store/request.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -17,6 +18,8 @@
 #define BODY_MAX (4u << 20) /* a listing of 1,000 keys of 1 KiB, escaped, has less */
 #define SLOW_MS 300000
 #define RATE_LIMIT_MS 1000 /* Cloudflare R2 allows one write to a key per second */
+#define TRANSFER_BUFFER (128L << 10)
+#define TRANSFER_ERROR_MAX 4096 /* nobody reads the text of its error */
 #define UNSENT_MAX (64 << 10)
 
 struct sc_link {
@@ -32,12 +35,21 @@ struct turn {
 	struct sc_link *link;
 	const struct sc_request *request;
 	struct sc_answer *answer;
-	uint64_t sent;    /* of the body */
-	curl_off_t moved; /* in both directions, the most of any try */
+	uint64_t sent;            /* of the body */
+	_Atomic curl_off_t moved; /* in both directions, the most of any try */
 	bool overflow, nomem;
 	int source;         /* sc_code of what was wrong with the local file */
 	struct sc_err *err; /* told there */
 	bool stopped;
+};
+
+struct sc_transfer {
+	struct sc_store_settings settings; /* without the caller's callbacks */
+	struct sc_request request;
+	struct sc_answer answer;
+	struct turn turn;
+	struct curl_slist *headers;
+	sc_request_judge *judge;
 };
 
 void sc_request_defaults(struct sc_store_settings *s)
@@ -494,6 +506,78 @@ static int64_t wait_of(const struct sc_store_settings *s, unsigned tries, const 
 	return wait < s->backoff_max_ms ? wait : s->backoff_max_ms;
 }
 
+static int on_transfer_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+	(void)arg;
+	(void)purpose;
+	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	return CURL_SOCKOPT_OK;
+}
+
+static int prepare(const struct sc_link *link, const struct sc_request *request,
+		   sc_request_judge *judge, struct sc_err *err)
+{
+	struct sc_transfer *t = sc_calloc(1, sizeof(*t));
+
+	if (!t)
+		return sc_err_nomem(err, request->tried);
+	t->settings.connect_ms = link->settings->connect_ms;
+	t->settings.stall_ms = link->settings->stall_ms;
+	t->judge = judge;
+	t->turn.request = request;
+	t->turn.answer = &t->answer;
+	sc_bytes_init(&t->answer.body, TRANSFER_ERROR_MAX);
+	if (sc_request_link_new(&t->settings, link->ca_file, &t->turn.link, err) < 0 ||
+	    !sc_libcurl_append(&t->headers, request->headers) ||
+	    set_all(&t->turn, t->headers) != CURLE_OK) {
+		sc_request_transfer_free(t);
+		return sc_err_nomem(err, request->tried);
+	}
+	link->lib->easy_setopt(t->turn.link->curl, CURLOPT_SOCKOPTFUNCTION, on_transfer_socket);
+	link->lib->easy_setopt(t->turn.link->curl, CURLOPT_BUFFERSIZE, TRANSFER_BUFFER);
+	/* libcurl has copied the rest. */
+	t->request = (struct sc_request){ .method = "GET",
+					  .tried = "cannot read",
+					  .into = request->into,
+					  .into_size = request->into_size };
+	t->turn.request = &t->request;
+	*request->prepare = t;
+	return 0;
+}
+
+void *sc_request_transfer_handle(const struct sc_transfer *t)
+{
+	return t->turn.link->curl;
+}
+
+uint64_t sc_request_transfer_moved(const struct sc_transfer *t)
+{
+	return (uint64_t)t->turn.moved;
+}
+
+const struct sc_answer *sc_request_transfer_answer(struct sc_transfer *t)
+{
+	struct sc_err ignored;
+	long status = 0;
+
+	t->turn.link->lib->easy_getinfo(t->turn.link->curl, CURLINFO_RESPONSE_CODE, &status);
+	t->answer.status = (int)status;
+	if (status / 100 != 2 || t->judge(&t->request, &t->answer, &ignored) != SC_VERDICT_DONE)
+		return NULL;
+	return &t->answer;
+}
+
+void sc_request_transfer_free(struct sc_transfer *t)
+{
+	if (!t)
+		return;
+	if (t->turn.link)
+		t->turn.link->lib->slist_free_all(t->headers);
+	sc_request_link_free(t->turn.link);
+	sc_request_answer_done(&t->answer);
+	free(t);
+}
+
 int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_request_judge *judge,
 		   struct sc_answer *ret_answer, struct sc_err *err)
 {
@@ -506,6 +590,8 @@ int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_re
 
 	memset(ret_answer, 0, sizeof(*ret_answer));
 	sc_bytes_init(&ret_answer->body, BODY_MAX);
+	if (request->prepare)
+		return prepare(link, request, judge, t.err);
 	for (unsigned tries = 1;; tries++) {
 		enum sc_verdict verdict;
 		int64_t wait_ms;

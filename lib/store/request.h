@@ -30,6 +30,7 @@
 #define SC_REQUEST_UPLOADED "x-amz-meta-sc-checksums"
 
 struct sc_link;
+struct sc_transfer;
 
 struct sc_request {
 	const char *method;
@@ -45,6 +46,7 @@ struct sc_request {
 	bool follow;             /* redirects */
 	bool once;               /* one try, also when the caller wants to stop: for cleaning up */
 	bool conflict_is_final;  /* repeating this request cannot resolve a 409 */
+	struct sc_transfer **prepare; /* not NULL: the GET is not sent, but returned here */
 };
 
 struct sc_answer {
@@ -87,5 +89,12 @@ void sc_request_defaults(struct sc_store_settings *settings);
 bool sc_request_wait(const struct sc_store_settings *settings, int64_t wait_ms);
 /* bytes FIRST-LAST/TOTAL; false when it is something else. */
 bool sc_request_content_range(struct sc_span value, struct sc_answer *ret_answer);
+
+/* A prepared GET, for one attempt in any thread. It borrows only the request's `into`. */
+void *sc_request_transfer_handle(const struct sc_transfer *transfer); /* libcurl's */
+uint64_t sc_request_transfer_moved(const struct sc_transfer *transfer); /* bytes; any thread */
+/* After libcurl has completed it: the response, or NULL unless the judge accepts it. */
+const struct sc_answer *sc_request_transfer_answer(struct sc_transfer *transfer);
+void sc_request_transfer_free(struct sc_transfer *transfer);
 
 #endif

@@ -149,6 +149,7 @@ static int call_once(struct sc_store *store, const struct sc_s3_call *call,
 				.into_size = call->into_size,
 				.slow = call->slow,
 				.once = call->once,
+				.prepare = call->prepare,
 				.conflict_is_final = call->conflict_is_final };
 	size_t n = 0;
 	int rc;
@@ -209,7 +210,7 @@ static bool renew(struct sc_store *store, const struct sc_answer *rejection)
 int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_answer *ret_answer,
 	       struct sc_err *err)
 {
-	int rc = fetch_keys(store, err);
+	int rc = call->prepare ? 0 : fetch_keys(store, err);
 
 	if (rc < 0) {
 		memset(ret_answer, 0, sizeof(*ret_answer));

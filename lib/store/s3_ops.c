@@ -1,17 +1,34 @@
 /* store/s3_ops.c: the S3 back end, built from the requests of s3.c, multipart.c and listing.c. */
 #include "store/store_internal.h"
 
+static struct sc_s3_call range_request(const char *key, const char *range, void *into, size_t size)
+{
+	return (struct sc_s3_call){ .method = "GET",
+				    .key = key,
+				    .tried = "cannot read",
+				    .headers = { range },
+				    .into = into,
+				    .into_size = size };
+}
+
 static int s3_get(struct sc_store *store, const char *key, const char *range, void *into,
 		  size_t size, struct sc_answer *ret_answer, struct sc_err *err)
 {
-	struct sc_s3_call call = { .method = "GET",
-				   .key = key,
-				   .tried = "cannot read",
-				   .headers = { range },
-				   .into = into,
-				   .into_size = size };
+	struct sc_s3_call call = range_request(key, range, into, size);
 
 	return sc_s3_call(store, &call, ret_answer, err);
+}
+
+static struct sc_transfer *s3_prepare(struct sc_store *store, const char *key, const char *range,
+				      void *into, size_t size)
+{
+	struct sc_transfer *transfer = NULL;
+	struct sc_s3_call call = range_request(key, range, into, size);
+	struct sc_answer none;
+	struct sc_err ignored;
+
+	call.prepare = &transfer;
+	return sc_s3_call(store, &call, &none, &ignored) == 0 ? transfer : NULL;
 }
 
 static int s3_verify(struct sc_store *store, const char *key, uint64_t size,
@@ -81,6 +98,7 @@ const struct sc_store_ops sc_s3_ops = {
 	.put = s3_put,
 	.read = sc_fetch_read,
 	.get = s3_get,
+	.prepare = s3_prepare,
 	.head = sc_s3_head,
 	.verify = s3_verify,
 	.is_unchanged = sc_s3_is_unchanged,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "store/prefetch.h"
 #include "store/store_internal.h"
 
 #define WATCHED(call) SC_STORE_WATCHED(store->settings.watch, store->place.shown, call)
@@ -199,14 +200,13 @@ int sc_store_get(struct sc_store *store, const char *key, struct sc_bytes *buf,
 	return rc;
 }
 
-/* The whole object, piece by piece, to TAKE. */
-static int in_pieces(struct sc_store *store, const char *key,
+/* The object from AT on, piece by piece, to TAKE. Unless AT is 0, *RET_INFO has its size and ETag. */
+static int in_pieces(struct sc_store *store, const char *key, uint64_t at,
 		     int (*take)(void *arg, const char *data, size_t len, struct sc_err *err),
 		     void *arg, struct sc_store_info *ret_info, struct sc_err *err)
 {
-	struct sc_store_info info = { .size = 0 };
+	struct sc_store_info info = at ? *ret_info : (struct sc_store_info){ .size = 0 };
 	char *piece = sc_malloc(PIECE);
-	uint64_t at = 0;
 	size_t got = 0;
 	int rc = piece ? 0 : sc_err_nomem(err, "cannot read");
 
@@ -245,11 +245,20 @@ int sc_store_copy(struct sc_store *store, const char *key, int fd, const char *p
 	NEED_ERR(err);
 	struct copy_to to = { fd, path };
 	struct sc_store_info info;
-	int rc = in_pieces(store, key, take_to_fd, &to, &info, err);
+	int rc = in_pieces(store, key, 0, take_to_fd, &to, &info, err);
 
 	if (rc == 0 && ret_info)
 		*ret_info = info;
 	return rc;
+}
+
+int sc_store_copy_rest(struct sc_store *store, const char *key, struct sc_store_info *info,
+		       uint64_t at, int fd, const char *path, struct sc_err *err)
+{
+	NEED_ERR(err);
+	struct copy_to to = { fd, path };
+
+	return in_pieces(store, key, at, take_to_fd, &to, info, err);
 }
 
 static int take_to_digest(void *arg, const char *data, size_t len, struct sc_err *err)
@@ -285,7 +294,7 @@ int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t
 	if (rc == 0 && info.size == size)
 		rc = sc_digest_new(&digest, err);
 	if (rc == 0 && digest)
-		rc = in_pieces(store, key, take_to_digest, digest, &info, err);
+		rc = in_pieces(store, key, 0, take_to_digest, digest, &info, err);
 	if (rc == 0 && digest)
 		rc = sc_digest_end(digest, &sums, err);
 	if (rc == 0)

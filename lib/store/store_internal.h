@@ -34,6 +34,9 @@ struct sc_store_ops {
 	/* For sc_fetch_read: a GET with the header RANGE, whose body goes to INTO. */
 	int (*get)(struct sc_store *store, const char *key, const char *range, void *into, size_t size,
 		   struct sc_answer *ret_answer, struct sc_err *err);
+	/* The same GET, not yet sent; returns NULL without memory. A directory has none. */
+	struct sc_transfer *(*prepare)(struct sc_store *store, const char *key, const char *range, void *into,
+				       size_t size);
 	int (*head)(struct sc_store *store, const char *key, struct sc_store_info *ret_info, struct sc_err *err);
 	int (*verify)(struct sc_store *store, const char *key, uint64_t size, const unsigned char *sha256,
 		      struct sc_err *err);
@@ -76,6 +79,9 @@ int sc_store_verify_by_reading(struct sc_store *store, const char *key, uint64_t
 /* s3 and web */
 int sc_fetch_read(struct sc_store *store, const char *key, const struct sc_window *w, void *ret_data,
 		  size_t *ret_len, struct sc_store_info *ret_info, struct sc_err *err);
+struct sc_transfer *sc_fetch_prepare(struct sc_store *store, const char *key, uint64_t at, size_t len, void *into);
+/* Whether a successful response holds the bytes that W requested. */
+bool sc_fetch_is_window(const struct sc_answer *a, const struct sc_window *w, struct sc_store_info *ret_info);
 int sc_fetch_head_result(struct sc_store *store, const char *key, const struct sc_answer *a,
 			 struct sc_store_info *ret_info, struct sc_err *err);
 
@@ -91,6 +97,7 @@ struct sc_s3_call {
 	char *into;
 	size_t into_size;
 	bool slow, once, conflict_is_final;
+	struct sc_transfer **prepare; /* as in struct sc_request; credentials are not renewed */
 };
 int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_answer *ret_answer,
 		struct sc_err *err);

@@ -84,16 +84,33 @@ static int web_head(struct sc_store *store, const char *key, struct sc_store_inf
 	return rc;
 }
 
+static struct sc_request range_request(const char *range, void *into, size_t size)
+{
+	return (struct sc_request){ .method = "GET",
+				    .tried = "cannot read",
+				    .into = into,
+				    .into_size = size,
+				    .headers = { "Accept-Encoding: identity", range } };
+}
+
 static int web_get(struct sc_store *store, const char *key, const char *range, void *into,
 		   size_t size, struct sc_answer *ret_answer, struct sc_err *err)
 {
-	struct sc_request r = { .method = "GET",
-				.tried = "cannot read",
-				.into = into,
-				.into_size = size,
-				.headers = { "Accept-Encoding: identity", range } };
+	struct sc_request r = range_request(range, into, size);
 
 	return ask(store, key, &r, ret_answer, err);
+}
+
+static struct sc_transfer *web_prepare(struct sc_store *store, const char *key, const char *range,
+				       void *into, size_t size)
+{
+	struct sc_transfer *transfer = NULL;
+	struct sc_request r = range_request(range, into, size);
+	struct sc_answer none;
+	struct sc_err ignored;
+
+	r.prepare = &transfer;
+	return ask(store, key, &r, &none, &ignored) == 0 ? transfer : NULL;
 }
 
 static int read_only(struct sc_store *store, const char *key, const char *tried, struct sc_err *err)
@@ -138,6 +155,7 @@ const struct sc_store_ops sc_web_ops = {
 	.put = web_put,
 	.read = sc_fetch_read,
 	.get = web_get,
+	.prepare = web_prepare,
 	.head = web_head,
 	.verify = sc_store_verify_by_reading,
 	.list = web_list,

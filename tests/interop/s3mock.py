@@ -69,6 +69,9 @@ class Rules:
     spoiled_uploads: int = 0  # so many multipart uploads get 409 for every completion
     page: int = 1000  # keys per page of a listing
     mark: str = "="  # the first character of continuation tokens and upload ids
+    # Both are by the last part of a key.
+    hold: dict[str, str] = field(default_factory=dict)  # respond once s3.log has this text
+    first_read: dict[str, str] = field(default_factory=dict)  # deny, cut or hang; used once each
 
 
 @dataclass
@@ -306,8 +309,29 @@ class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
+    def disturb(self) -> bool:
+        """Applies the rules hold and first_read. True: the request is finished."""
+        rules = Rules(**json.loads(Path("s3.rules").read_bytes()))
+        name = self.path.rpartition("/")[2]
+        while name in rules.hold and rules.hold[name].encode() not in Path("s3.log").read_bytes():
+            time.sleep(0.01)
+        fault = rules.first_read.get(name)
+        if not fault or name + fault in USED_ERRORS:
+            return False
+        USED_ERRORS.add(name + fault)
+        if fault == "deny":
+            self.send_error(403)
+        elif fault == "cut":
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nshort")
+        else:
+            self.rfile.read()
+        self.close_connection = True
+        return True
+
     def respond(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        if self.command == "GET" and self.disturb():
+            return
         with LOCK, Path("s3.log").open("a", encoding="utf-8") as log:
             request = Request(self, body)
             try:
@@ -332,6 +356,7 @@ def main() -> None:
     parser.add_argument("--ready", required=True, type=Path)
     parser.add_argument("--port", default=0, type=int)
     args = parser.parse_args()
+    ThreadingHTTPServer.request_queue_size = 128
     with ThreadingHTTPServer(("127.0.0.1", args.port), Handler) as server:
         args.ready.write_text(json.dumps({"port": server.server_port}), encoding="utf-8")
         server.serve_forever()

@@ -4,6 +4,7 @@
  * The chain of hashes leads from the last segment, or from the first anchor, through all blocks; where
  * it breaks, rows are missing. Objects overlap where a larger one was made of small ones.
  */
+#include "archive/forecast.h"
 #include "archive/restore/restore_internal.h"
 
 #define TRIED "cannot restore"
@@ -40,15 +41,15 @@ static int add_block(struct sc_restore *r, const struct sc_block *block, const c
 }
 
 /* Adds the blocks of ITEM that follow the build's end. PROBE only checks that they would. */
-static int add_object(struct sc_restore *r, const struct sc_archive_item *item, bool probe,
-		      struct sc_err *err)
+static int add_object(struct sc_restore *r, struct sc_forecast *ahead,
+		      const struct sc_archive_item *item, bool probe, struct sc_err *err)
 {
 	struct sc_archive_blocks *blocks = NULL;
 	struct sc_block block = { .more = false };
 	uint64_t last, next = sc_build_end(r->build, &last).offset;
 	bool joined = false;
 	const char *data;
-	int rc = sc_archive_blocks_open(&r->archive, item, &blocks, err);
+	int rc = sc_archive_blocks_open_ahead(&r->archive, item, ahead, &blocks, err);
 
 	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
 		joined = joined || sc_build_follows(r->build, &block);
@@ -70,16 +71,19 @@ int sc_restore_journals(struct sc_restore *r, struct sc_err *err)
 	const struct sc_archive_items *ships = &r->archive.ships;
 	uint64_t last;
 	size_t i = sc_archive_at(ships->items, ships->count, sc_build_end(r->build, &last).offset);
+	struct sc_forecast *ahead = sc_forecast_new(&r->archive, 0, UINT64_MAX);
 	int rc = 0;
 
 	for (; rc == 0 && i < ships->count && sc_restore_goes_on(r, ships->items[i].bytes); i++) {
-		rc = r->o->partial ? add_object(r, &ships->items[i], true, err) : 0;
+		rc = r->o->partial ? add_object(r, ahead, &ships->items[i], true, err) : 0;
 		if (rc == SC_E_DATA || rc == SC_E_NOLOG) {
 			sc_err_clear(err);
-			return 0; /* up to here it is whole */
+			rc = 0; /* up to here it is whole */
+			break;
 		}
 		if (rc == 0)
-			rc = add_object(r, &ships->items[i], false, err);
+			rc = add_object(r, ahead, &ships->items[i], false, err);
 	}
+	sc_forecast_free(ahead);
 	return rc;
 }

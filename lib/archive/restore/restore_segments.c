@@ -2,29 +2,52 @@
  * restore_segments.c: segments of an archive to this disk, from the newest.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "archive/forecast.h"
 #include "archive/restore/restore_internal.h"
+#include "base/file.h"
+#include "store/prefetch.h"
 
 struct object {
 	struct sc_store *store;
+	struct sc_forecast *ahead;
+	uint64_t size;
 	char key[SC_ARCHIVE_KEY];
 };
 
 static int fetch(void *arg, int fd, const char *path, struct sc_err *err)
 {
 	const struct object *object = arg;
+	struct sc_store_info info = { .size = object->size };
+	char *chunk = object->ahead ? sc_malloc(SC_FORECAST_CHUNK) : NULL;
+	uint64_t at = 0;
+	int rc = 0;
 
-	return sc_store_copy(object->store, object->key, fd, path, NULL, err);
+	while (rc == 0 && chunk && at < info.size) {
+		size_t got = sc_forecast_read(object->ahead, at, SC_FORECAST_CHUNK, info.etag,
+					      chunk);
+
+		if (!got)
+			break;
+		rc = sc_write_all(fd, chunk, got, path, err);
+		at += got;
+	}
+	free(chunk);
+	return rc < 0 ? rc
+		      : sc_store_copy_rest(object->store, object->key, &info, at, fd, path, err);
 }
 
-static int download(struct sc_restore *r, const struct sc_archive_item *item,
-		    struct sc_segment_info *ret_info, struct sc_err *err)
+static int download(struct sc_restore *r, struct sc_forecast *ahead,
+		    const struct sc_archive_item *item, struct sc_segment_info *ret_info,
+		    struct sc_err *err)
 {
 	char name[SC_STORE_URL_SIZE + SC_ARCHIVE_KEY];
-	struct object object = { .store = r->archive.store };
+	struct object object = { .store = r->archive.store, .ahead = ahead, .size = item->bytes };
 	const struct sc_build_segment segment = { item->first, item->last, item->bytes,
 						  name,        fetch,      &object };
 
+	sc_forecast_enter(ahead, SC_FORECAST_RESTORE, item);
 	sc_archive_key(&r->archive, item, object.key);
 	snprintf(name, sizeof(name), "%s/%s", sc_store_url(object.store), object.key);
 	return sc_build_add_segment(r->build, &segment, ret_info, err);
@@ -81,7 +104,8 @@ static int joins(struct sc_restore *r, size_t i, const struct sc_segment_info *i
  * rows are in the one above it, as another copy of the log divided them or a machine that was
  * replaced put it there late, is passed over.
  */
-int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err)
+static int add_segments(struct sc_restore *r, struct sc_forecast *ahead, size_t left,
+			struct sc_err *err)
 {
 	struct sc_archive *archive = &r->archive;
 	struct sc_segment_info info = { .rows = 0 };
@@ -98,7 +122,7 @@ int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err)
 			front.overlap = item->first;
 			continue;
 		}
-		rc = download(r, item, &info, err);
+		rc = download(r, ahead, item, &info, err);
 		if (rc == 0)
 			rc = joins(r, i, &info, &front, err);
 		else if (r->o->partial && front.at < archive->count &&
@@ -124,4 +148,14 @@ int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err)
 	}
 	r->report->left = front.at == archive->count ? left : front.at;
 	return 0;
+}
+
+int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err)
+{
+	uint64_t from = left < r->top ? r->archive.items[left].first : 0;
+	struct sc_forecast *ahead = sc_forecast_new(&r->archive, from, UINT64_MAX);
+	int rc = add_segments(r, ahead, left, err);
+
+	sc_forecast_free(ahead);
+	return rc;
 }
