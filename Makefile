@@ -158,7 +158,7 @@ sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g1' EXTRA_CFLAGS='$(2)' \
 	EXTRA_LDFLAGS='$(2) $(3) -Wl,--no-as-needed -l:libstdc++.so.6'
 share_downloads = mkdir -p build/$(1)/lib && rm -rf build/$(1)/lib/sc && ln -s "$(abspath $(OUT))/lib/sc" build/$(1)/lib/sc
 # The tests of the code that starts threads, longest first.
-THREADED := cli/sc-seal-stall cli/replication-serve streams/protocol cli/sc-streams cli/sc-serve cli/sc-pub \
+THREADED := cli/read-ahead cli/sc-seal-stall cli/replication-serve streams/protocol cli/sc-streams cli/sc-serve cli/sc-pub \
 	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes cli/sc-sub-blocks unit/history/feed \
 	unit/cast/writer unit/base/thread unit/log/upkeep unit/net/loop/loop unit/net/http/server unit/net/ws/ws \
 	unit/durable/engine unit/durable/subs/subs unit/sc/streams unit/durable/server/jobs unit/durable/fork_test \

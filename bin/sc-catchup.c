@@ -200,6 +200,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.tries = (unsigned)o->retries + 1,
 		.retry_for_ms = o->retry_for_ms,
 		.ca_file = o->ca,
+		.from_earliest = sc_selection_is_from_earliest(&rows) && !o->consumer.cursor,
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,
 	};

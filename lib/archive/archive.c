@@ -549,6 +549,8 @@ static int open_at(const char *url, const char *name, const struct sc_store_sett
 		return sc_err_nomem(err, TRIED);
 	archive->can_list = !sc_store_is_web(url);
 	archive->tail_bytes = TAIL_MIN;
+	if (settings && settings->from_earliest && !sc_store_is_directory(url))
+		archive->tail_bytes = 0; /* saves the round trips of a second listing */
 	rc = sc_archive_connect(archive, url, name, settings, err);
 	if (rc == 0)
 		rc = sc_archive_read_id(archive, err);

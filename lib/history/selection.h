@@ -26,6 +26,11 @@ struct sc_selection {
 	bool within_given, payload, times;
 };
 
+static inline bool sc_selection_is_from_earliest(const struct sc_selection *selection)
+{
+	return selection->range.from <= 1 && !selection->range.since_given && !selection->last;
+}
+
 #define SC_SELECTION_AT(opts, member, field) \
 	(offsetof(opts, member) + offsetof(struct sc_selection, field))
 

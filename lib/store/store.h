@@ -61,6 +61,7 @@ struct sc_store_settings {
 	const char *ca_file;      /* else AWS_CA_BUNDLE and the system's */
 	const char *noun;         /* what errors call the location: "archive" */
 	bool anonymous;           /* s3: unsigned requests, for public buckets; also SC_S3_ANONYMOUS=1 */
+	bool from_earliest;       /* a hint for an archive: its oldest rows will be read, so list them at once */
 	bool (*stop)(void *arg);  /* asked at least once a second, also while waiting: true ends the call */
 	void *stop_arg;
 	void (*warn)(const struct sc_err *err); /* a failure that does not fail the call */

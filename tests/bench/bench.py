@@ -34,6 +34,7 @@ from replication import bench_replication
 from streams import bench_streams
 from subscribers import bench_idle, bench_sub
 from s3_query import bench_s3_query
+from s3_replay import bench_s3_replay
 from tables import bench_infer, bench_rewrite, bench_table
 from transfer import bench_transfer
 
@@ -542,6 +543,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "table": lambda b: bench_table(b, record, missing), "cluster": lambda b: bench_cluster(b, record, missing),
            "replication": lambda b: bench_replication(b, record, missing),
            "s3_query": lambda b: bench_s3_query(b, record),
+           "s3_replay": lambda b: bench_s3_replay(b, record, missing),
            "durable": lambda b: bench_durable(b, record, missing),
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            "books": lambda b: bench_books(b, record),

@@ -94,6 +94,7 @@ peer kafka "$(cat "$here/peers/kafka-jars.txt")" "$here/../interop/fetch-jars.sh
 rm -f "$out"/{durable,python,seaweedfs}.stamp # the tests' set-up has its own stamps
 peer python 1 "$here/../interop/setup.sh" python
 peer durable 1 "$here/../interop/setup.sh" durable
+peer rclone 1 "$here/../interop/setup.sh" rclone
 peer seaweedfs 1 "$here/../interop/setup.sh" seaweedfs
 peer mosquitto 1 debian mosquitto mosquitto
 peer lwspair "$(cat "$here/peers/lwspair.c")" gcc -O2 -Wall -Wextra -o "$out/lwspair" "$here/peers/lwspair.c" -lwebsockets
