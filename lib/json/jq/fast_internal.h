@@ -14,6 +14,7 @@
 #define SC_JSON_JQ_FAST_INTERNAL_H
 
 #include "json/jq/jq_internal.h"
+#include "json/jq/stored.h"
 
 #define SC_FAST_NODES_MAX 400 /* below SC_JSON_DEPTH_MAX, so no result is nested too deeply */
 
@@ -55,10 +56,21 @@ struct sc_fast_node {
 	};
 };
 
+#define SC_FAST_NEEDS_MAX 12
+
+/* A value of the input that a condition reads. Of an object, it may need only some members. */
+struct sc_fast_need {
+	struct sc_span name;               /* in the enclosing object */
+	struct sc_fast_need *first, *next; /* first member, next sibling */
+	bool whole;
+};
+
 struct sc_fast_program {
 	const struct sc_fast_node *root; /* NULL if the program is outside the subset */
 	size_t count;
 	struct sc_fast_node nodes[SC_FAST_NODES_MAX];
+	size_t need_count;
+	struct sc_fast_need needs[SC_FAST_NEEDS_MAX]; /* the first is the input */
 };
 
 /* The memory of a run, reused by the next. Starts zeroed. */
@@ -69,6 +81,7 @@ struct sc_fast {
 	size_t top, stack_cap;
 	int64_t budget;  /* remaining steps */
 	bool newlines;   /* the input has line breaks between tokens */
+	bool small;      /* one of many, so it has a lower limit of values */
 	size_t digits_len;
 	char digits[16384]; /* results of fromdate_us */
 };
@@ -79,10 +92,19 @@ const char *sc_fast_parse(struct sc_fast_program *program, const char *source);
 /* Stores the results of ROOT on TEXT in RUN. */
 bool sc_fast_run(struct sc_fast *f, const struct sc_fast_node *root, struct sc_span text,
 		 struct sc_jq_run *run);
+/* Runs PROGRAM as a condition on the valid JSON TEXT. */
+enum sc_jq_verdict sc_fast_test(struct sc_fast *f, const struct sc_fast_program *program,
+				struct sc_span text);
 void sc_fast_done(struct sc_fast *f);
 
 /* Validates TEXT and replaces F's values with its tree. */
 bool sc_fast_read(struct sc_fast *f, struct sc_span text);
+/* Fills in the needs of a parsed PROGRAM. */
+void sc_fast_find_needs(struct sc_fast_program *program);
+/* No key that PROGRAM needs starts after this position in TEXT, not even a duplicate. */
+const char *sc_fast_horizon(const struct sc_fast_program *program, struct sc_span text);
+/* As sc_fast_read for a valid TEXT, but an object may lack its text and the unneeded members. */
+bool sc_fast_read_needed(struct sc_fast *f, const struct sc_fast_program *program, struct sc_span text);
 /* Makes room for one more value; pointers to values become invalid. */
 bool sc_fast_grow(struct sc_fast *f);
 /* Appends V to RUN's result bytes. */
@@ -97,6 +119,18 @@ static inline bool sc_fast_spend(struct sc_fast *f, size_t bytes)
 {
 	f->budget -= (int64_t)(1 + bytes / 16);
 	return f->budget >= 0;
+}
+
+static inline bool sc_fast_has_key(const struct sc_fast_value *v, struct sc_span name)
+{
+	if (v->key_escaped)
+		return sc_json_key_is(v->key, name);
+	if (v->key.len != name.len)
+		return false;
+	for (size_t i = 0; i < name.len; i++) /* keys are too short for a call of memcmp to pay */
+		if (v->key.data[i] != name.data[i])
+			return false;
+	return true;
 }
 
 static inline bool sc_fast_is_number(enum sc_json_kind kind)

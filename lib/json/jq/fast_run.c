@@ -68,7 +68,7 @@ static uint32_t find_member(struct sc_fast *f, uint32_t first, struct sc_span na
 	for (uint32_t i = first; i; i = f->values[i].next) {
 		const struct sc_fast_value *v = &f->values[i];
 
-		if (v->key_escaped ? sc_json_key_is(v->key, name) : sc_span_equal(v->key, name))
+		if (sc_fast_has_key(v, name))
 			found = i;
 		sc_fast_spend(f, v->key.len);
 	}
@@ -225,23 +225,42 @@ static bool eval_logic(struct sc_fast *f, const struct sc_fast_node *n, uint32_t
 	return push_bool(f, is_true(f, value));
 }
 
+/* A shortcut for a path such as .a.b whose members all exist. 0 in any other case. */
+static uint32_t find_path(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	if (n->op == SC_FAST_PIPE) {
+		input = find_path(f, n->left, input);
+		if (!input)
+			return 0;
+		n = n->right;
+	}
+	if (n->op != SC_FAST_FIELD || f->values[input].kind != SC_JSON_OBJECT)
+		return 0;
+	return find_member(f, f->values[input].first, n->name);
+}
+
+static bool push_comparison(struct sc_fast *f, const struct sc_fast_node *n,
+			    const struct sc_fast_value *a, const struct sc_fast_value *b)
+{
+	unsigned order = sc_fast_compare(a, b);
+
+	return order && sc_fast_spend(f, a->text.len + b->text.len) &&
+	       push_bool(f, order & n->orders);
+}
+
 /* The left operand may have any number of results, as in .tags[] == "a" or .a? == 1. */
 static bool eval_compare(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
 {
 	size_t base = f->top, end;
-	uint32_t right;
+	uint32_t left = n->right->op == SC_FAST_LITERAL ? find_path(f, n->left, input) : 0, right;
 
+	if (left)
+		return push_comparison(f, n, &f->values[left], &n->right->literal);
 	if (!eval_one(f, n->right, input, &right) || !eval(f, n->left, input))
 		return false;
-	for (end = f->top, f->top = base; f->top < end;) {
-		const struct sc_fast_value *a = &f->values[f->stack[f->top]],
-					   *b = &f->values[right];
-		unsigned order = sc_fast_compare(a, b);
-
-		if (!order || !sc_fast_spend(f, a->text.len + b->text.len) ||
-		    !push_bool(f, order & n->orders))
+	for (end = f->top, f->top = base; f->top < end;)
+		if (!push_comparison(f, n, &f->values[f->stack[f->top]], &f->values[right]))
 			return false;
-	}
 	return true;
 }
 
@@ -303,13 +322,40 @@ static enum sc_jq_sort sort_of(const struct sc_fast_value *v, const struct sc_fa
 	return v->text.data == input->text.data ? SC_JQ_SELF : SC_JQ_OTHER;
 }
 
-bool sc_fast_run(struct sc_fast *f, const struct sc_fast_node *root, struct sc_span text,
-		 struct sc_jq_run *run)
+static void reset(struct sc_fast *f, struct sc_span text)
 {
 	f->top = f->digits_len = 0;
 	f->budget = STEPS_MIN + STEPS_PER_BYTE * (int64_t)text.len;
 	if (f->budget > STEPS_MAX)
 		f->budget = STEPS_MAX;
+}
+
+enum sc_jq_verdict sc_fast_test(struct sc_fast *f, const struct sc_fast_program *program,
+				struct sc_span text)
+{
+	bool keep = false;
+	size_t result_bytes = 0;
+
+	reset(f, text);
+	if (!sc_fast_read_needed(f, program, text) || sc_fast_is_number(f->values[0].kind) ||
+	    !eval(f, program->root, 0))
+		return SC_JQ_UNDECIDED;
+	for (size_t i = 0; i < f->top; i++) {
+		const struct sc_fast_value *v = &f->values[f->stack[i]];
+
+		/* A result that cannot be printed is an error, even in a condition. */
+		result_bytes += v->text.len ? v->text.len : text.len;
+		if (v->origin != SC_FAST_COPIED || result_bytes > SC_JQ_RESULTS_MAX)
+			return SC_JQ_UNDECIDED;
+		keep |= sc_fast_is_true(v->kind);
+	}
+	return keep ? SC_JQ_MATCH : SC_JQ_MISMATCH;
+}
+
+bool sc_fast_run(struct sc_fast *f, const struct sc_fast_node *root, struct sc_span text,
+		 struct sc_jq_run *run)
+{
+	reset(f, text);
 	/* libjq may consider a number identical to the input because it is equal. */
 	if (!sc_fast_read(f, text) || sc_fast_is_number(f->values[0].kind) || !eval(f, root, 0) ||
 	    SC_ARRAY_RESERVE(run->list, run->list_cap, f->top) < 0)

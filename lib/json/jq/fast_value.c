@@ -7,11 +7,14 @@
 #include "json/scan_internal.h"
 
 #define VALUES_MAX (1u << 20)
+#define SMALL_VALUES_MAX (1u << 14)
 #define DEPTH_MAX 64
 
 bool sc_fast_grow(struct sc_fast *f)
 {
-	return f->count < VALUES_MAX && SC_ARRAY_RESERVE(f->values, f->cap, f->count + 1) == 0;
+	size_t max = f->small ? SMALL_VALUES_MAX : VALUES_MAX;
+
+	return f->count < max && SC_ARRAY_RESERVE(f->values, f->cap, f->count + 1) == 0;
 }
 
 /* P is after the opening quote. Like the scanner, these return what follows, or NULL. */
@@ -40,32 +43,49 @@ static inline const char *read_key(struct sc_scan *s, const char *p, struct sc_f
 
 static const char *read_container(struct sc_fast *f, struct sc_scan *s, const char *p);
 
+/* Completes the newest value, which starts at P. */
+static inline const char *read_value(struct sc_fast *f, struct sc_scan *s, const char *p)
+{
+	size_t at = f->count - 1;
+	const char *after;
+
+	if (*p == '"')
+		after = read_string(s, p + 1, &f->values[at].escaped);
+	else if (*p == '{' || *p == '[')
+		after = read_container(f, s, p);
+	else
+		after = sc_scan_value(s, p, &f->values[at].kind);
+	if (after)
+		f->values[at].text = sc_span(p, (size_t)(after - p));
+	return after;
+}
+
+static inline struct sc_fast_value *add_value(struct sc_fast *f)
+{
+	if (f->count == f->cap && !sc_fast_grow(f))
+		return NULL;
+	f->values[f->count] = (struct sc_fast_value){ .kind = SC_JSON_STRING };
+	return &f->values[f->count++];
+}
+
 /* Reads values separated by commas, and links them as siblings. */
 static const char *read_values(struct sc_fast *f, struct sc_scan *s, const char *p, bool keys)
 {
 	for (;;) {
 		size_t at = f->count;
-		struct sc_fast_value *v;
+		struct sc_fast_value *v = add_value(f);
 		const char *after;
 
-		if (at == f->cap && !sc_fast_grow(f))
+		if (!v)
 			return NULL;
-		v = &f->values[f->count++];
-		*v = (struct sc_fast_value){ .kind = SC_JSON_STRING };
 		if (keys)
 			p = read_key(s, p, v);
 		if (!p || p == s->end)
 			return NULL;
-		if (*p == '"')
-			after = read_string(s, p + 1, &v->escaped);
-		else if (*p == '{' || *p == '[')
-			after = read_container(f, s, p);
-		else
-			after = sc_scan_value(s, p, &v->kind);
+		after = read_value(f, s, p);
 		if (!after)
 			return NULL;
 		v = &f->values[at];
-		v->text = sc_span(p, (size_t)(after - p));
 		p = sc_scan_blanks(s, after);
 		if (p == s->end || *p != ',')
 			return p;
@@ -101,6 +121,62 @@ bool sc_fast_read(struct sc_fast *f, struct sc_span text)
 		return false;
 	f->newlines = s.newlines;
 	return !f->values[0].next;
+}
+
+static const struct sc_fast_need *need_of(const struct sc_fast_need *object,
+					  const struct sc_fast_value *member)
+{
+	const struct sc_fast_need *need = object->first;
+
+	while (need && !sc_fast_has_key(member, need->name))
+		need = need->next;
+	return need;
+}
+
+/* As read_value, for the parts in NEED. At the first key after HORIZON, it skips to the text's end. */
+static const char *read_needed(struct sc_fast *f, struct sc_scan *s, const char *p,
+			       const struct sc_fast_need *need, const char *horizon)
+{
+	size_t object = f->count - 1, last = 0;
+
+	if (need->whole || *p != '{')
+		return read_value(f, s, p);
+	f->values[object].kind = SC_JSON_OBJECT;
+	for (p = sc_scan_blanks(s, p + 1); p <= horizon && *p != '}'; p = sc_scan_blanks(s, p)) {
+		struct sc_fast_value *v = add_value(f);
+		const struct sc_fast_need *member;
+
+		p = v ? read_key(s, sc_scan_blanks(s, p + (*p == ',')), v) : NULL;
+		if (!p || p == s->end)
+			return NULL;
+		member = need_of(need, v);
+		if (member) {
+			uint32_t *link = last ? &f->values[last].next : &f->values[object].first;
+
+			last = f->count - 1;
+			*link = (uint32_t)last;
+			p = read_needed(f, s, p, member, horizon);
+		} else {
+			p = sc_scan_value(s, p, &v->kind);
+			f->count--;
+		}
+		if (!p)
+			return NULL;
+	}
+	return p <= horizon ? p + 1 : s->end;
+}
+
+bool sc_fast_read_needed(struct sc_fast *f, const struct sc_fast_program *program,
+			 struct sc_span text)
+{
+	struct sc_scan s;
+
+	if (program->needs->whole || !text.len || text.data[0] != '{')
+		return sc_fast_read(f, text);
+	f->count = 0;
+	sc_scan_init(&s, text);
+	return add_value(f) &&
+	       read_needed(f, &s, s.start, program->needs, sc_fast_horizon(program, text));
 }
 
 static unsigned order_of(int difference)

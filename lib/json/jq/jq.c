@@ -28,6 +28,11 @@ struct sc_jq {
 	struct sc_fast fast;
 };
 
+struct sc_jq_tester {
+	const struct sc_fast_program *program;
+	struct sc_fast fast;
+};
+
 struct words {
 	char first[300];
 };
@@ -198,6 +203,7 @@ static void choose_path(struct sc_jq *jq)
 
 	jq->use_fast_path = !rest;
 	if (!rest) {
+		sc_fast_find_needs(&jq->program);
 		snprintf(jq->path, sizeof(jq->path), "uses the fast path");
 		return;
 	}
@@ -401,6 +407,47 @@ int sc_jq_filter(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct s
 		keep |= jq->run.list[i].sort != SC_JQ_NO;
 	*ret_keep = keep;
 	return 0;
+}
+
+int sc_jq_filter_stored(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct sc_err *err)
+{
+	enum sc_jq_verdict verdict = SC_JQ_UNDECIDED;
+
+	if (jq->use_fast_path)
+		verdict = sc_fast_test(&jq->fast, &jq->program, text);
+	if (verdict == SC_JQ_UNDECIDED)
+		return sc_jq_filter(jq, text, ret_keep, err);
+	jq->counts.fast++;
+	*ret_keep = verdict == SC_JQ_MATCH;
+	return 0;
+}
+
+struct sc_jq_tester *sc_jq_tester_new(const struct sc_jq *jq)
+{
+	struct sc_jq_tester *tester = jq->use_fast_path ? sc_calloc(1, sizeof(*tester)) : NULL;
+
+	if (tester) {
+		tester->program = &jq->program;
+		tester->fast.small = true;
+	}
+	return tester;
+}
+
+void sc_jq_tester_free(struct sc_jq_tester *tester)
+{
+	if (tester)
+		sc_fast_done(&tester->fast);
+	free(tester);
+}
+
+enum sc_jq_verdict sc_jq_test(struct sc_jq_tester *tester, struct sc_span text)
+{
+	return sc_fast_test(&tester->fast, tester->program, text);
+}
+
+void sc_jq_count_tested(struct sc_jq *jq, uint64_t rows)
+{
+	jq->counts.fast += rows;
 }
 
 int sc_jq_pass(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "json/jq/jq_internal.h"
+#include "json/jq/stored.h"
 
 /* Before 1.8, libjq leaks a key when an error ends an iteration over an object. */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
@@ -35,6 +36,20 @@ static void record_run(struct sc_jq *jq, struct sc_span row, struct sc_bytes *ou
 		      mapped < 0 ? err.reason : "", passed, (int)answer, filtered, keep);
 }
 
+/* Invalid JSON only has to be safe. */
+static bool stored_agrees(struct sc_jq *jq, struct sc_span row)
+{
+	struct sc_jq_tester *tester = sc_jq_tester_new(jq);
+	enum sc_jq_verdict verdict = tester ? sc_jq_test(tester, row) : SC_JQ_UNDECIDED;
+	struct sc_json value;
+	bool keep = false;
+
+	sc_jq_tester_free(tester);
+	if (verdict == SC_JQ_UNDECIDED || sc_json_scan(row, &value, NULL) < 0)
+		return true;
+	return sc_jq_filter(jq, row, &keep, NULL) == 0 && keep == (verdict == SC_JQ_MATCH);
+}
+
 /* Prints the difference, if there is one. */
 static bool paths_agree(struct sc_jq *jq, struct sc_span row)
 {
@@ -53,7 +68,7 @@ static bool paths_agree(struct sc_jq *jq, struct sc_span row)
 			(int)fast.len, fast.data);
 	sc_bytes_done(&slow);
 	sc_bytes_done(&fast);
-	return same;
+	return same && stored_agrees(jq, row);
 }
 
 #endif

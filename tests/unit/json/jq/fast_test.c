@@ -34,6 +34,13 @@ static const char *const *const grammar[128] = {
 	['V'] = CHOICES("@S", "@S", "@S", "[@W]", "{@W}", "[@V@W,@W@V]", "{@K:@V,@W@K@W:@V}"),
 	['R'] = CHOICES("@W@V@W", "{\"a\":@V,\"b\":@W@V,\"n\":\"@N\"}",
 			"{\"n\":@N,\"b\":@S,\"a\":@S}", "{@W@K:@V,\"n\":\"@N\",@K:@V@W}"),
+	/* nested objects with duplicate keys, and conditions on their members */
+	['J'] = CHOICES("\"a\"", "\"a\"", "\"b\"", "\"ab\"", "\"ac\"", "\"another key\"", "@K"),
+	['M'] = CHOICES("1", "2", "null", "@J", "{}", "[{@J:1}]", "{@J:@M}", "@O"),
+	['O'] = CHOICES("{@J:@M,@J:@M}", "{@W@J@W:@W@M@W,@W@J:@M,@J:@M@W}"),
+	['F'] = CHOICES(".a", ".b", ".ab", ".a.b?", ".a.a?.ab?", ".\"é\"", "(.b | select(.a?))"),
+	['G'] = CHOICES("@F", "@F @C 1", "@F == {}", "@F and @F == 2", "(@F // @F).a?", "@F[]?",
+			"select(@F) | @F", "@F | not"),
 	/* conditions for the statistics */
 	['Q'] = CHOICES(".a @C @L", "@L @C .a", ".a @C @N", ".a", ".a @C .b", "(.a | tonumber)"),
 	['B'] = CHOICES("@Q", "@Q and @Q", "@Q or @Q and @Q", "select(@Q) | @Q", "@Q or @Q | not",
@@ -138,6 +145,34 @@ TEST(many_random_programs_agree)
 	const char *count = getenv("SC_JQ_PROGRAMS");
 
 	compare_programs(2, count ? strtoul(count, NULL, 10) : 120);
+}
+
+TEST(stored_rows_get_the_same_verdicts)
+{
+	struct sc_bytes program, row;
+
+	sc_bytes_init(&program, TEXT_MAX);
+	sc_bytes_init(&row, TEXT_MAX);
+	for (int i = 0; i < 300; i++) {
+		struct sc_jq *jq = compiled(generate(&program, "@G"));
+
+		for (int k = 0; k < 300; k++)
+			if (!stored_agrees(jq, sc_span_str(generate(&row, "@O"))))
+				FAIL("%s on %s", program.data, row.data);
+		sc_jq_free(jq);
+	}
+	sc_bytes_done(&row);
+	sc_bytes_done(&program);
+}
+
+TEST(a_stored_row_is_parsed_only_up_to_its_last_needed_key)
+{
+	struct sc_jq *jq = compiled(".a.b == 1");
+	bool keep = false;
+
+	CHECK_INT(sc_jq_filter_stored(jq, SC_SPAN("{\"a\":{\"b\":1,\"c\":unread"), &keep, NULL), 0);
+	CHECK(keep);
+	sc_jq_free(jq);
 }
 
 TEST(common_programs_stay_on_the_fast_path)
