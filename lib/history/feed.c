@@ -92,6 +92,7 @@ int sc_feed_open(struct sc_feed_pool *pool, const struct sc_feed_request *reques
 	feed->arg = arg;
 	feed->at = request->from;
 	feed->optional = request->optional;
+	feed->skip.ahead = request->parallel ? &feed->ahead : NULL;
 	feed->survey = !request->log && !request->age_ms;
 	if (request->seek)
 		feed->seek = *request->seek;

@@ -54,6 +54,7 @@ struct sc_feed_request {
 	const struct sc_store_settings *settings; /* may be NULL; its stop is ours */
 	const struct sc_log *log; /* read only what this log lacks (sc_history_share); NULL: all */
 	bool optional;            /* with a log: if there is no archive at URL, the log is all there is */
+	bool parallel;            /* decode frames on all cores, which a server needs for other work */
 	uint64_t from;            /* 0: the earliest */
 	const struct sc_feed_seek *seek; /* not NULL: read no rows, only report this one as `start` */
 	int64_t age_ms;           /* a listing of the archive may be so much older than the request */

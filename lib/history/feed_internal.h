@@ -16,6 +16,7 @@
 #include <sys/queue.h>
 
 #include "history/feed.h"
+#include "log/format/ahead.h"
 
 #define SC_FEED_FAILURES 16 /* archives that could not be opened, remembered for a moment */
 
@@ -66,6 +67,8 @@ struct sc_feed {
 	uint64_t at; /* the thread's: the next row */
 	struct sc_feed_seek seek; /* determines `at`, unless it is zero */
 	bool optional, survey, started;
+	struct sc_ahead ahead;
+	struct sc_segment_skip skip; /* passes `ahead` to the reader */
 	struct sc_feed_worker *worker; /* whose handle it is; changed with the lock */
 	struct sc_feed_handle *handle; /* NULL: no reader is open */
 	struct sc_history *reader;     /* shares the handle's */

@@ -108,6 +108,7 @@ void sc_feed_let_go(struct sc_feed *feed)
 	if (!feed->reader)
 		return;
 	sc_history_close(feed->reader); /* frees, asks nobody */
+	sc_ahead_done(&feed->ahead);
 	feed->reader = NULL;
 	pthread_mutex_lock(&pool->lock);
 	feed->handle->readers--;
@@ -342,6 +343,7 @@ static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, stru
 		rc = sc_history_share(handle->history, &feed->reader, err);
 	if (rc < 0)
 		return rc;
+	sc_history_skip(feed->reader, &feed->skip);
 	pthread_mutex_lock(&pool->lock);
 	feed->handle = handle;
 	feed->worker = worker;

@@ -121,7 +121,9 @@ static int test_frame(void *arg, const struct sc_segment_info *info,
 
 void sc_prune_init(struct sc_prune *p, const struct sc_jq *where, const struct sc_range *range)
 {
-	*p = (struct sc_prune){ .skip = { test_frame, p }, .where = where, .range = range };
+	*p = (struct sc_prune){ .skip = { .test = where ? test_frame : NULL, .arg = p },
+				.where = where,
+				.range = range };
 }
 
 void sc_prune_done(struct sc_prune *p)

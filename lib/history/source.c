@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "json/jq/stored.h"
 #include "log/format/segment.h"
 
 #define TIME_MAX (INT64_MAX / 2) /* so that subtracting a duration cannot overflow */
@@ -48,6 +49,29 @@ static int find_first_time(struct sc_source *s, struct sc_err *err)
 	return sc_source_explain(s, false, sc_history_begin(s->history, s->from, s->end, err), err);
 }
 
+static void test_rows(const void *where, const char *lines, struct sc_row_mark *marks, size_t count)
+{
+	struct sc_jq_tester *tester = sc_jq_tester_new(where);
+
+	for (struct sc_row_mark *m = marks; tester && m < marks + count; m++) {
+		struct sc_span msg = sc_span(lines + m->at + m->head,
+					     m->len - m->head - strlen("]\n"));
+
+		m->verdict = (uint8_t)sc_jq_test(tester, msg);
+	}
+	sc_jq_tester_free(tester);
+}
+
+/* Whether it matters when each row was appended, or where a commit ends. */
+static bool needs_commits(const struct sc_replay *o)
+{
+	const struct sc_selection *rows = o->rows;
+	bool selects_by_time = rows->range.since_given || rows->range.until_given || o->unique;
+	bool orders_by_time = o->count > 1 || o->time_from || rows->speed > 0;
+
+	return selects_by_time || orders_by_time || rows->times || o->latest || o->consumer;
+}
+
 int sc_source_init(struct sc_source *s, struct sc_err *err)
 {
 	const struct sc_replay *o = s->o;
@@ -59,7 +83,12 @@ int sc_source_init(struct sc_source *s, struct sc_err *err)
 	s->gaps.log = o->count > 1 ? sc_history_name(s->history) : NULL;
 	s->gaps.next = s->from == o->rows->range.from ? s->from : 0;
 	sc_prune_init(&s->prune, o->where, &o->rows->range);
-	sc_history_skip(s->history, o->where ? &s->prune.skip : NULL);
+	s->ahead = (struct sc_ahead){ .end = s->end,
+				      .untimed = !needs_commits(o),
+				      .filter = o->where ? test_rows : NULL,
+				      .arg = o->where };
+	s->prune.skip.ahead = &s->ahead;
+	sc_history_skip(s->history, &s->prune.skip);
 	sc_bytes_init(&s->label, SIZE_MAX / 2);
 	if (o->names && sc_bytes_put_json(&s->label, sc_span_str(s->name)) < 0)
 		return sc_err_nomem(err, "cannot print");
@@ -70,6 +99,7 @@ void sc_source_done(struct sc_source *s)
 {
 	sc_gaps_finish(&s->gaps);
 	sc_history_skip(s->history, NULL);
+	sc_ahead_done(&s->ahead);
 	sc_prune_done(&s->prune);
 	sc_bytes_done(&s->label);
 }
@@ -141,6 +171,7 @@ int sc_source_read(struct sc_source *s, struct sc_err *err)
 		return 0;
 	}
 	s->rest = s->run.lines;
+	s->marks = sc_ahead_marks(s->prune.skip.ahead, &s->run);
 	if (s->rest.len || s->window)
 		return 0;
 	/* The statistics excluded this run. Its offsets are consecutive. */
@@ -174,9 +205,14 @@ static int set_time(void *arg, struct sc_span result, struct sc_err *err)
 /* 1 with its time if the current row matches, 0 if not, or an error. */
 static int matches(struct sc_source *s, struct sc_err *err)
 {
-	bool keep = true;
-	int rc = s->o->where ? sc_jq_filter(s->o->where, s->row.msg, &keep, err) : 0;
+	enum sc_jq_verdict verdict = s->marks ? s->marks++->verdict : SC_JQ_UNDECIDED;
+	bool keep = verdict != SC_JQ_MISMATCH;
+	int rc = 0;
 
+	if (verdict != SC_JQ_UNDECIDED)
+		sc_jq_count_tested(s->o->where, 1);
+	else if (s->o->where)
+		rc = sc_jq_filter_stored(s->o->where, s->row.msg, &keep, err);
 	if (rc >= 0 && keep) {
 		/* In imported history, the append time would hold back the rows that follow. */
 		if (!s->timed)
@@ -188,6 +224,25 @@ static int matches(struct sc_source *s, struct sc_err *err)
 		return keep;
 	/* Ignoring a failed program in the window lets --from get past the row. */
 	return rc == SC_E_DATA && s->window ? 0 : sc_source_explain(s, true, rc, err);
+}
+
+/* Passes the mismatches after the current row without reading them, if their offsets are known. */
+static void pass_mismatches(struct sc_source *s)
+{
+	const uint64_t left = MIN(s->run.last, s->limit - 1) - s->row.offset;
+	uint64_t rows = 0;
+	size_t bytes = 0;
+
+	if (s->run.last - s->run.first + 1 != s->run.rows)
+		return;
+	for (; rows < left && s->marks[rows].verdict == SC_JQ_MISMATCH; rows++)
+		bytes += s->marks[rows].len;
+	s->marks += rows;
+	s->rest = sc_span_skip(s->rest, bytes);
+	s->row.offset += rows;
+	if (!s->window)
+		s->gaps.next = MAX(s->gaps.next, s->row.offset + 1);
+	sc_jq_count_tested(s->o->where, rows);
 }
 
 int sc_source_next(struct sc_source *s, struct sc_err *err)
@@ -212,6 +267,8 @@ int sc_source_next(struct sc_source *s, struct sc_err *err)
 		rc = s->window ? 0 : sc_gaps_row(&s->gaps, offset, err);
 		if (rc == 0)
 			rc = matches(s, err);
+		if (rc == 0 && s->marks)
+			pass_mismatches(s);
 	}
 	return rc;
 }

@@ -12,6 +12,7 @@
 
 #include "base/heap.h"
 #include "json/line.h"
+#include "log/format/ahead.h"
 #include "log/gaps.h"
 #include "history/prune.h"
 #include "history/replay.h"
@@ -26,6 +27,7 @@ struct sc_source {
 	/* The rest is set by the functions below. */
 	struct sc_run run;
 	struct sc_span rest;        /* the lines of `run` after `row` */
+	const struct sc_row_mark *marks; /* of `rest`, with the verdicts of --where; may be NULL */
 	struct sc_line row;
 	struct sc_span line;        /* of `row`, with its newline */
 	int64_t time_us;            /* of `row` */
@@ -37,6 +39,7 @@ struct sc_source {
 	bool done, timed, window;   /* timed: `time_us` came from --time-from */
 	struct sc_gaps gaps;
 	struct sc_prune prune;
+	struct sc_ahead ahead;
 	struct sc_bytes label;      /* `name` as a JSON string */
 	struct sc_heap_item in_merge;
 };

@@ -258,7 +258,7 @@ bool sc_sql_region_split(struct sc_sql_view *view, struct sc_sql_region *before,
 			   .last = &s.pieces,
 			   .next = region->from,
 			   .budget = region->file_bytes / SEGMENT_COST };
-	struct sc_segment_skip skip = { add_frame, &s };
+	struct sc_segment_skip skip = { .test = add_frame, .arg = &s };
 	struct sc_err ignored;
 	struct sc_run run;
 	bool ok = s.budget && sc_history_archive(view->history, &s.archive, &ignored) == 0 &&

@@ -20,6 +20,7 @@ static int open_history(struct sc_sql_view *view, const char *location, struct s
 	rows->place = location;
 	rows->archive = o->archive;
 	rows->settings = &o->store;
+	rows->parallel = !o->threads;
 	if (is_archive && o->archive && o->input_count == 1)
 		return sc_opt_clash(err, SC_SQL_TRIED, "the operand is already an archive",
 				    "omit --archive, or specify a log");

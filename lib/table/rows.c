@@ -8,6 +8,7 @@
 #include "json/line.h"
 #include "json/schema_import.h"
 #include "log/format/segment.h"
+#include "log/format/ahead.h"
 #include "log/gaps.h"
 #include "log/segments.h"
 #include "table/vector_internal.h"
@@ -29,6 +30,8 @@ struct scan {
 	struct sc_history *history; /* open only while rows are being read */
 	struct sc_reader *reader;   /* or this, for a held file */
 	size_t held;                /* the next one to try */
+	struct sc_ahead ahead;
+	struct sc_segment_skip skip; /* passes `ahead` to either reader */
 	struct sc_run run;
 	struct sc_gaps gaps;
 	const struct sc_columns_era *era;
@@ -98,6 +101,7 @@ static void stop_reading(struct scan *s)
 		sc_gaps_finish(&s->gaps);
 	sc_history_close(s->history);
 	sc_reader_close(s->reader);
+	sc_ahead_done(&s->ahead);
 	sc_bytes_done(&s->shared.scratch);
 	sc_bytes_done(&s->projected);
 	s->history = NULL;
@@ -124,6 +128,8 @@ static void init_scan(duckdb_init_info info)
 
 	if (s) {
 		s->rows = call->rows;
+		s->ahead.end = call->end;
+		s->skip.ahead = s->rows->parallel ? &s->ahead : NULL;
 		s->columns = columns;
 		s->next = call->from;
 		s->end = call->end;
@@ -285,6 +291,8 @@ static int next_run(struct scan *s, struct sc_err *err)
 		if (s->held == rows->held_count || rows->held[s->held].from > s->next)
 			break;
 		s->reader = sc_reader_open_held(rows->log, &rows->held[s->held++], s->next);
+		if (s->reader)
+			sc_reader_skip(s->reader, &s->skip);
 		sc_history_close(s->history);
 		s->history = NULL;
 	}
@@ -292,8 +300,10 @@ static int next_run(struct scan *s, struct sc_err *err)
 		return 1;
 	if (!s->history) {
 		rc = sc_history_open(rows->place, rows->archive, rows->settings, &s->history, err);
-		if (rc == 0)
-			rc = sc_history_begin(s->history, s->next, s->end, err);
+		if (rc < 0)
+			return rc;
+		sc_history_skip(s->history, &s->skip);
+		rc = sc_history_begin(s->history, s->next, s->end, err);
 	}
 	return rc < 0 ? rc : sc_history_next(s->history, 0, &s->run, err);
 }
@@ -456,7 +466,7 @@ static int count_below(struct sc_history *history, uint64_t from, uint64_t offse
 		       uint64_t *ret_rows, struct sc_err *err)
 {
 	struct frame_end end = { 0 };
-	struct sc_segment_skip skip = { note_frame, &end };
+	struct sc_segment_skip skip = { .test = note_frame, .arg = &end };
 	uint64_t above = 0;
 	struct sc_run run;
 	int rc = sc_history_begin(history, from, from + 1, err);

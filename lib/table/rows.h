@@ -20,6 +20,7 @@ struct sc_rows {
 	const struct sc_store_settings *settings;
 	const struct sc_columns *columns;
 	bool json_type; /* JSON fields have DuckDB's type JSON; Iceberg's files need plain VARCHAR */
+	bool parallel;  /* frames may be decoded by threads other than DuckDB's */
 	void (*warn)(const struct sc_err *gap); /* offsets that no row ever had; may be NULL */
 	_Atomic uint64_t offsets_read, rows_read; /* by all scans so far */
 	_Atomic int parsing;                      /* how many scans are filling a chunk now */

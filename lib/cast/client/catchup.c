@@ -151,7 +151,8 @@ static void open_feed(struct sc_catchup *c, const char *name)
 	const char *url = c->o.archive ? c->o.archive : sc_session_archive(c->session);
 	struct sc_feed_request request = { .settings = c->o.store,
 					   .from = sc_session_resume(c->session),
-					   .seek = c->seek };
+					   .seek = c->seek,
+					   .parallel = true };
 	struct sc_err err;
 	int rc;
 

@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <xxhash.h>
-#include <zstd.h>
 
 #include "base/file.h"
 #include "log/format/segment_internal.h"
@@ -236,10 +235,8 @@ int sc_segment_open(const struct sc_segment_source *source, struct sc_segment **
 	sc_bytes_init(&s->tail, SC_SEGMENT_INDEX_MAX + (2u << 20));
 	sc_bytes_init(&s->checkpoint, SC_BLOCK_EXT_MAX);
 	sc_bytes_init(&s->raw, SIZE_MAX / 2);
-	sc_bytes_init(&s->lines, SC_MESSAGE_MAX + 64);
-	sc_bytes_init(&s->plain, sc_segment_table_max(SC_SEGMENT_FRAME));
-	s->dctx = ZSTD_createDCtx();
-	rc = s->dctx ? read_index(s, err) : sc_err_nomem(err, TRIED);
+	sc_decoded_init(&s->decoded);
+	rc = read_index(s, err);
 	if (rc < 0) {
 		sc_segment_close(s);
 		return rc;
@@ -275,14 +272,12 @@ void sc_segment_close(struct sc_segment *s)
 {
 	if (!s)
 		return;
-	ZSTD_freeDCtx(s->dctx);
+	sc_ahead_leave(s->ahead);
 	sc_bytes_done(&s->tail);
 	sc_bytes_done(&s->checkpoint);
 	sc_bytes_done(&s->raw);
-	sc_bytes_done(&s->lines);
-	sc_bytes_done(&s->plain);
+	sc_decoded_done(&s->decoded);
 	free(s->frames);
-	free(s->commits);
 	free(s);
 }
 

@@ -162,11 +162,12 @@ int sc_segment_next(struct sc_segment *segment, size_t max_bytes, struct sc_run 
  * one compressed run, with the time of its last row. Only its checksum in the file is verified.
  */
 int sc_segment_next_compressed(struct sc_segment *segment, struct sc_run *ret_run, struct sc_err *err);
-/* TEST returns 1 if the lines of FRAME are not needed, 0 if they are, or an error. */
+/* TEST (may be NULL) returns 1 if the lines of FRAME are not needed, 0 if they are, or an error. */
 struct sc_segment_skip {
 	int (*test)(void *arg, const struct sc_segment_info *info, const struct sc_segment_frame *frame,
 		    struct sc_err *err);
 	void *arg;
+	struct sc_ahead *ahead;   /* decodes the needed frames early (log/format/ahead.h); may be NULL */
 };
 /*
  * As sc_segment_next, but a frame that SKIP (may be NULL) does not need is not read: its remaining

@@ -16,6 +16,7 @@
 
 #include "base/endian.h"
 #include "base/jsonw.h"
+#include "log/format/ahead.h"
 #include "log/format/segment.h"
 
 #define SC_SKIP_HEAD 8                  /* u32 magic, u32 size of what follows */
@@ -76,8 +77,34 @@ int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_seg
 int sc_segment_index_get(struct sc_span text, struct sc_segment_info *ret_info, struct sc_bytes *checkpoint,
 			 struct sc_segment_frame **ret_frames, const char **ret_what);
 
+/* segment_decode.c. These use only a segment's index and name, so any thread may call them. */
+struct sc_decoded {
+	struct ZSTD_DCtx_s *dctx;
+	struct sc_bytes lines, plain;
+	struct sc_segment_commit *commits;
+	size_t commit_count, commit_cap;
+	bool marked;              /* `marks` has room for every row, and decoding fills it */
+	struct sc_row_mark *marks;
+	size_t mark_cap;
+};
+void sc_decoded_init(struct sc_decoded *decoded);
+void sc_decoded_done(struct sc_decoded *decoded);
+int sc_segment_frame_damaged(const struct sc_segment *segment, size_t index, const char *what,
+		struct sc_err *err);
+/* DATA is from sc_segment_read_frame. The first verifies only its checksum, the second everything. */
+int sc_segment_check_frame(const struct sc_segment *segment, size_t index, const char *data,
+		struct sc_err *err);
+int sc_segment_decode(const struct sc_segment *segment, size_t index, const char *data,
+		struct sc_decoded *decoded, struct sc_err *err);
+
+/* ahead.c */
+/* Starts the frames from INDEX on. That one is then in hand, unless it is left to the reader. */
+int sc_ahead_load(struct sc_segment *segment, const struct sc_segment_skip *skip, size_t index,
+		struct sc_err *err);
+/* Discards the frames in flight, and detaches AHEAD (may be NULL) from its segment. */
+void sc_ahead_leave(struct sc_ahead *ahead);
+
 /* segment.c, segment_read.c */
-typedef struct ZSTD_DCtx_s sc_zstd_dctx;
 struct sc_segment {
 	struct sc_segment_source source;
 	struct sc_segment_info info;
@@ -86,15 +113,13 @@ struct sc_segment {
 	struct sc_segment_frame *frames;
 	uint64_t lines_end;       /* where the index begins: no frame reaches beyond */
 	bool tolerant;            /* see sc_segment_tolerate */
-	sc_zstd_dctx *dctx;
+	struct sc_ahead *ahead;   /* which may have frames of it in flight, or NULL */
 	/* bytes of the file as read: [raw_at, raw_at + raw.len) */
 	struct sc_bytes raw;
 	uint64_t raw_at;
 	/* the frame in hand, unpacked */
 	size_t frame;             /* its number; info.frames = none */
-	struct sc_bytes lines, plain;
-	struct sc_segment_commit *commits;
-	size_t commit_count, commit_cap;
+	struct sc_decoded decoded;
 	/* what comes next */
 	uint64_t offset;          /* a row at or above this */
 	size_t commit;            /* in it */
@@ -103,5 +128,11 @@ struct sc_segment {
 /* SC_E_DATA: WHAT is wrong at POSITION. */
 int sc_segment_damaged(const struct sc_segment *segment, uint64_t position, uint64_t last_good, const char *what,
 		       struct sc_err *err);
+/* Frame INDEX and its table as they lie in the file, until the next call. */
+int sc_segment_read_frame(struct sc_segment *segment, size_t index, const char **ret_data,
+		struct sc_err *err);
+/* 1 if frame INDEX need not be read, 0, or an error. */
+int sc_segment_skips(const struct sc_segment *segment, const struct sc_segment_skip *skip, size_t index,
+		struct sc_err *err);
 
 #endif

@@ -7,7 +7,6 @@
  */
 #include <stdlib.h>
 #include <xxhash.h>
-#include <zstd.h>
 
 #include "base/file.h"
 #include "base/search.h"
@@ -15,20 +14,20 @@
 
 #define TRIED "cannot read segment"
 
-static int frame_damaged(const struct sc_segment *s, size_t index, const char *what,
-			 struct sc_err *err)
-{
-	const struct sc_segment_frame *f = &s->frames[index];
-
-	sc_segment_damaged(s, f->at, index ? s->frames[index - 1].last : f->first - 1, what, err);
-	sc_err_range(err, f->first, f->last);
-	return SC_E_DATA;
-}
-
 /* The first frame that holds a row at or above OFFSET; info.frames: none. */
 static size_t frame_of(const struct sc_segment *s, uint64_t offset)
 {
 	return SC_SEARCH(i, s->info.frames, s->frames[i].last >= offset);
+}
+
+/* The frame of the next row, which is mostly the one in hand. */
+static size_t next_frame(const struct sc_segment *s)
+{
+	const struct sc_segment_frame *f = s->frames + s->frame;
+
+	if (s->frame < s->info.frames && f->first <= s->offset && s->offset <= f->last)
+		return s->frame;
+	return frame_of(s, s->offset);
 }
 
 const struct sc_segment_frame *sc_segment_frame_of(const struct sc_segment *s, uint64_t offset)
@@ -64,133 +63,37 @@ static int read_raw(struct sc_segment *s, const struct sc_segment_frame *f, cons
 	return 0;
 }
 
-/* DATA is exactly one zstd frame of SIZE bytes; unpacked into OUT. 1, 0 or SC_E_NOMEM */
-static int unpack(struct sc_segment *s, struct sc_span data, size_t size, struct sc_bytes *out)
-{
-	size_t code;
-
-	sc_bytes_clear(out);
-	if (data.len < 4 || sc_get_le32(data.data) != SC_MAGIC_ZSTD ||
-	    ZSTD_getFrameContentSize(data.data, data.len) != size ||
-	    ZSTD_findFrameCompressedSize(data.data, data.len) != data.len)
-		return 0;
-	if (sc_bytes_reserve(out, size) < 0)
-		return SC_E_NOMEM;
-	code = ZSTD_decompressDCtx(s->dctx, out->data, size, data.data, data.len);
-	if (ZSTD_isError(code) || code != size)
-		return 0;
-	out->len = size;
-	return 1;
-}
-
-/* The table of commits behind frame F. 1, 0 or SC_E_NOMEM */
-static int unpack_table(struct sc_segment *s, const struct sc_segment_frame *f, const char *data)
-{
-	struct sc_span plain = sc_span(data + SC_SKIP_HEAD + 1, f->table - SC_SKIP_HEAD - 1);
-	int coding = data[SC_SKIP_HEAD], rc;
-
-	if (sc_get_le32(data) != SC_MAGIC_TABLE || sc_get_le32(data + 4) != f->table - SC_SKIP_HEAD)
-		return 0;
-	if (coding == 1) {
-		unsigned long long size = ZSTD_getFrameContentSize(plain.data, plain.len);
-
-		if (size == 0 ||
-		    size > sc_segment_table_max(f->rows)) /* also unknown, or no frame */
-			return 0;
-		rc = unpack(s, plain, (size_t)size, &s->plain);
-		if (rc != 1)
-			return rc;
-		plain = sc_span(s->plain.data, s->plain.len);
-	} else if (coding != 0) {
-		return 0;
-	}
-	if (s->commit_cap < f->rows) {
-		struct sc_segment_commit *grown = sc_realloc(s->commits, f->rows * sizeof(*grown));
-
-		if (!grown)
-			return SC_E_NOMEM;
-		s->commits = grown;
-		s->commit_cap = f->rows;
-	}
-	s->commit_count = sc_segment_table_get(plain, f, s->commits);
-	return s->commit_count > 0;
-}
-
-/* The lines are those of frame F; fills in where each commit ends. */
-static bool check_lines(struct sc_segment *s, const struct sc_segment_frame *f)
-{
-	const char *at = s->lines.data, *end = at + s->lines.len;
-	uint64_t last = f->first - 1;
-
-	for (size_t i = 0; i < s->commit_count; i++) {
-		struct sc_segment_commit *c = &s->commits[i];
-
-		for (uint32_t row = 0; row < c->rows; row++) {
-			struct sc_span msg;
-			uint64_t offset;
-
-			at = sc_segment_line(at, end, &offset, &msg);
-			if (!at || offset <= last)
-				return false;
-			if (row == 0)
-				c->first = offset;
-			last = offset;
-		}
-		c->last = last;
-		c->end = (uint32_t)(at - s->lines.data);
-	}
-	return at == end && s->commits[0].first == f->first && last == f->last;
-}
-
-/* Frame INDEX and its table as they lie in the file, if they match their checksum. */
-static int read_checked(struct sc_segment *s, size_t index, const char **ret_data,
-			struct sc_err *err)
+int sc_segment_read_frame(struct sc_segment *s, size_t index, const char **ret_data,
+			  struct sc_err *err)
 {
 	const struct sc_segment_frame *f = &s->frames[index];
-	const char *data = NULL;
-	int rc = read_raw(s, f, &data, err);
+	int rc = read_raw(s, f, ret_data, err);
 
 	if (rc == SC_E_DATA)
-		return frame_damaged(s, index, "it was truncated while it was read", err);
+		return sc_segment_frame_damaged(s, index, "it was truncated while it was read",
+						err);
 	if (rc < 0 && sc_err_is_bad_sector(err))
-		return s->tolerant ? frame_damaged(s, index, "a sector cannot be read", err)
-				   : sc_err_range(err, f->first, f->last);
-	if (rc < 0)
-		return rc;
-	if (XXH3_64bits(data, (size_t)f->packed + f->table) != f->hash ||
-	    sc_get_le32(data + f->packed - 4) != f->check)
-		return frame_damaged(s, index, "a frame does not match its checksum", err);
-	*ret_data = data;
-	return 0;
+		return s->tolerant
+			       ? sc_segment_frame_damaged(s, index, "a sector cannot be read", err)
+			       : sc_err_range(err, f->first, f->last);
+	return rc;
 }
 
 /* Make frame INDEX the one in hand. */
 static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 {
-	const struct sc_segment_frame *f = &s->frames[index];
 	const char *data = NULL;
 	int rc;
 
 	if (s->frame == index)
 		return 0;
 	s->frame = (size_t)s->info.frames;
-	rc = read_checked(s, index, &data, err);
+	s->decoded.marked = false;
+	rc = sc_segment_read_frame(s, index, &data, err);
+	if (rc == 0)
+		rc = sc_segment_decode(s, index, data, &s->decoded, err);
 	if (rc < 0)
 		return rc;
-	rc = unpack(s, sc_span(data, f->packed), f->size, &s->lines);
-	if (rc == 0)
-		return frame_damaged(s, index, "a frame does not decompress to its indexed size",
-				     err);
-	if (rc == 1) {
-		rc = unpack_table(s, f, data + f->packed);
-		if (rc == 0)
-			return frame_damaged(s, index, "the commit table does not match its frame",
-					     err);
-	}
-	if (rc < 0)
-		return sc_err_nomem(err, TRIED);
-	if (!check_lines(s, f))
-		return frame_damaged(s, index, "the lines do not match the index", err);
 	s->frame = index;
 	return 0;
 }
@@ -198,11 +101,11 @@ static int load(struct sc_segment *s, size_t index, struct sc_err *err)
 /* Commit INDEX of the frame in hand. */
 static struct sc_run commit_run(const struct sc_segment *s, size_t index)
 {
-	const struct sc_segment_commit *c = &s->commits[index];
-	uint32_t begin = index ? s->commits[index - 1].end : 0;
+	const struct sc_segment_commit *c = &s->decoded.commits[index];
+	uint32_t begin = index ? s->decoded.commits[index - 1].end : 0;
 
 	return (struct sc_run){
-		.lines = sc_span(s->lines.data + begin, c->end - begin),
+		.lines = sc_span(s->decoded.lines.data + begin, c->end - begin),
 		.first = c->first,
 		.last = c->last,
 		.rows = c->rows,
@@ -213,7 +116,7 @@ static struct sc_run commit_run(const struct sc_segment *s, size_t index)
 /* The first commit of the frame in hand that reaches OFFSET (there is one). */
 static size_t commit_of(const struct sc_segment *s, uint64_t offset)
 {
-	return SC_SEARCH(i, s->commit_count - 1, s->commits[i].last >= offset);
+	return SC_SEARCH(i, s->decoded.commit_count - 1, s->decoded.commits[i].last >= offset);
 }
 
 void sc_segment_seek(struct sc_segment *s, uint64_t offset)
@@ -226,7 +129,7 @@ void sc_segment_seek(struct sc_segment *s, uint64_t offset)
 /* s->rest becomes what comes next. 1, 0 or an error. */
 static int fill(struct sc_segment *s, struct sc_err *err)
 {
-	size_t index = frame_of(s, s->offset);
+	size_t index = next_frame(s);
 	int rc;
 
 	if (index == s->info.frames)
@@ -236,8 +139,9 @@ static int fill(struct sc_segment *s, struct sc_err *err)
 	rc = load(s, index, err);
 	if (rc < 0)
 		return rc;
-	if (s->commit >= s->commit_count || s->commits[s->commit].last < s->offset ||
-	    (s->commit && s->commits[s->commit - 1].last >= s->offset))
+	if (s->commit >= s->decoded.commit_count ||
+	    s->decoded.commits[s->commit].last < s->offset ||
+	    (s->commit && s->decoded.commits[s->commit - 1].last >= s->offset))
 		s->commit = commit_of(s, s->offset);
 	s->rest = commit_run(s, s->commit);
 	sc_run_drop(&s->rest, s->offset);
@@ -269,7 +173,9 @@ int sc_segment_next_compressed(struct sc_segment *s, struct sc_run *ret_run, str
 
 	if (index == s->info.frames || s->offset > f->first || f->size > SC_SEGMENT_FRAME)
 		return sc_segment_next(s, 0, ret_run, err);
-	rc = read_checked(s, index, &data, err);
+	rc = sc_segment_read_frame(s, index, &data, err);
+	if (rc == 0)
+		rc = sc_segment_check_frame(s, index, data, err);
 	if (rc < 0)
 		return rc;
 	*ret_run = (struct sc_run){ .lines = sc_span(data, f->packed),
@@ -282,19 +188,31 @@ int sc_segment_next_compressed(struct sc_segment *s, struct sc_run *ret_run, str
 	return 1;
 }
 
+int sc_segment_skips(const struct sc_segment *s, const struct sc_segment_skip *skip, size_t index,
+		     struct sc_err *err)
+{
+	const struct sc_segment_frame *f = &s->frames[index];
+	int rc = skip->test ? skip->test(skip->arg, &s->info, f, err) : 0;
+
+	return rc <= 0 ? rc : f->last - f->first + 1 == f->rows;
+}
+
 int sc_segment_next_or_skip(struct sc_segment *s, const struct sc_segment_skip *skip,
 			    size_t max_bytes, struct sc_run *ret_run, struct sc_err *err)
 {
-	size_t index = skip && !s->rest.rows ? frame_of(s, s->offset) : s->frame;
+	size_t index = skip && !s->rest.rows ? next_frame(s) : s->frame;
 	const struct sc_segment_frame *f = s->frames + index;
 	uint64_t first;
 	int rc = 0;
 
-	if (index != s->frame && index < s->info.frames)
-		rc = skip->test(skip->arg, &s->info, f, err);
+	if (index != s->frame && index < s->info.frames) {
+		rc = sc_segment_skips(s, skip, index, err);
+		if (rc == 0 && skip->ahead)
+			rc = sc_ahead_load(s, skip, index, err);
+	}
 	if (rc < 0)
 		return rc;
-	if (rc == 0 || f->last - f->first + 1 != f->rows)
+	if (rc == 0)
 		return sc_segment_next(s, max_bytes, ret_run, err);
 	first = s->offset > f->first ? s->offset : f->first;
 	*ret_run = (struct sc_run){ .lines = SC_SPAN(""),
@@ -317,12 +235,12 @@ int sc_segment_find(struct sc_segment *s, uint64_t offset, struct sc_segment_pla
 	if (rc != 1)
 		return rc;
 	for (size_t i = 0; i <= s->commit; i++)
-		rows += s->commits[i].rows;
+		rows += s->decoded.commits[i].rows;
 	*ret_place = (struct sc_segment_place){
 		.offset = s->rest.first,
 		.rows = s->frames[s->frame].rows_before + rows - s->rest.rows,
 		.bytes = s->frames[s->frame].bytes_before +
-			 (uint64_t)(s->rest.lines.data - s->lines.data),
+			 (uint64_t)(s->rest.lines.data - s->decoded.lines.data),
 		.appended_us = s->rest.appended_us,
 	};
 	return 1;
@@ -342,9 +260,9 @@ int sc_segment_find_time(struct sc_segment *s, int64_t when_us, struct sc_segmen
 	rc = load(s, index, err);
 	if (rc < 0)
 		return rc;
-	while (s->commits[i].appended_us < when_us)
+	while (s->decoded.commits[i].appended_us < when_us)
 		i++; /* the last one is late enough */
-	return sc_segment_find(s, s->commits[i].first, ret_place, err);
+	return sc_segment_find(s, s->decoded.commits[i].first, ret_place, err);
 }
 
 int sc_segment_find_row(struct sc_segment *s, uint64_t n, struct sc_segment_place *ret_place,
@@ -362,8 +280,8 @@ int sc_segment_find_row(struct sc_segment *s, uint64_t n, struct sc_segment_plac
 	rc = load(s, index, err);
 	if (rc < 0)
 		return rc;
-	for (n -= s->frames[index].rows_before; n >= s->commits[i].rows; i++)
-		n -= s->commits[i].rows;
+	for (n -= s->frames[index].rows_before; n >= s->decoded.commits[i].rows; i++)
+		n -= s->decoded.commits[i].rows;
 	run = commit_run(s, i);
 	return sc_segment_find(s, sc_run_offset(&run, n), ret_place, err);
 }
@@ -382,7 +300,7 @@ int sc_segment_verify(struct sc_segment *s, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < s->info.frames; i++) {
 		rc = load(s, i, err);
 		if (rc == 0)
-			XXH3_128bits_update(state, s->lines.data, s->lines.len);
+			XXH3_128bits_update(state, s->decoded.lines.data, s->decoded.lines.len);
 	}
 	if (rc == 0 && !sc_hash_matches(state, &s->info.hash)) {
 		rc = sc_segment_damaged(s, 0, s->info.first - 1,

@@ -1,0 +1,162 @@
+/* segment_decode.c: decompresses one frame, and checks it against the index. */
+#include <stdlib.h>
+#include <xxhash.h>
+#include <zstd.h>
+
+#include "base/sys.h"
+#include "log/format/segment_internal.h"
+
+#define TRIED "cannot read segment"
+
+void sc_decoded_init(struct sc_decoded *d)
+{
+	*d = (struct sc_decoded){ 0 };
+	sc_bytes_init(&d->lines, SC_MESSAGE_MAX + 64);
+	sc_bytes_init(&d->plain, sc_segment_table_max(SC_SEGMENT_FRAME));
+}
+
+void sc_decoded_done(struct sc_decoded *d)
+{
+	ZSTD_freeDCtx(d->dctx);
+	sc_bytes_done(&d->lines);
+	sc_bytes_done(&d->plain);
+	free(d->commits);
+	free(d->marks);
+}
+
+int sc_segment_frame_damaged(const struct sc_segment *s, size_t index, const char *what,
+			     struct sc_err *err)
+{
+	const struct sc_segment_frame *f = &s->frames[index];
+
+	sc_segment_damaged(s, f->at, index ? s->frames[index - 1].last : f->first - 1, what, err);
+	sc_err_range(err, f->first, f->last);
+	return SC_E_DATA;
+}
+
+/* DATA is exactly one zstd frame of SIZE bytes; unpacked into OUT. 1, 0 or SC_E_NOMEM */
+static int unpack(struct sc_decoded *d, struct sc_span data, size_t size, struct sc_bytes *out)
+{
+	size_t code;
+
+	sc_bytes_clear(out);
+	if (data.len < 4 || sc_get_le32(data.data) != SC_MAGIC_ZSTD ||
+	    ZSTD_getFrameContentSize(data.data, data.len) != size ||
+	    ZSTD_findFrameCompressedSize(data.data, data.len) != data.len)
+		return 0;
+	if (sc_bytes_reserve(out, size) < 0)
+		return SC_E_NOMEM;
+	code = ZSTD_decompressDCtx(d->dctx, out->data, size, data.data, data.len);
+	if (ZSTD_isError(code) || code != size)
+		return 0;
+	out->len = size;
+	return 1;
+}
+
+/* The table of commits behind frame F. 1, 0 or SC_E_NOMEM */
+static int unpack_table(struct sc_decoded *d, const struct sc_segment_frame *f, const char *data)
+{
+	struct sc_span plain = sc_span(data + SC_SKIP_HEAD + 1, f->table - SC_SKIP_HEAD - 1);
+	int coding = data[SC_SKIP_HEAD], rc;
+
+	if (sc_get_le32(data) != SC_MAGIC_TABLE || sc_get_le32(data + 4) != f->table - SC_SKIP_HEAD)
+		return 0;
+	if (coding == 1) {
+		unsigned long long size = ZSTD_getFrameContentSize(plain.data, plain.len);
+
+		if (size == 0 ||
+		    size > sc_segment_table_max(f->rows)) /* also unknown, or no frame */
+			return 0;
+		rc = unpack(d, plain, (size_t)size, &d->plain);
+		if (rc != 1)
+			return rc;
+		plain = sc_span(d->plain.data, d->plain.len);
+	} else if (coding != 0) {
+		return 0;
+	}
+	if (d->commit_cap < f->rows) {
+		struct sc_segment_commit *grown = sc_realloc(d->commits, f->rows * sizeof(*grown));
+
+		if (!grown)
+			return SC_E_NOMEM;
+		d->commits = grown;
+		d->commit_cap = f->rows;
+	}
+	d->commit_count = sc_segment_table_get(plain, f, d->commits);
+	return d->commit_count > 0;
+}
+
+/* The lines are those of frame F; fills in where each commit ends. */
+static bool check_lines(struct sc_decoded *d, const struct sc_segment_frame *f)
+{
+	const char *at = d->lines.data, *end = at + d->lines.len;
+	struct sc_row_mark *mark = d->marked ? d->marks : NULL;
+	uint64_t last = f->first - 1;
+
+	for (size_t i = 0; i < d->commit_count; i++) {
+		struct sc_segment_commit *c = &d->commits[i];
+
+		for (uint32_t row = 0; row < c->rows; row++) {
+			const char *line = at;
+			struct sc_span msg;
+			uint64_t offset;
+
+			at = sc_segment_line(at, end, &offset, &msg);
+			if (!at || offset <= last)
+				return false;
+			if (mark)
+				*mark++ = (struct sc_row_mark){
+					.at = (uint32_t)(line - d->lines.data),
+					.len = (uint32_t)(at - line),
+					.head = (uint8_t)(msg.data - line)
+				};
+			if (row == 0)
+				c->first = offset;
+			last = offset;
+		}
+		c->last = last;
+		c->end = (uint32_t)(at - d->lines.data);
+	}
+	return at == end && d->commits[0].first == f->first && last == f->last;
+}
+
+int sc_segment_check_frame(const struct sc_segment *s, size_t index, const char *data,
+			   struct sc_err *err)
+{
+	const struct sc_segment_frame *f = &s->frames[index];
+
+	if (XXH3_64bits(data, (size_t)f->packed + f->table) != f->hash ||
+	    sc_get_le32(data + f->packed - 4) != f->check)
+		return sc_segment_frame_damaged(s, index, "a frame does not match its checksum",
+						err);
+	return 0;
+}
+
+int sc_segment_decode(const struct sc_segment *s, size_t index, const char *data,
+		      struct sc_decoded *d, struct sc_err *err)
+{
+	const struct sc_segment_frame *f = &s->frames[index];
+	int rc = sc_segment_check_frame(s, index, data, err);
+
+	if (rc < 0)
+		return rc;
+	if (!d->dctx)
+		d->dctx = ZSTD_createDCtx();
+	if (!d->dctx)
+		return sc_err_nomem(err, TRIED);
+	rc = unpack(d, sc_span(data, f->packed), f->size, &d->lines);
+	if (rc == 0)
+		return sc_segment_frame_damaged(
+			s, index, "a frame does not decompress to its indexed size", err);
+	if (rc == 1) {
+		rc = unpack_table(d, f, data + f->packed);
+		if (rc == 0)
+			return sc_segment_frame_damaged(
+				s, index, "the commit table does not match its frame", err);
+	}
+	if (rc < 0)
+		return sc_err_nomem(err, TRIED);
+	if (!check_lines(d, f))
+		return sc_segment_frame_damaged(s, index, "the lines do not match the index", err);
+	return 0;
+}
