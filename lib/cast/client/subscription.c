@@ -123,6 +123,7 @@ static void on_pong(void *arg, int64_t round_trip_us)
 	struct subscription *s = arg;
 
 	(void)round_trip_us;
+	sc_client_blocks_drain(&s->blocks);
 	sc_quiet_pong(&s->quiet);
 }
 
@@ -197,8 +198,10 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 }
 
 /* After a row or a greeting: is that all, or too much for now? */
-static void look_on(struct subscription *s)
+static void look_on(void *arg)
 {
+	struct subscription *s = arg;
+
 	report_gap(s);
 	sc_delivery_reach(s->delivery, sc_session_resume(s->session));
 	if (sc_session_finished(s->session) || sc_delivery_complete(s->delivery))
@@ -371,36 +374,24 @@ static void take_frame(struct subscription *s, const struct sc_client_message *m
 	look_on(s);
 }
 
-static void take_block(struct subscription *s, struct sc_span message)
+static void on_line(void *arg, struct sc_span line)
 {
-	struct sc_span line;
-	struct sc_err err;
-	int rc = sc_client_blocks_begin(&s->blocks, message, &err);
-
-	while (rc >= 0 && s->blocks.rest.len && !s->pipe.ending && !s->pipe.err.code) {
-		rc = sc_client_blocks_take(&s->blocks, s->session, s->delivery, &line, &err);
-		if (rc == 0) {
-			take_frame(s, NULL, line);
-		} else if (rc == 1) {
-			sc_client_proved(s->pipe.client);
-			look_on(s);
-		}
-	}
-	if (rc < 0)
-		sc_pipe_give_up(&s->pipe, &err);
+	take_frame(arg, NULL, line);
 }
 
 static void on_message(void *arg, const struct sc_client_message *message)
 {
 	struct subscription *s = arg;
+	bool is_block = message->binary && sc_envelope_is(message->payload);
 
+	if (!is_block)
+		sc_client_blocks_drain(&s->blocks);
 	if (s->pipe.ending || s->pipe.err.code || inquired(s))
 		return;
 	if (inquiring(s))
 		peek(s, message);
-	else if (message->binary && sc_session_greeted(s->session) &&
-		 sc_envelope_is(message->payload))
-		take_block(s, message->payload);
+	else if (is_block && sc_session_greeted(s->session))
+		sc_client_blocks_put(&s->blocks, message->payload);
 	else
 		take_frame(s, message, SC_SPAN(""));
 }
@@ -415,6 +406,13 @@ static void on_batch(void *arg)
 		resume_rows(s);
 	else
 		watch_rows(s, !rows_paused(s));
+}
+
+static void on_read(void *arg)
+{
+	struct subscription *s = arg;
+
+	sc_client_blocks_end_read(&s->blocks);
 }
 
 static int aim(struct subscription *s, struct sc_err *err)
@@ -541,8 +539,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_err err = *ended->err;
 	struct sc_client_ended counted = *ended;
 
-	counted.messages += s->blocks.frames_saved; /* events count a message for each row */
-	s->blocks.frames_saved = 0;
+	sc_client_blocks_ended(&s->blocks, &counted);
 	s->pipe.silent = s->phase == VERIFIED;
 	if (!ended->was_open)
 		end_replacement(s);
@@ -686,7 +683,7 @@ static int set_up(struct subscription *s, struct sc_err *err)
 	static const struct sc_client_hooks hooks = {
 		.opened = on_opened,
 		.message = on_message,
-		.batch = on_batch,
+		.batch = on_read,
 		.pong = on_pong,
 		.busy = on_server_busy,
 		.ended = on_ended,
@@ -708,6 +705,12 @@ static int set_up(struct subscription *s, struct sc_err *err)
 		rc = sc_timer_new(s->pipe.loop, on_until, s, &s->until_timer, err);
 	if (rc == 0)
 		rc = set_up_catchup(s, err);
+	s->blocks = (struct sc_client_blocks){ .pipe = &s->pipe,
+					       .session = s->session,
+					       .delivery = s->delivery,
+					       .line = on_line,
+					       .delivered = look_on,
+					       .batch = on_batch };
 	connection.url = s->full.data;
 	if (connection.message_max >= SC_LINES_MESSAGE_MAX && !sc_query_needs_times(&s->query))
 		connection.product = SC_ENVELOPE_AGENT;
@@ -719,10 +722,10 @@ static int set_up(struct subscription *s, struct sc_err *err)
 static void tear_down(struct subscription *s)
 {
 	sc_catchup_free(s->catchup);
+	sc_client_blocks_done(&s->blocks);
 	sc_pipe_done(&s->pipe);
 	sc_session_free(s->session);
 	sc_delivery_free(s->delivery);
-	sc_client_blocks_done(&s->blocks);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
 }
