@@ -31,6 +31,7 @@ from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
 from replication import bench_replication
+from search import bench_search
 from streams import bench_streams
 from subscribers import bench_idle, bench_sub
 from s3_query import bench_s3_query
@@ -548,6 +549,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
+           "search": lambda b: bench_search(b, record, missing),
            "merge": lambda b: bench_merge(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),

@@ -7,6 +7,7 @@
 #     durable      the reference server of Durable Streams, shared with the tests
 #     seaweedfs    the S3 server of the cluster group, shared with the tests
 #     mosquitto    the MQTT broker
+#     ripgrep      the peer of a search
 #     lwspair      peers/lwspair.c over libwebsockets: a bare ping-pong
 #     wsmsg        the published Python server, pinned as for the tests
 #     python       streamcast's Python client, shared with the tests
@@ -97,6 +98,7 @@ peer durable 1 "$here/../interop/setup.sh" durable
 peer rclone 1 "$here/../interop/setup.sh" rclone
 peer seaweedfs 1 "$here/../interop/setup.sh" seaweedfs
 peer mosquitto 1 debian mosquitto mosquitto
+peer ripgrep 1 debian ripgrep ripgrep
 peer lwspair "$(cat "$here/peers/lwspair.c")" gcc -O2 -Wall -Wextra -o "$out/lwspair" "$here/peers/lwspair.c" -lwebsockets
 peer wsmsg "$(cat "$here/../interop/wsmsg.txt" <("$python" --version))" lay_wsmsg
 exit 0
