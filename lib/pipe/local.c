@@ -276,19 +276,20 @@ static int start_reports(struct sc_local *l, struct sc_err *err)
 int sc_local_run(struct sc_local *l, struct sc_err *err)
 {
 	const struct sc_replay_consumer consumer = { .put = put, .wait = turn, .arg = l };
-	struct sc_replay o = l->replay;
+	struct sc_replay *o = &l->replay;
 	int rc;
 
 	if (!l->delivery)
-		return sc_replay_run(&o, err);
+		return sc_replay_run(o, err);
 	if (cursor_of(l) && l->save_start &&
-	    sc_cursor_create(cursor_of(l), o.sources->from - 1, err) < 0)
+	    sc_cursor_create(cursor_of(l), o->sources->from - 1, err) < 0)
 		return err->code;
 	if (start_reports(l, err) < 0)
 		return err->code;
-	o.consumer = &consumer;
-	if (sc_replay_run(&o, &l->outcome) == 0)
+	o->consumer = &consumer;
+	if (sc_replay_run(o, &l->outcome) == 0)
 		sc_err_clear(&l->outcome);
+	o->consumer = NULL;
 	l->over = true;
 	sc_timer_start(l->timer, 0);
 	rc = sc_delivery_run(l->delivery, err);
