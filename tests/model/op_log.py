@@ -18,6 +18,12 @@ def append(world: World, log: Log) -> None:
     run(world, f"sc-log append {log.path}{store_option(world, log)}", batch(world), insist=True)
 
 
+@operation(1)
+def append_with_interval(world: World, log: Log) -> None:
+    if world.shell.supports("sc-capture", "--commit-interval"):
+        run(world, f"sc-log append {log.path} --commit-interval=20ms{store_option(world, log)}", batch(world), insist=True)
+
+
 @operation(2)
 def append_evolving(world: World, log: Log) -> None:
     """A row without drift comes first, so that no new column is required. The next two add a column and widen it."""
@@ -58,7 +64,8 @@ def capture(world: World, log: Log) -> None:
     resumes = not log.store and not causes.is_damaged(world, log) and log.tip in world.local(log).rows and world.chance(0.5)
     last = log.tip if resumes and row_id(log.tip.line) not in world.recovered else None
     if world.shell.supports("sc-capture", "--log"):
-        run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=from_feed)
+        options = store_option(world, log) + " --commit-interval=20ms" * world.chance(0.5)
+        run(world, f"sc-log append {log.path}{options}", world.messages(3), insist=True, via=from_feed)
 
 
 @operation(1)
@@ -102,7 +109,8 @@ def append_from_source(world: World, log: Log) -> None:
 @operation(2, on="local", needs_space=True)
 def append_twice_at_once(world: World, log: Log) -> None:
     lines, command = world.messages(5, first_source=next_source(log)), f"sc-log append {log.path} --source feed"
-    first = Appender(world, command)
+    waits = world.shell.supports("sc-capture", "--commit-interval") and world.chance(0.5)
+    first = Appender(world, command + " --commit-interval=200ms" * waits)
     send(first, lines[:1])
     run(world, command, lines[world.pick([0, 1]) : world.pick([1, 2, 4])], insist=True)
     if first.running:
