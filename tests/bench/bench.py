@@ -30,6 +30,7 @@ from merge import bench_merge
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
+from recording import recording_benches
 from replication import bench_replication
 from search import bench_search
 from streams import bench_streams
@@ -547,6 +548,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "s3_replay": lambda b: bench_s3_replay(b, record, missing),
            "durable": lambda b: bench_durable(b, record, missing),
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
+           **recording_benches(record, missing),
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
            "search": lambda b: bench_search(b, record, missing),
