@@ -141,13 +141,12 @@ static int journal_spot(struct sc_log *log, uint64_t offset, uint64_t sealed, st
 static int spot_from_files(struct sc_log *log, uint64_t offset, struct sc_spot *spot,
 			   struct sc_err *err)
 {
-	struct sc_tier_names tiers = { .items = NULL };
 	struct sc_tier *tier = NULL;
 	uint64_t sealed = 0;
-	int rc = sc_tier_list(log, &tiers, err);
+	int rc = sc_tier_relist(log, err);
 
-	for (size_t i = 0; rc == 0 && !tier && i < tiers.count; i++) {
-		const struct sc_tier_name *n = &tiers.items[i];
+	for (size_t i = 0; rc == 0 && !tier && i < log->listed.count; i++) {
+		const struct sc_tier_name *n = &log->listed.items[i];
 
 		if (n->last < offset)
 			sealed = MAX(sealed, n->last);
@@ -155,7 +154,6 @@ static int spot_from_files(struct sc_log *log, uint64_t offset, struct sc_spot *
 			rc = sc_tier_open(log, n->first, n->last, &tier, err);
 		rc = rc == SC_E_DATA ? 0 : rc;
 	}
-	sc_tier_list_done(&tiers);
 	if (!tier)
 		return rc < 0 ? rc : journal_spot(log, offset, sealed, spot, err);
 	*spot = (struct sc_spot){ .sealed = true, .begin = sc_segment_info(tier->segment)->first };

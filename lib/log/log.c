@@ -171,6 +171,7 @@ void sc_log_done(struct sc_log *log)
 	sc_bytes_done(&log->out);
 	sc_bytes_done(&log->ext);
 	sc_bytes_done(&log->places);
+	sc_tier_list_done(&log->listed);
 	free(log->path);
 }
 

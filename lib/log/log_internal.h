@@ -128,6 +128,15 @@ struct sc_journal_entry {
 
 enum sc_table { SC_T_STATE, SC_T_BLOCKS, SC_T_JOURNALS, SC_T_SOURCES, SC_T_PRODUCERS, SC_T_SEGMENTS };
 
+struct sc_tier_name {
+	uint64_t first, last;
+};
+struct sc_tier_names {
+	struct sc_tier_name *items; /* by first offset; a longer one before those that it covers */
+	size_t count, cap;
+	uint64_t strangers;
+};
+
 struct sc_log {
 	char *path;
 	char name[NAME_MAX + 1];
@@ -149,6 +158,8 @@ struct sc_log {
 	bool locked;              /* between sc_index_begin and its end: the index stays the one that is open */
 	struct sc_state scanned;  /* then this was found in the files */
 	uint64_t active;          /* the active journal at the last sc_index_now; its file may be missing */
+	struct sc_tier_names listed; /* see sc_tier_relist */
+	struct stat listed_stat;  /* of their directory; zeros if they may not be used again */
 	/* appending */
 	int journal_fd;
 	uint64_t journal;         /* its name */
@@ -423,15 +434,9 @@ int sc_index_verify(struct sc_log *log, struct sc_err *err);
 /* tier.c: the folder of segments */
 #define SC_SEALED_DIR "sealed"
 #define SC_SEAL_TEMPORARY SC_SEALED_DIR "/.seal.tmp"
-struct sc_tier_name {
-	uint64_t first, last;
-};
-struct sc_tier_names {
-	struct sc_tier_name *items; /* by first offset; a longer one before those that it covers */
-	size_t count, cap;
-	uint64_t strangers;
-};
 int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, struct sc_err *err);
+/* Updates log->listed. A large directory is read only if it has changed. */
+int sc_tier_relist(struct sc_log *log, struct sc_err *err);
 void sc_tier_list_done(struct sc_tier_names *names);
 void sc_tier_path(const struct sc_log *log, uint64_t first, uint64_t last, char ret_path[PATH_MAX]);
 struct sc_tier {

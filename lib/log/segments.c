@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/search.h"
 #include "log/log_internal.h"
 
 #define ATTEMPTS 16 /* a seal or a trim may remove a listed file */
@@ -67,6 +68,46 @@ int sc_segments_recent(struct sc_log *log, uint64_t *ret_from, struct sc_err *er
 	return 0;
 }
 
+static bool is_early(const struct sc_log *log, uint64_t last, int64_t last_us, int64_t when_us,
+		     uint64_t low)
+{
+	return last < low || sc_log_time(log, last, last_us) < when_us;
+}
+
+/* A file that cannot be read sets *IN_DOUBT. */
+static bool file_is_early(const struct sc_log *log, const struct sc_tier_name *name,
+			  int64_t when_us, uint64_t low, bool *in_doubt)
+{
+	struct sc_tier *tier = NULL;
+	bool early;
+
+	*in_doubt |= sc_tier_open(log, name->first, name->last, &tier, NULL) < 0;
+	early = tier &&
+		is_early(log, name->last, sc_segment_info(tier->segment)->last_us, when_us, low);
+	sc_tier_close(tier);
+	return early;
+}
+
+static int around_in_files(struct sc_log *log, int64_t when_us, uint64_t low,
+			   struct sc_segments_range *ret_range, struct sc_err *err)
+{
+	const struct sc_tier_names *names = &log->listed;
+	bool in_doubt = false;
+	size_t late;
+	int rc = sc_tier_relist(log, err);
+
+	if (rc < 0)
+		return rc;
+	*ret_range = SC_SEGMENTS_FROM(0, SIZE_MAX);
+	if (names->count <= SC_SEGMENTS_SHARE)
+		return 0;
+	late = SC_SEARCH(i, names->count,
+			 !file_is_early(log, &names->items[i], when_us, low, &in_doubt));
+	if (!in_doubt)
+		*ret_range = SC_SEGMENTS_FROM(late ? names->items[late - 1].last : 0, 2);
+	return 0;
+}
+
 int sc_segments_around(struct sc_log *log, int64_t when_us, uint64_t low,
 		       struct sc_segments_range *ret_range, struct sc_err *err)
 {
@@ -76,12 +117,14 @@ int sc_segments_around(struct sc_log *log, int64_t when_us, uint64_t low,
 	int rc = read_large(log, &txn, err);
 	const bool is_large = rc == 1;
 
+	if (rc == 0 && !log->kv)
+		return around_in_files(log, when_us, low, ret_range, err);
 	while (is_large && rc >= 0 && early + 1 < late) {
 		const uint64_t middle = early + (late - early) / 2;
 		struct sc_sealed s;
 
 		rc = nearest(txn, SC_AT_OR_ABOVE, middle, &s, err);
-		if (rc == 1 && (s.last < low || sc_log_time(log, s.last, s.last_us) < when_us))
+		if (rc == 1 && is_early(log, s.last, s.last_us, when_us, low))
 			early = MAX(s.first, middle);
 		else
 			late = middle;
@@ -96,7 +139,7 @@ int sc_segments_around(struct sc_log *log, int64_t when_us, uint64_t low,
 int sc_segments_total(struct sc_log *log, struct sc_segments_total *ret_total, struct sc_err *err)
 {
 	struct sc_kv_txn *txn = NULL;
-	struct sc_sealed sum, newest;
+	struct sc_sealed sum = { .first = 0 }, newest;
 	struct sc_state state;
 	int rc = read_large(log, &txn, err);
 

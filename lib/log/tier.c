@@ -16,6 +16,8 @@
 #include "base/file.h"
 #include "log/log_internal.h"
 
+#define SETTLED_S 2 /* until then, a directory may change again without getting a new time */
+
 void sc_tier_path(const struct sc_log *log, uint64_t first, uint64_t last, char ret_path[PATH_MAX])
 {
 	char name[SC_SEGMENT_NAME];
@@ -76,6 +78,23 @@ int sc_tier_list(const struct sc_log *log, struct sc_tier_names *ret_names, stru
 		qsort(names.items, names.count, sizeof(*names.items), compare);
 	*ret_names = names;
 	return 0;
+}
+
+int sc_tier_relist(struct sc_log *log, struct sc_err *err)
+{
+	const struct stat *then = &log->listed_stat;
+	struct stat now = { .st_ino = 0 };
+	char path[PATH_MAX];
+
+	sc_log_file(log, path, SC_SEALED_DIR);
+	if (log->listed.count > SC_SEGMENTS_SHARE && stat(path, &now) == 0 &&
+	    now.st_ino == then->st_ino && now.st_ctime == then->st_ctime)
+		return 0;
+	log->listed_stat = now.st_ctime + SETTLED_S <= sc_wall_us() / 1000000
+				   ? now
+				   : (struct stat){ .st_ino = 0 };
+	sc_tier_list_done(&log->listed);
+	return sc_tier_list(log, &log->listed, err);
 }
 
 void sc_tier_list_done(struct sc_tier_names *names)

@@ -100,3 +100,18 @@ measure() {
 	sc-seal t --keep-local 1G
 	[[ -e $(segment 1) ]]
 }
+
+directory_has_settled() { (($(stat -c %Z t/sealed) + 2 <= EPOCHSECONDS)); }
+
+@test "a reader without the index neither opens all segments nor lists them for each" {
+	reader=(strace -f -qq -o calls -e trace=openat setpriv --reuid 4201 --regid 4201 --clear-groups)
+	"${reader[@]}" true || skip 'needs strace, and root to switch users'
+	umask 022
+	chmod 755 .
+	install -m 755 "$SC_BUILD/bin/sc-log" .
+	aged t 4200
+	wait_for directory_has_settled
+	"${reader[@]}" ./sc-log read t --since 249min | cmp - <(sc-log read t --from 4151)
+	(($(grep -c ndjson.zst calls) < 250))
+	(($(grep -c 'sealed"' calls) < 10))
+}
