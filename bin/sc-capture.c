@@ -333,8 +333,6 @@ static void warn_of_unused(const struct opts *o, const struct sc_capture_options
 		sc_unused_warn(options, o, "commit-interval", "--log");
 	if (!c->url_command && !c->send_command)
 		sc_unused_warn(options, o, "cmd-timeout", "--url-cmd or --send-cmd");
-	if (!sc_capture_sends(c))
-		sc_unused_warn(options, o, "send-delay", "messages to send");
 }
 
 static int check(const struct opts *o, const struct sc_capture_options *c, struct sc_err *err)

@@ -23,9 +23,9 @@ warned() { [[ $(sed -n 's/.* --\([a-z-]*\) has no effect without .*/\1/p' "$1" |
 
 @test "sc-capture" {
 	feed text 1
-	set -- -n 1 --commit-interval 1s --cmd-timeout 7s --send-delay 1ms
+	set -- -n 1 --commit-interval 1s --cmd-timeout 7s
 	capture "$@" "${store_options[@]}" 2>err
-	warned err lease-ttl keep-store poll max-lag commit-interval cmd-timeout send-delay
+	warned err lease-ttl keep-store poll max-lag commit-interval cmd-timeout
 	capture "$@" --log t --send-cmd 'echo hello' 2>err
 	warned err
 }
