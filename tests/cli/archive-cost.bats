@@ -122,3 +122,9 @@ same_cost() {
 	run -78 sc-seal t -A "$archive" --age none --ship --keep-archive 365d
 	[[ $(sc-catchup "$archive/t" --from 3) == '[3,3]' ]]
 }
+
+@test "a replay from the start lists the archive once" {
+	make_archive t 300
+	cost sc-catchup "$archive/t" --count 1
+	[[ $(grep -c list.json s3.log) == 1 && $(grep -c '^ListBucket ' s3.log) == 2 ]]
+}

@@ -26,7 +26,7 @@ make_archive() {
 	mapfile -t segments < <(ls s3/bucket/t/sealed)
 }
 
-requests() { grep -c "^GetObject .*/sealed/${1-}" s3.log; }
+requests() { grep -c "^GetObject .*/sealed/$1" s3.log; }
 
 # hold N LATER: the response for segment N waits until segment LATER has been sent.
 hold() {
@@ -54,7 +54,7 @@ hold() {
 @test "one row, a short range and a selective filter download only what they need" {
 	make_archive 8 60
 	sc-catchup "$archive" --count 1 | cmp - <(head -1 expected)
-	[[ $(requests) == 2 ]]
+	[[ $(requests "") == 2 ]]
 	sc-catchup "$archive" --to 180 | cmp - <(head -180 expected)
 	run -1 requests "${segments[3]}"
 	: >s3.log
@@ -91,4 +91,27 @@ hold() {
 	mapfile -t segments < <(ls s3/bucket/t/journal)
 	hold 2 4
 	timeout 20 sc-catchup "$archive" | cmp - <(sc-catchup t)
+}
+
+@test "a segment that gets another ETag after its tail was downloaded is opened again" {
+	make_archive 5 60
+	s3_rules "{\"hold\":{\"${segments[2]}\":\"proceed\"}}"
+	start reader sc-catchup "$archive" --where '.n == 4'
+	wait_for requests "${segments[4]}"
+	s3_rules '{"encrypted":true}'
+	echo proceed >>s3.log
+	await reader
+	tail -60 expected | cmp - reader.out
+	[[ ! -s reader.err ]]
+}
+
+@test "a stalled request still ends at a signal or at the time limit" {
+	make_archive 5 10
+	s3_rules "{\"hold\":{\"${segments[2]}\":\"never\"}}"
+	start reader sc-catchup "$archive"
+	wait_for requests "${segments[4]}"
+	kill -TERM "$pid"
+	await reader
+	run -80 --separate-stderr sc-catchup "$archive" --retry-for 1s
+	[[ $output == "$(head -20 expected)" && $stderr == *"${segments[2]}"* ]]
 }
