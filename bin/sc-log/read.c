@@ -130,8 +130,11 @@ int explain_operand(const char *path, int rc, struct sc_err *err)
 
 static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 {
-	const struct sc_store_settings settings = { .stop = sc_stop_requested,
-						    .warn = sc_say_warning };
+	const struct sc_store_settings settings = {
+		.from_earliest = sc_selection_is_from_earliest(&o.rows) && !o.consumer.cursor,
+		.stop = sc_stop_requested,
+		.warn = sc_say_warning,
+	};
 	struct sc_local local = { .rows = NULL };
 	char url[SC_STORE_URL_SIZE];
 	int rc = sc_selection_check(&o.rows, "cannot read", err);
