@@ -64,7 +64,8 @@ int sc_archive_invalid(const struct sc_archive *archive, const char *name, const
 const char *sc_archive_file_name(enum sc_archive_file file)
 {
 	static const char *const names[SC_FILES] = { SC_ARCHIVE_LOG, SC_LOG_SETTINGS_COPY,
-						     SC_ARCHIVE_EPOCH, SC_ARCHIVE_LIST };
+						     SC_ARCHIVE_EPOCH, SC_ARCHIVE_LIST,
+						     SC_PAGES_DIRECTORY };
 
 	return names[file];
 }
@@ -79,7 +80,9 @@ void sc_archive_note_bad(struct sc_archive *archive, enum sc_archive_file file,
 	/* The owner reports it once it is repaired. */
 	if (!is_news || !archive->warn || archive->role == SC_ROLE_OWNER)
 		return;
-	sc_err_next(&warning, "continuing without it; the next sc-seal of its log repairs it");
+	if (file != SC_FILE_PAGES) /* a routine run reads only some of those */
+		sc_err_next(&warning,
+			    "continuing without it; the next sc-seal of its log repairs it");
 	archive->warn(&warning);
 }
 
@@ -108,12 +111,12 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 		return sc_archive_invalid(archive, name, "its checksum does not match", err);
 	if (!sc_json_get_u64(ret_root, "format", &format))
 		return sc_archive_invalid(archive, name, "it has no format number", err);
-	if (format == SC_ARCHIVE_FORMAT ||
+	if (format == SC_ARCHIVE_FORMAT || format == SC_PAGES_FORMAT ||
 	    (format >= SC_LOG_FORMAT && format <= SC_LOG_FORMAT_MAX &&
 	     (!strcmp(name, SC_ARCHIVE_LOG) || !strcmp(name, SC_LOG_SETTINGS_COPY))))
 		return 0;
 	sc_err_set(err, SC_E_CONFIG, TRIED, "it has format %llu; this program supports format %d",
-		   (unsigned long long)format, SC_ARCHIVE_FORMAT);
+		   (unsigned long long)format, SC_PAGES_FORMAT);
 	sc_archive_err(archive, key, err);
 	sc_err_next(err, "use a newer release");
 	return SC_E_CONFIG;
@@ -171,6 +174,13 @@ static bool parse_epoch(const struct sc_json *root, struct sc_archive_epoch *now
 	       read_number(root, "lowest", &now->lowest) && read_burns(root, now);
 }
 
+static bool is_paged(const struct sc_json *root)
+{
+	uint64_t format;
+
+	return sc_json_get_u64(root, "format", &format) && format == SC_PAGES_FORMAT;
+}
+
 /* list.json repeats epoch.json, and is rewritten too often for a lifecycle rule to delete it. */
 static bool read_claim(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch)
 {
@@ -183,6 +193,7 @@ static bool read_claim(struct sc_archive *archive, struct sc_archive_epoch *ret_
 	found = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, NULL, &ignored) == 0 &&
 		sc_json_get_kind(&root, "claim", SC_JSON_OBJECT, &claim) &&
 		parse_epoch(&claim, ret_epoch);
+	ret_epoch->paged = found && is_paged(&root);
 	sc_bytes_done(&text);
 	return found;
 }
@@ -200,6 +211,7 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	if (rc == 0 && !parse_epoch(&root, &now))
 		rc = sc_archive_invalid(archive, SC_ARCHIVE_EPOCH, "it is not a valid epoch record",
 					&why);
+	now.paged = rc == 0 && is_paged(&root);
 	now.needs_rewrite = rc == 0 && !sc_meta_has_checksum(&root);
 	sc_bytes_done(&text);
 	if ((rc == SC_E_DATA || rc == SC_E_NOLOG) && read_claim(archive, &now)) {
@@ -217,29 +229,9 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	return rc;
 }
 
-/* What was found, before it is known what of it counts. */
-struct found {
-	const struct sc_archive *archive;
-	struct sc_archive_items segments, ships;
-	struct sc_archive_items named; /* by list.json */
-	size_t unlisted;               /* the first so many of those are assumed to exist */
-	bool journals;                 /* it is the folder of a log */
-	bool no_list;                  /* list.json is missing or corrupt */
-};
-
-static int each_segment(void *arg, const struct sc_store_item *object, struct sc_err *err)
-{
-	struct found *found = arg;
-	struct sc_archive_item item;
-
-	if (!sc_archive_key_parse(found->archive, object, &item))
-		return 0; /* somebody else's */
-	return sc_archive_append(&found->segments, &item, err);
-}
-
 static int each_ship(void *arg, const struct sc_store_item *object, struct sc_err *err)
 {
-	struct found *found = arg;
+	struct sc_archive_found *found = arg;
 	struct sc_archive_item item;
 	const char *name = strrchr(object->key, '/');
 
@@ -254,44 +246,47 @@ static int each_ship(void *arg, const struct sc_store_item *object, struct sc_er
 		       : 0;
 }
 
-static int read_list(struct sc_archive *archive, struct sc_archive_items *into, struct sc_err *err)
+static int read_list(struct sc_archive *archive, struct sc_archive_found *found, struct sc_err *err)
 {
 	struct sc_json root;
 	struct sc_bytes text;
 	int rc;
 
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	rc = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, NULL, err);
+	rc = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, &found->list, err);
 	if (rc == 0)
-		rc = sc_archive_list_parse(&root, "segments", into, err);
+		rc = sc_archive_list_parse(&root, "segments", &found->named, err);
 	if (rc == 0)
 		rc = sc_archive_invalid(archive, SC_ARCHIVE_LIST,
 					"its segments are not arrays of three numbers", err);
+	if (rc == 1 && is_paged(&root)) {
+		found->list_hash = XXH3_64bits(text.data, text.len);
+		rc = sc_pages_parse(&root, &found->pages, err);
+		if (rc == 0)
+			rc = sc_archive_invalid(archive, SC_ARCHIVE_LIST,
+						"its list of pages is malformed", err);
+	}
 	sc_bytes_done(&text);
 	return rc < 0 ? rc : 0;
 }
 
-static bool is_writer(const struct sc_archive *archive)
-{
-	return archive->log && !sc_archive_observes(archive);
-}
-
 /* What list.json names. PARTIAL allows the writer its cache, and a reader the end of the list. */
-static int read_named(struct sc_archive *archive, bool partial, struct found *found,
+static int read_named(struct sc_archive *archive, bool partial, struct sc_archive_found *found,
 		      struct sc_err *err)
 {
 	struct sc_err why;
 	int rc = 0;
 
-	if (partial && is_writer(archive))
+	partial &= !archive->epoch.paged;
+	if (partial && sc_archive_is_writer(archive))
 		rc = sc_archive_cache_read(archive, &found->named, &found->segments,
 					   &found->unlisted, err);
-	else if (partial)
+	else if (partial && archive->tail_bytes)
 		rc = sc_archive_list_tail(archive, &found->named, &found->unlisted, err);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	found->named.count = found->segments.count = 0;
-	rc = read_list(archive, &found->named, &why);
+	rc = read_list(archive, found, &why);
 	if (!archive->can_list || (rc != SC_E_NOLOG && rc != SC_E_DATA && rc != SC_E_CONFIG)) {
 		if (rc < 0 && err)
 			*err = why;
@@ -301,26 +296,18 @@ static int read_named(struct sc_archive *archive, bool partial, struct found *fo
 	if (rc == SC_E_DATA ||
 	    (archive->role == SC_ROLE_OWNER && archive->record.end && !archive->starts_anew))
 		sc_archive_note_bad(archive, SC_FILE_LIST, &why);
-	found->named.count = 0;
+	found->named.count = found->pages.count = 0;
 	found->no_list = true;
 	return 0;
 }
 
-/* Rows go from what was shipped into segments: looked for in this order, they are seen in one of
- * both at least. */
-static int list_all(struct sc_archive *archive, bool partial, struct found *found,
-		    struct sc_err *err)
+static int list_pieces(struct sc_archive *archive, struct sc_archive_found *found,
+		       struct sc_err *err)
 {
-	char prefix[SC_ARCHIVE_KEY], after[SC_ARCHIVE_KEY];
+	char prefix[SC_ARCHIVE_KEY];
 	struct sc_store_listing what = { .prefix = prefix };
-	/* before the objects: what it names was there by then */
-	int rc = read_named(archive, partial, found, err);
-	size_t trusted = archive->can_list ? found->unlisted : found->named.count;
+	int rc;
 
-	for (size_t i = 0; rc == 0 && i < trusted; i++)
-		rc = sc_archive_append(&found->segments, &found->named.items[i], err);
-	if (rc < 0 || !archive->can_list)
-		return rc;
 	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
 	rc = sc_store_list(archive->store, &what, each_ship, found, err);
 	/* it holds the same objects, but its rows are not all in these, and what goes from a log
@@ -334,13 +321,28 @@ static int list_all(struct sc_archive *archive, bool partial, struct found *foun
 			"read it by its path, and keep archives and logs in separate directories");
 		return SC_E_CONFIG;
 	}
-	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
-	if (found->unlisted) {
-		snprintf(after, sizeof(after), "%s" SC_ARCHIVE_SEALED "%020llu", archive->prefix,
-			 (unsigned long long)found->named.items[found->unlisted].first);
-		what.after = after;
-	}
-	return rc < 0 ? rc : sc_store_list(archive->store, &what, each_segment, found, err);
+	return rc;
+}
+
+/* Rows go from what was shipped into segments: looked for in this order, they are seen in one of
+ * both at least. 1: it has to be repeated. */
+static int list_all(struct sc_archive *archive, bool partial, struct sc_archive_found *found,
+		    struct sc_err *err)
+{
+	/* before the objects: what it names was there by then */
+	int rc = read_named(archive, partial, found, err);
+	size_t trusted = archive->can_list ? found->unlisted : found->named.count;
+
+	if (rc == 0 && archive->can_list)
+		rc = list_pieces(archive, found, err);
+	if (rc == 0 && found->pages.present)
+		return sc_pages_list(archive, !partial, found, err);
+	for (size_t i = 0; rc == 0 && i < trusted; i++)
+		rc = sc_archive_append(&found->segments, &found->named.items[i], err);
+	if (rc < 0 || !archive->can_list)
+		return rc;
+	return sc_archive_list_range(archive, trusted ? found->named.items[trusted].first : 0,
+				     UINT64_MAX, &found->segments, err);
 }
 
 static int by_offset(const void *left, const void *right)
@@ -385,7 +387,7 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 	for (size_t i = 0, k = 0; i < list->count; i++) {
 		while (k < old_count && old[k].first < list->items[i].first)
 			k++;
-		if (k < old_count && old[k].first == list->items[i].first &&
+		if (k < old_count && old[k].last_us && old[k].first == list->items[i].first &&
 		    old[k].last == list->items[i].last && old[k].epoch == list->items[i].epoch) {
 			list->items[i].first_us = old[k].first_us;
 			list->items[i].last_us = old[k].last_us;
@@ -396,41 +398,68 @@ static int take(const struct sc_archive_epoch *epoch, struct sc_archive_items *f
 
 /* A partial listing is not enough if the epoch has overtaken the list. Nor does it prove a loss: only
  * the whole list has a checksum. */
-static bool needs_all(const struct found *found, const struct sc_archive_epoch *epoch, size_t lost)
+static bool needs_all(const struct sc_archive_found *found, const struct sc_archive_epoch *epoch,
+		      size_t lost)
 {
 	const struct sc_archive_item *named = found->named.items;
 
 	if (!found->unlisted)
 		return false;
-	if (lost ||
-	    (is_writer(found->archive) && strcmp(epoch->owner, found->archive->record.owner) != 0))
+	if (lost || (sc_archive_is_writer(found->archive) &&
+		     strcmp(epoch->owner, found->archive->record.owner) != 0))
 		return true;
 	return named[0].last < epoch->floor || sc_archive_is_late(epoch, &named[0]) ||
 	       sc_archive_is_late(epoch, &named[found->unlisted]);
 }
 
-/* Records how much of the archive the listing covered. */
-static void set_extent(struct sc_archive *archive, const struct found *found)
+/* Whether the view of a paged archive has to include every page. */
+static bool needs_all_pages(const struct sc_archive_found *found,
+			    const struct sc_archive_epoch *epoch,
+			    const struct sc_archive_items *segments)
 {
-	if (!is_writer(archive)) {
+	const struct sc_archive *archive = found->archive;
+
+	if (!found->pages.present || archive->view.lists_all)
+		return false;
+	if (segments->count && segments->items[segments->count - 1].folded)
+		return true; /* no segment of the head is left */
+	if (archive->role == SC_ROLE_OWNER && found->pages.floor != epoch->floor)
+		return true; /* an expiry was interrupted */
+	/* A writer relies only on pages that it has published, at this location. */
+	return sc_archive_is_writer(archive) &&
+	       (archive->relocated || found->pages.epoch != epoch->epoch ||
+		strcmp(epoch->owner, archive->record.owner) != 0);
+}
+
+/* Records how much of the archive the listing covered. */
+static void set_extent(struct sc_archive *archive, const struct sc_archive_found *found)
+{
+	if (!sc_archive_is_writer(archive)) {
 		archive->window = found->unlisted ? found->named.items[found->unlisted].first : 0;
 		return;
 	}
 	archive->listed_anew = true;
 	for (size_t i = 0; i < found->segments.count; i++)
 		archive->expired |= found->segments.items[i].last < archive->epoch.floor;
-	if (!found->unlisted) {
+	if (found->pages.present && !archive->checked_us) {
+		archive->checked_us = found->pages.checked_us;
+		archive->check_from = found->pages.check_from;
+	}
+	if (found->pages.present && !archive->view.lists_all) {
+		archive->list_hash = found->list_hash;
+		memcpy(archive->list_etag, found->list.etag, sizeof(archive->list_etag));
+	} else if (!found->unlisted) {
 		archive->checked_us = sc_wall_us();
 		sc_archive_cache_drop(archive);
 	}
 }
 
-/* 1: PARTIAL was not enough, and the items are unchanged. */
+/* 1: it has to be repeated without PARTIAL, and the items are unchanged. */
 static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err *err)
 {
 	struct sc_archive_items segments = { NULL, 0, 0 }, ships = { NULL, 0, 0 };
 	struct sc_archive_items unseen = { NULL, 0, 0 }, late = { NULL, 0, 0 };
-	struct found found = { .archive = archive };
+	struct sc_archive_found found = { .archive = archive };
 	uint64_t named_next = 0;
 	struct sc_archive_epoch epoch = { .epoch = 0 };
 	int rc = list_all(archive, partial, &found, err);
@@ -445,7 +474,7 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		rc = 0;
 	}
 	/* For the owner a damaged segment is lost, so that it uploads those rows again. */
-	if (is_writer(archive))
+	if (sc_archive_is_writer(archive))
 		sc_archive_drop_items(&found.segments, &archive->damaged);
 	if (rc == 0)
 		rc = take(&epoch, &found.segments, archive->items, archive->count, &segments, &late,
@@ -456,22 +485,31 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 	if (rc == 0)
 		rc = sc_archive_find_unseen(&epoch, &found.named, &segments, &unseen, &named_next,
 					    err);
-	if (rc == 0 && is_writer(archive))
+	if (rc == 0)
+		rc = sc_pages_find_unseen(&found.pages, &epoch, &segments, &unseen, err);
+	if (rc == 0 && sc_archive_is_writer(archive))
 		rc = sc_archive_lose_damaged(archive, &epoch, &segments, &unseen, err);
-	if (rc == 0 && found.no_list && is_writer(archive))
+	if (rc == 0 && found.no_list && sc_archive_is_writer(archive))
 		rc = sc_archive_recall_unseen(archive, &epoch, &segments, &unseen, err);
 	if (rc == 0 && found.no_list && archive->recalled.unseen &&
 	    archive->recalled.first >= epoch.floor)
 		rc = sc_archive_shelve(&unseen, &archive->recalled, err);
-	for (size_t i = 0; rc == 0 && !is_writer(archive) && i < unseen.count; i++)
+	for (size_t i = 0; rc == 0 && !sc_archive_is_writer(archive) && i < unseen.count; i++)
 		rc = sc_archive_shelve(&segments, &unseen.items[i], err);
 	if (rc == 0)
 		rc = needs_all(&found, &epoch, unseen.count);
+	if (rc == 0 && needs_all_pages(&found, &epoch, &segments)) {
+		archive->view.lists_all = true;
+		rc = 1;
+	}
 	if (rc == 0) {
+		free(archive->pages.items);
 		free(archive->items);
 		free(archive->ships.items);
 		free(archive->unseen.items);
 		free(archive->late.items);
+		archive->listings++;
+		archive->pages = found.pages;
 		archive->unseen = unseen;
 		archive->listed_next = named_next;
 		archive->items = segments.items;
@@ -486,6 +524,7 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		set_extent(archive, &found);
 		archive->shipped_next = archive->sealed_seen = 0;
 	} else {
+		free(found.pages.items);
 		free(segments.items);
 		free(ships.items);
 		free(unseen.items);
@@ -501,7 +540,9 @@ static int refresh(struct sc_archive *archive, bool partial, struct sc_err *err)
 {
 	int rc = refresh_once(archive, partial, err);
 
-	return rc == 1 ? refresh_once(archive, false, err) : rc;
+	while (rc == 1)
+		rc = refresh_once(archive, false, err);
+	return rc;
 }
 
 int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err)
@@ -535,7 +576,7 @@ int sc_archive_widen(struct sc_archive *archive, uint64_t offset, struct sc_err 
 			archive->tail_bytes *= windows + 3;
 		rc = sc_archive_refresh(archive, err);
 	}
-	return rc;
+	return rc < 0 ? rc : sc_pages_seek(archive, offset, err);
 }
 
 /* The archive at URL, or NAME in the folder of archives at URL. */
@@ -620,6 +661,8 @@ void sc_archive_done(struct sc_archive *archive)
 	free(archive->unseen.items);
 	free(archive->late.items);
 	free(archive->damaged.items);
+	free(archive->pages.items);
+	sc_ranges_done(&archive->view.wanted);
 	sc_ranges_done(&archive->suspects);
 	sc_ranges_done(&archive->verified);
 	sc_archive_record_done(&archive->record);

@@ -12,7 +12,7 @@
  *           offsets, as log/reader.h; SC_E_CONFIG another stream, a newer format.
  * Safety    a handle stays in its thread. One machine writes; any number read meanwhile, without a
  *           lock. A reader's memory does not grow with the range: one segment's index, a frame,
- *           what is read ahead, and 40 bytes for each segment.
+ *           what is read ahead, and the entries of list.json and a few pages.
  * Source    man/sc-format.5, "Archive".
  *
  * Below the archive's URL, which ends with the log's name:
@@ -20,6 +20,7 @@
  *     epoch.json        who may write, and from which offset on rows are kept; changed only by
  *     compare-and-swap
  *     list.json         the segments, for readers who cannot list (https), and a copy of epoch.json
+ *     pages/NAME        the older entries of a long list; see archive/pages.h
  *     sealed/NAME       the segments; created once, and replaced only if damaged
  *     journal/NAME      blocks of journals that are in no segment yet; created once, removed when
  *     segments hold their rows. They are not in list.json.
@@ -33,9 +34,6 @@
 #include "log/reader.h"
 #include "log/seal/seal.h"
 #include "store/store.h"
-
-#define SC_ARCHIVE_SEGMENTS_MAX (1u << 20)
-#define SC_ARCHIVE_OBJECTS_MAX (2u << 20) /* of one kind, also those that others cover */
 
 #define SC_RESTORE_JUMP (1ull << 20) /* the fewest offsets that a new owner skips */
 
@@ -63,7 +61,7 @@ struct sc_archive_state {
 	uint64_t first_offset;    /* of the first row held; = next_offset when none is */
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t next_offset;     /* above the last row held; 1 when there never was one */
-	uint64_t segments, file_bytes; /* a reader counts only those it has listed so far */
+	uint64_t segments, file_bytes; /* of those listed so far; a page that was not read is one segment */
 	uint64_t late;            /* segments of machines that were replaced, which came afterwards and count for nothing */
 	uint64_t shipped, shipped_bytes; /* objects of rows that are in no segment yet, or were not when they came */
 	uint64_t lost_tail;       /* the first offset of the last segment, if that is lost; else 0 */
@@ -129,6 +127,7 @@ enum {
 	SC_ARCHIVE_OBSERVE = 8,     /* a replica or a trial restore may read one that it does not own */
 	SC_ARCHIVE_UNCHECKED = 16,  /* for updating its table: its rows are not compared with the log's */
 	SC_ARCHIVE_NO_RECORD = 32,  /* a corrupt archive.json counts as none */
+	SC_ARCHIVE_ALL_PAGES = 64,  /* the objects of every page are listed */
 };
 /*
  * To archive LOG in the folder of archives at URL (the log's name is added). Unless it is a dry run,
@@ -203,7 +202,8 @@ struct sc_archive_options {
 };
 /*
  * Begins a round that is to delete the local rows [FROM, END), which may be empty. It lists every
- * object if ALL is set, and once a day. It also repeats the comparison made at the opening.
+ * object if ALL is set, and once a day all or, with pages, a share of them.
+ * It also repeats the comparison made at the opening.
  */
 int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
 		     const struct sc_archive_options *options, struct sc_err *err);
@@ -250,7 +250,10 @@ struct sc_archive_host {
 	uint64_t first, next;     /* the offsets of its segments, including lost ones */
 };
 struct sc_archive_host sc_archive_host(const struct sc_archive *archive);
-/* Sets only first, last, file_bytes and an estimate of bytes. The caller frees the array. */
+/* The sum of the offset ranges of its segments. */
+uint64_t sc_archive_count_offsets(const struct sc_archive *archive);
+/* After SC_ARCHIVE_UNCHECKED. Sets only first, last, file_bytes and an estimate of bytes. The caller
+ * frees the array. */
 int sc_archive_segments(const struct sc_archive *archive, struct sc_sealed **ret_segments,
 			size_t *ret_count, struct sc_err *err);
 /* 1 if rows were appended between segment I and the one before it. */

@@ -100,7 +100,7 @@ void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span lis
 	struct sc_jsonw w;
 
 	if (archive->count <= LISTED || archive->unseen.count || sc_archive_restores(archive) ||
-	    !archive->list_etag[0])
+	    !archive->list_etag[0] || archive->epoch.paged)
 		return;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	w = sc_jsonw_bytes(&text);

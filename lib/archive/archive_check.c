@@ -45,18 +45,23 @@ static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
 static int check_objects(struct sc_archive *archive, bool all, int64_t begun_us, struct sc_err *err)
 {
 	int64_t now_us = sc_wall_us();
+	bool is_due = archive->checked_us > now_us ||
+		      archive->checked_us < begun_us - FULL_CHECK_US;
+	bool has_all = !archive->pages.present || archive->view.lists_all;
 	int rc = 0;
 
-	if (archive->checked_us > now_us || archive->checked_us < begun_us - FULL_CHECK_US)
-		all = true;
-	else if (archive->checked_us >= begun_us)
+	if (!is_due && archive->checked_us >= begun_us && has_all)
 		return 0; /* listed in this round */
-	if (!all)
+	archive->view.lists_all = all;
+	if (archive->confirmed_us < begun_us)
+		archive->view.wanted.count = 0; /* those of an earlier round */
+	if (!all && !is_due)
 		rc = confirm_pieces(archive, err);
 	if (rc == 1)
 		return 0;
 	if (rc == 0)
-		rc = sc_archive_refresh(archive, err);
+		rc = is_due && !all && archive->pages.present ? sc_pages_check_share(archive, err)
+							      : sc_archive_refresh(archive, err);
 	return rc < 0 ? rc : sc_archive_fence(archive, err);
 }
 
@@ -70,9 +75,13 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 	archive->verified.count = 0;
 	if (sc_archive_observes(archive)) { /* it has just been listed, as far back as its window */
 		rc = from < end ? sc_archive_widen(archive, from, err) : 0;
+		if (rc == 0)
+			rc = sc_pages_unfold(archive, from, end, err);
 		return rc < 0 || from >= end ? rc : sc_holdings_confirm(archive, false, err);
 	}
 	rc = check_objects(archive, all, begun_us, err);
+	if (rc == 0)
+		rc = sc_pages_unfold(archive, from, end, err);
 	if (rc == 0 && (archive->confirmed_us < begun_us || archive->checked_us != listed_us))
 		rc = sc_holdings_confirm(archive, false, err);
 	/* If it has vanished since it was opened, that explains any other error. */

@@ -17,7 +17,7 @@
  * the newest object back, by hash chain, hash of the lines or line by line, until the chain or `held`
  * covers the rest. An object that ends just before the log's first row must join its chain. A segment
  * outside `held` must equal the local one. archive.json is written before the archive is claimed, and
- * after each verified upload. A move copies the segments, the blocks, list.json, log.json and last
+ * after each verified upload. A move copies the segments, the blocks, the pages, list.json, log.json and last
  * epoch.json.
  */
 #ifndef SC_ARCHIVE_ARCHIVE_INTERNAL_H
@@ -30,6 +30,7 @@
 #include "base/sys.h"
 #include "archive/gate.h"
 #include "archive/holdings.h"
+#include "archive/pages.h"
 #include "archive/verify.h"
 #include "log/blocks.h"
 #include "log/format/meta.h"
@@ -62,6 +63,7 @@ struct sc_archive_item {
 	bool foreseen;            /* a dry run's: it is not there, but would be */
 	bool resized;             /* list.json has another size for it: it is not what was verified */
 	bool unseen;              /* no object: rows that list.json says to be there, and nothing has */
+	bool folded;              /* no object: a page that was not read; see archive/pages.h */
 	bool piece;               /* of a journal; set only where segments and pieces are mixed */
 };
 /* By first; none is covered by another. */
@@ -93,11 +95,12 @@ struct sc_archive_epoch {
 	struct sc_archive_burn burns[SC_ARCHIVE_BURNS_MAX]; /* ascending, apart */
 	size_t burn_count;
 	char etag[SC_STORE_ETAG_SIZE];
+	bool paged;               /* it has the format of a paged archive, for good */
 	bool needs_rewrite;       /* epoch.json has no checksum, or list.json stood in for it */
 };
 
 /* The objects that describe an archive. */
-enum sc_archive_file { SC_FILE_LOG, SC_FILE_LOG_COPY, SC_FILE_EPOCH, SC_FILE_LIST, SC_FILES };
+enum sc_archive_file { SC_FILE_LOG, SC_FILE_LOG_COPY, SC_FILE_EPOCH, SC_FILE_LIST, SC_FILE_PAGES, SC_FILES };
 
 /* What a handle is to the archive, and so what it may change. */
 enum sc_archive_role {
@@ -128,7 +131,12 @@ struct sc_archive {
 	bool strays;              /* objects among these were seen that count for nothing */
 	struct sc_archive_items unseen; /* lost rows; a reader also has them among its items */
 	struct sc_archive_item recalled; /* for a reader: lost rows of which only its log knows */
-	int64_t checked_us;       /* when every object was last listed */
+	int64_t checked_us;       /* when every object, or the daily share of them, was last listed */
+	uint64_t check_from;      /* where the next share begins */
+	uint64_t pending;         /* for the head that is being published */
+	uint64_t listings;        /* how often ITEMS was replaced */
+	struct sc_pages pages;    /* as last read or published */
+	struct sc_pages_view view;
 	uint64_t listed_next;     /* above all rows that list.json names */
 	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
 	/* damage */
@@ -167,6 +175,19 @@ struct sc_archive {
 	struct sc_piece piece;    /* the last one that was cut */
 };
 
+/* What a listing found, before it is known what of it counts. */
+struct sc_archive_found {
+	const struct sc_archive *archive;
+	struct sc_archive_items segments, ships;
+	struct sc_archive_items named; /* by list.json and its pages */
+	size_t unlisted;               /* the first so many of a flat list are assumed to exist */
+	struct sc_pages pages;
+	struct sc_store_info list;     /* of list.json, if all of it was read */
+	uint64_t list_hash;
+	bool journals;                 /* it is the directory of a log */
+	bool no_list;                  /* list.json is missing or corrupt */
+};
+
 static inline bool sc_archive_is_dry(const struct sc_archive *archive)
 {
 	return archive->role == SC_ROLE_DRY_OWNER || archive->role == SC_ROLE_DRY_OBSERVER ||
@@ -177,6 +198,11 @@ static inline bool sc_archive_is_dry(const struct sc_archive *archive)
 static inline bool sc_archive_observes(const struct sc_archive *archive)
 {
 	return archive->role == SC_ROLE_OBSERVER || archive->role == SC_ROLE_DRY_OBSERVER;
+}
+
+static inline bool sc_archive_is_writer(const struct sc_archive *archive)
+{
+	return archive->log && !sc_archive_observes(archive);
 }
 
 /* Its log cannot be read yet. */
@@ -220,14 +246,13 @@ uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset);
 bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item);
 
 /* archive_items.c */
-/* The segment that has OFFSET; or else the segment or piece that comes next. False if there is none. */
+/* The segment that has OFFSET; or else the segment or piece that comes next. False if there is none.
+ * It may be folded, except after sc_archive_widen to OFFSET. */
 bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset, struct sc_archive_item *ret_item);
 bool sc_archive_has_item(const struct sc_archive_items *list, const struct sc_archive_item *item);
 void sc_archive_drop_items(struct sc_archive_items *list, const struct sc_archive_items *dropped);
 /* Appends ITEM, whatever its offsets. */
 int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
-/* The same without SC_ARCHIVE_OBJECTS_MAX: deletions are how an archive gets back under it. */
-int sc_archive_collect(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
 /* Among the items, in their order; one that others cover is left out, and the other way round. */
 int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_item *item,
 		struct sc_err *err);
@@ -261,11 +286,11 @@ int sc_archive_invalid(const struct sc_archive *archive, const char *name, const
 /* The object NAME, a JSON object of a format we know, into TEXT. SC_E_NOLOG: it is not there. */
 int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc_bytes *text,
 			 struct sc_json *ret_root, struct sc_store_info *ret_info, struct sc_err *err);
-/* sc_archive_refresh for the writer, which lists only the newest segments if its cache is valid. */
+/* sc_archive_refresh, which relies on a valid cache or an unchanged directory to list less. */
 int sc_archive_refresh_cached(struct sc_archive *archive, struct sc_err *err);
 /* From now on the handle lists the archive as a reader does. */
 void sc_archive_observe(struct sc_archive *archive);
-/* Lists further back until the reader's window includes OFFSET. Indexes of items change. */
+/* Lists further back or unfolds a page, until OFFSET can be read. Indexes of items change. */
 int sc_archive_widen(struct sc_archive *archive, uint64_t offset, struct sc_err *err);
 
 /* archive_list.c */
@@ -278,6 +303,9 @@ void sc_archive_list_put(struct sc_jsonw *w, const struct sc_archive_item *item)
  * and *RET_UNLISTED is 1. Returns 1; 0: the whole object has to be read. */
 int sc_archive_list_tail(struct sc_archive *archive, struct sc_archive_items *named, size_t *ret_unlisted,
 			 struct sc_err *err);
+/* Appends the objects in sealed/ whose first offset is in [FIRST, NEXT) to INTO. */
+int sc_archive_list_range(const struct sc_archive *archive, uint64_t first, uint64_t next,
+			  struct sc_archive_items *into, struct sc_err *err);
 
 /* archive_cache.c */
 /* The entries of list.json, of which the first *RET_UNLISTED need no listing, and the late segments

@@ -7,8 +7,8 @@
 
 #define TRIED "cannot read"
 
-int sc_archive_collect(struct sc_archive_items *list, const struct sc_archive_item *item,
-		       struct sc_err *err)
+int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item,
+		      struct sc_err *err)
 {
 	if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
 		return sc_err_nomem(err, TRIED);
@@ -16,23 +16,11 @@ int sc_archive_collect(struct sc_archive_items *list, const struct sc_archive_it
 	return 0;
 }
 
-int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item,
-		      struct sc_err *err)
-{
-	if (list->count >= SC_ARCHIVE_OBJECTS_MAX)
-		return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u objects",
-				  SC_ARCHIVE_OBJECTS_MAX);
-	return sc_archive_collect(list, item, err);
-}
-
 int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_item *item,
 		      struct sc_err *err)
 {
 	size_t at = list->count, covered;
 
-	if (list->count >= SC_ARCHIVE_SEGMENTS_MAX)
-		return sc_err_set(err, SC_E_DATA, TRIED, "it holds more than %u segments",
-				  SC_ARCHIVE_SEGMENTS_MAX);
 	if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
 		return sc_err_nomem(err, TRIED);
 	while (at > 0 && list->items[at - 1].first >= item->first)

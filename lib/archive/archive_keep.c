@@ -9,20 +9,24 @@
 /* How many items go from the front because of their size or number. */
 static size_t count_excess(const struct sc_archive *archive, const struct sc_keep *keep)
 {
-	uint64_t bytes = 0;
+	uint64_t bytes = 0, segments = 0;
 	size_t kept = 0;
 
 	while (kept < archive->count) {
-		bytes += archive->items[archive->count - 1 - kept].bytes;
-		if (kept &&
-		    ((keep->bytes && bytes > keep->bytes) || (keep->count && kept >= keep->count)))
+		const struct sc_archive_item *item = &archive->items[archive->count - 1 - kept];
+
+		bytes += item->bytes;
+		segments += item->folded ? sc_pages_of(archive, item)->segments : 1;
+		if (kept && ((keep->bytes && bytes > keep->bytes) ||
+			     (keep->count && segments > keep->count)))
 			break;
 		kept++;
 	}
 	return archive->count - kept;
 }
 
-/* Raises *DROP above the items that end before BEFORE. The newest stays: it says where the archive ends. */
+/* Raises *DROP above the items that end before BEFORE. The newest stays: it says where the archive ends.
+ * 1: a page was unfolded. */
 static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_us, size_t *drop,
 		     struct sc_err *err)
 {
@@ -30,8 +34,11 @@ static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_
 		const struct sc_archive_item *item = &archive->items[i];
 		struct sc_store_info info = { .modified_us = 0 };
 		char key[SC_ARCHIVE_KEY];
-		int rc = sc_archive_know_times(archive, i, err);
+		int rc;
 
+		if (item->folded && (!item->last_us || item->last_us >= before_us))
+			return sc_pages_unfold_item(archive, i, err);
+		rc = sc_archive_know_times(archive, i, err);
 		/* Rows with a time in the future are at least as old as their upload. */
 		sc_archive_key(archive, item, key);
 		if (rc == 0 && !item->foreseen && sc_time_is_ahead(item->last_us, now_us))
@@ -70,12 +77,22 @@ static int find_floor(struct sc_archive *archive, const struct sc_keep *keep,
 {
 	int64_t now_us = o->now_us ? o->now_us : sc_wall_us();
 	int64_t trusted_us = o->trusted_us ? MIN(o->trusted_us, now_us) : now_us;
-	size_t drop = count_excess(archive, keep);
-	int rc = keep->age_us ? count_old(archive, trusted_us - keep->age_us, now_us, &drop, err)
-			      : 0;
+	size_t drop;
+	int rc;
 
+	do {
+		drop = count_excess(archive, keep);
+		if (drop && archive->items[drop - 1].folded) /* a part of it may stay */
+			rc = sc_pages_unfold_item(archive, drop - 1, err);
+		else
+			rc = keep->age_us ? count_old(archive, trusted_us - keep->age_us, now_us,
+						      &drop, err)
+					  : 0;
+	} while (rc == 1);
+	if (rc < 0)
+		return rc;
 	*ret_floor = MAX(floor_after(archive, drop), archive->record.expiring);
-	if (rc < 0 || !keep->age_us || trusted_us == now_us || drop + 1 >= archive->count)
+	if (!keep->age_us || trusted_us == now_us || drop + 1 >= archive->count)
 		return rc;
 	/* The time of the first one that stays is known, and tells enough. */
 	if (archive->items[drop].last_us && archive->items[drop].last_us < now_us - keep->age_us)
@@ -91,20 +108,6 @@ struct sweep {
 	uint64_t floor;
 	struct sc_archive_items go;
 };
-
-static int each_below(void *arg, const struct sc_store_item *object, struct sc_err *err)
-{
-	struct sweep *s = arg;
-	struct sc_archive_item item;
-
-	if (!sc_archive_key_parse(s->archive, object, &item))
-		return 0;
-	if (item.first >= s->floor)
-		return 1; /* names are in the order of offsets */
-	if (item.last >= s->floor)
-		return 0;
-	return sc_archive_collect(&s->go, &item, err);
-}
 
 static int by_name(const void *a, const void *b)
 {
@@ -123,7 +126,7 @@ static int add_foreseen(struct sweep *s, struct sc_err *err)
 
 	for (size_t i = 0; rc >= 0 && i < archive->count; i++)
 		if (archive->items[i].foreseen && archive->items[i].last < s->floor)
-			rc = sc_archive_collect(&s->go, &archive->items[i], err);
+			rc = sc_archive_append(&s->go, &archive->items[i], err);
 	if (s->go.count)
 		qsort(s->go.items, s->go.count, sizeof(*s->go.items), by_name);
 	return rc;
@@ -133,15 +136,14 @@ static int remove_below(struct sc_archive *archive, uint64_t floor,
 			const struct sc_archive_options *o, struct sc_err *err)
 {
 	struct sweep s = { .archive = archive, .floor = floor };
-	char key[SC_ARCHIVE_KEY], prefix[SC_ARCHIVE_KEY];
-	struct sc_store_listing what = { .prefix = prefix };
-	int rc;
+	char key[SC_ARCHIVE_KEY];
+	int rc = sc_archive_list_range(archive, 0, floor, &s.go, err);
 
-	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
-	rc = sc_store_list(archive->store, &what, each_below, &s, err);
 	if (rc == 0 && sc_archive_is_dry(archive))
 		rc = add_foreseen(&s, err);
 	for (size_t i = 0; rc == 0 && i < s.go.count; i++) {
+		if (s.go.items[i].last >= floor)
+			continue;
 		sc_archive_key(archive, &s.go.items[i], key);
 		if (!sc_archive_is_dry(archive)) {
 			rc = sc_archive_fence(archive, err);
@@ -221,7 +223,7 @@ int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 		    const struct sc_archive_options *options, struct sc_err *err)
 {
 	struct sc_err own;
-	uint64_t floor;
+	uint64_t floor = 0;
 	int rc;
 
 	err = err ? err : &own;
@@ -237,6 +239,7 @@ int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 	if (archive->expired && (rc == 0 || sc_log_no_space(err))) {
 		rc = remove_below(archive, archive->epoch.floor, options, err);
 		archive->expired = rc < 0;
+		archive->listed_anew |= archive->pages.stamp != 0; /* sealed/ has changed */
 		if (rc < 0)
 			sc_archive_cache_drop(archive); /* the next run has to see what is left */
 		else

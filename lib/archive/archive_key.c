@@ -93,6 +93,8 @@ bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_ar
 
 	if (!epoch->epoch)
 		return false; /* nobody ever was replaced */
+	if (item->folded)
+		return false; /* its entries are judged when it is unfolded */
 	if (from < epoch->lowest || from > epoch->epoch)
 		return true;
 	for (size_t i = 0; i < epoch->burn_count; i++)

@@ -1,5 +1,5 @@
 /*
- * archive_list.c: the entries of list.json, and reading only the newest of them.
+ * archive_list.c: the entries of list.json, reading only the newest of them, and listing sealed/.
  *
  * {"format":1,"stream_id":ID,"floor":N,"segments":[[first,last,bytes,epoch],...]} has one entry per
  * line, in offset order, so its first lines and its last lines together are a valid, shorter list.
@@ -120,4 +120,45 @@ int sc_archive_list_tail(struct sc_archive *archive, struct sc_archive_items *na
 	if (rc == 1)
 		*ret_unlisted = cut;
 	return rc;
+}
+
+struct range_listing {
+	const struct sc_archive *archive;
+	uint64_t next;
+	struct sc_archive_items *into;
+};
+
+static int each_segment(void *arg, const struct sc_store_item *object, struct sc_err *err)
+{
+	const struct range_listing *listing = arg;
+	struct sc_archive_item item;
+
+	if (!sc_archive_key_parse(listing->archive, object, &item))
+		return 0; /* somebody else's */
+	if (item.first >= listing->next)
+		return 1; /* names are in the order of offsets */
+	return sc_archive_append(listing->into, &item, err);
+}
+
+/* Sorts just before the segments that begin at OFFSET. */
+static void bound_key(const struct sc_archive *archive, uint64_t offset,
+		      char ret_key[SC_ARCHIVE_KEY])
+{
+	snprintf(ret_key, SC_ARCHIVE_KEY, "%s" SC_ARCHIVE_SEALED "%020llu", archive->prefix,
+		 (unsigned long long)offset);
+}
+
+int sc_archive_list_range(const struct sc_archive *archive, uint64_t first, uint64_t next,
+			  struct sc_archive_items *into, struct sc_err *err)
+{
+	char prefix[SC_ARCHIVE_KEY], after[SC_ARCHIVE_KEY], before[SC_ARCHIVE_KEY];
+	const struct sc_store_listing what = { .prefix = prefix,
+					       .after = first ? after : NULL,
+					       .before = before };
+	struct range_listing listing = { archive, next, into };
+
+	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
+	bound_key(archive, first, after);
+	bound_key(archive, next, before);
+	return sc_store_list(archive->store, &what, each_segment, &listing, err);
 }

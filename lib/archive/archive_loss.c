@@ -137,26 +137,6 @@ int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err)
 	return 0;
 }
 
-struct search {
-	const struct sc_archive *archive;
-	uint64_t offset;
-	struct sc_archive_items found;
-};
-
-static int each_with_offset(void *arg, const struct sc_store_item *object, struct sc_err *err)
-{
-	struct search *s = arg;
-	struct sc_archive_item item;
-
-	if (!sc_archive_key_parse(s->archive, object, &item))
-		return 0;
-	if (item.first > s->offset)
-		return 1; /* names are in the order of offsets */
-	if (item.last < s->offset || sc_archive_is_late(&s->archive->epoch, &item))
-		return 0;
-	return sc_archive_append(&s->found, &item, err);
-}
-
 static bool can_read(struct sc_archive_segment *segment, uint64_t offset)
 {
 	struct sc_segment_place place;
@@ -170,29 +150,32 @@ int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset,
 			     struct sc_archive_item *ret_item,
 			     struct sc_archive_segment **ret_segment)
 {
-	struct search s = { .archive = archive, .offset = offset };
-	char prefix[SC_ARCHIVE_KEY];
-	struct sc_store_listing what = { .prefix = prefix };
+	const struct sc_page *page = sc_pages_find(&archive->pages, offset);
+	size_t pages_before = page ? (size_t)(page - archive->pages.items) : archive->pages.count;
+	uint64_t first = pages_before > 1 ? archive->pages.items[pages_before - 1].first : 0;
+	struct sc_archive_items listed = { .items = NULL };
 	struct sc_err ignored;
 	int found = 0;
 
-	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
 	if (archive->can_list)
-		(void)sc_store_list(archive->store, &what, each_with_offset, &s, &ignored);
-	for (size_t i = 0; !found && i < s.found.count; i++) {
+		(void)sc_archive_list_range(archive, first, offset + 1, &listed, &ignored);
+	for (size_t i = 0; !found && i < listed.count; i++) {
 		struct sc_archive_segment *segment = NULL;
 
-		found = sc_archive_segment_open(archive, &s.found.items[i], &segment, &ignored) ==
+		if (listed.items[i].last < offset ||
+		    sc_archive_is_late(&archive->epoch, &listed.items[i]))
+			continue;
+		found = sc_archive_segment_open(archive, &listed.items[i], &segment, &ignored) ==
 				0 &&
 			can_read(segment, offset);
 		if (found) {
-			*ret_item = s.found.items[i];
+			*ret_item = listed.items[i];
 			*ret_segment = segment;
 		} else {
 			sc_archive_segment_close(segment);
 		}
 	}
-	free(s.found.items);
+	free(listed.items);
 	return found;
 }
 

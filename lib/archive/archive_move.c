@@ -40,6 +40,21 @@ static int copy_object(const struct move *m, const char *name, bool replace, str
 	return rc;
 }
 
+/* The take-over that follows rebuilds the damaged pages. */
+static int copy_list(const struct move *m, struct sc_err *err)
+{
+	const struct sc_pages *pages = &m->from->pages;
+	char name[SC_PAGE_NAME];
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < pages->count; i++) {
+		sc_page_name(&pages->items[i], name);
+		if (!pages->items[i].damaged)
+			rc = copy_object(m, name, true, err);
+	}
+	return rc < 0 ? rc : copy_object(m, SC_ARCHIVE_LIST, true, err);
+}
+
 static int copy_objects(const struct move *m, struct sc_err *err)
 {
 	const struct sc_archive *from = m->from;
@@ -63,7 +78,7 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 				 true, err);
 	if (rc == 0 && m->end == UINT64_MAX &&
 	    from->listed_next) /* it is the record of lost rows */
-		rc = copy_object(m, SC_ARCHIVE_LIST, true, err);
+		rc = copy_list(m, err);
 	/* What has expired there after the fork was never this log's. */
 	if (epoch.floor >= m->end)
 		epoch.floor = MIN(epoch.floor, sc_settings_of(from->log)->floor.offset);
@@ -79,7 +94,7 @@ static int open_source(struct move *m, const struct sc_store_settings *settings,
 
 	sc_archive_record_directory(record, url);
 	rc = sc_archive_open_only(m->to->log, url, sc_archive_record_name(record), settings,
-				  SC_ARCHIVE_DRY, &m->from, err);
+				  SC_ARCHIVE_DRY | SC_ARCHIVE_ALL_PAGES, &m->from, err);
 	if (rc == 0)
 		rc = sc_archive_refresh(m->from, err); /* without the cache */
 	return rc < 0 ? rc : sc_holdings_check_present(m->from, err);

@@ -111,6 +111,7 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	archive->role = how & SC_ARCHIVE_DRY ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
 	if (how & SC_ARCHIVE_UNCHECKED)
 		archive->role = SC_ROLE_TABLE_WRITER;
+	archive->view.lists_all = how & SC_ARCHIVE_ALL_PAGES;
 	archive->starts_anew = how & SC_ARCHIVE_NEW;
 	archive->accepts_loss = how & SC_ARCHIVE_ACCEPT_LOSS;
 	rc = sc_archive_begin(archive, log, url, name, settings, err);

@@ -124,7 +124,8 @@ static void put_epoch(struct sc_jsonw *w, const struct sc_archive_epoch *now)
 static int epoch_text(const struct sc_archive *archive, const struct sc_archive_epoch *now,
 		      struct sc_bytes *text)
 {
-	struct sc_jsonw w = sc_meta_begin(text, SC_ARCHIVE_FORMAT, archive->stream_id);
+	struct sc_jsonw w = sc_meta_begin(text, now->paged ? SC_PAGES_FORMAT : SC_ARCHIVE_FORMAT,
+					  archive->stream_id);
 
 	put_epoch(&w, now);
 	sc_meta_put_checksum(&w, text);
@@ -223,26 +224,38 @@ int sc_archive_wrest(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
-static int list_text(const struct sc_archive *archive, struct sc_bytes *text)
+/* The segments and the lost rows, in offset order. */
+static int list_entries(struct sc_archive *archive, struct sc_archive_items *entries,
+			struct sc_err *err)
 {
 	const struct sc_archive_items *lost = &archive->unseen;
-	struct sc_jsonw w = sc_meta_begin(text, SC_ARCHIVE_FORMAT, archive->stream_id);
+	int rc = sc_archive_update_unseen(archive, err);
+
+	for (size_t i = 0, k = 0; rc == 0 && (i < archive->count || k < lost->count);) {
+		bool is_lost = k < lost->count && (i == archive->count ||
+						   lost->items[k].first < archive->items[i].first);
+
+		rc = sc_archive_append(entries, is_lost ? &lost->items[k++] : &archive->items[i++],
+				       err);
+	}
+	return rc;
+}
+
+static int list_text(const struct sc_archive *archive, const struct sc_pages *head,
+		     const struct sc_archive_items *entries, struct sc_bytes *text)
+{
+	struct sc_jsonw w = sc_meta_begin(text, head->present ? SC_PAGES_FORMAT : SC_ARCHIVE_FORMAT,
+					  archive->stream_id);
 
 	sc_jsonw_u64(sc_jsonw_newline(&w), "epoch", archive->epoch.epoch);
 	sc_jsonw_u64(sc_jsonw_newline(&w), "floor", archive->epoch.floor);
-	if (archive->count || lost->count)
-		sc_jsonw_u64(sc_jsonw_newline(&w), "first",
-			     MIN(archive->count ? archive->items[0].first : UINT64_MAX,
-				 lost->count ? lost->items[0].first : UINT64_MAX));
+	if (head->present)
+		sc_pages_put(head, &w);
+	else if (entries->count)
+		sc_jsonw_u64(sc_jsonw_newline(&w), "first", entries->items[0].first);
 	sc_jsonw_array(sc_jsonw_newline(&w), "segments");
-	for (size_t i = 0, k = 0; i < archive->count || k < lost->count;) {
-		bool is_lost = k < lost->count && (i == archive->count ||
-						   lost->items[k].first < archive->items[i].first);
-		const struct sc_archive_item *item = is_lost ? &lost->items[k++]
-							     : &archive->items[i++];
-
-		sc_archive_list_put(sc_jsonw_newline(&w), item);
-	}
+	for (size_t i = 0; i < entries->count; i++)
+		sc_archive_list_put(sc_jsonw_newline(&w), &entries->items[i]);
 	sc_jsonw_end(&w);
 	sc_jsonw_object(sc_jsonw_newline(&w), "claim");
 	sc_jsonw_str(&w, "stream_id", archive->stream_id);
@@ -305,15 +318,14 @@ static int publish_once(struct sc_archive *archive, const struct sc_bytes *text,
 	return rc;
 }
 
-int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
+static int publish_list(struct sc_archive *archive, const struct sc_pages *head,
+			const struct sc_archive_items *entries, struct sc_err *err)
 {
 	struct sc_bytes text;
 	int rc = SC_E_BUSY;
 
-	if (sc_archive_is_dry(archive) || !archive->listed_anew)
-		return 0;
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	if (sc_archive_update_unseen(archive, err) < 0 || list_text(archive, &text))
+	if (list_text(archive, head, entries, &text))
 		rc = sc_err_nomem(err, TRIED);
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
 		rc = publish_once(archive, &text, err);
@@ -329,4 +341,25 @@ int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
 	archive->listed_anew = false;
 	sc_archive_note_written(archive, SC_FILE_LIST);
 	return 0;
+}
+
+int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_archive_items entries = { .items = NULL };
+	struct sc_pages head = { .items = NULL };
+	int rc;
+
+	if (sc_archive_is_dry(archive) || !archive->listed_anew)
+		return 0;
+	rc = list_entries(archive, &entries, err);
+	if (rc == 0 && (archive->epoch.paged || archive->pages.present ||
+			entries.count > sc_page_sizes().flat_max))
+		rc = sc_pages_write(archive, &entries, &head, err);
+	if (rc == 0)
+		rc = publish_list(archive, &head, &entries, err);
+	if (rc == 0 && head.present)
+		rc = sc_pages_commit(archive, &head, err);
+	free(entries.items);
+	free(head.items);
+	return rc;
 }

@@ -157,7 +157,9 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 	*ret_act = SC_ARCHIVE_UNREADABLE;
 	rc = open_intact(archive, segment, as_is, path, &fd, &item.bytes, err);
 	if (rc == 1) {
-		rc = put_segment(archive, fd, &item, path, &there, err);
+		rc = there ? 0 : sc_pages_announce(archive, &item, err);
+		if (rc == 0)
+			rc = put_segment(archive, fd, &item, path, &there, err);
 		*ret_act = there ? SC_ARCHIVE_FOUND : SC_ARCHIVE_UPLOADED;
 	}
 	sc_close(&fd);
@@ -239,6 +241,24 @@ static bool has_any_row(const struct sc_archive *archive, const struct sc_sealed
 		found |= archive->damaged.items[i].first <= segment->last &&
 			 archive->damaged.items[i].last >= segment->first;
 	return found;
+}
+
+/* Unfolds the pages that uploads are going to change. */
+static int unfold_due(struct sc_archive *archive, const struct sc_archive_options *o,
+		      const struct sc_sealed *items, size_t count, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && archive->pages.count && i < count; i++) {
+		size_t first = i;
+
+		while (i < count && is_due(archive, &items[i], o))
+			i++;
+		if (i > first)
+			rc = sc_pages_unfold(archive, items[first].first, items[i - 1].last + 1,
+					     err);
+	}
+	return rc;
 }
 
 /* OFFLINE gets the error of an object that cannot be compared, which delays no other upload. */
@@ -330,7 +350,11 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	if (rc == 0)
 		rc = sc_log_list_segments(archive->log, &items, &count, err);
 	if (rc == 0)
+		rc = unfold_due(archive, options, items, count, err);
+	if (rc == 0)
 		rc = push_all(archive, options, items, count, &stopped, &offline, err);
+	if (rc == 0 && writes)
+		rc = sc_pages_prepare(archive, err);
 	if (rc == 0 && options->damage)
 		rc = note_unreadable(archive, &options->damage->found[SC_RETAIN_LOCAL], err);
 	if (rc == 0)

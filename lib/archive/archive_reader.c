@@ -321,14 +321,14 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 	size_t i;
 	int rc;
 
-	if (r->offset < archive->window) { /* a refresh has moved the window past this reader */
+	for (;;) {
+		uint64_t listings = archive->listings;
+
 		rc = sc_archive_widen(archive, r->offset, err);
-		if (rc == 0)
+		if (rc == 0 && archive->listings != listings)
 			rc = check_offset(r, err);
 		if (rc < 0)
 			return rc;
-	}
-	for (;;) {
 		i = sc_archive_item_of(archive, r->offset);
 		if (i == archive->count || is_shipped(r, i)) {
 			const struct sc_archive_items *ships = &archive->ships;

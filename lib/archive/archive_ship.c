@@ -345,7 +345,7 @@ static int each_spare(void *arg, const struct sc_store_item *object, struct sc_e
 		return 0;
 	if (stays(s->archive, &item))
 		return 0;
-	return sc_archive_collect(&s->go, &item, err);
+	return sc_archive_append(&s->go, &item, err);
 }
 
 /* Deletes the spare pieces below NEXT, and those that count for nothing. */

@@ -46,6 +46,10 @@ static int point_before(struct sc_archive *archive, size_t i, struct sc_log_poin
 
 int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point, struct sc_err *err)
 {
+	int rc = sc_pages_seek(archive, 0, err);
+
+	if (rc < 0)
+		return rc;
 	return archive->count && is_whole(archive, 0) ? point_before(archive, 0, ret_point, err)
 						      : 0;
 }
@@ -58,6 +62,8 @@ int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *
 	size_t beyond = 0, top, at;
 	int rc = sc_archive_widen(archive, 0, err);
 
+	if (rc == 0)
+		rc = sc_pages_unfold(archive, 0, UINT64_MAX, err);
 	if (rc == 0)
 		rc = sc_archive_count_beyond(archive, limit, sc_wall_us(), &beyond, err);
 	if (rc < 0)

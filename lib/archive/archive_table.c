@@ -25,6 +25,21 @@ struct sc_archive_host sc_archive_host(const struct sc_archive *archive)
 	return host;
 }
 
+uint64_t sc_archive_count_offsets(const struct sc_archive *archive)
+{
+	uint64_t offsets = 0;
+
+	for (size_t i = 0; i < archive->count; i++) {
+		const struct sc_archive_item *item = &archive->items[i];
+
+		offsets += item->folded ? sc_pages_of(archive, item)->offsets
+					: item->last - item->first + 1;
+		if (item->first < archive->epoch.floor)
+			offsets -= archive->epoch.floor - item->first;
+	}
+	return offsets;
+}
+
 int sc_archive_segments(const struct sc_archive *archive, struct sc_sealed **ret_segments,
 			size_t *ret_count, struct sc_err *err)
 {
@@ -33,6 +48,7 @@ int sc_archive_segments(const struct sc_archive *archive, struct sc_sealed **ret
 	if (!segments)
 		return sc_err_nomem(err, "cannot list the archive");
 	for (size_t i = 0; i < archive->count; i++) {
+		SC_EXPECT(!archive->items[i].folded);
 		segments[i].first = archive->items[i].first;
 		segments[i].last = archive->items[i].last;
 		segments[i].file_bytes = archive->items[i].bytes;

@@ -367,7 +367,8 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 	struct sc_archive *archive = NULL;
 	struct sc_archive_epoch was;
 	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings,
-				      SC_ARCHIVE_NO_RECORD | s->dry * SC_ARCHIVE_DRY |
+				      SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_ALL_PAGES |
+					      s->dry * SC_ARCHIVE_DRY |
 					      s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS,
 				      &archive, err);
 

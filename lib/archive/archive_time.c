@@ -87,16 +87,13 @@ static int widen_to_time(struct sc_archive *archive, int64_t when_us, struct sc_
 	return rc;
 }
 
-int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset,
-			 struct sc_err *err)
+/* The first segment that ends at or after WHEN, or the count. 1: a page was unfolded instead. */
+static int search_time(struct sc_archive *archive, int64_t when_us, size_t *ret_index,
+		       struct sc_err *err)
 {
-	struct sc_archive_segment *segment = NULL;
-	struct sc_segment_place place;
-	int rc = widen_to_time(archive, when_us, err);
 	size_t low = archive->window ? 1 : 0, high = archive->count;
+	int rc;
 
-	if (rc < 0)
-		return rc;
 	while (low < high) {
 		size_t mid = low + (high - low) / 2, at = mid;
 
@@ -106,6 +103,8 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 			low = mid + 1;
 			continue;
 		}
+		if (archive->items[at].folded && !archive->items[at].last_us)
+			return sc_pages_unfold_item(archive, at, err);
 		rc = sc_archive_know_times(archive, at, err);
 		if (archive->items[at].unseen)
 			continue; /* it has turned out to be unreadable */
@@ -116,7 +115,27 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 		else
 			high = at;
 	}
-	rc = time_in_ships(archive, low, when_us, ret_offset, err);
+	if (low < archive->count && archive->items[low].folded)
+		return sc_pages_unfold_item(archive, low, err);
+	*ret_index = low;
+	return 0;
+}
+
+int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset,
+			 struct sc_err *err)
+{
+	struct sc_archive_segment *segment = NULL;
+	struct sc_segment_place place;
+	size_t low = 0;
+	int rc = widen_to_time(archive, when_us, err);
+
+	if (rc < 0)
+		return rc;
+	do
+		rc = search_time(archive, when_us, &low, err);
+	while (rc == 1);
+	if (rc == 0)
+		rc = time_in_ships(archive, low, when_us, ret_offset, err);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	if (low == archive->count) {
@@ -233,24 +252,23 @@ static int tail_row(struct sc_archive *archive, size_t i, uint64_t n, uint64_t *
 	return rc;
 }
 
-/* The row of the archive's segments, or between them, that has N rows before it. 1, or 0: none
- * has. */
-static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
-		      struct sc_err *err)
+/* The last segment with at most N rows before it, or else the first. 1: a page was unfolded instead. */
+static int search_row(struct sc_archive *archive, uint64_t n, size_t *ret_index, struct sc_err *err)
 {
-	struct sc_archive_segment *segment = NULL;
-	struct sc_segment_place place;
 	size_t high = archive->count, low = archive->window ? 1 : skip_unseen(archive, 0, high);
 	struct sc_archive_ends ends = { .rows_before = 0 };
-	uint64_t before, rows = 0;
 	int rc = 0;
 
-	if (high == 0)
-		return 0;
-	while (rc == 0 && high - low > 1) { /* the last one with at most N rows before it */
+	while (rc == 0 && high - low > 1) {
 		size_t mid = low + (high - low) / 2, at = skip_unseen(archive, mid, high);
+		const struct sc_page *page = at < high ? sc_pages_of(archive, &archive->items[at])
+						       : NULL;
 
-		if (at < high)
+		if (page && !page->first_us)
+			return sc_pages_unfold_item(archive, at, err);
+		if (page)
+			ends.rows_before = page->rows_before;
+		else if (at < high)
 			rc = sc_archive_peek(archive, at, &ends, err);
 		if (at < high && archive->items[at].unseen)
 			rc = 0; /* it has turned out to be unreadable */
@@ -259,6 +277,29 @@ static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offs
 		else
 			high = mid;
 	}
+	if (rc == 0 && low < archive->count && archive->items[low].folded)
+		return sc_pages_unfold_item(archive, low, err);
+	*ret_index = low;
+	return rc;
+}
+
+/* The row of the archive's segments, or between them, that has N rows before it. 1, or 0: none
+ * has. */
+static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
+		      struct sc_err *err)
+{
+	struct sc_archive_segment *segment = NULL;
+	struct sc_segment_place place;
+	struct sc_archive_ends ends = { .rows_before = 0 };
+	uint64_t before, after, rows = 0;
+	size_t low = 0;
+	int rc;
+
+	do
+		rc = search_row(archive, n, &low, err);
+	while (rc == 1);
+	if (!archive->count)
+		return rc;
 	if (rc == 0 && low < archive->count)
 		rc = sc_archive_peek(archive, low, &ends, err);
 	before = ends.rows_before;
@@ -283,9 +324,10 @@ static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offs
 	sc_archive_segment_close(segment);
 	if (rc != 0 || low + 1 == archive->count)
 		return rc;
+	after = archive->items[low].last + 1;
 	rc = tail_row(archive, low + 1, n - ends.rows_after, ret_offset, &rows, err);
 	if (rc == 0) { /* they are missing, as reading there will say */
-		*ret_offset = archive->items[low].last + 1;
+		*ret_offset = after;
 		rc = 1;
 	}
 	return rc;

@@ -9,13 +9,28 @@
 
 #define TRIED "cannot archive"
 
+static int sweep_unless_sealed(void *arg, const struct sc_store_item *entry, struct sc_err *err)
+{
+	struct sc_archive *archive = arg;
+	uint64_t removed;
+
+	if (strcmp(entry->key + strlen(archive->prefix), SC_ARCHIVE_SEALED) == 0)
+		return 0;
+	return sc_store_sweep(sc_archive_writable(archive), entry->key, sc_wall_us(), &removed,
+			      err);
+}
+
 void sc_archive_sweep_store(struct sc_archive *archive)
 {
 	char prefix[SC_ARCHIVE_KEY];
+	const struct sc_store_listing top = { .prefix = prefix, .folders = true };
 	uint64_t removed;
 
 	sc_archive_name(archive, "", prefix);
-	sc_store_sweep(sc_archive_writable(archive), prefix, sc_wall_us(), &removed, NULL);
+	if (sc_pages_is_unchanged(archive, &archive->pages))
+		sc_store_list(archive->store, &top, sweep_unless_sealed, archive, NULL);
+	else
+		sc_store_sweep(sc_archive_writable(archive), prefix, sc_wall_us(), &removed, NULL);
 	archive->unswept = false;
 }
 
@@ -27,8 +42,9 @@ void sc_archive_sweep(struct sc_archive *archive)
 	sc_replace_sweep(path);
 	sc_log_file(archive->log, path, SC_ARCHIVE_CACHE);
 	sc_replace_sweep(path);
-	/* A sweep reads every name in a directory, which a run that uses the cache avoids. */
-	if (archive->list_etag[0])
+	/* A sweep reads every name in a directory, which a run that uses the cache avoids.
+	 * A head with a new stamp would hide the leftovers, so there it cannot wait. */
+	if (archive->list_etag[0] && !archive->pages.stamp)
 		archive->unswept = true;
 	else
 		sc_archive_sweep_store(archive);

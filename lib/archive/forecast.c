@@ -141,7 +141,7 @@ static void look_ahead(const struct sc_forecast *f, bool tail, uint64_t at)
 		plan_chunks(f, &plan, item, at, f->wanted_bytes);
 	while (plan.count < plan.count_max) {
 		item = following(f, item);
-		if (!item || item->unseen || !item->bytes)
+		if (!item || item->unseen || item->folded || !item->bytes)
 			break;
 		plan_object(f, &plan, item);
 	}

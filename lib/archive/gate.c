@@ -93,11 +93,14 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 {
 	uint64_t at = MAX(from, archive->epoch.floor), calls = sc_store_calls();
 	struct sc_archive_item item;
-	int rc = 1;
+	int rc = sc_pages_unfold(archive, at, end, err);
 
+	*ret_next = from;
+	if (rc < 0)
+		return rc;
+	rc = 1;
 	if (copy != SC_COPY_SPARE)
 		end = sc_holdings_extent(archive, from, end, copy == SC_COPY_TRIMMED);
-	*ret_next = from;
 	while (at < end && sc_archive_object_at(archive, at, &item) && item.first < end) {
 		at = MAX(at, item.first);
 		if (copy != SC_COPY_TRIMMED && item.piece) { /* it is not the copy that counts */

@@ -123,6 +123,9 @@ static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, boo
 
 	if (at < archive->epoch.floor)
 		return archive->epoch.floor;
+	/* The record is enough to skip an upload. The gate unfolds the page before any deletion. */
+	if (has_offset(archive, at) && archive->items[i].folded)
+		return MIN(sc_ranges_reach(&archive->record.held, at), archive->items[i].last + 1);
 	if (has_offset(archive, at) && is_verified(archive, &archive->items[i], at))
 		return archive->items[i].last + 1;
 	return shipped && j < ships->count && ships->items[j].first <= at ? ships->items[j].last + 1

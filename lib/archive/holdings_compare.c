@@ -205,6 +205,40 @@ static int note_segment(struct search *s, const struct sc_archive_item *item, in
 	return sc_holdings_add(archive, item->first, MIN(item->last + 1, s->log.next_offset), err);
 }
 
+/* Whether the log has recorded the segments of a folded PAGE, between which there may be gaps. */
+static bool is_recorded(const struct sc_archive *archive, const struct sc_archive_item *page)
+{
+	const struct sc_ranges *held = &archive->record.held;
+
+	return sc_ranges_overlap(held, page->first, page->first + 1) &&
+	       sc_ranges_overlap(held, page->last, page->last + 1);
+}
+
+/*
+ * The search has reached the folded item *I. Unfolds it if it has to be compared or recorded, along
+ * with the unrecorded pages just before it, and sets *I above its segments.
+ */
+static int search_page(struct search *s, bool settled, size_t *i, struct sc_err *err)
+{
+	struct sc_archive *archive = s->archive;
+	const struct sc_archive_item *items = archive->items;
+	uint64_t next = items[*i].last + 1;
+	bool records = !sc_archive_is_dry(archive);
+	size_t low = *i;
+	int rc;
+
+	if (settled && (is_recorded(archive, &items[low]) || (!records && next <= s->log.floor)))
+		return 0;
+	if (settled && !records && !sc_log_store(archive->log))
+		return 0;
+	while (records && low > 0 && items[low - 1].folded &&
+	       !is_recorded(archive, &items[low - 1]))
+		low--;
+	rc = sc_pages_unfold(archive, items[low].first, next, err);
+	*i = sc_archive_item_of(archive, next);
+	return rc;
+}
+
 static int search_segments(struct search *s, bool settled, struct sc_err *err)
 {
 	struct sc_archive *archive = s->archive;
@@ -225,6 +259,10 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 		}
 		if (held && !s->distrust && !s->fork->offset && (!newest || s->may_lag))
 			continue;
+		if (item.folded) {
+			rc = search_page(s, settled, &i, err);
+			continue;
+		}
 		rc = settled && (below || !is_replica) ? UNKNOWN : compare_segment(s, i, err);
 		/* An object that is damaged or in cold storage is no other log's. */
 		if ((rc == SC_E_DATA || rc == SC_E_CONFIG) && !s->distrust)

@@ -453,7 +453,6 @@ static int folder_drop(struct sc_store *store, const char *key, struct sc_err *e
  * ------------------------------------------------------------------------------------------------- */
 
 #define DEPTH_MAX 32
-#define NAMES_MAX (256u << 20) /* of one folder */
 
 struct walk {
 	struct sc_store *store;
@@ -495,6 +494,15 @@ static const char *name_after(const struct walk *w)
 	return strncmp(w->key, w->after, len) == 0 ? w->after + len : "";
 }
 
+/* Whether the caller has no use for the file NAME in the directory w->key. */
+static bool is_beyond(const struct walk *w, const char *name)
+{
+	const char *before = w->what ? w->what->before : NULL;
+	size_t len = strlen(w->key);
+
+	return before && strncmp(w->key, before, len) == 0 && strcmp(name, before + len) >= 0;
+}
+
 /* The names in a folder, one after the other, each with its NUL; those of folders end in '/', as in
  * a key. */
 static int read_names(struct walk *w, DIR *dir, struct sc_bytes *names, size_t *ret_count,
@@ -512,7 +520,8 @@ static int read_names(struct walk *w, DIR *dir, struct sc_bytes *names, size_t *
 		    (hidden && !w->removed))
 			continue;
 		kind = kind_of(dirfd(dir), entry);
-		if (!kind || (hidden && kind == 'd'))
+		if (!kind || (hidden && kind == 'd') ||
+		    (kind == 'f' && is_beyond(w, entry->d_name)))
 			continue;
 		if (kind == 'f' && (w->removed ? !hidden : strcmp(entry->d_name, after) <= 0))
 			continue; /* would be sorted only to be skipped */
@@ -629,7 +638,7 @@ static int walk_folder(struct walk *w, int parent, const char *name, size_t len,
 		sc_close(&fd);
 		return rc;
 	}
-	sc_bytes_init(&names, NAMES_MAX);
+	sc_bytes_init(&names, SIZE_MAX / 2);
 	rc = read_names(w, dir, &names, &count, err);
 	if (rc == 0 && !(sorted = sc_malloc(count * sizeof(*sorted))))
 		rc = sc_err_nomem(err, "cannot list");

@@ -150,6 +150,7 @@ struct sc_store_item {
 struct sc_store_listing {
 	const char *prefix;   /* of the keys; NULL or "" for all */
 	const char *after;    /* only keys beyond this one; NULL or "" for all */
+	const char *before;   /* keys from this one on may be omitted; NULL for none */
 	bool folders;         /* what lies below a '/' behind the prefix shows as one item, a folder */
 };
 

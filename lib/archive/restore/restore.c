@@ -421,6 +421,7 @@ static int restore(struct sc_restore *r, struct sc_err *err)
 		return rc < 0 ? rc : report_finished(r, err);
 	r->report->resumed = rc == SC_BUILD_CLAIMED;
 	r->archive.role = r->o->copy ? SC_ROLE_COPIER : SC_ROLE_RESTORER;
+	r->archive.view.lists_all = true;
 	r->settings = sc_build_settings(r->build);
 	rc = read_settings(r, err);
 	if (rc == 0)

@@ -122,26 +122,17 @@ int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 	return rc < 0 ? rc : resolve(sc_log_path(log), goal->identity, err);
 }
 
-int sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal,
-			   struct sc_err *err)
+void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal)
 {
 	struct sc_archive_host host = sc_archive_host(archive);
 	struct sc_archive_state state;
-	struct sc_sealed *segments;
-	size_t count;
-	int rc = sc_archive_segments(archive, &segments, &count, err);
 
-	if (rc < 0)
-		return rc;
 	sc_archive_state(archive, &state);
 	goal->first = host.first;
 	goal->next = host.next;
 	goal->schema_version = sc_log_schema_version(host.log);
 	snprintf(goal->identity, sizeof(goal->identity), "%s %s", host.owner, state.url);
-	for (size_t i = 0; i < count; i++)
-		add_offsets(goal, &segments[i]);
-	free(segments);
-	return 0;
+	goal->offsets += sc_archive_count_offsets(archive);
 }
 
 static bool is_current(const struct sc_tables_summary *have, const struct sc_tables_summary *goal)
@@ -239,7 +230,7 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 		return changed;
 	rc = sc_upkeep_local_goal(log, job->floor, now->sealed_next, &local, err);
 	if (rc == 0 && now->archive)
-		rc = sc_upkeep_archive_goal(now->archive, &remote, err);
+		sc_upkeep_archive_goal(now->archive, &remote);
 	if (rc < 0)
 		return rc;
 	if (!sc_upkeep_has_file(log, SC_UPKEEP_HINT) ||

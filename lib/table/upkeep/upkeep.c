@@ -106,8 +106,8 @@ static int open_remote(struct sc_upkeep *u, struct sc_err *err)
 	side->options.prefix = host.prefix;
 	side->options.fence = fence;
 	side->options.arg = side->archive;
-	rc = sc_upkeep_archive_goal(side->archive, &side->summary, err);
-	return rc < 0 ? rc : sc_archive_segments(side->archive, &side->segments, &side->count, err);
+	sc_upkeep_archive_goal(side->archive, &side->summary);
+	return sc_archive_segments(side->archive, &side->segments, &side->count, err);
 }
 
 static void close_table(struct sc_upkeep_side *side)

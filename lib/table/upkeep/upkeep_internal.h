@@ -97,8 +97,7 @@ int sc_upkeep_check(const struct sc_upkeep_job *job, const struct sc_tables_sett
 /* These set the members of GOAL that tell whether a table is current. */
 int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 			 struct sc_tables_summary *goal, struct sc_err *err);
-int sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal,
-			   struct sc_err *err);
+void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal);
 /* The log's directory as a store. */
 int sc_upkeep_open_store(const char *path, struct sc_store **ret_store, struct sc_err *err);
 

@@ -14,7 +14,7 @@ static int list_too_many(struct sc_store *store, const struct sc_store_listing *
 
 	(void)store;
 	(void)what;
-	for (size_t i = 0; rc == 0 && i <= SC_ARCHIVE_OBJECTS_MAX; i++)
+	for (size_t i = 0; rc == 0 && i <= 2U << 20; i++)
 		rc = each(arg, &item, error);
 	return rc;
 }

@@ -1,0 +1,283 @@
+/* pages_list.c: listing the head of a paged archive, and the pages in a handle's view. */
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "archive/archive_internal.h"
+
+/* Consecutive pages, and at the end the head, whose objects are listed together. */
+struct stretch {
+	uint64_t first, next; /* of the offsets at which its objects may begin */
+	size_t entry;         /* the index of its first entry among the named ones */
+	bool is_open;
+	bool is_damaged;
+};
+
+uint64_t sc_pages_stamp(const struct sc_archive *archive)
+{
+	const char *directory = sc_store_folder(archive->store);
+	char path[PATH_MAX + SC_ARCHIVE_KEY];
+	uint64_t identity[3];
+	struct stat st;
+
+	if (!directory)
+		return 0;
+	snprintf(path, sizeof(path), "%s/%s" SC_ARCHIVE_SEALED, directory, archive->prefix);
+	if (stat(path, &st) < 0)
+		return 0;
+	identity[0] = st.st_ino;
+	identity[1] = (uint64_t)st.st_ctim.tv_sec;
+	identity[2] = (uint64_t)st.st_ctim.tv_nsec;
+	return sc_pages_hash(identity, sizeof(identity));
+}
+
+bool sc_pages_is_unchanged(const struct sc_archive *archive, const struct sc_pages *pages)
+{
+	return pages->stamp && pages->stamp == sc_pages_stamp(archive);
+}
+
+/* Whether the entries of S leave no offset that an unnamed object could add. */
+static bool is_complete(const struct sc_archive_found *found, const struct stretch *s)
+{
+	const struct sc_archive *archive = found->archive;
+	uint64_t at = MAX(s->first, found->pages.floor);
+
+	for (size_t i = s->entry; i < found->named.count; i++) {
+		if (found->named.items[i].first > at)
+			return false;
+		at = found->named.items[i].last + 1;
+	}
+	if (s->next != UINT64_MAX)
+		return at >= s->next;
+	return at >= archive->record.end && sc_pages_is_unchanged(archive, &found->pages);
+}
+
+/* Looks up each entry of S by its name. 1: all exist. 0: nothing was added. */
+static int look_up(struct sc_archive_found *found, const struct stretch *s, struct sc_err *err)
+{
+	const struct sc_archive *archive = found->archive;
+	size_t count = found->segments.count;
+
+	for (size_t i = s->entry; i < found->named.count; i++) {
+		struct sc_archive_item item = found->named.items[i];
+		char key[SC_ARCHIVE_KEY];
+		struct sc_store_info info;
+
+		sc_archive_key(archive, &item, key);
+		if (sc_archive_has_item(&archive->damaged, &item) ||
+		    sc_store_head(archive->store, key, &info, NULL) < 0) {
+			found->segments.count = count;
+			return 0;
+		}
+		item.bytes = info.size;
+		if (sc_archive_append(&found->segments, &item, err) < 0)
+			return SC_E_NOMEM;
+	}
+	return 1;
+}
+
+/* Takes the named entries from index FROM on for objects. */
+static int trust(struct sc_archive_found *found, size_t from, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = from; rc == 0 && i < found->named.count; i++)
+		rc = sc_archive_append(&found->segments, &found->named.items[i], err);
+	return rc;
+}
+
+static int list_stretch(struct sc_archive_found *found, const struct stretch *s, bool thorough,
+			struct sc_err *err)
+{
+	const struct sc_archive *archive = found->archive;
+	int rc = 0;
+
+	if (!archive->can_list)
+		return trust(found, s->entry, err);
+	/* A directory has no order, so listing any part of it reads all its names. */
+	if (sc_store_folder(archive->store) && !thorough && !s->is_damaged && is_complete(found, s))
+		rc = look_up(found, s, err);
+	if (rc != 0)
+		return MIN(rc, 0);
+	return sc_archive_list_range(archive, s->first, s->next, &found->segments, err);
+}
+
+/* 1 if list.json is no longer the one in FOUND, whose pages may then be deleted. */
+static int is_replaced(struct sc_archive *archive, const struct sc_archive_found *found,
+		       struct sc_err *err)
+{
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
+	char key[SC_ARCHIVE_KEY];
+	int rc;
+
+	sc_archive_name(archive, SC_ARCHIVE_LIST, key);
+	rc = sc_store_get(archive->store, key, &text, NULL, err);
+	if (rc == 0)
+		rc = XXH3_64bits(text.data, text.len) != found->list_hash;
+	sc_bytes_done(&text);
+	return rc;
+}
+
+/* A listing stands in for a damaged page. Returns as sc_pages_list. */
+static int read_page(struct sc_archive *archive, struct sc_page *page,
+		     struct sc_archive_found *found, struct sc_err *err)
+{
+	struct sc_err why;
+	int rc = sc_page_read(archive, page, &found->named, &why);
+	int replaced = rc == SC_E_DATA ? is_replaced(archive, found, err) : 0;
+
+	if (rc == 0 || replaced != 0)
+		return replaced;
+	if (rc != SC_E_DATA || !archive->can_list) {
+		if (err)
+			*err = why;
+		return rc;
+	}
+	page->damaged = true;
+	sc_archive_note_bad(archive, SC_FILE_PAGES, &why);
+	return sc_ranges_add(&archive->view.wanted, page->first, page->last + 1, err);
+}
+
+static int add_ranges(struct sc_ranges *ranges, const struct sc_archive_items *list,
+		      struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < list->count; i++)
+		rc = sc_ranges_add(ranges, list->items[i].first, list->items[i].last + 1, err);
+	return rc;
+}
+
+/* The offsets around which every segment has to be known. */
+static int find_landmarks(const struct sc_archive_found *found, struct sc_ranges *landmarks,
+			  struct sc_err *err)
+{
+	const struct sc_archive *archive = found->archive;
+	uint64_t pending = found->pages.pending;
+	int rc = add_ranges(landmarks, &found->ships, err);
+
+	if (rc == 0 && pending)
+		rc = sc_ranges_add(landmarks, pending, pending + 1, err);
+	if (rc == 0)
+		rc = add_ranges(landmarks, &archive->damaged, err);
+	if (rc == 0 && sc_archive_is_writer(archive))
+		rc = add_ranges(landmarks, &archive->unseen, err);
+	if (rc == 0 && sc_archive_is_writer(archive))
+		rc = sc_ranges_add_all(landmarks, &archive->record.lost, err);
+	return rc;
+}
+
+static bool is_wanted(const struct sc_archive *archive, const struct sc_page *page)
+{
+	return archive->view.lists_all || (page->lost && archive->log) ||
+	       sc_ranges_overlap(&archive->view.wanted, page->first, page->last + 1);
+}
+
+/* A page outside the view. A table needs its entries nevertheless. Returns as sc_pages_list. */
+static int pass_page(struct sc_archive *archive, struct sc_page *page,
+		     struct sc_archive_found *found, struct sc_err *err)
+{
+	const struct sc_archive_item folded = { .first = page->first,
+						.last = page->last,
+						.bytes = page->bytes,
+						.first_us = page->first_us,
+						.last_us = page->last_us,
+						.folded = true };
+	size_t from = found->named.count;
+	int rc = archive->role == SC_ROLE_TABLE_WRITER
+			 ? read_page(archive, page, found, err)
+			 : sc_archive_append(&found->named, &folded, err);
+
+	if (rc != 0)
+		return rc;
+	return page->damaged ? sc_archive_list_range(archive, page->first, page->last + 1,
+						     &found->segments, err)
+			     : trust(found, from, err);
+}
+
+int sc_pages_list(struct sc_archive *archive, bool thorough, struct sc_archive_found *found,
+		  struct sc_err *err)
+{
+	const struct sc_archive_items newest = found->named;
+	const struct sc_pages *pages = &found->pages;
+	uint64_t head_first = newest.count ? newest.items[0].first : UINT64_MAX - 1;
+	struct sc_ranges landmarks = { .items = NULL };
+	struct stretch s = { .first = 0 };
+	int rc = find_landmarks(found, &landmarks, err);
+
+	found->named = (struct sc_archive_items){ .items = NULL };
+	thorough |= archive->view.lists_all || pages->pending;
+	for (size_t i = 0; rc == 0 && i < pages->count; i++) {
+		struct sc_page *page = &pages->items[i];
+		uint64_t below = i ? MIN(page[-1].last, page->first) : 0;
+		uint64_t above = i + 1 < pages->count ? page[1].first : head_first;
+
+		if (is_wanted(archive, page) ||
+		    sc_ranges_overlap(&landmarks, below, MAX(above, page->last) + 1)) {
+			rc = read_page(archive, page, found, err);
+			s.is_open = true;
+			s.is_damaged |= page->damaged;
+			continue;
+		}
+		s.next = page->first;
+		if (s.is_open)
+			rc = list_stretch(found, &s, thorough, err);
+		if (rc == 0)
+			rc = pass_page(archive, page, found, err);
+		/* The segments of two replicas may overlap. */
+		s = (struct stretch){ .first = MIN(page->last + 1, above),
+				      .entry = found->named.count };
+	}
+	for (size_t i = 0; rc == 0 && i < newest.count; i++)
+		rc = sc_archive_append(&found->named, &newest.items[i], err);
+	s.next = UINT64_MAX;
+	if (rc == 0)
+		rc = list_stretch(found, &s, thorough, err);
+	sc_ranges_done(&landmarks);
+	free(newest.items);
+	return rc;
+}
+
+/* Which offsets of PAGE had rows is no longer known, so all count that no new owner has skipped. */
+static int lose_gaps(const struct sc_page *page, const struct sc_archive_epoch *epoch,
+		     const struct sc_archive_items *segments, struct sc_archive_items *unseen,
+		     struct sc_err *err)
+{
+	struct sc_ranges assigned = { .items = NULL };
+	uint64_t next = 0;
+	int rc = sc_ranges_add(&assigned, page->first, page->last + 1, err);
+
+	for (size_t i = 0; rc == 0 && i < epoch->burn_count; i++)
+		rc = sc_ranges_remove(&assigned, epoch->burns[i].first, epoch->burns[i].next, err);
+	for (size_t i = 0; rc == 0 && i < assigned.count; i++) {
+		struct sc_archive_item entry = { .first = assigned.items[i].first,
+						 .last = assigned.items[i].next - 1,
+						 .epoch = epoch->named ? epoch->epoch : 0 };
+
+		rc = sc_archive_find_unseen(epoch, &(struct sc_archive_items){ &entry, 1, 1 },
+					    segments, unseen, &next, err);
+	}
+	sc_ranges_done(&assigned);
+	return rc;
+}
+
+int sc_pages_find_unseen(const struct sc_pages *pages, const struct sc_archive_epoch *epoch,
+			 const struct sc_archive_items *segments, struct sc_archive_items *unseen,
+			 struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < pages->count; i++) {
+		const struct sc_page *page = &pages->items[i];
+		uint64_t offsets = 0;
+
+		if (!page->damaged)
+			continue;
+		for (size_t k = sc_archive_at(segments->items, segments->count, page->first);
+		     k < segments->count && segments->items[k].last <= page->last; k++)
+			offsets += segments->items[k].last - segments->items[k].first + 1;
+		if (offsets != page->offsets)
+			rc = lose_gaps(page, epoch, segments, unseen, err);
+	}
+	return rc;
+}
