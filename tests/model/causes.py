@@ -74,7 +74,7 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     lacking = {row for row in log.history if not archive.covers(row)}
     gone = lacking - local.rows
     causes.add("lost", gone & log.owed)
-    evident = (gone & log.owed) - archive.broken - log.damaged  # damage may not have been found yet
+    evident = (gone & log.owed) - archive.broken - archive.unwatched - log.damaged  # damage may not have been found yet
     evident -= archive.absent if log.store and archive.owner != local.owner else set()  # the owner reports those
     causes.add("lost", any(not local.starts_at <= row.offset < local.floor for row in evident), binding=True)
     first = min((row.offset for row in archive.rows), default=None)

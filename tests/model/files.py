@@ -180,6 +180,11 @@ class LogFiles(Files):
         self.known_epoch = max(self.epoch, record.get("seen_epoch", 0), shared.get("epoch", 0))
 
 
+def pages(archive: str) -> list[str]:
+    """The files that the head of a paged archive names."""
+    return [f"{archive}/pages/{page[1]:020}-{page[9]}.json" for page in load(f"{archive}/list.json").get("pages", [])]
+
+
 class ArchiveFiles(Files):
     """An archive's directory now. It has no stream if there is no archive."""
 
@@ -191,11 +196,15 @@ class ArchiveFiles(Files):
         self.replicated, self.limits = "replica" in settings, Limits.of(settings)
         self.reached = max([settings.get("next", 0), *(burned[2] for burned in epoch.get("burned", []))])
         self.fingerprint = fingerprint(path)
-        listed = load(f"{path}/list.json").get("segments", []) if DELETED else []
+        lists = [f"{path}/list.json", *pages(path)] if DELETED else []
+        listed = [entry for name in lists for entry in load(name).get("segments", [])]
         deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
         self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
         self.unreadable = self.broken | self.absent
         self.tip = last(self.rows | self.unreadable)
+        # A routine run does not look at the objects of a page, unless the head records a loss in it.
+        bounds = [page[:2] for page in load(f"{path}/list.json").get("pages", []) if not page[5]] if self.unreadable else []
+        self.unwatched = {row for row in self.unreadable if any(first <= row.offset <= end for first, end in bounds)}
 
     def covers(self, row) -> bool:
         """The archive has the row intact, or --keep-archive has expired it."""

@@ -155,7 +155,10 @@ def damage_other_file(world: World, log: Log) -> None:
     root = log.archive if own_archive(world, log) and world.chance(0.4) else log.path
     found = files_by_kind(root)
     kind = world.pick(found)
-    path = world.pick(found[kind])
+    damage_file(world, log, root, kind, world.pick(found[kind]))
+
+
+def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None:
     if not files.read(path)[1] or world.full_disks or kind == "record" and world.away:
         return
     done = damage.inflict(world, path)
@@ -187,6 +190,7 @@ def cure_other_file(world: World, log: Log, done: Damage) -> bool:
     kind = world.incident.kind
     in_use = root and done.path.startswith(f"{root}/") and kind in ("settings", "listing", "record", "table")
     in_use = in_use and not (done.path.endswith("-shared.json") and done.how == "missing")  # replication fetches it again
+    in_use = in_use and ("/pages/" not in done.path or done.path in files.pages(root))  # it may have a successor
     if in_use and done.remains and not (kind == "table" and is_unused_table_file(root, done.path)):
         world.fault("not-repaired", f"sc-seal {log.path} --scrub 0 left {done.path} {done.how}")
     return bool(root)

@@ -17,6 +17,7 @@ import files
 from advice import run
 from audit import audit
 from operations import OPERATIONS, apply, archive_option, create
+from paging import Paging
 from shell import Fault, Shell
 from state import World
 
@@ -50,7 +51,7 @@ class Plan:
 
     def __init__(self, seed: int, settings: Settings) -> None:
         rng = random.Random(seed)
-        self.seed = seed
+        self.seed, self.paging = seed, Paging(seed)
         self.replicated, self.s3, self.archived = rng.random() < 0.25, rng.random() < 0.3, rng.random() < 0.85
         self.s3_stores = self.replicated and self.s3 and rng.random() < 0.3
         self.harms = rng.choice(HARMS).split()
@@ -105,6 +106,8 @@ def run_step(world: World, plan: Plan, number: int) -> None:
         recover(world)
     if len(world.shell.script) > lines:
         audit(world)
+    if name in OPERATIONS and not world.faults:
+        plan.paging.after_step(world, number)
 
 
 @contextlib.contextmanager
