@@ -20,6 +20,7 @@ import tempfile
 import time
 
 from append import bench_append, time_appends
+from archive_age import bench_archive_age
 from arrow_output import bench_arrow
 from cluster import bench_cluster
 from durable import PARTS, PEER_NAMES, bench_durable
@@ -546,6 +547,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "replication": lambda b: bench_replication(b, record, missing),
            "s3_query": lambda b: bench_s3_query(b, record),
            "s3_replay": lambda b: bench_s3_replay(b, record, missing),
+           "archive_age": lambda b: bench_archive_age(b, record),
            "durable": lambda b: bench_durable(b, record, missing),
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            **recording_benches(record, missing),
@@ -567,6 +569,8 @@ def main():
     p.add_argument("--json", help="write the figures to this file as well")
     p.add_argument("--table-rows", type=int, nargs="*", default=[3_000_000, 30_000_000], help="log sizes of the table group")
     p.add_argument("--table-rounds", type=int, default=1000, help="seal rounds of the table group: 0, or at least 10")
+    p.add_argument("--archive-segments", type=int, nargs=2, default=[4_000_000, 200_000], metavar=("S3", "DIRECTORY"),
+                   help="sizes of the large archives of the archive_age group")
     p.add_argument("--durable-parts", nargs="+", choices=PARTS, default=list(PARTS), help="measurements of the durable group")
     p.add_argument("--durable-peers", nargs="+", choices=PEER_NAMES, default=list(PEER_NAMES), help="peers of the durable group")
     o = p.parse_args()
@@ -575,6 +579,7 @@ def main():
         names += fnmatch.filter(BENCHES, pattern) or p.error("no group is named '%s'; see --help" % pattern)
     b = Bench(o.build, o.tmp, o.rounds)
     b.table_rows, b.table_rounds = o.table_rows, o.table_rounds
+    b.archive_segments = o.archive_segments
     b.durable_parts, b.durable_peers = o.durable_parts, o.durable_peers
     try:
         print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))

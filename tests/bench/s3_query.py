@@ -19,13 +19,13 @@ MINUTE_US = 60_000_000
 POSITIONS = 3
 
 
-def start_mock(b: Any, root: Path) -> tuple[Any, dict[str, str]]:
+def start_mock(b: Any, root: Path, program: Path = MOCK) -> tuple[Any, dict[str, str]]:
     """The process, and an environment that names it."""
     ready = root / "ready"
     ready.touch()
     (root / "s3.rules").write_text("{}")
     (root / "s3/bucket").mkdir(parents=True)
-    mock = b.spawn([sys.executable, MOCK, "--ready", ready], cwd=root)
+    mock = b.spawn([sys.executable, "-B", program, "--ready", ready], cwd=root)
     while not ready.read_text():
         if mock.poll() is not None:
             sys.exit("bench: the S3 mock did not start")
