@@ -40,7 +40,6 @@ static void decode(struct sc_pool_job *job)
 	const struct sc_ahead *a = slot->ahead;
 	struct sc_decoded *d = &slot->decoded;
 
-	d->marked = a->filter && SC_ARRAY_RESERVE(d->marks, d->mark_cap, f->rows) == 0;
 	slot->rc = sc_segment_decode(slot->segment, slot->index, slot->raw.data, d, &slot->err);
 	if (slot->rc < 0)
 		return;
@@ -80,6 +79,10 @@ static bool start_frame(struct sc_ahead *a)
 	const char *data = NULL;
 
 	if (!slot || sc_bytes_reserve(&slot->raw, len) < 0)
+		return false;
+	/* If the workers allocated, each one's arena would keep the buffers that closed segments free. */
+	slot->decoded.marked = a->filter != NULL;
+	if (!sc_decoded_reserve(&slot->decoded, f))
 		return false;
 	a->pending++;
 	slot->segment = a->segment;

@@ -15,6 +15,16 @@ void sc_decoded_init(struct sc_decoded *d)
 	sc_bytes_init(&d->plain, sc_segment_table_max(SC_SEGMENT_FRAME));
 }
 
+bool sc_decoded_reserve(struct sc_decoded *d, const struct sc_segment_frame *f)
+{
+	if (!d->dctx)
+		d->dctx = ZSTD_createDCtx();
+	sc_bytes_clear(&d->lines);
+	return d->dctx && sc_bytes_reserve(&d->lines, f->size) == 0 &&
+	       SC_ARRAY_RESERVE(d->commits, d->commit_cap, f->rows) == 0 &&
+	       (!d->marked || SC_ARRAY_RESERVE(d->marks, d->mark_cap, f->rows) == 0);
+}
+
 void sc_decoded_done(struct sc_decoded *d)
 {
 	ZSTD_freeDCtx(d->dctx);
@@ -57,7 +67,7 @@ static int unpack(struct sc_decoded *d, struct sc_span data, size_t size, struct
 static int unpack_table(struct sc_decoded *d, const struct sc_segment_frame *f, const char *data)
 {
 	struct sc_span plain = sc_span(data + SC_SKIP_HEAD + 1, f->table - SC_SKIP_HEAD - 1);
-	int coding = data[SC_SKIP_HEAD], rc;
+	int coding = (unsigned char)data[SC_SKIP_HEAD], rc;
 
 	if (sc_get_le32(data) != SC_MAGIC_TABLE || sc_get_le32(data + 4) != f->table - SC_SKIP_HEAD)
 		return 0;
@@ -73,14 +83,6 @@ static int unpack_table(struct sc_decoded *d, const struct sc_segment_frame *f, 
 		plain = sc_span(d->plain.data, d->plain.len);
 	} else if (coding != 0) {
 		return 0;
-	}
-	if (d->commit_cap < f->rows) {
-		struct sc_segment_commit *grown = sc_realloc(d->commits, f->rows * sizeof(*grown));
-
-		if (!grown)
-			return SC_E_NOMEM;
-		d->commits = grown;
-		d->commit_cap = f->rows;
 	}
 	d->commit_count = sc_segment_table_get(plain, f, d->commits);
 	return d->commit_count > 0;
@@ -140,9 +142,7 @@ int sc_segment_decode(const struct sc_segment *s, size_t index, const char *data
 
 	if (rc < 0)
 		return rc;
-	if (!d->dctx)
-		d->dctx = ZSTD_createDCtx();
-	if (!d->dctx)
+	if (!sc_decoded_reserve(d, f))
 		return sc_err_nomem(err, TRIED);
 	rc = unpack(d, sc_span(data, f->packed), f->size, &d->lines);
 	if (rc == 0)

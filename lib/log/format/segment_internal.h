@@ -83,11 +83,13 @@ struct sc_decoded {
 	struct sc_bytes lines, plain;
 	struct sc_segment_commit *commits;
 	size_t commit_count, commit_cap;
-	bool marked;              /* `marks` has room for every row, and decoding fills it */
+	bool marked;              /* decoding fills `marks` */
 	struct sc_row_mark *marks;
 	size_t mark_cap;
 };
 void sc_decoded_init(struct sc_decoded *decoded);
+/* Allocates the large buffers for FRAME. False: no memory. */
+bool sc_decoded_reserve(struct sc_decoded *decoded, const struct sc_segment_frame *frame);
 void sc_decoded_done(struct sc_decoded *decoded);
 int sc_segment_frame_damaged(const struct sc_segment *segment, size_t index, const char *what,
 		struct sc_err *err);
