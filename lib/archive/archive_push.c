@@ -17,6 +17,7 @@
 
 #include "base/file.h"
 #include "archive/archive_internal.h"
+#include "archive/holdings.h"
 
 #define TRIED "cannot archive"
 
@@ -348,7 +349,7 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	if (rc == 0)
 		rc = sc_archive_put_log(archive, writes, err);
 	if (rc == 0)
-		rc = sc_log_list_segments(archive->log, &items, &count, err);
+		rc = sc_holdings_candidates(archive, &items, &count, err);
 	if (rc == 0)
 		rc = unfold_due(archive, options, items, count, err);
 	if (rc == 0)

@@ -14,6 +14,7 @@
 
 #include "base/file.h"
 #include "archive/archive_internal.h"
+#include "archive/holdings.h"
 
 #define TRIED "cannot ship to the archive"
 #define SMALL (1u << 20) /* so many objects */
@@ -52,7 +53,7 @@ static int has_hole(struct sc_archive *archive, const struct sc_damage *damage, 
 {
 	struct sc_sealed *items = NULL;
 	size_t count = 0;
-	int rc = sc_log_list_segments(archive->log, &items, &count, err);
+	int rc = sc_holdings_candidates(archive, &items, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = !is_listed(archive, &items[i]) && !is_damaged(damage, &items[i]) &&

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "archive/archive_internal.h"
+#include "log/segments.h"
 
 /* The first offset from AT on that was given to a row. A corrupt log may have one at AT. */
 static uint64_t skip_unassigned(struct sc_log *log, uint64_t at)
@@ -152,6 +153,21 @@ bool sc_archive_holds(const struct sc_archive *archive, const struct sc_sealed *
 {
 	return sc_holdings_extent(archive, segment->first, segment->last + 1, false) >
 	       segment->last;
+}
+
+int sc_holdings_candidates(const struct sc_archive *archive, struct sc_sealed **ret_items,
+			   size_t *ret_count, struct sc_err *err)
+{
+	struct sc_segments_total total;
+	uint64_t from = 0;
+	int rc = sc_segments_total(archive->log, &total, err);
+
+	if (rc < 0)
+		return rc;
+	if (rc == 1) /* from the last archived one: a push takes the first for the log's oldest */
+		from = sc_holdings_extent(archive, total.sum.first, total.sum.last + 1, false) - 1;
+	return sc_segments_list(archive->log, SC_SEGMENTS_FROM(from, SIZE_MAX), ret_items,
+				ret_count, err);
 }
 
 static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, uint64_t end,

@@ -72,4 +72,8 @@ void sc_archive_status_save(const struct sc_archive *archive);
  */
 int sc_holdings_audit(struct sc_log *log, struct sc_err *err);
 
+/* The log's segments, for the caller to free. A large log's list omits the oldest that are archived. */
+int sc_holdings_candidates(const struct sc_archive *archive, struct sc_sealed **ret_items, size_t *ret_count,
+			   struct sc_err *err);
+
 #endif

@@ -9,7 +9,10 @@ setup() {
 	export SC_SEAL_OPTIONS='--target 4K'
 }
 
-teardown() { sc_teardown; }
+teardown() {
+	umount -l memory 2>/dev/null || true
+	sc_teardown
+}
 
 aged() {
 	"$SC_BUILD/interop-bin/aged" "$1" "$2"
@@ -114,4 +117,15 @@ directory_has_settled() { (($(stat -c %Z t/sealed) + 2 <= EPOCHSECONDS)); }
 	"${reader[@]}" ./sc-log read t --since 249min | cmp - <(sc-log read t --from 4151)
 	(($(grep -c ndjson.zst calls) < 250))
 	(($(grep -c 'sealed"' calls) < 10))
+}
+
+@test "a large log uploads its new segments, and an old one that the archive has lost" {
+	mkdir memory
+	mount -t tmpfs none memory 2>/dev/null || skip 'cannot mount'
+	aged t 4100
+	sc-seal t -A memory
+	rm "memory/$(segment 2)"
+	sc-log append -q t <<<1
+	sc-seal t -A memory --force --ship --check-archive
+	diff -r t/sealed memory/t/sealed
 }
