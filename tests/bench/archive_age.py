@@ -8,6 +8,7 @@ import shutil
 import struct
 import subprocess
 import sys
+import tempfile
 import time
 from datetime import UTC, datetime
 from pathlib import Path
@@ -28,14 +29,14 @@ class Archive:
 
     def __init__(self, b: Any, count: int, on_s3: bool) -> None:
         self.b, self.count, self.on_s3, self.hour = b, count, on_s3, count // 3
-        self.root, self.url = Path(b.path(f"age-{count}")), "s3://bucket" if on_s3 else "s3/bucket"
+        self.root, self.url = Path(tempfile.mkdtemp(dir=b.dir)), "s3://bucket" if on_s3 else "s3/bucket"
         self.first_us, self.minute = int(time.time()) * 10**6 - count * SEGMENT_US, self.hour
-        self.root.mkdir()
         self.mock, self.env = start_mock(b, self.root, Path(stand_ins.__file__).resolve())
         self.env |= {"LD_PRELOAD": str(Path(b.bin).parent / "fault/clock.so"), "SC_CLOCK_FILE": "clock"}
         self.run("sc-log", "-q", "create", "t")
-        for self.minute in [*range(self.hour, self.hour + HOUR + 1), count - 1]:  # a search reads the next one too
-            self.append(self.minute)
+        for number in [*range(self.hour, self.hour + HOUR + 1), count - 1]:  # a search reads the next one too
+            self.minute = number
+            self.append(number)
             self.seal()
         if on_s3:
             (self.root / stand_ins.SETTINGS).write_text(json.dumps({"count": count, "template": self.hour}))
@@ -99,7 +100,12 @@ class Archive:
         return cost
 
 
-JOBS = {"sealing run": Archive.sealing_run, "sc-log check": Archive.check, "daily check": Archive.daily_check, "hour": Archive.replay}
+JOBS = {
+    "sealing run": Archive.sealing_run,
+    "sc-log check": Archive.check,
+    "daily check": Archive.daily_check,
+    "hour": Archive.replay,
+}
 
 
 def bench_archive_age(b: Any, record: Report) -> None:
@@ -112,6 +118,7 @@ def bench_archive_age(b: Any, record: Report) -> None:
             for unit in rounds[0][0]:
                 ours, theirs = ([costs[side][unit] for costs in rounds] for side in (0, 1))
                 if any(ours + theirs):
-                    record(f"{count / 1e6:g} M segments, {place}, {name}, {unit}", unit, ours, theirs, "10,000 segments", 2, "less")
+                    what = f"{count / 1e6:g} M segments, {place}, {name}, {unit}"
+                    record(what, unit, ours, theirs, "10,000 segments", 2, "less")
         large.close()
         small.close()
