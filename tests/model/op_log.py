@@ -15,13 +15,13 @@ from state import Log, World, row_id
 
 @operation(10, always=True, beside="watcher routine")
 def append(world: World, log: Log) -> None:
-    run(world, f"sc-log append {log.path}{store_option(world, log)}", batch(world), insist=True)
+    options = store_option(world, log) + interval_option(world, "20ms", 0.1)
+    run(world, f"sc-log append {log.path}{options}", batch(world), insist=True)
 
 
-@operation(1)
-def append_with_interval(world: World, log: Log) -> None:
-    if world.shell.supports("sc-capture", "--commit-interval"):
-        run(world, f"sc-log append {log.path} --commit-interval=20ms{store_option(world, log)}", batch(world), insist=True)
+def interval_option(world: World, interval: str, chance: float) -> str:
+    waits = world.shell.supports("sc-capture", "--commit-interval") and world.variants.random() < chance
+    return f" --commit-interval={interval}" * waits
 
 
 @operation(2)
@@ -64,7 +64,7 @@ def capture(world: World, log: Log) -> None:
     resumes = not log.store and not causes.is_damaged(world, log) and log.tip in world.local(log).rows and world.chance(0.5)
     last = log.tip if resumes and row_id(log.tip.line) not in world.recovered else None
     if world.shell.supports("sc-capture", "--log"):
-        options = store_option(world, log) + " --commit-interval=20ms" * world.chance(0.5)
+        options = store_option(world, log) + interval_option(world, "20ms", 0.5)
         run(world, f"sc-log append {log.path}{options}", world.messages(3), insist=True, via=from_feed)
 
 
@@ -109,8 +109,7 @@ def append_from_source(world: World, log: Log) -> None:
 @operation(2, on="local", needs_space=True)
 def append_twice_at_once(world: World, log: Log) -> None:
     lines, command = world.messages(5, first_source=next_source(log)), f"sc-log append {log.path} --source feed"
-    waits = world.shell.supports("sc-capture", "--commit-interval") and world.chance(0.5)
-    first = Appender(world, command + " --commit-interval=200ms" * waits)
+    first = Appender(world, command + interval_option(world, "200ms", 0.5))
     send(first, lines[:1])
     run(world, command, lines[world.pick([0, 1]) : world.pick([1, 2, 4])], insist=True)
     if first.running:

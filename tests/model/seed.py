@@ -97,6 +97,7 @@ def run_step(world: World, plan: Plan, number: int) -> None:
     """Each step has its own random numbers, so that others can be omitted."""
     name = plan.steps[number - 1] if number <= len(plan.steps) else "recover"
     world.random.seed(f"{plan.seed} {number}")
+    world.variants.seed(f"variants {plan.seed} {number}")
     world.shell.note(f"\n# {number}: {name}")
     world.shell.pass_time(STEP_S)
     lines = len(world.shell.script)

@@ -195,6 +195,7 @@ class World:
         self.places: list[str] = []  # directories for --archive
         self.place_copies: list[tuple[str, str]] = []  # a place, and an earlier copy of it
         self.away: dict[str, str] = {}  # where the real contents of an unmounted or replaced place are
+        self.variants = random.Random()  # for choices that must not change the other draws of a seed
         self.audited: set[frozenset] = set()  # fingerprints of the archives that were read
         self.consumed: tuple[str, Row] | None = None  # the stream and the last row of the job with a cursor
         self.enabled: list[str] = []  # the operations of this seed
