@@ -44,10 +44,10 @@ def parse_arguments() -> argparse.Namespace:
     add("--shrink", action="store_true", help="replay a failing seed with only the steps that it needs")
     add("--only", type=numbers, metavar="STEPS", help="run only these steps")
     add("--keep", action="store_true", help="copy the files of each seed to ./seed-N")
-    add("--without", type=names, default=set(), metavar="OPERATIONS", help=f"omit some of: {', '.join(OPERATIONS)}")
+    add("--without", type=names, default=set(), metavar="OPERATIONS", help=f"omit some of: pages, {', '.join(OPERATIONS)}")
     add("--ignore", type=names, default=set(), metavar="RULES", help="continue after a fault with one of these names")
     arguments = parser.parse_args()
-    if unknown := arguments.without - set(OPERATIONS):
+    if unknown := arguments.without - {*OPERATIONS, "pages"}:
         parser.error(f"no such operation: {', '.join(unknown)}")
     return arguments
 

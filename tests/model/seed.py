@@ -51,7 +51,7 @@ class Plan:
 
     def __init__(self, seed: int, settings: Settings) -> None:
         rng = random.Random(seed)
-        self.seed, self.paging = seed, Paging(seed)
+        self.seed, self.paging = seed, None if "pages" in settings.without else Paging(seed)
         self.replicated, self.s3, self.archived = rng.random() < 0.25, rng.random() < 0.3, rng.random() < 0.85
         self.s3_stores = self.replicated and self.s3 and rng.random() < 0.3
         self.harms = rng.choice(HARMS).split()
@@ -60,7 +60,7 @@ class Plan:
         unsuited = "local" if self.replicated else "replica"
         without = settings.without | ({"lead", "kill"} if self.s3_stores else set())  # the mock is too slow for short leases
         weights = {}
-        for name, op in OPERATIONS.items():
+        for name, op in sorted(OPERATIONS.items(), key=lambda item: item[1].function.__module__):  # not the order of imports
             chance = 0.7 if subject in op.about else share * (1.5 if op.on == "replica" else 1)  # fewer seeds have replicas
             chosen, emphasis = rng.random() < chance or op.always, rng.choice([0.3, 1, 1, 2])
             if chosen and op.on != unsuited and name not in without:
@@ -107,7 +107,7 @@ def run_step(world: World, plan: Plan, number: int) -> None:
         recover(world)
     if len(world.shell.script) > lines:
         audit(world)
-    if name in OPERATIONS and not world.faults:
+    if name in OPERATIONS and plan.paging and not world.faults:
         plan.paging.after_step(world, number)
 
 
