@@ -16,11 +16,18 @@ large_sizes='fault/powercut SC_STATES=96
 fault/rounds SC_ROUNDS=200
 fault/soak SC_SOAK_S=600
 fault/capture SC_CAPTURE_SEEDS=1-100
+streams/crash SC_ROUNDS=100
+streams/powercut SC_STATES=50
+streams/mixed SC_ROUNDS=20
+streams/wakes SC_ROUNDS=20
 unit/archive/archive_race SC_EVERY_RACE=1
 unit/table/upkeep/upkeep SC_ROUNDS=1000
 cli/sc-capture-log SC_TAKEOVERS=20
 cli/sc-sub-latest SC_LATEST_ROWS=1000000
 cli/sc-sql-agree SC_QUERY_SEEDS=1-50
+interop/cluster-logs SC_TAKEOVERS=100
+interop/cluster-streams SC_TAKEOVERS=100
+interop/cluster-shards SC_TAKEOVERS=100
 interop/every-file SC_EVERY_HARM=1
 interop/books SC_BOOK_SEEDS=20'
 

@@ -16,8 +16,8 @@ tiers_load() {
 	while read -r plain asan previous test; do
 		number=$((number + 1))
 		[[ -n $plain && $plain != '#'* ]] || continue
-		[[ "$plain $asan $previous " =~ ^((quick|long|release|-)\ ){3}$ && $plain != - && $test == */* ]] ||
-			tiers_error "$number" 'expected three tiers and a test; the plain tier cannot be "-"'
+		[[ "$plain $asan $previous" =~ ^(quick|long|release)(\ (long|release|-)){2}$ && $test == */* ]] ||
+			tiers_error "$number" 'expected three tiers and a test; only the first can be "quick", and it cannot be "-"'
 		tier_values[number]="$plain $asan $previous"
 		tier_tests[number]=$test
 		case $test in
@@ -47,8 +47,10 @@ tier_is_chosen() { # TIERS COLUMN LINE
 	[[ ,$1, == *,"${values[${tier_column[$2]}]}",* ]]
 }
 
+# The names of the cases in a bats file, by the pattern of bats itself, or in a C file.
 cases_of() { # SOURCE
-	sed -En -e 's/^@test "(.*)" \{( .*)?$/\1/p' -e "s/^@test '(.*)' \\{( .*)?\$/\\1/p" -e 's/^[A-Z_]*TEST\((\w+).*/\1/p' "$1"
+	sed -En -e "s/^\\s*@test\\s+(.*\\S)\\s+\\{.*/\\1/; T other; s/^[\"']//; s/[\"']\$//; p; b" \
+		-e ':other; s/^[A-Z_]*TEST\((\w+).*/\1/p' "$1"
 }
 
 # tiers_select TIERS COLUMN SUITE/FILE SOURCE: succeeds if the file has a case in one of TIERS, which are separated by commas.

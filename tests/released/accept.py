@@ -12,6 +12,7 @@ from pathlib import Path
 
 DIFFERENCES = Path(__file__).with_name("differences.txt")
 ENTRY = re.compile(r"(\w+) +([\w-]+):(\d+) +((?:wording|corrected|superseded): \S.*)")
+HUNG_OR_CRASHED = re.compile(r"failed due to timeout|(got|with status) 13[2-9]$", re.MULTILINE)
 
 
 def read_reasons(release, source):
@@ -42,7 +43,8 @@ def main():
     for result in re.split(r"^(?=(?:not )?ok \d)", tap, flags=re.MULTILINE):
         title = result.partition("\n")[0]
         place = re.search(r"in test file .*, line (\d+)\)", result)
-        if title.startswith("not ok ") and place and int(place[1]) in reasons:
+        is_accepted = place and int(place[1]) in reasons and not HUNG_OR_CRASHED.search(result)
+        if title.startswith("not ok ") and is_accepted:
             print(f"{title.removeprefix('not ')} # skip {reasons[int(place[1])]}")
         elif title.startswith("ok ") and title.split(" ", 2)[-1] in listed:
             print(f"not {title}\n# it passes; delete its line in tests/released/differences.txt")
