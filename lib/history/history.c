@@ -12,6 +12,7 @@
 #include "archive/archive_url.h"
 #include "archive/holdings.h"
 #include "archive/verify.h"
+#include "history/survey.h"
 
 #define TRIED "cannot read"
 
@@ -234,34 +235,6 @@ int sc_history_schemas(struct sc_history *h,
 	return rc;
 }
 
-/* Without a skip at its end: another copy of the log may have made that, over offsets that have rows. */
-static uint64_t rows_end(struct sc_archive_state kept)
-{
-	return kept.last_offset >= kept.first_offset && kept.last_offset ? kept.last_offset + 1
-									 : kept.next_offset;
-}
-
-int sc_history_survey(struct sc_archive *archive, uint64_t offset, struct sc_extent *ret_extent,
-		      struct sc_err *err)
-{
-	struct sc_log_point start = { .rows = SC_UNCOUNTED };
-	struct sc_archive_state kept;
-	uint64_t rows = SC_UNCOUNTED;
-	int rc = 0;
-
-	sc_archive_state(archive, &kept);
-	if (offset < kept.first_offset)
-		rc = sc_archive_start(archive, &start, err);
-	else if (offset >= rows_end(kept) && !kept.lost_tail)
-		rc = sc_archive_count_rows(archive, &rows, err);
-	if (rc < 0)
-		return rc;
-	sc_archive_state(archive, &kept); /* counting may have listed it again */
-	*ret_extent = (struct sc_extent){ kept.first_offset, rows_end(kept), true, start.rows,
-					  rows };
-	return 0;
-}
-
 /* Where OFFSET is, for a log in STATE. The archive is listed only if that is necessary. */
 static int locate(struct sc_history *h, const struct sc_log_state *state, uint64_t offset,
 		  struct sc_boundary *ret_boundary, struct sc_err *err)
@@ -272,7 +245,7 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 
 	if (h->archive && !h->stale)
 		kept = archive_state(h);
-	extent = (struct sc_extent){ .first = kept.first_offset, .next = rows_end(kept) };
+	extent = (struct sc_extent){ .first = kept.first_offset, .next = sc_survey_rows_end(kept) };
 	*ret_boundary = sc_boundary_find(state, &extent, offset, 0);
 	if (ret_boundary->place != SC_BOUNDARY_SURVEY)
 		return 0;
@@ -286,7 +259,7 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 
 static int refuse_lost(const struct sc_history *h, uint64_t next, struct sc_err *err)
 {
-	uint64_t first = rows_end(archive_state(h));
+	uint64_t first = sc_survey_rows_end(archive_state(h));
 
 	sc_err_set(err, SC_E_REFUSED, TRIED,
 		   "neither the log nor its archive '%s' holds the rows from offset %llu to %llu",
@@ -318,7 +291,7 @@ static int enter_archive(struct sc_history *h, const struct sc_log_state *state,
 		return rc;
 	if (after.place == SC_BOUNDARY_LOST)
 		return refuse_lost(h, after.next, err);
-	if (here.place == SC_BOUNDARY_LOST && h->end > rows_end(archive_state(h)))
+	if (here.place == SC_BOUNDARY_LOST && h->end > sc_survey_rows_end(archive_state(h)))
 		return refuse_lost(h, here.next, err);
 	if (here.place == SC_BOUNDARY_GAP || here.place == SC_BOUNDARY_LOST) {
 		h->next = here.next; /* no row that is wanted was there */
