@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/hex.h"
+#include "base/err_internal.h"
 #include "base/jsonw.h"
 
 struct code {
@@ -262,6 +263,16 @@ static int add_field(struct sc_err *err, const char *name, struct sc_span value,
 	write(&w, name, value);
 	memcpy(err->fields, fields, w.fixed.len + 1);
 	return err->code;
+}
+
+const char *sc_err_field_find(const struct sc_err *err, const char *name)
+{
+	const char *field;
+	char key[64];
+
+	snprintf(key, sizeof(key), "\"%s\":", name);
+	field = strstr(err->fields, key);
+	return field ? field + strlen(key) : NULL;
 }
 
 int sc_err_field_int(struct sc_err *err, const char *name, int64_t value)

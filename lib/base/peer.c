@@ -5,17 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err_internal.h"
+
 #define REASON_MARK "peer_text_at" /* a byte position in the reason */
 #define ADVICE_MARK "peer_advice"
-#define KEY(name) "\"" name "\":"
-
-/* The text of its value, or NULL. */
-static const char *find_mark(const struct sc_err *err, const char *key)
-{
-	const char *field = strstr(err->fields, key);
-
-	return field ? field + strlen(key) : NULL;
-}
 
 void sc_peer_quote(struct sc_err *err, const char *format, ...)
 {
@@ -28,9 +21,9 @@ void sc_peer_quote(struct sc_err *err, const char *format, ...)
 	va_end(args);
 	if (!err || !text[0])
 		return;
-	if (!find_mark(err, KEY(REASON_MARK)))
+	if (!sc_err_field_find(err, REASON_MARK))
 		sc_err_field_u64(err, REASON_MARK, strlen(err->reason));
-	if (!find_mark(err, KEY(REASON_MARK)))
+	if (!sc_err_field_find(err, REASON_MARK))
 		return;
 	sc_err_set(&joined, err->code, "", "%s%s", err->reason, text);
 	snprintf(err->reason, sizeof(err->reason), "%s", joined.reason);
@@ -39,13 +32,13 @@ void sc_peer_quote(struct sc_err *err, const char *format, ...)
 void sc_peer_mark_advice(struct sc_err *err)
 {
 	sc_err_field_u64(err, ADVICE_MARK, 1);
-	if (err && !find_mark(err, KEY(ADVICE_MARK)))
+	if (err && !sc_err_field_find(err, ADVICE_MARK))
 		err->next[0] = '\0';
 }
 
 struct sc_err sc_peer_strip(const struct sc_err *err)
 {
-	const char *position = find_mark(err, KEY(REASON_MARK));
+	const char *position = sc_err_field_find(err, REASON_MARK);
 	struct sc_err own = *err;
 
 	if (position) {
@@ -54,7 +47,7 @@ struct sc_err sc_peer_strip(const struct sc_err *err)
 		if (!own.reason[0])
 			snprintf(own.reason, sizeof(own.reason), "see the program's error output");
 	}
-	if (find_mark(err, KEY(ADVICE_MARK)))
+	if (sc_err_field_find(err, ADVICE_MARK))
 		sc_err_next(&own, "the program's error output has the remedy");
 	return own;
 }
