@@ -155,3 +155,17 @@ capture_three() {
 	await post
 	((ended == 0))
 }
+
+@test "sc-sub waits at its end time for the rows that wait for their commit" {
+	sc-log create late
+	serve server late
+	hold writer
+	start writer sc-log append late --commit-interval 5s
+	say writer 1
+	wait_for lines writer.out 1
+	say writer 2
+	end=$((${EPOCHREALTIME/./} + 3000000))
+	sc-sub "$url/late" --from 1 --until "$end" >got
+	wait_for lines writer.out 2
+	same <(sc-log read late --until "$end") got
+}

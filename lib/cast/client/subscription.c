@@ -12,7 +12,9 @@
 #include "pipe/protocol.h"
 #include "net/url.h"
 
-#define UNTIL_GRACE_MS 1000   /* for a commit that was stamped before --until to become visible */
+/* A row that arrived before --until is visible after the longest --commit-interval and a sync. */
+#define UNTIL_GRACE_MS 6000
+#define UNTIL_PAUSED_MS 1000
 #define UNTIL_MAX_MS 86400000 /* then the server's clock is read again */
 
 /*
@@ -181,7 +183,7 @@ static void on_until(void *arg)
 	struct subscription *s = arg;
 
 	if (rows_paused(s))
-		sc_timer_start(s->until_timer, UNTIL_GRACE_MS);
+		sc_timer_start(s->until_timer, UNTIL_PAUSED_MS);
 	else
 		restart(s);
 }
