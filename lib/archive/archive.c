@@ -415,12 +415,14 @@ static bool needs_all(const struct sc_archive_found *found, const struct sc_arch
 /* Whether the view of a paged archive has to include every page. */
 static bool needs_all_pages(const struct sc_archive_found *found,
 			    const struct sc_archive_epoch *epoch,
-			    const struct sc_archive_items *segments)
+			    const struct sc_archive_items *segments, size_t lost)
 {
 	const struct sc_archive *archive = found->archive;
 
 	if (!found->pages.present || archive->view.lists_all)
 		return false;
+	if (lost && archive->role == SC_ROLE_OWNER)
+		return true; /* its cause may have hit other pages too */
 	if (segments->count && segments->items[segments->count - 1].folded)
 		return true; /* no segment of the head is left */
 	if (archive->role == SC_ROLE_OWNER && found->pages.floor != epoch->floor)
@@ -498,7 +500,7 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		rc = sc_archive_shelve(&segments, &unseen.items[i], err);
 	if (rc == 0)
 		rc = needs_all(&found, &epoch, unseen.count);
-	if (rc == 0 && needs_all_pages(&found, &epoch, &segments)) {
+	if (rc == 0 && needs_all_pages(&found, &epoch, &segments, unseen.count)) {
 		archive->view.lists_all = true;
 		rc = 1;
 	}

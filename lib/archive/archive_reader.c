@@ -223,15 +223,31 @@ static uint64_t skip_lost(const struct sc_archive *archive, uint64_t offset)
 	return offset;
 }
 
+/* ITEM is absent after a new listing too. The loss may continue in pages that were not read yet. */
+static int refuse_gone(struct sc_archive_reader *r, struct sc_archive_item item, struct sc_err *err)
+{
+	uint64_t next = item.last + 1, at;
+	int rc;
+
+	/* The daily check may not reach this page for months. */
+	if (r->archive->pages.present && r->archive->role == SC_ROLE_READER)
+		(void)sc_ranges_add(&r->archive->suspects, item.first, next, NULL);
+	do {
+		at = next;
+		rc = sc_pages_unfold(r->archive, at, at + 1, err);
+		next = skip_lost(r->archive, at);
+	} while (rc >= 0 && next != at);
+	return rc < 0 ? rc : missing(r, r->offset - 1, next, err);
+}
+
 /* It went: look what there is now. GONE notes it, so that this is done once. */
 static int look_again(struct sc_archive_reader *r, const struct sc_archive_item *item,
 		      uint64_t *gone, struct sc_err *err)
 {
-	uint64_t last = item->last;
 	int rc;
 
 	if (*gone == item->first)
-		return missing(r, r->offset - 1, skip_lost(r->archive, last + 1), err);
+		return refuse_gone(r, *item, err);
 	*gone = item->first;
 	sc_forecast_reset(r->ahead);
 	r->archive->tail_bytes = 0; /* what replaced it may start anywhere before it */

@@ -126,12 +126,33 @@ age_head() {
 	is_tidy
 }
 
-@test "each daily check takes the next three pages" {
+@test "a loss in one page makes the run examine all pages" {
 	grow 13
 	rm "$(segment 3)" "$(segment 21)"
 	age_head
 	sc-seal t -A A
-	[[ -e $(segment 3) && ! -e $(segment 21) ]]
+	has_rows 1 26 A/t
+}
+
+@test "a loss that a reader meets fails the check, and its advice passes the next page's share" {
+	grow 11
+	sc-seal t --keep-rows 1
+	rm "$(segment 5)" "$(segment 7)"
+	run -65 sc-catchup A/t --last 19
+	[[ $output == *'--from 9'* ]]
+	has_rows 9 22 A/t --from 9
+	run -65 sc-catchup t
+	run -2 sc-log check t
+	run -65 sc-seal t -A A
+	run -2 sc-log check t
+}
+
+@test "each daily check takes the next three pages" {
+	grow 13
+	rm "$(segment 21)"
+	age_head
+	sc-seal t -A A
+	[[ ! -e $(segment 21) ]]
 	age_head
 	sc-seal t -A A
 	has_rows 1 26 A/t
