@@ -98,12 +98,27 @@ int sc_subscriber_enter_archive(struct sc_subscriber *sub, struct sc_err *err)
 	return open_feed(sub, err);
 }
 
+/* A server that does not replay its archive need not have access to it, while its clients may.
+ * They turn to the archive only after a refusal, so a hole gets one, marked as temporary. */
+static struct sc_close unreadable_close(const struct sc_subscriber *sub)
+{
+	bool fills_hole = !sub->stream->settings.replay_archive && !sub->lookup;
+	uint64_t end = fills_hole ? sc_hole_end(sub->stream->log, sub->want) : 0;
+	struct sc_refusal r;
+
+	if (!end)
+		return sc_close_with(SC_CLOSE_FAILED, "the archive cannot be read");
+	sc_subscriber_refusal(sub, sub->want, end, false, &r);
+	r.retry = true;
+	return sc_refusal_close(&r);
+}
+
 static enum sc_next fail(struct sc_subscriber *sub, struct sc_err *err)
 {
 	if (sc_err_has_cause(err, SC_CAUSE_ARCHIVE_OTHER))
 		sc_err_next(err, "specify the URL that sc-seal archives the log to");
 	sub->stream->stats.dropped_archive++;
-	sc_subscriber_end(sub, sc_close_with(SC_CLOSE_FAILED, "the archive cannot be read"));
+	sc_subscriber_end(sub, unreadable_close(sub));
 	return SC_NEXT_CLOSE;
 }
 

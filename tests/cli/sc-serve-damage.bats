@@ -55,7 +55,7 @@ loses() { # FIRST LAST OPTION...
 	mv A/t unmounted
 	serve server t
 	start sub sc-sub "$url/t" --from 1 --until-end --payload --retry-wait 50ms
-	wait_for has sub.err 'the archive cannot be read'
+	wait_for has sub.err '"retry":true'
 	mv unmounted A/t
 	await sub
 	equal "$ended" 0
@@ -63,6 +63,25 @@ loses() { # FIRST LAST OPTION...
 
 	mv A/t unmounted # now the server has it open
 	run -69 replay --from 1
+}
+
+@test "--catch-up reads a hole from an archive that the server cannot read" {
+	flip "$(segment t 1001)"
+	mv A elsewhere
+	serve server t
+	for query in '?wire='{1,5}; do
+		replays_from 1 --from 1 --catch-up --archive elsewhere
+		replays_from 1501 --last 1500 --catch-up --archive elsewhere
+	done
+
+	rm "$(segment t 1)"
+	run -1 sc-log reindex t
+	serve server t
+	replays_from 1 --from earliest --catch-up --archive elsewhere
+	run -69 replay --from earliest
+	# EventSource reconnects only after status 200.
+	run -0 curl -sfN -H 'Accept: text/event-stream' "http://127.0.0.1:$port/t?offset=0"
+	[[ $output == *4416*retry* ]]
 }
 
 @test "a search by time that meets damage is retried, and succeeds after the next maintenance" {

@@ -447,6 +447,8 @@ enum sc_session_verdict sc_session_closed(struct sc_session *s, int code, struct
 	sc_refusal_parse(code, reason, &refusal);
 	if (refusal.kind == SC_REFUSAL_TOO_SLOW)
 		return judge_slow(s, &refusal, err);
+	if (refusal.retry && !s->o.rounds)
+		return SC_VERDICT_AGAIN;
 	if (refusal.kind == SC_REFUSAL_NOT_REPLAYABLE &&
 	    (refusal.why == SC_WHY_TOO_OLD || refusal.why == SC_WHY_EVICTED))
 		return judge_old(s, &refusal, err);

@@ -83,8 +83,12 @@ static bool respond(struct sc_visit *v, enum sc_next next)
 {
 	const struct sc_close *c = sc_subscriber_close(v->subscriber);
 	struct sc_reply reply = accepted;
+	struct sc_refusal refusal;
+	bool is_final;
 
-	if (next == SC_NEXT_CLOSE && v->out.len == 0 && c->code == SC_CLOSE_NOT_REPLAYABLE) {
+	sc_refusal_parse(c->code, sc_span(c->reason, c->len), &refusal);
+	is_final = c->code == SC_CLOSE_NOT_REPLAYABLE && !refusal.retry;
+	if (next == SC_NEXT_CLOSE && v->out.len == 0 && is_final) {
 		reply = sc_events_refusal(v->app, c);
 		v->ended = true;
 	}
