@@ -110,6 +110,7 @@ job() {
 	queued[$suite/$name]=1
 	if [[ $suite == previous ]]; then
 		tiers_select "$tiers" previous "$name" "$source" || return 0
+		[[ $kind != tap ]] || omitted+=$(python3 -B tests/released/accept.py --endless "$previous" "$source") || exit 65
 	elif [[ $kind != setup ]]; then
 		tiers_select "$tiers" "$column" "$suite/$name" "$source" || return 0
 	fi

@@ -51,7 +51,13 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 	echo 'v1 a:1 corrected: another line' >tests/released/differences.txt
 	run -1 runner --tier long previous
 	[[ ${lines[-1]} == '1 passed, 1 failed' ]]
-	echo 'v1 a:2 corrected: 1 was wrong' >tests/released/differences.txt
+	echo 'v1 a:2 b:1 test: no such file' >tests/released/differences.txt
+	run -65 runner --tier long previous
+	[[ $output == *'differences.txt:1: v1 has no tests/cli/b.bats'* ]]
+	echo 'v1 a:2! superseded: it never ends' >tests/released/differences.txt
+	run -0 runner --tier long,release previous/cli
+	[[ ${lines[-1]} == '1 passed, 0 failed' ]]
+	echo 'v1 a:1,2 corrected: 1 was wrong' >tests/released/differences.txt
 	run -0 runner --tier long previous
 	[[ $output == *'corrected: 1 was wrong'* ]]
 	product 1

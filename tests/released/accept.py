@@ -1,9 +1,11 @@
 """Apply differences.txt to the TAP output of one of a release's test files.
 
     accept.py RELEASE FILE.bats <TAP >TAP
+    accept.py --endless RELEASE FILE.bats
 
 A case that fails at a listed line becomes a skipped one, with the reason. A listed case that passes becomes a failure,
 because its entry would hide the next break. The status is 1 if a failure remains.
+The second form prints the names of the cases that must not be started.
 """
 
 import re
@@ -11,22 +13,34 @@ import sys
 from pathlib import Path
 
 DIFFERENCES = Path(__file__).with_name("differences.txt")
-ENTRY = re.compile(r"(\w+) +([\w-]+):(\d+) +((?:wording|corrected|superseded): \S.*)")
+PLACES = r"(?: +[\w-]+:\d+!?(?:,\d+!?)*)+"
+ENTRY = re.compile(rf"(\w+)({PLACES}) +((?:wording|corrected|superseded|test): \S.*)")
 HUNG_OR_CRASHED = re.compile(r"failed due to timeout|(got|with status) 13[2-9]$", re.MULTILINE)
 
 
 def read_reasons(release, source):
-    """The reason for each line of SOURCE that may fail."""
-    reasons = {}
+    """The reason for each line of SOURCE that may fail, and the lines that never end."""
+    reasons, endless = {}, []
     for number, line in enumerate(DIFFERENCES.read_text().splitlines(), 1):
         if not line or line.startswith("#"):
             continue
         entry = ENTRY.fullmatch(line)
         if not entry:
             sys.exit(f"{DIFFERENCES}:{number}: expected RELEASE FILE:LINE KIND: REASON")
-        if (entry[1], entry[2]) == (release, source.stem):
-            reasons[int(entry[3])] = entry[4]
-    return reasons
+        if entry[1] != release:
+            continue
+        for place in entry[2].split():
+            name, stops = place.split(":")
+            if not source.with_stem(name).exists():
+                sys.exit(f"{DIFFERENCES}:{number}: {release} has no tests/cli/{name}.bats; correct or delete the entry")
+            if name != source.stem:
+                continue
+            for stop in stops.split(","):
+                if stop.endswith("!"):
+                    endless.append(int(stop[:-1]))
+                else:
+                    reasons[int(stop)] = entry[3]
+    return reasons, endless
 
 
 def case_at(source, line):
@@ -35,9 +49,14 @@ def case_at(source, line):
 
 
 def main():
-    release, source = sys.argv[1], Path(sys.argv[2])
-    reasons = read_reasons(release, source)
-    listed = {case_at(source, line) for line in reasons}
+    release, source = sys.argv[-2], Path(sys.argv[-1])
+    reasons, endless = read_reasons(release, source)
+    if sys.argv[1] == "--endless":
+        for line in endless:
+            print(case_at(source, line))
+        return 0
+    # A faulty test may pass with another build.
+    listed = {case_at(source, line) for line, reason in reasons.items() if not reason.startswith("test:")}
     failed = False
     tap = sys.stdin.buffer.read().decode(errors="replace")
     for result in re.split(r"^(?=(?:not )?ok \d)", tap, flags=re.MULTILINE):
