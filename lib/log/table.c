@@ -211,7 +211,7 @@ int sc_index_check_segment(struct sc_kv_txn *txn, struct sc_span key, struct sc_
 			   struct sc_err *err)
 {
 	char buffer[HASH_KEY_SIZE];
-	struct sc_state state;
+	struct sc_state state = { 0 };
 	struct sum sum;
 	uint64_t hash = 0;
 	int rc;
