@@ -274,8 +274,9 @@ kill_sealer() {
 	keep failing 'sc_stream_last_row_age_seconds.* 0'
 	fires ScArchiveStale ScSealNotRunning
 	SC_DUCKDB=$PWD/none.so run ! "${seal[@]}" --table
+	wait_for problem maintenance
 	keep failing 'sc_seal_table_failed.* 1$'
-	fires ScTableFailing
+	fires ScMaintenanceFailing ScTableFailing
 }
 
 @test "a replica that nothing keeps in sync" {
