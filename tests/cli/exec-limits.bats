@@ -27,6 +27,7 @@ teardown() {
 	job='echo start >>runs; until [ -e go ]; do sleep 0.02; done; echo end >>runs'
 	start first sc-log read t -c c -n 1 --exec "$job"
 	wait_for test -s runs
+	wait_for test -s c.lock # the command is recorded just after it starts
 	stop first KILL
 	run -75 sc-log read t -c c -n 1 --exec "$job"
 	[[ $output == *'still running'* ]]
