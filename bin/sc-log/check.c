@@ -36,8 +36,8 @@ const struct sc_opt check_options[] = {
 static int measure(const struct check_opts *o, const char *path, struct sc_health *h,
 		   struct sc_err *err)
 {
-	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms,
-						  .look = true };
+	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
+						  .omit_delays = true };
 	struct sc_log *log = NULL;
 	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
 
@@ -183,7 +183,7 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	if (measure(o, path, &h, &err) < 0) {
 		sc_err_line(&err, message, sizeof(message));
 	} else {
-		status = sc_health_is_good(&h) ? CHECK_OK : CHECK_CRITICAL;
+		status = sc_health_worst(&h) == SC_HEALTH_OK ? CHECK_OK : CHECK_CRITICAL;
 		describe(o, &h, &text);
 	}
 	if (status != CHECK_OK || !o->common.quiet)

@@ -12,7 +12,7 @@
 #include "archive/holdings.h"
 #include "log/report/status.h"
 
-#define SC_HEALTH_RECENT_MS 3600000 /* how long lost or set-aside work remains a problem */
+#define SC_HEALTH_RECENT_MS 3600000 /* how long a finished event is reported */
 #define SC_NEVER_ARCHIVED "sc-seal could not use the archive that it was given"
 
 /* Name, and the word of JSON and of the metrics. Released output has them in this order. */
@@ -29,20 +29,26 @@
 	X(CAPTURE, "capture") \
 	X(REFUSED, "refused") \
 	X(GAP, "gap") \
-	X(SET_ASIDE, "set-aside")
+	X(SET_ASIDE, "set-aside") \
+	X(CONSUMER, "consumer")
 
 enum sc_problem {
 #define X(name, word) SC_PROBLEM_##name,
 	SC_PROBLEMS(X)
 #undef X
-	SC_PROBLEM_COUNT
+		SC_PROBLEM_COUNT
 };
 const char *sc_problem_word(enum sc_problem problem);
+
+/* The values are the exit statuses of `sc-log check --levels`. The table is in health/exam_internal.h. */
+enum sc_health_level { SC_HEALTH_OK, SC_HEALTH_WARNING, SC_HEALTH_CRITICAL };
+const char *sc_health_level_word(enum sc_health_level level); /* "ok", "warning" or "critical" */
 
 struct sc_health_options {
 	int64_t max_age_ms, max_unarchived_ms; /* -1: no limit */
 	bool look; /* also examine the files, and an archive in a directory, which may take long */
 	const char *maintenance; /* why the caller's own maintenance fails, or NULL */
+	bool omit_delays;        /* for a check without levels, which fails on every problem */
 };
 
 struct sc_health {
@@ -53,17 +59,19 @@ struct sc_health {
 	int64_t age_ms, unarchived_ms;
 	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
+	enum sc_health_level levels[SC_PROBLEM_COUNT];
 };
 
 /* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */
-int sc_health_read(struct sc_log *log, const struct sc_health_options *options, struct sc_health *health,
-		   struct sc_err *err);
+int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
+		   struct sc_health *health, struct sc_err *err);
 void sc_health_done(struct sc_health *health);
-bool sc_health_is_good(const struct sc_health *health);
-/* The array "problems", of objects with a kind and a reason. Leaves it open. */
+enum sc_health_level sc_health_worst(const struct sc_health *health);
+/* The array "problems", of objects with a kind, a reason and a level. Leaves it open. */
 struct sc_jsonw;
 void sc_health_put(const struct sc_health *health, struct sc_jsonw *w);
-void sc_health_put_problem(struct sc_jsonw *w, const char *kind, const char *reason);
+void sc_health_put_problem(struct sc_jsonw *w, const char *kind,
+			   const char *reason); /* a critical one */
 
 /* In its two largest units, as in "5m2s". */
 #define SC_DURATION_SIZE 32

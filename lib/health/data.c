@@ -1,0 +1,72 @@
+/* health/data.c: whether rows are damaged or lost, in the log or in its archive. */
+#include <sys/param.h>
+
+#include "health/exam_internal.h"
+#include "log/reader.h"
+#include "log/seal/damage.h"
+
+static int examine_files(struct sc_exam *e, struct sc_err *err)
+{
+	struct sc_err problem;
+	int rc = e->o->look && sc_settings_audit(e->log, &problem) < 0
+			 ? 1
+			 : sc_damage_check(e->log, e->o->look, &problem, err);
+
+	if (rc == 1)
+		sc_exam_add_error(e, SC_FOUND_DAMAGE, &problem);
+	return MIN(rc, 0);
+}
+
+static enum sc_finding kind_of(enum sc_cause cause)
+{
+	if (cause == SC_CAUSE_DAMAGED)
+		return SC_FOUND_DAMAGE;
+	return cause == SC_CAUSE_LOST ? SC_FOUND_LOST : SC_FOUND_ARCHIVE;
+}
+
+/* What the archive is like now overrides what sc-seal last found. */
+static void audit_archive(struct sc_exam *e)
+{
+	struct sc_archive_status *archive = &e->h->archive;
+	struct sc_err fault;
+	int rc = sc_holdings_audit(e->log, &fault);
+	/* Only a leader's sc-seal can tell another log's rows from those that its replica has yet to get. */
+	bool needs_seal = archive->problem == SC_CAUSE_LOST ||
+			  archive->problem == SC_CAUSE_OUTDATED_LIMITS ||
+			  (sc_log_store(e->log) && archive->problem == SC_CAUSE_AHEAD);
+
+	if (rc == 1 && !needs_seal)
+		archive->problem = SC_CAUSE_NONE;
+	if (rc < 0)
+		archive->problem = fault.cause ? fault.cause : SC_CAUSE_ARCHIVE_OTHER;
+	if (rc < 0 && archive->problem != SC_CAUSE_LOST)
+		sc_exam_add_error(e, kind_of(archive->problem), &fault);
+}
+
+static int examine_archive(struct sc_exam *e, struct sc_err *err)
+{
+	struct sc_health *h = e->h;
+	int rc = sc_archive_status(e->log, &h->archive, err);
+
+	if (rc < 0)
+		return rc;
+	if (e->o->look)
+		audit_archive(e);
+	if (h->archive.never_worked)
+		sc_exam_add(e, SC_FOUND_ARCHIVE,
+			    SC_NEVER_ARCHIVED
+			    ", see the errors of sc-seal; if the log needs no archive, "
+			    "remove %s/archive.state",
+			    SC_WORD(e->path));
+	if (h->archive.problem)
+		sc_exam_add(e, kind_of(h->archive.problem), "%s, see the errors of sc-seal",
+			    sc_archive_problem(&h->archive));
+	return 0;
+}
+
+int sc_exam_data(struct sc_exam *e, struct sc_err *err)
+{
+	int rc = examine_files(e, err);
+
+	return rc < 0 ? rc : examine_archive(e, err);
+}
