@@ -11,10 +11,11 @@
 #include "base/hex.h"
 #include "base/owner.h"
 #include "log/format/meta.h"
+#include "log/layout.h"
 #include "log/meta.h"
+#include "log/stored.h"
 
-#define FILE_BYTES 4096
-#define READ_ATTEMPTS 3 /* a read can overlap a write */
+#define FILE_BYTES SC_LAYOUT_REPORT_BYTES
 #define CONSUMER_PREFIX "consumer."
 #define PATH_SIZE (PATH_MAX + SC_STATUS_NAME_SIZE)
 
@@ -47,8 +48,7 @@ static bool parse(struct sc_span text, struct sc_status *status)
 {
 	struct sc_json root;
 
-	if (sc_json_scan(text, &root, NULL) < 0 || !sc_meta_has_checksum(&root) ||
-	    !sc_meta_is_intact(text, &root))
+	if (sc_json_scan(text, &root, NULL) < 0)
 		return false;
 	for (size_t i = 0; i < SC_COUNT(numbers); i++)
 		sc_json_get_u64(&root, numbers[i].key, number(status, i));
@@ -59,16 +59,14 @@ static bool parse(struct sc_span text, struct sc_status *status)
 struct sc_status sc_status_read(const char *log, const char *name)
 {
 	struct sc_status status = { .updated_us = 0 };
-	char path[PATH_SIZE], text[FILE_BYTES];
-	int fd = open(path_of(log, name, path), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char file[PATH_SIZE], buffer[FILE_BYTES + 1];
+	struct sc_bytes text = sc_bytes_fixed(buffer, sizeof(buffer));
+	int rc;
 
-	for (int i = 0; fd >= 0 && i < READ_ATTEMPTS; i++) {
-		ssize_t len = pread(fd, text, sizeof(text), 0);
-
-		if (len <= 0 || parse(sc_span(text, (size_t)len), &status))
-			break;
-	}
-	sc_close(&fd);
+	snprintf(file, sizeof(file), SC_STATUS_DIR "/%s", name);
+	rc = sc_stored_read(log, file, NULL, &text, NULL);
+	if (rc != SC_STORED_ABSENT)
+		status.damaged = rc != SC_STORED_VALID || !parse(sc_bytes_span(&text), &status);
 	return status;
 }
 
@@ -111,6 +109,8 @@ int sc_status_write(const char *log, const char *name, struct sc_status *status,
 		rc = sc_err_nomem(err, "cannot write");
 	else
 		rc = sc_pwrite_all(fd, text, sizeof(text), 0, path, err);
+	if (rc == 0 && lseek(fd, 0, SEEK_END) > FILE_BYTES) /* it was damaged */
+		(void)!ftruncate(fd, FILE_BYTES);
 	sc_close(&fd);
 	if (rc < 0)
 		sc_err_on(err, "file", path);

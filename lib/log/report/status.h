@@ -2,7 +2,8 @@
  * log/report/status.h: what the programs that work on a log report about themselves, in its directory.
  *
  * Each report is a small file in SC_STATUS_DIR, for monitoring only. It is overwritten in place, which
- * needs no space, and is never synced. One that is missing or invalid reads as zeros.
+ * needs no space, and is never synced. One that is absent or damaged reads as zeros, and
+ * health/records.c reports the damage. Each name needs a row in log/layout.c.
  *
  * Units     times in us since 1970 UTC.
  * Errors    as base/file.h.
@@ -25,6 +26,7 @@ enum sc_capture_end { SC_CAPTURE_UNFINISHED, SC_CAPTURE_STOPPED, SC_CAPTURE_FAIL
 /* Each kind of report uses its own members. */
 struct sc_status {
 	uint64_t updated_us; /* set by sc_status_write; 0: there is no report */
+	bool damaged;        /* set by sc_status_read: there is one, but it cannot be read */
 	char text[1200];
 	/* A capture. The text is its last error. */
 	uint64_t started_us; /* for maintenance: the first of failures that may all be slips, or 0 */
