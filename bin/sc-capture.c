@@ -570,6 +570,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	c.rows.binary = (enum sc_binary)o->binary;
 	c.codec = (enum sc_codec)o->codec;
 	c.count = (uint64_t)o->count;
+	c.exit_is_normal = o->has_exit_status && !o->exit_status;
 	c.fd = STDOUT_FILENO;
 	c.events.say = sc_say_fields;
 	sc_net_opts_fill(&o->net, &c.connection);

@@ -42,7 +42,7 @@ static int64_t commit_interval_ms(const struct sc_capture *c)
 /* Of the current message. One that came with the handshake must not fall into the preceding outage. */
 static int64_t arrival_us(const struct sc_capture *c)
 {
-	return MAX(c->message.received_us, c->listening.heard_us);
+	return MAX(c->message.received_us, c->listening.opened_us);
 }
 
 /* The idle timers measure the feed's silence, so they do not run while our reader holds us up. */
@@ -59,12 +59,11 @@ static void restart_idle_timers(struct sc_capture *c)
 }
 
 /* Without a close frame, which some feeds take as the end of a resumable session. */
-static void drop_connection(struct sc_capture *c, const struct sc_err *cause)
+static void drop_connection(struct sc_capture *c, enum sc_outcome least, const struct sc_err *cause)
 {
 	if (!sc_client_is_open(c->pipe.client))
 		return;
-	if (sc_mono_us() - c->opened_us >= c->o->connection.retry.stable_ms * 1000)
-		sc_client_proved(c->pipe.client);
+	sc_client_credit(c->pipe.client, MAX(least, sc_client_outcome(c->pipe.client)));
 	sc_client_abort(c->pipe.client, cause);
 }
 
@@ -77,7 +76,7 @@ static void on_no_rows(void *arg)
 		return;
 	sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED,
 		   "no row was printed within --idle");
-	drop_connection(c, &cause);
+	drop_connection(c, SC_OUTCOME_BRIEF, &cause);
 }
 
 /* Explains, once, why a connected capture has no output. Skipped messages have their own report. */
@@ -127,6 +126,7 @@ static void push_lines(void *arg)
 
 static void report_skipped(struct sc_capture *c, struct sc_span message, const struct sc_err *err)
 {
+	sc_feed_listening_reach(c, SC_OUTCOME_DELIVERED);
 	sc_events_skipped(c->pipe.events, message, err,
 			  sc_mapper_skipped(c->mapper) + c->result.undecoded + c->result.rejected);
 }
@@ -151,6 +151,7 @@ static void close_connection(struct sc_capture *c)
 
 	c->receipts.awaited = false;
 	c->excess_bytes = 0;
+	sc_feed_listening_stop(c);
 	if (count_reached(c))
 		sc_client_close(c->pipe.client, code, "");
 	else
@@ -206,7 +207,6 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	struct sc_capture *c = arg;
 
 	sc_pipe_opened(&c->pipe, opened, NULL);
-	c->opened_us = sc_mono_us();
 	sc_feed_listening_opened(c);
 	if (!c->monitor.connections++)
 		sc_timer_start(c->first_row_timer, FIRST_ROW_MS);
@@ -246,6 +246,9 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	if (rc < 0)
 		return rc;
 	c->replayed = mapped && !c->line_count;
+	if (mapped)
+		sc_feed_listening_reach(c, c->resume.rows > tracked ? SC_OUTCOME_PROGRESSED
+								    : SC_OUTCOME_DELIVERED);
 	if (has_rules)
 		sc_feed_rules_run(c, message->payload, true);
 	sc_feed_sequence_cover(c);
@@ -256,8 +259,8 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
 		return rc;
-	if (c->resume.rows > tracked)
-		sc_client_proved(c->pipe.client);
+	if (c->line_count)
+		sc_feed_listening_queued(c, arrival_us(c));
 	c->result.messages += !c->replayed;
 	c->result.lines += c->line_count;
 	c->active |= c->line_count > 0;
@@ -436,10 +439,11 @@ static void on_batch(void *arg)
 	if (!sc_timer_runs(c->commit_timer) || c->pipe.ending || sc_sink_full(c->pipe.sink))
 		push_lines(c);
 	if (c->rules.reconnect.code) /* only now, so that the rest of the batch is printed */
-		drop_connection(c, &c->rules.reconnect);
+		drop_connection(c, SC_OUTCOME_FAILED, &c->rules.reconnect);
 }
 
-static void take_last_line(struct sc_capture *c)
+/* False if the response ended inside it. */
+static bool take_last_line(struct sc_capture *c)
 {
 	struct sc_sse_event event = { .name = "" };
 	enum sc_jsonl_end end = sc_jsonl_finish(&c->jsonl, &event.data);
@@ -450,25 +454,32 @@ static void take_last_line(struct sc_capture *c)
 	} else if (end == SC_JSONL_CUT && !c->pipe.ending) {
 		sc_pipe_warning(c, "the response ended inside a line, which was dropped");
 	}
+	return end != SC_JSONL_CUT;
 }
 
 /* Ends the capture if the feed has asked not to be reconnected to. */
 static void check_final(struct sc_capture *c, const struct sc_client_ended *ended)
 {
+	/* A complete response matches 1000, and also 1006, as it has no close frame. */
+	const unsigned code = ended->complete && c->o->exit_on_close[1000] ? 1000
+									   : ended->close_code;
 	struct sc_err err = *ended->err;
 
 	if (c->source.events && ended->status == 204) {
 		c->no_content = true;
 		sc_pipe_end(&c->pipe);
-	} else if (ended->close_code < SC_CAPTURE_CLOSE_CODES &&
-		   c->o->exit_on_close[ended->close_code]) {
+	} else if (code < SC_CAPTURE_CLOSE_CODES && c->o->exit_on_close[code]) {
 		c->result.exit_matched = true;
-		c->result.exit_close_code = ended->close_code;
+		c->result.exit_close_code = code;
 		err.code = SC_E_PROTOCOL;
 		sc_err_next(&err, "not reconnecting because of --exit-on-close");
-		if (ended->close_code != 1000)
+		if (code != 1000)
 			sc_pipe_note(&c->pipe, &err);
 		sc_pipe_end(&c->pipe);
+	} else if (ended->complete && ended->wait_ms < 0 && !c->o->connection.retry.tries) {
+		sc_err_next(&err, "to read one complete response, add --exit-on-close 1000");
+		sc_err_field_int(&err, "tries", ended->failures);
+		sc_pipe_note(&c->pipe, &err);
 	} else if (c->monitor.connections && ended->wait_ms < 0 &&
 		   !c->o->connection.retry.refused &&
 		   (err.code == SC_E_NOAUTH || err.code == SC_E_NOLOG)) {
@@ -478,11 +489,12 @@ static void check_final(struct sc_capture *c, const struct sc_client_ended *ende
 	}
 }
 
-static void check_session(struct sc_capture *c, unsigned close_code)
+static void check_session(struct sc_capture *c, const struct sc_client_ended *ended)
 {
+	const unsigned close_code = ended->close_code;
 	bool dead = close_code < SC_CAPTURE_CLOSE_CODES && c->o->reset_on_close[close_code];
 	struct sc_err err;
-	int rc = sc_resume_ended(&c->resume, dead ? close_code : 0, &err);
+	int rc = sc_resume_ended(&c->resume, ended->outcome, dead ? close_code : 0, &err);
 
 	if (rc < 0)
 		sc_pipe_give_up(&c->pipe, &err);
@@ -506,17 +518,19 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	if (rc < 0 && ended->wait_ms < 0)
 		sc_pipe_give_up(&c->pipe, &err);
 	if (ended->was_open && c->source.jsonl && !c->bad_stream)
-		take_last_line(c);
+		report.complete &= take_last_line(c);
 	if (c->source.events)
 		report.messages = c->events;
 	if (ended->was_open && !count_reached(c) && !c->bad_stream &&
 	    (ended->err->code == SC_E_PROTOCOL || ended->err->code == SC_E_NOMEM))
 		reject(c, ended->err);
+	report.outcome = sc_client_outcome(c->pipe.client); /* with that line */
 	if (!c->pipe.ending)
-		check_final(c, ended);
-	if (!c->pipe.ending && ended->wait_ms >= 0)
-		check_session(c, ended->close_code);
+		check_final(c, &report);
 	sc_feed_listening_ended(c, &report);
+	if (!c->pipe.ending && ended->wait_ms >= 0)
+		check_session(c, &report);
+	sc_sink_push(c->pipe.sink);
 	if (c->receipts.awaited)
 		close_connection(c);
 	/* A feed that resumes would replay an oversized message forever. */
@@ -538,8 +552,13 @@ static void on_log_ready(void *arg)
 	struct sc_err err;
 
 	c->standby = false;
-	c->started = true;
-	if ((resume_log(c) && sc_resume_read_log(&c->resume, resume_log(c), true, &err) < 0) ||
+	if (c->report.is_second)
+		sc_events_loss(c->pipe.events, "second_capture", NULL,
+			       "another capture is running on this log, and sc-log check watches "
+			       "only that one; "
+			       "stop one of them, or give each its own log");
+	if (sc_feed_identify(c, &err) < 0 ||
+	    (resume_log(c) && sc_resume_read_log(&c->resume, resume_log(c), true, &err) < 0) ||
 	    sc_feed_sequence_load(c, &err) < 0 || sc_feed_foreign_read(c, &err) < 0)
 		sc_pipe_give_up(&c->pipe, &err);
 	else
@@ -554,6 +573,7 @@ static int open_output(struct sc_capture *c, struct sc_err *err)
 		.store = c->o->store,
 		.exclusive = c->o->store.store && c->o->resume.program,
 		.has_arrivals = commit_interval_ms(c) > 0,
+		.report = &c->report,
 		.ready = on_log_ready,
 		.stored = on_stored,
 		.arg = c,
@@ -616,6 +636,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 		rc = sc_feed_sender_init(c, err);
 	if (rc == 0)
 		rc = sc_feed_source_init(c, err);
+	if (rc == 0)
+		rc = sc_feed_listening_init(c, err);
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, on_no_rows, c, &c->row_timer, err);
 	if (rc == 0)
@@ -684,10 +706,18 @@ static int run(struct sc_capture *c, struct sc_err *err)
 	r->reader_left = rc == SC_E_IO && why.errnum == EPIPE;
 	if (r->reader_left)
 		return 0;
-	if (rc < 0 && err)
+	if (rc < 0) {
 		*err = why;
-	return rc < 0 || r->signo || c->no_content ? rc
-						   : sc_client_check_reached(c->pipe.client, err);
+		return rc;
+	}
+	if (r->signo || c->no_content || r->exit_matched || count_reached(c))
+		return 0;
+	return sc_feed_listening_check(c, err); /* its time is up */
+}
+
+static bool has_failed(const struct sc_capture *c, int rc)
+{
+	return rc < 0 && !(rc == SC_E_PROTOCOL && c->result.exit_matched && c->o->exit_is_normal);
 }
 
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
@@ -695,9 +725,10 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 {
 	const char *log = options->store.path;
 	struct sc_capture c = { .o = options };
-	int hold_fd = log ? sc_status_hold(log, SC_STATUS_CAPTURE) : -1; /* also as a standby */
 	int rc;
 
+	if (log)
+		sc_feed_report_init(&c.report, log, options->store.store != NULL);
 	sc_notify_init();
 	sc_bytes_init(&c.lines, SIZE_MAX / 4);
 	sc_bytes_init(&c.marks, SIZE_MAX / 4);
@@ -713,10 +744,9 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 		rc = run(&c, err);
 	if (c.writer)
 		(void)finish_log(&c, NULL);
-	sc_close(&hold_fd);
 	if (log)
-		sc_ledger_report_end(log, c.started, rc < 0 && !c.result.exit_matched ? err : NULL);
-	sc_feed_monitor_done(&c, rc < 0);
+		sc_feed_report_end(&c.report, has_failed(&c, rc) ? err : NULL);
+	sc_feed_monitor_done(&c, has_failed(&c, rc));
 	sc_feed_source_done(&c);
 	sc_pipe_done(&c.pipe);
 	sc_feed_sender_done(&c);

@@ -39,6 +39,7 @@ struct sc_capture_options {
 	struct sc_opt_list heartbeat_from, replies, stored_replies, reconnect_on, exit_on, sequences; /* jq programs */
 	int on_gap;
 	bool exit_on_close[SC_CAPTURE_CLOSE_CODES], reset_on_close[SC_CAPTURE_CLOSE_CODES];
+	bool exit_is_normal;              /* a match of exit_on or exit_on_close is no failure */
 	struct sc_resume_options resume;
 	enum sc_codec codec;
 	const char *dictionary;
@@ -81,6 +82,7 @@ static inline bool sc_capture_sends(const struct sc_capture_options *o)
 	       o->stored_replies.count || o->heartbeat;
 }
 
+/* ERR is not NULL. */
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err);
 /* Whether the operand is a file for sc_capture_recover, and no URL. */

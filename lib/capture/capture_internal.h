@@ -2,7 +2,7 @@
  * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
  * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
  * writes to the feed, and follow.c watches its files; sequence.c finds gaps, and foreign.c shows it
- * the rows of other writers; monitor.c writes the metrics;
+ * the rows of other writers; identity.c tells the feeds of one log apart; monitor.c writes the metrics;
  * listening.c and receipts.c talk to the ledger of --log.
  * Each `done` accepts a part that is zeroed or half initialized.
  */
@@ -71,9 +71,17 @@ struct sc_feed_sequence {
 };
 
 struct sc_feed_listening {
-	int64_t heard_us; /* when the last connection opened */
-	int64_t deaf_us;  /* when it was lost; 0 until the first one is */
-	char reason[320];
+	enum sc_outcome outcome; /* of the current connection, as far as the ledger knows */
+	bool has_heard;          /* a connection of this run has ended an outage */
+	/* Why the last connection ended, unless it was healthy. The next one is then not presumed to work. */
+	struct sc_err thrown_out;
+	int64_t opened_us;             /* the last connection */
+	int64_t deaf_us;               /* when the last outage began; 0: before this run */
+	char reason[320];              /* for it */
+	int64_t marked_us;             /* the last arrival that the ledger was told of */
+	int64_t reading_us;            /* when the feed was last seen being read */
+	int64_t paused_us, resumed_us; /* around the last time that it was not */
+	struct sc_timer *timer;
 };
 
 struct sc_feed_receipts {
@@ -101,7 +109,9 @@ struct sc_capture {
 	struct sc_feed_listening listening;
 	struct sc_feed_receipts receipts;
 	struct sc_feed_writer *writer; /* with --log */
-	bool started;                  /* it has opened the log */
+	struct sc_feed_report report;  /* likewise */
+	uint64_t note_seed;            /* for the names of its notes; 0: the usual ones */
+	bool is_duplicate; /* another capture was recording this feed, so this one starts after no gap */
 	struct sc_resume resume;
 	struct sc_decoder *decoder;
 	struct sc_mapper *mapper;
@@ -112,16 +122,15 @@ struct sc_capture {
 	struct sc_bytes lines, marks, envelope;
 	uint64_t line_count;              /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
-	int64_t opened_us;
-	int64_t piece_us;      /* when the latest piece of an event stream arrived */
-	uint64_t events;       /* received on this connection */
-	uint64_t excess_bytes; /* of lines added since the output became full */
-	bool active;           /* this batch restarts the idle timers */
-	bool standby;          /* the log is not ready for rows */
-	bool replayed;         /* all rows of this message were dropped as a replay */
-	bool bad_stream;       /* the rest of this event stream is unusable */
-	bool no_content;       /* the server ended the event stream with 204 */
-	bool broken;           /* no more messages can be turned into lines */
+	int64_t piece_us;                 /* when the latest piece of an event stream arrived */
+	uint64_t events;                  /* received on this connection */
+	uint64_t excess_bytes;            /* of lines added since the output became full */
+	bool active;                      /* this batch restarts the idle timers */
+	bool standby;                     /* the log is not ready for rows */
+	bool replayed;                    /* all rows of this message were dropped as a replay */
+	bool bad_stream;                  /* the rest of this event stream is unusable */
+	bool no_content;                  /* the server ended the event stream with 204 */
+	bool broken;                      /* no more messages can be turned into lines */
 	bool noticed_no_rows;
 	struct sc_capture_result result;
 };
@@ -176,8 +185,18 @@ void sc_feed_mark(struct sc_capture *c, int rc);
 /* It ends now. See sc_mark_outage. */
 void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, struct sc_span key,
 		    const char *reason);
+int sc_feed_listening_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_listening_opened(struct sc_capture *c);
+/* The connection has achieved at least OUTCOME. Call it before queuing what shows that. */
+void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome);
+void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us); /* a message's rows */
+void sc_feed_listening_stop(struct sc_capture *c); /* before the capture closes its connection */
 void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended *ended);
+/* SC_E_UNAVAILABLE, with the last cause, if the whole run was an outage. */
+int sc_feed_listening_check(const struct sc_capture *c, struct sc_err *err);
+
+/* Before the cursor and the numbers are loaded from --log: chooses their notes. */
+int sc_feed_identify(struct sc_capture *c, struct sc_err *err);
 
 int sc_feed_receipts_add(struct sc_capture *c, struct sc_span text, struct sc_err *err);
 void sc_feed_receipts_send(struct sc_capture *c); /* those that are due */

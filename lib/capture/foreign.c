@@ -82,7 +82,8 @@ int sc_feed_foreign_read(struct sc_capture *c, struct sc_err *err)
 	struct sc_history *history = NULL;
 	int rc;
 
-	if (!c->sequence.keys.count)
+	/* Beside another capture, those rows are its feed's. */
+	if (!c->sequence.keys.count || c->report.is_second || c->note_seed)
 		return 0;
 	rc = sc_history_open(c->o->store.path, SC_HISTORY_NONE, NULL, &history, err);
 	if (rc == 0)

@@ -6,17 +6,17 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
-#include "base/peer.h"
 #include "base/table.h"
 #include "cli/append.h"
 #include "cli/say.h"
-#include "health/health.h"
 #include "json/line.h"
 #include "log/batch.h"
-#include "log/directory.h"
+#include "log/format/block.h"
 #include "log/report/side.h"
 
 #define TRIED "cannot record the state of the capture"
@@ -30,6 +30,7 @@ enum mark {
 	NOTE = 'N',
 	INTERIM = 'I',
 	ARRIVAL = 'A',
+	HEARD = 'H',
 	OUTAGE = 'O',
 	UNMAPPED = 'M',
 	CONNECTION = 'C',
@@ -73,14 +74,24 @@ int sc_mark_interim(struct sc_bytes *out, uint64_t rows, struct sc_span name, st
 	return rows > 1 ? mark_note(out, INTERIM, rows, name, value) : 0;
 }
 
-int sc_mark_arrival(struct sc_bytes *out, int64_t time_us)
+static int mark_time(struct sc_bytes *out, enum mark mark, int64_t time_us)
 {
 	char digits[20];
 
-	if (begin_mark(out, ARRIVAL) < 0)
+	if (begin_mark(out, mark) < 0)
 		return SC_E_NOMEM;
 	return SC_BYTES_JOIN(out, sc_span(digits, sc_u64_digits(digits, (uint64_t)time_us)),
 			     SC_SPAN("\n"));
+}
+
+int sc_mark_arrival(struct sc_bytes *out, int64_t time_us)
+{
+	return mark_time(out, ARRIVAL, time_us);
+}
+
+int sc_mark_heard(struct sc_bytes *out, int64_t time_us)
+{
+	return mark_time(out, HEARD, time_us);
 }
 
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage)
@@ -114,12 +125,13 @@ int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
 	return sc_jsonw_finish_line(&w);
 }
 
-int sc_mark_connection(struct sc_bytes *out, int64_t deaf_us, const char *reason)
+int sc_mark_connection(struct sc_bytes *out, enum sc_feed_change change, int64_t deaf_us,
+		       const char *reason)
 {
 	if (begin_mark(out, CONNECTION) < 0)
 		return SC_E_NOMEM;
-	return sc_bytes_putf(out, "%" PRId64 "%c%.*s\n", deaf_us, SEPARATOR,
-			     (int)strcspn(reason, "\n"), reason);
+	return sc_bytes_putf(out, "%d%c%" PRId64 "%c%.*s\n", (int)change, SEPARATOR, deaf_us,
+			     SEPARATOR, (int)strcspn(reason, "\n"), reason);
 }
 
 int sc_mark_unchecked(struct sc_bytes *out, bool unchecked)
@@ -289,9 +301,9 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 	if (!outage->began_us)
 		outage->began_us = MIN(l->deaf_us, outage->ended_us);
 	if (!strcmp(outage->kind, "gap") || !strcmp(outage->kind, "reset")) {
-		l->status.gaps++;
-		l->status.gap_us = (uint64_t)outage->ended_us;
-		l->status_changed = true;
+		l->report->status.gaps++;
+		l->report->status.gap_us = (uint64_t)outage->ended_us;
+		l->report->changed = true;
 	}
 	if (sc_outage_put(outage, lines) < 0)
 		return SC_E_NOMEM;
@@ -331,6 +343,18 @@ static int write_outages(struct sc_ledger *l, uint64_t last, const struct sc_bat
 	return rc;
 }
 
+static void note_heard(struct sc_ledger *l)
+{
+	struct sc_span rest = sc_bytes_span(&l->waiting_times), text;
+	uint64_t line;
+
+	while (next_due(&rest, l->handled, &line, &text)) {
+		l->report->status.heard_us = split_number(&text);
+		l->report->changed = true;
+	}
+	drop_due(&l->waiting_times, l->handled);
+}
+
 /* Everything but rows and notes, up to line LAST. */
 static int write_sides(struct sc_ledger *l, uint64_t last, const struct sc_batch *batch,
 		       struct sc_err *err)
@@ -339,9 +363,11 @@ static int write_sides(struct sc_ledger *l, uint64_t last, const struct sc_batch
 
 	if (rc == 0)
 		rc = write_outages(l, last, batch, err);
-	if (l->status_changed && l->live)
-		(void)sc_status_write(sc_log_path(*l->log), SC_STATUS_CAPTURE, &l->status, NULL);
-	l->status_changed = false;
+	if (rc == 0)
+		note_heard(l);
+	else /* the next run's outage has to cover what was not written */
+		sc_bytes_clear(&l->waiting_times);
+	sc_feed_report_write(l->report);
 	return rc;
 }
 
@@ -375,6 +401,7 @@ static int on_handled(void *arg, uint64_t handled, uint64_t committed, struct sc
 		sc_bytes_drop(&l->replicated, l->replicated_sent);
 		l->annotated = l->replicated_sent = 0;
 	}
+	l->handled = handled;
 	drop_due(&l->interim_notes, handled);
 	if (l->waiting_notes.len > 8 * BUFFER_BYTES && shorten_notes(l, handled) < 0)
 		return sc_err_nomem(err, TRIED);
@@ -388,15 +415,10 @@ static int on_handled(void *arg, uint64_t handled, uint64_t committed, struct sc
 
 static void note_connection(struct sc_ledger *l, struct sc_span text)
 {
-	uint64_t deaf_us = split_number(&text);
+	const enum sc_feed_change change = (enum sc_feed_change)split_number(&text);
+	const uint64_t deaf_us = split_number(&text);
 
-	snprintf(l->status.text, sizeof(l->status.text), "%.*s", (int)text.len, text.data);
-	if (!deaf_us) {
-		l->status.deaf_us = l->status.waiting_us = 0;
-	} else if (!l->status.deaf_us) {
-		l->status.deaf_us = deaf_us;
-		l->status.waiting_us = (uint64_t)sc_wall_us();
-	}
+	sc_feed_report_change(l->report, change, deaf_us, text);
 }
 
 static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err *err)
@@ -405,8 +427,7 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 	struct sc_span text = sc_span_skip(mark, 1);
 	int rc = 0;
 
-	l->status_changed |= mark.data[0] == UNMAPPED || mark.data[0] == CONNECTION ||
-			     mark.data[0] == UNCHECKED;
+	l->report->changed |= mark.data[0] == UNMAPPED || mark.data[0] == UNCHECKED;
 	switch (mark.data[0]) {
 	case NOTE:
 		line += split_number(&text);
@@ -419,6 +440,9 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 	case ARRIVAL:
 		l->arrived_us = (int64_t)split_number(&text);
 		break;
+	case HEARD:
+		rc = enqueue(&l->waiting_times, line, text);
+		break;
 	case OUTAGE:
 		rc = enqueue(&l->waiting_outages, line, text);
 		break;
@@ -426,7 +450,7 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 		rc = enqueue(&l->waiting_receipts, line, text);
 		break;
 	case UNMAPPED:
-		l->status.unmapped++;
+		l->report->status.unmapped++;
 		rc = SC_BYTES_JOIN(&l->records, text, SC_SPAN("\n"));
 		l->complete_bytes = l->records.len;
 		break;
@@ -434,7 +458,7 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 		note_connection(l, text);
 		break;
 	default:
-		l->status.unchecked_us = text.len ? (uint64_t)sc_wall_us() : 0;
+		l->report->status.unchecked_us = text.len ? (uint64_t)sc_wall_us() : 0;
 	}
 	if (rc < 0)
 		return sc_err_nomem(err, TRIED);
@@ -463,7 +487,7 @@ static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bo
 
 		sc_jsonw_value(&w, "row");
 		rc = w.error;
-		if (l->paired)
+		if (l->source)
 			sc_span_split(&text, ',');
 		else if (l->unwraps && ends && sc_line_parse(text, false, &pair) &&
 			 pair.msg.data[0] == '{')
@@ -473,30 +497,29 @@ static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bo
 	if (rc == 0)
 		rc = SC_BYTES_JOIN(&l->records, text);
 	if (rc == 0 && ends) {
-		l->records.len -= l->paired; /* its bracket */
+		l->records.len -= l->source != NULL; /* its bracket */
 		rc = sc_bytes_puts(&l->records, "}\n");
 		if (rc == 0)
 			l->complete_bytes = l->records.len;
 		l->refused++;
-		l->status.refused++;
-		l->status_changed = true;
+		l->report->status.refused++;
+		l->report->changed = true;
 	}
 	if (rc < 0)
 		return sc_err_nomem(err, "cannot keep a refused row");
 	return l->records.len > BUFFER_BYTES ? write_records(l, err) : 0;
 }
 
-void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, bool live,
+void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, struct sc_feed_report *report,
 		    struct sc_intake_options *in)
 {
 	const struct sc_bytes empty = { .max = SIZE_MAX / 4 };
 
 	l->log = log;
-	l->live = live;
-	l->paired = !live;
+	l->report = report;
+	l->source = in->source;
 	l->unwraps = in->pairs == SC_PAIRS_AUTO;
-	l->hold_fd = -1;
-	l->waiting_notes = l->waiting_outages = l->waiting_receipts = empty;
+	l->waiting_notes = l->waiting_outages = l->waiting_times = l->waiting_receipts = empty;
 	l->interim_notes = l->notes = l->replicated = l->records = empty;
 	in->keep = keep;
 	in->mark = on_mark;
@@ -505,27 +528,10 @@ void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, bool live,
 	in->arg = l;
 }
 
-/* The totals carry over. */
-static void begin_run(struct sc_status *status)
-{
-	status->restarts = sc_health_count_restart(status);
-	status->started_us = status->waiting_us = (uint64_t)sc_wall_us();
-	status->end = SC_CAPTURE_UNFINISHED;
-	status->unchecked_us = 0;
-}
-
 void sc_ledger_start(struct sc_ledger *l)
 {
-	const char *path = sc_log_path(*l->log);
-
-	if (!l->live)
-		return;
-	l->status = sc_status_read(path, SC_STATUS_CAPTURE);
-	l->deaf_us = sc_outages_deaf_since(*l->log, &l->status);
-	l->status.deaf_us = (uint64_t)l->deaf_us;
-	begin_run(&l->status);
-	(void)sc_status_write(path, SC_STATUS_CAPTURE, &l->status, NULL);
-	l->hold_fd = sc_status_hold(path, SC_STATUS_CAPTURE);
+	if (!l->source)
+		l->deaf_us = sc_feed_report_start(l->report, *l->log);
 }
 
 int sc_ledger_flush(struct sc_ledger *l, struct sc_err *err)
@@ -535,7 +541,7 @@ int sc_ledger_flush(struct sc_ledger *l, struct sc_err *err)
 
 void sc_ledger_done(struct sc_ledger *l)
 {
-	sc_close(&l->hold_fd);
+	sc_bytes_done(&l->waiting_times);
 	sc_bytes_done(&l->waiting_notes);
 	sc_bytes_done(&l->waiting_outages);
 	sc_bytes_done(&l->waiting_receipts);
@@ -543,22 +549,4 @@ void sc_ledger_done(struct sc_ledger *l)
 	sc_bytes_done(&l->notes);
 	sc_bytes_done(&l->replicated);
 	sc_bytes_done(&l->records);
-}
-
-void sc_ledger_report_end(const char *log, bool started, const struct sc_err *failure)
-{
-	struct sc_status status = sc_status_read(log, SC_STATUS_CAPTURE);
-
-	if ((!started && !failure) || sc_log_presence(log) != SC_LOG_PRESENT ||
-	    sc_status_is_held(log, SC_STATUS_CAPTURE))
-		return;
-	if (!started)
-		begin_run(&status);
-	if (!status.deaf_us)
-		status.deaf_us = (uint64_t)sc_wall_us();
-	status.end = failure ? SC_CAPTURE_FAILED : SC_CAPTURE_STOPPED;
-	status.text[0] = '\0';
-	if (failure)
-		sc_peer_strip_line(failure, status.text, sizeof(status.text));
-	(void)sc_status_write(log, SC_STATUS_CAPTURE, &status, NULL);
 }

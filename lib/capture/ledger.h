@@ -11,9 +11,9 @@
 #ifndef SC_CAPTURE_LEDGER_H
 #define SC_CAPTURE_LEDGER_H
 
+#include "capture/report.h"
 #include "log/intake/intake.h"
 #include "log/report/outages.h"
-#include "log/report/status.h"
 
 /* Each appends one mark to OUT, and returns 0 or SC_E_NOMEM. */
 /* A note that holds once the next ROWS rows are stored. One that is too long is dropped. */
@@ -25,8 +25,11 @@ int sc_mark_arrival(struct sc_bytes *out, int64_t time_us); /* of the next rows 
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage);
 int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
 		     struct sc_span message, bool binary);
-/* The connection has opened (DEAF_US is 0), or an attempt has ended for REASON. */
-int sc_mark_connection(struct sc_bytes *out, int64_t deaf_us, const char *reason);
+/* See sc_feed_report_change. */
+int sc_mark_connection(struct sc_bytes *out, enum sc_feed_change change, int64_t deaf_us,
+		       const char *reason);
+/* Once everything before it is durable, no new outage begins before TIME_US. */
+int sc_mark_heard(struct sc_bytes *out, int64_t time_us);
 int sc_mark_unchecked(struct sc_bytes *out, bool unchecked);
 /* Counts as a receipt once everything before it is durable. */
 int sc_mark_receipt(struct sc_bytes *out);
@@ -38,14 +41,13 @@ struct sc_ledger {
 	int64_t arrived_us; /* for the intake, in the writer's thread */
 	/* Private. */
 	struct sc_log **log;
-	bool live, paired;
-	bool unwraps; /* the row of a pair that the feed sent is its message */
-	struct sc_status status;
-	bool status_changed;
+	const char *source; /* of a recovery, whose lines are pairs; or NULL */
+	bool unwraps;       /* the row of a pair that the feed sent is its message */
+	struct sc_feed_report *report;
 	bool directory_synced;
-	int hold_fd;
+	uint64_t handled; /* the last line that is stored or set aside */
 	int64_t deaf_us, warning_due_us;
-	struct sc_bytes waiting_notes, waiting_outages,
+	struct sc_bytes waiting_notes, waiting_outages, waiting_times,
 		waiting_receipts;      /* each entry has its line */
 	struct sc_bytes interim_notes; /* likewise: the last line of its message */
 	struct sc_bytes notes;         /* of the current commit */
@@ -56,14 +58,12 @@ struct sc_ledger {
 	size_t complete_bytes;         /* of those; the rest is the start of a long row */
 };
 
-/* LEDGER is zero. Completes IN. Unless it is LIVE, the lines are pairs and no capture is reported. */
-void sc_ledger_init(struct sc_ledger *ledger, struct sc_log **log, bool live,
+/* LEDGER is zero. Completes IN. If that has a source, no capture is reported. */
+void sc_ledger_init(struct sc_ledger *ledger, struct sc_log **log, struct sc_feed_report *report,
 		    struct sc_intake_options *in);
 void sc_ledger_start(struct sc_ledger *ledger); /* once the log is open */
 int sc_ledger_flush(struct sc_ledger *ledger,
 		    struct sc_err *err); /* after the intake, whatever its result */
 void sc_ledger_done(struct sc_ledger *ledger);
-/* After that. STARTED: the ledger was. FAILURE is NULL after a normal stop. */
-void sc_ledger_report_end(const char *log, bool started, const struct sc_err *failure);
 
 #endif

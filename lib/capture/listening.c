@@ -1,10 +1,18 @@
-/* capture/listening.c: tells the ledger when the capture was listening, and what it has missed. */
+/*
+ * capture/listening.c: tells the ledger when the capture was listening, and what it has missed. That
+ * follows from the outcome of each connection (net/ws/outcome.h).
+ */
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/peer.h"
 #include "capture/capture_internal.h"
 
 #define NO_CLOSE_FRAME 1006
+#define TICK_MS 1000
+#define PAUSE_US 2000000          /* between two ticks, shows that the feed was not being read */
+#define BACKLOG_US 5000000        /* after a pause, in which what is read may date from it */
+#define HEARD_INTERVAL_US 1000000 /* by which the outage after a kill may begin too early */
 
 void sc_feed_mark(struct sc_capture *c, int rc)
 {
@@ -19,11 +27,9 @@ void sc_feed_mark(struct sc_capture *c, int rc)
 		sc_pipe_fail(&c->pipe, &err);
 }
 
-void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, struct sc_span key,
-		    const char *reason)
+static void mark_outage(struct sc_capture *c, const char *kind, struct sc_outage outage,
+			const char *reason)
 {
-	struct sc_outage outage = { .began_us = began_us, .ended_us = sc_wall_us(), .key = key };
-
 	if (!c->writer)
 		return;
 	sc_span_copy(outage.kind, sizeof(outage.kind), sc_span_str(kind));
@@ -32,28 +38,155 @@ void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, st
 	sc_feed_mark(c, sc_mark_outage(&c->marks, &outage));
 }
 
+void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, struct sc_span key,
+		    const char *reason)
+{
+	const struct sc_outage outage = { .began_us = began_us,
+					  .ended_us = sc_wall_us(),
+					  .key = key };
+
+	mark_outage(c, kind, outage, reason);
+}
+
+static void mark_change(struct sc_capture *c, enum sc_feed_change change)
+{
+	sc_feed_mark(c, sc_mark_connection(&c->marks, change, 0, ""));
+}
+
+/* In hindsight, it ended with the handshake. Before a second capture, the first one was listening. */
+static void end_outage(struct sc_capture *c)
+{
+	struct sc_feed_listening *l = &c->listening;
+	const struct sc_outage outage = { .began_us = l->deaf_us, .ended_us = l->opened_us };
+
+	if (l->deaf_us || !c->report.is_second)
+		mark_outage(c, l->deaf_us ? "disconnect" : "start", outage, l->reason);
+	sc_feed_mark(c, sc_mark_heard(&c->marks, l->opened_us));
+	mark_change(c, SC_FEED_HEARD);
+	l->has_heard = true;
+}
+
+void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
+{
+	struct sc_feed_listening *l = &c->listening;
+	const enum sc_outcome before = l->outcome;
+
+	if (outcome <= before)
+		return;
+	l->outcome = outcome;
+	sc_client_credit(c->pipe.client, outcome);
+	if (sc_outcome_ends_outage(outcome) && !sc_outcome_ends_outage(before))
+		end_outage(c);
+	if (sc_outcome_is_healthy(outcome) && !sc_outcome_is_healthy(before)) {
+		sc_err_clear(&l->thrown_out);
+		mark_change(c, SC_FEED_WORKS);
+	}
+}
+
+void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
+{
+	struct sc_feed_listening *l = &c->listening;
+
+	if (llabs(arrival_us - l->marked_us) < HEARD_INTERVAL_US)
+		return;
+	l->marked_us = arrival_us;
+	sc_feed_mark(c, sc_mark_heard(&c->marks, arrival_us));
+}
+
+/* By the wall clock, which also runs while the machine is suspended. */
+static void note_reading(struct sc_feed_listening *l)
+{
+	const int64_t now_us = sc_wall_us();
+
+	if (now_us - l->reading_us > PAUSE_US) {
+		l->paused_us = l->reading_us;
+		l->resumed_us = now_us;
+	}
+	l->reading_us = now_us;
+}
+
+static void on_tick(void *arg)
+{
+	struct sc_capture *c = arg;
+	struct sc_feed_listening *l = &c->listening;
+
+	if (!sc_client_paused(c->pipe.client))
+		note_reading(l);
+	if (!sc_outcome_is_healthy(l->outcome)) {
+		sc_feed_listening_reach(c, sc_client_outcome(c->pipe.client));
+		if (!sc_timer_runs(c->commit_timer)) /* which pushes the marks */
+			sc_timer_start(c->commit_timer, 0);
+	}
+	sc_timer_start(l->timer, TICK_MS);
+}
+
+int sc_feed_listening_init(struct sc_capture *c, struct sc_err *err)
+{
+	return sc_timer_new(c->pipe.loop, on_tick, c, &c->listening.timer, err);
+}
+
 void sc_feed_listening_opened(struct sc_capture *c)
 {
 	struct sc_feed_listening *l = &c->listening;
 
-	sc_feed_outage(c, l->deaf_us ? "disconnect" : "start", l->deaf_us, SC_SPAN(""), l->reason);
-	l->heard_us = sc_wall_us();
-	sc_feed_mark(c, sc_mark_connection(&c->marks, 0, ""));
+	l->opened_us = l->reading_us = sc_wall_us();
+	l->resumed_us = 0;
+	if (!l->thrown_out.code)
+		mark_change(c, SC_FEED_OPENED);
+	if (c->writer)
+		sc_timer_start(l->timer, TICK_MS);
 	sc_sink_push(c->pipe.sink);
 }
 
-/* A connection that ends without a close frame may have been dead since its last message. */
+void sc_feed_listening_stop(struct sc_capture *c)
+{
+	if (sc_client_is_open(c->pipe.client) && !c->pipe.err.code && !c->listening.thrown_out.code)
+		sc_client_credit(c->pipe.client, SC_OUTCOME_BRIEF);
+}
+
+/*
+ * A connection that was cut may have been dead since its last message. One whose end is noticed
+ * just after a pause may have ended at any time in it.
+ */
+static int64_t last_alive_us(struct sc_capture *c, const struct sc_client_ended *ended)
+{
+	struct sc_feed_listening *l = &c->listening;
+	const bool was_cut = !c->pipe.ending && !ended->complete &&
+			     ended->close_code == NO_CLOSE_FRAME;
+	int64_t alive_us;
+
+	note_reading(l);
+	alive_us = was_cut ? MAX(l->opened_us, c->monitor.message_us) : l->reading_us;
+	return alive_us - l->resumed_us < BACKLOG_US ? MIN(alive_us, l->paused_us) : alive_us;
+}
+
 void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended *ended)
 {
 	struct sc_feed_listening *l = &c->listening;
-	bool was_alive = c->pipe.ending || ended->close_code != NO_CLOSE_FRAME;
 	const struct sc_err own = sc_peer_strip(ended->err);
 
-	if (ended->was_open) {
-		l->deaf_us = was_alive ? sc_wall_us() : MAX(l->heard_us, c->monitor.message_us);
-		snprintf(l->reason, sizeof(l->reason), "%s", own.reason);
+	sc_timer_stop(l->timer);
+	sc_feed_listening_reach(c, ended->outcome);
+	l->outcome = SC_OUTCOME_FAILED;
+	if (sc_outcome_ends_outage(ended->outcome)) {
+		l->deaf_us = last_alive_us(c, ended);
+		sc_feed_mark(c, sc_mark_heard(&c->marks, l->deaf_us));
 	}
-	sc_feed_mark(c, sc_mark_connection(&c->marks, l->deaf_us ? l->deaf_us : sc_wall_us(),
-					   own.reason));
-	sc_sink_push(c->pipe.sink);
+	if (ended->was_open)
+		snprintf(l->reason, sizeof(l->reason), "%s", own.reason);
+	if (ended->was_open && ended->err->code && !sc_outcome_is_healthy(ended->outcome))
+		l->thrown_out = *ended->err;
+	sc_feed_mark(c, sc_mark_connection(&c->marks, SC_FEED_LOST, l->deaf_us, own.reason));
+}
+
+int sc_feed_listening_check(const struct sc_capture *c, struct sc_err *err)
+{
+	const struct sc_feed_listening *l = &c->listening;
+
+	if (l->has_heard || !l->thrown_out.code)
+		return sc_client_check_reached(c->pipe.client, err);
+	*err = l->thrown_out;
+	err->code = SC_E_UNAVAILABLE;
+	return sc_err_next(
+		err, "no connection lasted or gave a row: check the login and the subscription");
 }

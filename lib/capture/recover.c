@@ -32,6 +32,7 @@ struct recovery {
 	struct sc_mapper *mapper;
 	struct sc_decoder *decoder;
 	struct sc_feed_writer *writer;
+	struct sc_feed_report report;
 	struct sc_repeats *repeats; /* or NULL */
 	uint64_t content_hash;      /* of the current file */
 	char source[40];
@@ -139,9 +140,9 @@ static int write_out(struct recovery *r, struct sc_err *err)
 
 static int start_writer(struct recovery *r, struct sc_err *err)
 {
-	struct sc_feed_writer_options options = { .log = r->o->log,
-						  .store = r->o->store,
-						  .source = r->source };
+	struct sc_feed_writer_options options = {
+		.log = r->o->log, .store = r->o->store, .report = &r->report, .source = r->source
+	};
 
 	options.log.skip_bad = NULL;
 	options.log.create = false;

@@ -18,6 +18,7 @@
 #define REWOUND \
 	"the feed has replayed rows that are too old to be recognized, so they may be repeated"
 
+#define NOTE_PARTIAL "partial "
 #define NOTED_ROWS 16
 
 /* What a row may do to the cursor. */
@@ -28,6 +29,7 @@ struct saved {
 	const struct sc_resume *resume;
 	char value[SC_NOTE_MAX + 1]; /* [CURSOR, HASH...], for the last rows with that cursor */
 	uint64_t last;               /* the cursor covers the rows up to here; 0: there is none */
+	uint64_t captured_last;      /* the same for the cursor of any feed */
 	uint64_t late_first, late_last;
 	bool partial;  /* the rows up to `last` end inside a message, and the cursor precedes it */
 	bool has_rows; /* the log still has such rows */
@@ -92,10 +94,8 @@ static int take_row(struct sc_resume *r, struct sc_span row, struct sc_span inpu
 	found = sc_overlap_add(r->overlap, row, position);
 	if (r->live && found & SC_OVERLAP_REWIND)
 		report_rewind(r);
-	if (!(found & SC_OVERLAP_KNOWN)) {
+	if (!(found & SC_OVERLAP_KNOWN))
 		r->rows++;
-		r->attempts = -1; /* this one does not count */
-	}
 	/* After a rewind, the last new row is an old one. */
 	moves = found & SC_OVERLAP_KNOWN ? position > r->position
 					 : effect == MOVES || !(position < r->position);
@@ -220,6 +220,9 @@ static int read_note(void *arg, const struct sc_note *note, struct sc_err *err)
 	(void)err;
 	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &saved->late_first))
 		saved->late_last = note->last;
+	if (sc_span_starts(note->name, SC_SPAN(SC_NOTE_CURSOR)) ||
+	    sc_span_starts(note->name, SC_SPAN(NOTE_PARTIAL)))
+		saved->captured_last = MAX(saved->captured_last, note->last);
 	if (is_cursor && is_newer &&
 	    sc_span_copy(saved->value, sizeof(saved->value), note->value)) {
 		saved->last = note->last;
@@ -249,6 +252,11 @@ static int apply_saved(struct sc_resume *r, const struct saved *saved, bool hash
 /* Rows after the saved cursor are another writer's, such as an older release, or were appended by hand. */
 static enum effect effect_of(const struct sc_resume *r, const struct saved *saved, uint64_t offset)
 {
+	const bool may_be_other_feed = r->note_seed ||
+				       (r->shares_log && offset <= saved->captured_last);
+
+	if (may_be_other_feed)
+		return KEEPS;
 	if (offset >= saved->late_first && offset <= saved->late_last)
 		return KEEPS;
 	if (offset <= saved->last)
@@ -305,8 +313,10 @@ static int read_history(struct sc_resume *r, struct sc_history *history, struct 
 		rc = read_tail(r, history, count, state.next_offset, &saved, err);
 	if (rc == 0 && !saved.has_rows)
 		rc = apply_saved(r, &saved, true, err);
-	r->attempts = 0;
-	if (rc == 0 && !r->rows && !saved.last)
+	if (rc == 0 && r->shares_log && !r->moved)
+		sc_events_warning(r->events,
+				  "the log has several feeds, and no cursor for this one");
+	else if (rc == 0 && !r->rows && !saved.last)
 		sc_events_warning(r->events,
 				  "--resume finds no cursor in the last rows of the log, so there "
 				  "may be a gap; check that --map keeps the value");
@@ -371,12 +381,13 @@ static int set_start(struct sc_resume *r, struct sc_err *err)
 }
 
 /* The report omits the cursor, which may identify a session. */
-int sc_resume_ended(struct sc_resume *r, unsigned dead_code, struct sc_err *err)
+int sc_resume_ended(struct sc_resume *r, enum sc_outcome outcome, unsigned dead_code,
+		    struct sc_err *err)
 {
 	char fields[64], text[200];
 	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
 
-	r->attempts++;
+	r->attempts = sc_outcome_confirms_cursor(outcome) ? 0 : r->attempts + 1;
 	if (!r->moved || !(dead_code || (r->o->reset_after && r->attempts >= r->o->reset_after)))
 		return 0;
 	sc_jsonw_i64(&w, dead_code ? "code" : "attempts", dead_code ? dead_code : r->attempts);
@@ -392,10 +403,27 @@ int sc_resume_ended(struct sc_resume *r, unsigned dead_code, struct sc_err *err)
 	return set_start(r, err) < 0 ? SC_E_NOMEM : 1;
 }
 
+/* The cursor of another program would mean something else. */
+static void name_notes(struct sc_resume *r)
+{
+	const char *program = r->o->program;
+	const unsigned hash = (unsigned)XXH3_64bits_withSeed(program, strlen(program),
+							     r->note_seed);
+
+	snprintf(r->note_name, sizeof(r->note_name), SC_NOTE_CURSOR "%08x", hash);
+	snprintf(r->partial_name, sizeof(r->partial_name), NOTE_PARTIAL "%08x", hash);
+}
+
+void sc_resume_share_log(struct sc_resume *r, uint64_t note_seed)
+{
+	r->shares_log = true;
+	r->note_seed = note_seed;
+	name_notes(r);
+}
+
 int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *o, const char *stamp,
 		   struct sc_events *events, struct sc_err *err)
 {
-	unsigned program_hash;
 	int rc;
 
 	*r = (struct sc_resume){ .o = o, .events = events };
@@ -412,10 +440,7 @@ int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *o, const
 	if (!r->overlap)
 		return sc_err_nomem(err, TRIED);
 	r->overlap->stamp = stamp;
-	/* The cursor of another program would mean something else. */
-	program_hash = (unsigned)XXH3_64bits(o->program, strlen(o->program));
-	snprintf(r->note_name, sizeof(r->note_name), "cursor %08x", program_hash);
-	snprintf(r->partial_name, sizeof(r->partial_name), "partial %08x", program_hash);
+	name_notes(r);
 	sc_overlap_begin(r->overlap, NAN);
 	return 0;
 }

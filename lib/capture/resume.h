@@ -8,14 +8,17 @@
 
 #include "capture/overlap.h"
 #include "capture/program.h"
+#include "net/ws/outcome.h"
 #include "pipe/events.h"
+
+#define SC_NOTE_CURSOR "cursor " /* how the names of its notes begin */
 
 struct sc_resume_options {
 	const char *program; /* jq, or NULL: the cursor never changes */
 	const char *start;   /* JSON or plain text, or NULL */
 	const char *log;     /* or NULL */
 	bool ordered;
-	int64_t reset_after; /* attempts without a new row; 0 = never */
+	int64_t reset_after; /* attempts that do not confirm the cursor; 0 = never */
 };
 
 /* A cursor to return to. Zeroed, it is none. */
@@ -43,7 +46,9 @@ struct sc_resume {
 		before; /* [CURSOR], or [], before the current message if that has several rows */
 	char note_name[24], partial_name[24];
 	bool moved;       /* the cursor comes from a row */
-	int64_t attempts; /* since the last new row */
+	int64_t attempts; /* since the last one that confirmed the cursor */
+	bool shares_log;  /* with the capture of another feed */
+	uint64_t note_seed;
 };
 
 /* STAMP, a member that comparisons ignore, may be NULL. R must not move, and needs sc_resume_done
@@ -51,6 +56,8 @@ struct sc_resume {
 int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *options, const char *stamp,
 		   struct sc_events *events, struct sc_err *err);
 void sc_resume_done(struct sc_resume *r);
+/* The log also has the rows of another feed. NOTE_SEED selects the notes of this one. */
+void sc_resume_share_log(struct sc_resume *r, uint64_t note_seed);
 /* Continues after the rows of the log at PATH. OWN: this process has opened it for appending. */
 int sc_resume_read_log(struct sc_resume *r, const char *path, bool own, struct sc_err *err);
 /* A new connection: recent rows may come again. */
@@ -65,6 +72,7 @@ int sc_resume_save(const struct sc_resume *r, struct sc_resume_point *point);
 /* The next connection resumes at POINT, unless the rows since then could not be recognized. */
 void sc_resume_return(struct sc_resume *r, const struct sc_resume_point *point);
 /* An attempt has ended; DEAD_CODE is a close code that ends the session, or 0. 1: the cursor was reset. */
-int sc_resume_ended(struct sc_resume *r, unsigned dead_code, struct sc_err *err);
+int sc_resume_ended(struct sc_resume *r, enum sc_outcome outcome, unsigned dead_code,
+		    struct sc_err *err);
 
 #endif

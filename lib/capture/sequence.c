@@ -126,7 +126,7 @@ static struct sc_span prefix_of(const struct sc_capture *c, size_t rule, char te
 	const char *program = c->o->sequences.items[rule];
 
 	snprintf(text, PREFIX_SIZE, PREFIX "%08x ",
-		 (unsigned)XXH3_64bits(program, strlen(program)));
+		 (unsigned)XXH3_64bits_withSeed(program, strlen(program), c->note_seed));
 	return sc_span(text, PREFIX_SIZE - 1);
 }
 
@@ -340,7 +340,8 @@ void sc_feed_sequence_save(const struct sc_capture *c)
 	struct sc_err ignored; /* without the file, a restart at worst reports a gap */
 	int rc;
 
-	if (!keys->count || sc_log_open(c->o->store.path, SC_LOG_READ, &log, &ignored) < 0)
+	if (!keys->count || c->note_seed || c->report.is_second ||
+	    sc_log_open(c->o->store.path, SC_LOG_READ, &log, &ignored) < 0)
 		return;
 	rc = begin_stop_file(log, &text, path, &ignored);
 	for (struct sc_table_entry *e = sc_table_next(keys, NULL); rc == 0 && e;
@@ -383,11 +384,14 @@ static int load_stop_file(struct sc_capture *c, struct sc_log *log, struct sc_er
 int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
-	int rc = c->o->sequences.count ? sc_log_open(c->o->store.path, SC_LOG_READ, &log, err) : 0;
+	int rc;
 
-	if (log)
+	if (!c->o->sequences.count || c->is_duplicate)
+		return 0;
+	rc = sc_log_open(c->o->store.path, SC_LOG_READ, &log, err);
+	if (rc == 0 && !c->note_seed) /* the file has the usual notes */
 		rc = load_stop_file(c, log, err);
-	if (log && rc == 0)
+	if (rc == 0)
 		rc = sc_log_notes(log, load_note, c, err);
 	sc_log_close(log);
 	return MIN(rc, 0);

@@ -85,7 +85,7 @@ static void *work(void *arg)
 
 	if (in.source)
 		in.pairs = SC_PAIRS_ALWAYS;
-	sc_ledger_init(&w->ledger, &w->appender.log, !in.source, &in);
+	sc_ledger_init(&w->ledger, &w->appender.log, w->o.report, &in);
 	w->rc = sc_appender_open(&w->appender, &w->o.log, &in, &w->err);
 	if (w->rc == 0)
 		w->rc = append(w, &in);

@@ -11,6 +11,7 @@
 #define SC_CAPTURE_WRITER_H
 
 #include "appender/appender.h"
+#include "capture/report.h"
 #include "net/loop/loop.h"
 
 struct sc_feed_writer;
@@ -21,8 +22,9 @@ struct sc_feed_writer_options {
 	bool exclusive;                      /* fail if another node appends after `ready` */
 	bool has_arrivals;                   /* each row follows a mark with its time */
 	const char *source;                  /* or NULL; the lines are then pairs, of late rows */
-	void (*ready)(void *arg);            /* the log is open, and this node leads */
-	void (*stored)(void *arg);           /* there are new receipts (capture/ledger.h) */
+	struct sc_feed_report *report; /* with a source, a zeroed one, which is never written */
+	void (*ready)(void *arg);      /* the log is open, and this node leads */
+	void (*stored)(void *arg);     /* there are new receipts (capture/ledger.h) */
 	void *arg;
 };
 

@@ -1,13 +1,17 @@
 /* health/capture.c: whether a log's capture works, and whether it has missed messages. */
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "health/exam_internal.h"
 #include "log/report/side.h"
 
-#define CONNECT_MS 60000 /* a longer wait is no routine reconnect */
+#define CONNECT_MS 60000 /* a longer wait is no routine reconnect or restart */
 #define START_MS 10000   /* that a service may take to report */
 #define RESTART_MS 600000
 #define RESTARTS_MAX 3
+#define RESTART_OR_ACCEPT \
+	"start sc-capture again, or if the recording is over, run: rm %s/" SC_STATUS_DIR \
+	"/" SC_STATUS_CAPTURE
 
 uint64_t sc_health_count_restart(const struct sc_status *previous)
 {
@@ -18,39 +22,88 @@ uint64_t sc_health_count_restart(const struct sc_status *previous)
 		       : 0;
 }
 
-static void examine_process(struct sc_exam *e)
+static const char *colon(const struct sc_status *c)
+{
+	return c->text[0] ? ": " : "";
+}
+
+static void examine_restarts(struct sc_exam *e, bool runs)
 {
 	const struct sc_status *c = &e->h->capture;
-	const char *colon = c->text[0] ? ": " : "";
-	uint64_t wanted_us = sc_exam_modified_us(e, SC_SERVICE_MARK, false);
-	bool runs = sc_status_is_held(e->path, SC_STATUS_CAPTURE);
-	/* Only the leader's capture connects, and a standby reports nothing. */
-	bool is_down = !runs && wanted_us && !sc_exam_is_within(wanted_us, START_MS);
-	bool never_connected = !runs && c->end == SC_CAPTURE_FAILED &&
-			       c->waiting_us == c->started_us;
+	const bool has_recovered = runs && !c->waiting_us &&
+				   !sc_exam_is_within(c->started_us, CONNECT_MS);
 
-	if (sc_health_count_restart(c) > RESTARTS_MAX)
+	if (sc_health_count_restart(c) <= RESTARTS_MAX)
+		return;
+	if (has_recovered)
+		sc_exam_add(e, SC_FOUND_CAPTURE_RESTARTED,
+			    "the capture kept restarting until %s ago; read its error output",
+			    SC_DURATION(sc_exam_ms_since((int64_t)c->started_us)));
+	else
 		sc_exam_add(e, SC_FOUND_CAPTURE,
-			    "the capture keeps restarting%s%s; read its error output", colon,
+			    "the capture keeps restarting%s%s; read its error output", colon(c),
 			    c->text);
-	else if (is_down)
+}
+
+static void examine_running(struct sc_exam *e)
+{
+	const struct sc_status *c = &e->h->capture;
+	/* A report that has ended is an earlier run's: this one is opening the log, or is a standby. */
+	const bool is_waiting = c->waiting_us && c->end == SC_CAPTURE_UNFINISHED;
+	const int64_t waited_ms = sc_exam_ms_since((int64_t)c->waiting_us);
+
+	if (is_waiting && waited_ms > CONNECT_MS)
+		sc_exam_add(e, SC_FOUND_CAPTURE,
+			    "the capture has had no connection for %s%s%s; check its URL, its "
+			    "login and the network",
+			    SC_DURATION(waited_ms), colon(c), c->text);
+}
+
+/* The time of a kill is not recorded, so the minute for a restart counts from the last sign of life. */
+static bool was_killed(const struct sc_status *c)
+{
+	const uint64_t alive_us = MAX(MAX(c->started_us, c->heard_us), c->waiting_us);
+
+	return c->started_us && c->end == SC_CAPTURE_UNFINISHED &&
+	       !sc_exam_is_within(alive_us, CONNECT_MS);
+}
+
+static void examine_ended(struct sc_exam *e)
+{
+	const struct sc_status *c = &e->h->capture;
+	const uint64_t wanted_us = sc_exam_modified_us(e, SC_SERVICE_MARK, false);
+
+	if (wanted_us && !sc_exam_is_within(wanted_us, START_MS))
 		sc_exam_add(e, SC_FOUND_CAPTURE,
 			    "the capture's service is not running%s%s; start it and read its "
-			    "errors, or "
-			    "remove %s/" SC_SERVICE_MARK,
-			    colon, c->text, SC_WORD(e->path));
-	else if (never_connected && sc_exam_is_within(c->updated_us, SC_HEALTH_RECENT_MS))
-		sc_exam_add(e, SC_FOUND_CAPTURE, "the capture failed to start%s%s", colon, c->text);
-	else if (runs && c->waiting_us && sc_exam_ms_since((int64_t)c->waiting_us) > CONNECT_MS)
+			    "errors, or remove %s/" SC_SERVICE_MARK,
+			    colon(c), c->text, SC_WORD(e->path));
+	else if (c->end == SC_CAPTURE_FAILED)
 		sc_exam_add(e, SC_FOUND_CAPTURE,
-			    "the capture has had no connection for %s%s%s; check its URL and the "
-			    "network",
-			    SC_DURATION(sc_exam_ms_since((int64_t)c->waiting_us)), colon, c->text);
+			    "the capture failed %s ago%s%s; " RESTART_OR_ACCEPT,
+			    SC_DURATION(sc_exam_ms_since((int64_t)c->updated_us)), colon(c),
+			    c->text, SC_WORD(e->path));
+	else if (was_killed(c))
+		sc_exam_add(e, SC_FOUND_CAPTURE,
+			    "the capture was killed, or its machine went down; " RESTART_OR_ACCEPT,
+			    SC_WORD(e->path));
+}
+
+static void examine_process(struct sc_exam *e)
+{
+	const bool runs = sc_status_is_held(e->path, SC_STATUS_CAPTURE);
+
+	examine_restarts(e, runs);
+	if (runs)
+		examine_running(e);
+	else
+		examine_ended(e);
 }
 
 static void examine_gaps(struct sc_exam *e)
 {
 	const struct sc_status *c = &e->h->capture;
+	const bool is_current = c->end == SC_CAPTURE_UNFINISHED;
 
 	if (sc_exam_is_within(c->gap_us, SC_HEALTH_RECENT_MS))
 		sc_exam_add(e, SC_FOUND_GAP,
@@ -59,12 +112,12 @@ static void examine_gaps(struct sc_exam *e)
 			    "lists the outages",
 			    SC_DURATION(sc_exam_ms_since((int64_t)c->gap_us)), c->gaps,
 			    SC_WORD(e->path));
-	if (sc_exam_is_within(c->unchecked_us, SC_HEALTH_RECENT_MS))
+	if (c->unchecked_us &&
+	    (is_current || sc_exam_is_within(c->unchecked_us, SC_HEALTH_RECENT_MS)))
 		sc_exam_add(
-			e, SC_FOUND_GAPS_UNCHECKED,
+			e, is_current ? SC_FOUND_GAPS_UNCHECKED : SC_FOUND_GAP,
 			"gaps would go unnoticed, because --sequence fails and finds no number; "
-			"correct "
-			"its program");
+			"correct its program");
 }
 
 void sc_exam_capture(struct sc_exam *e)

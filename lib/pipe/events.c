@@ -19,7 +19,8 @@ struct sc_events {
 	struct sc_output *output; /* NULL: nobody asked, or its reader has left */
 	char line[EVENT_MAX + 1];
 	struct sc_jsonw w;
-	uint64_t lost; /* events that did not fit */
+	uint64_t lost;   /* events that did not fit */
+	bool ended_well; /* the last connection, so reconnecting is no news */
 };
 
 int sc_events_open(const struct sc_events_options *options, struct sc_events **ret_events,
@@ -101,9 +102,9 @@ void sc_events_connected(struct sc_events *e, const struct sc_client_opened *ope
 		sc_jsonw_i64(&e->w, "down_ms", opened->down_ms);
 	end(e);
 	if (opened->down_ms >= 0)
-		SAY(e, SC_NOTICE, "connected to %s%s after %lld.%03lld s", opened->where,
-		    opened->new_server ? "" : " again", (long long)(opened->down_ms / 1000),
-		    (long long)(opened->down_ms % 1000));
+		SAY(e, e->ended_well ? SC_INFO : SC_NOTICE, "connected to %s%s after %lld.%03lld s",
+		    opened->where, opened->new_server ? "" : " again",
+		    (long long)(opened->down_ms / 1000), (long long)(opened->down_ms % 1000));
 	else
 		SAY(e, SC_INFO, "connected to %s", opened->where);
 }
@@ -115,6 +116,8 @@ void sc_events_ended(struct sc_events *e, const struct sc_client_ended *ended, u
 	bool routine = ended->status == 503 && ended->failures == 0;
 	char reason[1200] = "";
 
+	e->ended_well = ended->outcome == SC_OUTCOME_FINISHED ||
+			(ended->outcome == SC_OUTCOME_PROGRESSED && ended->complete);
 	begin(e, ended->was_open ? "lost" : "failed");
 	sc_jsonw_str(&e->w, "where", ended->where);
 	if (ended->address[0])
@@ -141,7 +144,7 @@ void sc_events_ended(struct sc_events *e, const struct sc_client_ended *ended, u
 		SAY(e, routine ? SC_INFO : SC_WARNING, "%s; trying '%s' next",
 		    reason[0] ? reason : "the connection was closed", ended->next_where);
 	else if (ended->wait_ms >= 0) /* a failure that ends the program is told by its last line */
-		SAY(e, SC_WARNING, "%s; trying again in %lld.%03lld s",
+		SAY(e, e->ended_well ? SC_INFO : SC_WARNING, "%s; trying again in %lld.%03lld s",
 		    reason[0] ? reason : "the connection was closed",
 		    (long long)(ended->wait_ms / 1000), (long long)(ended->wait_ms % 1000));
 	else

@@ -130,7 +130,7 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	wait_for agree ''
 	run -78 capture --log data/t --map '('
 	wait_for agree capture
-	later 3700 sc-log check data/t
+	run -2 later 3700 sc-log check data/t
 }
 
 @test "a capture that keeps restarting, or cannot connect for a minute, is a problem" {
@@ -142,7 +142,7 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 		stop capture KILL
 	done
 	sc-log check data/t | grep 'keeps restarting'
-	later 700 sc-log check data/t
+	later 700 sc-log check data/t | grep 'was killed'
 	start capture sc-capture "$url" --log data/t
 	wait_for has feed.out 'asked'
 	wait_for eval '[[ $(sc-log info --json data/t | jq .last) == 305 ]]'

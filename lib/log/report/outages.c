@@ -265,15 +265,22 @@ int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err
 	return rc;
 }
 
-/* What a capture had received but not stored is lost too, unless it stopped normally. */
+/*
+ * The last row may be another writer's. It counts only if the report cannot tell: it is an older
+ * release's, or another node may have captured since.
+ */
 int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *capture)
 {
-	int64_t last_row_us = sc_settings_of(log)->created_us;
+	int64_t since_us = 0;
 
-	(void)sc_log_idle_since(log, &last_row_us, NULL);
-	if (capture->end == SC_CAPTURE_STOPPED)
-		last_row_us = MAX(last_row_us, (int64_t)capture->deaf_us);
-	return MIN(last_row_us, sc_wall_us());
+	if (!capture->heard_us || sc_log_store(log)) {
+		since_us = sc_settings_of(log)->created_us;
+		(void)sc_log_idle_since(log, &since_us, NULL);
+	}
+	since_us = MAX(since_us, (int64_t)capture->heard_us);
+	if (capture->end == SC_CAPTURE_STOPPED) /* it has stored all that it received */
+		since_us = MAX(since_us, (int64_t)capture->deaf_us);
+	return MIN(since_us, sc_wall_us());
 }
 
 /* The capture of a replicated log may be on another node. */

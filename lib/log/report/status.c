@@ -30,7 +30,7 @@ static const struct {
 	NUMBER(updated_us),   NUMBER(started_us), NUMBER(end),      NUMBER(deaf_us),
 	NUMBER(waiting_us),   NUMBER(restarts),   NUMBER(refused),  NUMBER(unmapped),
 	NUMBER(gaps),         NUMBER(gap_us),     NUMBER(finished), NUMBER(set_aside),
-	NUMBER(unchecked_us), NUMBER(retired),
+	NUMBER(unchecked_us), NUMBER(retired),    NUMBER(heard_us),
 };
 
 static uint64_t *number(struct sc_status *status, size_t index)
@@ -70,19 +70,35 @@ struct sc_status sc_status_read(const char *log, const char *name)
 	return status;
 }
 
-static int create(const char *log, const char *path)
+/* MODEL becomes the path of the file whose owner and mode a report gets. */
+static int create_directory(const char *log, char model[PATH_SIZE])
 {
-	char directory[PATH_SIZE], model[PATH_SIZE];
+	char directory[PATH_SIZE];
 
 	snprintf(directory, sizeof(directory), "%s/" SC_STATUS_DIR, log);
-	snprintf(model, sizeof(model), "%s/" SC_LOG_SETTINGS, log);
+	snprintf(model, PATH_SIZE, "%s/" SC_LOG_SETTINGS, log);
 	if (!sc_owner_keeps_access(model)) {
 		errno = EACCES;
 		return -1;
 	}
 	if (sc_owner_mkdir(directory, log) < 0 && errno != EEXIST)
 		return -1;
-	return sc_owner_open(path, O_WRONLY, 0666, model);
+	return 0;
+}
+
+static int create(const char *log, const char *path)
+{
+	char model[PATH_SIZE];
+
+	return create_directory(log, model) < 0 ? -1 : sc_owner_open(path, O_WRONLY, 0666, model);
+}
+
+int sc_status_open_directory(const char *log)
+{
+	char path[PATH_SIZE];
+
+	(void)create_directory(log, path);
+	return open(path_of(log, "", path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
 int sc_status_write(const char *log, const char *name, struct sc_status *status, struct sc_err *err)

@@ -32,6 +32,7 @@ struct sc_status {
 	uint64_t started_us; /* for maintenance: the first of failures that may all be slips, or 0 */
 	uint64_t end;        /* an enum sc_capture_end */
 	uint64_t deaf_us;    /* since when nobody is listening; 0 while it is connected */
+	uint64_t heard_us;   /* up to when the feed is stored or in a recorded outage; 0: unknown */
 	uint64_t waiting_us; /* since when this run is trying to connect, or 0 */
 	uint64_t restarts;   /* consecutive ones, each soon after a start that ended badly */
 	uint64_t refused, unmapped, gaps; /* since the log was created */
@@ -47,6 +48,7 @@ void sc_status_remove(const char *log, const char *name);
 /* Shows that the reporter is running, until the returned descriptor is closed; or -1. */
 int sc_status_hold(const char *log, const char *name);
 bool sc_status_is_held(const char *log, const char *name);
+int sc_status_open_directory(const char *log); /* which it creates if need be; or -1 */
 
 #define SC_CONSUMER_NAME_MAX 64
 #define SC_CONSUMER_NAME_RULE "1 to 64 bytes of UTF-8 without control characters"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -22,6 +23,22 @@ int64_t sc_client_backoff_ms(const struct sc_client_retry *retry, int64_t failur
 		limit = limit > ceiling / 2 ? ceiling : 2 * limit;
 	/* Full jitter, with a floor so that a run of small numbers is no storm. */
 	return limit / 10 + (int64_t)(random % (uint64_t)(limit - limit / 10 + 1));
+}
+
+static enum sc_outcome outcome_of(const struct sc_link *l, int64_t now_us)
+{
+	const bool peer_closed = l->close_got && l->cause.code == SC_E_UNAVAILABLE;
+	const bool closed_normally = peer_closed &&
+				     (l->close_code == 1000 || l->close_code == 1005);
+	enum sc_outcome seen = SC_OUTCOME_FAILED;
+
+	if (!l->opened_us || l->aborted)
+		return l->credited;
+	if (now_us - l->opened_us >= l->client->o.retry.stable_ms * 1000)
+		seen = l->complete || closed_normally ? SC_OUTCOME_FINISHED : SC_OUTCOME_LASTED;
+	else if (l->complete || (closed_normally && l->credited >= SC_OUTCOME_DELIVERED))
+		seen = SC_OUTCOME_BRIEF;
+	return MAX(seen, l->credited);
 }
 
 /* Would another try get the same answer? */
@@ -167,6 +184,8 @@ static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64
 {
 	*e = (struct sc_client_ended){
 		.was_open = l->opened_us != 0,
+		.outcome = outcome_of(l, now),
+		.complete = l->complete && !l->aborted,
 		.err = &l->cause,
 		.status = l->status,
 		.headers = l->refusal_fields,
@@ -192,7 +211,7 @@ static void credit_connection(struct sc_client *c, const struct sc_link *l, int6
 	int64_t up_us = now_us - l->opened_us;
 
 	c->down_since_us = now_us;
-	if (l->proved || (!l->aborted && up_us >= c->o.retry.stable_ms * 1000)) {
+	if (sc_outcome_restarts_backoff(outcome_of(l, now_us))) {
 		c->failures = 0;
 		c->trouble_since_us = now_us;
 		sc_rotation_restart(&c->rotation);
@@ -493,11 +512,22 @@ int sc_client_set_url(struct sc_client *c, const char *url, struct sc_err *err)
 	return 0;
 }
 
+enum sc_outcome sc_client_outcome(const struct sc_client *c)
+{
+	return c->link ? outcome_of(c->link, sc_mono_us()) : SC_OUTCOME_FAILED;
+}
+
+void sc_client_credit(struct sc_client *c, enum sc_outcome outcome)
+{
+	if (c->link)
+		sc_link_credit(c->link, outcome);
+}
+
 void sc_client_proved(struct sc_client *c)
 {
-	if (!c->link || c->link->proved)
+	if (!c->link || c->link->credited == SC_OUTCOME_PROGRESSED)
 		return;
-	c->link->proved = true;
+	sc_link_credit(c->link, SC_OUTCOME_PROGRESSED);
 	sc_rotation_forget_refusals(&c->rotation);
 }
 

@@ -30,6 +30,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "net/loop/loop.h"
+#include "net/ws/outcome.h"
 
 struct sc_client;
 
@@ -106,6 +107,8 @@ struct sc_client_opened {
 
 struct sc_client_ended {
 	bool was_open;
+	enum sc_outcome outcome;
+	bool complete;               /* the response of an event stream was not cut off */
 	const struct sc_err *err;    /* why: one line, with the place; code 0 when we closed and the peer agreed */
 	int status;                  /* HTTP status of a refusal, or 0 */
 	struct sc_span headers;      /* the refusal's header lines, as they came */
@@ -194,12 +197,16 @@ void sc_client_reconnect(struct sc_client *client);
 void sc_client_finish(struct sc_client *client, uint16_t code, const char *reason);
 /* For the next connection. */
 int sc_client_set_url(struct sc_client *client, const char *url, struct sc_err *err);
+/* What the current attempt has achieved so far. Valid until `ended` returns. */
+enum sc_outcome sc_client_outcome(const struct sc_client *client);
+/* Raises that to OUTCOME, for what only the caller can know. */
+void sc_client_credit(struct sc_client *client, enum sc_outcome outcome);
 /* This connection made progress, so the backoff restarts when it ends. Progress is a delivered or
  * stored row, never a handshake or greeting: a server may fail after each of those. */
 void sc_client_proved(struct sc_client *client);
 /* The peer may have nothing to send: reaching silence_ms restarts the backoff, as progress does. */
 void sc_client_expect_silence(struct sc_client *client);
-/* Drop the connection as a failed attempt, however long it lasted; the retry policy applies. */
+/* Drop the connection with the outcome that it was credited, however long it lasted. */
 void sc_client_abort(struct sc_client *client, const struct sc_err *cause);
 
 bool sc_client_has_failover(const struct sc_client *client); /* there are several servers */

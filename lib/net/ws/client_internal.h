@@ -49,10 +49,12 @@ struct sc_link {
 	bool in_io;                    /* which asks for events at its end */
 	struct sc_span in;             /* the unparsed part of the response, in the client's `in` */
 	int64_t begun_us, opened_us, deadline_us, last_read_us, last_message_us, next_ping_us, ping_us, wall_us;
-	bool ping_waits, proved, expects_silence, aborted, compressed;
+	bool ping_waits, expects_silence, aborted, compressed;
+	enum sc_outcome credited;
 	char subprotocol[128];
 	/* how it ended */
 	bool caused;
+	bool complete;                 /* the response of an event stream */
 	struct sc_err cause;
 	bool abandoned;                /* by sc_client_fail_over */
 	bool refused;                  /* for good, but another server may accept */
@@ -93,6 +95,12 @@ struct sc_client {
 	uint64_t number;
 	struct sc_err unreached;       /* why no connection has been made yet */
 };
+
+static inline void sc_link_credit(struct sc_link *l, enum sc_outcome outcome)
+{
+	if (outcome > l->credited)
+		l->credited = outcome;
+}
 
 static inline const char *sc_link_tried(const struct sc_link *l)
 {

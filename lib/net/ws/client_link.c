@@ -216,7 +216,8 @@ static void got_body(struct sc_link *l, struct sc_span bytes)
 		int rc = sc_httpanswer_read(&l->response, bytes.data, bytes.len, &used, &step,
 					    &piece, &err);
 
-		if (rc == 0 && step == SC_ANSWER_DONE)
+		l->complete = rc == 0 && step == SC_ANSWER_DONE;
+		if (l->complete)
 			rc = sc_err_set(&err, SC_E_UNAVAILABLE, "lost the connection to",
 					"the server ended the event stream");
 		if (rc < 0)
@@ -276,6 +277,7 @@ static void process(struct sc_link *l)
 
 static void lost(struct sc_link *l, ssize_t n, struct sc_err *err)
 {
+	l->complete = n == 0 && l->target.events && sc_httpanswer_ends(&l->response);
 	if (n == 0)
 		sc_err_set(err, SC_E_UNAVAILABLE, "lost the connection to",
 			   !l->ws ? "the server ended it"
@@ -424,7 +426,7 @@ static void tick_open(struct sc_link *l, int64_t now)
 	if (l->ping_waits && l->last_read_us >= l->ping_us)
 		l->ping_waits = false;
 	if (o->silence_ms > 0 && now >= l->last_message_us + o->silence_ms * 1000) {
-		l->proved |= l->expects_silence;
+		sc_link_credit(l, l->expects_silence ? SC_OUTCOME_LASTED : SC_OUTCOME_BRIEF);
 		dead(l, "silence: no message", o->silence_ms);
 		return;
 	}

@@ -1,0 +1,46 @@
+/*
+ * capture/report.h: a capture's status report (log/report/status.h), from its start to its end.
+ *
+ * Of the captures that run on one log, the first owns the report. A second one only adds to its totals,
+ * and takes it over once the first has stopped normally.
+ *
+ * Errors    none: a capture that cannot report continues.
+ * Safety    the writer's thread while that runs, otherwise the loop's.
+ * Source    man/sc-capture.1, "Health".
+ */
+#ifndef SC_CAPTURE_REPORT_H
+#define SC_CAPTURE_REPORT_H
+
+#include "log/log.h"
+#include "log/report/status.h"
+
+enum sc_feed_change {
+	SC_FEED_OPENED, /* a connection is presumed to work; if it does not, the previous wait resumes */
+	SC_FEED_HEARD,  /* it has ended the outage */
+	SC_FEED_WORKS,  /* it is healthy */
+	SC_FEED_LOST,   /* an attempt has ended */
+};
+
+struct sc_feed_report {
+	struct sc_status status; /* its totals are those that have not been written yet */
+	bool changed;
+	_Atomic bool is_second; /* any thread */
+	/* Private. */
+	const char *path;
+	bool replicated, started;
+	int hold_fd, claim_fd;
+	uint64_t trouble_us; /* since when no connection has been healthy, or 0 */
+};
+
+/* From now on the capture of the log at PATH counts as running, also as a standby. */
+void sc_feed_report_init(struct sc_feed_report *report, const char *path, bool replicated);
+/* Once the log is open. Returns since when nobody has been listening. */
+int64_t sc_feed_report_start(struct sc_feed_report *report, struct sc_log *log);
+/* DEAF_US and REASON are for SC_FEED_LOST. */
+void sc_feed_report_change(struct sc_feed_report *report, enum sc_feed_change change,
+			   uint64_t deaf_us, struct sc_span reason);
+void sc_feed_report_write(struct sc_feed_report *report); /* if it has started and changed */
+/* FAILURE is NULL after a normal stop. */
+void sc_feed_report_end(struct sc_feed_report *report, const struct sc_err *failure);
+
+#endif
