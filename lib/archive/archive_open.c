@@ -81,6 +81,32 @@ static int relocate(struct sc_archive *archive, struct sc_err *err)
 	return SC_E_CONFIG;
 }
 
+static void warn_of_unknown_archive(const struct sc_archive *archive)
+{
+	struct sc_err warning;
+
+	if (!archive->warn)
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
+		   "any rows that it has deleted or cannot read are only in the former one");
+	sc_log_err(archive->log, &warning);
+	archive->warn(&warning);
+}
+
+/* Even a damaged record shows that the log had an archive, which an empty location cannot be. */
+static int check_not_empty(const struct sc_archive *archive, struct sc_err *err)
+{
+	if (archive->count || archive->ships.count)
+		return 0;
+	sc_err_set(err, SC_E_NOLOG, TRIED,
+		   "its " SC_ARCHIVE_RECORD " is damaged, and '%s' holds no archive", archive->url);
+	sc_err_next(err,
+		    "mount its disk, or check --archive; if the archive is lost, run: sc-seal %s "
+		    "--archive %s --new-archive",
+		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+	return sc_holdings_refuse(archive, SC_E_NOLOG, SC_CAUSE_ARCHIVE_MISSING, err);
+}
+
 static int finish(struct sc_archive *archive, int rc, struct sc_archive **ret_archive)
 {
 	if (rc < 0)
@@ -95,6 +121,7 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 			 struct sc_archive **ret_archive, struct sc_err *err)
 {
 	struct sc_archive *archive;
+	bool replaces_record;
 	int rc;
 
 	if (sc_store_is_web(url) && !(how & SC_ARCHIVE_DRY && how & SC_ARCHIVE_OBSERVE)) {
@@ -119,7 +146,8 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 		rc = sc_archive_check_apart(archive, err);
 	if (rc == 0)
 		rc = sc_archive_load_record(archive, log, err);
-	if (rc == SC_E_DATA && how & SC_ARCHIVE_NO_RECORD) {
+	replaces_record = rc == SC_E_DATA && how & (SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_NEW);
+	if (replaces_record) {
 		sc_archive_record_done(&archive->record);
 		archive->relocated = false;
 		rc = 0;
@@ -128,6 +156,12 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 		rc = relocate(archive, err);
 	if (rc == 0)
 		rc = list(archive, how, err);
+	if (rc == 0 && replaces_record && !archive->epoch.epoch) {
+		if (archive->starts_anew)
+			warn_of_unknown_archive(archive);
+		else
+			rc = check_not_empty(archive, err);
+	}
 	return finish(archive, rc, ret_archive);
 }
 

@@ -215,7 +215,11 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 	int rc;
 
 	sc_archive_state(archive, &state);
-	first = MAX(state.next_offset, archive->listed_next);
+	first = state.next_offset;
+	/* This log may have had rows at the offsets that another copy skipped after the last one. */
+	if (first >= end || strcmp(archive->epoch.owner, archive->record.owner) != 0)
+		first = MAX(state.last_offset + 1, state.first_offset);
+	first = MAX(first, archive->listed_next);
 	if (first >= end)
 		return 0;
 	rc = archive->listed_next > state.next_offset ? 0

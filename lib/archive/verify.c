@@ -258,6 +258,8 @@ static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc
 	int rc = 0;
 
 	sc_archive_state(s->archive, &state);
+	if (from < state.first_offset) /* a hole may begin with offsets that were skipped */
+		from = sc_archive_past(&s->archive->epoch, from);
 	if (from < state.first_offset || from >= MIN(state.next_offset, state.common_next))
 		return 0;
 	if (s->reader && s->next != from) {

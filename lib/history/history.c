@@ -361,6 +361,29 @@ static void warn_bypassed(const struct sc_history *h, struct sc_err *why)
 	h->settings->warn(why);
 }
 
+/* Moves h->next to the archive's first row, if the counts show that no row lies before that. */
+static int pass_unassigned(struct sc_history *h, uint64_t end, struct sc_boundary *here,
+			   struct sc_err *err)
+{
+	struct sc_log_state state;
+	struct sc_extent extent;
+	uint64_t later;
+	int rc = sc_log_state(h->log, &state, err);
+
+	if (rc == 0)
+		rc = sc_log_count_from(h->log, h->next, &later, err);
+	if (rc == 0)
+		rc = sc_history_survey(h->archive, h->next, &extent, err);
+	if (rc < 0)
+		return rc;
+	*here = sc_boundary_find(&SC_BOUNDARY_LOG_FROM(end), &extent, h->next,
+				 state.rows_before + state.rows - later);
+	if (here->place != SC_BOUNDARY_GAP || here->next == end)
+		return 0;
+	h->next = here->next;
+	return locate(h, &SC_BOUNDARY_LOG_FROM(end), h->next, here, err);
+}
+
 /*
  * Reading at h->next has failed with WHY. If files of the log are missing or damaged there, and the
  * archive has their rows, it takes over. Otherwise the error gets the offsets of those rows.
@@ -375,6 +398,8 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 		sc_damage_hint(h->log, SC_RETAIN_LOCAL, why->first ? why->first : h->next, end);
 	if (end && h->url)
 		rc = locate(h, &SC_BOUNDARY_LOG_FROM(end), h->next, &here, err);
+	if (rc == 0 && (here.place == SC_BOUNDARY_EXPIRED || here.place == SC_BOUNDARY_GAP))
+		rc = pass_unassigned(h, end, &here, err);
 	/* Where the two have forked, the archive has other rows at these offsets. */
 	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE &&
 	    h->next < archive_state(h).common_next) {

@@ -329,6 +329,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
     added = second.command.options.keys() - first.command.options.keys()
     if why == "archive_missing" and "--move-archive" in added:
         return True
+    if why == "archive_missing" and first.world.incident and first.world.incident.kind == "record":
+        return second.kind != first.kind  # without its record, the first command could not look for the archive
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True
     if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):
