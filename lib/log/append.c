@@ -505,11 +505,31 @@ static int choose_journal(struct commit *c, struct sc_err *err)
 {
 	const struct sc_settings *settings = &c->log->settings;
 	struct sc_state *s = &c->state;
+	int rc;
 
 	if (s->journal != s->next && (s->suspect || s->end >= settings->journal_bytes ||
 				      s->journal < sc_settings_schema(settings).from))
 		return sc_journal_rotate(c->log, c->txn, s, err);
-	return sc_journal_use(c->log, s, err);
+	rc = sc_journal_use(c->log, s, err);
+	/* It is missing or truncated, but the index has all that the next anchor needs. */
+	if (rc == SC_E_DATA && s->journal != s->next)
+		rc = sc_journal_rotate(c->log, c->txn, s, err);
+	return rc;
+}
+
+/* The commit is taken back, and the next one, in any process, starts a new journal. */
+static void abandon_journal(struct commit *c)
+{
+	struct sc_state state;
+	struct sc_kv_txn *txn = NULL;
+
+	sc_journal_wipe(c->log, c->begin);
+	sc_index_abort(c->log, &c->txn);
+	sc_journal_close(c->log);
+	if (sc_index_begin(c->log, &txn, &state, NULL) < 0)
+		return;
+	state.suspect = 1;
+	sc_index_end(c->log, &txn, &state, 0, NULL);
 }
 
 /*
@@ -518,17 +538,8 @@ static int choose_journal(struct commit *c, struct sc_err *err)
  */
 static void suspect(struct commit *c)
 {
-	struct sc_state state;
-	struct sc_kv_txn *txn = NULL;
-
 	c->log->poisoned = true;
-	sc_journal_wipe(c->log, c->begin);
-	sc_index_abort(c->log, &c->txn);
-	sc_journal_close(c->log);
-	if (sc_index_begin(c->log, &txn, &state, NULL) < 0)
-		return;
-	state.suspect = 1;
-	sc_index_end(c->log, &txn, &state, 0, NULL);
+	abandon_journal(c);
 }
 
 /* A thread that writes and syncs most of a large commit while that is stored. */
@@ -620,6 +631,8 @@ static int commit_rows(struct commit *c, struct sc_err *err)
 	if (wants_zeros_ahead(c))
 		sc_journal_ahead(c->log, c->begin, c->log->out.len);
 	rc = write_blocks(c, false, err);
+	if (rc < 0 && sc_err_is_bad_sector(err)) /* the next write there would fail too */
+		abandon_journal(c);
 	if (rc < 0)
 		return rc;
 	rc = sc_journal_sync(c->log, err);
@@ -678,7 +691,7 @@ static int append(struct commit *c, struct sc_log_commit *ret_commit, struct sc_
 	rc = commit_rows(c, err);
 	if (rc == 0)
 		rc = sc_index_end(log, &c->txn, &c->state, c->begin, err);
-	else if (c->wrote && !log->poisoned)
+	else if (c->wrote && c->txn)
 		sc_journal_wipe(log, c->begin);
 	if (rc < 0) {
 		if (c->txn)

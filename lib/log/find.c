@@ -217,6 +217,18 @@ out:
 	return rc;
 }
 
+bool sc_find_unindexed(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment)
+{
+	struct sc_spot indexed = { .sealed = false }, listed = { .sealed = false };
+
+	if (sc_find_spot(log, offset, &indexed, NULL) != 1 || indexed.sealed ||
+	    indexed.begin > offset || spot_from_files(log, offset, &listed, NULL) != 1)
+		return false;
+	*ret_segment = listed.segment;
+	/* By the counts, because the journal may begin with an offset gap. */
+	return listed.sealed && listed.segment.rows_before <= indexed.place.rows;
+}
+
 static bool same_file(const struct sc_spot *a, const struct sc_spot *b)
 {
 	if (a->sealed != b->sealed)

@@ -152,7 +152,7 @@ int sc_hole_read(struct sc_log *log, uint64_t from, uint64_t end, struct sc_err 
 {
 	struct sc_reader *reader = NULL;
 	struct sc_run run;
-	int rc = sc_reader_open(log, from, &reader, err);
+	int rc = sc_reader_open_indexed(log, from, &reader, err);
 
 	while (rc >= 0 && (rc = sc_reader_next(reader, 0, &run, err)) == 1 && run.last + 1 < end)
 		;
@@ -302,13 +302,23 @@ static int list_segments(struct holes *h, uint64_t *ret_next, struct sc_err *err
 	return rc;
 }
 
+static bool may_have_losses(const struct sc_log *log, uint64_t name, const struct sc_bounds *bounds)
+{
+	/* A recovery does that to a damaged journal. The other causes are rare, or a seal follows. */
+	const bool was_ended_early = bounds->following && bounds->end < log->settings.journal_bytes;
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_journal_path(log, name, path);
+	return was_ended_early || !bounds->joined || stat(path, &st) < 0 ||
+	       (uint64_t)st.st_size < bounds->end;
+}
+
 /* From OFFSET, where the segments end. */
 static int list_journals(struct holes *h, uint64_t offset, struct sc_err *err)
 {
 	struct sc_bounds bounds = { .following = 0 };
 	struct sc_spot spot;
-	char path[PATH_MAX];
-	struct stat st;
 	int rc = sc_find_spot(h->log, offset, &spot, err);
 
 	if (rc != 1 || spot.sealed)
@@ -316,9 +326,7 @@ static int list_journals(struct holes *h, uint64_t offset, struct sc_err *err)
 	rc = add_losses(h, offset, spot.begin, err);
 	for (uint64_t name = spot.place.journal; rc == 0 && name; name = bounds.following) {
 		rc = sc_find_bounds(h->log, &h->state, name, &bounds, err);
-		sc_journal_path(h->log, name, path);
-		if (rc == 0 &&
-		    (!bounds.joined || stat(path, &st) < 0 || (uint64_t)st.st_size < bounds.end))
+		if (rc == 0 && may_have_losses(h->log, name, &bounds))
 			rc = add_losses(h, MAX(name, offset), bounds.next.offset, err);
 	}
 	return rc;

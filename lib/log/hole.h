@@ -11,7 +11,7 @@
  * Source    man/sc-format.5, "LOST ROWS".
  *
  * A trim counts only the lost rows below the floor as discarded. After a loss beyond the last valid
- * anchor, reindex starts a journal whose anchor counts those rows, from index.state or else by their
+ * anchor, a rebuild starts a journal whose anchor counts those rows, from index.state or else by their
  * offsets. Only reindex adds to `holes` in log.json; other rebuilds only remove from it.
  */
 #ifndef SC_LOG_HOLE_H
@@ -31,7 +31,8 @@ struct sc_hole {
 };
 /*
  * Offsets with rows that no file of the right name and size has, ascending. It reads the anchors of
- * journals, but no rows unless a journal is short or missing. The caller frees the array.
+ * journals, but no rows unless a journal is short, is missing or was ended early. The caller frees the
+ * array.
  */
 int sc_hole_list(struct sc_log *log, struct sc_hole **ret_holes, size_t *ret_count, struct sc_err *err);
 

@@ -369,6 +369,8 @@ int sc_journal_clear_behind(struct sc_log *log, const struct sc_state *state, st
 {
 	int rc = sc_journal_use(log, state, err);
 
+	if (rc == SC_E_DATA) /* the file ends before that */
+		return sc_journal_clear_ahead(log, state, err);
 	if (rc == 0)
 		rc = sc_journal_write(log, zeros, SC_BLOCK_HEAD, state->end, err);
 	if (rc == 0)

@@ -59,6 +59,7 @@
 #define SC_JOURNAL_STANDARD (8u << 20)
 #define SC_JOURNAL_MIN (4u << 10)
 #define SC_JOURNAL_MAX (1u << 30)
+#define SC_SHORTEST_LINE 6           /* "[1,0]" and LF */
 #define SC_SPARSE_BYTES (64u << 10)  /* a look-up entry about every so many bytes of journal */
 #define SC_NOTES_MAX 4096            /* remembered, like producers */
 #define SC_PRODUCERS_MAX 4096        /* remembered; the longest idle ones are forgotten first */
@@ -291,6 +292,7 @@ struct sc_walk {
 	uint64_t at;
 	uint64_t pos, limit;      /* next block; never read beyond */
 	size_t chunk;
+	bool met_bad_sector;      /* which reads as zeros, so that its blocks count as damaged */
 };
 enum sc_walk_how { SC_WALK_HEADS, SC_WALK_CHECK };
 void sc_walk_init(struct sc_walk *w);
@@ -312,6 +314,8 @@ int sc_walk_anchor(struct sc_walk *w, const struct sc_log *log, uint64_t journal
  */
 int sc_walk_next(struct sc_walk *w, enum sc_walk_how how, struct sc_block *ret_block, const char **ret_data,
 		 struct sc_err *err);
+/* Does a bad sector end the intact blocks of that journal from POS on? */
+bool sc_walk_ends_unreadable(const struct sc_log *log, uint64_t journal, uint64_t pos);
 /* After SC_E_DATA: moves w->pos to the next intact block with rows, which it returns. 1; 0: there is none. */
 int sc_walk_resync(struct sc_walk *w, struct sc_block *ret_block, struct sc_err *err);
 /*
@@ -357,6 +361,9 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 /* After a recovery that may be built upon: what was found is made sure to be on disk. */
 int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc_err *err);
+
+/* reader.c: as sc_reader_open, but it reads only the files that the index names. */
+int sc_reader_open_indexed(struct sc_log *log, uint64_t from, struct sc_reader **ret_reader, struct sc_err *err);
 
 /* times.c */
 void sc_state_fix_times(const struct sc_log *log, struct sc_state *state);
@@ -475,6 +482,8 @@ struct sc_spot {
 	bool uncounted;           /* the place is the start of a journal, and lacks its counts and time */
 };
 int sc_find_spot(struct sc_log *log, uint64_t offset, struct sc_spot *ret_spot, struct sc_err *err);
+/* Whether OFFSET is in a journal by the index, and also in a segment that a killed seal has left. */
+bool sc_find_unindexed(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment);
 /*
  * The file of SPOT was not there. 1: rows moved, or were given up: *SPOT is where OFFSET is now; 0:
  * no file has it now; SC_E_DATA: the file is lost.

@@ -25,6 +25,7 @@ struct sc_reader {
 	uint64_t folders;      /* of the log when it was opened */
 	uint64_t journal_next; /* the offset after what may be read of that journal */
 	bool held;
+	bool indexed_only;
 	bool compressed; /* see sc_reader_allow_compressed */
 	int fd;
 	struct sc_tier *tier; /* or this is what is read */
@@ -189,8 +190,19 @@ static int seek(struct sc_reader *reader, struct sc_state *state, struct sc_err 
 	return rc == 0 ? check_floor(reader, err) : rc;
 }
 
-int sc_reader_open(struct sc_log *log, uint64_t from, struct sc_reader **ret_reader,
-		   struct sc_err *err)
+/* Returns the result RC of a read; or 1 if it met a damaged journal, whose segment is now open. */
+static int or_unindexed(struct sc_reader *reader, int rc)
+{
+	struct sc_sealed segment;
+
+	if (rc != SC_E_DATA || reader->tier || reader->held || reader->indexed_only ||
+	    !sc_find_unindexed(reader->log, reader->offset, &segment))
+		return rc;
+	return enter_tier(reader, &segment, NULL) == 0 ? 1 : rc;
+}
+
+static int open_reader(struct sc_log *log, uint64_t from, bool indexed_only,
+		       struct sc_reader **ret_reader, struct sc_err *err)
 {
 	struct sc_reader *reader;
 	struct sc_state state;
@@ -202,18 +214,31 @@ int sc_reader_open(struct sc_log *log, uint64_t from, struct sc_reader **ret_rea
 	if (!reader)
 		return sc_err_nomem(err, "cannot read the log");
 	reader->log = log;
+	reader->indexed_only = indexed_only;
 	reader->fd = -1;
 	sc_walk_init(&reader->walk);
 	reader->offset = from ? from : earliest(&state);
 	rc = check_offset(reader, &state, err);
 	if (rc == 0)
-		rc = seek(reader, &state, err);
+		rc = or_unindexed(reader, seek(reader, &state, err));
 	if (rc < 0) {
 		sc_reader_close(reader);
 		return rc;
 	}
 	*ret_reader = reader;
 	return 0;
+}
+
+int sc_reader_open(struct sc_log *log, uint64_t from, struct sc_reader **ret_reader,
+		   struct sc_err *err)
+{
+	return open_reader(log, from, false, ret_reader, err);
+}
+
+int sc_reader_open_indexed(struct sc_log *log, uint64_t from, struct sc_reader **ret_reader,
+			   struct sc_err *err)
+{
+	return open_reader(log, from, true, ret_reader, err);
 }
 
 int sc_reader_hold(struct sc_log *log, uint64_t from, struct sc_held_file *ret_held,
@@ -402,6 +427,7 @@ static int next_block(struct sc_reader *reader, struct sc_err *err)
 			rc = advance(reader, err);
 		else if (rc == 1)
 			sc_run_drop(&reader->rest, reader->offset);
+		rc = or_unindexed(reader, rc);
 		if (rc != 1 || reader->rest.rows)
 			return rc;
 	}

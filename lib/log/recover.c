@@ -7,8 +7,8 @@
  * than the next one stands behind: a commit is written only after the one before was synced.
  *
  * The last anchor has all that an append needs, so files that are lost before it only leave holes.
- * Rows that are lost after it stop the recovery until reindex accepts that. A new journal is then
- * started, whose anchor counts them, and they become such a hole too.
+ * After damage behind it a new journal is started, whose anchor counts the lost rows, and they become
+ * such a hole too. Only if the log's end or its sources are unknown does that wait for reindex.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -35,6 +35,7 @@ struct scan {
 	struct sc_log *log;
 	struct sc_recovery *r;
 	struct sc_state known;  /* from index.state: a lower bound, whatever boot it is from */
+	bool known_is_exact;    /* it is from this boot, so no power cut has undone its writes */
 	struct sc_state sealed; /* after the last segment, or at the floor */
 	uint64_t sealed_first;  /* of that segment */
 	struct damage damage;
@@ -266,6 +267,36 @@ static void adopt_known(struct scan *s)
 	state->last_us = s->known.last_us;
 }
 
+/* 0 if it is missing. */
+static uint64_t journal_size(const struct sc_log *log, uint64_t name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_journal_path(log, name, path);
+	return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+/* May journal NAME have acknowledged rows that index.state lacks? A replica's would be in its store. */
+static bool may_have_unknown_rows(const struct scan *s, uint64_t name)
+{
+	return !s->known_is_exact && s->known.journal <= name && !sc_log_store(s->log);
+}
+
+/* A bad sector is no torn write. As many rows as fit after the state count as lost. */
+static int pass_unreadable_end(struct scan *s)
+{
+	const struct sc_state *state = &s->r->state;
+	const uint64_t size = journal_size(s->log, state->journal);
+	const uint64_t next = MAX(state->next, s->log->settings.next);
+
+	if (size > state->end && may_have_unknown_rows(s, state->journal))
+		return pass_damage(s, size, next + howmany(size - state->end, SC_SHORTEST_LINE));
+	if (state->next > state->journal)
+		note_damage(s, state->journal, 0, 0);
+	return 0;
+}
+
 /* The rest of the active journal. */
 static int scan_tail(struct scan *s)
 {
@@ -282,7 +313,11 @@ static int scan_tail(struct scan *s)
 	found = *state;
 	if (rc == 0)
 		rc = sc_walk_end(s->log, state->journal, below, &found, &s->damage.beyond, s->err);
-	return rc == 0 && found.end > state->end ? pass_damage(s, found.end, found.next) : rc;
+	if (rc == 0 && found.end > state->end)
+		rc = pass_damage(s, found.end, found.next);
+	if (rc == 0 && sc_walk_ends_unreadable(s->log, state->journal, state->end))
+		rc = pass_unreadable_end(s);
+	return rc;
 }
 
 /* As sc_walk_anchor; one that does not fit the journal's name is none. */
@@ -387,10 +422,13 @@ static int scan_unanchored(struct scan *s, uint64_t name)
 {
 	struct sc_state *state = &s->r->state, found = { .next = name };
 	int rc = sc_walk_end(s->log, name, UINT64_MAX, &found, NULL, s->err);
+	bool has_rows;
 
 	if (s->known.journal < name && is_behind(s))
 		adopt_known(s);
-	if (rc < 0 || (found.next == name && !(s->known.journal == name && is_behind(s)))) {
+	has_rows = found.next != name || (s->known.journal == name && is_behind(s)) ||
+		   (may_have_unknown_rows(s, name) && sc_walk_ends_unreadable(s->log, name, 0));
+	if (rc < 0 || !has_rows) {
 		s->r->torn = name;
 		return rc;
 	}
@@ -442,6 +480,9 @@ static int accept_damage(struct scan *s, bool has_checkpoint)
 	/* Only the anchor that counted these rows is damaged now. */
 	const bool is_known_loss = d->rows < s->r->state.rows && d->beyond <= s->r->state.next &&
 				   sc_hole_accepted(s->log, d->rows, s->r->state.rows);
+	/* Nothing bounds the offsets that the missing part of a file has assigned. */
+	const bool lacks_end = may_have_unknown_rows(s, s->r->state.journal) &&
+			       journal_size(s->log, s->r->state.journal) < s->r->state.end;
 
 	s->r->needs_journal = true;
 	if (has_checkpoint && (!d->first || is_known_loss))
@@ -449,7 +490,7 @@ static int accept_damage(struct scan *s, bool has_checkpoint)
 	/* A copy on a read-only disk may have an index.state that is newer than its journal. */
 	if (!s->r->txn && s->log->mode == SC_LOG_READ && d->last == s->known.last && d->last)
 		return 0;
-	if (!s->log->tolerant && !was_accepted)
+	if ((lacks_end || !has_checkpoint) && !s->log->tolerant && !was_accepted)
 		return refuse_damage(s);
 	give_up(s, next);
 	if (!was_accepted)
@@ -463,13 +504,10 @@ static int accept_no_journal(struct scan *s, bool has_checkpoint)
 {
 	struct sc_state *state = &s->r->state;
 	const bool was_empty = s->known.next && s->known.rows == state->rows;
-	bool looks_empty = false;
-	char path[PATH_MAX];
-	struct stat st;
+	/* It still has its preallocated zeros. */
+	const bool looks_empty = s->r->torn == state->next &&
+				 journal_size(s->log, s->r->torn) >= SC_JOURNAL_MIN;
 
-	sc_journal_path(s->log, s->r->torn, path);
-	if (s->r->torn && stat(path, &st) == 0) /* it still has its preallocated zeros */
-		looks_empty = st.st_size >= SC_JOURNAL_MIN && s->r->torn == state->next;
 	s->r->needs_journal = true;
 	if ((was_empty && has_checkpoint) || ((was_empty || looks_empty) && s->log->tolerant))
 		return 0;
@@ -662,8 +700,10 @@ static void read_known(struct scan *s)
 	sc_log_file(s->log, path, SC_STATE_FILE);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd >= 0 && sc_record_read(fd, &record) &&
-	    !strncmp(record.stream_id, s->log->settings.stream_id, sizeof(record.stream_id)))
+	    !strncmp(record.stream_id, s->log->settings.stream_id, sizeof(record.stream_id))) {
 		s->known = record.state;
+		s->known_is_exact = sc_record_ours(s->log, &record);
+	}
 	sc_close(&fd);
 }
 
@@ -712,59 +752,5 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 	sc_bytes_done(&s.exts);
 	sc_bytes_done(&s.places);
 	sc_journal_list_done(&names);
-	return rc;
-}
-
-int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
-{
-	/* The new anchor must not count a commit that is only in the page cache. */
-	int rc = sc_journal_use(log, &r->state, NULL) == 0 ? sc_journal_sync(log, err) : 0;
-
-	sc_journal_leave_out(log, &r->state);
-	sc_bytes_clear(&log->ext);
-	if (rc == 0 && r->torn && r->torn != r->state.next)
-		rc = sc_journal_remove(log, r->torn, err);
-	if (rc == 0)
-		rc = sc_source_checkpoint(r->txn, &log->ext, err);
-	if (rc == 0)
-		rc = sc_journal_begin(log, &r->state, sc_bytes_span(&log->ext), err);
-	sc_journal_close(log);
-	return rc;
-}
-
-/*
- * The last commit may be in the page cache only, even after a sync that failed: write its bytes
- * again, and sync.
- */
-int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc_err *err)
-{
-	char path[PATH_MAX];
-	size_t len = (size_t)(r->state.end - r->tail), got = 0;
-	char *buf;
-	int rc;
-
-	rc = r->torn ? sc_journal_remove(log, r->torn, err) : 0;
-	if (rc == 0)
-		rc = sc_journal_use(log, &r->state, err);
-	if (rc < 0)
-		return rc;
-	buf = sc_malloc(len);
-	if (!buf)
-		return sc_err_nomem(err, "cannot rebuild the index");
-	sc_journal_path(log, r->state.journal, path);
-	rc = sc_pread_all(log->journal_fd, buf, len, (off_t)r->tail, &got, path, err);
-	if (rc == 0 && got < len)
-		rc = sc_walk_damage(log, r->state.journal, r->tail, r->state.next - 1, err);
-	if (rc == 0)
-		rc = sc_journal_write(log, buf, len, r->tail, err);
-	if (rc == 0)
-		rc = sc_journal_sync(log, err);
-	free(buf);
-	if (rc == 0)
-		rc = sc_journal_sync_dir(log, err);
-	if (rc == 0)
-		rc = sc_tier_sync(log, err); /* what covers others is on disk before these go */
-	if (rc < 0)
-		sc_journal_close(log);
 	return rc;
 }

@@ -9,7 +9,7 @@
 #include "base/file.h"
 #include "log/log_internal.h"
 
-#define LINE_MIN 6 /* "[1,0]" and LF */
+#define SECTOR_BYTES 4096
 
 void sc_walk_init(struct sc_walk *w)
 {
@@ -50,11 +50,38 @@ void sc_walk_done(struct sc_walk *w)
 	sc_walk_init(w);
 }
 
+/* Reads up to WANT bytes at w->pos, one sector at a time. */
+static int read_sectors(struct sc_walk *w, size_t want, size_t *ret_got, struct sc_err *err)
+{
+	struct stat st;
+	size_t done = 0, got = 1;
+
+	if (fstat(w->fd, &st) < 0)
+		return sc_err_sys(err, SC_E_IO, errno, "cannot read");
+	want = MIN(want, MAX((uint64_t)st.st_size, w->pos) - w->pos);
+	for (; done < want && got; done += got) {
+		const uint64_t at = w->pos + done;
+		const size_t len = MIN(want - done, SECTOR_BYTES - at % SECTOR_BYTES);
+		int rc = sc_pread_all(w->fd, w->buf + done, len, (off_t)at, &got, "", err);
+
+		if (rc == 0)
+			continue;
+		if (!sc_err_is_bad_sector(err))
+			return rc;
+		memset(w->buf + done, 0, len);
+		got = len;
+		w->met_bad_sector = true;
+	}
+	*ret_got = done;
+	return 0;
+}
+
 /* NEED bytes at w->pos: *ret_data, or SC_E_DATA when the file or the limit ends before. */
 static int ensure(struct sc_walk *w, size_t need, const char **ret_data, struct sc_err *err)
 {
 	size_t want = need > w->chunk ? need : w->chunk, got = 0;
 	char path[PATH_MAX];
+	struct sc_err why;
 	int rc;
 
 	if (need > w->limit - w->pos)
@@ -77,8 +104,12 @@ static int ensure(struct sc_walk *w, size_t need, const char **ret_data, struct 
 	}
 	w->len = 0;
 	w->at = w->pos;
-	rc = sc_pread_all(w->fd, w->buf, want, (off_t)w->pos, &got, "", err);
+	rc = sc_pread_all(w->fd, w->buf, want, (off_t)w->pos, &got, "", &why);
+	if (rc < 0 && sc_err_is_bad_sector(&why))
+		rc = read_sectors(w, want, &got, &why);
 	if (rc < 0) {
+		if (err)
+			*err = why;
 		sc_journal_path(w->log, w->journal, path);
 		sc_err_on(err, "journal", path);
 		return rc;
@@ -134,6 +165,23 @@ int sc_walk_anchor(struct sc_walk *w, const struct sc_log *log, uint64_t journal
 		return 0;
 	*ret_anchor = ext.anchor;
 	return 1;
+}
+
+bool sc_walk_ends_unreadable(const struct sc_log *log, uint64_t journal, uint64_t pos)
+{
+	struct sc_walk walk;
+	struct sc_block block;
+	const char *data;
+	bool is_unreadable;
+
+	/* It must not read ahead: a bad sector in the unused rest of the file hides no row. */
+	if (sc_walk_open(&walk, log, journal, pos, INT64_MAX, SC_BLOCK_HEAD, NULL) < 0)
+		return false;
+	while (sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, NULL) == 1)
+		;
+	is_unreadable = walk.met_bad_sector;
+	sc_walk_close(&walk);
+	return is_unreadable;
 }
 
 int sc_walk_resync(struct sc_walk *w, struct sc_block *ret_block, struct sc_err *err)
@@ -238,7 +286,7 @@ static void add_lost(struct sc_measure *m, uint64_t pos, const struct sc_block *
 		m->first = m->at.next;
 		m->last = next->first - 1;
 	}
-	m->at.rows += size ? MIN(rows, howmany(size, LINE_MIN)) : rows;
+	m->at.rows += size ? MIN(rows, howmany(size, SC_SHORTEST_LINE)) : rows;
 	m->at.bytes += size - MIN(size, blocks * head);
 	m->at.next = next->first;
 	m->at.last = next->first - 1;

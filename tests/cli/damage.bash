@@ -79,3 +79,9 @@ follow() {
 	command=$(jq -sr '.[-1].next' <<<"$stderr" | grep -o "$1.*" | sed "${2:-}")
 	eval "$command"
 }
+
+# with_bad_sector FILE BYTE COMMAND...: reading that byte fails with EIO.
+with_bad_sector() {
+	SC_FAIL=sector:$2+:5:$PWD/$1:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 "${@:3}"
+}

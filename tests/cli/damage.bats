@@ -315,12 +315,6 @@ keeps_good_copy() {
 	wait_for sc-log check t
 }
 
-# with_bad_sector FILE BYTE COMMAND...: reading that byte fails with EIO.
-with_bad_sector() {
-	SC_FAIL=sector:$2+:5:$PWD/$1:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
-		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 "${@:3}"
-}
-
 @test "a bad sector is read from the other copy, and repaired" {
 	seq 300000 | sc-log append -q --create t
 	add 300001 300010

@@ -182,7 +182,7 @@ healed() {
 @test "damage in the active journal is accepted once, and stays a loss in the archive" {
 	journals
 	sed -i 's/"n":301,/"N":301,/' t/journal/*301.journal
-	accept_end
+	accept
 	continues_without 301 350
 	mkdir A
 	sc-seal t --force --archive A
@@ -198,15 +198,14 @@ healed() {
 	continues_without 301 400
 }
 
-@test "a truncated active journal stops appends, but not reading" {
+@test "a truncated active journal stops neither appends nor reading" {
 	journals
 	add 401 410
 	truncate -s 300 t/journal/*401.journal
-	run -65 --separate-stderr sc-log append t <<<0
-	[[ $stderr == *': sc-seal t --scrub 0; '*': sc-log reindex t' ]]
+	[[ $(sc-log append t <<<0) == '[411,0]' ]]
 	lost 401 410
 	run -1 sc-log reindex t
-	[[ $(sc-log append t <<<0) == '[411,0]' ]]
+	[[ $(sc-log append t <<<0) == '[412,0]' ]]
 }
 
 @test "reindex finds a hole that a release's trim has counted as trimmed" {

@@ -71,10 +71,7 @@ get() {
 	mkdir empty
 	run sc-serve --listen :0 empty
 	[[ $status -eq 66 || $status -eq 78 ]]
-	journal=$(ls rows/journal/*)
-	seq 2 | sc-log append --quiet --batch-rows 1 rows
-	printf 'XXXX' | dd of="$journal" bs=1 seek="$(grep -abo '\[5,5' "$journal" | cut -d: -f1)" conv=notrunc 2>/dev/null
-	rm -f rows/index.*
+	rm rows/journal/* rows/index.*
 	run -65 sc-serve --listen :0 rows
 }
 

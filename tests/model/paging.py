@@ -44,11 +44,7 @@ class Paging:
 
 
 def kill_sealing(world: World, log: Log) -> None:
-    """The rows are sealed first, so that the kill falls among the writes to the archive."""
-    run(world, f"sc-seal {log.path} --force")
-    if world.logs.get(log.path) is not log or world.faults:
-        return
-    world.shell.kill_at = f"sync:{world.random.randint(1, 10)}"
+    world.shell.kill_at = f"sync:{world.random.randint(1, 16)}"
     run(world, f"sc-seal {log.path} --force{archive_option(log)}")
     world.shell.kill_at = None
 

@@ -133,6 +133,8 @@ TEST(recover_bit_flips)
 		char byte;
 		int fd, rc;
 
+		if (!strstr(last_journal(), "/00000000000000000001.journal"))
+			CHECK(unlink(last_journal()) == 0); /* the last recovery has started it */
 		copy_file(kept, last_journal());
 		fd = open(last_journal(), O_RDWR);
 		CHECK(pread(fd, &byte, 1, at) == 1);
@@ -297,13 +299,11 @@ TEST(recover_journal_cut)
 	sc_log_close(log);
 	log = NULL;
 	unlink(in_log("index.mdb"));
-	CHECK_INT(sc_log_open(log_path, SC_LOG_APPEND, &log, &err), SC_E_DATA);
-	CHECK(strstr(err.next, "sc-log reindex") != NULL);
-	CHECK_OK(sc_log_reindex(log_path, &err), &err);
 	log = open_log(SC_LOG_APPEND);
 	CHECK_OK(append_n(log, last + 1, 1, &commit), &err);
 	CHECK_INT(commit.first, last + 1);
 	sc_log_close(log);
+	CHECK_INT(sc_log_reindex(log_path, &err), 1);
 	log_done();
 }
 
@@ -461,7 +461,6 @@ TEST(recover_many_blocks_behind_damage)
 	make_log(2, 3);
 	size = put_blocks_behind(50, count);
 	drop_index();
-	CHECK_INT(sc_log_open(log_path, SC_LOG_APPEND, &log, &err), SC_E_DATA);
 	before = bytes_read();
 	CHECK_OK(sc_log_reindex(log_path, &err), &err);
 	CHECK(bytes_read() - before < 20 * size);

@@ -403,17 +403,11 @@ TEST(a_journal_is_repaired_by_sealing_it)
 		const enum index_state how = (enum index_state)(i / HARMS / 3);
 		const enum harm harm = (enum harm)(i % HARMS);
 		const bool is_active = first + FILE_ROWS > LAST;
-		struct sc_log *log = NULL;
 		const char *lost;
 
 		reset_log();
 		lost = harm_journal(first, harm);
 		change_index(how);
-		if (how == REBUILT && is_active && harm != ANCHOR) {
-			CHECK_INT(sc_log_open(log_path, SC_LOG_APPEND, &log, &err), SC_E_DATA);
-			CHECK_INT(err.first, strtoull(lost, NULL, 10));
-			change_index(REINDEXED);
-		}
 		check_lost(1, LAST, lost);
 		CHECK_OK(scrub(), &err);
 		check_whole(1, LAST);

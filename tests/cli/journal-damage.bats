@@ -1,0 +1,135 @@
+#!/usr/bin/env bats
+# A damaged or unreadable journal stops no append, reuses no offset, and is repaired from shipped rows.
+# shellcheck disable=SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load damage
+
+setup() {
+	damage_setup
+	add 1 1000
+	journal=t/journal/00000000000000001001.journal
+}
+teardown() { sc_teardown; }
+
+commit() { # FIRST...: 1,000 rows from each
+	for first; do
+		seq "$first" $((first + 999)) >batch
+		sc-log append -q t <batch
+	done
+}
+
+shipped() {
+	commit 1001 2001 3001
+	sc-seal t -A A --ship
+}
+
+byte_of() { grep -abo "\[$1," "$journal" | cut -d: -f1; } # OFFSET
+
+# continues [WRAPPER...]: the next row is stored, and a routine run repairs the log.
+continues() {
+	equal "$("$@" sc-log append t <<<4001)" '[4001,4001]'
+	run -2 "$@" sc-log check t
+	[[ $output == *'is damaged or missing'* ]]
+	"$@" sc-catchup t --payload | cmp - <(seq 4001)
+	"$@" sc-seal t -A A --ship --scrub none
+	whole 4001
+}
+
+@test "after a reboot, appends continue beyond a damaged block" {
+	shipped
+	flip "$journal" "$(byte_of 2500)"
+	SC_BOOT_ID=next continues
+}
+
+@test "a damaged last block is not taken for a torn write" {
+	shipped
+	flip "$journal" "$(byte_of 3500)"
+	SC_BOOT_ID=next continues
+}
+
+@test "appends continue after a truncated journal" {
+	shipped
+	truncate -s "$(byte_of 2500)" "$journal"
+	continues
+}
+
+@test "appends continue after a missing journal, also without the index" {
+	shipped
+	rm "$journal" t/index.mdb
+	continues
+}
+
+@test "after a reboot, appends continue beyond a bad sector" {
+	shipped
+	SC_BOOT_ID=next continues with_bad_sector "$journal" "$(byte_of 2500)"
+}
+
+@test "appends continue beyond an unreadable anchor" {
+	shipped
+	rm t/index.mdb
+	continues with_bad_sector "$journal" 10
+}
+
+@test "sealing repairs a journal with a bad sector" {
+	shipped
+	with_bad_sector "$journal" "$(byte_of 2500)" sc-seal t -A A --force --ship
+	whole 4000
+}
+
+@test "a bad sector in the unused part of a journal loses nothing" {
+	shipped
+	export SC_BOOT_ID=next
+	equal "$(with_bad_sector "$journal" 60000 sc-log append t <<<4001)" '[4001,4001]'
+	sc-log verify t
+}
+
+@test "the append after a write to a bad sector starts a new journal" {
+	commit 1001
+	SC_FAULT=pwrite:1:EIO run -74 sc-log append t <<<0
+	commit 2001
+	[[ -e t/journal/00000000000000002001.journal ]]
+	has_rows t 3000
+}
+
+@test "after a power cut, no offset is reused that a bad sector may hide" {
+	commit 1001
+	cp t/index.state unsynced
+	commit 2001 3001
+	sc-seal t -A A --ship
+	cp unsynced t/index.state
+	export SC_BOOT_ID=next
+	bad=(with_bad_sector "$journal" "$(byte_of 3500)")
+	offset=$("${bad[@]}" sc-log append t <<<0 | jq '.[0]')
+	((offset > 4000))
+	run -65 --separate-stderr "${bad[@]}" sc-seal t -A A --json
+	reported ".first == 4001 and .last == $offset - 1"
+	follow 'sc-seal t --accept-loss' "s|^|${bad[*]} |"
+	sc-log check t
+	sc-log read t --to 4000 --payload | cmp - <(seq 4000)
+}
+
+@test "unshipped rows of a damaged journal fail the check until their loss is accepted" {
+	commit 1001 2001 3001
+	flip "$journal" "$(byte_of 2500)"
+	export SC_BOOT_ID=next
+	commit 4001
+	run -65 --separate-stderr sc-seal t -A A --force --json
+	reported '.first == 2001 and .last == 3000'
+	follow 'sc-seal t --accept-loss'
+	sc-seal t -A A --force
+	sc-log check t
+	sc-catchup A/t --from 3001 --payload | cmp - <(seq 3001 5000)
+}
+
+@test "the segment of a killed seal stands in for its damaged journal" {
+	commit 1001 2001
+	cp -a t twin
+	sc-seal twin --force
+	for harm in "flip $journal $(byte_of 2500)" "rm $journal"; do
+		cp "$(segment twin 1001)" t/sealed
+		$harm
+		sc-log read t --payload | cmp - <(seq 3000)
+		sc-catchup t --from 2400 --payload | cmp - <(seq 2400 3000)
+	done
+}
