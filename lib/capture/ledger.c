@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "base/table.h"
+#include "capture/progress.h"
 #include "cli/append.h"
 #include "cli/say.h"
 #include "json/line.h"
@@ -474,6 +475,23 @@ static void warn_refused(struct sc_ledger *l, const struct sc_err *refusal)
 	       sc_log_path(*l->log), refusal->reason, refusal->next[0] ? "; " : "", refusal->next);
 }
 
+/* Begins the record of the row in *TEXT, and removes the start of a recovery's pair from that. */
+static int begin_refused(struct sc_ledger *l, const struct sc_err *refusal, struct sc_span *text)
+{
+	char reason[sizeof(refusal->reason) + SC_RECOVERY_ORIGIN_SIZE];
+	uint64_t offset = 0;
+	struct sc_jsonw w;
+
+	if (l->source) {
+		sc_u64_parse(sc_span_skip(sc_span_split(text, ','), 1), &offset);
+		snprintf(reason, sizeof(reason), "%s" SC_RECOVERY_ORIGIN, refusal->reason,
+			 l->source, offset);
+	}
+	w = begin_record(&l->records, sc_wall_us(), l->source ? reason : refusal->reason);
+	sc_jsonw_value(&w, "row");
+	return w.error;
+}
+
 /* A row from the mapper is JSON, so it is a member of the record as it is. */
 static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bool ends,
 		struct sc_err *err)
@@ -483,14 +501,9 @@ static int keep(void *arg, const struct sc_err *refusal, struct sc_span text, bo
 	int rc = 0;
 
 	if (refusal) {
-		struct sc_jsonw w = begin_record(&l->records, sc_wall_us(), refusal->reason);
-
-		sc_jsonw_value(&w, "row");
-		rc = w.error;
-		if (l->source)
-			sc_span_split(&text, ',');
-		else if (l->unwraps && ends && sc_line_parse(text, false, &pair) &&
-			 pair.msg.data[0] == '{')
+		rc = begin_refused(l, refusal, &text);
+		if (l->unwraps && ends && sc_line_parse(text, false, &pair) &&
+		    pair.msg.data[0] == '{')
 			text = pair.msg;
 		warn_refused(l, refusal);
 	}

@@ -18,12 +18,12 @@
 #include "base/file.h"
 #include "capture/capture.h"
 #include "capture/ledger.h"
+#include "capture/progress.h"
 #include "capture/repeats.h"
 #include "json/line.h"
 #include "log/report/side.h"
 
 #define TRIED "cannot recover"
-#define ROW_BITS 24 /* of a source offset, for the rows of one message */
 #define WRITE_BYTES (256U << 10)
 
 struct recovery {
@@ -36,8 +36,17 @@ struct recovery {
 	struct sc_repeats *repeats; /* or NULL */
 	uint64_t content_hash;      /* of the current file */
 	char source[40];
+	bool was_interrupted;                 /* in the current file */
+	struct sc_recovery_progress progress; /* of that run */
 	struct sc_bytes cursor, message, rows, out;
 	struct sc_err failure; /* of the current message; code 0: none */
+};
+
+/* A line of the file. */
+struct entry {
+	struct sc_refused record;
+	struct sc_span line;
+	uint64_t number;
 };
 
 static void on_skipped(void *arg, struct sc_span message, const struct sc_err *err)
@@ -75,21 +84,33 @@ static int map(struct recovery *r, const struct sc_refused *record, struct sc_sp
 }
 
 /* The time of this attempt makes the new side file differ from the old one, so it is a new source. */
-static int set_aside_again(struct recovery *r, int64_t time_us, struct sc_span message, bool binary)
+static int set_aside_again(struct recovery *r, const struct entry *e, struct sc_span message,
+			   bool binary)
 {
-	char reason[sizeof(r->failure.reason) + 60], now[SC_TIME_TEXT];
+	char reason[sizeof(r->failure.reason) + 60 + SC_RECOVERY_ORIGIN_SIZE], now[SC_TIME_TEXT];
 
 	if (!r->result->skipped++)
 		sc_say(SC_LOSS, "a message was skipped again: %s", r->failure.reason);
 	sc_time_text(sc_wall_us(), now);
-	snprintf(reason, sizeof(reason), "%s (tried again at %s)", r->failure.reason, now);
-	return r->writer ? sc_mark_unmapped(&r->out, time_us, reason, message, binary) : 0;
+	snprintf(reason, sizeof(reason), "%s (tried again at %s)" SC_RECOVERY_ORIGIN,
+		 r->failure.reason, now, r->source, e->number << SC_RECOVERY_ROW_BITS);
+	return r->writer ? sc_mark_unmapped(&r->out, e->record.time_us, reason, message, binary)
+			 : 0;
+}
+
+/* To set the message aside would repeat its first rows, and to drop it might lose the others. */
+static int cannot_finish(const struct recovery *r, uint64_t number, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, TRIED,
+		   "an interrupted run took rows from line %" PRIu64 ", which now gives none: %s",
+		   number, r->failure.reason);
+	return sc_err_next(err, "correct --map, or use the options of that run");
 }
 
 /* Fills r->rows. With KEEP, a message that gives none is set aside again. */
-static int find_rows(struct recovery *r, const struct sc_refused *record, bool keep,
-		     struct sc_err *err)
+static int find_rows(struct recovery *r, const struct entry *e, bool keep, struct sc_err *err)
 {
+	const struct sc_refused *record = &e->record;
 	struct sc_span message = { .len = 0 };
 	bool binary = false;
 	int rc;
@@ -102,21 +123,24 @@ static int find_rows(struct recovery *r, const struct sc_refused *record, bool k
 			       ? sc_err_nomem(err, TRIED)
 			       : 0;
 	rc = map(r, record, &message, &binary, err);
-	if (rc == 0 && keep && r->failure.code &&
-	    set_aside_again(r, record->time_us, message, binary) < 0)
-		rc = sc_err_nomem(err, TRIED);
-	return rc;
+	if (rc != 0 || !keep || !r->failure.code)
+		return rc;
+	if (sc_recovery_state_of(&r->progress, e->number) == SC_RECOVERY_BEGUN)
+		return cannot_finish(r, e->number, err);
+	return set_aside_again(r, e, message, binary) < 0 ? sc_err_nomem(err, TRIED) : 0;
 }
 
 static int put_rows(struct recovery *r, uint64_t number)
 {
-	uint64_t offset = number << ROW_BITS;
+	uint64_t offset = number << SC_RECOVERY_ROW_BITS;
 	int rc = 0;
 
 	for (struct sc_span rest = sc_bytes_span(&r->rows); rc == 0 && rest.len; offset++) {
 		struct sc_span row = sc_span_split(&rest, '\n');
 		char head[SC_LINE_HEAD_MAX];
 
+		if (sc_recovery_was_refused(&r->progress, offset))
+			continue;
 		r->result->lines++;
 		if (r->repeats && sc_repeats_has(r->repeats, row))
 			r->result->replayed++;
@@ -146,16 +170,8 @@ static int start_writer(struct recovery *r, struct sc_err *err)
 
 	options.log.skip_bad = NULL;
 	options.log.create = false;
-	snprintf(r->source, sizeof(r->source), "refused-%016" PRIx64, r->content_hash);
 	return sc_feed_writer_start(NULL, &options, &r->writer, err);
 }
-
-/* A line of the file. */
-struct entry {
-	struct sc_refused record;
-	struct sc_span line;
-	uint64_t number;
-};
 
 static int preview(struct recovery *r, const struct entry *e, struct sc_err *err)
 {
@@ -165,7 +181,7 @@ static int preview(struct recovery *r, const struct entry *e, struct sc_err *err
 					       r->content_hash + e->number);
 	if (!r->repeats)
 		return 0;
-	rc = find_rows(r, &e->record, false, err);
+	rc = find_rows(r, e, false, err);
 	for (struct sc_span rest = sc_bytes_span(&r->rows); rc == 0 && rest.len;)
 		rc = sc_repeats_expect(r->repeats, sc_span_split(&rest, '\n'), e->record.time_us,
 				       err);
@@ -176,9 +192,11 @@ static int take(struct recovery *r, const struct entry *e, struct sc_err *err)
 {
 	int rc = r->o->store.path && !r->writer ? start_writer(r, err) : 0;
 
+	if (sc_recovery_state_of(&r->progress, e->number) == SC_RECOVERY_DONE)
+		return rc;
 	r->result->messages++;
 	if (rc == 0)
-		rc = find_rows(r, &e->record, true, err);
+		rc = find_rows(r, e, true, err);
 	if (rc == 0 && put_rows(r, e->number) < 0)
 		rc = sc_err_nomem(err, TRIED);
 	return rc == 0 && r->out.len > WRITE_BYTES ? write_out(r, err) : rc;
@@ -247,10 +265,14 @@ static int recover_file(struct recovery *r, const char *path, struct sc_err *err
 		rc = sc_repeats_new(r->o, &r->repeats, err);
 	if (rc == 0)
 		rc = each_entry(r, file, preview, err);
+	snprintf(r->source, sizeof(r->source), "refused-%016" PRIx64, r->content_hash);
+	if (rc == 0 && r->was_interrupted)
+		rc = sc_recovery_progress_read(&r->progress, r->o->store.path, r->source, err);
 	if (rc == 0 && r->repeats)
 		rc = sc_repeats_read_log(r->repeats, err);
 	if (rc == 0)
 		rc = each_entry(r, file, take, err);
+	sc_recovery_progress_done(&r->progress);
 	sc_repeats_free(r->repeats);
 	r->repeats = NULL;
 	if (rc < 0 && !err->object[0])
@@ -297,7 +319,9 @@ static int recover_own(struct recovery *r, const char *path, struct sc_err *err)
 	int rc;
 
 	snprintf(aside, sizeof(aside), "%s/" SC_RECOVERING_FILE, r->o->store.path);
-	rc = access(aside, F_OK) == 0 ? consume(r, aside, err) : 0;
+	r->was_interrupted = access(aside, F_OK) == 0;
+	rc = r->was_interrupted ? consume(r, aside, err) : 0;
+	r->was_interrupted = false;
 	if (rc == 0)
 		rc = move_aside(path, aside, err);
 	return rc == 1 ? consume(r, aside, err) : rc;

@@ -58,17 +58,18 @@ static bool next_member(struct sc_json_walk *walk, const char *name, struct sc_j
 bool sc_refused_parse(struct sc_span line, struct sc_refused *ret_record)
 {
 	struct sc_refused record = { .time_us = 0 };
-	struct sc_json root, time, value;
+	struct sc_json root, time, reason, value;
 	struct sc_json_walk walk;
 	struct sc_span key;
 
 	if (!sc_span_starts(line, SC_SPAN("{\"time\":\"")) || sc_json_scan(line, &root, NULL) < 0)
 		return false;
 	sc_json_walk_init(&walk, &root);
-	if (!next_member(&walk, "time", &time) || !next_member(&walk, "reason", &value) ||
+	if (!next_member(&walk, "time", &time) || !next_member(&walk, "reason", &reason) ||
 	    !sc_parse_rfc3339(sc_span(time.text.data + 1, time.text.len - 2), &record.time_us) ||
 	    !sc_json_walk_next(&walk, &key, &value))
 		return false;
+	record.reason = reason.text;
 	if (sc_span_is(key, "row"))
 		record.row = value.text;
 	else if (sc_span_is(key, "message"))

@@ -17,9 +17,10 @@
 int sc_side_open(const struct sc_log *log, const char *name, char ret_path[PATH_MAX], int *ret_fd,
 		 struct sc_err *err);
 
-/* A line of SC_REFUSED_FILE. Both spans are JSON, and exactly one is not empty. */
+/* A line of SC_REFUSED_FILE. The spans are JSON, and exactly one of the last two is not empty. */
 struct sc_refused {
 	int64_t time_us;
+	struct sc_span reason;
 	struct sc_span row;     /* that the log refused */
 	struct sc_span message; /* that gave no row, as sc_wrap_message wrote it */
 	bool is_text;           /* a large text message, although it is wrapped as binary */
