@@ -101,7 +101,7 @@ _sc_log() {
 		esac
 		;;
 	check)
-		options='--max-age --max-unarchived -q --quiet -v --verbose --json --options-file -h --help --version'
+		options='--max-age --max-unarchived --levels -q --quiet -v --verbose --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--max-age) kind=words words='none' ;;
@@ -147,9 +147,10 @@ _sc_log() {
 		esac
 		;;
 	retire)
-		options='--store -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--consumer --store -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
+		--consumer) kind=none ;;
 		--store) kind=none ;;
 		--options-file) kind=files ;;
 		esac

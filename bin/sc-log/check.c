@@ -5,7 +5,17 @@
 #include "health/health.h"
 #include "sc-log.h"
 
-enum { CHECK_OK = 0, CHECK_CRITICAL = 2, CHECK_UNKNOWN = 3 };
+enum { CHECK_OK, CHECK_WARNING, CHECK_CRITICAL, CHECK_UNKNOWN };
+
+static const struct {
+	const char *label, *word;
+	int rank; /* among the logs of a directory */
+} statuses[] = {
+	[CHECK_OK] = { "OK", "ok", 0 },
+	[CHECK_WARNING] = { "WARNING", "warning", 1 },
+	[CHECK_UNKNOWN] = { "UNKNOWN", "unknown", 2 },
+	[CHECK_CRITICAL] = { "CRITICAL", "critical", 3 },
+};
 
 const struct sc_opt check_options[] = {
 	SC_OPT_GROUP("Limits"),
@@ -24,12 +34,17 @@ const struct sc_opt check_options[] = {
 	  .special = "none",
 	  .help = "fail if a row this old is neither uploaded nor shipped" },
 	SC_OPT_GROUP("Output"),
+	{ .name = "levels",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct check_opts, levels),
+	  .help = "report finished events and delays as WARNING (status 1), and only what is "
+		  "broken now as CRITICAL" },
 	{ .name = "quiet",
 	  .letter = 'q',
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct check_opts, common.quiet),
 	  .help = "print nothing if the log is healthy" },
-	SC_OPT_SHORT_HELP("max-age max-unarchived quiet json"),
+	SC_OPT_SHORT_HELP("max-age max-unarchived levels quiet json"),
 	{ .name = NULL },
 };
 
@@ -37,7 +52,7 @@ static int measure(const struct check_opts *o, const char *path, struct sc_healt
 		   struct sc_err *err)
 {
 	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
-						  .omit_delays = true };
+						  .omit_delays = !o->levels };
 	struct sc_log *log = NULL;
 	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
 
@@ -57,7 +72,9 @@ static void describe_archive(const struct check_opts *o, const struct sc_health 
 	if (rows)
 		sc_bytes_putf(out, "; %" PRIu64 " row%s unarchived for up to %s", rows,
 			      rows == 1 ? "" : "s", SC_DURATION(h->unarchived_ms));
-	if (h->problems[SC_PROBLEM_UNARCHIVED])
+	if (h->levels[SC_PROBLEM_UNARCHIVED] == SC_HEALTH_WARNING)
+		sc_bytes_putf(out, "; %s", h->problems[SC_PROBLEM_UNARCHIVED]);
+	else if (h->problems[SC_PROBLEM_UNARCHIVED])
 		sc_bytes_putf(out, " (limit %s)", SC_DURATION(o->max_unarchived_ms));
 	if (problem)
 		sc_bytes_putf(out, "; %s", problem);
@@ -101,10 +118,7 @@ void print_inline(FILE *out, const char *text, char special)
 /* A newline would end the status line, and a bar would begin the performance data. */
 static void print_status(FILE *out, int status, const char *path, const char *message)
 {
-	fputs(status == CHECK_OK         ? "OK: "
-	      : status == CHECK_CRITICAL ? "CRITICAL: "
-					 : "UNKNOWN: ",
-	      out);
+	fprintf(out, "%s: ", statuses[status].label);
 	print_inline(out, path, '|');
 	fputs(": ", out);
 	print_inline(out, message, '|');
@@ -135,10 +149,7 @@ static void print_json(const char *path, int status, const char *message, const 
 	struct sc_jsonw w = sc_jsonw_file(stdout);
 
 	sc_jsonw_object(&w, NULL);
-	sc_jsonw_str(&w, "status",
-		     status == CHECK_OK         ? "ok"
-		     : status == CHECK_CRITICAL ? "critical"
-						: "unknown");
+	sc_jsonw_str(&w, "status", statuses[status].word);
 	sc_jsonw_str(&w, "log", path);
 	sc_jsonw_str(&w, "message", message);
 	if (status != CHECK_UNKNOWN) {
@@ -183,7 +194,9 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	if (measure(o, path, &h, &err) < 0) {
 		sc_err_line(&err, message, sizeof(message));
 	} else {
-		status = sc_health_worst(&h) == SC_HEALTH_OK ? CHECK_OK : CHECK_CRITICAL;
+		status = (int)sc_health_worst(&h);
+		if (status == CHECK_WARNING && !o->levels)
+			status = CHECK_CRITICAL;
 		describe(o, &h, &text);
 	}
 	if (status != CHECK_OK || !o->common.quiet)
@@ -204,7 +217,8 @@ static int check_logs(const struct check_opts *o, const char *dir, const struct 
 	for (size_t i = 0; i < list->count; i++) {
 		int status = check_log(o, list->paths[i], details ? details : stdout);
 
-		if (!counts[status]++ && status != CHECK_OK && worst != CHECK_CRITICAL) {
+		counts[status]++;
+		if (statuses[status].rank > statuses[worst].rank) {
 			worst = status;
 			name = strrchr(list->paths[i], '/') + 1;
 		}
@@ -213,8 +227,11 @@ static int check_logs(const struct check_opts *o, const char *dir, const struct 
 		snprintf(summary, sizeof(summary), "%zu of %zu logs healthy%s%s", counts[CHECK_OK],
 			 list->count, name ? "; the worst is " : "", name ? name : "");
 		print_status(stdout, worst, dir, summary);
-		printf(" | ok=%zu critical=%zu unknown=%zu\n", counts[CHECK_OK],
+		printf(" | ok=%zu critical=%zu unknown=%zu", counts[CHECK_OK],
 		       counts[CHECK_CRITICAL], counts[CHECK_UNKNOWN]);
+		if (o->levels)
+			printf(" warning=%zu", counts[CHECK_WARNING]);
+		putchar('\n');
 	}
 	if (details && fclose(details) == 0 && lines)
 		fputs(lines, stdout);

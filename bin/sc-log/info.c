@@ -1,5 +1,6 @@
 /* info.c: describes a log, or lists the logs in a directory. */
 #include "archive/holdings.h"
+#include "health/consumers.h"
 #include "health/health.h"
 #include "health/limits.h"
 #include "log/replica/status.h"
@@ -262,6 +263,71 @@ static void print_outages(struct sc_log *log)
 	sc_bytes_done(&text);
 }
 
+static void put_consumer(void *w, const struct sc_health_consumer *c)
+{
+	sc_jsonw_object(w, NULL);
+	sc_jsonw_str(w, "name", c->name);
+	sc_jsonw_str(w, "state", sc_consumer_state_word(c->state));
+	sc_jsonw_u64(w, "finished_offset", c->report.finished);
+	sc_jsonw_u64(w, "lag_rows", c->lag_rows);
+	sc_jsonw_i64(w, "lag_ms", c->lag_ms);
+	sc_jsonw_end(w);
+}
+
+static void print_consumer(void *unused, const struct sc_health_consumer *c)
+{
+	(void)unused;
+	printf("consumer     %s: %s, at offset %llu", c->name, sc_consumer_state_word(c->state),
+	       (unsigned long long)c->report.finished);
+	if (c->lag_rows)
+		printf(", %llu row%s and %s behind", (unsigned long long)c->lag_rows,
+		       c->lag_rows == 1 ? "" : "s", SC_DURATION(c->lag_ms));
+	putchar('\n');
+}
+
+/* What sc-log check --levels finds. Returns its status, in the word of its JSON. */
+static const char *read_health(struct sc_log *log, struct sc_health *health)
+{
+	const struct sc_health_options options = { -1, -1, .look = sc_health_can_look(log) };
+	struct sc_err err;
+
+	if (!options.look)
+		sc_say(SC_WARNING, "the archive of log '%s' does not respond; check its mount",
+		       sc_log_path(log));
+	if (sc_health_read(log, &options, health, &err) < 0 || !options.look)
+		return "unknown";
+	return sc_health_level_word(sc_health_worst(health));
+}
+
+static void put_health(struct sc_log *log, struct sc_jsonw *w)
+{
+	struct sc_health health = { .retired = false };
+
+	sc_jsonw_array(w, "consumers");
+	sc_health_each_consumer(log, put_consumer, w);
+	sc_jsonw_end(w);
+	sc_jsonw_str(w, "health", read_health(log, &health));
+	sc_health_put(&health, w);
+	sc_jsonw_end(w);
+	sc_health_done(&health);
+}
+
+static void print_health(struct sc_log *log)
+{
+	struct sc_health health = { .retired = false };
+
+	sc_health_each_consumer(log, print_consumer, NULL);
+	printf("health       %s\n", read_health(log, &health));
+	for (int i = 0; i < SC_PROBLEM_COUNT; i++) {
+		if (!health.problems[i])
+			continue;
+		printf("             %s: ", sc_health_level_word(health.levels[i]));
+		print_inline(stdout, health.problems[i], 0);
+		putchar('\n');
+	}
+	sc_health_done(&health);
+}
+
 static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
 		    const struct archive_info *a, struct sc_bytes *out, struct sc_err *err)
 {
@@ -300,6 +366,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	put_integrity(log, a->url, &w);
 	put_table(log, &w);
 	put_outages(log, &w);
+	put_health(log, &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
 	sc_jsonw_end(&w);
@@ -352,6 +419,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	print_integrity(log, a->url);
 	print_table(log);
 	print_outages(log);
+	print_health(log);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
 	if (sc_log_schema(log)) {
 		struct sc_span text = sc_schema_text(sc_log_schema(log));

@@ -25,7 +25,7 @@ static const struct sc_verb verbs[] = {
 	  migrate_options, sizeof(struct migrate_opts), run_migrate },
 	{ "retire", "LOG", 1, 1, "refuse new rows from every writer; the log stays readable",
 	  retire_options, sizeof(struct retire_opts), run_retire },
-	{ "revive", "LOG", 1, 1, "let a retired log accept rows again", retire_options,
+	{ "revive", "LOG", 1, 1, "let a retired log accept rows again", revive_options,
 	  sizeof(struct retire_opts), run_revive },
 	{ "source", "LOG NAME", 2, 2, "print the last offset stored from a source", plain_options,
 	  sizeof(struct plain_opts), run_source },

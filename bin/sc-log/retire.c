@@ -1,12 +1,27 @@
 /* sc-log retire, sc-log revive. */
 #include <inttypes.h>
 
+#include "log/report/jobs.h"
 #include "sc-log.h"
 
+#define STORE_HELP "have the leader of the replicated log in s3://BUCKET/PREFIX make the change"
+
 const struct sc_opt retire_options[] = {
+	SC_OPT_GROUP("Consumers"),
+	{ .name = "consumer",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "NAME",
+	  .into = offsetof(struct retire_opts, consumer),
+	  .help = "instead of retiring the log, stop monitoring this consumer until it runs "
+		  "again" },
 	SC_OPT_GROUP("Replication"),
-	STORE_OPTION(struct retire_opts,
-		     "have the leader of the replicated log in s3://BUCKET/PREFIX make the change"),
+	STORE_OPTION(struct retire_opts, STORE_HELP),
+	{ .name = NULL },
+};
+
+const struct sc_opt revive_options[] = {
+	SC_OPT_GROUP("Replication"),
+	STORE_OPTION(struct retire_opts, STORE_HELP),
 	{ .name = NULL },
 };
 
@@ -71,9 +86,62 @@ static int set_retired(const struct retire_opts *o, const char *path, bool retir
 	return status_after_stop(rc);
 }
 
+/* The report stays, so that an alert does not count the name as missing. 1 if it was changed. */
+static int retire_name(const char *path, const char *consumer, struct sc_err *err)
+{
+	char name[SC_STATUS_NAME_SIZE];
+	struct sc_status status = sc_status_read(path, sc_status_of_consumer(consumer, name));
+	int rc;
+
+	if (!status.updated_us && !status.damaged) {
+		sc_err_set(err, SC_E_NOLOG, "cannot retire", "the log has no report from it");
+		sc_err_on(err, "consumer", consumer);
+		return sc_err_next(err, "to list the names, run: sc-log info %s", SC_WORD(path));
+	}
+	if (sc_jobs_consumer_runs(path, consumer)) {
+		sc_err_set(err, SC_E_BUSY, "cannot retire", "it is running");
+		sc_err_on(err, "consumer", consumer);
+		return sc_err_next(err, "stop it first");
+	}
+	if (status.retired)
+		return 0;
+	status = (struct sc_status){ .retired = true };
+	rc = sc_status_write(path, name, &status, err);
+	return rc < 0 ? rc : 1;
+}
+
+static int retire_consumer(const struct retire_opts *o, const char *path, struct sc_err *err)
+{
+	struct sc_jsonw w = sc_jsonw_file(stdout);
+	struct sc_log *log = NULL;
+	int rc;
+
+	if (!sc_consumer_name_valid(sc_span_str(o->consumer)))
+		return sc_opt_clash(err, "cannot use --consumer", "the name is invalid",
+				    "use " SC_CONSUMER_NAME_RULE);
+	rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
+	if (rc == 0)
+		rc = retire_name(path, o->consumer, err);
+	sc_log_close(log);
+	if (rc < 0)
+		return rc;
+	if (o->common.json) {
+		sc_jsonw_object(&w, NULL);
+		sc_jsonw_str(&w, "consumer", o->consumer);
+		sc_jsonw_bool(&w, "changed", rc == 1);
+		sc_jsonw_finish_line(&w);
+	} else if (!o->common.quiet) {
+		printf("consumer '%s' is %s\n", o->consumer, outcome(true, rc == 1));
+	}
+	return 0;
+}
+
 int run_retire(const void *given, char *const *operands, struct sc_err *err)
 {
-	return set_retired(given, operands[0], true, err);
+	const struct retire_opts *o = given;
+
+	return o->consumer ? retire_consumer(o, operands[0], err)
+			   : set_retired(o, operands[0], true, err);
 }
 
 int run_revive(const void *given, char *const *operands, struct sc_err *err)

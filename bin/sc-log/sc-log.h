@@ -97,12 +97,13 @@ struct migrate_opts {
 	struct sc_replication_options replication;
 };
 extern const struct sc_opt retire_options[];
-struct retire_opts { struct sc_common common; struct sc_replication_options replication; };
+extern const struct sc_opt revive_options[];
+struct retire_opts { struct sc_common common; struct sc_replication_options replication; const char *consumer; };
 struct plain_opts { struct sc_common common; };
 
 /* check.c */
 extern const struct sc_opt check_options[];
-struct check_opts { struct sc_common common; int64_t max_age_ms, max_unarchived_ms; };
+struct check_opts { struct sc_common common; int64_t max_age_ms, max_unarchived_ms; bool levels; };
 /* Prints TEXT within one line: control characters and SPECIAL become question marks. */
 void print_inline(FILE *out, const char *text, char special);
 int run_check(const void *given, char *const *operands, struct sc_err *err);

@@ -340,7 +340,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 					.table = o->table,
 					.data_size = sizeof(struct log_data),
 					.force = o->force,
-					.supervised = o->supervisor != 0,
+					.supervisor = (pid_t)o->supervisor,
 					.operands = operands } };
 	struct sc_schedule *s = &w.schedule;
 	char url[SC_STORE_URL_SIZE], sort_by[SC_TABLES_SORT_SIZE];

@@ -1,10 +1,12 @@
 /* report.c: what was done, or would be: as JSON, as lines, as messages. */
 #include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/jsonw.h"
 #include "cli/say.h"
+#include "health/health.h"
 #include "sc-seal.h"
 
 #define WORDS_MAX 400
@@ -303,6 +305,54 @@ static void warn_unarchived(const struct sc_round *r)
 	}
 }
 
+static uint64_t first_unsealed(const struct sc_round *r)
+{
+	uint64_t from = r->state.sealed_next;
+
+	for (size_t i = 0; i < r->count; i++)
+		if (r->done[i].act == SC_SEAL_SEALED)
+			from = r->done[i].segment.next; /* also where it only would be */
+	return from < r->state.first_offset ? r->state.first_offset : from;
+}
+
+static void report_unsealed(const struct sc_round *r, enum sc_level level)
+{
+	struct sc_log_point first, end;
+	char age[100] = "";
+	uint64_t rows;
+
+	if (r->force || sc_log_locate(r->target->log, first_unsealed(r), &first, NULL) != 1 ||
+	    sc_log_locate(r->target->log, r->state.next_offset, &end, NULL) < 0 ||
+	    end.rows <= first.rows)
+		return;
+	rows = end.rows - first.rows;
+	if (r->o->age_ms > 0)
+		snprintf(age, sizeof(age), " or the oldest is %s old (--age)",
+			 SC_DURATION(r->o->age_ms));
+	sc_say(level,
+	       "log '%s': %llu %s to be sealed%s until a segment is full (--target)%s; --force "
+	       "does it now",
+	       r->target->path, (ull)rows, rows == 1 ? "row waits" : "rows wait",
+	       r->o->archive && !r->shipped ? " and archived" : "", age);
+}
+
+/* A person may take a successful run for a complete backup. Cron gets no such output. */
+static void report_waiting(const struct sc_round *r)
+{
+	const enum sc_level level = r->o->dry_run || isatty(STDERR_FILENO) ? SC_NOTICE : SC_INFO;
+	struct sc_archive_status archive;
+
+	if (r->o->watch || !r->target->log || !sc_says(level) ||
+	    r->o->store.stop(r->o->store.stop_arg))
+		return;
+	report_unsealed(r, level);
+	if (!r->o->archive && !r->uploaded && !r->shared &&
+	    sc_archive_status(r->target->log, &archive, NULL) == 0 && archive.unarchived_rows)
+		sc_say(level, "log '%s': %llu %s to be archived by a run with --archive",
+		       r->target->path, (ull)archive.unarchived_rows,
+		       archive.unarchived_rows == 1 ? "row waits" : "rows wait");
+}
+
 void report_summary(const struct sc_round *r, bool ok)
 {
 	if (!r->o->dry_run)
@@ -319,6 +369,8 @@ void report_summary(const struct sc_round *r, bool ok)
 	else if (r->count)
 		sc_say(SC_DEBUG, "log '%s': %lld ms, appends waited for %lld us at most",
 		       r->target->path, (long long)r->ms, (long long)r->report.held_us);
+	if (ok)
+		report_waiting(r);
 }
 
 /* Opens an object with the offsets FIRST and LAST. */
@@ -398,13 +450,8 @@ static void put_kept(const struct sc_round *r, struct sc_jsonw *w)
 
 static void put_unsealed(const struct sc_round *r, struct sc_jsonw *w)
 {
-	uint64_t from = r->state.sealed_next, next = r->state.next_offset;
+	uint64_t from = first_unsealed(r), next = r->state.next_offset;
 
-	for (size_t i = 0; i < r->count; i++)
-		if (r->done[i].act == SC_SEAL_SEALED)
-			from = r->done[i].segment.next; /* also where it only would be */
-	if (from < r->state.first_offset)
-		from = r->state.first_offset;
 	if (from >= next) {
 		sc_jsonw_null(w, "unsealed");
 		return;

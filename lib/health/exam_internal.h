@@ -4,6 +4,8 @@
 
 #include "health/health.h"
 
+#define SC_HEALTH_DAILY_MS (26 * INT64_C(3600000)) /* how far a job that runs daily may be behind */
+
 enum sc_severity {
 	SC_SEVERITY_DELAY, /* a warning, which a check without levels omits */
 	SC_SEVERITY_EVENT, /* a warning: it is over. A check without levels was released failing on it */
@@ -58,6 +60,8 @@ bool sc_exam_is_within(uint64_t us, int64_t ms);
 uint64_t sc_exam_modified_us(const struct sc_exam *e, const char *name, bool nonempty);
 
 /* The rules, each in the file of its name. */
+void sc_exam_disks(struct sc_exam *e);
+void sc_exam_consumers(struct sc_exam *e);
 void sc_exam_capture(struct sc_exam *e);
 int sc_exam_data(struct sc_exam *e, struct sc_err *err); /* also fills e->h->archive */
 

@@ -4,20 +4,16 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/statvfs.h>
 
 #include "base/jsonw.h"
 #include "cli/opt.h"
 #include "health/exam_internal.h"
 #include "log/reader.h"
 #include "log/replica/status.h"
+#include "log/report/jobs.h"
 #include "log/report/side.h"
 #include "log/seal/jump.h"
 #include "log/times.h"
-
-#define FULL_BYTES (256U << 10) /* some file systems refuse writes before their last block */
-#define LOW_BYTES (1U << 30)    /* and below a twentieth of the disk */
-#define SLIP_US 600000000       /* wrong arguments that recur for longer are those of a cron job */
 
 static const struct {
 	enum sc_problem problem;
@@ -123,9 +119,27 @@ static int examine_rows(struct sc_exam *e, struct sc_err *err)
 	return rc;
 }
 
+/* The command that seals the log, and with ARCHIVES also uploads to its recorded archive. */
+static const char *seal_command(const struct sc_exam *e, bool archives, char text[PATH_MAX])
+{
+	struct sc_bytes out = sc_bytes_fixed(text, PATH_MAX - 1);
+	struct sc_archive_record record = { .epoch = 0 };
+	char base[SC_ARCHIVE_URL_SIZE];
+
+	sc_bytes_putf(&out, "sc-seal %s", SC_WORD(e->path));
+	if (archives && sc_archive_record_read(e->log, &record, NULL) == 0 && record.url[0]) {
+		sc_archive_record_directory(&record, base);
+		sc_bytes_putf(&out, " --archive %s", SC_WORD(base));
+	}
+	sc_archive_record_done(&record);
+	text[out.len] = '\0';
+	return text;
+}
+
 static void examine_backlog(struct sc_exam *e)
 {
 	struct sc_health *h = e->h;
+	char command[PATH_MAX];
 
 	if (!h->archive.has_archive) {
 		h->archive.unarchived_rows = h->state.rows;
@@ -138,23 +152,10 @@ static void examine_backlog(struct sc_exam *e)
 			    "a row has not been archived for %s; check that sc-seal runs with an "
 			    "archive",
 			    SC_DURATION(h->unarchived_ms));
-}
-
-static void examine_disk(struct sc_exam *e)
-{
-	struct sc_health *h = e->h;
-	struct statvfs disk;
-
-	if (statvfs(e->path, &disk) < 0 || !disk.f_blocks)
-		return;
-	h->disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
-	h->disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-	if (h->retired || disk.f_flag & ST_RDONLY)
-		return;
-	if (h->disk_free_bytes < FULL_BYTES)
-		sc_exam_add(e, SC_FOUND_DISK, "the disk is full, free some space");
-	if (h->disk_free_bytes < MIN(h->disk_bytes / 20, LOW_BYTES))
-		sc_exam_add(e, SC_FOUND_DISK, "the disk is nearly full, free some space");
+	if (h->archive.has_archive && e->o->max_unarchived_ms < 0 &&
+	    h->unarchived_ms > SC_HEALTH_DAILY_MS)
+		sc_exam_add(e, SC_FOUND_ARCHIVE_BEHIND, "the archive is %s behind, run: %s",
+			    SC_DURATION(h->unarchived_ms), seal_command(e, true, command));
 }
 
 static void examine_clock(struct sc_exam *e)
@@ -181,44 +182,46 @@ static void examine_replica(struct sc_exam *e)
 }
 
 /* The report of sc-seal repeats any of these, which say more. */
+static bool explains_maintenance(const struct sc_health *h)
+{
+	static const enum sc_problem causes[] = { SC_PROBLEM_DAMAGE, SC_PROBLEM_LOST,
+						  SC_PROBLEM_ARCHIVE, SC_PROBLEM_DISK };
+
+	for (size_t i = 0; i < SC_COUNT(causes); i++)
+		if (h->levels[causes[i]] == SC_HEALTH_CRITICAL)
+			return true;
+	return false;
+}
+
 static void examine_maintenance(struct sc_exam *e)
 {
-	const struct sc_status failure = sc_status_read(e->path, SC_STATUS_MAINTENANCE);
-	char *const *known = e->h->problems;
-	const bool counts = failure.updated_us > failure.started_us + SLIP_US;
+	const struct sc_status report = sc_jobs_read(e->path);
+	const bool archives = report.failing & (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE);
+	char command[PATH_MAX];
 
 	if (e->o->maintenance)
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s", e->o->maintenance);
-	else if (counts && !known[SC_PROBLEM_DAMAGE] && !known[SC_PROBLEM_LOST] &&
-		 !known[SC_PROBLEM_ARCHIVE] && !known[SC_PROBLEM_DISK])
-		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s; this lasts until sc-seal succeeds",
-			    failure.text);
+	else if (report.failing && !explains_maintenance(e->h))
+		sc_exam_add(e, SC_FOUND_MAINTENANCE,
+			    "%s; this lasts until sc-seal succeeds, run: %s", report.text,
+			    seal_command(e, archives, command));
 }
 
-static void examine_losses(struct sc_exam *e)
+static void examine_refused(struct sc_exam *e)
 {
 	const struct sc_status *c = &e->h->capture;
-	const struct sc_status consumer = sc_status_read(e->path, SC_STATUS_SET_ASIDE);
-	uint64_t refused_us = MAX(sc_exam_modified_us(e, SC_REFUSED_FILE, true),
-				  sc_exam_modified_us(e, SC_RECOVERING_FILE, true));
-	const char *path = SC_WORD(e->path);
+	const uint64_t refused_us = MAX(sc_exam_modified_us(e, SC_REFUSED_FILE, true),
+					sc_exam_modified_us(e, SC_RECOVERING_FILE, true));
 
-	if (sc_exam_is_within(refused_us, SC_HEALTH_RECENT_MS))
+	if (refused_us)
 		sc_exam_add(e, SC_FOUND_REFUSED,
 			    "the capture set data aside %s ago (so far %" PRIu64
 			    " refused rows and %" PRIu64
 			    " unmapped messages); correct the reasons in %s/" SC_REFUSED_FILE
-			    ", then give that file to sc-capture in place of the URL",
+			    ", then give that file to sc-capture in place of the URL, or empty it "
+			    "to discard the data",
 			    SC_DURATION(sc_exam_ms_since((int64_t)refused_us)), c->refused,
-			    c->unmapped, path);
-	if (sc_exam_is_within(consumer.updated_us, SC_HEALTH_RECENT_MS))
-		sc_exam_add(e, SC_FOUND_WAS_SET_ASIDE,
-			    "consumer '%s' set rows aside %s ago (%" PRIu64
-			    " in that run); correct its "
-			    "command, and pass it the lines of its --exec-skip file",
-			    consumer.text,
-			    SC_DURATION(sc_exam_ms_since((int64_t)consumer.updated_us)),
-			    consumer.set_aside);
+			    c->unmapped, SC_WORD(e->path));
 }
 
 int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
@@ -229,7 +232,7 @@ int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
 
 	sc_health_done(health);
 	health->retired = sc_log_retirement(log).end_offset != 0;
-	examine_disk(&e);
+	sc_exam_disks(&e);
 	rc = sc_log_state(log, &health->state, err);
 	if (rc == 0)
 		rc = examine_rows(&e, err);
@@ -242,7 +245,8 @@ int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
 		examine_replica(&e);
 	examine_maintenance(&e);
 	sc_exam_capture(&e);
-	examine_losses(&e);
+	examine_refused(&e);
+	sc_exam_consumers(&e);
 	return rc == 0 && e.short_of_memory ? sc_err_nomem(err, "cannot list the problems") : rc;
 }
 

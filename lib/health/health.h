@@ -65,6 +65,8 @@ struct sc_health {
 /* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */
 int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
 		   struct sc_health *health, struct sc_err *err);
+/* False if the archive is a directory whose mount hangs, as `look` then would. Waits a few seconds. */
+bool sc_health_can_look(struct sc_log *log);
 void sc_health_done(struct sc_health *health);
 enum sc_health_level sc_health_worst(const struct sc_health *health);
 /* The array "problems", of objects with a kind, a reason and a level. Leaves it open. */

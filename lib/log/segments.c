@@ -1,9 +1,13 @@
 /* log/segments.c: see log/segments.h. */
 #include "log/segments.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <sys/inotify.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "base/search.h"
 #include "log/log_internal.h"
 
@@ -204,7 +208,40 @@ bool sc_segments_are_tidy(struct sc_log *log)
 	       memcmp(&marked, &now, sizeof(now)) == 0;
 }
 
-void sc_segments_mark_tidy(struct sc_log *log)
+/* Whether the file NAME exists if, and only if, the index has it. */
+static bool matches_index(const struct sc_log *log, struct sc_kv_txn *txn, const char *name)
+{
+	struct sc_sealed entry;
+	char path[PATH_MAX];
+	uint64_t first, last;
+	int rc;
+
+	if (!sc_segment_name_parse(name, &first, &last))
+		return true;
+	sc_tier_path(log, first, last, path);
+	rc = sc_index_get(txn, SC_T_SEGMENTS, sc_u64_key(&first), &entry, sizeof(entry), NULL);
+	return rc >= 0 && (rc == 1 && entry.last == last) == (access(path, F_OK) == 0);
+}
+
+static bool changes_match_index(const struct sc_log *log, struct sc_kv_txn *txn, int watch_fd)
+{
+	struct inotify_event event;
+	char events[4096];
+	ssize_t len;
+
+	while ((len = read(watch_fd, events, sizeof(events))) > 0) {
+		for (size_t at = 0; at < (size_t)len; at += sizeof(event) + event.len) {
+			memcpy(&event, events + at, sizeof(event));
+			/* Without a name, events were lost or the directory itself is gone. */
+			if (!event.len || !matches_index(log, txn, events + at + sizeof(event)))
+				return false;
+		}
+	}
+	return errno == EAGAIN;
+}
+
+/* The stamp is read first, so that a change is either among those of WATCH_FD or after the stamp. */
+static void mark_tidy(struct sc_log *log, int watch_fd)
 {
 	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
@@ -215,8 +252,33 @@ void sc_segments_mark_tidy(struct sc_log *log)
 	if (!is_large || sc_segments_are_tidy(log) || sc_index_begin(log, &txn, &state, NULL) < 0)
 		return;
 	if (read_stamp(log, &state, &now) &&
+	    (watch_fd < 0 || changes_match_index(log, txn, watch_fd)) &&
 	    sc_kv_put(txn, SC_T_STATE, TIDY_KEY, sc_span((char *)&now, sizeof(now)), NULL) == 0)
 		(void)sc_index_end(log, &txn, &state, 0, NULL);
 	else
 		sc_index_abort(log, &txn);
+}
+
+void sc_segments_mark_tidy(struct sc_log *log)
+{
+	mark_tidy(log, -1);
+}
+
+int sc_segments_watch(struct sc_log *log)
+{
+	const uint32_t changes = IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF;
+	int fd = sc_segments_are_tidy(log) ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
+	char path[PATH_MAX];
+
+	sc_log_file(log, path, SC_SEALED_DIR);
+	if (fd >= 0 && (inotify_add_watch(fd, path, changes) < 0 || !sc_segments_are_tidy(log)))
+		sc_close(&fd);
+	return fd;
+}
+
+void sc_segments_keep_tidy(struct sc_log *log, int *watch_fd)
+{
+	if (*watch_fd >= 0)
+		mark_tidy(log, *watch_fd);
+	sc_close(watch_fd);
 }

@@ -48,5 +48,9 @@ int sc_segments_total(struct sc_log *log, struct sc_segments_total *ret_total, s
 bool sc_segments_are_tidy(struct sc_log *log);
 /* A failure only costs the next run a listing. */
 void sc_segments_mark_tidy(struct sc_log *log);
+/* Before changing a tidy log: a descriptor that collects the names that anyone changes; otherwise -1. */
+int sc_segments_watch(struct sc_log *log);
+/* Marks the log as tidy again if all those names match the index. Closes the descriptor. */
+void sc_segments_keep_tidy(struct sc_log *log, int *watch_fd);
 
 #endif

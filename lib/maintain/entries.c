@@ -16,6 +16,7 @@ void sc_schedule_drop(struct sc_schedule_entry *e)
 		s->turn = NULL;
 	TAILQ_REMOVE(&s->entries, e, link);
 	s->count--;
+	sc_outcome_end(e);
 	sc_round_done(&e->round);
 	sc_round_target_close(&e->target);
 	sc_close(&e->claim_fd);
@@ -46,7 +47,7 @@ static int add(struct sc_schedule *s, const char *path, bool named, struct sc_er
 	struct stat st = { .st_ino = 0 };
 	bool exists = stat(path, &st) == 0;
 
-	if (!e && exists && !s->supervised && find(s, path, &st)) {
+	if (!e && exists && !s->supervisor && find(s, path, &st)) {
 		if (!named || s->scanned || !find(s, path, &st)->named)
 			return 0;
 		sc_err_set(err, SC_E_USAGE, "cannot seal", "it is named twice");
@@ -60,7 +61,7 @@ static int add(struct sc_schedule *s, const char *path, bool named, struct sc_er
 		e->target.path = memcpy(e + 1, path, strlen(path));
 		e->round.target = &e->target;
 		e->job.request = s->table;
-		e->claim_fd = -1;
+		e->claim_fd = e->hold_fd = -1;
 		e->named = named;
 		/* --take-over, --accept-loss and the like are meant for the logs of the start. */
 		e->target.seized = e->target.loss_accepted = s->scanned;
@@ -91,7 +92,7 @@ static int add_operand(struct sc_schedule *s, const char *operand, struct sc_err
 	struct sc_log_list list = { .count = 0 };
 	int rc;
 
-	if (s->supervised || (known && known->named))
+	if (s->supervisor || (known && known->named))
 		return add(s, operand, true, err);
 	rc = sc_log_list(operand, SC_LOG_INCOMPLETE, &list, s->scanned ? err : NULL);
 	/* An archive is named after the path, so a link to a listed log is the one to skip. */

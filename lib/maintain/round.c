@@ -224,19 +224,25 @@ static void warn_of_limits(const struct sc_round *r)
 	sc_health_warn_of_limits(t->log, t->archive, r->o->store.warn);
 }
 
-/* Steps that succeed leave no stray file, so a log that WAS_TIDY before them still is. */
-static void keep_tidy(struct sc_round *r, bool was_tidy, int rc)
+static int watch_segments(const struct sc_round *r)
 {
-	if (was_tidy && rc == 0 && !r->o->dry_run)
-		sc_segments_mark_tidy(r->target->log);
+	return r->o->dry_run ? -1 : sc_segments_watch(r->target->log);
 }
 
 static int retain(struct sc_round *r, struct sc_err *err)
 {
-	const bool was_tidy = sc_segments_are_tidy(r->target->log);
+	int watch_fd = r->due_next ? watch_segments(r) : -1;
 	int rc = sc_round_retain(r, err);
 
-	keep_tidy(r, was_tidy, rc);
+	sc_segments_keep_tidy(r->target->log, &watch_fd);
+	return rc;
+}
+
+static int use_archive(struct sc_round *r, struct sc_err *err)
+{
+	int rc = sc_round_archive(r, err);
+
+	r->archive_failed = rc < 0;
 	return rc;
 }
 
@@ -255,24 +261,24 @@ static int run_steps(struct sc_round *r, struct sc_err *err)
 	struct sc_archive *archive;
 	struct sc_err now = { .code = 0 };
 	int rc = sc_round_read_limits(r, err);
-	bool was_tidy;
+	int watch_fd;
 
 	read_clock(r);
 	if (r->o->ship_given && r->o->watch && !r->local)
 		(void)sc_round_open_archive(r, &archive, &now); /* reported when its turn comes */
 	r->hooks->phase(r, "verify");
 	rc = sc_round_keep_first(r, rc, sc_heal_log(r, &now), err, &now);
-	was_tidy = sc_segments_are_tidy(r->target->log);
+	watch_fd = watch_segments(r);
 	r->hooks->phase(r, "compact");
 	if (!r->local) /* the waiting round has a list of the segments */
 		rc = sc_round_keep_first(r, rc, run_healing(r, sc_seal_compact, &now), err, &now);
 	r->hooks->phase(r, "seal");
 	rc = sc_round_keep_first(r, rc, sc_round_seal(r, &now), err, &now);
-	keep_tidy(r, was_tidy, rc);
+	sc_segments_keep_tidy(r->target->log, &watch_fd);
 	r->hooks->phase(r, NULL);
 	rc = sc_round_keep_first(r, rc, sc_round_find_due(r, &now), err, &now);
 	if (!sc_round_stopped(r))
-		rc = sc_round_keep_first(r, rc, sc_round_archive(r, &now), err, &now);
+		rc = sc_round_keep_first(r, rc, use_archive(r, &now), err, &now);
 	r->hooks->phase(r, NULL);
 	rc = sc_round_keep_first(r, rc, retain(r, &now), err, &now);
 	rc = sc_round_keep_first(r, rc, sc_heal_finish(r, &now), err, &now);

@@ -116,6 +116,7 @@ struct sc_round {
 	uint64_t floor;           /* retention removes the rows below it; 0: none */
 	uint64_t sealed_next;     /* after the last row in a local segment; 0: there is none */
 	bool uploaded;            /* the archive has every local segment */
+	bool archive_failed;      /* the step that uses the archive has returned an error */
 	bool no_archive;          /* none is given, and the log records none */
 	bool shared;              /* another copy of the log owns the archive, as `view` describes */
 	struct sc_archive *observed; /* that archive, while the round runs */

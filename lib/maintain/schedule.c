@@ -110,13 +110,14 @@ static bool is_missing(struct sc_schedule_entry *e)
 	sc_table_queue_cancel(e, NULL);
 	sc_round_target_close(&e->target);
 	sc_close(&e->claim_fd);
+	sc_outcome_end(e);
 	sc_err_clear(&e->stall);
 	if (!e->named)
 		return true; /* the next scan drops it */
 	sc_err_set(&e->err, SC_E_NOLOG, "cannot seal", "it was removed or renamed");
 	sc_err_on(&e->err, "log", e->target.path);
 	if (!was_missing)
-		sc_say(e->schedule->supervised ? SC_INFO : SC_NOTICE,
+		sc_say(e->schedule->supervisor ? SC_INFO : SC_NOTICE,
 		       "log '%s' was removed or renamed; sealing resumes if it returns",
 		       e->target.path);
 	sc_schedule_updated(e);
@@ -127,6 +128,7 @@ static void record_result(struct sc_schedule_entry *e)
 {
 	e->err = e->task->err;
 	e->ended_us = sc_wall_us();
+	sc_outcome_of_round(e);
 	if (!e->task->yield_us && !is_stopping(e->schedule))
 		sc_stall_clear(e, SC_STALL_OF_TASK);
 	sc_schedule_updated(e);
@@ -188,6 +190,7 @@ static void start(struct sc_schedule_entry *e, enum sc_phase phase, int64_t wait
 	e->due = SC_DUE_NOTHING;
 	e->fell_behind = false;
 	e->held_ms = 0;
+	sc_outcome_begin(e);
 	sc_task_start(e->task, phase);
 	sc_task_wait(wait_ms);
 	collect(e);
@@ -283,6 +286,7 @@ int sc_schedule_once(struct sc_schedule *s, struct sc_err *err)
 				s->hooks.failed(err);
 			sc_round_done(&e->round);
 			sc_round_target_close(&e->target);
+			sc_outcome_end(e);
 			sc_phase_enter(e, SC_PHASE_REPORTED);
 			open--;
 			while (first && first->phase == SC_PHASE_REPORTED)
@@ -312,6 +316,7 @@ int sc_schedule_open(struct sc_schedule *s, struct sc_err *err)
 		if (rc < 0 && (e->named || rc == SC_E_BUSY)) {
 			e->err = *err;
 			e->ended_us = sc_wall_us();
+			sc_outcome_of_round(e);
 			sc_schedule_updated(e);
 			return rc;
 		}
@@ -351,6 +356,7 @@ static void start_if_due(struct sc_schedule_entry *e)
 	    is_missing(e))
 		return;
 	if (sc_claim_was_removed(&e->claim_fd)) {
+		sc_outcome_end(e);
 		e->held_ms = now_ms() + REMOVAL_MS;
 		sc_phase_enter(e, SC_PHASE_HELD);
 		return;

@@ -28,6 +28,9 @@ struct sc_schedule_entry {
 	struct stat directory;  /* when it was added */
 	bool named, listed;     /* as an operand; in the last scan of a directory */
 	int claim_fd;           /* see maintain/claim.h */
+	int hold_fd;            /* see log/report/jobs.h */
+	unsigned succeeded;     /* the jobs whose success is not recorded yet */
+	unsigned round_job;     /* the one that `err` belongs to */
 	enum sc_phase phase;
 	enum sc_due due;
 	bool fell_behind;       /* a local round has changed the log since its last task began */
@@ -72,7 +75,7 @@ struct sc_schedule {
 	size_t data_size;
 	struct sc_upkeep_request table;
 	bool force, skip_tables;
-	bool supervised; /* each operand is one entry, whose removal is no news */
+	pid_t supervisor; /* if not 0, each operand is one entry, whose removal is no news */
 	char *const *operands;
 	/* The caller sets the members above and zeroes the rest. */
 	TAILQ_HEAD(, sc_schedule_entry) entries;

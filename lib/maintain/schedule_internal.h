@@ -40,6 +40,7 @@ void sc_task_join(struct sc_task *task); /* once it has ended */
  * the log again. False if too many such threads are still blocked.
  */
 bool sc_task_abandon(struct sc_schedule_entry *e, const struct sc_err *why);
+bool sc_task_has_file(const struct sc_round_target *t, const char *name);
 void sc_task_stop_all(void);
 /* Gives up the turn for MS at most: in the main thread until a task ends, or in TASK. */
 void sc_task_wait(int64_t ms);
@@ -51,6 +52,13 @@ bool sc_stall_exists(const struct sc_store_watch *watch); /* safe without the tu
 void sc_stall_clear(struct sc_schedule_entry *e, enum sc_stall_of of); /* if it has such a stall */
 void sc_stall_describe(const struct sc_schedule_entry *e, const struct sc_store_watch *watch, struct sc_err *err);
 void sc_schedule_updated(struct sc_schedule_entry *e);
+
+/* outcome.c: begin and end may be repeated. The results are noted, and then recorded together. */
+void sc_outcome_begin(struct sc_schedule_entry *e);
+void sc_outcome_of_round(struct sc_schedule_entry *e);
+void sc_outcome_of_table(struct sc_schedule_entry *e);
+void sc_outcome_record(struct sc_schedule_entry *e);
+void sc_outcome_end(struct sc_schedule_entry *e);
 
 /* table_queue.c */
 void sc_table_queue_add(const struct sc_round *r);

@@ -1,9 +1,8 @@
 /* stall.c: archives that make no progress, and logs that another process asks for. */
 #include "base/clock.h"
-#include "base/peer.h"
 #include "cli/notify.h"
 #include "cli/say.h"
-#include "log/report/status.h"
+#include "log/report/jobs.h"
 #include "maintain/claim.h"
 #include "maintain/schedule_internal.h"
 
@@ -20,47 +19,11 @@ const struct sc_err *sc_schedule_failure(const struct sc_schedule_entry *e)
 	return e->table_failure.code ? &e->table_failure : NULL;
 }
 
-/*
- * A run with wrong arguments, such as another archive, may be a slip of the operator's. If the log's own
- * archive is at fault, archive.state records it.
- */
-static bool may_be_slip(const struct sc_schedule_entry *e)
-{
-	const struct sc_err *err = &e->err;
-	bool has_wrong_arguments = err->code == SC_E_USAGE || err->code == SC_E_NOLOG ||
-				   err->code == SC_E_CONFIG || err->cause != SC_CAUSE_NONE;
-
-	return err->code && has_wrong_arguments && !e->schedule->round.watch;
-}
-
-/* For sc-log check. A run that met another, or was interrupted, says nothing about the log. */
-static void report_in_log(const struct sc_schedule_entry *e)
-{
-	const struct sc_err *failure = sc_schedule_failure(e);
-	const struct sc_round_options *o = &e->schedule->round;
-	struct sc_status status;
-
-	if (o->dry_run || e->err.code == SC_E_BUSY || o->store.stop(NULL) ||
-	    !sc_log_exists(e->target.path))
-		return;
-	if (!failure) {
-		sc_status_remove(e->target.path, SC_STATUS_MAINTENANCE);
-		return;
-	}
-	status = sc_status_read(e->target.path, SC_STATUS_MAINTENANCE);
-	if (!may_be_slip(e))
-		status.started_us = 0;
-	else if (!status.updated_us)
-		status.started_us = (uint64_t)sc_wall_us();
-	sc_peer_strip_line(failure, status.text, sizeof(status.text));
-	(void)sc_status_write(e->target.path, SC_STATUS_MAINTENANCE, &status, NULL);
-}
-
 void sc_schedule_updated(struct sc_schedule_entry *e)
 {
 	struct sc_schedule *s = e->schedule;
 
-	report_in_log(e);
+	sc_outcome_record(e);
 	s->hooks.updated(e);
 	if (!s->updated_us && (s->round.watch || e->stalled_us))
 		s->updated_us = sc_mono_us();
@@ -82,8 +45,10 @@ void sc_stall_describe(const struct sc_schedule_entry *e, const struct sc_store_
 
 void sc_stall_clear(struct sc_schedule_entry *e, enum sc_stall_of of)
 {
-	if (e->stall_of == of)
-		sc_err_clear(&e->stall);
+	if (!e->stall.code || e->stall_of != of)
+		return;
+	sc_err_clear(&e->stall);
+	e->succeeded |= SC_JOB_ARCHIVE; /* or the error that ended the wait is recorded with it */
 }
 
 static void inspect_watch(struct sc_schedule_entry *e, const struct sc_store_watch *watch,

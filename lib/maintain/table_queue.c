@@ -62,6 +62,7 @@ static void end_update(struct sc_schedule_entry *e, const struct sc_err *why)
 	if (!why)
 		return;
 	e->table_err = e->table_failure = *why;
+	sc_outcome_of_table(e);
 	if (why->code && e->schedule->round.watch)
 		e->schedule->hooks.retrying(why);
 	sc_stall_clear(e, SC_STALL_OF_TABLE);
@@ -198,8 +199,10 @@ void sc_table_queue_add(const struct sc_round *r)
 	e->table_due = rc == 1;
 	if (!e->table_due)
 		e->table_failure = e->table_err;
-	if (!sc_table_queue_has(e))
+	if (!sc_table_queue_has(e)) {
+		sc_outcome_of_table(e);
 		sc_stall_clear(e, SC_STALL_OF_TABLE);
+	}
 	/* Rows that retention deletes before they are converted have to be downloaded again. */
 	while (e->job.archive && r->floor && !r->o->watch && sc_table_queue_has(e) &&
 	       sc_mono_us() < end_us && !r->o->store.stop(r->o->store.stop_arg))

@@ -182,7 +182,7 @@ static void *run_thread(void *arg)
 	return NULL;
 }
 
-static bool has_file(const struct sc_round_target *t, const char *name)
+bool sc_task_has_file(const struct sc_round_target *t, const char *name)
 {
 	char path[PATH_MAX];
 
@@ -194,8 +194,8 @@ void sc_task_start(struct sc_task *task, enum sc_phase phase)
 {
 	struct sc_schedule_entry *e = task->entry;
 	bool may_wait = task->options.archive || e->target.archive ||
-			has_file(&e->target, SC_ARCHIVE_RECORD) ||
-			has_file(&e->target, SC_ARCHIVE_SHARED);
+			sc_task_has_file(&e->target, SC_ARCHIVE_RECORD) ||
+			sc_task_has_file(&e->target, SC_ARCHIVE_SHARED);
 
 	may_wait |= claim(task);
 	sc_phase_enter(e, phase);

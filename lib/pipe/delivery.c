@@ -387,6 +387,17 @@ int sc_delivery_run(struct sc_delivery *d, struct sc_err *err)
 	return rc;
 }
 
+enum sc_run_end sc_delivery_end(const struct sc_delivery *d, int rc, bool follows)
+{
+	const bool only_set_aside = rc == SC_E_PARTIAL && !d->pipe->err.code;
+
+	if (d->pipe->signo || sc_exec_interrupted())
+		return SC_RUN_INTERRUPTED;
+	if (d->left) /* as head(1) does, and a script that dies */
+		return follows ? SC_RUN_FAILED : SC_RUN_INTERRUPTED;
+	return rc >= 0 || only_set_aside ? SC_RUN_COMPLETE : SC_RUN_FAILED;
+}
+
 uint64_t sc_delivery_undelivered(const struct sc_delivery *d)
 {
 	return sc_sink_undelivered(d->pipe->sink) + d->rejected +

@@ -12,6 +12,7 @@
 #ifndef SC_PIPE_DELIVERY_H
 #define SC_PIPE_DELIVERY_H
 
+#include "log/report/jobs.h"
 #include "pipe/cursor.h"
 #include "pipe/pipe.h"
 #include "pipe/rows.h"
@@ -82,5 +83,7 @@ uint64_t sc_delivery_lines(const struct sc_delivery *delivery); /* delivered */
  * finished (0: rows have no keys). */
 uint64_t sc_delivery_undelivered(const struct sc_delivery *delivery);
 uint64_t sc_delivery_unfinished(struct sc_delivery *delivery);
+/* How a run ended whose result is RC. FOLLOWS: it was meant to run until it is stopped. */
+enum sc_run_end sc_delivery_end(const struct sc_delivery *d, int rc, bool follows);
 
 #endif

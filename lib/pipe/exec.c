@@ -23,6 +23,12 @@
 #define NAME_SIZE 160
 #define KILL_MS 5000 /* from SIGTERM to SIGKILL, after the time limit */
 
+/*
+ * With a cursor, the shell first waits for an empty line, which it gets once the cursor is lent to it.
+ * If we are killed before that, it exits without running the command.
+ */
+#define AWAIT_CURSOR "read -r SC_LENT || exit; "
+
 /* A line that waits for its run. */
 struct item {
 	size_t len;
@@ -35,7 +41,8 @@ struct sc_exec {
 	struct sc_events *events;
 	void (*ended)(void *arg, const struct sc_err *failure);
 	void *arg;
-	struct sc_bytes lines; /* back to back; the front ones belong to the run going on */
+	struct sc_bytes script; /* for the shell */
+	struct sc_bytes lines;  /* back to back; the front ones belong to the run going on */
 	struct item *items;
 	size_t count, cap;
 	/* the run */
@@ -93,7 +100,13 @@ int sc_exec_new(struct sc_loop *loop, const struct sc_exec_options *options,
 	e->ended = ended;
 	e->arg = arg;
 	sc_bytes_init(&e->lines, SIZE_MAX / 2);
-	rc = sc_timer_new(loop, on_backoff, e, &e->backoff, err);
+	sc_bytes_init(&e->script, SIZE_MAX / 2);
+	rc = sc_bytes_putf(&e->script, "%s%s", options->cursor ? AWAIT_CURSOR : "",
+			   options->command);
+	if (rc < 0 || !sc_bytes_str(&e->script))
+		rc = sc_err_nomem(err, "cannot set up the command");
+	else
+		rc = sc_timer_new(loop, on_backoff, e, &e->backoff, err);
 	if (rc == 0)
 		rc = sc_timer_new(loop, on_limit, e, &e->limit, err);
 	if (rc == 0 && options->skip) /* a mistake is reported now, not at the first failure */
@@ -113,6 +126,7 @@ void sc_exec_free(struct sc_exec *e)
 		kill(-sc_child_pid(e->child), SIGTERM);
 	sc_child_free(e->child);
 	sc_timer_free(e->limit);
+	sc_bytes_done(&e->script);
 	sc_bytes_done(&e->lines);
 	free(e->items);
 	sc_timer_free(e->backoff);
@@ -346,7 +360,7 @@ static void choose_run(struct sc_exec *e)
 
 int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 {
-	char *argv[] = { "sh", "-c", (char *)(uintptr_t)e->o.command, NULL };
+	char *argv[] = { "sh", "-c", e->script.data, NULL };
 	char first[48] = "SC_FIRST_OFFSET", last[48] = "SC_OFFSET"; /* a run without any has none */
 	const char *env[] = { first, last, NULL };
 	struct sc_child_options options = { .argv = argv,
@@ -362,6 +376,7 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 			 (unsigned long long)e->run_first);
 		snprintf(last, sizeof(last), "SC_OFFSET=%llu", (unsigned long long)e->run_last);
 	}
+	options.preface = sc_span_str(e->o.cursor ? "\n" : "");
 	options.input = sc_span(e->lines.data, e->run_bytes);
 	options.watches_input = e->run_items > 1;
 	rc = sc_child_start(e->loop, &options, on_end, e, &e->child, err);

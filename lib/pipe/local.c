@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/peer.h"
 #include "cli/opt.h"
 #include "cli/stop.h"
 
@@ -212,20 +213,57 @@ static const char *log_path(const struct sc_local *l)
 	return sc_log_path(sc_history_log(l->replay.sources->history));
 }
 
+static bool has_caught_up(const struct sc_local *l, uint64_t finished)
+{
+	struct sc_log_state state;
+
+	return sc_log_state(sc_history_log(l->replay.sources->history), &state, NULL) == 0 &&
+	       finished >= state.last_offset;
+}
+
 static int report(struct sc_local *l, struct sc_err *err)
 {
 	const uint64_t finished = MAX(sc_delivery_finished(l->delivery), l->report.finished);
 	const uint64_t set_aside = sc_exec_set_aside(sc_sink_exec(l->pipe.sink));
 	const bool newly_set_aside = set_aside > l->report.set_aside;
+	const bool has_changed = l->options->name &&
+				 sc_jobs_update_consumer(&l->report, &l->run, finished,
+							 has_caught_up(l, finished));
+	char path[PATH_MAX];
 
-	if (!l->options->name && !newly_set_aside)
+	if (!has_changed && !newly_set_aside)
 		return 0;
-	if (l->report.updated_us && finished == l->report.finished && !newly_set_aside)
-		return 0;
-	l->report.finished = finished;
+	if (newly_set_aside && realpath(l->options->exec.skip, path))
+		sc_span_copy(l->report.skip_file, sizeof(l->report.skip_file), sc_span_str(path));
 	l->report.set_aside = set_aside;
 	return sc_status_write_consumer(log_path(l), l->options->name, &l->report, newly_set_aside,
 					err);
+}
+
+/* The previous run's failure stands until this one succeeds. */
+static void begin_run(struct sc_local *l)
+{
+	char name[SC_STATUS_NAME_SIZE];
+
+	l->hold_fd = -1;
+	l->run = (struct sc_consumer_run){ .started_us = (uint64_t)sc_wall_us(),
+					   .follows = l->replay.follow != NULL };
+	l->report = sc_status_read(log_path(l), sc_status_of_consumer(l->options->name, name));
+	l->report.set_aside = 0;
+}
+
+/* A run may fail before it is announced, as with a cursor whose rows were deleted. */
+static void end_run(struct sc_local *l, int rc, const struct sc_err *err)
+{
+	if (!l->run.started_us && (rc >= 0 || rc == SC_E_USAGE))
+		return;
+	if (!l->run.started_us)
+		begin_run(l);
+	l->run.end = sc_delivery_end(l->delivery, rc, l->run.follows);
+	if (l->run.end == SC_RUN_FAILED) /* without the command, which may contain a password */
+		snprintf(l->report.text, sizeof(l->report.text), "%s", sc_peer_strip(err).reason);
+	(void)report(l, NULL);
+	sc_close(&l->hold_fd);
 }
 
 /* A failure ends no job. It shows as growing lag. */
@@ -245,7 +283,7 @@ static int announce(struct sc_local *l, struct sc_err *err)
 	if (!sc_history_log(l->replay.sources->history))
 		return sc_opt_clash(err, "cannot use --name", "an archive accepts no reports",
 				    "read its log, or omit the option");
-	l->hold_fd = -1;
+	begin_run(l);
 	l->report.finished = l->replay.sources->from - 1;
 	rc = report(l, err);
 	if (rc == SC_E_NOAUTH || (rc < 0 && err->errnum == EROFS)) {
@@ -310,8 +348,8 @@ int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 			    "read offsets %" PRIu64 " to %" PRIu64 " from an archive, or skip them "
 			    "by writing %" PRIu64 " to cursor file '%s'",
 			    saved + 1, first - 1, first - 1, l->options->cursor);
-	if (l->report.updated_us)
-		sc_close(&l->hold_fd);
+	if (l->delivery && l->options->name && history && sc_history_log(history))
+		end_run(l, rc, err);
 	sc_pipe_done(&l->pipe);
 	sc_delivery_free(l->delivery);
 	sc_jq_free(l->replay.time_from);

@@ -25,7 +25,8 @@ struct sc_local {
 	struct sc_delivery *delivery;
 	struct sc_timer *timer, *report_timer;
 	struct sc_status report; /* with --name */
-	int hold_fd;             /* valid once that was written */
+	struct sc_consumer_run run; /* started_us is 0 until the previous report was read */
+	int hold_fd;             /* valid from then on */
 	struct sc_watch *stop_watch;
 	int64_t turned_us;     /* when the loop last ran */
 	bool save_start, over; /* over: the replay has ended, with `outcome` */

@@ -27,7 +27,6 @@ teardown() {
 	job='echo start >>runs; until [ -e go ]; do sleep 0.02; done; echo end >>runs'
 	start first sc-log read t -c c -n 1 --exec "$job"
 	wait_for test -s runs
-	wait_for test -s c.lock # the command is recorded just after it starts
 	stop first KILL
 	run -75 sc-log read t -c c -n 1 --exec "$job"
 	[[ $output == *'still running'* ]]
@@ -106,4 +105,11 @@ teardown() {
 	has server.err 'add --maintain'
 	says --exec-retries sc-sub "$url/t" --until-end --exec true --retry 3
 	says sc-serve.socket env INVOCATION_ID=1 sc-serve t --listen "127.0.0.1:$port"
+}
+
+@test "a command does not run if its reader is killed before it has lent the cursor" {
+	strace -o /dev/null true || skip 'needs strace'
+	# With -f, strace also waits for the shell.
+	run -137 strace -f -o /dev/null -e inject=pidfd_open:signal=KILL sc-log read t -c c -n 1 --exec 'touch ran'
+	[[ ! -s c.lock && ! -e ran ]]
 }

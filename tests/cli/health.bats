@@ -31,7 +31,7 @@ later() { # SECONDS COMMAND...
 
 service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/capture-service" "$PWD/data/${2:-t}"; }
 
-@test "unmapped messages and gaps fail everywhere, with their counts, for an hour" {
+@test "unmapped messages and gaps fail everywhere, with their counts" {
 	feed text 1 text 3
 	run -1 capture --log data/t --sequence . --map 'select(. == 1) // error' -n 2
 	serve server --dir data
@@ -39,6 +39,8 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	get metrics | grep -c '^sc_stream_\(unmapped_messages\|feed_gaps\)_total{stream="t"} 1$' | grep -x 2
 	run -2 later 3500 sc-log check --json data/t
 	jq -e '.failed == ["refused", "gap"]' <<<"$output"
+	later 3700 sc-log check --json data/t | jq -e '.failed == ["refused"]'
+	: >data/t/refused.jsonl
 	later 3700 sc-log check data/t
 }
 

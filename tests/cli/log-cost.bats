@@ -129,3 +129,17 @@ directory_has_settled() { (($(stat -c %Z t/sealed) + 2 <= EPOCHSECONDS)); }
 	sc-seal t -A memory --force --ship --check-archive
 	diff -r t/sealed memory/t/sealed
 }
+
+@test "a file that is deleted while a large log is being sealed is noticed" {
+	strace -o /dev/null true || skip 'needs strace'
+	aged t 4200
+	sc-log append -q t <<<1
+	start seal strace -f -o calls -P "$PWD/t/sealed/.seal.tmp" -e inject=fsync,fdatasync:signal=STOP:when=1 \
+		sc-seal t --force --scrub none
+	wait_for grep -qs 'stopped by SIGSTOP' calls
+	rm "$(segment 7)"
+	kill -CONT "$(awk '{ print $1; exit }' calls)"
+	wait_for grep -q exited calls
+	run -2 sc-log check t
+	[[ $output == *'offsets 7 to 7 '* ]]
+}

@@ -1,6 +1,7 @@
 /* cast/client/reporter.c: see cast/client/reporter.h. */
 #include "cast/client/reporter.h"
 
+#include "base/clock.h"
 #include "net/http/client/httphead.h"
 
 #define FINAL_MS 5000
@@ -102,13 +103,15 @@ static void on_timer(void *arg)
 }
 
 int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe,
-		     const struct sc_client_options *connection, const char *name,
+		     const struct sc_client_options *connection, const char *name, bool follows,
 		     uint64_t (*unfinished)(void *pipe), struct sc_err *err)
 {
 	*r = (struct sc_reporter){ .pipe = pipe,
 				   .connection = connection,
 				   .unfinished = unfinished };
 	sc_span_copy(r->report.name, sizeof(r->report.name), sc_span_str(name ? name : ""));
+	r->report.run = (struct sc_consumer_run){ .started_us = (uint64_t)sc_wall_us(),
+						  .follows = follows };
 	return sc_timer_new(pipe->loop, on_timer, r, &r->timer, err);
 }
 
@@ -136,7 +139,7 @@ void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeti
 			"sc-serve 0.2 or later, the default User-Agent, and no foreign Origin");
 }
 
-void sc_reporter_finish(struct sc_reporter *r)
+void sc_reporter_finish(struct sc_reporter *r, enum sc_run_end end)
 {
 	struct sc_timer *limit = NULL;
 	char line[600] = UNSENT;
@@ -145,6 +148,7 @@ void sc_reporter_finish(struct sc_reporter *r)
 	if (!r->report.name[0] || !has_report(r))
 		return;
 	r->due = true;
+	r->report.run.end = end;
 	sc_err_set(&r->failure, SC_E_UNAVAILABLE, "cannot connect",
 		   "the server did not respond in time");
 	if (sc_loop_new(&r->last_loop, NULL) == 0 &&

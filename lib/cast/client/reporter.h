@@ -31,11 +31,11 @@ struct sc_reporter {
 
 /* NAME may be NULL. */
 int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe, const struct sc_client_options *connection,
-		     const char *name, uint64_t (*unfinished)(void *pipe), struct sc_err *err);
+		     const char *name, bool follows, uint64_t (*unfinished)(void *pipe), struct sc_err *err);
 /* The subscription has connected, and then accepted a greeting. */
 void sc_reporter_opened(struct sc_reporter *r, const struct sc_client_opened *opened);
 void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeting);
 /* After the pipe's loop: sends a named consumer's final report, waiting at most five seconds. */
-void sc_reporter_finish(struct sc_reporter *r);
+void sc_reporter_finish(struct sc_reporter *r, enum sc_run_end end);
 
 #endif

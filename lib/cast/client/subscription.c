@@ -679,6 +679,11 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 				    : 0;
 }
 
+static bool follows(const struct sc_subscription_options *o)
+{
+	return !o->session.until_end && !o->delivery.count && o->delivery.idle_ms < 0;
+}
+
 static int set_up(struct subscription *s, struct sc_err *err)
 {
 	static const struct sc_delivery_hooks delivery = { .room = on_room };
@@ -696,7 +701,7 @@ static int set_up(struct subscription *s, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_reporter_init(&s->reporter, &s->pipe, &s->o->connection, s->o->name,
-				      first_unfinished, err);
+				      follows(s->o), first_unfinished, err);
 	if (rc == 0)
 		rc = sc_delivery_new(&s->pipe, &s->o->delivery, &delivery, &s->delivery, err);
 	if (rc == 0)
@@ -776,9 +781,9 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 		sc_pipe_await(&s.pipe, sc_client_first_response_ms(&options->connection));
 		rc = sc_delivery_run(s.delivery, err);
 		report_gap(&s);
-		sc_reporter_finish(&s.reporter);
 		if (rc == 0 && !s.pipe.signo)
 			rc = check_complete(&s, err);
+		sc_reporter_finish(&s.reporter, sc_delivery_end(s.delivery, rc, follows(options)));
 		*ret_result = (struct sc_subscription_result){
 			.rows = sc_session_rows(s.session),
 			.lines = sc_delivery_lines(s.delivery),

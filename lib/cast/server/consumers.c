@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/hex.h"
 #include "base/jsonw.h"
 #include "base/sys.h"
@@ -26,9 +27,11 @@ struct sc_consumer {
 	bool retired; /* stays in the metrics, so that it does not count as missing */
 	uint64_t connections, finished, lag_rows; /* these and lag_us are set by measure */
 	int64_t lag_us;
-	uint64_t set_aside;     /* rows, in its latest run */
-	bool is_local;          /* a reader of the log runs under this name */
-	struct sc_status saved; /* as last read or written */
+	uint64_t set_aside;         /* rows, in its latest run */
+	bool is_local;              /* a reader of the log runs under this name */
+	struct sc_status saved;     /* as last read or written */
+	struct sc_consumer_run run; /* as last reported */
+	int hold_fd;                /* while it has connections; or -1 */
 	LIST_ENTRY(sc_consumer) link;
 };
 
@@ -36,15 +39,26 @@ static void measure(const struct sc_host *host, struct sc_consumer *c);
 
 static void save(const struct sc_host *host, struct sc_consumer *c, bool newly_set_aside)
 {
+	const char *log = sc_log_path(host->log);
+	const bool is_connected = !LIST_EMPTY(&c->visits);
+	bool is_due = newly_set_aside || c->saved.set_aside != c->set_aside;
+
 	measure(host, c);
-	if (c->saved.updated_us && c->saved.finished == c->finished && !newly_set_aside &&
-	    c->saved.set_aside == c->set_aside && c->saved.retired == c->retired)
-		return;
-	c->saved = (struct sc_status){ .finished = c->finished,
-				       .set_aside = c->set_aside,
-				       .retired = c->retired };
-	(void)sc_status_write_consumer(sc_log_path(host->log), c->name, &c->saved, newly_set_aside,
-				       NULL);
+	if (c->connections > 1 && c->saved.started_us) /* the other run has not been killed */
+		c->saved.restarts = 0;
+	is_due |= sc_jobs_update_consumer(&c->saved, &c->run, c->finished, !c->lag_rows);
+	/* The time of the report that a leaving consumer gets starts the wait for its return. */
+	is_due |= !is_connected || !c->saved.updated_us || c->saved.retired;
+	c->saved.set_aside = c->set_aside;
+	c->saved.retired = false;
+	if (c->retired)
+		c->saved = (struct sc_status){ .retired = true };
+	if (is_due)
+		(void)sc_status_write_consumer(log, c->name, &c->saved, newly_set_aside, NULL);
+	if (!is_connected)
+		sc_close(&c->hold_fd);
+	else if (c->hold_fd < 0)
+		c->hold_fd = sc_jobs_hold_served(log, c->name);
 }
 
 /* Retired consumers go first, then the one that was heard from longest ago. */
@@ -85,6 +99,7 @@ static struct sc_consumer *find_or_add(struct sc_host *host, const char *name)
 	if (!c)
 		return NULL;
 	sc_span_copy(c->name, sizeof(c->name), sc_span_str(name));
+	c->hold_fd = -1;
 	LIST_INSERT_HEAD(&host->consumers, c, link);
 	return c;
 }
@@ -195,6 +210,7 @@ static struct sc_position *position_of(struct sc_visit *v)
 
 static void join(struct sc_visit *v, const char *name)
 {
+	load(v->host, name); /* a local run may have ended since the last exchange */
 	v->consumer = find_or_add(v->host, name);
 	if (!v->consumer)
 		return;
@@ -219,7 +235,10 @@ void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 	/* A run repeats its count after a reconnect, and the next run begins with 0. */
 	newly_set_aside = report.set_aside && report.set_aside != v->consumer->set_aside;
 	v->consumer->set_aside = report.set_aside;
-	if (newly_set_aside || !v->consumer->saved.updated_us)
+	/* The final report has a connection of its own, so it can overtake earlier ones. */
+	if (report.run.started_us != v->consumer->run.started_us || report.run.end)
+		v->consumer->run = report.run;
+	if (newly_set_aside || v->consumer->hold_fd < 0 || report.run.end)
 		save(v->host, v->consumer, newly_set_aside);
 }
 
@@ -238,6 +257,9 @@ void sc_consumers_leave(struct sc_visit *v)
 	c->left = position;
 	LIST_REMOVE(v, consumer_link);
 	v->consumer = NULL;
+	/* The end of its run cannot be known if we stop, or if it may continue on another replica. */
+	if (!c->run.end && (v->app->service.closing || sc_log_store(v->host->log)))
+		c->run.started_us = 0;
 	save(v->host, c, false);
 }
 
@@ -330,6 +352,7 @@ void sc_consumers_free(struct sc_host *host)
 {
 	for (struct sc_consumer *c = LIST_FIRST(&host->consumers), *next; c; c = next) {
 		next = LIST_NEXT(c, link);
+		sc_close(&c->hold_fd);
 		free(c);
 	}
 }

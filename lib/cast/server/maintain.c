@@ -16,6 +16,7 @@
 #include "base/jsonw.h"
 #include "cast/server/app.h"
 #include "dl/dl.h"
+#include "log/report/jobs.h"
 #include "net/http/metrics.h"
 #include "net/loop/child.h"
 
@@ -163,13 +164,11 @@ static int start(struct sc_maintain *m, struct sc_err *err)
 /* For sc-log check. The next round that succeeds removes it. */
 static void report_down(const struct sc_maintain *m)
 {
-	struct sc_status status = { .updated_us = 0 };
+	const struct sc_jobs_result result = { .failed = SC_JOB_SEAL, .reason = m->down };
 
-	snprintf(status.text, sizeof(status.text), "%s", m->down);
 	for (size_t i = 0; i < m->app->host_count; i++)
 		if (m->app->hosts[i]->log)
-			(void)sc_status_write(sc_log_path(m->app->hosts[i]->log),
-					      SC_STATUS_MAINTENANCE, &status, NULL);
+			sc_jobs_record(sc_log_path(m->app->hosts[i]->log), &result);
 }
 
 static void back_off(struct sc_maintain *m, const char *reason)

@@ -15,7 +15,25 @@ int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *
 		sc_jsonw_str(&w, "name", report->name);
 	if (report->set_aside)
 		sc_jsonw_u64(&w, "set_aside", report->set_aside);
+	if (report->name[0] && report->run.started_us) {
+		sc_jsonw_u64(&w, "run", report->run.started_us);
+		sc_jsonw_u64(&w, "follows", report->run.follows);
+		sc_jsonw_u64(&w, "end", report->run.end);
+	}
 	return sc_jsonw_finish(&w);
+}
+
+static struct sc_consumer_run parse_run(const struct sc_json *report)
+{
+	uint64_t started_us = 0, follows = 0, end = SC_RUN_UNFINISHED;
+
+	sc_json_get_u64(report, "run", &started_us);
+	sc_json_get_u64(report, "follows", &follows);
+	sc_json_get_u64(report, "end", &end);
+	return (struct sc_consumer_run){ .started_us = started_us,
+					 .follows = follows != 0,
+					 .end = end <= SC_RUN_INTERRUPTED ? (enum sc_run_end)end
+									  : SC_RUN_FAILED };
 }
 
 bool sc_progress_parse(struct sc_span text, struct sc_progress_report *ret_report)
@@ -32,6 +50,7 @@ bool sc_progress_parse(struct sc_span text, struct sc_progress_report *ret_repor
 	      sc_consumer_name_valid(sc_span_str(r.name))))
 		return false;
 	sc_json_get_u64(&value, "set_aside", &r.set_aside);
+	r.run = parse_run(&value);
 	*ret_report = r;
 	return true;
 }

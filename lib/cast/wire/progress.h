@@ -7,7 +7,7 @@
 #ifndef SC_CAST_WIRE_PROGRESS_H
 #define SC_CAST_WIRE_PROGRESS_H
 
-#include "log/report/status.h"
+#include "log/report/jobs.h"
 
 #define SC_PROGRESS_HEADER "Sc-Progress" /* in a 101 response: the server accepts reports */
 #define SC_PROGRESS_KEY "sc_progress"    /* in a query: the connection is only for reports */
@@ -18,6 +18,7 @@ struct sc_progress_report {
 	char stream_id[128];
 	uint64_t finished; /* every row up to this offset */
 	uint64_t set_aside; /* rows, in this run */
+	struct sc_consumer_run run;
 };
 
 int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *out);

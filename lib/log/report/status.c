@@ -27,10 +27,12 @@ static const struct {
 	const char *key;
 	size_t at;
 } numbers[] = {
-	NUMBER(updated_us),   NUMBER(started_us), NUMBER(end),      NUMBER(deaf_us),
-	NUMBER(waiting_us),   NUMBER(restarts),   NUMBER(refused),  NUMBER(unmapped),
-	NUMBER(gaps),         NUMBER(gap_us),     NUMBER(finished), NUMBER(set_aside),
-	NUMBER(unchecked_us), NUMBER(retired),    NUMBER(heard_us),
+	NUMBER(updated_us),   NUMBER(started_us), NUMBER(end),       NUMBER(deaf_us),
+	NUMBER(waiting_us),   NUMBER(restarts),   NUMBER(refused),   NUMBER(unmapped),
+	NUMBER(gaps),         NUMBER(gap_us),     NUMBER(finished),  NUMBER(set_aside),
+	NUMBER(unchecked_us), NUMBER(retired),    NUMBER(failing),   NUMBER(run_boot),
+	NUMBER(is_service),   NUMBER(running),    NUMBER(text_jobs), NUMBER(slipped),
+	NUMBER(slipped_us),   NUMBER(heard_us),
 };
 
 static uint64_t *number(struct sc_status *status, size_t index)
@@ -53,6 +55,7 @@ static bool parse(struct sc_span text, struct sc_status *status)
 	for (size_t i = 0; i < SC_COUNT(numbers); i++)
 		sc_json_get_u64(&root, numbers[i].key, number(status, i));
 	sc_json_get_text(&root, "text", status->text, sizeof(status->text));
+	sc_json_get_text(&root, "skip_file", status->skip_file, sizeof(status->skip_file));
 	return true;
 }
 
@@ -115,6 +118,8 @@ int sc_status_write(const char *log, const char *name, struct sc_status *status,
 		if (*number(status, i))
 			sc_jsonw_u64(&w, numbers[i].key, *number(status, i));
 	sc_jsonw_str(&w, "text", status->text);
+	if (status->skip_file[0])
+		sc_jsonw_str(&w, "skip_file", status->skip_file);
 	sc_meta_put_checksum(&w, &out);
 	if (fd < 0)
 		fd = create(log, path);
@@ -216,6 +221,8 @@ int sc_status_write_consumer(const char *log, const char *consumer, struct sc_st
 	int rc = 0;
 
 	snprintf(latest.text, sizeof(latest.text), "%s", consumer ? consumer : "(unnamed)");
+	if (!consumer)
+		memcpy(latest.skip_file, status->skip_file, sizeof(latest.skip_file));
 	if (newly_set_aside)
 		rc = sc_status_write(log, SC_STATUS_SET_ASIDE, &latest, err);
 	if (rc < 0 || !consumer)

@@ -17,7 +17,7 @@
 #include "base/err.h"
 
 #define SC_STATUS_CAPTURE "capture"
-#define SC_STATUS_MAINTENANCE "maintenance" /* exists while it fails; the text says why */
+#define SC_STATUS_MAINTENANCE "maintenance" /* exists while sc-seal runs or fails */
 #define SC_STATUS_SET_ASIDE "set-aside"     /* of the consumer that did so last; the text is its name */
 #define SC_STATUS_NAME_SIZE 256
 
@@ -29,7 +29,7 @@ struct sc_status {
 	bool damaged;        /* set by sc_status_read: there is one, but it cannot be read */
 	char text[1200];
 	/* A capture. The text is its last error. */
-	uint64_t started_us; /* for maintenance: the first of failures that may all be slips, or 0 */
+	uint64_t started_us;
 	uint64_t end;        /* an enum sc_capture_end */
 	uint64_t deaf_us;    /* since when nobody is listening; 0 while it is connected */
 	uint64_t heard_us;   /* up to when the feed is stored or in a recorded outage; 0: unknown */
@@ -37,8 +37,14 @@ struct sc_status {
 	uint64_t restarts;   /* consecutive ones, each soon after a start that ended badly */
 	uint64_t refused, unmapped, gaps; /* since the log was created */
 	uint64_t gap_us, unchecked_us;    /* the last gap; the last failure of a useless --sequence */
-	/* A consumer. */
+	/* A consumer, which also has started_us, end and restarts; see log/report/jobs.h. */
 	uint64_t finished, set_aside, retired;
+	char skip_file[1024]; /* in which a local one last set rows aside */
+	/* A consumer or sc-seal. For sc-seal, `failing` is a set of jobs. */
+	uint64_t failing, run_boot, is_service;
+	/* sc-seal: the jobs that were begun, that the text is about, and that had wrong arguments. */
+	uint64_t running, text_jobs, slipped;
+	uint64_t slipped_us; /* when they first had */
 };
 
 struct sc_status sc_status_read(const char *log, const char *name);

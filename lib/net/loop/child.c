@@ -341,7 +341,7 @@ int sc_child_start(struct sc_loop *loop, const struct sc_child_options *options,
 	gather_init(&c->output, options->output_max);
 	gather_init(&c->errors, options->errors_max);
 	sc_bytes_init(&c->input, SIZE_MAX / 2);
-	if (sc_bytes_put(&c->input, options->input.data, options->input.len) < 0) {
+	if (SC_BYTES_JOIN(&c->input, options->preface, options->input) < 0) {
 		sc_child_free(c);
 		return sc_err_nomem(err, "cannot start a command");
 	}

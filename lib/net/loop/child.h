@@ -27,7 +27,7 @@ struct sc_child_options {
 	char *const *argv;       /* looked up in PATH; NULL-terminated */
 	const char *const *env;  /* "NAME=VALUE" over what we have, "NAME" takes it away; NULL-terminated, or NULL */
 	bool detached;           /* in its own session, with no signal ignored */
-	struct sc_span input;
+	struct sc_span preface, input; /* written in this order, once the loop runs again */
 	bool watches_input;      /* find out whether it reads all of that */
 	size_t output_max;       /* gather its standard output up to this; 0: it is ours */
 	size_t errors_max;       /* the same of its standard error */

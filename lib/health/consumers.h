@@ -1,0 +1,28 @@
+/*
+ * health/consumers.h: the state of a log's named consumers, as their reports show it.
+ *
+ * Safety    the thread of the log's handle.
+ * Source    man/sc-log.1, "check".
+ */
+#ifndef SC_HEALTH_CONSUMERS_H
+#define SC_HEALTH_CONSUMERS_H
+
+#include "log/log.h"
+#include "log/report/status.h"
+
+enum sc_consumer_state { SC_CONSUMER_RUNNING, SC_CONSUMER_STOPPED, SC_CONSUMER_FAILED, SC_CONSUMER_KILLED };
+const char *sc_consumer_state_word(enum sc_consumer_state state);
+
+struct sc_health_consumer {
+	const char *name;
+	struct sc_status report;
+	enum sc_consumer_state state;
+	uint64_t lag_rows;
+	int64_t lag_ms; /* the age of its oldest unfinished row, or 0 */
+};
+
+/* Omits retired names. */
+void sc_health_each_consumer(struct sc_log *log, void (*each)(void *arg, const struct sc_health_consumer *c),
+			     void *arg);
+
+#endif

@@ -1,0 +1,244 @@
+/* log/report/jobs.c: see log/report/jobs.h. */
+#include "log/report/jobs.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/sysinfo.h>
+#include <xxhash.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "log/meta.h"
+
+#define RESTART_S 60      /* that a job may take to start again, also after a boot */
+#define SLIP_US 600000000 /* wrong arguments that recur for longer are those of a cron job */
+#define KILLS_MAX 1       /* of a consumer without progress; one may have been a power cut */
+#define LOCK_WAIT_MS 100  /* a suspended process must not hold up sealing */
+#define SERVED "/served"
+
+static uint64_t this_boot(void)
+{
+	char boot[SC_UUID_TEXT];
+
+	sc_boot_id(boot);
+	return XXH3_64bits(boot, strlen(boot)) >> 16; /* exact as a JSON number */
+}
+
+bool sc_jobs_is_overdue(const struct sc_status *status)
+{
+	struct sysinfo system;
+
+	if (status->run_boot == this_boot())
+		return llabs(sc_wall_us() - (int64_t)status->updated_us) >
+		       RESTART_S * INT64_C(1000000);
+	/* A single run that a reboot has cut off is repeated on its schedule. */
+	return status->is_service && (sysinfo(&system) < 0 || system.uptime > RESTART_S);
+}
+
+static unsigned jobs_of(bool archives)
+{
+	return archives ? SC_JOB_SEAL | SC_JOB_ARCHIVE : SC_JOB_SEAL;
+}
+
+static const char *holder_of(bool archives)
+{
+	return archives ? SC_STATUS_MAINTENANCE "/archive" : SC_STATUS_MAINTENANCE;
+}
+
+static uint64_t held_jobs(const char *log)
+{
+	if (sc_status_is_held(log, holder_of(true)))
+		return jobs_of(true);
+	return sc_status_is_held(log, holder_of(false)) ? jobs_of(false) : 0;
+}
+
+/* A watcher and a single run share the report. */
+static int lock_reports(const char *log)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/" SC_STATUS_DIR, log);
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	for (int ms = 0; fd >= 0 && ms < LOCK_WAIT_MS && flock(fd, LOCK_EX | LOCK_NB) < 0; ms++)
+		poll(NULL, 0, 1);
+	return fd;
+}
+
+/* Earlier releases name no jobs. For them, a report is a failure if its start is SLIP_US before it. */
+static struct sc_status load(const char *log)
+{
+	struct sc_status status = sc_status_read(log, SC_STATUS_MAINTENANCE);
+
+	if (!status.failing && status.updated_us > status.started_us + SLIP_US)
+		status.failing = status.text_jobs = SC_JOB_SEAL;
+	return status;
+}
+
+static void store(const char *log, struct sc_status *status)
+{
+	status->started_us = status->failing ? 0 : (uint64_t)sc_wall_us();
+	if (status->running || status->failing || status->slipped)
+		(void)sc_status_write(log, SC_STATUS_MAINTENANCE, status, NULL);
+	else if (status->updated_us)
+		sc_status_remove(log, SC_STATUS_MAINTENANCE);
+}
+
+static void fail(struct sc_status *status, uint64_t jobs, const char *reason)
+{
+	status->failing |= jobs;
+	status->text_jobs = jobs;
+	snprintf(status->text, sizeof(status->text), "%s", reason);
+}
+
+static void fail_as_killed(struct sc_status *status, uint64_t jobs)
+{
+	fail(status, jobs,
+	     status->is_service ? "sc-seal --watch or sc-serve --maintain has died, start it again"
+				: "a run of sc-seal was killed or has crashed");
+}
+
+int sc_jobs_begin(const char *log, bool archives, bool is_service)
+{
+	int lock_fd = lock_reports(log), hold_fd;
+	struct sc_status status = load(log);
+	const uint64_t killed = status.running & ~held_jobs(log);
+
+	if (status.damaged)
+		fail(&status, SC_JOB_SEAL | SC_JOB_ARCHIVE,
+		     "the result of an earlier run is unknown");
+	if (killed && status.run_boot == this_boot())
+		fail_as_killed(&status, killed);
+	status.running &= ~killed;
+	status.is_service = is_service || (status.running && status.is_service);
+	status.running |= jobs_of(archives);
+	status.run_boot = this_boot();
+	store(log, &status);
+	hold_fd = sc_status_hold(log, holder_of(archives));
+	sc_close(&lock_fd);
+	return hold_fd;
+}
+
+static void apply(struct sc_status *status, const struct sc_jobs_result *result)
+{
+	const uint64_t cleared = result->succeeded & ~result->failed;
+	const uint64_t now_us = (uint64_t)sc_wall_us();
+
+	status->failing &= ~cleared;
+	status->slipped &= ~cleared;
+	if (!(status->text_jobs & status->failing)) /* the text was that of another job */
+		fail(status, status->failing,
+		     status->failing ? "an earlier run of sc-seal failed" : "");
+	if (!result->failed)
+		return;
+	if (result->may_be_slip) {
+		if (!(status->slipped & result->failed))
+			status->slipped_us = now_us;
+		status->slipped |= result->failed;
+	}
+	if (!result->may_be_slip || now_us > status->slipped_us + SLIP_US)
+		fail(status, result->failed, result->reason);
+	else if (!status->failing)
+		snprintf(status->text, sizeof(status->text), "%s", result->reason);
+}
+
+void sc_jobs_record(const char *log, const struct sc_jobs_result *result)
+{
+	int lock_fd = lock_reports(log);
+	struct sc_status status = load(log);
+
+	if (result->failed || result->succeeded & (status.failing | status.slipped)) {
+		apply(&status, result);
+		store(log, &status);
+	}
+	sc_close(&lock_fd);
+}
+
+void sc_jobs_end(const char *log, bool archives, int *hold_fd)
+{
+	int lock_fd = lock_reports(log);
+	struct sc_status status = load(log);
+
+	sc_close(hold_fd);
+	status.running &= ~(jobs_of(archives) & ~held_jobs(log));
+	store(log, &status);
+	sc_close(&lock_fd);
+}
+
+struct sc_status sc_jobs_read(const char *log)
+{
+	struct sc_status status = load(log);
+	uint64_t killed;
+	int lock_fd;
+
+	if (!status.running || !(status.running & ~held_jobs(log)))
+		return status;
+	lock_fd = lock_reports(log); /* the run may be ending just now */
+	status = load(log);
+	killed = status.running & ~held_jobs(log);
+	sc_close(&lock_fd);
+	if (killed && sc_jobs_is_overdue(&status))
+		fail_as_killed(&status, killed);
+	return status;
+}
+
+static void begin_run(struct sc_status *status, const struct sc_consumer_run *run)
+{
+	const bool was_killed = status->started_us && status->end == SC_RUN_UNFINISHED;
+
+	if (run->started_us)
+		status->restarts = was_killed ? status->restarts + 1 : 0;
+	if (status->restarts > KILLS_MAX) {
+		status->failing = true;
+		snprintf(status->text, sizeof(status->text), "it keeps being killed");
+	}
+	status->started_us = run->started_us;
+	status->is_service = run->follows;
+	status->retired = false;
+}
+
+bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_run *run,
+			     uint64_t finished, bool has_caught_up)
+{
+	const bool is_new = run->started_us != status->started_us;
+	const bool was_failing = status->failing;
+	/* A run may start after rows that its predecessor finished but never reported. */
+	const bool has_advanced = !is_new && finished > status->finished;
+	const bool has_changed = is_new || finished != status->finished || run->end != status->end;
+
+	if (is_new)
+		begin_run(status, run);
+	if (run->end == SC_RUN_FAILED) {
+		status->failing = true;
+	} else if (has_advanced || has_caught_up || run->end == SC_RUN_COMPLETE) {
+		status->failing = status->restarts = 0;
+		status->text[0] = '\0';
+	}
+	status->finished = finished;
+	status->end = run->end;
+	status->run_boot = this_boot();
+	return has_changed || was_failing != status->failing;
+}
+
+static const char *served_name(const char *consumer, char name[SC_STATUS_NAME_SIZE])
+{
+	snprintf(name, SC_STATUS_NAME_SIZE, "%s" SERVED, consumer);
+	return name;
+}
+
+int sc_jobs_hold_served(const char *log, const char *consumer)
+{
+	char name[SC_STATUS_NAME_SIZE];
+
+	return sc_status_hold(log, served_name(consumer, name));
+}
+
+bool sc_jobs_consumer_runs(const char *log, const char *consumer)
+{
+	char name[SC_STATUS_NAME_SIZE];
+
+	return sc_status_is_held(log, sc_status_of_consumer(consumer, name)) ||
+	       sc_status_is_held(log, served_name(consumer, name));
+}

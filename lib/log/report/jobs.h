@@ -1,0 +1,51 @@
+/*
+ * log/report/jobs.h: how the runs of sc-seal and of named consumers change their reports.
+ *
+ * A run notes its start, holds the report (sc_status_hold), and notes its end. A start with neither a
+ * holder nor an end is therefore a run that was killed. Only success at the same job clears a failure.
+ *
+ * Errors    none: a report that cannot be written stops no job.
+ * Safety    any thread and process. LOG is the path of a log.
+ * Source    man/sc-log.1, "check".
+ */
+#ifndef SC_LOG_REPORT_JOBS_H
+#define SC_LOG_REPORT_JOBS_H
+
+#include "log/report/status.h"
+
+/* Whether the unfinished run of STATUS, which nobody holds, should have been restarted by now. */
+bool sc_jobs_is_overdue(const struct sc_status *status);
+
+/* The jobs of sc-seal. These bits are stored in SC_STATUS_MAINTENANCE. */
+enum { SC_JOB_SEAL = 1, SC_JOB_ARCHIVE = 2, SC_JOB_TABLE = 4, SC_JOB_ARCHIVE_TABLE = 8 };
+
+struct sc_jobs_result {
+	unsigned succeeded, failed; /* a job in both has failed */
+	bool may_be_slip;           /* the failure counts only if it recurs */
+	const char *reason;
+};
+
+/* Returns the descriptor that holds the report, or -1. A service is expected back after a reboot. */
+int sc_jobs_begin(const char *log, bool archives, bool is_service);
+void sc_jobs_record(const char *log, const struct sc_jobs_result *result);
+void sc_jobs_end(const char *log, bool archives, int *hold_fd);
+/* The report, in which `failing` and `text` include a run that is overdue. */
+struct sc_status sc_jobs_read(const char *log);
+
+/* The values are stored in a consumer's `end`. */
+enum sc_run_end { SC_RUN_UNFINISHED, SC_RUN_COMPLETE, SC_RUN_FAILED, SC_RUN_INTERRUPTED };
+
+struct sc_consumer_run {
+	uint64_t started_us; /* identifies it; 0: its end will not be reported */
+	bool follows;        /* it is meant to run until it is stopped */
+	enum sc_run_end end;
+};
+
+/* Applies the progress of RUN to a consumer's STATUS. Returns whether that needs to be written. */
+bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_run *run,
+			     uint64_t finished, bool has_caught_up);
+/* As sc_status_hold, for a server with a connection of CONSUMER. It does not count as a local reader. */
+int sc_jobs_hold_served(const char *log, const char *consumer);
+bool sc_jobs_consumer_runs(const char *log, const char *consumer);
+
+#endif

@@ -1,0 +1,115 @@
+/* outcome.c: records in a log which of its jobs run, have failed and have succeeded, for sc-log check. */
+#include <unistd.h>
+
+#include "archive/record.h"
+#include "base/file.h"
+#include "base/peer.h"
+#include "log/report/jobs.h"
+#include "maintain/schedule_internal.h"
+
+static bool archives(const struct sc_schedule_entry *e)
+{
+	return e->schedule->round.archive || e->schedule->round.sync_recorded;
+}
+
+void sc_outcome_begin(struct sc_schedule_entry *e)
+{
+	const struct sc_round_options *o = &e->schedule->round;
+
+	if (e->hold_fd < 0 && !o->dry_run && sc_log_exists(e->target.path))
+		e->hold_fd = sc_jobs_begin(e->target.path, archives(e), o->watch);
+}
+
+void sc_outcome_end(struct sc_schedule_entry *e)
+{
+	const struct sc_schedule *s = e->schedule;
+	/* Nobody has asked such a watcher to stop. A server that is stopped waits for its child. */
+	const bool is_aborted = s->round.watch &&
+				(s->fatal.code || (s->supervisor && getppid() != s->supervisor));
+
+	if (e->hold_fd >= 0 && !is_aborted)
+		sc_jobs_end(e->target.path, archives(e), &e->hold_fd);
+	sc_close(&e->hold_fd);
+}
+
+/* The jobs that the log does not have, or no longer has, cannot fail. */
+static unsigned absent_jobs(const struct sc_round_target *t)
+{
+	unsigned jobs = 0;
+
+	if (!sc_task_has_file(t, SC_ARCHIVE_RECORD) && !sc_task_has_file(t, SC_ARCHIVE_SHARED))
+		jobs |= SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE;
+	if (!sc_task_has_file(t, SC_TABLES_RECORD))
+		jobs |= SC_JOB_TABLE | SC_JOB_ARCHIVE_TABLE;
+	return jobs;
+}
+
+void sc_outcome_of_round(struct sc_schedule_entry *e)
+{
+	const struct sc_round *r = &e->round;
+
+	e->round_job = r->archive_failed || e->stall.code ? SC_JOB_ARCHIVE : SC_JOB_SEAL;
+	if (e->task->yield_us) /* it has skipped steps */
+		return;
+	if (!e->err.code)
+		e->succeeded |= SC_JOB_SEAL | absent_jobs(&e->target);
+	if (r->uploaded && !r->archive_failed)
+		e->succeeded |= SC_JOB_ARCHIVE;
+	if (r->shared && !r->archive_failed) /* the archive's owner maintains its table */
+		e->succeeded |= SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE;
+}
+
+static unsigned table_jobs(const struct sc_schedule_entry *e)
+{
+	return e->job.archive ? SC_JOB_TABLE | SC_JOB_ARCHIVE_TABLE : SC_JOB_TABLE;
+}
+
+void sc_outcome_of_table(struct sc_schedule_entry *e)
+{
+	if (!e->table_failure.code)
+		e->succeeded |= table_jobs(e) | (absent_jobs(&e->target) & SC_JOB_ARCHIVE_TABLE);
+}
+
+/*
+ * A run with wrong arguments, such as another archive, may be a slip of the operator's. If the log's own
+ * archive is at fault, archive.state records it.
+ */
+static bool may_be_slip(const struct sc_schedule_entry *e)
+{
+	const struct sc_err *err = &e->err;
+	bool has_wrong_arguments = err->code == SC_E_USAGE || err->code == SC_E_NOLOG ||
+				   err->code == SC_E_CONFIG || err->cause != SC_CAUSE_NONE;
+
+	return err->code && has_wrong_arguments && !e->schedule->round.watch;
+}
+
+static unsigned failed_jobs(const struct sc_schedule_entry *e)
+{
+	unsigned jobs = e->err.code ? e->round_job : 0;
+
+	if (e->stall.code)
+		jobs |= SC_JOB_ARCHIVE;
+	if (e->table_failure.code)
+		jobs |= table_jobs(e);
+	return jobs;
+}
+
+void sc_outcome_record(struct sc_schedule_entry *e)
+{
+	const struct sc_err *failure = sc_schedule_failure(e);
+	const struct sc_round_options *o = &e->schedule->round;
+	char reason[sizeof((struct sc_status){ 0 }.text)] = "";
+	const struct sc_jobs_result result = { .succeeded = e->succeeded,
+					       .failed = failed_jobs(e),
+					       .may_be_slip = may_be_slip(e),
+					       .reason = reason };
+
+	e->succeeded = 0;
+	/* A run that met another, or was interrupted, says nothing about the log. */
+	if (o->dry_run || e->err.code == SC_E_BUSY || o->store.stop(NULL) ||
+	    !sc_log_exists(e->target.path))
+		return;
+	if (failure)
+		sc_peer_strip_line(failure, reason, sizeof(reason));
+	sc_jobs_record(e->target.path, &result);
+}

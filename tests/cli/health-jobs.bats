@@ -1,0 +1,170 @@
+#!/usr/bin/env bats
+# sc-log check and info judge sealing, archiving and consumers by their present state, at two levels.
+# shellcheck disable=SC2154 # bats and the library set the variables
+
+load ../lib/common
+load ../interop/clock
+
+setup() {
+	sc_setup
+	mkdir A
+	rows
+}
+
+teardown() { sc_teardown; }
+
+rows() { seq 5 | sc-log append -q --create t; }
+
+# verdict SECONDS LEVEL PLAIN KINDS: that much later, the statuses with and without --levels, and the problems.
+verdict() {
+	shift_clock "$1"
+	run "-$3" "${with_clock[@]}" sc-log check t
+	run "-$2" "${with_clock[@]}" sc-log check t --levels --json
+	echo "$output"
+	"${with_clock[@]}" sc-log info t --json | jq -e --argjson check "$output" --arg kinds "$4" \
+		'.health == $check.status and .problems == $check.problems and ($check.failed | join(" ")) == $kinds'
+}
+
+follow_advice() { eval "$(jq -r '.problems[0].reason | sub(".*run: "; "")' <<<"$output")"; }
+consumer() { sc-log info t --json | jq -e ".consumers[0] | $1"; }
+
+kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="rename:1:0:$PWD/$1:killed" \
+	ASAN_OPTIONS=verify_asan_link_order=0 "${@:2}"; }
+
+@test "only a run that uses the archive clears its failure" {
+	sc-seal t --force -A A
+	rows
+	run -74 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="rename:1+:5:$PWD/A:failed" \
+		ASAN_OPTIONS=verify_asan_link_order=0 sc-seal t --force -A A
+	sc-seal t
+	verdict 0 2 2 maintenance
+	follow_advice
+	verdict 0 0 0 ''
+	[[ ! -e t/.status/maintenance ]]
+}
+
+@test "a killed sc-seal is a failure of its jobs, unless a reboot has cut it off" {
+	sc-seal t --force -A A
+	rows
+	kill_at_rename A sc-seal t --force -A A
+	verdict 90 2 2 maintenance
+	sc-seal t
+	verdict 0 2 2 maintenance
+	follow_advice
+	rows
+	SC_BOOT_ID=earlier kill_at_rename A sc-seal t --force -A A
+	verdict 90 0 0 ''
+}
+
+@test "a run that skips the table does not clear its failure" {
+	sc-seal t --force --table || skip 'needs DuckDB'
+	rows
+	SC_DUCKDB=/missing run ! sc-seal t --force --table
+	shift_clock 700
+	SC_DUCKDB=/missing run ! "${with_clock[@]}" sc-seal t --table
+	sc-seal t --no-table
+	verdict 0 2 2 maintenance
+	follow_advice
+	verdict 0 0 0 ''
+}
+
+@test "an archive that is a day behind is a warning, and sc-seal says what waits" {
+	run -0 sc-seal t -A A -d
+	[[ $output == *'5 rows wait to be sealed and archived'*'5m old'*--force* ]]
+	run -0 sc-seal t -A A
+	[[ -z $output ]]
+	sc-seal t -A A --force
+	rows
+	TERM=dumb script -qec 'sc-seal t --force' /dev/null </dev/null | grep '5 rows wait to be archived'
+	sc-seal t -v 2>&1 | grep '5 rows wait to be archived'
+	verdict $((25 * 3600)) 0 0 ''
+	verdict $((27 * 3600)) 1 0 max-unarchived
+	follow_advice
+	verdict $((27 * 3600)) 0 0 ''
+}
+
+@test "a failed consumer is critical until it makes progress or is retired" {
+	run -1 sc-log read t -c c --name "o'clock job" --exec 'false secret'
+	verdict 0 2 2 consumer
+	[[ $output == *'status 1'* && $output != *secret* ]]
+	follow_advice
+	verdict 9999 0 0 ''
+	run -1 sc-catchup t -c c --name job --exec false
+	sc-log info t | grep '^consumer  *job: failed, at offset 0, 5 rows'
+	start job sc-log read t -f -c c --name job --exec 'touch began; until [ -e go ]; do sleep 0.02; done'
+	wait_for test -e began
+	run -2 sc-log check t
+	run -75 sc-log retire t --consumer job
+	touch go
+	wait_for consumer '.state == "running" and .lag_rows == 0'
+	stop job
+	verdict 9999 0 0 ''
+	run -66 sc-log retire t --consumer other
+	run -64 sc-log retire t --consumer ''
+	sc-log retire t --consumer job --json | jq -e .changed
+	rows
+}
+
+@test "a consumer that cannot resume, or is killed at every start, has failed" {
+	echo 99 >c
+	run -79 sc-log read t -c c --name job
+	consumer '.state == "failed"'
+	echo 0 >c
+	sc-log read t -c c --name job -n 1 >/dev/null
+	sc-log check t
+	for _ in 1 2 3; do
+		run -137 sc-log read t -c c --name job --exec 'kill -9 $PPID'
+	done
+	verdict 0 2 2 consumer
+}
+
+@test "lag is a warning, by the limit that the name selects" {
+	for limit in job:300 job-hourly:5400 job-daily:93600; do
+		sc-log read t -c "$limit" --name "${limit%:*}" -n 1 >/dev/null
+		verdict $((${limit#*:} - 120)) 0 0 ''
+		verdict $((${limit#*:} + 1)) 1 0 consumer
+		follow_advice
+	done
+}
+
+@test "set-aside data is critical until its file is empty" {
+	echo '{"time":"2026-01-01T00:00:00Z","reason":"x","message":1}' >t/refused.jsonl
+	verdict 99999 2 2 refused
+	: >t/refused.jsonl
+	run -1 sc-log read t -c c --name job --exec false --exec-skip skipped
+	sc-log read t -c c --name job --exec true
+	verdict 99999 2 2 set-aside
+	mv skipped handled
+	verdict 0 1 2 set-aside
+	verdict 3700 0 0 ''
+	sc-log create u
+	run -1 sc-log check . --levels
+	[[ ${lines[0]} == 'WARNING: '*'the worst is t | ok=1 critical=0 unknown=0 warning=1' ]]
+}
+
+@test "the disk of a directory archive needs space and inodes" {
+	local mounts=$SC_TESTS/lib/own-mounts.sh
+
+	[[ $("$mounts" readlink /proc/self/ns/mnt) != "$(readlink /proc/self/ns/mnt)" ]] ||
+		skip "cannot create a mount namespace"
+	# shellcheck disable=SC2016 # for the shell in the namespace
+	run -0 "$mounts" sh -c 'mount -t tmpfs -o size=20m,nr_inodes=100 sc-test A
+		sc-seal t --force -A A
+		fallocate -l 19600K A/x
+		sc-log check t
+		rm A/x
+		touch $(seq -f A/x%.0f 100) 2>/dev/null
+		sc-log check t
+		rm A/x*
+		sc-log check t'
+	[[ ${lines[0]} == CRITICAL*"archive's disk is nearly full"* && ${lines[1]} == CRITICAL*inodes* ]]
+}
+
+@test "info describes a log whose archive hangs" {
+	sc-seal t --force -A A
+	touch hang
+	run -0 --separate-stderr env LD_PRELOAD="$SC_BUILD/fault/hang.so" SC_HANG="$PWD/A*" \
+		ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0 sc-log info t --json
+	jq -e '.rows == 5 and .health == "unknown"' <<<"$output"
+	[[ $stderr == *'check its mount'* ]]
+}
