@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "health/exam_internal.h"
+#include "log/report/jobs.h"
 #include "log/report/side.h"
 
 #define CONNECT_MS 60000 /* a longer wait is no routine reconnect or restart */
@@ -73,6 +74,8 @@ static void examine_ended(struct sc_exam *e)
 	const struct sc_status *c = &e->h->capture;
 	const uint64_t wanted_us = sc_exam_modified_us(e, SC_SERVICE_MARK, false);
 
+	if (c->end != SC_CAPTURE_FAILED && sc_jobs_is_booting(MAX(c->updated_us, wanted_us)))
+		return;
 	if (wanted_us && !sc_exam_is_within(wanted_us, START_MS))
 		sc_exam_add(e, SC_FOUND_CAPTURE,
 			    "the capture's service is not running%s%s; start it and read its "

@@ -26,15 +26,21 @@ static uint64_t this_boot(void)
 	return XXH3_64bits(boot, strlen(boot)) >> 16; /* exact as a JSON number */
 }
 
-bool sc_jobs_is_overdue(const struct sc_status *status)
+bool sc_jobs_is_booting(uint64_t alive_us)
 {
 	struct sysinfo system;
 
+	return sysinfo(&system) == 0 && system.uptime <= RESTART_S &&
+	       (int64_t)alive_us < sc_wall_us() - system.uptime * INT64_C(1000000);
+}
+
+bool sc_jobs_is_overdue(const struct sc_status *status)
+{
 	if (status->run_boot == this_boot())
 		return llabs(sc_wall_us() - (int64_t)status->updated_us) >
 		       RESTART_S * INT64_C(1000000);
 	/* A single run that a reboot has cut off is repeated on its schedule. */
-	return status->is_service && (sysinfo(&system) < 0 || system.uptime > RESTART_S);
+	return status->is_service && !sc_jobs_is_booting(0);
 }
 
 static unsigned jobs_of(bool archives)

@@ -13,6 +13,8 @@
 
 #include "log/report/status.h"
 
+/* Whether the machine has booted since ALIVE_US, so recently that its services may still start. */
+bool sc_jobs_is_booting(uint64_t alive_us);
 /* Whether the unfinished run of STATUS, which nobody holds, should have been restarted by now. */
 bool sc_jobs_is_overdue(const struct sc_status *status);
 
