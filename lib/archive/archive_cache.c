@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "archive/archive_internal.h"
+#include "log/stored.h"
 
 #define LISTED 64 /* every run lists this many of the newest segments */
 
@@ -67,14 +68,14 @@ int sc_archive_cache_read(struct sc_archive *archive, struct sc_archive_items *n
 			  struct sc_archive_items *late, size_t *ret_unlisted, struct sc_err *err)
 {
 	struct sc_store_info info;
-	char path[PATH_MAX];
 	struct sc_bytes text;
 	struct cache cache;
 	int rc = 0;
 
-	sc_log_file(archive->log, path, SC_ARCHIVE_CACHE);
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	if (sc_read_file(path, &text, NULL) == 0 && parse(archive, &text, &cache))
+	if (sc_stored_read(sc_log_path(archive->log), SC_ARCHIVE_CACHE, NULL, &text, NULL) ==
+		    SC_STORED_VALID &&
+	    parse(archive, &text, &cache))
 		rc = is_current(archive, &cache, &info, err);
 	if (rc == 1)
 		rc = sc_archive_list_parse(&cache.list, "segments", named, err);

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "log/stored.h"
 
 #define STATE_FILE "archive.state"
 #define NO_OWNER "none" /* the key of that file until the log has an archive */
@@ -19,7 +20,7 @@ enum { SHIPPED_NEXT, BYTES, PROBLEM, NUMBERS };
 static void read_state(const struct sc_log *log, const struct sc_archive_record *record,
 		       uint64_t ret_numbers[NUMBERS])
 {
-	sc_log_read_hint(log, STATE_FILE, record->owner, ret_numbers, NUMBERS);
+	sc_stored_read_numbers(log, STATE_FILE, record->owner, ret_numbers, NUMBERS);
 }
 
 void sc_archive_status_save(const struct sc_archive *archive)
@@ -40,7 +41,8 @@ void sc_archive_status_save(const struct sc_archive *archive)
 		now[PROBLEM] = (uint64_t)SC_CAUSE_OUTDATED_LIMITS << CAUSE_SHIFT;
 	read_state(archive->log, &archive->record, saved);
 	if (memcmp(now, saved, sizeof(now)) != 0)
-		sc_log_write_hint(archive->log, STATE_FILE, archive->record.owner, now, NUMBERS);
+		sc_stored_write_numbers(archive->log, STATE_FILE, archive->record.owner, now,
+					NUMBERS);
 }
 
 void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause cause)
@@ -49,7 +51,7 @@ void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause caus
 
 	read_state(archive->log, &archive->record, saved);
 	saved[PROBLEM] = (uint64_t)cause << CAUSE_SHIFT;
-	sc_log_write_hint(archive->log, STATE_FILE, archive->record.owner, saved, NUMBERS);
+	sc_stored_write_numbers(archive->log, STATE_FILE, archive->record.owner, saved, NUMBERS);
 }
 
 void sc_archive_status_fail_first(const struct sc_log *log)
@@ -57,8 +59,8 @@ void sc_archive_status_fail_first(const struct sc_log *log)
 	struct sc_archive_record record = { .epoch = 0 };
 
 	if (sc_archive_record_read(log, &record, NULL) == 0 && !record.url[0])
-		sc_log_write_hint(log, STATE_FILE, NO_OWNER, (uint64_t[NUMBERS]){ [PROBLEM] = 1 },
-				  NUMBERS);
+		sc_stored_write_numbers(log, STATE_FILE, NO_OWNER,
+					(uint64_t[NUMBERS]){ [PROBLEM] = 1 }, NUMBERS);
 	sc_archive_record_done(&record);
 }
 
@@ -151,7 +153,7 @@ int sc_archive_status(struct sc_log *log, struct sc_archive_status *ret_status, 
 	if (rc == 0 && record.url[0])
 		rc = fill_status(log, &record, &status, err);
 	else
-		sc_log_read_hint(log, STATE_FILE, NO_OWNER, saved, NUMBERS);
+		sc_stored_read_numbers(log, STATE_FILE, NO_OWNER, saved, NUMBERS);
 	status.never_worked = saved[PROBLEM] != 0;
 	sc_archive_record_done(&record);
 	if (rc == 0)

@@ -4,10 +4,13 @@
 #include <xxhash.h>
 
 #include "archive/archive_internal.h"
-#include "base/file.h"
+#include "archive/refused.h"
 #include "log/report/outages.h"
+#include "log/report/side.h"
+#include "log/stored.h"
 
-#define STATE_FILE "outages.state" /* a hash of what the archive was last given */
+#define STATE_FILE \
+	"outages.state" /* one number: 32 bits for the outages, and 32 for the messages */
 
 int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err)
 {
@@ -58,27 +61,75 @@ static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *t
 				     SC_STORE_ALWAYS, NULL, err);
 }
 
-int sc_archive_outages_sync(struct sc_archive *archive, bool force, struct sc_err *err)
+/* *GIVEN is the hash of the file as it was last exchanged. */
+static int sync_outages(struct sc_archive *archive, bool force, uint32_t *given, struct sc_err *err)
 {
-	struct sc_bytes text = SC_OUTAGES_TEXT;
-	char path[PATH_MAX], place[SC_ARCHIVE_URL_SIZE + 24];
-	uint64_t given;
+	struct sc_bytes text = SC_OUTAGES_TEXT, own = text;
+	struct sc_err damage;
+	int rc = sc_outages_load(archive->log, &own, err);
+	const uint32_t before = hash_of(&own) >> 32;
+
+	if (rc == 0 && (force || before != *given)) {
+		rc = exchange(archive, own.len > 0, &text, err);
+		if (rc == 0)
+			rc = sc_outages_load(archive->log, &own, err);
+		if (rc == 0)
+			*given = hash_of(&text) >> 32;
+		if (rc == 0 && sc_outages_check(archive->log, sc_bytes_span(&own), &damage) < 0) {
+			*given = before; /* the copies will differ until the operator acts */
+			if (archive->warn)
+				archive->warn(&damage);
+		}
+	}
+	sc_bytes_done(&text);
+	sc_bytes_done(&own);
+	return rc;
+}
+
+/* *GIVEN is the stamp of the files as they were last uploaded. While pieces wait, new rows outdate it. */
+static int sync_refused(struct sc_archive *archive, bool force, bool verify, uint32_t *given,
+			struct sc_err *err)
+{
+	const uint32_t stamp = (uint32_t)sc_side_files_stamp(archive->log);
+	struct sc_archive_state state;
+	uint32_t waiting;
+	int rc;
+
+	sc_archive_state(archive, &state);
+	waiting = (uint32_t)XXH3_64bits_withSeed(&stamp, sizeof(stamp), state.last_offset);
+	if (!force && (*given == stamp || *given == waiting))
+		return 0;
+	rc = sc_archive_refused_sync(archive, verify, err);
+	/* After a failure, no stamp matches. */
+	*given = rc < 0 ? ~stamp : rc == 1 ? waiting : stamp;
+	return rc < 0 ? rc : 0;
+}
+
+int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
+{
+	char place[SC_ARCHIVE_URL_SIZE + 24];
+	uint32_t outages, refused;
+	uint64_t saved, now;
+	enum sc_stored stored;
+	bool force;
 	int rc;
 
 	if (archive->role != SC_ROLE_OWNER)
 		return 0;
 	snprintf(place, sizeof(place), "%llu %s", (unsigned long long)archive->epoch.epoch,
 		 archive->url);
-	sc_log_read_hint(archive->log, STATE_FILE, place, &given, 1);
-	sc_log_file(archive->log, path, SC_OUTAGES_FILE);
-	rc = sc_read_file(path, &text, err);
-	if (rc == SC_E_NOLOG)
-		rc = 0;
-	if (rc == 0 && (force || hash_of(&text) != given))
-		rc = exchange(archive, text.len > 0, &text, err);
-	if (rc == 0 && hash_of(&text) != given)
-		sc_log_write_hint(archive->log, STATE_FILE, place, &(uint64_t){ hash_of(&text) },
-				  1);
-	sc_bytes_done(&text);
+	stored = sc_stored_read_numbers(archive->log, STATE_FILE, place, &saved, 1);
+	outages = saved >> 32;
+	refused = (uint32_t)saved;
+	force = verify || stored == SC_STORED_DAMAGED;
+	rc = sync_outages(archive, force, &outages, err);
+	if (rc < 0)
+		return rc;
+	/* A log that was ever captured to, or has a former owner, may have messages there. */
+	force |= stored == SC_STORED_ABSENT && (outages || archive->epoch.epoch > 1);
+	rc = sync_refused(archive, force, verify, &refused, err);
+	now = (uint64_t)outages << 32 | refused;
+	if (now != saved || (force && stored != SC_STORED_VALID))
+		sc_stored_write_numbers(archive->log, STATE_FILE, place, &now, 1);
 	return rc;
 }

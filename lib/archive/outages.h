@@ -13,7 +13,10 @@
 int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err);
 /* Adds them to the file of the archive's log. */
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
-/* The owner makes both copies their union. Without FORCE, an unchanged file causes no request. */
-int sc_archive_outages_sync(struct sc_archive *archive, bool force, struct sc_err *err);
+/*
+ * The owner makes both copies their union, and also uploads the set-aside messages (archive/refused.h).
+ * Without VERIFY, unchanged files cause no request.
+ */
+int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err);
 
 #endif

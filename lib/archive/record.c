@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "base/file.h"
+#include "log/stored.h"
 
 #define FORMAT 1
 
@@ -116,8 +117,12 @@ static int read_file(const struct sc_log *log, const char *name, const char *rem
 
 	sc_archive_record_done(record);
 	sc_log_file(log, path, name);
-	rc = sc_read_file(path, &text, err);
-	if (rc == 0)
+	rc = sc_stored_read(sc_log_path(log), name, NULL, &text, err);
+	if (rc == SC_STORED_ABSENT)
+		return 0;
+	if (rc == SC_STORED_DAMAGED)
+		rc = SC_E_DATA;
+	else if (rc == SC_STORED_VALID)
 		rc = sc_archive_record_parse(log, sc_bytes_span(&text), record, err);
 	/* A record that names another stream is damaged: the log must not pass for an unarchived one. */
 	if (rc == 0 && !record->url[0])
@@ -128,9 +133,7 @@ static int read_file(const struct sc_log *log, const char *name, const char *rem
 		sc_err_on(err, "file", path);
 		sc_err_next(err, "replace the file with an intact copy, or %s", remedy);
 	}
-	if (rc == SC_E_NOLOG)
-		sc_err_clear(err);
-	return rc == SC_E_NOLOG ? 0 : rc;
+	return rc;
 }
 
 int sc_archive_shared_read(const struct sc_log *log, struct sc_archive_record *record,

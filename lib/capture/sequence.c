@@ -12,6 +12,7 @@
 #include "capture/capture_internal.h"
 #include "log/format/block.h"
 #include "log/meta.h"
+#include "log/stored.h"
 
 #define TRIED "cannot check the sequence"
 #define KEYS_MAX 100000
@@ -364,7 +365,9 @@ static int load_stop_file(struct sc_capture *c, struct sc_log *log, struct sc_er
 	struct sc_span rest = { .len = 0 };
 	char path[PATH_MAX];
 	int rc = begin_stop_file(log, &head, path, err);
-	bool holds = rc == 0 && sc_read_file(path, &text, NULL) == 0 &&
+	bool holds = rc == 0 &&
+		     sc_stored_read(sc_log_path(log), STOP_FILE, NULL, &text, NULL) ==
+			     SC_STORED_VALID &&
 		     sc_span_starts(sc_bytes_span(&text), sc_bytes_span(&head)) &&
 		     sc_span_ends(sc_bytes_span(&text), SC_SPAN(STOP_FILE_END));
 

@@ -63,6 +63,7 @@ uint64_t sc_exam_modified_us(const struct sc_exam *e, const char *name, bool non
 void sc_exam_disks(struct sc_exam *e);
 void sc_exam_consumers(struct sc_exam *e);
 void sc_exam_capture(struct sc_exam *e);
+void sc_exam_records(struct sc_exam *e);
 int sc_exam_data(struct sc_exam *e, struct sc_err *err); /* also fills e->h->archive */
 
 #endif

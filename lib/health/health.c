@@ -233,6 +233,7 @@ int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
 	sc_health_done(health);
 	health->retired = sc_log_retirement(log).end_offset != 0;
 	sc_exam_disks(&e);
+	sc_exam_records(&e); /* first, because a damaged record makes the rows look damaged */
 	rc = sc_log_state(log, &health->state, err);
 	if (rc == 0)
 		rc = examine_rows(&e, err);

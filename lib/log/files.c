@@ -1,5 +1,4 @@
 /* files.c: a log's directory: paths and new files in it, and whether it is still there. */
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include "base/owner.h"
 #include "json/scan.h"
 #include "log/log_internal.h"
+#include "log/stored.h"
 #include "store/store.h"
 
 #define LOOK_US 1000000
@@ -142,22 +142,22 @@ int sc_log_check_owner(const struct sc_log *log, struct sc_err *err)
 
 int sc_log_check_restore(const char *path, struct sc_err *err)
 {
-	char file[PATH_MAX], url[1024] = "", store[1024] = "", command[1024] = "";
+	char url[1024] = "", store[1024] = "", command[1024] = "";
 	struct sc_json root;
 	struct sc_bytes text;
 	int rc;
 
-	if (snprintf(file, sizeof(file), "%s/" SC_RESTORE_FILE, path) >= (int)sizeof(file))
+	if (strlen(path) + sizeof("/" SC_RESTORE_FILE) > PATH_MAX)
 		return 0;
 	sc_bytes_init(&text, 64u << 10);
-	rc = sc_read_file(file, &text, NULL);
-	if (rc == 0 && sc_json_scan(sc_bytes_span(&text), &root, NULL) == 0) {
+	rc = sc_stored_read(path, SC_RESTORE_FILE, NULL, &text, NULL);
+	if (rc == SC_STORED_VALID && sc_json_scan(sc_bytes_span(&text), &root, NULL) == 0) {
 		sc_json_get_text(&root, "url", url, sizeof(url));
 		sc_json_get_text(&root, "store", store, sizeof(store));
 		sc_json_get_text(&root, "command", command, sizeof(command));
 	}
 	sc_bytes_done(&text);
-	if (rc == SC_E_NOLOG)
+	if (rc == SC_STORED_ABSENT)
 		return 0;
 	sc_err_set(err, SC_E_NOLOG, "cannot open", "its restore is not finished");
 	sc_err_on(err, "log", path);
@@ -310,48 +310,4 @@ int sc_log_find_folder(struct sc_log *log, struct sc_err *err)
 	sc_close(&old);
 	log->folders++;
 	return 1;
-}
-
-static uint64_t hint_checksum(const uint64_t *stored, size_t count, const char *key)
-{
-	return htole64(XXH3_64bits_withSeed(stored, 8 * count, XXH3_64bits(key, strlen(key))));
-}
-
-void sc_log_read_hint(const struct sc_log *log, const char *name, const char *key,
-		      uint64_t *ret_numbers, size_t count)
-{
-	uint64_t stored[SC_HINT_NUMBERS_MAX + 1];
-	size_t len = 8 * (count + 1);
-	char path[PATH_MAX];
-	bool valid = false;
-	int fd;
-
-	sc_log_file(log, path, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	for (int i = 0; fd >= 0 && i < 3 && !valid; i++) /* a read can overlap a write */
-		valid = pread(fd, stored, len, 0) == (ssize_t)len &&
-			stored[count] == hint_checksum(stored, count, key);
-	sc_close(&fd);
-	for (size_t i = 0; i < count; i++)
-		ret_numbers[i] = valid ? le64toh(stored[i]) : 0;
-}
-
-void sc_log_write_hint(const struct sc_log *log, const char *name, const char *key,
-		       const uint64_t *numbers, size_t count)
-{
-	uint64_t stored[SC_HINT_NUMBERS_MAX + 1];
-	char path[PATH_MAX], model[PATH_MAX];
-	int fd;
-
-	for (size_t i = 0; i < count; i++)
-		stored[i] = htole64(numbers[i]);
-	stored[count] = hint_checksum(stored, count, key);
-	sc_log_file(log, path, name);
-	sc_log_model(log, model);
-	fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-	if (fd < 0)
-		fd = sc_owner_open(path, O_WRONLY, 0666, model);
-	if (fd >= 0)
-		(void)!pwrite(fd, stored, 8 * (count + 1), 0);
-	sc_close(&fd);
 }

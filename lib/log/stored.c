@@ -122,6 +122,12 @@ void sc_stored_write_numbers(const struct sc_log *log, const char *name, const c
 	stored[count] = hash_numbers(stored, 8 * count, key);
 	sc_log_file(log, path, name);
 	fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+	if (fd >= 0 && synced && lseek(fd, 0, SEEK_END) == 0) {
+		/* It has no block, and must not stay damaged for as long as the disk is full. */
+		sc_close(&fd);
+		(void)sc_log_replace_file(log, path, sc_span((char *)stored, len), NULL);
+		return;
+	}
 	if (fd < 0 && synced) { /* it must never be seen empty */
 		sc_log_model(log, model);
 		sc_replace_sweep(path);

@@ -373,7 +373,7 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	if (later == 0)
 		later = sc_holdings_save(archive, &now);
 	if (later == 0)
-		later = sc_archive_outages_sync(archive, all, &now);
+		later = sc_archive_sides_sync(archive, all, &now);
 	return sc_round_keep_first(r, rc, later, err, &now);
 }
 

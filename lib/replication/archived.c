@@ -4,6 +4,7 @@
  * The leader need not be the node that archives, and may have no access to the archive.
  */
 #include "base/file.h"
+#include "log/stored.h"
 #include "replication/replication_internal.h"
 
 static int fetch(struct sc_site *site, const struct sc_log *log, struct sc_archive_record *record,
@@ -81,7 +82,9 @@ static int keep_copy(const struct sc_log *log, struct sc_span text, struct sc_er
 	bool same;
 
 	sc_log_file(log, path, SC_ARCHIVE_SHARED);
-	same = sc_read_file(path, &old, NULL) == 0 && sc_span_equal(sc_bytes_span(&old), text);
+	same = sc_stored_read(sc_log_path(log), SC_ARCHIVE_SHARED, NULL, &old, NULL) ==
+		       SC_STORED_VALID &&
+	       sc_span_equal(sc_bytes_span(&old), text);
 	sc_bytes_done(&old);
 	return same ? 0 : sc_log_replace_file(log, path, text, err);
 }

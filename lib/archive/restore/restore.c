@@ -20,6 +20,7 @@
 #include <sys/param.h>
 
 #include "archive/outages.h"
+#include "archive/refused.h"
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
 
@@ -250,6 +251,8 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 		rc = sc_archive_inherit_table(archive, err);
 	if (rc == 0)
 		rc = sc_archive_outages_fetch(archive, err);
+	if (rc == 0)
+		rc = sc_archive_refused_restore(archive, r->last, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	return rc < 0 ? rc : sc_build_commit(r->build, err);

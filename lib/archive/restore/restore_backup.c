@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "archive/archive_url.h"
+#include "archive/outages.h"
 #include "archive/restore/restore_internal.h"
 #include "base/file.h"
 
@@ -232,6 +233,8 @@ static int take_archive(struct backup *b, struct sc_log *log, struct sc_err *err
 		b->report->since_us = seizure.since_us;
 		b->report->epoch = seizure.epoch;
 	}
+	if (rc == 0 && archive) /* it may have later outages and messages than the backup */
+		rc = sc_archive_sides_sync(archive, false, err);
 	sc_archive_close(archive);
 	return rc;
 }

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "log/build/build_internal.h"
 #include "log/format/meta.h"
+#include "log/stored.h"
 
 #define TEMPORARY SC_SEALED_DIR "/.restore.tmp"
 
@@ -88,9 +89,8 @@ static int check_directory(struct sc_build *b, struct sc_err *err)
 		return exists(b, err);
 	sc_log_file(&b->log, file, SC_RESTORE_FILE);
 	sc_bytes_init(&text, 64U << 10);
-	rc = sc_read_file(file, &text, err);
-	if (rc == SC_E_NOLOG) {
-		sc_err_clear(err);
+	rc = sc_stored_read(b->log.path, SC_RESTORE_FILE, NULL, &text, err);
+	if (rc == SC_STORED_ABSENT) {
 		sc_replace_sweep(file); /* one that died before it could say that it was here */
 		rc = holds_files(b->log.path)
 			     ? cannot_create(b, "the directory is not empty",
@@ -98,7 +98,7 @@ static int check_directory(struct sc_build *b, struct sc_err *err)
 			     : 0;
 		if (rc < 0)
 			sc_settings_advise_recovery(&b->log, err);
-	} else if (rc == 0) {
+	} else if (rc > 0) {
 		rc = 1;
 		if (sc_json_scan(sc_span(text.data, text.len), &root, NULL) < 0 ||
 		    !sc_meta_text(&root, "stream_id", old, sizeof(old)) ||

@@ -6,14 +6,18 @@
  */
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "log/build/build_internal.h"
-#include "log/report/outages.h"
 #include "log/hole.h"
+#include "log/layout.h"
+#include "log/report/side.h"
+#include "log/stored.h"
 
 #define ATTEMPTS 100
 #define CHUNK_BYTES (1U << 20)
+#define MESSAGES_BYTES (16U << 20) /* for each sync */
 
 struct copy {
 	struct sc_log *from;
@@ -125,38 +129,61 @@ static int attempt(struct copy *c, struct sc_err *err)
 		       : rc;
 }
 
-/* The other modules keep their records in JSON files. */
-static bool add_record(void *names, const char *name)
+/* Removes what an interrupted copy has of it. */
+static int forget(const struct copy *c, const char *name, struct sc_err *err)
 {
-	bool is_record = sc_span_ends(sc_span_str(name), SC_SPAN(".json")) ||
-			 !strcmp(name, SC_OUTAGES_FILE);
+	char path[PATH_MAX];
 
-	return !is_record || !strcmp(name, SC_LOG_SETTINGS) ||
-	       !strcmp(name, SC_LOG_SETTINGS_COPY) || !strcmp(name, SC_RESTORE_FILE) ||
-	       sc_bytes_put(names, name, strlen(name) + 1) == 0;
+	sc_log_file(&c->build->log, path, name);
+	if (access(path, F_OK) < 0 || sc_sys_unlink(path) == 0)
+		return 0;
+	return sc_log_sys_err(err, SC_E_IO, "cannot remove", "file", path);
 }
 
-/* Before the rows, so that no record is ahead of them. */
-static int copy_records(struct copy *c, struct sc_err *err)
+/* A damaged record is copied as it is, so that the copy does not pass for a log without one. */
+static int copy_record(const struct copy *c, const char *name, struct sc_err *err)
 {
-	struct sc_bytes names = { .max = SIZE_MAX / 2 }, text = names;
-	DIR *dir = opendir(c->from->path);
+	struct sc_bytes text = { .max = SIZE_MAX / 2 };
 	char path[PATH_MAX];
-	int rc = dir ? sc_log_each_name(dir, c->from->path, "cannot list", add_record, &names, err)
-		     : sc_log_sys_err(err, SC_E_IO, "cannot list", "log", c->from->path);
+	int rc = sc_stored_read(c->from->path, name, sc_log_stream_id(c->from), &text, err);
 
-	for (size_t at = 0; rc == 0 && at < names.len; at += strlen(names.data + at) + 1) {
-		sc_log_file(c->from, path, names.data + at);
-		rc = sc_read_file(path, &text, err);
-		sc_log_file(&c->build->log, path, names.data + at);
-		if (rc == 0)
-			rc = sc_log_replace_file(&c->build->log, path, sc_bytes_span(&text), err);
-		else if (rc == SC_E_NOLOG)
-			rc = 0;
-	}
-	sc_bytes_done(&names);
+	sc_log_file(&c->build->log, path, name);
+	if (rc == SC_STORED_VALID || rc == SC_STORED_DAMAGED)
+		rc = sc_log_replace_file(&c->build->log, path, sc_bytes_span(&text), err);
 	sc_bytes_done(&text);
 	return rc;
+}
+
+static int copy_messages(const struct copy *c, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = SIZE_MAX / 2 };
+	struct sc_side_files files = { .count = 0 };
+	int rc = sc_side_files_open(c->from, &files, err);
+
+	for (struct sc_side_file *file = files.items; file < files.items + files.count; file++)
+		for (uint64_t at = 0;
+		     rc == 0 && (rc = sc_side_read(file, at, MESSAGES_BYTES, &text, err)) == 1;
+		     at += text.len)
+			rc = sc_side_append(&c->build->log, file->name, sc_bytes_span(&text), NULL,
+					    err);
+	sc_side_files_close(&files);
+	sc_bytes_done(&text);
+	return rc;
+}
+
+/* Before the rows, so that no record is ahead of them, and a recovered message is in one or the other. */
+static int copy_records(const struct copy *c, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (const struct sc_layout_file *file = sc_layout_files; rc == 0 && file->name; file++) {
+		if (!(file->flags & SC_LAYOUT_BACKED_UP) || file->form == SC_FORM_ENGINE)
+			continue;
+		rc = forget(c, file->name, err);
+		if (rc == 0 && file->form != SC_FORM_MESSAGES)
+			rc = copy_record(c, file->name, err);
+	}
+	return rc < 0 ? rc : copy_messages(c, err);
 }
 
 static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)

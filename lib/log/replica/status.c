@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "log/log_internal.h"
+#include "log/stored.h"
 
 #define FILE_NAME "replica.state"
 
@@ -13,7 +14,7 @@ struct sc_replica_status sc_replica_status_read(const struct sc_log *log)
 {
 	uint64_t n[NUMBERS];
 
-	sc_log_read_hint(log, FILE_NAME, log->settings.replica.store_id, n, NUMBERS);
+	sc_stored_read_numbers(log, FILE_NAME, log->settings.replica.store_id, n, NUMBERS);
 	return (struct sc_replica_status){ (int64_t)n[SYNCED], (int64_t)n[LEADS],
 					   (int64_t)n[LAG_MAX], n[WAL_FILE] };
 }
@@ -23,7 +24,7 @@ void sc_replica_status_write(const struct sc_log *log, const struct sc_replica_s
 	const uint64_t n[NUMBERS] = { (uint64_t)status->synced_us, (uint64_t)status->leads_us,
 				      (uint64_t)status->lag_max_us, status->wal_file };
 
-	sc_log_write_hint(log, FILE_NAME, log->settings.replica.store_id, n, NUMBERS);
+	sc_stored_write_numbers(log, FILE_NAME, log->settings.replica.store_id, n, NUMBERS);
 }
 
 int64_t sc_replica_lag_us(const struct sc_replica_status *status)

@@ -1,7 +1,6 @@
 /* log/report/outages.c: see log/report/outages.h. */
 #include "log/report/outages.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -10,15 +9,17 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "base/parse.h"
-#include "cli/append.h"
 #include "log/meta.h"
 #include "log/reader.h"
 #include "log/report/side.h"
 #include "log/report/status.h"
+#include "log/stored.h"
 
 #define TRIED "cannot list the outages"
 #define CHECK_FORMAT ",\"check\":\"%08" PRIx32 "\"}"
 #define CHECK_LEN (sizeof(",\"check\":\"12345678\"}") - 1)
+#define CHECK_END_LEN (sizeof("12345678\"}") - 1)
+#define SEARCHES_MAX 1000 /* for the originals of damaged lines, in one merge */
 
 struct entry {
 	int64_t began_us, ended_us;
@@ -69,16 +70,62 @@ static bool get_time(const struct sc_json *root, const char *name, int64_t *ret_
 	       sc_parse_rfc3339(sc_span_str(text), ret_us);
 }
 
+static bool is_intact(struct sc_span line)
+{
+	char check[CHECK_LEN + 1];
+
+	return line.len >= CHECK_LEN &&
+	       sc_span_ends(line,
+			    sc_span_str(check_of(sc_span(line.data, line.len - CHECK_LEN), check)));
+}
+
+/* An append that is under way or was cut short leaves the start of a line, perhaps followed by zeros. */
+static bool is_unfinished(struct sc_span line)
+{
+	const struct sc_span start = SC_SPAN("{\"kind\":\""), name = SC_SPAN(",\"check\":");
+	const char *check;
+
+	while (line.len && !line.data[line.len - 1])
+		line.len--;
+	if (!sc_span_starts(line, start))
+		return sc_span_starts(start, line);
+	check = memmem(line.data, line.len, name.data, name.len);
+	return !sc_span_ends(line, SC_SPAN("\"}")) &&
+	       (!check || (size_t)(line.data + line.len - check) < CHECK_LEN);
+}
+
+static bool is_damaged(struct sc_span line)
+{
+	return !is_intact(line) && !is_unfinished(line);
+}
+
+int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_err *err)
+{
+	char path[PATH_MAX];
+
+	for (size_t number = 1; text.len; number++) {
+		if (!is_damaged(sc_span_split(&text, '\n')))
+			continue;
+		sc_log_file(log, path, SC_OUTAGES_FILE);
+		sc_err_set(err, SC_E_DATA, TRIED " in", "line %zu is damaged, and may hide a gap",
+			   number);
+		sc_err_on(err, "file", path);
+		sc_err_next(err,
+			    "repair it from the archive: sc-seal %s --scrub 0; if it remains, give "
+			    "it up: sed -i %zud %s",
+			    SC_WORD(sc_log_path(log)), number, SC_WORD(path));
+		return SC_E_DATA;
+	}
+	return 0;
+}
+
 bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 {
 	struct sc_outage o = { .began_us = 0 };
-	char check[CHECK_LEN + 1];
 	struct sc_json root, key;
 
-	if (line.len < CHECK_LEN ||
-	    !sc_span_ends(line,
-			  sc_span_str(check_of(sc_span(line.data, line.len - CHECK_LEN), check))) ||
-	    sc_json_scan(line, &root, NULL) < 0 || !get_time(&root, "began", &o.began_us))
+	if (!is_intact(line) || sc_json_scan(line, &root, NULL) < 0 ||
+	    !get_time(&root, "began", &o.began_us))
 		return false;
 	get_time(&root, "ended", &o.ended_us);
 	sc_json_get_text(&root, "kind", o.kind, sizeof(o.kind));
@@ -101,7 +148,7 @@ static int read_entries(struct sc_span text, struct entries *list)
 		struct sc_outage o;
 
 		if (!sc_outage_parse(line, &o))
-			damaged += line.len > 0;
+			damaged += is_damaged(line);
 		else if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
 			return SC_E_NOMEM;
 		else
@@ -226,19 +273,64 @@ static int unite(struct sc_bytes *text, const struct sc_bytes *own, struct sc_er
 	return sc_outages_normalize(text, err);
 }
 
+int sc_outages_load(const struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
+{
+	struct sc_err why;
+	int rc = sc_stored_read(sc_log_path(log), SC_OUTAGES_FILE, NULL, text, &why);
+
+	if (rc == SC_STORED_ABSENT || rc == SC_STORED_VALID)
+		return 0;
+	if (err)
+		*err = why;
+	return why.code;
+}
+
+/* Whether INTACT has the line that LINE was: damage leaves either its checksum or the text before that. */
+static bool has_original(struct sc_span intact, struct sc_span line)
+{
+	if (!intact.len || line.len < 3 * CHECK_LEN) /* too little of it is left */
+		return false;
+	return memmem(intact.data, intact.len, line.data, line.len - CHECK_LEN) ||
+	       (line.data[line.len - 1] == '}' &&
+		memmem(intact.data, intact.len, line.data + line.len - CHECK_END_LEN,
+		       CHECK_END_LEN));
+}
+
+/* OUT gets INTACT, and the damaged lines of FORMER that it does not replace. */
+static int keep_damaged(struct sc_span intact, struct sc_span former, struct sc_bytes *out)
+{
+	int searches = 0, rc = SC_BYTES_JOIN(out, intact);
+
+	while (rc == 0 && former.len) {
+		const struct sc_span line = sc_span_split(&former, '\n');
+
+		if (is_damaged(line) && (searches++ >= SEARCHES_MAX || !has_original(intact, line)))
+			rc = SC_BYTES_JOIN(out, line, SC_SPAN("\n"));
+	}
+	return rc;
+}
+
 int sc_outages_merge(const struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
 {
-	struct sc_bytes own = SC_OUTAGES_TEXT;
+	struct sc_bytes own = SC_OUTAGES_TEXT, merged = own;
 	char path[PATH_MAX];
 	int fd = -1, rc = sc_side_open(log, SC_OUTAGES_FILE, path, &fd, err);
+	bool was_empty;
 
 	if (rc == 0)
-		rc = sc_read_file(path, &own, err);
+		rc = sc_outages_load(log, &own, err);
+	was_empty = !own.len;
+	/* Then nothing can repair the other copy, so the log inherits its damage. */
+	if (rc == 0 && was_empty && SC_BYTES_JOIN(&own, sc_bytes_span(text)) < 0)
+		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0)
 		rc = unite(text, &own, err);
-	if (rc >= 0 && !sc_span_equal(sc_bytes_span(text), sc_bytes_span(&own)))
-		rc = sc_log_replace_file(log, path, sc_bytes_span(text), err);
+	if (rc >= 0 && keep_damaged(sc_bytes_span(text), sc_bytes_span(&own), &merged) < 0)
+		rc = sc_err_nomem(err, TRIED);
+	if (rc >= 0 && (was_empty || !sc_span_equal(sc_bytes_span(&merged), sc_bytes_span(&own))))
+		rc = sc_log_replace_file(log, path, sc_bytes_span(&merged), err);
 	sc_close(&fd);
+	sc_bytes_done(&merged);
 	sc_bytes_done(&own);
 	return MIN(rc, 0);
 }
@@ -246,21 +338,12 @@ int sc_outages_merge(const struct sc_log *log, struct sc_bytes *text, struct sc_
 int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err *err)
 {
 	struct sc_bytes text = SC_OUTAGES_TEXT;
-	struct stat before = { .st_size = 0 };
-	char path[PATH_MAX];
-	int fd = -1, rc = sc_side_open(log, SC_OUTAGES_FILE, path, &fd, err);
+	struct sc_err ignored; /* a file that cannot be read must not stop the recording */
+	uint64_t bytes = 0;
+	int rc = sc_side_append(log, SC_OUTAGES_FILE, lines, &bytes, err);
 
-	if (rc == 0 && fstat(fd, &before) == 0)
-		rc = sc_append_lines(fd, lines, path, err);
-	if (rc == 0 && sc_sys_fdatasync(fd) < 0) {
-		rc = sc_err_sys(err, SC_E_IO, errno, "cannot sync");
-		sc_err_on(err, "file", path);
-	}
-	sc_close(&fd);
-	if (rc == 0 && !before.st_size)
-		rc = sc_sync_dir(sc_log_path(log), err);
-	if (rc == 0 && (size_t)before.st_size + lines.len > SC_OUTAGES_BYTES)
-		rc = sc_outages_merge(log, &text, err);
+	if (bytes > SC_OUTAGES_BYTES)
+		(void)sc_outages_merge(log, &text, &ignored);
 	sc_bytes_done(&text);
 	return rc;
 }
@@ -308,14 +391,12 @@ static int put_open(struct sc_log *log, struct sc_bytes *text, struct sc_err *er
 int sc_outages_read(struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
 {
 	struct sc_bytes own = SC_OUTAGES_TEXT;
-	char path[PATH_MAX];
 	/* First: a capture adds a line before it reports that it is listening. */
 	int rc = put_open(log, text, err);
 
-	sc_log_file(log, path, SC_OUTAGES_FILE);
 	if (rc == 0)
-		rc = sc_read_file(path, &own, err);
-	if (rc == 0 || rc == SC_E_NOLOG)
+		rc = sc_outages_load(log, &own, err);
+	if (rc == 0)
 		rc = unite(text, &own, err);
 	sc_bytes_done(&own);
 	return rc;
@@ -326,6 +407,6 @@ int sc_outages_describe_damage(const char *place, struct sc_err *err)
 	sc_err_set(err, SC_E_DATA, TRIED " of", SC_OUTAGES_FILE " has damaged lines");
 	sc_err_on(err, "log", place);
 	sc_err_next(err, "run sc-seal on the log with --scrub 0, which repairs it from the other "
-			 "copy; without an archive, delete those lines");
+			 "copy; sc-log check names those that remain");
 	return SC_E_DATA;
 }

@@ -39,10 +39,14 @@ int sc_outages_normalize(struct sc_bytes *text, struct sc_err *err);
 
 /* Appends LINES durably. */
 int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err *err);
-/* The log's file and TEXT both become their union. */
+/* The log's file and TEXT both become their union. The file also keeps the damaged lines that it cannot replace. */
 int sc_outages_merge(const struct sc_log *log, struct sc_bytes *text, struct sc_err *err);
 /* Adds the log's lines to TEXT, with an open outage if nobody is listening now, and normalizes it. */
 int sc_outages_read(struct sc_log *log, struct sc_bytes *text, struct sc_err *err);
+/* SC_E_DATA if TEXT, the log's file, has a damaged line. What an interrupted append leaves is not one. */
+int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_err *err);
+/* The file as it is, or nothing if it is absent. */
+int sc_outages_load(const struct sc_log *log, struct sc_bytes *text, struct sc_err *err);
 /* The error for damaged lines in the file of the log or archive at PLACE. */
 int sc_outages_describe_damage(const char *place, struct sc_err *err);
 /* When the present outage began, if no capture is listening. */

@@ -47,6 +47,29 @@ int sc_side_open(const struct sc_log *log, const char *name, char ret_path[PATH_
 	return rc;
 }
 
+int sc_side_append(const struct sc_log *log, const char *name, struct sc_span lines,
+		   uint64_t *ret_bytes, struct sc_err *err)
+{
+	struct stat before = { .st_size = 0 };
+	char path[PATH_MAX];
+	int fd = -1, rc = sc_side_open(log, name, path, &fd, err);
+
+	if (rc < 0)
+		return rc;
+	(void)fstat(fd, &before);
+	rc = sc_append_lines(fd, lines, path, err);
+	if (rc == 0 && sc_sys_fdatasync(fd) < 0) {
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot sync");
+		sc_err_on(err, "file", path);
+	}
+	sc_close(&fd);
+	if (rc == 0 && !before.st_size)
+		rc = sc_sync_dir(sc_log_path(log), err);
+	if (rc == 0 && ret_bytes)
+		*ret_bytes = (uint64_t)before.st_size + lines.len;
+	return rc;
+}
+
 static bool next_member(struct sc_json_walk *walk, const char *name, struct sc_json *ret_value)
 {
 	struct sc_span key;

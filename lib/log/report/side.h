@@ -8,6 +8,8 @@
 #ifndef SC_LOG_REPORT_SIDE_H
 #define SC_LOG_REPORT_SIDE_H
 
+#include <stdio.h>
+
 #include "log/log.h"
 
 #define SC_REFUSED_FILE "refused.jsonl"
@@ -16,6 +18,39 @@
 /* Creates or opens NAME for appending, and locks it until *RET_FD is closed. Its last line is complete. */
 int sc_side_open(const struct sc_log *log, const char *name, char ret_path[PATH_MAX], int *ret_fd,
 		 struct sc_err *err);
+
+/* Appends LINES to NAME durably. *RET_BYTES, unless that is NULL, gets the file's new size. */
+int sc_side_append(const struct sc_log *log, const char *name, struct sc_span lines, uint64_t *ret_bytes,
+		   struct sc_err *err);
+
+/* The files of set-aside messages that a log had at one moment. Zero it first, and always close it. */
+struct sc_side_files {
+	struct sc_side_file {
+		const char *name;
+		char path[PATH_MAX];
+		FILE *stream;
+		uint64_t bytes;
+	} items[2];
+	size_t count;
+};
+int sc_side_files_open(const struct sc_log *log, struct sc_side_files *files, struct sc_err *err);
+void sc_side_files_close(struct sc_side_files *files);
+/* Changes whenever they do; 0 if there are none. */
+uint64_t sc_side_files_stamp(const struct sc_log *log);
+/* Reads whole lines from position AT until TEXT has BYTES or more. 1, or 0 at the end. */
+int sc_side_read(struct sc_side_file *file, uint64_t at, uint64_t bytes, struct sc_bytes *text,
+		 struct sc_err *err);
+
+/* Adds messages from another copy. The caller sets only `log`. */
+struct sc_side_merger {
+	const struct sc_log *log;
+	bool has_begun;
+	uint64_t *hashes; /* of the lines that the log had then, sorted */
+	size_t count, cap;
+};
+/* Appends to NAME those of LINES that no such file had before the first call. */
+int sc_side_merge(struct sc_side_merger *merger, const char *name, struct sc_span lines, struct sc_err *err);
+void sc_side_merger_done(struct sc_side_merger *merger);
 
 /* A line of SC_REFUSED_FILE. The spans are JSON, and exactly one of the last two is not empty. */
 struct sc_refused {

@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "log/hole.h"
 #include "log/log_internal.h"
+#include "log/stored.h"
 
 #define HINTS "damage.state"
 #define FORMAT 1
@@ -32,9 +33,12 @@ bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint6
 static void read_hints(const struct sc_log *log, struct sc_offsets ret_hints[SC_RETAIN_TIERS])
 {
 	uint64_t numbers[HINT_NUMBERS];
+	const enum sc_stored stored = sc_stored_read_numbers(log, HINTS, sc_log_stream_id(log),
+							     numbers, HINT_NUMBERS);
 
-	sc_log_read_hint(log, HINTS, sc_log_stream_id(log), numbers, HINT_NUMBERS);
 	memcpy(ret_hints, numbers, sizeof(numbers));
+	for (int tier = 0; stored == SC_STORED_DAMAGED && tier < SC_RETAIN_TIERS; tier++)
+		ret_hints[tier] = (struct sc_offsets){ 1, UINT64_MAX - 1 };
 }
 
 static void write_hints(const struct sc_log *log, const struct sc_offsets hints[SC_RETAIN_TIERS])
@@ -42,7 +46,7 @@ static void write_hints(const struct sc_log *log, const struct sc_offsets hints[
 	uint64_t numbers[HINT_NUMBERS];
 
 	memcpy(numbers, hints, sizeof(numbers));
-	sc_log_write_hint(log, HINTS, sc_log_stream_id(log), numbers, HINT_NUMBERS);
+	sc_stored_write_numbers(log, HINTS, sc_log_stream_id(log), numbers, HINT_NUMBERS);
 }
 
 void sc_damage_hint(const struct sc_log *log, int tier, uint64_t first, uint64_t next)
@@ -64,8 +68,7 @@ static int parse(struct sc_span text, struct sc_damage *damage, struct sc_err *e
 	struct sc_json root;
 	int rc = 0;
 
-	if (sc_json_scan(text, &root, NULL) < 0 || root.kind != SC_JSON_OBJECT ||
-	    !sc_meta_is_intact(text, &root))
+	if (sc_json_scan(text, &root, NULL) < 0)
 		return SC_E_DATA;
 	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
 		rc = sc_ranges_parse(&damage->found[tier], &root, found_names[tier], err);
@@ -75,12 +78,10 @@ static int parse(struct sc_span text, struct sc_damage *damage, struct sc_err *e
 static int read_record(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_DAMAGE_RECORD_MAX };
-	char path[PATH_MAX];
-	int rc;
+	const int stored = sc_stored_read(log->path, SC_DAMAGE_RECORD, NULL, &text, err);
+	int rc = stored == SC_STORED_DAMAGED ? SC_E_DATA : MIN(stored, 0);
 
-	sc_log_file(log, path, SC_DAMAGE_RECORD);
-	rc = sc_read_file(path, &text, err);
-	if (rc == 0)
+	if (stored == SC_STORED_VALID)
 		rc = parse(sc_bytes_span(&text), damage, err);
 	if (rc == SC_E_DATA) {
 		sc_damage_done(damage);
@@ -88,9 +89,9 @@ static int read_record(const struct sc_log *log, struct sc_damage *damage, struc
 		for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
 			rc = sc_ranges_add(&damage->found[tier], 1, UINT64_MAX - 1, err);
 	}
-	damage->hash = rc == SC_E_NOLOG ? 0 : XXH3_64bits(text.data, text.len);
+	damage->hash = stored == SC_STORED_ABSENT ? 0 : XXH3_64bits(text.data, text.len);
 	sc_bytes_done(&text);
-	return rc == SC_E_NOLOG ? 0 : rc;
+	return rc;
 }
 
 int sc_damage_read(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)

@@ -8,6 +8,7 @@
 
 #include "log/reader.h"
 #include "log/seal/seal.h"
+#include "log/stored.h"
 #include "log/times.h"
 
 #define STATE_FILE "clock.state"
@@ -15,16 +16,20 @@
 #define SECOND_US INT64_C(1000000)
 #define HOUR_US (3600 * SECOND_US)
 #define DAY_US (24 * HOUR_US)
+#define UNKNOWN_US 1
 #define SAVE_US (600 * SECOND_US) /* a watcher need not write in every round */
 
-_Static_assert(NUMBERS <= SC_HINT_NUMBERS_MAX, "the reading fits a hint file");
+_Static_assert(NUMBERS <= SC_STORED_NUMBERS_MAX, "the reading fits its file");
 
+/* A damaged reading may have held a jump, so it becomes one from a time by which nothing is due. */
 static struct sc_jump load(const struct sc_log *log)
 {
 	uint64_t numbers[NUMBERS];
 	struct sc_jump jump;
 
-	sc_log_read_hint(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS);
+	if (sc_stored_read_numbers(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS) ==
+	    SC_STORED_DAMAGED)
+		return (struct sc_jump){ .clock_us = UNKNOWN_US, .trusted_us = UNKNOWN_US };
 	memcpy(&jump, numbers, sizeof(jump));
 	return jump;
 }
@@ -34,7 +39,7 @@ static void store(const struct sc_log *log, const struct sc_jump *jump)
 	uint64_t numbers[NUMBERS];
 
 	memcpy(numbers, jump, sizeof(numbers));
-	sc_log_write_hint(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS);
+	sc_stored_write_numbers(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS);
 }
 
 struct sc_jump sc_jump_clocks(void)
@@ -132,10 +137,17 @@ void sc_jump_describe(const struct sc_log *log, const struct sc_jump *jump,
 	sc_time_text(jump->clock_us, clock);
 	sc_time_text(jump->trusted_us, trusted);
 	sc_time_text(jump->since_us + DAY_US, until);
-	sc_err_set(ret_warning, SC_E_PARTIAL, "delaying expiry in",
-		   "the clock has jumped: sc-seal read %.19sZ where it expected about %.19sZ, so "
-		   "rows without another copy are kept until %.19sZ",
-		   clock, trusted, until);
+	if (jump->trusted_us < 365 * DAY_US) /* it has counted on from UNKNOWN_US */
+		sc_err_set(ret_warning, SC_E_PARTIAL, "delaying expiry in",
+			   STATE_FILE " was damaged or from 1970, and the clock may have jumped, "
+				      "so rows without another copy are kept until %.19sZ",
+			   until);
+	else
+		sc_err_set(ret_warning, SC_E_PARTIAL, "delaying expiry in",
+			   "the clock has jumped: sc-seal read %.19sZ where it expected about "
+			   "%.19sZ, so "
+			   "rows without another copy are kept until %.19sZ",
+			   clock, trusted, until);
 	sc_log_err(log, ret_warning);
 	sc_err_next(ret_warning, "if the clock is wrong, set it before then, and run sc-seal");
 }

@@ -3,12 +3,13 @@
 
 #include <sys/param.h>
 
+#include "log/stored.h"
 #include "log/times.h"
 
 #define NUMBERS (sizeof(struct sc_scrub_state) / sizeof(uint64_t))
 #define ALL (INT64_MAX / 2) /* credit that lasts for any pass */
 
-_Static_assert(NUMBERS <= SC_HINT_NUMBERS_MAX, "the state fits a hint file");
+_Static_assert(NUMBERS <= SC_STORED_NUMBERS_MAX, "the state fits its file");
 
 static const char *const files[SC_RETAIN_TIERS] = { "scrub-local.state", "scrub-archive.state" };
 
@@ -17,7 +18,7 @@ static struct sc_scrub_state read_state(const struct sc_log *log, int tier, int6
 	uint64_t numbers[NUMBERS];
 	struct sc_scrub_state state;
 
-	sc_log_read_hint(log, files[tier], sc_log_stream_id(log), numbers, NUMBERS);
+	sc_stored_read_numbers(log, files[tier], sc_log_stream_id(log), numbers, NUMBERS);
 	memcpy(&state, numbers, sizeof(state));
 	/* What was recorded under a wrong clock says nothing. */
 	return sc_time_is_ahead(state.counted_us, now_us) ? (struct sc_scrub_state){ .at = 0 }
@@ -86,7 +87,7 @@ void sc_scrub_end(const struct sc_scrub *s)
 	if (!s->advanced)
 		return; /* the next round counts this time again */
 	memcpy(numbers, &s->state, sizeof(numbers));
-	sc_log_write_hint(s->log, files[s->tier], sc_log_stream_id(s->log), numbers, NUMBERS);
+	sc_stored_write_numbers(s->log, files[s->tier], sc_log_stream_id(s->log), numbers, NUMBERS);
 }
 
 int64_t sc_scrub_verified_us(struct sc_log *log, int tier)

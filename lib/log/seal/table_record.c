@@ -1,12 +1,10 @@
 /* table_record.c: reading and writing LOG/table.json. */
 #include "log/seal/table_record.h"
 
-#include <errno.h>
-#include <unistd.h>
-
 #include "base/file.h"
 #include "log/format/meta.h"
 #include "log/log_internal.h"
+#include "log/stored.h"
 
 #define FORMAT 1
 #define AT(member) offsetof(struct sc_tables_summary, member)
@@ -74,11 +72,11 @@ int sc_tables_record_read(const struct sc_log *log, struct sc_tables_record *rec
 
 	memset(record, 0, sizeof(*record));
 	sc_log_file(log, path, SC_TABLES_RECORD);
-	if (access(path, F_OK) < 0 && errno == ENOENT)
-		return 0;
 	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);
-	rc = sc_read_file(path, &text, err);
-	if (rc == 0)
+	rc = sc_stored_read(log->path, SC_TABLES_RECORD, NULL, &text, err);
+	if (rc == SC_STORED_DAMAGED)
+		rc = SC_E_DATA;
+	else if (rc == SC_STORED_VALID)
 		rc = sc_tables_record_parse(sc_bytes_span(&text), sc_log_stream_id(log), record);
 	sc_bytes_done(&text);
 	if (rc == SC_E_DATA) {
@@ -86,7 +84,7 @@ int sc_tables_record_read(const struct sc_log *log, struct sc_tables_record *rec
 		sc_err_on(err, "file", path);
 		sc_err_next(err, "run sc-seal");
 	}
-	return rc == SC_E_NOLOG ? 0 : rc;
+	return rc;
 }
 
 static void put_summary(struct sc_jsonw *w, const char *key, const struct sc_tables_summary *s)

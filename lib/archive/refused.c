@@ -1,0 +1,278 @@
+/* archive/refused.c: see archive/refused.h. */
+#include "archive/refused.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <xxhash.h>
+
+#include "archive/refused_internal.h"
+#include "log/report/side.h"
+#include "log/stored.h"
+
+#define PIECE_BYTES (1U << 20)
+
+struct sync {
+	struct sc_archive *archive;
+	bool verify;
+	uint64_t holder;
+	uint64_t last; /* the archive's last row */
+	struct sc_side_files own;
+	struct sc_pieces old, now;
+	size_t matched; /* how many of the old pieces the log's files still contain */
+	struct sc_bytes text;
+};
+
+/* A log succeeds the former owners. Replicas take turns instead, and each keeps its own side files. */
+static uint64_t holder_of(const struct sc_archive *archive)
+{
+	struct statx directory = { .stx_ino = 0 };
+
+	if (!sc_log_store(archive->log))
+		return archive->epoch.epoch;
+	(void)statx(AT_FDCWD, sc_log_path(archive->log), 0, STATX_INO | STATX_BTIME, &directory);
+	return XXH3_64bits_withSeed(&directory.stx_btime, sizeof(directory.stx_btime),
+				    directory.stx_ino);
+}
+
+static bool is_replaced(const struct sync *s, const struct sc_side_piece *piece)
+{
+	return piece->until && piece->until <= s->last;
+}
+
+/* Adds the messages of former owners to the log. */
+static int adopt(struct sync *s, struct sc_err *err)
+{
+	struct sc_side_merger merger = { .log = s->archive->log };
+	const bool restores = sc_archive_restores(s->archive);
+	int rc = 0;
+
+	for (size_t i = 0; rc >= 0 && i < s->old.count; i++) {
+		const struct sc_side_piece *piece = &s->old.items[i];
+		/* In a live log, a recovery may be about to delete the file of that name. */
+		const char *name = restores && piece->recovering ? SC_RECOVERING_FILE
+								 : SC_REFUSED_FILE;
+
+		if ((piece->holder == s->holder && !restores) || is_replaced(s, piece))
+			continue;
+		rc = sc_piece_get(s->archive, piece->hash, &s->text, err);
+		if (rc >= 0)
+			rc = sc_side_merge(&merger, name, sc_bytes_span(&s->text), err);
+	}
+	sc_side_merger_done(&merger);
+	return rc;
+}
+
+/* 1 if FILE has PIECE at position AT. The bytes are left in s->text. */
+static int contains(struct sync *s, struct sc_side_file *file, uint64_t at,
+		    const struct sc_side_piece *piece, struct sc_err *err)
+{
+	int rc = sc_side_read(file, at, piece->bytes, &s->text, err);
+
+	return rc < 0 ? rc : rc && XXH3_64bits(s->text.data, s->text.len) == piece->hash;
+}
+
+/* Uploads s->text, unless the archive has it. */
+static int store(struct sync *s, uint64_t hash, struct sc_err *err)
+{
+	struct sc_bytes archived = SC_PIECE_TEXT;
+	int rc = sc_pieces_have(&s->old, hash);
+
+	if (rc == 1 && s->verify)
+		rc = sc_piece_get(s->archive, hash, &archived, err);
+	sc_bytes_done(&archived);
+	return rc == 0 ? sc_piece_put(s->archive, hash, sc_bytes_span(&s->text), err) : MIN(rc, 0);
+}
+
+/* 1 if FILE has grown since its last old piece, which is in place: then nobody has deleted a line. */
+static int has_only_grown(struct sync *s, struct sc_side_file *file, uint64_t id,
+			  struct sc_err *err)
+{
+	const struct sc_side_piece *last = NULL;
+	uint64_t end = 0;
+
+	for (size_t i = 0; i < s->old.count; i++)
+		if (s->old.items[i].file == id) {
+			last = &s->old.items[i];
+			end += last->bytes;
+		}
+	return last && file->bytes > end ? contains(s, file, end - last->bytes, last, err) : 0;
+}
+
+/* Lists the full old pieces with which FILE begins, like MODEL. *AT advances to their end. */
+static int keep_pieces(struct sync *s, struct sc_side_file *file, struct sc_side_piece model,
+		       uint64_t *at, struct sc_err *err)
+{
+	const int trusted = s->verify ? 0 : has_only_grown(s, file, model.file, err);
+	int rc = trusted;
+
+	for (size_t i = 0; rc >= 0 && i < s->old.count; i++) {
+		const struct sc_side_piece *piece = &s->old.items[i];
+
+		if (piece->file != model.file)
+			continue;
+		rc = trusted ? 1 : contains(s, file, *at, piece, err);
+		s->matched += rc == 1;
+		if (rc != 1 || piece->bytes < PIECE_BYTES)
+			break;
+		model.bytes = piece->bytes;
+		model.hash = piece->hash;
+		*at += piece->bytes;
+		rc = s->verify ? store(s, piece->hash, err) : 0;
+		if (rc == 0)
+			rc = sc_pieces_add(&s->now, model, err);
+	}
+	return MIN(rc, 0);
+}
+
+static bool has_damaged_line(struct sc_span text)
+{
+	struct sc_refused record;
+
+	while (text.len) {
+		struct sc_span line = sc_json_trim(sc_span_split(&text, '\n'));
+
+		if (line.len && !sc_refused_parse(line, &record))
+			return true;
+	}
+	return false;
+}
+
+/* People may edit a side file, but a change that leaves a broken line is more likely damage. */
+static int check_edit(const struct sync *s, const struct sc_side_file *file, struct sc_err *err)
+{
+	size_t expected = 0;
+
+	for (size_t i = 0; i < s->old.count; i++)
+		expected += s->old.items[i].holder == s->holder && !s->old.items[i].until;
+	if (s->matched >= expected || !has_damaged_line(sc_bytes_span(&s->text)))
+		return 0;
+	sc_err_set(err, SC_E_DATA, "cannot archive",
+		   "it has a damaged line and differs from its archived copy, which is kept");
+	sc_err_on(err, "file", file->path);
+	sc_err_next(err, "correct that line from the objects in '%s/refused/', or delete it",
+		    s->archive->url);
+	return SC_E_DATA;
+}
+
+static int upload_file(struct sync *s, struct sc_side_file *file, struct sc_err *err)
+{
+	struct sc_side_piece piece = { .holder = s->holder,
+				       .recovering = !strcmp(file->name, SC_RECOVERING_FILE) };
+	uint64_t at = 0;
+	int rc = sc_side_read(file, 0, 1, &s->text, err);
+
+	if (rc != 1)
+		return rc;
+	piece.file = XXH3_64bits(s->text.data, s->text.len);
+	rc = keep_pieces(s, file, piece, &at, err);
+	while (rc == 0 && (rc = sc_side_read(file, at, PIECE_BYTES, &s->text, err)) == 1) {
+		piece.bytes = s->text.len;
+		piece.hash = XXH3_64bits(s->text.data, s->text.len);
+		at += piece.bytes;
+		rc = check_edit(s, file, err);
+		if (rc == 0)
+			rc = store(s, piece.hash, err);
+		if (rc == 0)
+			rc = sc_pieces_add(&s->now, piece, err);
+	}
+	return rc;
+}
+
+static int find_recovered(void *ret_last, const struct sc_note *note, struct sc_err *err)
+{
+	(void)err;
+	if (sc_span_is(note->name, SC_NOTE_LATE))
+		*(uint64_t *)ret_last = note->last;
+	return 0;
+}
+
+static bool lists_file(const struct sc_side_piece *pieces, size_t count, uint64_t id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (pieces[i].file == id)
+			return true;
+	return false;
+}
+
+/* Lists the old pieces of files that the log lacks, if they are still needed. 1: some wait for rows. */
+static int keep_others(struct sync *s, struct sc_err *err)
+{
+	const size_t own = s->now.count;
+	uint64_t recovered = 0;
+	bool waits = false;
+	int rc = s->old.count ? sc_log_notes(s->archive->log, find_recovered, &recovered, err) : 0;
+
+	for (size_t i = 0; rc == 0 && i < s->old.count; i++) {
+		struct sc_side_piece piece = s->old.items[i];
+		const bool is_ours = piece.holder == s->holder;
+		const bool was_adopted = !is_ours && !sc_log_store(s->archive->log);
+
+		if (was_adopted || lists_file(s->now.items, own, piece.file))
+			continue;
+		if (is_ours && !piece.until) {
+			if (!recovered) /* the operator has deleted it */
+				continue;
+			piece.until = recovered;
+			piece.recovering = 1;
+		}
+		if (is_replaced(s, &piece))
+			continue;
+		waits |= piece.until != 0;
+		rc = sc_pieces_add(&s->now, piece, err);
+	}
+	return rc < 0 ? rc : waits;
+}
+
+static bool are_same(const struct sc_pieces *a, const struct sc_pieces *b)
+{
+	return a->count == b->count &&
+	       (!a->count || memcmp(a->items, b->items, a->count * sizeof(*a->items)) == 0);
+}
+
+static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
+{
+	int waits = 0, rc = sc_side_files_open(s->archive->log, &s->own, err);
+
+	for (size_t i = s->own.count; rc == 0 && i > 0; i--) /* the older one first */
+		rc = upload_file(s, &s->own.items[i - 1], err);
+	if (rc == 0 && !sc_archive_restores(s->archive)) /* a restore has adopted them all */
+		rc = waits = keep_others(s, err);
+	if (rc >= 0 && (list_is_damaged || !are_same(&s->old, &s->now)))
+		rc = sc_pieces_write(s->archive, &s->old, &s->now, err);
+	sc_side_files_close(&s->own);
+	return rc < 0 ? rc : waits;
+}
+
+static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc_err *err)
+{
+	struct sync s = { .archive = archive,
+			  .verify = verify,
+			  .holder = holder_of(archive),
+			  .last = last,
+			  .text = SC_PIECE_TEXT };
+	const int list = sc_pieces_read(archive, &s.old, err);
+	int rc = MIN(list, 0);
+
+	if (rc == 0 && !sc_log_store(archive->log))
+		rc = adopt(&s, err);
+	if (rc == 0 && archive->role != SC_ROLE_COPIER)
+		rc = upload(&s, list == SC_STORED_DAMAGED, err);
+	sc_bytes_done(&s.text);
+	free(s.old.items);
+	free(s.now.items);
+	return rc;
+}
+
+int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_err *err)
+{
+	return run(archive, last, false, err);
+}
+
+int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
+{
+	struct sc_archive_state state;
+
+	sc_archive_state(archive, &state);
+	return run(archive, state.last_offset, verify, err);
+}

@@ -1,0 +1,21 @@
+/*
+ * archive/refused.h: the archive's copy of the messages that a log has set aside (log/report/side.h).
+ *
+ * A file is stored in pieces, so that only its end is uploaded as it grows. When it has left the log, its
+ * pieces stay until the archive has the rows that were recovered.
+ *
+ * Errors    as archive/archive.h. A damaged object is a warning, so that it never prevents a restore.
+ * Safety    the thread of the archive's handle, beside captures and recoveries.
+ * Source    man/sc-format.5, "ARCHIVE".
+ */
+#ifndef SC_ARCHIVE_REFUSED_H
+#define SC_ARCHIVE_REFUSED_H
+
+#include "archive/archive.h"
+
+/* For a restore whose last row is LAST: adds the messages to the log, and unless it is a trial, claims them. */
+int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_err *err);
+/* For the owner. With VERIFY it reads both copies whole. 1: pieces are waiting for recovered rows. */
+int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_err *err);
+
+#endif

@@ -1,0 +1,126 @@
+#!/usr/bin/env bats
+# Set-aside messages are backed up, archived and restored, until they are recovered or deleted.
+# shellcheck disable=SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load ../interop/s3mock
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+records() { seq -f '{"time":"2026-01-01T00:00:00Z","reason":"x","message":%.0f}' "$@"; }
+set_aside() { records "$@" >>t/refused.jsonl; }
+recover() { sc-capture -q --log "$1" "$1/refused.jsonl"; }
+upload() { sc-seal t --archive "$archive" "$@"; }
+
+# restores [FIRST LAST]: a trial restore has these messages, or none.
+restores() {
+	rm -rf trial
+	sc-log restore -q trial/t --archive "$archive" --copy
+	cmp <(find trial/t -name 'refused*' -exec cat {} +) <((($# == 0)) || records "$@")
+}
+
+@test "both side files reach a backup and a restored log, and are recovered there once" {
+	add 1 3
+	records 4 5 >t/refused.recovering.jsonl
+	set_aside 6 9
+	upload
+	sc-log backup t bk/t
+	sc-log restore -q new/t --archive A
+	for file in {bk,new}/t/refused{,.recovering}.jsonl; do
+		cmp "${file#*/}" "$file"
+	done
+	recover new/t
+	sc-seal new/t --archive A --force
+	has_rows new/t 9
+	sc-log check new/t
+	restores
+}
+
+@test "recovered messages stay in the archive until their rows are there" {
+	add 1 3
+	set_aside 4 9
+	upload
+	recover t
+	upload
+	restores 4 9
+	recover trial/t
+	has_rows trial/t 9
+	upload --ship
+	restores
+	has_rows trial/t 9
+	upload
+	equal "$(find A/t -path '*/refused/*')" ''
+}
+
+@test "the archive follows the deletion of a record, and of the file" {
+	add 1 3
+	set_aside 4 9
+	upload
+	sed -i '$d' t/refused.jsonl
+	upload
+	restores 4 8
+	sed -i 1d t/refused.jsonl
+	upload
+	restores 5 8
+	rm t/refused.jsonl
+	upload
+	restores
+}
+
+@test "a return to a backup, or a takeover, gets the later messages from the archive" {
+	add 1 3
+	set_aside 4 5
+	sc-log backup t bk/t
+	set_aside 6 9
+	upload
+	sc-log restore -q new/t --backup bk/t
+	cmp t/refused.jsonl new/t/refused.jsonl
+	records 10 11 >>new/t/refused.jsonl
+	sc-seal new/t --archive A
+	upload --take-over
+	records 4 11 | cmp - t/refused.jsonl
+	restores 4 11
+}
+
+@test "only the end of a large file is uploaded again, and an unchanged one causes no request" {
+	use_s3
+	add 1 3
+	set_aside 1 40000
+	upload
+	equal "$(grep -c 'PutObject.*refused/' s3.log)" 3
+	: >s3.log
+	upload
+	run -1 grep refused s3.log
+	set_aside 40001 40002
+	printf '{"time":"2026' >>t/refused.jsonl # a capture is writing it
+	upload
+	equal "$(grep -E '(Put|Get)Object' s3.log | grep -o 'refused/.*' | sort -u | wc -l)" 1
+	restores 1 40002
+	sed -i '/"message":2}/d' t/refused.jsonl
+	upload
+	sc-log restore -q new/t --archive "$archive"
+	records 40002 | sed 2d | cmp - new/t/refused.jsonl
+}
+
+@test "a damaged copy never replaces the intact one" {
+	add 1 3
+	set_aside 4 9
+	upload
+	for byte in 1 200; do
+		flip t/refused.jsonl $byte
+		run -65 upload
+		[[ $output == *'correct that line from the objects in'* ]]
+		restores 4 9
+		cat A/t/refused/* >t/refused.jsonl
+		upload
+	done
+	for object in A/t/refused.json A/t/refused/*; do
+		flip "$object"
+		run -0 sc-log restore "warned/$object" --archive A/t --copy
+		[[ $output == *'is damaged or missing'* ]]
+		upload --scrub 0
+		restores 4 9
+	done
+}
