@@ -108,15 +108,27 @@ static int open_history(const struct opts *o, const char *operand, bool is_first
 	return rc;
 }
 
+/* ERR names lost rows at which a replay would stop. Whether a proof does depends on their acceptance. */
+static int select_with_loss(struct sc_selection rows, struct sc_source *s, struct sc_err *err)
+{
+	int rc = sc_history_select(s->history, &rows, false, &s->from, &s->end, err);
+
+	if (rc != SC_E_DATA || !sc_selection_is_from_earliest(&rows))
+		return rc;
+	rows.range.from_given = true;
+	rows.range.from = err->first;
+	return sc_history_select(s->history, &rows, false, &s->from, &s->end, err);
+}
+
 static int verify(const struct opts *o, const struct sc_source *s, struct sc_err *err)
 {
 	struct sc_log_proof p;
-	int rc = sc_history_verify(s->history, s->from, s->end, &p, err);
+	int rc = sc_history_verify(s->history, s->from, s->end, sc_say_warning, &p, err);
 
 	if (rc < 0)
 		return rc;
 	sc_log_proof_write(stdout, &p, o->common.json, false);
-	return 0;
+	return rc;
 }
 
 /* A given option that applies only to printed rows, or NULL. */
@@ -218,8 +230,11 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_jq_compile(o->time_from, &local.replay.time_from, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = open_history(o, operands[i], i == 0, &settings, &local.replay.sources[i], err);
-	if (rc == 0)
+	if (rc == 0) {
 		rc = sc_local_position(&local, err);
+		if (rc < 0 && o->verify && (rc == SC_E_DATA || sc_err_has_cause(err, SC_CAUSE_GAP)))
+			rc = select_with_loss(rows, local.replay.sources, err);
+	}
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = say_end(o, &local.replay.sources[i], err);
 	if (rc == 0) /* also of no row there is a hash */

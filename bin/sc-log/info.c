@@ -1,5 +1,6 @@
 /* info.c: describes a log, or lists the logs in a directory. */
 #include "archive/holdings.h"
+#include "archive/losses.h"
 #include "health/consumers.h"
 #include "health/health.h"
 #include "health/limits.h"
@@ -205,6 +206,47 @@ static void print_integrity(struct sc_log *log, bool archived)
 		printf("damage       %s; %s\n", damage.reason, sc_err_advice(&damage));
 }
 
+static struct sc_losses read_losses(struct sc_log *log)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_err ignored; /* the other parts of the report read the same files */
+
+	(void)sc_archive_losses_list(log, &losses, &ignored);
+	return losses;
+}
+
+static void put_losses(struct sc_log *log, struct sc_jsonw *w)
+{
+	struct sc_losses losses = read_losses(log);
+	struct sc_offsets rows = { 0, 0 };
+	enum sc_loss_state state;
+
+	sc_jsonw_array(w, "losses");
+	while (sc_losses_next(&losses, rows.next, &rows, &state)) {
+		sc_jsonw_object(w, NULL);
+		sc_jsonw_u64(w, "first", rows.first);
+		sc_jsonw_u64(w, "last", rows.next - 1);
+		sc_jsonw_str(w, "state", sc_loss_word(state));
+		sc_jsonw_end(w);
+	}
+	sc_jsonw_end(w);
+	sc_losses_done(&losses);
+}
+
+static void print_losses(struct sc_log *log)
+{
+	struct sc_losses losses = read_losses(log);
+	struct sc_offsets rows = { 0, 0 };
+	enum sc_loss_state state;
+
+	while (sc_losses_next(&losses, rows.next, &rows, &state))
+		printf("loss         offsets %llu to %llu, %s\n", (unsigned long long)rows.first,
+		       (unsigned long long)rows.next - 1,
+		       state == SC_LOSS_FOUND ? "neither repaired nor accepted"
+					      : sc_loss_word(state));
+	sc_losses_done(&losses);
+}
+
 /* A failure is only a warning, so that the rest of the report is printed. */
 static struct sc_bytes read_outages(struct sc_log *log)
 {
@@ -365,6 +407,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	put_archive(a, &w);
 	put_integrity(log, a->url, &w);
 	put_table(log, &w);
+	put_losses(log, &w);
 	put_outages(log, &w);
 	put_health(log, &w);
 	sc_jsonw_array(&w, "schemas");
@@ -418,6 +461,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	}
 	print_integrity(log, a->url);
 	print_table(log);
+	print_losses(log);
 	print_outages(log);
 	print_health(log);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));

@@ -229,8 +229,9 @@ static int refuse_gone(struct sc_archive_reader *r, struct sc_archive_item item,
 	uint64_t next = item.last + 1, at;
 	int rc;
 
-	/* The daily check may not reach this page for months. */
-	if (r->archive->pages.present && r->archive->role == SC_ROLE_READER)
+	/* The daily check may not reach this page for months, and sc-log check reads only a directory. */
+	if ((r->archive->pages.present || !sc_store_folder(r->archive->store)) &&
+	    r->archive->role == SC_ROLE_READER)
 		(void)sc_ranges_add(&r->archive->suspects, item.first, next, NULL);
 	do {
 		at = next;

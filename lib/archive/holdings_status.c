@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "log/report/losses.h"
 #include "log/stored.h"
 
 #define STATE_FILE "archive.state"
@@ -126,6 +127,19 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 	return rc;
 }
 
+/* The record counts an accepted loss as held. */
+static int remove_accepted(const struct sc_log *log, struct sc_ranges *rows, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	const struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
+	int rc = sc_losses_read(log, &losses, err);
+
+	for (size_t i = 0; rc == 0 && i < accepted->count; i++)
+		rc = sc_ranges_remove(rows, accepted->items[i].first, accepted->items[i].next, err);
+	sc_losses_done(&losses);
+	return rc;
+}
+
 int sc_holdings_only_archived(struct sc_log *log, struct sc_archive_record *record, uint64_t floor,
 			      struct sc_ranges *only, struct sc_err *err)
 {
@@ -140,7 +154,7 @@ int sc_holdings_only_archived(struct sc_log *log, struct sc_archive_record *reco
 		next = lost ? MIN(held->next, MAX(at, lost->first)) : held->next;
 		rc = sc_ranges_add(only, at, MIN(next, floor), err);
 	}
-	return rc;
+	return rc < 0 ? rc : remove_accepted(log, only, err);
 }
 
 int sc_archive_status(struct sc_log *log, struct sc_archive_status *ret_status, struct sc_err *err)

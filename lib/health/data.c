@@ -1,9 +1,12 @@
 /* health/data.c: whether rows are damaged or lost, in the log or in its archive. */
+#include <inttypes.h>
 #include <sys/param.h>
 
 #include "health/exam_internal.h"
 #include "log/reader.h"
 #include "log/seal/damage.h"
+
+#define LOSS_REMEDY "; put them back, or run: sc-seal %s --accept-loss"
 
 static int examine_files(struct sc_exam *e, struct sc_err *err)
 {
@@ -39,7 +42,10 @@ static void audit_archive(struct sc_exam *e)
 		archive->problem = SC_CAUSE_NONE;
 	if (rc < 0)
 		archive->problem = fault.cause ? fault.cause : SC_CAUSE_ARCHIVE_OTHER;
-	if (rc < 0 && archive->problem != SC_CAUSE_LOST)
+	if (rc < 0 && archive->problem == SC_CAUSE_LOST)
+		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 LOSS_REMEDY,
+			    sc_archive_problem(archive), fault.first, fault.last, SC_WORD(e->path));
+	else if (rc < 0)
 		sc_exam_add_error(e, kind_of(archive->problem), &fault);
 }
 
@@ -58,7 +64,10 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 			    ", see the errors of sc-seal; if the log needs no archive, "
 			    "remove %s/archive.state",
 			    SC_WORD(e->path));
-	if (h->archive.problem)
+	if (h->archive.problem == SC_CAUSE_LOST)
+		sc_exam_add(e, SC_FOUND_LOST, "%s, which sc-log info lists" LOSS_REMEDY,
+			    sc_archive_problem(&h->archive), SC_WORD(e->path));
+	else if (h->archive.problem)
 		sc_exam_add(e, kind_of(h->archive.problem), "%s, see the errors of sc-seal",
 			    sc_archive_problem(&h->archive));
 	return 0;

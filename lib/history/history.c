@@ -12,6 +12,7 @@
 #include "archive/archive_url.h"
 #include "archive/holdings.h"
 #include "archive/verify.h"
+#include "history/prove_internal.h"
 #include "history/survey.h"
 
 #define TRIED "cannot read"
@@ -756,35 +757,29 @@ static int prove(struct sc_history *h, uint64_t *at, XXH3_state_t *all, struct s
 	return rc;
 }
 
-int sc_history_verify(struct sc_history *h, uint64_t from, uint64_t end,
-		      struct sc_log_proof *ret_proof, struct sc_err *err)
+int sc_history_prove(struct sc_history *h, uint64_t from, uint64_t end, XXH3_state_t *all,
+		     struct sc_log_proof *proof, struct sc_err *err)
 {
-	struct sc_log_proof proof = { .rows = 0 }, part;
-	XXH3_state_t *all, *saved;
-	uint64_t at = from;
+	XXH3_state_t *saved;
 	int rc = 0;
 
 	if (!h->log)
-		return sc_archive_verify(h->archive, from, end, ret_proof, err);
-	if (!h->url && from < end)
-		return sc_log_verify(sc_log_path(h->log), from, end - 1, ret_proof, err);
-	all = XXH3_createState();
+		return sc_archive_prove(h->archive, from, end, all, proof, err);
 	saved = XXH3_createState();
-	if (!all || !saved)
-		rc = sc_err_nomem(err, "cannot verify");
-	else
-		XXH3_128bits_reset(all);
+	if (!saved)
+		return sc_err_nomem(err, "cannot verify");
 	h->end = end;
-	while (rc == 0 && at < end) {
+	for (uint64_t at = from; rc == 0 && at < end;) {
+		struct sc_log_proof part = *proof;
+
 		XXH3_copyState(saved, all);
-		part = proof;
 		h->next = at;
 		rc = enter(h, err);
 		if (rc == 0)
 			rc = prove(h, &at, all, &part, err);
 		h->stale = true;
 		if (rc == 0) {
-			proof = part;
+			*proof = part;
 		} else if (rc == 1) {
 			XXH3_copyState(all, saved);
 			rc = 0;
@@ -792,11 +787,6 @@ int sc_history_verify(struct sc_history *h, uint64_t from, uint64_t end,
 	}
 	leave(h);
 	hint_archive(h);
-	if (rc == 0) {
-		sc_log_proof_hash(all, &proof);
-		*ret_proof = proof;
-	}
 	XXH3_freeState(saved);
-	XXH3_freeState(all);
 	return rc;
 }

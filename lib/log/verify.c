@@ -220,8 +220,8 @@ static int check_lines_of(struct verify *v, struct sc_tier *tier)
 	while ((rc = sc_segment_next(tier->segment, 0, &run, v->err)) == 1) {
 		XXH3_128bits_update(hash, run.lines.data, run.lines.len);
 		prove_run(v, run);
-		if (run.first > v->to)
-			break; /* the range ends before it */
+		if (run.last >= v->to && run.last < info->last)
+			break; /* the range ends before the next one */
 	}
 	if (rc == 0 && !sc_hash_matches(hash, &info->hash))
 		rc = segment_damaged(v, tier, "the lines do not match their checksum");

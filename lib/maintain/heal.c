@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_url.h"
+#include "archive/losses.h"
 #include "archive/verify.h"
 #include "base/clock.h"
 #include "log/hole.h"
@@ -102,7 +103,7 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 	rc = repair_file(r, archive, offset, &failure);
 	if (rc == 0 && !sc_round_stopped(r)) {
 		note_repair(r, NULL, first, why->first ? why->last : next - 1);
-		return 1;
+		return sc_ranges_remove(&damage->accepted, first, next, err) < 0 ? SC_E_NOMEM : 1;
 	}
 	if (sc_damage_is_accepted(damage, first, next))
 		return 0;
@@ -337,6 +338,29 @@ int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 	return rc < 0 ? rc : MIN(sc_archive_relist(archive, err), 0);
 }
 
+/* A watcher that has done nothing has no reason to look again. */
+static bool may_have_news(const struct sc_round *r)
+{
+	return heals(r) && !sc_round_stopped(r) && (r->doubts || r->count);
+}
+
+int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
+{
+	const bool accepts = sc_round_accepts_loss(r);
+	bool surveys = accepts || r->o->scrub_ms == 0;
+	int rc;
+
+	if (!may_have_news(r))
+		return 0;
+	for (size_t i = 0; i < r->count; i++)
+		surveys |= r->done[i].act == SC_ROUND_SKIPPED;
+	rc = sc_archive_losses_record(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
+	if (rc == 0 && surveys)
+		rc = sc_archive_losses_survey(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_DROPPED,
+					      err);
+	return rc < 0 ? rc : sc_archive_losses_update(r->target->log, &r->target->damage, err);
+}
+
 int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -349,6 +373,8 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 		return 0;
 	if (!r->shared && (is_free(archive) || r->o->check_archive || begins_pass))
 		rc = sc_archive_verify_settings(archive, err);
+	if (rc >= 0 && may_have_news(r))
+		rc = sc_archive_losses_revisit(archive, damage, err);
 	if (rc < 0)
 		return rc;
 	found->count = 0;
@@ -416,5 +442,9 @@ int sc_heal_finish(struct sc_round *r, struct sc_err *err)
 		describe(r, SC_RETAIN_LOCAL, local->items[0]);
 	else if (archived->count && (r->uploaded || r->shared) && !sc_round_stopped(r))
 		describe(r, SC_RETAIN_ARCHIVE, archived->items[0]);
-	return sc_damage_write(r->target->log, damage, err);
+	rc = sc_damage_write(r->target->log, damage, err);
+	/* An owner has done this before it archived the record. After a failure, a copy may yet exist. */
+	if (rc == 0 && may_have_news(r) && (r->no_archive || !sc_round_wants_archive(r)))
+		rc = sc_archive_losses_update(r->target->log, damage, err);
+	return rc;
 }

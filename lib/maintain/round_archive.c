@@ -1,6 +1,7 @@
 /* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
 #include <stdlib.h>
 
+#include "archive/losses.h"
 #include "archive/outages.h"
 #include "archive/verify.h"
 #include "base/clock.h"
@@ -357,8 +358,11 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	bool accept = sc_round_accepts_loss(r);
 	bool all = r->o->check_archive || accept || r->o->scrub_ms == 0;
 	struct sc_err now;
-	int rc = sc_archive_check(archive, r->due_first, r->due_next, all, options, err), later;
+	int rc = r->doubts && !all ? sc_archive_has_older_object(archive, err) : 0, later;
 
+	if (rc >= 0)
+		rc = sc_archive_check(archive, r->due_first, r->due_next, all || rc == 1, options,
+				      err);
 	if (rc == 0)
 		rc = sc_heal_scrub_archive(r, archive, options, err);
 	if (rc == 0)
@@ -366,6 +370,8 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	if (!r->uploaded)
 		return rc;
 	later = sc_heal_settle_archive(r, archive, options, &now);
+	if (later == 0)
+		later = sc_heal_record_losses(r, archive, &now);
 	if (later == 0 && accept)
 		later = sc_archive_report_losses(archive, true, options, &now);
 	else if (later == 0)

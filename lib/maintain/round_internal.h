@@ -52,6 +52,8 @@ int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 /* After the push: sets the archive's remaining damage. */
 int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 			   const struct sc_archive_options *options, struct sc_err *err);
+/* After that, and before the archive's list forgets what is accepted: updates the record of losses. */
+int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct sc_err *err);
 /* Records the damage that remains, and describes it in r->loss. */
 int sc_heal_finish(struct sc_round *r, struct sc_err *err);
 

@@ -24,7 +24,7 @@
 struct entry {
 	int64_t began_us, ended_us;
 	uint64_t next_offset, last_offset;
-	bool merged;
+	bool merged, is_loss;
 	struct sc_span line; /* empty if it has to be formatted again */
 };
 
@@ -158,6 +158,7 @@ static int read_entries(struct sc_span text, struct entries *list)
 				.next_offset = o.next_offset,
 				.last_offset = MAX(o.last_offset, o.next_offset),
 				.merged = o.last_offset != 0,
+				.is_loss = !strcmp(o.kind, SC_LOSS_KIND),
 				.line = line,
 			};
 	}
@@ -181,7 +182,7 @@ static int by_time(const void *a, const void *b)
 static bool covers(const struct entry *earlier, const struct entry *e)
 {
 	return sc_span_equal(earlier->line, e->line) ||
-	       (earlier->merged && e->ended_us <= earlier->ended_us &&
+	       (earlier->merged && !e->is_loss && e->ended_us <= earlier->ended_us &&
 		e->next_offset >= earlier->next_offset && e->last_offset <= earlier->last_offset);
 }
 
@@ -204,8 +205,8 @@ static void merge_near(struct entries *list, int64_t distance_us, size_t target)
 		struct entry *last = &list->items[kept - 1];
 		const struct entry *e = &list->items[i];
 
-		if (kept + list->count - i <= target || e->ended_us == INT64_MAX ||
-		    e->began_us - distance_us > last->ended_us) {
+		if (kept + list->count - i <= target || e->ended_us == INT64_MAX || e->is_loss ||
+		    last->is_loss || e->began_us - distance_us > last->ended_us) {
 			list->items[kept++] = *e;
 			continue;
 		}

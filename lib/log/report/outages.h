@@ -18,6 +18,7 @@
 #define SC_OUTAGES_FILE "outages.jsonl"
 #define SC_OUTAGES_BYTES (4U << 20) /* above this, it is merged down to half as many lines */
 #define SC_OUTAGES_TEXT ((struct sc_bytes){ .max = 64U << 20 })
+#define SC_LOSS_KIND "loss" /* see log/report/losses.h; these lines are never merged */
 #define SC_NOTE_OUTAGE "outage" /* a line, on its way to the replicas */
 
 struct sc_outage {

@@ -165,7 +165,7 @@ TEST(wherever_it_begins)
 		expect_all(h, at);
 	for (uint64_t at = floor - 2; at <= floor + 2; at++)
 		expect_all(h, at);
-	CHECK_OK(sc_history_verify(h, 1, 3501, &proof, &err), &err);
+	CHECK_OK(sc_history_verify(h, 1, 3501, NULL, &proof, &err), &err);
 	CHECK_INT(proof.rows, 3500);
 	CHECK_INT(proof.first, 1);
 	CHECK_INT(proof.last, 3500);
@@ -235,16 +235,16 @@ TEST(a_gap_is_refused_with_both_numbers)
 	for (uint64_t from = 0; from < floor; from += from ? 100 : 1) {
 		CHECK_INT(sc_history_begin(h, from, rows + 1, &err), SC_E_REFUSED);
 		CHECK(strstr(err.fields, want));
-		CHECK_INT(sc_history_verify(h, from ? from : 1, rows + 1, &proof, &err),
+		CHECK_INT(sc_history_verify(h, from ? from : 1, rows + 1, NULL, &proof, &err),
 			  SC_E_REFUSED);
 	}
 	expect_all(h, floor);
 	CHECK_OK(sc_history_begin(h, 1, end, &err), &err);
 	for (uint64_t at = 1; at < end;)
 		at = step(h, at, 0);
-	CHECK_OK(sc_history_verify(h, 1, end, &proof, &err), &err);
+	CHECK_OK(sc_history_verify(h, 1, end, NULL, &proof, &err), &err);
 	CHECK_INT(proof.rows, 1000);
-	CHECK_OK(sc_history_verify(h, floor, rows + 1, &proof, &err), &err);
+	CHECK_OK(sc_history_verify(h, floor, rows + 1, NULL, &proof, &err), &err);
 	sc_history_close(h);
 	log_done();
 }
@@ -350,7 +350,7 @@ TEST(a_restored_log_is_no_gap)
 		CHECK_OK(sc_history_begin(h, 5000, UINT64_MAX, &err), &err);
 		CHECK_INT(sc_history_next(h, 0, &run, &err), 1);
 		CHECK(run.first > 1u << 20);
-		CHECK_OK(sc_history_verify(h, 1, next, &proof, &err), &err);
+		CHECK_OK(sc_history_verify(h, 1, next, NULL, &proof, &err), &err);
 		CHECK_INT(proof.rows, 1110 + (i == 2 ? 10 : 0));
 		sc_history_close(h);
 	}
@@ -405,7 +405,7 @@ TEST(retention_under_a_proof)
 		h = open_history(SC_HISTORY_NOTED);
 		at_read = give_up_half;
 		reads_left = n;
-		CHECK_OK(sc_history_verify(h, 1, 3001, &proof, &err), &err);
+		CHECK_OK(sc_history_verify(h, 1, 3001, NULL, &proof, &err), &err);
 		fired = reads_left == 0;
 		reads_left = 0;
 		CHECK_INT(proof.rows, 3000);
@@ -480,7 +480,7 @@ static void live_through(uint64_t seed)
 		while ((next = step(readers[i], at[i], 0)) != at[i])
 			at[i] = next;
 		CHECK_INT(at[i], rows + 1);
-		CHECK_OK(sc_history_verify(readers[i], 1, rows + 1, &proof, &err), &err);
+		CHECK_OK(sc_history_verify(readers[i], 1, rows + 1, NULL, &proof, &err), &err);
 		CHECK_INT(proof.rows, rows);
 		sc_history_close(readers[i]);
 	}

@@ -1,0 +1,257 @@
+/* archive/losses.c: see archive/losses.h. */
+#include "archive/losses.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "archive/archive_internal.h"
+#include "log/hole.h"
+#include "log/seal/repair.h"
+
+static int set_all(struct sc_losses *losses, const struct sc_ranges *rows, enum sc_loss_state state,
+		   struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < rows->count; i++)
+		rc = sc_losses_set(losses, rows->items[i], state, err);
+	return rc;
+}
+
+/* Sets the rows of the missing and damaged files. */
+static int set_damage(struct sc_log *log, const struct sc_damage *damage, struct sc_losses *losses,
+		      struct sc_err *err)
+{
+	const struct sc_ranges *archived = &damage->found[SC_RETAIN_ARCHIVE];
+	struct sc_log_state state;
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	int rc = sc_log_state(log, &state, err);
+
+	for (size_t i = 0; rc == 0 && i < archived->count; i++) {
+		const struct sc_offsets *object = &archived->items[i];
+
+		if (object->first < state.floor) /* the log has the others */
+			rc = sc_losses_set(losses,
+					   (struct sc_offsets){ object->first,
+								MIN(object->next, state.floor) },
+					   SC_LOSS_FOUND, err);
+	}
+	if (rc == 0)
+		rc = sc_hole_list(log, &holes, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = sc_losses_set(losses, (struct sc_offsets){ holes[i].first, holes[i].next },
+				   holes[i].accepted ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
+	free(holes);
+	if (rc == 0)
+		rc = set_all(losses, &damage->found[SC_RETAIN_LOCAL], SC_LOSS_FOUND, err);
+	if (rc < 0)
+		return rc;
+	sc_ranges_clip(&losses->rows[SC_LOSS_FOUND], 1, state.next_offset);
+	return set_all(losses, &damage->accepted, SC_LOSS_ACCEPTED, err);
+}
+
+int sc_archive_losses_list(struct sc_log *log, struct sc_losses *losses, struct sc_err *err)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_damage damage = { .hash = 0 };
+	int rc = sc_losses_read(log, losses, err);
+
+	if (rc == 0)
+		rc = sc_damage_read(log, &damage, err);
+	if (rc == 0)
+		rc = set_damage(log, &damage, losses, err);
+	if (rc == 0)
+		rc = sc_archive_record_read(log, &record, err);
+	if (rc == 0)
+		rc = set_all(losses, &record.lost, SC_LOSS_FOUND, err);
+	/* Nobody needs to accept the loss of rows that a limit has released since. */
+	if (rc == 0) {
+		uint64_t start = sc_settings_of(log)->floor.offset;
+
+		if (record.url[0])
+			start = MIN(start, record.start);
+		if (record.lost.count)
+			start = MIN(start, record.lost.items[0].first);
+		sc_ranges_clip(&losses->rows[SC_LOSS_FOUND], start, UINT64_MAX);
+	}
+	sc_archive_record_done(&record);
+	sc_damage_done(&damage);
+	return rc;
+}
+
+/* Verifies the local files whose rows are recorded as lost, and are not so NOW. */
+static int revisit_log(struct sc_log *log, const struct sc_losses *now, struct sc_err *err)
+{
+	struct sc_losses recorded = { .latest_us = 0 };
+	struct sc_offsets rows, known;
+	enum sc_loss_state state;
+	uint64_t at = sc_settings_of(log)->floor.offset, bytes;
+	int rc = sc_losses_read(log, &recorded, err);
+
+	while (rc == 0 && sc_losses_next(&recorded, at, &rows, &state)) {
+		struct sc_err ignored;
+
+		if (sc_losses_next(now, rows.first, &known, &state) && known.first == rows.first) {
+			at = known.next;
+			continue;
+		}
+		at = rows.next;
+		if (sc_repair_verify(log, rows.first, &at, &bytes, &ignored) != 1)
+			continue;
+		at = rows.next = MIN(at, rows.next);
+		rc = sc_losses_record(log, rows, SC_LOSS_RECOVERED, err);
+	}
+	sc_losses_done(&recorded);
+	return rc;
+}
+
+int sc_archive_losses_update(struct sc_log *log, const struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_losses now = { .latest_us = 0 };
+	struct sc_offsets rows = { 0, 0 };
+	enum sc_loss_state state;
+	int rc = set_damage(log, damage, &now, err);
+
+	if (rc == 0)
+		rc = revisit_log(log, &now, err);
+	while (rc == 0 && sc_losses_next(&now, rows.next, &rows, &state))
+		rc = sc_losses_record(log, rows, state, err);
+	sc_losses_done(&now);
+	return rc;
+}
+
+/* ITEM has ROWS, which are recorded as lost. */
+static int revisit_object(struct sc_archive *archive, const struct sc_archive_item *item,
+			  struct sc_offsets rows, const struct sc_damage *damage,
+			  struct sc_err *err)
+{
+	int rc;
+
+	if (item->folded || sc_ranges_overlap(&damage->accepted, rows.first, rows.next))
+		return 0;
+	rc = sc_archive_verify_item(archive, *item, err);
+	if (rc == 0)
+		return sc_losses_record(archive->log, rows, SC_LOSS_RECOVERED, err);
+	return rc == SC_E_DATA || rc == SC_E_NOLOG || sc_err_has_cause(err, SC_CAUSE_OFFLINE) ? 0
+											      : rc;
+}
+
+int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *damage,
+			      struct sc_err *err)
+{
+	struct sc_losses recorded = { .latest_us = 0 };
+	struct sc_offsets rows = { 0, 0 };
+	struct sc_archive_item item;
+	enum sc_loss_state state;
+	int rc = sc_losses_read(archive->log, &recorded, err);
+
+	for (state = 0; state < SC_LOSS_STATES; state++) /* the log's own files decide the rest */
+		sc_ranges_clip(&recorded.rows[state], 0,
+			       sc_settings_of(archive->log)->floor.offset);
+	while (rc == 0 && sc_losses_next(&recorded, rows.next, &rows, &state)) {
+		if (!sc_archive_object_at(archive, rows.first, &item) || item.first >= rows.next)
+			continue;
+		rows = (struct sc_offsets){ MAX(rows.first, item.first),
+					    MIN(rows.next, item.last + 1) };
+		rc = revisit_object(archive, &item, rows, damage, err);
+	}
+	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++) {
+		item = archive->damaged.items[i];
+		if (sc_ranges_reach(&recorded.rows[SC_LOSS_ACCEPTED], item.first) > item.last)
+			rc = sc_ranges_add(&damage->accepted, item.first, item.last + 1, err);
+	}
+	sc_losses_done(&recorded);
+	return rc;
+}
+
+int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state state,
+			     struct sc_err *err)
+{
+	const struct sc_archive_items *lost = &archive->unseen;
+	struct sc_ranges rows = { .items = NULL };
+	int rc = sc_archive_update_unseen(archive, err);
+
+	for (size_t i = 0; rc == 0 && i < lost->count; i++)
+		rc = sc_ranges_add(&rows, lost->items[i].first, lost->items[i].last + 1, err);
+	sc_ranges_clip(&rows, archive->epoch.floor, sc_settings_of(archive->log)->floor.offset);
+	for (size_t i = 0; rc == 0 && i < rows.count; i++)
+		rc = sc_losses_record(archive->log, rows.items[i], state, err);
+	sc_ranges_done(&rows);
+	return rc;
+}
+
+/* 1 if rows were appended at the offsets from FIRST to the archive's next object; 0. */
+static int lacks_rows(struct sc_archive *archive, uint64_t first, struct sc_err *err)
+{
+	struct sc_archive_reader *reader = NULL;
+	struct sc_run run;
+	int rc = sc_archive_reader_open(archive, first, &reader, err);
+
+	if (rc == 0)
+		rc = sc_archive_reader_next(reader, 0, &run, err);
+	sc_archive_reader_close(reader);
+	return rc < 0 && sc_err_has_cause(err, SC_CAUSE_GAP) ? 1 : MIN(rc, 0);
+}
+
+/* No object has the offsets of GAP, which are below those of the log in LOG. */
+static int survey_gap(struct sc_archive *archive, const struct sc_log_state *log,
+		      struct sc_offsets gap, enum sc_loss_state state, struct sc_err *err)
+{
+	const struct sc_archive_items *named = &archive->unseen;
+	const size_t i = sc_archive_at(named->items, named->count, gap.first);
+	struct sc_archive_item after;
+	uint64_t rows;
+	int rc;
+
+	if (i < named->count &&
+	    named->items[i].first < gap.next) /* all of the gap shares its state */
+		return state == SC_LOSS_ACCEPTED ? sc_losses_record(archive->log, gap, state, err)
+						 : 0;
+	if (sc_archive_object_at(archive, gap.first, &after))
+		rc = lacks_rows(archive, gap.first, err);
+	else if ((rc = sc_archive_count_rows(archive, &rows, err)) == 0)
+		rc = rows < log->rows_before;
+	/* A neighbour that cannot be read has no count to compare. */
+	if (rc < 0 && (sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
+		return 0;
+	return rc == 1 ? sc_losses_record(archive->log, gap, state, err) : rc;
+}
+
+int sc_archive_losses_survey(struct sc_archive *archive, enum sc_loss_state state,
+			     struct sc_err *err)
+{
+	struct sc_archive_item item;
+	struct sc_log_state log;
+	bool more = sc_archive_object_at(archive, 0, &item);
+	int rc = sc_log_state(archive->log, &log, err);
+
+	while (rc == 0 && more) {
+		struct sc_offsets gap = { item.last + 1, log.floor };
+
+		more = sc_archive_object_at(archive, gap.first, &item);
+		if (more)
+			gap.next = MIN(gap.next, item.first);
+		if (gap.first < gap.next)
+			rc = survey_gap(archive, &log, gap, state, err);
+	}
+	return rc;
+}
+
+int sc_archive_has_older_object(struct sc_archive *archive, struct sc_err *err)
+{
+	const uint64_t floor = MAX(archive->epoch.floor, 1);
+	const uint64_t first = archive->count ? archive->items[0].first : floor;
+	struct sc_archive_items listed = { .items = NULL };
+	int rc;
+
+	/* The record counts an accepted loss as held. */
+	if (first <= floor || !sc_ranges_overlap(&archive->record.held, floor, first) ||
+	    sc_pages_is_unchanged(archive, &archive->pages))
+		return 0;
+	rc = sc_archive_list_range(archive, floor, first, &listed, err);
+	for (size_t i = 0; rc == 0 && i < listed.count; i++)
+		rc = !sc_archive_is_late(&archive->epoch, &listed.items[i]);
+	free(listed.items);
+	return rc;
+}

@@ -1,0 +1,49 @@
+/*
+ * log/report/losses.h: the record of rows that were appended, and have no intact copy.
+ *
+ * Its entries are lines of the outages (log/report/outages.h), so they are archived, backed up and restored
+ * with those. Each gives some offsets a state, and the latest counts. They last no time, so a sum of outages
+ * does not change.
+ *
+ * Owns      its ranges, until sc_losses_done. Zero it before the first use.
+ * Errors    as log/report/outages.h.
+ * Safety    the thread of the log's handle.
+ * Source    man/sc-seal.1, "DAMAGE".
+ */
+#ifndef SC_LOG_REPORT_LOSSES_H
+#define SC_LOG_REPORT_LOSSES_H
+
+#include "log/format/ranges.h"
+#include "log/log.h"
+
+enum sc_loss_state {
+	SC_LOSS_FOUND,    /* and neither repaired nor accepted */
+	SC_LOSS_DROPPED,  /* deleted on request, before they were archived */
+	SC_LOSS_ACCEPTED,
+	SC_LOSS_RECOVERED,
+	SC_LOSS_STATES
+};
+
+struct sc_losses {
+	struct sc_ranges rows[SC_LOSS_STATES]; /* no offset is in two of them */
+	int64_t latest_us;                     /* of the entries */
+};
+
+void sc_losses_done(struct sc_losses *losses);
+const char *sc_loss_word(enum sc_loss_state state);
+/* The first rows from OFFSET on that are still lost, and their state. False if there are none. */
+bool sc_losses_next(const struct sc_losses *losses, uint64_t offset, struct sc_offsets *ret_rows,
+		    enum sc_loss_state *ret_state);
+/* Changes only LOSSES. */
+int sc_losses_set(struct sc_losses *losses, struct sc_offsets rows, enum sc_loss_state state, struct sc_err *err);
+/* From normalized outages. */
+int sc_losses_parse(struct sc_span text, struct sc_losses *losses, struct sc_err *err);
+int sc_losses_read(const struct sc_log *log, struct sc_losses *losses, struct sc_err *err);
+/*
+ * Adds an entry durably, unless it would change nothing. Only a recovery undoes an acceptance. A full disk is
+ * no error, because the caller may be about to free it.
+ */
+int sc_losses_record(const struct sc_log *log, struct sc_offsets rows, enum sc_loss_state state,
+		     struct sc_err *err);
+
+#endif

@@ -1,0 +1,168 @@
+#!/usr/bin/env bats
+# Lost rows fail the check until they are accepted, and stay on record in the log and its archive.
+# shellcheck disable=SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+lists() { # TEXT [LOG]
+	equal "$(sc-log info "${2:-t}" --json | jq -r '[.losses[] | "\(.first)-\(.last) \(.state)"] | join(", ")')" "$1"
+}
+
+verifies() { # PLACE ROWS: apart from accepted losses
+	run -1 --separate-stderr sc-catchup "$1" --verify --json
+	equal "$(jq .rows <<<"$output")" "$2"
+	reported '.why == "gap"'
+}
+
+lose_middle() {
+	three
+	sc-seal t --keep-rows 1
+	mv "$(segment A/t 1001)" .
+}
+
+@test "an older archive that a restore has used is not taken over with a hole" {
+	add 1 1000
+	cp -a A old
+	add 1001 2000
+	add 2001 3000 --keep-rows 1
+	rm -r A
+	mv old A
+	sc-log restore c/t -A A
+	run -65 --separate-stderr sc-seal t -A A --take-over --json
+	reported '.first == 1001 and .last == 2000'
+	follow 'sc-seal t'
+	sc-log check t
+	lists '1001-2000 accepted'
+}
+
+@test "a loss is listed when it is found, accepted and recovered" {
+	lose_middle
+	run -65 sc-seal t -A A
+	lists '1001-2000 found'
+	run -65 sc-catchup t --verify
+	run -2 sc-log check t
+	[[ $output == *'run: sc-seal t --accept-loss'* ]]
+	sc-seal t --accept-loss
+	sc-log check t
+	sc-log info t | grep -x 'loss  *offsets 1001 to 2000, accepted'
+	equal "$(sc-log info t --json | jq -c .archive.only)" '[[1,1000]]'
+	sc-seal t -A A --scrub 0
+	mv ./*.zst A/t/sealed
+	sc-catchup t --verify
+	sc-seal t -A A
+	lists ''
+	equal "$(jq -r .key.state A/t/outages.jsonl | xargs)" 'found accepted recovered'
+}
+
+@test "log_outages has the losses, and they add no time" {
+	lose_middle
+	sc-seal t --accept-loss
+	for place in t A/t; do
+		sc-sql "$place" "SELECT kind, key->>'first' AS first, next_offset, ended = began AS instant FROM log_outages" |
+			jq -e '. == {kind: "loss", first: "1001", next_offset: 2001, instant: true}'
+	done
+}
+
+@test "--verify passes an accepted hole, and finds the damage after it" {
+	lose_middle
+	sc-seal t --accept-loss
+	verifies t 2000
+	hash=$(jq .hash <<<"$output")
+	verifies A/t 2000
+	equal "$(jq .hash <<<"$output")" "$hash"
+	flip "$(segment A/t 2001)"
+	run -65 --separate-stderr sc-catchup A/t --verify --json
+	reported '.first == 2001'
+}
+
+@test "an accepted damaged object stays accepted in a restored log" {
+	three
+	sc-seal t --keep-rows 1
+	flip "$(segment A/t 1)"
+	sc-seal t --scrub 0 --accept-loss
+	verifies A/t 2000
+	rm -r t
+	sc-log restore t -A A --keep-local 1B
+	sc-seal t -A A --scrub 0
+	lists '1-1000 accepted'
+	verifies t 2000
+	sc-log check t
+}
+
+@test "a log without an archive lists its losses, and verifies the rest" {
+	for rows in 1000 100000 1000; do
+		seq "$rows" | sc-log append -q --create t
+		sc-seal t --force --target 4K
+	done
+	mv "$(segment t 1)" .
+	file=$(segment t 1001)
+	flip "$file" $(($(stat -c %s "$file") / 2))
+	sc-seal t --scrub 0 --accept-loss
+	first=$(sc-log info t --json | jq '.losses[1].first')
+	lists "1-1000 accepted, $first-101000 accepted"
+	verifies t $((first - 1))
+	mv ./*.zst t/sealed
+	sc-seal t --scrub 0
+	lists "$first-101000 accepted"
+}
+
+@test "dropped rows are listed, and stop --verify until their loss is accepted" {
+	add 1 1000
+	seq 1001 2000 | sc-log append -q t
+	sc-seal t --force
+	sc-log trim t --before 2001 --drop-unarchived
+	add 2001 3000
+	lists '1001-2000 dropped'
+	sc-log check t
+	run -65 sc-catchup t --verify
+	sc-seal t --accept-loss
+	verifies t 2000
+}
+
+@test "a full scrub records a hole that has no entry, but no offset gap" {
+	lose_middle
+	sc-seal t --accept-loss
+	sc-seal t -A A --take-over
+	add 3001 4000 --keep-rows 1
+	rm {t,A/t}/outages.*
+	sc-seal t --scrub 0
+	lists '1001-2000 dropped'
+}
+
+@test "a routine run finds the oldest segment of a large archive when it is put back" {
+	export SC_TEST_PAGE_SEGMENTS=1
+	for row in {1..6}; do add "$row" "$row" --keep-rows 1; done
+	mv "$(segment A/t 1)" .
+	sc-seal t --accept-loss
+	mv ./*.zst A/t/sealed
+	sc-seal t -A A
+	has_rows A/t 6
+	has_rows t 6
+	lists ''
+}
+
+@test "a missing segment after an offset gap is read and repaired from the archive's first" {
+	add 1 1000
+	sc-seal t -A A --take-over
+	add 1001 2000 --keep-archive 1B
+	rm "$(segment t 1049577)"
+	has_rows t 2000
+	rm t/index.mdb
+	has_rows t 2000
+	sc-seal t -A A
+	sc-log verify t
+}
+
+@test "with a damaged record, only --new-archive starts in an empty directory" {
+	add 1 1000
+	mkdir empty
+	flip t/archive.json
+	run -66 --separate-stderr sc-seal t -A empty --take-over --json
+	[[ ! -e empty/t ]]
+	follow 'sc-seal t'
+	has_rows empty/t 1000
+}
