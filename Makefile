@@ -199,10 +199,10 @@ check-asan: build-asan ## run the tests under AddressSanitizer and UndefinedBeha
 check-tsan: build-tsan ## run the tests of threaded code under ThreadSanitizer
 	@SC_BUILD=build/tsan tests/run.sh $(TIER:%=--tier %) $(THREADED)
 
-check-docs: all ## compare help, completions and man pages with the option tables
+check-docs: all $(OUT)/interop-bin/layout ## compare help, completions and man pages with the option tables
 	@SC_BUILD=$(OUT) tests/docs.sh check
 
-docs: all ## write completions and the generated parts of man pages
+docs: all $(OUT)/interop-bin/layout ## write completions and the generated parts of man pages
 	@SC_BUILD=$(OUT) tests/docs.sh update
 
 check-layers: $(LIBRARY) ## check lib/ against lib/layers.txt: includes and symbols

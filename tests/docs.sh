@@ -9,6 +9,7 @@
 #     .\" END
 # An option that sc(7) or an earlier block of the page describes is only named (tests/docs.awk). In man/sc.7:
 #     .\" BEGIN SHARED sc-log read: from to     these options of that command, as a group named by the heading above
+# In man/sc-log.5, BEGIN FILES is the table of lib/log/layout.c.
 set -u
 cd "$(dirname "$0")/.." || exit 70
 build=${SC_BUILD:-build}
@@ -50,6 +51,7 @@ block() {
 			awk -v known="$work/known" -v label="$label" -v names="$names" -f tests/docs.awk "$work/options"
 		;;
 	STATUSES) "$build/bin/$1" --print-man-statuses ;;
+	FILES) "$build/interop-bin/layout" man ;;
 	*) return 1 ;;
 	esac
 }
@@ -183,6 +185,7 @@ check_program() {
 }
 mkdir -p completions man
 : >"$work/shared"
+check_blocks '' man/sc-log.5
 check_blocks '' man/sc.7
 cp "$work/known" "$work/shared"
 for source in bin/*.c bin/*/; do

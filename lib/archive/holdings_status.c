@@ -2,7 +2,7 @@
  * holdings_status.c: the state of a log's archive, from local files.
  *
  * archive.state adds to the record what changes with every shipment, and what sc-seal last refused.
- * It is overwritten in place, never synced, and ignored if invalid.
+ * It is overwritten in place, and never synced. Without it, shipped rows count as unarchived.
  */
 #include <sys/param.h>
 

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "archive/restore/restore.h"
 #include "base/sys.h"
 #include "log/seal/table_record.h"
 #include "log/segments.h"
@@ -152,6 +153,10 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 	sc_tables_record_read(r->target->log, &record, NULL); /* the table hook reports errors */
 	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
 	r->keep_archive = less_table(r->limits.keep[SC_RETAIN_ARCHIVE], &record.archive);
+	r->spares_backup = (r->keep.age_us || r->keep.bytes || r->keep.rows) &&
+			   sc_log_is_backup(r->target->log);
+	if (r->spares_backup)
+		r->keep = (struct sc_keep){ .age_us = 0 };
 	return rc;
 }
 

@@ -213,6 +213,16 @@ static void report_clock(struct sc_round *r)
 		sc_jump_save(r->target->log, &r->clock, r->withheld);
 }
 
+static void warn_of_backup(const struct sc_round *r)
+{
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_PARTIAL, "not applying retention to", "it is a backup");
+	sc_log_err(r->target->log, &warning);
+	sc_err_next(&warning, "to delete rows of it, use sc-log trim");
+	r->o->store.warn(&warning);
+}
+
 static void warn_of_limits(const struct sc_round *r)
 {
 	struct sc_round_target *t = r->target;
@@ -221,6 +231,8 @@ static void warn_of_limits(const struct sc_round *r)
 	    (t->warned_us && sc_mono_us() - t->warned_us < WARN_US))
 		return;
 	t->warned_us = sc_mono_us();
+	if (r->spares_backup)
+		warn_of_backup(r);
 	sc_health_warn_of_limits(t->log, t->archive, r->o->store.warn);
 }
 

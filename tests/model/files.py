@@ -173,6 +173,7 @@ class LogFiles(Files):
         self.reached = max([self.skipped_to, *(int(Path(name).stem) for name in self.journals)])
         self.archive = directory(record["archive"]) if record else None
         self.owner, self.epoch = record.get("owner"), record.get("epoch", 0)
+        self.backup_next = record.get("backup_next", 0)
         shared = load(f"{path}/archive-shared.json")
         self.shared_archive = directory(shared["archive"]) if shared else None
         self.shared_epoch, self.shared_end = shared.get("epoch", 0), shared.get("end", 0)

@@ -237,7 +237,9 @@ class Seal(Deleting, commands=("sc-seal",)):
     def give_up(self, rows: set[Row], result: Result) -> None:
         if rows & self.log.owed and self.command.has("--new-archive") and result.status == 0 and not result.messages:
             self.fault("silent", f"did not warn that only the old archive has the rows {spans(rows & self.log.owed)}")
-        backups = [b for b in self.world.backups.values() if b.stream == self.log.stream and b.archive == self.path]
+        # The copy of a replica follows its store to a new archive, as the other replicas do.
+        backups = [b for b in self.world.backups.values() if b.stream == self.log.stream]
+        backups = [b for b in backups if b.archive == self.path or b.store and b.store is self.log.store]
         for peer in self.world.peers(self.log) + backups:
             peer.owed -= rows - self.world.local(peer).rows
         if result.status == 0 or self.command.has("--new-archive"):
@@ -263,6 +265,10 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
+        if max([local.reached, *(row.offset + 1 for row in local.rows)]) <= local.backup_next and not self.log.store:
+            if deleted := self.local.rows - local.rows:
+                self.fault("deleted", f"deleted the rows {spans(deleted)} from a backup")
+            return
         oldest = next(iter(local.segments.values()), set())
         if not oldest or self.path and (self.unverified(oldest) or not archive.stream or "vault" in self.world.full_disks):
             return

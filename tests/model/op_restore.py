@@ -62,7 +62,7 @@ def back_up(world: World, log: Log) -> str:
     path = f"{world.fresh('backup')}/{log.name}"
     world.shell.sh(f"mkdir {os.path.dirname(path)}")
     world.origins[path] = log.path
-    if log.store or world.chance(0.5) or log.reindexed:  # sc-log backup copies no damaged file
+    if log.store or world.chance(0.5):
         world.shell.sh(f"cp -a {log.path} {path}")
         world.backups[path] = log.copied_to(path)
         return path

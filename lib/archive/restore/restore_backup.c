@@ -15,6 +15,7 @@
 #include "archive/outages.h"
 #include "archive/restore/restore_internal.h"
 #include "base/file.h"
+#include "log/seal/damage.h"
 
 #define TRIED "cannot restore from"
 
@@ -51,13 +52,27 @@ static int disown_archive(const struct sc_log *copy, uint64_t next, struct sc_er
 	return rc == SC_E_DATA ? 0 : rc;
 }
 
+/* Makes a backup, or with NEXT, a log that continues at that offset. */
+static int copy_log(struct sc_log *log, const char *path, uint64_t next, const char *command,
+		    struct sc_err *err)
+{
+	struct sc_damage damage = { .hash = 0 };
+	int rc = sc_damage_read(log, &damage, err);
+
+	if (rc == 0)
+		rc = sc_build_copy(log, &damage.accepted, path, next, command,
+				   next ? NULL : disown_archive, err);
+	sc_damage_done(&damage);
+	return rc;
+}
+
 int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err)
 {
 	char command[3 * SC_WORD_SIZE];
 
 	snprintf(command, sizeof(command), "sc-log backup %s %s", SC_WORD(sc_log_path(log)),
 		 SC_WORD(path));
-	return sc_build_copy(log, path, 0, command, disown_archive, err);
+	return copy_log(log, path, 0, command, err);
 }
 
 static int choose_archive(struct backup *b, const char *url, struct sc_err *err)
@@ -252,7 +267,7 @@ static int restore_files(struct backup *b, struct sc_err *err)
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump)
 		return sc_log_refuse_skip(b->log, err);
 	if (!b->in_place)
-		rc = sc_build_copy(b->log, b->path, next + jump, command_of(b), NULL, err);
+		rc = copy_log(b->log, b->path, next + jump, command_of(b), err);
 	if (rc == 0 && !b->in_place)
 		rc = open_locked(b, &log, err);
 	if (rc == 0)
@@ -332,4 +347,19 @@ int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 	sc_seal_close(b.seal);
 	sc_log_close(b.log);
 	return rc;
+}
+
+/* A restore skips offsets, so the log is no longer a backup then, even without its archive. */
+bool sc_log_is_backup(struct sc_log *log)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_log_state state;
+	const bool was_backup = sc_archive_record_read(log, &record, NULL) == 0 &&
+				record.backup_next && !record.epoch;
+	const bool is_backup = was_backup && !sc_log_store(log) &&
+			       sc_log_state(log, &state, NULL) == 0 &&
+			       state.next_offset <= record.backup_next;
+
+	sc_archive_record_done(&record);
+	return is_backup;
 }

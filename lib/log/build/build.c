@@ -10,8 +10,6 @@
 #include "log/format/meta.h"
 #include "log/stored.h"
 
-#define TEMPORARY SC_SEALED_DIR "/.restore.tmp"
-
 int sc_build_new(const char *path, const char *tried, struct sc_build **ret_build,
 		 struct sc_err *err)
 {
@@ -237,7 +235,7 @@ int sc_build_add_segment(struct sc_build *b, const struct sc_build_segment *item
 	if (rc != SC_E_DATA)
 		return rc;
 	sc_err_clear(err); /* it is not, or not any more, what is there */
-	sc_log_file(&b->log, temporary, TEMPORARY);
+	sc_log_file(&b->log, temporary, SC_BUILD_TEMPORARY);
 	fd = sc_log_open_file(&b->log, temporary, O_RDWR | O_TRUNC);
 	if (fd < 0)
 		return open_failed(temporary, err);
@@ -335,7 +333,7 @@ static int sweep_segments(struct sc_build *b, struct sc_err *err)
 			rc = sc_tier_remove(&b->log, name->first, name->last, err);
 	}
 	sc_tier_list_done(&names);
-	sc_log_file(&b->log, path, TEMPORARY);
+	sc_log_file(&b->log, path, SC_BUILD_TEMPORARY);
 	sc_sys_unlink(path);
 	return rc;
 }

@@ -23,25 +23,13 @@ struct copy {
 	struct sc_log *from;
 	struct sc_build *build;
 	struct sc_state state; /* of `from`, when the attempt began */
-	bool has_blocks;
+	const struct sc_ranges *accepted;
+	bool has_blocks, is_checked;
 };
 
-static int copy_file(void *arg, int fd, const char *path, struct sc_err *err)
+static int copy_file(void *source, int fd, const char *path, struct sc_err *err)
 {
-	const char *source = arg;
-	char *buffer = sc_malloc(CHUNK_BYTES);
-	int in = -1, rc = buffer ? sc_log_open_rows("segment", source, false, &in, err)
-				 : sc_err_nomem(err, "cannot copy a segment");
-	size_t len = CHUNK_BYTES;
-
-	for (off_t at = 0; rc == 0 && len == CHUNK_BYTES; at += CHUNK_BYTES) {
-		rc = sc_pread_all(in, buffer, CHUNK_BYTES, at, &len, source, err);
-		if (rc == 0)
-			rc = sc_write_all(fd, buffer, len, path, err);
-	}
-	sc_close(&in);
-	free(buffer);
-	return rc;
+	return sc_build_copy_bytes(source, UINT64_MAX, fd, path, err);
 }
 
 static int copy_segment(struct copy *c, const struct sc_sealed *s, struct sc_err *err)
@@ -108,6 +96,14 @@ static int copy_journals(struct copy *c, const struct sc_sealed *last, struct sc
 	return rc;
 }
 
+static int attempt_verbatim(struct copy *c, struct sc_err *err)
+{
+	int rc = c->is_checked ? 0 : sc_build_check_accepted(c->from, c->accepted, err);
+
+	c->is_checked = rc == 0;
+	return rc < 0 ? rc : sc_build_verbatim(c->build, c->from, &c->state, err);
+}
+
 /* SC_E_NOLOG: a file is gone. */
 static int attempt(struct copy *c, struct sc_err *err)
 {
@@ -115,6 +111,9 @@ static int attempt(struct copy *c, struct sc_err *err)
 	size_t count = 0;
 	int rc = sc_index_now(c->from, &c->state, err);
 
+	if (rc == 0 && (c->build->log.settings.holes.count ||
+			sc_ranges_overlap(c->accepted, c->state.floor, c->state.next)))
+		return attempt_verbatim(c, err);
 	c->has_blocks = false;
 	if (rc == 0)
 		rc = sc_log_list_segments(c->from, &segments, &count, err);
@@ -197,10 +196,10 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 	if (rc == SC_E_NOLOG && sc_hole_read(c->from, s->floor, UINT64_MAX, err) == SC_E_DATA)
 		rc = SC_E_DATA;
 	if (rc == SC_E_DATA)
-		sc_err_next(err,
-			    "unless its rows were given up, run: sc-seal %s --scrub 0; otherwise "
-			    "copy the directory while no program uses it",
-			    SC_WORD(c->from->path));
+		sc_err_next(
+			err,
+			"run: sc-seal %s --scrub 0; if that cannot repair it, follow its advice",
+			SC_WORD(c->from->path));
 	if (rc == SC_E_NOLOG) {
 		sc_err_set(err, SC_E_BUSY, "cannot copy", "its files keep being replaced");
 		sc_log_err(c->from, err);
@@ -211,15 +210,17 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 	if (s->floor >= c->build->floor.offset || s->floor_rows == c->build->floor.rows)
 		c->build->floor = (struct sc_floor){ s->floor, s->floor_rows, s->floor_bytes };
 	settings->next = MAX(settings->next, next);
+	rc = sc_journal_sync_dir(&c->build->log, err);
 	/* The last journal stays active: if it is empty, shipping could not get past it. */
-	return sc_build_finish(c->build, c->build->state.journal, err);
+	return rc < 0 ? rc : sc_build_finish(c->build, c->build->state.journal, err);
 }
 
-int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const char *command,
+int sc_build_copy(struct sc_log *from, const struct sc_ranges *accepted, const char *path,
+		  uint64_t next, const char *command,
 		  int (*amend)(const struct sc_log *copy, uint64_t next, struct sc_err *err),
 		  struct sc_err *err)
 {
-	struct copy c = { .from = from };
+	struct copy c = { .from = from, .accepted = accepted };
 	int stage, rc = sc_build_new(path, "cannot create", &c.build, err);
 
 	if (!c.build)
@@ -235,7 +236,7 @@ int sc_build_copy(struct sc_log *from, const char *path, uint64_t next, const ch
 		if (rc == 0)
 			rc = copy_rows(&c, next, err);
 		if (rc == 0 && amend)
-			rc = amend(&c.build->log, c.build->state.next, err);
+			rc = amend(&c.build->log, c.state.next, err);
 	}
 	if (rc >= 0)
 		rc = sc_build_commit(c.build, err);

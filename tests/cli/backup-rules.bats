@@ -1,0 +1,62 @@
+#!/usr/bin/env bats
+# A backup keeps all its rows, leaves the archive alone, and includes files whose loss was accepted.
+# shellcheck disable=SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+first() { sc-log info --json "$1" | jq .first; }
+
+@test "retention spares a backup until it is restored, and no takeover is advised" {
+	three
+	seq 3001 3005 | sc-log append -q t
+	sc-log backup t bk/t
+	sc-log check bk/t
+	run -0 sc-seal bk/t --force --keep-rows 1
+	[[ $output == *'it is a backup'*'sc-log trim'* ]]
+	equal "$(first bk/t)" 1
+	sc-log trim bk/t --before 1001
+	run -77 --separate-stderr sc-seal bk/t --archive A --json
+	[[ $stderr != *--take-over* ]]
+	follow 'sc-log restore'
+	sc-seal bk/t --archive A --keep-rows 1
+	equal "$(first bk/t)" 3001
+	has_rows bk/t 3005
+}
+
+@test "a damaged segment is copied once its loss is accepted, but not later damage" {
+	for from in 1 1001 2001; do
+		seq $from $((from + 999)) | sc-log append -q --create t
+		sc-seal t --force
+	done
+	flip "$(segment t 1001)"
+	run -65 sc-log backup t bk/t
+	run sc-seal t --scrub 0 --accept-loss
+	seq 3001 3005 | sc-log append -q t
+	sc-log backup t bk/t
+	sc-log restore -q new/t --backup bk/t
+	for copy in bk/t new/t; do
+		diff -r t/sealed $copy/sealed
+		sc-log read $copy --from 2001 --payload | cmp - <(seq 2001 3005)
+		run -65 sc-log read $copy
+		sc-log check $copy
+	done
+	flip "$(segment t 2001)"
+	run -65 sc-log backup t later/t
+}
+
+@test "a damaged journal is copied after reindex" {
+	for from in 1 101 201; do
+		seq $from $((from + 99)) | sc-log append -q --create t
+	done
+	flip t/journal/* 1500
+	run -1 sc-log reindex t
+	seq 301 305 | sc-log append -q t
+	sc-log backup t bk/t
+	sc-log read bk/t --to 100 --payload | cmp - <(seq 100)
+	sc-log read bk/t --from 201 --payload | cmp - <(seq 201 305)
+	run -65 sc-log read bk/t
+}
