@@ -327,7 +327,7 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
     """Advice need not foresee a full disk, lost rows, a replica's lag or a move's missing source. It may end with status 1."""
     why = second.result.error.get("why")
     added = second.command.options.keys() - first.command.options.keys()
-    if why == "archive_missing" and "--move-archive" in added:
+    if why in ("archive_missing", "outdated_limits") and "--move-archive" in added:
         return True
     if why == "archive_missing" and first.world.incident and first.world.incident.kind == "record":
         return second.kind != first.kind  # without its record, the first command could not look for the archive
