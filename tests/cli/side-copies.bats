@@ -124,3 +124,19 @@ restores() {
 		restores 4 9
 	done
 }
+
+@test "a replica that takes the archive over neither adopts nor deletes another's messages" {
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	echo 1 | sc-log append -q --create t --store "file://$PWD/bucket"
+	set_aside 2 3
+	upload --force
+	sc-log replicate --once b/t --store "file://$PWD/bucket"
+	records 1 1 >b/t/refused.jsonl
+	sc-seal b/t --archive A --take-over
+	records 1 1 | cmp - b/t/refused.jsonl
+	restores 1 3
+	rm t/refused.jsonl
+	upload --take-over
+	restores 1 1
+}

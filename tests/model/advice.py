@@ -324,7 +324,10 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
 
 
 def is_unrelated(second: Refusal, first: Refusal) -> bool:
-    """Advice need not foresee a full disk, lost rows, a replica's lag or a move's missing source. It may end with status 1."""
+    """Advice need not foresee a full disk, lost rows, a replica's lag, or a move's missing source or newer limits.
+
+    It may end with status 1.
+    """
     why = second.result.error.get("why")
     added = second.command.options.keys() - first.command.options.keys()
     if why in ("archive_missing", "outdated_limits") and "--move-archive" in added:

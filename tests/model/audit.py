@@ -160,7 +160,7 @@ def audit_check(world: World, log: Log) -> None:
     disk = os.statvfs(log.path)
     if "failed" in report and "disk" not in report["failed"] and not disk.f_bavail and not local.retired and not world.read_only:
         world.fault("check-disk", f"{said}, although the disk is full")
-    if "disk" in report.get("failed", []) and not world.full:
+    if "disk" in report.get("failed", []) and not world.full_disks:
         world.fault("check-alarm", f"{said}, but the disk has space")
 
     evident = found.binding if local.archive and not local.follows_store else set()
