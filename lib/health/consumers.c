@@ -21,7 +21,7 @@ const char *sc_consumer_state_word(enum sc_consumer_state state)
 	return words[state];
 }
 
-static enum sc_consumer_state state_of(const struct sc_status *report, bool runs)
+enum sc_consumer_state sc_consumer_state_of(const struct sc_status *report, bool runs)
 {
 	const bool is_unfinished = report->started_us && report->end == SC_RUN_UNFINISHED;
 
@@ -60,7 +60,7 @@ static void list_consumer(void *arg, const char *consumer)
 	c.report = sc_status_read(path, sc_status_of_consumer(consumer, name));
 	if (!c.report.updated_us || c.report.retired)
 		return;
-	c.state = state_of(&c.report, runs);
+	c.state = sc_consumer_state_of(&c.report, runs);
 	measure_lag(l->log, &c);
 	l->each(l->arg, &c);
 }

@@ -10,7 +10,13 @@
 #include "log/log.h"
 #include "log/report/status.h"
 
-enum sc_consumer_state { SC_CONSUMER_RUNNING, SC_CONSUMER_STOPPED, SC_CONSUMER_FAILED, SC_CONSUMER_KILLED };
+enum sc_consumer_state {
+	SC_CONSUMER_RUNNING,
+	SC_CONSUMER_STOPPED,
+	SC_CONSUMER_FAILED,
+	SC_CONSUMER_KILLED
+};
+enum sc_consumer_state sc_consumer_state_of(const struct sc_status *report, bool runs);
 const char *sc_consumer_state_word(enum sc_consumer_state state);
 
 struct sc_health_consumer {
@@ -22,7 +28,8 @@ struct sc_health_consumer {
 };
 
 /* Omits retired names. */
-void sc_health_each_consumer(struct sc_log *log, void (*each)(void *arg, const struct sc_health_consumer *c),
+void sc_health_each_consumer(struct sc_log *log,
+			     void (*each)(void *arg, const struct sc_health_consumer *c),
 			     void *arg);
 
 #endif

@@ -96,6 +96,7 @@ void sc_exam_add(struct sc_exam *e, enum sc_finding finding, const char *format,
 	va_end(args);
 	free(e->h->problems[problem]);
 	e->h->levels[problem] = level;
+	e->h->is_delay[problem] = severity == SC_SEVERITY_DELAY;
 	e->h->problems[problem] = sc_span_dup(sc_span_str(text));
 	e->short_of_memory |= !e->h->problems[problem];
 }

@@ -60,6 +60,7 @@ struct sc_health {
 	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
 	enum sc_health_level levels[SC_PROBLEM_COUNT];
+	bool is_delay[SC_PROBLEM_COUNT]; /* omit_delays would omit it */
 };
 
 /* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */

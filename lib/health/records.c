@@ -67,6 +67,8 @@ void sc_exam_records(struct sc_exam *e)
 		const bool is_record = file->form != SC_FORM_ENGINE &&
 				       file->form != SC_FORM_MESSAGES;
 
+		if (file->form == SC_FORM_OUTAGES && !e->o->look) /* it grows with the log's age */
+			continue;
 		if (is_record && file->if_damaged >= SC_IF_DAMAGED_REPAIRED &&
 		    !strchr(file->name, '*'))
 			examine(e, file->name);

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # common.bash sets port and url
 
 load ../lib/common
+load ../cli/timeline
 
 setup() {
 	sc_setup
@@ -55,6 +56,16 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	serve server --dir data --maintain --archive backup --seal-options fast
 	sc-sub "$url/a" --name '<b>job</b>' --from 1 --count 2
 	browse problems
+}
+
+@test "the page draws outages, gaps, losses and unknown periods, and gives each problem its level" {
+	shift_clock -3600
+	seq 2 | "${with_clock[@]}" sc-log append -q --create late
+	sc-log read late --name report --cursor c --count 1
+	record_month
+	serve server month late
+	sc-sub "$url/month" --name billing --until-end
+	browse timeline
 }
 
 @test "the example dashboard receives only the last 50 rows, by WebSocket and by events" {

@@ -1,6 +1,7 @@
 // The status page of sc-serve and the example dashboard, in headless Chromium.
 //     node status-page.js SCENARIO PORT
 // status-page.bats starts the server, whose logs are in the current directory.
+// SC_SCREENSHOTS names a directory for pictures of the timeline.
 const assert = require('assert/strict');
 const { execFileSync } = require('child_process');
 const http = require('http');
@@ -11,6 +12,7 @@ const home = `http://127.0.0.1:${port}/`;
 
 const append = (log, input) => execFileSync('sc-log', ['append', '-q', log], { input });
 const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const fits = (page) => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
 const names = (page) => page.locator('#streams a').allTextContents();
 
 // A reverse proxy that serves sc-serve below /prefix, without WebSockets. Set `down` to drop requests.
@@ -86,12 +88,11 @@ const scenarios = {
 	},
 
 	async many(page) {
-		const fits = () => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
 		const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
 		await page.setViewportSize({ width: 360, height: 700 });
 		await page.goto(home);
 		await shows(page, '#range', '1–20 of 200');
-		assert.ok(await fits());
+		assert.ok(await fits(page));
 		await page.click('#next');
 		assert.equal((await names(page))[0], 's21');
 		await page.selectOption('#sort', 'age');
@@ -104,7 +105,7 @@ const scenarios = {
 		await page.keyboard.press('Enter');
 		await shows(page, '#tail', 'KiB more');
 		assert.ok(await page.isHidden('#list'));
-		assert.ok(await fits());
+		assert.ok(await fits(page));
 		await page.keyboard.press('Escape');
 		assert.equal(await page.textContent(':focus'), 'wide');
 
@@ -137,6 +138,48 @@ const scenarios = {
 		await page.addInitScript(() => { Date.now = () => new Date().getTime() - 7300000; });
 		await page.reload();
 		await shows(page, '#notice', "The server's clock is 2 h ahead");
+	},
+
+	// tests/cli/timeline.bash describes the log.
+	async timeline(page) {
+		// What is drawn on top, at each of these times before the end of a strip of the given length.
+		const drawn = (id, length, times) => page.locator(id).evaluate((strip, shares) => {
+			strip.scrollIntoView({ block: 'center' });
+			const { right, width, top, height } = strip.getBoundingClientRect();
+			return shares.map((share) => document.elementFromPoint(right - share * width + 1, top + height / 2).className);
+		}, times.map((time) => time / length));
+
+		await page.goto(`${home}#stream=month`);
+		await shows(page, '#day-summary', /^1 outage \(3 h\), 1 gap$/);
+		await shows(page, '#month-summary', /^3 outages \(2 d\), 1 gap, 1 loss, \d+ d unknown$/);
+		assert.deepEqual(await page.locator('#events b').allTextContents(), ['Gap', 'Outage', 'Outage', 'Loss', 'Outage']);
+		await shows(page, '#events li', /UTC, 3 h No capture was connected, before offset 8/);
+		await shows(page, '#health', 'Critical');
+		await shows(page, '#notice li:first-child', /^Critical month: /);
+		await shows(page, '#notice li:last-child', /^Warning late: /);
+		await shows(page, '#total-warning', '1');
+
+		for (const [width, colorScheme, forcedColors] of [[1400, 'light', 'none'], [390, 'dark', 'none'], [390, 'light', 'active']]) {
+			await page.setViewportSize({ width, height: 900 });
+			await page.emulateMedia({ colorScheme, forcedColors });
+			assert.deepEqual(await drawn('#day', 24, [20, 10, 6, 3]), ['recorded', 'outage', 'recorded', 'gap']);
+			assert.deepEqual(await drawn('#month', 30, [25, 18, 14.4, 9]), ['unknown', 'recorded', 'loss', 'outage']);
+			assert.ok(await fits(page));
+			const nameLines = await page.evaluate(() => {
+				const range = new Range();
+				range.selectNodeContents(document.querySelector('#consumers td'));
+				return range.getClientRects().length;
+			});
+			assert.equal(nameLines, 1);
+			if (process.env.SC_SCREENSHOTS) {
+				await page.screenshot({ path: `${process.env.SC_SCREENSHOTS}/${width}-${colorScheme}.png`, fullPage: true });
+			}
+		}
+
+		await page.goto(`${home}#stream=late`);
+		await shows(page, '#day-summary', /^24 h unknown$/);
+		assert.deepEqual(await drawn('#day', 24, [23, 1]), ['unknown', 'unknown']);
+		await shows(page, '#timeline-note', 'sc-capture --log');
 	},
 
 	async dashboard(page, pagePort) {

@@ -186,6 +186,7 @@ int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 	sc_stdin_done(&app.input);
 	sc_service_disconnect(&app.service);
 	sc_maintain_close(app.maintain);
+	sc_survey_stop(&app);
 	sc_directory_close(app.directory);
 	for (size_t i = 0; i < app.host_count; i++) {
 		sc_host_close(app.hosts[i]);
@@ -196,7 +197,6 @@ int sc_serve_run(const struct sc_serve_options *options, struct sc_err *err)
 	sc_feed_pool_free(app.feeds);
 	sc_wake_free(app.fed);
 	sc_timer_free(app.tick);
-	sc_survey_stop(&app);
 	sc_service_close(&app.service);
 	free(app.hosts);
 	free(app.names);

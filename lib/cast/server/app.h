@@ -23,6 +23,7 @@
 #include "cast/writer.h"
 #include "archive/archive_url.h"
 #include "log/follow.h"
+#include "cast/server/audit.h"
 #include "cast/server/serve.h"
 #include "cast/server/survey.h"
 #include "cast/wire/target.h"
@@ -55,6 +56,8 @@ struct sc_host {
 	bool warned_consumers;
 	struct sc_follow *follow;
 	struct sc_storage storage;
+	struct sc_audits audits;
+	int logged_status; /* of its health */
 	struct sc_timer *timer;   /* the next pump, or look at the input */
 	struct sc_archive_note note; /* which archive its log says it has */
 	char *archive_said;          /* what was said of the archive last */

@@ -14,6 +14,7 @@
 #include "base/sys.h"
 #include "cast/server/app.h"
 #include "cast/wire/progress.h"
+#include "health/consumers.h"
 #include "net/http/metrics.h"
 
 #define CONSUMERS_MAX 100U /* of one stream */
@@ -298,6 +299,9 @@ void sc_consumers_stats(const struct sc_host *host, struct sc_jsonw *w)
 		sc_jsonw_object(w, NULL);
 		sc_jsonw_str(w, "name", c->name);
 		sc_jsonw_u64(w, "connections", c->connections);
+		sc_jsonw_str(w, "state",
+			     sc_consumer_state_word(
+				     sc_consumer_state_of(&c->saved, c->connections > 0)));
 		sc_jsonw_u64(w, "finished_offset", c->finished);
 		sc_jsonw_u64(w, "lag_rows", c->lag_rows);
 		sc_jsonw_seconds(w, "lag_s", c->lag_us);

@@ -280,6 +280,7 @@ int sc_host_open(struct sc_app *app, const char *spec, const char *path, struct 
 void sc_host_close(struct sc_host *host)
 {
 	sc_consumers_free(host);
+	sc_audit_forget(host);
 	sc_health_done(&host->storage.health);
 	sc_timer_free(host->timer);
 	sc_writer_close(host->writer);

@@ -171,12 +171,33 @@ static void put_problems(const struct sc_app *app, struct sc_metrics *m)
 	sc_metrics_family(m, "stream_problem",
 			  "1 for each kind of problem that fails sc-log check now.");
 	for (size_t i = 0; i < app->host_count; i++) {
+		const struct sc_health *health = &app->hosts[i]->storage.health;
+
 		for (int kind = 0; kind < SC_PROBLEM_COUNT; kind++) {
-			if (!app->hosts[i]->storage.health.problems[kind])
+			if (!health->problems[kind] || health->is_delay[kind])
 				continue;
 			sc_metrics_label(m, "stream", sc_span_str(app->hosts[i]->name));
 			sc_metrics_sample_by(m, "kind", sc_problem_word(kind), 1);
 		}
+	}
+}
+
+static void put_levels(const struct sc_app *app, struct sc_metrics *m)
+{
+	sc_metrics_family(m, "stream_health",
+			  "The status of sc-log check --levels. " SC_VERDICT_HELP);
+	for (size_t i = 0; i < app->host_count; i++) {
+		const struct sc_verdict verdict = sc_survey_verdict(app->hosts[i]);
+
+		sc_metrics_sample_by(m, "stream", app->hosts[i]->name,
+				     (uint64_t)sc_verdict_status(&verdict));
+	}
+	sc_metrics_family(m, "stream_finding",
+			  "1 for each problem that sc-log check --levels reports now.");
+	for (size_t i = 0; i < app->host_count; i++) {
+		const struct sc_verdict verdict = sc_survey_verdict(app->hosts[i]);
+
+		sc_verdict_samples(&verdict, "stream", app->hosts[i]->name, m);
 	}
 }
 
@@ -237,6 +258,7 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 	sc_metrics_put(&m, "bytes_out_total", "Bytes sent.", s.bytes_out);
 	put_streams(app, &m);
 	put_problems(app, &m);
+	put_levels(app, &m);
 	sc_consumers_metrics(app, &m);
 	sc_replica_metrics(app, &m);
 	if (app->directory)

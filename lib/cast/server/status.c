@@ -188,6 +188,7 @@ static void put_detail(struct sc_jsonw *w, const struct sc_host *host, uint64_t 
 		put_offset(w, "first_offset", state.first_offset);
 		put_offset(w, "end_offset", state.next_offset);
 	}
+	sc_jsonw_raw(w, "timeline", sc_audit_timeline(host));
 	put_subscribers(w, host);
 	sc_jsonw_array(w, "rows");
 	rc = sc_sample_rows(host->stream, after, put_row, w, &err);

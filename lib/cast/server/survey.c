@@ -43,6 +43,29 @@ static void read_times(struct sc_host *host)
 			sc_wall_us() - sc_scrub_verified_us(host->log, tier), 0);
 }
 
+struct sc_verdict sc_survey_verdict(const struct sc_host *host)
+{
+	const struct sc_health *health = &host->storage.health;
+	struct sc_verdict verdict = { .is_incomplete = host->log && !sc_audit_is_current(host) };
+
+	for (int kind = 0; kind < SC_PROBLEM_COUNT; kind++)
+		sc_verdict_add(&verdict, sc_problem_word(kind), health->levels[kind],
+			       health->problems[kind]);
+	if (host->storage.error[0])
+		sc_verdict_add(&verdict, "log", SC_HEALTH_CRITICAL, host->storage.error);
+	return verdict;
+}
+
+static void log_change(struct sc_host *host)
+{
+	const struct sc_verdict verdict = sc_survey_verdict(host);
+	char text[1200];
+
+	if (host->audits.last &&
+	    sc_verdict_changed(&verdict, &host->logged_status, text, sizeof(text)))
+		sc_app_say(host->app, SC_INFO, "health of stream '%s': %s", host->name, text);
+}
+
 void sc_survey_read(struct sc_host *host)
 {
 	const struct sc_health_options options = { -1, -1,
@@ -67,10 +90,13 @@ void sc_survey_read(struct sc_host *host)
 		rc = sc_health_read(host->log, &options, &storage->health, &err);
 		read_times(host);
 	}
+	if (rc >= 0) {
+		rc = sc_audit_apply(host, &storage->health, &err);
+		read_archive(host);
+	}
 	if (rc < 0)
 		sc_peer_strip_line(&err, storage->error, sizeof(storage->error));
-	else
-		read_archive(host);
+	log_change(host);
 }
 
 static void step(void *arg)
@@ -97,18 +123,23 @@ int sc_survey_start(struct sc_app *app, struct sc_err *err)
 {
 	int rc = sc_timer_new(app->service.loop, step, app, &app->survey.timer, err);
 
-	if (rc == 0)
-		step(app);
-	return rc;
+	if (rc < 0)
+		return rc;
+	step(app);
+	return sc_audit_start(app, err);
 }
 
 void sc_survey_stop(struct sc_app *app)
 {
 	sc_timer_free(app->survey.timer);
+	sc_audit_stop(app);
 }
 
 void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w)
 {
+	const struct sc_verdict verdict = sc_survey_verdict(host);
+
+	sc_jsonw_str(w, "health", sc_verdict_word(&verdict));
 	sc_health_put(&host->storage.health, w);
 	if (host->storage.error[0])
 		sc_health_put_problem(w, "log", host->storage.error);

@@ -1,9 +1,9 @@
 /*
- * cast/server/survey.h: a cache of each log's sizes and archive state.
+ * cast/server/survey.h: a cache of each log's sizes, archive state and problems.
  *
  * Reading them takes several file operations per log, too many to do for all logs in a request.
  * A timer reads a few logs per turn of the loop instead: each log every second, or 100 logs a
- * second if there are more.
+ * second if there are more. cast/server/audit.h adds what takes too long for the loop.
  *
  * Owns      a timer, until sc_survey_stop. No host is referenced between turns.
  * Errors    a log that cannot be read has its error in the cache.
@@ -12,7 +12,7 @@
 #ifndef SC_CAST_SERVER_SURVEY_H
 #define SC_CAST_SERVER_SURVEY_H
 
-#include "health/health.h"
+#include "health/verdict.h"
 #include "net/loop/loop.h"
 
 struct sc_app;
@@ -33,7 +33,7 @@ struct sc_storage {
 };
 
 struct sc_survey {
-	struct sc_timer *timer;
+	struct sc_timer *timer, *audit_timer;
 	size_t next; /* index of a host */
 	bool primed; /* the first pass, which is faster, is complete */
 };
@@ -42,7 +42,9 @@ int sc_survey_start(struct sc_app *app, struct sc_err *err);
 void sc_survey_stop(struct sc_app *app);
 /* Reads the host's log ahead of its turn. */
 void sc_survey_read(struct sc_host *host);
-/* Writes the array "problems" of health/health.h. */
+/* Valid until the next reading. */
+struct sc_verdict sc_survey_verdict(const struct sc_host *host);
+/* Writes the member "health", and the array "problems" of health/health.h. */
 void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w);
 
 #endif

@@ -1,0 +1,25 @@
+/*
+ * health/timeline.h: a log's outages, gaps and losses of the last 24 hours and 30 days, for drawing.
+ *
+ * Units     the JSON has times in ms since 1970 UTC, and offsets as strings.
+ * Errors    SC_E_NOMEM. A record that cannot be read makes the whole period unknown.
+ * Safety    the thread of the log's handle.
+ *
+ * until_ms   when it was read
+ * known      [from, until]: the only period in which no event means that nothing happened; or null
+ * unknown    why the rest is not known
+ * windows    for each length_ms and each of outage, gap and loss: their count, the ms that they cover,
+ *            and their spans [from, until], joined where a drawing could not tell them apart
+ * events     the latest of each of the three types
+ */
+#ifndef SC_HEALTH_TIMELINE_H
+#define SC_HEALTH_TIMELINE_H
+
+#include "health/health.h"
+
+#define SC_TIMELINE_TEXT ((struct sc_bytes){ .max = 1U << 20 })
+
+/* Appends the object. HEALTH is a reading with `look`. */
+int sc_timeline_put(struct sc_log *log, const struct sc_health *health, struct sc_bytes *out);
+
+#endif

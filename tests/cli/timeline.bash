@@ -1,0 +1,69 @@
+# shellcheck shell=bash
+# A log with a known history, for the tests of the status page's timeline.
+# shellcheck disable=SC2154 # clock.bash sets with_clock
+
+load ../interop/clock
+
+skip_hours() {
+	PYTHONPATH=$SC_TESTS/fault python3 -B -c "import clock; clock.Clock('.', clock.WALL).advance($1 * 3600)"
+}
+
+has_row() { [[ $(sc-log tail -n 1 month) == *"\"n\":$1}"* ]]; }
+
+# receive HOURS N: that much later, the capture receives the message N.
+receive() {
+	skip_hours "$1"
+	touch "send$2"
+	wait_for has_row "$2"
+}
+
+seal_month() { "${with_clock[@]}" sc-seal month --force; }
+
+# A capture that stopped normally would count the last skipped hours as a suspension.
+kill_capture() {
+	wait_for grep -a "\"heard_us\":$(od -An -td8 -N8 clock | tr -d " ")" month/.status/capture
+	stop capture KILL
+}
+
+# record_month: the log "month", whose capture is left running.
+#     20 days ago           the first capture starts
+#     15 to 14 days ago     the rows around offset 3, which is lost
+#     10 to 8 days ago      an outage
+#     12 to 9 hours ago     an outage
+#     3 hours ago           a gap
+record_month() {
+	local steps=() capture n
+
+	for n in 1 2 3 4 5 next 6 7 next 8 9 20; do
+		if [[ $n == next ]]; then
+			steps+=(next)
+		else
+			steps+=(run "until [ -e send$n ] || [ ! -e feed.out ]; do sleep 0.02; done" text "{\"n\":$n}")
+		fi
+	done
+	start feed "$SC_TESTS/cli/peer.py" "${steps[@]}"
+	wait_for test -s feed.out
+	shift_clock $((-20 * 86400))
+	capture=("${with_clock[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log month --sequence .n)
+	start capture "${capture[@]}"
+	receive 0 1
+	receive 120 2
+	seal_month
+	receive 12 3
+	seal_month
+	receive 12 4
+	seal_month
+	receive 96 5
+	kill_capture
+	skip_hours 48
+	start capture "${capture[@]}"
+	receive 0 6
+	receive 180 7
+	kill_capture
+	skip_hours 3
+	start capture "${capture[@]}"
+	receive 0 8
+	receive 6 9
+	receive 0 20
+	rm month/sealed/*03-*03.*
+}
