@@ -1,12 +1,17 @@
 # Prometheus alert rules for sc. Add this file to rule_files, and adjust the limits to your feeds.
 #
 # Scraping /metrics of `sc-serve --maintain` covers feeds, captures, consumers, archives, disks and
-# clocks: each problem that fails `sc-log check` is a sample of sc_stream_problem, and has a rule. The
+# clocks: each problem that `sc-log check --levels` reports has a rule, with the same severity. Critical
+# means that something is broken now; a warning is a finished event or a delay. The
 # rules on sc_capture_* and sc_seal_* are for hosts without a server: point --metrics-file of those
 # programs into the directory of node_exporter's textfile collector, and alert on `up == 0` for that job.
 groups:
   - name: sc
     rules:
+      # The server supplies the label "severity". An older one has none, so each rule has a default.
+      - record: sc_stream:problem
+        expr: sc_stream_finding or ignoring (severity) sc_stream_problem
+
       - alert: ScServerDown
         expr: up == 0 and on (job, instance) last_over_time(sc_build_info[7d])
         for: 1m
@@ -23,13 +28,21 @@ groups:
           summary: "The server {{ $labels.instance }} cannot read a log"
           description: The status page and /stats give its name and the reason.
 
+      - alert: ScHealthUnknown
+        expr: sc_stream_health == 3
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The server cannot finish examining the files of {{ $labels.stream }}"
+          description: Check that the disks of the log and of its archive respond.
+
       - alert: ScDiskFull
         expr: sc_stream_disk_free_bytes and ignoring (kind) sc_stream_problem{kind="disk"}
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.stream }} has {{ $value | humanize1024 }}B left"
-          description: Free some space, or limit the logs with --keep-local.
+          summary: "The disk of {{ $labels.stream }} ({{ $value | humanize1024 }}B left) or of its archive is nearly full"
+          description: The status page says which. Free some space there, or set a retention limit.
 
       - alert: ScFeedSilent
         expr: time() - sc_capture_last_row_timestamp_seconds > 60 unless sc_capture_standby == 1
@@ -41,33 +54,33 @@ groups:
 
       - alert: ScRowsRefused
         expr: >-
-          sc_stream_problem{kind="refused"}
+          sc_stream:problem{kind="refused"}
           or increase(sc_capture_refused_rows_total[5m]) > 0 or increase(sc_capture_skipped_messages_total[5m]) > 0
-        labels: {severity: warning}
+        labels: {severity: '{{ or $labels.severity "critical" }}'}
         annotations:
           summary: "Capture {{ or $labels.stream $labels.name }} has set rows or messages aside"
           description: Correct the reasons in the log's refused.jsonl, then give that file to sc-capture in place of the URL.
 
       - alert: ScCaptureFailing
-        expr: sc_stream_problem{kind="capture"}
+        expr: sc_stream:problem{kind="capture"}
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: '{{ or $labels.severity "critical" }}'}
         annotations:
-          summary: "The capture of {{ $labels.stream }} is not running, cannot connect or keeps restarting"
+          summary: "The capture of {{ $labels.stream }} is not running, cannot connect or was restarted after a failure"
           description: The status page and sc-log check give the reason.
 
       - alert: ScRowsSetAside
-        expr: sc_stream_problem{kind="set-aside"}
-        labels: {severity: warning}
+        expr: sc_stream:problem{kind="set-aside"}
+        labels: {severity: '{{ or $labels.severity "warning" }}'}
         annotations:
           summary: "A consumer of {{ $labels.stream }} has set rows aside"
           description: The status page names it. Correct its command, and pass it the lines of its --exec-skip file.
 
       - alert: ScFeedGap
         expr: >-
-          sc_stream_problem{kind="gap"}
+          sc_stream:problem{kind="gap"}
           or increase(sc_capture_feed_gaps_total[5m]) + increase(sc_capture_resets_total[5m]) > 0
-        labels: {severity: warning}
+        labels: {severity: '{{ or $labels.severity "warning" }}'}
         annotations:
           summary: "Capture {{ or $labels.stream $labels.name }} has missed messages"
           description: sc-log info lists the outages. Without --log, see the capture's events.
@@ -104,6 +117,14 @@ groups:
           summary: "A subscriber of {{ $labels.stream }} is {{ $value | humanize }} rows behind"
           description: See the status page of sc-serve. A long replay also counts as lag.
 
+      - alert: ScConsumerFailing
+        expr: sc_stream:problem{kind="consumer", severity="critical"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A consumer of {{ $labels.stream }} has failed or was killed"
+          description: The status page and sc-log check give its name and the reason. Start it again, or retire its name.
+
       # The next four cover `sc-sub --name`. They ignore the instance, so that a consumer may fail
       # over; use one job for each set of replicas. A cron job whose name ends in "hourly" or
       # "daily" may be late or absent for as long as this rule allows. Add other periods here.
@@ -129,7 +150,7 @@ groups:
           and sum without (instance) (max_over_time(sc_consumer_connections[2m])) == 0
           unless sc_consumer:on_schedule
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "Consumer {{ $labels.consumer }} of {{ $labels.stream }} has stopped, and rows are waiting"
           description: &restart-or-retire >-
@@ -171,7 +192,7 @@ groups:
           sc_stream_unarchived_age_seconds > 900
           or time() - sc_seal_archived_until_timestamp_seconds > 900
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "The archive of {{ or $labels.stream $labels.log }} is over 15 minutes behind"
           description: Check that sc-seal --archive runs, and read its error output.
@@ -195,7 +216,7 @@ groups:
       - alert: ScClockJumped
         expr: sc_stream_clock_jumped == 1 or sc_seal_clock_jumped == 1
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "The clock has jumped, and rows of {{ or $labels.stream $labels.log }} will expire within a day"
           description: Set the clock if it is wrong. Otherwise the alert ends after that day.
@@ -203,7 +224,7 @@ groups:
       - alert: ScSealFailing
         expr: sc_seal_failed == 1
         for: 10m
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
           summary: "sc-seal keeps failing on {{ $labels.log }}"
           description: Read its error output.
@@ -211,22 +232,23 @@ groups:
       - alert: ScTableFailing
         expr: sc_seal_table_failed == 1
         for: 10m
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
           summary: "sc-seal cannot update the table of {{ $labels.log }}"
           description: Read its error output.
 
       - alert: ScSealNotRunning
         expr: time() - sc_seal_last_round_timestamp_seconds > 1800
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
           summary: "sc-seal has not finished a round on {{ $labels.log }} for 30 minutes"
           description: Check its service or cron job. Delete its metrics file if it was stopped permanently.
 
       - alert: ScReplicaLagging
-        expr: sc_replica_lag_seconds > 60 or ignoring (kind) sc_stream_problem{kind="max-lag"}
+        expr: >-
+          max without (kind) (sc_stream:problem{kind="max-lag"}) or ignoring (severity) sc_replica_lag_seconds > 60
         for: 1m
-        labels: {severity: warning}
+        labels: {severity: '{{ or $labels.severity "warning" }}'}
         annotations:
           summary: "A replica of {{ $labels.stream }} has not been in sync for over a minute"
           description: Check that the node reaches the bucket, and that sc-log replicate runs if the server has no --store.

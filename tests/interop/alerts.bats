@@ -48,7 +48,7 @@ keep() {
 	date +%s >"$1/time"
 }
 
-# fires ALERT...: exactly these fire between the scrapes "healthy" and "failing".
+# fires ALERT[=SEVERITY]...: exactly these fire between the scrapes "healthy" and "failing".
 fires() {
 	local file
 
@@ -74,7 +74,7 @@ capture() { # OPTION...: of the feed that was started as "feed"
 
 @test "every alert has a case in this file" {
 	sed -n 's/^ *- alert: //p' "$SC_ROOT/examples/alerts.yml" | sort >shipped
-	sed -n 's/^\tfires //p' "$BATS_TEST_FILENAME" | tr ' ' '\n' | sort -u >tested
+	sed -n 's/^\tfires //p' "$BATS_TEST_FILENAME" | tr ' ' '\n' | cut -d= -f1 | sort -u >tested
 	same shipped tested
 }
 
@@ -97,7 +97,7 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	keep healthy 'sc_capture_rows_total.* 1$'
 	touch go
 	keep failing 'sc_capture_refused_rows_total.* 1$'
-	fires ScFeedGap ScRowsRefused
+	fires ScFeedGap=warning ScRowsRefused=critical
 }
 
 @test "a capture that cannot start, and a script that fails on every row" {
@@ -109,7 +109,7 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	run -1 sc-log read data/t --cursor c --name job --exec false --exec-skip skipped
 	wait_for problem capture
 	keep failing 'sc_stream_problem.*set-aside'
-	fires ScCaptureFailing ScRowsSetAside
+	fires ScCaptureFailing=critical ScRowsSetAside=critical
 }
 
 @test "a damaged segment without another copy" {
@@ -130,7 +130,7 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	keep healthy 'sc_stream_clock_jumped.* 0$'
 	later $((365 * 86400))
 	keep failing 'sc_stream_clock_jumped.* 1$'
-	fires ScClockJumped ScStreamSilent
+	fires ScClockJumped=warning ScStreamSilent
 }
 
 @test "a slow script" {
@@ -145,6 +145,28 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	fires ScConsumerLagging ScSubscriberLagging
 }
 
+@test "a script that fails" {
+	maintained
+	sc-sub "$url/t" --name job --until-end
+	keep healthy 'sc_consumer_connections.* 0$'
+	run -1 sc-sub "$url/t" --name job --from 1 --exec false
+	later 100
+	add 1
+	wait_for shows 'sc_stream_last_row_age_seconds.* 0'
+	keep failing 'sc_stream_health.* 2$'
+	fires ScConsumerFailing=critical
+}
+
+@test "files that cannot be examined" {
+	sc-seal data/t --force --archive backup
+	serve server data/t
+	keep healthy 'sc_stream_health.* 0$'
+	touch hang
+	LD_PRELOAD="$LD_PRELOAD $SC_BUILD/fault/hang.so" SC_HANG='*/backup/*' serve server data/t
+	keep failing 'sc_stream_health.* 3$'
+	fires ScHealthUnknown
+}
+
 @test "a stopped script, also after a restart of the server, until it is retired" {
 	maintained
 	sc-sub "$url/t" --name job --until-end
@@ -153,7 +175,7 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	later 400
 	add 1
 	keep failing 'sc_consumer_lag_rows.* 2$'
-	fires ScConsumerStopped
+	fires ScConsumerStopped=warning
 	maintained
 	keep failing 'sc_consumer_lag_rows.* 2$'
 	fires ScConsumerStopped
@@ -287,8 +309,9 @@ kill_sealer() {
 	keep healthy 'sc_replica_lag_seconds.* 0'
 	stop follower
 	later 120
+	wait_for problem max-lag
 	keep failing 'sc_replica_lag_seconds.* 120'
-	fires ScReplicaLagging ScStreamSilent
+	fires ScReplicaLagging=critical ScStreamSilent
 }
 
 @test "a shard whose owner was killed" {

@@ -5,7 +5,7 @@
 HEALTHY and FAILING are directories of INSTANCE.prom files, with Prometheus's time of the scrape in
 the file "time". An empty .prom file is a failed scrape. The test replays the healthy scrape, then
 the failing one, then the healthy one again. Exactly the given alerts must fire, only in the second
-period, and they must end in the third.
+period, and they must end in the third. ALERT=SEVERITY also checks the severity.
 """
 
 import json
@@ -49,15 +49,26 @@ def fired(period: int, window: str, alerts: list[str]) -> dict[str, object]:
     }
 
 
+def has_severity(alert: str, severity: str) -> dict[str, object]:
+    return {
+        "expr": f'group by (severity) (last_over_time(ALERTS{{alertname="{alert}"}}[1h]))',
+        "eval_time": f"{2 * MINUTES - 1}m",
+        "exp_samples": [{"labels": f'{{severity="{severity}"}}', "value": 1}],
+    }
+
+
 def main() -> None:
-    rules, healthy, failing, *alerts = sys.argv[1:]
+    rules, healthy, failing, *expected = sys.argv[1:]
+    alerts = [word.partition("=")[0] for word in expected]
+    checks = [fired(1, "1h", []), fired(2, "1h", alerts), fired(3, "30s", [])]
+    checks += [has_severity(*word.split("=")) for word in expected if "=" in word]
     periods = [read(Path(name)) for name in (healthy, failing, healthy)]
     text = Path(rules).read_text()
     used = [s for s in sorted({*periods[0], *periods[1]}) if s.partition("{")[0] in text]
     test = {
         "interval": "1m",
         "input_series": [{"series": s, "values": values(s, periods)} for s in used],
-        "promql_expr_test": [fired(1, "1h", []), fired(2, "1h", alerts), fired(3, "30s", [])],
+        "promql_expr_test": checks,
     }
     json.dump({"rule_files": [rules], "evaluation_interval": "1m", "tests": [test]}, sys.stdout)
 

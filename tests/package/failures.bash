@@ -82,7 +82,7 @@ check_other_failures() {
 	noticed ScConsumerStopped consumer stopped trades '.consumers[] | select(.name == "stopped" and .connections == 0 and .lag_s > 300)'
 	no_alerts full
 	no_alerts quiet
-	page_shows trades '.problems == []'
+	page_shows trades 'select(.health == "warning" and all(.problems[]; .kind == "consumer" or .kind == "gap"))'
 }
 
 # reported ALERT STREAM KIND: the problem is on the page, fails the check and fires the alert.
