@@ -139,6 +139,24 @@ def consume(world: World, log: Log) -> None:
         world.consumed = None
     elif rows:
         world.consumed = (log.stream, rows[-1])
+    if rows and world.variants.random() < 0.3:
+        fail_and_retire(world, log)
+
+
+def fail_and_retire(world: World, log: Log) -> None:
+    """A named job fails. The audit after this step finds no alarm, because the name is then retired."""
+    if world.full or world.read_only or not world.shell.supports("sc-log retire", "--consumer"):
+        return
+    job = f"sc-log read {log.path} --name trial --exec false"
+    world.shell.note(job)
+    has_failed = world.shell.query(job).status != 0
+    report = json.loads(world.shell.query(f"sc-log check {log.path} --levels").lines[0])
+    is_critical = any(p["kind"] == "consumer" and p["level"] == "critical" for p in report.get("problems", []))
+    if "problems" in report and is_critical != has_failed:
+        world.fault("silent" if has_failed else "check-alarm", f"after {job}, sc-log check says '{report['message']}'")
+    retire = f"sc-log retire {log.path} --consumer trial"
+    world.shell.note(retire)
+    world.shell.query(retire)
 
 
 @operation(0.7)
