@@ -225,9 +225,13 @@ static const struct sc_opt options[] = {
 static int report_round(const struct sc_round *r, const struct sc_err *failure, struct sc_err *err)
 {
 	const struct work *w = SC_CONTAINER_OF(r->arg, struct work, progress);
+	int rc;
 
 	report_summary(r, !failure);
-	return w->o->supervisor ? 0 : report_print(r, w->o->common.json, failure, err);
+	rc = w->o->supervisor ? 0 : report_print(r, w->o->common.json, failure, err);
+	if (!failure)
+		report_waiting(r);
+	return rc;
 }
 
 static void publish(struct sc_schedule *s)

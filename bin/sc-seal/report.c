@@ -333,11 +333,11 @@ static void report_unsealed(const struct sc_round *r, enum sc_level level)
 	       "log '%s': %llu %s to be sealed%s until a segment is full (--target)%s; --force "
 	       "does it now",
 	       r->target->path, (ull)rows, rows == 1 ? "row waits" : "rows wait",
-	       r->o->archive && !r->shipped ? " and archived" : "", age);
+	       r->o->archive ? " and archived" : "", age);
 }
 
 /* A person may take a successful run for a complete backup. Cron gets no such output. */
-static void report_waiting(const struct sc_round *r)
+void report_waiting(const struct sc_round *r)
 {
 	const enum sc_level level = r->o->dry_run || isatty(STDERR_FILENO) ? SC_NOTICE : SC_INFO;
 	struct sc_archive_status archive;
@@ -345,7 +345,8 @@ static void report_waiting(const struct sc_round *r)
 	if (r->o->watch || !r->target->log || !sc_says(level) ||
 	    r->o->store.stop(r->o->store.stop_arg))
 		return;
-	report_unsealed(r, level);
+	if (!r->shipped) /* otherwise the archive has them */
+		report_unsealed(r, level);
 	if (!r->o->archive && !r->uploaded && !r->shared &&
 	    sc_archive_status(r->target->log, &archive, NULL) == 0 && archive.unarchived_rows)
 		sc_say(level, "log '%s': %llu %s to be archived by a run with --archive",
@@ -369,8 +370,6 @@ void report_summary(const struct sc_round *r, bool ok)
 	else if (r->count)
 		sc_say(SC_DEBUG, "log '%s': %lld ms, appends waited for %lld us at most",
 		       r->target->path, (long long)r->ms, (long long)r->report.held_us);
-	if (ok)
-		report_waiting(r);
 }
 
 /* Opens an object with the offsets FIRST and LAST. */

@@ -33,6 +33,7 @@ extern const struct sc_schedule_hooks report_hooks; /* without `report`, `update
 int report_print(const struct sc_round *r, bool json, const struct sc_err *err, struct sc_err *ret_err);
 /* What became of the log at large, as a message. */
 void report_summary(const struct sc_round *r, bool ok);
+void report_waiting(const struct sc_round *r); /* the rows that a single run has left */
 void report_retry(const struct sc_err *err);
 
 /* supervised.c */

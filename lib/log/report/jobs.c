@@ -144,7 +144,8 @@ static void apply(struct sc_status *status, const struct sc_jobs_result *result)
 			status->slipped_us = now_us;
 		status->slipped |= result->failed;
 	}
-	if (!result->may_be_slip || now_us > status->slipped_us + SLIP_US)
+	if (!result->may_be_slip || status->failing & result->failed ||
+	    now_us > status->slipped_us + SLIP_US)
 		fail(status, result->failed, result->reason);
 	else if (!status->failing)
 		snprintf(status->text, sizeof(status->text), "%s", result->reason);
