@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Two S3 servers of other people on loopback, each with a bucket "prod": SeaweedFS (weed) and moto.
 
-    s3servers.py --ready FILE --dir FOLDER [--no-moto]
+    s3servers.py --ready FILE --dir FOLDER [--no-moto | --minio]
 
 The ready file is JSON: {"port": weed's, "weed": ..., "moto": ..., "filer": weed's plain HTTP server of the same files}.
 Ends both when it is ended. The credentials are KEY_ID and SECRET below; moto takes any.
+
+With --minio it starts only MinIO, on a single disk in FOLDER/minio, and "port" is that server's.
 """
 
 import argparse
@@ -113,18 +115,38 @@ def moto(folder):
     sys.exit("moto did not begin")
 
 
+def minio(folder):
+    settings = [f"MINIO_ROOT_USER={KEY_ID}", f"MINIO_ROOT_PASSWORD={SECRET}", f"HOME={os.path.abspath(folder)}",
+                "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off"]
+    for _ in range(5):
+        port = free_ports(1)[0]
+        process = spawn("minio", folder, "env", "-i", *settings, os.path.join(INTEROP, "minio", "bin", "minio"),
+                        "server", "--quiet", "--address", f"127.0.0.1:{port}", "minio")
+        if bucket(port, process):
+            return port
+        process.kill()
+    sys.exit("MinIO did not start")
+
+
+def start(options):
+    if options.minio:
+        return {"port": minio(options.dir)}
+    ports = dict(zip(("weed", "filer"), weed(options.dir)))
+    if not options.no_moto:
+        ports["moto"] = moto(options.dir)
+    return {**ports, "port": ports["weed"]}
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--ready", required=True)
     parser.add_argument("--dir", required=True)
     parser.add_argument("--no-moto", action="store_true")
+    parser.add_argument("--minio", action="store_true")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     try:
-        ports = dict(zip(("weed", "filer"), weed(options.dir)))
-        if not options.no_moto:
-            ports["moto"] = moto(options.dir)
-        ports["port"] = ports["weed"]
+        ports = start(options)
         with open(options.ready + ".new", "w", encoding="utf-8") as ready:
             json.dump(ports, ready)
         os.replace(options.ready + ".new", options.ready)

@@ -13,6 +13,7 @@
 #     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
 #     seaweedfs  seaweedfs/                    conda-forge; with python, which starts it
+#     minio      minio/                        conda-forge; with python, which starts it
 #     porcupine  porcupine/                    Go modules: cluster/linearizable/go.sum; Go from conda-forge
 #     autobahn   autobahn/                     PyPI: autobahn.txt; Python 2.7 from conda-forge
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
@@ -198,6 +199,10 @@ install_set() {
 		install_set python
 		conda_set seaweedfs seaweedfs=4.18
 		;;
+	minio)
+		install_set python
+		conda_set minio --no-deps minio-server=2025.01.20.14.49.07
+		;;
 	porcupine) set_of porcupine "$(cat "$here"/cluster/linearizable/{go.mod,go.sum,main.go})" build_porcupine ;;
 	s3)
 		install_set seaweedfs
@@ -221,13 +226,13 @@ install_set() {
 		;;
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, s3," \
-			"seaweedfs, porcupine, autobahn, promtool, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
+			"seaweedfs, minio, porcupine, autobahn, promtool, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 porcupine promtool glibc compose rclone etcd
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 minio porcupine promtool glibc compose rclone etcd
 for name in "$@"; do
 	install_set "$name"
 done
