@@ -73,6 +73,8 @@ int sc_fetch_read(struct sc_store *store, const char *key, const struct sc_windo
 		/* the range starts after the end, or the object is empty */
 		sc_err_clear(err);
 		rc = store->ops->head(store, key, ret_info, err);
+	} else if (rc == SC_E_UNAVAILABLE) {
+		rc = sc_decay_judge(store, key, &a, ret_info, err);
 	} else if (rc < 0) {
 		no_ranges = rc == SC_E_PROTOCOL && a.status == 0 && !a.ranged;
 	} else if (!sc_fetch_is_window(&a, w, ret_info)) {

@@ -444,6 +444,8 @@ static enum sc_verdict judge_transport(struct turn *t, CURLcode rc)
 	case CURLE_BAD_FUNCTION_ARGUMENT:
 		return finally(t, SC_E_CONFIG, words_of(t, rc));
 	default: /* reset, cut short, garbled, TLS ended: the next one may go through */
+		t->answer->cut = t->answer->ranged &&
+				 (rc == CURLE_PARTIAL_FILE || rc == CURLE_HTTP2_STREAM);
 		told(t, SC_E_UNAVAILABLE, words_of(t, rc));
 		sc_err_next(t->err, "check the endpoint and the network");
 		return SC_VERDICT_RETRY;
@@ -578,6 +580,11 @@ void sc_request_transfer_free(struct sc_transfer *t)
 	free(t);
 }
 
+static bool failed_alike(const struct sc_answer *a, const struct sc_answer *b)
+{
+	return a->status == b->status && a->cut == b->cut && a->into_len == b->into_len;
+}
+
 int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_request_judge *judge,
 		   struct sc_answer *ret_answer, struct sc_err *err)
 {
@@ -593,6 +600,7 @@ int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_re
 	if (request->prepare)
 		return prepare(link, request, judge, t.err);
 	for (unsigned tries = 1;; tries++) {
+		const struct sc_answer previous = *ret_answer;
 		enum sc_verdict verdict;
 		int64_t wait_ms;
 
@@ -602,7 +610,10 @@ int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_re
 		verdict = run_once(&t, judge);
 		if (verdict == SC_VERDICT_DONE)
 			return 0;
-		wait_ms = wait_of(s, tries, ret_answer);
+		ret_answer->alike = failed_alike(&previous, ret_answer) ? previous.alike + 1 : 1;
+		/* A server that stops at the same byte again is not overloaded. */
+		wait_ms = wait_of(s, ret_answer->cut && ret_answer->alike > 1 ? 1 : tries,
+				  ret_answer);
 		if (verdict == SC_VERDICT_FINAL || request->once || tries == s->tries ||
 		    sc_mono_us() + wait_ms * 1000 > end) {
 			sc_err_field_int(t.err, "tries", tries);

@@ -64,6 +64,8 @@ struct sc_answer {
 	char region[68];         /* x-amz-bucket-region */
 	char code[64];           /* S3's, set by the judge */
 	bool encoded;            /* Content-Encoding: the bytes are not the object's */
+	bool cut;                /* the server ended the body of a successful ranged response early */
+	unsigned alike;          /* how many of the last attempts failed with this status, at this byte */
 	unsigned tries;          /* more than 1: an earlier one may have been done */
 };
 

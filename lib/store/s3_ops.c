@@ -1,4 +1,5 @@
 /* store/s3_ops.c: the S3 back end, built from the requests of s3.c, multipart.c and listing.c. */
+#include "store/decay.h"
 #include "store/store_internal.h"
 
 static struct sc_s3_call range_request(const char *key, const char *range, void *into, size_t size)
@@ -38,6 +39,13 @@ static int s3_verify(struct sc_store *store, const char *key, uint64_t size,
 	struct sc_s3_want want = { .size = size, .sums = &sums };
 	struct sc_store_info info;
 
+	if (!sc_store_repairs_decay(store)) {
+		int rc = sc_store_verify_by_reading(store, key, size, sha256, err);
+
+		if (rc == 0 || !sc_err_has_cause(err, SC_CAUSE_OFFLINE))
+			return rc;
+		sc_err_clear(err);
+	}
 	memcpy(sums.sha256, sha256, sizeof(sums.sha256));
 	return sc_s3_holds(store, key, &want, &info, err);
 }

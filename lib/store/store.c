@@ -90,11 +90,16 @@ static int replaced(const struct sc_store *store, const char *key, struct sc_err
 	return sc_store_on(store, key, err);
 }
 
+static bool has_decayed(int rc, const struct sc_err *err)
+{
+	return rc == SC_E_DATA && sc_err_has_cause(err, SC_CAUSE_DAMAGED);
+}
+
 static int read_window(struct sc_store *store, const char *key, const char *etag,
 		       const struct sc_window *window, void *ret_data, size_t *ret_len,
 		       struct sc_store_info *ret_info, struct sc_err *err)
 {
-	struct sc_store_info info;
+	struct sc_store_info info = { .size = 0 };
 	size_t len = 0;
 	int rc = sc_place_check_object(&store->place, key, err);
 
@@ -102,6 +107,8 @@ static int read_window(struct sc_store *store, const char *key, const char *etag
 		rc = WATCHED(store->ops->head(store, key, &info, err));
 	else if (rc == 0)
 		rc = WATCHED(store->ops->read(store, key, window, ret_data, &len, &info, err));
+	if (has_decayed(rc, err) && ret_info)
+		*ret_info = info;
 	if (rc < 0)
 		return rc;
 	if (etag && *etag && strcmp(etag, info.etag) != 0)
@@ -193,7 +200,7 @@ int sc_store_get(struct sc_store *store, const char *key, struct sc_bytes *buf,
 		if (rc == 0)
 			buf->len += got;
 	} while (rc == 0 && buf->len < info.size);
-	if (rc == 0 && ret_info)
+	if ((rc == 0 || has_decayed(rc, err)) && ret_info)
 		*ret_info = info;
 	if (rc < 0)
 		sc_bytes_clear(buf);

@@ -60,6 +60,8 @@ struct sc_store {
 	struct sc_aws aws;                 /* s3 */
 	char *bucket_url;                  /* s3 */
 	enum sc_etag_form etag_form;       /* s3 */
+	bool reports_decay;                /* s3: see store/decay.h */
+	char control[SC_STORE_KEY_MAX + 1];
 	char *synced;                      /* folder: the one last written to, whose folders above are on disk */
 };
 
@@ -84,6 +86,10 @@ struct sc_transfer *sc_fetch_prepare(struct sc_store *store, const char *key, ui
 bool sc_fetch_is_window(const struct sc_answer *a, const struct sc_window *w, struct sc_store_info *ret_info);
 int sc_fetch_head_result(struct sc_store *store, const char *key, const struct sc_answer *a,
 			 struct sc_store_info *ret_info, struct sc_err *err);
+
+/* After a GET has FAILED with SC_E_UNAVAILABLE: that code, or SC_E_DATA if the object is at fault. */
+int sc_decay_judge(struct sc_store *store, const char *key, const struct sc_answer *failed,
+		   struct sc_store_info *ret_info, struct sc_err *err);
 
 /* s3 */
 int sc_s3_open(struct sc_store *store, struct sc_err *err);

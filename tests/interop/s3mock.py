@@ -10,6 +10,7 @@ verified; the secret of access key ID is "secret/of+ID". Each request adds a lin
 
 ETags and checksums are computed from the file at each request, while user metadata stays as it was
 uploaded. A test that damages a file therefore sees a stored checksum that differs from the upload's.
+With the rule decay, it sees what MinIO does: the upload's checksums, and reads that end before the damaged block.
 
 s3.rules, read at each request, is a JSON object with the members of the class Rules.
 """
@@ -29,6 +30,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import parse_qsl, quote, unquote, urlsplit
 
+BLOCK = 1 << 20  # MinIO verifies this much at a time
 LOCK = threading.Lock()
 CONFLICTS: set[str] = set()
 USED_ERRORS: set[str] = set()
@@ -42,6 +44,7 @@ class Upload:
     metadata: dict[str, str] = field(default_factory=dict)
     parts: dict[int, bytes] = field(default_factory=dict)  # until it is completed
     part_size: int = 0  # 0: a single PUT
+    data: bytes = b""  # kept only under the rule decay
 
 
 UPLOADS: dict[str, Upload] = {}  # unfinished, by id
@@ -56,6 +59,7 @@ class Rules:
     sha256: bool = True  # report the SHA-256 of objects from a single PUT
     metadata: bool = True  # return user metadata
     encrypted: bool = False  # ETags are not MD5s
+    decay: str = ""  # what a read of bytes that changed in their file gets: "cut" as from MinIO, or "500"
     if_match: str = "any"  # accepted ETags: any, quoted, unquoted, none; or "ignored"
     conditions: bool = True  # false: 501 for every conditional write
     deny: list[str] = field(default_factory=list)  # IAM actions, without "s3:"
@@ -81,6 +85,7 @@ class Response:
     status: int = 200
     body: bytes = b""
     headers: dict[str, str] = field(default_factory=dict)
+    cut: int | None = None  # the connection is closed after so many bytes of the body
 
 
 class S3Error(Exception):
@@ -118,8 +123,26 @@ class Request:
         self.rules = Rules(**json.loads(Path("s3.rules").read_bytes()))
         self.key_id = "-"
 
-    def etag(self, file: Path) -> str:
+    def described(self, file: Path) -> bytes:
+        """The bytes whose size and checksums the server reports."""
         data = file.read_bytes()
+        return self.rules.decay and upload_of(file, data).data or data
+
+    def withhold_decay(self, response: Response, data: bytes, first: int) -> Response:
+        """RESPONSE has DATA, as uploaded, from byte FIRST on."""
+        if not self.rules.decay or self.method != "GET":
+            return response
+        stored = self.file.read_bytes()
+        for at in range(first - first % BLOCK, first + len(response.body), BLOCK):
+            if stored[at : at + BLOCK] != data[at : at + BLOCK]:
+                if self.rules.decay == "500":
+                    raise S3Error(500, "InternalError")
+                response.cut = max(at - first, 0)
+                break
+        return response
+
+    def etag(self, file: Path) -> str:
+        data = self.described(file)
         size, suffix = upload_of(file, data).part_size, ""
         if size:
             digests = [hashlib.md5(data[at : at + size]).digest() for at in range(0, len(data), size)]
@@ -224,6 +247,8 @@ class Request:
             upload = UPLOADS.pop(self.query["uploadId"])
             upload.part_size = len(upload.parts[1])
             data = b"".join(upload.parts.pop(number) for number in sorted(upload.parts))
+        if self.rules.decay:
+            upload.data = data
         versions = VERSIONS.setdefault(self.file, {})
         versions.pop(checksum("md5", data), None)
         versions[checksum("md5", data)] = upload
@@ -238,7 +263,7 @@ class Request:
             raise S3Error(403, "AccessDenied") if hidden else S3Error(404, "NoSuchKey")
         if self.method == "GET" and self.rules.cold and re.search(self.rules.cold, self.key):
             raise S3Error(403, "InvalidObjectState")
-        data = self.file.read_bytes()
+        data = self.described(self.file)
         modified = formatdate(self.file.stat().st_mtime, usegmt=True)
         upload = upload_of(self.file, data)
         headers = {"ETag": self.etag(self.file), "Last-Modified": modified}
@@ -247,14 +272,14 @@ class Request:
         if "x-amz-checksum-mode" in self.headers and self.rules.sha256 and not upload.part_size:
             headers["x-amz-checksum-sha256"] = checksum("sha256", data)
         if "Range" not in self.headers:
-            return Response(200, data, headers)
+            return self.withhold_decay(Response(200, data, headers), data, 0)
         low, high = self.headers["Range"].removeprefix("bytes=").split("-")
         first = int(low) if low else max(len(data) - int(high), 0)
         part = data[first : int(high) + 1 if low else None]
         if not part:
             raise S3Error(416, "InvalidRange")
         headers["Content-Range"] = f"bytes {first}-{first + len(part) - 1}/{len(data)}"
-        return Response(206, part, headers)
+        return self.withhold_decay(Response(206, part, headers), data, first)
 
     def entry(self, key: str) -> str:
         if key.endswith("/"):
@@ -263,7 +288,7 @@ class Request:
         return element(
             "Contents",
             element("Key", quote(key)),
-            element("Size", stat.st_size),
+            element("Size", len(self.described(self.file / key))),
             element("ETag", self.etag(self.file / key)),
             element("LastModified", time.strftime("%FT%TZ", time.gmtime(stat.st_mtime))),
         )
@@ -338,7 +363,7 @@ class Handler(BaseHTTPRequestHandler):
                 response = request.run()
             except S3Error as error:
                 response = error.response
-            sent = b"" if self.command == "HEAD" else response.body
+            sent = b"" if self.command == "HEAD" else response.body[: response.cut]
             sizes = f"{len(body)} {len(sent)}"
             print(request.action(), response.status, sizes, request.key_id, self.path, file=log)
         self.send_response_only(response.status)
@@ -347,6 +372,7 @@ class Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(response.body)))
         self.end_headers()
         self.wfile.write(sent)
+        self.close_connection |= response.cut is not None
 
     do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = respond
 
