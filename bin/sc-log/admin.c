@@ -105,7 +105,7 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 		return sc_err_set(err, SC_E_USAGE, "cannot trim", "--before N is missing");
 	rc = sc_log_open(operands[0], SC_LOG_REPAIR, &log, err);
 	if (rc == 0)
-		rc = sc_holdings_trim(log, o->before, o->drop_unarchived, err);
+		rc = sc_holdings_trim(log, o->before, o->drop_unarchived, sc_say_warning, err);
 	sc_log_close(log);
 	return rc;
 }

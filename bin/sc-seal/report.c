@@ -288,23 +288,6 @@ const struct sc_schedule_hooks report_hooks = {
 	.round.ship_failed = report_ship_failed,
 };
 
-/* One warning for each run of segments that --drop-unarchived removed. */
-static void warn_unarchived(const struct sc_round *r)
-{
-	for (size_t i = 0; i < r->count; i++) {
-		uint64_t first = r->done[i].segment.first;
-
-		if (!r->done[i].unarchived)
-			continue;
-		while (i + 1 < r->count && r->done[i + 1].unarchived)
-			i++;
-		sc_say(SC_WARNING,
-		       "log '%s': dropped rows %llu to %llu without a confirmed copy in the "
-		       "archive",
-		       r->target->path, (ull)first, (ull)r->done[i].segment.last);
-	}
-}
-
 static uint64_t first_unsealed(const struct sc_round *r)
 {
 	uint64_t from = r->state.sealed_next;
@@ -356,8 +339,6 @@ void report_waiting(const struct sc_round *r)
 
 void report_summary(const struct sc_round *r, bool ok)
 {
-	if (!r->o->dry_run)
-		warn_unarchived(r);
 	if (r->shared && r->target->log)
 		sc_say(SC_INFO, "log '%s': the %s on %s uploads to archive '%s'", r->target->path,
 		       sc_log_store(r->target->log) ? "replica" : "original", r->view.host,

@@ -14,6 +14,16 @@
 #define TAIL_MIN 2560u /* bytes of list.json: the newest hundred segments or so */
 #define TAIL_MAX (256u << 10)
 
+/* Readers treat status 500 as an outage, and retry. Only the log's maintenance can do better. */
+static void report_decay(struct sc_archive *archive)
+{
+	bool maintains = archive->log && !sc_archive_restores(archive);
+	char key[SC_ARCHIVE_KEY];
+
+	sc_archive_name(archive, SC_ARCHIVE_EPOCH, key);
+	sc_store_report_decay(archive->store, maintains ? key : NULL);
+}
+
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
 		       const struct sc_store_settings *settings, struct sc_err *err)
 {
@@ -29,6 +39,7 @@ int sc_archive_connect(struct sc_archive *archive, const char *url, const char *
 	archive->watch = settings ? settings->watch : NULL;
 	if (*name)
 		snprintf(archive->prefix, sizeof(archive->prefix), "%s/", name);
+	report_decay(archive);
 	len = strlen(sc_store_url(archive->store));
 	archive->url = sc_malloc(len + strlen(name) + 2);
 	if (!archive->url)
@@ -667,6 +678,7 @@ void sc_archive_done(struct sc_archive *archive)
 	sc_ranges_done(&archive->view.wanted);
 	sc_ranges_done(&archive->suspects);
 	sc_ranges_done(&archive->verified);
+	sc_ranges_done(&archive->uploaded);
 	sc_archive_record_done(&archive->record);
 }
 

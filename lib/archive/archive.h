@@ -157,6 +157,7 @@ struct sc_archive_seizure {
 	uint64_t jump;            /* so many are, at least; less than 2^20 is that */
 	bool jump_given;          /* also when the log takes it back from a restore that has archived nothing */
 	int64_t now_us;           /* 0 = the clock's */
+	struct sc_damage *damage; /* of the log; a move requires it, and records the damage that it meets */
 	/* of what came of it, once it is done */
 	char host[80];            /* who had it, and since when; empty: nobody */
 	int64_t since_us;
@@ -182,7 +183,6 @@ enum sc_archive_act {
 	SC_ARCHIVE_SKIPPED,       /* the log dropped these rows unarchived; the archive continues after them */
 	SC_ARCHIVE_REPAIRED,      /* an object that was damaged or missing is replaced */
 	SC_ARCHIVE_UNREADABLE,    /* the log's segment is damaged, and was not uploaded */
-	SC_ARCHIVE_WITHHELD,      /* only a jump of the clock makes these rows due; they stay */
 };
 struct sc_archive_step {
 	enum sc_archive_act act;
@@ -196,7 +196,6 @@ struct sc_archive_options {
 	void (*step)(void *arg, const struct sc_archive_step *step); /* after it is done; in a dry run: would be */
 	bool (*progress)(void *arg, uint64_t done, uint64_t total); /* bytes of files; false: stop here, with 0 */
 	int64_t now_us;           /* 0 = the clock's */
-	int64_t trusted_us;       /* by which rows expire (log/seal/jump.h); 0: now_us */
 	struct sc_limits *limits; /* from which sc_archive_keep's are derived; NULL: they are final */
 	const struct sc_damage *damage; /* local files to skip, or to upload as they are; may be NULL */
 };

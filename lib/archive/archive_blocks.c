@@ -70,6 +70,8 @@ static int fill(struct sc_archive_blocks *b, size_t need, struct sc_err *err)
 	if (want == 0)
 		return 0;
 	rc = read_window(b, want, &got, &info, err);
+	if (rc == SC_E_DATA)
+		return sc_archive_blocks_damaged(b, "the server withholds its contents", err);
 	if (rc < 0)
 		return rc;
 	if (!b->begun) {

@@ -72,7 +72,7 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 	int64_t listed_us = archive->checked_us;
 	int rc;
 
-	archive->verified.count = 0;
+	archive->verified.count = archive->uploaded.count = 0;
 	if (sc_archive_observes(archive)) { /* it has just been listed, as far back as its window */
 		rc = from < end ? sc_archive_widen(archive, from, err) : 0;
 		if (rc == 0)

@@ -36,6 +36,7 @@
 #include "log/format/meta.h"
 #include "log/seal/damage.h"
 #include "log/times.h"
+#include "store/decay.h"
 
 #define SC_ARCHIVE_FORMAT 1
 #define SC_ARCHIVE_LOG SC_LOG_SETTINGS
@@ -145,6 +146,7 @@ struct sc_archive {
 	struct sc_archive_items damaged; /* verified to be; an owner lists these segments as lost */
 	bool outdated;            /* ITEMS has a damaged or missing object, and must be listed again */
 	struct sc_ranges verified; /* rows whose copy was read back since the last sc_archive_check */
+	struct sc_ranges uploaded; /* those that were uploaded since then, from an intact file */
 	uint64_t fork;            /* from here on its rows are not those of the log; 0: all are */
 	/* A reader lists old segments only when it needs them. */
 	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */

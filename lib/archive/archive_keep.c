@@ -26,9 +26,9 @@ static size_t count_excess(const struct sc_archive *archive, const struct sc_kee
 }
 
 /* Raises *DROP above the items that end before BEFORE. The newest stays: it says where the archive ends.
- * 1: a page was unfolded. */
-static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_us, size_t *drop,
-		     struct sc_err *err)
+ * It stops once the rows below ENOUGH go. 1: a page was unfolded. */
+static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_us, uint64_t enough,
+		     size_t *drop, struct sc_err *err)
 {
 	for (size_t i = *drop; i + 1 < archive->count; i++) {
 		const struct sc_archive_item *item = &archive->items[i];
@@ -36,6 +36,8 @@ static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_
 		char key[SC_ARCHIVE_KEY];
 		int rc;
 
+		if (*drop && archive->items[*drop - 1].last + 1 >= enough)
+			break;
 		if (item->folded && (!item->last_us || item->last_us >= before_us))
 			return sc_pages_unfold_item(archive, i, err);
 		rc = sc_archive_know_times(archive, i, err);
@@ -72,11 +74,19 @@ static uint64_t floor_after(const struct sc_archive *archive, size_t drop)
 	return MAX(floor, archive->epoch.floor);
 }
 
-static int find_floor(struct sc_archive *archive, const struct sc_keep *keep,
-		      const struct sc_archive_options *o, uint64_t *ret_floor, struct sc_err *err)
+struct expiry {
+	struct sc_archive *archive;
+	const struct sc_keep *keep;
+	const struct sc_archive_options *options;
+};
+
+static int find_floor(void *arg, int64_t lag_us, uint64_t enough, uint64_t *ret_floor,
+		      struct sc_err *err)
 {
-	int64_t now_us = o->now_us ? o->now_us : sc_wall_us();
-	int64_t trusted_us = o->trusted_us ? MIN(o->trusted_us, now_us) : now_us;
+	const struct expiry *e = arg;
+	struct sc_archive *archive = e->archive;
+	const struct sc_keep *keep = e->keep;
+	int64_t now_us = e->options->now_us ? e->options->now_us : sc_wall_us();
 	size_t drop;
 	int rc;
 
@@ -85,19 +95,13 @@ static int find_floor(struct sc_archive *archive, const struct sc_keep *keep,
 		if (drop && archive->items[drop - 1].folded) /* a part of it may stay */
 			rc = sc_pages_unfold_item(archive, drop - 1, err);
 		else
-			rc = keep->age_us ? count_old(archive, trusted_us - keep->age_us, now_us,
-						      &drop, err)
+			rc = keep->age_us ? count_old(archive, now_us - lag_us - keep->age_us,
+						      now_us, enough, &drop, err)
 					  : 0;
 	} while (rc == 1);
 	if (rc < 0)
 		return rc;
 	*ret_floor = MAX(floor_after(archive, drop), archive->record.expiring);
-	if (!keep->age_us || trusted_us == now_us || drop + 1 >= archive->count)
-		return rc;
-	/* The time of the first one that stays is known, and tells enough. */
-	if (archive->items[drop].last_us && archive->items[drop].last_us < now_us - keep->age_us)
-		sc_archive_tell(o, SC_ARCHIVE_WITHHELD, archive->items[drop].first,
-				archive->items[drop].last, archive->items[drop].bytes);
 	return 0;
 }
 
@@ -158,11 +162,6 @@ static int remove_below(struct sc_archive *archive, uint64_t floor,
 	return rc;
 }
 
-struct expiry {
-	struct sc_archive *archive;
-	const struct sc_archive_options *options;
-};
-
 /*
  * On a full disk the objects have to go first. The log's record then stands in for the floor, so that
  * an interruption is not taken for a loss.
@@ -198,24 +197,27 @@ static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 	return 0;
 }
 
-static int expire(struct sc_archive *archive, uint64_t floor,
-		  const struct sc_archive_options *options, struct sc_err *err)
+/* *RET_FLOOR is the new floor, which a dry run only foresees. */
+static int expire(struct sc_archive *archive, const struct sc_keep *keep,
+		  const struct sc_archive_options *options, uint64_t *ret_floor, struct sc_err *err)
 {
-	struct expiry expiry = { archive, options };
+	struct expiry expiry = { archive, keep, options };
 	const struct sc_removal removal = { .copy = SC_COPY_ARCHIVE,
 					    .log = archive->log,
 					    .archive = archive,
 					    .first = archive->epoch.floor,
-					    .next = floor,
-					    .last_copy_next = floor,
+					    .next = UINT64_MAX,
+					    .due = find_floor,
 					    .limits = options->limits,
 					    .remove = raise_floor,
 					    .arg = &expiry };
 	int rc = SC_E_BUSY;
 
+	if (sc_archive_is_dry(archive))
+		return sc_gate_due(&removal, ret_floor, err);
 	/* Whoever replaced epoch.json has usually taken the archive over, which the gate reports. */
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
-		rc = sc_gate_remove(&removal, &floor, err);
+		rc = sc_gate_remove(&removal, ret_floor, err);
 	return rc;
 }
 
@@ -227,13 +229,11 @@ int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
 	int rc;
 
 	err = err ? err : &own;
-	rc = find_floor(archive, keep, options, &floor, err);
+	rc = expire(archive, keep, options, &floor, err);
 	if (rc == 0 && sc_archive_is_dry(archive))
 		return floor > archive->epoch.floor || archive->expired
 			       ? remove_below(archive, floor, options, err)
 			       : 0;
-	if (rc == 0 && floor > archive->epoch.floor)
-		rc = expire(archive, floor, options, err);
 	if (rc == 0)
 		rc = sc_archive_publish(archive, err);
 	if (archive->expired && (rc == 0 || sc_log_no_space(err))) {

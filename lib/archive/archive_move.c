@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "archive/archive_internal.h"
 #include "base/file.h"
@@ -16,26 +17,67 @@
 
 struct move {
 	struct sc_archive *from, *to;
+	struct sc_damage *damage;
 	uint64_t end; /* only rows below it are the log's */
 };
 
-/* NAME is below the prefix of both. */
-static int copy_object(const struct move *m, const char *name, bool replace, struct sc_err *err)
+/* Records that ITEM is damaged, for the round that follows. It repairs the copy, or names the rows. */
+static int record_damage(const struct move *m, const struct sc_archive_item *item,
+			 struct sc_err *err)
+{
+	int rc = sc_archive_note_damaged(m->from, item, err);
+
+	if (rc == 0)
+		rc = sc_archive_add_findings(m->from, m->damage, err);
+	return rc < 0 ? rc : sc_damage_add(m->from->log, m->damage, err);
+}
+
+/* FD has the bytes of ITEM, the object KEY. */
+static int verify_object(const struct move *m, const struct sc_archive_item *item, int fd,
+			 const char *key, struct sc_err *err)
+{
+	struct sc_segment *segment = NULL;
+	struct sc_hash chain;
+	int rc;
+
+	if (item->piece)
+		return sc_archive_blocks_chain(m->from, item, &chain, err);
+	rc = sc_segment_open_fd(fd, key, &segment, err);
+	if (rc == 0)
+		rc = sc_segment_verify(segment, err);
+	sc_segment_close(segment);
+	return rc;
+}
+
+/*
+ * NAME is below the prefix of both. ITEM is NULL for metadata, which is replaced. What can be read of a
+ * damaged object is copied too, for its intact rows.
+ */
+static int copy_object(const struct move *m, const char *name, const struct sc_archive_item *item,
+		       struct sc_err *err)
 {
 	char from[SC_ARCHIVE_KEY], to[SC_ARCHIVE_KEY];
-	struct sc_store_info info;
+	bool is_damaged;
+	off_t size;
 	int fd = memfd_create("sc-move", MFD_CLOEXEC), rc;
 
 	if (fd < 0)
 		return sc_err_sys(err, SC_E_IO, errno, TRIED);
 	sc_archive_name(m->from, name, from);
 	sc_archive_name(m->to, name, to);
-	rc = sc_store_copy(m->from->store, from, fd, "memory", &info, err);
+	rc = sc_store_copy(m->from->store, from, fd, "memory", NULL, err);
+	size = lseek(fd, 0, SEEK_END);
+	if (rc == 0 && item)
+		rc = verify_object(m, item, fd, from, err);
+	is_damaged = rc < 0 && item && sc_damage_caused(err);
+	if (is_damaged)
+		rc = record_damage(m, item, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(sc_archive_writable(m->to), to, fd, 0, info.size,
-				     replace ? SC_STORE_ALWAYS : SC_STORE_ABSENT, NULL, err);
-	if (rc == SC_E_BUSY)
-		rc = sc_archive_compare(m->to, fd, 0, info.size, from, to, err);
+		rc = sc_store_put_fd(sc_archive_writable(m->to), to, fd, 0, (uint64_t)size,
+				     item ? SC_STORE_ABSENT : SC_STORE_ALWAYS, NULL, err);
+	if (rc == SC_E_BUSY) /* the one that is there may be the better */
+		rc = is_damaged ? 0
+				: sc_archive_compare(m->to, fd, 0, (uint64_t)size, from, to, err);
 	sc_close(&fd);
 	return rc;
 }
@@ -50,9 +92,9 @@ static int copy_list(const struct move *m, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < pages->count; i++) {
 		sc_page_name(&pages->items[i], name);
 		if (!pages->items[i].damaged)
-			rc = copy_object(m, name, true, err);
+			rc = copy_object(m, name, NULL, err);
 	}
-	return rc < 0 ? rc : copy_object(m, SC_ARCHIVE_LIST, true, err);
+	return rc < 0 ? rc : copy_object(m, SC_ARCHIVE_LIST, NULL, err);
 }
 
 static int copy_objects(const struct move *m, struct sc_err *err)
@@ -65,17 +107,20 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 
 	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++) {
 		sc_archive_key(from, &from->items[i], key);
-		rc = copy_object(m, key + skip, false, err);
+		rc = copy_object(m, key + skip, &from->items[i], err);
 	}
 	for (size_t i = 0; rc == 0 && i < from->ships.count && from->ships.items[i].last < m->end;
 	     i++) {
-		sc_archive_ship_key(from, &from->ships.items[i], key);
-		rc = copy_object(m, key + skip, false, err);
+		struct sc_archive_item piece = from->ships.items[i];
+
+		piece.piece = true;
+		sc_archive_ship_key(from, &piece, key);
+		rc = copy_object(m, key + skip, &piece, err);
 	}
 	if (rc == 0)
 		rc = copy_object(m,
 				 from->files[SC_FILE_LOG] ? SC_LOG_SETTINGS_COPY : SC_ARCHIVE_LOG,
-				 true, err);
+				 NULL, err);
 	if (rc == 0 && m->end == UINT64_MAX &&
 	    from->listed_next) /* it is the record of lost rows */
 		rc = copy_list(m, err);
@@ -147,7 +192,7 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 		    struct sc_err *err)
 {
 	unsigned how = s->dry * SC_ARCHIVE_DRY | s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS;
-	struct move m = { .from = NULL };
+	struct move m = { .damage = s->damage };
 	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &m.to, err);
 	struct sc_err ignored;
 	bool seize;

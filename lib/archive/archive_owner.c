@@ -287,6 +287,8 @@ static int fetch_list(struct sc_archive *archive, const char *key, uint64_t *ret
 	memcpy(archive->list_etag, info.etag, sizeof(info.etag));
 	archive->list_hash = XXH3_64bits(there.data, there.len);
 	sc_bytes_done(&there);
+	if (rc == SC_E_DATA && info.etag[0]) /* it has decayed, and can be replaced */
+		return 0;
 	return rc == SC_E_NOLOG ? 0 : rc;
 }
 

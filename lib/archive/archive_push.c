@@ -135,7 +135,7 @@ static int list_verified(struct sc_archive *archive, const struct sc_sealed *seg
 	listed = &archive->items[sc_archive_item_of(archive, item->last)];
 	listed->bytes = item->bytes;
 	listed->resized = false;
-	return sc_ranges_add(&archive->verified, item->first, item->last + 1, err);
+	return sc_ranges_add(&archive->uploaded, item->first, item->last + 1, err);
 }
 
 /* One segment into the archive, and into the record. */

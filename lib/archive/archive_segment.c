@@ -113,9 +113,9 @@ int sc_archive_segment_open_ahead(struct sc_archive *archive, struct sc_archive_
 		rc = sc_segment_open(&source, &s->inner, err);
 		if (rc == 0)
 			rc = check(archive, s, item, err);
-		if (rc == SC_E_DATA)
-			rc = sc_segment_unreadable(s->name, item->first, item->last, err);
 	}
+	if (rc == SC_E_DATA)
+		rc = sc_segment_unreadable(s->name, item->first, item->last, err);
 	if (rc < 0) {
 		sc_archive_suspect(archive, item, err);
 		/* A reader's searches pass over it, as they do over a missing one. */

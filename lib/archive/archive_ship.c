@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "archive/archive_internal.h"
 #include "archive/holdings.h"
+#include "archive/trimmed.h"
 
 #define TRIED "cannot ship to the archive"
 #define SMALL (1u << 20) /* so many objects */
@@ -232,6 +233,8 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 		state.sealed_next = archive->foreseen_next;
 	if (rc < 0 || (start && state.next_offset <= start))
 		return rc;
+	if (sc_trimmed_is_in_journal(archive, &state))
+		return 0; /* the next round seals it */
 	if (!start) {
 		start = state.sealed_next;
 		rc = start ? 0 : sc_blocks_start(archive->log, &start, err);

@@ -1,6 +1,7 @@
 /* archive/gate.c: see archive/gate.h. */
 #include "archive/gate.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
@@ -28,13 +29,13 @@ static int matches_checksum(struct sc_archive *archive, const struct sc_archive_
 	const struct sc_sealed own = { .first = item->first, .last = item->last };
 	char key[SC_ARCHIVE_KEY];
 	uint64_t size = 0;
-	int fd = -1, rc;
+	int fd = -1, rc = 0;
 
 	sc_archive_key(archive, item, key);
 	if (sc_log_open_segment(archive->log, &own, &fd, &size, NULL) == 0 && size == item->bytes) {
 		rc = sc_archive_compare(archive, fd, 0, size, "", key, err);
 		rc = rc == 0 ? 1 : rc;
-	} else {
+	} else if (sc_store_repairs_decay(archive->store)) {
 		rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
 	}
 	sc_close(&fd);
@@ -88,10 +89,24 @@ static int verify_copy(struct sc_archive *archive, const struct sc_archive_item 
 	return rc;
 }
 
+/* Whether this round has already shown enough about ITEM, from offset AT on. */
+static bool is_verified(const struct sc_archive *archive, enum sc_copy copy,
+			const struct sc_archive_item *item, uint64_t at)
+{
+	/* Only a directory reads an upload back. Beside a spare object, the log's file remains too. */
+	bool upload_suffices = sc_store_folder(archive->store) ||
+			       sc_store_repairs_decay(archive->store) || copy == SC_COPY_SPARE;
+
+	return sc_ranges_reach(&archive->verified, at) > item->last ||
+	       (upload_suffices && sc_ranges_reach(&archive->uploaded, at) > item->last);
+}
+
 int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,
 		   uint64_t *ret_next, struct sc_err *err)
 {
 	uint64_t at = MAX(from, archive->epoch.floor), calls = sc_store_calls();
+	/* Pieces count only for the log that has shipped them. */
+	const bool pieces_count = copy == SC_COPY_TRIMMED && !sc_archive_observes(archive);
 	struct sc_archive_item item;
 	int rc = sc_pages_unfold(archive, at, end, err);
 
@@ -100,19 +115,21 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 		return rc;
 	rc = 1;
 	if (copy != SC_COPY_SPARE)
-		end = sc_holdings_extent(archive, from, end, copy == SC_COPY_TRIMMED);
+		end = sc_holdings_extent(archive, from, end, pieces_count);
 	while (at < end && sc_archive_object_at(archive, at, &item) && item.first < end) {
 		at = MAX(at, item.first);
-		if (copy != SC_COPY_TRIMMED && item.piece) { /* it is not the copy that counts */
+		if (!pieces_count && item.piece) { /* it is not the copy that counts */
 			size_t i = sc_archive_item_of(archive, at);
 
 			at = i < archive->count ? archive->items[i].first : end;
 			continue;
 		}
-		if (sc_ranges_reach(&archive->verified, at) <= item.last)
+		if (!is_verified(archive, copy, &item, at)) {
 			rc = verify_copy(archive, &item, err);
-		if (rc == 1 && sc_ranges_add(&archive->verified, at, item.last + 1, err) < 0)
-			rc = SC_E_NOMEM;
+			if (rc == 1 &&
+			    sc_ranges_add(&archive->verified, at, item.last + 1, err) < 0)
+				rc = SC_E_NOMEM;
+		}
 		if (rc != 1) {
 			end = at;
 			break;
@@ -125,6 +142,47 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 	if (rc >= 0)
 		*ret_next = end;
 	return MIN(rc, 0);
+}
+
+int sc_gate_survey(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,
+		   struct sc_ranges *confirmed, struct sc_err *err)
+{
+	struct sc_archive_item item;
+	uint64_t next;
+	int rc = 0;
+
+	confirmed->count = 0;
+	while (from < end) {
+		rc = sc_gate_verify(archive, copy, from, end, &next, err);
+		if (rc == 0)
+			rc = sc_ranges_add(confirmed, from, next, err);
+		if (rc < 0 || !sc_archive_object_at(archive, next, &item))
+			break;
+		from = item.first > next ? item.first : item.last + 1;
+	}
+	if (rc < 0)
+		confirmed->count = 0;
+	return rc;
+}
+
+/* The first range in [FROM, END) that is not in SET. It is empty if there is none. */
+static struct sc_offsets first_outside(const struct sc_ranges *set, uint64_t from, uint64_t end)
+{
+	const uint64_t first = MIN(sc_ranges_reach(set, from), end);
+	const struct sc_offsets *later = sc_ranges_find(set, first);
+
+	return (struct sc_offsets){ first, later && first < end ? MIN(later->first, end) : end };
+}
+
+struct sc_offsets sc_gate_first_spoiled(const struct sc_archive *archive,
+					const struct sc_ranges *confirmed, uint64_t from,
+					uint64_t end)
+{
+	for (struct sc_offsets rows; (rows = first_outside(confirmed, from, end)).first < end;
+	     from = rows.next)
+		if (sc_ranges_overlap(&archive->record.held, rows.first, rows.next))
+			return rows;
+	return (struct sc_offsets){ 0, 0 };
 }
 
 /* The first offset from FROM on, up to END, whose row the log has and cannot read. */
@@ -165,19 +223,77 @@ static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc
 	return rc;
 }
 
-static int verify_remaining(const struct sc_removal *r, uint64_t from, uint64_t *ret_next,
-			    struct sc_err *err)
+/* The archive's copy of the rows, except for those that are dropped. */
+static int verify_archived(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
 {
-	*ret_next = from;
+	for (uint64_t at = r->first; at < r->next;) {
+		struct sc_offsets dropped = { r->next, r->next };
+		int rc = 0;
+
+		if (r->drops)
+			dropped = first_outside(r->confirmed, at, r->next);
+		*ret_next = at;
+		if (r->archive && at < dropped.first)
+			rc = sc_gate_verify(r->archive, r->copy, at, dropped.first, ret_next, err);
+		if (rc < 0 || *ret_next < dropped.first)
+			return rc;
+		at = dropped.next;
+	}
+	*ret_next = r->next;
+	return 0;
+}
+
+static int verify_remaining(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
+{
 	if (r->copy == SC_COPY_ARCHIVE)
 		return verify_kept(r, ret_next, err);
-	if (from == r->next)
-		return 0;
-	if (r->copy == SC_COPY_STORE)
-		*ret_next = read_log(r->log, from, r->next);
-	else if (r->archive && (r->copy == SC_COPY_SPARE || from >= r->archive->epoch.floor))
-		return sc_gate_verify(r->archive, r->copy, from, r->next, ret_next, err);
+	if (r->copy != SC_COPY_STORE)
+		return verify_archived(r, ret_next, err);
+	*ret_next = read_log(r->log, r->first, r->next);
 	return 0;
+}
+
+/* The first offset from FROM on at which a removal by limits would delete a last copy. */
+static uint64_t first_last_copy(const struct sc_removal *r, uint64_t from)
+{
+	if (r->copy == SC_COPY_ARCHIVE || (r->archive && from < r->archive->epoch.floor))
+		return from;
+	return r->drops ? sc_ranges_reach(r->confirmed, from) : UINT64_MAX;
+}
+
+int sc_gate_due(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
+{
+	const struct sc_jump *clock = r->limits ? r->limits->clock : NULL;
+	const int64_t jump_us = clock ? MAX(clock->clock_us - clock->trusted_us, 0) : 0;
+	uint64_t due = r->next, bound = r->next;
+	int rc = r->due ? r->due(r->arg, jump_us, r->next, &due, err) : 0;
+
+	/* Rows that have another copy may follow the new clock. */
+	if (rc == 0 && jump_us && due < r->next) {
+		bound = MIN(first_last_copy(r, MAX(due, r->first)), r->next);
+		rc = r->due(r->arg, 0, bound + 1, &due, err);
+		*r->limits->withheld |= rc == 0 && bound < MIN(due, r->next);
+	}
+	*ret_next = rc < 0 ? r->first : MAX(MIN(due, bound), r->first);
+	return rc;
+}
+
+static void name_dropped(const struct sc_removal *r, uint64_t end)
+{
+	uint64_t from = MAX(r->first, sc_settings_of(r->log)->floor.offset);
+	struct sc_err warning;
+
+	for (struct sc_offsets rows; (rows = first_outside(r->confirmed, from, end)).first < end;
+	     from = rows.next) {
+		sc_err_set(&warning, SC_E_PARTIAL, "deleting from",
+			   "the dropped rows %" PRIu64 " to %" PRIu64
+			   " have no confirmed copy in the archive",
+			   rows.first, rows.next - 1);
+		sc_log_err(r->log, &warning);
+		sc_err_cause(&warning, SC_CAUSE_UNARCHIVED);
+		sc_err_range(&warning, rows.first, rows.next - 1);
+		r->warn(&warning);
+	}
 }
 
 static int refuse_limits(const struct sc_removal *r, bool lags, struct sc_err *err)
@@ -226,13 +342,16 @@ static int reread_limits(const struct sc_removal *r, struct sc_err *err)
 
 int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
 {
-	uint64_t last_copy_next = MAX(r->first, MIN(r->last_copy_next, r->next)), next;
-	int rc = verify_remaining(r, last_copy_next, &next, err);
+	struct sc_removal due = *r;
+	uint64_t next = r->first;
+	int rc = sc_gate_due(r, &due.next, err);
 
+	if (rc == 0 && due.next > r->first)
+		rc = verify_remaining(&due, &next, err);
 	*ret_next = r->first;
 	if (rc < 0 || next == r->first)
 		return rc;
-	if (r->limits && last_copy_next > r->first)
+	if (r->limits && first_last_copy(r, r->first) < next)
 		rc = check_newest(r, err);
 	if (rc == 0 && r->copy == SC_COPY_ARCHIVE) /* the last call to the store */
 		rc = sc_archive_fence(r->archive, err);
@@ -241,6 +360,8 @@ int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err
 	if (rc != 1)
 		return rc;
 	SC_EXPECT(sc_limits_are_fresh(r->limits));
+	if (r->drops && r->warn)
+		name_dropped(r, next);
 	rc = r->remove(r->arg, next, err);
 	if (rc == 0)
 		*ret_next = next;

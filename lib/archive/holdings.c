@@ -212,10 +212,8 @@ static int open_verified(struct sc_log *log, enum sc_copy copy, uint64_t from, u
 	if (!archive)
 		return rc;
 	rc = sc_archive_check(archive, from, end, false, &options, err);
-	/* Pieces count only for the log that has shipped them. */
 	if (rc == 0)
-		rc = sc_gate_verify(archive, sc_archive_observes(archive) ? SC_COPY_LOCAL : copy,
-				    from, end, ret_next, err);
+		rc = sc_gate_verify(archive, copy, from, end, ret_next, err);
 	return rc;
 }
 
@@ -234,40 +232,80 @@ static int trim(void *log, uint64_t next, struct sc_err *err)
 	return sc_log_trim(log, next, err);
 }
 
-/* The next sc-seal has to know why the rows are not archived. */
-static void hint_damage(const struct sc_archive *archive, uint64_t offset)
+/* Has the next sc-seal verify the damaged or missing objects at these offsets. */
+static void hint_damage(const struct sc_archive *archive, uint64_t first, uint64_t next)
 {
 	if (archive->damaged.count || archive->outdated)
-		sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, offset, offset + 1);
+		sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, first, next);
 }
 
-int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived, struct sc_err *err)
+static int require_copies(struct sc_removal *r, struct sc_err *err)
 {
+	uint64_t next;
+	int rc = open_verified(r->log, r->copy, r->first, r->next, &r->archive, &next, err);
+
+	r->drops = !r->archive;
+	if (rc < 0 || !r->archive || next == r->next)
+		return rc;
+	hint_damage(r->archive, next, next + 1);
+	return refuse_unarchived(r->archive, next, r->next, err);
+}
+
+/* Finds the rows that have a copy. An archive that cannot be used has none. */
+static void survey_copies(struct sc_removal *r, struct sc_ranges *confirmed,
+			  void (*warn)(const struct sc_err *err))
+{
+	const struct sc_archive_options options = { .now_us = sc_wall_us() };
+	struct sc_offsets rows = { .next = r->first };
+	struct sc_err why;
+	int rc = sc_archive_open_owned(r->log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
+				       &r->archive, &why);
+
+	r->drops = true;
+	if (rc == 0 && !r->archive)
+		return;
+	r->warn = warn;
+	if (rc == 0)
+		rc = sc_archive_check(r->archive, r->first, r->next, false, &options, &why);
+	if (rc == 0)
+		rc = sc_gate_survey(r->archive, r->copy, r->first, r->next, confirmed, &why);
+	if (rc < 0) {
+		warn(&why);
+		return;
+	}
+	while ((rows = sc_gate_first_spoiled(r->archive, confirmed, rows.next, r->next)).first)
+		hint_damage(r->archive, rows.first, rows.next);
+}
+
+int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
+		     void (*warn)(const struct sc_err *err), struct sc_err *err)
+{
+	struct sc_ranges confirmed = { .items = NULL };
 	struct sc_removal removal = { .copy = SC_COPY_TRIMMED,
 				      .log = log,
 				      .next = before,
-				      .last_copy_next = before,
+				      .confirmed = &confirmed,
 				      .remove = trim,
 				      .arg = log };
 	struct sc_log_state state;
-	uint64_t next = before;
+	uint64_t next;
 	int rc = sc_log_check_trim(log, before, err); /* now, because the log may grow */
 
 	if (rc == 0)
 		rc = sc_log_state(log, &state, err);
-	if (rc == 0 && !drop_unarchived && before > state.floor)
-		rc = open_verified(log, removal.copy, state.floor, before, &removal.archive, &next,
-				   err);
-	if (rc == 0 && removal.archive && next < before) {
-		hint_damage(removal.archive, next);
-		rc = refuse_unarchived(removal.archive, next, before, err);
-	}
-	if (rc == 0 && removal.archive)
-		removal.last_copy_next = MAX(state.floor, removal.archive->epoch.floor);
-	/* From offset 0, so that it also finishes a trim that was interrupted. */
+	if (rc < 0)
+		return rc;
+	if (before <= state.floor) /* it only finishes a trim that was interrupted */
+		return sc_log_trim(log, before, err);
+	removal.first = state.floor;
+	if (drop_unarchived)
+		survey_copies(&removal, &confirmed, warn);
+	else
+		rc = require_copies(&removal, err);
 	if (rc == 0)
 		rc = sc_gate_remove(&removal, &next, err);
 	sc_archive_close(removal.archive);
+	sc_ranges_done(&confirmed);
 	return rc;
 }
 
@@ -278,16 +316,6 @@ static uint64_t recorded_reach(const struct sc_archive_record *record, uint64_t 
 	uint64_t next = sc_ranges_reach(&record->held, at);
 
 	return lost ? MIN(next, MAX(at, lost->first)) : next;
-}
-
-bool sc_holdings_recorded(const struct sc_log *log, uint64_t first, uint64_t next)
-{
-	struct sc_archive_record record = { .epoch = 0 };
-	bool held = sc_archive_record_read(log, &record, NULL) == 0 &&
-		    (!record.url[0] || recorded_reach(&record, first) >= next);
-
-	sc_archive_record_done(&record);
-	return held;
 }
 
 bool sc_holdings_is_copy(struct sc_log *log)

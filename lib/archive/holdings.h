@@ -27,16 +27,16 @@
 uint64_t sc_holdings_verified_reach(struct sc_log *log, uint64_t from, uint64_t end);
 /* After a complete push, or an observer's check: records what the archive holds and has lost. */
 int sc_holdings_save(struct sc_archive *archive, struct sc_err *err);
-/* sc_log_trim through the gate. SC_E_REFUSED, UNARCHIVED: the log's archive lacks rows below BEFORE. */
-int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived, struct sc_err *err);
+/* sc_log_trim through the gate. SC_E_REFUSED, UNARCHIVED: the log's archive lacks rows below BEFORE.
+ * With DROP_UNARCHIVED, WARN gets those rows instead, and any failure to use the archive. */
+int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
+		     void (*warn)(const struct sc_err *err), struct sc_err *err);
 /* For a reader of both. SC_E_DATA, DIVERGED: the archive's older rows are not this log's history. A
  * difference among rows that the log holds is only passed to the archive's `warn`. */
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err);
 
 /* These read only local files, without a lock. */
 
-/* False if the log has an archive that, by its record, lacks rows in [FIRST, NEXT). Only for warnings. */
-bool sc_holdings_recorded(const struct sc_log *log, uint64_t first, uint64_t next);
 /* Whether the log is a backup or a trial restore: it reads an archive that another log owns. */
 bool sc_holdings_is_copy(struct sc_log *log);
 /* Whether a store may delete its rows [FIRST, NEXT). SHARED is the store's record, and FLOOR that of

@@ -50,6 +50,12 @@ static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *t
 	uint64_t archived = hash_of(text);
 	char key[SC_ARCHIVE_KEY];
 
+	if (rc == SC_E_DATA && has_own && sc_err_has_cause(err, SC_CAUSE_DAMAGED)) {
+		sc_err_next(err, "replacing it with the log's copy");
+		if (archive->warn)
+			archive->warn(err);
+		rc = 0;
+	}
 	if (rc == 0 && (has_own || text->len))
 		rc = sc_outages_merge(archive->log, text, err);
 	if (rc < 0 || hash_of(text) == archived)

@@ -39,6 +39,30 @@ int sc_archive_note_damaged(struct sc_archive *archive, const struct sc_archive_
 	return sc_archive_append(&archive->damaged, item, err);
 }
 
+static int add_finding(const struct sc_archive_item *item, struct sc_damage *damage,
+		       struct sc_err *err)
+{
+	if (sc_damage_is_accepted(damage, item->first, item->last + 1))
+		return 0;
+	return sc_ranges_add(&damage->found[SC_RETAIN_ARCHIVE], item->first, item->last + 1, err);
+}
+
+int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage,
+			    struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++)
+		rc = add_finding(&archive->damaged.items[i], damage, err);
+	for (size_t i = 0; rc == 0 && i < archive->unseen.count; i++) {
+		const struct sc_archive_item *item = &archive->unseen.items[i];
+
+		if (sc_ranges_reach(&archive->record.lost, item->first) <= item->last)
+			rc = add_finding(item, damage, err);
+	}
+	return rc;
+}
+
 int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item item,
 			   struct sc_err *err)
 {

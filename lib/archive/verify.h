@@ -36,6 +36,8 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships);
  */
 int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
 			     struct sc_ranges *remaining, struct sc_err *err);
+/* Adds the objects that the handle has found damaged, or newly missing, to DAMAGE, unless it accepts them. */
+int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage, struct sc_err *err);
 /* For any handle: passes the offsets at which reads have met damage to sc_damage_hint. */
 void sc_archive_leave_hints(struct sc_archive *archive, const struct sc_log *log);
 

@@ -221,7 +221,10 @@ static int scrub_tier(struct sc_round *r, struct sc_archive *archive, uint64_t n
 						 scrub.passed ? UINT64_MAX : next };
 		done += bytes;
 	}
-	sc_scrub_end(&scrub);
+	if (archive && rc >= 0) /* this shows which objects are missing */
+		rc = sc_archive_relist(archive, err);
+	if (sc_round_record_damage(r, archive)) /* otherwise the next round must find it again */
+		sc_scrub_end(&scrub);
 	return MIN(rc, 0);
 }
 
@@ -385,6 +388,18 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 	return rc < 0 ? rc : sc_archive_settle_damage(archive, options, found, err);
 }
 
+/* The start of the advice for these unreadable rows. */
+static const char *other_copies(const struct sc_round *r, uint64_t first, uint64_t last)
+{
+	if (sc_log_store(r->target->log))
+		return "if the store or another replica has them, move this replica away and "
+		       "replicate again; otherwise ";
+	if (sc_upkeep_has_rows(r->target->log, r->uploaded ? r->target->archive : NULL, first,
+			       last))
+		return "the table still has them as Parquet, which replays cannot use; ";
+	return "no other copy was found; ";
+}
+
 static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 {
 	struct sc_err *err = &r->loss;
@@ -409,11 +424,7 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 		sc_err_next(err,
 			    "%sput back an intact file, or give its unreadable "
 			    "rows up with: sc-seal %s --accept-loss",
-			    sc_log_store(r->target->log)
-				    ? "if the store or another replica has them, move this replica "
-				      "away and replicate again; otherwise "
-				    : "no other copy was found; ",
-			    SC_WORD(r->target->path));
+			    other_copies(r, err->first, err->last), SC_WORD(r->target->path));
 	if (!err->cause)
 		sc_err_cause(err, SC_CAUSE_DAMAGED);
 }

@@ -148,7 +148,9 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 
 	r->limits = (struct sc_limits){ .given = { r->o->keep, r->o->keep_archive },
 					.is_latest = is_latest,
-					.arg = r };
+					.arg = r,
+					.clock = &r->clock,
+					.withheld = &r->withheld };
 	rc = sc_limits_read(&r->limits, r->target->log, err);
 	sc_tables_record_read(r->target->log, &record, NULL); /* the table hook reports errors */
 	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
@@ -167,10 +169,8 @@ int sc_round_find_due(struct sc_round *r, struct sc_err *err)
 	int rc = list_for_retention(r, &l, &count, err);
 	size_t due = rc == 0 ? sc_keep_drop(&r->keep, l.items, l.count, r->now_us) : 0;
 
-	if (due) {
-		r->due_first = l.items[0].first;
-		r->due_next = l.items[due - 1].last + 1;
-	}
+	r->due_first = due ? l.items[0].first : 0;
+	r->due_next = due ? l.items[due - 1].last + 1 : 0;
 	free(l.items);
 	return rc;
 }
@@ -178,42 +178,35 @@ int sc_round_find_due(struct sc_round *r, struct sc_err *err)
 /* Whether removing SEGMENT would delete rows that the log's archive should have and does not. */
 static bool archive_lacks(const struct sc_round *r, const struct sc_sealed *segment)
 {
-	if (r->no_archive)
-		return false;
-	if (r->o->drop_unarchived && !r->archived_next && !r->o->archive && !r->shared)
-		return !sc_holdings_recorded(r->target->log, segment->first, segment->last + 1);
-	return segment->last >= r->archived_next;
+	return !r->no_archive && sc_ranges_reach(&r->confirmed, segment->first) <= segment->last;
 }
 
 struct plan {
 	struct sc_round *round;
 	struct sc_round_segments list;
 	size_t due, count; /* of segments from the front: beyond the limits, and to be removed */
-	uint64_t last_copy_next; /* up to here, some have no other copy */
+	struct sc_removal removal;
 };
 
-static void make_plan(struct sc_round *r, struct plan *p)
+static int find_due(void *arg, int64_t lag_us, uint64_t enough, uint64_t *ret_next,
+		    struct sc_err *err)
 {
+	const struct plan *p = arg;
 	const struct sc_round_segments *l = &p->list;
-	int64_t trusted_us = r->clock.trusted_us < r->now_us ? r->clock.trusted_us : r->now_us;
-	size_t surely_due = sc_keep_drop(&r->keep, l->items, l->count, trusted_us);
-	/* A round that runs beside a stalled one must not wait for a replica's store. */
-	bool may_drop = r->o->drop_unarchived && !(r->local && sc_log_store(r->target->log));
+	size_t due = sc_keep_drop(&p->round->keep, l->items, l->count, p->round->now_us - lag_us);
 
-	p->due = sc_keep_drop(&r->keep, l->items, l->count, r->now_us);
-	for (; l->items && p->count < p->due; p->count++) {
-		const struct sc_sealed *s = &l->items[p->count];
+	(void)enough;
+	(void)err;
+	*ret_next = due ? l->items[due - 1].last + 1 : 0;
+	return 0;
+}
 
-		if (s->first >= r->archive_floor && s->last < r->archived_next)
-			continue;
-		if (!may_drop && !r->no_archive && s->last >= r->archived_next)
-			return;
-		if (p->count >= surely_due) {
-			r->withheld = true;
-			return;
-		}
-		p->last_copy_next = s->last + 1;
-	}
+/* Only whole segments go. Returns the offset after those that end below NEXT. */
+static uint64_t shorten(struct plan *p, uint64_t next)
+{
+	while (p->count && p->list.items[p->count - 1].last >= next)
+		p->count--;
+	return p->count ? p->list.items[p->count - 1].last + 1 : p->removal.first;
 }
 
 static int remove_segments(void *arg, uint64_t next, struct sc_err *err)
@@ -221,30 +214,50 @@ static int remove_segments(void *arg, uint64_t next, struct sc_err *err)
 	struct plan *p = arg;
 	const struct sc_seal_options options = { .arg = NULL };
 
-	while (p->count && p->list.items[p->count - 1].last >= next)
-		p->count--;
+	shorten(p, next);
 	return p->count ? sc_seal_remove(p->round->target->seal, p->list.items[p->count - 1].next,
 					 &options, err)
 			: 0;
 }
 
-static int carry_out(struct sc_round *r, struct plan *p, struct sc_err *err)
+static int make_plan(struct sc_round *r, struct plan *p, struct sc_err *err)
 {
 	struct sc_archive *archive = r->target->archive ? r->target->archive : r->observed;
-	const struct sc_removal removal = { .copy = SC_COPY_LOCAL,
-					    .log = r->target->log,
-					    .archive = r->local ? NULL : archive,
-					    .first = p->list.items[0].first,
-					    .next = p->list.items[p->count - 1].last + 1,
-					    .last_copy_next = p->last_copy_next,
-					    .limits = &r->limits,
-					    .remove = remove_segments,
-					    .arg = p };
-	uint64_t next = removal.first;
-	int rc = sc_round_stopped(r) ? 0 : sc_gate_remove(&removal, &next, err);
+	const struct sc_round_segments *l = &p->list;
+	struct sc_removal *removal = &p->removal;
+	/* A round that runs beside a stalled one must not wait for a replica's store. */
+	bool may_drop = r->o->drop_unarchived && !(r->local && sc_log_store(r->target->log));
+	uint64_t next;
+	int rc;
 
-	if (next == removal.first)
-		p->count = 0;
+	p->count = p->due = sc_keep_drop(&r->keep, l->items, l->count, r->now_us);
+	if (!l->items || !p->due)
+		return 0;
+	*removal = (struct sc_removal){ .copy = SC_COPY_LOCAL,
+					.log = r->target->log,
+					.archive = r->local ? NULL : archive,
+					.first = l->items[0].first,
+					.drops = may_drop || r->no_archive,
+					.confirmed = &r->confirmed,
+					.warn = r->no_archive ? NULL : r->o->store.warn,
+					.limits = &r->limits,
+					.due = find_due,
+					.remove = remove_segments,
+					.arg = p };
+	/* The archive was not asked for rows that have become due since. */
+	next = removal->drops ? r->due_next : sc_ranges_reach(&r->confirmed, removal->first);
+	removal->next = shorten(p, next);
+	rc = sc_gate_due(removal, &next, err);
+	removal->next = shorten(p, next);
+	return rc;
+}
+
+static int carry_out(struct sc_round *r, struct plan *p, struct sc_err *err)
+{
+	uint64_t next = p->removal.first;
+	int rc = sc_round_stopped(r) ? 0 : sc_gate_remove(&p->removal, &next, err);
+
+	shorten(p, next);
 	return rc;
 }
 
@@ -253,8 +266,7 @@ static int check_blocked(const struct sc_round *r, const struct plan *p, struct 
 {
 	const struct sc_sealed *s = &p->list.items[p->count];
 
-	if (p->count == p->due || !r->uploaded || s->last < r->archived_next ||
-	    s->last >= r->due_next ||
+	if (p->count == p->due || !r->uploaded || !archive_lacks(r, s) || s->last >= r->due_next ||
 	    !sc_ranges_overlap(&r->target->damage.accepted, s->first, s->last + 1))
 		return 0;
 	sc_err_set(err, SC_E_REFUSED, "cannot apply retention to",
@@ -315,11 +327,12 @@ int sc_round_retain(struct sc_round *r, struct sc_err *err)
 
 	if (rc == 0)
 		rc = list_for_retention(r, l, &count, err);
+	if (rc == 0)
+		rc = make_plan(r, &p, err);
 	if (rc < 0) {
 		free(l->items);
 		return rc;
 	}
-	make_plan(r, &p);
 	if (r->hooks->table && !sc_round_stopped(r)) {
 		r->floor = p.count ? l->items[p.count - 1].next : 0;
 		r->sealed_next = l->count ? l->items[l->count - 1].last + 1 : 0;

@@ -299,6 +299,7 @@ static int run_steps(struct sc_round *r, struct sc_err *err)
 	sc_archive_close(r->observed);
 	r->observed = NULL;
 	sc_ranges_done(&r->suspects);
+	sc_ranges_done(&r->confirmed);
 	if (r->short_of_memory)
 		rc = sc_round_keep_first(r, rc, sc_err_nomem(&now, "cannot report"), err, &now);
 	r->loss_only = rc == 0 && r->loss.code;
@@ -368,6 +369,7 @@ int sc_round_prepare_tables(const struct sc_round *r, struct sc_upkeep_job *job,
 	job->floor = r->floor;
 	add_scrubbed(&job->scrub[SC_UPKEEP_LOCAL], r->scrubbed[SC_RETAIN_LOCAL]);
 	add_scrubbed(&job->scrub[SC_UPKEEP_ARCHIVE], r->scrubbed[SC_RETAIN_ARCHIVE]);
+	job->request.accept_loss = sc_round_accepts_loss(r);
 	job->check_archive = r->o->check_archive;
 	return sc_upkeep_prepare(&now, job, expected, err);
 }

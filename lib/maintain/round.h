@@ -120,11 +120,10 @@ struct sc_round {
 	bool archive_failed;      /* the step that uses the archive has returned an error */
 	bool no_archive;          /* none is given, and the log records none */
 	bool shared;              /* another copy of the log owns the archive, as `view` describes */
-	struct sc_archive *observed; /* that archive, while the round runs */
+	struct sc_archive *observed; /* that archive, or one that is only verified, while the round runs */
 	struct sc_err archive_err; /* why the archive could not be opened; code 0: it has not failed */
 	struct { char url[1024], host[80]; } view;
-	uint64_t archived_next;   /* the due rows below it have a verified copy, or have expired there */
-	uint64_t archive_floor;   /* the rows below it have expired there */
+	struct sc_ranges confirmed; /* the due rows that have a verified copy there, or have expired there */
 	bool doubts;              /* the files with recorded damage are verified again */
 	struct sc_ranges suspects; /* offsets of local files that are to be verified */
 	struct sc_err unrepaired;  /* names the first local file that no copy could repair; code 0: none */

@@ -3,6 +3,7 @@
 
 #include "archive/losses.h"
 #include "archive/outages.h"
+#include "archive/trimmed.h"
 #include "archive/verify.h"
 #include "base/clock.h"
 #include "log/replica/status.h"
@@ -121,10 +122,6 @@ static void on_archive_step(void *arg, const struct sc_archive_step *step)
 					   .file_bytes = step->file_bytes };
 	struct sc_round *r = arg;
 
-	if (step->act == SC_ARCHIVE_WITHHELD) {
-		r->withheld = true;
-		return;
-	}
 	if (step->act == SC_ARCHIVE_UNREADABLE) {
 		r->short_of_memory |= sc_ranges_add(&r->suspects, step->first, step->last + 1,
 						    NULL) < 0;
@@ -165,6 +162,19 @@ static int foresee(struct sc_round *r, struct sc_err *err)
 	return rc;
 }
 
+bool sc_round_record_damage(struct sc_round *r, const struct sc_archive *archive)
+{
+	struct sc_damage *damage = &r->target->damage;
+
+	if (r->o->dry_run)
+		return false;
+	if (archive && sc_archive_add_findings(archive, damage, NULL) < 0) {
+		r->short_of_memory = true;
+		return false;
+	}
+	return sc_damage_add(r->target->log, damage, NULL) == 0;
+}
+
 /* The replicas of a log have assigned the same offsets, so they skip none. */
 static int seize(struct sc_round *r, bool move, struct sc_err *err)
 {
@@ -177,6 +187,7 @@ static int seize(struct sc_round *r, bool move, struct sc_err *err)
 		.no_jump = r->o->jump_given ? !r->o->jump : sc_log_store(t->log) != NULL,
 		.jump = r->o->jump,
 		.jump_given = r->o->jump_given,
+		.damage = &t->damage,
 	};
 	rc = (move ? sc_archive_move : sc_archive_seize)(t->log, r->o->archive, &r->o->store,
 							 &t->seizure, &t->archive, err);
@@ -272,6 +283,39 @@ static size_t count_steps(const struct sc_round *r, int act)
 	return count;
 }
 
+/* Removes the trimmed rows that the archive never had from the file that is about to be uploaded. */
+static int cut_trimmed(struct sc_round *r, struct sc_err *err)
+{
+	const struct sc_seal_options options = { .target = r->o->target,
+						 .level = (int)r->o->level };
+	struct sc_round_target *t = r->target;
+	struct sc_log_state state;
+	int rc = sc_log_state(t->log, &state, err);
+
+	if (rc < 0 || r->o->dry_run || !sc_trimmed_is_unarchived(t->archive, &state))
+		return rc;
+	if (r->o->ship_given && sc_trimmed_is_in_journal(t->archive, &state)) {
+		r->force = true;
+		rc = sc_round_seal(r, err);
+	}
+	if (rc < 0)
+		return rc;
+	rc = sc_repair_cut_trimmed(t->seal, &options, err);
+	if (rc == 1)
+		return sc_round_find_due(r, err);
+	if (rc == 0 ||
+	    sc_damage_caused(err)) /* the upload meets the damage, and a repair cuts too */
+		return 0;
+	if (!sc_log_no_space(err))
+		return rc;
+	/* Only the upload lets retention free any space. */
+	sc_err_next(err, "the oldest segment is uploaded with its trimmed rows below offset %llu",
+		    (unsigned long long)state.floor);
+	if (r->o->store.warn)
+		r->o->store.warn(err);
+	return 0;
+}
+
 /* On a full disk, expiry may free the space for the uploads. */
 static int push(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -290,18 +334,55 @@ static int push(struct sc_round *r, const struct sc_archive_options *options, st
 		       : rc;
 }
 
-/* Sets archived_next. A dry run would have uploaded the due rows. */
+/* Sets r->confirmed. Retention stops at the first row without a copy, unless it may drop that. */
 static int verify_due(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
 {
-	struct sc_archive_state state;
+	const bool would_upload = r->o->dry_run && !r->observed;
+	uint64_t next = r->due_next;
+	int rc = 0;
 
-	sc_archive_state(archive, &state);
-	r->archive_floor = state.floor;
-	r->archived_next = r->due_next;
-	if (!r->due_next || (r->o->dry_run && !r->shared))
+	r->confirmed.count = 0;
+	if (!r->due_next)
 		return 0;
-	return sc_gate_verify(archive, SC_COPY_LOCAL, r->due_first, r->due_next, &r->archived_next,
-			      err);
+	if (!would_upload && r->o->drop_unarchived)
+		return sc_gate_survey(archive, SC_COPY_LOCAL, r->due_first, next, &r->confirmed,
+				      err);
+	if (!would_upload)
+		rc = sc_gate_verify(archive, SC_COPY_LOCAL, r->due_first, next, &next, err);
+	return rc < 0 ? rc : sc_ranges_add(&r->confirmed, r->due_first, next, err);
+}
+
+/*
+ * --drop-unarchived alone uploads nothing and needs no archive, but verifies the one that it can reach.
+ * False if the archive has spoiled a due row, which the round then has to repair.
+ */
+static bool verify_before_drop(struct sc_round *r, const struct sc_archive_options *options)
+{
+	struct sc_err why = r->archive_err;
+	int rc = why.code;
+
+	if (r->target->archive || r->observed) /* a repair has opened it */
+		return false;
+	if (rc == 0)
+		rc = sc_archive_open_owned(r->target->log, &r->o->store,
+					   SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &r->observed, &why);
+	r->no_archive = rc == 0 && !r->observed;
+	if (r->no_archive)
+		return true;
+	if (rc == 0)
+		rc = sc_archive_check(r->observed, r->due_first, r->due_next, false, options, &why);
+	if (rc == 0)
+		rc = verify_due(r, r->observed, &why);
+	if (rc < 0 && r->o->store.warn && !sc_round_stopped(r))
+		r->o->store.warn(&why);
+	if (rc < 0 ||
+	    !sc_gate_first_spoiled(r->observed, &r->confirmed, r->due_first, r->due_next).first)
+		return true;
+	(void)sc_round_record_damage(r, r->observed);
+	sc_archive_close(r->observed);
+	r->observed = NULL;
+	r->confirmed.count = 0;
+	return false;
 }
 
 /* 1 if a repair was made or has become possible, so that the uploads have to be repeated. */
@@ -334,7 +415,10 @@ static int exchange(struct sc_round *r, const struct sc_archive_options *options
 	int rc = 0, again = 1;
 
 	for (int i = 0; i < ATTEMPTS && again == 1; i++) {
-		rc = push(r, options, err);
+		(void)sc_round_record_damage(r, archive);
+		rc = cut_trimmed(r, err);
+		if (rc == 0)
+			rc = push(r, options, err);
 		*ret_pushed = rc == 0 && !sc_round_stopped(r);
 		if (*ret_pushed)
 			rc = expire(r, options, err);
@@ -367,6 +451,7 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 		rc = sc_heal_scrub_archive(r, archive, options, err);
 	if (rc == 0)
 		rc = exchange(r, options, &r->uploaded, err);
+	(void)sc_round_record_damage(r, archive);
 	if (!r->uploaded)
 		return rc;
 	later = sc_heal_settle_archive(r, archive, options, &now);
@@ -395,6 +480,7 @@ static int sync_observed(struct sc_round *r, const struct sc_archive_options *op
 		rc = sc_heal_scrub_archive(r, archive, options, err);
 	if (rc == 0)
 		rc = verify_due(r, archive, err);
+	(void)sc_round_record_damage(r, archive);
 	if (rc == 0)
 		rc = sc_heal_settle_archive(r, archive, options, err);
 	if (rc == 0)
@@ -421,7 +507,6 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 						    .step = on_archive_step,
 						    .progress = sc_round_progress,
 						    .now_us = r->now_us,
-						    .trusted_us = r->clock.trusted_us,
 						    .limits = &r->limits,
 						    .damage = &r->target->damage };
 	const struct sc_round_options *o = r->o;
@@ -429,9 +514,11 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 	struct sc_err now;
 	int rc;
 
-	if (r->local || (!sc_round_wants_archive(r) && (!r->due_next || o->drop_unarchived)))
+	if (r->local || (!sc_round_wants_archive(r) && !r->due_next))
 		return 0;
 	r->hooks->phase(r, "archive");
+	if (o->drop_unarchived && !sc_round_wants_archive(r) && verify_before_drop(r, &options))
+		return 0;
 	rc = sc_round_open_archive(r, &archive, err);
 	if (r->no_archive && o->ship_given) { /* only sc-serve may omit --archive */
 		sc_err_set(err, SC_E_CONFIG, "cannot ship", "it has no archive");
@@ -443,7 +530,7 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 		rc = sync_owned(r, &options, err);
 	if (rc == SC_E_NOAUTH && sc_log_store(r->target->log)) { /* another replica was faster */
 		r->uploaded = false;
-		r->archived_next = 0;
+		r->confirmed.count = 0;
 		sc_err_clear(&r->archive_err);
 		(void)sc_round_open_archive(r, &archive, &now);
 	}

@@ -18,6 +18,11 @@ bool sc_round_accepts_loss(const struct sc_round *r);
 /* round_archive.c */
 /* Opens it at most once in a round; without a URL, the one that the log records. NULL if there is none. */
 int sc_round_open_archive(struct sc_round *r, struct sc_archive **ret_archive, struct sc_err *err);
+/*
+ * Records the damage found so far, also by ARCHIVE unless that is NULL, so that no failure or kill loses it.
+ * False if that fails, which must not stop a repair. The end of the round writes it again, and reports errors.
+ */
+bool sc_round_record_damage(struct sc_round *r, const struct sc_archive *archive);
 /* Whether the round needs the archive for more than retention. */
 bool sc_round_wants_archive(const struct sc_round *r);
 /* Uploads, expires, verifies the copies of the due rows, and ships. */

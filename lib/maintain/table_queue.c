@@ -31,6 +31,8 @@ static void collect(struct sc_schedule_entry *e, const struct sc_upkeep_report *
 	}
 	if (report->warning.reason[0])
 		e->schedule->round.store.warn(&report->warning);
+	if (report->destroyed.reason[0])
+		e->schedule->round.store.warn(&report->destroyed);
 	if (report->configured)
 		e->job.request.rebuild = e->job.request.drop = false;
 }

@@ -9,10 +9,11 @@ damage_setup() {
 	objects=A/t
 }
 
-# use_s3: the archive is in the S3 mock from now on.
+# use_s3: the archive is in the S3 mock from now on, which treats a damaged object as MinIO does.
 use_s3() {
 	mkdir -p s3/bucket/p
 	s3_mock
+	s3_rules '{"decay":"cut"}'
 	archive=s3://bucket/p
 	objects=s3/bucket/p/t
 }

@@ -42,7 +42,7 @@ keeps_good_copy() {
 	[[ ${#lines[@]} == 1000 && $stderr == *'from another object'* ]]
 }
 
-@test "retention on S3 downloads nothing that has a stored checksum" {
+@test "retention on a custom S3 endpoint downloads the objects of a compacted segment" {
 	use_s3
 	three
 	sc-seal t --compact
@@ -50,7 +50,7 @@ keeps_good_copy() {
 	: >s3.log
 	sc-seal t --keep-rows 1
 	[[ ! -e $(segment t 1) ]]
-	awk '/-0*[123]000\.ndjson/ { requests++; bytes += $4 } END { exit !(requests == 3 && !bytes) }' s3.log
+	awk '/-0*[123]000\.ndjson/ && $4 { downloads++ } END { exit downloads != 3 }' s3.log
 }
 
 @test "trim keeps the only intact copy, and its advice repairs the other" {

@@ -4,10 +4,10 @@
 
 servers_ready_or_gone() { [[ -s ready.json ]] || sc_gone "$(<servers.pid)"; }
 
-# They run from the file's first test to its last.
+# They run from the file's first test to its last. A file may set servers_options.
 setup_file() {
 	cd "$BATS_FILE_TMPDIR" || return 1
-	"${python_new[@]}" "$SC_TESTS/interop/s3servers.py" --ready ready.json --dir "$BATS_FILE_TMPDIR" \
+	"${python_new[@]}" "$SC_TESTS/interop/s3servers.py" --ready ready.json --dir "$BATS_FILE_TMPDIR" "${servers_options[@]}" \
 		</dev/null >servers.log 2>&1 3>&- &
 	echo $! >servers.pid
 	if ! wait_for -t 240 servers_ready_or_gone || [[ ! -s ready.json ]]; then
@@ -32,7 +32,7 @@ places_setup() {
 	weed=$(jq .weed "$BATS_FILE_TMPDIR/ready.json")
 	moto=$(jq .moto "$BATS_FILE_TMPDIR/ready.json")
 	filer=$(jq .filer "$BATS_FILE_TMPDIR/ready.json")
-	at "$weed"
+	at "$(jq .port "$BATS_FILE_TMPDIR/ready.json")"
 	shelf=s3://prod/$(basename "$BATS_TEST_FILENAME" .bats)/$BATS_TEST_NUMBER
 	: >plan
 }

@@ -39,6 +39,7 @@ class Deleting(Judge):
 
     def conclude(self, result: Result) -> None:
         """Damaged rows without another copy are released like intact ones, once the log has moved past them."""
+        self.result = result
         super().conclude(result)
         log, archive = self.log, self.world.archive(self.log.archive)
         passed = {row for row in self.damaged if row.offset < self.world.local(log).floor and not archive.covers(row)}
@@ -49,6 +50,12 @@ class Deleting(Judge):
     def doubt(self) -> str:
         """Why a limit did not count, for a message."""
         return ""
+
+    def check_named(self, dropped: set[Row]) -> None:
+        """A warning names rows before their only intact copy is dropped."""
+        named = [range(m["first"], m["last"] + 1) for m in self.result.messages if m.get("why") == "unarchived"]
+        if silent := {row for row in dropped if not any(row.offset in offsets for offsets in named)}:
+            self.fault("silent", f"dropped the rows {spans(silent)} without naming them")
 
     def deleted_locally(self, rows: set[Row]) -> None:
         log = self.log
@@ -61,6 +68,7 @@ class Deleting(Judge):
         last_copies = {row for row in rows if not (sound and archive.covers(row))}
         if self.command.has("--drop-unarchived"):
             log.archiving.drop(last_copies if log.archive else set())
+            self.check_named(last_copies if self.local.archive else set())
         elif self.found.binding & FOREIGN - ({"taken_over"} if not self.local.epoch else set()):
             self.fault("deleted", f"deleted the rows {spans(rows)} in spite of: {', '.join(sorted(self.found.binding))}")
         elif log.archive and last_copies:
@@ -138,6 +146,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.found.discard(self.found.all)
         if self.command.has("--move-archive"):
             old = causes.of_own_archive(self.world, self.log).all
+            self.causes.add("damaged", self.world.archive(self.log.archive).damaged)  # a move verifies what it copies
             ahead = {"ahead"} if self.log.store else set()
             self.causes.possible |= old & (LACKING | {"archive_missing", "archive_other"} | ahead)
             # A segment is copied whole, so not if it also has the rows of the log that took the archive over.

@@ -163,6 +163,24 @@ int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct s
 	return 0;
 }
 
+int sc_damage_add(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_damage all = { .hash = 0 };
+	int rc;
+
+	if (!damage->found[SC_RETAIN_LOCAL].count && !damage->found[SC_RETAIN_ARCHIVE].count)
+		return 0;
+	rc = read_record(log, &all, err);
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
+		rc = sc_ranges_add_all(&all.found[tier], &damage->found[tier], err);
+	if (rc == 0)
+		rc = sc_damage_write(log, &all, err);
+	if (rc == 0)
+		damage->hash = all.hash;
+	sc_damage_done(&all);
+	return rc;
+}
+
 void sc_damage_hint_unsealed(struct sc_log *log)
 {
 	struct sc_err why = { .first = 0 };

@@ -32,6 +32,8 @@ struct sc_damage {
 int sc_damage_read(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err);
 /* Writes the record if it has changed, and clears the hints that were read. */
 int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err);
+/* Adds what DAMAGE has found to the record, and removes nothing from it. */
+int sc_damage_add(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err);
 void sc_damage_done(struct sc_damage *damage);
 bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint64_t next);
 /* Asks sc-seal to verify these offsets. Does nothing without write permission. */

@@ -1,6 +1,7 @@
 /* log/seal/repair.c: see log/seal/repair.h. This file chooses the range that rewrite.c replaces. */
 #include "log/seal/repair.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/file.h"
@@ -15,16 +16,23 @@ struct target {
 	uint64_t bytes;
 };
 
+static struct sc_rewrite segment_range(const struct sc_sealed *segment)
+{
+	struct sc_rewrite range = { .kind = SC_REWRITE_SEGMENT,
+				    .first = segment->first,
+				    .end = sc_find_segment_loss(segment).to };
+
+	range.end.offset = segment->next;
+	return range;
+}
+
 static int verify_segment(struct sc_log *log, const struct sc_sealed *segment, struct target *t,
 			  struct sc_err *err)
 {
 	struct sc_tier *tier = NULL;
 	int rc = sc_tier_open(log, segment->first, segment->last, &tier, err);
 
-	t->range = (struct sc_rewrite){ .kind = SC_REWRITE_SEGMENT,
-					.first = segment->first,
-					.end = sc_find_segment_loss(segment).to };
-	t->range.end.offset = segment->next;
+	t->range = segment_range(segment);
 	t->bytes = segment->file_bytes;
 	if (rc == 0)
 		rc = sc_hole_advise_repair(log, sc_segment_verify(tier->segment, err), err);
@@ -172,6 +180,36 @@ int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair
 	t.range.source = source;
 	rc = sc_rewrite(seal, &t.range, options, err);
 	return rc == 1 ? sc_seal_sweep(seal, err) : sc_log_or_gone(seal->log, rc, err);
+}
+
+int sc_repair_cut_trimmed(struct sc_seal *seal, const struct sc_seal_options *options,
+			  struct sc_err *err)
+{
+	struct sc_rewrite range;
+	struct sc_sealed *items = NULL, oldest = { .first = 0 };
+	struct sc_state state;
+	size_t count = 0;
+	int rc = sc_index_now(seal->log, &state, err);
+
+	if (rc == 0)
+		rc = sc_segments_list(seal->log, SC_SEGMENTS_FROM(0, 1), &items, &count, err);
+	if (count)
+		oldest = items[0];
+	free(items);
+	if (rc < 0 || !count || oldest.first >= state.floor)
+		return rc;
+	if (oldest.last < state.floor) { /* its journal was the active one, which a trim leaves */
+		rc = sc_log_trim(seal->log, state.floor, err);
+		return rc < 0 ? rc : 1;
+	}
+	range = segment_range(&oldest);
+	rc = sc_rewrite(seal, &range, options, err);
+	if (rc != 1)
+		return sc_log_or_gone(seal->log, rc, err);
+	rc = sc_tier_remove(seal->log, oldest.first, oldest.last, err);
+	if (rc == 0)
+		rc = sc_tier_sync(seal->log, err);
+	return rc < 0 ? rc : 1;
 }
 
 /*

@@ -48,5 +48,7 @@ int sc_repair_verify(struct sc_log *log, uint64_t offset, uint64_t *ret_next, ui
  */
 int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair_source *source,
 		   const struct sc_seal_options *options, struct sc_err *err);
+/* Writes the oldest segment again without its trimmed rows. 1; 0: it has none. SC_E_DATA: it is damaged. */
+int sc_repair_cut_trimmed(struct sc_seal *seal, const struct sc_seal_options *options, struct sc_err *err);
 
 #endif

@@ -437,6 +437,16 @@ static int add_missing(struct sc_upkeep *u, struct sc_upkeep_side *side, uint64_
 	return rc;
 }
 
+/* Whether the local FILE still has trimmed rows that the archive's segments lack. */
+static bool has_trimmed_rows(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
+			     const struct sc_iceberg_file *file)
+{
+	const uint64_t floor = sc_settings_of(u->log)->floor.offset;
+	const size_t at = SC_SEARCH(i, side->count, side->segments[i].last + 1 >= floor);
+
+	return file->first < floor && (at == side->count || side->segments[at].first >= floor);
+}
+
 /* Uploads the local FILE if that saves the archive's table a conversion or a merge. */
 static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_iceberg_file file,
 		 uint64_t position, struct sc_err *err)
@@ -446,7 +456,8 @@ static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_ice
 	char path[PATH_MAX];
 	int rc;
 
-	if (file.first < side->summary.first || file.last >= side->summary.next)
+	if (file.first < side->summary.first || file.last >= side->summary.next ||
+	    has_trimmed_rows(u, side, &file))
 		return 0;
 	for (size_t i = sc_upkeep_file_at(view, file.first);
 	     i < view->file_count && view->files[i].first <= file.last; i++) {

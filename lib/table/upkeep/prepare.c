@@ -118,7 +118,9 @@ int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 	goal->first = floor > state.first_offset ? floor : state.first_offset;
 	goal->next = next > goal->first ? next : goal->first;
 	goal->schema_version = sc_log_schema_version(log);
-	rc = add_local_offsets(log, goal, err);
+	rc = sc_upkeep_keep_lost(log, floor > state.floor ? floor : state.floor, goal, err);
+	if (rc == 0)
+		rc = add_local_offsets(log, goal, err);
 	return rc < 0 ? rc : resolve(sc_log_path(log), goal->identity, err);
 }
 

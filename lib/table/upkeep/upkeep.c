@@ -127,6 +127,13 @@ static int destroy(struct sc_upkeep_side *side, struct sc_err *err)
 	return rc;
 }
 
+static int discard(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
+{
+	int rc = sc_upkeep_release(u, side, err);
+
+	return rc < 0 ? rc : destroy(side, err);
+}
+
 /* Stops announcing both tables, and makes the next round update them. */
 static int forget_summaries(struct sc_upkeep *u, struct sc_err *err)
 {
@@ -145,13 +152,13 @@ static int drop(struct sc_upkeep *u, struct sc_err *err)
 		return sc_upkeep_file_error(err, "cannot remove", "file", path);
 	rc = sc_sync_dir(u->job->path, err);
 	if (rc == 0)
-		rc = destroy(&u->local, err);
+		rc = discard(u, &u->local, err);
 	if (rc == 0)
 		rc = open_remote(u, err);
 	if (rc == 0 && u->remote.archive)
 		rc = sc_archive_put_table_settings(u->remote.archive, NULL, err);
 	if (rc == 0 && u->remote.archive)
-		rc = destroy(&u->remote, err);
+		rc = discard(u, &u->remote, err);
 	u->report->configured = rc == 0;
 	return rc;
 }
@@ -177,6 +184,9 @@ static int configure(struct sc_upkeep *u, struct sc_err *err)
 		return rc;
 	rc = sc_upkeep_check(u->job, &settings, err);
 	if (rc == 0 && strcmp(settings.build, u->record.settings.build) != 0) {
+		rc = sc_upkeep_release(u, &u->local, err);
+		if (rc < 0)
+			return rc;
 		if (u->record.archive.location[0] && !u->job->archive)
 			warn_of_old_build(u);
 		rc = forget_summaries(u, err);
@@ -218,7 +228,7 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 			   SC_TABLES_RECORD " is missing or damaged");
 		sc_err_on(&damage, "table", u->record.archive.location);
 	} else if (strcmp(ours->build, theirs.build) != 0) {
-		rc = destroy(side, err);
+		rc = discard(u, side, err);
 		u->record.archive = (struct sc_tables_summary){ .first = 0 };
 	} else if (!strcmp(ours->sort_by, theirs.sort_by) &&
 		   sc_tables_same_columns(ours, &theirs)) {
@@ -350,7 +360,7 @@ static int open_table(const struct sc_upkeep *u, struct sc_upkeep_side *side, st
 	    sc_columns_match(u->columns, sc_iceberg_view(side->table)))
 		return rc;
 	close_table(side);
-	rc = destroy(side, err);
+	rc = discard(u, side, err);
 	return rc < 0 ? rc : sc_iceberg_open(side->store, &side->options, &side->table, err);
 }
 

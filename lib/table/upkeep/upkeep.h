@@ -28,6 +28,7 @@ enum sc_upkeep_action {
 /* Changes to the remembered settings. */
 struct sc_upkeep_request {
 	bool enable, rebuild, drop, times_given, times, infer_given, infer;
+	bool accept_loss;    /* a rebuild may delete the only intact copy of rows */
 	const char *sort_by; /* NULL: unchanged */
 };
 
@@ -53,6 +54,7 @@ struct sc_upkeep_report {
 	} steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
 	bool configured;       /* the request has taken effect */
 	struct sc_err warning; /* if it has a reason */
+	struct sc_err destroyed; /* likewise: the rows that only a deleted table had */
 	struct sc_err repaired[SC_UPKEEP_TABLES]; /* likewise: the first damage that was repaired */
 	struct sc_rows source;
 	_Atomic uint64_t done_bytes, total_bytes, batch_bytes, batch_offsets;
@@ -74,6 +76,8 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 		      struct sc_upkeep_report *report, struct sc_err *err);
 /* Changes the process's umask while it runs. ERR is required. */
 int sc_upkeep_run(const struct sc_upkeep_job *job, struct sc_upkeep_report *report, struct sc_err *err);
+/* Whether the local table, or that of ARCHIVE unless it is NULL, lists files with all these rows. */
+bool sc_upkeep_has_rows(const struct sc_log *log, const struct sc_archive *archive, uint64_t first, uint64_t last);
 /* Extends STEP to include these offsets. */
 void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last);
 

@@ -124,6 +124,15 @@ size_t sc_upkeep_current_files(const struct sc_upkeep *u, const struct sc_upkeep
 /* How many files to merge, starting with the first of FILES; 0: none. */
 size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count);
 
+/* last_copy.c */
+/*
+ * Before the table of SIDE, which is closed, is deleted. SC_E_DATA: it has the only intact copy of rows. If
+ * their loss is accepted, or the table is being dropped, the report names them instead.
+ */
+int sc_upkeep_release(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
+/* Widens the local GOAL to lost rows at either end, from FLOOR on, until their loss is accepted. */
+int sc_upkeep_keep_lost(struct sc_log *log, uint64_t floor, struct sc_tables_summary *goal, struct sc_err *err);
+
 /* inferred.c */
 /*
  * Replaces u->columns by inferred ones that suit all rows of both tables. Unless *REMOTE is an error, the

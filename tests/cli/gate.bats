@@ -1,0 +1,185 @@
+#!/usr/bin/env bats
+# No option and no failure lets the only intact copy of a row go unnamed, and trimmed rows stay deleted.
+# shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
+
+load ../lib/common
+load ../interop/s3mock
+load ../interop/clock
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+# dropped RANGES: the JSON warnings name these rows as dropped.
+dropped() { equal "$(jq -sc 'map(select(.why == "unarchived") | [.first, .last])' <<<"$stderr")" "$1"; }
+
+has_only() { sc-catchup "$1" --payload | cmp - <(seq "$2" "$3"); } # PLACE FIRST LAST
+
+@test "--drop-unarchived repairs the archive that it can reach" {
+	three
+	flip "$(segment A/t 1001)"
+	run -0 --separate-stderr sc-seal t --keep-rows 1 --drop-unarchived --json
+	dropped '[]'
+	jq -e '[.repaired[].first] == [1001] and (.removed | length) == 2' <<<"$output"
+	add 3001 4000
+	rm "$(segment A/t 2001)"
+	sc-seal t --keep-rows 1 --drop-unarchived
+	whole 4000
+}
+
+@test "--drop-unarchived names all rows if the archive is away" {
+	three
+	mv A away
+	run -0 --separate-stderr sc-log trim t --before 11 --drop-unarchived --json
+	dropped '[[1,10]]'
+	run -0 --separate-stderr sc-seal t --keep-rows 1 --drop-unarchived --json
+	dropped '[[11,2000]]'
+}
+
+@test "trim --drop-unarchived names exactly the rows without an intact copy" {
+	three
+	seq 3001 3100 | sc-log append -q t
+	flip "$(segment A/t 1001)"
+	run -0 --separate-stderr sc-log trim t --before 3051 --drop-unarchived --json
+	dropped '[[1001,2000],[3001,3050]]'
+	fails_check damage
+}
+
+@test "after a clock jump, --drop-unarchived deletes only rows with a verified copy" {
+	add 1 1000
+	seq 1001 2000 | sc-log append -q t
+	sc-seal t --force
+	shift_clock $((365 * 86400))
+	run -0 "${with_clock[@]}" sc-seal t --keep-local 7d --drop-unarchived
+	[[ $output == *'clock has jumped'* && ! -e $(segment t 1) && -e $(segment t 1001) ]]
+}
+
+@test "a custom endpoint's object is read back before retention, even just after its upload" {
+	use_s3
+	SC_S3_CHECKSUM=sha256 add 1 1000 --keep-local 1B
+	equal "$(awk '/1000\.ndjson/ { bytes += $4 } END { print bytes }' s3.log)" "$(wc -c <"$(segment "$objects" 1)")"
+}
+
+@test "a decayed object that cannot be replaced keeps its local copy, and fails the check" {
+	use_s3
+	three
+	flip "$(segment "$objects" 1)"
+	s3_rules '{"decay":"cut","deny":["PutObject"]}'
+	run -77 sc-seal t --keep-rows 1
+	[[ -e $(segment t 1) ]]
+	fails_check damage
+	s3_rules '{"decay":"cut"}'
+	sc-seal t --archive "$archive"
+	whole 3000
+}
+
+@test "scrubbing replaces an object that alone gets status 500" {
+	use_s3
+	three
+	flip "$(segment "$objects" 1)"
+	s3_rules '{"decay":"500"}'
+	run -0 sc-seal t --scrub 0
+	[[ $output == *'repaired the archived copy of rows 1 to 1000'* ]]
+	whole 3000
+}
+
+@test "decayed metadata and shipped rows are replaced" {
+	use_s3
+	add 1 1000
+	seq 1001 1100 | sc-log append -q t
+	sc-seal t --archive "$archive" --ship
+	for object in "$objects"/{journal/*,epoch.json,list.json,log.json,log.copy.json}; do
+		flip "$object"
+		run -0 sc-seal t --scrub 0
+		[[ $output == *repaired* ]]
+	done
+	whole 1100
+}
+
+@test "what a scrub has found outlasts a failed upload" {
+	use_s3
+	three
+	sc-seal t --keep-rows 1
+	flip "$(segment "$objects" 1001)"
+	s3_rules '{"deny":["PutObject"]}'
+	echo 3001 | sc-log append -q t
+	run -77 sc-seal t --archive "$archive" --force --scrub 0
+	fails_check damage
+	s3_rules '{}'
+	run -65 --separate-stderr sc-seal t --archive "$archive" --json
+	reported '.first == 1001 and .last == 2000'
+}
+
+@test "--move-archive repairs a damaged object from the log, and names a damaged last copy" {
+	three
+	sc-seal t --keep-rows 2000
+	flip "$(segment A/t 1)"
+	flip "$(segment A/t 1001)"
+	mkdir B
+	run -65 --separate-stderr sc-seal t --archive B --move-archive --scrub none --json
+	reported '.first == 1 and .last == 1000'
+	fails_check damage
+	cmp "$(segment t 1001)" "$(segment B/t 1001)"
+	flip "$(segment B/t 1)"
+	archive=B
+	sc-seal t --archive B
+	whole 3000
+}
+
+@test "--move-archive leaves a server with a decayed object" {
+	use_s3
+	three
+	flip "$(segment "$objects" 1001)"
+	archive=A
+	sc-seal t --archive A --move-archive
+	whole 3000
+}
+
+# trimmed_stay_deleted OPTION: of 100 rows, the first 50 are trimmed before a run with that option.
+trimmed_stay_deleted() {
+	sc-log trim t --before 51
+	sc-seal t --archive A "$1"
+	has_only t 51 100
+	equal "$(zstdcat A/t/sealed/* | wc -l)" 50
+	seq 101 110 | sc-log append -q t
+	sc-seal t --archive A --ship --scrub 0
+	sc-log verify t
+	sc-log check t
+	sc-log restore new/t --archive A
+	has_only new/t 51 110
+}
+
+@test "rows trimmed from a journal are not uploaded" {
+	seq 100 | sc-log append -q --create t
+	trimmed_stay_deleted --force
+}
+
+@test "rows trimmed from a journal are not shipped" {
+	seq 100 | sc-log append -q --create t
+	trimmed_stay_deleted --ship
+}
+
+@test "rows trimmed from a segment are not uploaded, and retention continues" {
+	seq 100 | sc-log append -q --create t
+	sc-seal t --force
+	trimmed_stay_deleted --keep-local=1B
+	equal "$(ls t/sealed)" ''
+}
+
+@test "a log that was trimmed to its end uploads only later rows" {
+	seq 100 | sc-log append -q --create t
+	sc-log trim t --before 101
+	sc-seal t --archive A --ship
+	add 101 110
+	has_only A/t 101 110
+}
+
+@test "rows that were dropped unarchived stay a hole" {
+	add 1 100
+	seq 101 200 | sc-log append -q t
+	sc-log trim t --before 151 --drop-unarchived
+	run --separate-stderr sc-seal t --force --archive A --json
+	jq -e '.gaps == [{first: 101, last: 150}]' <<<"$output"
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 101 and .last == 150'
+}
