@@ -60,3 +60,18 @@ first() { sc-log info --json "$1" | jq .first; }
 	sc-log read bk/t --from 201 --payload | cmp - <(seq 201 305)
 	run -65 sc-log read bk/t
 }
+
+@test "a restore that leaves a damaged object in the archive knows of the damage" {
+	three
+	sc-seal t --keep-rows 1
+	cp "$(segment A/t 1001)" intact
+	flip "$(segment A/t 1001)"
+	run -65 sc-seal t --scrub 0
+	rm -r t
+	sc-log restore -q t --archive A --keep-local 1B
+	fails_check damage
+	run -65 sc-seal t --archive A --scrub none
+	cp intact "$(segment A/t 1001)"
+	sc-seal t --scrub 0
+	sc-log check t
+}

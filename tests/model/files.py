@@ -173,7 +173,8 @@ class LogFiles(Files):
         self.reached = max([self.skipped_to, *(int(Path(name).stem) for name in self.journals)])
         self.archive = directory(record["archive"]) if record else None
         self.owner, self.epoch = record.get("owner"), record.get("epoch", 0)
-        self.backup_next = record.get("backup_next", 0)
+        end = max([self.reached, *(row.offset + 1 for row in self.rows)])
+        self.is_backup = 0 < end <= record.get("backup_next", 0)  # from sc-log backup, and neither restored nor appended to
         shared = load(f"{path}/archive-shared.json")
         self.shared_archive = directory(shared["archive"]) if shared else None
         self.shared_epoch, self.shared_end = shared.get("epoch", 0), shared.get("end", 0)

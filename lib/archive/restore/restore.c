@@ -23,6 +23,8 @@
 #include "archive/refused.h"
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
+#include "log/report/losses.h"
+#include "log/seal/damage.h"
 
 #define TRIED "cannot restore"
 #define COPY_ATTEMPTS 20
@@ -236,6 +238,29 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 	return publish_burn(r, &now, err);
 }
 
+/* The objects that stay in the archive were not read, so the former owner's findings still stand. */
+static int inherit_damage(struct sc_restore *r, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_damage damage = { .hash = 0 };
+	struct sc_ranges *found = &losses.rows[SC_LOSS_FOUND];
+	int rc = sc_losses_read(r->archive.log, &losses, err);
+
+	sc_ranges_clip(found, r->archive.epoch.floor, r->settings->floor.offset);
+	for (size_t i = 0; rc == 0 && i < r->archive.count; i++) {
+		const struct sc_archive_item *item = &r->archive.items[i];
+
+		if (sc_ranges_overlap(found, item->first, item->last + 1))
+			rc = sc_ranges_add(&damage.found[SC_RETAIN_ARCHIVE], item->first,
+					   item->last + 1, err);
+	}
+	if (rc == 0)
+		rc = sc_damage_write(r->archive.log, &damage, err);
+	sc_damage_done(&damage);
+	sc_losses_done(&losses);
+	return rc;
+}
+
 /* The rest, which makes it a log. */
 static int finish(struct sc_restore *r, struct sc_err *err)
 {
@@ -251,6 +276,8 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 		rc = sc_archive_inherit_table(archive, err);
 	if (rc == 0)
 		rc = sc_archive_outages_fetch(archive, err);
+	if (rc == 0)
+		rc = inherit_damage(r, err);
 	if (rc == 0)
 		rc = sc_archive_refused_restore(archive, r->last, err);
 	if (rc == 0 && !r->o->copy)

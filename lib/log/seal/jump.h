@@ -4,7 +4,7 @@
  * The kernel's uptime tells a jump from a job that runs rarely. After a jump, the former clock is
  * continued by the uptime until the new one has stood for a day.
  *
- * Owns      nothing. The last reading is kept in a hint file.
+ * Owns      nothing. The last reading is kept in clock.state.
  * Units     us since 1970 UTC.
  * Safety    the thread of the log's handle, under the seal lock except for sc_jump_withholds.
  * Source    man/sc-seal.1, "Clock jumps".

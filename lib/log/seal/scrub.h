@@ -4,7 +4,7 @@
  * A pass reads the files that existed when it began, in offset order, and takes half of the period.
  * A file that is written during one pass is read in the next, and so within the period.
  *
- * Owns      nothing. The position is kept in a hint file; if that is lost, a new pass begins.
+ * Owns      nothing. The position is kept in a file; if that is lost or damaged, a new pass begins.
  * Units     sizes in bytes; times in us since 1970 UTC.
  * Safety    the thread of the log's handle, under the seal lock except for sc_scrub_verified_us.
  * Source    man/sc-seal.1, "Scrubbing".
