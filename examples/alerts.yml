@@ -2,8 +2,10 @@
 #
 # Scraping /metrics of `sc-serve --maintain` covers feeds, captures, consumers, archives, disks and
 # clocks: each problem that `sc-log check --levels` reports has a rule, with the same severity. Critical
-# means that something is broken now; a warning is a finished event or a delay. The
-# rules on sc_capture_* and sc_seal_* are for hosts without a server: point --metrics-file of those
+# means that something is broken now; a warning is a finished event or a delay. The rules for silence
+# and for a stale archive add limits of their own.
+#
+# The rules on sc_capture_* and sc_seal_* are for hosts without a server: point --metrics-file of those
 # programs into the directory of node_exporter's textfile collector, and alert on `up == 0` for that job.
 groups:
   - name: sc

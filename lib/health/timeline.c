@@ -5,14 +5,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "archive/losses.h"
 #include "base/clock.h"
 #include "base/jsonw.h"
 #include "base/sys.h"
 #include "base/utf8.h"
-#include "log/hole.h"
 #include "log/meta.h"
 #include "log/report/outages.h"
-#include "log/seal/damage.h"
 
 #define DAY_US INT64_C(86400000000)
 #define MONTH_US (30 * DAY_US)
@@ -88,7 +87,7 @@ static int read_outages(struct timeline *t)
 		bool is_gap;
 
 		if (!sc_outage_parse(sc_span_split(&rest, '\n'), &outage) ||
-		    !strcmp(outage.kind, "loss"))
+		    !strcmp(outage.kind, SC_LOSS_KIND))
 			continue;
 		if (!outage.ended_us && t->health->retired)
 			continue;
@@ -107,7 +106,7 @@ static int read_outages(struct timeline *t)
 /* Lost rows have no times. They came between their neighbours, and between the outages around them. */
 static struct sc_outage place_loss(const struct timeline *t, struct sc_offsets rows)
 {
-	struct sc_outage loss = { .kind = "loss",
+	struct sc_outage loss = { .kind = SC_LOSS_KIND,
 				  .began_us = sc_settings_of(t->log)->created_us,
 				  .ended_us = t->now_us,
 				  .next_offset = rows.first,
@@ -131,41 +130,40 @@ static struct sc_outage place_loss(const struct timeline *t, struct sc_offsets r
 	return loss;
 }
 
-static int add_losses(struct timeline *t, const struct sc_ranges *set, const char *reason)
+static int read_losses(struct timeline *t)
 {
+	static const char *const reasons[SC_LOSS_STATES] = {
+		[SC_LOSS_FOUND] = "damaged or missing",
+		[SC_LOSS_DROPPED] = "deleted before they were archived",
+		[SC_LOSS_ACCEPTED] = "accepted as lost",
+	};
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_offsets rows = { .next = 1 };
+	enum sc_loss_state state;
+	struct sc_err err;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < set->count; i++) {
-		struct sc_outage loss = place_loss(t, set->items[i]);
+	if (sc_archive_losses_list(t->log, &losses, &err) < 0)
+		know_nothing(t, "The record of lost rows cannot be read; run sc-log check.");
+	while (rc == 0 && sc_losses_next(&losses, rows.next, &rows, &state)) {
+		struct sc_outage loss = place_loss(t, rows);
 
-		snprintf(loss.reason, sizeof(loss.reason), "%s", reason);
+		snprintf(loss.reason, sizeof(loss.reason), "%s", reasons[state]);
 		rc = add(t, LOSS, loss);
 	}
+	sc_losses_done(&losses);
 	return rc;
 }
 
-static int read_losses(struct timeline *t)
+/* A failing archive may have lost more than sc-seal has recorded. */
+static void doubt_archive(struct timeline *t)
 {
-	struct sc_damage damage = { .hash = 0 };
-	struct sc_ranges *missing = &damage.found[SC_RETAIN_LOCAL];
-	struct sc_hole *holes = NULL;
-	size_t count = 0;
-	struct sc_err err;
-	int rc = sc_damage_read(t->log, &damage, &err);
+	const struct sc_log_state *state = &t->health->state;
 
-	if (rc == 0)
-		rc = sc_hole_list(t->log, &holes, &count, &err);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		if (!sc_damage_is_accepted(&damage, holes[i].first, holes[i].next))
-			rc = sc_ranges_add(missing, holes[i].first, holes[i].next, &err);
-	if (rc < 0 || t->health->problems[SC_PROBLEM_LOST])
-		know_nothing(t, "It is not known yet which rows are lost; run sc-log check.");
-	rc = add_losses(t, missing, "damaged or missing");
-	if (rc == 0)
-		rc = add_losses(t, &damage.accepted, "accepted as lost");
-	free(holes);
-	sc_damage_done(&damage);
-	return rc;
+	if (!t->known_us || !t->health->archive.problem || !state->rows_before)
+		return;
+	t->known_us = MAX(t->known_us, state->rows ? state->first_us : t->now_us);
+	t->unknown = "Older rows are only in the archive, which has a problem.";
 }
 
 static int by_beginning(const void *a, const void *b)
@@ -277,6 +275,7 @@ int sc_timeline_put(struct sc_log *log, const struct sc_health *health, struct s
 
 	if (rc == 0)
 		rc = read_losses(&t);
+	doubt_archive(&t);
 	for (struct events *list = t.events; list < t.events + TYPES; list++)
 		if (list->count)
 			qsort(list->items, list->count, sizeof(*list->items), by_beginning);

@@ -111,6 +111,7 @@ timeline() {
 
 @test "the timeline places outages, gaps and losses, and knows nothing once its record is damaged" {
 	record_month
+	rm month/sealed/*03-*03.*
 	serve server month t
 	wait_for timeline '.known | ago == [480, 0]'
 	timeline '.windows[0] | [.outage, .gap, .loss | .spans | map(ago)] == [[[12, 9]], [[3, 3]], []]'
@@ -129,4 +130,14 @@ timeline() {
 	serve server month
 	wait_for timeline '.known == null and (.unknown | test("damaged")) and .windows[1].outage.count == 4'
 	stream 'any(.problems[]; .reason | test("outages.jsonl"))'
+}
+
+@test "rows that only a failing archive has are unknown, until their loss is recorded" {
+	record_month --archive A
+	sc-log trim month --before 5
+	rm A/month/sealed/*03-*03.*
+	serve server month
+	wait_for timeline '.known | ago == [240, 0]'
+	sc-seal month --archive A --accept-loss
+	wait_for timeline '(.known | ago) == [480, 0] and (.windows[1].loss.spans | map(ago)) == [[480, 240]]'
 }

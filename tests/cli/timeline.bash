@@ -17,7 +17,7 @@ receive() {
 	wait_for has_row "$2"
 }
 
-seal_month() { "${with_clock[@]}" sc-seal month --force; }
+seal_month() { "${with_clock[@]}" sc-seal month --force "$@"; }
 
 # A capture that stopped normally would count the last skipped hours as a suspension.
 kill_capture() {
@@ -25,9 +25,9 @@ kill_capture() {
 	stop capture KILL
 }
 
-# record_month: the log "month", whose capture is left running.
+# record_month [SEAL_OPTION...]: the log "month", whose capture is left running.
 #     20 days ago           the first capture starts
-#     15 to 14 days ago     the rows around offset 3, which is lost
+#     15 to 14 days ago     the rows around offset 3, which has a segment of its own
 #     10 to 8 days ago      an outage
 #     12 to 9 hours ago     an outage
 #     3 hours ago           a gap
@@ -48,11 +48,11 @@ record_month() {
 	start capture "${capture[@]}"
 	receive 0 1
 	receive 120 2
-	seal_month
+	seal_month "$@"
 	receive 12 3
-	seal_month
+	seal_month "$@"
 	receive 12 4
-	seal_month
+	seal_month "$@"
 	receive 96 5
 	kill_capture
 	skip_hours 48
@@ -65,5 +65,4 @@ record_month() {
 	receive 0 8
 	receive 6 9
 	receive 0 20
-	rm month/sealed/*03-*03.*
 }

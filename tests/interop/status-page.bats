@@ -63,6 +63,7 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	seq 2 | "${with_clock[@]}" sc-log append -q --create late
 	sc-log read late --name report --cursor c --count 1
 	record_month
+	rm month/sealed/*03-*03.*
 	serve server month late
 	sc-sub "$url/month" --name billing --until-end
 	browse timeline
