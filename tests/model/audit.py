@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 import causes
 import files
+import findings
 from causes import FOREIGN
 from shell import SECOND_USER, Result
 from state import Log, Row, World, leads_to, spans, timeline
@@ -84,6 +85,8 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
     first, last = result.error.get("first", 0), result.error.get("last", 0)
     if world.repairs and not view.excused and not any(first <= row.offset <= last for row in view.lost):
         world.fault("silent", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
+    if log:
+        findings.audit_named(world, log, result)
     audit_advice(world, command, result, view.at_hand)
     unread = view.owed & view.at_hand - set(rows)
     for wanted, run in itertools.groupby(view.history, unread.__contains__):
@@ -176,10 +179,11 @@ def audit_check(world: World, log: Log) -> None:
         world.fault("check-clock", f"{said}, although sc-seal keeps rows because the clock has jumped")
     if log.reported and not failed and (known := log.reported & causes.lost_rows(world, log)):
         world.fault("check-damage", f"{said}, although sc-seal has found that the rows {spans(known)} have no intact copy")
+    findings.audit_remembered(world, log, report.get("message", ""), bool(failed))
 
     archive = world.archive(log.archive)
     failed = failed and failed - ({"clock"} if log.clock.in_doubt else set()) - ({"capture"} if world.capture_failed else set())
-    failed = failed and failed - ({"maintenance"} if world.tally["refusals"] else set())  # if they recur, also on a copy
+    failed = failed and failed - ({"maintenance"} if log.failed_jobs else set())
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now

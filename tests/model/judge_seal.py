@@ -208,6 +208,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         if self.found.binding & FOREIGN and archive.fingerprint and not self.archive.fingerprint:
             self.fault("archive-written", f"wrote to {self.path}")
         self.record(result, local, archive)
+        self.record_jobs(result)
         if result.status == 0:
             self.check_sealed(local, archive)
         excused = world.incident and world.incident.stops_writers
@@ -238,12 +239,21 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
             log.failed = result.refused or causes.is_damaged(world, log)  # a replica that only observes still reports it
+        if result.killed and (self.damaged or self.archive.unreadable):
+            log.failed = True  # it may have repaired a file, and not yet have cleared the finding
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
             if log.displaced_by and log.displaced_by == self.archive.owner and not moved and not world.incident:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
             world.skipped(log, self.local, self.archive)
+
+    def record_jobs(self, result: Result) -> None:
+        """Only success at the same job clears a failure."""
+        if result.status or result.killed:
+            self.log.failed_jobs |= {"sealing", "archiving"} if self.path else {"sealing"}
+        else:
+            self.log.failed_jobs -= {"sealing", "archiving"} if self.command.has("--archive") or not self.path else {"sealing"}
 
     def give_up(self, rows: set[Row], result: Result) -> None:
         if rows & self.log.owed and self.command.has("--new-archive") and result.status == 0 and not result.messages:
@@ -285,9 +295,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             return
         count = self.command.options.get("--keep-rows")
         surplus = count and len(local.sealed - local.journaled - oldest) >= int(count)  # a full disk can leave rows in both
-        # A backup's record of the archive is out of date, so its first run may remove only some of the surplus.
-        catches_up = self.log.path.startswith("backup") and any('"why":"rows"' in line for line in result.lines)
-        if surplus and not catches_up or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
+        if surplus or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
             self.fault("not-freed", f"kept the rows {spans(oldest)}")
 
     def check_expiry(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:

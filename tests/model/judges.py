@@ -73,7 +73,6 @@ def perform(world: World, command: Command, run=None) -> Result:
     result = (run or world.shell.run)(command)
     if command.has("--lease-ttl") and result.status in (69, 75):
         result.killed = True  # a short lease can end on a busy machine, which is as good as a kill
-    lost_child = result.killed and 0 < result.status < 128  # it outlived the kill, and has reported a failure
-    world.tally.update(commands=1, refusals=result.refused or lost_child, kills=result.killed)
+    world.tally.update(commands=1, refusals=result.refused, kills=result.killed)
     judge.conclude(result)
     return result

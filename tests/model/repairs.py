@@ -47,6 +47,9 @@ class Repairs:
         for where, rows in left.items():
             if rows and not hindered:
                 self.fault("not-repaired", f"left the rows {spans(rows)} damaged in {where}, although the other copy is intact")
+        if self.command.options.get("--scrub") == "0" and (hindered or set()) in (set(), {"full"}) and not world.full:
+            log.found_in_log |= self.seen_in_log
+            log.found_in_archive |= self.seen_in_archive
         repaired = self.in_log & world.local(log).rows
         # Sealing passes a damaged anchor unnoticed. Nothing else brings back rows that have no other copy.
         in_journal = world.incident and world.incident.kind == "journal" or not self.has_other_copy

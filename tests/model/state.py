@@ -146,10 +146,13 @@ class Log:
     flipped: frozenset[Row] = frozenset()  # those whose file kept its size
     reindexed: frozenset[Row] = frozenset()  # those that sc-log reindex has accepted
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
+    found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
+    found_in_archive: frozenset[Row] = frozenset()
     clock: Clock = field(default_factory=Clock)
     stamps: dict[Row, int] = field(default_factory=dict)  # the append times that its reader last printed
     may_reuse: bool = False  # it comes from a copy that could not know which offsets were assigned
     displaced_by: str | None = None  # the owner's name of the restored log that took its archive
+    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving: a run failed or was killed, and none has done it since
     failed: bool = False  # the last run that used its archive failed
 
     @property
@@ -171,6 +174,7 @@ class Log:
     def forget_state(self) -> None:
         """The files in which sc-seal remembers its findings may be gone."""
         self.noticed, self.reported = set(), frozenset()
+        self.found_in_log = self.found_in_archive = frozenset()
         self.clock.read, self.clock.withheld = None, False
 
 
