@@ -324,10 +324,10 @@ int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *li
 			    size_t *ret_count, struct sc_err *err);
 
 /* archive_loss.c */
-/* Opens any segment from which the row at OFFSET can be read. 1; 0: there is none. */
+/* Opens any segment from which the row at OFFSET can be read. 1; 0: there is none. ROWS_BEFORE it may be 0. */
 struct sc_archive_segment;
-int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, struct sc_archive_item *ret_item,
-			     struct sc_archive_segment **ret_segment);
+int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, uint64_t rows_before,
+			     struct sc_archive_item *ret_item, struct sc_archive_segment **ret_segment);
 /* Adds to UNSEEN the rows of NAMED that no object of SEGMENTS has and retention did not remove.
  * Raises *RET_NEXT above all that are named. */
 int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc_archive_items *named,

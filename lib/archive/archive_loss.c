@@ -137,28 +137,34 @@ int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err)
 	return 0;
 }
 
-static bool can_read(struct sc_archive_segment *segment, uint64_t offset)
+static bool can_read(struct sc_archive_segment *segment, uint64_t offset, uint64_t rows_before)
 {
+	const struct sc_segment_info *info = sc_segment_info(sc_archive_segment_inner(segment));
 	struct sc_segment_place place;
 	struct sc_err ignored;
 
+	if (info->first > offset && info->tie.rows_before != rows_before)
+		return false;
 	return sc_segment_find(sc_archive_segment_inner(segment), offset, &place, &ignored) == 1;
 }
 
 /* Segments that overlap or cover others come from replicas and from repairs. */
-int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset,
+int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, uint64_t rows_before,
 			     struct sc_archive_item *ret_item,
 			     struct sc_archive_segment **ret_segment)
 {
 	const struct sc_page *page = sc_pages_find(&archive->pages, offset);
 	size_t pages_before = page ? (size_t)(page - archive->pages.items) : archive->pages.count;
 	uint64_t first = pages_before > 1 ? archive->pages.items[pages_before - 1].first : 0;
+	const size_t damaged = sc_archive_item_of(archive, offset);
+	/* With a count, the stand-in may begin after an offset gap. */
+	const uint64_t last = rows_before && damaged < archive->count ? archive->items[damaged].last : offset;
 	struct sc_archive_items listed = { .items = NULL };
 	struct sc_err ignored;
 	int found = 0;
 
 	if (archive->can_list)
-		(void)sc_archive_list_range(archive, first, offset + 1, &listed, &ignored);
+		(void)sc_archive_list_range(archive, first, last + 1, &listed, &ignored);
 	for (size_t i = 0; !found && i < listed.count; i++) {
 		struct sc_archive_segment *segment = NULL;
 
@@ -167,7 +173,7 @@ int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset,
 			continue;
 		found = sc_archive_segment_open(archive, &listed.items[i], &segment, &ignored) ==
 				0 &&
-			can_read(segment, offset);
+			can_read(segment, offset, rows_before);
 		if (found) {
 			*ret_item = listed.items[i];
 			*ret_segment = segment;

@@ -384,11 +384,12 @@ static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 {
 	struct sc_archive_segment *segment = NULL;
 	struct sc_archive_item item = { .first = r->first, .last = r->last };
+	const uint64_t rows_before = r->before_last + 1 == r->offset ? r->before_rows : 0;
 
 	if (r->segment || r->blocks)
 		sc_archive_suspect(r->archive, &item, err);
 	if (r->hash || !sc_damage_caused(err) ||
-	    !sc_archive_find_stand_in(r->archive, r->offset, &item, &segment))
+	    !sc_archive_find_stand_in(r->archive, r->offset, rows_before, &item, &segment))
 		return err->code;
 	if (r->archive->warn && r->archive->role == SC_ROLE_READER) {
 		struct sc_err warning = *err;
