@@ -158,7 +158,8 @@ int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, uint64
 	uint64_t first = pages_before > 1 ? archive->pages.items[pages_before - 1].first : 0;
 	const size_t damaged = sc_archive_item_of(archive, offset);
 	/* With a count, the stand-in may begin after an offset gap. */
-	const uint64_t last = rows_before && damaged < archive->count ? archive->items[damaged].last : offset;
+	const uint64_t last = rows_before && damaged < archive->count ? archive->items[damaged].last
+								      : offset;
 	struct sc_archive_items listed = { .items = NULL };
 	struct sc_err ignored;
 	int found = 0;

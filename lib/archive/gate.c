@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/losses.h"
 #include "base/file.h"
 
 #define TRIED "cannot expire rows of"
@@ -342,6 +343,7 @@ static int reread_limits(const struct sc_removal *r, struct sc_err *err)
 
 int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
 {
+	const uint64_t floor = sc_settings_of(r->log)->floor.offset;
 	struct sc_removal due = *r;
 	uint64_t next = r->first;
 	int rc = sc_gate_due(r, &due.next, err);
@@ -363,6 +365,8 @@ int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err
 	if (r->drops && r->warn)
 		name_dropped(r, next);
 	rc = r->remove(r->arg, next, err);
+	if (rc == 0 && r->drops) /* only now, because a full disk has no room before */
+		sc_archive_losses_note_dropped(r->log, sc_ranges_reach(r->confirmed, floor), next);
 	if (rc == 0)
 		*ret_next = next;
 	return rc;

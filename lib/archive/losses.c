@@ -80,6 +80,18 @@ int sc_archive_losses_list(struct sc_log *log, struct sc_losses *losses, struct 
 	return rc;
 }
 
+void sc_archive_losses_note_dropped(struct sc_log *log, uint64_t first, uint64_t next)
+{
+	struct sc_archive_status status;
+	struct sc_err ignored;
+
+	/* A copy does not know how far the archive has got. */
+	if (first < next && sc_archive_status(log, &status, &ignored) == 0 && status.has_archive &&
+	    !sc_holdings_is_copy(log))
+		(void)sc_losses_record(log, (struct sc_offsets){ MAX(first, status.next), next },
+				       SC_LOSS_DROPPED, &ignored);
+}
+
 /* Verifies the local files whose rows are recorded as lost, and are not so NOW. */
 static int revisit_log(struct sc_log *log, const struct sc_losses *now, struct sc_err *err)
 {

@@ -2,7 +2,7 @@
  * archive/losses.h: keeps the record of losses (log/report/losses.h) in step with a log and its archive.
  *
  * Errors    as archive/archive.h.
- * Safety    the thread of the log's handle. All but sc_archive_losses_list need the seal lock.
+ * Safety    the thread of the log's handle. All but the first two functions need the seal lock.
  * Source    man/sc-seal.1, "DAMAGE".
  */
 #ifndef SC_ARCHIVE_LOSSES_H
@@ -17,6 +17,8 @@
  * sc-seal may yet repair.
  */
 int sc_archive_losses_list(struct sc_log *log, struct sc_losses *losses, struct sc_err *err);
+/* The log has deleted [FIRST, NEXT): records those after its archive's end. If that fails, a survey does. */
+void sc_archive_losses_note_dropped(struct sc_log *log, uint64_t first, uint64_t next);
 /* Records what DAMAGE has after the repairs, and the local rows that are back. */
 int sc_archive_losses_update(struct sc_log *log, const struct sc_damage *damage, struct sc_err *err);
 /* Records the objects that are back. DAMAGE learns of those whose loss another host has accepted. */

@@ -115,8 +115,8 @@ lose_middle() {
 	seq 1001 2000 | sc-log append -q t
 	sc-seal t --force
 	sc-log trim t --before 2001 --drop-unarchived
-	add 2001 3000
 	lists '1001-2000 dropped'
+	add 2001 3000
 	sc-log check t
 	run -65 sc-catchup t --verify
 	sc-seal t --accept-loss
