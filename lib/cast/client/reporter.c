@@ -139,7 +139,7 @@ void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeti
 			"sc-serve 0.2 or later, the default User-Agent, and no foreign Origin");
 }
 
-void sc_reporter_finish(struct sc_reporter *r, enum sc_run_end end)
+void sc_reporter_finish(struct sc_reporter *r, const struct sc_delivery *delivery, int rc)
 {
 	struct sc_timer *limit = NULL;
 	char line[600] = UNSENT;
@@ -148,7 +148,7 @@ void sc_reporter_finish(struct sc_reporter *r, enum sc_run_end end)
 	if (!r->report.name[0] || !has_report(r))
 		return;
 	r->due = true;
-	r->report.run.end = end;
+	r->report.run.end = sc_delivery_end(delivery, rc, r->report.run.follows);
 	sc_err_set(&r->failure, SC_E_UNAVAILABLE, "cannot connect",
 		   "the server did not respond in time");
 	if (sc_loop_new(&r->last_loop, NULL) == 0 &&

@@ -14,6 +14,7 @@
 
 #include "cast/wire/greeting.h"
 #include "cast/wire/progress.h"
+#include "pipe/delivery.h"
 #include "pipe/pipe.h"
 
 struct sc_reporter {
@@ -35,7 +36,7 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe, const struct s
 /* The subscription has connected, and then accepted a greeting. */
 void sc_reporter_opened(struct sc_reporter *r, const struct sc_client_opened *opened);
 void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeting);
-/* After the pipe's loop: sends a named consumer's final report, waiting at most five seconds. */
-void sc_reporter_finish(struct sc_reporter *r, enum sc_run_end end);
+/* After the run, whose result is RC: sends a named consumer's final report, waiting at most five seconds. */
+void sc_reporter_finish(struct sc_reporter *r, const struct sc_delivery *delivery, int rc);
 
 #endif

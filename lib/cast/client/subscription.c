@@ -679,11 +679,6 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 				    : 0;
 }
 
-static bool follows(const struct sc_subscription_options *o)
-{
-	return !o->session.until_end && !o->delivery.count && o->delivery.idle_ms < 0;
-}
-
 static int set_up(struct subscription *s, struct sc_err *err)
 {
 	static const struct sc_delivery_hooks delivery = { .room = on_room };
@@ -697,11 +692,13 @@ static int set_up(struct subscription *s, struct sc_err *err)
 		.finished = on_finished,
 	};
 	struct sc_client_options connection = s->o->connection;
+	const bool follows = !s->o->session.until_end && !s->o->delivery.count &&
+			     s->o->delivery.idle_ms < 0;
 	int rc = sc_pipe_open(&s->pipe, &s->o->events, on_ending, err);
 
 	if (rc == 0)
 		rc = sc_reporter_init(&s->reporter, &s->pipe, &s->o->connection, s->o->name,
-				      follows(s->o), first_unfinished, err);
+				      follows, first_unfinished, err);
 	if (rc == 0)
 		rc = sc_delivery_new(&s->pipe, &s->o->delivery, &delivery, &s->delivery, err);
 	if (rc == 0)
@@ -783,7 +780,7 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 		report_gap(&s);
 		if (rc == 0 && !s.pipe.signo)
 			rc = check_complete(&s, err);
-		sc_reporter_finish(&s.reporter, sc_delivery_end(s.delivery, rc, follows(options)));
+		sc_reporter_finish(&s.reporter, s.delivery, rc);
 		*ret_result = (struct sc_subscription_result){
 			.rows = sc_session_rows(s.session),
 			.lines = sc_delivery_lines(s.delivery),
