@@ -96,6 +96,18 @@ has_only() { sc-catchup "$1" --payload | cmp - <(seq "$2" "$3"); } # PLACE FIRST
 	whole 1100
 }
 
+@test "a decayed record of losses is replaced by the log's" {
+	use_s3
+	three
+	sc-seal t --keep-rows 1
+	rm "$(segment "$objects" 1001)"
+	sc-seal t --accept-loss
+	flip "$objects/outages.jsonl"
+	run -0 sc-seal t --scrub 0
+	[[ $output == *outages.jsonl*'replacing it'* ]]
+	cmp t/outages.jsonl "$objects/outages.jsonl"
+}
+
 @test "what a scrub has found outlasts a failed upload" {
 	use_s3
 	three
