@@ -287,7 +287,7 @@ int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 				      .confirmed = &confirmed,
 				      .remove = trim,
 				      .arg = log };
-	struct sc_log_state state;
+	struct sc_log_state state = { .floor = 0 };
 	uint64_t next;
 	int rc = sc_log_check_trim(log, before, err); /* now, because the log may grow */
 
