@@ -116,9 +116,8 @@ int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err
 	char place[SC_ARCHIVE_URL_SIZE + 24];
 	uint32_t outages, refused;
 	uint64_t saved, now;
-	enum sc_stored stored;
 	bool force;
-	int rc;
+	int stored, rc;
 
 	if (archive->role != SC_ROLE_OWNER)
 		return 0;
@@ -127,7 +126,7 @@ int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err
 	stored = sc_stored_read_numbers(archive->log, STATE_FILE, place, &saved, 1);
 	outages = saved >> 32;
 	refused = (uint32_t)saved;
-	force = verify || stored == SC_STORED_DAMAGED;
+	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
 	rc = sync_outages(archive, force, &outages, err);
 	if (rc < 0)
 		return rc;

@@ -43,9 +43,9 @@ static void examine(struct sc_exam *e, const char *name)
 	else if (rc == SC_E_NOMEM)
 		e->short_of_memory = true;
 	else if (rc < 0)
-		sc_exam_add(e, SC_FOUND_DAMAGE,
-			    "cannot read %s: %s; give it the owner and mode of log.json", name,
-			    why.reason);
+		sc_exam_add(e, SC_FOUND_DAMAGE, "cannot read %s: %s; %s", name, why.reason,
+			    rc == SC_E_NOAUTH ? "give it the owner and mode of log.json"
+					      : "correct that, and check again");
 	else if (file->form == SC_FORM_OUTAGES &&
 		 sc_outages_check(e->log, sc_bytes_span(&text), &why) < 0)
 		sc_exam_add_error(e, SC_FOUND_DAMAGE, &why);

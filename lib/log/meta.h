@@ -116,14 +116,5 @@ int sc_log_file(const struct sc_log *log, char ret_path[PATH_MAX], const char *n
 /* Durably, with the owner, group and mode of log.json. PATH includes the log's path. */
 int sc_log_replace_file(const struct sc_log *log, const char *path, struct sc_span data,
 			struct sc_err *err);
-/*
- * A file of a few numbers for monitoring: overwritten in place, never synced, and read as zeros if it
- * is invalid or was written with another KEY.
- */
-#define SC_HINT_NUMBERS_MAX 7
-void sc_log_read_hint(const struct sc_log *log, const char *name, const char *key, uint64_t *ret_numbers,
-		      size_t count);
-void sc_log_write_hint(const struct sc_log *log, const char *name, const char *key, const uint64_t *numbers,
-		       size_t count);
 
 #endif

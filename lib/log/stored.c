@@ -94,18 +94,18 @@ int sc_stored_read(const char *log, const char *name, const char *key, struct sc
 	}
 }
 
-enum sc_stored sc_stored_read_numbers(const struct sc_log *log, const char *name, const char *key,
-				      uint64_t *ret_numbers, size_t count)
+int sc_stored_read_numbers(const struct sc_log *log, const char *name, const char *key,
+			   uint64_t *ret_numbers, size_t count)
 {
 	uint64_t stored[SC_STORED_NUMBERS_MAX + 2] = { 0 };
 	struct sc_bytes text = sc_bytes_fixed((char *)stored, sizeof(stored));
 	int rc = sc_stored_read(log->path, name, key, &text, NULL);
 
-	if (rc < 0 || (rc == SC_STORED_VALID && text.len != 8 * (count + 1)))
+	if (rc == SC_STORED_VALID && text.len != 8 * (count + 1))
 		rc = SC_STORED_DAMAGED;
 	for (size_t i = 0; i < count; i++)
 		ret_numbers[i] = rc == SC_STORED_VALID ? le64toh(stored[i]) : 0;
-	return (enum sc_stored)rc;
+	return rc;
 }
 
 void sc_stored_write_numbers(const struct sc_log *log, const char *name, const char *key,

@@ -26,9 +26,9 @@ int sc_stored_read(const char *log, const char *name, const char *key, struct sc
 		   struct sc_err *err);
 
 #define SC_STORED_NUMBERS_MAX 7
-/* The numbers are zeros unless the file is valid. One that cannot be read counts as damaged. */
-enum sc_stored sc_stored_read_numbers(const struct sc_log *log, const char *name, const char *key,
-				      uint64_t *ret_numbers, size_t count);
+/* The same for a file of numbers, which are zeros unless it is valid. */
+int sc_stored_read_numbers(const struct sc_log *log, const char *name, const char *key, uint64_t *ret_numbers,
+			   size_t count);
 /* Needs no space if the file exists. A failure leaves the former numbers. */
 void sc_stored_write_numbers(const struct sc_log *log, const char *name, const char *key,
 			     const uint64_t *numbers, size_t count);

@@ -140,13 +140,16 @@ static int forget(const struct copy *c, const char *name, struct sc_err *err)
 }
 
 /* A damaged record is copied as it is, so that the copy does not pass for a log without one. */
-static int copy_record(const struct copy *c, const char *name, struct sc_err *err)
+static int copy_record(const struct copy *c, const struct sc_layout_file *file, struct sc_err *err)
 {
+	const char *name = file->name;
 	struct sc_bytes text = { .max = SIZE_MAX / 2 };
 	char path[PATH_MAX];
 	int rc = sc_stored_read(c->from->path, name, sc_log_stream_id(c->from), &text, err);
 
 	sc_log_file(&c->build->log, path, name);
+	if (rc == SC_STORED_DAMAGED && file->form == SC_FORM_OUTAGES)
+		rc = SC_E_IO; /* the lines before a bad sector would pass for the whole file */
 	if (rc == SC_STORED_VALID || rc == SC_STORED_DAMAGED)
 		rc = sc_log_replace_file(&c->build->log, path, sc_bytes_span(&text), err);
 	sc_bytes_done(&text);
@@ -180,7 +183,7 @@ static int copy_records(const struct copy *c, struct sc_err *err)
 			continue;
 		rc = forget(c, file->name, err);
 		if (rc == 0 && file->form != SC_FORM_MESSAGES)
-			rc = copy_record(c, file->name, err);
+			rc = copy_record(c, file, err);
 	}
 	return rc < 0 ? rc : copy_messages(c, err);
 }

@@ -33,8 +33,8 @@ bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint6
 static void read_hints(const struct sc_log *log, struct sc_offsets ret_hints[SC_RETAIN_TIERS])
 {
 	uint64_t numbers[HINT_NUMBERS];
-	const enum sc_stored stored = sc_stored_read_numbers(log, HINTS, sc_log_stream_id(log),
-							     numbers, HINT_NUMBERS);
+	const int stored = sc_stored_read_numbers(log, HINTS, sc_log_stream_id(log), numbers,
+						  HINT_NUMBERS);
 
 	memcpy(ret_hints, numbers, sizeof(numbers));
 	for (int tier = 0; stored == SC_STORED_DAMAGED && tier < SC_RETAIN_TIERS; tier++)

@@ -26,9 +26,10 @@ static struct sc_jump load(const struct sc_log *log)
 {
 	uint64_t numbers[NUMBERS];
 	struct sc_jump jump;
+	int stored = sc_stored_read_numbers(log, STATE_FILE, sc_log_stream_id(log), numbers,
+					    NUMBERS);
 
-	if (sc_stored_read_numbers(log, STATE_FILE, sc_log_stream_id(log), numbers, NUMBERS) ==
-	    SC_STORED_DAMAGED)
+	if (stored < 0 || stored == SC_STORED_DAMAGED)
 		return (struct sc_jump){ .clock_us = UNKNOWN_US, .trusted_us = UNKNOWN_US };
 	memcpy(&jump, numbers, sizeof(jump));
 	return jump;
