@@ -78,8 +78,8 @@ int sc_history_next(struct sc_history *history, size_t max_bytes, struct sc_run 
 /* of the row that comes next, as far as known */
 uint64_t sc_history_offset(const struct sc_history *history);
 /*
- * The rows in [from, end) proved, as sc_log_verify and sc_archive_verify do; the hash is theirs. With WARN,
- * accepted losses are passed to it and skipped, and the result is 1 if there were any.
+ * The rows in [from, end) proved, as sc_log_verify and sc_archive_verify do; the hash is theirs. Accepted
+ * losses are skipped and passed to WARN, which may be NULL. 1 if there were any.
  */
 int sc_history_verify(struct sc_history *history, uint64_t from, uint64_t end,
 		      void (*warn)(const struct sc_err *warning), struct sc_log_proof *ret_proof, struct sc_err *err);

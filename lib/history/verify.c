@@ -54,7 +54,8 @@ static int prove_or_skip(struct verification *v, struct sc_offsets rows, struct 
 		  sc_history_name(v->history));
 	sc_err_cause(&warning, SC_CAUSE_GAP);
 	sc_err_range(&warning, rows.first, rows.next - 1);
-	v->warn(&warning);
+	if (v->warn)
+		v->warn(&warning);
 	v->has_skipped = true;
 	return 0;
 }
@@ -90,8 +91,7 @@ int sc_history_verify(struct sc_history *history, uint64_t from, uint64_t end,
 	struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
 	int rc;
 
-	if (warn)
-		read_losses(history, &losses);
+	read_losses(history, &losses);
 	sc_ranges_clip(accepted, from, end);
 	if (v.all && v.saved) {
 		XXH3_128bits_reset(v.all);

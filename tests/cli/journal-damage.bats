@@ -14,8 +14,8 @@ teardown() { sc_teardown; }
 
 commit() { # FIRST...: 1,000 rows from each
 	for first; do
-		seq "$first" $((first + 999)) >batch
-		sc-log append -q t <batch
+		seq "$first" $((first + 999)) >input
+		sc-log append -q t <input
 	done
 }
 
