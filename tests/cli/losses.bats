@@ -63,7 +63,7 @@ lose_middle() {
 	sc-seal t --accept-loss
 	for place in t A/t; do
 		sc-sql "$place" "SELECT kind, key->>'first' AS first, next_offset, ended = began AS instant FROM log_outages" |
-			jq -e '. == {kind: "loss", first: "1001", next_offset: 2001, instant: true}'
+			jq -se '. == [{kind: "loss", first: "1001", next_offset: 2001, instant: true}]'
 	done
 }
 
