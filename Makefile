@@ -162,7 +162,7 @@ THREADED := cli/read-ahead cli/sc-seal-stall cli/replication-serve streams/proto
 	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes cli/sc-sub-blocks unit/history/feed \
 	unit/cast/writer unit/base/thread unit/base/pool cli/parallel-replay unit/log/upkeep unit/net/loop/loop unit/net/http/server unit/net/ws/ws \
 	unit/durable/engine unit/durable/subs/subs unit/sc/streams unit/durable/server/jobs unit/durable/fork_test \
-	unit/log/remote unit/maintain/schedule
+	unit/log/remote unit/maintain/schedule cli/sc-serve-levels
 threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter %.so,$(FAULTS))
 
 check: deps ## run the quick tier of the tests

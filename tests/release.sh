@@ -38,6 +38,8 @@ part_other() {
 		skips+=(--skip "$file")
 	done
 	step other tests/run.sh --tier release "${skips[@]}"
+	# .ci/run has many of these only in the last release's copy, with that release's mocks.
+	step 'other cli' tests/run.sh --tier long cli
 }
 
 part_previous() { step previous tests/run.sh --tier release previous; }

@@ -20,6 +20,7 @@
 #     previous  the cli and examples suites of the last release (or of SC_PREVIOUS), from git history
 # "all" (no argument) is all but "previous"; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
+# After "previous", the cli suite omits the cases that it would only repeat.
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # --skip omits the files that SUITE/NAME would select.
@@ -96,6 +97,17 @@ trap 'exit 143' TERM
 source tests/lib/tiers.bash
 tiers_load
 
+# Whether this run also has the last release's copy of a cli file, with the same code. A file that reads the manual or the
+# examples tests something else there.
+repeats_previous() { # NAME SOURCE
+	local -a helpers
+
+	[[ -v omitted_of[previous/cli/$1] ]] || return 1
+	mapfile -t helpers < <(sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$2")
+	! grep -qE 'SC_ROOT|/man/|/examples/' "$2" "${helpers[@]}" &&
+		cmp -s <(grep -vE '^(#|$)' "$2") <(grep -vE '^(#|$)' "$work/previous/$2")
+}
+
 # job SUITE NAME LIMIT KIND FILE SOURCE: KIND is count ("N passed, N failed"), tap, status, or setup (no test itself).
 declare -a queue=()
 job() {
@@ -114,10 +126,14 @@ job() {
 	elif [[ $kind != setup ]]; then
 		tiers_select "$tiers" "$column" "$suite/$name" "$source" || return 0
 	fi
-	omitted_of[$suite/$name]=$omitted
 	for skip in "${skips[@]}"; do
 		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* ]] || return 0
 	done
+	if [[ $suite == cli ]] && repeats_previous "$name" "$source"; then
+		omitted+=$(cases_of "$source" | grep -vxF -e "${omitted_of[previous/cli/$name]}")
+		cases_of "$source" | grep -qvxF -e "$omitted" || return 0
+	fi
+	omitted_of[$suite/$name]=$omitted
 	[[ -z $case_text || $kind != status ]] || return 0
 	if [[ -f $source ]]; then
 		own=$(sed -n '1,30s/^[#/ *]*run: limit \([0-9]*\).*/\1/p' "$source" | head -1)

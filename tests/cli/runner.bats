@@ -19,6 +19,16 @@ product() {
 	printf '%s\n' '@test "value" {' "[ \$(program) = $1 ]" '}' '@test "slow (very) case" { :; }' >tests/cli/a.bats
 }
 
+release() {
+	printf '#!/bin/sh\nprogram\n' >examples/a.sh
+	chmod +x examples/a.sh
+	echo 'quick - long examples/*' >>tests/tiers.txt
+	git init -q .
+	git add tests examples lib
+	git -c user.name=test -c user.email=test@localhost commit -qm release
+	git tag v1
+}
+
 runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh "$@" 3>&-; }
 
 @test "each case runs in one tier, and a file without a case in the tier is not listed" {
@@ -40,13 +50,7 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 }
 
 @test "a test that was edited with its program fails as released, unless that line is listed" {
-	printf '#!/bin/sh\nprogram\n' >examples/a.sh
-	chmod +x examples/a.sh
-	echo 'quick - long examples/*' >>tests/tiers.txt
-	git init -q .
-	git add tests examples lib
-	git -c user.name=test -c user.email=test@localhost commit -qm release
-	git tag v1
+	release
 	product 2
 	echo 'v1 a:1 corrected: another line' >tests/released/differences.txt
 	run -1 runner --tier long previous
@@ -63,6 +67,17 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 	product 1
 	run -1 runner --tier long previous
 	[[ $output == *'it passes; delete its line'* ]]
+}
+
+@test "a case is not repeated after its released copy, unless its file has changed" {
+	release
+	run -0 runner --tier quick,long previous/cli cli
+	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
+	run -0 runner previous/cli cli
+	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
+	sed -i 's/= 1/= 2/' tests/cli/a.bats
+	run -1 runner previous/cli cli
+	[[ ${lines[-1]} == '3 passed, 1 failed' ]]
 }
 
 @test "steps continue after a failure, and all failures are listed at the end" {
