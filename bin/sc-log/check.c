@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "archive/losses.h"
 #include "health/health.h"
 #include "sc-log.h"
 
@@ -49,21 +50,35 @@ const struct sc_opt check_options[] = {
 };
 
 static int measure(const struct check_opts *o, const char *path, struct sc_health *h,
-		   struct sc_err *err)
+		   struct sc_losses *losses, struct sc_err *err)
 {
 	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
 						  .omit_delays = !o->levels };
 	struct sc_log *log = NULL;
+	struct sc_err ignored;
 	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
 
 	if (rc == 0)
 		rc = sc_health_read(log, &limits, h, err);
+	if (rc == 0) /* a record that cannot be read is among the problems */
+		(void)sc_archive_losses_list(log, losses, &ignored);
 	sc_log_close(log);
 	return rc;
 }
 
+/* Losses that were accepted or requested are no problem, but those rows are not archived either. */
+static void describe_complete(const struct sc_losses *losses, struct sc_bytes *out)
+{
+	struct sc_offsets rows;
+	enum sc_loss_state state;
+
+	sc_bytes_puts(out, "; all rows are archived");
+	if (sc_losses_next(losses, 0, &rows, &state))
+		sc_bytes_puts(out, ", except the losses that sc-log info lists");
+}
+
 static void describe_archive(const struct check_opts *o, const struct sc_health *h,
-			     struct sc_bytes *out)
+			     const struct sc_losses *losses, struct sc_bytes *out)
 {
 	const char *problem = h->problems[SC_PROBLEM_ARCHIVE] ? h->problems[SC_PROBLEM_ARCHIVE]
 							      : h->problems[SC_PROBLEM_LOST];
@@ -82,7 +97,7 @@ static void describe_archive(const struct check_opts *o, const struct sc_health 
 		sc_bytes_puts(out,
 			      "; no archive yet, add --archive to sc-seal or sc-serve --maintain");
 	else if (!rows && !h->archive.problem)
-		sc_bytes_puts(out, "; all rows are archived");
+		describe_complete(losses, out);
 }
 
 /* These are told with the figures, which come last. */
@@ -92,7 +107,8 @@ static bool is_about_figures(enum sc_problem problem)
 	       problem == SC_PROBLEM_LOST || problem == SC_PROBLEM_ARCHIVE;
 }
 
-static void describe(const struct check_opts *o, const struct sc_health *h, struct sc_bytes *out)
+static void describe(const struct check_opts *o, const struct sc_health *h,
+		     const struct sc_losses *losses, struct sc_bytes *out)
 {
 	for (int i = SC_PROBLEM_COUNT - 1; i >= 0; i--)
 		if (h->problems[i] && !is_about_figures(i))
@@ -106,7 +122,7 @@ static void describe(const struct check_opts *o, const struct sc_health *h, stru
 	if (h->problems[SC_PROBLEM_SILENT])
 		sc_bytes_putf(out, " (limit %s)", SC_DURATION(o->max_age_ms));
 	if (h->archive.has_archive || h->problems[SC_PROBLEM_ARCHIVE] || o->max_unarchived_ms >= 0)
-		describe_archive(o, h, out);
+		describe_archive(o, h, losses, out);
 }
 
 void print_inline(FILE *out, const char *text, char special)
@@ -186,21 +202,23 @@ static void print_result(const struct check_opts *o, const char *path, int statu
 static int check_log(const struct check_opts *o, const char *path, FILE *details)
 {
 	struct sc_health h = { .retired = false };
+	struct sc_losses losses = { .latest_us = 0 };
 	char message[8000] = "";
 	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
 	struct sc_err err;
 	int status = CHECK_UNKNOWN;
 
-	if (measure(o, path, &h, &err) < 0) {
+	if (measure(o, path, &h, &losses, &err) < 0) {
 		sc_err_line(&err, message, sizeof(message));
 	} else {
 		status = (int)sc_health_worst(&h);
 		if (status == CHECK_WARNING && !o->levels)
 			status = CHECK_CRITICAL;
-		describe(o, &h, &text);
+		describe(o, &h, &losses, &text);
 	}
 	if (status != CHECK_OK || !o->common.quiet)
 		print_result(o, path, status, message, &h, details);
+	sc_losses_done(&losses);
 	sc_health_done(&h);
 	return status;
 }

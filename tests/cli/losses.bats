@@ -47,7 +47,8 @@ lose_middle() {
 	run -2 sc-log check t
 	[[ $output == *'run: sc-seal t --accept-loss'* ]]
 	sc-seal t --accept-loss
-	sc-log check t
+	run -0 sc-log check t
+	[[ $output == *'all rows are archived, except the losses that sc-log info lists |'* ]]
 	sc-log info t | grep -x 'loss  *offsets 1001 to 2000, accepted'
 	equal "$(sc-log info t --json | jq -c .archive.only)" '[[1,1000]]'
 	sc-seal t -A A --scrub 0
@@ -55,6 +56,7 @@ lose_middle() {
 	sc-catchup t --verify
 	sc-seal t -A A
 	lists ''
+	sc-log check t | grep -F 'all rows are archived |'
 	equal "$(jq -r .key.state A/t/outages.jsonl | xargs)" 'found accepted recovered'
 }
 
