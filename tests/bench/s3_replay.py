@@ -66,6 +66,12 @@ def checksum(command: list[Any], env: dict[str, str]) -> bytes:
     return subprocess.check_output(["bash", "-o", "pipefail", "-c", '"$@" | cksum', "-", *command], env=env)
 
 
+def peak_mib(command: list[Any], env: dict[str, str]) -> float:
+    """With a reader that waits, so that the read-ahead fills."""
+    script = '/usr/bin/time -f %M "$@" | { sleep 2; cat >/dev/null; }'
+    return int(subprocess.check_output(["sh", "-c", script, "-", *command], env=env, stderr=subprocess.STDOUT)) / 1024
+
+
 def compare(b: Any, record: Report, rclone: Path, name: str, env: dict[str, str]) -> None:
     """With these options rclone sends one request for each object, and no HEAD."""
     copy = Path(b.path("s3-replay/copy"))
@@ -80,6 +86,7 @@ def compare(b: Any, record: Report, rclone: Path, name: str, env: dict[str, str]
         ours.append(elapsed_ms(replay, env))
         theirs.append(elapsed_ms(peer, env))
     record(f"replay of {len(list(copy.iterdir()))} {name} segments from S3, ms", "ms", ours, theirs, AGAINST, 0.9, "less")
+    record("the same, peak RSS, MiB", "MiB", [peak_mib(replay, env)], [128], "the limit", 1, "less")
     shutil.rmtree(copy)
 
 

@@ -31,6 +31,15 @@ is_silent() {
 	[[ $stderr == *'of 4194304 bytes of log.json'*retire* ]]
 }
 
+@test "an archive.json that is nearly full" {
+	mkdir A
+	sc-log append -q --create t <<<1
+	sc-seal t --force --archive A
+	head -c 55000000 /dev/zero | tr '\0' ' ' >>t/archive.json
+	run -0 --separate-stderr sc-log info t
+	[[ $stderr == *'of 67108864 bytes of archive.json'*retire* ]]
+}
+
 @test "offsets" {
 	sc-log append -q --create --mirror t <<<'[14000000000000000000,0]'
 	is_silent t
