@@ -168,3 +168,14 @@ lose_middle() {
 	follow 'sc-seal t'
 	has_rows empty/t 1000
 }
+
+@test "a reader of a restored log raises no alarm about damage that was accepted" {
+	three
+	sc-seal t --keep-rows 1
+	flip "$(segment A/t 1)"
+	sc-seal t -A A --scrub 0 --accept-loss
+	sc-log restore new/t -A A --keep-local 1K
+	run -65 sc-catchup new/t
+	sc-log check new/t
+	lists '1-1000 accepted' new/t
+}

@@ -244,8 +244,10 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 	struct sc_losses losses = { .latest_us = 0 };
 	struct sc_damage damage = { .hash = 0 };
 	struct sc_ranges *found = &losses.rows[SC_LOSS_FOUND];
+	struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
 	int rc = sc_losses_read(r->archive.log, &losses, err);
 
+	sc_ranges_clip(accepted, r->archive.epoch.floor, r->settings->floor.offset);
 	sc_ranges_clip(found, r->archive.epoch.floor, r->settings->floor.offset);
 	for (size_t i = 0; rc == 0 && i < r->archive.count; i++) {
 		const struct sc_archive_item *item = &r->archive.items[i];
@@ -253,6 +255,8 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 		if (sc_ranges_overlap(found, item->first, item->last + 1))
 			rc = sc_ranges_add(&damage.found[SC_RETAIN_ARCHIVE], item->first,
 					   item->last + 1, err);
+		else if (sc_ranges_reach(accepted, item->first) > item->last)
+			rc = sc_ranges_add(&damage.accepted, item->first, item->last + 1, err);
 	}
 	if (rc == 0)
 		rc = sc_damage_write(r->archive.log, &damage, err);
