@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/outages.h"
 #include "archive/archive_url.h"
 
 #define TRIED "cannot use the archive of"
@@ -314,6 +315,7 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	int rc = sc_holdings_find_fork(archive, distrust, &fork, err);
 
 	archive->confirmed_us = 0;
+	sc_archive_sides_doubt(archive);
 	/* A trial restore falls behind the archive, and may get rows of its own. */
 	if (rc == 0 && fork.offset &&
 	    (!sc_archive_observes(archive) || sc_log_store(archive->log) || fork.is_foreign))

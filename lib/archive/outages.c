@@ -1,10 +1,12 @@
 /* archive/outages.c: see archive/outages.h. */
 #include "archive/outages.h"
 
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "archive/archive_internal.h"
 #include "archive/refused.h"
+#include "base/file.h"
 #include "log/report/outages.h"
 #include "log/report/side.h"
 #include "log/stored.h"
@@ -109,6 +111,19 @@ static int sync_refused(struct sc_archive *archive, bool force, bool verify, uin
 	/* After a failure, no stamp matches. */
 	*given = rc < 0 ? ~stamp : rc == 1 ? waiting : stamp;
 	return rc < 0 ? rc : 0;
+}
+
+void sc_archive_sides_doubt(const struct sc_archive *archive)
+{
+	struct sc_archive_state state;
+	char path[PATH_MAX];
+
+	sc_archive_state(archive, &state);
+	if (archive->role != SC_ROLE_OWNER ||
+	    state.next_offset >= MAX(archive->record.end, sc_archive_status_shipped(archive)))
+		return;
+	sc_log_file(archive->log, path, STATE_FILE);
+	(void)sc_sys_unlink(path);
 }
 
 int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err)

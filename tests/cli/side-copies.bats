@@ -140,3 +140,17 @@ restores() {
 	upload --take-over
 	restores 1 1
 }
+
+@test "an older archive that is put back gets the messages again, with the rows" {
+	add 1 3
+	cp -a A old
+	set_aside 7 9
+	add 4 6
+	rm -r A
+	mv old A
+	upload
+	restores 7 9
+	rm -r A/t/refused*
+	upload --check-archive
+	restores 7 9
+}
