@@ -284,8 +284,14 @@ static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc
 	sc_archive_state(s->archive, &state);
 	if (from < state.first_offset) /* a hole may begin with offsets that were skipped */
 		from = sc_archive_past(&s->archive->epoch, from);
-	if (from < state.first_offset || from >= MIN(state.next_offset, state.common_next))
+	if (MAX(from, state.first_offset) >= MIN(state.next_offset, state.common_next))
 		return 0;
+	if (from < state.first_offset) { /* the repair continues after this range */
+		sc_err_set(err, SC_E_REFUSED, "cannot repair",
+			   "the archive begins after those rows");
+		sc_err_range(err, from, state.first_offset - 1);
+		return SC_E_REFUSED;
+	}
 	if (s->reader && s->next != from) {
 		sc_archive_reader_close(s->reader);
 		s->reader = NULL;

@@ -124,6 +124,28 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 	return rc;
 }
 
+/* A repair that fails may still have filled parts of the hole that WHY names. */
+static int note_partial_repair(struct sc_round *r, const struct sc_err *why, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	uint64_t next, bytes;
+	int rc = 0;
+
+	for (uint64_t at = why->first; rc == 0 && at && at <= why->last; at = next) {
+		struct sc_err ignored;
+
+		next = UINT64_MAX;
+		if (sc_repair_verify(r->target->log, at, &next, &bytes, &ignored) != 1 ||
+		    next > why->last + 1)
+			continue;
+		note_repair(r, NULL, at, next - 1);
+		rc = sc_ranges_remove(&damage->accepted, at, next, err);
+		if (rc == 0)
+			rc = sc_ranges_remove(&damage->found[SC_RETAIN_LOCAL], at, next, err);
+	}
+	return rc;
+}
+
 /* Verifies the local file at OFFSET, and repairs it. 1 if it was repaired. */
 static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, uint64_t *ret_bytes,
 		     struct sc_err *err)
@@ -135,10 +157,14 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 	*ret_next = UINT64_MAX;
 	*ret_bytes = 0;
 	rc = sc_repair_verify(r->target->log, offset, ret_next, ret_bytes, &why);
-	if (rc == SC_E_DATA)
-		return sc_ranges_overlap(known, *ret_next - 1, *ret_next)
-			       ? 0
-			       : repair(r, offset, *ret_next, &why, err);
+	if (rc == SC_E_DATA && sc_ranges_overlap(known, *ret_next - 1, *ret_next))
+		return 0;
+	if (rc == SC_E_DATA) {
+		const bool is_hole = *ret_bytes == 0;
+
+		rc = repair(r, offset, *ret_next, &why, err);
+		return rc == 0 && is_hole ? note_partial_repair(r, &why, err) : rc;
+	}
 	if (rc < 0)
 		*err = why;
 	/* A file was put back, so later damage to it is news. */

@@ -179,3 +179,25 @@ lose_middle() {
 	sc-log check new/t
 	lists '1-1000 accepted' new/t
 }
+
+@test "the end of a hole is repaired, although the archive has expired its start" {
+	three
+	sc-seal t -A A --keep-archive 1K
+	rm "$(segment t 1001)" "$(segment t 2001)"
+	run -1 sc-log reindex t
+	sc-seal t -A A
+	sc-log read t --from 2001 --payload | cmp - <(seq 2001 3000)
+	lists '1001-2000 accepted'
+}
+
+@test "a hole is repaired a second time after a trim into it" {
+	three
+	rm "$(segment t 1)"
+	run -1 sc-log reindex t
+	sc-log trim t --before 501
+	sc-seal t -A A
+	rm "$(segment t 501)"
+	run -1 sc-log reindex t
+	sc-seal t -A A
+	whole 3000
+}

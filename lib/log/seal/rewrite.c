@@ -280,7 +280,8 @@ static int heal(struct sc_log *log, const struct sc_sealed *sealed, struct sc_er
 		const bool overlaps = hole[0] < to && hole[1] > from;
 
 		healed |= overlaps;
-		if (!overlaps || hole[0] < from)
+		/* sc_hole_correct_floor would take a rest that ends at the floor for a miscount. */
+		if (!overlaps || MAX(hole[0], log->settings.floor.rows) < from)
 			rc = sc_pair_list_add(&rest, hole[0], overlaps ? from : hole[1], err);
 		if (rc == 0 && overlaps && hole[1] > to)
 			rc = sc_pair_list_add(&rest, to, hole[1], err);
