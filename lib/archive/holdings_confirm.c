@@ -255,6 +255,7 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 {
 	const struct sc_archive_item *missing;
 	struct sc_archive_item tail = { .first = 0 };
+	char directory[SC_ARCHIVE_URL_SIZE] = "DIR";
 	struct sc_log_state log;
 	int rc = sc_log_state(archive->log, &log, err);
 
@@ -271,10 +272,13 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 		   "'%s' is an older or incomplete copy: it lacks offsets %" PRIu64 " to %" PRIu64
 		   ", which the log no longer has",
 		   archive->url, missing->first, missing->last);
+	if (archive->record.url[0]) /* the store of a reader includes the log's name */
+		sc_archive_record_directory(&archive->record, directory);
 	sc_err_next(err,
 		    "use the complete archive; if that is lost, run: sc-seal %s --archive %s "
 		    "--accept-loss%s",
-		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store),
+		    SC_WORD(sc_log_path(archive->log)),
+		    archive->prefix[0] ? sc_store_url(archive->store) : directory,
 		    (sc_archive_observes(archive) && !sc_log_store(archive->log)) ||
 				    !strcmp(archive->epoch.owner, archive->record.owner)
 			    ? ""

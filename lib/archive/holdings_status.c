@@ -95,6 +95,22 @@ static int add_shared(struct sc_log *log, struct sc_archive_record *record, stru
 	return rc;
 }
 
+/* The archive may end among lost rows, which cannot be counted, and are reported as damage. */
+static int first_waiting(struct sc_log *log, const struct sc_archive_record *record, uint64_t from,
+			 struct sc_log_point *ret_point, struct sc_err *err)
+{
+	struct sc_err why = { .last = 0 };
+	int rc;
+
+	while ((rc = sc_holdings_first_unarchived(log, record, from, ret_point, &why)) ==
+		       SC_E_DATA &&
+	       why.first && why.last >= from)
+		from = why.last + 1;
+	if (rc < 0 && err)
+		*err = why;
+	return rc;
+}
+
 static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 		       struct sc_archive_status *status, struct sc_err *err)
 {
@@ -117,7 +133,7 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 	if (record->epoch && strcmp(sc_archive_record_name(record), sc_log_name(log)) != 0)
 		status->problem = SC_CAUSE_RENAMED;
 	if (rc == 0)
-		rc = sc_holdings_first_unarchived(log, record, saved[SHIPPED_NEXT], &first, err);
+		rc = first_waiting(log, record, saved[SHIPPED_NEXT], &first, err);
 	if (rc == 1) {
 		rc = sc_log_locate(log, UINT64_MAX, &end, err);
 		status->unarchived_rows = rc < 0 ? 0 : end.rows - first.rows;

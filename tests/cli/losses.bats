@@ -201,3 +201,35 @@ lose_middle() {
 	sc-seal t -A A
 	whole 3000
 }
+
+@test "the check reports a hole in which the archive ends" {
+	add 1 1000
+	seq 1001 2000 | sc-log append -q t
+	sc-seal t --force
+	rm t/sealed/* t/index.mdb
+	fails_check damage
+}
+
+@test "a reader's advice accepts the loss in an older archive" {
+	sc-log create t
+	sc-seal t -A A
+	cp -a A old
+	add 1 1000
+	add 1001 2000 --keep-rows 1
+	rm -r A
+	mv old A
+	run -65 --separate-stderr sc-catchup t --json
+	follow 'sc-seal t'
+	sc-log check t
+}
+
+@test "a restored backup that could not take its archive over says how to finish" {
+	add 1 3
+	sc-log backup t bk/t
+	SC_FAIL=write:1+:28:$PWD/A:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 \
+		run -74 --separate-stderr sc-log restore new/t --backup bk/t --json
+	follow 'sc-log restore'
+	sc-seal new/t -A A
+	has_rows new/t 3
+}

@@ -251,6 +251,13 @@ static int take_archive(struct backup *b, struct sc_log *log, struct sc_err *err
 	if (rc == 0 && archive) /* it may have later outages and messages than the backup */
 		rc = sc_archive_sides_sync(archive, false, err);
 	sc_archive_close(archive);
+	/* The same command would now find its path taken. A refusal has advice of its own. */
+	if (rc < 0 && !b->in_place && err && !err->cause)
+		sc_err_next(
+			err,
+			"the rows are restored; correct that, and to take the archive over, run: "
+			"sc-log restore %s --backup %s --archive %s",
+			SC_WORD(b->path), SC_WORD(b->path), SC_WORD(b->url));
 	return rc;
 }
 
