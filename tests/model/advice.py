@@ -22,7 +22,7 @@ import damage
 import files
 from appender import Appender
 from audit import audit
-from causes import LACKING, owns_archive
+from causes import FOREIGN, JUSTIFIED_BY, LACKING, of_archive, owns_archive
 from judges import perform
 from shell import VALUED, Command, Result
 from state import Log, World
@@ -262,7 +262,7 @@ def run_commands(r: Refusal, text: str) -> Refusal | None:
 def again(r: Refusal, advised: str = "") -> Command:
     """The refused command, as the operator would repeat it."""
     command = r.command.copy()
-    if command.stdin and not command.has("--source"):
+    if command.stdin and not command.has("--source", "--pairs"):
         command.stdin = r.world.messages(len(command.stdin))  # the first ones may have been stored
     if r.log and r.log.path in r.world.logs and command.path not in r.world.logs:
         command.operands[0] = r.log.path
@@ -323,17 +323,35 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
     return remaining
 
 
+def could_not_see_archive(r: Refusal) -> bool:
+    """The command stopped at the log's settings, or at its record of the archive."""
+    incident = r.world.incident
+    return bool(incident) and incident.kind in ("settings", "record") and incident.stops_writers
+
+
+def archive_causes(r: Refusal) -> set[str]:
+    return of_archive(r.world, r.log, r.world.archive(f"{r.places[0]}/{r.log.name}")).all if r.log and r.places else set()
+
+
 def is_unrelated(second: Refusal, first: Refusal) -> bool:
-    """Advice need not foresee a full disk, lost rows, a replica's lag, or a move's missing source or newer limits.
+    """Advice need not foresee a full disk, lost rows, a replica's lag or fork, a move's missing source, or newer limits.
 
     It may end with status 1.
     """
     why = second.result.error.get("why")
     added = second.command.options.keys() - first.command.options.keys()
-    if why in ("archive_missing", "outdated_limits") and "--move-archive" in added:
+    if why == "archive_missing" and "--move-archive" in added:
         return True
-    if why == "archive_missing" and first.world.incident and first.world.incident.kind == "record":
-        return second.kind != first.kind  # without its record, the first command could not look for the archive
+    if why == "outdated_limits" and added & {"--move-archive", "--new-archive"}:
+        return second.kind != first.kind  # the archive has changed as advised, and only the expiry after that is refused
+    if why in FOREIGN and could_not_see_archive(first) and JUSTIFIED_BY[why] & archive_causes(second):
+        return second.kind != first.kind
+    if why == "diverged" and second.command.name == "sc-log replicate" and first.kind[1] == "outdated_limits":
+        return True  # only replication compares a replica's history with its store's
+    if why == "retired" and second.command.has("--pairs"):
+        return True  # the restored log is retired, and only the operator can decide to revive it
+    if why == "diverged" and first.kind[1] == "archive_other" and "--take-over" in added:
+        return True  # the rows of an archive of another epoch are first compared by the takeover
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True
     if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):

@@ -33,6 +33,7 @@ def audit(world: World) -> None:
         audit_rows(world, log)
         audit_check(world, log)
         audit_owner(world, log)
+        audit_aside(world, log)
     for archive in world.archives():
         unlisted = archive.absent and world.incident and world.incident.kind == "listing"  # no trace is left of them
         if archive.tip and archive.fingerprint not in world.audited and not unlisted:
@@ -152,6 +153,14 @@ def audit_owner(world: World, log: Log) -> None:
             world.fault("owner", f"{names[0]} does not belong to the owner of its log")
 
 
+def audit_aside(world: World, log: Log) -> None:
+    """A message that was set aside is in a side file, or has become a row."""
+    waiting = world.local(log).aside
+    log.aside |= waiting
+    if lost := log.aside - waiting - log.stored_ids:
+        world.fault("aside", f"{log.path} has lost the messages {sorted(lost)}")
+
+
 def audit_check(world: World, log: Log) -> None:
     """sc-log check fails if something is wrong that it can know, and only if something is wrong."""
     local, found = world.local(log), causes.of_own_archive(world, log)
@@ -163,8 +172,12 @@ def audit_check(world: World, log: Log) -> None:
     disk = os.statvfs(log.path)
     if "failed" in report and "disk" not in report["failed"] and not disk.f_bavail and not local.retired and not world.read_only:
         world.fault("check-disk", f"{said}, although the disk is full")
-    if "disk" in report.get("failed", []) and not world.full_disks:
+    used_disks = {"disk", (local.archive or local.shared_archive or "").partition("/")[0]}
+    if "disk" in report.get("failed", []) and not world.full_disks & used_disks:
         world.fault("check-alarm", f"{said}, but the disk has space")
+    if local.aside and "refused" not in report.get("failed", ["refused"]):
+        world.fault("aside", f"{said}, although the messages {sorted(local.aside)} are set aside")
+    failed = failed and failed - ({"refused"} if local.aside else set())
 
     evident = found.binding if local.archive and not local.follows_store else set()
     if log.archive and files.on_s3(log.archive):
@@ -184,6 +197,7 @@ def audit_check(world: World, log: Log) -> None:
     archive = world.archive(log.archive)
     failed = failed and failed - ({"clock"} if log.clock.in_doubt else set()) - ({"capture"} if world.capture_failed else set())
     failed = failed and failed - ({"maintenance"} if log.failed_jobs else set())
+    failed = failed and failed - ({"damage", "lost"} if "repairing" in log.failed_jobs else set())
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now
@@ -197,7 +211,9 @@ def audit_check(world: World, log: Log) -> None:
     unarchived = {row for row in local.rows & set(log.history) if not archive.covers(row) and row not in shared.rows}
     replaced = observes and local.epoch  # it counts the rows that it shipped until its next sc-seal
     unarchived -= log.archiving.accepted if log.store else set()
-    if observes and local.shared_epoch < archive.epoch:  # the store learns of a new archive when its owner leads
+    # The store learns of a new archive when its owner leads, and never of a second one that an old copy began in the same epoch.
+    is_second = local.shared_epoch == archive.epoch and local.shared_owner != archive.owner
+    if observes and (local.shared_epoch < archive.epoch or is_second and files.on_s3(archive.path)):
         unarchived = {row for row in unarchived if row.offset >= local.shared_end}
     if log.archive and not replaced and report.get("unarchived_rows", 0) < len(unarchived):
         world.fault("check-archive", f"{said}, but the rows {spans(unarchived)} are not archived")

@@ -4,6 +4,7 @@ import itertools
 import os
 from dataclasses import dataclass, field
 
+import files
 from files import ArchiveFiles
 from shell import Command, Result
 from state import HOUR, Log, Row, World, leads_to, timeline
@@ -22,7 +23,7 @@ JUSTIFIED_BY = {
     "ahead": APART | {"forked"},
     "diverged": APART | {"forked", "schema"},
     "unarchived": {"unarchived"},
-    "damaged": {"damaged", "lost"},
+    "damaged": {"damaged", "lost", "sources"},
     "outdated_limits": {"outdated"},
 }
 
@@ -129,6 +130,12 @@ def is_damaged(world: World, log: Log) -> bool:
     """A file of the log or its archive is, even if the rows have another copy."""
     archive = world.archive(log.archive)
     return bool(damaged_rows(world, log) or archive.damaged or archive.absent)
+
+
+def has_lost_sources(local: files.LogFiles) -> bool:
+    """No intact anchor or segment records the sources of the deleted rows. Only reindex may forget those."""
+    has_anchor = any(any(files.blocks(files.read(path)[0])) for path in local.journals)
+    return local.floor > 1 and not local.segments and not has_anchor
 
 
 def is_forked(log: Log) -> bool:

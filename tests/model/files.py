@@ -162,6 +162,10 @@ def last(rows: set):
     return max(rows, key=lambda row: (row.offset, row.line), default=None)
 
 
+def message_ids(paths: list[str]) -> set[str]:
+    return {name for path in paths for name in re.findall(r"\br\d{5}\b", read(path)[0].decode())}
+
+
 class LogFiles(Files):
     """A log's directory now."""
 
@@ -169,6 +173,7 @@ class LogFiles(Files):
         settings, record = load(f"{path}/log.json"), load(f"{path}/archive.json")
         super().__init__(path, known, settings.get("floor", {}).get("offset", 1))
         self.stream, self.limits, self.retired = settings.get("stream_id"), Limits.of(settings), "retired" in settings
+        self.aside = message_ids([f"{path}/refused.jsonl", f"{path}/refused.recovering.jsonl"])
         self.skipped_to = settings.get("next", 0)
         self.reached = max([self.skipped_to, *(int(Path(name).stem) for name in self.journals)])
         self.archive = directory(record["archive"]) if record else None
@@ -177,7 +182,7 @@ class LogFiles(Files):
         self.is_backup = 0 < end <= record.get("backup_next", 0)  # from sc-log backup, and neither restored nor appended to
         shared = load(f"{path}/archive-shared.json")
         self.shared_archive = directory(shared["archive"]) if shared else None
-        self.shared_epoch, self.shared_end = shared.get("epoch", 0), shared.get("end", 0)
+        self.shared_owner, self.shared_epoch, self.shared_end = shared.get("owner"), shared.get("epoch", 0), shared.get("end", 0)
         self.follows_store = False  # its archive is one that it has only heard of
         self.known_epoch = max(self.epoch, record.get("seen_epoch", 0), shared.get("epoch", 0))
 
@@ -198,6 +203,8 @@ class ArchiveFiles(Files):
         self.replicated, self.limits = "replica" in settings, Limits.of(settings)
         self.reached = max([settings.get("next", 0), *(burned[2] for burned in epoch.get("burned", []))])
         self.fingerprint = fingerprint(path)
+        pieces = load(f"{path}/refused.json").get("pieces", [])
+        self.aside = message_ids([f"{path}/refused/{piece[5]:016x}.jsonl" for piece in pieces])
         lists = [f"{path}/list.json", *pages(path)] if DELETED else []
         listed = [entry for name in lists for entry in load(name).get("segments", [])]
         deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
@@ -207,6 +214,12 @@ class ArchiveFiles(Files):
         # A routine run does not look at the objects of a page, unless the head records a loss in it.
         bounds = [page[:2] for page in load(f"{path}/list.json").get("pages", []) if not page[5]] if self.unreadable else []
         self.unwatched = {row for row in self.unreadable if any(first <= row.offset <= end for first, end in bounds)}
+
+    def has_accepted(self, row) -> bool:
+        """By its latest record of a loss at that offset."""
+        entries = map(json.loads, read(f"{self.path}/outages.jsonl")[0].splitlines())
+        losses = [entry["key"] for entry in entries if entry["kind"] == "loss"]
+        return [loss["state"] for loss in losses if loss["first"] <= row.offset <= loss["last"]][-1:] == ["accepted"]
 
     def covers(self, row) -> bool:
         """The archive has the row intact, or --keep-archive has expired it."""

@@ -1,9 +1,11 @@
 """What sc-log check and info must report about damaged and lost rows."""
 
 import json
+import os
 import re
 
 import causes
+import files
 from shell import Result
 from state import Log, Row, World, spans
 
@@ -29,15 +31,20 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     if "first" not in stopped.error or not world.shell.supports("sc-log check", "--levels"):
         return
     first, last = stopped.error["first"], stopped.error["last"]
-    if world.full or world.read_only:
+    if not os.statvfs(log.path).f_bavail or world.read_only == log.path:
         return  # the reader cannot record what it has met
-    if first < world.local(log).floor and not causes.owns_archive(world, log):
-        return  # the owner keeps the record of an archive's losses
+    archive = world.archive(log.archive)
+    withdrawn = {row for row in log.archiving.confirmed - archive.unreadable if not archive.covers(row)}  # it is an older copy
+    if any(first <= row.offset <= last for row in withdrawn) and files.on_s3(archive.path) and not log.noticed:
+        return  # the check makes no request, and sc-seal has not seen this archive yet
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
         return
     check = world.shell.query(f"sc-log check {log.path}")
     report = json.loads(check.lines[0]) if check.lines else {}
-    refuses_whole = not info or "archive" in report.get("failed", [])
-    if not refuses_whole and not any(first <= row.offset <= last for row in named_rows(log, report["message"])):
+    if world.incident and world.incident.stops_readers and check.status:
+        return  # it reports the damaged file, without which no range is known
+    if "archive" in report.get("failed", []) and causes.of_own_archive(world, log).all - {"lost"}:
+        return  # it rightly reports the whole archive
+    if not any(first <= row.offset <= last for row in named_rows(log, report.get("message", ""))):
         world.fault("unnamed", f"neither info nor check of {log.path} names the offsets {first} to {last}; {stopped}")

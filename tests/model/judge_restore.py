@@ -28,6 +28,8 @@ class Backup(Judge, commands=("sc-log backup",)):
             self.world.backups[path].forget_state()
             if left := self.local.rows - self.world.local(self.world.backups[path]).rows:
                 self.fault("not-done", f"did not copy the rows {spans(left)}")
+            if self.world.keeps_aside and (left := self.local.aside - files.LogFiles(path, {}).aside):
+                self.fault("aside", f"did not copy the messages {sorted(left)}")
 
 
 class Restore(Judge, commands=("sc-log restore",)):
@@ -103,10 +105,14 @@ class Restore(Judge, commands=("sc-log restore",)):
         elif self.command.has("--partial"):  # the rows after the restored ones are a hole
             log.damaged = set(log.history) - set(timeline(local.tip))
             log.reindexed = frozenset(log.damaged)
+        if result.status in (0, 1):
+            log.aside = frozenset().union(*(source.aside for source in self.evidence if source.stream == local.stream))
+        world.tally["restored messages"] += len(log.aside)
         log.owed = (archived | local.rows) & set(log.history)
         log.archiving.dropped = {row for row in log.history if row.abandoned and not self.archive.covers(row)}
         if backup and backup.stream == log.stream:
             self.inherit(log, backup, result)
+        self.accept_losses(log, local)
         if local.tip and not leads_to(local.tip, log.tip):
             self.fault("foreign", f"built a log that ends with {local.tip.line}, not with {log.tip and log.tip.line}")
         newest = world.newest(source.limits for source in reversed(self.evidence) if source.stream == local.stream)
@@ -126,6 +132,14 @@ class Restore(Judge, commands=("sc-log restore",)):
         for other in world.logs.values():
             if self.path and other.archive == self.path and world.local(other).owner == self.archive.owner:
                 other.displaced_by = None if other.may_reuse else local.owner
+
+    def accept_losses(self, log: Log, local: files.LogFiles) -> None:
+        """What the operator has given up stays so, if the archive knows. Like reindex, --partial accepts the log's hole."""
+        log.archiving.accepted |= {row for row in self.archive.unreadable if row.abandoned and self.archive.has_accepted(row)}
+        if self.command.has("--partial"):
+            hole = self.archive.unreadable - set(timeline(local.tip))
+            log.archiving.drop(hole, destroyed=True)
+            log.archiving.accepted |= hole
 
     def inherit(self, log: Log, backup: Log, result: Result) -> None:
         owed = backup.owed & set(log.history)

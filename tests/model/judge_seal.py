@@ -146,7 +146,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.found.discard(self.found.all)
         if self.command.has("--move-archive"):
             old = causes.of_own_archive(self.world, self.log).all
-            self.causes.add("damaged", self.world.archive(self.log.archive).damaged)  # a move verifies what it copies
+            self.causes.add("damaged", self.world.archive(self.log.archive).broken - self.local.rows)  # a move verifies
             ahead = {"ahead"} if self.log.store else set()
             self.causes.possible |= old & (LACKING | {"archive_missing", "archive_other"} | ahead)
             # A segment is copied whole, so not if it also has the rows of the log that took the archive over.
@@ -207,6 +207,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.sealed_until = max([local.floor, *(row.offset + 1 for row in local.sealed | self.damaged)])
         if self.found.binding & FOREIGN and archive.fingerprint and not self.archive.fingerprint:
             self.fault("archive-written", f"wrote to {self.path}")
+        self.record_aside(result, archive)
         self.record(result, local, archive)
         self.record_jobs(result)
         if result.status == 0:
@@ -239,8 +240,6 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
             log.failed = result.refused or causes.is_damaged(world, log)  # a replica that only observes still reports it
-        if result.killed and (self.damaged or self.archive.unreadable):
-            log.failed = True  # it may have repaired a file, and not yet have cleared the finding
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
@@ -248,12 +247,26 @@ class Seal(Deleting, commands=("sc-seal",)):
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
             world.skipped(log, self.local, self.archive)
 
+    def record_aside(self, result: Result, archive: ArchiveFiles) -> None:
+        """Unchanged messages are uploaded again by a full check, to a new location, or with the end of an older archive."""
+        log, end = self.log, self.archive.tip.offset if self.archive.tip else 0
+        was_older = any(row.offset > end for row in archive.rows & log.archiving.confirmed)
+        checks = self.command.has("--check-archive") or self.command.options.get("--scrub") == "0"
+        if result.status == 0 and (was_older or checks or self.path != log.archive):
+            log.uploaded_aside = frozenset()
+        log.uploaded_aside |= archive.aside
+
     def record_jobs(self, result: Result) -> None:
         """Only success at the same job clears a failure."""
+        jobs = {"sealing", "archiving"} if self.command.has("--archive") else {"sealing"}
+        if result.killed and (self.damaged or self.archive.unreadable):
+            jobs.add("repairing")  # it may have repaired a file, and not yet have cleared the finding
         if result.status or result.killed:
-            self.log.failed_jobs |= {"sealing", "archiving"} if self.path else {"sealing"}
+            self.log.failed_jobs |= jobs
+        elif self.command.has("--archive") or not self.path:
+            self.log.failed_jobs = frozenset()
         else:
-            self.log.failed_jobs -= {"sealing", "archiving"} if self.command.has("--archive") or not self.path else {"sealing"}
+            self.log.failed_jobs -= jobs
 
     def give_up(self, rows: set[Row], result: Result) -> None:
         if rows & self.log.owed and self.command.has("--new-archive") and result.status == 0 and not result.messages:
@@ -283,6 +296,8 @@ class Seal(Deleting, commands=("sc-seal",)):
             trusted = archive.broken | archive.unwatched | (self.log.archiving.confirmed if self.may_idle else set())
             if left := {row for row in (local.rows if ships else local.sealed) - trusted if not archive.covers(row)}:
                 self.fault("not-done", f"did not archive the rows {spans(left)}")
+            if world.keeps_aside and (left := local.aside - archive.aside - self.log.uploaded_aside):
+                self.fault("aside", f"did not archive the messages {sorted(left)}")
 
     def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""

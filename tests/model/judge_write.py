@@ -187,13 +187,13 @@ class Append(Update, commands=("sc-log append",)):
 
     def last_lines(self, log: Log) -> list[str]:
         """Fewer, if damage before them stops the reader."""
-        counts = [30, *range(len(self.command.stdin), 0, -1)] if log.damaged else [30]
+        counts = range(30, 0, -1) if log.damaged else [30]
         results = (self.world.shell.query(f"sc-log tail {log.path} --lines {count}") for count in counts)
         return next((result.lines for result in results if result.status == 0), [])
 
     def check_complete(self, log: Log) -> None:
         """Each message is stored, unless the log has a row with its source offset."""
-        ids, sources = {row_id(row.line) for row in log.history}, [row.source for row in log.history if row.source]
+        ids, sources = log.stored_ids, [row.source for row in log.history if row.source]
         absent = [line for line in self.command.stdin if row_id(line) not in ids and self.world.sent[row_id(line)] not in sources]
         if absent:
             self.fault("not-done", f"did not store {absent[0]}")

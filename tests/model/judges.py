@@ -4,10 +4,10 @@ A judge is created before its command runs, and collects the causes for a refusa
 outcome and updates the model. Commands that a message advises pass through the same judges.
 """
 
-from causes import Causes, damaged_rows, explain
+from causes import Causes, damaged_rows, explain, has_lost_sources
 from files import ArchiveFiles
 from shell import Command, Result
-from state import Row, World, spans
+from state import Row, World, row_id, spans
 
 JUDGES: dict[str, type["Judge"]] = {}
 
@@ -29,6 +29,7 @@ class Judge:
         self.causes.add("full", world.full_disks if self.writes_archive else world.full)
         self.causes.add("read-only", world.read_only)
         self.causes.add("damaged", self.log and self.is_stopped_by_damage())
+        self.causes.add("sources", self.log and has_lost_sources(self.local))
         self.before()
 
     def is_stopped_by_damage(self) -> bool:
@@ -47,6 +48,15 @@ class Judge:
     def changed_archive(self, before: ArchiveFiles, now: ArchiveFiles) -> None:
         self.fault("archive-written", f"changed the archive {now.path}")
 
+    def check_aside_kept(self, before: ArchiveFiles, now: ArchiveFiles) -> None:
+        """An archive keeps a set-aside message until it reaches its row, that row is given up, or its owner discards it."""
+        gone = before.aside - now.aside
+        if log := self.world.logs.get(self.command.path):
+            gone -= {row_id(row.line) for row in log.history if row.abandoned or now.tip and row.offset <= now.tip.offset}
+            gone &= log.aside if now.owner == before.owner else gone
+        if gone:
+            self.fault("aside", f"deleted the messages {sorted(gone)} from {now.path}")
+
     def fault(self, rule: str, text: str) -> None:
         self.world.fault(rule, f"{self.command} {text}")
 
@@ -62,6 +72,7 @@ class Judge:
             now = self.world.archive(before.path)
             if now.fingerprint != before.fingerprint:
                 self.changed_archive(before, now)
+                self.check_aside_kept(before, now)
             changed = now.limits.stream and now.limits.tiers != before.limits.tiers
             if changed and now.limits != self.world.newest([now.limits, before.limits]):
                 self.fault("limits", f"replaced {before.limits.options} in {now.path} by the older {now.limits.options}")

@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import Path
 
 from operations import OPERATIONS
-from seed import Outcome, Settings, play, shrink
+from seed import EXTRAS, Outcome, Settings, play, shrink
 from shell import AS_SECOND_USER, BUILD
 
 # Each module registers its judges or operations.
@@ -35,6 +35,7 @@ def names(text: str) -> set[str]:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/model/run", description=__doc__)
+    optional = [*EXTRAS, *OPERATIONS]
     add = parser.add_argument
     add("seeds", type=numbers, help="such as 7, 1-300 or 3,10-12")
     add("--programs", type=Path, default=BUILD / "bin", metavar="DIR", help="test the programs in DIR")
@@ -44,10 +45,10 @@ def parse_arguments() -> argparse.Namespace:
     add("--shrink", action="store_true", help="replay a failing seed with only the steps that it needs")
     add("--only", type=numbers, metavar="STEPS", help="run only these steps")
     add("--keep", action="store_true", help="copy the files of each seed to ./seed-N")
-    add("--without", type=names, default=set(), metavar="OPERATIONS", help=f"omit some of: pages, {', '.join(OPERATIONS)}")
+    add("--without", type=names, default=set(), metavar="OPERATIONS", help=f"omit some of: {', '.join(optional)}")
     add("--ignore", type=names, default=set(), metavar="RULES", help="continue after a fault with one of these names")
     arguments = parser.parse_args()
-    if unknown := arguments.without - {*OPERATIONS, "pages"}:
+    if unknown := arguments.without - set(optional):
         parser.error(f"no such operation: {', '.join(unknown)}")
     return arguments
 

@@ -23,7 +23,7 @@ KINDS = {
     "record": r"archive(-shared)?\.json",
     "index": r"index\.mdb",
     "table": r"(data|metadata)/.*|table\.json",
-    "state": r"[^/.][^/]*(?<!-lock)",
+    "state": r"(?!refused)[^/.][^/]*(?<!-lock)",
 }
 
 
@@ -107,19 +107,12 @@ def cure(world: World, log: Log) -> bool:
     return run(world, f"sc-seal {log.path}{option}", insist=True).status == 0
 
 
-def has_lost_sources(local: files.LogFiles) -> bool:
-    """No intact anchor or segment records the sources of the deleted rows. Only reindex may forget those."""
-    has_anchor = any(any(files.blocks(files.read(path)[0])) for path in local.journals)
-    return local.floor > 1 and not local.segments and not has_anchor
-
-
 @operation(1.5, on="local", about="damage", needs_space=True)
 def damage_journal(world: World, log: Log) -> None:
     if not os.path.exists(f"{log.path}/index.state"):
         return  # a log that was never opened has no other trace of its offsets, and is rightly refused
     done = lose_rows(world, log, world.pick(world.local(log).journals))
-    stops_writers = not world.repairs or has_lost_sources(world.local(log))
-    world.incident = Incident("journal", done, stops_readers=not world.repairs, stops_writers=stops_writers)
+    world.incident = Incident("journal", done, stops_readers=not world.repairs, stops_writers=not world.repairs)
     audit(world)
     if world.repairs:
         meanwhile(world, log, "routine", world.pick([0, 0, 1, 2]))

@@ -8,6 +8,7 @@ import causes
 import files
 from advice import run, send
 from appender import Appender
+from aside import capture_unmapped
 from operations import archive_option, batch, create, feed_and_seal, operation, store_option
 from shell import Command, Result, read_until
 from state import Log, World, row_id
@@ -74,11 +75,9 @@ def capture_and_recover(world: World, log: Log) -> None:
     side = f"{log.path}/refused.jsonl"
 
     def through_side_file(append: Command) -> Result:
-        _, port = world.shell.start_feed([word for line in append.stdin for word in ("text", line)])
         options = f"--json --log {shlex.join(append.words()[2:])}"
-        result = world.shell.run(Command(f"sc-capture ws://127.0.0.1:{port}/ --map=error --count {len(append.stdin)} {options}"))
+        result = capture_unmapped(world, append.stdin, options)
         world.capture_failed |= result.status != 1
-        world.recovered |= {row_id(line) for line in append.stdin}
         if result.status == 1:
             os.utime(side, (world.shell.now, world.shell.now))  # the kernel does not follow the model's clock
             if '"refused"' not in "".join(world.shell.query(f"sc-log check {log.path}").lines):
@@ -86,6 +85,7 @@ def capture_and_recover(world: World, log: Log) -> None:
             result = world.shell.run(Command(f"sc-capture {side} {options}"))
         if result.status:
             world.shell.sh(f"rm -f {log.path}/refused*.jsonl")
+            log.aside &= log.stored_ids
         return result
 
     if world.shell.supports("sc-capture", "--reply-stored"):

@@ -156,7 +156,9 @@ def fail_and_retire(world: World, log: Log) -> None:
         world.fault("silent" if has_failed else "check-alarm", f"after {job}, sc-log check says '{report['message']}'")
     retire = f"sc-log retire {log.path} --consumer trial"
     world.shell.note(retire)
-    world.shell.query(retire)
+    if (result := world.shell.query(retire)).status and has_failed and not world.incident:
+        world.fault("no-cause", f"{retire} failed, and the model finds nothing wrong; {result}")
+    world.tally["failed consumers"] += has_failed
 
 
 @operation(0.7)

@@ -2,5 +2,5 @@
 # Seeds of the operator model that have found faults: about half a minute of CPU.
 # run: limit 1800
 run=$(dirname "$0")/run
-"$run" 417 --without pages || exit
-exec "$run" 112,212,407,411,417,430,1014
+"$run" 417 --without pages,aside || exit
+exec "$run" 112,212,407,411,417,430,1014 --without aside

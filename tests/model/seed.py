@@ -15,6 +15,7 @@ from pathlib import Path
 import causes
 import files
 from advice import run
+from aside import SettingAside
 from audit import audit
 from operations import OPERATIONS, apply, archive_option, create
 from paging import Paging
@@ -24,6 +25,7 @@ from state import World
 STEP_S = 10  # how far the clock advances between steps
 SUBJECTS = [None, None, None, "damage", "damage", "damage", "limits", "limits", "clock"]
 HARMS = ["flipped", "missing", "missing", "flipped truncated", "flipped truncated missing"]
+EXTRAS = {"pages": Paging, "aside": SettingAside}  # they act between the steps
 FILLED_BY = {"disk": "fill_disk", "vault": "fill_archive_disk"}
 
 
@@ -51,7 +53,7 @@ class Plan:
 
     def __init__(self, seed: int, settings: Settings) -> None:
         rng = random.Random(seed)
-        self.seed, self.paging = seed, None if "pages" in settings.without else Paging(seed)
+        self.seed, self.extras = seed, [extra(seed) for name, extra in EXTRAS.items() if name not in settings.without]
         self.replicated, self.s3, self.archived = rng.random() < 0.25, rng.random() < 0.3, rng.random() < 0.85
         self.s3_stores = self.replicated and self.s3 and rng.random() < 0.3
         self.harms = rng.choice(HARMS).split()
@@ -107,8 +109,9 @@ def run_step(world: World, plan: Plan, number: int) -> None:
         recover(world)
     if len(world.shell.script) > lines:
         audit(world)
-    if name in OPERATIONS and plan.paging and not world.faults:
-        plan.paging.after_step(world, number)
+    for extra in plan.extras:
+        if name in OPERATIONS and not world.faults:
+            extra.after_step(world, number)
 
 
 @contextlib.contextmanager

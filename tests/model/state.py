@@ -148,11 +148,13 @@ class Log:
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
     found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
     found_in_archive: frozenset[Row] = frozenset()
+    aside: frozenset[str] = frozenset()  # the ids of the messages that its side files have had, unless they were discarded
+    uploaded_aside: frozenset[str] = frozenset()  # those that its archive has had, unless sc-seal has had reason to doubt it
     clock: Clock = field(default_factory=Clock)
     stamps: dict[Row, int] = field(default_factory=dict)  # the append times that its reader last printed
     may_reuse: bool = False  # it comes from a copy that could not know which offsets were assigned
     displaced_by: str | None = None  # the owner's name of the restored log that took its archive
-    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving: a run failed or was killed, and none has done it since
+    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving, repairing: a run failed or was killed, and none succeeded
     failed: bool = False  # the last run that used its archive failed
 
     @property
@@ -162,6 +164,10 @@ class Log:
     @property
     def history(self) -> list[Row]:
         return timeline(self.tip)
+
+    @property
+    def stored_ids(self) -> set[str]:
+        return {row_id(row.line) for row in self.history}
 
     def stamp(self, row: Row) -> int:
         return self.stamps.get(row, row.stamp)
@@ -217,6 +223,7 @@ class World:
         self.recovered: set[str] = set()  # the ids of messages from a side file, which do not move a resume cursor
         self.s3 = self.s3_stores = self.may_mount = self.may_switch_user = False
         self.repairs = shell.supports("sc-seal", "--scrub")  # earlier releases promise no repair
+        self.keeps_aside = shell.supports("sc-log check", "--levels")  # nor a copy of set-aside messages
 
     @property
     def full(self) -> bool:
