@@ -13,14 +13,15 @@
 #define LOW_INODES 10000        /* likewise */
 #define RESPONSE_MS 3000
 
-static void examine_space(struct sc_exam *e, const struct statvfs *disk, const char *which)
+static void examine_space(struct sc_exam *e, const struct statvfs *disk, const char *which,
+			  uint64_t full_bytes)
 {
 	const uint64_t bytes = (uint64_t)disk->f_blocks * disk->f_frsize;
 	const uint64_t free_bytes = (uint64_t)disk->f_bavail * disk->f_frsize;
 
 	if (e->h->retired || !bytes || disk->f_flag & ST_RDONLY)
 		return;
-	if (free_bytes < FULL_BYTES)
+	if (free_bytes < full_bytes)
 		sc_exam_add(e, SC_FOUND_DISK, "%s is full, free some space", which);
 	if (free_bytes < MIN(bytes / 20, LOW_BYTES))
 		sc_exam_add(e, SC_FOUND_DISK, "%s is nearly full, free some space", which);
@@ -38,7 +39,7 @@ static void examine_disk(struct sc_exam *e)
 		return;
 	h->disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
 	h->disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-	examine_space(e, &disk, "the disk");
+	examine_space(e, &disk, "the disk", FULL_BYTES);
 }
 
 /* NULL unless the log's archive is a directory. The caller frees it. */
@@ -62,8 +63,9 @@ void sc_exam_disks(struct sc_exam *e)
 	struct statvfs disk;
 
 	examine_disk(e);
+	/* An archive needs no such margin, because sc-seal can record a failed upload in the log. */
 	if (archive && statvfs(archive, &disk) == 0)
-		examine_space(e, &disk, "the archive's disk");
+		examine_space(e, &disk, "the archive's disk", 1);
 	free(archive);
 }
 
