@@ -1,7 +1,6 @@
 /* capture/report.c: see capture/report.h. */
 #include "capture/report.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/param.h>
@@ -13,13 +12,18 @@
 #include "log/meta.h"
 #include "log/report/outages.h"
 
-/* False only if another capture owns the report. The owner has a lock on its directory. */
+#define OWNER SC_STATUS_CAPTURE "/owner"
+
+/* False only if another capture owns the report. */
 static bool claim(struct sc_feed_report *r)
 {
-	if (r->claim_fd < 0)
-		r->claim_fd = sc_status_open_directory(r->path);
-	return r->claim_fd < 0 || flock(r->claim_fd, LOCK_EX | LOCK_NB) == 0 ||
-	       errno != EWOULDBLOCK;
+	int lock_fd = sc_status_lock(r->path);
+	const bool is_taken = r->claim_fd < 0 && sc_status_is_held(r->path, OWNER);
+
+	if (!is_taken && r->claim_fd < 0)
+		r->claim_fd = sc_status_hold(r->path, OWNER);
+	sc_close(&lock_fd);
+	return !is_taken;
 }
 
 /* Only the owner counts as running, so that a second capture does not hide its death. */

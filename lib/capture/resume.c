@@ -404,11 +404,22 @@ int sc_resume_ended(struct sc_resume *r, enum sc_outcome outcome, unsigned dead_
 }
 
 /* The cursor of another program would mean something else. */
+static unsigned note_hash(const struct sc_resume *r, uint64_t note_seed)
+{
+	return (unsigned)XXH3_64bits_withSeed(r->o->program, strlen(r->o->program), note_seed);
+}
+
+bool sc_resume_is_note(const struct sc_resume *r, uint64_t note_seed, const char *name)
+{
+	char own[sizeof(r->note_name)];
+
+	snprintf(own, sizeof(own), SC_NOTE_CURSOR "%08x", note_hash(r, note_seed));
+	return !strcmp(own, name);
+}
+
 static void name_notes(struct sc_resume *r)
 {
-	const char *program = r->o->program;
-	const unsigned hash = (unsigned)XXH3_64bits_withSeed(program, strlen(program),
-							     r->note_seed);
+	const unsigned hash = note_hash(r, r->note_seed);
 
 	snprintf(r->note_name, sizeof(r->note_name), SC_NOTE_CURSOR "%08x", hash);
 	snprintf(r->partial_name, sizeof(r->partial_name), NOTE_PARTIAL "%08x", hash);

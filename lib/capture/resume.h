@@ -56,6 +56,8 @@ struct sc_resume {
 int sc_resume_init(struct sc_resume *r, const struct sc_resume_options *options, const char *stamp,
 		   struct sc_events *events, struct sc_err *err);
 void sc_resume_done(struct sc_resume *r);
+/* Whether NAME is the note of the cursor that NOTE_SEED selects. */
+bool sc_resume_is_note(const struct sc_resume *r, uint64_t note_seed, const char *name);
 /* The log also has the rows of another feed. NOTE_SEED selects the notes of this one. */
 void sc_resume_share_log(struct sc_resume *r, uint64_t note_seed);
 /* Continues after the rows of the log at PATH. OWN: this process has opened it for appending. */

@@ -46,6 +46,15 @@ static void examine_restarts(struct sc_exam *e, bool runs)
 			    c->text);
 }
 
+/* The time of a kill or a suspension is not recorded, so its minute counts from the last sign of life. */
+static bool has_gone_silent(const struct sc_status *c)
+{
+	const uint64_t alive_us = MAX(MAX(c->started_us, c->heard_us), c->waiting_us);
+
+	return c->started_us && c->end == SC_CAPTURE_UNFINISHED &&
+	       !sc_exam_is_within(alive_us, CONNECT_MS);
+}
+
 static void examine_running(struct sc_exam *e)
 {
 	const struct sc_status *c = &e->h->capture;
@@ -53,20 +62,14 @@ static void examine_running(struct sc_exam *e)
 	const bool is_waiting = c->waiting_us && c->end == SC_CAPTURE_UNFINISHED;
 	const int64_t waited_ms = sc_exam_ms_since((int64_t)c->waiting_us);
 
-	if (is_waiting && waited_ms > CONNECT_MS)
+	if (has_gone_silent(c) && sc_status_is_suspended(e->path, SC_STATUS_CAPTURE))
+		sc_exam_add(e, SC_FOUND_CAPTURE,
+			    "the capture is suspended; continue it with fg or kill -CONT");
+	else if (is_waiting && waited_ms > CONNECT_MS)
 		sc_exam_add(e, SC_FOUND_CAPTURE,
 			    "the capture has had no connection for %s%s%s; check its URL, its "
 			    "login and the network",
 			    SC_DURATION(waited_ms), colon(c), c->text);
-}
-
-/* The time of a kill is not recorded, so the minute for a restart counts from the last sign of life. */
-static bool was_killed(const struct sc_status *c)
-{
-	const uint64_t alive_us = MAX(MAX(c->started_us, c->heard_us), c->waiting_us);
-
-	return c->started_us && c->end == SC_CAPTURE_UNFINISHED &&
-	       !sc_exam_is_within(alive_us, CONNECT_MS);
 }
 
 static void examine_ended(struct sc_exam *e)
@@ -86,16 +89,14 @@ static void examine_ended(struct sc_exam *e)
 			    "the capture failed %s ago%s%s; " RESTART_OR_ACCEPT,
 			    SC_DURATION(sc_exam_ms_since((int64_t)c->updated_us)), colon(c),
 			    c->text, SC_WORD(e->path));
-	else if (was_killed(c))
+	else if (has_gone_silent(c))
 		sc_exam_add(e, SC_FOUND_CAPTURE,
 			    "the capture was killed, or its machine went down; " RESTART_OR_ACCEPT,
 			    SC_WORD(e->path));
 }
 
-static void examine_process(struct sc_exam *e)
+static void examine_process(struct sc_exam *e, bool runs)
 {
-	const bool runs = sc_status_is_held(e->path, SC_STATUS_CAPTURE);
-
 	examine_restarts(e, runs);
 	if (runs)
 		examine_running(e);
@@ -125,8 +126,11 @@ static void examine_gaps(struct sc_exam *e)
 
 void sc_exam_capture(struct sc_exam *e)
 {
+	/* First, because a capture notes its end before it lets go. */
+	const bool runs = sc_status_is_held(e->path, SC_STATUS_CAPTURE);
+
 	e->h->capture = sc_status_read(e->path, SC_STATUS_CAPTURE);
 	if (!e->h->retired)
-		examine_process(e);
+		examine_process(e, runs);
 	examine_gaps(e);
 }

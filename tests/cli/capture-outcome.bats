@@ -207,3 +207,48 @@ check_in() { # SECONDS [OPTION...]
 	run -2 sc-log check t
 	[[ $output == *'missed messages'*'(1 times'* ]]
 }
+
+@test "a capture keeps the cursor when it overlaps one with another token or password" {
+	feed text 5 next text 6
+	start old sc-capture "${url/\/\////me:old@}/?token=old&c={cursor}" --resume . --log t
+	wait_for holds 5
+	sc-capture "${url/\/\////me:new@}/?token=new&c={cursor}" --resume . --log t -n 1
+	has feed.out 'token=new&c=5'
+}
+
+@test "a feed that once overlapped its predecessor keeps its cursor when it moves again" {
+	feed text 5 next text 6 next text 7 next text 8
+	set -- --resume . --log t
+	start old sc-capture "$url/a?c={cursor}" "$@"
+	wait_for holds 5
+	sc-capture "$url/b?c={cursor}" "$@" -n 1
+	stop old
+	sc-capture "$url/c?c={cursor}" "$@" -n 1 2>moved
+	run -0 sc-capture "$url/c?c={cursor}" "$@" -n 1
+	saw asked /a /b '/c?c=6' '/c?c=7'
+	has moved 'recorded last'
+	[[ $output != *'recorded last'* ]]
+}
+
+@test "a capture neither keeps the lock of sc-seal's report, nor mistakes it for another capture" {
+	feed text 1 next text 2
+	start capture sc-capture "$url/a?c={cursor}" --resume . --log t
+	wait_for holds 1
+	flock -n t/.status true
+	stop capture
+	flock t/.status sc-capture "$url/moved?c={cursor}" --resume . --log t -n 1
+	saw asked /a '/moved?c=1'
+}
+
+@test "a capture that stays suspended fails the check until it continues" {
+	feed text 1
+	start capture sc-capture "$url" --log t
+	wait_for holds 1
+	wait_for check_in 61
+	kill -STOP "${sc_pids[capture]}"
+	wait_for has "/proc/${sc_pids[capture]}/status" stopped
+	run check_in 61
+	kill -CONT "${sc_pids[capture]}"
+	[[ $status == 2 && $output == *'is suspended'* ]]
+	check_in 61
+}

@@ -1,10 +1,7 @@
 /* log/report/jobs.c: see log/report/jobs.h. */
 #include "log/report/jobs.h"
 
-#include <fcntl.h>
-#include <poll.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/sysinfo.h>
 #include <xxhash.h>
 
@@ -15,7 +12,6 @@
 #define RESTART_S 60      /* that a job may take to start again, also after a boot */
 #define SLIP_US 600000000 /* wrong arguments that recur for longer are those of a cron job */
 #define KILLS_MAX 1       /* of a consumer without progress; one may have been a power cut */
-#define LOCK_WAIT_MS 100  /* a suspended process must not hold up sealing */
 #define SERVED "/served"
 
 static uint64_t this_boot(void)
@@ -60,19 +56,6 @@ static uint64_t held_jobs(const char *log)
 	return sc_status_is_held(log, holder_of(false)) ? jobs_of(false) : 0;
 }
 
-/* A watcher and a single run share the report. */
-static int lock_reports(const char *log)
-{
-	char path[PATH_MAX];
-	int fd;
-
-	snprintf(path, sizeof(path), "%s/" SC_STATUS_DIR, log);
-	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	for (int ms = 0; fd >= 0 && ms < LOCK_WAIT_MS && flock(fd, LOCK_EX | LOCK_NB) < 0; ms++)
-		poll(NULL, 0, 1);
-	return fd;
-}
-
 /* Earlier releases name no jobs. For them, a report is a failure if its start is SLIP_US before it. */
 static struct sc_status load(const char *log)
 {
@@ -108,7 +91,7 @@ static void fail_as_killed(struct sc_status *status, uint64_t jobs)
 
 int sc_jobs_begin(const char *log, bool archives, bool is_service)
 {
-	int lock_fd = lock_reports(log), hold_fd;
+	int lock_fd = sc_status_lock(log), hold_fd;
 	struct sc_status status = load(log);
 	const uint64_t killed = status.running & ~held_jobs(log);
 
@@ -153,7 +136,7 @@ static void apply(struct sc_status *status, const struct sc_jobs_result *result)
 
 void sc_jobs_record(const char *log, const struct sc_jobs_result *result)
 {
-	int lock_fd = lock_reports(log);
+	int lock_fd = sc_status_lock(log);
 	struct sc_status status = load(log);
 
 	if (result->failed || result->succeeded & (status.failing | status.slipped)) {
@@ -165,7 +148,7 @@ void sc_jobs_record(const char *log, const struct sc_jobs_result *result)
 
 void sc_jobs_end(const char *log, bool archives, int *hold_fd)
 {
-	int lock_fd = lock_reports(log);
+	int lock_fd = sc_status_lock(log);
 	struct sc_status status = load(log);
 
 	sc_close(hold_fd);
@@ -182,7 +165,7 @@ struct sc_status sc_jobs_read(const char *log)
 
 	if (!status.running || !(status.running & ~held_jobs(log)))
 		return status;
-	lock_fd = lock_reports(log); /* the run may be ending just now */
+	lock_fd = sc_status_lock(log); /* the run may be ending just now */
 	status = load(log);
 	killed = status.running & ~held_jobs(log);
 	sc_close(&lock_fd);

@@ -4,6 +4,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <sys/file.h>
 #include <unistd.h>
 #include <xxhash.h>
 
@@ -17,6 +19,7 @@
 
 #define FILE_BYTES SC_LAYOUT_REPORT_BYTES
 #define CONSUMER_PREFIX "consumer."
+#define LOCK_WAIT_MS 100 /* a suspended process must not hold up the others */
 #define PATH_SIZE (PATH_MAX + SC_STATUS_NAME_SIZE)
 
 #define NUMBER(member) \
@@ -96,12 +99,23 @@ static int create(const char *log, const char *path)
 	return create_directory(log, model) < 0 ? -1 : sc_owner_open(path, O_WRONLY, 0666, model);
 }
 
-int sc_status_open_directory(const char *log)
+static int open_directory(const char *log)
 {
 	char path[PATH_SIZE];
 
-	(void)create_directory(log, path);
 	return open(path_of(log, "", path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+int sc_status_lock(const char *log)
+{
+	char model[PATH_SIZE];
+	int fd = open_directory(log);
+
+	if (fd < 0 && create_directory(log, model) == 0)
+		fd = open_directory(log);
+	for (int ms = 0; fd >= 0 && ms < LOCK_WAIT_MS && flock(fd, LOCK_EX | LOCK_NB) < 0; ms++)
+		poll(NULL, 0, 1);
+	return fd;
 }
 
 int sc_status_write(const char *log, const char *name, struct sc_status *status, struct sc_err *err)
@@ -145,32 +159,53 @@ void sc_status_remove(const char *log, const char *name)
 	(void)unlink(path_of(log, name, path));
 }
 
-/* Each name has a byte of the directory. Read locks never wait, and a test takes none. */
+/* Each name has an offset in the directory. Read locks never wait, and a test takes none. */
 static int lock(const char *log, const char *name, int command, struct flock *range)
 {
-	char path[PATH_SIZE];
-	int fd = open(path_of(log, "", path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = open_directory(log);
 
 	range->l_start = (off_t)(XXH3_64bits(name, strlen(name)) >> 2);
-	range->l_len = 1;
 	if (fd >= 0 && fcntl(fd, command, range) < 0)
 		sc_close(&fd);
 	return fd;
 }
 
+/* The kernel does not say who holds such a lock, so its length does. */
 int sc_status_hold(const char *log, const char *name)
 {
-	return lock(log, name, F_OFD_SETLK, &(struct flock){ .l_type = F_RDLCK });
+	struct flock range = { .l_type = F_RDLCK, .l_len = 1 + getpid() };
+
+	return lock(log, name, F_OFD_SETLK, &range);
 }
 
-bool sc_status_is_held(const char *log, const char *name)
+/* -1 if there is none, and 0 for an earlier release. */
+static pid_t find_holder(const char *log, const char *name)
 {
-	struct flock range = { .l_type = F_WRLCK };
+	struct flock range = { .l_type = F_WRLCK, .l_len = 1 };
 	int fd = lock(log, name, F_OFD_GETLK, &range);
 	bool held = fd >= 0 && range.l_type != F_UNLCK;
 
 	sc_close(&fd);
-	return held;
+	return held ? (pid_t)(range.l_len - 1) : -1;
+}
+
+bool sc_status_is_held(const char *log, const char *name)
+{
+	return find_holder(log, name) >= 0;
+}
+
+bool sc_status_is_suspended(const char *log, const char *name)
+{
+	char path[40], stat[64] = ""; /* "PID (PROGRAM) STATE ..." */
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)find_holder(log, name));
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0)
+		(void)!read(fd, stat, sizeof(stat) - 1);
+	sc_close(&fd);
+	/* The id of a holder in another container may belong to any program here. */
+	return strstr(stat, " (sc-") && strstr(stat, ") T ");
 }
 
 bool sc_consumer_name_valid(struct sc_span name)

@@ -54,7 +54,10 @@ void sc_status_remove(const char *log, const char *name);
 /* Shows that the reporter is running, until the returned descriptor is closed; or -1. */
 int sc_status_hold(const char *log, const char *name);
 bool sc_status_is_held(const char *log, const char *name);
-int sc_status_open_directory(const char *log); /* which it creates if need be; or -1 */
+/* Whether a signal has stopped its holder. False if this process cannot see that one in /proc. */
+bool sc_status_is_suspended(const char *log, const char *name);
+/* Keeps other processes from a short update, until the returned descriptor is closed; or -1. */
+int sc_status_lock(const char *log);
 
 #define SC_CONSUMER_NAME_MAX 64
 #define SC_CONSUMER_NAME_RULE "1 to 64 bytes of UTF-8 without control characters"
