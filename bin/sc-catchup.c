@@ -216,7 +216,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,
 	};
-	struct sc_local local = { .rows = NULL };
+	struct sc_local local = { .path = operands[0] };
 	size_t count = 0;
 	int rc = check(o, operands, err);
 

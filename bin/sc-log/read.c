@@ -135,7 +135,7 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,
 	};
-	struct sc_local local = { .rows = NULL };
+	struct sc_local local = { .path = path };
 	char url[SC_STORE_URL_SIZE];
 	int rc = sc_selection_check(&o.rows, "cannot read", err);
 

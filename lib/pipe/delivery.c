@@ -398,6 +398,12 @@ enum sc_run_end sc_delivery_end(const struct sc_delivery *d, int rc, bool follow
 	return rc >= 0 || only_set_aside ? SC_RUN_COMPLETE : SC_RUN_FAILED;
 }
 
+/* Wrong arguments start no job, and a busy cursor means that its previous run continues. */
+bool sc_delivery_start_failed(int rc)
+{
+	return rc < 0 && rc != SC_E_USAGE && rc != SC_E_BUSY;
+}
+
 uint64_t sc_delivery_undelivered(const struct sc_delivery *d)
 {
 	return sc_sink_undelivered(d->pipe->sink) + d->rejected +

@@ -85,5 +85,7 @@ uint64_t sc_delivery_undelivered(const struct sc_delivery *delivery);
 uint64_t sc_delivery_unfinished(struct sc_delivery *delivery);
 /* How a run ended whose result is RC. FOLLOWS: it was meant to run until it is stopped. */
 enum sc_run_end sc_delivery_end(const struct sc_delivery *d, int rc, bool follows);
+/* Whether RC, from a run that ended before it had a position, is a failure of its consumer. */
+bool sc_delivery_start_failed(int rc);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/peer.h"
 #include "cli/opt.h"
 #include "cli/stop.h"
+#include "log/directory.h"
 
 #define STOP_GRACE_MS 1700 /* less than the two seconds that are promised */
 #define REPORT_MS 1000
@@ -252,16 +253,34 @@ static void begin_run(struct sc_local *l)
 	l->report.set_aside = 0;
 }
 
-/* A run may fail before it is announced, as with a cursor whose rows were deleted. */
+/* Without the command, which may contain a password. */
+static void note_reason(struct sc_status *report, const struct sc_err *err)
+{
+	snprintf(report->text, sizeof(report->text), "%s", sc_peer_strip(err).reason);
+}
+
+/* As with an unusable cursor. The log may not be open, and the position stays as last reported. */
+static void report_failed_start(const struct sc_local *l, const struct sc_err *err)
+{
+	const struct sc_consumer_run run = { .started_us = (uint64_t)sc_wall_us(),
+					     .end = SC_RUN_FAILED };
+	const char *consumer = l->options->name;
+	char name[SC_STATUS_NAME_SIZE];
+	struct sc_status status;
+
+	if (sc_log_presence(l->path) != SC_LOG_PRESENT || sc_jobs_consumer_runs(l->path, consumer))
+		return;
+	status = sc_status_read(l->path, sc_status_of_consumer(consumer, name));
+	sc_jobs_update_consumer(&status, &run, status.finished, false);
+	note_reason(&status, err);
+	(void)sc_status_write(l->path, name, &status, NULL);
+}
+
 static void end_run(struct sc_local *l, int rc, const struct sc_err *err)
 {
-	if (!l->run.started_us && (rc >= 0 || rc == SC_E_USAGE))
-		return;
-	if (!l->run.started_us)
-		begin_run(l);
 	l->run.end = sc_delivery_end(l->delivery, rc, l->run.follows);
-	if (l->run.end == SC_RUN_FAILED) /* without the command, which may contain a password */
-		snprintf(l->report.text, sizeof(l->report.text), "%s", sc_peer_strip(err).reason);
+	if (l->run.end == SC_RUN_FAILED)
+		note_reason(&l->report, err);
 	(void)report(l, NULL);
 	sc_close(&l->hold_fd);
 }
@@ -348,8 +367,11 @@ int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 			    "read offsets %" PRIu64 " to %" PRIu64 " from an archive, or skip them "
 			    "by writing %" PRIu64 " to cursor file '%s'",
 			    saved + 1, first - 1, first - 1, l->options->cursor);
-	if (l->delivery && l->options->name && history && sc_history_log(history))
+	if (l->run.started_us)
 		end_run(l, rc, err);
+	else if (l->options && l->options->name && sc_delivery_start_failed(rc) &&
+		 !sc_stop_signal())
+		report_failed_start(l, err);
 	sc_pipe_done(&l->pipe);
 	sc_delivery_free(l->delivery);
 	sc_jq_free(l->replay.time_from);

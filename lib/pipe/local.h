@@ -19,6 +19,7 @@
 struct sc_local {
 	struct sc_pipe pipe;
 	struct sc_replay replay; /* the program opens its sources, and sets its own options */
+	const char *path;        /* set by the program: its first source */
 	/* Private. */
 	struct sc_selection *rows;
 	const struct sc_consumer_options *options;
@@ -33,7 +34,7 @@ struct sc_local {
 	struct sc_err outcome;
 };
 
-/* LOCAL must be zero. Several SOURCES allow no cursor. A failure needs sc_local_close too. */
+/* LOCAL must be zero but for its path. Several SOURCES allow no cursor. A failure needs sc_local_close too. */
 int sc_local_open(struct sc_local *local, size_t sources, struct sc_selection *rows,
 		  const struct sc_consumer_options *options, struct sc_err *err);
 /* Once the sources and any follower are open: applies the cursor or --start to ROWS, and sets the

@@ -168,3 +168,39 @@ kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="re
 	jq -e '.rows == 5 and .health == "unknown"' <<<"$output"
 	[[ $stderr == *'check its mount'* ]]
 }
+
+# fails_to_start COMMAND...: the job fails with a cursor that cannot be opened or is refused, but not with a busy one.
+fails_to_start() {
+	mkdir -p directory
+	echo 99 >ahead
+	"$@" --name job -c c --start earliest
+	for cursor in directory ahead; do
+		run ! "$@" --name job -c "$cursor"
+		wait_for consumer '.state == "failed" and .finished_offset == 5'
+		run -2 sc-log check t --levels
+		"$@" --name job -c c
+		wait_for consumer '.state == "stopped"'
+	done
+	run -75 flock c.lock "$@" --name job -c c
+	sc-log check t --levels
+}
+
+@test "a local consumer that cannot start has failed" {
+	fails_to_start sc-log read t
+	fails_to_start sc-catchup t
+}
+
+@test "an sc-sub that cannot start has failed" {
+	serve server t
+	fails_to_start sc-sub "ws://127.0.0.1:$port/t" --until-end
+}
+
+@test "a run that cannot start leaves the report of a working one alone" {
+	serve server t
+	start job sc-log read t -f -c c --start earliest --name job
+	wait_for consumer '.finished_offset == 5'
+	echo 99 >ahead
+	run -79 sc-log read t -c ahead --name job
+	run -79 sc-sub "ws://127.0.0.1:$port/t" -c ahead --name job
+	consumer '.state == "running"'
+}

@@ -29,12 +29,19 @@ static void send_report(struct sc_reporter *r, struct sc_client *client)
 		 sc_client_send(client, sc_bytes_span(&out), false, NULL) < 0;
 }
 
+static bool accepts_reports(const struct sc_client_opened *opened)
+{
+	const struct sc_httphead head = { .fields = opened->headers };
+
+	return sc_httphead_has(&head, SC_PROGRESS_HEADER, "1");
+}
+
 static void on_second_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_reporter *r = arg;
 
-	(void)opened;
-	send_report(r, r->second);
+	if (accepts_reports(opened))
+		send_report(r, r->second);
 	if (r->last_loop)
 		sc_client_close(r->second, 1000, "");
 }
@@ -117,10 +124,8 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe,
 
 void sc_reporter_opened(struct sc_reporter *r, const struct sc_client_opened *opened)
 {
-	const struct sc_httphead head = { .fields = opened->headers };
-
 	close_second(r);
-	r->offered = sc_httphead_has(&head, SC_PROGRESS_HEADER, "1");
+	r->offered = accepts_reports(opened);
 	r->server = sc_client_server(r->pipe->client);
 	r->due = true;
 }
@@ -139,16 +144,28 @@ void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeti
 			"sc-serve 0.2 or later, the default User-Agent, and no foreign Origin");
 }
 
+/* False if there is nothing to report, or no server that would accept it. */
+static bool has_final_report(struct sc_reporter *r, const struct sc_delivery *delivery, int rc)
+{
+	struct sc_consumer_run *run = &r->report.run;
+
+	run->end = delivery ? sc_delivery_end(delivery, rc, run->follows) : SC_RUN_FAILED;
+	r->due = has_report(r);
+	if (r->due)
+		return true;
+	r->report.stream_id[0] = '\0';
+	return run->end == SC_RUN_FAILED && sc_delivery_start_failed(rc) &&
+	       (r->offered || !delivery);
+}
+
 void sc_reporter_finish(struct sc_reporter *r, const struct sc_delivery *delivery, int rc)
 {
 	struct sc_timer *limit = NULL;
 	char line[600] = UNSENT;
 
 	close_second(r);
-	if (!r->report.name[0] || !has_report(r))
+	if (!r->report.name[0] || !has_final_report(r, delivery, rc))
 		return;
-	r->due = true;
-	r->report.run.end = sc_delivery_end(delivery, rc, r->report.run.follows);
 	sc_err_set(&r->failure, SC_E_UNAVAILABLE, "cannot connect",
 		   "the server did not respond in time");
 	if (sc_loop_new(&r->last_loop, NULL) == 0 &&

@@ -36,7 +36,8 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe, const struct s
 /* The subscription has connected, and then accepted a greeting. */
 void sc_reporter_opened(struct sc_reporter *r, const struct sc_client_opened *opened);
 void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeting);
-/* After the run, whose result is RC: sends a named consumer's final report, waiting at most five seconds. */
+/* After the run, whose result is RC: sends a named consumer's final report, waiting at most five seconds.
+ * DELIVERY is NULL if the run could not be set up. */
 void sc_reporter_finish(struct sc_reporter *r, const struct sc_delivery *delivery, int rc);
 
 #endif

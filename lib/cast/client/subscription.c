@@ -793,6 +793,8 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 		if (ret_result->undelivered)
 			ret_result->unfinished = sc_delivery_unfinished(s.delivery);
 		ret_result->resume = restart_offset(&s); /* now that the consumer is settled */
+	} else {
+		sc_reporter_finish(&s.reporter, NULL, rc);
 	}
 	tear_down(&s);
 	return rc;

@@ -219,14 +219,32 @@ static void join(struct sc_visit *v, const char *name)
 	LIST_INSERT_HEAD(&v->consumer->visits, v, consumer_link);
 }
 
+/* The position stays as last reported. A run that is working under the same name prevails. */
+static void note_failed_start(struct sc_host *host, const struct sc_progress_report *report)
+{
+	struct sc_consumer *c;
+
+	load(host, report->name);
+	c = find_or_add(host, report->name);
+	if (!c || !LIST_EMPTY(&c->visits) || c->is_local)
+		return;
+	c->retired = false;
+	c->run = report->run;
+	sc_position_report(&c->left, host->stream, c->left.finished);
+	save(host, c, false);
+}
+
 void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 {
 	struct sc_progress_report report;
 	bool newly_set_aside;
 
+	if (!sc_progress_parse(text, &report))
+		return;
+	if (!report.stream_id[0] && report.name[0] && report.run.end == SC_RUN_FAILED)
+		note_failed_start(v->host, &report);
 	/* After the log was recreated, the offset of another stream id means another row. */
-	if (!sc_progress_parse(text, &report) ||
-	    strcmp(report.stream_id, sc_log_stream_id(v->host->log)) != 0)
+	if (strcmp(report.stream_id, sc_log_stream_id(v->host->log)) != 0)
 		return;
 	sc_position_report(position_of(v), v->host->stream, report.finished);
 	if (!v->consumer && report.name[0])

@@ -15,7 +15,7 @@
 
 struct sc_progress_report {
 	char name[SC_CONSUMER_NAME_MAX + 1]; /* empty: unnamed */
-	char stream_id[128];
+	char stream_id[128]; /* empty: the run failed before it had a position */
 	uint64_t finished; /* every row up to this offset */
 	uint64_t set_aside; /* rows, in this run */
 	struct sc_consumer_run run;
