@@ -780,7 +780,6 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 		report_gap(&s);
 		if (rc == 0 && !s.pipe.signo)
 			rc = check_complete(&s, err);
-		sc_reporter_finish(&s.reporter, s.delivery, rc);
 		*ret_result = (struct sc_subscription_result){
 			.rows = sc_session_rows(s.session),
 			.lines = sc_delivery_lines(s.delivery),
@@ -793,9 +792,8 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 		if (ret_result->undelivered)
 			ret_result->unfinished = sc_delivery_unfinished(s.delivery);
 		ret_result->resume = restart_offset(&s); /* now that the consumer is settled */
-	} else {
-		sc_reporter_finish(&s.reporter, NULL, rc);
 	}
+	sc_reporter_finish(&s.reporter, s.pipe.client ? s.delivery : NULL, rc);
 	tear_down(&s);
 	return rc;
 }
