@@ -1,4 +1,5 @@
 /* outcome.c: records in a log which of its jobs run, have failed and have succeeded, for sc-log check. */
+#include <errno.h>
 #include <unistd.h>
 
 #include "archive/record.h"
@@ -20,12 +21,23 @@ void sc_outcome_begin(struct sc_schedule_entry *e)
 		e->hold_fd = sc_jobs_begin(e->target.path, archives(e), o->watch);
 }
 
+/* Its main thread signals us as it exits, but it remains our parent until its last thread has. */
+static bool has_died(pid_t parent)
+{
+	char program[40];
+
+	snprintf(program, sizeof(program), "/proc/%d/exe", (int)parent);
+	if (access(program, F_OK) < 0 && errno == ENOENT && access("/proc/self/exe", F_OK) == 0)
+		return true;
+	return getppid() != parent;
+}
+
 void sc_outcome_end(struct sc_schedule_entry *e)
 {
 	const struct sc_schedule *s = e->schedule;
 	/* Nobody has asked such a watcher to stop. A server that is stopped waits for its child. */
 	const bool is_aborted = s->round.watch &&
-				(s->fatal.code || (s->supervisor && getppid() != s->supervisor));
+				(s->fatal.code || (s->supervisor && has_died(s->supervisor)));
 
 	if (e->hold_fd >= 0 && !is_aborted)
 		sc_jobs_end(e->target.path, archives(e), &e->hold_fd);

@@ -172,9 +172,10 @@ kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="re
 # fails_to_start COMMAND...: the job fails with a cursor that cannot be opened or is refused, but not with a busy one.
 fails_to_start() {
 	mkdir -p directory
+	echo x >invalid
 	echo 99 >ahead
 	"$@" --name job -c c --start earliest
-	for cursor in directory ahead; do
+	for cursor in directory invalid ahead; do
 		run ! "$@" --name job -c "$cursor"
 		wait_for consumer '.state == "failed" and .finished_offset == 5'
 		run -2 sc-log check t --levels
@@ -203,4 +204,16 @@ fails_to_start() {
 	run -79 sc-log read t -c ahead --name job
 	run -79 sc-sub "ws://127.0.0.1:$port/t" -c ahead --name job
 	consumer '.state == "running"'
+}
+
+@test "a server's death is a failure although its last thread outlives its sc-seal" {
+	start server python3 -c 'if True:
+		import ctypes, os, subprocess, threading, time
+		child = subprocess.Popen(["sc-seal", "t", "--watch", f"--supervisor={os.getpid()}"])
+		threading.Thread(target=lambda: os._exit(child.wait())).start()
+		while child.returncode is None and not os.path.exists("t/.status/maintenance"):
+			time.sleep(0.02)
+		ctypes.CDLL(None).pthread_exit(None)'
+	wait "${sc_pids[server]}" || :
+	verdict 90 2 2 maintenance
 }

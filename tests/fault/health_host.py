@@ -127,6 +127,11 @@ class Host:
             until(lambda: program.out().endswith(b"\n") or not program.running(), "the server is ready")
             check(program.running(), program.err())
             self.port = json.loads(program.out())["port"]
+        # The test's clock must not run ahead of a job that is still starting.
+        if name == "sealer" and self.programs == BIN:
+            until(lambda: os.path.exists("data/t/.status/maintenance"), "sc-seal reports")
+        if name == "capture":
+            until(lambda: self.feed.client, "the capture connects")
 
     def start_all(self):
         for name in self.services:
