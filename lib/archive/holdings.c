@@ -170,13 +170,24 @@ int sc_holdings_candidates(const struct sc_archive *archive, struct sc_sealed **
 				ret_count, err);
 }
 
+static bool was_given_up(const struct sc_log *log, uint64_t offset)
+{
+	struct sc_damage damage = { .hash = 0 };
+	const bool accepted = sc_damage_read(log, &damage, NULL) == 0 &&
+			      sc_damage_is_accepted(&damage, offset, offset + 1);
+
+	sc_damage_done(&damage);
+	return accepted;
+}
+
 static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, uint64_t end,
 			     struct sc_err *err)
 {
 	size_t i = sc_archive_item_of(archive, first) + has_offset(archive, first);
+	const bool is_copy = sc_archive_observes(archive) && !sc_log_store(archive->log);
 	struct sc_log_state log;
 
-	if (sc_archive_observes(archive) && has_offset(archive, first) &&
+	if (sc_archive_observes(archive) && !is_copy && has_offset(archive, first) &&
 	    sc_log_state(archive->log, &log, NULL) == 0 &&
 	    archive->items[i - 1].last >= log.next_offset) {
 		sc_err_set(err, SC_E_REFUSED, "cannot trim",
@@ -192,8 +203,17 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 		   "rows %" PRIu64 " to %" PRIu64 " are not in its archive '%s'", first, end - 1,
 		   archive->url);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "archive them with sc-seal --force --archive%s, or add --drop-unarchived",
-		    sc_archive_observes(archive) ? " on the leader" : "");
+	if (was_given_up(archive->log, first))
+		sc_err_next(err, "they were given up as lost; to delete what is left of them, add "
+				 "--drop-unarchived");
+	else if (is_copy)
+		sc_err_next(err, "a backup or trial copy cannot archive them; to delete them "
+				 "anyway, add --drop-unarchived");
+	else
+		sc_err_next(
+			err,
+			"archive them with sc-seal --force --archive%s, or add --drop-unarchived",
+			sc_archive_observes(archive) ? " on the leader" : "");
 	sc_err_cause(err, SC_CAUSE_UNARCHIVED);
 	sc_err_range(err, first, end - 1);
 	return SC_E_REFUSED;

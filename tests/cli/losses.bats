@@ -233,3 +233,23 @@ lose_middle() {
 	sc-seal new/t -A A
 	has_rows new/t 3
 }
+
+@test "the trim of a backup does not advise archiving" {
+	add 1 3
+	seq 4 6 | sc-log append -q t
+	sc-log backup t bk/t
+	run -79 sc-log trim bk/t --before 6
+	[[ $output == *'cannot archive them; to delete them anyway, add --drop-unarchived' ]]
+	sc-log trim bk/t --before 6 --drop-unarchived
+}
+
+@test "the trim of an accepted loss does not advise archiving" {
+	three
+	flip "$(segment t 1)" 50
+	flip "$(segment A/t 1)"
+	sc-seal t -A A --scrub 0 --accept-loss
+	run -79 sc-log trim t --before 1001
+	[[ $output == *'were given up as lost; to delete what is left of them, add --drop-unarchived' ]]
+	sc-log trim t --before 1001 --drop-unarchived
+	sc-log check t
+}
