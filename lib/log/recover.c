@@ -39,6 +39,8 @@ struct scan {
 	struct sc_state sealed; /* after the last segment, or at the floor */
 	uint64_t sealed_first;  /* of that segment */
 	struct damage damage;
+	uint64_t unread_end;       /* where a failed read has last stopped scan_commits, or 0 */
+	uint64_t unread_anchor;    /* the last journal whose anchor could not be read, or 0 */
 	struct sc_bytes exts;      /* of the commit that is not whole yet */
 	struct sc_bytes places;    /* its look-up entries */
 	struct sc_state pending;   /* the state once it is whole */
@@ -198,6 +200,7 @@ static int scan_commits(struct scan *s, uint64_t below)
 			break;
 		rc = take_block(s, at, &block, data);
 	}
+	s->unread_end = walk.met_bad_sector ? state->end : 0;
 	sc_walk_close(&walk);
 	sc_bytes_clear(&s->exts);
 	sc_bytes_clear(&s->places);
@@ -297,12 +300,25 @@ static int pass_unreadable_end(struct scan *s)
 	return 0;
 }
 
+/* The scan reads parts of journal NAME repeatedly. If only some reads fail, rows can pass for a torn write. */
+static int refuse_unsteady(struct scan *s, uint64_t name)
+{
+	char path[PATH_MAX];
+
+	sc_journal_path(s->log, name, path);
+	sc_err_set(s->err, SC_E_IO, "cannot read", "its reads fail intermittently");
+	sc_err_on(s->err, "journal", path);
+	sc_err_next(s->err, "retry, and check the disk");
+	return SC_E_IO;
+}
+
 /* The rest of the active journal. */
 static int scan_tail(struct scan *s)
 {
 	struct sc_state *state = &s->r->state, found;
 	const uint64_t below = s->known.journal > state->journal ? s->known.journal : UINT64_MAX;
 	int rc = scan_commits(s, below);
+	bool has_failed_here;
 
 	if (rc == 0 && s->known.journal == state->journal && is_behind(s)) {
 		rc = pass_damage(s, s->known.end, s->known.last + 1);
@@ -316,8 +332,10 @@ static int scan_tail(struct scan *s)
 	if (rc == 0 && found.end > state->end)
 		rc = pass_damage(s, found.end, found.next);
 	if (rc == 0 && sc_walk_ends_unreadable(s->log, state->journal, state->end))
-		rc = pass_unreadable_end(s);
-	return rc;
+		return pass_unreadable_end(s);
+	has_failed_here = state->end ? s->unread_end == state->end
+				     : s->unread_anchor == state->journal;
+	return rc == 0 && has_failed_here ? refuse_unsteady(s, state->journal) : rc;
 }
 
 /* As sc_walk_anchor; one that does not fit the journal's name is none. */
@@ -403,7 +421,11 @@ static int take_anchor(struct scan *s, uint64_t name, bool active)
 		rc = foreign(s, name);
 	else if (intact == 1)
 		rc = active ? apply_exts(s, exts) : learn_schemas(s, exts);
+	if (walk.met_bad_sector)
+		s->unread_anchor = name;
 	sc_walk_close(&walk);
+	if (intact == 0 && active && s->unread_anchor == name)
+		return refuse_unsteady(s, name);
 	if (intact == 1 && active) {
 		state->next = state->journal = name;
 		state->last = name - 1; /* or lower, where offsets have a gap */
@@ -422,12 +444,15 @@ static int scan_unanchored(struct scan *s, uint64_t name)
 {
 	struct sc_state *state = &s->r->state, found = { .next = name };
 	int rc = sc_walk_end(s->log, name, UINT64_MAX, &found, NULL, s->err);
+	const bool is_unreadable = sc_walk_ends_unreadable(s->log, name, 0);
 	bool has_rows;
 
+	if (s->unread_anchor == name && !is_unreadable)
+		return refuse_unsteady(s, name);
 	if (s->known.journal < name && is_behind(s))
 		adopt_known(s);
 	has_rows = found.next != name || (s->known.journal == name && is_behind(s)) ||
-		   (may_have_unknown_rows(s, name) && sc_walk_ends_unreadable(s->log, name, 0));
+		   (may_have_unknown_rows(s, name) && is_unreadable);
 	if (rc < 0 || !has_rows) {
 		s->r->torn = name;
 		return rc;

@@ -50,8 +50,9 @@ void sc_walk_done(struct sc_walk *w)
 	sc_walk_init(w);
 }
 
-/* Reads up to WANT bytes at w->pos, one sector at a time. */
-static int read_sectors(struct sc_walk *w, size_t want, size_t *ret_got, struct sc_err *err)
+/* Reads up to WANT bytes at w->pos, one sector at a time. It stops at a bad one after NEED bytes. */
+static int read_sectors(struct sc_walk *w, size_t need, size_t want, size_t *ret_got,
+			struct sc_err *err)
 {
 	struct stat st;
 	size_t done = 0, got = 1;
@@ -68,6 +69,8 @@ static int read_sectors(struct sc_walk *w, size_t want, size_t *ret_got, struct 
 			continue;
 		if (!sc_err_is_bad_sector(err))
 			return rc;
+		if (done >= need)
+			break;
 		memset(w->buf + done, 0, len);
 		got = len;
 		w->met_bad_sector = true;
@@ -106,7 +109,7 @@ static int ensure(struct sc_walk *w, size_t need, const char **ret_data, struct 
 	w->at = w->pos;
 	rc = sc_pread_all(w->fd, w->buf, want, (off_t)w->pos, &got, "", &why);
 	if (rc < 0 && sc_err_is_bad_sector(&why))
-		rc = read_sectors(w, want, &got, &why);
+		rc = read_sectors(w, need, want, &got, &why);
 	if (rc < 0) {
 		if (err)
 			*err = why;
@@ -174,7 +177,6 @@ bool sc_walk_ends_unreadable(const struct sc_log *log, uint64_t journal, uint64_
 	const char *data;
 	bool is_unreadable;
 
-	/* It must not read ahead: a bad sector in the unused rest of the file hides no row. */
 	if (sc_walk_open(&walk, log, journal, pos, INT64_MAX, SC_BLOCK_HEAD, NULL) < 0)
 		return false;
 	while (sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, NULL) == 1)

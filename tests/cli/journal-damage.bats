@@ -133,3 +133,22 @@ continues() {
 		sc-catchup t --from 2400 --payload | cmp - <(seq 2400 3000)
 	done
 }
+
+@test "after a power cut, reads that fail only for a while hide no commit" {
+	cp t/index.state unsynced
+	commit 1001
+	cp unsynced t/index.state
+	cp -a t saved
+	export SC_BOOT_ID=next
+	for byte in 10 "$(byte_of 1900)"; do
+		for times in {2..16..2}; do
+			rm -r t
+			cp -a saved t
+			SC_FAIL_TIMES=$times run with_bad_sector "$journal" "$byte" sc-log append t <<<0
+			echo "byte $byte, $times times: $output"
+			((status == 0 || status == 74))
+			(($(sc-log append t <<<0 | jq '.[0]') > 2000))
+			sc-log read t --to 2000 --payload | cmp - <(seq 2000)
+		done
+	done
+}

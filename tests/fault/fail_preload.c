@@ -9,6 +9,7 @@
  * files below FOLDER count; allocations count from the first of them that is opened. When it
  * fails a call, the file FIRED is made. With ERRNO 0 the process is killed before the call.
  * With the CALL sector, FOLDER is a file, and a pread fails if it includes byte N of that file.
+ * With a plus, SC_FAIL_TIMES=COUNT ends the failures after so many.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -29,7 +30,7 @@
 static char call[16], folder[PATH_MAX], fired[PATH_MAX];
 static int errnum;
 static struct stat first_file;
-static long sector;
+static long sector, times = LONG_MAX;
 static bool for_ever, ready;
 static atomic_long left;
 static atomic_bool counting;
@@ -58,7 +59,7 @@ static bool fails(const char *name)
 	if (!ready || strcmp(name, call) != 0)
 		return false;
 	n = atomic_fetch_sub(&left, 1);
-	if (n != 1 && !(for_ever && n < 1))
+	if (n != 1 && !(for_ever && n < 1 && 1 - n < times))
 		return false;
 	if (!atomic_exchange(&marked, true))
 		mark();
@@ -70,7 +71,7 @@ static bool fails(const char *name)
 
 __attribute__((constructor)) static void begin(void)
 {
-	const char *what = getenv("SC_FAIL");
+	const char *what = getenv("SC_FAIL"), *count = getenv("SC_FAIL_TIMES");
 	long n;
 	char plus[2] = "";
 
@@ -84,6 +85,8 @@ __attribute__((constructor)) static void begin(void)
 		sector = n;
 		n = 1;
 	}
+	if (count)
+		times = strtol(count, NULL, 10);
 	for_ever = plus[0] == '+';
 	atomic_store(&left, n);
 	ready = true;
