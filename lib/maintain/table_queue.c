@@ -31,8 +31,6 @@ static void collect(struct sc_schedule_entry *e, const struct sc_upkeep_report *
 	}
 	if (report->warning.reason[0])
 		e->schedule->round.store.warn(&report->warning);
-	if (report->destroyed.reason[0])
-		e->schedule->round.store.warn(&report->destroyed);
 	if (report->configured)
 		e->job.request.rebuild = e->job.request.drop = false;
 }
@@ -86,6 +84,10 @@ static bool poll_worker(struct sc_schedule_entry *e)
 	int rc = sc_upkeep_worker_poll(e->worker, &result);
 	bool ignored;
 
+	if (shared->announces) {
+		s->round.store.warn(&shared->announcement);
+		shared->announces = false;
+	}
 	if (e->table_phase == SC_TABLE_STARTED && shared->report.total_bytes)
 		sc_phase_enter_table(e, SC_TABLE_CONVERTING);
 	if (rc == 1 &&

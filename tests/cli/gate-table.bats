@@ -76,3 +76,12 @@ table_has() { equal "$(sc-log info --json t | jq ".table.$1.rows")" "$2"; } # lo
 	sc-seal t --archive A
 	table_has archive 350
 }
+
+@test "the rows are named before their file is deleted" {
+	fill
+	flip "$(segment t 1)"
+	SC_FAIL=unlink:1:0:$PWD/t/data:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 \
+		run sc-seal t --drop-table --scrub none
+	[[ $output == *'no other copy could be read of rows 1 to 100'*'signal 9'* ]]
+}

@@ -64,19 +64,17 @@ static int refuse(const struct sc_upkeep *u, struct sc_offsets rows, struct sc_e
 	return SC_E_DATA;
 }
 
-/* The report has one such warning, which grows to span all these rows. */
 static void name_rows(const struct sc_upkeep *u, struct sc_offsets rows)
 {
-	struct sc_err *warning = &u->report->destroyed;
-	const uint64_t first = warning->first ? MIN(warning->first, rows.first) : rows.first;
-	const uint64_t last = MAX(warning->last, rows.next - 1);
-	const bool is_all = first == rows.first && last == rows.next - 1;
+	struct sc_err warning;
 
-	sc_err_set(warning, SC_E_PARTIAL, "deleting the table of",
-		   "no other copy could be read of %srows %" PRIu64 " to %" PRIu64,
-		   is_all ? "" : "some of the ", first, last);
-	sc_log_err(u->log, warning);
-	sc_err_range(warning, first, last);
+	sc_err_set(&warning, SC_E_PARTIAL, "deleting the table of",
+		   "no other copy could be read of rows %" PRIu64 " to %" PRIu64, rows.first,
+		   rows.next - 1);
+	sc_log_err(u->log, &warning);
+	sc_err_range(&warning, rows.first, rows.next - 1);
+	if (u->job->announce)
+		u->job->announce(&warning);
 }
 
 /* FILE has the ROWS. It is NULL if the table's metadata cannot be read. */

@@ -36,6 +36,7 @@ struct sc_upkeep_job {
 	struct sc_upkeep_request request;
 	const char *path;
 	const struct sc_store_settings *store;
+	void (*announce)(const struct sc_err *warning); /* gets the rows that only a table has, before it goes */
 	uint64_t floor;                /* retention is deleting the local rows below it */
 	bool archive;                  /* also update the table of the recorded archive */
 	bool check_archive;            /* and replace its lost data files */
@@ -54,7 +55,6 @@ struct sc_upkeep_report {
 	} steps[SC_UPKEEP_TABLES][SC_UPKEEP_ACTIONS];
 	bool configured;       /* the request has taken effect */
 	struct sc_err warning; /* if it has a reason */
-	struct sc_err destroyed; /* likewise: the rows that only a deleted table had */
 	struct sc_err repaired[SC_UPKEEP_TABLES]; /* likewise: the first damage that was repaired */
 	struct sc_rows source;
 	_Atomic uint64_t done_bytes, total_bytes, batch_bytes, batch_offsets;

@@ -127,7 +127,7 @@ size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count);
 /* last_copy.c */
 /*
  * Before the table of SIDE, which is closed, is deleted. SC_E_DATA: it has the only intact copy of rows. If
- * their loss is accepted, or the table is being dropped, the report names them instead.
+ * their loss is accepted, or the table is being dropped, it announces them instead.
  */
 int sc_upkeep_release(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
 /* Widens the local GOAL to lost rows at either end, from FLOOR on, until their loss is accepted. */

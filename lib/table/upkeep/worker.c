@@ -50,6 +50,14 @@ static void pass_warning(const struct sc_err *err)
 	self->shared.report.warning = *err;
 }
 
+static void announce(const struct sc_err *warning)
+{
+	self->shared.announcement = *warning;
+	self->shared.announces = true;
+	while (self->shared.announces)
+		poll(NULL, 0, PAUSE_MS);
+}
+
 int sc_upkeep_worker_main(const char *path, struct sc_err *err)
 {
 	struct sc_store_settings store = { .warn = pass_warning };
@@ -69,6 +77,7 @@ int sc_upkeep_worker_main(const char *path, struct sc_err *err)
 	job = self->job;
 	job.path = path;
 	job.store = &store;
+	job.announce = announce;
 	if (job.request.sort_by)
 		job.request.sort_by = self->sort_by;
 	self->rc = sc_upkeep_run(&job, &self->shared.report, &self->err);

@@ -21,6 +21,8 @@ struct sc_upkeep_shared {
 	struct sc_upkeep_report report;
 	struct sc_store_watch watch; /* of the archive */
 	atomic_bool paused;          /* the child does not continue after its current request */
+	atomic_bool announces;       /* the child waits until the parent has printed `announcement` and cleared this */
+	struct sc_err announcement;
 };
 
 int sc_upkeep_worker_new(const struct sc_upkeep_job *job, struct sc_upkeep_worker **ret_worker, struct sc_err *err);
