@@ -15,6 +15,7 @@
 struct sync {
 	struct sc_archive *archive;
 	bool verify;
+	bool has_unread; /* a piece of a former owner was damaged or missing */
 	uint64_t holder;
 	uint64_t last; /* the archive's last row */
 	struct sc_side_files own;
@@ -40,7 +41,7 @@ static bool is_replaced(const struct sync *s, const struct sc_side_piece *piece)
 	return piece->until && piece->until <= s->last;
 }
 
-/* Adds the messages of former owners to the log. */
+/* Adds the messages of former owners to the log. Unreadable pieces stay listed, without a holder. */
 static int adopt(struct sync *s, struct sc_err *err)
 {
 	struct sc_side_merger merger = { .log = s->archive->log };
@@ -56,8 +57,17 @@ static int adopt(struct sync *s, struct sc_err *err)
 		if ((piece->holder == s->holder && !restores) || is_replaced(s, piece))
 			continue;
 		rc = sc_piece_get(s->archive, piece->hash, &s->text, err);
-		if (rc >= 0)
+		s->has_unread |= rc != SC_STORED_VALID;
+		if (rc == SC_STORED_DAMAGED && !s->text.len) /* a later read may succeed */
+			rc = sc_pieces_add(&s->now,
+					   (struct sc_side_piece){ .until = piece->until,
+								   .bytes = piece->bytes,
+								   .hash = piece->hash },
+					   err);
+		else if (rc >= 0)
 			rc = sc_side_merge(&merger, name, sc_bytes_span(&s->text), err);
+		if (!piece->file) /* it may overlap the next, which is then compared with it too */
+			sc_side_merger_done(&merger);
 	}
 	sc_side_merger_done(&merger);
 	return rc;
@@ -76,12 +86,14 @@ static int contains(struct sync *s, struct sc_side_file *file, uint64_t at,
 static int store(struct sync *s, uint64_t hash, struct sc_err *err)
 {
 	struct sc_bytes archived = SC_PIECE_TEXT;
-	int rc = sc_pieces_have(&s->old, hash);
+	int rc = sc_pieces_have(&s->old, hash) ? SC_STORED_VALID : SC_STORED_ABSENT;
 
-	if (rc == 1 && s->verify)
+	if (rc == SC_STORED_VALID && (s->verify || s->has_unread))
 		rc = sc_piece_get(s->archive, hash, &archived, err);
 	sc_bytes_done(&archived);
-	return rc == 0 ? sc_piece_put(s->archive, hash, sc_bytes_span(&s->text), err) : MIN(rc, 0);
+	if (rc < 0 || rc == SC_STORED_VALID)
+		return MIN(rc, 0);
+	return sc_piece_put(s->archive, hash, sc_bytes_span(&s->text), err);
 }
 
 /* 1 if FILE has grown since its last old piece, which is in place: then nobody has deleted a line. */
@@ -138,15 +150,28 @@ static bool has_damaged_line(struct sc_span text)
 	return false;
 }
 
-/* People may edit a side file, but a change that leaves a broken line is more likely damage. */
-static int check_edit(const struct sync *s, const struct sc_side_file *file, struct sc_err *err)
+/*
+ * Whether the file ID, which still has MATCHED of its pieces, lacks any. An unknown ID may be that of a
+ * damaged first line, so then all pieces of this log count.
+ */
+static bool was_changed(const struct sync *s, uint64_t id, size_t matched)
 {
-	size_t expected = 0;
+	size_t of_log = 0, of_file = 0;
 
-	for (size_t i = 0; i < s->old.count; i++)
-		expected += s->old.items[i].holder == s->holder && !s->old.items[i].until;
-	if (s->matched >= expected || !has_damaged_line(sc_bytes_span(&s->text)))
-		return 0;
+	for (size_t i = 0; i < s->old.count; i++) {
+		const struct sc_side_piece *piece = &s->old.items[i];
+
+		if (piece->holder != s->holder || piece->until)
+			continue;
+		of_log++;
+		of_file += piece->file == id;
+	}
+	return of_file ? matched < of_file : s->matched < of_log;
+}
+
+/* People may edit a side file, but a change that leaves a broken line is more likely damage. */
+static int refuse_edit(const struct sync *s, const struct sc_side_file *file, struct sc_err *err)
+{
 	sc_err_set(err, SC_E_DATA, "cannot archive",
 		   "it has a damaged line and differs from its archived copy, which is kept");
 	sc_err_on(err, "file", file->path);
@@ -159,24 +184,28 @@ static int upload_file(struct sync *s, struct sc_side_file *file, struct sc_err 
 {
 	struct sc_side_piece piece = { .holder = s->holder,
 				       .recovering = !strcmp(file->name, SC_RECOVERING_FILE) };
+	const size_t matched_before = s->matched;
 	uint64_t at = 0;
+	bool changed;
 	int rc = sc_side_read(file, 0, 1, &s->text, err);
 
-	if (rc != 1)
-		return rc;
-	piece.file = XXH3_64bits(s->text.data, s->text.len);
-	rc = keep_pieces(s, file, piece, &at, err);
+	if (rc == 1) {
+		piece.file = XXH3_64bits(s->text.data, s->text.len);
+		rc = keep_pieces(s, file, piece, &at, err);
+	}
+	changed = was_changed(s, piece.file, s->matched - matched_before);
 	while (rc == 0 && (rc = sc_side_read(file, at, PIECE_BYTES, &s->text, err)) == 1) {
 		piece.bytes = s->text.len;
 		piece.hash = XXH3_64bits(s->text.data, s->text.len);
 		at += piece.bytes;
-		rc = check_edit(s, file, err);
-		if (rc == 0)
-			rc = store(s, piece.hash, err);
+		if (changed && has_damaged_line(sc_bytes_span(&s->text)))
+			return refuse_edit(s, file, err);
+		rc = store(s, piece.hash, err);
 		if (rc == 0)
 			rc = sc_pieces_add(&s->now, piece, err);
 	}
-	return rc;
+	/* Damage to the last newline leaves what looks like an unfinished line. */
+	return rc == 0 && at < file->bytes && changed ? refuse_edit(s, file, err) : rc;
 }
 
 static int find_recovered(void *ret_last, const struct sc_note *note, struct sc_err *err)
@@ -241,7 +270,7 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 	if (rc >= 0 && (list_is_damaged || !are_same(&s->old, &s->now)))
 		rc = sc_pieces_write(s->archive, &s->old, &s->now, err);
 	sc_side_files_close(&s->own);
-	return rc < 0 ? rc : waits;
+	return rc < 0 ? rc : waits || s->has_unread;
 }
 
 static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc_err *err)
@@ -254,6 +283,8 @@ static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc
 	const int list = sc_pieces_read(archive, &s.old, err);
 	int rc = MIN(list, 0);
 
+	if (list == SC_STORED_DAMAGED && sc_archive_restores(archive) && archive->can_list)
+		rc = sc_pieces_find(archive, &s.old, err);
 	if (rc == 0 && !sc_log_store(archive->log))
 		rc = adopt(&s, err);
 	if (rc == 0 && archive->role != SC_ROLE_COPIER)
@@ -266,7 +297,9 @@ static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc
 
 int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_err *err)
 {
-	return run(archive, last, false, err);
+	int rc = run(archive, last, false, err);
+
+	return MIN(rc, 0);
 }
 
 int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_err *err)

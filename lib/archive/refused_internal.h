@@ -25,10 +25,12 @@ int sc_pieces_add(struct sc_pieces *list, struct sc_side_piece piece, struct sc_
 bool sc_pieces_have(const struct sc_pieces *list, uint64_t hash);
 /* Returns an enum sc_stored, or an error. LIST stays empty unless it is valid. */
 int sc_pieces_read(struct sc_archive *archive, struct sc_pieces *list, struct sc_err *err);
+/* Adds every stored piece to LIST, without a file or a holder. They may overlap, and are in no order. */
+int sc_pieces_find(struct sc_archive *archive, struct sc_pieces *list, struct sc_err *err);
 /* Replaces the list, and then deletes the objects that only OLD names. */
 int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old, const struct sc_pieces *list,
 		    struct sc_err *err);
-/* 1: it is intact. 0: it is not, which is warned of, and TEXT has what is left of it. */
+/* Returns an enum sc_stored, or an error. Unless it is valid, that is warned of, and TEXT has what is left. */
 int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *text, struct sc_err *err);
 int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, struct sc_err *err);
 

@@ -1,5 +1,6 @@
 /* archive/refused_pieces.c: see archive/refused_internal.h. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <xxhash.h>
 
 #include "archive/refused_internal.h"
@@ -32,8 +33,9 @@ static void warn_of_damage(const struct sc_archive *archive, const char *key)
 	sc_err_set(&warning, SC_E_DATA, "cannot read the set-aside messages in",
 		   "'%s' is damaged or missing", key + strlen(archive->prefix));
 	sc_err_on(&warning, "archive", archive->url);
-	sc_err_next(&warning, "a log that still has them uploads them again; otherwise check what "
-			      "is left in the archive's refused/ before you recover it");
+	sc_err_next(&warning, "a log that still has them uploads them again; a restored log gets "
+			      "what can be read, so check its refused.jsonl before you recover it; "
+			      "to give up an unreadable object, delete it");
 	if (archive->warn)
 		archive->warn(&warning);
 }
@@ -105,6 +107,24 @@ static const char *key_of(const struct sc_archive *archive, uint64_t hash, char 
 	return key;
 }
 
+static int add_listed(void *list, const struct sc_store_item *item, struct sc_err *err)
+{
+	struct sc_side_piece piece = { .bytes = item->size };
+	char *suffix;
+
+	piece.hash = strtoull(strrchr(item->key, '/') + 1, &suffix, 16);
+	return strcmp(suffix, ".jsonl") == 0 ? sc_pieces_add(list, piece, err) : 0;
+}
+
+int sc_pieces_find(struct sc_archive *archive, struct sc_pieces *list, struct sc_err *err)
+{
+	char prefix[SC_ARCHIVE_KEY];
+	const struct sc_store_listing listing = { .prefix = prefix };
+
+	sc_archive_name(archive, "refused/", prefix);
+	return sc_store_list(archive->store, &listing, add_listed, list, err);
+}
+
 /* No list names the object, so a failure only wastes space. */
 static void delete_piece(struct sc_archive *archive, uint64_t hash)
 {
@@ -151,11 +171,12 @@ int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *tex
 	char key[SC_ARCHIVE_KEY];
 	int rc = get(archive, key_of(archive, hash, key), text, err);
 
-	if (rc == 1)
-		rc = text->len && XXH3_64bits(text->data, text->len) == hash;
-	if (rc == 0)
-		warn_of_damage(archive, key);
-	return rc;
+	if (rc < 0)
+		return rc;
+	if (text->len && XXH3_64bits(text->data, text->len) == hash)
+		return SC_STORED_VALID;
+	warn_of_damage(archive, key);
+	return rc ? SC_STORED_DAMAGED : SC_STORED_ABSENT;
 }
 
 int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, struct sc_err *err)

@@ -98,7 +98,7 @@ restores() {
 	upload
 	equal "$(grep -E '(Put|Get)Object' s3.log | grep -o 'refused/.*' | sort -u | wc -l)" 1
 	restores 1 40002
-	sed -i '/"message":2}/d' t/refused.jsonl
+	sed -i '/"message":2}/d; $d' t/refused.jsonl
 	upload
 	sc-log restore -q new/t --archive "$archive"
 	records 40002 | sed 2d | cmp - new/t/refused.jsonl
@@ -153,4 +153,55 @@ restores() {
 	rm -r A/t/refused*
 	upload --check-archive
 	restores 7 9
+}
+
+@test "a file whose end is damaged does not replace the archived copy" {
+	add 1 3
+	set_aside 4 9
+	upload
+	flip t/refused.jsonl -1
+	run -65 upload
+	records 4 9 | tr -c '\0' '\0' >t/refused.jsonl
+	run -65 upload
+	restores 4 9
+}
+
+@test "a torn line in a file that is being recovered does not stop the uploads" {
+	add 1 3
+	printf '{"time\n' | cat <(records 4 5) - >t/refused.recovering.jsonl
+	for message in 6 7; do
+		set_aside $message $message
+		upload
+	done
+	grep -r '"message":7' A/t/refused
+}
+
+@test "a restore finds the messages without their list, once each" {
+	add 1 3
+	set_aside 4 6
+	upload
+	cp -r A/t/refused undeleted
+	set_aside 7 9
+	upload
+	cp undeleted/* A/t/refused
+	flip A/t/refused.json
+	sc-log restore -q new/t --archive A
+	records 4 9 | cmp - new/t/refused.jsonl
+	restores 4 9
+}
+
+@test "messages that a restore could not read stay archived, until they are read or deleted" {
+	add 1 3
+	set_aside 4 9
+	upload
+	rm -r t
+	run -0 with_bad_sector A/t/refused/* 10 sc-log restore t --archive A
+	[[ $output == *'is damaged or missing'* ]]
+	upload
+	records 4 9 | cmp - t/refused.jsonl
+	rm -r t
+	with_bad_sector A/t/refused/* 10 sc-log restore t --archive A
+	rm A/t/refused/*
+	upload
+	equal "$(upload --scrub 0 2>&1)" ''
 }
