@@ -34,6 +34,9 @@ int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err)
 	struct sc_bytes text = SC_OUTAGES_TEXT;
 	int rc = sc_archive_outages_get(archive, &text, err);
 
+	if (rc < 0 && err && sc_damage_caused(err))
+		sc_err_next(err, "replace it with an intact copy, or delete it to continue without "
+				 "the record of outages and losses");
 	if (rc == 0 && text.len)
 		rc = sc_outages_merge(archive->log, &text, err);
 	sc_bytes_done(&text);

@@ -1,8 +1,8 @@
 /*
  * log/layout.h: the table of the files in a log's directory.
  *
- * The reader (log/stored.h), `sc-log check`, backups, the archive's copy of the side files and the table in
- * sc-log(5) all follow from it. A new kind of file needs a row in log/layout.c, and then `make docs`.
+ * The reader (log/stored.h), `sc-log check`, backups, restores, the archive's copy of the side files and the
+ * table in sc-log(5) all follow from it. A new kind of file needs a row in log/layout.c, and then `make docs`.
  *
  * Safety    any thread; the table is constant.
  */

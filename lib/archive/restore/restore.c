@@ -16,6 +16,7 @@
  */
 #include "archive/restore/restore.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -23,8 +24,10 @@
 #include "archive/refused.h"
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
+#include "log/layout.h"
 #include "log/report/losses.h"
 #include "log/seal/damage.h"
+#include "log/seal/table_record.h"
 
 #define TRIED "cannot restore"
 #define COPY_ATTEMPTS 20
@@ -265,6 +268,28 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 	return rc;
 }
 
+/* Fetches the archived files other than rows and settings. */
+static int fetch_records(struct sc_restore *r, struct sc_err *err)
+{
+	bool has_messages = false; /* their files share one list */
+	int rc = 0;
+
+	for (const struct sc_layout_file *file = sc_layout_files; rc == 0 && file->name; file++) {
+		if (!(file->flags & SC_LAYOUT_ARCHIVED) || file->form == SC_FORM_ENGINE)
+			continue;
+		if (file->form == SC_FORM_MESSAGES) {
+			has_messages = true;
+		} else if (file->form == SC_FORM_OUTAGES) {
+			rc = sc_archive_outages_fetch(&r->archive, err);
+		} else {
+			assert(!strcmp(file->name,
+				       SC_TABLES_RECORD)); /* a new file needs a branch */
+			rc = sc_archive_inherit_table(&r->archive, err);
+		}
+	}
+	return rc == 0 && has_messages ? sc_archive_refused_restore(&r->archive, r->last, err) : rc;
+}
+
 /* The rest, which makes it a log. */
 static int finish(struct sc_restore *r, struct sc_err *err)
 {
@@ -277,13 +302,9 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_holdings_save(archive, err);
 	if (rc == 0)
-		rc = sc_archive_inherit_table(archive, err);
-	if (rc == 0)
-		rc = sc_archive_outages_fetch(archive, err);
+		rc = fetch_records(r, err);
 	if (rc == 0)
 		rc = inherit_damage(r, err);
-	if (rc == 0)
-		rc = sc_archive_refused_restore(archive, r->last, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	return rc < 0 ? rc : sc_build_commit(r->build, err);
