@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "log/report/outages.h"
 #include "log/stored.h"
 
 #define TRIED "cannot record the lost rows"
@@ -58,21 +57,29 @@ int sc_losses_set(struct sc_losses *losses, struct sc_offsets rows, enum sc_loss
 	return rc < 0 ? rc : sc_ranges_add(&losses->rows[state], rows.first, rows.next, err);
 }
 
-static int apply(struct sc_losses *losses, const struct sc_outage *entry, struct sc_err *err)
+enum sc_loss_state sc_loss_of(const struct sc_outage *entry, struct sc_offsets *ret_rows)
 {
-	struct sc_offsets rows = { .next = entry->next_offset };
+	enum sc_loss_state state = 0;
 	struct sc_json key;
 	char word[16];
 
-	if (sc_json_scan(entry->key, &key, NULL) < 0 ||
-	    !sc_json_get_u64(&key, "first", &rows.first) ||
+	*ret_rows = (struct sc_offsets){ .next = entry->next_offset };
+	if (strcmp(entry->kind, SC_LOSS_KIND) != 0 || sc_json_scan(entry->key, &key, NULL) < 0 ||
+	    !sc_json_get_u64(&key, "first", &ret_rows->first) ||
 	    !sc_json_get_text(&key, "state", word, sizeof(word)))
-		return 0;
+		return SC_LOSS_STATES;
+	while (state < SC_LOSS_STATES && strcmp(word, states[state].word) != 0)
+		state++;
+	return state;
+}
+
+static int apply(struct sc_losses *losses, const struct sc_outage *entry, struct sc_err *err)
+{
+	struct sc_offsets rows;
+	const enum sc_loss_state state = sc_loss_of(entry, &rows);
+
 	losses->latest_us = entry->began_us;
-	for (enum sc_loss_state state = 0; state < SC_LOSS_STATES; state++)
-		if (!strcmp(word, states[state].word))
-			return sc_losses_set(losses, rows, state, err);
-	return 0;
+	return state == SC_LOSS_STATES ? 0 : sc_losses_set(losses, rows, state, err);
 }
 
 int sc_losses_parse(struct sc_span text, struct sc_losses *losses, struct sc_err *err)
@@ -132,6 +139,11 @@ int sc_losses_record(const struct sc_log *log, struct sc_offsets rows, enum sc_l
 	int rc = sc_losses_read(log, &losses, err);
 	/* Their times order the entries, even if the clock has gone back. */
 	const int64_t time_us = MAX(sc_wall_us(), losses.latest_us + 1);
+	const struct sc_offsets *dropped = sc_ranges_find(&losses.rows[SC_LOSS_DROPPED],
+							  rows.first - 1);
+	const struct sc_offsets before = dropped && state == SC_LOSS_DROPPED
+						 ? *dropped
+						 : (struct sc_offsets){ 0, 0 };
 
 	if (rc == 0 && (state == SC_LOSS_FOUND || state == SC_LOSS_DROPPED))
 		rc = sc_ranges_add_all(unchanged, &losses.rows[SC_LOSS_ACCEPTED], err);
@@ -139,6 +151,9 @@ int sc_losses_record(const struct sc_log *log, struct sc_offsets rows, enum sc_l
 		const struct sc_offsets *stop = sc_ranges_find(unchanged, rows.first);
 		const uint64_t next = stop ? MIN(stop->first, rows.next) : rows.next;
 
+		/* Retention may drop a segment in every round. Such an entry replaces the previous one. */
+		if (rows.first == before.next)
+			rows.first = before.first;
 		rc = add_entry(log, (struct sc_offsets){ rows.first, next }, state, time_us, err);
 		rows.first = next;
 	}

@@ -14,7 +14,7 @@
 #define SC_LOG_REPORT_LOSSES_H
 
 #include "log/format/ranges.h"
-#include "log/log.h"
+#include "log/report/outages.h"
 
 enum sc_loss_state {
 	SC_LOSS_FOUND,    /* and neither repaired nor accepted */
@@ -36,6 +36,8 @@ bool sc_losses_next(const struct sc_losses *losses, uint64_t offset, struct sc_o
 		    enum sc_loss_state *ret_state);
 /* Changes only LOSSES. */
 int sc_losses_set(struct sc_losses *losses, struct sc_offsets rows, enum sc_loss_state state, struct sc_err *err);
+/* The state that ENTRY gives to *RET_ROWS, or SC_LOSS_STATES if it is no loss. */
+enum sc_loss_state sc_loss_of(const struct sc_outage *entry, struct sc_offsets *ret_rows);
 /* From normalized outages. */
 int sc_losses_parse(struct sc_span text, struct sc_losses *losses, struct sc_err *err);
 int sc_losses_read(const struct sc_log *log, struct sc_losses *losses, struct sc_err *err);

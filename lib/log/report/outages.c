@@ -11,6 +11,7 @@
 #include "base/parse.h"
 #include "log/meta.h"
 #include "log/reader.h"
+#include "log/report/losses.h"
 #include "log/report/side.h"
 #include "log/report/status.h"
 #include "log/stored.h"
@@ -24,6 +25,7 @@
 struct entry {
 	int64_t began_us, ended_us;
 	uint64_t next_offset, last_offset;
+	uint64_t dropped_first; /* of a loss in that state, or 0 */
 	bool merged, is_loss;
 	struct sc_span line; /* empty if it has to be formatted again */
 };
@@ -138,6 +140,13 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 	return true;
 }
 
+static uint64_t first_dropped(const struct sc_outage *o)
+{
+	struct sc_offsets rows;
+
+	return sc_loss_of(o, &rows) == SC_LOSS_DROPPED ? rows.first : 0;
+}
+
 /* Returns the number of damaged lines. */
 static int read_entries(struct sc_span text, struct entries *list)
 {
@@ -157,6 +166,7 @@ static int read_entries(struct sc_span text, struct entries *list)
 				.ended_us = o.ended_us ? o.ended_us : INT64_MAX,
 				.next_offset = o.next_offset,
 				.last_offset = MAX(o.last_offset, o.next_offset),
+				.dropped_first = first_dropped(&o),
 				.merged = o.last_offset != 0,
 				.is_loss = !strcmp(o.kind, SC_LOSS_KIND),
 				.line = line,
@@ -194,6 +204,27 @@ static void drop_covered(struct entries *list)
 		if (!kept || !covers(&list->items[kept - 1], &list->items[i]))
 			list->items[kept++] = list->items[i];
 	list->count = kept;
+}
+
+/* Removes each entry for dropped rows that the next such entry includes. */
+static void drop_extended(struct entries *list)
+{
+	struct sc_offsets later = { 0, 0 };
+	size_t start = list->count;
+
+	for (size_t i = list->count; i-- > 0;) {
+		const struct entry e = list->items[i];
+
+		if (e.dropped_first && e.dropped_first == later.first &&
+		    e.next_offset <= later.next)
+			continue;
+		if (e.dropped_first)
+			later = (struct sc_offsets){ e.dropped_first, e.next_offset };
+		list->items[--start] = e;
+	}
+	list->count -= start;
+	if (start)
+		memmove(list->items, list->items + start, list->count * sizeof(*list->items));
 }
 
 /* Merges the oldest neighbours that are at most DISTANCE_US apart, until TARGET are left. */
@@ -253,6 +284,7 @@ int sc_outages_normalize(struct sc_bytes *text, struct sc_err *err)
 	if (list.count)
 		qsort(list.items, list.count, sizeof(*list.items), by_time);
 	drop_covered(&list);
+	drop_extended(&list);
 	bound(&list);
 	for (size_t i = 0; rc >= 0 && i < list.count; i++)
 		rc = put_entry(&list.items[i], &out);
