@@ -18,10 +18,11 @@
 static void report_decay(struct sc_archive *archive)
 {
 	bool maintains = archive->log && !sc_archive_restores(archive);
-	char key[SC_ARCHIVE_KEY];
+	char epoch[SC_ARCHIVE_KEY], settings[SC_ARCHIVE_KEY];
 
-	sc_archive_name(archive, SC_ARCHIVE_EPOCH, key);
-	sc_store_report_decay(archive->store, maintains ? key : NULL);
+	sc_archive_name(archive, SC_ARCHIVE_EPOCH, epoch);
+	sc_archive_name(archive, SC_ARCHIVE_LOG, settings);
+	sc_store_report_decay(archive->store, epoch, settings, maintains);
 }
 
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,

@@ -5,6 +5,7 @@
  * with the log and changes the log's record. Until then, the move can be repeated.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -18,6 +19,7 @@
 struct move {
 	struct sc_archive *from, *to;
 	struct sc_damage *damage;
+	bool accept_loss;
 	uint64_t end; /* only rows below it are the log's */
 };
 
@@ -49,6 +51,19 @@ static int verify_object(const struct move *m, const struct sc_archive_item *ite
 	return rc;
 }
 
+/* A read of ITEM has failed with ERR. The next may succeed, so a part of a last copy is not enough. */
+static int refuse_unread(const struct move *m, const struct sc_archive_item *item,
+			 struct sc_err *err)
+{
+	sc_err_next(err,
+		    "retry, or give up what cannot be read of rows %" PRIu64 " to %" PRIu64
+		    " with: sc-seal %s --archive %s --move-archive --accept-loss",
+		    item->first, item->last, SC_WORD(sc_log_path(m->to->log)),
+		    sc_store_url(m->to->store));
+	sc_err_range(err, item->first, item->last);
+	return err->code;
+}
+
 /*
  * NAME is below the prefix of both. ITEM is NULL for metadata, which is replaced. What can be read of a
  * damaged object is copied too, for its intact rows.
@@ -56,6 +71,7 @@ static int verify_object(const struct move *m, const struct sc_archive_item *ite
 static int copy_object(const struct move *m, const char *name, const struct sc_archive_item *item,
 		       struct sc_err *err)
 {
+	const bool is_last_copy = item && item->first < sc_settings_of(m->to->log)->floor.offset;
 	char from[SC_ARCHIVE_KEY], to[SC_ARCHIVE_KEY];
 	bool is_damaged;
 	off_t size;
@@ -66,6 +82,10 @@ static int copy_object(const struct move *m, const char *name, const struct sc_a
 	sc_archive_name(m->from, name, from);
 	sc_archive_name(m->to, name, to);
 	rc = sc_store_copy(m->from->store, from, fd, "memory", NULL, err);
+	if (rc < 0 && is_last_copy && !m->accept_loss && sc_damage_caused(err)) {
+		sc_close(&fd);
+		return refuse_unread(m, item, err);
+	}
 	size = lseek(fd, 0, SEEK_END);
 	if (rc == 0 && item)
 		rc = verify_object(m, item, fd, from, err);
@@ -192,7 +212,7 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 		    struct sc_err *err)
 {
 	unsigned how = s->dry * SC_ARCHIVE_DRY | s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS;
-	struct move m = { .damage = s->damage };
+	struct move m = { .damage = s->damage, .accept_loss = s->accept_loss };
 	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &m.to, err);
 	struct sc_err ignored;
 	bool seize;

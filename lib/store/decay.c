@@ -2,6 +2,7 @@
 #include "store/decay.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "store/store_internal.h"
 
@@ -9,29 +10,40 @@
 
 bool sc_store_repairs_decay(const struct sc_store *store)
 {
+#ifdef SC_TEST_HOOKS
+	if (getenv("SC_TEST_AMAZON")) /* a mock stands in for it */
+		return store->place.kind == SC_PLACE_S3;
+#endif
 	return store->place.kind == SC_PLACE_S3 && !store->aws.endpoint;
 }
 
-void sc_store_report_decay(struct sc_store *store, const char *control)
+void sc_store_report_decay(struct sc_store *store, const char *control, const char *spare,
+			   bool counts_500)
 {
 	store->reports_decay = store->place.kind == SC_PLACE_S3;
-	snprintf(store->control, sizeof(store->control), "%s", control ? control : "");
+	store->counts_500 = counts_500;
+	snprintf(store->controls[0], sizeof(store->controls[0]), "%s", control);
+	snprintf(store->controls[1], sizeof(store->controls[1]), "%s", spare);
 }
 
 /* A server may keep descriptions apart from contents, so HEAD does not show that it can serve any. */
 static bool serves_others(struct sc_store *store, const char *key)
 {
-	struct sc_answer answer;
-	struct sc_err ignored;
-	char byte;
-	int rc;
+	for (size_t i = 0; i < SC_COUNT(store->controls); i++) {
+		struct sc_answer answer;
+		struct sc_err ignored;
+		char byte;
+		int rc;
 
-	if (!store->control[0] || !strcmp(key, store->control))
-		return false;
-	rc = store->ops->get(store, store->control, "Range: bytes=0-0", &byte, 1, &answer,
-			     &ignored);
-	sc_request_answer_done(&answer);
-	return rc == 0 && answer.tries == 1;
+		if (!strcmp(key, store->controls[i]))
+			continue;
+		rc = store->ops->get(store, store->controls[i], "Range: bytes=0-0", &byte, 1,
+				     &answer, &ignored);
+		sc_request_answer_done(&answer);
+		if (!answer.cut || rc == 0) /* otherwise this one may have decayed too */
+			return rc == 0 && answer.tries == 1;
+	}
+	return false;
 }
 
 int sc_decay_judge(struct sc_store *store, const char *key, const struct sc_answer *failed,
@@ -41,7 +53,9 @@ int sc_decay_judge(struct sc_store *store, const char *key, const struct sc_answ
 
 	if (!store->reports_decay || failed->alike < ATTEMPTS_MIN)
 		return SC_E_UNAVAILABLE;
-	if (!failed->cut && (failed->status != 500 || !serves_others(store, key)))
+	if (!failed->cut && (failed->status != 500 || !store->counts_500))
+		return SC_E_UNAVAILABLE;
+	if (!serves_others(store, key))
 		return SC_E_UNAVAILABLE;
 	if (store->ops->head(store, key, ret_info, &ignored) < 0)
 		return SC_E_UNAVAILABLE;

@@ -16,9 +16,9 @@
 bool sc_store_repairs_decay(const struct sc_store *store);
 /*
  * From now on, a read gives SC_E_DATA with the cause DAMAGED if the server describes the object, but ends
- * every response at the same byte. With CONTROL, a key, status 500 counts too while that object is readable.
- * Such a read sets *RET_INFO, so that the object can be replaced.
+ * every response at the same byte, or with COUNTS_500, fails with that status. It must still serve another
+ * object, CONTROL or SPARE. Such a read sets *RET_INFO, so that the object can be replaced.
  */
-void sc_store_report_decay(struct sc_store *store, const char *control);
+void sc_store_report_decay(struct sc_store *store, const char *control, const char *spare, bool counts_500);
 
 #endif

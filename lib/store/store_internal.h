@@ -60,8 +60,8 @@ struct sc_store {
 	struct sc_aws aws;                 /* s3 */
 	char *bucket_url;                  /* s3 */
 	enum sc_etag_form etag_form;       /* s3 */
-	bool reports_decay;                /* s3: see store/decay.h */
-	char control[SC_STORE_KEY_MAX + 1];
+	bool reports_decay, counts_500;    /* s3: see store/decay.h */
+	char controls[2][SC_STORE_KEY_MAX + 1];
 	char *synced;                      /* folder: the one last written to, whose folders above are on disk */
 };
 

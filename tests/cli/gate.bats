@@ -8,7 +8,10 @@ load ../interop/clock
 load damage
 
 setup() { damage_setup; }
-teardown() { sc_teardown; }
+teardown() {
+	[[ ! -d small ]] || umount -l small || :
+	sc_teardown
+}
 
 # dropped RANGES: the JSON warnings name these rows as dropped.
 dropped() { equal "$(jq -sc 'map(select(.why == "unarchived") | [.first, .last])' <<<"$stderr")" "$1"; }
@@ -194,4 +197,93 @@ trimmed_stay_deleted() {
 	jq -e '.gaps == [{first: 101, last: 150}]' <<<"$output"
 	run -65 --separate-stderr sc-catchup t --json
 	reported '.first == 101 and .last == 150'
+}
+
+@test "on a full disk, trimmed rows are uploaded with a warning, so that retention can free it" {
+	mkdir small
+	mount -t tmpfs -o size=8m none small 2>/dev/null || skip 'cannot mount'
+	head -c 1500000 /dev/urandom | base64 | sed 's/.*/"&"/' >input
+	sc-log append -q --create small/t <input
+	sc-seal small/t --force
+	sc-log trim small/t --before 51
+	rm -f small/t/.spare.*
+	cat /dev/zero >small/ballast || :
+	truncate -s -200K small/ballast
+	run -0 sc-seal small/t --archive A --keep-local 1B
+	[[ $output == *'uploaded with its trimmed rows below offset 51'* ]]
+	equal "$(ls small/t/sealed)" ''
+	sc-catchup A/t --payload | cmp - input
+}
+
+@test "on Amazon S3, retention compares checksums and downloads nothing" {
+	use_s3
+	s3_rules '{}'
+	export SC_TEST_AMAZON=1
+	three
+	sc-seal t --compact
+	add 3001 4000
+	add 4001 5000
+	: >s3.log
+	sc-seal t --keep-rows 1
+	[[ ! -e $(segment t 1) && ! -e $(segment t 3001) ]]
+	awk '/-0*[1234]000\.ndjson/ { requests++; bytes += $4 } END { exit !(requests == 4 && !bytes) }' s3.log
+	flip "$(segment "$objects" 4001)"
+	run -0 sc-seal t --keep-local 1B
+	[[ $output == *'repaired the archived copy of rows 4001 to 5000'* ]]
+	whole 5000
+}
+
+@test "a server that cuts every response short is unavailable, and nothing is replaced" {
+	use_s3
+	add 1 1000
+	for object in "$objects"/{*.json,sealed/*}; do flip "$object"; done
+	: >s3.log
+	run -69 sc-catchup "$archive/t"
+	run -69 sc-seal t --archive "$archive"
+	run -1 grep PutObject s3.log
+}
+
+@test "a restore names the way past an unreadable record of outages" {
+	add 1 10
+	echo >A/t/outages.jsonl
+	run -74 with_bad_sector A/t/outages.jsonl 0 sc-log restore new/t --archive A
+	[[ $output == *outages.jsonl*'delete it'* ]]
+	rm A/t/outages.jsonl
+	sc-log restore new/t --archive A
+	has_rows new/t 10
+}
+
+unreadable_move() {
+	three
+	sc-seal t --keep-rows 1
+	mkdir B
+	archive=B
+	bad=(with_bad_sector "$(segment A/t 1)" 40)
+	run -74 --separate-stderr "${bad[@]}" sc-seal t --archive B --move-archive --json
+	reported '.first == 1 and .last == 1000'
+}
+
+@test "--move-archive stops at a failed read of a last copy, and can be repeated" {
+	unreadable_move
+	sc-seal t --archive B --move-archive
+	whole 3000
+}
+
+@test "--move-archive passes an unreadable last copy if its loss is accepted" {
+	unreadable_move
+	follow 'sc-seal t' "s|^|${bad[*]} |"
+	sc-log check t
+	sc-catchup B/t --from 1001 --payload | cmp - <(seq 1001 3000)
+}
+
+@test "rows that are dropped in every round share one entry in the record" {
+	add 1 10
+	for _ in 1 2 3; do
+		seq 10 | sc-log append -q t
+		sc-seal t --force --keep-local 1B --drop-unarchived
+	done
+	add 41 50
+	for copy in t A/t; do
+		equal "$(jq -c .key $copy/outages.jsonl)" '{"first":11,"last":40,"state":"dropped"}'
+	done
 }
