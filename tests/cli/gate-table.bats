@@ -80,8 +80,11 @@ table_has() { equal "$(sc-log info --json t | jq ".table.$1.rows")" "$2"; } # lo
 @test "the rows are named before their file is deleted" {
 	fill
 	flip "$(segment t 1)"
-	SC_FAIL=unlink:1:0:$PWD/t/data:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+	files=$(ls t/data)
+	# sc-seal is killed as it prints its first message.
+	SC_FAIL=write:1:0:$PWD/messages:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
 		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 \
-		run sc-seal t --drop-table --scrub none
-	[[ $output == *'no other copy could be read of rows 1 to 100'*'signal 9'* ]]
+		sc-seal t --drop-table --scrub none 2>messages || equal $? 137
+	[[ -e fired ]]
+	equal "$(ls t/data)" "$files"
 }
