@@ -42,6 +42,13 @@ int sc_archived_url(struct sc_site *site, const struct sc_log *log,
 	return rc;
 }
 
+int sc_archived_advise(int rc, struct sc_err *err)
+{
+	if (rc == SC_E_DATA)
+		sc_err_next(err, "replace the file with an intact copy");
+	return rc;
+}
+
 static bool supersedes(const struct sc_archive_record *own, const struct sc_archive_record *shared)
 {
 	if (!own->url[0] || own->pending)

@@ -80,13 +80,15 @@ static int copy_rows(struct sc_site *site, struct sc_applier *a, struct sc_archi
 	struct sc_archive_reader *reader = NULL;
 	struct sc_span facts = base->facts;
 	struct sc_run run;
-	int rc = open_reader(archive, state, base, &reader, err);
+	int rc = sc_archived_advise(open_reader(archive, state, base, &reader, err), err);
 
 	while (rc == 0 && at.rows < base->at.rows) {
 		rc = sc_site_stopped(site, err) ? SC_E_TIMEOUT
 						: sc_archive_reader_next(reader, 0, &run, err);
-		if (rc != 1)
+		if (rc != 1) {
+			rc = sc_archived_advise(rc, err);
 			break;
+		}
 		sc_run_truncate(&run, base->next);
 		if (!run.rows)
 			break;

@@ -49,12 +49,14 @@ int sc_site_put(struct sc_slate *db, struct sc_span key, struct sc_span value, s
 
 /* archived.c: the store's record of what the log's archive holds. */
 /* Empty if there is no archive. LOG only has to know the stream id. */
-int sc_archived_url(struct sc_site *site, const struct sc_log *log, char ret_url[SC_ARCHIVE_URL_SIZE],
-		    struct sc_err *err);
+int sc_archived_url(struct sc_site *site, const struct sc_log *log,
+		    char ret_url[SC_ARCHIVE_URL_SIZE], struct sc_err *err);
+/* Returns RC, of a read from the archive. Unlike a reader, a replica cannot start after damage. */
+int sc_archived_advise(int rc, struct sc_err *err);
 /* Publishes LOG's record if it owns the archive, and gives it a copy of the store's, which is also
  * left in *SHARED. */
-int sc_archived_exchange(struct sc_site *site, const struct sc_log *log, struct sc_archive_record *shared,
-			 struct sc_err *err);
+int sc_archived_exchange(struct sc_site *site, const struct sc_log *log,
+			 struct sc_archive_record *shared, struct sc_err *err);
 /* Warns if the archive is a directory, and the store, which relies on it, is not. */
 void sc_archived_warn_local(const struct sc_site *site, const struct sc_archive_record *record);
 

@@ -73,7 +73,7 @@ static int extend_base(struct seed *s, struct sc_err *err)
 		return 0;
 	}
 	if (rc == 0)
-		rc = begin_in_archive(s, archive, err);
+		rc = sc_archived_advise(begin_in_archive(s, archive, err), err);
 	sc_archive_close(archive);
 	return rc;
 }

@@ -86,6 +86,8 @@ def put_back_files(r: Refusal):
 
     world = r.world
     paths = [*world.local(r.log).damaged, *world.archive(r.log.archive).damaged] if r.log else []
+    if not r.log and world.store:  # a new replica reads the archive that the store records
+        paths += world.archive(files.store_archive(world.store.path)).damaged
     paths += [world.incident.damage.path] if world.incident else []
     paths = [path for path in paths if files.identity(path) in files.ORIGINALS and damage.is_writable(world, path)]
     return paths and act
