@@ -216,6 +216,48 @@ static int find_recovered(void *ret_last, const struct sc_note *note, struct sc_
 	return 0;
 }
 
+/* 1 if the log has recovered the file that consists of the old pieces from FIRST to before END. */
+static int was_recovered(struct sync *s, size_t first, size_t end, struct sc_err *err)
+{
+	uint64_t hash = 0, number = 0, position;
+	char source[40];
+
+	for (size_t i = first; i < end; i++) {
+		int rc = sc_piece_get(s->archive, s->old.items[i].hash, &s->text, err);
+
+		if (rc != SC_STORED_VALID)
+			return MIN(rc, 0);
+		for (struct sc_span rest = sc_bytes_span(&s->text); rest.len;) {
+			const struct sc_span line = sc_json_trim(sc_span_split(&rest, '\n'));
+
+			number++;
+			if (line.len)
+				hash = sc_refused_hash(hash, line, number);
+		}
+	}
+	snprintf(source, sizeof(source), SC_REFUSED_SOURCE, hash);
+	return sc_log_source(s->archive->log, sc_span_str(source), &position, err);
+}
+
+/* A former owner's file that this log has recovered becomes its own, and so only waits for the rows. */
+static int claim_recovered(struct sync *s, struct sc_err *err)
+{
+	struct sc_side_piece *pieces = s->old.items;
+	uint64_t recovered = 0;
+	int rc = s->old.count ? sc_log_notes(s->archive->log, find_recovered, &recovered, err) : 0;
+
+	for (size_t first = 0, end = 0; rc >= 0 && recovered && first < s->old.count; first = end) {
+		while (end < s->old.count && pieces[end].file == pieces[first].file)
+			end++;
+		rc = pieces[first].holder == s->holder ? 0 : was_recovered(s, first, end, err);
+		for (size_t i = first; rc == 1 && i < end; i++) {
+			pieces[i].holder = s->holder;
+			pieces[i].until = 0;
+		}
+	}
+	return MIN(rc, 0);
+}
+
 static bool lists_file(const struct sc_side_piece *pieces, size_t count, uint64_t id)
 {
 	for (size_t i = 0; i < count; i++)
@@ -285,6 +327,8 @@ static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc
 
 	if (list == SC_STORED_DAMAGED && sc_archive_restores(archive) && archive->can_list)
 		rc = sc_pieces_find(archive, &s.old, err);
+	if (rc == 0 && !sc_log_store(archive->log) && !sc_archive_restores(archive))
+		rc = claim_recovered(&s, err);
 	if (rc == 0 && !sc_log_store(archive->log))
 		rc = adopt(&s, err);
 	if (rc == 0 && archive->role != SC_ROLE_COPIER)

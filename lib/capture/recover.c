@@ -12,7 +12,6 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <xxhash.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -177,8 +176,7 @@ static int preview(struct recovery *r, const struct entry *e, struct sc_err *err
 {
 	int rc;
 
-	r->content_hash = XXH3_64bits_withSeed(e->line.data, e->line.len,
-					       r->content_hash + e->number);
+	r->content_hash = sc_refused_hash(r->content_hash, e->line, e->number);
 	if (!r->repeats)
 		return 0;
 	rc = find_rows(r, e, false, err);
@@ -265,7 +263,7 @@ static int recover_file(struct recovery *r, const char *path, struct sc_err *err
 		rc = sc_repeats_new(r->o, &r->repeats, err);
 	if (rc == 0)
 		rc = each_entry(r, file, preview, err);
-	snprintf(r->source, sizeof(r->source), "refused-%016" PRIx64, r->content_hash);
+	snprintf(r->source, sizeof(r->source), SC_REFUSED_SOURCE, r->content_hash);
 	if (rc == 0 && r->was_interrupted)
 		rc = sc_recovery_progress_read(&r->progress, r->o->store.path, r->source, err);
 	if (rc == 0 && r->repeats)

@@ -205,3 +205,18 @@ restores() {
 	upload
 	equal "$(upload --scrub 0 2>&1)" ''
 }
+
+@test "a takeover does not bring back a file that the log has recovered" {
+	add 1 3
+	set_aside 4 5
+	upload
+	sc-log restore -q other/t --archive A
+	recover t
+	upload --take-over
+	restores 4 5
+	set_aside 6 7
+	recover t
+	has_rows t 7
+	upload --force
+	restores
+}

@@ -8,6 +8,7 @@
 #ifndef SC_LOG_REPORT_SIDE_H
 #define SC_LOG_REPORT_SIDE_H
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "log/log.h"
@@ -20,8 +21,8 @@ int sc_side_open(const struct sc_log *log, const char *name, char ret_path[PATH_
 		 struct sc_err *err);
 
 /* Appends LINES to NAME durably. *RET_BYTES, unless that is NULL, gets the file's new size. */
-int sc_side_append(const struct sc_log *log, const char *name, struct sc_span lines, uint64_t *ret_bytes,
-		   struct sc_err *err);
+int sc_side_append(const struct sc_log *log, const char *name, struct sc_span lines,
+		   uint64_t *ret_bytes, struct sc_err *err);
 
 /* The files of set-aside messages that a log had at one moment. Zero it first, and always close it. */
 struct sc_side_files {
@@ -49,7 +50,8 @@ struct sc_side_merger {
 	size_t count, cap;
 };
 /* Appends to NAME those of LINES that no such file had before the first call. */
-int sc_side_merge(struct sc_side_merger *merger, const char *name, struct sc_span lines, struct sc_err *err);
+int sc_side_merge(struct sc_side_merger *merger, const char *name, struct sc_span lines,
+		  struct sc_err *err);
 void sc_side_merger_done(struct sc_side_merger *merger);
 
 /* A line of SC_REFUSED_FILE. The spans are JSON, and exactly one of the last two is not empty. */
@@ -61,5 +63,10 @@ struct sc_refused {
 	bool is_text;           /* a large text message, although it is wrapped as binary */
 };
 bool sc_refused_parse(struct sc_span line, struct sc_refused *ret_record);
+
+/* A recovered file is a source of the log, named after the hash of its lines. That starts at 0. */
+#define SC_REFUSED_SOURCE "refused-%016" PRIx64
+/* HASH, continued with line NUMBER, which is trimmed and not empty. */
+uint64_t sc_refused_hash(uint64_t hash, struct sc_span line, uint64_t number);
 
 #endif

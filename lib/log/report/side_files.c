@@ -88,6 +88,11 @@ int sc_side_read(struct sc_side_file *file, uint64_t at, uint64_t bytes, struct 
 	return rc < 0 ? rc : text->len != 0;
 }
 
+uint64_t sc_refused_hash(uint64_t hash, struct sc_span line, uint64_t number)
+{
+	return XXH3_64bits_withSeed(line.data, line.len, hash + number);
+}
+
 static int by_value(const void *a, const void *b)
 {
 	const uint64_t *x = a, *y = b;
