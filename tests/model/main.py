@@ -97,6 +97,8 @@ def main() -> int:
             passed += not outcome.faults
             tally += outcome.tally
             print(report, end="", flush=True)
+        pool.close()  # leaving the block would send SIGTERM, which an idle worker can miss
+        pool.join()
     print("# " + ", ".join(f"{count} {name}" for name, count in sorted(tally.items())))
     print(f"# {passed} passed, {len(arguments.seeds) - passed} failed")
     return 0 if passed == len(arguments.seeds) else 1
