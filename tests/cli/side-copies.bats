@@ -220,3 +220,15 @@ restores() {
 	upload --force
 	restores
 }
+
+@test "a restore that prefers a later archive names the messages that stay in the backup" {
+	add 1 3
+	sc-log restore -q other/t --archive A
+	echo 4 | sc-log append -q other/t
+	sc-seal other/t --archive A --force
+	set_aside 5 6
+	run -0 sc-log restore t --backup t
+	[[ $output == *"the set-aside messages of backup 't.old'"* ]]
+	sc-capture -q --log t t.old/refused.jsonl
+	has_rows t 6
+}

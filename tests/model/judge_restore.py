@@ -150,6 +150,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         if left & owed and not warned:
             self.fault("silent", f"did not warn that only the backup has the rows {spans(left & owed)}")
         log.owed |= owed - left
+        if self.later and "did not restore the set-aside messages" in result.stderr:
+            log.aside &= self.archive.aside
         if not self.later:
             log.archiving.confirmed = set()
         if log.tip is backup.tip:

@@ -15,6 +15,7 @@
 #include "archive/outages.h"
 #include "archive/restore/restore_internal.h"
 #include "base/file.h"
+#include "log/report/side.h"
 #include "log/seal/damage.h"
 
 #define TRIED "cannot restore from"
@@ -185,11 +186,37 @@ static int set_aside(struct backup *b, struct sc_err *err)
 	return sc_err_next(err, "move '%s' elsewhere, and pass that path to --backup", b->path);
 }
 
+static bool has_messages(const struct sc_log *log)
+{
+	struct sc_side_files files = { .count = 0 };
+	bool found = sc_side_files_open(log, &files, NULL) < 0;
+
+	for (size_t i = 0; i < files.count; i++)
+		found |= files.items[i].bytes != 0;
+	sc_side_files_close(&files);
+	return found;
+}
+
+/* They are not copied, because the archive's later rows may come from their recovery. */
+static void warn_of_messages(const struct backup *b)
+{
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_PARTIAL, "did not restore the set-aside messages of",
+		   "the later archive was used instead");
+	sc_err_on(&warning, "backup", b->report->backup);
+	sc_err_next(&warning, "if the log has them neither as rows nor in its own " SC_REFUSED_FILE
+			      ", give the backup's file to sc-capture in place of the URL");
+	if (b->o->settings && b->o->settings->warn)
+		b->o->settings->warn(&warning);
+}
+
 static int restore_archive(struct backup *b, struct sc_err *err)
 {
 	struct sc_restore_options options = *b->o;
 	struct sc_restore_report restored;
 	struct sc_log *log = NULL;
+	const bool leaves_messages = has_messages(b->log);
 	int rc = b->in_place ? set_aside(b, err) : 0;
 
 	/* Subscribers may have seen the backup's offsets too. */
@@ -211,6 +238,8 @@ static int restore_archive(struct backup *b, struct sc_err *err)
 			    rc == SC_E_DATA ? " --partial" : "");
 	if (rc < 0)
 		return rc;
+	if (leaves_messages)
+		warn_of_messages(b);
 	memcpy(restored.backup, b->report->backup, sizeof(restored.backup));
 	if (b->fork <= b->state.last_offset)
 		restored.fork = MAX(b->fork, b->state.first_offset);
