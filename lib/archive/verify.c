@@ -275,6 +275,18 @@ int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive
 	return rc;
 }
 
+uint64_t sc_archive_hole_start(const struct sc_archive *archive, struct sc_log *log, uint64_t from,
+			       uint64_t end)
+{
+	const uint64_t next = sc_archive_past(&archive->epoch, from);
+	uint64_t with, without;
+
+	if (next == from || next >= end || sc_log_count_from(log, from, &with, NULL) < 0 ||
+	    sc_log_count_from(log, end, &without, NULL) < 0)
+		return from;
+	return with - without == end - next ? next : from;
+}
+
 static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc_err *err)
 {
 	struct sc_archive_source *s = arg;
@@ -282,8 +294,7 @@ static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc
 	int rc = 0;
 
 	sc_archive_state(s->archive, &state);
-	if (from < state.first_offset) /* a hole may begin with offsets that were skipped */
-		from = sc_archive_past(&s->archive->epoch, from);
+	from = sc_archive_past(&s->archive->epoch, from); /* a hole may begin with a skip */
 	if (MAX(from, state.first_offset) >= MIN(state.next_offset, state.common_next))
 		return 0;
 	if (from < state.first_offset) { /* the repair continues after this range */

@@ -17,10 +17,11 @@
 
 /* Reads the object with the first row at or above OFFSET, unless it is offline. *RET_NEXT is the
  * offset after it, or UINT64_MAX if there is none. If it is intact, DAMAGE no longer accepts its loss. */
-int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, struct sc_damage *damage, uint64_t *ret_next,
-			 uint64_t *ret_bytes, struct sc_err *err);
+int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, struct sc_damage *damage,
+			 uint64_t *ret_next, uint64_t *ret_bytes, struct sc_err *err);
 /* Forgets the damage that the handle has found, and makes the objects at these offsets suspect. */
-int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets, struct sc_err *err);
+int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets,
+		     struct sc_err *err);
 /* Reads the suspect objects, which include those that have failed a read or have the wrong size. */
 int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archive_options *options,
 			       struct sc_err *err);
@@ -37,7 +38,8 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships);
 int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
 			     struct sc_ranges *remaining, struct sc_err *err);
 /* Adds the objects that the handle has found damaged, or newly missing, to DAMAGE, unless it accepts them. */
-int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage, struct sc_err *err);
+int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage,
+			    struct sc_err *err);
 /* For any handle: passes the offsets at which reads have met damage to sc_damage_hint. */
 void sc_archive_leave_hints(struct sc_archive *archive, const struct sc_log *log);
 
@@ -51,5 +53,11 @@ struct sc_archive_source {
 };
 void sc_archive_source_init(struct sc_archive_source *source, struct sc_archive *archive);
 void sc_archive_source_done(struct sc_archive_source *source);
+/*
+ * LOG has a hole from FROM to before END. Returns FROM, or the end of the skipped offsets there if the log's count
+ * agrees. A reader would learn that from the object before them, which may be damaged.
+ */
+uint64_t sc_archive_hole_start(const struct sc_archive *archive, struct sc_log *log, uint64_t from,
+			       uint64_t end);
 
 #endif

@@ -404,8 +404,12 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 	/* Where the two have forked, the archive has other rows at these offsets. */
 	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE &&
 	    h->next < archive_state(h).common_next) {
+		const uint64_t start = sc_archive_hole_start(h->archive, h->log, h->next, end);
+
 		leave(h);
 		h->seam = MIN(end, archive_state(h).common_next);
+		if (start < MIN(h->seam, h->end))
+			h->next = start;
 		rc = open_archive_reader(h, err);
 		if (rc == 0) {
 			warn_bypassed(h, why);

@@ -253,3 +253,17 @@ lose_middle() {
 	sc-log trim t --before 1001 --drop-unarchived
 	sc-log check t
 }
+
+@test "a hole after an offset gap is read and repaired, although the object before it is damaged" {
+	add 1 3
+	rm -r t
+	sc-log restore -q t -A A
+	add 4 6
+	rm "$(segment t 1048580)"
+	run -1 sc-log reindex t
+	flip "$(segment A/t 1)" -100
+	has_rows t 6
+	sc-seal t -A A --scrub 0
+	sc-log verify t
+	sc-log check t
+}
