@@ -30,6 +30,7 @@ class Repairs:
         if not self.owner or not (scrubs or command.has("--archive")):
             self.seen_in_archive = set()
         self.due_in_log = self.whole_runs(self.in_log, sources) & self.seen_in_log
+        self.due_in_log -= set() if scrubs else log.archiving.accepted  # only a scrub looks again for what was given up
         self.due_in_archive = self.whole_runs(self.in_archive, local.sealed) & self.seen_in_archive
 
     def whole_runs(self, damaged: set[Row], copies: set[Row]) -> set[Row]:
