@@ -10,12 +10,14 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/owner.h"
 #include "durable/engine.h"
 #include "sc/common_internal.h"
 
 #define APPEND_MAX (1u << 30) /* the highest --max-body of sc-streams */
+#define YEAR_10000_US INT64_C(253402300800000000)
 
 _Static_assert(SC_DS_OFFSET_TEXT <= SC_STREAMS_OFFSET_SIZE, "offsets must fit the public buffer");
 
@@ -135,6 +137,8 @@ static int explain(struct sc_streams *store, const struct sc_ds_call *call, cons
 		pthread_mutex_unlock(&store->mutex);
 	} else if (response->status == 404 || response->status == 410) {
 		code = SC_ERROR_NOT_FOUND;
+	} else if (call->op == SC_DS_OP_TRIM) {
+		code = SC_ERROR_OFFSET;
 	} else if (response->status == 403) {
 		code = SC_ERROR_FENCED;
 		sc_err_next(&err, "its epoch is %" PRIu64, response->epoch);
@@ -151,20 +155,27 @@ static int explain(struct sc_streams *store, const struct sc_ds_call *call, cons
 }
 
 /* Returns a 2xx status or a public code. */
+static int run_call(struct sc_streams *store, const char *path, struct sc_ds_call *call,
+		    const char *tried, char *ret_offset, struct sc_error *error)
+{
+	int rc;
+
+	call->request.path = sc_span_str(path);
+	sc_ds_answer_init(&call->answer);
+	sc_ds_call(store->engine, call);
+	rc = call->answer.status < 300 ? call->answer.status : explain(store, call, tried, error);
+	if (rc > 0 && ret_offset)
+		sc_ds_offset_format(call->answer.next, ret_offset);
+	sc_ds_answer_done(&call->answer);
+	return rc;
+}
+
 static int submit(struct sc_streams *store, const char *path, const struct sc_ds_request *request,
 		  const char *tried, char *ret_offset, struct sc_error *error)
 {
 	struct sc_ds_call call = { .op = SC_DS_OP_REQUEST, .request = *request };
-	int rc;
 
-	call.request.path = sc_span_str(path);
-	sc_ds_answer_init(&call.answer);
-	sc_ds_call(store->engine, &call);
-	rc = call.answer.status < 300 ? call.answer.status : explain(store, &call, tried, error);
-	if (rc > 0 && ret_offset)
-		sc_ds_offset_format(call.answer.next, ret_offset);
-	sc_ds_answer_done(&call.answer);
-	return rc;
+	return run_call(store, path, &call, tried, ret_offset, error);
 }
 
 static int look_up(struct sc_streams *store, const char *path, const char *tried,
@@ -187,21 +198,63 @@ static bool is_url_path(const char *path)
 	return path[0] == '/' && path[1];
 }
 
-int sc_streams_create(struct sc_streams *store, const char *path, const char *content_type,
-		      struct sc_error *error)
+static int create(struct sc_streams *store, const char *path, struct sc_ds_request request,
+		  const struct sc_streams_expiry *expiry, struct sc_error *error)
 {
-	struct sc_ds_request request = { .method = SC_DS_PUT };
+	char ttl[24], time[SC_TIME_TEXT];
 	int rc;
 
-	if (!store || !path)
-		return sc_api_fail_null(error, __func__);
 	if (!is_url_path(path))
 		return reject(error, SC_ERROR_INVALID, "cannot create", path,
 			      "expected a percent-encoded URL path, such as /v1/stream/orders");
-	request.content_type = sc_span_trim(
-		sc_span_str(content_type ? content_type : SC_DS_TYPE_STANDARD));
+	if (expiry && (expiry->expires_us < 0 || expiry->expires_us >= YEAR_10000_US))
+		return reject(error, SC_ERROR_INVALID, "cannot create", path,
+			      "expires_us is out of range; expected microseconds since 1970");
+	if (expiry && expiry->ttl_s) {
+		snprintf(ttl, sizeof(ttl), "%" PRIu64, expiry->ttl_s);
+		request.ttl = sc_span_str(ttl);
+	}
+	if (expiry && expiry->expires_us) {
+		sc_time_text(expiry->expires_us, time);
+		request.expires_at = sc_span_str(time);
+	}
 	rc = submit(store, path, &request, "cannot create", NULL, error);
 	return rc < 0 ? rc : rc == 200;
+}
+
+int sc_streams_create_expiring(struct sc_streams *store, const char *path, const char *content_type,
+			       const struct sc_streams_expiry *expiry, struct sc_error *error)
+{
+	struct sc_ds_request request = { .method = SC_DS_PUT };
+
+	if (!store || !path)
+		return sc_api_fail_null(error, __func__);
+	request.content_type = sc_span_trim(
+		sc_span_str(content_type ? content_type : SC_DS_TYPE_STANDARD));
+	return create(store, path, request, expiry, error);
+}
+
+int sc_streams_create(struct sc_streams *store, const char *path, const char *content_type,
+		      struct sc_error *error)
+{
+	if (!store || !path)
+		return sc_api_fail_null(error, __func__);
+	return sc_streams_create_expiring(store, path, content_type, NULL, error);
+}
+
+int sc_streams_fork(struct sc_streams *store, const char *path, const char *source,
+		    const char *offset, const struct sc_streams_expiry *expiry,
+		    struct sc_error *error)
+{
+	struct sc_ds_request request = { .method = SC_DS_PUT };
+
+	/* The protocol ignores an empty header, which would hide the mistake. */
+	if (!store || !path || !source || !*source || (offset && !*offset))
+		return sc_api_fail_null(error, __func__);
+	request.forked_from = sc_span_str(source);
+	if (offset && strcmp(offset, SC_STREAMS_END) != 0)
+		request.fork_offset = sc_span_str(offset);
+	return create(store, path, request, expiry, error);
 }
 
 int sc_streams_append(struct sc_streams *store, const char *path, const void *data, size_t size,
@@ -255,6 +308,117 @@ int sc_streams_delete(struct sc_streams *store, const char *path, struct sc_erro
 		return sc_api_fail_null(error, __func__);
 	rc = submit(store, path, &request, "cannot delete", NULL, error);
 	return rc < 0 ? rc : 0;
+}
+
+int sc_streams_trim(struct sc_streams *store, const char *path, const char *offset,
+		    struct sc_error *error)
+{
+	struct sc_ds_call call = { .op = SC_DS_OP_TRIM };
+	enum sc_ds_offset_kind kind;
+	int rc;
+
+	if (!store || !path || !offset || !*offset)
+		return sc_api_fail_null(error, __func__);
+	if (!sc_ds_offset_parse(sc_span_str(offset), &kind, &call.position) ||
+	    kind == SC_DS_OFFSET_NOW)
+		return reject(error, SC_ERROR_OFFSET, "cannot trim", path,
+			      "expected an offset from an append, a read or sc_streams_head");
+	rc = run_call(store, path, &call, "cannot trim", NULL, error);
+	return rc < 0 ? rc : 0;
+}
+
+int sc_streams_seal(struct sc_streams *store, const char *group, struct sc_error *error)
+{
+	struct sc_ds_call call = { .op = SC_DS_OP_SEAL };
+	int rc;
+
+	if (!store || !group)
+		return sc_api_fail_null(error, __func__);
+	rc = run_call(store, group, &call, "cannot seal", NULL, error);
+	return rc < 0 ? rc : 0;
+}
+
+/* The result of sc_streams_head, with the memory that it points to. */
+struct head {
+	struct sc_streams_info info;
+	struct sc_ds_answer response;
+	char next_offset[SC_DS_OFFSET_TEXT];
+};
+
+static int describe(struct head *head, struct sc_error *error)
+{
+	struct sc_ds_answer *response = &head->response;
+
+	sc_ds_offset_format(response->next, head->next_offset);
+	head->info = (struct sc_streams_info){
+		.content_type = sc_bytes_str(&response->type),
+		.next_offset = head->next_offset,
+		.id = response->stream_id,
+		.expiry.ttl_s = response->has_ttl ? response->ttl_s : 0,
+		.expiry.expires_us = response->has_expiry ? response->expires_us : 0,
+		.closed = response->closed,
+	};
+	return head->info.content_type
+		       ? 0
+		       : sc_api_fail_errno(error, ENOMEM, "cannot describe the stream");
+}
+
+int sc_streams_head(struct sc_streams *store, const char *path, struct sc_streams_info **ret_info,
+		    struct sc_error *error)
+{
+	struct head *head;
+	int rc;
+
+	if (!store || !path || !ret_info)
+		return sc_api_fail_null(error, __func__);
+	head = sc_malloc(sizeof(*head));
+	if (!head)
+		return sc_api_fail_errno(error, ENOMEM, "cannot describe the stream");
+	sc_ds_answer_init(&head->response);
+	rc = look_up(store, path, "cannot describe", &head->response, error);
+	if (rc == 0)
+		rc = describe(head, error);
+	if (rc < 0)
+		sc_streams_info_free(&head->info);
+	else
+		*ret_info = &head->info;
+	return rc;
+}
+
+void sc_streams_info_free(struct sc_streams_info *info)
+{
+	struct head *head = (struct head *)info;
+
+	if (head)
+		sc_ds_answer_done(&head->response);
+	free(head);
+}
+
+struct listing {
+	sc_streams_visitor visit;
+	void *arg;
+};
+
+static int visit_stream(void *arg, const struct sc_ds_stream *stream)
+{
+	const struct listing *listing = arg;
+	char path[SC_DS_PATH_MAX + 1];
+
+	(void)sc_span_copy(path, sizeof(path), stream->path);
+	return listing->visit(listing->arg, path) != 0;
+}
+
+int sc_streams_list(struct sc_streams *store, const char *prefix, sc_streams_visitor visit,
+		    void *arg, struct sc_error *error)
+{
+	struct listing listing = { visit, arg };
+	struct sc_err err;
+	int rc;
+
+	if (!store || !prefix || !visit)
+		return sc_api_fail_null(error, __func__);
+	rc = sc_ds_list(store->engine, sc_span_str(prefix), visit_stream, &listing, &err);
+	return rc < 0 ? sc_api_fail(error, &err) : rc;
 }
 
 /* One read, without waiting. The engine uses FROM only in a reader's first. */

@@ -38,6 +38,22 @@ void sc_streams_close(struct sc_streams *store); /* accepts NULL */
 int sc_streams_create(struct sc_streams *store, const char *path, const char *content_type,
 		      struct sc_error *error);
 
+/* At most one member is not 0. */
+struct sc_streams_expiry {
+	uint64_t ttl_s;     /* after the last read or write */
+	int64_t expires_us; /* microseconds since 1970 UTC */
+};
+
+/* As sc_streams_create, which it equals if EXPIRY is NULL. */
+int sc_streams_create_expiring(struct sc_streams *store, const char *path,
+			       const char *content_type, const struct sc_streams_expiry *expiry,
+			       struct sc_error *error);
+/* Creates PATH with the messages of SOURCE before OFFSET (NULL: all). A NULL EXPIRY is the source's.
+ * Returns 0, or 1 if that fork exists. */
+int sc_streams_fork(struct sc_streams *store, const char *path, const char *source,
+		    const char *offset, const struct sc_streams_expiry *expiry,
+		    struct sc_error *error);
+
 /* Identifies an append, so that a retry is stored only once. SEQUENCE counts from 0 in each epoch. */
 struct sc_streams_producer {
 	const char *id;
@@ -53,6 +69,31 @@ int sc_streams_append(struct sc_streams *store, const char *path, const void *da
 /* Ends the stream permanently. It stays readable. */
 int sc_streams_close_stream(struct sc_streams *store, const char *path, struct sc_error *error);
 int sc_streams_delete(struct sc_streams *store, const char *path, struct sc_error *error);
+/* Deletes the messages before OFFSET. */
+int sc_streams_trim(struct sc_streams *store, const char *path, const char *offset,
+		    struct sc_error *error);
+/* Permanently forbids new streams in GROUP: a path up to its first segment that begins with a dot. */
+int sc_streams_seal(struct sc_streams *store, const char *group, struct sc_error *error);
+
+/* Members may be added. */
+struct sc_streams_info {
+	const char *content_type;
+	const char *next_offset; /* the end */
+	const char *id;          /* differs for a recreated stream */
+	struct sc_streams_expiry expiry;
+	int closed;
+};
+
+/* Does not renew a TTL. The caller frees the result. */
+int sc_streams_head(struct sc_streams *store, const char *path, struct sc_streams_info **ret_info,
+		    struct sc_error *error);
+void sc_streams_info_free(struct sc_streams_info *info); /* accepts NULL */
+
+/* Returns 0 to continue. It may use the store. PATH is valid during the call. */
+typedef int (*sc_streams_visitor)(void *arg, const char *path);
+/* Visits the streams whose path begins with PREFIX, in byte order. Returns 0, or 1 if VISIT stopped. */
+int sc_streams_list(struct sc_streams *store, const char *prefix, sc_streams_visitor visit,
+		    void *arg, struct sc_error *error);
 
 /* Owned by the reader, and valid until it is read again or closed. Members may be added. */
 struct sc_streams_chunk {

@@ -142,3 +142,118 @@ TEST(a_waiting_reader_gets_the_appends_of_every_thread)
 	CHECK_INT(total, THREADS * APPENDS);
 	end();
 }
+
+static void expect_all(const char *path, const char *data)
+{
+	sc_streams_reader_close(reader);
+	RETURNS(sc_streams_reader_open(store, path, SC_STREAMS_START, &reader, &error), 0);
+	RETURNS(sc_streams_reader_next(reader, 0, &chunk, &error), 1);
+	CHECK_STR(chunk->data, data);
+}
+
+TEST(head_describes_a_stream)
+{
+	struct sc_streams_info *info, *recreated;
+
+	begin("head", "text/plain");
+	RETURNS(append("a"), 0);
+	RETURNS(sc_streams_close_stream(store, "/s", &error), 0);
+	RETURNS(sc_streams_head(store, "/s", &info, &error), 0);
+	RETURNS(sc_streams_delete(store, "/s", &error), 0);
+	RETURNS(sc_streams_head(store, "/s", &recreated, &error), SC_ERROR_NOT_FOUND);
+	RETURNS(sc_streams_create(store, "/s", NULL, &error), 0);
+	RETURNS(sc_streams_head(store, "/s", &recreated, &error), 0);
+	end();
+	CHECK_STR(info->content_type, "text/plain");
+	CHECK_STR(info->next_offset, offset);
+	CHECK(info->closed && !recreated->closed);
+	CHECK(strcmp(info->id, recreated->id) != 0);
+	sc_streams_info_free(info);
+	sc_streams_info_free(recreated);
+	sc_streams_info_free(NULL);
+}
+
+static int create_expiring(const char *path, uint64_t ttl_s, int64_t expires_us)
+{
+	const struct sc_streams_expiry expiry = { ttl_s, expires_us };
+
+	return sc_streams_create_expiring(store, path, NULL, &expiry, &error);
+}
+
+static void expect_expiry(const char *path, uint64_t ttl_s, int64_t expires_us)
+{
+	struct sc_streams_info *info;
+
+	RETURNS(sc_streams_head(store, path, &info, &error), 0);
+	CHECK_INT(info->expiry.ttl_s, ttl_s);
+	CHECK_INT(info->expiry.expires_us, expires_us);
+	sc_streams_info_free(info);
+}
+
+TEST(streams_and_their_forks_expire)
+{
+	const struct sc_streams_expiry later = { .expires_us = 7000000000123456 };
+
+	begin("expiry", NULL);
+	RETURNS(create_expiring("/ttl", 3600, 0), 0);
+	RETURNS(create_expiring("/ttl", 3600, 0), 1);
+	RETURNS(create_expiring("/ttl", 60, 0), SC_ERROR_EXISTS);
+	RETURNS(create_expiring("/both", 60, later.expires_us), SC_ERROR_INVALID);
+	RETURNS(create_expiring("/far", 0, INT64_MAX), SC_ERROR_INVALID);
+	RETURNS(create_expiring("/past", 0, 1), 0);
+	RETURNS(sc_streams_close_stream(store, "/past", &error), SC_ERROR_NOT_FOUND);
+	RETURNS(sc_streams_fork(store, "/heir", "/ttl", NULL, NULL, &error), 0);
+	RETURNS(sc_streams_fork(store, "/own", "/ttl", NULL, &later, &error), 0);
+	expect_expiry("/s", 0, 0);
+	expect_expiry("/heir", 3600, 0);
+	expect_expiry("/own", 0, later.expires_us);
+	end();
+}
+
+TEST(forks_keep_what_is_trimmed_from_their_source)
+{
+	const char *beyond = "0000000000000000_0000000000009999";
+	char middle[SC_STREAMS_OFFSET_SIZE];
+
+	begin("forks", "application/json");
+	RETURNS(sc_streams_append(store, "/s", "1", 1, NULL, middle, &error), 0);
+	RETURNS(append("2"), 0);
+	RETURNS(sc_streams_fork(store, "/part", "/s", middle, NULL, &error), 0);
+	RETURNS(sc_streams_fork(store, "/part", "/s", middle, NULL, &error), 1);
+	RETURNS(sc_streams_fork(store, "/all", "/s", SC_STREAMS_END, NULL, &error), 0);
+	RETURNS(sc_streams_fork(store, "/x", "/none", NULL, NULL, &error), SC_ERROR_NOT_FOUND);
+	RETURNS(sc_streams_fork(store, "/x", "", NULL, NULL, &error), SC_ERROR_INVALID);
+	RETURNS(sc_streams_fork(store, "/x", "/s", beyond, NULL, &error), SC_ERROR_INVALID);
+	RETURNS(sc_streams_trim(store, "/s", beyond, &error), SC_ERROR_OFFSET);
+	RETURNS(sc_streams_trim(store, "/s", SC_STREAMS_END, &error), SC_ERROR_OFFSET);
+	RETURNS(sc_streams_trim(store, "/none", middle, &error), SC_ERROR_NOT_FOUND);
+	RETURNS(sc_streams_trim(store, "/s", middle, &error), 0);
+	expect_all("/s", "[2]");
+	expect_all("/part", "[1]");
+	expect_all("/all", "[1,2]");
+	end();
+}
+
+static int delete_until(void *last, const char *path)
+{
+	return sc_streams_delete(store, path, NULL) < 0 || strcmp(path, last) == 0;
+}
+
+TEST(a_sealed_group_is_listed_and_deleted)
+{
+	char first[] = "/g/.a", none[] = "";
+
+	begin("groups", NULL);
+	RETURNS(sc_streams_create(store, "/g/.b", NULL, &error), 0);
+	RETURNS(sc_streams_create(store, first, NULL, &error), 0);
+	RETURNS(sc_streams_seal(store, first, &error), SC_ERROR_INVALID);
+	RETURNS(sc_streams_seal(store, "/g", &error), 0);
+	RETURNS(sc_streams_create(store, "/g/.c", NULL, &error), SC_ERROR_EXISTS);
+	RETURNS(sc_streams_list(store, "/g/", delete_until, first, &error), 1);
+	RETURNS(sc_streams_close_stream(store, first, &error), SC_ERROR_NOT_FOUND);
+	RETURNS(sc_streams_close_stream(store, "/g/.b", &error), 0);
+	RETURNS(sc_streams_list(store, "/g/", delete_until, none, &error), 0);
+	RETURNS(sc_streams_close_stream(store, "/g/.b", &error), SC_ERROR_NOT_FOUND);
+	RETURNS(append("not in the group"), 0);
+	end();
+}
