@@ -27,6 +27,7 @@
 #define ALL_SYMBOLS \
 	SC_SLATE_FUNCTIONS(FUNCTION) \
 	SC_SLATE_OBJECTS(OBJECT) \
+	EXPORT("init_callback_vtable_metricsrecorder", implement_recorder) \
 	FUTURE(u64) \
 	FUTURE(rust_buffer) \
 	FUTURE(void) \
@@ -75,7 +76,8 @@ static bool records_match(const char *file)
 		{ RECORD "KEYVALUE", 5 },      { RECORD "MOKACACHEOPTIONS", 3 },
 		{ RECORD "READEROPTIONS", 5 }, { RECORD "SCANOPTIONS", 8 },
 		{ RECORD "ROWENTRY", 6 },      { RECORD "SLATEDBWALREADEROPTIONS", 3 },
-		{ RECORD "WALROWS", 2 },
+		{ RECORD "WALROWS", 2 },       { RECORD "METRIC", 4 },
+		{ RECORD "METRICLABEL", 2 },
 	};
 	const uint8_t *at;
 

@@ -37,6 +37,8 @@ typedef void sc_ffi_wake(uint64_t arg, int8_t poll_again);
 	X(method, dbbuilder_build, 18005, uint64_t, uint64_t) \
 	X(method, dbbuilder_with_db_cache, 47822, void, \
 	  uint64_t, uint64_t, uint64_t, sc_ffi_status *) \
+	X(method, dbbuilder_with_metrics_recorder, 18128, void, \
+	  uint64_t, uint64_t, sc_ffi_status *) \
 	X(method, dbbuilder_with_settings, 64263, void, uint64_t, uint64_t, sc_ffi_status *) \
 	X(constructor, dbcache_new_moka_cache, 35589, uint64_t, sc_ffi_buffer, sc_ffi_status *) \
 	X(method, dbiterator_next, 1225, uint64_t, uint64_t) \
@@ -62,6 +64,17 @@ typedef void sc_ffi_wake(uint64_t arg, int8_t poll_again);
 	X(method, dbtransaction_put, 56350, uint64_t, uint64_t, sc_ffi_buffer, sc_ffi_buffer) \
 	X(method, dbtransaction_scan_with_options, 5569, uint64_t, \
 	  uint64_t, sc_ffi_buffer, sc_ffi_buffer) \
+	X(constructor, defaultmetricsrecorder_new, 31165, uint64_t, sc_ffi_status *) \
+	X(method, defaultmetricsrecorder_metrics_by_name, 7602, sc_ffi_buffer, \
+	  uint64_t, sc_ffi_buffer, sc_ffi_status *) \
+	X(method, defaultmetricsrecorder_register_counter, 33496, uint64_t, \
+	  uint64_t, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_status *) \
+	X(method, defaultmetricsrecorder_register_gauge, 11200, uint64_t, \
+	  uint64_t, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_status *) \
+	X(method, defaultmetricsrecorder_register_histogram, 43433, uint64_t, \
+	  uint64_t, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_status *) \
+	X(method, defaultmetricsrecorder_register_up_down_counter, 23894, uint64_t, \
+	  uint64_t, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_buffer, sc_ffi_status *) \
 	X(constructor, objectstorebuilder_new, 39759, uint64_t, sc_ffi_buffer, sc_ffi_status *) \
 	X(method, objectstorebuilder_build, 43358, uint64_t, uint64_t, sc_ffi_status *) \
 	X(method, objectstorebuilder_with_config, 61356, void, \
@@ -78,7 +91,7 @@ typedef void sc_ffi_wake(uint64_t arg, int8_t poll_again);
 #define SC_SLATE_OBJECTS(X) \
 	X(db) X(dbbuilder) X(dbcache) X(dbiterator) X(dbreader) X(dbreaderbuilder) X(dbsnapshot) \
 	X(dbtransaction) X(objectstore) X(objectstorebuilder) X(settings) X(slatedbwaliterator) \
-	X(slatedbwalreader) X(writehandle)
+	X(slatedbwalreader) X(writehandle) X(defaultmetricsrecorder)
 
 struct sc_ffi_object {
 	uint64_t (*clone)(uint64_t, sc_ffi_status *);
@@ -102,6 +115,7 @@ extern struct sc_slate_api {
 	void (*complete_void)(uint64_t, sc_ffi_status *);
 	sc_ffi_buffer (*buffer_alloc)(uint64_t, sc_ffi_status *);
 	void (*buffer_free)(sc_ffi_buffer, sc_ffi_status *);
+	void (*implement_recorder)(const void *methods);
 } sc_slate_api;
 
 #endif

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "slatedb/db_internal.h"
+#include "slatedb/recorder.h"
 
 #define BLOCK_CACHE_BYTES (64U << 20) /* shared by all databases of the process */
 #define DISK_CACHE_BYTES (1U << 30)
@@ -116,6 +117,9 @@ static int build_writer(struct sc_ffi_call *call, const char *path, uint64_t sto
 	SC_FFI_CALL(dbbuilder, with_settings, builder, config, SC_FFI_INFALLIBLE);
 	SC_FFI_CALL(dbbuilder, with_db_cache, builder, SC_FFI_CLONE(dbcache, block_cache),
 		    ++cache_users, SC_FFI_INFALLIBLE);
+	if (settings->recorder)
+		SC_FFI_CALL(dbbuilder, with_metrics_recorder, builder,
+			    sc_slate_recorder_interface(settings->recorder), SC_FFI_INFALLIBLE);
 	if (rc == 0)
 		rc = sc_ffi_await_handle(call, SC_FFI_CALL(dbbuilder, build, builder), ret_handle);
 	SC_FFI_FREE(dbbuilder, builder);

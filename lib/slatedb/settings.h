@@ -17,6 +17,7 @@ struct sc_slate_settings {
 	int64_t commit_interval_ms; /* minimum time between the starts of two commits: none */
 	int64_t clock_wait_ms;      /* a clock that is further behind gives SC_E_CONFIG: no limit */
 	unsigned databases;         /* that the process may write at once, which share its memory: 1 */
+	uint64_t recorder;          /* of a writer's metrics (slatedb/recorder.h): none */
 	bool (*stop)(void *arg);    /* polled only while opening: true ends the attempt */
 	void *stop_arg;
 };

@@ -158,6 +158,12 @@ bool sc_ds_node_valid(struct sc_ds_node *node, unsigned shard)
 	return sc_tenure_check(node->tenures[shard], NULL) == 0;
 }
 
+void sc_ds_node_measure(struct sc_ds_node *node, unsigned shard,
+			uint64_t ret_values[SC_SLATE_METRICS])
+{
+	sc_slate_recorder_read(node->shards[shard].recorder, ret_values);
+}
+
 void sc_ds_node_shard_status(struct sc_ds_node *node, unsigned shard,
 			     struct sc_ds_shard_status *ret_status)
 {

@@ -16,6 +16,7 @@
 #include "cli/say.h"
 #include "cluster/tenure.h"
 #include "durable/engine.h"
+#include "slatedb/recorder.h"
 
 struct sc_ds_node;
 
@@ -82,6 +83,9 @@ void sc_ds_node_release(struct sc_ds_node *node, unsigned shard);
 /* Whether no other node can have written since the referenced engine was opened. Check it after
  * reading and before responding. Once false, it stays false. */
 bool sc_ds_node_valid(struct sc_ds_node *node, unsigned shard);
+/* SlateDB's metrics since the referenced engine was opened. */
+void sc_ds_node_measure(struct sc_ds_node *node, unsigned shard,
+			uint64_t ret_values[SC_SLATE_METRICS]);
 
 void sc_ds_node_shard_status(struct sc_ds_node *node, unsigned shard,
 			     struct sc_ds_shard_status *ret_status);

@@ -13,6 +13,7 @@ struct sc_ds_shard {
 	/* The term thread's. A reference keeps `ds` unchanged. */
 	struct sc_kv *kv; /* owned by the open engine */
 	struct sc_ds *ds;
+	uint64_t recorder;
 };
 
 struct sc_ds_node {

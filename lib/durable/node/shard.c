@@ -99,8 +99,10 @@ static int open_kv(struct sc_ds_shard *shard, struct sc_err *err)
 		.stop_arg = tenure_of(shard),
 	};
 	char cache[PATH_MAX], subdirectory[16] = "";
-	int rc = 0;
+	int rc = sc_slate_load(err);
 
+	if (rc == 0)
+		settings.recorder = shard->recorder = sc_slate_recorder_new();
 	if (is_one_of_several(shard))
 		snprintf(subdirectory, sizeof(subdirectory), "/%u", shard->number);
 	if (o->directory) {
@@ -180,6 +182,7 @@ static void close_engine(void *arg)
 
 	sc_ds_close(shard->ds);
 	shard->ds = NULL;
+	sc_slate_recorder_free(&shard->recorder);
 }
 
 int sc_ds_shard_open(struct sc_ds_node *node, unsigned number, bool directed, struct sc_err *err)

@@ -9,6 +9,7 @@ struct figures {
 	uint64_t owned, epoch, claims, losses; /* of any shard */
 	bool has_stats;
 	struct sc_ds_stats stats;
+	uint64_t slate[SC_SLATE_METRICS];
 };
 
 #define STAT(member) offsetof(struct figures, stats.member)
@@ -60,7 +61,21 @@ static void collect(struct sc_ds_node *node, unsigned shard, struct figures *f)
 	if (!ds)
 		return;
 	f->has_stats = sc_ds_stats(ds, &f->stats, &(struct sc_err){ 0 }) == 0;
+	sc_ds_node_measure(node, shard, f->slate);
 	sc_ds_node_release(node, shard);
+}
+
+static void put_samples(const struct figures *shards, unsigned count, size_t at,
+			struct sc_metrics *out)
+{
+	for (unsigned i = 0; i < count; i++) {
+		char label[12];
+
+		if (at >= offsetof(struct figures, stats) && !shards[i].has_stats)
+			continue;
+		snprintf(label, sizeof(label), "%u", i);
+		sc_metrics_sample_by(out, "shard", label, figure(&shards[i], at));
+	}
 }
 
 static void put_shards(const struct figures *shards, unsigned count, struct sc_metrics *out)
@@ -98,14 +113,12 @@ static void put_shards(const struct figures *shards, unsigned count, struct sc_m
 
 	for (size_t r = 0; r < SC_COUNT(rows); r++) {
 		sc_metrics_family(out, rows[r].name, rows[r].help);
-		for (unsigned i = 0; i < count; i++) {
-			char label[12];
-
-			if (rows[r].at >= offsetof(struct figures, stats) && !shards[i].has_stats)
-				continue;
-			snprintf(label, sizeof(label), "%u", i);
-			sc_metrics_sample_by(out, "shard", label, figure(&shards[i], rows[r].at));
-		}
+		put_samples(shards, count, rows[r].at, out);
+	}
+	for (size_t r = 0; r < SC_SLATE_METRICS; r++) {
+		sc_metrics_family(out, sc_slate_metrics[r].name, sc_slate_metrics[r].help);
+		put_samples(shards, count, offsetof(struct figures, slate) + r * sizeof(uint64_t),
+			    out);
 	}
 }
 
