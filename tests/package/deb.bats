@@ -103,6 +103,8 @@ data_checksums() { find root/var/lib/sc root/etc/sc -type f -exec sha256sum {} +
 	[[ -f root/usr/share/sc/alerts.yml ]]
 	grep -q 'DuckDB Foundation' root/usr/share/doc/sc/copyright
 
+	in_root install -d -o sc -g sc /var/lib/sc-streams # StateDirectory
+
 	# The feed runs outside the root, which has no Python.
 	echo 'SC_CAPTURE_OPTIONS=--options-file /usr/share/sc/feeds/mock.options' >root/etc/sc/capture-trades
 	isolated --net --mount-proc sh -ec '
@@ -113,7 +115,7 @@ data_checksums() { find root/var/lib/sc root/etc/sc -type f -exec sha256sum {} +
 		{ until [ -e root/tmp/stop-feed ]; do sleep 0.1; done; kill $feed; } &
 		timeout 200 chroot --userspec sc:sc root /usr/bin/env -i PATH=/usr/bin bash /tmp/main-job.sh'
 
-	systemctl --root root enable sc-serve.socket sc-serve.service sc-capture@trades sc-seal@trades.timer
+	systemctl --root root enable sc-serve.socket sc-serve.service sc-streams sc-capture@trades sc-seal@trades.timer
 	before=$(data_checksums)
 	[[ $before == *var/lib/sc/trades/* ]]
 	in_root dpkg --remove sc

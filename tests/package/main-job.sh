@@ -37,6 +37,14 @@ response=$(AWS_ACCESS_KEY_ID=dummy AWS_SECRET_ACCESS_KEY=dummy AWS_REGION=us-eas
 	sc-catchup s3://bucket/trades 2>&1) || :
 [[ $response == *404* ]]
 
+start_unit sc-streams.service &
+streams=$!
+wait_for bash -c ': </dev/tcp/127.0.0.1/4437' 2>/dev/null
+seq 3 | sc-pub --create application/json http://127.0.0.1:4437/v1/stream/s
+kill $streams
+wait $streams
+[[ $(sc-streams verify /var/lib/sc-streams) == *'3 messages'* ]]
+
 kill $capture $server
 wait $capture || [[ $? == 143 ]] # SuccessExitStatus
 wait $server
