@@ -1,4 +1,4 @@
-# sc-streams and the official Durable Streams packages: their suite (337 of its 338 tests), their client, and their reference
+# sc-streams and the official Durable Streams packages: their suite, their client, and their reference
 # server, on which our own tests of the protocol must find what is known to be at fault there.
 # run: limit 600
 
@@ -8,22 +8,36 @@ setup() {
 	sc_setup
 	packages=$SC_INTEROP/durable
 	PATH=$packages/bin:$PATH
+	in_network=()
 }
 
 teardown() { sc_teardown; }
 
 # serve_streams OPTION...: sc-streams on a free port; sets DS_URL.
 serve_streams() {
-	ready server sc-streams data/streams --listen 127.0.0.1:0 --long-poll 500ms "$@" || return 1
+	ready server "${in_network[@]}" sc-streams data/streams --listen 127.0.0.1:0 --long-poll 500ms "$@" || return 1
 	DS_URL=http://127.0.0.1:$port
 	export DS_URL
 }
 
-# suite LIMIT: run the suite against DS_URL; its report is report.json, its words suite.log.
-# One case is omitted because it gives the server a webhook address outside loopback.
+# suite [OPTION...]: run the suite against DS_URL; its report is report.json, its words suite.log.
 suite() {
-	(cd "$packages" && DS_SUBSCRIPTIONS=1 timeout "$1" node_modules/.bin/vitest run --reporter=dot --reporter=json \
-		--testNamePattern '^(?!.*rejects unsafe webhook URLs)' --outputFile="$BATS_TEST_TMPDIR/report.json") >suite.log 2>&1 3>&-
+	(cd "$packages" && DS_SUBSCRIPTIONS=1 "${in_network[@]}" timeout 500 node_modules/.bin/vitest run --reporter=dot --reporter=json \
+		--outputFile="$BATS_TEST_TMPDIR/report.json" "$@") >suite.log 2>&1 3>&-
+}
+
+# Sets in_network, which runs a command in a new network that has only loopback. The address that the suite expects the
+# server to reject is a local one there. Fails if no such network can be created.
+isolate_network() {
+	local create=(unshare --net) enter=(--net) configure='ip link set lo up && ip address add 10.0.0.1/32 dev lo'
+
+	if ! unshare --net true 2>/dev/null; then
+		create+=(--map-root-user) enter+=(--user --preserve-credentials)
+	fi
+	"${create[@]}" sh -c "$configure" 2>/dev/null || return 1
+	start network "${create[@]}" sh -c "$configure && echo \$\$ && exec sleep 600"
+	wait_for test -s network.out || return 1
+	in_network=(nsenter --target "$(<network.out)" "${enter[@]}")
 }
 
 # What did not pass, and why.
@@ -32,13 +46,21 @@ not_passed() {
 		"\(.status): \(.fullName): \(.failureMessages[0] // "" | split("\n")[0])"' report.json
 }
 
-@test "the official suite: 337 passed, 0 failed, 1 omitted" {
+@test "the official suite: all 338 cases pass" {
+	local omit=() expected="338 338 0 0 0 true"
+
+	if isolate_network; then
+		[[ $("${in_network[@]}" ip -brief link show up | cut -d ' ' -f 1) == lo ]]
+	else
+		omit=(--testNamePattern '^(?!.*rejects unsafe webhook URLs)') expected="338 337 0 1 0 true"
+		echo "# no network namespace: omitting the one case that names an address outside loopback" >&3
+	fi
 	serve_streams --subscriptions
-	if ! suite 500; then
+	if ! suite "${omit[@]}"; then
 		if [[ -s report.json ]]; then not_passed; else tail -20 suite.log; fi
 	fi
 	run jq -r '"\(.numTotalTests) \(.numPassedTests) \(.numFailedTests) \(.numPendingTests) \(.numTodoTests) \(.success)"' report.json
-	[ "$output" = "338 337 0 1 0 true" ]
+	[ "$output" = "$expected" ]
 	stop server
 	[ "$ended" -eq 0 ]
 }
