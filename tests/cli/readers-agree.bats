@@ -82,7 +82,12 @@ streams() {
 		grep -qi '^stream-up-to-date' headers && return
 		offset=$(grep -i '^stream-next-offset' headers | grep -o '[0-9_]\+')
 	done
-	has headers ' 410 ' && return 79
+	# sc-seal can repair a hole in the log if the archive has lost nothing.
+	if [[ ${#log_lost[@]} -gt 0 && ${#history_lost[@]} -eq 0 ]] && ((${1/earliest/$floor} >= floor)); then
+		has headers ' 503 ' && return 65
+	else
+		has headers ' 410 ' && return 79
+	fi
 }
 log_read_archive() { sc-log read t --archive archive --from "$1"; }
 catchup() { sc-catchup t --from "$1"; }

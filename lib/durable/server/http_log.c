@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "archive/holdings.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "durable/wire/sse.h"
@@ -12,6 +14,7 @@
 #include "log/hole.h"
 #include "log/range.h"
 #include "log/reader.h"
+#include "log/seal/damage.h"
 
 #define PAGE_BYTES (1u << 20)
 
@@ -204,8 +207,49 @@ static int read_rows(struct sc_log *log, uint64_t start, uint64_t tail, size_t m
 	return rc < 0 ? rc : 0;
 }
 
-static int refuse_lost(struct sc_ds_answer *answer)
+/* Only an archive in a directory is examined: a worker must not wait for a remote one. */
+static bool archive_lacks(struct sc_log *log, const char *url, uint64_t offset)
 {
+	struct sc_err err;
+
+	if (!sc_store_is_directory(url) ||
+	    sc_holdings_verified_reach(log, offset, offset + 1) > offset)
+		return false;
+	/* One that is not mounted, or that this user may not read, can still have the row. */
+	return sc_holdings_audit(log, &err) < 0 &&
+	       !sc_err_has_cause(&err, SC_CAUSE_ARCHIVE_MISSING);
+}
+
+static bool may_be_repaired(struct sc_log *log, uint64_t offset)
+{
+	struct sc_archive_record record = { 0 };
+	struct sc_damage damage = { 0 };
+	struct sc_archive_status status;
+	struct sc_err err;
+	bool result = true; /* a record that cannot be read proves no loss */
+
+	if (sc_archive_status(log, &status, &err) >= 0 &&
+	    sc_archive_record_read(log, &record, &err) >= 0 &&
+	    sc_damage_read(log, &damage, &err) >= 0) {
+		const bool was_uploaded = offset >= record.start &&
+					  offset < MAX(record.end, status.next);
+		const bool is_lost = sc_ranges_overlap(&record.lost, offset, offset + 1) ||
+				     sc_damage_is_accepted(&damage, offset, offset + 1);
+
+		result = was_uploaded && !is_lost && !archive_lacks(log, record.url, offset);
+	}
+	sc_damage_done(&damage);
+	sc_archive_record_done(&record);
+	return result;
+}
+
+/* Clients give up after 410, so the failure of the read stands while sc-seal may repair the hole. */
+static int refuse_hole(struct sc_log *log, uint64_t offset, struct sc_ds_answer *answer)
+{
+	if (may_be_repaired(log, offset)) {
+		sc_damage_hint(log, SC_RETAIN_LOCAL, offset, offset + 1);
+		return SC_E_DATA;
+	}
 	sc_ds_answer_error(answer, 410,
 			   "the rows at this offset are missing from the log; run sc-log verify");
 	return 0;
@@ -269,7 +313,7 @@ int sc_ds_log_read(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 	sc_ds_answer_clear(answer);
 	if (!reader->started && asks_for_earliest(request) &&
 	    sc_range_check_earliest(*handle, err) == SC_E_DATA)
-		return refuse_lost(answer);
+		return refuse_hole(*handle, stream.first + 1, answer);
 	if (!reader->started && !start_read(request, &stream, reader, &found.now, answer))
 		return 0;
 	reader->log = at;
@@ -288,7 +332,7 @@ int sc_ds_log_read(struct sc_ds_logs *logs, size_t at, struct sc_log **handle,
 		       reader->live == SC_DS_SSE ? SC_DS_SSE_BYTES : PAGE_BYTES, &answer->body,
 		       &found.end, err);
 	if (rc == SC_E_DATA && sc_hole_end(*handle, reader->at + 1))
-		return refuse_lost(answer);
+		return refuse_hole(*handle, reader->at + 1, answer);
 	if (rc == SC_E_REFUSED) { /* trimmed in between */
 		sc_ds_answer_error(answer, 410, "what is at this offset was trimmed");
 		return 0;
