@@ -262,3 +262,19 @@ groups:
         annotations:
           summary: "No node serves shard {{ $labels.shard }}"
           description: Read the nodes' error output. This rule assumes one job for each store.
+
+      - alert: ScStreamsRejectsWrites
+        expr: sc_streams_finding{kind=~"disk|store|shard"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "sc-streams at {{ $labels.instance }} cannot store messages ({{ $labels.kind }})"
+          description: Its /health and error output give the reason. See MONITORING in sc-streams(1).
+
+      - alert: ScStreamsDamaged
+        expr: sc_streams_finding{kind=~"unreadable|set-aside"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "sc-streams at {{ $labels.instance }} cannot read some of its data ({{ $labels.kind }})"
+          description: Run sc-streams verify on its store, and sc-log verify on the logs that it serves.

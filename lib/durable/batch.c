@@ -237,6 +237,7 @@ int sc_ds_batch(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chores 
 		rc = attempt(ds, call, NULL, err);
 		if (rc < 0) {
 			commit_failed(ds, err);
+			sc_ds_condition_note(ds, call, err);
 			refuse_all(ds, call, atomic_load(&ds->broken));
 		}
 		tried = false;
@@ -246,6 +247,7 @@ int sc_ds_batch(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chores 
 		return do_chores(ds, chores, err);
 	if (calls) {
 		commit_failed(ds, err);
+		sc_ds_condition_note(ds, calls, err);
 		refuse_all(ds, calls, tried && atomic_load(&ds->broken));
 	}
 	return rc;

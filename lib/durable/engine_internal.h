@@ -227,6 +227,7 @@ struct sc_ds {
 	struct sc_err upkeep_err;
 	pthread_cond_t upkeep_ended;
 	atomic_bool stopping, broken, closing;
+	_Atomic uint64_t rejected_bytes; /* of the smallest call that found no space; 0: none */
 	pthread_t writer;
 	bool has_writer;
 	LIST_HEAD(, sc_ds_copying) copying; /* with `lock` */
@@ -342,6 +343,10 @@ int sc_ds_batch(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chores 
 /* The first row of the expiry index, and whether there is something to delete; and readers that died
  * are forgotten. */
 int sc_ds_batch_look(struct sc_ds *ds, struct sc_err *err);
+
+/* -- condition.c -- */
+/* In the writer's thread, before CALL is refused because of ERR. */
+void sc_ds_condition_note(struct sc_ds *ds, const struct sc_ds_call *call, const struct sc_err *err);
 
 /* -- write.c -- */
 /* Decides one call: its answer, and what it changes. */

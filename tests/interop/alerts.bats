@@ -314,6 +314,20 @@ kill_sealer() {
 	fires ScReplicaLagging=critical ScStreamSilent
 }
 
+@test "a local stream store that cannot grow, a stream that cannot be read, and a server that is down" {
+	ready server prlimit --fsize=8000000 sc-streams --listen 127.0.0.1:0 --log t=data/t streams
+	keep healthy 'sc_streams_health 0'
+	run -22 curl -fs -X PUT --data-binary @- "http://127.0.0.1:$port/v1/stream/s" < <(head -c 9000000 /dev/zero)
+	keep failing 'sc_streams_store_ok 0'
+	fires ScStreamsRejectsWrites
+	rm -r data/t
+	run -22 curl -fs "http://127.0.0.1:$port/v1/stream/t"
+	keep failing 'sc_streams_finding.*unreadable'
+	fires ScStreamsDamaged ScStreamsRejectsWrites
+	rm failing/server.prom
+	fires ScServerDown
+}
+
 @test "a shard whose owner was killed" {
 	local node=(sc-streams --listen 127.0.0.1:0 --store "file://$PWD/store" --shards 2 --lease-ttl 1h)
 

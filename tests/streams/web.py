@@ -285,11 +285,13 @@ class Sse:
             if all(line.startswith(b":") for line in lines):
                 continue  # a comment
             check(lines[0] in (b"event: data", b"event: control"), "no event of ours:", block[:200])
+            if lines[-1].startswith(b"id: "):  # the reference server sends none
+                position(lines.pop()[4:].decode())
             # as every parser does: one blank after the colon is taken away
             check(all(line.startswith(b"data:") for line in lines[1:]), "a line of user data starts a line:", block[:300])
             data = [line[5:] for line in lines[1:]]
             data = b"\n".join(d[1:] if d.startswith(b" ") else d for d in data)
-            return Event(lines[0][7:].decode(), data, block + b"\n\n")
+            return Event(lines[0][7:].decode(), data, b"\n".join(lines) + b"\n\n")
 
     def pair(self):
         """One data event and its control event; (None, control) when there is no data."""

@@ -173,6 +173,8 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 		rc = open_workers(http, err);
 	if (rc == 0)
 		rc = sc_ds_http_attach(http, err);
+	if (rc == 0)
+		rc = sc_ds_monitor_open(http, err);
 	return rc;
 }
 
@@ -181,6 +183,7 @@ static void close_all(struct sc_ds_http *http)
 	sc_http_server_free(http->server);
 	sc_loop_free(http->loop);
 	sc_ds_http_detach(http);
+	sc_ds_monitor_close(http->monitor);
 	for (size_t i = 0; http->workers && i < http->worker_count; i++) {
 		for (size_t k = 0; http->workers[i].logs && k < http->logs.count; k++)
 			sc_log_close(http->workers[i].logs[k]);

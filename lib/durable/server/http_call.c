@@ -136,10 +136,8 @@ static void read_once(struct sc_ds_conn *conn)
 	else
 		rc = sc_ds_read(conn->ds, &conn->call.request, &conn->reader, conn->over, answer,
 				&err);
-	if (rc < 0) {
-		sc_ds_http_warn(http, &err, "");
-		sc_ds_answer_busy(answer, "the stream cannot be read now");
-	}
+	if (rc < 0)
+		sc_ds_conn_read_failed(conn, &err);
 	sc_ds_conn_charge(conn);
 }
 
@@ -167,10 +165,8 @@ static void read_and_arm(struct sc_ds_conn *conn)
 	rc = sc_ds_wait(conn->ds, &conn->reader, &conn->waiter, &err);
 	if (rc != 0)
 		conn->waiter_state = SC_DS_WAITER_NONE;
-	if (rc < 0) {
-		sc_ds_http_warn(conn->worker->http, &err, "");
-		sc_ds_answer_busy(&conn->call.answer, "the stream cannot be read now");
-	}
+	if (rc < 0)
+		sc_ds_conn_read_failed(conn, &err);
 }
 
 bool sc_ds_conn_read(struct sc_ds_conn *conn)

@@ -7,7 +7,7 @@
 #define ALLOWED \
 	"Content-Type, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, If-None-Match, " \
 	"Producer-Id, Producer-Epoch, Producer-Seq, Stream-Forked-From, Stream-Fork-Offset, " \
-	"Stream-Fork-Sub-Offset, Authorization"
+	"Stream-Fork-Sub-Offset, Authorization, Last-Event-ID"
 #define EXPOSED \
 	"Stream-Next-Offset, Stream-Cursor, Stream-Up-To-Date, Stream-Closed, ETag, Location, " \
 	"Producer-Epoch, Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq, " \

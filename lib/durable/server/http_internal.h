@@ -26,6 +26,7 @@
 #include "durable/server/jobs.h"
 #include "durable/subs/subs.h"
 #include "durable/server/webhook.h"
+#include "health/verdict.h"
 #include "net/http/access.h"
 #include "net/http/client/upstream.h"
 #include "net/http/metrics.h"
@@ -97,6 +98,7 @@ struct sc_ds_conn {
 	struct sc_span target;
 	struct sc_bytes scratch, location;
 	struct sc_span query, host, authorization, forwarded_host, forwarded_proto;
+	struct sc_span last_event_id;
 	struct sc_ds_call call; /* request and answer */
 	struct sc_ds_sub_request *sub; /* of SC_DS_ROUTE_RESERVED, or NULL */
 	struct sc_bytes body;
@@ -160,6 +162,7 @@ struct sc_ds_http {
 	pthread_rwlock_t tokens_lock;
 	struct sc_tokens *tokens;
 	struct sc_ds_logs logs;
+	struct sc_ds_monitor *monitor;
 	struct sc_bytes every; /* the fields of every answer, as lines */
 	struct sc_bytes rejection; /* the response to a connection beyond a limit */
 	pthread_mutex_t webhooks_lock;
@@ -265,6 +268,19 @@ bool sc_ds_conn_read(struct sc_ds_conn *conn);
 int sc_ds_conn_wait(struct sc_ds_conn *conn, int64_t until_us);
 /* Ends the wait: no wake-up follows. */
 void sc_ds_conn_unwait(struct sc_ds_conn *conn);
+
+/* -- http_health.c -- */
+struct sc_ds_health {
+	struct sc_verdict verdict;
+	const char *outage; /* the problem that makes the whole server unfit for requests, or NULL */
+};
+/* Any thread. Never waits for a bucket. */
+struct sc_ds_health sc_ds_http_health(struct sc_ds_http *http);
+/* Logs ERR and makes 503 the answer. It is a problem until the same read no longer fails. */
+void sc_ds_conn_read_failed(struct sc_ds_conn *conn, const struct sc_err *err);
+/* Sets http->monitor. Close it after the loop and the pools, also after a failure. */
+int sc_ds_monitor_open(struct sc_ds_http *http, struct sc_err *err);
+void sc_ds_monitor_close(struct sc_ds_monitor *monitor);
 
 /* -- http_reply.c -- */
 void sc_ds_conn_reply(struct sc_ds_conn *conn);

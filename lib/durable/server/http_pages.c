@@ -75,34 +75,28 @@ void sc_ds_count(struct sc_ds_conn *conn)
 
 /* Pages. */
 
-/* NULL if there is none. */
-static const char *health_problem(struct sc_ds_http *http)
-{
-	struct sc_ds_node_status status;
-	struct sc_ds_stats stats;
-	struct sc_err err;
-
-	if (http->o.node) {
-		sc_ds_node_status(http->o.node, &status);
-		return status.problem;
-	}
-	if (sc_ds_stats(http->ds, &stats, &err) < 0 || stats.broken)
-		return "the store takes no writes";
-	return NULL;
-}
-
+/* One damaged stream must not take all the others out of a load balancer. */
 void sc_ds_page_health(struct sc_ds_conn *conn)
 {
 	struct sc_ds_answer *answer = &conn->call.answer;
-	const char *problem = health_problem(conn->worker->http);
+	const struct sc_ds_health health = sc_ds_http_health(conn->worker->http);
 
 	answer->cache = SC_DS_CACHE_NO_STORE;
-	if (problem) {
-		sc_ds_answer_busy(answer, problem);
+	if (health.outage) {
+		sc_ds_answer_busy(answer, health.outage);
 		return;
 	}
 	answer->status = 200;
-	(void)sc_bytes_puts(&answer->body, "ok\n");
+	(void)sc_bytes_putf(&answer->body, "%s\n", sc_verdict_word(&health.verdict));
+	for (size_t i = 0; i < health.verdict.count; i++)
+		(void)sc_bytes_putf(&answer->body, "%s\n", health.verdict.problems[i].reason);
+}
+
+static void put_health(const struct sc_verdict *verdict, struct sc_metrics *out)
+{
+	sc_metrics_put(out, "health", SC_VERDICT_HELP, (uint64_t)sc_verdict_status(verdict));
+	sc_metrics_family(out, "finding", "1 for each problem that the server has now.");
+	sc_verdict_samples(verdict, NULL, NULL, out);
 }
 
 static void put_requests(const struct sc_ds_http *http, struct sc_metrics *out)
@@ -220,7 +214,6 @@ static void put_engine(const struct sc_ds_stats *s, struct sc_metrics *out)
 		{ "subscription_leases_over_total", "Leases that expired.", s->leases_over },
 		{ "subscription_fenced_total", "Worker requests for a wake that had ended.",
 		  s->fenced },
-		{ "store_ok", "1 while the store accepts writes.", !s->broken },
 	};
 
 	sc_metrics_family(out, "appends_total", "Appends, by outcome.");
@@ -245,7 +238,8 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 {
 	struct sc_ds_http *http = conn->worker->http;
 	struct sc_ds_answer *answer = &conn->call.answer;
-	struct sc_metrics m = { .out = &answer->body, .prefix = "sc_streams_" };
+	struct sc_metrics m = { .out = &answer->body, .prefix = "sc_" };
+	const struct sc_ds_health health = sc_ds_http_health(http);
 	struct sc_ds_stats stats;
 	struct sc_err err;
 
@@ -256,13 +250,20 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	}
 	answer->status = 200;
 	answer->cache = SC_DS_CACHE_NO_STORE;
+	sc_metrics_family(&m, "build_info", "The program's version.");
+	sc_metrics_sample_by(&m, "version", sc_version(), 1);
+	m.prefix = "sc_streams_";
+	put_health(&health.verdict, &m);
 	sc_metrics_family(&m, "info", "The program's version.");
 	sc_metrics_sample_by(&m, "version", sc_version(), 1);
 	sc_metrics_put(&m, "start_time_seconds", "When the server started, since 1970 UTC.",
 		       (uint64_t)(http->began_us / 1000000));
 	put_face(http, &m);
-	if (!http->o.node || sc_ds_put_cluster_metrics(http, &m, &stats))
+	if (!http->o.node || sc_ds_put_cluster_metrics(http, &m, &stats)) {
 		put_engine(&stats, &m);
+		sc_metrics_put(&m, "store_ok", "1 while the store accepts writes.",
+			       !stats.broken && !health.outage);
+	}
 	if (m.rc < 0 || sc_bytes_puts(&answer->type, SC_METRICS_TYPE) < 0)
 		sc_ds_answer_busy(answer, "out of memory");
 }

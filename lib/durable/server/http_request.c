@@ -32,6 +32,7 @@ static void take_fields(struct sc_ds_conn *conn, const struct sc_http_head *head
 		if (known && !known->data)
 			*known = head->fields[i].value;
 	}
+	conn->last_event_id = sc_http_field(head, "Last-Event-ID");
 	conn->host = sc_http_field(head, "Host");
 	conn->authorization = sc_http_field(head, "Authorization");
 	conn->forwarded_host = sc_http_field(head, "X-Forwarded-Host");

@@ -74,6 +74,24 @@ void sc_ds_conn_poll(struct sc_ds_conn *conn)
 		sc_http_conn_abort(&conn->net);
 }
 
+/* An EventSource reconnects to its first URL, so the ID of its last event replaces that offset. */
+static bool resume_events(struct sc_ds_conn *conn)
+{
+	enum sc_ds_offset_kind kind;
+	uint64_t position;
+
+	if (!conn->last_event_id.len)
+		return true;
+	if (!sc_ds_offset_parse(conn->last_event_id, &kind, &position)) {
+		sc_ds_conn_refuse(
+			conn, 400,
+			"Last-Event-ID is not an offset; send the id of an event, or omit it");
+		return false;
+	}
+	conn->call.request.query.offset = conn->last_event_id;
+	return true;
+}
+
 static void begin_read(struct sc_ds_conn *conn)
 {
 	struct sc_ds_request *request = &conn->call.request;
@@ -83,8 +101,13 @@ static void begin_read(struct sc_ds_conn *conn)
 		sc_http_conn_abort(&conn->net);
 		return;
 	}
-	if (request->query.live.data && sc_span_is(request->query.live, "sse"))
+	if (request->query.live.data && sc_span_is(request->query.live, "sse")) {
 		conn->reader.read_bytes = SC_DS_SSE_BYTES;
+		if (!resume_events(conn)) {
+			sc_ds_conn_reply(conn);
+			return;
+		}
+	}
 	if (!conn->net.tls && !conn->worker->http->pool)
 		conn->reader.loan = &conn->worker->loan;
 	sc_ds_conn_poll(conn);
@@ -102,10 +125,8 @@ static void head_stream(struct sc_ds_conn *conn)
 				    answer, &err);
 	else
 		rc = sc_ds_head(conn->ds, conn->call.request.path, answer, &err);
-	if (rc == 0)
-		return;
-	sc_ds_http_warn(http, &err, "");
-	sc_ds_answer_busy(answer, "the stream cannot be read now");
+	if (rc < 0)
+		sc_ds_conn_read_failed(conn, &err);
 }
 
 void sc_ds_conn_work(struct sc_ds_conn *conn)

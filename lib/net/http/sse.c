@@ -176,11 +176,13 @@ static int put_field(struct sc_bytes *out, const char *prefix, struct sc_span va
 	return SC_BYTES_JOIN(out, sc_span_str(prefix), value, SC_SPAN("\n"));
 }
 
-static int put_id(struct sc_bytes *out, const uint64_t *id)
+static int put_id(struct sc_bytes *out, const struct sc_sse_message *m)
 {
 	char digits[20];
 
-	return id ? put_field(out, "id: ", sc_span(digits, sc_u64_digits(digits, *id))) : 0;
+	if (m->id_text)
+		return put_field(out, "id: ", sc_span_str(m->id_text));
+	return m->id ? put_field(out, "id: ", sc_span(digits, sc_u64_digits(digits, *m->id))) : 0;
 }
 
 static int put_data(struct sc_bytes *out, const struct sc_sse_message *m)
@@ -197,9 +199,9 @@ static int put_data(struct sc_bytes *out, const struct sc_sse_message *m)
 int sc_sse_put(struct sc_bytes *out, const struct sc_sse_message *m)
 {
 	size_t before = out->len;
-	int rc = m->name ? put_field(out, "event: ", sc_span_str(m->name)) : put_id(out, m->id);
+	int rc = m->name ? put_field(out, "event: ", sc_span_str(m->name)) : put_id(out, m);
 
-	if (rc < 0 || put_data(out, m) < 0 || (m->name && put_id(out, m->id) < 0) ||
+	if (rc < 0 || put_data(out, m) < 0 || (m->name && put_id(out, m) < 0) ||
 	    sc_bytes_putc(out, '\n') < 0) {
 		out->len = before;
 		return SC_E_NOMEM;

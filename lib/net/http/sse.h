@@ -50,6 +50,7 @@ enum sc_sse_form {
 struct sc_sse_message {
 	const char *name;   /* NULL: none */
 	const uint64_t *id; /* NULL: none. It follows the data of a named event, else precedes it */
+	const char *id_text; /* in place of `id`; one line */
 	struct sc_span data;
 	enum sc_sse_form form;
 };

@@ -418,8 +418,8 @@ TEST(sse_is_one_data_and_one_control_event_a_batch)
 	CHECK_INT(post("/a", "x"), 204);
 	CHECK_INT(post("/a", "y\nz"), 204);
 	CHECK_OK(sc_ds_read(ds, &r, &reader, false, &a, &err), &err);
-	CHECK(!strncmp(sc_bytes_str(&a.body),
-		       "event: data\ndata:xy\ndata:z\n\nevent: control\ndata:{", 49));
+	CHECK(!strncmp(sc_bytes_str(&a.body), "event: data\ndata:xy\ndata:z\nid: ", 31));
+	CHECK(!strncmp(a.body.data + 31 + SC_DS_OFFSET_LEN, "\n\nevent: control\ndata:{", 23));
 	close.request.closed = SC_SPAN("true");
 	CHECK_INT(ask(close, NULL), 204);
 	CHECK_OK(sc_ds_read(ds, &r, &reader, false, &a, &err), &err);
