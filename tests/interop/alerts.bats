@@ -324,7 +324,9 @@ kill_sealer() {
 	run -22 curl -fs "http://127.0.0.1:$port/v1/stream/t"
 	keep failing 'sc_streams_finding.*unreadable'
 	fires ScStreamsDamaged ScStreamsRejectsWrites
-	rm failing/server.prom
+	stop server
+	run ! shows sc_
+	keep failing
 	fires ScServerDown
 }
 
