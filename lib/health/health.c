@@ -8,6 +8,7 @@
 #include "base/jsonw.h"
 #include "cli/opt.h"
 #include "health/exam_internal.h"
+#include "health/verdict.h"
 #include "log/reader.h"
 #include "log/replica/status.h"
 #include "log/report/jobs.h"
@@ -23,13 +24,6 @@ static const struct {
 	SC_FINDINGS(X)
 #undef X
 };
-
-const char *sc_health_level_word(enum sc_health_level level)
-{
-	static const char *const words[] = { "ok", "warning", "critical" };
-
-	return words[level];
-}
 
 const char *sc_problem_word(enum sc_problem problem)
 {
@@ -268,19 +262,9 @@ enum sc_health_level sc_health_worst(const struct sc_health *health)
 	return worst;
 }
 
-static void put_problem(struct sc_jsonw *w, const char *kind, const char *reason,
-			enum sc_health_level level)
-{
-	sc_jsonw_object(w, NULL);
-	sc_jsonw_str(w, "kind", kind);
-	sc_jsonw_str(w, "reason", reason);
-	sc_jsonw_str(w, "level", sc_health_level_word(level));
-	sc_jsonw_end(w);
-}
-
 void sc_health_put_problem(struct sc_jsonw *w, const char *kind, const char *reason)
 {
-	put_problem(w, kind, reason, SC_HEALTH_CRITICAL);
+	sc_verdict_put_problem(w, kind, reason, SC_HEALTH_CRITICAL);
 }
 
 void sc_health_put(const struct sc_health *health, struct sc_jsonw *w)
@@ -289,7 +273,7 @@ void sc_health_put(const struct sc_health *health, struct sc_jsonw *w)
 	/* /stats was released with one kind for both problems of an archive. */
 	for (int i = 0; i < SC_PROBLEM_COUNT; i++)
 		if (health->problems[i])
-			put_problem(w,
-				    sc_problem_word(i == SC_PROBLEM_LOST ? SC_PROBLEM_ARCHIVE : i),
-				    health->problems[i], health->levels[i]);
+			sc_verdict_put_problem(
+				w, sc_problem_word(i == SC_PROBLEM_LOST ? SC_PROBLEM_ARCHIVE : i),
+				health->problems[i], health->levels[i]);
 }

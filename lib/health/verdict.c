@@ -1,7 +1,16 @@
 /* health/verdict.c: see health/verdict.h. */
 #include "health/verdict.h"
 
+#include "base/jsonw.h"
 #include "net/http/metrics.h"
+
+/* It is here so that a server without logs does not link the log engine. */
+const char *sc_health_level_word(enum sc_health_level level)
+{
+	static const char *const words[] = { "ok", "warning", "critical" };
+
+	return words[level];
+}
 
 void sc_verdict_add(struct sc_verdict *verdict, const char *kind, enum sc_health_level level,
 		    const char *reason)
@@ -38,6 +47,16 @@ const char *sc_verdict_word(const struct sc_verdict *verdict)
 	const int status = sc_verdict_status(verdict);
 
 	return status == SC_VERDICT_UNKNOWN ? "unknown" : sc_health_level_word(status);
+}
+
+void sc_verdict_put_problem(struct sc_jsonw *w, const char *kind, const char *reason,
+			    enum sc_health_level level)
+{
+	sc_jsonw_object(w, NULL);
+	sc_jsonw_str(w, "kind", kind);
+	sc_jsonw_str(w, "reason", reason);
+	sc_jsonw_str(w, "level", sc_health_level_word(level));
+	sc_jsonw_end(w);
 }
 
 void sc_verdict_samples(const struct sc_verdict *verdict, const char *label, const char *text,

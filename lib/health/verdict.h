@@ -33,6 +33,9 @@ void sc_verdict_add(struct sc_verdict *verdict, const char *kind, enum sc_health
 /* The worst level; SC_VERDICT_UNKNOWN if a worse one may have been missed. */
 int sc_verdict_status(const struct sc_verdict *verdict);
 const char *sc_verdict_word(const struct sc_verdict *verdict); /* of that status */
+/* One element of the JSON array "problems". */
+void sc_verdict_put_problem(struct sc_jsonw *w, const char *kind, const char *reason,
+			    enum sc_health_level level);
 /* A sample of the current family for each problem, by kind and severity. LABEL may be NULL. */
 void sc_verdict_samples(const struct sc_verdict *verdict, const char *label, const char *text,
 			struct sc_metrics *m);
