@@ -255,6 +255,21 @@ groups:
           summary: "A replica of {{ $labels.stream }} has not been in sync for over a minute"
           description: Check that the node reaches the bucket, and that sc-log replicate runs if the server has no --store.
 
+      - alert: ScBrokerLostMessages
+        expr: sc_broker_finding{kind=~"dropped|expired|abandoned|unacked|restart"}
+        labels: {severity: warning}
+        annotations:
+          summary: "The broker {{ $labels.instance }} has lost messages within the last hour ({{ $labels.kind }})"
+          description: Its log and /stats give the endpoint and the reason. Check the workers of that endpoint.
+
+      - alert: ScBrokerShortOfSpace
+        expr: sc_broker_finding{kind=~"memory|limit|state"}
+        for: 1m
+        labels: {severity: '{{ or $labels.severity "critical" }}'}
+        annotations:
+          summary: "The broker {{ $labels.instance }} is at a limit, or cannot save its queues ({{ $labels.kind }})"
+          description: Its log and /stats give the remedy. A restart does not help.
+
       - alert: ScShardUnowned
         expr: sum by (job, shard) (sc_streams_shard_owned) == 0
         for: 1m

@@ -83,7 +83,7 @@ bool sc_broker_admits(const struct sc_broker *b, struct sc_span endpoint)
 }
 
 int sc_broker_join(struct sc_broker *b, struct sc_span endpoint, const struct sc_ulid *uid,
-		   bool admin, void *user, struct sc_broker_node **ret_node)
+		   unsigned traits, void *user, struct sc_broker_node **ret_node)
 {
 	struct sc_broker_node *node = sc_calloc(1, sizeof(*node));
 	int rc;
@@ -92,7 +92,10 @@ int sc_broker_join(struct sc_broker *b, struct sc_span endpoint, const struct sc
 		return SC_E_NOMEM;
 	node->user = user;
 	node->uid = *uid;
-	node->admin = admin;
+	node->admin = traits & SC_BROKER_ADMIN;
+	node->order_unknown = traits & SC_BROKER_ORDER_UNKNOWN;
+	node->temporary = traits & SC_BROKER_TEMPORARY;
+	node->reconnects = traits & SC_BROKER_RECONNECTS;
 	node->order = b->o.order;
 	rc = sc_broker_endpoint_need(b, endpoint, &node->endpoint);
 	if (rc == 0) {
@@ -116,6 +119,20 @@ int sc_broker_join(struct sc_broker *b, struct sc_span endpoint, const struct sc
 	return 0;
 }
 
+static void fix_order(struct sc_broker *b, struct sc_broker_node *node)
+{
+	if (!node->order_unknown)
+		return;
+	node->order_unknown = false;
+	sc_broker_node_judge(b, node);
+}
+
+void sc_broker_assume_order(struct sc_broker *b, struct sc_broker_node *node)
+{
+	fix_order(b, node);
+	sc_broker_dispatch(b);
+}
+
 /* The message that a node held is settled: acknowledged, or lost. */
 static void settle_held(struct sc_broker *b, struct sc_broker_node *node)
 {
@@ -126,12 +143,23 @@ static void settle_held(struct sc_broker *b, struct sc_broker_node *node)
 	TAILQ_REMOVE(&b->held_list, node, held);
 }
 
+static bool endpoint_ends_with(const struct sc_broker_node *node)
+{
+	const struct sc_broker_endpoint *e = node->endpoint;
+	bool may_return = node->reconnects && e->subscription_count > 0;
+
+	return node->temporary && !may_return && e->node_count == 1 && !e->kept;
+}
+
 void sc_broker_leave(struct sc_broker *b, struct sc_broker_node *node)
 {
 	struct sc_broker_endpoint *endpoint = node->endpoint;
+	bool ends = endpoint_ends_with(node);
 
 	if (node->holding)
 		b->count.lost_unacked++;
+	if (node->holding && !ends)
+		sc_broker_lose(b, SC_BROKER_UNACKED, endpoint, 1);
 	settle_held(b, node);
 	sc_broker_slot_leave(node);
 	if (endpoint->node_count == 0)
@@ -140,7 +168,10 @@ void sc_broker_leave(struct sc_broker *b, struct sc_broker_node *node)
 	b->count.nodes--;
 	sc_broker_note(b, SC_MSG_NODE_LEFT, endpoint->by_name.key, &node->uid);
 	sc_broker_tell_events(b);
-	sc_broker_endpoint_settle(b, endpoint);
+	if (ends)
+		sc_broker_endpoint_free(b, endpoint);
+	else
+		sc_broker_endpoint_settle(b, endpoint);
 	sc_broker_unhold(b, sizeof(*node));
 	free(node);
 	sc_broker_dispatch(b);
@@ -185,8 +216,10 @@ void sc_broker_input(struct sc_broker *b, struct sc_broker_node *node, struct sc
 		return;
 	b->count.received++;
 	fault = sc_msg_read(bytes, &r);
-	if (r.ordered)
+	if (r.ordered) {
 		node->order = r.order;
+		fix_order(b, node);
+	}
 	if (fault == SC_MSG_MALFORMED) {
 		b->count.refused++;
 		sc_broker_close_node(b, node, 1007, r.reason);
@@ -222,6 +255,7 @@ void sc_broker_tick(struct sc_broker *b)
 {
 	close_late(b);
 	sc_broker_objects_tick(b);
+	sc_broker_trouble_tick(b);
 }
 
 void sc_broker_work(struct sc_broker *b)

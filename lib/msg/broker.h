@@ -70,9 +70,20 @@ void sc_broker_work(struct sc_broker *broker);
 struct sc_ulid sc_broker_uid(struct sc_broker *broker);
 /* Whether a node may come to this endpoint: false at the limit of endpoints, and when stopping. */
 bool sc_broker_admits(const struct sc_broker *broker, struct sc_span endpoint);
+enum sc_broker_trait {
+	SC_BROKER_ADMIN = 1,
+	/* It gets no delivery until a message shows its order, or sc_broker_assume_order. */
+	SC_BROKER_ORDER_UNKNOWN = 2,
+	/* If it is the last to leave its endpoint, that ends, unless a command configured it. */
+	SC_BROKER_TEMPORARY = 4,
+	/* With TEMPORARY: it may return, so the endpoint ends only if it has no subscriptions. */
+	SC_BROKER_RECONNECTS = 8,
+};
 /* ENDPOINT: 1 to 255 bytes of UTF-8. USER is what the hooks get. */
-int sc_broker_join(struct sc_broker *broker, struct sc_span endpoint, const struct sc_ulid *uid, bool admin,
+int sc_broker_join(struct sc_broker *broker, struct sc_span endpoint, const struct sc_ulid *uid, unsigned traits,
 		   void *user, struct sc_broker_node **ret_node);
+/* Stops waiting for the node's first message, if that has not arrived. */
+void sc_broker_assume_order(struct sc_broker *broker, struct sc_broker_node *node);
 /* A whole binary message of the node. */
 void sc_broker_input(struct sc_broker *broker, struct sc_broker_node *node, struct sc_span bytes);
 /* Its socket takes no data, which hooks may say as well, or takes data again. */
@@ -111,6 +122,25 @@ struct sc_broker_stats {
 #undef X
 };
 void sc_broker_stats(const struct sc_broker *broker, struct sc_broker_stats *ret_stats);
+
+enum sc_broker_loss_kind {
+	SC_BROKER_DROPPED,   /* by a full queue */
+	SC_BROKER_EXPIRED,   /* by max_age_us */
+	SC_BROKER_ABANDONED, /* with an idle endpoint */
+	SC_BROKER_UNACKED,   /* with a node, except one whose endpoint ended too */
+	SC_BROKER_LOSS_KINDS
+};
+struct sc_broker_loss {
+	uint64_t count;                     /* of messages, since the start */
+	char endpoint[SC_MSG_NAME_MAX + 1]; /* one with a recent loss, printable; empty if unknown */
+};
+const struct sc_broker_loss *sc_broker_loss(struct sc_broker *broker, enum sc_broker_loss_kind kind);
+
+/* REFUSING lasts from a refusal until memory is no longer nearly full. */
+enum sc_broker_pressure { SC_BROKER_ROOMY, SC_BROKER_NEARLY_FULL, SC_BROKER_REFUSING };
+enum sc_broker_pressure sc_broker_pressure(const struct sc_broker *broker);
+/* What uses the memory, and how to free it. Valid until the next tick. */
+const char *sc_broker_memory_advice(struct sc_broker *broker);
 
 /* Each endpoint; stops at the first negative, and returns it. */
 struct sc_broker_endpoint_stats {

@@ -81,7 +81,7 @@ static bool has_room(const struct call *c, size_t bytes)
 
 static enum sc_msg_fault full(struct call *c)
 {
-	return fault(c, SC_MSG_LIMIT, "the broker holds as much as it may (--max-memory)");
+	return fault(c, SC_MSG_LIMIT, sc_broker_memory_refusal(c->b));
 }
 
 #define TOO_MANY_CHANNELS "there are as many channels as there may be"
@@ -367,7 +367,7 @@ static enum sc_msg_fault tell_stats(struct call *c)
 	if (sc_broker_stats_data(b, &b->data) < 0)
 		return fault(c, SC_MSG_LIMIT, "the broker is out of memory");
 	if (b->hooks.has_room && !b->hooks.has_room(b->arg, c->node->user, b->data.len))
-		return full(c);
+		return fault(c, SC_MSG_LIMIT, "the connection buffers are full (--max-memory)");
 	sc_broker_notice(b, c->node, SC_MSG_STATS_SUBJECT, c->msg->uid,
 			 sc_span(b->data.data, b->data.len));
 	return SC_MSG_OK;

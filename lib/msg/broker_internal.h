@@ -3,13 +3,14 @@
  *
  * Owns      broker.c: nodes and what they send; broker_object.c: channels and endpoints;
  *           broker_subscription.c: who wants what; broker_route.c: from channels to nodes;
- *           broker_command.c: the channel system; broker_report.c: what the broker itself sends.
+ *           broker_command.c: the channel system; broker_report.c: what the broker itself sends;
+ *           broker_trouble.c: lost messages and lack of memory.
  * Units     as broker.h.
  * Errors    as broker.h.
  * Safety    one thread.
  * Source    wsmsg 7 to 14.
  *
- * Calls run one way: broker.c, command, route, report, object, subscription.
+ * Calls run one way: broker.c, command, route, report, object, subscription, trouble.
  */
 #ifndef SC_MSG_BROKER_INTERNAL_H
 #define SC_MSG_BROKER_INTERNAL_H
@@ -45,6 +46,7 @@ struct sc_broker_endpoint {
 	struct sc_queue queue;
 	bool kept, sized, is_dirty;
 	uint64_t mark;                 /* of the last routing that found it */
+	uint64_t seen_full, seen_age;  /* the counts of its queue at the last sc_broker_loss */
 	/* Nodes have slots; rotation goes by them. */
 	struct sc_broker_node **slots;
 	uint64_t *ready;               /* a bit a slot */
@@ -66,6 +68,7 @@ struct sc_broker_node {
 	uint32_t slot;
 	enum sc_msg_order order;
 	bool admin, blocked, closing, leaving, holding;
+	bool order_unknown, temporary, reconnects; /* see enum sc_broker_trait */
 	unsigned char held_len;
 	char held_uid[SC_MSG_UID_MAX];
 };
@@ -132,6 +135,9 @@ struct sc_broker {
 	size_t target_count, target_cap;
 	struct sc_broker_event events[SC_BROKER_EVENTS_MAX];
 	int event_count;
+	struct sc_broker_loss losses[SC_BROKER_LOSS_KINDS];
+	bool refused_memory;           /* since it became nearly full */
+	char advice[200];              /* of sc_broker_memory_advice; empty until that is needed */
 };
 
 /* Memory: of everything that peers make, in one number. */
@@ -217,6 +223,13 @@ void sc_broker_dispatch(struct sc_broker *b); /* what the dirty endpoints can de
 void sc_broker_forward(struct sc_broker *b);  /* some of what waits in channels */
 /* A message of a node on an ordinary channel. */
 void sc_broker_publish(struct sc_broker *b, struct sc_broker_node *node, const struct sc_msg *msg);
+
+/* broker_trouble.c */
+void sc_broker_lose(struct sc_broker *b, enum sc_broker_loss_kind kind,
+		    const struct sc_broker_endpoint *endpoint, uint64_t count);
+/* Records a refusal for lack of memory, and returns its text. */
+const char *sc_broker_memory_refusal(struct sc_broker *b);
+void sc_broker_trouble_tick(struct sc_broker *b);
 
 /* broker_command.c */
 void sc_broker_command(struct sc_broker *b, struct sc_broker_node *node, const struct sc_msg *msg);

@@ -159,10 +159,12 @@ static void tick_endpoints(struct sc_broker *b)
 		if (b->o.max_age_us && e->queue.count)
 			sc_queue_expire(&e->queue, b->mono_us - b->o.max_age_us);
 		if (b->o.endpoint_idle_us && e->node_count == 0 && !e->kept &&
-		    b->mono_us - e->alone_us >= b->o.endpoint_idle_us)
+		    b->mono_us - e->alone_us >= b->o.endpoint_idle_us) {
+			sc_broker_lose(b, SC_BROKER_ABANDONED, e, e->queue.count);
 			sc_broker_endpoint_free(b, e);
-		else
+		} else {
 			sc_broker_endpoint_settle(b, e);
+		}
 	}
 }
 
@@ -288,7 +290,8 @@ void sc_broker_slot_leave(struct sc_broker_node *node)
 
 void sc_broker_node_judge(struct sc_broker *b, struct sc_broker_node *node)
 {
-	bool ready = !node->holding && !node->blocked && !node->closing && !node->leaving;
+	bool ready = !node->holding && !node->blocked && !node->closing && !node->leaving &&
+		     !node->order_unknown;
 
 	set_ready(node, ready);
 	if (ready && node->endpoint->queue.count)

@@ -194,8 +194,7 @@ void sc_broker_publish(struct sc_broker *b, struct sc_broker_node *node, const s
 	int rc;
 
 	if (!sc_broker_has_room(b, sc_parcel_cost(msg))) {
-		sc_broker_error(b, node, msg->uid, SC_MSG_LIMIT,
-				"the broker holds as much as it may (--max-memory)");
+		sc_broker_error(b, node, msg->uid, SC_MSG_LIMIT, sc_broker_memory_refusal(b));
 		return;
 	}
 	rc = sc_broker_channel_need(b, msg->channel, &c);

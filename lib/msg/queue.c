@@ -295,3 +295,22 @@ int sc_queue_each(const struct sc_queue *q,
 	}
 	return 0;
 }
+
+uint64_t sc_queue_bytes(const struct sc_queue *q)
+{
+	const uint32_t samples_max = 251; /* a prime rarely matches a pattern in the sizes */
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < q->lane_count; i++) {
+		const struct sc_queue_lane *lane = &q->lanes[i];
+		uint32_t samples = lane->count < samples_max ? lane->count : samples_max;
+
+		for (uint64_t n = 0; n < samples; n++) {
+			uint64_t at = (lane->head + n * lane->count / samples) % lane->cap;
+
+			bytes += (uint64_t)sc_parcel_cost(&lane->ring[at]->msg) * lane->count /
+				 samples;
+		}
+	}
+	return bytes;
+}

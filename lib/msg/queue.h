@@ -71,6 +71,8 @@ int sc_queue_push(struct sc_queue *queue, unsigned priority, struct sc_parcel *p
 /* The oldest of the highest priority, with its reference; NULL when empty. */
 struct sc_parcel *sc_queue_pop(struct sc_queue *queue);
 const struct sc_parcel *sc_queue_peek(const struct sc_queue *queue);
+/* The bytes of its messages. For a long queue this is an estimate, so that the cost is bounded. */
+uint64_t sc_queue_bytes(const struct sc_queue *queue);
 /* Drops at once what does not fit any more. */
 void sc_queue_resize(struct sc_queue *queue, uint32_t size);
 /* Drops what was accepted before BEFORE_US. */

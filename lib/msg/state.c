@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -236,13 +237,40 @@ int sc_state_prepare(const char *path, struct sc_err *err)
 	return rc;
 }
 
+const char *sc_state_obstacle(const char *path, uint64_t bytes)
+{
+	char directory[PATH_MAX];
+	struct statvfs disk;
+
+	if (sc_path_parent(path, directory) < 0 || access(directory, W_OK | X_OK) < 0)
+		return "its directory is missing or read-only; restore that";
+	if (statvfs(directory, &disk) == 0 && disk.f_blocks &&
+	    (uint64_t)disk.f_bavail * disk.f_frsize <= bytes)
+		return "its disk is too full; free some space";
+	return NULL;
+}
+
 /* A file of its own: the state file itself comes and goes. */
+static bool lock_name(const char *path, char ret_name[PATH_MAX])
+{
+	int n = snprintf(ret_name, PATH_MAX, "%s.lock", path);
+
+	return n >= 0 && n < PATH_MAX;
+}
+
+bool sc_state_was_used(const char *path)
+{
+	char name[PATH_MAX];
+
+	return lock_name(path, name) && access(name, F_OK) == 0;
+}
+
 int sc_state_lock(const char *path, int *ret_lock, struct sc_err *err)
 {
 	char name[PATH_MAX];
-	int n = snprintf(name, sizeof(name), "%s.lock", path), fd, rc;
+	int fd, rc;
 
-	if (n < 0 || (size_t)n >= sizeof(name))
+	if (!lock_name(path, name))
 		return too_long(err);
 	fd = sc_owner_open(name, O_RDWR, 0600, path);
 	if (fd < 0)

@@ -24,7 +24,11 @@ int sc_state_read(const char *path, struct sc_broker *broker, struct sc_err *err
 int sc_state_remove(const char *path, struct sc_err *err);
 /* Makes its folder, and says whether the file can be written there. */
 int sc_state_prepare(const char *path, struct sc_err *err);
+/* Why a file of BYTES could not be written now, or NULL. */
+const char *sc_state_obstacle(const char *path, uint64_t bytes);
 
+/* Whether a broker has ever locked it. */
+bool sc_state_was_used(const char *path);
 /* PATH.lock is there and ours from now until *RET_LOCK is closed. */
 int sc_state_lock(const char *path, int *ret_lock, struct sc_err *err);
 

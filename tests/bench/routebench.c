@@ -80,7 +80,7 @@ static struct sc_broker_node *node_of(const char *endpoint)
 	struct sc_broker_node *node;
 	struct sc_ulid uid = sc_broker_uid(broker);
 
-	if (sc_broker_join(broker, sc_span_str(endpoint), &uid, true, NULL, &node) < 0)
+	if (sc_broker_join(broker, sc_span_str(endpoint), &uid, SC_BROKER_ADMIN, NULL, &node) < 0)
 		abort();
 	return node;
 }

@@ -116,7 +116,7 @@ usage() { # WORDS ARGUMENT...
 @test "pub: one message, its data, reference and uid" {
 	fake
 	run -0 sc-node pub orders submitted '{"id":42,"total":9.5}' --uid 01KB88X0G0AAAAAAAAAAAAAAA2 --reference hex:00ff
-	[[ -z $output ]]
+	[[ ${#lines[@]} == 1 && $output == *'warning: a message reached no endpoint'* ]]
 	run -0 sc-node pub orders submitted
 	run -0 sc-node pub orders submitted - <<<'[1,
 		2]'
@@ -141,7 +141,7 @@ usage() { # WORDS ARGUMENT...
 		["c","s",4]
 	L
 	run -1 --separate-stderr sc-node pub --json <lines
-	[[ $(jq -s -c '[.[].line]' <<<"$stderr") == '[5,6,7]' && -z $output ]]
+	[[ $(jq -s -c '[.[] | select(.level != "warning").line]' <<<"$stderr") == '[5,6,7]' && -z $output ]]
 	jq -se '[.[] | select(.channel == "c") | .data] == [1, 2, 3, 4]' broker.out
 	run -1 --separate-stderr sc-node pub --strict <lines
 	[[ $stderr == "sc-node: "*"line '5'"* ]]

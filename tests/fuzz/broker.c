@@ -73,8 +73,8 @@ static void come(struct sc_broker *b, int i)
 	static const char *const endpoints[] = { "a", "a", "b", "c" };
 	struct sc_ulid uid = sc_broker_uid(b);
 
-	must(sc_broker_join(b, sc_span_str(endpoints[i]), &uid, i == 0, &peers[i],
-			    &peers[i].node) == 0);
+	must(sc_broker_join(b, sc_span_str(endpoints[i]), &uid, i == 0 ? SC_BROKER_ADMIN : 0,
+			    &peers[i], &peers[i].node) == 0);
 }
 
 static void say(struct sc_broker *b, int i, struct sc_span bytes)

@@ -343,6 +343,24 @@ kill_sealer() {
 	fires ScShardUnowned
 }
 
+@test "a broker that drops a message, runs out of memory, and is down" {
+	ready broker sc-broker --listen 127.0.0.1:0 --queue-size 1 --max-memory 20000
+	export SC_BROKER_URL=ws://127.0.0.1:$port
+	sc-node ctl subscribe w jobs
+	keep healthy 'sc_broker_health 0'
+	printf '["jobs","x",%d]\n' 1 2 | sc-node pub
+	keep failing 'sc_broker_health 1'
+	fires ScBrokerLostMessages=warning
+	sc-node ctl endpoint size w 1000
+	run -1 sc-node pub < <(printf '["jobs","x",%d]\n' {1..200})
+	keep failing 'sc_broker_health 2'
+	fires ScBrokerLostMessages=warning ScBrokerShortOfSpace=critical
+	stop broker
+	run ! shows sc_
+	keep failing
+	fires ScServerDown
+}
+
 @test "the metrics of a healthy broker are valid, and raise no alert" {
 	ready broker sc-broker --listen 127.0.0.1:0
 	keep healthy '[a-z]'

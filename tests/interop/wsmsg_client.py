@@ -100,6 +100,21 @@ async def request():
     await c.close()
 
 
+async def worker():
+    """With the client's defaults, print as many jobs as the last argument says."""
+    got = asyncio.Queue()
+
+    async def take(_, m):
+        await got.put(m.data)
+
+    c = Client("w", port=int(sys.argv[2]))
+    await c.connect()
+    await c.subscribe("jobs", "*", take)
+    for _ in range(int(sys.argv[4])):
+        print(await soon(got), flush=True)
+    await c.close()
+
+
 async def publish_one():
     """Publish the JSON of the last argument and stay connected."""
     p = await client("p")

@@ -114,6 +114,20 @@ static int refusal(const struct sc_node_news *news, struct sc_err *err)
 	return err->code;
 }
 
+static void count_unrouted(struct sc_hub *h, uint64_t line)
+{
+	char which[40] = "a message";
+
+	if (h->result->unrouted++ || !h->role->warns_unrouted)
+		return;
+	if (line)
+		snprintf(which, sizeof(which), "line %llu", (unsigned long long)line);
+	h->o->say(SC_WARNING, NULL,
+		  "%s reached no endpoint and was discarded%s; to queue messages before their "
+		  "reader starts, run sc-node ctl subscribe ENDPOINT CHANNEL",
+		  which, line ? " (reported only once)" : "");
+}
+
 static void settle(struct sc_hub *h, const struct sc_node_news *news)
 {
 	struct sc_span data = news->msg.data;
@@ -122,7 +136,7 @@ static void settle(struct sc_hub *h, const struct sc_node_news *news)
 	if (news->kind == SC_NODE_ACKED) {
 		h->result->acked++;
 		if (sc_packed_next(&data, &count) && count.kind == SC_PACKED_UINT && count.u == 0)
-			h->result->unrouted++;
+			count_unrouted(h, news->tag);
 	}
 	if (h->role->settled)
 		h->role->settled(h, news->kind == SC_NODE_REFUSED);
@@ -310,6 +324,10 @@ static int open_link(struct sc_hub *h, struct sc_err *err)
 	struct sc_node_link_options options = h->o->link;
 
 	options.endpoint = h->result->endpoint;
+	if (!endpoint_outlives_run(h))
+		options.connection.subprotocol = options.retry ? SC_MSG_TEMPORARY
+							 ", " SC_MSG_RECONNECTS
+							       : SC_MSG_TEMPORARY;
 	options.connection.compress = false; /* small messages, one at a time */
 	options.connection.message_max = RECEIVE_MAX;
 	options.connection.send_max = h->o->message_max + (4u << 20);

@@ -31,6 +31,7 @@ struct sc_hub_role {
 	bool (*ignores)(const struct sc_msg *msg); /* dropping such a message loses nothing */
 	bool reads;            /* standard input */
 	bool publishes;        /* the lines of that input */
+	bool warns_unrouted;   /* of the first sent message that reaches no endpoint */
 	bool ends_at_eof;
 	bool prints;           /* on standard output: who reads that may end it */
 	bool prints_leftovers; /* messages that remain when the connection has ended */

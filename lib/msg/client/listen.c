@@ -1,4 +1,6 @@
 /* msg/client/listen.c: messages printed or given to a command, and acknowledged. */
+#include <sys/wait.h>
+
 #include "msg/client/hub_internal.h"
 
 static void publish_failed(struct sc_hub *h, const struct sc_hub_topic *topic)
@@ -13,20 +15,34 @@ static void publish_failed(struct sc_hub *h, const struct sc_hub_topic *topic)
 	sc_hub_send(h, &msg, 0);
 }
 
+/* The statuses of a shell for a program that is not executable or not found. */
+static bool could_not_run(const struct sc_child_end *end)
+{
+	int code = WEXITSTATUS(end->status);
+
+	return !end->errnum && WIFEXITED(end->status) && (code == 126 || code == 127);
+}
+
 static void on_child_end(void *arg, const struct sc_child_end *end)
 {
 	struct sc_hub *h = arg;
 	const struct sc_hub_listener *l = h->arg;
+	bool stops = could_not_run(end); /* every further message would fail too */
+	bool lost = stops && !l->on_fail.channel;
 	struct sc_err err;
 
-	if (sc_child_result(end, "cannot finish", &err) < 0) {
+	if (sc_child_result(end, stops ? "cannot run" : "cannot finish", &err) < 0) {
+		if (stops)
+			sc_err_next(&err, "%scorrect --exec and start again",
+				    lost ? "one message is lost; " : "");
 		sc_hub_command_failed(h, l->exec, &err);
 		if (l->on_fail.channel)
 			publish_failed(h, &l->on_fail);
 	}
 	sc_child_free(h->child);
 	h->child = NULL;
-	sc_hub_finish(h, true);
+	h->finishing |= stops;
+	sc_hub_finish(h, !lost);
 }
 
 static void execute(struct sc_hub *h, const struct sc_msg *msg)
@@ -95,6 +111,7 @@ int sc_hub_listen(const struct sc_hub_options *options, const struct sc_hub_list
 		.publishes = listener->publishes,
 		/* of sub --ack manual: nothing can be acknowledged any more */
 		.ends_at_eof = !listener->publishes || listener->exit_on_eof,
+		.warns_unrouted = true,
 		.prints = true,
 		.prints_leftovers = options->ack == SC_HUB_ACK_AUTO,
 		.stays = true,

@@ -11,11 +11,16 @@ static void send_one(struct sc_hub *h)
 int sc_hub_publish(const struct sc_hub_options *options, const struct sc_msg *msg,
 		   struct sc_hub_result *result, struct sc_err *err)
 {
-	static const struct sc_hub_role one = { .ready = send_one, .message = sc_hub_lose };
+	static const struct sc_hub_role one = {
+		.ready = send_one,
+		.message = sc_hub_lose,
+		.warns_unrouted = true,
+	};
 	static const struct sc_hub_role lines = {
 		.message = sc_hub_lose,
 		.reads = true,
 		.publishes = true,
+		.warns_unrouted = true,
 		.ends_at_eof = true,
 	};
 

@@ -41,6 +41,7 @@ static void on_tick(void *arg)
 
 	sc_daemon_now(d);
 	sc_broker_tick(d->broker);
+	(void)sc_daemon_examine(d);
 	sc_daemon_look(d);
 	sc_timer_start(d->tick, tick_ms(d));
 }
@@ -85,12 +86,14 @@ static int lock_state(struct sc_daemon *d, struct sc_err *err)
 static int load(struct sc_daemon *d, struct sc_err *err)
 {
 	struct sc_broker_stats s;
+	bool was_used = d->state && sc_state_was_used(d->state);
 	int rc = d->state ? lock_state(d, err) : 0;
 
 	if (rc < 0 || !d->state)
 		return rc;
 	sc_daemon_now(d);
 	rc = sc_state_read(d->state, d->broker, err);
+	d->state_vanished = was_used && rc == 0; /* a clean stop always writes the file */
 	if (rc == SC_E_DATA && err)
 		err->code = SC_E_PARTIAL; /* status 1 is what wsmsg 13 asks for */
 	if (rc <= 0)
@@ -238,6 +241,7 @@ int sc_daemon_run(const struct sc_daemon_options *options, struct sc_err *err)
 	sc_bytes_init(&d.frame, 1u << 20);
 	rc = set_up(&d, err);
 	if (rc == 0) {
+		(void)sc_daemon_examine(&d);
 		sc_daemon_look(&d);
 		sc_timer_start(d.tick, tick_ms(&d));
 		if (options->stats_ms > 0)
@@ -245,6 +249,7 @@ int sc_daemon_run(const struct sc_daemon_options *options, struct sc_err *err)
 		rc = sc_loop_run(d.service.loop, err);
 		sc_broker_stop(d.broker); /* nothing is delivered to those that are cut now */
 		sc_service_disconnect(&d.service);
+		(void)sc_daemon_examine(&d);
 		if (rc == 0)
 			rc = save(&d, err);
 		else

@@ -11,6 +11,8 @@
 	65536u /* larger messages go in frames of that: no more than one is ever copied */
 #define AFTER_PAUSE_BYTES 16384u /* a node that does not take its acks is not read any more */
 #define AFTER_MAX_BYTES ((size_t)32 << 20)
+#define SILENCE_MS \
+	1000 /* after this, a node that has sent nothing is served in the default order */
 
 /* The notice is for nodes: when there is none (any more), nobody needs it. */
 static void look_at_end(struct sc_daemon *d)
@@ -206,12 +208,35 @@ const struct sc_broker_hooks sc_daemon_broker_hooks = {
 
 /* From the node. */
 
-static bool offers_wsmsg(struct sc_span protocols)
+static bool offers(struct sc_span protocols, const char *name)
 {
 	while (protocols.len)
-		if (sc_span_is(sc_http_next_item(&protocols), "wsmsg"))
+		if (sc_span_is(sc_http_next_item(&protocols), name))
 			return true;
 	return false;
+}
+
+static unsigned traits_of(struct sc_daemon *d, const struct sc_request *request)
+{
+	/* Every release of sc-node does, and its --idle may be shorter than SILENCE_MS. */
+	bool reads_both_orders = sc_span_starts(request->user_agent, SC_SPAN("sc/"));
+	unsigned traits = reads_both_orders ? 0 : SC_BROKER_ORDER_UNKNOWN;
+
+	if (sc_daemon_is_admin(d, request))
+		traits |= SC_BROKER_ADMIN;
+	if (offers(request->protocols, SC_MSG_TEMPORARY))
+		traits |= SC_BROKER_TEMPORARY;
+	if (offers(request->protocols, SC_MSG_RECONNECTS))
+		traits |= SC_BROKER_RECONNECTS;
+	return traits;
+}
+
+static void on_silence(void *arg)
+{
+	struct sc_daemon_guest *g = arg;
+
+	sc_daemon_now(g->daemon);
+	sc_broker_assume_order(g->daemon->broker, g->node);
 }
 
 static void refuse_full(struct sc_daemon *d, struct sc_reply *reply)
@@ -242,13 +267,14 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 		return;
 	}
 	g = sc_calloc(1, sizeof(*g));
-	if (!g) {
+	if (!g || sc_timer_new(d->service.loop, on_silence, g, &g->silence, NULL) < 0) {
+		free(g);
 		reply->status = 503;
 		return;
 	}
 	g->daemon = d;
 	g->conn = conn;
-	g->admin = sc_daemon_is_admin(d, request);
+	g->traits = traits_of(d, request);
 	g->endpoint_len = len;
 	memcpy(g->endpoint, name, len);
 	sc_bytes_init(&g->after, AFTER_MAX_BYTES);
@@ -259,7 +285,7 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	memcpy(g->field + 14, text, 26);
 	memcpy(g->field + 40, "\r\n", 3);
 	reply->fields = g->field;
-	reply->protocol = offers_wsmsg(request->protocols) ? "wsmsg" : NULL;
+	reply->protocol = offers(request->protocols, "wsmsg") ? "wsmsg" : NULL;
 	sc_conn_set_user(conn, g);
 }
 
@@ -269,12 +295,14 @@ static void on_open(void *arg, struct sc_conn *conn)
 	struct sc_daemon *d = arg;
 
 	sc_daemon_now(d);
-	if (sc_broker_join(d->broker, sc_span(g->endpoint, g->endpoint_len), &g->uid, g->admin, g,
+	if (sc_broker_join(d->broker, sc_span(g->endpoint, g->endpoint_len), &g->uid, g->traits, g,
 			   &g->node) < 0) {
 		g->node = NULL;
 		sc_conn_close(conn, 1011, SC_SPAN("the broker has no room for the endpoint"));
 		return;
 	}
+	if (g->traits & SC_BROKER_ORDER_UNKNOWN)
+		sc_timer_start(g->silence, SILENCE_MS);
 	sc_service_say(&d->service, SC_DEBUG, "%s is a node of '%.*s'", sc_conn_peer(conn),
 		       (int)g->endpoint_len, g->endpoint);
 	sc_daemon_look(d);
@@ -310,6 +338,7 @@ static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span 
 	}
 	sc_parcel_unref(g->large);
 	sc_bytes_done(&g->after);
+	sc_timer_free(g->silence);
 	sc_conn_set_user(conn, NULL);
 	free(g);
 	sc_daemon_look(d);

@@ -2,7 +2,8 @@
  * msg/server/daemon_internal.h: what the files of the daemon share.
  *
  * Owns      daemon.c: the whole, signals, the end; daemon_guest.c: connections; daemon_door.c: who
- *           may come, and where to; daemon_page.c: numbers as pages and lines.
+ *           may come, and where to; daemon_page.c: numbers as pages and lines;
+ *           daemon_health.c: the list of problems.
  * Units     as daemon.h.
  * Errors    as daemon.h.
  * Safety    the loop's thread.
@@ -12,9 +13,26 @@
 #define SC_MSG_SERVER_DAEMON_INTERNAL_H
 
 #include "base/clock.h"
+#include "health/verdict.h"
 #include "msg/server/daemon.h"
 
 enum { SC_DAEMON_NODE = 1, SC_DAEMON_ADMIN = 2 };
+
+/* The kinds of problems that follow those of enum sc_broker_loss_kind. */
+enum {
+	SC_DAEMON_MEMORY = SC_BROKER_LOSS_KINDS,
+	SC_DAEMON_LIMIT,
+	SC_DAEMON_STATE,
+	SC_DAEMON_RESTART,
+	SC_DAEMON_PROBLEMS
+};
+
+struct sc_daemon_problem {
+	enum sc_health_level level, logged_level;
+	char reason[600];
+	uint64_t count, logged_count; /* of a loss */
+	int64_t lost_us, logged_us;   /* monotonic */
+};
 
 struct sc_daemon {
 	const struct sc_daemon_options *o;
@@ -26,6 +44,10 @@ struct sc_daemon {
 	struct sc_bytes frame;        /* a part of a large message, while it is written */
 	bool stopping;                /* the notice is out */
 	uint64_t refused_path, refused_full;
+	struct sc_daemon_problem problems[SC_DAEMON_PROBLEMS];
+	int logged_status;
+	bool logged_unrouted;
+	bool state_vanished;          /* an earlier run left no state file */
 };
 
 /* One WebSocket. */
@@ -34,7 +56,8 @@ struct sc_daemon_guest {
 	struct sc_conn *conn;
 	struct sc_broker_node *node;  /* from open to closed */
 	struct sc_ulid uid;
-	bool admin;
+	unsigned traits;              /* of enum sc_broker_trait */
+	struct sc_timer *silence;     /* ends the wait for its first message */
 	bool blocked;                 /* the broker knows that it takes nothing now */
 	bool paused;                  /* not read, until it has taken what waits for it */
 	struct sc_parcel *large;      /* on its way in parts */
@@ -66,6 +89,10 @@ bool sc_daemon_is_open(const struct sc_daemon *d);
 void sc_daemon_look(struct sc_daemon *d); /* after the broker did something: is there more to do? */
 extern const struct sc_server_hooks sc_daemon_server_hooks;
 extern const struct sc_broker_hooks sc_daemon_broker_hooks;
+
+/* daemon_health.c */
+/* Updates the problems, and logs the changes. The reasons are valid until the next call. */
+struct sc_verdict sc_daemon_examine(struct sc_daemon *d);
 
 /* daemon_page.c */
 void sc_daemon_http(void *arg, struct sc_conn *conn, const struct sc_request *request,

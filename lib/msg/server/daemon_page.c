@@ -1,5 +1,6 @@
 /* msg/server/daemon_page.c: numbers, for people, programs and Prometheus. */
 #include "base/jsonw.h"
+#include "base/version.h"
 #include "msg/server/daemon_internal.h"
 #include "net/http/http.h"
 #include "net/http/metrics.h"
@@ -17,9 +18,21 @@ static int put_endpoint(void *arg, const struct sc_broker_endpoint_stats *s)
 	return w->error;
 }
 
+static void put_problems(struct sc_jsonw *w, struct sc_daemon *d)
+{
+	const struct sc_verdict verdict = sc_daemon_examine(d);
+
+	sc_jsonw_str(w, "health", sc_verdict_word(&verdict));
+	sc_jsonw_array(w, "problems");
+	for (size_t i = 0; i < verdict.count; i++)
+		sc_verdict_put_problem(w, verdict.problems[i].kind, verdict.problems[i].reason,
+				       verdict.problems[i].level);
+	sc_jsonw_end(w);
+}
+
 int sc_daemon_stats_line(void *daemon, struct sc_bytes *out)
 {
-	const struct sc_daemon *d = daemon;
+	struct sc_daemon *d = daemon;
 	struct sc_jsonw w = sc_jsonw_bytes(out);
 	struct sc_broker_stats s;
 
@@ -29,6 +42,7 @@ int sc_daemon_stats_line(void *daemon, struct sc_bytes *out)
 #define X(name, help, grows) sc_jsonw_u64(&w, #name, s.name);
 	SC_BROKER_COUNTERS(X)
 #undef X
+	put_problems(&w, d);
 	sc_jsonw_object(&w, "per_endpoint");
 	(void)sc_broker_each_endpoint(d->broker, put_endpoint, &w);
 	return sc_jsonw_finish_line(&w);
@@ -88,10 +102,17 @@ static void put_server(struct sc_metrics *m, const struct sc_daemon *d)
 
 static int put_metrics(void *daemon, struct sc_bytes *out)
 {
-	const struct sc_daemon *d = daemon;
-	struct sc_metrics m = { .out = out, .prefix = "sc_broker_" };
+	struct sc_daemon *d = daemon;
+	const struct sc_verdict verdict = sc_daemon_examine(d);
+	struct sc_metrics m = { .out = out, .prefix = "sc_" };
 	struct sc_broker_stats s;
 
+	sc_metrics_family(&m, "build_info", "The program's version.");
+	sc_metrics_sample_by(&m, "version", sc_version(), 1);
+	m.prefix = "sc_broker_";
+	sc_metrics_put(&m, "health", SC_VERDICT_HELP, (uint64_t)sc_verdict_status(&verdict));
+	sc_metrics_family(&m, "finding", "1 for each problem that the broker has now.");
+	sc_verdict_samples(&verdict, NULL, NULL, &m);
 	sc_broker_stats(d->broker, &s);
 	sc_metrics_put(&m, "uptime_seconds", "seconds since the start.", s.uptime_s);
 #define X(name, help, grows) sc_metrics_put(&m, (grows) ? #name "_total" : #name, help ".", s.name);
@@ -107,6 +128,16 @@ static int put_metrics(void *daemon, struct sc_bytes *out)
 	return m.rc;
 }
 
+/* NULL if there is none. It gives no reason, because those name endpoints and this needs no token. */
+static const char *outage(struct sc_daemon *d)
+{
+	const struct sc_verdict verdict = sc_daemon_examine(d);
+
+	if (d->stopping)
+		return "stopping";
+	return sc_verdict_status(&verdict) >= SC_HEALTH_CRITICAL ? sc_verdict_word(&verdict) : NULL;
+}
+
 /* Plain requests; an endpoint of the same name is there all the same, for WebSockets. */
 void sc_daemon_http(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		    struct sc_reply *reply)
@@ -119,7 +150,7 @@ void sc_daemon_http(void *arg, struct sc_conn *conn, const struct sc_request *re
 	(void)conn;
 	sc_daemon_now(d);
 	if (sc_metrics_is_health(path)) {
-		sc_service_health(&d->service, d->stopping ? "stopping" : NULL, reply);
+		sc_service_health(&d->service, outage(d), reply);
 	} else if (sc_span_is(path, "/metrics")) {
 		sc_service_page(&d->service, SC_METRICS_TYPE, put_metrics, reply);
 	} else if (sc_span_is(path, "/stats")) {

@@ -19,6 +19,11 @@
 
 #define SC_MSG_NAME_MAX 255 /* channel, subject, endpoint, pattern */
 #define SC_MSG_UID_MAX 64   /* uid, reference */
+
+/* Subprotocols that a node offers to describe itself. The broker never selects them. */
+#define SC_MSG_TEMPORARY "sc.temporary"
+#define SC_MSG_RECONNECTS "sc.reconnects"
+
 #define SC_MSG_SYSTEM "system"
 
 /* A channel, subject, endpoint or pattern. LEAST is 0 for subjects and 1 for the others. */

@@ -273,7 +273,7 @@ static inline struct peer *join_as(const char *name, const char *endpoint, bool 
 	snprintf(p->name, sizeof(p->name), "%s", name);
 	p->named = true;
 	p->uid = uid;
-	CHECK(sc_broker_join(lab, sc_span_str(endpoint), &uid, admin, p, &p->node) == 0);
+	CHECK(sc_broker_join(lab, sc_span_str(endpoint), &uid, admin ? SC_BROKER_ADMIN : 0, p, &p->node) == 0);
 	return p;
 }
 

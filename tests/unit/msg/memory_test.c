@@ -103,8 +103,9 @@ static void come_all(void)
 	for (int i = 0; i < NODES; i++) {
 		struct sc_ulid uid = sc_broker_uid(broker);
 
-		if (!peers[i].node && sc_broker_join(broker, sc_span_str(endpoints[i]), &uid, true,
-						     &peers[i], &peers[i].node) < 0)
+		if (!peers[i].node &&
+		    sc_broker_join(broker, sc_span_str(endpoints[i]), &uid, SC_BROKER_ADMIN,
+				   &peers[i], &peers[i].node) < 0)
 			peers[i].node = NULL;
 	}
 }
