@@ -98,6 +98,7 @@ class Node(WebSocket):
         super().__init__(port, "/" + endpoint, window=window)
         self.endpoint = endpoint
         self.pieces = b""
+        self.say("system", "ack")  # shows its element order, so that deliveries need not wait
 
     def say(self, channel, subject, data=None, reference=None):
         uid_ = uid()

@@ -115,7 +115,7 @@ data_checksums() { find root/var/lib/sc root/etc/sc -type f -exec sha256sum {} +
 		{ until [ -e root/tmp/stop-feed ]; do sleep 0.1; done; kill $feed; } &
 		timeout 200 chroot --userspec sc:sc root /usr/bin/env -i PATH=/usr/bin bash /tmp/main-job.sh'
 
-	systemctl --root root enable sc-serve.socket sc-serve.service sc-streams sc-capture@trades sc-seal@trades.timer
+	systemctl --root root enable sc-serve.socket sc-serve.service sc-streams sc-broker sc-capture@trades sc-seal@trades.timer
 	before=$(data_checksums)
 	[[ $before == *var/lib/sc/trades/* ]]
 	in_root dpkg --remove sc
