@@ -62,7 +62,7 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 	put_table(&w, g);
 	if (g->wire >= 3)
 		sc_jsonw_span_or_null(&w, "stream_id", g->stream_id);
-	if (g->wire >= 2)
+	if (g->wire >= 2 || g->where.len)
 		sc_jsonw_raw(&w, "where", g->where);
 	/* Ours: the identity also where the original has no place for it. */
 	if (g->wire < 3)

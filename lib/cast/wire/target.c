@@ -275,8 +275,6 @@ static bool select_wire(struct sc_target *t, struct query *q, const struct sc_ta
 		return true;
 	if (t->publish && !rules->publish)
 		q->unknown[q->unknown_count++] = SC_SPAN("publish");
-	if (t->has_where)
-		q->unknown[q->unknown_count++] = SC_SPAN("where");
 	return true;
 }
 

@@ -25,6 +25,7 @@ struct value {
 struct term {
 	size_t name_at, name_len;
 	size_t first, count; /* values[first .. first + count) */
+	size_t nested;       /* instead of values: this many terms follow for the keys below it */
 };
 
 struct sc_where {
@@ -155,10 +156,46 @@ static int unknown_column(const struct sc_schema *schema, struct sc_span name, s
 	return SC_E_DATA;
 }
 
+/* What the schema declares for the keys of one object. Both NULL: any key may have any value. */
+struct keys {
+	const struct sc_schema *fields;
+	const struct sc_column *map_value;
+};
+
+static int add_terms(struct sc_where *w, const struct sc_json *object, struct keys keys,
+		     struct sc_err *err);
+
+static int add_nested(struct sc_where *w, struct sc_span key, const struct sc_json *object,
+		      const struct sc_column *column, struct sc_err *err)
+{
+	bool typed = column && column->type != SC_COL_JSON && !column->guess;
+	int shown = key.len < 100 ? (int)key.len : 100;
+	size_t at = w->term_count++;
+	struct keys keys = { 0 };
+	int rc;
+
+	if (typed && column->type == SC_COL_STRUCT)
+		keys.fields = column->children;
+	else if (typed && column->type == SC_COL_MAP)
+		keys.map_value = sc_schema_column(column->children, 0);
+	else if (typed)
+		return sc_err_set(err, SC_E_DATA, tried,
+				  "'%.*s' has the type %s, which has no keys", shown, key.data,
+				  sc_column_word(column->type));
+	rc = add_terms(w, object, keys, err);
+	w->terms[at].nested = w->term_count - at - 1;
+	if (rc == 0 && !w->terms[at].nested)
+		return sc_err_set(err, SC_E_DATA, tried, "the object for '%.*s' is empty", shown,
+				  key.data);
+	return rc;
+}
+
 static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json *json,
-		    const struct sc_schema *schema, struct sc_err *err)
+		    struct keys keys, struct sc_err *err)
 {
 	struct term *t = &w->terms[w->term_count];
+	const struct sc_schema *schema = keys.fields;
+	bool is_first = w->text.data[w->text.len - 1] == '{';
 	const struct sc_column *column;
 	struct sc_json_walk walk;
 	struct sc_json item;
@@ -168,21 +205,24 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 
 	t->name_at = w->store.len;
 	if (sc_json_unescape(key, &w->store) < 0 || sc_bytes_putc(&w->store, '\0') < 0 ||
-	    sc_bytes_putf(&w->text, "%s\"", w->term_count ? "," : "") < 0 ||
+	    sc_bytes_putf(&w->text, "%s\"", is_first ? "" : ",") < 0 ||
 	    sc_bytes_put(&w->text, key.data, key.len) < 0 || sc_bytes_puts(&w->text, "\":") < 0)
 		return sc_err_nomem(err, tried);
 	t->name_len = w->store.len - 1 - t->name_at;
 	name = sc_span(w->store.data + t->name_at, t->name_len);
 	if (schema && sc_schema_find(schema, name) < 0)
 		return unknown_column(schema, name, err);
-	column = schema ? sc_schema_column(schema, (size_t)sc_schema_find(schema, name)) : NULL;
+	column = schema ? sc_schema_column(schema, (size_t)sc_schema_find(schema, name))
+			: keys.map_value;
+	if (memchr(name.data, '\0', name.len))
+		return sc_err_set(err, SC_E_DATA, tried, "a name holds U+0000");
+	if (json->kind == SC_JSON_OBJECT)
+		return add_nested(w, key, json, column, err);
 	if (column && column->children)
 		return sc_err_set(err, SC_E_DATA, tried,
 				  "'%.*s' is a %s, not a scalar or binary column",
 				  name.len < 100 ? (int)name.len : 100, name.data,
 				  sc_column_word(column->type));
-	if (memchr(name.data, '\0', name.len))
-		return sc_err_set(err, SC_E_DATA, tried, "a name holds U+0000");
 	t->first = w->value_count;
 	echo = sc_jsonw_bytes(&w->text);
 	if (json->kind == SC_JSON_ARRAY) {
@@ -205,19 +245,18 @@ static int add_term(struct sc_where *w, struct sc_span key, const struct sc_json
 	return 0;
 }
 
-/* How many terms and values there are room for. */
-static size_t count_values(const struct sc_json *object, size_t *ret_terms)
+/* Returns the number of values, and adds to *TERMS. Stopping above TERMS_MAX also limits the depth. */
+static size_t count_values(const struct sc_json *object, size_t *terms)
 {
 	struct sc_json_walk walk, inner;
 	struct sc_json member, item;
 	struct sc_span key;
 	size_t values = 0;
 
-	*ret_terms = 0;
 	sc_json_walk_init(&walk, object);
-	while (sc_json_walk_next(&walk, &key, &member)) {
-		++*ret_terms;
-		values++;
+	while (*terms <= TERMS_MAX && sc_json_walk_next(&walk, &key, &member)) {
+		++*terms;
+		values += member.kind == SC_JSON_OBJECT ? count_values(&member, terms) : 1;
 		if (member.kind != SC_JSON_ARRAY)
 			continue;
 		sc_json_walk_init(&inner, &member);
@@ -243,16 +282,32 @@ static bool repeated(struct sc_json_walk walk, struct sc_span key, struct sc_byt
 	return false;
 }
 
+static int add_terms(struct sc_where *w, const struct sc_json *object, struct keys keys,
+		     struct sc_err *err)
+{
+	struct sc_bytes scratch = { .max = SIZE_MAX };
+	struct sc_json_walk walk;
+	struct sc_json member;
+	struct sc_span key;
+	int rc = sc_bytes_putc(&w->text, '{') < 0 ? sc_err_nomem(err, tried) : 0;
+
+	sc_json_walk_init(&walk, object);
+	while (rc == 0 && sc_json_walk_next(&walk, &key, &member))
+		if (!repeated(walk, key, &scratch))
+			rc = add_term(w, key, &member, keys, err);
+	if (rc == 0 && sc_bytes_putc(&w->text, '}') < 0)
+		rc = sc_err_nomem(err, tried);
+	sc_bytes_done(&scratch);
+	return rc;
+}
+
 int sc_where_parse(struct sc_span text, const struct sc_schema *schema, struct sc_where **ret_where,
 		   struct sc_err *err)
 {
-	struct sc_json object, member;
-	struct sc_json_walk walk;
-	struct sc_span key;
-	struct sc_bytes scratch;
+	struct sc_json object;
 	struct sc_where *w;
-	size_t terms, values;
-	int rc = 0;
+	size_t terms = 0, values;
+	int rc;
 
 	if (sc_json_scan(text, &object, NULL) < 0 || object.kind != SC_JSON_OBJECT)
 		return sc_err_set(err, SC_E_DATA, tried, "it must be a JSON object");
@@ -264,18 +319,12 @@ int sc_where_parse(struct sc_span text, const struct sc_schema *schema, struct s
 		return sc_err_nomem(err, tried);
 	sc_bytes_init(&w->store, SIZE_MAX);
 	sc_bytes_init(&w->text, SIZE_MAX);
-	sc_bytes_init(&scratch, SIZE_MAX);
 	w->terms = sc_calloc(terms + 1, sizeof(*w->terms));
 	w->values = sc_calloc(values + 1, sizeof(*w->values));
-	if (!w->terms || !w->values || sc_bytes_putc(&w->text, '{') < 0)
+	if (w->terms && w->values)
+		rc = add_terms(w, &object, (struct keys){ .fields = schema }, err);
+	else
 		rc = sc_err_nomem(err, tried);
-	sc_json_walk_init(&walk, &object);
-	while (rc == 0 && sc_json_walk_next(&walk, &key, &member))
-		if (!repeated(walk, key, &scratch))
-			rc = add_term(w, key, &member, schema, err);
-	if (rc == 0 && sc_bytes_putc(&w->text, '}') < 0)
-		rc = sc_err_nomem(err, tried);
-	sc_bytes_done(&scratch);
 	if (rc < 0) {
 		sc_where_free(w);
 		return rc;
@@ -301,17 +350,13 @@ struct sc_span sc_where_text(const struct sc_where *where)
 }
 
 /* 1, 0, or a negative code. */
-static int term_matches(const struct sc_where *w, const struct term *t, const struct sc_json *row,
-			struct sc_bytes *scratch)
+static int value_matches(const struct sc_where *w, const struct term *t,
+			 const struct sc_json *member, struct sc_bytes *scratch)
 {
-	static const struct sc_json null = { .kind = SC_JSON_NULL, .text = { "null", 4 } };
-	struct sc_json member;
 	struct value v;
 
-	if (!sc_json_get(row, w->store.data + t->name_at, &member))
-		member = null;
 	sc_bytes_clear(scratch);
-	if (canonical(&member, scratch, &v) < 0)
+	if (canonical(member, scratch, &v) < 0)
 		return SC_E_NOMEM;
 	for (size_t i = t->first; i < t->first + t->count; i++)
 		if (equal(&w->values[i], w->store.data, &v, scratch->data))
@@ -319,19 +364,36 @@ static int term_matches(const struct sc_where *w, const struct term *t, const st
 	return 0;
 }
 
+/* The same for COUNT terms, including the nested ones, on the keys of OBJECT. */
+static int terms_match(const struct sc_where *w, const struct term *terms, size_t count,
+		       const struct sc_json *object, struct sc_bytes *scratch)
+{
+	static const struct sc_json null = { .kind = SC_JSON_NULL, .text = { "null", 4 } };
+	int all = 1;
+
+	for (const struct term *t = terms; all > 0 && t < terms + count; t += 1 + t->nested) {
+		struct sc_json member;
+
+		if (!sc_json_get(object, w->store.data + t->name_at, &member))
+			member = null;
+		all = t->nested ? terms_match(w, t + 1, t->nested, &member, scratch)
+				: value_matches(w, t, &member, scratch);
+	}
+	return all;
+}
+
 int sc_where_match(const struct sc_where *where, struct sc_span row)
 {
 	struct sc_json json = { .kind = SC_JSON_OBJECT, .text = sc_json_trim(row) };
 	struct sc_bytes scratch;
-	int all = 1;
+	int all;
 
 	if (!where->term_count)
 		return 1;
 	if (!json.text.len || json.text.data[0] != '{')
 		json.kind = SC_JSON_NULL; /* no object: every column is missing */
 	sc_bytes_init(&scratch, SIZE_MAX);
-	for (size_t i = 0; all > 0 && i < where->term_count; i++)
-		all = term_matches(where, &where->terms[i], &json, &scratch);
+	all = terms_match(where, where->terms, where->term_count, &json, &scratch);
 	sc_bytes_done(&scratch);
 	return all;
 }

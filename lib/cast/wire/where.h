@@ -8,6 +8,7 @@
  * Source    streamcast-wire 11; man/sc-wire.7, "FILTERS".
  *
  * Equality is Python's: 1 == 1.0 == true, null == null, a missing key is null; integers are exact.
+ * An object in place of a value is a filter on the keys below that one.
  */
 #ifndef SC_CAST_WIRE_WHERE_H
 #define SC_CAST_WIRE_WHERE_H

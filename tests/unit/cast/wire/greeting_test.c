@@ -35,8 +35,8 @@ TEST(keys_in_order)
 {
 	BUILDS((1, true),
 	       "{\"streamcast\":1,\"stream\":\"trades\",\"end_offset\":1861,\"replay\":[1200,1861],"
-	       "\"durable\":true,\"schema\":{\"type\":\"object\"},\"archive\":null,\"stream_id\":"
-	       "\"0000-1\"}");
+	       "\"durable\":true,\"schema\":{\"type\":\"object\"},\"archive\":null,"
+	       "\"where\":{\"a\":1},\"stream_id\":\"0000-1\"}");
 	BUILDS((1, false),
 	       "{\"streamcast\":1,\"stream\":\"trades\",\"end_offset\":null,\"replay\":null,"
 	       "\"durable\":false,\"schema\":null,\"archive\":null,\"stream_id\":null}");

@@ -27,7 +27,6 @@ TEST(wire_and_publisher_select_the_protocol)
 	static const char *const refused[] = { "/t?wire",
 					       "/t?wire=3",
 					       "/t?wire=55",
-					       "/t?where={}&wire=1",
 					       "/t?publisher=a",
 					       "/t?publish&publisher=",
 					       "/t?publish&publisher=a%00",
@@ -121,8 +120,8 @@ TEST(unknown_keys_are_told_sorted_and_first)
 	CHECK_SPAN(target.name, "a");
 	CHECK_INT(parse(1, false, "/a?publish"), 1);
 	CHECK_STR(refusal.detail, "unknown query parameters: publish");
-	CHECK_INT(parse(1, false, "/a?where={}"), 1);
-	CHECK_STR(refusal.detail, "unknown query parameters: where");
+	CHECK_INT(parse(1, false, "/a?where={}"), 0);
+	CHECK(target.has_where);
 	CHECK_INT(parse(2, false, "/a?where={}"), 0);
 	CHECK(target.has_where);
 	CHECK_SPAN(target.where, "{}");

@@ -90,3 +90,33 @@ TEST(refusals)
 	sc_where_free(where);
 	sc_schema_free(schema);
 }
+
+TEST(nested_keys)
+{
+	CHECK_INT(match("{\"d\":{\"s\":1}}", "{\"d\":{\"x\":0,\"s\":1}}"), 1);
+	CHECK_INT(match("{\"d\":{\"s\":1}}", "{\"d\":{\"s\":2},\"s\":1}"), 0);
+	CHECK_INT(match("{\"d\":{\"s\":1}}", "{\"d.s\":1}"), 0);
+	CHECK_INT(match("{\"d\":{\"s\":1}}", "{\"d\":[{\"s\":1}]}"), 0);
+	CHECK_INT(match("{\"d.s\":1}", "{\"d.s\":1}"), 1);
+	CHECK_INT(match("{\"d.s\":1}", "{\"d\":{\"s\":1}}"), 0);
+	CHECK_INT(match("{\"d\":{\"s\":null}}", "{\"d\":7}"), 1);
+	CHECK_INT(match("{\"d\":{\"e\":{\"s\":[1,2]}},\"t\":3}",
+			"{\"t\":3,\"d\":{\"e\":{\"s\":2}}}"),
+		  1);
+	CHECK_INT(match("{\"d\":{\"e\":{\"s\":[1,2]}},\"t\":3}",
+			"{\"d\":{\"t\":3,\"e\":{\"s\":2}}}"),
+		  0);
+	CHECK_INT(match("{\"d\":{\"s\":1},\"d\":{\"t\":1}}", "{\"d\":{\"t\":1}}"), 1);
+}
+
+TEST(nested_keys_count_towards_the_limit)
+{
+	struct sc_bytes text = { .max = 1 << 16 };
+	struct sc_where *where;
+
+	for (int i = 0; i < 129; i++)
+		CHECK_INT(sc_bytes_putf(&text, "%c\"%d\":{\"a\":1}", i ? ',' : '{', i), 0);
+	CHECK_INT(sc_bytes_putc(&text, '}'), 0);
+	REFUSES(sc_bytes_str(&text), NULL, "more than 256");
+	sc_bytes_done(&text);
+}
