@@ -50,6 +50,7 @@ static void on_tick(void *arg)
 		if (!app->maintain && app->ticks % UNSEALED_TICKS == i % UNSEALED_TICKS)
 			sc_host_check_unsealed(app->hosts[i]);
 	}
+	sc_permit_tick(app);
 	if (++app->ticks % KEEP_ALIVE_TICKS == 0)
 		sc_events_keep_alive(app);
 	sc_timer_start(app->tick, TICK_MS);
@@ -113,9 +114,9 @@ static int tell_ready(struct sc_app *app, struct sc_err *err)
 }
 
 static const struct sc_token_word token_words[] = {
-	{ "read", SC_MAY_READ },
-	{ "publish", SC_MAY_PUBLISH },
-	{ "all", SC_MAY_READ | SC_MAY_PUBLISH },
+	{ "read", SC_MAY_READ | SC_TOKEN_BY_PREFIX },
+	{ "publish", SC_MAY_PUBLISH | SC_TOKEN_BY_PREFIX },
+	{ "all", SC_MAY_READ | SC_MAY_PUBLISH | SC_TOKEN_BY_PREFIX },
 	{ NULL, 0 },
 };
 

@@ -102,6 +102,7 @@ struct sc_app {
 	struct sc_wake *fed;
 	struct sc_timer *tick;
 	unsigned ticks;
+	uint64_t checked_reloads; /* service.token_reloads when the visits were last checked */
 	struct sc_survey survey;
 	struct sc_stdin input;
 	LIST_HEAD(, sc_visit) subscribers; /* WebSockets and server-sent events */
@@ -132,13 +133,15 @@ int sc_directory_open(struct sc_app *app, struct sc_err *err);
 bool sc_directory_check(struct sc_directory *directory, struct sc_span name);
 /* sc_app_host for a request, which must not depend on when the directory was last scanned. */
 struct sc_host *sc_directory_host(const struct sc_app *app, struct sc_span name);
-/* The logs that cannot be served, with their reasons. An unreadable directory counts as ".". */
-void sc_directory_stats(const struct sc_directory *directory, struct sc_jsonw *w);
+/* The number of logs that cannot be served, and their reasons. An unreadable directory counts as ".". */
+void sc_directory_stats(const struct sc_directory *directory, const struct sc_grant *grant,
+			struct sc_jsonw *w);
 void sc_directory_close(struct sc_directory *directory);
 int sc_maintain_open(struct sc_app *app, struct sc_err *err);
 /* Why the maintenance of HOST's log fails or is stalled, valid until the loop's next turn; or NULL. */
 const char *sc_maintain_failure(const struct sc_host *host);
-void sc_maintain_stats(const struct sc_maintain *maintain, struct sc_jsonw *w);
+void sc_maintain_stats(const struct sc_maintain *maintain, const struct sc_grant *grant,
+		       struct sc_jsonw *w);
 void sc_maintain_metrics(const struct sc_maintain *maintain, struct sc_metrics *out);
 void sc_maintain_close(struct sc_maintain *maintain); /* stops sc-seal and waits for it */
 
@@ -190,6 +193,8 @@ struct sc_visit {
 	LIST_ENTRY(sc_visit) host_link, consumer_link;
 	struct sc_consumer *consumer;  /* NULL: it has reported no name */
 	struct sc_position position;   /* of a reporter; a subscriber has its own */
+	char *authorization;           /* of its request; NULL without a token file */
+	bool limited;                  /* its token has a prefix */
 	bool knows_blocks;             /* the client has offered them */
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */
@@ -213,8 +218,18 @@ void sc_visit_dismiss(struct sc_visit *visit, int code, const char *reason);
 bool sc_visit_flush(struct sc_visit *visit, size_t keep_bytes);
 /* What it keeps has changed: that counts for the memory of all connections. */
 void sc_visit_weigh(struct sc_visit *visit);
-/* What a token allows. */
+
+/* permit.c: what a token allows. A function with REPLY puts the refusal there when it returns false. */
 enum { SC_MAY_READ = 1, SC_MAY_PUBLISH = 2 };
+bool sc_permit_request(struct sc_app *app, const struct sc_request *request,
+		       struct sc_grant *ret_grant, struct sc_reply *reply);
+bool sc_permit_stream(const struct sc_grant *grant, unsigned need, struct sc_span name,
+		      struct sc_reply *reply);
+bool sc_permit_shows(const struct sc_grant *grant, const char *name); /* in a list of streams */
+/* That refusal, listing only the streams that the token of VISIT may use. */
+struct sc_close sc_permit_no_such_stream(const struct sc_visit *visit);
+/* Reloads the token file, and closes the connections that it no longer allows. */
+void sc_permit_tick(struct sc_app *app);
 
 void sc_publish_open(struct sc_visit *visit);
 void sc_publish_message(struct sc_visit *visit, struct sc_span data);
@@ -226,7 +241,8 @@ void sc_publish_replies(struct sc_host *host); /* the writer has some */
 /* consumers.c. VISIT is a subscriber or reporter of a log. */
 void sc_consumers_message(struct sc_visit *visit, struct sc_span text);
 void sc_consumers_leave(struct sc_visit *visit); /* before its subscriber is freed */
-struct sc_reply sc_consumers_delete(struct sc_app *app, struct sc_span path); /* retires a name */
+struct sc_reply sc_consumers_delete(struct sc_app *app, const struct sc_grant *grant,
+				    struct sc_span path); /* retires a name */
 void sc_consumers_stats(const struct sc_host *host, struct sc_jsonw *w);
 void sc_consumers_metrics(const struct sc_app *app, struct sc_metrics *out);
 void sc_consumers_exchange(struct sc_host *host); /* with the reports in the log's directory */
@@ -254,10 +270,11 @@ void sc_events_keep_alive(struct sc_app *app);
 
 /* Bodies of the other answers, appended to OUT; ARG is the app. */
 int sc_report_metrics(void *arg, struct sc_bytes *out);
-int sc_report_stats(void *arg, struct sc_bytes *out);
+int sc_report_stats(const struct sc_app *app, const struct sc_grant *grant, struct sc_bytes *out);
 
 /* Serves the status page or its data to a client that may read. False: REQUEST is for neither. */
-bool sc_status_serve(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply);
+bool sc_status_serve(struct sc_app *app, const struct sc_grant *grant,
+		     const struct sc_request *request, struct sc_reply *reply);
 /* Adapts a 401 or 403 in REPLY so that a browser shows the page's sign-in form. */
 void sc_status_refuse(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply);
 

@@ -171,7 +171,8 @@ static struct sc_reply retire(struct sc_host *host, const char *name)
 	};
 }
 
-struct sc_reply sc_consumers_delete(struct sc_app *app, struct sc_span path)
+struct sc_reply sc_consumers_delete(struct sc_app *app, const struct sc_grant *grant,
+				    struct sc_span path)
 {
 	struct sc_span rest = sc_span_skip(path, path.len > 0);
 	const char *infix = memmem(rest.data, rest.len, INFIX, strlen(INFIX));
@@ -179,12 +180,15 @@ struct sc_reply sc_consumers_delete(struct sc_app *app, struct sc_span path)
 	struct sc_host *host = sc_directory_host(app, sc_span(rest.data, len));
 	char text[3 * SC_CONSUMER_NAME_MAX + 1];
 	struct sc_bytes name = sc_bytes_fixed(text, sizeof(text));
+	struct sc_reply refusal = { 0 };
 
 	if (!infix)
 		return (struct sc_reply){ .status = 405,
 					  .fields = "Allow: GET, HEAD\r\n",
 					  .body = SC_SPAN("only /STREAM" INFIX
 							  "NAME can be deleted\n") };
+	if (!sc_permit_stream(grant, SC_MAY_READ, sc_span(rest.data, len), &refusal))
+		return refusal;
 	if (!host || !host->log)
 		return (struct sc_reply){
 			.status = 404,

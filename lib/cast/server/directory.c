@@ -299,13 +299,21 @@ static void put_unavailable(struct sc_jsonw *w, const char *name, const char *re
 	sc_jsonw_end(w);
 }
 
-void sc_directory_stats(const struct sc_directory *d, struct sc_jsonw *w)
+void sc_directory_stats(const struct sc_directory *d, const struct sc_grant *grant,
+			struct sc_jsonw *w)
 {
+	const struct subdir *first = d ? LIST_FIRST(&d->entries) : NULL;
+	bool unreadable = d && d->unreadable;
+	size_t count = unreadable;
+
+	for (const struct subdir *e = first; e; e = LIST_NEXT(e, link))
+		count += e->error && sc_permit_shows(grant, e->name);
+	sc_jsonw_u64(w, "unavailable", count);
 	sc_jsonw_array(w, "unavailable_logs");
-	if (d && d->unreadable)
+	if (unreadable)
 		put_unavailable(w, ".", d->reason);
-	for (struct subdir *e = d ? LIST_FIRST(&d->entries) : NULL; e; e = LIST_NEXT(e, link))
-		if (e->error)
+	for (const struct subdir *e = first; e; e = LIST_NEXT(e, link))
+		if (e->error && sc_permit_shows(grant, e->name))
 			put_unavailable(w, e->name, e->reason);
 	sc_jsonw_end(w);
 }

@@ -342,7 +342,8 @@ static bool is_failing(const struct sc_host *host)
 	       *host->seal_status != sc_code_status(SC_E_BUSY);
 }
 
-void sc_maintain_stats(const struct sc_maintain *m, struct sc_jsonw *w)
+void sc_maintain_stats(const struct sc_maintain *m, const struct sc_grant *grant,
+		       struct sc_jsonw *w)
 {
 	if (!m) {
 		sc_jsonw_null(w, "maintenance");
@@ -354,7 +355,7 @@ void sc_maintain_stats(const struct sc_maintain *m, struct sc_jsonw *w)
 	sc_jsonw_u64(w, "restarts", m->restarts);
 	sc_jsonw_array(w, "failing");
 	for (size_t i = 0; i < m->app->host_count; i++)
-		if (is_failing(m->app->hosts[i]))
+		if (is_failing(m->app->hosts[i]) && sc_permit_shows(grant, m->app->hosts[i]->name))
 			sc_jsonw_str(w, NULL, m->app->hosts[i]->name);
 	sc_jsonw_end(w);
 	sc_jsonw_end(w);

@@ -277,9 +277,8 @@ static void put_seconds(struct sc_jsonw *w, const char *name, int64_t us)
 }
 
 /* The members that the original has (streamcast-wire 13), then ours. */
-int sc_report_stats(void *arg, struct sc_bytes *out)
+int sc_report_stats(const struct sc_app *app, const struct sc_grant *grant, struct sc_bytes *out)
 {
-	const struct sc_app *app = arg;
 	struct sc_jsonw w = sc_jsonw_bytes(out);
 	int64_t now_us = sc_wall_us();
 
@@ -289,8 +288,11 @@ int sc_report_stats(void *arg, struct sc_bytes *out)
 	for (size_t i = 0; i < app->host_count; i++) {
 		struct sc_host *h = app->hosts[i];
 		struct sc_stream_stats s;
-		int rc = sc_stream_stats(h->stream, &s, NULL);
+		int rc;
 
+		if (!sc_permit_shows(grant, h->name))
+			continue;
+		rc = sc_stream_stats(h->stream, &s, NULL);
 		if (rc < 0 && h->discovered) /* it is about to be removed */
 			continue;
 		if (rc < 0)
@@ -322,8 +324,7 @@ int sc_report_stats(void *arg, struct sc_bytes *out)
 		sc_jsonw_end(&w);
 	}
 	sc_jsonw_end(&w);
-	sc_jsonw_u64(&w, "unavailable", app->unavailable);
-	sc_directory_stats(app->directory, &w);
-	sc_maintain_stats(app->maintain, &w);
+	sc_directory_stats(app->directory, grant, &w);
+	sc_maintain_stats(app->maintain, grant, &w);
 	return sc_jsonw_finish_line(&w);
 }

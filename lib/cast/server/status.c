@@ -125,18 +125,19 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 	}
 }
 
-static void put_overview(struct sc_jsonw *w, const struct sc_app *app)
+static void put_overview(struct sc_jsonw *w, const struct sc_app *app, const struct sc_grant *grant)
 {
 	sc_jsonw_str(w, "version", sc_version());
 	sc_jsonw_i64(w, "clock_ms", sc_mono_us() / 1000);
 	sc_jsonw_i64(w, "time_ms", sc_wall_us() / 1000);
 	sc_jsonw_i64(w, "uptime_ms", (sc_wall_us() - app->started_us) / 1000);
 	sc_jsonw_bool(w, "tokens", sc_service_needs_token(&app->service));
-	sc_jsonw_u64(w, "unavailable", app->unavailable);
-	sc_directory_stats(app->directory, w);
-	sc_maintain_stats(app->maintain, w);
+	sc_directory_stats(app->directory, grant, w);
+	sc_maintain_stats(app->maintain, grant, w);
 	sc_jsonw_array(w, "streams");
 	for (size_t i = 0; i < app->host_count; i++) {
+		if (!sc_permit_shows(grant, app->hosts[i]->name))
+			continue;
 		sc_jsonw_object(w, NULL);
 		put_summary(w, app->hosts[i]);
 		sc_jsonw_end(w);
@@ -213,7 +214,8 @@ static bool query_value(struct sc_span target, const char *key, struct sc_span *
 }
 
 /* Writes the members that TARGET requests, and returns the HTTP status. */
-static int put_data(struct sc_jsonw *w, const struct sc_app *app, struct sc_span target)
+static int put_data(struct sc_jsonw *w, const struct sc_app *app, const struct sc_grant *grant,
+		    struct sc_span target)
 {
 	char decoded[3 * SC_HOST_NAME_MAX];
 	struct sc_bytes name = sc_bytes_fixed(decoded, sizeof(decoded));
@@ -222,10 +224,12 @@ static int put_data(struct sc_jsonw *w, const struct sc_app *app, struct sc_span
 	uint64_t after = 0;
 
 	if (!query_value(target, "detail", &value)) {
-		put_overview(w, app);
+		put_overview(w, app, grant);
 		return 200;
 	}
-	if (sc_percent_decode(&name, value, 0) == 0)
+	/* A stream that the overview omits is missing here too. A 403 would sign the page out. */
+	if (sc_percent_decode(&name, value, 0) == 0 &&
+	    sc_grant_allows(grant, SC_MAY_READ, sc_bytes_span(&name)))
 		host = sc_directory_host(app, sc_bytes_span(&name));
 	if (!host) {
 		sc_jsonw_str(w, "error", "no_such_stream");
@@ -240,14 +244,15 @@ static int put_data(struct sc_jsonw *w, const struct sc_app *app, struct sc_span
 	return 200;
 }
 
-static void serve_data(struct sc_app *app, struct sc_span target, struct sc_reply *reply)
+static void serve_data(struct sc_app *app, const struct sc_grant *grant, struct sc_span target,
+		       struct sc_reply *reply)
 {
 	struct sc_jsonw w;
 
 	sc_bytes_clear(&app->service.body);
 	w = sc_jsonw_bytes(&app->service.body);
 	sc_jsonw_object(&w, NULL);
-	reply->status = put_data(&w, app, target);
+	reply->status = put_data(&w, app, grant, target);
 	if (sc_jsonw_finish_line(&w) < 0)
 		reply->status = 503;
 	reply->type = "application/json";
@@ -276,12 +281,13 @@ static bool wants_data(const struct sc_request *request)
 		query_value(request->target, "detail", &value));
 }
 
-bool sc_status_serve(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply)
+bool sc_status_serve(struct sc_app *app, const struct sc_grant *grant,
+		     const struct sc_request *request, struct sc_reply *reply)
 {
 	if (wants_page(request))
 		serve_page(app, 200, reply);
 	else if (wants_data(request))
-		serve_data(app, request->target, reply);
+		serve_data(app, grant, request->target, reply);
 	else
 		return false;
 	return true;

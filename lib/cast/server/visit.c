@@ -24,9 +24,12 @@ void sc_visit_weigh(struct sc_visit *v)
 
 /* NULL, and a 503 in REPLY, if there is no memory for it or its filter. */
 static struct sc_visit *visit_new(struct sc_app *app, struct sc_conn *conn,
+				  const struct sc_request *request, const struct sc_grant *grant,
 				  const struct sc_target *target, struct sc_reply *reply)
 {
 	size_t filter_bytes = target->where.len ? SC_WHERE_BYTES(target->where.len) : 0;
+	bool has_token = sc_service_needs_token(&app->service);
+	char *authorization = has_token ? sc_span_dup(request->authorization) : NULL;
 	struct sc_visit *v = NULL;
 
 	if (!filter_bytes || sc_conn_has_room(conn, filter_bytes)) {
@@ -37,12 +40,19 @@ static struct sc_visit *visit_new(struct sc_app *app, struct sc_conn *conn,
 		reply->body = SC_SPAN(
 			"connections hold as much as they may (--max-memory); try again later\n");
 	}
-	if (!v) {
+	if (!v || (has_token && !authorization)) {
+		free(authorization);
+		free(v);
 		reply->status = 503;
 		return NULL;
 	}
 	*v = (struct sc_visit){
-		.app = app, .conn = conn, .wire = target->wire, .filter_bytes = filter_bytes
+		.app = app,
+		.conn = conn,
+		.wire = target->wire,
+		.filter_bytes = filter_bytes,
+		.authorization = authorization,
+		.limited = sc_grant_is_limited(grant),
 	};
 	sc_bytes_init(&v->out, SIZE_MAX / 4);
 	sc_conn_set_user(conn, v);
@@ -83,6 +93,7 @@ static void visit_free(struct sc_visit *v)
 	sc_timer_free(v->slow);
 	sc_bytes_done(&v->out);
 	sc_conn_set_user(v->conn, NULL);
+	free(v->authorization);
 	free(v);
 }
 
@@ -147,22 +158,26 @@ static void parse_route(const struct sc_app *app, struct sc_span text, struct ro
 	r->host = sc_app_host(app, r->target.name);
 }
 
-/* What a request may do (SC_MAY_ bits); 0 fills REPLY with the refusal. */
-static unsigned allow(struct sc_app *app, const struct sc_request *request, struct sc_reply *reply)
+/* False, with a 403 in REPLY, unless GRANT allows the WebSocket that R asks for. */
+static bool may_connect(const struct sc_request *request, const struct sc_grant *grant,
+			const struct route *r, struct sc_reply *reply)
 {
-	unsigned may = sc_service_allow(&app->service, request->authorization);
+	unsigned need = r->target.publish ? SC_MAY_PUBLISH : SC_MAY_READ;
 
-	if (!sc_service_needs_token(&app->service))
-		return request->untrusted ? SC_MAY_READ : SC_MAY_READ | SC_MAY_PUBLISH;
-	if (may)
-		return may;
-	reply->status = 401;
-	reply->fields = "WWW-Authenticate: Bearer realm=\"sc-serve\"\r\nWWW-Authenticate: Basic "
-			"realm=\"sc-serve\"\r\n";
-	reply->body = request->authorization.data
-			      ? SC_SPAN("the token is not known here\n")
-			      : SC_SPAN("a token is needed: Authorization: Bearer TOKEN\n");
-	return 0;
+	if (r->rc !=
+	    0) /* any permission on the stream is enough to learn why the target is invalid */
+		need = SC_MAY_READ | SC_MAY_PUBLISH;
+	if (grant->somewhere & need)
+		return sc_permit_stream(grant, need, r->target.name, reply);
+	reply->status = 403;
+	if (request->untrusted)
+		reply->body = SC_SPAN("this Origin may not publish; allow it with sc-serve "
+				      "--origin, or make the proxy forward Host\n");
+	else if (r->target.publish)
+		reply->body = SC_SPAN("this token may not publish\n");
+	else
+		reply->body = SC_SPAN("this token may not read\n");
+	return false;
 }
 
 /* 1: refused, because TARGET needs state that only a log has. */
@@ -206,17 +221,11 @@ static int attach_publisher(struct sc_visit *v, struct route *r)
 				&r->err);
 }
 
-/* Creates its subscriber or publisher; 1: refused. A missing stream is reported first. */
+/* Creates its subscriber or publisher; 1: refused. */
 static int attach(struct sc_visit *v, struct route *r)
 {
 	const struct sc_target *target = &r->target;
 
-	if (r->rc >= 0 && !r->host) {
-		sc_refusal_init(&r->refusal, SC_REFUSAL_NO_SUCH_STREAM);
-		r->refusal.serves = v->app->names;
-		r->refusal.serves_count = v->app->host_count;
-		return 1;
-	}
 	if (r->rc != 0)
 		return r->rc;
 	v->host = r->host;
@@ -244,6 +253,10 @@ static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 
 	if (r->in_directory && !r->host) { /* unlike a missing stream, this is worth a retry */
 		v->close = sc_close_with(SC_CLOSE_FAILED, "the log cannot be read");
+		return false;
+	}
+	if (r->rc >= 0 && !r->host) { /* reported before an invalid query */
+		v->close = sc_permit_no_such_stream(v);
 		return false;
 	}
 	rc = r->rc == 0 && !v->wait.over && !r->target.progress
@@ -321,25 +334,16 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 		       struct sc_reply *reply)
 {
 	struct sc_app *app = arg;
-	unsigned may = allow(app, request, reply);
+	struct sc_grant grant;
 	struct sc_visit *v = NULL;
 	struct route r;
 
-	if (!may)
+	if (!sc_permit_request(app, request, &grant, reply))
 		return;
 	parse_route(app, request->target, &r);
-	if (r.rc == 0 && !(may & (r.target.publish ? SC_MAY_PUBLISH : SC_MAY_READ))) {
-		reply->status = 403;
-		if (request->untrusted)
-			reply->body = SC_SPAN("this Origin may not publish; allow it with sc-serve "
-					      "--origin, or make the proxy forward Host\n");
-		else if (r.target.publish)
-			reply->body = SC_SPAN("this token may not publish\n");
-		else
-			reply->body = SC_SPAN("this token may not read\n");
-	} else if (!is_redirected(app, &r, reply)) {
-		v = visit_new(app, conn, &r.target, reply);
-	}
+	if (may_connect(request, &grant, &r, reply) && !is_redirected(app, &r, reply))
+		v = visit_new(app, conn, request, &grant, &r.target, reply);
+	sc_grant_done(&grant);
 	if (v)
 		v->knows_blocks = sc_envelope_offered(request->user_agent);
 	if (v && admit(v, kind_of(&r.target), &r) && r.target.publish) {
@@ -572,12 +576,16 @@ static bool take_last_id(const struct sc_request *request, struct sc_target *tar
 }
 
 static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct sc_request *request,
-			 struct sc_reply *reply)
+			 const struct sc_grant *grant, struct sc_reply *reply)
 {
 	struct sc_visit *v = NULL;
 	struct route r;
 
 	parse_route(app, request->target, &r);
+	if (!sc_permit_stream(grant, SC_MAY_READ, r.target.name, reply)) {
+		sc_target_done(&r.target);
+		return;
+	}
 	reply->status = 400;
 	if (r.host && r.rc == 0 && r.target.publish)
 		reply->body = SC_SPAN("publishing needs a WebSocket\n");
@@ -587,7 +595,7 @@ static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct 
 		reply->body = SC_SPAN(
 			"Last-Event-ID must be the offset of the last row received\n");
 	else if (r.target.publish || !is_redirected(app, &r, reply))
-		v = visit_new(app, conn, &r.target, reply);
+		v = visit_new(app, conn, request, grant, &r.target, reply);
 	if (v && admit(v, SC_VISIT_EVENTS, &r)) {
 		sc_events_accept(v, reply); /* a HEAD too: it is closed after the headers */
 	} else if (v) {
@@ -605,6 +613,43 @@ static bool is_health(const struct sc_app *app, struct sc_span path)
 	       !(sc_span_is(path, "/health") && sc_app_host(app, SC_SPAN("health")));
 }
 
+/* For every page that does not filter by stream: only a token without a prefix may see it. */
+static void serve_unfiltered(struct sc_app *app, const struct sc_grant *grant, const char *type,
+			     int (*write)(void *app, struct sc_bytes *out), struct sc_reply *reply)
+{
+	if (grant->everywhere & SC_MAY_READ) {
+		sc_service_page(&app->service, type, write, reply);
+	} else {
+		reply->status = 403;
+		reply->body = SC_SPAN(SC_GRANT_REFUSED_ROUTE "\n");
+	}
+}
+
+static void serve_stats(struct sc_app *app, const struct sc_grant *grant, struct sc_reply *reply)
+{
+	sc_bytes_clear(&app->service.body);
+	sc_service_respond(&app->service, sc_report_stats(app, grant, &app->service.body), 200,
+			   "application/json", reply);
+}
+
+/* The routes for a token that may read some streams. Each one must apply GRANT. */
+static void serve_reader(struct sc_app *app, struct sc_conn *conn, const struct sc_request *request,
+			 const struct sc_grant *grant, struct sc_reply *reply)
+{
+	struct sc_span path = sc_http_path(request->target);
+
+	if (sc_span_is(request->method, "DELETE"))
+		*reply = sc_consumers_delete(app, grant, path);
+	else if (sc_status_serve(app, grant, request, reply))
+		return;
+	else if (sc_span_is(path, "/metrics"))
+		serve_unfiltered(app, grant, SC_METRICS_TYPE, sc_report_metrics, reply);
+	else if (sc_span_is(path, "/stats"))
+		serve_stats(app, grant, reply);
+	else
+		serve_events(app, conn, request, grant, reply);
+}
+
 /* Small answers, and a stream for those without a WebSocket. */
 static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		    struct sc_reply *reply)
@@ -612,6 +657,7 @@ static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *re
 	struct sc_app *app = arg;
 	struct sc_span path = sc_http_path(request->target);
 	bool is_delete = sc_span_is(request->method, "DELETE");
+	struct sc_grant grant = { 0 };
 
 	if (!is_delete && is_health(app, path)) {
 		sc_service_health(&app->service,
@@ -620,21 +666,13 @@ static void on_http(void *arg, struct sc_conn *conn, const struct sc_request *re
 				  reply);
 		return;
 	}
-	if (!(allow(app, request, reply) & SC_MAY_READ)) {
+	if (sc_permit_request(app, request, &grant, reply) && (grant.somewhere & SC_MAY_READ)) {
+		serve_reader(app, conn, request, &grant, reply);
+	} else {
 		reply->status = reply->status ? reply->status : 403;
 		sc_status_refuse(app, request, reply);
-		return;
 	}
-	if (is_delete)
-		*reply = sc_consumers_delete(app, path);
-	else if (sc_status_serve(app, request, reply))
-		return;
-	else if (sc_span_is(path, "/metrics"))
-		sc_service_page(&app->service, SC_METRICS_TYPE, sc_report_metrics, reply);
-	else if (sc_span_is(path, "/stats"))
-		sc_service_page(&app->service, "application/json", sc_report_stats, reply);
-	else
-		serve_events(app, conn, request, reply);
+	sc_grant_done(&grant);
 }
 
 const struct sc_server_hooks sc_visit_hooks = {

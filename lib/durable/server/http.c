@@ -16,10 +16,10 @@
 #define UNIDENTIFIED_MAX 5000 /* connections beyond --max-per-address, without --max-clients */
 
 static const struct sc_token_word token_words[] = {
-	{ "read", SC_DS_MAY_READ },
-	{ "write", SC_DS_MAY_WRITE },
-	{ "admin", SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN },
-	{ "all", SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN },
+	{ "read", SC_DS_MAY_READ | SC_TOKEN_BY_PREFIX },
+	{ "write", SC_DS_MAY_WRITE | SC_TOKEN_BY_PREFIX },
+	{ "admin", SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN | SC_TOKEN_BY_PREFIX },
+	{ "all", SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN | SC_TOKEN_BY_PREFIX },
 	{ NULL, 0 },
 };
 
@@ -226,6 +226,8 @@ static void refresh_tokens(struct sc_ds_http *http)
 		return;
 	pthread_rwlock_wrlock(&http->tokens_lock);
 	rc = sc_tokens_refresh(http->tokens, &err);
+	if (rc == 1)
+		http->token_reloads++;
 	pthread_rwlock_unlock(&http->tokens_lock);
 	if (rc < 0)
 		sc_ds_http_warn(http, &err, "; keeping the old tokens");

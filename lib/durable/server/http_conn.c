@@ -129,6 +129,8 @@ static void on_run(struct sc_http_conn *net)
 {
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
 
+	if (conn->phase == SC_DS_AT_REQUEST && conn->route == SC_DS_ROUTE_ADMIN)
+		sc_ds_conn_check_admin_path(conn);
 	if (!conn->ds && forward(conn))
 		return;
 	if (conn->waiting && !net->woken && !conn->over) {
@@ -187,6 +189,7 @@ static void end_request(struct sc_http_conn *net)
 	sc_ds_conn_release(conn);
 	atomic_fetch_sub_explicit(&conn->worker->http->held, conn->held, memory_order_relaxed);
 	sc_ds_reserved_forget(conn);
+	sc_grant_done(&conn->grant);
 	drop(&conn->body);
 	drop(&answer.body);
 	drop(&conn->scratch);

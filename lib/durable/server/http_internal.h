@@ -99,6 +99,8 @@ struct sc_ds_conn {
 	struct sc_bytes scratch, location;
 	struct sc_span query, host, authorization, forwarded_host, forwarded_proto;
 	struct sc_span last_event_id;
+	struct sc_grant grant;  /* of `authorization`, once a route has checked it */
+	uint64_t token_reloads; /* the server's count at that time */
 	struct sc_ds_call call; /* request and answer */
 	struct sc_ds_sub_request *sub; /* of SC_DS_ROUTE_RESERVED, or NULL */
 	struct sc_bytes body;
@@ -161,6 +163,7 @@ struct sc_ds_http {
 	size_t worker_count;
 	pthread_rwlock_t tokens_lock;
 	struct sc_tokens *tokens;
+	_Atomic uint64_t token_reloads;
 	struct sc_ds_logs logs;
 	struct sc_ds_monitor *monitor;
 	struct sc_bytes every; /* the fields of every answer, as lines */
@@ -282,14 +285,24 @@ void sc_ds_conn_read_failed(struct sc_ds_conn *conn, const struct sc_err *err);
 int sc_ds_monitor_open(struct sc_ds_http *http, struct sc_err *err);
 void sc_ds_monitor_close(struct sc_ds_monitor *monitor);
 
+/* -- http_permit.c: whether the token has any of the bits in NEED; false: refused -- */
+/* On the whole server. This is the check for a route that names no stream. */
+bool sc_ds_conn_may(struct sc_ds_conn *conn, unsigned need);
+/* On the request's stream; it also checks a fork's source. */
+bool sc_ds_conn_may_on_stream(struct sc_ds_conn *conn, unsigned need);
+/* On any stream, for a route that applies conn->grant once it has the body. */
+bool sc_ds_conn_may_somewhere(struct sc_ds_conn *conn, unsigned need);
+/* That second check for SC_DS_ROUTE_ADMIN. */
+void sc_ds_conn_check_admin_path(struct sc_ds_conn *conn);
+/* Before each read, since the token file may have changed. Sets the answer, but keeps the route. */
+bool sc_ds_conn_may_still_read(struct sc_ds_conn *conn);
+
 /* -- http_reply.c -- */
 void sc_ds_conn_reply(struct sc_ds_conn *conn);
 void sc_ds_conn_refuse(struct sc_ds_conn *conn, int status, const char *error);
 /* After a 503 has become the answer to a request that may have been carried out. A write loses its
  * Retry-After, which promises that nothing was stored. */
 void sc_ds_conn_mark_in_doubt(struct sc_ds_conn *conn);
-/* Whether its token allows what NEED says; false: refused. */
-bool sc_ds_conn_may(struct sc_ds_conn *conn, unsigned need);
 /* "http://HOST" as the client (or, when it is trusted, its proxy) knows this server, appended to
  * OUT. */
 int sc_ds_conn_put_base(struct sc_ds_conn *conn, struct sc_bytes *out);

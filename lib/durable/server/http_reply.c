@@ -42,36 +42,6 @@ void sc_ds_conn_mark_in_doubt(struct sc_ds_conn *conn)
 			"the owner of the store was lost; the write may have been stored");
 }
 
-static unsigned allowed(struct sc_ds_conn *conn)
-{
-	struct sc_ds_http *http = conn->worker->http;
-	unsigned may;
-
-	if (!http->tokens)
-		return SC_DS_MAY_READ | SC_DS_MAY_WRITE | SC_DS_MAY_ADMIN;
-	if (!conn->authorization.data)
-		return 0;
-	pthread_rwlock_rdlock(&http->tokens_lock);
-	may = sc_tokens_allow(http->tokens, conn->authorization);
-	pthread_rwlock_unlock(&http->tokens_lock);
-	return may;
-}
-
-bool sc_ds_conn_may(struct sc_ds_conn *conn, unsigned need)
-{
-	unsigned may = allowed(conn);
-
-	if (may & need)
-		return true;
-	if (may)
-		sc_ds_conn_refuse(conn, 403, "the token does not allow this");
-	else if (conn->authorization.data)
-		sc_ds_conn_refuse(conn, 401, "the token is not known here");
-	else
-		sc_ds_conn_refuse(conn, 401, "a token is needed: Authorization: Bearer TOKEN");
-	return false;
-}
-
 void sc_ds_conn_charge(struct sc_ds_conn *conn)
 {
 	uint64_t now = conn->call.answer.body.cap;

@@ -91,7 +91,7 @@ static bool route_admin(struct sc_ds_conn *conn, const struct sc_http_head *head
 		return false;
 	if (sc_http_field(head, "Origin").data) {
 		sc_ds_conn_refuse(conn, 403, "web pages may not trim or seal");
-	} else if (sc_ds_conn_may(conn, SC_DS_MAY_ADMIN)) {
+	} else if (sc_ds_conn_may_somewhere(conn, SC_DS_MAY_ADMIN)) {
 		conn->route = SC_DS_ROUTE_ADMIN;
 		conn->call.op = trim ? SC_DS_OP_TRIM : SC_DS_OP_SEAL;
 		conn->collects = true;
@@ -128,7 +128,7 @@ static void route_stream(struct sc_ds_conn *conn, struct sc_span name)
 		       : reads              ? SC_DS_MAY_READ
 					    : SC_DS_MAY_WRITE;
 
-	if (!sc_ds_conn_may(conn, may))
+	if (!sc_ds_conn_may_on_stream(conn, may))
 		return;
 	conn->route = SC_DS_ROUTE_STREAM;
 	if (!sc_ds_logs_find(&conn->worker->http->logs, name, &conn->log_at)) {

@@ -79,6 +79,13 @@ static unsigned need(enum sc_ds_sub_op op)
 	}
 }
 
+static bool allows_stream(const void *arg, struct sc_span name)
+{
+	const struct sc_ds_conn *conn = arg;
+
+	return sc_grant_allows(&conn->grant, need(conn->sub->op), name);
+}
+
 /* A stranger's body is not taken. Whether the token is of this subscription, and of the wake that
  * runs, is for the engine to say. */
 static bool may(struct sc_ds_conn *conn)
@@ -89,8 +96,11 @@ static bool may(struct sc_ds_conn *conn)
 	uint64_t generation;
 
 	if (wanted) {
-		if (sc_ds_conn_may(conn, wanted))
+		if (sc_ds_conn_may_somewhere(conn, wanted)) {
+			r->allows = conn->grant.everywhere & wanted ? NULL : allows_stream;
+			r->allows_arg = conn;
 			return true;
+		}
 		/* refused as a stream would be: the same in JSON */
 		refuse(conn, SC_DS_SUB_TOKEN_INVALID, answer->status, answer->error);
 		return false;

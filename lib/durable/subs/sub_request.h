@@ -68,6 +68,9 @@ struct sc_ds_sub_request {
 	bool done;
 	uint64_t number;              /* OUTCOME: instead of the id */
 	enum sc_ds_outcome outcome;
+	/* Whether it may use the streams whose names begin with NAME. NULL: it may use all. */
+	bool (*allows)(const void *arg, struct sc_span name);
+	const void *allows_arg;
 	struct sc_bytes text;         /* what was decoded */
 };
 

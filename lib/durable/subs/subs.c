@@ -31,6 +31,8 @@ int sc_ds_subs_get(struct sc_ds *ds, const struct sc_ds_sub_request *request,
 	if (rc == 0)
 		sc_ds_sub_refuse(answer, SC_DS_SUB_NOT_FOUND, "there is no such subscription");
 	if (rc == 1)
+		rc = sc_ds_sub_check_scope(txn, request, answer, err);
+	if (rc == 1)
 		rc = sc_ds_sub_view(txn, ds->keys, request->base, &row.sub, 200, answer, err);
 	sc_ds_sub_row_done(&row);
 	sc_kv_abort(&txn);

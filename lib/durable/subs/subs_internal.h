@@ -87,6 +87,12 @@ int sc_ds_sub_link_names(struct sc_ds_work *work, struct sc_ds_sub_row *row,
 int sc_ds_sub_unlink(struct sc_ds_work *work, struct sc_ds_sub_row *row, struct sc_span name,
 		     struct sc_err *err);
 
+/* -- subs_scope.c -- */
+/* 1 if request->allows accepts every stream of the request and of the stored subscription with its
+ * id; 0: ANSWER is the refusal. */
+int sc_ds_sub_check_scope(struct sc_kv_txn *txn, const struct sc_ds_sub_request *request,
+			  struct sc_ds_answer *answer, struct sc_err *err);
+
 /* -- subs_verify.c -- */
 int sc_ds_subs_verify(struct sc_ds *ds, void (*fault)(void *arg, const char *what), void *arg,
 		      struct sc_ds_verified *got, struct sc_err *err);

@@ -336,6 +336,10 @@ static int take_outcome(struct ask *ask, struct sc_err *err)
 
 static int decide(struct ask *ask, struct sc_err *err)
 {
+	int rc = sc_ds_sub_check_scope(ask->work->txn, ask->request, ask->answer, err);
+
+	if (rc <= 0)
+		return rc;
 	switch (ask->request->op) {
 	case SC_DS_SUB_PUT:
 		return put(ask, err);

@@ -159,6 +159,18 @@ struct sc_span sc_ds_glob_literal(struct sc_span pattern, size_t max)
 	return sc_span(pattern.data, len);
 }
 
+struct sc_span sc_ds_glob_stem(struct sc_span pattern)
+{
+	size_t len = 0;
+
+	/* A final "**" may match no segment, and then the path lacks the slash before it too. */
+	while (sc_span_ends(pattern, SC_SPAN("/**")))
+		pattern.len -= 3;
+	while (len < pattern.len && pattern.data[len] != '*' && !is_star(pattern, len))
+		len++;
+	return sc_span(pattern.data, len);
+}
+
 /* -- links -- */
 
 bool sc_ds_link_may_ack(const struct sc_ds_link *link, uint64_t tail, struct sc_span offset,

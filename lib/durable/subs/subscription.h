@@ -89,6 +89,8 @@ bool sc_ds_glob_match(struct sc_span pattern, struct sc_span path);
 /* The segments in front of its first wildcard, at most MAX bytes: what each path that it matches
  * begins with, whole segments. */
 struct sc_span sc_ds_glob_literal(struct sc_span pattern, size_t max);
+/* The bytes that every path which it matches begins with; they may end inside a segment. */
+struct sc_span sc_ds_glob_stem(struct sc_span pattern);
 
 struct sc_ds_link {
 	bool by_pattern, by_name;

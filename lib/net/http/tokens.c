@@ -19,6 +19,7 @@
 struct token {
 	struct sc_span text;
 	unsigned may;
+	struct sc_span prefix; /* empty: no limit */
 };
 
 struct sc_tokens {
@@ -86,14 +87,63 @@ static bool printable(struct sc_span text)
 	return text.len > 0;
 }
 
+static int add_token(struct sc_tokens *t, struct token token, struct sc_err *err)
+{
+	if (!printable(token.text))
+		return refuse(err, t, "a token must be printable ASCII");
+	token.may &= ~SC_TOKEN_BY_PREFIX;
+	t->list[t->count++] = token;
+	return 0;
+}
+
+/* Why PREFIX would not match what its author meant, or NULL. */
+static const char *prefix_problem(struct sc_span prefix)
+{
+	if (prefix.data[0] == '/')
+		return "a prefix is the start of a stream's name, without / or /v1/stream/ before "
+		       "it";
+	for (size_t i = 0; i < prefix.len; i++)
+		if ((unsigned char)prefix.data[i] < ' ' || strchr("*?#\"\x7f", prefix.data[i]))
+			return "a prefix is literal text, without *, ?, #, \" or control "
+			       "characters";
+	if (sc_textfile_trim(prefix).len != prefix.len)
+		return "the prefix begins or ends with an invisible character";
+	return NULL;
+}
+
+/* REST follows the word "prefix". */
+static int parse_limited(struct sc_tokens *t, struct sc_span rest, struct sc_err *err)
+{
+	struct sc_span prefix = take_word(&rest), word = take_word(&rest), text = take_word(&rest);
+	struct token token = { .text = text, .may = word_may(t, &word), .prefix = prefix };
+	const char *problem;
+	char words[120];
+
+	if (!(word_may(t, NULL) & SC_TOKEN_BY_PREFIX))
+		return refuse(err, t, "this server cannot limit a token to a prefix");
+	if (!text.len || take_word(&rest).len)
+		problem = "a line that begins with 'prefix' must have four words";
+	else if (!(token.may & SC_TOKEN_BY_PREFIX))
+		problem = "the third word must be a permission";
+	else
+		problem = prefix_problem(prefix);
+	if (!problem)
+		return add_token(t, token, err);
+	list_words(t, " or ", words, sizeof(words));
+	sc_textfile_error(&t->file, err, SC_E_CONFIG, "%s", problem);
+	return sc_err_next(err, "write 'prefix chat/ PERMISSION TOKEN', with %s", words);
+}
+
 static int parse_line(struct sc_tokens *t, struct sc_span line, struct sc_err *err)
 {
-	struct sc_span first = take_word(&line), second = take_word(&line),
-		       third = take_word(&line);
-	struct token token = { second.len ? second : first,
-			       word_may(t, second.len ? &first : NULL) };
+	struct sc_span first = take_word(&line), rest = line;
+	struct sc_span second = take_word(&line), third = take_word(&line);
+	struct token token = { .text = second.len ? second : first,
+			       .may = word_may(t, second.len ? &first : NULL) };
 	char words[120], reason[160];
 
+	if (second.len && sc_span_is(first, "prefix"))
+		return parse_limited(t, rest, err);
 	if (!token.may) {
 		list_words(t, ", ", words, sizeof(words));
 		snprintf(reason, sizeof(reason), "the first word must be one of %s", words);
@@ -104,10 +154,7 @@ static int parse_line(struct sc_tokens *t, struct sc_span line, struct sc_err *e
 		return refuse(err, t, "the token is missing after the permission");
 	if (third.len > 0)
 		return refuse(err, t, "unexpected text after the token");
-	if (!printable(token.text))
-		return refuse(err, t, "a token must be printable ASCII");
-	t->list[t->count++] = token;
-	return 0;
+	return add_token(t, token, err);
 }
 
 static int parse(struct sc_tokens *t, struct sc_err *err)
@@ -187,7 +234,7 @@ int sc_tokens_one(const char *name, const char *token, unsigned may, struct sc_t
 		sc_tokens_close(t);
 		return sc_err_nomem(err, "cannot store the token");
 	}
-	t->list[t->count++] = (struct token){ sc_bytes_span(&t->file.text), may };
+	t->list[t->count++] = (struct token){ .text = sc_bytes_span(&t->file.text), .may = may };
 	*ret_tokens = t;
 	return 0;
 }
@@ -209,8 +256,10 @@ int sc_tokens_refresh(struct sc_tokens *t, struct sc_err *err)
 
 	if (!t->path)
 		return 0;
-	if (stat(t->path, &now) == 0 && now.st_ino == t->seen.st_ino &&
-	    now.st_size == t->seen.st_size && now.st_mtim.tv_sec == t->seen.st_mtim.tv_sec &&
+	if (stat(t->path, &now) < 0)
+		memset(&now, 0, sizeof(now)); /* as in load, so a missing file is reported once */
+	if (now.st_ino == t->seen.st_ino && now.st_size == t->seen.st_size &&
+	    now.st_mtim.tv_sec == t->seen.st_mtim.tv_sec &&
 	    now.st_mtim.tv_nsec == t->seen.st_mtim.tv_nsec)
 		return 0;
 	rc = load(&fresh, err);
@@ -227,42 +276,60 @@ int sc_tokens_refresh(struct sc_tokens *t, struct sc_err *err)
 /* As long for every token of a length, wherever they differ. */
 static bool same(struct sc_span a, struct sc_span b)
 {
-	unsigned char differ = 0;
+	uint64_t differ = 0, x, y;
+	size_t i = 0;
 
 	if (a.len != b.len)
 		return false;
-	for (size_t i = 0; i < a.len; i++)
+	for (; i + sizeof(x) <= a.len; i += sizeof(x)) {
+		memcpy(&x, a.data + i, sizeof(x));
+		memcpy(&y, b.data + i, sizeof(y));
+		differ |= x ^ y;
+	}
+	for (; i < a.len; i++)
 		differ |= (unsigned char)a.data[i] ^ (unsigned char)b.data[i];
 	return differ == 0;
 }
 
-static unsigned allow_token(const struct sc_tokens *t, struct sc_span token)
+/* The token in an Authorization value, or an empty span. It may point into PLAIN. */
+static struct sc_span token_of(struct sc_span authorization, struct sc_bytes *plain)
 {
-	unsigned may = 0;
+	struct sc_span scheme = take_word(&authorization), value = take_word(&authorization);
 
-	for (size_t i = 0; i < t->count; i++)
+	if (sc_span_is_nocase(scheme, "Bearer"))
+		return value;
+	if (!sc_span_is_nocase(scheme, "Basic") || sc_base64_get(plain, value) != 0 || !plain->len)
+		return SC_SPAN("");
+	value = sc_bytes_span(plain);
+	sc_span_split(&value, ':');
+	return value;
+}
+
+int sc_tokens_grant(const struct sc_tokens *t, struct sc_span authorization,
+		    struct sc_grant *ret_grant)
+{
+	struct sc_bytes plain = { .max = CREDENTIALS_MAX };
+	struct sc_span token = authorization.len ? token_of(authorization, &plain) : SC_SPAN("");
+	struct sc_grant grant = { 0 };
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < t->count; i++)
 		if (same(t->list[i].text, token))
-			may |= t->list[i].may;
-	return may;
+			rc = sc_grant_add(&grant, t->list[i].may, t->list[i].prefix);
+	sc_bytes_done(&plain);
+	if (rc < 0)
+		sc_grant_done(&grant);
+	else
+		*ret_grant = grant;
+	return rc;
 }
 
 unsigned sc_tokens_allow(const struct sc_tokens *t, struct sc_span authorization)
 {
-	struct sc_span scheme = take_word(&authorization), value = take_word(&authorization);
-	struct sc_bytes plain;
-	const char *colon;
-	unsigned may = 0;
+	struct sc_grant grant = { 0 };
+	unsigned may = sc_tokens_grant(t, authorization, &grant) == 0 ? grant.everywhere : 0;
 
-	if (sc_span_is_nocase(scheme, "Bearer"))
-		return allow_token(t, value);
-	if (!sc_span_is_nocase(scheme, "Basic"))
-		return 0;
-	sc_bytes_init(&plain, CREDENTIALS_MAX);
-	if (sc_base64_get(&plain, value) == 0 && plain.len > 0 &&
-	    (colon = memchr(plain.data, ':', plain.len)))
-		may = allow_token(t,
-				  sc_span(colon + 1, plain.len - (size_t)(colon + 1 - plain.data)));
-	sc_bytes_done(&plain);
+	sc_grant_done(&grant);
 	return may;
 }
 

@@ -11,6 +11,9 @@
  * One token a line, with one of the program's words in front; without a word it is what the last
  * of them says. '#' starts a comment line. The file is read again when it has changed; a file that
  * cannot be used then leaves the tokens as they were.
+ *
+ * "prefix PREFIX WORD TOKEN" limits the permission to some streams. The limit comes first so that a
+ * line which has lost a word, or which an older server reads, is an error and never a wider grant.
  */
 #ifndef SC_NET_HTTP_TOKENS_H
 #define SC_NET_HTTP_TOKENS_H
@@ -19,6 +22,9 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "net/http/grant.h"
+
+#define SC_TOKEN_BY_PREFIX 0x8000u /* in a word's `may`: a line can limit it to a prefix */
 
 struct sc_tokens;
 
@@ -37,9 +43,12 @@ int sc_tokens_one(const char *name, const char *token, unsigned may, struct sc_t
 void sc_tokens_close(struct sc_tokens *tokens);
 /* 1 read again, 0 unchanged (or in no file), or why it cannot be used. */
 int sc_tokens_refresh(struct sc_tokens *tokens, struct sc_err *err);
-/* What the value of an Authorization header allows, as bits; 0: nothing. Takes as long for a wrong
- * token as for a right one. */
+/* What the value of an Authorization header allows everywhere, as bits; 0: nothing. Takes as long for
+ * a wrong token as for a right one. */
 unsigned sc_tokens_allow(const struct sc_tokens *tokens, struct sc_span authorization);
+/* The same with its prefixes. 0 or SC_E_NOMEM. */
+int sc_tokens_grant(const struct sc_tokens *tokens, struct sc_span authorization,
+		    struct sc_grant *ret_grant);
 
 /*
  * A browser cannot set headers on a WebSocket, so it offers its token as the subprotocol

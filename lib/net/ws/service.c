@@ -31,13 +31,17 @@ void sc_service_say_err(const struct sc_service *service, enum sc_level level,
 	sc_service_say(service, level, consequence ? "%s; %s" : "%s", line, consequence);
 }
 
-static void reload_tokens(struct sc_service *service)
+void sc_service_reload_tokens(struct sc_service *service)
 {
 	struct sc_err err;
 
-	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++)
-		if (service->tokens[i] && sc_tokens_refresh(service->tokens[i], &err) < 0)
+	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++) {
+		int rc = service->tokens[i] ? sc_tokens_refresh(service->tokens[i], &err) : 0;
+
+		if (rc < 0)
 			sc_service_say_err(service, SC_WARNING, &err, "keeping the old tokens");
+		service->token_reloads += rc == 1;
+	}
 }
 
 bool sc_service_needs_token(const struct sc_service *service)
@@ -52,15 +56,15 @@ unsigned sc_service_allow(struct sc_service *service, struct sc_span authorizati
 {
 	unsigned may = 0;
 
-	reload_tokens(service);
+	sc_service_reload_tokens(service);
 	for (size_t i = 0; authorization.data && i < SC_SERVICE_TOKEN_SOURCES; i++)
 		if (service->tokens[i])
 			may |= sc_tokens_allow(service->tokens[i], authorization);
 	return may;
 }
 
-static void respond(struct sc_service *service, int rc, int status, const char *type,
-		    struct sc_reply *reply)
+void sc_service_respond(struct sc_service *service, int rc, int status, const char *type,
+			struct sc_reply *reply)
 {
 	reply->type = type;
 	reply->fields = "Cache-Control: no-store\r\n";
@@ -72,7 +76,7 @@ void sc_service_page(struct sc_service *service, const char *type,
 		     int (*write)(void *arg, struct sc_bytes *out), struct sc_reply *reply)
 {
 	sc_bytes_clear(&service->body);
-	respond(service, write(service->arg, &service->body), 200, type, reply);
+	sc_service_respond(service, write(service->arg, &service->body), 200, type, reply);
 }
 
 void sc_service_health(struct sc_service *service, const char *problem, struct sc_reply *reply)
@@ -83,7 +87,8 @@ void sc_service_health(struct sc_service *service, const char *problem, struct s
 	w = sc_jsonw_bytes(&service->body);
 	sc_jsonw_object(&w, NULL);
 	sc_jsonw_str(&w, "status", problem ? problem : "ok");
-	respond(service, sc_jsonw_finish_line(&w), problem ? 503 : 200, "application/json", reply);
+	sc_service_respond(service, sc_jsonw_finish_line(&w), problem ? 503 : 200,
+			   "application/json", reply);
 }
 
 static void on_signal(void *arg, int signo)
@@ -95,7 +100,7 @@ static void on_signal(void *arg, int signo)
 		if (service->o->server.cert && sc_server_reload_tls(service->server, &err) < 0)
 			sc_service_say_err(service, SC_WARNING, &err,
 					   "keeping the old certificate");
-		reload_tokens(service);
+		sc_service_reload_tokens(service);
 	} else if (service->signo) {
 		sc_loop_stop(service->loop);
 	} else {

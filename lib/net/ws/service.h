@@ -30,6 +30,7 @@ struct sc_service {
 	struct sc_loop *loop;
 	struct sc_server *server;
 	struct sc_tokens *tokens[SC_SERVICE_TOKEN_SOURCES]; /* [0]: token_file; the owner may set others */
+	uint64_t token_reloads;
 	struct sc_bytes body; /* of the response that is being built */
 	int signo;            /* the signal that stopped it, or 0 */
 	bool closing;         /* sc_service_shutdown was called */
@@ -50,9 +51,13 @@ void sc_service_disconnect(struct sc_service *service);
 void sc_service_close(struct sc_service *service);
 
 bool sc_service_needs_token(const struct sc_service *service);
+void sc_service_reload_tokens(struct sc_service *service); /* those whose file has changed */
 /* The permission bits of an Authorization value, after reloading changed token files. */
 unsigned sc_service_allow(struct sc_service *service, struct sc_span authorization);
 
+/* Responds with `body`, or with 503 if RC, the result of writing it, is negative. */
+void sc_service_respond(struct sc_service *service, int rc, int status, const char *type,
+			struct sc_reply *reply);
 /* Responds with what WRITE appends to `body`, or with 503 if it fails. WRITE gets ARG. */
 void sc_service_page(struct sc_service *service, const char *type,
 		     int (*write)(void *arg, struct sc_bytes *out), struct sc_reply *reply);

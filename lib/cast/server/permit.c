@@ -1,0 +1,105 @@
+/* cast/server/permit.c: what a request's token allows, at its start and after a reload. */
+#include <stdlib.h>
+
+#include "base/sys.h"
+#include "cast/server/app.h"
+
+bool sc_permit_request(struct sc_app *app, const struct sc_request *request,
+		       struct sc_grant *ret_grant, struct sc_reply *reply)
+{
+	if (!sc_service_needs_token(&app->service)) {
+		*ret_grant = sc_grant_unlimited(request->untrusted ? SC_MAY_READ
+								   : SC_MAY_READ | SC_MAY_PUBLISH);
+		return true;
+	}
+	sc_service_reload_tokens(&app->service);
+	if (sc_tokens_grant(app->service.tokens[0], request->authorization, ret_grant) < 0) {
+		reply->status = 503;
+		return false;
+	}
+	if (ret_grant->somewhere)
+		return true;
+	reply->status = 401;
+	reply->fields = "WWW-Authenticate: Bearer realm=\"sc-serve\"\r\nWWW-Authenticate: Basic "
+			"realm=\"sc-serve\"\r\n";
+	reply->body = request->authorization.data
+			      ? SC_SPAN("the token is not known here\n")
+			      : SC_SPAN("a token is needed: Authorization: Bearer TOKEN\n");
+	return false;
+}
+
+bool sc_permit_stream(const struct sc_grant *grant, unsigned need, struct sc_span name,
+		      struct sc_reply *reply)
+{
+	if (sc_grant_allows(grant, need, name))
+		return true;
+	reply->status = 403;
+	reply->body = SC_SPAN(SC_GRANT_REFUSED "\n");
+	return false;
+}
+
+bool sc_permit_shows(const struct sc_grant *grant, const char *name)
+{
+	return sc_grant_allows(grant, SC_MAY_READ, sc_span_str(name));
+}
+
+static int current_grant(const struct sc_visit *v, struct sc_grant *ret_grant)
+{
+	return sc_tokens_grant(v->app->service.tokens[0], sc_span_str(v->authorization), ret_grant);
+}
+
+struct sc_close sc_permit_no_such_stream(const struct sc_visit *v)
+{
+	const struct sc_app *app = v->app;
+	struct sc_span *names = NULL;
+	struct sc_grant grant = { 0 };
+	struct sc_refusal refusal;
+	struct sc_close close;
+
+	sc_refusal_init(&refusal, SC_REFUSAL_NO_SUCH_STREAM);
+	if (!v->limited) {
+		refusal.serves = app->names;
+		refusal.serves_count = app->host_count;
+		return sc_refusal_close(&refusal);
+	}
+	if (current_grant(v, &grant) == 0)
+		names = sc_calloc(app->host_count + 1, sizeof(*names));
+	for (size_t i = 0; names && i < app->host_count; i++)
+		if (sc_grant_allows(&grant, SC_MAY_READ | SC_MAY_PUBLISH, app->names[i]))
+			names[refusal.serves_count++] = app->names[i];
+	refusal.serves = names;
+	close = sc_refusal_close(&refusal);
+	free(names);
+	sc_grant_done(&grant);
+	return close;
+}
+
+/* A client that tries again learns the reason from a 401 or 403, or resumes with a new token. */
+static void check_again(struct sc_visit *v)
+{
+	unsigned need = v->kind == SC_VISIT_PUBLISHER ? SC_MAY_PUBLISH : SC_MAY_READ;
+	struct sc_grant now = { 0 };
+
+	if (current_grant(v, &now) < 0)
+		sc_visit_dismiss(v, SC_CLOSE_FAILED, SC_APP_FAILED);
+	else if (sc_grant_withdrawn(&now, v->limited, need, sc_span_str(v->host->name)))
+		sc_visit_dismiss(v, SC_CLOSE_TRY_AGAIN, SC_GRANT_WITHDRAWN);
+	else
+		v->limited = sc_grant_is_limited(&now);
+	sc_grant_done(&now);
+}
+
+void sc_permit_tick(struct sc_app *app)
+{
+	sc_service_reload_tokens(&app->service);
+	if (app->checked_reloads == app->service.token_reloads)
+		return;
+	app->checked_reloads = app->service.token_reloads;
+	for (size_t i = 0; i < app->host_count; i++) {
+		for (struct sc_visit *v = LIST_FIRST(&app->hosts[i]->visits), *next; v; v = next) {
+			next = LIST_NEXT(v, host_link);
+			if (v->kind != SC_VISIT_REFUSED)
+				check_again(v);
+		}
+	}
+}
