@@ -76,7 +76,11 @@ static bool records_match(const char *file)
 		{ RECORD "KEYVALUE", 5 },      { RECORD "MOKACACHEOPTIONS", 3 },
 		{ RECORD "READEROPTIONS", 5 }, { RECORD "SCANOPTIONS", 8 },
 		{ RECORD "ROWENTRY", 6 },      { RECORD "SLATEDBWALREADEROPTIONS", 3 },
-		{ RECORD "WALROWS", 2 },       { RECORD "METRIC", 4 },
+		{ RECORD "WALROWS", 2 },       { RECORD "VERSIONEDMANIFEST", 17 },
+		{ RECORD "EXTERNALDB", 4 },    { RECORD "SSTABLEID", 1 },
+		{ RECORD "SSTABLEVIEW", 4 },   { RECORD "SSTABLEHANDLE", 3 },
+		{ RECORD "SSTABLEINFO", 11 },  { RECORD "SORTEDRUN", 3 },
+		{ RECORD "SEGMENT", 4 },       { RECORD "METRIC", 4 },
 		{ RECORD "METRICLABEL", 2 },
 	};
 	const uint8_t *at;

@@ -26,6 +26,10 @@ typedef void sc_ffi_wake(uint64_t arg, int8_t poll_again);
 
 /* kind, name, checksum, result, arguments */
 #define SC_SLATE_FUNCTIONS(X) \
+	X(method, admin_read_manifest, 1383, uint64_t, uint64_t, sc_ffi_buffer) \
+	X(constructor, adminbuilder_new, 41354, uint64_t, \
+	  sc_ffi_buffer, uint64_t, sc_ffi_status *) \
+	X(method, adminbuilder_build, 46255, uint64_t, uint64_t, sc_ffi_status *) \
 	X(method, db_begin, 38869, uint64_t, uint64_t, sc_ffi_buffer) \
 	X(method, db_flush, 42157, uint64_t, uint64_t) \
 	X(method, db_flush_with_options, 27835, uint64_t, uint64_t, sc_ffi_buffer) \

@@ -10,6 +10,7 @@
 #define READER_MEMTABLE_BYTES (64U << 20)
 #define READER_POLL_MS (UINT64_C(30) * 24 * 3600 * 1000)
 #define READER_RETRIES 3
+#define OPEN_TIMEOUT_MS 60000
 
 enum { READER_FOLLOW_LATEST = 3 };
 
@@ -148,11 +149,24 @@ static int build_reader(struct sc_ffi_call *call, const char *path, uint64_t sto
 	return sc_ffi_await_handle(call, sc_slate_api.dbreaderbuilder_build(builder), ret_handle);
 }
 
+struct sc_ffi_call sc_slate_opening(const struct sc_slate_settings *settings, struct sc_err *err)
+{
+	return (struct sc_ffi_call){
+		.tried = "cannot open",
+		.err = err,
+		.timeout_ms = settings->open_timeout_ms ? settings->open_timeout_ms
+							: OPEN_TIMEOUT_MS,
+		.stop = settings->stop,
+		.stop_arg = settings->stop_arg,
+		.starts_threads = true,
+	};
+}
+
 int sc_slate_build(struct sc_ffi_call *call, const struct sc_place *place,
 		   const struct sc_slate_settings *settings, uint64_t *ret_handle)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	const char *path = place->kind == SC_PLACE_S3 ? place->prefix : place->path;
+	const char *path = sc_slate_path(place);
 	uint64_t store;
 	int rc = sc_slate_bucket(call, place, &store);
 

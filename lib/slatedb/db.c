@@ -4,9 +4,9 @@
 #include "base/file.h"
 #include "base/thread.h"
 #include "slatedb/db_internal.h"
+#include "slatedb/wal.h"
 
 #define TIMEOUT_MS 10000
-#define OPEN_TIMEOUT_MS 60000
 
 static void free_db(struct sc_slate *db)
 {
@@ -18,15 +18,7 @@ static void free_db(struct sc_slate *db)
 int sc_slate_open(const char *url, const struct sc_slate_settings *settings,
 		  struct sc_slate **ret_db, struct sc_err *err)
 {
-	struct sc_ffi_call call = {
-		.tried = "cannot open",
-		.err = err,
-		.timeout_ms = settings->open_timeout_ms ? settings->open_timeout_ms
-							: OPEN_TIMEOUT_MS,
-		.stop = settings->stop,
-		.stop_arg = settings->stop_arg,
-		.starts_threads = true,
-	};
+	struct sc_ffi_call call = sc_slate_opening(settings, err);
 	struct sc_slate *db;
 	int rc = sc_slate_load(err);
 
@@ -42,6 +34,13 @@ int sc_slate_open(const char *url, const struct sc_slate_settings *settings,
 	rc = sc_place_parse(url, &db->place, err);
 	call.url = db->place.shown;
 	if (rc == 0)
+		rc = sc_slate_wal_check(url, settings, err);
+	if (rc == 0 && (settings->read_only || settings->must_exist))
+		rc = sc_ffi_fail(&call, SC_E_NOLOG, "it does not exist");
+	/* A writer fences the owner, so its caller must still want that after the check. */
+	if (rc >= 0 && settings->stop && settings->stop(settings->stop_arg))
+		rc = sc_ffi_fail(&call, SC_E_TIMEOUT, "the operation was cancelled");
+	if (rc >= 0)
 		rc = sc_slate_build(&call, &db->place, settings, &db->handle);
 	if (rc < 0) {
 		free_db(db);

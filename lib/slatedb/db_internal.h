@@ -35,6 +35,24 @@ struct sc_slate {
 	struct sc_slate_memtable memtable; /* of a writer */
 };
 
+/* The path of a database within its ObjectStore. */
+static inline const char *sc_slate_path(const struct sc_place *place)
+{
+	return place->kind == SC_PLACE_S3 ? place->prefix : place->path;
+}
+
+struct sc_slate_manifest {
+	bool exists;
+	uint64_t flushed_file,
+		flushed_sequence; /* the last WAL file and commit that the tables hold */
+};
+
+/* manifest.c: the latest one. STORE is borrowed. */
+int sc_slate_manifest_read(struct sc_ffi_call *call, const struct sc_place *place, uint64_t store,
+			   struct sc_slate_manifest *ret_manifest);
+/* build.c: an operation with the deadline for opening. The caller sets its URL. */
+struct sc_ffi_call sc_slate_opening(const struct sc_slate_settings *settings, struct sc_err *err);
+
 /* bucket.c: the ObjectStore that holds PLACE. */
 int sc_slate_bucket(struct sc_ffi_call *call, const struct sc_place *place, uint64_t *ret_store);
 /* build.c: a Db or a DbReader. */

@@ -10,6 +10,7 @@
 /* 0 is the default everywhere. */
 struct sc_slate_settings {
 	bool read_only;             /* writes and fences nothing; see sc_slate_read */
+	bool must_exist;            /* a writer gets SC_E_NOLOG instead of a new database */
 	const char *cache_dir;      /* for the disk cache alone; NULL: no disk cache */
 	uint64_t cache_bytes;       /* limit of the disk cache: 1 GiB */
 	int64_t timeout_ms;         /* of a read, or of a commit for each 16 MiB: 10 s */

@@ -14,14 +14,11 @@
 #include "base/clock.h"
 #include "base/endian.h"
 #include "base/sys.h"
-#include "slatedb/db_internal.h"
 #include "slatedb/value.h"
-#include "store/store.h"
+#include "slatedb/wal_internal.h"
 
-#define PREFIX "wal/"
 #define SUFFIX ".sst"
 #define DIGITS 20
-#define KEY_SIZE (sizeof(PREFIX SUFFIX) + DIGITS)
 #define LIST_EVERY_US 30000000 /* well within the five minutes that a new file is kept */
 #define REQUEST_MS 10000
 #define FILE_MS 50000 /* a file may hold the largest commit */
@@ -30,17 +27,6 @@
 #define READ_AHEAD_BYTES (4U << 20)
 
 enum { KIND_VALUE = 1 };
-
-struct sc_slate_wal {
-	struct sc_slate_settings settings;
-	struct sc_place place;
-	struct sc_store *names;
-	uint64_t store;
-	int64_t listed_us;             /* on the wall clock, which also runs during a suspend */
-	uint64_t listed, known;        /* the last file of this listing, and of the previous one */
-	char etag[SC_STORE_ETAG_SIZE]; /* of the last file listed */
-	bool replaced;
-};
 
 static struct sc_ffi_call new_call(const struct sc_slate_wal *wal, struct sc_err *err)
 {
@@ -59,6 +45,7 @@ int sc_slate_wal_open(const char *url, const struct sc_slate_settings *settings,
 		      struct sc_slate_wal **ret_wal, struct sc_err *err)
 {
 	const struct sc_store_settings requests = { .tries = 2,
+						    .noun = "database",
 						    .retry_for_ms = REQUEST_MS,
 						    .stop = settings->stop,
 						    .stop_arg = settings->stop_arg };
@@ -95,21 +82,31 @@ void sc_slate_wal_close(struct sc_slate_wal *wal)
 	free(wal);
 }
 
-static const char *key_of(uint64_t number, char ret_key[KEY_SIZE])
+const char *sc_slate_wal_key(uint64_t number, char ret_key[SC_SLATE_WAL_KEY_SIZE])
 {
-	snprintf(ret_key, KEY_SIZE, PREFIX "%020" PRIu64 SUFFIX, number);
+	snprintf(ret_key, SC_SLATE_WAL_KEY_SIZE, SC_SLATE_WAL_PREFIX "%020" PRIu64 SUFFIX, number);
 	return ret_key;
+}
+
+uint64_t sc_slate_wal_number(const char *key)
+{
+	uint64_t number = 0;
+
+	if (strlen(key) == SC_SLATE_WAL_KEY_SIZE - 1 &&
+	    sc_span_ends(sc_span_str(key), SC_SPAN(SUFFIX)))
+		sc_u64_parse(sc_span(key + strlen(SC_SLATE_WAL_PREFIX), DIGITS), &number);
+	return number;
 }
 
 static int note_file(void *arg, const struct sc_store_item *item, struct sc_err *err)
 {
+	uint64_t number = sc_slate_wal_number(item->key);
 	struct sc_slate_wal *wal = arg;
 
 	(void)err;
-	if (strlen(item->key) != KEY_SIZE - 1 ||
-	    !sc_span_ends(sc_span_str(item->key), SC_SPAN(SUFFIX)))
+	if (!number)
 		return 0;
-	sc_u64_parse(sc_span(item->key + strlen(PREFIX), DIGITS), &wal->listed);
+	wal->listed = number;
 	wal->replaced |= wal->listed == wal->known && strcmp(wal->etag, item->etag) != 0;
 	snprintf(wal->etag, sizeof(wal->etag), "%s", item->etag);
 	return 0;
@@ -118,9 +115,10 @@ static int note_file(void *arg, const struct sc_store_item *item, struct sc_err 
 /* Sets `listed` to the last file from FROM on, or to 0. */
 static int list_from(struct sc_slate_wal *wal, uint64_t from, struct sc_err *err)
 {
-	char key[KEY_SIZE];
-	const struct sc_store_listing what = { .prefix = PREFIX,
-					       .after = from ? key_of(from - 1, key) : NULL };
+	char key[SC_SLATE_WAL_KEY_SIZE];
+	const struct sc_store_listing what = { .prefix = SC_SLATE_WAL_PREFIX,
+					       .after = from ? sc_slate_wal_key(from - 1, key)
+							     : NULL };
 
 	wal->known = wal->listed;
 	wal->listed = 0;
@@ -132,13 +130,13 @@ int sc_slate_wal_last(struct sc_slate_wal *wal, uint64_t known, uint64_t *ret_la
 {
 	int64_t now_us = sc_wall_us();
 	uint64_t last = known;
-	char key[KEY_SIZE];
+	char key[SC_SLATE_WAL_KEY_SIZE];
 	int rc = 0;
 
 	wal->replaced = false;
 	/* A listing costs as much as twelve HEADs, so an idle database gets few. */
 	if (known && llabs(now_us - wal->listed_us) < LIST_EVERY_US)
-		rc = sc_store_head(wal->names, key_of(known + 1, key), NULL, err);
+		rc = sc_store_head(wal->names, sc_slate_wal_key(known + 1, key), NULL, err);
 	if (rc == 0) {
 		rc = list_from(wal, known, err);
 		if (rc == 0 && known && !wal->listed)
@@ -160,8 +158,8 @@ static void skip_optional_time(struct sc_span *rest)
 }
 
 /* FILE is an optional WalRows: a list of RowEntry, then the file's number. */
-static int pass_rows(struct sc_ffi_call *call, struct sc_span file, uint64_t number,
-		     sc_slate_wal_each *each, void *arg)
+static int pass_rows(struct sc_slate_wal *wal, struct sc_ffi_call *call, struct sc_span file,
+		     uint64_t number, sc_slate_wal_each *each, void *arg)
 {
 	uint64_t count = sc_ffi_take_int(&file, 1) ? sc_ffi_take_int(&file, 4) : 0;
 	int rc = 0;
@@ -175,10 +173,10 @@ static int pass_rows(struct sc_ffi_call *call, struct sc_span file, uint64_t num
 
 		if (sc_ffi_take_int(&file, 1))
 			value = sc_ffi_take_bytes(&file);
-		sc_ffi_take_int(&file, 8); /* its sequence number */
+		wal->sequence = sc_ffi_take_int(&file, 8);
 		skip_optional_time(&file);
 		skip_optional_time(&file);
-		if (kind != KIND_VALUE)
+		if (kind != KIND_VALUE || !each)
 			continue;
 		rc = sc_slate_value_decode(value, &value, &memory, call->err);
 		if (rc == 0)
@@ -191,7 +189,7 @@ static int pass_rows(struct sc_ffi_call *call, struct sc_span file, uint64_t num
 static int open_iterator(struct sc_slate_wal *wal, struct sc_ffi_call *call, uint64_t first,
 			 uint64_t count, uint64_t *ret_iterator)
 {
-	const char *path = wal->place.kind == SC_PLACE_S3 ? wal->place.prefix : wal->place.path;
+	const char *path = sc_slate_path(&wal->place);
 	sc_ffi_buffer options = sc_ffi_new(24);
 	sc_ffi_status status = { 0 };
 	uint64_t reader;
@@ -223,7 +221,7 @@ int sc_slate_wal_read(struct sc_slate_wal *wal, uint64_t first, uint64_t last,
 		rc = sc_ffi_await_buffer(&call, SC_FFI_CALL(slatedbwaliterator, next, iterator),
 					 &file);
 		if (rc == 0)
-			rc = pass_rows(&call, sc_span(file.data, file.len), number, each, arg);
+			rc = pass_rows(wal, &call, sc_span(file.data, file.len), number, each, arg);
 		sc_ffi_free(&file);
 	}
 	if (iterator)

@@ -27,10 +27,17 @@ void sc_slate_wal_close(struct sc_slate_wal *wal);
 int sc_slate_wal_last(struct sc_slate_wal *wal, uint64_t known, uint64_t *ret_last,
 		      struct sc_err *err);
 
-/* Passes each value that the files FIRST to LAST put; deletions are omitted. */
+/* Passes each value that the files FIRST to LAST put; deletions are omitted. EACH may be NULL. */
 typedef int sc_slate_wal_each(void *arg, struct sc_span key, struct sc_span value,
 			      struct sc_err *err);
 int sc_slate_wal_read(struct sc_slate_wal *wal, uint64_t first, uint64_t last,
 		      sc_slate_wal_each *each, void *arg, struct sc_err *err);
+
+/*
+ * 1 if the database exists, 0 if not, and SC_E_DATA if it has lost a commit before its newest. Safe
+ * beside a writer and garbage collection. sc_slate_open calls it.
+ */
+int sc_slate_wal_check(const char *url, const struct sc_slate_settings *settings,
+		       struct sc_err *err);
 
 #endif
