@@ -1,4 +1,5 @@
-/* admin.c: ls, trim, seal and verify, which work whether or not a server runs, and import. */
+/* admin.c: ls, trim, seal and verify, which work whether or not a server runs, and the
+ * subcommands for a stopped one. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,8 +8,10 @@
 #include "base/jsonw.h"
 #include "base/utf8.h"
 #include "cli/say.h"
+#include "durable/backend.h"
 #include "durable/node/admin.h"
 #include "durable/node/bucket.h"
+#include "durable/node/offline.h"
 #include "durable/node/survey.h"
 #include "net/http/http.h"
 #include "sc-streams.h"
@@ -21,6 +24,10 @@ const struct sc_opt plain_options[] = {
 	  .into = offsetof(struct plain_opts, store),
 	  .help = "use the store in s3://BUCKET/PREFIX and ignore DIR" },
 	SC_OPT_SHORT_HELP("json"),
+	{ .name = NULL },
+};
+
+const struct sc_opt offline_options[] = {
 	{ .name = NULL },
 };
 
@@ -331,7 +338,7 @@ static void on_fault(void *arg, const char *what)
 	sc_say(SC_ERROR, "%s", what);
 }
 
-static void print_verified_json(const struct sc_ds_verified *v)
+static void print_verified_json(const struct sc_ds_verified *v, const struct sc_ds_unchecked *u)
 {
 	struct sc_jsonw w = sc_jsonw_file(stdout);
 
@@ -344,6 +351,8 @@ static void print_verified_json(const struct sc_ds_verified *v)
 	sc_jsonw_u64(&w, "subscriptions", v->subs);
 	sc_jsonw_u64(&w, "links", v->links);
 	sc_jsonw_u64(&w, "faults", v->faults);
+	sc_jsonw_u64(&w, "messages_without_checksum", u->messages);
+	sc_jsonw_u64(&w, "bytes_without_checksum", u->bytes);
 	(void)sc_jsonw_finish_line(&w);
 }
 
@@ -358,70 +367,114 @@ static void print_verified(const struct sc_ds_verified *v)
 }
 
 /* Faults are counted in V, and make it fail. */
-static int verify(const char *url, const char *folder, struct sc_ds_verified *v, struct sc_err *err)
+static int verify(const char *url, const char *folder, struct sc_ds_verified *v,
+		  struct sc_ds_unchecked *u, struct sc_err *err)
 {
 	struct sc_ds *ds = NULL;
 	int rc = open_to_read(url, folder, &ds, err);
 
 	if (rc == 0)
 		rc = url ? sc_ds_survey_verify(url, on_fault, NULL, sc_say_warning, v, err)
-			 : sc_ds_verify(ds, on_fault, NULL, v, err);
+			 : sc_ds_verify_counting(ds, on_fault, NULL, v, u, err);
 	sc_ds_close(ds);
 	if (rc < 0 || v->faults == 0)
 		return rc;
 	sc_err_set(err, SC_E_DATA, "verification failed for", "%" PRIu64 " faults were found",
 		   v->faults);
-	return sc_err_on(err, url ? "store" : "directory", url ? url : folder);
+	sc_err_on(err, url ? "store" : "directory", url ? url : folder);
+	return sc_err_next(err, "see DAMAGE in sc-streams(5)");
 }
 
-static void report(const struct plain_opts *o, const struct sc_ds_verified *v)
+static void report(const struct plain_opts *o, const struct sc_ds_verified *v,
+		   const struct sc_ds_unchecked *u)
 {
 	if (o->common.json)
-		print_verified_json(v);
+		print_verified_json(v, u);
 	else
 		print_verified(v);
 }
 
 int run_verify(const void *given, char *const *operands, struct sc_err *err)
 {
+	const struct plain_opts *o = given;
 	struct sc_ds_verified v = { 0 };
-	int rc = verify(store_url(given, operands[0]), operands[0], &v, err);
+	struct sc_ds_unchecked u = { 0 };
+	int rc = verify(store_url(given, operands[0]), operands[0], &v, &u, err);
 
 	if (rc == 0 || v.faults)
-		report(given, &v);
+		report(o, &v, &u);
+	fflush(stdout); /* the notice follows the summary */
+	if ((u.messages || u.growing) && !o->common.json)
+		sc_say(SC_NOTICE,
+		       "%" PRIu64 " of %" PRIu64 " messages (%" PRIu64 " bytes) have no checksum%s",
+		       u.messages, v.messages, u.bytes,
+		       u.growing ? "; new ones get one after sc-streams enable-checksums" : "");
 	return rc;
 }
 
-/* import */
+/* reset-ids, enable-checksums and import, which need a stopped server */
+
+/* Only a directory that holds a store gets a lock file. */
+static int lock_store(const char *directory, const char *tried, struct sc_err *err)
+{
+	struct sc_ds *ds = NULL;
+	int rc = sc_ds_open(directory, &(struct sc_ds_settings){ .read_only = true }, &ds, err);
+
+	sc_ds_close(ds);
+	return rc < 0 ? rc : lock_folder(directory, tried, err);
+}
+
+static int change_stopped(const char *directory,
+			  int (*change)(const char *directory, struct sc_err *err),
+			  struct sc_err *err)
+{
+	int rc = sc_ds_cache_refuse(directory, err);
+	int lock_fd = rc < 0 ? rc : lock_store(directory, "cannot change", err);
+
+	if (lock_fd < 0)
+		return lock_fd == SC_E_BUSY ? sc_err_next(err, "stop it first") : lock_fd;
+	rc = change(directory, err);
+	close(lock_fd);
+	return rc;
+}
+
+int run_reset_ids(const void *given, char *const *operands, struct sc_err *err)
+{
+	const char *url = store_url(given, operands[0]);
+
+	return url ? sc_ds_offline_reset_bucket_ids(url, err)
+		   : change_stopped(operands[0], sc_ds_offline_reset_ids, err);
+}
+
+int run_enable_checksums(const void *given, char *const *operands, struct sc_err *err)
+{
+	(void)given;
+	return change_stopped(operands[0], sc_ds_offline_enable_checksums, err);
+}
 
 int run_import(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
 	struct sc_ds_verified v = { 0 };
-	struct sc_ds *ds = NULL;
+	struct sc_ds_unchecked u = { 0 };
 	int lock_fd, rc;
 
 	if (!o->store) {
 		sc_err_set(err, SC_E_USAGE, "cannot import", "--store is missing");
 		return sc_err_next(err, "specify the destination as --store s3://BUCKET/PREFIX");
 	}
-	/* Only a directory that holds a store gets a lock file. */
-	rc = sc_ds_open(operands[0], &(struct sc_ds_settings){ .read_only = true }, &ds, err);
-	sc_ds_close(ds);
-	if (rc < 0)
-		return rc;
-	lock_fd = lock_folder(operands[0], "cannot import", err);
+	lock_fd = lock_store(operands[0], "cannot import", err);
 	if (lock_fd == SC_E_BUSY)
 		return sc_err_next(err, "stop it first, or its later writes would not be copied");
 	if (lock_fd < 0)
 		return lock_fd;
-	rc = verify(NULL, operands[0], &v, err);
+	rc = verify(NULL, operands[0], &v, &u, err);
 	if (rc == 0)
 		rc = sc_ds_import(operands[0], o->store, (unsigned)o->shards, sc_say_warning, err);
 	close(lock_fd);
 	if (rc < 0)
 		return rc;
-	report(o, &v);
+	report(o, &v, &u);
 	sc_say(SC_NOTICE, "imported '%s'; start each node with --store %s and a new directory",
 	       operands[0], o->store);
 	return 0;

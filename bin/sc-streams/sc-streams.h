@@ -22,7 +22,8 @@ struct serve_opts {
 	const char *cors, *prefix, *webhook_ca;
 	int64_t long_poll_ms, sse_ms, head_ms, idle_ms, grace_ms;
 	int64_t max_path, max_subscriptions, max_links, webhook_ms;
-	uint64_t max_body, max_held, max_read, max_inflight_stream, max_inflight_shard, max_fork_copy;
+	uint64_t max_body, max_held, max_read, max_inflight_stream, max_inflight_shard,
+		max_fork_copy;
 	const char *store, *advertise, *peer_ca, *peer_cert, *peer_key;
 	int64_t shards, lease_ttl_ms, forward_ms, commit_interval_ms;
 	uint64_t cache_bytes;
@@ -34,13 +35,16 @@ struct plain_opts {
 	int64_t shards;
 };
 
-extern const struct sc_opt serve_options[], plain_options[], change_options[], import_options[];
+extern const struct sc_opt serve_options[], plain_options[], change_options[], import_options[],
+	offline_options[];
 
 int run_serve(const void *given, char *const *operands, struct sc_err *err);
 int run_ls(const void *given, char *const *operands, struct sc_err *err);
 int run_trim(const void *given, char *const *operands, struct sc_err *err);
 int run_seal(const void *given, char *const *operands, struct sc_err *err);
 int run_verify(const void *given, char *const *operands, struct sc_err *err);
+int run_reset_ids(const void *given, char *const *operands, struct sc_err *err);
+int run_enable_checksums(const void *given, char *const *operands, struct sc_err *err);
 int run_import(const void *given, char *const *operands, struct sc_err *err);
 
 /* Keeps servers out of FOLDER until the returned descriptor is closed. */

@@ -391,7 +391,7 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
 
 /*
  * One server a folder: a long-poll at one would not hear of what another takes. Of the other
- * subcommands, only import needs the lock. The lock goes with the process.
+ * subcommands, only those for a stopped server need it. The lock goes with the process.
  */
 int lock_folder(const char *folder, const char *tried, struct sc_err *err)
 {

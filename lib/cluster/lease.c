@@ -72,6 +72,7 @@ static bool parse_record(struct sc_span text, struct sc_lease_record *r)
 	if (sc_json_scan(text, &top, NULL) < 0)
 		return false;
 	r->identifies = sc_json_get_true(&top, "identifies");
+	r->opened = sc_json_get_true(&top, "opened");
 	return sc_json_get_text(&top, "holder", r->holder, sizeof(r->holder)) &&
 	       sc_json_get_text(&top, "url", r->url, sizeof(r->url)) &&
 	       sc_json_get_u64(&top, "epoch", &r->epoch) &&
@@ -130,6 +131,19 @@ static int read_record(struct sc_lease *lease, struct sc_err *err)
 	return rc;
 }
 
+int sc_lease_read(struct sc_store *store, unsigned shard, struct sc_lease_record *ret_record,
+		  struct sc_err *err)
+{
+	struct sc_lease lease;
+	int rc;
+
+	sc_lease_init(&lease, store, shard, "", 0);
+	rc = read_record(&lease, err);
+	if (rc == 0)
+		*ret_record = lease.current;
+	return rc;
+}
+
 static int write_record(struct sc_lease *lease, bool hold, struct sc_err *err)
 {
 	struct sc_lease_record record = lease->own;
@@ -146,6 +160,7 @@ static int write_record(struct sc_lease *lease, bool hold, struct sc_err *err)
 	if (lease->own.sequence < lease->current.sequence)
 		lease->own.sequence = lease->current.sequence;
 	record.sequence = ++lease->own.sequence;
+	record.opened |= lease->current.opened;
 	if (!hold)
 		record.holder[0] = record.url[0] = 0;
 	sc_jsonw_object(&w, NULL);
@@ -155,6 +170,8 @@ static int write_record(struct sc_lease *lease, bool hold, struct sc_err *err)
 	sc_jsonw_u64(&w, "epoch", record.epoch);
 	sc_jsonw_u64(&w, "sequence", record.sequence);
 	sc_jsonw_bool(&w, "identifies", record.identifies);
+	if (record.opened)
+		sc_jsonw_bool(&w, "opened", true);
 	(void)sc_jsonw_finish_line(&w);
 	lease->in_doubt = true;
 	rc = sc_store_put(lease->store, lease->key, text, strlen(text), lease->etag, &info, err);

@@ -29,6 +29,7 @@ struct sc_lease_record {
 	uint64_t epoch;    /* counts claims */
 	uint64_t sequence; /* counts writes, so that no ETag repeats */
 	bool identifies;   /* responses from `url` name the store; false for an older release */
+	bool opened;       /* some holder has opened the database, so it must exist */
 };
 
 struct sc_lease {
@@ -39,7 +40,7 @@ struct sc_lease {
 	bool rolled_back, store_gone;
 
 	const struct sc_descriptor *descriptor; /* set after init; NULL: the store is not checked */
-	int64_t (*clock_ms)(void); /* sc_lease_clock_ms, unless a test replaces it */
+	int64_t (*clock_ms)(void);              /* sc_lease_clock_ms, unless a test replaces it */
 	struct sc_store *store;
 	char key[32];
 	struct sc_lease_record own;
@@ -60,6 +61,9 @@ void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shar
 /* If WANTED, renews the lease or claims it if possible. Otherwise releases it or only reads it; the
  * caller must have stopped serving. Losing to another node is not an error. */
 int sc_lease_step(struct sc_lease *lease, bool wanted, struct sc_err *err);
+/* The lease of SHARD as it is now; all zero if there is none. */
+int sc_lease_read(struct sc_store *store, unsigned shard, struct sc_lease_record *ret_record,
+		  struct sc_err *err);
 /* The error of a handle that has `rolled_back`. */
 int sc_lease_rollback_error(const char *store_url, struct sc_err *err);
 /* A listing showed ETAG at SEEN_MS. If that is the version of `current`, its TTL runs from then. */

@@ -33,6 +33,7 @@ struct sc_tenure {
 	bool refresh, draining, finished;
 	bool open_failed, step_failed, store_gone;
 	atomic_bool rolled_back;
+	bool opened;   /* in any term */
 	bool claiming; /* if directed */
 	char listed_etag[SC_STORE_ETAG_SIZE];
 	int64_t listed_ms;
@@ -98,6 +99,7 @@ static void step_lease(struct sc_tenure *t, bool wanted)
 	int rc;
 
 	t->refresh = false;
+	lease->own.opened = t->opened;
 	sc_lease_backdate(lease, t->listed_etag, t->listed_ms);
 	if (!wanted)
 		t->valid_until_ms = 0;
@@ -206,7 +208,7 @@ static int lend(struct sc_tenure *t, struct sc_err *err)
 	int rc = 0;
 
 	pthread_mutex_lock(&t->lock);
-	t->lending = true;
+	t->lending = t->opened = true;
 	t->open_failed = false;
 	settle(t, 0, NULL);
 	pthread_mutex_unlock(&t->lock);

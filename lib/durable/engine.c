@@ -304,9 +304,11 @@ int sc_ds_engine_open(struct sc_kv *kv, const char *folder, const struct sc_ds_s
 		free_ds(ds);
 		return sc_err_nomem(err, "cannot open streams");
 	}
-	rc = kv ? sc_ds_store_check(kv, ds->set.read_only, NULL, err)
-		: sc_ds_store_open(folder, &ds->set, &ds->kv, err);
+	rc = kv ? 0 : sc_ds_store_open(folder, &ds->set, &ds->kv, err);
 	if (rc == 0)
+		rc = sc_ds_store_check(ds->kv, ds->set.read_only, NULL, err);
+	ds->checksums = rc == SC_DS_FORMAT_CHECKSUMS;
+	if (rc >= 0)
 		rc = sc_ds_batch_look(ds, err);
 	if (rc == 0 && !ds->set.read_only) {
 		int failed = sc_thread_start(&ds->writer, write_on, ds);

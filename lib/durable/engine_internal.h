@@ -28,10 +28,10 @@
 /* The tables. Numbers in keys are 8 bytes big-endian, so that they sort. SlateDB stores these
  * values in its keys: add new tables at the end. */
 enum sc_ds_table {
-	SC_DS_META,      /* "format" -> 1; "sid" -> the next sid; "turn" -> nothing that matters */
-	SC_DS_PATHS,     /* path without its first '/' -> sid; gone streams too */
-	SC_DS_STREAMS,   /* sid -> record (record.c) */
-	SC_DS_RUNS,      /* sid, position -> whole frames (messages.h) from there on */
+	SC_DS_META,    /* "format" -> 1, 2; "sid" -> the next sid; "turn" -> nothing that matters */
+	SC_DS_PATHS,   /* path without its first '/' -> sid; gone streams too */
+	SC_DS_STREAMS, /* sid -> record (record.c) */
+	SC_DS_RUNS,    /* sid, position -> whole frames (messages.h) from there on */
 	SC_DS_PRODUCERS, /* sid, 'i' and the id (or 'h' and its SHA-256) -> epoch, seq */
 	SC_DS_EXPIRY,    /* when to look, sid -> nothing */
 	SC_DS_FORKS,     /* source sid, fork sid -> nothing */
@@ -59,7 +59,8 @@ _Static_assert((int)SC_DS_TABLES <= (int)SC_DS_REMOTE_FORKS && SC_DS_REMOTE_FORK
 #define SC_DS_REMOTE_FORK_KEY 24
 
 #define SC_DS_FORMAT 1
-#define SC_DS_RUN_MAX 65520u /* 16 whole pages of LMDB; a longer message is a run alone */
+#define SC_DS_FORMAT_CHECKSUMS 2 /* for local stores; SlateDB has its own */
+#define SC_DS_RUN_MAX 65520u     /* 16 whole pages of LMDB; a longer message is a run alone */
 #define SC_DS_KEY_MAX 511
 #define SC_DS_SHELVES 64u
 
@@ -99,7 +100,10 @@ int sc_ds_key_producer(struct sc_ds_key *ret_key, uint64_t sid, struct sc_span i
 		       struct sc_err *err);
 int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 		     struct sc_kv **ret_kv, struct sc_err *err);
-/* Rejects an unknown format, and marks a new store. NAME is for errors and may be NULL. */
+/* Ends TXN, also on failure. */
+int sc_ds_commit_format(struct sc_kv_txn **txn, uint64_t format, struct sc_err *err);
+/* The check at every opening. Marks a new store, and returns the format. NAME is for errors and may
+ * be NULL. */
 int sc_ds_store_check(struct sc_kv *kv, bool read_only, const char *name, struct sc_err *err);
 /* 1 = found: the stream borrows from the transaction. */
 int sc_ds_load_path(struct sc_kv_txn *txn, struct sc_span path, struct sc_ds_stream *ret_stream,
@@ -216,6 +220,7 @@ struct sc_ds {
 	struct sc_kv *kv;
 	struct sc_ds_settings set;
 	char *folder;
+	bool checksums; /* new rows get them */
 
 	pthread_mutex_t lock;
 	pthread_cond_t more;

@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "durable/checksum.h"
 #include "durable/engine_internal.h"
 
 #define SPARE_BYTES 256u
+#define CORRUPT "messages do not match their checksum"
 
 #define NEAR_LINKS 8u /* of a chain, without memory of their own */
 
@@ -83,22 +85,35 @@ static void done(struct walk *w)
 	free(w->chain);
 }
 
+/* 1 if the last run up to the key LAST holds w->at. */
+static int seek_run(struct walk *w, struct sc_span last, struct sc_span *ret_key,
+		    struct sc_span *ret_run, struct sc_err *err)
+{
+	int rc = sc_kv_cursor_floor(w->cursor, last, ret_key, ret_run, err);
+
+	if (rc <= 0)
+		return rc;
+	return sc_ds_is_run_of(*ret_key, w->owner) &&
+	       w->at - sc_get_be64(ret_key->data + 8) < ret_run->len;
+}
+
 /* The run that holds w->at: 1 = w->run begins there; 0 = it is inside a message. */
 static int find_run(struct walk *w, struct sc_err *err)
 {
+	const uint64_t any_checksum[] = { htobe64(w->owner), htobe64(w->at), UINT64_MAX };
 	struct sc_span key, run, message;
-	uint64_t start, skip;
-	int rc = sc_kv_cursor_floor(w->cursor, SC_DS_KEY2(w->owner, w->at), &key, &run, err);
+	uint64_t skip;
+	/* The plain key comes first, because SlateDB finds an exact match without a scan. */
+	int rc = seek_run(w, SC_DS_KEY2(w->owner, w->at), &key, &run, err);
 
-	if (rc < 0)
-		return rc;
-	if (rc == 0 || key.len != 16 || sc_get_be64(key.data) != w->owner)
-		return sc_ds_damaged(err, "messages are missing", w->owner);
-	start = sc_get_be64(key.data + 8);
-	skip = w->at - start;
-	if (skip >= run.len)
-		return sc_ds_damaged(err, "messages are missing", w->owner);
-	sc_kv_fetch(run);
+	if (rc == 0)
+		rc = seek_run(w, sc_span((const char *)any_checksum, sizeof(any_checksum)), &key,
+			      &run, err);
+	if (rc <= 0)
+		return rc < 0 ? rc : sc_ds_damaged(err, "messages are missing", w->owner);
+	skip = w->at - sc_get_be64(key.data + 8);
+	if (!sc_ds_run_fetch(key, run))
+		return sc_ds_damaged(err, CORRUPT, w->owner);
 	while (skip > 0) {
 		if (!sc_ds_frame_first(run, &message))
 			return sc_ds_damaged(err, "a run of messages is truncated", w->owner);
@@ -135,10 +150,10 @@ static int next_run(struct walk *w, struct sc_err *err)
 	rc = sc_kv_cursor_move(w->cursor, SC_KV_NEXT, &key, &run, err);
 	if (rc < 0)
 		return rc;
-	if (rc == 0 || key.len != 16 || sc_get_be64(key.data) != w->owner ||
-	    sc_get_be64(key.data + 8) != w->at)
+	if (rc == 0 || !sc_ds_is_run_of(key, w->owner) || sc_get_be64(key.data + 8) != w->at)
 		return sc_ds_damaged(err, "messages are missing", w->owner);
-	sc_kv_fetch(run);
+	if (!sc_ds_run_fetch(key, run))
+		return sc_ds_damaged(err, CORRUPT, w->owner);
 	w->run = run;
 	return 1;
 }

@@ -1,15 +1,18 @@
 /* store.c: the store: its tables, keys and rows. */
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "durable/checksum.h"
 #include "durable/engine_internal.h"
 #include "crypto/sign.h"
 
 #define FILE_NAME "streams.mdb"
+#define RESTORE "restore it from a backup, as sc-streams(5) describes"
 #define SIZE_STANDARD (1ull << 40)
 #define SIZE_LEAST (1ull << 30)
 #define ID_INLINE_MAX 480u
@@ -64,30 +67,81 @@ int sc_ds_damaged(struct sc_err *err, const char *what, uint64_t sid)
 	return SC_E_DATA;
 }
 
+int sc_ds_commit_format(struct sc_kv_txn **txn, uint64_t format, struct sc_err *err)
+{
+	int rc = sc_kv_put(*txn, SC_DS_META, SC_SPAN("format"), SC_DS_KEY1(format), err);
+
+	if (rc == 0)
+		rc = sc_kv_commit(txn, err);
+	sc_kv_abort(txn);
+	return rc;
+}
+
+static int refuse(int code, const char *name, const char *reason, const char *advice,
+		  struct sc_err *err)
+{
+	sc_err_set(err, code, "cannot open", "%s", reason);
+	if (name)
+		sc_err_on(err, "store", name);
+	sc_err_next(err, "%s", advice);
+	return code;
+}
+
+/* The format, or 0 for a new store. */
+static int read_format(struct sc_kv_txn *txn, bool local, const char *name, struct sc_err *err)
+{
+	bool has_paths = sc_kv_count(txn, SC_DS_PATHS) > 0;
+	bool lost_paths = local && !has_paths && sc_kv_count(txn, SC_DS_STREAMS) > 0;
+	struct sc_span value;
+	uint64_t format;
+	int rc = sc_kv_get(txn, SC_DS_META, SC_SPAN("format"), &value, err);
+
+	if (lost_paths || (rc == 0 && has_paths))
+		return refuse(SC_E_DATA, name, "one of its tables is lost", RESTORE, err);
+	if (rc <= 0)
+		return rc;
+	format = value.len == 8 ? sc_get_be64(value.data) : 0;
+	if (format == SC_DS_FORMAT || (local && format == SC_DS_FORMAT_CHECKSUMS))
+		return (int)format;
+	return refuse(SC_E_CONFIG, name, "its format is not supported",
+		      "use the version that created it, or a newer one", err);
+}
+
 int sc_ds_store_check(struct sc_kv *kv, bool read_only, const char *name, struct sc_err *err)
 {
-	static const char tried[] = "cannot open";
+	bool local = !sc_kv_is_remote(kv);
+	int new_format = local ? SC_DS_FORMAT_CHECKSUMS : SC_DS_FORMAT;
 	struct sc_kv_txn *txn = NULL;
-	struct sc_span value;
-	char format[8];
 	int rc = read_only ? sc_kv_read(kv, &txn, err) : sc_kv_write(kv, &txn, err);
 
-	if (rc < 0)
-		return rc;
-	rc = sc_kv_get(txn, SC_DS_META, SC_SPAN("format"), &value, err);
-	if (rc == 1 && (value.len != 8 || sc_get_be64(value.data) != SC_DS_FORMAT)) {
-		sc_err_set(err, SC_E_CONFIG, tried, "its format is not supported");
-		if (name)
-			sc_err_on(err, "store", name);
-		rc = sc_err_next(err, "use the version that created it, or a newer one");
-	} else if (rc == 0 && !read_only) {
-		sc_put_be64(format, SC_DS_FORMAT);
-		rc = sc_kv_put(txn, SC_DS_META, SC_SPAN("format"), sc_span(format, 8), err);
-		if (rc == 0)
-			return sc_kv_commit(&txn, err);
-	}
+	if (rc == 0)
+		rc = read_format(txn, local, name, err);
+	if (rc == 0 && !read_only)
+		rc = sc_ds_commit_format(&txn, (uint64_t)new_format, err);
 	sc_kv_abort(&txn);
-	return rc < 0 ? rc : 0;
+	return rc == 0 ? new_format : rc;
+}
+
+/* A new data file appears complete, and before its lock file. LMDB would replace a lost one. */
+static int check_file(const char *path, bool read_only, struct sc_err *err)
+{
+	static const char advice[] = RESTORE "; to start with no streams, delete " FILE_NAME "*";
+	char lock[PATH_MAX];
+	struct stat st;
+	bool existed = snprintf(lock, sizeof(lock), "%s-lock", path) < (int)sizeof(lock) &&
+		       stat(lock, &st) == 0;
+	int code;
+
+	if (stat(path, &st) == 0)
+		return st.st_size ? 0 : refuse(SC_E_DATA, path, "the file is empty", advice, err);
+	if (errno == ENOENT && existed)
+		return refuse(SC_E_NOLOG, path, "only its lock file is left", advice, err);
+	if (!read_only)
+		return 0;
+	code = errno == ENOENT ? SC_E_NOLOG : errno == EACCES ? SC_E_NOAUTH : SC_E_IO;
+	sc_err_sys(err, code, errno, "cannot open");
+	sc_err_on(err, "store", path);
+	return code;
 }
 
 int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
@@ -104,7 +158,6 @@ int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 	size_t size = strlen(folder) + sizeof("/" FILE_NAME);
 	char *path = sc_malloc(size);
 	struct sc_kv *kv = NULL;
-	struct stat st;
 	int rc = 0;
 
 	if (!path)
@@ -112,27 +165,21 @@ int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 	snprintf(path, size, "%s/" FILE_NAME, folder);
 	if (!settings->read_only)
 		rc = sc_make_parents(path, true, err);
-	if (rc == 0 && settings->read_only && stat(path, &st) < 0) {
-		rc = sc_err_sys(err,
-				errno == ENOENT   ? SC_E_NOLOG
-				: errno == EACCES ? SC_E_NOAUTH
-						  : SC_E_IO,
-				errno, "cannot open");
-		sc_err_on(err, "store", path);
-	}
+	if (rc == 0)
+		rc = check_file(path, settings->read_only, err);
 	if (rc == 0)
 		rc = sc_kv_open(path, &options, &kv, err);
 	if (rc == 0)
 		rc = sc_ds_store_check(kv, settings->read_only, path, err);
 	/* a file that is new must have a name that lasts */
-	if (rc == 0 && !settings->read_only)
+	if (rc >= 0 && !settings->read_only)
 		rc = sc_sync_dir(folder, err);
 	free(path);
 	if (rc < 0)
 		sc_kv_close(kv);
 	else
 		*ret_kv = kv;
-	return rc;
+	return rc < 0 ? rc : 0;
 }
 
 int sc_ds_load_sid(struct sc_kv_txn *txn, uint64_t sid, struct sc_ds_stream *ret_stream,
@@ -143,7 +190,7 @@ int sc_ds_load_sid(struct sc_kv_txn *txn, uint64_t sid, struct sc_ds_stream *ret
 
 	if (rc <= 0)
 		return rc;
-	rc = sc_ds_stream_decode(record, ret_stream, err);
+	rc = sc_ds_record_read(sid, record, ret_stream, err);
 	return rc < 0 ? rc : 1;
 }
 
@@ -169,7 +216,11 @@ int sc_ds_load_path(struct sc_kv_txn *txn, struct sc_span path, struct sc_ds_str
 	if (!sc_ds_path_valid(path))
 		return 0;
 	rc = sc_kv_get(txn, SC_DS_PATHS, sc_span(path.data + 1, path.len - 1), &sid, err);
-	return rc <= 0 ? rc : sc_ds_load_named(txn, sid, ret_stream, err);
+	if (rc == 1)
+		rc = sc_ds_load_named(txn, sid, ret_stream, err);
+	if (rc == 1 && !sc_span_equal(ret_stream->path, path))
+		return sc_ds_damaged(err, "another path resolves to it", ret_stream->sid);
+	return rc;
 }
 
 int sc_ds_row_from(struct sc_kv_txn *txn, int table, struct sc_span from, struct sc_ds_key *ret_key,

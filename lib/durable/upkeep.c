@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "durable/checksum.h"
 #include "durable/engine_internal.h"
 
 /* Rows are downloaded to be deleted, and appends wait meanwhile. */
@@ -149,7 +150,7 @@ static int delete_rows(struct sc_ds_work *work, int table, uint64_t sid, uint64_
 		rc = *max ? sc_kv_cursor_seek(cursor, sc_ds_key_span(&at), &key, &value, err) : 1;
 	while (rc == 1 && *max > 0) {
 		if (key.len < 8 || key.len > SC_DS_KEY_MAX || sc_get_be64(key.data) != sid ||
-		    (table == SC_DS_RUNS && key.len == 16 &&
+		    (table == SC_DS_RUNS && key.len >= SC_DS_RUN_KEY &&
 		     sc_get_be64(key.data + 8) + value.len > end)) {
 			rc = 0;
 			break;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "durable/checksum.h"
 #include "durable/engine_internal.h"
 
 #define PAGE 1000 /* rows of a table in one transaction */
@@ -16,11 +17,12 @@ struct check {
 	void (*fault)(void *arg, const char *what);
 	void *arg;
 	struct sc_ds_verified got;
+	struct sc_ds_unchecked unchecked;
 };
 
 static void fault(struct check *c, uint64_t sid, const char *what)
 {
-	char text[160];
+	char text[160 + SC_DS_PATH_MAX];
 
 	c->got.faults++;
 	snprintf(text, sizeof(text), "stream %llu: %s", (unsigned long long)sid, what);
@@ -50,6 +52,34 @@ static int frames(struct check *c, uint64_t sid, struct sc_span run)
 	return 0;
 }
 
+/* The end of the run is the offset to trim to. */
+static void corrupt_run(struct check *c, const struct sc_ds_stream *s, struct sc_span key)
+{
+	uint64_t end = sc_get_be64(key.data + 8) + sc_get_be(key.data + SC_DS_RUN_KEY, 4);
+	char offset[SC_DS_OFFSET_TEXT], text[128 + SC_DS_PATH_MAX];
+
+	sc_ds_offset_format(end, offset);
+	snprintf(text, sizeof(text),
+		 "messages of %.*s do not match their checksum, up to offset %s", (int)s->path.len,
+		 s->path.data, offset);
+	fault(c, s->sid, text);
+}
+
+static void check_run(struct check *c, const struct sc_ds_stream *s, struct sc_span key,
+		      struct sc_span run)
+{
+	const struct sc_ds_verified before = c->got;
+
+	if (sc_ds_run_fetch(key, run))
+		frames(c, s->sid, run);
+	else
+		corrupt_run(c, s, key);
+	if (key.len == SC_DS_RUN_KEY && !sc_kv_is_remote(c->ds->kv)) {
+		c->unchecked.messages += c->got.messages - before.messages;
+		c->unchecked.bytes += c->got.bytes - before.bytes;
+	}
+}
+
 /* The stream's own part without a gap, from where it may begin to the tail. */
 static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_err *err)
 {
@@ -58,8 +88,7 @@ static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	bool any = false;
 	int rc;
 
-	while ((rc = sc_kv_scan_next(&scan, err)) == 1 && scan.key.len == 16 &&
-	       sc_get_be64(scan.key.data) == s->sid) {
+	while ((rc = sc_kv_scan_next(&scan, err)) == 1 && sc_ds_is_run_of(scan.key, s->sid)) {
 		uint64_t start = sc_get_be64(scan.key.data + 8);
 
 		if (!any && (start > begin || start < s->fork_at))
@@ -68,7 +97,7 @@ static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_e
 			fault(c, s->sid, "messages are missing");
 		any = true;
 		at = start + scan.value.len;
-		frames(c, s->sid, scan.value);
+		check_run(c, s, scan.key, scan.value);
 	}
 	sc_kv_scan_done(&scan);
 	if (rc < 0)
@@ -147,12 +176,12 @@ static int check_rows(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	return rc < 0 ? rc : 0;
 }
 
-static int check_stream(struct check *c, struct sc_span record, struct sc_err *err)
+static int check_stream(struct check *c, uint64_t sid, struct sc_span record, struct sc_err *err)
 {
 	struct sc_ds_stream stream;
 	int rc;
 
-	if (sc_ds_stream_decode(record, &stream, NULL) < 0)
+	if (sc_ds_record_read(sid, record, &stream, NULL) < 0)
 		return 1;
 	c->got.streams += !stream.copying;
 	c->got.gone += stream.gone;
@@ -178,7 +207,7 @@ static int check_streams(struct check *c, struct sc_err *err)
 		rc = sc_ds_row_from(c->txn, SC_DS_STREAMS, SC_DS_KEY1(sid), &key, &record, err);
 		if (rc == 1) {
 			sid = sc_get_be64(key.data);
-			rc = check_stream(c, record, err);
+			rc = check_stream(c, sid, record, err);
 			if (rc == 1)
 				fault(c, sid, "its record is corrupt");
 			rc = rc < 0 ? rc : 1;
@@ -288,7 +317,8 @@ static int check_table(struct check *c, int table, struct sc_err *err)
 }
 
 static int check_all(struct sc_ds *ds, void (*told)(void *arg, const char *what), void *arg,
-		     struct sc_ds_verified *ret_verified, struct sc_err *err)
+		     struct sc_ds_verified *ret_verified, struct sc_ds_unchecked *ret_unchecked,
+		     struct sc_err *err)
 {
 	static const int others[] = { SC_DS_PATHS, SC_DS_RUNS, SC_DS_PRODUCERS, SC_DS_EXPIRY,
 				      SC_DS_FORKS };
@@ -299,20 +329,32 @@ static int check_all(struct sc_ds *ds, void (*told)(void *arg, const char *what)
 		rc = check_table(&c, others[i], err);
 	if (rc == 0)
 		rc = ds->subs->verify(ds, told, arg, &c.got, err);
-	if (rc == 0)
+	c.unchecked.growing = !ds->checksums && !sc_kv_is_remote(ds->kv);
+	if (rc == 0) {
 		*ret_verified = c.got;
+		*ret_unchecked = c.unchecked;
+	}
 	return rc;
 }
 
 int sc_ds_verify(struct sc_ds *ds, void (*told)(void *arg, const char *what), void *arg,
 		 struct sc_ds_verified *ret_verified, struct sc_err *err)
 {
+	struct sc_ds_unchecked unchecked;
+
+	return sc_ds_verify_counting(ds, told, arg, ret_verified, &unchecked, err);
+}
+
+int sc_ds_verify_counting(struct sc_ds *ds, void (*told)(void *arg, const char *what), void *arg,
+			  struct sc_ds_verified *ret_verified,
+			  struct sc_ds_unchecked *ret_unchecked, struct sc_err *err)
+{
 	/* A remote reader's state may advance once, which looks like damage: confirm any fault. */
 	if (ds->set.read_only && sc_kv_is_remote(ds->kv)) {
-		int rc = check_all(ds, NULL, NULL, ret_verified, err);
+		int rc = check_all(ds, NULL, NULL, ret_verified, ret_unchecked, err);
 
 		if (rc < 0 ? rc != SC_E_DATA : !ret_verified->faults)
 			return rc;
 	}
-	return check_all(ds, told, arg, ret_verified, err);
+	return check_all(ds, told, arg, ret_verified, ret_unchecked, err);
 }

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "durable/checksum.h"
 #include "durable/engine_internal.h"
 
 #define ENTRY_MAX (1u << 30)
@@ -171,12 +172,15 @@ int sc_ds_work_tell(struct sc_ds_work *work, enum sc_ds_happened happened,
 
 static int flush_run(struct sc_ds_work *work, struct sc_ds_entry *entry, struct sc_err *err)
 {
+	struct sc_span run = sc_bytes_span(&entry->run);
+	struct sc_ds_key key;
 	int rc;
 
-	if (!entry->run.len)
+	if (!run.len)
 		return 0;
-	rc = sc_kv_put(work->txn, SC_DS_RUNS, SC_DS_KEY2(entry->stream.sid, entry->run_at),
-		       sc_span(entry->run.data, entry->run.len), err);
+	sc_ds_run_key(work->ds, entry->stream.sid, entry->run_at, sc_get_be(run.data, 4),
+		      sc_span_skip(run, SC_DS_FRAME_HEAD), &key);
+	rc = sc_kv_put(work->txn, SC_DS_RUNS, sc_ds_key_span(&key), run, err);
 	sc_bytes_clear(&entry->run);
 	return rc;
 }
@@ -205,10 +209,13 @@ int sc_ds_work_claim(struct sc_ds_work *work, uint64_t bytes, struct sc_err *err
 static int put_long(struct sc_ds_work *work, struct sc_ds_entry *entry, uint64_t at,
 		    struct sc_span message, struct sc_err *err)
 {
+	struct sc_ds_key key;
 	char *data;
-	int rc = sc_kv_reserve(work->txn, SC_DS_RUNS, SC_DS_KEY2(entry->stream.sid, at),
-			       SC_DS_FRAME_HEAD + message.len, &data, err);
+	int rc;
 
+	sc_ds_run_key(work->ds, entry->stream.sid, at, message.len, message, &key);
+	rc = sc_kv_reserve(work->txn, SC_DS_RUNS, sc_ds_key_span(&key),
+			   SC_DS_FRAME_HEAD + message.len, &data, err);
 	if (rc < 0)
 		return rc;
 	sc_ds_frame_head((uint32_t)message.len, data);
@@ -252,13 +259,9 @@ static int flush_entry(struct sc_ds_work *work, struct sc_ds_entry *entry, struc
 
 	if (rc < 0 || !entry->exists || !entry->dirty)
 		return rc;
-	sc_bytes_clear(scratch);
-	if (sc_ds_stream_encode(&entry->stream, scratch) < 0)
-		return sc_err_nomem(err, "cannot store a stream");
 	entry->dirty = false;
 	entry->stored = true;
-	return sc_kv_put(work->txn, SC_DS_STREAMS, SC_DS_KEY1(entry->stream.sid),
-			 sc_span(scratch->data, scratch->len), err);
+	return sc_ds_record_put(work->txn, &entry->stream, work->ds->checksums, scratch, err);
 }
 
 int sc_ds_work_flush(struct sc_ds_work *work, struct sc_err *err)

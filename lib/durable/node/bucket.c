@@ -6,11 +6,14 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cluster/lease.h"
 #include "durable/backend.h"
 #include "durable/subs/sub_keys.h"
+#include "slatedb/wal.h"
 
 #define KEYS "subscription-keys"
 #define KEYS_MAX 4096
+#define CHECK_MS 10000
 #define MARKER "store-url"
 #define LOCAL_STORE "streams.mdb"
 
@@ -38,6 +41,36 @@ int sc_ds_bucket_open(struct sc_bucket *b, const char *url, unsigned shards, str
 	return rc;
 }
 
+static int refuse_lost(const struct sc_bucket *b, unsigned shard, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_NOLOG, "cannot open",
+		   "the database of shard %u is lost: data/%s/%u does not exist", shard,
+		   b->descriptor.id, shard);
+	sc_err_on(err, "store", b->url);
+	sc_err_next(err,
+		    "restore it from a backup, as sc-streams(5) describes; to start without its "
+		    "streams, stop all nodes and delete leases/%u",
+		    shard);
+	return SC_E_NOLOG;
+}
+
+int sc_ds_bucket_check_shard(const struct sc_bucket *b, unsigned shard, struct sc_err *err)
+{
+	const struct sc_slate_settings settings = { .open_timeout_ms = CHECK_MS };
+	struct sc_lease_record lease;
+	char url[SC_STORE_URL_SIZE];
+	/* The lease comes first, because a node may be creating the database. */
+	int rc = sc_lease_read(b->store, shard, &lease, err);
+
+	if (rc == 0)
+		rc = sc_bucket_database(b, shard, url, err);
+	if (rc == 0)
+		rc = sc_slate_wal_check(url, &settings, err);
+	if (rc == 0 && lease.opened)
+		return refuse_lost(b, shard, err);
+	return rc < 0 ? rc : 0;
+}
+
 int sc_ds_bucket_open_kv(const struct sc_bucket *b, unsigned shard,
 			 const struct sc_slate_settings *settings, struct sc_kv **ret_kv,
 			 struct sc_err *err)
@@ -45,7 +78,9 @@ int sc_ds_bucket_open_kv(const struct sc_bucket *b, unsigned shard,
 	char url[SC_STORE_URL_SIZE];
 	int rc = sc_bucket_database(b, shard, url, err);
 
-	return rc < 0 ? rc : sc_kv_slate_open(url, sc_ds_counted_tables, settings, ret_kv, err);
+	if (rc == 0)
+		rc = sc_kv_slate_open(url, sc_ds_counted_tables, settings, ret_kv, err);
+	return rc == SC_E_NOLOG && settings->must_exist ? refuse_lost(b, shard, err) : rc;
 }
 
 /* Generates the keys of DIRECTORY if it has none. */

@@ -20,6 +20,8 @@ int sc_ds_bucket_open(struct sc_bucket *b, const char *url, unsigned shards, str
 int sc_ds_bucket_open_kv(const struct sc_bucket *b, unsigned shard,
 			 const struct sc_slate_settings *settings, struct sc_kv **ret_kv,
 			 struct sc_err *err);
+/* Makes the checks of that opening without writing. A shard that was never opened passes. */
+int sc_ds_bucket_check_shard(const struct sc_bucket *b, unsigned shard, struct sc_err *err);
 
 /* Uploads the subscription keys of DIRECTORY, if it has keys and the store has none. */
 int sc_ds_bucket_offer_keys(struct sc_bucket *b, const char *directory, struct sc_err *err);

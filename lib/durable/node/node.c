@@ -23,6 +23,17 @@ static int check_subscriptions(const struct sc_bucket *b, struct sc_err *err)
 	return sc_err_next(err, "omit --subscriptions, or use a store with one shard");
 }
 
+/*
+ * After a crash the node would otherwise start as a standby, and find the damage only when the lease
+ * has expired. With several shards it can still serve the others. An outage is left to the tenure.
+ */
+static int check_only_shard(const struct sc_bucket *b, struct sc_err *err)
+{
+	int rc = b->descriptor.shards == 1 ? sc_ds_bucket_check_shard(b, 0, err) : 0;
+
+	return rc == SC_E_DATA || rc == SC_E_NOLOG ? rc : 0;
+}
+
 static int join_as_server(const struct sc_ds_node_options *o, struct sc_bucket *b,
 			  struct sc_err *err)
 {
@@ -34,6 +45,8 @@ static int join_as_server(const struct sc_ds_node_options *o, struct sc_bucket *
 		o->say(SC_NOTICE, NULL, "created store '%s' with %u shards", o->store, o->shards);
 	else if (rc == 1)
 		o->say(SC_NOTICE, NULL, "created store '%s'", o->store);
+	else if (rc == 0)
+		rc = check_only_shard(b, err);
 	if (rc >= 0)
 		rc = sc_ds_cache_mark(o->directory, b, err);
 	if (rc == 0 && o->subscriptions)

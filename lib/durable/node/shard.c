@@ -99,10 +99,13 @@ static int open_kv(struct sc_ds_shard *shard, struct sc_err *err)
 		.stop_arg = tenure_of(shard),
 	};
 	char cache[PATH_MAX], subdirectory[16] = "";
+	struct sc_tenure_status tenure;
 	int rc = sc_slate_load(err);
 
 	if (rc == 0)
 		settings.recorder = shard->recorder = sc_slate_recorder_new();
+	sc_tenure_status(tenure_of(shard), &tenure);
+	settings.must_exist = tenure.record.opened;
 	if (is_one_of_several(shard))
 		snprintf(subdirectory, sizeof(subdirectory), "/%u", shard->number);
 	if (o->directory) {

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "durable/checksum.h"
 #include "durable/engine_internal.h"
 #include "durable/node/placement.h"
 
@@ -91,7 +92,8 @@ static int visit_by_sid(struct split *s, struct sc_span key, struct sc_span valu
 static int emit_record(struct split *s, struct sc_span key, struct sc_ds_stream *stream,
 		       struct sc_err *err)
 {
-	stream->source_sid = stream->fork_at = stream->fork_depth = 0;
+	if (s->to->shards > 1)
+		stream->source_sid = stream->fork_at = stream->fork_depth = 0;
 	sc_bytes_clear(&s->buffer);
 	if (sc_ds_stream_encode(stream, &s->buffer) < 0)
 		return sc_err_nomem(err, "cannot import");
@@ -151,7 +153,7 @@ static int visit_stream(struct split *s, struct sc_span key, struct sc_span reco
 			struct sc_err *err)
 {
 	struct sc_ds_stream stream;
-	int rc = sc_ds_stream_decode(record, &stream, err);
+	int rc = sc_ds_record_read(sc_get_be64(key.data), record, &stream, err);
 
 	if (rc < 0 || !belongs(s, stream.path))
 		return rc;
@@ -167,6 +169,23 @@ static int visit_stream(struct split *s, struct sc_span key, struct sc_span reco
 	return rc;
 }
 
+/* A row without its checksum, which SlateDB's own replace. */
+static int visit_plain(struct split *s, struct sc_span key, struct sc_span value,
+		       struct sc_err *err)
+{
+	if (s->table == SC_DS_STREAMS) {
+		struct sc_ds_stream stream;
+		int rc = sc_ds_record_read(sc_get_be64(key.data), value, &stream, err);
+
+		return rc < 0 ? rc : emit_record(s, key, &stream, err);
+	}
+	if (s->table == SC_DS_META && sc_span_is(key, "format"))
+		return emit(s, key, SC_DS_KEY1(SC_DS_FORMAT), err);
+	if (s->table == SC_DS_RUNS)
+		key.len = MIN(key.len, SC_DS_RUN_KEY);
+	return emit(s, key, value, err);
+}
+
 int sc_ds_split_table(struct sc_kv_txn *local, int table, const struct sc_ds_split_target *target,
 		      struct sc_err *err)
 {
@@ -175,7 +194,7 @@ int sc_ds_split_table(struct sc_kv_txn *local, int table, const struct sc_ds_spl
 	int rc = 0;
 
 	if (target->shards == 1 || table == SC_DS_META)
-		rc = table < SC_DS_TABLES ? scan(&s, table, all, emit, err) : 0;
+		rc = table < SC_DS_TABLES ? scan(&s, table, all, visit_plain, err) : 0;
 	else if (table == SC_DS_PATHS || table == SC_DS_SEALS)
 		rc = scan(&s, table, all, visit_path, err);
 	else if (table == SC_DS_PRODUCERS || table == SC_DS_EXPIRY)

@@ -15,6 +15,7 @@
 struct survey {
 	struct sc_bucket bucket;
 	void (*warn)(const struct sc_err *err);
+	bool verifying;
 	struct sc_ds *engines[SC_DESCRIPTOR_SHARDS_MAX]; /* NULL: closed or skipped */
 };
 
@@ -40,6 +41,22 @@ static void *open_shard(void *arg)
 	return NULL;
 }
 
+/* Skips a shard that does not exist yet. A listing also shows what is left beside a lost one. */
+static int handle_absent(struct survey *s, struct opening *o)
+{
+	struct sc_err why;
+	int rc = sc_ds_bucket_check_shard(&s->bucket, o->shard, &why);
+
+	if (rc < 0)
+		o->err = why;
+	if (s->bucket.descriptor.shards == 1 || (rc < 0 && s->verifying))
+		return o->err.code;
+	if (rc == 0)
+		sc_err_next(&o->err, "skipping it; its first owner creates it");
+	s->warn(&o->err);
+	return 0;
+}
+
 /* Opens up to OPENS_MAX shards, starting at FIRST. */
 static int open_shards(struct survey *s, unsigned first, struct sc_err *err)
 {
@@ -60,10 +77,9 @@ static int open_shards(struct survey *s, unsigned first, struct sc_err *err)
 
 		if (o->has_thread)
 			pthread_join(o->thread, NULL);
-		if (o->rc == SC_E_NOLOG && shards > 1) {
-			sc_err_next(&o->err, "skipping it; its first owner creates it");
-			s->warn(&o->err);
-		} else if (o->rc < 0 && rc == 0) {
+		if (o->rc == SC_E_NOLOG)
+			o->rc = handle_absent(s, o);
+		if (o->rc < 0 && rc == 0) {
 			rc = o->rc;
 			if (err)
 				*err = o->err;
@@ -156,7 +172,7 @@ int sc_ds_survey_verify(const char *url, void (*fault)(void *arg, const char *wh
 			void (*warn)(const struct sc_err *err), struct sc_ds_verified *ret_verified,
 			struct sc_err *err)
 {
-	struct survey s = { .warn = warn };
+	struct survey s = { .warn = warn, .verifying = true };
 	int rc = begin(&s, url, err);
 	struct check c = { .fault = fault, .arg = arg, .shards = s.bucket.descriptor.shards };
 

@@ -242,7 +242,7 @@ static int take_ack(struct ask *ask, const struct sc_ds_sub_ack *ack, bool apply
 	}
 	if (!sc_ds_link_may_ack(&link, tail, ack->offset, &position))
 		return refuse(ask, SC_DS_SUB_BAD_OFFSET,
-			      "an offset goes back, or is behind the end of its stream");
+			      "an offset goes back, or is past the end of its stream");
 	if (!stream || position == link.acked || position == tail || position < stream->first)
 		return 1;
 	rc = sc_ds_work_runs(work, err);

@@ -142,7 +142,7 @@ bool sc_ds_create_source(const struct sc_ds_create *create, const struct sc_ds_s
 		return refuse(answer, CONFLICT, "the stream to fork has another Content-Type");
 	point = asked->has_offset ? asked->offset : source->tail;
 	if (point > source->tail)
-		return refuse(answer, BAD, "Stream-Fork-Offset is behind the end of the stream");
+		return refuse(answer, BAD, "Stream-Fork-Offset is past the end of the stream");
 	if (asked->sub_offset && point < source->first)
 		return refuse(answer, BAD, "what Stream-Fork-Sub-Offset counts was trimmed");
 	if (source->fork_depth >= SC_DS_FORK_DEPTH_MAX)

@@ -31,7 +31,7 @@ bool sc_ds_read_decide(const struct sc_ds_request *request, const struct sc_ds_s
 	if (kind == SC_DS_OFFSET_NOW)
 		plan.start = stream->tail;
 	if (plan.start > stream->tail)
-		return refuse(answer, 400, "offset is behind the end of the stream");
+		return refuse(answer, 400, "offset is past the end of the stream");
 	if (plan.start < stream->first)
 		return refuse(answer, 410, "what is at this offset was trimmed");
 	*ret_plan = plan;

@@ -5,6 +5,8 @@
  * changed behind the engine's back; verify must say what is wrong, and a reader must not be given
  * anything wrong.
  */
+#include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -85,6 +87,7 @@ struct damage {
 	bool two, expiry;  /* its kind; expiry: the first row there is */
 	const char *value; /* put in its place; NULL: taken away */
 	size_t len;
+	bool plain; /* a run without a checksum */
 };
 
 static void do_damage(const struct damage *d)
@@ -102,6 +105,10 @@ static void do_damage(const struct damage *d)
 		sc_put_be64(key.data + 8, d->b);
 		key.len = 16;
 	}
+	if (d->table == SC_DS_RUNS && !d->plain) /* its key ends with a checksum */
+		CHECK_INT(sc_ds_row_from(txn, SC_DS_RUNS, SC_DS_KEY2(d->a, d->b), &key, &value,
+					 &err),
+			  1);
 	if (d->expiry) {
 		CHECK_OK(sc_kv_cursor_open(txn, SC_DS_EXPIRY, &cursor, &err), &err);
 		CHECK_INT(sc_kv_cursor_move(cursor, SC_KV_FIRST, &found, &value, &err), 1);
@@ -136,8 +143,10 @@ TEST(damage_is_found)
 		{ "stream 1: its first messages are missing", SC_DS_RUNS, 1, 0, .two = true },
 		{ "stream 1: messages are missing", SC_DS_RUNS, 1, 7, .two = true },
 		{ "stream 1: its tail does not match", SC_DS_RUNS, 1, 15, .two = true },
+		{ "stream 1: messages of /a do not match their checksum", SC_DS_RUNS, 1, 7,
+		  .two = true, .value = "\0\0\0\4foul", .len = 8 },
 		{ "stream 1: a run of messages is truncated", SC_DS_RUNS, 1, 7, .two = true,
-		  .value = "\0\0\0\5four", .len = 8 },
+		  .plain = true, .value = "\0\0\0\5four", .len = 8 },
 		{ "stream 1: its path does not resolve to it", SC_DS_PATHS, .two = false },
 		{ "stream 2: another path resolves to it", SC_DS_PATHS, .value = "\0\0\0\0\0\0\0\2",
 		  .len = 8 },
@@ -191,6 +200,73 @@ TEST(a_damaged_stream_is_a_503_of_its_own)
 	CHECK_INT(ask(ds, "/a", "x", NULL, false), 503);
 	CHECK_INT(ask(ds, "/b", "x", NULL, true), 201);
 	CHECK_INT(ask(ds, "/b", "y", NULL, false), 200);
+	sc_ds_close(ds);
+	folder_done();
+}
+
+/* The fork /f reads every run and both records. */
+static bool fork_is_readable(struct sc_ds *ds)
+{
+	struct sc_ds_request r = { .method = SC_DS_GET, .path = SC_SPAN("/f") };
+	struct sc_ds_reader reader = { 0 };
+	struct sc_ds_answer a;
+	int rc;
+
+	sc_ds_answer_init(&a);
+	rc = sc_ds_read(ds, &r, &reader, false, &a, &err);
+	if (rc == 0)
+		CHECK(sc_span_is(sc_bytes_span(&a.body), "onefourfivesown"));
+	else
+		CHECK_INT(rc, SC_E_DATA);
+	sc_ds_answer_done(&a);
+	return rc == 0;
+}
+
+/* The file may also hold outdated copies of the row, so exactly one must matter. */
+static void flip_each_bit(struct sc_ds *ds, char *file, size_t size, struct sc_span row)
+{
+	size_t noticed = 0;
+
+	for (char *at = file; (at = memmem(at, size - (size_t)(at - file), row.data, row.len));
+	     at++)
+		for (size_t bit = 0; bit < 8 * row.len; bit++) {
+			at[bit / 8] ^= (char)(1 << bit % 8);
+			noticed += !fork_is_readable(ds);
+			at[bit / 8] ^= (char)(1 << bit % 8);
+		}
+	CHECK_INT(noticed, 8 * row.len);
+}
+
+TEST(each_flipped_bit_of_a_run_or_record_fails_the_read)
+{
+	struct sc_ds_settings reading = set;
+	struct sc_kv_txn *txn = NULL;
+	struct sc_ds *ds = NULL;
+	struct sc_kv_stat store;
+	char path[300], *file;
+	int fd, rows = 0;
+
+	make();
+	reading.read_only = true;
+	CHECK_OK(sc_ds_open(folder, &reading, &ds, &err), &err);
+	CHECK_OK(sc_kv_stat(ds->kv, &store, &err), &err);
+	snprintf(path, sizeof(path), "%s/streams.mdb", folder);
+	fd = open(path, O_RDWR);
+	file = mmap(NULL, store.used_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	CHECK(file != MAP_FAILED);
+	CHECK_OK(sc_kv_read(ds->kv, &txn, &err), &err);
+	for (int table = SC_DS_STREAMS; table <= SC_DS_RUNS; table++) {
+		struct sc_kv_scan scan = { .txn = txn, .table = table };
+
+		for (; sc_kv_scan_next(&scan, &err) == 1; rows++) /* the value follows its key */
+			flip_each_bit(ds, file, store.used_bytes,
+				      sc_span(scan.key.data, scan.key.len + scan.value.len));
+		sc_kv_scan_done(&scan);
+	}
+	CHECK_INT(rows, 6);
+	sc_kv_abort(&txn);
+	munmap(file, store.used_bytes);
+	close(fd);
 	sc_ds_close(ds);
 	folder_done();
 }
