@@ -207,16 +207,20 @@ static void examine_refused(struct sc_exam *e)
 	const struct sc_status *c = &e->h->capture;
 	const uint64_t refused_us = MAX(sc_exam_modified_us(e, SC_REFUSED_FILE, true),
 					sc_exam_modified_us(e, SC_RECOVERING_FILE, true));
+	char totals[100] = ""; /* a restored log has none */
 
+	if (c->refused || c->unmapped)
+		snprintf(totals, sizeof(totals),
+			 " (so far %" PRIu64 " refused rows and %" PRIu64 " unmapped messages)",
+			 c->refused, c->unmapped);
 	if (refused_us)
 		sc_exam_add(e, SC_FOUND_REFUSED,
-			    "the capture set data aside %s ago (so far %" PRIu64
-			    " refused rows and %" PRIu64
-			    " unmapped messages); correct the reasons in %s/" SC_REFUSED_FILE
+			    "the capture set data aside %s ago%s; correct the reasons in "
+			    "%s/" SC_REFUSED_FILE
 			    ", then give that file to sc-capture in place of the URL, or empty it "
 			    "to discard the data",
-			    SC_DURATION(sc_exam_ms_since((int64_t)refused_us)), c->refused,
-			    c->unmapped, SC_WORD(e->path));
+			    SC_DURATION(sc_exam_ms_since((int64_t)refused_us)), totals,
+			    SC_WORD(e->path));
 }
 
 int sc_health_read(struct sc_log *log, const struct sc_health_options *options,

@@ -37,7 +37,9 @@ teardown() { sc_teardown; }
 @test "an evolved log continues into its archive, and a cursor resumes" {
 	sed -n '115s/^\[115,/[116,/p' expected/drift.lines | tee -a expected/drift.lines | sc-log append -q --pairs drift
 	sc-seal drift --force --archive archive
-	touch -d yesterday drift/refused.jsonl # rows set aside within the hour fail the check
+	run -2 sc-log check drift
+	[[ $output == *refused.jsonl* && $output != *'so far 0'* ]]
+	: >drift/refused.jsonl
 	sc-log check drift
 	prints expected/drift.lines sc-catchup archive/drift
 	prints <(tail -n +31 expected/drift.lines) sc-catchup drift --cursor cursor
