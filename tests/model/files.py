@@ -207,6 +207,8 @@ class ArchiveFiles(Files):
         self.aside = message_ids([f"{path}/refused/{piece[5]:016x}.jsonl" for piece in pieces])
         lists = [f"{path}/list.json", *pages(path)] if DELETED else []
         listed = [entry for name in lists for entry in load(name).get("segments", [])]
+        present = {tuple(map(int, re.findall(r"\d{20}", name))) for name in self.segments}  # perhaps of another timeline
+        listed = [entry for entry in listed if tuple(entry[:2]) not in present]
         deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
         self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
         self.unreadable = self.broken | self.absent
