@@ -185,6 +185,8 @@ listening_or_gone() { ! running server || has server.err 'listening on'; }
 		run -65 sc-streams verify s
 		[[ $output =~ /v1/stream/p\ do\ not\ match\ their\ checksum,\ up\ to\ offset\ ([0-9_]+) ]]
 		offset=${BASH_REMATCH[1]}
+		run -65 sc-streams import --store "$store" s
+		[[ ! -e bucket/store.json ]]
 		ready server "${on_disk[@]}"
 		[[ $(request -w '%{http_code}') == 503 ]]
 		sc-streams trim s /v1/stream/p "$offset"
