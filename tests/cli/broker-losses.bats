@@ -9,12 +9,13 @@ setup() {
 	sc_setup
 	unset SC_TOKEN
 	with_clock=()
+	wrapper=()
 }
 
 teardown() { sc_teardown; }
 
 broker() {
-	ready broker "${with_clock[@]}" sc-broker --listen :0 "$@"
+	ready broker "${wrapper[@]}" "${with_clock[@]}" sc-broker --listen :0 "$@"
 	http=http://127.0.0.1:$port
 	export SC_BROKER_URL=ws://127.0.0.1:$port
 }
@@ -44,7 +45,7 @@ reports() {
 	broker
 	queue 5
 	run -1 sc-node sub jobs --endpoint w --exec ./absent --idle 5s
-	[[ $output == *'status 127; one message is lost; correct --exec'* ]]
+	[[ $output == *'status 127; its message is lost; correct --exec'* ]]
 	reports unacked warning "1 message lost since the start, most recently at endpoint 'w'"
 	echo cat >work
 	run -1 sc-node sub jobs --endpoint w --exec ./work --on-fail 'jobs again' --idle 5s
@@ -52,6 +53,15 @@ reports() {
 	chmod +x work
 	run -0 sc-node sub jobs --endpoint w --exec ./work --format data --count 4 --timeout 1m
 	[[ ${lines[*]} == '3 4 5 2' ]]
+}
+
+@test "a working command survives status 127 for one job, but not for two in a row" {
+	broker
+	queue 7
+	echo 'read -r n; echo "$n"; case $n in 2 | 4 | 5) ./absent ;; esac' >work
+	run -1 --separate-stderr sc-node sub jobs --endpoint w --exec 'sh work' --format data --idle 5s
+	[[ ${lines[*]} == '1 2 3 4 5' ]]
+	stats '.queued == 2'
 }
 
 @test "a temporary endpoint ends when its node is killed, or the broker stops" {
@@ -141,11 +151,21 @@ reports() {
 	sc-node pub c1 other
 }
 
+@test "the limit of endpoints is reported, and /stats lists them" {
+	broker
+	seq -f '["system","endpoint.create",["e%g"]]' 10000 | sc-node pub -q --endpoint e1
+	reports limit warning 'new endpoints are refused'
+	stats '.per_endpoint | length == 10000'
+	sc-node pub -q jobs x --endpoint e2
+}
+
 @test "pub and the broker warn once of messages that reach no endpoint" {
 	broker
 	run -0 publish 3
 	[[ ${#lines[@]} == 1 && $output == *'warning: line 1 reached no endpoint'*'sc-node ctl subscribe'* ]]
 	healthy
+	run -0 sc-node pub -q jobs x
+	[[ -z $output ]]
 	run -0 queue 3
 	[[ -z $output ]]
 	stop broker
@@ -185,6 +205,23 @@ reports() {
 	healthy
 	broker --state directory/s
 	stats '.queued == 3'
+}
+
+@test "a full state disk is reported until space is freed" {
+	local mounts=$SC_TESTS/lib/own-mounts.sh
+
+	mkdir disk
+	"$mounts" mount -t tmpfs sc-test disk || skip 'cannot mount'
+	wrapper=("$mounts" sh -c 'mount -t tmpfs -o size=1m sc-test disk && echo $$ >inside && exec "$@"' sh)
+	broker --state disk/s
+	queue 3
+	filler=/proc/$(<inside)/cwd/disk/filler
+	run -1 dd if=/dev/zero of="$filler" bs=64k count=17
+	reports state warning 'its disk is too full; free some space'
+	rm "$filler"
+	healthy
+	stop broker
+	[[ $ended == 0 ]]
 }
 
 @test "the unit's command keeps the queues across a restart" {

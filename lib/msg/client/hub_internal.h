@@ -20,18 +20,20 @@ struct sc_hub;
 /* Each callback except `message` may be NULL. */
 struct sc_hub_role {
 	int (*subscribe)(struct sc_hub *h, struct sc_err *err); /* in addition to the topics */
-	void (*ready)(struct sc_hub *h); /* the first time: connected, and subscribed to everything */
+	void (*ready)(
+		struct sc_hub *h); /* the first time: connected, and subscribed to everything */
 	void (*message)(struct sc_hub *h, const struct sc_msg *msg);
-	void (*settled)(struct sc_hub *h, bool refused); /* the broker responded to a sent message */
+	void (*settled)(struct sc_hub *h,
+			bool refused); /* the broker responded to a sent message */
 	void (*stats)(struct sc_hub *h, const struct sc_msg *msg);
 	int (*ack_line)(struct sc_hub *h, struct sc_span uid, struct sc_err *err);
 	/* timeout_ms has passed: 0 if that is a normal end */
 	int (*late)(struct sc_hub *h, struct sc_err *err);
 	void (*abandoned)(struct sc_hub *h);       /* the run ends while its command is running */
 	bool (*ignores)(const struct sc_msg *msg); /* dropping such a message loses nothing */
-	bool reads;            /* standard input */
-	bool publishes;        /* the lines of that input */
-	bool warns_unrouted;   /* of the first sent message that reaches no endpoint */
+	bool reads;                                /* standard input */
+	bool publishes;                            /* the lines of that input */
+	bool warns_unrouted; /* of the first sent message that reaches no endpoint */
 	bool ends_at_eof;
 	bool prints;           /* on standard output: who reads that may end it */
 	bool prints_leftovers; /* messages that remain when the connection has ended */
@@ -50,9 +52,10 @@ struct sc_hub {
 	struct sc_bytes text;   /* the line being printed */
 	struct sc_bytes parsed; /* the message of an input line */
 	struct sc_child *child; /* the running command, or NULL */
+	bool exec_ran;          /* the shell could run --exec for the previous message */
 	struct sc_msg held;     /* its message, in held_store */
 	struct sc_bytes held_store;
-	int64_t wanted; /* messages that the role still asks for */
+	int64_t wanted;      /* messages that the role still asks for */
 	struct sc_form form; /* of standard input */
 	bool ready, reading, reader_left;
 	bool printing;  /* the current message is finished once its line is written */
@@ -73,7 +76,8 @@ void sc_hub_name_line(struct sc_err *err, uint64_t number);
 /* hub_action.c. A function without an ERR result ends the run if it fails. */
 void sc_hub_partial(struct sc_hub *h, const struct sc_err *err); /* reported; the run continues */
 void sc_hub_send(struct sc_hub *h, const struct sc_msg *msg, uint64_t line);
-int sc_hub_format(struct sc_hub *h, const struct sc_msg *msg, enum sc_msg_form form, struct sc_err *err);
+int sc_hub_format(struct sc_hub *h, const struct sc_msg *msg, enum sc_msg_form form,
+		  struct sc_err *err);
 /* 1 if the line is written, 0 if it waits for the reader. */
 int sc_hub_print(struct sc_hub *h, const struct sc_msg *msg, enum sc_msg_form form);
 void sc_hub_output_failed(void *hub, const struct sc_err *err);

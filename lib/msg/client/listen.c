@@ -27,20 +27,22 @@ static void on_child_end(void *arg, const struct sc_child_end *end)
 {
 	struct sc_hub *h = arg;
 	const struct sc_hub_listener *l = h->arg;
-	bool stops = could_not_run(end); /* every further message would fail too */
+	/* A working script may pass on such a status for one job, which must not end the worker. */
+	bool stops = could_not_run(end) && !h->exec_ran;
 	bool lost = stops && !l->on_fail.channel;
 	struct sc_err err;
 
 	if (sc_child_result(end, stops ? "cannot run" : "cannot finish", &err) < 0) {
 		if (stops)
 			sc_err_next(&err, "%scorrect --exec and start again",
-				    lost ? "one message is lost; " : "");
+				    lost ? "its message is lost; " : "");
 		sc_hub_command_failed(h, l->exec, &err);
 		if (l->on_fail.channel)
 			publish_failed(h, &l->on_fail);
 	}
 	sc_child_free(h->child);
 	h->child = NULL;
+	h->exec_ran = !could_not_run(end);
 	h->finishing |= stops;
 	sc_hub_finish(h, !lost);
 }
