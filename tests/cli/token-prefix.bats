@@ -147,6 +147,18 @@ sub() {
 	[[ $output != *shelf* ]]
 }
 
+@test "sc-serve: failing maintenance is listed only for the token's streams" {
+	failing() { as "$1" 200 GET "$2" && jq -e "(.maintenance.failing | sort) == $3" body; }
+	make_logs a.1 secret
+	mkdir logs/{a.1,secret}/seal.lock
+	set_tokens 'prefix a. read ann'
+	SC_SEAL_OPTIONS='--interval 50ms' serve server --maintain --token-file tokens --dir logs
+	for path in /stats '/stats?overview'; do
+		wait_for failing root "$path" '["a.1","secret"]'
+		failing ann "$path" '["a.1"]'
+	done
+}
+
 @test "sc-serve: a reload closes the connections that a prefix no longer allows" {
 	make_logs a.1
 	set_tokens 'prefix a. read '{moved,removed,kept} 'read '{narrowed,rotated}
@@ -296,7 +308,7 @@ node() { # NAME OPTION...
 	local address
 
 	address=127.0.0.1:$(free_port)
-	ready "$1" sc-streams --store "file://$PWD/bucket" -l "$address" --advertise "http://$address/" --lease-ttl 1h --subscriptions "${@:2}" "$1"
+	ready "$1" sc-streams --store "file://$PWD/bucket" -l "$address" --advertise "http://$address/" --lease-ttl 1h "${@:2}" "$1"
 }
 
 @test "sc-streams: every route through a node that forwards" {
@@ -305,7 +317,7 @@ node() { # NAME OPTION...
 	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
 	mkdir bucket
 	streams_tokens
-	node owner --token-file tokens
+	node owner --subscriptions --token-file tokens
 	wait_for as root 404 GET /v1/stream/a/1
 	# The standby's file differs, as it may for a moment: the narrower of the two applies.
 	{
@@ -314,7 +326,7 @@ node() { # NAME OPTION...
 	} >stale
 	echo 'admin late' >>tokens
 	wait_for as late 200 GET /metrics
-	node standby --token-file stale
+	node standby --subscriptions --token-file stale
 	stream_routes
 	subscription_routes
 	table <<-END
@@ -329,4 +341,23 @@ node() { # NAME OPTION...
 		ann   403 POST /__ds/seal -d /v1/stream/a/.member
 	END
 	live_reads_after_reload
+}
+
+@test "sc-streams: a fork across shards needs permission to read its source" {
+	local s=/v1/stream from=Stream-Forked-From:/v1/stream
+
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	streams_tokens
+	node server --shards 4 --token-file tokens
+	for name in b/1 secret; do
+		wait_for as root 201 PUT "$s/$name" -H "$json" -d "\"$name\""
+	done
+	for fork in a/{1..6}; do # enough names to reach several shards
+		as ann 403 PUT "$s/$fork" -H "$from/secret"
+		wait_for as ann 404 GET "$s/$fork"
+		as ann 201 PUT "$s/$fork" -H "$from/b/1"
+		as guest 200 GET "$s/$fork"
+		[[ $(<body) == '["b/1"]' ]]
+	done
 }
