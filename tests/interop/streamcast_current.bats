@@ -51,6 +51,16 @@ scenario() { "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" "$@"; 
 	same want got
 }
 
+@test "the client reads arrays and scalars that sc-capture --stamp has wrapped" {
+	printf '%s\n' '{"a":1}' '[1,2,"x"]' 3 | sc-log append -q --create raw
+	serve feed raw
+	sc-capture "$url/raw?offset=1&wire=5" --map 'arrays | last' --stamp at --count 4 --log data/mixed # with the greeting
+	serve server data/mixed
+	start new "${python_new[@]}" "$SC_TESTS/interop/streamcast_client.py" --offset 1 "$url/mixed?wire=5"
+	wait_for lines new.out 4
+	sed 1d new.out | jq -se 'map(last | del(.at)) == [{a: 1}, {message: [1, 2, "x"]}, {message: 3}]'
+}
+
 @test "a retired stream refuses publishers and serves subscribers until it is revived" {
 	serve server --publish data/trades
 	scenario retire "$url/trades?wire=5"
