@@ -309,6 +309,24 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 	return rc;
 }
 
+/* Omits the offsets that a restore or takeover skipped: no object that is put back would cover them. */
+static int shelve_hole(struct sc_archive *archive, struct sc_archive_item hole, struct sc_err *err)
+{
+	const struct sc_archive_epoch *epoch = &archive->epoch;
+	struct sc_ranges assigned = { .items = NULL };
+	int rc = sc_ranges_add(&assigned, hole.first, hole.last + 1, err);
+
+	for (size_t i = 0; rc == 0 && i < epoch->burn_count; i++)
+		rc = sc_ranges_remove(&assigned, epoch->burns[i].first, epoch->burns[i].next, err);
+	for (size_t i = 0; rc == 0 && i < assigned.count; i++) {
+		hole.first = assigned.items[i].first;
+		hole.last = assigned.items[i].next - 1;
+		rc = sc_archive_shelve(&archive->unseen, &hole, err);
+	}
+	sc_ranges_done(&assigned);
+	return rc;
+}
+
 /* Sealed rows that the log cannot upload are lost to the archive's readers, also at either end. */
 static int note_unreadable(struct sc_archive *archive, const struct sc_ranges *damaged,
 			   struct sc_err *err)
@@ -327,7 +345,7 @@ static int note_unreadable(struct sc_archive *archive, const struct sc_ranges *d
 		    (sc_archive_object_at(archive, hole.first, &next) && next.first <= hole.last))
 			continue;
 		archive->listed_anew = true;
-		rc = sc_archive_shelve(&archive->unseen, &hole, err);
+		rc = shelve_hole(archive, hole, err);
 	}
 	return rc;
 }

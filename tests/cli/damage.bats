@@ -572,3 +572,20 @@ keeps_good_copy() {
 	rm u/index.*
 	[[ $(sc-log append u <<<4) == '[4,4]' ]]
 }
+
+@test "the offset gap of a partial restore is no loss once the omitted object is back" {
+	three
+	rm -r t
+	file=$(segment A/t 2001)
+	cp "$file" intact
+	flip "$file"
+	sc-log restore t --archive A --partial
+	add 3001 3010
+	rm "$(segment t 1001)"
+	run -1 sc-log reindex t
+	run -65 sc-seal t --archive A --scrub 0
+	cp intact "$file"
+	sc-seal t --archive A --scrub 0
+	has_rows A/t 3010
+	sc-log check t
+}
