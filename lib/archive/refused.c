@@ -216,15 +216,32 @@ static int find_recovered(void *ret_last, const struct sc_note *note, struct sc_
 	return 0;
 }
 
-/* 1 if the log has recovered the file that consists of the old pieces from FIRST to before END. */
+struct earlier_hash {
+	char digits[SC_RECOVERED_DIGITS + 1];
+	bool found;
+};
+
+static int find_earlier_hash(void *arg, const struct sc_note *note, struct sc_err *err)
+{
+	struct earlier_hash *hash = arg;
+
+	(void)err;
+	if (sc_span_is(note->name, SC_NOTE_RECOVERED))
+		hash->found = memmem(note->value.data, note->value.len, hash->digits,
+				     SC_RECOVERED_DIGITS) != NULL;
+	return 0;
+}
+
+/* 1 if the log is known to have recovered a file that began with the old pieces from FIRST to before END. */
 static int was_recovered(struct sync *s, size_t first, size_t end, struct sc_err *err)
 {
 	uint64_t hash = 0, number = 0, position;
+	struct earlier_hash earlier = { .found = false };
 	char source[40];
+	int rc;
 
 	for (size_t i = first; i < end; i++) {
-		int rc = sc_piece_get(s->archive, s->old.items[i].hash, &s->text, err);
-
+		rc = sc_piece_get(s->archive, s->old.items[i].hash, &s->text, err);
 		if (rc != SC_STORED_VALID)
 			return MIN(rc, 0);
 		for (struct sc_span rest = sc_bytes_span(&s->text); rest.len;) {
@@ -235,6 +252,10 @@ static int was_recovered(struct sync *s, size_t first, size_t end, struct sc_err
 				hash = sc_refused_hash(hash, line, number);
 		}
 	}
+	snprintf(earlier.digits, sizeof(earlier.digits), SC_RECOVERED_HASH, hash);
+	rc = sc_log_notes(s->archive->log, find_earlier_hash, &earlier, err);
+	if (rc < 0 || earlier.found)
+		return rc < 0 ? rc : 1;
 	snprintf(source, sizeof(source), SC_REFUSED_SOURCE, hash);
 	return sc_log_source(s->archive->log, sc_span_str(source), &position, err);
 }

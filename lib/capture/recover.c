@@ -34,6 +34,8 @@ struct recovery {
 	struct sc_feed_report report;
 	struct sc_repeats *repeats; /* or NULL */
 	uint64_t content_hash;      /* of the current file */
+	uint64_t records;
+	uint64_t earlier_hashes[SC_RECOVERED_HASHES]; /* a ring, indexed by records */
 	char source[40];
 	bool was_interrupted;                 /* in the current file */
 	struct sc_recovery_progress progress; /* of that run */
@@ -161,12 +163,27 @@ static int write_out(struct recovery *r, struct sc_err *err)
 	return rc;
 }
 
+/* The archive may have the file as it was before it grew. A takeover recognizes it by this note. */
+static int note_earlier_hashes(struct recovery *r)
+{
+	char text[SC_RECOVERED_HASHES * SC_RECOVERED_DIGITS + 1];
+	size_t len = 0;
+
+	for (size_t i = 0; i < r->records && i < SC_RECOVERED_HASHES; i++) {
+		snprintf(text + len, sizeof(text) - len, SC_RECOVERED_HASH, r->earlier_hashes[i]);
+		len += SC_RECOVERED_DIGITS;
+	}
+	return sc_mark_note(&r->out, 1, SC_SPAN(SC_NOTE_RECOVERED), sc_span(text, len));
+}
+
 static int start_writer(struct recovery *r, struct sc_err *err)
 {
 	struct sc_feed_writer_options options = {
 		.log = r->o->log, .store = r->o->store, .report = &r->report, .source = r->source
 	};
 
+	if (note_earlier_hashes(r) < 0)
+		return sc_err_nomem(err, TRIED);
 	options.log.skip_bad = NULL;
 	options.log.create = false;
 	return sc_feed_writer_start(NULL, &options, &r->writer, err);
@@ -176,6 +193,7 @@ static int preview(struct recovery *r, const struct entry *e, struct sc_err *err
 {
 	int rc;
 
+	r->earlier_hashes[r->records++ % SC_RECOVERED_HASHES] = r->content_hash;
 	r->content_hash = sc_refused_hash(r->content_hash, e->line, e->number);
 	if (!r->repeats)
 		return 0;
@@ -258,7 +276,7 @@ static int recover_file(struct recovery *r, const char *path, struct sc_err *err
 		sc_err_sys(err, errno == ENOENT ? SC_E_NOLOG : SC_E_IO, errno, "cannot open");
 		return sc_err_on(err, "file", path);
 	}
-	r->content_hash = 0;
+	r->content_hash = r->records = 0;
 	if (r->o->store.path && r->o->resume.program)
 		rc = sc_repeats_new(r->o, &r->repeats, err);
 	if (rc == 0)

@@ -232,3 +232,22 @@ restores() {
 	sc-capture -q --log t t.old/refused.jsonl
 	has_rows t 6
 }
+
+@test "a takeover brings back the uploaded part of a grown file only if that was not recovered" {
+	add 1 3
+	set_aside 4 99
+	upload
+	sc-log restore -q other/t --archive A
+	set_aside 100 163
+	recover t
+	upload --take-over
+	[[ ! -s t/refused.jsonl ]]
+	has_rows t 163
+	set_aside 164 165
+	upload --force
+	sc-log restore -q third/t --archive A
+	records 164 2 168 >t/refused.jsonl
+	recover t
+	upload --take-over
+	grep -q '"message":165' t/refused.jsonl
+}

@@ -66,6 +66,11 @@ bool sc_refused_parse(struct sc_span line, struct sc_refused *ret_record);
 
 /* A recovered file is a source of the log, named after the hash of its lines. That starts at 0. */
 #define SC_REFUSED_SOURCE "refused-%016" PRIx64
+/* A note with the hashes that the last recovered file had before each of its last records. */
+#define SC_NOTE_RECOVERED "recovered"
+#define SC_RECOVERED_HASH "%016" PRIx64
+#define SC_RECOVERED_DIGITS 16
+#define SC_RECOVERED_HASHES 64 /* they fill a note */
 /* HASH, continued with line NUMBER, which is trimmed and not empty. */
 uint64_t sc_refused_hash(uint64_t hash, struct sc_span line, uint64_t number);
 
