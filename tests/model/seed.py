@@ -19,6 +19,7 @@ from aside import SettingAside
 from audit import audit
 from operations import OPERATIONS, apply, archive_option, create
 from paging import Paging
+from scenarios import Scenario, scenario_of
 from shell import Fault, Shell
 from state import World
 
@@ -124,26 +125,56 @@ def scratch_directory() -> Iterator[str]:
                 subprocess.run(["umount", "--lazy", disk], check=True)
 
 
-def play(seed: int, settings: Settings, only: list[int] | None = None) -> Outcome:
-    """Run the steps of a seed, or ONLY some of them, until one breaks a rule."""
-    plan, number, copy = Plan(seed, settings), 0, os.path.abspath(f"seed-{seed}")
+@contextlib.contextmanager
+def new_world(settings: Settings, outcome: Outcome, copy: str) -> Iterator[World]:
+    """What happens in it is added to OUTCOME. Its files may be kept in COPY."""
+    copy = os.path.abspath(copy)
     files.forget_damage()
     with scratch_directory() as root, contextlib.closing(Shell(settings.programs)) as shell:
         world = World(shell, settings.ignored)
         try:
-            set_up(world, plan, settings)
-            for number in only or range(1, len(plan.steps) + 2):
-                run_step(world, plan, number)
-                if world.faults:
-                    break
+            yield world
         except Fault as fault:
             world.faults.append(fault)
         except Exception:  # the other seeds are still worth running
             world.faults.append(Fault("model", traceback.format_exc()))
         if settings.keep:
             shutil.copytree(root, copy, symlinks=True)
-    faults = [(fault.rule, str(fault).replace(root, "$PWD")) for fault in world.faults]
-    return Outcome(faults, number, [line.replace(root, "$PWD") for line in shell.script], world.tally)
+    outcome.faults += [(fault.rule, str(fault).replace(root, "$PWD")) for fault in world.faults]
+    outcome.script += [line.replace(root, "$PWD") for line in shell.script]
+    outcome.tally += world.tally
+
+
+def run_scenario(world: World, scenario: Scenario, seed: int) -> None:
+    world.random.seed(f"scenario {seed}")
+    world.variants.seed(f"scenario variants {seed}")
+    world.shell.sh("mkdir disk")
+    path = world.new_path("t")
+    create(world, path, world.new_place())
+    scenario(world, world.logs[path])
+    audit(world)
+
+
+def play(seed: int, settings: Settings, only: list[int] | None = None) -> Outcome:
+    """Run the steps of a seed, or ONLY some of them, until one breaks a rule."""
+    plan, outcome = Plan(seed, settings), Outcome([], 0, [], Counter())
+    scenario, scenario_step = scenario_of(seed), len(plan.steps) + 2  # it follows the recovery
+    steps = only or range(1, scenario_step + 1)
+    with new_world(settings, outcome, f"seed-{seed}") as world:
+        set_up(world, plan, settings)
+        for number in steps:
+            if number != scenario_step:
+                outcome.step = number
+                run_step(world, plan, number)
+            if world.faults:
+                break
+    if scenario and scenario_step in steps and not outcome.faults:
+        outcome.step = scenario_step
+        outcome.script += [f"\n# {scenario_step}: {scenario.__name__}", "unset LD_PRELOAD SC_TEST_PAGE_SEGMENTS"]
+        outcome.script.append("mkdir scenario; cd scenario")
+        with new_world(settings, outcome, f"seed-{seed}/scenario") as world:
+            run_scenario(world, scenario, seed)
+    return outcome
 
 
 def shrink(seed: int, settings: Settings, failed: Outcome) -> tuple[list[int], Outcome]:
