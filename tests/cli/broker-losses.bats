@@ -55,6 +55,15 @@ reports() {
 	[[ ${lines[*]} == '3 4 5 2' ]]
 }
 
+@test "a syntax error stops the worker, but a command's own status 2 does not" {
+	broker
+	queue 4
+	run -1 sc-node sub jobs --endpoint w --exec 'echo "a' --idle 5s
+	[[ $output == *'correct --exec'* ]]
+	run -1 --separate-stderr sc-node sub jobs --endpoint w --exec 'cat; exit 2' --format data --count 3 --timeout 1m
+	[[ ${lines[*]} == '2 3 4' ]]
+}
+
 @test "a working command survives status 127 for one job, but not for two in a row" {
 	broker
 	queue 7

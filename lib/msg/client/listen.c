@@ -1,5 +1,9 @@
 /* msg/client/listen.c: messages printed or given to a command, and acknowledged. */
+
+#include <errno.h>
+#include <fcntl.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "msg/client/hub_internal.h"
 
@@ -15,20 +19,39 @@ static void publish_failed(struct sc_hub *h, const struct sc_hub_topic *topic)
 	sc_hub_send(h, &msg, 0);
 }
 
-/* The statuses of a shell for a program that is not executable or not found. */
-static bool could_not_run(const struct sc_child_end *end)
+static bool has_syntax_error(const char *command)
+{
+	char *argv[] = { "sh", "-n", "-c", (char *)command, NULL };
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC), status = 0;
+	const struct sc_child_options options = { .argv = argv };
+	const struct sc_child_fds ends = { null, null, null };
+	pid_t pid;
+
+	if (null < 0)
+		return false;
+	if (sc_child_spawn(&options, &ends, &pid) == 0)
+		(void)TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
+	close(null);
+	return WIFEXITED(status) && WEXITSTATUS(status) != 0;
+}
+
+/* A shell gives 126 or 127 for a program that it cannot run. Its 2 for bad syntax may also be a program's own. */
+static bool could_not_run(const char *command, const struct sc_child_end *end)
 {
 	int code = WEXITSTATUS(end->status);
 
-	return !end->errnum && WIFEXITED(end->status) && (code == 126 || code == 127);
+	if (end->errnum || !WIFEXITED(end->status))
+		return false;
+	return code == 126 || code == 127 || (code == 2 && has_syntax_error(command));
 }
 
 static void on_child_end(void *arg, const struct sc_child_end *end)
 {
 	struct sc_hub *h = arg;
 	const struct sc_hub_listener *l = h->arg;
+	bool ran = !could_not_run(l->exec, end);
 	/* A working script may pass on such a status for one job, which must not end the worker. */
-	bool stops = could_not_run(end) && !h->exec_ran;
+	bool stops = !ran && !h->exec_ran;
 	bool lost = stops && !l->on_fail.channel;
 	struct sc_err err;
 
@@ -42,7 +65,7 @@ static void on_child_end(void *arg, const struct sc_child_end *end)
 	}
 	sc_child_free(h->child);
 	h->child = NULL;
-	h->exec_ran = !could_not_run(end);
+	h->exec_ran = ran;
 	h->finishing |= stops;
 	sc_hub_finish(h, !lost);
 }
