@@ -34,9 +34,11 @@ $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/install/bin/$(p),bin/$
 $(INSTALL_PROGRAMS): $(HOOKLESS)
 
 # One object with only the code that the exports reach. All its other symbols are local.
-$(OUT)/obj/install/libsc.o: $(HOOKLESS) $(LIBRARY) lib/sc/libsc.map
+# The hookless objects of other modules would bring in code that is not position-independent.
+LIBSC_HOOKLESS := $(filter $(PIC_MODULES:%=$(OUT)/obj/install/lib/%/%),$(HOOKLESS))
+$(OUT)/obj/install/libsc.o: $(LIBSC_HOOKLESS) $(LIBRARY) lib/sc/libsc.map
 	$(call say,LD,$@)
-	$(Q)$(CC) -r -nostdlib -Wl,--gc-sections,--force-group-allocation $(EXPORTS:%=-u %) -o $@ $(HOOKLESS) $(LIBRARY)
+	$(Q)$(CC) -r -nostdlib -Wl,--gc-sections,--force-group-allocation $(EXPORTS:%=-u %) -o $@ $(LIBSC_HOOKLESS) $(LIBRARY)
 	$(Q)$(OBJCOPY) $(EXPORTS:%=-G %) $@
 
 $(OUT)/install/lib/libsc.a: $(OUT)/obj/install/libsc.o
