@@ -80,7 +80,9 @@ check_other_failures() {
 
 	noticed ScConsumerLagging consumer slow trades '.consumers[] | select(.name == "slow" and .connections == 1 and .lag_s > 300)'
 	noticed ScConsumerStopped consumer stopped trades '.consumers[] | select(.name == "stopped" and .connections == 0 and .lag_s > 300)'
-	no_alerts full
+	# The restarts on the full disk are over, and remain a warning for ten minutes.
+	page_shows full 'select(.health == "warning") | .problems[] | select(.reason | test("kept restarting until"))'
+	alerts | jq -ce '[.data.alerts[].labels | select(.stream == "full")] | ., all(.severity == "warning")'
 	no_alerts quiet
 	page_shows trades 'select(.health == "warning" and all(.problems[]; .kind == "consumer" or .kind == "gap"))'
 }
