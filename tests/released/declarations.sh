@@ -25,7 +25,8 @@ compile -E -dM | grep '^#define SC_' | grep -v -e '_H $' -e '^#define SC_CAUSES(
 compile -E -P | python3 -c '
 import re, sys
 text = " ".join(sys.stdin.read().split())
-print(*re.findall(r"extern [^;(]*\bsc_[^;(]*(?=;)|typedef [^;]*\bsc_[^;]*", text), sep="\n")
+for declaration in re.findall(r"extern [^;(]*\bsc_[^;(]*(?=;)|typedef [^;]*\bsc_[^;]*", text):
+    print(declaration)
 for kind, name, body in re.findall(r"(struct|enum) (sc_\w+) \{((?:[^{}]|\{[^{}]*\})*)\}", text):
     for n, member in enumerate(body.strip(" ,;").split("," if kind == "enum" else ";")):
         print(f"{kind} {name} {n}: {member.strip()}")
