@@ -572,7 +572,7 @@ def a_crowd_is_woken_by_one_append(folder):
         began = time.monotonic()
         for _ in range(readers_wanted):
             crowd.add("sse")
-        crowd.read(lambda d, live: d.endswith(b"}\n\n\r\n") or d.endswith(b"}\n\n"), 60)
+        crowd.read(lambda d, live: b"}\nid:" in d and d.endswith((b"\n\n\r\n", b"\n\n")), 60)
         for _ in range(polls_wanted):
             crowd.add("long-poll")
         until(lambda: w.server.metric("waiters") >= polls_wanted + readers_wanted, "all are waiting")
