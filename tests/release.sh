@@ -6,7 +6,7 @@
 # tests/README.md describes the parts. The default is all of them.
 set -eu
 cd "$(dirname "$0")/.."
-parts=(arm64 toolchain systemd autobahn other previous asan large model guards)
+parts=(arm64 toolchain systemd autobahn other previous asan tsan large model guards)
 
 # Files of the release tier that are a part of their own.
 declare -A files=([arm64]=package/dist-arm64 [toolchain]=toolchain/current [systemd]=package/deb [autobahn]=interop/autobahn)
@@ -45,6 +45,8 @@ part_other() {
 part_previous() { step previous tests/run.sh --tier release previous; }
 
 part_asan() { step asan make check-asan TIER=release; }
+
+part_tsan() { step tsan make check-tsan TIER=long,release; }
 
 part_large() {
 	local file size
