@@ -57,16 +57,22 @@ static int open_reader(struct sc_archive *archive, const struct sc_log_point *st
 }
 
 /* The store has deleted the replica's last commit, so the archive has to confirm it. */
-static int check_join(struct sc_applier *a, struct sc_archive *archive, uint64_t next,
+static int check_join(struct sc_applier *a, struct sc_archive *archive, const struct sc_log_point *end,
 		      struct sc_err *err)
 {
+	const uint64_t last = end->offset - 1;
 	struct sc_archive_reader *reader = NULL;
 	struct sc_run run;
 	int rc = 0;
 
-	if (next > 1 && sc_archive_reader_open(archive, next - 1, &reader, NULL) == 0 &&
-	    sc_archive_reader_next(reader, 0, &run, NULL) == 1)
-		rc = sc_applier_compare_run(a, run, next, err);
+	if (last && sc_archive_reader_open(archive, last, &reader, NULL) == 0 &&
+	    sc_archive_reader_next(reader, 0, &run, NULL) == 1) {
+		/* The time of the last row is known even after that row was deleted. */
+		if (run.first == last && sc_applier_times_differ(a, last, end->time_us, run.appended_us))
+			rc = sc_applier_diverged(a, SC_ROWS_DIFFER, err);
+		else
+			rc = sc_applier_compare_run(a, run, end->offset, err);
+	}
 	sc_archive_reader_close(reader);
 	return rc;
 }
@@ -129,7 +135,7 @@ static int fill_gap(struct sc_site *site, struct sc_applier *a, const struct sc_
 				   "put the archive back; if it is lost, move the directory away "
 				   "to get a new replica without these rows");
 	if (rc == 0)
-		rc = check_join(a, archive, state->offset, err);
+		rc = check_join(a, archive, state, err);
 	if (rc == 0)
 		rc = copy_rows(site, a, archive, state, base, err);
 	sc_archive_close(archive);
