@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <xxhash.h>
 
+#include "archive/losses.h"
 #include "archive/refused_internal.h"
 #include "log/report/side.h"
 #include "log/stored.h"
@@ -287,6 +288,18 @@ static bool lists_file(const struct sc_side_piece *pieces, size_t count, uint64_
 	return false;
 }
 
+/* 1 if rows from OFFSET on are lost, and nobody has accepted that; 0. */
+static int has_open_loss(struct sc_log *log, uint64_t offset, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	int rc = sc_archive_losses_list(log, &losses, err);
+
+	if (rc == 0)
+		rc = sc_ranges_overlap(&losses.rows[SC_LOSS_FOUND], offset, UINT64_MAX);
+	sc_losses_done(&losses);
+	return rc;
+}
+
 /* Lists the old pieces of files that the log lacks, if they are still needed. 1: some wait for rows. */
 static int keep_others(struct sync *s, struct sc_err *err)
 {
@@ -303,14 +316,19 @@ static int keep_others(struct sync *s, struct sc_err *err)
 		if (was_adopted || lists_file(s->now.items, own, piece.file))
 			continue;
 		if (is_ours && !piece.until) {
-			if (!recovered) /* the operator has deleted it */
+			/* The note of a recovery is lost with its rows. */
+			const int in_doubt = has_open_loss(s->archive->log, recovered, err);
+
+			if (in_doubt < 0)
+				return in_doubt;
+			if (!recovered && !in_doubt) /* the operator has deleted it */
 				continue;
-			piece.until = recovered;
+			piece.until = in_doubt ? 0 : recovered;
 			piece.recovering = 1;
 		}
 		if (is_replaced(s, &piece))
 			continue;
-		waits |= piece.until != 0;
+		waits |= is_ours || piece.until;
 		rc = sc_pieces_add(&s->now, piece, err);
 	}
 	return rc < 0 ? rc : waits;

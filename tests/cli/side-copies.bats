@@ -251,3 +251,16 @@ restores() {
 	upload --take-over
 	grep -q '"message":165' t/refused.jsonl
 }
+
+@test "recovered messages stay in the archive while their rows are lost" {
+	add 1 3
+	set_aside 4 9
+	upload
+	recover t
+	rm t/journal/*.journal
+	run -65 upload --scrub 0
+	restores 4 9
+	upload --accept-loss
+	upload --check-archive
+	restores
+}
