@@ -420,6 +420,31 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 	return SC_E_DATA;
 }
 
+/*
+ * For a replica that knows its archive only from the store. The directory may be on another machine, so
+ * only missing rows count. No rows are compared: without a record, that would read the whole log.
+ */
+static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *record,
+			   const struct sc_archive_options *options, struct sc_err *err)
+{
+	struct sc_archive *archive = NULL;
+	char directory[SC_ARCHIVE_URL_SIZE];
+	struct sc_err ignored;
+	int rc = 0;
+
+	sc_archive_record_directory(record, directory);
+	if (sc_archive_open_only(log, directory, sc_archive_record_name(record), NULL,
+				 SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
+		return 0;
+	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
+		rc = check_complete(archive, err);
+		if (rc == 0)
+			rc = sc_archive_report_losses(archive, false, options, err);
+	}
+	sc_archive_close(archive);
+	return rc;
+}
+
 int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
@@ -430,11 +455,13 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_archive_record_read(log, &record, err);
-	/* A replica may only have heard of a directory on another machine. */
-	if (rc == 0 && (record.epoch || record.seen_epoch || record.held.count) &&
-	    !record.pending && sc_store_is_directory(record.url))
-		rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive,
+	if (rc == 0 && record.url[0] && !record.pending && sc_store_is_directory(record.url)) {
+		if (record.epoch || record.seen_epoch || record.held.count)
+			rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive,
 					   err);
+		else if (sc_log_store(log) && state.rows_before)
+			rc = audit_unvisited(log, &record, &options, err);
+	}
 	if (archive)
 		rc = audit_objects(archive, &options, err);
 	if (archive && rc == 0)

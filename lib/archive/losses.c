@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/outages.h"
 #include "log/hole.h"
 #include "log/seal/repair.h"
 
@@ -131,6 +132,27 @@ int sc_archive_losses_update(struct sc_log *log, const struct sc_damage *damage,
 		rc = sc_losses_record(log, rows, state, err);
 	sc_losses_done(&now);
 	return rc;
+}
+
+int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err)
+{
+	const uint64_t floor = sc_settings_of(archive->log)->floor.offset;
+	struct sc_losses archived = { .latest_us = 0 };
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct sc_offsets rows = { 0, 0 };
+	enum sc_loss_state state;
+	int rc = sc_archive_outages_get(archive, &text, err);
+
+	if (rc == 0)
+		rc = sc_losses_parse(sc_bytes_span(&text), &archived, err);
+	while (rc == 0 && sc_losses_next(&archived, rows.next, &rows, &state) && rows.first < floor) {
+		rows.next = MIN(rows.next, floor);
+		if (state != SC_LOSS_FOUND)
+			rc = sc_losses_record(archive->log, rows, state, err);
+	}
+	sc_losses_done(&archived);
+	sc_bytes_done(&text);
+	return rc == SC_E_DATA ? 0 : rc; /* the owner repairs a damaged record */
 }
 
 /* ITEM has ROWS, which are recorded as lost. */

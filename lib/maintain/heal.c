@@ -402,6 +402,8 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 		return 0;
 	if (!r->shared && (is_free(archive) || r->o->check_archive || begins_pass))
 		rc = sc_archive_verify_settings(archive, err);
+	if (r->shared && (r->o->scrub_ms == 0 || found->count))
+		rc = sc_archive_losses_learn(archive, err);
 	if (rc >= 0 && may_have_news(r))
 		rc = sc_archive_losses_revisit(archive, damage, err);
 	if (rc < 0)

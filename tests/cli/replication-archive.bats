@@ -139,6 +139,28 @@ owner_is() { # NODE
 	rm archive/t/sealed/*11-*
 	run -0 update b
 	[[ $output == *'begins at offset 21, without the 20 earlier rows'* && $(field b .last) == 40 ]]
+	run -2 sc-log check b/t
+	[[ $output == *'lost rows at offsets 11 to 20'* ]]
+	mv archive elsewhere # as on a machine that does not share the directory
+	sc-log check b/t
+	mv elsewhere archive
+	seal a
+	sc-log check b/t
+}
+
+@test "a follower's full scrub records the rows that the owner has given up" {
+	for first in 1 11 21; do
+		rows "$first" $((first + 9)) | lead a --create
+		seal a --keep-rows 1
+	done
+	prune a
+	rm archive/t/sealed/*11-*
+	seal a --accept-loss
+	prune a
+	update b
+	seal b --scrub 0
+	[[ $(field b '.losses | map([.first, .last, .state])') == '[[11,20,"accepted"]]' ]]
+	sc-log check b/t
 }
 
 @test "the leader takes the archive over without a gap, and the others apply retention by what it holds" {
@@ -334,6 +356,9 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	[[ $(first_in_store) == 9 ]]
 	refused 78 differ sc-log replicate -q --once --store "$store" a/t
 	[[ $(field a .last) == 6 ]]
+	sc-log trim a/t --before 7 --drop-unarchived # only the time of its last row is left
+	refused 78 differ sc-log replicate -q --once --store "$store" a/t
+	[[ $(field a .next) == 7 ]]
 }
 
 @test "a replica that lags does not move the archive without its latest rows" {

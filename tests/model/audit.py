@@ -147,9 +147,13 @@ def audit_archive(world: World, archive: files.ArchiveFiles) -> None:
 
 
 def audit_owner(world: World, log: Log) -> None:
-    """Whatever root creates in the log of a service belongs to the service."""
+    """Whatever root creates in the log of a service belongs to the service.
+
+    DuckDB creates the files in table.tmp, which a killed run leaves. The service only has to delete those.
+    """
     if os.stat(log.path).st_uid == SECOND_USER:
-        if names := [name for name in files.below(log.path) if os.stat(name).st_uid != SECOND_USER]:
+        paths = [os.path.dirname(name) if "/table.tmp/" in name else name for name in files.below(log.path)]
+        if names := [name for name in paths if os.stat(name).st_uid != SECOND_USER]:
             world.fault("owner", f"{names[0]} does not belong to the owner of its log")
 
 

@@ -217,11 +217,14 @@ class ArchiveFiles(Files):
         bounds = [page[:2] for page in load(f"{path}/list.json").get("pages", []) if not page[5]] if self.unreadable else []
         self.unwatched = {row for row in self.unreadable if any(first <= row.offset <= end for first, end in bounds)}
 
-    def has_accepted(self, row) -> bool:
+    def loss_state(self, row) -> str | None:
         """By its latest record of a loss at that offset."""
         entries = map(json.loads, read(f"{self.path}/outages.jsonl")[0].splitlines())
         losses = [entry["key"] for entry in entries if entry["kind"] == "loss"]
-        return [loss["state"] for loss in losses if loss["first"] <= row.offset <= loss["last"]][-1:] == ["accepted"]
+        return next((loss["state"] for loss in reversed(losses) if loss["first"] <= row.offset <= loss["last"]), None)
+
+    def has_accepted(self, row) -> bool:
+        return self.loss_state(row) == "accepted"
 
     def covers(self, row) -> bool:
         """The archive has the row intact, or --keep-archive has expired it."""

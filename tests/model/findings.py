@@ -37,6 +37,9 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     withdrawn = {row for row in log.archiving.confirmed - archive.unreadable if not archive.covers(row)}  # it is an older copy
     if any(first <= row.offset <= last for row in withdrawn) and files.on_s3(archive.path) and not log.noticed:
         return  # the check makes no request, and sc-seal has not seen this archive yet
+    given_up = any(archive.loss_state(row) in ("accepted", "dropped") for row in log.history if first <= row.offset <= last)
+    if given_up and log.store and not causes.owns_archive(world, log):
+        return  # the archive's owner keeps the record, and another replica copies it only in a full scrub
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
         return
