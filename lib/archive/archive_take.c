@@ -138,16 +138,18 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 	*ret_from = gap ? gap : kept.next_offset;
 	if (archive->count && archive->items[archive->count - 1].last >= sealed)
 		sealed = archive->items[archive->count - 1].last + 1;
-	if (!ships->count || ships->items[ships->count - 1].last < sealed)
-		return 0;
 	/* Another copy may have got the same rows in other commits; then this log ships them again. */
-	rc = sc_archive_blocks_chain(archive, &ships->items[ships->count - 1], &hash, err);
-	if (rc == 0)
-		rc = sc_blocks_compare(archive->log, ships->items[ships->count - 1].last, &hash,
-				       err);
-	if (rc == SC_CHAIN_OTHER)
-		*ret_from = sealed;
-	return rc < 0 ? rc : 0;
+	for (size_t i = ships->count; i-- > 0 && ships->items[i].last >= sealed;) {
+		rc = sc_archive_blocks_chain(archive, &ships->items[i], &hash, err);
+		if (rc == SC_E_DATA) /* the newest intact piece decides */
+			continue;
+		if (rc == 0)
+			rc = sc_blocks_compare(archive->log, ships->items[i].last, &hash, err);
+		if (rc == SC_CHAIN_OTHER)
+			*ret_from = sealed;
+		return MIN(rc, 0);
+	}
+	return 0;
 }
 
 int sc_archive_raise_to_skip(struct sc_archive *archive, uint64_t *next, struct sc_err *err)

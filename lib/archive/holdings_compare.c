@@ -112,6 +112,15 @@ static int compare_join(struct search *s, const struct sc_archive_item *item, in
 	return chain == SC_CHAIN_BROKEN && is_own(s, item) ? (int)differs(s, item->first) : UNKNOWN;
 }
 
+/* The rest of ITEM cannot be read. As with a missing object, only its offsets are known. */
+static int compare_damaged(struct search *s, const struct sc_archive_item *item)
+{
+	(void)sc_ranges_add(&s->archive->suspects, item->first, item->last + 1, NULL);
+	if (item->last < s->log.next_offset || s->may_lag)
+		return UNKNOWN;
+	return differs(s, s->log.next_offset);
+}
+
 static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 {
 	const struct sc_archive_item item = s->archive->items[i];
@@ -119,6 +128,7 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	struct sc_archive_ends ends;
 	struct sc_log_proof proof;
 	char lines[sizeof(proof.hash)];
+	bool has_proof;
 	int chain, rc = sc_archive_peek(s->archive, i, &ends, err);
 
 	if (rc < 0)
@@ -129,11 +139,15 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	if (item.last < s->log.floor)
 		return compare_join(s, &item, chain);
 	sc_hash_text(&ends.lines, lines);
-	if (item.first >= s->log.floor &&
-	    sc_log_verify(sc_log_path(log), item.first, item.last, &proof, NULL) == 0 &&
-	    strcmp(proof.hash, lines) == 0)
+	has_proof = item.first >= s->log.floor &&
+		    sc_log_verify(sc_log_path(log), item.first, item.last, &proof, NULL) == 0;
+	if (has_proof && strcmp(proof.hash, lines) == 0)
 		return SAME;
-	return compare_rows(s, &item, err);
+	rc = compare_rows(s, &item, err);
+	/* The hashes of the same offsets differ, so damage only hides where the rows do. */
+	if (rc == SC_E_DATA && s->distrust && has_proof && item.last < s->log.next_offset)
+		return differs(s, item.first);
+	return rc;
 }
 
 /* A piece is a part of a journal, so the store's checksum can show it without a download. */
@@ -161,6 +175,8 @@ static int compare_piece(struct search *s, struct sc_archive_item item, struct s
 	if (item.last < s->log.next_offset && is_in_journal(s->archive, &item))
 		return CHAINED;
 	chain = sc_archive_blocks_chain(s->archive, &item, &hash, err);
+	if (chain == SC_E_DATA && s->distrust && item.last >= s->log.floor)
+		return compare_rows(s, &item, err); /* those before the damage */
 	if (chain < 0)
 		return chain;
 	chain = sc_blocks_compare(s->archive->log, item.last, &hash, NULL);
@@ -185,6 +201,8 @@ static int search_pieces(struct search *s, struct sc_err *err)
 			(void)sc_ranges_add(&archive->suspects, item.first, item.last + 1, NULL);
 			return 0;
 		}
+		if (rc == SC_E_DATA)
+			rc = compare_damaged(s, &item);
 		s->has_common |= rc == SAME || rc == CHAINED;
 		if (rc < 0 || rc == CHAINED || item.last < s->log.floor)
 			return rc < 0 ? rc : rc != UNKNOWN;
@@ -267,6 +285,8 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 		/* An object that is damaged or in cold storage is no other log's. */
 		if ((rc == SC_E_DATA || rc == SC_E_CONFIG) && !s->distrust)
 			rc = UNKNOWN;
+		else if (rc == SC_E_DATA)
+			rc = compare_damaged(s, &item);
 		if (rc >= 0) {
 			settled |= below || rc == CHAINED || (rc == SAME && held && !s->distrust);
 			s->has_common |= rc == SAME || rc == CHAINED;
