@@ -5,7 +5,9 @@
  * and segments below the floor, which the next trim, seal or rebuild removes. The journal in use
  * always stays: it names the next offset.
  */
+#include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -116,12 +118,47 @@ static int raise_floor(struct sc_log *log, struct sc_state *state, uint64_t befo
 	return sc_settings_put(log, err);
 }
 
+/*
+ * The floor records how many rows precede it. Among lost rows with an offset gap that is unknown, and
+ * a wrong count would prevent their repair.
+ */
+static int check_countable(struct sc_log *log, const struct sc_state *state, uint64_t before,
+			   struct sc_err *err)
+{
+	struct sc_found found;
+	const struct sc_log_point *from = &found.lost.from, *to = &found.lost.to;
+	uint64_t first;
+	int rc = sc_find_row(log, state, before, &found, err);
+
+	if (rc != 1 || !to->offset)
+		return MIN(rc, 0);
+	first = MAX(from->offset, state->floor);
+	if (before <= first || to->rows - from->rows >= to->offset - from->offset)
+		return 0;
+	sc_err_set(err, SC_E_DATA, "cannot trim",
+		   "offsets %" PRIu64 " to %" PRIu64 " are missing or damaged and include an "
+		   "offset gap, so the rows before %" PRIu64 " cannot be counted",
+		   first, to->offset - 1, before);
+	sc_log_err(log, err);
+	sc_err_next(err,
+		    "if the archive has them, run: sc-seal %s --scrub 0; otherwise keep them all "
+		    "with --before %" PRIu64 ", or delete them all with --before %" PRIu64,
+		    SC_WORD(log->path), first, to->offset);
+	sc_err_cause(err, SC_CAUSE_DAMAGED);
+	sc_err_range(err, first, to->offset - 1);
+	return SC_E_DATA;
+}
+
 int sc_log_check_trim(struct sc_log *log, uint64_t before, struct sc_err *err)
 {
 	struct sc_state state;
 	int rc = sc_index_now(log, &state, err);
 
-	return rc == 0 && before > state.next ? refuse_ahead(log, before, state.next, err) : rc;
+	if (rc < 0 || before <= state.floor)
+		return rc;
+	if (before > state.next)
+		return refuse_ahead(log, before, state.next, err);
+	return check_countable(log, &state, before, err);
 }
 
 int sc_log_trim(struct sc_log *log, uint64_t before, struct sc_err *err)

@@ -75,3 +75,50 @@ first() { sc-log info --json "$1" | jq .first; }
 	sc-seal t --scrub 0
 	sc-log check t
 }
+
+@test "a return to a backup gets past a damaged segment and piece, which are then repaired" {
+	three
+	seq 3001 3005 | sc-log append -q t
+	sc-seal t --archive A --ship
+	sc-log backup t bk/t
+	flip "$(segment A/t 2001)" -10
+	flip A/t/journal/* -5
+	rm -r t
+	sc-log restore -q t --backup bk/t
+	sc-seal t --archive A --scrub 0
+	has_rows A/t 3005
+	sc-log check t
+}
+
+@test "a takeover is refused if a damaged object is known to have other rows, or more" {
+	add 1 1000
+	mkdir other short
+	cp -a t other
+	cp -a t short
+	seq 5001 6000 | sc-log append -q other/t
+	seq 1001 1500 | sc-log append -q short/t
+	add 1001 2000
+	flip "$(segment A/t 1001)"
+	run -65 --separate-stderr sc-seal other/t --archive A --take-over --json
+	reported '.why == "diverged"'
+	flip "$(segment A/t 1001)" -10
+	run -79 --separate-stderr sc-seal short/t --archive A --take-over --json
+	reported '.why == "ahead"'
+}
+
+@test "a trim into lost rows with the offset gap of a restore waits for their repair" {
+	seq 10 | sc-log append -q --create t
+	sc-log restore -q t --backup t
+	add 11 20
+	add 21 30 --compact
+	rm "$(segment t 1)"
+	run -65 --separate-stderr sc-log trim t --before 5 --json
+	mkdir copy
+	cp -a t copy
+	sc-log trim copy/t --before "$(jq .first <<<"$stderr")"
+	sc-log trim copy/t --before "$(jq '.last + 1' <<<"$stderr")"
+	follow sc-seal 's/;.*//'
+	sc-log trim t --before 5
+	sc-log read t --payload | cmp - <(seq 5 30)
+	sc-log check t
+}
