@@ -122,3 +122,12 @@ first() { sc-log info --json "$1" | jq .first; }
 	sc-log read t --payload | cmp - <(seq 5 30)
 	sc-log check t
 }
+
+@test "the advice at a missing object skips no row that the log still has" {
+	three
+	sc-log trim t --before 1500
+	rm "$(segment A/t 1001)"
+	run -65 --separate-stderr sc-catchup t --json
+	sc-catchup t --payload --from "$(jq -r '.next | split(" ")[-1]' <<<"$stderr")" |
+		cmp - <(seq 1500 3000)
+}
