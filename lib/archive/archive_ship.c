@@ -92,6 +92,9 @@ static int is_crossed(struct sc_archive *archive, const struct sc_log_state *sta
 	if (item->epoch == sc_archive_tag(archive) || archive->chained == item->last)
 		return 0;
 	rc = sc_archive_peek(archive, archive->count - 1, &ends, err);
+	/* A damaged segment has no chain to continue, and later rows still need a copy. */
+	if (rc == SC_E_DATA || (rc < 0 && sc_err_is_bad_sector(err)))
+		return is_within_journal(archive->log, state, item->last, err);
 	if (rc == 0)
 		rc = sc_blocks_compare(archive->log, item->last, &ends.chain, err);
 	if (rc >= 0)
