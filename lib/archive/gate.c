@@ -206,7 +206,38 @@ static uint64_t read_log(struct sc_log *log, uint64_t from, uint64_t end)
 	return MIN(from, end);
 }
 
-/* A log may keep rows for longer than its archive. Damage that the operator has accepted is passed. */
+/*
+ * Lowers *END to the first of ROWS, whose loss was accepted, that only an intact object has. The failed
+ * read of the log leaves a hint, so the next round repairs the log from that object.
+ */
+static int stop_at_intact(const struct sc_removal *r, struct sc_offsets rows, uint64_t *end,
+			  struct sc_err *err)
+{
+	uint64_t at = MAX(rows.first, MAX(r->first, sc_settings_of(r->log)->floor.offset));
+	const uint64_t next = MIN(rows.next, *end);
+	struct sc_archive_item item;
+	int rc = at < next ? sc_pages_unfold(r->archive, at, next, err) : 0;
+
+	if (rc < 0)
+		return rc;
+	for (; at < next && sc_archive_object_at(r->archive, at, &item) && item.first < next;
+	     at = item.last + 1) {
+		const uint64_t from = MAX(at, item.first), until = MIN(item.last + 1, next);
+
+		rc = sc_archive_verify_item(r->archive, item, err);
+		if (rc == SC_E_DATA || rc == SC_E_NOLOG)
+			continue;
+		if (rc < 0 && !sc_err_has_cause(err, SC_CAUSE_OFFLINE))
+			return rc;
+		if (read_log(r->log, from, until) < until) {
+			*end = from;
+			break;
+		}
+	}
+	return 0;
+}
+
+/* A log may keep rows for longer than its archive. Accepted damage is passed if both copies have it. */
 static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
 {
 	struct sc_damage damage = { .hash = 0 };
@@ -217,6 +248,8 @@ static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc
 		from = sc_ranges_reach(&damage.accepted, at);
 		at = read_log(r->log, from, r->next);
 	} while (at < r->next && sc_damage_is_accepted(&damage, at, at + 1));
+	for (size_t i = 0; rc == 0 && i < damage.accepted.count; i++)
+		rc = stop_at_intact(r, damage.accepted.items[i], &at, err);
 	sc_damage_done(&damage);
 	if (at < r->next) /* objects go whole */
 		at = MIN(at, r->archive->items[sc_archive_item_of(r->archive, at)].first);
