@@ -280,6 +280,51 @@ static int claim_recovered(struct sync *s, struct sc_err *err)
 	return MIN(rc, 0);
 }
 
+static uint64_t side_file_bytes(const struct sc_log *log)
+{
+	char path[PATH_MAX];
+	struct stat file;
+
+	sc_log_file(log, path, SC_REFUSED_FILE);
+	return stat(path, &file) == 0 ? (uint64_t)file.st_size : 0;
+}
+
+/* A log does not remember each message that it has recovered, so only the operator can rule out repeats. */
+static int warn_of_repeats(const struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_err warning;
+	uint64_t recovered = 0;
+	int rc = sc_log_notes(archive->log, find_recovered, &recovered, err);
+
+	if (rc < 0 || !recovered || !archive->warn)
+		return rc;
+	sc_err_set(&warning, SC_E_PARTIAL, "added the archive's set-aside messages to",
+		   "an earlier recovery may have stored some of them already");
+	sc_log_err(archive->log, &warning);
+	sc_err_next(&warning,
+		    "delete those lines from its " SC_REFUSED_FILE " before you recover it");
+	archive->warn(&warning);
+	return 0;
+}
+
+/* As adopt, for a log that has a history of its own. */
+static int adopt_unrecovered(struct sync *s, struct sc_err *err)
+{
+	bool has_foreign = false;
+	uint64_t bytes;
+	int rc = claim_recovered(s, err);
+
+	for (size_t i = 0; i < s->old.count; i++)
+		has_foreign |= s->old.items[i].holder != s->holder;
+	if (rc < 0 || !has_foreign)
+		return rc;
+	bytes = side_file_bytes(s->archive->log);
+	rc = adopt(s, err);
+	if (rc == 0 && side_file_bytes(s->archive->log) != bytes)
+		rc = warn_of_repeats(s->archive, err);
+	return rc;
+}
+
 static bool lists_file(const struct sc_side_piece *pieces, size_t count, uint64_t id)
 {
 	for (size_t i = 0; i < count; i++)
@@ -366,10 +411,8 @@ static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc
 
 	if (list == SC_STORED_DAMAGED && sc_archive_restores(archive) && archive->can_list)
 		rc = sc_pieces_find(archive, &s.old, err);
-	if (rc == 0 && !sc_log_store(archive->log) && !sc_archive_restores(archive))
-		rc = claim_recovered(&s, err);
 	if (rc == 0 && !sc_log_store(archive->log))
-		rc = adopt(&s, err);
+		rc = sc_archive_restores(archive) ? adopt(&s, err) : adopt_unrecovered(&s, err);
 	if (rc == 0 && archive->role != SC_ROLE_COPIER)
 		rc = upload(&s, list == SC_STORED_DAMAGED, err);
 	sc_bytes_done(&s.text);

@@ -264,3 +264,21 @@ restores() {
 	upload --check-archive
 	restores
 }
+
+@test "a takeover warns of messages that the log may have recovered" {
+	add 1 3
+	set_aside 4 5
+	upload
+	sc-log restore -q other/t --archive A
+	records 100 100 >>other/t/refused.jsonl
+	sc-seal other/t --archive A
+	set_aside 6 99
+	recover t
+	run -0 upload --take-over
+	[[ $output == *'may have stored some of them already; delete those lines'* ]]
+	sed -i 1,2d t/refused.jsonl
+	run -0 upload
+	equal "$output" ''
+	recover t
+	has_rows t 100
+}
