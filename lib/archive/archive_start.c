@@ -1,5 +1,7 @@
 /* archive_start.c: where a new copy of a log can begin in its archive. */
 #include "archive/archive_internal.h"
+#include "archive/losses.h"
+#include "archive/outages.h"
 
 int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *limit, int64_t now_us,
 			    size_t *ret_count, struct sc_err *err)
@@ -17,6 +19,8 @@ int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *li
 		if (limit->bytes && bytes > limit->bytes)
 			break;
 		rc = limit->age_us ? sc_archive_know_times(archive, at - 1, err) : 0;
+		if (rc == SC_E_DATA) /* its age is unknown, so the caller meets the damage */
+			continue;
 		if (rc < 0)
 			return rc;
 		if (limit->age_us && item->last_us < now_us - limit->age_us)
@@ -54,6 +58,42 @@ int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point,
 						      : 0;
 }
 
+/* Reading every object twice is too expensive over a network, so there the owner's findings select them. */
+static bool needs_verifying(const struct sc_archive *archive, const struct sc_losses *losses,
+			    const struct sc_archive_item *item)
+{
+	return sc_store_folder(archive->store) ||
+	       sc_ranges_overlap(&losses->rows[SC_LOSS_FOUND], item->first, item->last + 1) ||
+	       sc_ranges_overlap(&losses->rows[SC_LOSS_ACCEPTED], item->first, item->last + 1);
+}
+
+/* Raises *LOWEST above the newest damaged segment below TOP. */
+static int skip_damage(struct sc_archive *archive, size_t top, size_t *lowest, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	int rc = sc_archive_outages_get(archive, &text, err);
+
+	if (rc == 0)
+		rc = sc_losses_parse(sc_bytes_span(&text), &losses, err);
+	if (rc == SC_E_DATA) /* the owner repairs a damaged record */
+		rc = 0;
+	for (size_t at = top; rc == 0 && at > *lowest; at--) {
+		const struct sc_archive_item *item = &archive->items[at - 1];
+		bool has_failed = sc_ranges_overlap(&archive->suspects, item->last, item->last + 1);
+
+		if (!has_failed && !is_whole(archive, at - 1))
+			break;
+		if (has_failed || needs_verifying(archive, &losses, item))
+			rc = sc_archive_verify_item(archive, *item, err);
+		if (rc == SC_E_DATA)
+			*lowest = at;
+	}
+	sc_losses_done(&losses);
+	sc_bytes_done(&text);
+	return rc == SC_E_DATA ? 0 : rc;
+}
+
 int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *limit,
 			      const struct sc_log_point *end, struct sc_log_point *ret_point,
 			      struct sc_err *err)
@@ -70,8 +110,9 @@ int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *
 		return rc;
 	for (top = archive->count; top > beyond && archive->items[top - 1].first >= end->offset;)
 		top--;
-	if (top == beyond || !is_whole(archive, top - 1))
-		return 0;
+	rc = skip_damage(archive, top, &beyond, err);
+	if (rc < 0 || top == beyond || !is_whole(archive, top - 1))
+		return rc;
 	rc = sc_archive_peek(archive, top - 1, &ends, err);
 	if (rc < 0 || ends.rows_after < end->rows)
 		return rc;

@@ -8,7 +8,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "archive/archive.h"
+#include "archive/verify.h"
 #include "log/build/build.h"
 #include "replication/replication_internal.h"
 
@@ -43,6 +43,23 @@ static int read_store(struct seed *s, struct sc_err *err)
 	return rc;
 }
 
+static int warn_of_damage(const struct seed *s, const struct sc_archive *archive,
+			  struct sc_err *err)
+{
+	struct sc_damage damage = { .hash = 0 };
+	const struct sc_ranges *found = &damage.found[SC_RETAIN_ARCHIVE];
+	int rc = sc_archive_add_findings(archive, &damage, err);
+
+	for (size_t i = 0; i < found->count && found->items[i].first < s->base.next; i++)
+		s->site->o->say(
+			SC_WARNING, NULL,
+			"the archived copy of offsets %" PRIu64 " to %" PRIu64
+			" is damaged or missing; run sc-seal --scrub 0 on the archive's owner",
+			found->items[i].first, found->items[i].next - 1);
+	sc_damage_done(&damage);
+	return rc;
+}
+
 static int begin_in_archive(struct seed *s, struct sc_archive *archive, struct sc_err *err)
 {
 	const struct sc_log_point end = { .offset = s->base.next, .rows = s->base.at.rows };
@@ -52,7 +69,7 @@ static int begin_in_archive(struct seed *s, struct sc_archive *archive, struct s
 	if (rc == 1 && start.rows < s->base.at.rows)
 		s->base = (struct sc_base){ .at = { start.rows, start.bytes },
 					    .next = start.rows ? start.offset : 1 };
-	return rc < 0 ? rc : 0;
+	return rc < 0 ? rc : warn_of_damage(s, archive, err);
 }
 
 /* Moves the base back into the archive, if that reaches it. */

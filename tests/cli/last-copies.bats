@@ -1,0 +1,85 @@
+#!/usr/bin/env bats
+# A damaged last copy stops neither shipping nor a new replica, and an intact one does not expire.
+# shellcheck disable=SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load ../interop/s3mock
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+@test "rows are shipped after a partial restore that omitted the last segment" {
+	three
+	flip "$(segment A/t 2001)" -20
+	rm -r t
+	sc-log restore -q t --archive A --partial
+	seq 5 | sc-log append -q t
+	sc-seal t --archive A --ship
+	sc-catchup A/t --from 3001 --payload | cmp - <(seq 5)
+	sc-seal t --archive A --ship --force
+	sc-log restore -q trial/t --archive A --partial --copy
+	sc-log read trial/t --payload | cmp - <(seq 5)
+}
+
+@test "the archived copy of a reindexed hole does not expire while the repair fails" {
+	three
+	rm "$(segment t 1001)"
+	run -1 sc-log reindex t
+	run with_bad_sector "$(segment A/t 1001)" 40 sc-seal t --archive A
+	[[ ! -e $(segment t 1001) ]]
+	sc-seal t --archive A --keep-archive 1B --scrub none
+	sc-seal t --archive A --keep-archive 1B --scrub none
+	has_rows t 3000
+	[[ ! -e $(segment A/t 1001) ]]
+}
+
+@test "a reindexed hole does not hold up expiry if its archived copy is damaged too" {
+	three
+	rm "$(segment t 1001)"
+	flip "$(segment A/t 1001)"
+	run -1 sc-log reindex t
+	sc-seal t --archive A
+	sc-seal t --archive A --keep-archive 1B
+	[[ ! -e $(segment A/t 1001) ]]
+}
+
+# Only the archive has the first two of three segments.
+three_replicated() {
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	store=file://$PWD/bucket
+	for first in 1 1001 2001; do
+		seq $first $((first + 999)) | sc-log append -q --create t --store "$store"
+		sc-seal t --force --archive "$archive" --keep-rows 1
+	done
+	sc-log append -q t --store "$store" --keep-store 0s </dev/null
+}
+
+begins_after_damage() { # OPTION...
+	rm -rf new
+	run -0 sc-log replicate --once new/t --store "$store" "$@"
+	[[ $output == *'offsets 1001 to 2000 is damaged'*'begins at offset 2001'* ]]
+	sc-log read new/t --payload | cmp - <(seq 2001 3000)
+}
+
+@test "a new replica begins after a damaged segment in a directory" {
+	three_replicated
+	flip "$(segment A/t 1001)"
+	begins_after_damage
+	flip "$(segment A/t 1001)" -20
+	begins_after_damage --keep-local 1d
+}
+
+@test "a new replica begins after a damaged segment in S3 once the owner has found it" {
+	use_s3
+	s3_rules '{}'
+	three_replicated
+	flip "$(segment "$objects" 1001)"
+	run -65 sc-log replicate --once new/t --store "$store"
+	[[ $output == *"run sc-seal --scrub 0 on the archive's owner"* ]]
+	run -65 sc-seal t --archive "$archive" --scrub 0
+	begins_after_damage
+	sc-seal t --archive "$archive" --accept-loss
+	begins_after_damage
+}
