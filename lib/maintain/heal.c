@@ -381,8 +381,11 @@ int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct
 
 	if (!may_have_news(r))
 		return 0;
-	for (size_t i = 0; i < r->count; i++)
+	for (size_t i = 0; i < r->count; i++) {
 		surveys |= r->done[i].act == SC_ROUND_SKIPPED;
+		/* A copy that did not know of the archive has recorded none of its trims as a loss. */
+		surveys |= r->done[i].act == SC_ROUND_TAKEN_OVER && !sc_log_store(r->target->log);
+	}
 	rc = sc_archive_losses_record(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
 	if (rc == 0 && surveys)
 		rc = sc_archive_losses_survey(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_DROPPED,

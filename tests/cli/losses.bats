@@ -267,3 +267,12 @@ lose_middle() {
 	sc-log verify t
 	sc-log check t
 }
+
+@test "a takeover lists the rows that were trimmed while the log had no record of its archive" {
+	add 1 1000
+	seq 1001 2000 | sc-log append -q t
+	rm t/archive.json
+	sc-log trim t --before 1501
+	sc-seal t -A A --take-over --jump 0
+	lists '1001-1500 dropped'
+}
