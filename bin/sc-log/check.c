@@ -53,7 +53,7 @@ static int measure(const struct check_opts *o, const char *path, struct sc_healt
 		   struct sc_losses *losses, struct sc_err *err)
 {
 	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
-						  .omit_delays = !o->levels };
+						  .omit_delays = !o->levels, .may_give_up = true };
 	struct sc_log *log = NULL;
 	struct sc_err ignored;
 	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
@@ -96,7 +96,7 @@ static void describe_archive(const struct check_opts *o, const struct sc_health 
 	else if (!h->archive.has_archive)
 		sc_bytes_puts(out,
 			      "; no archive yet, add --archive to sc-seal or sc-serve --maintain");
-	else if (!rows && !h->archive.problem)
+	else if (!rows && !h->archive.problem && !h->archive_hangs)
 		describe_complete(losses, out);
 }
 
@@ -110,6 +110,8 @@ static bool is_about_figures(enum sc_problem problem)
 static void describe(const struct check_opts *o, const struct sc_health *h,
 		     const struct sc_losses *losses, struct sc_bytes *out)
 {
+	if (h->archive_hangs)
+		sc_bytes_puts(out, "the archive does not respond, check its mount; ");
 	for (int i = SC_PROBLEM_COUNT - 1; i >= 0; i--)
 		if (h->problems[i] && !is_about_figures(i))
 			sc_bytes_putf(out, "%s; ", h->problems[i]);
@@ -211,7 +213,7 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	if (measure(o, path, &h, &losses, &err) < 0) {
 		sc_err_line(&err, message, sizeof(message));
 	} else {
-		status = (int)sc_health_worst(&h);
+		status = sc_health_is_unknown(&h) ? CHECK_UNKNOWN : (int)sc_health_worst(&h);
 		if (status == CHECK_WARNING && !o->levels)
 			status = CHECK_CRITICAL;
 		describe(o, &h, &losses, &text);

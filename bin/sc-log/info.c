@@ -330,13 +330,14 @@ static void print_consumer(void *unused, const struct sc_health_consumer *c)
 /* What sc-log check --levels finds. Returns its status, in the word of its JSON. */
 static const char *read_health(struct sc_log *log, struct sc_health *health)
 {
-	const struct sc_health_options options = { -1, -1, .look = sc_health_can_look(log) };
+	const struct sc_health_options options = { -1, -1, .look = true, .may_give_up = true };
 	struct sc_err err;
+	int rc = sc_health_read(log, &options, health, &err);
 
-	if (!options.look)
+	if (health->archive_hangs)
 		sc_say(SC_WARNING, "the archive of log '%s' does not respond; check its mount",
 		       sc_log_path(log));
-	if (sc_health_read(log, &options, health, &err) < 0 || !options.look)
+	if (rc < 0 || sc_health_is_unknown(health))
 		return "unknown";
 	return sc_health_level_word(sc_health_worst(health));
 }

@@ -253,7 +253,7 @@ static int watch(struct work *w, struct sc_err *err)
 	sc_notify_init();
 	rc = w->o->supervisor ? 0 : sc_schedule_open(s, err);
 	if (rc < 0)
-		return rc;
+		return sc_schedule_fail_start(s, err);
 	sc_notify_ready();
 	sc_say(SC_INFO, "watching %zu log%s", s->count, s->count == 1 ? "" : "s");
 	return sc_schedule_watch(s, w->o->interval_ms, err);
@@ -266,7 +266,9 @@ static int maintain(struct work *w, struct sc_err *err)
 
 	if (w->o->metrics_file && !w->o->round.dry_run)
 		rc = sc_metrics_file_open(&w->metrics, w->o->metrics_file, err);
-	if (rc == 0)
+	if (rc < 0)
+		sc_schedule_fail_start(&w->schedule, err);
+	else
 		rc = w->o->round.watch ? watch(w, err) : sc_schedule_once(&w->schedule, err);
 	if (metrics_write(w, &writing) < 0) {
 		if (rc == 0 && !w->o->round.watch) {
@@ -373,7 +375,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_stop_begin(STOP_GRACE_MS,
 				   SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0), err);
 	if (rc < 0)
-		return rc;
+		return o->table_worker ? rc : sc_schedule_fail_start(s, err);
 	s->table.sort_by = o->sort_given ? sort_by : NULL;
 	s->skip_tables = o->table_given && !o->table.enable;
 	s->hooks.report = report_round;
@@ -387,8 +389,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	sc_progress_init(&w.progress, STDERR_FILENO,
 			 !o->common.quiet && !o->common.json && !o->round.watch);
 	rc = sc_schedule_init(s, err);
-	if (rc == 0)
-		rc = maintain(&w, err);
+	rc = rc < 0 ? sc_schedule_fail_start(s, err) : maintain(&w, err);
 	sc_schedule_done(s);
 	return rc;
 }

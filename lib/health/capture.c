@@ -63,8 +63,7 @@ static void examine_running(struct sc_exam *e)
 	const int64_t waited_ms = sc_exam_ms_since((int64_t)c->waiting_us);
 
 	if (has_gone_silent(c) && sc_status_is_suspended(e->path, SC_STATUS_CAPTURE))
-		sc_exam_add(e, SC_FOUND_CAPTURE,
-			    "the capture is suspended; continue it with fg or kill -CONT");
+		sc_exam_add(e, SC_FOUND_CAPTURE, "the capture is suspended; " SC_CONTINUE_IT);
 	else if (is_waiting && waited_ms > CONNECT_MS)
 		sc_exam_add(e, SC_FOUND_CAPTURE,
 			    "the capture has had no connection for %s%s%s; check its URL, its "

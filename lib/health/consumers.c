@@ -100,15 +100,18 @@ static void examine_consumer(void *arg, const struct sc_health_consumer *c)
 	sc_bytes_putf(&text, "if it is no longer needed, run: sc-log retire %s --consumer=%s",
 		      SC_WORD(e->path), SC_WORD(c->name));
 	retire[text.len] = '\0';
-	if (c->state == SC_CONSUMER_FAILED)
+	if (sc_jobs_consumer_is_suspended(e->path, c->name))
+		sc_exam_add(e, SC_FOUND_CONSUMER,
+			    "consumer '%s' or its server is suspended; " SC_CONTINUE_IT, c->name);
+	else if (c->state == SC_CONSUMER_FAILED)
 		sc_exam_add(e, SC_FOUND_CONSUMER,
 			    "consumer '%s' has failed%s%s; read its errors and run it again, or %s",
 			    c->name, c->report.text[0] ? ": " : "", c->report.text, retire);
 	else if (c->state == SC_CONSUMER_KILLED)
-		sc_exam_add(
-			e, SC_FOUND_CONSUMER,
-			"consumer '%s' was killed or has lost its server; start it again, or %s",
-			c->name, retire);
+		sc_exam_add(e, SC_FOUND_CONSUMER,
+			    "consumer '%s' was killed, is suspended or has lost its server; start "
+			    "it again, or %s",
+			    c->name, retire);
 	else if (c->lag_ms > lag_max_ms(c->name))
 		sc_exam_add(e, SC_FOUND_CONSUMER_BEHIND, "consumer '%s' is %s behind; %s, or %s",
 			    c->name, SC_DURATION(c->lag_ms),

@@ -31,8 +31,8 @@ static enum sc_finding kind_of(enum sc_cause cause)
 static void audit_archive(struct sc_exam *e)
 {
 	struct sc_archive_status *archive = &e->h->archive;
-	struct sc_err fault;
-	int rc = sc_holdings_audit(e->log, &fault);
+	const struct sc_err *fault = &e->archive.fault;
+	const int rc = e->archive.audit;
 	/* Only a leader's sc-seal can tell another log's rows from those that its replica has yet to get. */
 	bool needs_seal = archive->problem == SC_CAUSE_LOST ||
 			  archive->problem == SC_CAUSE_OUTDATED_LIMITS ||
@@ -41,12 +41,13 @@ static void audit_archive(struct sc_exam *e)
 	if (rc == 1 && !needs_seal)
 		archive->problem = SC_CAUSE_NONE;
 	if (rc < 0)
-		archive->problem = fault.cause ? fault.cause : SC_CAUSE_ARCHIVE_OTHER;
+		archive->problem = fault->cause ? fault->cause : SC_CAUSE_ARCHIVE_OTHER;
 	if (rc < 0 && archive->problem == SC_CAUSE_LOST)
 		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 LOSS_REMEDY,
-			    sc_archive_problem(archive), fault.first, fault.last, SC_WORD(e->path));
+			    sc_archive_problem(archive), fault->first, fault->last,
+			    SC_WORD(e->path));
 	else if (rc < 0)
-		sc_exam_add_error(e, kind_of(archive->problem), &fault);
+		sc_exam_add_error(e, kind_of(archive->problem), fault);
 }
 
 static int examine_archive(struct sc_exam *e, struct sc_err *err)
@@ -56,8 +57,7 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
-	if (e->o->look)
-		audit_archive(e);
+	audit_archive(e);
 	if (h->archive.never_worked)
 		sc_exam_add(e, SC_FOUND_ARCHIVE,
 			    SC_NEVER_ARCHIVED

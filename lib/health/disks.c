@@ -1,17 +1,12 @@
-/* health/disks.c: whether the disks of a log and of its archive have space, and respond. */
-#include <poll.h>
-#include <stdlib.h>
+/* health/disks.c: whether the disks of a log and of its archive have space. */
 #include <sys/param.h>
 #include <sys/statvfs.h>
 
-#include "base/thread.h"
 #include "health/exam_internal.h"
-#include "store/place.h"
 
 #define FULL_BYTES (256U << 10) /* some file systems refuse writes before their last block */
 #define LOW_BYTES (1U << 30)    /* and below a twentieth of the disk */
 #define LOW_INODES 10000        /* likewise */
-#define RESPONSE_MS 3000
 
 static void examine_space(struct sc_exam *e, const struct statvfs *disk, const char *which,
 			  uint64_t full_bytes)
@@ -42,59 +37,9 @@ static void examine_disk(struct sc_exam *e)
 	examine_space(e, &disk, "the disk", FULL_BYTES);
 }
 
-/* NULL unless the log's archive is a directory. The caller frees it. */
-static char *archive_path(struct sc_log *log)
-{
-	struct sc_archive_record record = { .epoch = 0 };
-	struct sc_place place = { 0 };
-	char *path = NULL;
-
-	if (sc_archive_record_read(log, &record, NULL) == 0 && sc_store_is_directory(record.url) &&
-	    sc_place_parse(record.url, &place, NULL) == 0)
-		path = sc_span_dup(sc_span_str(place.path));
-	sc_place_done(&place);
-	sc_archive_record_done(&record);
-	return path;
-}
-
 void sc_exam_disks(struct sc_exam *e)
 {
-	char *archive = e->o->look ? archive_path(e->log) : NULL;
-	struct statvfs disk;
-
 	examine_disk(e);
 	/* An archive needs no such margin, because sc-seal can record a failed upload in the log. */
-	if (archive && statvfs(archive, &disk) == 0)
-		examine_space(e, &disk, "the archive's disk", 1);
-	free(archive);
-}
-
-/* A network file system does not answer statvfs from its cache. */
-static void *probe(void *path)
-{
-	struct statvfs disk;
-	struct stat st;
-
-	if (stat(path, &st) == 0)
-		(void)statvfs(path, &disk);
-	free(path);
-	return NULL;
-}
-
-bool sc_health_can_look(struct sc_log *log)
-{
-	char *archive = archive_path(log);
-	pthread_t thread;
-
-	if (!archive || sc_thread_start(&thread, probe, archive) != 0) {
-		free(archive);
-		return true;
-	}
-	for (int ms = 0; ms < RESPONSE_MS; ms++) {
-		if (pthread_tryjoin_np(thread, NULL) == 0)
-			return true;
-		poll(NULL, 0, 1);
-	}
-	pthread_detach(thread);
-	return false;
+	examine_space(e, &e->archive.disk, "the archive's disk", 1);
 }

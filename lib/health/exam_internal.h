@@ -2,9 +2,12 @@
 #ifndef SC_HEALTH_EXAM_INTERNAL_H
 #define SC_HEALTH_EXAM_INTERNAL_H
 
+#include <sys/statvfs.h>
+
 #include "health/health.h"
 
 #define SC_HEALTH_DAILY_MS (26 * INT64_C(3600000)) /* how far a job that runs daily may be behind */
+#define SC_CONTINUE_IT "continue it with fg or kill -CONT"
 
 enum sc_severity {
 	SC_SEVERITY_DELAY, /* a warning, which a check without levels omits */
@@ -41,11 +44,19 @@ enum sc_finding {
 #undef X
 };
 
+/* What an archive in a directory is like now. All zero if it was not examined. */
+struct sc_exam_archive {
+	struct statvfs disk;
+	int audit; /* the result of sc_holdings_audit */
+	struct sc_err fault;
+};
+
 struct sc_exam {
 	struct sc_log *log;
 	const char *path;
 	const struct sc_health_options *o;
 	struct sc_health *h;
+	struct sc_exam_archive archive;
 	bool short_of_memory;
 };
 
@@ -58,6 +69,9 @@ int64_t sc_exam_ms_since(int64_t us);
 bool sc_exam_is_within(uint64_t us, int64_t ms);
 /* 0 if the log's directory has no such file, or with NONEMPTY an empty one. */
 uint64_t sc_exam_modified_us(const struct sc_exam *e, const char *name, bool nonempty);
+
+/* look.c: fills e->archive, or sets e->h->archive_hangs. */
+void sc_exam_look(struct sc_exam *e);
 
 /* The rules, each in the file of its name. */
 void sc_exam_disks(struct sc_exam *e);

@@ -194,7 +194,9 @@ static void examine_maintenance(struct sc_exam *e)
 	const bool archives = report.failing & (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE);
 	char command[PATH_MAX];
 
-	if (e->o->maintenance)
+	if (report.running && sc_jobs_seal_is_suspended(e->path))
+		sc_exam_add(e, SC_FOUND_MAINTENANCE, "sc-seal is suspended; " SC_CONTINUE_IT);
+	else if (e->o->maintenance)
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s", e->o->maintenance);
 	else if (report.failing && !explains_maintenance(e->h))
 		sc_exam_add(e, SC_FOUND_MAINTENANCE,
@@ -231,6 +233,8 @@ int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
 
 	sc_health_done(health);
 	health->retired = sc_log_retirement(log).end_offset != 0;
+	if (options->look)
+		sc_exam_look(&e);
 	sc_exam_disks(&e);
 	sc_exam_records(&e); /* first, because a damaged record makes the rows look damaged */
 	rc = sc_log_state(log, &health->state, err);
@@ -264,6 +268,11 @@ enum sc_health_level sc_health_worst(const struct sc_health *health)
 	for (int i = 0; i < SC_PROBLEM_COUNT; i++)
 		worst = MAX(worst, health->levels[i]);
 	return worst;
+}
+
+bool sc_health_is_unknown(const struct sc_health *health)
+{
+	return health->archive_hangs && sc_health_worst(health) != SC_HEALTH_CRITICAL;
 }
 
 void sc_health_put_problem(struct sc_jsonw *w, const char *kind, const char *reason)

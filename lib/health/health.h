@@ -49,6 +49,8 @@ struct sc_health_options {
 	bool look; /* also examine the files, and an archive in a directory, which may take long */
 	const char *maintenance; /* why the caller's own maintenance fails, or NULL */
 	bool omit_delays;        /* for a check without levels, which fails on every problem */
+	/* Stop waiting for an archive that hangs. Only for the main thread of a short-lived program. */
+	bool may_give_up;
 };
 
 struct sc_health {
@@ -56,6 +58,7 @@ struct sc_health {
 	struct sc_archive_status archive; /* without one, every row is unarchived */
 	struct sc_status capture;
 	bool retired, clock_jumped;
+	bool archive_hangs; /* so it is described only as the log records it */
 	int64_t age_ms, unarchived_ms;
 	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
@@ -66,10 +69,10 @@ struct sc_health {
 /* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */
 int sc_health_read(struct sc_log *log, const struct sc_health_options *options,
 		   struct sc_health *health, struct sc_err *err);
-/* False if the archive is a directory whose mount hangs, as `look` then would. Waits a few seconds. */
-bool sc_health_can_look(struct sc_log *log);
 void sc_health_done(struct sc_health *health);
 enum sc_health_level sc_health_worst(const struct sc_health *health);
+/* Whether the archive hangs, and no critical problem settles the status without it. */
+bool sc_health_is_unknown(const struct sc_health *health);
 /* The array "problems", of objects with a kind, a reason and a level. Leaves it open. */
 struct sc_jsonw;
 void sc_health_put(const struct sc_health *health, struct sc_jsonw *w);

@@ -5,6 +5,7 @@
 #include "archive/record.h"
 #include "base/file.h"
 #include "base/peer.h"
+#include "log/directory.h"
 #include "log/report/jobs.h"
 #include "maintain/schedule_internal.h"
 
@@ -124,4 +125,30 @@ void sc_outcome_record(struct sc_schedule_entry *e)
 	if (failure)
 		sc_peer_strip_line(failure, reason, sizeof(reason));
 	sc_jobs_record(e->target.path, &result);
+}
+
+static void fail_start(const struct sc_schedule *s, const char *path, const char *reason)
+{
+	if (sc_log_exists(path))
+		sc_jobs_fail_start(path, s->round.archive != NULL, s->round.watch, reason);
+}
+
+int sc_schedule_fail_start(const struct sc_schedule *s, const struct sc_err *err)
+{
+	char reason[sizeof((struct sc_status){ 0 }.text)];
+
+	/* A server records the failure of its child, and a busy log has another sc-seal. */
+	if (s->round.dry_run || s->supervisor || err->code == SC_E_BUSY)
+		return err->code;
+	sc_peer_strip_line(err, reason, sizeof(reason));
+	for (char *const *operand = s->operands; *operand; operand++) {
+		struct sc_log_list list = { .count = 0 };
+
+		fail_start(s, *operand, reason);
+		(void)sc_log_list(*operand, SC_LOG_PRESENT, &list, NULL);
+		for (size_t i = 0; i < list.count; i++)
+			fail_start(s, list.paths[i], reason);
+		sc_log_list_done(&list);
+	}
+	return err->code;
 }

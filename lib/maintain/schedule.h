@@ -103,6 +103,8 @@ int sc_schedule_once(struct sc_schedule *s, struct sc_err *err);
 int sc_schedule_open(struct sc_schedule *s, struct sc_err *err);
 /* Rounds until a stop signal. A failed round is only reported. SIGHUP seals all rows. */
 int sc_schedule_watch(struct sc_schedule *s, int64_t interval_ms, struct sc_err *err);
+/* Records in the operands' logs that ERR has prevented every round; returns its code. Needs no init. */
+int sc_schedule_fail_start(const struct sc_schedule *s, const struct sc_err *err);
 /* Why the log is not being maintained, or NULL. */
 const struct sc_err *sc_schedule_failure(const struct sc_schedule_entry *e);
 

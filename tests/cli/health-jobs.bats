@@ -160,13 +160,91 @@ kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="re
 	[[ ${lines[0]} == CRITICAL*"archive's disk is nearly full"* && ${lines[1]} == CRITICAL*inodes* ]]
 }
 
-@test "info describes a log whose archive hangs" {
-	sc-seal t --force -A A
+# on_hung_mount PATTERN ARGUMENT...: sc-log while these paths hang. Sets ended; the output is in hung.out and hung.err.
+on_hung_mount() {
+	rm -f hung.out
+	stop_clock
+	start hung "${with_clock[@]}" "LD_PRELOAD=$SC_BUILD/fault/clock.so $SC_BUILD/fault/hang.so" "SC_HANG=$1" sc-log "${@:2}"
+	wait_for ticking 21 test -s hung.out
+	ended=0
+	wait "${sc_pids[hung]}" || ended=$?
+}
+
+@test "check and info report an archive that hangs, at its top or further down" {
+	echo 1 | sc-log append -q --create u
+	sc-seal t u --force -A A
 	touch hang
-	run -0 --separate-stderr env LD_PRELOAD="$SC_BUILD/fault/hang.so" SC_HANG="$PWD/A*" \
-		ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0 sc-log info t --json
-	jq -e '.rows == 5 and .health == "unknown"' <<<"$output"
-	[[ $stderr == *'check its mount'* ]]
+	for paths in "$PWD/A*" "$PWD/A/t/*"; do
+		on_hung_mount "$paths" info t --json
+		[[ $ended == 0 ]]
+		jq -e '.rows == 5 and .health == "unknown"' hung.out
+		has hung.err 'check its mount'
+		on_hung_mount "$paths" check t
+		[[ $ended == 3 ]]
+		has hung.out 'UNKNOWN: t: the archive does not respond, check its mount'
+	done
+	run -1 sc-catchup u -c c --name job --exec false
+	on_hung_mount "$PWD/A*" check . --levels --json
+	[[ $ended == 2 ]]
+	jq -se 'map(.status) == ["unknown", "critical"] and all(.message | test("does not respond"))' hung.out
+}
+
+# seal_fails SECONDS ARGUMENT...: that much later.
+seal_fails() {
+	shift_clock "$1"
+	run ! "${with_clock[@]}" sc-seal "${@:2}"
+}
+
+@test "an sc-seal that cannot start has failed once that recurs" {
+	sc-seal t --force -A A
+	for arguments in 't -A s3:bucket' 't --ship' '. --keep-local 7x' 't -A A --metrics-file none/s.prom' 't ./t'; do
+		read -ra words <<<"$arguments"
+		seal_fails 0 "${words[@]}"
+		seal_fails 90 "${words[@]}"
+		verdict 9999 0 0 ''
+		seal_fails 700 "${words[@]}"
+		verdict 9999 2 2 maintenance
+		follow_advice
+		[[ ! -e t/.status/maintenance ]]
+	done
+	seal_fails 0 t --ship --dry-run
+	[[ ! -e t/.status/maintenance ]]
+	seal_fails 0 --watch t missing
+	verdict 9999 0 0 ''
+	seal_fails 90 --watch t missing
+	verdict 90 2 2 maintenance
+}
+
+@test "an sc-seal that cannot start does not hide one that was killed" {
+	sc-seal t --force -A A
+	rows
+	kill_at_rename A sc-seal t --force -A A
+	seal_fails 90 t --ship
+	verdict 90 2 2 maintenance
+}
+
+# suspend_job NAME KIND: it is a critical problem of this kind until it continues.
+suspend_job() {
+	is_reported() { [[ $(sc-log check t) == *'is suspended; continue it'* ]]; }
+	kill -STOP "${sc_pids[$1]}"
+	wait_for is_reported
+	verdict 0 2 2 "$2"
+	kill -CONT "${sc_pids[$1]}"
+	verdict 0 0 0 ''
+}
+
+@test "a suspended watcher, consumer or server of a consumer is critical until it continues" {
+	start watcher sc-seal t --watch --interval 1h --metrics-file s.prom
+	wait_for grep -qs '^sc_' s.prom
+	suspend_job watcher maintenance
+	start job sc-log read t -f -c c --start earliest --name job
+	wait_for consumer '.state == "running" and .lag_rows == 0'
+	suspend_job job consumer
+	stop job
+	serve server t
+	start job sc-sub "ws://127.0.0.1:$port/t" --from 1 --name job
+	wait_for consumer '.state == "running" and .lag_rows == 0'
+	suspend_job server consumer
 }
 
 # fails_to_start COMMAND...: the job fails with a cursor that cannot be opened or is refused, but not with a busy one.

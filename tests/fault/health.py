@@ -7,6 +7,7 @@ import errno
 import glob
 import os
 import random
+import signal
 import time
 
 from health_host import Host
@@ -153,6 +154,18 @@ def kill_services(host):
     expect_repaired(host, "a boot without services")
 
 
+def suspend_services(host):
+    """With units, a server runs sc-seal, and disconnects a suspended sc-sub by a clock that the test leaves alone."""
+    kinds = {"capture": "capture"}
+    if not host.units:
+        kinds |= {"sealer": "maintenance", "consumer": "consumer"}
+    for name, kind in kinds.items():
+        host.running[name].signal(signal.SIGSTOP)
+        expect_broken(host, kind, f"a suspended {name}")
+        host.running[name].signal(signal.SIGCONT)
+        expect_repaired(host, f"a suspended {name}")
+
+
 def fail_services(host):
     for status in (503, 401):
         host.feed.status = status
@@ -205,6 +218,7 @@ def broken_jobs(folder, units):
         host.start_all()
         expect_calm(host, "at the start")
         kill_services(host)
+        suspend_services(host)
         fail_services(host)
         break_cron_jobs(host)
 

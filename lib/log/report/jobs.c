@@ -89,17 +89,25 @@ static void fail_as_killed(struct sc_status *status, uint64_t jobs)
 				: "a run of sc-seal was killed or has crashed");
 }
 
+/* Keeps the failures that rewriting the report would hide. Returns the jobs that were killed. */
+static uint64_t fail_earlier_runs(const char *log, struct sc_status *status)
+{
+	const uint64_t killed = status->running & ~held_jobs(log);
+
+	if (status->damaged)
+		fail(status, SC_JOB_SEAL | SC_JOB_ARCHIVE,
+		     "the result of an earlier run is unknown");
+	if (killed && status->run_boot == this_boot())
+		fail_as_killed(status, killed);
+	return killed;
+}
+
 int sc_jobs_begin(const char *log, bool archives, bool is_service)
 {
 	int lock_fd = sc_status_lock(log), hold_fd;
 	struct sc_status status = load(log);
-	const uint64_t killed = status.running & ~held_jobs(log);
+	const uint64_t killed = fail_earlier_runs(log, &status);
 
-	if (status.damaged)
-		fail(&status, SC_JOB_SEAL | SC_JOB_ARCHIVE,
-		     "the result of an earlier run is unknown");
-	if (killed && status.run_boot == this_boot())
-		fail_as_killed(&status, killed);
 	status.running &= ~killed;
 	status.is_service = is_service || (status.running && status.is_service);
 	status.running |= jobs_of(archives);
@@ -110,7 +118,7 @@ int sc_jobs_begin(const char *log, bool archives, bool is_service)
 	return hold_fd;
 }
 
-static void apply(struct sc_status *status, const struct sc_jobs_result *result)
+static void apply(struct sc_status *status, const struct sc_jobs_result *result, uint64_t slip_us)
 {
 	const uint64_t cleared = result->succeeded & ~result->failed;
 	const uint64_t now_us = (uint64_t)sc_wall_us();
@@ -128,7 +136,7 @@ static void apply(struct sc_status *status, const struct sc_jobs_result *result)
 		status->slipped |= result->failed;
 	}
 	if (!result->may_be_slip || status->failing & result->failed ||
-	    now_us > status->slipped_us + SLIP_US)
+	    now_us > status->slipped_us + slip_us)
 		fail(status, result->failed, result->reason);
 	else if (!status->failing)
 		snprintf(status->text, sizeof(status->text), "%s", result->reason);
@@ -140,7 +148,7 @@ void sc_jobs_record(const char *log, const struct sc_jobs_result *result)
 	struct sc_status status = load(log);
 
 	if (result->failed || result->succeeded & (status.failing | status.slipped)) {
-		apply(&status, result);
+		apply(&status, result, SLIP_US);
 		store(log, &status);
 	}
 	sc_close(&lock_fd);
@@ -155,6 +163,26 @@ void sc_jobs_end(const char *log, bool archives, int *hold_fd)
 	status.running &= ~(jobs_of(archives) & ~held_jobs(log));
 	store(log, &status);
 	sc_close(&lock_fd);
+}
+
+void sc_jobs_fail_start(const char *log, bool archives, bool is_service, const char *reason)
+{
+	const struct sc_jobs_result result = { .failed = archives ? SC_JOB_ARCHIVE : SC_JOB_SEAL,
+					       .may_be_slip = true,
+					       .reason = reason };
+	int lock_fd = sc_status_lock(log);
+	struct sc_status status = load(log);
+
+	fail_earlier_runs(log, &status);
+	apply(&status, &result, is_service ? RESTART_S * UINT64_C(1000000) : SLIP_US);
+	store(log, &status);
+	sc_close(&lock_fd);
+}
+
+bool sc_jobs_seal_is_suspended(const char *log)
+{
+	return sc_status_is_suspended(log, holder_of(true)) ||
+	       sc_status_is_suspended(log, holder_of(false));
 }
 
 struct sc_status sc_jobs_read(const char *log)
@@ -231,4 +259,12 @@ bool sc_jobs_consumer_runs(const char *log, const char *consumer)
 
 	return sc_status_is_held(log, sc_status_of_consumer(consumer, name)) ||
 	       sc_status_is_held(log, served_name(consumer, name));
+}
+
+bool sc_jobs_consumer_is_suspended(const char *log, const char *consumer)
+{
+	char name[SC_STATUS_NAME_SIZE];
+
+	return sc_status_is_suspended(log, sc_status_of_consumer(consumer, name)) ||
+	       sc_status_is_suspended(log, served_name(consumer, name));
 }

@@ -31,6 +31,9 @@ struct sc_jobs_result {
 int sc_jobs_begin(const char *log, bool archives, bool is_service);
 void sc_jobs_record(const char *log, const struct sc_jobs_result *result);
 void sc_jobs_end(const char *log, bool archives, int *hold_fd);
+/* A run that ended before sc_jobs_begin. It may be a slip, so it counts only if it recurs. */
+void sc_jobs_fail_start(const char *log, bool archives, bool is_service, const char *reason);
+bool sc_jobs_seal_is_suspended(const char *log);
 /* The report, in which `failing` and `text` include a run that is overdue. */
 struct sc_status sc_jobs_read(const char *log);
 
@@ -49,5 +52,7 @@ bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_
 /* As sc_status_hold, for a server with a connection of CONSUMER. It does not count as a local reader. */
 int sc_jobs_hold_served(const char *log, const char *consumer);
 bool sc_jobs_consumer_runs(const char *log, const char *consumer);
+/* The consumer if it is local, or else its server. A server disconnects a suspended client. */
+bool sc_jobs_consumer_is_suspended(const char *log, const char *consumer);
 
 #endif
