@@ -6,6 +6,7 @@
 #include "archive/archive_internal.h"
 #include "archive/outages.h"
 #include "archive/archive_url.h"
+#include "log/times.h"
 
 #define TRIED "cannot use the archive of"
 #define MOVE_ON "to continue this log elsewhere, run: sc-seal %s --archive NEW --move-archive"
@@ -357,8 +358,46 @@ static int check_start(struct sc_archive *archive, struct sc_err *err)
 	return 0;
 }
 
+/* A replica's record says nothing about an archive whose claim is older than the one that it verified. */
+static bool is_unverified(const struct sc_archive *archive)
+{
+	const struct sc_archive_record *record = &archive->record;
+
+	return sc_log_store(archive->log) &&
+	       archive->epoch.epoch < MAX(record->epoch, record->seen_epoch);
+}
+
+/*
+ * Replicas have different hashes, so one that has deleted all its rows can compare only the time of the
+ * last. Returns that row's offset if it has another time in ARCHIVE, and otherwise 0.
+ */
+static uint64_t find_fork_by_time(struct sc_archive *archive, struct sc_log *log)
+{
+	struct sc_archive_reader *reader = NULL;
+	struct sc_log_point end;
+	struct sc_err ignored;
+	struct sc_run run;
+	uint64_t last;
+	bool differs = false;
+
+	if (!sc_log_store(log) || sc_log_locate(log, 0, &end, &ignored) != 0 || !end.rows ||
+	    !end.time_us)
+		return 0;
+	last = end.offset - 1;
+	if (sc_archive_reader_open(archive, last, &reader, &ignored) == 0 &&
+	    sc_archive_reader_next(reader, 0, &run, &ignored) == 1 && run.first == last) {
+		/* Either may lack a correction of the times that the other has. */
+		const int64_t own_us = sc_archive_time(archive, last, end.time_us);
+
+		differs = sc_log_time(log, last, own_us) != sc_log_time(log, last, run.appended_us);
+	}
+	sc_archive_reader_close(reader);
+	return differs ? last : 0;
+}
+
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err)
 {
+	const uint64_t other_row = find_fork_by_time(archive, log);
 	struct sc_err warning;
 	struct sc_fork fork;
 	int rc = 0;
@@ -367,8 +406,13 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	archive->role = SC_ROLE_DRY_OBSERVER;
 	/* --archive can stand in for a corrupt record. */
 	(void)sc_archive_record_read(log, &archive->record, NULL);
+	if (is_unverified(archive))
+		sc_ranges_clip(&archive->record.held, 0, sc_settings_of(log)->floor.offset);
 	/* An object that cannot be read is an error only for those who read it. */
-	if (sc_holdings_find_fork(archive, false, &fork, &warning) == 0 && fork.offset) {
+	if (other_row) {
+		fork = (struct sc_fork){ .offset = other_row, .is_foreign = true };
+		rc = sc_holdings_refuse_fork(archive, &fork, err);
+	} else if (sc_holdings_find_fork(archive, false, &fork, &warning) == 0 && fork.offset) {
 		if (fork.is_foreign)
 			rc = sc_holdings_refuse_fork(archive, &fork, err);
 		else if (archive->warn && archive->record.epoch &&
@@ -457,8 +501,8 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 		rc = sc_archive_record_read(log, &record, err);
 	if (rc == 0 && record.url[0] && !record.pending && sc_store_is_directory(record.url)) {
 		if (record.epoch || record.seen_epoch || record.held.count)
-			rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive,
-					   err);
+			rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
+						   &archive, err);
 		else if (sc_log_store(log) && state.rows_before)
 			rc = audit_unvisited(log, &record, &options, err);
 	}

@@ -145,7 +145,8 @@ int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_losses_parse(sc_bytes_span(&text), &archived, err);
-	while (rc == 0 && sc_losses_next(&archived, rows.next, &rows, &state) && rows.first < floor) {
+	while (rc == 0 && sc_losses_next(&archived, rows.next, &rows, &state) &&
+	       rows.first < floor) {
 		rows.next = MIN(rows.next, floor);
 		if (state != SC_LOSS_FOUND)
 			rc = sc_losses_record(archive->log, rows, state, err);

@@ -57,8 +57,8 @@ static int open_reader(struct sc_archive *archive, const struct sc_log_point *st
 }
 
 /* The store has deleted the replica's last commit, so the archive has to confirm it. */
-static int check_join(struct sc_applier *a, struct sc_archive *archive, const struct sc_log_point *end,
-		      struct sc_err *err)
+static int check_join(struct sc_applier *a, struct sc_archive *archive,
+		      const struct sc_log_point *end, struct sc_err *err)
 {
 	const uint64_t last = end->offset - 1;
 	struct sc_archive_reader *reader = NULL;
@@ -68,7 +68,8 @@ static int check_join(struct sc_applier *a, struct sc_archive *archive, const st
 	if (last && sc_archive_reader_open(archive, last, &reader, NULL) == 0 &&
 	    sc_archive_reader_next(reader, 0, &run, NULL) == 1) {
 		/* The time of the last row is known even after that row was deleted. */
-		if (run.first == last && sc_applier_times_differ(a, last, end->time_us, run.appended_us))
+		if (run.first == last &&
+		    sc_applier_times_differ(a, last, end->time_us, run.appended_us))
 			rc = sc_applier_diverged(a, SC_ROWS_DIFFER, err);
 		else
 			rc = sc_applier_compare_run(a, run, end->offset, err);

@@ -361,6 +361,26 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	[[ $(field a .next) == 7 ]]
 }
 
+@test "a replica does not read its deleted rows from the archive of another history" {
+	rows 1 5 | lead a --create
+	seal a
+	lead a </dev/null # the store learns of the archive
+	mkdir old
+	cp -a a archive bucket old
+	rows 6 9 | lead b
+	seal b --take-over
+	update c
+	sc-log trim b/t --before 8
+	sc-log trim c/t --before 10
+	same <(rows 1 9) <(sc-catchup --payload c/t)
+	rm -r a archive bucket
+	mv old/* .
+	rows 16 19 | lead a
+	seal a
+	refused 65 'differs from this log' sc-catchup b/t
+	refused 65 'differs from this log' sc-catchup c/t
+}
+
 @test "a replica that lags does not move the archive without its latest rows" {
 	sc-log create --store "$store" b/t
 	rows 1 5 | lead a
