@@ -10,7 +10,7 @@ from advice import run
 from audit import audit
 from judges import perform
 from shell import Command, Result
-from state import Log, World, row_id
+from state import Log, World, leads_to, row_id
 
 
 class SettingAside:
@@ -47,10 +47,19 @@ def set_aside(world: World, log: Log) -> None:
     world.tally["messages set aside"] += len(messages)
 
 
+def would_repeat_line(world: World, log: Log, waiting: list[str]) -> bool:
+    """Another timeline has recovered one of these at the same offset. The model tells rows apart only by their lines."""
+    start = max(world.local(log).reached, log.tip.offset + 1 if log.tip else 1)
+    twins = (world.rows.get(f"[{start + n},{message}]") for message in waiting for n in range(len(waiting)))
+    return any(twin and not leads_to(log.tip, twin) for twin in twins)
+
+
 def recover(world: World, log: Log) -> None:
     """It is an append of the messages that have no row yet. After a kill, the rest may wait for a later recovery."""
     command = Command(f"sc-capture {log.path}/refused.jsonl --json --log {os.path.abspath(log.path)}")  # kills match it
     waiting = [f'{{"id":"{name}"}}' for name in sorted(world.local(log).aside - log.stored_ids)]
+    if would_repeat_line(world, log, waiting):
+        return
     if world.chance(0.5):
         world.shell.kill_at = world.pick(["write:1", "write:2", "sync:1", "sync:2", "unlink:1"])
     result = perform(world, Command(f"sc-log append {log.path}", waiting), lambda _: world.shell.run(command))

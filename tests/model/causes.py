@@ -66,6 +66,7 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     if not leads_to(archive.tip, end) and not leads_to(archive.tip, log.tip):
         causes.add("ahead" if leads_to(end, archive.tip) else "diverged", binding=not log.store)
     causes.add("ahead", not leads_to(archive.tip, log.tip))
+    causes.add("diverged", is_forked(log) and not leads_to(archive.tip, log.tip) and not leads_to(log.tip, archive.tip))
     if archive.owner != local.owner:
         # An earlier epoch is an older copy, and no owner is an interrupted take-over.
         causes.add("taken_over", binding=not log.store and archive.owner and archive.epoch >= local.epoch)

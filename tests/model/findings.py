@@ -35,7 +35,9 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
         return  # the reader cannot record what it has met
     archive = world.archive(log.archive)
     withdrawn = {row for row in log.archiving.confirmed - archive.unreadable if not archive.covers(row)}  # it is an older copy
-    if any(first <= row.offset <= last for row in withdrawn) and files.on_s3(archive.path) and not log.noticed:
+    diverged = stopped.error.get("why") == "diverged" and "diverged" in causes.of_own_archive(world, log).all
+    was_replaced = diverged or any(first <= row.offset <= last for row in withdrawn)
+    if was_replaced and files.on_s3(archive.path) and not log.noticed:
         return  # the check makes no request, and sc-seal has not seen this archive yet
     given_up = any(archive.loss_state(row) in ("accepted", "dropped") for row in log.history if first <= row.offset <= last)
     if given_up and log.store and not causes.owns_archive(world, log):

@@ -106,6 +106,11 @@ class Seal(Deleting, commands=("sc-seal",)):
         if self.world.repairs and self.repairs.curable and not self.world.full_disks:
             self.causes.discard({"damaged"})
         self.causes.discard(found.all)
+        # Without archive.json, nothing tells a log that an empty location is not its first archive.
+        incident = self.world.incident
+        self.has_forgotten = incident and incident.hides_archive and not os.path.exists(f"{self.log.path}/archive.json")
+        if self.has_forgotten and command.has("--archive") and not self.archive.stream and not self.local.shared_archive:
+            command.options["--new-archive"] = None
         if command.has("--new-archive", "--move-archive"):
             self.expect_empty_location()
         # A backup or trial restore may use an archive that agrees with it.
@@ -269,7 +274,8 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.log.failed_jobs -= jobs
 
     def give_up(self, rows: set[Row], result: Result) -> None:
-        if rows & self.log.owed and self.command.has("--new-archive") and result.status == 0 and not result.messages:
+        must_warn = self.command.has("--new-archive") and not self.has_forgotten
+        if rows & self.log.owed and must_warn and result.status == 0 and not result.messages:
             self.fault("silent", f"did not warn that only the old archive has the rows {spans(rows & self.log.owed)}")
         # The copy of a replica follows its store to a new archive, as the other replicas do.
         backups = [b for b in self.world.backups.values() if b.stream == self.log.stream]
