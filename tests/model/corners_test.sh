@@ -2,4 +2,4 @@
 # Seeds of the operator model that have found rare faults: about five seconds of CPU each.
 # run: limit 1800
 run=$(dirname "$0")/run
-"$run" 50288,50293,50325,50328,50331 || exit
+"$run" 50288,50293,50325,50328,50331,50343 || exit
