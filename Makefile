@@ -199,10 +199,12 @@ check-asan: build-asan ## run the tests under AddressSanitizer and UndefinedBeha
 check-tsan: build-tsan ## run the tests of threaded code under ThreadSanitizer
 	@SC_BUILD=build/tsan tests/run.sh $(TIER:%=--tier %) $(THREADED)
 
-check-docs: all $(OUT)/interop-bin/layout ## compare help, completions and man pages with the option tables
+check-docs: all $(OUT)/interop-bin/layout ## compare help, completions and man pages with the option tables and the guide
+	@$(PACKAGING)/deps docs
 	@SC_BUILD=$(OUT) tests/docs.sh check
 
 docs: all $(OUT)/interop-bin/layout ## write completions and the generated parts of man pages
+	@$(PACKAGING)/deps docs
 	@SC_BUILD=$(OUT) tests/docs.sh update
 
 check-layers: $(LIBRARY) ## check lib/ against lib/layers.txt: includes and symbols
@@ -238,8 +240,11 @@ SCRIPTS := $(call in_examples,books/book-* books/binance-snapshots)
 DATA_FILES := feed.py dashboard.html $(SCRIPTS) \
 	$(call in_examples,*.json *.yml feeds/* books/*.options books/*.sql books/orderbook/*.py)
 C_EXAMPLES := $(notdir $(wildcard examples/c/*.c))
+# These keep their paths below share/doc/sc, so that the links between them work. Links to pages about the source become text.
+DOCUMENTS := README.md $(wildcard man/guide/*.md) examples/feeds/README.md examples/status-page.png tests/bench/README.md
+UNLINK_SOURCE := s,\[[a-z]+\]\(((lib|tests|examples)/README\.md)\),`\1` in the source,g
 SYSTEMD_UNITS := $(notdir $(wildcard examples/systemd/sc-*))
-install: installable install-lib ## install programs, libsc, manual, recipes, units and downloaded libraries below DESTDIR PREFIX
+install: installable install-lib ## install programs, libsc, manual, guide, recipes, units and downloaded libraries below DESTDIR PREFIX
 	install -d "$(TO)/bin" "$(TO)/share/bash-completion/completions" "$(TO)/share/zsh/site-functions"
 	install -m 755 $(INSTALL_PROGRAMS) "$(TO)/bin/"
 	[ ! -f $(DUCKDB) ] || install -D -m 644 -t "$(TO)/lib/sc" $(DUCKDB) $(DUCKDB:.so=.LICENSE)
@@ -255,7 +260,8 @@ install: installable install-lib ## install programs, libsc, manual, recipes, un
 	@for file in $(DATA_FILES); do install -D -m 644 examples/$$file "$(TO)/share/sc/$$file" || exit 1; done
 	@cd "$(TO)/share/sc" && chmod 755 $(SCRIPTS)
 	@install -D -m 644 -t "$(TO)/share/doc/sc/examples" $(C_EXAMPLES:%=examples/c/%)
-	@install -D -m 644 -t "$(TO)/share/doc/sc" README.md
+	@for file in $(DOCUMENTS); do install -D -m 644 $$file "$(TO)/share/doc/sc/$$file" || exit 1; done
+	@sed -i -E '$(UNLINK_SOURCE)' "$(TO)/share/doc/sc/README.md"
 	@install -D -m 755 -t "$(TO)/lib/sc" examples/systemd/capture-into examples/systemd/capture-service
 	@install -D -m 644 -t "$(TO)/lib/sc" examples/systemd/lasting-errors
 	@install -D -m 644 examples/systemd/sysusers.conf "$(TO)/lib/sysusers.d/sc.conf"
@@ -273,7 +279,7 @@ deb: ## build the Debian packages sc and sc-dev into build/
 include $(PACKAGING)/dist/dist.mk
 
 uninstall: uninstall-lib ## remove what install installed
-	@for file in $(DATA_FILES:%=share/sc/%) $(C_EXAMPLES:%=share/doc/sc/examples/%) share/doc/sc/README.md \
+	@for file in $(DATA_FILES:%=share/sc/%) $(C_EXAMPLES:%=share/doc/sc/examples/%) $(DOCUMENTS:%=share/doc/sc/%) \
 		$(SYSTEMD_UNITS:%=lib/systemd/system/%) lib/sysusers.d/sc.conf lib/sc/capture-into lib/sc/capture-service \
 		lib/sc/lasting-errors; do \
 		rm -f "$(TO)/$$file" || exit 1; \

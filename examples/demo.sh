@@ -104,4 +104,4 @@ say "7. Verify the log's checksums"
 show "sc-log verify trades"
 sc-log verify "$work/trades" | sed 's/^/  /'
 
-say "Done. Removing $work. Continue with README.md or sc-cookbook(7)."
+say "Done. Removing $work. Continue with the guide, man/guide/README.md."

@@ -10,6 +10,7 @@
 # An option that sc(7) or an earlier block of the page describes is only named (tests/docs.awk). In man/sc.7:
 #     .\" BEGIN SHARED sc-log read: from to     these options of that command, as a group named by the heading above
 # In man/sc-log.5, BEGIN FILES is the table of lib/log/layout.c.
+# tests/docs-guide.sh generates four whole pages from man/guide.
 set -u
 cd "$(dirname "$0")/.." || exit 70
 build=${SC_BUILD:-build}
@@ -29,7 +30,7 @@ same() {
 	if [[ $mode == update ]]; then
 		cmp -s "$1" "$2" || cp "$1" "$2"
 	elif ! diff -u "$2" "$1" >"$work/diff" 2>&1; then
-		fail "$2 is not what the program prints: make docs"
+		fail "$2 differs from its source: make docs"
 		head -n 20 "$work/diff" | sed 's/^/     /' >&2
 	fi
 }
@@ -197,6 +198,14 @@ for source in bin/*.c bin/*/; do
 	}
 	check_program "$program"
 done
+mkdir "$work/guide"
+if tests/docs-guide.sh "$work/guide"; then
+	for page in "$work"/guide/*; do
+		same "$page" "man/${page##*/}"
+	done
+else
+	fail "cannot generate the pages of man/guide"
+fi
 for page in man/*.[1-8]; do
 	[[ -f $page ]] || continue
 	# Errors, and what a reader would see; not the order of sections or the date's form.
@@ -206,8 +215,7 @@ for page in man/*.[1-8]; do
 		sed 's/^/     /' "$work/found" >&2
 	fi
 	# man(1) renders with groff where there is one; it warns of what it cannot lay out.
-	command -v groff >/dev/null || continue
-	if ! groff -ww -man -Tutf8 -z "$page" >"$work/groff" 2>&1 || [[ -s $work/groff ]]; then
+	if ! groff -t -ww -man -Tutf8 -z "$page" >"$work/groff" 2>&1 || [[ -s $work/groff ]]; then
 		fail "$page:"
 		sed 's/^/     /' "$work/groff" >&2
 	fi

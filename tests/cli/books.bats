@@ -1,6 +1,7 @@
 # The scripts of examples/books on prepared logs. tests/interop/books.bats covers the recipes.
 
 load ../lib/common
+load ../lib/guide
 
 setup() {
 	sc_setup
@@ -357,11 +358,10 @@ long_log() {
 	make -s --no-print-directory -C "$SC_ROOT" OUT="$SC_BUILD" -o all install PREFIX="$PWD/usr" >/dev/null
 	generate okx 200 | sed s/AAA/BTC-USDT/ | store data/okx
 	generate kraken 200 | sed s,AAA,BTC/USD, | store data/kraken
-	mkdir backup
-	sc-seal -q data/okx --force --archive backup
-	sed -n '/^\.Bd/,/^\.Ed/p' "$SC_ROOT/man/sc-books.7" |
-		sed "/^\./d; /^sc-capture/d; s/\\\\e/\\\\/; s/2026-12/2024-01/; s,/usr/,$PWD/usr/,; s,^sc-sql,usr/bin/&," >commands
-	PATH=/usr/bin:/bin bash -e -o pipefail commands >out
+	for heading in 'Order books' 'Query a book' Checkpoints 'Other venues'; do
+		guide print 09-books.md "$heading"
+	done | sed 's,sample/,data/,; s,^sc-,usr/bin/&,; /^zcat/d' >commands
+	examples=$PWD/usr/share/sc PATH=/usr/bin:/bin bash -e -o pipefail commands >out
 	jq -es 'map(select(.venue)) | (map(.venue) | unique) == ["kraken", "okx"] and map(.time) == (map(.time) | sort)' out
 	[[ $(zcat book.csv.gz | wc -l) -gt 100 ]]
 }

@@ -2,6 +2,7 @@
 # shown (their options parse), headers name sections that are there. `make check-docs` compares the generated parts.
 
 load ../lib/common
+load ../lib/guide
 
 programs=(sc-broker sc-capture sc-catchup sc-log sc-node sc-pub sc-seal sc-serve sc-sql sc-streams sc-sub)
 
@@ -30,8 +31,8 @@ prose() {
 }
 
 @test "every page that a page refers to exists" {
-	for page in "${pages[@]}"; do
-		grep -hoE '^\.Xr sc[a-z-]* [1-8]' "$page" | while read -r _ name section; do
+	for page in "${pages[@]}" "$SC_ROOT"/man/guide/*.md; do
+		grep -hoP '^\.Xr \Ksc[a-z-]* [1-8]|\bsc(-[a-z0-9]+)?\([1-8](?=\))' "$page" | while IFS=' (' read -r name section; do
 			[[ -f $SC_ROOT/man/$name.$section ]] || { echo "$page: $name($section) is missing"; exit 1; }
 		done
 	done
@@ -40,7 +41,7 @@ prose() {
 @test "every page has the parts that a page has, and mandoc has nothing against it" {
 	for page in "${pages[@]}"; do
 		for part in NAME DESCRIPTION 'SEE ALSO'; do
-			grep -qx "\.Sh $part" "$page" || { echo "$page: no $part"; false; }
+			grep -qix "\.Sh $part" "$page" || { echo "$page: no $part"; false; }
 		done
 		if [[ $page == *.1 ]]; then
 			for part in SYNOPSIS OPTIONS FILES 'EXIT STATUS' EXAMPLES; do
@@ -68,16 +69,16 @@ prose() {
 	bad=0
 	for program in "${programs[@]}"; do flags "$program" >"$program.flags"; done
 	sort -u ./*.flags >all.flags
-	for page in "${pages[@]}"; do
+	for page in "${pages[@]}" "$SC_ROOT"/man/guide/*.md; do
 		name=$(basename "$page")
 		# .Fl \-name of this program, or of one that the sentence names: any program's is good
 		{
 			prose "$page" | grep -oE 'Fl \\-[a-z\\-]+' | sed -E 's/^Fl \\-/--/; s/\\-/-/g'
-			prose "$page" | grep -oE '(^|[ (])--[a-z][a-z-]+' | tr -d ' ('
+			prose "$page" | grep -oE '(^|[ (`])--[a-z][a-z-]+' | tr -d ' (`'
 		} | sort -u | grep -vxFf all.flags | while read -r flag; do
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
 			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl|--cflags|--libs|--static|--now|--address|--port) ]] && continue # a placeholder; flags of jq, aws, mlr, pkg-config, systemctl and websocketd
-			[[ $flag == @(--python|--obscure) ]] && continue # of protoc and rclone
+			[[ $flag == @(--python|--obscure|--pager|--strip-components) ]] && continue # of protoc, rclone, journalctl and tar
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"
 		done >found
 		[[ -s found ]] && { cat found; bad=1; }
@@ -88,7 +89,6 @@ prose() {
 @test "every flag that the README names exists" {
 	for program in "${programs[@]}"; do flags "$program"; done | sort -u >all.flags
 	grep -oE '(^|[ `(])--[a-z][a-z-]+' "$SC_ROOT/README.md" | tr -d ' `(' | sort -u | while read -r flag; do
-		[[ $flag == @(--cflags|--libs|--strip-components) ]] && continue # flags of pkg-config and tar
 		grep -qx -- "$flag" all.flags || { echo "README.md: $flag"; exit 1; }
 	done
 }
@@ -105,7 +105,7 @@ prose() {
 
 # Every command of the README's blocks, one a line, continuations joined.
 readme_commands() {
-	awk '/^```sh$/ { on = 1; next } /^```$/ { on = 0 } on' "$SC_ROOT/README.md" |
+	awk '/^```sh$/ { on = 1; next } /^```$/ { on = 0 } on && !/^#>/' "$SC_ROOT/README.md" |
 		awk '{ line = line $0 } /\\$/ { sub(/\\$/, "", line); next } /\|$/ { line = line " "; next } { print line; line = "" }'
 }
 
@@ -187,7 +187,7 @@ parses() {
 }
 
 @test "the manual's examples parse" {
-	for page in "$SC_ROOT"/man/*.1 "$SC_ROOT/man/sc-tutorial.7"; do
+	for page in "$SC_ROOT"/man/*.1; do
 		awk '/^\.Sh/ { on = ($2 == "EXAMPLES") } /^\.Bd/ { block = on; next } /^\.Ed/ { if (block) print ""; block = 0 } block' "$page" |
 			sed 's/\\e/\\/g; s/\\\&//g' |
 			awk '{ if (sub(/\\$/, "")) { line = line $0; next } if ($0 ~ /(\||do|then)$/) { line = line $0 " "; next } \
@@ -242,6 +242,7 @@ offered() {
 		[[ -f $to/share/bash-completion/completions/$program && -f $to/share/zsh/site-functions/_$program ]]
 	done
 	[[ -f $to/share/man/man7/sc.7 && -f $to/share/man/man5/sc-log.5 ]]
+	links_work "$to/share/doc/sc"
 	[[ -z $(find "to here" -not -perm -004) ]]
 	make -s --no-print-directory -C "$SC_ROOT" OUT="$SC_BUILD" uninstall DESTDIR="$PWD/to here" PREFIX='/usr of us' >/dev/null
 	[[ -z $(find "to here" -type f) && -z $(find . -name usr -type f) ]]

@@ -2,7 +2,7 @@
 # What sc-cookbook(7) and sc-s3(7) say about protobuf and rclone, with the real programs.
 
 load ../lib/common
-load ../cli/cookbook
+load ../lib/guide
 
 setup() {
 	sc_setup
@@ -15,18 +15,18 @@ teardown() { sc_teardown; }
 	mkdir debian # generated code must match the library
 	ln -s /usr/bin/protoc /usr/bin/python3 debian
 	PATH=$PWD/debian:$PATH
-	check_section 'PROTOBUF FEEDS'
-	printf '%s\n' '{"subscribed":true}' '{"$base64":"CGY="}' | sc-log append data/raw
-	prints <(echo '[2,{"price": 102}]') sh -ec "$(sed -n '/^id=/,$p' script)"
+	follow_guide recipes.md 'Decode a protobuf feed'
+	printf '%s\n' '{"subscribed":true}' '{"$base64":"CGY="}' | sc-log append data/binary
+	prints <(echo '[2,{"price": 102}]') sh -ec "$(guide print recipes.md 'Decode a protobuf feed' | sed -n '/^id=/,$p')"
 }
 
 @test "an encrypted copy shows no names or rows, and restores the log after an update" {
-	check_section 'AN ENCRYPTED COPY OF AN ARCHIVE'
+	follow_guide recipes.md 'More recipes' 'Keep an encrypted copy of an archive'
 	run -1 grep -rE 'price|stream_id' offsite
 	[[ ! -e offsite/trades ]]
 	echo '{"price":104}' | sc-log append data/trades
 	rm -r fetched
-	sh -ec "$(sed -n '/^sc-seal/,$p' script)"
+	sh -ec "$(guide print recipes.md 'Keep an encrypted copy of an archive' | sed -n '/^sc-seal/,$p')"
 	sc-log restore trades --archive fetched --copy
 	prints <(sc-log read data/trades) sc-catchup trades
 }

@@ -1,7 +1,7 @@
-# For deb.bats: boot root/ with systemd-nspawn, in a network that has only loopback, and follow sc-operate(7) in it.
+# For deb.bats: boot root/ with systemd-nspawn, in a network that has only loopback, and follow the guide in it.
 # shellcheck disable=SC2154 # common.bash sets pid
 
-operate_page=$SC_ROOT/man/sc-operate.7
+load ../lib/guide
 
 # Print the command's output only if it fails, so that a report begins with the failure.
 quietly() { "$@" >quietly.out 2>&1 || { tail -n 30 quietly.out && false; }; }
@@ -48,19 +48,29 @@ last_offset() { inside sc-log tail -n 1 "$1" | jq '.[0]'; }
 is_after() { [[ $(last_offset "$1") -gt $2 ]]; }
 is_archived() { inside sc-catchup "$1" --last 1 | jq -en "input[0] >= $2"; }
 
-# block N: the heading of the page's Nth literal block, then its lines.
-block() {
-	awk -v n="$1" '/^\.S[hs] / { heading = substr($0, 5) } /^\.Ed/ { on = 0 } on { gsub(/\\e/, "\\"); print }
-		/^\.Bd/ && ++seen == n { on = 1; print heading }' "$operate_page"
+# run_block COMMANDS: their output is in block.out.
+run_block() {
+	[[ -n $1 ]]
+	inside timeout 300 bash -ex -o pipefail -c "$1" </dev/null >block.out 2>block.err ||
+		{ echo "status $?, at $SECONDS s" && tail -n 12 block.err block.out && false; }
 }
 
-# follow HEADING: run the page's next block, which must be under that heading. Its output is in block.out.
+# follow HEADING [N]: run the first or Nth block under that heading, and look for the output that it shows.
 follow() {
-	blocks_done=$((blocks_done + 1))
-	block "$blocks_done" >block.sh
-	[[ $(head -n 1 block.sh) == "$1" ]]
-	inside timeout 300 bash -ex -o pipefail -c "$(tail -n +2 block.sh)" </dev/null >block.out 2>block.err ||
-		{ echo "status $?, at $SECONDS s" && tail -n 12 block.err block.out && false; }
+	local page=07-service.md
+
+	grep -qFx "## $1" "$SC_ROOT/man/guide/$page" || page=service-tasks.md
+	run_block "$(guide print $page "$1" "${2-1}")"
+	guide shows $page "$1" "${2-1}" <block.out
+	echo "$1" >>followed
+}
+
+# Prints the heading of each block that was not run.
+not_followed() { { guide list 07-service.md && guide list service-tasks.md; } | sort | comm -3 - <(sort followed); }
+
+# prove_backup N: that block of the chapter on backups, with the service's paths.
+prove_backup() {
+	run_block "$(guide print 05-backup.md 'Prove the backup' "$1" | sed 's, data/, /var/lib/sc/,; s, backup, /var/backups/sc,')"
 }
 
 # Replace the package in the container's build/ with one of release 9, in its control file and in every program.
@@ -74,11 +84,4 @@ offer_upgrade() {
 	LC_ALL=C sed -i "s/${version//./\\.}/$upgraded/g" newer/DEBIAN/control newer/usr/bin/*
 	rm root/root/build/* newer/DEBIAN/md5sums
 	dpkg-deb -Znone -b newer root/root/build/sc_2.deb
-}
-
-skip_to() {
-	until [[ $(block $((blocks_done + 1)) | sed -n 1p) == "$1" ]]; do
-		[[ -n $(block $((blocks_done + 1))) ]]
-		blocks_done=$((blocks_done + 1))
-	done
 }

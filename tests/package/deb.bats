@@ -101,6 +101,7 @@ data_checksums() { find root/var/lib/sc root/etc/sc -type f -exec sha256sum {} +
 	[[ -z $(find root/etc -name 'sc-*') ]] # no unit is enabled
 	[[ -f root/usr/share/man/man1/sc-log.1.gz && -f root/usr/share/zsh/vendor-completions/_sc-log ]]
 	[[ -f root/usr/share/sc/alerts.yml ]]
+	links_work root/usr/share/doc/sc
 	grep -q 'DuckDB Foundation' root/usr/share/doc/sc/copyright
 
 	in_root install -d -o sc -g sc /var/lib/sc-streams # StateDirectory
@@ -136,8 +137,8 @@ start_recording() {
 	mkdir -p s3/bucket
 	echo '{}' >s3.rules
 	start_mocks
-	follow DESCRIPTION
-	follow 'RECORD A FEED'
+	follow 'Install the Debian package'
+	follow 'Start recording'
 	wait_for is_archived /var/backups/sc/trades 3
 }
 
@@ -156,11 +157,14 @@ start_mocks() {
 	offset=$(last_offset $log)
 	start_mocks
 	wait_for is_after $log "$offset"
-	follow 'RECORD A FEED'
+	follow 'See that it works'
 	has block.out file:///var/backups/sc/trades
 	follow 'Change the port, or stop the server'
-	rm root/etc/systemd/system/sc-serve.socket
+	get http://127.0.0.1:8800/healthz
+	inside systemctl stop sc-serve.socket sc-serve
+	rm -r root/etc/systemd/system/sc-serve.socket.d
 	inside systemctl daemon-reload
+	inside systemctl start sc-serve
 	follow 'Give a log its own retention'
 	inside sc-log info $log | grep 30d
 
@@ -173,28 +177,28 @@ start_mocks() {
 	inside systemctl disable --now sc-seal@trades.timer
 	inside systemctl start sc-serve
 
-	follow 'TEST THE BACKUP'
+	prove_backup 1
 	[[ $(grep -oE '[0-9a-f]{16,}' block.out | tail -n 2 | uniq -c) == *' 2 '* ]]
-	follow 'TEST THE BACKUP'
-	follow 'Repair a damaged file'
+	prove_backup 2
+	inside sc-seal $log --scrub 0
 
-	follow MONITOR
-	has block.out OK
-	follow MONITOR
+	follow 'See that it works' 2
+	follow 'Monitor with Prometheus'
 	follow 'Run a script as a service'
 	wait_for test -s root/var/lib/sc-sub/billing.jsonl
 	wait_for metrics_have billing
 	cause_quiet_failures # their alerts take minutes, during which the next steps run
 
-	follow 'BEHIND A PROXY'
+	follow 'Serve through a proxy'
 	wait_for get http://sc.example.com/healthz
-	follow 'BEHIND A PROXY'
+	follow 'Serve through a proxy' 2
 	check_proxy
 
 	offer_upgrade
 	beside subscriber sc-sub ws://127.0.0.1:8765/trades --from 1
 	wait_for test -s subscriber.out
-	follow UPGRADE
+	follow Upgrade
+	follow Upgrade 4
 	has block.out "sc-serve $upgraded"
 	has block.out "sc_build_info{version=\"$upgraded\"}"
 	inside sh -c '/proc/$(systemctl show -P MainPID sc-capture@trades)/exe --version' | grep -Fx "sc-capture $upgraded"
@@ -207,12 +211,13 @@ start_mocks() {
 	get http://127.0.0.1:9090/classic/alerts | grep -c ScStreamSilent
 
 	check_quiet_failures
+	check_tarball_steps
 
 	follow 'Move the archive to S3'
 	wait_for inside sc-log check $log --max-unarchived 5s
 	follow 'Move a log to another host'
 	offset=$(last_offset /var/lib/sc/.trades.old)
-	follow 'Move a log to another host'
+	follow 'Move a log to another host' 2
 	inside sc-log read $log --to "$offset" | cmp - <(inside sc-log read /var/lib/sc/.trades.old)
 	wait_for is_after $log $((offset + 2 ** 20))
 	follow 'Retire a log'
@@ -223,8 +228,19 @@ start_mocks() {
 	wait_for eval '! metrics_have trades'
 	find root/var/lib/sc -mindepth 1 -name .trades.old -prune -o -print | diff /dev/null -
 	inside sh -ac '. /etc/sc/serve && sc-catchup s3://bucket/logs/trades' | cmp - rows
-	[[ $(block $((blocks_done + 1))) == 'RUN IN A CONTAINER'* ]] # for dist.bats
+	[[ $(not_followed) == $'Or install a tarball\nUpgrade' ]] # dist.bats runs the two tar commands
 	[[ -z $(inside systemctl list-units --failed --no-legend) ]]
+}
+
+main_pids() { inside systemctl show -P MainPID sc-serve sc-capture@trades sc-sub@billing | grep '^[1-9]'; }
+
+# The steps after unpacking a tarball restart each running unit, and start no other.
+check_tarball_steps() {
+	follow 'Or install a tarball' 2
+	main_pids >pids
+	follow Upgrade 3
+	[[ $(main_pids | grep -cvxFf pids) -eq 3 ]]
+	run ! inside systemctl is-active sc-streams sc-broker
 }
 
 prometheus_has() { get -G http://127.0.0.1:9090/api/v1/query --data-urlencode "query=$1" | jq -e '.data.result[0]'; }
@@ -254,10 +270,8 @@ check_proxy() {
 
 @test "under systemd, each of seven failures fires an alert and shows on the status page" {
 	start_recording
-	skip_to MONITOR
-	follow MONITOR
-	follow MONITOR
-	skip_to 'Move the archive to S3'
+	follow 'See that it works' 2
+	follow 'Monitor with Prometheus'
 	follow 'Move the archive to S3'
 	wait_for prometheus_has 'sc_stream_maintenance_failing == 0'
 	wait_for no_alerts trades

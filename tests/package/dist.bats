@@ -4,6 +4,7 @@
 
 arch=$(dpkg --print-architecture || :)
 load dist
+load ../lib/guide
 
 @test "the archive records, maintains, queries and replicates on glibc 2.34" {
 	job_in_bare_root
@@ -29,7 +30,8 @@ load dist
 		[[ $(ls "$top/bin") == "$(ls "$SC_BUILD/install/bin")" ]]
 		ls "$top"/share/{man/man7/sc.7,bash-completion/completions/sc-log,zsh/site-functions/_sc-log,sc/feeds/okx.options}
 		[[ -z $(find "$top" -xtype l) ]]
-		# sc-operate(7) copies the directory into /usr/local.
+		links_work "$top/share/doc/sc"
+		# The guide unpacks the directory into /usr/local.
 		for unit in "$top"/lib/systemd/system/*.service; do
 			program=$(grep -oP '^ExecStart="/usr/local/\K[^"]+' "$unit")
 			[[ -x $top/$program && -s $top/lib/sysusers.d/sc.conf ]]
@@ -40,6 +42,21 @@ load dist
 			[[ $version == [0-9]* && -s $top/share/doc/sc/licenses/$package ]]
 		done
 	done
+}
+
+@test "the guide's command installs a tarball, and upgrades it under a running server" {
+	unpack=$(guide print 07-service.md 'Or install a tarball' 1)
+	[[ $unpack == "$(guide print 07-service.md Upgrade 2)" ]]
+	ln -s "$core" sc-1-amd64.tar.gz
+	mkdir prefix
+	sh -ec "${unpack/\/usr\/local/prefix}"
+	sc-log append --create t <<<1
+	PATH=$PWD/prefix/bin:$PATH serve server t
+	sh -ec "${unpack/\/usr\/local/prefix}"
+	# Every file that the server uses was replaced, and none overwritten.
+	grep -F "$PWD/prefix/" "/proc/${sc_pids[server]}/maps" >mapped
+	run -1 grep -v '(deleted)$' mapped
+	[[ $(prefix/bin/sc-sub "$url/t" --from 1 --count 1 --retry 0) == '[1,1]' ]]
 }
 
 @test "the core archive is under 15 MB, records, and names the full one for SQL and stores" {
@@ -99,13 +116,12 @@ load dist
 	diff -r --no-dereference sc-* bundle/rootfs/usr/local
 }
 
-compose_file() { sed -n '/^services:/,/^\.Ed/p' "$SC_ROOT/man/sc-operate.7" | sed '$d'; }
 is_healthy() { "${sandbox[@]}" sh -c "$(jq -er '.Healthcheck.Test | select(.[0] == "CMD-SHELL")[1]' config.json)" 3>&-; }
 init_of() { pgrep --parent "${sc_pids[$1]}"; }
 only_child_is() { [[ $(ps --ppid "$(init_of "$1")" -o comm=) == "$2" ]]; }
 
 @test "the Compose file's services record and serve, are healthy, leave no zombie and stop cleanly" {
-	compose_file >compose.yml
+	guide print service-tasks.md 'Run in a container' >compose.yml
 	"$(find "$SC_INTEROP/compose" -type f -name docker-compose)" -f compose.yml config --format json >compose.json
 	start_mocks
 	unpack_image

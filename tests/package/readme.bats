@@ -1,30 +1,23 @@
-# Execute the README's shell blocks in order, in one shell, with only the programs that they install.
+# Follow the README, with only the programs that it installs.
 
 load ../lib/common
+load ../lib/guide
 
 setup() { sc_setup; }
 
-blocks() { awk '/^```/ { on = $0 == "```sh"; next } on' "$SC_ROOT/README.md"; }
+# .ci/run covers the omitted targets.
+make() { [[ $1 == @(demo|check) ]] || command make -s -C "$SC_ROOT" OUT="$SC_BUILD" -o all -o installable "$@"; }
 
-@test "the README's commands run" {
-	# The ports are fixed, and background jobs must end with the test.
-	isolated=(unshare --net --pid --fork --kill-child --mount-proc)
-	[[ $EUID -eq 0 ]] || isolated+=(--map-root-user)
-	"${isolated[@]}" true || skip "cannot create network and PID namespaces"
-
+@test "the README's commands run, and print what it shows" {
 	mkdir home
-	ln -s "$SC_ROOT/examples" "$SC_ROOT/lib" .
-	ln -s "$SC_BUILD" build
-	{
-		echo 'make() { command make -s -C "$SC_ROOT" OUT="$SC_BUILD" -o all -o installable "$@"; }'
-		echo 'ip link set lo up'
-		# .ci/run and deb.bats cover the omitted commands.
-		blocks | grep -vE '^(sudo |git clone |cd sc$|make (check|demo|deb)\b)'
-	} >readme.sh
-	HOME=$PWD/home PATH=${PATH//"$SC_BUILD/bin:"/} env -u SC_DUCKDB \
-		timeout -s KILL 200 "${isolated[@]}" bash -ex -o pipefail readme.sh </dev/null 3>&-
+	HOME=$PWD/home PATH=${PATH//"$SC_BUILD/bin:"/}
+	unset SC_DUCKDB
+	[[ $(guide list ../../README.md | uniq) == $'Build and test\nExample' ]]
+	eval "$(guide print ../../README.md 'Build and test')"
+	[[ $(command -v sc-log) == "$HOME"/* ]]
 
-	[[ $(sc-log read data/trades | wc -l) -ge 10 ]]
-	sc-log verify data/trades
-	[[ $(sc-log read data/prices) == '[1,{"price":101.5}]' ]]
+	follow_guide ../../README.md Example
+	[[ $(sc-log read data/feed | wc -l) -eq 10 ]]
+	sc-log verify data/feed
+	follow_guide recipes.md 'Use a log from C'
 }

@@ -1,4 +1,4 @@
-# `make dist`: relocatable archives and an OCI image, for this machine's architecture or for ARCH.
+# `make dist`: relocatable tarballs and an OCI image, for this machine's architecture or for ARCH.
 DIST_TOOLS := $(PACKAGING)/dist
 HOST_MACHINE := $(shell uname -m)
 DIST_ARCH := $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(or $(ARCH),$(HOST_MACHINE))))
@@ -16,7 +16,7 @@ DIST_CC := $(DIST_MACHINE)-linux-gnu-gcc --sysroot=$(DIST_WORK)/debian/root
 DIST_VARIABLES := OUT=$(DIST_OUT) CC='$(DIST_CC)' AR=$(DIST_MACHINE)-linux-gnu-ar DOWNLOAD_MACHINE=$(DIST_MACHINE)
 endif
 
-dist: dist-sysroot ## build relocatable archives and an OCI image into build/; ARCH=arm64 cross-builds them
+dist: dist-sysroot ## build relocatable tarballs and an OCI image into build/; ARCH=arm64 cross-builds them
 	+@$(BUILD) $(DIST_VARIABLES) duckdb slatedb installable
 	@rm -rf $(DIST_WORK)/stage $(OUT)/sc-*-$(DIST_ARCH)*.tar*
 	+@$(BUILD) $(DIST_VARIABLES) install DESTDIR=$(DIST_WORK)/stage PREFIX=/usr/local LIBDIR=/omitted INCLUDEDIR=/omitted

@@ -1,0 +1,103 @@
+# Runs the guide's commands, and compares their output. tests/package/deb.bats runs those for a service.
+
+load ../lib/common
+load ../lib/guide
+
+setup() { sc_setup; }
+
+teardown() { sc_teardown; }
+
+@test "01: record a feed, and export its bars as chapter 6 advises" {
+	follow_guide 01-record.md
+	guide print 06-replay.md 'Export minute bars' |
+		sed -E "s,data/trades,data/feed,; s/\((price|amount)/(data.\1/g; s/FROM log/& WHERE event = 'trade'/" | sh -e
+	[[ $(sed -n 2p bars.csv | cut -d, -f2) == 83942.45 ]]
+}
+
+@test "02: how rows are stored" {
+	follow_guide 02-storage.md
+}
+
+@test "03: pipelines" {
+	follow_guide 03-pipelines.md
+}
+
+@test "04: a script for every row" {
+	follow_guide 04-scripts.md
+}
+
+@test "04: failing scripts behave the same under sc-sub" {
+	{
+		sed '/^## /,$d' "$SC_ROOT/man/guide/04-scripts.md"
+		printf '%s\n' '```sh' 'sc-serve data/trades &' '#> ...' '#> ...listening' '```'
+		sed -n '/^## Run the script/,/^## Run it on another/p' "$SC_ROOT/man/guide/04-scripts.md" |
+			sed 's|sc-log read data/trades|sc-sub ws://127.0.0.1:8765/trades --start earliest --until-end|; s/^#> sc-log: /#> sc-sub: .../'
+	} | install -D /dev/stdin man/guide/remote.md
+	SC_ROOT=$PWD follow_guide remote.md
+}
+
+@test "05: back up and restore; the crontab works without an environment, and silently" {
+	follow_guide 05-backup.md
+	echo '{"price":1}' | sc-log append data/trades >appended
+	run -0 env -i -C / /bin/sh -ec "$(sed -E 's|^([*/0-9]+ ){5}||' sc.cron)"
+	[[ -z $output ]]
+	prints appended sc-catchup backup/trades --last 1
+}
+
+@test "06: replay and SQL" {
+	follow_guide 06-replay.md
+}
+
+@test "08: when the check fails; the programs have each message that it quotes" {
+	follow_guide 08-check.md
+	run -2 sc-log check data/trades --max-age 1ms
+	[[ $output == *'data/trades: last row is '*' old (limit 1ms)'* ]]
+	grep -oP '\*\*"\K[^"]+(?="\*\*)' "$SC_ROOT/man/guide/08-check.md" | sed 's/\.\.\./\n/g; s/(limit/\n&/' >quoted
+	[[ -s quoted ]]
+	while read -r message; do
+		grep -rqF --include '*.c' "$message" "$SC_ROOT"/{lib/health,lib/log,bin/sc-log} || { echo "no message has: $message" && false; }
+	done <quoted
+}
+
+@test "09: order books" {
+	follow_guide 09-books.md
+}
+
+@test "10: HTTP streams and the broker" {
+	follow_guide 10-http.md
+}
+
+@test "the recipes, except those that need the tools of another suite" {
+	guide list recipes.md | while read -r heading; do
+		grep -qF "'$heading'" "$SC_TESTS"/{interop/cookbook,package/readme}.bats || echo "$heading"
+	done >headings
+	mapfile -t headings <headings
+	follow_guide recipes.md 'More recipes' "${headings[@]}"
+}
+
+@test "the set-up finds the programs and the examples" {
+	ln -s "$SC_BUILD" build
+	ln -s "$SC_ROOT/examples" .
+	env -i /bin/sh -ec "$(guide print README.md 'Before you start')"'; sc-log --version; test -f "$examples/feed.py"'
+}
+
+@test "every page has a test, and every link works" {
+	for page in "$SC_ROOT"/man/guide/*.md; do
+		grep -qF "${page##*/}" "$BATS_TEST_FILENAME" "$SC_TESTS/package/container.bash"
+	done
+	links_work "$SC_ROOT"
+}
+
+@test "the runner fails on other output, a warning, a failed command and a missing section" {
+	page() { printf '%s\n' '# A' '```sh' "$@" '```' | install -D /dev/stdin man/guide/a.md; }
+	local SC_ROOT=$PWD
+
+	page 'echo 2031-05-06T07:08:09Z 7ms a b c' '#> 2026-01-01T00:00:00Z 1.5s' '#>     a ...'
+	follow_guide a.md
+	run -1 follow_guide a.md A B
+	for command in 'echo 2' 'echo 1; echo warning >&2' 'echo 1; false' 'false; echo 1'; do
+		page "$command" '#> 1'
+		run -1 follow_guide a.md
+		[[ $output == *'a.md:3:'* ]]
+	done
+}
