@@ -115,7 +115,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.expect_empty_location()
         # A backup or trial restore may use an archive that agrees with it.
         is_copy = self.world.repairs and not self.local.epoch and not command.has("--archive") and found.all == {"taken_over"}
-        if command.has("--take-over") or self.log.store or is_copy:
+        if command.has("--take-over") or self.log.store or is_copy and not self.is_misused_backup():
             found.discard({"taken_over"})
         if command.has("--accept-loss"):
             found.discard(LACKING)
@@ -127,6 +127,11 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
+
+    def is_misused_backup(self) -> bool:
+        """A backup that was appended to without a restore is refused like a former owner."""
+        backup_next = files.load(f"{self.log.path}/archive.json").get("backup_next")
+        return bool(backup_next and self.log.tip and self.log.tip.offset >= backup_next)
 
     def apply_recorded_limits(self) -> None:
         """The command is judged as if it had the log's limits in place of its own, and for last copies also the newest."""
