@@ -1,4 +1,4 @@
-"""jq programs against jq, and the README's pipeline against PyPI's streamcast (rows of bench.py)."""
+"""jq programs against jq, and a pipeline from feed to subscribers against PyPI's streamcast (rows of bench.py)."""
 import filecmp
 import os
 import shutil
@@ -11,7 +11,7 @@ from streams import INTEROP
 
 SCHEMA = os.path.join(ROOT, "examples", "trades.schema.json")
 MAP = 'select(.event=="trade") | .data | {event_ts:(.microtimestamp|tonumber),price,amount,side:.type}'
-PROGRAMS = {"the README's": MAP, "a path": ".data", "a selection": "select(.data.type == 1 and .data.price > 85000)"}
+PROGRAMS = {"four fields": MAP, "a path": ".data", "a selection": "select(.data.type == 1 and .data.price > 85000)"}
 # Every number is in its shortest form, so that jq prints the same bytes as sc.
 MESSAGE = ('{{"data":{{"id":{id},"timestamp":"1790038800","amount":0.1{n}5,"amount_str":"0.1{n}5","price":{price}.5,'
            '"price_str":"{price}.5","type":{side},"microtimestamp":"{time}","buy_order_id":1587919681548289,'

@@ -67,6 +67,10 @@ def pattern(shown):
     return re.compile("".join(special.get(part, re.escape(part)) for part in parts))
 
 
+def difference(page, step, output):
+    return f"{page}:{step.line}:\n{step.commands}-- the page shows:\n{step.shown}-- the output is:\n{output}"
+
+
 def execute(shell, step, path):
     """Returns whether the step succeeded as shown, and its output."""
     script, output = path.with_suffix(".sh"), path.with_suffix(".out")
@@ -98,7 +102,7 @@ def run(page, *headings):
             succeeded, output = execute(shell, step, Path(work, str(step.line)))
             if not succeeded:
                 failed = True
-                print(f"{page}:{step.line}:\n{step.commands}-- the page shows:\n{step.shown}-- the output is:\n{output}", flush=True)
+                print(difference(page, step, output), flush=True)
             if shell.returncode is not None:
                 break
     sys.exit(failed)
@@ -120,7 +124,7 @@ def shows(page, heading, number):
     output = sys.stdin.read()
     for step in steps(blocks(page, [heading])[int(number) - 1]):
         if not pattern(step.shown).search(normalize(output)):
-            sys.exit(f"{page}:{step.line}: the page shows:\n{step.shown}-- the output is:\n{output}")
+            sys.exit(difference(page, step, output))
 
 
 if __name__ == "__main__":

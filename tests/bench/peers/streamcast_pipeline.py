@@ -1,4 +1,4 @@
-"""The README's pipeline with PyPI's streamcast: streamcast_pipeline.py FEED_URL PORT DIRECTORY SCHEMA ROWS"""
+"""Feed to subscribers with PyPI's streamcast: streamcast_pipeline.py FEED_URL PORT DIRECTORY SCHEMA ROWS"""
 import asyncio
 import json
 import sys
