@@ -71,6 +71,7 @@ struct sc_settings {
 	struct sc_replica_mark replica;
 	struct sc_retention retention;
 	int64_t retention_us; /* rises whenever limits are given, even the same or none; 0: no stamp */
+	uint64_t backup_next; /* in a backup that has inherited a local limit: its next offset then; or 0 */
 	bool widened; /* log.json needs SC_LOG_FORMAT_WIDENED */
 	bool from_copy; /* they were read from log.copy.json, because log.json is damaged */
 };

@@ -161,10 +161,13 @@ static int check_limit(const struct sc_log *log, uint64_t limit, struct sc_err *
 
 static void change_limits(struct sc_settings *s, const struct sc_log_migration *m)
 {
+	const struct sc_retention_tier *local = &m->retention.tiers[SC_RETAIN_LOCAL];
 	int64_t latest_us = MAX(s->retention_us, m->archive_retention_us), now_us = sc_wall_us();
 
 	s->retention = sc_retention_changed(s->retention, &m->retention);
 	s->retention_us = MAX(now_us, sc_retention_stamp_after(latest_us));
+	if (local->recorded || local->removed) /* the limit is no longer an inherited one */
+		s->backup_next = 0;
 }
 
 /* MARK is NULL if the schema stays. */

@@ -150,6 +150,8 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 		return refuse(path, "the floor is not three numbers", err);
 	if (!read_u64(root, "next", 1, UINT64_MAX - 1, &s->next))
 		return refuse(path, "next is not an offset", err);
+	if (!read_u64(root, "backup_next", 1, UINT64_MAX, &s->backup_next))
+		return refuse(path, "backup_next is not an offset", err);
 	if ((format == SC_LOG_FORMAT_REPLICA || sc_json_get(root, "replica", &member)) &&
 	    !read_replica(root, &s->replica))
 		return refuse(path, "replica must have store, store_id and revision", err);
@@ -293,6 +295,8 @@ static int make_text(const struct sc_settings *s, bool portable, struct sc_bytes
 	}
 	if (s->retention_us)
 		sc_jsonw_i64(sc_jsonw_newline(&w), "retention_us", s->retention_us);
+	if (s->backup_next && !portable)
+		sc_jsonw_u64(sc_jsonw_newline(&w), "backup_next", s->backup_next);
 	if (s->retired.end_offset) {
 		sc_jsonw_object(sc_jsonw_newline(&w), "retired");
 		sc_jsonw_i64(&w, "at_us", s->retired.at_us);

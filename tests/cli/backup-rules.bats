@@ -131,3 +131,38 @@ first() { sc-log info --json "$1" | jq .first; }
 	sc-catchup t --payload --from "$(jq -r '.next | split(" ")[-1]' <<<"$stderr")" |
 		cmp - <(seq 1500 3000)
 }
+
+# spares_backup [OPTION...]: the limit that t records deletes its rows, but not those of its backup bk/t.
+spares_backup() {
+	sc-log create t --keep-rows 1 "$@"
+	seq 10 | sc-log append -q t "$@"
+	sc-seal t --force
+	seq 11 20 | sc-log append -q t "$@"
+	sc-log backup t bk/t
+	sc-seal t --force
+	equal "$(first t)" 11
+	run -0 sc-seal bk/t --force
+	[[ $output == *'it is a backup'* ]]
+	has_rows bk/t 20
+}
+
+@test "a recorded limit spares the backup of an unarchived log until it is restored or given a limit" {
+	spares_backup
+	sc-log backup bk/t limited/t
+	sc-log migrate limited/t --keep-rows 1
+	sc-log restore -q new/t --backup bk/t
+	sc-log restore -q bk/t --backup bk/t
+	for copy in {limited,new,bk}/t; do
+		sc-seal "$copy"
+		equal "$(first "$copy")" 11
+	done
+}
+
+@test "a recorded limit spares the backup of a replica until it gets another row" {
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	spares_backup --store "file://$PWD/bucket"
+	echo 21 | sc-log append -q bk/t --store "file://$PWD/bucket"
+	sc-seal bk/t
+	equal "$(first bk/t)" 11
+}

@@ -69,7 +69,10 @@ int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err);
 int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 			  const struct sc_restore_options *options, struct sc_restore_report *ret_report,
 			  struct sc_err *err);
-/* Whether sc_log_backup made LOG from an archived log, and nothing has restored it or appended to it since. */
+/*
+ * Whether sc_log_backup made LOG from a log that owns an archive or records a local limit, and nothing has
+ * restored it or appended to it since.
+ */
 bool sc_log_is_backup(struct sc_log *log);
 
 #endif

@@ -390,12 +390,10 @@ bool sc_log_is_backup(struct sc_log *log)
 {
 	struct sc_archive_record record = { .epoch = 0 };
 	struct sc_log_state state;
-	const bool was_backup = sc_archive_record_read(log, &record, NULL) == 0 &&
-				record.backup_next && !record.epoch;
-	const bool is_backup = was_backup && !sc_log_store(log) &&
-			       sc_log_state(log, &state, NULL) == 0 &&
-			       state.next_offset <= record.backup_next;
+	uint64_t next = sc_settings_of(log)->backup_next;
 
+	if (!sc_log_store(log) && sc_archive_record_read(log, &record, NULL) == 0 && !record.epoch)
+		next = MAX(next, record.backup_next);
 	sc_archive_record_done(&record);
-	return is_backup;
+	return next && sc_log_state(log, &state, NULL) == 0 && state.next_offset <= next;
 }

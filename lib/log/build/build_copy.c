@@ -213,6 +213,9 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 	if (s->floor >= c->build->floor.offset || s->floor_rows == c->build->floor.rows)
 		c->build->floor = (struct sc_floor){ s->floor, s->floor_rows, s->floor_bytes };
 	settings->next = MAX(settings->next, next);
+	settings->backup_next = !next && settings->retention.tiers[SC_RETAIN_LOCAL].recorded
+					? s->next
+					: 0;
 	rc = sc_journal_sync_dir(&c->build->log, err);
 	/* The last journal stays active: if it is empty, shipping could not get past it. */
 	return rc < 0 ? rc : sc_build_finish(c->build, c->build->state.journal, err);
