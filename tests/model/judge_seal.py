@@ -312,7 +312,7 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
-        if local.is_backup and not self.log.store:
+        if local.has_inherited_limit or local.is_backup and not self.log.store:
             if deleted := self.local.rows - local.rows:
                 self.fault("deleted", f"deleted the rows {spans(deleted)} from a backup")
             return

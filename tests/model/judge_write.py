@@ -121,7 +121,8 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
         archive = self.world.archive(path)
         lacking = rows - archive.rows
         self.causes.add("behind", self.log and lacking)
-        self.causes.add("damaged", archive.damaged or archive.absent)
+        skips_damage = not self.log and path and not files.on_s3(path)  # a new replica verifies a directory first
+        self.causes.add("damaged", archive.absent or archive.damaged and not skips_damage)
         if path:
             probe = Log(self.replica.path, self.replica.stream, self.replica.archiving, self.store, self.store.tip, archive=path)
             self.causes.possible |= causes.of_archive(self.world, probe, archive).all - {"taken_over"}
