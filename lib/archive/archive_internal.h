@@ -496,7 +496,10 @@ int sc_holdings_refuse_other(const struct sc_archive *archive, const struct sc_a
 
 /* holdings_status.c */
 void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause cause);
+void sc_archive_status_fail_unowned(const struct sc_log *log); /* does nothing if it has a claim */
 void sc_archive_status_fail_first(const struct sc_log *log); /* does nothing if it has an archive */
+/* The log is a backup that has skipped offsets in a restore, but does not own the archive. */
+bool sc_archive_awaits_takeover(const struct sc_archive *archive);
 /* The offset after the rows that this log has shipped, or 0. */
 uint64_t sc_archive_status_shipped(const struct sc_archive *archive);
 

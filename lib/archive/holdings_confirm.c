@@ -495,6 +495,7 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 	struct sc_archive_record record = { .epoch = 0 };
 	struct sc_archive *archive = NULL;
 	struct sc_log_state state = { .rows_before = 0 };
+	bool is_conclusive;
 	int rc = sc_log_state(log, &state, err);
 
 	if (rc == 0)
@@ -510,10 +511,12 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 		rc = audit_objects(archive, &options, err);
 	if (archive && rc == 0)
 		rc = sc_archive_report_losses(archive, false, &options, err);
+	/* An intact archive does not clear the problem that an unfinished restore has recorded. */
+	is_conclusive = archive && !sc_archive_awaits_takeover(archive);
 	sc_archive_close(archive);
 	sc_archive_record_done(&record);
 	if (rc < 0)
 		return err->errnum == EACCES || (err->errnum == ENOENT && !state.rows_before) ? 0
 											      : rc;
-	return archive != NULL;
+	return is_conclusive;
 }

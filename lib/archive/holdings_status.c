@@ -24,6 +24,14 @@ static void read_state(const struct sc_log *log, const struct sc_archive_record 
 	sc_stored_read_numbers(log, STATE_FILE, record->owner, ret_numbers, NUMBERS);
 }
 
+bool sc_archive_awaits_takeover(const struct sc_archive *archive)
+{
+	const struct sc_archive_record *record = &archive->record;
+
+	return record->backup_next && !record->epoch &&
+	       sc_settings_of(archive->log)->next > record->backup_next;
+}
+
 void sc_archive_status_save(const struct sc_archive *archive)
 {
 	const struct sc_archive_items *ships = &archive->ships;
@@ -41,18 +49,36 @@ void sc_archive_status_save(const struct sc_archive *archive)
 	    sc_archive_has_newer_limits(archive))
 		now[PROBLEM] = (uint64_t)SC_CAUSE_OUTDATED_LIMITS << CAUSE_SHIFT;
 	read_state(archive->log, &archive->record, saved);
+	if (saved[PROBLEM] >> CAUSE_SHIFT == SC_CAUSE_TAKEN_OVER &&
+	    sc_archive_awaits_takeover(archive))
+		now[PROBLEM] = saved[PROBLEM];
 	if (memcmp(now, saved, sizeof(now)) != 0)
 		sc_stored_write_numbers(archive->log, STATE_FILE, archive->record.owner, now,
 					NUMBERS);
 }
 
-void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause cause)
+static void save_problem(const struct sc_log *log, const struct sc_archive_record *record,
+			 enum sc_cause cause)
 {
 	uint64_t saved[NUMBERS];
 
-	read_state(archive->log, &archive->record, saved);
+	read_state(log, record, saved);
 	saved[PROBLEM] = (uint64_t)cause << CAUSE_SHIFT;
-	sc_stored_write_numbers(archive->log, STATE_FILE, archive->record.owner, saved, NUMBERS);
+	sc_stored_write_numbers(log, STATE_FILE, record->owner, saved, NUMBERS);
+}
+
+void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause cause)
+{
+	save_problem(archive->log, &archive->record, cause);
+}
+
+void sc_archive_status_fail_unowned(const struct sc_log *log)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+
+	if (sc_archive_record_read(log, &record, NULL) == 0 && record.url[0] && !record.epoch)
+		save_problem(log, &record, SC_CAUSE_TAKEN_OVER);
+	sc_archive_record_done(&record);
 }
 
 void sc_archive_status_fail_first(const struct sc_log *log)

@@ -166,3 +166,21 @@ spares_backup() {
 	sc-seal bk/t
 	equal "$(first bk/t)" 11
 }
+
+@test "a restored backup fails its check until it has taken the archive over" {
+	add 1 1000
+	sc-log backup t bk/t
+	rm -r t
+	sc-log restore -q trial/t --backup bk/t --archive none
+	sc-log check trial/t
+	run -74 --separate-stderr env SC_FAIL="write:1+:28:$PWD/A:$PWD/fired" \
+		LD_PRELOAD="$SC_BUILD/fault/fail.so" \
+		ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" \
+		sc-log restore t --backup bk/t --json
+	advice=$stderr
+	fails_check archive
+	sc-seal t --scrub 0
+	fails_check archive
+	stderr=$advice follow 'sc-log restore'
+	sc-log check t
+}

@@ -53,16 +53,25 @@ static int disown_archive(const struct sc_log *copy, uint64_t next, struct sc_er
 	return rc == SC_E_DATA ? 0 : rc;
 }
 
+/* The log fails its check until the takeover gives it another owner's name. */
+static int expect_takeover(const struct sc_log *copy, uint64_t next, struct sc_err *err)
+{
+	(void)next;
+	(void)err;
+	sc_archive_status_fail_unowned(copy);
+	return 0;
+}
+
 /* Makes a backup, or with NEXT, a log that continues at that offset. */
 static int copy_log(struct sc_log *log, const char *path, uint64_t next, const char *command,
+		    int (*amend)(const struct sc_log *copy, uint64_t next, struct sc_err *err),
 		    struct sc_err *err)
 {
 	struct sc_damage damage = { .hash = 0 };
 	int rc = sc_damage_read(log, &damage, err);
 
 	if (rc == 0)
-		rc = sc_build_copy(log, &damage.accepted, path, next, command,
-				   next ? NULL : disown_archive, err);
+		rc = sc_build_copy(log, &damage.accepted, path, next, command, amend, err);
 	sc_damage_done(&damage);
 	return rc;
 }
@@ -73,7 +82,7 @@ int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err)
 
 	snprintf(command, sizeof(command), "sc-log backup %s %s", SC_WORD(sc_log_path(log)),
 		 SC_WORD(path));
-	return copy_log(log, path, 0, command, err);
+	return copy_log(log, path, 0, command, disown_archive, err);
 }
 
 static int choose_archive(struct backup *b, const char *url, struct sc_err *err)
@@ -303,7 +312,10 @@ static int restore_files(struct backup *b, struct sc_err *err)
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump)
 		return sc_log_refuse_skip(b->log, err);
 	if (!b->in_place)
-		rc = copy_log(b->log, b->path, next + jump, command_of(b), err);
+		rc = copy_log(b->log, b->path, next + jump, command_of(b),
+			      b->url[0] ? expect_takeover : NULL, err);
+	else if (b->url[0])
+		sc_archive_status_fail_unowned(log);
 	if (rc == 0 && !b->in_place)
 		rc = open_locked(b, &log, err);
 	if (rc == 0)
