@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A damaged last copy stops neither shipping nor a new replica, and an intact one does not expire.
-# shellcheck disable=SC2154 # bats and damage.bash set the variables
+# shellcheck disable=SC2030,SC2031,SC2154 # bats and damage.bash set the variables
 
 load ../lib/common
 load ../interop/s3mock
