@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A backup keeps all its rows, leaves the archive alone, and includes files whose loss was accepted.
-# shellcheck disable=SC2154 # bats and damage.bash set the variables
+# shellcheck disable=SC2030,SC2031,SC2154 # bats and damage.bash set the variables
 
 load ../lib/common
 load damage
