@@ -22,3 +22,12 @@ struct sc_boundary sc_boundary_find(const struct sc_log_state *log, const struct
 		return (struct sc_boundary){ SC_BOUNDARY_GAP, log->floor };
 	return (struct sc_boundary){ SC_BOUNDARY_LOST, log->first_offset };
 }
+
+void sc_boundary_advise(uint64_t seam, struct sc_err *err)
+{
+	if (err && err->first < seam && seam <= err->last)
+		sc_err_next(err,
+			    "replace the file with an intact copy, or continue in the log with "
+			    "--from %llu",
+			    (unsigned long long)seam);
+}

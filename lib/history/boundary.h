@@ -47,5 +47,7 @@ struct sc_boundary {
  */
 struct sc_boundary sc_boundary_find(const struct sc_log_state *log, const struct sc_extent *archive,
 				    uint64_t offset, uint64_t rows);
+/* ERR names rows that an archive has lost. If the log has those from SEAM on, it advises them instead. */
+void sc_boundary_advise(uint64_t seam, struct sc_err *err);
 
 #endif

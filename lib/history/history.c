@@ -499,16 +499,6 @@ static void pass_end(struct sc_history *h)
 		h->next = kept.next_offset < h->seam ? kept.next_offset : h->seam;
 }
 
-/* The archive's advice skips a whole object or hole, of which the log may have the end. */
-static void advise_seam(const struct sc_history *h, struct sc_err *err)
-{
-	if (h->log && err && err->first < h->seam && h->seam <= err->last)
-		sc_err_next(err,
-			    "replace the file with an intact copy, or continue in the log with "
-			    "--from %llu",
-			    (unsigned long long)h->seam);
-}
-
 int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_run,
 		    struct sc_err *err)
 {
@@ -531,8 +521,8 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 				     : sc_archive_reader_next(h->archive_reader, max_bytes, ret_run,
 							      err);
 			hint_archive(h);
-			if (rc == SC_E_DATA)
-				advise_seam(h, err);
+			if (rc == SC_E_DATA && h->log)
+				sc_boundary_advise(h->seam, err);
 			if (rc == 1 && h->log && ret_run->first >= h->seam) {
 				h->next = h->seam; /* the offsets up to there have no rows */
 				rc = 0;
