@@ -345,6 +345,10 @@ def archive_causes(r: Refusal) -> set[str]:
     return of_archive(r.world, r.log, r.world.archive(f"{r.places[0]}/{r.log.name}")).all if r.log and r.places else set()
 
 
+def is_referred_to_owner(r: Refusal) -> bool:
+    return "archive's owner" in r.result.error.get("next", "")
+
+
 def is_unrelated(second: Refusal, first: Refusal) -> bool:
     """Advice need not foresee a full disk, lost rows, a replica's lag or fork, a move's missing source, or newer limits.
 
@@ -364,6 +368,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True  # the restored log is retired, and only the operator can decide to revive it
     if why == "diverged" and first.kind[1] == "archive_other" and "--take-over" in added:
         return True  # the rows of an archive of another epoch are first compared by the takeover
+    if why == "damaged" and is_referred_to_owner(first) and not is_referred_to_owner(second):
+        return True  # only the owner finds out that no copy is left, and it has advice of its own
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True
     if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):

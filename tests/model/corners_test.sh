@@ -2,5 +2,5 @@
 # Seeds of the operator model that have found rare faults: about five seconds of CPU each.
 # run: limit 1800
 run=$(dirname "$0")/run
-"$run" 50288,50293,50325,50328,50331,50343 || exit
+"$run" 50288,50293,50325,50328,50331,50343,50356,50373,50380 || exit
 "$run" 50300,50322,50352,50376 || exit
