@@ -49,6 +49,7 @@ struct sc_column {
 	enum sc_column_guess guess; /* string; 0 if the type is known */
 	bool overflow;         /* json: holds an object of the row's keys that are not columns */
 	bool numbers;          /* json: an inference found numbers in it; not part of the type */
+	uint8_t strings;       /* string: the form that an inference found (json/strings.h); likewise */
 	/* A struct's fields; a list's one "item"; a map's one "value" (keys are strings); else NULL. */
 	struct sc_schema *children;
 };

@@ -48,6 +48,11 @@ int sc_schema_infer_marks(const struct sc_schema_infer *infer, struct sc_bytes *
  */
 int sc_schema_infer_adopt(struct sc_schema_infer *infer, const struct sc_schema *schema, struct sc_span marks,
 			  struct sc_err *err);
+/* Appends two hexadecimal digits for each column and field: the form of its strings (json/strings.h).
+ * Omits the zeros at the end. 0 or SC_E_NOMEM. */
+int sc_schema_infer_strings(const struct sc_schema_infer *infer, struct sc_bytes *out);
+/* Restores those FORMS, after sc_schema_infer_adopt has resumed. */
+void sc_schema_infer_adopt_strings(struct sc_schema_infer *infer, struct sc_span forms);
 
 struct sc_schema_growth {
 	bool closed;             /* add no column or field, and make every one nullable */

@@ -7,6 +7,7 @@
 #include "base/hex.h"
 #include "json/schema_import.h"
 #include "json/schema_internal.h"
+#include "json/strings.h"
 
 #define OVERFLOW_NAME "sc_overflow"
 #define TRIED "cannot infer a schema"
@@ -364,6 +365,9 @@ static int merge(struct sc_schema_infer *infer, struct field *field)
 	if (column->guess || !accepts(infer, field))
 		rc = widen(infer, field);
 	field->marks |= marks_of(value);
+	if (rc == 0 && column->type == SC_COL_STRING && infer->use != SC_USE_STORE)
+		field->column.strings = sc_strings_add(
+			column->strings, sc_span(value->text.data + 1, value->text.len - 2));
 	if (rc == 0 && column->type == SC_COL_MAP && value->kind == SC_JSON_OBJECT)
 		rc = choose_struct(infer, field);
 	if (rc == 0 && value->kind >= SC_JSON_ARRAY && column->type != SC_COL_JSON &&
@@ -499,6 +503,42 @@ static int put_marks(const struct field *field, struct sc_bytes *out)
 int sc_schema_infer_marks(const struct sc_schema_infer *infer, struct sc_bytes *out)
 {
 	return infer->count ? put_marks(infer->row, out) : 0;
+}
+
+static int put_strings(const struct field *parent, struct sc_bytes *out)
+{
+	for (const struct field *field = parent->first; field; field = field->next)
+		if (sc_bytes_putf(out, "%02x", field->column.strings) < 0 ||
+		    put_strings(field, out) < 0)
+			return SC_E_NOMEM;
+	return 0;
+}
+
+int sc_schema_infer_strings(const struct sc_schema_infer *infer, struct sc_bytes *out)
+{
+	size_t start = out->len;
+	int rc = put_strings(infer->row, out);
+
+	while (out->len > start && sc_span_ends(sc_bytes_span(out), SC_SPAN("00")))
+		out->len -= 2;
+	return rc;
+}
+
+static void adopt_strings(struct field *parent, struct sc_span *forms)
+{
+	for (struct field *field = parent->first; field && forms->len >= 2; field = field->next) {
+		int high = sc_hex_digit(forms->data[0]), low = sc_hex_digit(forms->data[1]);
+
+		if (high >= 0 && low >= 0)
+			field->column.strings = (uint8_t)(high << 4 | low);
+		*forms = sc_span_skip(*forms, 2);
+		adopt_strings(field, forms);
+	}
+}
+
+void sc_schema_infer_adopt_strings(struct sc_schema_infer *infer, struct sc_span forms)
+{
+	adopt_strings(infer->row, &forms);
 }
 
 /* What the rows that a log has stored in COLUMN may have shown. */

@@ -105,7 +105,7 @@ static int start(struct sc_inference *in, struct sc_err *err)
 static int resume(struct sc_inference *in, struct sc_err *err)
 {
 	struct sc_json version = last_version(in->base), text = { .text = SC_SPAN("") };
-	char marks[SC_SCHEMA_NODES_MAX + 2];
+	char marks[SC_SCHEMA_NODES_MAX + 2], strings[2 * SC_SCHEMA_NODES_MAX + 2];
 	struct sc_schema *schema = NULL;
 	int rc;
 
@@ -114,6 +114,8 @@ static int resume(struct sc_inference *in, struct sc_err *err)
 	rc = sc_schema_parse(text.text, &schema, err);
 	if (rc == 0)
 		rc = sc_schema_infer_adopt(in->infer, schema, sc_span_str(marks), err);
+	if (rc == 0 && sc_json_get_text(&version, "strings", strings, sizeof(strings)))
+		sc_schema_infer_adopt_strings(in->infer, sc_span_str(strings));
 	sc_schema_free(schema);
 	return rc;
 }
@@ -226,20 +228,25 @@ int sc_inference_read(struct sc_inference *in, struct sc_history *history, uint6
 /* Leaves OUT empty if there is no column. */
 static int write_version(struct sc_inference *in, struct sc_bytes *out, struct sc_err *err)
 {
-	struct sc_bytes marks = { .max = SIZE_MAX / 2 };
+	struct sc_bytes marks = { .max = SIZE_MAX / 2 }, strings = marks;
 	struct sc_jsonw w = sc_jsonw_bytes(out);
 	int rc = sc_schema_infer_marks(in->infer, &marks) < 0 ? sc_err_nomem(err, TRIED) : 0;
 
+	if (rc == 0 && sc_schema_infer_strings(in->infer, &strings) < 0)
+		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0 && marks.len)
 		rc = sc_schema_infer_finish(in->infer, NULL, &in->schema, err);
 	if (rc == 0 && marks.len) {
 		sc_jsonw_object(&w, NULL);
 		sc_jsonw_str(&w, "log_schemas", in->log_schemas);
 		sc_jsonw_span(&w, "marks", sc_bytes_span(&marks));
+		if (strings.len)
+			sc_jsonw_span(&w, "strings", sc_bytes_span(&strings));
 		sc_jsonw_raw(&w, "schema", sc_schema_text(in->schema));
 		rc = sc_jsonw_finish(&w) < 0 ? sc_err_nomem(err, TRIED) : 0;
 	}
 	sc_bytes_done(&marks);
+	sc_bytes_done(&strings);
 	return rc;
 }
 

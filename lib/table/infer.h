@@ -37,7 +37,7 @@ int sc_inference_read(struct sc_inference *inference, struct sc_history *history
 
 /* Applies sc_columns_infer to the columns. Read no rows afterwards. */
 int sc_inference_finish(struct sc_inference *inference, const char *log_name, struct sc_err *err);
-/* Then: the last version, with `numbers` set in its columns. NULL if there is no column. */
+/* Then: the last version, with `numbers` and `strings` set in its columns. NULL if there is no column. */
 const struct sc_schema *sc_inference_schema(const struct sc_inference *inference);
 
 /* Adds the rows of RUN to INFER, which is for SC_USE_DERIVE. */

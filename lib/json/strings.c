@@ -1,0 +1,101 @@
+/* json/strings.c: recognizes numbers and times in strings, by their spelling alone. */
+#include "json/strings.h"
+
+#include <ctype.h>
+
+#include "json/scan.h"
+
+/* Shorter integers, such as prices, have the same width only by chance. */
+#define LONG_DIGITS_MIN 10
+#define LONG_DIGITS_MAX 38
+#define FRACTION_DIGITS_MAX 15
+
+/* Consumes PATTERN, in which 9 is any digit, if *TEXT begins with it. */
+static bool consume(struct sc_span *text, const char *pattern)
+{
+	size_t len = strlen(pattern);
+
+	if (text->len < len)
+		return false;
+	for (size_t i = 0; i < len; i++)
+		if (pattern[i] == '9' ? !isdigit((unsigned char)text->data[i])
+				      : text->data[i] != pattern[i])
+			return false;
+	*text = sc_span_skip(*text, len);
+	return true;
+}
+
+static bool is_utc_offset(struct sc_span text)
+{
+	if (!consume(&text, "+99") && !consume(&text, "-99"))
+		return false;
+	consume(&text, ":");
+	consume(&text, "99");
+	return !text.len;
+}
+
+/* REST follows a date. */
+static uint8_t form_of_time(struct sc_span rest)
+{
+	static const char *const zones[] = { "", "Z", "+00:00", "+00" };
+	bool has_space = consume(&rest, " 99:99"), has_seconds;
+	size_t fraction = 0;
+
+	if (!has_space && !consume(&rest, "T99:99"))
+		return rest.len ? SC_STRINGS_OTHER : SC_STRINGS_DATES;
+	has_seconds = consume(&rest, ":99");
+	if (consume(&rest, "."))
+		while (fraction < FRACTION_DIGITS_MAX && consume(&rest, "9"))
+			fraction++;
+	for (size_t zone = 0; zone < SC_COUNT(zones); zone++) {
+		size_t layout = zone << 5 | (size_t)has_space << 4 | fraction;
+
+		if (sc_span_is(rest, zones[zone]))
+			return has_seconds ? (uint8_t)(SC_STRINGS_TIME_LAYOUT + layout)
+					   : SC_STRINGS_TIMES;
+	}
+	return is_utc_offset(rest) ? SC_STRINGS_TIMES : SC_STRINGS_OTHER;
+}
+
+static uint8_t form_of(struct sc_span text)
+{
+	bool is_negative = *text.data == '-';
+	struct sc_json number;
+
+	if (!is_negative && !isdigit((unsigned char)*text.data))
+		return SC_STRINGS_OTHER;
+	if (consume(&text, "9999-99-99"))
+		return form_of_time(text);
+	if (sc_json_scan(text, &number, NULL) < 0)
+		return SC_STRINGS_OTHER;
+	if (number.kind != SC_JSON_INTEGER || is_negative || number.text.len < LONG_DIGITS_MIN ||
+	    number.text.len > LONG_DIGITS_MAX)
+		return SC_STRINGS_NUMBERS;
+	return (uint8_t)(SC_STRINGS_INTEGER_WIDTH + number.text.len);
+}
+
+uint8_t sc_strings_kind(uint8_t form)
+{
+	if (form >= SC_STRINGS_INTEGER_WIDTH)
+		return SC_STRINGS_LONG_INTEGERS;
+	return form >= SC_STRINGS_DATES ? SC_STRINGS_TIMES : form;
+}
+
+static bool is_numeric(uint8_t form)
+{
+	return form == SC_STRINGS_NUMBERS || sc_strings_kind(form) == SC_STRINGS_LONG_INTEGERS;
+}
+
+uint8_t sc_strings_add(uint8_t form, struct sc_span text)
+{
+	uint8_t added;
+
+	if (form == SC_STRINGS_OTHER || !text.len)
+		return form;
+	added = form_of(text);
+	if (form == SC_STRINGS_NONE || form == added)
+		return added;
+	if (sc_strings_kind(form) == sc_strings_kind(added))
+		return sc_strings_kind(form);
+	return is_numeric(form) && is_numeric(added) ? SC_STRINGS_NUMBERS : SC_STRINGS_OTHER;
+}

@@ -1,0 +1,38 @@
+/*
+ * json/strings.h: what the strings of a field have in common, in one byte: their form.
+ *
+ * Source    man/sc-table.5, "strings". Tables store these values.
+ *
+ * A form only decides whether sc-sql warns. It is no part of a type.
+ */
+#ifndef SC_JSON_STRINGS_H
+#define SC_JSON_STRINGS_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+enum {
+	SC_STRINGS_NONE, /* no string was seen, or only empty ones */
+	SC_STRINGS_OTHER,
+	SC_STRINGS_NUMBERS,
+	SC_STRINGS_LONG_INTEGERS, /* of 10 to 38 digits, such as ids */
+	SC_STRINGS_TIMES,         /* ISO 8601, in several layouts or with an offset from UTC */
+
+	/* From here on, all strings have one layout, so they sort as their values do. */
+	SC_STRINGS_DATES,
+	SC_STRINGS_TIME_LAYOUT = 0x10, /* plus a code for the zone, the separator and the fraction */
+	SC_STRINGS_INTEGER_WIDTH = 0xa0, /* plus the number of digits of a long integer */
+};
+
+/* The form of the strings of FORM together with TEXT, which has no quotes. */
+uint8_t sc_strings_add(uint8_t form, struct sc_span text);
+/* FORM without its layout: a value up to SC_STRINGS_TIMES. */
+uint8_t sc_strings_kind(uint8_t form);
+
+static inline bool sc_strings_sort_as_values(uint8_t form)
+{
+	return form >= SC_STRINGS_DATES;
+}
+
+#endif
