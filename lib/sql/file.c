@@ -14,8 +14,7 @@ static bool is_taken(const struct sc_db_text *taken, const char *name,
 	return !*name;
 }
 
-void sc_sql_file_put_name(struct sc_sql_file *f, struct sc_db_text *taken, struct sc_span key,
-			  int id)
+char *sc_sql_file_name(struct sc_sql_file *f, struct sc_db_text *taken, struct sc_span key, int id)
 {
 	char *name = sc_span_dup(key);
 	bool repeated = name && is_taken(taken, name, strcmp); /* then it means the first */
@@ -26,9 +25,20 @@ void sc_sql_file_put_name(struct sc_sql_file *f, struct sc_db_text *taken, struc
 	}
 	if (!name || sc_bytes_put(&taken->bytes, name, strlen(name) + 1) < 0 ||
 	    (!repeated && !sc_span_is(key, name) &&
-	     sc_columns_note_rename(&f->renames, key, name) < 0))
+	     sc_columns_note_rename(&f->view->renames, key, name) < 0)) {
 		f->select.failed = true;
-	else
+		free(name);
+		return NULL;
+	}
+	return name;
+}
+
+void sc_sql_file_put_name(struct sc_sql_file *f, struct sc_db_text *taken, struct sc_span key,
+			  int id)
+{
+	char *name = sc_sql_file_name(f, taken, key, id);
+
+	if (name)
 		sc_db_put_name(&f->select, name);
 	free(name);
 }
@@ -55,8 +65,11 @@ static int load(struct sc_sql_file *f, const char *query, struct sc_err *err)
 
 	if (sc_span_starts(start, SC_SPAN("PAR1\x15"))) {
 		struct sc_db_text check = SC_DB_TEXT;
+		int rc = f->piped && !f->copied ? sc_sql_source_convert(f, NULL, err) : 0;
 
-		f->parquet = true;
+		if (rc < 0)
+			return rc;
+		f->view->parquet_file = f->location;
 		sc_db_putf(&f->select, "FROM read_parquet('" SC_SQL_FD_DIR "%d')", f->fd);
 		sc_db_putf(&check, "FROM parquet_schema('" SC_SQL_FD_DIR "%d')", f->fd);
 		return sc_db_run_text(f->sql->db, &check, "cannot read", NULL, err);
@@ -100,13 +113,19 @@ static int create_view(struct sc_sql_file *f, const char *name, const struct sc_
 int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct sc_err *err)
 {
 	const struct sc_sql_input *input = &sql->options->inputs[index];
+	struct sc_sql_view *view = &sql->views[index];
 	struct sc_sql_file f = { .sql = sql,
+				 .view = view,
 				 .location = input->location,
 				 .unread.max = SIZE_MAX / 2,
-				 .renames.max = SIZE_MAX / 2,
 				 .select = SC_DB_TEXT };
-	int rc = sc_sql_source_open(&f, err);
+	int rc;
 
+	*view = (struct sc_sql_view){ .sql = sql,
+				      .name = input->name,
+				      .renames.max = SIZE_MAX / 2 };
+	snprintf(view->function, sizeof(view->function), "sc_file_%zu", index + 1);
+	rc = sc_sql_source_open(&f, err);
 	if (rc == 0)
 		rc = load(&f, query, err);
 	if (rc == 0 && create_view(&f, input->name, &sql->options->rows, err) < 0 &&
@@ -120,12 +139,7 @@ int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct
 			sc_sql_file_warn(&f, err,
 					 "all its rows are in the view; select them with WHERE");
 	}
-	sql->views[index] = (struct sc_sql_view){ .sql = sql,
-						  .name = input->name,
-						  .renames = f.renames,
-						  .file_fd = f.fd,
-						  .parquet_file = f.parquet ? f.location : NULL,
-						  .no_keys = f.no_keys };
+	view->file_fd = f.fd;
 	sc_bytes_done(&f.unread);
 	sc_bytes_done(&f.select.bytes);
 	return rc < 0 ? sc_err_on(err, "input", input->location) : 0;

@@ -4,6 +4,10 @@
 #include "json/scan.h"
 #include "sql/file.h"
 
+/* For a descriptor and a delimiter. DuckDB's parallel reader rejects some valid files. */
+#define READ_CSV \
+	" FROM read_csv('" SC_SQL_FD_DIR \
+	"%d', delim = '%c', auto_detect = false, parallel = false, "
 #define DELIMITERS ",;\t|"
 #define RECORD_MAX 2000000 /* DuckDB's limit */
 #define FIELD "COLUMNS(*)"
@@ -138,7 +142,7 @@ static int check_records(void *arg, struct sc_span *in, struct sc_bytes *out, st
 
 static void put_scan(struct sc_db_text *sql, const struct csv *csv, bool header)
 {
-	sc_db_putf(sql, SC_FILE_READ_CSV "header = %d, allow_quoted_nulls = false, columns = {",
+	sc_db_putf(sql, READ_CSV "header = %d, allow_quoted_nulls = false, columns = {",
 		   csv->file->fd, csv->delimiter, header);
 	for (size_t i = 0; i < csv->columns; i++)
 		sc_db_putf(sql, "c%zu: 'TEXT', ", i);
@@ -282,7 +286,7 @@ int sc_sql_csv_load(struct sc_sql_file *f, struct sc_err *err)
 	struct csv csv = { .file = f, .delimiter = ',' };
 	struct sc_db_text sql = SC_DB_TEXT;
 	duckdb_result result;
-	int rc = sc_sql_source_filter(f, check_records, &csv, true, err);
+	int rc = sc_sql_source_filter(f, check_records, &csv, err);
 
 	if (rc < 0)
 		return rc;

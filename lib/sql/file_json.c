@@ -1,6 +1,5 @@
-/* file_json.c: JSON Lines. One pass infers a schema, and the next stores the rows in its form. */
+/* file_json.c: checks and copies JSON Lines, infers their schema and chooses the columns. */
 #include <ctype.h>
-#include <stdio.h>
 
 #include "json/form.h"
 #include "json/schema_import.h"
@@ -9,56 +8,57 @@
 #include "sql/pitfalls.h"
 #include "sql/token.h"
 
-#define SEPARATOR '\x01' /* of the stored fields; JSON text cannot contain it */
-
-enum { LOG = 1, OFFSET = 2, TIME = 4 }; /* what precedes the message in a line */
-static const char *const heads[] = { "sc_log", SC_COLUMNS_OFFSET, SC_COLUMNS_TIME };
+/* What precedes the message in a line. */
+enum { LOG = 1 << SC_FILE_LOG, OFFSET = 1 << SC_FILE_OFFSET, TIME = 1 << SC_FILE_TIME };
 static const char *const shapes[] = {
-	"a bare row", NULL, "[offset,msg]",      "[name,offset,msg]",
-	NULL,         NULL, "[offset,time,msg]", "[name,offset,time,msg]"
+	[0] = "a bare row",
+	[OFFSET] = "[offset,msg]",
+	[LOG | OFFSET] = "[name,offset,msg]",
+	[OFFSET | TIME] = "[offset,time,msg]",
+	[LOG | OFFSET | TIME] = "[name,offset,time,msg]",
 };
 
 struct reader {
 	struct sc_sql_file *file;
-	struct sc_schema_infer *infer; /* NULL in the second pass */
+	struct sc_schema_infer *infer;
 	const struct sc_column *row; /* a struct, or NULL if the view has no columns of the rows */
 	struct sc_form form;
 	struct sc_bytes wrapped;
-	size_t line, rows, longest;
-	int shape, next_id;
+	size_t line, rows;
+	unsigned shape;
 	bool msg;           /* the view has that column */
 	bool derived;       /* --infer: the rows get the columns that they would in a log */
 	bool counts_msg;    /* the query may name it */
 	size_t without_msg; /* how many rows lack that key */
 };
 
-/* Puts the log's name, the offset, the time and the message in PARTS. Returns the line's shape. */
-static int split(const struct sc_json *line, struct sc_json parts[4])
+/* Returns the line's shape. */
+static unsigned split(const struct sc_json *line, struct sc_sql_row *row)
 {
-	struct sc_json items[4], *item = items;
+	struct sc_json items[4];
 	size_t count = line->kind == SC_JSON_ARRAY ? sc_json_items(line, items, 4) : 0;
-	int shape = count && item->kind == SC_JSON_STRING ? LOG | OFFSET : OFFSET;
-	size_t numbers = count - 1 - (shape & LOG);
-	int64_t n;
+	bool named = count && items[0].kind == SC_JSON_STRING;
+	const struct sc_json *offset = &items[named];
+	size_t numbers = count - 1 - named;
 
-	parts[3] = *line;
+	*row = (struct sc_sql_row){ .msg = *line };
 	if (numbers != 1 && numbers != 2)
 		return 0;
-	parts[0] = shape & LOG ? *item++ : parts[0];
-	if ((item->kind != SC_JSON_NULL && !(sc_json_i64(item, &n) && n > 0)) ||
-	    (numbers == 2 && !sc_json_i64(item + 1, &n)))
+	if (offset->kind != SC_JSON_NULL && !(sc_json_i64(offset, &row->offset) && row->offset > 0))
 		return 0;
-	memcpy(parts + 1, item, numbers * sizeof(*item));
-	parts[3] = items[count - 1];
-	return numbers == 2 ? shape | TIME : shape;
+	if (numbers == 2 && !sc_json_i64(offset + 1, &row->time_us))
+		return 0;
+	if (named)
+		row->log = items[0].text;
+	row->msg = items[count - 1];
+	return OFFSET | (named ? LOG : 0) | (numbers == 2 ? TIME : 0);
 }
 
-/* Replaces *ROW by an object that has it as the member NAME. */
-static int wrap(struct reader *r, const char *name, struct sc_json *row, struct sc_err *err)
+/* Replaces *ROW by an object that has it as its only member. */
+static int wrap(struct reader *r, struct sc_json *row, struct sc_err *err)
 {
 	sc_bytes_clear(&r->wrapped);
-	if (SC_BYTES_JOIN(&r->wrapped, SC_SPAN("{\""), sc_span_str(name), SC_SPAN("\":"), row->text,
-			  SC_SPAN("}")) < 0)
+	if (SC_BYTES_JOIN(&r->wrapped, SC_SPAN("{\"row\":"), row->text, SC_SPAN("}")) < 0)
 		return sc_err_nomem(err, "cannot read");
 	*row = (struct sc_json){ .kind = SC_JSON_OBJECT, .text = sc_bytes_span(&r->wrapped) };
 	return 0;
@@ -82,48 +82,17 @@ static int infer_row(struct reader *r, struct sc_json row, struct sc_err *err)
 
 	r->without_msg += r->counts_msg && !has_msg_key(&row);
 	if (!r->derived) /* as a member, a row may have any type and any keys */
-		rc = wrap(r, "row", &row, err);
+		rc = wrap(r, &row, err);
 	return rc < 0 ? rc : sc_schema_infer_add(r->infer, &row, err);
-}
-
-/* Replaces *ROW by an object that has only the keys of the derived columns. */
-static int project(struct reader *r, struct sc_json *row, struct sc_err *err)
-{
-	int rc;
-
-	if (row->kind != SC_JSON_OBJECT)
-		return wrap(r, SC_MESSAGE_COLUMN, row, err);
-	sc_bytes_clear(&r->wrapped);
-	rc = sc_row_project(r->row->children, row->text, &r->wrapped, err);
-	row->text = sc_bytes_span(&r->wrapped);
-	return rc;
-}
-
-static int store_row(struct reader *r, const struct sc_json parts[4], struct sc_bytes *out,
-		     struct sc_err *err)
-{
-	struct sc_json row = parts[3];
-	size_t start = out->len;
-	int rc = r->derived && r->row ? project(r, &row, err) : 0;
-
-	if (rc < 0)
-		return rc;
-	for (int i = 0; rc == 0 && i < 4; i++) {
-		if (i < 3 ? r->shape >> i & 1 && parts[i].kind != SC_JSON_NULL : r->msg)
-			rc = sc_json_put_line(&parts[i], out);
-		rc = rc ? rc : sc_bytes_putc(out, SEPARATOR);
-	}
-	if (rc == 0 && r->row && (rc = sc_column_project(r->row, &row, true, out, err)) < 0)
-		return rc;
-	r->longest = out->len - start > r->longest ? out->len - start : r->longest;
-	return rc < 0 || sc_bytes_putc(out, '\n') < 0 ? sc_err_nomem(err, "cannot read") : 0;
 }
 
 static int read_line(struct reader *r, struct sc_span text, bool ended, struct sc_bytes *out,
 		     struct sc_err *err)
 {
-	struct sc_json line, parts[4] = { 0 };
-	int shape, rc = sc_form_next(&r->form, &text, err);
+	struct sc_json line;
+	struct sc_sql_row row;
+	unsigned shape;
+	int rc = sc_form_next(&r->form, &text, err);
 
 	if (rc < 0 || !sc_json_trim(text).len)
 		return rc;
@@ -138,15 +107,17 @@ static int read_line(struct reader *r, struct sc_span text, bool ended, struct s
 		return SC_FILE_ERROR(
 			err, "the pipe ends without a newline, so the number may be truncated");
 	sc_json_replace_surrogates((char *)text.data, text.len); /* in file->unread */
-	shape = split(&line, parts);
+	shape = split(&line, &row);
 	if (r->rows++ && shape != r->shape) {
 		SC_FILE_ERROR(err, "it is %s, but the first row is %s", shapes[shape],
 			      shapes[r->shape]);
 		return sc_err_next(err, "give each form its own operand, as NAME=FILE");
 	}
 	r->shape = shape;
-	r->file->foreign_offsets |= shape & LOG || (shape && parts[1].kind == SC_JSON_NULL);
-	return r->infer ? infer_row(r, parts[3], err) : store_row(r, parts, out, err);
+	r->file->foreign_offsets |= shape & LOG || (shape && !row.offset);
+	if (sc_sql_rows_put(&row, out) < 0)
+		return sc_err_nomem(err, "cannot read");
+	return infer_row(r, row.msg, err);
 }
 
 static int read_lines(void *arg, struct sc_span *in, struct sc_bytes *out, struct sc_err *err)
@@ -170,78 +141,6 @@ static int read_lines(void *arg, struct sc_span *in, struct sc_bytes *out, struc
 		}
 	}
 	return 0;
-}
-
-static void put_value(struct reader *r, const struct sc_column *column, const char *value);
-
-/* Appends "name: value," for each member, whose JSON is in the list v. Releases TAKEN. */
-static void put_members(struct reader *r, const struct sc_schema *schema, struct sc_db_text *taken)
-{
-	for (size_t i = 0; i < sc_schema_count(schema); i++) {
-		char value[48];
-
-		snprintf(value, sizeof(value), "nullif(v[%zu], 'null')", i + 1);
-		sc_sql_file_put_name(r->file, taken, sc_schema_column(schema, i)->name, r->next_id);
-		sc_db_putf(&r->file->select, ": ");
-		put_value(r, sc_schema_column(schema, i), value);
-		sc_db_putf(&r->file->select, ", ");
-	}
-	sc_bytes_done(&taken->bytes);
-}
-
-/* Converts the JSON VALUE. Members go by position, since json_transform refuses "e" beside "E". */
-static void put_value(struct reader *r, const struct sc_column *column, const char *value)
-{
-	struct sc_db_text *sql = &r->file->select;
-	enum sc_column_type type = column->type;
-
-	r->next_id += 1 + (type == SC_COL_MAP); /* as in table/columns.h */
-	if (type == SC_COL_STRUCT) {
-		sc_db_putf(sql,
-			   "list_transform([json_extract(%s, '$.*')], lambda v: if(len(v) > 0, {",
-			   value);
-		put_members(r, column->children, &SC_DB_TEXT);
-		sc_db_putf(sql, "}, NULL))[1]");
-	} else if (column->children) {
-		sc_db_putf(sql,
-			   type == SC_COL_MAP
-				   ? "map(json_keys(%1$s), list_transform(json_extract(%1$s, "
-				     "'$.*'), lambda x: "
-				   : "(list_transform(%1$s::JSON[], lambda x: ",
-			   value);
-		put_value(r, sc_schema_column(column->children, 0), "nullif(x, 'null')");
-		sc_db_putf(sql, "))");
-	} else if (type == SC_COL_DECIMAL) {
-		sc_db_putf(sql, "(%s->>'$')::DECIMAL(%d, 0)", value, column->precision);
-	} else { /* json is stored as a string, since extracting it would round its numbers */
-		sc_db_putf(sql,
-			   type == SC_COL_STRING || type == SC_COL_JSON ? "(%s->>'$')::%s"
-									: "%s::%s",
-			   value, sc_column_word(type));
-	}
-}
-
-static void put_query(struct reader *r)
-{
-	struct sc_db_text *sql = &r->file->select, taken = SC_DB_TEXT;
-
-	sc_db_putf(sql, "SELECT ");
-	for (int i = 0; i < 3; i++) {
-		if (!(r->shape >> i & 1))
-			continue;
-		sc_sql_file_put_name(r->file, &taken, sc_span_str(heads[i]), i);
-		sc_db_putf(sql, i ? ": c%d, " : ": c%d->>'$', ", i);
-	}
-	if (r->row)
-		put_members(r, r->row->children, &taken);
-	sc_bytes_done(&taken.bytes);
-	sc_db_putf(sql,
-		   "%s FROM (SELECT *, c4->'$.*' AS v" SC_FILE_READ_CSV
-		   "header = false, quote = '', "
-		   "max_line_size = %zu, buffer_size = %zu, columns = {c0: 'TEXT', c1: 'BIGINT', "
-		   "c2: 'BIGINT', c3: 'TEXT', c4: 'TEXT'}))",
-		   r->msg ? "msg: c3" : "", r->file->fd, SEPARATOR, r->longest + 64,
-		   2 * r->longest + (4 << 20));
 }
 
 /* Whether QUERY is valid syntax with EXTRA inserted before AT. */
@@ -312,8 +211,8 @@ static int choose_columns(struct reader *r, const struct sc_column *row, const c
 			sc_err_set(&warning, SC_E_DATA, "only one row in", "it is a JSON array");
 			sc_sql_file_warn(f, &warning, "for a row per element, use `jq -c '.[]'`");
 		}
-		f->no_keys = row ? "has rows that are not objects with fixed keys"
-				 : "is empty and has no keys";
+		f->view->no_keys = row ? "has rows that are not objects with fixed keys"
+				       : "is empty and has no keys";
 		r->msg = true;
 		return 0;
 	}
@@ -333,7 +232,7 @@ static int choose_columns(struct reader *r, const struct sc_column *row, const c
 			     "itself, or pipe the rows through jq -c '{msg: (last | tojson)}'");
 	}
 	if (r->msg && f->sql->options->input_count == 1) { /* otherwise it may be another view's */
-		f->no_keys = "is read without a schema because the query uses msg";
+		f->view->no_keys = "is read without a schema because the query uses msg";
 		r->row = NULL;
 	} else if (may_mean_row || (!r->msg && r->shape)) {
 		sc_err_set(&warning, SC_E_DATA, "ambiguous name in",
@@ -351,16 +250,16 @@ int sc_sql_json_load(struct sc_sql_file *f, const char *query, struct sc_err *er
 			    .derived = derived,
 			    .counts_msg = !derived && strcasestr(query, "msg"),
 			    .wrapped.max = SIZE_MAX / 2,
-			    .shape = OFFSET | TIME,
-			    .next_id = SC_COLUMNS_TIME_ID + 1 };
+			    .shape = OFFSET | TIME };
 	struct sc_column whole = { .type = SC_COL_STRUCT };
 	const struct sc_column *row = NULL;
 	struct sc_schema *schema = NULL;
-	int rc = r.infer ? sc_sql_source_filter(f, read_lines, &r, false, err)
+	int rc = r.infer ? sc_sql_source_filter(f, read_lines, &r, err)
 			 : sc_err_nomem(err, "cannot read");
 
 	if (rc == 0 && r.rows)
 		rc = sc_schema_infer_finish(r.infer, NULL, &schema, err);
+	f->view->file_schema = schema;
 	whole.children = schema;
 	if (schema)
 		row = derived ? &whole : sc_schema_column(schema, 0);
@@ -368,12 +267,12 @@ int sc_sql_json_load(struct sc_sql_file *f, const char *query, struct sc_err *er
 		rc = choose_columns(&r, row, query, err);
 	if (rc == 0 && r.row)
 		sc_sql_pitfalls_of_schema(f->sql, r.row->children, "input", f->location);
+	if (rc == 0)
+		rc = sc_sql_file_columns(f, r.row ? r.row->children : NULL,
+					 r.shape | (r.msg ? 1u << SC_FILE_MSG : 0), err);
+	if (rc == 0)
+		rc = sc_sql_rows_register(f, r.rows, err);
 	sc_schema_infer_free(r.infer);
-	r.infer = NULL;
-	r.line = 0;
-	if (rc == 0 && (rc = sc_sql_source_filter(f, read_lines, &r, true, err)) == 0)
-		put_query(&r);
-	sc_schema_free(schema);
 	sc_bytes_done(&r.wrapped);
 	return rc;
 }

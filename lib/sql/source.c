@@ -48,15 +48,15 @@ static int spool_failed(struct sc_err *err)
 	return sc_err_next(err, "set TMPDIR to a writable directory with enough space");
 }
 
-int sc_sql_source_filter(struct sc_sql_file *f, sc_sql_filter *filter, void *arg, bool replace,
+int sc_sql_source_filter(struct sc_sql_file *f, sc_sql_filter *filter, void *arg,
 			 struct sc_err *err)
 {
 	struct sc_bytes out = { .max = SIZE_MAX / 2 };
 	char path[PATH_MAX];
-	int fd = f->fd, rc = 0;
+	int fd, rc = 0;
 
 	snprintf(path, sizeof(path), "%s/input-XXXXXX", sc_db_temp_dir(f->sql->db));
-	if (replace && (!*sc_db_temp_dir(f->sql->db) || (fd = mkostemp(path, O_CLOEXEC)) < 0))
+	if (!*sc_db_temp_dir(f->sql->db) || (fd = mkostemp(path, O_CLOEXEC)) < 0)
 		return spool_failed(err);
 	for (bool done = false; rc == 0 && !done; sc_bytes_clear(&out)) {
 		struct sc_span in = sc_bytes_span(&f->unread);
@@ -72,11 +72,10 @@ int sc_sql_source_filter(struct sc_sql_file *f, sc_sql_filter *filter, void *arg
 		}
 	}
 	sc_bytes_done(&out);
-	if (replace) {
-		unlink(path);
-		close(f->fd);
-	}
+	unlink(path);
+	close(f->fd);
 	f->fd = fd;
+	f->copied = true;
 	f->at_end = lseek(fd, 0, SEEK_SET) < 0;
 	if (rc == 0 && f->unread.len)
 		return SC_FILE_ERROR(err, "it ends inside a character");
@@ -134,7 +133,7 @@ int sc_sql_source_convert(struct sc_sql_file *f, const struct sc_encoding *encod
 		    ? !(d.zstd = ZSTD_createDCtx())
 		    : inflateInit2(&d.zlib, MAX_WBITS + 16) != Z_OK)
 		return sc_err_nomem(err, "cannot read");
-	rc = sc_sql_source_filter(f, decode, &d, true, err);
+	rc = sc_sql_source_filter(f, decode, &d, err);
 	if (rc == 0 && encoding && d.inside)
 		rc = SC_FILE_ERROR(err, "its %s data is truncated at byte %zu", encoding->name,
 				   d.consumed);
@@ -155,14 +154,14 @@ int sc_sql_source_open(struct sc_sql_file *f, struct sc_err *err)
 				  "cannot open");
 	f->piped = lseek(f->fd, 0, SEEK_CUR) != 0;
 	rc = fill(f, err);
-	for (bool copy = f->piped; rc == 0; copy = false) {
+	while (rc == 0) {
 		e = sc_encoding_detect(sc_bytes_span(&f->unread));
 		e = e && e->format == SC_ENCODING_PARQUET ? NULL : e;
 		if (e && !e->format && !e->unit_bytes) {
 			SC_FILE_ERROR(err, "it is %s", e->name);
 			return sc_err_next(err, "%s", e->hint);
 		}
-		if (!e && !copy)
+		if (!e)
 			break;
 		rc = sc_sql_source_convert(f, e, err);
 	}

@@ -55,14 +55,17 @@ struct sc_sql_view {
 	const char *name;
 	char moved_to[32]; /* the name of the view, if another over it has taken that one */
 	char function[32]; /* the table function of `rows` */
+	struct sc_rows rows;
+	_Atomic uint64_t segment_offsets; /* how many of its offsets no open Parquet file has */
 	char url[SC_STORE_URL_SIZE];
 	const char *parquet_file; /* the operand, if it is one */
 	const char *no_keys;      /* why a file has only msg, to follow its name in a hint */
 	struct sc_bytes renames;  /* of a file, as in struct sc_columns */
+	struct sc_columns *file_columns; /* of the table function over JSON Lines */
+	struct sc_schema *file_schema;   /* which those point into */
 	int file_fd; /* above 0 for a file or pipe, whose view has none of the following */
 	struct sc_history *history;
 	struct sc_columns *columns;
-	struct sc_rows rows;
 	struct sc_store *log_store;
 	uint64_t from, end;
 	struct sc_sql_part *parts; /* in order, without overlap */
@@ -70,7 +73,6 @@ struct sc_sql_view {
 	struct sc_sql_region regions; /* the head of a list in order */
 	bool remote;                  /* it began with regions */
 	bool cache_failed, listed;
-	_Atomic uint64_t segment_offsets; /* how many of its offsets no open file has */
 };
 
 struct sc_sql {

@@ -123,6 +123,8 @@ void sc_sql_view_close(struct sc_sql_view *view)
 	if (view->file_fd > 0)
 		close(view->file_fd);
 	sc_bytes_done(&view->renames);
+	sc_columns_free(view->file_columns);
+	sc_schema_free(view->file_schema);
 	sc_sql_parts_done(view);
 	sc_columns_free(view->columns);
 	sc_history_close(view->history);

@@ -29,6 +29,16 @@ static const enum sc_iceberg_type types[] = {
 	[SC_COL_DECIMAL] = SC_ICEBERG_DECIMAL,
 };
 
+struct sc_iceberg_field sc_columns_field(const struct sc_column *column, int id, const char *name)
+{
+	return (struct sc_iceberg_field){ .id = id,
+					  .name = name,
+					  .type = types[column->type],
+					  .precision = column->precision,
+					  .scale = column->scale,
+					  .source = column };
+}
+
 /* Iceberg refers to a nested field as "outer.inner", which must not be another field's name. */
 static bool is_inside(const char *name, const char *outer)
 {
@@ -140,12 +150,7 @@ static int set_tree(struct builder *b, const struct sc_iceberg_field *parent,
 
 	if (!name)
 		return sc_err_nomem(b->err, TRIED);
-	*field = (struct sc_iceberg_field){ .id = b->next_id++,
-					    .name = name,
-					    .type = types[column->type],
-					    .precision = column->precision,
-					    .scale = column->scale,
-					    .source = column };
+	*field = sc_columns_field(column, b->next_id++, name);
 	b->columns->own_types |= column->type >= SC_COL_JSON;
 	if (column->type == SC_COL_MAP)
 		rc = add_leaf(b, field, "key", SC_ICEBERG_STRING, true);

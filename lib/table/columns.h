@@ -57,6 +57,8 @@ static inline bool sc_columns_match(const struct sc_columns *columns, const stru
 {
 	return !columns->inference.len == !view->inferred.len;
 }
+/* A field with the type of COLUMN, still without children. */
+struct sc_iceberg_field sc_columns_field(const struct sc_column *column, int id, const char *name);
 /* Appends an entry to a list such as `renames`. */
 int sc_columns_note_rename(struct sc_bytes *renames, struct sc_span key, const char *name);
 

@@ -6,22 +6,14 @@
 
 #include "base/sys.h"
 #include "json/line.h"
-#include "json/schema_import.h"
 #include "log/format/segment.h"
 #include "log/format/ahead.h"
 #include "log/gaps.h"
 #include "log/segments.h"
+#include "table/chunk.h"
 #include "table/vector_internal.h"
 
 #define TRIED "cannot read"
-#define CHUNK_BYTES (1u << 20) /* of lines: large rows end a chunk early */
-
-struct output {
-	struct sc_vector vector;  /* without a field if the query does not use the column */
-	idx_t position;           /* in the chunk */
-	bool absent;              /* from the current schema */
-	struct sc_vector *member; /* in output I: for column I of that schema, or NULL if unused */
-};
 
 struct scan {
 	struct sc_rows *rows;
@@ -35,17 +27,11 @@ struct scan {
 	struct sc_run run;
 	struct sc_gaps gaps;
 	const struct sc_columns_era *era;
-	const struct sc_schema *schema; /* the era's, or the inferred one */
-	struct sc_bytes projected;      /* a row as a log with the inferred schema would store it */
 	uint64_t era_end;
-	size_t members; /* of each row that must be parsed */
-	bool any_absent;
-	bool flat; /* all members are parsed, and none has children */
-	struct sc_vector_shared shared;
-	struct output outputs[]; /* one for each column of the table */
+	struct sc_chunk *chunk; /* NULL after the last row */
 };
 
-static const char *out_of_memory(struct sc_rows *rows)
+const char *sc_rows_out_of_memory(struct sc_rows *rows)
 {
 	struct sc_err err;
 
@@ -86,7 +72,7 @@ void sc_rows_bind(duckdb_bind_info info)
 	uint64_t count;
 
 	if (!call) {
-		sc_duckdb.bind_set_error(info, out_of_memory(rows));
+		sc_duckdb.bind_set_error(info, sc_rows_out_of_memory(rows));
 		return;
 	}
 	*call = (struct sc_rows_call){ rows, parameter(info, 0), parameter(info, 1) };
@@ -102,11 +88,10 @@ static void stop_reading(struct scan *s)
 	sc_history_close(s->history);
 	sc_reader_close(s->reader);
 	sc_ahead_done(&s->ahead);
-	sc_bytes_done(&s->shared.scratch);
-	sc_bytes_done(&s->projected);
+	sc_chunk_free(s->chunk);
+	s->chunk = NULL;
 	s->history = NULL;
 	s->reader = NULL;
-	s->next = s->end;
 }
 
 static void free_scan(void *arg)
@@ -114,8 +99,6 @@ static void free_scan(void *arg)
 	struct scan *s = arg;
 
 	stop_reading(s);
-	for (size_t i = 0; i < s->columns->count; i++)
-		sc_vector_done(&s->outputs[i].vector);
 	free(s);
 }
 
@@ -123,8 +106,7 @@ static void init_scan(duckdb_init_info info)
 {
 	const struct sc_rows_call *call = sc_duckdb.init_get_bind_data(info);
 	const struct sc_columns *columns = call->rows->columns;
-	struct scan *s = sc_calloc(1, sizeof(*s) + columns->count * sizeof(s->outputs[0]));
-	int rc = s ? 0 : SC_E_NOMEM;
+	struct scan *s = sc_calloc(1, sizeof(*s));
 
 	if (s) {
 		s->rows = call->rows;
@@ -134,26 +116,11 @@ static void init_scan(duckdb_init_info info)
 		s->next = call->from;
 		s->end = call->end;
 		s->gaps = (struct sc_gaps){ .warn = call->rows->warn, .next = call->from };
-		sc_bytes_init(&s->shared.scratch, 2 * SC_MESSAGE_MAX);
-		sc_bytes_init(&s->projected, SIZE_MAX / 2);
+		s->chunk = sc_chunk_new(columns, info);
 		sc_duckdb.init_set_init_data(info, s, free_scan);
 	}
-	for (idx_t i = 0; rc == 0 && i < sc_duckdb.init_get_column_count(info); i++) {
-		idx_t at = sc_duckdb.init_get_column_index(info, i);
-
-		if (at >= columns->count)
-			continue; /* a placeholder, in a query that only counts rows */
-		s->outputs[at].position = i;
-		rc = sc_vector_init(&s->outputs[at].vector, &columns->fields[at], &s->shared);
-	}
-	if (rc < 0)
-		sc_duckdb.init_set_error(info, out_of_memory(call->rows));
-}
-
-/* NULL if the query does not use the column. */
-static struct sc_vector *vector_of(struct scan *s, size_t column)
-{
-	return s->outputs[column].vector.field ? &s->outputs[column].vector : NULL;
+	if (!s || !s->chunk)
+		sc_duckdb.init_set_error(info, sc_rows_out_of_memory(call->rows));
 }
 
 static void enter_era(struct scan *s, uint64_t offset)
@@ -164,103 +131,25 @@ static void enter_era(struct scan *s, uint64_t offset)
 	for (s->era_end = UINT64_MAX; era > c->eras && era->from > offset; era--)
 		s->era_end = era->from;
 	s->era = era;
-	s->schema = era->schema ? era->schema : c->inferred;
-	s->members = 0;
-	s->any_absent = false;
-	for (size_t i = 1 + c->times; i < c->count; i++) {
-		const struct sc_column *source = c->fields[i].source;
-		int at = s->schema && source ? sc_schema_find(s->schema, source->name) : -1;
-		struct sc_vector *v = vector_of(s, i);
-
-		s->outputs[i].absent = v && at < 0 && (s->schema || i != c->msg);
-		s->any_absent |= s->outputs[i].absent;
-		if (at < 0)
-			continue;
-		s->outputs[at].member = v;
-		if (v)
-			sc_vector_bind(v, sc_schema_column(s->schema, (size_t)at));
-		if (v && (size_t)at >= s->members)
-			s->members = (size_t)at + 1;
-	}
-	s->flat = s->schema && s->members == sc_schema_count(s->schema);
-	for (size_t i = 0; s->flat && i < s->members; i++)
-		s->flat = !sc_schema_column(s->schema, i)->children;
+	sc_chunk_use_schema(s->chunk, era->schema ? era->schema : c->inferred, era->schema != NULL);
 }
 
-/* A stored row has exactly the columns of its schema, in order. */
-static int put_members(struct scan *s, idx_t row, struct sc_span msg)
+/* Returns as sc_chunk_add does. */
+static int put_row(struct scan *s, const struct sc_line *line)
 {
-	const struct sc_schema *schema = s->schema;
-	struct sc_json_walk walk;
+	const struct sc_columns *c = s->columns;
 	int rc = 0;
-
-	sc_json_walk_init(&walk, &(struct sc_json){ .kind = SC_JSON_OBJECT, .text = msg });
-	for (size_t i = 0; rc == 0 && i < s->members; i++)
-		rc = sc_vector_set_member(s->outputs[i].member, row, sc_schema_column(schema, i),
-					  &walk);
-	return rc == 0 && s->members == sc_schema_count(schema) && walk.at != walk.end ? SC_E_DATA
-										       : rc;
-}
-
-/* For a row that is not an object. */
-static int put_message(struct scan *s, idx_t row, struct sc_span msg)
-{
-	const struct sc_columns *c = s->columns;
-	bool null = sc_span_is(msg, "null");
-	int rc = SC_E_DATA;
-
-	for (size_t i = 1 + c->times; i < c->count; i++) {
-		bool its = sc_span_is(c->fields[i].source->name, SC_MESSAGE_COLUMN);
-		struct sc_vector *v = vector_of(s, i);
-
-		if (its)
-			rc = v && !null ? sc_vector_set_json(v, row, msg) : 0;
-		if (v && (!its || null))
-			sc_vector_set_null(v, row);
-	}
-	return rc;
-}
-
-static int put_inferred(struct scan *s, idx_t row, struct sc_span msg)
-{
-	struct sc_err why;
-	int rc;
-
-	if (!sc_span_starts(msg, SC_SPAN("{")))
-		return put_message(s, row, msg);
-	if (!s->members)
-		return 0;
-	/* Most rows already have every key, once and in order. Nested values could not be undone. */
-	if (s->flat && put_members(s, row, msg) == 0)
-		return 0;
-	for (size_t i = 0; s->flat && i < s->members; i++)
-		if (s->outputs[i].member)
-			sc_vector_clear_null(s->outputs[i].member, row);
-	sc_bytes_clear(&s->projected);
-	rc = sc_row_project(s->schema, msg, &s->projected, &why);
-	return rc < 0 ? rc : put_members(s, row, sc_bytes_span(&s->projected));
-}
-
-static int put_row(struct scan *s, idx_t row, const struct sc_line *line)
-{
-	const struct sc_columns *c = s->columns;
 
 	if (line->offset >= s->era_end)
 		enter_era(s, line->offset);
-	if (vector_of(s, 0))
-		((int64_t *)s->outputs[0].vector.data)[row] = (int64_t)line->offset;
-	if (c->times && vector_of(s, 1))
-		((int64_t *)s->outputs[1].vector.data)[row] = s->run.appended_us;
-	for (size_t i = 0; s->any_absent && i < c->count; i++)
-		if (s->outputs[i].absent)
-			sc_vector_set_null(&s->outputs[i].vector, row);
-	if (s->era->schema)
-		return put_members(s, row, line->msg);
-	if (c->inference.len)
-		return put_inferred(s, row, line->msg);
-	if (!c->msg)
-		return SC_E_DATA;
-	return vector_of(s, c->msg) ? sc_vector_set_json(vector_of(s, c->msg), row, line->msg) : 0;
+	sc_chunk_set_i64(s->chunk, 0, (int64_t)line->offset);
+	if (c->times)
+		sc_chunk_set_i64(s->chunk, 1, s->run.appended_us);
+	if (!s->era->schema && !c->inference.len)
+		rc = c->msg ? sc_chunk_set_json(s->chunk, c->msg, line->msg) : SC_E_DATA;
+	else if (c->msg)
+		sc_chunk_set_null(s->chunk, c->msg);
+	return rc < 0 ? rc : sc_chunk_add(s->chunk, line->msg);
 }
 
 static int refuse_row(const struct scan *s, uint64_t offset, struct sc_err *err)
@@ -330,27 +219,17 @@ static int next_line(struct scan *s, struct sc_line *line, struct sc_err *err)
 /* 1 if more rows may follow. */
 static int fill(struct scan *s, duckdb_data_chunk chunk, struct sc_err *err)
 {
-	idx_t count = 0, count_max = sc_duckdb.vector_size();
 	uint64_t from = s->next;
 	struct sc_line line;
-	int more = 1;
+	int more = 1, rc = 1;
+	size_t count;
 
-	for (size_t i = 0; i < s->columns->count; i++)
-		if (vector_of(s, i))
-			sc_vector_begin(vector_of(s, i), sc_duckdb.data_chunk_get_vector(
-								 chunk, s->outputs[i].position));
-	for (size_t bytes = 0; count < count_max && bytes < CHUNK_BYTES; bytes += line.msg.len) {
-		int rc;
-
-		more = next_line(s, &line, err);
-		if (more <= 0)
-			break;
-		rc = put_row(s, count++, &line);
-		if (rc < 0)
-			return rc == SC_E_DATA ? refuse_row(s, line.offset, err)
-					       : sc_err_nomem(err, TRIED);
-	}
-	sc_duckdb.data_chunk_set_size(chunk, count);
+	sc_chunk_begin(s->chunk, chunk);
+	while (rc == 1 && (more = next_line(s, &line, err)) == 1)
+		rc = put_row(s, &line);
+	if (rc < 0)
+		return rc == SC_E_DATA ? refuse_row(s, line.offset, err) : sc_err_nomem(err, TRIED);
+	count = sc_chunk_end(s->chunk);
 	s->rows->rows_read += count;
 	s->rows->offsets_read += from ? s->next - from : count;
 	return more;
@@ -363,6 +242,8 @@ static void next_chunk(duckdb_function_info info, duckdb_data_chunk chunk)
 	struct sc_err err;
 	int rc;
 
+	if (!s->chunk)
+		return;
 	rows->parsing++;
 	rc = fill(s, chunk, &err);
 	rows->parsing--;

@@ -153,7 +153,7 @@ static int set_bytes(struct sc_vector *v, idx_t row, struct sc_span bytes)
 }
 
 /* DuckDB's own check would turn invalid text into a null. */
-static int set_text(struct sc_vector *v, idx_t row, struct sc_span text)
+int sc_vector_set_text(struct sc_vector *v, idx_t row, struct sc_span text)
 {
 	return sc_utf8_valid(text) ? set_bytes(v, row, text) : SC_E_DATA;
 }
@@ -164,23 +164,23 @@ int sc_vector_set_json(struct sc_vector *v, idx_t row, struct sc_span text)
 	struct sc_bytes *copy = &v->shared->scratch;
 
 	if (!memchr(text.data, '\\', text.len))
-		return set_text(v, row, text);
+		return sc_vector_set_text(v, row, text);
 	sc_bytes_clear(copy);
 	if (sc_bytes_put(copy, text.data, text.len) < 0)
 		return SC_E_NOMEM;
 	sc_json_replace_surrogates(copy->data, copy->len);
-	return set_text(v, row, sc_bytes_span(copy));
+	return sc_vector_set_text(v, row, sc_bytes_span(copy));
 }
 
 /* RAW is what stands between the quotes. */
 static int set_escaped(struct sc_vector *v, idx_t row, struct sc_span raw)
 {
 	if (!memchr(raw.data, '\\', raw.len))
-		return set_text(v, row, raw);
+		return sc_vector_set_text(v, row, raw);
 	sc_bytes_clear(&v->shared->scratch);
 	if (sc_json_unescape(raw, &v->shared->scratch) < 0)
 		return SC_E_NOMEM;
-	return set_text(v, row, sc_bytes_span(&v->shared->scratch));
+	return sc_vector_set_text(v, row, sc_bytes_span(&v->shared->scratch));
 }
 
 static int set_string(struct sc_vector *v, idx_t row, const struct sc_json *value)

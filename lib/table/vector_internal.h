@@ -43,6 +43,7 @@ void sc_vector_begin(struct sc_vector *v, duckdb_vector handle);
 void sc_vector_set_null(struct sc_vector *v, idx_t row);
 /* Undoes that for a field without children. */
 void sc_vector_clear_null(struct sc_vector *v, idx_t row);
+int sc_vector_set_text(struct sc_vector *v, idx_t row, struct sc_span text);
 int sc_vector_set_json(struct sc_vector *v, idx_t row, struct sc_span text);
 /* Stores the next member of an object, which must be COLUMN. A NULL V skips it. */
 int sc_vector_set_member(struct sc_vector *v, idx_t row, const struct sc_column *column,
