@@ -1,4 +1,5 @@
 /* sc-capture: print the messages of a WebSocket or HTTP feed, one per line. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -312,11 +313,20 @@ static bool has_placeholder(const char *text)
 	return text && sc_template_has_cursor(sc_span_str(text));
 }
 
+static bool mentions_cursor(const struct sc_capture_options *c)
+{
+	for (size_t i = 0; i < c->connection.header_count; i++)
+		if (has_placeholder(c->connection.headers[i]))
+			return true;
+	return has_placeholder(c->connection.url) || has_placeholder(c->heartbeat) ||
+	       has_placeholder(c->data);
+}
+
 static int check_data(const struct sc_capture_options *c, struct sc_err *err)
 {
 	struct sc_span url = sc_span_str(c->connection.url ? c->connection.url : "");
 
-	if (sc_span_starts_nocase(url, "ws://") || sc_span_starts_nocase(url, "wss://"))
+	if (sc_capture_is_ws_url(url))
 		return sc_opt_clash(err, "cannot start", "--data requires an HTTP URL",
 				    "for a WebSocket, use --send");
 	if (c->data[0] == '@') /* as for curl */
@@ -374,9 +384,7 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 				   needs[i].option, needs[i].requirement);
 			return sc_err_next(err, "see 'sc-capture --help'");
 		}
-	if (!c->resume.program && !c->resume.start &&
-	    (has_placeholder(c->connection.url) || has_placeholder(c->heartbeat) ||
-	     has_placeholder(c->data)))
+	if (!c->resume.program && !c->resume.start && mentions_cursor(c))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
 	warn_of_unused(o, c);
 	return c->data ? check_data(c, err) : 0;
@@ -478,6 +486,24 @@ static void describe_unprinted(const struct sc_capture_result *r, struct sc_err 
 		sc_err_next(loss, "check the program that reads the output");
 }
 
+static void describe_gaps(const struct sc_capture_result *r, const char *log, struct sc_err *loss)
+{
+	char gaps[64] = "", resets[64] = "";
+
+	if (r->gaps)
+		snprintf(gaps, sizeof(gaps), "it had %llu gap%s", (unsigned long long)r->gaps,
+			 r->gaps == 1 ? "" : "s");
+	if (r->resets)
+		snprintf(resets, sizeof(resets), "the cursor was reset %llu time%s",
+			 (unsigned long long)r->resets, r->resets == 1 ? "" : "s");
+	sc_err_set(loss, SC_E_PARTIAL, "cannot capture the whole feed", "%s%s%s", gaps,
+		   r->gaps && r->resets ? ", and " : "", resets);
+	sc_err_field_u64(loss, "feed_gaps", r->gaps);
+	sc_err_field_u64(loss, "resets", r->resets);
+	if (log)
+		sc_err_next(loss, "for the times, run: sc-log info %s", SC_WORD(log));
+}
+
 /* LOSS becomes the result; if RC is an error or a signal's status already, it is printed. */
 static int add_loss(const struct sc_err *loss, int rc, struct sc_err *err)
 {
@@ -538,11 +564,7 @@ static int report_losses(const struct sc_capture_result *r, const char *log, int
 		rc = add_loss(&loss, rc, err);
 	}
 	if (r->gaps || r->resets) {
-		sc_err_set(&loss, SC_E_PARTIAL, "cannot capture the whole feed",
-			   "it had %llu gaps, and the cursor was reset %llu times",
-			   (unsigned long long)r->gaps, (unsigned long long)r->resets);
-		sc_err_field_u64(&loss, "feed_gaps", r->gaps);
-		sc_err_field_u64(&loss, "resets", r->resets);
+		describe_gaps(r, log, &loss);
 		rc = add_loss(&loss, rc, err);
 	}
 	return rc;

@@ -8,11 +8,9 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/jsonw.h"
 #include "base/peer.h"
 #include "capture/capture_internal.h"
 #include "cli/notify.h"
-#include "json/line.h"
 #include "pipe/output.h"
 
 /* While closing, the feed is read without backpressure. This much more than the read-ahead may
@@ -98,7 +96,7 @@ static void notice_no_rows(void *arg)
 		c->o->events.say(SC_NOTICE, "\"event\":\"no_messages\"",
 				 "connected, but no message has arrived; if the feed needs a "
 				 "subscription request, check %s",
-				 c->source.events ? "the URL and --data" : "--send");
+				 sc_capture_is_http(c) ? "the URL and --data" : "--send");
 }
 
 static void on_room(void *arg)
@@ -197,34 +195,34 @@ static int64_t server_wait_ms(const struct sc_capture *c)
 {
 	int64_t ceiling_ms = c->o->connection.retry.ceiling_ms;
 
-	if (!c->sse.retry_ms)
+	if (!c->stream.sse.retry_ms)
 		return -1;
-	return c->sse.retry_ms < ceiling_ms ? c->sse.retry_ms : ceiling_ms;
+	return c->stream.sse.retry_ms < ceiling_ms ? c->stream.sse.retry_ms : ceiling_ms;
 }
 
 static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_capture *c = arg;
+	struct sc_client_opened report = *opened;
 
-	sc_pipe_opened(&c->pipe, opened, NULL);
+	if (!c->negotiation.settled) /* any earlier response was no feed, so this is no reconnect */
+		report.down_ms = -1;
+	sc_pipe_opened(&c->pipe, &report, NULL);
 	sc_feed_listening_opened(c);
 	if (!c->monitor.connections++)
 		sc_timer_start(c->first_row_timer, FIRST_ROW_MS);
-	c->events = 0;
-	c->bad_stream = false;
 	sc_err_clear(&c->rules.reconnect);
-	c->source.jsonl = opened->format == SC_CLIENT_JSONL;
-	sc_jsonl_begin(&c->jsonl);
-	sc_sse_begin(&c->sse);
+	sc_feed_negotiate_opened(c, opened->format);
+	sc_feed_stream_opened(c, opened);
 	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
 	sc_resume_expect_replay(&c->resume);
 	if (c->o->resume.program && c->result.lines && !c->resume.rows)
 		sc_pipe_warning(c, "--resume has found no cursor in any printed row, so there may "
 				   "be a gap; check that --map keeps the value");
-	if (c->o->resume.program && opened->number == 1 && !sc_feed_source_sends_cursor(c))
+	if (c->o->resume.program && !c->negotiation.settled && !sc_feed_source_sends_cursor(c))
 		sc_pipe_warning(
 			c, "--resume cannot send its cursor, so each reconnect may leave a gap; "
-			   "put {cursor} in the URL, a message or --data");
+			   "put {cursor} in the URL, a header, a message or --data");
 	sc_feed_sender_opened(c);
 	if (c->o->idle_rows && opened->number > 1)
 		restart_row_timer(c);
@@ -337,28 +335,6 @@ static void take_message(struct sc_capture *c, const struct sc_client_message *m
 		c->excess_bytes = 0;
 }
 
-static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct sc_err *err)
-{
-	struct sc_json data;
-	struct sc_jsonw w;
-
-	sc_bytes_clear(&c->envelope);
-	w = sc_jsonw_bytes(&c->envelope);
-	sc_jsonw_object(&w, NULL);
-	sc_jsonw_span_or_null(&w, "id", sc_bytes_span(&c->sse.id));
-	sc_jsonw_str(&w, "event", event->name[0] ? event->name : "message");
-	if (sc_json_scan(event->data, &data, NULL) == 0)
-		sc_jsonw_raw(&w, "data", data.text);
-	else if (sc_utf8_valid(event->data))
-		sc_jsonw_utf8(&w, "data", event->data);
-	else
-		sc_jsonw_check(&w, sc_wrap_message(event->data, true, sc_jsonw_value(&w, "data")));
-	if (sc_jsonw_finish(&w) < 0)
-		return sc_err_nomem(err, "cannot read an event of");
-	event->data = sc_bytes_span(&c->envelope);
-	return 1;
-}
-
 static void reject(struct sc_capture *c, const struct sc_err *err)
 {
 	c->result.rejected++;
@@ -366,55 +342,29 @@ static void reject(struct sc_capture *c, const struct sc_err *err)
 	sc_feed_outage(c, "gap", sc_wall_us(), SC_SPAN(""), sc_peer_strip(err).reason);
 }
 
-static void reject_stream(struct sc_capture *c, const struct sc_err *err)
+/* RC is the result of reading MESSAGE from an event stream. */
+static void take_event(struct sc_capture *c, int rc, struct sc_span message,
+		       const struct sc_err *err)
 {
-	c->bad_stream = true;
-	reject(c, err);
-	sc_client_abort(c->pipe.client, err);
-}
-
-static void take_event(struct sc_capture *c, struct sc_sse_event *event)
-{
-	struct sc_err err;
-
-	if (c->o->envelope && wrap_event(c, event, &err) < 0) {
-		reject_stream(c, &err);
-		return;
+	if (rc > 0) {
+		take_message(c, &(struct sc_client_message){ message, false, c->stream.piece_us });
+	} else if (rc < 0) {
+		c->stream.bad = true;
+		reject(c, err);
+		sc_client_abort(c->pipe.client, err);
 	}
-	c->events++;
-	take_message(c, &(struct sc_client_message){ event->data, false, c->piece_us });
-}
-
-/* Consumes some of *INPUT, and returns 1 with an event. A JSON line is an event without a name. */
-static int read_event(struct sc_capture *c, struct sc_span *input, struct sc_sse_event *ret_event,
-		      struct sc_err *err)
-{
-	size_t used = 0;
-	int rc;
-
-	if (c->source.jsonl) {
-		ret_event->name = "";
-		return sc_jsonl_read(&c->jsonl, input, &ret_event->data, err);
-	}
-	rc = sc_sse_read(&c->sse, input->data, input->len, &used, ret_event, err);
-	*input = sc_span_skip(*input, used);
-	return rc;
 }
 
 static void take_events(struct sc_capture *c, const struct sc_client_message *piece)
 {
-	struct sc_span rest = piece->payload;
+	struct sc_span rest = piece->payload, message = { 0 };
 
-	c->piece_us = piece->received_us;
-	while (rest.len && !c->bad_stream && !count_reached(c)) {
-		struct sc_sse_event event;
+	c->stream.piece_us = piece->received_us;
+	while (rest.len && !c->stream.bad && !count_reached(c)) {
 		struct sc_err err;
-		int rc = read_event(c, &rest, &event, &err);
+		int rc = sc_feed_stream_read(c, &rest, &message, &err);
 
-		if (rc > 0)
-			take_event(c, &event);
-		else if (rc < 0)
-			reject_stream(c, &err);
+		take_event(c, rc, message, &err);
 	}
 	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
 }
@@ -423,7 +373,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 {
 	struct sc_capture *c = arg;
 
-	if (c->source.events)
+	if (sc_capture_is_http(c))
 		take_events(c, message);
 	else
 		take_message(c, message);
@@ -442,19 +392,15 @@ static void on_batch(void *arg)
 		drop_connection(c, SC_OUTCOME_FAILED, &c->rules.reconnect);
 }
 
-/* False if the response ended inside it. */
-static bool take_last_line(struct sc_capture *c)
+static void take_last_line(struct sc_capture *c, struct sc_client_ended *ended)
 {
-	struct sc_sse_event event = { .name = "" };
-	enum sc_jsonl_end end = sc_jsonl_finish(&c->jsonl, &event.data);
+	struct sc_span message = { 0 };
+	struct sc_err err;
+	int rc = sc_feed_stream_finish(c, ended, &message, &err);
 
-	if (end == SC_JSONL_WHOLE) {
-		take_event(c, &event);
+	take_event(c, rc, message, &err);
+	if (rc > 0)
 		on_batch(c);
-	} else if (end == SC_JSONL_CUT && !c->pipe.ending) {
-		sc_pipe_warning(c, "the response ended inside a line, which was dropped");
-	}
-	return end != SC_JSONL_CUT;
 }
 
 /* Ends the capture if the feed has asked not to be reconnected to. */
@@ -465,7 +411,7 @@ static void check_final(struct sc_capture *c, const struct sc_client_ended *ende
 									   : ended->close_code;
 	struct sc_err err = *ended->err;
 
-	if (c->source.events && ended->status == 204) {
+	if (sc_capture_is_http(c) && ended->status == 204) {
 		c->no_content = true;
 		sc_pipe_end(&c->pipe);
 	} else if (code < SC_CAPTURE_CLOSE_CODES && c->o->exit_on_close[code]) {
@@ -500,7 +446,7 @@ static void check_session(struct sc_capture *c, const struct sc_client_ended *en
 		sc_pipe_give_up(&c->pipe, &err);
 	if (rc <= 0)
 		return;
-	sc_bytes_clear(&c->sse.id);
+	sc_bytes_clear(&c->stream.sse.id);
 	sc_feed_outage(c, "reset", c->listening.deaf_us, SC_SPAN(""), "the cursor was reset");
 }
 
@@ -509,19 +455,20 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_capture *c = arg;
 	struct sc_client_ended report = *ended;
 	struct sc_err err;
-	int rc = c->pipe.ending ? 0 : sc_feed_source_ended(c, ended, &err);
+	int rc;
 
+	if (ended->was_open && sc_capture_is_jsonl(c) && !c->stream.bad)
+		take_last_line(c, &report);
+	rc = c->pipe.ending ? 0 : sc_feed_source_ended(c, &report, &err);
 	if (rc > 0)
 		return SC_CLIENT_AT_ONCE;
 	if (rc < 0)
 		report.err = &err;
-	if (rc < 0 && ended->wait_ms < 0)
+	if (rc < 0 && report.wait_ms < 0)
 		sc_pipe_give_up(&c->pipe, &err);
-	if (ended->was_open && c->source.jsonl && !c->bad_stream)
-		report.complete &= take_last_line(c);
-	if (c->source.events)
-		report.messages = c->events;
-	if (ended->was_open && !count_reached(c) && !c->bad_stream &&
+	if (sc_capture_is_http(c))
+		report.messages = c->stream.events;
+	if (ended->was_open && !count_reached(c) && !c->stream.bad &&
 	    (ended->err->code == SC_E_PROTOCOL || ended->err->code == SC_E_NOMEM))
 		reject(c, ended->err);
 	report.outcome = sc_client_outcome(c->pipe.client); /* with that line */
@@ -534,7 +481,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	if (c->receipts.awaited)
 		close_connection(c);
 	/* A feed that resumes would replay an oversized message forever. */
-	if (c->resume.cursor.len || c->sse.id.len)
+	if (c->resume.cursor.len || c->stream.sse.id.len)
 		sc_pipe_check_stuck(&c->pipe, ended,
 				    c->resume.rows ? c->resume.rows : c->result.messages);
 	return sc_pipe_ended(&c->pipe, &report, SC_CLIENT_STANDARD, 0);
@@ -595,6 +542,7 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 {
 	static const struct sc_client_hooks hooks = {
 		.prepare = sc_feed_source_prepare,
+		.header = sc_feed_source_header,
 		.opened = on_opened,
 		.message = on_message,
 		.batch = on_batch,
@@ -685,6 +633,7 @@ static int run(struct sc_capture *c, struct sc_err *err)
 
 	if (rc == 0)
 		notice_no_rows(c);
+	sc_mapper_check_results(c->mapper);
 	if (c->writer) {
 		appended = finish_log(c, err);
 	} else {
@@ -732,9 +681,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_notify_init();
 	sc_bytes_init(&c.lines, SIZE_MAX / 4);
 	sc_bytes_init(&c.marks, SIZE_MAX / 4);
-	sc_bytes_init(&c.envelope, SIZE_MAX / 4);
-	sc_sse_init(&c.sse, options->connection.message_max);
-	sc_jsonl_init(&c.jsonl, options->connection.message_max);
+	sc_feed_stream_init(&c);
 	rc = set_up(&c, err);
 	if (rc == 0 && options->for_ms >= 0)
 		sc_timer_start(c.stop_timer, options->for_ms);
@@ -754,13 +701,11 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_feed_sequence_done(&c);
 	sc_resume_done(&c.resume);
 	sc_decoder_free(c.decoder);
-	sc_sse_done(&c.sse);
-	sc_jsonl_done(&c.jsonl);
+	sc_feed_stream_done(&c);
 	sc_mapper_free(c.mapper);
 	sc_bytes_done(&c.lines);
 	sc_bytes_done(&c.marks);
 	sc_bytes_wipe(&c.receipts.waiting);
-	sc_bytes_done(&c.envelope);
 	*ret_result = c.result;
 	return rc;
 }

@@ -82,6 +82,11 @@ static inline bool sc_capture_sends(const struct sc_capture_options *o)
 	       o->stored_replies.count || o->heartbeat;
 }
 
+static inline bool sc_capture_is_ws_url(struct sc_span url)
+{
+	return sc_span_starts_nocase(url, "ws://") || sc_span_starts_nocase(url, "wss://");
+}
+
 /* ERR is not NULL. */
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err);

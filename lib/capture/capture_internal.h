@@ -1,6 +1,7 @@
 /*
  * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
- * messages into output; source.c prepares each connection; rules.c reacts to messages; sender.c
+ * messages into output; source.c prepares each connection, and negotiate.c chooses its request;
+ * stream.c splits an HTTP response into messages; rules.c reacts to messages; sender.c
  * writes to the feed, and follow.c watches its files; sequence.c finds gaps, and foreign.c shows it
  * the rows of other writers; identity.c tells the feeds of one log apart; monitor.c writes the metrics;
  * listening.c and receipts.c talk to the ledger of --log.
@@ -29,6 +30,9 @@ struct sc_feed_file {
 	const char *path;
 	struct sc_bytes messages; /* such a list */
 	struct stat version;      /* before the last attempt to read it; zero if it was missing */
+	struct sc_bytes sent;     /* with --send-follow, all that this connection got from it */
+	size_t removed, reported; /* how many of those it lacks: now, and when it was last at rest */
+	int64_t changed_us;
 };
 
 struct sc_feed_sender {
@@ -41,17 +45,44 @@ struct sc_feed_sender {
 };
 
 struct sc_feed_source {
-	struct sc_bytes url, last_event_id, body;
+	struct sc_bytes url, last_event_id, body, header;
 	struct sc_child *child;
 	struct sc_timer *child_timer;
 	bool child_gives_url, child_late;
-	bool cursor_in_url, cursor_in_body;
-	bool events;    /* the feed is an event stream: server-sent events or JSON Lines */
-	bool jsonl;     /* the latter */
+	bool cursor_in_url, cursor_in_body, cursor_in_header;
+	bool ws_scheme; /* the URL, before any redirect, is ws:// or wss:// */
 	bool post;      /* this request has --data */
 	bool reuse;     /* the next attempt continues this one, at `url` */
 	bool anonymous; /* a redirect has left the origin */
 	unsigned redirects;
+};
+
+/* All but the first are plain HTTP requests, which differ in their Accept header. */
+enum sc_feed_request { SC_REQUEST_UPGRADE, SC_REQUEST_SSE, SC_REQUEST_LIST, SC_REQUEST_ANY };
+
+struct sc_feed_negotiation {
+	enum sc_feed_request request;
+	enum sc_client_format format; /* of the latest stream */
+	bool settled;                 /* `request` has opened the feed, and is used from now on */
+	bool undeclared;              /* the feed was recognized by its content */
+	bool changed_accept;          /* in this attempt */
+	struct sc_err refusal;        /* of this attempt's first request; code 0: none */
+	int refusal_status;
+	bool refusal_is_final;
+};
+
+struct sc_feed_stream {
+	struct sc_sse sse;
+	struct sc_jsonl jsonl;
+	struct sc_bytes envelope;
+	char type[80];           /* the response's media type */
+	uint64_t document_bytes; /* its length, if its headers are those of a JSON document; or 0 */
+	uint64_t bytes, events;  /* read from it */
+	int64_t piece_us;        /* when its latest piece arrived */
+	bool unproven;           /* its first line has yet to show that it is JSON Lines */
+	bool bad;                /* the rest of it is unusable */
+	struct sc_err no_feed;   /* why it is no feed at all; code 0: it may be one */
+	bool warned_names;
 };
 
 struct sc_feed_rules {
@@ -102,6 +133,8 @@ struct sc_capture {
 	struct sc_pipe pipe; /* first */
 	const struct sc_capture_options *o;
 	struct sc_feed_source source;
+	struct sc_feed_negotiation negotiation;
+	struct sc_feed_stream stream;
 	struct sc_feed_sender sender;
 	struct sc_feed_rules rules;
 	struct sc_feed_monitor monitor;
@@ -115,20 +148,15 @@ struct sc_capture {
 	struct sc_resume resume;
 	struct sc_decoder *decoder;
 	struct sc_mapper *mapper;
-	struct sc_sse sse;
-	struct sc_jsonl jsonl;
 	struct sc_timer *stop_timer, *row_timer, *first_row_timer, *follow_timer;
 	struct sc_timer *commit_timer; /* while it runs, lines are held back from the writer */
-	struct sc_bytes lines, marks, envelope;
+	struct sc_bytes lines, marks;
 	uint64_t line_count;              /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
-	int64_t piece_us;                 /* when the latest piece of an event stream arrived */
-	uint64_t events;                  /* received on this connection */
 	uint64_t excess_bytes;            /* of lines added since the output became full */
 	bool active;                      /* this batch restarts the idle timers */
 	bool standby;                     /* the log is not ready for rows */
 	bool replayed;                    /* all rows of this message were dropped as a replay */
-	bool bad_stream;                  /* the rest of this event stream is unusable */
 	bool no_content;                  /* the server ended the event stream with 204 */
 	bool broken;                      /* no more messages can be turned into lines */
 	bool noticed_no_rows;
@@ -139,6 +167,17 @@ struct sc_capture {
 static inline bool sc_capture_has_cursor(const struct sc_capture *c)
 {
 	return c->o->resume.program || c->o->resume.start;
+}
+
+/* The feed is server-sent events or JSON Lines. */
+static inline bool sc_capture_is_http(const struct sc_capture *c)
+{
+	return c->negotiation.request != SC_REQUEST_UPGRADE;
+}
+
+static inline bool sc_capture_is_jsonl(const struct sc_capture *c)
+{
+	return c->negotiation.format == SC_CLIENT_JSONL || c->negotiation.format == SC_CLIENT_UNDECLARED;
 }
 
 static inline void sc_capture_report_path(const struct sc_capture *c, const char *option,
@@ -152,11 +191,29 @@ static inline void sc_capture_report_path(const struct sc_capture *c, const char
 int sc_feed_source_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_source_done(struct sc_capture *c); /* kills a running command */
 void sc_feed_source_prepare(void *capture);
+int sc_feed_source_header(void *capture, struct sc_span *line, struct sc_err *err);
 /* Whether anything on this connection can have told the feed where to resume. */
 bool sc_feed_source_sends_cursor(const struct sc_capture *c);
-/* 1 if the attempt continues at once, after a redirect or as an event stream; 0 if it is over. */
-int sc_feed_source_ended(struct sc_capture *c, const struct sc_client_ended *ended,
-			 struct sc_err *err);
+/* 1 if the attempt continues at once, after a redirect or with another request; 0 if it is over.
+ * A failure replaces the cause in ENDED, whose status and wait are changed to match. */
+int sc_feed_source_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err);
+
+void sc_feed_negotiate_begin(struct sc_capture *c); /* an attempt */
+void sc_feed_negotiate_target(const struct sc_capture *c, struct sc_client_target *target);
+void sc_feed_negotiate_opened(struct sc_capture *c, enum sc_client_format format);
+/* As sc_feed_source_ended, for anything but a redirect. */
+int sc_feed_negotiate_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err);
+
+void sc_feed_stream_init(struct sc_capture *c);
+void sc_feed_stream_done(struct sc_capture *c);
+void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *opened);
+/* Consumes some of *INPUT, and returns 1 with a message, 0 without, or the reason for losing one.
+ * If the response is no feed, it drops the connection. */
+int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
+			struct sc_err *err);
+/* The same for a last line without a newline. If that was cut, ENDED is no longer complete. */
+int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
+			  struct sc_span *ret_message, struct sc_err *err);
 
 int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rules_done(struct sc_capture *c);

@@ -1,8 +1,9 @@
 /*
  * capture/follow.c: --send-follow sends the messages that a file gains during a connection.
  *
- * It polls the path and compares messages, not positions. That also covers an editor that replaces
- * the file, a symbolic link that moves, and a network file system.
+ * It polls the path and compares the file's messages with those that the connection has got from it.
+ * That also covers a script that empties and rewrites the file, an editor that replaces it, a symbolic
+ * link that moves, and a network file system.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 
 #define TRIED "cannot follow the message files"
 #define POLL_MS 50
+#define REWRITE_US 2000000 /* for which missing messages may just not have been written yet */
 
 static bool has_changed(const char *path, const struct stat *before)
 {
@@ -60,34 +62,34 @@ static int compare(struct sc_span before, struct sc_span after, struct sc_bytes 
 	return rc;
 }
 
-static void warn_removed(struct sc_capture *c, const char *path)
+static void report_removals(struct sc_capture *c, struct sc_feed_file *file)
 {
 	char text[1200];
 
-	snprintf(text, sizeof(text),
-		 "messages that were removed from '%s' stay in effect until a reconnect; to "
-		 "unsubscribe now, append the feed's request for that",
-		 path);
-	sc_pipe_warning(c, text);
+	if (sc_mono_us() - file->changed_us < REWRITE_US)
+		return;
+	if (file->removed > file->reported) {
+		snprintf(text, sizeof(text),
+			 "messages that were removed from '%s' stay in effect until a reconnect, "
+			 "and are not sent again if you put them back; to unsubscribe now, append "
+			 "the feed's request for that",
+			 file->path);
+		sc_pipe_warning(c, text);
+	}
+	file->reported = file->removed;
 }
 
 static int queue_additions(struct sc_capture *c, struct sc_feed_file *file)
 {
-	struct sc_bytes before;
-	size_t removed = 0;
+	struct sc_bytes *queue = &c->sender.opening;
+	const size_t queued = queue->len;
 	int rc;
 
-	sc_bytes_init(&before, SIZE_MAX / 4);
-	rc = sc_bytes_put(&before, file->messages.data, file->messages.len);
-	if (rc == 0) {
-		sc_feed_sender_reread(c, file);
-		rc = compare(sc_bytes_span(&before), sc_bytes_span(&file->messages),
-			     &c->sender.opening, &removed);
-	}
-	if (removed)
-		warn_removed(c, file->path);
-	sc_bytes_wipe(&before);
-	return rc;
+	sc_feed_sender_reread(c, file);
+	file->changed_us = sc_mono_us();
+	rc = compare(sc_bytes_span(&file->sent), sc_bytes_span(&file->messages), queue,
+		     &file->removed);
+	return rc < 0 ? rc : SC_BYTES_JOIN(&file->sent, sc_span_skip(sc_bytes_span(queue), queued));
 }
 
 static void poll_files(void *arg)
@@ -101,6 +103,7 @@ static void poll_files(void *arg)
 	for (size_t i = 0; i < c->o->send_files.count; i++) {
 		struct sc_feed_file *file = &c->sender.files[i];
 
+		report_removals(c, file);
 		if (sc_feed_file_is_pipe(file->path) || !has_changed(file->path, &file->version))
 			continue;
 		if (queue_additions(c, file) < 0) {

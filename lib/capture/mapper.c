@@ -10,12 +10,17 @@
 #include "json/line.h"
 #include "json/scan.h"
 
+/* Enough to get past the greetings and acknowledgements, which lack the keys of the data. */
+#define CHECKED_RESULTS 20
+
 struct sc_mapper {
 	struct sc_mapper_options o;
 	struct sc_feed_program program;
 	struct sc_bytes wrapped, row; /* scratch */
 	uint64_t skipped;
 	bool warned;
+	unsigned nulls, booleans; /* among the first results */
+	bool checked;             /* those had data, or have been reported */
 };
 
 /* What one run of the program gives. */
@@ -151,6 +156,55 @@ static int put_raw(struct sc_mapper *m, struct sc_span message, bool binary, int
 	return 0;
 }
 
+void sc_mapper_check_results(struct sc_mapper *m)
+{
+	if (m->checked || !(m->nulls + m->booleans))
+		return;
+	m->checked = true;
+	if (!m->o.warning)
+		return;
+	if (m->booleans)
+		m->o.warning(m->o.arg,
+			     "--map has produced only true, false or null so far, in place of the "
+			     "messages; to filter them, write select(CONDITION)");
+	else
+		m->o.warning(m->o.arg,
+			     "--map has produced only nulls so far, in place of the messages; run "
+			     "without --map to check the names of their keys");
+}
+
+/* Null, or an object or array of nulls, as a program builds from keys that do not exist. */
+static bool has_only_nulls(const struct sc_json *value)
+{
+	struct sc_json member = { .kind = value->kind };
+	struct sc_json_walk walk;
+	struct sc_span key;
+
+	if (value->kind == SC_JSON_OBJECT || value->kind == SC_JSON_ARRAY) {
+		sc_json_walk_init(&walk, value);
+		while (sc_json_walk_next(&walk, &key, &member))
+			if (member.kind != SC_JSON_NULL)
+				return false;
+	}
+	return member.kind == SC_JSON_NULL;
+}
+
+static void note_result(struct sc_mapper *m, struct sc_span result)
+{
+	struct sc_json value;
+
+	if (m->checked || sc_json_scan(result, &value, NULL) < 0)
+		return;
+	if (value.kind == SC_JSON_TRUE || value.kind == SC_JSON_FALSE)
+		m->booleans++;
+	else if (has_only_nulls(&value))
+		m->nulls++;
+	else
+		m->checked = true;
+	if (m->nulls + m->booleans == CHECKED_RESULTS)
+		sc_mapper_check_results(m);
+}
+
 static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 {
 	struct run *run = arg;
@@ -161,6 +215,7 @@ static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 	}
 	if (put_value(run->mapper, result, run->received_us, run->out) < 0)
 		return sc_err_nomem(err, "cannot keep a row");
+	note_result(run->mapper, result);
 	run->lines++;
 	return 0;
 }

@@ -29,7 +29,7 @@ struct sc_mapper_options {
 	const struct sc_bytes *cursor;
 	/* A message that was left out, and why. */
 	void (*skipped)(void *arg, struct sc_span message, const struct sc_err *err);
-	/* Called once, for the first row that has the key of `stamp` already. */
+	/* Called once if a row has the key of `stamp` already, and once by sc_mapper_check_results. */
 	void (*warning)(void *arg, const char *text);
 	void *arg;
 };
@@ -44,6 +44,9 @@ void sc_mapper_free(struct sc_mapper *mapper);
  * *ret_lines: how many. */
 int sc_mapper_lines(struct sc_mapper *mapper, struct sc_span message, bool binary, int64_t received_us,
 		    struct sc_bytes *out, uint64_t *ret_lines, struct sc_err *err);
+/* Warns, once, if every result so far looks like a mistake in the program. That happens by itself
+ * after the first few results; call it at the end, for a run that had fewer. */
+void sc_mapper_check_results(struct sc_mapper *mapper);
 uint64_t sc_mapper_skipped(const struct sc_mapper *mapper);
 const struct sc_feed_program *sc_mapper_program(const struct sc_mapper *mapper);
 

@@ -218,10 +218,12 @@ static int take(struct recovery *r, const struct entry *e, struct sc_err *err)
 	return rc == 0 && r->out.len > WRITE_BYTES ? write_out(r, err) : rc;
 }
 
-static int not_a_record(uint64_t number, struct sc_err *err)
+static int not_a_record(const struct entry *e, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, TRIED, "line %" PRIu64 " is not a record of " SC_REFUSED_FILE,
-		   number);
+		   e->number);
+	if (e->line.data[0] == '-' || e->line.data[0] == '#') /* an option or a comment */
+		return sc_err_next(err, "if it is a file of options, put --options-file before it");
 	return sc_err_next(err, "specify that file of a log, or delete the line if it is "
 				"incomplete; sc-log append stores plain rows");
 }
@@ -243,7 +245,7 @@ static int each_entry(struct recovery *r, FILE *file,
 		e.number++;
 		if (e.line.len)
 			rc = sc_refused_parse(e.line, &e.record) ? visit(r, &e, err)
-								 : not_a_record(e.number, err);
+								 : not_a_record(&e, err);
 	}
 	if (rc == 0 && ferror(file))
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot read");

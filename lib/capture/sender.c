@@ -192,8 +192,14 @@ int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < c->o->sends.count; i++)
 		rc = SC_BYTES_JOIN(&s->opening, sc_span_str(c->o->sends.items[i]), SC_SPAN("\0"));
 	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
-		sc_feed_sender_reread(c, &s->files[i]);
-		rc = sc_bytes_put(&s->opening, s->files[i].messages.data, s->files[i].messages.len);
+		struct sc_feed_file *file = &s->files[i];
+
+		sc_feed_sender_reread(c, file);
+		sc_bytes_wipe(&file->sent);
+		file->removed = file->reported = 0;
+		rc = sc_bytes_put(&s->opening, file->messages.data, file->messages.len);
+		if (rc == 0 && c->o->send_follow)
+			rc = sc_bytes_put(&file->sent, file->messages.data, file->messages.len);
 	}
 	return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
 }
@@ -358,6 +364,7 @@ int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err)
 		rc = sc_timer_new(c->pipe.loop, send_heartbeat, c, &s->heartbeat, err);
 	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
 		s->files[i].path = c->o->send_files.items[i];
+		sc_bytes_init(&s->files[i].sent, SIZE_MAX / 4);
 		rc = read_file(c, &s->files[i], err);
 	}
 	if (rc == 0 && c->o->heartbeat) /* now, not one interval into the capture */
@@ -369,8 +376,10 @@ void sc_feed_sender_done(struct sc_capture *c)
 {
 	struct sc_feed_sender *s = &c->sender;
 
-	for (size_t i = 0; s->files && i < c->o->send_files.count; i++)
+	for (size_t i = 0; s->files && i < c->o->send_files.count; i++) {
 		sc_bytes_wipe(&s->files[i].messages);
+		sc_bytes_wipe(&s->files[i].sent);
+	}
 	free(s->files);
 	sc_bytes_wipe(&s->opening);
 	sc_bytes_wipe(&s->scratch);

@@ -20,6 +20,7 @@ static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err
 	int rc = 0;
 
 	sc_bytes_clear(&s->url);
+	s->ws_scheme = sc_capture_is_ws_url(text);
 	s->cursor_in_url = sc_capture_has_cursor(c) && sc_template_has_cursor(text);
 	if (s->cursor_in_url)
 		rc = sc_template_url(text, sc_bytes_span(&c->resume.cursor), &s->url, err);
@@ -32,13 +33,23 @@ static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err
 	return rc;
 }
 
-static const char *accepted_types(const struct sc_capture *c)
+int sc_feed_source_header(void *capture, struct sc_span *line, struct sc_err *err)
 {
-	if (c->o->sse || c->o->envelope)
-		return "text/event-stream";
-	if (c->o->data)
-		return "text/event-stream, application/x-ndjson, */*;q=0.1";
-	return c->source.jsonl ? "*/*" : "text/event-stream";
+	struct sc_capture *c = capture;
+	struct sc_feed_source *s = &c->source;
+
+	if (!sc_capture_has_cursor(c) || !sc_template_has_cursor(*line))
+		return 0;
+	s->cursor_in_header = true;
+	sc_bytes_wipe(&s->header);
+	if (sc_template_header(*line, sc_bytes_span(&c->resume.cursor), &s->header) < 0)
+		return sc_err_nomem(err, TRIED);
+	*line = sc_bytes_span(&s->header);
+	if (sc_http_text(*line))
+		return 1;
+	sc_err_set(err, SC_E_CONFIG, "cannot send the cursor to",
+		   "a header cannot hold its control characters");
+	return sc_err_next(err, "put {cursor} in the URL, or correct --resume");
 }
 
 static int set_body(struct sc_capture *c, struct sc_client_target *target)
@@ -61,11 +72,7 @@ static int begin(struct sc_capture *c, struct sc_err *err)
 	struct sc_feed_source *s = &c->source;
 	struct sc_client_target target = {
 		.url = sc_bytes_str(&s->url),
-		.events = s->events,
-		/* From a feed that has been something else, JSON is an error page. */
-		.jsonl = s->jsonl || !c->monitor.connections,
-		.accept = accepted_types(c),
-		.last_event_id = sc_bytes_span(&c->sse.id),
+		.last_event_id = sc_bytes_span(&c->stream.sse.id),
 		.anonymous = s->anonymous,
 		.secret = c->o->url_command != NULL,
 	};
@@ -74,7 +81,10 @@ static int begin(struct sc_capture *c, struct sc_err *err)
 	if (!target.url || (s->post && set_body(c, &target) < 0) ||
 	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &s->last_event_id) < 0)
 		return sc_err_nomem(err, TRIED);
-	if (!target.last_event_id.len && !s->cursor_in_url && !s->cursor_in_body && !s->jsonl)
+	sc_feed_negotiate_target(c, &target);
+	target.id_is_cursor = !target.last_event_id.len;
+	if (target.id_is_cursor && !s->cursor_in_url && !s->cursor_in_body &&
+	    !sc_capture_is_jsonl(c))
 		target.last_event_id = sc_bytes_span(&s->last_event_id);
 	sc_client_begin(c->pipe.client, &target);
 	return 0;
@@ -205,6 +215,7 @@ void sc_feed_source_prepare(void *capture)
 		s->reuse = false;
 		rc = begin(c, &err);
 	} else {
+		sc_feed_negotiate_begin(c);
 		s->redirects = 0;
 		s->anonymous = false;
 		s->post = c->o->data != NULL;
@@ -221,8 +232,8 @@ bool sc_feed_source_sends_cursor(const struct sc_capture *c)
 {
 	const struct sc_feed_source *s = &c->source;
 
-	return (s->events && !s->jsonl) || s->cursor_in_url || s->cursor_in_body ||
-	       c->o->url_command || c->o->send_command ||
+	return c->negotiation.format == SC_CLIENT_SSE || s->cursor_in_header || s->cursor_in_url ||
+	       s->cursor_in_body || c->o->url_command || c->o->send_command ||
 	       sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
 	       sc_feed_rules_send_cursor(c) ||
 	       (c->o->heartbeat && sc_template_has_cursor(sc_span_str(c->o->heartbeat)));
@@ -252,26 +263,20 @@ static int redirect(struct sc_capture *c, struct sc_span location, struct sc_err
 	return 1;
 }
 
-int sc_feed_source_ended(struct sc_capture *c, const struct sc_client_ended *ended,
-			 struct sc_err *err)
+int sc_feed_source_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err)
 {
 	struct sc_httphead head = { .fields = ended->headers };
 	struct sc_feed_source *s = &c->source;
 	struct sc_span value;
-	int status = ended->status, rc = 0;
+	int status = ended->status, rc;
 
 	if (((status >= 301 && status <= 303) || status == 307 || status == 308) &&
 	    sc_httphead_find(&head, "Location", 0, &value)) {
 		if (status == 303) /* RFC 9110, 15.4.4 */
 			s->post = false;
 		rc = redirect(c, value, err);
-	} else if (!s->events && ended->format != SC_CLIENT_NO_STREAM) {
-		s->jsonl = ended->format == SC_CLIENT_JSONL;
-		s->events = !sc_capture_sends(c->o);
-		rc = s->events ? 1
-			       : sc_opt_clash(err, "cannot send to the feed",
-					      "it is an event stream, which is one-way",
-					      "remove the --send, --reply and --heartbeat options");
+	} else {
+		rc = sc_feed_negotiate_ended(c, ended, err);
 	}
 	s->reuse = rc > 0;
 	return rc;
@@ -285,7 +290,7 @@ int sc_feed_source_init(struct sc_capture *c, struct sc_err *err)
 	sc_bytes_init(&s->url, SC_CAPTURE_TEXT_MAX);
 	sc_bytes_init(&s->last_event_id, SIZE_MAX / 4);
 	sc_bytes_init(&s->body, SC_CAPTURE_TEXT_MAX);
-	s->events = c->o->sse || c->o->envelope || c->o->data;
+	sc_bytes_init(&s->header, SC_CAPTURE_TEXT_MAX);
 	s->cursor_in_body = c->o->data && sc_capture_has_cursor(c) &&
 			    sc_template_has_cursor(sc_span_str(c->o->data));
 	if (!c->o->url_command)
@@ -301,5 +306,6 @@ void sc_feed_source_done(struct sc_capture *c)
 	sc_child_free(c->source.child);
 	sc_bytes_wipe(&c->source.url);
 	sc_bytes_wipe(&c->source.body);
+	sc_bytes_wipe(&c->source.header);
 	sc_bytes_done(&c->source.last_event_id);
 }

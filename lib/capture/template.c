@@ -96,6 +96,26 @@ int sc_template_message(struct sc_span text, struct sc_span cursor, struct sc_by
 	return rc;
 }
 
+int sc_template_header(struct sc_span line, struct sc_span cursor, struct sc_bytes *out)
+{
+	const size_t start = out->len;
+	struct sc_span value;
+	int rc = 0;
+
+	while (rc == 0 && line.len) {
+		if (!take_placeholder(&line, cursor, &value)) {
+			rc = sc_bytes_putc(out, line.data[0]);
+			line = sc_span_skip(line, 1);
+		} else if (value.len) {
+			rc = sc_template_plain(value, out);
+		} else {
+			out->len = start;
+			break;
+		}
+	}
+	return rc;
+}
+
 /* Returns 1 if a placeholder has no value. */
 static int put_url_part(struct sc_span text, struct sc_span cursor, struct sc_bytes *out)
 {

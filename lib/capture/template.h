@@ -16,6 +16,8 @@ bool sc_template_has_cursor(struct sc_span text);
 /* A string's characters, or the text of any other JSON value. */
 int sc_template_plain(struct sc_span json, struct sc_bytes *out);
 int sc_template_message(struct sc_span text, struct sc_span cursor, struct sc_bytes *out);
+/* A header line, or nothing if a placeholder has no value yet. The result is not validated. */
+int sc_template_header(struct sc_span line, struct sc_span cursor, struct sc_bytes *out);
 /* NAME=VALUE&..., without the parameters that have no value yet. PREFIX precedes the first. */
 int sc_template_query(struct sc_span query, struct sc_span cursor, const char *prefix,
 		      struct sc_bytes *out);

@@ -62,7 +62,7 @@ replace() { # LINE...
 	warned "removed from 'subs' stay in effect"
 	printf '%s\n' a end >>subs
 	got end
-	saw got a b c d a end
+	saw got a b c d end
 	saw asked /
 }
 

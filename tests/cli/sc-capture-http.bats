@@ -14,12 +14,13 @@ jsonl=${ok}application/x-ndjson$end
 json=${ok}application/json$end
 sse=${ok}text/event-stream$end
 moved=$'Moved\r\nLocation:'
+list='text/event-stream, application/x-ndjson, */*;q=0.1'
 
 @test "JSON Lines are detected, with a BOM, CRLF, keep-alives, other bytes and no last newline" {
 	feed http "${ok}Application/JSONL; charset=utf-8$end"$'\xef\xbb\xbf{"p":0.10}\r\n\r\n \nhi\r\n\xff\n[2]'
 	run -0 --separate-stderr capture -n 4
 	[[ ${lines[*]} == '{"p":0.10} {"$text":"hi"} {"$base64":"/w=="} [2]' && -z $stderr ]]
-	saw 'request Accept:' '*/*'
+	saw 'request GET' '/ HTTP/1.1'
 	run -0 capture -n 1 --envelope
 	[[ $output == '{"id":null,"event":"message","data":{"p":0.10}}' ]]
 	run -64 capture --send hello
@@ -51,12 +52,96 @@ moved=$'Moved\r\nLocation:'
 	capture --max-message 4096 -n 2
 }
 
-@test "application/json is a feed only on request, and never in place of server-sent events" {
-	feed http "$json"$'[1]\n'
-	run -76 capture
-	[[ $output == *"add --header 'Accept: application/json'"* ]]
-	run -76 capture --sse --header 'Accept: application/json, text/event-stream'
-	prints <(echo '[1]') capture --header 'Accept: application/json' -n 1
+@test "the response to an upgrade is recorded, and a reconnect is a plain request" {
+	feed http "$jsonl"$'1\n' next http "$jsonl"$'2\n'
+	prints <(seq 2) capture -n 2
+	saw 'request \(Upgrade\|Accept\):' websocket '*/*'
+}
+
+@test "events that answer an upgrade are requested again if there is a cursor for Last-Event-ID" {
+	feed http "$sse"$'data: 9\n\n' next http "$sse"$'data: 2\n\n'
+	prints <(echo 2) capture --resume . --resume-start 1 -n 1
+	saw 'request \(Upgrade\|Last-Event-ID\):' websocket 1
+}
+
+@test "a refused upgrade or Accept header is replaced, silently, and the request that worked is kept" {
+	feed http "HTTP/1.1 403 No$end" next http "$json"$'1\n' next http "$json"$'2\n' \
+		next http "HTTP/1.1 406 No$end" next http "$jsonl"$'3\n' \
+		next http "$json{}" next http "$json{}" next http "$sse"$'data: 4\n\n'
+	prints <(seq 2) capture -n 2
+	run -0 capture --sse -n 1
+	[[ $output == 3 ]]
+	run -0 capture -n 1
+	[[ $output == 4 ]]
+	saw 'request \(Upgrade\|Accept\):' websocket "$list" "$list" text/event-stream "$list" websocket "$list" text/event-stream
+}
+
+@test "if every request fails, the first refusal counts; a WebSocket or the user's Accept gets no other" {
+	feed http "HTTP/1.1 403 No$end"$'{\n  "why": "expired"\n}\n' next http "HTTP/1.1 500 Oops$end" next http "HTTP/1.1 404 No$end"
+	run -77 capture
+	[[ $output == *'{"why": "expired"}'*'check the token'*'got 500' ]]
+	run -66 capture "${url/http/ws}"
+	run -66 capture --send login
+	run -66 capture --sse --header 'Accept: a/b'
+	saw 'request \(Upgrade\|Accept\):' websocket "$list" websocket websocket a/b
+}
+
+@test "JSON Lines of any type are recognized by their first line, and a later error page is no row" {
+	local text=${ok}text/plain$end
+
+	feed http "$text"$'\n1\n' next http "$text"$'Back soon\n' next http "$text" next http "$json"$'2\n' \
+		next http "$ok"$'application/x-json-stream\r\nContent-Length: 3'"$end"$'{}\n' next http "$text"$'3\n'
+	prints <(seq 2) capture -n 2
+	prints <(echo '{}') capture -n 1
+	run -76 capture "${url/http/ws}"
+	[[ $output == *'add --sse' ]]
+	prints <(echo 3) capture "${url/http/ws}" --sse -n 1
+}
+
+@test "a document is no feed unless its type is requested, and its POST is not repeated" {
+	feed http "$json"$'{\n "a": 1\n}\n' next http "$json" next http "${json}secret" next http "$json{}" \
+		next http "$ok"$'application/json\r\nContent-Length: 4'"$end"$'[1]\n'
+	for reason in "nor JSON Lines ('{')" 'is empty' secret 'single JSON document' 'single JSON document'; do
+		run -76 capture --data x --log t --exit-on-close 1000
+		[[ $output == *"$reason"*"add --header 'Accept: application/json'" ]]
+		run -1 grep -r secret t
+	done
+	prints /dev/null sc-log read t
+	saw body x x x x x
+	for accept in application/json 'text/event-stream, Application/JSON;stream=watch'; do
+		prints <(echo '[1]') capture --header "Accept: $accept" -n 1
+	done
+}
+
+@test "201 opens a stream only if its type says so, and --exit-on-close 1000 posts once" {
+	feed http "${sse/200/201}"$'data: 1\n\n' next http "${json/200/201}"$'{"id":1}\n'
+	prints <(echo 1) capture --data a --exit-on-close 1000 --retry 0
+	run -76 capture --data b
+	saw body a b
+}
+
+@test "{cursor} is replaced in headers, which are omitted until it has a value" {
+	feed http "$sse"$'data: "s=1;i=2"\n\n' next http "$sse"$'data: 2\n\n'
+	echo 'After: {cursor}' >headers
+	capture --resume . --header 'Range: entries={cursor}' --header-file headers -n 2
+	run -78 capture --header-file headers --resume-start '"a\r\nAfter: b"'
+	[[ $output == *'control characters'* ]]
+	run -0 capture --header-file headers --header 'Range: {cursor}' -n 1
+	[[ $output == *'add --resume'* ]]
+	saw 'request \(Range\|After\|Last-Event-ID\):' 'entries=s=1;i=2' 's=1;i=2' '{cursor}' '{cursor}'
+}
+
+@test "dropped event names cause one warning" {
+	feed http "$sse"$'event: message\ndata: 1\n\nevent: add\ndata: 7\n\nevent: delete\ndata: 7\n\n'
+	run -0 capture -n 1
+	[[ $output == 1 ]]
+	run -0 capture -n 3 --log t
+	[[ ${#lines[@]} == 1 && $output == *'add --envelope'* ]]
+	run -0 capture -n 3 --envelope --map .event
+	[[ ${lines[*]} == '"message" "add" "delete"' ]]
+}
+
+@test "JSON is never read in place of server-sent events" {
 	server events http "$sse"$'data: 1\n\n' next http "$json"$'"maintenance"\n' next http "$sse"$'data: 2\n\n'
 	prints <(seq 2) capture --sse --header 'Accept: application/json' -n 2
 }
@@ -66,6 +151,9 @@ moved=$'Moved\r\nLocation:'
 	run -76 --separate-stderr capture --sse --header 'Accept-Encoding: gzip'
 	[[ -z $output && $stderr == *'is compressed; remove any Accept-Encoding header'* ]]
 	capture --sse -n 1
+	server events http "$ok"$'text/event-stream\r\nContent-Encoding: gzip'"$end"$'\x1f\x8b\n'
+	run -76 capture
+	[[ $output == *'is compressed'* ]]
 }
 
 @test "--data gets a Content-Type, and a cursor that is escaped for it" {

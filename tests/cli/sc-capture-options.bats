@@ -268,3 +268,28 @@ redirect() { printf -v moved 'HTTP/1.1 307 Moved\r\nLocation: %s\r\n\r\n' "$1"; 
 	run -69 capture
 	[[ $output == *'more than 5 redirects'* ]]
 }
+
+@test "--map warns once if its first results are all null or boolean" {
+	seq -f '{"data":%g}' 30 >messages
+	feed text '{"event":"hello"}' file messages
+	start capture sc-capture "$url" --map .dta
+	wait_for has capture.err 'only nulls'
+	run -0 capture -n 2 --map '{price: .dta}'
+	[[ $output == *'only nulls'* ]]
+	run -0 capture -n 30 --map '.data == 3' --log t
+	[[ ${#lines[@]} == 1 && $output == *'write select(CONDITION)' ]]
+	for program in .data '{dta, data}' 'select(.data == 3)'; do
+		run -0 capture -n 30 --map "$program" --log t
+		[[ -z $output ]]
+	done
+}
+
+@test "an options file in place of the URL, and a single gap, get messages that fit" {
+	feed text 1 text 3
+	printf '%s\n' '# a feed' "--url $url -n 2 --sequence ." >feed.options
+	run -65 sc-capture feed.options
+	[[ $output == *'put --options-file before it' ]]
+	run -1 sc-capture --options-file feed.options --log t
+	[[ $output == *': it had 1 gap; for the times, run: sc-log info t' ]]
+	sc-log info t | grep 'gap at'
+}

@@ -20,7 +20,7 @@ start_etcd() {
 call() { curl -fs --unix-socket socket "http://localhost/v3/kv/$1" --data '{"key":"aw=="}'; }
 
 start_capture() {
-	start capture sc-capture "ws+unix:./socket:/v3/watch" --header 'Accept: application/json' \
+	start capture sc-capture "ws+unix:./socket:/v3/watch" \
 		--data '{"create_request":{"key":"aw==","start_revision":{cursor}}}' \
 		--map '.result.events[]?.kv' --resume .mod_revision --resume-start 1 --retry-wait 50ms --log t
 }

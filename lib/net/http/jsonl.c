@@ -8,16 +8,12 @@
 
 bool sc_jsonl_is_type(struct sc_span type)
 {
-	static const char *const types[] = {
-		"application/x-ndjson",    "application/ndjson",    "application/jsonl",
-		"application/x-jsonl",     "application/jsonlines", "application/x-jsonlines",
-		"application/stream+json",
-	};
+	char name[128];
 
-	for (size_t i = 0; i < SC_COUNT(types); i++)
-		if (sc_span_is_nocase(type, types[i]))
-			return true;
-	return false;
+	if (!sc_span_copy(name, sizeof(name), type) || !strcasestr(name, "json"))
+		return false;
+	return strcasestr(name, "ndjson") || strcasestr(name, "jsonl") ||
+	       strcasestr(name, "stream");
 }
 
 void sc_jsonl_init(struct sc_jsonl *reader, size_t line_max)

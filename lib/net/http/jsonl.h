@@ -22,7 +22,7 @@ enum sc_jsonl_end {
 	SC_JSONL_CUT,
 };
 
-/* TYPE is a media type without parameters. */
+/* Whether a media type, without parameters, names JSON Lines. There is no standard name. */
 bool sc_jsonl_is_type(struct sc_span type);
 
 void sc_jsonl_init(struct sc_jsonl *reader, size_t line_max);

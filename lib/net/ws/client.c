@@ -190,6 +190,7 @@ static void fill_ended(const struct sc_client *c, const struct sc_link *l, int64
 		.status = l->status,
 		.headers = l->refusal_fields,
 		.format = l->format,
+		.own_accept = c->accept[0] && !l->target.anonymous,
 		.close_code = l->opened_us == 0 ? 0
 			      : l->close_got    ? l->close_code
 						: 1006,

@@ -88,8 +88,13 @@ struct sc_client_message {
 	int64_t received_us;  /* wall time of the read that brought its end */
 };
 
-/* What the body of a 200 response holds. */
-enum sc_client_format { SC_CLIENT_NO_STREAM, SC_CLIENT_SSE, SC_CLIENT_JSONL };
+/* What the headers of a successful response say about its body. */
+enum sc_client_format {
+	SC_CLIENT_NO_STREAM,
+	SC_CLIENT_SSE,
+	SC_CLIENT_JSONL,
+	SC_CLIENT_UNDECLARED, /* only the body can show whether it is JSON Lines */
+};
 
 struct sc_client_opened {
 	const char *where;       /* "host:port" or "unix:/path", with " through proxy host:port" */
@@ -99,6 +104,7 @@ struct sc_client_opened {
 	bool compressed;
 	struct sc_span headers;  /* the answer's header lines, as they came */
 	enum sc_client_format format;
+	struct sc_span media_type; /* of an event stream, without parameters */
 	int64_t took_ms;         /* from the start of this try */
 	int64_t down_ms;         /* since the last connection was lost, -1 for the first one */
 	uint64_t number;         /* of this connection, from 1 */
@@ -113,6 +119,7 @@ struct sc_client_ended {
 	int status;                  /* HTTP status of a refusal, or 0 */
 	struct sc_span headers;      /* the refusal's header lines, as they came */
 	enum sc_client_format format;
+	bool own_accept;             /* the Accept header was the user's */
 	uint16_t close_code;         /* the peer's: 1005 no code, 1006 no close frame; 0 when it was not open */
 	struct sc_span close_reason; /* the peer's */
 	bool clean;                  /* both sent a close frame */
@@ -137,6 +144,9 @@ struct sc_client_hooks {
 	/* Before each attempt, which then waits for sc_client_begin or sc_client_abort. With this
 	 * hook, the options need no URL. */
 	void (*prepare)(void *arg);
+	/* For each of the user's header lines. Returns 1 if the line is for the feed's cursor, and
+	 * has been replaced; an empty one is omitted. */
+	int (*header)(void *arg, struct sc_span *line, struct sc_err *err);
 	void (*connecting)(void *arg, const char *where);
 	void (*opened)(void *arg, const struct sc_client_opened *opened);
 	void (*message)(void *arg, const struct sc_client_message *message);
@@ -161,11 +171,14 @@ struct sc_client_target {
 	/* Request an event stream instead of an upgrade. Messages are then pieces of the response
 	 * body; there are no pings, and the caller must not send. */
 	bool events;
+	bool or_events;               /* request an upgrade, but read an event stream if one arrives */
 	bool jsonl;                   /* a response of JSON Lines is an event stream too */
+	bool undeclared;              /* and so is one that might be JSON Lines */
 	const char *accept;           /* with `events`, the default of that header */
 	const char *content_type;     /* the same; if it is not NULL, `body` is sent with POST */
 	struct sc_span body;          /* must stay valid until `opened` or `ended` */
 	struct sc_span last_event_id; /* or empty; must stay valid until `opened` or `ended` */
+	bool id_is_cursor;            /* omit that if a header has the cursor */
 	bool anonymous; /* another origin: no custom headers, credentials, certificate or server name */
 	bool secret;    /* errors do not quote the response, which may repeat the URL */
 };

@@ -144,6 +144,7 @@ void sc_client_link_opened(struct sc_client *c, struct sc_span headers)
 		.compressed = l->compressed,
 		.headers = headers,
 		.format = l->format,
+		.media_type = l->media_type,
 		.took_ms = (now - l->begun_us) / 1000,
 		.down_ms = c->down_since_us < 0 ? -1 : (now - c->down_since_us) / 1000,
 		.number = ++c->number,

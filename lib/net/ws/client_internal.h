@@ -20,7 +20,7 @@
 #include "net/ws/ws.h"
 
 #define SC_CLIENT_READ_SIZE (256u << 10)
-#define SC_CLIENT_TYPE_SIZE 100 /* for a media type */
+#define SC_CLIENT_TYPE_SIZE 512 /* for a list of media types */
 
 enum sc_link_state {
 	SC_LINK_CONNECT,
@@ -39,6 +39,7 @@ struct sc_link {
 	struct sc_client_target target; /* without the URL */
 	struct sc_httpanswer response; /* of an event stream */
 	enum sc_client_format format;
+	struct sc_span media_type;     /* in the client's `in`, until the body is read */
 	char address[160];
 	struct sc_watch *watch;
 	struct sc_timer *timer;

@@ -489,8 +489,20 @@ static void deadline(struct sc_link *l, int64_t after_ms)
 	sc_link_arm(l);
 }
 
+/* An event stream has no pings, so TCP keepalive stands in for them. */
+static void keep_alive(int fd, int64_t ping_ms)
+{
+	int on = 1, seconds = ping_ms < 3600000 ? (int)(ping_ms + 999) / 1000 : 3600;
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof(seconds));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds));
+}
+
 static void opened(struct sc_link *l, struct sc_span headers)
 {
+	if (l->target.events && l->client->o.ping_ms > 0)
+		keep_alive(l->net.fd, l->client->o.ping_ms);
 	l->state = SC_LINK_OPEN;
 	l->opened_us = l->last_read_us = l->last_message_us = sc_mono_us();
 	l->next_ping_us = l->ws ? l->opened_us + l->client->o.ping_ms * 1000 : INT64_MAX;
@@ -555,13 +567,6 @@ static void dialed(void *arg, int fd, const char *address, const struct sc_err *
 	snprintf(l->address, sizeof(l->address), "%s", address);
 	/* Unanswered pings end the connection also while we do not read. Fails on a unix socket. */
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof(limit_ms));
-	if (l->target.events && o->ping_ms > 0) { /* TCP keepalive stands in for pings */
-		int on = 1, seconds = o->ping_ms < 3600000 ? (int)(o->ping_ms + 999) / 1000 : 3600;
-
-		(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof(seconds));
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds));
-	}
 	if (sc_transport_start(&l->net, fd, &err) < 0)
 		sc_link_fail(l, &err);
 	else

@@ -34,14 +34,21 @@ static bool reserved(struct sc_span name)
 /* Which of the standard headers the user's own ones replace. */
 struct given {
 	bool host, user_agent, authorization, origin, subprotocol, accept, content_type;
+	bool cursor; /* one of them is for the cursor */
 	char accept_value[SC_CLIENT_TYPE_SIZE];
 };
 
-static int put_line(struct sc_bytes *out, struct sc_span line, const struct sc_textfile *from,
-		    struct given *g, struct sc_err *err)
+static int put_line(struct sc_client *c, struct sc_bytes *out, struct sc_span line,
+		    const struct sc_textfile *from, struct given *g, struct sc_err *err)
 {
 	struct sc_http_field field;
+	int replaced = c->hooks.header ? c->hooks.header(c->arg, &line, err) : 0;
 
+	if (replaced < 0)
+		return replaced;
+	g->cursor |= replaced > 0;
+	if (replaced && !line.len)
+		return 0;
 	if (!sc_http_parse_field(line, &field))
 		return sc_textfile_error(from, err, SC_E_CONFIG,
 					 "expected NAME: VALUE on one line");
@@ -64,14 +71,15 @@ static int put_line(struct sc_bytes *out, struct sc_span line, const struct sc_t
 	return 0;
 }
 
-static int put_file(struct sc_bytes *out, const char *path, struct given *g, struct sc_err *err)
+static int put_file(struct sc_client *c, struct sc_bytes *out, const char *path, struct given *g,
+		    struct sc_err *err)
 {
 	struct sc_textfile file;
 	struct sc_span line;
 	int rc = sc_textfile_read(&file, path, "header file", FILE_MAX, err);
 
 	while (rc == 0 && sc_textfile_entry(&file, &line))
-		rc = put_line(out, line, &file, g, err);
+		rc = put_line(c, out, line, &file, g, err);
 	sc_textfile_done(&file);
 	return rc;
 }
@@ -121,9 +129,9 @@ static int put_own(struct sc_client *c, struct sc_bytes *own, struct given *g, s
 	int rc = 0;
 
 	for (size_t i = 0; i < c->o.header_count && rc == 0; i++)
-		rc = put_line(own, sc_span_str(c->o.headers[i]), &option, g, err);
+		rc = put_line(c, own, sc_span_str(c->o.headers[i]), &option, g, err);
 	for (size_t i = 0; i < c->o.header_file_count && rc == 0; i++)
-		rc = put_file(own, c->o.header_files[i], g, err);
+		rc = put_file(c, own, c->o.header_files[i], g, err);
 	memcpy(c->accept, g->accept_value, sizeof(c->accept));
 	return rc;
 }
@@ -254,6 +262,8 @@ int sc_link_put_upgrade(struct sc_link *l, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
+	if (g.cursor && l->target.id_is_cursor)
+		l->target.last_event_id = SC_SPAN("");
 	rc = put_agent_and_origin(o, &g, out);
 	if (rc == 0 && l->target.events)
 		return put_event_request(l, &g, err);

@@ -1,10 +1,10 @@
 /* net/ws/client_response.c: the server's response to the upgrade. libwebsockets sees only a 101, so
  * the status, headers and body of a refusal are available for the error and the retry policy. */
-#include <ctype.h>
 #include <stdio.h>
 
 #include "base/clock.h"
 #include "base/peer.h"
+#include "json/scan.h"
 #include "net/http/client/httphead.h"
 #include "net/http/jsonl.h"
 #include "net/ws/client_internal.h"
@@ -16,19 +16,28 @@ static int refuse(struct sc_err *err, const char *reason)
 	return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at", "%s", reason);
 }
 
-/* The start of what a server says to a refusal, when it is plain words. */
+/* The start of a refusal's body: the first line of text, or JSON without its indentation. */
 static size_t body_words(struct sc_span body, char *ret_text, size_t size)
 {
 	size_t n = 0;
+	bool is_json;
 
-	while (body.len && isspace((unsigned char)body.data[0]))
-		body = sc_span(body.data + 1, body.len - 1);
-	if (body.len && body.data[0] != '<')
-		while (n < body.len && n < size - 1 && (unsigned char)body.data[n] >= ' ' &&
-		       body.data[n] != 0x7f)
-			n++;
-	if (n)
-		memcpy(ret_text, body.data, n);
+	body = sc_json_trim(body);
+	if (sc_span_starts(body, SC_SPAN("<")))
+		body.len = 0;
+	is_json = sc_span_starts(body, SC_SPAN("{")) || sc_span_starts(body, SC_SPAN("["));
+	while (body.len && n < size - 1) {
+		const char c = body.data[0];
+
+		if (is_json && (c == '\r' || c == '\n')) {
+			body = sc_json_trim(body);
+			continue;
+		}
+		if ((unsigned char)c < ' ' || c == 0x7f)
+			break;
+		ret_text[n++] = c;
+		body = sc_span_skip(body, 1);
+	}
 	ret_text[n] = '\0';
 	return n;
 }
@@ -36,7 +45,7 @@ static size_t body_words(struct sc_span body, char *ret_text, size_t size)
 static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
 		   struct sc_err *err)
 {
-	char words[100] = "";
+	char words[180] = "";
 	struct sc_span location;
 	int code = head->status == 401 || head->status == 403 || head->status == 407 ? SC_E_NOAUTH
 		   : head->status == 404 || head->status == 410                      ? SC_E_NOLOG
@@ -88,36 +97,62 @@ static bool offered(const char *list, struct sc_span one)
 	return false;
 }
 
+static struct sc_span without_parameters(struct sc_span type)
+{
+	return sc_span_trim(sc_span_split(&type, ';'));
+}
+
 static struct sc_span media_type(const struct sc_httphead *head)
 {
 	struct sc_span value = SC_SPAN("");
 
 	(void)sc_httphead_find(head, "Content-Type", 0, &value);
-	return sc_span_trim(sc_span_split(&value, ';'));
+	return without_parameters(value);
 }
 
-/* Many feeds are application/json, but so is an error page or a REST resource, which must not be
- * requested forever. Such a type therefore counts only if the user asked for exactly it. */
-static enum sc_client_format stream_format(const struct sc_link *l, const struct sc_httphead *head)
+/* Whether the user's own Accept header names TYPE. */
+static bool is_requested(const struct sc_client *c, struct sc_span type)
 {
-	struct sc_span type = media_type(head);
-	bool requested = type.len && sc_span_is_nocase(type, l->client->accept);
+	for (struct sc_span list = sc_span_str(c->accept); type.len && list.len;) {
+		struct sc_span item = without_parameters(sc_http_next_item(&list));
 
+		if (item.len == type.len && !strncasecmp(item.data, type.data, type.len))
+			return true;
+	}
+	return false;
+}
+
+static enum sc_client_format stream_format(const struct sc_link *l, int status)
+{
+	const struct sc_span type = l->media_type;
+
+	if (status != 200 && status != 201)
+		return SC_CLIENT_NO_STREAM;
 	if (sc_span_starts_nocase(type, "text/event-stream"))
 		return SC_CLIENT_SSE;
-	if (l->target.jsonl && (requested || sc_jsonl_is_type(type)))
+	if (l->target.jsonl && sc_jsonl_is_type(type))
 		return SC_CLIENT_JSONL;
-	return SC_CLIENT_NO_STREAM;
+	/* Any other 201 describes a new resource, and each reconnect would create another. */
+	if (status == 201 || !l->target.jsonl)
+		return SC_CLIENT_NO_STREAM;
+	/* A list that was copied from a browser names text/html, but does not mean it as a feed. */
+	if (sc_span_is_nocase(type, "text/html") && !sc_span_is_nocase(type, l->client->accept))
+		return SC_CLIENT_NO_STREAM;
+	if (is_requested(l->client, type))
+		return SC_CLIENT_JSONL;
+	return l->target.undeclared ? SC_CLIENT_UNDECLARED : SC_CLIENT_NO_STREAM;
 }
 
-/* Any bytes split into lines, so compressed ones would become rows. */
+/* Compressed bytes would become rows of JSON Lines, or be ignored in server-sent events. */
 static int check_encoding(struct sc_link *l, const struct sc_httphead *head, struct sc_err *err)
 {
 	struct sc_span encoding;
 
-	if (l->format != SC_CLIENT_JSONL ||
-	    !sc_httphead_find(head, "Content-Encoding", 0, &encoding) ||
+	if (!sc_httphead_find(head, "Content-Encoding", 0, &encoding) || !encoding.len ||
 	    sc_span_is_nocase(encoding, "identity"))
+		return 0;
+	/* Some servers put "none" there to stop a proxy from compressing, and some their charset. */
+	if (sc_span_is_nocase(encoding, "none") || sc_span_is_nocase(encoding, "utf-8"))
 		return 0;
 	l->status = head->status;
 	sc_err_set(err, SC_E_PROTOCOL, sc_link_tried(l), "the response is compressed");
@@ -129,9 +164,6 @@ static int check_encoding(struct sc_link *l, const struct sc_httphead *head, str
 static void advise_on_stream(const struct sc_link *l, const struct sc_httphead *head,
 			     struct sc_err *err)
 {
-	static const char *const vague_types[] = { "application/json", "application/octet-stream",
-						   "text/plain" };
-
 	if (head->status == 405 && l->target.content_type)
 		sc_err_next(err, "check the URL, or remove --data to use GET");
 	else if (head->status == 405 && l->target.jsonl)
@@ -143,15 +175,19 @@ static void advise_on_stream(const struct sc_link *l, const struct sc_httphead *
 	if (l->target.events)
 		sc_err_next(err, "the Content-Type is not text/event-stream%s: check the URL",
 			    l->target.jsonl ? " or JSON Lines" : "");
-	for (size_t i = 0; l->target.jsonl && i < SC_COUNT(vague_types); i++)
-		if (sc_span_is_nocase(media_type(head), vague_types[i]))
-			sc_err_next(err,
-				    "check the URL%s; if the feed is JSON Lines, add --header "
-				    "'Accept: %s'",
-				    l->target.events
-					    ? ""
-					    : ", and that any proxy forwards the Upgrade header",
-				    vague_types[i]);
+	else if (l->target.or_events && l->target.jsonl && !l->target.undeclared)
+		sc_err_next(err, "check the URL, and that any proxy forwards the Upgrade header; "
+				 "for an HTTP feed, add --sse");
+}
+
+static bool reads_as_stream(const struct sc_link *l)
+{
+	/* An upgrade request has no Last-Event-ID, so these events do not start at the cursor. */
+	const bool misses_cursor = l->format == SC_CLIENT_SSE && l->target.last_event_id.len;
+
+	if (l->format == SC_CLIENT_NO_STREAM)
+		return false;
+	return l->target.events || (l->target.or_events && !misses_cursor);
 }
 
 static int judge(struct sc_link *l, const struct sc_httphead *head, struct sc_span body,
@@ -159,10 +195,14 @@ static int judge(struct sc_link *l, const struct sc_httphead *head, struct sc_sp
 {
 	struct sc_span value, accept = SC_SPAN(""), extension = SC_SPAN("");
 
-	if (head->status == 200)
-		l->format = stream_format(l, head);
-	if (l->target.events && l->format != SC_CLIENT_NO_STREAM)
+	l->media_type = media_type(head);
+	l->format = stream_format(l, head->status);
+	if (reads_as_stream(l)) {
+		sc_ws_free(l->ws);
+		l->ws = NULL;
+		l->target.events = true;
 		return check_encoding(l, head, err);
+	}
 	if (l->target.events || head->status != 101) {
 		int rc = refused(l, head, body, err);
 

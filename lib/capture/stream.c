@@ -1,0 +1,173 @@
+/* capture/stream.c: splits the body of an HTTP response into messages, and finds out if it is a feed. */
+#include "base/jsonw.h"
+#include "base/peer.h"
+#include "capture/capture_internal.h"
+#include "json/line.h"
+#include "net/http/client/httphead.h"
+
+#define TRIED "cannot read the feed"
+#define NOT_JSON "is neither server-sent events nor JSON Lines"
+#define DOCUMENT "is a single JSON document"
+
+void sc_feed_stream_init(struct sc_capture *c)
+{
+	sc_bytes_init(&c->stream.envelope, SIZE_MAX / 4);
+	sc_sse_init(&c->stream.sse, c->o->connection.message_max);
+	sc_jsonl_init(&c->stream.jsonl, c->o->connection.message_max);
+}
+
+void sc_feed_stream_done(struct sc_capture *c)
+{
+	sc_jsonl_done(&c->stream.jsonl);
+	sc_sse_done(&c->stream.sse);
+	sc_bytes_done(&c->stream.envelope);
+}
+
+void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *opened)
+{
+	const struct sc_httphead head = { .fields = opened->headers };
+	struct sc_feed_stream *s = &c->stream;
+	struct sc_span length;
+
+	s->bytes = s->events = s->document_bytes = 0;
+	s->bad = false;
+	s->unproven = opened->format == SC_CLIENT_UNDECLARED;
+	sc_err_clear(&s->no_feed);
+	sc_jsonl_begin(&s->jsonl);
+	sc_sse_begin(&s->sse);
+	if (!s->unproven || !sc_span_copy(s->type, sizeof(s->type), opened->media_type))
+		s->type[0] = '\0';
+	if (strcasestr(s->type, "json") && sc_httphead_find(&head, "Content-Length", 0, &length))
+		(void)sc_u64_parse(length, &s->document_bytes);
+}
+
+/* Returns 0, as there is no message. The output of --url-cmd is secret, and LINE may repeat it. */
+static int refuse(struct sc_capture *c, const char *what, struct sc_span line)
+{
+	struct sc_feed_stream *s = &c->stream;
+
+	sc_err_set(&s->no_feed, SC_E_PROTOCOL, TRIED, "the response %s", what);
+	line = sc_utf8_truncate(line, 100);
+	if (line.len && !c->o->url_command && sc_utf8_valid(line) && sc_http_text(line))
+		sc_peer_quote(&s->no_feed, " ('%.*s')", (int)line.len, line.data);
+	if (s->type[0]) {
+		sc_err_next(&s->no_feed,
+			    "check the URL; to record its lines anyway, add --header 'Accept: %s'",
+			    s->type);
+		sc_peer_mark_advice(&s->no_feed);
+	} else {
+		sc_err_next(&s->no_feed, "check the URL");
+	}
+	sc_err_field_int(&s->no_feed, "http_status", 200);
+	s->bad = true;
+	sc_client_abort(c->pipe.client, &s->no_feed);
+	return 0;
+}
+
+static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct sc_err *err)
+{
+	struct sc_json data;
+	struct sc_jsonw w;
+
+	sc_bytes_clear(&c->stream.envelope);
+	w = sc_jsonw_bytes(&c->stream.envelope);
+	sc_jsonw_object(&w, NULL);
+	sc_jsonw_span_or_null(&w, "id", sc_bytes_span(&c->stream.sse.id));
+	sc_jsonw_str(&w, "event", event->name[0] ? event->name : "message");
+	if (sc_json_scan(event->data, &data, NULL) == 0)
+		sc_jsonw_raw(&w, "data", data.text);
+	else if (sc_utf8_valid(event->data))
+		sc_jsonw_utf8(&w, "data", event->data);
+	else
+		sc_jsonw_check(&w, sc_wrap_message(event->data, true, sc_jsonw_value(&w, "data")));
+	if (sc_jsonw_finish(&w) < 0)
+		return sc_err_nomem(err, "cannot read an event of");
+	event->data = sc_bytes_span(&c->stream.envelope);
+	return 0;
+}
+
+/* A JSON line is an event without a name. */
+static int to_message(struct sc_capture *c, struct sc_sse_event event, struct sc_span *ret_message,
+		      struct sc_err *err)
+{
+	const bool is_named = event.name[0] && strcmp(event.name, "message") != 0;
+	int rc = c->o->envelope ? wrap_event(c, &event, err) : 0;
+
+	if (rc < 0)
+		return rc;
+	if (is_named && !c->o->envelope && !c->stream.warned_names) {
+		c->stream.warned_names = true;
+		sc_pipe_warning(c, "the feed names its events, but only their data is recorded; "
+				   "add --envelope to keep the names");
+	}
+	c->stream.events++;
+	*ret_message = event.data;
+	return 1;
+}
+
+static int take_line(struct sc_capture *c, struct sc_span line, bool ends_document,
+		     struct sc_span *ret_message, struct sc_err *err)
+{
+	struct sc_json value;
+
+	if (c->stream.unproven && sc_json_scan(line, &value, NULL) < 0)
+		return refuse(c, NOT_JSON, line);
+	/* An error page or a REST resource must not be requested forever. */
+	if (c->stream.unproven && ends_document && !c->negotiation.settled)
+		return refuse(c, DOCUMENT, line);
+	c->stream.unproven = false;
+	return to_message(c, (struct sc_sse_event){ "", line }, ret_message, err);
+}
+
+static int read_line(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
+		     struct sc_err *err)
+{
+	struct sc_feed_stream *s = &c->stream;
+	const size_t available = input->len;
+	struct sc_span line;
+	int rc = sc_jsonl_read(&s->jsonl, input, &line, err);
+
+	s->bytes += available - input->len;
+	if (rc == SC_E_PROTOCOL && s->unproven && !c->negotiation.settled) {
+		refuse(c, "starts with a line that is too long", SC_SPAN(""));
+		sc_err_next(&s->no_feed, "check the URL, or raise --max-message");
+		return 0;
+	}
+	return rc <= 0 ? rc : take_line(c, line, s->bytes == s->document_bytes, ret_message, err);
+}
+
+int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
+			struct sc_err *err)
+{
+	struct sc_sse_event event;
+	size_t used = 0;
+	int rc;
+
+	if (sc_capture_is_jsonl(c))
+		return read_line(c, input, ret_message, err);
+	rc = sc_sse_read(&c->stream.sse, input->data, input->len, &used, &event, err);
+	*input = sc_span_skip(*input, used);
+	return rc <= 0 ? rc : to_message(c, event, ret_message, err);
+}
+
+int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
+			  struct sc_span *ret_message, struct sc_err *err)
+{
+	struct sc_feed_stream *s = &c->stream;
+	const bool had_no_line = s->unproven && ended->complete;
+	/* A quiet feed may end its response on a timer, but does not do so at once. */
+	const bool may_be_quiet = c->negotiation.settled || ended->outcome >= SC_OUTCOME_LASTED;
+	struct sc_span line;
+	enum sc_jsonl_end end = sc_jsonl_finish(&s->jsonl, &line);
+
+	if (end == SC_JSONL_WHOLE)
+		return take_line(c, line, ended->complete, ret_message, err);
+	if (end == SC_JSONL_NOTHING)
+		return had_no_line && !may_be_quiet ? refuse(c, "is empty", SC_SPAN("")) : 0;
+	ended->complete = false;
+	if (had_no_line)
+		return refuse(c, NOT_JSON, sc_bytes_span(&s->jsonl.line));
+	if (!c->pipe.ending)
+		sc_pipe_warning(c, "the response ended inside a line, which was dropped");
+	return 0;
+}
