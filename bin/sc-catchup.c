@@ -2,9 +2,11 @@
  * server. */
 #include <stdio.h>
 
+#include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/stop.h"
-#include "archive/archive_url.h"
+#include "history/verify.h"
+#include "log/directory.h"
 #include "pipe/local.h"
 
 #define TRIED "cannot catch up"
@@ -75,11 +77,6 @@ static const struct sc_opt options[] = {
 	{ .name = NULL },
 };
 
-static bool is_archive(const char *place)
-{
-	return sc_store_is_url(place) || sc_archive_is_directory(place);
-}
-
 static int open_history(const struct opts *o, const char *operand, bool is_first,
 			const struct sc_store_settings *settings, struct sc_source *source,
 			struct sc_err *err)
@@ -89,7 +86,7 @@ static int open_history(const struct opts *o, const char *operand, bool is_first
 	int rc = 0;
 
 	source->name = operand;
-	if (is_archive(place))
+	if (sc_log_is_archive(place))
 		rc = sc_store_locate(&place, url, err);
 	else if (archive && !strcmp(archive, "none"))
 		archive = SC_HISTORY_NONE;
@@ -108,18 +105,6 @@ static int open_history(const struct opts *o, const char *operand, bool is_first
 	return rc;
 }
 
-/* ERR names lost rows at which a replay would stop. Whether a proof does depends on their acceptance. */
-static int select_with_loss(struct sc_selection rows, struct sc_source *s, struct sc_err *err)
-{
-	int rc = sc_history_select(s->history, &rows, false, &s->from, &s->end, err);
-
-	if (rc != SC_E_DATA || !sc_selection_is_from_earliest(&rows))
-		return rc;
-	rows.range.from_given = true;
-	rows.range.from = err->first;
-	return sc_history_select(s->history, &rows, false, &s->from, &s->end, err);
-}
-
 static int verify(const struct opts *o, const struct sc_source *s, struct sc_err *err)
 {
 	struct sc_log_proof p;
@@ -127,6 +112,7 @@ static int verify(const struct opts *o, const struct sc_source *s, struct sc_err
 
 	if (rc < 0)
 		return rc;
+	sc_meter_end();
 	sc_log_proof_write(stdout, &p, o->common.json, false);
 	return rc;
 }
@@ -180,7 +166,7 @@ static int check(const struct opts *o, char *const *operands, struct sc_err *err
 	if (o->verify && printing_option(o))
 		return sc_err_set(err, SC_E_USAGE, TRIED, "--verify and --%s exclude each other",
 				  printing_option(o));
-	if (o->archive && is_archive(operands[0]))
+	if (o->archive && sc_log_is_archive(operands[0]))
 		return sc_opt_clash(err, TRIED, "the operand is already an archive",
 				    "omit --archive, or specify a log");
 	return sc_selection_check(&o->rows, TRIED, err);
@@ -228,12 +214,18 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	local.replay.names = o->names || count > 1;
 	if (rc == 0 && o->time_from)
 		rc = sc_jq_compile(o->time_from, &local.replay.time_from, err);
+	if (o->verify)
+		sc_meter_begin("verify", &o->common);
+	else if (!o->consumer.exec.command)
+		sc_meter_begin_output("read", &o->common);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = open_history(o, operands[i], i == 0, &settings, &local.replay.sources[i], err);
 	if (rc == 0) {
+		struct sc_source *s = local.replay.sources;
+
 		rc = sc_local_position(&local, err);
 		if (rc < 0 && o->verify && (rc == SC_E_DATA || sc_err_has_cause(err, SC_CAUSE_GAP)))
-			rc = select_with_loss(rows, local.replay.sources, err);
+			rc = sc_history_select_to_verify(s->history, rows, &s->from, &s->end, err);
 	}
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = say_end(o, &local.replay.sources[i], err);

@@ -7,6 +7,7 @@
 #include "cast/client/outbox.h"
 #include "cast/client/publication.h"
 #include "cast/wire/target.h"
+#include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/say.h"
 #include "durable/client/dspub.h"
@@ -307,6 +308,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return rc;
 	sc_net_opts_fill(&o->net, &p.connection);
 	sc_urls_fill(&urls, &p.connection);
+	if (!o->ask)
+		sc_meter_begin_input("publish", &o->common);
 	rc = ds ? run_ds(o, &p, &result, err) : sc_publication_run(&p, &result, err);
 	if (!o->ask)
 		report(&result);

@@ -6,9 +6,11 @@
 
 #include "base/jsonw.h"
 #include "cast/client/subscription.h"
+#include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/say.h"
 #include "durable/client/dssub.h"
+#include "json/jq/condition.h"
 #include "net/ws/opts.h"
 #include "pipe/consumer.h"
 #include "pipe/urls.h"
@@ -407,6 +409,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = check_archive(s.archive, err);
 	if (rc < 0)
 		return rc;
+	sc_jq_check_condition(o->rows.where, sc_say_warning);
+	if (!o->consumer.exec.command)
+		sc_meter_begin_output("subscribe", &o->common);
 	rc = durable ? run_ds(o, &s, &result, err) : run_streamcast(o, &s, &result, err);
 	sc_say(SC_INFO, "%llu rows, %llu lines, last offset %llu, next %llu",
 	       (unsigned long long)result.rows, (unsigned long long)result.lines,

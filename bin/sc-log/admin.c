@@ -53,7 +53,7 @@ static int check_range(const struct verify_opts *o, const char *path, struct sc_
 	if (o->to_given && o->to < (o->from ? o->from : 1))
 		return sc_err_set(err, SC_E_USAGE, "cannot verify", "--to is before %s",
 				  o->from ? "--from" : "the first offset, 1");
-	if (!o->from)
+	if (!o->from || sc_log_is_archive(path))
 		return 0;
 	rc = sc_log_open(path, SC_LOG_READ, &log, err);
 	if (rc == 0)
@@ -78,6 +78,9 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_log_proof p;
 	int rc = check_range(o, operands[0], err);
 
+	sc_meter_begin("verify", &o->common);
+	if (rc == 0 && sc_log_is_archive(operands[0]))
+		return verify_archive(o, operands[0], err);
 	if (rc == 0)
 		rc = sc_log_verify(operands[0], o->from, o->to, &p, err);
 	if (rc == SC_E_DATA)
@@ -89,7 +92,9 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 		       "%llu file%s in journal/ or sealed/ belong%s to no part of the log",
 		       (unsigned long long)p.orphans, p.orphans == 1 ? "" : "s",
 		       p.orphans == 1 ? "s" : "");
+	sc_meter_end();
 	sc_log_proof_write(stdout, &p, o->common.json, true);
+	sc_meter_begin("verify the table", &o->common);
 	return sc_upkeep_verify(operands[0], o->from,
 				o->to && o->to < UINT64_MAX ? o->to + 1 : UINT64_MAX,
 				sc_say_warning, err);
@@ -103,6 +108,7 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 
 	if (!o->before_given)
 		return sc_err_set(err, SC_E_USAGE, "cannot trim", "--before N is missing");
+	sc_meter_begin("trim", &o->common);
 	rc = sc_log_open(operands[0], SC_LOG_REPAIR, &log, err);
 	if (rc == 0)
 		rc = sc_holdings_trim(log, o->before, o->drop_unarchived, sc_say_warning, err);
@@ -140,9 +146,10 @@ int run_source(const void *given, char *const *operands, struct sc_err *err)
 int run_reindex(const void *given, char *const *operands, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
-	int rc = sc_log_reindex(operands[0], err);
+	int rc;
 
-	(void)given;
+	sc_meter_begin("reindex", given);
+	rc = sc_log_reindex(operands[0], err);
 	if (rc == 1 && sc_log_open(operands[0], SC_LOG_READ, &log, NULL) == 0)
 		sc_damage_hint_unsealed(log);
 	sc_log_close(log);

@@ -19,7 +19,8 @@ const struct sc_opt append_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(mirror),
 	  .help = "keep the offsets of [offset,msg] lines, and also the times of [offset,time,msg] "
-		  "lines, to create an exact copy" },
+		  "lines, to create an exact copy; import [null,time,msg] lines at the next "
+		  "offsets" },
 	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(contiguous),
@@ -156,6 +157,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		.pairs = o->pairs || o->mirror || o->source ? SC_PAIRS_ALWAYS
 			 : o->no_pairs                      ? SC_PAIRS_NEVER
 							    : SC_PAIRS_AUTO,
+		.warn_nested = true,
 		.bare_records = o->no_pairs,
 		.wrap = o->wrap,
 		.mirror = o->mirror,
@@ -181,6 +183,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	if (o->wrap && sc_log_schema(appender.log))
 		sc_say(SC_WARNING, "--wrap has no effect on a log with a schema");
 	report_begin(&in);
+	sc_meter_begin_input("append", &o->common);
 	rc = sc_intake_run(&appender.log, &in, &result, err);
 	rc = report_end(&in, &result, rc, err);
 out:

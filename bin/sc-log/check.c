@@ -56,7 +56,7 @@ static int measure(const struct check_opts *o, const char *path, struct sc_healt
 						  .omit_delays = !o->levels, .may_give_up = true };
 	struct sc_log *log = NULL;
 	struct sc_err ignored;
-	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
+	int rc = sc_log_open(path, SC_LOG_READ, &log, err);
 
 	if (rc == 0)
 		rc = sc_health_read(log, &limits, h, err);

@@ -498,7 +498,7 @@ static void print_summary(struct sc_log *log, const struct sc_log_state *s,
 		print_archive(a, ", ");
 }
 
-static int describe(const char *path, bool json, bool listed, struct sc_err *err)
+static int describe_log(const char *path, bool json, bool listed, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = 64U << 20 };
 	struct archive_info archive = { .url = NULL };
@@ -506,7 +506,7 @@ static int describe(const char *path, bool json, bool listed, struct sc_err *err
 	struct sc_log_usage usage;
 	struct sc_log_state state;
 	struct sc_log *log = NULL;
-	int rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
+	int rc = sc_log_open(path, SC_LOG_READ, &log, err);
 
 	if (rc == 0)
 		rc = sc_log_state(log, &state, err);
@@ -536,6 +536,12 @@ static int describe(const char *path, bool json, bool listed, struct sc_err *err
 	sc_bytes_done(&text);
 	sc_log_close(log);
 	return rc;
+}
+
+static int describe(const char *path, bool json, bool listed, struct sc_err *err)
+{
+	return sc_log_is_archive(path) ? print_archive_info(path, json, listed, err)
+				       : describe_log(path, json, listed, err);
 }
 
 static void print_failure(const char *path, bool json, const struct sc_err *err)

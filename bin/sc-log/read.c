@@ -1,7 +1,6 @@
 /* read.c: the read and tail subcommands. */
 #include <unistd.h>
 
-#include "archive/archive_url.h"
 #include "archive/holdings.h"
 #include "pipe/local.h"
 #include "sc-log.h"
@@ -121,13 +120,6 @@ static int position(struct read_opts *o, struct sc_local *local, struct sc_err *
 	return rc < 0 ? rc : check_start(o, log, source->from, err);
 }
 
-int explain_operand(const char *path, int rc, struct sc_err *err)
-{
-	if (rc < 0 && sc_archive_is_directory(path))
-		sc_err_next(err, "this is an archive; print it with: sc-catchup %s", SC_WORD(path));
-	return rc;
-}
-
 static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 {
 	const struct sc_store_settings settings = {
@@ -151,11 +143,13 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 	local.replay.contiguous = o.contiguous;
 	if (rc < 0)
 		return sc_local_close(&local, rc, err);
+	if (!o.consumer.exec.command)
+		sc_meter_begin_output("read", &o.common);
 	rc = sc_history_open(path, o.archive ? o.archive : SC_HISTORY_NONE, &settings,
 			     &local.replay.sources->history, err);
 	if (rc == 0)
 		rc = position(&o, &local, err);
-	if (explain_operand(path, rc, err) == 0)
+	if (rc == 0)
 		rc = sc_local_run(&local, err);
 	return sc_local_close(&local, rc, err);
 }

@@ -121,7 +121,9 @@ int run_replicate(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_stop_begin(RELEASE_GRACE_MS, 0, err);
 	if (rc < 0)
 		return rc;
-	if (!o->once)
+	if (o->once)
+		sc_meter_begin("replicate", &o->common);
+	else
 		sc_notify_init();
 	rc = sc_replication_open(&store, &replication, err);
 	if (rc == 0) {
@@ -139,6 +141,7 @@ int run_attach(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_replication *replication = NULL;
 	int rc = require_store(o, "cannot attach", err);
 
+	sc_meter_begin("attach", &o->common);
 	store.stop = NULL; /* it may be killed at any point */
 	if (rc == 0)
 		rc = sc_replication_attach(&store, err);

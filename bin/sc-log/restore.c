@@ -179,7 +179,7 @@ int run_backup(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_log *log = NULL;
 	int rc = sc_log_open(operands[0], SC_LOG_READ, &log, err);
 
-	(void)given;
+	sc_meter_begin("backup", given);
 	if (rc == 0)
 		rc = sc_log_backup(log, operands[1], err);
 	sc_log_close(log);

@@ -119,7 +119,7 @@ static int retire_consumer(const struct retire_opts *o, const char *path, struct
 	if (!sc_consumer_name_valid(sc_span_str(o->consumer)))
 		return sc_opt_clash(err, "cannot use --consumer", "the name is invalid",
 				    "use " SC_CONSUMER_NAME_RULE);
-	rc = explain_operand(path, sc_log_open(path, SC_LOG_READ, &log, err), err);
+	rc = sc_log_open(path, SC_LOG_READ, &log, err);
 	if (rc == 0)
 		rc = retire_name(path, o->consumer, err);
 	sc_log_close(log);

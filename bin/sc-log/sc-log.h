@@ -13,6 +13,7 @@
 #include "appender/appender.h"
 #include "appender/schema_file.h"
 #include "base/jsonw.h"
+#include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/stop.h"
 #include "history/selection.h"
@@ -143,8 +144,6 @@ int status_after_stop(int rc);
 
 int run_create(const void *given, char *const *operands, struct sc_err *err);
 int run_append(const void *given, char *const *operands, struct sc_err *err);
-/* RC, which may be a failure to open PATH. For an archive or a dangling link, corrects the advice. */
-int explain_operand(const char *path, int rc, struct sc_err *err);
 int run_read(const void *given, char *const *operands, struct sc_err *err);
 int run_tail(const void *given, char *const *operands, struct sc_err *err);
 int run_info(const void *given, char *const *operands, struct sc_err *err);
@@ -155,6 +154,10 @@ int run_retire(const void *given, char *const *operands, struct sc_err *err);
 int run_revive(const void *given, char *const *operands, struct sc_err *err);
 int run_source(const void *given, char *const *operands, struct sc_err *err);
 int run_reindex(const void *given, char *const *operands, struct sc_err *err);
+
+/* archive.c: info and verify for the archive at PLACE. LISTED: as one line of a directory's list. */
+int print_archive_info(const char *place, bool json, bool listed, struct sc_err *err);
+int verify_archive(const struct verify_opts *o, const char *place, struct sc_err *err);
 
 /* schema.c */
 int run_schema(const void *given, char *const *operands, struct sc_err *err);

@@ -24,13 +24,17 @@ struct sample {
 static int add_line(struct sample *s, struct sc_err *err)
 {
 	struct sc_span text = s->line.len ? sc_bytes_span(&s->line) : SC_SPAN("");
-	struct sc_line pair;
+	struct sc_line_parts parts;
+	enum sc_line_form form;
 	struct sc_json row;
 	int rc = sc_form_next(&s->form, &text, err);
 
 	if (rc < 0 || sc_json_trim(text).len == 0)
 		return rc;
-	rc = sc_json_scan(sc_line_parse(text, false, &pair) ? pair.msg : text, &row, err);
+	form = sc_line_recognize(text, &parts);
+	if (form == SC_LINE_PAIR || form == SC_LINE_TIMED)
+		return sc_schema_infer_add(s->infer, &parts.msg, err);
+	rc = sc_json_scan(text, &row, err);
 	if (rc == 0)
 		return sc_schema_infer_add(s->infer, &row, err);
 	sc_form_explain(&s->form, text, err);

@@ -263,6 +263,37 @@ static int set_fd(const struct source *s, const struct use *u, const char *value
 	return 0;
 }
 
+static const struct sc_opt *find_name(const struct sc_opt *table, const char *name, size_t len)
+{
+	for (const struct sc_opt *o = table; o && o->name; o++)
+		if (o->kind != SC_OPT_TITLE && sc_span_is(sc_span(name, len), o->name))
+			return o;
+	return NULL;
+}
+
+/* For a time that was given to an option that counts rows. */
+static void suggest_time_option(const struct source *s, const char *name, const char *value,
+				struct sc_err *why)
+{
+	static const struct {
+		const char *by_rows, *by_time;
+	} twins[] = {
+		{ "from", "since" }, { "after", "since" }, { "offset", "since" },
+		{ "last", "since" }, { "to", "until" },
+	};
+	int64_t number;
+
+	if (sc_i64_parse(sc_span_str(value), &number) ||
+	    sc_parse_time(value, sc_wall_us(), &number, NULL) < 0)
+		return;
+	for (size_t i = 0; i < SC_COUNT(twins); i++) {
+		const char *twin = twins[i].by_time;
+
+		if (strcmp(name, twins[i].by_rows) == 0 && find_name(s->table, twin, strlen(twin)))
+			sc_err_next(why, "for a time, use --%s %s", twin, SC_WORD(value));
+	}
+}
+
 /* Kinds whose value is a number in some writing. */
 static int set_number(const struct source *s, const struct use *u, const char *value)
 {
@@ -310,6 +341,8 @@ static int set_number(const struct source *s, const struct use *u, const char *v
 			*(double *)at = factor;
 		break;
 	}
+	if (!good)
+		suggest_time_option(s, u->o->name, value, &why);
 	return good ? 0 : refuse_value(s, u, value, why.next);
 }
 
@@ -426,20 +459,28 @@ void sc_opt_done(const struct sc_opt *table, void *into)
 			list_empty(o, into);
 }
 
-static const struct sc_opt *find_name(const struct sc_opt *table, const char *name, size_t len)
-{
-	for (const struct sc_opt *o = table; o && o->name; o++)
-		if (o->kind != SC_OPT_TITLE && sc_span_is(sc_span(name, len), o->name))
-			return o;
-	return NULL;
-}
-
 static const struct sc_opt *find_letter(const struct sc_opt *table, char letter)
 {
 	for (const struct sc_opt *o = table; o && o->name; o++)
 		if (o->kind != SC_OPT_TITLE && o->letter == letter)
 			return o;
 	return NULL;
+}
+
+/* Lists the options whose first words are WORD, as --keep-local for --keep. False if there are none. */
+static bool suggest_longer(const char *word, const char *const *names, size_t count,
+			   struct sc_err *err)
+{
+	char text[200];
+	struct sc_bytes list = sc_bytes_fixed(text, sizeof(text));
+	size_t len = strlen(word);
+
+	for (size_t i = 0; i < count; i++)
+		if (strncmp(names[i], word, len) == 0 && names[i][len] == '-')
+			sc_bytes_putf(&list, "%s--%s", list.len ? " or " : "", names[i]);
+	if (list.len)
+		sc_err_next(err, "did you mean %.*s?", (int)list.len, text);
+	return list.len > 0;
 }
 
 static int refuse_name(const struct source *s, const char *word, const char *name, size_t len)
@@ -454,6 +495,8 @@ static int refuse_name(const struct source *s, const char *word, const char *nam
 	for (const struct sc_opt *o = s->table; o->name && count < 256; o++)
 		if (o->kind != SC_OPT_TITLE && !o->hidden)
 			names[count++] = o->name;
+	if (suggest_longer(copy, names, count, s->err))
+		return located(s);
 	near = sc_opt_nearest(copy, names, count);
 	if (near)
 		sc_err_next(s->err, "did you mean --%s?", near);

@@ -17,6 +17,7 @@
 #include "base/file.h"
 #include "base/parse.h"
 #include "base/version.h"
+#include "cli/meter.h"
 #include "cli/opt_internal.h"
 #include "cli/time_zone.h"
 #include "cli/usage.h"
@@ -587,6 +588,7 @@ static int finish(int rc, struct sc_err *err)
 {
 	struct sc_err output;
 
+	sc_meter_end();
 	sc_say_finish();
 	sc_err_clear(&output);
 	if (rc == SC_E_IO && err->errnum == EPIPE && stdout_is_left())

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/jsonw.h"
+#include "cli/meter.h"
 
 #define LINE_MAX_BYTES 4096
 #define REPEATS 16
@@ -117,7 +118,9 @@ static void write_line(enum sc_level level, const char *fields, const char *text
 		put_shown(&b, text);
 		sc_bytes_putc(&b, '\n');
 	}
+	sc_meter_hide();
 	emit(b.data, b.len, 0);
+	sc_meter_unhide();
 	sc_bytes_done(&b);
 }
 

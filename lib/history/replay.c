@@ -8,11 +8,12 @@
 #include <sys/param.h>
 
 #include "cli/append.h"
+#include "cli/meter.h"
 #include "history/latest.h"
 #include "history/pace.h"
 #include "history/source.h"
 #include "history/unique.h"
-#include "log/intake/intake.h"
+#include "json/line.h"
 
 #define BUFFER (256u << 10)
 #define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))
@@ -175,6 +176,8 @@ static int read_run(struct printer *p, struct sc_source *s, struct sc_err *err)
 {
 	int rc = sc_source_read(s, err);
 
+	if (rc == 0 && s->run.rows)
+		sc_meter_add(s->run.rows, s->run.lines.len);
 	if (rc >= 0 && p->holding && (rc == 1 || s->run.first >= p->live))
 		return release(p, err);
 	if (rc == 1)

@@ -5,6 +5,7 @@
 #include "archive/losses.h"
 #include "archive/outages.h"
 #include "history/prove_internal.h"
+#include "history/verify.h"
 #include "log/proof.h"
 #include "log/report/outages.h"
 
@@ -77,6 +78,18 @@ static int prove_around(struct verification *v, const struct sc_ranges *accepted
 	if (rc == 0 && from < end)
 		rc = sc_history_prove(v->history, from, end, v->all, &v->proof, err);
 	return rc;
+}
+
+int sc_history_select_to_verify(struct sc_history *history, struct sc_selection rows,
+				uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
+{
+	int rc = sc_history_select(history, &rows, false, ret_from, ret_end, err);
+
+	if (rc != SC_E_DATA || !sc_selection_is_from_earliest(&rows))
+		return rc;
+	rows.range.from_given = true;
+	rows.range.from = err->first;
+	return sc_history_select(history, &rows, false, ret_from, ret_end, err);
 }
 
 int sc_history_verify(struct sc_history *history, uint64_t from, uint64_t end,

@@ -115,6 +115,10 @@ struct sc_span sc_time_respell(struct sc_span time, char buffer[SC_TIME_SPELLING
 		buffer[len++] = ':';
 		buffer[len++] = '0';
 		buffer[len++] = '0';
+	} else if (buffer[len - 5] == '+' || buffer[len - 5] == '-') { /* as date +%z prints it */
+		memmove(buffer + len - 1, buffer + len - 2, 2);
+		buffer[len - 2] = ':';
+		len++;
 	}
 	return sc_span(buffer, len);
 }

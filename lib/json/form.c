@@ -1,6 +1,8 @@
 /* json/form.c: diagnoses row input that is not one JSON value per line. */
 #include "json/form.h"
 
+#include "base/parse.h"
+#include "json/line.h"
 #include "json/scan.h"
 #include "text/encoding.h"
 
@@ -23,7 +25,8 @@ enum kind {
 	CSV,
 	CSV_SEMICOLON,
 	TSV,
-	EVENTS
+	EVENTS,
+	TIME_PREFIX
 };
 
 static const struct {
@@ -61,6 +64,10 @@ static const struct {
 		  true },
 	[EVENTS] = { "it looks like server-sent events, not JSON",
 		     "read the URL with sc-capture, or use `sed -n 's/^data: *//p'`", true },
+	[TIME_PREFIX] = { "it looks like TIME MESSAGE, not JSON",
+			  "to keep the times, use `sed 's/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | "
+			  "sc-log append --mirror LOG`; see sc-tutorial(7)",
+			  true },
 };
 
 /* What a tolerant pass over a line finds. */
@@ -251,6 +258,22 @@ int sc_form_next(struct sc_form *form, struct sc_span *line, struct sc_err *err)
 	return 0;
 }
 
+/* An epoch time or a date, whitespace, and a JSON object or array. */
+static bool has_time_prefix(struct sc_span text)
+{
+	struct sc_span word = sc_span(text.data, 0), message;
+	char time[64];
+	int64_t us;
+
+	while (word.len < text.len && !is_one_of(text.data[word.len], " \t"))
+		word.len++;
+	message = sc_json_trim(sc_span_skip(text, word.len));
+	word.len -= sc_span_ends(word, SC_SPAN(":"));
+	return message.len && is_one_of(message.data[0], "{[") && is_json(message) &&
+	       sc_span_copy(time, sizeof(time), word) && sc_parse_time(time, 0, &us, NULL) == 0 &&
+	       us >= SC_TIME_MIN_US;
+}
+
 static void suggest_elements(struct sc_err *err)
 {
 	struct sc_err before = *err;
@@ -276,7 +299,7 @@ void sc_form_explain(struct sc_form *form, struct sc_span line, struct sc_err *e
 			suggest_elements(err);
 		return;
 	}
-	kind = classify(text, &shape);
+	kind = has_time_prefix(text) ? TIME_PREFIX : classify(text, &shape);
 	if (kind == UNKNOWN) {
 		if (!sc_utf8_valid(text))
 			sc_err_next(err, "if the input is Latin-1, convert it with `iconv -f "

@@ -49,11 +49,11 @@ static const char *parse_head(const char *p, const char *end, struct sc_line *li
 	return pass_blanks(p + 1, end);
 }
 
-bool sc_line_parse(struct sc_span text, bool trusted, struct sc_line *ret_line)
+/* Splits "[offset,...]", without validating what follows the offset. */
+static bool split_offset(struct sc_span text, struct sc_line *ret_line)
 {
 	struct sc_span whole = sc_json_trim(text);
 	struct sc_line line;
-	struct sc_json msg;
 	const char *p, *end;
 
 	if (whole.len < 4 || whole.data[whole.len - 1] != ']')
@@ -63,15 +63,57 @@ bool sc_line_parse(struct sc_span text, bool trusted, struct sc_line *ret_line)
 	if (!p)
 		return false;
 	line.msg = sc_json_trim(sc_span(p, (size_t)(end - p)));
-	/* One value and nothing more: [1,2,3] is a bare row. */
-	if (!trusted && sc_json_scan(line.msg, &msg, NULL) < 0)
-		return false;
 	/* A copy of the whole struct would wait for the narrower stores above. */
 	ret_line->offset = line.offset;
 	ret_line->null_offset = line.null_offset;
 	ret_line->msg.data = line.msg.data;
 	ret_line->msg.len = line.msg.len;
 	return true;
+}
+
+/* Moves a number or a string, and the comma after it, off the front of *REST. */
+static bool split_time(struct sc_span *rest, struct sc_json *ret_time)
+{
+	const char *from = rest->data, *end = from + rest->len, *comma;
+
+	if (!rest->len || (*from != '"' && *from != '-' && !sc_scan_is_digit(*from)))
+		return false;
+	if (*from == '"') /* a time can contain a comma, but no quote */
+		from = memchr(from + 1, '"', rest->len - 1);
+	comma = from ? memchr(from, ',', (size_t)(end - from)) : NULL;
+	if (!comma ||
+	    sc_json_scan(sc_span(rest->data, (size_t)(comma - rest->data)), ret_time, NULL) < 0)
+		return false;
+	*rest = sc_span(comma + 1, (size_t)(end - comma - 1));
+	return true;
+}
+
+enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *ret_parts)
+{
+	struct sc_line line;
+	bool has_time;
+	int64_t us;
+
+	if (!split_offset(text, &line))
+		return SC_LINE_BARE;
+	has_time = split_time(&line.msg, &ret_parts->time);
+	if (sc_json_scan(line.msg, &ret_parts->msg, NULL) < 0)
+		return SC_LINE_BARE;
+	ret_parts->offset = line.offset;
+	if (!has_time)
+		return SC_LINE_PAIR;
+	if (sc_i64_parse(ret_parts->time.text, &us) && us >= SC_TIME_MIN_US &&
+	    us < SC_TIME_MIN_US * 1000)
+		return SC_LINE_TIMED;
+	return SC_LINE_TRIPLE;
+}
+
+bool sc_line_parse(struct sc_span text, bool trusted, struct sc_line *ret_line)
+{
+	struct sc_line_parts parts;
+
+	return (trusted || sc_line_recognize(text, &parts) == SC_LINE_PAIR) &&
+	       split_offset(text, ret_line);
 }
 
 static bool is_mark(struct sc_span raw_key, bool *ret_base64)

@@ -47,6 +47,23 @@ struct sc_line {
  */
 bool sc_line_parse(struct sc_span text, bool trusted, struct sc_line *ret_line);
 
+#define SC_TIME_MIN_US 100000000000000 /* 1973: a lower time is in seconds or milliseconds */
+
+enum sc_line_form {
+	SC_LINE_BARE,
+	SC_LINE_PAIR,   /* [offset,msg] */
+	SC_LINE_TIMED,  /* [offset,time,msg] in microseconds, as --times prints it */
+	SC_LINE_TRIPLE, /* the same with any other number or string, which only --mirror reads as a time */
+};
+struct sc_line_parts {
+	uint64_t offset; /* 0 for null */
+	struct sc_json time, msg;
+};
+/* The form of a line of input, for all programs. Unless it is bare, *RET_PARTS has what that form has. */
+enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *ret_parts);
+/* For programs that cannot keep a row's time. */
+#define SC_LINE_TIMED_ADVICE "read without --times and use --pairs, or use --bare to confirm"
+
 /* Append any message as one JSON line (no newline). BINARY: the frame's type said so; then
  * always $base64. On SC_E_NOMEM OUT is as it was. */
 int sc_wrap_message(struct sc_span message, bool binary, struct sc_bytes *out);

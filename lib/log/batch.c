@@ -173,7 +173,7 @@ int sc_batch_commit(struct sc_batch *b, struct sc_log *log, struct sc_log_rows t
 	terms.count = b->count;
 	terms.schema_version = b->schema_version;
 	terms.source_offsets = b->offsets;
-	terms.offsets = mirror ? b->offsets : NULL;
+	terms.offsets = mirror && b->count && b->offsets[0] ? b->offsets : NULL;
 	terms.times_us = mirror || has_arrivals ? b->times_us : NULL;
 	return sc_log_append(log, &terms, ret_commit, err);
 }

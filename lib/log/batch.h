@@ -71,7 +71,7 @@ int sc_batch_rebuild(struct sc_batch *batch, struct sc_err *err);
 int sc_batch_reload(struct sc_batch *batch, struct sc_log *log, struct sc_err *err);
 /*
  * Appends the rows, which stay in the batch. TERMS gives if_next, the source and the producer. With
- * MIRROR the rows keep their offsets and times. Otherwise, rows that arrived within 2 ms
+ * MIRROR the rows keep their times, and their offsets unless all are 0. Otherwise, rows that arrived within 2 ms
  * share the time of the last of them.
  */
 int sc_batch_commit(struct sc_batch *batch, struct sc_log *log, struct sc_log_rows terms,

@@ -8,6 +8,7 @@
 
 #include "base/sys.h"
 #include "log/log_internal.h"
+#include "store/store.h"
 
 #define TRIED "cannot list"
 
@@ -31,6 +32,24 @@ enum sc_log_presence sc_log_presence(const char *path)
 	    (stat(path, &st) < 0 && lstat(path, &st) == 0))
 		return SC_LOG_INCOMPLETE;
 	return SC_LOG_ABSENT;
+}
+
+static bool has(const char *dir, const char *name)
+{
+	char path[PATH_MAX + NAME_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	return access(path, F_OK) == 0;
+}
+
+bool sc_log_is_archive(const char *place)
+{
+	if (sc_store_is_url(place)) /* a directory's name may contain a colon too */
+		return access(place, F_OK) < 0;
+	/* Either file of each pair stands in for the other. Only a log has an index. */
+	return (has(place, "epoch.json") || has(place, "list.json")) &&
+	       (has(place, SC_LOG_SETTINGS) || has(place, SC_LOG_SETTINGS_COPY)) &&
+	       !has(place, SC_STATE_FILE);
 }
 
 bool sc_log_is_listed_name(const char *name)

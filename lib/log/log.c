@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "log/directory.h"
 #include "log/log_internal.h"
 
 #define PATH_ROOM 80 /* what is put behind a log's path */
@@ -290,6 +291,15 @@ static int open_log(struct sc_log *log, const char *path, bool redo, struct sc_e
 	return rc;
 }
 
+/* An archive has some of a log's files, but must not get the advice for a damaged log. */
+static void explain_archive(const char *path, int rc, struct sc_err *err)
+{
+	sc_err_set(err, rc, "cannot open", "it is an archive, not a log");
+	sc_err_on(err, "directory", path);
+	sc_err_next(err, "rebuild its log with sc-log restore, or print it with: sc-catchup %s",
+		    SC_WORD(path));
+}
+
 static int open_as(const char *path, enum sc_log_mode mode, bool redo, struct sc_log **ret_log,
 		   struct sc_err *err)
 {
@@ -304,6 +314,8 @@ static int open_as(const char *path, enum sc_log_mode mode, bool redo, struct sc
 	rc = open_log(log, path, redo, err);
 	if (rc < 0) {
 		rc = sc_log_or_gone(log, rc, err);
+		if (log->dir_fd >= 0 && sc_log_is_archive(path))
+			explain_archive(path, rc, err);
 		sc_log_close(log);
 		return rc;
 	}

@@ -12,6 +12,7 @@
 
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "cli/meter.h"
 #include "log/log_internal.h"
 
 #define CHUNK (1u << 20)
@@ -50,6 +51,7 @@ void sc_log_proof_add(struct sc_log_proof *proof, XXH3_state_t *all, const struc
 	if (!run->rows)
 		return;
 	XXH3_128bits_update(all, run->lines.data, run->lines.len);
+	sc_meter_add(run->rows, run->lines.len);
 	proof->rows += run->rows;
 	proof->bytes += run->lines.len;
 	proof->first = proof->first ? proof->first : run->first;
@@ -424,6 +426,8 @@ static int prove(const char *path, uint64_t from, uint64_t to, bool strict, XXH3
 				(unsigned long long)from);
 		sc_log_err(v.log, err);
 	}
+	if (rc == 0 && !from && to == UINT64_MAX)
+		sc_meter_expect(0, v.state.bytes - v.state.floor_bytes);
 	v.first = v.from = from < v.state.floor ? v.state.floor : from;
 	if (rc == 0)
 		rc = check_files(&v, from);

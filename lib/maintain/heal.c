@@ -12,6 +12,7 @@
 #include "archive/losses.h"
 #include "archive/verify.h"
 #include "base/clock.h"
+#include "log/directory.h"
 #include "log/hole.h"
 #include "log/seal/scrub.h"
 #include "maintain/round_internal.h"
@@ -44,7 +45,7 @@ void sc_heal_prepare(struct sc_round *r)
 		return;
 	if (sc_settings_recover(r->target->path, &ignored) == 1)
 		note_repair(r, SC_LOG_SETTINGS, 0, 0);
-	if (sc_log_exists(r->target->path) && !sc_archive_is_directory(r->target->path))
+	if (sc_log_exists(r->target->path) && !sc_log_is_archive(r->target->path))
 		(void)sc_log_rebuild_index(r->target->path, &ignored);
 }
 

@@ -10,6 +10,7 @@
 #include "archive/archive_url.h"
 #include "base/sys.h"
 #include "health/limits.h"
+#include "log/directory.h"
 #include "log/segments.h"
 #include "maintain/claim.h"
 #include "maintain/round_internal.h"
@@ -29,7 +30,7 @@ int sc_round_target_open(struct sc_round_target *t, bool dry, struct sc_err *err
 		sc_round_target_close(t);
 	if (!t->log)
 		t->settings = sc_settings_stat(t->path);
-	if (!t->log && sc_archive_is_directory(t->path)) {
+	if (!t->log && !sc_store_is_url(t->path) && sc_log_is_archive(t->path)) {
 		sc_err_set(err, SC_E_NOLOG, "cannot seal", "it is an archive, not a log");
 		sc_err_on(err, "directory", t->path);
 		sc_err_next(err, "specify its log, and pass the directory above it to --archive");

@@ -217,6 +217,19 @@ static int check_path(const char *path, struct sc_err *err)
 	return sc_err_next(err, "specify a file to store the offset in");
 }
 
+/* A rename cannot replace a mount point, so every run would deliver the same rows. */
+static int check_mount(const char *path, struct sc_err *err)
+{
+	struct statx st;
+
+	if (statx(AT_FDCWD, path, 0, 0, &st) < 0 || !(st.stx_attributes & STATX_ATTR_MOUNT_ROOT))
+		return 0;
+	sc_err_set(err, SC_E_IO, "cannot use",
+		   "it is mounted as a single file, so it cannot be replaced");
+	sc_err_on(err, "cursor file", path);
+	return sc_err_next(err, "mount its directory instead");
+}
+
 static char *with_suffix(const char *path, const char *suffix)
 {
 	size_t size = strlen(path) + strlen(suffix) + 1;
@@ -237,6 +250,8 @@ int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_er
 		return sc_err_nomem(err, "cannot open cursor file");
 	c->lock_fd = -1;
 	rc = check_path(path, err);
+	if (rc == 0)
+		rc = check_mount(path, err);
 	if (rc < 0) {
 		sc_cursor_close(c);
 		return rc;

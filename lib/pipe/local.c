@@ -10,8 +10,10 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/peer.h"
+#include "cli/meter.h"
 #include "cli/opt.h"
 #include "cli/stop.h"
+#include "json/jq/condition.h"
 #include "log/directory.h"
 
 #define STOP_GRACE_MS 1700 /* less than the two seconds that are promised */
@@ -177,6 +179,8 @@ int sc_local_open(struct sc_local *l, size_t sources, struct sc_selection *rows,
 				  "remove one of them");
 	if (rc == 0 && rows->where)
 		rc = sc_jq_compile(rows->where, &l->replay.where, err);
+	if (rc == 0)
+		sc_jq_check_condition(rows->where, sc_say_warning);
 	if (rc == 0 && rows->unique)
 		rc = sc_jq_compile(rows->unique, &l->replay.unique, err);
 	if (rc == 0 && rows->latest)
@@ -204,6 +208,8 @@ int sc_local_position(struct sc_local *l, struct sc_err *err)
 		rc = sc_history_select(s->history, l->rows, p->follow, &s->from, &s->end, err);
 		if (rc == 0)
 			rc = sc_history_begin(s->history, s->from, s->end, err);
+		if (rc == 0 && !p->follow && s->from < s->end)
+			sc_meter_expect(s->end - s->from, 0);
 		sc_source_explain(s, false, rc, err);
 	}
 	return rc;

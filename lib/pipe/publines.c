@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "cli/meter.h"
 #include "json/line.h"
 #include "json/tail.h"
 
@@ -272,6 +273,7 @@ int sc_publines_stored(struct sc_publines *l, struct sc_span row, uint64_t offse
 {
 	l->pending--;
 	l->result.rows++;
+	sc_meter_add(1, 0);
 	if (offset)
 		l->result.last = offset;
 	l->result.last_number = number;

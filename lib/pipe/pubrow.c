@@ -25,7 +25,7 @@ struct sc_pubrow {
 		uint64_t first, last;
 	} gaps[GAPS_MAX];
 	size_t gap_count;
-	bool ambiguous;
+	bool ambiguous, warned_timed;
 	struct sc_form form;
 	struct sc_err warning;
 };
@@ -87,6 +87,17 @@ static int on_line(struct sc_err *err, uint64_t line)
 	return sc_err_field_u64(err, "line", line);
 }
 
+static void warn_if_timed(struct sc_pubrow *p, struct sc_span text)
+{
+	struct sc_line_parts parts;
+
+	if (p->warned_timed || sc_line_recognize(text, &parts) != SC_LINE_TIMED)
+		return;
+	p->warned_timed = true;
+	sc_err_set(&p->warning, SC_E_DATA, tried,
+		   "it looks like [offset,time,msg] and is published whole; " SC_LINE_TIMED_ADVICE);
+}
+
 /* The message of a line; 1 and its offset when it is a pair. */
 static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_pair,
 		  struct sc_err *err)
@@ -96,8 +107,10 @@ static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_
 	if (!sc_line_parse(text, false, ret_pair)) {
 		struct sc_err form;
 
-		if (p->o.form == SC_PUBROW_AUTO)
+		if (p->o.form == SC_PUBROW_AUTO) {
+			warn_if_timed(p, text);
 			return 0;
+		}
 		sc_err_clear(&form);
 		sc_err_next(&form, "for rows without offsets, use --bare or --numbered");
 		sc_form_explain(&p->form, text, &form);

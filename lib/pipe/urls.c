@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/file.h"
+#include "log/directory.h"
 #include "net/url.h"
 
 struct entry {
@@ -13,6 +15,17 @@ struct entry {
 	char where[300];
 	bool durable;
 };
+
+static int refuse_directory(const char *program, const char *path, struct sc_err *err)
+{
+	const char *reader = sc_log_is_archive(path) ? "sc-catchup" : "sc-log read";
+
+	sc_err_set(err, SC_E_USAGE, "cannot start", "'%s' is a directory, not a server's URL",
+		   path);
+	return sc_err_next(err, "without a server, use: %s %s",
+			   strcmp(program, "sc-pub") == 0 ? "sc-log append" : reader,
+			   SC_WORD(path));
+}
 
 int sc_urls_from_operands(const char *program, char *const *operands, struct sc_urls *ret_urls,
 			  struct sc_err *err)
@@ -23,6 +36,9 @@ int sc_urls_from_operands(const char *program, char *const *operands, struct sc_
 		sc_err_set(err, SC_E_USAGE, "cannot start", "URL is missing");
 		return sc_err_next(err, "see '%s --help'", program);
 	}
+	if (!strchr(operands[0], ':') && access(operands[0], F_OK) == 0 &&
+	    sc_log_presence(operands[0]) == SC_LOG_PRESENT)
+		return refuse_directory(program, operands[0], err);
 	for (; operands[count]; count++) {
 		if (strchr(operands[count], ':'))
 			continue;

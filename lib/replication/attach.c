@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/file.h"
+#include "cli/meter.h"
 #include "log/reader.h"
 #include "log/replica/mark.h"
 #include "replication/replication_internal.h"
@@ -145,6 +146,7 @@ static int gather_runs(struct upload *u, struct sc_reader *reader, struct sc_err
 	while (u->runs.len < ENTRY_BYTES && (rc = sc_reader_next(reader, 0, &run, err)) == 1) {
 		if (sc_entry_put_run(&u->runs, &run) < 0)
 			return sc_err_nomem(err, "cannot attach");
+		sc_meter_add(run.rows, run.lines.len);
 		u->at.rows += run.rows;
 		u->at.bytes += run.lines.len;
 		u->next = run.last + 1;

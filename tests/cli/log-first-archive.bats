@@ -61,8 +61,8 @@ teardown() { sc_teardown; }
 
 @test "info and check name an archive and a dangling link as such" {
 	sc-seal -q t --force --archive ar
-	run ! sc-log info ar
-	[[ $output == *'print it with: sc-catchup ar/t' ]]
+	run -0 sc-log info ar
+	[[ $output == 'ar/t: archive, last '* ]]
 	run -3 sc-log check ar/t
 	[[ $output == *'print it with: sc-catchup ar/t' ]]
 	ln -s disk/t link

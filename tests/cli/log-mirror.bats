@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# sc-log append --mirror with [offset,time,msg] lines.
+# sc-log append --mirror with [offset,time,msg] and [null,time,msg] lines.
 
 load ../lib/common
 setup() { sc_setup; }
@@ -25,10 +25,70 @@ teardown() { sc_teardown; }
 	sc-log read t --times | jq -es '.[0][1] == .[1][1] and .[2][1] > 1.7e15 and .[2][2] == 7'
 }
 
-@test "a time in another unit is refused" {
+@test "after an offset, an integer time in another unit is refused unless it is quoted" {
 	for time in -1 1600000000 1600000000000 1600000000000000000; do
 		run -65 sc-log append --create --mirror t <<<"[1,$time,{}]"
 		[[ $output == *'line 1'*microseconds* ]]
 	done
 	run -65 sc-log append --pairs t <<<'[1,1600000000000000,{}]'
+	[[ $output == *'add --mirror' ]]
+	sc-log append --mirror t <<<$'[1,"1600000000",1]\n[2,1600000000.5,2]'
+	[[ $(sc-log read t --times) == $'[1,1600000000000000,1]\n[2,1600000000500000,2]' ]]
+	run -79 sc-log append --mirror t <<<'[1,1600000001.0,3]'
+	[[ $output == *'[null,time,msg]' ]]
+	[[ $(sc-log append --mirror t <<<'[null,1600000001.0,3]') == '[3,3]' ]]
+}
+
+@test "a copy reports how many times it raised and by how much, and succeeds" {
+	sc-log append -q --create --mirror t <<<'[1,1600000000.0,1]'
+	printf '%s\n' '[2,1599999999.0,2]' '[3,1600000001.0,3]' '[4,1599989201.0,4]' >in
+	run -0 sc-log append -q --json --mirror --batch-rows 2 t <in
+	[[ $(jq -sc 'map([.raised_rows, .raised_max_us])' <<<"$output") == '[[1,1000000],[2,10800000000]]' ]]
+	[[ ${lines[1]} == *'2 rows got a later time, by up to 3 hours'* ]]
+}
+
+@test "an import accepts every complete time, and none that depends on the clock" {
+	printf '[null,%s,0.10]\n' 1600000000 1600000000.0 1600000000000 1600000000000000 1600000000000000999 \
+		'"1600000000"' '"2020-09-13T12:26:40.0000000Z"' '"2020-09-13 14:26:40+0200"' '"Sun, 13 Sep 2020 12:26:40 GMT"' >in
+	run -0 sc-log append -q --create --mirror t <in
+	[[ -z $output ]]
+	same <(seq -f '[%g,1600000000000000,0.10]' 9) <(sc-log read t --times)
+	for time in '"5m"' '"00:00"' '"now"' '"Sep 13 12:26:40"' '""' '"2999-01-01"' 0 -1 12 null '{}'; do
+		run -65 sc-log append --mirror t <<<"[null,$time,1]"
+	done
+	run -65 sc-log append --mirror t <<<'[null,1]'
+	run -65 sc-log append --mirror --source s t <in
+	run -65 sc-log append -q --mirror t <<<$'[null,1600000000,1]\n[20,2]'
+	[[ $output == *'line 2'*'separate run' && $(sc-log tail -n 1 t) == '[10,1]' ]]
+}
+
+@test "an import stops before a row that is over a minute out of order" {
+	printf '[null,%s,%s]\n' 1600000100 1 1600000040 2 1600000039 3 1600000200 4 >in
+	run -65 sc-log append -q --create --mirror t <in
+	[[ $output == *'1 row got a later time'*'line 3'*'sort the input'* ]]
+	run -65 sc-log append --mirror t <<<'[null,1600000039,3]'
+	[[ $(sc-log read t --payload | xargs) == '1 2' ]]
+	sort in | sc-log append -q --create --mirror sorted
+	[[ $(sc-log read sorted --payload | xargs) == '3 2 1 4' ]]
+}
+
+@test "an import stops if another writer appends a current row meanwhile" {
+	interrupted() {
+		echo '[null,1600000000,1]'
+		sc-log read t --follow --count 1 >/dev/null
+		sc-log append -q t <<<2
+		echo '[null,1600000001,3]'
+	}
+	sc-log create t
+	run -65 sc-log append -q --mirror t < <(interrupted)
+	[[ $output == *'line 2 was read but not stored'* && $(sc-log read t --payload | xargs) == '1 2' ]]
+}
+
+@test "lines of TIME MESSAGE are refused with the pipeline that imports them" {
+	for prefix in '1600000000.5: ' '1600000000500000000 ' $'2020-09-13T12:26:40.5Z\t'; do
+		echo "$prefix"'{"a": "b: c"}' >in
+		run -65 sc-log append --create LOG <in
+		sh -c "$(cut -d '`' -f 2 <<<"$output")" <in
+	done
+	same <(seq -f '[%g,1600000000500000,{"a": "b: c"}]' 3) <(sc-log read LOG --times)
 }

@@ -104,3 +104,9 @@ refused() { # QUERY WORDS
 	refused "SELECT 0 sc_offset, '1'" 'row 1 has an offset'
 	prints want rows 'FROM (SELECT litelink_offset, msg FROM log ORDER BY 1 DESC) ORDER BY 1'
 }
+
+@test "a query can print rows with their times, for an import" {
+	rows "SELECT format('[null,{},{}]', epoch_us(sc_time), msg) FROM log ORDER BY sc_offset" |
+		sc-log append -q --create --mirror copy
+	same <(sc-log read t --times) <(sc-log read copy --times)
+}

@@ -42,7 +42,9 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 	    !sc_err_has_cause(
 		    err,
 		    SC_CAUSE_NO_BUCKET)) /* its words are for those who name the archive itself */
-		sc_err_next(err, "specify the --archive of sc-seal, and a LOG path that ends in "
+		sc_err_next(err, "for a copy under another name, use --copy --archive DIR/NAME; to "
+				 "replace a lost log and take its archive over, specify the "
+				 "--archive of sc-seal, and a LOG path that ends in "
 				 "the original log's name");
 	if (rc < 0)
 		return rc;

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "cli/meter.h"
 #include "json/line.h"
 #include "cast/wire/lines.h"
 #include "cast/wire/target.h"
@@ -329,8 +330,10 @@ static int take_data(struct sc_session *s, struct sc_span message, bool triples,
 		return rc;
 	*ret_step = SC_STEP_ROW;
 	rc = ret_row->has_offset ? take_row(s, ret_row, ret_step, err) : 0;
-	if (rc == 0 && *ret_step == SC_STEP_ROW)
+	if (rc == 0 && *ret_step == SC_STEP_ROW) {
 		s->rows++;
+		sc_meter_add(1, 0);
+	}
 	return rc;
 }
 
@@ -368,6 +371,7 @@ struct sc_run sc_session_run(struct sc_session *s, struct sc_span lines, uint64_
 	s->order.last = run.last;
 	s->next += run.rows;
 	s->rows += run.rows;
+	sc_meter_add(run.rows, 0);
 	return run;
 }
 
@@ -673,6 +677,7 @@ int sc_session_archived(struct sc_session *s, struct sc_span line, int64_t time_
 		}
 	}
 	s->rows++;
+	sc_meter_add(1, 0);
 	return 0;
 }
 

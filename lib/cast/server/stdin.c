@@ -85,15 +85,17 @@ static int refuse_non_pair(const struct sc_stdin *in, struct sc_err *err)
 /* Only the user knows whether the first element is an offset or data. */
 static void notice_pair(struct sc_stdin *in, struct sc_span text)
 {
-	struct sc_line line;
+	struct sc_line_parts parts;
+	enum sc_line_form form = in->noticed_pair ? SC_LINE_BARE : sc_line_recognize(text, &parts);
 
-	if (in->noticed_pair || !sc_line_parse(text, false, &line))
+	if (form != SC_LINE_PAIR && form != SC_LINE_TIMED)
 		return;
 	in->noticed_pair = true;
-	sc_app_say(in->host->app, SC_NOTICE,
-		   "line %" PRIu64 " looks like [offset,msg] and is sent whole; use --pairs to "
-		   "send only msg, or --bare to confirm",
-		   sc_input_taken(in->reader));
+	sc_app_say(in->host->app, SC_NOTICE, "line %" PRIu64 " looks like %s and is sent whole; %s",
+		   sc_input_taken(in->reader),
+		   form == SC_LINE_PAIR ? "[offset,msg]" : "[offset,time,msg]",
+		   form == SC_LINE_PAIR ? "use --pairs to send only msg, or --bare to confirm"
+					: SC_LINE_TIMED_ADVICE);
 }
 
 /* The rule of sc-log append --wrap for a log without a schema. */

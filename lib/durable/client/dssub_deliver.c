@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "cli/meter.h"
 #include "durable/client/dssub_internal.h"
 
 struct sc_dssub_mark { /* offsets that are no numbers: which key stands for which */
@@ -110,6 +111,7 @@ static int deliver(struct sc_dssub *s, const struct sc_ds_message *m, struct sc_
 	int rc = 0;
 
 	s->result.rows++;
+	sc_meter_add(1, 0);
 	sc_client_proved(s->pipe.client);
 	if (m->position)
 		s->result.last = s->result.resume = m->position;

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "json/jq/condition.h"
 #include "json/jq/jq_internal.h"
 #include "json/number_internal.h"
 #include "json/scan_internal.h"
@@ -242,4 +243,37 @@ int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, 
 	if (rc == 0)
 		*ret_inexact = w.inexact;
 	return rc;
+}
+
+static bool is_assignment(const char *program, const char *at)
+{
+	return at > program && at[0] == '=' && at[1] != '=' && !strchr("=!<>|+-*/%", at[-1]);
+}
+
+void sc_jq_check_condition(const char *program, void (*warn)(const struct sc_err *warning))
+{
+	struct sc_bytes unused = { .max = SIZE_MAX / 4 };
+	struct sc_err warning;
+	struct words w = { .p = program ? program : "", .out = &unused, .err = &warning };
+	unsigned depth = 0; /* the parentheses around the assignment that are still open */
+	bool assigns = false;
+	int rc = 0;
+
+	for (; rc == 0 && *w.p; rc = w.in_string ? string(&w) : word(&w)) {
+		if (w.in_string || w.nesting)
+			continue;
+		if (!assigns || w.open[0] < depth)
+			depth = w.open[0];
+		if (is_assignment(program, w.p))
+			assigns = true;
+		else if (*w.p == '|' && w.open[0] == depth)
+			assigns = false;
+	}
+	sc_bytes_done(&unused);
+	if (rc < 0 || !assigns)
+		return;
+	sc_err_set(&warning, SC_E_CONFIG, "--where has an assignment",
+		   "'=' sets a field, which counts as true for every row");
+	sc_err_next(&warning, "to compare, write '=='");
+	warn(&warning);
 }

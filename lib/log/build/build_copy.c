@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cli/meter.h"
 #include "log/build/build_internal.h"
 #include "log/hole.h"
 #include "log/layout.h"
@@ -42,6 +43,8 @@ static int copy_segment(struct copy *c, const struct sc_sealed *s, struct sc_err
 
 	sc_log_segment_path(c->from, s, path);
 	rc = sc_build_add_segment(c->build, &segment, &info, err);
+	if (rc >= 0)
+		sc_meter_add(info.rows, info.bytes);
 	return rc < 0 ? rc : sc_build_prepend(c->build, &info, err);
 }
 
@@ -62,6 +65,7 @@ static int copy_journal(struct copy *c, uint64_t name, uint64_t end, struct sc_e
 		else /* the journals before the first may have been sealed since */
 			rc = c->has_blocks ? SC_E_DATA : SC_E_NOLOG;
 		c->has_blocks = true;
+		sc_meter_add(block.rows, block.body_len);
 	}
 	if (rc == SC_E_DATA)
 		rc = sc_walk_damage(c->from, name, walk.pos, c->build->state.last, err);
@@ -115,6 +119,7 @@ static int attempt(struct copy *c, struct sc_err *err)
 			sc_ranges_overlap(c->accepted, c->state.floor, c->state.next)))
 		return attempt_verbatim(c, err);
 	c->has_blocks = false;
+	sc_meter_expect(0, c->state.bytes - c->state.floor_bytes);
 	if (rc == 0)
 		rc = sc_log_list_segments(c->from, &segments, &count, err);
 	if (rc == 0)

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cli/append.h"
+#include "cli/meter.h"
 #include "json/line.h"
 #include "json/tail.h"
 #include "log/intake/intake_internal.h"
@@ -17,14 +18,13 @@
 #define READ_CHUNK (256u << 10)
 #define PORTABLE_BYTES ((1u << 20) - 24) /* a message whose line fits in 1 MiB */
 #define INLINE_BYTES (64u << 10)
-#define TIME_AHEAD_MAX_US 3600000000 /* later rows could not get a time below a future one */
 
 static struct sc_batch *filling(struct sc_intake *in)
 {
 	return &in->batches[in->fill];
 }
 
-static void warn_line(const struct sc_intake *in, uint64_t number, const char *text)
+void sc_intake_warn_line(const struct sc_intake *in, uint64_t number, const char *text)
 {
 	struct sc_err warning;
 	char line[32];
@@ -93,60 +93,6 @@ static int too_long(struct sc_intake *in, const struct sc_batch *b, size_t len)
 	return SC_E_DATA;
 }
 
-/* Removes "TIME," from the start of *MSG, if it is there. */
-static int split_time(struct sc_span *msg, int64_t *ret_us, struct sc_err *err)
-{
-	struct sc_span rest = *msg;
-	int64_t us;
-
-	if (!sc_i64_parse(sc_json_trim(sc_span_split(&rest, ',')), &us) || !rest.len)
-		return 0;
-	if (us < SC_TIME_MIN_US || us > sc_wall_us() + TIME_AHEAD_MAX_US) {
-		sc_err_set(err, SC_E_DATA, "cannot append", "the time %lld is %s", (long long)us,
-			   us < SC_TIME_MIN_US ? "before March 1973"
-					       : "more than an hour in the future");
-		sc_err_next(err, "[offset,time,msg] needs microseconds since 1970; a pair "
-				 "[offset,msg] gets the current time");
-		return SC_E_DATA;
-	}
-	*msg = sc_json_trim(rest);
-	*ret_us = us;
-	return 0;
-}
-
-/*
- * Is the line a pair, and which message is in it? 1 yes; 0 it is a bare row; SC_E_DATA it had to
- * be one. *MSG is the scanned message of a pair, and *TIME_US is set if a mirrored line has a time.
- */
-static int take_pair(const struct sc_intake *in, const struct sc_batch *b, struct sc_span text,
-		     struct sc_line *pair, struct sc_json *msg, int64_t *time_us,
-		     struct sc_err *err)
-{
-	enum sc_pairs how = in->o->pairs;
-	bool parsed;
-
-	if (how == SC_PAIRS_NEVER ||
-	    (how == SC_PAIRS_AUTO && (!(b->schema || in->o->evolve) || text.data[0] != '[')))
-		return 0;
-	parsed = sc_line_parse(text, true, pair);
-	if (parsed && in->o->mirror && split_time(&pair->msg, time_us, err) < 0)
-		return SC_E_DATA;
-	if (!parsed || sc_json_scan(pair->msg, msg, NULL) < 0) {
-		if (how == SC_PAIRS_AUTO)
-			return 0;
-		return sc_err_set(err, SC_E_DATA, "cannot append",
-				  "the line is not a pair [offset,msg], which --source, --mirror "
-				  "and --pairs require");
-	}
-	if (pair->null_offset && (in->o->source || in->o->mirror)) {
-		sc_err_set(err, SC_E_DATA, "cannot append",
-			   "the offset is null because the source stream is not durable");
-		return sc_err_next(err, "use --pairs instead of --source or --mirror");
-	}
-	/* In doubt nothing is dropped: [42,1.5] may be a row, which now gets a column. */
-	return how != SC_PAIRS_AUTO || !in->o->evolve || !b->schema || msg->kind == SC_JSON_OBJECT;
-}
-
 /* Adds a line that is not JSON. */
 static int add_wrapped(struct sc_intake *in, struct sc_batch *b, const struct sc_batch_group *line,
 		       struct sc_span text)
@@ -157,7 +103,7 @@ static int add_wrapped(struct sc_intake *in, struct sc_batch *b, const struct sc
 	if (rc < 0)
 		return rc;
 	if (rc == 1)
-		warn_line(in, line->number, in->err->reason);
+		sc_intake_warn_line(in, line->number, in->err->reason);
 	sc_bytes_clear(&in->wrapped);
 	if (sc_wrap_message(text, false, &in->wrapped) < 0)
 		return in->wrapped.full ? too_long(in, b, text.len)
@@ -198,15 +144,17 @@ static int add_row(struct sc_intake *in, struct sc_batch *b, const struct sc_bat
 		return b->oversize ? too_long(in, b, b->oversize) : rc;
 	if (b->lens[b->count - 1] > PORTABLE_BYTES && in->o->warn_size && !in->warned_size) {
 		in->warned_size = true;
-		warn_line(in, line->number,
-			  "the row exceeds 1 MiB; third-party WebSocket clients may need a higher "
-			  "limit to read it");
+		sc_intake_warn_line(
+			in, line->number,
+			"the row exceeds 1 MiB; third-party WebSocket clients may need a higher "
+			"limit to read it");
 	}
 	if (in->o->warn_size && !in->warned_surrogate && has_lone_surrogate(in, row->json)) {
 		in->warned_surrogate = true;
-		warn_line(in, line->number,
-			  "the row has an unpaired surrogate escape; subscribers and SQL get "
-			  "U+FFFD there");
+		sc_intake_warn_line(
+			in, line->number,
+			"the row has an unpaired surrogate escape; subscribers and SQL get "
+			"U+FFFD there");
 	}
 	return 0;
 }
@@ -246,9 +194,10 @@ static int check_offset(struct sc_intake *in, uint64_t offset, uint64_t number)
 		return sc_gaps_row(&in->gaps, offset, in->err);
 	if (in->source_at > in->source_start && !in->warned_order) {
 		in->warned_order = true;
-		warn_line(in, number,
-			  "the source offset does not increase; such lines are skipped as "
-			  "duplicates");
+		sc_intake_warn_line(
+			in, number,
+			"the source offset does not increase; such lines are skipped as "
+			"duplicates");
 	}
 	in->result->skipped++;
 	return 1;
@@ -271,9 +220,10 @@ static int check_record(struct sc_intake *in, const struct sc_batch *b, struct s
 		return SC_E_DATA;
 	}
 	if (!in->warned_record)
-		warn_line(in, number,
-			  "a record of " SC_REFUSED_FILE " is stored whole; sc-capture --log LOG "
-			  "FILE stores only its row");
+		sc_intake_warn_line(in, number,
+				    "a record of " SC_REFUSED_FILE
+				    " is stored whole; sc-capture --log LOG "
+				    "FILE stores only its row");
 	in->warned_record = true;
 	return 0;
 }
@@ -283,19 +233,18 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, const struct sc_ba
 		    bool again, struct sc_span *refused)
 {
 	struct sc_batch_row row = { .json = sc_json_trim(line->raw) };
-	struct sc_line pair;
-	struct sc_json msg;
+	struct sc_line_parts parts;
 	int rc;
 
 	*refused = SC_SPAN("");
 	if (row.json.len == 0)
 		return 0; /* a blank line holds no message */
-	rc = take_pair(in, b, row.json, &pair, &msg, &row.time_us, in->err);
+	rc = sc_intake_unwrap(in, b->schema, line->number, &parts, &row);
+	if (rc == 1 && !again && in->o->mirror)
+		rc = sc_intake_check_mirrored(in, &row);
 	if (rc < 0)
-		return SC_E_DATA;
-	if (rc == 1)
-		row = (struct sc_batch_row){ pair.msg, &msg, pair.offset, row.time_us };
-	if (rc == 1 && !again && (in->o->source || in->o->mirror)) {
+		return rc;
+	if (row.offset && !again && (in->o->source || in->o->mirror)) {
 		rc = check_offset(in, row.offset, line->number);
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
@@ -309,6 +258,8 @@ static int try_line(struct sc_intake *in, struct sc_batch *b, const struct sc_ba
 	rc = add_row(in, b, line, &row);
 	if (rc == 0 && !again)
 		in->source_at = row.offset;
+	if (rc == 0 && in->o->mirror)
+		sc_intake_note_mirrored(in, &row);
 	return rc;
 }
 
@@ -505,7 +456,7 @@ static int take_lines(struct sc_intake *in)
 		} else if (lf || in->ended) {
 			rc = take_line(in, sc_span(from, len));
 			if (rc == 0 && !lf && sc_tail_may_be_truncated(sc_span(from, len)))
-				warn_line(in, in->result->lines, SC_TAIL_WARNING);
+				sc_intake_warn_line(in, in->result->lines, SC_TAIL_WARNING);
 		} else if (!is_mark && len > SC_INTAKE_LINE_MAX(filling(in)->message_max)) {
 			rc = begin_discard(in, sc_span(from, len));
 			if (rc == 1) {
@@ -541,6 +492,7 @@ static int read_some(struct sc_intake *in)
 		return sc_err_sys(in->err, SC_E_IO, errno, "cannot read standard input");
 	in->raw.len += (size_t)n;
 	in->ended = n == 0;
+	sc_meter_add(0, (uint64_t)n);
 	if (in->o->interval_ms)
 		in->read_us = sc_wall_us();
 	if (n > 0 && !in->discard)
@@ -716,6 +668,7 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 	options->progress->read = ret_result->lines + lines_left(&in);
 	ret_result->skipped += in.skipped_late;
 	sc_gaps_finish(&in.gaps);
+	sc_intake_report_raised(&in);
 	ret_result->output_closed = in.out_failed && in.out_err.errnum == EPIPE;
 	if (rc == 0 && in.out_failed && !ret_result->output_closed) {
 		*in.err = in.out_err;

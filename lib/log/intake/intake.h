@@ -23,7 +23,6 @@
 #define SC_BATCH_BYTES (1u << 20)
 #define SC_BATCH_STORE_BYTES (4u << 20) /* each commit waits for a request to the bucket */
 #define SC_BATCH_ROWS 65536
-#define SC_TIME_MIN_US 100000000000000 /* 1973: a lower time is in seconds or milliseconds */
 #define SC_INTAKE_MARK '\x1e'          /* see the option `mark` */
 
 enum sc_pairs {
@@ -63,6 +62,7 @@ struct sc_intake_options {
 	bool sparse;           /* or it is not reported */
 	bool evolve;           /* change the schema to fit a row that it refuses */
 	bool warn_size; /* also warn of the first row that other programs may not read as it is */
+	bool warn_nested; /* also warn if the output of a reader seems to be stored whole */
 	void (*warn)(const struct sc_err *warning);
 	void (*refused)(const struct sc_err *refusal); /* for each line that goes to bad_fd */
 	/* Or NULL. Gets each refused line, whether or not there is a bad_fd, and the intake continues. A

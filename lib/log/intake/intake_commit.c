@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/thread.h"
 #include "cli/append.h"
+#include "cli/meter.h"
 #include "log/intake/intake_internal.h"
 #include "log/log_internal.h"
 #include "log/report/status.h"
@@ -56,7 +57,9 @@ static int append(struct sc_intake *in, struct sc_batch *b, struct sc_log_commit
 	do {
 		rc = waited && (*in->log)->poisoned ? open_anew(in, err) : 0;
 		if (rc == 0)
-			rc = sc_batch_commit(b, *in->log, terms, in->o->mirror, commit, err);
+			rc = in->o->mirror
+				     ? sc_intake_commit_mirrored(in, b, terms, commit, err)
+				     : sc_batch_commit(b, *in->log, terms, false, commit, err);
 	} while (rc < 0 && sc_intake_wait_space(in->o, err, &waited));
 	return rc;
 }
@@ -71,21 +74,6 @@ static int sync_bad_file(struct sc_intake *in, struct sc_err *err)
 	return sc_err_on(err, "file", in->o->bad_name);
 }
 
-static void warn_raised(struct sc_intake *in, uint64_t offset)
-{
-	struct sc_err warning;
-
-	if (in->warned_time)
-		return;
-	in->warned_time = true;
-	sc_err_set(&warning, SC_E_DATA, "cannot keep every append time",
-		   "offset %llu is older than the log's latest time, so it and other such rows get "
-		   "that time",
-		   (unsigned long long)offset);
-	sc_err_field_u64(&warning, "offset", offset);
-	in->o->warn(&warning);
-}
-
 int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *err)
 {
 	struct sc_log_commit commit;
@@ -98,8 +86,6 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *er
 		in->append_failed = in->append_failed || rc != SC_E_STALE;
 		return rc;
 	}
-	if (commit.raised && in->o->mirror)
-		warn_raised(in, commit.raised);
 	if (!sc_time_is_ahead(commit.appended_us, sc_wall_us())) {
 		in->warned_clock = false;
 	} else if (!in->warned_clock && sc_log_ahead_us(*in->log, &warning)) {
@@ -112,6 +98,7 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *er
 		in->result->last = commit.last;
 	}
 	in->result->rows += b->count - commit.skipped;
+	sc_meter_add(b->count - commit.skipped, 0);
 	in->skipped_late += commit.skipped;
 	in->o->progress->handled = in->committed = b->groups[b->count - 1].number;
 	sc_batch_clear(b);

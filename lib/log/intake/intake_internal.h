@@ -16,6 +16,7 @@
 
 #include "base/interval.h"
 #include "json/form.h"
+#include "json/line.h"
 #include "log/batch.h"
 #include "log/gaps.h"
 #include "log/intake/intake.h"
@@ -43,6 +44,10 @@ struct sc_intake {
 	bool advised;     /* the current refusal has a remedy from sc_intake_advise */
 	bool warned_size, warned_surrogate, warned_order, warned_record;
 	bool started; /* the stored offset of the source or mirror has been read */
+	bool warned_nested;
+	uint64_t first_pair; /* the offset of line 1, if it is a pair that was stored whole */
+	enum { SC_MIRROR_EMPTY, SC_MIRROR_COPY, SC_MIRROR_IMPORT } mirror; /* as its first row decides */
+	int64_t latest_us; /* of an import: the latest time of the log and of the accepted lines */
 	struct sc_gaps gaps;
 	struct sc_form form;
 	uint64_t source_at, source_start;
@@ -57,7 +62,11 @@ struct sc_intake {
 	struct sc_batch *job; /* submitted and not yet settled, or NULL */
 	struct sc_span notes; /* for the next commit */
 	uint64_t committed;   /* the line of the last stored row */
-	bool warned_time, warned_clock;
+	bool warned_clock;
+	struct {
+		uint64_t first, rows, rows_reported;
+		int64_t max_us;
+	} raised; /* mirrored rows that got a later time than their own */
 	uint64_t skipped_late; /* rows that another process stored after they were read here */
 	int job_rc;
 	struct sc_err job_err;
@@ -76,6 +85,23 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *batch, struct sc_err
 void sc_intake_submit(struct sc_intake *in);
 /* Waits for the submitted commit, if any, and returns its result. */
 int sc_intake_settle(struct sc_intake *in);
+
+void sc_intake_warn_line(const struct sc_intake *in, uint64_t number, const char *text);
+/* 1: line NUMBER, in ROW->json, has an offset to remove, and ROW is now its content, which borrows from
+ * PARTS. 0: it is a bare row. SC_E_DATA: its form contradicts the options. */
+int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
+		     struct sc_line_parts *parts, struct sc_batch_row *row);
+
+/* A mirror's times. An import is a mirror whose offsets are null. */
+int sc_intake_parse_time(const struct sc_line_parts *parts, int64_t *ret_us, struct sc_err *err);
+/* SC_E_DATA if ROW cannot follow the rows that were given to sc_intake_note_mirrored. */
+int sc_intake_check_mirrored(struct sc_intake *in, const struct sc_batch_row *row);
+void sc_intake_note_mirrored(struct sc_intake *in, const struct sc_batch_row *row);
+/* As sc_batch_commit. It warns of the first times that are raised. */
+int sc_intake_commit_mirrored(struct sc_intake *in, struct sc_batch *batch, struct sc_log_rows terms,
+			      struct sc_log_commit *ret_commit, struct sc_err *err);
+/* Warns with the totals, if more times were raised since the last warning. */
+void sc_intake_report_raised(struct sc_intake *in);
 
 /* With `evolve`, puts *ROW into its column if the log has a schema and it is JSON but no object. */
 int sc_intake_box(const struct sc_intake *in, bool has_schema, struct sc_span *row,

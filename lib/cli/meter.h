@@ -1,0 +1,36 @@
+/*
+ * cli/meter.h: the progress line of a command that does one long piece of work.
+ *
+ * Owns      a thread that draws on standard error, between begin and end, and only on a terminal.
+ * Errors    none: without its thread, nothing is drawn.
+ * Safety    begin and end in the main thread, the rest in any. End it before printing to standard output.
+ *
+ * There is one meter in a process, as there is one terminal. The program starts it, and the loops that
+ * process rows only count them. Messages (cli/say.h) erase the line, and the program's end stops it.
+ */
+#ifndef SC_CLI_METER_H
+#define SC_CLI_METER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct sc_common;
+
+/* LABEL must outlive the meter. --json and --quiet turn it off. */
+void sc_meter_begin(const char *label, const struct sc_common *common);
+/* The same for a command that prints rows. It needs a file as standard output, because the reader of a
+ * pipe may be using the terminal. */
+void sc_meter_begin_output(const char *label, const struct sc_common *common);
+/* The same for a command that stores standard input, and echoes its rows unless --quiet is given. */
+void sc_meter_begin_input(const char *label, const struct sc_common *common);
+void sc_meter_end(void);
+
+/* Add to the work that is expected, and to the work that is done. What is unknown is 0. */
+void sc_meter_expect(uint64_t rows, uint64_t bytes);
+void sc_meter_add(uint64_t rows, uint64_t bytes);
+
+/* The line is erased from one call to the other. */
+void sc_meter_hide(void);
+void sc_meter_unhide(void);
+
+#endif

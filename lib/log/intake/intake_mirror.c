@@ -1,0 +1,193 @@
+/*
+ * intake_mirror.c: the times of mirrored rows.
+ *
+ * A log's times never decrease, so the engine raises an older one. A copy reports that and continues.
+ * An import stops before a row whose time would change by more than a recorder's clock can explain.
+ */
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/parse.h"
+#include "log/intake/intake_internal.h"
+#include "log/log_internal.h"
+
+#define TRIED "cannot append"
+#define AHEAD_MAX_US 3600000000 /* later rows could not get a time below a future one */
+#define IMPORT_RAISE_MAX_US 60000000
+#define TWO_YEARS_US (INT64_C(730) * 86400 * 1000000)
+#define ORDER_ADVICE "sort the input by time, and store older rows in a separate, new log"
+
+/* A time that depends on the clock, such as 09:30 or one without a year, cannot date a recording. */
+static int parse_absolute(struct sc_span given, int64_t now_us, int64_t *ret_us, struct sc_err *err)
+{
+	int64_t earlier_us = 0;
+	char text[128];
+
+	if (sc_span_copy(text, sizeof(text), given) &&
+	    sc_parse_time(text, now_us, ret_us, NULL) == 0 &&
+	    sc_parse_time(text, now_us - TWO_YEARS_US, &earlier_us, NULL) == 0 &&
+	    earlier_us == *ret_us)
+		return 0;
+	sc_err_set(err, SC_E_DATA, TRIED, "%.*s is not a complete, unambiguous time",
+		   (int)MIN(given.len, sizeof(text)), given.data);
+	return sc_err_next(err, "write an epoch time, or a date as in \"2024-01-31T09:30:00Z\"");
+}
+
+int sc_intake_parse_time(const struct sc_line_parts *parts, int64_t *ret_us, struct sc_err *err)
+{
+	const struct sc_span text = parts->time.text;
+	const int64_t now_us = sc_wall_us();
+	int64_t us = 0;
+	const bool is_from_reader = parts->offset && sc_i64_parse(text, &us);
+
+	if (!is_from_reader && parse_absolute(text, now_us, &us, err) < 0)
+		return SC_E_DATA;
+	if (us >= SC_TIME_MIN_US && us <= now_us + AHEAD_MAX_US) {
+		*ret_us = us;
+		return 0;
+	}
+	sc_err_set(err, SC_E_DATA, TRIED, "the time %.*s is %s", (int)text.len, text.data,
+		   us < SC_TIME_MIN_US ? "before March 1973" : "more than an hour in the future");
+	return sc_err_next(
+		err,
+		is_from_reader
+			? "an integer after an offset is in microseconds since 1970; quote a time "
+			  "in another unit"
+			: "check its zone and this machine's clock; a time without a zone is UTC");
+}
+
+static int check_order(int64_t time_us, int64_t latest_us, struct sc_err *err)
+{
+	char time[SC_TIME_TEXT], latest[SC_TIME_TEXT];
+
+	if (latest_us - time_us <= IMPORT_RAISE_MAX_US)
+		return 0;
+	sc_time_text(time_us, time);
+	sc_time_text(latest_us, latest);
+	sc_err_set(err, SC_E_DATA, TRIED,
+		   "the time %s is over a minute before the log's latest, %s", time, latest);
+	return sc_err_next(err, ORDER_ADVICE);
+}
+
+int sc_intake_check_mirrored(struct sc_intake *in, const struct sc_batch_row *row)
+{
+	if (in->mirror == (row->offset ? SC_MIRROR_IMPORT : SC_MIRROR_COPY)) {
+		sc_err_set(in->err, SC_E_DATA, TRIED,
+			   "the input has both null and numeric offsets");
+		return sc_err_next(in->err, "append each kind in a separate run");
+	}
+	if (row->offset)
+		return 0;
+	if (in->mirror == SC_MIRROR_EMPTY) { /* so no commit is using the log */
+		struct sc_state state;
+		int rc = sc_index_now(*in->log, &state, in->err);
+
+		if (rc < 0)
+			return rc;
+		in->latest_us = state.last_us;
+	}
+	return check_order(row->time_us, in->latest_us, in->err);
+}
+
+void sc_intake_note_mirrored(struct sc_intake *in, const struct sc_batch_row *row)
+{
+	in->mirror = row->offset ? SC_MIRROR_COPY : SC_MIRROR_IMPORT;
+	in->latest_us = MAX(in->latest_us, row->time_us);
+}
+
+/* Another writer may append at any time, so the commit is conditional on the state that was checked. */
+static int commit_import(struct sc_log *log, struct sc_batch *b, struct sc_log_rows terms,
+			 struct sc_log_commit *ret_commit, struct sc_err *err)
+{
+	int64_t oldest_us = INT64_MAX;
+	int rc = SC_E_REFUSED;
+
+	for (size_t i = 0; i < b->count; i++)
+		oldest_us = MIN(oldest_us, b->times_us[i]);
+	while (rc == SC_E_REFUSED) {
+		struct sc_state state;
+
+		rc = sc_index_now(log, &state, err);
+		if (rc < 0)
+			return rc;
+		sc_journal_leave_out(log, &state);
+		if (state.next ==
+		    terms.if_next) /* the last attempt was refused for another reason */
+			return SC_E_REFUSED;
+		terms.if_next = state.next;
+		rc = check_order(oldest_us, state.last_us, err);
+		if (rc == 0)
+			rc = sc_batch_commit(b, log, terms, true, ret_commit, err);
+	}
+	return rc;
+}
+
+static void count_raised(struct sc_intake *in, const struct sc_batch *b,
+			 const struct sc_log_commit *commit)
+{
+	struct sc_log_point start;
+	bool is_held = sc_log_locate(*in->log, commit->first, &start, NULL) == 1;
+	int64_t latest_us = is_held ? start.time_us : commit->appended_us;
+
+	if (!in->raised.first)
+		in->raised.first = commit->raised;
+	for (size_t i = commit->skipped; i < b->count; i++) {
+		int64_t given_us = b->times_us[i];
+
+		latest_us = MAX(latest_us, given_us ? given_us : commit->appended_us);
+		if (!given_us || given_us == latest_us)
+			continue;
+		in->raised.rows++;
+		in->raised.max_us = MAX(in->raised.max_us, latest_us - given_us);
+	}
+}
+
+/* To whole days, hours, minutes, seconds or milliseconds: the largest unit that fits twice. */
+static int64_t round_up_ms(int64_t us)
+{
+	static const int64_t units_ms[] = { 86400000, 3600000, 60000, 1000 };
+	const int64_t ms = (us + 999) / 1000;
+
+	for (size_t i = 0; i < SC_COUNT(units_ms); i++)
+		if (ms >= 2 * units_ms[i])
+			return (ms + units_ms[i] - 1) / units_ms[i] * units_ms[i];
+	return ms;
+}
+
+void sc_intake_report_raised(struct sc_intake *in)
+{
+	const int64_t max_us = in->raised.max_us;
+	char age[SC_WORDS_SIZE];
+	struct sc_err warning;
+
+	if (in->raised.rows == in->raised.rows_reported)
+		return;
+	sc_age_words(round_up_ms(max_us), age);
+	sc_err_set(&warning, SC_E_DATA, "cannot keep every append time",
+		   "offset %" PRIu64 " is older than the log's latest time; %s, %" PRIu64
+		   " row%s got a later time, by up to %s",
+		   in->raised.first, in->raised.rows_reported ? "in total" : "so far",
+		   in->raised.rows, in->raised.rows == 1 ? "" : "s", age);
+	if (max_us > IMPORT_RAISE_MAX_US)
+		sc_err_next(&warning, ORDER_ADVICE);
+	sc_err_field_u64(&warning, "offset", in->raised.first);
+	sc_err_field_u64(&warning, "raised_rows", in->raised.rows);
+	sc_err_field_u64(&warning, "raised_max_us", (uint64_t)max_us);
+	in->raised.rows_reported = in->raised.rows;
+	in->o->warn(&warning);
+}
+
+int sc_intake_commit_mirrored(struct sc_intake *in, struct sc_batch *b, struct sc_log_rows terms,
+			      struct sc_log_commit *ret_commit, struct sc_err *err)
+{
+	int rc = b->offsets[0] ? sc_batch_commit(b, *in->log, terms, true, ret_commit, err)
+			       : commit_import(*in->log, b, terms, ret_commit, err);
+
+	if (rc < 0 || !ret_commit->raised)
+		return rc;
+	count_raised(in, b, ret_commit);
+	if (!in->raised.rows_reported)
+		sc_intake_report_raised(in);
+	return 0;
+}

@@ -1,0 +1,93 @@
+/* intake_unwrap.c: decides whether a line is a row, or a row with its offset and time. */
+#include "log/intake/intake_internal.h"
+
+#define TRIED "cannot append"
+
+/*
+ * Feeds send arrays such as [42,"hb"] too, so a warning needs more evidence than the form: an object
+ * as the message, a time, or consecutive offsets in the first two lines.
+ */
+static void warn_if_nested(struct sc_intake *in, struct sc_span text, uint64_t number)
+{
+	struct sc_line_parts parts;
+	enum sc_line_form form;
+	bool is_consecutive;
+
+	if (!in->o->warn_nested || in->warned_nested)
+		return;
+	if (number > 2 &&
+	    !sc_span_ends(text, SC_SPAN("}]"))) /* avoids scanning every array twice */
+		return;
+	form = sc_line_recognize(text, &parts);
+	if (form != SC_LINE_PAIR && form != SC_LINE_TIMED)
+		return;
+	if (number == 1)
+		in->first_pair = parts.offset;
+	is_consecutive = in->first_pair && parts.offset == in->first_pair + 1;
+	if (form == SC_LINE_PAIR && parts.msg.kind != SC_JSON_OBJECT && !is_consecutive)
+		return;
+	in->warned_nested = true;
+	sc_intake_warn_line(
+		in, number,
+		form == SC_LINE_PAIR
+			? "it looks like [offset,msg] and is treated as one message; use --pairs "
+			  "to store only msg, or --bare to confirm"
+			: "it looks like [offset,time,msg] and is treated as one message; use "
+			  "--mirror to keep its offset and time, " SC_LINE_TIMED_ADVICE);
+}
+
+static bool is_implied_pair(const struct sc_intake *in, bool has_schema, struct sc_span text,
+			    struct sc_line_parts *ret_parts)
+{
+	if ((!has_schema && !in->o->evolve) || sc_line_recognize(text, ret_parts) != SC_LINE_PAIR)
+		return false;
+	/* In doubt nothing is dropped: [42,1.5] may be a row, which now gets a column. */
+	return !in->o->evolve || !has_schema || ret_parts->msg.kind == SC_JSON_OBJECT;
+}
+
+static int read_required(const struct sc_intake *in, struct sc_span text,
+			 struct sc_line_parts *parts, int64_t *ret_us)
+{
+	const struct sc_intake_options *o = in->o;
+	const enum sc_line_form form = sc_line_recognize(text, parts);
+	const bool has_time = o->mirror && (form == SC_LINE_TIMED || form == SC_LINE_TRIPLE);
+
+	if (form != SC_LINE_PAIR && !has_time) {
+		sc_err_set(in->err, SC_E_DATA, TRIED,
+			   o->mirror ? "the line is not valid JSON of the form [offset,time,msg] "
+				       "or a pair [offset,msg], which --mirror requires"
+				     : "the line is not a pair [offset,msg], which --source and "
+				       "--pairs require");
+		if (form != SC_LINE_BARE)
+			sc_err_next(in->err, "for [offset,time,msg], add --mirror");
+		return SC_E_DATA;
+	}
+	if (!parts->offset && o->source && has_time) {
+		sc_err_set(in->err, SC_E_DATA, TRIED, "the offset is null, but --source needs one");
+		return sc_err_next(in->err, "omit --source");
+	}
+	if (!parts->offset && (o->source || o->mirror) && !has_time) {
+		sc_err_set(in->err, SC_E_DATA, TRIED,
+			   "the offset is null because the source stream is not durable");
+		return sc_err_next(in->err, "use --pairs instead of --source or --mirror");
+	}
+	return has_time ? sc_intake_parse_time(parts, ret_us, in->err) : 0;
+}
+
+int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
+		     struct sc_line_parts *parts, struct sc_batch_row *row)
+{
+	int64_t time_us = 0;
+
+	if (in->o->pairs == SC_PAIRS_ALWAYS) {
+		if (read_required(in, row->json, parts, &time_us) < 0)
+			return SC_E_DATA;
+	} else if (in->o->pairs == SC_PAIRS_NEVER || row->json.data[0] != '[') {
+		return 0;
+	} else if (!is_implied_pair(in, has_schema, row->json, parts)) {
+		warn_if_nested(in, row->json, number);
+		return 0;
+	}
+	*row = (struct sc_batch_row){ parts->msg.text, &parts->msg, parts->offset, time_us };
+	return 1;
+}
