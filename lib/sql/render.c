@@ -82,6 +82,12 @@ static void put_member(struct sc_db_text *text, struct sc_db_text *member, duckd
 	sc_bytes_done(&member->bytes);
 }
 
+/* Whether VALUE is a column of sc_result(), such as c0 or c0_2, and not an expression. */
+static bool is_column(const char *value)
+{
+	return value[strspn(value, "c0123456789_")] == '\0';
+}
+
 /* A struct without names, such as (1, 2), becomes an array. */
 static void put_struct(struct sc_db_text *text, const char *value, duckdb_logical_type type)
 {
@@ -104,7 +110,10 @@ static void put_struct(struct sc_db_text *text, const char *value, duckdb_logica
 			sc_db_put_string(text, name);
 			sc_db_putf(text, ")::VARCHAR, ':', ");
 		}
-		sc_db_putf(&member, "struct_extract_at(%s, %u)", value, (unsigned)i + 1);
+		if (is_column(value)) /* see add_members in result.c */
+			sc_db_putf(&member, "%s_%u", value, (unsigned)i);
+		else
+			sc_db_putf(&member, "struct_extract_at(%s, %u)", value, (unsigned)i + 1);
 		put_member(text, &member, type, i);
 		sc_duckdb.free(name);
 	}

@@ -28,6 +28,52 @@ static void column_id(size_t index, char ret_id[COLUMN_ID_SIZE])
 	snprintf(ret_id, COLUMN_ID_SIZE, "c%zu", index);
 }
 
+/* How many members of a value of TYPE are also columns of sc_result(). Only render.c uses them. */
+static idx_t count_members(const struct sc_sql *sql, duckdb_logical_type type)
+{
+	if (SC_PRINT_IS_BINARY(sql->options->print.format) ||
+	    sc_duckdb.get_type_id(type) != DUCKDB_TYPE_STRUCT)
+		return 0;
+	return sc_duckdb.struct_type_child_count(type);
+}
+
+/*
+ * Adds the columns ID_0, ID_1 and so on, depth first, and destroys TYPE. To extract each member in
+ * SQL would take quadratic time and memory, since every reference to a struct costs its full size.
+ */
+static void add_members(duckdb_bind_info info, const char *id, duckdb_logical_type type)
+{
+	const idx_t count = count_members(sc_duckdb.bind_get_extra_info(info), type);
+
+	for (idx_t i = 0; i < count; i++) {
+		duckdb_logical_type member;
+		char *name;
+
+		if (asprintf(&name, "%s_%u", id, (unsigned)i) < 0) {
+			sc_duckdb.bind_set_error(info, "out of memory");
+			break;
+		}
+		member = sc_duckdb.struct_type_child_type(type, i);
+		sc_duckdb.bind_add_result_column(info, name, member);
+		add_members(info, name, member);
+		free(name);
+	}
+	sc_duckdb.destroy_logical_type(&type);
+}
+
+/* Fills column *NEXT of OUT with VECTOR, and the next ones with its members. Destroys TYPE. */
+static void relay_vector(const struct sc_sql *sql, duckdb_vector vector, duckdb_logical_type type,
+			 duckdb_data_chunk out, idx_t *next)
+{
+	const idx_t count = count_members(sql, type);
+
+	sc_duckdb.vector_reference_vector(sc_duckdb.data_chunk_get_vector(out, (*next)++), vector);
+	for (idx_t i = 0; i < count; i++)
+		relay_vector(sql, sc_duckdb.struct_vector_get_child(vector, i),
+			     sc_duckdb.struct_type_child_type(type, i), out, next);
+	sc_duckdb.destroy_logical_type(&type);
+}
+
 static void relay_bind(duckdb_bind_info info)
 {
 	struct sc_sql *sql = sc_duckdb.bind_get_extra_info(info);
@@ -42,7 +88,7 @@ static void relay_bind(duckdb_bind_info info)
 
 		column_id(i, id);
 		sc_duckdb.bind_add_result_column(info, id, type);
-		sc_duckdb.destroy_logical_type(&type);
+		add_members(info, id, type);
 	}
 }
 
@@ -79,7 +125,10 @@ static void relay_next(duckdb_function_info info, duckdb_data_chunk out)
 			sc_duckdb.function_set_error(info, "the statement failed");
 		return;
 	}
-	sc_sql_relay(sql->result, sql->chunk, out);
+	for (idx_t i = 0, next = 0; i < sc_duckdb.column_count(sql->result); i++)
+		relay_vector(sql, sc_duckdb.data_chunk_get_vector(sql->chunk, i),
+			     sc_duckdb.column_logical_type(sql->result, i), out, &next);
+	sc_duckdb.data_chunk_set_size(out, sc_duckdb.data_chunk_get_size(sql->chunk));
 }
 
 /* The statement's own error explains the formatter's. */
