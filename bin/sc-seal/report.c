@@ -233,6 +233,33 @@ static void report_table_step(const struct sc_schedule_entry *e, int table, int 
 	sc_say(SC_INFO, "log '%s': %s", e->target.path, text);
 }
 
+static void report_retypes(const struct sc_schedule_entry *e,
+			   const struct sc_inference_retypes *retypes)
+{
+	static const char advice[] =
+		"; it now holds JSON text, in which strings have quotes and lists count from 0, "
+		"so check the queries that use it; see sc-table(5)";
+	const enum sc_level routine = isatty(STDERR_FILENO) ? SC_NOTICE : SC_INFO;
+	bool warned = false;
+
+	for (size_t i = 0; i < retypes->count; i++) {
+		const struct sc_schema_retype *field = &retypes->items[i].field;
+		const bool warns = sc_inference_retype_is_disruptive(field);
+
+		sc_say(warns ? SC_WARNING : routine,
+		       "log '%s': offset %llu changes the type of '%s' from %s to %s%s",
+		       e->target.path, (unsigned long long)retypes->items[i].offset,
+		       field->path.text, field->first_value ? "null" : sc_column_word(field->from),
+		       sc_column_word(field->to), warns ? advice : "");
+		warned |= warns;
+	}
+	if (retypes->incomplete)
+		sc_say(warned ? SC_WARNING : routine,
+		       "log '%s': more types have changed; list them with: sc-sql --infer %s "
+		       "'DESCRIBE log'",
+		       e->target.path, SC_WORD(e->target.path));
+}
+
 /* As array elements, or as the lines of a dry run if W is NULL. */
 static void put_table_steps(const struct sc_schedule_entry *e, struct sc_jsonw *w)
 {
@@ -278,6 +305,7 @@ static void report_failure(const struct sc_err *err)
 
 const struct sc_schedule_hooks report_hooks = {
 	.table_step = report_table_step,
+	.retyped = report_retypes,
 	.failed = report_failure,
 	.retrying = report_retry,
 	.round.phase = show_phase,

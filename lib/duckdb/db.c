@@ -216,6 +216,18 @@ static int error_code(duckdb_error_type type)
 	}
 }
 
+static int report(int code, const char *why, const char *tried, struct sc_err *err)
+{
+	why = why ? why : "DuckDB reports no reason";
+	return sc_err_set(err, code, tried, "%.*s", (int)strcspn(why, "\n"), why);
+}
+
+static int report_result(duckdb_result *result, const char *tried, struct sc_err *err)
+{
+	return report(error_code(sc_duckdb.result_error_type(result)),
+		      sc_duckdb.result_error(result), tried, err);
+}
+
 int sc_db_run(struct sc_db *db, const char *sql, const char *tried, duckdb_result *ret_result,
 	      struct sc_err *err)
 {
@@ -223,13 +235,8 @@ int sc_db_run(struct sc_db *db, const char *sql, const char *tried, duckdb_resul
 	bool failed = sc_duckdb.query(db->connection, sql, &result) != DuckDBSuccess;
 	int rc = sc_db_take_failure(db, err);
 
-	if (failed && rc == 0) {
-		const char *why = sc_duckdb.result_error(&result);
-
-		why = why ? why : "DuckDB reports no reason";
-		rc = sc_err_set(err, error_code(sc_duckdb.result_error_type(&result)), tried,
-				"%.*s", (int)strcspn(why, "\n"), why);
-	}
+	if (failed && rc == 0)
+		rc = report_result(&result, tried, err);
 	if (rc == 0 && ret_result)
 		*ret_result = result;
 	else
@@ -243,6 +250,38 @@ int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 	const char *text = sql->failed ? NULL : sc_bytes_str(&sql->bytes);
 	int rc = text ? sc_db_run(db, text, tried, ret_result, err) : sc_err_nomem(err, tried);
 
+	sc_bytes_done(&sql->bytes);
+	return rc;
+}
+
+int sc_db_stream_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
+		      int (*each)(void *arg, duckdb_data_chunk chunk), void *arg,
+		      struct sc_err *err)
+{
+	duckdb_prepared_statement statement = NULL;
+	duckdb_pending_result pending = NULL;
+	duckdb_result result = { 0 };
+	duckdb_data_chunk chunk;
+	int rc = 0;
+
+	if (sql->failed || !sc_bytes_str(&sql->bytes))
+		rc = sc_err_nomem(err, tried);
+	else if (sc_duckdb.prepare(db->connection, sql->bytes.data, &statement))
+		rc = report(SC_E_DATA, sc_duckdb.prepare_error(statement), tried, err);
+	else if (sc_duckdb.pending_prepared_streaming(statement, &pending))
+		rc = report(SC_E_DATA, sc_duckdb.pending_error(pending), tried, err);
+	else if (sc_duckdb.execute_pending(pending, &result))
+		rc = report_result(&result, tried, err);
+	while (rc == 0 && (chunk = sc_duckdb.fetch_chunk(result))) {
+		if (each(arg, chunk) < 0)
+			rc = sc_err_nomem(err, tried);
+		sc_duckdb.destroy_data_chunk(&chunk);
+	}
+	if (rc == 0 && sc_duckdb.result_error(&result))
+		rc = report_result(&result, tried, err);
+	sc_duckdb.destroy_result(&result);
+	sc_duckdb.destroy_pending(&pending);
+	sc_duckdb.destroy_prepare(&statement);
 	sc_bytes_done(&sql->bytes);
 	return rc;
 }

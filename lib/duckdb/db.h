@@ -65,6 +65,9 @@ void sc_db_put_dictionary_limit(struct sc_db_text *sql, size_t values);
 /* As sc_db_run; releases SQL. */
 int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 		   duckdb_result *ret_result, struct sc_err *err);
+/* The same for one query, whose result EACH receives without its being held. EACH returns 0 or SC_E_NOMEM. */
+int sc_db_stream_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
+		      int (*each)(void *arg, duckdb_data_chunk chunk), void *arg, struct sc_err *err);
 
 /* VALIDITY is a vector's mask, or NULL. */
 static inline bool sc_db_is_null(const uint64_t *validity, idx_t row)

@@ -40,11 +40,19 @@ struct sc_iceberg_file {
 	unsigned char sha256[SC_STORE_SHA256];
 	struct sc_iceberg_sort sort;
 	struct sc_span stats;        /* from sc_iceberg_stats_add */
+	struct sc_span all_null;     /* "4,7": the ids of fields with neither statistics nor values */
 	uint64_t snapshot, sequence, schema; /* set by the commit that adds the file */
 	bool outdated;                       /* set by sc_iceberg_mark_outdated */
 	bool castable; /* likewise: a cast gives the values that converting the rows again would */
-	bool differs;  /* likewise: it is outdated, or lacks some of the fields */
+	bool differs;  /* likewise: its schema is another */
+	bool retyped_nulls; /* likewise: types have changed, but only of fields without a value in it */
 };
+
+/* After sc_iceberg_mark_outdated: whether a reader that matches fields by name can still use FILE. */
+static inline bool sc_iceberg_has_current_values(const struct sc_iceberg_file *file)
+{
+	return !file->outdated || file->retyped_nulls;
+}
 
 /* Sets a new name, "data/FIRST-LAST-RANDOM.parquet", from file->first and file->last. */
 void sc_iceberg_file_name(struct sc_iceberg_file *file);
@@ -84,7 +92,7 @@ int sc_iceberg_open(struct sc_store *store, const struct sc_iceberg_options *opt
 void sc_iceberg_close(struct sc_iceberg *table);
 const struct sc_iceberg_view *sc_iceberg_view(const struct sc_iceberg *table);
 
-/* Marks the files of the view that have a field which FIELDS lacks, or has with another id or type. */
+/* Marks the files of the view that Iceberg readers would misread if the table had FIELDS. */
 int sc_iceberg_mark_outdated(struct sc_iceberg *table, const struct sc_iceberg_field *fields, size_t count,
 			     struct sc_err *err);
 

@@ -1,4 +1,4 @@
-/* iceberg/schema.c: types as JSON, their evolution, and bounds in Iceberg's single-value encoding. */
+/* iceberg/schema.c: types as JSON, and bounds in Iceberg's single-value encoding. */
 #include "base/endian.h"
 #include "base/hex.h"
 #include "iceberg/iceberg_internal.h"
@@ -61,75 +61,6 @@ int sc_iceberg_fields_write(struct sc_jsonw *w, const char *key,
 	}
 	sc_jsonw_end(w);
 	return id;
-}
-
-enum change { SAME, WIDER, OTHER };
-
-/* A float is not among these: its text has other digits than the double that it converts to. */
-static bool is_exact_number(struct sc_span type)
-{
-	return sc_span_is(type, "\"int\"") || sc_span_is(type, "\"long\"") ||
-	       sc_span_starts(type, SC_SPAN("\"decimal"));
-}
-
-static bool is_number(struct sc_span type)
-{
-	return is_exact_number(type) || sc_span_is(type, "\"double\"");
-}
-
-/*
- * How the part A of a schema has become B. More elements at the end of an array are no change. A new
- * id that no wider number explains is a string that became JSON.
- */
-static enum change compare(const struct sc_json *a, const struct sc_json *b)
-{
-	struct sc_json_walk in_a, in_b;
-	enum change change = SAME;
-	bool new_id = false;
-	struct sc_json x, y;
-	struct sc_span key;
-
-	if (sc_span_equal(a->text, b->text))
-		return SAME;
-	if (a->kind != b->kind || (a->kind != SC_JSON_ARRAY && a->kind != SC_JSON_OBJECT))
-		return is_exact_number(a->text) && is_number(b->text) ? WIDER : OTHER;
-	sc_json_walk_init(&in_a, a);
-	sc_json_walk_init(&in_b, b);
-	while (sc_json_walk_next(&in_a, &key, &x)) {
-		enum change inner = sc_json_walk_next(&in_b, &key, &y) ? compare(&x, &y) : OTHER;
-
-		if (inner == OTHER && x.kind == SC_JSON_INTEGER)
-			new_id = true;
-		else if (inner > change)
-			change = inner;
-	}
-	return new_id && change == SAME ? OTHER : change;
-}
-
-int sc_iceberg_mark_outdated(struct sc_iceberg *t, const struct sc_iceberg_field *fields,
-			     size_t count, struct sc_err *err)
-{
-	struct sc_bytes text = { .max = SC_ICEBERG_OBJECT_MAX };
-	struct sc_jsonw w = sc_jsonw_bytes(&text);
-	struct sc_json then = { .kind = SC_JSON_ARRAY }, now = then;
-	enum change change = SAME;
-	int rc;
-
-	sc_iceberg_fields_write(&w, NULL, fields, count);
-	rc = sc_jsonw_finish(&w);
-	now.text = sc_bytes_span(&text);
-	for (size_t i = 0; rc == 0 && i < t->state.file_count; i++) {
-		struct sc_iceberg_file *file = &t->state.files[i];
-
-		then.text = t->state.schemas[file->schema];
-		if (!i || file[-1].schema != file->schema)
-			change = compare(&then, &now);
-		file->outdated = change != SAME;
-		file->castable = change != OTHER;
-		file->differs = !sc_span_equal(then.text, now.text);
-	}
-	sc_bytes_done(&text);
-	return rc < 0 ? sc_err_nomem(err, "cannot compare the table's columns") : 0;
 }
 
 /* Makes PREFIX greater than all values that begin with it. Returns its new length, or 0. */

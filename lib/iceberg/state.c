@@ -174,7 +174,9 @@ static int parse_file(struct sc_span line, struct sc_iceberg_state *s)
 			sc_hex_decode(file.sha256, SC_STORE_SHA256, inside(&r, SC_JSON_STRING)));
 	file.schema = next(&(struct reader){ r.walk, r.rc }, &value) ? natural(&r)
 								     : s->schema_count - 1;
-	file.complete = is_dense(&file) || (next(&r, &value) && value.kind == SC_JSON_TRUE);
+	file.complete = (next(&r, &value) && value.kind == SC_JSON_TRUE) || is_dense(&file);
+	if (next(&(struct reader){ r.walk, r.rc }, &value))
+		file.all_null = inside(&r, SC_JSON_ARRAY);
 	require(&rc, file.schema < s->schema_count);
 	require(&rc, name.kind == SC_ICEBERG_DATA && file.first <= file.last &&
 			     file.last <= INT64_MAX && file.rows <= file.last - file.first + 1);
@@ -328,8 +330,13 @@ int sc_iceberg_state_write(const struct sc_iceberg_state *s, struct sc_bytes *ou
 		if (file->hashed) {
 			sc_jsonw_str(&w, NULL, hex);
 			sc_jsonw_u64(&w, NULL, file->schema);
-			if (file->complete && !is_dense(file))
-				sc_jsonw_bool(&w, NULL, true);
+			if (file->all_null.len || (file->complete && !is_dense(file)))
+				sc_jsonw_bool(&w, NULL, file->complete);
+			if (file->all_null.len) {
+				sc_jsonw_array(&w, NULL);
+				sc_jsonw_raw(&w, NULL, file->all_null);
+				sc_jsonw_end(&w);
+			}
 		}
 		rc = sc_jsonw_finish_line(&w);
 	}

@@ -54,6 +54,15 @@ int sc_schema_infer_strings(const struct sc_schema_infer *infer, struct sc_bytes
 /* Restores those FORMS, after sc_schema_infer_adopt has resumed. */
 void sc_schema_infer_adopt_strings(struct sc_schema_infer *infer, struct sc_span forms);
 
+struct sc_schema_retype {
+	struct sc_column_text path;
+	enum sc_column_type from, to;
+	bool first_value; /* the field had only been null */
+};
+typedef void sc_schema_retype_fn(void *arg, const struct sc_schema_retype *retype);
+/* RETYPED is called when a row changes the type of a field that the inference has resumed with. */
+void sc_schema_infer_watch(struct sc_schema_infer *infer, sc_schema_retype_fn *retyped, void *arg);
+
 struct sc_schema_growth {
 	bool closed;             /* add no column or field, and make every one nullable */
 	bool as_json;            /* a new column or field gets that type */

@@ -35,6 +35,7 @@ struct field {
 	struct sc_column_path path;
 	struct sc_column column; /* its type, without children */
 	bool stored;             /* the type is a log's, whose rows may hold values of it */
+	bool resumed;            /* an earlier inference had it */
 	unsigned marks;
 	unsigned depth;                    /* 1 for a column */
 	struct field *first, *last, *next; /* children and the next sibling */
@@ -53,6 +54,8 @@ struct sc_schema_infer {
 	bool overflow; /* some key of a row cannot be a column */
 	struct sc_bytes key;
 	const struct sc_schema_growth *growth; /* NULL for a sample */
+	sc_schema_retype_fn *retyped;          /* may be NULL */
+	void *retyped_arg;
 };
 
 struct sc_schema_infer *sc_schema_infer_new(enum sc_schema_use use)
@@ -353,10 +356,38 @@ static bool accepts(struct sc_schema_infer *infer, const struct field *field)
 	       (!field->column.fixed_bytes || field->column.fixed_bytes == infer->key.len);
 }
 
+/* Integers beyond 64 bits are held as json, and give a decimal while the field has nothing else. */
+static enum sc_column_type type_of(const struct sc_schema_infer *infer, const struct field *field)
+{
+	if (field->column.type == SC_COL_JSON && infer->use != SC_USE_STORE &&
+	    !(field->marks & OTHER))
+		return SC_COL_DECIMAL;
+	return field->column.type;
+}
+
+void sc_schema_infer_watch(struct sc_schema_infer *infer, sc_schema_retype_fn *retyped, void *arg)
+{
+	infer->retyped = retyped;
+	infer->retyped_arg = arg;
+}
+
+static void report_retype(const struct sc_schema_infer *infer, const struct field *field,
+			  enum sc_column_type from, bool first_value)
+{
+	const struct sc_schema_retype retype = { .path = sc_column_path_text(&field->path),
+						 .from = from,
+						 .to = type_of(infer, field),
+						 .first_value = first_value };
+
+	infer->retyped(infer->retyped_arg, &retype);
+}
+
 /* Widens FIELD for its current value. */
 static int merge(struct sc_schema_infer *infer, struct field *field)
 {
 	const struct sc_column *column = &field->column;
+	const enum sc_column_type before = type_of(infer, field);
+	const bool first_value = column->guess;
 	struct sc_json *value = &field->value;
 	int rc = 0;
 
@@ -376,6 +407,8 @@ static int merge(struct sc_schema_infer *infer, struct field *field)
 						   : add_elements(infer, field);
 	if (rc == FULL)
 		set_type(infer, field, SC_COL_JSON);
+	if (infer->retyped && field->resumed && type_of(infer, field) != before)
+		report_retype(infer, field, before, first_value);
 	field->values++;
 	value->kind = SC_JSON_NULL;
 	return rc < 0 ? rc : 0;
@@ -413,7 +446,7 @@ static struct sc_column column_of(const struct sc_schema_infer *infer, const str
 	struct sc_column column = field->column;
 	bool json = column.type == SC_COL_JSON;
 
-	if (json && infer->use != SC_USE_STORE && !(field->marks & OTHER))
+	if (json && type_of(infer, field) == SC_COL_DECIMAL)
 		column = (struct sc_column){ .type = SC_COL_DECIMAL,
 					     .precision = SC_DECIMAL_DIGITS_MAX };
 	else
@@ -589,6 +622,7 @@ static int adopt(struct sc_schema_infer *infer, struct field *parent,
 			set_type(infer, field, c->type);
 		field->column = *c;
 		field->column.children = NULL;
+		field->resumed = marks != NULL;
 		field->marks |= marks ? take_mark(marks) : possible_marks(c);
 		if (!marks) /* the log may have stored strings in a guess that accepts them */
 			field->column.guess = c->guess == SC_GUESS_NONE ? SC_GUESS_STRING : 0;

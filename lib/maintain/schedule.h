@@ -62,6 +62,7 @@ struct sc_schedule_hooks {
 	int (*report)(const struct sc_round *r, const struct sc_err *failure, struct sc_err *err);
 	void (*table_step)(const struct sc_schedule_entry *e, int table, int action,
 			   const struct sc_upkeep_step *step);
+	void (*retyped)(const struct sc_schedule_entry *e, const struct sc_inference_retypes *retypes);
 	void (*failed)(const struct sc_err *err); /* one of several logs, in a single run */
 	void (*retrying)(const struct sc_err *err);
 	void (*updated)(const struct sc_schedule_entry *e); /* its result or stall; the log may be open */

@@ -16,6 +16,7 @@
 
 static void collect(struct sc_schedule_entry *e, const struct sc_upkeep_report *report)
 {
+	e->schedule->hooks.retyped(e, &report->retypes);
 	for (int table = 0; table < SC_UPKEEP_TABLES; table++) {
 		for (int action = 0; action < SC_UPKEEP_ACTIONS; action++) {
 			const struct sc_upkeep_step *step = &report->steps[table][action];

@@ -144,7 +144,7 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 	struct sc_sql_part *part;
 
 	/* A file without max_us lacks the column of append times. */
-	if (from >= end || !file->max_us || file->outdated ||
+	if (from >= end || !file->max_us || !sc_iceberg_has_current_values(file) ||
 	    (origin->archive && is_void(origin->archive, file)) ||
 	    !has_all_rows(view, origin, file))
 		return 0;
@@ -159,7 +159,9 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		.end = end,
 		.whole = from == file->first && end == file->last + 1,
 		.dense = file->rows == file->last - file->first + 1,
-		.narrow = file->differs,
+		/* A file that was copied from the local table can be older than its schema. */
+		.narrow = file->differs || (origin->archive && view->columns->version_count > 1),
+		.retyped = file->retyped_nulls,
 		.file_rows = file->rows,
 		.fd = -1,
 		.file = { .store = origin->store,

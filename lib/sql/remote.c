@@ -11,6 +11,7 @@
 
 #include "base/sys.h"
 #include "sql/sql_internal.h"
+#include "table/parquet.h"
 
 #define GROUPS_MAX 6       /* that one group is divided into */
 #define NEW_GROUPS_MAX 128 /* in one round, since each costs about a millisecond in every plan */
@@ -95,11 +96,14 @@ static void init_scan(duckdb_init_info info)
 
 static void put_file(const struct scan *s, struct sc_db_text *text)
 {
-	sc_db_putf(text,
-		   "read_parquet('" SC_SQL_FD_DIR
-		   "%d', hive_partitioning = false) WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64
-		   " AND %" PRIu64,
-		   s->part->fd, s->start, s->next - 1);
+	sc_db_putf(text, "read_parquet('" SC_SQL_FD_DIR "%d', hive_partitioning = false",
+		   s->part->fd);
+	if (s->part->retyped) {
+		sc_db_putf(text, ", ");
+		sc_parquet_put_schema(text, s->view->columns);
+	}
+	sc_db_putf(text, ") WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64, s->start,
+		   s->next - 1);
 	if (s->rows)
 		sc_db_putf(text, " ORDER BY " SC_COLUMNS_OFFSET " OFFSET %" PRIu64, s->rows);
 }

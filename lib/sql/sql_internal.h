@@ -33,7 +33,8 @@ struct sc_sql_part {
 	bool wanted; /* a scan may download it */
 	bool listed; /* see sc_sql_parts_exists */
 	bool dense;  /* every offset has a row */
-	bool narrow; /* the file lacks some of the view's columns or members */
+	bool narrow; /* the file may lack some of the view's columns or members */
+	bool retyped; /* some fields are null in the file, and have another type there */
 	uint64_t file_rows;
 	int fd;
 	struct sc_sql_cache_object file; /* the key is owned */

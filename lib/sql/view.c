@@ -5,6 +5,7 @@
 
 #include "archive/archive_url.h"
 #include "sql/sql_internal.h"
+#include "table/parquet.h"
 
 #define ATTEMPTS 8
 #define SLICE_OFFSETS 500000 /* a scan uses one thread, so longer ranges are divided */
@@ -175,17 +176,22 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 	const struct sc_sql_part *parts = view->parts;
 	/* Older tables record one schema for all files, so any migration counts. */
 	bool narrow = view->columns->era_count > 1;
+	bool retyped = false;
 	size_t i = first;
 
 	sc_db_putf(text, " UNION ALL BY NAME FROM read_parquet([");
 	do {
 		narrow |= parts[i].narrow;
+		retyped |= parts[i].retyped;
 		sc_db_putf(text, "'" SC_SQL_FD_DIR "%d',", parts[i++].fd);
 	} while (parts[first].whole && i < view->part_count && parts[i].whole && parts[i].fd >= 0 &&
 		 parts[i].from == parts[i - 1].end);
-	/* Matching names opens every file at each bind; otherwise the first gives the columns. */
-	sc_db_putf(text, "], union_by_name = %s, hive_partitioning = false)",
-		   narrow ? "true" : "false");
+	sc_db_putf(text, "], ");
+	if (retyped)
+		sc_parquet_put_schema(text, view->columns);
+	else /* Matching names opens every file at each bind; otherwise the first gives the columns. */
+		sc_db_putf(text, "union_by_name = %s", narrow ? "true" : "false");
+	sc_db_putf(text, ", hive_partitioning = false)");
 	if (!parts[first].whole)
 		sc_db_putf(text, " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
 			   parts[first].from, parts[first].end - 1);

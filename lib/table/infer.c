@@ -22,6 +22,8 @@ struct sc_inference {
 		uint64_t from, end;
 	} * done; /* in any order */
 	size_t done_count, done_cap;
+	uint64_t offset; /* of the row being read */
+	struct sc_inference_retypes *retypes;
 };
 
 /* TEXT without its closing bracket. */
@@ -153,7 +155,33 @@ void sc_inference_free(struct sc_inference *in)
 	free(in);
 }
 
-int sc_inference_add_run(struct sc_schema_infer *infer, struct sc_run run, struct sc_err *err)
+static void note_retype(void *arg, const struct sc_schema_retype *retype)
+{
+	const struct sc_inference *in = arg;
+	struct sc_inference_retypes *list = in->retypes;
+	/* Harmless changes must leave space for the others. */
+	const size_t max = SC_COUNT(list->items) /
+			   (sc_inference_retype_is_disruptive(retype) ? 1 : 2);
+
+	for (size_t i = 0; i < list->count; i++)
+		if (list->items[i].offset == in->offset &&
+		    !strcmp(list->items[i].field.path.text, retype->path.text))
+			return; /* an update is being retried */
+	if (list->count < max)
+		list->items[list->count++] = (struct sc_inference_retype){ in->offset, *retype };
+	else
+		list->incomplete = true;
+}
+
+void sc_inference_watch(struct sc_inference *in, struct sc_inference_retypes *retypes)
+{
+	in->retypes = retypes;
+	sc_schema_infer_watch(in->infer, note_retype, in);
+}
+
+/* Sets *OFFSET before it adds each row. */
+static int add_rows(struct sc_schema_infer *infer, struct sc_run run, uint64_t *offset,
+		    struct sc_err *err)
 {
 	int rc = 0;
 
@@ -163,12 +191,20 @@ int sc_inference_add_run(struct sc_schema_infer *infer, struct sc_run run, struc
 
 		if (!sc_line_parse(sc_span_split(&run.lines, '\n'), true, &line))
 			continue; /* a scan reports what is not a row */
+		*offset = line.offset;
 		row.text = line.msg;
 		if (sc_span_starts(line.msg, SC_SPAN("{")) ||
 		    sc_json_scan(line.msg, &row, NULL) == 0)
 			rc = sc_schema_infer_add(infer, &row, err);
 	}
 	return rc;
+}
+
+int sc_inference_add_run(struct sc_schema_infer *infer, struct sc_run run, struct sc_err *err)
+{
+	uint64_t offset;
+
+	return add_rows(infer, run, &offset, err);
 }
 
 static int read_range(struct sc_inference *in, struct sc_history *history, struct range range,
@@ -187,7 +223,7 @@ static int read_range(struct sc_inference *in, struct sc_history *history, struc
 			return rc; /* the end may come early, and more rows later */
 		next = run.last + 1;
 		sc_run_truncate(&run, range.end);
-		rc = run.rows ? sc_inference_add_run(in->infer, run, err) : 0;
+		rc = run.rows ? add_rows(in->infer, run, &in->offset, err) : 0;
 	}
 	return rc < 0 ? rc : sc_inference_skip(in, range.from, range.end, err);
 }

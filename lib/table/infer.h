@@ -27,6 +27,23 @@ int sc_inference_new(struct sc_columns *columns, struct sc_span archived, struct
 		     struct sc_err *err);
 void sc_inference_free(struct sc_inference *inference);
 
+/* The rows that changed the type of a field of a table. Start with zeroes. It holds no pointer. */
+struct sc_inference_retypes {
+	struct sc_inference_retype {
+		uint64_t offset;
+		struct sc_schema_retype field;
+	} items[32];
+	size_t count;
+	bool incomplete;
+};
+/* Adds to RETYPES from now on. */
+void sc_inference_watch(struct sc_inference *inference, struct sc_inference_retypes *retypes);
+/* Whether queries of the field's earlier values may now give other results. */
+static inline bool sc_inference_retype_is_disruptive(const struct sc_schema_retype *retype)
+{
+	return retype->to == SC_COL_JSON && !retype->first_value;
+}
+
 /* Whether it already accepts the rows of a table with this TEXT. */
 bool sc_inference_includes(const struct sc_inference *inference, struct sc_span text);
 /* Declares that the rows in [FROM, END) need not be read. */

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/sys.h"
+#include "table/stats_internal.h"
 
 #define WRITE "cannot write"
 #define VERIFY "cannot verify"
@@ -16,16 +17,15 @@
 #define SET_MEMORY(size) "SET memory_limit = '" size "'"
 #define SLICES_MAX 128
 #define DICTIONARIES_BYTES (16u << 20) /* shared by all columns */
-#define STATS_MAX (16u << 20)
-#define DICTIONARY_MAX 4096        /* values; a larger one rarely repays the time to try it */
-#define ROW_GROUP_BYTES (8u << 20) /* each thread of a reader holds several */
+#define DICTIONARY_MAX 4096            /* values; a larger one rarely repays the time to try it */
+#define ROW_GROUP_BYTES (8u << 20)     /* each thread of a reader holds several */
 /* Level 1 is a quarter faster than the default, for 1% more bytes. */
 #define FORMAT "FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, COMPRESSION_LEVEL 1"
 
 struct sc_parquet {
 	struct sc_db *db;
 	struct sc_rows *source;
-	struct sc_bytes stats;
+	struct sc_file_stats *stats; /* of the last file */
 };
 
 /* The result of a query that returns one row. */
@@ -33,12 +33,6 @@ struct row {
 	duckdb_result result;
 	duckdb_data_chunk chunk;
 	idx_t next; /* column */
-};
-
-/* A field and the structs around it. */
-struct path {
-	const struct path *parent;
-	const char *name;
 };
 
 int sc_parquet_open(struct sc_rows *source, const char *temp_dir, struct sc_parquet **ret_parquet,
@@ -51,7 +45,6 @@ int sc_parquet_open(struct sc_rows *source, const char *temp_dir, struct sc_parq
 	if (!p)
 		return sc_err_nomem(err, WRITE);
 	p->source = source;
-	sc_bytes_init(&p->stats, STATS_MAX);
 	rc = sc_db_open(&options, &p->db, err);
 	if (rc == 0)
 		rc = sc_rows_register(p->db, "sc_rows", source, err);
@@ -72,7 +65,7 @@ void sc_parquet_close(struct sc_parquet *p)
 	if (!p)
 		return;
 	sc_db_close(p->db);
-	sc_bytes_done(&p->stats);
+	sc_file_stats_free(p->stats);
 	free(p);
 }
 
@@ -97,14 +90,11 @@ static int query_row(struct sc_parquet *p, struct sc_db_text *sql, const char *t
 	return sc_err_nomem(err, tried);
 }
 
-static const void *next_data(struct row *row)
-{
-	return sc_duckdb.vector_get_data(sc_duckdb.data_chunk_get_vector(row->chunk, row->next++));
-}
-
 static uint64_t next_u64(struct row *row)
 {
-	return *(const uint64_t *)next_data(row);
+	duckdb_vector vector = sc_duckdb.data_chunk_get_vector(row->chunk, row->next++);
+
+	return *(const uint64_t *)sc_duckdb.vector_get_data(vector);
 }
 
 static int query_count(struct sc_parquet *p, struct sc_db_text *sql, uint64_t *ret_count,
@@ -120,40 +110,6 @@ static int query_count(struct sc_parquet *p, struct sc_db_text *sql, uint64_t *r
 	return 0;
 }
 
-/* Extends the sign of a little-endian integer. */
-static __int128 read_integer(const void *data, size_t size)
-{
-	__int128 value = ((const signed char *)data)[size - 1] < 0 ? -1 : 0;
-
-	memcpy(&value, data, size);
-	return value;
-}
-
-static union sc_iceberg_value next_value(struct row *row, const struct sc_iceberg_field *field)
-{
-	const void *data = next_data(row);
-
-	switch (field->type) {
-	case SC_ICEBERG_BOOLEAN:
-		return (union sc_iceberg_value){ .integer = *(const bool *)data };
-	case SC_ICEBERG_INT:
-		return (union sc_iceberg_value){ .integer = *(const int32_t *)data };
-	case SC_ICEBERG_LONG:
-	case SC_ICEBERG_TIMESTAMPTZ:
-		return (union sc_iceberg_value){ .integer = *(const int64_t *)data };
-	case SC_ICEBERG_DECIMAL:
-		return (union sc_iceberg_value){
-			.integer = read_integer(data, sc_db_decimal_size(field->precision))
-		};
-	case SC_ICEBERG_FLOAT:
-		return (union sc_iceberg_value){ .real = *(const float *)data };
-	case SC_ICEBERG_DOUBLE:
-		return (union sc_iceberg_value){ .real = *(const double *)data };
-	default:
-		return (union sc_iceberg_value){ .bytes = sc_db_string(data, 0) };
-	}
-}
-
 static void put_names(struct sc_db_text *sql, const struct sc_columns *columns)
 {
 	for (size_t i = 0; i < columns->count; i++) {
@@ -162,27 +118,81 @@ static void put_names(struct sc_db_text *sql, const struct sc_columns *columns)
 	}
 }
 
-static void put_files(struct sc_db_text *sql, const char *const *paths, size_t count)
+static void put_type(struct sc_db_text *sql, const struct sc_iceberg_field *field)
 {
-	sc_db_putf(sql, " FROM read_parquet([");
-	for (size_t i = 0; i < count; i++) {
-		sc_db_putf(sql, "%s", i ? ", " : "");
-		sc_db_put_path(sql, paths[i]);
+	static const char *const names[] = {
+		[SC_ICEBERG_BOOLEAN] = "BOOLEAN", [SC_ICEBERG_INT] = "INTEGER",
+		[SC_ICEBERG_LONG] = "BIGINT",     [SC_ICEBERG_TIMESTAMPTZ] = "TIMESTAMPTZ",
+		[SC_ICEBERG_FLOAT] = "FLOAT",     [SC_ICEBERG_DOUBLE] = "DOUBLE",
+		[SC_ICEBERG_STRING] = "VARCHAR",  [SC_ICEBERG_JSON] = "VARCHAR",
+		[SC_ICEBERG_BINARY] = "BLOB",
+	};
+
+	switch (field->type) {
+	case SC_ICEBERG_DECIMAL:
+		sc_db_putf(sql, "DECIMAL(%d, %d)", field->precision, field->scale);
+		break;
+	case SC_ICEBERG_LIST:
+		put_type(sql, field->children);
+		sc_db_putf(sql, "[]");
+		break;
+	case SC_ICEBERG_MAP:
+		sc_db_putf(sql, "MAP(VARCHAR, ");
+		put_type(sql, &field->children[1]);
+		sc_db_putf(sql, ")");
+		break;
+	case SC_ICEBERG_STRUCT:
+		for (size_t i = 0; i < field->child_count; i++) {
+			sc_db_putf(sql, "%s", i ? ", " : "STRUCT(");
+			sc_db_put_name(sql, field->children[i].name);
+			sc_db_putf(sql, " ");
+			put_type(sql, &field->children[i]);
+		}
+		sc_db_putf(sql, ")");
+		break;
+	default:
+		sc_db_putf(sql, "%s", names[field->type]);
 	}
-	sc_db_putf(sql, "], union_by_name = true, hive_partitioning = false)");
 }
 
-static void put_input(struct sc_db_text *sql, const struct sc_parquet_job *job)
+void sc_parquet_put_schema(struct sc_db_text *sql, const struct sc_columns *columns)
+{
+	sc_db_putf(sql, "schema = MAP {");
+	for (size_t i = 0; i < columns->count; i++) {
+		const struct sc_iceberg_field *field = &columns->fields[i];
+		struct sc_db_text type = SC_DB_TEXT;
+
+		sc_db_putf(sql, "%s", i ? ", " : "");
+		sc_db_put_string(sql, field->name);
+		sc_db_putf(sql, ": {name: ");
+		sc_db_put_string(sql, field->name);
+		sc_db_putf(sql, ", type: ");
+		put_type(&type, field);
+		if (type.failed || !sc_bytes_str(&type.bytes))
+			sql->failed = true;
+		else
+			sc_db_put_string(sql, type.bytes.data);
+		sc_db_putf(sql, ", default_value: NULL}");
+		sc_bytes_done(&type.bytes);
+	}
+	sc_db_putf(sql, "}");
+}
+
+static void put_input(struct sc_db_text *sql, const struct sc_columns *columns,
+		      const struct sc_parquet_job *job)
 {
 	if (!job->input_count) {
 		sc_db_putf(sql, " FROM sc_rows(%" PRIu64 ", %" PRIu64 ")", job->from, job->end);
 		return;
 	}
-	/* The empty scan supplies the columns that were added after the files were written. */
-	sc_db_putf(sql, " FROM ((FROM sc_rows(0, 0) LIMIT 0) UNION ALL BY NAME");
-	put_files(sql, job->inputs, job->input_count);
+	for (size_t i = 0; i < job->input_count; i++) {
+		sc_db_putf(sql, "%s", i ? ", " : " FROM (FROM read_parquet([");
+		sc_db_put_path(sql, job->inputs[i]);
+	}
+	sc_db_putf(sql, "], hive_partitioning = false, ");
+	sc_parquet_put_schema(sql, columns);
 	sc_db_putf(sql,
-		   " WHERE " SC_COLUMNS_OFFSET " >= %" PRIu64 " AND " SC_COLUMNS_OFFSET
+		   ") WHERE " SC_COLUMNS_OFFSET " >= %" PRIu64 " AND " SC_COLUMNS_OFFSET
 		   " < %" PRIu64 ")",
 		   job->from, job->end);
 }
@@ -264,10 +274,10 @@ static int copy(struct sc_parquet *p, const struct sc_parquet_job *job, const st
 		sc_db_putf(&sql, SET_MEMORY(SORT_MEMORY) "; ");
 	sc_db_putf(&sql, "COPY (SELECT ");
 	put_names(&sql, columns);
-	put_input(&sql, job);
+	put_input(&sql, columns, job);
 	if (slice) {
 		sc_db_putf(&sql, " WHERE " SC_COLUMNS_OFFSET " IN (SELECT " SC_COLUMNS_OFFSET);
-		put_input(&sql, job);
+		put_input(&sql, columns, job);
 		put_order(&sql, columns, &job->sort);
 		sc_db_putf(&sql, " LIMIT %" PRIu64 " OFFSET %" PRIu64 ")", slice->rows,
 			   slice->skip);
@@ -356,89 +366,41 @@ static int sort_in_slices(struct sc_parquet *p, const struct sc_parquet_job *job
 	return rc;
 }
 
-static void put_path(struct sc_db_text *sql, const struct path *path)
+static int add_chunk(void *stats, duckdb_data_chunk chunk)
 {
-	if (!path->parent) {
-		sc_db_put_name(sql, path->name);
-		return;
-	}
-	put_path(sql, path->parent);
-	sc_db_putf(sql, "[");
-	sc_db_put_string(sql, path->name);
-	sc_db_putf(sql, "]");
+	return sc_file_stats_add(stats, chunk);
 }
 
-static void put_stats(struct sc_db_text *sql, const struct path *parent,
-		      const struct sc_iceberg_field *field)
-{
-	static const char *const functions[] = { "count", "min", "max" };
-	struct path path = { parent, field->name };
-
-	for (size_t i = 0; field->type == SC_ICEBERG_STRUCT && i < field->child_count; i++)
-		put_stats(sql, &path, &field->children[i]);
-	for (size_t i = 0; !field->children && i < SC_COUNT(functions); i++) {
-		sc_db_putf(sql, ", %s(", functions[i]);
-		put_path(sql, &path);
-		sc_db_putf(sql, ")");
-	}
-}
-
-/* Reads what put_stats selected. */
-static int take_stats(struct sc_bytes *stats, struct row *row, const struct sc_iceberg_field *field,
-		      struct sc_iceberg_file *file)
-{
-	union sc_iceberg_value lower, upper;
-	uint64_t values;
-
-	if (field->children) {
-		for (size_t i = 0; field->type == SC_ICEBERG_STRUCT && i < field->child_count; i++)
-			if (take_stats(stats, row, &field->children[i], file) < 0)
-				return SC_E_NOMEM;
-		return 0;
-	}
-	values = next_u64(row);
-	if (!values) {
-		row->next += 2;
-		return sc_iceberg_stats_add(stats, field, file->rows, NULL, NULL);
-	}
-	lower = next_value(row, field);
-	upper = next_value(row, field);
-	if (field->id == SC_COLUMNS_TIME_ID) {
-		file->min_us = (int64_t)lower.integer;
-		file->max_us = (int64_t)upper.integer;
-	}
-	return sc_iceberg_stats_add(stats, field, file->rows - values, &lower, &upper);
-}
-
+/* Decodes every value, so that a file that cannot be read is never committed. */
 static int read_back(struct sc_parquet *p, const char *path, struct sc_iceberg_file *file,
 		     struct sc_err *err)
 {
-	const struct sc_columns *columns = p->source->columns;
+	const uint64_t written = file->rows;
 	struct sc_db_text sql = SC_DB_TEXT;
-	struct row row = { 0 };
 	struct stat st;
 	int rc;
 
 	if (stat(path, &st) < 0)
 		return sc_err_sys(err, SC_E_IO, errno, WRITE);
 	file->size = (uint64_t)st.st_size;
-	sc_db_putf(&sql, "SELECT count(*)");
-	for (size_t i = 0; i < columns->count; i++)
-		put_stats(&sql, NULL, &columns->fields[i]);
-	put_files(&sql, &path, 1);
-	rc = query_row(p, &sql, "cannot read back", &row, err);
+	sc_file_stats_free(p->stats);
+	p->stats = sc_file_stats_new(p->source->columns);
+	if (!p->stats)
+		return sc_err_nomem(err, WRITE);
+	sc_db_putf(&sql, "SELECT ");
+	put_names(&sql, p->source->columns);
+	sc_db_putf(&sql, " FROM read_parquet(");
+	sc_db_put_path(&sql, path);
+	sc_db_putf(&sql, ", hive_partitioning = false)");
+	rc = sc_db_stream_text(p->db, &sql, "cannot read back", add_chunk, p->stats, err);
 	if (rc < 0)
 		return rc;
-	if (next_u64(&row) != file->rows)
-		rc = sc_err_set(err, SC_E_IO, WRITE,
-				"it does not have the %" PRIu64 " rows written", file->rows);
-	sc_bytes_clear(&p->stats);
-	for (size_t i = 0; rc == 0 && i < columns->count; i++)
-		if (take_stats(&p->stats, &row, &columns->fields[i], file) < 0)
-			rc = sc_err_nomem(err, WRITE);
-	file->stats = sc_bytes_span(&p->stats);
-	row_done(&row);
-	return rc;
+	if (sc_file_stats_finish(p->stats, file) < 0)
+		return sc_err_nomem(err, WRITE);
+	if (file->rows != written)
+		return sc_err_set(err, SC_E_IO, WRITE,
+				  "it does not have the %" PRIu64 " rows written", written);
+	return 0;
 }
 
 static int name_file(int rc, const char *path, struct sc_err *err)
@@ -480,7 +442,7 @@ static int digest(struct sc_parquet *p, const struct sc_parquet_job *job, struct
 	sc_db_putf(&sql, "SELECT count(*), coalesce(bit_xor(hash(hash(");
 	put_names(&sql, p->source->columns);
 	sc_db_putf(&sql, "))), 0)::UBIGINT");
-	put_input(&sql, job);
+	put_input(&sql, p->source->columns, job);
 	rc = query_row(p, &sql, VERIFY, &row, err);
 	if (rc < 0)
 		return rc;

@@ -28,7 +28,7 @@ struct sc_parquet_job {
 
 /*
  * Writes the file and reads it back; the caller syncs it. A failure removes it. Sets these members
- * of FILE: rows (may be 0), size, sort, stats (valid until the next call), and, if the table has
+ * of FILE: rows (may be 0), size, sort, stats and all_null (valid until the next call), and, with
  * append times, min_us and max_us. Rows too large to sort in the memory limit are written unsorted:
  * file->sort is then empty.
  */
@@ -38,5 +38,8 @@ int sc_parquet_write(struct sc_parquet *parquet, const struct sc_parquet_job *jo
 /* SC_E_DATA unless the file's rows in [FROM, END) have the count and checksum of the source's. */
 int sc_parquet_verify(struct sc_parquet *parquet, const char *path, uint64_t from, uint64_t end,
 		      struct sc_err *err);
+
+/* Appends the option of read_parquet that casts each file to COLUMNS, with null for what it lacks. */
+void sc_parquet_put_schema(struct sc_db_text *sql, const struct sc_columns *columns);
 
 #endif

@@ -234,6 +234,20 @@ def bench_infer(b: Any, record: Report) -> None:
     shutil.rmtree(untyped)
 
 
+def bench_fields(b: Any, record: Report) -> None:
+    """Each order id is a key and gives three fields. A linear cost grows at most as much as the fields do."""
+    logs = {ids: Path(b.path(f"orders-{ids}")) for ids in (333, 33)}
+    for ids, log in logs.items():
+        rows = b"".join(b'{"orders":{"O%d":{"status":"open","vol":%d}}}\n' % (n % ids, n) for n in range(10_000))
+        subprocess.run([b.prog("sc-log"), "append", "-q", "--create", log], input=rows, check=True)
+        subprocess.run([b.prog("sc-seal"), "--force", log], check=True)
+    convert = [b.prog("sc-seal"), "--rebuild-table", "--infer"]
+    pairs = [(measure(*convert, logs[333]), measure(*convert, logs[33])) for _ in range(b.rounds)]
+    compare(record, "conversion of 1,000 fields", pairs, "100 fields", 10)
+    for log in logs.values():
+        shutil.rmtree(log)
+
+
 def bench_rewrite(b: Any, record: Report) -> None:
     """Rewriting is linear if its cost beside plain names stays the same for a longer query."""
     log, script = Path(b.path("clashing")), Path(b.path("query.sql"))

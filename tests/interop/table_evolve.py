@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 from datetime import UTC, datetime
 from decimal import Decimal
@@ -115,5 +116,35 @@ def new_types(columns: Json) -> None:
             assert [found[OFFSET] for found in read(LOG, condition)] == [offset], f"{engine} where {condition}"
 
 
+def first_values() -> None:
+    """The first file has only nulls in the fields that the second row gives a type."""
+
+    def row(number: int | None, inner: Json | None) -> Json:
+        order = {"id": 1, "fee": number, "tip": inner}
+        return {"fee": number, "tip": inner, "order": order, "fills": [order], "by_price": {"1": order}}
+
+    def add(name: str, rows: list[Json]) -> None:
+        for each in rows:
+            run("sc-log", "append", "-q", "--create", name, stdin=json.dumps(each) + "\n")
+            run("sc-seal", "-q", name, "--force", "--table", "--infer")
+        for engine, read in ENGINES.items():
+            got = [{key: found[key] for key in rows[0]} for found in read(name)]
+            # ClickHouse has no null struct.
+            assert json.dumps(got).replace('{"n": null}', "null") == json.dumps(rows), f"{engine} on {name}: {got}"
+
+    add("kept", [row(None, None), row(5, {"n": 6})])
+    assert len(os.listdir("kept/data")) == 2
+    # A move discards the snapshot that tells an engine the first file's schema.
+    shutil.copytree("kept", "moved")
+    run("sc-seal", "-q", "moved")
+    for engine, read in ENGINES.items():
+        assert read("moved") == read("kept"), engine
+        for condition, offset in (("fee IS NULL", 1), ("fee IS NOT NULL", 2), ("fee > 4", 2)):
+            assert [found[OFFSET] for found in read("kept", condition)] == [offset], f"{engine} where {condition}"
+    add("list", [{"sizes": []}, {"sizes": [1]}])
+    add("member", [{"order": {"fee": None}}, {"order": {"fee": 1}}])
+
+
 os.mkdir("archive")
 new_types(retyped_fields())
+first_values()

@@ -2,7 +2,7 @@
  * files.c: making the data files of one table match its segments, with one commit for each file.
  *
  * The exception is a change of a column's type. Engines would read that column as null from an
- * older file, so one commit changes the type and replaces all such files.
+ * older file, so one commit changes the type and replaces all files that have values in it.
  *
  * A file's range includes the unassigned offsets before its first row. Two files are therefore
  * contiguous unless rows are missing between them, and only contiguous files are merged.
@@ -85,8 +85,11 @@ static int publish(struct sc_upkeep *u, struct sc_upkeep_side *side, const char 
 		return commit(u, side, (struct sc_iceberg_change){ .add = file, .add_count = 1 },
 			      err);
 	file->stats.data = sc_span_dup(file->stats);
+	file->all_null.data = sc_span_dup(file->all_null);
 	side->staged[side->staged_count++] = *file;
-	return file->stats.data ? 0 : sc_err_nomem(err, "cannot convert Parquet files");
+	if (!file->stats.data || !file->all_null.data)
+		return sc_err_nomem(err, "cannot convert Parquet files");
+	return 0;
 }
 
 /* A local path with the contents of FILE, downloaded as input number N if necessary. */
@@ -227,6 +230,18 @@ static int rewrite(struct sc_upkeep *u, struct sc_upkeep_side *side,
 	return rc;
 }
 
+/* Adds the local table's FILE, which is at PATH, to the archive's table. RENAMES: under a new name. */
+static int copy_local(struct sc_upkeep *u, struct sc_upkeep_side *side, const char *path,
+		      struct sc_iceberg_file file, bool renames, struct sc_err *err)
+{
+	/* A commit records the current schema for the file, so its types must be current. */
+	if (file.retyped_nulls)
+		return rewrite(u, side, &file, 1, FROM_FILES, err);
+	if (renames)
+		sc_iceberg_file_name(&file);
+	return publish(u, side, path, &file, err);
+}
+
 int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
 		    const struct sc_iceberg_file *old, struct sc_err *err)
 {
@@ -243,11 +258,10 @@ int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
 		file = local->files[at];
 	/* The local table may have the same rows. A new name keeps caches from using a bad copy. */
 	if (file.first == old->first && file.last == old->last && file.complete && file.hashed &&
-	    find_local(u, &file, path)) {
-		if (!strcmp(file.name, old->name))
-			sc_iceberg_file_name(&file);
-		return publish(u, side, path, &file, err);
-	}
+	    find_local(u, &file, path))
+		return copy_local(u, side, path, file, !strcmp(file.name, old->name), err);
+	if (old->castable && old->retyped_nulls && old->complete)
+		return rewrite(u, side, old, 1, FROM_FILES, err);
 	rc = rewrite(u, side, old, 1, FROM_SEGMENTS, err);
 	offline = rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE);
 	if (old->castable && (offline || rc == SC_E_DATA))
@@ -322,8 +336,11 @@ static int clean_up(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_
 		sc_upkeep_note(&side->steps[SC_UPKEEP_REMOVE], removed.first, removed.last);
 	if (rc == 0 && renewed.done)
 		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], renewed.first, renewed.last);
-	while (side->staged_count)
-		free((char *)side->staged[--side->staged_count].stats.data);
+	for (size_t i = 0; i < side->staged_count; i++) {
+		free((char *)side->staged[i].stats.data);
+		free((char *)side->staged[i].all_null.data);
+	}
+	side->staged_count = 0;
 	side->staged = NULL;
 	free(drop);
 	return rc;
@@ -474,7 +491,7 @@ static int share(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_ice
 	u->report->done_bytes = position;
 	u->report->total_bytes = sc_iceberg_view(u->local.table)->size;
 	if (rc == 0)
-		rc = publish(u, side, path, &file, err);
+		rc = copy_local(u, side, path, file, false, err);
 	if (rc == 0 && added <= file.last)
 		sc_upkeep_note(&side->steps[SC_UPKEEP_ADD], added, file.last);
 	if (rc == 0 && count)
@@ -545,8 +562,13 @@ static int extend(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_er
 
 int sc_upkeep_sync_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err)
 {
-	int rc = clean_up(u, side, err);
+	int rc = 0;
 
+	if (side->archive && u->local.table) /* for copy_local */
+		rc = sc_iceberg_mark_outdated(u->local.table, u->columns->fields, u->columns->count,
+					      err);
+	if (rc == 0)
+		rc = clean_up(u, side, err);
 	/* A file that cannot be repaired yet must not keep new rows out of the table. */
 	if (rc == 0)
 		rc = extend(u, side, err);

@@ -98,8 +98,10 @@ int sc_upkeep_infer(struct sc_upkeep *u, int *remote, struct sc_err *remote_err,
 	if (rc == 0)
 		rc = sc_inference_new(u->columns, inference_of(archived), inference_of(local),
 				      u->job->store, &inference, err);
-	if (rc == 0)
+	if (rc == 0) {
+		sc_inference_watch(inference, &u->report->retypes);
 		rc = skip_files(u, &u->local, local, inference, err);
+	}
 	if (rc == 0)
 		rc = skip_files(u, &u->remote, archived, inference, err);
 	if (rc == 0)

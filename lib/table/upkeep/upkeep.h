@@ -13,6 +13,7 @@
 
 #include "archive/archive.h"
 #include "log/seal/table_record.h"
+#include "table/infer.h"
 #include "table/rows.h"
 
 enum sc_upkeep_table { SC_UPKEEP_LOCAL, SC_UPKEEP_ARCHIVE, SC_UPKEEP_TABLES };
@@ -56,6 +57,7 @@ struct sc_upkeep_report {
 	bool configured;       /* the request has taken effect */
 	struct sc_err warning; /* if it has a reason */
 	struct sc_err repaired[SC_UPKEEP_TABLES]; /* likewise: the first damage that was repaired */
+	struct sc_inference_retypes retypes;
 	struct sc_rows source;
 	_Atomic uint64_t done_bytes, total_bytes, batch_bytes, batch_offsets;
 };

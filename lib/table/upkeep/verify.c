@@ -30,7 +30,7 @@ static int compare_values(struct sc_history *history, struct sc_iceberg *table, 
 		char path[PATH_MAX];
 
 		sc_upkeep_path(log, path, file->name);
-		if (first < next && file->outdated)
+		if (first < next && !sc_iceberg_has_current_values(file))
 			sc_err_set(&skipped, SC_E_PARTIAL,
 				   "cannot check all values in the table of",
 				   "a column's type has changed since its last update");

@@ -108,6 +108,8 @@ static inline void ignore_round(const struct sc_round *r) {}
 static inline void ignore_schedule(struct sc_schedule *s) {}
 static inline void ignore_table_step(const struct sc_schedule_entry *e, int table, int action,
 				     const struct sc_upkeep_step *step) {}
+static inline void ignore_retyped(const struct sc_schedule_entry *e,
+				  const struct sc_inference_retypes *retypes) {}
 static inline bool never_stop(void *arg) { return false; }
 #pragma GCC diagnostic pop
 
@@ -146,6 +148,7 @@ static inline void prepare(size_t count)
 				      .ship_failed = on_ship_failure },
 			   .report = on_report,
 			   .table_step = ignore_table_step,
+			   .retyped = ignore_retyped,
 			   .failed = on_failure,
 			   .retrying = on_retry,
 			   .updated = on_updated,
