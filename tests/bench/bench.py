@@ -38,7 +38,7 @@ from streams import bench_streams
 from subscribers import bench_idle, bench_sub
 from s3_query import bench_s3_query
 from s3_replay import bench_s3_replay
-from tables import bench_infer, bench_rewrite, bench_table
+from tables import bench_fields, bench_infer, bench_rewrite, bench_table
 from transfer import bench_transfer
 
 SCHEMA = {
@@ -542,6 +542,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "latency": bench_latency, "memory": bench_memory, "scan": bench_scan, "segments": bench_segments,
            "sealed_replay": bench_sealed_replay, "first": bench_first, "pause": bench_pause,
            "streams": lambda b: bench_streams(b, record, missing), "messages": lambda b: bench_messages(b, record, missing),
+           "fields": lambda b: bench_fields(b, record),
            "infer": lambda b: bench_infer(b, record), "rewrite": lambda b: bench_rewrite(b, record),
            "table": lambda b: bench_table(b, record, missing), "cluster": lambda b: bench_cluster(b, record, missing),
            "replication": lambda b: bench_replication(b, record, missing),

@@ -51,7 +51,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	sc-seal -q t --force --archive archive
 	has_rows t 2
 	append '{"n":0.5,"big":0.5}'
-	has_rows t 0
+	has_rows t 1 # the second file has neither key
 	seal
 	has_rows archive/t 3
 	[[ $(fields t) == '[[9,"n","double"],[10,"big","string"],'* && $(fields t) == "$(fields archive/t)" ]]
