@@ -4,6 +4,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/unused.h"
 #include "cli/say.h"
@@ -582,6 +583,26 @@ static int recover(const struct sc_capture_options *c, const char *path, struct 
 	return report_losses(&r, c->store.path, rc, err);
 }
 
+/* With --log nothing is printed, so a terminal gets a progress line and a total. */
+static int capture(const struct sc_capture_options *c, const struct sc_common *common,
+		   struct sc_capture_result *r, struct sc_err *err)
+{
+	uint64_t stored;
+	int rc;
+
+	if (c->store.path && !isatty(c->events.fd))
+		sc_meter_begin("starting", common);
+	rc = sc_capture_run(c, r, err);
+	if (!sc_meter_runs())
+		return rc;
+	sc_meter_end();
+	stored = r->lines - r->refused - r->unwritten;
+	if (rc == 0 || stored)
+		sc_say(SC_NOTICE, "recorded %llu row%s in '%s'", (unsigned long long)stored,
+		       stored == 1 ? "" : "s", c->store.path);
+	return rc;
+}
+
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
@@ -613,7 +634,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return rc;
 	if (operands[0] && sc_capture_is_side_file(operands[0]))
 		return recover(&c, operands[0], err);
-	rc = sc_capture_run(&c, &result, err);
+	rc = capture(&c, &o->common, &result, err);
 	sc_say(SC_INFO, "%llu messages, %llu lines, %llu skipped",
 	       (unsigned long long)result.messages, (unsigned long long)result.lines,
 	       (unsigned long long)result.skipped);

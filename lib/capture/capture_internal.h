@@ -3,8 +3,8 @@
  * messages into output; source.c prepares each connection, and negotiate.c chooses its request;
  * stream.c splits an HTTP response into messages; rules.c reacts to messages; sender.c
  * writes to the feed, and follow.c watches its files; sequence.c finds gaps, and foreign.c shows it
- * the rows of other writers; identity.c tells the feeds of one log apart; monitor.c writes the metrics;
- * listening.c and receipts.c talk to the ledger of --log.
+ * the rows of other writers; identity.c tells the feeds of one log apart; monitor.c writes the metrics
+ * and the progress line; listening.c and receipts.c talk to the ledger of --log.
  * Each `done` accepts a part that is zeroed or half initialized.
  */
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
@@ -123,7 +123,9 @@ struct sc_feed_receipts {
 
 struct sc_feed_monitor {
 	struct sc_metrics_file file;
-	struct sc_timer *timer;
+	struct sc_timer *timer, *meter_timer;
+	uint64_t metered_rows; /* at the last update of the progress line */
+	int64_t metered_us;
 	uint64_t connections;
 	int64_t message_us, row_us; /* the latest receive times */
 	bool failing;               /* the last update failed */

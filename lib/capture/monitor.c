@@ -1,6 +1,9 @@
-/* capture/monitor.c: the metrics file. It omits the URL, which may contain a secret. */
+/* capture/monitor.c: the metrics file and the progress line. Both omit the URL, which may be secret. */
 #include "base/clock.h"
 #include "capture/capture_internal.h"
+#include "cli/meter.h"
+
+#define METER_MS 1000
 
 static void put_time(struct sc_metrics *m, const char *name, const char *help, int64_t us)
 {
@@ -57,12 +60,51 @@ static void on_due(void *arg)
 	sc_timer_start(c->monitor.timer, c->o->metrics_ms);
 }
 
+static const char *state_name(const struct sc_capture *c)
+{
+	if (c->pipe.ending)
+		return "stopping";
+	if (c->standby)
+		return c->o->store.store ? "standby" : "opening the log";
+	if (sc_client_is_open(c->pipe.client))
+		return "connected";
+	return c->monitor.connections ? "reconnecting" : "connecting";
+}
+
+static void update_meter(void *arg)
+{
+	struct sc_capture *c = arg;
+	struct sc_feed_monitor *monitor = &c->monitor;
+	const uint64_t rows = c->result.lines;
+	const int64_t now_us = sc_mono_us();
+	const double per_s = (double)(rows - monitor->metered_rows) * 1e6 /
+			     (double)(now_us - monitor->metered_us);
+	char text[100];
+
+	snprintf(text, sizeof(text), "%s: %llu row%s, %.0f/s", state_name(c),
+		 (unsigned long long)rows, rows == 1 ? "" : "s", per_s);
+	sc_meter_describe(text);
+	monitor->metered_rows = rows;
+	monitor->metered_us = now_us;
+	sc_timer_start(monitor->meter_timer, METER_MS);
+}
+
+static int start_meter(struct sc_capture *c, struct sc_err *err)
+{
+	int rc = sc_timer_new(c->pipe.loop, update_meter, c, &c->monitor.meter_timer, err);
+
+	c->monitor.metered_us = sc_mono_us();
+	if (rc == 0)
+		sc_timer_start(c->monitor.meter_timer, METER_MS);
+	return rc;
+}
+
 int sc_feed_monitor_init(struct sc_capture *c, struct sc_err *err)
 {
-	int rc;
+	int rc = sc_meter_runs() ? start_meter(c, err) : 0;
 
-	if (!c->o->metrics_file)
-		return 0;
+	if (rc < 0 || !c->o->metrics_file)
+		return rc;
 	rc = sc_metrics_file_open(&c->monitor.file, c->o->metrics_file, err);
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, on_due, c, &c->monitor.timer, err);

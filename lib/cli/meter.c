@@ -19,7 +19,7 @@ static struct {
 	pthread_cond_t ended;
 	pthread_t thread;
 	atomic_bool running;
-	const char *label;
+	const char *label; /* NULL after sc_meter_describe */
 	struct sc_progress line;
 	_Atomic uint64_t rows, bytes, rows_total, bytes_total;
 } meter = { .lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER };
@@ -32,7 +32,7 @@ static void draw(void)
 		sc_progress_show(&meter.line, meter.bytes, meter.bytes_total);
 		return;
 	}
-	if (rows)
+	if (rows && meter.label)
 		snprintf(meter.line.label, sizeof(meter.line.label), "%s: %" PRIu64 " row%s%s",
 			 meter.label, rows, rows == 1 ? "" : "s", total ? "," : "");
 	sc_progress_show_percent(&meter.line, total ? (int)(MIN(rows, total) * 100 / total) : -1);
@@ -101,6 +101,20 @@ void sc_meter_end(void)
 	pthread_cond_signal(&meter.ended);
 	pthread_mutex_unlock(&meter.lock);
 	pthread_join(meter.thread, NULL);
+}
+
+bool sc_meter_runs(void)
+{
+	return meter.running;
+}
+
+void sc_meter_describe(const char *text)
+{
+	if (pthread_mutex_trylock(&meter.lock) != 0)
+		return;
+	meter.label = NULL;
+	snprintf(meter.line.label, sizeof(meter.line.label), "%s", text);
+	pthread_mutex_unlock(&meter.lock);
 }
 
 void sc_meter_expect(uint64_t rows, uint64_t bytes)

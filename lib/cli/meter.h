@@ -24,6 +24,10 @@ void sc_meter_begin_output(const char *label, const struct sc_common *common);
 /* The same for a command that stores standard input, and echoes its rows unless --quiet is given. */
 void sc_meter_begin_input(const char *label, const struct sc_common *common);
 void sc_meter_end(void);
+bool sc_meter_runs(void);
+/* For work that has no end: show TEXT from now on, instead of the label and the counts. The update is
+ * skipped if the terminal is busy, so repeat it. */
+void sc_meter_describe(const char *text);
 
 /* Add to the work that is expected, and to the work that is done. What is unknown is 0. */
 void sc_meter_expect(uint64_t rows, uint64_t bytes);

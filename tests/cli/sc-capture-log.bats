@@ -175,3 +175,13 @@ candidate() { # NODE OPTION...
 	wait_for has_rows "$leader/t" "$last"
 	sc-log read --payload "$leader/t" --count "$last" | same - <(rows 1 "$last")
 }
+
+@test "a terminal shows the connection, rows and rate, and the total unless -q is given" {
+	feed text 1 text 2 run "timeout 60 sh -c 'until [ -e go ]; do sleep 0.1; done'" text 3
+	TERM=xterm start terminal script -qfec "sc-capture $url --log t -n 3" /dev/null
+	wait_for grep -Eq 'connected: 2 rows, [0-9]+/s, .* elapsed' terminal.out
+	touch go
+	wait_for has terminal.out "recorded 3 rows in 't'"
+	TERM=xterm run -0 script -qec "sc-capture $url --log t -n 3 -q" /dev/null </dev/null
+	[[ -z $output ]]
+}
