@@ -325,7 +325,7 @@ static const struct sc_example examples[] = {
 	{ "Publish a file of rows", "sc-pub ws://127.0.0.1:8765/trades <rows.ndjson" },
 	{ "Publish a file exactly once; after a crash, run the same command again",
 	  "sc-pub --producer load-7 --numbered ws://127.0.0.1:8765/trades <rows.ndjson" },
-	{ "Copy a stream to another server exactly once, unless the source is recreated",
+	{ "Copy a stream to another server exactly once, unless it is recreated",
 	  "sc-sub --after \"$(sc-pub --last -P copy ws://b:8765/trades)\" ws://a:8765/trades | "
 	  "sc-pub -q -P "
 	  "copy ws://b:8765/trades" },

@@ -324,13 +324,13 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "List the columns", "sc-sql data/trades 'DESCRIBE log'" },
+	{ "List the columns", "sc-sql data/trades --infer 'DESCRIBE log'" },
 	{ "Aggregate all rows",
-	  "sc-sql data/trades 'SELECT count(*), max(price), sum(amount) FROM log'" },
+	  "sc-sql data/trades --infer 'SELECT count(*), max(price) FROM log'" },
 	{ "Export the last day of an archive",
 	  "sc-sql s3://bucket/prod/trades --since 1d --format csv 'FROM log'" },
 	{ "Match each trade with the latest quote",
-	  "sc-sql t=data/trades q=data/quotes 'FROM t ASOF JOIN (\n"
+	  "sc-sql --infer t=data/trades q=data/quotes 'FROM t ASOF JOIN (\n"
 	  "    SELECT DISTINCT ON (event_ts) * FROM q ORDER BY litelink_offset DESC\n"
 	  "  ) USING (event_ts)'" },
 	{ "Query a pipe",

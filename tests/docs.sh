@@ -5,7 +5,6 @@
 # blocks are filled from the program's table; what stands between the markers is generated:
 #     .\" BEGIN OPTIONS            all options, of a program with verbs: those that all verbs have
 #     .\" BEGIN OPTIONS append     the options of the verb append
-#     .\" BEGIN STATUSES           the exit statuses
 #     .\" END
 # An option that sc(7) or an earlier block of the page describes is only named (tests/docs.awk). In man/sc.7:
 #     .\" BEGIN SHARED sc-log read: from to     these options of that command, as a group named by the heading above
@@ -51,7 +50,6 @@ block() {
 		options "${call[@]}" >"$work/options" &&
 			awk -v known="$work/known" -v label="$label" -v names="$names" -f tests/docs.awk "$work/options"
 		;;
-	STATUSES) "$build/bin/$1" --print-man-statuses ;;
 	FILES) "$build/interop-bin/layout" man ;;
 	*) return 1 ;;
 	esac
@@ -105,12 +103,22 @@ check_page() { # PROGRAM VERBS
 	awk -v page="$page" '/^\.\\" BEGIN OPTIONS/ && before !~ /^\.(Pp|Sh OPTIONS|Ss .*)$/ {
 		print page ":" NR ": .Pp is missing before " $0; bad = 1 } { before = $0 } END { exit bad }' "$page" >"$work/pp" ||
 		fail "$(cat "$work/pp")"
-	grep -q '^\.\\" BEGIN STATUSES$' "$page" || fail "$page: no line .\\\" BEGIN STATUSES (and .\\\" END after it)"
+	check_statuses "$program" "$page"
 	check_blocks "$program" "$page"
 	[[ $(grep -E '^\.S[hs] ' "$page" | grep -xA1 '\.Sh DESCRIPTION' | tail -n 1) == '.Sh EXAMPLES' ]] ||
 		fail "$page: EXAMPLES must be the first heading after DESCRIPTION"
 	for verb in $2; do
 		grep -qE "(^|[^a-z-])$verb([^a-z-]|\$)" "$page" || fail "$page: does not mention the subcommand $verb"
+	done
+}
+
+# The page explains each status that the program declares.
+check_statuses() { # PROGRAM PAGE
+	local status explained
+
+	explained=$(sed -n '/^\.Sh EXIT STATUS/,/^\.Sh/ { /^\.It /p }' "$2")
+	for status in $("$build/bin/$1" --print-man-statuses | sed -n 1p | grep -oE '[0-9]+'); do
+		grep -qw "$status" <<<"$explained" || fail "$2: EXIT STATUS does not explain $status"
 	done
 }
 

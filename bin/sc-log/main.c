@@ -97,13 +97,14 @@ static const struct sc_example examples[] = {
 	{ "Keep a replica of a log in a bucket",
 	  "sc-log replicate --store s3://bucket/trades data/trades" },
 	{ "Update it once, downloading at most a day of the archive",
-	  "sc-log replicate --once --keep-local 1d --store s3://b/trades data/trades" },
+	  "sc-log replicate --once --keep-local 1d --store s3://bucket/trades data/trades" },
 	{ "Replicate an existing log", "sc-log attach --store s3://bucket/trades data/trades" },
-	{ "Attach it, then append as its leader",
-	  "sc-log attach --store s3://b/l2 data/l2 && sc-log append --store s3://b/l2 data/l2" },
+	{ "Attach it, then append as its leader", "sc-log attach --store s3://bucket/l2 data/l2 && "
+						  "sc-log append --store s3://bucket/l2 data/l2" },
 	{ "Continue with a replica after its store was lost", "sc-log detach data/trades" },
 	{ "End replication after stopping all leaders",
-	  "sc-log replicate --once --store s3://b/l2 data/l2 && sc-log detach --jump 0 data/l2" },
+	  "sc-log replicate --once --store s3://bucket/l2 data/l2 && sc-log detach --jump 0 "
+	  "data/l2" },
 	{ "Rebuild the index", "sc-log reindex data/trades" },
 	{ "Check a log after restoring files from a backup",
 	  "sc-log reindex data/trades && sc-log verify data/trades" },

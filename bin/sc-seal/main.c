@@ -409,7 +409,7 @@ static const struct sc_example examples[] = {
 	  "sc-seal data/trades --scrub 0" },
 	{ "Preview a run", "sc-seal data/trades --keep-local 7d --dry-run" },
 	{ "Publish an Iceberg table",
-	  "sc-seal data/trades --table --sort-by event_ts --archive s3://bucket/prod" },
+	  "sc-seal data/trades --table --infer --sort-by event_ts --archive s3://bucket/prod" },
 	{ NULL, NULL },
 };
 
