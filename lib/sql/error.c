@@ -112,6 +112,11 @@ static void restore_names(struct sc_sql *sql)
 	sc_bytes_done(&given);
 }
 
+static bool is_type_error(struct sc_span line)
+{
+	return sc_sql_find_word(line, "type") || sc_sql_find_word(line, "types");
+}
+
 static bool may_concern_json(struct sc_span line)
 {
 	return sc_span_starts(line, SC_SPAN("Conversion Error")) || sc_sql_contains(line, "json");
@@ -139,7 +144,7 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	rc = sc_err_set(err, class ? class->code : SC_E_DATA, SC_SQL_TRIED, "%.*s", (int)line.len,
 			line.data);
 	if (class && class->code == SC_E_DATA && !class->hint && sql->keys->renamed &&
-	    sc_span_starts(line, SC_SPAN("Binder")))
+	    sc_span_starts(line, SC_SPAN("Binder")) && !is_type_error(line))
 		sc_err_next(err,
 			    "some keys differ only in case, so a column or alias '%s' must be "
 			    "written in exactly its own case",
@@ -153,6 +158,9 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	else if (sql->json_warning.code && may_concern_json(line))
 		sc_err_next(err, "%s; %s", sql->json_warning.reason,
 			    sc_err_advice(&sql->json_warning));
+	else if (sql->text_warning.code && sc_sql_contains(line, "varchar"))
+		sc_err_next(err, "%s; %s", sql->text_warning.reason,
+			    sc_err_advice(&sql->text_warning));
 	return rc;
 }
 

@@ -2,7 +2,9 @@
 #include <ctype.h>
 
 #include "json/scan.h"
+#include "json/schema_import.h"
 #include "sql/file.h"
+#include "sql/pitfalls.h"
 
 /* For a descriptor and a delimiter. DuckDB's parallel reader rejects some valid files. */
 #define READ_CSV \
@@ -26,14 +28,16 @@ enum {
 	BOOLEAN = 8,
 	ODD_NUMBER = 16,
 	WORD = 32,
-	AMBIGUOUS = 64, /* beside ';', 1.200 may mean 1200 */
-	ROUNDED = 128,  /* a REAL with more digits than a DOUBLE has */
+	AMBIGUOUS = 64,      /* 1.200 may mean 1200 */
+	ROUNDED = 128,       /* a REAL with more digits than a DOUBLE has */
+	DECIMAL_COMMA = 256, /* an ODD_NUMBER such as 1,5, whose comma cannot separate thousands */
 };
 
 /* clang-format off */
 #define KINDS "SELECT coalesce(bit_or(CASE WHEN coalesce(" FIELD ", '') = '' THEN 0" \
 	IS(WHOLE) "1" IS("[-+]?[1-9]\\d*") "if(TRY_CAST(" FIELD " AS BIGINT) IS NULL, 16, 2)" \
-	IS("-?[1-9]\\d?\\d?\\.\\d{3}") "if('%c' = ';', 64, 4)" \
+	IS("-?[1-9]\\d?\\d?\\.\\d{3}") "64" \
+	IS("[-+]?\\d+(\\.\\d{3})*,(\\d\\d?|\\d{4,})") "16 + 256" \
 	IS("(" WHOLE "(\\.\\d*)?|[-+]?\\.\\d+)([eE](-\\d+|\\+?[0-2]?\\d?\\d))?") \
 		"if(" IS_ROUNDED ", 4 + 128, 4)" \
 	IS("(?i)true|false") "8" IS("[-+(]?\\p{Sc}?\\d+([.,''\\pZ]\\d+)*\\pZ?[)%%\\p{Sc}]?") "16" \
@@ -45,6 +49,7 @@ struct csv {
 	size_t line, columns; /* lines consumed; 0 columns before the header */
 	int delimiter;        /* the declared one, or the most frequent one in the header */
 	bool declared, warned;
+	bool decimal_point;        /* an AMBIGUOUS value is a REAL */
 	duckdb_data_chunk summary; /* the names of the columns, and then their kinds */
 };
 
@@ -159,7 +164,19 @@ static int64_t column_kinds(const struct csv *csv, size_t column)
 	int64_t kinds = 0;
 
 	sc_i64_parse(sc_sql_file_field(csv->summary, csv->columns + column), &kinds);
-	return kinds;
+	return csv->decimal_point && kinds & AMBIGUOUS ? kinds | REAL : kinds;
+}
+
+/* Semicolons suggest decimal commas. With tabs and the like, only the file's other numbers can. */
+static bool has_decimal_point(const struct csv *csv)
+{
+	int64_t kinds = 0;
+
+	if (csv->delimiter == ',' || csv->delimiter == ';')
+		return csv->delimiter == ',';
+	for (size_t i = 0; i < csv->columns; i++)
+		kinds |= column_kinds(csv, i);
+	return kinds & REAL || !(kinds & DECIMAL_COMMA);
 }
 
 /* NULL for text. */
@@ -281,6 +298,66 @@ static void put_columns(const struct csv *csv)
 	sc_bytes_done(&taken.bytes);
 }
 
+/* Appends a query for the first rows as JSON, with the columns of words that the script may name. */
+static bool put_sample(const struct csv *csv, struct sc_db_text *sql)
+{
+	size_t count = 0;
+	char name[256];
+
+	sc_db_putf(sql, "SELECT json_object(");
+	for (size_t i = 0; i < csv->columns; i++) {
+		if (column_kinds(csv, i) != WORD ||
+		    !sc_span_copy(name, sizeof(name), column_name(csv, i)) ||
+		    !strcasestr(csv->file->sql->script, name))
+			continue;
+		sc_db_putf(sql, "%s", count++ ? ", " : "");
+		sc_db_put_string(sql, name);
+		sc_db_putf(sql, ", left(trim(c%zu), 64)", i); /* longer than any time */
+	}
+	sc_db_putf(sql, ")");
+	put_scan(sql, csv, true);
+	sc_db_putf(sql, " LIMIT %d", SC_SQL_SAMPLE_ROWS);
+	return count;
+}
+
+/* The first rows show which columns have times. */
+static int warn_of_times(const struct csv *csv, struct sc_err *err)
+{
+	struct sc_sql_file *f = csv->file;
+	struct sc_schema_infer *infer = NULL;
+	struct sc_db_text sql = SC_DB_TEXT;
+	struct sc_schema *schema = NULL;
+	duckdb_data_chunk chunk;
+	duckdb_result result = { 0 };
+	int rc;
+
+	if (!put_sample(csv, &sql)) {
+		sc_bytes_done(&sql.bytes);
+		return 0;
+	}
+	rc = sc_sql_result_query(f->sql, &sql, &result, err);
+	if (rc == 0 && !(infer = sc_schema_infer_new(SC_USE_DERIVE)))
+		rc = sc_err_nomem(err, "cannot read");
+	while (rc == 0 && (chunk = sc_duckdb.fetch_chunk(result))) {
+		const void *rows = sc_duckdb.vector_get_data(
+			sc_duckdb.data_chunk_get_vector(chunk, 0));
+
+		for (idx_t i = 0; rc == 0 && i < sc_duckdb.data_chunk_get_size(chunk); i++) {
+			struct sc_json row;
+
+			if (sc_json_scan(sc_db_string(rows, i), &row, NULL) == 0)
+				rc = sc_schema_infer_add(infer, &row, err);
+		}
+		sc_duckdb.destroy_data_chunk(&chunk);
+	}
+	if (rc == 0 && sc_schema_infer_finish(infer, NULL, &schema, NULL) == 0)
+		sc_sql_pitfalls_of_file(f->view, f->location, schema, false);
+	sc_schema_free(schema);
+	sc_schema_infer_free(infer);
+	sc_duckdb.destroy_result(&result);
+	return rc;
+}
+
 int sc_sql_csv_load(struct sc_sql_file *f, struct sc_err *err)
 {
 	struct csv csv = { .file = f, .delimiter = ',' };
@@ -294,7 +371,7 @@ int sc_sql_csv_load(struct sc_sql_file *f, struct sc_err *err)
 		return SC_FILE_ERROR(err, "it has no CSV header");
 	sc_db_putf(&sql, "FROM (SELECT coalesce(COLUMNS(*), '')");
 	put_scan(&sql, &csv, false);
-	sc_db_putf(&sql, " LIMIT 1), (" KINDS " FROM (SELECT trim(COLUMNS(*))", csv.delimiter);
+	sc_db_putf(&sql, " LIMIT 1), (" KINDS " FROM (SELECT trim(COLUMNS(*))");
 	put_scan(&sql, &csv, true);
 	sc_db_putf(&sql, "))");
 	rc = sc_sql_result_query(f->sql, &sql, &result, err);
@@ -302,10 +379,14 @@ int sc_sql_csv_load(struct sc_sql_file *f, struct sc_err *err)
 		rc = sc_sql_fail(f->sql, sc_duckdb.result_error(&result), err);
 	if (rc == 0)
 		rc = check_header(&csv, err);
-	if (rc == 0)
+	if (rc == 0) {
+		csv.decimal_point = has_decimal_point(&csv);
 		put_columns(&csv);
+	}
 	put_scan(&f->select, &csv, true);
+	sc_duckdb.destroy_result(&result); /* frees the connection; the chunk stays valid */
+	if (rc == 0)
+		rc = warn_of_times(&csv, err);
 	sc_duckdb.destroy_data_chunk(&csv.summary);
-	sc_duckdb.destroy_result(&result);
 	return rc;
 }

@@ -212,6 +212,24 @@ void sc_sql_keys_rename_paths(struct sc_edit *e)
 	}
 }
 
+/* Inferred columns have other generated names for other rows, and a path then gives null. */
+static void refuse_path(struct sc_edit *e, const struct sc_sql_key *key)
+{
+	const struct sc_sql_options *o = e->sql->options;
+	bool inferred = o->infer;
+
+	for (size_t i = 0; i < o->input_count; i++)
+		inferred |= o->inputs[i].is_file;
+	if (inferred)
+		sc_edit_refuse(e, sc_edit_format(e, "'%s' is ambiguous here", key->names[0]),
+			       sc_edit_format(e,
+					      "select the key with a dot instead of a JSON path, "
+					      "as in COLUMN.\"%s\"",
+					      key->names[0]));
+	else
+		sc_sql_keys_refuse(e, key);
+}
+
 /* JSON that is made from a struct has the names of its members, not their keys. */
 static void check_paths(struct sc_edit *e)
 {
@@ -239,7 +257,7 @@ static void check_paths(struct sc_edit *e)
 			sc_sql_keys_refuse(e, e->tokens[at].key);
 	}
 	if (found && e->made_json)
-		sc_sql_keys_refuse(e, found);
+		refuse_path(e, found);
 }
 
 /* Whether the conversion that ends with AT is the last step of a column of the result. */

@@ -284,8 +284,7 @@ static int infer(struct sc_sql_view *view, const struct origin *older, const str
 	if (rc == 0)
 		rc = sc_inference_finish(inference, sc_history_name(view->history), err);
 	if (rc == 0)
-		sc_sql_pitfalls_of_schema(view->sql, sc_inference_schema(inference), "log",
-					  sc_history_name(view->history));
+		sc_sql_pitfalls_of_inference(view, sc_inference_schema(inference));
 	sc_inference_free(inference);
 	return rc;
 }

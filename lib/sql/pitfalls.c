@@ -1,107 +1,196 @@
-/* pitfalls.c: json columns that hold numbers or strings, and columns that older rows lack. */
+/* pitfalls.c: warns where a field's type makes an expression mislead, and gives another spelling. */
 #include "sql/pitfalls.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
-#include "sql/token.h"
+#include "json/strings.h"
+#include "sql/trace.h"
 #include "table/infer.h"
 
-#define SAMPLE_ROWS 1000
 #define TYPE_SIZE 32
+#define SHOWN(span) (int)(span).len, (span).data
 
-/*
- * Looks for the json columns that the script names, and in which a witness saw other types. The witness
- * is an earlier schema of the log, or one that was inferred from rows.
- */
-struct search {
+/* One pass over the script, for one operand. */
+struct check {
 	struct sc_sql *sql;
-	const char *kind, *name; /* of the operand; NULL if no warning is wanted */
-	bool mixed;              /* the witness is inferred, so its json may hold strings */
-	struct sc_db_text path;  /* the current value in SQL */
-	struct sc_db_text found; /* the paths so far, each between two newlines */
+	const char *kind, *name;       /* of the operand */
+	const struct sc_sql_view *log; /* NULL for a file */
+	bool inferred;                 /* its keys and types depend on the selected rows */
+	struct sc_trace trace;
+	bool has_sampled;
+	struct sc_schema *sample;
+	struct sc_db_text reported; /* the fields so far, each between two newlines */
 };
 
-/* The token after TOKEN and its subscripts. */
-static struct sc_sql_token after_subscripts(struct sc_sql_token token)
-{
-	int depth = 0;
+/* An expression with the values of a field. */
+struct finding {
+	struct sc_traced value;
+	size_t last;
+	enum sc_sql_use use;
+	const struct sc_column *column; /* the value's, or that of its elements */
+	const struct sc_column *path[SC_SCHEMA_DEPTH_MAX + 2]; /* from the row to `column` */
+	size_t depth;
+};
 
-	for (token = sc_sql_token(token.end); token.kind != SC_SQL_END;
-	     token = sc_sql_token(token.end)) {
-		if (!depth && *token.start != '[')
-			break;
-		depth += (*token.start == '[') - (*token.start == ']');
-	}
-	return token;
+/* The types in the view's last rows, or NULL. It costs no request to an archive. */
+static struct sc_schema *sample(const struct sc_sql_view *view)
+{
+	struct sc_log *log = sc_history_log(view->history);
+	uint64_t from = view->end - view->from > SC_SQL_SAMPLE_ROWS ? view->end - SC_SQL_SAMPLE_ROWS
+								    : view->from;
+	struct sc_schema_infer *infer = sc_schema_infer_new(SC_USE_DERIVE);
+	struct sc_schema *schema = NULL;
+	struct sc_reader *reader = NULL;
+	struct sc_err ignored; /* the query reports what it cannot read */
+	struct sc_run run = { .last = 0 };
+	int rc = log && infer ? sc_reader_open(log, from, &reader, &ignored) : SC_E_NOLOG;
+
+	while (rc == 0 && run.last + 1 < view->end &&
+	       sc_reader_next(reader, 1 << 16, &run, &ignored) == 1)
+		rc = sc_inference_add_run(infer, run, &ignored);
+	if (rc == 0)
+		sc_schema_infer_finish(infer, NULL, &schema, &ignored);
+	sc_reader_close(reader);
+	sc_schema_infer_free(infer);
+	return schema;
 }
 
-/* SQL ignores case, unless the exact spelling is another key of SCHEMA. */
-static bool means(struct sc_sql_token token, const struct sc_schema *schema, struct sc_span name)
+static bool find_path(const struct sc_schema *schema, struct finding *f)
 {
-	if (token.kind != SC_SQL_NAME || token.inner.len != name.len)
-		return false;
-	return sc_span_equal(token.inner, name) ||
-	       (!strncasecmp(token.inner.data, name.data, name.len) &&
-		sc_schema_find(schema, token.inner) < 0);
-}
+	for (size_t i = 0; schema && f->depth < SC_COUNT(f->path) && i < sc_schema_count(schema);
+	     i++) {
+		const struct sc_column *column = sc_schema_column(schema, i);
 
-static bool is_named(const char *script, const struct sc_schema *schema, struct sc_span name)
-{
-	for (struct sc_sql_token t = sc_sql_token(script); t.kind != SC_SQL_END;
-	     t = sc_sql_token(t.end))
-		if (means(t, schema, name))
+		f->path[f->depth++] = column;
+		if (column == f->column || find_path(column->children, f))
 			return true;
-	return false;
-}
-
-/* Whether a call of FUNCTION does not take its json arguments as text. */
-static bool understands_json(struct sc_sql_token function)
-{
-	return sc_sql_token_is(function, "cast try_cast") ||
-	       sc_span_starts_nocase(function.inner, "json_");
-}
-
-/* Whether SCRIPT uses NAME other than in a cast, a JSON function or operator, or a test for null. */
-static bool is_used_as_is(const char *script, const struct sc_schema *schema, struct sc_span name)
-{
-	unsigned casts = 0; /* a bit for each open parenthesis, the innermost lowest */
-	struct sc_sql_token before = sc_sql_token("");
-
-	for (struct sc_sql_token t = sc_sql_token(script); t.kind != SC_SQL_END;
-	     before = t, t = sc_sql_token(t.end)) {
-		struct sc_sql_token next;
-
-		if (*t.start == '(')
-			casts = casts << 1 | understands_json(before);
-		else if (*t.start == ')')
-			casts >>= 1;
-		if (casts & 1 || !means(t, schema, name) || sc_sql_token_is(before, "as"))
-			continue;
-		next = after_subscripts(t);
-		if (sc_sql_token_is(next, "is") && sc_sql_token_is(sc_sql_token(next.end), "null"))
-			continue;
-		if (strncmp(next.start, "::", 2) != 0 && strncmp(next.start, "->", 2) != 0 &&
-		    *next.start != '.' && *next.start != '(')
-			return true;
+		f->depth--;
 	}
 	return false;
+}
+
+/* The same field in another SCHEMA, which may be NULL; or NULL. */
+static const struct sc_column *field_in(const struct sc_schema *schema, const struct finding *f)
+{
+	const struct sc_column *column = NULL;
+
+	for (size_t i = 0; i < f->depth; i++) {
+		int at = schema ? sc_schema_find(schema, f->path[i]->name) : -1;
+
+		if (at < 0)
+			return NULL;
+		column = sc_schema_column(schema, (size_t)at);
+		schema = column->children;
+	}
+	return column;
+}
+
+static const struct sc_column *field_in_sample(struct check *c, const struct finding *f)
+{
+	if (c->log && !c->has_sampled)
+		c->sample = sample(c->log);
+	c->has_sampled = true;
+	return field_in(c->sample, f);
+}
+
+/* Such as data.bids[][]. It lasts until the end of the check, like all texts here. */
+static const char *field_name(struct check *c, const struct finding *f)
+{
+	struct sc_db_text name = SC_DB_TEXT;
+
+	for (size_t i = 0; i < f->depth; i++)
+		if (i && f->path[i - 1]->type != SC_COL_STRUCT)
+			sc_db_putf(&name, "[]");
+		else
+			sc_db_putf(&name, "%s%.*s", i ? "." : "", SHOWN(f->path[i]->name));
+	return sc_edit_keep(&c->trace.script, &name);
+}
+
+/* The user's text of the expression, before any index into json. */
+static struct sc_span spelling(const struct check *c, const struct finding *f)
+{
+	return sc_edit_span(&c->trace.script, f->value.first,
+			    f->value.subscript ? f->value.subscript - 1 : f->last);
+}
+
+/* The brackets of a list type, if the expression has a list of the field's values. */
+static const char *list_suffix(const struct finding *f)
+{
+	return f->column == f->value.column ? "" : "[]";
+}
+
+/* Once for each reason, which names the field. ALWAYS: also with --quiet. */
+static void report(struct check *c, struct sc_err *warning, bool always)
+{
+	struct sc_bytes *list = &c->reported.bytes;
+	size_t known = list->len;
+
+	sc_db_putf(&c->reported, "\n%s\n", warning->reason);
+	if (known && memmem(list->data, known, list->data + known, list->len - known)) {
+		list->len = known;
+		return;
+	}
+	sc_err_on(warning, c->kind, c->name);
+	if (always)
+		sc_sql_alert(c->sql, warning);
+	else
+		sc_sql_warn(c->sql, warning);
+}
+
+/* DuckDB computes nothing from text, and compares it by range only with other text. */
+static bool may_be_refused(const struct check *c, const struct finding *f)
+{
+	const struct sc_edit *e = &c->trace.script;
+	bool before_string = sc_edit_is(e, f->last + 1, SC_EDIT_COMPARISONS " BETWEEN") &&
+			     e->tokens[f->last + 2].text.kind == SC_SQL_STRING;
+
+	return f->use == SC_SQL_COMPUTED || (f->use == SC_SQL_COMPARED && !before_string);
+}
+
+static void check_strings(struct check *c, const struct finding *f)
+{
+	static const char *const types[] = { [SC_STRINGS_NUMBERS] = "DOUBLE",
+					     [SC_STRINGS_LONG_INTEGERS] = "HUGEINT",
+					     [SC_STRINGS_TIMES] = "TIMESTAMPTZ" };
+	const struct sc_column *seen = f->column;
+	struct sc_span text = spelling(c, f);
+	struct sc_err warning;
+	const char *type;
+	uint8_t kind;
+
+	if (f->use != SC_SQL_ORDERED && f->use != SC_SQL_COMPARED && f->use != SC_SQL_INDEXED &&
+	    f->use != SC_SQL_COMPUTED)
+		return;
+	if (!seen->strings) /* a declared column, or a table of an earlier release */
+		seen = field_in_sample(c, f);
+	if (!seen || seen->strings <= SC_STRINGS_OTHER)
+		return;
+	if (sc_strings_sort_as_values(seen->strings) &&
+	    (f->use == SC_SQL_ORDERED ||
+	     (f->use == SC_SQL_COMPARED && sc_trace_bounds_fit(&c->trace, f->last, seen->strings))))
+		return;
+	kind = sc_strings_kind(seen->strings);
+	type = seen->strings == SC_STRINGS_DATES ? "DATE" : types[kind];
+	if (kind == SC_STRINGS_LONG_INTEGERS && f->use == SC_SQL_COMPUTED)
+		type = "BIGINT"; /* functions of times accept nothing wider */
+	sc_err_set(&warning, SC_E_DATA,
+		   f->use == SC_SQL_INDEXED ? "an index selects one character in"
+					    : "values compare as text in",
+		   "'%s' has %s in strings", field_name(c, f),
+		   kind == SC_STRINGS_TIMES ? "times" : "numbers");
+	sc_err_next(&warning, "use TRY_CAST(%.*s AS %s%s)%s", SHOWN(text), type, list_suffix(f),
+		    f->use == SC_SQL_INDEXED ? ", or substr for a character" : "");
+	if (!c->sql->text_warning.code && may_be_refused(c, f))
+		c->sql->text_warning = warning;
+	if (f->use != SC_SQL_COMPUTED) /* that one always fails */
+		report(c, &warning, false);
 }
 
 static bool holds_numbers(const struct sc_column *c)
 {
 	return c->numbers || c->type == SC_COL_INT32 || c->type == SC_COL_INT64 ||
 	       c->type == SC_COL_FLOAT || c->type == SC_COL_DOUBLE || c->type == SC_COL_DECIMAL;
-}
-
-static bool may_hold_strings(const struct search *s, const struct sc_column *c)
-{
-	return c->type == SC_COL_JSON ? s->mixed && !c->overflow
-				      : c->type == SC_COL_STRING && !c->guess;
-}
-
-static bool has_elements(const struct sc_column *c)
-{
-	return c->type == SC_COL_LIST || c->type == SC_COL_MAP;
 }
 
 /* The SQL type of a former column, or NULL if the advice for numbers and strings covers it. */
@@ -124,163 +213,257 @@ static const char *former_type(const struct sc_column *c, char buffer[TYPE_SIZE]
 	return buffer;
 }
 
-/* Returns whether PATH is new. */
-static bool note_path(struct search *s, const char *path)
+/* The expression's member of COLUMN, which is its json column with another type. Or NULL. */
+static const struct sc_column *member_in(const struct check *c, const struct finding *f,
+					 const struct sc_column *column)
 {
-	struct sc_bytes *found = &s->found.bytes;
-	size_t known = found->len;
+	size_t end = f->value.subscript ? f->value.subscript : f->last + 1;
+	bool names_members = f->value.json_end >= f->value.first && f->value.json_end < end;
 
-	sc_db_putf(&s->found, "\n%s\n", path);
-	return !known || !memmem(found->data, known, found->data + known, found->len - known);
+	for (size_t at = f->value.json_end + 1; names_members && column && at < end; at++) {
+		struct sc_sql_token token = c->trace.script.tokens[at].text;
+
+		if (token.kind >= SC_SQL_STRING && column->type == SC_COL_STRUCT)
+			column = sc_trace_find(column->children, token.inner);
+	}
+	return column;
 }
 
-/* A column that had another type changes the results of existing queries, so that is never hidden. */
-static void warn(struct search *s, const struct sc_column *outer, const struct sc_column *seen,
-		 const char *former)
+/* What the expression was before a migration of the log made it json, or NULL. */
+static const struct sc_column *before_migration(const struct check *c, const struct finding *f)
 {
-	const char *path = sc_bytes_str(&s->path.bytes);
-	struct sc_db_text advice = SC_DB_TEXT;
+	for (size_t i = c->log && !c->inferred ? c->log->columns->era_count - 1 : 0; i-- > 0;) {
+		const struct sc_column *old = member_in(
+			c, f, field_in(c->log->columns->eras[i].schema, f));
+
+		if (old && old->type != SC_COL_JSON && !old->guess && old->type != SC_COL_STRUCT)
+			return old; /* the latest is the widest */
+	}
+	return NULL;
+}
+
+/*
+ * The expression's indexes and later members as a JSON path, or NULL if they are not simple constants.
+ * The user has counted from BASE, unless an index is 0.
+ */
+static const char *json_path(struct check *c, const struct finding *f, unsigned base)
+{
+	struct sc_edit *e = &c->trace.script;
+	const char *path = "$";
+
+	for (size_t at = f->value.subscript; at && at < f->last;) {
+		bool is_member = sc_edit_is(e, at, ".");
+		struct sc_sql_token step = e->tokens[at + 1].text;
+		uint64_t index;
+
+		if (!is_member && e->tokens[at].pair != at + 2)
+			return NULL;
+		if (is_member || step.kind == SC_SQL_STRING)
+			path = sc_edit_format(e, "%s.\"%.*s\"", path, SHOWN(step.inner));
+		else if (!sc_u64_parse(step.inner, &index))
+			return NULL;
+		else if (index < base)
+			return json_path(c, f, 0);
+		else
+			path = sc_edit_format(e, "%s[%" PRIu64 "]", path, index - base);
+		at += is_member ? 2 : 3;
+	}
+	return path;
+}
+
+/* With to_json, the spelling has the same result whatever type the other rows give the field. */
+static const char *json_advice(struct check *c, const struct finding *f, bool numbers,
+			       unsigned base)
+{
+	struct sc_edit *e = &c->trace.script;
+	struct sc_span text = spelling(c, f);
+	const char *path = json_path(c, f, base), *string, *for_strings;
+
+	if (!path)
+		return sc_edit_format(e, "TRY_CAST(to_json(%.*s) AS JSON[]), which counts from 1",
+				      SHOWN(text));
+	string = sc_edit_format(e, "to_json(%.*s)->>'%s%s'", SHOWN(text), path,
+				*list_suffix(f) ? "[*]" : "");
+	for_strings = sc_edit_format(e, "(%s) for strings", string);
+	if (f->use == SC_SQL_AS_LIST)
+		return sc_edit_format(e,
+				      "TRY_CAST(to_json(%.*s)->'%s' AS JSON[]) for lists, and %s",
+				      SHOWN(text), path, for_strings);
+	if (!numbers)
+		return for_strings;
+	if (f->value.subscript)
+		text = sc_span_str(string);
+	return sc_edit_format(e, "TRY_CAST(%.*s AS DOUBLE%s) for numbers, and %s", SHOWN(text),
+			      list_suffix(f), for_strings);
+}
+
+/* Whether the use has another result for json than for the value's own type. */
+static bool json_misleads(const struct check *c, const struct finding *f, bool numbers)
+{
+	enum sc_print_format format = c->sql->options->print.format;
+	bool shows_quotes = format != SC_PRINT_JSON && format != SC_PRINT_ROWS;
+
+	switch (f->use) {
+	case SC_SQL_PASSED:
+		return false;
+	case SC_SQL_PRINTED:
+		return shows_quotes;
+	case SC_SQL_COUNTED: /* a null inside json is not SQL's NULL */
+		return f->value.json_end;
+	case SC_SQL_GROUPED: /* 1.0 is not 1.00 */
+		return shows_quotes || numbers || f->value.json_end;
+	default:
+		return true;
+	}
+}
+
+static void check_json(struct check *c, const struct finding *f)
+{
+	const struct sc_column *old = before_migration(c, f), *seen = old ? old : f->column;
+	bool is_own = f->column->overflow || sc_span_is(f->column->name, SC_MESSAGE_COLUMN);
+	bool is_mixed = old || (c->inferred && !is_own);
+	bool is_indexed = is_mixed && f->value.subscript;
+	bool needs_numbers = f->use == SC_SQL_ORDERED || f->use == SC_SQL_COMPARED ||
+			     f->use == SC_SQL_COMPUTED;
+	struct sc_span text = spelling(c, f);
+	const char *former, *advice;
+	char buffer[TYPE_SIZE];
 	struct sc_err warning;
 
-	if (!path || (s->mixed && s->found.bytes.len) || !note_path(s, path) || !s->kind)
+	if (!is_indexed && !json_misleads(c, f, !c->inferred || holds_numbers(seen)))
 		return;
-	sc_err_set(&warning, SC_E_DATA, "values compare as JSON text in",
-		   "column '%.*s' has %s of type json", (int)outer->name.len, outer->name.data,
-		   has_elements(outer) ? "elements" : "values");
-	sc_err_on(&warning, s->kind, s->name);
-	if (holds_numbers(seen))
-		sc_db_putf(&advice, "TRY_CAST(%s AS DOUBLE) for numbers, ", path);
+	if (!old && !c->inferred)
+		seen = member_in(c, f, field_in_sample(c, f));
+	if (!seen || seen->guess)
+		return;
+	/* A column that was always json, and is used whole, holds the documents that the user expects. */
+	if (!is_mixed && !f->value.json_end && f->use != SC_SQL_AS_LIST &&
+	    (seen->children || seen->overflow || seen->type == SC_COL_BOOL))
+		return;
+	sc_err_set(&warning, SC_E_DATA,
+		   f->value.subscript ? "lists count from 0 in" : "values compare as JSON text in",
+		   "'%s' %s json%s", field_name(c, f),
+		   is_mixed ? "has mixed types, so it is" : "is",
+		   f->value.subscript ? "" : ", whose strings have quotes");
+	advice = json_advice(c, f, needs_numbers || f->value.json_end || holds_numbers(seen),
+			     is_mixed);
+	former = old ? former_type(old, buffer) : NULL;
 	if (former)
-		sc_db_putf(&advice, "TRY_CAST(%s AS %s) for its former type, ", path, former);
-	sc_db_putf(&advice, "%s(%s->>'$') for strings", advice.bytes.len ? "and " : "", path);
-	if (sc_bytes_str(&advice.bytes))
-		sc_err_next(&warning, "use %s", advice.bytes.data);
-	sc_bytes_done(&advice.bytes);
-	if (!s->sql->json_warning.code)
-		s->sql->json_warning = warning;
-	if (s->mixed)
-		sc_sql_warn(s->sql, &warning);
+		sc_err_next(&warning, "use %s, or TRY_CAST(%.*s AS %s%s) for its former type",
+			    advice, SHOWN(text), former, list_suffix(f));
 	else
-		sc_sql_alert(s->sql, &warning);
+		sc_err_next(&warning, "use %s", advice);
+	if (!c->sql->json_warning.code)
+		c->sql->json_warning = warning;
+	report(c, &warning, old); /* a migration has changed the results of existing queries */
 }
 
-/* IN_JSON: SCHEMA has the fields of a struct that has become json, so each is json now. */
-static void find(struct search *s, const struct sc_schema *schema, const struct sc_schema *witness,
-		 bool in_json)
+/* PRICE for price is ordinary SQL, but feeds give t and T different meanings. */
+static void check_case(struct check *c, const struct finding *f)
 {
-	size_t parent_len = s->path.bytes.len;
+	const struct sc_edit *e = &c->trace.script;
+	struct sc_sql_token name = e->tokens[f->last - sc_edit_is(e, f->last, "]")].text;
+	bool is_quoted = name.start != name.inner.data;
+	bool may_be_table = f->value.first == f->last && !f->column->children &&
+			    sc_edit_is(e, f->last + 1, ".");
+	struct sc_err warning;
 
-	for (size_t i = 0; i < sc_schema_count(schema); i++) {
-		const struct sc_column *outer = sc_schema_column(schema, i), *c = outer, *seen;
-		int at = sc_schema_find(witness, c->name);
-		char buffer[TYPE_SIZE];
-		const char *former;
-
-		if (at < 0)
-			continue;
-		seen = sc_schema_column(witness, (size_t)at);
-		s->path.bytes.len = parent_len;
-		sc_db_putf(&s->path, "%s\"", parent_len ? "." : "");
-		for (const char *p = c->name.data; p < c->name.data + c->name.len; p++)
-			sc_db_putf(&s->path, *p == '"' ? "\"%c" : "%c", *p);
-		sc_db_putf(&s->path, "\"");
-		while (!in_json && has_elements(c) && c->type == seen->type) {
-			sc_db_putf(&s->path, c->type == SC_COL_LIST ? "[1]" : "['KEY']");
-			c = sc_schema_column(c->children, 0);
-			seen = sc_schema_column(seen->children, 0);
-		}
-		if (!in_json && c->type != SC_COL_JSON) {
-			if (c->children && c->type == seen->type)
-				find(s, c->children, seen->children, false);
-			continue;
-		}
-		former = s->mixed ? NULL : former_type(seen, buffer);
-		if (!s->mixed && seen->type == SC_COL_STRUCT &&
-		    is_named(s->sql->script, schema, outer->name))
-			find(s, seen->children, seen->children, true);
-		else if ((former || holds_numbers(seen) || may_hold_strings(s, seen)) &&
-			 is_used_as_is(s->sql->script, schema, outer->name))
-			warn(s, outer, seen, former);
-	}
-	s->path.bytes.len = parent_len;
-}
-
-static struct search begin_search(struct sc_sql *sql, bool mixed, const char *kind,
-				  const char *name)
-{
-	return (struct search){ sql, kind, name, mixed, SC_DB_TEXT, SC_DB_TEXT };
-}
-
-/* Returns whether it found a column. */
-static bool end_search(struct search *s)
-{
-	bool found = s->found.bytes.len > 0;
-
-	sc_bytes_done(&s->path.bytes);
-	sc_bytes_done(&s->found.bytes);
-	return found;
-}
-
-void sc_sql_pitfalls_of_schema(struct sc_sql *sql, const struct sc_schema *schema, const char *kind,
-			       const char *name)
-{
-	struct search s = begin_search(sql, true, kind, name);
-
-	if (schema)
-		find(&s, schema, schema, false);
-	end_search(&s);
-}
-
-/* The types in the view's last rows, or NULL. It costs no request to an archive. */
-static struct sc_schema *sample(const struct sc_sql_view *view)
-{
-	struct sc_log *log = sc_history_log(view->history);
-	uint64_t from = view->end - view->from > SAMPLE_ROWS ? view->end - SAMPLE_ROWS : view->from;
-	struct sc_schema_infer *infer = sc_schema_infer_new(SC_USE_DERIVE);
-	struct sc_schema *schema = NULL;
-	struct sc_reader *reader = NULL;
-	struct sc_err ignored; /* the query reports what it cannot read */
-	struct sc_run run = { .last = 0 };
-	int rc = log && infer ? sc_reader_open(log, from, &reader, &ignored) : SC_E_NOLOG;
-
-	while (rc == 0 && run.last + 1 < view->end &&
-	       sc_reader_next(reader, 1 << 16, &run, &ignored) == 1)
-		rc = sc_inference_add_run(infer, run, &ignored);
-	if (rc == 0)
-		sc_schema_infer_finish(infer, NULL, &schema, &ignored);
-	sc_reader_close(reader);
-	sc_schema_infer_free(infer);
-	return schema;
-}
-
-static bool uses_json(struct sc_sql *sql, const struct sc_schema *schema)
-{
-	struct search s = begin_search(sql, true, NULL, NULL);
-
-	find(&s, schema, schema, false);
-	return end_search(&s);
-}
-
-/* The log's earlier schemas and a sample of its rows tell what a json column holds. */
-static void warn_of_json(struct sc_sql_view *view)
-{
-	const struct sc_columns *c = view->columns;
-	const struct sc_schema *last = c->eras[c->era_count - 1].schema;
-	struct search s = begin_search(view->sql, false, "log", sc_history_name(view->history));
-	struct sc_schema *sampled = NULL;
-
-	if (!last)
+	if (may_be_table || name.kind < SC_SQL_STRING || (!is_quoted && name.inner.len > 1))
 		return;
-	for (size_t i = c->era_count - 1; i-- > 0;) /* the latest former type is the widest */
-		if (c->eras[i].schema)
-			find(&s, last, c->eras[i].schema, false);
-	if (!s.found.bytes.len && uses_json(view->sql, last))
-		sampled = sample(view);
-	s.mixed = true;
-	if (sampled)
-		find(&s, last, sampled, false);
-	end_search(&s);
-	sc_schema_free(sampled);
+	sc_err_set(&warning, SC_E_DATA, "key in another case in",
+		   "no selected row has '%.*s', so that name selects '%s'", SHOWN(name.inner),
+		   field_name(c, f));
+	sc_err_next(&warning,
+		    "if you mean that key, write %.*s; otherwise read yours from msg, "
+		    "without --infer",
+		    SHOWN(f->value.column->name));
+	report(c, &warning, false);
+}
+
+/* In data->>'t_5', a name that the selected rows do not generate gives null. */
+static void check_generated_name(struct check *c, const struct finding *f)
+{
+	const struct sc_edit *e = &c->trace.script;
+	struct sc_span name = e->tokens[f->last + 2].text.inner, text = spelling(c, f);
+	const struct sc_column *key;
+	struct sc_err warning;
+
+	if (sc_span_starts(name, SC_SPAN("$.")))
+		name = sc_span_skip(name, 2);
+	key = sc_trace_find(f->column->children, name);
+	if (!key || key->name.len == name.len)
+		return;
+	sc_err_set(&warning, SC_E_DATA, "generated name in a JSON path of",
+		   "'%s' has no key '%.*s', and generated names depend on the selected rows",
+		   field_name(c, f), SHOWN(name));
+	name.len = key->name.len;
+	sc_err_next(&warning, "for the key '%.*s', use %.*s.\"%.*s\"", SHOWN(name), SHOWN(text),
+		    SHOWN(name));
+	report(c, &warning, false);
+}
+
+static void check_expression(struct check *c, size_t last)
+{
+	const struct sc_edit *e = &c->trace.script;
+	struct finding f = { .value = sc_trace_value(&c->trace, last), .last = last };
+	bool continues;
+
+	f.column = f.value.column;
+	if (!f.column)
+		return;
+	f.use = sc_trace_use(&c->trace, last);
+	continues = f.use == SC_SQL_PASSED && sc_edit_is(e, last + 1, ". [");
+	if (f.column->type == SC_COL_LIST && (f.use == SC_SQL_ORDERED || f.use == SC_SQL_OTHER))
+		f.column = sc_schema_column(f.column->children, 0);
+	if (!find_path(c->trace.schema, &f))
+		return;
+	if (c->inferred && f.value.other_case)
+		check_case(c, &f);
+	if (c->inferred && f.column->type == SC_COL_STRUCT && sc_edit_is(e, last + 1, "-> ->>"))
+		check_generated_name(c, &f);
+	if (f.column->type == SC_COL_STRING)
+		check_strings(c, &f);
+	if (f.column->type == SC_COL_JSON && !continues)
+		check_json(c, &f);
+}
+
+static void check_script(struct check *c, const char *view, const struct sc_schema *schema)
+{
+	if (!schema)
+		return;
+	c->reported = SC_DB_TEXT;
+	if (sc_trace_open(&c->trace, c->sql, view, schema))
+		for (size_t at = 1; at < c->trace.script.end; at++)
+			check_expression(c, at);
+	sc_trace_close(&c->trace);
+	sc_schema_free(c->sample);
+	sc_bytes_done(&c->reported.bytes);
+}
+
+void sc_sql_pitfalls_of_file(const struct sc_sql_view *view, const char *location,
+			     const struct sc_schema *schema, bool inferred)
+{
+	struct check c = {
+		.sql = view->sql, .kind = "input", .name = location, .inferred = inferred
+	};
+
+	check_script(&c, view->name, schema);
+}
+
+static void check_log(struct sc_sql_view *view, const struct sc_schema *schema, bool inferred)
+{
+	struct check c = { .sql = view->sql,
+			   .kind = "log",
+			   .name = sc_history_name(view->history),
+			   .log = view,
+			   .inferred = inferred };
+
+	check_script(&c, view->name, schema);
+}
+
+void sc_sql_pitfalls_of_inference(struct sc_sql_view *view, const struct sc_schema *schema)
+{
+	check_log(view, schema, true);
 }
 
 static bool selects_untyped_rows(const struct sc_sql_view *view)
@@ -311,9 +494,8 @@ static void warn_of_untyped_rows(struct sc_sql_view *view)
 	     t = sc_sql_token(t.end)) {
 		if (sc_sql_token_is(t, "msg"))
 			return;
-		for (size_t i = 0; i < sc_schema_count(last); i++)
-			if (means(t, last, sc_schema_column(last, i)->name))
-				name = t.inner;
+		if (t.kind == SC_SQL_NAME && sc_trace_find(last, t.inner))
+			name = t.inner;
 	}
 	if (!name.len)
 		return;
@@ -326,6 +508,6 @@ static void warn_of_untyped_rows(struct sc_sql_view *view)
 
 void sc_sql_pitfalls_of_log(struct sc_sql_view *view)
 {
-	warn_of_json(view);
+	check_log(view, view->columns->eras[view->columns->era_count - 1].schema, false);
 	warn_of_untyped_rows(view);
 }

@@ -1,15 +1,23 @@
-/* sql/pitfalls.h: warnings about columns that the script names, and that may not hold what it expects. */
+/* sql/pitfalls.h: warnings about a valid script whose result may not be what its author expects. */
 #ifndef SC_SQL_PITFALLS_H
 #define SC_SQL_PITFALLS_H
 
 #include "json/schema.h"
 #include "sql/sql_internal.h"
 
-/* A json column of an inferred SCHEMA, which may be NULL, compares as JSON text.
- * KIND and NAME describe the operand. */
-void sc_sql_pitfalls_of_schema(struct sc_sql *sql, const struct sc_schema *schema, const char *kind,
-			 const char *name);
+#define SC_SQL_SAMPLE_ROWS 1000 /* are examined where no inference has read all rows */
+
+/*
+ * These warn about uses of json, and of numbers and times in strings. SCHEMA comes from an inference,
+ * and may be NULL. INFERRED: the view has its keys from the rows, not from a header.
+ */
+void sc_sql_pitfalls_of_file(const struct sc_sql_view *view, const char *location,
+			     const struct sc_schema *schema, bool inferred);
+void sc_sql_pitfalls_of_inference(struct sc_sql_view *view, const struct sc_schema *schema);
 /* The same for a log's own schemas, and that some selected rows have no schema. */
 void sc_sql_pitfalls_of_log(struct sc_sql_view *view);
+
+/* local_zone.c: that DuckDB ignores TZ. Call it when the views are open. */
+void sc_sql_pitfalls_of_zone(struct sc_sql *sql);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/sys.h"
 #include "sql/keys.h"
+#include "sql/pitfalls.h"
 
 #define MESSAGE_MAX (16U << 20)
 
@@ -274,6 +275,8 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 		rc = open_views(&sql, query, err);
 	if (rc == 0)
 		rc = confine(&sql, err);
+	if (rc == 0)
+		sc_sql_pitfalls_of_zone(&sql);
 	if (rc == 0)
 		rc = sc_sql_rewrite_each(&sql, check_syntax, run_statements, err);
 	if (rc < 0)

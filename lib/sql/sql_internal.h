@@ -87,6 +87,7 @@ struct sc_sql {
 	struct sc_sql_keys *keys;
 	bool warned;                /* about a generated name */
 	struct sc_err json_warning; /* the first about a json column; its code is 0 if none */
+	struct sc_err text_warning; /* likewise, about strings that are used as numbers or times */
 	struct sc_bytes labels;     /* pairs: the user's words, and ours in the current statement */
 	const char *statement;      /* where the current one begins in the script */
 	bool large_rows;            /* in some Parquet file */

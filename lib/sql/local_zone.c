@@ -1,0 +1,72 @@
+/* local_zone.c: DuckDB knows time zones only by name, and silently ignores any other value of TZ. */
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "sql/pitfalls.h"
+#include "sql/token.h"
+
+#define QUARTER_YEAR_S ((time_t)91 * 24 * 3600)
+
+static bool may_use_zone(const struct sc_sql *sql)
+{
+	bool has_times = sql->options->allowed.count;
+
+	for (struct sc_sql_token t = sc_sql_token(sql->script); t.kind; t = sc_sql_token(t.end)) {
+		if (sc_sql_token_is(t, "SET") &&
+		    sc_sql_token_is(sc_sql_token(t.end), "TimeZone TIME"))
+			return false;
+		has_times |= sc_sql_contains(t.inner, "time date now today _outages");
+	}
+	for (const struct sc_sql_view *v = sql->views; v < sql->views + sql->options->input_count;
+	     v++)
+		has_times |= v->parquet_file || (v->columns && v->columns->own_types);
+	return has_times;
+}
+
+/* Whether DuckDB and the C library have the same offsets from UTC in each season. */
+static bool has_same_offsets(struct sc_sql *sql)
+{
+	struct sc_db_text query = SC_DB_TEXT;
+	bool same;
+
+	sc_db_putf(&query, "SELECT 'same' WHERE true");
+	for (int i = 0; i < 4; i++) {
+		time_t when = time(NULL) - i * QUARTER_YEAR_S;
+		struct tm local = { 0 };
+
+		localtime_r(&when, &local);
+		sc_db_putf(&query, " AND date_part('timezone', to_timestamp(%lld)) = %ld",
+			   (long long)when, local.tm_gmtoff);
+	}
+	same = sc_bytes_str(&query.bytes) &&
+	       sc_sql_is_listed(sql, query.bytes.data, SC_SPAN("same"));
+	sc_bytes_done(&query.bytes);
+	return same;
+}
+
+void sc_sql_pitfalls_of_zone(struct sc_sql *sql)
+{
+	const char *zone = getenv("TZ");
+	struct sc_err warning;
+	bool is_rule_or_file;
+
+	if (!zone || !may_use_zone(sql))
+		return;
+	zone += *zone == ':';
+	if (strcmp(zone, "UTC") == 0 || sc_sql_is_listed(sql, SC_SQL_ZONE, sc_span_str(zone)))
+		return;
+	/* Anything else is a misspelt name, for which both would agree on UTC. */
+	is_rule_or_file = *zone == '/' ? access(zone, R_OK) == 0
+				       : !*zone || strpbrk(zone, "0123456789");
+	if ((is_rule_or_file ||
+	     sc_sql_is_listed(sql, "SELECT name FROM pg_timezone_names()", sc_span_str(zone))) &&
+	    has_same_offsets(sql))
+		return;
+	sc_err_set(&warning, SC_E_CONFIG, "ignoring TZ",
+		   "'%s' is not the name of a time zone, so times are in the system's zone or UTC",
+		   zone);
+	sc_err_next(&warning, "use a name such as TZ=Asia/Tokyo; the query "
+			      "'FROM pg_timezone_names()' lists them");
+	sc_sql_warn(sql, &warning);
+}

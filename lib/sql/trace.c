@@ -1,0 +1,465 @@
+/* trace.c: follows an expression back to the field that its values come from. */
+#include "sql/trace.h"
+
+#include <stdlib.h>
+
+#include "base/sys.h"
+
+/* Beyond these, as in a recursive query, a name stays unresolved. */
+#define DEPTH_MAX 200
+#define STEPS_MAX 2000000
+
+#define RETURN_FIRST_ARGUMENT \
+	"any_value arbitrary first last min max arg_min arg_max argmin argmax min_by max_by lag " \
+	"lead first_value last_value nth_value coalesce ifnull nullif try"
+#define RETURN_ELEMENT "unnest list_first list_last list_min list_max"
+#define AFTER_TABLE \
+	"JOIN ON USING LEFT RIGHT FULL INNER CROSS NATURAL ASOF SEMI ANTI POSITIONAL TABLESAMPLE"
+/* A key may have such a name, but needs quotes then. */
+#define KEYWORDS "ALL DISTINCT NOT NULL TRUE FALSE CASE WHEN TABLE"
+
+struct sc_trace_token {
+	size_t select;       /* the first token of the SELECT that it is part of */
+	size_t list, from;   /* in that first token: where those clauses begin, or 0 */
+	size_t table_before; /* the nearest earlier name that WITH or CREATE defines, or 0 */
+	bool known;
+	struct sc_traced value;
+};
+
+/* The search for a column. */
+struct lookup {
+	struct sc_span name;
+	struct sc_traced value;
+};
+
+static struct sc_span word(const struct sc_trace *t, size_t at)
+{
+	return t->script.tokens[at].text.inner;
+}
+
+static bool is_name(const struct sc_trace *t, size_t at)
+{
+	return at < t->script.count && t->script.tokens[at].text.kind == SC_SQL_NAME;
+}
+
+static bool same_name(struct sc_span a, struct sc_span b)
+{
+	return a.len == b.len && (!a.len || strncasecmp(a.data, b.data, a.len) == 0);
+}
+
+static const struct sc_column *find_key(const struct sc_schema *schema, struct sc_span name)
+{
+	int exact = sc_schema_find(schema, name);
+
+	if (exact >= 0)
+		return sc_schema_column(schema, (size_t)exact);
+	for (size_t i = 0; i < sc_schema_count(schema); i++)
+		if (same_name(sc_schema_column(schema, i)->name, name))
+			return sc_schema_column(schema, i);
+	return NULL;
+}
+
+const struct sc_column *sc_trace_find(const struct sc_schema *schema, struct sc_span name)
+{
+	const struct sc_column *column = find_key(schema, name);
+	const char *suffix = memrchr(name.data, '_', name.len);
+	size_t key_len = suffix ? (size_t)(suffix - name.data) : 0;
+	uint64_t id;
+
+	if (column || !key_len || !sc_u64_parse(sc_span_skip(name, key_len + 1), &id))
+		return column;
+	return find_key(schema, sc_span(name.data, key_len));
+}
+
+static struct sc_traced key_value(const struct sc_schema *schema, struct sc_span name)
+{
+	const struct sc_column *c = sc_trace_find(schema, name);
+	bool other_case = c && c->name.len == name.len && !sc_span_equal(c->name, name);
+
+	return (struct sc_traced){ .column = c, .other_case = other_case };
+}
+
+/* The value of the expression that ends with LAST, under another name. */
+static struct sc_traced passed_on(struct sc_trace *t, size_t last)
+{
+	struct sc_traced value = sc_trace_value(t, last);
+
+	return (struct sc_traced){ .column = value.column, .json_end = value.json_end };
+}
+
+static bool ends_clause(struct sc_trace *t, size_t at)
+{
+	const struct sc_edit_token *token = &t->script.tokens[at];
+
+	return ++t->steps > STEPS_MAX || !token->text.kind || token->opens_clause ||
+	       (token->pair && token->pair < at);
+}
+
+/* One item of a list: "expression", "expression [AS] label" or "label: expression". */
+struct item {
+	size_t first, last, label;
+	size_t end; /* the token after it */
+};
+
+/* Begin with `end` at the token before the list. */
+static bool next_item(struct sc_trace *t, struct item *item)
+{
+	const struct sc_edit *e = &t->script;
+	size_t first = item->end + 1, end;
+
+	if (item->first && !sc_edit_is(e, item->end, ","))
+		return false;
+	first += sc_edit_is(e, first, "DISTINCT ALL");
+	if (sc_edit_is(e, first, "ON") && sc_edit_is(e, first + 1, "("))
+		first = sc_edit_skip(e, first + 1);
+	for (end = first; !ends_clause(t, end) && !sc_edit_is(e, end, ", IGNORE ORDER");)
+		end = sc_edit_skip(e, end);
+	*item = (struct item){ .first = first, .last = end - 1, .end = end };
+	if (end > first + 2 && sc_edit_is(e, first + 1, ":") && !sc_edit_is(e, first + 2, ":")) {
+		item->label = first;
+		item->first += 2;
+	} else if (end > first + 1 && is_name(t, end - 1) && sc_edit_ends_operand(e, end - 2)) {
+		item->label = end - 1;
+		item->last -= 1 + sc_edit_is(e, end - 2, "AS");
+	} else if (is_name(t, end - 1) && sc_edit_path(e, end - 1) == first) {
+		item->label = end - 1;
+	}
+	return end > first;
+}
+
+/* Its last token, if all of it is one traced expression; otherwise 0. */
+static size_t whole(struct sc_trace *t, struct item item)
+{
+	return sc_trace_value(t, item.last).first == item.first ? item.last : 0;
+}
+
+size_t sc_trace_item(struct sc_trace *t, size_t at, size_t number)
+{
+	struct item item = { .end = t->tokens[t->tokens[at].select].list };
+
+	while (item.end && next_item(t, &item) && !sc_edit_is(&t->script, item.last, "*"))
+		if (--number == 0)
+			return whole(t, item);
+	return 0;
+}
+
+/* In the list after the token LIST. The exact spelling comes first, since t and T can differ. */
+static bool find_label(struct sc_trace *t, size_t list, struct lookup *l)
+{
+	struct item found = { .label = 0 };
+
+	for (struct item item = { .end = list }; list && next_item(t, &item);)
+		if (item.label && same_name(word(t, item.label), l->name) &&
+		    (!found.label || sc_span_equal(word(t, item.label), l->name)))
+			found = item;
+	if (found.label)
+		l->value = passed_on(t, whole(t, found));
+	return found.label;
+}
+
+static bool find_in_from(struct sc_trace *t, size_t select, size_t qualifier, struct lookup *l);
+
+/* In the result of the query that begins at FIRST. */
+static bool find_in_result(struct sc_trace *t, size_t first, struct lookup *l)
+{
+	const struct sc_edit *e = &t->script;
+	size_t select = t->tokens[first].select, list = t->tokens[select].list;
+
+	if (!list)
+		return find_in_from(t, select, 0, l);
+	if (find_label(t, list, l))
+		return true;
+	for (struct item item = { .end = list }; next_item(t, &item);) {
+		size_t qualifier = sc_edit_is(e, item.first + 1, ".") ? item.first : 0;
+		size_t star = qualifier ? qualifier + 2 : item.first;
+		const struct sc_column *outer;
+
+		if (!sc_edit_is(e, star, "*"))
+			continue;
+		for (size_t at = star; at < item.end; at = sc_edit_skip(e, at))
+			if (sc_edit_is(e, at - 1, "REPLACE") && find_label(t, at, l))
+				return true;
+		outer = sc_trace_value(t, qualifier).column;
+		if (outer && outer->type == SC_COL_STRUCT)
+			l->value = key_value(outer->children, l->name);
+		if (l->value.column || find_in_from(t, select, qualifier, l))
+			return true;
+	}
+	return false;
+}
+
+/* In the list of new column names at OPEN, for the query or the call of unnest at SOURCE. */
+static bool find_renamed(struct sc_trace *t, size_t open, size_t source, struct lookup *l)
+{
+	const struct sc_edit *e = &t->script;
+
+	for (size_t at = open + 1; at < e->tokens[open].pair; at += 2) {
+		if (!same_name(word(t, at), l->name))
+			continue;
+		if (e->tokens[source].opens_query)
+			l->value = passed_on(t, sc_trace_item(t, source + 1, (at - open + 1) / 2));
+		else if (at == open + 1 && sc_edit_is(e, source, "unnest"))
+			l->value = passed_on(t, e->tokens[source + 1].pair);
+		return true;
+	}
+	return false;
+}
+
+/* Where the query begins that WITH or CREATE gives the name at AT, or 0. */
+static size_t definition(const struct sc_trace *t, size_t at)
+{
+	const struct sc_edit *e = &t->script;
+	size_t as = sc_edit_is(e, at + 1, "(") ? sc_edit_skip(e, at + 1) : at + 1;
+
+	if (!is_name(t, at) || e->tokens[at].clause > SC_CLAUSE_WITH || !sc_edit_is(e, as, "AS"))
+		return 0;
+	while (sc_edit_is(e, as + 1, "NOT MATERIALIZED"))
+		as++;
+	return as + 1;
+}
+
+/* In the subquery or named table at AT. */
+static bool find_in_table(struct sc_trace *t, size_t at, struct lookup *l)
+{
+	const struct sc_edit *e = &t->script;
+
+	if (e->tokens[at].opens_query)
+		return find_in_result(t, at + 1, l);
+	for (size_t name = t->tokens[at].table_before; name; name = t->tokens[name].table_before) {
+		size_t query = same_name(word(t, name), word(t, at)) ? definition(t, name) : 0;
+
+		if (!query || at < e->tokens[query].pair) /* inside, it has its earlier meaning */
+			continue;
+		if (sc_edit_is(e, name + 1, "("))
+			return find_renamed(t, name + 1, query, l);
+		return find_in_result(t, query + e->tokens[query].opens_query, l);
+	}
+	if (sc_span_is_nocase(word(t, at), t->view))
+		l->value = key_value(t->schema, l->name);
+	return l->value.column;
+}
+
+/* The token that names the item of FROM at AT. */
+static size_t table_alias(const struct sc_trace *t, size_t at)
+{
+	const struct sc_edit *e = &t->script;
+	size_t next = sc_edit_skip(e, is_name(t, at) && sc_edit_is(e, at + 1, "(") ? at + 1 : at);
+
+	next += sc_edit_is(e, next, "AS");
+	if (!is_name(t, next) || e->tokens[next].opens_clause || sc_edit_is(e, next, AFTER_TABLE))
+		return at;
+	return next;
+}
+
+static bool begins_table(const struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *token = &e->tokens[at];
+
+	return token->clause == SC_CLAUSE_FROM && token->parent == token->query &&
+	       (token[-1].opens_clause || sc_edit_is(e, at - 1, ", JOIN LATERAL"));
+}
+
+/* In the table that the token QUALIFIER names, or in any if that is 0. */
+static bool find_in_from(struct sc_trace *t, size_t select, size_t qualifier, struct lookup *l)
+{
+	const struct sc_edit *e = &t->script;
+	size_t from = t->tokens[select].from, tables = 0;
+	bool found = false;
+
+	if (!from || t->depth > DEPTH_MAX)
+		return false;
+	t->depth++;
+	for (size_t at = from + 1; !ends_clause(t, at); at = sc_edit_skip(e, at)) {
+		size_t alias = begins_table(e, at) ? table_alias(t, at) : 0;
+		bool renames = alias != at && sc_edit_is(e, alias + 1, "(");
+
+		if (!alias || (qualifier && !same_name(word(t, alias), word(t, qualifier))))
+			continue;
+		tables++;
+		if (!found)
+			found = renames ? find_renamed(t, alias + 1, at, l)
+					: find_in_table(t, at, l);
+	}
+	t->depth--;
+	if (tables > 1 && l->value.other_case) /* another table may have the exact spelling */
+		l->value = (struct sc_traced){ 0 };
+	return found;
+}
+
+/* Whether it follows "lambda" or precedes "->" as an argument of an enclosing call. */
+static bool is_parameter(const struct sc_trace *t, size_t at)
+{
+	const struct sc_edit *e = &t->script;
+	size_t place = e->tokens[at].place;
+
+	if (sc_edit_is(e, place, "LAMBDA"))
+		return same_name(word(t, place + 1), word(t, at));
+	return sc_edit_is(e, place, "->") && e->tokens[place + 1].text.kind == SC_SQL_NAME &&
+	       same_name(word(t, place - 1), word(t, at));
+}
+
+/* The column that AT names, in its own query or in an enclosing one. */
+static struct sc_traced column_value(struct sc_trace *t, size_t at, size_t qualifier)
+{
+	const struct sc_edit *e = &t->script;
+	enum sc_clause clause = e->tokens[at].clause;
+	bool prefers_alias = clause == SC_CLAUSE_ORDER
+				     ? sc_edit_is_item(e, at, at)
+				     : clause == SC_CLAUSE_HAVING &&
+					       e->tokens[at].parent == e->tokens[at].query;
+	struct lookup l = { .name = word(t, at) };
+
+	for (size_t inner = at; inner; inner = e->tokens[inner].query) {
+		size_t select = t->tokens[inner].select;
+		size_t list = qualifier || inner != at ? 0 : t->tokens[select].list;
+
+		if ((prefers_alias && find_label(t, list, &l)) ||
+		    find_in_from(t, select, qualifier, &l) || find_label(t, list, &l))
+			break;
+		if (!qualifier && t->tokens[select].from)
+			break; /* it may be a column of a table that is not traced */
+	}
+	l.value.first = qualifier ? qualifier : at;
+	return l.value;
+}
+
+/* A member of the expression that ends with LAST, or an element if KEY is 0. */
+static struct sc_traced part_of(struct sc_trace *t, size_t last, size_t key)
+{
+	struct sc_traced outer = sc_trace_value(t, last), part = { 0 };
+
+	if (!outer.column)
+		return part;
+	if (outer.column->type == SC_COL_JSON) {
+		part.column = outer.column;
+		part.json_end = outer.json_end ? outer.json_end : last;
+		part.subscript = outer.subscript || key ? outer.subscript : last + 1;
+	} else if (outer.column->type == SC_COL_STRUCT && key) {
+		part = key_value(outer.column->children, word(t, key));
+	} else if (outer.column->type == SC_COL_LIST || outer.column->type == SC_COL_MAP) {
+		part.column = sc_schema_column(outer.column->children, 0);
+	}
+	part.first = outer.first;
+	return part;
+}
+
+static struct sc_traced name_value(struct sc_trace *t, size_t at)
+{
+	const struct sc_edit *e = &t->script;
+	bool is_type = sc_edit_is(e, at - 1, ":") && sc_edit_is(e, at - 2, ":");
+	struct sc_traced value = { 0 };
+
+	if (is_type || sc_edit_is(e, at + 1, "(") || e->tokens[at + 1].text.kind == SC_SQL_STRING)
+		return value;
+	if (sc_edit_is(e, at - 1, ".")) {
+		if (sc_edit_path(e, at) == at - 2)
+			value = column_value(t, at, at - 2);
+		return value.column ? value : part_of(t, at - 2, at);
+	}
+	if (e->tokens[at].opens_clause || sc_edit_is(e, at, KEYWORDS) ||
+	    sc_edit_is_new_name(e, at) || begins_table(e, at) || is_parameter(t, at))
+		return value;
+	return column_value(t, at, 0);
+}
+
+static struct sc_traced subscript_value(struct sc_trace *t, size_t open, size_t close)
+{
+	const struct sc_edit *e = &t->script;
+	const struct sc_column *outer = sc_trace_value(t, open - 1).column;
+	bool is_key = close == open + 2 && e->tokens[open + 1].text.kind == SC_SQL_STRING;
+
+	for (size_t at = open + 1; outer && at < close; at = sc_edit_skip(e, at)) {
+		if (!sc_edit_is(e, at, ":"))
+			continue;
+		if (sc_edit_is(e, ++at, ":"))
+			continue; /* a cast, not a slice */
+		return sc_trace_value(t, outer->type == SC_COL_LIST ? open - 1 : 0);
+	}
+	return part_of(t, open - 1, is_key ? open + 1 : 0);
+}
+
+/* Of parentheses, or of a call. */
+static struct sc_traced call_value(struct sc_trace *t, size_t open, size_t close)
+{
+	const struct sc_edit *e = &t->script;
+	bool is_call = sc_edit_ends_operand(e, open - 1) || sc_edit_is(e, open - 1, "IN USING");
+	struct item argument = { .end = open };
+	struct sc_traced value;
+
+	if (sc_edit_is(e, open - 1, "FILTER OVER"))
+		return sc_trace_value(t, open - 2);
+	if (e->tokens[open].opens_query || !next_item(t, &argument))
+		return (struct sc_traced){ 0 };
+	value = passed_on(t, whole(t, argument));
+	value.first = is_call ? open - 1 : open;
+	if (is_call ? sc_edit_is(e, open - 1, RETURN_FIRST_ARGUMENT) : argument.end == close)
+		return value;
+	if (!value.column || value.column->type != SC_COL_LIST ||
+	    !sc_edit_is(e, open - 1, RETURN_ELEMENT))
+		return (struct sc_traced){ 0 };
+	value.column = sc_schema_column(value.column->children, 0);
+	return value;
+}
+
+struct sc_traced sc_trace_value(struct sc_trace *t, size_t last)
+{
+	struct sc_trace_token *token = &t->tokens[last];
+	size_t open = t->script.tokens[last].pair;
+	struct sc_traced value = { 0 };
+
+	if (token->known || t->depth > DEPTH_MAX)
+		return token->value;
+	token->known = true; /* already, since an alias can lead back here */
+	t->depth++;
+	if (is_name(t, last))
+		value = name_value(t, last);
+	else if (open && sc_edit_is(&t->script, last, "]"))
+		value = subscript_value(t, open, last);
+	else if (open && sc_edit_is(&t->script, last, ")"))
+		value = call_value(t, open, last);
+	t->depth--;
+	if (value.column)
+		token->value = value;
+	return token->value;
+}
+
+static void find_selects(struct sc_trace *t)
+{
+	const struct sc_edit *e = &t->script;
+
+	SC_EDIT_EACH_IN_SCRIPT(e, at)
+	{
+		const struct sc_edit_token *token = &e->tokens[at];
+		size_t before = token->pair && token->pair < at ? token->pair : at - 1;
+		bool begins = before == token->query ||
+			      (token->opens_clause && token->clause == SC_CLAUSE_NONE);
+		size_t select = begins ? at : t->tokens[before].select;
+
+		t->tokens[at].select = select;
+		t->tokens[at + 1].table_before = definition(t, at) ? at
+								   : t->tokens[at].table_before;
+		if (token->opens_clause && token->clause == SC_CLAUSE_SELECT)
+			t->tokens[select].list = at;
+		if (token->opens_clause && token->clause == SC_CLAUSE_FROM)
+			t->tokens[select].from = at;
+	}
+}
+
+bool sc_trace_open(struct sc_trace *t, struct sc_sql *sql, const char *view,
+		   const struct sc_schema *schema)
+{
+	*t = (struct sc_trace){ .view = view, .schema = schema };
+	if (sc_edit_open(&t->script, sql, NULL) < 0)
+		return false;
+	t->script.end = t->script.count - 1;
+	t->tokens = sc_calloc(t->script.count, sizeof(*t->tokens));
+	if (t->tokens)
+		find_selects(t);
+	return t->tokens;
+}
+
+void sc_trace_close(struct sc_trace *t)
+{
+	sc_edit_close(&t->script);
+	free(t->tokens);
+}

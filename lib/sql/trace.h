@@ -1,0 +1,58 @@
+/*
+ * sql/trace.h: which expressions of a script have the values of a view's fields, and what the
+ * script does with them. It reads the tokens and changes none.
+ *
+ * A value is followed through members, subscripts, aliases, subqueries, CREATE ... AS, and functions
+ * that return one of their values, but not into macros or lambdas. Only warnings may depend on it.
+ */
+#ifndef SC_SQL_TRACE_H
+#define SC_SQL_TRACE_H
+
+#include "json/schema.h"
+#include "sql/edit.h"
+
+/* An expression, which is identified by its last token. */
+struct sc_traced {
+	const struct sc_column *column; /* NULL if it has no field's values */
+	size_t first;                   /* its first token */
+	size_t json_end; /* for a part of a json column: the last token of that column; else 0 */
+	size_t subscript; /* the [ of its first index into json, or 0 */
+	bool other_case;  /* its last name matches the key only if case is ignored */
+};
+
+struct sc_trace {
+	struct sc_edit script;
+	const char *view;
+	const struct sc_schema *schema;
+	struct sc_trace_token *tokens;
+	size_t depth, steps;
+};
+
+/* False without memory, or for a script that cannot run. Close it in either case. */
+bool sc_trace_open(struct sc_trace *trace, struct sc_sql *sql, const char *view, const struct sc_schema *schema);
+void sc_trace_close(struct sc_trace *trace);
+struct sc_traced sc_trace_value(struct sc_trace *trace, size_t last);
+/* The last token of the expression that is item NUMBER, from 1, of the SELECT around AT; or 0. */
+size_t sc_trace_item(struct sc_trace *trace, size_t at, size_t number);
+/* The key that NAME selects: by its spelling, in another case, or as a generated name. Or NULL. */
+const struct sc_column *sc_trace_find(const struct sc_schema *schema, struct sc_span name);
+
+/* trace_use.c */
+enum sc_sql_use {
+	SC_SQL_PASSED,   /* to an expression that is traced too, a cast or a JSON function */
+	SC_SQL_PRINTED,  /* in the result */
+	SC_SQL_COUNTED,  /* or tested for null */
+	SC_SQL_GROUPED,
+	SC_SQL_ORDERED,  /* also by min, max and the like */
+	SC_SQL_COMPARED, /* by range */
+	SC_SQL_INDEXED,  /* although it is no list */
+	SC_SQL_COMPUTED, /* by an operator or function that needs a number or a time */
+	SC_SQL_AS_LIST,
+	SC_SQL_OTHER,
+};
+/* What the script does with the expression that ends with LAST, which has a column. */
+enum sc_sql_use sc_trace_use(struct sc_trace *trace, size_t last);
+/* For SC_SQL_COMPARED: whether its strings, of FORM, compare with their bounds as values would. */
+bool sc_trace_bounds_fit(struct sc_trace *trace, size_t last, uint8_t form);
+
+#endif

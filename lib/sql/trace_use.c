@@ -1,0 +1,191 @@
+/* trace_use.c: what the tokens around an expression do with its value. */
+#include "json/strings.h"
+#include "sql/trace.h"
+
+#define RANGE_OPERATORS "< <= >= >"
+#define ARITHMETIC "+ - * / %"
+#define TEXT_TYPES "VARCHAR TEXT STRING CHAR"
+#define ORDER_ARGUMENTS \
+	"min max least greatest median quantile quantile_disc list_min list_max list_sort " \
+	"array_sort list_reverse_sort"
+#define ORDER_SECOND_ARGUMENT "arg_min arg_max argmin argmax min_by max_by"
+#define COMPUTE \
+	"sum avg mean stddev variance quantile_cont abs round floor ceil sqrt ln log pow year " \
+	"month week day hour minute second dayname dayofweek epoch epoch_ms epoch_us extract " \
+	"date_trunc date_part date_diff time_bucket strftime to_timestamp make_timestamp " \
+	"make_timestamptz"
+
+static bool is_cast(const struct sc_edit *e, size_t at)
+{
+	return sc_edit_is(e, at, ":") && sc_edit_is(e, at + 1, ":");
+}
+
+/* A cast to text keeps the quotes of a json string. */
+static enum sc_sql_use use_in_cast(const struct sc_edit *e, size_t type)
+{
+	bool is_text = sc_edit_is(e, type, TEXT_TYPES) && !sc_edit_is(e, type + 1, "[");
+
+	return is_text ? SC_SQL_OTHER : SC_SQL_PASSED;
+}
+
+/* The word before the list that AT is in: ORDER, GROUP or PARTITION. Otherwise 0. */
+static size_t key_list(const struct sc_edit *e, size_t at)
+{
+	size_t open = e->tokens[at].parent;
+
+	if (open == e->tokens[at].query && e->tokens[at].clause < SC_CLAUSE_GROUP)
+		return 0;
+	while (--at > open && !e->tokens[at].opens_clause) {
+		if (sc_edit_is(e, at, "BY"))
+			return at - 1;
+		if (e->tokens[at].pair && e->tokens[at].pair < at)
+			at = e->tokens[at].pair;
+	}
+	return 0;
+}
+
+static enum sc_sql_use use_as_argument(struct sc_trace *t, size_t first)
+{
+	const struct sc_edit *e = &t->script;
+	size_t open = e->tokens[first].parent, function = open - 1;
+	struct sc_span name = e->tokens[function].text.inner;
+	bool is_first = !sc_edit_is(e, first - 1, ",");
+
+	if (sc_edit_is(e, function, ORDER_ARGUMENTS) ||
+	    (!is_first && sc_edit_is(e, function, ORDER_SECOND_ARGUMENT)))
+		return SC_SQL_ORDERED;
+	if (sc_edit_is(e, function, COMPUTE))
+		return SC_SQL_COMPUTED;
+	if (sc_edit_is(e, function, "count"))
+		return sc_edit_is(e, first - 1, "DISTINCT") ? SC_SQL_GROUPED : SC_SQL_COUNTED;
+	if (sc_edit_is(e, function, "coalesce ifnull any_value"))
+		return SC_SQL_COUNTED;
+	if (sc_sql_contains(name, "json") || sc_edit_is(e, function, "typeof EXCLUDE RENAME") ||
+	    (is_first && sc_trace_value(t, e->tokens[open].pair).column))
+		return SC_SQL_PASSED;
+	if (sc_edit_is(e, function, "len length array_length unnest"))
+		return SC_SQL_AS_LIST;
+	return SC_SQL_OTHER;
+}
+
+/* An item of SELECT can also be a key of ORDER BY or GROUP BY, by its number or as one of ALL. */
+static enum sc_sql_use use_as_item(struct sc_trace *t, size_t last)
+{
+	const struct sc_edit *e = &t->script;
+	size_t query = e->tokens[last].query, end = query ? e->tokens[query].pair : e->end;
+	enum sc_sql_use use = query ? SC_SQL_PASSED : SC_SQL_PRINTED;
+
+	if (query && sc_edit_is(e, query - 1, "IN COPY " SC_EDIT_COMPARISONS))
+		return SC_SQL_OTHER;
+	for (size_t at = last + 1; at < end && e->tokens[at].clause; at = sc_edit_skip(e, at)) {
+		enum sc_clause clause = e->tokens[at].clause;
+		uint64_t number;
+
+		if ((clause != SC_CLAUSE_ORDER && clause != SC_CLAUSE_GROUP) ||
+		    !sc_edit_is_item(e, at, at))
+			continue;
+		if (sc_edit_is(e, at, "ALL") || (sc_u64_parse(e->tokens[at].text.inner, &number) &&
+						 sc_trace_item(t, at, number) == last))
+			use = clause == SC_CLAUSE_ORDER ? SC_SQL_ORDERED : SC_SQL_GROUPED;
+	}
+	return use;
+}
+
+/* The tokens FIRST to LAST are no operand of a cast, of arithmetic or of a range. */
+static enum sc_sql_use use_in_list(struct sc_trace *t, size_t first, size_t last)
+{
+	const struct sc_edit *e = &t->script;
+	const struct sc_edit_token *token = &e->tokens[first];
+	bool begins = sc_edit_is(e, first - 1, "( ) , : SELECT DISTINCT ALL BY FROM");
+	bool ends = e->tokens[last + 1].text.kind == SC_SQL_SYMBOL
+			    ? sc_edit_is(e, last + 1, ", ) ;")
+			    : !sc_edit_is(e, last + 1, "LIKE ILIKE GLOB SIMILAR NOT IN IS AND OR");
+	size_t keys;
+
+	if (!begins || !ends)
+		return SC_SQL_OTHER;
+	keys = key_list(e, first);
+	if (keys)
+		return sc_edit_is(e, keys, "ORDER") ? SC_SQL_ORDERED : SC_SQL_GROUPED;
+	if (token->parent == token->query)
+		return token->clause == SC_CLAUSE_SELECT ? use_as_item(t, last) : SC_SQL_OTHER;
+	if (sc_edit_is(e, token->parent - 1, "CAST TRY_CAST"))
+		return use_in_cast(e, last + 2);
+	return use_as_argument(t, first);
+}
+
+/* The BETWEEN after the expression, or 0. */
+static size_t between_after(const struct sc_edit *e, size_t last)
+{
+	size_t at = last + 1 + sc_edit_is(e, last + 1, "NOT");
+
+	return sc_edit_is(e, at, "BETWEEN") ? at : 0;
+}
+
+enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
+{
+	const struct sc_edit *e = &t->script;
+	size_t first = sc_trace_value(t, last).first, next = last + 1;
+	bool is_arrow = sc_edit_is(e, next, "-> ->>") || /* for |>, see arrows.c */
+			(sc_edit_is(e, next, "|") && sc_edit_is(e, next + 1, ">"));
+
+	if (is_arrow || sc_edit_is(e, next, "FILTER OVER"))
+		return SC_SQL_PASSED;
+	if (sc_edit_is(e, next, "."))
+		return sc_edit_is(e, next + 2, "(") ? SC_SQL_OTHER : SC_SQL_PASSED;
+	if (sc_edit_is(e, next, "[") && sc_trace_value(t, e->tokens[next].pair).column)
+		return SC_SQL_PASSED;
+	if (sc_edit_is(e, next, "["))
+		return e->tokens[next].pair == next + 2 ? SC_SQL_INDEXED : SC_SQL_AS_LIST;
+	if (is_cast(e, next))
+		return use_in_cast(e, next + 2);
+	if (sc_edit_is(e, first - 1, ARITHMETIC) || sc_edit_is(e, next, ARITHMETIC))
+		return SC_SQL_COMPUTED;
+	if (sc_edit_is(e, first - 1, "|") || sc_edit_is(e, next, "|"))
+		return SC_SQL_OTHER;
+	if (sc_edit_is(e, first - 1, RANGE_OPERATORS " BETWEEN") ||
+	    sc_edit_is(e, next, RANGE_OPERATORS) || between_after(e, last))
+		return SC_SQL_COMPARED;
+	if (sc_edit_is(e, next, "IS") &&
+	    sc_edit_is(e, next + 1 + sc_edit_is(e, next + 1, "NOT"), "NULL"))
+		return SC_SQL_COUNTED;
+	return use_in_list(t, first, last);
+}
+
+/* A date sorts before every time of its day, as midnight does for >= and <. */
+static bool is_fitting_constant(const struct sc_edit *e, size_t at, uint8_t form, bool allow_date)
+{
+	uint8_t own;
+
+	if (e->tokens[at].text.kind != SC_SQL_STRING || is_cast(e, at + 1))
+		return false;
+	own = sc_strings_add(SC_STRINGS_NONE, e->tokens[at].text.inner);
+	return own == form ||
+	       (allow_date && own == SC_STRINGS_DATES && sc_strings_kind(form) == SC_STRINGS_TIMES);
+}
+
+static bool has_form(struct sc_trace *t, size_t last, uint8_t form)
+{
+	const struct sc_column *column = sc_trace_value(t, last).column;
+
+	return column && column->strings == form;
+}
+
+bool sc_trace_bounds_fit(struct sc_trace *t, size_t last, uint8_t form)
+{
+	const struct sc_edit *e = &t->script;
+	size_t first = sc_trace_value(t, last).first, between = between_after(e, last);
+	size_t other = last + 2;
+
+	if (between)
+		return is_fitting_constant(e, between + 1, form, true) &&
+		       sc_edit_is(e, between + 2, "AND") &&
+		       is_fitting_constant(e, between + 3, form, false);
+	if (!sc_edit_is(e, last + 1, RANGE_OPERATORS))
+		return is_fitting_constant(e, first - 2, form, sc_edit_is(e, first - 1, "<= >")) ||
+		       has_form(t, first - 2, form);
+	while (sc_edit_is(e, other + 1, "."))
+		other += 2;
+	return is_fitting_constant(e, other, form, sc_edit_is(e, last + 1, ">= <")) ||
+	       has_form(t, other, form);
+}
