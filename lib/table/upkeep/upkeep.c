@@ -265,7 +265,7 @@ static int read_columns(struct sc_upkeep *u, int *remote, struct sc_err *remote_
 	/* The rows decide which columns there are, and must not be able to stop the table. */
 	sc_err_next(err, "new files are unsorted; check --sort-by against "
 			 "sc-sql --infer LOG 'DESCRIBE log'");
-	if (may_warn)
+	if (may_warn && u->columns->inferred) /* there are no columns before the first sealed row */
 		u->report->warning = *err;
 	return 0;
 }
