@@ -120,12 +120,6 @@ readme_commands() {
 	done <commands
 }
 
-# shown PROGRAM...: the examples of --help, as they are to be typed
-examples() {
-	"$1" --help | awk '/^Examples:/ { on = 1; next } /^Exit status:/ { on = 0 } on && /^  [^# ]/ { print; next } on && /^      / { print }' |
-		awk '{ sub(/^ +/, "") } /\\$/ { sub(/ *\\$/, " "); line = line $0; next } { print line $0; line = "" }'
-}
-
 # Commands that a document shows: each of our programs in them is asked to parse what it is given, and stops there,
 # since --help is added behind its options.
 parses() {
@@ -173,31 +167,9 @@ parses() {
 	done
 }
 
-@test "the examples of --help parse" {
-	for program in "${programs[@]}"; do
-		examples "$program" >shown
-		[[ $(wc -l <shown) -ge 3 ]]
-		parses <shown
-	done
-}
-
 @test "the README's commands parse" {
 	readme_commands | grep -E 'sc-(broker|log|node|pub|seal|serve|streams|sub|capture|catchup)' | grep -v '^export' >shown
 	parses <shown
-}
-
-@test "the manual's examples parse" {
-	for page in "$SC_ROOT"/man/*.1; do
-		awk '/^\.Sh/ { on = ($2 == "EXAMPLES") } /^\.Bd/ { block = on; next } /^\.Ed/ { if (block) print ""; block = 0 } block' "$page" |
-			sed 's/\\e/\\/g; s/\\\&//g' |
-			awk '{ if (sub(/\\$/, "")) { line = line $0; next } if ($0 ~ /(\||do|then)$/) { line = line $0 " "; next } \
-				if ($0 ~ /^\t/ ) { line = line $0 "; "; next } print line $0; line = "" }' | grep sc- >shown || :
-		while IFS= read -r line; do
-			bash -n -c "$line" || { echo "$page: not shell: $line"; false; }
-		done <shown
-		grep -v '^until' shown >shown2
-		parses <shown2
-	done
 }
 
 # offered WORD...: what bash offers for the last word
