@@ -160,11 +160,15 @@ kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="re
 	[[ ${lines[0]} == CRITICAL*"archive's disk is nearly full"* && ${lines[1]} == CRITICAL*inodes* ]]
 }
 
+start_on_hung_mount() { # NAME PATTERN ARGUMENT...
+	stop_clock
+	start "$1" "${with_clock[@]}" "LD_PRELOAD=$SC_BUILD/fault/clock.so $SC_BUILD/fault/hang.so" "SC_HANG=$2" sc-log "${@:3}"
+}
+
 # on_hung_mount PATTERN ARGUMENT...: sc-log while these paths hang. Sets ended; the output is in hung.out and hung.err.
 on_hung_mount() {
 	rm -f hung.out
-	stop_clock
-	start hung "${with_clock[@]}" "LD_PRELOAD=$SC_BUILD/fault/clock.so $SC_BUILD/fault/hang.so" "SC_HANG=$1" sc-log "${@:2}"
+	start_on_hung_mount hung "$@"
 	wait_for ticking 21 test -s hung.out
 	ended=0
 	wait "${sc_pids[hung]}" || ended=$?
@@ -179,7 +183,7 @@ on_hung_mount() {
 		[[ $ended == 0 ]]
 		jq -e '.rows == 5 and .health == "unknown"' hung.out
 		has hung.err 'check its mount'
-		on_hung_mount "$paths" check t
+		on_hung_mount "$paths" check t --levels
 		[[ $ended == 3 ]]
 		has hung.out 'UNKNOWN: t: the archive does not respond, check its mount'
 	done
@@ -187,6 +191,16 @@ on_hung_mount() {
 	on_hung_mount "$PWD/A*" check . --levels --json
 	[[ $ended == 2 ]]
 	jq -se 'map(.status) == ["unknown", "critical"] and all(.message | test("does not respond"))' hung.out
+}
+
+@test "a check without levels waits for a slow archive" {
+	sc-seal t --force -A A
+	touch hang
+	start_on_hung_mount slow "$PWD/A*" check t
+	on_hung_mount "$PWD/A*" check t --levels # it starts later, and gives up
+	rm hang
+	wait "${sc_pids[slow]}"
+	has slow.out 'OK: t'
 }
 
 # seal_fails SECONDS ARGUMENT...: that much later.
