@@ -452,7 +452,10 @@ static void put_kept(const struct sc_round *r, struct sc_jsonw *w)
 	sc_jsonw_u64_or_null(w, "file_bytes", !r->held_foreseen, r->held.file_bytes);
 	sc_jsonw_u64_or_null(w, "first", r->held_count, r->held.first);
 	sc_jsonw_u64_or_null(w, "last", r->held_count, r->held.last);
-	sc_jsonw_str(w, "why", limited ? "within the limits" : "no limit");
+	if (r->spares_backup)
+		sc_jsonw_str(w, "why", "backup");
+	else
+		sc_jsonw_str(w, "why", limited ? "within the limits" : "no limit");
 	sc_jsonw_end(w);
 }
 

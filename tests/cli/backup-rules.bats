@@ -143,7 +143,14 @@ spares_backup() {
 	equal "$(first t)" 11
 	run -0 sc-seal bk/t --force
 	[[ $output == *'it is a backup'* ]]
+	sc-seal bk/t -q --json | jq -e '.kept.why == "backup"'
 	has_rows bk/t 20
+}
+
+@test "a run that is given a limit applies retention to the backup of an unarchived log" {
+	spares_backup
+	sc-seal bk/t --keep-rows 1
+	equal "$(first bk/t)" 11
 }
 
 @test "a recorded limit spares the backup of an unarchived log until it is restored or given a limit" {
