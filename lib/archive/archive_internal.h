@@ -148,6 +148,7 @@ struct sc_archive {
 	struct sc_ranges verified; /* rows whose copy was read back since the last sc_archive_check */
 	struct sc_ranges uploaded; /* those that were uploaded since then, from an intact file */
 	uint64_t fork;            /* from here on its rows are not those of the log; 0: all are */
+	bool is_unmatched;        /* the last comparison could not show any of its rows to be the log's */
 	/* A reader lists old segments only when it needs them. */
 	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */
 	uint64_t window;          /* below this offset only items[0] is known; 0: all are */
@@ -482,8 +483,12 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *err);
 /* Refuses an archive with rows that are not the log's, or without rows that only it should have. */
 int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err *err);
-/* ERR says that another log owns the archive. Replaces its advice if a take-over would be refused. */
+/* ERR says that another log owns the archive. Replaces its advice if a take-over would fail or be unsafe. */
 void sc_holdings_advise_loser(struct sc_archive *archive, struct sc_err *err);
+/* The advice for a log whose archive another copy owns. */
+void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_err *err);
+/* Call after a comparison, if the log is going to continue the archive's history. */
+void sc_holdings_warn_if_unmatched(const struct sc_archive *archive);
 /* After sc_err_set: completes a refusal, leaves it for sc_archive_status, and returns CODE. */
 int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause cause, struct sc_err *err);
 int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fork *fork, struct sc_err *err);

@@ -201,6 +201,8 @@ static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_
 		return rc < 0 ? rc : sc_holdings_refuse_fork(m->from, &fork, err);
 	if (!distrust && fork.offset > fork.log.last_offset && check_in_sync(m->to, err) < 0)
 		return SC_E_REFUSED;
+	if (!fork.offset)
+		sc_holdings_warn_if_unmatched(m->from);
 	m->end = fork.offset ? fork.offset : UINT64_MAX;
 	s->fork = fork.offset;
 	snprintf(s->moved_from, sizeof(s->moved_from), "%s", m->from->url);

@@ -244,6 +244,8 @@ static int admit(struct sc_archive *archive, unsigned how, struct sc_err *err)
 		sc_holdings_advise_loser(archive, err);
 	if (rc == 0 && !(how & SC_ARCHIVE_UNCHECKED))
 		rc = sc_holdings_confirm(archive, false, err);
+	if (rc == 0)
+		sc_holdings_warn_if_unmatched(archive);
 	if (rc < 0 || sc_archive_is_dry(archive) || !(archive->relocated || record->pending))
 		return rc;
 	record->pending = false;

@@ -41,20 +41,7 @@ int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_ep
 			   "'%s' is written by another copy of this log, or by this one before it "
 			   "changed archives: on %s since %s",
 			   archive->url, now->host, since);
-	if (sc_archive_restores(archive))
-		sc_err_next(err, "use the log there; if it is lost, remove '%s' and restore again",
-			    sc_log_path(archive->log));
-	else if (archive->record.backup_next && !archive->record.epoch)
-		sc_err_next(err,
-			    "this is a backup, so leave the archive to the original; if that is "
-			    "lost, run: sc-log restore %1$s --backup %1$s --archive %2$s",
-			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
-	else
-		sc_err_next(err,
-			    "use %s; if that was a test or no longer exists, run: sc-seal %s "
-			    "--archive %s --take-over",
-			    archive->record.epoch ? "the log on that host" : "that copy",
-			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+	sc_holdings_advise_other_owner(archive, err);
 	sc_err_field_u64(err, "epoch", now->epoch);
 	if (sc_log_store(archive->log)) { /* replicas hand it over as a matter of course */
 		sc_log_err(archive->log, err);

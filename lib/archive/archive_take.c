@@ -380,6 +380,8 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 		rc = sc_archive_fence(archive, err); /* says so */
 	if (rc == 0)
 		rc = foresee(archive, s, err);
+	if (rc == 0 && !s->moved_from[0]) /* a move has warned about its source */
+		sc_holdings_warn_if_unmatched(archive);
 	if (rc == 0 && !s->dry)
 		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {

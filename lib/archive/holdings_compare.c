@@ -309,10 +309,27 @@ static uint64_t end_below(const struct sc_archive_item *items, size_t count, uin
 	return i ? MAX(least, items[i - 1].last + 1) : least;
 }
 
+/*
+ * Whether the log needs no common row, because it wrote the archive. A copy of its directory has the same
+ * owner's name, so it must also have recorded the archive's last row, if it has deleted that offset.
+ */
+static bool is_writer(const struct search *s, uint64_t recorded_end)
+{
+	const struct sc_archive *archive = s->archive;
+	struct sc_archive_state state;
+
+	if (!archive->epoch.epoch || strcmp(archive->epoch.owner, archive->record.owner) != 0)
+		return false;
+	sc_archive_state(archive, &state);
+	return state.last_offset >= s->log.floor || state.last_offset < recorded_end ||
+	       state.last_offset < sc_archive_status_shipped(archive);
+}
+
 int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork,
 			struct sc_err *err)
 {
 	struct search s = { .archive = archive, .fork = ret_fork, .distrust = distrust };
+	const uint64_t recorded_end = archive->record.end; /* the search raises it */
 	uint64_t common;
 	int rc = sc_log_state(archive->log, &s.log, err);
 
@@ -322,6 +339,7 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		rc = search_pieces(&s, err);
 	if (rc >= 0)
 		rc = search_segments(&s, rc == 1, err);
+	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);
 	if (rc < 0 || !ret_fork->offset)
 		return rc < 0 ? rc : 0;
 	/* The log may have rows of its own in an offset gap of the archive. */

@@ -12,6 +12,8 @@
 #define MOVE_ON "to continue this log elsewhere, run: sc-seal %s --archive NEW --move-archive"
 #define CATCH_UP "sc-log replicate --once --store %s %s"
 #define START_OVER "if that is lost, run: sc-seal %s --archive NEW --new-archive"
+#define USE_RECORDED "use the recorded archive; otherwise"
+#define IF_GONE "; if that was a test or no longer exists"
 #define ATTEMPTS 3 /* the owner may replace an object that is being compared */
 
 int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause cause,
@@ -22,6 +24,85 @@ int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause
 	if (!sc_archive_is_dry(archive) && !archive->relocated && archive->record.url[0])
 		sc_archive_status_fail(archive, cause);
 	return code;
+}
+
+/* A replica's history is compared with its store instead. */
+static bool may_have_other_history(const struct sc_archive *archive)
+{
+	return (archive->count || archive->ships.count) && !sc_log_store(archive->log);
+}
+
+void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
+{
+	struct sc_err warning;
+
+	if (!archive->warn || !archive->is_unmatched || !may_have_other_history(archive))
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "cannot verify the history of",
+		   "no common row can be compared with '%s'", archive->url);
+	sc_log_err(archive->log, &warning);
+	sc_err_next(
+		&warning,
+		"if the log had other rows at those offsets, this joins two histories; "
+		"to continue without the archive's, run: sc-seal %s --archive NEW --new-archive",
+		SC_WORD(sc_log_path(archive->log)));
+	archive->warn(&warning);
+}
+
+/* Some refusals precede the comparison, but the offsets can show that it would find nothing. */
+static bool lacks_common_row(const struct sc_archive *archive)
+{
+	struct sc_archive_state state;
+
+	sc_archive_state(archive, &state);
+	return archive->is_unmatched ||
+	       state.next_offset < sc_settings_of(archive->log)->floor.offset;
+}
+
+/* The value for --archive. The store of a reader includes the log's name, so it has to use the record. */
+static const char *location_of(const struct sc_archive *archive, char buffer[SC_ARCHIVE_URL_SIZE])
+{
+	if (archive->prefix[0])
+		return sc_store_url(archive->store);
+	if (!archive->record.url[0])
+		return "DIR";
+	sc_archive_record_directory(&archive->record, buffer);
+	return buffer;
+}
+
+/* The advice is LEAD, which ends with a condition, and then sc-seal with OPTIONS. */
+static void advise_takeover(const struct sc_archive *archive, const char *lead, const char *options,
+			    struct sc_err *err)
+{
+	const char *path = SC_WORD(sc_log_path(archive->log));
+	char directory[SC_ARCHIVE_URL_SIZE];
+	const char *url = location_of(archive, directory);
+
+	if (may_have_other_history(archive) && lacks_common_row(archive))
+		sc_err_next(err,
+			    "%s, since no common row can be compared, "
+			    "use sc-seal %s --archive NEW --new-archive; "
+			    "only if you know that both have the same history, "
+			    "run: sc-seal %s --archive %s %s",
+			    lead, path, path, url, options);
+	else
+		sc_err_next(err, "%s, run: sc-seal %s --archive %s %s", lead, path, url, options);
+}
+
+void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_err *err)
+{
+	if (sc_archive_restores(archive))
+		sc_err_next(err, "use the log there; if it is lost, remove '%s' and restore again",
+			    sc_log_path(archive->log));
+	else if (archive->record.backup_next && !archive->record.epoch)
+		sc_err_next(err,
+			    "this is a backup, so leave the archive to the original; if that is "
+			    "lost, run: sc-log restore %1$s --backup %1$s --archive %2$s",
+			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+	else if (archive->record.epoch)
+		advise_takeover(archive, "use the log on that host" IF_GONE, "--take-over", err);
+	else
+		advise_takeover(archive, "use that copy" IF_GONE, "--take-over", err);
 }
 
 int sc_holdings_refuse_renamed(const struct sc_archive *archive, struct sc_err *err)
@@ -56,8 +137,7 @@ int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *e
 			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
 	} else if (archive->count || archive->ships.count) {
 		sc_err_set(err, SC_E_NOLOG, TRIED, "'%s' has lost its epoch.json", archive->url);
-		sc_err_next(err, "put it back, or run: sc-seal %s --archive %s --take-over",
-			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+		advise_takeover(archive, "put it back; otherwise", "--take-over", err);
 	} else {
 		sc_err_set(err, SC_E_NOLOG, TRIED, "'%s' is missing or empty", archive->url);
 		sc_err_next(err,
@@ -147,10 +227,7 @@ int sc_holdings_refuse_other(const struct sc_archive *archive, const struct sc_a
 		   "the log records epoch %" PRIu64 " of '%s'",
 		   archive->url, now->epoch, now->host, MAX(archive->least_epoch, record->epoch),
 		   record->url);
-	sc_err_next(err,
-		    "use the recorded archive; to use this one, run: sc-seal %s --archive %s "
-		    "--take-over",
-		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+	advise_takeover(archive, USE_RECORDED, "--take-over", err);
 	return sc_holdings_refuse(archive, SC_E_NOAUTH, SC_CAUSE_ARCHIVE_OTHER, err);
 }
 
@@ -251,12 +328,24 @@ static const struct sc_archive_item *find_uncopied(const struct sc_archive *arch
 	return NULL;
 }
 
+static void advise_incomplete(const struct sc_archive *archive, struct sc_err *err)
+{
+	const char *lead = "use the complete archive; if that is lost";
+	const bool is_copy = sc_archive_observes(archive) && !sc_log_store(archive->log);
+	char directory[SC_ARCHIVE_URL_SIZE];
+
+	if (is_copy || !strcmp(archive->epoch.owner, archive->record.owner))
+		sc_err_next(err, "%s, run: sc-seal %s --archive %s --accept-loss", lead,
+			    SC_WORD(sc_log_path(archive->log)), location_of(archive, directory));
+	else
+		advise_takeover(archive, lead, "--accept-loss --take-over", err);
+}
+
 /* Rows that the log still has are simply uploaded again. */
 static int check_complete(struct sc_archive *archive, struct sc_err *err)
 {
 	const struct sc_archive_item *missing;
 	struct sc_archive_item tail = { .first = 0 };
-	char directory[SC_ARCHIVE_URL_SIZE] = "DIR";
 	struct sc_log_state log;
 	int rc = sc_log_state(archive->log, &log, err);
 
@@ -273,17 +362,7 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 		   "'%s' is an older or incomplete copy: it lacks offsets %" PRIu64 " to %" PRIu64
 		   ", which the log no longer has",
 		   archive->url, missing->first, missing->last);
-	if (archive->record.url[0]) /* the store of a reader includes the log's name */
-		sc_archive_record_directory(&archive->record, directory);
-	sc_err_next(err,
-		    "use the complete archive; if that is lost, run: sc-seal %s --archive %s "
-		    "--accept-loss%s",
-		    SC_WORD(sc_log_path(archive->log)),
-		    archive->prefix[0] ? sc_store_url(archive->store) : directory,
-		    (sc_archive_observes(archive) && !sc_log_store(archive->log)) ||
-				    !strcmp(archive->epoch.owner, archive->record.owner)
-			    ? ""
-			    : " --take-over");
+	advise_incomplete(archive, err);
 	sc_err_range(err, missing->first, missing->last);
 	return sc_holdings_refuse(archive, SC_E_DATA, SC_CAUSE_ARCHIVE_OLDER, err);
 }
@@ -309,9 +388,14 @@ void sc_holdings_advise_loser(struct sc_archive *archive, struct sc_err *err)
 	struct sc_err ignored;
 	struct sc_fork fork;
 
-	if (sc_holdings_find_fork(archive, !sc_log_store(archive->log), &fork, &ignored) == 0 &&
-	    fork.offset)
+	if (sc_holdings_find_fork(archive, !sc_log_store(archive->log), &fork, &ignored) < 0)
+		return;
+	if (fork.offset)
 		advise_fork(archive, &fork, err);
+	else if (sc_err_has_cause(err, SC_CAUSE_ARCHIVE_OTHER))
+		advise_takeover(archive, USE_RECORDED, "--take-over", err);
+	else if (sc_err_has_cause(err, SC_CAUSE_TAKEN_OVER))
+		sc_holdings_advise_other_owner(archive, err);
 }
 
 int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err *err)

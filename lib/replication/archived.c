@@ -45,9 +45,9 @@ int sc_archived_url(struct sc_site *site, const struct sc_log *log,
 int sc_archived_advise(int rc, struct sc_err *err)
 {
 	if (rc == SC_E_DATA)
-		sc_err_next(err, "replace the file with an intact copy, or run sc-seal --scrub 0 "
-				 "on the archive's "
-				 "owner; if that cannot repair it, a new replica begins after it");
+		sc_err_next(err, "replace the file with an intact copy, "
+				 "or run sc-seal --scrub 0 on the archive's owner; "
+				 "if that cannot repair it, a new replica begins after it");
 	return rc;
 }
 

@@ -287,3 +287,55 @@ teardown() { sc_teardown; }
 	run ! sc-catchup t
 	[[ $output == *'101 to 200'* && $output != *'offset gap'* ]]
 }
+
+# hide_fork BEFORE: t had other rows than its archive at offsets 101 to 200, and is trimmed.
+hide_fork() {
+	rounds old 1
+	cp -a t copy
+	rounds old 2
+	rm -r t
+	mv copy t
+	add 101 300 new
+	sc-log trim t --before "$1" --drop-unarchived
+	mkdir NEW
+}
+
+@test "a copy with no row to compare is advised to start a new archive" {
+	hide_fork 201
+	rm t/archive.json
+	refuses 77 taken_over job
+	[[ $advice == *'no common row can be compared'*--new-archive*--take-over ]]
+	eval "$(grep -o 'sc-seal[^;]*--new-archive' <<<"$advice")"
+	[[ $(count t old) == 0 && $(count t new) == 100 ]]
+}
+
+@test "a take-over warns if it has no row to compare, also in a dry run" {
+	hide_fork 251
+	run -0 sc-seal t --archive ar --take-over --dry-run
+	[[ $output == *'no common row can be compared'* ]]
+	run -0 --separate-stderr sc-seal t --archive ar --take-over --json
+	advice=$(grep 'no common row' <<<"$stderr" | jq -r .next)
+	follow_advice
+	[[ $(count t old) == 0 && $(count t new) == 50 ]]
+}
+
+@test "a copied directory that has no row to compare gets a warning, but the archive's writer gets none" {
+	hide_fork 251
+	run -0 job
+	[[ $output == *'no common row can be compared'* ]]
+	add 301 400 new
+	sc-log trim t --before 351 --drop-unarchived
+	run -0 job
+	[[ $output != *'no common row'* ]]
+}
+
+@test "a take-over is advised without a warning if the hash chain joins the log to the archive" {
+	rounds old 1
+	add 101 200
+	sc-log trim t --before 101
+	rm t/archive.json
+	refuses 77 taken_over job
+	[[ $advice != *--new-archive* ]]
+	run -0 follow_advice
+	[[ $output != *warning* && $(count) == 200 ]]
+}

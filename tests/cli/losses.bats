@@ -34,7 +34,7 @@ lose_middle() {
 	sc-log restore c/t -A A
 	run -65 --separate-stderr sc-seal t -A A --take-over --json
 	reported '.first == 1001 and .last == 2000'
-	follow 'sc-seal t'
+	follow 'run: sc-seal t' 's/^run: //'
 	sc-log check t
 	lists '1001-2000 accepted'
 }

@@ -215,12 +215,13 @@ def commands_in(r: Refusal, text: str) -> str | None:
     return with_options(r, options_in(added[1]) + " --archive DIR" * ("another --archive" in text)) if added else None
 
 
-def has_hidden_fork(r: Refusal) -> bool:
-    """The log differs from the archive only in rows that it has deleted, and no hash chain joins the two."""
-    if not r.log or r.log.store or "diverged" not in archive_causes(r):
-        return False
-    local, end = r.world.local(r.log), r.world.archive(f"{r.places[0]}/{r.log.name}").tip.offset + 1
-    return end < local.floor or end == local.floor and not local.epoch  # a mirror has another chain too
+def applies(r: Refusal, sentence: str) -> bool:
+    """Where sc reports that it cannot compare a log with an archive, it asks whether they have the same history."""
+    if "no common row can be compared" in sentence:
+        return "diverged" in archive_causes(r)
+    if "both have the same history" in sentence:
+        return "diverged" not in archive_causes(r)
+    return True
 
 
 def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
@@ -228,8 +229,6 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
     if not commands:
         acts = (offer(r) for words, offer in BY_HAND.items() if re.search(words, text))
         return next((Way(text, act, certain=False) for act in acts if act), None)
-    if "--take-over" in commands and has_hidden_fork(r):  # sc-seal(1) leaves this case to the operator
-        commands = "sc-seal LOG --archive NEW --new-archive"
     commands = re.sub(r"\bLOG\b", r.command.path, commands)
     commands = re.sub(r"\bLIMIT\b", "forever", commands)
     if re.search(r"sc-log attach .*--store [A-Z]", commands):
@@ -246,6 +245,8 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
 def ways_out(r: Refusal) -> list[Way]:
     ways = []
     for sentence in r.result.error.get("next", "").split("; "):
+        if not applies(r, sentence):
+            continue
         certain = not re.search(r"\b(if|unless)\b|on a new replica|archive's owner", sentence)
         ways += [way_of(r, text, certain) for text in re.split(r", or |, (?=run sc-.*, or )", sentence)]
     return [way for way in ways if way]
