@@ -9,7 +9,7 @@ WITH parsed AS (
 			"lastUpdateId": "BIGINT", "bids": "JSON", "asks": "JSON"}}') AS m
 	FROM log)
 SELECT sc_offset AS "offset", streamcast_ts AS time,
-	m.data.E * 1000 AS venue_time,
+	if(m.data.E < 1e14, m.data.E * 1000, m.data.E) AS venue_time, -- milliseconds, unless the URL has timeUnit=MICROSECOND
 	coalesce(m.data.s, m.snapshot) AS symbol,
 	m.snapshot IS NOT NULL AS snapshot,
 	coalesce(m.data.b, m.data.bids) AS bids,

@@ -123,9 +123,10 @@ class Market:
         self.trades += 1
         symbol, n = self.symbol, self.trades
         deribit = {"channel": f"trades.{symbol}.100ms", "data": [{"instrument_name": symbol, "trade_seq": n}]}
+        okx = {"instId": symbol, "tradeId": str(n), "count": "1"}
         dialects = {
             "binance": {"stream": f"{symbol.lower()}@trade", "data": {"e": "trade", "s": symbol, "t": n, "b": 1, "a": 2}},
-            "okx": {"arg": {"channel": "trades", "instId": symbol}, "data": [{"instId": symbol, "tradeId": str(n)}]},
+            "okx": {"arg": {"channel": "trades", "instId": symbol}, "data": [okx]},
             "kraken": {"channel": "trade", "type": "update", "data": [{"symbol": symbol, "trade_id": n}]},
             "kraken-1": [n, [["1.0", "2.0", "3.0", "b", "l", ""]], "trade", symbol],
             "coinbase": {"type": "match", "product_id": symbol, "trade_id": n},

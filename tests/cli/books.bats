@@ -129,6 +129,114 @@ long_log() {
 	[[ $(bids binance log A -n 2) == '7x3 5x1' ]]
 }
 
+@test "a later snapshot corrects the levels that it covers, unless an update has named them since the previous one" {
+	{
+		depth 1 1 '["6","9"]'
+		rest 1 '["10","1"],["8","1"],["7","1"]'
+		depth 2 2 '["8","2"]'
+		rest 2 '["9","1"],["8","3"]'
+		depth 3 3 '["9","4"]'
+		rest 2 '["9","1"],["8","3"]'
+		rest 2 '["9","1"],["8","3"]' # older than the update, which must stay
+		rest 4 '["9.0","4.0"],["5","1"]'
+		depth 4 4 ''
+	} | store log
+	run -0 book-replay binance log A
+	diff - <(jq -r '"\(.offset): \(.levels | map(.[1:] | join("x")) | join(" "))"' <<<"$output") <<-END
+		2: 10x1 8x1 7x1
+		3: 8x2
+		4: 10x0 9x1
+		5: 9x4
+		6: 8x3
+		9: 8x0 7x0 5x1
+	END
+}
+
+@test "Binance's times may be milliseconds or microseconds" {
+	{
+		depth 1 1 '' | sed 's/"U"/"E":1700000000001,&/'
+		rest 1 '["9","1"]'
+		depth 2 2 '["9","2"]' | sed 's/"U"/"E":1700000000002003,&/'
+	} | store log
+	[[ $(book-tardis binance log A | cut -d , -f 3 | xargs) == 'timestamp 1700000000001000 1700000000002003' ]]
+}
+
+@test "an unreadable size in a snapshot hides the levels from there on, until an update replaces it" {
+	update() { printf '{"type":"l2update","product_id":"A","changes":[["buy","%s","%s"]]}\n' "$@"; }
+	{
+		echo '{"type":"snapshot","product_id":"A","bids":[["9","1"],["8","0.-10000"],["7","1"],["6","-1"],["5","1"]],"asks":[]}'
+		for _ in {1..20}; do update 7 2; done
+		seq 10000
+		update 8 0
+		update 6 3
+	} | store log
+	[[ $(bids coinbase log A --to 1 -n 1) == 9x1 ]]
+	run -79 book-top coinbase log A --to 1 -n 2
+	run -0 book-bbo coinbase log A
+	run -1 --separate-stderr book-tardis coinbase log A
+	[[ $stderr == *'unknown beyond the bid 9 at offset 1: '* ]]
+	[[ $(cut -d , -f 7,8 <<<"$output" | xargs) == 'price,amount 9,1 7,2 6,3 5,1' ]]
+	book-checkpoint coinbase log
+	[[ $(sc-log info --json log-books | jq .rows) == 1 ]]
+	[[ $(bids coinbase log A) == '9x1 7x2 6x3 5x1' ]]
+	echo '{"type":"snapshot","product_id":"A","bids":[["9","x"],["8","1"]],"asks":[]}' | store best
+	run -79 book-top coinbase best A -n 1
+	[[ $output == *'no valid size for the best bid'* ]]
+}
+
+@test "a snapshot is fetched when the price nears the end of the known levels, and when it passes them" {
+	levels() { seq -s , -f "[\"%g\",\"$1\"]" "$2" -1 "$3"; }
+	response() { printf 'HTTP/1.0 200 OK\r\n\r\n{"lastUpdateId":%s,"bids":[%s],"asks":[]}' "$1" "$(levels 1 "$2" $(($2 - 3)))"; }
+	update() { depth "$1" "$1" "$2" | sed 's/"s":/"e":"depthUpdate",&/' | sc-log append -q log; }
+	stored() { [[ $(sc-log read log --where .snapshot | wc -l) == "$1" ]]; }
+	feed http "$(response 1 20)" next http "$(response 3 17)" next http "$(response 4 9)"
+	sed 's/^REFRESH_S = .*/REFRESH_S = 86400/' "$books/binance-snapshots" >snapshots
+	sc-log create log
+	start capture sleep 600
+	SC_LOG=log PYTHONPATH=$books python3 -B snapshots "$pid" "${url/ws/http}" 4 0 2>errors 3>&-
+	update 1 ''
+	wait_for stored 1
+	update 2 "$(levels 0 20 20)"
+	update 3 "$(levels 0 19 18)"
+	wait_for stored 2
+	update 4 "$(levels 0 17 10)"
+	wait_for stored 3
+	[[ $(bids binance log A -n 4) == '9x1 8x1 7x1 6x1' ]]
+	[[ $(sc-log read log --where .snapshot | jq '.[0]' | xargs) == '2 5 7' && ! -s errors ]]
+}
+
+@test "snapshots use https_proxy" {
+	feed http $'HTTP/1.0 403 Forbidden\r\n\r\n'
+	sc-log create log
+	start capture sleep 600
+	SC_LOG=log no_proxy='' https_proxy=${url/ws/http} binance-snapshots "$pid" "${url/ws/https}" 2 1 2>errors 3>&-
+	depth 1 1 '' | sed 's/"s":/"e":"depthUpdate",&/' | sc-log append -q log
+	wait_for grep -q '^request CONNECT 127.0.0.1:' feed.out
+}
+
+@test "heartbeats keep the connection of a quiet book, and are not stored" {
+	for venue in kraken:channel coinbase:type; do
+		heartbeats=()
+		for _ in {1..20}; do heartbeats+=(text "{\"${venue#*:}\":\"heartbeat\"}" run 'sleep 0.2'); done
+		venue=${venue%:*}
+		generate "$venue" 1 >messages
+		feed want 1 file messages "${heartbeats[@]}" close 1000 ''
+		sc-capture --options-file "$books/$venue.options" "$url" --idle 3s --exit-on-close 1000 --retry 0 >rows
+		same messages rows
+	done
+	grep '^got .*"channels":.*"heartbeat"' feed.out
+}
+
+@test "OKX and Binance futures record a gap in their trades" {
+	printf '{"arg":{"channel":"trades","instId":"X"},"data":[{"instId":"X","tradeId":"%s","count":"%s"}]}\n' 1 1 4 3 9 1 >okx.jsonl
+	printf '{"stream":"x@trade","data":{"e":"trade","s":"X","t":%s}}\n' 3 4 9 >binance-futures.jsonl
+	for venue in okx binance-futures; do
+		feed want 1 file $venue.jsonl
+		BINANCE_REST_URL=${url/ws/http} run -1 sc-capture --options-file "$books/$venue.options" "$url" -n 3 --log $venue
+		[[ $(sc-sql $venue --format json "SELECT count(*) AS n FROM log_outages WHERE kind = 'gap'") == '{"n":1}' ]]
+	done
+}
+
 @test "snapshots are refreshed, obey Retry-After, and continue after a refused symbol" {
 	response() { printf 'HTTP/1.1 %s X\r\nRetry-After: %s\r\nContent-Length: 18\r\n\r\n{"lastUpdateId":9}' "$@"; }
 	update() { depth "$2" "$2" '' | sed "s/\"s\":\"A/\"e\":\"depthUpdate\",\"s\":\"$1/" | sc-log append -q log; }
@@ -207,7 +315,7 @@ long_log() {
 	{
 		depth 1 1 '["5","2"],["6","0"]'
 		rest 1 '["9","1"],["8","1"]'
-		for n in {2..12}; do depth "$n" "$n" '["9","1"]'; done
+		for n in {2..12}; do depth "$n" "$n" '["9","1"],["5","2"],["6","0"]'; done
 		rest 13 '["6","1"],["4","1"]'
 		seq 10000
 		depth 13 13 ''
@@ -216,7 +324,35 @@ long_log() {
 	} | store log
 	book-checkpoint binance log
 	[[ $(sc-log info --json log-books | jq .rows) == 1 ]]
-	[[ $(bids binance log A -n 4) == '9x1 8x1 5x2 4x1' ]]
+	[[ $(bids binance log A -n 3) == '9x1 5x2 4x1' ]]
+}
+
+@test "a checkpoint from before snapshots corrected books is used only in place of missing rows, as are those that continue it" {
+	busy() {
+		for n in $(seq "$@"); do depth "$n" "$n" '["9","1"]'; done
+		seq 10000
+	}
+	{
+		depth 1 1 ''
+		rest 1 '["9","1"],["8","1"]'
+		rest 1 '["9","1"],["8","2"]'
+		busy 2 12
+		depth 13 13 ''
+	} | store log
+	book-checkpoint binance log
+	mv log-books new
+	sc-log read -q new | jq -c '.[1].book |= (del(.outdated, .named_sequence, .sides[].named, .sides[].unreadable) |
+		.sides.bid.levels[1][1] = "1")' | sc-log append -q --create --mirror --sparse log-books
+	[[ $(bids binance log A -n 2) == '9x1 8x2' ]]
+	{ busy 14 24 && depth 25 25 ''; } | sc-log append -q log
+	book-checkpoint binance log
+	[[ $(sc-log info --json log-books | jq .rows) == 2 ]]
+	[[ $(bids binance log A -n 2) == '9x1 8x2' ]]
+	sc-log read log --from 5 --times | sc-log append -q --create --mirror recent
+	mv log-books recent-books
+	[[ $(bids binance recent A -n 2) == '9x1 8x1' ]]
+	rest 25 '["9","1"],["8","2"]' | sed p | sc-log append -q recent
+	[[ $(bids binance recent A -n 2) == '9x1 8x2' ]]
 }
 
 @test "after retention, a replay starts at the first checkpoint, and expired checkpoints stop no later ones" {

@@ -10,6 +10,8 @@ from .recording import Break, Event, Message
 from .side import ALL, NONE, Level, Side
 
 DOUBT_MAX_US = 300_000_000  # how long updates may normally wait for a REST snapshot
+VENUE_TIME_MAX_US = 10**17
+RESTART = "a restart of the feed"  # stored in checkpoints
 
 
 class Book:
@@ -25,15 +27,19 @@ class Book:
     def reset(self, cause: str, bound: Decimal = NONE) -> None:
         self.resets += 1
         self.cause = cause
-        self.sides = {"bid": Side(bound), "ask": Side(bound)}
+        self.sides = {name: Side(name, bound) for name in ("bid", "ask")}
         self.first_sequence: int | None = None  # the updates are complete from this number
         self.sequence: int | None = None  # up to this one
+        self.named_sequence: int | None = None  # the sides' `named` cover the updates after this number
         self.checksum_levels = 0
+        self.outdated = False  # it continues a checkpoint that may differ from a replay of the rows
 
     def doubt(self) -> str | None:
         for side in self.sides.values():
             if side.bound == NONE:
                 return f"there is no snapshot after {self.cause}"
+            if not side.ranks and side.unreadable:
+                return f"the snapshot has no valid size for the best {side.name}"
             if not side.ranks and side.bound != ALL:
                 return "the price has moved beyond the levels of the snapshots"
         return None
@@ -72,15 +78,18 @@ class Book:
         if message.sequence is None and message.previous is not None:
             raise ValueError(message)
         if message.snapshot:
-            self.reset(f"a restart of the feed at offset {message.offset}", ALL)
+            self.reset(f"{RESTART} at offset {message.offset}", ALL)
         elif self.sequence is not None and message.previous != self.sequence:
             self.reset(f"a gap in the sequence before offset {message.offset}")
         if self.sequence is None:
             self.first_sequence = message.previous
         self.sequence, self.venue_time = message.sequence, message.venue_time
-        changes = [level for name, side in self.sides.items() for level in message.levels(name) if side.put(level)]
+        bids, asks = self.sides.values()
+        if message.snapshot and not self.depth:  # truncating to a depth needs every level
+            return bids.load(message.bids) + asks.load(message.asks)
+        changes = bids.update(message.bids) + asks.update(message.asks)
         if self.depth:
-            changes += self.sides["bid"].truncate(self.depth) + self.sides["ask"].truncate(self.depth)
+            changes += bids.truncate(self.depth) + asks.truncate(self.depth)
         return changes
 
     def merge(self, snapshot: Message) -> list[Level]:
@@ -90,11 +99,13 @@ class Book:
         if self.sequence is None or self.first_sequence is None or snapshot.sequence > self.sequence:
             return []
         self.waiting = None
-        changes = []
-        if snapshot.sequence >= self.first_sequence:
-            for name, side in self.sides.items():
-                changes += side.extend(snapshot.levels(name), snapshot.rest_limit)
-        return changes
+        if snapshot.sequence < self.first_sequence:
+            return []
+        is_newer = self.named_sequence is None or snapshot.sequence >= self.named_sequence
+        if is_newer:
+            self.named_sequence = self.sequence
+        bids, asks = self.sides.values()
+        return bids.merge(snapshot.bids, snapshot.rest_limit, is_newer) + asks.merge(snapshot.asks, snapshot.rest_limit, is_newer)
 
     def verify(self, message: Message) -> str | None:
         bids, asks = self.sides.values()
@@ -115,15 +126,16 @@ class Book:
         return None
 
     def save(self) -> dict[str, Any]:
-        sides = {
-            name: {"bound": str(side.bound), "levels": [level[1:] for level in (*side.top(), *side.beyond.values())]}
-            for name, side in self.sides.items()
-        }
+        sides = {name: side.save() for name, side in self.sides.items()}
         return vars(self) | {"sides": sides, "waiting": self.waiting._asdict() if self.waiting else None}
 
     def restore(self, state: dict[str, Any]) -> None:
-        vars(self).update(state, sides={}, waiting=Message(**state["waiting"]) if state["waiting"] else None)
-        for name, saved in state["sides"].items():
-            self.sides[name] = Side(Decimal(saved["bound"]))
-            for price, size in saved["levels"]:
-                self.sides[name].put([name, price, size])
+        vars(self).update(state)
+        self.sides = {name: Side.restore(name, saved) for name, saved in state["sides"].items()}
+        self.waiting = Message(**state["waiting"]) if state["waiting"] else None
+        if "named" not in state["sides"]["bid"]:
+            # Its release applied no corrections from REST snapshots, rejected snapshots with an unreadable size,
+            # and read Binance's microseconds as milliseconds. A book that began with a snapshot in the stream is unaffected.
+            self.outdated = not self.cause.startswith(RESTART)
+            if self.venue_time and self.venue_time > VENUE_TIME_MAX_US:
+                self.venue_time //= 1000

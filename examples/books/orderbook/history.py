@@ -39,7 +39,10 @@ class History:
             self.checkpoints = Checkpoints(recording)
             checkpoint = self.checkpoints.up_to(min(start, recording.end - 1))
             if checkpoint and checkpoint.before > offset and self.restore(checkpoint):
-                offset = checkpoint.before
+                if self.book.outdated and not recording.missing(offset, checkpoint.before)[0]:
+                    self.book = Book()  # an outdated checkpoint is used only in place of missing rows
+                else:
+                    offset = checkpoint.before
         self.events = recording.events(offset, stop, symbol)
         for event in self.events_before(start):
             self.book.apply(event)
@@ -97,9 +100,9 @@ class History:
 
 
 class Replay(History):
-    def __init__(self, venue: str, log: str, symbol: str, since: str | None, until: str | None) -> None:
+    def __init__(self, venue: str, log: str, symbol: str, since: str | None, until: str | None, best_only: bool = False) -> None:
         recording = Recording(venue, log)
-        self.since, self.until = since, until
+        self.since, self.until, self.best_only = since, until, best_only
         self.stop = recording.offset_at(until) if until is not None else recording.end
         self.start = recording.offset_at(since) if since is not None else 1
         self.status = 0
@@ -111,6 +114,12 @@ class Replay(History):
         warn(f"the book of '{self.symbol}' in '{self.recording.log}' is unknown {text}")
         self.status = PARTIAL
 
+    def report_unreadable(self) -> None:
+        for side in self.book.sides.values():
+            if side.unreadable:
+                where = f"beyond the {side.name} {side.top()[-1][1]} at offset {self.book.offset}"
+                self.report(f"{where}: the snapshot has no valid size for the next level")
+
     def gap(self, last: Change, reason: str) -> Change:
         self.report(f"after offset {last.offset}: {reason}")
         return Change(last.time, last.offset, last.venue_time, [], gap=reason)
@@ -118,6 +127,8 @@ class Replay(History):
     def current(self, levels: list[Level] | None = None) -> Change:
         """Without LEVELS, a snapshot."""
         book = self.book
+        if levels is None and not self.best_only:
+            self.report_unreadable()
         return Change(book.time, book.offset, book.venue_time, book.levels() if levels is None else levels, levels is None)
 
     def first_snapshot(self) -> Change:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, Union
 
 from .command import BAD_DATA, DIRECTORY, NO_MEMORY, REFUSED, USAGE, Failure, run
 
-QUERY_ROWS_MIN, QUERY_ROWS_MAX = 2_000, 100_000
+QUERY_ROWS_MIN, QUERY_ROWS_MAX = 2_000, 50_000
 # A gap in a sequence ends the book of its key, unless it spans an outage, which has done so already.
 # Merged outages are skipped: within them, a new snapshot or a gap in the numbers shows each connection.
 OUTAGES = """FROM log_outages
@@ -42,9 +42,6 @@ class Message(NamedTuple):
     rest_limit: int | None = None  # a snapshot from outside the stream, cut at this many levels on each side
     okx_checksum: int | None = None
     kraken_checksum: int | None = None
-
-    def levels(self, side: str) -> list[list[str]]:
-        return [[side, str(level[0]), str(level[1])] for level in (self.bids if side == "bid" else self.asks)]
 
 
 class Break(NamedTuple):
@@ -79,7 +76,7 @@ class Recording:
     def __init__(self, venue: str, log: str) -> None:
         self.views = read_views(venue)
         self.venue = os.path.basename(venue).removesuffix(".sql")
-        # What checkpoints depend on. If the results of a supplied file change, checkpoints.VERSION must too.
+        # What checkpoints depend on. If the results of a supplied file change, Book.restore must mark older ones as outdated.
         self.dialect = self.views.split() if venue.endswith(".sql") else venue
         self.log = os.path.abspath(log) if log.rstrip("/").endswith(".") else log.rstrip("/")
         self.query_rows = QUERY_ROWS_MAX
