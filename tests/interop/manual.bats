@@ -19,7 +19,7 @@ setup_file() {
 	done
 	printf '#!/bin/sh\necho login\n' | install /dev/stdin sign-login
 	openssl rand -hex 24 | install -m 600 /dev/stdin tokens
-	printf '%s\n' '127.0.0.1 localhost a host node1 ws.example feed.example sse.example' '127.0.0.2 b' >hosts
+	printf '%s\n' '127.0.0.1 localhost a host node1 ws.example feed.example' '127.0.0.2 b' '127.0.0.3 sse.example' >hosts
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=example -keyout key.pem -out cert.pem \
 		-addext subjectAltName=DNS:ws.example,DNS:feed.example,DNS:sse.example,DNS:node1
 	tee node1.pem <cert.pem >ca.pem
