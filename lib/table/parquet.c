@@ -53,6 +53,8 @@ int sc_parquet_open(struct sc_rows *source, const char *temp_dir, struct sc_parq
 		rc = sc_db_run(p->db,
 			       "SET preserve_insertion_order = false; " SET_MEMORY(STREAM_MEMORY),
 			       WRITE, NULL, err);
+	if (rc == 0) /* read_back needs only one chunk at a time */
+		rc = sc_db_run(p->db, "SET streaming_buffer_size = '2KB'", WRITE, NULL, err);
 	if (rc < 0)
 		sc_parquet_close(p);
 	else

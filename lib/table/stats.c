@@ -236,13 +236,14 @@ static int add_vector(struct node *node, duckdb_vector vector, idx_t count)
 
 	if (!values)
 		return 0;
-	if (type != SC_ICEBERG_STRUCT)
+	if (node->bounded) {
 		v.data = sc_duckdb.vector_get_data(vector);
-	if (node->bounded)
 		rc = extend_bounds(node, v);
+	}
 	node->values += values;
 	/* A map is a list of structs with a key and a value. */
 	if (type == SC_ICEBERG_LIST || type == SC_ICEBERG_MAP) {
+		v.data = sc_duckdb.vector_get_data(vector);
 		vector = sc_duckdb.list_vector_get_child(vector);
 		count = count_items(v);
 	}

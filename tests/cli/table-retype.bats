@@ -113,3 +113,24 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ ${lines[0]} == *"'s' from boolean to json"* && ${lines[1]} == *'more types have changed'* ]]
 	[[ $(eval "${lines[1]#*with: }") == *'"k39","column_type":"BIGINT"'* ]]
 }
+
+@test "the statistics of a file include single values among thousands of rows" {
+	jq -nc 'range(7000) | {s: "m", n: 2, l: [{id: 1, rare: null, never: null}]} +
+		if . == 2100 then {s: "a", n: 3} elif . == 4200 then {s: "z", n: 1, l: [{}, {rare: 1}]} elif . == 6999 then {n: null} else {} end' |
+		sc-log append -q --create t
+	seal
+	run -0 jq -c 'arrays | .[9][2:] + [.[13]]' t/metadata/*.files.jsonl
+	[[ $output == '[[3,0,null,"61","7a"],[4,1,null,"0100000000000000","0300000000000000"],[9]]' ]]
+}
+
+@test "a log with a schema keeps such files too, also if they are sorted by the field" {
+	schema() { echo "{\"properties\":{\"n\":{\"type\":[\"$2\",\"null\"]$3}}}" | sc-log "$1" -q t --schema -; }
+	schema create integer
+	append '{}'
+	seal --sort-by n
+	schema migrate string ',"x-sc-type":"json"'
+	append '{"n":{"a":1}}'
+	seal
+	has_rows t 2
+	[[ $(count_files t) == 2 ]]
+}
