@@ -15,6 +15,7 @@ struct output {
 	idx_t position;           /* in the chunk */
 	bool absent;              /* from the current schema */
 	struct sc_vector *member; /* in output I: for column I of that schema, or NULL if unused */
+	struct sc_json value;     /* likewise: that column's value in the current row */
 };
 
 struct sc_chunk {
@@ -24,10 +25,11 @@ struct sc_chunk {
 	size_t bytes;
 	const struct sc_schema *schema;
 	bool stored;
-	struct sc_bytes projected; /* a row as a log with the inferred schema would store it */
+	struct sc_bytes projected; /* a row or value as a log with that schema would store it */
 	size_t members;            /* of each row that must be parsed */
 	bool any_absent;
-	bool flat; /* all members are parsed, and none has children */
+	bool nested; /* some column has children */
+	bool flat;   /* all members are parsed, and none has children */
 	struct sc_vector_shared shared;
 	struct output outputs[]; /* one for each column of the table */
 };
@@ -94,9 +96,10 @@ void sc_chunk_use_schema(struct sc_chunk *c, const struct sc_schema *schema, boo
 		if (v && (size_t)at >= c->members)
 			c->members = (size_t)at + 1;
 	}
-	c->flat = schema && c->members == sc_schema_count(schema);
-	for (size_t i = 0; c->flat && i < c->members; i++)
-		c->flat = !sc_schema_column(schema, i)->children;
+	c->nested = false;
+	for (size_t i = 0; schema && i < sc_schema_count(schema); i++)
+		c->nested |= sc_schema_column(schema, i)->children != NULL;
+	c->flat = schema && !c->nested && c->members == sc_schema_count(schema);
 }
 
 void sc_chunk_begin(struct sc_chunk *c, duckdb_data_chunk out)
@@ -169,6 +172,51 @@ static int put_message(struct sc_chunk *c, struct sc_span msg)
 	return rc;
 }
 
+/* Finds the last value of each column. False if a key is escaped or is not a column. */
+static bool find_values(struct sc_chunk *c, struct sc_span msg)
+{
+	int count = (int)sc_schema_count(c->schema);
+	struct sc_json_walk walk;
+	struct sc_json value;
+	struct sc_span key;
+
+	for (size_t i = 0; i < c->members; i++)
+		c->outputs[i].value.kind = SC_JSON_NULL;
+	sc_json_walk_init(&walk, &(struct sc_json){ .kind = SC_JSON_OBJECT, .text = msg });
+	for (int at = 0; sc_json_walk_next(&walk, &key, &value); at++) {
+		if (at == count ||
+		    !sc_span_equal(key, sc_schema_column(c->schema, (size_t)at)->name))
+			at = sc_schema_find(c->schema, key);
+		if (at < 0 || memchr(key.data, '\\', key.len))
+			return false;
+		c->outputs[at].value = value;
+	}
+	return true;
+}
+
+/* Projects only the columns that the query uses. */
+static int put_values(struct sc_chunk *c)
+{
+	struct sc_err why;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < c->members; i++) {
+		struct sc_vector *v = c->outputs[i].member;
+		struct sc_json value = c->outputs[i].value;
+
+		if (!v)
+			continue;
+		if (v->column->children && value.kind != SC_JSON_NULL) {
+			sc_bytes_clear(&c->projected);
+			rc = sc_column_project(v->column, &value, false, &c->projected, &why);
+			value.text = sc_bytes_span(&c->projected);
+		}
+		if (rc == 0)
+			rc = sc_vector_set(v, c->rows, &value);
+	}
+	return rc;
+}
+
 static int put_inferred(struct sc_chunk *c, struct sc_span msg)
 {
 	struct sc_err why;
@@ -184,6 +232,8 @@ static int put_inferred(struct sc_chunk *c, struct sc_span msg)
 	for (size_t i = 0; c->flat && i < c->members; i++)
 		if (c->outputs[i].member)
 			sc_vector_clear_null(c->outputs[i].member, c->rows);
+	if (c->nested && find_values(c, msg))
+		return put_values(c);
 	sc_bytes_clear(&c->projected);
 	rc = sc_row_project(c->schema, msg, &c->projected, &why);
 	return rc < 0 ? rc : put_stored(c, sc_bytes_span(&c->projected));
@@ -207,6 +257,9 @@ int sc_chunk_add(struct sc_chunk *c, struct sc_span msg)
 
 size_t sc_chunk_end(struct sc_chunk *c)
 {
+	for (size_t i = 0; i < c->columns->count; i++)
+		if (vector_of(c, i))
+			sc_vector_end(vector_of(c, i), c->rows);
 	sc_duckdb.data_chunk_set_size(c->out, c->rows);
 	return c->rows;
 }

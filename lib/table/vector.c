@@ -124,19 +124,50 @@ void sc_vector_begin(struct sc_vector *v, duckdb_vector handle)
 	locate(v, handle, true);
 }
 
-void sc_vector_set_null(struct sc_vector *v, idx_t row)
+static uint64_t *writable_validity(struct sc_vector *v)
 {
 	if (!v->validity) {
 		sc_duckdb.vector_ensure_validity_writable(v->handle);
 		v->validity = sc_duckdb.vector_get_validity(v->handle);
 	}
-	v->validity[row / 64] &= ~(UINT64_C(1) << row % 64);
-	if (v->field->type == SC_ICEBERG_STRUCT) {
-		for (size_t i = 0; i < v->field->child_count; i++)
-			sc_vector_set_null(&v->children[i], row);
-	} else if (v->children) {
-		((duckdb_list_entry *)v->data)[row] = (duckdb_list_entry){ v->items, 0 };
+	return v->validity;
+}
+
+/* DuckDB may read the entry of a null list or map. */
+static void empty_null_lists(struct sc_vector *v, const uint64_t *validity, idx_t rows)
+{
+	duckdb_list_entry *entries = v->data;
+
+	for (idx_t row = 0, end = 0; row < rows; row++) {
+		if (!(validity[row / 64] >> row % 64 & 1))
+			entries[row] = (duckdb_list_entry){ end, 0 };
+		end += entries[row].length;
 	}
+}
+
+/* The members of a null struct must be null too. Marking 64 rows at once keeps sparse rows cheap. */
+void sc_vector_end(struct sc_vector *v, idx_t rows)
+{
+	bool is_struct = v->field->type == SC_ICEBERG_STRUCT;
+	const uint64_t *validity;
+
+	if (!v->children || !rows)
+		return;
+	validity = sc_duckdb.vector_get_validity(v->handle);
+	if (validity && !is_struct)
+		empty_null_lists(v, validity, rows);
+	for (size_t i = 0; i < v->field->child_count; i++) {
+		struct sc_vector *child = &v->children[i];
+
+		for (idx_t word = 0; validity && is_struct && word * 64 < rows; word++)
+			writable_validity(child)[word] &= validity[word];
+		sc_vector_end(child, is_struct ? rows : v->items);
+	}
+}
+
+void sc_vector_set_null(struct sc_vector *v, idx_t row)
+{
+	writable_validity(v)[row / 64] &= ~(UINT64_C(1) << row % 64);
 }
 
 void sc_vector_clear_null(struct sc_vector *v, idx_t row)
@@ -196,7 +227,7 @@ static int set_string(struct sc_vector *v, idx_t row, const struct sc_json *valu
 	return rc < 0 ? rc : set_bytes(v, row, sc_bytes_span(&v->shared->scratch));
 }
 
-/* The common case, in one pass: consumes a plain number. False leaves the value to set_value. */
+/* The common case, in one pass: consumes a plain number. False leaves the value to sc_vector_set. */
 static bool take_number(struct sc_vector *v, idx_t row, const struct sc_column *column,
 			struct sc_json_walk *walk)
 {
@@ -216,8 +247,6 @@ static bool take_number(struct sc_vector *v, idx_t row, const struct sc_column *
 	walk->at += len;
 	return true;
 }
-
-static int set_value(struct sc_vector *v, idx_t row, const struct sc_json *value);
 
 static int reserve_item(struct sc_vector *v)
 {
@@ -254,7 +283,7 @@ static int set_items(struct sc_vector *v, idx_t row, const struct sc_json *value
 		if (rc == 0 && map)
 			rc = set_escaped(&v->children[0], v->items, key);
 		if (rc == 0)
-			rc = set_value(&v->children[map], v->items, &item);
+			rc = sc_vector_set(&v->children[map], v->items, &item);
 		if (rc < 0)
 			return rc;
 	}
@@ -263,21 +292,34 @@ static int set_items(struct sc_vector *v, idx_t row, const struct sc_json *value
 	return 0;
 }
 
-/* In older rows, the column can be a map that is always empty. */
-static int set_struct(struct sc_vector *v, idx_t row, const struct sc_json *value)
+/* Consumes the object at the start of OUTER. In older rows, the column can be a map that is always empty. */
+static int take_struct(struct sc_vector *v, idx_t row, struct sc_json_walk *outer)
 {
 	size_t count = v->column->type == SC_COL_STRUCT ? sc_schema_count(v->column->children) : 0;
-	int rc = value->kind == SC_JSON_OBJECT ? 0 : SC_E_DATA;
-	struct sc_json_walk walk;
+	struct sc_json_walk walk = { .at = outer->at + 1, .end = outer->end };
 
 	for (size_t i = 0; count < v->field->child_count && i < v->field->child_count; i++)
 		if (!v->children[i].column)
 			sc_vector_set_null(&v->children[i], row);
-	sc_json_walk_init(&walk, value);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = sc_vector_set_member(v->children[i].member, row, v->children[i].member->column,
-					  &walk);
-	return rc == 0 && walk.at != walk.end ? SC_E_DATA : rc;
+	for (size_t i = 0; i < count; i++) {
+		struct sc_vector *member = v->children[i].member;
+		int rc = sc_vector_set_member(member, row, member->column, &walk);
+
+		if (rc < 0)
+			return rc;
+	}
+	if (walk.at == walk.end || *walk.at != '}')
+		return SC_E_DATA;
+	outer->at = walk.at + 1;
+	return 0;
+}
+
+static int set_struct(struct sc_vector *v, idx_t row, const struct sc_json *value)
+{
+	struct sc_json_walk walk = { .at = value->text.data,
+				     .end = value->text.data + value->text.len };
+
+	return value->kind == SC_JSON_OBJECT ? take_struct(v, row, &walk) : SC_E_DATA;
 }
 
 static int set_decimal(struct sc_vector *v, idx_t row, const struct sc_json *value)
@@ -292,7 +334,7 @@ static int set_decimal(struct sc_vector *v, idx_t row, const struct sc_json *val
 }
 
 /* The field's type decides, which is wider than the column's in rows from before a migration. */
-static int set_value(struct sc_vector *v, idx_t row, const struct sc_json *value)
+int sc_vector_set(struct sc_vector *v, idx_t row, const struct sc_json *value)
 {
 	bool valid = false;
 	int64_t n = 0;
@@ -359,8 +401,11 @@ int sc_vector_set_member(struct sc_vector *v, idx_t row, const struct sc_column 
 	object->object = !take_key(object, column->key);
 	if (!object->object && take_number(v, row, column, object))
 		return 0;
+	/* Finding its end first would scan a struct once more for each struct around it. */
+	if (!object->object && v && v->field->type == SC_ICEBERG_STRUCT && *object->at == '{')
+		return take_struct(v, row, object);
 	if (!sc_json_walk_next(object, &key, &value) ||
 	    (object->object && !sc_json_key_is(key, column->name)))
 		return SC_E_DATA;
-	return v ? set_value(v, row, &value) : 0;
+	return v ? sc_vector_set(v, row, &value) : 0;
 }

@@ -39,10 +39,14 @@ void sc_vector_done(struct sc_vector *v);
 void sc_vector_bind(struct sc_vector *v, const struct sc_column *column);
 /* Starts a chunk. */
 void sc_vector_begin(struct sc_vector *v, duckdb_vector handle);
+/* Completes it, after ROWS values were set. */
+void sc_vector_end(struct sc_vector *v, idx_t rows);
 
 void sc_vector_set_null(struct sc_vector *v, idx_t row);
 /* Undoes that for a field without children. */
 void sc_vector_clear_null(struct sc_vector *v, idx_t row);
+/* A nested VALUE is in its stored form. */
+int sc_vector_set(struct sc_vector *v, idx_t row, const struct sc_json *value);
 int sc_vector_set_text(struct sc_vector *v, idx_t row, struct sc_span text);
 int sc_vector_set_json(struct sc_vector *v, idx_t row, struct sc_span text);
 /* Stores the next member of an object, which must be COLUMN. A NULL V skips it. */
