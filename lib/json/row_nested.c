@@ -14,7 +14,6 @@ struct projection {
 	struct sc_bytes *out;
 	size_t start;
 	struct sc_err *err;
-	bool quote_json;
 	struct sc_bytes decoded;
 	struct sc_json *fields; /* a stack with the values of the open structs; no text: absent */
 	size_t field_count, field_cap;
@@ -267,9 +266,7 @@ static int put_value(struct projection *p, const struct sc_column *column,
 	case SC_COL_MAP:
 		return put_map(p, column->children->columns, path, value);
 	case SC_COL_JSON:
-		return p->quote_json ? sc_bytes_put_json(p->out, value->text) : put_json(p, *value);
-	case SC_COL_DECIMAL:
-		return p->quote_json ? sc_bytes_put_json(p->out, value->text) : put(p, value->text);
+		return put_json(p, *value);
 	default:
 		return put(p, value->text);
 	}
@@ -294,13 +291,12 @@ static int finish(struct projection *p, int rc)
 	return rc == SC_E_NOMEM ? sc_err_nomem(p->err, TRIED) : rc;
 }
 
-int sc_column_project(const struct sc_column *column, const struct sc_json *value, bool quote_json,
+int sc_column_project(const struct sc_column *column, const struct sc_json *value,
 		      struct sc_bytes *out, struct sc_err *err)
 {
 	struct sc_column_path path = { .name = column->name };
 	struct projection p = begin(out, err);
 
-	p.quote_json = quote_json;
 	return finish(&p, put_value(&p, column, &path, value));
 }
 

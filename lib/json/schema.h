@@ -78,9 +78,8 @@ struct sc_column_text {
 	char text[120];
 };
 struct sc_column_text sc_column_describe(const struct sc_column *column);
-/* Checks a scanned VALUE and appends its stored form. Errors as sc_row_project. With QUOTE_JSON, a
- * value of type json or decimal becomes a string that holds its text. */
-int sc_column_project(const struct sc_column *column, const struct sc_json *value, bool quote_json,
+/* Checks a scanned VALUE and appends its stored form. Errors as sc_row_project. */
+int sc_column_project(const struct sc_column *column, const struct sc_json *value,
 		      struct sc_bytes *out, struct sc_err *err);
 
 /* Whether TEXT, a published schema or empty, has a nested or binary column. */

@@ -208,7 +208,7 @@ static int put_values(struct sc_chunk *c)
 			continue;
 		if (v->column->children && value.kind != SC_JSON_NULL) {
 			sc_bytes_clear(&c->projected);
-			rc = sc_column_project(v->column, &value, false, &c->projected, &why);
+			rc = sc_column_project(v->column, &value, &c->projected, &why);
 			value.text = sc_bytes_span(&c->projected);
 		}
 		if (rc == 0)

@@ -106,7 +106,7 @@ static int canonical_binary(struct sc_column column, const struct sc_json *json,
 	int rc;
 
 	column.fixed_bytes = 0; /* as in streamcast, another size matches nothing */
-	rc = sc_column_project(&column, json, false, store, &why);
+	rc = sc_column_project(&column, json, store, &why);
 	if (rc < 0)
 		return sc_err_set(err, rc, tried, "%s", why.reason);
 	*ret = (struct value){ .kind = TEXT, .at = at + 1, .len = store->len - at - 2 };
