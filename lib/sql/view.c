@@ -5,11 +5,14 @@
 
 #include "archive/archive_url.h"
 #include "sql/sql_internal.h"
+#include "sql/token.h"
+#include "table/chunk.h"
 #include "table/parquet.h"
 
 #define ATTEMPTS 8
 #define SLICE_OFFSETS 500000 /* a scan uses one thread, so longer ranges are divided */
 #define SLICES_MAX 8
+#define WIDE_FIELDS 200 /* 2,048 such rows, as JSON, fill a thread's share of the memory */
 
 static int open_history(struct sc_sql_view *view, const char *location, struct sc_err *err)
 {
@@ -84,6 +87,17 @@ static int open_rows(struct sc_sql *sql, size_t index, struct sc_err *err)
 	return rc < 0 ? rc : check_range(view, err);
 }
 
+/* DuckDB turns a whole struct into JSON to extract one member with ->>, whatever its size in a file. */
+static bool may_expand_to_json(const struct sc_sql_view *view)
+{
+	if (!sc_sql_contains(sc_span_str(view->sql->script), "-> json"))
+		return false;
+	for (size_t i = 0; i < view->columns->count; i++)
+		if (sc_chunk_width(&view->columns->fields[i]) > WIDE_FIELDS)
+			return true;
+	return false;
+}
+
 int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)
 {
 	struct sc_sql_view *view = &sql->views[index];
@@ -98,6 +112,8 @@ int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)
 		return rc;
 	if (view->columns->msg_clash)
 		sc_sql_warn(sql, &view->columns->warning);
+	if (view->part_count && may_expand_to_json(view))
+		sql->large_rows = true;
 	view->rows.columns = view->columns;
 	view->rows.json_type = true;
 	rc = sc_rows_register(sql->db, view->function, &view->rows, err);

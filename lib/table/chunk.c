@@ -9,6 +9,8 @@
 #include "table/vector_internal.h"
 
 #define CHUNK_BYTES (1u << 20) /* of JSON: large rows end a chunk early */
+/* So do wide rows: DuckDB needs over 100 bytes to turn a value into JSON, even a null. */
+#define CHUNK_VALUES (1u << 19)
 
 struct output {
 	struct sc_vector vector;  /* without a field if the query does not use the column */
@@ -34,9 +36,19 @@ struct sc_chunk {
 	struct output outputs[]; /* one for each column of the table */
 };
 
+size_t sc_chunk_width(const struct sc_iceberg_field *field)
+{
+	size_t width = 1;
+
+	for (size_t i = 0; i < field->child_count; i++)
+		width += sc_chunk_width(&field->children[i]);
+	return width;
+}
+
 struct sc_chunk *sc_chunk_new(const struct sc_columns *columns, duckdb_init_info info)
 {
 	struct sc_chunk *c = sc_calloc(1, sizeof(*c) + columns->count * sizeof(c->outputs[0]));
+	size_t width = 0;
 
 	if (!c)
 		return NULL;
@@ -50,11 +62,14 @@ struct sc_chunk *sc_chunk_new(const struct sc_columns *columns, duckdb_init_info
 		if (at >= columns->count)
 			continue; /* a placeholder, in a query that only counts rows */
 		c->outputs[at].position = i;
+		width += sc_chunk_width(&columns->fields[at]);
 		if (sc_vector_init(&c->outputs[at].vector, &columns->fields[at], &c->shared) < 0) {
 			sc_chunk_free(c);
 			return NULL;
 		}
 	}
+	if (width > CHUNK_VALUES / c->rows_max)
+		c->rows_max = CHUNK_VALUES / width;
 	return c;
 }
 

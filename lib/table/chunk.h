@@ -16,6 +16,9 @@
 
 struct sc_chunk;
 
+/* How many vectors a chunk needs for FIELD and all that is nested in it. */
+size_t sc_chunk_width(const struct sc_iceberg_field *field);
+
 /* INFO names the used columns. NULL: out of memory. */
 struct sc_chunk *sc_chunk_new(const struct sc_columns *columns, duckdb_init_info info);
 void sc_chunk_free(struct sc_chunk *chunk);

@@ -62,6 +62,42 @@ piped() {
 	sed 's/ufffd/ud800/' mixed | sc-sql - --format rows 'SELECT log FROM log' | diff - mixed
 }
 
+@test "nested values may be spelled in any way, and keys keep names that a table cannot use" {
+	cat >odd <<-'ROWS'
+		{ "a" : { "x" : 0, "\u0078" : 1, "l" : [ {"y":[-0, 0.5]}, null, {} ] }, "a.x" : 2 }
+		null
+		{"streamcast_ts":3,"a":{"x":9},"a":{"m":{"1":4,"1":5}}}
+		{"a":{"x":9},"\u0061":{"x":6}}
+	ROWS
+	sc-sql odd --format rows 'SELECT (a.x, [e.y FOR e IN a.l], a.m, "a.x", streamcast_ts) FROM log' >got
+	diff - got <<-'ROWS'
+		[1,[[-0.0,0.5],null,null],null,2,null]
+		[null,null,null,null,null]
+		[null,null,{"1":5},null,3]
+		[6,null,null,null,null]
+	ROWS
+}
+
+@test "the members of null structs are null, also in long lists" {
+	jq -nc 'range(3000) | {s: (if . % 3 == 0 then {t: {n: ., l: [{u: {v: [.]}}, null, {}, null]}} else null end)}' >sparse
+	run -0 sc-sql sparse 'SELECT count(s.t.n) n, sum(s.t.n) s, count(s.t.l) l FROM log;
+		SELECT count(*) n, count(e.u.v) v, sum(e.u.v[1]) s FROM (SELECT unnest(s.t.l) e FROM log)'
+	[[ $output == $'{"n":1000,"s":1498500,"l":1000}\n{"n":4000,"v":1000,"s":1498500}' ]]
+}
+
+@test "hundreds of nested fields fit the default memory, from a file and from a table" {
+	jq -nc 'range(6000) | {p: {n: ., q: {"k\(. % 30)": ([{"f\(range(20))": ("x" * 90)}] | add)}}}' >wide
+	sc-sql wide --format parquet 'FROM log' >pq
+	run -0 sc-sql pq 'SELECT count(*) n, sum(length(p.q.k29.f19)) s FROM log'
+	[[ $output == '{"n":6000,"s":18000}' ]]
+	sc-log append -q --create t <wide
+	sc-seal t --force --table --infer
+	for input in wide t; do
+		run -0 sc-sql "$input" --infer "SELECT sum((p->>'n')::INT) s FROM log"
+		[[ $output == '{"s":17997000}' ]]
+	done
+}
+
 @test "rows that may not be meant get a warning, whose advice works" {
 	run -0 --separate-stderr piped 'a,b\n1,2\n,\n,\n' 'SELECT count(*) n FROM log; FROM log WHERE a IS NOT NULL'
 	[[ $output == $'{"n":3}\n{"a":1,"b":2}' && $stderr == *'line 3 has only delimiters'* ]]
