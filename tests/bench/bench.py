@@ -34,6 +34,7 @@ from pipeline import pipeline_benches
 from recording import recording_benches
 from replication import bench_replication
 from search import bench_search
+from sql_pipe import bench_sql_pipe
 from streams import bench_streams
 from subscribers import bench_idle, bench_sub
 from s3_query import bench_s3_query
@@ -547,6 +548,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "table": lambda b: bench_table(b, record, missing), "cluster": lambda b: bench_cluster(b, record, missing),
            "replication": lambda b: bench_replication(b, record, missing),
            "s3_query": lambda b: bench_s3_query(b, record),
+           "sql_pipe": lambda b: bench_sql_pipe(b, record),
            "s3_replay": lambda b: bench_s3_replay(b, record, missing),
            "archive_age": lambda b: bench_archive_age(b, record),
            "durable": lambda b: bench_durable(b, record, missing),
