@@ -96,22 +96,6 @@ int sc_archive_check_apart(const struct sc_archive *archive, struct sc_err *err)
 	return SC_E_CONFIG;
 }
 
-static bool has_file(const char *directory, const char *name)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	return snprintf(path, sizeof(path), "%s/%s", directory, name) < PATH_MAX &&
-	       stat(path, &st) == 0;
-}
-
-bool sc_archive_is_directory(const char *path)
-{
-	/* Each of the two has another file that stands in for it. */
-	return (has_file(path, SC_ARCHIVE_LOG) || has_file(path, SC_LOG_SETTINGS_COPY)) &&
-	       (has_file(path, SC_ARCHIVE_EPOCH) || has_file(path, SC_ARCHIVE_LIST));
-}
-
 /* The directory of the file:// URL that ends at END. */
 static bool stat_url(const char *url, const char *end, struct stat *ret_stat)
 {

@@ -23,9 +23,6 @@ int sc_archive_check_name(const char *name, struct sc_err *err);
 int sc_archive_url(const char *folder, const char *name, struct sc_bytes *url, struct sc_bytes *shown,
 		   struct sc_err *err);
 
-/* Is PATH the directory of one log's archive? A log's own directory is not. */
-bool sc_archive_is_directory(const char *path);
-
 /*
  * Sets the hint for a new log at PATH that was started in place of a lost one. RESTORE is the command
  * that brings the lost one back. HAS_SCHEMA: that one has a schema, which the new rows may not fit.

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "archive/archive_url.h"
+#include "log/directory.h"
 #include "sql/sql_internal.h"
 #include "sql/token.h"
 #include "table/chunk.h"
@@ -18,7 +19,7 @@ static int open_history(struct sc_sql_view *view, const char *location, struct s
 {
 	const struct sc_sql_options *o = view->sql->options;
 	struct sc_rows *rows = &view->rows;
-	bool is_archive = sc_store_is_url(location) || sc_archive_is_directory(location);
+	bool is_archive = sc_log_is_archive(location);
 	int rc = 0;
 
 	rows->place = location;

@@ -18,7 +18,7 @@ teardown() { sc_teardown; }
 		[[ ${#lines[@]} == 1 && $output == *--pairs*--bare* ]]
 		same in <(sc-log read "nested-$log" --payload)
 		[[ -z $(sc-log append -q --bare "nested-$log" <in 2>&1) ]]
-		sc-log append --create --pairs "copy-$log" <in 2>&1 | cmp - in
+		same in <(sc-log append --create --pairs "copy-$log" <in 2>&1)
 	done
 	run -0 sc-log append -q t <<<$'[17,[1,2]]\n[17,"hb"]\n[17,"te",{}]\n[18,5,{}]'
 	[[ -z $output ]]
