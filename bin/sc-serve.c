@@ -364,7 +364,7 @@ static const struct sc_example examples[] = {
 	{ NULL, NULL },
 };
 
-static const int statuses[] = { 1, 65, 66, 69, 70, 73, 74, 75, 77, 78, 79, 80, 0 };
+static const int statuses[] = { 1, 65, 66, 69, 70, 73, 74, 75, 76, 77, 78, 79, 80, 0 };
 
 SC_PROGRAM("sc-serve", "fan logs out to WebSocket subscribers, with replay from any offset",
 	   "Serves each LOG, and each log in --dir, at ws://HOST:PORT/NAME. NAME defaults to the "
