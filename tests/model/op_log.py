@@ -1,5 +1,6 @@
 """Operations on one log: appending, sealing, deleting rows, and changing or replacing the log."""
 
+import functools
 import json
 import os
 import shlex
@@ -17,7 +18,29 @@ from state import Log, World, row_id
 @operation(10, always=True, beside="watcher routine")
 def append(world: World, log: Log) -> None:
     options = store_option(world, log) + interval_option(world, "20ms", 0.1)
-    run(world, f"sc-log append {log.path}{options}", batch(world), insist=True)
+    imports = world.variants.random() < 0.15 and world.shell.supports("sc-log append", "import")
+    via = functools.partial(import_rows, world, log) if imports and not log.store else None
+    run(world, f"sc-log append {log.path}{options}", batch(world), insist=True, via=via)
+
+
+def import_rows(world: World, log: Log, append: Command) -> Result:
+    """An import of rows that are dated now is an append, except that it refuses a log that is ahead of the clock."""
+
+    def dated(time: int) -> Command:
+        return Command(f"{append} --mirror", [f"[null,{time},{line}]" for line in append.stdin])
+
+    def is_too_old(result: Result) -> bool:
+        return result.status == 65 and "sort the input" in result.error.get("next", "")
+
+    result = world.shell.run(dated(world.shell.now))
+    if is_too_old(result):
+        result = world.shell.run(append)
+        last = world.shell.query(f"sc-log tail {log.path} --lines 1 --times").lines
+        if result.status == 0 and last and json.loads(last[0])[1] <= (world.shell.now + 60) * 10**6:
+            world.fault("no-cause", f"{append} --mirror refused rows that are in order")
+    elif result.status == 0 and world.shell.run(dated(world.shell.now - 61)).status == 0:
+        world.fault("accepted", f"{append} --mirror changed the times of its rows by over a minute")
+    return result
 
 
 def interval_option(world: World, interval: str, chance: float) -> str:

@@ -40,8 +40,31 @@ def check_merge(world: World) -> None:
             world.fault("hidden", f"{command} does not print the rows of {path}")
 
 
+def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
+    """sc-log verify and info agree with the model about an intact archive, and verify fails on a damaged one."""
+    if not archive.tip or world.incident or not world.shell.supports("sc-log info", "archive,"):
+        return
+    view, url = view_of_archive(archive), files.url(archive.path)
+    world.shell.note(f"sc-log verify {url}; sc-log info {url}")
+    verify, info = (world.shell.query(f"sc-log {name} {url} --json") for name in ("verify", "info"))
+    if view.lost and verify.status == 0:
+        world.fault("hidden", f"sc-log verify {url} passed without the rows {spans(view.lost)}")
+    if view.lost or view.excused or not archive.rows:
+        return
+    offsets = [row.offset for row in archive.rows]
+    for name, result in ("verify", verify), ("info", info):
+        if result.status:
+            world.fault("no-cause", f"sc-log {name} {url} failed, and the model finds nothing wrong; {result}")
+            continue
+        report = json.loads(result.lines[0])
+        is_counted = report["rows"] in (None, len(offsets))  # info cannot count from the middle of a file
+        if not is_counted or (report["first"], report["last"]) != (min(offsets), max(offsets)):
+            world.fault("hidden", f"sc-log {name} {url} does not report the rows {spans(archive.rows)}: {report}")
+
+
 @operation(1)
 def read_and_verify(world: World, log: Log) -> None:
+    inspect_archive(world, world.archive(log.archive))
     if world.shell.supports("sc-catchup", "--names"):
         check_merge(world)
     if not causes.damaged_rows(world, log):
@@ -67,6 +90,7 @@ def query(world: World, log: Log) -> None:
     if world.incident and world.incident.kind == "table" or causes.is_forked(log):
         return
     archive = world.archive(log.archive)
+    inspect_archive(world, archive)
     if archive.tip and world.chance(0.4):
         select(world, archive.path, view_of_archive(archive))
     else:
