@@ -1,5 +1,5 @@
 # A log uses only the archive that it records: an empty, different or older one is refused, and each refusal has a way out.
-# shellcheck disable=SC2154,SC2034 # bats and the helpers set and read variables
+# shellcheck disable=SC2154,SC2034,SC2030,SC2031 # bats and the helpers set and read variables
 
 load ../lib/common
 load ../interop/s3mock
