@@ -416,6 +416,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 		run -64 --separate-stderr sc-seal "sub/$name" --force --archive "$shelf"
 		[[ $stderr == *"rename the log's directory"* ]]
 	done
-	run -64 --separate-stderr sc-log verify "$shelf/t"
+	run -66 sc-log verify "$shelf/t"
+	run -64 --separate-stderr sc-log reindex "$shelf/t"
 	[[ $stderr == *sc-catchup* && $stderr != *create* ]]
 }
