@@ -160,8 +160,8 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 	sc_tables_record_read(r->target->log, &record, NULL); /* the table hook reports errors */
 	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
 	r->keep_archive = less_table(r->limits.keep[SC_RETAIN_ARCHIVE], &record.archive);
-	r->spares_backup = has_limit(&r->keep) &&
-			   sc_log_is_spared_backup(r->target->log, has_limit(&r->o->keep));
+	r->is_limited_backup = has_limit(&r->keep) && sc_log_is_backup(r->target->log);
+	r->spares_backup = r->is_limited_backup && !has_limit(&r->o->keep);
 	if (r->spares_backup)
 		r->keep = (struct sc_keep){ .age_us = 0 };
 	return rc;

@@ -218,9 +218,14 @@ static void warn_of_backup(const struct sc_round *r)
 {
 	struct sc_err warning;
 
-	sc_err_set(&warning, SC_E_PARTIAL, "not applying retention to", "it is a backup");
+	sc_err_set(&warning, SC_E_PARTIAL,
+		   r->spares_backup ? "not applying retention to" : "applying retention to",
+		   "it is a backup");
 	sc_log_err(r->target->log, &warning);
-	sc_err_next(&warning, "to delete rows of it, use sc-log trim");
+	if (r->spares_backup)
+		sc_err_next(&warning, "to delete rows of it, use sc-log trim");
+	else
+		sc_err_next(&warning, "to keep its rows, run without --keep-local and --keep-rows");
 	r->o->store.warn(&warning);
 }
 
@@ -232,7 +237,7 @@ static void warn_of_limits(const struct sc_round *r)
 	    (t->warned_us && sc_mono_us() - t->warned_us < WARN_US))
 		return;
 	t->warned_us = sc_mono_us();
-	if (r->spares_backup)
+	if (r->is_limited_backup)
 		warn_of_backup(r);
 	sc_health_warn_of_limits(t->log, t->archive, r->o->store.warn);
 }

@@ -113,7 +113,8 @@ struct sc_round {
 	struct sc_jump clock;
 	bool withheld;            /* rows are kept because the clock has jumped */
 	struct sc_keep keep, keep_archive; /* the limits, less the tables' share of the size */
-	bool spares_backup;                /* the local limits are ignored, because the log is a backup */
+	bool is_limited_backup;            /* the log is a backup, and has a local limit */
+	bool spares_backup;                /* that limit is ignored, because it is only inherited */
 	uint64_t floor;           /* retention removes the rows below it; 0: none */
 	uint64_t sealed_next;     /* after the last row in a local segment; 0: there is none */
 	bool uploaded;            /* the archive has every local segment */

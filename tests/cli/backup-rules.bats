@@ -10,15 +10,17 @@ teardown() { sc_teardown; }
 
 first() { sc-log info --json "$1" | jq .first; }
 
-@test "retention spares a backup until it is restored, and no takeover is advised" {
+@test "a limit that is given for a backup applies with a warning, and no takeover is advised" {
 	three
 	seq 3001 3005 | sc-log append -q t
 	sc-log backup t bk/t
 	sc-log check bk/t
-	run -0 sc-seal bk/t --force --keep-rows 1
-	[[ $output == *'it is a backup'*'sc-log trim'* ]]
+	sc-seal bk/t --force
 	equal "$(first bk/t)" 1
 	sc-log trim bk/t --before 1001
+	run -0 sc-seal bk/t --keep-rows 1000
+	[[ $output == *'it is a backup'*'without --keep-local'* ]]
+	equal "$(first bk/t)" 2001
 	run -77 --separate-stderr sc-seal bk/t --archive A --json
 	[[ $stderr != *--take-over* ]]
 	follow 'sc-log restore'

@@ -313,8 +313,8 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
-        only_inherits = local.has_inherited_limit and not self.was_given_limit
-        if only_inherits or local.is_backup and not self.log.store:
+        is_backup = local.has_inherited_limit or local.is_backup and not self.log.store
+        if is_backup and not self.was_given_limit:
             if deleted := self.local.rows - local.rows:
                 self.fault("deleted", f"deleted the rows {spans(deleted)} from a backup")
             return

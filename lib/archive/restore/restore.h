@@ -70,9 +70,9 @@ int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 			  const struct sc_restore_options *options, struct sc_restore_report *ret_report,
 			  struct sc_err *err);
 /*
- * Whether local retention spares LOG: sc_log_backup made it, and nothing has restored it or appended to it
- * since. Unless its original owned an archive, that holds only for a run that was given no local limit.
+ * Whether sc_log_backup made LOG from a log that owns an archive or records a local limit, and nothing has
+ * restored it or appended to it since.
  */
-bool sc_log_is_spared_backup(struct sc_log *log, bool limit_given);
+bool sc_log_is_backup(struct sc_log *log);
 
 #endif

@@ -398,11 +398,11 @@ int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 }
 
 /* A restore skips offsets, so the log is no longer a backup then, even without its archive. */
-bool sc_log_is_spared_backup(struct sc_log *log, bool limit_given)
+bool sc_log_is_backup(struct sc_log *log)
 {
 	struct sc_archive_record record = { .epoch = 0 };
 	struct sc_log_state state;
-	uint64_t next = limit_given ? 0 : sc_settings_of(log)->backup_next;
+	uint64_t next = sc_settings_of(log)->backup_next;
 
 	if (!sc_log_store(log) && sc_archive_record_read(log, &record, NULL) == 0 && !record.epoch)
 		next = MAX(next, record.backup_next);
