@@ -42,6 +42,7 @@ enum sc_fast_op {
 	SC_FAST_OBJECT, SC_FAST_MEMBER,
 	/* binary operators, from the lowest precedence to the highest */
 	SC_FAST_PIPE, SC_FAST_COMMA, SC_FAST_ALTERNATIVE, SC_FAST_OR, SC_FAST_AND, SC_FAST_COMPARE,
+	SC_FAST_SUM,
 };
 
 struct sc_fast_node {
@@ -53,6 +54,7 @@ struct sc_fast_node {
 		struct sc_span name; /* FIELD, MEMBER */
 		int64_t index;
 		unsigned orders;     /* COMPARE */
+		bool subtracts;      /* SUM */
 	};
 };
 
@@ -83,7 +85,7 @@ struct sc_fast {
 	bool newlines;   /* the input has line breaks between tokens */
 	bool small;      /* one of many, so it has a lower limit of values */
 	size_t digits_len;
-	char digits[16384]; /* results of fromdate_us */
+	char digits[16384]; /* computed integers */
 };
 
 /* Fills a zeroed PROGRAM. Returns NULL, or the position in SOURCE of what is unsupported. */

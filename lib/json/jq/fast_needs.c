@@ -57,6 +57,7 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 	case SC_FAST_COMMA:
 	case SC_FAST_ALTERNATIVE:
 	case SC_FAST_COMPARE:
+	case SC_FAST_SUM:
 		need_whole(trace(p, n->left, input));
 		need_whole(trace(p, n->right, input));
 		return NULL;

@@ -134,10 +134,17 @@ static struct sc_fast_node *subscript(struct parser *ps)
 	return n;
 }
 
+static bool at_exponent(const char *p)
+{
+	if ((p[0] | 0x20) != 'e')
+		return false;
+	return sc_scan_is_digit(p[1] == '+' || p[1] == '-' ? p[2] : p[1]);
+}
+
 static bool at_field(const char *p)
 {
-	/* libjq 1.6 reads .e1 as a malformed number. */
-	if (p[0] != '.' || ((p[1] | 0x20) == 'e' && sc_scan_is_digit(p[2])))
+	/* libjq 1.6 reads .e1 and .e+1 as malformed numbers. */
+	if (p[0] != '.' || at_exponent(p + 1))
 		return false;
 	return p[1] == '"' || name_length(p + 1);
 }
@@ -265,6 +272,22 @@ static struct sc_fast_node *term(struct parser *ps)
 	return n;
 }
 
+/* Terms with + or - between them, grouped to the left. */
+static struct sc_fast_node *sum(struct parser *ps)
+{
+	struct sc_fast_node *n = term(ps);
+
+	for (;;) {
+		const bool subtracts = consume(ps, "-");
+
+		if (!subtracts && !consume(ps, "+"))
+			return n;
+		n = node(ps, SC_FAST_SUM, n);
+		n->subtracts = subtracts;
+		n->right = term(ps);
+	}
+}
+
 /* Comparisons do not chain. The other operators are associative, and are grouped to the right. */
 static struct sc_fast_node *expression(struct parser *ps, enum sc_fast_op level)
 {
@@ -285,14 +308,14 @@ static struct sc_fast_node *expression(struct parser *ps, enum sc_fast_op level)
 		{ "<", SC_FAST_COMPARE, SC_FAST_LESS },
 		{ ">", SC_FAST_COMPARE, SC_FAST_GREATER },
 	};
-	struct sc_fast_node *n = level == SC_FAST_COMPARE ? term(ps) : expression(ps, level + 1);
+	struct sc_fast_node *n = level == SC_FAST_COMPARE ? sum(ps) : expression(ps, level + 1);
 
 	for (size_t i = 0; i < SC_COUNT(operators); i++) {
 		if (operators[i].op != level || !consume(ps, operators[i].token))
 			continue;
 		n = node(ps, level, n);
 		n->orders = operators[i].orders;
-		n->right = level == SC_FAST_COMPARE ? term(ps) : expression(ps, level);
+		n->right = level == SC_FAST_COMPARE ? sum(ps) : expression(ps, level);
 		break;
 	}
 	return n;

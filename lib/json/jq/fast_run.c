@@ -12,6 +12,7 @@
 #define STEPS_MIN 2048
 #define STEPS_PER_BYTE 16
 #define STEPS_MAX (1 << 24)
+#define ADDEND_LEN_MAX 14
 
 static const struct sc_fast_value constants[] = {
 	[SC_JSON_NULL] = { .text = { "null", 4 }, .kind = SC_JSON_NULL },
@@ -134,18 +135,48 @@ static bool eval_tonumber(struct sc_fast *f, uint32_t input)
 	return sc_fast_is_number(json.kind) && push_new(f, &number);
 }
 
-static bool eval_fromdate_us(struct sc_fast *f, const struct sc_fast_value *v)
+static bool push_integer(struct sc_fast *f, int64_t value)
 {
 	struct sc_fast_value number = { .kind = SC_JSON_INTEGER };
 	char *digits = f->digits + f->digits_len;
-	int64_t us;
 
-	if (v->kind != SC_JSON_STRING || sizeof(f->digits) - f->digits_len < 20 ||
-	    !sc_jq_parse_time(sc_fast_unquote(v->text), &us))
+	if (sizeof(f->digits) - f->digits_len < 20)
 		return false;
-	number.text = sc_span(digits, sc_i64_digits(digits, us));
+	number.text = sc_span(digits, sc_i64_digits(digits, value));
 	f->digits_len += number.text.len;
 	return push_new(f, &number);
+}
+
+static bool eval_fromdate_us(struct sc_fast *f, const struct sc_fast_value *v)
+{
+	int64_t us;
+
+	return v->kind == SC_JSON_STRING && sc_jq_parse_time(sc_fast_unquote(v->text), &us) &&
+	       push_integer(f, us);
+}
+
+/* Only short integers, whose sum libjq neither rounds nor prints with an exponent or as -0. */
+static bool eval_addend(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input,
+			int64_t *ret_addend)
+{
+	const struct sc_fast_value *v;
+	uint32_t value;
+
+	if (!eval_one(f, n, input, &value))
+		return false;
+	v = &f->values[value];
+	if (v->kind != SC_JSON_INTEGER || v->text.len > ADDEND_LEN_MAX || sc_span_is(v->text, "-0"))
+		return false;
+	return sc_i64_parse(v->text, ret_addend);
+}
+
+static bool eval_sum(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	int64_t left, right;
+
+	if (!eval_addend(f, n->left, input, &left) || !eval_addend(f, n->right, input, &right))
+		return false;
+	return push_integer(f, n->subtracts ? left - right : left + right);
 }
 
 /* Replaces the results from BASE with a container of copies. MEMBER has the keys of an object. */
@@ -307,6 +338,8 @@ static bool eval(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input
 		return eval_logic(f, n, input);
 	case SC_FAST_COMPARE:
 		return eval_compare(f, n, input);
+	case SC_FAST_SUM:
+		return eval_sum(f, n, input);
 	case SC_FAST_MEMBER:
 		break;
 	}

@@ -189,6 +189,16 @@ TEST(common_programs_stay_on_the_fast_path)
 			   200) >= 90);
 }
 
+TEST(sums_agree)
+{
+	random_state = 5;
+	CHECK(compare_rows("(.a | tonumber) - .b + 1, -1 - -2-.b < .b+1, {c: (.b - .b)}",
+			   "{\"a\":\"1@D\",\"b\":-9@D}", 200) >= 90);
+	compare_rows(".a + .b, .a - .b", "{\"a\":@N,\"b\":@N}", 3000);
+	compare_rows(".a? + .b[]?", "@R", 500);
+	CHECK_INT(compare_rows(".[0] + .[0], .[0] + 1", "[99999999999999]", 1), 100);
+}
+
 TEST(unusual_programs_and_rows_agree)
 {
 	static const char *const programs[] = { "[., (1 | 2)]", "[(., {a: 1}) | []]",
