@@ -232,7 +232,8 @@ long_log() {
 	printf '{"stream":"x@trade","data":{"e":"trade","s":"X","t":%s}}\n' 3 4 9 >binance-futures.jsonl
 	for venue in okx binance-futures; do
 		feed want 1 file $venue.jsonl
-		BINANCE_REST_URL=${url/ws/http} run -1 sc-capture --options-file "$books/$venue.options" "$url" -n 3 --log $venue
+		BINANCE_REST_URL=${url/ws/http} run -1 sc-capture --options-file "$books/$venue.options" "$url" -v -n 3 --log $venue
+		[[ $output == *'--sequence uses the fast path'* && $output != *'--sequence uses libjq'* ]]
 		[[ $(sc-sql $venue --format json "SELECT count(*) AS n FROM log_outages WHERE kind = 'gap'") == '{"n":1}' ]]
 	done
 }
@@ -347,9 +348,12 @@ long_log() {
 	{ busy 14 24 && depth 25 25 ''; } | sc-log append -q log
 	book-checkpoint binance log
 	[[ $(sc-log info --json log-books | jq .rows) == 2 ]]
-	[[ $(bids binance log A -n 2) == '9x1 8x2' ]]
+	run -0 --separate-stderr bids binance log A -n 2
+	[[ $output == '9x1 8x2' && $stderr == *"move 'log-books' and its archive away and run book-checkpoint" ]]
 	sc-log read log --from 5 --times | sc-log append -q --create --mirror recent
 	mv log-books recent-books
+	book-checkpoint binance log
+	[[ $(bids binance log A -n 2 2>&1) == '9x1 8x2' ]]
 	[[ $(bids binance recent A -n 2) == '9x1 8x1' ]]
 	rest 25 '["9","1"],["8","2"]' | sed p | sc-log append -q recent
 	[[ $(bids binance recent A -n 2) == '9x1 8x2' ]]

@@ -41,6 +41,10 @@ class History:
             if checkpoint and checkpoint.before > offset and self.restore(checkpoint):
                 if self.book.outdated and not recording.missing(offset, checkpoint.before)[0]:
                     self.book = Book()  # an outdated checkpoint is used only in place of missing rows
+                    warn(
+                        f"warning: the checkpoint of '{symbol}' depends on an earlier release, so this query is slower; "
+                        f"to rebuild it, move '{self.checkpoints.log}' and its archive away and run book-checkpoint"
+                    )
                 else:
                     offset = checkpoint.before
         self.events = recording.events(offset, stop, symbol)
