@@ -135,6 +135,9 @@ int sc_feed_negotiate_ended(struct sc_capture *c, struct sc_client_ended *ended,
 	struct sc_feed_negotiation *n = &c->negotiation;
 
 	if (ended->was_open && !c->stream.no_feed.code) {
+		/* Cut off before its first line, it may have been an error page. */
+		if (c->stream.unproven && !ended->complete)
+			return 0;
 		n->settled = true;
 		n->undeclared |= n->format == SC_CLIENT_UNDECLARED;
 		sc_err_clear(&n->refusal);

@@ -98,6 +98,12 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	prints <(echo 3) capture "${url/http/ws}" --sse -n 1
 }
 
+@test "a response that is cut off before its first line does not decide the kind of feed" {
+	feed http "$ok"$'application/json\r\nContent-Length: 99'"$end"'{"err' next http "$jsonl"$'1\n'
+	prints <(echo 1) capture -n 1
+	saw 'request Upgrade:' websocket websocket
+}
+
 @test "a document is no feed unless its type is requested, and its POST is not repeated" {
 	feed http "$json"$'{\n "a": 1\n}\n' next http "$json" next http "${json}secret" next http "$json{}" \
 		next http "$ok"$'application/json\r\nContent-Length: 4'"$end"$'[1]\n'
