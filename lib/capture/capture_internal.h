@@ -30,8 +30,8 @@ struct sc_feed_file {
 	const char *path;
 	struct sc_bytes messages; /* such a list */
 	struct stat version;      /* before the last attempt to read it; zero if it was missing */
-	struct sc_bytes sent;     /* with --send-follow, all that this connection got from it */
-	size_t removed, reported; /* how many of those it lacks: now, and when it was last at rest */
+	struct sc_bytes sent;     /* with --send-follow, what this connection got from it */
+	size_t removed;           /* how many of those it lacks; they are soon forgotten */
 	int64_t changed_us;
 };
 

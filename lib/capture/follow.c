@@ -62,21 +62,21 @@ static int compare(struct sc_span before, struct sc_span after, struct sc_bytes 
 	return rc;
 }
 
-static void report_removals(struct sc_capture *c, struct sc_feed_file *file)
+/* A message that stays out of the file was removed on purpose, and is new if it comes back. */
+static int forget_removals(struct sc_capture *c, struct sc_feed_file *file)
 {
 	char text[1200];
 
-	if (sc_mono_us() - file->changed_us < REWRITE_US)
-		return;
-	if (file->removed > file->reported) {
-		snprintf(text, sizeof(text),
-			 "messages that were removed from '%s' stay in effect until a reconnect, "
-			 "and are not sent again if you put them back; to unsubscribe now, append "
-			 "the feed's request for that",
-			 file->path);
-		sc_pipe_warning(c, text);
-	}
-	file->reported = file->removed;
+	if (!file->removed || sc_mono_us() - file->changed_us < REWRITE_US)
+		return 0;
+	snprintf(text, sizeof(text),
+		 "messages that were removed from '%s' stay in effect until a reconnect; to "
+		 "unsubscribe now, append the feed's request for that",
+		 file->path);
+	sc_pipe_warning(c, text);
+	file->removed = 0;
+	sc_bytes_wipe(&file->sent);
+	return sc_bytes_put(&file->sent, file->messages.data, file->messages.len);
 }
 
 static int queue_additions(struct sc_capture *c, struct sc_feed_file *file)
@@ -102,16 +102,17 @@ static void poll_files(void *arg)
 		return;
 	for (size_t i = 0; i < c->o->send_files.count; i++) {
 		struct sc_feed_file *file = &c->sender.files[i];
+		const bool changed = !sc_feed_file_is_pipe(file->path) &&
+				     has_changed(file->path, &file->version);
+		int rc = changed ? queue_additions(c, file) : forget_removals(c, file);
 
-		report_removals(c, file);
-		if (sc_feed_file_is_pipe(file->path) || !has_changed(file->path, &file->version))
-			continue;
-		if (queue_additions(c, file) < 0) {
+		if (rc < 0) {
 			sc_err_nomem(&err, TRIED);
 			sc_pipe_give_up(&c->pipe, &err);
 			return;
 		}
-		sc_feed_sender_continue(c);
+		if (changed)
+			sc_feed_sender_continue(c);
 	}
 }
 

@@ -196,7 +196,7 @@ int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
 
 		sc_feed_sender_reread(c, file);
 		sc_bytes_wipe(&file->sent);
-		file->removed = file->reported = 0;
+		file->removed = 0;
 		rc = sc_bytes_put(&s->opening, file->messages.data, file->messages.len);
 		if (rc == 0 && c->o->send_follow)
 			rc = sc_bytes_put(&file->sent, file->messages.data, file->messages.len);

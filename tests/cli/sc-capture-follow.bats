@@ -62,8 +62,20 @@ replace() { # LINE...
 	warned "removed from 'subs' stay in effect"
 	printf '%s\n' a end >>subs
 	got end
-	saw got a b c d end
+	saw got a b c d a end
 	saw asked /
+}
+
+@test "a file that is rewritten in steps repeats nothing" {
+	feed
+	replace a
+	follow
+	got a
+	echo b >subs
+	got b
+	printf '%s\n' a end >>subs
+	got end
+	saw got a b end
 }
 
 @test "a line that cannot be sent does not end the capture, and can be corrected" {

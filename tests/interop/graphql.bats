@@ -32,9 +32,7 @@ subscriptions() { # FIRST_TICK...
 	wait_for has capture.out connection_ack
 	subscriptions 1 >subs
 	wait_for has capture.out '"tick":2'
-	: >subs
-	wait_for has capture.err "removed from 'subs'"
-	subscriptions 1 3 >subs
+	{ sleep 0.3 && subscriptions 1 3; } >subs # a script that takes a moment
 	wait_for has capture.out '"tick":4'
 	prints <(echo connection_ack && seq 4) jq -r '.payload.data.tick // .type' capture.out
 }
