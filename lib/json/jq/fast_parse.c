@@ -138,7 +138,9 @@ static bool at_exponent(const char *p)
 {
 	if ((p[0] | 0x20) != 'e')
 		return false;
-	return sc_scan_is_digit(p[1] == '+' || p[1] == '-' ? p[2] : p[1]);
+	if (p[1] == '+' || p[1] == '-')
+		p++;
+	return sc_scan_is_digit(p[1]);
 }
 
 static bool at_field(const char *p)
