@@ -176,7 +176,7 @@ static void advise_on_stream(const struct sc_link *l, const struct sc_httphead *
 		sc_err_next(err, "the Content-Type is not text/event-stream%s: check the URL",
 			    l->target.jsonl ? " or JSON Lines" : "");
 	else if (l->target.or_events && l->target.jsonl && !l->target.undeclared)
-		sc_err_next(err, "check the URL, and that any proxy forwards the Upgrade header; "
+		sc_err_next(err, "check the URL; a proxy must forward the Upgrade header; "
 				 "for an HTTP feed, add --sse");
 }
 
