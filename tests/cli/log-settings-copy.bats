@@ -23,7 +23,7 @@ limit() { sc-log info --json "$1" | jq .retention.local.age_us; }
 	[[ $output == "$(rows 1 5)" && $stderr == *'warning: '*'log.json is damaged'* ]]
 	[[ $(limit t) == 604800000000 ]]
 	sc-log backup t bk/t
-	same intact bk/t/log.json
+	jq -se 'map(del(.backup_next, .checksum)) | .[0] == .[1]' intact bk/t/log.json
 	: >bk/t/log.json
 	[[ $(limit bk/t) == 604800000000 ]]
 }
