@@ -53,6 +53,8 @@ prepare_servers() {
 	fi
 	if mentions sc-node && ! mentions sc-broker; then
 		serve 127.0.0.1:1234 sc-broker
+		sc-node ctl subscribe reader orders
+		sc-node ctl subscribe reader jobs
 	fi
 }
 
