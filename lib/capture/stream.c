@@ -150,6 +150,15 @@ int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_s
 	return rc <= 0 ? rc : to_message(c, event, ret_message, err);
 }
 
+/* Without a Content-Length, only the end shows that a line was all. Repeating a POST may have a price. */
+static bool was_document_for_post(const struct sc_capture *c, const struct sc_client_ended *ended)
+{
+	const struct sc_feed_negotiation *n = &c->negotiation;
+	const bool is_guess = !n->settled && n->format == SC_CLIENT_UNDECLARED;
+
+	return c->o->data && is_guess && ended->complete && c->stream.events == 1;
+}
+
 int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
 			  struct sc_span *ret_message, struct sc_err *err)
 {
@@ -162,6 +171,8 @@ int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
 
 	if (end == SC_JSONL_WHOLE)
 		return take_line(c, line, ended->complete, ret_message, err);
+	if (end == SC_JSONL_NOTHING && was_document_for_post(c, ended))
+		return refuse(c, DOCUMENT, SC_SPAN(""));
 	if (end == SC_JSONL_NOTHING)
 		return had_no_line && !may_be_quiet ? refuse(c, "is empty", SC_SPAN("")) : 0;
 	ended->complete = false;

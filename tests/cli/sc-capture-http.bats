@@ -119,6 +119,14 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	done
 }
 
+@test "a POST is not repeated after one line of an undeclared type, whose length was unknown" {
+	feed http "$json"$'{"error":1}\n' next http "$json"$'1\n2\n'
+	run -76 --separate-stderr capture --data x -n 2
+	[[ $output == '{"error":1}' && $stderr == *'single JSON document'* ]]
+	saw body x
+	prints <(printf '1\n2\n1\n') capture --data y -n 3
+}
+
 @test "201 opens a stream only if its type says so, and --exit-on-close 1000 posts once" {
 	feed http "${sse/200/201}"$'data: 1\n\n' next http "${json/200/201}"$'{"id":1}\n'
 	prints <(echo 1) capture --data a --exit-on-close 1000 --retry 0
