@@ -19,7 +19,9 @@ import argparse
 import base64
 import hashlib
 import hmac
+import html
 import json
+import os
 import re
 import threading
 import time
@@ -104,6 +106,10 @@ def checksum(algorithm: str, data: bytes) -> str:
     return base64.b64encode(hashlib.new(algorithm, data).digest()).decode()
 
 
+def is_served(file: Path) -> bool:
+    return os.path.realpath(file).startswith(f"{os.getcwd()}/")
+
+
 def upload_of(file: Path, data: bytes) -> Upload:
     """An older version that a test has put back has its own metadata, as after a restore."""
     versions = VERSIONS.get(file, {"": Upload()})
@@ -151,6 +157,8 @@ class Request:
         return f'"{hashlib.md5(salt + data).hexdigest()}{suffix}"'
 
     def action(self) -> str:
+        if "delete" in self.query:
+            return "DeleteObject"
         if not self.key:
             return "ListBucketMultipartUploads" if "uploads" in self.query else "ListBucket"
         if self.method == "DELETE":
@@ -183,7 +191,7 @@ class Request:
             raise S3Error(400, "ExpiredToken")
         if self.rules.token and self.headers["x-amz-security-token"] != self.rules.token:
             raise S3Error(400, "InvalidToken")
-        if self.action() in self.rules.deny or not self.file.resolve().is_relative_to(Path.cwd()):
+        if self.action() in self.rules.deny or not is_served(self.file):
             raise S3Error(403, "AccessDenied")
 
     def check_body(self) -> None:
@@ -310,6 +318,17 @@ class Request:
             parts.append(element("NextContinuationToken", token))
         return Response(body=element("ListBucketResult", *parts).encode())
 
+    def delete_objects(self) -> Response:
+        """SlateDB deletes its files with this request, even one at a time."""
+        self.check_body()
+        keys = [html.unescape(key) for key in re.findall("<Key>(.*?)</Key>", self.body.decode())]
+        if not all(is_served(self.file / key) for key in keys):
+            raise S3Error(403, "AccessDenied")
+        for key in keys:
+            (self.file / key).unlink(missing_ok=True)
+        deleted = [element("Deleted", element("Key", html.escape(key))) for key in keys]
+        return Response(body=element("DeleteResult", *deleted).encode())
+
     def run(self) -> Response:
         self.authorize()
         match self.action():
@@ -323,6 +342,8 @@ class Request:
                 return Response(body=element("ListMultipartUploadsResult").encode())
             case "AbortMultipartUpload":
                 UPLOADS.pop(self.query["uploadId"], None)
+            case "DeleteObject" if not self.key:
+                return self.delete_objects()
             case "DeleteObject":
                 self.file.unlink(missing_ok=True)
         return Response(204)
