@@ -28,10 +28,8 @@ static int read_store(const struct sc_replica_mark *mark, const struct sc_store_
 
 	if (rc == 0)
 		rc = sc_descriptor_read(site.bucket.store, &site.bucket.descriptor, err);
-	if (rc == 0 && strcmp(site.bucket.descriptor.id, mark->store_id) != 0) {
+	if (rc == 0 && strcmp(site.bucket.descriptor.id, mark->store_id) != 0)
 		rc = sc_err_set(err, SC_E_CONFIG, TRIED, "it is not the store of this replica");
-		sc_err_on(err, "store", mark->store);
-	}
 	if (rc == 0)
 		rc = read_revision(&site, revision, err);
 	sc_site_close(&site);
@@ -59,8 +57,11 @@ int sc_replication_has_latest_settings(struct sc_log *log, const struct sc_store
 		return 1;
 	if (err)
 		snprintf(err->tried, sizeof(err->tried), TRIED);
-	sc_err_next(err,
-		    "no last copy of a row expires until this program can read the store, or runs "
-		    "while sc-log replicate keeps the replica in sync");
+	sc_err_on(err, "store", mark.store);
+	sc_err_next(
+		err,
+		"no last copy of a row expires until this program can read the store, or runs "
+		"while sc-log replicate keeps the replica in sync; if the store has another URL, "
+		"run sc-log replicate --once with that");
 	return rc;
 }

@@ -153,14 +153,16 @@ static int join_store(struct sc_replication *r, struct sc_err *err)
 	return rc;
 }
 
-/* sc-seal checks the name without access to the store. */
-static int record_name(struct sc_replication *r, struct sc_err *err)
+/* sc-seal has only the mark to check the log's name, and to find a store that has moved. */
+static int update_mark(struct sc_replication *r, struct sc_err *err)
 {
 	const struct sc_replica_mark *now = &sc_settings_of(r->log)->replica;
 	struct sc_replica_mark mark;
 
 	sc_site_mark(&r->site, now->revision, &mark);
-	return strcmp(now->name, mark.name) ? sc_replica_set_mark(r->log, &mark, 0, err) : 0;
+	if (!strcmp(now->name, mark.name) && !strcmp(now->store, mark.store))
+		return 0;
+	return sc_replica_set_mark(r->log, &mark, 0, err);
 }
 
 static int start(struct sc_replication *r, struct sc_err *err)
@@ -178,7 +180,7 @@ static int start(struct sc_replication *r, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_log_open(r->o.path, SC_LOG_APPEND, &r->log, err);
 	if (rc == 0)
-		rc = record_name(r, err);
+		rc = update_mark(r, err);
 	if (rc == 0 && r->o.candidate)
 		rc = sc_leader_open(&r->leader, &r->site, err);
 	if (rc == 0)
