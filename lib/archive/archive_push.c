@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "archive/archive_internal.h"
 #include "archive/holdings.h"
+#include "archive/losses.h"
 
 #define TRIED "cannot archive"
 
@@ -175,6 +176,21 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 	return rc < 0 ? rc : sc_holdings_write(archive, err);
 }
 
+/* Whether this replica, or an earlier owner of the archive, has accepted the loss of these rows. */
+static bool was_accepted(struct sc_archive *archive, uint64_t first, uint64_t last)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_err ignored;
+	bool accepted;
+
+	if (!sc_archive_is_dry(archive))
+		(void)sc_archive_losses_learn(archive, &ignored);
+	accepted = sc_losses_read(archive->log, &losses, &ignored) == 0 &&
+		   sc_ranges_reach(&losses.rows[SC_LOSS_ACCEPTED], first) > last;
+	sc_losses_done(&losses);
+	return accepted;
+}
+
 /* A local log dropped these rows on request. The store of a replica still has them, and keeps all
  * later rows too, so there the hole counts as a loss until it is filled or accepted. */
 static void note_hole(struct sc_archive *archive, uint64_t first, uint64_t last,
@@ -184,6 +200,9 @@ static void note_hole(struct sc_archive *archive, uint64_t first, uint64_t last,
 		.first = first, .last = last, .epoch = sc_archive_tag(archive), .unseen = true
 	};
 
+	if (sc_log_store(archive->log) && was_accepted(archive, first, last) &&
+	    sc_holdings_add(archive, first, last + 1, NULL) == 0)
+		return;
 	if (!sc_log_store(archive->log) || sc_archive_shelve(&archive->unseen, &hole, NULL) < 0)
 		sc_archive_tell(o, SC_ARCHIVE_SKIPPED, first, last, 0);
 }

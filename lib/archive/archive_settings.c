@@ -17,6 +17,21 @@ struct stored {
 	bool is_copy;              /* TEXT is that of the second copy */
 };
 
+/* The member "replica" follows the checksum, and has a hash of its own. */
+static bool has_damaged_mark(const struct stored *s)
+{
+	struct sc_settings settings;
+	struct sc_json hash;
+	int rc;
+
+	if (!sc_json_get(&s->root, "replica_hash", &hash))
+		return false;
+	sc_settings_init(&settings);
+	rc = sc_settings_parse(sc_bytes_span(&s->text), SC_ARCHIVE_LOG, &settings, NULL);
+	sc_settings_done(&settings);
+	return rc == SC_E_DATA;
+}
+
 static int read_one(struct sc_archive *archive, const char *name, struct stored *s,
 		    struct sc_store_info *ret_info, struct sc_err *err)
 {
@@ -25,6 +40,8 @@ static int read_one(struct sc_archive *archive, const char *name, struct stored 
 
 	if (rc == 0 && !sc_meta_text(&s->root, "stream_id", id, sizeof(id)))
 		rc = sc_archive_invalid(archive, name, "it has no stream_id", err);
+	if (rc == 0 && has_damaged_mark(s))
+		rc = sc_archive_invalid(archive, name, "its checksum does not match", err);
 	return rc;
 }
 

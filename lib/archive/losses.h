@@ -21,7 +21,7 @@ int sc_archive_losses_list(struct sc_log *log, struct sc_losses *losses, struct 
 void sc_archive_losses_note_dropped(struct sc_log *log, uint64_t first, uint64_t next);
 /* Records what DAMAGE has after the repairs, and the local rows that are back. */
 int sc_archive_losses_update(struct sc_log *log, const struct sc_damage *damage, struct sc_err *err);
-/* For an observer: records the rows before the log's first that the owner has dropped or given up. */
+/* For a replica: records the rows before the log's first that the owner has dropped or given up. */
 int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err);
 /* Records the objects that are back. DAMAGE learns of those whose loss another host has accepted. */
 int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *damage, struct sc_err *err);

@@ -393,3 +393,42 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	eval "${output#*run: }"
 	[[ $(sc-catchup moved/t | wc -l) == 5 ]]
 }
+
+@test "a loss that was accepted at the archive's end stays accepted when any replica continues it" {
+	rows 1 5 | lead a --create
+	seal a
+	rows 6 9 | lead a
+	update b
+	sc-seal --force a/t
+	sc-seal --force b/t
+	sc-log trim a/t --before 10 --drop-unarchived
+	sc-log trim b/t --before 10 --drop-unarchived
+	seal a --accept-loss
+	rows 10 12 | lead b
+	seal b --take-over
+	sc-log check b/t
+	prune b
+	[[ $(first_in_store) == 13 ]]
+}
+
+@test "sc-seal confirms the limits with a moved store once the replica has connected to it" {
+	rows 1 3 | lead a --create
+	sc-seal --force a/t
+	rows 4 6 | lead a
+	mv bucket elsewhere
+	store=file://$PWD/elsewhere
+	rm a/t/replica.state
+	refused 66 'if the store has another URL' sc-seal --force --keep-rows 1 a/t
+	update a
+	rm a/t/replica.state
+	sc-seal --keep-rows 1 a/t
+	[[ $(field a .first) == 4 ]]
+}
+
+@test "the copy stands in for an archived log.json with a damaged store id" {
+	rows 1 3 | lead a --create
+	seal a
+	sed -i 's/"store_id":"./"store_id":"x/' archive/t/log.json
+	sc-log restore -q --copy --archive archive drill/t
+	[[ $(field drill .rows) == 3 ]]
+}
