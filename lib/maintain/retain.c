@@ -146,6 +146,12 @@ static bool has_limit(const struct sc_keep *keep)
 	return keep->age_us || keep->bytes || keep->rows;
 }
 
+/* Of a backup. Recording a local limit there removes the mark. */
+static bool has_inherited_limit(const struct sc_log *log)
+{
+	return sc_settings_of(log)->backup_next != 0;
+}
+
 int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 {
 	struct sc_tables_record record;
@@ -161,7 +167,8 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
 	r->keep_archive = less_table(r->limits.keep[SC_RETAIN_ARCHIVE], &record.archive);
 	r->is_limited_backup = has_limit(&r->keep) && sc_log_is_backup(r->target->log);
-	r->spares_backup = r->is_limited_backup && !has_limit(&r->o->keep);
+	r->spares_backup = r->is_limited_backup && !has_limit(&r->o->keep) &&
+			   has_inherited_limit(r->target->log);
 	if (r->spares_backup)
 		r->keep = (struct sc_keep){ .age_us = 0 };
 	return rc;

@@ -225,7 +225,7 @@ static void warn_of_backup(const struct sc_round *r)
 	if (r->spares_backup)
 		sc_err_next(&warning, "to delete rows of it, use sc-log trim");
 	else
-		sc_err_next(&warning, "to keep its rows, run without --keep-local and --keep-rows");
+		sc_err_next(&warning, "to keep its rows, exclude it from this job");
 	r->o->store.warn(&warning);
 }
 

@@ -19,7 +19,7 @@ first() { sc-log info --json "$1" | jq .first; }
 	equal "$(first bk/t)" 1
 	sc-log trim bk/t --before 1001
 	run -0 sc-seal bk/t --keep-rows 1000
-	[[ $output == *'it is a backup'*'without --keep-local'* ]]
+	[[ $output == *'it is a backup'*'exclude it'* ]]
 	equal "$(first bk/t)" 2001
 	run -77 --separate-stderr sc-seal bk/t --archive A --json
 	[[ $stderr != *--take-over* ]]
@@ -192,4 +192,15 @@ spares_backup() {
 	fails_check archive
 	stderr=$advice follow 'sc-log restore'
 	sc-log check t
+}
+
+@test "a limit that is recorded in the backup itself applies, unlike an inherited one" {
+	three
+	sc-log migrate t --keep-rows 1
+	sc-log backup t bk/t
+	sc-seal bk/t
+	equal "$(first bk/t)" 1
+	sc-log migrate bk/t --keep-rows 2000
+	sc-seal bk/t
+	equal "$(first bk/t)" 1001
 }
