@@ -1,6 +1,7 @@
 """Damages files, and records it so that files.py knows what is intact."""
 
 import os
+import re
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,6 +23,12 @@ class Damage:
         return files.identity(self.path) == self.identity
 
 
+def is_editable(data: bytes, at: int) -> bool:
+    """No checksum covers this byte, so JSON that is still valid cannot be told from an edit. That includes a store's URL."""
+    url = re.search(rb'"replica":\{"store":"([^"]*)', data)
+    return b'"checksum"' not in data or bool(url and url.start(1) <= at < url.end(1))
+
+
 def inflict(world: World, path: str) -> Damage:
     """Like rot on a disk, a flipped byte leaves the file's time unchanged."""
     how = world.pick(world.harms)
@@ -31,8 +38,7 @@ def inflict(world: World, path: str) -> Damage:
     if how == "flipped":
         at = int(world.random.random() * len(used))
         at = next((n for n in range(at, len(used)) if used[n]), at)  # zeros are mostly unused space
-        # Without a checksum, JSON that is still valid cannot be told from an edit.
-        mask = 0xFF if path.endswith(".json") and b'"checksum"' not in data else 0x01
+        mask = 0xFF if path.endswith(".json") and is_editable(data, at) else 0x01
         write = f"printf '\\{data[at] ^ mask:o}' | dd of={path} bs=1 seek={at} conv=notrunc status=none"
         world.shell.sh(f"{write}; touch -r {saved} {path}")
     elif how == "truncated":

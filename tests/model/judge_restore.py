@@ -129,11 +129,10 @@ class Restore(Judge, commands=("sc-log restore",)):
         world.skipped(log, *self.evidence)
         if backup and not self.later:  # that is a takeover, which burns no offsets in the archive, so the next one jumps
             return
-        if self.archive.tip in self.archive.absent:  # the skipped offsets follow lost rows, so nothing shows them to be unused
-            return
         for other in world.logs.values():
             if self.path and other.archive == self.path and world.local(other).owner == self.archive.owner:
                 other.displaced_by = None if other.may_reuse else local.owner
+                other.displaced_after = self.archive.tip
 
     def accept_losses(self, log: Log, local: files.LogFiles) -> None:
         """What the operator has given up stays so, if the archive knows. Like reindex, --partial accepts the log's hole."""

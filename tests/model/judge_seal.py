@@ -13,6 +13,7 @@ from shell import Result
 from state import HOUR, Row, spans
 
 SEAL_AGE = 300  # the default of --age
+ADOPTING = ("--take-over", "--new-archive", "--move-archive")  # these give a backup an archive of its own
 
 
 class Deleting(Judge):
@@ -99,7 +100,7 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def before(self) -> None:
         super().before()
-        self.was_given_limit = self.command.has("--keep-local", "--keep-rows")
+        self.is_spared = self.local.has_inherited_limit and not self.command.has("--keep-local", "--keep-rows")
         self.apply_recorded_limits()
         limits.read_clock(self.world, self.log)
         command, found = self.command, self.found
@@ -197,6 +198,16 @@ class Seal(Deleting, commands=("sc-seal",)):
         options, now = self.standard(last_copy)
         return self.beyond(options, "--keep-archive", row, now)
 
+    def deleted_locally(self, rows: set[Row]) -> None:
+        """A backup ignores a limit that it has only inherited, and obeys any other with a warning."""
+        is_backup = self.local.has_inherited_limit or self.local.is_backup and not self.log.store
+        warns = self.world.keeps_aside and self.result.status == 0 and not self.command.has("--watch", *ADOPTING)
+        if self.is_spared and self.world.local(self.log).has_inherited_limit:
+            self.fault("deleted", f"deleted the rows {spans(rows)} from a backup")
+        elif is_backup and warns and "it is a backup" not in self.result.stderr:
+            self.fault("silent", f"deleted the rows {spans(rows)} from a backup without a warning")
+        super().deleted_locally(rows)
+
     def changed_archive(self, before: ArchiveFiles, now: ArchiveFiles) -> None:
         if now.path != self.path or self.found.binding & FOREIGN or self.why == "archive_older":
             super().changed_archive(before, now)
@@ -254,9 +265,15 @@ class Seal(Deleting, commands=("sc-seal",)):
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
-            if log.displaced_by and log.displaced_by == self.archive.owner and not moved and not world.incident:
+            if self.has_unused_restore() and not moved and not world.incident:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
             world.skipped(log, self.local, self.archive)
+
+    def has_unused_restore(self) -> bool:
+        """A restore has taken the archive, which still ends where that skipped offsets. After lost rows, nothing shows this."""
+        log, archive, end = self.log, self.archive, self.log.displaced_after
+        has_end = not end or archive.covers(end) or end in archive.broken
+        return bool(log.displaced_by) and log.displaced_by == archive.owner and has_end
 
     def record_aside(self, result: Result, archive: ArchiveFiles) -> None:
         """Unchanged messages are uploaded again by a full check, to a new location, or with the end of an older archive."""
@@ -313,10 +330,7 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
-        is_backup = local.has_inherited_limit or local.is_backup and not self.log.store
-        if is_backup and not self.was_given_limit:
-            if deleted := self.local.rows - local.rows:
-                self.fault("deleted", f"deleted the rows {spans(deleted)} from a backup")
+        if self.is_spared:
             return
         oldest = next(iter(local.segments.values()), set())
         if not oldest or self.path and (self.unverified(oldest) or not archive.stream or "vault" in self.world.full_disks):
