@@ -503,8 +503,6 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		rc = sc_pages_find_unseen(&found.pages, &epoch, &segments, &unseen, err);
 	if (rc == 0 && sc_archive_is_writer(archive))
 		rc = sc_archive_lose_damaged(archive, &epoch, &segments, &unseen, err);
-	if (rc == 0 && found.no_list && sc_archive_is_writer(archive))
-		rc = sc_archive_recall_unseen(archive, &epoch, &segments, &unseen, err);
 	if (rc == 0 && found.no_list && archive->recalled.unseen &&
 	    archive->recalled.first >= epoch.floor)
 		rc = sc_archive_shelve(&unseen, &archive->recalled, err);
@@ -526,6 +524,7 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		archive->pages = found.pages;
 		archive->unseen = unseen;
 		archive->listed_next = named_next;
+		archive->no_list = found.no_list;
 		archive->items = segments.items;
 		archive->count = segments.count;
 		archive->cap = segments.cap;
@@ -556,6 +555,8 @@ static int refresh(struct sc_archive *archive, bool partial, struct sc_err *err)
 
 	while (rc == 1)
 		rc = refresh_once(archive, false, err);
+	if (rc == 0 && archive->no_list && sc_archive_is_writer(archive))
+		rc = sc_archive_recall_unseen(archive, err);
 	return rc;
 }
 

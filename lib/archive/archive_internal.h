@@ -138,6 +138,7 @@ struct sc_archive {
 	uint64_t listings;        /* how often ITEMS was replaced */
 	struct sc_pages pages;    /* as last read or published */
 	struct sc_pages_view view;
+	bool no_list;             /* list.json was missing or corrupt at the last listing */
 	uint64_t listed_next;     /* above all rows that list.json names */
 	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
 	/* damage */
@@ -334,11 +335,6 @@ int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, uint64
 int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc_archive_items *named,
 			   const struct sc_archive_items *segments, struct sc_archive_items *unseen,
 			   uint64_t *ret_next, struct sc_err *err);
-/* Stands in for a missing list.json: adds to UNSEEN the rows that the log recorded as archived and
- * that lie below both SEGMENTS and the log's own rows. */
-int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
-			     const struct sc_archive_items *segments, struct sc_archive_items *unseen,
-			     struct sc_err *err);
 /* Adds to UNSEEN the rows of damaged segments that no object of SEGMENTS has. */
 int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
 			    const struct sc_archive_items *segments, struct sc_archive_items *unseen,
@@ -347,6 +343,10 @@ int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_ar
 void sc_archive_mark_resized(struct sc_archive *archive, const struct sc_archive_items *named);
 /* Forgets lost rows that have since been uploaded again or have expired. */
 int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err);
+
+/* archive_recall.c */
+/* For a writer, after a listing without list.json: adds the lost rows that the log's records show. */
+int sc_archive_recall_unseen(struct sc_archive *archive, struct sc_err *err);
 
 /* archive_segment.c: a segment in the archive, open */
 /* SC_E_NOLOG: it is not there. Notes the times in ITEM. */

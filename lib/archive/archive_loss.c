@@ -57,38 +57,6 @@ int sc_archive_find_unseen(const struct sc_archive_epoch *epoch,
 	return rc;
 }
 
-int sc_archive_recall_unseen(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
-			     const struct sc_archive_items *segments,
-			     struct sc_archive_items *unseen, struct sc_err *err)
-{
-	const struct sc_archive_record *record = &archive->record;
-	struct sc_log_state state;
-	uint64_t end;
-	int rc;
-
-	if (!record->held.count || sc_archive_restores(archive))
-		return 0;
-	rc = sc_log_state(archive->log, &state, err);
-	if (rc < 0)
-		return rc;
-	end = state.floor;
-	if (segments->count && segments->items[0].first < end)
-		end = segments->items[0].first;
-	for (size_t i = 0; rc == 0 && i < record->held.count; i++) {
-		const struct sc_offsets *span = &record->held.items[i];
-		struct sc_archive_item item = {
-			.first = span->first > epoch->floor ? span->first : epoch->floor,
-			.last = (span->next < end ? span->next : end) - 1,
-			.epoch = epoch->named ? epoch->epoch : 0,
-			.unseen = true,
-		};
-
-		if (item.first <= item.last)
-			rc = sc_archive_shelve(unseen, &item, err);
-	}
-	return rc;
-}
-
 int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
 			    const struct sc_archive_items *segments,
 			    struct sc_archive_items *unseen, struct sc_err *err)

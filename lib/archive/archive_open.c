@@ -181,7 +181,7 @@ static int start_over(struct sc_archive *archive, struct sc_err *err)
 		archive->warn(&warning);
 	}
 	record->url[0] = record->owner[0] = 0;
-	record->expiring = 0;
+	record->start = record->expiring = 0;
 	record->end = record->held.count = record->lost.count = archive->unseen.count = 0;
 	archive->relocated = false;
 	return rc;

@@ -518,6 +518,20 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	return rc == 0 && archive->recalled.unseen ? sc_archive_refresh(archive, err) : rc;
 }
 
+/*
+ * Without list.json, a missing object may go unnoticed. An observer can see segments before their owner has
+ * written its first list, so it needs one only once it relies on the archive.
+ */
+static bool misses_list(const struct sc_archive *archive)
+{
+	/* The start is recorded only after a complete push, which writes the list. */
+	const bool had_list = archive->record.start && archive->record.end;
+
+	if (!archive->no_list || !had_list || archive->unseen.count)
+		return false;
+	return !sc_archive_observes(archive) || sc_settings_of(archive->log)->floor.rows;
+}
+
 /* Only what opening the archive has shown, such as a wrong size. */
 static int audit_objects(struct sc_archive *archive, const struct sc_archive_options *options,
 			 struct sc_err *err)
@@ -535,7 +549,8 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 			(item->piece ? sc_archive_ship_key : sc_archive_key)(archive, item, key);
 	}
 	for (enum sc_archive_file file = 0; file < SC_FILES; file++)
-		if (archive->files[file] == SC_FILE_BAD)
+		if (archive->files[file] == SC_FILE_BAD ||
+		    (file == SC_FILE_LIST && misses_list(archive)))
 			sc_archive_name(archive, sc_archive_file_name(file), key);
 	sc_damage_done(&damage);
 	if (rc < 0 || !key[0])

@@ -257,9 +257,10 @@ int sc_archive_losses_survey(struct sc_archive *archive, enum sc_loss_state stat
 			     struct sc_err *err)
 {
 	struct sc_archive_item item;
-	struct sc_log_state log;
+	const struct sc_floor *floor = &sc_settings_of(archive->log)->floor;
+	struct sc_log_state log = { .floor = floor->offset, .rows_before = floor->rows };
 	bool more = sc_archive_object_at(archive, 0, &item);
-	int rc = sc_log_state(archive->log, &log, err);
+	int rc = sc_archive_restores(archive) ? 0 : sc_log_state(archive->log, &log, err);
 
 	while (rc == 0 && more) {
 		struct sc_offsets gap = { item.last + 1, log.floor };

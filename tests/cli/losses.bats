@@ -276,3 +276,57 @@ lose_middle() {
 	sc-seal t -A A --take-over --jump 0
 	lists '1001-1500 dropped'
 }
+
+@test "a missing list fails the check until sc-seal has written it again" {
+	three
+	sc-log trim t --before 1001
+	sc-log backup t copy
+	rm A/t/list.json
+	run -2 sc-log check copy
+	fails_check damage
+	[[ $output == *list.json*'sc-seal t --scrub 0'* ]]
+	sc-seal t --scrub 0
+	whole 3000
+	sc-log check copy
+}
+
+@test "a missing list neither hides a loss nor revives an accepted one" {
+	for first in 1 1001 2001; do
+		rm -rf t A/t
+		three
+		sc-log trim t --before 3001
+		rm "$(segment A/t $first)"
+		[[ $first == 2001 ]] || rm A/t/list.json # it would pass for an older copy
+		run -65 sc-seal t -A A
+		rm A/t/list.json
+		run -65 sc-seal t -A A
+		fails_check lost
+		lists "$first-$((first + 999)) found"
+		sc-seal t --accept-loss
+		rm A/t/list.json
+		sc-seal t -A A
+		sc-log check t
+	done
+}
+
+@test "without a list, a restored log tells skipped offsets from a lost object" {
+	three
+	rm -r t
+	sc-log restore t -A A --keep-local 1K
+	add 3001 4000 --keep-rows 1
+	rm A/t/list.json
+	sc-seal t -A A
+	rm A/t/list.json "$(segment A/t 1)"
+	run -65 sc-seal t -A A
+	lists '1-1000 found'
+}
+
+@test "a restore lists a hole that the archive's record does not" {
+	lose_middle
+	sc-seal t --accept-loss
+	rm -r t A/t/outages.jsonl
+	sc-log restore copy/t -A A --copy --keep-local 1K
+	lists '1001-2000 dropped' copy/t
+	sc-log restore t -A A --partial
+	lists '1001-2000 dropped'
+}

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "archive/archive_url.h"
+#include "archive/losses.h"
 #include "archive/outages.h"
 #include "archive/restore/restore_internal.h"
 #include "base/file.h"
@@ -288,6 +289,8 @@ static int take_archive(struct backup *b, struct sc_log *log, struct sc_err *err
 	}
 	if (rc == 0 && archive) /* it may have later outages and messages than the backup */
 		rc = sc_archive_sides_sync(archive, false, err);
+	if (rc == 0 && archive) /* a backup has recorded none of its trims as a loss */
+		rc = sc_archive_losses_survey(archive, SC_LOSS_DROPPED, err);
 	sc_archive_close(archive);
 	/* The same command would now find its path taken. A refusal has advice of its own. */
 	if (rc < 0 && !b->in_place && err && !err->cause)
