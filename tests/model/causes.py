@@ -52,7 +52,8 @@ class Causes:
 def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     """Compare a log with what is at the location of an archive."""
     causes, local = Causes(), world.local(log)
-    causes.add("renamed", os.path.basename(archive.path) != log.name, binding=not log.store)
+    # A backup or trial restore has no claim, and may have any name.
+    causes.add("renamed", os.path.basename(archive.path) != log.name, binding=not log.store and local.epoch)
     if not archive.stream:
         recorded = any(peer.archive for peer in [log, *world.peers(log)])
         causes.add("archive_missing", recorded, binding=local.archive and log.archiving.confirmed)

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+from pathlib import Path
 
 import causes
 import files
@@ -15,6 +16,20 @@ def named_rows(log: Log, text: str, prefix: str = "") -> set[Row]:
     return {row for row in log.history for first, last in ranges if int(first) <= row.offset <= int(last)}
 
 
+def is_missing(world: World, path: str) -> bool:
+    return bool(world.incident) and world.incident.damage.path == path and not os.path.exists(path)
+
+
+def erased_losses(world: World, log: Log) -> list[dict]:
+    """The entries that the present incident has destroyed in the log's own record."""
+    path = Path(log.path, "outages.jsonl")
+    if not world.incident or world.incident.damage.path != str(path):
+        return []
+    left = path.read_bytes() if path.exists() else b""
+    erased = [json.loads(line) for line in Path(world.incident.damage.saved).read_bytes().splitlines() if line not in left]
+    return [entry["key"] for entry in erased if entry["kind"] == "loss"]
+
+
 def audit_remembered(world: World, log: Log, message: str, failed: bool) -> None:
     """Damage that was found stays reported until it is repaired, accepted or expired. MESSAGE is that of sc-log check."""
     due = log.owed - log.archiving.accepted
@@ -22,6 +37,8 @@ def audit_remembered(world: World, log: Log, message: str, failed: bool) -> None
     log.found_in_log &= (causes.damaged_rows(world, log) - log.reindexed) & due
     log.found_in_archive |= named_rows(log, message, "(?:archived object with|lost rows at) ")
     log.found_in_archive &= world.archive(log.archive).unreadable & due
+    if is_missing(world, f"{log.archive}/list.json") and not causes.owns_archive(world, log) and world.local(log).floor == 1:
+        log.found_in_archive -= world.archive(log.archive).absent  # it has every row, and leaves the list to the owner
     if not failed and (rows := log.found_in_log | log.found_in_archive):
         world.fault("forgotten", f"sc-log check {log.path} says '{message}', but the rows {spans(rows)} are still damaged")
 
@@ -45,6 +62,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
         return
+    if any(loss["first"] <= last and first <= loss["last"] for loss in erased_losses(world, log)):
+        return  # until the cure, which fetches the record or finds the hole again
     check = world.shell.query(f"sc-log check {log.path}")
     report = json.loads(check.lines[0]) if check.lines else {}
     if world.incident and world.incident.stops_readers and check.status:
