@@ -29,6 +29,10 @@ def forget_damage() -> None:
         table.clear()
 
 
+def count_damage() -> tuple[int, ...]:
+    return len(ORIGINALS), len(DAMAGED_BLOCKS), len(DELETED)
+
+
 def directory(url: str) -> str:
     """Where the objects of a path or URL are, relative to the working directory."""
     return os.path.relpath(url.replace("s3://", "s3/").removeprefix("file://"))

@@ -10,6 +10,7 @@ from shell import Command, Result
 from state import Row, World, row_id, spans
 
 JUDGES: dict[str, type["Judge"]] = {}
+DEFAULT_LEASE_VALID_S = 12  # a leader relies on four fifths of --lease-ttl
 
 
 class Judge:
@@ -78,12 +79,17 @@ class Judge:
                 self.fault("limits", f"replaced {before.limits.options} in {now.path} by the older {now.limits.options}")
 
 
+def has_outlived_lease(command: Command, result: Result) -> bool:
+    """Leases follow the real time, so one can end on a busy machine. That is as good as a kill."""
+    was_starved = result.elapsed_s > DEFAULT_LEASE_VALID_S and "not renewed in time" in result.stderr
+    return result.status in (69, 75) and (command.has("--lease-ttl") or was_starved)
+
+
 def perform(world: World, command: Command, run=None) -> Result:
     """Run a command under its judge."""
     judge = JUDGES.get(command.name, Judge)(world, command)
     result = (run or world.shell.run)(command)
-    if command.has("--lease-ttl") and result.status in (69, 75):
-        result.killed = True  # a short lease can end on a busy machine, which is as good as a kill
+    result.killed |= has_outlived_lease(command, result)
     world.tally.update(commands=1, refusals=result.refused, kills=result.killed)
     judge.conclude(result)
     return result

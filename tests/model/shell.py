@@ -83,6 +83,7 @@ class Result:
     lines: list[str]
     stderr: str
     killed: bool = False
+    elapsed_s: float = 0
     messages: list[dict] = field(init=False)
 
     def __post_init__(self) -> None:
@@ -124,6 +125,8 @@ class Shell:
         self.programs = programs
         self.script: list[str] = []
         self.children: dict[subprocess.Popen, float] = {}  # and when each was started
+        self.servers: set[subprocess.Popen] = set()  # the children that only respond to others
+        self.commands = 0  # how many were started
         self.kill_at: str | None = None  # CALL:N, for the next command that run() starts
         self.prefix: list[str] = []  # AS_SECOND_USER while commands run as that user
         self.env = {"LC_ALL": "C", "ASAN_OPTIONS": f"{os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"}
@@ -139,6 +142,11 @@ class Shell:
         for child in self.children:
             child.kill()
             child.communicate()
+
+    @property
+    def is_idle(self) -> bool:
+        """No file changes until the next command starts."""
+        return self.children.keys() <= self.servers
 
     def note(self, line: str) -> None:
         self.script.append(line)
@@ -173,12 +181,14 @@ class Shell:
     def sh(self, text: str) -> None:
         """Something that the operator does without sc. It must succeed."""
         self.note(text)
+        self.commands += 1
         subprocess.run(["sh", "-ec", text], env={"PATH": self.env["PATH"]}, check=True, timeout=HANG_S)
 
     def start(self, words: list[str], env: dict[str, str] | None = None) -> subprocess.Popen:
         pipe, words = subprocess.PIPE, self.prefix + words
         child = subprocess.Popen(words, env=self.env | (env or {}), stdin=pipe, stdout=pipe, stderr=pipe, bufsize=0)
         self.children[child] = time.monotonic()
+        self.commands += 1
         return child
 
     def finish(self, child: subprocess.Popen, stdin: str = "") -> Result:
@@ -189,7 +199,7 @@ class Shell:
         elapsed = time.monotonic() - self.children.pop(child)
         if "--store" in child.args:
             self.pass_time(math.ceil(elapsed))  # SlateDB dates commits by a running clock, for which the next leader would wait
-        return Result(child.returncode, out.decode().splitlines(), err.decode())
+        return Result(child.returncode, out.decode().splitlines(), err.decode(), elapsed_s=elapsed)
 
     def wait_until(self, child: subprocess.Popen, condition: Callable[[], bool], what: str) -> None:
         """It also returns when CHILD ends."""
@@ -225,10 +235,15 @@ class Shell:
         """Run a reader. It appears in the script only as part of a fault."""
         return self.finish(self.start(shlex.split(text)))
 
+    def start_server(self, words: list[str]) -> subprocess.Popen:
+        server = self.start(words, {"LD_PRELOAD": ""})
+        self.servers.add(server)
+        return server
+
     def start_feed(self, steps: list[str]) -> tuple[subprocess.Popen, str]:
         """A WebSocket feed on loopback, and its port."""
         words = [sys.executable, "-B", f"{TESTS}/cli/peer.py", *steps]
-        feed = self.start(words, {"LD_PRELOAD": ""})
+        feed = self.start_server(words)
         port = read_until(feed, "\n").strip()
         self.note(f"LD_PRELOAD= {shlex.join(words)} &  # use the port that it prints in place of {port}")
         return feed, port
@@ -237,7 +252,7 @@ class Shell:
         """An S3 mock on loopback, whose objects are the files below s3/."""
         self.sh("mkdir -p s3/bucket; echo {} >s3.rules")
         mock = [sys.executable, "-B", f"{TESTS}/interop/s3mock.py", "--ready"]
-        port = json.loads(read_until(self.start([*mock, "/dev/stdout"], {"LD_PRELOAD": ""}), "}"))["port"]
+        port = json.loads(read_until(self.start_server([*mock, "/dev/stdout"]), "}"))["port"]
         self.env["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{port}"
         self.note(f"LD_PRELOAD= {shlex.join(mock)} s3.ready & until [ -s s3.ready ]; do sleep 0.1; done")
         self.note("export AWS_ENDPOINT_URL=http://127.0.0.1:$(jq .port s3.ready)")

@@ -207,6 +207,7 @@ class World:
         self.place_copies: list[tuple[str, str]] = []  # a place, and an earlier copy of it
         self.away: dict[str, str] = {}  # where the real contents of an unmounted or replaced place are
         self.variants = random.Random()  # for choices that must not change the other draws of a seed
+        self.snapshots: dict[tuple[type, str], tuple[tuple, files.Files]] = {}  # see `snapshot`
         self.audited: set[frozenset] = set()  # fingerprints of the archives that were read
         self.consumed: tuple[str, Row] | None = None  # the stream and the last row of the job with a cursor
         self.enabled: list[str] = []  # the operations of this seed
@@ -294,8 +295,17 @@ class World:
         order = {limits: number for number, limits in enumerate(self.limit_changes, 1)}
         return max(candidates, key=lambda limits: order.get(limits, 0))
 
+    def snapshot(self, kind: type, path: str):
+        """The files at PATH. They are read again after any command, and when the model knows of new rows or damage."""
+        version = (self.shell.commands, len(self.rows), files.count_damage())
+        if not self.shell.is_idle:
+            return kind(path, self.rows)
+        if (kind, path) not in self.snapshots or self.snapshots[kind, path][0] != version:
+            self.snapshots[kind, path] = version, kind(path, self.rows)
+        return self.snapshots[kind, path][1]
+
     def local(self, log: Log) -> LogFiles:
-        local = LogFiles(log.path, self.rows)
+        local = self.snapshot(LogFiles, log.path)
         if local.archive and local.shared_archive not in (None, local.archive):  # only a hash shows which is the later
             info = self.shell.query(f"sc-log info {log.path}").lines
             url = info and json.loads(info[0]).get("archive", {}).get("url")
@@ -304,7 +314,7 @@ class World:
         return local
 
     def archive(self, path: str | None) -> ArchiveFiles:
-        return ArchiveFiles(path or "nowhere", self.rows)
+        return self.snapshot(ArchiveFiles, path or "nowhere")
 
     def archives(self) -> list[ArchiveFiles]:
         paths = (f"{place}/{name}" for place in self.places for name in sorted(os.listdir(place)))
