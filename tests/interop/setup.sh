@@ -9,7 +9,7 @@
 #     wsmsg      wsmsg/                        PyPI: wsmsg.txt
 #     socketio   socketio/                     PyPI: socketio.txt
 #     clickhouse clickhouse/                   PyPI: clickhouse.txt
-#     node       node/                         npm: package.json
+#     node       node/                         npm: package.json, with the hashes of package-lock.json
 #     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
 #     seaweedfs  seaweedfs/                    conda-forge; with python, which starts it
@@ -111,11 +111,18 @@ overlay() {
 overlay_set() { set_of "$1" "$(cat "$here/$1.txt" <("$python" --version))" overlay "$1"; }
 
 # lay_node FOLDER PACKAGES
+# After changing PACKAGES, update a lock file beside it: npm install --package-lock-only --omit-lockfile-registry-resolved
 lay_node() {
+	local lock=${2%.json}-lock.json how=(install --no-package-lock)
+
 	rm -rf "${out:?}/$1"
 	mkdir -p "$out/$1"
 	cp "$2" "$out/$1/package.json"
-	(cd "$out/$1" && npm install --no-package-lock --no-audit --no-fund --ignore-scripts --loglevel=error)
+	if [[ -f $lock ]]; then
+		cp "$lock" "$out/$1/package-lock.json"
+		how=(ci)
+	fi
+	(cd "$out/$1" && npm "${how[@]}" --no-audit --no-fund --ignore-scripts --loglevel=error)
 }
 
 # The suite needs node 20.19; where the system's is older (Debian 12), a newer one is laid beside the packages.
