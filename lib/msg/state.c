@@ -223,6 +223,15 @@ static int too_long(struct sc_err *err)
 	return sc_err_set(err, SC_E_CANTCREAT, "cannot use --state", "the name is too long");
 }
 
+/* Sets errno if not. With the slash, a file gives ENOTDIR, whatever its mode. */
+static bool is_writable_directory(const char *path)
+{
+	char directory[PATH_MAX + 1];
+
+	snprintf(directory, sizeof(directory), "%s/", path);
+	return access(directory, W_OK | X_OK) == 0;
+}
+
 int sc_state_prepare(const char *path, struct sc_err *err)
 {
 	char folder[PATH_MAX];
@@ -230,7 +239,7 @@ int sc_state_prepare(const char *path, struct sc_err *err)
 
 	if (rc == 0 && sc_path_parent(path, folder) < 0)
 		rc = too_long(err);
-	if (rc == 0 && access(folder, W_OK | X_OK) < 0) {
+	if (rc == 0 && !is_writable_directory(folder)) {
 		rc = failed(err, SC_E_CANTCREAT, "cannot create", path);
 		sc_err_next(err, "specify another with --state, or use --no-state");
 	}
@@ -242,7 +251,7 @@ const char *sc_state_obstacle(const char *path, uint64_t bytes)
 	char directory[PATH_MAX];
 	struct statvfs disk;
 
-	if (sc_path_parent(path, directory) < 0 || access(directory, W_OK | X_OK) < 0)
+	if (sc_path_parent(path, directory) < 0 || !is_writable_directory(directory))
 		return "its directory is missing or read-only; restore that";
 	if (statvfs(directory, &disk) == 0 && disk.f_blocks &&
 	    (uint64_t)disk.f_bavail * disk.f_frsize <= bytes)
