@@ -29,6 +29,7 @@
 struct sc_cursor {
 	char *path, *lock_path, *id_path;
 	int lock_fd;
+	bool is_mount_point; /* which a rename cannot replace */
 	bool exists, bound, refused;
 	const char *flaw;    /* why the content cannot be quoted; NULL if it can */
 	char id[ID_MAX + 1]; /* empty if unknown */
@@ -217,16 +218,20 @@ static int check_path(const char *path, struct sc_err *err)
 	return sc_err_next(err, "specify a file to store the offset in");
 }
 
-/* A rename cannot replace a mount point, so every run would deliver the same rows. */
-static int check_mount(const char *path, struct sc_err *err)
+static bool is_mount_point(const char *path)
 {
 	struct statx st;
 
-	if (statx(AT_FDCWD, path, 0, 0, &st) < 0 || !(st.stx_attributes & STATX_ATTR_MOUNT_ROOT))
+	return statx(AT_FDCWD, path, 0, 0, &st) == 0 && (st.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
+int sc_cursor_check_movable(const struct sc_cursor *c, struct sc_err *err)
+{
+	if (!c || !c->is_mount_point)
 		return 0;
 	sc_err_set(err, SC_E_IO, "cannot use",
 		   "it is mounted as a single file, so it cannot be replaced");
-	sc_err_on(err, "cursor file", path);
+	sc_err_on(err, "cursor file", c->path);
 	return sc_err_next(err, "mount its directory instead");
 }
 
@@ -250,12 +255,11 @@ int sc_cursor_open(const char *path, struct sc_cursor **ret_cursor, struct sc_er
 		return sc_err_nomem(err, "cannot open cursor file");
 	c->lock_fd = -1;
 	rc = check_path(path, err);
-	if (rc == 0)
-		rc = check_mount(path, err);
 	if (rc < 0) {
 		sc_cursor_close(c);
 		return rc;
 	}
+	c->is_mount_point = is_mount_point(path);
 	path = sc_path_follow(path, target);
 	c->path = with_suffix(path, "");
 	c->lock_path = with_suffix(path, ".lock");
@@ -416,6 +420,8 @@ static int store(struct sc_cursor *c, const char *text, size_t len, struct sc_er
 {
 	int rc = c->id[0] && access(c->id_path, F_OK) < 0 ? write_id(c, err) : 0;
 
+	if (rc == 0)
+		rc = sc_cursor_check_movable(c, err);
 	if (rc == 0)
 		rc = sc_replace_file(c->path, text, len, 0666, true, err);
 	if (rc < 0)

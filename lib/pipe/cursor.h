@@ -41,6 +41,9 @@ int sc_cursor_reject(const struct sc_cursor *cursor, struct sc_err *err);
 int sc_cursor_bind(struct sc_cursor *cursor, struct sc_span stream_id, struct sc_err *err);
 /* SC_E_REFUSED if the cursor is not below END, the offset of the stream's next row. */
 int sc_cursor_check_end(const struct sc_cursor *cursor, uint64_t end, struct sc_err *err);
+/* SC_E_IO if the file can never be replaced. Ask before delivering a row, which every run would then
+ * repeat. CURSOR may be NULL. */
+int sc_cursor_check_movable(const struct sc_cursor *cursor, struct sc_err *err);
 /* Unless the file exists, create it with OFFSET, the position before the first row. */
 int sc_cursor_create(struct sc_cursor *cursor, uint64_t offset, struct sc_err *err);
 /* Offer an offset: written if it is higher than any before. */

@@ -295,8 +295,10 @@ bool sc_delivery_holds(const struct sc_delivery *d)
 int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t key,
 		    struct sc_err *err)
 {
-	int rc;
+	int rc = sc_cursor_check_movable(d->cursor, err);
 
+	if (rc < 0)
+		return rc;
 	if (!d->first_key)
 		d->first_key = key;
 	sc_delivery_reach(d, key);

@@ -83,8 +83,10 @@ static int turn(void *arg, int fd, int64_t wait_us, struct sc_err *err)
 static int put(void *arg, struct sc_span line, uint64_t offset, struct sc_err *err)
 {
 	struct sc_local *l = arg;
-	int rc = sc_sink_put(l->pipe.sink, line, offset, err);
+	int rc = line.len ? sc_cursor_check_movable(cursor_of(l), err) : 0;
 
+	if (rc == 0)
+		rc = sc_sink_put(l->pipe.sink, line, offset, err);
 	if (rc == 0 && !line.len && sc_mono_us() - l->turned_us > TURN_US)
 		rc = turn(l, -1, 0, err);
 	while (rc == 0 && sc_pipe_full(&l->pipe) && !sc_stop_signal())

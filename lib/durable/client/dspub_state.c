@@ -36,6 +36,8 @@ int sc_dspub_load_state(struct sc_dspub *p, struct sc_err *err)
 	if (!p->d->state)
 		return 0;
 	rc = sc_cursor_open(p->d->state, &p->state_lock, err);
+	if (rc == 0)
+		rc = sc_cursor_check_movable(p->state_lock, err);
 	if (rc == SC_E_BUSY)
 		sc_err_next(err, "stop the other process, or use another producer and state file");
 	if (rc < 0)
