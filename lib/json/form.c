@@ -10,6 +10,10 @@
 #define TRIED "cannot read row"
 #define ONE_PER_LINE "expected one value per line"
 
+#define IMPORT_ADVICE(first_edit) \
+	"to keep the times, use `sed '" first_edit "s/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | " \
+	"sc-log append --mirror LOG`; see sc-tutorial(7)"
+
 enum kind {
 	UNKNOWN,
 	MALFORMED,
@@ -26,7 +30,8 @@ enum kind {
 	CSV_SEMICOLON,
 	TSV,
 	EVENTS,
-	TIME_PREFIX
+	TIME_PREFIX,
+	DATE_TIME_PREFIX
 };
 
 static const struct {
@@ -64,10 +69,9 @@ static const struct {
 		  true },
 	[EVENTS] = { "it looks like server-sent events, not JSON",
 		     "read the URL with sc-capture, or use `sed -n 's/^data: *//p'`", true },
-	[TIME_PREFIX] = { "it looks like TIME MESSAGE, not JSON",
-			  "to keep the times, use `sed 's/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | "
-			  "sc-log append --mirror LOG`; see sc-tutorial(7)",
-			  true },
+	[TIME_PREFIX] = { "it looks like TIME MESSAGE, not JSON", IMPORT_ADVICE(""), true },
+	[DATE_TIME_PREFIX] = { "it looks like DATE TIME MESSAGE, not JSON",
+			       IMPORT_ADVICE("s/ /T/; "), true },
 };
 
 /* What a tolerant pass over a line finds. */
@@ -258,10 +262,11 @@ int sc_form_next(struct sc_form *form, struct sc_span *line, struct sc_err *err)
 	return 0;
 }
 
-/* An epoch time or a date, whitespace, and a JSON object or array. */
-static bool has_time_prefix(struct sc_span text)
+/* An epoch time or a date, whitespace, and a JSON object or array. The time has at least
+ * TIME_MIN bytes, which may include a space. */
+static bool has_time_prefix(struct sc_span text, size_t time_min)
 {
-	struct sc_span word = sc_span(text.data, 0), message;
+	struct sc_span word = sc_span(text.data, time_min), message;
 	char time[64];
 	int64_t us;
 
@@ -272,6 +277,16 @@ static bool has_time_prefix(struct sc_span text)
 	return message.len && is_one_of(message.data[0], "{[") && is_json(message) &&
 	       sc_span_copy(time, sizeof(time), word) && sc_parse_time(time, 0, &us, NULL) == 0 &&
 	       us >= SC_TIME_MIN_US;
+}
+
+static enum kind classify_prefix(struct sc_span text)
+{
+	const size_t date_len = strlen("2024-01-31");
+	const bool may_have_date = text.len > date_len && text.data[date_len] == ' ';
+
+	if (has_time_prefix(text, 0))
+		return TIME_PREFIX;
+	return may_have_date && has_time_prefix(text, date_len + 1) ? DATE_TIME_PREFIX : UNKNOWN;
 }
 
 static void suggest_elements(struct sc_err *err)
@@ -299,7 +314,9 @@ void sc_form_explain(struct sc_form *form, struct sc_span line, struct sc_err *e
 			suggest_elements(err);
 		return;
 	}
-	kind = has_time_prefix(text) ? TIME_PREFIX : classify(text, &shape);
+	kind = classify_prefix(text);
+	if (kind == UNKNOWN)
+		kind = classify(text, &shape);
 	if (kind == UNKNOWN) {
 		if (!sc_utf8_valid(text))
 			sc_err_next(err, "if the input is Latin-1, convert it with `iconv -f "

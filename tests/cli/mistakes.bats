@@ -86,8 +86,31 @@ teardown() { sc_teardown; }
 	mkdir host job
 	echo 4 | tee host/c >job/c
 	unshare -rm mount --bind host job || skip 'needs the right to mount'
-	run -74 --separate-stderr unshare -rm sh -c 'mount --bind host/c job/c && sc-log read t -c job/c'
-	[[ -z $output && $stderr == *'mount its directory'* ]]
+	serve server t
+	readers=('sc-log read t' "sc-sub $url/t --until-end")
+	for reader in "${readers[@]}"; do
+		run -74 --separate-stderr unshare -rm sh -c "mount --bind host/c job/c && $reader -c job/c"
+		[[ -z $output && $stderr == *'mount its directory'* ]]
+	done
 	unshare -rm sh -c 'mount --bind host job && sc-log read t -c job/c'
 	[[ $(<host/c) == 5 ]]
+	for reader in "${readers[@]}"; do # without a new row, it need not move
+		run -0 unshare -rm sh -c "mount --bind host/c job/c && $reader -c job/c"
+		[[ -z $output ]]
+	done
+}
+
+@test "a broker's state file below a file gets the real reason" {
+	touch file
+	run -73 timeout "$SC_WAIT_S" sc-broker --listen 127.0.0.1:0 --state file/state
+	[[ $output == *'Not a directory'* ]]
+}
+
+@test "an import without --mirror gets a warning" {
+	for time in 1700000000.5 '"2024-01-01T00:00:00Z"'; do
+		run -0 sc-log append -q t <<<"[null,$time,{}]"
+		[[ ${#lines[@]} == 1 && $output == *--mirror*--bare* ]]
+	done
+	run -0 sc-log append -q t <<<$'[null,"5m",{}]\n[null,7,{}]'
+	[[ -z $output ]]
 }

@@ -3,6 +3,15 @@
 
 #define TRIED "cannot append"
 
+static bool is_import(enum sc_line_form form, const struct sc_line_parts *parts)
+{
+	struct sc_err ignored;
+	int64_t us;
+
+	return form == SC_LINE_TRIPLE && !parts->offset &&
+	       sc_intake_parse_time(parts, &us, &ignored) == 0;
+}
+
 /*
  * Feeds send arrays such as [42,"hb"] too, so a warning needs more evidence than the form: an object
  * as the message, a time, or consecutive offsets in the first two lines.
@@ -15,10 +24,17 @@ static void warn_if_nested(struct sc_intake *in, struct sc_span text, uint64_t n
 
 	if (!in->o->warn_nested || in->warned_nested)
 		return;
-	if (number > 2 &&
-	    !sc_span_ends(text, SC_SPAN("}]"))) /* avoids scanning every array twice */
+	/* This avoids scanning every array twice. */
+	if (number > 2 && !sc_span_ends(text, SC_SPAN("}]")))
 		return;
 	form = sc_line_recognize(text, &parts);
+	if (number == 1 && is_import(form, &parts)) {
+		in->warned_nested = true;
+		sc_intake_warn_line(
+			in, number,
+			"it looks like [null,time,msg] and is treated as one message; "
+			"use --mirror to store msg with that time, or --bare to confirm");
+	}
 	if (form != SC_LINE_PAIR && form != SC_LINE_TIMED)
 		return;
 	if (number == 1)
