@@ -237,6 +237,7 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	sc_bytes_init(&changes.text, REPORT_MAX);
 	changes.list = sc_jsonw_bytes(&changes.text);
 	rc = o->schema ? sc_schema_file_load(o->schema, true, &schema, err) : 0;
+	sc_meter_begin("migrate", &o->common);
 	if (rc == 0 && o->replication.store)
 		rc = open_for_change(&o->replication, operands[0], o->dry_run, &replication, err);
 	if (rc == 0)
@@ -252,6 +253,7 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0 && replication && !o->dry_run &&
 	    (is_changed(&done) || !sc_retention_is_empty(&m.retention)))
 		rc = ask_leader(replication, log, &m, &done, err);
+	sc_meter_end();
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);
 	if (rc == 0)

@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/hex.h"
-#include "cli/progress.h"
 #include "archive/restore/restore.h"
 #include "log/seal/seal.h"
 #include "sc-log.h"
@@ -55,7 +54,8 @@ const struct sc_opt restore_options[] = {
 
 static bool on_progress(void *arg, uint64_t done, uint64_t total)
 {
-	sc_progress_show(arg, done, total);
+	(void)arg;
+	sc_meter_set(done, total);
 	return !sc_stop_signal();
 }
 
@@ -234,7 +234,6 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 		.progress = on_progress,
 	};
 	struct sc_restore_report report;
-	struct sc_progress progress;
 	struct sc_keep keep = { .bytes = 0 };
 	const char *archive = o->archive;
 	char url[SC_STORE_URL_SIZE], parent[SC_STORE_URL_SIZE];
@@ -259,13 +258,11 @@ int run_restore(const void *given, char *const *operands, struct sc_err *err)
 		return rc;
 	if (archive && !none && !o->copy)
 		archive = archive_directory(archive, operands[0], &settings, parent);
-	sc_progress_init(&progress, STDERR_FILENO, !o->common.quiet && !o->common.json);
-	sc_progress_begin(&progress, "restore");
-	options.arg = &progress;
+	sc_meter_begin("restore", &o->common);
 	rc = o->backup ? sc_log_restore_backup(operands[0], o->backup, none ? "" : archive,
 					       &options, &report, err)
 		       : sc_log_restore(operands[0], archive, &options, &report, err);
-	sc_progress_clear(&progress);
+	sc_meter_end();
 	if (rc < 0)
 		return status_after_stop(rc);
 	if (o->common.json) {

@@ -62,6 +62,7 @@ static int add_chunk(struct sample *s, struct sc_span rest, struct sc_err *err)
 			return rc;
 		sc_bytes_clear(&s->line);
 		s->number++;
+		sc_meter_add(1, 0);
 	}
 	return 0;
 }
@@ -115,16 +116,18 @@ int run_schema(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_schema *schema = NULL;
 	int rc;
 
-	(void)given;
 	if (fd < 0)
 		return read_failed(path, err);
 	if (isatty(fd))
 		sc_say(SC_NOTICE, "reading sample rows from the terminal; end with Ctrl-D");
+	else
+		sc_meter_begin("schema", given);
 	sc_bytes_init(&s.line, SC_MESSAGE_MAX + SC_LINE_HEAD_MAX + sizeof("]\r"));
 	s.infer = sc_schema_infer_new(SC_USE_STORE);
 	rc = s.infer ? read_sample(&s, fd, path, err) : sc_err_nomem(err, TRIED);
 	if (rc == 0)
 		rc = sc_schema_infer_finish(s.infer, sc_schema_file_note, &schema, err);
+	sc_meter_end();
 	if (rc == 0)
 		printf("%.*s\n", (int)sc_schema_text(schema).len, sc_schema_text(schema).data);
 	sc_schema_free(schema);

@@ -222,11 +222,22 @@ static const struct sc_opt options[] = {
 	{ .name = NULL },
 };
 
+static void show_phase(const struct sc_round *r, const char *name)
+{
+	const struct work *w = r->arg;
+
+	if (name && !w->o->round.watch)
+		sc_meter_begin(name, &w->o->common);
+	else
+		sc_meter_end();
+}
+
 static int report_round(const struct sc_round *r, const struct sc_err *failure, struct sc_err *err)
 {
-	const struct work *w = SC_CONTAINER_OF(r->arg, struct work, progress);
+	const struct work *w = r->arg;
 	int rc;
 
+	sc_meter_end();
 	report_summary(r, !failure);
 	rc = w->o->supervisor ? 0 : report_print(r, w->o->common.json, failure, err);
 	if (!failure)
@@ -342,7 +353,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct work w = { .o = o,
 			  .schedule = { .round = o->round,
 					.hooks = report_hooks,
-					.arg = &w.progress,
+					.arg = &w,
 					.table = o->table,
 					.data_size = sizeof(struct log_data),
 					.force = o->force,
@@ -378,6 +389,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return o->table_worker ? rc : sc_schedule_fail_start(s, err);
 	s->table.sort_by = o->sort_given ? sort_by : NULL;
 	s->skip_tables = o->table_given && !o->table.enable;
+	s->hooks.round.phase = show_phase;
 	s->hooks.report = report_round;
 	s->hooks.updated = metrics_measure;
 	s->hooks.publish = publish;
@@ -386,8 +398,6 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	mallopt(M_ARENA_MAX, 1); /* the threads take turns, so they can reuse each other's memory */
 #endif
 	sc_raise_descriptors();
-	sc_progress_init(&w.progress, STDERR_FILENO,
-			 !o->common.quiet && !o->common.json && !o->round.watch);
 	rc = sc_schedule_init(s, err);
 	rc = rc < 0 ? sc_schedule_fail_start(s, err) : maintain(&w, err);
 	sc_schedule_done(s);

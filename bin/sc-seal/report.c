@@ -144,7 +144,6 @@ static void report_say(const struct sc_round *r, const struct sc_round_step *d)
 	if (r->o->dry_run || !sc_says(level))
 		return;
 	words(r, d, text);
-	sc_progress_clear(r->arg);
 	sc_say(level, "log '%s': %s", r->target->path, text);
 }
 
@@ -156,24 +155,16 @@ static void report_late(const struct sc_round *r)
 	sc_archive_state(r->target->archive, &state);
 	if (!state.late || r->o->dry_run || !sc_says(SC_INFO))
 		return;
-	sc_progress_clear(r->arg);
 	sc_say(SC_INFO,
 	       "log '%s': ignored %llu segment%s in the archive, uploaded by a host after it was "
 	       "replaced",
 	       r->target->path, (ull)state.late, plural(state.late));
 }
 
-static void show_phase(const struct sc_round *r, const char *name)
-{
-	if (name)
-		sc_progress_begin(r->arg, name);
-	else
-		sc_progress_clear(r->arg);
-}
-
 static void show_progress(const struct sc_round *r, uint64_t done, uint64_t total)
 {
-	sc_progress_show(r->arg, done, total);
+	(void)r;
+	sc_meter_set(done, total);
 }
 
 static void report_later_error(const struct sc_err *err)
@@ -308,7 +299,6 @@ const struct sc_schedule_hooks report_hooks = {
 	.retyped = report_retypes,
 	.failed = report_failure,
 	.retrying = report_retry,
-	.round.phase = show_phase,
 	.round.progress = show_progress,
 	.round.step = report_say,
 	.round.archive_opened = report_late,

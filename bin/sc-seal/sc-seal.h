@@ -1,8 +1,8 @@
-/* sc-seal.h: the state of a run. The arg of its rounds is the progress bar. */
+/* sc-seal.h: the state of a run. It is the arg of its rounds. */
 #ifndef SC_SEAL_PROGRAM_H
 #define SC_SEAL_PROGRAM_H
 
-#include "cli/progress.h"
+#include "cli/meter.h"
 #include "maintain/schedule.h"
 #include "net/http/metrics_file.h"
 
@@ -15,7 +15,6 @@ enum metric {
 struct work {
 	const struct opts *o;
 	struct sc_schedule schedule;
-	struct sc_progress progress;
 	struct sc_metrics_file metrics;
 };
 
@@ -27,7 +26,7 @@ struct log_data {
 };
 
 /* report.c */
-extern const struct sc_schedule_hooks report_hooks; /* without `report`, `updated` and `publish` */
+extern const struct sc_schedule_hooks report_hooks; /* without `phase`, `report`, `updated` and `publish` */
 
 /* On stdout: with JSON an object, in a dry run lines. ERR is NULL when all went well. */
 int report_print(const struct sc_round *r, bool json, const struct sc_err *err, struct sc_err *ret_err);

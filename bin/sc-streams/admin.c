@@ -7,6 +7,7 @@
 
 #include "base/jsonw.h"
 #include "base/utf8.h"
+#include "cli/meter.h"
 #include "cli/say.h"
 #include "durable/backend.h"
 #include "durable/node/admin.h"
@@ -218,6 +219,7 @@ int run_ls(const void *given, char *const *operands, struct sc_err *err)
 		sc_say(SC_WARNING,
 		       "'%s' is taken as DIR; to list a prefix, run sc-streams ls URL PREFIX",
 		       operands[0]);
+	sc_meter_begin_output("list", &o->common);
 	rc = open_to_read(url, operands[0], &ds, err);
 	if (rc == 0)
 		rc = url ? sc_ds_survey_list(url, below, each, &l, sc_say_warning, err)
@@ -319,6 +321,7 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 			err,
 			"copy it from Stream-Next-Offset or sc-streams ls, with all its zeros");
 	}
+	sc_meter_begin("trim", given);
 	return call_it(given, operands[0], &call, "cannot trim", "stream", operands[1], err);
 }
 
@@ -388,6 +391,7 @@ static int verify(const char *url, const char *folder, struct sc_ds_verified *v,
 static void report(const struct plain_opts *o, const struct sc_ds_verified *v,
 		   const struct sc_ds_unchecked *u)
 {
+	sc_meter_end();
 	if (o->common.json)
 		print_verified_json(v, u);
 	else
@@ -399,8 +403,10 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 	const struct plain_opts *o = given;
 	struct sc_ds_verified v = { 0 };
 	struct sc_ds_unchecked u = { 0 };
-	int rc = verify(store_url(given, operands[0]), operands[0], &v, &u, err);
+	int rc;
 
+	sc_meter_begin("verify", &o->common);
+	rc = verify(store_url(given, operands[0]), operands[0], &v, &u, err);
 	if (rc == 0 || v.faults)
 		report(o, &v, &u);
 	fflush(stdout); /* the notice follows the summary */
@@ -442,6 +448,7 @@ int run_reset_ids(const void *given, char *const *operands, struct sc_err *err)
 {
 	const char *url = store_url(given, operands[0]);
 
+	sc_meter_begin("reset ids", given);
 	return url ? sc_ds_offline_reset_bucket_ids(url, err)
 		   : change_stopped(operands[0], sc_ds_offline_reset_ids, err);
 }
@@ -468,7 +475,9 @@ int run_import(const void *given, char *const *operands, struct sc_err *err)
 		return sc_err_next(err, "stop it first, or its later writes would not be copied");
 	if (lock_fd < 0)
 		return lock_fd;
+	sc_meter_begin("verify", &o->common);
 	rc = verify(NULL, operands[0], &v, &u, err);
+	sc_meter_begin("import", &o->common);
 	if (rc == 0)
 		rc = sc_ds_import(operands[0], o->store, (unsigned)o->shards, sc_say_warning, err);
 	close(lock_fd);

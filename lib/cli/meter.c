@@ -21,6 +21,7 @@ static struct {
 	atomic_bool running;
 	const char *label; /* NULL after sc_meter_describe */
 	struct sc_progress line;
+	uint64_t set_bytes, set_total; /* by sc_meter_set */
 	_Atomic uint64_t rows, bytes, rows_total, bytes_total;
 } meter = { .lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER };
 
@@ -28,6 +29,10 @@ static void draw(void)
 {
 	const uint64_t rows = meter.rows, total = meter.rows_total;
 
+	if (meter.set_total) {
+		sc_progress_show(&meter.line, meter.set_bytes, meter.set_total);
+		return;
+	}
 	if (meter.bytes_total && meter.bytes) {
 		sc_progress_show(&meter.line, meter.bytes, meter.bytes_total);
 		return;
@@ -38,13 +43,18 @@ static void draw(void)
 	sc_progress_show_percent(&meter.line, total ? (int)(MIN(rows, total) * 100 / total) : -1);
 }
 
+/* A background job would overwrite the prompt. */
+static void draw_in_foreground(void)
+{
+	if (tcgetpgrp(STDERR_FILENO) == getpgrp())
+		draw();
+}
+
 static void *run(void *unused)
 {
 	pthread_mutex_lock(&meter.lock);
 	while (meter.running) {
-		if (tcgetpgrp(STDERR_FILENO) ==
-		    getpgrp()) /* a background job would overwrite the prompt */
-			draw();
+		draw_in_foreground();
 		sc_cond_wait_ms(&meter.ended, &meter.lock, TICK_MS);
 	}
 	sc_progress_clear(&meter.line);
@@ -59,6 +69,7 @@ static void begin(const char *label, bool wanted)
 	sc_progress_init(&meter.line, STDERR_FILENO, wanted);
 	sc_progress_begin(&meter.line, label);
 	meter.label = label;
+	meter.set_total = 0;
 	meter.rows = meter.bytes = meter.rows_total = meter.bytes_total = 0;
 	meter.running = meter.line.fd >= 0 && sc_thread_start(&meter.thread, run, NULL) == 0;
 	sc_meter_unhide();
@@ -129,6 +140,22 @@ void sc_meter_add(uint64_t rows, uint64_t bytes)
 		return;
 	meter.bytes += bytes;
 	meter.rows += rows;
+}
+
+void sc_meter_set(uint64_t done_bytes, uint64_t total_bytes)
+{
+	if (!meter.running)
+		return;
+	pthread_mutex_lock(&meter.lock);
+	if (total_bytes && !meter.set_total) { /* the bar replaces a count of rows at once */
+		sc_progress_clear(&meter.line);
+		if (meter.label)
+			snprintf(meter.line.label, sizeof(meter.line.label), "%s", meter.label);
+	}
+	meter.set_bytes = done_bytes;
+	meter.set_total = total_bytes;
+	draw_in_foreground();
+	pthread_mutex_unlock(&meter.lock);
 }
 
 void sc_meter_hide(void)

@@ -3,7 +3,8 @@
  *
  * Owns      a thread that draws on standard error, between begin and end, and only on a terminal.
  * Errors    none: without its thread, nothing is drawn.
- * Safety    begin and end in the main thread, the rest in any. End it before printing to standard output.
+ * Safety    begin and end in one thread at a time, the rest in any. End it before printing to
+ *           standard output.
  *
  * There is one meter in a process, as there is one terminal. The program starts it, and the loops that
  * process rows only count them. Messages (cli/say.h) erase the line, and the program's end stops it.
@@ -32,6 +33,8 @@ void sc_meter_describe(const char *text);
 /* Add to the work that is expected, and to the work that is done. What is unknown is 0. */
 void sc_meter_expect(uint64_t rows, uint64_t bytes);
 void sc_meter_add(uint64_t rows, uint64_t bytes);
+/* In their place, for work that keeps its own totals. */
+void sc_meter_set(uint64_t done_bytes, uint64_t total_bytes);
 
 /* The line is erased from one call to the other. */
 void sc_meter_hide(void);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/meter.h"
 #include "durable/checksum.h"
 #include "durable/engine_internal.h"
 
@@ -43,6 +44,7 @@ static int frames(struct check *c, uint64_t sid, struct sc_span run)
 	struct sc_span message;
 
 	while (run.len && sc_ds_frame_first(run, &message)) {
+		sc_meter_add(1, 0);
 		c->got.messages++;
 		c->got.bytes += message.len;
 		run = sc_span(message.data + message.len, run.len - SC_DS_FRAME_HEAD - message.len);

@@ -23,16 +23,27 @@ on_terminal() { TERM=xterm script -qefc "$1" /dev/null </dev/null >screen; }
 	[[ $(tail -c 7 screen) != elapsed ]]
 }
 
+@test "schema counts its rows, and erases the line before its result" {
+	echo "echo '{\"n\":1}'; until grep -q 'schema: 1 row' screen; do sleep 0.05; done" >feed
+	on_terminal "timeout --foreground $SC_WAIT_S sh feed | sc-log schema"
+	grep -F $'elapsed\r\e[K' screen
+	grep -E $'(^|\e\\[K)\\{.*"properties"' screen
+}
+
 @test "a command that waits for an archive shows that it is running" {
 	start silent python3 -uc 'import signal, socket
 s = socket.create_server(("127.0.0.1", 0))
 print(s.getsockname()[1])
 signal.pause()'
 	wait_for test -s silent.out
-	for command in 'sc-log verify' 'sc-catchup >rows'; do
-		start job env TERM=xterm script -qefc "echo \$\$ >pid; exec $command http://127.0.0.1:$(<silent.out)/t" /dev/null
+	local endpoint
+	endpoint=http://127.0.0.1:$(<silent.out)
+	export AWS_ENDPOINT_URL=$endpoint AWS_ACCESS_KEY_ID=dummy AWS_SECRET_ACCESS_KEY=dummy AWS_REGION=us-east-1
+	for command in 'sc-log verify' 'sc-catchup >rows' 'sc-log restore copy --copy --archive' 'sc-seal t --archive' \
+		'sc-log migrate replica --max-message 1M --store' 'sc-streams verify' 'sc-streams reset-ids'; do
+		start job env TERM=xterm script -qefc "echo \$\$ >pid; exec $command s3://bucket/t" /dev/null
 		wait_for grep -q elapsed job.out
-		kill "$(<pid)"
+		kill -KILL "$(<pid)"
 		await job
 	done
 }
