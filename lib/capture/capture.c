@@ -359,11 +359,13 @@ static void take_events(struct sc_capture *c, const struct sc_client_message *pi
 {
 	struct sc_span rest = piece->payload, message = { 0 };
 
-	c->stream.piece_us = piece->received_us;
 	while (rest.len && !c->stream.bad && !count_reached(c)) {
 		struct sc_err err;
-		int rc = sc_feed_stream_read(c, &rest, &message, &err);
+		int rc;
 
+		if (!c->stream.held.len) /* a held line keeps the time of its own piece */
+			c->stream.piece_us = piece->received_us;
+		rc = sc_feed_stream_read(c, &rest, &message, &err);
 		take_event(c, rc, message, &err);
 	}
 	sc_client_hold_off(c->pipe.client, server_wait_ms(c));
@@ -390,6 +392,18 @@ static void on_batch(void *arg)
 		push_lines(c);
 	if (c->rules.reconnect.code) /* only now, so that the rest of the batch is printed */
 		drop_connection(c, SC_OUTCOME_FAILED, &c->rules.reconnect);
+}
+
+static void take_held_line(void *arg)
+{
+	struct sc_capture *c = arg;
+	struct sc_span message = { 0 };
+	struct sc_err err;
+	int rc = sc_feed_stream_release(c, &message, &err);
+
+	take_event(c, rc, message, &err);
+	if (rc > 0)
+		on_batch(c);
 }
 
 static void take_last_line(struct sc_capture *c, struct sc_client_ended *ended)
@@ -595,6 +609,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, push_lines, c, &c->commit_timer, err);
 	if (rc == 0)
+		rc = sc_timer_new(c->pipe.loop, take_held_line, c, &c->stream.hold_timer, err);
+	if (rc == 0)
 		rc = sc_pipe_connect(&c->pipe, &connection, &hooks, err);
 	return rc < 0 ? rc : open_output(c, err); /* last, so that a usage error creates no log */
 }
@@ -633,8 +649,9 @@ static int run(struct sc_capture *c, struct sc_err *err)
 
 	if (rc == 0)
 		notice_no_rows(c);
-	sc_mapper_check_results(c->mapper);
 	if (c->writer) {
+		/* A script that prints a few results may well be asking for a boolean. */
+		sc_mapper_check_results(c->mapper);
 		appended = finish_log(c, err);
 	} else {
 		sc_output_end_line(output);

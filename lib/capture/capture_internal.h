@@ -76,12 +76,14 @@ struct sc_feed_stream {
 	struct sc_jsonl jsonl;
 	struct sc_bytes envelope;
 	char type[80];           /* the response's media type */
-	uint64_t document_bytes; /* its length, if its headers are those of a JSON document; or 0 */
-	uint64_t bytes, events;  /* read from it */
+	uint64_t events;         /* read from it */
 	int64_t piece_us;        /* when its latest piece arrived */
 	bool unproven;           /* its first line has yet to show that it is JSON Lines */
 	bool bad;                /* the rest of it is unusable */
 	struct sc_err no_feed;   /* why it is no feed at all; code 0: it may be one */
+	struct sc_span held;     /* its first line, in `jsonl`, while that may be a whole document */
+	struct sc_timer *hold_timer;
+	char last_name[SC_SSE_NAME]; /* of an event of any response; empty before the first */
 	bool warned_names;
 };
 
@@ -213,6 +215,8 @@ void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *
  * If the response is no feed, it drops the connection. */
 int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
 			struct sc_err *err);
+/* The same for the held line, once the response has stayed open after it. */
+int sc_feed_stream_release(struct sc_capture *c, struct sc_span *ret_message, struct sc_err *err);
 /* The same for a last line without a newline. If that was cut, ENDED is no longer complete. */
 int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
 			  struct sc_span *ret_message, struct sc_err *err);

@@ -1,4 +1,7 @@
 /* capture/stream.c: splits the body of an HTTP response into messages, and finds out if it is a feed. */
+#include <stdio.h>
+#include <unistd.h>
+
 #include "base/jsonw.h"
 #include "base/peer.h"
 #include "capture/capture_internal.h"
@@ -8,6 +11,7 @@
 #define TRIED "cannot read the feed"
 #define NOT_JSON "is neither server-sent events nor JSON Lines"
 #define DOCUMENT "is a single JSON document"
+#define HOLD_MS 1000 /* a response that stays open so long after its first line is a feed */
 
 void sc_feed_stream_init(struct sc_capture *c)
 {
@@ -25,11 +29,9 @@ void sc_feed_stream_done(struct sc_capture *c)
 
 void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *opened)
 {
-	const struct sc_httphead head = { .fields = opened->headers };
 	struct sc_feed_stream *s = &c->stream;
-	struct sc_span length;
 
-	s->bytes = s->events = s->document_bytes = 0;
+	s->events = 0;
 	s->bad = false;
 	s->unproven = opened->format == SC_CLIENT_UNDECLARED;
 	sc_err_clear(&s->no_feed);
@@ -37,8 +39,6 @@ void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *
 	sc_sse_begin(&s->sse);
 	if (!s->unproven || !sc_span_copy(s->type, sizeof(s->type), opened->media_type))
 		s->type[0] = '\0';
-	if (strcasestr(s->type, "json") && sc_httphead_find(&head, "Content-Length", 0, &length))
-		(void)sc_u64_parse(length, &s->document_bytes);
 }
 
 /* Returns 0, as there is no message. The output of --url-cmd is secret, and LINE may repeat it. */
@@ -60,6 +60,7 @@ static int refuse(struct sc_capture *c, const char *what, struct sc_span line)
 	}
 	sc_err_field_int(&s->no_feed, "http_status", 200);
 	s->bad = true;
+	s->held.len = 0;
 	sc_client_abort(c->pipe.client, &s->no_feed);
 	return 0;
 }
@@ -86,54 +87,92 @@ static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct s
 	return 0;
 }
 
+/* While all events have one name, nothing is lost, so only a user at a terminal hears of it. */
+static void warn_of_names(struct sc_capture *c, const char *given)
+{
+	struct sc_feed_stream *s = &c->stream;
+	const char *name = given[0] ? given : "message";
+
+	if (s->warned_names || strcmp(name, s->last_name) == 0)
+		return;
+	s->warned_names = s->last_name[0] ||
+			  (strcmp(name, "message") != 0 && isatty(STDERR_FILENO));
+	snprintf(s->last_name, sizeof(s->last_name), "%s", name);
+	if (s->warned_names)
+		sc_pipe_warning(c, "the feed names its events, but only their data is recorded; "
+				   "add --envelope to keep the names");
+}
+
 /* A JSON line is an event without a name. */
 static int to_message(struct sc_capture *c, struct sc_sse_event event, struct sc_span *ret_message,
 		      struct sc_err *err)
 {
-	const bool is_named = event.name[0] && strcmp(event.name, "message") != 0;
 	int rc = c->o->envelope ? wrap_event(c, &event, err) : 0;
 
 	if (rc < 0)
 		return rc;
-	if (is_named && !c->o->envelope && !c->stream.warned_names) {
-		c->stream.warned_names = true;
-		sc_pipe_warning(c, "the feed names its events, but only their data is recorded; "
-				   "add --envelope to keep the names");
-	}
+	if (!c->o->envelope)
+		warn_of_names(c, event.name);
 	c->stream.events++;
 	*ret_message = event.data;
 	return 1;
 }
 
-static int take_line(struct sc_capture *c, struct sc_span line, bool ends_document,
-		     struct sc_span *ret_message, struct sc_err *err)
+static int accept_line(struct sc_capture *c, struct sc_span line, struct sc_span *ret_message,
+		       struct sc_err *err)
 {
+	c->stream.unproven = false;
+	c->stream.held.len = 0;
+	return to_message(c, (struct sc_sse_event){ "", line }, ret_message, err);
+}
+
+int sc_feed_stream_release(struct sc_capture *c, struct sc_span *ret_message, struct sc_err *err)
+{
+	return c->stream.held.len ? accept_line(c, c->stream.held, ret_message, err) : 0;
+}
+
+/*
+ * An error page or a REST resource must be neither recorded nor requested forever. Only the end of
+ * the response shows that a line was one, so the first line of an unknown feed is held.
+ */
+static int take_line(struct sc_capture *c, struct sc_span line, struct sc_span *ret_message,
+		     struct sc_err *err)
+{
+	struct sc_feed_stream *s = &c->stream;
 	struct sc_json value;
 
-	if (c->stream.unproven && sc_json_scan(line, &value, NULL) < 0)
+	if (s->unproven && sc_json_scan(line, &value, NULL) < 0)
 		return refuse(c, NOT_JSON, line);
-	/* An error page or a REST resource must not be requested forever. */
-	if (c->stream.unproven && ends_document && !c->negotiation.settled)
-		return refuse(c, DOCUMENT, line);
-	c->stream.unproven = false;
-	return to_message(c, (struct sc_sse_event){ "", line }, ret_message, err);
+	if (!s->unproven || c->negotiation.settled)
+		return accept_line(c, line, ret_message, err);
+	s->held = line;
+	c->active = true;
+	sc_timer_start(s->hold_timer, HOLD_MS);
+	return 0;
+}
+
+/* A document may end with empty lines. */
+static int read_after_held(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
+			   struct sc_err *err)
+{
+	while (input->len && (input->data[0] == '\r' || input->data[0] == '\n'))
+		*input = sc_span_skip(*input, 1);
+	return input->len ? sc_feed_stream_release(c, ret_message, err) : 0;
 }
 
 static int read_line(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
 		     struct sc_err *err)
 {
 	struct sc_feed_stream *s = &c->stream;
-	const size_t available = input->len;
 	struct sc_span line;
 	int rc = sc_jsonl_read(&s->jsonl, input, &line, err);
 
-	s->bytes += available - input->len;
 	if (rc == SC_E_PROTOCOL && s->unproven && !c->negotiation.settled) {
 		refuse(c, "starts with a line that is too long", SC_SPAN(""));
 		sc_err_next(&s->no_feed, "check the URL, or raise --max-message");
 		return 0;
 	}
-	return rc <= 0 ? rc : take_line(c, line, s->bytes == s->document_bytes, ret_message, err);
+	return rc <= 0 ? rc : take_line(c, line, ret_message, err);
 }
 
 int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
@@ -143,20 +182,13 @@ int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_s
 	size_t used = 0;
 	int rc;
 
+	if (c->stream.held.len)
+		return read_after_held(c, input, ret_message, err);
 	if (sc_capture_is_jsonl(c))
 		return read_line(c, input, ret_message, err);
 	rc = sc_sse_read(&c->stream.sse, input->data, input->len, &used, &event, err);
 	*input = sc_span_skip(*input, used);
 	return rc <= 0 ? rc : to_message(c, event, ret_message, err);
-}
-
-/* Without a Content-Length, only the end shows that a line was all. Repeating a POST may have a price. */
-static bool was_document_for_post(const struct sc_capture *c, const struct sc_client_ended *ended)
-{
-	const struct sc_feed_negotiation *n = &c->negotiation;
-	const bool is_guess = !n->settled && n->format == SC_CLIENT_UNDECLARED;
-
-	return c->o->data && is_guess && ended->complete && c->stream.events == 1;
 }
 
 int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
@@ -168,11 +200,13 @@ int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
 	const bool may_be_quiet = c->negotiation.settled || ended->outcome >= SC_OUTCOME_LASTED;
 	struct sc_span line;
 	enum sc_jsonl_end end = sc_jsonl_finish(&s->jsonl, &line);
+	int rc = end == SC_JSONL_WHOLE ? take_line(c, line, ret_message, err) : 0;
 
+	if (s->held.len)
+		return ended->complete ? refuse(c, DOCUMENT, s->held)
+				       : sc_feed_stream_release(c, ret_message, err);
 	if (end == SC_JSONL_WHOLE)
-		return take_line(c, line, ended->complete, ret_message, err);
-	if (end == SC_JSONL_NOTHING && was_document_for_post(c, ended))
-		return refuse(c, DOCUMENT, SC_SPAN(""));
+		return rc;
 	if (end == SC_JSONL_NOTHING)
 		return had_no_line && !may_be_quiet ? refuse(c, "is empty", SC_SPAN("")) : 0;
 	ended->complete = false;

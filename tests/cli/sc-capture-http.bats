@@ -65,10 +65,10 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 }
 
 @test "a refused upgrade or Accept header is replaced, silently, and the request that worked is kept" {
-	feed http "HTTP/1.1 403 No$end" next http "$json"$'1\n' next http "$json"$'2\n' \
+	feed http "HTTP/1.1 403 No$end" next http "$json"$'0\n1\n' next http "$json"$'2\n' \
 		next http "HTTP/1.1 406 No$end" next http "$jsonl"$'3\n' \
 		next http "$json{}" next http "$json{}" next http "$sse"$'data: 4\n\n'
-	prints <(seq 2) capture -n 2
+	prints <(seq 0 2) capture -n 3
 	run -0 capture --sse -n 1
 	[[ $output == 3 ]]
 	run -0 capture -n 1
@@ -89,9 +89,9 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 @test "JSON Lines of any type are recognized by their first line, and a later error page is no row" {
 	local text=${ok}text/plain$end
 
-	feed http "$text"$'\n1\n' next http "$text"$'Back soon\n' next http "$text" next http "$json"$'2\n' \
-		next http "$ok"$'application/x-json-stream\r\nContent-Length: 3'"$end"$'{}\n' next http "$text"$'3\n'
-	prints <(seq 2) capture -n 2
+	feed http "$text"$'\n0\n1\n' next http "$text"$'Back soon\n' next http "$text" next http "$json"$'2\n' \
+		next http "$ok"$'application/x-json-stream\r\nContent-Length: 3'"$end"$'{}\n' next http "$text"$'3\n4\n'
+	prints <(seq 0 2) capture -n 3
 	prints <(echo '{}') capture -n 1
 	run -76 capture "${url/http/ws}"
 	[[ $output == *'add --sse' ]]
@@ -114,17 +114,38 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	done
 	prints /dev/null sc-log read t
 	saw body x x x x x
-	for accept in application/json 'text/event-stream, Application/JSON;stream=watch'; do
-		prints <(echo '[1]') capture --header "Accept: $accept" -n 1
+	run -76 capture --data x --header 'Accept: application/json, text/event-stream'
+	prints <(echo '[1]') capture --header 'Accept: application/json' -n 1
+}
+
+@test "one line of an undeclared type is a document, however its response ends" {
+	local chunked=$ok$'application/json\r\nTransfer-Encoding: chunked'$end n=0
+
+	for response in "$json"$'[1]\n' "$chunked"$'4\r\n[1]\n\r\n1\r\n\n\r\n0\r\n\r\n' \
+		"$ok"$'text/plain\r\nContent-Length: 4'"$end"$'[1]\n'; do
+		server "page$((++n))" http "$response"
+		for option in --count=1 --data=x --exit-on-close=1000; do
+			run -76 --separate-stderr capture "$option"
+			[[ -z $output && $stderr == *"single JSON document ('[1]')"* ]]
+		done
+		[[ $(grep -c '^body x' "page$n.out") == 1 ]]
 	done
 }
 
-@test "a POST is not repeated after one line of an undeclared type, whose length was unknown" {
-	feed http "$json"$'{"error":1}\n' next http "$json"$'1\n2\n'
-	run -76 --separate-stderr capture --data x -n 2
-	[[ $output == '{"error":1}' && $stderr == *'single JSON document'* ]]
-	saw body x
-	prints <(printf '1\n2\n1\n') capture --data y -n 3
+@test "a first line is recorded if its response stays open, also by a capture that ends at once" {
+	start watch python3 -uc 'import socket, sys
+server = socket.create_server(("127.0.0.1", 0))
+print(server.getsockname()[1])
+while True:
+    with server.accept()[0] as client:
+        client.recv(4096)
+        client.sendall(sys.argv[1].encode())
+        client.recv(1)' "$json"$'[1]\n'
+	wait_for lines watch.out 1
+	url=http://127.0.0.1:$(<watch.out)
+	prints <(echo '[1]') timeout "$SC_WAIT_S" sc-capture "$url" -n 1 --header 'Accept: application/json;stream=watch'
+	capture --until-idle 100ms --log t
+	prints <(echo '[1,[1]]') sc-log read t
 }
 
 @test "201 opens a stream only if its type says so, and --exit-on-close 1000 posts once" {
@@ -153,6 +174,16 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	[[ ${#lines[@]} == 1 && $output == *'add --envelope'* ]]
 	run -0 capture -n 3 --envelope --map .event
 	[[ ${lines[*]} == '"message" "add" "delete"' ]]
+	run -0 capture -n 3 --envelope --map .data
+	[[ ${lines[*]} == '1 7 7' ]]
+}
+
+@test "one name for all events causes a warning only on a terminal" {
+	feed http "$sse"$'event: next\ndata: 1\n\nevent: next\ndata: 2\n\n'
+	run -0 capture -n 2
+	[[ ${lines[*]} == '1 2' ]]
+	run -0 script -qec "sc-capture $url -n 1" /dev/null </dev/null
+	[[ $output == *'add --envelope'* ]]
 }
 
 @test "JSON is never read in place of server-sent events" {

@@ -274,8 +274,10 @@ redirect() { printf -v moved 'HTTP/1.1 307 Moved\r\nLocation: %s\r\n\r\n' "$1"; 
 	feed text '{"event":"hello"}' file messages
 	start capture sc-capture "$url" --map .dta
 	wait_for has capture.err 'only nulls'
-	run -0 capture -n 2 --map '{price: .dta}'
+	run -0 capture -n 2 --map '{price: .dta}' --log t
 	[[ $output == *'only nulls'* ]]
+	run -0 capture -n 1 --map '.event == "hello"'
+	[[ $output == true ]]
 	run -0 capture -n 30 --map '.data == 3' --log t
 	[[ ${#lines[@]} == 1 && $output == *'write select(CONDITION)' ]]
 	for program in .data '{dta, data}' 'select(.data == 3)'; do

@@ -97,29 +97,12 @@ static bool offered(const char *list, struct sc_span one)
 	return false;
 }
 
-static struct sc_span without_parameters(struct sc_span type)
-{
-	return sc_span_trim(sc_span_split(&type, ';'));
-}
-
 static struct sc_span media_type(const struct sc_httphead *head)
 {
 	struct sc_span value = SC_SPAN("");
 
 	(void)sc_httphead_find(head, "Content-Type", 0, &value);
-	return without_parameters(value);
-}
-
-/* Whether the user's own Accept header names TYPE. */
-static bool is_requested(const struct sc_client *c, struct sc_span type)
-{
-	for (struct sc_span list = sc_span_str(c->accept); type.len && list.len;) {
-		struct sc_span item = without_parameters(sc_http_next_item(&list));
-
-		if (item.len == type.len && !strncasecmp(item.data, type.data, type.len))
-			return true;
-	}
-	return false;
+	return sc_span_trim(sc_span_split(&value, ';'));
 }
 
 static enum sc_client_format stream_format(const struct sc_link *l, int status)
@@ -135,11 +118,11 @@ static enum sc_client_format stream_format(const struct sc_link *l, int status)
 	/* Any other 201 describes a new resource, and each reconnect would create another. */
 	if (status == 201 || !l->target.jsonl)
 		return SC_CLIENT_NO_STREAM;
-	/* A list that was copied from a browser names text/html, but does not mean it as a feed. */
-	if (sc_span_is_nocase(type, "text/html") && !sc_span_is_nocase(type, l->client->accept))
-		return SC_CLIENT_NO_STREAM;
-	if (is_requested(l->client, type))
+	/* A list, as a browser or an MCP client sends it, also names the types of documents. */
+	if (type.len && sc_span_is_nocase(type, l->client->accept))
 		return SC_CLIENT_JSONL;
+	if (sc_span_is_nocase(type, "text/html"))
+		return SC_CLIENT_NO_STREAM;
 	return l->target.undeclared ? SC_CLIENT_UNDECLARED : SC_CLIENT_NO_STREAM;
 }
 
