@@ -367,11 +367,44 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 	return sc_holdings_refuse(archive, SC_E_DATA, SC_CAUSE_ARCHIVE_OLDER, err);
 }
 
+/*
+ * Replicas have different hashes, so one that has deleted all its rows can compare only the time of the
+ * last. True if that row has another time in ARCHIVE.
+ */
+static bool find_fork_by_time(struct sc_archive *archive, struct sc_fork *ret_fork)
+{
+	struct sc_log *log = archive->log;
+	struct sc_archive_reader *reader = NULL;
+	struct sc_log_point end;
+	struct sc_err ignored;
+	struct sc_run run;
+	uint64_t last;
+	bool differs = false;
+
+	if (!sc_log_store(log) || sc_log_locate(log, 0, &end, &ignored) != 0 || !end.rows ||
+	    !end.time_us)
+		return false;
+	last = end.offset - 1;
+	if (sc_archive_reader_open(archive, last, &reader, &ignored) == 0 &&
+	    sc_archive_reader_next(reader, 0, &run, &ignored) == 1 && run.first == last) {
+		/* Either may lack a correction of the times that the other has. */
+		const int64_t own_us = sc_archive_time(archive, last, end.time_us);
+
+		differs = sc_log_time(log, last, own_us) != sc_log_time(log, last, run.appended_us);
+	}
+	sc_archive_reader_close(reader);
+	if (differs)
+		*ret_fork = (struct sc_fork){ .offset = last, .is_foreign = true };
+	return differs;
+}
+
 int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork,
 			  struct sc_err *err)
 {
-	int rc = sc_holdings_compare(archive, distrust, ret_fork, err);
+	int rc = 0;
 
+	if (!find_fork_by_time(archive, ret_fork))
+		rc = sc_holdings_compare(archive, distrust, ret_fork, err);
 	for (int i = 0; i < ATTEMPTS && (rc == SC_E_NOLOG || rc == SC_E_REFUSED || rc == SC_E_BUSY);
 	     i++) {
 		rc = sc_archive_refresh(archive, err);
@@ -451,37 +484,8 @@ static bool is_unverified(const struct sc_archive *archive)
 	       archive->epoch.epoch < MAX(record->epoch, record->seen_epoch);
 }
 
-/*
- * Replicas have different hashes, so one that has deleted all its rows can compare only the time of the
- * last. Returns that row's offset if it has another time in ARCHIVE, and otherwise 0.
- */
-static uint64_t find_fork_by_time(struct sc_archive *archive, struct sc_log *log)
-{
-	struct sc_archive_reader *reader = NULL;
-	struct sc_log_point end;
-	struct sc_err ignored;
-	struct sc_run run;
-	uint64_t last;
-	bool differs = false;
-
-	if (!sc_log_store(log) || sc_log_locate(log, 0, &end, &ignored) != 0 || !end.rows ||
-	    !end.time_us)
-		return 0;
-	last = end.offset - 1;
-	if (sc_archive_reader_open(archive, last, &reader, &ignored) == 0 &&
-	    sc_archive_reader_next(reader, 0, &run, &ignored) == 1 && run.first == last) {
-		/* Either may lack a correction of the times that the other has. */
-		const int64_t own_us = sc_archive_time(archive, last, end.time_us);
-
-		differs = sc_log_time(log, last, own_us) != sc_log_time(log, last, run.appended_us);
-	}
-	sc_archive_reader_close(reader);
-	return differs ? last : 0;
-}
-
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err)
 {
-	const uint64_t other_row = find_fork_by_time(archive, log);
 	struct sc_err warning;
 	struct sc_fork fork;
 	int rc = 0;
@@ -493,10 +497,7 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	if (is_unverified(archive))
 		sc_ranges_clip(&archive->record.held, 0, sc_settings_of(log)->floor.offset);
 	/* An object that cannot be read is an error only for those who read it. */
-	if (other_row) {
-		fork = (struct sc_fork){ .offset = other_row, .is_foreign = true };
-		rc = sc_holdings_refuse_fork(archive, &fork, err);
-	} else if (sc_holdings_find_fork(archive, false, &fork, &warning) == 0 && fork.offset) {
+	if (sc_holdings_find_fork(archive, false, &fork, &warning) == 0 && fork.offset) {
 		if (fork.is_foreign)
 			rc = sc_holdings_refuse_fork(archive, &fork, err);
 		else if (archive->warn && archive->record.epoch &&
@@ -565,7 +566,7 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 
 /*
  * For a replica that knows its archive only from the store. The directory may be on another machine, so
- * only missing rows count. No rows are compared: without a record, that would read the whole log.
+ * its absence does not count. No rows are compared: without a record, that would read the whole log.
  */
 static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *record,
 			   const struct sc_archive_options *options, struct sc_err *err)
@@ -573,6 +574,7 @@ static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *r
 	struct sc_archive *archive = NULL;
 	char directory[SC_ARCHIVE_URL_SIZE];
 	struct sc_err ignored;
+	struct sc_fork fork;
 	int rc = 0;
 
 	sc_archive_record_directory(record, directory);
@@ -580,7 +582,10 @@ static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *r
 				 SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
 		return 0;
 	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
-		rc = check_complete(archive, err);
+		if (find_fork_by_time(archive, &fork))
+			rc = sc_holdings_refuse_fork(archive, &fork, err);
+		else
+			rc = check_complete(archive, err);
 		if (rc == 0)
 			rc = sc_archive_report_losses(archive, false, options, err);
 	}

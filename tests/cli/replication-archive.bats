@@ -432,3 +432,19 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	sc-log restore -q --copy --archive archive drill/t
 	[[ $(field drill .rows) == 3 ]]
 }
+
+@test "a replica without rows neither uses nor takes over the archive of another history" {
+	lead a --create </dev/null
+	cp -a bucket bucket.backup
+	rows 1 3 | lead a
+	seal a
+	rm -r bucket
+	mv bucket.backup bucket
+	rows 4 6 | lead b
+	sc-log trim b/t --before 4
+	refused 65 'differs from this log' sc-seal --archive archive b/t
+	refused 65 'NEW --new-archive' sc-seal --archive archive --take-over b/t
+	mkdir new
+	sc-seal --archive new --new-archive b/t
+	sc-log check b/t
+}
