@@ -148,9 +148,6 @@ static int report_leftovers(const struct sc_restore_report *r, const char *path)
 {
 	struct sc_err warning;
 
-	if (r->older_next)
-		sc_say(SC_WARNING, "the rows below offset %llu are only in the backup '%s'",
-		       (ull)r->older_next, r->backup);
 	if (r->reverted)
 		sc_say(SC_WARNING, "the log was migrated or retired after the backup; to keep that "
 				   "change, repeat it");

@@ -204,3 +204,15 @@ spares_backup() {
 	sc-seal bk/t
 	equal "$(first bk/t)" 1001
 }
+
+@test "a restore from the later archive names each range that only the backup has" {
+	three
+	add 3001 4000
+	add 4001 5000
+	sc-log backup t bk/t
+	add 5001 6000
+	rm -r t "$(segment A/t 1)"
+	flip "$(segment A/t 2001)"
+	run -0 --separate-stderr sc-log restore t --backup bk/t --partial --json
+	equal "$(grep 'only in the backup' <<<"$stderr" | jq -sc 'map([.first, .last])')" '[[1,1000],[2001,3000]]'
+}

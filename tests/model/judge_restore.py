@@ -2,6 +2,7 @@
 
 import glob
 import os
+import re
 from pathlib import Path
 
 import causes
@@ -15,6 +16,16 @@ from state import Archiving, Log, Row, leads_to, spans, timeline
 def contents(path: str) -> set[tuple[str, bytes]]:
     """A log's files, without the index: opening the log may rebuild that."""
     return {(str(file), file.read_bytes()) for file in Path(path).rglob("*") if file.is_file() and file.stem != "index"}
+
+
+def names_leftover(result: Result, row: Row) -> bool:
+    """A message of a restore says that only the backup has the row. Earlier releases use the last form."""
+    text, offset = result.stderr, row.offset
+    return (
+        any(int(a) <= offset <= int(b) for a, b in re.findall(r"offsets (\d+) to (\d+) are only in the backup", text))
+        or any(offset >= int(n) for n in re.findall(r"from offset (\d+) on are not in the archive", text))
+        or any(offset < int(n) for n in re.findall(r"below offset (\d+) are only in the backup", text))
+    )
 
 
 class Backup(Judge, commands=("sc-log backup",)):
@@ -145,9 +156,8 @@ class Restore(Judge, commands=("sc-log restore",)):
     def inherit(self, log: Log, backup: Log, result: Result) -> None:
         owed = backup.owed & set(log.history)
         left = self.backed_up - self.archive.rows - self.world.local(log).rows
-        warned = result.status == 1 or any("only in the backup" in str(message) for message in result.messages)
-        if left & owed and not warned:
-            self.fault("silent", f"did not warn that only the backup has the rows {spans(left & owed)}")
+        if silent := {row for row in left & owed if not names_leftover(result, row)}:
+            self.fault("silent", f"did not warn that only the backup has the rows {spans(silent)}")
         log.owed |= owed - left
         if self.later and "did not restore the set-aside messages" in result.stderr:
             log.aside &= self.archive.aside

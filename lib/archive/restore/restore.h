@@ -54,7 +54,6 @@ struct sc_restore_report {
 	enum { SC_LIMITS_AGREED, SC_LIMITS_OF_ARCHIVE, SC_LIMITS_OF_BACKUP } limits;
 	struct sc_retention retention;
 	uint64_t fork;            /* the backup's rows from here on are not in the log; 0: none */
-	uint64_t older_next;      /* nor are those below this offset; 0: none */
 };
 int sc_log_restore(const char *path, const char *url, const struct sc_restore_options *options,
 		   struct sc_restore_report *ret_report, struct sc_err *err);

@@ -226,6 +226,8 @@ static int restore_archive(struct backup *b, struct sc_err *err)
 	struct sc_restore_options options = *b->o;
 	struct sc_restore_report restored;
 	struct sc_log *log = NULL;
+	const struct sc_offsets before_fork = { b->state.first_offset,
+						MIN(b->fork, b->state.last_offset + 1) };
 	const bool leaves_messages = has_messages(b->log);
 	int rc = b->in_place ? set_aside(b, err) : 0;
 
@@ -253,8 +255,8 @@ static int restore_archive(struct backup *b, struct sc_err *err)
 	memcpy(restored.backup, b->report->backup, sizeof(restored.backup));
 	if (b->fork <= b->state.last_offset)
 		restored.fork = MAX(b->fork, b->state.first_offset);
-	if (b->state.rows && !restored.left && b->state.first_offset < MIN(restored.first, b->fork))
-		restored.older_next = MIN(restored.first, b->state.next_offset);
+	if (b->state.rows)
+		sc_restore_warn_of_leftovers(&restored, b->o, before_fork);
 	restored.limits = b->report->limits;
 	restored.retention = b->report->retention;
 	*b->report = restored;

@@ -40,5 +40,8 @@ int sc_restore_journals(struct sc_restore *r, struct sc_err *err);
 /* restore_segments.c: downloads those from LEFT on, as far as each follows the one before it.
  * r->report->left is how many stay in the archive only. */
 int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err);
+/* restore_leftovers.c: names the rows of BACKED_UP that neither the restored log nor the archive has. */
+void sc_restore_warn_of_leftovers(const struct sc_restore_report *report, const struct sc_restore_options *o,
+				  struct sc_offsets backed_up);
 
 #endif

@@ -1,0 +1,89 @@
+/* restore_leftovers.c: the rows that only a backup has, after a restore has preferred the archive. */
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "archive/restore/restore_internal.h"
+
+/* Removes from ROWS what the archive has. With VERIFY, an object counts only if it is intact. */
+static int remove_archived(struct sc_archive *archive, bool verify, struct sc_ranges *rows,
+			   struct sc_err *err)
+{
+	const struct sc_offsets *range;
+	uint64_t at = archive->epoch.floor;
+	int rc = 0;
+
+	while (rc == 0 && (range = sc_ranges_find(rows, at))) {
+		struct sc_archive_item item;
+
+		at = MAX(at, range->first);
+		rc = sc_archive_widen(archive, at, err);
+		if (rc < 0 || !sc_archive_object_at(archive, at, &item))
+			break;
+		if (item.first > at) {
+			at = item.first;
+			continue;
+		}
+		if (verify && !item.unseen)
+			rc = sc_archive_verify_item(archive, item, err);
+		if (rc == SC_E_DATA || rc == SC_E_NOLOG)
+			rc = 0;
+		else if (rc == 0 && !item.unseen)
+			rc = sc_ranges_remove(rows, at, item.last + 1, err);
+		at = item.last + 1;
+	}
+	return rc;
+}
+
+static void warn_of_range(struct sc_log *backup, struct sc_offsets range,
+			  void (*warn)(const struct sc_err *warning))
+{
+	const uint64_t last = range.next - 1;
+	struct sc_log_point row;
+	struct sc_err warning;
+
+	if (sc_log_locate(backup, range.first, &row, NULL) >= 0)
+		range.first = row.offset;
+	if (range.first > last) /* these offsets were skipped */
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "did not restore all rows of",
+		   "offsets %" PRIu64 " to %" PRIu64 " are only in the backup", range.first, last);
+	sc_err_on(&warning, "backup", sc_log_path(backup));
+	sc_err_next(&warning, "keep it if you need them");
+	sc_err_range(&warning, range.first, last);
+	warn(&warning);
+}
+
+void sc_restore_warn_of_leftovers(const struct sc_restore_report *report,
+				  const struct sc_restore_options *o, struct sc_offsets backed_up)
+{
+	const bool limits_download = o->keep_age_us || o->keep_bytes;
+	struct sc_ranges rows = { .items = NULL };
+	struct sc_archive *archive = NULL;
+	struct sc_log *backup = NULL;
+	struct sc_err err;
+	int rc;
+
+	if (!o->settings || !o->settings->warn || backed_up.first >= backed_up.next)
+		return;
+	rc = sc_ranges_add(&rows, backed_up.first, backed_up.next, &err);
+	if (rc == 0 && report->rows)
+		rc = sc_ranges_remove(&rows, report->first, report->last + 1, &err);
+	if (rc == 0 && rows.count)
+		rc = sc_log_open(report->backup, SC_LOG_READ, &backup, &err);
+	if (backup)
+		rc = sc_archive_open_noted(backup, report->url, o->settings, &archive, &err);
+	if (archive)
+		rc = remove_archived(archive, o->partial || !limits_download, &rows, &err);
+	for (size_t i = 0; rc == 0 && i < rows.count; i++)
+		warn_of_range(backup, rows.items[i], o->settings->warn);
+	if (rc < 0) {
+		sc_err_next(&err,
+			    "the log is restored, but keep the backup '%s', which may have rows "
+			    "that the archive lacks",
+			    report->backup);
+		o->settings->warn(&err);
+	}
+	sc_archive_close(archive);
+	sc_log_close(backup);
+	sc_ranges_done(&rows);
+}
