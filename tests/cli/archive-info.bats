@@ -66,3 +66,14 @@ facts() { sc-log info --json "$1" | jq -c '{name, stream_id, first, last, next, 
 	mv t a:b
 	sc-log info a:b | grep '^log '
 }
+
+@test "info and restore name the first row of a log that begins with an offset gap" {
+	mkdir ar
+	sc-log append -q --create --mirror --sparse sparse <<<$'[2,{}]\n[51,{}]'
+	for how in ship force; do
+		sc-seal sparse --archive ar --$how
+		[[ $(facts ar/sparse) == "$(facts sparse)" ]]
+		run -0 sc-log restore "copy-$how" --copy --archive ar/sparse
+		[[ $output == '2 rows, 2 to 51;'* ]]
+	done
+}

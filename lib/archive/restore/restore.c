@@ -338,7 +338,9 @@ static void fill_report(struct sc_restore *r)
 	const struct sc_log_point end = sc_build_end(r->build, &last);
 
 	report->rows = end.rows - r->lost_rows - r->settings->floor.rows;
-	report->first = report->rows ? r->settings->floor.offset : 0;
+	/* Without a segment, the first shipped row stands: it may follow an offset gap. */
+	if (r->top || !report->rows)
+		report->first = report->rows ? r->settings->floor.offset : 0;
 	report->last = report->rows ? r->last : 0;
 	report->last_us = report->rows ? end.time_us : 0;
 	report->epoch = r->archive.epoch.epoch;

@@ -32,6 +32,8 @@ int sc_restore_hole(struct sc_restore *r, uint64_t offset, uint64_t next, struct
 static int add_block(struct sc_restore *r, const struct sc_block *block, const char *data,
 		     const char *name, struct sc_err *err)
 {
+	if (block->rows && !r->report->first)
+		r->report->first = block->first;
 	r->report->shipped += block->rows;
 	if (r->pace_us)
 		r->pace_rows += block->rows;
