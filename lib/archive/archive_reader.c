@@ -287,6 +287,17 @@ static bool is_shipped(const struct sc_archive_reader *r, size_t i)
 	       ships->items[j].first < r->archive->items[i].first;
 }
 
+static void take_piece(struct sc_archive_reader *r, struct sc_archive_blocks *blocks,
+		       const struct sc_archive_item *item)
+{
+	leave(r);
+	r->blocks = blocks;
+	r->first = item->first;
+	r->last = item->last;
+	r->joined = false;
+	r->whole = false;
+}
+
 /* Open the blocks with the next row. 1, or 0: there are none. */
 static int enter_ship(struct sc_archive_reader *r, struct sc_err *err)
 {
@@ -306,12 +317,7 @@ static int enter_ship(struct sc_archive_reader *r, struct sc_err *err)
 		sc_archive_blocks_close(blocks);
 		return rc;
 	}
-	leave(r);
-	r->blocks = blocks;
-	r->first = ships->items[j].first;
-	r->last = ships->items[j].last;
-	r->joined = false;
-	r->whole = false;
+	take_piece(r, blocks, &ships->items[j]);
 	return 1;
 }
 
@@ -379,6 +385,56 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 	return 1;
 }
 
+/* Finds the block of a piece with the next row. After an offset gap, it must continue the chain and begin
+ * at or before LAST. */
+static bool seek_block(const struct sc_archive_reader *r, struct sc_archive_blocks *blocks,
+		       uint64_t last, struct sc_run *ret_run, struct sc_hash *ret_chain)
+{
+	struct sc_block block;
+	struct sc_err ignored;
+	const char *data;
+	bool joined = false;
+
+	while (sc_archive_blocks_next(blocks, &block, &data, &ignored) == 1) {
+		joined |= r->chained && sc_hash_same(&block.prev, &r->chain);
+		if (!block.rows || block.last < r->offset)
+			continue;
+		if (block.first > r->offset && (!joined || block.first > last))
+			return false;
+		*ret_run = sc_block_run(&block, data);
+		sc_run_drop(ret_run, r->offset);
+		*ret_chain = block.hash;
+		return true;
+	}
+	return false;
+}
+
+/* A piece remains beside its segment after a kill, near damage, or without the right to delete. */
+static bool take_spare_piece(struct sc_archive_reader *r, const struct sc_err *why)
+{
+	/* The chain passes over a segment that a partial restore has omitted. */
+	const uint64_t last = sc_err_has_cause(why, SC_CAUSE_GAP) ? 0 : why->last;
+	const struct sc_archive_items *ships = &r->archive->ships;
+	const size_t j = sc_archive_at(ships->items, ships->count, r->offset);
+	struct sc_archive_blocks *blocks = NULL;
+	struct sc_err ignored;
+	struct sc_hash chain;
+	struct sc_run run;
+
+	if (r->blocks || j == ships->count)
+		return false;
+	if (sc_archive_blocks_open(r->archive, &ships->items[j], &blocks, &ignored) < 0 ||
+	    !seek_block(r, blocks, last, &run, &chain)) {
+		sc_archive_blocks_close(blocks);
+		return false;
+	}
+	take_piece(r, blocks, &ships->items[j]);
+	r->rest = run;
+	r->chain = chain;
+	r->chained = r->joined = true;
+	return true;
+}
+
 /* Reading has failed with ERR. 1: another object has the row, and is now open. Otherwise the error. */
 static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 {
@@ -388,8 +444,11 @@ static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 
 	if (r->segment || r->blocks)
 		sc_archive_suspect(r->archive, &item, err);
-	if (r->hash || !sc_damage_caused(err) ||
-	    !sc_archive_find_stand_in(r->archive, r->offset, rows_before, &item, &segment))
+	if (r->hash || !sc_damage_caused(err))
+		return err->code;
+	if (sc_archive_find_stand_in(r->archive, r->offset, rows_before, &item, &segment))
+		take_segment(r, segment, &item);
+	else if (!take_spare_piece(r, err))
 		return err->code;
 	if (r->archive->warn && r->archive->role == SC_ROLE_READER) {
 		struct sc_err warning = *err;
@@ -397,7 +456,6 @@ static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 		sc_err_next(&warning, "reading these rows from another object");
 		r->archive->warn(&warning);
 	}
-	take_segment(r, segment, &item);
 	return 1;
 }
 

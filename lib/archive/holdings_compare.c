@@ -8,6 +8,7 @@
 
 #include "archive/archive_internal.h"
 #include "base/file.h"
+#include "log/hole.h"
 
 enum likeness {
 	UNKNOWN, /* the log cannot tell: it does not hold these rows, or its copy is damaged */
@@ -298,6 +299,55 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 	return rc;
 }
 
+/* The readable row that has ROWS before it. 1, 0. For a lost row, the look-up returns an earlier offset. */
+static int find_row(struct sc_archive *archive, uint64_t rows, uint64_t *ret_offset,
+		    struct sc_err *err)
+{
+	struct sc_archive_reader *reader = NULL;
+	uint64_t offset, previous = 0;
+	struct sc_run run;
+	int rc = sc_archive_row_offset(archive, rows, &offset, err);
+
+	if (rc == 0 && rows)
+		rc = sc_archive_row_offset(archive, rows - 1, &previous, err);
+	if (rc < 0 || offset <= previous)
+		return MIN(rc, 0);
+	rc = sc_archive_reader_open(archive, offset, &reader, err);
+	if (rc < 0)
+		return rc;
+	rc = sc_archive_reader_next(reader, 0, &run, err);
+	if (rc == 1)
+		*ret_offset = run.first;
+	sc_archive_reader_close(reader);
+	return rc;
+}
+
+/*
+ * A hole hides which of its offsets the log has skipped, and another copy may have archived rows there.
+ * The archive then has more rows before the end of the skip than the log counts.
+ */
+static int search_skip(struct search *s, struct sc_err *err)
+{
+	struct sc_archive *archive = s->archive;
+	const uint64_t skipped_to = sc_settings_of(archive->log)->next;
+	const bool is_owner = strcmp(archive->epoch.owner, archive->record.owner) == 0;
+	uint64_t later, surplus = 0;
+	int rc;
+
+	if (is_owner || skipped_to <= s->log.floor || !sc_hole_end(archive->log, skipped_to - 1))
+		return 0;
+	rc = sc_log_count_from(archive->log, skipped_to, &later, err);
+	if (rc == 0) /* an append since the count only makes the test less strict */
+		rc = sc_log_state(archive->log, &s->log, err);
+	if (rc == 0)
+		rc = find_row(archive, s->log.rows_before + s->log.rows - later, &surplus, err);
+	if (rc != 1)
+		return rc == SC_E_DATA || rc == SC_E_NOLOG ? 0 : rc;
+	if (surplus < skipped_to)
+		differs(s, s->fork->offset ? MIN(s->fork->offset, surplus) : surplus);
+	return 0;
+}
+
 /* The offset after the last row below OFFSET that one of ITEMS has, at least LEAST. */
 static uint64_t end_below(const struct sc_archive_item *items, size_t count, uint64_t offset,
 			  uint64_t least)
@@ -339,6 +389,8 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		rc = search_pieces(&s, err);
 	if (rc >= 0)
 		rc = search_segments(&s, rc == 1, err);
+	if (rc >= 0 && !s.may_lag)
+		rc = search_skip(&s, err);
 	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);
 	if (rc < 0 || !ret_fork->offset)
 		return rc < 0 ? rc : 0;

@@ -362,28 +362,19 @@ static void warn_bypassed(const struct sc_history *h, struct sc_err *why)
 	h->settings->warn(why);
 }
 
-/* Moves h->next to the archive's first row, if the counts show that no row lies before that. */
+/* Moves h->next to the archive's first row or to END, if the counts show that no row lies before that. */
 static int pass_unassigned(struct sc_history *h, uint64_t end, struct sc_boundary *here,
 			   struct sc_err *err)
 {
-	struct sc_log_state state;
-	struct sc_extent extent;
-	uint64_t later;
-	int rc = sc_log_state(h->log, &state, err);
+	int rc = sc_survey_hole(h->archive, h->log, h->next, end, here, err);
 
-	if (rc == 0)
-		rc = sc_log_count_from(h->log, h->next, &later, err);
-	if (rc == 0)
-		rc = sc_history_survey(h->archive, h->next, &extent, err);
-	if (rc < 0)
+	if (rc < 0 || here->place != SC_BOUNDARY_GAP)
 		return rc;
-	*here = sc_boundary_find(&SC_BOUNDARY_LOG_FROM(end), &extent, h->next,
-				 state.rows_before + state.rows - later);
-	if (here->place != SC_BOUNDARY_GAP || here->next == end)
-		return 0;
 	h->next = here->next;
 	return locate(h, &SC_BOUNDARY_LOG_FROM(end), h->next, here, err);
 }
+
+static int resume(struct sc_history *h, struct sc_err *err);
 
 /*
  * Reading at h->next has failed with WHY. If files of the log are missing or damaged there, and the
@@ -397,10 +388,13 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 
 	if (end)
 		sc_damage_hint(h->log, SC_RETAIN_LOCAL, why->first ? why->first : h->next, end);
-	if (end && h->url)
+	if (end > h->next && h->url) {
 		rc = locate(h, &SC_BOUNDARY_LOG_FROM(end), h->next, &here, err);
-	if (rc == 0 && (here.place == SC_BOUNDARY_EXPIRED || here.place == SC_BOUNDARY_GAP))
-		rc = pass_unassigned(h, end, &here, err);
+		if (rc == 0 && here.place != SC_BOUNDARY_ARCHIVE)
+			rc = pass_unassigned(h, end, &here, err);
+	}
+	if (rc == 0 && here.place == SC_BOUNDARY_LOG)
+		return resume(h, err);
 	/* Where the two have forked, the archive has other rows at these offsets. */
 	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE &&
 	    h->next < archive_state(h).common_next) {

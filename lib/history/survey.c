@@ -31,3 +31,33 @@ int sc_history_survey(struct sc_archive *archive, uint64_t offset, struct sc_ext
 					  start.rows, rows };
 	return 0;
 }
+
+int sc_survey_hole(struct sc_archive *archive, struct sc_log *log, uint64_t offset, uint64_t end,
+		   struct sc_boundary *ret_boundary, struct sc_err *err)
+{
+	struct sc_log_state state, rest = SC_BOUNDARY_LOG_FROM(end);
+	struct sc_archive_state kept;
+	struct sc_log_point after;
+	struct sc_extent extent;
+	uint64_t later, earlier;
+	struct sc_err ignored;
+	int rc = sc_log_state(log, &state, err);
+
+	if (rc == 0)
+		rc = sc_log_count_from(log, offset, &later, err);
+	if (rc == 0)
+		rc = sc_history_survey(archive, offset, &extent, err);
+	if (rc < 0)
+		return rc;
+	earlier = state.rows_before + state.rows - later;
+	sc_archive_state(archive, &kept);
+	/* A hole in which the log counts no row has an unknown number of them. */
+	if (offset < kept.common_next && sc_log_locate(log, end, &after, &ignored) >= 0 &&
+	    after.rows > earlier)
+		rest.rows_before = after.rows;
+	*ret_boundary = sc_boundary_find(&rest, &extent, offset, earlier);
+	/* Only the count at its end can show that the rest of the hole has no row. */
+	if (ret_boundary->place == SC_BOUNDARY_GAP && extent.first >= end)
+		ret_boundary->place = SC_BOUNDARY_LOST;
+	return 0;
+}

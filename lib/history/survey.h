@@ -3,8 +3,15 @@
 #define SC_HISTORY_SURVEY_H
 
 #include "archive/archive.h"
+#include "history/boundary.h"
 
 /* Without a skip at its end: another copy of the log may have made that, over offsets that have rows. */
 uint64_t sc_survey_rows_end(struct sc_archive_state kept);
+/*
+ * LOG cannot read the offsets from OFFSET to below END, and ARCHIVE begins after OFFSET or ends before it.
+ * Their counts tell whether rows are lost there.
+ */
+int sc_survey_hole(struct sc_archive *archive, struct sc_log *log, uint64_t offset, uint64_t end,
+		   struct sc_boundary *ret_boundary, struct sc_err *err);
 
 #endif

@@ -589,3 +589,79 @@ keeps_good_copy() {
 	has_rows A/t 3010
 	sc-log check t
 }
+
+@test "a missing segment before an offset gap is read and repaired from an archive that does not record the gap" {
+	add 1 3
+	cp -a A older
+	rm -r t
+	sc-log restore -q t -A A
+	seq 4 6 | sc-log append -q t
+	rm "$(segment t 1)"
+	run -1 sc-log reindex t
+	rm -r A
+	mv older A
+	has_rows t 6
+	sc-seal t -A A --take-over --scrub 0
+	sc-log verify t
+}
+
+@test "a hole is reported if the archive has only its first rows" {
+	add 1 3
+	cp -a A older
+	add 4 6
+	rm -r t
+	sc-log restore -q t -A A
+	seq 7 9 | sc-log append -q t
+	rm t/sealed/*.zst
+	run -1 sc-log reindex t
+	rm -r A
+	mv older A
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 4'
+}
+
+@test "shipped pieces that remain stand in for their segment, as far as they reach" {
+	local harm
+
+	add 1 3
+	for first in 4 7; do
+		seq "$first" $((first + 2)) | sc-log append -q t
+		sc-seal t -A A --ship
+	done
+	cp -a A/t/journal pieces
+	sc-seal t -A A --force
+	add 10 12
+	cp -a pieces/. A/t/journal
+	for harm in flip 'truncate -s 100' rm; do
+		rm -rf B
+		cp -a A B
+		$harm "$(segment B/t 4)"
+		has_rows B/t 12
+		equal "$(sc-catchup B/t --from 8 --to 8)" '[8,8]'
+		run -65 sc-catchup B/t --verify
+		rm B/t/journal/*04-*
+		run -65 --separate-stderr sc-catchup B/t
+		equal "${#lines[@]}" 3
+	done
+}
+
+@test "rows of another copy at skipped offsets do not fill a hole" {
+	add 1 3
+	cp -a A older
+	mkdir first
+	mv t first
+	sc-log restore -q t -A A
+	add 4 6
+	add 7 9
+	rm -r A "$(segment t 1048580)"
+	run -1 sc-log reindex t
+	mv older A
+	seq 104 106 | sc-log append -q first/t
+	for upload in --ship --force; do
+		sc-seal first/t -A A "$upload"
+		run -65 --separate-stderr sc-catchup t --payload
+		equal "$output" "$(seq 3)"
+		run ! --separate-stderr sc-seal t -A A --take-over --json
+		[[ $stderr == *'"why":"diverged"'* ]]
+	done
+}
