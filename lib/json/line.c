@@ -22,14 +22,32 @@ static const char *pass_blanks(const char *p, const char *end)
 	return p;
 }
 
+/* Skips a string and the comma after it. Returns P if they are not there. */
+static const char *parse_name(const char *p, const char *end, struct sc_span *ret_name)
+{
+	struct sc_scan scan;
+	const char *after, *comma;
+
+	sc_scan_init(&scan, sc_span(p, (size_t)(end - p)));
+	after = p < end && *p == '"' ? sc_scan_string(&scan, p + 1) : NULL;
+	comma = after ? pass_blanks(after, end) : end;
+	if (comma == end || *comma != ',')
+		return p;
+	*ret_name = sc_span(p, (size_t)(after - p));
+	return pass_blanks(comma + 1, end);
+}
+
 /* "[12," or "[null,": the place of msg, or NULL. */
-static const char *parse_head(const char *p, const char *end, struct sc_line *line)
+static const char *parse_head(const char *p, const char *end, struct sc_span *name,
+			      struct sc_line *line)
 {
 	uint64_t offset = 0;
 
 	if (p == end || *p != '[')
 		return NULL;
 	p = pass_blanks(p + 1, end);
+	if (name)
+		p = parse_name(p, end, name);
 	line->null_offset = end - p > 4 && memcmp(p, "null", 4) == 0;
 	if (line->null_offset) {
 		p += 4;
@@ -50,7 +68,7 @@ static const char *parse_head(const char *p, const char *end, struct sc_line *li
 }
 
 /* Splits "[offset,...]", without validating what follows the offset. */
-static bool split_offset(struct sc_span text, struct sc_line *ret_line)
+static bool split_offset(struct sc_span text, struct sc_span *name, struct sc_line *ret_line)
 {
 	struct sc_span whole = sc_json_trim(text);
 	struct sc_line line;
@@ -59,7 +77,7 @@ static bool split_offset(struct sc_span text, struct sc_line *ret_line)
 	if (whole.len < 4 || whole.data[whole.len - 1] != ']')
 		return false;
 	end = whole.data + whole.len - 1;
-	p = parse_head(whole.data, end, &line);
+	p = parse_head(whole.data, end, name, &line);
 	if (!p)
 		return false;
 	line.msg = sc_json_trim(sc_span(p, (size_t)(end - p)));
@@ -88,13 +106,14 @@ static bool split_time(struct sc_span *rest, struct sc_json *ret_time)
 	return true;
 }
 
-enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *ret_parts)
+enum sc_line_form sc_line_recognize_named(struct sc_span text, struct sc_span *name,
+					  struct sc_line_parts *ret_parts)
 {
 	struct sc_line line;
 	bool has_time;
 	int64_t us;
 
-	if (!split_offset(text, &line))
+	if (!split_offset(text, name, &line))
 		return SC_LINE_BARE;
 	has_time = split_time(&line.msg, &ret_parts->time);
 	if (sc_json_scan(line.msg, &ret_parts->msg, NULL) < 0)
@@ -108,12 +127,17 @@ enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *r
 	return SC_LINE_TRIPLE;
 }
 
+enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *ret_parts)
+{
+	return sc_line_recognize_named(text, NULL, ret_parts);
+}
+
 bool sc_line_parse(struct sc_span text, bool trusted, struct sc_line *ret_line)
 {
 	struct sc_line_parts parts;
 
 	return (trusted || sc_line_recognize(text, &parts) == SC_LINE_PAIR) &&
-	       split_offset(text, ret_line);
+	       split_offset(text, NULL, ret_line);
 }
 
 static bool is_mark(struct sc_span raw_key, bool *ret_base64)

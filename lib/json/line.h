@@ -53,7 +53,7 @@ enum sc_line_form {
 	SC_LINE_BARE,
 	SC_LINE_PAIR,   /* [offset,msg] */
 	SC_LINE_TIMED,  /* [offset,time,msg] in microseconds, as --times prints it */
-	SC_LINE_TRIPLE, /* the same with any other number or string, which only --mirror reads as a time */
+	SC_LINE_TRIPLE, /* the same with any other number or string, which --mirror and sc-sql may read as a time */
 };
 struct sc_line_parts {
 	uint64_t offset; /* 0 for null */
@@ -61,6 +61,8 @@ struct sc_line_parts {
 };
 /* The form of a line of input, for all programs. Unless it is bare, *RET_PARTS has what that form has. */
 enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *ret_parts);
+/* Unless NAME is NULL, a log's name may precede the offset. If one does, *NAME becomes that JSON string. */
+enum sc_line_form sc_line_recognize_named(struct sc_span text, struct sc_span *name, struct sc_line_parts *ret_parts);
 /* For programs that cannot keep a row's time. */
 #define SC_LINE_TIMED_ADVICE "read without --times and use --pairs, or use --bare to confirm"
 

@@ -2,6 +2,7 @@
 #include <ctype.h>
 
 #include "json/form.h"
+#include "json/line.h"
 #include "json/schema_import.h"
 #include "log/format/run.h"
 #include "sql/file.h"
@@ -32,26 +33,22 @@ struct reader {
 	size_t without_msg; /* how many rows lack that key */
 };
 
-/* Returns the line's shape. */
-static unsigned split(const struct sc_json *line, struct sc_sql_row *row)
+/* Returns the line's shape, and fills *ROW unless that is 0. Offsets and times must fit BIGINT. */
+static unsigned unwrap(struct sc_span text, struct sc_sql_row *row)
 {
-	struct sc_json items[4];
-	size_t count = line->kind == SC_JSON_ARRAY ? sc_json_items(line, items, 4) : 0;
-	bool named = count && items[0].kind == SC_JSON_STRING;
-	const struct sc_json *offset = &items[named];
-	size_t numbers = count - 1 - named;
+	struct sc_span log = { 0 };
+	struct sc_line_parts parts;
+	enum sc_line_form form = sc_line_recognize_named(text, &log, &parts);
+	bool has_time = form != SC_LINE_PAIR;
 
-	*row = (struct sc_sql_row){ .msg = *line };
-	if (numbers != 1 && numbers != 2)
+	if (form == SC_LINE_BARE || parts.offset > INT64_MAX)
 		return 0;
-	if (offset->kind != SC_JSON_NULL && !(sc_json_i64(offset, &row->offset) && row->offset > 0))
+	if (has_time && !sc_json_i64(&parts.time, &row->time_us))
 		return 0;
-	if (numbers == 2 && !sc_json_i64(offset + 1, &row->time_us))
-		return 0;
-	if (named)
-		row->log = items[0].text;
-	row->msg = items[count - 1];
-	return OFFSET | (named ? LOG : 0) | (numbers == 2 ? TIME : 0);
+	row->log = log;
+	row->offset = (int64_t)parts.offset;
+	row->msg = parts.msg;
+	return OFFSET | (log.len ? LOG : 0) | (has_time ? TIME : 0);
 }
 
 /* Replaces *ROW by an object that has it as its only member. */
@@ -89,8 +86,7 @@ static int infer_row(struct reader *r, struct sc_json row, struct sc_err *err)
 static int read_line(struct reader *r, struct sc_span text, bool ended, struct sc_bytes *out,
 		     struct sc_err *err)
 {
-	struct sc_json line;
-	struct sc_sql_row row;
+	struct sc_sql_row row = { 0 };
 	unsigned shape;
 	int rc = sc_form_next(&r->form, &text, err);
 
@@ -99,7 +95,8 @@ static int read_line(struct reader *r, struct sc_span text, bool ended, struct s
 	if (text.len > SC_MESSAGE_MAX + PATH_MAX)
 		return SC_FILE_ERROR(err, "it exceeds the largest message limit, %u bytes",
 				     SC_MESSAGE_MAX);
-	if (sc_json_scan(text, &line, err) < 0) {
+	shape = unwrap(text, &row);
+	if (!shape && sc_json_scan(text, &row.msg, err) < 0) {
 		sc_form_explain(&r->form, text, err);
 		return SC_E_DATA;
 	}
@@ -107,7 +104,6 @@ static int read_line(struct reader *r, struct sc_span text, bool ended, struct s
 		return SC_FILE_ERROR(
 			err, "the pipe ends without a newline, so the number may be truncated");
 	sc_json_replace_surrogates((char *)text.data, text.len); /* in file->unread */
-	shape = split(&line, &row);
 	if (r->rows++ && shape != r->shape) {
 		SC_FILE_ERROR(err, "it is %s, but the first row is %s", shapes[shape],
 			      shapes[r->shape]);

@@ -243,6 +243,15 @@ piped() {
 	[[ -z $(find . -name '.sc-spill-*') ]]
 }
 
+@test "an array is a bare row unless it has a name, offset and time that fit their columns" {
+	printf '%s\n' '[0,{}]' '[9223372036854775808,{}]' '[1,1.5,{}]' '[1,"t",{}]' '["a",1]' '["a","b",1,{}]' '[1,2,3,4]' >arrays
+	run -0 sc-sql arrays 'SELECT msg FROM log'
+	diff arrays <(jq -r .msg <<<"$output")
+	run -0 sc-sql - 'FROM log' <<<'[ "a\",b" , null , -5 , {"p":1} ]'
+	[[ $output == '{"sc_log":"a\",b","litelink_offset":null,"streamcast_ts":-5,"p":1}' ]]
+	run -65 sc-sql - 'FROM log' <<<'["a\x",1,{}]'
+}
+
 @test "row selection is refused or reported where it cannot apply" {
 	sc-log create t
 	sc-log append -q t <rows
