@@ -9,6 +9,7 @@
 #define LONG_DIGITS_MIN 10
 #define LONG_DIGITS_MAX 38
 #define FRACTION_DIGITS_MAX 15
+#define LAYOUT_SPACE 0x10 /* instead of T */
 
 /* Consumes PATTERN, in which 9 is any digit, if *TEXT begins with it. */
 static bool consume(struct sc_span *text, const char *pattern)
@@ -48,7 +49,7 @@ static uint8_t form_of_time(struct sc_span rest)
 		while (fraction < FRACTION_DIGITS_MAX && consume(&rest, "9"))
 			fraction++;
 	for (size_t zone = 0; zone < SC_COUNT(zones); zone++) {
-		size_t layout = zone << 5 | (size_t)has_space << 4 | fraction;
+		size_t layout = zone << 5 | (has_space ? LAYOUT_SPACE : 0) | fraction;
 
 		if (sc_span_is(rest, zones[zone]))
 			return has_seconds ? (uint8_t)(SC_STRINGS_TIME_LAYOUT + layout)
@@ -79,6 +80,21 @@ uint8_t sc_strings_kind(uint8_t form)
 	if (form >= SC_STRINGS_INTEGER_WIDTH)
 		return SC_STRINGS_LONG_INTEGERS;
 	return form >= SC_STRINGS_DATES ? SC_STRINGS_TIMES : form;
+}
+
+bool sc_strings_is_time_prefix(uint8_t form, struct sc_span text)
+{
+	bool has_clock = form >= SC_STRINGS_TIME_LAYOUT;
+	bool has_space = has_clock && (form - SC_STRINGS_TIME_LAYOUT) & LAYOUT_SPACE;
+	const char *const units[] = {
+		"9999", "-99", "-99", has_space ? " 99" : "T99", ":99", ":99"
+	};
+	size_t count = has_clock ? SC_COUNT(units) : 3;
+
+	for (size_t i = 0; i < count && text.len; i++)
+		if (!consume(&text, units[i]))
+			return false;
+	return !text.len && sc_strings_kind(form) == SC_STRINGS_TIMES;
 }
 
 static bool is_numeric(uint8_t form)

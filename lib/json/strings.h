@@ -29,6 +29,8 @@ enum {
 uint8_t sc_strings_add(uint8_t form, struct sc_span text);
 /* FORM without its layout: a value up to SC_STRINGS_TIMES. */
 uint8_t sc_strings_kind(uint8_t form);
+/* Whether TEXT is a time in the layout of FORM that ends after a whole unit, such as 2015-01-01T15. */
+bool sc_strings_is_time_prefix(uint8_t form, struct sc_span text);
 
 static inline bool sc_strings_sort_as_values(uint8_t form)
 {

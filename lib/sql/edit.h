@@ -82,6 +82,8 @@ bool sc_edit_is_new_name(const struct sc_edit *e, size_t at);
 size_t sc_edit_path(const struct sc_edit *e, size_t at);
 /* The next token with the same parent. */
 size_t sc_edit_skip(const struct sc_edit *e, size_t at);
+/* The token before it, or before the brackets that it closes. */
+size_t sc_edit_back(const struct sc_edit *e, size_t at);
 /* Whether the tokens FIRST to LAST are a whole item of a list, such as the one after SELECT. */
 bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last);
 /* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */

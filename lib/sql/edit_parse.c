@@ -66,6 +66,13 @@ size_t sc_edit_skip(const struct sc_edit *e, size_t at)
 	return (e->tokens[at].pair > at ? e->tokens[at].pair : at) + 1;
 }
 
+size_t sc_edit_back(const struct sc_edit *e, size_t at)
+{
+	size_t pair = e->tokens[at].pair;
+
+	return (pair && pair < at ? pair : at) - 1;
+}
+
 bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last)
 {
 	bool starts = sc_edit_is(e, first - 1, ", SELECT DISTINCT ALL BY RETURNING") ||

@@ -45,23 +45,35 @@ static bool has_same_offsets(struct sc_sql *sql)
 	return same;
 }
 
+/* For anything else, such as asia/tokyo, DuckDB and the C library would agree on UTC. */
+static bool is_file_rule_or_name(struct sc_sql *sql, const char *zone)
+{
+	struct sc_db_text query = SC_DB_TEXT;
+	bool is_name;
+
+	if (*zone == '/')
+		return access(zone, R_OK) == 0;
+	if (!*zone || strcspn(zone, "0123456789") < strcspn(zone, "/"))
+		return true;
+	sc_db_putf(&query, "SELECT name FROM pg_timezone_names() WHERE name = ");
+	sc_db_put_string(&query, zone);
+	is_name = sc_bytes_str(&query.bytes) &&
+		  sc_sql_is_listed(sql, query.bytes.data, sc_span_str(zone));
+	sc_bytes_done(&query.bytes);
+	return is_name;
+}
+
 void sc_sql_pitfalls_of_zone(struct sc_sql *sql)
 {
 	const char *zone = getenv("TZ");
 	struct sc_err warning;
-	bool is_rule_or_file;
 
 	if (!zone || !may_use_zone(sql))
 		return;
 	zone += *zone == ':';
-	if (strcmp(zone, "UTC") == 0 || sc_sql_is_listed(sql, SC_SQL_ZONE, sc_span_str(zone)))
+	if (strcasecmp(zone, "UTC") == 0 || sc_sql_is_listed(sql, SC_SQL_ZONE, sc_span_str(zone)))
 		return;
-	/* Anything else is a misspelt name, for which both would agree on UTC. */
-	is_rule_or_file = *zone == '/' ? access(zone, R_OK) == 0
-				       : !*zone || strpbrk(zone, "0123456789");
-	if ((is_rule_or_file ||
-	     sc_sql_is_listed(sql, "SELECT name FROM pg_timezone_names()", sc_span_str(zone))) &&
-	    has_same_offsets(sql))
+	if (is_file_rule_or_name(sql, zone) && has_same_offsets(sql))
 		return;
 	sc_err_set(&warning, SC_E_CONFIG, "ignoring TZ",
 		   "'%s' is not the name of a time zone, so times are in the system's zone or UTC",

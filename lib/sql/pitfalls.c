@@ -3,7 +3,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/sys.h"
 #include "json/strings.h"
 #include "sql/trace.h"
 #include "table/infer.h"
@@ -20,7 +22,13 @@ struct check {
 	struct sc_trace trace;
 	bool has_sampled;
 	struct sc_schema *sample;
-	struct sc_db_text reported; /* the fields so far, each between two newlines */
+};
+
+/* One side of a comparison of strings, which is right if the other side has the same form. */
+struct sc_sql_comparand {
+	size_t comparison, last; /* tokens */
+	uint8_t form;
+	struct sc_err warning;
 };
 
 /* An expression with the values of a field. */
@@ -117,25 +125,82 @@ static struct sc_span spelling(const struct check *c, const struct finding *f)
 /* The brackets of a list type, if the expression has a list of the field's values. */
 static const char *list_suffix(const struct finding *f)
 {
-	return f->column == f->value.column ? "" : "[]";
+	if (f->column == f->value.column)
+		return "";
+	return f->column == sc_schema_column(f->value.column->children, 0) ? "[]" : "[][]";
 }
 
-/* Once for each reason, which names the field. ALWAYS: also with --quiet. */
-static void report(struct check *c, struct sc_err *warning, bool always)
+/* Once for each operand and reason, which names the field. ALWAYS: also with --quiet. */
+static void warn_once(struct sc_sql *sql, const struct sc_err *warning, bool always)
 {
-	struct sc_bytes *list = &c->reported.bytes;
+	struct sc_bytes *list = &sql->reported.bytes;
 	size_t known = list->len;
 
-	sc_db_putf(&c->reported, "\n%s\n", warning->reason);
-	if (known && memmem(list->data, known, list->data + known, list->len - known)) {
+	sc_db_putf(&sql->reported, "\n%s: %s\n", warning->object, warning->reason);
+	if (known && memmem(list->data, known, list->data + known, list->len - known))
 		list->len = known;
-		return;
-	}
-	sc_err_on(warning, c->kind, c->name);
-	if (always)
-		sc_sql_alert(c->sql, warning);
+	else if (always)
+		sc_sql_alert(sql, warning);
 	else
-		sc_sql_warn(c->sql, warning);
+		sc_sql_warn(sql, warning);
+}
+
+static void report(struct check *c, struct sc_err *warning, bool always)
+{
+	sc_err_on(warning, c->kind, c->name);
+	warn_once(c->sql, warning, always);
+}
+
+/* Leaves the WARNING to sc_sql_pitfalls_of_comparisons. False if it is needed in any case. */
+static bool defer(struct check *c, const struct finding *f, uint8_t form, struct sc_err *warning)
+{
+	struct sc_sql *sql = c->sql;
+	size_t operators[2], count = sc_trace_comparisons(&c->trace, f->last, form, operators);
+
+	sc_err_on(warning, c->kind, c->name);
+	for (size_t i = 0; i < count; i++) {
+		if (c->trace.script.tokens[operators[i] + 1].text.kind == SC_SQL_STRING)
+			return false;
+		if (SC_ARRAY_RESERVE(sql->comparands, sql->comparand_capacity,
+				     sql->comparand_count + 1) < 0)
+			return false;
+		sql->comparands[sql->comparand_count++] =
+			(struct sc_sql_comparand){ .comparison = operators[i],
+						   .last = f->last,
+						   .form = form,
+						   .warning = *warning };
+	}
+	return true;
+}
+
+static bool other_side_fits(const struct sc_sql *sql, const struct sc_sql_comparand *side)
+{
+	for (size_t i = 0; i < sql->comparand_count; i++) {
+		const struct sc_sql_comparand *other = &sql->comparands[i];
+
+		if (other->comparison == side->comparison && other->last != side->last)
+			return other->form == side->form;
+	}
+	return false;
+}
+
+void sc_sql_pitfalls_of_comparisons(struct sc_sql *sql)
+{
+	for (size_t i = 0; i < sql->comparand_count; i++) {
+		const struct sc_sql_comparand *side = &sql->comparands[i];
+
+		if (other_side_fits(sql, side))
+			continue;
+		if (!sql->text_warning.code)
+			sql->text_warning = side->warning;
+		warn_once(sql, &side->warning, false);
+	}
+}
+
+void sc_sql_pitfalls_done(struct sc_sql *sql)
+{
+	free(sql->comparands);
+	sc_bytes_done(&sql->reported.bytes);
 }
 
 /* DuckDB computes nothing from text, and compares it by range only with other text. */
@@ -166,9 +231,7 @@ static void check_strings(struct check *c, const struct finding *f)
 		seen = field_in_sample(c, f);
 	if (!seen || seen->strings <= SC_STRINGS_OTHER)
 		return;
-	if (sc_strings_sort_as_values(seen->strings) &&
-	    (f->use == SC_SQL_ORDERED ||
-	     (f->use == SC_SQL_COMPARED && sc_trace_bounds_fit(&c->trace, f->last, seen->strings))))
+	if (f->use == SC_SQL_ORDERED && sc_strings_sort_as_values(seen->strings))
 		return;
 	kind = sc_strings_kind(seen->strings);
 	type = seen->strings == SC_STRINGS_DATES ? "DATE" : types[kind];
@@ -181,6 +244,9 @@ static void check_strings(struct check *c, const struct finding *f)
 		   kind == SC_STRINGS_TIMES ? "times" : "numbers");
 	sc_err_next(&warning, "use TRY_CAST(%.*s AS %s%s)%s", SHOWN(text), type, list_suffix(f),
 		    f->use == SC_SQL_INDEXED ? ", or substr for a character" : "");
+	if (f->use == SC_SQL_COMPARED && sc_strings_sort_as_values(seen->strings) &&
+	    defer(c, f, seen->strings, &warning))
+		return;
 	if (!c->sql->text_warning.code && may_be_refused(c, f))
 		c->sql->text_warning = warning;
 	if (f->use != SC_SQL_COMPUTED) /* that one always fails */
@@ -415,6 +481,9 @@ static void check_expression(struct check *c, size_t last)
 	continues = f.use == SC_SQL_PASSED && sc_edit_is(e, last + 1, ". [");
 	if (f.column->type == SC_COL_LIST && (f.use == SC_SQL_ORDERED || f.use == SC_SQL_OTHER))
 		f.column = sc_schema_column(f.column->children, 0);
+	if (f.use == SC_SQL_ORDERED && f.column->type == SC_COL_LIST &&
+	    sc_schema_column(f.column->children, 0)->type == SC_COL_STRING) /* a book's levels */
+		f.column = sc_schema_column(f.column->children, 0);
 	if (!find_path(c->trace.schema, &f))
 		return;
 	if (c->inferred && f.value.other_case)
@@ -431,13 +500,11 @@ static void check_script(struct check *c, const char *view, const struct sc_sche
 {
 	if (!schema)
 		return;
-	c->reported = SC_DB_TEXT;
 	if (sc_trace_open(&c->trace, c->sql, view, schema))
 		for (size_t at = 1; at < c->trace.script.end; at++)
 			check_expression(c, at);
 	sc_trace_close(&c->trace);
 	sc_schema_free(c->sample);
-	sc_bytes_done(&c->reported.bytes);
 }
 
 void sc_sql_pitfalls_of_file(const struct sc_sql_view *view, const char *location,

@@ -16,6 +16,9 @@ void sc_sql_pitfalls_of_file(const struct sc_sql_view *view, const char *locatio
 void sc_sql_pitfalls_of_inference(struct sc_sql_view *view, const struct sc_schema *schema);
 /* The same for a log's own schemas, and that some selected rows have no schema. */
 void sc_sql_pitfalls_of_log(struct sc_sql_view *view);
+/* About comparisons of one field with another, which may be in any view. Call it when all are open. */
+void sc_sql_pitfalls_of_comparisons(struct sc_sql *sql);
+void sc_sql_pitfalls_done(struct sc_sql *sql);
 
 /* local_zone.c: that DuckDB ignores TZ. Call it when the views are open. */
 void sc_sql_pitfalls_of_zone(struct sc_sql *sql);

@@ -252,6 +252,7 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 			      .message.max = MESSAGE_MAX,
 			      .keys = &keys,
 			      .labels.max = MESSAGE_MAX,
+			      .reported = SC_DB_TEXT,
 			      .script = query,
 			      .download = PTHREAD_MUTEX_INITIALIZER,
 			      .monitor_fd = -1,
@@ -275,8 +276,11 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 		rc = open_views(&sql, query, err);
 	if (rc == 0)
 		rc = confine(&sql, err);
-	if (rc == 0)
+	if (rc == 0) {
+		sc_sql_pitfalls_of_comparisons(&sql);
 		sc_sql_pitfalls_of_zone(&sql);
+	}
+	sc_sql_pitfalls_done(&sql);
 	if (rc == 0)
 		rc = sc_sql_rewrite_each(&sql, check_syntax, run_statements, err);
 	if (rc < 0)

@@ -93,6 +93,11 @@ struct sc_sql {
 	bool large_rows;            /* in some Parquet file */
 	bool spilling;              /* DuckDB has been told to spill from the start */
 
+	/* pitfalls.c, while the views are opened */
+	struct sc_db_text reported; /* operands and their fields, each pair between two newlines */
+	struct sc_sql_comparand *comparands;
+	size_t comparand_count, comparand_capacity;
+
 	/* result.c */
 	duckdb_connection formatter;
 	duckdb_result *result;

@@ -11,7 +11,8 @@
 
 #define RETURN_FIRST_ARGUMENT \
 	"any_value arbitrary first last min max arg_min arg_max argmin argmax min_by max_by lag " \
-	"lead first_value last_value nth_value coalesce ifnull nullif try"
+	"lead first_value last_value nth_value nullif try"
+#define RETURN_ANY_ARGUMENT "coalesce ifnull if"
 #define RETURN_ELEMENT "unnest list_first list_last list_min list_max"
 #define AFTER_TABLE \
 	"JOIN ON USING LEFT RIGHT FULL INNER CROSS NATURAL ASOF SEMI ANTI POSITIONAL TABLESAMPLE"
@@ -118,6 +119,8 @@ static bool next_item(struct sc_trace *t, struct item *item)
 	if (end > first + 2 && sc_edit_is(e, first + 1, ":") && !sc_edit_is(e, first + 2, ":")) {
 		item->label = first;
 		item->first += 2;
+	} else if (sc_edit_is(e, end - 1, "END") && !sc_edit_is(e, end - 2, "AS")) {
+		item->label = 0;
 	} else if (end > first + 1 && is_name(t, end - 1) && sc_edit_ends_operand(e, end - 2)) {
 		item->label = end - 1;
 		item->last -= 1 + sc_edit_is(e, end - 2, "AS");
@@ -159,6 +162,26 @@ static bool find_label(struct sc_trace *t, size_t list, struct lookup *l)
 
 static bool find_in_from(struct sc_trace *t, size_t select, size_t qualifier, struct lookup *l);
 
+/* Among the columns that the ITEM gives, if it is unnest of a struct. */
+static bool find_in_unnested(struct sc_trace *t, struct item item, struct lookup *l)
+{
+	const struct sc_edit *e = &t->script;
+	struct item argument = { .end = item.first + 1 };
+	const struct sc_column *column;
+	bool is_recursive;
+
+	if (!sc_edit_is(e, item.first, "unnest") || e->tokens[argument.end].pair != item.last ||
+	    !next_item(t, &argument))
+		return false;
+	is_recursive = argument.end < item.last; /* recursive or max_depth follows */
+	column = sc_trace_value(t, whole(t, argument)).column;
+	while (is_recursive && column && column->type == SC_COL_LIST)
+		column = sc_schema_column(column->children, 0);
+	if (column && column->type == SC_COL_STRUCT)
+		l->value = key_value(column->children, l->name);
+	return l->value.column;
+}
+
 /* In the result of the query that begins at FIRST. */
 static bool find_in_result(struct sc_trace *t, size_t first, struct lookup *l)
 {
@@ -174,6 +197,8 @@ static bool find_in_result(struct sc_trace *t, size_t first, struct lookup *l)
 		size_t star = qualifier ? qualifier + 2 : item.first;
 		const struct sc_column *outer;
 
+		if (find_in_unnested(t, item, l))
+			return true;
 		if (!sc_edit_is(e, star, "*"))
 			continue;
 		for (size_t at = star; at < item.end; at = sc_edit_skip(e, at))
@@ -236,6 +261,8 @@ static bool find_in_table(struct sc_trace *t, size_t at, struct lookup *l)
 	}
 	if (sc_span_is_nocase(word(t, at), t->view))
 		l->value = key_value(t->schema, l->name);
+	else if (sc_edit_is(e, at, "unnest") && sc_span_is_nocase(l->name, "unnest"))
+		l->value = passed_on(t, e->tokens[at + 1].pair);
 	return l->value.column;
 }
 
@@ -378,21 +405,61 @@ static struct sc_traced subscript_value(struct sc_trace *t, size_t open, size_t 
 	return part_of(t, open - 1, is_key ? open + 1 : 0);
 }
 
+/* Of the first traced result of the CASE that ends with END. */
+static struct sc_traced case_value(struct sc_trace *t, size_t end)
+{
+	const struct sc_edit *e = &t->script;
+	size_t open_cases = 0, result = 0;
+
+	for (size_t at = end; at > e->tokens[end].parent; at = sc_edit_back(e, at)) {
+		open_cases += sc_edit_is(e, at, "END");
+		open_cases -= sc_edit_is(e, at, "CASE");
+		if (!open_cases) {
+			struct sc_traced value = passed_on(t, result);
+
+			value.first = at;
+			return value;
+		}
+		if (open_cases == 1 && sc_edit_is(e, at, "WHEN ELSE END") &&
+		    sc_edit_is(e, sc_trace_value(t, at - 1).first - 1, "THEN ELSE"))
+			result = at - 1;
+	}
+	return (struct sc_traced){ 0 };
+}
+
+/* Only a subquery after a comparison is certain to be a value and not a table. */
+static struct sc_traced subquery_value(struct sc_trace *t, size_t open)
+{
+	struct sc_traced value = { 0 };
+
+	if (sc_edit_is(&t->script, open - 1, SC_EDIT_COMPARISONS " BETWEEN AND"))
+		value = passed_on(t, sc_trace_item(t, open + 1, 1));
+	value.first = open;
+	return value;
+}
+
 /* Of parentheses, or of a call. */
 static struct sc_traced call_value(struct sc_trace *t, size_t open, size_t close)
 {
 	const struct sc_edit *e = &t->script;
-	bool is_call = sc_edit_ends_operand(e, open - 1) || sc_edit_is(e, open - 1, "IN USING");
+	bool is_call = sc_edit_ends_operand(e, open - 1) || sc_edit_is(e, open - 1, "IN USING if");
 	struct item argument = { .end = open };
 	struct sc_traced value;
 
 	if (sc_edit_is(e, open - 1, "FILTER OVER"))
 		return sc_trace_value(t, open - 2);
-	if (e->tokens[open].opens_query || !next_item(t, &argument))
-		return (struct sc_traced){ 0 };
+	if (e->tokens[open].opens_query)
+		return subquery_value(t, open);
+	if (sc_edit_is(e, open - 1, "if"))
+		next_item(t, &argument); /* the condition */
+	do {
+		if (!next_item(t, &argument))
+			return (struct sc_traced){ 0 };
+	} while (!whole(t, argument) && sc_edit_is(e, open - 1, RETURN_ANY_ARGUMENT));
 	value = passed_on(t, whole(t, argument));
 	value.first = is_call ? open - 1 : open;
-	if (is_call ? sc_edit_is(e, open - 1, RETURN_FIRST_ARGUMENT) : argument.end == close)
+	if (is_call ? sc_edit_is(e, open - 1, RETURN_FIRST_ARGUMENT " " RETURN_ANY_ARGUMENT)
+		    : argument.end == close)
 		return value;
 	if (!value.column || value.column->type != SC_COL_LIST ||
 	    !sc_edit_is(e, open - 1, RETURN_ELEMENT))
@@ -411,7 +478,9 @@ struct sc_traced sc_trace_value(struct sc_trace *t, size_t last)
 		return token->value;
 	token->known = true; /* already, since an alias can lead back here */
 	t->depth++;
-	if (is_name(t, last))
+	if (sc_edit_is(&t->script, last, "END"))
+		value = case_value(t, last);
+	else if (is_name(t, last))
 		value = name_value(t, last);
 	else if (open && sc_edit_is(&t->script, last, "]"))
 		value = subscript_value(t, open, last);

@@ -2,8 +2,11 @@
  * sql/trace.h: which expressions of a script have the values of a view's fields, and what the
  * script does with them. It reads the tokens and changes none.
  *
- * A value is followed through members, subscripts, aliases, subqueries, CREATE ... AS, and functions
- * that return one of their values, but not into macros or lambdas. Only warnings may depend on it.
+ * A value is followed through members, subscripts, aliases, subqueries, CREATE ... AS, CASE, and
+ * functions that return one of their values, but not into macros or lambdas.
+ *
+ * Only warnings may depend on it, since it leaves unresolved what it does not understand. That is why
+ * scope.c, which changes results, does not use it: that asks DuckDB for the columns of each table.
  */
 #ifndef SC_SQL_TRACE_H
 #define SC_SQL_TRACE_H
@@ -52,7 +55,11 @@ enum sc_sql_use {
 };
 /* What the script does with the expression that ends with LAST, which has a column. */
 enum sc_sql_use sc_trace_use(struct sc_trace *trace, size_t last);
-/* For SC_SQL_COMPARED: whether its strings, of FORM, compare with their bounds as values would. */
-bool sc_trace_bounds_fit(struct sc_trace *trace, size_t last, uint8_t form);
+/*
+ * For SC_SQL_COMPARED strings of FORM, which has one layout: the comparisons whose other side is not
+ * a constant in that layout. Each is identified by its operator, or by the AND of BETWEEN. Returns
+ * how many there are.
+ */
+size_t sc_trace_comparisons(struct sc_trace *trace, size_t last, uint8_t form, size_t ret_operators[2]);
 
 #endif

@@ -9,6 +9,7 @@
 	"min max least greatest median quantile quantile_disc list_min list_max list_sort " \
 	"array_sort list_reverse_sort"
 #define ORDER_SECOND_ARGUMENT "arg_min arg_max argmin argmax min_by max_by"
+#define PICK_FROM_GROUP "first last any_value arbitrary " ORDER_SECOND_ARGUMENT
 #define COMPUTE \
 	"sum avg mean stddev variance quantile_cont abs round floor ceil sqrt ln log pow year " \
 	"month week day hour minute second dayname dayofweek epoch epoch_ms epoch_us extract " \
@@ -35,12 +36,9 @@ static size_t key_list(const struct sc_edit *e, size_t at)
 
 	if (open == e->tokens[at].query && e->tokens[at].clause < SC_CLAUSE_GROUP)
 		return 0;
-	while (--at > open && !e->tokens[at].opens_clause) {
+	for (at--; at > open && !e->tokens[at].opens_clause; at = sc_edit_back(e, at))
 		if (sc_edit_is(e, at, "BY"))
 			return at - 1;
-		if (e->tokens[at].pair && e->tokens[at].pair < at)
-			at = e->tokens[at].pair;
-	}
 	return 0;
 }
 
@@ -68,6 +66,16 @@ static enum sc_sql_use use_as_argument(struct sc_trace *t, size_t first)
 	return SC_SQL_OTHER;
 }
 
+/* The keys of a group differ from all others, so ORDER BY ALL never compares an aggregate after them. */
+static bool follows_group_keys(struct sc_trace *t, size_t last)
+{
+	const struct sc_edit *e = &t->script;
+	size_t first = sc_trace_value(t, last).first;
+
+	return sc_edit_is(e, first, PICK_FROM_GROUP) && sc_edit_is(e, first + 1, "(") &&
+	       sc_trace_item(t, last, 1) != last;
+}
+
 /* An item of SELECT can also be a key of ORDER BY or GROUP BY, by its number or as one of ALL. */
 static enum sc_sql_use use_as_item(struct sc_trace *t, size_t last)
 {
@@ -83,6 +91,8 @@ static enum sc_sql_use use_as_item(struct sc_trace *t, size_t last)
 
 		if ((clause != SC_CLAUSE_ORDER && clause != SC_CLAUSE_GROUP) ||
 		    !sc_edit_is_item(e, at, at))
+			continue;
+		if (sc_edit_is(e, at, "ALL") && follows_group_keys(t, last))
 			continue;
 		if (sc_edit_is(e, at, "ALL") || (sc_u64_parse(e->tokens[at].text.inner, &number) &&
 						 sc_trace_item(t, at, number) == last))
@@ -122,6 +132,19 @@ static size_t between_after(const struct sc_edit *e, size_t last)
 	return sc_edit_is(e, at, "BETWEEN") ? at : 0;
 }
 
+/* The BETWEEN of which the expression that begins with FIRST is a bound, or 0. */
+static size_t between_before(const struct sc_edit *e, size_t first)
+{
+	size_t at = first - 1;
+
+	if (sc_edit_is(e, at, "AND")) {
+		do
+			at = sc_edit_back(e, at);
+		while (at > e->tokens[first].parent && !sc_edit_is(e, at, "BETWEEN AND ;"));
+	}
+	return sc_edit_is(e, at, "BETWEEN") ? at : 0;
+}
+
 enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
 {
 	const struct sc_edit *e = &t->script;
@@ -130,6 +153,8 @@ enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
 			(sc_edit_is(e, next, "|") && sc_edit_is(e, next + 1, ">"));
 
 	if (is_arrow || sc_edit_is(e, next, "FILTER OVER"))
+		return SC_SQL_PASSED;
+	if (sc_edit_is(e, first - 1, "THEN") && sc_edit_is(e, next, "END"))
 		return SC_SQL_PASSED;
 	if (sc_edit_is(e, next, "."))
 		return sc_edit_is(e, next + 2, "(") ? SC_SQL_OTHER : SC_SQL_PASSED;
@@ -143,7 +168,7 @@ enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
 		return SC_SQL_COMPUTED;
 	if (sc_edit_is(e, first - 1, "|") || sc_edit_is(e, next, "|"))
 		return SC_SQL_OTHER;
-	if (sc_edit_is(e, first - 1, RANGE_OPERATORS " BETWEEN") ||
+	if (sc_edit_is(e, first - 1, RANGE_OPERATORS) || between_before(e, first) ||
 	    sc_edit_is(e, next, RANGE_OPERATORS) || between_after(e, last))
 		return SC_SQL_COMPARED;
 	if (sc_edit_is(e, next, "IS") &&
@@ -152,40 +177,39 @@ enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
 	return use_in_list(t, first, last);
 }
 
-/* A date sorts before every time of its day, as midnight does for >= and <. */
-static bool is_fitting_constant(const struct sc_edit *e, size_t at, uint8_t form, bool allow_date)
+/* A prefix sorts before all times that begin with it. For >= and <, so does the first of them. */
+static bool is_fitting_constant(const struct sc_edit *e, size_t at, uint8_t form, bool allow_prefix)
 {
-	uint8_t own;
+	struct sc_sql_token token = e->tokens[at].text;
 
-	if (e->tokens[at].text.kind != SC_SQL_STRING || is_cast(e, at + 1))
+	if (token.kind != SC_SQL_STRING || is_cast(e, at + 1))
 		return false;
-	own = sc_strings_add(SC_STRINGS_NONE, e->tokens[at].text.inner);
-	return own == form ||
-	       (allow_date && own == SC_STRINGS_DATES && sc_strings_kind(form) == SC_STRINGS_TIMES);
+	return sc_strings_add(SC_STRINGS_NONE, token.inner) == form ||
+	       (allow_prefix && sc_strings_is_time_prefix(form, token.inner));
 }
 
-static bool has_form(struct sc_trace *t, size_t last, uint8_t form)
-{
-	const struct sc_column *column = sc_trace_value(t, last).column;
-
-	return column && column->strings == form;
-}
-
-bool sc_trace_bounds_fit(struct sc_trace *t, size_t last, uint8_t form)
+size_t sc_trace_comparisons(struct sc_trace *t, size_t last, uint8_t form, size_t ret_operators[2])
 {
 	const struct sc_edit *e = &t->script;
 	size_t first = sc_trace_value(t, last).first, between = between_after(e, last);
-	size_t other = last + 2;
+	size_t count = 0;
 
-	if (between)
-		return is_fitting_constant(e, between + 1, form, true) &&
-		       sc_edit_is(e, between + 2, "AND") &&
-		       is_fitting_constant(e, between + 3, form, false);
-	if (!sc_edit_is(e, last + 1, RANGE_OPERATORS))
-		return is_fitting_constant(e, first - 2, form, sc_edit_is(e, first - 1, "<= >")) ||
-		       has_form(t, first - 2, form);
-	while (sc_edit_is(e, other + 1, "."))
-		other += 2;
-	return is_fitting_constant(e, other, form, sc_edit_is(e, last + 1, ">= <")) ||
-	       has_form(t, other, form);
+	if (between) {
+		size_t upper = sc_edit_find_and(e, between);
+
+		if (!is_fitting_constant(e, between + 1, form, true))
+			ret_operators[count++] = between;
+		if (!upper || !is_fitting_constant(e, upper + 1, form, false))
+			ret_operators[count++] = upper ? upper : last;
+	} else if (sc_edit_is(e, last + 1, RANGE_OPERATORS)) {
+		if (!is_fitting_constant(e, last + 2, form, sc_edit_is(e, last + 1, ">= <")))
+			ret_operators[count++] = last + 1;
+	} else {
+		size_t after_left = sc_edit_is(e, first - 1, "AND") ? between_before(e, first)
+								    : first - 1;
+
+		if (!is_fitting_constant(e, after_left - 1, form, sc_edit_is(e, first - 1, "<= >")))
+			ret_operators[count++] = first - 1;
+	}
+	return count;
 }

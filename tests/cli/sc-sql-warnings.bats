@@ -13,7 +13,7 @@ teardown() { sc_teardown; }
 
 add() { printf '%s\n' "$@" | tee -a rows | sc-log append -q --create t; }
 ask() { run -0 --separate-stderr sc-sql --infer "$@"; }
-advised() { mapfile -t casts < <(grep -oP 'TRY_CAST.*? AS \w+(\[\])?\)' <<<"$stderr"); }
+advised() { mapfile -t casts < <(grep -oP 'TRY_CAST.*? AS \w+(\[\])*\)' <<<"$stderr"); }
 
 @test "other rows, the selection and the table change no answer without a warning" {
 	python3 -B "$SC_TESTS/queries/unrelated.py"
@@ -70,6 +70,16 @@ FROM log WHERE (@) NOT BETWEEN '1' AND '5'
 SELECT max(coalesce(@, '0'))::DOUBLE FROM log
 SELECT max(l[1].@) FROM log
 SELECT @[1] FROM log
+SELECT max(CASE WHEN sc_offset > 0 THEN @ END) FROM log
+SELECT CASE 1 WHEN 2 THEN '0' ELSE CASE WHEN true THEN o.@ END END AS x FROM log ORDER BY x
+SELECT max(if(sc_offset > 0, @, NULL)) FROM log
+SELECT max(coalesce(NULL, @)) FROM log
+FROM log WHERE '5' BETWEEN trim('1') AND @
+SELECT '5' < (SELECT @ FROM log)
+SELECT first(@), sc_offset FROM log GROUP BY ALL ORDER BY ALL
+SELECT max(@) FROM (SELECT unnest(o) FROM log)
+SELECT max(@) FROM (SELECT unnest(l, recursive := true) FROM log)
+SELECT max(unnest.@) FROM log, unnest(l)
 SELECT max(@) FROM (SELECT o.* FROM (FROM log))
 SELECT max(u.@) FROM (SELECT unnest(l) u FROM log)
 SELECT max(u.@) FROM log, unnest(l) x(u)
@@ -94,6 +104,11 @@ WITH log AS (SELECT q::DOUBLE q FROM log) SELECT max(q) FROM log;
 SELECT (SELECT max(q) FROM other), x.q > 1, list_filter([1], lambda q: q > 1) FROM log, other x;
 SELECT min(TS), max(us), max(ts[1:10]) FROM log WHERE ts >= '2015-01-02' AND ts <= '2015-01-03T00:00:00Z';
 FROM log a ASOF JOIN log b ON a.ts >= b.ts;
+SELECT s, first(q ORDER BY ts), arg_max(q, ts) FROM log GROUP BY ALL ORDER BY ALL;
+FROM log WHERE ts >= '2015-01' AND ts < '2015-01-02T15:30' AND ts >= (SELECT min(ts) FROM log);
+FROM log QUALIFY ts < lag(ts) OVER (ORDER BY sc_offset);
+FROM log, (SELECT min(ts) lo, max(ts) hi FROM log) WHERE ts BETWEEN lo AND hi AND q = '46';
+SELECT max(CASE WHEN s = 'a' THEN "from" END::INT), max(CASE q WHEN '46' THEN len(q) END), max(q::VARCHAR) FROM log;
 SELECT m, m.l, m->>'$.l[0]', m->'l'->>0, json_type(m), (m.l::INT[])[1] FROM log WHERE m IS NOT NULL;
 END
 	echo "$stderr"
@@ -108,6 +123,31 @@ END
 	advised
 	ask t "SELECT max(${casts[0]}) ts, max(${casts[1]}) id FROM log"
 	[[ $output == '{"ts":"2015-01-01 15:05:00.5+00","id":10000000000000000001}' ]]
+}
+
+@test "times of two operands compare without a warning only in the same layout" {
+	local join='SELECT count(*) n FROM log ASOF JOIN q ON'
+
+	sc-log append -q --create --evolve t <<<'{"ts":"2015-01-01T15:05:00Z"}'
+	ask t q=- "$join log.ts >= q.ts" <<<'{"ts":"2015-01-01T15:30:00Z"}'
+	[[ $output == '{"n":0}' && ! $stderr ]]
+	ask t q=- "$join log.ts >= q.ts" <<<'{"ts":"2015-01-01 15:30:00"}'
+	[[ $output == '{"n":1}' && ${#stderr_lines[@]} == 2 ]]
+	advised
+	ask t q=- "$join ${casts[0]} >= ${casts[1]}" <<<'{"ts":"2015-01-01 15:30:00"}'
+	[[ $output == '{"n":0}' && ! $stderr ]]
+	for bound in "<= '2015-01-01T15:05'" ">= '2015-01-01T9'"; do
+		ask t "FROM log WHERE ts $bound"
+		[[ ! $output && $stderr == *"'ts' has times"* ]]
+	done
+}
+
+@test "a sorted list of quoted levels gets a cast" {
+	add '{"asks":[["10","1"],["9.5","2"]]}'
+	ask t 'SELECT list_sort(asks) FROM log'
+	advised
+	ask t "SELECT list_sort(${casts[0]})[1] best FROM log"
+	[[ $output == '{"best":[9.5,2.0]}' && ! $stderr ]]
 }
 
 @test "a key whose name depends on the selection gets a warning, and advice that does not" {
@@ -135,7 +175,7 @@ END
 
 @test "a TZ that DuckDB ignores gets a warning" {
 	add '{}'
-	for zone in America/NewYork XYZ-9:17 :/no/such/zone; do
+	for zone in America/NewYork asia/tokyo Etc/GTM+5 XYZ-9:17 :/no/such/zone; do
 		TZ=$zone ask t 'SELECT hour(to_timestamp(0))'
 		[[ $stderr == *"ignoring TZ: '${zone#:}'"*TZ=Asia/Tokyo* ]]
 	done
