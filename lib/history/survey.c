@@ -38,8 +38,8 @@ int sc_survey_hole(struct sc_archive *archive, struct sc_log *log, uint64_t offs
 	struct sc_log_state state, rest = SC_BOUNDARY_LOG_FROM(end);
 	struct sc_archive_state kept;
 	struct sc_log_point after;
-	struct sc_extent extent;
-	uint64_t later, earlier;
+	struct sc_extent extent = { .first = 0 };
+	uint64_t later = 0, earlier;
 	struct sc_err ignored;
 	int rc = sc_log_state(log, &state, err);
 
