@@ -59,6 +59,9 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     given_up = any(archive.loss_state(row) in ("accepted", "dropped") for row in log.history if first <= row.offset <= last)
     if given_up and log.store and not causes.owns_archive(world, log):
         return  # the archive's owner keeps the record, and another replica copies it only in a full scrub
+    missing = {row for row in log.history if first <= row.offset <= last}
+    if missing and missing <= log.dropped_as_copy - archive.unreadable and not world.local(log).epoch:
+        return  # the original may yet archive them, so they are no loss until this copy takes its place
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
         return

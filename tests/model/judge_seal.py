@@ -47,6 +47,8 @@ class Deleting(Judge):
         if not log.archive or self.command.has("--drop-unarchived"):
             log.owed -= passed
             log.archiving.drop(passed if log.archive else set())
+        if self.command.has("--drop-unarchived") and self.local.archive and not self.local.epoch and not log.store:
+            log.dropped_as_copy |= (self.local.rows | self.damaged) & log.archiving.dropped
 
     def doubt(self) -> str:
         """Why a limit did not count, for a message."""

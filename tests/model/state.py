@@ -145,6 +145,7 @@ class Log:
     damaged: set[Row] = field(default_factory=set)  # rows whose local file was damaged or deleted; see causes.damaged_rows
     flipped: frozenset[Row] = frozenset()  # those whose file kept its size
     reindexed: frozenset[Row] = frozenset()  # those that sc-log reindex has accepted
+    dropped_as_copy: frozenset[Row] = frozenset()  # unarchived rows that it deleted while another log owned the archive
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
     found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
     found_in_archive: frozenset[Row] = frozenset()
