@@ -319,6 +319,15 @@ limits() { sc-log info --json t | jq -c .retention; }
 	[[ $output == *'those of the backup'* && $(limits) == '{"archive":{}}' && $(count) == 100 ]]
 }
 
+@test "a later archive that never had limits does not remove the backup's" {
+	sc-log backup t copy
+	rounds old 1
+	sc-log migrate -q copy --keep-archive forever
+	rm -r t
+	run -0 sc-log restore t --backup copy --archive ar
+	[[ $output == *'those of the backup'* && $(limits) == '{"archive":{}}' ]]
+}
+
 # The log t is lost, and its writer starts again before the restore.
 start_too_early() {
 	rm -r t

@@ -102,8 +102,13 @@ static int choose_archive(struct backup *b, const char *url, struct sc_err *err)
 static void choose_limits(struct backup *b, const struct sc_settings *ours,
 			  const struct sc_settings *theirs)
 {
-	/* An archive with later rows has later settings, unless its stamp shows otherwise. */
-	bool adopt = (b->fork && !theirs->retention_us) ||
+	/*
+	 * Older releases write no stamp, and then later rows mean later settings. An archive with neither
+	 * a stamp nor limits has simply never seen those that the backup has stamped.
+	 */
+	const bool may_lack_stamp = !ours->retention_us ||
+				    !sc_retention_is_empty(&theirs->retention);
+	bool adopt = (b->fork && !theirs->retention_us && may_lack_stamp) ||
 		     sc_retention_supersedes(&theirs->retention, theirs->retention_us,
 					     &ours->retention, ours->retention_us);
 
