@@ -48,14 +48,19 @@ static int check_objects(struct sc_archive *archive, bool all, int64_t begun_us,
 	bool is_due = archive->checked_us > now_us ||
 		      archive->checked_us < begun_us - FULL_CHECK_US;
 	bool has_all = !archive->pages.present || archive->view.lists_all;
+	/* Nothing looks at a page for months, so a missing object must be found before it gets there. */
+	const int overflows = archive->was_checked ? sc_pages_will_overflow(archive, err) : 0;
 	int rc = 0;
 
-	if (!is_due && archive->checked_us >= begun_us && has_all)
+	if (overflows < 0)
+		return overflows;
+	archive->was_checked = true;
+	if (!is_due && !overflows && archive->checked_us >= begun_us && has_all)
 		return 0; /* listed in this round */
 	archive->view.lists_all = all;
 	if (archive->confirmed_us < begun_us)
 		archive->view.wanted.count = 0; /* those of an earlier round */
-	if (!all && !is_due)
+	if (!all && !is_due && !overflows)
 		rc = confirm_pieces(archive, err);
 	if (rc == 1)
 		return 0;

@@ -133,6 +133,7 @@ struct sc_archive {
 	struct sc_archive_items unseen; /* lost rows; a reader also has them among its items */
 	struct sc_archive_item recalled; /* for a reader: lost rows of which only its log knows */
 	int64_t checked_us;       /* when every object, or the daily share of them, was last listed */
+	bool was_checked;         /* in an earlier round, so its listing may be up to a day old */
 	uint64_t check_from;      /* where the next share begins */
 	uint64_t pending;         /* for the head that is being published */
 	uint64_t listings;        /* how often ITEMS was replaced */

@@ -110,6 +110,8 @@ int sc_pages_check_share(struct sc_archive *archive, struct sc_err *err);
 const struct sc_page *sc_pages_of(const struct sc_archive *archive, const struct sc_archive_item *item);
 
 /* pages_write.c */
+/* 1 if uploading the log's new segments is going to move older ones to a page; 0. */
+int sc_pages_will_overflow(const struct sc_archive *archive, struct sc_err *err);
 /* Unfolds the last page if the next head is going to add segments to it. */
 int sc_pages_prepare(struct sc_archive *archive, struct sc_err *err);
 /* Before ITEM is uploaded. If it reaches beyond the page in which it begins, the readers of its later

@@ -1,7 +1,9 @@
 /* pages_write.c: dividing an archive's list into pages, uploading them and deleting replaced ones. */
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "log/segments.h"
 
 /* The index of the first of ITEMS that is in no page yet. */
 static size_t find_head(const struct sc_pages *pages, const struct sc_archive_item *items,
@@ -18,6 +20,23 @@ static size_t count_overflow(size_t head_count)
 	size_t head_min = sc_page_sizes().head_min;
 
 	return head_count >= 2 * head_min ? head_count - head_min : 0;
+}
+
+int sc_pages_will_overflow(const struct sc_archive *archive, struct sc_err *err)
+{
+	const size_t head = find_head(&archive->pages, archive->items, archive->count);
+	const uint64_t end = archive->count ? archive->items[archive->count - 1].last + 1 : 0;
+	struct sc_sealed *waiting = NULL;
+	size_t count = 0;
+	int rc = sc_segments_list(archive->log, SC_SEGMENTS_FROM(end, SIZE_MAX), &waiting, &count,
+				  err);
+
+	free(waiting);
+	if (rc < 0 || !count)
+		return MIN(rc, 0);
+	count += archive->count - head;
+	return archive->pages.present ? count_overflow(count) > 0
+				      : count > sc_page_sizes().flat_max;
 }
 
 /* Whether ITEM is a folded page that has room for more segments. */

@@ -225,3 +225,15 @@ age_head() {
 		grow 1
 	done
 }
+
+@test "a watcher replaces a missing object before it moves to a page" {
+	grow 3
+	start watch sc-seal t --watch --interval 1h --age none -A A --metrics-file metrics
+	wait_for test -e metrics
+	rm "$(segment 3)" metrics
+	run -2 sc-log check t
+	append
+	kill -HUP "$pid"
+	wait_for test -e metrics
+	has_rows 1 8 A/t
+}
