@@ -93,6 +93,14 @@ void sc_archive_losses_note_dropped(struct sc_log *log, uint64_t first, uint64_t
 				       SC_LOSS_DROPPED, &ignored);
 }
 
+/* An intact file can span the offsets of rows that were given up, as after a restore has skipped them. */
+static bool log_has_any(struct sc_log *log, struct sc_offsets rows)
+{
+	struct sc_log_point row;
+
+	return sc_log_locate(log, rows.first, &row, NULL) == 1 && row.offset < rows.next;
+}
+
 /* Verifies the local files whose rows are recorded as lost, and are not so NOW. */
 static int revisit_log(struct sc_log *log, const struct sc_losses *now, struct sc_err *err)
 {
@@ -103,6 +111,7 @@ static int revisit_log(struct sc_log *log, const struct sc_losses *now, struct s
 	int rc = sc_losses_read(log, &recorded, err);
 
 	while (rc == 0 && sc_losses_next(&recorded, at, &rows, &state)) {
+		const bool given_up = state != SC_LOSS_FOUND;
 		struct sc_err ignored;
 
 		if (sc_losses_next(now, rows.first, &known, &state) && known.first == rows.first) {
@@ -113,7 +122,8 @@ static int revisit_log(struct sc_log *log, const struct sc_losses *now, struct s
 		if (sc_repair_verify(log, rows.first, &at, &bytes, &ignored) != 1)
 			continue;
 		at = rows.next = MIN(at, rows.next);
-		rc = sc_losses_record(log, rows, SC_LOSS_RECOVERED, err);
+		if (!given_up || log_has_any(log, rows))
+			rc = sc_losses_record(log, rows, SC_LOSS_RECOVERED, err);
 	}
 	sc_losses_done(&recorded);
 	return rc;
@@ -156,17 +166,40 @@ int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err)
 	return rc == SC_E_DATA ? 0 : rc; /* the owner repairs a damaged record */
 }
 
-/* ITEM has ROWS, which are recorded as lost. */
+/* Advances *OFFSET to the archive's first row from there on. 1; 0: there is none. */
+static int find_row(struct sc_archive *archive, uint64_t *offset, struct sc_err *err)
+{
+	struct sc_archive_reader *reader = NULL;
+	struct sc_run run = { .first = 0 };
+	int rc = sc_archive_reader_open(archive, *offset, &reader, err);
+
+	if (rc == 0)
+		rc = sc_archive_reader_next(reader, 0, &run, err);
+	sc_archive_reader_close(reader);
+	if (rc == 1)
+		*offset = run.first;
+	return rc;
+}
+
+/* An object's name can span rows that it lacks, such as those given up just before it was shipped. */
+static bool archive_has_any(struct sc_archive *archive, struct sc_offsets rows)
+{
+	struct sc_err ignored;
+
+	return find_row(archive, &rows.first, &ignored) == 1 && rows.first < rows.next;
+}
+
+/* ITEM spans ROWS, which are recorded as lost, in STATE. */
 static int revisit_object(struct sc_archive *archive, const struct sc_archive_item *item,
-			  struct sc_offsets rows, const struct sc_damage *damage,
-			  struct sc_err *err)
+			  struct sc_offsets rows, enum sc_loss_state state,
+			  const struct sc_damage *damage, struct sc_err *err)
 {
 	int rc;
 
 	if (item->folded || sc_ranges_overlap(&damage->accepted, rows.first, rows.next))
 		return 0;
 	rc = sc_archive_verify_item(archive, *item, err);
-	if (rc == 0)
+	if (rc == 0 && (state == SC_LOSS_FOUND || archive_has_any(archive, rows)))
 		return sc_losses_record(archive->log, rows, SC_LOSS_RECOVERED, err);
 	return rc == SC_E_DATA || rc == SC_E_NOLOG || sc_err_has_cause(err, SC_CAUSE_OFFLINE) ? 0
 											      : rc;
@@ -189,7 +222,7 @@ int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *dama
 			continue;
 		rows = (struct sc_offsets){ MAX(rows.first, item.first),
 					    MIN(rows.next, item.last + 1) };
-		rc = revisit_object(archive, &item, rows, damage, err);
+		rc = revisit_object(archive, &item, rows, state, damage, err);
 	}
 	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++) {
 		item = archive->damaged.items[i];
@@ -219,13 +252,8 @@ int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state stat
 /* 1 if rows were appended at the offsets from FIRST to the archive's next object; 0. */
 static int lacks_rows(struct sc_archive *archive, uint64_t first, struct sc_err *err)
 {
-	struct sc_archive_reader *reader = NULL;
-	struct sc_run run;
-	int rc = sc_archive_reader_open(archive, first, &reader, err);
+	int rc = find_row(archive, &first, err);
 
-	if (rc == 0)
-		rc = sc_archive_reader_next(reader, 0, &run, err);
-	sc_archive_reader_close(reader);
 	return rc < 0 && sc_err_has_cause(err, SC_CAUSE_GAP) ? 1 : MIN(rc, 0);
 }
 

@@ -330,3 +330,20 @@ lose_middle() {
 	sc-log restore t -A A --partial
 	lists '1001-2000 dropped'
 }
+
+@test "given-up rows are not recovered by a file that only spans their offsets" {
+	add 1 7
+	for from in 8 21; do
+		seq $from $((from + 5)) | sc-log append -q t
+		truncate -s 0 t/journal/*.journal
+		sc-seal t --archive A --scrub 0 --accept-loss
+		[[ $from == 8 ]] || break
+		echo 14 | sc-log append -q t
+		sc-seal t --archive A --ship
+		add 15 20
+	done
+	rm -r t
+	sc-log restore -q t --archive A --keep-local 1B
+	add 27 30 --scrub 0
+	lists '8-13 accepted, 21-26 accepted'
+}
