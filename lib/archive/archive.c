@@ -159,7 +159,7 @@ static bool read_burns(const struct sc_json *root, struct sc_archive_epoch *now)
 		    n[2] >= UINT64_MAX - 1 || n[3] == 0 || n[3] > n[1])
 			return false;
 		above = n[2];
-		now->burns[now->burn_count++] = (struct sc_archive_burn){ n[0], n[1], n[2], n[3] };
+		sc_archive_burn_append(now, (struct sc_archive_burn){ n[0], n[1], n[2], n[3] });
 	}
 	return true;
 }

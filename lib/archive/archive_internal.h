@@ -247,6 +247,8 @@ bool sc_archive_ship_parse(const struct sc_archive *archive, const struct sc_sto
 uint64_t sc_archive_tag(const struct sc_archive *archive);
 /* The end of the range that is burned where OFFSET is, or OFFSET. */
 uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset);
+/* EPOCH must have room. Earlier skips then end at burn.from, because its owner may have rows from there on. */
+void sc_archive_burn_append(struct sc_archive_epoch *epoch, struct sc_archive_burn burn);
 /* Was it put there by a machine that had been replaced? */
 bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item);
 

@@ -85,6 +85,20 @@ uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset)
 	return offset;
 }
 
+void sc_archive_burn_append(struct sc_archive_epoch *epoch, struct sc_archive_burn burn)
+{
+	for (size_t i = 0; i < epoch->burn_count; i++) {
+		struct sc_archive_burn *earlier = &epoch->burns[i];
+
+		if (earlier->from > burn.from || earlier->next <= burn.from)
+			continue;
+		earlier->next = burn.from;
+		if (earlier->first > burn.from)
+			earlier->first = burn.from;
+	}
+	epoch->burns[epoch->burn_count++] = burn;
+}
+
 /* A name that says no epoch is of one before they did. Of those that never do, what ends or begins
  * in a burned range is known to be late. */
 bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item)

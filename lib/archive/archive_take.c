@@ -60,16 +60,12 @@ bool sc_archive_burn_add(struct sc_archive_epoch *now, const struct sc_archive_b
 				now->lowest = b.epoch;
 			continue;
 		}
-		if (b.first > burn->first)
-			b.first = burn->first;
-		if (b.next > burn->first)
-			b.next = burn->first;
 		now->burns[kept++] = b;
 	}
 	now->burn_count = kept;
 	if (kept == SC_ARCHIVE_BURNS_MAX)
 		return false;
-	now->burns[now->burn_count++] = *burn;
+	sc_archive_burn_append(now, *burn);
 	return true;
 }
 

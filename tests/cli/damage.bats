@@ -665,3 +665,23 @@ keeps_good_copy() {
 		[[ $stderr == *'"why":"diverged"'* ]]
 	done
 }
+
+@test "a log that takes its archive back repairs its rows at offsets that the other copy skipped" {
+	seq 3 | sc-log append -q --create t
+	sc-seal t -A A
+	mkdir other
+	cp -a t other
+	rm other/t/archive.json
+	sc-seal t --force
+	sc-seal other/t -A A --take-over --force
+	seq 4 6 | sc-log append -q t
+	sc-seal t -A A --take-over --force
+	add 7 9
+	jq -e 'all(.burned[]; .[1] == .[2])' A/t/epoch.json
+	rm "$(segment t 4)"
+	# Earlier releases left the skip in the record.
+	jq -c 'del(.checksum) | .burned[0][2] = 7' A/t/epoch.json >epoch
+	mv epoch A/t/epoch.json
+	sc-seal t -A A --scrub 0
+	whole 9
+}
