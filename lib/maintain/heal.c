@@ -394,6 +394,15 @@ int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct
 	return rc < 0 ? rc : sc_archive_losses_update(r->target->log, &r->target->damage, err);
 }
 
+static int repair_table_record(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
+{
+	int rc = sc_upkeep_fetch_record(r->target->log, archive, err);
+
+	if (rc == 1)
+		note_repair(r, SC_TABLES_RECORD, 0, 0);
+	return MIN(rc, 0);
+}
+
 int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -408,6 +417,8 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 		rc = sc_archive_verify_settings(archive, err);
 	if (r->shared && (r->o->scrub_ms == 0 || found->count))
 		rc = sc_archive_losses_learn(archive, err);
+	if (rc >= 0 && r->o->scrub_ms == 0)
+		rc = repair_table_record(r, archive, err);
 	if (rc >= 0 && may_have_news(r))
 		rc = sc_archive_losses_revisit(archive, damage, err);
 	if (rc < 0)

@@ -159,6 +159,25 @@ harm_each() {
 	done
 }
 
+@test "a restored log that has built no table yet gets its settings from the archive again" {
+	[[ -f ${SC_DUCKDB:-} ]] || skip "DuckDB is missing"
+	echo '{"n":1}' | sc-log append -q --create t
+	sc-seal t --force --table --archive A
+	build=$(jq .build t/table.json)
+	for harm in invert rm; do
+		rm -r t
+		sc-log restore t --archive A
+		$harm t/table.json
+		run -0 sc-seal t --scrub 0
+		[[ $output == *'repaired table.json'* ]]
+		equal "$(jq .build t/table.json)" "$build"
+		sc-log check t
+	done
+	sc-seal t --drop-table
+	sc-seal t --scrub 0
+	[[ ! -e t/table.json ]]
+}
+
 @test "a damaged outage without a copy stays until it is given up, but a torn one is no damage" {
 	feed text 1
 	record

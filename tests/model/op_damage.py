@@ -183,6 +183,12 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     world.incident = None
 
 
+def has_trace_of_table(world: World, log: Log) -> bool:
+    """Otherwise a log without table.json is like one whose table was dropped."""
+    in_archive = causes.owns_archive(world, log) and os.path.exists(f"{log.archive}/table.json")
+    return in_archive or os.path.exists(f"{log.path}/metadata/version-hint.text")
+
+
 def cure_other_file(world: World, log: Log, done: Damage) -> bool:
     if not cure(world, log):
         return False
@@ -191,6 +197,8 @@ def cure_other_file(world: World, log: Log, done: Damage) -> bool:
     in_use = root and done.path.startswith(f"{root}/") and kind in ("settings", "listing", "record", "table")
     in_use = in_use and not (done.path.endswith("-shared.json") and done.how == "missing")  # replication fetches it again
     in_use = in_use and ("/pages/" not in done.path or done.path in files.pages(root))  # it may have a successor
+    if done.path == f"{log.path}/table.json" and done.how == "missing":
+        in_use = has_trace_of_table(world, log)
     if in_use and done.remains and not (kind == "table" and is_unused_table_file(root, done.path)):
         world.fault("not-repaired", f"sc-seal {log.path} --scrub 0 left {done.path} {done.how}")
     return bool(root)

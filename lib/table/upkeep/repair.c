@@ -62,6 +62,26 @@ int sc_upkeep_read_record(const struct sc_log *log, struct sc_tables_record *rec
 	return rc;
 }
 
+int sc_upkeep_fetch_record(const struct sc_log *log, struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_tables_record record;
+	struct sc_archive_state state;
+	struct sc_err damage, ignored; /* the table's update reports what remains */
+	int rc = sc_upkeep_read_record(log, &record, &damage, &ignored);
+	bool is_missing;
+
+	/* Only the archive's owner has to have a table if the archive does. */
+	sc_archive_state(archive, &state);
+	is_missing = rc == 0 && !state.observed;
+	if (!is_missing && rc != SC_E_DATA)
+		return 0;
+	rc = sc_archive_get_table_settings(archive, &record.settings, err);
+	if (rc != 1)
+		return rc;
+	rc = sc_tables_record_write(log, &record, err);
+	return rc < 0 ? rc : 1;
+}
+
 bool sc_upkeep_verifies(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
 			const struct sc_iceberg_file *file)
 {

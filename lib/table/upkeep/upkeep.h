@@ -89,5 +89,10 @@ void sc_upkeep_note(struct sc_upkeep_step *step, uint64_t first, uint64_t last);
  */
 int sc_upkeep_verify(const char *path, uint64_t from, uint64_t end,
 		     void (*warn)(const struct sc_err *err), struct sc_err *err);
+/*
+ * Takes the settings from ARCHIVE if the log has neither a valid record nor a local table to derive one from.
+ * 1 if it did. Needs the seal lock.
+ */
+int sc_upkeep_fetch_record(const struct sc_log *log, struct sc_archive *archive, struct sc_err *err);
 
 #endif
