@@ -80,10 +80,14 @@ class Restore(Judge, commands=("sc-log restore",)):
         self.causes.add("ahead", later and self.in_place)
         self.causes.add("damaged", causes.is_damaged(self.world, backup))
         # These are reported with status 1.
-        # Rows below the archive's first cannot be compared. They get the warning that only the backup has them.
-        strangers, first = held.rows - set(timeline(self.tip)), min((row.offset for row in self.archive.rows), default=0)
-        self.causes.add("diverged", strangers, binding=any(row.offset >= first for row in strangers))
+        self.strangers = held.rows - set(timeline(self.tip))
+        self.causes.add("diverged", self.strangers, binding=any(map(self.is_comparable, self.strangers)))
         self.causes.add("diverged", later and command.has("--partial") and held.rows - self.archive.rows)  # they are in a hole
+
+    def is_comparable(self, row: Row) -> bool:
+        """The archive shows what it has at that offset. Other rows get the warning that only the backup has them."""
+        following = next((other for other in timeline(self.tip) if other.offset >= row.offset), None)
+        return following not in self.archive.unreadable and any(other.offset <= row.offset for other in self.archive.rows)
 
     def deleted_locally(self, rows: set[Row]) -> None:
         """A backup that is in place may be moved aside."""
@@ -156,7 +160,8 @@ class Restore(Judge, commands=("sc-log restore",)):
     def inherit(self, log: Log, backup: Log, result: Result) -> None:
         owed = backup.owed & set(log.history)
         left = self.backed_up - self.archive.rows - self.world.local(log).rows
-        if silent := {row for row in left & owed if not names_leftover(result, row)}:
+        due = left & owed | (self.strangers if result.status in (0, 1) else set())
+        if silent := {row for row in due if not names_leftover(result, row)}:
             self.fault("silent", f"did not warn that only the backup has the rows {spans(silent)}")
         log.owed |= owed - left
         if self.later and "did not restore the set-aside messages" in result.stderr:
