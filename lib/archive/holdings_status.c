@@ -152,6 +152,9 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 					      : 0);
 	status->bytes = saved[BYTES];
 	status->problem = saved[PROBLEM] >> CAUSE_SHIFT;
+	if (status->problem == SC_CAUSE_OUTDATED_LIMITS &&
+	    sc_settings_of(log)->retention_us > record->retention_us)
+		status->problem = saved[PROBLEM] = 0; /* sc-log migrate has confirmed some since */
 	if (!status->problem && (saved[PROBLEM] || record->lost.count))
 		status->problem = SC_CAUSE_LOST;
 	if (!status->problem && sc_archive_record_is_misused(record, log))

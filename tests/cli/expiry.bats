@@ -65,7 +65,9 @@ outdate() { # COMMAND that copies t to old/t
 	reported '.why == "outdated_limits"'
 	has_rows t 3000
 	jq -e '.retention.archive == {}' A/t/log.json
+	[[ $(sc-log info old/t) == *"other retention limits"* ]]
 	follow 'sc-log migrate' 's/LIMIT/forever/; s/LIMIT/30d/'
+	[[ $(sc-log info old/t) != *"other retention limits"* ]]
 	in_days 40 sc-seal old/t
 	equal "$(sc-catchup A/t | wc -l)" 1000
 }
