@@ -5,6 +5,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
+import causes
 import files
 from state import World
 
@@ -29,8 +30,18 @@ def is_editable(data: bytes, at: int) -> bool:
     return b'"checksum"' not in data or bool(url and url.start(1) <= at < url.end(1))
 
 
+def forget_repaired(world: World) -> None:
+    """New damage to rows that were repaired has yet to be found."""
+    for log in [*world.logs.values(), *world.backups.values()]:
+        local, archived = causes.damaged_rows(world, log), world.archive(log.archive).unreadable
+        log.found_in_log &= local
+        log.found_in_archive &= archived
+        log.reported &= local | archived
+
+
 def inflict(world: World, path: str) -> Damage:
     """Like rot on a disk, a flipped byte leaves the file's time unchanged."""
+    forget_repaired(world)
     how = world.pick(world.harms)
     data, saved, is_journal = Path(path).read_bytes(), world.fresh("intact"), path.endswith(".journal")
     used = b"".join(files.blocks(data)) if is_journal else data
