@@ -54,12 +54,20 @@ def would_repeat_line(world: World, log: Log, waiting: list[str]) -> bool:
     return any(twin and not leads_to(log.tip, twin) for twin in twins)
 
 
+def delete_repeats(world: World, log: Log) -> None:
+    """A takeover has advised this before the next recovery. It also applies to logs that were restored since."""
+    names = {row_id(row.line) for row in world.aside_again.intersection(log.history)}
+    for name in sorted(names & world.local(log).aside):
+        world.shell.sh(f"sed -i /{name}/d {log.path}/refused*.jsonl")
+
+
 def recover(world: World, log: Log) -> None:
     """It is an append of the messages that have no row yet. After a kill, the rest may wait for a later recovery."""
     command = Command(f"sc-capture {log.path}/refused.jsonl --json --log {os.path.abspath(log.path)}")  # kills match it
     waiting = [f'{{"id":"{name}"}}' for name in sorted(world.local(log).aside - log.stored_ids)]
     if would_repeat_line(world, log, waiting):
         return
+    delete_repeats(world, log)
     if world.chance(0.5):
         world.shell.kill_at = world.pick(["write:1", "write:2", "sync:1", "sync:2", "unlink:1"])
     result = perform(world, Command(f"sc-log append {log.path}", waiting), lambda _: world.shell.run(command))

@@ -92,4 +92,7 @@ def perform(world: World, command: Command, run=None) -> Result:
     result.killed |= has_outlived_lease(command, result)
     world.tally.update(commands=1, refusals=result.refused, kills=result.killed)
     judge.conclude(result)
+    log = world.logs.get(command.path) or world.backups.get(command.path)
+    if log and "delete those lines from its refused.jsonl" in result.stderr:
+        world.aside_again |= {row for row in log.history if row_id(row.line) in world.local(log).aside}
     return result

@@ -9,7 +9,7 @@ import causes
 import files
 from advice import run, send
 from appender import Appender
-from aside import capture_unmapped
+from aside import capture_unmapped, delete_repeats
 from operations import archive_option, batch, create, feed_and_seal, operation, store_option
 from shell import Command, Result, read_until
 from state import Log, World, row_id
@@ -99,6 +99,7 @@ def capture_and_recover(world: World, log: Log) -> None:
 
     def through_side_file(append: Command) -> Result:
         options = f"--json --log {shlex.join(append.words()[2:])}"
+        delete_repeats(world, log)
         result = capture_unmapped(world, append.stdin, options)
         world.capture_failed |= result.status != 1
         if result.status == 1:

@@ -224,6 +224,7 @@ class World:
         self.read_only: str | None = None  # a log or archive that is mounted so
         self.capture_failed = False  # on any log, whose copies then report it too
         self.recovered: set[str] = set()  # the ids of messages from a side file, which do not move a resume cursor
+        self.aside_again: set[Row] = set()  # recovered rows whose messages came back from an archive, with a warning
         self.s3 = self.s3_stores = self.may_mount = self.may_switch_user = False
         self.repairs = shell.supports("sc-seal", "--scrub")  # earlier releases promise no repair
         self.keeps_aside = shell.supports("sc-log check", "--levels")  # nor a copy of set-aside messages
