@@ -92,15 +92,20 @@ def weed(folder):
         os.mkdir(data)
         for role, port in {"s3": s3, "master": master, "volume": volume, "filer": filer}.items():
             sockets.append(f"/tmp/seaweedfs-{role}-grpc-{port + 10000}.sock")
-        process = spawn("weed", folder, binary, "-logtostderr", "server", "-master.telemetry=false", f"-dir={data}",
-                        "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-master.port={master}", f"-volume.port={volume}",
-                        "-volume.max=100", "-master.volumeSizeLimitMB=1024", f"-filer.port={filer}", "-iam=false", "-s3",
-                        f"-s3.port={s3}", "-s3.port.iceberg=0", "-volume.minFreeSpace=0",
-                        "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock",
-                        f"-s3.config={identities}")
-        if bucket(s3, process):
+        loopback = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1"]
+        storage = spawn("weed", folder, binary, "-logtostderr", "server", "-master.telemetry=false", f"-dir={data}",
+                        *loopback, f"-master.port={master}", f"-volume.port={volume}", "-volume.max=100",
+                        "-master.volumeSizeLimitMB=1024", "-iam=false", "-volume.minFreeSpace=0")
+        # Only a separate filer can be given the master's address with both ports. With one port it is redirected and
+        # reconnects, after which the master often sends it empty messages forever, on a whole core (SeaweedFS issue 10892).
+        gateway = spawn("weed", folder, binary, "-logtostderr", "filer", f"-master=127.0.0.1:{master}.{master + 10000}",
+                        *loopback, f"-port={filer}", f"-defaultStoreDir={data}", "-iam=false", "-s3", f"-s3.port={s3}",
+                        "-s3.ip.bind=127.0.0.1", "-s3.port.iceberg=0", "-localSocket=filer.sock",
+                        "-s3.localSocket=s3.sock", f"-s3.config={identities}")
+        if bucket(s3, gateway):
             return s3, filer
-        process.kill()
+        storage.kill()
+        gateway.kill()
     sys.exit("weed did not begin")
 
 
