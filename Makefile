@@ -181,6 +181,7 @@ check-previous: deps ## run the last release's command-line tests and examples w
 	@SC_BUILD=$(OUT) tests/run.sh $(TIER:%=--tier %) previous
 
 check-release: build-long ## run the checks that take too long for .ci/run (PARTS='arm64 model': only those)
+	@$(PACKAGING)/deps release
 	@SC_BUILD=$(OUT) tests/release.sh $(PARTS)
 
 # gold links the static runtime into the hundreds of test programs in less than half the time.

@@ -26,7 +26,7 @@
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and those of the
-# release tier (autobahn, toolchain, java) are installed.
+# release tier (autobahn, toolchain, java, glibc, compose) are installed.
 # A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
@@ -239,7 +239,7 @@ install_set() {
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 minio porcupine promtool glibc compose rclone etcd
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 minio porcupine promtool rclone etcd
 for name in "$@"; do
 	install_set "$name"
 done
