@@ -1,5 +1,8 @@
 """When a retention limit applies to the last copy of a row: it is the newest one, and the row is that old by the true time."""
 
+from pathlib import Path
+
+from causes import damaged_rows
 from files import ArchiveFiles, Limits, last
 from state import DAY, HOUR, Log, World
 
@@ -10,14 +13,22 @@ def newest(world: World, log: Log, archive: ArchiveFiles | None) -> Limits:
     return world.newest(limits for limits in traces if limits and limits.stream == log.stream)
 
 
+def idle_times(world: World, log: Log) -> list[int]:
+    """Without and with the damaged segments, whose times the index has unless it was rebuilt."""
+    shell, local = world.shell, world.local(log)
+    unsealed_from = min((int(Path(name).stem) for name in local.journals), default=float("inf"))
+    damaged = {row for row in damaged_rows(world, log) if row.offset < unsealed_from}
+    newest_rows = [last(rows) or log.tip for rows in (local.sealed, local.sealed | damaged)]
+    return [shell.now - (log.stamp(row) if row else shell.started) for row in newest_rows]
+
+
 def read_clock(world: World, log: Log) -> None:
     """A run of sc-seal starts. A first one can only compare the clock with the last sealed row, or else the last append."""
     shell, clock = world.shell, log.clock
-    newest_row = last(world.local(log).sealed) or log.tip
-    idle = shell.now - (log.stamp(newest_row) if newest_row else shell.started)
-    if clock.read is None and idle <= DAY or shell.true_time - world.clock_moved >= DAY:
+    idle = idle_times(world, log)
+    if clock.read is None and min(idle) <= DAY or shell.true_time - world.clock_moved >= DAY:
         clock.believed = shell.skew
-    if abs(idle) > DAY - HOUR if clock.read is None else clock.read <= world.clock_moved:
+    if max(map(abs, idle)) > DAY - HOUR if clock.read is None else clock.read <= world.clock_moved:
         clock.jumped = shell.true_time
     clock.in_doubt = clock.jumped is not None and shell.true_time - clock.jumped <= DAY
 
