@@ -216,3 +216,19 @@ spares_backup() {
 	run -0 --separate-stderr sc-log restore t --backup bk/t --partial --json
 	equal "$(grep 'only in the backup' <<<"$stderr" | jq -sc 'map([.first, .last])')" '[[1,1000],[2001,3000]]'
 }
+
+@test "a backup's own rows are named even if expired rows are restored at their offsets" {
+	sc-log create t
+	sc-log backup t bk/t
+	seq 71 73 | sc-log append -q bk/t
+	add 1 5
+	sc-log backup t same/t
+	add 6 10 --keep-archive 1B
+	seq 11 15 | sc-log append -q t
+	sc-seal t --force
+	sc-seal t --compact --archive A
+	run -0 sc-log restore a/t --backup bk/t --archive A
+	[[ $(first a/t) == 1 && $output == *'offsets 1 to 3 are only in the backup'* ]]
+	run -0 sc-log restore b/t --backup same/t
+	[[ $output != *'only in the backup'* ]]
+}

@@ -53,6 +53,7 @@ struct sc_restore_report {
 	/* Whose retention limits the log has, if those of the backup and the archive differed. */
 	enum { SC_LIMITS_AGREED, SC_LIMITS_OF_ARCHIVE, SC_LIMITS_OF_BACKUP } limits;
 	struct sc_retention retention;
+	uint64_t archive_floor;   /* the archive's rows below it have expired */
 	uint64_t fork;            /* the backup's rows from here on are not in the log; 0: none */
 };
 int sc_log_restore(const char *path, const char *url, const struct sc_restore_options *options,

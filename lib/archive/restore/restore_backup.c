@@ -172,6 +172,7 @@ static int compare(struct backup *b, struct sc_err *err)
 		sc_archive_state(archive, &state);
 		b->archive_next = state.next_offset;
 		b->fork = fork.offset;
+		b->report->archive_floor = state.floor;
 		rc = sc_archive_raise_to_skip(archive, &b->archive_next, err);
 	}
 	if (rc == 0)
@@ -260,8 +261,9 @@ static int restore_archive(struct backup *b, struct sc_err *err)
 	memcpy(restored.backup, b->report->backup, sizeof(restored.backup));
 	if (b->fork <= b->state.last_offset)
 		restored.fork = MAX(b->fork, b->state.first_offset);
+	restored.archive_floor = b->report->archive_floor;
 	if (b->state.rows)
-		sc_restore_warn_of_leftovers(&restored, b->o, before_fork);
+		sc_restore_warn_of_leftovers(b->path, &restored, b->o, before_fork);
 	restored.limits = b->report->limits;
 	restored.retention = b->report->retention;
 	*b->report = restored;

@@ -41,7 +41,7 @@ int sc_restore_journals(struct sc_restore *r, struct sc_err *err);
  * r->report->left is how many stay in the archive only. */
 int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err);
 /* restore_leftovers.c: names the rows of BACKED_UP that neither the restored log nor the archive has. */
-void sc_restore_warn_of_leftovers(const struct sc_restore_report *report, const struct sc_restore_options *o,
-				  struct sc_offsets backed_up);
+void sc_restore_warn_of_leftovers(const char *path, const struct sc_restore_report *report,
+				  const struct sc_restore_options *o, struct sc_offsets backed_up);
 
 #endif

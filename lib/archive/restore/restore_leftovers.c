@@ -53,7 +53,31 @@ static void warn_of_range(struct sc_log *backup, struct sc_offsets range,
 	warn(&warning);
 }
 
-void sc_restore_warn_of_leftovers(const struct sc_restore_report *report,
+static bool have_same_rows(const char *path, const char *other, uint64_t first, uint64_t last)
+{
+	struct sc_log_proof ours, theirs;
+
+	return sc_log_verify(path, first, last, &ours, NULL) == 0 &&
+	       sc_log_verify(other, first, last, &theirs, NULL) == 0 &&
+	       !strcmp(ours.hash, theirs.hash);
+}
+
+/*
+ * From where on the restored log at PATH has the backup's rows. Its first segment may begin with rows that
+ * have expired from the archive, which the search for a fork has therefore not compared.
+ */
+static uint64_t first_shared(const char *path, const struct sc_restore_report *report,
+			     struct sc_offsets backed_up)
+{
+	const uint64_t first = MAX(report->first, backed_up.first);
+	const uint64_t next = MIN(report->archive_floor, backed_up.next);
+
+	return first >= next || have_same_rows(path, report->backup, first, next - 1)
+		       ? report->first
+		       : next;
+}
+
+void sc_restore_warn_of_leftovers(const char *path, const struct sc_restore_report *report,
 				  const struct sc_restore_options *o, struct sc_offsets backed_up)
 {
 	const bool limits_download = o->keep_age_us || o->keep_bytes;
@@ -67,7 +91,8 @@ void sc_restore_warn_of_leftovers(const struct sc_restore_report *report,
 		return;
 	rc = sc_ranges_add(&rows, backed_up.first, backed_up.next, &err);
 	if (rc == 0 && report->rows)
-		rc = sc_ranges_remove(&rows, report->first, report->last + 1, &err);
+		rc = sc_ranges_remove(&rows, first_shared(path, report, backed_up),
+				      report->last + 1, &err);
 	if (rc == 0 && rows.count)
 		rc = sc_log_open(report->backup, SC_LOG_READ, &backup, &err);
 	if (backup)
