@@ -26,10 +26,23 @@ int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause
 	return code;
 }
 
-/* A replica's history is compared with its store instead. */
+static bool ends_before_log(const struct sc_archive *archive)
+{
+	struct sc_archive_state state;
+
+	sc_archive_state(archive, &state);
+	return state.next_offset < sc_settings_of(archive->log)->floor.offset;
+}
+
+/*
+ * In a routine handover, a replica may have deleted exactly the rows of its recorded archive. Any other
+ * archive may be that of a store which was restored from a backup.
+ */
 static bool may_have_other_history(const struct sc_archive *archive)
 {
-	return (archive->count || archive->ships.count) && !sc_log_store(archive->log);
+	if (!archive->count && !archive->ships.count)
+		return false;
+	return !sc_log_store(archive->log) || archive->relocated || ends_before_log(archive);
 }
 
 void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
@@ -52,11 +65,7 @@ void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
 /* Some refusals precede the comparison, but the offsets can show that it would find nothing. */
 static bool lacks_common_row(const struct sc_archive *archive)
 {
-	struct sc_archive_state state;
-
-	sc_archive_state(archive, &state);
-	return archive->is_unmatched ||
-	       state.next_offset < sc_settings_of(archive->log)->floor.offset;
+	return archive->is_unmatched || ends_before_log(archive);
 }
 
 /* The value for --archive. The store of a reader includes the log's name, so it has to use the record. */

@@ -448,3 +448,21 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	sc-seal --archive new --new-archive b/t
 	sc-log check b/t
 }
+
+@test "a replica is warned before it continues an archive that it cannot compare" {
+	lead a --create </dev/null
+	cp -a bucket bucket.backup
+	rows 1 9 | lead a
+	mkdir first new
+	sc-seal --force --archive first a/t
+	sc-log trim a/t --before 8
+	rm -r bucket
+	mv bucket.backup bucket
+	rows 11 13 | lead b
+	seal b
+	refused 65 'no common row can be compared' sc-seal --archive archive a/t
+	run -0 sc-seal --archive archive --take-over --accept-loss --dry-run a/t
+	[[ $output == *'joins two histories'*'NEW --new-archive'* ]]
+	sc-seal --archive new --new-archive a/t
+	sc-log check a/t
+}

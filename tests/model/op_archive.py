@@ -5,7 +5,7 @@ import os
 import files
 from advice import run
 from operations import archive_option, operation
-from state import Log, World
+from state import Log, World, leads_to
 
 
 def mounted_place(world: World, log: Log) -> str | None:
@@ -65,8 +65,17 @@ def change_archive_as_documented(world: World, log: Log) -> None:
         run(world, f"sc-seal {log.path} --archive {files.url(world.new_place())} {option}")
 
 
+def warns_of_other_history(world: World, command: str) -> bool:
+    """sc-seal(1) leaves the decision to the operator if no common row can be compared."""
+    trial = world.shell.query(f"{command} --dry-run")
+    return trial.status == 0 and "this joins two histories" in trial.stderr
+
+
 @operation(2)
 def take_over(world: World, log: Log) -> None:
     archive = world.archive(f"{log.archiving.place}/{log.name}")
     if archive.stream and archive.owner != world.local(log).owner:
-        run(world, f"sc-seal {log.path}{archive_option(log)} --take-over")
+        command = f"sc-seal {log.path}{archive_option(log)} --take-over"
+        is_foreign = not leads_to(archive.tip, log.tip) and not leads_to(log.tip, archive.tip)
+        if not (is_foreign and warns_of_other_history(world, command)):
+            run(world, command)
