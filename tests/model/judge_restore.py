@@ -7,6 +7,7 @@ from pathlib import Path
 
 import causes
 import files
+import limits
 from files import ArchiveFiles
 from judges import Judge
 from shell import Result
@@ -170,6 +171,8 @@ class Restore(Judge, commands=("sc-log restore",)):
             log.archiving.confirmed = set()
         if log.tip is backup.tip:
             log.damaged, log.flipped, log.reindexed = set(backup.damaged), backup.flipped, backup.reindexed
+        if self.in_place and limits.has_clock_record(log):  # the directory was kept
+            log.clock = backup.clock
         log.failed = backup.failed and self.in_place
         log.archiving.accepted = set(backup.archiving.accepted)
         log.archiving.confirmed |= backup.archiving.confirmed

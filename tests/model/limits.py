@@ -22,6 +22,10 @@ def idle_times(world: World, log: Log) -> list[int]:
     return [shell.now - (log.stamp(row) if row else shell.started) for row in newest_rows]
 
 
+def has_clock_record(log: Log) -> bool:
+    return Path(log.path, "clock.state").exists()
+
+
 def read_clock(world: World, log: Log) -> None:
     """A run of sc-seal starts. A first one can only compare the clock with the last sealed row, or else the last append."""
     shell, clock = world.shell, log.clock
@@ -30,6 +34,9 @@ def read_clock(world: World, log: Log) -> None:
         clock.believed = shell.skew
     if max(map(abs, idle)) > DAY - HOUR if clock.read is None else clock.read <= world.clock_moved:
         clock.jumped = shell.true_time
+    if clock.ran is not None and clock.ran <= world.clock_moved and has_clock_record(log):
+        clock.jumped = shell.true_time
+    clock.ran = shell.true_time
     clock.in_doubt = clock.jumped is not None and shell.true_time - clock.jumped <= DAY
 
 

@@ -110,6 +110,7 @@ class Clock:
     """What the runs of sc-seal on a log have seen of the clock. The times are true ones."""
 
     read: int | None = None  # the last run that has certainly recorded it
+    ran: int | None = None  # the last run that may have
     jumped: int | None = None  # the last run that may have seen a jump
     believed: int = 0  # an error of the clock that they are entitled to believe
     in_doubt: bool = False  # the last run may have kept last copies
