@@ -1,10 +1,12 @@
 /* archive_open.c: opening an archive for its log, as its owner or as an observer. */
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
 #include "base/sys.h"
+#include "log/hole.h"
 #include "log/replica/mark.h"
 
 #define TRIED "cannot archive"
@@ -165,21 +167,48 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	return finish(archive, rc, ret_archive);
 }
 
+/* Names the rows that a new archive cannot get from the log. Uploads report any other damage. */
+static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *err)
+{
+	const char *former = archive->record.url;
+	struct sc_hole *holes = NULL;
+	struct sc_log_state state;
+	struct sc_err warning;
+	size_t count = 0;
+	int rc = sc_log_state(archive->log, &state, err);
+
+	if (rc == 0 && state.rows_before) {
+		sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
+			   "its rows below offset %" PRIu64 " are only in the former one, '%s'",
+			   state.floor, former);
+		sc_log_err(archive->log, &warning);
+		archive->warn(&warning);
+	}
+	if (rc == 0)
+		rc = sc_hole_list(archive->log, &holes, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
+			   "it cannot read rows %" PRIu64 " to %" PRIu64
+			   ", and the former archive, '%s', may have their only copy",
+			   holes[i].first, holes[i].next - 1, former);
+		sc_log_err(archive->log, &warning);
+		sc_err_range(&warning, holes[i].first, holes[i].next - 1);
+		archive->warn(&warning);
+	}
+	free(holes);
+	return rc;
+}
+
 /* The log gives up its recorded archive. */
 static int start_over(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
-	struct sc_log_state state;
-	struct sc_err warning;
-	int rc = sc_log_state(archive->log, &state, err);
+	/* A replica may know the former archive only from its store. */
+	const bool had_rows = record->end || record->held.count ||
+			      sc_archive_status_shipped(archive) ||
+			      (record->shared_epoch && !record->epoch);
+	const int rc = archive->warn && had_rows ? warn_of_rows_left(archive, err) : 0;
 
-	if (rc == 0 && archive->warn && (record->end || record->held.count) && state.rows_before) {
-		sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
-			   "its rows below offset %" PRIu64 " are only in the former one, '%s'",
-			   state.floor, record->url);
-		sc_log_err(archive->log, &warning);
-		archive->warn(&warning);
-	}
 	record->url[0] = record->owner[0] = 0;
 	record->start = record->expiring = 0;
 	record->end = record->held.count = record->lost.count = archive->unseen.count = 0;

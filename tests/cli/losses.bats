@@ -347,3 +347,12 @@ lose_middle() {
 	add 27 30 --scrub 0
 	lists '8-13 accepted, 21-26 accepted'
 }
+
+@test "a new archive begins with a warning about a hole that only the former one can fill" {
+	three
+	rm "$(segment t 1001)"
+	run -1 sc-log reindex t
+	mkdir B
+	run -0 --separate-stderr sc-seal t -A B --new-archive
+	[[ $stderr == *'cannot read rows 1001 to 2000'*/A/t*'their only copy'* ]]
+}
