@@ -132,7 +132,8 @@ def view_of_log(world: World, log: Log) -> View:
 def view_of_archive(archive: files.ArchiveFiles) -> View:
     history, present = timeline(archive.tip), archive.rows | archive.unreadable
     given_up = any(row.abandoned and row not in present and row.offset >= archive.floor for row in history)
-    return View(history, present, archive.rows, archive.unreadable, given_up or causes.has_hole(history, present), False)
+    lost = archive.unreadable | archive.unsent
+    return View(history, present, archive.rows, lost, given_up or causes.has_hole(history, present), False)
 
 
 def audit_rows(world: World, log: Log) -> None:

@@ -107,7 +107,7 @@ def is_incomplete(archive: ArchiveFiles) -> bool:
     """Rows are missing between those of the archive, or were given up before them."""
     history = timeline(archive.tip)
     given_up = any(row.abandoned and not archive.covers(row) for row in history)
-    return has_hole(history, archive.rows) or given_up or bool(archive.unreadable)
+    return has_hole(history, archive.rows) or given_up or bool(archive.unreadable or archive.unsent)
 
 
 def owns_archive(world: World, log: Log) -> bool:

@@ -210,13 +210,16 @@ class ArchiveFiles(Files):
         self.fingerprint = fingerprint(path)
         pieces = load(f"{path}/refused.json").get("pieces", [])
         self.aside = message_ids([f"{path}/refused/{piece[5]:016x}.jsonl" for piece in pieces])
-        lists = [f"{path}/list.json", *pages(path)] if DELETED else []
+        spoiled = {row for row in known.values() if row.was_damaged and not self.covers(row)}
+        lists = [f"{path}/list.json", *pages(path)] if DELETED or spoiled else []
         listed = [entry for name in lists for entry in load(name).get("segments", [])]
         present = {tuple(map(int, re.findall(r"\d{20}", name))) for name in self.segments}  # perhaps of another timeline
         listed = [entry for entry in listed if tuple(entry[:2]) not in present]
         deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
         self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
         self.unreadable = self.broken | self.absent
+        # The owner lists the rows that it could not upload, with a size of 0.
+        self.unsent = {row for row in spoiled for first, end, size, *_ in listed if not size and first <= row.offset <= end}
         self.tip = last(self.rows | self.unreadable)
         # A routine run does not look at the objects of a page, unless the head records a loss in it.
         bounds = [page[:2] for page in load(f"{path}/list.json").get("pages", []) if not page[5]] if self.unreadable else []

@@ -51,6 +51,8 @@ def lose_rows(world: World, log: Log, path: str) -> Damage:
     damage.forget(done)
     rows = before - world.local(log).rows
     log.damaged |= rows
+    for row in rows:
+        row.was_damaged = True
     log.flipped = log.flipped | rows if done.how == "flipped" else log.flipped - rows
     log.reindexed -= rows
     return done
