@@ -229,13 +229,14 @@ int sc_holdings_refuse_other(const struct sc_archive *archive, const struct sc_a
 			     struct sc_err *err)
 {
 	const struct sc_archive_record *record = &archive->record;
+	const uint64_t recorded = MAX(archive->least_epoch, record->epoch);
 
 	sc_err_set(err, SC_E_NOAUTH, TRIED,
 		   "'%s' is not the archive that it last used: its epoch is %" PRIu64
 		   ", of %s, but "
-		   "the log records epoch %" PRIu64 " of '%s'",
-		   archive->url, now->epoch, now->host, MAX(archive->least_epoch, record->epoch),
-		   record->url);
+		   "the log records %sepoch %" PRIu64 " of '%s'",
+		   archive->url, now->epoch, now->host,
+		   now->epoch == recorded ? "another owner for " : "", recorded, record->url);
 	advise_takeover(archive, USE_RECORDED, "--take-over", err);
 	return sc_holdings_refuse(archive, SC_E_NOAUTH, SC_CAUSE_ARCHIVE_OTHER, err);
 }
@@ -458,6 +459,15 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	return rc;
 }
 
+/* Two copies of a log can reach the same epoch, each in an archive of its own. */
+static bool has_rival_claim(const struct sc_archive *archive)
+{
+	const struct sc_archive_record *record = &archive->record;
+
+	return record->epoch && archive->epoch.epoch == record->epoch &&
+	       strcmp(archive->epoch.owner, record->owner) != 0;
+}
+
 /* The log has seen rows before the archive's first, which have not expired. */
 static int check_start(struct sc_archive *archive, struct sc_err *err)
 {
@@ -474,7 +484,7 @@ static int check_start(struct sc_archive *archive, struct sc_err *err)
 	if (gone.first < archive->epoch.floor || gone.first >= state.first_offset)
 		return 0;
 	/* Another copy has started a new archive here. A replica may not have heard of that yet. */
-	if (archive->epoch.epoch != record->epoch)
+	if (archive->epoch.epoch != record->epoch || has_rival_claim(archive))
 		return sc_log_store(archive->log)
 			       ? 0
 			       : sc_holdings_refuse_other(archive, &archive->epoch, err);
@@ -517,7 +527,7 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 		archive->role = SC_ROLE_DRY_OWNER;
 	/* Its counts show a reader the missing rows, unless it is empty or of an earlier timeline. */
 	if (rc == 0 && ((!archive->count && !archive->ships.count) ||
-			archive->epoch.epoch < archive->record.epoch))
+			archive->epoch.epoch < archive->record.epoch || has_rival_claim(archive)))
 		rc = check_complete(archive, err);
 	if (rc == 0)
 		rc = check_start(archive, err);

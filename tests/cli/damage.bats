@@ -685,3 +685,18 @@ keeps_good_copy() {
 	sc-seal t -A A --scrub 0
 	whole 9
 }
+
+@test "a new archive that another copy began in the same epoch does not hide the earlier rows" {
+	add 1 3
+	add 4 6 --keep-rows 1
+	sc-log restore -q other/t -A A
+	sc-log trim other/t --before 4
+	mv A/t unmounted
+	sc-seal t -A A --new-archive
+	equal "$(jq .epoch A/t/epoch.json)" "$(jq .epoch unmounted/epoch.json)"
+	run ! --separate-stderr sc-catchup other/t --json
+	reported '.why == "archive_other"'
+	rm -r A/t
+	mv unmounted A/t
+	has_rows other/t 6
+}
