@@ -9,7 +9,7 @@
 #include "log/times.h"
 
 #define TRIED "cannot use the archive of"
-#define MOVE_ON "to continue this log elsewhere, run: sc-seal %s --archive NEW --move-archive"
+#define MOVE_ON "to continue this log elsewhere, run: sc-seal %s --archive NEW %s"
 #define CATCH_UP "sc-log replicate --once --store %s %s"
 #define START_OVER "if that is lost, run: sc-seal %s --archive NEW --new-archive"
 #define USE_RECORDED "use the recorded archive; otherwise"
@@ -210,11 +210,21 @@ void sc_holdings_advise_stranger(const struct sc_archive *archive, struct sc_err
 	sc_archive_advise_restore(path, command, has_schema, err);
 }
 
+/* The option for MOVE_ON. A move finds its source in the record, so it cannot use a damaged one. */
+static const char *way_to_leave(const struct sc_archive *archive)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	const int rc = sc_archive_record_read(archive->log, &record, NULL);
+
+	sc_archive_record_done(&record);
+	return rc == SC_E_DATA ? "--new-archive" : "--move-archive";
+}
+
 int sc_holdings_refuse_stream(const struct sc_archive *archive, struct sc_err *err)
 {
 	if (archive->relocated)
 		sc_err_next(err, "use the archive that this log wrote; " MOVE_ON,
-			    SC_WORD(sc_log_path(archive->log)));
+			    SC_WORD(sc_log_path(archive->log)), way_to_leave(archive));
 	else if (archive->record.url[0])
 		sc_err_next(err, "use the archive that this log wrote; " START_OVER,
 			    SC_WORD(sc_log_path(archive->log)));
@@ -251,9 +261,10 @@ static void advise_fork(const struct sc_archive *archive, const struct sc_fork *
 	if (fork->is_foreign)
 		sc_err_next(err, "use the archive that this log wrote; " START_OVER, path);
 	else if (store && fork->offset > fork->log.last_offset)
-		sc_err_next(err, "if it lags, run: " CATCH_UP "; " MOVE_ON, store, path, path);
+		sc_err_next(err, "if it lags, run: " CATCH_UP "; " MOVE_ON, store, path, path,
+			    way_to_leave(archive));
 	else if (store)
-		sc_err_next(err, MOVE_ON, path);
+		sc_err_next(err, MOVE_ON, path, way_to_leave(archive));
 	else
 		sc_err_next(
 			err,
@@ -262,7 +273,7 @@ static void advise_fork(const struct sc_archive *archive, const struct sc_fork *
 			has_hole ? " without the rows that are missing there" : "", path, path,
 			is_recorded ? "" : " --archive ",
 			is_recorded ? "" : sc_store_url(archive->store),
-			has_hole ? " --partial" : "", path);
+			has_hole ? " --partial" : "", path, way_to_leave(archive));
 }
 
 int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fork *fork,

@@ -356,3 +356,23 @@ lose_middle() {
 	run -0 --separate-stderr sc-seal t -A B --new-archive
 	[[ $stderr == *'cannot read rows 1001 to 2000'*/A/t*'their only copy'* ]]
 }
+
+@test "an older copy with a damaged record can continue its archive, or leave it" {
+	add 1 1000
+	cp -a t old
+	flip old/archive.json
+	sc-log restore same/t --backup old -A A
+	sc-log check same/t
+	sc-seal t -A A --take-over
+	add 1001 2000
+	mkdir NEW
+	for way in 'sc-seal t' 'sc-log restore'; do
+		rm -r t
+		cp -a old t
+		run -79 --separate-stderr sc-seal t -A A --take-over --json
+		follow "$way" 's/;.*//'
+		sc-log check t
+	done
+	has_rows NEW/t 1000
+	has_rows t 2000
+}

@@ -155,8 +155,8 @@ static int compare(struct backup *b, struct sc_err *err)
 	struct sc_archive *archive = NULL;
 	struct sc_archive_state state;
 	struct sc_fork fork;
-	int rc = sc_archive_open_only(b->log, b->url, b->name, b->o->settings, SC_ARCHIVE_DRY,
-				      &archive, err);
+	int rc = sc_archive_open_only(b->log, b->url, b->name, b->o->settings,
+				      SC_ARCHIVE_DRY | SC_ARCHIVE_NO_RECORD, &archive, err);
 
 	if (rc == SC_E_NOLOG || (rc == 0 && !archive->epoch.epoch)) {
 		rc = sc_err_set(err, SC_E_NOLOG, TRIED, "there is no archive '%s' in '%s'", b->name,
