@@ -623,6 +623,19 @@ static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *r
 	return rc;
 }
 
+/* An intact archive clears neither an unfinished restore nor a conflict of limits that still exists. */
+static bool problem_stands(const struct sc_archive *archive)
+{
+	struct sc_archive_status status;
+	struct sc_err ignored;
+
+	if (sc_archive_awaits_takeover(archive))
+		return true;
+	return sc_archive_has_newer_limits(archive) &&
+	       (sc_archive_status(archive->log, &status, &ignored) < 0 ||
+		status.problem == SC_CAUSE_OUTDATED_LIMITS);
+}
+
 int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
@@ -645,8 +658,7 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 		rc = audit_objects(archive, &options, err);
 	if (archive && rc == 0)
 		rc = sc_archive_report_losses(archive, false, &options, err);
-	/* An intact archive does not clear the problem that an unfinished restore has recorded. */
-	is_conclusive = archive && !sc_archive_awaits_takeover(archive);
+	is_conclusive = archive && !problem_stands(archive);
 	sc_archive_close(archive);
 	sc_archive_record_done(&record);
 	if (rc < 0)

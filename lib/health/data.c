@@ -35,7 +35,6 @@ static void audit_archive(struct sc_exam *e)
 	const int rc = e->archive.audit;
 	/* Only a leader's sc-seal can tell another log's rows from those that its replica has yet to get. */
 	bool needs_seal = archive->problem == SC_CAUSE_LOST ||
-			  archive->problem == SC_CAUSE_OUTDATED_LIMITS ||
 			  (sc_log_store(e->log) && archive->problem == SC_CAUSE_AHEAD);
 
 	if (rc == 1 && !needs_seal)

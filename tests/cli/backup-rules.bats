@@ -232,3 +232,17 @@ spares_backup() {
 	run -0 sc-log restore b/t --backup same/t
 	[[ $output != *'only in the backup'* ]]
 }
+
+@test "the check reports other limits in the archive only while they are there" {
+	add 1 5
+	sc-log migrate t --keep-archive 30d
+	mkdir copy
+	cp -a t copy
+	sc-log migrate copy/t --keep-archive forever
+	sc-seal copy/t --archive A
+	sc-seal t --archive A
+	fails_check archive
+	sc-log migrate copy/t --keep-archive 30d
+	sc-seal copy/t --archive A
+	sc-log check t
+}

@@ -207,6 +207,8 @@ def audit_check(world: World, log: Log) -> None:
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now
     doubts = doubts or world.incident or archive.stream == log.stream and archive.limits.tiers != local.limits.tiers
+    if log.saw_other_limits and files.on_s3(archive.path) and "other retention limits" in said:
+        failed = failed and failed - {"archive"}  # the check makes no request, so it cannot see that they have changed
     doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again
     if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
         return

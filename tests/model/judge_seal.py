@@ -260,6 +260,10 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.verified = frozenset().union(*filter(set(log.history).issuperset, archive.segments.values()))
         if result.status == 0 and not world.full:
             log.clock.read = world.shell.true_time
+        if ours and archive.limits.tiers != local.limits.tiers:
+            log.saw_other_limits = True
+        elif used and result.status == 0:
+            log.saw_other_limits = False
         if used and not result.killed:
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:

@@ -143,6 +143,7 @@ class Log:
     owed: set[Row] = field(default_factory=set)  # rows that it must deliver or report: no limit has released them
     archive: str | None = None  # the directory of the archive that it has recorded, or has learnt from its store
     noticed: set[str] = field(default_factory=set)  # what was wrong with that archive at the last sc-seal
+    saw_other_limits: bool = False  # in that archive, at the last sc-seal that used it
     verified: frozenset[Row] = frozenset()  # for a replica, the archived segments that its last sc-seal could compare
     damaged: set[Row] = field(default_factory=set)  # rows whose local file was damaged or deleted; see causes.damaged_rows
     flipped: frozenset[Row] = frozenset()  # those whose file kept its size
