@@ -391,6 +391,10 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		rc = search_segments(&s, rc == 1, err);
 	if (rc >= 0 && !s.may_lag)
 		rc = search_skip(&s, err);
+	/* A takeover would forget the later rows that are listed, but whose segments are missing. */
+	if (rc >= 0 && distrust && !s.may_lag && !ret_fork->offset &&
+	    archive->listed_next > s.log.next_offset)
+		differs(&s, s.log.next_offset);
 	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);
 	if (rc < 0 || !ret_fork->offset)
 		return rc < 0 ? rc : 0;

@@ -700,3 +700,16 @@ keeps_good_copy() {
 	mv unmounted A/t
 	has_rows other/t 6
 }
+
+@test "a return to an older copy does not forget later rows whose archived segment is missing" {
+	add 1 3
+	cp -a t older
+	add 4 6
+	rm -r t "$(segment A/t 4)"
+	mv older t
+	run -65 sc-log restore t --backup t
+	[[ $output == *--partial* ]]
+	sc-log restore t --backup t --partial
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 4'
+}
