@@ -172,6 +172,22 @@ static bool is_listed_piece(const struct sc_archive *archive, const struct sc_ar
 	return item->piece && sc_archive_has_item(&archive->ships, &plain);
 }
 
+/* Whether the log has a row of one of these segments, at offset FROM or above. */
+static bool has_row_of(struct sc_log *log, const struct sc_archive_items *list, uint64_t from)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct sc_archive_item *item = &list->items[i];
+		struct sc_log_point row;
+
+		if (item->piece || item->last < from)
+			continue;
+		if (sc_log_locate(log, MAX(from, item->first), &row, NULL) == 1 &&
+		    row.offset <= item->last)
+			return true;
+	}
+	return false;
+}
+
 bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 {
 	struct sc_log_state state;
@@ -184,6 +200,10 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 		if (is_listed_piece(archive, &archive->damaged.items[i]) &&
 		    archive->damaged.items[i].last >= from)
 			return true;
+	/* A former owner may have sealed rows that are still in this log's journal. */
+	if (has_row_of(archive->log, &archive->damaged, from) ||
+	    has_row_of(archive->log, &archive->unseen, from))
+		return true;
 	/* Shipping replaces a missing piece by itself. */
 	return !ships && sc_archive_shipped_reach(archive, from) <
 				 MIN(sc_archive_status_shipped(archive), state.next_offset);

@@ -29,7 +29,7 @@ int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archi
 int sc_archive_verify_settings(struct sc_archive *archive, struct sc_err *err);
 /* 1 if objects were found damaged or missing since the last listing, which this repeats; 0. */
 int sc_archive_relist(struct sc_archive *archive, struct sc_err *err);
-/* Whether shipped rows are damaged or missing there, and the log has not sealed them yet. */
+/* Whether archived rows are damaged or missing there, and the log has not sealed them yet. */
 bool sc_archive_needs_seal(struct sc_archive *archive, bool ships);
 /*
  * After a push: deletes the damaged objects whose rows others have, and reports each repair as a

@@ -466,3 +466,18 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	sc-seal --archive new --new-archive a/t
 	sc-log check a/t
 }
+
+@test "a new owner repairs a damaged or missing segment from rows that it has not sealed" {
+	rows 1 5 | lead a --create
+	update b
+	seal a
+	truncate -s 100 archive/t/sealed/*
+	sc-seal --archive archive --take-over b/t
+	[[ $(sc-catchup archive/t | wc -l) == 5 ]]
+	rows 6 9 | lead b
+	seal b
+	update c
+	rm archive/t/sealed/*01-*
+	sc-seal --archive archive --take-over c/t
+	[[ $(sc-catchup archive/t | wc -l) == 9 ]]
+}
