@@ -12,6 +12,7 @@
 
 #define STOP_POLL_NS 50000000
 #define NO_MANIFEST "failed to find latest transactional object" /* has no code of its own */
+#define CLOCK_BEHIND "invalid clock tick"                        /* likewise */
 
 enum { STATUS_ERROR = 1 };
 enum { ERROR_CLOSED = 2, ERROR_UNAVAILABLE, ERROR_INVALID, ERROR_DATA };
@@ -102,6 +103,9 @@ static int fail(struct sc_ffi_call *call, int code, struct sc_span reason)
 		sc_err_next(call->err, "stop all nodes and restore the store from a backup; for a "
 				       "log, you can instead run sc-log detach on its newest "
 				       "replica and attach that to a new store");
+	/* SlateDB sometimes notices while it opens, before sc_slate_check_clock can. */
+	if (reason.len && memmem(reason.data, reason.len, CLOCK_BEHIND, strlen(CLOCK_BEHIND)))
+		sc_err_next(call->err, SC_SLATE_CLOCK_ADVICE);
 	return code;
 }
 

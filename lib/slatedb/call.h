@@ -35,6 +35,10 @@ struct sc_ffi_call {
 	bool starts_threads;     /* they inherit a mask that blocks all signals */
 };
 
+#define SC_SLATE_CLOCK_ADVICE \
+	"synchronize the clocks of all nodes; if the last writer's was ahead, wait until that time, " \
+	"or see CLOCKS in sc-cluster(7)"
+
 /* These set the call's error and return its code. The second returns 0 on success. */
 int sc_ffi_fail(struct sc_ffi_call *call, int code, const char *reason);
 int sc_ffi_check(struct sc_ffi_call *call, sc_ffi_status *status);

@@ -204,8 +204,7 @@ int sc_slate_check_clock(struct sc_slate *db, int64_t wait_ms, struct sc_err *er
 	sc_err_set(err, wait_ms && behind_ms > wait_ms ? SC_E_CONFIG : SC_E_UNAVAILABLE, WRITE,
 		   "this machine's clock is behind its last commit, which is dated %s", written);
 	sc_err_on(err, "database", db->place.shown);
-	return sc_err_next(err, "synchronize the clocks of all nodes; if the last writer's was "
-				"ahead, wait until that time, or see CLOCKS in sc-cluster(7)");
+	return sc_err_next(err, SC_SLATE_CLOCK_ADVICE);
 }
 
 int sc_slate_get(struct sc_slate_txn *txn, struct sc_span key, struct sc_slate_row *ret_row,
