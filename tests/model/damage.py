@@ -1,7 +1,6 @@
 """Damages files, and records it so that files.py knows what is intact."""
 
 import os
-import re
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,12 +23,6 @@ class Damage:
         return files.identity(self.path) == self.identity
 
 
-def is_editable(data: bytes, at: int) -> bool:
-    """No checksum covers this byte, so JSON that is still valid cannot be told from an edit. That includes a store's URL."""
-    url = re.search(rb'"replica":\{"store":"([^"]*)', data)
-    return b'"checksum"' not in data or bool(url and url.start(1) <= at < url.end(1))
-
-
 def forget_repaired(world: World) -> None:
     """New damage to rows that were repaired has yet to be found."""
     for log in [*world.logs.values(), *world.backups.values()]:
@@ -49,7 +42,8 @@ def inflict(world: World, path: str) -> Damage:
     if how == "flipped":
         at = int(world.random.random() * len(used))
         at = next((n for n in range(at, len(used)) if used[n]), at)  # zeros are mostly unused space
-        mask = 0xFF if path.endswith(".json") and is_editable(data, at) else 0x01
+        # Without a checksum, JSON that is still valid cannot be told from an edit.
+        mask = 0xFF if path.endswith(".json") and b'"checksum"' not in data else 0x01
         write = f"printf '\\{data[at] ^ mask:o}' | dd of={path} bs=1 seek={at} conv=notrunc status=none"
         world.shell.sh(f"{write}; touch -r {saved} {path}")
     elif how == "truncated":
