@@ -27,7 +27,7 @@ is_queued() { curl -s "http://127.0.0.1:$port/metrics" | grep -qE "^sc_[a-z_]*$1
 
 # A capture has stored row 1 and holds the rows 2 and 3, of which it has received the first at `between`.
 capture_three() {
-	feed text 1 want 2 text 2 want 1 run 'date +%s%6N >between; sleep 0.01' text 3 next text 4
+	feed text 1 want 2 text 2 want 3 run 'date +%s%6N >between; sleep 0.01' text 3 next text 4
 	start capture "${frozen[@]}" sc-capture "$url" --log t "$interval" --reply '"seen \(.)"' --reply-stored '"stored \(.)"'
 	wait_for has feed.out 'got seen 3'
 	holds 1
