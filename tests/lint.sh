@@ -113,7 +113,7 @@ if [[ ${1-} != code ]]; then
 fi
 if [[ ${1-} != format ]]; then
 	if need shellcheck; then
-		shellcheck -S warning -x "${scripts[@]}" || fail 'shellcheck is not content'
+		printf '%s\0' "${scripts[@]}" | xargs -0 -n 20 -P "$(nproc)" shellcheck -S warning -x || fail 'shellcheck is not content'
 	fi
 	tests/lint-new.sh || fail 'new files have clang-tidy, ruff or mypy findings'
 	compilers

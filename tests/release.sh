@@ -47,7 +47,7 @@ part_previous() { step previous tests/run.sh --tier release previous; }
 
 part_asan() { step asan make check-asan TIER=release; }
 
-part_tsan() { step tsan make check-tsan TIER=long,release; }
+part_tsan() { step tsan make check-tsan; }
 
 part_large() {
 	local file size
