@@ -359,7 +359,7 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
     added = second.command.options.keys() - first.command.options.keys()
     if why == "archive_missing" and "--move-archive" in added:
         return True
-    if why == "outdated_limits" and added & {"--move-archive", "--new-archive"}:
+    if why == "outdated_limits" and added & set(ONCE):
         return second.kind != first.kind  # the archive has changed as advised, and only the expiry after that is refused
     if why in FOREIGN and could_not_see_archive(first) and JUSTIFIED_BY[why] & archive_causes(second):
         return second.kind != first.kind
