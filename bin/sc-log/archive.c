@@ -67,22 +67,6 @@ int verify_archive(const struct verify_opts *o, const char *place, struct sc_err
 	return rc;
 }
 
-/* Moves *OFFSET to the row that was read, since a range may begin with an offset gap. */
-static int read_time(struct sc_archive *archive, uint64_t *offset, int64_t *ret_us,
-		     struct sc_err *err)
-{
-	struct sc_archive_reader *reader = NULL;
-	struct sc_run run;
-	int rc = sc_archive_reader_open(archive, *offset, &reader, err);
-
-	if (rc == 0 && (rc = sc_archive_reader_next(reader, 1, &run, err)) == 1) {
-		*offset = run.first;
-		*ret_us = run.appended_us;
-	}
-	sc_archive_reader_close(reader);
-	return rc;
-}
-
 static int count_rows(struct sc_archive *archive, struct description *d, struct sc_err *err)
 {
 	struct sc_log_point start = { .rows = 0 };
@@ -108,6 +92,13 @@ static int tolerate_damage(int rc, const struct sc_err *err)
 	return 0;
 }
 
+/* Moves *OFFSET to the row that was read, since a range may begin with an offset gap. */
+static int read_time(struct sc_archive *archive, uint64_t *offset, int64_t *ret_us,
+		     struct sc_err *err)
+{
+	return tolerate_damage(sc_archive_find_row(archive, *offset, offset, ret_us, err), err);
+}
+
 static int read_description(struct sc_archive *archive, struct description *d, struct sc_err *err)
 {
 	int rc = sc_archive_settings(archive, &d->settings, err);
@@ -119,10 +110,9 @@ static int read_description(struct sc_archive *archive, struct description *d, s
 	d->knows_rows = !d->state.last_offset;
 	if (!d->state.last_offset)
 		return 0;
-	rc = tolerate_damage(read_time(archive, &d->state.first_offset, &d->first_us, err), err);
+	rc = read_time(archive, &d->state.first_offset, &d->first_us, err);
 	if (rc == 0)
-		rc = tolerate_damage(read_time(archive, &d->state.last_offset, &d->last_us, err),
-				     err);
+		rc = read_time(archive, &d->state.last_offset, &d->last_us, err);
 	if (rc == 0 && d->first_us && d->last_us)
 		rc = tolerate_damage(count_rows(archive, d, err), err);
 	return rc;

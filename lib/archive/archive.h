@@ -110,6 +110,9 @@ int sc_archive_reader_next(struct sc_archive_reader *reader, size_t max_bytes, s
 			   struct sc_err *err);
 void sc_archive_reader_skip(struct sc_archive_reader *reader, const struct sc_segment_skip *skip);
 void sc_archive_reader_close(struct sc_archive_reader *reader);
+/* The offset and the time of the first row from FROM on. 1; 0: there is none. RET_TIME_US may be NULL. */
+int sc_archive_find_row(struct sc_archive *archive, uint64_t from, uint64_t *ret_offset, int64_t *ret_time_us,
+			struct sc_err *err);
 /* Whether a reader's ERR reports a hole, which no retry cures, and its offsets [first, next). */
 bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t *ret_next);
 /* As sc_log_prove. */

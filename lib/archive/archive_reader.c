@@ -671,6 +671,24 @@ int sc_archive_reader_next(struct sc_archive_reader *r, size_t max_bytes, struct
 	return rc;
 }
 
+int sc_archive_find_row(struct sc_archive *archive, uint64_t from, uint64_t *ret_offset,
+			int64_t *ret_time_us, struct sc_err *err)
+{
+	struct sc_archive_reader *reader = NULL;
+	struct sc_run run = { .first = 0 };
+	int rc = sc_archive_reader_open(archive, from, &reader, err);
+
+	if (reader)
+		rc = sc_archive_reader_next(reader, 1, &run, err);
+	sc_archive_reader_close(reader);
+	if (rc != 1)
+		return rc;
+	*ret_offset = run.first;
+	if (ret_time_us)
+		*ret_time_us = run.appended_us;
+	return 1;
+}
+
 static int prove(struct sc_archive_reader *r, uint64_t end, XXH3_state_t *all,
 		 struct sc_log_proof *proof, struct sc_err *err)
 {

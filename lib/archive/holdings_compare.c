@@ -303,23 +303,14 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 static int find_row(struct sc_archive *archive, uint64_t rows, uint64_t *ret_offset,
 		    struct sc_err *err)
 {
-	struct sc_archive_reader *reader = NULL;
 	uint64_t offset, previous = 0;
-	struct sc_run run;
 	int rc = sc_archive_row_offset(archive, rows, &offset, err);
 
 	if (rc == 0 && rows)
 		rc = sc_archive_row_offset(archive, rows - 1, &previous, err);
 	if (rc < 0 || offset <= previous)
 		return MIN(rc, 0);
-	rc = sc_archive_reader_open(archive, offset, &reader, err);
-	if (rc < 0)
-		return rc;
-	rc = sc_archive_reader_next(reader, 0, &run, err);
-	if (rc == 1)
-		*ret_offset = run.first;
-	sc_archive_reader_close(reader);
-	return rc;
+	return sc_archive_find_row(archive, offset, ret_offset, NULL, err);
 }
 
 /*

@@ -395,28 +395,23 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 static bool find_fork_by_time(struct sc_archive *archive, struct sc_fork *ret_fork)
 {
 	struct sc_log *log = archive->log;
-	struct sc_archive_reader *reader = NULL;
 	struct sc_log_point end;
 	struct sc_err ignored;
-	struct sc_run run;
+	int64_t own_us, archived_us;
 	uint64_t last;
-	bool differs = false;
 
 	if (!sc_log_store(log) || sc_log_locate(log, 0, &end, &ignored) != 0 || !end.rows ||
 	    !end.time_us)
 		return false;
-	last = end.offset - 1;
-	if (sc_archive_reader_open(archive, last, &reader, &ignored) == 0 &&
-	    sc_archive_reader_next(reader, 0, &run, &ignored) == 1 && run.first == last) {
-		/* Either may lack a correction of the times that the other has. */
-		const int64_t own_us = sc_archive_time(archive, last, end.time_us);
-
-		differs = sc_log_time(log, last, own_us) != sc_log_time(log, last, run.appended_us);
-	}
-	sc_archive_reader_close(reader);
-	if (differs)
-		*ret_fork = (struct sc_fork){ .offset = last, .is_foreign = true };
-	return differs;
+	if (sc_archive_find_row(archive, end.offset - 1, &last, &archived_us, &ignored) != 1 ||
+	    last != end.offset - 1)
+		return false;
+	/* Either may lack a correction of the times that the other has. */
+	own_us = sc_archive_time(archive, last, end.time_us);
+	if (sc_log_time(log, last, own_us) == sc_log_time(log, last, archived_us))
+		return false;
+	*ret_fork = (struct sc_fork){ .offset = last, .is_foreign = true };
+	return true;
 }
 
 int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork,

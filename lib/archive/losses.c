@@ -166,27 +166,13 @@ int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err)
 	return rc == SC_E_DATA ? 0 : rc; /* the owner repairs a damaged record */
 }
 
-/* Advances *OFFSET to the archive's first row from there on. 1; 0: there is none. */
-static int find_row(struct sc_archive *archive, uint64_t *offset, struct sc_err *err)
-{
-	struct sc_archive_reader *reader = NULL;
-	struct sc_run run = { .first = 0 };
-	int rc = sc_archive_reader_open(archive, *offset, &reader, err);
-
-	if (rc == 0)
-		rc = sc_archive_reader_next(reader, 0, &run, err);
-	sc_archive_reader_close(reader);
-	if (rc == 1)
-		*offset = run.first;
-	return rc;
-}
-
 /* An object's name can span rows that it lacks, such as those given up just before it was shipped. */
 static bool archive_has_any(struct sc_archive *archive, struct sc_offsets rows)
 {
-	struct sc_err ignored;
+	uint64_t offset;
 
-	return find_row(archive, &rows.first, &ignored) == 1 && rows.first < rows.next;
+	return sc_archive_find_row(archive, rows.first, &offset, NULL, NULL) == 1 &&
+	       offset < rows.next;
 }
 
 /* ITEM spans ROWS, which are recorded as lost, in STATE. */
@@ -252,7 +238,7 @@ int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state stat
 /* 1 if rows were appended at the offsets from FIRST to the archive's next object; 0. */
 static int lacks_rows(struct sc_archive *archive, uint64_t first, struct sc_err *err)
 {
-	int rc = find_row(archive, &first, err);
+	int rc = sc_archive_find_row(archive, first, &first, NULL, err);
 
 	return rc < 0 && sc_err_has_cause(err, SC_CAUSE_GAP) ? 1 : MIN(rc, 0);
 }
