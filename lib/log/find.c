@@ -50,8 +50,22 @@ static int note_segment_end(void *end, const struct sc_segment_info *info, struc
 	return 0;
 }
 
-/* The estimated counts of START must not hide a hole between the segments and that journal. */
-static int correct_estimate(const struct sc_log *log, struct sc_place *start, struct sc_err *err)
+/* The most rows that can precede a journal if its damaged part, which M has measured, had any. */
+static uint64_t most_rows_before(const struct sc_bounds *bounds, const struct sc_measure *m)
+{
+	const uint64_t fewest_inside = m->at.rows - (m->lost_to - m->lost_from) + 1;
+
+	if (!bounds->joined) /* the count at its end may be an estimate too */
+		return UINT64_MAX;
+	return bounds->next.rows - MIN(fewest_inside, bounds->next.rows);
+}
+
+/*
+ * The estimated counts of START must not hide a hole between the segments and that journal. Above
+ * ROWS_MAX they would hide the journal's own loss instead.
+ */
+static int correct_estimate(const struct sc_log *log, uint64_t rows_max, struct sc_place *start,
+			    struct sc_err *err)
 {
 	const struct sc_floor *floor = &log->settings.floor;
 	struct sc_log_point sealed = { floor->offset, floor->rows, floor->bytes, 0 };
@@ -61,7 +75,9 @@ static int correct_estimate(const struct sc_log *log, struct sc_place *start, st
 		start->rows = sealed.rows;
 		start->bytes = sealed.bytes;
 	} else if (start->journal > sealed.offset) {
-		start->rows = MAX(start->rows, sealed.rows + 1);
+		const bool may_have_hole = rows_max > sealed.rows;
+
+		start->rows = MAX(start->rows, sealed.rows + may_have_hole);
 	}
 	return rc;
 }
@@ -88,7 +104,7 @@ static int start_from_end(struct sc_log *log, const struct sc_state *state, uint
 		.bytes = bounds.next.bytes - MIN(m.at.bytes, bounds.next.bytes),
 		.appended_us = bounds.next.time_us,
 	};
-	return m.lost_to ? correct_estimate(log, ret_place, err) : 0;
+	return m.lost_to ? correct_estimate(log, most_rows_before(&bounds, &m), ret_place, err) : 0;
 }
 
 int sc_find_start(struct sc_log *log, const struct sc_state *state, uint64_t name,

@@ -219,3 +219,18 @@ healed() {
 	run -65 --separate-stderr sc-log read t --from 101 --json
 	jq -e '[.first, .last] == [101, 200]' <<<"$stderr"
 }
+
+@test "a row that is lost with its anchor is not sought in the offset gap before it" {
+	sc-log append --create t <<<1
+	mkdir a
+	sc-seal t --force --archive "file://$PWD/a"
+	rm -r t
+	sc-log restore t --archive "file://$PWD/a"
+	offset=$(sc-log append t <<<2 | jq '.[0]')
+	truncate -s 0 t/journal/*"$offset.journal"
+	run -1 sc-log reindex t
+	run -65 --separate-stderr sc-log read t --json
+	jq -e "[.first, .last] == [$offset, $offset]" <<<"$stderr"
+	run -0 sc-seal t --scrub 0
+	[[ $output != *repaired* ]]
+}
