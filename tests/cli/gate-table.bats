@@ -88,3 +88,15 @@ table_has() { equal "$(sc-log info --json t | jq ".table.$1.rows")" "$2"; } # lo
 	[[ -e fired ]]
 	equal "$(ls t/data)" "$files"
 }
+
+@test "a scrub does not bring back a table that an interrupted --drop-table has begun to delete" {
+	fill --archive A
+	SC_FAIL=unlink:1:0:$PWD/t/data:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 \
+		run ! sc-seal t --drop-table
+	[[ -e fired ]]
+	sc-seal t --scrub 0
+	[[ ! -e t/table.json ]]
+	sc-seal t --drop-table
+	[[ ! -e t/data && ! -e A/t/data ]]
+}

@@ -142,7 +142,7 @@ static int forget_summaries(struct sc_upkeep *u, struct sc_err *err)
 }
 
 /* The record goes first, then the hint: after that, no round maintains a half-deleted table. */
-static int drop(struct sc_upkeep *u, struct sc_err *err)
+static int drop_local(struct sc_upkeep *u, struct sc_err *err)
 {
 	char path[PATH_MAX];
 	int rc;
@@ -151,12 +151,25 @@ static int drop(struct sc_upkeep *u, struct sc_err *err)
 	if (sc_sys_unlink(path) < 0 && errno != ENOENT)
 		return sc_upkeep_file_error(err, "cannot remove", "file", path);
 	rc = sc_sync_dir(u->job->path, err);
-	if (rc == 0)
-		rc = discard(u, &u->local, err);
-	if (rc == 0)
-		rc = open_remote(u, err);
-	if (rc == 0 && u->remote.archive)
-		rc = sc_archive_put_table_settings(u->remote.archive, NULL, err);
+	return rc < 0 ? rc : discard(u, &u->local, err);
+}
+
+/*
+ * The archive's settings go before the log's, which a full scrub would repair from them. The local table is
+ * deleted even if that fails, because the operator may need its disk space.
+ */
+static int drop(struct sc_upkeep *u, struct sc_err *err)
+{
+	struct sc_err remote_err;
+	int remote = open_remote(u, &remote_err), rc;
+
+	if (remote == 0 && u->remote.archive)
+		remote = sc_archive_put_table_settings(u->remote.archive, NULL, &remote_err);
+	rc = drop_local(u, err);
+	if (rc == 0 && remote < 0) {
+		*err = remote_err;
+		return remote;
+	}
 	if (rc == 0 && u->remote.archive)
 		rc = discard(u, &u->remote, err);
 	u->report->configured = rc == 0;
