@@ -19,6 +19,7 @@
 #include "archive/archive_internal.h"
 #include "archive/holdings.h"
 #include "archive/losses.h"
+#include "archive/rebuild.h"
 
 #define TRIED "cannot archive"
 
@@ -328,6 +329,48 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 	return rc;
 }
 
+static int put_rebuilt(struct sc_archive *archive, const struct sc_rebuilt *rebuilt, uint64_t epoch,
+		       const struct sc_archive_options *o, struct sc_err *err)
+{
+	const struct sc_segment_info *info = sc_segment_info(rebuilt->segment);
+	struct sc_archive_item item = {
+		.first = info->first, .last = info->last, .epoch = epoch, .bytes = info->file_bytes
+	};
+	bool there = false;
+	int rc;
+
+	/* Another replica has shipped these pieces. With its chain, the segment would look like a fork. */
+	if (sc_blocks_compare(archive->log, item.last, &info->tie.after, NULL) == SC_CHAIN_BROKEN &&
+	    epoch == sc_archive_tag(archive))
+		return 0;
+	archive->listed_anew = true;
+	rc = put_segment(archive, rebuilt->fd, &item, "memory", &there, err);
+	if (rc == 0)
+		rc = sc_archive_add(archive, &item, err);
+	if (rc == 0)
+		sc_archive_tell(o, SC_ARCHIVE_REPAIRED, item.first, item.last, item.bytes);
+	return rc;
+}
+
+/* Replaces the lost segments whose rows the log has deleted, if pieces still have them. */
+static int rebuild_lost(struct sc_archive *archive, const struct sc_archive_options *o,
+			struct sc_err *err)
+{
+	int rc = sc_archive_update_unseen(archive, err);
+
+	for (size_t i = 0; rc == 0 && i < archive->unseen.count; i++) {
+		const struct sc_archive_item lost = archive->unseen.items[i];
+		struct sc_rebuilt rebuilt = { .segment = NULL };
+
+		if (lost.first < sc_settings_of(archive->log)->floor.offset)
+			rc = sc_rebuilt_open(archive, &lost, &rebuilt, err);
+		if (rc == 1)
+			rc = put_rebuilt(archive, &rebuilt, lost.epoch, o, err);
+		sc_rebuilt_close(&rebuilt);
+	}
+	return rc;
+}
+
 /* Omits the offsets that a restore or takeover skipped: no object that is put back would cover them. */
 static int shelve_hole(struct sc_archive *archive, struct sc_archive_item hole, struct sc_err *err)
 {
@@ -391,6 +434,8 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 		rc = unfold_due(archive, options, items, count, err);
 	if (rc == 0)
 		rc = push_all(archive, options, items, count, &stopped, &offline, err);
+	if (rc == 0 && writes && !stopped)
+		rc = rebuild_lost(archive, options, err);
 	if (rc == 0 && writes)
 		rc = sc_pages_prepare(archive, err);
 	if (rc == 0 && options->damage)

@@ -92,7 +92,7 @@ static int check_room(struct sc_restore *r, struct sc_err *err)
 /* What is there, as long as it is another's; and nothing was changed yet. */
 static int look(struct sc_restore *r, struct sc_err *err)
 {
-	int rc = sc_archive_refresh(&r->archive, err);
+	int rc = sc_restore_list(r, err);
 
 	if (rc == 0 && r->archive.unseen.count && !r->o->partial)
 		return sc_restore_hole(r, r->archive.unseen.items[0].first,
@@ -126,7 +126,13 @@ static int find_top(struct sc_restore *r, struct sc_err *err)
 	int rc = 0;
 
 	for (r->top = r->archive.count; r->o->partial && r->top; r->top--) {
-		rc = sc_archive_verify_item(&r->archive, r->archive.items[r->top - 1], err);
+		const struct sc_archive_item item = r->archive.items[r->top - 1];
+		struct sc_rebuilt rebuilt = { .segment = NULL };
+
+		rc = sc_archive_verify_item(&r->archive, item, err);
+		if (rc < 0)
+			rc = sc_restore_rebuild(r, &item, rc, &rebuilt, err);
+		sc_rebuilt_close(&rebuilt);
 		if (rc != SC_E_DATA)
 			return rc;
 	}
@@ -164,18 +170,23 @@ static int begin_build(struct sc_restore *r, struct sc_err *err)
 {
 	struct sc_archive *archive = &r->archive;
 	struct sc_archive_segment *segment = NULL;
-	const struct sc_segment_info *info;
+	struct sc_rebuilt rebuilt = { .segment = NULL };
 	int rc = find_top(r, err);
 
 	if (rc < 0 || !r->top)
 		return rc < 0 ? rc : sc_build_begin(r->build, NULL, err);
 	rc = sc_archive_segment_open(archive, &archive->items[r->top - 1], &segment, err);
 	if (rc < 0)
-		return rc;
-	info = sc_segment_info(sc_archive_segment_inner(segment));
-	r->pace_us = info->first_us;
-	r->pace_rows = info->rows;
-	rc = sc_build_begin(r->build, info, err);
+		rc = sc_restore_rebuild(r, &archive->items[r->top - 1], rc, &rebuilt, err);
+	if (rc == 0) {
+		const struct sc_segment_info *info = sc_segment_info(
+			segment ? sc_archive_segment_inner(segment) : rebuilt.segment);
+
+		r->pace_us = info->first_us;
+		r->pace_rows = info->rows;
+		rc = sc_build_begin(r->build, info, err);
+	}
+	sc_rebuilt_close(&rebuilt);
 	sc_archive_segment_close(segment);
 	return rc;
 }
@@ -264,6 +275,8 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 		else if (sc_ranges_reach(accepted, item->first) > item->last)
 			rc = sc_ranges_add(&damage.accepted, item->first, item->last + 1, err);
 	}
+	if (rc == 0)
+		rc = sc_ranges_add_all(&damage.found[SC_RETAIN_ARCHIVE], &r->rebuilt, err);
 	if (rc == 0)
 		rc = sc_damage_write(r->archive.log, &damage, err);
 	sc_damage_done(&damage);
@@ -355,7 +368,7 @@ static int run(struct sc_restore *r, struct sc_err *err)
 	int rc = r->o->copy ? 0 : take_over(r, err);
 
 	if (rc == 0 && !r->o->copy)
-		rc = sc_archive_refresh(archive, err); /* nothing comes any more that counts */
+		rc = sc_restore_list(r, err); /* nothing comes any more that counts */
 	if (rc == 0 &&
 	    !r->o->copy) /* the refresh may have read the epoch and ETag of a later restore */
 		rc = sc_archive_fence(archive, err);
@@ -539,6 +552,7 @@ int sc_log_restore(const char *path, const char *url, const struct sc_restore_op
 		rc = connect_archive(&r, url, err);
 	if (rc == 0)
 		rc = restore(&r, err);
+	sc_ranges_done(&r.rebuilt);
 	sc_archive_done(&r.archive);
 	sc_build_free(r.build);
 	return rc;

@@ -10,7 +10,7 @@
 #ifndef SC_ARCHIVE_RESTORE_RESTORE_INTERNAL_H
 #define SC_ARCHIVE_RESTORE_RESTORE_INTERNAL_H
 
-#include "archive/archive_internal.h"
+#include "archive/rebuild.h"
 #include "archive/restore/restore.h"
 #include "log/build/build.h"
 
@@ -24,6 +24,7 @@ struct sc_restore {
 	size_t top;               /* the segments from this one on are damaged */
 	uint64_t lost_rows;       /* after the last row that is restored, which is: */
 	uint64_t last;
+	struct sc_ranges rebuilt; /* damaged or missing segments for which pieces stand in */
 	uint64_t done, total;     /* bytes, for progress */
 	int64_t pace_us;          /* time of the row */
 	uint64_t pace_rows;       /* behind which so many come: how fast the log grew */
@@ -40,6 +41,11 @@ int sc_restore_journals(struct sc_restore *r, struct sc_err *err);
 /* restore_segments.c: downloads those from LEFT on, as far as each follows the one before it.
  * r->report->left is how many stay in the archive only. */
 int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err);
+/* restore_spares.c: reading ITEM has returned FAILURE. 0 if pieces stand in for it, or else that error. */
+int sc_restore_rebuild(struct sc_restore *r, const struct sc_archive_item *item, int failure,
+		       struct sc_rebuilt *ret_rebuilt, struct sc_err *err);
+/* sc_archive_refresh, but a missing segment that can be rebuilt is listed as present. */
+int sc_restore_list(struct sc_restore *r, struct sc_err *err);
 /* restore_leftovers.c: names the rows of BACKED_UP that neither the restored log nor the archive has. */
 void sc_restore_warn_of_leftovers(const char *path, const struct sc_restore_report *report,
 				  const struct sc_restore_options *o, struct sc_offsets backed_up);

@@ -1,8 +1,10 @@
 /*
  * restore_segments.c: segments of an archive to this disk, from the newest.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #include "archive/forecast.h"
 #include "archive/restore/restore_internal.h"
@@ -38,19 +40,44 @@ static int fetch(void *arg, int fd, const char *path, struct sc_err *err)
 		      : sc_store_copy_rest(object->store, object->key, &info, at, fd, path, err);
 }
 
+static int copy_rebuilt(void *arg, int fd, const char *path, struct sc_err *err)
+{
+	const struct sc_rebuilt *rebuilt = arg;
+	const size_t size = sc_segment_info(rebuilt->segment)->file_bytes;
+	void *data = mmap(NULL, size, PROT_READ, MAP_PRIVATE, rebuilt->fd, 0);
+	int rc;
+
+	if (data == MAP_FAILED)
+		return sc_err_sys(err, SC_E_IO, errno, "cannot restore");
+	rc = sc_write_all(fd, data, size, path, err);
+	munmap(data, size);
+	return rc;
+}
+
 static int download(struct sc_restore *r, struct sc_forecast *ahead,
 		    const struct sc_archive_item *item, struct sc_segment_info *ret_info,
 		    struct sc_err *err)
 {
 	char name[SC_STORE_URL_SIZE + SC_ARCHIVE_KEY];
 	struct object object = { .store = r->archive.store, .ahead = ahead, .size = item->bytes };
-	const struct sc_build_segment segment = { item->first, item->last, item->bytes,
-						  name,        fetch,      &object };
+	struct sc_build_segment segment = { item->first, item->last, item->bytes,
+					    name,        fetch,      &object };
+	struct sc_rebuilt rebuilt = { .segment = NULL };
+	int rc;
 
 	sc_forecast_enter(ahead, SC_FORECAST_RESTORE, item);
 	sc_archive_key(&r->archive, item, object.key);
 	snprintf(name, sizeof(name), "%s/%s", sc_store_url(object.store), object.key);
-	return sc_build_add_segment(r->build, &segment, ret_info, err);
+	rc = sc_build_add_segment(r->build, &segment, ret_info, err);
+	if (rc == 0)
+		return 0;
+	rc = sc_restore_rebuild(r, item, rc, &rebuilt, err);
+	segment.fetch = copy_rebuilt;
+	segment.arg = &rebuilt;
+	if (rc == 0)
+		rc = sc_build_add_segment(r->build, &segment, ret_info, err);
+	sc_rebuilt_close(&rebuilt);
+	return rc;
 }
 
 /* The rows between segment I, BEHIND which so many were there, and the one above it, which begins

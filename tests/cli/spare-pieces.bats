@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# Shipped pieces that remain beside a segment replace it if it is damaged or missing.
+# shellcheck disable=SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load damage
+
+# Rows 4 to 9 come from a source, and are in the archive's last segment and in two pieces.
+setup() {
+	damage_setup
+	add 1 3
+	for first in 4 7; do
+		pairs "$first" $((first + 2)) | sc-log append -q t --source feed
+		sc-seal t -A A --ship
+	done
+	cp -a A/t/journal pieces
+	sc-seal t -A A --force
+	cp "$(segment t 4)" intact
+}
+teardown() { sc_teardown; }
+
+pairs() { seq "$1" "$2" | sed 's/.*/[&,&]/'; }
+
+# spoil COMMAND...: apply it to that segment, as if a kill had left the pieces.
+spoil() {
+	cp -a pieces/. A/t/journal
+	"$@" "$(segment A/t 4)"
+}
+
+# restores COUNT [OPTION...]: after each kind of damage.
+restores() {
+	cp -a A original
+	for harm in flip 'truncate -s 100' rm; do
+		rm -rf A t copy
+		cp -a original A
+		# shellcheck disable=SC2086 # it has arguments
+		spoil $harm
+		sc-log restore copy/t -A A --copy "${@:2}"
+		cmp intact "$(segment copy/t 4)"
+		run -0 sc-log restore t -A A "${@:2}"
+		equal "$(grep -c 'offsets 4 to 9 is damaged or missing.*--scrub 0' <<<"$output")" 1
+		pairs 8 9 | sc-log append -q t --source feed
+		run -2 sc-log check t
+		sc-seal t --scrub 0
+		whole "$1"
+	done
+}
+
+@test "a scrub rebuilds a segment that the log no longer has" {
+	add 10 12 --keep-rows 1
+	for harm in flip rm; do
+		spoil $harm
+		run -0 sc-seal t --scrub 0
+		[[ $output == *'repaired the archived copy of rows 4 to 9'* ]]
+		cmp intact "$(segment A/t 4)"
+		equal "$(ls A/t/journal)" ''
+		whole 12
+	done
+}
+
+@test "a restore rebuilds the last segment" { restores 9; }
+
+@test "a partial restore rebuilds the last segment" { restores 9 --partial; }
+
+@test "a restore rebuilds an earlier segment" {
+	add 10 12
+	restores 12
+}
+
+@test "pieces with only some of its rows rebuild nothing, and stay" {
+	add 10 12 --keep-rows 1
+	spoil flip
+	flip A/t/journal/*07-* -3
+	run -65 sc-seal t --scrub 0
+	run -65 sc-log restore copy/t -A A --copy
+	equal "$(sc-catchup t --to 6 --payload)" "$(seq 6)"
+}
