@@ -26,6 +26,11 @@ static int read_store(const struct sc_replica_mark *mark, const struct sc_store_
 	struct sc_site site;
 	int rc = sc_site_open(&site, &options, settings->stop, settings->stop_arg, err);
 
+	if (rc == SC_E_USAGE) { /* the URL is from log.json, where no checksum covers it */
+		rc = SC_E_CONFIG;
+		if (err)
+			err->code = rc;
+	}
 	if (rc == 0)
 		rc = sc_descriptor_read(site.bucket.store, &site.bucket.descriptor, err);
 	if (rc == 0 && strcmp(site.bucket.descriptor.id, mark->store_id) != 0)
@@ -62,6 +67,7 @@ int sc_replication_has_latest_settings(struct sc_log *log, const struct sc_store
 		err,
 		"no last copy of a row expires until this program can read the store, or runs "
 		"while sc-log replicate keeps the replica in sync; if the store has another URL, "
-		"run sc-log replicate --once with that");
+		"run: sc-log replicate %s --once --store URL",
+		SC_WORD(sc_log_path(log)));
 	return rc;
 }

@@ -231,6 +231,8 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
         return next((Way(text, act, certain=False) for act in acts if act), None)
     commands = re.sub(r"\bLOG\b", r.command.path, commands)
     commands = re.sub(r"\bLIMIT\b", "forever", commands)
+    if r.world.store:
+        commands = commands.replace("--once --store URL", f"--once --store {r.world.store.url}")
     if re.search(r"sc-log attach .*--store [A-Z]", commands):
         return Way(text, lambda: re.sub(r"(?<=--store )[A-Z][A-Z_]+\b", r.world.new_store(), commands), certain)
     blank = re.compile(r"(?<=--archive )[A-Z][A-Z_|]+\b")

@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 from dataclasses import dataclass, field
 
 import files
@@ -143,6 +144,13 @@ def has_lost_sources(local: files.LogFiles) -> bool:
 def is_forked(log: Log) -> bool:
     """A replica has rows that its store does not."""
     return bool(log.store) and not leads_to(log.tip, log.store.tip)
+
+
+def has_wrong_store_url(log: Log) -> bool:
+    """No checksum covers that part of log.json, so a flipped bit in it cannot be told from an edit."""
+    data = files.identity(f"{log.path}/log.json")
+    url = re.search(rb'"replica":\{"store":"([^"]*)","store_id"', data) if isinstance(data, bytes) else None
+    return bool(url and log.store and url[1] != log.store.url.encode())
 
 
 def is_future(world: World, log: Log, row: Row | None) -> bool:

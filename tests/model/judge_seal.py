@@ -131,6 +131,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
+        self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
 
     def is_misused_backup(self) -> bool:
         """A backup that was appended to without a restore is refused like a former owner."""

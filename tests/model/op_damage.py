@@ -194,6 +194,9 @@ def has_trace_of_table(world: World, log: Log) -> bool:
 def cure_other_file(world: World, log: Log, done: Damage) -> bool:
     if not cure(world, log):
         return False
+    if causes.has_wrong_store_url(log):  # only the operator knows the right one
+        if run(world, f"sc-log replicate {log.path} --once --store {log.store.url}", insist=True).status:
+            return False
     root = log.path if done.path.startswith(f"{log.path}/") else log.archive if causes.owns_archive(world, log) else None
     kind = world.incident.kind
     in_use = root and done.path.startswith(f"{root}/") and kind in ("settings", "listing", "record", "table")
