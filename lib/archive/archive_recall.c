@@ -102,6 +102,8 @@ static int find_explained(struct recall *r, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_ranges_add_all(&r->explained, &losses.rows[SC_LOSS_DROPPED], err);
 	if (rc == 0)
+		rc = sc_ranges_add_all(&r->explained, &losses.rows[SC_LOSS_UNEXPLAINED], err);
+	if (rc == 0)
 		rc = sc_ranges_add_all(&r->explained, &r->archive->record.lost, err);
 	for (size_t i = 0; rc == 0 && i < damaged->count; i++)
 		rc = sc_ranges_add(&r->explained, damaged->items[i].first,

@@ -264,6 +264,9 @@ static int survey_gap(struct sc_archive *archive, const struct sc_log_state *log
 	/* A neighbour that cannot be read has no count to compare. */
 	if (rc < 0 && (sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
 		return 0;
+	/* The log's own deletions explain only the hole that ends at its first row. */
+	if (state == SC_LOSS_DROPPED && gap.next < log->floor)
+		state = SC_LOSS_UNEXPLAINED;
 	return rc == 1 ? sc_losses_record(archive->log, gap, state, err) : rc;
 }
 

@@ -135,6 +135,7 @@ static int read_losses(struct timeline *t)
 	static const char *const reasons[SC_LOSS_STATES] = {
 		[SC_LOSS_FOUND] = "damaged or missing",
 		[SC_LOSS_DROPPED] = "deleted before they were archived",
+		[SC_LOSS_UNEXPLAINED] = "missing, and no record says why",
 		[SC_LOSS_ACCEPTED] = "accepted as lost",
 	};
 	struct sc_losses losses = { .latest_us = 0 };

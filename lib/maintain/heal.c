@@ -377,20 +377,24 @@ static bool may_have_news(const struct sc_round *r)
 int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
 {
 	const bool accepts = sc_round_accepts_loss(r);
-	bool surveys = accepts || r->o->scrub_ms == 0;
+	bool has_dropped = false;
 	int rc;
 
 	if (!may_have_news(r))
 		return 0;
 	for (size_t i = 0; i < r->count; i++) {
-		surveys |= r->done[i].act == SC_ROUND_SKIPPED;
+		has_dropped |= r->done[i].act == SC_ROUND_SKIPPED;
 		/* A copy that did not know of the archive has recorded none of its trims as a loss. */
-		surveys |= r->done[i].act == SC_ROUND_TAKEN_OVER && !sc_log_store(r->target->log);
+		has_dropped |= r->done[i].act == SC_ROUND_TAKEN_OVER &&
+			       !sc_log_store(r->target->log);
 	}
 	rc = sc_archive_losses_record(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
-	if (rc == 0 && surveys)
-		rc = sc_archive_losses_survey(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_DROPPED,
-					      err);
+	if (rc == 0 && accepts)
+		rc = sc_archive_losses_survey(archive, SC_LOSS_ACCEPTED, err);
+	else if (rc == 0 && has_dropped)
+		rc = sc_archive_losses_survey(archive, SC_LOSS_DROPPED, err);
+	else if (rc == 0 && r->o->scrub_ms == 0)
+		rc = sc_archive_losses_survey(archive, SC_LOSS_UNEXPLAINED, err);
 	return rc < 0 ? rc : sc_archive_losses_update(r->target->log, &r->target->damage, err);
 }
 

@@ -132,7 +132,7 @@ lose_middle() {
 	add 3001 4000 --keep-rows 1
 	rm {t,A/t}/outages.*
 	sc-seal t --scrub 0
-	lists '1001-2000 dropped'
+	lists '1001-2000 unexplained'
 }
 
 @test "a routine run finds the oldest segment of a large archive when it is put back" {
@@ -326,9 +326,9 @@ lose_middle() {
 	sc-seal t --accept-loss
 	rm -r t A/t/outages.jsonl
 	sc-log restore copy/t -A A --copy --keep-local 1K
-	lists '1001-2000 dropped' copy/t
+	lists '1001-2000 unexplained' copy/t
 	sc-log restore t -A A --partial
-	lists '1001-2000 dropped'
+	lists '1001-2000 unexplained'
 }
 
 @test "given-up rows are not recovered by a file that only spans their offsets" {

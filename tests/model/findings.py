@@ -56,7 +56,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     was_replaced = diverged or any(first <= row.offset <= last for row in withdrawn)
     if was_replaced and files.on_s3(archive.path) and not log.noticed:
         return  # the check makes no request, and sc-seal has not seen this archive yet
-    given_up = any(archive.loss_state(row) in ("accepted", "dropped") for row in log.history if first <= row.offset <= last)
+    states = {archive.loss_state(row) for row in log.history if first <= row.offset <= last}
+    given_up = states & {"accepted", "dropped", "unexplained"}
     if given_up and log.store and not causes.owns_archive(world, log):
         return  # the archive's owner keeps the record, and another replica copies it only in a full scrub
     missing = {row for row in log.history if first <= row.offset <= last}

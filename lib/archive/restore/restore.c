@@ -322,7 +322,7 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0)
 		rc = inherit_damage(r, err);
 	if (rc == 0) /* the archive's record of losses may be damaged, or older than a hole */
-		rc = sc_archive_losses_survey(archive, SC_LOSS_DROPPED, err);
+		rc = sc_archive_losses_survey(archive, SC_LOSS_UNEXPLAINED, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	return rc < 0 ? rc : sc_build_commit(r->build, err);

@@ -15,6 +15,7 @@ static const struct {
 } states[SC_LOSS_STATES] = {
 	[SC_LOSS_FOUND] = { "found", "have no intact copy" },
 	[SC_LOSS_DROPPED] = { "dropped", "are neither in the log nor in its archive" },
+	[SC_LOSS_UNEXPLAINED] = { "unexplained", "are missing, and no record says why" },
 	[SC_LOSS_ACCEPTED] = { "accepted", "were given up" },
 	[SC_LOSS_RECOVERED] = { "recovered", "are no longer lost" },
 };
@@ -131,6 +132,14 @@ static int add_entry(const struct sc_log *log, struct sc_offsets rows, enum sc_l
 	return rc;
 }
 
+/* Whether rows in the state OLD keep it, if they are then recorded in STATE. */
+static bool outranks(enum sc_loss_state old, enum sc_loss_state state)
+{
+	if (old == state || old == SC_LOSS_RECOVERED || state == SC_LOSS_RECOVERED)
+		return false;
+	return old == SC_LOSS_ACCEPTED || state == SC_LOSS_UNEXPLAINED;
+}
+
 int sc_losses_record(const struct sc_log *log, struct sc_offsets rows, enum sc_loss_state state,
 		     struct sc_err *err)
 {
@@ -145,8 +154,9 @@ int sc_losses_record(const struct sc_log *log, struct sc_offsets rows, enum sc_l
 						 ? *dropped
 						 : (struct sc_offsets){ 0, 0 };
 
-	if (rc == 0 && (state == SC_LOSS_FOUND || state == SC_LOSS_DROPPED))
-		rc = sc_ranges_add_all(unchanged, &losses.rows[SC_LOSS_ACCEPTED], err);
+	for (enum sc_loss_state old = 0; rc == 0 && old < SC_LOSS_STATES; old++)
+		if (outranks(old, state))
+			rc = sc_ranges_add_all(unchanged, &losses.rows[old], err);
 	while (rc == 0 && (rows.first = sc_ranges_reach(unchanged, rows.first)) < rows.next) {
 		const struct sc_offsets *stop = sc_ranges_find(unchanged, rows.first);
 		const uint64_t next = stop ? MIN(stop->first, rows.next) : rows.next;

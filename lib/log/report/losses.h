@@ -19,6 +19,7 @@
 enum sc_loss_state {
 	SC_LOSS_FOUND,    /* and neither repaired nor accepted */
 	SC_LOSS_DROPPED,  /* deleted on request, before they were archived */
+	SC_LOSS_UNEXPLAINED, /* a hole in the archive that had no entry */
 	SC_LOSS_ACCEPTED,
 	SC_LOSS_RECOVERED,
 	SC_LOSS_STATES
