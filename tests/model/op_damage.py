@@ -163,7 +163,7 @@ def damage_other_file(world: World, log: Log) -> None:
 def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None:
     if not files.read(path)[1] or world.full_disks or kind == "record" and world.away:
         return
-    done = damage.inflict(world, path)
+    done, earlier_logs = damage.inflict(world, path), list(world.logs.values())
     is_gone = done.how == "missing" and path == f"{log.path}/log.json"
     stops_readers = not world.repairs or is_gone or kind == "record" or kind == "index" and done.how != "missing"
     world.incident = Incident(kind, done, stops_readers, stops_readers or kind == "table")
@@ -181,6 +181,9 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     elif done.remains and damage.is_writable(world, path) and (root != log.path or world.logs.get(log.path) is log):
         if not cured or kind != "table":
             damage.put_back(world, path, done.saved)
+    if path.endswith("/outages.jsonl") and done.how != "missing":  # a restore keeps a damaged line, which may hide a gap
+        for restored in [other for other in world.logs.values() if other not in earlier_logs]:
+            cure(world, restored)
     damage.forget(done)
     world.incident = None
 
