@@ -54,6 +54,18 @@ class Deleting(Judge):
         """Why a limit did not count, for a message."""
         return ""
 
+    def is_misused_backup(self) -> bool:
+        """A backup that was appended to without a restore is refused like a former owner."""
+        backup_next = files.load(f"{self.log.path}/archive.json").get("backup_next")
+        return bool(backup_next and self.log.tip and self.log.tip.offset >= backup_next)
+
+    def harmless(self) -> set[str]:
+        """A copy without a claim falls behind its original's archive, and may still delete the rows that both have."""
+        if self.local.epoch:
+            return set()
+        observes = self.local.archive and not self.command.has("--archive") and not self.is_misused_backup()
+        return {"taken_over"} | (causes.APART if observes else set())
+
     def check_named(self, dropped: set[Row]) -> None:
         """A warning names rows before their only intact copy is dropped."""
         named = [range(m["first"], m["last"] + 1) for m in self.result.messages if m.get("why") == "unarchived"]
@@ -72,7 +84,7 @@ class Deleting(Judge):
         if self.command.has("--drop-unarchived"):
             log.archiving.drop(last_copies if log.archive else set())
             self.check_named(last_copies if self.local.archive else set())
-        elif self.found.binding & FOREIGN - ({"taken_over"} if not self.local.epoch else set()):
+        elif self.found.binding & FOREIGN - self.harmless():
             self.fault("deleted", f"deleted the rows {spans(rows)} in spite of: {', '.join(sorted(self.found.binding))}")
         elif log.archive and last_copies:
             self.fault("deleted", f"deleted the rows {spans(last_copies)}, which {log.archive} does not have intact")
@@ -132,11 +144,6 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
-
-    def is_misused_backup(self) -> bool:
-        """A backup that was appended to without a restore is refused like a former owner."""
-        backup_next = files.load(f"{self.log.path}/archive.json").get("backup_next")
-        return bool(backup_next and self.log.tip and self.log.tip.offset >= backup_next)
 
     def apply_recorded_limits(self) -> None:
         """The command is judged as if it had the log's limits in place of its own, and for last copies also the newest."""
