@@ -382,8 +382,8 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		rc = search_segments(&s, rc == 1, err);
 	if (rc >= 0 && !s.may_lag)
 		rc = search_skip(&s, err);
-	/* A takeover would forget the later rows that are listed, but whose segments are missing. */
-	if (rc >= 0 && distrust && !s.may_lag && !ret_fork->offset &&
+	/* A writer would reuse or skip the offsets of later rows whose listed segments are missing. */
+	if (rc >= 0 && sc_archive_is_writer(archive) && !ret_fork->offset &&
 	    archive->listed_next > s.log.next_offset)
 		differs(&s, s.log.next_offset);
 	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);

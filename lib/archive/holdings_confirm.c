@@ -281,23 +281,26 @@ int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fo
 {
 	struct sc_archive_state state;
 	char differs[80] = "";
+	uint64_t last;
 	bool ahead;
 
 	sc_archive_state(archive, &state);
-	ahead = state.last_offset > fork->log.last_offset && !fork->is_foreign;
+	last = MAX(state.last_offset + 1, archive->listed_next) -
+	       1; /* its segment may be missing */
+	ahead = last > fork->log.last_offset && !fork->is_foreign;
 	if (fork->offset <= fork->log.last_offset)
 		snprintf(differs, sizeof(differs),
 			 ", and differs from it from offset %" PRIu64 " on", fork->offset);
 	if (ahead)
 		sc_err_set(err, SC_E_REFUSED, TRIED,
 			   "'%s' has rows up to offset %" PRIu64 ", which this log does not have%s",
-			   archive->url, state.last_offset, differs);
+			   archive->url, last, differs);
 	else
 		sc_err_set(err, SC_E_DATA, TRIED,
 			   "'%s' differs from this log from offset %" PRIu64 " on", archive->url,
 			   fork->offset);
 	advise_fork(archive, fork, err);
-	sc_err_range(err, fork->offset, state.last_offset);
+	sc_err_range(err, fork->offset, last);
 	return ahead ? sc_holdings_refuse(archive, SC_E_REFUSED, SC_CAUSE_AHEAD, err)
 		     : sc_holdings_refuse(archive, SC_E_DATA, SC_CAUSE_DIVERGED, err);
 }

@@ -707,6 +707,10 @@ keeps_good_copy() {
 	add 4 6
 	rm -r t "$(segment A/t 4)"
 	mv older t
+	for option in --force --accept-loss --take-over; do
+		run -79 --separate-stderr sc-seal t --archive A --json "$option"
+		reported '.why == "ahead" and .first == 4 and .last == 6'
+	done
 	run -65 sc-log restore t --backup t
 	[[ $output == *--partial* ]]
 	sc-log restore t --backup t --partial

@@ -481,3 +481,16 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	sc-seal --archive archive --take-over c/t
 	[[ $(sc-catchup archive/t | wc -l) == 9 ]]
 }
+
+@test "a replica catches up before it takes over an archive whose later segment is missing" {
+	rows 1 3 | lead a --create
+	seal a
+	update b
+	rows 4 6 | lead a
+	seal a
+	rm archive/t/sealed/*04-*
+	refused 79 'if it lags' sc-seal b/t --archive archive --take-over
+	update b
+	seal b --take-over
+	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
+}
