@@ -47,7 +47,8 @@ int sc_archived_advise(int rc, struct sc_err *err)
 	if (rc == SC_E_DATA)
 		sc_err_next(err, "replace the file with an intact copy, "
 				 "or run sc-seal --scrub 0 on the archive's owner; "
-				 "if that cannot repair it, a new replica begins after it");
+				 "if that cannot repair it, move the directory away "
+				 "to get a new replica, which begins after those rows");
 	return rc;
 }
 
