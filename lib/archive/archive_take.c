@@ -119,6 +119,17 @@ static uint64_t unused_gap(struct sc_archive *archive)
 		       : 0;
 }
 
+/* The end of the listed segments that are missing, and that the log cannot upload again; or 0. */
+static uint64_t lost_end(const struct sc_archive *archive, const struct sc_log_state *log)
+{
+	uint64_t end = 0;
+
+	for (size_t i = 0; i < archive->unseen.count; i++)
+		if (archive->unseen.items[i].first < log->floor)
+			end = archive->unseen.items[i].last + 1;
+	return MIN(end, MIN(archive->listed_next, log->next_offset));
+}
+
 /* From where on nothing counts of what the other one put there, or will have: behind what was
  * proved to be in the log, too. */
 static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_err *err)
@@ -127,11 +138,16 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 	uint64_t sealed = archive->epoch.floor ? archive->epoch.floor : 1,
 		 gap = unused_gap(archive);
 	struct sc_archive_state kept;
+	struct sc_log_state log;
 	struct sc_hash hash;
-	int rc;
+	int rc = sc_log_state(archive->log, &log, err);
 
+	if (rc < 0)
+		return rc;
 	sc_archive_state(archive, &kept);
-	*ret_from = gap ? gap : kept.next_offset;
+	if (!gap) /* their entries in list.json are the record of the loss */
+		sealed = MAX(sealed, lost_end(archive, &log));
+	*ret_from = gap ? gap : MAX(kept.next_offset, sealed);
 	if (archive->count && archive->items[archive->count - 1].last >= sealed)
 		sealed = archive->items[archive->count - 1].last + 1;
 	/* Another copy may have got the same rows in other commits; then this log ships them again. */

@@ -717,3 +717,19 @@ keeps_good_copy() {
 	run -65 --separate-stderr sc-catchup t --json
 	reported '.first == 4'
 }
+
+@test "a takeover does not forget missing segments that the log has deleted" {
+	add 1 3
+	add 4 6
+	sc-log trim t --before 4
+	sc-log restore other/t --archive A --copy
+	sc-seal other/t --archive A --take-over
+	mv A/t/sealed saved
+	run -65 --separate-stderr sc-seal t --archive A --take-over --json
+	[[ $stderr == *'offsets 1 to 3 are missing'* ]]
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 1'
+	cp saved/*1-* A/t/sealed
+	sc-seal t --archive A
+	has_rows t 6
+}
