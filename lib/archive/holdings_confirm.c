@@ -34,13 +34,32 @@ static bool ends_before_log(const struct sc_archive *archive)
 	return state.next_offset < sc_settings_of(archive->log)->floor.offset;
 }
 
+/* Each object has failed a read, and the log will upload its own rows at those offsets. */
+static bool will_replace_all(const struct sc_archive *archive)
+{
+	const struct sc_archive_items all[] = { archive->ships,
+						{ archive->items, archive->count, 0 } };
+	const uint64_t floor = sc_settings_of(archive->log)->floor.offset;
+
+	for (size_t k = 0; k < SC_COUNT(all); k++) {
+		for (size_t i = 0; i < all[k].count; i++) {
+			const struct sc_archive_item *item = &all[k].items[i];
+
+			if (item->first < floor ||
+			    sc_ranges_reach(&archive->suspects, item->first) <= item->last)
+				return false;
+		}
+	}
+	return true;
+}
+
 /*
  * In a routine handover, a replica may have deleted exactly the rows of its recorded archive. Any other
  * archive may be that of a store which was restored from a backup.
  */
 static bool may_have_other_history(const struct sc_archive *archive)
 {
-	if (!archive->count && !archive->ships.count)
+	if (will_replace_all(archive))
 		return false;
 	return !sc_log_store(archive->log) || archive->relocated || ends_before_log(archive);
 }

@@ -329,6 +329,16 @@ hide_fork() {
 	[[ $output != *'no common row'* ]]
 }
 
+@test "a take-over does not warn of another history if it replaces every object" {
+	rounds old 1
+	sc-log restore -q drill/t --archive ar
+	truncate -s 50 ar/t/sealed/*
+	refuses 77 taken_over job
+	[[ $advice != *'no common row'* ]]
+	run -0 sc-seal t --archive ar --take-over
+	[[ $output != *'no common row'* && $(count ar/t old) == 100 ]]
+}
+
 @test "a take-over is advised without a warning if the hash chain joins the log to the archive" {
 	rounds old 1
 	add 101 200

@@ -52,6 +52,7 @@ three_replicated() {
 	for first in 1 1001 2001; do
 		seq $first $((first + 999)) | sc-log append -q --create t --store "$store"
 		sc-seal t --force --archive "$archive" --keep-rows 1
+		[[ -e behind ]] || cp -a t behind
 	done
 	sc-log append -q t --store "$store" --keep-store 0s </dev/null
 }
@@ -66,6 +67,10 @@ begins_after_damage() { # OPTION...
 @test "a new replica begins after a damaged segment in a directory" {
 	three_replicated
 	flip "$(segment A/t 1001)"
+	mkdir new
+	mv behind new/t
+	run -65 sc-log replicate --once new/t --store "$store"
+	[[ $output == *'move the directory away'* ]]
 	begins_after_damage
 	flip "$(segment A/t 1001)" -20
 	begins_after_damage --keep-local 1d

@@ -425,6 +425,20 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	[[ $(field a .first) == 4 ]]
 }
 
+@test "the advice for a store URL with a flipped bit corrects it" {
+	rows 1 3 | lead a --create
+	sc-seal --force a/t
+	rows 4 6 | lead a
+	sed -i 's/"store":"file/"store":"gile/' a/t/log.json
+	rm a/t/replica.state
+	run -78 sc-seal --force --keep-rows 1 a/t
+	advice=${output##*run: }
+	eval "${advice/URL/$store}"
+	rm a/t/replica.state
+	sc-seal --keep-rows 1 a/t
+	[[ $(field a .first) == 4 ]]
+}
+
 @test "the copy stands in for an archived log.json with a damaged store id" {
 	rows 1 3 | lead a --create
 	seal a

@@ -66,7 +66,8 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     # A replica may lag behind the archive, and another one may own it.
     end = log.store.tip if log.store else log.tip
     if not leads_to(archive.tip, end) and not leads_to(archive.tip, log.tip):
-        causes.add("ahead" if leads_to(end, archive.tip) else "diverged", binding=not log.store)
+        must_refuse = not log.store and not replaces_all(local, archive)
+        causes.add("ahead" if leads_to(end, archive.tip) else "diverged", binding=must_refuse)
     causes.add("ahead", not leads_to(archive.tip, log.tip))
     causes.add("diverged", is_forked(log) and not leads_to(archive.tip, log.tip) and not leads_to(log.tip, archive.tip))
     if archive.owner != local.owner:
@@ -88,6 +89,11 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     # A replica may not have heard yet that another one has started a new archive, without these rows.
     causes.add("archive_older", log.store and archive.owner != local.owner and gone & log.archiving.accepted)
     return causes
+
+
+def replaces_all(local: files.LogFiles, archive: ArchiveFiles) -> bool:
+    """No archived row is readable, so a fork may not show, and the log has rows of its own for all those offsets."""
+    return not archive.rows and {row.offset for row in archive.unreadable} <= {row.offset for row in local.rows}
 
 
 def has_clone(world: World, log: Log) -> bool:
