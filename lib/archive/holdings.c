@@ -185,6 +185,9 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 {
 	size_t i = sc_archive_item_of(archive, first) + has_offset(archive, first);
 	const bool is_copy = sc_archive_observes(archive) && !sc_log_store(archive->log);
+	/* Another copy has archived them, and a local log compares only its sealed rows. */
+	const bool is_uncompared = has_offset(archive, first) && !sc_log_store(archive->log) &&
+				   sc_ranges_reach(&archive->record.held, first) == first;
 	struct sc_log_state log;
 
 	if (sc_archive_observes(archive) && !is_copy && has_offset(archive, first) &&
@@ -200,8 +203,8 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 	if (i < archive->count)
 		end = MIN(end, archive->items[i].first);
 	sc_err_set(err, SC_E_REFUSED, "cannot trim",
-		   "rows %" PRIu64 " to %" PRIu64 " are not in its archive '%s'", first, end - 1,
-		   archive->url);
+		   "rows %" PRIu64 " to %" PRIu64 " %s its archive '%s'", first, end - 1,
+		   is_uncompared ? "have not been compared with" : "are not in", archive->url);
 	sc_log_err(archive->log, err);
 	if (was_given_up(archive->log, first))
 		sc_err_next(err, "they were given up as lost; to delete what is left of them, add "

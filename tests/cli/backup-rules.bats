@@ -246,3 +246,17 @@ spares_backup() {
 	sc-seal copy/t --archive A
 	sc-log check t
 }
+
+@test "unsealed rows that another copy has archived can be trimmed once they were compared" {
+	add 1 3
+	seq 4 6 | sc-log append -q t
+	sc-log backup t bk/t
+	sc-log restore bk/t --backup bk/t
+	sc-seal bk/t --force --archive A
+	sc-seal t --archive A --take-over
+	run -79 sc-log trim t --before 6
+	[[ $output == *'rows 4 to 5 have not been compared with'*'sc-seal --force --archive'* ]]
+	sc-seal t --force --archive A
+	sc-log trim t --before 6
+	has_rows t 6
+}

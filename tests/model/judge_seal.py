@@ -33,6 +33,8 @@ class Deleting(Judge):
         if self.command.has("--drop-unarchived") or not any(peer.archive for peer in self.world.peers(self.log)):
             return set()
         copies = self.archive.rows & (self.log.verified if self.log.store else self.log.archiving.confirmed)
+        if not self.log.store:  # it compares the segments of another copy once it has sealed their rows
+            copies -= self.archive.sealed & self.local.journaled - self.local.sealed
         return {row for row in rows if row not in copies and row.offset >= self.archive.floor}
 
     def within_limit(self, row: Row, last_copy: bool = False) -> bool:
