@@ -98,7 +98,9 @@ int sc_lease_rollback_error(const char *store_url, struct sc_err *err)
 		   "its lease went back to an older version, so it was restored or replaced, and "
 		   "acknowledged writes may be missing");
 	sc_err_on(err, "store", store_url);
-	sc_err_next(err, "stop all nodes, and start them again when the restore is complete");
+	/* Closing a database writes a manifest, which may name tables that the backup lacks. */
+	sc_err_next(err, "stop all nodes, repeat the restore because they may have damaged it, and "
+			 "start them again");
 	sc_err_cause(err, SC_CAUSE_DIVERGED);
 	return SC_E_CONFIG;
 }

@@ -220,7 +220,7 @@ lease_after() { # SEQUENCE: every lease in the bucket was written more often
 
 	needs_slatedb
 	for shards in 1 2; do
-		rm -rf a bucket/*
+		rm -rf a backup bucket/*
 		node a --lease-ttl 2s --shards "$shards"
 		fill
 		stop a STOP
@@ -230,12 +230,15 @@ lease_after() { # SEQUENCE: every lease in the bucket was written more often
 		wait_for lease_after "$(jq -s 'map(.sequence) | max + 1' backup/leases/[0-9]*)"
 		stop a STOP
 		rm -r bucket
-		mv backup bucket
+		cp -a backup bucket
 		stop a CONT
 		wait_for has a.err 'its lease went back'
 		wait_for responds 503 ../../health
 		responds 503 s -d four
 		stop a
+		has a.err 'repeat the restore'
+		rm -r bucket
+		cp -a backup bucket
 		node a --lease-ttl 2s
 		wait_for reads onetwo
 		stop a
