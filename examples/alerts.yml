@@ -173,7 +173,7 @@ groups:
           description: *restart-or-retire
 
       - alert: ScMaintenanceFailing
-        expr: sc_stream_maintenance_failing == 1 or ignoring (kind) sc_stream_problem{kind="maintenance"}
+        expr: sc_stream_maintenance_failing == 1 or ignoring (kind, severity) sc_stream:problem{kind="maintenance"}
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -53,7 +53,7 @@ static int measure(const struct check_opts *o, const char *path, struct sc_healt
 		   struct sc_losses *losses, struct sc_err *err)
 {
 	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
-						  .omit_delays = !o->levels,
+						  .without_levels = !o->levels,
 						  .may_give_up = o->levels };
 	struct sc_log *log = NULL;
 	struct sc_err ignored;

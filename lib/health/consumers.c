@@ -115,7 +115,9 @@ static void examine_consumer(void *arg, const struct sc_health_consumer *c)
 	else if (c->lag_ms > lag_max_ms(c->name))
 		sc_exam_add(e, SC_FOUND_CONSUMER_BEHIND, "consumer '%s' is %s behind; %s, or %s",
 			    c->name, SC_DURATION(c->lag_ms),
-			    c->state == SC_CONSUMER_RUNNING ? "check its command" : "run it",
+			    c->state == SC_CONSUMER_RUNNING
+				    ? "check its command (--exec-timeout ends one that hangs)"
+				    : "run it",
 			    retire);
 	examine_skip_file(e, c->name, c->report.skip_file);
 }

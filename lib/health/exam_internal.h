@@ -13,6 +13,7 @@ enum sc_severity {
 	SC_SEVERITY_DELAY, /* a warning, which a check without levels omits */
 	SC_SEVERITY_EVENT, /* a warning: it is over. A check without levels was released failing on it */
 	SC_SEVERITY_BROKEN, /* critical: it lasts until it is repaired or accepted */
+	SC_SEVERITY_EARLY,  /* critical, but a check without levels was released passing until it recurs */
 };
 
 /* The one table of levels: a finding, the kind of problem that it is reported as, and its severity. */
@@ -28,6 +29,7 @@ enum sc_severity {
 	X(CLOCK_JUMPED, CLOCK, EVENT) \
 	X(DISK, DISK, BROKEN) \
 	X(MAINTENANCE, MAINTENANCE, BROKEN) \
+	X(MISCONFIGURED, MAINTENANCE, EARLY) \
 	X(CAPTURE, CAPTURE, BROKEN) \
 	X(CAPTURE_RESTARTED, CAPTURE, EVENT) \
 	X(REFUSED, REFUSED, BROKEN) \

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "archive/restore/restore.h"
 #include "base/jsonw.h"
 #include "cli/opt.h"
 #include "health/exam_internal.h"
@@ -78,19 +79,20 @@ void sc_exam_add(struct sc_exam *e, enum sc_finding finding, const char *format,
 {
 	const enum sc_problem problem = findings[finding].problem;
 	const enum sc_severity severity = findings[finding].severity;
-	const enum sc_health_level level = severity == SC_SEVERITY_BROKEN ? SC_HEALTH_CRITICAL
-									  : SC_HEALTH_WARNING;
+	const bool is_critical = severity == SC_SEVERITY_BROKEN || severity == SC_SEVERITY_EARLY;
+	const bool needs_levels = severity == SC_SEVERITY_DELAY || severity == SC_SEVERITY_EARLY;
+	const enum sc_health_level level = is_critical ? SC_HEALTH_CRITICAL : SC_HEALTH_WARNING;
 	char text[2400];
 	va_list args;
 
-	if (level <= e->h->levels[problem] || (severity == SC_SEVERITY_DELAY && e->o->omit_delays))
+	if (level <= e->h->levels[problem] || (needs_levels && e->o->without_levels))
 		return;
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	free(e->h->problems[problem]);
 	e->h->levels[problem] = level;
-	e->h->is_delay[problem] = severity == SC_SEVERITY_DELAY;
+	e->h->needs_levels[problem] = needs_levels;
 	e->h->problems[problem] = sc_span_dup(sc_span_str(text));
 	e->short_of_memory |= !e->h->problems[problem];
 }
@@ -191,15 +193,17 @@ static bool explains_maintenance(const struct sc_health *h)
 static void examine_maintenance(struct sc_exam *e)
 {
 	const struct sc_status report = sc_jobs_read(e->path);
-	const bool archives = report.failing & (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE);
+	const uint64_t jobs = report.failing | sc_jobs_misconfigured(&report);
+	const bool archives = (jobs & (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE)) &&
+			      !sc_log_is_backup(e->log);
 	char command[PATH_MAX];
 
 	if (report.running && sc_jobs_seal_is_suspended(e->path))
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "sc-seal is suspended; " SC_CONTINUE_IT);
 	else if (e->o->maintenance)
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s", e->o->maintenance);
-	else if (report.failing && !explains_maintenance(e->h))
-		sc_exam_add(e, SC_FOUND_MAINTENANCE,
+	else if (jobs && !explains_maintenance(e->h))
+		sc_exam_add(e, report.failing ? SC_FOUND_MAINTENANCE : SC_FOUND_MISCONFIGURED,
 			    "%s; this lasts until sc-seal succeeds, run: %s", report.text,
 			    seal_command(e, archives, command));
 }

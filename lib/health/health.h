@@ -48,7 +48,7 @@ struct sc_health_options {
 	int64_t max_age_ms, max_unarchived_ms; /* -1: no limit */
 	bool look; /* also examine the files, and an archive in a directory, which may take long */
 	const char *maintenance; /* why the caller's own maintenance fails, or NULL */
-	bool omit_delays;        /* for a check without levels, which fails on every problem */
+	bool without_levels;     /* omit what must not fail a check without --levels */
 	/* Stop waiting for an archive that hangs. Only for the main thread of a short-lived program. */
 	bool may_give_up;
 };
@@ -63,7 +63,7 @@ struct sc_health {
 	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
 	enum sc_health_level levels[SC_PROBLEM_COUNT];
-	bool is_delay[SC_PROBLEM_COUNT]; /* omit_delays would omit it */
+	bool needs_levels[SC_PROBLEM_COUNT]; /* a check without levels omits it */
 };
 
 /* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */

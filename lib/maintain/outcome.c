@@ -66,6 +66,8 @@ void sc_outcome_of_round(struct sc_schedule_entry *e)
 		return;
 	if (!e->err.code)
 		e->succeeded |= SC_JOB_SEAL | absent_jobs(&e->target);
+	if (!e->err.code && r->is_backup) /* the original log does the archiving */
+		e->succeeded |= SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE;
 	if (r->uploaded && !r->archive_failed)
 		e->succeeded |= SC_JOB_ARCHIVE;
 	if (r->shared && !r->archive_failed) /* the archive's owner maintains its table */
@@ -96,6 +98,12 @@ static bool may_be_slip(const struct sc_schedule_entry *e)
 	return err->code && has_wrong_arguments && !e->schedule->round.watch;
 }
 
+/* A person may have redirected either descriptor. */
+static bool is_unattended(void)
+{
+	return !isatty(STDIN_FILENO) && !isatty(STDERR_FILENO);
+}
+
 static unsigned failed_jobs(const struct sc_schedule_entry *e)
 {
 	unsigned jobs = e->err.code ? e->round_job : 0;
@@ -115,6 +123,7 @@ void sc_outcome_record(struct sc_schedule_entry *e)
 	const struct sc_jobs_result result = { .succeeded = e->succeeded,
 					       .failed = failed_jobs(e),
 					       .may_be_slip = may_be_slip(e),
+					       .is_unattended = is_unattended(),
 					       .reason = reason };
 
 	e->succeeded = 0;
@@ -129,8 +138,15 @@ void sc_outcome_record(struct sc_schedule_entry *e)
 
 static void fail_start(const struct sc_schedule *s, const char *path, const char *reason)
 {
+	const struct sc_jobs_result result = {
+		.failed = s->round.archive ? SC_JOB_ARCHIVE : SC_JOB_SEAL,
+		.may_be_slip = true,
+		.is_unattended = is_unattended(),
+		.reason = reason,
+	};
+
 	if (sc_log_exists(path))
-		sc_jobs_fail_start(path, s->round.archive != NULL, s->round.watch, reason);
+		sc_jobs_fail_start(path, s->round.watch, &result);
 }
 
 int sc_schedule_fail_start(const struct sc_schedule *s, const struct sc_err *err)

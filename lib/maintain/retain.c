@@ -166,7 +166,8 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 	sc_tables_record_read(r->target->log, &record, NULL); /* the table hook reports errors */
 	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
 	r->keep_archive = less_table(r->limits.keep[SC_RETAIN_ARCHIVE], &record.archive);
-	r->is_limited_backup = has_limit(&r->keep) && sc_log_is_backup(r->target->log);
+	r->is_backup = sc_log_is_backup(r->target->log);
+	r->is_limited_backup = r->is_backup && has_limit(&r->keep);
 	r->spares_backup = r->is_limited_backup && !has_limit(&r->o->keep) &&
 			   has_inherited_limit(r->target->log);
 	if (r->spares_backup)

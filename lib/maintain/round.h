@@ -113,6 +113,7 @@ struct sc_round {
 	struct sc_jump clock;
 	bool withheld;            /* rows are kept because the clock has jumped */
 	struct sc_keep keep, keep_archive; /* the limits, less the tables' share of the size */
+	bool is_backup;                    /* see sc_log_is_backup */
 	bool is_limited_backup;            /* the log is a backup, and has a local limit */
 	bool spares_backup;                /* that limit is ignored, because it is only inherited */
 	uint64_t floor;           /* retention removes the rows below it; 0: none */

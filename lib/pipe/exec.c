@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "cli/append.h"
@@ -20,6 +21,7 @@
 
 #define BACKOFF_FIRST_MS 100
 #define BACKOFF_MAX_MS 30000
+#define TRANSIENT_US 60000000 /* failures that end within this time raise no alarm */
 #define NAME_SIZE 160
 #define KILL_MS 5000 /* from SIGTERM to SIGKILL, after the time limit */
 
@@ -54,8 +56,9 @@ struct sc_exec {
 	uint64_t trailing; /* of rows without a line, after the lines that wait */
 	uint64_t done;
 	/* after a failure */
-	size_t suspects; /* the front items that were in the failed run */
-	int64_t retries; /* of the front item */
+	size_t suspects;                           /* the front items that were in the failed run */
+	int64_t retries;                           /* of the front item */
+	int64_t first_failure_us, last_failure_us; /* since a row was finished, or both 0 */
 	struct sc_timer *backoff;
 	struct sc_err failure;
 	uint64_t set_aside; /* rows */
@@ -158,6 +161,11 @@ uint64_t sc_exec_set_aside(const struct sc_exec *e)
 	return e ? e->set_aside : 0;
 }
 
+bool sc_exec_keeps_failing(const struct sc_exec *e)
+{
+	return e && e->last_failure_us - e->first_failure_us > TRANSIENT_US;
+}
+
 int sc_exec_result(const struct sc_exec *e, struct sc_err *err)
 {
 	if (!e->set_aside)
@@ -236,6 +244,7 @@ static void finish_run(struct sc_exec *e)
 	e->count -= e->run_items;
 	e->suspects -= MIN(e->suspects, e->run_items);
 	e->retries = 0;
+	e->first_failure_us = e->last_failure_us = 0;
 	settle_trailing(e);
 	e->ended(e->arg, NULL);
 }
@@ -312,6 +321,13 @@ static int judge_run(struct sc_exec *e, const struct sc_child_end *end)
 	return rc;
 }
 
+static void note_failure(struct sc_exec *e)
+{
+	e->last_failure_us = sc_mono_us();
+	if (!e->first_failure_us)
+		e->first_failure_us = e->last_failure_us;
+}
+
 static void on_end(void *arg, const struct sc_child_end *end)
 {
 	struct sc_exec *e = arg;
@@ -328,6 +344,8 @@ static void on_end(void *arg, const struct sc_child_end *end)
 	if (rc == SC_E_PARTIAL)
 		name_unfinished(e, &e->failure);
 	e->suspects = e->run_items;
+	if (recovers)
+		note_failure(e);
 	if (recovers && e->run_items > 1) {
 		report(e, "retrying with fewer rows", false);
 		e->ended(e->arg, NULL);

@@ -54,6 +54,8 @@ bool sc_exec_idle(const struct sc_exec *exec);
 uint64_t sc_exec_pending(const struct sc_exec *exec); /* rows that no run has finished */
 uint64_t sc_exec_done(const struct sc_exec *exec);
 uint64_t sc_exec_set_aside(const struct sc_exec *exec); /* rows; EXEC may be NULL */
+/* Whether retries have failed for over a minute, with no row finished since. EXEC may be NULL. */
+bool sc_exec_keeps_failing(const struct sc_exec *exec);
 /* SC_E_PARTIAL if rows were set aside. */
 int sc_exec_result(const struct sc_exec *exec, struct sc_err *err);
 /* The signal that is stopping this program, or 0. Ctrl-C reaches the command as well, whose end may

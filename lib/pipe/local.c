@@ -235,11 +235,12 @@ static int report(struct sc_local *l, struct sc_err *err)
 	const uint64_t finished = MAX(sc_delivery_finished(l->delivery), l->report.finished);
 	const uint64_t set_aside = sc_exec_set_aside(sc_sink_exec(l->pipe.sink));
 	const bool newly_set_aside = set_aside > l->report.set_aside;
-	const bool has_changed = l->options->name &&
-				 sc_jobs_update_consumer(&l->report, &l->run, finished,
-							 has_caught_up(l, finished));
 	char path[PATH_MAX];
+	bool has_changed;
 
+	l->run.keeps_failing = sc_exec_keeps_failing(sc_sink_exec(l->pipe.sink));
+	has_changed = l->options->name && sc_jobs_update_consumer(&l->report, &l->run, finished,
+								  has_caught_up(l, finished));
 	if (!has_changed && !newly_set_aside)
 		return 0;
 	if (newly_set_aside && realpath(l->options->exec.skip, path))

@@ -209,13 +209,15 @@ seal_fails() {
 	run ! "${with_clock[@]}" sc-seal "${@:2}"
 }
 
-@test "an sc-seal that cannot start has failed once that recurs" {
+@test "an sc-seal that cannot start is critical after a minute, and without levels once that recurs" {
 	sc-seal t --force -A A
 	for arguments in 't -A s3:bucket' 't --ship' '. --keep-local 7x' 't -A A --metrics-file none/s.prom' 't ./t'; do
 		read -ra words <<<"$arguments"
 		seal_fails 0 "${words[@]}"
+		verdict 0 0 0 ''
+		verdict 61 2 0 maintenance
 		seal_fails 90 "${words[@]}"
-		verdict 9999 0 0 ''
+		verdict 9999 2 0 maintenance
 		seal_fails 700 "${words[@]}"
 		verdict 9999 2 2 maintenance
 		follow_advice
@@ -224,9 +226,67 @@ seal_fails() {
 	seal_fails 0 t --ship --dry-run
 	[[ ! -e t/.status/maintenance ]]
 	seal_fails 0 --watch t missing
-	verdict 9999 0 0 ''
+	verdict 9999 2 0 maintenance
 	seal_fails 90 --watch t missing
 	verdict 90 2 2 maintenance
+}
+
+@test "wrong arguments raise no alarm at a terminal, but do from cron until the same job succeeds" {
+	sc-seal t --force -A A
+	for typo in 'sc-seal t --ship' 'sc-seal t -A B 2>errors' 'sc-seal t -A B </dev/null'; do
+		TERM=dumb run ! script -qec "$typo" /dev/null </dev/null
+		verdict 9999 0 0 ''
+	done
+	seal_fails 0 t -A B
+	sc-seal t
+	verdict 61 2 0 maintenance
+	follow_advice
+	verdict 9999 0 0 ''
+}
+
+@test "a backup that a job has tried to archive can become healthy without taking the archive over" {
+	sc-seal t --force -A A
+	mv t original
+	sc-log backup original t
+	seal_fails 0 t -A A
+	seal_fails 700 t -A A
+	verdict 700 2 2 maintenance
+	follow_advice
+	verdict 700 0 0 ''
+}
+
+# retries_in_vain COMMAND...: a job that is still retrying after a minute has failed, until it finishes a row.
+retries_in_vain() {
+	stop_clock
+	start job "${with_clock[@]}" "$@" --from 1 --name job --exec 'test -e go' --exec-retries 9999
+	wait_for ticking 1 has job.err 'retry 3 of'
+	sc-log check t --levels
+	wait_for ticking 10 consumer '.state == "failed"'
+	run -2 sc-log check t --levels
+	[[ $output == *'its command keeps failing'* ]]
+	touch go
+	wait_for ticking 10 consumer '.state == "running" and .lag_rows == 0'
+	sc-log check t --levels
+}
+
+@test "a local consumer whose retries keep failing is critical" {
+	retries_in_vain sc-log read t -f
+}
+
+@test "an sc-sub whose retries keep failing is critical" {
+	serve server t
+	retries_in_vain sc-sub "ws://127.0.0.1:$port/t"
+}
+
+@test "a command that hangs is a delay, and with --exec-timeout a failure" {
+	start job sc-log read t --name job --exec 'touch began; until [ -e go ]; do sleep 0.1; done'
+	wait_for test -e began
+	verdict 400 1 0 consumer
+	[[ $output == *--exec-timeout* ]]
+	touch go
+	await job
+	run -1 sc-log read t --name job --exec 'exec sleep 999' --exec-timeout 50ms
+	verdict 0 2 2 consumer
 }
 
 @test "an sc-seal that cannot start does not hide one that was killed" {

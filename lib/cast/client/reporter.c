@@ -11,10 +11,14 @@
 static bool has_report(struct sc_reporter *r)
 {
 	uint64_t next = r->offered && r->greeted ? r->unfinished(r->pipe) : 0;
+	const struct sc_exec *exec;
 
 	if (!next)
 		return false;
-	r->report.set_aside = r->pipe->sink ? sc_exec_set_aside(sc_sink_exec(r->pipe->sink)) : 0;
+	exec = r->pipe->sink ? sc_sink_exec(r->pipe->sink) : NULL;
+	r->report.set_aside = sc_exec_set_aside(exec);
+	r->due |= r->report.run.keeps_failing != sc_exec_keeps_failing(exec);
+	r->report.run.keeps_failing = sc_exec_keeps_failing(exec);
 	r->due |= r->report.finished != next - 1;
 	r->report.finished = next - 1;
 	return true;

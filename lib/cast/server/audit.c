@@ -241,7 +241,7 @@ int sc_audit_apply(struct sc_host *host, struct sc_health *health, struct sc_err
 		free(health->problems[kind]);
 		health->problems[kind] = copy;
 		health->levels[kind] = audit->full.levels[kind];
-		health->is_delay[kind] = audit->full.is_delay[kind];
+		health->needs_levels[kind] = audit->full.needs_levels[kind];
 	}
 	return 0;
 }

@@ -259,7 +259,7 @@ void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 	newly_set_aside = report.set_aside && report.set_aside != v->consumer->set_aside;
 	v->consumer->set_aside = report.set_aside;
 	/* The final report has a connection of its own, so it can overtake earlier ones. */
-	if (report.run.started_us != v->consumer->run.started_us || report.run.end)
+	if (report.run.started_us != v->consumer->run.started_us || !v->consumer->run.end)
 		v->consumer->run = report.run;
 	if (newly_set_aside || v->consumer->hold_fd < 0 || report.run.end)
 		save(v->host, v->consumer, newly_set_aside);

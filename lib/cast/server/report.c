@@ -174,7 +174,7 @@ static void put_problems(const struct sc_app *app, struct sc_metrics *m)
 		const struct sc_health *health = &app->hosts[i]->storage.health;
 
 		for (int kind = 0; kind < SC_PROBLEM_COUNT; kind++) {
-			if (!health->problems[kind] || health->is_delay[kind])
+			if (!health->problems[kind] || health->needs_levels[kind])
 				continue;
 			sc_metrics_label(m, "stream", sc_span_str(app->hosts[i]->name));
 			sc_metrics_sample_by(m, "kind", sc_problem_word(kind), 1);

@@ -19,6 +19,8 @@ int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *
 		sc_jsonw_u64(&w, "run", report->run.started_us);
 		sc_jsonw_u64(&w, "follows", report->run.follows);
 		sc_jsonw_u64(&w, "end", report->run.end);
+		if (report->run.keeps_failing)
+			sc_jsonw_bool(&w, "failing", true);
 	}
 	return sc_jsonw_finish(&w);
 }
@@ -32,6 +34,7 @@ static struct sc_consumer_run parse_run(const struct sc_json *report)
 	sc_json_get_u64(report, "end", &end);
 	return (struct sc_consumer_run){ .started_us = started_us,
 					 .follows = follows != 0,
+					 .keeps_failing = sc_json_get_true(report, "failing"),
 					 .end = end <= SC_RUN_INTERRUPTED ? (enum sc_run_end)end
 									  : SC_RUN_FAILED };
 }

@@ -30,11 +30,15 @@ bool sc_jobs_is_booting(uint64_t alive_us)
 	       (int64_t)alive_us < sc_wall_us() - system.uptime * INT64_C(1000000);
 }
 
+static bool has_had_time_to_restart(uint64_t since_us)
+{
+	return llabs(sc_wall_us() - (int64_t)since_us) > RESTART_S * INT64_C(1000000);
+}
+
 bool sc_jobs_is_overdue(const struct sc_status *status)
 {
 	if (status->run_boot == this_boot())
-		return llabs(sc_wall_us() - (int64_t)status->updated_us) >
-		       RESTART_S * INT64_C(1000000);
+		return has_had_time_to_restart(status->updated_us);
 	/* A single run that a reboot has cut off is repeated on its schedule. */
 	return status->is_service && !sc_jobs_is_booting(0);
 }
@@ -125,15 +129,18 @@ static void apply(struct sc_status *status, const struct sc_jobs_result *result,
 
 	status->failing &= ~cleared;
 	status->slipped &= ~cleared;
+	status->unattended &= ~cleared;
 	if (!(status->text_jobs & status->failing)) /* the text was that of another job */
 		fail(status, status->failing,
-		     status->failing ? "an earlier run of sc-seal failed" : "");
+		     status->failing || status->slipped ? "an earlier run of sc-seal failed" : "");
 	if (!result->failed)
 		return;
 	if (result->may_be_slip) {
 		if (!(status->slipped & result->failed))
 			status->slipped_us = now_us;
 		status->slipped |= result->failed;
+		if (result->is_unattended)
+			status->unattended |= result->failed;
 	}
 	if (!result->may_be_slip || status->failing & result->failed ||
 	    now_us > status->slipped_us + slip_us)
@@ -165,16 +172,13 @@ void sc_jobs_end(const char *log, bool archives, int *hold_fd)
 	sc_close(&lock_fd);
 }
 
-void sc_jobs_fail_start(const char *log, bool archives, bool is_service, const char *reason)
+void sc_jobs_fail_start(const char *log, bool is_service, const struct sc_jobs_result *result)
 {
-	const struct sc_jobs_result result = { .failed = archives ? SC_JOB_ARCHIVE : SC_JOB_SEAL,
-					       .may_be_slip = true,
-					       .reason = reason };
 	int lock_fd = sc_status_lock(log);
 	struct sc_status status = load(log);
 
 	fail_earlier_runs(log, &status);
-	apply(&status, &result, is_service ? RESTART_S * UINT64_C(1000000) : SLIP_US);
+	apply(&status, result, is_service ? RESTART_S * UINT64_C(1000000) : SLIP_US);
 	store(log, &status);
 	sc_close(&lock_fd);
 }
@@ -200,6 +204,11 @@ struct sc_status sc_jobs_read(const char *log)
 	if (killed && sc_jobs_is_overdue(&status))
 		fail_as_killed(&status, killed);
 	return status;
+}
+
+uint64_t sc_jobs_misconfigured(const struct sc_status *status)
+{
+	return has_had_time_to_restart(status->slipped_us) ? status->unattended : 0;
 }
 
 static void begin_run(struct sc_status *status, const struct sc_consumer_run *run)
@@ -230,6 +239,10 @@ bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_
 		begin_run(status, run);
 	if (run->end == SC_RUN_FAILED) {
 		status->failing = true;
+	} else if (run->keeps_failing) {
+		status->failing = true;
+		snprintf(status->text, sizeof(status->text),
+			 "its command keeps failing on one row");
 	} else if (has_advanced || has_caught_up || run->end == SC_RUN_COMPLETE) {
 		status->failing = status->restarts = 0;
 		status->text[0] = '\0';

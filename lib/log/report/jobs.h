@@ -23,7 +23,8 @@ enum { SC_JOB_SEAL = 1, SC_JOB_ARCHIVE = 2, SC_JOB_TABLE = 4, SC_JOB_ARCHIVE_TAB
 
 struct sc_jobs_result {
 	unsigned succeeded, failed; /* a job in both has failed */
-	bool may_be_slip;           /* the failure counts only if it recurs */
+	bool may_be_slip;           /* wrong arguments: the job is failing only if they recur */
+	bool is_unattended;         /* the run has no terminal */
 	const char *reason;
 };
 
@@ -31,11 +32,13 @@ struct sc_jobs_result {
 int sc_jobs_begin(const char *log, bool archives, bool is_service);
 void sc_jobs_record(const char *log, const struct sc_jobs_result *result);
 void sc_jobs_end(const char *log, bool archives, int *hold_fd);
-/* A run that ended before sc_jobs_begin. It may be a slip, so it counts only if it recurs. */
-void sc_jobs_fail_start(const char *log, bool archives, bool is_service, const char *reason);
+/* A run that ended before sc_jobs_begin. */
+void sc_jobs_fail_start(const char *log, bool is_service, const struct sc_jobs_result *result);
 bool sc_jobs_seal_is_suspended(const char *log);
 /* The report, in which `failing` and `text` include a run that is overdue. */
 struct sc_status sc_jobs_read(const char *log);
+/* The jobs that had wrong arguments in an unattended run, which nobody has corrected in time. */
+uint64_t sc_jobs_misconfigured(const struct sc_status *status);
 
 /* The values are stored in a consumer's `end`. */
 enum sc_run_end { SC_RUN_UNFINISHED, SC_RUN_COMPLETE, SC_RUN_FAILED, SC_RUN_INTERRUPTED };
@@ -43,6 +46,7 @@ enum sc_run_end { SC_RUN_UNFINISHED, SC_RUN_COMPLETE, SC_RUN_FAILED, SC_RUN_INTE
 struct sc_consumer_run {
 	uint64_t started_us; /* identifies it; 0: its end will not be reported */
 	bool follows;        /* it is meant to run until it is stopped */
+	bool keeps_failing;  /* its command does, but has retries left */
 	enum sc_run_end end;
 };
 

@@ -45,6 +45,7 @@ struct sc_status {
 	/* sc-seal: the jobs that were begun, that the text is about, and that had wrong arguments. */
 	uint64_t running, text_jobs, slipped;
 	uint64_t slipped_us; /* when they first had */
+	uint64_t unattended; /* those of `slipped` whose error nobody saw at a terminal */
 };
 
 struct sc_status sc_status_read(const char *log, const char *name);
