@@ -49,11 +49,9 @@ static bool drop_common(struct sc_run *ours, struct sc_run *theirs)
 	return true;
 }
 
-/* Reads the rows of ITEM from both. */
-static int compare_rows(struct search *s, const struct sc_archive_item *item, struct sc_err *err)
+/* Reads the rows FROM to LAST from both. UNKNOWN if the log fails, and then too WHY is the error. */
+static int compare_range(struct search *s, uint64_t from, uint64_t last, struct sc_err *why)
 {
-	uint64_t from = MAX(MAX(item->first, s->log.floor), s->archive->epoch.floor),
-		 last = item->last;
 	struct sc_run ours = { .rows = 0 }, theirs = { .rows = 0 };
 	struct sc_archive_reader *remote = NULL;
 	struct sc_reader *local = NULL;
@@ -61,14 +59,15 @@ static int compare_rows(struct search *s, const struct sc_archive_item *item, st
 
 	if (from >= s->log.next_offset)
 		return differs(s, from);
-	rc = sc_archive_reader_open(s->archive, from, &remote, err);
-	if (rc == 0 && sc_reader_open(s->archive->log, from, &local, NULL) < 0)
+	rc = sc_archive_reader_open(s->archive, from, &remote, why);
+	if (rc == 0 && sc_reader_open(s->archive->log, from, &local, why) < 0)
 		likeness = UNKNOWN;
 	while (rc >= 0 && likeness == SAME && (theirs.rows || theirs.last < last)) {
-		int more = ours.rows ? 1 : sc_reader_next(local, 0, &ours, NULL);
+		int more;
 
-		if (!theirs.rows && (rc = sc_archive_reader_next(remote, 0, &theirs, err)) != 1)
+		if (!theirs.rows && (rc = sc_archive_reader_next(remote, 0, &theirs, why)) != 1)
 			break;
+		more = ours.rows ? 1 : sc_reader_next(local, 0, &ours, why);
 		if (!more && s->may_lag)
 			break;
 		if (more < 0)
@@ -80,6 +79,30 @@ static int compare_rows(struct search *s, const struct sc_archive_item *item, st
 	sc_reader_close(local);
 	sc_archive_reader_close(remote);
 	return rc < 0 ? rc : likeness;
+}
+
+/* Compares the rows of ITEM. Those after a damaged part of either copy can still show a difference. */
+static int compare_rows(struct search *s, const struct sc_archive_item *item, struct sc_err *err)
+{
+	const uint64_t last = s->may_lag ? MIN(item->last, s->log.last_offset) : item->last;
+	uint64_t from = MAX(MAX(item->first, s->log.floor), s->archive->epoch.floor);
+	int result = SAME;
+
+	do {
+		struct sc_err why = { .code = 0 };
+		const int rc = compare_range(s, from, item->last, &why);
+
+		if (rc == SAME)
+			break;
+		if (rc < 0 && err)
+			*err = why;
+		if (rc != UNKNOWN || result == SAME) /* damage in the archive stays an error */
+			result = rc;
+		if (rc == DIFFERENT || why.code != SC_E_DATA || why.last < from)
+			break;
+		from = why.last + 1;
+	} while (from <= last);
+	return result;
 }
 
 int sc_holdings_compare_rows(struct sc_archive *archive, const struct sc_archive_item *item,

@@ -1,0 +1,39 @@
+# A log and an archive with different histories are told apart, even if one of them is damaged.
+# shellcheck disable=SC2154,SC2034 # bats and the helpers set and read variables
+
+load ../lib/common
+load damage
+
+setup() { damage_setup; }
+
+teardown() { sc_teardown; }
+
+@test "a takeover compares the rows after a missing local segment" {
+	seq 3 | sc-log append -q --create t
+	mkdir same other
+	cp -a t same/
+	cp -a t other/
+	add 4 6
+	for log in same/t other/t; do
+		sc-seal "$log" --force
+		rm "$(segment "$log" 1)"
+	done
+	seq 14 17 | sc-log append -q other/t
+	run -65 --separate-stderr sc-seal other/t --archive A --take-over --json
+	jq -se 'any(.why == "diverged" and .first == 4)' <<<"$stderr"
+	seq 4 7 | sc-log append -q same/t
+	sc-seal same/t --archive A --take-over
+	has_rows same/t 7
+}
+
+@test "a takeover compares the rows after a damaged frame of the archive" {
+	seq -f '"%01000g"' 3000 | sc-log append -q --create t
+	mkdir other
+	cp -a t other/
+	add 1 3
+	flip "$(segment A/t 1)"
+	seq 11 14 | sc-log append -q other/t
+	sc-log trim other/t --before 2
+	run -65 --separate-stderr sc-seal other/t --archive A --take-over --json
+	reported '.why == "diverged" and .first == 3001'
+}
