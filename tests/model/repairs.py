@@ -17,6 +17,7 @@ class Repairs:
         self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
         self.owner = self.usable and archive.owner == local.owner
         self.in_log, self.in_archive = causes.damaged_rows(world, log), archive.unreadable & set(log.history)
+        self.floor = local.floor
         self.has_other_copy = bool(self.in_log & archive.rows)
         sources = archive.rows if self.usable else set()
         self.curable = self.in_log <= sources and self.in_archive <= (local.sealed | local.journaled if self.owner else set())
@@ -38,6 +39,11 @@ class Repairs:
         runs = (set(run) for is_damaged, run in itertools.groupby(self.log.history, damaged.__contains__) if is_damaged)
         return set().union(*filter(copies.issuperset, runs))
 
+    def has_used_archive(self) -> bool:
+        """Other runs only seal, and leave a missing object to sc-log check."""
+        has_deleted = self.world.local(self.log).floor > self.floor and not self.command.has("--drop-unarchived")
+        return has_deleted or self.command.has("--archive", "--scrub")
+
     def check(self, result: Result, hindered: bool) -> None:
         world, log = self.world, self.log
         if result.killed or not world.repairs:
@@ -58,7 +64,8 @@ class Repairs:
             self.fault("silent", f"did not report that it repaired the rows {spans(repaired)}")
 
         lost = causes.lost_rows(world, log)
-        if result.status == 0 and (found := lost & (self.seen_in_log - log.reindexed | self.seen_in_archive | log.reported)):
+        recalled = log.reported - (set() if self.has_used_archive() else archive.absent - in_log)
+        if result.status == 0 and (found := lost & (self.seen_in_log - log.reindexed | self.seen_in_archive | recalled)):
             self.fault("accepted", f"succeeded, although the rows {spans(found)} have no intact copy")
         if result.refused and result.error.get("why") in ("damaged", "lost") and lost:
             if "first" not in result.error:
