@@ -419,6 +419,9 @@ bool sc_archive_is_recorded(const struct sc_archive *archive); /* under any name
 int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 			 const struct sc_store_settings *settings, unsigned how, struct sc_archive **ret_archive,
 			 struct sc_err *err);
+/* The log leaves the offsets LEFT in its recorded archive: passes those that it cannot read to `warn`. */
+int sc_archive_warn_of_holes(const struct sc_archive *archive, const char *action, struct sc_offsets left,
+			     struct sc_err *err);
 /* What a run left that died: nobody else writes here. That it cannot be looked for, for want of
  * rights or of such a request, is no reason not to archive. */
 void sc_archive_sweep(struct sc_archive *archive);

@@ -184,6 +184,17 @@ static int check_in_sync(const struct sc_archive *archive, struct sc_err *err)
 	return SC_E_REFUSED;
 }
 
+/* An object with rows of both histories is not copied, so the log has to supply its own. */
+static int warn_of_split_object(const struct move *m, struct sc_err *err)
+{
+	struct sc_archive_item item;
+
+	if (!m->to->warn || !sc_archive_object_at(m->from, m->end, &item))
+		return 0;
+	return sc_archive_warn_of_holes(m->to, "moving the archive of",
+					(struct sc_offsets){ item.first, m->end }, err);
+}
+
 static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_err *err)
 {
 	bool distrust = !sc_log_store(m->to->log);
@@ -201,12 +212,14 @@ static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_
 		return rc < 0 ? rc : sc_holdings_refuse_fork(m->from, &fork, err);
 	if (!distrust && fork.offset > fork.log.last_offset && check_in_sync(m->to, err) < 0)
 		return SC_E_REFUSED;
-	if (!fork.offset)
-		sc_holdings_warn_if_unmatched(m->from);
 	m->end = fork.offset ? fork.offset : UINT64_MAX;
+	if (fork.offset)
+		rc = warn_of_split_object(m, err);
+	else
+		sc_holdings_warn_if_unmatched(m->from);
 	s->fork = fork.offset;
 	snprintf(s->moved_from, sizeof(s->moved_from), "%s", m->from->url);
-	return s->dry ? 0 : copy_objects(m, err);
+	return rc < 0 || s->dry ? rc : copy_objects(m, err);
 }
 
 int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
@@ -241,6 +254,10 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 	s->no_jump = true;
 	if (rc < 0)
 		return rc;
-	return seize ? sc_archive_seize(log, url, settings, s, ret_archive, err)
-		     : sc_archive_open_log(log, url, settings, how, ret_archive, err);
+	if (!seize)
+		return sc_archive_open_log(log, url, settings, how, ret_archive, err);
+	rc = sc_archive_seize(log, url, settings, s, ret_archive, err);
+	if (rc == 0 && s->fork) /* the list was not copied, so writing it is no repair */
+		(*ret_archive)->files[SC_FILE_LIST] = SC_FILE_SOUND;
+	return rc;
 }

@@ -167,36 +167,50 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	return finish(archive, rc, ret_archive);
 }
 
-/* Names the rows that a new archive cannot get from the log. Uploads report any other damage. */
-static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *err)
+int sc_archive_warn_of_holes(const struct sc_archive *archive, const char *action,
+			     struct sc_offsets left, struct sc_err *err)
 {
-	const char *former = archive->record.url;
 	struct sc_hole *holes = NULL;
-	struct sc_log_state state;
-	struct sc_err warning;
 	size_t count = 0;
-	int rc = sc_log_state(archive->log, &state, err);
+	const int rc = sc_hole_list(archive->log, &holes, &count, err);
 
-	if (rc == 0 && state.rows_before) {
-		sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
-			   "its rows below offset %" PRIu64 " are only in the former one, '%s'",
-			   state.floor, former);
-		sc_log_err(archive->log, &warning);
-		archive->warn(&warning);
-	}
-	if (rc == 0)
-		rc = sc_hole_list(archive->log, &holes, &count, err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
+		const uint64_t first = MAX(holes[i].first, left.first);
+		const uint64_t last = MIN(holes[i].next, left.next) - 1;
+		struct sc_err warning;
+
+		if (first > last)
+			continue;
+		sc_err_set(&warning, SC_E_PARTIAL, action,
 			   "it cannot read rows %" PRIu64 " to %" PRIu64
 			   ", and the former archive, '%s', may have their only copy",
-			   holes[i].first, holes[i].next - 1, former);
+			   first, last, archive->record.url);
 		sc_log_err(archive->log, &warning);
-		sc_err_range(&warning, holes[i].first, holes[i].next - 1);
+		sc_err_range(&warning, first, last);
 		archive->warn(&warning);
 	}
 	free(holes);
 	return rc;
+}
+
+/* Names the rows that a new archive cannot get from the log. Uploads report any other damage. */
+static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *err)
+{
+	const char *action = "starting a new archive for";
+	struct sc_log_state state;
+	struct sc_err warning;
+	const int rc = sc_log_state(archive->log, &state, err);
+
+	if (rc < 0)
+		return rc;
+	if (state.rows_before) {
+		sc_err_set(&warning, SC_E_PARTIAL, action,
+			   "its rows below offset %" PRIu64 " are only in the former one, '%s'",
+			   state.floor, archive->record.url);
+		sc_log_err(archive->log, &warning);
+		archive->warn(&warning);
+	}
+	return sc_archive_warn_of_holes(archive, action, (struct sc_offsets){ 1, UINT64_MAX }, err);
 }
 
 /* The log gives up its recorded archive. */

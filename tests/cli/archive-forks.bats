@@ -37,3 +37,18 @@ teardown() { sc_teardown; }
 	run -65 --separate-stderr sc-seal other/t --archive A --take-over --json
 	reported '.why == "diverged" and .first == 3001'
 }
+
+@test "a move away from another history names the unreadable rows that it leaves behind" {
+	add 1 3
+	seq 4 6 | sc-log append -q t
+	mkdir other B
+	cp -a t other/
+	add 7 9
+	sc-seal other/t --force
+	rm "$(segment other/t 4)"
+	seq 17 19 | sc-log append -q other/t
+	run -65 sc-seal other/t --archive B --move-archive
+	[[ $output == *"cannot read rows 4 to 6, and the former archive, 'file://$PWD/A/t', may have their only copy"* ]]
+	[[ $output != *repaired* && -s B/t/list.json ]]
+	equal "$(sc-catchup A/t --from 4 --to 6 --payload)" "$(seq 4 6)"
+}
