@@ -60,17 +60,19 @@ static int compare_range(struct search *s, uint64_t from, uint64_t last, struct 
 	if (from >= s->log.next_offset)
 		return differs(s, from);
 	rc = sc_archive_reader_open(s->archive, from, &remote, why);
-	if (rc == 0 && sc_reader_open(s->archive->log, from, &local, why) < 0)
-		likeness = UNKNOWN;
 	while (rc >= 0 && likeness == SAME && (theirs.rows || theirs.last < last)) {
 		int more;
 
 		if (!theirs.rows && (rc = sc_archive_reader_next(remote, 0, &theirs, why)) != 1)
 			break;
-		more = ours.rows ? 1 : sc_reader_next(local, 0, &ours, why);
+		more = local ? 0 : sc_reader_open(s->archive->log, from, &local, why);
+		if (more == 0)
+			more = ours.rows ? 1 : sc_reader_next(local, 0, &ours, why);
 		if (!more && s->may_lag)
 			break;
-		if (more < 0)
+		if (more == SC_E_DATA && theirs.first < why->first)
+			likeness = differs(s, theirs.first); /* in a gap before the damaged rows */
+		else if (more < 0)
 			likeness = UNKNOWN;
 		else if (!more || !drop_common(&ours, &theirs))
 			likeness = differs(s, more ? ours.first : theirs.first);

@@ -152,3 +152,17 @@ continues() {
 		done
 	done
 }
+
+@test "another copy's rows in the offset gap before a damaged block do not become the log's" {
+	mkdir first B
+	mv t first
+	sc-log restore -q t -A A
+	seq 3 | sc-log append -q first/t
+	sc-seal first/t -A A --force --take-over
+	commit 1001
+	journal=$(echo t/journal/*.journal)
+	flip "$journal" "$(byte_of "$(sc-log info t --json | jq .last)")"
+	run -77 sc-seal t -A A --scrub 0
+	sc-seal t -A B --move-archive --accept-loss
+	has_rows B/t 1000
+}
