@@ -51,7 +51,10 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     if not os.statvfs(log.path).f_bavail or world.read_only == log.path:
         return  # the reader cannot record what it has met
     archive = world.archive(log.archive)
-    withdrawn = {row for row in log.archiving.confirmed - archive.unreadable if not archive.covers(row)}  # it is an older copy
+    end = archive.tip.offset if archive.tip else 0
+    # A store's record outlasts the new archive that a lagging replica starts.
+    recorded = log.archiving.confirmed | {row for row in log.history if end < row.offset < world.local(log).shared_end}
+    withdrawn = {row for row in recorded - archive.unreadable if not archive.covers(row)}  # it is an older copy
     diverged = stopped.error.get("why") == "diverged" and "diverged" in causes.of_own_archive(world, log).all
     was_replaced = diverged or any(first <= row.offset <= last for row in withdrawn)
     if was_replaced and files.on_s3(archive.path) and not log.noticed:
