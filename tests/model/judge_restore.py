@@ -72,7 +72,7 @@ class Restore(Judge, commands=("sc-log restore",)):
     def expect_backup(self) -> None:
         command, backup, held = self.command, self.backup, self.world.local(self.backup)
         self.evidence.append(held)
-        self.contents = contents(backup.path)
+        self.contents, self.directory = contents(backup.path), os.stat(backup.path)
         found = causes.of_archive(self.world, backup, self.archive).all if self.path else set()
         self.later = later = bool(found & causes.APART)
         self.backed_up = held.rows
@@ -171,8 +171,9 @@ class Restore(Judge, commands=("sc-log restore",)):
             log.archiving.confirmed = set()
         if log.tip is backup.tip:
             log.damaged, log.flipped, log.reindexed = set(backup.damaged), backup.flipped, backup.reindexed
-        if self.in_place and limits.has_clock_record(log):  # the directory was kept
-            log.clock = backup.clock
-        log.failed = backup.failed and self.in_place
+        if os.path.samestat(self.directory, os.stat(log.path)):  # it keeps the state files, which no copy gets
+            log.failed, log.failed_jobs, log.saw_other_limits = backup.failed, backup.failed_jobs, backup.saw_other_limits
+            if limits.has_clock_record(log):
+                log.clock = backup.clock
         log.archiving.accepted = set(backup.archiving.accepted)
         log.archiving.confirmed |= backup.archiving.confirmed
