@@ -222,6 +222,13 @@ static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_
 	return rc < 0 || s->dry ? rc : copy_objects(m, err);
 }
 
+static bool is_source_empty(const struct move *m, const struct sc_err *err)
+{
+	const bool has_objects = m->from && (m->from->count || m->from->ships.count);
+
+	return sc_err_has_cause(err, SC_CAUSE_ARCHIVE_MISSING) && !has_objects;
+}
+
 int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
 		    struct sc_archive_seizure *s, struct sc_archive **ret_archive,
 		    struct sc_err *err)
@@ -244,6 +251,12 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 		/* If not, it is the source's error that matters. */
 		return sc_archive_open_log(log, url, settings, how, ret_archive, &ignored) < 0 ? rc
 											       : 0;
+	} else if (rc < 0 && is_source_empty(&m, err)) {
+		/* The operator wants to leave that location, where another copy may archive by now. */
+		sc_err_next(err,
+			    "mount its disk, or put it back; if it is lost, run: "
+			    "sc-seal %s --archive %s --new-archive",
+			    SC_WORD(sc_log_path(log)), sc_store_url(m.to->store));
 	}
 	sc_archive_close(m.to);
 	if (rc == 0 && s->dry && s->moved_from[0]) { /* the source stands in for its copy */

@@ -269,6 +269,15 @@ teardown() { sc_teardown; }
 	[[ $(sc-catchup other/t | wc -l) == 200 ]]
 }
 
+@test "a move from a lost archive advises a new one at the destination" {
+	rounds old 1
+	rm -r ar/t
+	mkdir other
+	refuses 66 archive_missing sc-seal t --archive other --move-archive
+	follow_advice
+	[[ $(count other/t old) == 100 && ! -e ar/t ]]
+}
+
 @test "a move back to a former archive reports that its source is missing" {
 	rounds old 1
 	mkdir other
