@@ -94,6 +94,8 @@ int sc_archive_settings(struct sc_archive *archive, struct sc_settings *settings
 int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset, struct sc_err *err);
 /* How many rows were appended up to the archive's end. */
 int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct sc_err *err);
+/* 1 and how many of them the objects before OFFSET account for, without reading a later one; 0: unknown. */
+int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_t *ret_rows, struct sc_err *err);
 /* As sc_range_resolve. */
 int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, uint64_t *ret_from, uint64_t *ret_end,
 		     struct sc_err *err);

@@ -373,6 +373,32 @@ int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct
 	return shipped_row(archive, UINT64_MAX, &offset, ret_rows, err);
 }
 
+int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_t *ret_rows,
+			    struct sc_err *err)
+{
+	struct sc_archive_ends ends = { .rows_after = 0 };
+	uint64_t sealed_next, shipped = 0;
+	struct sc_archive_item next;
+	size_t i;
+	int rc = sc_archive_widen(archive, offset - 1, err);
+
+	if (rc < 0)
+		return rc;
+	i = sc_archive_item_of(archive, offset);
+	if ((sc_archive_object_at(archive, offset, &next) && next.first < offset) ||
+	    (i && archive->items[i - 1].folded))
+		return 0;
+	sealed_next = i ? archive->items[i - 1].last + 1 : 0;
+	if (i)
+		rc = sc_archive_peek(archive, i - 1, &ends, err);
+	if (rc == 0)
+		rc = sc_archive_rows_shipped(archive, sealed_next, offset, &shipped, err);
+	if (rc < 0)
+		return rc;
+	*ret_rows = ends.rows_after + shipped;
+	return 1;
+}
+
 int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *ret_offset,
 			  struct sc_err *err)
 {

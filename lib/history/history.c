@@ -258,26 +258,21 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 	return rc;
 }
 
-static int refuse_lost(const struct sc_history *h, uint64_t next, struct sc_err *err)
-{
-	uint64_t first = sc_survey_rows_end(archive_state(h));
-
-	sc_err_set(err, SC_E_REFUSED, TRIED,
-		   "neither the log nor its archive '%s' holds the rows from offset %llu to %llu",
-		   archive_state(h).url, (unsigned long long)first, (unsigned long long)next - 1);
-	sc_log_err(h->log, err);
-	sc_err_next(err, "stop before them with --to %llu, or start after them with --from %llu",
-		    (unsigned long long)first - 1, (unsigned long long)next);
-	sc_err_cause(err, SC_CAUSE_GAP);
-	sc_err_range(err, first, next - 1);
-	return SC_E_REFUSED;
-}
-
 static int open_archive_reader(struct sc_history *h, struct sc_err *err)
 {
 	uint64_t end = h->log ? MIN(h->end, h->seam) : h->end;
 
 	return sc_archive_reader_open_ahead(h->archive, h->next, end, &h->archive_reader, err);
+}
+
+/* The archive has failed with ERR. That does not matter if only an offset gap is left before the seam. */
+static bool pass_gap(struct sc_history *h, struct sc_err *err)
+{
+	if (!h->log || !sc_survey_is_gap(h->archive, h->log, h->next, h->seam))
+		return false;
+	h->next = h->seam;
+	sc_err_clear(err);
+	return true;
 }
 
 /* The log in STATE has refused h->next. 1: the archive has it; 0: try again from h->next. */
@@ -291,9 +286,9 @@ static int enter_archive(struct sc_history *h, const struct sc_log_state *state,
 	if (rc < 0 || here.place == SC_BOUNDARY_LOG)
 		return rc;
 	if (after.place == SC_BOUNDARY_LOST)
-		return refuse_lost(h, after.next, err);
+		return sc_survey_refuse_lost(h->archive, h->log, after.next, err);
 	if (here.place == SC_BOUNDARY_LOST && h->end > sc_survey_rows_end(archive_state(h)))
-		return refuse_lost(h, here.next, err);
+		return sc_survey_refuse_lost(h->archive, h->log, here.next, err);
 	if (here.place == SC_BOUNDARY_GAP || here.place == SC_BOUNDARY_LOST) {
 		h->next = here.next; /* no row that is wanted was there */
 		return 0;
@@ -301,6 +296,8 @@ static int enter_archive(struct sc_history *h, const struct sc_log_state *state,
 	h->seam = state->floor;
 	/* This also words the refusal of an expired offset. */
 	rc = open_archive_reader(h, err);
+	if (rc == SC_E_DATA && pass_gap(h, err))
+		return 0;
 	return rc < 0 ? rc : 1;
 }
 
@@ -409,6 +406,8 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 			warn_bypassed(h, why);
 			return 0;
 		}
+		if (rc == SC_E_DATA && pass_gap(h, err))
+			return resume(h, err);
 	}
 	hint_archive(h);
 	if (rc < 0 && rc != SC_E_DATA)
@@ -515,6 +514,8 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 				     : sc_archive_reader_next(h->archive_reader, max_bytes, ret_run,
 							      err);
 			hint_archive(h);
+			if (rc == SC_E_DATA && pass_gap(h, err))
+				rc = 0;
 			if (rc == SC_E_DATA && h->log)
 				sc_boundary_advise(h->seam, err);
 			if (rc == 1 && h->log && ret_run->first >= h->seam) {
