@@ -20,6 +20,9 @@ bool sc_hole_accepted(const struct sc_log *log, uint64_t from, uint64_t to)
 		/* A loss of an unknown number of rows is empty, and matches only its like. */
 		if (hole[0] <= from && to <= hole[1] && (from < to || hole[0] >= hole[1]))
 			return true;
+		/* Adjacent holes, which are listed in order, become one when their journals go. */
+		if (hole[0] <= from && from < hole[1] && hole[1] < to)
+			from = hole[1];
 	}
 	return false;
 }

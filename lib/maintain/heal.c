@@ -125,23 +125,25 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 	return rc;
 }
 
-/* A repair that fails may still have filled parts of the hole that WHY names. */
-static int note_partial_repair(struct sc_round *r, const struct sc_err *why, struct sc_err *err)
+/* A repair of ROWS that fails may still have filled parts of a hole, or sealed the rest of a journal. */
+static int note_partial_repair(struct sc_round *r, struct sc_offsets rows, bool is_hole,
+			       struct sc_err *err)
 {
 	struct sc_damage *damage = &r->target->damage;
 	uint64_t next, bytes;
 	int rc = 0;
 
-	for (uint64_t at = why->first; rc == 0 && at && at <= why->last; at = next) {
+	for (uint64_t at = rows.first; rc == 0 && at && at < rows.next; at = next) {
 		struct sc_err ignored;
 
 		next = UINT64_MAX;
 		if (sc_repair_verify(r->target->log, at, &next, &bytes, &ignored) != 1 ||
-		    next > why->last + 1)
+		    next > rows.next)
 			continue;
-		note_repair(r, NULL, at, next - 1);
+		if (is_hole)
+			note_repair(r, NULL, at, next - 1);
 		rc = sc_ranges_remove(&damage->accepted, at, next, err);
-		if (rc == 0)
+		if (rc == 0 && is_hole)
 			rc = sc_ranges_remove(&damage->found[SC_RETAIN_LOCAL], at, next, err);
 	}
 	return rc;
@@ -162,9 +164,10 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 		return 0;
 	if (rc == SC_E_DATA) {
 		const bool is_hole = *ret_bytes == 0;
+		const struct sc_offsets rows = { why.first, is_hole ? why.last + 1 : *ret_next };
 
 		rc = repair(r, offset, *ret_next, &why, err);
-		return rc == 0 && is_hole ? note_partial_repair(r, &why, err) : rc;
+		return rc == 0 ? note_partial_repair(r, rows, is_hole, err) : rc;
 	}
 	if (rc < 0)
 		*err = why;

@@ -112,6 +112,11 @@ static void on_step(void *arg, const struct sc_seal_step *step)
 		why = step->segment->bytes >= target_of(r) / 2 ? "size"
 		      : r->force                               ? "force"
 							       : "age";
+	/* Accepted damage extends to the end of a journal, but the rows in this segment were intact. */
+	if (step->act == SC_SEAL_SEALED)
+		r->short_of_memory |= sc_ranges_remove(&r->target->damage.accepted,
+						       step->segment->first,
+						       step->segment->last + 1, NULL) < 0;
 	sc_round_note(r, (struct sc_round_step){ .act = (int)step->act,
 						 .segment = *step->segment,
 						 .from = step->from,

@@ -166,3 +166,35 @@ continues() {
 	sc-seal t -A B --move-archive --accept-loss
 	has_rows B/t 1000
 }
+
+# spares_intact_rows OPTION...: those with which sc-seal seals the journal.
+spares_intact_rows() {
+	commit 1001 2001
+	flip "$journal" "$(byte_of 1500)"
+	run -65 sc-seal t -A A --scrub 0
+	sc-seal t -A A --accept-loss --scrub none
+	sc-seal t -A A "$@"
+	sc-log info t --json | jq -e '.losses | map([.first, .last]) == [[1001, 2000]]'
+	rm "$(segment t 2001)"
+	fails_check damage
+}
+
+@test "intact rows after an accepted loss do not stay given up once they are sealed" {
+	spares_intact_rows --force --scrub none
+}
+
+@test "intact rows after an accepted loss do not stay given up after a scrub" {
+	spares_intact_rows --scrub 0
+}
+
+@test "retention passes adjacent losses that were accepted one after the other" {
+	for first in 1001 2001; do
+		commit "$first"
+		journal=t/journal/$(printf %020d "$first").journal
+		flip "$journal" "$(byte_of $((first + 500)))"
+		sc-seal t -A A --scrub 0 --accept-loss --force
+	done
+	add 3001 3002
+	add 3003 3004 --keep-rows 1
+	equal "$(sc-log info t --json | jq .first)" 3003
+}
