@@ -43,6 +43,13 @@ def audit_remembered(world: World, log: Log, message: str, failed: bool) -> None
         world.fault("forgotten", f"sc-log check {log.path} says '{message}', but the rows {spans(rows)} are still damaged")
 
 
+def awaits_verification(world: World, log: Log, report: dict) -> bool:
+    """The check reads no rows, so only the log's own sc-seal finds out that somebody else has repaired an object."""
+    if "damage" in report.get("failed", []):
+        log.suspects |= world.archive(log.archive).unreadable
+    return bool(log.suspects & named_rows(log, report.get("message", ""), "archived object with "))
+
+
 def audit_named(world: World, log: Log, stopped: Result) -> None:
     """A reader of LOG has STOPPED. Any offsets that it gives are named by info or check."""
     if "first" not in stopped.error or not world.shell.supports("sc-log check", "--levels"):

@@ -173,6 +173,7 @@ class Restore(Judge, commands=("sc-log restore",)):
             log.damaged, log.flipped, log.reindexed = set(backup.damaged), backup.flipped, backup.reindexed
         if os.path.samestat(self.directory, os.stat(log.path)):  # it keeps the state files, which no copy gets
             log.failed, log.failed_jobs, log.saw_other_limits = backup.failed, backup.failed_jobs, backup.saw_other_limits
+            log.suspects = backup.suspects
             if limits.has_clock_record(log):
                 log.clock = backup.clock
         log.archiving.accepted = set(backup.archiving.accepted)

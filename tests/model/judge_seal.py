@@ -274,6 +274,8 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.saw_other_limits = True
         elif used and result.status == 0:
             log.saw_other_limits = False
+        if result.status == 0 and (used or self.command.options.get("--scrub") == "0"):
+            log.suspects = frozenset()
         if used and not result.killed:
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
