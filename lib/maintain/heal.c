@@ -149,6 +149,23 @@ static int note_partial_repair(struct sc_round *r, struct sc_offsets rows, bool 
 	return rc;
 }
 
+/* A missing file forms one hole with its neighbours. Once it is back, those that were given up are so again. */
+static int forget_given_up(struct sc_round *r, struct sc_offsets rows, struct sc_err *err)
+{
+	struct sc_ranges *found = &r->target->damage.found[SC_RETAIN_LOCAL];
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	int rc = 0;
+
+	if (sc_ranges_overlap(found, rows.first, rows.next))
+		rc = sc_hole_list(r->target->log, &holes, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (holes[i].accepted && holes[i].first >= rows.first && holes[i].next <= rows.next)
+			rc = sc_ranges_remove(found, holes[i].first, holes[i].next, err);
+	free(holes);
+	return rc;
+}
+
 /* Verifies the local file at OFFSET, and repairs it. 1 if it was repaired. */
 static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, uint64_t *ret_bytes,
 		     struct sc_err *err)
@@ -167,7 +184,9 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 		const struct sc_offsets rows = { why.first, is_hole ? why.last + 1 : *ret_next };
 
 		rc = repair(r, offset, *ret_next, &why, err);
-		return rc == 0 ? note_partial_repair(r, rows, is_hole, err) : rc;
+		if (rc == 0)
+			rc = note_partial_repair(r, rows, is_hole, err);
+		return rc == 0 && is_hole ? forget_given_up(r, rows, err) : rc;
 	}
 	if (rc < 0)
 		*err = why;

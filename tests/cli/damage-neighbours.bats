@@ -45,3 +45,17 @@ reads_across_gap() {
 	run -65 sc-catchup t
 	run -65 sc-catchup t --from 4
 }
+
+@test "a loss stays accepted when a missing segment next to it is repaired" {
+	add 1 3
+	seq 4 6 | sc-log append -q t
+	rm t/journal/*.journal
+	sc-seal t -A A --accept-loss
+	add 7 9
+	for first in 1 7; do
+		rm "$(segment t "$first")"
+		run -0 sc-seal t -A A --scrub 0
+		[[ $output == *"repaired the local copy of rows $first to "* ]]
+		sc-log check t
+	done
+}
