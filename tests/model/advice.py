@@ -40,6 +40,12 @@ class Refusal:
         self.kind = (result.status, result.error.get("why") or result.error.get("next"))
 
     @property
+    def archive(self) -> str | None:
+        """A replica that has yet to catch up reads the one that its store records."""
+        store = self.log.store if self.log else self.world.store
+        return self.log and self.log.archive or store and files.store_archive(store.path)
+
+    @property
     def places(self) -> list[str]:
         """The archive locations that the command may have used."""
         given = self.command.options.get("--archive")
@@ -85,9 +91,7 @@ def put_back_files(r: Refusal):
         return ""
 
     world = r.world
-    paths = [*world.local(r.log).damaged, *world.archive(r.log.archive).damaged] if r.log else []
-    if not r.log and world.store:  # a new replica reads the archive that the store records
-        paths += world.archive(files.store_archive(world.store.path)).damaged
+    paths = [*(world.local(r.log).damaged if r.log else []), *world.archive(r.archive).damaged]
     paths += [world.incident.damage.path] if world.incident else []
     paths = [path for path in paths if files.identity(path) in files.ORIGINALS and damage.is_writable(world, path)]
     return paths and act
@@ -193,7 +197,7 @@ def complete(r: Refusal, name: str, text: str) -> str | None:
         return f"sc-log replicate {path} --once --store {r.log.store.url} && {there}"
     path = r.command.path
     if "archive's owner" in text:
-        owners = [log.path for log in r.world.logs.values() if log.archive == r.log.archive and owns_archive(r.world, log)]
+        owners = [log.path for log in r.world.logs.values() if log.archive == r.archive and owns_archive(r.world, log)]
         if not owners:
             return None
         path = owners[0]
@@ -387,7 +391,7 @@ def resolve(r: Refusal | None, tried: set[str]) -> None:
             outcome = "and its advice does not help" if ways_out(r) else "without advice that the model can follow"
             r.world.fault("advice", f"{r.command} is refused, {outcome}; {r.result}")
             return
-        way = r.world.pick(ways)
+        way = r.world.pick([way for way in ways if not way.text.startswith("if that cannot")] or ways)
         tried.add(way.text)
         r = take(r, way, tried)
 
