@@ -316,22 +316,27 @@ static int cut_trimmed(struct sc_round *r, struct sc_err *err)
 	return 0;
 }
 
-/* On a full disk, expiry may free the space for the uploads. */
-static int push(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
+/* True if it has deleted an object. */
+static bool expire_for_space(struct sc_round *r, const struct sc_archive_options *options)
 {
-	size_t expired = count_steps(r, SC_ROUND_EXPIRED);
-	int rc = sc_archive_push(r->target->archive, options, err);
+	const size_t expired = count_steps(r, SC_ROUND_EXPIRED);
 	struct sc_err later;
 
-	if (rc == 0 && r->o->dry_run)
-		return foresee(r, err);
-	if (rc == 0 || !sc_log_no_space(err))
-		return rc;
 	if (expire(r, options, &later) < 0)
 		r->hooks->later_error(&later);
-	return count_steps(r, SC_ROUND_EXPIRED) > expired
-		       ? sc_archive_push(r->target->archive, options, err)
-		       : rc;
+	return count_steps(r, SC_ROUND_EXPIRED) > expired;
+}
+
+/* On a full disk, expiry may free the space for some uploads, which may make more objects due. */
+static int push(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
+{
+	int rc = sc_archive_push(r->target->archive, options, err);
+
+	if (r->o->dry_run)
+		return rc < 0 ? rc : foresee(r, err);
+	while (rc < 0 && sc_log_no_space(err) && expire_for_space(r, options))
+		rc = sc_archive_push(r->target->archive, options, err);
+	return rc;
 }
 
 /* Sets r->confirmed. Retention stops at the first row without a copy, unless it may drop that. */

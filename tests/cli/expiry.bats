@@ -164,6 +164,20 @@ outdate() { # COMMAND that copies t to old/t
 	sc-log check t
 }
 
+@test "uploads and expiry alternate if a full archive disk has space for one segment at a time" {
+	mount -t tmpfs -o size=64k tmpfs A 2>/dev/null || skip 'cannot mount'
+	add 1 1
+	add 2 2
+	cat /dev/zero >A/ballast || :
+	for row in 3 4 5; do
+		echo $row | sc-log append -q t
+		sc-seal t --force
+	done
+	sc-seal t --archive A --keep-archive 1K
+	equal "$(sc-catchup A/t --payload)" 5
+	sc-log check t
+}
+
 @test "expiry that cannot finish on a full archive disk is not taken for a loss" {
 	mount -t tmpfs -o size=64k tmpfs A 2>/dev/null || skip 'cannot mount'
 	three
