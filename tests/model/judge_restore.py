@@ -164,6 +164,9 @@ class Restore(Judge, commands=("sc-log restore",)):
         due = left & owed | (self.strangers if result.status in (0, 1) else set())
         if silent := {row for row in due if not names_leftover(result, row)}:
             self.fault("silent", f"did not warn that only the backup has the rows {spans(silent)}")
+        if self.later:  # it continues the archive's log, which may have given up the backup's archive for a new one
+            start = min((row.offset for row in self.archive.rows | self.archive.unreadable), default=0)
+            owed -= {row for row in owed if row.abandoned and row.offset < start}
         log.owed |= owed - left
         if self.later and "did not restore the set-aside messages" in result.stderr:
             log.aside &= self.archive.aside
