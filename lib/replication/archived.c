@@ -3,6 +3,8 @@
  *
  * The leader need not be the node that archives, and may have no access to the archive.
  */
+#include <sys/param.h>
+
 #include "base/file.h"
 #include "log/stored.h"
 #include "replication/replication_internal.h"
@@ -56,8 +58,15 @@ static bool supersedes(const struct sc_archive_record *own, const struct sc_arch
 {
 	if (!own->url[0] || own->pending)
 		return false;
-	return !shared->url[0] || own->epoch > shared->epoch ||
-	       (own->epoch && own->epoch == shared->epoch && !strcmp(own->owner, shared->owner));
+	if (!shared->url[0] || own->epoch > MAX(shared->epoch, shared->seen_epoch))
+		return true;
+	if (shared->epoch)
+		return own->epoch == shared->epoch && !strcmp(own->owner, shared->owner);
+	/*
+	 * An observer's record does not name the owner. That has archived at least as much, unlike a
+	 * replica that has claimed another, empty location in the same epoch.
+	 */
+	return own->epoch && own->epoch == shared->seen_epoch && own->end >= shared->end;
 }
 
 /* TEXT is that of SHARED, before and after. */

@@ -508,3 +508,18 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	seal b --take-over
 	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
 }
+
+@test "the claim of an empty location does not replace the archive that an observer has published" {
+	mkdir other
+	rows 1 3 | lead a --create
+	update b
+	update c
+	sc-seal c/t --archive other
+	seal a
+	seal b
+	sc-log trim b/t --before 4
+	for name in b c b; do update "$name"; done
+	[[ $(sc-catchup b/t | wc -l) == 3 ]]
+	update a
+	[[ $(jq .owner bucket/data/*/archive.json) == "$(jq .owner a/t/archive.json)" ]]
+}
