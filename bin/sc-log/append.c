@@ -187,6 +187,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	rc = sc_intake_run(&appender.log, &in, &result, err);
 	rc = report_end(&in, &result, rc, err);
 out:
-	sc_appender_close(&appender, &in, rc == 0);
+	/* A run that has only set lines aside is complete too. */
+	sc_appender_close(&appender, &in, rc == 0 || rc == sc_code_status(SC_E_PARTIAL));
 	return rc;
 }

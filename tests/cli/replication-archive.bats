@@ -523,3 +523,10 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	update a
 	[[ $(jq .owner bucket/data/*/archive.json) == "$(jq .owner a/t/archive.json)" ]]
 }
+
+@test "a short append maintains the store although it sets a line aside" {
+	rows 1 3 | lead a --create
+	seal a
+	run -1 lead a --keep-store 0s --skip-bad bad <<<'{bad'
+	[[ $(first_in_store) == 4 ]]
+}
