@@ -184,15 +184,17 @@ static int check_in_sync(const struct sc_archive *archive, struct sc_err *err)
 	return SC_E_REFUSED;
 }
 
-/* An object with rows of both histories is not copied, so the log has to supply its own. */
-static int warn_of_split_object(const struct move *m, struct sc_err *err)
+/* An object that may have rows of the other history is not copied, so the log has to supply its own. */
+static int warn_of_uncopied(const struct move *m, uint64_t fork, struct sc_err *err)
 {
+	struct sc_offsets left = { m->end, fork };
 	struct sc_archive_item item;
 
-	if (!m->to->warn || !sc_archive_object_at(m->from, m->end, &item))
+	if (!m->to->warn)
 		return 0;
-	return sc_archive_warn_of_holes(m->to, "moving the archive of",
-					(struct sc_offsets){ item.first, m->end }, err);
+	if (sc_archive_object_at(m->from, m->end, &item))
+		left.first = item.first;
+	return sc_archive_warn_of_holes(m->to, "moving the archive of", left, err);
 }
 
 static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_err *err)
@@ -212,12 +214,12 @@ static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_
 		return rc < 0 ? rc : sc_holdings_refuse_fork(m->from, &fork, err);
 	if (!distrust && fork.offset > fork.log.last_offset && check_in_sync(m->to, err) < 0)
 		return SC_E_REFUSED;
-	m->end = fork.offset ? fork.offset : UINT64_MAX;
+	m->end = fork.offset ? m->from->fork : UINT64_MAX;
 	if (fork.offset)
-		rc = warn_of_split_object(m, err);
+		rc = warn_of_uncopied(m, fork.offset, err);
 	else
 		sc_holdings_warn_if_unmatched(m->from);
-	s->fork = fork.offset;
+	s->fork = m->from->fork;
 	snprintf(s->moved_from, sizeof(s->moved_from), "%s", m->from->url);
 	return rc < 0 || s->dry ? rc : copy_objects(m, err);
 }

@@ -6,6 +6,7 @@
 #include "archive/archive_internal.h"
 #include "archive/outages.h"
 #include "archive/archive_url.h"
+#include "log/hole.h"
 #include "log/times.h"
 
 #define TRIED "cannot use the archive of"
@@ -436,6 +437,20 @@ static bool find_fork_by_time(struct sc_archive *archive, struct sc_fork *ret_fo
 	return true;
 }
 
+/*
+ * Below which offset the archive's rows may replace damaged ones of the log. If those just before FORK are
+ * unreadable, the histories may have parted among them, so only the rows that the log records count.
+ */
+static uint64_t common_end(const struct sc_archive *archive, const struct sc_fork *fork)
+{
+	const uint64_t recorded = MAX(archive->record.end, archive->record.backup_next);
+	const uint64_t known = MAX(recorded, sc_settings_of(archive->log)->floor.offset);
+
+	if (fork->offset > known && sc_hole_end(archive->log, fork->offset - 1))
+		return known;
+	return fork->offset;
+}
+
 int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork,
 			  struct sc_err *err)
 {
@@ -450,7 +465,7 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 			rc = sc_holdings_compare(archive, distrust, ret_fork, err);
 	}
 	if (rc == 0)
-		archive->fork = ret_fork->offset;
+		archive->fork = common_end(archive, ret_fork);
 	return rc;
 }
 

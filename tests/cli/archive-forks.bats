@@ -26,6 +26,33 @@ teardown() { sc_teardown; }
 	has_rows same/t 7
 }
 
+@test "damaged rows just before a fork are taken from the archive only if the copy got them from its owner" {
+	add 1 3
+	mkdir plain
+	cp -a t plain/
+	sc-log backup t appended/t
+	seq 4 6 | sc-log append -q t
+	sc-log backup t unchanged/t
+	sc-seal t --force --archive A
+	add 7 9
+	seq 14 16 | sc-log append -q plain/t
+	seq 14 16 | sc-log append -q appended/t
+	for log in {plain,appended,unchanged}/t; do
+		sc-seal "$log" --force
+		flip "$(segment "$log" 4)"
+	done
+	for log in {plain,appended}/t; do
+		run ! sc-seal "$log" --scrub 0
+		run -65 --separate-stderr sc-catchup "$log"
+		equal "${lines[-1]}" '[3,3]'
+	done
+	has_rows unchanged/t 6
+	mkdir B
+	sc-seal plain/t --archive B --move-archive --accept-loss
+	run -65 --separate-stderr sc-catchup plain/t
+	equal "${lines[-1]}" '[3,3]'
+}
+
 @test "a takeover compares the rows after a damaged frame of the archive" {
 	seq -f '"%01000g"' 3000 | sc-log append -q --create t
 	mkdir other
