@@ -66,7 +66,7 @@ static int compare_range(struct search *s, uint64_t from, uint64_t last, struct 
 		if (!theirs.rows && (rc = sc_archive_reader_next(remote, 0, &theirs, why)) != 1)
 			break;
 		more = local ? 0 : sc_reader_open(s->archive->log, from, &local, why);
-		if (more == 0)
+		if (more >= 0)
 			more = ours.rows ? 1 : sc_reader_next(local, 0, &ours, why);
 		if (!more && s->may_lag)
 			break;
@@ -138,10 +138,22 @@ static int compare_join(struct search *s, const struct sc_archive_item *item, in
 	return chain == SC_CHAIN_BROKEN && is_own(s, item) ? (int)differs(s, item->first) : UNKNOWN;
 }
 
+/* Whether the log has skipped the offset of ITEM's last row, which is then another copy's. */
+static bool ends_in_gap(const struct search *s, const struct sc_archive_item *item)
+{
+	struct sc_log *log = s->archive->log;
+	struct sc_log_point row;
+
+	return sc_log_locate(log, item->last, &row, NULL) >= 0 && row.offset > item->last &&
+	       !sc_hole_end(log, item->last) && item->last >= sc_settings_of(log)->floor.offset;
+}
+
 /* The rest of ITEM cannot be read. As with a missing object, only its offsets are known. */
 static int compare_damaged(struct search *s, const struct sc_archive_item *item)
 {
 	(void)sc_ranges_add(&s->archive->suspects, item->first, item->last + 1, NULL);
+	if (ends_in_gap(s, item))
+		return differs(s, MAX(item->first, s->log.floor));
 	if (item->last < s->log.next_offset || s->may_lag)
 		return UNKNOWN;
 	return differs(s, s->log.next_offset);
@@ -364,6 +376,22 @@ static int search_skip(struct search *s, struct sc_err *err)
 	return 0;
 }
 
+/* A writer would reuse or skip the offsets of another copy's rows, whose listed segments are missing. */
+static void search_missing_end(struct search *s)
+{
+	const struct sc_archive *archive = s->archive;
+	const struct sc_archive_items *unseen = &archive->unseen;
+	const struct sc_archive_item *last = unseen->count ? &unseen->items[unseen->count - 1]
+							   : NULL;
+	/* Other entries are holes or parts of segments, and need not end with a row. */
+	const bool is_last_segment = last && last->bytes && last->last + 1 == archive->listed_next;
+
+	if (archive->listed_next > s->log.next_offset)
+		differs(s, s->log.next_offset);
+	else if (s->distrust && is_last_segment && ends_in_gap(s, last))
+		differs(s, last->last);
+}
+
 /* The offset after the last row below OFFSET that one of ITEMS has, at least LEAST. */
 static uint64_t end_below(const struct sc_archive_item *items, size_t count, uint64_t offset,
 			  uint64_t least)
@@ -407,10 +435,8 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		rc = search_segments(&s, rc == 1, err);
 	if (rc >= 0 && !s.may_lag)
 		rc = search_skip(&s, err);
-	/* A writer would reuse or skip the offsets of later rows whose listed segments are missing. */
-	if (rc >= 0 && sc_archive_is_writer(archive) && !ret_fork->offset &&
-	    archive->listed_next > s.log.next_offset)
-		differs(&s, s.log.next_offset);
+	if (rc >= 0 && sc_archive_is_writer(archive) && !ret_fork->offset)
+		search_missing_end(&s);
 	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);
 	if (rc < 0 || !ret_fork->offset)
 		return rc < 0 ? rc : 0;

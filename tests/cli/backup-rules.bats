@@ -260,3 +260,23 @@ spares_backup() {
 	sc-log trim t --before 6
 	has_rows t 6
 }
+
+# leaves_foreign_object COMMAND...: it harms an object at offsets that a restored log has skipped.
+leaves_foreign_object() {
+	add 1 3
+	sc-log restore other/t --archive A
+	sc-log append other/t <<<4
+	sc-seal t --archive A --take-over
+	add 10 12
+	"$@" "$(segment A/t 4)"
+	run -65 --separate-stderr sc-seal other/t --archive A --take-over --json
+	reported '.why == "diverged" and .first == 4'
+	mkdir NEW
+	follow 'sc-seal other/t'
+	sc-seal other/t --archive NEW --force
+	has_rows NEW/t 4
+}
+
+@test "a damaged object in an offset gap is another copy's" { leaves_foreign_object truncate -s 0; }
+
+@test "a missing object in an offset gap is another copy's" { leaves_foreign_object rm; }

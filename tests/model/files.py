@@ -58,6 +58,9 @@ def identity(path: str) -> object:
 def read(path: str) -> tuple[bytes, bool]:
     """What a file held before any damage, and whether it still does."""
     found = identity(path)
+    if isinstance(found, tuple) and found not in ORIGINALS and path.endswith((".zst", ".blocks")):
+        namesakes = [known for known in ORIGINALS if isinstance(known, tuple) and known[0] == found[0]]
+        found = namesakes[-1] if namesakes else found  # --move-archive copies an emptied object without its time
     if found in ORIGINALS:
         return Path(ORIGINALS[found]).read_bytes(), False
     return found if isinstance(found, bytes) else b"", True
