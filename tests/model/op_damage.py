@@ -194,10 +194,16 @@ def has_trace_of_table(world: World, log: Log) -> bool:
     return in_archive or os.path.exists(f"{log.path}/metadata/version-hint.text")
 
 
+def needs_replication(log: Log, done: Damage) -> bool:
+    """Only the operator knows a store's URL. A record whose key "checksum" is damaged passes for that of an earlier release."""
+    is_shared_record = log.store and done.path == f"{log.path}/archive-shared.json" and done.how == "flipped"
+    return causes.has_wrong_store_url(log) or bool(is_shared_record and b'"checksum"' not in done.identity)
+
+
 def cure_other_file(world: World, log: Log, done: Damage) -> bool:
     if not cure(world, log):
         return False
-    if causes.has_wrong_store_url(log):  # only the operator knows the right one
+    if needs_replication(log, done):
         if run(world, f"sc-log replicate {log.path} --once --store {log.store.url}", insist=True).status:
             return False
     root = log.path if done.path.startswith(f"{log.path}/") else log.archive if causes.owns_archive(world, log) else None
