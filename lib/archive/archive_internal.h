@@ -386,6 +386,8 @@ int sc_archive_blocks_damaged(const struct sc_archive_blocks *blocks, const char
 const char *sc_archive_blocks_name(const struct sc_archive_blocks *blocks);
 
 /* archive_settings.c */
+/* Before the claim of an empty location: writes log.json and its copy, unless the former exists. */
+int sc_archive_create_settings(struct sc_archive *archive, struct sc_err *err);
 /* The stream's id, from log.json. */
 int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err);
 /* Writes the log's settings there, unless they are the same; without WRITE it only compares. They

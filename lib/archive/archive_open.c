@@ -243,6 +243,9 @@ static int claim_empty(struct sc_archive *archive, unsigned how, struct sc_err *
 	if (rc < 0 || sc_archive_is_dry(archive))
 		return rc;
 	rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
+	/* Readers of a log with deleted rows open its archive as soon as the claim records it. */
+	if (rc == 0 && sc_settings_of(archive->log)->floor.rows)
+		rc = sc_archive_create_settings(archive, err);
 	if (rc == 0)
 		rc = sc_archive_take_over(archive, err);
 	return rc == SC_E_BUSY ? sc_archive_fence(archive, err) : rc; /* names the winner */

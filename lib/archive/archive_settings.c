@@ -193,24 +193,37 @@ static int put_file(struct sc_archive *archive, enum sc_archive_file file, struc
 	return rc;
 }
 
-/*
- * The copy comes first, so that an interrupted change is made again. But a copy without a log.json
- * would look like damage.
- */
+/* log.json comes first, because a copy without it would look like damage. */
+static int create_both(struct sc_archive *archive, struct sc_span text, struct sc_err *err)
+{
+	const int rc = put_file(archive, SC_FILE_LOG, text, SC_STORE_ABSENT, err);
+
+	return rc < 0 ? rc : put_file(archive, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
+}
+
+int sc_archive_create_settings(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
+	int rc = make_text(archive, &text, err);
+
+	if (rc == 0)
+		rc = create_both(archive, sc_bytes_span(&text), err);
+	sc_bytes_done(&text);
+	return rc == SC_E_BUSY ? 0 : rc;
+}
+
 static int put_both(struct sc_archive *archive, const struct stored *s, struct sc_span text,
 		    struct sc_err *err)
 {
-	bool exists = s->info.etag[0];
 	int rc = sc_archive_fence(archive, err);
 
-	if (rc == 0 && exists)
-		rc = put_file(archive, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
-	if (rc == 0)
-		rc = put_file(archive, SC_FILE_LOG, text, exists ? s->info.etag : SC_STORE_ABSENT,
-			      err);
-	if (rc == 0 && !exists)
-		rc = put_file(archive, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
-	return rc;
+	if (rc < 0)
+		return rc;
+	if (!s->info.etag[0])
+		return create_both(archive, text, err);
+	/* The copy comes first, so that an interrupted change is made again. */
+	rc = put_file(archive, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
+	return rc < 0 ? rc : put_file(archive, SC_FILE_LOG, text, s->info.etag, err);
 }
 
 /* A change of one tier on a copy makes its limits for the other tier the newest too. */

@@ -358,3 +358,20 @@ hide_fork() {
 	run -0 follow_advice
 	[[ $output != *warning* && $(count) == 200 ]]
 }
+
+@test "a trimmed log stays readable wherever the start of its archive is killed" {
+	seq 6 | sc-log append -q --create base
+	sc-log trim base --before 4
+	for ((n = 1; ; n++)); do
+		rm -rf t ar
+		mkdir ar
+		cp -a base t
+		run env SC_FAIL="sync:$n:0:$PWD:$PWD/fired" LD_PRELOAD="$SC_BUILD/fault/fail.so" \
+			ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" sc-seal t --archive ar
+		((status == 137)) || break
+		[[ $(sc-catchup t --payload) == "$(seq 4 6)" ]]
+		sc-seal t --archive ar --force
+		[[ $(sc-catchup ar/t --payload) == "$(seq 4 6)" ]]
+	done
+	((status == 0 && n > 5))
+}
