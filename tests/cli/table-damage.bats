@@ -174,3 +174,11 @@ make_hole() { # TABLE
 	sc-seal t --table -A a --target 4K
 	table '.local.rows == 300 and .archive.rows == 300'
 }
+
+@test "the archive's table.json gets a checksum again if the key of that is damaged" {
+	fill --table --archive a
+	cp a/t/table.json intact
+	sed -i s/checksum/checjsum/ a/t/table.json
+	sc-seal t --archive a --scrub 0
+	same intact a/t/table.json
+}

@@ -57,6 +57,7 @@ int sc_tables_record_parse(struct sc_span text, const char *stream_id,
 		return 0; /* left by an earlier log in this directory */
 	s.times = sc_json_get_true(&root, "times");
 	s.infer = sc_json_get_true(&root, "infer");
+	s.unchecked = !sc_meta_has_checksum(&root);
 	record->settings = s;
 	parse_summary(&root, "local", &record->local);
 	parse_summary(&root, "archive", &record->archive);

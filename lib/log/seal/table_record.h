@@ -26,6 +26,7 @@ struct sc_tables_settings {
 	char sort_by[SC_TABLES_SORT_SIZE]; /* column names, separated by commas */
 	bool times;               /* the table has streamcast_ts */
 	bool infer;               /* rows without a schema get columns */
+	bool unchecked;           /* they were read from a record without a checksum */
 };
 
 /* Whether tables with these settings can share files. */

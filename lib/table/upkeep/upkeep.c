@@ -243,7 +243,7 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 	} else if (strcmp(ours->build, theirs.build) != 0) {
 		rc = discard(u, side, err);
 		u->record.archive = (struct sc_tables_summary){ .first = 0 };
-	} else if (!strcmp(ours->sort_by, theirs.sort_by) &&
+	} else if (!theirs.unchecked && !strcmp(ours->sort_by, theirs.sort_by) &&
 		   sc_tables_same_columns(ours, &theirs)) {
 		return 0;
 	}
