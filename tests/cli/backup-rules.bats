@@ -280,3 +280,16 @@ leaves_foreign_object() {
 @test "a damaged object in an offset gap is another copy's" { leaves_foreign_object truncate -s 0; }
 
 @test "a missing object in an offset gap is another copy's" { leaves_foreign_object rm; }
+
+@test "a backup does not take a lost first segment for a trimmed one" {
+	three
+	rm "$(segment t 1)" t/index.mdb
+	sc-log backup t bk/t
+	rm -r t
+	sc-log restore t --backup bk/t
+	run -65 --separate-stderr sc-log read t --json
+	reported '[.first, .last] == [1, 1000]'
+	fails_check damage
+	sc-seal t --archive A
+	whole 3000
+}

@@ -108,6 +108,15 @@ static int attempt_verbatim(struct copy *c, struct sc_err *err)
 	return rc < 0 ? rc : sc_build_verbatim(c->build, c->from, &c->state, err);
 }
 
+/* SC_E_NOLOG after a trim, whose segments would look lost in the copy. */
+static int check_floor(const struct copy *c, struct sc_err *err)
+{
+	const int rc = sc_settings_check(c->from, err);
+	const uint64_t floor = MIN(c->from->settings.floor.offset, c->state.next);
+
+	return rc == 0 && floor > c->state.floor ? SC_E_NOLOG : rc;
+}
+
 /* SC_E_NOLOG: a file is gone. */
 static int attempt(struct copy *c, struct sc_err *err)
 {
@@ -122,6 +131,8 @@ static int attempt(struct copy *c, struct sc_err *err)
 	sc_meter_expect(0, c->state.bytes - c->state.floor_bytes);
 	if (rc == 0)
 		rc = sc_log_list_segments(c->from, &segments, &count, err);
+	if (rc == 0)
+		rc = check_floor(c, err);
 	if (rc == 0)
 		rc = copy_journals(c, count ? &segments[count - 1] : NULL, err);
 	while (rc == 0 && count)
@@ -215,8 +226,8 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 	}
 	if (rc < 0)
 		return rc;
-	if (s->floor >= c->build->floor.offset || s->floor_rows == c->build->floor.rows)
-		c->build->floor = (struct sc_floor){ s->floor, s->floor_rows, s->floor_bytes };
+	/* Not the start of the first file: rows that are lost before it must not pass for trimmed. */
+	c->build->floor = (struct sc_floor){ s->floor, s->floor_rows, s->floor_bytes };
 	settings->next = MAX(settings->next, next);
 	settings->backup_next = !next && settings->retention.tiers[SC_RETAIN_LOCAL].recorded
 					? s->next
