@@ -66,12 +66,29 @@ static int open_tables(struct sc_kv *kv, MDB_env *env, bool create)
 	return rc;
 }
 
+/* Pages have no checksums, and LMDB aborts at some damage. No error can reach the caller then. */
+static void explain_abort(MDB_env *env, const char *assertion)
+{
+	char line[2 * PATH_MAX];
+	struct sc_err err;
+
+	(void)assertion; /* LMDB prints it */
+	sc_kv_fail(mdb_env_get_userctx(env), MDB_CORRUPTED, "cannot use", &err);
+	snprintf(err.reason, sizeof(err.reason), "it is probably damaged");
+	sc_err_line(&err, line, sizeof(line));
+	dprintf(STDERR_FILENO, "%s: %s\n", program_invocation_short_name, line);
+}
+
 static int map_file(const struct sc_kv *kv, const struct sc_kv_options *options, unsigned flags,
 		    MDB_env **env)
 {
 	mdb_filehandle_t fd;
 	int rc = mdb_env_create(env);
 
+	if (!rc)
+		rc = mdb_env_set_userctx(*env, (void *)kv);
+	if (!rc)
+		rc = mdb_env_set_assert(*env, explain_abort);
 	if (!rc)
 		rc = mdb_env_set_mapsize(*env, options->size_max);
 	if (!rc)

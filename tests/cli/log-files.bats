@@ -211,3 +211,24 @@ sys.stdout.buffer.write(struct.pack("qqq", int((time.time() + float(sys.argv[1])
 		equal "$(sc-log info --json t | jq .first)" 1001
 	done
 }
+
+@test "an index whose damage makes LMDB abort is named, and reindex cures it" {
+	ulimit -c 0
+	# Every page claims the same number. LMDB notices if that is the one which it allocates next.
+	for number in {2..20}; do
+		rm -rf t
+		seq 3 | sc-log append -q --create t
+		python3 -c 'import mmap, sys
+with open("t/index.mdb", "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
+    size = min(mmap.PAGESIZE, 32768)
+    for at in range(2 * size, len(data), size):
+        data[at] = int(sys.argv[1])' "$number"
+		run sc-log append -q t <<<4
+		[[ $output != *Assertion* ]] || break
+	done
+	[[ $output == *Assertion* ]] || skip 'this LMDB has no assertions'
+	[[ $output == *"index.mdb': it is probably damaged; rebuild it with sc-log reindex"* ]]
+	sc-log reindex t
+	sc-log append -q t <<<5
+	sc-log verify t
+}

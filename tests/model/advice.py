@@ -249,6 +249,8 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
 
 
 def ways_out(r: Refusal) -> list[Way]:
+    if r.result.status < 0 and r.world.incident and r.world.incident.kind == "index":
+        return [Way("after a crash in LMDB, see sc-log(5)", lambda: f"sc-log reindex {r.command.path}", certain=True)]
     ways = []
     for sentence in r.result.error.get("next", "").split("; "):
         if not applies(r, sentence):
