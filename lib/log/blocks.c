@@ -154,11 +154,18 @@ static int compare_segment(struct sc_log *log, uint64_t last, const struct sc_ha
 	return rc;
 }
 
+bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before,
+			      const struct sc_hash *prev)
+{
+	const struct sc_hash genesis = sc_block_genesis(log->settings.stream_id);
+
+	return rows_before && sc_hash_same(prev, &genesis);
+}
+
 /* The log's oldest file names the hash of the block before it. */
 static int compare_start(struct sc_log *log, const struct sc_state *state, uint64_t last,
 			 const struct sc_hash *hash, struct sc_err *err)
 {
-	const struct sc_hash genesis = sc_block_genesis(log->settings.stream_id);
 	struct sc_tier *tier = NULL;
 	struct sc_anchor anchor;
 	struct sc_block block = { .first = 0 };
@@ -184,8 +191,7 @@ static int compare_start(struct sc_log *log, const struct sc_state *state, uint6
 		return rc < 0 ? rc : SC_CHAIN_NO_ROW;
 	if (sc_hash_same(&block.prev, hash))
 		return SC_CHAIN_SAME;
-	/* After the loss of its only file, a log starts the chain again. */
-	if (state->floor_rows && sc_hash_same(&block.prev, &genesis))
+	if (sc_blocks_chain_restarts(log, state->floor_rows, &block.prev))
 		return SC_CHAIN_NO_ROW;
 	return block.first == last + 1 ? SC_CHAIN_BROKEN : SC_CHAIN_NO_ROW;
 }

@@ -102,6 +102,13 @@ static int check_lines(struct verify *v, const struct sc_block *block, const cha
 	return 0;
 }
 
+/* PREV is the hash before the next file. */
+static bool file_follows(const struct verify *v, const struct sc_hash *prev)
+{
+	return sc_hash_same(prev, &v->chain.hash) ||
+	       sc_blocks_chain_restarts(v->log, v->chain.rows, prev);
+}
+
 static int check_anchor(struct verify *v, const struct sc_block *block, const char *data)
 {
 	struct sc_span exts = sc_block_exts(block, data);
@@ -126,7 +133,7 @@ static int check_anchor(struct verify *v, const struct sc_block *block, const ch
 	}
 	if (ext.anchor.rows != v->chain.rows || ext.anchor.bytes != v->chain.bytes)
 		return damaged(v, "the counters do not match the previous journal");
-	if (!sc_hash_same(&block->prev, &v->chain.hash) || block->first < v->chain.next)
+	if (!file_follows(v, &block->prev) || block->first < v->chain.next)
 		return damaged(v, "the chain is broken");
 	v->chain.hash = block->hash;
 	v->chain.commit = block->commit;
@@ -203,7 +210,7 @@ static int check_tie(struct verify *v, const struct sc_tier *tier)
 	if (tie->rows_before > v->chain.rows)
 		return segment_damaged(v, tier, "its counters do not match the preceding data");
 	/* or it was made of files that were read before it was, and of more */
-	if (tie->rows_before == v->chain.rows && !sc_hash_same(&tie->before, &v->chain.hash))
+	if (tie->rows_before == v->chain.rows && !file_follows(v, &tie->before))
 		return segment_damaged(v, tier, "the chain is broken before it");
 	return 0;
 }

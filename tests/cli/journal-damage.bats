@@ -198,3 +198,17 @@ spares_intact_rows() {
 	add 3003 3004 --keep-rows 1
 	equal "$(sc-log info t --json | jq .first)" 3003
 }
+
+@test "a segment can be put back after the anchor that followed it was lost too" {
+	commit 1001
+	sc-seal t --force
+	commit 2001
+	mv "$(segment t 1001)" .
+	flip t/journal/*2001.journal 100
+	run -65 sc-seal t --scrub 0
+	[[ $output == *'put back an intact file'* ]]
+	mv ./*.zst t/sealed
+	sc-seal t --scrub 0
+	rm t/index.*
+	whole 3000
+}
