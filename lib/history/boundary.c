@@ -25,7 +25,7 @@ struct sc_boundary sc_boundary_find(const struct sc_log_state *log, const struct
 
 void sc_boundary_advise(uint64_t seam, struct sc_err *err)
 {
-	if (err && err->first < seam && seam <= err->last)
+	if (err && seam <= err->last)
 		sc_err_next(err,
 			    "replace the file with an intact copy, or continue in the log with "
 			    "--from %llu",

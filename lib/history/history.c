@@ -268,8 +268,12 @@ static int open_archive_reader(struct sc_history *h, struct sc_err *err)
 /* The archive has failed with ERR. That does not matter if only an offset gap is left before the seam. */
 static bool pass_gap(struct sc_history *h, struct sc_err *err)
 {
-	if (!h->log || !sc_survey_is_gap(h->archive, h->log, h->next, h->seam))
+	if (!h->log)
 		return false;
+	if (!sc_survey_is_gap(h->archive, h->log, h->next, h->seam)) {
+		sc_boundary_advise(h->seam, err);
+		return false;
+	}
 	h->next = h->seam;
 	sc_err_clear(err);
 	return true;
@@ -516,8 +520,6 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 			hint_archive(h);
 			if (rc == SC_E_DATA && pass_gap(h, err))
 				rc = 0;
-			if (rc == SC_E_DATA && h->log)
-				sc_boundary_advise(h->seam, err);
 			if (rc == 1 && h->log && ret_run->first >= h->seam) {
 				h->next = h->seam; /* the offsets up to there have no rows */
 				rc = 0;

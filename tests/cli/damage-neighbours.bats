@@ -43,7 +43,17 @@ reads_across_gap() {
 	add 7 9
 	truncate -s 100 "$(segment A/t 7)"
 	run -65 sc-catchup t
+	[[ $output == *'--from 7' ]]
 	run -65 sc-catchup t --from 4
+}
+
+@test "the advice after a missing first object does not skip those of its rows that the log has" {
+	add 1 6
+	add 7 9
+	sc-log trim t --before 4
+	rm "$(segment A/t 1)"
+	run -65 sc-catchup t
+	equal "$(sc-catchup t --payload --from "${output##*--from }")" "$(seq 4 9)"
 }
 
 @test "a loss stays accepted when a missing segment next to it is repaired" {
