@@ -42,18 +42,41 @@ static bool is_replaced(const struct sync *s, const struct sc_side_piece *piece)
 	return piece->until && piece->until <= s->last;
 }
 
+/*
+ * The oldest file whose recovery has begun, or 0. The archive may have some of its rows, and a recovery
+ * skips those only if no other file's lines were added to it.
+ */
+static uint64_t find_interrupted(const struct sync *s)
+{
+	uint64_t file = 0, earliest = UINT64_MAX;
+
+	for (size_t i = 0; i < s->old.count; i++) {
+		const struct sc_side_piece *piece = &s->old.items[i];
+		const uint64_t until = piece->until ? piece->until : UINT64_MAX;
+
+		if (!piece->recovering || is_replaced(s, piece))
+			continue;
+		if (!file || until < earliest) {
+			file = piece->file;
+			earliest = until;
+		}
+	}
+	return file;
+}
+
 /* Adds the messages of former owners to the log. Unreadable pieces stay listed, without a holder. */
 static int adopt(struct sync *s, struct sc_err *err)
 {
 	struct sc_side_merger merger = { .log = s->archive->log };
 	const bool restores = sc_archive_restores(s->archive);
+	/* In a live log, a recovery may be about to delete SC_RECOVERING_FILE. */
+	const uint64_t interrupted = restores ? find_interrupted(s) : 0;
 	int rc = 0;
 
 	for (size_t i = 0; rc >= 0 && i < s->old.count; i++) {
 		const struct sc_side_piece *piece = &s->old.items[i];
-		/* In a live log, a recovery may be about to delete the file of that name. */
-		const char *name = restores && piece->recovering ? SC_RECOVERING_FILE
-								 : SC_REFUSED_FILE;
+		const char *name = interrupted && piece->file == interrupted ? SC_RECOVERING_FILE
+									     : SC_REFUSED_FILE;
 
 		if ((piece->holder == s->holder && !restores) || is_replaced(s, piece))
 			continue;

@@ -282,3 +282,17 @@ restores() {
 	recover t
 	has_rows t 100
 }
+
+@test "a restore does not join a file whose recovery was interrupted with a later one" {
+	add 1 3
+	records 4 5 >interrupted
+	sc-capture -q --log t interrupted
+	mv interrupted t/refused.recovering.jsonl
+	set_aside 6 9
+	upload --force
+	recover t
+	upload
+	sc-log restore -q new/t --archive A
+	recover new/t
+	has_rows new/t 9
+}
