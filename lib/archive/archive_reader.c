@@ -185,6 +185,13 @@ static int check_first_join(struct sc_archive_reader *r, const struct sc_segment
 	return rc;
 }
 
+/* Whether only skipped offsets precede the segment. Row counts cannot show that after an earlier hole. */
+static bool follows_skip(const struct sc_archive_reader *r, const struct sc_segment_info *info)
+{
+	return r->chained && sc_hash_same(&info->tie.before, &r->chain) &&
+	       sc_archive_past(&r->archive->epoch, r->offset) >= info->first;
+}
+
 /* Item I is open as SEGMENT, and nothing of what comes before it is held from r->offset on: is
  * nothing missing? */
 static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_segment *segment,
@@ -195,7 +202,7 @@ static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_s
 	uint64_t shipped;
 	int rc = 0;
 
-	if (items[i].first <= r->offset)
+	if (items[i].first <= r->offset || follows_skip(r, info))
 		return 0;
 	if (i == 0)
 		return check_first_join(r, info, err);

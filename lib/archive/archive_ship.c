@@ -204,6 +204,21 @@ static int ship_piece(struct sc_archive *archive, const struct sc_piece *piece,
 	return 1;
 }
 
+/*
+ * The offset after the pieces that end before JOURNAL, or START if none is that late. The log has lost
+ * their rows, so they must not be replaced by a piece of that journal whose name spans them.
+ */
+static uint64_t pass_earlier_pieces(const struct sc_archive *archive, uint64_t start,
+				    uint64_t journal)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	const size_t earlier = sc_archive_at(ships->items, ships->count, journal);
+
+	if (!earlier || ships->items[earlier - 1].last < start)
+		return start;
+	return sc_archive_shipped_reach(archive, ships->items[earlier - 1].last + 1);
+}
+
 static int ship_from(struct sc_archive *archive, const struct sc_log_state *state, uint64_t start,
 		     const struct sc_archive_options *o, struct sc_err *err)
 {
@@ -213,8 +228,15 @@ static int ship_from(struct sc_archive *archive, const struct sc_log_state *stat
 	if (merge >= state->sealed_next && merge && merge < start)
 		start = merge;
 	while (rc == 1 && start < state->next_offset) {
+		uint64_t later;
+
 		rc = sc_blocks_next(archive->log, start, &archive->piece, err);
-		if (rc == 1)
+		if (rc != 1)
+			break;
+		later = pass_earlier_pieces(archive, start, archive->piece.journal);
+		if (later > start)
+			archive->shipped_next = later;
+		else
 			rc = ship_piece(archive, &archive->piece, o, err);
 		start = archive->shipped_next;
 		if (rc == 1 && o->progress && !o->progress(o->arg, 0, 0))

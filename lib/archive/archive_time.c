@@ -373,11 +373,46 @@ int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct
 	return shipped_row(archive, UINT64_MAX, &offset, ret_rows, err);
 }
 
+/* Whether PIECE begins with an anchor, which has the number of earlier rows. */
+static bool read_anchor(struct sc_archive *archive, const struct sc_archive_item *piece,
+			uint64_t *ret_rows)
+{
+	struct sc_archive_blocks *blocks = NULL;
+	struct sc_span exts = { .len = 0 };
+	struct sc_block block;
+	struct sc_err ignored;
+	struct sc_ext ext;
+	const char *data;
+	bool found;
+
+	if (sc_archive_blocks_open(archive, piece, &blocks, &ignored) == 0 &&
+	    sc_archive_blocks_next(blocks, &block, &data, &ignored) == 1)
+		exts = sc_block_exts(&block, data);
+	found = exts.len && sc_ext_next(&exts, &ext) && ext.kind == SC_EXT_ANCHOR;
+	if (found)
+		*ret_rows = ext.anchor.rows;
+	sc_archive_blocks_close(blocks);
+	return found;
+}
+
+/* The start of the last piece from FROM to below END that begins with an anchor, or 0. */
+static uint64_t find_anchor(struct sc_archive *archive, uint64_t from, uint64_t end,
+			    uint64_t *ret_rows)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	size_t j = sc_archive_at(ships->items, ships->count, end);
+
+	while (j-- > 0 && ships->items[j].first >= from)
+		if (read_anchor(archive, &ships->items[j], ret_rows))
+			return ships->items[j].first;
+	return 0;
+}
+
 int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_t *ret_rows,
 			    struct sc_err *err)
 {
 	struct sc_archive_ends ends = { .rows_after = 0 };
-	uint64_t sealed_next, shipped = 0;
+	uint64_t sealed_next, anchored, shipped = 0;
 	struct sc_archive_item next;
 	size_t i;
 	int rc = sc_archive_widen(archive, offset - 1, err);
@@ -389,10 +424,13 @@ int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_
 	    (i && archive->items[i - 1].folded))
 		return 0;
 	sealed_next = i ? archive->items[i - 1].last + 1 : 0;
-	if (i)
+	/* An anchor also counts any lost rows between the segment and its piece. */
+	anchored = find_anchor(archive, sealed_next, offset, &ends.rows_after);
+	if (i && !anchored)
 		rc = sc_archive_peek(archive, i - 1, &ends, err);
 	if (rc == 0)
-		rc = sc_archive_rows_shipped(archive, sealed_next, offset, &shipped, err);
+		rc = sc_archive_rows_shipped(archive, anchored ? anchored : sealed_next, offset,
+					     &shipped, err);
 	if (rc < 0)
 		return rc;
 	*ret_rows = ends.rows_after + shipped;

@@ -376,3 +376,22 @@ lose_middle() {
 	has_rows NEW/t 1000
 	has_rows t 2000
 }
+
+@test "shipping after a hole keeps the pieces whose rows the log lacks" {
+	add 1 3
+	add 4 6
+	seq 7 9 | sc-log append -q t
+	sc-seal t --archive A --ship
+	rm -r t "$(segment A/t 4)"
+	sc-log restore t --archive A --partial
+	for row in 10 11; do
+		echo "$row" | sc-log append -q t
+		sc-seal t --archive A --ship --accept-loss
+		equal "$(sc-catchup A/t --from 7 --payload)" "$(seq 7 "$row")"
+	done
+	sc-seal t --archive A --force
+	equal "$(sc-catchup A/t --from 7 --payload)" "$(seq 7 11)"
+	sc-seal t --archive A --scrub 0
+	equal "$(sc-catchup t --from 7 --payload)" "$(seq 7 11)"
+	run -65 sc-catchup A/t
+}

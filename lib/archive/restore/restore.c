@@ -139,6 +139,19 @@ static int find_top(struct sc_restore *r, struct sc_err *err)
 	return 0;
 }
 
+/* If an intact piece ends at LAST, the log continues its chain, so that readers get from it to later rows. */
+static int lose_up_to(struct sc_restore *r, uint64_t last, struct sc_err *err)
+{
+	const struct sc_archive_items *ships = &r->archive.ships;
+	const struct sc_archive_item *piece = ships->count ? &ships->items[ships->count - 1] : NULL;
+	struct sc_err ignored;
+	struct sc_hash chain;
+	const bool has_chain = piece && piece->last == last &&
+			       sc_archive_blocks_chain(&r->archive, piece, &chain, &ignored) == 0;
+
+	return sc_build_lose(r->build, r->lost_rows, last, has_chain ? &chain : NULL, err);
+}
+
 /*
  * With --partial, what the archive has or lists after the restored rows becomes a hole of the log. Its
  * objects stay valid, so readers still get the intact ones, and an error for the others.
@@ -162,7 +175,7 @@ static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 		if (b->first >= first && b->next <= next)
 			r->lost_rows -= b->next - b->first;
 	}
-	return r->lost_rows ? sc_build_lose(r->build, r->lost_rows, next - 1, err) : 0;
+	return r->lost_rows ? lose_up_to(r, next - 1, err) : 0;
 }
 
 /* The end of the last segment is where the rest continues. */

@@ -291,8 +291,11 @@ int sc_build_begin(struct sc_build *b, const struct sc_segment_info *last, struc
 	return sc_build_begin_journals(b, last->tie.checkpoint, err);
 }
 
-int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, struct sc_err *err)
+int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, const struct sc_hash *chain,
+		  struct sc_err *err)
 {
+	if (chain)
+		b->state.hash = *chain;
 	b->state.rows += rows;
 	b->state.last = last;
 	b->state.next = last + 1;

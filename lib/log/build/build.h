@@ -43,8 +43,10 @@ bool sc_build_follows(const struct sc_build *b, const struct sc_block *block);
 /* BLOCK follows, and its bytes are at DATA. ORIGIN names it in errors. */
 int sc_build_add_block(struct sc_build *b, const struct sc_block *block, const char *data,
 		       const char *origin, struct sc_err *err);
-/* ROWS rows after the end, up to offset LAST, are lost. Nothing can be added afterwards. */
-int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, struct sc_err *err);
+/* ROWS rows after the end, up to offset LAST, are lost. CHAIN is the hash after them, or NULL if that is
+ * unknown. Nothing can be added afterwards. */
+int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, const struct sc_hash *chain,
+		  struct sc_err *err);
 /* The end so far; *RET_LAST is the last row, or 0. */
 struct sc_log_point sc_build_end(const struct sc_build *b, uint64_t *ret_last);
 
