@@ -569,8 +569,16 @@ static int scan_end(struct scan *s, const uint64_t *names, size_t count)
 	if (is_behind(s))
 		adopt_known(s);
 	if (s->damage.journal)
-		return accept_damage(s, has_checkpoint);
-	return anchored ? 0 : accept_no_journal(s, has_checkpoint);
+		rc = accept_damage(s, has_checkpoint);
+	else
+		rc = anchored ? 0 : accept_no_journal(s, has_checkpoint);
+	if (rc == SC_E_DATA && !has_checkpoint && s->err) {
+		const size_t len = strlen(s->err->reason);
+
+		snprintf(s->err->reason + len, sizeof(s->err->reason) - len,
+			 "; its sources are lost too, so rows sent again would be stored twice");
+	}
+	return rc;
 }
 
 /*

@@ -234,3 +234,15 @@ healed() {
 	run -0 sc-seal t --scrub 0
 	[[ $output != *repaired* ]]
 }
+
+@test "a log that has lost its sources reports the risk of repeated rows before a reindex" {
+	sc-log append --create t --source feed <<<'[1,"a"]'
+	sc-seal t --force
+	sc-log trim t --before 2
+	truncate -s 0 t/journal/*
+	rm t/index.mdb
+	run -65 sc-log append t --source feed <<<'[2,"b"]'
+	[[ $output == *'would be stored twice'*': sc-log reindex t' ]]
+	sc-log reindex t
+	[[ $(sc-log append t --source feed <<<'[2,"b"]') == '[2,"b"]' ]]
+}

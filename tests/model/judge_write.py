@@ -46,6 +46,10 @@ class Reindex(Judge, commands=("sc-log reindex",)):
             lost = damaged - world.archive(log.archive).rows
             log.owed -= lost
             log.archiving.drop(lost, destroyed=True)
+        if result.status == 0 and "sources" in self.causes.all:
+            world.aside_again |= {row for row in log.history if row_id(row.line) in self.local.aside}
+            for row in log.history:
+                row.source_forgotten = True
         super().conclude(result)
 
 
@@ -199,6 +203,7 @@ class Append(Update, commands=("sc-log append",)):
         absent = [line for line in self.command.stdin if row_id(line) not in ids and self.world.sent[row_id(line)] not in sources]
         if absent:
             self.fault("not-done", f"did not store {absent[0]}")
-        sources = [row.source for row in log.history if row.source and row not in log.damaged and not row.abandoned]
+        remembered = [row for row in log.history if not (row in log.damaged or row.abandoned or row.source_forgotten)]
+        sources = [row.source for row in remembered if row.source]
         if twice := [row for row in log.history if sources.count(row.source) > 1]:
             self.fault("repeated", f"left the same source offsets in the rows {spans(twice)}")

@@ -30,6 +30,7 @@ class Row:
     stamp: int  # its append time, unless a log has corrected it
     earliest: int  # the lowest value of the clock or the true time since it was appended
     abandoned: bool = False  # some log gave it up without a copy, on the operator's word
+    source_forgotten: bool = False  # by a reindex, so the source may store it again
     was_damaged: bool = False  # in the file of some log
     destroyed: bool = False  # that was after damage, so it must never pass for an offset gap
 
@@ -228,7 +229,7 @@ class World:
         self.read_only: str | None = None  # a log or archive that is mounted so
         self.capture_failed = False  # on any log, whose copies then report it too
         self.recovered: set[str] = set()  # the ids of messages from a side file, which do not move a resume cursor
-        self.aside_again: set[Row] = set()  # recovered rows whose messages came back from an archive, with a warning
+        self.aside_again: set[Row] = set()  # recovered rows whose messages the operator was advised to delete
         self.s3 = self.s3_stores = self.may_mount = self.may_switch_user = False
         self.repairs = shell.supports("sc-seal", "--scrub")  # earlier releases promise no repair
         self.keeps_aside = shell.supports("sc-log check", "--levels")  # nor a copy of set-aside messages
