@@ -583,7 +583,7 @@ keeps_good_copy() {
 	add 3001 3010
 	rm "$(segment t 1001)"
 	run -1 sc-log reindex t
-	run -65 sc-seal t --archive A --scrub 0
+	sc-seal t --archive A --scrub 0 # the partial restore has accepted the loss
 	cp intact "$file"
 	sc-seal t --archive A --scrub 0
 	has_rows A/t 3010
