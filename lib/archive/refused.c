@@ -313,28 +313,25 @@ static uint64_t side_file_bytes(const struct sc_log *log)
 }
 
 /* A log does not remember each message that it has recovered, so only the operator can rule out repeats. */
-static int warn_of_repeats(const struct sc_archive *archive, struct sc_err *err)
+static void warn_of_repeats(const struct sc_archive *archive)
 {
 	struct sc_err warning;
-	uint64_t recovered = 0;
-	int rc = sc_log_notes(archive->log, find_recovered, &recovered, err);
 
-	if (rc < 0 || !recovered || !archive->warn)
-		return rc;
+	if (!archive->warn)
+		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "added the archive's set-aside messages to",
 		   "an earlier recovery may have stored some of them already");
 	sc_log_err(archive->log, &warning);
-	sc_err_next(&warning,
-		    "delete those lines from its " SC_REFUSED_FILE " before you recover it");
+	sc_err_next(&warning, "delete those lines from its " SC_REFUSED_FILE
+			      ", and from any " SC_RECOVERING_FILE ", before you recover it");
 	archive->warn(&warning);
-	return 0;
 }
 
 /* As adopt, for a log that has a history of its own. */
 static int adopt_unrecovered(struct sync *s, struct sc_err *err)
 {
 	bool has_foreign = false;
-	uint64_t bytes;
+	uint64_t bytes, recovered = 0;
 	int rc = claim_recovered(s, err);
 
 	for (size_t i = 0; i < s->old.count; i++)
@@ -344,7 +341,9 @@ static int adopt_unrecovered(struct sync *s, struct sc_err *err)
 	bytes = side_file_bytes(s->archive->log);
 	rc = adopt(s, err);
 	if (rc == 0 && side_file_bytes(s->archive->log) != bytes)
-		rc = warn_of_repeats(s->archive, err);
+		rc = sc_log_notes(s->archive->log, find_recovered, &recovered, err);
+	if (rc >= 0 && recovered)
+		warn_of_repeats(s->archive);
 	return rc;
 }
 
@@ -446,8 +445,13 @@ static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc
 
 int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_err *err)
 {
+	struct sc_archive_state state;
 	int rc = run(archive, last, false, err);
 
+	/* The rows that a partial restore omits stay readable, and may be those of a recovery. */
+	sc_archive_state(archive, &state);
+	if (rc >= 0 && last < state.last_offset && sc_side_files_stamp(archive->log))
+		warn_of_repeats(archive);
 	return MIN(rc, 0);
 }
 

@@ -296,3 +296,18 @@ restores() {
 	recover new/t
 	has_rows new/t 9
 }
+
+@test "a partial restore warns of messages whose recovered rows it may have omitted" {
+	add 1 3
+	set_aside 7 9
+	add 4 6
+	recover t
+	upload --ship
+	rm -r t "$(segment A/t 4)"
+	run -0 sc-log restore t --archive A --partial
+	[[ $output == *'may have stored some of them already'* ]]
+	sed -i '/"message":[789]/d' t/refused*.jsonl
+	set_aside 10 10
+	recover t
+	equal "$(sc-catchup t --from 7 --payload)" "$(seq 7 10)"
+}
