@@ -21,6 +21,7 @@ class Repairs:
         self.has_other_copy = bool(self.in_log & archive.rows)
         sources = archive.rows if self.usable else set()
         self.curable = self.in_log <= sources and self.in_archive <= (local.sealed | local.journaled if self.owner else set())
+        self.curable &= not (log.store and archive.unreadable - self.in_archive)  # a replica that lags reports those too
 
         # A flipped byte is found for certain only by a full scrub. A watcher need not look again in each round.
         scrubs, looks = command.options.get("--scrub") == "0", not command.has("--watch")
