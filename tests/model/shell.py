@@ -19,6 +19,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent.parent
 BUILD = Path(os.environ.get("SC_BUILD", TESTS.parent / "build")).resolve()
 HANG_S = float(os.environ.get("SC_WAIT_S", "60"))
+PATIENCE_S = 30  # two default leases; the operator then reads the warnings of a command
 
 # Options that are followed by a value.
 VALUED = set(
@@ -192,14 +193,11 @@ class Shell:
         return child
 
     def finish(self, child: subprocess.Popen, stdin: str = "") -> Result:
-        try:
-            out, err = child.communicate(stdin.encode(), timeout=HANG_S)
-        except subprocess.TimeoutExpired:
-            raise hang(child, "end") from None
+        out, err, interrupted = communicate(child, stdin)
         elapsed = time.monotonic() - self.children.pop(child)
         if "--store" in child.args:
             self.pass_time(math.ceil(elapsed))  # SlateDB dates commits by a running clock, for which the next leader would wait
-        return Result(child.returncode, out.decode().splitlines(), err.decode(), elapsed_s=elapsed)
+        return Result(child.returncode, out.decode().splitlines(), err.decode(), killed=interrupted, elapsed_s=elapsed)
 
     def wait_until(self, child: subprocess.Popen, condition: Callable[[], bool], what: str) -> None:
         """It also returns when CHILD ends."""
@@ -221,7 +219,7 @@ class Shell:
         result = self.finish(self.start(command.words(), env), "".join(f"{line}\n" for line in command.stdin))
         if env and os.path.exists("killed"):
             os.unlink("killed")
-            result.killed = True
+            result.killed |= True
         self.note_result(result)
         return result
 
@@ -264,6 +262,26 @@ def hang(child: subprocess.Popen, what: str) -> Fault:
     child.kill()
     last = child.stderr.read(65536) if select.select([child.stderr], [], [], 0)[0] else b""
     return Fault("hang", f"{shlex.join(child.args)} did not {what}; {last.decode()[-500:].strip()}")
+
+
+def waits_for_clock(stderr: bytes) -> bool:
+    """A writer that found the lease held only warns of a commit far in the future, and waits: see CLOCKS in sc-cluster(7)."""
+    marks = (b'"level":"warning"', b"synchronize the clocks")
+    return any(all(mark in line for mark in marks) for line in stderr.splitlines())
+
+
+def communicate(child: subprocess.Popen, stdin: str) -> tuple[bytes, bytes, bool]:
+    """Its output, and whether the operator has interrupted it."""
+    try:
+        return *child.communicate(stdin.encode(), timeout=PATIENCE_S), False
+    except subprocess.TimeoutExpired as waiting:
+        interrupted = waits_for_clock(waiting.stderr or b"")
+    if interrupted:
+        child.terminate()
+    try:
+        return *child.communicate(timeout=HANG_S), interrupted
+    except subprocess.TimeoutExpired:
+        raise hang(child, "end") from None
 
 
 def printf(lines: list[str]) -> str:
