@@ -536,6 +536,8 @@ static int accept_no_journal(struct scan *s, bool has_checkpoint)
 				 journal_size(s->log, s->r->torn) >= SC_JOURNAL_MIN;
 
 	s->r->needs_journal = true;
+	if (was_empty && !has_checkpoint) /* later rows must not get earlier times */
+		state->last_us = s->known.last_us;
 	if ((was_empty && has_checkpoint) || ((was_empty || looks_empty) && s->log->tolerant))
 		return 0;
 	sc_err_set(s->err, SC_E_DATA, "cannot open", "it has no %sjournal%s",

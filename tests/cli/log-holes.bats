@@ -2,6 +2,7 @@
 # shellcheck disable=SC2154 # bats sets variables
 
 load ../lib/common
+load ../interop/clock
 
 setup() { sc_setup; }
 teardown() { sc_teardown; }
@@ -245,4 +246,16 @@ healed() {
 	[[ $output == *'would be stored twice'*': sc-log reindex t' ]]
 	sc-log reindex t
 	[[ $(sc-log append t --source feed <<<'[2,"b"]') == '[2,"b"]' ]]
+}
+
+@test "times do not go back after the loss of an emptied log's only journal" {
+	shift_clock 7200
+	"${with_clock[@]}" sc-log append --create t <<<1
+	before=$(sc-log read t --times | jq '.[1]')
+	sc-seal t --force
+	sc-log trim t --before 2
+	truncate -s 0 t/journal/*
+	sc-log reindex t
+	sc-log append t <<<2
+	[[ $(sc-log read t --times | jq '.[1]') == "$before" ]]
 }
