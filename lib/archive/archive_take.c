@@ -374,6 +374,33 @@ static int settle(struct sc_archive *archive, struct sc_archive_seizure *s, stru
 	return refresh_held(archive, err);
 }
 
+/* Another copy has started this archive without the log's oldest rows, or has given them up. */
+static void warn_of_later_start(const struct sc_archive *archive)
+{
+	const struct sc_archive_record *record = &archive->record;
+	const bool has_expired = record->start < archive->epoch.floor;
+	struct sc_archive_state kept;
+	struct sc_err warning;
+	uint64_t next;
+
+	if (!archive->warn || !record->start || !record->end || has_expired ||
+	    sc_log_store(archive->log))
+		return;
+	sc_archive_state(archive, &kept);
+	next = MIN(kept.first_offset, sc_settings_of(archive->log)->floor.offset);
+	if (archive->unseen.count) /* those are reported as lost */
+		next = MIN(next, archive->unseen.items[0].first);
+	if (next <= record->start)
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "continuing without the oldest rows of",
+		   "'%s' lacks offsets %llu to %llu, which the log had archived", archive->url,
+		   (unsigned long long)record->start, (unsigned long long)next - 1);
+	sc_log_err(archive->log, &warning);
+	sc_err_next(&warning, "if you need them, keep the former archive");
+	sc_err_range(&warning, record->start, next - 1);
+	archive->warn(&warning);
+}
+
 int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
 		     struct sc_archive_seizure *s, struct sc_archive **ret_archive,
 		     struct sc_err *err)
@@ -394,6 +421,8 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 		rc = foresee(archive, s, err);
 	if (rc == 0 && !s->moved_from[0]) /* a move has warned about its source */
 		sc_holdings_warn_if_unmatched(archive);
+	if (rc == 0)
+		warn_of_later_start(archive);
 	if (rc == 0 && !s->dry)
 		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {

@@ -79,3 +79,17 @@ teardown() { sc_teardown; }
 	[[ $output != *repaired* && -s B/t/list.json ]]
 	equal "$(sc-catchup A/t --from 4 --to 6 --payload)" "$(seq 4 6)"
 }
+
+@test "a takeover names the rows that another copy's new archive lacks" {
+	add 1 3
+	add 4 6 --keep-rows 1
+	mkdir other
+	sc-log backup t other/t
+	mv A/t former
+	sc-seal other/t --archive A --new-archive
+	run -0 sc-seal t --archive A --take-over
+	[[ $output == *'lacks offsets 1 to 3, which the log had archived'* ]]
+	has_rows former 6
+	run -0 sc-seal other/t --archive A --take-over
+	[[ $output != *lacks* ]]
+}

@@ -147,6 +147,16 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
 
+    def conclude(self, result: Result) -> None:
+        """A takeover adopts another copy's decision to give the oldest rows up, if it names them."""
+        for warning in result.messages:
+            if warning.get("tried") == "continuing without the oldest rows of":
+                rows = {row for row in self.log.owed if row.abandoned and warning["first"] <= row.offset <= warning["last"]}
+                self.give_up(rows, result)
+                if "lost" in self.causes.binding - causes.of_archive(self.world, self.log, self.archive).binding:
+                    self.causes.binding.remove("lost")
+        super().conclude(result)
+
     def apply_recorded_limits(self) -> None:
         """The command is judged as if it had the log's limits in place of its own, and for last copies also the newest."""
         world, log, given = self.world, self.log, self.command.options
