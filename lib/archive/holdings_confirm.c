@@ -305,8 +305,8 @@ int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fo
 	bool ahead;
 
 	sc_archive_state(archive, &state);
-	last = MAX(state.last_offset + 1, archive->listed_next) -
-	       1; /* its segment may be missing */
+	/* The last listed segment may be missing. */
+	last = MAX(state.last_offset + 1, archive->listed_next) - 1;
 	ahead = last > fork->log.last_offset && !fork->is_foreign;
 	if (fork->offset <= fork->log.last_offset)
 		snprintf(differs, sizeof(differs),
