@@ -11,7 +11,7 @@ import files
 import findings
 from causes import FOREIGN
 from shell import SECOND_USER, Result
-from state import Log, Row, World, leads_to, spans, timeline
+from state import DAY, Log, Row, World, leads_to, spans, timeline
 
 
 @dataclass
@@ -193,7 +193,8 @@ def audit_check(world: World, log: Log) -> None:
         world.fault("check-archive", f"{said} in spite of: {', '.join(sorted(evident))}")
     if log.tip in local.rows and causes.is_future(world, log, log.tip) and not failed:
         world.fault("check-clock", f"{said}, although the last row is in the future")
-    if log.clock.withheld and "clock" not in report.get("failed", ["clock"]):
+    delays_expiry = log.clock.withheld and world.shell.true_time - log.clock.jumped < DAY  # the check fails only for that day
+    if delays_expiry and "clock" not in report.get("failed", ["clock"]):
         world.fault("check-clock", f"{said}, although sc-seal keeps rows because the clock has jumped")
     if log.reported and not failed and (known := log.reported & causes.lost_rows(world, log)):
         world.fault("check-damage", f"{said}, although sc-seal has found that the rows {spans(known)} have no intact copy")
@@ -210,6 +211,9 @@ def audit_check(world: World, log: Log) -> None:
     doubts = doubts or world.incident or archive.stream == log.stream and archive.limits.tiers != local.limits.tiers
     if log.saw_other_limits and files.on_s3(archive.path) and "other retention limits" in said:
         failed = failed and failed - {"archive"}  # the check makes no request, so it cannot see that they have changed
+    missed_takeover = observes and files.on_s3(archive.path) and local.known_epoch < archive.epoch
+    if missed_takeover and "lost" in files.load(f"{log.path}/archive.json") and "the archive has lost rows" in said:
+        failed = failed and failed - {"archive", "lost"}  # nor can it see that the new owner has put them back
     doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again
     if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
         return
