@@ -15,8 +15,11 @@ from state import Archiving, Log, Row, leads_to, spans, timeline
 
 
 def contents(path: str) -> set[tuple[str, bytes]]:
-    """A log's files, without the index: opening the log may rebuild that."""
-    return {(str(file), file.read_bytes()) for file in Path(path).rglob("*") if file.is_file() and file.stem != "index"}
+    """A log's files, without the index and fully trimmed segments: opening the log may rebuild the one and delete the others."""
+    floor = files.LogFiles(path, {}).floor
+    trimmed = {file for file in Path(path).glob("sealed/*.ndjson.zst") if int(re.findall(r"\d+", file.name)[1]) < floor}
+    kept = set(Path(path).rglob("*")) - trimmed
+    return {(str(file), file.read_bytes()) for file in kept if file.is_file() and file.stem != "index"}
 
 
 def names_leftover(result: Result, row: Row) -> bool:
