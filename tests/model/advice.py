@@ -229,6 +229,8 @@ def applies(r: Refusal, sentence: str) -> bool:
 
 
 def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
+    if "see DAMAGE in sc-streams(5)" in text:
+        text = "run sc-log detach on its newest replica, and attach that to a new store"  # as that section advises
     commands = commands_in(r, text)
     if not commands:
         acts = (offer(r) for words, offer in BY_HAND.items() if re.search(words, text))
