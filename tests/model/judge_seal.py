@@ -143,6 +143,8 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.causes.binding |= found.binding
         self.limited = command.has("--keep-rows", "--keep-local")
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
+        given_up = self.damaged & self.log.archiving.accepted - self.archive.rows  # their damaged file blocks retention
+        self.causes.add("unarchived", self.limited and self.path and self.local.damaged and given_up)
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
