@@ -310,6 +310,7 @@ static int open_as(const char *path, enum sc_log_mode mode, bool redo, struct sc
 		return sc_err_nomem(err, "cannot open the log");
 	log_init(log);
 	log->tolerant = mode == SC_LOG_REPAIR;
+	log->accepts_loss = log->tolerant && redo;
 	log->mode = mode == SC_LOG_READ ? SC_LOG_READ : SC_LOG_APPEND;
 	rc = open_log(log, path, redo, err);
 	if (rc < 0) {

@@ -144,6 +144,7 @@ struct sc_log {
 	enum sc_log_mode mode;
 	bool tolerant;            /* go on although rows are missing: trim and reindex, by hand */
 	bool forgave;             /* and they are */
+	bool accepts_loss;        /* reindex: record the missing rows as given up */
 	int dir_fd;               /* for flock */
 	uint64_t folders;         /* how often another one came to PATH: what was open before is not the log's */
 	int64_t looked_us;        /* when it was last compared with what is at PATH */

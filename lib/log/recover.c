@@ -57,7 +57,7 @@ static int note_hole(struct scan *s, uint64_t from, uint64_t to)
 	from = MAX(from, s->r->state.floor_rows);
 	if (from >= to)
 		return 0;
-	if (sc_log_forgives(s->log))
+	if (s->log->accepts_loss && sc_log_forgives(s->log))
 		return sc_pair_list_add(&s->holes, from, to, s->err);
 	for (size_t i = 0; rc == 0 && i < old->count; i++)
 		if (MAX(from, old->items[i][0]) < MIN(to, old->items[i][1]))

@@ -259,3 +259,20 @@ healed() {
 	sc-log append t <<<2
 	[[ $(sc-log read t --times | jq '.[1]') == "$before" ]]
 }
+
+@test "a trim that rebuilds the index does not accept the loss of later rows" {
+	for file in 'sealed/*201-*' 'journal/*401.journal'; do
+		rm -rf t
+		segments
+		add 401 410
+		find t -path "t/$file" -delete
+		reboot
+		sc-log trim t --before 101
+		[[ $(jq .holes t/log.json) == null ]]
+		run -2 sc-log check t
+		run -65 sc-log read t
+		run -65 sc-seal t --scrub 0
+		sc-seal t --accept-loss
+		sc-log check t
+	done
+}
