@@ -343,10 +343,19 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 	if (first >= end || strcmp(archive->epoch.owner, archive->record.owner) != 0)
 		first = MAX(state.last_offset + 1, state.first_offset);
 	first = MAX(first, archive->listed_next);
+	/* The state omits damaged segments, but they still show where the archive begins. */
+	if (archive->damaged.count && archive->unseen.count &&
+	    archive->unseen.items[0].first == archive->record.start)
+		first = MAX(first, archive->record.start);
 	if (first >= end)
 		return 0;
 	rc = archive->listed_next > state.next_offset ? 0
 						      : sc_archive_count_rows(archive, &rows, err);
+	if (rc == SC_E_DATA) { /* the last object is damaged, which counts like a missing one */
+		sc_err_clear(err);
+		rows = 0;
+		rc = 0;
+	}
 	*ret_item = (struct sc_archive_item){
 		.first = first, .last = end - 1, .epoch = sc_archive_tag(archive), .unseen = true
 	};

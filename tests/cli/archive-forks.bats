@@ -93,3 +93,31 @@ teardown() { sc_teardown; }
 	run -0 sc-seal other/t --archive A --take-over
 	[[ $output != *lacks* ]]
 }
+
+@test "a move after a fork repairs the only segment of an archive that began late" {
+	add 1 3
+	add 4 6 --keep-rows 1
+	mv A/t former
+	sc-seal t --archive A --new-archive
+	sc-log restore other/t --archive A
+	seq 17 19 | sc-log append -q other/t
+	sc-seal other/t --force --archive A
+	flip A/t/sealed/*04-*06.*
+	mkdir B
+	sc-seal t --archive B --move-archive
+	equal "$(sc-catchup B/t --payload)" "$(seq 4 6)"
+}
+
+@test "an older archive whose last index is damaged can be taken over with its loss" {
+	add 1 3
+	cp -a A/t older
+	add 4 6
+	add 7 9 --keep-rows 1
+	rm -r A/t
+	mv older A/t
+	truncate -s -1 "$(segment A/t 1)"
+	run -65 sc-seal t --archive A --take-over
+	[[ $output == *'lacks offsets 4 to 6'*--accept-loss* ]]
+	sc-seal t --archive A --take-over --accept-loss
+	equal "$(sc-catchup A/t --from 7 --payload)" "$(seq 7 9)"
+}
