@@ -373,7 +373,7 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return second.kind != first.kind  # the archive has changed as advised, and only the expiry after that is refused
     if why in FOREIGN and could_not_see_archive(first) and JUSTIFIED_BY[why] & archive_causes(second):
         return second.kind != first.kind
-    if why == "diverged" and second.command.name == "sc-log replicate" and first.kind[1] == "outdated_limits":
+    if why == "diverged" and second.command.name == "sc-log replicate" and first.kind[1] in ("outdated_limits", "ahead"):
         return True  # only replication compares a replica's history with its store's
     if why == "retired" and second.command.has("--pairs"):
         return True  # the restored log is retired, and only the operator can decide to revive it

@@ -157,7 +157,19 @@ class Seal(Deleting, commands=("sc-seal",)):
                 self.give_up(rows, result)
                 if "lost" in self.causes.binding - causes.of_archive(self.world, self.log, self.archive).binding:
                     self.causes.binding.remove("lost")
+        if result.status == 0 and "lost" in self.causes.binding and (released := self.released_rows()):
+            self.log.owed -= released
+            if all(map(self.archive.covers, self.log.owed - self.local.rows)):
+                self.causes.binding.remove("lost")
         super().conclude(result)
+
+    def released_rows(self) -> set[Row]:
+        """Missing rows that this run has expired, or that another replica left behind when it started this archive."""
+        log, floor = self.log, self.world.archive(self.path).floor
+        rows = {row for row in self.archive.absent if row.offset < floor and self.within_archive_limit(row, last_copy=True)}
+        if log.store and self.path != log.archive:
+            rows |= log.archiving.accepted & self.world.archive(log.archive).rows - self.archive.rows
+        return rows - self.local.rows
 
     def apply_recorded_limits(self) -> None:
         """The command is judged as if it had the log's limits in place of its own, and for last copies also the newest."""
@@ -297,7 +309,10 @@ class Seal(Deleting, commands=("sc-seal",)):
         if local.skipped_to > self.local.skipped_to:
             if self.has_unused_restore() and not moved and not world.incident:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
+            # --accept-loss skips only the log's own lost rows, so an older copy still reuses the offsets after them.
+            still_reuses = bool(log.may_reuse and log.tip and local.skipped_to <= log.tip.offset + 1)
             world.skipped(log, self.local, self.archive)
+            log.may_reuse |= still_reuses
 
     def has_unused_restore(self) -> bool:
         """A restore has taken the archive, which still ends where that skipped offsets. After lost rows, nothing shows this."""
