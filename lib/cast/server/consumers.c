@@ -241,7 +241,7 @@ static void note_failed_start(struct sc_host *host, const struct sc_progress_rep
 void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 {
 	struct sc_progress_report report;
-	bool newly_set_aside;
+	bool newly_set_aside, was_overtaken;
 
 	if (!sc_progress_parse(text, &report))
 		return;
@@ -259,7 +259,9 @@ void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 	newly_set_aside = report.set_aside && report.set_aside != v->consumer->set_aside;
 	v->consumer->set_aside = report.set_aside;
 	/* The final report has a connection of its own, so it can overtake earlier ones. */
-	if (report.run.started_us != v->consumer->run.started_us || !v->consumer->run.end)
+	was_overtaken = report.run.started_us == v->consumer->run.started_us &&
+			v->consumer->run.end && !report.run.end;
+	if (!was_overtaken)
 		v->consumer->run = report.run;
 	if (newly_set_aside || v->consumer->hold_fd < 0 || report.run.end)
 		save(v->host, v->consumer, newly_set_aside);
