@@ -226,7 +226,7 @@ segments() {
 	fill 1 10
 	wait_for table '.archive.rows == 10'
 	fill 11 20
-	wait_for table '.archive.rows == 20'
+	wait_for table '.archive.rows == 20 and .local.rows == 20'
 	stop watch
 	[[ $ended -eq 0 && ! -s watch.err ]]
 	: >s3.log
