@@ -75,7 +75,18 @@ async function live(mode, contentType) {
 	const caughtUp = new Promise((resolve) => {
 		first = resolve
 	})
-	const seen = (n) => n >= 100 && first()
+	let last
+	const delivered = new Promise((resolve) => {
+		last = resolve
+	})
+	const seen = (n) => {
+		if (n >= 100) {
+			first()
+		}
+		if (n >= rows.length) {
+			last()
+		}
+	}
 	if (json) {
 		res.subscribeJson(async (batch) => {
 			got.push(...batch.items)
@@ -101,6 +112,8 @@ async function live(mode, contentType) {
 	await within(20000, "closed", producer.close())
 	assert.deepEqual(errors, [])
 	await within(20000, "the end of the stream", res.closed)
+	// The client reads ahead, so it can report the end before the subscriber has the last response.
+	await within(20000, "all is delivered", delivered)
 	assert.deepEqual(json ? got : text.trimEnd().split("\n").map((line) => JSON.parse(line)), rows)
 }
 
