@@ -123,7 +123,7 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	wait_for eval 'get metrics | grep -x "sc_logs_unavailable 1"'
 	url=http://127.0.0.1:$(head -n 1 feed.out) service '-n 1' new
 	wait_for eval 'get metrics | grep -x "sc_logs_unavailable 0"'
-	rm -r data/new
+	mv data/new removed # the server may still create files in it, which would fail rm
 
 	run -64 service --mistyped
 	touch -d '1 minute ago' data/t/.status/service
