@@ -212,3 +212,24 @@ spares_intact_rows() {
 	rm t/index.*
 	whole 3000
 }
+
+@test "the first journal after a restore is repaired without its anchor" {
+	for step in info reindex; do
+		rm -rf gap gaps
+		mkdir gaps
+		sc-log append --create gap <<<1
+		sc-seal gap --force --archive gaps
+		rm -r gap
+		sc-log restore gap --archive gaps
+		offset=$(seq 2 4 | sc-log append gap | jq -s '.[0][0]')
+		sc-seal gap --ship --archive gaps
+		sc-log read gap >rows
+		truncate -s 0 gap/journal/*"$offset.journal"
+		run sc-log "$step" gap
+		sc-seal gap --scrub 0 --archive gaps
+		sc-log reindex gap
+		sc-log read gap | cmp - rows
+		sc-log verify gap
+		sc-log check gap
+	done
+}

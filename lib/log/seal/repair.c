@@ -12,7 +12,8 @@
 /* A file, or a hole where files should be. */
 struct target {
 	struct sc_rewrite range;
-	uint64_t journal; /* for SC_REWRITE_JOURNALS */
+	uint64_t journal;      /* for SC_REWRITE_JOURNALS */
+	uint64_t next_journal; /* the one that directly follows a hole, or 0 */
 	uint64_t bytes;
 };
 
@@ -98,6 +99,7 @@ static int verify_spot(struct sc_log *log, const struct sc_state *state, uint64_
 		t->range = (struct sc_rewrite){ .kind = SC_REWRITE_HOLE,
 						.first = loss.from.offset,
 						.end = loss.to };
+		t->next_journal = spot->sealed ? 0 : spot->place.journal;
 		return sc_hole_error(log, loss.from.offset, loss.to.offset, err);
 	}
 	if (rc == 0)
@@ -165,21 +167,6 @@ static int repair_journal(struct sc_seal *seal, const struct target *t,
 	if (err)
 		*err = why;
 	return rc;
-}
-
-int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair_source *source,
-		   const struct sc_seal_options *options, struct sc_err *err)
-{
-	struct target t = { .bytes = 0 };
-	int rc = verify(seal->log, offset, &t, err);
-
-	if (rc != SC_E_DATA || seal->dry || !t.range.first)
-		return MIN(rc, 0);
-	if (t.journal)
-		return repair_journal(seal, &t, source, options, err);
-	t.range.source = source;
-	rc = sc_rewrite(seal, &t.range, options, err);
-	return rc == 1 ? sc_seal_sweep(seal, err) : sc_log_or_gone(seal->log, rc, err);
 }
 
 int sc_repair_cut_trimmed(struct sc_seal *seal, const struct sc_seal_options *options,
@@ -305,4 +292,59 @@ int sc_repair_journals(struct sc_seal *seal, uint64_t damaged,
 	if (rc == 1 && (rc = remove_journals(seal, start.journal, range.end.offset, err)) == 0)
 		return 1;
 	return rc == SC_E_NOLOG ? sc_log_gone(seal->log, err) : rc; /* or trimmed meanwhile */
+}
+
+/*
+ * If the journal after HOLE has lost its anchor, only the total of their rows is known, and the hole
+ * may be a mere offset gap. This replaces both together. 1; 0: that is not possible.
+ */
+static int repair_hole_with_journal(struct sc_seal *seal, const struct target *hole,
+				    const struct sc_seal_options *o, struct sc_err *err)
+{
+	const uint64_t journal = hole->next_journal;
+	struct sc_rewrite range = { .kind = SC_REWRITE_JOURNALS,
+				    .source = hole->range.source,
+				    .is_strict = true };
+	struct sc_state state;
+	struct sc_place start;
+	int rc = sc_find_anchor(seal->log, journal, &start, NULL, NULL);
+
+	if (rc != SC_E_DATA && rc != SC_E_NOLOG)
+		return 0;
+	rc = sc_index_now(seal->log, &state, err);
+	if (rc < 0)
+		return rc;
+	range.first = MAX(state.sealed_next, state.floor);
+	if (range.first > hole->range.first &&
+	    sc_hole_read(seal->log, hole->range.first, range.first, NULL) < 0)
+		return 0; /* rows before a part that was just repaired remain lost */
+	rc = find_anchor_after(seal, journal, 0, &range.end, err);
+	if (rc == 1)
+		rc = sc_rewrite(seal, &range, o, err);
+	if (rc == 1 && (rc = remove_journals(seal, journal, range.end.offset, err)) == 0)
+		return 1;
+	return rc == SC_E_DATA ? 0 : rc;
+}
+
+int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair_source *source,
+		   const struct sc_seal_options *options, struct sc_err *err)
+{
+	struct target t = { .bytes = 0 };
+	int rc = verify(seal->log, offset, &t, err);
+
+	if (rc != SC_E_DATA || seal->dry || !t.range.first)
+		return MIN(rc, 0);
+	if (t.journal)
+		return repair_journal(seal, &t, source, options, err);
+	t.range.source = source;
+	rc = sc_rewrite(seal, &t.range, options, err);
+	if (rc == SC_E_DATA && source && t.next_journal) {
+		struct sc_err why;
+		const int joint = repair_hole_with_journal(seal, &t, options, &why);
+
+		if (joint < 0 && err)
+			*err = why;
+		rc = joint ? joint : rc;
+	}
+	return rc == 1 ? sc_seal_sweep(seal, err) : sc_log_or_gone(seal->log, rc, err);
 }

@@ -577,7 +577,7 @@ static int begin(struct rewrite *w)
 		w->at.rows = previous.rows_before + previous.rows;
 		w->at.bytes = previous.bytes_before + previous.bytes;
 	}
-	w->gives_up = w->range->kind == SC_REWRITE_JOURNALS &&
+	w->gives_up = w->range->kind == SC_REWRITE_JOURNALS && !w->range->is_strict &&
 		      (w->range->resumes ||
 		       sc_hole_overlaps(w->log, w->at.rows, w->range->end.rows));
 	w->has_rows = true;

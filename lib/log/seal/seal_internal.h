@@ -48,6 +48,7 @@ struct sc_rewrite {
 	struct sc_log_point end;
 	const struct sc_repair_source *source; /* for rows that cannot be read; may be NULL */
 	bool resumes;             /* its first journal is partly sealed */
+	bool is_strict;           /* it fails at lost rows, even if reindex has accepted some */
 };
 /* 1; 0: stopped, or trimmed meanwhile. */
 int sc_rewrite(struct sc_seal *seal, const struct sc_rewrite *range, const struct sc_seal_options *o,
