@@ -100,6 +100,25 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 				sc_say_warning, err);
 }
 
+/* A trim also opens a log that other programs refuse until reindex. That ends the refusal, so it warns. */
+static int open_for_trim(const char *path, struct sc_log **ret_log, struct sc_err *err)
+{
+	struct sc_err refusal;
+	int rc = sc_log_open(path, SC_LOG_APPEND, ret_log, err);
+
+	if (rc != SC_E_DATA)
+		return rc;
+	refusal = *err;
+	rc = sc_log_open(path, SC_LOG_REPAIR, ret_log, err);
+	if (rc == 0)
+		sc_say(SC_WARNING,
+		       "continuing in spite of damage to '%s': %s; to check the remaining rows, "
+		       "run: "
+		       "sc-log verify %s",
+		       refusal.object, refusal.reason, SC_WORD(path));
+	return rc;
+}
+
 int run_trim(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct trim_opts *o = given;
@@ -109,7 +128,7 @@ int run_trim(const void *given, char *const *operands, struct sc_err *err)
 	if (!o->before_given)
 		return sc_err_set(err, SC_E_USAGE, "cannot trim", "--before N is missing");
 	sc_meter_begin("trim", &o->common);
-	rc = sc_log_open(operands[0], SC_LOG_REPAIR, &log, err);
+	rc = open_for_trim(operands[0], &log, err);
 	if (rc == 0)
 		rc = sc_holdings_trim(log, o->before, o->drop_unarchived, sc_say_warning, err);
 	sc_log_close(log);

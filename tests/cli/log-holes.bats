@@ -276,3 +276,14 @@ healed() {
 		sc-log check t
 	done
 }
+
+@test "a trim warns if it makes a log forget its sources" {
+	sc-log append --create t --source feed <<<'[1,"a"]'
+	sc-seal t --force
+	sc-log trim t --before 2
+	truncate -s 0 t/journal/*
+	reboot
+	run -0 sc-log trim t --before 2
+	[[ $output == *'would be stored twice'*'run: sc-log verify t' ]]
+	sc-log verify t
+}
