@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/hex.h"
 #include "archive/restore/restore.h"
+#include "log/seal/damage.h"
 #include "log/seal/seal.h"
 #include "sc-log.h"
 
@@ -143,11 +144,25 @@ static void report_limits(const struct sc_restore_report *r)
 	       r->limits == SC_LIMITS_OF_ARCHIVE ? "archive" : "backup", local, archive);
 }
 
+/* The restore has succeeded all the same, and sc-seal may find the rows in the archive. */
+static void warn_of_holes(const char *path)
+{
+	struct sc_log *log = NULL;
+	struct sc_err hole, ignored;
+
+	if (sc_log_open(path, SC_LOG_READ, &log, &ignored) == 0 &&
+	    sc_damage_check_holes(log, &hole, &ignored) == 1)
+		sc_say_warning(&hole);
+	sc_log_close(log);
+}
+
 /* Returns the exit status. */
 static int report_leftovers(const struct sc_restore_report *r, const char *path)
 {
 	struct sc_err warning;
 
+	if (r->from_backup)
+		warn_of_holes(path);
 	if (r->reverted)
 		sc_say(SC_WARNING, "the log was migrated or retired after the backup; to keep that "
 				   "change, repeat it");
@@ -171,16 +186,30 @@ static int report_leftovers(const struct sc_restore_report *r, const char *path)
 	return sc_code_status(SC_E_PARTIAL);
 }
 
+static int report_incomplete(const char *path, const struct sc_err *hole, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_PARTIAL, "copied only part of", "%s", hole->reason);
+	sc_err_on(err, "log", path);
+	sc_err_range(err, hole->first, hole->last);
+	sc_err_cause(err, SC_CAUSE_DAMAGED);
+	return sc_err_next(err, "before the next backup, run: sc-seal %s --scrub 0", SC_WORD(path));
+}
+
 int run_backup(const void *given, char *const *operands, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
+	struct sc_err hole;
+	bool has_hole;
 	int rc = sc_log_open(operands[0], SC_LOG_READ, &log, err);
 
 	sc_meter_begin("backup", given);
-	if (rc == 0)
+	if (rc == 0) /* a rebuilt index omits lost files, so the copy would not miss them */
+		rc = sc_damage_check_holes(log, &hole, err);
+	has_hole = rc == 1;
+	if (rc >= 0)
 		rc = sc_log_backup(log, operands[1], err);
 	sc_log_close(log);
-	return rc;
+	return rc == 0 && has_hole ? report_incomplete(operands[0], &hole, err) : rc;
 }
 
 /* After any other failure than absence, the restore reports it. */

@@ -284,12 +284,27 @@ leaves_foreign_object() {
 @test "a backup does not take a lost first segment for a trimmed one" {
 	three
 	rm "$(segment t 1)" t/index.mdb
-	sc-log backup t bk/t
+	run -1 sc-log backup t bk/t
 	rm -r t
-	sc-log restore t --backup bk/t
+	run -0 sc-log restore t --backup bk/t
+	[[ $output == *'offsets 1 to 1000 is damaged or missing'* ]]
 	run -65 --separate-stderr sc-log read t --json
 	reported '[.first, .last] == [1, 1000]'
 	fails_check damage
 	sc-seal t --archive A
 	whole 3000
+}
+
+@test "a backup reports the lost files that a rebuilt index omits, and copies the rest" {
+	three
+	for first in 1001 2001; do
+		truncate -s 50 "$(segment t $first)"
+		rm t/index.mdb
+		run -1 --separate-stderr sc-log backup t part$first/t --json
+		reported ".first == $first and .last == $first + 999"
+		sc-log read part$first/t --to $((first - 1)) --payload | cmp - <(seq $((first - 1)))
+		follow sc-seal
+		sc-log backup t whole$first/t
+		sc-log read whole$first/t --payload | cmp - <(seq 3000)
+	done
 }

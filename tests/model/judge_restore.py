@@ -37,7 +37,10 @@ class Backup(Judge, commands=("sc-log backup",)):
         self.causes.add("damaged", causes.is_damaged(self.world, self.log))
 
     def after(self, result: Result) -> None:
-        if result.status == 0:
+        lost = causes.lost_rows(self.world, self.log) & causes.damaged_rows(self.world, self.log)
+        if result.status == 0 and (missing := lost - self.log.flipped - self.log.reindexed):
+            self.fault("silent", f"did not report that the rows {spans(missing)} are missing")
+        if result.status in (0, 1):
             path = os.path.relpath(self.command.operands[1])
             self.world.backups[path] = self.log.copied_to(path)
             self.world.backups[path].forget_state()

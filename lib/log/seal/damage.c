@@ -247,3 +247,20 @@ int sc_damage_check(struct sc_log *log, bool look, struct sc_err *ret_problem, s
 	sc_damage_done(&damage);
 	return rc;
 }
+
+int sc_damage_check_holes(struct sc_log *log, struct sc_err *ret_problem, struct sc_err *err)
+{
+	struct sc_damage damage = { .hash = 0 };
+	struct sc_ranges *holes = &damage.found[SC_RETAIN_LOCAL];
+	int rc = sc_damage_read(log, &damage, err);
+
+	holes->count = 0;
+	if (rc == 0)
+		rc = add_holes(log, &damage, err);
+	if (rc == 0 && holes->count) {
+		describe(log, SC_RETAIN_LOCAL, holes, ret_problem);
+		rc = 1;
+	}
+	sc_damage_done(&damage);
+	return rc;
+}

@@ -47,5 +47,7 @@ bool sc_damage_caused(const struct sc_err *err);
  * missing files, at the cost of a stat call for each.
  */
 int sc_damage_check(struct sc_log *log, bool look, struct sc_err *ret_problem, struct sc_err *err);
+/* The same, but only for holes (log/hole.h), and not for findings that may be out of date. */
+int sc_damage_check_holes(struct sc_log *log, struct sc_err *ret_problem, struct sc_err *err);
 
 #endif
