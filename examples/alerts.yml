@@ -207,6 +207,13 @@ groups:
           summary: "The archive of {{ $labels.stream }} is missing, was replaced or has lost rows"
           description: Run sc-log check on the log, and read the error output of sc-seal.
 
+      - alert: ScArchiveIncomplete
+        expr: sc_stream:problem{kind="lost", severity="warning"}
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.stream }} lacks rows, and no record says why"
+          description: sc-log info lists their offsets. Put them back, or run sc-seal --accept-loss on the log.
+
       - alert: ScDamaged
         expr: sc_stream_damaged == 1 or sc_seal_damaged == 1
         for: 1m

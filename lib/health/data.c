@@ -4,6 +4,7 @@
 
 #include "health/exam_internal.h"
 #include "log/reader.h"
+#include "log/report/losses.h"
 #include "log/seal/damage.h"
 
 #define LOSS_REMEDY "; put them back, or run: sc-seal %s --accept-loss"
@@ -72,9 +73,31 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 	return 0;
 }
 
+/* Only a warning, because earlier releases kept no record of rows that were given up on purpose. */
+static void examine_unexplained_holes(struct sc_exam *e)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	const struct sc_ranges *holes = &losses.rows[SC_LOSS_UNEXPLAINED];
+	struct sc_err ignored; /* sc_exam_records reports a record that cannot be read */
+	const int rc = sc_losses_read(e->log, &losses, &ignored);
+
+	e->short_of_memory |= rc == SC_E_NOMEM;
+	if (rc == 0 && holes->count)
+		sc_exam_add(e, SC_FOUND_UNEXPLAINED_HOLE,
+			    "the archive lacks the rows at offsets %" PRIu64 " to %" PRIu64
+			    "%s, and no record says why" LOSS_REMEDY,
+			    holes->items[0].first, holes->items[0].next - 1,
+			    holes->count > 1 ? ", among others" : "", SC_WORD(e->path));
+	sc_losses_done(&losses);
+}
+
 int sc_exam_data(struct sc_exam *e, struct sc_err *err)
 {
 	int rc = examine_files(e, err);
 
-	return rc < 0 ? rc : examine_archive(e, err);
+	if (rc == 0)
+		rc = examine_archive(e, err);
+	if (rc == 0 && e->o->look && e->h->archive.has_archive)
+		examine_unexplained_holes(e);
+	return rc;
 }

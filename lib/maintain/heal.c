@@ -429,6 +429,19 @@ static int repair_table_record(struct sc_round *r, struct sc_archive *archive, s
 	return MIN(rc, 0);
 }
 
+/* A log that does not own its archive makes no survey of it, but must be able to accept these too. */
+static int accept_unexplained(const struct sc_log *log, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	const struct sc_ranges *holes = &losses.rows[SC_LOSS_UNEXPLAINED];
+	int rc = sc_losses_read(log, &losses, err);
+
+	for (size_t i = 0; rc == 0 && i < holes->count; i++)
+		rc = sc_losses_record(log, holes->items[i], SC_LOSS_ACCEPTED, err);
+	sc_losses_done(&losses);
+	return rc;
+}
+
 int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -443,6 +456,8 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 		rc = sc_archive_verify_settings(archive, err);
 	if (r->shared && (r->o->scrub_ms == 0 || found->count))
 		rc = sc_archive_losses_learn(archive, err);
+	if (rc >= 0 && sc_round_accepts_loss(r))
+		rc = accept_unexplained(r->target->log, err);
 	if (rc >= 0 && r->o->scrub_ms == 0)
 		rc = repair_table_record(r, archive, err);
 	if (rc >= 0 && may_have_news(r))

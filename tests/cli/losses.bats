@@ -18,6 +18,12 @@ verifies() { # PLACE ROWS: apart from accepted losses
 	reported '.why == "gap"'
 }
 
+warns_of_hole() { # LOG
+	sc-log check "$1"
+	run -1 sc-log check "$1" --levels
+	[[ $output == *"offsets 1001 to 2000, and no record says why; put them back, or run: sc-seal $1 --accept-loss"* ]]
+}
+
 lose_middle() {
 	three
 	sc-seal t --keep-rows 1
@@ -133,6 +139,10 @@ lose_middle() {
 	rm {t,A/t}/outages.*
 	sc-seal t --scrub 0
 	lists '1001-2000 unexplained'
+	warns_of_hole t
+	mv ./*.zst A/t/sealed
+	sc-seal t -A A
+	sc-log check t --levels
 }
 
 @test "a routine run finds the oldest segment of a large archive when it is put back" {
@@ -329,6 +339,12 @@ lose_middle() {
 	lists '1001-2000 unexplained' copy/t
 	sc-log restore t -A A --partial
 	lists '1001-2000 unexplained'
+	for log in copy/t t; do
+		warns_of_hole $log
+		sc-seal $log --accept-loss
+		lists '1001-2000 accepted' $log
+		sc-log check $log --levels
+	done
 }
 
 @test "given-up rows are not recovered by a file that only spans their offsets" {

@@ -157,6 +157,23 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	fires ScConsumerFailing=critical
 }
 
+@test "a hole in the archive that no record explains" {
+	for _ in 1 2 3; do
+		add 1
+		sc-seal data/t --force --archive backup --keep-rows 1
+	done
+	rm backup/t/sealed/*03-*
+	sc-seal data/t --accept-loss
+	rm {data,backup}/t/outages.*
+	serve server data/t
+	keep healthy 'sc_stream_health.* 0$'
+	stop server
+	sc-seal data/t --scrub 0
+	serve server data/t
+	keep failing 'sc_stream_health.* 1$'
+	fires ScArchiveIncomplete=warning
+}
+
 @test "files that cannot be examined" {
 	sc-seal data/t --force --archive backup
 	serve server data/t
