@@ -2,7 +2,7 @@
 
 The advice is the member `next` of the error. Its alternatives are separated by "; " or ", or ". One is chosen at random:
 
-    run: COMMAND          the rest, as written; it may have && and |
+    ...: COMMAND          the rest, as written; it may have && and |
     add --OPTION          the refused command, with that option
     ... sc-seal --OPTION  a command in a sentence, completed with the log, archive and store of the refused one
     other words           something done by hand, if BY_HAND knows them
@@ -36,7 +36,8 @@ class Refusal:
 
     def __init__(self, world: World, command: Command, result: Result) -> None:
         self.world, self.command, self.result = world, command, result
-        self.log = world.logs.get(command.path) or world.backups.get(os.path.relpath(command.options.get("--backup") or "."))
+        backup = os.path.relpath(command.options.get("--backup") or command.path)
+        self.log = world.logs.get(command.path) or world.backups.get(backup)
         self.kind = (result.status, result.error.get("why") or result.error.get("next"))
 
     @property
@@ -211,7 +212,7 @@ def complete(r: Refusal, name: str, text: str) -> str | None:
 
 
 def commands_in(r: Refusal, text: str) -> str | None:
-    if whole := re.search(r"\brun: (.*)", text):
+    if whole := re.search(r": ((?:sc-seal|sc-log|mv) .*)", text):
         return whole[1]
     if named := re.search(r"\b(sc-seal|sc-log [a-z]+)(.*)", text):
         return complete(r, named[1], named[2]) if r.log or named[1] in ("sc-log restore", "sc-log replicate") else None
@@ -235,6 +236,9 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
     if not commands:
         acts = (offer(r) for words, offer in BY_HAND.items() if re.search(words, text))
         return next((Way(text, act, certain=False) for act in acts if act), None)
+    damaged = r.world.incident and r.world.incident.damage.path
+    if text.startswith("remove it and") and damaged and os.path.dirname(damaged) == r.command.path:
+        commands = f"rm {damaged} && {commands}"
     commands = re.sub(r"\bLOG\b", r.command.path, commands)
     commands = re.sub(r"\bLIMIT\b", "forever", commands)
     if r.world.store:
@@ -262,6 +266,18 @@ def ways_out(r: Refusal) -> list[Way]:
     return [way for way in ways if way]
 
 
+def read_intact_rows(world: World, command: Command) -> Result:
+    """A reader that stops at damaged rows names them, and the operator continues after them."""
+    result = perform(world, command)
+    if result.status != 65 or "last" not in result.error or world.faults:
+        return result
+    rest = command.copy()
+    rest.options["--from"] = str(result.error["last"] + 1)
+    later = read_intact_rows(world, rest)
+    later.lines[:0] = result.lines
+    return later
+
+
 def run_commands(r: Refusal, text: str) -> Refusal | None:
     """Run advised commands as a shell would, each under its judge. Returns the refusal that ends them."""
     world = r.world
@@ -275,7 +291,7 @@ def run_commands(r: Refusal, text: str) -> Refusal | None:
                     world.remove(os.path.relpath(path))
             else:
                 command.stdin = again(r).stdin if stdin is None and command.name == r.command.name else stdin or []
-                result = perform(world, command)
+                result = (read_intact_rows if command.name == "sc-log read" else perform)(world, command)
                 if result.refused:
                     return Refusal(world, command, result)
                 stdin = result.lines
@@ -335,6 +351,8 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
         resolve(stopped, tried)
     if r.result.status == 1 or r.command.name != "sc-seal" and r.command.name in advised:
         return None  # the advice has done the command's work
+    if has_restored_rows(r):
+        return None
     command = again(r, advised)
     log = world.logs.get(command.path)
     if command.name in ("sc-seal", "sc-log trim") and not log or command.has("--store") and log and not log.store:
@@ -344,6 +362,12 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
     if remaining and remaining.kind == r.kind and way.certain and not stopped:
         world.fault("advice", f"{r.command} advised '{way.text}', and is refused again with {result}")
     return remaining
+
+
+def has_restored_rows(r: Refusal) -> bool:
+    """A restore has copied a backup, and only its takeover of the archive was refused."""
+    backup = r.command.options.get("--backup")
+    return bool(backup and r.log and r.result.error.get("why")) and r.log.path == r.command.path != os.path.relpath(backup)
 
 
 def could_not_see_archive(r: Refusal) -> bool:
@@ -361,20 +385,24 @@ def is_referred_to_owner(r: Refusal) -> bool:
 
 
 def is_unrelated(second: Refusal, first: Refusal) -> bool:
-    """Advice need not foresee a full disk, lost rows, a replica's lag or fork, a move's missing source, or newer limits.
+    """Advice need not foresee a full disk, lost rows, a replica's lag or store, a move's missing source, or retention.
 
-    It may end with status 1.
+    It may end with status 1. The judges still require a cause for the SECOND refusal, and its own advice must work.
     """
     why = second.result.error.get("why")
     added = second.command.options.keys() - first.command.options.keys()
     if why == "archive_missing" and "--move-archive" in added:
         return True
-    if why == "outdated_limits" and added & set(ONCE):
-        return second.kind != first.kind  # the archive has changed as advised, and only the expiry after that is refused
+    if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
+        return second.kind != first.kind  # it has done what was advised, and only the retention after that is refused
+    if "follow its advice" in first.result.error.get("next", ""):
+        return True
+    if second.command.name == "sc-log trim" and "cannot be counted" in first.result.error.get("reason", ""):
+        return second.kind != first.kind  # a trim checks its offset before it opens the archive
     if why in FOREIGN and could_not_see_archive(first) and JUSTIFIED_BY[why] & archive_causes(second):
         return second.kind != first.kind
-    if why == "diverged" and second.command.name == "sc-log replicate" and first.kind[1] in ("outdated_limits", "ahead"):
-        return True  # only replication compares a replica's history with its store's
+    if "--store" in added and second.command.name in ("sc-log replicate", "sc-log migrate"):
+        return second.kind != first.kind  # only replication finds out whether a replica can catch up with its store
     if why == "retired" and second.command.has("--pairs"):
         return True  # the restored log is retired, and only the operator can decide to revive it
     if why == "diverged" and first.kind[1] == "archive_other" and "--take-over" in added:

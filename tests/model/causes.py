@@ -66,7 +66,7 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     # A replica may lag behind the archive, and another one may own it.
     end = log.store.tip if log.store else log.tip
     if not leads_to(archive.tip, end) and not leads_to(archive.tip, log.tip):
-        must_refuse = not log.store and not replaces_all(local, archive)
+        must_refuse = not log.store and not hides_fork(log, local, archive)
         causes.add("ahead" if leads_to(end, archive.tip) else "diverged", binding=must_refuse)
     causes.add("ahead", not leads_to(archive.tip, log.tip))
     causes.add("diverged", is_forked(log) and not leads_to(archive.tip, log.tip) and not leads_to(log.tip, archive.tip))
@@ -91,9 +91,10 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     return causes
 
 
-def replaces_all(local: files.LogFiles, archive: ArchiveFiles) -> bool:
-    """No archived row is readable, so a fork may not show, and the log has rows of its own for all those offsets."""
-    return not archive.rows and {row.offset for row in archive.unreadable} <= {row.offset for row in local.rows}
+def hides_fork(log: Log, local: files.LogFiles, archive: ArchiveFiles) -> bool:
+    """No archived row of the other timeline is readable, and the log has rows of its own for all those offsets."""
+    own = set(log.history)
+    return archive.rows <= own and {row.offset for row in archive.unreadable - own} <= {row.offset for row in local.rows}
 
 
 def has_clone(world: World, log: Log) -> bool:

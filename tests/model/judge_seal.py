@@ -285,7 +285,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         used = self.command.has("--archive") and log.archive == self.path
         ours = archive.stream == log.stream and not self.found.binding & FOREIGN
         accepts = self.command.has("--accept-loss") and (used or world.repairs and log.archive == self.path)
-        if moved and self.command.has("--new-archive") or accepts and (ours or not self.path):
+        usable = archive.stream == log.stream and not self.found.binding & FOREIGN - self.harmless() and not result.refused
+        if moved and self.command.has("--new-archive") or accepts and (ours or usable or not self.path):
             self.give_up({row for row in log.history if row not in local.rows and row not in archive.rows}, result)
         if moved:
             archiving.confirmed = set()
@@ -346,7 +347,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         if rows & self.log.owed and must_warn and result.status == 0 and not result.messages:
             self.fault("silent", f"did not warn that only the old archive has the rows {spans(rows & self.log.owed)}")
         # The copy of a replica follows its store to a new archive, as the other replicas do.
-        backups = [b for b in self.world.backups.values() if b.stream == self.log.stream]
+        in_use = [log for log in self.world.logs.values() if self.world.local(log).is_backup]
+        backups = [b for b in [*self.world.backups.values(), *in_use] if b.stream == self.log.stream]
         backups = [b for b in backups if b.archive == self.path or b.store and b.store is self.log.store]
         for peer in self.world.peers(self.log) + backups:
             peer.owed -= rows - self.world.local(peer).rows

@@ -29,6 +29,19 @@ class Retire(Judge, commands=("sc-log retire", "sc-log revive")):
             self.fault("not-done", "did not change the log")
 
 
+class Read(Judge, commands=("sc-log read",)):
+    """Advice uses it to copy the rows of a log that was moved aside."""
+
+    def conclude(self, result: Result) -> None:
+        named = range(result.error.get("first", 1), result.error.get("last", 0) + 1)
+        intact = files.LogFiles(self.command.path, self.world.rows).rows
+        damaged = {row for row in self.world.rows.values() if row.was_damaged or row.destroyed} - intact
+        self.causes.add("damaged", any(row.offset in named for row in damaged))
+        if result.refused and (skipped := {row for row in intact if row.offset in named}):
+            self.fault("unreadable", f"reported the intact rows {spans(skipped)} as damaged")
+        super().conclude(result)
+
+
 class Reindex(Judge, commands=("sc-log reindex",)):
     """It accepts the loss of local files, with status 1. Rows that the archive has are not given up."""
 
