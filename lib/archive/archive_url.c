@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/hex.h"
@@ -134,6 +135,8 @@ void sc_archive_advise_restore(const char *path, const char *restore, bool has_s
 	while (log.len > 1 && log.data[log.len - 1] == '/')
 		log.len--;
 	snprintf(aside, sizeof(aside), "%.*s.new", (int)log.len, log.data);
+	for (unsigned n = 2; access(aside, F_OK) == 0; n++)
+		snprintf(aside, sizeof(aside), "%.*s.new%u", (int)log.len, log.data, n);
 	sc_err_next(err,
 		    "to restore the former log and add the new rows to it, stop the writers and "
 		    "run: mv -T %1$s %2$s && %3$s && sc-log read %2$s | sc-log append -q "

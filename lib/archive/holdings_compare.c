@@ -159,6 +159,16 @@ static int compare_damaged(struct search *s, const struct sc_archive_item *item)
 	return differs(s, s->log.next_offset);
 }
 
+/* The log has no record of ITEM, so it may be an older copy of the one that wrote it. */
+static bool may_be_of_original(const struct search *s, const struct sc_archive_item *item)
+{
+	const struct sc_archive_record *record = &s->archive->record;
+
+	if (sc_log_store(s->archive->log) || item->last < MAX(record->end, record->backup_next))
+		return false;
+	return record->backup_next || is_own(s, item);
+}
+
 static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 {
 	const struct sc_archive_item item = s->archive->items[i];
@@ -182,6 +192,9 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	if (has_proof && strcmp(proof.hash, lines) == 0)
 		return SAME;
 	rc = compare_rows(s, &item, err);
+	if (rc == UNKNOWN && may_be_of_original(s, &item) &&
+	    sc_blocks_breaks_after(log, item.last, &ends.chain))
+		return differs(s, MAX(item.first, s->log.floor));
 	/* The hashes of the same offsets differ, so damage only hides where the rows do. */
 	if (rc == SC_E_DATA && s->distrust && has_proof && item.last < s->log.next_offset)
 		return differs(s, item.first);

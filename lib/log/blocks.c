@@ -162,8 +162,8 @@ bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before,
 	return rows_before && sc_hash_same(prev, &genesis);
 }
 
-/* The log's oldest file names the hash of the block before it. */
-static int compare_start(struct sc_log *log, const struct sc_state *state, uint64_t last,
+/* The file after LAST, which has ROWS_BEFORE earlier rows, names the hash of the block before it. */
+static int compare_start(struct sc_log *log, uint64_t rows_before, uint64_t last,
 			 const struct sc_hash *hash, struct sc_err *err)
 {
 	struct sc_tier *tier = NULL;
@@ -172,7 +172,7 @@ static int compare_start(struct sc_log *log, const struct sc_state *state, uint6
 	struct sc_walk walk;
 	struct sc_span exts;
 	struct sc_spot spot;
-	int rc = last < state->floor ? sc_find_spot(log, last + 1, &spot, err) : 0;
+	int rc = sc_find_spot(log, last + 1, &spot, err);
 
 	if (rc == 1 && spot.sealed) {
 		rc = sc_tier_open(log, spot.segment.first, spot.segment.last, &tier, err);
@@ -191,9 +191,17 @@ static int compare_start(struct sc_log *log, const struct sc_state *state, uint6
 		return rc < 0 ? rc : SC_CHAIN_NO_ROW;
 	if (sc_hash_same(&block.prev, hash))
 		return SC_CHAIN_SAME;
-	if (sc_blocks_chain_restarts(log, state->floor_rows, &block.prev))
+	if (sc_blocks_chain_restarts(log, rows_before, &block.prev))
 		return SC_CHAIN_NO_ROW;
 	return block.first == last + 1 ? SC_CHAIN_BROKEN : SC_CHAIN_NO_ROW;
+}
+
+bool sc_blocks_breaks_after(struct sc_log *log, uint64_t last, const struct sc_hash *hash)
+{
+	struct sc_log_point next;
+
+	return sc_log_locate(log, last + 1, &next, NULL) >= 0 &&
+	       compare_start(log, next.rows, last, hash, NULL) == SC_CHAIN_BROKEN;
 }
 
 static int compare_once(struct sc_log *log, uint64_t last, const struct sc_hash *hash,
@@ -207,8 +215,11 @@ static int compare_once(struct sc_log *log, uint64_t last, const struct sc_hash 
 		rc = sc_find_held(log, &state, last, true, &found, err);
 	if (rc == 1 && found.offset == last && found.lost.to.offset && !found.sealed)
 		return sc_hole_error(log, found.lost.from.offset, found.lost.to.offset, err);
+	if (rc < 0)
+		return rc;
 	if (rc != 1 || found.offset != last)
-		return rc < 0 ? rc : compare_start(log, &state, last, hash, err);
+		return last < state.floor ? compare_start(log, state.floor_rows, last, hash, err)
+					  : SC_CHAIN_NO_ROW;
 	return found.sealed ? compare_segment(log, last, hash, err)
 			    : compare_block(log, &found.block, hash, err);
 }

@@ -379,3 +379,29 @@ has_new_row_after() { # ROWS
 	follow_advice
 	[[ $(sc-log read -q t | wc -l) == 100 ]]
 }
+
+@test "the advice to join a history works again while the first new log still exists" {
+	rounds old 1
+	for rows in 100 101; do
+		start_too_early
+		refuses 78 archive_other job
+		follow_advice
+		job
+		has_new_row_after "$rows"
+	done
+}
+
+@test "a log that was put back does not repair its own lost rows with the original's" {
+	rounds old 1
+	cp -a t copy
+	rounds old 2
+	put_back copy
+	add 101 200 new
+	sc-seal t --force
+	rm t/sealed/*101-*
+	before=$(files ar)
+	refuses 65 diverged job
+	[[ $(files ar) == "$before" ]]
+	run -65 sc-catchup t --from 101
+	[[ $output != *'[101,'* ]]
+}
