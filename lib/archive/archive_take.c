@@ -119,14 +119,19 @@ static uint64_t unused_gap(struct sc_archive *archive)
 		       : 0;
 }
 
-/* The end of the listed segments that are missing, and that the log cannot upload again; or 0. */
+/* The end of the listed segments that are missing, and that the log has recorded or deleted; or 0. */
 static uint64_t lost_end(const struct sc_archive *archive, const struct sc_log_state *log)
 {
 	uint64_t end = 0;
 
-	for (size_t i = 0; i < archive->unseen.count; i++)
-		if (archive->unseen.items[i].first < log->floor)
-			end = archive->unseen.items[i].last + 1;
+	for (size_t i = 0; i < archive->unseen.count; i++) {
+		const struct sc_archive_item *item = &archive->unseen.items[i];
+		const bool is_recorded = sc_ranges_reach(&archive->record.held, item->first) >
+					 item->last;
+
+		if (is_recorded || item->first < log->floor)
+			end = item->last + 1;
+	}
 	return MIN(end, MIN(archive->listed_next, log->next_offset));
 }
 

@@ -405,3 +405,14 @@ has_new_row_after() { # ROWS
 	run -65 sc-catchup t --from 101
 	[[ $output != *'[101,'* ]]
 }
+
+@test "after the return to a backup, the archive reports its missing end until that is uploaded again" {
+	rounds old 1 2
+	sc-log backup t copy
+	rm -r t ar/t/sealed/*101-*
+	sc-log restore -q t --backup copy
+	run -65 sc-catchup ar/t
+	job
+	[[ $(count ar/t) == 200 ]]
+	sc-log check t
+}
