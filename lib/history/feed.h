@@ -73,6 +73,7 @@ struct sc_feed_info {
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t start;           /* FROM; for 0, the earliest */
 	bool failed;              /* there is no row to start with: sc_feed_next has the error */
+	uint64_t rows_to_damage;  /* after SC_E_DATA, if surveyed: the rows before that point, or SC_UNCOUNTED */
 };
 /* 1: the archive is open, *ret_info as it was then; 0: not yet; or why it could not be opened. */
 int sc_feed_info(const struct sc_feed *feed, struct sc_feed_info *ret_info, struct sc_err *err);

@@ -306,7 +306,7 @@ static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_e
 /* The first turn of a feed reports how it begins, before any row is read. */
 static int introduce(struct sc_feed *feed, struct sc_err *err)
 {
-	struct sc_feed_info info = { .start = 0 };
+	struct sc_feed_info info = { .rows_to_damage = SC_UNCOUNTED };
 	bool tell;
 	int rc = describe(feed, &info, err);
 
@@ -375,6 +375,21 @@ static int fill(struct sc_feed *feed, struct sc_err *err)
 	return rc;
 }
 
+/* The count may show that only an offset gap lies between the last row and another copy of the rest. */
+static void count_to_damage(struct sc_feed *feed)
+{
+	struct sc_archive *archive = NULL;
+	struct sc_err ignored;
+	uint64_t rows;
+
+	if (!feed->at || sc_history_archive(feed->reader, &archive, &ignored) < 0 || !archive ||
+	    sc_archive_count_before(archive, feed->at, &rows, &ignored) != 1)
+		return;
+	pthread_mutex_lock(&feed->pool->lock);
+	feed->info.rows_to_damage = rows;
+	pthread_mutex_unlock(&feed->pool->lock);
+}
+
 /* One turn of a feed. 1: there is more; 0: the end; or an error, after what came before it. */
 static int serve(struct sc_feed_worker *worker, struct sc_feed *feed, struct sc_err *err)
 {
@@ -388,6 +403,8 @@ static int serve(struct sc_feed_worker *worker, struct sc_feed *feed, struct sc_
 		return rc;
 	if (rc == 0 && !feed->seek.by)
 		rc = fill(feed, err);
+	if (rc == SC_E_DATA && feed->survey)
+		count_to_damage(feed);
 	feed->handle->used_us = sc_mono_us();
 	if (rc < 0 &&
 	    rc != SC_E_REFUSED) /* it may have been listing the archive, and have part of it */

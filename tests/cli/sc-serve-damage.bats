@@ -122,3 +122,27 @@ loses() { # FIRST LAST OPTION...
 	serve server t
 	loses 3001 4000 --from 1
 }
+
+@test "--catch-up does not need a damaged object whose rows the server has" {
+	sc-log trim t --before 1001
+	flip "$(segment A/t 2001)"
+	serve server t
+	replays_from 1 --from 1 --catch-up 2>warnings
+	grep "2001-.*asking the server for the rest" warnings
+}
+
+@test "--catch-up crosses an offset gap to the server although the next object is damaged" {
+	sc-seal -q t -A A --take-over
+	add 3001 4000
+	after=$(sc-log read t --from 3001 | jq -s '.[0][0]')
+	sc-log trim t --before "$after"
+	serve server t
+	for harm in flip 'truncate -s 100' rm; do
+		$harm "$(segment A/t "$after")"
+		replay --from 1 --catch-up | cmp - <(seq 4000)
+		replay --from earliest --catch-up | cmp - <(seq 4000)
+		replay --from 3001 --catch-up | cmp - <(seq 3001 4000)
+	done
+	sc-log trim t --before $((after + 1)) --drop-unarchived
+	run -79 replay --from 3001 --catch-up
+}

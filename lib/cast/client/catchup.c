@@ -1,6 +1,7 @@
 /* cast/client/catchup.c: the rows that a server has no more, out of the archive. */
 #include "cast/client/catchup.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -294,6 +295,26 @@ static int refuse_hole(const struct sc_catchup *c, uint64_t first, uint64_t next
 	return SC_E_REFUSED;
 }
 
+/* Ends the round at the DAMAGE, if the server may have the rest. */
+static bool pass_damage(struct sc_catchup *c, const struct sc_err *damage)
+{
+	char text[sizeof(damage->object) + sizeof(damage->reason) + 64];
+	struct sc_feed_info info;
+	uint64_t start = 0;
+
+	if (sc_feed_info(c->feed, &info, NULL) == 1)
+		start = sc_session_server_start(c->session, info.stream_id, info.rows_to_damage);
+	if (!start || (!c->rows && start == sc_session_resume(c->session)))
+		return false;
+	c->next = start;
+	if (!sc_err_has_cause(damage, SC_CAUSE_GAP)) {
+		snprintf(text, sizeof(text), "cannot read '%s': %s; asking the server for the rest",
+			 damage->object, damage->reason);
+		sc_events_warning(c->events, text);
+	}
+	return true;
+}
+
 static void read_on(struct sc_catchup *c)
 {
 	struct sc_run run;
@@ -315,6 +336,8 @@ static void read_on(struct sc_catchup *c)
 	c->o.batch(c->o.arg);
 	if (!c->feed || rc == SC_FEED_RUN || rc == SC_FEED_NONE)
 		return;
+	if (rc == SC_E_DATA && pass_damage(c, &err))
+		rc = 0;
 	if (rc < 0 && sc_archive_hole_of(&err, &hole_first, &hole_next)) {
 		/* The round ends at the hole: the server may have those rows, unless it just refused them. */
 		c->next = hole_first;

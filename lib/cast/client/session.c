@@ -681,6 +681,20 @@ int sc_session_archived(struct sc_session *s, struct sc_span line, int64_t time_
 	return 0;
 }
 
+uint64_t sc_session_server_start(const struct sc_session *s, const char *stream_id, uint64_t rows)
+{
+	const struct sc_refusal *r = &s->refusal;
+	const struct sc_extent intact = { 0, s->next, true, SC_UNCOUNTED, rows };
+	const bool same_log = sc_span_is(sc_bytes_span(&s->stream_id), stream_id);
+	const struct sc_boundary b = locate(s, intact, same_log);
+
+	if (!s->round) /* after a rewind, it has refused nothing yet */
+		return s->next;
+	if (r->why == SC_WHY_EVICTED && (r->has & SC_HAS_EARLIEST) && r->earliest <= s->next)
+		return s->next;
+	return b.place == SC_BOUNDARY_GAP ? b.next : 0;
+}
+
 int sc_session_archive_end(struct sc_session *s, uint64_t next, struct sc_err *err)
 {
 	int rc = 0;

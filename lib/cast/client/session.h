@@ -138,6 +138,11 @@ int sc_session_archived(struct sc_session *session, struct sc_span line, int64_t
 			enum sc_session_step *ret_step, struct sc_data *ret_row,
 			struct sc_err *err);
 
+/*
+ * The archive of STREAM_ID cannot be read further, and counts ROWS so far. The offset at which to ask the
+ * server for all later rows, or 0 if its refusal gives no reason to.
+ */
+uint64_t sc_session_server_start(const struct sc_session *session, const char *stream_id, uint64_t rows);
 /* It was read to its end, NEXT: no row is between the last one and that. */
 int sc_session_archive_end(struct sc_session *session, uint64_t next, struct sc_err *err);
 
